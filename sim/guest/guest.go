@@ -1,8 +1,6 @@
 package guest
 
 import (
-	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
 	"path"
@@ -10,9 +8,7 @@ import (
 	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
-	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/sys"
 
 	"simulacrum/sim/env"
 )
@@ -76,8 +72,6 @@ type guest struct {
 	diskFailed bool
 }
 
-type guestKey struct{}
-
 // Run runs the program in task t, the only one of its process that waits for long. It returns when the program does: nil
 // for exit status 0, an *Exit for others.
 func (p *Program) Run(t env.Task, e env.Env, cfg Config) error {
@@ -95,24 +89,11 @@ func (p *Program) Run(t env.Task, e env.Env, cfg Config) error {
 		}
 	}
 	e.Listen(g.net.accept)
-	ctx := withMemory(context.WithValue(context.Background(), guestKey{}, g), p.image)
-	module, err := p.runtime.InstantiateModule(ctx, p.module, wazero.NewModuleConfig().WithName("").WithStartFunctions())
-	if err != nil {
-		return err
+	code, err := p.engine.run(g)
+	if err == nil && code != 0 {
+		return &Exit{Code: code, DiskFailed: g.diskFailed}
 	}
-	defer module.Close(ctx)
-	_, err = module.ExportedFunction("_start").Call(ctx)
-	var exit *sys.ExitError
-	switch {
-	case errors.As(err, &exit) && exit.ExitCode() != 0:
-		return &Exit{Code: int(exit.ExitCode()), DiskFailed: g.diskFailed}
-	case exit != nil || err == nil:
-		return nil
-	case g.inHost:
-		// A panic has left a host call: mostly that by which the kernel ends the tasks of a dead process, for which this wait does the same.
-		_ = t.Sleep(0)
-	}
-	panic(err)
+	return err
 }
 
 func workingDir(environ []string) string {

@@ -1,13 +1,11 @@
 package guest
 
 import (
-	"context"
 	"encoding/binary"
+	"fmt"
 	"slices"
 
-	"github.com/tetratelabs/wazero"
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/sys"
 )
 
 // hostCall is a function that programs call. Its arguments are words whose upper half is 0 where the parameter has 32 bits.
@@ -82,58 +80,36 @@ func own() []hostCall {
 	}
 }
 
-func provided(module, name string) bool {
-	calls := own()
-	if module == wasiModule {
-		calls = append(wasi(), hostCall{name: "proc_exit"})
+// exitCall is the function of wasiModule that ends the program. Each engine provides it in its own way.
+const exitCall = "proc_exit"
+
+// findCall finds a function that a program imports. That of exitCall has no fn.
+func findCall(module, name string) (hostCall, error) {
+	var calls []hostCall
+	switch module {
+	case wasiModule:
+		calls = append(wasi(), hostCall{name: exitCall, params: "i"})
+	case ownModule:
+		calls = own()
 	}
-	return slices.ContainsFunc(calls, func(c hostCall) bool { return c.name == name })
+	if i := slices.IndexFunc(calls, func(c hostCall) bool { return c.name == name }); i >= 0 {
+		return calls[i], nil
+	}
+	return hostCall{}, fmt.Errorf("the program needs %s of %s, which a simulated machine does not have: build it again with simulate build", name, module)
 }
 
-func exportHost(ctx context.Context, r wazero.Runtime) error {
-	b := r.NewHostModuleBuilder(wasiModule)
-	for _, c := range wasi() {
-		c.export(b)
-	}
-	exit := func(ctx context.Context, m api.Module, a []uint64) {
-		code := uint32(a[0])
-		_ = m.CloseWithExitCode(ctx, code)
-		panic(sys.NewExitError(code))
-	}
-	b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(exit), []api.ValueType{api.ValueTypeI32}, nil).Export("proc_exit")
-	if _, err := b.Instantiate(ctx); err != nil {
-		return err
-	}
-	b = r.NewHostModuleBuilder(ownModule)
-	for _, c := range own() {
-		c.export(b)
-	}
-	_, err := b.Instantiate(ctx)
-	return err
-}
-
-func (c hostCall) export(b wazero.HostModuleBuilder) {
-	params := make([]api.ValueType, len(c.params))
-	for i, p := range c.params {
-		params[i] = api.ValueTypeI64
-		if p == 'i' {
-			params[i] = api.ValueTypeI32
+// call makes a host call, and leaves its result in a[0].
+func (c *hostCall) call(g *guest, m api.Memory, a []uint64) {
+	for i := range len(c.params) {
+		if c.params[i] == 'i' { // the upper half is anything
+			a[i] = uint64(uint32(a[i]))
 		}
 	}
-	call := func(ctx context.Context, m api.Module, a []uint64) {
-		g := ctx.Value(guestKey{}).(*guest)
-		for i, t := range params {
-			if t == api.ValueTypeI32 { // the upper half is anything
-				a[i] = uint64(uint32(a[i]))
-			}
-		}
-		g.calls++
-		g.cfg.Progress.calls.Add(1)
-		g.inHost = true
-		a[0] = uint64(c.fn(g, m.Memory(), a))
-		g.inHost = false
-	}
-	b.NewFunctionBuilder().WithGoModuleFunction(api.GoModuleFunc(call), params, []api.ValueType{api.ValueTypeI32}).Export(c.name)
+	g.calls++
+	g.cfg.Progress.calls.Add(1)
+	g.inHost = true
+	a[0] = uint64(c.fn(g, m, a))
+	g.inHost = false
 }
 
 // view is the program's memory from at on.

@@ -1,57 +1,57 @@
 package guest
 
-import (
-	"context"
-	"fmt"
-	"runtime"
-
-	"github.com/tetratelabs/wazero"
-	"github.com/tetratelabs/wazero/experimental"
-)
-
 // Program is a compiled module. Any number of guests may run it at the same time, in any number of simulations.
 type Program struct {
-	runtime wazero.Runtime
-	module  wazero.CompiledModule
-	image   *image // of the memory at the start; nil: the module has it
+	engine engine
+	image  *image // of the memory at the start; nil: the module has it
 }
 
-// Compile translates a module to machine code. That takes a minute of processor time for the largest programs; a folder
-// for a cache, "" for none, makes it seconds from the second time on.
+// engine runs a module as machine code. A guest does the same in every engine, call for call.
+type engine interface {
+	// run runs one incarnation to its exit status, and frees its memory. It panics if the program traps.
+	run(g *guest) (code int, err error)
+	close() error
+}
+
+// Compile translates a module to machine code. On Linux for amd64, package native does that for a module of Go's, in a
+// second for the largest programs. Otherwise Compile is CompilePortable.
 func Compile(module []byte, cache string) (*Program, error) {
-	ctx := context.Background()
-	cfg := wazero.NewRuntimeConfigCompiler()
-	if cache != "" {
-		c, err := wazero.NewCompilationCacheWithDir(cache)
-		if err != nil {
-			return nil, fmt.Errorf("the cache of compiled programs: %w", err)
+	return compile(module, func(code []byte, start *image) (engine, error) {
+		if e, err := compileNative(code, start); err == nil {
+			return e, nil
 		}
-		cfg = cfg.WithCompilationCache(c)
-	}
-	r := wazero.NewRuntimeWithConfig(ctx, cfg)
-	p := &Program{runtime: r}
-	if err := exportHost(ctx, r); err != nil {
-		return nil, err
-	}
+		return compilePortable(code, start, cache) // which also says best what is wrong with a module
+	})
+}
+
+// CompilePortable has wazero translate a module. That takes a minute of processor time for the largest programs; a folder
+// for a cache, "" for none, makes it seconds from the second time on. The code is several times slower than that of package
+// native, and traps when the program reaches beyond its memory.
+func CompilePortable(module []byte, cache string) (*Program, error) {
+	return compile(module, func(code []byte, start *image) (engine, error) { return compilePortable(code, start, cache) })
+}
+
+func compile(module []byte, translate func(code []byte, start *image) (engine, error)) (*Program, error) {
+	p := &Program{}
 	if code, data, err := split(module); err == nil {
 		if p.image, err = newImage(data); err == nil {
 			module = code
 		}
 	}
-	workers := runtime.GOMAXPROCS(0) //determinism:ok the code is the same, however many threads write it
 	var err error
-	p.module, err = r.CompileModule(experimental.WithCompilationWorkers(ctx, workers), module)
-	if err != nil {
-		p.Close()
-		return nil, fmt.Errorf("this is no program that simulate build made: %w", err)
-	}
-	for _, f := range p.module.ImportedFunctions() {
-		if module, name, _ := f.Import(); !provided(module, name) {
-			p.Close()
-			return nil, fmt.Errorf("the program needs %s of %s, which a simulated machine does not have: build it again with simulate build", name, module)
+	if p.engine, err = translate(module, p.image); err != nil {
+		if p.image != nil {
+			p.image.close()
 		}
+		return nil, err
 	}
 	return p, nil
+}
+
+// Native reports whether package native has translated the program.
+func (p *Program) Native() bool {
+	_, portable := p.engine.(*portableEngine)
+	return !portable
 }
 
 // Close frees the machine code. No guest may run.
@@ -59,5 +59,5 @@ func (p *Program) Close() error {
 	if p.image != nil {
 		p.image.close()
 	}
-	return p.runtime.Close(context.Background())
+	return p.engine.close()
 }

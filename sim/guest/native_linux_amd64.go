@@ -1,0 +1,97 @@
+package guest
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/tetratelabs/wazero/api"
+
+	"simulacrum/sim/guest/native"
+)
+
+// nativeEngine runs a module that package native has translated.
+type nativeEngine struct {
+	program *native.Program
+	calls   []hostCall // by the index of the import
+	start   *image
+}
+
+func compileNative(module []byte, start *image) (engine, error) {
+	p, err := native.Compile(module)
+	if err != nil {
+		return nil, err
+	}
+	e := &nativeEngine{program: p, start: start}
+	if err := e.link(); err != nil {
+		return nil, errors.Join(err, p.Close())
+	}
+	return e, nil
+}
+
+// link finds the host calls, and sees that an instance can be had: a system may refuse that much address space.
+func (e *nativeEngine) link() error {
+	for _, i := range e.program.Imports() {
+		c, err := findCall(i.Module, i.Name)
+		if err != nil {
+			return err
+		}
+		if i.Params != c.params {
+			return fmt.Errorf("the program calls %s with other parameters than it has", i.Name)
+		}
+		e.calls = append(e.calls, c)
+	}
+	instance, err := e.program.NewInstance()
+	if err != nil {
+		return err
+	}
+	defer instance.Close()
+	if e.start == nil || e.start.size > len(instance.Memory()) {
+		return errNoImage
+	}
+	return nil
+}
+
+func (e *nativeEngine) close() error { return e.program.Close() }
+
+func (e *nativeEngine) run(g *guest) (code int, err error) {
+	instance, err := e.program.NewInstance()
+	if err != nil {
+		return 0, err
+	}
+	defer instance.Close()
+	if e.start.show(instance.Memory()) != nil {
+		e.start.fill(instance.Memory())
+	}
+	memory := &nativeMemory{instance: instance}
+	trap := instance.Run(func(function int, args []uint64) bool {
+		c := &e.calls[function]
+		if c.fn == nil {
+			code = int(uint32(args[0]))
+			return false
+		}
+		c.call(g, memory, args)
+		return true
+	})
+	if trap != nil {
+		panic(trap)
+	}
+	return code, nil
+}
+
+// nativeMemory is the part of api.Memory that host calls use: they reach memory by view alone.
+type nativeMemory struct {
+	api.Memory
+	instance *native.Instance
+}
+
+// Size implements api.Memory.
+func (m *nativeMemory) Size() uint32 { return uint32(len(m.instance.Memory())) }
+
+// Read implements api.Memory.
+func (m *nativeMemory) Read(at, n uint32) ([]byte, bool) {
+	all, end := m.instance.Memory(), int(at)+int(n)
+	if end > len(all) {
+		return nil, false
+	}
+	return all[at:end:end], true
+}

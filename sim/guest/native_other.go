@@ -1,0 +1,7 @@
+//go:build !linux || !amd64
+
+package guest
+
+import "errors"
+
+func compileNative([]byte, *image) (engine, error) { return nil, errors.ErrUnsupported }
