@@ -11,6 +11,9 @@ import (
 // called. A test can thus try a power loss, and the recovery from it, at any moment
 // of a run that goes on: the clone may belong to another simulation.
 func (d *Disk) Clone(s *sim.Sim, name string) *Disk {
+	for _, m := range d.maps {
+		d.absorb(m, 0, maxSize)
+	}
 	c := New(s, name, d.cfg)
 	to := cloning{from: d.volume, to: c.volume, done: make(map[*inode]*inode)}
 	to.volume()

@@ -20,7 +20,8 @@ type Disk struct {
 	volume *volume
 	device device
 	faults faults
-	mount  *mount // the only one whose calls have an effect; nil: none
+	mount  *mount     // the only one whose calls have an effect; nil: none
+	maps   []*mapping // of that mount
 
 	crash  *rand.Rand // what a power loss keeps
 	digest uint64     // of everything written so far, for the trace
@@ -71,6 +72,7 @@ func (d *Disk) CrashProcess() {
 
 func (d *Disk) unmount() {
 	if d.mount != nil {
+		d.unmapAll()
 		d.mount = nil
 		d.volume.dropAllOpens()
 		d.faults.thaw()

@@ -79,6 +79,7 @@ func (f *file) readAt(p []byte, off int64) (int, error) {
 	case !f.mount.disk.sim.IsAside() && f.mount.disk.faults.read.hits(f.name):
 		return 0, f.fail("read", syscall.EIO)
 	}
+	f.mount.disk.absorbFile(f.inode, off, off+int64(len(p)))
 	n := f.inode.file.readAt(p, off)
 	if f.mount.proc != nil {
 		f.mount.proc.Charge(env.ClassDiskRead, int64(n))
@@ -151,6 +152,7 @@ func (f *file) Sync() error {
 	if err := f.check(); err != nil {
 		return f.fail("sync", err)
 	}
+	f.mount.disk.absorbFile(f.inode, 0, maxSize)
 	return f.mount.disk.device.sync(f.mount, f.inode, f.name)
 }
 

@@ -10,6 +10,7 @@ import (
 type errno uint32
 
 const (
+	eACCES       errno = 2
 	eADDRINUSE   errno = 3
 	eAGAIN       errno = 6
 	eBADF        errno = 8
@@ -21,6 +22,7 @@ const (
 	eIO          errno = 29
 	eISDIR       errno = 31
 	eMFILE       errno = 33
+	eMSGSIZE     errno = 35
 	eNOENT       errno = 44
 	eNOSPC       errno = 51
 	eNOTDIR      errno = 54
@@ -49,6 +51,8 @@ func (g *guest) failed(err error) errno {
 		return eAGAIN
 	case errors.Is(err, syscall.EINVAL), errors.Is(err, os.ErrInvalid), errors.Is(err, syscall.EBUSY), errors.Is(err, syscall.EPERM):
 		return eINVAL
+	case errors.Is(err, syscall.EACCES):
+		return eACCES
 	case errors.Is(err, syscall.EBADF):
 		return eBADF
 	}

@@ -17,10 +17,11 @@ const (
 	stdio kind = iota
 	directory
 	regular
-	device   // a file that no disk has, such as /etc/hosts
-	stream   // a connection
-	listener // of connections
-	syncing  // a sync that was begun: readable when it is done
+	device    // a file that no disk has, such as /etc/hosts
+	stream    // a connection
+	listener  // of connections
+	syncing   // a sync that was begun: readable when it is done
+	datagrams // a UDP socket
 )
 
 // maxFiles is how many descriptors a program may have open.
@@ -33,6 +34,7 @@ type file struct {
 	path   string
 	id     uint64 // of a regular file: the same for all its names and descriptors
 	handle vfs.File
+	others *int // how many more descriptors and mappings have the handle; nil: none
 	pos    int64
 	append bool
 	synced bool // by each write: O_SYNC
@@ -41,6 +43,7 @@ type file struct {
 	device *content
 	conn   *conn
 	port   *port
+	socket *socket
 	sync   *syncCall
 }
 
@@ -62,6 +65,8 @@ func (f *file) ready(read bool) bool {
 		return len(f.port.queue) > 0
 	case syncing:
 		return f.sync.done
+	case datagrams:
+		return !read || len(f.socket.queue) > 0
 	}
 	return true
 }
@@ -111,12 +116,14 @@ func fdClose(g *guest, _ api.Memory, a []uint64) errno {
 	switch f.kind {
 	case regular, directory:
 		if f.handle != nil {
-			return g.failed(f.handle.Close())
+			return g.failed(f.release())
 		}
 	case stream:
 		f.conn.close()
 	case listener:
 		g.net.unlisten(f.port)
+	case datagrams:
+		g.net.unbind(f.socket)
 	}
 	return 0
 }
@@ -232,7 +239,12 @@ func fdRead(g *guest, m api.Memory, a []uint64) errno {
 			f.pos += int64(n)
 			return n, err
 		})
-		e = g.written(f, err)
+		e = g.failed(err)
+	case datagrams:
+		n, _ = each(m, a[1], a[2], func(p []byte) (k int, _ error) {
+			k, _, e = f.socket.receive(p)
+			return k, io.EOF // one datagram a read
+		})
 	default:
 		return eBADF
 	}
@@ -265,6 +277,11 @@ func fdWrite(g *guest, m api.Memory, a []uint64) errno {
 		if n > 0 {
 			e = 0
 		}
+	case datagrams:
+		n, _ = each(m, a[1], a[2], func(p []byte) (int, error) {
+			e = g.net.send(f.socket, f.socket.peer, p)
+			return len(p), nil
+		})
 	case regular:
 		if f.append {
 			info, err := f.handle.Stat()
@@ -381,7 +398,7 @@ func fdFlags(g *guest, m api.Memory, a []uint64) errno {
 		p[0] = typeCharacter
 	case directory:
 		p[0] = typeDirectory
-	case stream, listener:
+	case stream, listener, datagrams:
 		p[0], p[2] = typeSocket, 4 // it does not block
 	}
 	if f.append {

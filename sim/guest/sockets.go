@@ -23,8 +23,9 @@ const (
 	segOpened         // the peer listens on the port
 	segRefused        // no process listens there
 	segData
-	segEnd    // no more data follows
-	segCredit // a<<16|b bytes were read
+	segEnd      // no more data follows
+	segCredit   // a<<16|b bytes were read
+	segDatagram // of UDP, to port a from port b
 )
 
 const segmentHeader = 5
@@ -39,7 +40,7 @@ func (s *segment) Encode(b []byte) []byte {
 }
 
 func decode(b []byte) (env.Message, error) {
-	if len(b) < segmentHeader || b[0] > segCredit {
+	if len(b) < segmentHeader || b[0] > segDatagram {
 		return nil, errors.New("guest: this is no segment of a stream")
 	}
 	return &segment{kind: b[0], a: binary.LittleEndian.Uint16(b[1:]), b: binary.LittleEndian.Uint16(b[3:]), data: slices.Clone(b[segmentHeader:])}, nil
@@ -59,13 +60,16 @@ type place struct {
 	port    uint16
 }
 
-// ports are the TCP ports of one process.
+// ports are the TCP and UDP ports of one process.
 type ports struct {
 	env   env.Env
 	hosts *Hosts
 	wake  func()
 	open  []*port
 	last  uint16 // that was given away
+
+	sockets []*socket
+	routes  map[string]*route // by peer; looked up only
 }
 
 type port struct {
@@ -84,7 +88,7 @@ func (n *ports) find(number uint16) *port {
 
 func (n *ports) free() uint16 {
 	for {
-		if n.last = max(n.last+1, firstOwnPort); n.find(n.last) == nil {
+		if n.last = max(n.last+1, firstOwnPort); n.find(n.last) == nil && n.socket(n.last) == nil {
 			return n.last
 		}
 	}
@@ -101,11 +105,17 @@ func (n *ports) unlisten(p *port) {
 
 func (n *ports) accept(c env.Conn) env.Handler { return &conn{net: n, link: c} }
 
-// dial begins a connection; the zero address and 127.x.x.x are the machine itself.
-func (n *ports) dial(to place) (*conn, errno) {
+// resolve takes the zero address and 127.x.x.x for the machine itself.
+func (n *ports) resolve(to place) place {
 	if to.address[0] == 127 || to.address == (Address{}) {
 		to.address = n.own()
 	}
+	return to
+}
+
+// dial begins a connection.
+func (n *ports) dial(to place) (*conn, errno) {
+	to = n.resolve(to)
 	peer, ok := n.hosts.names[to.address]
 	if !ok {
 		return nil, eHOSTUNREACH
@@ -137,6 +147,8 @@ func (c *conn) Decode(b []byte) (env.Message, error) { return decode(b) }
 func (c *conn) Receive(_ env.Conn, m env.Message) {
 	s := m.(*segment)
 	switch s.kind {
+	case segDatagram:
+		c.net.deliver(c.link.Peer(), s)
 	case segOpen:
 		p := c.net.find(s.a)
 		if p == nil || len(p.queue) >= backlog {
@@ -305,6 +317,8 @@ func sockName(g *guest, m api.Memory, a []uint64) errno {
 	switch {
 	case f.kind == listener:
 		at = place{g.net.own(), f.port.number}
+	case f.kind == datagrams:
+		at = place{g.net.own(), f.socket.port}
 	case f.kind != stream:
 		return eBADF
 	case a[1] != 0:
@@ -312,8 +326,12 @@ func sockName(g *guest, m api.Memory, a []uint64) errno {
 	default:
 		at = f.conn.local
 	}
-	p := view(m, a[2], 6)
+	at.put(view(m, a[2], 6))
+	return 0
+}
+
+// put writes the address and the port into six bytes.
+func (at place) put(p []byte) {
 	copy(p, at.address[:])
 	binary.LittleEndian.PutUint16(p[4:], at.port)
-	return 0
 }
