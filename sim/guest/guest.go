@@ -96,7 +96,7 @@ func (p *Program) Run(t env.Task, e env.Env, cfg Config) error {
 	}
 	e.Listen(g.net.accept)
 	ctx := withMemory(context.WithValue(context.Background(), guestKey{}, g), p.image)
-	module, err := p.runtime.InstantiateModule(ctx, p.module, wazero.NewModuleConfig().WithName("").WithStartFunctions())
+	module, err := p.runtime.InstantiateModule(g.withMaps(ctx), p.module, wazero.NewModuleConfig().WithName("").WithStartFunctions())
 	if err != nil {
 		return err
 	}

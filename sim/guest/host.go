@@ -79,6 +79,14 @@ func own() []hostCall {
 		{"lock", "ii", lockFile},
 		{"map", "iIiI", mapFile},
 		{"unmap", "i", unmapFile},
+		{"map_write", "iIiI", mapWritable},
+		{"map_open", "ii", mapOpen},
+		{"room", "ii", room},
+		{"bind", "ii", sockBind},
+		{"aim", "iii", sockAim},
+		{"send", "iiiii", sockSend},
+		{"receive", "iiiii", sockReceive},
+		{"address", "i", ownAddress},
 	}
 }
 

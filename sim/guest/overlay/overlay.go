@@ -31,7 +31,7 @@ const WrittenFor = "go1.26"
 type edit struct{ file, old, new string }
 
 func edits() []edit {
-	return []edit{
+	return append(systemEdits(), []edit{
 		{"net/net_fake.go", "\tif raddr != nil && ctrlCtxFn != nil {\n\t\treturn nil, os.NewSyscallError(\"socket\", syscall.ENOTSUP)\n\t}\n",
 			"\tif fd, err, ours := simSocket(ctx, net, family, sotype, laddr, raddr); ours {\n\t\treturn fd, err\n\t}\n"},
 		{"net/fd_fake.go", "\t\tnetfd.Close()\n\t\treturn nil, err\n\t}\n", "\t\tnetfd.Close()\n\t\treturn nil, err\n\t}\n\tsimNames(netfd)\n"},
@@ -52,7 +52,7 @@ func edits() []edit {
 		{"internal/sync/mutex.go", "func (m *Mutex) TryLock() bool {\n", "func (m *Mutex) TryLock() bool {\n\tg := simLock()\n\tif !m.tryLock() {\n\t\treturn false\n\t}\n\tm.owner = g\n\treturn true\n}\n\nfunc (m *Mutex) tryLock() bool {\n"},
 		{"internal/sync/mutex.go", "func (m *Mutex) Unlock() {\n", "func (m *Mutex) Unlock() {\n\tm.owner = 0\n"},
 		{"internal/sync/mutex.go", "\t\t\truntime_SemacquireMutex(&m.sema, queueLifo, 2)\n", "\t\t\tsimWait(m)\n\t\t\truntime_SemacquireMutex(&m.sema, queueLifo, 2)\n\t\t\tsimWaited(m)\n"},
-	}
+	}...)
 }
 
 // Standard is what to compile instead of files of the standard library, or beside them, by their names below GOROOT/src. The version is
@@ -95,7 +95,7 @@ func Libraries() ([]Library, error) {
 		return nil, err
 	}
 	var all []Library
-	for _, module := range []string{"github.com/bgentry/speakeasy", "github.com/cheggaaa/pb/v3", "go.etcd.io/bbolt", "golang.org/x/sys"} {
+	for _, module := range libraryModules() {
 		l := Library{Module: module, Files: map[string][]byte{}}
 		for name, text := range files { //determinism:ok one map is made of another
 			if rest, ok := strings.CutPrefix(name, module+"/"); ok {
