@@ -5,9 +5,12 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"simulacrum/sim/guest/overlay"
@@ -19,6 +22,8 @@ type Program struct {
 	Package string // as for go build, or with @VERSION as for go install
 	Output  string // the file
 	Tags    string // build tags
+
+	Log io.Writer // if not nil, is told which packages were compiled from their files for Linux
 }
 
 // Build compiles the program. Its errors say which package, or which version of Go, is in the way, and what to do.
@@ -47,20 +52,12 @@ func (p Program) Build() error {
 	if err != nil {
 		return err
 	}
-	args := []string{"build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-tags=" + p.Tags, "-o", out}
-	if args, err = g.libraries(args, scratch, target, p.Tags); err != nil {
+	c := &compilation{gocmd: g, scratch: scratch, target: target, tags: p.Tags, standard: replaced, linux: map[string]bool{}}
+	if err := c.compile(out); err != nil {
 		return err
 	}
-	list := filepath.Join(scratch, "overlay.json")
-	text, err := json.Marshal(map[string]any{"Replace": replaced})
-	if err != nil {
-		return err
-	}
-	if err := os.WriteFile(list, text, 0o666); err != nil {
-		return err
-	}
-	if _, err := g.run(append(args, "-overlay="+list, target)...); err != nil {
-		return explain(target, err)
+	if p.Log != nil && len(c.linux) > 0 {
+		fmt.Fprintf(p.Log, "compiled from their files for Linux: %s\n", strings.Join(slices.Sorted(maps.Keys(c.linux)), ", "))
 	}
 	return checkProgram(target, out)
 }
@@ -93,8 +90,42 @@ func fetch(scratch, name, version string) (dir string, err error) {
 	if _, err := g.run("get", name+"@"+version); err != nil {
 		return "", fmt.Errorf("%s@%s cannot be had: %w", name, version, err)
 	}
-	return dir, nil
+	return dir, g.adoptReplacements(name)
 }
+
+// adoptReplacements has this module replace what the module of a package replaces by other modules, as a build in its own repository would.
+// Replacements by folders are left out: those are not published with it.
+func (g *gocmd) adoptReplacements(name string) error {
+	file, err := g.run("list", "-e", "-f", "{{with .Module}}{{.GoMod}}{{end}}", name)
+	if file = strings.TrimSpace(file); err != nil || file == "" {
+		return err
+	}
+	text, err := g.run("mod", "edit", "-json", file)
+	if err != nil {
+		return err
+	}
+	var mod struct{ Replace []replacement }
+	if err := json.Unmarshal([]byte(text), &mod); err != nil {
+		return err
+	}
+	for _, r := range mod.Replace {
+		if r.New.Version == "" {
+			continue
+		}
+		if _, err := g.run("mod", "edit", "-replace="+r.Old.String()+"="+r.New.String()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// replacement is a replace directive, as go mod edit -json prints it.
+type replacement struct{ Old, New moduleVersion }
+
+type moduleVersion struct{ Path, Version string }
+
+// String is the form that go mod edit takes.
+func (m moduleVersion) String() string { return strings.TrimSuffix(m.Path+"@"+m.Version, "@") }
 
 // gocmd runs the go command for one module.
 type gocmd struct {
@@ -103,6 +134,7 @@ type gocmd struct {
 	host bool // for this machine, not for the simulator
 
 	root, version string // of the standard library
+	cache         string // of modules
 	mod, work     string // files; work "": there is no workspace
 }
 
@@ -127,15 +159,15 @@ func (g *gocmd) run(args ...string) (string, error) {
 
 // look asks which Go and which module there is.
 func (g *gocmd) look() error {
-	out, err := g.run("env", "-json", "GOROOT", "GOVERSION", "GOMOD", "GOWORK")
+	out, err := g.run("env", "-json", "GOROOT", "GOVERSION", "GOMOD", "GOWORK", "GOMODCACHE")
 	if err != nil {
 		return err
 	}
-	var e struct{ GOROOT, GOVERSION, GOMOD, GOWORK string }
+	var e struct{ GOROOT, GOVERSION, GOMOD, GOWORK, GOMODCACHE string }
 	if err := json.Unmarshal([]byte(out), &e); err != nil {
 		return err
 	}
-	g.root, g.version, g.mod = e.GOROOT, e.GOVERSION, e.GOMOD
+	g.root, g.version, g.mod, g.cache = e.GOROOT, e.GOVERSION, e.GOMOD, e.GOMODCACHE
 	if e.GOWORK != "off" {
 		g.work = e.GOWORK
 	}
@@ -163,23 +195,4 @@ func standard(g *gocmd) (map[string]string, error) {
 		replaced[filepath.Join(src, filepath.FromSlash(name))] = filepath.Join(dir, filepath.FromSlash(name))
 	}
 	return replaced, nil
-}
-
-// explain says what a program or one of its libraries lacks.
-func explain(target string, err error) error {
-	text := err.Error()
-	var lacking []string
-	for _, line := range strings.Split(text, "\n") {
-		if name, ok := strings.CutPrefix(line, "# "); ok {
-			lacking = append(lacking, strings.Fields(name)[0])
-		}
-		if _, rest, ok := strings.Cut(line, "build constraints exclude all Go files in "); ok {
-			lacking = append(lacking, rest)
-		}
-	}
-	if len(lacking) == 0 {
-		return fmt.Errorf("%s does not compile:\n%s", target, text)
-	}
-	return fmt.Errorf("%s does not compile for the simulator, which is GOOS=wasip1 GOARCH=wasm without cgo: %s has no files for that, or an error.\n%s\n"+
-		"Use a version or a build tag (-tags) with a fallback in pure Go, or replace the package in go.mod", target, strings.Join(lacking, ", "), text)
 }

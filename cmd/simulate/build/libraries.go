@@ -10,39 +10,28 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-
-	"simulacrum/sim/guest/overlay"
 )
 
-// libraries adds to the arguments of go build what has it take copies of the libraries that need files of their own.
-func (g *gocmd) libraries(args []string, scratch, target, tags string) ([]string, error) {
-	known, err := overlay.Libraries()
+// copyOf is the folder of a copy of a module that lies in the module cache.
+func copyOf(m *module) (string, error) {
+	files := map[string][]byte{}
+	if _, err := os.Stat(filepath.Join(m.Dir, "go.mod")); os.IsNotExist(err) { // older than modules
+		files["go.mod"] = []byte("module " + m.Path + "\n")
+	}
+	dir, err := stored(strings.ReplaceAll(m.Path, "/", "-")+"@"+m.Version, m.Dir, files)
 	if err != nil {
-		return nil, err
+		return "", fmt.Errorf("a copy of %s: %w", m.Path, err)
 	}
-	out, err := g.run("list", "-e", "-deps", "-tags="+tags, "-f", "{{with .Module}}{{.Path}}\t{{.Version}}\t{{.Dir}}{{end}}", target)
-	if err != nil {
-		return nil, explain(target, err)
-	}
-	copies := map[string]string{}
-	for _, line := range slices.Compact(slices.Sorted(strings.Lines(out))) {
-		f := strings.Split(strings.TrimSpace(line), "\t")
-		i := slices.IndexFunc(known, func(l overlay.Library) bool { return l.Module == f[0] })
-		if i < 0 || len(f) < 3 || f[2] == "" {
-			continue
-		}
-		files := known[i].Files
-		if _, err := os.Stat(filepath.Join(f[2], "go.mod")); os.IsNotExist(err) { // older than modules
-			files["go.mod"] = []byte("module " + f[0] + "\n")
-		}
-		if copies[f[0]], err = stored(strings.ReplaceAll(f[0], "/", "-")+"@"+f[1], f[2], files); err != nil {
-			return nil, fmt.Errorf("a copy of %s: %w", f[0], err)
-		}
-	}
+	return dir, nil
+}
+
+// ownFiles copies the user's go.mod, or go.work, into the scratch folder, and returns the arguments with which the go command takes the copy.
+func (g *gocmd) ownFiles(scratch string) ([]string, error) {
 	if g.work != "" {
 		file := filepath.Join(scratch, "go.work")
+		err := g.workspace(file)
 		g.env = append(g.env, "GOWORK="+file)
-		return args, g.workspace(file, copies)
+		return nil, err
 	}
 	mod := filepath.Join(scratch, "go.mod")
 	if err := copyFile(g.mod, mod); err != nil {
@@ -51,33 +40,28 @@ func (g *gocmd) libraries(args []string, scratch, target, tags string) ([]string
 	if err := copyFile(strings.TrimSuffix(g.mod, ".mod")+".sum", filepath.Join(scratch, "go.sum")); err != nil && !os.IsNotExist(err) {
 		return nil, err
 	}
-	if err := g.replace("mod", mod, copies); err != nil {
-		return nil, err
-	}
-	return append(args, "-mod=mod", "-modfile="+mod), nil
+	return []string{"-mod=mod", "-modfile=" + mod}, nil
 }
 
-// replace has a go.mod or go.work take the copies.
-func (g *gocmd) replace(kind, file string, copies map[string]string) error {
-	for _, module := range slices.Sorted(maps.Keys(copies)) {
-		if _, err := g.run(kind, "edit", "-dropreplace="+module, "-replace="+module+"="+copies[module], file); err != nil {
-			return err
-		}
+// replace has the scratch folder's go.mod or go.work take a module from a folder.
+func (g *gocmd) replace(scratch string, m *module, dir string) error {
+	kind := "mod"
+	if g.work != "" {
+		kind = "work"
 	}
-	return nil
+	_, err := g.run(kind, "edit", "-dropreplace="+m.Path, "-replace="+m.Path+"="+dir, filepath.Join(scratch, "go."+kind))
+	return err
 }
 
 // workspace writes the user's workspace once more, at another place.
-func (g *gocmd) workspace(file string, copies map[string]string) error {
+func (g *gocmd) workspace(file string) error {
 	text, err := g.run("work", "edit", "-json", g.work)
 	if err != nil {
 		return err
 	}
 	var w struct {
 		Use     []struct{ DiskPath string }
-		Replace []struct {
-			Old, New struct{ Path, Version string }
-		}
+		Replace []replacement
 	}
 	if err := json.Unmarshal([]byte(text), &w); err != nil {
 		return err
@@ -97,11 +81,7 @@ func (g *gocmd) workspace(file string, copies map[string]string) error {
 	}
 	for _, r := range w.Replace {
 		if r.New.Version == "" && !filepath.IsAbs(r.New.Path) {
-			old := r.Old.Path
-			if r.Old.Version != "" {
-				old += "@" + r.Old.Version
-			}
-			edits = append(edits, "-replace="+old+"="+filepath.Join(home, r.New.Path))
+			edits = append(edits, "-replace="+r.Old.String()+"="+filepath.Join(home, r.New.Path))
 		}
 	}
 	if len(edits) > 0 {
@@ -109,7 +89,7 @@ func (g *gocmd) workspace(file string, copies map[string]string) error {
 			return err
 		}
 	}
-	return g.replace("work", file, copies)
+	return nil
 }
 
 func copyFile(from, to string) error {

@@ -40,7 +40,7 @@ func Main(c *output.Console, args []string) int {
 	if err != nil {
 		return c.End(0, &run.UsageError{What: err.Error(), Remedy: "simulate build -help tells what it takes"})
 	}
-	p := Program{Package: f.Arg(0), Output: *out, Tags: *tags}
+	p := Program{Package: f.Arg(0), Output: *out, Tags: *tags, Log: c.Out}
 	if p.Output == "" {
 		p.Output = p.name() + ".wasm"
 	}
