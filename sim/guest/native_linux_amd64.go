@@ -59,6 +59,7 @@ func (e *nativeEngine) run(g *guest) (code int, err error) {
 		return 0, err
 	}
 	defer instance.Close()
+	defer g.endMaps()
 	if e.start.show(instance.Memory()) != nil {
 		e.start.fill(instance.Memory())
 	}

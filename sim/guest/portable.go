@@ -64,6 +64,7 @@ func (e *portableEngine) run(g *guest) (code int, err error) {
 		return 0, err
 	}
 	defer module.Close(ctx)
+	defer g.endMaps()
 	_, err = module.ExportedFunction("_start").Call(ctx)
 	var exit *sys.ExitError
 	switch {
