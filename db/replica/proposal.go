@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"sort"
@@ -111,12 +112,26 @@ func (r *Replica) propose(c *Command, p *proposal) *proposal {
 	p.id, p.kind, p.sequence, p.index = c.ID, c.Kind, c.LeaseSequence, c.MaxLeaseIndex
 	p.data = c.Encode(make([]byte, 0, commandHeader+len(c.Batch)+64))
 	r.proposals.pending = append(r.proposals.pending, p)
+	r.handOverInTurn(p)
+	return p
+}
+
+// handOverInTurn is handOver, unless earlier proposals wait for room: then p waits behind them. If it passed
+// them it would apply first, and each of them would be rejected for its lease index.
+func (r *Replica) handOverInTurn(p *proposal) {
 	if r.proposals.dropped && p.kind != KindLease {
 		p.proposed = r.ticks
-		return p
+		return
 	}
 	r.handOver(p)
-	return p
+}
+
+// byLeaseIndex lists the pending proposals in the order in which they can all apply. Requests for a lease have no
+// index, and come first.
+func (p *proposals) byLeaseIndex() []*proposal {
+	all := slices.Clone(p.pending)
+	slices.SortStableFunc(all, func(a, b *proposal) int { return cmp.Compare(a.index, b.index) })
+	return all
 }
 
 // handOver gives p to the library, which takes it only from a leader, and may drop
@@ -155,7 +170,7 @@ func (r *Replica) proposeDropped() {
 		return // whoever becomes the leader proposes all
 	}
 	term := r.rn.BasicStatus().Term
-	for _, p := range r.proposals.pending {
+	for _, p := range r.proposals.byLeaseIndex() {
 		if p.taken != term {
 			r.cfg.Env.Probe(probeReproposed)
 			r.handOver(p)
@@ -169,9 +184,9 @@ func (r *Replica) proposeDropped() {
 // proposeAgain hands over all that is pending, when r has become the leader.
 func (r *Replica) proposeAgain() {
 	r.proposals.dropped = false
-	for _, p := range r.proposals.pending {
+	for _, p := range r.proposals.byLeaseIndex() {
 		r.cfg.Env.Probe(probeReproposed)
-		r.handOver(p)
+		r.handOverInTurn(p)
 	}
 }
 
@@ -185,11 +200,15 @@ func (r *Replica) tickProposals() {
 		return
 	}
 	r.giveUpLost()
+	if r.proposals.dropped {
+		r.proposeDropped()
+		return
+	}
 	term := r.rn.BasicStatus().Term
 	for _, p := range r.proposals.pending {
 		if p.taken != term && r.ticks-p.proposed >= r.cfg.Tunables.ReproposeTicks {
 			r.cfg.Env.Probe(probeReproposed)
-			r.handOver(p)
+			r.handOverInTurn(p)
 		}
 	}
 }
@@ -266,7 +285,7 @@ func (r *Replica) decided(c *Command, why Rejection) {
 			r.cfg.Env.Probe(probeNewLeaseIndex)
 			p.index = r.nextIndex()
 			p.data, p.taken = withLeaseIndex(p.data, p.index), 0
-			r.handOver(p)
+			r.handOverInTurn(p)
 			return
 		}
 		// Those that went past it have closed where it writes: it is evaluated again.
