@@ -1,6 +1,7 @@
 package concurrency
 
 import (
+	"slices"
 	"time"
 
 	"simulacrum/db/keys"
@@ -30,6 +31,9 @@ func (s *Sequencer) awaitLocks(t env.Task, tk *Ticket) *kv.Error {
 	if ups := tk.lock.resolve; len(ups) > 0 {
 		s.cfg.Env.Probe(probeFinishedPassed)
 		tk.passed += len(ups)
+		if !s.spanIsFaster(len(ups)) {
+			return s.resolve(t, slices.Clone(ups))
+		}
 		return s.resolve(t, widened(ups, tk.req.Locks, tk.passed))
 	}
 	w := lockWait{s: s, t: t, tk: tk}
@@ -44,6 +48,13 @@ func (s *Sequencer) awaitLocks(t env.Task, tk *Ticket) *kv.Error {
 		}
 	}
 	return nil
+}
+
+// spanIsFaster reports that one batch resolves more locks of a span than the request has just met. The store resolves known locks side by
+// side, and those of a span one batch after the other, each with its own round of consensus.
+func (s *Sequencer) spanIsFaster(met int) bool {
+	store, ok := s.cfg.Transactions.(interface{ LocksPerSpan() int })
+	return !ok || store.LocksPerSpan() > met
 }
 
 // From so many locks of transactions that are over on a request expects more of them: a scan that met manyPassed at once, and a batch of single keys

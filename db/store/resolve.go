@@ -9,9 +9,12 @@ import (
 // ResolveLocks implements concurrency.Transactions. It does not try again beyond what the
 // Sender does by itself: who asks looks first whether the locks still stand.
 func (x *Txns) ResolveLocks(t env.Task, ups []kv.LockUpdate) *kv.Error {
-	_, err := x.resolve(t, ups)
+	_, err := x.resolveAll(t, ups)
 	return err
 }
+
+// LocksPerSpan is how many locks of a span one batch resolves. The next batch begins where that one stopped, so they cannot overlap in time.
+func (x *Txns) LocksPerSpan() int { return x.set.resolveSpan }
 
 // resolve has the updates done in their order, several points in one batch, or several spans, whose number of locks is not known: each
 // batch does a limited number. left are those that are not known to be done.

@@ -105,3 +105,36 @@ func TestLocksInManyRanges(t *testing.T) {
 		return nil
 	})
 }
+
+// A reader that meets many locks of a committed transaction resolves them side by side, also where a batch may hold only one of them.
+func TestLocksResolvedSideBySide(t *testing.T) {
+	const rows = 300
+	w := sqltest.Regions(t, 1, map[string]int64{"txn.resolve.batch": 1, "txn.resolve.span": 1, "txn.pipelining": 0, "txn.cleanup.delay": int64(2 * time.Second), "txn.lock_span_bytes": 1})
+	w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
+		table := keys.TablePrefix(1000)
+		const round = 65 * time.Millisecond // of consensus between two regions
+		// The commit itself resolves the locks in the range of the first key.
+		if _, err := db.Batch(task, kv.Header{}, &kv.AdminSplitRequest{Key: table, SplitKey: table}); err != nil {
+			return err
+		}
+		puts := []kv.Request{&kv.PutRequest{Key: keys.TablePrefix(999), Value: []byte("v")}}
+		for i := range rows {
+			puts = append(puts, &kv.PutRequest{Key: fmt.Appendf(table.Clone(), "%04d", i), Value: []byte("v")})
+		}
+		err := db.Txn(task, func(tx *kv.TxnHandle) error {
+			_, err := tx.Batch(task, kv.Header{}, puts...)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		began := e.Mono()
+		if _, err := db.Scan(task, table, table.PrefixEnd(), 0); err != nil {
+			return err
+		}
+		if took := e.Mono() - began; took > rows/5*round {
+			t.Errorf("a scan waits %v for %d locks", took, rows)
+		}
+		return nil
+	})
+}
