@@ -115,11 +115,17 @@ func (s *Session) Env() env.Env { return s.env }
 // DB is the handle that Do uses. Its transactions are conversations with the gateway.
 func (s *Session) DB() *kv.DB { return s.db }
 
-// SQL opens a SQL connection to the gateway that the session uses now. The client's time-out bounds the attempt.
+// SQL opens a SQL connection to the gateway that the session uses now. The client's time-out bounds the attempt. If it fails, since the
+// gateway is down or has all the connections that it allows, the session goes on to the next gateway.
 func (s *Session) SQL(t env.Task, o conn.Options) (*client.Conn, error) {
 	before := t.SetDeadline(s.env.Mono() + s.client.cluster.cfg.ClientTimeout)
 	defer t.SetDeadline(before)
-	return client.Open(t, s.rpc, s.remote.Gateway(), o)
+	gateway := s.remote.Gateway()
+	c, err := client.Open(t, s.rpc, gateway, o)
+	if err != nil {
+		s.remote.Gateways().Leave(gateway)
+	}
+	return c, err
 }
 
 // Postgres opens a stream to a gateway that speaks PostgreSQL's protocol, with the first bytes that the client sends.

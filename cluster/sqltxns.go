@@ -62,7 +62,6 @@ func (s *SQLSession) connect(t env.Task) error {
 	}
 	c, err := s.SQL(t, conn.Options{})
 	if err != nil {
-		s.remote.Gateways().Leave(s.remote.Gateway()) // it is down, perhaps
 		return sqlError(err)
 	}
 	s.conn = c
