@@ -48,6 +48,8 @@ func Models() []Model {
 		{"comments", "who finds a write finds all that had ended before it began", history.Sets, []history.F{r, w, add}, judgeComments},
 		{"sequential", "who finds a later part of a key finds the earlier ones", history.Sequences, []history.F{r, w, scan}, judgeSequential},
 		{"monotonic", "values rise with their timestamps in the last read, none lost or twice", history.Rising, []history.F{r, w, add}, judgeMonotonic},
+		{"watch", "watchers get the changes in order of revisions, without gaps (own histories)", history.Registers, []history.F{r, w, del}, judgeWatches},
+		{"lease", "leases last for their time, and their keys vanish with them (own histories)", history.Registers, []history.F{r, w, add, del}, judgeLeases},
 	}
 }
 

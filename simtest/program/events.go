@@ -18,7 +18,8 @@ import (
 //	{"end": 7, "outcome": "ok"}
 //
 // The number is the program's own, for one operation at a time. Actions are those of history.jsonl: r, w, cas (with "expect"), inc, add,
-// del, append, deq; several are one transaction. "results" has the value that each of them found, null for an absent key.
+// del, append, deq; several are one transaction. "results" has the value that each of them found, null for an absent key. "kind"
+// may name the sort of operation in history.jsonl.
 type events struct {
 	client *simtest.Client
 	line   []byte
@@ -52,7 +53,7 @@ func (e *events) write(text []byte) {
 // event is a line, of either kind.
 type event struct {
 	Begin, End *int64
-	Node       string
+	Node, Kind string
 	Actions    []struct {
 		F, Key      string
 		Arg, Expect json.RawMessage
@@ -100,6 +101,7 @@ func (e *events) begin(v *event) error {
 		all = append(all, do)
 	}
 	e.open[*v.Begin] = e.client.Begin(v.Node, all...)
+	e.open[*v.Begin].Kind = v.Kind
 	return nil
 }
 
@@ -136,7 +138,7 @@ func (e *events) end(v *event) error {
 	return nil
 }
 
-// value is a number, a list of numbers, or null: an absent key. Nothing is no value.
+// value is a number, a list of numbers, rows, or null: an absent key. Nothing is no value.
 func value(text json.RawMessage) (history.Value, error) {
 	var n int64
 	var list []int64
@@ -149,6 +151,27 @@ func value(text json.RawMessage) (history.Value, error) {
 		return history.Int(n), nil
 	case json.Unmarshal(text, &list) == nil:
 		return history.List(list...), nil
+	case text[0] == '{':
+		return rows(text)
 	}
-	return history.Value{}, fmt.Errorf("the value %.50s is neither an integer, nor a list of integers, nor null", text)
+	return history.Value{}, fmt.Errorf("the value %.50s is neither an integer, nor a list of integers, nor rows, nor null", text)
+}
+
+// rows reads {"rows": [["key", value], ...]}.
+func rows(text json.RawMessage) (history.Value, error) {
+	var fields map[string][][]json.RawMessage
+	err := json.Unmarshal(text, &fields)
+	pairs, found := fields["rows"]
+	all := make([]history.Row, len(pairs))
+	for i, pair := range pairs {
+		if found = found && len(pair) == 2 && pair[0][0] == '"' && pair[1][0] != '{'; found && err == nil {
+			if err = json.Unmarshal(pair[0], &all[i].Key); err == nil {
+				all[i].Value, err = value(pair[1])
+			}
+		}
+	}
+	if err != nil || !found || len(fields) != 1 {
+		return history.Value{}, fmt.Errorf(`the value %.50s is not of the form {"rows": [["key", 1], ["other", [2, 3]]]}`, text)
+	}
+	return history.Rows(all...), nil
 }

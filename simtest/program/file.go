@@ -11,9 +11,6 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/checker"
-	"simulacrum/checker/history"
-	"simulacrum/checker/recorded"
 	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim/disk"
@@ -56,30 +53,6 @@ type Faults struct {
 	Plan     []string `toml:"plan,omitempty"`
 }
 
-// Checks say what the history must satisfy.
-type Checks struct {
-	// Model is one of those of "simulate check", such as set-full; "": each key is a linearizable register.
-	Model string `toml:"model,omitempty"`
-}
-
-// judge is the check of a model; nil: the default one of package simtest.
-func (c Checks) judge() (func(*history.History) []checker.Verdict, error) {
-	if c.Model == "" {
-		return nil, nil
-	}
-	m, err := recorded.Find(c.Model)
-	if err != nil {
-		return nil, err
-	}
-	return func(h *history.History) []checker.Verdict {
-		vs, err := m.Judge(h, recorded.Options{})
-		if err != nil {
-			vs = append(vs, checker.Verdict{Check: m.Name, Valid: checker.Unknown, Summary: err.Error()})
-		}
-		return vs
-	}, nil
-}
-
 // Program is what a machine runs.
 type Program struct {
 	// Module is a file that simulate build made. Package, instead, is what to build before the first run: ./cmd/server, or
@@ -101,6 +74,8 @@ type Program struct {
 	Ready string `toml:"ready,omitempty"`
 	// Patience is for how long, in real time, it may compute without any call; then the run is ended. "": 3m.
 	Patience string `toml:"patience,omitempty"`
+	// Engine is "wazero" to have that run the program even where a faster engine can: see guest.CompilePortable. A run is the same in both.
+	Engine string `toml:"engine,omitempty"`
 }
 
 // Limits of what a file may ask for.
@@ -236,6 +211,8 @@ func (p *Program) check() error {
 		return fmt.Errorf("%d arguments and variables: say at most %d", len(p.Args)+len(p.Env), maxArgs)
 	case len(p.Files) > maxFiles:
 		return fmt.Errorf("%d files: say at most %d", len(p.Files), maxFiles)
+	case p.Engine != "" && p.Engine != portableEngine:
+		return fmt.Errorf("engine %q: say %s, or leave it out", p.Engine, portableEngine)
 	case slices.Contains(p.Ports, 0):
 		return fmt.Errorf("port 0: say the one at which the program listens")
 	}

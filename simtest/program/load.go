@@ -21,11 +21,14 @@ var loaded = struct {
 	programs map[string]*guest.Program
 }{programs: map[string]*guest.Program{}}
 
+// portableEngine is the one name that Program.Engine takes.
+const portableEngine = "wazero"
+
 // load builds a program if need be, and translates it to machine code.
 func load(spec *Program) (*guest.Program, error) {
 	loaded.Lock()
 	defer loaded.Unlock()
-	file, asked := spec.Module, spec.Package+"\n"+spec.Tags
+	file, asked := spec.Module, spec.Package+"\n"+spec.Tags+"\n"+spec.Engine
 	if file == "" {
 		if p := loaded.programs[asked]; p != nil {
 			return p, nil
@@ -40,10 +43,14 @@ func load(spec *Program) (*guest.Program, error) {
 		return nil, fmt.Errorf("%w; simulate build makes it", err)
 	}
 	sum := sha256.Sum256(module)
-	key := string(sum[:])
+	key := string(sum[:]) + spec.Engine
 	p := loaded.programs[key]
 	if p == nil {
-		if p, err = guest.Compile(module, filepath.Join(cache(), "code")); err != nil {
+		compile := guest.Compile
+		if spec.Engine == portableEngine {
+			compile = guest.CompilePortable
+		}
+		if p, err = compile(module, filepath.Join(cache(), "code")); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		loaded.programs[key] = p

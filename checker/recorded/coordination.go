@@ -1,0 +1,26 @@
+package recorded
+
+import (
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/checker/lease"
+	"simulacrum/checker/watch"
+)
+
+func judgeWatches(h *history.History, _ Options) []checker.Verdict {
+	vs, err := watch.Check(h, watch.Options{Grace: watch.DefaultGrace})
+	return undecided("watch", vs, err)
+}
+
+func judgeLeases(h *history.History, _ Options) []checker.Verdict {
+	vs, err := lease.Check(h, lease.Options{Drift: lease.DefaultDrift, Grace: lease.DefaultGrace})
+	return undecided("lease", vs, err)
+}
+
+// undecided adds the error of a model that could not read a history to its verdicts.
+func undecided(model string, vs []checker.Verdict, err error) []checker.Verdict {
+	if err != nil {
+		return append(vs, checker.Verdict{Check: model, Valid: checker.Unknown, Summary: err.Error()})
+	}
+	return vs
+}
