@@ -88,16 +88,21 @@ func (f *function) add(i instruction, takes, leaves int) {
 		refuse("instruction %#x lacks an operand", i.op)
 	}
 	if f.height += int32(leaves); f.height > f.maxHeight {
-		if f.maxHeight = f.height; f.height > maxHeight {
-			refuse("a function has more than %d operands at a time", maxHeight)
-		}
+		f.reach(f.height)
 	}
 	f.code = append(f.code, i)
 }
 
+// reach notes a height of the operand stack, for which the frame needs room.
+func (f *function) reach(height int32) {
+	if f.maxHeight = max(f.maxHeight, height); height > maxHeight {
+		refuse("a function has more than %d operands at a time", maxHeight)
+	}
+}
+
 func (f *function) newLabel(height int32) int32 {
 	f.labels = append(f.labels, label{height: height})
-	f.maxHeight = max(f.maxHeight, min(height, maxHeight+1))
+	f.reach(height)
 	return int32(len(f.labels) - 1)
 }
 
