@@ -4,6 +4,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -202,5 +203,30 @@ func TestEndlessLoop(t *testing.T) {
 	out, err := elsewhere(t, "TestEndlessLoop", "SIMULACRUM_SPIN=1")
 	if err == nil || !strings.Contains(out, " has computed for 1s without a wait") {
 		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// A run is the same in both engines, and Linux on amd64 has the fast one.
+func TestEngines(t *testing.T) {
+	var traces []string
+	for _, engine := range []string{"", portableEngine} {
+		f := &File{Name: "store", Duration: "10s", Program: tool("store", "-sync"), Client: Requests{Read: "GET /{key}", Write: "PUT /{key} {value}"},
+			Topology: Topology{Region: []Region{{Name: "here", Nodes: 1, Clients: 3}}}}
+		f.Program.Engine = engine
+		s, err := f.System()
+		if err != nil {
+			t.Fatal(err)
+		}
+		traces = append(traces, once(t, s, 3).Trace)
+		if _, err := newProcess(&f.Program, ""); err != nil {
+			t.Fatal(err)
+		}
+		p, err := load(&f.Program)
+		if want := engine == "" && runtime.GOOS == "linux" && runtime.GOARCH == "amd64"; err != nil || p.Native() != want {
+			t.Errorf("engine %q: %v, or native is not %v; a new version of Go may write what sim/guest/native refuses", engine, err, want)
+		}
+	}
+	if traces[0] != traces[1] {
+		t.Errorf("the traces are %v", traces)
 	}
 }

@@ -33,6 +33,23 @@ func TestBulk(t *testing.T) {
 	}
 }
 
+// A value that waits on the stack is that of its variable when it was read.
+func TestWaitingOperand(t *testing.T) {
+	agree(t, "a local that changes", assemble(body{typeStart, []byte{typeI64}, join(i64(5), with(opLocalSet, 0),
+		with(opLocalGet, 0), with(opLocalGet, 0), i64(1), code{opI64Clz + intAdd}, with(opLocalSet, 0), out())}))
+}
+
+// The copy of the stack pointer stays apart from it, if the function lets the two differ in any way.
+func TestStaleStackCopy(t *testing.T) {
+	refresh := join(with(opGlobalGet, 0), with(opLocalSet, 1))
+	moves := body{typeStart, nil, join(i32(40), with(opGlobalSet, 0))}
+	for n, change := range []code{with(opCall, 1), moves.code, join(i32(3), with(opLocalSet, 1)), join(i32(3), with(opLocalTee, 1), code{opDrop})} {
+		agree(t, fmt.Sprint("change ", n), assemble(moves, body{typeStart, []byte{typeI32, typeI32},
+			join(refresh, change, with(opLocalGet, 1), with(opGlobalGet, 0), code{opI32Clz + intSub}, widen(typeI32), with(opGlobalSet, 1))},
+			body{typeStart, nil, join(with(opCall, 2), with(opGlobalGet, 1), out())}))
+	}
+}
+
 func TestTraps(t *testing.T) {
 	through := func(index int) code { return join(i32(0), i32(index), with(opCallIndirect, 0, 0), code{opDrop}) }
 	for _, c := range []struct {

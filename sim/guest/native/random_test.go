@@ -37,7 +37,7 @@ func (g *generator) address(depth int) code {
 	case 0:
 		return i32(g.IntN(300))
 	case 1: // the upper half is not zero
-		return join(g.value(typeI64, depth), i64(-1<<32|0xff), code{opI64Clz + intAnd, opI32WrapI64})
+		return join(g.value(typeI64, depth), i64(-1<<32|0xff), code{opI64Clz + intAnd}, with(opLocalTee, g.local(typeI64)), code{opI32WrapI64})
 	}
 	return join(g.value(typeI32, depth), i32(pick(g, 0xff, 0x3fff)), code{opI32Clz + intAnd})
 }
