@@ -155,7 +155,7 @@ func (l *lease) staysGone(t *tally) {
 
 func (l *lease) lasts(t *tally, drift int64) {
 	end := l.gone
-	if l.unknown != nil {
+	if l.unknown != nil && !l.wronglyRefused() {
 		end = firstToEnd(end, l.unknown)
 	}
 	if end == nil || l.revoke != nil && l.revoke.Call <= end.Return {
@@ -172,8 +172,13 @@ func (l *lease) lasts(t *tally, drift int64) {
 	}
 }
 
+// wronglyRefused reports whether the lease had a key after a renewal was told that there is no such lease.
+func (l *lease) wronglyRefused() bool {
+	return l.unknown != nil && l.alive != nil && l.alive.Call > l.unknown.Return
+}
+
 func (l *lease) renews(t *tally) {
-	if l.unknown != nil && l.alive != nil && l.alive.Call > l.unknown.Return {
+	if l.wronglyRefused() {
 		t.object(fmt.Sprintf("A renewal was told that there is no lease %d, which had a key afterwards.", l.id), l.unknown, l.alive)
 	}
 	for _, op := range l.renewals {

@@ -99,6 +99,7 @@ func TestCases(t *testing.T) {
 		{held + "100 110 ok del; 120 130 ok w 1100", "lease-renewal: Lease 1 was renewed after it had ended"},
 		{held + "100 125 ok del; 120 130 ok w 1100", ""},
 		{held + "2000 2010 ok w none; 2020 2030 ok r 7 8", "lease-renewal: A renewal was told that there is no lease 1"},
+		{held + "100 110 ok w none; 120 130 ok r 7 8; 140 150 ok r", "lease-ttl: Lease 1 ended at most 150ms"}, // not by the wrong answer
 		{held + "2000 2010 ok w none; 2020 2030 ok w 1100", "lease-renewal: Lease 1 was renewed after a renewal was told"},
 
 		{held + "6110 6120 ok r 7 8", ""},

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"runtime/debug"
 	"testing"
 	"time"
@@ -91,6 +92,7 @@ func BenchmarkRestart(b *testing.B) {
 		r := restart(b, *s, 1000, 500*time.Millisecond)
 		b.ReportMetric(r.each.Seconds(), "cpu-s/start")
 		b.ReportMetric(float64(r.resident>>10)/1024, "resident-MiB-grown")
+		b.ReportMetric(float64(r.heap>>10)/1024, "of-it-heap-MiB")
 		b.ReportMetric(float64(r.reserved>>10)/1024, "reserved-MiB-grown")
 	}
 }
@@ -99,6 +101,7 @@ func BenchmarkRestart(b *testing.B) {
 type restarts struct {
 	each               time.Duration // of processor time
 	resident, reserved int           // bytes by which the process grew
+	heap               int           // the simulator's own part of that: disks, output and the history
 }
 
 // restart has n1 crash so many times.
@@ -116,7 +119,9 @@ func restart(t testing.TB, s simtest.System, times int, every time.Duration) (r 
 		}
 		if starts == times/10 || starts == times {
 			resident, reserved := memory(t)
-			r = restarts{cputime.Used() - r.each, resident - r.resident, reserved - r.reserved}
+			var own runtime.MemStats
+			runtime.ReadMemStats(&own)
+			r = restarts{cputime.Used() - r.each, resident - r.resident, reserved - r.reserved, int(own.HeapInuse) - r.heap}
 		}
 		starts++
 		return node(task, e)
