@@ -210,7 +210,7 @@ func (r *Resolved) drawOffsets(knobs []*env.Knob) {
 // reads them all asks hundreds of ranges, one after the other, and no client waits so
 // long: scenarios that are about small ranges set it, with clients to match.
 func notDrawn(knob string) bool {
-	return knob == "range.max.bytes" || knob == "range.min.bytes" || knob == "sql.online"
+	return knob == "range.max.bytes" || knob == "range.min.bytes"
 }
 
 // drawRound draws a time in which a queue looks once at all ranges. By default that takes longer

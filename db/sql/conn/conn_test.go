@@ -70,7 +70,7 @@ func fail(out *strings.Builder, err error) {
 
 // TestDialogues runs the files of testdata: each states its claim, and then what clients do. sql runs a text on a connection
 // (c=2 is another one), and prints what the client is told; close ends it; sleep lets time pass.
-func TestDialogues(t *testing.T) { dialogues(t, nil) }
+func TestDialogues(t *testing.T) { dialogues(t, map[string]int64{"sql.online": 0}) }
 
 // leases has nodes have leases on descriptors, and schema changes go step by step.
 var leases = map[string]int64{"sql.online": 1}

@@ -82,6 +82,7 @@ func (s *Server) work(id int64) {
 			}
 		})
 		c := newConn(s, 0, Options{})
+		c.fills = true // the first attempt most likely finds that it has to wait for leases, and needs no turn for that
 		for s.step(t, c, id) {
 		}
 		beats.Cancel(env.ErrCanceled)
@@ -101,6 +102,7 @@ func (s *Server) step(t env.Task, c *Conn, id int64) (more bool) {
 	err := c.inJob(t, func(e *schema.Editor) (err error) {
 		made = e
 		j, err = e.Continue(id, s.cfg.Name)
+		c.fills = !e.Publishes() // for the next attempt, if this one fails
 		return err
 	})
 	if err == nil {

@@ -6,10 +6,10 @@ import (
 	"simulacrum/sim/env"
 )
 
-var knobLease = &env.Knob{Name: "sql.lease", Default: int64(5 * time.Minute), Min: int64(5 * time.Second), Max: int64(10 * time.Minute),
+var knobLease = &env.Knob{Name: "sql.lease", Default: int64(30 * time.Second), Min: int64(5 * time.Second), Max: int64(10 * time.Minute),
 	Time: true, Doc: "how long a node may use the descriptors of tables without a look at them, give or take a twentieth"}
 
-var knobOnline = &env.Knob{Name: "sql.online", Default: 0, Min: 0, Max: 1,
+var knobOnline = &env.Knob{Name: "sql.online", Default: 1, Min: 0, Max: 1,
 	Doc: "1: nodes have leases on descriptors, and changes of the schema go step by step; 0: each transaction reads the version of the schema, and a change is one transaction"}
 
 // Online reports whether nodes are to have leases on descriptors.

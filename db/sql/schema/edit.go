@@ -65,16 +65,16 @@ func (c *Catalog) Edit(t env.Task, run Runner) *Editor {
 // Finish writes what the statement has changed, and what was kept before it.
 func (e *Editor) Finish() error {
 	e.resume()
-	if err := e.await(); err != nil {
+	if err := e.safe(); err != nil { // first: a step that has to wait for leases must not hold up other changes
 		return err
 	}
-	if err := e.safe(); err != nil {
+	if err := e.await(); err != nil {
 		return err
 	}
 	if err := e.writeJobs(); err != nil {
 		return err
 	}
-	if !e.publishes() {
+	if !e.Publishes() {
 		return e.flush(&e.values)
 	}
 	version := e.snap.version + 1
@@ -117,8 +117,8 @@ func (e *Editor) raise(version int64) error {
 // Published is the version of the catalog that Finish has made; 0: none.
 func (e *Editor) Published() int64 { return e.published }
 
-// publishes reports that there will be another version of the catalog.
-func (e *Editor) publishes() bool {
+// Publishes reports that there will be another version of the catalog.
+func (e *Editor) Publishes() bool {
 	return len(e.log.Objects)+len(e.log.Roles)+len(e.log.Stats)+len(e.log.Settings)+len(e.writes) > 0
 }
 

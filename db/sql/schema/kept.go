@@ -69,7 +69,7 @@ func (e *Editor) HasTurn() { e.turn = true }
 
 // await waits until no other transaction is about to change the schema: those that keep their changes have nothing else that others would meet.
 func (e *Editor) await() error {
-	if e.turn || !e.cache.Online() || !e.publishes() {
+	if e.turn || !e.cache.Online() || !e.Publishes() {
 		return nil
 	}
 	e.turn = true
