@@ -94,23 +94,32 @@ func (b *Builder) notNull(cols []scalar.Col) []scalar.Expr {
 	return out
 }
 
-// tableFor scans a table and returns some of its columns.
+// tableFor scans a table and returns some of its columns, which may be virtual: a unique index may be on an expression.
 func (b *Builder) tableFor(t *catalog.Table, ids []catalog.ColumnID) (memo.Rel, []scalar.Col) {
 	s := &memo.Scan{Table: t, Name: t.Name}
-	for i := range t.Columns {
-		if c := &t.Columns[i]; c.State == catalog.Public && !c.Virtual {
-			s.Fetch = append(s.Fetch, plan.Fetch{Col: b.m.NewTableCol(t, c), Column: c.ID})
-		}
-	}
+	q := &query{}
 	out := make([]scalar.Col, len(ids))
-	for i, id := range ids {
-		for _, f := range s.Fetch {
-			if f.Column == id {
-				out[i] = f.Col
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		if !slices.Contains(ids, c.ID) && (c.Virtual || c.State != catalog.Public) {
+			continue
+		}
+		col := b.m.NewTableCol(t, c)
+		q.cols = append(q.cols, column{id: col, name: c.Name, table: t.Name, hidden: c.Hidden})
+		if !c.Virtual {
+			s.Fetch = append(s.Fetch, plan.Fetch{Col: col, Column: c.ID})
+		}
+		for j, id := range ids {
+			if id == c.ID {
+				out[j] = col
 			}
 		}
 	}
-	return b.f.Add(s), out
+	if len(s.Fetch) == len(q.cols) {
+		return b.f.Add(s), out
+	}
+	s.Computed = b.indexedExpressions(t, q.cols)
+	return b.virtualColumns(b.f.Add(s), t, q), out
 }
 
 func (b *Builder) equal(l, r []scalar.Col) []scalar.Expr {

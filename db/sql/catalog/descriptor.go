@@ -154,6 +154,8 @@ type Index struct {
 	Backfilled bool   // all rows that were there when it came have entries
 	Comment    string
 	Job        int64 // the schema change that adds or drops the index; 0: none
+	// Copy says that the job puts the index in the place of one with the same Named columns, which keeps them unique until then.
+	Copy bool `json:",omitempty"`
 
 	stored any // see Stored
 }

@@ -67,9 +67,8 @@ type lookupJoin struct {
 	m    *matcher
 	in   Operator
 	keys []*scalar.Program
-	look *fetch.Lookup
+	look finder
 	none *types.Batch
-	each *each // nil: there is one key for each row
 
 	b   *types.Batch
 	key []*types.Vec
@@ -97,12 +96,13 @@ func newLookupJoin(c *Context, n *plan.LookupJoin) (Operator, error) {
 	for _, k := range n.Key {
 		j.keys = append(j.keys, c.compile(k, left))
 	}
-	if j.each, err = newEach(c, n); err != nil {
-		return nil, err
-	}
-	j.look, err = fetch.NewLookup(c.Txn, fetch.Spec{
+	look, err := fetch.NewLookup(c.Txn, fetch.Spec{
 		Table: n.Table, Index: n.Index, Columns: columnIDs(n.Fetch), Locking: n.Locking, LockTimeout: c.LockTimeout,
 	}, len(n.Key))
+	if err != nil {
+		return nil, err
+	}
+	j.look, err = inRegions(c, n, look, right)
 	return j, err
 }
 
@@ -122,7 +122,7 @@ func (j *lookupJoin) Next() (*types.Batch, error) {
 				}
 				j.key = append(j.key, v)
 			}
-			j.look.Start(j.each.keys(j.key, b.N))
+			j.look.Start(j.key, b.N, false)
 		}
 		out, err := j.step()
 		if err != nil || out != nil {
@@ -137,7 +137,6 @@ func (j *lookupJoin) step() (*types.Batch, error) {
 	if err != nil {
 		return nil, err
 	}
-	of = j.each.rows(of)
 	left := j.b
 	if r == nil {
 		li, ri, _ := j.m.settle(nil, nil, j.row, int32(j.b.N), j.had, false)

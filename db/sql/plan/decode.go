@@ -181,7 +181,7 @@ func (d *decoder) node() Node {
 		return &IndexJoin{B: b, Table: t, Key: d.ids(), Fetch: d.fetch(t), Filter: d.expr(), Input: d.node()}
 	case tagLookupJoin:
 		k, t := d.kind(), d.table()
-		return &LookupJoin{B: b, Kind: k, Table: t, Index: d.index(t), Key: d.exprs(), Each: d.exprs(), Fetch: d.fetch(t), On: d.expr(), Input: d.node()}
+		return &LookupJoin{B: b, Kind: k, Table: t, Index: d.index(t), Key: d.exprs(), Each: d.exprs(), HomeFirst: d.Bool(), Fetch: d.fetch(t), On: d.expr(), Input: d.node()}
 	case tagValues:
 		n := &Values{B: b}
 		d.list(func() {

@@ -222,6 +222,7 @@ func (e *encoder) node(n Node) {
 		e.index(n.Table, n.Index)
 		e.exprs(n.Key)
 		e.exprs(n.Each)
+		e.bool(n.HomeFirst)
 		e.fetch(n.Fetch)
 		e.expr(n.On)
 	case *Values:

@@ -149,6 +149,9 @@ type (
 		// Each, if there are any, are the values that the index's first column has: each key is looked up with every one of them, and Key[0]
 		// is the first.
 		Each []scalar.Expr
+		// HomeFirst has a key looked up with Each[0] first, and with the others only if that finds nothing: it has one row at most with all
+		// of them together.
+		HomeFirst bool
 	}
 	// VirtualScan reads a table that is computed.
 	VirtualScan struct {

@@ -56,6 +56,9 @@ func (e *explainer) title(n Node) string {
 	case *HomeFirst:
 		return "locality-optimized-search"
 	case *LookupJoin:
+		if n.HomeFirst {
+			return n.Kind.String() + "-join (locality-optimized lookup " + indexName(n.Table, n.Index) + ")"
+		}
 		return n.Kind.String() + "-join (lookup " + indexName(n.Table, n.Index) + ")"
 	case *Gather:
 		return e.gathered(n)

@@ -16,9 +16,6 @@ import (
 func (e *Editor) backfill(t *catalog.Table, id catalog.IndexID) error {
 	x := t.Index(id)
 	if e.job != nil {
-		if x.Unique && x.Implicit > 0 {
-			return ErrWhole
-		}
 		x.State, x.Backfilled, x.Job = catalog.DeleteOnly, false, e.job.ID
 		e.job.Tables = []catalog.ID{t.ID}
 		return nil

@@ -92,10 +92,14 @@ func (e *Editor) emptySome(t *catalog.Table, j *Job) (err error) {
 // fillIndexes gives rows entries in the indexes that a job adds. If it adds a column as well, these may have it.
 func (e *Editor) fillIndexes(t *catalog.Table, j *Job) error {
 	view := t
-	if j.Replace != nil && j.Replace.Column != 0 {
+	if j.Replace != nil {
 		c := *t
 		c.Columns = slices.Clone(t.Columns)
-		c.Column(j.Replace.Column).State = catalog.Public
+		for i := range c.Columns {
+			if c.Columns[i].Job == j.ID {
+				c.Columns[i].State = catalog.Public
+			}
+		}
 		view = &c
 	}
 	if err := e.preview(view); err != nil {
@@ -225,6 +229,13 @@ func (e *Editor) validateAll(t *catalog.Table, j *Job) error {
 	for i := range t.Checks {
 		if c := &t.Checks[i]; c.Job == j.ID {
 			if err := e.validateCheck(t, c); err != nil {
+				return err
+			}
+		}
+	}
+	for i := range t.Indexes {
+		if x := &t.Indexes[i]; x.Job == j.ID && !x.Copy {
+			if err := e.uniqueAcross(t, x); err != nil {
 				return err
 			}
 		}

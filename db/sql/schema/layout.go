@@ -112,11 +112,12 @@ type regionKey struct {
 // regionKeys are where the rows of each region begin in an index: one place, of no region, unless the table is REGIONAL BY ROW.
 func regionKeys(t *catalog.Table, x *catalog.Index) ([]regionKey, error) {
 	start := keys.IndexPrefix(uint64(t.ID), uint64(x.ID))
-	if !t.ByRow() || x.Columns[0].Column != t.Locality.Column {
+	// An index that a job fills for another locality is placed as that will want it, so that its rows need not move afterwards.
+	if x.Implicit == 0 && (!t.ByRow() || x.Columns[0].Column != t.Locality.Column) {
 		return []regionKey{{from: start}}, nil
 	}
 	var out []regionKey
-	typ := t.Column(t.Locality.Column).Type
+	typ := t.Column(x.Columns[0].Column).Type
 	for i, label := range typ.Labels {
 		k, err := row.EncodeKey(start.Clone(), typ, types.Enum{Type: typ, Order: int32(i)}, x.Columns[0].Desc)
 		if err != nil {

@@ -79,55 +79,6 @@ func (e *Editor) regionsType(t *catalog.Table) (*types.Type, error) {
 	return e.snap.linked(types.EnumOf(o.Enum.Name, uint64(o.Enum.ID), nil)), nil
 }
 
-// relocate gives a table that has rows another locality. If the rows get regions, or lose them, all indexes are written anew, in the
-// transaction of the statement: rows that had none belong to the primary region.
-func (e *Editor) relocate(t *catalog.Table, l *tree.Locality) error {
-	if t.Kind != catalog.TableKind {
-		return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Name)
-	}
-	was := t.Locality
-	if err := e.locate(t, l); err != nil {
-		return err
-	}
-	values := map[catalog.ColumnID]string{}
-	if was != nil && was.Kind == catalog.ByRow {
-		if c := t.Column(was.Column); t.ByRow() && (t.Locality.As == c.Name || t.Locality.As == "" && c.Name == catalog.RegionColumn) {
-			t.Locality = was
-			return nil
-		}
-		e.withoutRegion(t, was.Column)
-	}
-	if !t.ByRow() {
-		if was == nil || was.Kind != catalog.ByRow {
-			return nil
-		}
-		return e.rewrite(t, values)
-	}
-	columns := len(t.Columns)
-	if err := e.rowRegion(t); err != nil {
-		return err
-	}
-	if len(t.Columns) > columns {
-		values[t.Locality.Column] = tree.QuoteText(e.PrimaryRegion(t)) + "::" + catalog.RegionType
-	}
-	if err := e.rewrite(t, values); err != nil {
-		return err
-	}
-	return e.validateStored(t)
-}
-
-// withoutRegion undoes catalog.Table.Lead: indexes have the columns that statements named. The column itself stays, as in CockroachDB.
-func (e *Editor) withoutRegion(t *catalog.Table, region catalog.ColumnID) {
-	for i := range t.Indexes {
-		x := &t.Indexes[i]
-		x.Columns, x.Implicit = slices.Clone(x.Named()), 0
-		if i == 0 {
-			continue
-		}
-		x.Suffix = suffix(t.Primary(), x)
-	}
-}
-
 // uniqueAcross fails if rows of several regions break the uniqueness of a new index, which notices only those of one region by itself.
 func (e *Editor) uniqueAcross(t *catalog.Table, x *catalog.Index) error {
 	if !x.Unique || x.Implicit == 0 {

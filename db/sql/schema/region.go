@@ -241,6 +241,9 @@ func (e *Editor) vacant(d *catalog.Database, regions *catalog.Enum, region strin
 			if c.Type.Family != types.EnumFamily || c.Type.TypeID != uint64(regions.ID) || c.Virtual {
 				continue
 			}
+			if err := unchanged(t, c.Name); err != nil {
+				return err
+			}
 			err := e.none(fmt.Sprintf("SELECT 1 FROM [%d AS t] WHERE %s = %s LIMIT 1", t.ID, tree.Quote(c.Name), tree.QuoteText(region)), func(string) error {
 				return sqlstate.New(sqlstate.DependentObjectsStillExist, "could not remove enum value %q as it is being used by %q in some row", region, t.Name)
 			})

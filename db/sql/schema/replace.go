@@ -16,6 +16,8 @@ type Replacement struct {
 	Indexes []ReplacedIndex
 	Column  catalog.ColumnID // the new one; 0: none
 	Of      catalog.ColumnID // that it replaces
+	// Locality is that of the table from then on; nil: it stays.
+	Locality *catalog.Locality `json:",omitempty"`
 }
 
 // ReplacedIndex is an index and the one that it replaces; 0: none.
@@ -47,28 +49,34 @@ func (e *Editor) primaryKeyLater(t *catalog.Table, key catalog.Index, keepOld st
 	}
 	old := *t.Primary()
 	all := slices.Clone(t.Indexes[1:])
-	full := key
-	full.Suffix = suffix(&old, &key)
-	for i := range t.Columns {
-		if c := &t.Columns[i]; !c.Virtual && !inKey(&full, c.ID) {
-			full.Storing = append(full.Storing, c.ID)
-		}
-	}
-	e.addCopy(t, full, old.ID)
-	for _, x := range all {
-		from := x.ID
-		x.Suffix = suffix(&key, &x)
-		x.Storing = slices.DeleteFunc(slices.Clone(x.Storing), func(id catalog.ColumnID) bool { return inKey(&x, id) })
-		e.addCopy(t, x, from)
-	}
+	e.copyAll(t, key, all)
 	if keepOld != "" {
-		old.Name, old.Suffix = keepOld, suffix(&key, &old)
+		old.Name, old.Suffix, old.Copy = keepOld, suffix(&key, &old), true
 		e.addCopy(t, old, 0)
 		t.Indexes[len(t.Indexes)-1].Name = keepOld
 	}
 	t.Indexes[len(all)+1].Name = free(t, key.Name+"_new")
 	e.job.Name = key.Name
 	return nil
+}
+
+// copyAll adds the indexes that take the places of all that the table has: a primary key, and secondary ones with the IDs of those that they
+// replace.
+func (e *Editor) copyAll(t *catalog.Table, key catalog.Index, secondary []catalog.Index) {
+	old := *t.Primary()
+	full := key
+	full.Suffix, full.Storing = suffix(&old, &key), nil
+	for i := range t.Columns {
+		if c := &t.Columns[i]; !c.Virtual && !inKey(&full, c.ID) {
+			full.Storing = append(full.Storing, c.ID)
+		}
+	}
+	e.addCopy(t, full, old.ID)
+	for _, x := range secondary {
+		x.Suffix, x.Copy = suffix(&key, &x), true
+		x.Storing = slices.DeleteFunc(slices.Clone(x.Storing), func(id catalog.ColumnID) bool { return inKey(&x, id) })
+		e.addCopy(t, x, x.ID)
+	}
 }
 
 // typeLater has a job change the type of a column: another column is computed from it, and takes its place.
@@ -78,6 +86,7 @@ func (e *Editor) typeLater(t *catalog.Table, col catalog.Column, computed string
 		slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return touches(f.Columns) }) ||
 		slices.ContainsFunc(t.Uniques, func(u catalog.Unique) bool { return touches(u.Columns) }) ||
 		slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return touches(c.Columns) }) ||
+		slices.ContainsFunc(t.Across(), func(x *catalog.Index) bool { return inKey(x, col.ID) }) ||
 		slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return slices.Contains(columnsOf(x.Predicate), col.Name) }) {
 		return ErrWhole
 	}
@@ -126,7 +135,7 @@ func (e *Editor) replace(t *catalog.Table, j *Job) error {
 			return changedMeanwhile(t)
 		}
 		in := t.Indexes[at]
-		in.State, in.Backfilled, in.Job = catalog.Public, true, 0
+		in.State, in.Backfilled, in.Job, in.Copy = catalog.Public, true, 0, false
 		if x.Old == 0 {
 			t.Indexes[at] = in
 			continue
@@ -152,6 +161,11 @@ func (e *Editor) replace(t *catalog.Table, j *Job) error {
 		x := &t.Indexes[1+i]
 		if r.Column == 0 && !slices.Equal(x.Suffix, suffix(t.Primary(), x)) || r.Column != 0 && (inKey(x, r.Of) || slices.Contains(x.Storing, r.Of)) {
 			return changedMeanwhile(t)
+		}
+	}
+	if r.Locality != nil {
+		if err := e.replaceLocality(t, j); err != nil {
+			return err
 		}
 	}
 	if r.Column != 0 {

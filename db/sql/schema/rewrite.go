@@ -122,10 +122,7 @@ func (e *Editor) alterPrimaryKey(t *catalog.Table, cols []tree.IndexElem, name s
 		names += "_" + t.Column(c.Column).Name
 	}
 	if e.job != nil {
-		switch {
-		case t.ByRow():
-			return ErrWhole
-		case hidden:
+		if hidden {
 			return e.primaryKeyLater(t, key, "")
 		}
 		return e.primaryKeyLater(t, key, free(t, names+"_key"))

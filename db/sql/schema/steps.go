@@ -29,7 +29,7 @@ func Stepwise(s tree.Statement) bool {
 			return c.Behavior != "CASCADE"
 		case *tree.AlterColumn:
 			return c.Action == "TYPE"
-		case *tree.AddConstraint, *tree.AlterPrimaryKey:
+		case *tree.AddConstraint, *tree.AlterPrimaryKey, *tree.SetLocality:
 			return true
 		}
 	}
@@ -117,7 +117,8 @@ func changing(t *catalog.Table) []element {
 		add(element{&t.Columns[i].State, nil, &t.Columns[i].Job, false})
 	}
 	for i := range t.Indexes {
-		add(element{&t.Indexes[i].State, &t.Indexes[i].Backfilled, &t.Indexes[i].Job, false})
+		x := &t.Indexes[i]
+		add(element{&x.State, &x.Backfilled, &x.Job, x.Unique && x.Implicit > 0 && !x.Copy}) // its keys tell apart only rows of one region
 	}
 	for i := range t.Checks {
 		add(element{&t.Checks[i].State, &t.Checks[i].Valid, &t.Checks[i].Job, true})

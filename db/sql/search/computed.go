@@ -99,8 +99,10 @@ func (s *scanner) columnOf(id catalog.ColumnID) scalar.Col {
 	if c := s.cols[id]; c != 0 {
 		return c
 	}
-	i := slices.IndexFunc(s.e.Computed, func(c memo.Computed) bool { return c.Column == id })
-	return s.e.Computed[i].Col
+	if i := slices.IndexFunc(s.e.Computed, func(c memo.Computed) bool { return c.Column == id }); i >= 0 {
+		return s.e.Computed[i].Col
+	}
+	return s.o.keyCol(s.e, id) // the statement does not read it, such as the region with which an index begins
 }
 
 // inline computes in one projection what the one below it computes as well, if no work is done twice for that.

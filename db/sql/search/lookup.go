@@ -98,11 +98,12 @@ func (j *joiner) lookupIn(sc *scanner, ix *catalog.Index, on memo.Conds) {
 	l := o.optimize(j.l, need{order, childRows(j.to.n.rows, j.l.Props().Rows, j.to.e.Props().Rows)})
 	nl := l.node.Base().Rows
 	// Rows that one key finds.
-	found := o.m.TableRows(t) * o.keyPart(sc, ix, len(key))
+	found := o.m.TableRows(t) * o.keyPart(sc, ix, len(key), j.each(sc, ix) != nil)
 	if j.to.beaten(l.start+o.trip(t), l.total+o.trip(t)+nl*(rowSeek+found*rowScan)) {
 		return
 	}
 	n := &plan.LookupJoin{Kind: j.kind, Input: l.node, Table: t, Index: ix, Key: o.scalars(key), Fetch: sc.fetch, Locking: sc.e.Locking, Each: j.each(sc, ix)}
+	o.lookupHome(n, len(rest) > 0)
 	trip := o.trip(t) * math.Ceil(max(nl, 1)/seeksABatch)
 	if covers {
 		on, row, once := o.condCost(rest)
@@ -116,14 +117,18 @@ func (j *joiner) lookupIn(sc *scanner, ix *catalog.Index, on memo.Conds) {
 	j.lookupTwice(sc, n, l, rest, trip, found)
 }
 
-// keyPart estimates which part of a table has one value of an index's first n columns.
-func (o *optimizer) keyPart(sc *scanner, ix *catalog.Index, n int) float64 {
+// keyPart estimates which part of a table has one value of an index's first n columns. each says that the first column
+// has all its values in turn.
+func (o *optimizer) keyPart(sc *scanner, ix *catalog.Index, n int, each bool) float64 {
 	rows := o.m.TableRows(sc.e.Table)
 	if ix.Unique && n >= len(ix.Columns) || ix.ID == sc.e.Table.Indexes[0].ID && n >= len(ix.Columns) {
 		return 1 / rows
 	}
 	part := 1.0
 	for i := range min(n, len(ix.Columns)) {
+		if i == 0 && each {
+			continue
+		}
 		part /= max(o.m.ColStats(sc.columnOf(ix.Columns[i].Column)).Distinct, 1)
 	}
 	return max(part, 1/rows)

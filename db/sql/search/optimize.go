@@ -122,6 +122,7 @@ func copyRoot(f *norm.Factory, r *build.Root, value func(*scalar.Placeholder) sc
 // planOf finds the plans of a statement and of all that runs after it.
 func planOf(cfg *Config, cat catalog.Reader, m *memo.Memo, f *norm.Factory, r *build.Root) *plan.Plan {
 	o := newOptimizer(cfg, m, f)
+	o.checks = len(r.Checks) > 0
 	p := &plan.Plan{Names: r.Names, Versions: r.Versions, Placeholders: r.Params, Mutation: r.Mutation, Count: r.Count}
 	p.Root = o.arrange(o.optimize(r.Rel, all(r.Order)), r.Cols).node
 	for _, c := range r.Checks {

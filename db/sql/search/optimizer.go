@@ -23,6 +23,8 @@ type optimizer struct {
 	given map[*memo.Group][][]plan.Order // by orders
 	// hidden are columns that plans read for themselves.
 	hidden map[hidden]scalar.Col
+	// checks says that the statement has constraints checked afterwards: until then rows of several regions may share a unique key.
+	checks bool
 }
 
 // need is what is asked of a group's plan: an order, and how many rows will probably be read of it.

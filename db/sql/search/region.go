@@ -242,6 +242,21 @@ func (o *optimizer) limitHome(c *cand, k int64) *cand {
 	return c
 }
 
+// lookupHome has a lookup by a unique key begin in the gateway's region. filtered says that the join has further conditions: the check of
+// a unique key has one that drops the row just written, and must go on to the other regions although it has found that one.
+func (o *optimizer) lookupHome(n *plan.LookupJoin, filtered bool) {
+	if n.Each == nil || !n.Index.Unique || n.Index.Implicit == 0 || len(n.Key) != len(n.Index.Columns) || filtered && o.checks ||
+		n.Locking.SkipLocked || !o.on("HomeFirst") {
+		return
+	}
+	home := slices.Index(n.Table.Column(n.Table.Locality.Column).Type.Labels, o.region())
+	if home < 0 || len(n.Each) < 2 {
+		return
+	}
+	n.Each = slices.Concat(n.Each[home:home+1], n.Each[:home], n.Each[home+1:])
+	n.Key[0], n.HomeFirst = n.Each[0], true
+}
+
 // each are the values of an index's first column, if it has few and neither the join nor the conditions of the right side say one.
 func (j *joiner) each(sc *scanner, ix *catalog.Index) []scalar.Expr {
 	first := ix.Columns[0].Column
