@@ -194,6 +194,7 @@ func kinds() []kind {
 		{name: byRow, txns: true, sql: true, doc: "SQL: emails in tables whose rows live in the regions of their clients"},
 		{name: global, txns: true, sql: true, doc: "SQL: emails in tables that every region reads at home"},
 		{name: domiciling, txns: true, sql: true, doc: "SQL: emails in tables whose rows may not leave their regions"},
+		{name: localities, txns: true, sql: true, doc: "SQL: emails in tables that change to and from REGIONAL BY ROW meanwhile"},
 		{name: "idle", txns: false, doc: "nothing: programs outside of the simulation connect, or only faults happen"},
 	}
 }
@@ -292,6 +293,8 @@ func New(name string, p Params) (Workload, error) {
 		return with(newFriends(b))
 	case byRow, global, domiciling:
 		return with(newRegional(b, name))
+	case localities:
+		return with(newRelocating(b))
 	case "idle":
 		return idle{}, nil
 	}
