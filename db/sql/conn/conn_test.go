@@ -70,10 +70,13 @@ func fail(out *strings.Builder, err error) {
 
 // TestDialogues runs the files of testdata: each states its claim, and then what clients do. sql runs a text on a connection
 // (c=2 is another one), and prints what the client is told; close ends it; sleep lets time pass.
-func TestDialogues(t *testing.T) { dialogues(t, map[string]int64{"sql.online": 0}) }
+func TestDialogues(t *testing.T) { dialogues(t, noLeases) }
 
 // leases has nodes have leases on descriptors, and schema changes go step by step.
 var leases = map[string]int64{"sql.online": 1}
+
+// noLeases has each transaction read the version of the schema.
+var noLeases = map[string]int64{"sql.online": 0}
 
 // TestDialoguesWithLeases: clients are told the same with leases on descriptors.
 func TestDialoguesWithLeases(t *testing.T) { dialogues(t, leases) }
@@ -129,7 +132,7 @@ func dialogues(t *testing.T, knobs map[string]int64) {
 
 // TestOldDescriptors: a node that has not heard of a change of the schema finds out with its first read, and runs the statement
 // again, whether its plan still works, fails, or reads one row in one batch.
-func TestOldDescriptors(t *testing.T) { oldDescriptors(t, nil) }
+func TestOldDescriptors(t *testing.T) { oldDescriptors(t, noLeases) }
 
 // TestOldDescriptorsWithLeases: the same holds for a node that has a lease on older descriptors.
 func TestOldDescriptorsWithLeases(t *testing.T) { oldDescriptors(t, leases) }

@@ -57,3 +57,34 @@ func TestOpenWithoutLease(t *testing.T) {
 	})
 	agree(t, w, "t", "i0", "k, v")
 }
+
+// TestIdleTransactionHoldsUpBriefly: a client that leaves a transaction open holds up the change of another table for seconds, not until
+// its node's lease expires. The transaction can still commit what it has read.
+func TestIdleTransactionHoldsUpBriefly(t *testing.T) {
+	w := sqltest.With(t, 1, map[string]int64{"sql.lease": int64(5 * time.Minute)})
+	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
+		var conns [2]*conn.Conn
+		for i := range conns {
+			var err error
+			if conns[i], err = w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{}); err != nil {
+				return err
+			}
+		}
+		run := func(i int, sql string) {
+			if err := conns[i].Query(task, sql, &printer{new(strings.Builder), nil}); err != nil {
+				t.Errorf("%s: %v", sql, err)
+			}
+		}
+		run(0, "CREATE TABLE t (k INT PRIMARY KEY); CREATE TABLE u (k INT PRIMARY KEY, v INT)")
+		run(0, "SELECT * FROM t")
+		task.Sleep(2 * time.Second) // the node has a lease by then
+		run(1, "BEGIN; SELECT * FROM t")
+		began := e.Mono()
+		run(0, "CREATE INDEX ON u (v)")
+		if took := e.Mono() - began; took < time.Second || took > 10*time.Second {
+			t.Errorf("the index took %v beside an open transaction", took)
+		}
+		run(1, "COMMIT")
+		return nil
+	})
+}

@@ -18,7 +18,7 @@ import (
 // TestPredictedStates: a client that changes a table and its rows, one statement after the other, is told what a model of the table
 // predicts, and the table has what the model has at the end. So it is with and without leases.
 func TestPredictedStates(t *testing.T) {
-	for name, knobs := range map[string]map[string]int64{"whole": nil, "stepwise": leases} {
+	for name, knobs := range map[string]map[string]int64{"whole": noLeases, "stepwise": leases} {
 		for seed := range uint64(1) {
 			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) { predicted(t, sqltest.With(t, 1, knobs), seed) })
 		}

@@ -15,7 +15,7 @@ import (
 // TestLoginsWaitForNoTransaction: a client that has changed the schema in a transaction, and leaves that open, holds up no login. What it has
 // not committed is not there for others, and what was committed before is.
 func TestLoginsWaitForNoTransaction(t *testing.T) {
-	w := sqltest.New(t, 3)
+	w := sqltest.With(t, 3, noLeases)
 	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
 		open := func(database string) (*conn.Conn, error) {
 			return w.Cluster.Nodes()[1].Server().SQL().Open(task, conn.Options{User: "root", Database: database})

@@ -15,7 +15,7 @@ import (
 // TestPointSeesOtherNodes claims that a query by key, which runs without a transaction, sees what has changed by way of another node: values, the rows
 // of a table that was emptied, and columns. A client that was told of other columns before gets an error.
 func TestPointSeesOtherNodes(t *testing.T) {
-	w := sqltest.New(t, 2)
+	w := sqltest.With(t, 2, noLeases)
 	var conns [2]*conn.Conn
 	var log strings.Builder
 	f := types.DefaultFormat()

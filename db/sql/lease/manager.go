@@ -51,7 +51,13 @@ type Lease[S any] struct {
 	over        bool // it is given back: open transactions must look for themselves
 	// kept is the deadline of a commit that may still take effect.
 	kept hlc.Timestamp
+	// replaced is when the node took a lease on a newer version, by the monotonic clock; 0: it has not.
+	replaced time.Duration
 }
+
+// grace is how long open transactions keep a lease after the node has taken a newer one. A client that leaves a transaction open holds up
+// a change of the schema for so long; after that the transaction must see at its commit that the schema has not changed for it.
+const grace = 5 * time.Second
 
 // retryAfter is how long a node without a lease leaves transactions to read the version before it tries again.
 const retryAfter = time.Second
@@ -144,7 +150,7 @@ func (m *Manager[S]) run(t env.Task) {
 			return
 		}
 		pause := m.due()
-		if err != nil || pause <= 0 || slices.ContainsFunc(m.held, m.useless) {
+		if err != nil || pause <= 0 || len(m.held) > 1 || m.useless(m.held[0]) {
 			pause = retryAfter
 		}
 		if t.Park("sql: leases on descriptors", pause); t.Err() != nil {
@@ -174,12 +180,12 @@ func (m *Manager[S]) due() time.Duration {
 	return left - env.Duration(m.cfg.Env, knobLease)/3
 }
 
-// forget drops leases that have expired.
+// forget drops leases that have expired, and ends those whose grace is over.
 func (m *Manager[S]) forget() {
 	now := m.cfg.Clock.Now()
 	m.held = slices.DeleteFunc(m.held, func(l *Lease[S]) bool {
 		gone := !now.Less(l.expires)
-		l.over = l.over || gone
+		l.over = l.over || gone || l.replaced != 0 && m.cfg.Env.Mono()-l.replaced >= grace
 		return gone
 	})
 }
@@ -226,6 +232,9 @@ func (m *Manager[S]) renew(t env.Task) error {
 	case current != nil && current.row == l.row:
 		current.expires = l.expires
 	default:
+		if current != nil {
+			current.replaced = m.cfg.Env.Mono()
+		}
 		m.held = append(m.held, l)
 	}
 	return nil
