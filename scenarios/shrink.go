@@ -66,7 +66,7 @@ func (x *shrinking) session() {
 	}
 	all := outside.Names(inputs)
 	kept := slices.DeleteFunc(slices.Clone(all), func(n string) bool { return slices.Contains(x.least.Without, n) })
-	thin(kept, func(rest []string) bool {
+	nemesis.Thin(kept, func(rest []string) bool {
 		return x.try(func(s *Scenario) {
 			s.Without = slices.DeleteFunc(slices.Clone(all), func(n string) bool { return slices.Contains(rest, n) })
 		})
@@ -74,7 +74,7 @@ func (x *shrinking) session() {
 }
 
 func (x *shrinking) faults() {
-	thin(x.least.Faults.Plan, func(rest []string) bool {
+	nemesis.Thin(x.least.Faults.Plan, func(rest []string) bool {
 		return x.try(func(s *Scenario) { s.Faults.Plan = rest })
 	})
 	for i := range x.least.Faults.Plan {
@@ -101,7 +101,7 @@ func (x *shrinking) lessOften(i int) bool {
 
 func (x *shrinking) knobs() {
 	set := x.least.Knobs.Set
-	thin(slices.Sorted(maps.Keys(set)), func(rest []string) bool {
+	nemesis.Thin(slices.Sorted(maps.Keys(set)), func(rest []string) bool {
 		return x.try(func(s *Scenario) {
 			s.Knobs.Set = map[string]Setting{}
 			for _, name := range rest {
@@ -127,20 +127,5 @@ func (x *shrinking) duration() {
 			s.Duration -= Duration(cut.Truncate(time.Second))
 			s.Faults.To = min(s.Faults.To, s.Duration)
 		})
-	}
-}
-
-// thin leaves out what it can of a list, while what is left still fails: half of it at once, and
-// single items in the end.
-func thin[T any](all []T, fails func(rest []T) bool) {
-	for size := len(all); size > 0; size /= 2 {
-		for from := 0; from < len(all); {
-			rest := slices.Concat(all[:from], all[min(from+size, len(all)):])
-			if fails(rest) {
-				all = rest
-			} else {
-				from += size
-			}
-		}
 	}
 }

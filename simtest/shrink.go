@@ -64,7 +64,7 @@ func (x *shrinking) try(change func(*scenario)) bool {
 }
 
 func (x *shrinking) faults() {
-	thin(x.least.plan.Faults, func(rest []nemesis.Fault) bool {
+	nemesis.Thin(x.least.plan.Faults, func(rest []nemesis.Fault) bool {
 		return x.try(func(c *scenario) { c.plan.Faults = rest })
 	})
 	for i := range x.least.plan.Faults {
@@ -80,7 +80,7 @@ func (x *shrinking) faults() {
 
 func (x *shrinking) knobs() {
 	drawn := x.least.Knobs
-	thin(slices.Sorted(maps.Keys(drawn)), func(rest []string) bool {
+	nemesis.Thin(slices.Sorted(maps.Keys(drawn)), func(rest []string) bool {
 		return x.try(func(c *scenario) {
 			c.Knobs = map[string]int64{}
 			for _, name := range rest {
@@ -96,19 +96,5 @@ const leastCut = time.Second
 func (x *shrinking) duration() {
 	for cut := x.least.length / 2; cut >= leastCut; cut /= 2 {
 		x.try(func(c *scenario) { c.length -= cut.Truncate(time.Second) })
-	}
-}
-
-// thin leaves out what it can of a list, while what is left still fails: half of it at once, and single items in the end.
-func thin[T any](all []T, fails func(rest []T) bool) {
-	for size := len(all); size > 0; size /= 2 {
-		for from := 0; from < len(all); {
-			rest := slices.Concat(all[:from], all[min(from+size, len(all)):])
-			if fails(rest) {
-				all = rest
-			} else {
-				from += size
-			}
-		}
 	}
 }
