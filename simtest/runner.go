@@ -80,6 +80,10 @@ func (all Systems) resolve(q run.Request) (*System, *scenario, error) {
 	if c == nil {
 		c = s.draw(q.Seed, q.Duration)
 	} else {
+		var err error
+		if s, err = s.resized(c.Regions); err != nil {
+			return nil, nil, &run.UsageError{File: q.Scenario, What: err.Error()}
+		}
 		c.Seed, c.text = q.Seed, s.Text
 		if q.Duration > 0 {
 			c.length = q.Duration

@@ -26,10 +26,37 @@ type scenario struct {
 	Clients  int              `toml:"clients"`
 	Faults   []string         `toml:"faults"`
 	Knobs    map[string]int64 `toml:"knobs,omitempty"`
+	Regions  []regionSize     `toml:"regions,omitempty"` // one for each of the system's, if Check drew them
 
 	length time.Duration
 	plan   *nemesis.Plan
 	text   string // System.Text
+}
+
+// regionSize is how many nodes each zone of a region has, and how many clients all of it.
+type regionSize struct {
+	Nodes   int `toml:"nodes"`
+	Clients int `toml:"clients"`
+}
+
+// resized is the system with other sizes of its regions; without any, the system itself.
+func (s *System) resized(sizes []regionSize) (*System, error) {
+	if len(sizes) == 0 {
+		return s, nil
+	}
+	own := *s
+	own.Regions = slices.Clone(s.withDefaults().Regions)
+	if len(sizes) != len(own.Regions) {
+		return nil, fmt.Errorf("%d regions, and %s has %d", len(sizes), s.Name, len(own.Regions))
+	}
+	for i, size := range sizes {
+		r := &own.Regions[i]
+		if size.Nodes > r.Nodes || size.Clients > r.Clients {
+			return nil, fmt.Errorf("region %s of %s has at most %d nodes a zone and %d clients", r.Name, s.Name, r.Nodes, r.Clients)
+		}
+		r.Nodes, r.Clients = size.Nodes, size.Clients
+	}
+	return &own, own.validate()
 }
 
 // described are the tables of a scenario that System.Text may hold: what they say is in the System.
@@ -113,7 +140,7 @@ func load(file string) (*scenario, error) {
 	}
 	for _, extra := range meta.Undecoded() {
 		if !slices.Contains(described, extra[0]) {
-			return nil, &run.UsageError{File: file, What: fmt.Sprintf("unknown key %s", extra), Remedy: "it takes system, seed, duration, clients, faults and knobs"}
+			return nil, &run.UsageError{File: file, What: fmt.Sprintf("unknown key %s", extra), Remedy: "it takes system, seed, duration, clients, faults, knobs and regions"}
 		}
 	}
 	if c.length, err = time.ParseDuration(c.Duration); err != nil || c.length <= 0 {

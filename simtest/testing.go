@@ -2,8 +2,11 @@ package simtest
 
 import (
 	"bytes"
+	"flag"
 	"fmt"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -23,6 +26,9 @@ const shortSeeds = 3
 // folder of artifacts (go test -artifacts).
 func Run(t *testing.T, s *System, first, last uint64) {
 	t.Helper()
+	if first > last {
+		t.Fatalf("simtest: there are no seeds from %d to %d: say the first and the last", first, last)
+	}
 	if testing.Short() {
 		last = min(last, first+shortSeeds-1)
 	}
@@ -55,8 +61,16 @@ func runOne(t *testing.T, s *System, q run.Request) {
 		t.Fatal(err)
 	}
 	if r.Exit != run.ExitOK {
-		t.Errorf("%s\nagain: go test -run '%s$'\nreport: %s", explain(r), strings.ReplaceAll(t.Name(), "/", "$/"), filepath.Join(q.Out, "index.html"))
+		t.Errorf("%s\nagain: go test -run '%s$'\n%s", explain(r), strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/"), reportLine(q.Out))
 	}
+}
+
+// reportLine says where the report of a failure is. Without -artifacts, go test removes that folder before anyone could open it.
+func reportLine(dir string) string {
+	if f := flag.Lookup("test.artifacts"); f == nil || f.Value.String() != "true" {
+		return "add -artifacts to keep its report"
+	}
+	return "report: " + filepath.Join(dir, "index.html")
 }
 
 // explain is the verdict, and the first example of each violation.
@@ -73,39 +87,77 @@ func explain(r *run.Result) string {
 	return strings.TrimRight(b.String(), "\n")
 }
 
-// Check has rapid draw runs: the seed, how many nodes and clients there are, the knobs and which faults of the seed's plan happen. What fails it
-// makes smaller, and prints. Its flags apply: -rapid.checks, -rapid.seed.
+// Check has rapid draw runs: the seed, how many of each region's nodes and clients there are, the knobs and which faults of the seed's plan
+// happen. What fails it makes smaller, prints as a scenario that Replay takes, and reports as Run does. Its flags apply: -rapid.checks,
+// -rapid.seed.
 func Check(t *testing.T, s *System) {
 	t.Helper()
-	if err := s.validate(); err != nil {
+	if err := (Systems{s}).Check(run.Request{Scenario: s.Name, Seed: 1}); err != nil { // which prepares it as well
 		t.Fatal(err)
 	}
+	var least *scenario // the last that failed: rapid ends with the smallest
+	defer func() {
+		if least != nil {
+			report(t, s, least)
+		}
+	}()
 	rapid.Check(t, func(t *rapid.T) {
-		own := *s
-		own.Regions = nil
-		for _, r := range s.withDefaults().Regions {
-			r.Nodes = rapid.IntRange(1, max(1, r.Nodes)).Draw(t, "nodes a zone in "+r.Name)
-			r.Clients = rapid.IntRange(1, max(1, r.Clients)).Draw(t, "clients in "+r.Name)
-			own.Regions = append(own.Regions, r)
-		}
-		c := own.draw(rapid.Uint64Range(1, 1<<32).Draw(t, "seed"), 0)
-		for _, k := range s.Knobs {
-			c.Knobs[k.Name] = rapid.SampledFrom([]int64{k.Default, k.Min, k.Max}).Draw(t, k.Name)
-		}
-		happens := rapid.SliceOfN(rapid.Bool(), len(c.plan.Faults), len(c.plan.Faults)).Draw(t, "faults that happen")
-		kept := &nemesis.Plan{}
-		for i, f := range c.plan.Faults {
-			if happens[i] {
-				kept.Faults = append(kept.Faults, f)
-			}
-		}
-		c.plan = kept
+		own, c := s.drawn(t)
 		x := own.execute(c, run.Request{})
 		defer x.sim.Close()
 		h := x.recorder.History()
 		out := x.summarize(run.Request{Scenario: s.Name, Seed: c.Seed}, h, x.judge(h))
 		if out.Judge(); out.Exit != run.ExitOK && out.Exit != run.ExitVacuous && out.Exit != run.ExitUnknown { // one client may see little
+			least = c
 			t.Fatalf("%s\nits scenario:\n%s", explain(out), c)
 		}
 	})
+}
+
+// drawn is a run that rapid draws, and the system in its size.
+func (s *System) drawn(t *rapid.T) (*System, *scenario) {
+	var sizes []regionSize
+	for _, r := range s.withDefaults().Regions {
+		sizes = append(sizes, regionSize{
+			Nodes:   rapid.IntRange(min(1, r.Nodes), r.Nodes).Draw(t, "nodes a zone in "+r.Name),
+			Clients: rapid.IntRange(min(1, r.Clients), r.Clients).Draw(t, "clients in "+r.Name),
+		})
+	}
+	own, err := s.resized(sizes)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Plan != nil {
+		if _, err := s.Plan.Check(own.topology(-1)); err != nil { // it names a machine that is left out
+			own, sizes = s, nil
+		}
+	}
+	c := own.draw(rapid.Uint64Range(1, 1<<32).Draw(t, "seed"), 0)
+	c.Regions = sizes
+	for _, k := range s.Knobs {
+		c.Knobs[k.Name] = rapid.SampledFrom([]int64{k.Default, k.Min, k.Max}).Draw(t, k.Name)
+	}
+	happens := rapid.SliceOfN(rapid.Bool(), len(c.plan.Faults), len(c.plan.Faults)).Draw(t, "faults that happen")
+	kept := &nemesis.Plan{}
+	for i, f := range c.plan.Faults {
+		if happens[i] {
+			kept.Faults = append(kept.Faults, f)
+		}
+	}
+	c.plan = kept
+	return own, c
+}
+
+// report writes a scenario into the test's folder of artifacts, and the report of its run beside it.
+func report(t *testing.T, s *System, c *scenario) {
+	q := run.Request{Scenario: filepath.Join(t.ArtifactDir(), "found.toml"), Seed: c.Seed, Out: filepath.Join(t.ArtifactDir(), "report")}
+	err := os.WriteFile(q.Scenario, []byte(c.String()), 0o666)
+	if err == nil {
+		_, err = Systems{s}.Run(q)
+	}
+	if err != nil {
+		t.Errorf("no report: %v", err)
+		return
+	}
+	t.Log(reportLine(q.Out))
 }
