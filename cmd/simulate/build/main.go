@@ -15,7 +15,8 @@ import (
 const usage = `usage: simulate build [-o FILE] [-tags LIST] PACKAGE
 
 Compiles a Go program, as it is, into a file that scenarios with [program] run. PACKAGE is one of the module in this folder, such as ./cmd/server, or
-one of any module with its version, such as go.etcd.io/etcd/v3/contrib/raftexample@latest.
+one of any module with its version, such as go.etcd.io/etcd/v3/contrib/raftexample@latest. A package that does not compile for WebAssembly is
+compiled from its files for Linux.
 
   -o FILE      the file (default: the package's last name with .wasm)
   -tags LIST   build tags, as for go build
@@ -29,18 +30,22 @@ func Main(c *output.Console, args []string) int {
 	f.SetOutput(io.Discard)
 	out := f.String("o", "", "")
 	tags := f.String("tags", "", "")
+	var packages []string
 	err := f.Parse(args)
+	for ; err == nil && f.NArg() > 0; err = f.Parse(f.Args()[1:]) { // flags may follow the package
+		packages = append(packages, f.Arg(0))
+	}
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		fmt.Fprint(c.Out, usage)
 		return run.ExitOK
-	case err == nil && f.NArg() != 1:
-		err = fmt.Errorf("it takes one package, not %d", f.NArg())
+	case err == nil && len(packages) != 1:
+		err = fmt.Errorf("it takes one package, not %d", len(packages))
 	}
 	if err != nil {
 		return c.End(0, &run.UsageError{What: err.Error(), Remedy: "simulate build -help tells what it takes"})
 	}
-	p := Program{Package: f.Arg(0), Output: *out, Tags: *tags, Log: c.Out}
+	p := Program{Package: packages[0], Output: *out, Tags: *tags, Log: c.Out}
 	if p.Output == "" {
 		p.Output = p.name() + ".wasm"
 	}
