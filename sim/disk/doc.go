@@ -18,6 +18,8 @@
 // A crash of the process keeps the page cache: the next incarnation reads all that
 // was written, durable or not; but see failed syncs below.
 //
+// A store to memory that maps a file counts as a write of the sectors that it changes.
+//
 // A power loss keeps what is durable, and a drawn part of the rest:
 //
 //   - A sector of 512 bytes is atomic: it is wholly as it was when last made
