@@ -2,11 +2,9 @@ package guest
 
 import (
 	"bytes"
-	"context"
 	"slices"
 
 	"github.com/tetratelabs/wazero/api"
-	"github.com/tetratelabs/wazero/experimental"
 )
 
 // mapping is a part of a file that the program has as memory.
@@ -115,15 +113,13 @@ func mapOpen(g *guest, m api.Memory, a []uint64) errno {
 	return g.add(m, a[1], g.maps[i].open.duplicate())
 }
 
-// withMaps has the disk take over what is stored in mapped memory before that memory is freed, however the program ends.
-func (g *guest) withMaps(ctx context.Context) context.Context {
-	return experimental.WithCloseNotifier(ctx, experimental.CloseNotifyFunc(func(context.Context, uint32) {
-		for _, v := range g.maps {
-			if v.unmap != nil {
-				v.unmap()
-			}
+// endMaps has the disk take over what is stored in mapped memory. Engines call it before they free that memory, however the program ends.
+func (g *guest) endMaps() {
+	for _, v := range g.maps {
+		if v.unmap != nil {
+			v.unmap()
 		}
-	}))
+	}
 }
 
 // duplicate is another user of a regular file's handle.
