@@ -138,6 +138,23 @@ func lock() string { syscall.Flock(3, syscall.LOCK_EX); return size.Name }`,
 	has(t, "the output", printed, "for Linux: example.test/lib/lock, example.test/lib/size, example.test/lib/syslog, github.com/gofrs/flock\n")
 }
 
+// Package unix gets the simulator's file, also in a version that asks for an old Go. It never gets its own for Linux, whatever it lacks.
+func TestUnix(t *testing.T) {
+	publish(t, map[string]files{"golang.org/x/sys": {
+		"go.mod":             "module golang.org/x/sys\n\ngo 1.17\n",
+		"unix/doc.go":        "package unix",
+		"unix/unix_linux.go": "package unix\nfunc Gettid() int { return 1 }",
+	}})
+	dir := files{
+		"go.mod":       goMod("example.test/app", "require golang.org/x/sys v1.0.0\n"),
+		"sync/main.go": "package main\nimport `golang.org/x/sys/unix`\nfunc main() { unix.Msync(nil, unix.MS_SYNC) }",
+		"tid/main.go":  "package main\nimport `golang.org/x/sys/unix`\nfunc main() { unix.Gettid() }",
+	}.write(t, t.TempDir())
+	simulateBuild(t, dir, run.ExitOK, "./sync")
+	printed, _ := simulateBuild(t, dir, run.ExitUsage, "./tid")
+	has(t, "the error", printed, "undefined: unix.Gettid")
+}
+
 // The user's own packages are adapted too, in a module and in a workspace, and nothing is written there.
 func TestOwnFilesStay(t *testing.T) {
 	publish(t, nil)
