@@ -97,6 +97,7 @@ func TestCases(t *testing.T) {
 		{"0 10 ok add 7 none; 20 30 ok r 7", "whose attachment failed"},
 
 		{held + "100 110 ok del; 120 130 ok w 1100", "lease-renewal: Lease 1 was renewed after it had ended"},
+		{held + "2000 2010 ok r; 2020 2030 ok w 1100", "lease-renewal: Lease 1 was renewed after it had ended"},
 		{held + "100 125 ok del; 120 130 ok w 1100", ""},
 		{held + "2000 2010 ok w none; 2020 2030 ok r 7 8", "lease-renewal: A renewal was told that there is no lease 1"},
 		{held + "100 110 ok w none; 120 130 ok r 7 8; 140 150 ok r", "lease-ttl: Lease 1 ended at most 150ms"}, // not by the wrong answer
@@ -105,6 +106,7 @@ func TestCases(t *testing.T) {
 		{held + "6110 6120 ok r 7 8", ""},
 		{held + "6111 6120 ok r 7 8", "lease-expiry: Lease 1 still has a key 6.101s after its last renewal for 1.1s"},
 		{held + "500 600 info w; 6700 6710 ok r 7 8", ""},
+		{held + "5000 5010 ok w none; 6700 6710 ok r 7 8", "still has a key"},
 		{held + "500 600 fail w; 6700 6710 ok r 7 8", "lease-expiry"},
 		{held + "7000 7010 ok r 7 8; 9000 9010 ok r", ""}, // a new leader may have renewed it
 
@@ -112,7 +114,8 @@ func TestCases(t *testing.T) {
 		{"0 10 ok w", "the result of w is the time to live"},
 		{"0 10 ok inc", "an action is w or del"},
 	} {
-		if got := objections(t, parse(t, c.history)); !strings.Contains(got, c.says) || c.says == "" && got != "" {
+		// A case that names a check names the first that objects.
+		if got := objections(t, parse(t, c.history)); !strings.Contains(got, c.says) || c.says == "" && got != "" || strings.HasPrefix(c.says, "lease-") && !strings.HasPrefix(got, c.says) {
 			t.Errorf("%s\ngives %q, not %q", c.history, got, c.says)
 		}
 	}

@@ -7,6 +7,8 @@
 //	                    ── ports ──> env.Network   byte streams over messages
 //	                    ── clocks, chance, output
 //
+// Package native runs its code where it can, and wazero elsewhere.
+//
 // The program is one task. It runs until all of its goroutines wait; then the task parks until a socket, a sync or a timer
 // of the program is ready. What the program's own runtime draws (the next goroutine, the case of a select, the order of a map)
 // follows from the random bytes that it asks for once, when it starts.
