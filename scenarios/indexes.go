@@ -28,7 +28,7 @@ const listIndexes = `SELECT s.table_name, s.index_name, s.column_name, pg_get_ex
 FROM information_schema.statistics s
 JOIN pg_class i ON i.relname = s.index_name
 JOIN pg_index x ON x.indexrelid = i.oid AND x.indrelid = s.table_name::REGCLASS
-WHERE s.table_schema = 'public' AND s.index_name <> 'primary'
+WHERE s.table_schema = 'public' AND s.index_name <> 'primary' AND i.relam NOT IN (SELECT oid FROM pg_am WHERE amname = 'gin')
 ORDER BY s.table_name, s.index_name, s.seq_in_index`
 
 // checkIndexes has a client that is alive ask for all indexes. Errors of the way are tried again until the time is over.

@@ -10,6 +10,7 @@ import (
 	"simulacrum/cmd/simulate/output"
 	"simulacrum/cmd/simulate/run"
 	"simulacrum/cmd/simulate/sqltest"
+	"simulacrum/db/server"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -52,6 +53,11 @@ func tests(c *output.Console, r *scenarios.Resolved, files []string, splits, ver
 }
 
 func testFile(c *output.Console, r *scenarios.Resolved, file, text string, splits, verbose bool) (totals sqltest.Totals, ranges int, err error) {
+	if sqltest.PlacesReplicas(text) {
+		if r, err = byHand(r); err != nil {
+			return totals, 0, err
+		}
+	}
 	w, err := newWorld(r)
 	if err != nil {
 		return totals, 0, err
@@ -78,6 +84,14 @@ func testFile(c *output.Console, r *scenarios.Resolved, file, text string, split
 	return totals, ranges, err
 }
 
+// byHand is the cluster of files that place replicas themselves: five nodes, all ranges with one replica on the first, and no allocator.
+func byHand(r *scenarios.Resolved) (*scenarios.Resolved, error) {
+	s := r.Scenario.OneRegion(5)
+	s.Topology.Ranges, s.Topology.Replicas = 1, 1
+	s.Knobs = scenarios.Knobs{Set: map[string]scenarios.Setting{"allocator.interval": {Time: true}}}
+	return s.Resolve(r.Seed, server.Knobs(), server.Probes())
+}
+
 // tested is a world as the server of a test. It implements sqltest.Server.
 type tested struct {
 	world     *world
@@ -91,7 +105,7 @@ func (s *tested) Connect(user string, node int) (sqltest.Client, error) {
 	w := *s.world
 	w.options = conn.Options{User: user, Database: "defaultdb"}
 	if s.cockroach {
-		w.options.Database = "test"
+		w.options.Database, w.options.Settings = "test", cockroachDefaults
 	} else {
 		// SQLite's tests are for PostgreSQL's dialect.
 		w.options.Settings = postgresDialect
@@ -113,7 +127,12 @@ func (s *tested) Connect(user string, node int) (sqltest.Client, error) {
 		return nil, fmt.Errorf("the scenario's cluster has %d nodes", len(nodes))
 	}
 	w.gateway = nodes[node]
-	if err := w.connect(); err != nil {
+	err := w.connect()
+	if err != nil && sqlstate.CodeOf(err) == sqlstate.InvalidCatalogName { // the file has dropped or renamed its database
+		w.options.Database = "defaultdb"
+		err = w.connect()
+	}
+	if err != nil {
 		return nil, err
 	}
 	return &testClient{w, s.divider}, nil
@@ -122,11 +141,18 @@ func (s *tested) Connect(user string, node int) (sqltest.Client, error) {
 // postgresDialect are the settings under which the dialects agree.
 var postgresDialect = [][2]string{{"dialect", "postgresql"}}
 
+// cockroachDefaults are what sessions of CockroachDB begin with, where sessions here begin otherwise.
+var cockroachDefaults = [][2]string{{"experimental_serial_normalization", "rowid"}}
+
 func (s *tested) prepare() error {
 	if !s.cockroach {
 		return nil
 	}
 	s.made["testuser"] = true
+	// The files are older than statistics of several columns.
+	if err := s.admin("SET CLUSTER SETTING sql.stats.multi_column_collection.enabled = false"); err != nil {
+		return err
+	}
 	return s.admin("CREATE DATABASE test; CREATE USER testuser")
 }
 
@@ -152,7 +178,9 @@ func (c *testClient) Exec(sql string) (sqltest.Result, error) {
 	var out sqltest.Result
 	s := testSink{sink: sink{conn: c.world.conn, notice: func(*sqlstate.Error) {}}, oids: &out.Types}
 	s.done = func(r *result) {
-		out.Columns, out.Rows = r.columns, r.rows
+		if r.columns != nil {
+			out.Columns, out.Rows = r.columns, r.rows
+		}
 		_, _ = fmt.Sscan(r.tag[strings.LastIndexByte(r.tag, ' ')+1:], &out.Changed) // tags without a number change nothing
 	}
 	return out, c.world.query(sql, &s)

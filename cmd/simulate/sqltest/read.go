@@ -70,6 +70,12 @@ func IsCockroach(text string) bool {
 	return strings.Contains(text[:min(len(text), 2000)], "# LogicTest:") || !sqliteOnly.MatchString(text)
 }
 
+// fiveNodes matches the first line of a file of CockroachDB whose first configuration has five nodes.
+var fiveNodes = regexp.MustCompile(`^# LogicTest: 5node`)
+
+// PlacesReplicas reports whether a file is for five nodes on which replicas stay where its statements put them.
+func PlacesReplicas(text string) bool { return fiveNodes.MatchString(text) }
+
 // body reads the SQL of a record and its result, and returns the index of the last line.
 func (r *record) body(lines []string, i int, d dialect) int {
 	var sql []string

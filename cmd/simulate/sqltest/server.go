@@ -15,7 +15,7 @@ type Result struct {
 
 // Client is one connection.
 type Client interface {
-	// Exec runs all statements of a text, and answers with the result of the last one. Its error is a *sqlstate.Error if the server sent one.
+	// Exec runs all statements of a text, and answers with the last result that has columns. Its error is a *sqlstate.Error if the server sent one.
 	Exec(sql string) (Result, error)
 	// InTransaction reports that an explicit transaction is open, failed or not.
 	InTransaction() bool

@@ -152,6 +152,7 @@ type Index struct {
 	Predicate  string // of partial indexes, as SQL text
 	Constraint bool   // it was made by a UNIQUE or PRIMARY KEY constraint
 	Backfilled bool   // all rows that were there when it came have entries
+	Inverted   bool   // a row has an entry for each term of the last of Columns, an array or a JSONB: see row.Terms
 	Comment    string
 	Job        int64 // the schema change that adds or drops the index; 0: none
 

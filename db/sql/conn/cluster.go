@@ -54,6 +54,7 @@ var clusterSettings = []clusterSetting{
 	{name: "sql.query_cache.enabled", kind: "b", value: "true", about: without},
 	{name: "sql.stats.automatic_collection.enabled", kind: "b", value: "true", about: "whether statistics of a table are made anew when a fifth of its rows has changed"},
 	{name: "sql.stats.histogram_collection.enabled", kind: "b", value: "true", about: "whether CREATE STATISTICS makes histograms"},
+	{name: "sql.stats.multi_column_collection.enabled", kind: "b", value: "true", about: "whether CREATE STATISTICS counts the values of the prefixes of indexes"},
 	{name: "sql.trace.log_statement_execute", kind: "b", value: "false", about: without},
 	{name: "sql.trace.txn.enable_threshold", kind: "d", value: "0s", about: without},
 	{name: "version", kind: "s", value: "20.1", about: without},

@@ -34,7 +34,9 @@ func (s *Server) count(cat catalog.Reader, of tree.Statement) {
 		}
 	case *tree.CreateTable:
 		for _, c := range n.Columns {
-			add("sql.schema.new_column_type." + letters(strings.ToLower(tree.String(c.Type))))
+			if c.Type != nil { // CREATE TABLE AS takes it from the query
+				add("sql.schema.new_column_type." + letters(strings.ToLower(tree.String(c.Type))))
+			}
 		}
 		for _, x := range n.Indexes {
 			if len(x.Storing) > 0 && len(n.Families) > 1 {

@@ -30,6 +30,8 @@ type Topology interface {
 	Distance(n kv.NodeID) time.Duration
 	// Locality is that of a node, such as "region=us-east,zone=a"; "" if it is not known.
 	Locality(n kv.NodeID) string
+	// Knows reports whether a node is, or was, in the cluster.
+	Knows(n kv.NodeID) bool
 	Places
 }
 
@@ -77,12 +79,18 @@ func (c *Conn) showRanges(t env.Task, s *tree.Show) error {
 	var rows [][]types.Datum
 	for i := range parts {
 		p := &parts[i]
-		for at := p.Key; at.Less(p.EndKey); {
-			br, err := c.s.cfg.DB.Batch(t, kv.Header{}, &kv.RangeStatsRequest{Key: at})
+		span := p.Span
+		if s.Row != nil {
+			if span.Key, err = c.rowKey(t, p, s.Row); err != nil {
+				return err
+			}
+			span.EndKey = span.Key.Next()
+		}
+		for at := span.Key; at.Less(span.EndKey); {
+			r, err := c.s.rangeAt(t, at)
 			if err != nil {
 				return err
 			}
-			r := br.Responses[0].(*kv.RangeStatsResponse)
 			line := c.rangeRow(p, r, at)
 			if s.On == "DATABASE" {
 				line = append([]types.Datum{types.String(p.table.Name)}, line...)
@@ -92,6 +100,27 @@ func (c *Conn) showRanges(t env.Task, s *tree.Show) error {
 		}
 	}
 	return c.table(names, cols, rows, "SHOW")
+}
+
+// rowKey is the key for SHOW RANGE ... FOR ROW. The values are those of all columns of the table, or else of the first ones of the index.
+func (c *Conn) rowKey(t env.Task, p *listed, values []tree.Expr) (keys.Key, error) {
+	x, err := row.IndexOf(p.table, p.index)
+	if err != nil {
+		return nil, err
+	}
+	cols := slices.DeleteFunc(slices.Clone(p.table.Columns), func(c catalog.Column) bool { return c.State != catalog.Public || c.Hidden && c.Virtual })
+	if len(values) == len(cols) {
+		var key []tree.Expr
+		for i := range x.KeyColumns() {
+			at := slices.IndexFunc(cols, func(c catalog.Column) bool { return c.ID == x.KeyColumn(i).ID })
+			if at < 0 {
+				return nil, sqlstate.New(sqlstate.FeatureNotSupported, "SHOW RANGE ... FOR ROW does not compute the expressions of index %q", p.index.Name)
+			}
+			key = append(key, values[at])
+		}
+		values = key
+	}
+	return c.keyOf(t, x, values, "FOR ROW")
 }
 
 func rangedParts(cat *schema.Catalog, s *tree.Show) ([]listed, error) {
@@ -113,6 +142,11 @@ func rangedParts(cat *schema.Catalog, s *tree.Show) ([]listed, error) {
 		return nil, sqlstate.New(sqlstate.SyntaxError, "SHOW RANGES needs a table, an index or a database").WithHint("SHOW RANGES FROM TABLE t")
 	}
 	tab, err := cat.Table(*s.Table)
+	index := s.Index
+	if s.On == "INDEX" && index == "" {
+		tab, _, err = cat.Alterable(&tree.AlterTable{Kind: "INDEX", Name: *s.Table})
+		index = s.Table.Table
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -120,9 +154,9 @@ func rangedParts(cat *schema.Catalog, s *tree.Show) ([]listed, error) {
 		return nil, sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", tab.Name)
 	}
 	p := listed{table: tab, index: tab.Primary()}
-	if s.Index != "" {
-		if p.index = tab.IndexNamed(s.Index); p.index == nil {
-			return nil, sqlstate.New(sqlstate.UndefinedObject, "index %q does not exist", s.Index)
+	if index != "" {
+		if p.index = tab.IndexNamed(index); p.index == nil {
+			return nil, sqlstate.New(sqlstate.UndefinedObject, "index %q does not exist", index)
 		}
 	}
 	k := keys.IndexPrefix(uint64(tab.ID), uint64(p.index.ID))

@@ -210,7 +210,9 @@ func (c *Conn) show(t env.Task, s *tree.Show) error {
 		return c.text([]string{"TRANSACTION STATUS"}, [][]string{{status}}, "SHOW")
 	case "KEYS":
 		return c.showKeys(t, s)
-	case "RANGES":
+	case "STATISTICS":
+		return c.showStatisticsJSON(t, s)
+	case "RANGES", "RANGE FOR ROW":
 		return c.showRanges(t, s)
 	case "REGIONS":
 		return c.showRegions(t, s)

@@ -36,7 +36,7 @@ func variables() []variable {
 		{name: "crdb_version", value: "CockroachDB compatible simulacrum", fixed: true},
 		{name: "database", apply: func(c *Conn, v string) (string, error) { c.session.Database, c.settings.Database = v, v; return v, nil }},
 		{name: "datestyle", value: "ISO, MDY", tell: true, apply: setDateStyle},
-		{name: "default_int_size", value: "8", apply: oneOf(func(*Conn, string) {}, "8", "4")},
+		{name: "default_int_size", value: "8", apply: oneOf(func(c *Conn, v string) { c.session.NarrowInt = v == "4" }, "8", "4")},
 		{name: "default_tablespace", apply: oneOf(func(*Conn, string) {}, "", "pg_default")},
 		{name: "default_transaction_isolation", value: "serializable"},
 		{name: "default_transaction_priority", value: "normal"},
@@ -49,7 +49,7 @@ func variables() []variable {
 		{name: "experimental_enable_primary_key_changes", value: "on", isBool: true},
 		{name: "experimental_enable_temp_tables", value: "on", isBool: true},
 		{name: "experimental_optimizer_foreign_keys", value: "on", isBool: true},
-		{name: "experimental_serial_normalization", value: "sql_sequence"},
+		{name: "experimental_serial_normalization", value: "sql_sequence", apply: oneOf(func(c *Conn, v string) { c.session.Serial = v }, "sql_sequence", "rowid", "virtual_sequence")},
 		{name: "extra_float_digits", value: "0", apply: setFloatDigits},
 		{name: "force_savepoint_restart", value: "off", isBool: true},
 		{name: "idle_in_session_timeout", value: "0"},
@@ -96,7 +96,7 @@ func variables() []variable {
 }
 
 // aliases are other names of variables.
-var aliases = map[string]string{"time zone": "timezone", "transaction isolation level": "transaction_isolation", "names": "client_encoding", "distsql_workmem": "work_mem", "session characteristics": "default_transaction_isolation"}
+var aliases = map[string]string{"time zone": "timezone", "transaction isolation level": "transaction_isolation", "names": "client_encoding", "distsql_workmem": "work_mem", "serial_normalization": "experimental_serial_normalization", "session characteristics": "default_transaction_isolation"}
 
 // foreign are settings of PostgreSQL's planner and the like that clients set for their own good, with their defaults. They have no effect here, and
 // are not listed.

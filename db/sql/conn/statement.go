@@ -111,6 +111,10 @@ func (c *Conn) run(t env.Task, s *statement, args []types.Datum, last bool) erro
 		return c.lockTables(t, n)
 	case *tree.CreateStats:
 		return c.createStatistics(t, n)
+	case *tree.AlterTable:
+		if done, err := c.alterUnversioned(t, n); done {
+			return err
+		}
 	case *tree.Cancel:
 		return c.jobStatement(t, n)
 	case *tree.Unsupported:

@@ -3,6 +3,7 @@ package conn
 import (
 	"bytes"
 	"fmt"
+	"hash/fnv"
 	"slices"
 	"strconv"
 	"strings"
@@ -28,6 +29,7 @@ type sample struct {
 	rows       int64
 	kept       [][][]byte
 	sketches   []stats.Sketch // of all rows, by column
+	bytes      []int64        // likewise
 	histograms bool
 	buf        []byte
 }
@@ -45,6 +47,60 @@ func chosen(tab *catalog.Table, names []string, able []*catalog.Column) (cols []
 		cols, quoted = append(cols, able[i]), append(quoted, tree.Quote(n))
 	}
 	return cols, quoted, nil
+}
+
+// described are the columns that get statistics if a statement names none: those that lead an index, then the others.
+func described(tab *catalog.Table) (cols []*catalog.Column, quoted []string) {
+	add := func(col *catalog.Column) {
+		if col.State == catalog.Public && !col.Virtual && row.Keyable(col.Type) && !slices.Contains(cols, col) {
+			cols, quoted = append(cols, col), append(quoted, tree.Quote(col.Name))
+		}
+	}
+	for i := range tab.Indexes {
+		if x := &tab.Indexes[i]; x.State == catalog.Public {
+			add(tab.Column(x.Columns[0].Column))
+		}
+	}
+	for i := range tab.Columns {
+		add(&tab.Columns[i])
+	}
+	return cols, quoted
+}
+
+func describes(all []catalog.ColumnStatistics, cols []catalog.ColumnID) bool {
+	return slices.ContainsFunc(all, func(s catalog.ColumnStatistics) bool { return slices.Equal(s.Columns, cols) })
+}
+
+// generations is how many automatic statistics of a column are kept beside the newest statistics.
+const generations = 4
+
+// supersede adds to new statistics what stays of the old ones, which may be nil: those of other columns, and the last automatic ones.
+func supersede(st, old *catalog.Statistics) {
+	if old == nil {
+		return
+	}
+	earlier := slices.Clone(old.Earlier)
+	var others []catalog.ColumnStatistics
+	for _, o := range old.Columns {
+		if !describes(st.Columns, o.Columns) {
+			others = append(others, o)
+		} else if o.Name == automatic {
+			o.Buckets = nil
+			earlier = append(earlier, o)
+		}
+	}
+	st.Columns = append(others, st.Columns...)
+	for i, o := range earlier {
+		newer := 0
+		for _, n := range earlier[i+1:] {
+			if slices.Equal(n.Columns, o.Columns) {
+				newer++
+			}
+		}
+		if newer < generations {
+			st.Earlier = append(st.Earlier, o)
+		}
+	}
 }
 
 // clusterOn reports whether a cluster setting is on.
@@ -94,19 +150,16 @@ func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 	if tab.Kind != catalog.TableKind {
 		return sqlstate.New(sqlstate.WrongObjectType, "cannot create statistics on %q: it is no table", tab.Name)
 	}
-	var cols []*catalog.Column
-	var names []string
-	for i := range tab.Columns {
-		if col := &tab.Columns[i]; col.State == catalog.Public && !col.Virtual && row.Keyable(col.Type) {
-			cols, names = append(cols, col), append(names, tree.Quote(col.Name))
-		}
+	if err := cat.Check(tab, catalog.Select); err != nil {
+		return err
 	}
+	cols, names := described(tab)
 	if len(s.Columns) > 0 {
 		if cols, names, err = chosen(tab, s.Columns, cols); err != nil {
 			return err
 		}
 	}
-	all := sample{histograms: clusterOn(cat, "sql.stats.histogram_collection.enabled"), sketches: make([]stats.Sketch, len(cols))}
+	all := sample{histograms: clusterOn(cat, "sql.stats.histogram_collection.enabled"), sketches: make([]stats.Sketch, len(cols)), bytes: make([]int64, len(cols))}
 	if err := c.sampled(t, cat, s, "SELECT "+strings.Join(names, ", ")+" FROM ["+strconv.FormatUint(uint64(tab.ID), 10)+" AS t]", func(b *types.Batch) error {
 		return all.add(c, b, cols)
 	}); err != nil {
@@ -116,7 +169,7 @@ func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 	st := &catalog.Statistics{Rows: all.rows, At: c.txn.start}
 	if len(s.Columns) < 2 {
 		for i, col := range cols {
-			st.Columns = append(st.Columns, all.describe(i, col.ID))
+			st.Columns = append(st.Columns, all.describe(i, col))
 		}
 	}
 	if len(s.Columns) > 1 {
@@ -130,8 +183,8 @@ func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 	}
 	for i := range tab.Indexes { // of prefixes of indexes together
 		x := &tab.Indexes[i]
-		for n := 2; n <= len(x.Columns) && len(s.Columns) == 0; n++ {
-			if m, ok := all.together(cols, x.Columns[:n]); ok {
+		for n := 2; n <= len(x.Columns) && len(s.Columns) == 0 && clusterOn(cat, "sql.stats.multi_column_collection.enabled"); n++ {
+			if m, ok := all.together(cols, x.Columns[:n]); ok && !describes(st.Columns, m.Columns) {
 				st.Columns = append(st.Columns, m)
 			}
 		}
@@ -139,13 +192,7 @@ func (c *Conn) createStatistics(t env.Task, s *tree.CreateStats) error {
 	for i := range st.Columns {
 		st.Columns[i].Name, st.Columns[i].At, st.Columns[i].Rows = s.Name, st.At, st.Rows
 	}
-	if old := cat.Statistics(tab); old != nil { // of other columns the earlier ones stay
-		for _, o := range old.Columns {
-			if !slices.ContainsFunc(st.Columns, func(n catalog.ColumnStatistics) bool { return slices.Equal(n.Columns, o.Columns) }) {
-				st.Columns = append(st.Columns, o)
-			}
-		}
-	}
+	supersede(st, cat.Statistics(tab))
 	e := cat.Edit(t, run)
 	if err := e.SetStatistics(tab, st); err != nil {
 		return err
@@ -174,6 +221,12 @@ func (s *sample) add(c *Conn, b *types.Batch, cols []*catalog.Column) error {
 			if err != nil {
 				return err
 			}
+			s.bytes[j] += int64(len(k))
+			if row.Invertible(cols[j].Type) && !v.IsNull(i) { // documents are too long to keep, and their order tells nothing
+				h := fnv.New64a()
+				h.Write(k)
+				k = h.Sum(k[:0])
+			}
 			s.buf = k
 			s.sketches[j].Add(k)
 			if at >= 0 {
@@ -197,8 +250,8 @@ func (s *sample) distinct(values, once int) int64 {
 	return min(int64(values-once)+int64(float64(once)*float64(s.rows)/float64(n)), s.rows)
 }
 
-func (s *sample) describe(col int, id catalog.ColumnID) catalog.ColumnStatistics {
-	out := catalog.ColumnStatistics{Columns: []catalog.ColumnID{id}}
+func (s *sample) describe(col int, of *catalog.Column) catalog.ColumnStatistics {
+	out := catalog.ColumnStatistics{Columns: []catalog.ColumnID{of.ID}}
 	var values [][]byte
 	null, _ := row.EncodeKey(nil, nil, nil, false)
 	nulls := 0
@@ -218,6 +271,10 @@ func (s *sample) describe(col int, id catalog.ColumnID) catalog.ColumnStatistics
 		out.Distinct = min(max(s.sketches[col].Count(), out.Distinct), s.rows)
 	} else if nulls > 0 {
 		out.Distinct++
+	}
+	if row.Invertible(of.Type) { // the sample has hashes
+		out.AvgSize = s.bytes[col] / max(s.rows, 1)
+		return out
 	}
 	if !s.histograms {
 		return out

@@ -122,6 +122,9 @@ func (w *Writer) entry(i int, c *Change) error {
 	x := &w.indexes[i]
 	was := c.Old != nil && (x.partial < 0 || c.OldIn[x.partial])
 	will := c.New != nil && x.adds && (x.partial < 0 || c.NewIn[x.partial])
+	if x.row.Desc.Inverted {
+		return w.terms(i, c, was, will)
+	}
 	var oldKey, key keys.Key
 	var oldValue, value []byte
 	var err error

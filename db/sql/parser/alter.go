@@ -163,16 +163,17 @@ func (p *parser) command(s *tree.AlterTable) tree.AlterCommand {
 	case p.is("split"), p.is("unsplit"):
 		return p.split(pos)
 	case p.accept("scatter"):
+		c := &tree.Scatter{Pos: pos}
 		if p.accept("from") {
-			p.expectOp("(")
-			p.exprs()
-			p.expectOp(")")
+			c.From = p.keyValues()
 			p.expect("to")
-			p.expectOp("(")
-			p.exprs()
-			p.expectOp(")")
+			c.To = p.keyValues()
 		}
-		return &tree.Scatter{Pos: pos}
+		return c
+	case p.accept("experimental_relocate"), p.accept("testing_relocate"), p.accept("relocate"):
+		return &tree.Relocate{Pos: pos, Lease: p.oneOf("lease", "voters") == "LEASE", Rows: p.query()}
+	case p.accept("inject", "statistics"):
+		return &tree.InjectStatistics{Pos: pos, JSON: p.expr()}
 	}
 	if t := p.tok(); t.kind == word && alterable[t.text] {
 		p.unsupported(pos, "ALTER "+s.Kind+" ... "+upper(t.text))
@@ -181,8 +182,16 @@ func (p *parser) command(s *tree.AlterTable) tree.AlterCommand {
 	return nil
 }
 
+// keyValues reads values in parentheses.
+func (p *parser) keyValues() []tree.Expr {
+	p.expectOp("(")
+	list := p.exprs()
+	p.expectOp(")")
+	return list
+}
+
 // alterable begin commands of ALTER TABLE that are refused by name.
-var alterable = set(`partition experimental_audit inject enable disable inherit cluster attach detach replica force experimental_relocate relocate`)
+var alterable = set(`partition experimental_audit enable disable inherit cluster attach detach replica force`)
 
 func (p *parser) add(pos tree.Pos) tree.AlterCommand {
 	switch {

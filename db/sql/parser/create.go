@@ -181,7 +181,12 @@ func (p *parser) createType(pos tree.Pos) tree.Statement {
 }
 
 func (p *parser) createStats(pos tree.Pos) tree.Statement {
-	s := &tree.CreateStats{Pos: pos, Name: p.name()}
+	s := &tree.CreateStats{Pos: pos}
+	if t := p.tok(); t.kind == quoted && t.text == "" { // statistics need no name
+		p.at++
+	} else if !p.is("on") && !p.is("from") {
+		s.Name = p.name()
+	}
 	if p.accept("on") {
 		if p.isOp("(") {
 			s.Columns = p.columns()

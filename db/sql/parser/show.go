@@ -98,8 +98,8 @@ func (p *parser) showList(s *tree.Show) {
 		s.What = "SAVEPOINT STATUS"
 		return
 	}
-	if s.What == "STATISTICS" && p.accept("using") {
-		p.name()
+	if s.What == "STATISTICS" && p.accept("using", "json") {
+		s.Options = append(s.Options, "USING JSON")
 	}
 	if p.accept("from") || p.accept("in") || p.accept("for") {
 		switch {
@@ -172,7 +172,7 @@ func (p *parser) showGrants(s *tree.Show) {
 				if s.Table == nil {
 					s.Table = &n
 				} else {
-					p.unsupported(n.Pos, "SHOW GRANTS ON more than one name")
+					s.More = append(s.More, n)
 				}
 				if !p.acceptOp(",") {
 					break
@@ -211,7 +211,8 @@ func (p *parser) showRanges(s *tree.Show) {
 		s.Index = p.label()
 	}
 	if single {
-		p.unsupported(s.Pos, "SHOW RANGE ... FOR ROW")
+		p.expect("for", "row")
+		s.Row = p.keyValues()
 	}
 }
 

@@ -80,6 +80,7 @@ func (p *parser) simpleType() *tree.TypeName {
 		p.expect("precision")
 		name = "float8"
 	}
+	n.Sized = name == "int" || name == "integer" || name == "serial"
 	if to, ok := synonyms[name]; ok {
 		name = to
 	}

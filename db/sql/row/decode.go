@@ -216,6 +216,10 @@ func readDatum(e []byte, t *types.Type) (types.Datum, bool) {
 		utc, n, ok := readInt(e[1:], 0)
 		offset, _, also := readInt(e[1+n:], 0)
 		return types.TimeTZ{Micros: utc - offset*1e6, Offset: int32(offset)}, ok && also && offset == int64(int32(offset))
+	case types.ArrayFamily:
+		return readArray(e, t)
+	case types.JSONFamily:
+		return readJSON(e)
 	case types.IntervalFamily: // the value has it as it was
 		return types.Interval{}, e[0] == tagInterval
 	}

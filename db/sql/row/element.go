@@ -25,6 +25,8 @@ const (
 	tagINet     = 0x35
 	tagTimeTZ   = 0x38 // two integers follow
 	tagInterval = 0x39 // likewise
+	tagArray    = 0x40 // elements follow, up to listEnd
+	tagJSON     = 0x41 // likewise
 	lastTag     = 0x7f
 )
 
@@ -45,8 +47,10 @@ func Keyable(t *types.Type) bool {
 	switch t.Family {
 	case types.BoolFamily, types.IntFamily, types.FloatFamily, types.DecimalFamily, types.StringFamily, types.BytesFamily,
 		types.DateFamily, types.TimeFamily, types.TimeTZFamily, types.TimestampFamily, types.TimestampTZFamily, types.IntervalFamily,
-		types.BitFamily, types.INetFamily, types.UUIDFamily, types.EnumFamily, types.OIDFamily:
+		types.BitFamily, types.INetFamily, types.UUIDFamily, types.EnumFamily, types.OIDFamily, types.JSONFamily:
 		return true
+	case types.ArrayFamily:
+		return t.Elem != nil && Keyable(t.Elem)
 	}
 	return false
 }
@@ -92,6 +96,10 @@ func appendElement(b []byte, t *types.Type, d types.Datum) ([]byte, error) {
 		return appendInterval(append(b, tagInterval), d), nil
 	case types.INet:
 		return appendText(append(b, tagINet), inetText(d)), nil
+	case *types.Array:
+		return appendArray(b, t, d)
+	case *types.JSON:
+		return appendJSON(b, d), nil
 	case types.Bits:
 		return append(appendText(append(b, tagBits), d.Data), byte(1+(d.N+7)%8)), nil
 	}
@@ -267,6 +275,8 @@ func elementLen(b []byte) (int, bool) {
 		return n, ok && n <= len(b)
 	case tag == tagTimeTZ || tag == tagInterval:
 		return pairLen(b)
+	case tag == tagArray || tag == tagJSON:
+		return listLen(b, flip)
 	}
 	return 0, false
 }

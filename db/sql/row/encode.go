@@ -2,6 +2,7 @@ package row
 
 import (
 	"math"
+	"slices"
 
 	"simulacrum/db/codec"
 	"simulacrum/db/keys"
@@ -102,6 +103,10 @@ func keyLoses(d types.Datum) bool {
 		return decimalLoses(d)
 	case types.Interval:
 		return true
+	case *types.Array:
+		return slices.ContainsFunc(d.Items, keyLoses)
+	case *types.JSON:
+		return jsonLoses(d)
 	}
 	return false
 }

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -128,8 +129,8 @@ func (e *Editor) alter(t *catalog.Table, c tree.AlterCommand) error {
 			return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Name)
 		}
 		return e.splitAt(t, t.Primary(), c)
-	case *tree.Scatter:
-		return nil // replicas are placed by themselves
+	case *tree.Scatter, *tree.Relocate, *tree.InjectStatistics:
+		return sqlstate.New(sqlstate.SyntaxError, "SCATTER, EXPERIMENTAL_RELOCATE and INJECT STATISTICS must be the only command of their statement").At(c.Position())
 	}
 	return sqlstate.New(sqlstate.FeatureNotSupported, "this form of ALTER TABLE is not supported yet").At(c.Position())
 }
@@ -310,6 +311,11 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	}
 	if err := e.dropViews(t, false, "alter type of", col.Name); err != nil {
 		return err
+	}
+	for i := range t.Indexes {
+		if x := &t.Indexes[i]; x.Inverted && x.Named()[0].Column == col.ID && !row.Invertible(typ) {
+			return sqlstate.New(sqlstate.DatatypeMismatch, "inverted index %q cannot hold values of type %s", x.Name, typ).WithHint("Drop the index first.")
+		}
 	}
 	from := col.Type
 	value := tree.Quote(col.Name)

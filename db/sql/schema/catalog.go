@@ -16,6 +16,8 @@ type Session struct {
 	Database   string
 	SearchPath []string // without pg_catalog, which comes first by itself unless it is there
 	Temporary  string   // schema of what ends with the session; "": it can make nothing temporary
+	Serial     string   // what SERIAL stands for: "rowid", "virtual_sequence"; else a sequence
+	NarrowInt  bool     // columns of type INT get 32 bits
 }
 
 // Virtual has the tables that are computed. Package virtual implements it.
@@ -246,7 +248,12 @@ func (c *Catalog) FullName(t *catalog.Table) tree.TableName {
 }
 
 // Statistics implements catalog.Reader.
-func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics { return c.snap.stats[t.ID] }
+func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics {
+	if s := c.snap.stats[t.ID]; s != nil && len(s.Columns) > 0 { // INJECT STATISTICS '[]' leaves none
+		return s
+	}
+	return nil
+}
 
 // Databases are all databases, by ID.
 func (c *Catalog) Databases() []*catalog.Database {

@@ -86,10 +86,7 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 	if d.Raw != nil {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "%s is not supported yet", d.Raw.What).At(d.Raw.Position())
 	}
-	if d.Inverted {
-		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "inverted indexes are not supported yet").At(d.Position())
-	}
-	x := catalog.Index{ID: t.NextIndex, Name: d.Name, Unique: d.Unique, State: catalog.Public, Backfilled: true}
+	x := catalog.Index{ID: t.NextIndex, Name: d.Name, Unique: d.Unique, State: catalog.Public, Backfilled: true, Inverted: d.Inverted}
 	var names []string
 	for _, c := range d.Columns {
 		col, err := e.indexed(t, &c)
@@ -104,6 +101,9 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 		}
 		x.Columns = append(x.Columns, catalog.IndexColumn{Column: col.ID, Desc: c.Desc})
 		names = append(names, col.Name)
+	}
+	if err := invertible(t, &x, d); err != nil {
+		return nil, err
 	}
 	if x.Name == "" {
 		end := "_idx"
@@ -140,6 +140,32 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 	t.NextIndex++
 	t.Indexes = append(t.Indexes, x)
 	return &t.Indexes[len(t.Indexes)-1], nil
+}
+
+// invertible fails if an index is inverted, and asks for something that such an index cannot do.
+func invertible(t *catalog.Table, x *catalog.Index, d *tree.IndexDef) error {
+	refuse := func(what string) error {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "inverted indexes %s", what).At(d.Position())
+	}
+	switch {
+	case !d.Inverted:
+		return nil
+	case len(d.Storing) > 0:
+		return refuse("don't support stored columns")
+	case d.Unique:
+		return refuse("can't be unique")
+	case len(x.Columns) > 1:
+		return refuse("of several columns are not supported: index the array or JSONB alone")
+	}
+	col := t.Column(x.Columns[0].Column)
+	if !row.Invertible(col.Type) {
+		return sqlstate.New(sqlstate.UndefinedObject, "column %s is of type %s and thus is not indexable with an inverted index", col.Name, col.Type.Short()).
+			WithHint("An inverted index is for an array or a JSONB.")
+	}
+	if len(t.Indexes) > 0 && inKey(t.Primary(), col.ID) {
+		return refuse("of a column of the primary key are not supported")
+	}
+	return nil
 }
 
 // suffix are the columns of the primary key that an index lacks.

@@ -215,7 +215,6 @@ func (e *Editor) alterIndex(s *tree.AlterTable) error {
 			if err := e.splitAt(t, &t.Indexes[i], c); err != nil {
 				return err
 			}
-		case *tree.Scatter:
 		default:
 			return sqlstate.New(sqlstate.FeatureNotSupported, "this form of ALTER INDEX is not supported yet").At(c.Position())
 		}

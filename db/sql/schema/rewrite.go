@@ -105,6 +105,9 @@ func (e *Editor) alterPrimaryKey(t *catalog.Table, cols []tree.IndexElem, name s
 		if !row.Keyable(col.Type) {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "column %s is of type %s and thus is not indexable", col.Name, strings.ToLower(col.Type.String()))
 		}
+		if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Inverted && x.Named()[0].Column == col.ID }) {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "column %q has an inverted index and cannot be in the primary key", col.Name)
+		}
 		if e.job != nil && !col.NotNull {
 			return ErrWhole
 		}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"slices"
+	"strconv"
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -187,7 +188,7 @@ func (e *Editor) ownSequence(t *catalog.Table, c *catalog.Column, o *tree.Sequen
 	seq := *t // in the same place
 	seq.Header = catalog.Header{Version: 1, Name: base, Owner: t.Owner}
 	for n := 1; e.object(name{t.Database, t.Schema, seq.Name}) != nil; n++ {
-		seq.Name = base + string(rune('0'+n%10))
+		seq.Name = base + strconv.Itoa(n)
 	}
 	id, err := e.newID()
 	if err != nil {

@@ -1,6 +1,10 @@
 package schema
 
-import "simulacrum/db/sql/catalog"
+import (
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
 
 // SetStatistics replaces what is known of a table's contents.
 func (e *Editor) SetStatistics(t *catalog.Table, s *catalog.Statistics) error {
@@ -12,4 +16,22 @@ func (e *Editor) SetStatistics(t *catalog.Table, s *catalog.Statistics) error {
 	e.log.Stats = append(e.log.Stats, t.ID)
 	e.snap.stats[t.ID] = s
 	return nil
+}
+
+// Alterable finds the table that ALTER TABLE or ALTER INDEX names, with its primary index or the named one. It fails if the session's user
+// may not change the table, or the table has no rows of its own.
+func (c *Catalog) Alterable(s *tree.AlterTable) (t *catalog.Table, x *catalog.Index, err error) {
+	e, at := &Editor{Catalog: c}, 0
+	if s.Kind == "INDEX" {
+		t, at, err = e.findIndex(s.Name, s.Index)
+	} else {
+		t, err = c.Table(s.Name)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(t.Indexes) == 0 {
+		return nil, nil, sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Name)
+	}
+	return t, &t.Indexes[at], e.changeable(t)
 }

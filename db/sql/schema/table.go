@@ -142,16 +142,20 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 		}
 		c.Type, serial = typ, nil
 	}
+	if d.Type.Sized && d.Type.Dims == 0 && e.session.NarrowInt {
+		c.Type = types.Int4Type
+	}
 	if c.Type.Family == types.VoidFamily || c.Type.Family == types.AnyFamily || c.Type.Family == types.TupleFamily {
 		return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", d.Name, c.Type)
 	}
 	if err := e.expressions(t, &c, d); err != nil {
 		return err
 	}
-	if serial != nil && d.Default != nil {
-		return sqlstate.New(sqlstate.SyntaxError, "multiple default values specified for column %q of table %q", d.Name, t.Name)
-	}
-	if serial != nil || d.Identity != "" {
+	if serial != nil {
+		if err := e.serial(t, &c, d); err != nil {
+			return err
+		}
+	} else if d.Identity != "" {
 		if err := e.ownSequence(t, &c, d.IdentityOpt); err != nil {
 			return err
 		}
@@ -164,6 +168,25 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 		e.family(t, d.Family, d.Name)
 	}
 	return nil
+}
+
+// serial gives a SERIAL column its default, as the session says. Row IDs need 64 bits, whatever the type asked for.
+func (e *Editor) serial(t *catalog.Table, c *catalog.Column, d *tree.ColumnDef) error {
+	switch {
+	case d.Default != nil:
+		return sqlstate.New(sqlstate.SyntaxError, "multiple default values specified for column %q of table %q", d.Name, t.Name)
+	case d.Null:
+		return sqlstate.New(sqlstate.SyntaxError, "conflicting NULL/NOT NULL declarations for column %q of table %q", d.Name, t.Name)
+	case d.Computed != nil:
+		return sqlstate.New(sqlstate.SyntaxError, "SERIAL column %q of table %q cannot be computed", d.Name, t.Name)
+	case e.session.Serial == "rowid":
+		c.Type, c.Default = types.IntType, "unique_rowid()"
+		return nil
+	case e.session.Serial == "virtual_sequence":
+		c.Type = types.IntType
+		return e.ownSequence(t, c, &tree.SequenceOptions{Virtual: true})
+	}
+	return e.ownSequence(t, c, nil)
 }
 
 // expressions sets the column's default and the like.

@@ -31,7 +31,7 @@ func (j *joiner) lookup() {
 	}
 	for i := range scan.Table.Indexes {
 		ix := &scan.Table.Indexes[i]
-		if ix.State != catalog.Public || scan.Index != 0 && ix.ID != scan.Index || ix.Predicate != "" && !sc.implies(scan.Partial[ix.ID]) {
+		if ix.State != catalog.Public || ix.Inverted || scan.Index != 0 && ix.ID != scan.Index || ix.Predicate != "" && !sc.implies(scan.Partial[ix.ID]) {
 			continue
 		}
 		switch {

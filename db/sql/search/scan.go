@@ -49,6 +49,10 @@ func (o *optimizer) scans(e *memo.Scan, on memo.Conds, s *slot) {
 		if ix.Predicate != "" && !sc.implies(e.Partial[ix.ID]) {
 			continue
 		}
+		if ix.Inverted {
+			sc.inverted(ix, s)
+			continue
+		}
 		sc.index(ix, s)
 	}
 	if s.best == nil { // the hint names a partial index that does not have all rows
@@ -91,11 +95,17 @@ func has(t *catalog.Table, ix *catalog.Index, id catalog.ColumnID) bool {
 	if ix.ID == t.Indexes[0].ID {
 		return !t.Column(id).Virtual
 	}
+	if ix.Inverted && ix.Columns[len(ix.Columns)-1].Column == id {
+		return false
+	}
 	return slices.ContainsFunc(ix.Columns, func(c catalog.IndexColumn) bool { return c.Column == id }) || slices.Contains(ix.Suffix, id) || slices.Contains(ix.Storing, id)
 }
 
 // ordering is the order in which an index gives its rows, as far as its columns are read.
 func (s *scanner) ordering(ix *catalog.Index, reverse bool) []plan.Order {
+	if ix.Inverted {
+		return nil
+	}
 	var out []plan.Order
 	add := func(id catalog.ColumnID, desc bool) bool {
 		c := s.cols[id]
@@ -166,8 +176,12 @@ func (s *scanner) index(ix *catalog.Index, to *slot) {
 	to.offer(s.computed(r, r.joined(n, rest, to.n.rows, p.Rows)))
 }
 
-// covered tells whether an index holds all that is read.
+// covered tells whether an index holds all that is read. FOR UPDATE and FOR SHARE lock the row, which only the primary index has: a
+// writer of other columns does not touch the entry of a secondary one.
 func (s *scanner) covered(ix *catalog.Index) bool {
+	if s.e.Locking.Strength > 0 && ix.ID != s.e.Table.Primary().ID {
+		return false
+	}
 	return !slices.ContainsFunc(s.fetch, func(f plan.Fetch) bool { return !has(s.e.Table, ix, f.Column) })
 }
 

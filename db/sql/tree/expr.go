@@ -231,6 +231,7 @@ type TypeName struct {
 	Interval string   // fields of an INTERVAL: "YEAR TO MONTH", ...
 	Dims     int      // array dimensions
 	Collate  string
+	Sized    bool // INT, INTEGER or SERIAL was written: default_int_size says how wide it is
 }
 
 // Order is one item of an ORDER BY.

@@ -79,6 +79,13 @@ func (p *printer) command(n Node) bool {
 		p.split(c)
 	case *Scatter:
 		p.put("SCATTER")
+		if c.From != nil {
+			p.put(" FROM ", &Row{Items: c.From}, " TO ", &Row{Items: c.To})
+		}
+	case *Relocate:
+		p.put("EXPERIMENTAL_RELOCATE ", when(c.Lease, "LEASE "), c.Rows)
+	case *InjectStatistics:
+		p.put("INJECT STATISTICS ", c.JSON)
 	default:
 		return false
 	}

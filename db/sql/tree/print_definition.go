@@ -342,7 +342,10 @@ func (p *printer) stats(s *CreateStats) {
 		}
 		return
 	}
-	p.put("CREATE STATISTICS ", name(s.Name))
+	p.put("CREATE STATISTICS")
+	if s.Name != "" {
+		p.put(" ", name(s.Name))
+	}
 	if s.Columns != nil {
 		p.put(" ON ", names(s.Columns))
 	}

@@ -1,6 +1,9 @@
 package tree
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // mutation writes the statements that change rows; false if n is none.
 func (p *printer) mutation(n Node) bool {
@@ -307,6 +310,17 @@ func (p *printer) show(s *Show) {
 	case "SYNTAX":
 		p.put("SYNTAX ", text(s.Name))
 		return
+	case "RANGE FOR ROW":
+		p.put("RANGE FROM ", s.On, " ")
+		p.shown(s)
+		p.put(" FOR ROW ", &Row{Items: s.Row})
+		return
+	case "STATISTICS":
+		p.put("STATISTICS", when(slices.Contains(s.Options, "USING JSON"), " USING JSON"))
+		if s.Table != nil {
+			p.put(" FOR TABLE ", s.Table)
+		}
+		return
 	case "ZONE":
 		p.put(when(s.Options != nil, "ALL "), "ZONE CONFIGURATIONS")
 		if s.On == "PARTITION" {
@@ -343,6 +357,9 @@ func (p *printer) show(s *Show) {
 	if s.Table != nil || s.Name != "" {
 		p.put(" ")
 		p.shown(s)
+	}
+	for _, n := range s.More {
+		p.put(", ", n)
 	}
 	if s.Names != nil {
 		p.put(" FOR ", names(s.Names))

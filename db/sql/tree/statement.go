@@ -380,8 +380,6 @@ type (
 		Rows    *Select
 		Expires Expr
 	}
-	// Scatter is SCATTER.
-	Scatter struct{ Pos }
 
 	// AlterDatabase is ALTER DATABASE: of RENAME TO, OWNER TO and of regions.
 	AlterDatabase struct {
@@ -502,7 +500,9 @@ type (
 		Names   []string // grantees and the like
 		On      string   // what kind Table or Names is of, where a SHOW takes several
 		Cluster bool
-		Options []string // "WITH COMMENT", "FOR GRANTEE", "ALL"
+		Options []string    // "WITH COMMENT", "FOR GRANTEE", "ALL"
+		Row     []Expr      // of SHOW RANGE ... FOR ROW
+		More    []TableName // of SHOW GRANTS: the names after Table
 	}
 	// Explain is EXPLAIN.
 	Explain struct {

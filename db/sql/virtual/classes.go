@@ -194,7 +194,10 @@ func pgClass(w *writer) {
 			"relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(shown(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
 			"relhastriggers", len(t.ForeignKeys)+len(t.References) > 0) // PostgreSQL keeps them by triggers, and psql looks for them only then
 		for _, x := range public(t.Table) {
-			w.add("oid", indexOID(t.Table, x), "relname", x.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", prefix, "relkind", "i", "relnatts", len(x.Columns))
+			if am = prefix; x.Inverted {
+				am = accessMethod("inverted")
+			}
+			w.add("oid", indexOID(t.Table, x), "relname", x.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relkind", "i", "relnatts", len(x.Columns))
 		}
 	}
 }

@@ -69,7 +69,7 @@ func (s *Source) keyColumns(t *catalog.Table, x *catalog.Index) string {
 		}
 		if k.Desc {
 			part += " DESC"
-		} else {
+		} else if !x.Inverted {
 			part += " ASC"
 		}
 		parts = append(parts, part)
@@ -114,8 +114,16 @@ func (s *Source) indexDefinition(t *catalog.Table, x *catalog.Index) string {
 	if x.Unique {
 		text += "UNIQUE "
 	}
-	text += "INDEX " + tree.Quote(x.Name) + " ON " + tree.String(s.Catalog.FullName(t)) + " USING btree (" + s.keyColumns(t, x) + ")"
+	text += "INDEX " + tree.Quote(x.Name) + " ON " + tree.String(s.Catalog.FullName(t)) + " USING " + method(x) + " (" + s.keyColumns(t, x) + ")"
 	return text + indexTail(t, x)
+}
+
+// method is the access method of an index, by PostgreSQL's name.
+func method(x *catalog.Index) string {
+	if x.Inverted {
+		return "gin"
+	}
+	return "btree"
 }
 
 // indexTail is what follows the columns of an index.
@@ -174,6 +182,8 @@ func (s *Source) createTable(t *catalog.Table) string {
 		unique := ""
 		if x.Unique {
 			unique = "UNIQUE "
+		} else if x.Inverted {
+			unique = "INVERTED "
 		}
 		if i > 0 {
 			lines = append(lines, unique+"INDEX "+tree.Quote(x.Name)+" ("+s.keyColumns(t, x)+")"+indexTail(t, x))

@@ -38,7 +38,7 @@ var internalTables = []*definition{
 				if i == 0 {
 					kind = "primary"
 				}
-				w.add("descriptor_id", t.ID, "descriptor_name", t.Name, "index_id", int(x.ID), "index_name", x.Name, "index_type", kind, "is_unique", x.Unique)
+				w.add("descriptor_id", t.ID, "descriptor_name", t.Name, "index_id", int(x.ID), "index_name", x.Name, "index_type", kind, "is_unique", x.Unique, "is_inverted", x.Inverted)
 			}
 		})
 	}},
@@ -271,7 +271,7 @@ func showStatistics(w *writer) {
 		if s == nil {
 			return
 		}
-		for _, c := range s.Columns {
+		for _, c := range slices.Concat(s.Earlier, s.Columns) {
 			var names []string
 			for _, id := range c.Columns {
 				if col := t.Column(id); col != nil {

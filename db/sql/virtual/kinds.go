@@ -37,6 +37,7 @@ var kinds = []*definition{
 	}},
 	{schema: pgCatalog, name: "pg_am", columns: `oid oid, amname name, amhandler regproc, amtype "char"=i`, rows: func(w *writer) {
 		w.add("oid", accessMethod("prefix"), "amname", "btree")
+		w.add("oid", accessMethod("inverted"), "amname", "gin")
 	}},
 	{schema: pgCatalog, name: "pg_proc", columns: `oid oid, proname name, pronamespace oid, proowner oid, prolang oid=12, procost float4, prorows float4, provariadic oid=0, protransform text, prokind "char"=f,
 		proisagg bool=f, proiswindow bool=f, prosecdef bool=f, proleakproof bool=f, proisstrict bool=f, proretset bool=f, provolatile "char", proparallel "char", pronargs int2, pronargdefaults int2=0,

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/parser"
@@ -85,6 +86,9 @@ func showQuery(s *tree.Show) (text string) {
 	case "TYPES", "ENUMS":
 		text = "SELECT schema_name AS schema, name, labels AS values, owner FROM crdb_internal.show_types WHERE database_name = current_database() ORDER BY name"
 	case "STATISTICS":
+		if s.Table == nil || slices.Contains(s.Options, "USING JSON") {
+			break
+		}
 		text = "SELECT statistics_name, column_names, created, row_count, distinct_count, null_count, histogram_id FROM crdb_internal.show_statistics WHERE table_id = " + tableID(s)
 	case "HISTOGRAM":
 		text = "SELECT upper_bound, range_rows, distinct_range_rows, equal_rows FROM crdb_internal.show_histograms WHERE histogram_id = " + s.Name

@@ -1,0 +1,37 @@
+package fetch
+
+import (
+	"bytes"
+	"slices"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/row"
+)
+
+// terms has an inverted index follow a change. was and will tell whether it has the old and the new row. Entries of terms that both rows
+// have stay as they are.
+func (w *Writer) terms(i int, c *Change, was, will bool) (err error) {
+	var before, after []row.Pair
+	if was {
+		if before, err = w.indexes[i].entries.Entries(c.Old); err != nil {
+			return err
+		}
+	}
+	if will {
+		if after, err = w.indexes[i].entries.Entries(c.New); err != nil {
+			return err
+		}
+	}
+	byKey := func(a, b row.Pair) int { return a.Key.Compare(b.Key) }
+	for _, e := range before {
+		if _, stays := slices.BinarySearchFunc(after, e, byKey); !stays {
+			w.add(i, &kv.DeleteRequest{Key: e.Key}, len(e.Key))
+		}
+	}
+	for _, e := range after {
+		if at, there := slices.BinarySearchFunc(before, e, byKey); !there || !bytes.Equal(before[at].Value, e.Value) {
+			w.add(i, &kv.PutRequest{Key: e.Key, Value: e.Value}, len(e.Key)+len(e.Value))
+		}
+	}
+	return nil
+}
