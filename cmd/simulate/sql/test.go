@@ -141,8 +141,8 @@ func (s *tested) Connect(user string, node int) (sqltest.Client, error) {
 // postgresDialect are the settings under which the dialects agree.
 var postgresDialect = [][2]string{{"dialect", "postgresql"}}
 
-// cockroachDefaults are what sessions of CockroachDB begin with, where sessions here begin otherwise.
-var cockroachDefaults = [][2]string{{"experimental_serial_normalization", "rowid"}}
+// cockroachDefaults are what sessions of CockroachDB began with when the files were written, where sessions here begin otherwise.
+var cockroachDefaults = [][2]string{{"experimental_serial_normalization", "rowid"}, {"enable_implicit_transaction_for_batch_statements", "off"}}
 
 func (s *tested) prepare() error {
 	if !s.cockroach {

@@ -154,7 +154,7 @@ func (r *runner) record(rec *record) {
 // exec runs the SQL of a record. A statement that must fail leaves nothing behind there, and the records after it rest on that. So it runs
 // in a transaction of its own, which is rolled back if the statement succeeds here: one difference then counts once.
 func (r *runner) exec(client Client, rec *record) (Result, error) {
-	if !r.cockroach || len(rec.args) == 0 || rec.args[0] != "error" || client.InTransaction() || ownTransaction.MatchString(rec.sql) {
+	if !r.cockroach || len(rec.args) == 0 || rec.args[0] != "error" || client.InTransaction() || ownTransaction.MatchString(rec.sql) || several.MatchString(rec.sql) {
 		return client.Exec(rec.sql)
 	}
 	if _, err := client.Exec("BEGIN"); err != nil {
@@ -173,7 +173,9 @@ func (r *runner) exec(client Client, rec *record) (Result, error) {
 var (
 	// ownTransaction matches statements that begin or end a transaction, or must not run within one.
 	ownTransaction = regexp.MustCompile(`(?i)\b(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|SAVEPOINT|RELEASE|TRANSACTION|AS OF|DISCARD|force_retry|force_error)\b`)
-	prepares       = regexp.MustCompile(`(?i)^\s*PREPARE\s+("[^"]+"|\w+)`)
+	// several matches a text of several statements: those before the one that fails do leave something behind.
+	several  = regexp.MustCompile(`;\s*\w`)
+	prepares = regexp.MustCompile(`(?i)^\s*PREPARE\s+("[^"]+"|\w+)`)
 )
 
 func (r *runner) judge(rec *record, got Result, err error) {

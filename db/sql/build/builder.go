@@ -72,7 +72,7 @@ type Builder struct {
 	names    map[scalar.Col]int // where a column was first named, for errors
 	ctes     []*cte
 	depth    int
-	views    int
+	views    []*catalog.View // that are being built, the innermost last
 	checks   []Check
 	cascades []Cascade
 	top      []*cte // mutations in FROM, which run before everything else
@@ -176,4 +176,17 @@ func (b *Builder) use(h *catalog.Header) {
 		}
 	}
 	b.versions = append(b.versions, plan.Version{ID: h.ID, Version: h.Version})
+}
+
+// Constant types an expression that names no column, table or type of a user.
+func Constant(s *scalar.Settings, e tree.Expr) (scalar.Expr, error) {
+	b := &Builder{cfg: &Config{Settings: s}}
+	x := b.known(b.expr(&place{s: &scope{}, clause: "this expression", stored: true}, e))
+	if len(b.params) > 0 {
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "a placeholder must be the whole of this expression")
+	}
+	if b.err != nil {
+		return nil, b.err
+	}
+	return x, nil
 }

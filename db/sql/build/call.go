@@ -18,6 +18,9 @@ func (b *Builder) function(pos int, name string, args ...scalar.Expr) scalar.Exp
 		return memo.Null(types.UnknownType)
 	}
 	e, err := builtins.NewCall(name, args...)
+	if b.nullDecides(err, args) {
+		return memo.Null(types.UnknownType)
+	}
 	if err != nil {
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
@@ -162,7 +165,9 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 // aggregate adds an aggregate to the SELECT and returns its column.
 func (b *Builder) aggregate(p *place, e *tree.Func, name string) scalar.Expr {
 	c := p.core
-	switch {
+	switch outer := b.owner(p, e); {
+	case outer != nil && b.err == nil:
+		return b.outerAggregate(outer, e, name)
 	case p.inAgg:
 		b.failf(e.Position(), sqlstate.GroupingError, "aggregate function calls cannot be nested")
 	case c == nil:
@@ -178,6 +183,8 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 	if p.s != c.s && p.s.parent != nil && p.s.core != c {
 		in.s = p.s
 	}
+	defer func(open bool) { c.open = open }(c.open)
+	c.open = false
 	args := b.args(in, e)
 	order := e.OrderBy
 	if len(e.Within) > 0 {
@@ -192,7 +199,7 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 			name = "count"
 		}
 	}
-	f, params, result, err := builtins.ResolveAggregate(name, typesOf(args))
+	f, params, result, err := b.resolveAggregate(name, args)
 	if err != nil {
 		b.fail(sqlstate.As(err).At(e.Position()))
 		return memo.Null(types.UnknownType)

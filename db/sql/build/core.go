@@ -22,6 +22,7 @@ type core struct {
 	pre   []memo.Item // computed before grouping
 	preAt map[string]scalar.Col
 
+	open     bool // aggregates may be added: GROUP BY is built, and no argument of one is being built
 	grouping bool // GROUP BY, HAVING or an aggregate was written
 	keys     []groupKey
 	sets     []plan.SetFunc
@@ -102,7 +103,11 @@ func (c *core) groupBy(list []tree.Expr, items []tree.SelectItem) {
 	b := c.b
 	sets := [][]int{nil}
 	several := false
+	if len(list) > 0 {
+		list, items = b.expand(c.s, list), c.withoutStars(items)
+	}
 	for _, e := range list {
+		b.noConstant(e, "GROUP BY")
 		g, ok := e.(*tree.GroupingSet)
 		if !ok {
 			for i := range sets {

@@ -102,7 +102,7 @@ func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
 	case *tree.Cast:
 		return b.cast(p, e)
 	case *tree.Annotate:
-		return b.implicit(b.expr(p, e.X), b.typeName(e.Type), e.Position())
+		return b.annotate(p, e)
 	case *tree.Collate:
 		return b.collate(p, e)
 	case *tree.ArrayLit:
@@ -122,6 +122,12 @@ func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
 	case *tree.Func:
 		return b.call(p, e)
 	case *tree.Star:
+		if e.X != nil {
+			return b.expr(p, e.X)
+		}
+		if len(e.Parts) > 0 {
+			return b.tupleOf(b.star(p.s, e))
+		}
 		b.failf(e.Position(), sqlstate.SyntaxError, "row expansion via \"*\" is not supported here")
 	default:
 		b.failf(e.Position(), sqlstate.FeatureNotSupported, "%T is not supported in expressions", e)
@@ -135,6 +141,9 @@ func (b *Builder) operator(pos int, op string, args ...scalar.Expr) scalar.Expr 
 		return memo.Null(types.UnknownType)
 	}
 	e, err := builtins.NewOperator(b.cfg.Settings, op, args...)
+	if b.nullDecides(err, args) {
+		return memo.Null(types.UnknownType)
+	}
 	if err != nil {
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
@@ -326,8 +335,9 @@ func (b *Builder) quantified(p *place, e *tree.Quantified) scalar.Expr {
 	op, isCompare := compareOps[e.Op]
 	if e.Query != nil {
 		if !isCompare {
-			b.failf(e.Position(), sqlstate.FeatureNotSupported, "%s ANY with a subquery is not supported; use EXISTS", e.Op)
-			return memo.Null(types.BoolType)
+			over := *e
+			over.Query, over.Array = nil, &tree.Subquery{Pos: e.Pos, Kind: tree.ArraySubquery, Query: e.Query}
+			return b.quantified(p, &over)
 		}
 		return b.anyQuery(p, e.X, e.Query, op, e.All, e.Position())
 	}
@@ -384,7 +394,9 @@ func (b *Builder) caseOf(p *place, e *tree.Case) scalar.Expr {
 	c := &scalar.Case{}
 	var x scalar.Expr
 	if e.X != nil {
-		x = b.known(b.expr(p, e.X))
+		if x = b.expr(p, e.X); !bareNull(x) || !b.cockroach() {
+			x = b.known(x)
+		}
 	}
 	var results []scalar.Expr
 	if e.Else != nil { // first, as PostgreSQL has it for the common type
@@ -420,7 +432,23 @@ func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
 	if s, ok := e.X.(*tree.StrLit); ok && t.Family == types.StringFamily {
 		x = &scalar.Const{Value: types.String(s.Value), Typ: types.StringType}
 	}
+	if !b.cockroach() && types.CountsTime(x.Type(), t) {
+		b.failf(e.Position(), sqlstate.CannotCoerce, "cannot cast type %s to %s", x.Type(), t)
+	}
 	return b.explicit(x, t, e.Position())
+}
+
+// annotate is x:::type. A number that is written as a decimal may be taken for an integer if it is one.
+func (b *Builder) annotate(p *place, e *tree.Annotate) scalar.Expr {
+	x, t := b.expr(p, e.X), b.typeName(e.Type)
+	if k, ok := x.(*scalar.Const); ok && t.Family == types.IntFamily {
+		if d, ok := k.Value.(types.Decimal); ok {
+			if n, err := d.Int64(); err == nil {
+				x = &scalar.Const{Value: types.Int(n), Typ: types.IntType}
+			}
+		}
+	}
+	return b.implicit(x, t, e.Position())
 }
 
 func (b *Builder) collate(p *place, e *tree.Collate) scalar.Expr {

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -20,12 +21,12 @@ type fromer struct {
 	b       *Builder
 	outer   *scope
 	locking []*tree.Locking
-	names   map[string]bool // aliases in use
+	names   map[string][]string // that are in use, each with the schemas of the tables that have it; "" for an alias
 }
 
 // from builds the items of FROM; without any it is one row without columns.
 func (b *Builder) from(list []tree.TableExpr, outer *scope, locking []*tree.Locking) *query {
-	f := &fromer{b: b, outer: outer, locking: locking, names: map[string]bool{}}
+	f := &fromer{b: b, outer: outer, locking: locking, names: map[string][]string{}}
 	if len(list) == 0 {
 		f.checkLocking()
 		return &query{rel: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}})}
@@ -42,20 +43,6 @@ func (b *Builder) from(list []tree.TableExpr, outer *scope, locking []*tree.Lock
 	return q
 }
 
-// checkLocking fails if FOR UPDATE OF and its like name something that is not in FROM.
-func (f *fromer) checkLocking() {
-	for _, l := range f.locking {
-		for _, of := range l.Of {
-			switch {
-			case of.Schema != "":
-				f.b.failf(of.Position(), sqlstate.SyntaxError, "FOR %s must specify unqualified relation names", l.Strength)
-			case !f.names[of.Table]:
-				f.b.failf(of.Position(), sqlstate.UndefinedTable, "relation %q in FOR %s clause not found in FROM clause", of.Table, l.Strength)
-			}
-		}
-	}
-}
-
 // item builds one item. left holds the columns of the items before it, which LATERAL sees.
 func (f *fromer) item(e tree.TableExpr, left *scope) *query {
 	b := f.b
@@ -65,14 +52,14 @@ func (f *fromer) item(e tree.TableExpr, left *scope) *query {
 	defer b.leave()
 	switch e := e.(type) {
 	case *tree.TableRef:
-		q := b.tableRef(e, f.lockingOf(e))
+		q := b.tableRef(e, f.lockingOf(cmp.Or(e.Alias.Name, e.Name.Table)))
 		return f.alias(q, e.Alias, e.Name.Table, e.Ordinality, e.Position())
 	case *tree.SubqueryRef:
 		s := f.outer
 		if e.Lateral {
 			s = left
 		}
-		q := b.query(e.Query, s)
+		q := b.query(locked(e.Query, f.lockingOf(e.Alias.Name)), s)
 		return f.alias(&query{rel: q.rel, cols: visible(q.cols), order: q.order}, e.Alias, "", e.Ordinality, e.Position())
 	case *tree.JoinExpr:
 		return f.join(e, left)
@@ -83,27 +70,6 @@ func (f *fromer) item(e tree.TableExpr, left *scope) *query {
 	}
 	b.failf(e.Position(), sqlstate.FeatureNotSupported, "%T is not supported in FROM", e)
 	return b.nothing()
-}
-
-// lockingOf combines the locking clauses that concern a table.
-func (f *fromer) lockingOf(e *tree.TableRef) plan.Locking {
-	var out plan.Locking
-	name := e.Alias.Name
-	if name == "" {
-		name = e.Name.Table
-	}
-	for _, l := range f.locking {
-		if len(l.Of) > 0 && !slices.ContainsFunc(l.Of, func(t *tree.TableName) bool { return t.Table == name }) {
-			continue
-		}
-		strength := uint8(1)
-		if strings.HasSuffix(l.Strength, "UPDATE") {
-			strength = 2
-		}
-		out.Strength = max(out.Strength, strength)
-		out.NoWait, out.SkipLocked = out.NoWait || l.NoWait, out.SkipLocked || l.SkipLocked
-	}
-	return out
 }
 
 // alias renames a table and its columns, and adds WITH ORDINALITY.
@@ -120,10 +86,14 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 		q = &query{rel: b.f.Add(&memo.Ordinality{Input: q.rel, Col: id, Order: q.order}), cols: append(slices.Clone(q.cols), column{id: id, name: "ordinality"}), order: []plan.Order{{Col: id}}}
 	}
 	if name != "" {
-		if f.names[name] {
+		var in string
+		if a.Name == "" && len(q.cols) > 0 && q.cols[0].schema != "" {
+			in = q.cols[0].database + "." + q.cols[0].schema
+		}
+		if slices.ContainsFunc(f.names[name], func(other string) bool { return other == in || other == "" || in == "" }) {
 			b.failf(pos, sqlstate.DuplicateAlias, "table name %q specified more than once", name)
 		}
-		f.names[name] = true
+		f.names[name] = append(f.names[name], in)
 	}
 	cols := slices.Clone(q.cols)
 	n := 0
@@ -132,7 +102,7 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 			cols[i].table = name
 		}
 		if a.Name != "" {
-			cols[i].schema = ""
+			cols[i].schema, cols[i].database = "", ""
 		}
 		if cols[i].hidden {
 			continue
@@ -149,7 +119,7 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 }
 
 // tableRef builds a table, view or name of WITH.
-func (b *Builder) tableRef(e *tree.TableRef, lock plan.Locking) *query {
+func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 	if e.Name.Schema == "" && e.Name.ID == 0 {
 		if c := b.findCTE(e.Name.Table); c != nil {
 			return b.scanCTE(c)
@@ -161,69 +131,39 @@ func (b *Builder) tableRef(e *tree.TableRef, lock plan.Locking) *query {
 		return b.nothing()
 	}
 	b.use(&t.Header)
-	want := catalog.Select
+	want, lock := catalog.Select, combined(clauses)
 	if lock.Strength > 0 {
 		want |= catalog.Update
 	}
-	if err := b.cat.Check(t, want); err != nil {
+	if err := b.cat.Check(t, want); err != nil && len(b.views) == 0 { // the privilege on a view is for all that it reads
 		b.fail(sqlstate.As(err).At(e.Position()))
 		return b.nothing()
 	}
 	if t.View != nil && t.Kind == catalog.ViewKind {
-		return b.view(t, e)
+		return b.view(t, e, clauses)
 	}
 	scan, q := b.scan(t)
 	scan.Locking = lock
 	b.hints(scan, t, e)
 	q.rel = b.virtualColumns(b.f.Add(scan), t, q)
-	return q
-}
-
-func (b *Builder) view(t *catalog.Table, e *tree.TableRef) *query {
-	if b.views > 100 {
-		b.failf(e.Position(), sqlstate.InvalidObjectDefinition, "infinite recursion detected in the query of view %q", t.Name)
-		return b.nothing()
+	if known := b.knownColumns(t); known != 0 {
+		q.cols = slices.DeleteFunc(q.cols, func(c column) bool { return b.m.Col(c.id).Column >= known })
 	}
-	stmts, err := parser.Parse(t.View.Query)
-	if err != nil || len(stmts) != 1 {
-		b.failf(e.Position(), sqlstate.Internal, "the query of view %q cannot be read: %v", t.Name, err)
-		return b.nothing()
-	}
-	s, ok := stmts[0].Tree.(*tree.Select)
-	if !ok {
-		b.failf(e.Position(), sqlstate.Internal, "view %q is no query", t.Name)
-		return b.nothing()
-	}
-	ctes := b.ctes // a view knows nothing of the names around it
-	b.ctes = nil
-	b.views++
-	q := b.query(s, nil)
-	b.views--
-	b.ctes = ctes
-	q = &query{rel: q.rel, cols: visible(q.cols), order: q.order}
-	names := slices.DeleteFunc(slices.Clone(t.Columns), func(c catalog.Column) bool { return c.Hidden || c.State != catalog.Public })
-	schema := b.cat.FullName(t).Schema
-	for i := range q.cols {
-		if i < len(names) {
-			q.cols[i].name = names[i].Name
-		}
-		q.cols[i].table, q.cols[i].schema = t.Name, schema
-	}
-	return q
+	return b.byNumbers(q, e)
 }
 
 // scan makes an expression that reads all public columns of a table.
 func (b *Builder) scan(t *catalog.Table) (*memo.Scan, *query) {
 	s := &memo.Scan{Table: t, Name: t.Name}
 	q := &query{}
-	schema := b.cat.FullName(t).Schema
+	full := b.cat.FullName(t)
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		if c.State != catalog.Public {
 			continue
 		}
 		id := b.m.NewTableCol(t, c)
-		q.cols = append(q.cols, column{id: id, name: c.Name, table: t.Name, schema: schema, hidden: c.Hidden})
+		q.cols = append(q.cols, column{id: id, name: c.Name, table: t.Name, schema: full.Schema, database: full.Catalog, hidden: c.Hidden})
 		if !c.Virtual {
 			s.Fetch = append(s.Fetch, plan.Fetch{Col: id, Column: c.ID})
 		}

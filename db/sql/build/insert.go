@@ -118,6 +118,9 @@ func (b *Builder) assignParams(src *tree.Select, given []*catalog.Column) {
 func (m *mutator) source(s *tree.Insert, given []*catalog.Column, outer *scope) *query {
 	b := m.b
 	if s.Source == nil {
+		if len(s.Columns) > 0 {
+			b.failf(s.Position(), sqlstate.SyntaxError, "syntax error: DEFAULT VALUES takes no list of columns")
+		}
 		return &query{rel: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}})}
 	}
 	count := func(n int, pos int) bool {
@@ -156,7 +159,14 @@ func (m *mutator) source(s *tree.Insert, given []*catalog.Column, outer *scope) 
 	var items []memo.Item
 	var ids []scalar.Col
 	for i, c := range cols {
-		x := b.assign(b.m.Var(c.id), given[i], src.Position())
+		var x scalar.Expr = b.m.Var(c.id)
+		if t := given[i].Type; c.unknown && t.Family != types.StringFamily { // literals are read as what the column is
+			if t.Family == types.BitFamily {
+				t = types.VarBitType // a cast would cut them
+			}
+			x = b.explicit(x, t, src.Position())
+		}
+		x = b.assign(x, given[i], src.Position())
 		id := memo.AsVar(x)
 		if id == 0 || slices.Contains(ids, id) {
 			id = b.m.NewCol(given[i].Name, given[i].Type)

@@ -34,7 +34,10 @@ func (f *fromer) join(e *tree.JoinExpr, left *scope) *query {
 	}
 	var on []scalar.Expr
 	var pairs [][2]column
-	for _, name := range using {
+	for i, name := range using {
+		if !e.Natural && slices.Contains(using[:i], name) {
+			b.failf(e.Position(), sqlstate.DuplicateColumn, "column name %q appears more than once in USING clause", name)
+		}
 		lc, n := (&scope{cols: l.cols}).named([]string{name})
 		rc, m := (&scope{cols: r.cols}).named([]string{name})
 		switch {
@@ -49,7 +52,7 @@ func (f *fromer) join(e *tree.JoinExpr, left *scope) *query {
 			}
 			b.failf(e.Position(), sqlstate.AmbiguousColumn, "common column name %q appears more than once in %s table", name, side)
 		default:
-			on = append(on, b.operator(e.Position(), "=", b.m.Var(lc.id), b.m.Var(rc.id)))
+			on = append(on, b.operator(e.Position(), "=", b.value(lc), b.value(rc)))
 			pairs = append(pairs, [2]column{lc, rc})
 		}
 	}
@@ -81,9 +84,9 @@ func (b *Builder) merge(e *tree.JoinExpr, q *query, pairs [][2]column) *query {
 				q.cols[i].under = true
 			}
 		}
-		l, r := b.m.Var(p[0].id), b.m.Var(p[1].id)
+		l, r := b.value(p[0]), b.value(p[1])
 		t := b.common("JOIN/USING", e.Position(), l, r)
-		var x scalar.Expr = l
+		x := l
 		switch e.Kind {
 		case "RIGHT":
 			x = r

@@ -175,15 +175,26 @@ func (b *Builder) arrayOf(items []scalar.Expr, pos int) scalar.Expr {
 
 func (b *Builder) row(p *place, e *tree.Row) scalar.Expr {
 	t := &scalar.Tuple{}
-	fields := make([]*types.Type, len(e.Items))
-	for i, x := range e.Items {
-		if s, ok := x.(*tree.Star); ok && s.X == nil {
-			x := b.tupleOf(b.star(p.s, s))
-			return x
+	for _, x := range e.Items {
+		s, star := x.(*tree.Star)
+		var item scalar.Expr
+		if star && s.X == nil {
+			item = b.tupleOf(b.star(p.s, s))
+		} else {
+			item = b.expr(p, x)
 		}
-		item := b.expr(p, x)
-		t.Items, fields[i] = append(t.Items, item), item.Type()
+		switch {
+		case !star || item.Type().Family != types.TupleFamily:
+			t.Items = append(t.Items, item)
+		case len(e.Items) == 1 && e.Labels == nil:
+			return item
+		default:
+			for i := range item.Type().Fields {
+				t.Items = append(t.Items, b.fieldAt(item, i, x.Position()))
+			}
+		}
 	}
+	fields := typesOf(t.Items)
 	if n := len(e.Labels); n > 0 && n != len(fields) {
 		b.failf(e.Position(), sqlstate.SyntaxError, "mismatch in tuple definition: %d expressions, %d labels", len(fields), n)
 	}
@@ -230,6 +241,9 @@ func (b *Builder) field(x scalar.Expr, name string, pos int) scalar.Expr {
 	t := x.Type()
 	for i, l := range t.Labels {
 		if l == name && t.Family == types.TupleFamily {
+			if slices.Contains(t.Labels[i+1:], name) {
+				b.failf(pos, sqlstate.AmbiguousColumn, "column reference %q is ambiguous", name)
+			}
 			return b.fieldAt(x, i, pos)
 		}
 	}

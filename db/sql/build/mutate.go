@@ -101,9 +101,9 @@ func (m *mutator) read(lock bool) memo.Rel {
 	s := &memo.Scan{Table: m.t, Name: m.alias}
 	s.Lock = lock
 	q := &query{}
-	schema := ""
+	var full tree.TableName
 	if m.alias == m.t.Name {
-		schema = b.cat.FullName(m.t).Schema
+		full = b.cat.FullName(m.t)
 	}
 	for i := range m.t.Columns {
 		c := &m.t.Columns[i]
@@ -111,7 +111,7 @@ func (m *mutator) read(lock bool) memo.Rel {
 			continue
 		}
 		id := b.m.NewTableCol(m.t, c)
-		x := column{id: id, name: c.Name, table: m.alias, schema: schema, hidden: c.Hidden}
+		x := column{id: id, name: c.Name, table: m.alias, schema: full.Schema, database: full.Catalog, hidden: c.Hidden}
 		if c.State != catalog.Public {
 			x.name, x.hidden = "", true
 		}

@@ -13,13 +13,15 @@ import (
 
 // column is a column that names can refer to.
 type column struct {
-	id      scalar.Col
-	name    string
-	table   string // the alias that it is found by
-	schema  string
-	hidden  bool // not in *
-	unknown bool // its values are literals whose type nothing has decided
-	under   bool // a column of USING, whose name alone means the merged one
+	id       scalar.Col
+	name     string
+	table    string // the alias that it is found by
+	schema   string
+	database string
+	hidden   bool // not in *
+	unknown  bool // its values are literals whose type nothing has decided
+	null     bool // each of them is the literal NULL
+	under    bool // a column of USING, whose name alone means the merged one
 }
 
 // query is a relation whose columns have names.
@@ -62,7 +64,13 @@ func (c *column) of(qualifier []string) bool {
 	case 1:
 		return c.table == qualifier[0]
 	}
-	return c.table == qualifier[len(qualifier)-1] && (c.schema == qualifier[len(qualifier)-2] || c.schema == "")
+	if c.table != qualifier[len(qualifier)-1] {
+		return false
+	}
+	if len(qualifier) > 2 {
+		return c.schema == "" || c.database == qualifier[0] && c.schema == qualifier[1]
+	}
+	return c.schema == "" || c.schema == qualifier[0] || c.schema == "public" && c.database == qualifier[0] // CockroachDB's older database.table
 }
 
 func (s *scope) hasTable(qualifier []string) bool {
@@ -86,7 +94,7 @@ func (b *Builder) column(s *scope, e *tree.ColumnRef) scalar.Expr {
 			if _, ok := b.names[c.id]; !ok {
 				b.names[c.id] = e.Position()
 			}
-			return b.m.Var(c.id)
+			return b.value(c)
 		}
 	}
 	if x := b.wholeRow(s, e); x != nil {
@@ -97,6 +105,22 @@ func (b *Builder) column(s *scope, e *tree.ColumnRef) scalar.Expr {
 	}
 	b.undefined(s, e)
 	return memo.Null(types.UnknownType)
+}
+
+// value reads a column. One that has nothing but the literal NULL is text in PostgreSQL; in CockroachDB it fits any type, as the literal does.
+func (b *Builder) value(c column) scalar.Expr {
+	if c.null && b.cockroach() {
+		return memo.Null(types.UnknownType)
+	}
+	return b.m.Var(c.id)
+}
+
+// cockroach reports that the session follows CockroachDB where the dialects differ.
+func (b *Builder) cockroach() bool { return b.cfg.Settings == nil || !b.cfg.Settings.Postgres }
+
+// bareNull reports that x is NULL of no type yet.
+func bareNull(x scalar.Expr) bool {
+	return memo.IsNullConst(x) && x.Type().Family == types.UnknownFamily
 }
 
 // wholeRow finds a table by its alias: SELECT t FROM t is a row.
@@ -174,6 +198,11 @@ func (b *Builder) star(s *scope, e *tree.Star) []column {
 		}
 		if len(e.Parts) == 0 || len(out) > 0 || at.hasTable(e.Parts) {
 			break
+		}
+	}
+	for _, c := range out {
+		if len(e.Parts) > 0 && (c.schema != out[0].schema || c.database != out[0].database) {
+			b.failf(e.Position(), sqlstate.AmbiguousAlias, "table reference %q is ambiguous", c.table)
 		}
 	}
 	if len(out) == 0 {

@@ -29,6 +29,9 @@ func (b *Builder) query(s *tree.Select, outer *scope) *query {
 	var q *query
 	if c, ok := s.Body.(*tree.SelectCore); ok {
 		q = b.selectCore(c, s, outer)
+	} else if in, ok := s.Body.(*tree.Select); ok {
+		q = b.query(locked(in, s.Locking), outer)
+		b.orderResult(q, s.OrderBy)
 	} else {
 		q = b.body(s.Body, outer)
 		if len(s.Locking) > 0 {
@@ -71,6 +74,7 @@ func (b *Builder) orderResult(q *query, by []*tree.Order) {
 	s := &scope{cols: q.cols}
 	var items []memo.Item
 	for _, o := range by {
+		b.noConstant(o.X, "ORDER BY")
 		var col scalar.Col
 		if n, ok := o.X.(*tree.NumLit); ok {
 			i, ok := ordinal(n)
@@ -152,7 +156,7 @@ func (b *Builder) values(v *tree.Values, outer *scope) *query {
 		t := b.common("VALUES", v.Rows[0][j].Position(), col...)
 		name := "column" + itoa(j+1)
 		id := b.m.NewCol(name, t)
-		n.Cols, q.cols = append(n.Cols, id), append(q.cols, column{id: id, name: name, unknown: unknown})
+		n.Cols, q.cols = append(n.Cols, id), append(q.cols, column{id: id, name: name, unknown: unknown, null: !slices.ContainsFunc(col, func(x scalar.Expr) bool { return !bareNull(x) })})
 		for i := range rows {
 			rows[i][j] = b.f.Expr(b.valuesItem(rows[i][j], t, v.Rows[i][j].Position()))
 		}
@@ -205,7 +209,7 @@ func (b *Builder) combine(s *tree.SetOp, l, r *query) *query {
 		n.LeftCols, li = b.as(lv, t, li, n.LeftCols)
 		n.RightCols, ri = b.as(rv, t, ri, n.RightCols)
 		id := b.m.NewCol(lc[i].name, t)
-		n.Cols, q.cols = append(n.Cols, id), append(q.cols, column{id: id, name: lc[i].name, unknown: lc[i].unknown && rc[i].unknown})
+		n.Cols, q.cols = append(n.Cols, id), append(q.cols, column{id: id, name: lc[i].name, unknown: lc[i].unknown && rc[i].unknown, null: lc[i].null && rc[i].null})
 	}
 	if b.err != nil {
 		return b.nothing()
@@ -245,6 +249,7 @@ func visible(cols []column) []column {
 type result struct {
 	name    string
 	x       scalar.Expr
+	null    bool // the literal NULL
 	unknown bool // a literal whose type nothing has decided: text, unless a set operation has another one
 }
 
@@ -262,6 +267,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	c := b.newCore(sc, from.rel.Props().Out, from.order)
 	b.nameWindows(c, e.Windows)
 	c.groupBy(e.GroupBy, e.Items)
+	c.open = true
 	var having scalar.Expr
 	if e.Having != nil {
 		c.grouping = true
@@ -276,9 +282,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	if b.err != nil {
 		return b.nothing()
 	}
-	if c.grouping && len(s.Locking) > 0 {
-		b.failf(s.Position(), sqlstate.FeatureNotSupported, "FOR %s is not allowed with GROUP BY clause", s.Locking[0].Strength)
-	}
+	c.lockable(e, s)
 	// From here on the expressions are over the groups.
 	having = c.grouped(having)
 	for i := range list {
@@ -294,7 +298,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	q := &query{}
 	for _, r := range list {
 		id := out.col(r.x, r.name)
-		q.cols = append(q.cols, column{id: id, name: r.name, unknown: r.unknown})
+		q.cols = append(q.cols, column{id: id, name: r.name, unknown: r.unknown, null: r.null})
 	}
 	shown := len(out.cols)
 	for _, k := range order {
@@ -393,7 +397,7 @@ func (b *Builder) results(c *core, items []tree.SelectItem) []result {
 				if _, ok := b.names[col.id]; !ok {
 					b.names[col.id] = star.Position()
 				}
-				out = append(out, result{col.name, b.m.Var(col.id), col.unknown})
+				out = append(out, result{name: col.name, x: b.m.Var(col.id), null: col.null, unknown: col.unknown})
 			}
 		case ok:
 			x := b.expr(p, star.X)
@@ -418,81 +422,7 @@ func (b *Builder) results(c *core, items []tree.SelectItem) []result {
 				b.failf(a.Position(), sqlstate.IndeterminateDatatype, "cannot determine type of empty array")
 			}
 			x := b.expr(p, it.X)
-			out = append(out, result{name, b.known(x), x.Type().Family == types.UnknownFamily})
-		}
-	}
-	return out
-}
-
-// orderKeys types ORDER BY: positions and names of the result come before columns of FROM.
-func (b *Builder) orderKeys(c *core, by []*tree.Order, list []result, items []tree.SelectItem) []sortKey {
-	var out []sortKey
-	for _, o := range b.expandOrder(c.s, by) {
-		if o.Index != nil {
-			out = append(out, b.indexOrder(c, o)...)
-			continue
-		}
-		if r, ok := o.X.(*tree.Row); ok && !r.Explicit {
-			for _, x := range r.Items {
-				out = append(out, b.sortKey(o, b.outputExpr(c, x, list, items, "ORDER BY")))
-			}
-			continue
-		}
-		out = append(out, b.sortKey(o, b.outputExpr(c, o.X, list, items, "ORDER BY")))
-	}
-	return out
-}
-
-func (b *Builder) outputExpr(c *core, e tree.Expr, list []result, items []tree.SelectItem, clause string) scalar.Expr {
-	if n, ok := e.(*tree.NumLit); ok {
-		i, ok := ordinal(n)
-		if !ok || i < 1 || i > len(list) {
-			b.failf(e.Position(), sqlstate.InvalidColumnReference, "%s position %s is not in select list", clause, n.Text)
-			return memo.Null(types.UnknownType)
-		}
-		return list[i-1].x
-	}
-	if r, ok := e.(*tree.ColumnRef); ok && len(r.Parts) == 1 {
-		var found scalar.Expr
-		for _, x := range list {
-			if x.name != r.Parts[0] {
-				continue
-			}
-			if found != nil && memo.Text(found) != memo.Text(x.x) {
-				b.failf(e.Position(), sqlstate.AmbiguousColumn, "%s %q is ambiguous", clause, r.Parts[0])
-				return found
-			}
-			found = x.x
-		}
-		if found != nil {
-			return found
-		}
-	}
-	return b.known(b.expr(&place{s: c.s, clause: clause, core: c}, e))
-}
-
-// indexOrder is ORDER BY INDEX t@i and ORDER BY PRIMARY KEY t.
-func (b *Builder) indexOrder(c *core, o *tree.Order) []sortKey {
-	t, err := b.cat.Table(*o.Index)
-	if err != nil {
-		b.fail(sqlstate.As(err).At(o.Position()))
-		return nil
-	}
-	ix := t.Primary()
-	if o.IndexName != "primary" && o.IndexName != "" {
-		if ix = t.IndexNamed(o.IndexName); ix == nil {
-			b.failf(o.Position(), sqlstate.UndefinedObject, "index %q not found", o.IndexName)
-			return nil
-		}
-	}
-	var out []sortKey
-	for _, ic := range ix.Columns {
-		for _, col := range c.s.cols {
-			if m := b.m.Col(col.id); m.Table != nil && m.Table.ID == t.ID && m.Column == ic.Column {
-				desc := ic.Desc != o.Desc
-				out = append(out, sortKey{b.m.Var(col.id), desc, desc})
-				break
-			}
+			out = append(out, result{name: name, x: b.known(x), null: bareNull(x), unknown: x.Type().Family == types.UnknownFamily})
 		}
 	}
 	return out

@@ -328,7 +328,7 @@ func (c *core) overWindows(in memo.Rel) memo.Rel {
 				c.sets[i].Args[j] = b.f.Expr(c.grouped(c.sets[i].Args[j]))
 			}
 		}
-		in = b.f.Add(&memo.ProjectSet{Input: in, Funcs: c.sets})
+		in = c.projectSets(in)
 	}
 	return in
 }

@@ -128,7 +128,7 @@ func (b *Builder) scanCTE(c *cte) *query {
 	}
 	q := &query{}
 	for _, x := range c.q.cols {
-		q.cols = append(q.cols, column{id: s.Cols[slices.Index(from, x.id)], name: x.name, table: c.name})
+		q.cols = append(q.cols, column{id: s.Cols[slices.Index(from, x.id)], name: x.name, table: c.name, null: x.null && !c.working})
 	}
 	q.rel = b.f.Add(s)
 	if !c.working {
@@ -226,7 +226,7 @@ func (b *Builder) recursion(e *tree.CTE, u *tree.SetOp, work *cte, first, step *
 	r.Cols = b.copies(work.cols)
 	q := &query{rel: b.f.Add(r)}
 	for i, c := range first.cols {
-		c.id = r.Cols[i]
+		c.id, c.null = r.Cols[i], false
 		q.cols = append(q.cols, c)
 	}
 	return q

@@ -28,7 +28,7 @@ func CastAllowed(from, to *types.Type, kind types.CastKind) bool {
 	if to.Family == types.StringFamily || assignmentCast(from, to) {
 		return true
 	}
-	return kind == types.Explicit && (from.Family == types.StringFamily || explicitCasts[[2]types.Family{from.Family, to.Family}])
+	return kind == types.Explicit && (from.Family == types.StringFamily || types.CountsTime(from, to) || explicitCasts[[2]types.Family{from.Family, to.Family}])
 }
 
 func tupleCast(from, to *types.Type, kind types.CastKind) bool {

@@ -85,21 +85,12 @@ func addEncodings(b *tables) {
 		{"?format(text, astext...) text", format},
 		{"get_byte(bytea, int) int", getByte}, {"set_byte(bytea, int, int) bytea", setByte},
 		{"convert_from(bytea, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.String(content(a[0])), isUTF8(text(a[1]))
+			return decodeText(content(a[0]), text(a[1]))
 		}},
 		{"convert_to(text, text) bytea", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Bytes(content(a[0])), isUTF8(text(a[1]))
+			return encodeText(text(a[0]), text(a[1]))
 		}},
 	})
-}
-
-// isUTF8 refuses every other encoding.
-func isUTF8(name string) error {
-	switch strings.ToLower(name) {
-	case "utf8", "utf-8", "unicode":
-		return nil
-	}
-	return sqlstate.New(sqlstate.InvalidParameterValue, "invalid encoding name \"%s\"", name).WithHint("UTF8 is the only encoding here.")
 }
 
 func joined(a []types.Datum) ([]byte, bool) {

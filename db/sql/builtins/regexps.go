@@ -66,6 +66,7 @@ func addRegexps(b *tables) {
 		{"similar_to_escape(text, text, text) bool", similar(false)}, {"not_similar_to_escape(text, text, text) bool", similar(true)},
 		{"regexp_replace(text, text, text) text", replace}, {"regexp_replace(text, text, text, text) text", replace},
 		{"regexp_extract(text, text) text", extract}, {"substring(text, text) text", extract}, {"substr(text, text) text", extract},
+		{"substring(text, text, text) text", similarPart}, {"substr(text, text, text) text", similarPart},
 		{"regexp_match(text, text) text[]", regexpMatch}, {"regexp_match(text, text, text) text[]", regexpMatch},
 		{"regexp_split_to_array(text, text) text[]", regexpSplit}, {"regexp_split_to_array(text, text, text) text[]", regexpSplit},
 		{"regexp_like(text, text) bool", regexpLike}, {"regexp_like(text, text, text) bool", regexpLike},
@@ -272,4 +273,35 @@ func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, 
 	}
 	b.WriteString(")$")
 	return compileRegexp(c, b.String(), "")
+}
+
+// similarPart is substring(s FROM pattern FOR escape): if the whole text is similar to the pattern, the part between the two places where
+// the escape stands before a double quote. What comes before that part is as short as it can be.
+func similarPart(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+	escape := text(a[2])
+	if utf8.RuneCountInString(escape) > 1 {
+		return nil, sqlstate.New(sqlstate.InvalidEscapeSequence, "invalid escape string").WithHint("Escape string must be empty or one character.")
+	}
+	parts := []string{"", text(a[1]), ""}
+	if cut := strings.Split(text(a[1]), escape+`"`); escape != "" && len(cut) > 3 {
+		return nil, sqlstate.New("2200C", "SQL regular expression may not contain more than two escape-double-quote separators")
+	} else if escape != "" && len(cut) > 1 {
+		parts = append(cut, "")[:3]
+	}
+	for i, p := range parts {
+		re, err := compileSimilar(c, p, escape)
+		if err != nil {
+			return nil, err
+		}
+		_, whole, _ := strings.Cut(re.String(), "^")
+		parts[i] = strings.TrimSuffix(whole, "$")
+	}
+	re, err := regexp.Compile("(?s)^(?U:" + parts[0] + ")(?P<part>" + parts[1] + ")" + parts[2] + "$")
+	if err != nil {
+		return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: %s", err)
+	}
+	if m := re.FindStringSubmatch(text(a[0])); m != nil {
+		return types.String(m[re.SubexpIndex("part")]), nil
+	}
+	return nil, nil
 }

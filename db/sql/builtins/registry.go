@@ -41,6 +41,7 @@ func build() *tables {
 		addBits, addNetworks, addSystem, addCatalog, addCounters, addRegions,
 		addArrays, addJSON, addJSONFunctions,
 		addDates, addDateFunctions, addExtract, addToChar,
+		addBytes, addStrftime, addInternal,
 		addStrings, addPatterns, addRegexps, addEncodings,
 		addBasicAggregates, addStatistics, addCollecting, addWindows, addSets,
 	} {

@@ -224,6 +224,8 @@ type Reference struct {
 type View struct {
 	Query     string // with names resolved at creation
 	DependsOn []ID
+	// Known has, for each of these, its NextColumn when the view was made: * does not grow with a table.
+	Known map[ID]ColumnID
 }
 
 // Sequence is what a sequence counts. Its value has a key of its own.
@@ -234,7 +236,7 @@ type Sequence struct {
 	Type                       *types.Type
 	OwnerTable                 ID
 	OwnerColumn                ColumnID
-	Virtual                    bool // as it was written, for SHOW CREATE: every sequence counts in the same way
+	Virtual                    bool // nextval gives what unique_rowid does, and writes nothing
 }
 
 // Dependency is a descriptor that needs this one.

@@ -33,6 +33,8 @@ type Conn struct {
 	defaults map[string]string // that the client began with
 
 	readOnly    bool // of new transactions
+	apart       bool // each statement of a text is a transaction of its own
+	safeUpdates bool
 	timeout     time.Duration
 	lockTimeout time.Duration
 	memory      int64 // bytes that a statement may hold
@@ -67,6 +69,13 @@ type Conn struct {
 	within     exec.Within
 	counted    kv.TxnID // see counting
 
+	connected   int64      // microseconds since 1970
+	current     *statement // that runs, or ran last; nil: none yet
+	began       int64      // when that began, in microseconds since 1970
+	served      uint64     // statements by now
+	priority    string     // of the transaction prioritized, as SHOW prints it
+	prioritized *txn
+
 	// For an Observer:
 	follower   Follower    // nil: the connection is not followed
 	statements []Statement // of the transaction
@@ -91,6 +100,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	}
 	c.settings.User, c.settings.Database = c.session.User, c.session.Database
 	c.settings.Region = s.region()
+	c.connected = s.cfg.Env.Wall() / 1000
 	c.plans = &search.Config{Settings: c.settings, Trip: c.tripTo, TripTo: c.tripToRegion, Show: func(s any) ([]string, []*types.Type, [][]types.Datum, error) {
 		return c.inFrom(c.task, s.(tree.Statement))
 	}}
@@ -161,7 +171,7 @@ func (c *Conn) Query(t env.Task, sql string, out Sink) error {
 	}
 	for i := 0; i < len(all); i++ {
 		had := c.txn
-		last := i == len(all)-1
+		last := i == len(all)-1 || c.apart
 		err := c.run(t, all[i], nil, last)
 		if err == nil && last && c.txn != nil && !c.txn.explicit {
 			err = c.commit(t)
@@ -281,6 +291,9 @@ func (c *Conn) Setting(name string) (value string, ok bool) {
 	}
 	if name == "transaction_read_only" && c.txn != nil {
 		return map[bool]string{false: "off", true: "on"}[c.txn.readOnly], true
+	}
+	if name == "transaction_priority" && c.txn != nil && c.txn == c.prioritized {
+		return c.priority, true
 	}
 	if name == farRequests {
 		return c.far(), true

@@ -71,6 +71,9 @@ func (c *Conn) inFrom(t env.Task, stmt tree.Statement) (names []string, cols []*
 		return nil, nil, nil, err
 	}
 	for _, col := range got.cols {
+		if col.Name == "TRANSACTION STATUS" { // as a name that needs no quotes
+			col.Name = "transaction_status"
+		}
 		names, cols = append(names, col.Name), append(cols, col.Type)
 	}
 	for _, b := range got.rows {

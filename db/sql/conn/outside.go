@@ -143,6 +143,11 @@ func (o *outside) Sequence(function string, args []types.Datum) (types.Datum, er
 		}
 		return types.Int(v), o.count(t, func(put func(int64) error, _ func(int64) (int64, error)) error { return put(last) })
 	}
+	if s.Virtual {
+		v := c.s.rowID()
+		c.sequences[id], c.lastSeq = v, id
+		return types.Int(v), nil
+	}
 	var v int64
 	err = o.count(t, func(put func(int64) error, inc func(int64) (int64, error)) (err error) {
 		if v, err = inc(s.Increment); err != nil {

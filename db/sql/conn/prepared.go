@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -330,7 +329,7 @@ func (c *Conn) prepareStatement(t env.Task, s *tree.Prepare) error {
 	if c.prepared[s.Name] != nil {
 		return sqlstate.New(sqlstate.DuplicatePreparedStatement, "prepared statement %q already exists", s.Name)
 	}
-	p := &statement{tree: s.Statement, text: tree.String(s.Statement)}
+	p := &statement{tree: s.Statement, text: tree.String(s.Statement), declared: tree.String(s)}
 	for _, n := range s.Types {
 		typ, err := c.typeOf(t, n)
 		if err != nil {
@@ -367,8 +366,20 @@ func (c *Conn) executeStatement(t env.Task, s *tree.Execute, last bool) error {
 		}
 		return c.run(t, &statement{tree: withTexts(p.tree, args)}, args, last)
 	}
+	if s.DiscardRows {
+		_, _, _, err := c.inFrom(t, &tree.Execute{Pos: s.Pos, Name: s.Name, Args: s.Args})
+		if err != nil {
+			return err
+		}
+		return c.out.add(event{done: true, tag: "EXECUTE", data: true})
+	}
 	if len(s.Args) != len(p.prep.Params) {
 		return sqlstate.New(sqlstate.SyntaxError, "wrong number of parameters for prepared statement %q", s.Name).WithDetail("Expected %d parameters but got %d.", len(p.prep.Params), len(s.Args))
+	}
+	for _, x := range s.Args {
+		if err := schema.Storable(x, "EXECUTE parameter"); err != nil {
+			return err
+		}
 	}
 	args, err := c.evaluate(t, s.Args, p.prep.Params)
 	if err != nil {
@@ -413,46 +424,6 @@ func withTexts(s tree.Statement, args []types.Datum) tree.Statement {
 		return &out
 	}
 	return s
-}
-
-// evaluate computes expressions that refer to no table, as values of the given types.
-func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]types.Datum, error) {
-	if len(list) == 0 {
-		return nil, nil
-	}
-	var items []string
-	for i, x := range list {
-		item := "(" + tree.String(x) + ")"
-		if want[i].Family != types.TupleFamily { // no cast names a type of rows
-			item += "::" + want[i].SQL()
-		}
-		items = append(items, item)
-	}
-	all, err := parser.Parse("SELECT " + strings.Join(items, ", "))
-	if err != nil {
-		return nil, err
-	}
-	if err := c.begin(t, false); err != nil {
-		return nil, err
-	}
-	cat, err := c.catalog(t)
-	if err != nil {
-		return nil, err
-	}
-	p, err := c.plan(cat, &statement{tree: all[0].Tree}, nil)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]types.Datum, len(list))
-	ran := c.txn.ran
-	_, _, err = c.execute(t, p, nil, func(b *types.Batch) error {
-		for i, v := range b.Cols {
-			out[i] = v.Get(0)
-		}
-		return nil
-	}, false)
-	c.txn.ran = ran
-	return out, err
 }
 
 func (c *Conn) deallocate(s *tree.Deallocate) error {

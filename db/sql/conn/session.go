@@ -4,9 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
-	"simulacrum/db/hlc"
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/plan"
@@ -72,7 +70,11 @@ func (c *Conn) setStatement(t env.Task, s *tree.Set, args []types.Datum) error {
 				parts = append(parts, types.FormatText(args[p.N-1], nil, &c.settings.Format))
 				continue
 			}
-			parts = append(parts, settingText(x))
+			text, err := c.settingValue(t, s.Name, x)
+			if err != nil {
+				return err
+			}
+			parts = append(parts, text)
 		}
 		v := strings.Join(parts, ", ")
 		value = &v
@@ -208,6 +210,10 @@ func (c *Conn) show(t env.Task, s *tree.Show) error {
 			status = "Aborted"
 		}
 		return c.text([]string{"TRANSACTION STATUS"}, [][]string{{status}}, "SHOW")
+	case "SESSIONS", "QUERIES":
+		return c.showSessions(t, s)
+	case "SYNTAX":
+		return c.showSyntax(s.Name)
 	case "KEYS":
 		return c.showKeys(t, s)
 	case "STATISTICS":
@@ -303,122 +309,6 @@ func (c *Conn) explainChange(s tree.Statement) error {
 	return c.text([]string{"tree", "field", "description"}, [][]string{{"", "distributed", "false"}, {"", "vectorized", "false"}, {step, "", ""}}, "EXPLAIN")
 }
 
-// asOfClause is the AS OF SYSTEM TIME of a query, which stands at its first table.
-func asOfClause(s tree.Statement) tree.Expr {
-	if t := firstTable(s); t != nil {
-		return t.AsOf
-	}
-	return nil
-}
-
-// firstTable is the table that a query names first; nil if there is none.
-func firstTable(s tree.Statement) *tree.TableRef {
-	q, ok := s.(*tree.Select)
-	for ok {
-		switch b := q.Body.(type) {
-		case *tree.Select:
-			q = b
-			continue
-		case *tree.SetOp:
-			q = b.Left
-			continue
-		case *tree.SelectCore:
-			if len(b.From) == 0 {
-				return nil
-			}
-			from := b.From[0]
-			for {
-				j, joined := from.(*tree.JoinExpr)
-				if !joined {
-					break
-				}
-				from = j.Left
-			}
-			switch from := from.(type) {
-			case *tree.TableRef:
-				return from
-			case *tree.SubqueryRef:
-				q = from.Query
-				continue
-			}
-		}
-		return nil
-	}
-	return nil
-}
-
-// asOf has the transaction read at a time of the past.
-func (c *Conn) asOf(t env.Task, x tree.Expr) error {
-	now := c.s.cfg.Clock.Now()
-	at, err := c.moment(x, now)
-	if err != nil {
-		return err
-	}
-	if now.Less(at) {
-		return sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: cannot specify timestamp in the future")
-	}
-	if c.txn.ran > 0 || c.txn.cat != nil {
-		return sqlstate.New(sqlstate.ActiveTransaction, "inconsistent AS OF SYSTEM TIME timestamp: the transaction has begun to read").WithHint("Use BEGIN AS OF SYSTEM TIME.")
-	}
-	if err := c.txn.tx.FixTimestamp(t, at); err != nil {
-		return err
-	}
-	c.txn.fixed, c.txn.readOnly, c.txn.start = true, true, at.Wall/1000
-	return nil
-}
-
-// followerLag is how far back every replica may answer: the closed timestamp's lag, and some more.
-const followerLag = 4800 * time.Millisecond
-
-// moment is the time that AS OF SYSTEM TIME names: a timestamp, an interval before now, or nanoseconds since 1970 with a counter behind the point.
-func (c *Conn) moment(x tree.Expr, now hlc.Timestamp) (hlc.Timestamp, error) {
-	if f, ok := x.(*tree.Func); ok && strings.Contains(f.Name[len(f.Name)-1], "follower_read_timestamp") {
-		return now.Add(-followerLag), nil
-	}
-	if cast, ok := x.(*tree.Cast); ok {
-		x = cast.X
-	}
-	text := settingText(x)
-	if ts, ok := parseHLC(text); ok {
-		return ts, nil
-	}
-	f := c.settings.Format
-	f.Now = now.Wall / 1000
-	if d, err := types.ParseText(text, types.IntervalType, &f); err == nil {
-		iv := d.(types.Interval)
-		if iv == (types.Interval{}) {
-			return hlc.Timestamp{}, sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: interval value '%s' too small, absolute value must be >= 1µs", text).At(x.Position())
-		}
-		days := int64(iv.Months)*30 + int64(iv.Days)
-		return now.Add(time.Duration(days)*24*time.Hour + time.Duration(iv.Micros)*time.Microsecond), nil
-	}
-	d, err := types.ParseText(text, types.TimestampTZType, &f)
-	if err != nil {
-		return hlc.Timestamp{}, sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: value is neither timestamp, decimal, nor interval").At(x.Position())
-	}
-	return hlc.Timestamp{Wall: int64(d.(types.TimestampTZ)) * 1000}, nil
-}
-
-// parseHLC reads nanoseconds, with the logical part as ten digits behind the point.
-func parseHLC(s string) (ts hlc.Timestamp, ok bool) {
-	whole, logical, _ := strings.Cut(s, ".")
-	for i, part := range []string{whole, logical} {
-		n := int64(0)
-		for _, d := range part {
-			if d < '0' || d > '9' || n > 1<<59 {
-				return ts, false
-			}
-			n = n*10 + int64(d-'0')
-		}
-		if i == 0 {
-			ts.Wall = n
-		} else {
-			ts.Logical = int32(n)
-		}
-	}
-	return ts, len(whole) > 12
-}
-
 func (c *Conn) lockTables(t env.Task, s *tree.Lock) error {
 	if c.txn == nil || !c.txn.explicit {
 		return sqlstate.New(sqlstate.NoActiveTransaction, "LOCK TABLE can only be used in transaction blocks")
@@ -445,6 +335,12 @@ func (c *Conn) virtualRows(t env.Task, tab *catalog.Table) ([][]types.Datum, err
 	s, err := c.source(t)
 	if err != nil {
 		return nil, err
+	}
+	if db := s.Catalog.DatabaseOf(tab); db != "" {
+		s.Database = db
+	}
+	if tab.Name == "pg_prepared_statements" {
+		s.Prepared = c.preparedStatements()
 	}
 	if tab.Name == "jobs" {
 		if s.Jobs, err = schema.Jobs(t, c.txn.tx); err != nil {

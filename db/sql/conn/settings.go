@@ -38,11 +38,12 @@ func variables() []variable {
 		{name: "datestyle", value: "ISO, MDY", tell: true, apply: setDateStyle},
 		{name: "default_int_size", value: "8", apply: oneOf(func(c *Conn, v string) { c.session.NarrowInt = v == "4" }, "8", "4")},
 		{name: "default_tablespace", apply: oneOf(func(*Conn, string) {}, "", "pg_default")},
-		{name: "default_transaction_isolation", value: "serializable"},
+		{name: "default_transaction_isolation", value: "serializable", apply: setIsolation},
 		{name: "default_transaction_priority", value: "normal"},
 		{name: "default_transaction_read_only", value: "off", isBool: true, apply: func(c *Conn, v string) (string, error) { c.readOnly = v == "on"; return v, nil }},
 		{name: "dialect", value: "cockroachdb", apply: setDialect},
 		{name: "distsql", value: "auto", apply: oneOf(func(*Conn, string) {}, "auto", "on", "off", "always")},
+		{name: "enable_implicit_transaction_for_batch_statements", value: "on", isBool: true, apply: func(c *Conn, v string) (string, error) { c.apart = v == "off"; return v, nil }},
 		{name: "enable_insert_fast_path", value: "on", isBool: true},
 		{name: "enable_zigzag_join", value: "on", isBool: true},
 		{name: "experimental_enable_hash_sharded_indexes", value: "off", isBool: true},
@@ -78,14 +79,14 @@ func variables() []variable {
 		{name: "server_version_num", value: "130000", fixed: true},
 		{name: "session_authorization", value: "root", fixed: true},
 		{name: "session_user", value: "root", fixed: true},
-		{name: "sql_safe_updates", value: "off", isBool: true},
+		{name: "sql_safe_updates", value: "off", isBool: true, apply: func(c *Conn, v string) (string, error) { c.safeUpdates = v == "on"; return v, nil }},
 		{name: "ssl_renegotiation_limit", value: "0", apply: oneOf(func(*Conn, string) {}, "0")},
 		{name: "standard_conforming_strings", value: "on", tell: true, apply: oneOf(func(*Conn, string) {}, "on")},
 		{name: "statement_timeout", value: "0", apply: setDuration(func(c *Conn, d time.Duration) { c.timeout = d })},
 		{name: "synchronize_seqscans", value: "on", isBool: true},
 		{name: "timezone", value: "UTC", tell: true, apply: setTimeZone},
 		{name: "tracing", value: "off"},
-		{name: "transaction_isolation", value: "serializable", apply: oneOf(func(*Conn, string) {}, "serializable")},
+		{name: "transaction_isolation", value: "serializable", apply: setIsolation},
 		{name: "transaction_priority", value: "normal", fixed: true},
 		{name: "transaction_read_only", value: "off", isBool: true, apply: setTxnReadOnly},
 		{name: "vectorize", value: "auto", apply: oneOf(func(*Conn, string) {}, "auto", "on", "off", "201auto", "experimental_on", "experimental_always")},
@@ -220,6 +221,12 @@ func oneOf(do func(c *Conn, v string), allowed ...string) func(*Conn, string) (s
 	}
 }
 
+// setIsolation takes every level, and gives the highest.
+func setIsolation(c *Conn, v string) (string, error) {
+	_, err := oneOf(func(*Conn, string) {}, "serializable", "snapshot", "repeatable read", "read committed", "read uncommitted")(c, v)
+	return "serializable", err
+}
+
 func setEncoding(_ *Conn, v string) (string, error) {
 	if strings.EqualFold(v, "sql_ascii") {
 		return "SQL_ASCII", nil // the client takes bytes as they come
@@ -270,6 +277,9 @@ func setFloatDigits(c *Conn, v string) (string, error) {
 }
 
 func setTimeZone(c *Conn, v string) (string, error) {
+	if strings.EqualFold(v, "local") || strings.EqualFold(v, "default") {
+		v = "UTC"
+	}
 	z := types.LoadZone(v)
 	if hours, err := strconv.ParseFloat(v, 64); err == nil && hours >= -24 && hours <= 24 {
 		z = types.FixedZone(int(hours * 3600))
@@ -354,6 +364,10 @@ func quantity(v string, unit int64) (int64, bool) {
 func setDuration(do func(c *Conn, d time.Duration)) func(*Conn, string) (string, error) {
 	return func(c *Conn, v string) (string, error) {
 		d, ok := quantity(v, int64(time.Millisecond))
+		if x, err := types.ParseText(v, types.IntervalType, nil); !ok && err == nil && strings.ContainsAny(v, ": ") { // 1 minute, 00:01:00
+			iv := x.(types.Interval)
+			d, ok = (iv.Micros+int64(iv.Days)*types.DayMicros)*1000, iv.Months == 0 && iv.Days >= 0 && iv.Days < 1<<15 && iv.Micros >= 0 && iv.Micros < 1<<50
+		}
 		if !ok {
 			return "", sqlstate.New(sqlstate.InvalidParameterValue, "invalid value %q for a time", v).WithHint("Valid units are us, ms, s, min, h and d; without one it is milliseconds.")
 		}

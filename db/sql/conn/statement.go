@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strconv"
 
-	"simulacrum/db/keys"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/plan"
@@ -20,10 +19,11 @@ import (
 
 // statement is one statement, and what is remembered of planning it.
 type statement struct {
-	tree   tree.Statement
-	text   string
-	params int
-	types  []*types.Type // of placeholders, that the client said
+	tree     tree.Statement
+	text     string
+	params   int
+	declared string        // the PREPARE that made it; "": the protocol did
+	types    []*types.Type // of placeholders, that the client said
 
 	prep *search.Prepared
 	cols []Column
@@ -68,6 +68,10 @@ func (s *statement) cacheable() bool { return s.planned() && len(s.text) <= 4096
 //
 //house:flat one case a kind of statement
 func (c *Conn) run(t env.Task, s *statement, args []types.Datum, last bool) error {
+	if c.running == nil {
+		c.current, c.began = s, c.s.cfg.Env.Wall()/1000
+		c.served++
+	}
 	defer c.limitTime(t)()
 	c.out.begin()
 	c.task = t
@@ -80,12 +84,18 @@ func (c *Conn) run(t env.Task, s *statement, args []types.Datum, last bool) erro
 	if c.txn != nil && c.txn.released && !endsFailed(s.tree) {
 		return sqlstate.New(sqlstate.InFailedTransaction, "current transaction is committed, commands ignored until end of transaction block")
 	}
+	if c.safeUpdates {
+		if err := c.dangerous(t, s.tree); err != nil {
+			return err
+		}
+	}
 	switch n := s.tree.(type) {
 	case *tree.Begin, *tree.Commit, *tree.Rollback, *tree.Savepoint, *tree.Release, *tree.SetTransaction:
 		tag, err := c.control(t, n)
 		if err != nil {
 			return err
 		}
+		c.notePriority(n)
 		return c.out.add(event{done: true, tag: tag})
 	case *tree.Set:
 		return c.setStatement(t, n, args)
@@ -116,6 +126,9 @@ func (c *Conn) run(t env.Task, s *statement, args []types.Datum, last bool) erro
 			return err
 		}
 	case *tree.Cancel:
+		if n.What != "JOB" {
+			return c.cancelOthers(t, n)
+		}
 		return c.jobStatement(t, n)
 	case *tree.Unsupported:
 		return sqlstate.New(sqlstate.FeatureNotSupported, "%s is not supported yet", n.What).At(n.Position())
@@ -130,9 +143,11 @@ func (c *Conn) run(t env.Task, s *statement, args []types.Datum, last bool) erro
 
 // endsFailed reports that a statement may run in a transaction that has failed.
 func endsFailed(s tree.Statement) bool {
-	switch s.(type) {
+	switch s := s.(type) {
 	case *tree.Rollback, *tree.Commit:
 		return true
+	case *tree.Show:
+		return s.What == "TRANSACTION STATUS"
 	}
 	return false
 }
@@ -396,77 +411,4 @@ func (c *Conn) change1(t env.Task, n *statement, last bool) error {
 		c.txn.job = job.ID
 	}
 	return c.out.add(event{done: true, tag: schema.Tag(s), data: true})
-}
-
-// internal runs statements for a schema change: as root, in the same transaction.
-type internal struct {
-	c   *Conn
-	t   env.Task
-	cat *schema.Catalog
-	// shared says that rows were read or written of tables that others use.
-	shared bool
-}
-
-// root is the catalog as it stands, for root.
-func (r *internal) root() *schema.Catalog { return r.cat.As(schema.Root) }
-
-func (r *internal) statement(sql string) (*statement, error) {
-	all, err := r.c.parse(sql)
-	if err != nil {
-		return nil, errors.Join(sqlstate.New(sqlstate.Internal, "internal statement %q: %v", sql, err), err)
-	}
-	return &statement{tree: all[0].tree}, nil
-}
-
-// Run implements schema.Runner.
-func (r *internal) Run(sql string, fn func(b *types.Batch) error) error {
-	s, err := r.statement(sql)
-	if err != nil {
-		return err
-	}
-	p, err := r.c.plan(r.root(), s, nil)
-	if err != nil {
-		return err
-	}
-	if len(p.Versions) > 0 && !slices.ContainsFunc(p.Versions, func(v plan.Version) bool { return r.cat.Own(v.ID) }) {
-		r.shared = true
-	}
-	_, _, err = r.c.execute(r.t, p, nil, func(b *types.Batch) error {
-		if fn == nil {
-			return nil
-		}
-		return fn(b)
-	}, false)
-	return err
-}
-
-// Prepare implements schema.Runner.
-func (r *internal) Prepare(sql string) error {
-	s, err := r.statement(sql)
-	if err != nil {
-		return err
-	}
-	return r.c.prepare(r.root(), s)
-}
-
-// Describe implements schema.Runner.
-func (r *internal) Describe(q *tree.Select) (names []string, cols []*types.Type, uses []catalog.ID, err error) {
-	s := &statement{tree: q}
-	if err := r.c.prepare(r.cat, s); err != nil {
-		return nil, nil, nil, err
-	}
-	for _, v := range s.prep.Versions {
-		uses = append(uses, v.ID)
-	}
-	return s.prep.Names, s.prep.Types, uses, nil
-}
-
-// Within implements schema.Runner.
-func (r *internal) Within(table catalog.ID, s keys.Span) {
-	r.c.within = exec.Within{Table: table, Span: s}
-}
-
-// Notice implements schema.Runner.
-func (r *internal) Notice(format string, args ...any) {
-	r.c.warn(sqlstate.Successful, format, args...)
 }

@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -419,10 +421,7 @@ func (p *parser) comment(pos tree.Pos) tree.Statement {
 		p.unsupported(p.pos(), "COMMENT ON "+upper(p.tok().text))
 	case "INDEX":
 		n, index := p.indexName()
-		s.Name = []string{n.Table}
-		if index != "" {
-			s.Name = append(s.Name, index)
-		}
+		s.Name, s.Index = slices.DeleteFunc([]string{n.Catalog, n.Schema, n.Table}, func(part string) bool { return part == "" }), index
 	case "CONSTRAINT":
 		s.Name = []string{p.name()}
 		p.expect("on")

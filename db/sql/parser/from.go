@@ -254,10 +254,13 @@ func (p *parser) bracket(pos tree.Pos) tree.TableExpr {
 	if p.tok().kind == number {
 		r := &tree.TableRef{Pos: pos, Name: tree.TableName{Pos: pos, ID: uint64(p.integer())}}
 		if p.acceptOp("(") { // columns by their numbers
-			p.unsupported(p.pos(), "a list of column numbers")
+			for more := true; more && p.err == nil; more = p.acceptOp(",") {
+				r.ColumnIDs = append(r.ColumnIDs, p.integer())
+			}
+			p.expectOp(")")
 		}
 		if p.accept("as") {
-			r.Alias.Name = p.name()
+			r.Alias.Name, r.Alias.Columns = p.name(), p.optColumns()
 		}
 		p.expectOp("]")
 		if p.acceptOp("@") {

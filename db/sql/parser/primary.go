@@ -138,6 +138,10 @@ func (p *parser) keyword(t token, pos tree.Pos) (x tree.Expr, field bool) {
 			return x, false
 		}
 	}
+	if p.is("collation", "for") {
+		p.at += 2
+		return &tree.Func{Pos: pos, Name: []string{"pg_collation_for"}, Args: p.keyValues()}, false
+	}
 	if withoutParens[t.text] && !(call && t.class != tree.Reserved) {
 		return p.bare(t, pos), false
 	}
@@ -422,7 +426,7 @@ func (p *parser) special(t token, pos tree.Pos) tree.Expr {
 	switch t.text {
 	case "cast", "annotate_type", "treat":
 		return p.cast(t, pos)
-	case "extract":
+	case "extract", "extract_duration":
 		f.Args = []tree.Expr{&tree.StrLit{Pos: p.pos(), Value: p.extractField()}}
 		if !p.acceptOp(",") {
 			p.expect("from")
@@ -452,12 +456,7 @@ func (p *parser) special(t token, pos tree.Pos) tree.Expr {
 		p.substring(f)
 	case "trim":
 		p.trim(f)
-	case "collation":
-		if !p.accept("for") {
-			p.at = begin
-			return nil
-		}
-		p.unsupported(pos, "COLLATION FOR")
+
 	default:
 		p.at = begin
 		return nil

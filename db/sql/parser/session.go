@@ -127,6 +127,11 @@ func (p *parser) set(pos tree.Pos) tree.Statement {
 
 // setting reads name = values.
 func (p *parser) setting(s *tree.Set) *tree.Set {
+	if next := p.peek(1); p.is("schema") && next.text != "=" && (next.kind != word || next.text != "to") {
+		p.at++
+		s.Name, s.Values = "search_path", []tree.Expr{p.settingValue()}
+		return s
+	}
 	s.Name = p.variable()
 	if s.Name == "time zone" || s.Name == "names" {
 		if s.Name == "names" {

@@ -22,7 +22,10 @@ var showObjects = set(`INDEXES COLUMNS CONSTRAINTS PARTITIONS KEYS`)
 func (p *parser) show(pos tree.Pos) tree.Statement {
 	p.at++
 	s := &tree.Show{Pos: pos}
-	for p.is("experimental") || p.is("all") && p.peek(1).kind == word && (p.peek(1).text == "queries" || p.peek(1).text == "sessions" || p.peek(1).text == "statements") {
+	for p.is("experimental") || p.is("all") && p.peek(1).kind == word && (p.is("all", "local") || p.is("all", "cluster", "sessions") || p.is("all", "cluster", "queries") || p.peek(1).text == "queries" || p.peek(1).text == "sessions" || p.peek(1).text == "statements") {
+		s.Options = append(s.Options, upper(p.label()))
+	}
+	if next := p.peek(1).text; (p.is("cluster") || p.is("local")) && (next == "queries" || next == "sessions" || next == "statements") {
 		s.Options = append(s.Options, upper(p.label()))
 	}
 	p.accept("session")
@@ -35,8 +38,7 @@ func (p *parser) show(pos tree.Pos) tree.Statement {
 	case p.accept("cluster", "settings"), p.accept("all", "cluster", "settings"), p.accept("public", "cluster", "settings"):
 		s.What = "CLUSTER SETTINGS"
 		return s
-	case p.accept("cluster"):
-		return p.show(pos)
+
 	case p.accept("transaction", "status"):
 		s.What = "TRANSACTION STATUS"
 		return s

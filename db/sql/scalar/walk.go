@@ -218,8 +218,19 @@ func castVolatility(from, to *types.Type) Volatility {
 		return t.Family == types.TimestampFamily || t.Family == types.DateFamily || t.Family == types.IntervalFamily || t.Family == types.TimeFamily
 	}
 	text := func(t *types.Type) bool { return t.Family == types.StringFamily }
-	if from.Family != to.Family && (zoned(from) || zoned(to)) || text(from) && dated(to) || text(to) && dated(from) {
+	if from.Family != to.Family && (zoned(from) || zoned(to)) || text(from) && dated(to) || text(to) && (dated(from) || from.Family == types.BytesFamily) {
 		return Stable
 	}
 	return Immutable
+}
+
+// Calls reports that e calls a function that is at least as volatile as v.
+func Calls(e Expr, v Volatility) (found bool) {
+	Walk(e, func(e Expr) bool {
+		if c, ok := e.(*Call); ok && c.Overload.Volatility >= v {
+			found = true
+		}
+		return !found
+	})
+	return found
 }

@@ -211,7 +211,9 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		return sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", c.Name, t.Name)
 	}
 	id := col.ID
-	if inKey(t.Primary(), id) {
+	if inKey(t.Primary(), id) || slices.ContainsFunc(t.Primary().Columns, func(k catalog.IndexColumn) bool {
+		return slices.Contains(columnsOf(t.Column(k.Column).Computed), c.Name)
+	}) {
 		return sqlstate.New(sqlstate.InvalidColumnReference, "column %q is referenced by the primary key", c.Name)
 	}
 	if user := uses(t, c.Name); user != "" && c.Behavior != "CASCADE" {
@@ -220,6 +222,10 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 	}
 	if err := e.dropViews(t, c.Behavior == "CASCADE", "drop", c.Name); err != nil {
 		return err
+	}
+	computed := func(o catalog.Column) bool { return slices.Contains(columnsOf(o.Computed), c.Name) }
+	if e.job != nil && slices.ContainsFunc(t.Columns, computed) {
+		return ErrWhole
 	}
 	if e.job != nil {
 		if err := e.unreferenced(t, func(f *catalog.ForeignKey) bool { return slices.Contains(f.RefColumns, id) }, false); err != nil {
@@ -239,7 +245,10 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		return err
 	}
 	t.Indexes = slices.DeleteFunc(t.Indexes, func(x catalog.Index) bool {
-		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), c.Name)
+		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), c.Name) ||
+			slices.ContainsFunc(t.Columns, func(o catalog.Column) bool {
+				return computed(o) && (inKey(&x, o.ID) || slices.Contains(x.Storing, o.ID))
+			})
 		if gone {
 			e.Garbage = append(e.Garbage, indexSpan(t, &x))
 		}

@@ -196,7 +196,20 @@ func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 		return nil, sqlstate.New(sqlstate.InvalidCatalogName, "cannot access virtual schema in anonymous database").At(n.Position()).
 			WithHint("verify that the current database is set")
 	}
+	if db := c.object(name{name: n.Catalog}); o.Table.Kind == catalog.VirtualKind && n.Catalog != "" && n.Catalog != c.session.Database && db != nil {
+		of := *o.Table // it describes that database
+		of.Database = db.header().ID
+		return &of, nil
+	}
 	return o.Table, nil
+}
+
+// DatabaseOf is the name of a table's database. Of a virtual table it is "", unless its name had another database than the session's.
+func (c *Catalog) DatabaseOf(t *catalog.Table) string {
+	if o := c.snap.objects[t.Database]; o != nil {
+		return o.header().Name
+	}
+	return ""
 }
 
 // TableByID implements catalog.Reader.

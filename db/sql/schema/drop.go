@@ -2,6 +2,7 @@ package schema
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 
 	"simulacrum/db/keys"
@@ -73,6 +74,9 @@ func (e *Editor) dropTable(t *catalog.Table, cascade bool, with []*catalog.Table
 	if err != nil {
 		return err
 	}
+	if t.View != nil && !e.Has(e.session.User, &t.Header, catalog.Drop) && !goes(t.ID) && with != nil { // by a cascade
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have DROP privilege on relation %s", e.session.User, t.Name)
+	}
 	for _, v := range e.viewsOf(t) {
 		if !cascade && !goes(v.ID) {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop relation %q because view %q depends on it", t.Name, v.Name).
@@ -138,6 +142,9 @@ func (e *Editor) viewsOf(t *catalog.Table) []*catalog.Table {
 // dropViews fails if views depend on a column, or drops them with cascade. A view that names no column depends on all.
 func (e *Editor) dropViews(t *catalog.Table, cascade bool, verb, column string) error {
 	for _, v := range e.viewsOf(t) {
+		if known, c := v.View.Known[t.ID], t.ColumnNamed(column); known != 0 && c != nil && c.ID >= known {
+			continue
+		}
 		if q, err := parseSelect(v.View.Query); err == nil && !slices.Contains(namesIn(q), column) && !slices.Contains(namesIn(q), "*") {
 			continue
 		}
@@ -247,6 +254,9 @@ func (e *Editor) dropIndexes(s *tree.Drop) error {
 		if t.Indexes[at].Constraint && s.Behavior != "CASCADE" {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "index %q is in use as unique constraint", t.Indexes[at].Name).WithHint("use CASCADE if you really want to drop it.")
 		}
+		if err := e.dropHinting(t, &t.Indexes[at], s.Behavior == "CASCADE"); err != nil {
+			return err
+		}
 		if e.job != nil {
 			if err := e.retire(t, at); err != nil {
 				return err
@@ -259,6 +269,34 @@ func (e *Editor) dropIndexes(s *tree.Drop) error {
 		}
 	}
 	return nil
+}
+
+// dropHinting fails if views name an index in a hint, or drops them with cascade.
+func (e *Editor) dropHinting(t *catalog.Table, x *catalog.Index, cascade bool) error {
+	for _, v := range e.viewsOf(t) {
+		if !hints(v, t, x) {
+			continue
+		}
+		if !cascade {
+			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop index %q because view %q depends on it", x.Name, v.Name).WithHint("you can drop %s instead.", v.Name)
+		}
+		if err := e.dropTable(v, true, nil); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// hints reports that the query of a view names an index of a table.
+func hints(view, t *catalog.Table, x *catalog.Index) (found bool) {
+	if q, err := parseSelect(view.View.Query); err == nil {
+		walk(reflect.ValueOf(q), func(n any) {
+			if r, ok := n.(*tree.TableRef); ok && (r.Name.Table == t.Name || r.Name.ID == uint64(t.ID)) {
+				found = found || r.Index == x.Name || r.IndexID == uint64(x.ID)
+			}
+		})
+	}
+	return found
 }
 
 // retire begins to remove an index, unless a foreign key rests on it. Queries do not use it from here on.

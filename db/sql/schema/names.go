@@ -125,7 +125,7 @@ func parseSelect(sql string) (*tree.Select, error) {
 // uses reports whether a column is named by anything that the table's descriptor keeps beside the column itself.
 func uses(t *catalog.Table, name string) string {
 	for _, c := range t.Columns {
-		if c.Name != name && slices.Contains(columnsOf(c.Computed), name) {
+		if c.Name != name && !(c.Hidden && c.Virtual) && slices.Contains(columnsOf(c.Computed), name) {
 			return "column " + c.Name
 		}
 	}
@@ -141,6 +141,14 @@ func namesIn(q *tree.Select) []string {
 			out = append(out, n.Parts[len(n.Parts)-1])
 		case *tree.Star:
 			out = append(out, "*")
+		case *tree.JoinExpr:
+			if out = append(out, n.Using...); n.Natural {
+				out = append(out, "*")
+			}
+		case *tree.TableRef:
+			if n.ColumnIDs != nil || n.Alias.Columns != nil { // by position
+				out = append(out, "*")
+			}
 		}
 	})
 	return out
@@ -191,6 +199,9 @@ func (e *Editor) dequalify(t *catalog.Table, x tree.Expr) error {
 	})
 	return err
 }
+
+// Storable fails if an expression has a part that needs a query around it: a column, a subquery, an aggregate or a window function.
+func Storable(x tree.Expr, where string) error { return storable(x, where, false) }
 
 // storable fails if an expression that a descriptor is to keep has a part that makes no sense there. columns says whether it may name columns.
 func storable(x tree.Expr, where string, columns bool) error {

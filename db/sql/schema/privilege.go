@@ -111,6 +111,12 @@ func (c *Catalog) Has(role string, h *catalog.Header, p catalog.Privileges) bool
 	return p == 0
 }
 
+// Sees reports whether a role has any privilege on a table.
+func (c *Catalog) Sees(role string, t *catalog.Table) bool {
+	in := c.memberships(role)
+	return t.Kind == catalog.VirtualKind || in[Admin] || in[t.Owner] || slices.ContainsFunc(t.Grants, func(g catalog.Grant) bool { return in[g.Role] && g.Privileges != 0 })
+}
+
 // Check implements catalog.Reader.
 func (c *Catalog) Check(t *catalog.Table, p catalog.Privileges) error {
 	if t.Kind == catalog.VirtualKind {

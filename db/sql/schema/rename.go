@@ -188,7 +188,7 @@ func (e *Editor) indexSchemas(n tree.TableName) ([]catalog.ID, error) {
 func (e *Editor) alterIndex(s *tree.AlterTable) error {
 	old, i, err := e.findIndex(s.Name, s.Index)
 	if err != nil {
-		if s.IfExists && sqlstate.CodeOf(err) == sqlstate.UndefinedObject {
+		if code := sqlstate.CodeOf(err); s.IfExists && (code == sqlstate.UndefinedObject || code == sqlstate.UndefinedTable) {
 			return nil
 		}
 		return err
@@ -209,6 +209,11 @@ func (e *Editor) alterIndex(s *tree.AlterTable) error {
 			}
 			if to != t.Indexes[i].Name && free(t, to) != to {
 				return sqlstate.New(sqlstate.DuplicateRelation, "index name %q already exists", to)
+			}
+			for _, v := range e.viewsOf(t) {
+				if hints(v, t, &t.Indexes[i]) {
+					return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot rename index %q because view %q depends on it", t.Indexes[i].Name, v.Name)
+				}
 			}
 			t.Indexes[i].Name = to
 		case *tree.SplitAt:

@@ -155,6 +155,9 @@ func (e *Editor) splitAt(t *catalog.Table, x *catalog.Index, s *tree.SplitAt) er
 	if err != nil {
 		return err
 	}
+	if _, _, _, err := e.run.Describe(s.Rows); err != nil { // with the user's privileges: Run has root's
+		return err
+	}
 	return e.run.Run(tree.String(s.Rows), func(b *types.Batch) error {
 		if len(b.Cols) > c.KeyColumns() {
 			return sqlstate.New(sqlstate.SyntaxError, "too many columns in SPLIT AT data")

@@ -149,6 +149,9 @@ func (e *Editor) grant(s *tree.Grant) error {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have GRANT privilege on %s", e.session.User, h.Name)
 		}
 		for _, r := range s.To {
+			if s.Revoke && (r == Root || r == Admin) {
+				return sqlstate.New("0LP01", "user %s must have exactly ALL privileges on %s", r, h.Name)
+			}
 			change(h, r, p, s)
 		}
 		if err := e.save(o); err != nil {

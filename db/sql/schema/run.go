@@ -2,6 +2,8 @@ package schema
 
 import (
 	"fmt"
+	"reflect"
+	"strings"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
@@ -120,6 +122,9 @@ func (e *Editor) createView(s *tree.CreateView) error {
 			if t.Kind != catalog.ViewKind {
 				return sqlstate.New(sqlstate.WrongObjectType, "%q is not a view", s.Name.Table)
 			}
+			if err := e.changeable(t); err != nil {
+				return err
+			}
 			if replaced, err = e.modifyTable(t); err != nil {
 				return err
 			}
@@ -158,8 +163,10 @@ func (e *Editor) createView(s *tree.CreateView) error {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "cannot drop columns from view")
 		}
 	}
-	e.qualify(s.Query)
-	t.View = &catalog.View{Query: tree.String(s.Query), DependsOn: uses}
+
+	if t.View, err = e.viewOf(s.Query, uses); err != nil {
+		return err
+	}
 	if !s.Materialized {
 		return e.saveTable(t)
 	}
@@ -170,6 +177,26 @@ func (e *Editor) createView(s *tree.CreateView) error {
 		return err
 	}
 	return e.fill(t)
+}
+
+// viewOf is what a descriptor keeps of a view's query, which reads the given tables.
+func (e *Editor) viewOf(q *tree.Select, uses []catalog.ID) (v *catalog.View, err error) {
+	walk(reflect.ValueOf(q), func(n any) {
+		switch n.(type) {
+		case *tree.Insert, *tree.Update, *tree.Delete:
+			err = sqlstate.New(sqlstate.FeatureNotSupported, "INSERT, UPDATE and DELETE cannot be used inside a view definition")
+		case *tree.Param:
+			err = sqlstate.New(sqlstate.UndefinedParameter, "placeholders cannot be used inside a view definition")
+		}
+	})
+	e.qualify(q)
+	v = &catalog.View{Query: tree.String(q), DependsOn: uses, Known: map[catalog.ID]catalog.ColumnID{}}
+	for _, id := range uses {
+		if t, err := e.TableByID(id); err == nil {
+			v.Known[id] = t.NextColumn
+		}
+	}
+	return v, err
 }
 
 // fill computes a materialized view.
@@ -218,12 +245,23 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 		if err != nil {
 			return err
 		}
+		if err := e.check(o.header(), catalog.Create, strings.ToLower(s.Kind)); err != nil {
+			return err
+		}
 		o.header().Comment = text
 		return e.save(o)
 	}
-	parts := s.Name
-	if s.Kind == "COLUMN" || s.Kind == "CONSTRAINT" {
+	return e.commentWithin(s, text)
+}
+
+// commentWithin comments on a table, or on a part of one.
+func (e *Editor) commentWithin(s *tree.CommentOn, text string) error {
+	parts, n := s.Name, tree.TableName{Table: s.Name[len(s.Name)-1]}
+	switch s.Kind {
+	case "COLUMN":
 		parts = parts[:len(parts)-1]
+	case "CONSTRAINT":
+		return sqlstate.New(sqlstate.FeatureNotSupported, "COMMENT ON CONSTRAINT is not supported")
 	}
 	if len(parts) == 0 {
 		return sqlstate.New(sqlstate.SyntaxError, "column name must be qualified")
@@ -238,7 +276,10 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 	index := 0
 	old, err := e.Table(at)
 	if s.Kind == "INDEX" {
-		old, index, err = e.findIndex(at, "")
+		old, index, err = e.findIndex(at, s.Index)
+	}
+	if err == nil {
+		err = e.changeable(old)
 	}
 	if err != nil {
 		return err

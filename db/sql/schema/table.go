@@ -357,6 +357,9 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 		if typ.Family == types.UnknownFamily {
 			typ = types.StringType
 		}
+		if typ.Family == types.TupleFamily || typ.Family == types.VoidFamily {
+			return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", n, typ)
+		}
 		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: n, Type: typ, State: catalog.Public})
 		t.NextColumn++
 		list = append(list, tree.Quote(n))
@@ -367,6 +370,14 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 	}
 	if err := e.primaryKey(t, append(constraints, s.Constraints...)); err != nil {
 		return err
+	}
+	for _, d := range s.Columns {
+		if d.Family != "" {
+			e.family(t, d.Family, d.Name)
+		}
+	}
+	for _, f := range s.Families {
+		e.family(t, f.Name, f.Columns...)
 	}
 	if err := e.saveTable(t); err != nil || s.NoData {
 		return err

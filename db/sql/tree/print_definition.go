@@ -384,8 +384,9 @@ func (p *printer) index(table TableName, index string) {
 func (p *printer) comment(s *CommentOn) {
 	p.put("COMMENT ON ", s.Kind, " ")
 	switch {
-	case s.Kind == "INDEX" && len(s.Name) == 2:
-		p.put(name(s.Name[0]), "@", name(s.Name[1]))
+	case s.Index != "":
+		joined(p, s.Name, ".")
+		p.put("@", name(s.Index))
 	case s.Kind == "CONSTRAINT":
 		p.put(name(s.Name[0]), " ON ")
 		joined(p, s.Name[1:], ".")

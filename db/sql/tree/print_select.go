@@ -232,7 +232,15 @@ func (p *printer) join(j *JoinExpr) {
 }
 
 func (p *printer) tableRef(t *TableRef) {
-	p.put(when(t.Only, "ONLY "), t.Name)
+	if t.ColumnIDs == nil {
+		p.put(when(t.Only, "ONLY "), t.Name)
+	} else {
+		p.put("[", int64(t.Name.ID), "(")
+		for i, id := range t.ColumnIDs {
+			p.put(when(i > 0, ", "), id)
+		}
+		p.put(")]")
+	}
 	switch {
 	case t.NoJoin || t.Hints != nil:
 		p.hints(t)

@@ -101,9 +101,10 @@ type (
 	TableRef struct {
 		Pos
 		Name       TableName
-		Index      string // t@idx; "primary" is the primary key
-		IndexID    uint64 // t@[1]
-		NoJoin     bool   // t@{NO_INDEX_JOIN}, t@{FORCE_INDEX=idx,...}: see Hints
+		Index      string  // t@idx; "primary" is the primary key
+		IndexID    uint64  // t@[1]
+		ColumnIDs  []int64 // [53(1, 2) AS t]; nil: all
+		NoJoin     bool    // t@{NO_INDEX_JOIN}, t@{FORCE_INDEX=idx,...}: see Hints
 		Hints      []string
 		Only       bool
 		Ordinality bool

@@ -416,9 +416,10 @@ type (
 	// CommentOn is COMMENT ON. Kind is "TABLE", "COLUMN", "DATABASE", "INDEX", "SCHEMA", "CONSTRAINT".
 	CommentOn struct {
 		Pos
-		Kind string
-		Name []string
-		Text *string
+		Kind  string
+		Name  []string
+		Index string // of INDEX table@index, where Name is the table
+		Text  *string
 	}
 	// ConfigureZone is ALTER ... CONFIGURE ZONE, whose parts are kept as text.
 	ConfigureZone struct {

@@ -38,6 +38,9 @@ func cannotCast(from, to *Type) error {
 
 // convert changes the family. It returns nil where there is no conversion.
 func convert(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
+	if from != nil && CountsTime(from, to) {
+		return castCount(d, from, to)
+	}
 	switch to.Family {
 	case StringFamily:
 		return castString(d, from, f), nil

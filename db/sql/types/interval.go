@@ -14,7 +14,7 @@ type unit struct {
 }
 
 var units = map[string]unit{
-	"microsecond": {micros: 1}, "us": {micros: 1}, "usec": {micros: 1}, "usecond": {micros: 1},
+	"microsecond": {micros: 1}, "us": {micros: 1}, "µs": {micros: 1}, "μs": {micros: 1}, "usec": {micros: 1}, "usecond": {micros: 1},
 	"millisecond": {micros: 1e3}, "ms": {micros: 1e3}, "msec": {micros: 1e3}, "msecond": {micros: 1e3},
 	"second": {micros: 1e6}, "s": {micros: 1e6}, "sec": {micros: 1e6},
 	"minute": {micros: 60e6}, "m": {micros: 60e6}, "min": {micros: 60e6},

@@ -242,11 +242,12 @@ func families(t *catalog.Table) []catalog.Family {
 		}
 	}
 	for i := range all {
+		all[i].Columns = slices.DeleteFunc(slices.Clone(all[i].Columns), func(id catalog.ColumnID) bool { return t.Column(id) == nil })
 		if all[i].Name == "" {
 			all[i].Name = fmt.Sprintf("fam_%d_%s", i, strings.ReplaceAll(columnNames(t, all[i].Columns), ", ", "_"))
 		}
 	}
-	return all
+	return slices.DeleteFunc(all, func(f catalog.Family) bool { return len(f.Columns) == 0 })
 }
 
 // hiddenKey reports whether the primary key is the hidden column that stands for a missing one.

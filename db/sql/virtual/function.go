@@ -20,6 +20,12 @@ func Function(name string, args []types.Datum, s *Source) (types.Datum, error) {
 	if what, ok := strings.CutPrefix(name, "has_"); ok {
 		return s.privilege(strings.TrimSuffix(what, "_privilege"), args)
 	}
+	switch name {
+	case "shown_table":
+		return s.seen(args[0].(types.OID))
+	case "is_admin":
+		return types.Bool(s.Catalog.IsAdmin(s.User)), nil
+	}
 	if f := functions[name]; f != nil {
 		return f(s, args)
 	}

@@ -207,7 +207,9 @@ func (s *Source) each(fn func(db string, t relation)) {
 	for _, d := range s.Catalog.Databases() {
 		schemas := s.Catalog.Schemas(d.ID)
 		for _, t := range s.Catalog.Tables(d.ID) {
-			fn(d.Name, relation{t, schemaName(schemas, t.Schema), t.Schema})
+			if !s.private || s.Catalog.Sees(s.User, t) {
+				fn(d.Name, relation{t, schemaName(schemas, t.Schema), t.Schema})
+			}
 		}
 	}
 }

@@ -1,5 +1,9 @@
 package virtual
 
+import (
+	"simulacrum/db/sql/types"
+)
+
 // others are the tables of pg_catalog about databases, schemas, roles and settings, and those that are always empty: people join them.
 var others = []*definition{
 	{schema: pgCatalog, name: "pg_namespace", columns: `oid oid, nspname name!, nspowner oid, nspacl text[]`, rows: func(w *writer) {
@@ -80,7 +84,17 @@ var others = []*definition{
 	empty("pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
 	empty("pg_db_role_setting", "setdatabase oid, setrole oid, setconfig text[]"),
 	empty("pg_locks", "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid int8, classid oid, objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool"),
-	empty("pg_prepared_statements", "name text, statement text, prepare_time timestamptz, parameter_types regtype[], from_sql bool"),
+	{schema: pgCatalog, name: "pg_prepared_statements", columns: "name text, statement text, prepare_time timestamptz, parameter_types regtype[], from_sql bool", rows: func(w *writer) {
+		for _, p := range w.Prepared {
+			params := make([]types.Datum, len(p.Params))
+			for i, t := range p.Params {
+				if t != nil {
+					params[i] = types.OID{ID: t.OID, Name: t.String()}
+				}
+			}
+			w.add("name", p.Name, "statement", p.Text, "parameter_types", types.NewArray(types.RegTypeType, params), "from_sql", p.FromSQL)
+		}
+	}},
 	empty("pg_prepared_xacts", "transaction int8, gid text, prepared timestamptz, owner name, database name"),
 	empty("pg_stat_activity", "datid oid, datname name, pid int4, usesysid oid, usename name, application_name text, client_addr inet, client_hostname text, client_port int4, backend_start timestamptz, xact_start timestamptz, query_start timestamptz, state_change timestamptz, wait_event_type text, wait_event text, state text, backend_xid int8, backend_xmin int8, query text, backend_type text"),
 	empty("pg_stat_user_tables", "relid oid, schemaname name, relname name, seq_scan int8, seq_tup_read int8, idx_scan int8, idx_tup_fetch int8, n_tup_ins int8, n_tup_upd int8, n_tup_del int8, n_live_tup int8, n_dead_tup int8"),

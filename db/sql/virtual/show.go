@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -50,6 +51,9 @@ func show(statement tree.Statement, from bool) *tree.Select {
 }
 
 func showQuery(s *tree.Show) (text string) {
+	if s.Table == nil && (s.What == "COLUMNS" || s.What == "INDEXES" || s.What == "CONSTRAINTS") {
+		return ""
+	}
 	switch s.What {
 	case "":
 		if s.Name == "all" && !s.Cluster {
@@ -64,7 +68,12 @@ func showQuery(s *tree.Show) (text string) {
 	case "COLUMNS":
 		text = "SELECT column_name, data_type, is_nullable, column_default, generation_expression, indices, is_hidden" + comment(s, "") + " FROM crdb_internal.show_columns WHERE table_id = " + tableID(s)
 	case "INDEXES":
-		text = "SELECT table_name, index_name, non_unique, seq_in_index, column_name, direction, storing, implicit" + comment(s, "") + " FROM crdb_internal.show_indexes WHERE table_id = " + tableID(s)
+		text = "SELECT table_name, index_name, non_unique, seq_in_index, column_name, direction, storing, implicit" + comment(s, "") + " FROM crdb_internal.show_indexes WHERE "
+		if s.On != "DATABASE" {
+			text += "table_id = " + tableID(s)
+			break
+		}
+		text += exists(s.Table.Table) + " AND table_id::INT8 IN (SELECT table_id FROM crdb_internal.tables WHERE database_name = " + tree.QuoteText(s.Table.Table) + ") ORDER BY 1, 2, 4"
 	case "CONSTRAINTS":
 		text = "SELECT table_name, constraint_name, constraint_type, details, validated FROM crdb_internal.show_constraints WHERE table_id = " + tableID(s) + " ORDER BY constraint_name"
 	case "CREATE":
@@ -80,7 +89,7 @@ func showQuery(s *tree.Show) (text string) {
 	case "GRANTS":
 		text = showGrantsQuery(s)
 	case "USERS":
-		text = "SELECT username AS user_name FROM crdb_internal.show_roles WHERE login ORDER BY username"
+		text = "SELECT username AS user_name FROM system.users WHERE NOT \"isRole\" ORDER BY username"
 	case "ROLES":
 		text = "SELECT username, options, member_of FROM crdb_internal.show_roles ORDER BY username"
 	case "TYPES", "ENUMS":
@@ -127,9 +136,11 @@ func written(n *tree.TableName) string {
 	return strings.Join(parts, ".")
 }
 
-// tableID is an expression that finds the table, or fails with 42P01.
-func tableID(s *tree.Show) string {
-	return tree.QuoteText(tree.String(s.Table)) + "::REGCLASS::OID"
+// tableID is an expression that finds the table, or fails with 42P01 or 42501.
+func tableID(s *tree.Show) string { return "crdb_internal.shown_table(" + regclass(s.Table) + ")" }
+
+func regclass(n *tree.TableName) string {
+	return tree.QuoteText(tree.String(n)) + "::REGCLASS::OID"
 }
 
 // showTables lists tables of a database, a schema, or a schema of a database.
@@ -167,17 +178,19 @@ func exists(database string) string {
 }
 
 func showGrantsQuery(s *tree.Show) string {
-	columns, where := "database_name, schema_name, table_name, grantee, privilege_type", "kind = 'TABLE' AND database_name = current_database()"
-	switch {
-	case s.On == "ROLE":
+	if s.On == "ROLE" {
 		return "SELECT role_name, grantee AS member, is_grantable = 'YES' AS is_admin FROM information_schema.applicable_roles ORDER BY 1, 2"
-	case s.On == "DATABASE":
+	}
+	columns, where := "database_name, schema_name, table_name, grantee, privilege_type", "kind = 'TABLE' AND database_name = current_database()"
+	if s.On == "DATABASE" || s.On == "SCHEMA" {
 		columns = "database_name, schema_name, grantee, privilege_type"
-		where = exists(s.Table.Table) + " AND kind = 'DATABASE' AND database_name = " + tree.QuoteText(s.Table.Table)
-	case s.On == "SCHEMA":
-		columns, where = "database_name, schema_name, grantee, privilege_type", "kind = 'SCHEMA' AND database_name = current_database() AND schema_name = "+tree.QuoteText(s.Table.Table)
-	case s.Table != nil && s.Table.Table != "*":
-		where = "kind = 'TABLE' AND object_id = " + tableID(s) + "::INT8"
+	}
+	if s.Table != nil {
+		var each []string
+		for _, n := range append([]tree.TableName{*s.Table}, s.More...) {
+			each = append(each, grantedOn(s.On, &n))
+		}
+		where = "(" + strings.Join(each, " OR ") + ")"
 	}
 	if s.Names != nil {
 		var names []string
@@ -187,4 +200,20 @@ func showGrantsQuery(s *tree.Show) string {
 		where += " AND grantee IN (" + strings.Join(names, ", ") + ")"
 	}
 	return "SELECT " + columns + " FROM crdb_internal.show_grants WHERE " + where + " ORDER BY " + columns
+}
+
+// grantedOn is the condition for the grants on one name, of a kind.
+func grantedOn(kind string, n *tree.TableName) string {
+	switch {
+	case kind == "DATABASE":
+		return exists(n.Table) + " AND kind = 'DATABASE' AND database_name = " + tree.QuoteText(n.Table)
+	case kind == "SCHEMA":
+		return "kind = 'SCHEMA' AND database_name = current_database() AND schema_name = " + tree.QuoteText(n.Table)
+	case n.Table != "*":
+		return "kind = 'TABLE' AND object_id = " + regclass(n) + "::INT8"
+	case n.Catalog != "" || n.Schema == "":
+		return "kind = 'TABLE' AND database_name = " + database(n.Catalog) + " AND schema_name = " + tree.QuoteText(cmp.Or(n.Schema, "public"))
+	}
+	q := tree.QuoteText(n.Schema) // a schema of this database, or another database
+	return "kind = 'TABLE' AND (database_name = current_database() AND schema_name = " + q + " OR database_name = " + q + " AND schema_name = 'public')"
 }

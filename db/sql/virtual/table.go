@@ -18,6 +18,17 @@ type Source struct {
 	Format   *types.Format
 	Features map[string]int64 // that this node has counted
 	Jobs     []*schema.Job    // for crdb_internal.jobs
+	Prepared []Prepared       // for pg_prepared_statements
+
+	// private: tables on which the user has no privilege are left out, as everywhere but in pg_catalog.
+	private bool
+}
+
+// Prepared is a prepared statement of the session.
+type Prepared struct {
+	Name, Text string
+	Params     []*types.Type // nil where the type is not known
+	FromSQL    bool          // PREPARE has made it, not the protocol
 }
 
 // definition is a virtual table.
@@ -55,7 +66,7 @@ var (
 
 // The functions that make rows refer to the tables: so these are filled in when all of them are there.
 func init() {
-	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables)
+	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables, privilegeTables)
 }
 
 func define(parts ...[]*definition) ([]*definition, map[string]*definition) {
@@ -141,6 +152,7 @@ func (Tables) Schema(t *catalog.Table) string {
 // Rows computes a table.
 func Rows(t *catalog.Table, s *Source) [][]types.Datum {
 	w := &writer{Source: s, of: definitions[t.ID-firstTable]}
+	s.private = w.of.schema != pgCatalog
 	w.of.rows(w)
 	return w.rows
 }
@@ -248,7 +260,9 @@ func (s *Source) stored() []relation {
 	}
 	var all []relation
 	for _, t := range s.Catalog.Tables(db.ID) {
-		all = append(all, relation{t, schemas[t.Schema], t.Schema})
+		if !s.private || s.Catalog.Sees(s.User, t) {
+			all = append(all, relation{t, schemas[t.Schema], t.Schema})
+		}
 	}
 	return all
 }

@@ -1,0 +1,101 @@
+package build
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// withoutStars is the SELECT list as positions count it.
+func (c *core) withoutStars(items []tree.SelectItem) (out []tree.SelectItem) {
+	for _, it := range items {
+		if s, ok := it.X.(*tree.Star); !ok || s.X != nil {
+			out = append(out, it)
+			continue
+		}
+		for _, x := range c.b.expand(c.s, []tree.Expr{it.X}) {
+			out = append(out, tree.SelectItem{X: x})
+		}
+	}
+	return out
+}
+
+// owner finds the outer query that an aggregate belongs to: the nearest one whose columns its arguments name, if they name none of the
+// query that it stands in. Otherwise it is nil.
+func (b *Builder) owner(p *place, e *tree.Func) *scope {
+	if p.s == nil || p.s.parent == nil {
+		return nil
+	}
+	in := &place{s: p.s, clause: "an aggregate", inAgg: true}
+	var named memo.ColSet
+	for _, x := range b.args(in, e) {
+		named = named.Union(memo.ColsOf(x))
+	}
+	more := slices.Concat(e.OrderBy, e.Within)
+	if e.Filter != nil {
+		more = append(more, &tree.Order{X: e.Filter})
+	}
+	for _, o := range more {
+		named = named.Union(memo.ColsOf(b.expr(in, o.X)))
+	}
+	for s := p.s; s != nil; s = s.parent {
+		if slices.ContainsFunc(s.cols, func(c column) bool { return named.Has(c.id) }) {
+			if s == p.s {
+				break
+			}
+			return s
+		}
+	}
+	return nil
+}
+
+// outerAggregate adds an aggregate to an outer query. For the query that it stands in, it is a value from outside.
+func (b *Builder) outerAggregate(s *scope, e *tree.Func, name string) scalar.Expr {
+	if s.core == nil || !s.core.open {
+		b.failf(e.Position(), sqlstate.GroupingError, "aggregate functions are not allowed in this clause of the outer query, whose columns %s takes", name)
+		return memo.Null(types.UnknownType)
+	}
+	return b.newAggregate(&place{s: s, core: s.core}, s.core, e, name)
+}
+
+// resolveAggregate takes NULL for an integer where nothing else decides between aggregates, in CockroachDB's dialect.
+func (b *Builder) resolveAggregate(name string, args []scalar.Expr) (*scalar.Aggregate, []*types.Type, *types.Type, error) {
+	f, params, result, err := builtins.ResolveAggregate(name, typesOf(args))
+	if b.nullDecides(err, args) {
+		if f, params, result, err := builtins.ResolveAggregate(name, slices.Repeat([]*types.Type{types.IntType}, len(args))); err == nil {
+			return f, params, result, nil
+		}
+	}
+	return f, params, result, err
+}
+
+// nullDecides reports that a call has several meanings because of a NULL among its arguments. CockroachDB does not mind: each gives NULL.
+func (b *Builder) nullDecides(err error, args []scalar.Expr) bool {
+	return err != nil && b.cockroach() && sqlstate.CodeOf(err) == sqlstate.AmbiguousFunction && slices.ContainsFunc(args, bareNull)
+}
+
+// projectSets runs the functions that return rows: those side by side whose arguments are there, then those that take their results.
+func (c *core) projectSets(in memo.Rel) memo.Rel {
+	for left := c.sets; len(left) > 0; {
+		var missing memo.ColSet
+		for _, f := range left {
+			missing = missing.Union(memo.SetOf(f.Cols...))
+		}
+		var now, later []plan.SetFunc
+		for _, f := range left {
+			if slices.ContainsFunc(f.Args, func(x scalar.Expr) bool { return memo.ColsOf(x).Intersects(missing) }) {
+				later = append(later, f)
+			} else {
+				now = append(now, f)
+			}
+		}
+		in, left = c.b.f.Add(&memo.ProjectSet{Input: in, Funcs: now}), later
+	}
+	return in
+}
