@@ -155,6 +155,8 @@ type Index struct {
 	Inverted   bool   // a row has an entry for each term of the last of Columns, an array or a JSONB: see row.Terms
 	Comment    string
 	Job        int64 // the schema change that adds or drops the index; 0: none
+	// Copy says that the job puts the index in the place of one with the same Named columns, which keeps them unique until then.
+	Copy bool `json:",omitempty"`
 
 	stored any // see Stored
 }
