@@ -72,6 +72,7 @@ type Builder struct {
 	names    map[scalar.Col]int // where a column was first named, for errors
 	ctes     []*cte
 	depth    int
+	asOf     tree.Expr       // AS OF SYSTEM TIME of the statement; nil: it has none
 	views    []*catalog.View // that are being built, the innermost last
 	checks   []Check
 	cascades []Cascade
@@ -118,6 +119,9 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 	r := &Root{}
 	switch s := s.(type) {
 	case *tree.Select:
+		if t := tree.FirstTable(s); t != nil {
+			b.asOf = t.AsOf
+		}
 		q := b.query(s, nil)
 		r.Rel, r.Order = q.rel, q.order
 		for _, c := range q.cols {

@@ -147,6 +147,15 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 			args[i] = b.implicit(args[i], t, e.Position())
 		}
 		return b.function(e.Position(), name, args...)
+	case "assignment_cast": // (x, NULL::type): a cast that fails where a value is too long, as writing it to a column does
+		if wrong(2) {
+			return memo.Null(types.UnknownType)
+		}
+		x, t := b.expr(p, e.Args[0]), b.expr(p, e.Args[1]).Type()
+		if !builtins.CastAllowed(x.Type(), t, types.Assignment) {
+			return b.explicit(x, t, e.Position())
+		}
+		return b.coerce(x, t, types.Assignment, e.Position())
 	case "grouping":
 		return b.groupingOf(p, e)
 	case "pg_typeof":

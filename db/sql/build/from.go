@@ -120,6 +120,13 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 
 // tableRef builds a table, view or name of WITH.
 func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
+	switch {
+	case e.AsOf == nil || e.AsOf == b.asOf:
+	case b.asOf == nil:
+		b.failf(e.AsOf.Position(), sqlstate.SyntaxError, "AS OF SYSTEM TIME must be provided on a top-level statement")
+	case tree.String(e.AsOf) != tree.String(b.asOf):
+		b.failf(e.AsOf.Position(), sqlstate.SyntaxError, "cannot specify AS OF SYSTEM TIME with different timestamps")
+	}
 	if e.Name.Schema == "" && e.Name.ID == 0 {
 		if c := b.findCTE(e.Name.Table); c != nil {
 			return b.scanCTE(c)

@@ -19,6 +19,9 @@ func (b *Builder) insert(s *tree.Insert, outer *scope) *query {
 		need |= catalog.Update | catalog.Select
 		op = plan.UpsertOp
 	}
+	if slices.ContainsFunc(s.Returning, func(it tree.SelectItem) bool { _, number := it.X.(*tree.NumLit); return !number && !isConstant(it.X) }) {
+		need |= catalog.Select
+	}
 	m := b.target(s.Table, s.Alias, op, need, s.Table.Position())
 	if m == nil {
 		return b.nothing()

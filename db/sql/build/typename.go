@@ -31,6 +31,11 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 	}
 	if schema == "" || schema == "pg_catalog" {
 		if t := types.Named(name); t != nil {
+			if n.Interval != "" {
+				if t = t.WithFields(n.Interval); t == nil {
+					return nil, sqlstate.New(sqlstate.SyntaxError, "syntax error: an INTERVAL has no fields %s", n.Interval)
+				}
+			}
 			return withMods(t, n)
 		}
 	}

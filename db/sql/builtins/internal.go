@@ -16,6 +16,9 @@ func addInternal(b *tables) {
 	})
 	b.register(scalar.Immutable, []def{
 		{"oid(int) oid", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			if integer(a[0]) < 0 {
+				return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "OID out of range")
+			}
 			return types.Cast(a[0], types.IntType, types.ByOID(types.OIDOID), nil, types.Explicit)
 		}},
 		{"pg_collation_for(text) text", func(*scalar.Context, []types.Datum) (types.Datum, error) { return types.String(`"default"`), nil }},

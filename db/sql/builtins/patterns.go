@@ -81,6 +81,9 @@ func like(s, p, escape string) (bool, error) {
 			continue
 		}
 		if i == len(s) {
+			if p[j:] == escape && escape != "" && s == "" { // PostgreSQL does not look at the pattern then
+				return false, nil
+			}
 			return j == len(p), dangling(p[j:], escape)
 		}
 		ok, ds, dp := false, 0, 0

@@ -161,6 +161,9 @@ func (s *moments) root(num, den *apd.Decimal) (types.Datum, error) {
 		return nil, err
 	}
 	_, err := ctx.Sqrt(r, r)
+	if short := trimDecimal(r, 0); err == nil && short.NumDigits() <= quotientDigits/2 { // an exact root has no zeros at its end
+		r = short
+	}
 	return decimal(r, err)
 }
 

@@ -16,44 +16,8 @@ const followerLag = 4800 * time.Millisecond
 
 // asOfClause is the AS OF SYSTEM TIME of a query, which stands at its first table.
 func asOfClause(s tree.Statement) tree.Expr {
-	if t := firstTable(s); t != nil {
+	if t := tree.FirstTable(s); t != nil {
 		return t.AsOf
-	}
-	return nil
-}
-
-// firstTable is the table that a query names first; nil if there is none.
-func firstTable(s tree.Statement) *tree.TableRef {
-	q, ok := s.(*tree.Select)
-	for ok {
-		switch b := q.Body.(type) {
-		case *tree.Select:
-			q = b
-			continue
-		case *tree.SetOp:
-			q = b.Left
-			continue
-		case *tree.SelectCore:
-			if len(b.From) == 0 {
-				return nil
-			}
-			from := b.From[0]
-			for {
-				j, joined := from.(*tree.JoinExpr)
-				if !joined {
-					break
-				}
-				from = j.Left
-			}
-			switch from := from.(type) {
-			case *tree.TableRef:
-				return from
-			case *tree.SubqueryRef:
-				q = from.Query
-				continue
-			}
-		}
-		return nil
 	}
 	return nil
 }

@@ -108,7 +108,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 		c.values[v.name] = v.value
 	}
 	c.values["session_user"], c.values["session_authorization"], c.values["database"] = c.session.User, c.session.User, c.session.Database
-	c.values["node_id"] = strconv.Itoa(int(s.cfg.Node))
+	c.values["node_id"], c.values["session_id"] = strconv.Itoa(int(s.cfg.Node)), c.sessionID()
 	if c.session.User != schema.Root {
 		c.values["is_superuser"] = "off"
 	}

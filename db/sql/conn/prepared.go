@@ -335,6 +335,9 @@ func (c *Conn) prepareStatement(t env.Task, s *tree.Prepare) error {
 		if err != nil {
 			return err
 		}
+		if typ.Family == types.StringFamily || typ.Family == types.DecimalFamily { // a placeholder has no length, as in PostgreSQL
+			typ = types.ByOID(typ.OID)
+		}
 		p.types = append(p.types, typ)
 	}
 	if err := c.describe(t, p); err != nil {

@@ -32,7 +32,7 @@ func TestStatisticsRefreshThemselves(t *testing.T) {
 			if err := task.Sleep(3 * time.Second); err != nil {
 				t.Fatal(err)
 			}
-			if got := ask("SELECT coalesce(max(row_count), -1) AS n, coalesce(max(statistics_name), 'none') AS name FROM [SHOW STATISTICS FOR TABLE t]"); !strings.Contains(got, want) {
+			if got := ask("SELECT coalesce(max(row_count), -1) AS n, coalesce(max(statistics_name), 'none') AS name FROM (SELECT * FROM [SHOW STATISTICS FOR TABLE t] ORDER BY created DESC LIMIT 1)"); !strings.Contains(got, want) {
 				t.Errorf("the statistics have %q, not %q", got, want)
 			}
 		}
@@ -50,7 +50,7 @@ func TestStatisticsRefreshThemselves(t *testing.T) {
 		ask("SET CLUSTER SETTING sql.stats.automatic_collection.enabled = false")
 		ask("DELETE FROM t")
 		rows("2300")
-		got := ask("SELECT histogram_id FROM [SHOW STATISTICS FOR TABLE t] WHERE column_names = ARRAY['b']")
+		got := ask("SELECT histogram_id FROM [SHOW STATISTICS FOR TABLE t] WHERE column_names = ARRAY['b'] ORDER BY created DESC LIMIT 1")
 		id := strings.Fields(got)[1]
 		if got := ask("SHOW HISTOGRAM " + id); strings.Count(got, "\n") < 4 || !strings.Contains(got, "upper_bound") {
 			t.Errorf("SHOW HISTOGRAM gives %q", got)

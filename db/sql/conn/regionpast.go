@@ -53,7 +53,7 @@ func (c *Conn) newestNear(t env.Task, s tree.Statement, x tree.Expr) (tree.Expr,
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "timestamp for with_min_timestamp must be less than or equal to statement_timestamp()").At(x.Position())
 	}
 	at := bound
-	if k := c.nearKey(t, firstTable(s)); k != nil {
+	if k := c.nearKey(t, tree.FirstTable(s)); k != nil {
 		br, err := c.s.cfg.DB.Batch(t, kv.Header{NotBefore: bound}, &kv.GetRequest{Key: k})
 		if err != nil {
 			return nil, err

@@ -71,6 +71,7 @@ func variables() []variable {
 		{name: "optimizer_rules", value: strings.Join(search.AllRules(), ","), fixed: true}, // for optimizer_rules_off
 		{name: "optimizer_rules_off", apply: setRulesOff},
 		{name: "reorder_joins_limit", value: "8"},
+		{name: "require_explicit_primary_keys", value: "off", isBool: true, apply: func(c *Conn, v string) (string, error) { c.session.NeedsKeys = v == "on"; return v, nil }},
 		{name: "results_buffer_size", value: "16384", apply: setBuffer},
 		{name: "row_security", value: "off", isBool: true},
 		{name: "search_path", value: `"$user", public`, apply: setSearchPath},
@@ -78,6 +79,7 @@ func variables() []variable {
 		{name: "server_version", value: "13.0.0", fixed: true},
 		{name: "server_version_num", value: "130000", fixed: true},
 		{name: "session_authorization", value: "root", fixed: true},
+		{name: "session_id", fixed: true},
 		{name: "session_user", value: "root", fixed: true},
 		{name: "sql_safe_updates", value: "off", isBool: true, apply: func(c *Conn, v string) (string, error) { c.safeUpdates = v == "on"; return v, nil }},
 		{name: "ssl_renegotiation_limit", value: "0", apply: oneOf(func(*Conn, string) {}, "0")},
@@ -105,6 +107,7 @@ var foreign = map[string]string{
 	"check_function_bodies": "on", "cpu_tuple_cost": "0.01", "default_table_access_method": "heap", "enable_bitmapscan": "on", "enable_hashjoin": "on",
 	"enable_indexonlyscan": "on", "enable_indexscan": "on", "enable_mergejoin": "on", "enable_nestloop": "on", "enable_seqscan": "on", "enable_sort": "on",
 	"force_parallel_mode": "off", "jit": "off", "max_parallel_workers_per_gather": "2", "min_parallel_index_scan_size": "512kB", "min_parallel_table_scan_size": "8MB",
+	"enable_implicit_select_for_update": "on", "experimental_force_split_at": "off",
 	"parallel_leader_participation": "on", "parallel_setup_cost": "1000", "parallel_tuple_cost": "0.1", "random_page_cost": "4", "seq_page_cost": "1",
 }
 

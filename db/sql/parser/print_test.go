@@ -31,6 +31,8 @@ func forget(v reflect.Value) {
 			forget(f)
 		}
 		switch w := v.Addr().Interface().(type) {
+		case *tree.TypeName:
+			w.Sized = false // INT prints as INT8
 		case *tree.CreateView:
 			w.Text = ""
 		case *tree.TableRef:

@@ -193,9 +193,18 @@ func (p *parser) operand() *tree.Select {
 	case p.accept("values"):
 		s.Body = p.values(pos)
 	case p.accept("table"):
+		all := &tree.SelectCore{Pos: pos, Items: []tree.SelectItem{{X: &tree.Star{Pos: pos}}}}
+		if s.Body = all; p.isOp("[") {
+			all.From = []tree.TableExpr{p.bracket(p.pos())}
+			break
+		}
 		p.accept("only")
 		n := p.tableName()
-		s.Body = &tree.SelectCore{Pos: pos, TableOnly: true, Items: []tree.SelectItem{{X: &tree.Star{Pos: pos}}}, From: []tree.TableExpr{&tree.TableRef{Pos: n.Pos, Name: n}}}
+		r := &tree.TableRef{Pos: n.Pos, Name: n}
+		if all.TableOnly = !p.acceptOp("@"); !all.TableOnly {
+			p.indexHint(r)
+		}
+		all.From = []tree.TableExpr{r}
 	default:
 		p.expect("select")
 		s.Body = p.core(pos)

@@ -25,7 +25,7 @@ func (e *Editor) alterTable(s *tree.AlterTable) error {
 		}
 		return err
 	}
-	if err := e.changeable(old); err != nil {
+	if err := e.changeable(old); err != nil && !(len(s.Commands) == 1 && renames(s) && e.Check(old, catalog.Drop) == nil) {
 		return err
 	}
 	if want := kinds[s.Kind]; old.Kind != want && s.Kind != "TABLE" {
@@ -82,10 +82,7 @@ func (e *Editor) changeable(t *catalog.Table) error {
 	if t.Kind == catalog.VirtualKind {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is a virtual table and cannot be modified", t.Name)
 	}
-	if e.Has(e.session.User, &t.Header, catalog.Create) || e.Has(e.session.User, &t.Header, catalog.Drop) {
-		return nil
-	}
-	return e.own(&t.Header, "relation")
+	return e.check(&t.Header, catalog.Create, "relation")
 }
 
 //house:flat one case a command
@@ -343,10 +340,10 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 		}
 		in := *col
 		in.Type = typ
-		return e.typeLater(t, in, fmt.Sprintf("(%s)::%s", value, typ.SQL()))
+		return e.typeLater(t, in, assigned(value, typ))
 	}
 	col.Type, col.Missing = typ, nil
-	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: fmt.Sprintf("(%s)::%s", value, typ.SQL())}); err != nil {
+	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
 		return err
 	}
 	return e.validateStored(t)

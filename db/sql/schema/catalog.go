@@ -18,6 +18,7 @@ type Session struct {
 	Temporary  string   // schema of what ends with the session; "": it can make nothing temporary
 	Serial     string   // what SERIAL stands for: "rowid", "virtual_sequence"; else a sequence
 	NarrowInt  bool     // columns of type INT get 32 bits
+	NeedsKeys  bool     // CREATE TABLE must state a primary key
 }
 
 // Virtual has the tables that are computed. Package virtual implements it.

@@ -30,6 +30,9 @@ func (e *Editor) primaryKey(t *catalog.Table, all []*tree.ConstraintDef) error {
 	if key == nil && len(t.Indexes) > 0 { // of LIKE
 		return nil
 	}
+	if key == nil && e.session.NeedsKeys && t.Kind == catalog.TableKind {
+		return sqlstate.New(sqlstate.InvalidTableDefinition, "no primary key specified for table %s (require_explicit_primary_keys = true)", t.Name)
+	}
 	def := &tree.IndexDef{Name: "primary", Unique: true}
 	if key != nil {
 		def.Columns = key.Columns

@@ -195,6 +195,9 @@ func (e *Editor) alterDatabase(s *tree.AlterDatabase) error {
 	if err != nil {
 		return err
 	}
+	if db.ID == systemDB && s.Rename != "" {
+		return e.check(&db.Header, catalog.Drop, "database")
+	}
 	if err := e.own(&db.Header, "database"); err != nil {
 		return err
 	}

@@ -102,6 +102,9 @@ func (e *Editor) parent(t *catalog.Table, r *tree.Reference) (*catalog.Table, er
 	if p.Kind != catalog.TableKind {
 		return nil, sqlstate.New(sqlstate.WrongObjectType, "referenced relation %q is not a table", p.Name)
 	}
+	if p.Temporary != t.Temporary {
+		return nil, sqlstate.New(sqlstate.InvalidTableDefinition, "constraints on permanent tables may reference only permanent tables, and those on temporary tables only temporary ones")
+	}
 	if err := e.Check(p, catalog.References); err != nil {
 		return nil, err
 	}

@@ -28,6 +28,11 @@ func (e *Editor) renew(t *catalog.Table) {
 	}
 }
 
+// assigned is an expression as a value of a column's type.
+func assigned(x string, t *types.Type) string {
+	return fmt.Sprintf("crdb_internal.assignment_cast(%s, NULL::%s)", x, t.SQL())
+}
+
 // rewrite copies all rows into new indexes. The statement still sees the table as it was before t was changed; values are
 // expressions over that, for columns that it lacks or has otherwise.
 func (e *Editor) rewrite(t *catalog.Table, values map[catalog.ColumnID]string) error {
@@ -39,7 +44,7 @@ func (e *Editor) rewrite(t *catalog.Table, values map[catalog.ColumnID]string) e
 		c := &t.Columns[i]
 		switch value, ok := values[c.ID]; {
 		case ok:
-			list = append(list, value)
+			list = append(list, assigned(value, c.Type))
 		case old.Column(c.ID) == nil:
 			continue
 		case c.Virtual && !slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return inKey(&x, c.ID) }):

@@ -145,7 +145,7 @@ func (e *Editor) grant(s *tree.Grant) error {
 			return err
 		}
 		h := o.header()
-		if !e.mayGrant(h, p) {
+		if !e.MayGrant(e.session.User, h, p) {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have GRANT privilege on %s", e.session.User, h.Name)
 		}
 		for _, r := range s.To {
@@ -161,9 +161,9 @@ func (e *Editor) grant(s *tree.Grant) error {
 	return nil
 }
 
-// mayGrant reports whether the session's user owns the thing, has GRANT on it, or has the privileges with the option to pass them on.
-func (e *Editor) mayGrant(h *catalog.Header, p catalog.Privileges) bool {
-	in := e.memberships(e.session.User)
+// MayGrant reports whether a role owns the thing, has GRANT on it, or has the privileges with the option to pass them on.
+func (c *Catalog) MayGrant(role string, h *catalog.Header, p catalog.Privileges) bool {
+	in := c.memberships(role)
 	if in[Admin] || in[h.Owner] {
 		return true
 	}

@@ -182,7 +182,11 @@ func (e *Editor) createView(s *tree.CreateView) error {
 // viewOf is what a descriptor keeps of a view's query, which reads the given tables.
 func (e *Editor) viewOf(q *tree.Select, uses []catalog.ID) (v *catalog.View, err error) {
 	walk(reflect.ValueOf(q), func(n any) {
-		switch n.(type) {
+		switch n := n.(type) {
+		case *tree.TableRef:
+			if n.AsOf != nil {
+				err = sqlstate.New(sqlstate.SyntaxError, "AS OF SYSTEM TIME must be provided on a top-level statement")
+			}
 		case *tree.Insert, *tree.Update, *tree.Delete:
 			err = sqlstate.New(sqlstate.FeatureNotSupported, "INSERT, UPDATE and DELETE cannot be used inside a view definition")
 		case *tree.Param:

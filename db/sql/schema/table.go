@@ -388,7 +388,7 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 // constant computes an expression that depends on nothing, as a value of a column that rows have which were written before it.
 func (e *Editor) constant(c *catalog.Column) ([]byte, error) {
 	var d types.Datum
-	err := e.run.Run(fmt.Sprintf("SELECT (%s)::%s", c.Default, c.Type.SQL()), func(b *types.Batch) error {
+	err := e.run.Run("SELECT "+assigned(c.Default, c.Type), func(b *types.Batch) error {
 		d = b.Cols[0].Get(0)
 		return nil
 	})

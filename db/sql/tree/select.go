@@ -146,3 +146,39 @@ type (
 		Alias      Alias
 	}
 )
+
+// FirstTable is the table that a query names first; nil if there is none.
+func FirstTable(s Statement) *TableRef {
+	q, ok := s.(*Select)
+	for ok {
+		switch b := q.Body.(type) {
+		case *Select:
+			q = b
+			continue
+		case *SetOp:
+			q = b.Left
+			continue
+		case *SelectCore:
+			if len(b.From) == 0 {
+				return nil
+			}
+			from := b.From[0]
+			for {
+				j, joined := from.(*JoinExpr)
+				if !joined {
+					break
+				}
+				from = j.Left
+			}
+			switch from := from.(type) {
+			case *TableRef:
+				return from
+			case *SubqueryRef:
+				q = from.Query
+				continue
+			}
+		}
+		return nil
+	}
+	return nil
+}

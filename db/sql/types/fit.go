@@ -50,6 +50,9 @@ func Fit(d Datum, t *Type, kind CastKind) (Datum, error) {
 	case *Array:
 		return fitItems(x, t, kind)
 	default:
+		if x, ok := d.(Interval); ok && t.Scale != 0 {
+			d = cutToFields(x, t)
+		}
 		if t.PrecisionSet || t.Precision > 0 {
 			return fitSeconds(d, t), nil
 		}

@@ -92,7 +92,7 @@ func parseInterval(s string, t *Type, f *Format) (Datum, error) {
 	case in[0] == 'p':
 		p.iso(in[1:])
 	default:
-		p.words(in, f != nil && f.IntervalStyle == "sql_standard")
+		p.words(withUnit(in, t), f != nil && f.IntervalStyle == "sql_standard")
 	}
 	if p.bad {
 		return nil, sqlstate.New(sqlstate.InvalidDatetimeFormat, "invalid input syntax for type interval: \"%s\"", s)

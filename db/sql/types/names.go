@@ -100,6 +100,15 @@ func (t *Type) name(style int) string {
 	if name == "" {
 		name = "unknown"
 	}
+	if f := t.fields(); f != "" {
+		if name += " " + f; t.PrecisionSet {
+			name += "(" + itoa(t.Precision) + ")"
+		}
+		if style != 1 {
+			return strings.ToLower(name)
+		}
+		return name
+	}
 	return t.modified(name, style)
 }
 

@@ -38,7 +38,7 @@ type Type struct {
 	OID       uint32   // PostgreSQL's: what clients are told; int2, int4 and int8 differ here and in Width
 	Width     int32    // bits of integers and floats (16, 32, 64); characters of VARCHAR(n) and CHAR(n), bits of BIT(n); 0: no limit
 	Precision int32    // digits of DECIMAL, or fractional digits of seconds; 0: no limit (times: PrecisionSet tells 0 from none)
-	Scale     int32    // digits of DECIMAL after the point
+	Scale     int32    // digits of DECIMAL after the point; of INTERVAL its fields, see WithFields
 	Elem      *Type    // of arrays
 	Fields    []*Type  // of tuples
 	Labels    []string // of tuples: names of fields, or nil; of enums: the labels in their order

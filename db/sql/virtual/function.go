@@ -8,7 +8,6 @@ import (
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -401,95 +400,4 @@ func (s *Source) schemaID(name string) catalog.ID {
 		}
 	}
 	return 0
-}
-
-// privilege answers has_table_privilege and its like: [user,] thing, privileges.
-func (s *Source) privilege(what string, args []types.Datum) (types.Datum, error) {
-	user := s.User
-	need := 2
-	if what == "column" {
-		need = 3
-	}
-	if len(args) > need {
-		user, args = s.role(args[0]), args[1:]
-	}
-	list, ok := args[len(args)-1].(types.String)
-	if !ok || args[0] == nil {
-		return nil, nil
-	}
-	h, err := s.thing(what, args[0])
-	if err != nil || h == nil {
-		return nil, err
-	}
-	for _, word := range strings.Split(string(list), ",") {
-		word = strings.TrimSpace(strings.ToUpper(word))
-		name, option := strings.CutSuffix(word, " WITH GRANT OPTION")
-		p, err := schema.PrivilegesOf([]string{name})
-		if err != nil {
-			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized privilege type: %q", strings.TrimSpace(string(list)))
-		}
-		if s.Catalog.Has(user, h, p) && (!option || s.Catalog.IsAdmin(user)) {
-			return types.Bool(true), nil
-		}
-	}
-	return types.Bool(false), nil
-}
-
-// thing is the descriptor of what a privilege is asked for; nil without an error if there is none with that OID.
-func (s *Source) thing(what string, d types.Datum) (*catalog.Header, error) {
-	text, isText := d.(types.String)
-	switch what {
-	case "table", "column", "any_column", "sequence":
-		if !isText {
-			if t, _ := s.find(oidOf(d)); t != nil {
-				return readable(t), nil
-			}
-			return nil, nil
-		}
-		n, err := parser.ParseTableName(string(text))
-		if err != nil {
-			return nil, err
-		}
-		t, err := s.Catalog.Table(*n)
-		if err != nil {
-			return nil, err
-		}
-		if what == "sequence" && t.Sequence == nil {
-			return nil, sqlstate.New(sqlstate.WrongObjectType, "%q is not a sequence", t.Name)
-		}
-		return readable(t), nil
-	case "database":
-		for _, x := range s.Catalog.Databases() {
-			if isText && x.Name == string(text) || !isText && uint32(x.ID) == oidOf(d) {
-				return &x.Header, nil
-			}
-		}
-		if isText {
-			return nil, sqlstate.New(sqlstate.InvalidCatalogName, "database %q does not exist", string(text))
-		}
-		return nil, nil
-	case "schema":
-		if db := s.database(); db != nil {
-			for _, x := range s.Catalog.Schemas(db.ID) {
-				if isText && x.Name == string(text) || !isText && uint32(x.ID) == oidOf(d) {
-					return &x.Header, nil
-				}
-			}
-		}
-		if isText && schemaIDs[string(text)] == 0 {
-			return nil, sqlstate.New(sqlstate.InvalidSchemaName, "schema %q does not exist", string(text))
-		}
-	}
-	return everybody, nil
-}
-
-// everybody is the descriptor of things that all may use.
-var everybody = &catalog.Header{Grants: []catalog.Grant{{Role: "public", Privileges: catalog.Usage | catalog.Select}}}
-
-// readable is the header of a table; every user may read the virtual ones.
-func readable(t *catalog.Table) *catalog.Header {
-	if t.Kind == catalog.VirtualKind {
-		return everybody
-	}
-	return &t.Header
 }

@@ -1,7 +1,11 @@
 package virtual
 
 import (
+	"slices"
+	"strings"
+
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -35,4 +39,139 @@ func (s *Source) seen(table types.OID) (types.Datum, error) {
 		return nil, sqlstate.New(sqlstate.InsufficientPrivilege, "user %s has no privileges on relation %s", s.User, t.Name)
 	}
 	return types.OID{ID: table.ID}, nil
+}
+
+// askable are the privileges that has_table_privilege and its like may be asked for, by the kind of thing.
+var askable = map[string]string{
+	"table": "SELECT INSERT UPDATE DELETE TRUNCATE REFERENCES TRIGGER CREATE DROP", "column": "SELECT INSERT UPDATE REFERENCES", "any_column": "SELECT INSERT UPDATE REFERENCES",
+	"sequence": "USAGE SELECT UPDATE", "database": "CREATE CONNECT TEMPORARY TEMP", "schema": "CREATE USAGE", "tablespace": "CREATE", "function": "EXECUTE",
+	"type": "USAGE", "language": "USAGE", "server": "USAGE", "foreign_data_wrapper": "USAGE",
+}
+
+// privilege answers has_table_privilege and its like: whether a role has one of a list of privileges on a thing. It is NULL for an OID
+// that nothing has, and an error for such a name.
+func (s *Source) privilege(what string, args []types.Datum) (types.Datum, error) {
+	user, need := s.User, 2
+	if what == "column" {
+		need = 3
+	}
+	if len(args) > need {
+		user = s.role(args[0])
+		if _, named := args[0].(types.String); named && user != "public" && !slices.ContainsFunc(s.Catalog.Roles(), func(r *catalog.Role) bool { return r.Name == user }) {
+			return nil, sqlstate.New(sqlstate.UndefinedObject, "role %q does not exist", user)
+		}
+		args = args[1:]
+	}
+	h, err := s.thing(what, args)
+	if err != nil {
+		return nil, err
+	}
+	found := false
+	for _, word := range strings.Split(types.TextOf(args[len(args)-1]), ",") {
+		name, option := strings.CutSuffix(strings.TrimSpace(strings.ToUpper(word)), " WITH GRANT OPTION")
+		if !slices.Contains(strings.Fields(askable[what]), name) {
+			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized privilege type: %q", strings.TrimSpace(word))
+		}
+		p, err := schema.PrivilegesOf([]string{name})
+		switch {
+		case h == nil:
+		case err != nil: // EXECUTE
+			found = true
+		case h == builtIn:
+			found = found || p&(catalog.Select|catalog.References|catalog.Usage) != 0 || what == "tablespace"
+		default:
+			found = found || s.Catalog.Has(user, h, p) && (!option || s.Catalog.MayGrant(user, h, p))
+		}
+	}
+	if h == nil {
+		return nil, nil
+	}
+	return types.Bool(found), nil
+}
+
+// builtIn stands for the descriptor of a thing that all may read and use, and no role may change.
+var builtIn = &catalog.Header{}
+
+// thing finds what the first argument names, by text or by OID; nil if no such thing has the OID.
+func (s *Source) thing(what string, args []types.Datum) (*catalog.Header, error) {
+	text, named := args[0].(types.String)
+	is := func(h *catalog.Header) bool {
+		return named && h.Name == string(text) || !named && uint32(h.ID) == oidOf(args[0])
+	}
+	code := sqlstate.UndefinedObject
+	switch what {
+	case "table", "column", "any_column", "sequence":
+		return s.relationOf(what, args)
+	case "database":
+		for _, x := range s.Catalog.Databases() {
+			if is(&x.Header) {
+				return &x.Header, nil
+			}
+		}
+		code = sqlstate.InvalidCatalogName
+	case "schema":
+		if db := s.database(); db != nil {
+			for _, x := range s.Catalog.Schemas(db.ID) {
+				if is(&x.Header) {
+					return s.schemaHeader(db, x), nil
+				}
+			}
+		}
+		if slices.ContainsFunc(schemaNames, func(n string) bool { return is(&catalog.Header{ID: schemaIDs[n], Name: n}) }) {
+			return builtIn, nil
+		}
+		code = sqlstate.InvalidSchemaName
+	case "function", "type":
+		if !named {
+			return builtIn, nil
+		}
+		_, err := s.cast(map[string]string{"function": "regprocedure", "type": "regtype"}[what], text)
+		return builtIn, err
+	case "tablespace":
+		if !named || text == "pg_default" {
+			return builtIn, nil
+		}
+	}
+	if named {
+		return nil, sqlstate.New(code, "%s %q does not exist", strings.ReplaceAll(what, "_", " "), string(text))
+	}
+	return nil, nil
+}
+
+// schemaHeader has who may do what in a schema: CREATE on a database is CREATE in its schema public.
+func (s *Source) schemaHeader(db *catalog.Database, x *catalog.Schema) *catalog.Header {
+	h := x.Header
+	h.Grants = slices.Clone(h.Grants)
+	for _, g := range db.Grants {
+		if x.Name == "public" && g.Privileges&catalog.Create != 0 {
+			h.Grants = append(h.Grants, catalog.Grant{Role: g.Role, Privileges: catalog.Create})
+		}
+	}
+	return &h
+}
+
+// relationOf is thing for tables, sequences and columns.
+func (s *Source) relationOf(what string, args []types.Datum) (*catalog.Header, error) {
+	var t *catalog.Table
+	if text, named := args[0].(types.String); named {
+		n, err := parser.ParseTableName(string(text))
+		if err != nil {
+			return nil, err
+		}
+		if t, err = s.Catalog.Table(*n); err != nil {
+			return nil, err
+		}
+	} else if t, _ = s.find(oidOf(args[0])); t == nil {
+		return nil, nil
+	}
+	if what == "sequence" && t.Sequence == nil {
+		return nil, sqlstate.New(sqlstate.WrongObjectType, "%q is not a sequence", t.Name)
+	}
+	if name, named := args[1].(types.String); what == "column" && (named && t.ColumnNamed(string(name)) == nil || !named && t.Column(catalog.ColumnID(oidOf(args[1]))) == nil) {
+		return nil, sqlstate.New(sqlstate.UndefinedColumn, "column %s of relation %s does not exist", types.FormatText(args[1], nil, nil), t.Name)
+	}
+	if t.Kind == catalog.VirtualKind {
+		return builtIn, nil
+	}
+	return &t.Header, nil
 }

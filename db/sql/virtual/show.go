@@ -102,7 +102,7 @@ func showQuery(s *tree.Show) (text string) {
 	case "HISTOGRAM":
 		text = "SELECT upper_bound, range_rows, distinct_range_rows, equal_rows FROM crdb_internal.show_histograms WHERE histogram_id = " + s.Name
 	case "JOBS":
-		text = "SELECT job_id, job_type, description, statement, user_name, status, created, finished, error FROM crdb_internal.jobs"
+		text = "SELECT job_id, job_type, description, statement, user_name, status, running_status, created, started, finished, modified, fraction_completed, error, coordinator_id FROM crdb_internal.jobs"
 	}
 	return text
 }
@@ -179,7 +179,18 @@ func exists(database string) string {
 
 func showGrantsQuery(s *tree.Show) string {
 	if s.On == "ROLE" {
-		return "SELECT role_name, grantee AS member, is_grantable = 'YES' AS is_admin FROM information_schema.applicable_roles ORDER BY 1, 2"
+		where := "true"
+		if s.Table != nil {
+			roles := []string{s.Table.Table}
+			for _, n := range s.More {
+				roles = append(roles, n.Table)
+			}
+			where = `"role"` + among(roles)
+		}
+		if s.Names != nil {
+			where += " AND member" + among(s.Names)
+		}
+		return `SELECT "role" AS role_name, member, "isAdmin" AS is_admin FROM system.role_members WHERE ` + where + " ORDER BY 1, 2"
 	}
 	columns, where := "database_name, schema_name, table_name, grantee, privilege_type", "kind = 'TABLE' AND database_name = current_database()"
 	if s.On == "DATABASE" || s.On == "SCHEMA" {
@@ -193,11 +204,7 @@ func showGrantsQuery(s *tree.Show) string {
 		where = "(" + strings.Join(each, " OR ") + ")"
 	}
 	if s.Names != nil {
-		var names []string
-		for _, n := range s.Names {
-			names = append(names, tree.QuoteText(n))
-		}
-		where += " AND grantee IN (" + strings.Join(names, ", ") + ")"
+		where += " AND grantee" + among(s.Names)
 	}
 	return "SELECT " + columns + " FROM crdb_internal.show_grants WHERE " + where + " ORDER BY " + columns
 }
@@ -216,4 +223,13 @@ func grantedOn(kind string, n *tree.TableName) string {
 	}
 	q := tree.QuoteText(n.Schema) // a schema of this database, or another database
 	return "kind = 'TABLE' AND (database_name = current_database() AND schema_name = " + q + " OR database_name = " + q + " AND schema_name = 'public')"
+}
+
+// among is IN with a list of texts.
+func among(names []string) string {
+	var quoted []string
+	for _, n := range names {
+		quoted = append(quoted, tree.QuoteText(n))
+	}
+	return " IN (" + strings.Join(quoted, ", ") + ")"
 }
