@@ -256,7 +256,7 @@ func (r *runner) judgeError(rec *record, err error) {
 }
 
 // missingThere matches the errors for features that CockroachDB did not have when the record was written.
-var missingThere = regexp.MustCompile(`unimplemented|not (yet )?(supported|implemented|allowed in)|are unsupported|0A000`)
+var missingThere = regexp.MustCompile(`unimplemented|not (yet )?(supported|implemented|allowed in)|are unsupported|not indexable(?: due|$)|arrays of \w+ not allowed|arrays cannot have arrays|0A000`)
 
 func verdictOf(err error) Outcome {
 	if unsupported(err) {

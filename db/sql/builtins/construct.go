@@ -182,6 +182,11 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 			cast.X = &scalar.Const{Value: e.Value, Typ: types.StringType}
 		}
 		if scalar.VolatilityOf(cast) != scalar.Immutable {
+			if from.Family == types.UnknownFamily && category(t) == 'D' { // the session decides what it means, not whether it is a time at all
+				if _, err := types.Cast(e.Value, types.StringType, t, nil, kind); err != nil && sqlstate.CodeOf(err) == sqlstate.InvalidDatetimeFormat {
+					return nil, err
+				}
+			}
 			return cast, nil
 		}
 		d, err := types.Cast(e.Value, cast.X.Type(), t, nil, kind)

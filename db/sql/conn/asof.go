@@ -44,7 +44,7 @@ func (c *Conn) asOf(t env.Task, x tree.Expr) error {
 
 // moment is the time that AS OF SYSTEM TIME names: a timestamp, an interval before now, or nanoseconds since 1970 with a counter behind the point.
 func (c *Conn) moment(x tree.Expr, now hlc.Timestamp) (hlc.Timestamp, error) {
-	if f, ok := x.(*tree.Func); ok && strings.Contains(f.Name[len(f.Name)-1], "follower_read_timestamp") {
+	if f, ok := x.(*tree.Func); ok && len(f.Args) == 0 && strings.Contains(f.Name[len(f.Name)-1], "follower_read_timestamp") {
 		return now.Add(-followerLag), nil
 	}
 	if cast, ok := x.(*tree.Cast); ok && literal(cast.X) {

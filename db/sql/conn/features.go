@@ -58,7 +58,7 @@ func letters(name string) string {
 
 // inFrom runs a statement for FROM [SHOW ...] and FROM [EXPLAIN ...], while the statement around it is planned.
 func (c *Conn) inFrom(t env.Task, stmt tree.Statement) (names []string, cols []*types.Type, rows [][]types.Datum, err error) {
-	c.showed = true
+	defer func() { c.showed = true }() // afterwards: what the statement plans itself resets it
 	var got collector
 	outer := c.out
 	c.out = &hold{out: &got, limit: c.buffer}

@@ -370,11 +370,11 @@ func (c *Conn) executeStatement(t env.Task, s *tree.Execute, last bool) error {
 		return c.run(t, &statement{tree: withTexts(p.tree, args)}, args, last)
 	}
 	if s.DiscardRows {
-		_, _, _, err := c.inFrom(t, &tree.Execute{Pos: s.Pos, Name: s.Name, Args: s.Args})
+		names, cols, _, err := c.inFrom(t, &tree.Execute{Pos: s.Pos, Name: s.Name, Args: s.Args})
 		if err != nil {
 			return err
 		}
-		return c.out.add(event{done: true, tag: "EXECUTE", data: true})
+		return c.table(names, cols, nil, "EXECUTE")
 	}
 	if len(s.Args) != len(p.prep.Params) {
 		return sqlstate.New(sqlstate.SyntaxError, "wrong number of parameters for prepared statement %q", s.Name).WithDetail("Expected %d parameters but got %d.", len(p.prep.Params), len(s.Args))

@@ -17,6 +17,7 @@ import (
 var keyTypes = []*types.Type{
 	types.BoolType, types.IntType, types.FloatType, types.DecimalType, types.StringType, types.BytesType, types.DateType, types.TimeType,
 	types.TimeTZType, types.TimestampType, types.TimestampTZType, types.IntervalType, types.VarBitType, types.UUIDType, types.OIDType, types.INetType, moods,
+	types.JSONType, types.ArrayOf(types.DecimalType), types.ArrayOf(types.BytesType), types.ArrayOf(moods), types.ArrayOf(types.IntervalType), types.ArrayOf(types.JSONType),
 }
 
 // moods is an enum to which labels were added between others.
@@ -75,6 +76,10 @@ func drawDatum(t *rapid.T, typ *types.Type, label string) types.Datum {
 		}
 		ip.Prefix = uint8(rapid.IntRange(0, ip.Size()).Draw(t, label+" prefix"))
 		return ip
+	case types.JSONFamily:
+		return drawJSON(t, 2)
+	case types.ArrayFamily:
+		return drawArray(t, typ)
 	case types.OIDFamily:
 		return types.OID{ID: rapid.Uint32().Draw(t, label)}
 	case types.EnumFamily:
@@ -222,6 +227,9 @@ func same(a, b types.Datum) bool {
 	}
 	if iv, ok := a.(types.Interval); ok && iv != b {
 		return false
+	}
+	if f := a.Family(); f == types.ArrayFamily || f == types.JSONFamily {
+		return types.Compare(a, b) == 0 && types.FormatText(a, nil, nil) == types.FormatText(b, nil, nil)
 	}
 	return types.Compare(a, b) == 0
 }

@@ -270,7 +270,7 @@ func (p *Program) compileCast(e *Cast) node {
 	n := &castNode{e: e, out: types.NewVec(to, 0)}
 	switch {
 	case from.Family == types.IntFamily && to.Family == types.IntFamily && to.Width >= from.Width,
-		from.Family == types.StringFamily && to.OID == types.OIDText,
+		from.Family == types.StringFamily && to.OID == types.OIDText && to.Width == 0,
 		from.Family == to.Family && types.Equal(from, to):
 		return p.compile(e.X)
 	case from.Family == types.IntFamily && to.Family == types.IntFamily:

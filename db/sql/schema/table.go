@@ -67,7 +67,7 @@ func (e *Editor) createTable(s *tree.CreateTable) (*catalog.Table, error) {
 	if s.Source != nil {
 		return t, e.createAs(t, s)
 	}
-	var constraints []*tree.ConstraintDef
+	var constraints, references []*tree.ConstraintDef
 	for _, l := range s.Like {
 		if err := e.like(t, l); err != nil {
 			return nil, err
@@ -77,9 +77,15 @@ func (e *Editor) createTable(s *tree.CreateTable) (*catalog.Table, error) {
 		if err := e.addColumn(t, d); err != nil {
 			return nil, err
 		}
-		constraints = append(constraints, d.Constraints...)
+		for _, k := range d.Constraints {
+			if k.Kind == "FOREIGN KEY" { // after the unique constraints that it may refer to
+				references = append(references, k)
+			} else {
+				constraints = append(constraints, k)
+			}
+		}
 	}
-	constraints = append(constraints, s.Constraints...)
+	constraints = slices.Concat(constraints, s.Constraints, references)
 	if err := e.primaryKey(t, constraints); err != nil {
 		return nil, err
 	}

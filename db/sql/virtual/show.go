@@ -153,7 +153,7 @@ func showTables(s *tree.Show) string {
 		where = "type = 'view'"
 	}
 	n := s.Table
-	if n != nil && n.Schema == "" && schemaIDs[n.Table] == 0 {
+	if n != nil && n.Schema == "" && !slices.Contains(schemaNames, n.Table) {
 		where += " AND (EXISTS (SELECT 1 FROM crdb_internal.show_schemas WHERE database_name = current_database() AND schema_name = " + tree.QuoteText(n.Table) + ") OR " + exists(n.Table) + ")"
 	}
 	text += " FROM crdb_internal.show_tables WHERE " + where
@@ -162,7 +162,7 @@ func showTables(s *tree.Show) string {
 		text += " AND database_name = current_database() AND schema_name = 'public'"
 	case n.Schema != "": // database.schema
 		text += " AND coalesce(database_name, " + tree.QuoteText(n.Schema) + ") = " + tree.QuoteText(n.Schema) + " AND schema_name = " + tree.QuoteText(n.Table)
-	case schemaIDs[n.Table] != 0:
+	case slices.Contains(schemaNames, n.Table):
 		text += " AND schema_name = " + tree.QuoteText(n.Table)
 	default: // a schema of this database, or else another database
 		q := tree.QuoteText(n.Table)
