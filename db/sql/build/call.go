@@ -240,7 +240,7 @@ func ordered(name string) bool {
 
 // setFunction adds a function that returns rows to the SELECT and returns its column.
 func (b *Builder) setFunction(p *place, e *tree.Func, name string) scalar.Expr {
-	if p.core == nil || p.inAgg || p.inOver {
+	if p.core == nil || p.inAgg || p.inOver || p.clause == "HAVING" {
 		b.failf(e.Position(), sqlstate.FeatureNotSupported, "set-returning functions are not allowed in %s", p.clause)
 		return memo.Null(types.UnknownType)
 	}

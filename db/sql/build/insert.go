@@ -224,12 +224,12 @@ func (m *mutator) upsert(given []*catalog.Column, all bool) {
 	for i, k := range key {
 		ids[i] = k.Column
 	}
-	m.once(ids, "UPSERT")
-	if blind {
-		m.spec.Blind = true
-		m.conditions(m.spec.Insert, nil)
-		return
-	}
+	if blind { // of two rows with one key the later stays, as in CockroachDB
+m.spec.Blind = true
+m.conditions(m.spec.Insert, nil)
+return
+}
+m.once(ids, "UPSERT")
 	m.findRow(ids, nil)
 	now := make([]scalar.Col, len(m.cols))
 	for i, c := range m.cols {
