@@ -25,7 +25,24 @@ func (b *Builder) function(pos int, name string, args ...scalar.Expr) scalar.Exp
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
 	}
+	if call, ok := e.(*scalar.Call); ok && undetermined(call.Overload.Params, args) {
+		b.failf(pos, sqlstate.DatatypeMismatch, "could not determine polymorphic type because input has type unknown")
+	}
 	return b.settle(e)
+}
+
+// undetermined reports that a function takes an array of anything, and only placeholders without a type could say of what.
+func undetermined(params []*types.Type, args []scalar.Expr) (open bool) {
+	for i, t := range params[:min(len(params), len(args))] {
+		if t != types.AnyArrayType && t != types.AnyElementType {
+			continue
+		}
+		if p, ok := args[i].(*scalar.Placeholder); !ok || p.Typ.Family != types.UnknownFamily {
+			return false
+		}
+		open = open || t == types.AnyArrayType
+	}
+	return open
 }
 
 func (b *Builder) args(p *place, e *tree.Func) []scalar.Expr {

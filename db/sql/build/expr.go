@@ -144,11 +144,11 @@ func (b *Builder) operator(pos int, op string, args ...scalar.Expr) scalar.Expr 
 	if b.nullDecides(err, args) {
 		return memo.Null(types.UnknownType)
 	}
-if _, compares := compareOps[op]; err != nil && !compares && b.cockroach() {
-if other := b.otherReading(op, args); other != nil {
-return b.settle(other)
-}
-}
+	if _, compares := compareOps[op]; err != nil && !compares && op != "||" && b.cockroach() {
+		if other := b.otherReading(op, args); other != nil {
+			return b.settle(other)
+		}
+	}
 	if err != nil {
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
@@ -156,27 +156,23 @@ return b.settle(other)
 	return b.settle(e)
 }
 
-// otherReading applies an operator to a literal that is no value of the other side's type: CockroachDB tries the other types that it
-// may have, as in now() - '1h' and ARRAY['a'] || 'b'. It returns nil if none fits.
+// otherReading applies an operator to a literal that is no value of the other side's type: CockroachDB then takes it for an interval,
+// as in now() - '1h'. It returns nil if that does not fit either.
 func (b *Builder) otherReading(op string, args []scalar.Expr) scalar.Expr {
-for i, x := range args {
-k, ok := x.(*scalar.Const)
-if !ok || k.Value == nil || k.Typ.Family != types.UnknownFamily || len(args) != 2 {
-continue
-}
-t := types.IntervalType
-if other := args[1-i].Type(); other.Family == types.ArrayFamily && op == "||" {
-t = other.Elem
-}
-if read, err := builtins.Coerce(k, t, types.Implicit); err == nil {
-with := slices.Clone(args)
-with[i] = read
-if e, err := builtins.NewOperator(b.cfg.Settings, op, with...); err == nil {
-return e
-}
-}
-}
-return nil
+	for i, x := range args {
+		k, ok := x.(*scalar.Const)
+		if !ok || k.Value == nil || k.Typ.Family != types.UnknownFamily || len(args) != 2 {
+			continue
+		}
+		if read, err := builtins.Coerce(k, types.IntervalType, types.Implicit); err == nil {
+			with := slices.Clone(args)
+			with[i] = read
+			if e, err := builtins.NewOperator(b.cfg.Settings, op, with...); err == nil {
+				return e
+			}
+		}
+	}
+	return nil
 }
 
 func (b *Builder) coerce(e scalar.Expr, t *types.Type, kind types.CastKind, pos int) scalar.Expr {

@@ -407,7 +407,7 @@ func (b *Builder) results(c *core, items []tree.SelectItem) []result {
 				return nil
 			}
 			for i := range t.Fields {
-				name := "column" + itoa(i+1)
+				name := "f" + itoa(i+1)
 				if i < len(t.Labels) {
 					name = t.Labels[i]
 				}

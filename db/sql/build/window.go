@@ -84,7 +84,7 @@ func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowF
 		f.Args = append(f.Args, b.implicit(args[i], params[i], e.Position()))
 	}
 	if e.Filter != nil {
-		f.Filter = b.boolean(in, e.Filter, "FILTER")
+		f.Filter = b.boolean(&place{s: in.s, clause: "FILTER"}, e.Filter, "FILTER")
 		if f.Func != nil {
 			b.failf(e.Position(), sqlstate.FeatureNotSupported, "FILTER is not implemented for non-aggregate window functions")
 		}

@@ -48,6 +48,9 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	_, _, err = c.execute(t, p, nil, func(b *types.Batch) error {
 		for i, v := range b.Cols {
 			out[i] = v.Get(0)
+			if t := want[i]; t.Family == types.TupleFamily && out[i] != nil && len(t.Fields) > 0 && len(v.Type.Fields) != len(t.Fields) {
+				return sqlstate.New(sqlstate.DatatypeMismatch, "parameter $%d must be a row of %d values", i+1, len(t.Fields))
+			}
 		}
 		return nil
 	}, false)

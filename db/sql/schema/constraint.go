@@ -194,6 +194,9 @@ func (e *Editor) indexed(t *catalog.Table, c *tree.IndexElem) (*catalog.Column, 
 		}
 		return nil, sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", c.Name).At(c.Position())
 	}
+	if err := storable(c.X, "index expressions", true); err != nil {
+		return nil, err
+	}
 	text := tree.String(c.X)
 	for i := range t.Columns {
 		if t.Columns[i].Virtual && t.Columns[i].Computed == text {

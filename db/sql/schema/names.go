@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -225,7 +226,7 @@ func storable(x tree.Expr, where string, columns bool) error {
 				fail(sqlstate.WindowingError, "window functions are not allowed in %s", n.Position())
 			case len(builtins.Aggregates(name)) > 0 && len(builtins.Functions(name)) == 0:
 				fail(sqlstate.GroupingError, "aggregate functions are not allowed in %s", n.Position())
-			case where == "computed column" && slices.Contains(volatile, name):
+			case (where == "computed column" || strings.HasPrefix(where, "index")) && impure(n):
 				fail(sqlstate.InvalidTableDefinition, "impure functions are not allowed in %s", n.Position())
 			}
 		}
@@ -234,4 +235,12 @@ func storable(x tree.Expr, where string, columns bool) error {
 		return nil
 	}
 	return err
+}
+
+// impure reports that a call gives another value for the same row at another time: what was stored of it would be wrong then.
+func impure(f *tree.Func) bool {
+	all := builtins.Functions(f.Name[len(f.Name)-1])
+	return len(all) > 0 && !slices.ContainsFunc(all, func(o *scalar.Overload) bool {
+		return o.Volatility == scalar.Immutable || o.Volatility == scalar.Stable && len(f.Args) > 0
+	})
 }

@@ -100,6 +100,9 @@ func (ip INet) appendText(b []byte) []byte {
 }
 
 func parseINet(s string) (INet, bool) {
+	if strings.Count(s, ".") == 4 { // PostgreSQL lets a point follow the last number
+		s = strings.TrimSuffix(s, ".")
+	}
 	addr, prefix, hasPrefix := strings.Cut(strings.TrimSpace(s), "/")
 	var ip INet
 	var ok bool
