@@ -214,16 +214,37 @@ func (w *changes) compare(t env.Task, db SQL) error {
 	if len(rows) > 0 {
 		return fmt.Errorf("%d changes of the schema have not ended, such as %v", len(rows), rows[0])
 	}
-	var broken []string
+	// One transaction: the tables are of one moment, and what a transaction waits for at its end, such as the clocks of other nodes, is
+	// waited for once.
+	if _, _, err := askSQL(t, db, "BEGIN READ ONLY"); err != nil {
+		return err
+	}
+	broken, err := w.look(t, db)
+	if err != nil {
+		askSQL(t, db, "ROLLBACK") // a connection that fails here has no transaction any more
+		return err
+	}
+	if _, _, err := askSQL(t, db, "COMMIT"); err != nil {
+		return err
+	}
+	w.checked, w.broken = len(w.tables), broken
+	return nil
+}
+
+// look tells how the tables differ from what they must be.
+func (w *changes) look(t env.Task, db SQL) (broken []string, err error) {
+	there, _, err := askSQL(t, db, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'public'")
+	if err != nil {
+		return nil, err
+	}
 	for _, x := range w.tables {
 		name := x.newest().Name
 		parts := "gone"
-		rows, code, err := askSQL(t, db, ddl.Look(name))
-		switch {
-		case code == "42P01":
-		case err != nil:
-			return err
-		default:
+		if slices.ContainsFunc(there, func(row []string) bool { return row[0] == name }) {
+			rows, _, err := askSQL(t, db, ddl.Look(name))
+			if err != nil {
+				return nil, err
+			}
 			parts = rows[0][0]
 		}
 		at := slices.IndexFunc(x.been[x.from:], func(is *ddl.Table) bool { return is.Parts() == parts })
@@ -234,15 +255,14 @@ func (w *changes) compare(t env.Task, db SQL) error {
 		for _, q := range x.been[x.from+at].Broken() {
 			rows, _, err := askSQL(t, db, q)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			if rows[0][0] != "0" {
 				broken = append(broken, fmt.Sprintf("%s finds %s", q, rows[0][0]))
 			}
 		}
 	}
-	w.checked, w.broken = len(w.tables), broken
-	return nil
+	return broken, nil
 }
 
 // Check implements Workload.
