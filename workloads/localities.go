@@ -17,7 +17,7 @@ type relocating struct {
 	by      *Client // that changes a table; nil: none
 	since   time.Duration
 	byRow   map[string]bool // which tables were last asked to be REGIONAL BY ROW
-	changed int
+	changed int             // jobs that had succeeded at the end
 	wrong   []string
 }
 
@@ -51,7 +51,6 @@ func (w *relocating) relocate(t env.Task, c *Client) {
 	_, code, err := askSQL(t, c.KV.(SQL), sql)
 	switch {
 	case err == nil:
-		w.changed++
 	case without(code), code == "55000": // the job of a client that got no answer is still under way
 		t.Sleep(time.Second)
 		return
@@ -59,6 +58,30 @@ func (w *relocating) relocate(t env.Task, c *Client) {
 		w.wrong = append(w.wrong, fmt.Sprintf("%s: %v", sql, err))
 	}
 	w.byRow[table] = !w.byRow[table]
+}
+
+// readBack also waits, after the last slot, until all jobs have ended: those of clients that got no answer go on by themselves.
+func (w *relocating) readBack(t env.Task, c *Client, slot int) error {
+	if err := w.regional.readBack(t, c, slot); err != nil || slot < w.Slots-1 {
+		return err
+	}
+	for {
+		rows, _, err := askSQL(t, c.KV.(SQL), "SELECT status, description FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND description LIKE '%SET LOCALITY%'")
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(rows, func(job []string) bool { return job[0] != "succeeded" }) {
+			w.changed = len(rows)
+			return nil
+		}
+		if at := slices.IndexFunc(rows, func(job []string) bool { return job[0] == "failed" }); at >= 0 {
+			w.wrong = append(w.wrong, "the job of "+rows[at][1]+" has failed")
+			return nil
+		}
+		if err := t.Sleep(time.Second); err != nil {
+			return err
+		}
+	}
 }
 
 // wants leaves out rows at home: ranges are on their way most of the time.

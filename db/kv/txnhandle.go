@@ -379,6 +379,11 @@ func (tx *TxnHandle) Scan(t env.Task, start, end keys.Key, limit int64) ([]KeyVa
 	return tx.scan(t, &ScanRequest{Key: start, EndKey: end}, limit)
 }
 
+// ScanLocked is Scan, and locks the keys that it finds.
+func (tx *TxnHandle) ScanLocked(t env.Task, start, end keys.Key, limit int64, lock Locking) ([]KeyValue, error) {
+	return tx.scan(t, &ScanRequest{Key: start, EndKey: end, Locking: lock}, limit)
+}
+
 // ReverseScan is Scan downwards from end.
 func (tx *TxnHandle) ReverseScan(t env.Task, start, end keys.Key, limit int64) ([]KeyValue, error) {
 	return tx.scan(t, &ReverseScanRequest{Key: start, EndKey: end}, limit)

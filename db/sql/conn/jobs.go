@@ -190,7 +190,7 @@ func (c *Conn) edit(t env.Task, fn func(e *schema.Editor) error) error {
 	if x.alone {
 		e.Alone()
 	}
-	e.Places = c.s.regions()
+	e.Places, e.Retried = c.s.regions(), c.tries > 0
 	if err := fn(e); err != nil {
 		return err
 	}

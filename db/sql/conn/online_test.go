@@ -166,3 +166,15 @@ func TestChangesAmongWriters(t *testing.T) {
 	agree(t, w, "t", "x", "k")
 	agree(t, w, "t", "t_auto_index_f", "k, v")
 }
+
+// TestFillAmongBusyWriters: a job fills rows that clients write and read without a pause. Its first attempt
+// fails; the next ones lock the rows.
+func TestFillAmongBusyWriters(t *testing.T) {
+	w := sqltest.Regions(t, 1, leases)
+	said := among(t, w, "CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t SELECT i, i FROM generate_series(1, 100) AS g(i)",
+		func(r *rand.Rand) string { return fmt.Sprintf("UPDATE t SET v = v + 1 WHERE k = %d", r.IntN(100)) }, nil,
+		"SET statement_timeout = '7s'; ALTER TABLE t ADD COLUMN u UUID DEFAULT gen_random_uuid()")
+	if said[0] != "SET\nALTER TABLE\n" {
+		t.Error(said[0])
+	}
+}

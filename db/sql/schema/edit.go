@@ -45,6 +45,8 @@ type Editor struct {
 
 	// Places are the regions in which the cluster has nodes, in order.
 	Places []string
+	// Retried says that an earlier attempt of the transaction has met a conflict.
+	Retried bool
 
 	job   *Job // that the statement begins, or goes on with; nil: all is done at once
 	alone bool // no node has a lease

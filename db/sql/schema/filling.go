@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/db/keys"
+	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/parser"
@@ -38,7 +39,11 @@ func (e *Editor) some(t *catalog.Table, j *Job, do func() error) (done bool, err
 			return false, err
 		}
 	}
-	rows, err := e.tx.Scan(e.t, from, all.EndKey, fillRows+1)
+	var lock kv.Locking
+	if e.Retried { // writers have changed the rows under an earlier attempt, and would again
+		lock.Lock = kv.LockExclusive
+	}
+	rows, err := e.tx.ScanLocked(e.t, from, all.EndKey, fillRows+1, lock)
 	if err != nil {
 		return false, err
 	}
