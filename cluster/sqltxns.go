@@ -71,6 +71,7 @@ func (s *SQLSession) connect(t env.Task) error {
 // items is how far the clients' SQL table is. One client makes it, and the others wait.
 type items struct {
 	by    *Session
+	split int // of the session's splits, how many are dealt with
 	ready bool
 }
 
@@ -89,8 +90,8 @@ func (s *SQLSession) makeTable(t env.Task) error {
 	if err := s.conn.Query(t, sqlTable, nil); err != nil {
 		return sqlError(err)
 	}
-	for i := 0; i < len(s.splits); i += 3 { // a split takes its time, and the clients wait
-		name := hex.EncodeToString(s.splits[i])
+	for ; made.split < len(s.splits); made.split += 3 { // a split takes its time, and the clients wait
+		name := hex.EncodeToString(s.splits[made.split])
 		sql := fmt.Sprintf("ALTER TABLE items SPLIT AT VALUES (x'%[1]s'); ALTER INDEX items@by_name SPLIT AT VALUES ('%[1]s')", name)
 		if err := s.conn.Query(t, sql, nil); err != nil {
 			return sqlError(err)

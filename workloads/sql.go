@@ -89,18 +89,30 @@ func statement(sql string, args []any) string {
 // Statements are those of the transaction that committed at a timestamp; nil if it was none of SQL.
 func (b *base) Statements(commit history.Timestamp) []string { return b.spoken[commit] }
 
-// makeTables runs statements that make tables, each by itself: ranges are split outside of transactions.
+// makeTables runs statements that make tables.
 func (b *base) makeTables(t env.Task, c *Client, statements []string) error {
 	db, ok := c.KV.(SQL)
 	if !ok {
 		return errors.New("the workload needs clients that speak SQL")
 	}
-	for _, s := range statements {
-		if _, err := db.Exec(t, s); err != nil {
-			return fmt.Errorf("%s: %w", s, err)
+	for len(statements) > 0 {
+		// Few transactions, since each waits for leases and clocks: the tables should be there when the faults begin.
+		n := 1
+		for n < len(statements) && !byItself(statements[n-1]) && !byItself(statements[n]) {
+			n++
 		}
+		text := strings.Join(statements[:n], "; ")
+		if _, err := db.Exec(t, text); err != nil {
+			return fmt.Errorf("%s: %w", text, err)
+		}
+		statements = statements[n:]
 	}
 	return nil
+}
+
+// byItself reports that a statement of a set-up shares no transaction with others: splits take their time, which a client's time-out bounds.
+func byItself(sql string) bool {
+	return strings.Contains(sql, " SPLIT AT ") || strings.HasPrefix(sql, "SET CLUSTER SETTING")
 }
 
 // scattered is a number that no other n has, anywhere in 32 bits, so that rows with new numbers lie in all ranges.

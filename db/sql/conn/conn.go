@@ -69,11 +69,12 @@ type Conn struct {
 	within     exec.Within
 	counted    kv.TxnID // see counting
 
-	connected   int64      // microseconds since 1970
-	current     *statement // that runs, or ran last; nil: none yet
-	began       int64      // when that began, in microseconds since 1970
-	served      uint64     // statements by now
-	priority    string     // of the transaction prioritized, as SHOW prints it
+	deadline    time.Duration // of the statement that runs, or ran last, by the monotonic clock; 0: none
+	connected   int64         // microseconds since 1970
+	current     *statement    // that runs, or ran last; nil: none yet
+	began       int64         // when that began, in microseconds since 1970
+	served      uint64        // statements by now
+	priority    string        // of the transaction prioritized, as SHOW prints it
 	prioritized *txn
 
 	// For an Observer:
@@ -339,8 +340,9 @@ func (c *Conn) limitTime(t env.Task) (undo func()) {
 	c.running = t
 	before := t.SetDeadline(0)
 	t.SetDeadline(before)
-	if c.timeout != 0 {
-		t.SetDeadline(env.DeadlineBy(t, c.s.cfg.Env.Mono()+c.timeout))
+	if c.deadline = 0; c.timeout != 0 {
+		c.deadline = c.s.cfg.Env.Mono() + c.timeout
+		t.SetDeadline(env.DeadlineBy(t, c.deadline))
 	}
 	return func() {
 		c.running = nil

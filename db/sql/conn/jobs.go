@@ -340,6 +340,9 @@ func (s *Server) standBack(t env.Task, tries *int) error {
 // finishJob waits for the job of a statement that has committed its first step, and until all nodes use what it has made. The error is
 // that of the job. A client that does not wait any longer does not end the job.
 func (c *Conn) finishJob(t env.Task, id int64) error {
+	if c.deadline != 0 { // the wait is a part of the statement
+		defer t.SetDeadline(t.SetDeadline(env.DeadlineBy(t, c.deadline)))
+	}
 	for {
 		if w := c.s.working(id); w != nil {
 			if _, err := w.over.Wait(t, "sql: schema change", time.Second); err != nil && !errors.Is(err, env.ErrTimeout) {

@@ -30,8 +30,6 @@ type Topology interface {
 	Distance(n kv.NodeID) time.Duration
 	// Locality is that of a node, such as "region=us-east,zone=a"; "" if it is not known.
 	Locality(n kv.NodeID) string
-	// Knows reports whether a node is, or was, in the cluster.
-	Knows(n kv.NodeID) bool
 	Places
 }
 

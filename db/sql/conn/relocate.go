@@ -21,7 +21,7 @@ func (c *Conn) alterUnversioned(t env.Task, s *tree.AlterTable) (done bool, err 
 		return false, nil
 	}
 	switch s.Commands[0].(type) {
-	case *tree.Relocate, *tree.Scatter, *tree.InjectStatistics:
+	case *tree.SplitAt, *tree.Relocate, *tree.Scatter, *tree.InjectStatistics:
 	default:
 		return false, nil
 	}
@@ -53,6 +53,10 @@ func (c *Conn) alterUnversioned(t env.Task, s *tree.AlterTable) (done bool, err 
 	switch n := s.Commands[0].(type) {
 	case *tree.InjectStatistics:
 		err = c.injectStatistics(t, cat, tab, n)
+	case *tree.SplitAt:
+		var at []keys.Key
+		at, err = cat.SplitKeys(t, &internal{c: c, t: t, cat: cat}, tab, x, n)
+		c.txn.splits = append(c.txn.splits, at...)
 	case *tree.Relocate:
 		err = c.relocate(t, cat, index, n)
 	case *tree.Scatter:
@@ -62,6 +66,12 @@ func (c *Conn) alterUnversioned(t env.Task, s *tree.AlterTable) (done bool, err 
 		return true, err
 	}
 	return true, c.out.add(event{done: true, tag: schema.Tag(s), data: true})
+}
+
+// Members is a Topology that can tell which nodes there are.
+type Members interface {
+	// Knows reports whether a node is, or was, in the cluster.
+	Knows(n kv.NodeID) bool
 }
 
 // move says where the range of a key goes: the first store gets the lease.
@@ -135,7 +145,7 @@ func (c *Conn) moveOf(x *row.Index, s *tree.Relocate, b *types.Batch, at int) (m
 	}
 	for _, d := range stores {
 		id, ok := d.(types.Int)
-		if where := c.s.cfg.Topology; !ok || id < 1 || id > math.MaxInt32 || where != nil && !where.Knows(kv.NodeID(id)) {
+		if where, tells := c.s.cfg.Topology.(Members); !ok || id < 1 || id > math.MaxInt32 || tells && !where.Knows(kv.NodeID(id)) {
 			return m, sqlstate.New(sqlstate.InvalidParameterValue, "%s names a store that is not in the cluster", name).WithHint("A store has the number of its node.")
 		}
 		if slices.Contains(m.stores, kv.StoreID(id)) {

@@ -166,8 +166,13 @@ func NewClaim(t env.Task, p env.Process, db *kv.DB, clock *hlc.Clock, name strin
 		return err
 	}
 	end := p.Mono() + limit
-	for holder := "-"; holder != ""; {
-		_, err := Wait(t, p, db, 1<<62, limit, again)
+	for first, holder := true, "-"; holder != ""; first = false {
+		var err error
+		if first { // often no node has a lease, or all give theirs back at once
+			err = again()
+		} else {
+			_, err = Wait(t, p, db, 1<<62, limit, again)
+		}
 		if err == nil {
 			// Above all that was committed with leases: see Use. Had the claim been taken away meanwhile there could be a lease.
 			err = db.Txn(t, func(tx *kv.TxnHandle) (err error) {

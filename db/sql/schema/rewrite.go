@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
+	"simulacrum/sim/env"
 )
 
 func indexSpan(t *catalog.Table, x *catalog.Index) keys.Span {
@@ -146,6 +147,14 @@ func (e *Editor) alterPrimaryKey(t *catalog.Table, cols []tree.IndexElem, name s
 		x.Storing = slices.DeleteFunc(x.Storing, func(id catalog.ColumnID) bool { return inKey(x, id) })
 	}
 	return e.rewrite(t, nil)
+}
+
+// SplitKeys are the keys at which SPLIT AT has ranges of an index begin. No descriptor changes for that.
+func (c *Catalog) SplitKeys(task env.Task, run Runner, t *catalog.Table, x *catalog.Index, s *tree.SplitAt) ([]keys.Key, error) {
+	c.t = task
+	e := &Editor{Catalog: c, run: run}
+	err := e.splitAt(t, x, s)
+	return e.Splits, err
 }
 
 // splitAt notes where ranges are to begin. They do when the transaction has committed.
