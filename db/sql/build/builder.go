@@ -72,7 +72,8 @@ type Builder struct {
 	names    map[scalar.Col]int // where a column was first named, for errors
 	ctes     []*cte
 	depth    int
-	views    int
+	asOf     tree.Expr       // AS OF SYSTEM TIME of the statement; nil: it has none
+	views    []*catalog.View // that are being built, the innermost last
 	checks   []Check
 	cascades []Cascade
 	top      []*cte // mutations in FROM, which run before everything else
@@ -118,6 +119,9 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 	r := &Root{}
 	switch s := s.(type) {
 	case *tree.Select:
+		if t := tree.FirstTable(s); t != nil {
+			b.asOf = t.AsOf
+		}
 		q := b.query(s, nil)
 		r.Rel, r.Order = q.rel, q.order
 		for _, c := range q.cols {
@@ -176,4 +180,17 @@ func (b *Builder) use(h *catalog.Header) {
 		}
 	}
 	b.versions = append(b.versions, plan.Version{ID: h.ID, Version: h.Version})
+}
+
+// Constant types an expression that names no column, table or type of a user.
+func Constant(s *scalar.Settings, e tree.Expr) (scalar.Expr, error) {
+	b := &Builder{cfg: &Config{Settings: s}}
+	x := b.known(b.expr(&place{s: &scope{}, clause: "this expression", stored: true}, e))
+	if len(b.params) > 0 {
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "a placeholder must be the whole of this expression")
+	}
+	if b.err != nil {
+		return nil, b.err
+	}
+	return x, nil
 }

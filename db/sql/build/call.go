@@ -18,11 +18,31 @@ func (b *Builder) function(pos int, name string, args ...scalar.Expr) scalar.Exp
 		return memo.Null(types.UnknownType)
 	}
 	e, err := builtins.NewCall(name, args...)
+	if b.nullDecides(err, args) {
+		return memo.Null(types.UnknownType)
+	}
 	if err != nil {
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
 	}
+	if call, ok := e.(*scalar.Call); ok && undetermined(call.Overload.Params, args) {
+		b.failf(pos, sqlstate.DatatypeMismatch, "could not determine polymorphic type because input has type unknown")
+	}
 	return b.settle(e)
+}
+
+// undetermined reports that a function takes an array of anything, and only placeholders without a type could say of what.
+func undetermined(params []*types.Type, args []scalar.Expr) (open bool) {
+	for i, t := range params[:min(len(params), len(args))] {
+		if t != types.AnyArrayType && t != types.AnyElementType {
+			continue
+		}
+		if p, ok := args[i].(*scalar.Placeholder); !ok || p.Typ.Family != types.UnknownFamily {
+			return false
+		}
+		open = open || t == types.AnyArrayType
+	}
+	return open
 }
 
 func (b *Builder) args(p *place, e *tree.Func) []scalar.Expr {
@@ -144,6 +164,15 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 			args[i] = b.implicit(args[i], t, e.Position())
 		}
 		return b.function(e.Position(), name, args...)
+	case "assignment_cast": // (x, NULL::type): a cast that fails where a value is too long, as writing it to a column does
+		if wrong(2) {
+			return memo.Null(types.UnknownType)
+		}
+		x, t := b.expr(p, e.Args[0]), b.expr(p, e.Args[1]).Type()
+		if !builtins.CastAllowed(x.Type(), t, types.Assignment) {
+			return b.explicit(x, t, e.Position())
+		}
+		return b.coerce(x, t, types.Assignment, e.Position())
 	case "grouping":
 		return b.groupingOf(p, e)
 	case "pg_typeof":
@@ -162,7 +191,9 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 // aggregate adds an aggregate to the SELECT and returns its column.
 func (b *Builder) aggregate(p *place, e *tree.Func, name string) scalar.Expr {
 	c := p.core
-	switch {
+	switch outer := b.owner(p, e); {
+	case outer != nil && b.err == nil:
+		return b.outerAggregate(outer, e, name)
 	case p.inAgg:
 		b.failf(e.Position(), sqlstate.GroupingError, "aggregate function calls cannot be nested")
 	case c == nil:
@@ -178,6 +209,8 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 	if p.s != c.s && p.s.parent != nil && p.s.core != c {
 		in.s = p.s
 	}
+	defer func(open bool) { c.open = open }(c.open)
+	c.open = false
 	args := b.args(in, e)
 	order := e.OrderBy
 	if len(e.Within) > 0 {
@@ -192,7 +225,7 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 			name = "count"
 		}
 	}
-	f, params, result, err := builtins.ResolveAggregate(name, typesOf(args))
+	f, params, result, err := b.resolveAggregate(name, args)
 	if err != nil {
 		b.fail(sqlstate.As(err).At(e.Position()))
 		return memo.Null(types.UnknownType)
@@ -224,7 +257,7 @@ func ordered(name string) bool {
 
 // setFunction adds a function that returns rows to the SELECT and returns its column.
 func (b *Builder) setFunction(p *place, e *tree.Func, name string) scalar.Expr {
-	if p.core == nil || p.inAgg || p.inOver {
+	if p.core == nil || p.inAgg || p.inOver || p.clause == "HAVING" {
 		b.failf(e.Position(), sqlstate.FeatureNotSupported, "set-returning functions are not allowed in %s", p.clause)
 		return memo.Null(types.UnknownType)
 	}

@@ -152,6 +152,7 @@ type Index struct {
 	Predicate  string // of partial indexes, as SQL text
 	Constraint bool   // it was made by a UNIQUE or PRIMARY KEY constraint
 	Backfilled bool   // all rows that were there when it came have entries
+	Inverted   bool   // a row has an entry for each term of the last of Columns, an array or a JSONB: see row.Terms
 	Comment    string
 	Job        int64 // the schema change that adds or drops the index; 0: none
 	// Copy says that the job puts the index in the place of one with the same Named columns, which keeps them unique until then.
@@ -225,6 +226,8 @@ type Reference struct {
 type View struct {
 	Query     string // with names resolved at creation
 	DependsOn []ID
+	// Known has, for each of these, its NextColumn when the view was made: * does not grow with a table.
+	Known map[ID]ColumnID
 }
 
 // Sequence is what a sequence counts. Its value has a key of its own.
@@ -235,7 +238,7 @@ type Sequence struct {
 	Type                       *types.Type
 	OwnerTable                 ID
 	OwnerColumn                ColumnID
-	Virtual                    bool // as it was written, for SHOW CREATE: every sequence counts in the same way
+	Virtual                    bool // nextval gives what unique_rowid does, and writes nothing
 }
 
 // Dependency is a descriptor that needs this one.

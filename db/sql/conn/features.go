@@ -34,7 +34,9 @@ func (s *Server) count(cat catalog.Reader, of tree.Statement) {
 		}
 	case *tree.CreateTable:
 		for _, c := range n.Columns {
-			add("sql.schema.new_column_type." + letters(strings.ToLower(tree.String(c.Type))))
+			if c.Type != nil { // CREATE TABLE AS takes it from the query
+				add("sql.schema.new_column_type." + letters(strings.ToLower(tree.String(c.Type))))
+			}
 		}
 		for _, x := range n.Indexes {
 			if len(x.Storing) > 0 && len(n.Families) > 1 {
@@ -56,7 +58,7 @@ func letters(name string) string {
 
 // inFrom runs a statement for FROM [SHOW ...] and FROM [EXPLAIN ...], while the statement around it is planned.
 func (c *Conn) inFrom(t env.Task, stmt tree.Statement) (names []string, cols []*types.Type, rows [][]types.Datum, err error) {
-	c.showed = true
+	defer func() { c.showed = true }() // afterwards: what the statement plans itself resets it
 	var got collector
 	outer := c.out
 	c.out = &hold{out: &got, limit: c.buffer}
@@ -69,6 +71,9 @@ func (c *Conn) inFrom(t env.Task, stmt tree.Statement) (names []string, cols []*
 		return nil, nil, nil, err
 	}
 	for _, col := range got.cols {
+		if col.Name == "TRANSACTION STATUS" { // as a name that needs no quotes
+			col.Name = "transaction_status"
+		}
 		names, cols = append(names, col.Name), append(cols, col.Type)
 	}
 	for _, b := range got.rows {

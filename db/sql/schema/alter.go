@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -24,7 +25,7 @@ func (e *Editor) alterTable(s *tree.AlterTable) error {
 		}
 		return err
 	}
-	if err := e.changeable(old); err != nil {
+	if err := e.changeable(old); err != nil && !(len(s.Commands) == 1 && renames(s) && e.Check(old, catalog.Drop) == nil) {
 		return err
 	}
 	if want := kinds[s.Kind]; old.Kind != want && s.Kind != "TABLE" {
@@ -81,10 +82,7 @@ func (e *Editor) changeable(t *catalog.Table) error {
 	if t.Kind == catalog.VirtualKind {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is a virtual table and cannot be modified", t.Name)
 	}
-	if e.Has(e.session.User, &t.Header, catalog.Create) || e.Has(e.session.User, &t.Header, catalog.Drop) {
-		return nil
-	}
-	return e.own(&t.Header, "relation")
+	return e.check(&t.Header, catalog.Create, "relation")
 }
 
 //house:flat one case a command
@@ -128,8 +126,8 @@ func (e *Editor) alter(t *catalog.Table, c tree.AlterCommand) error {
 			return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Name)
 		}
 		return e.splitAt(t, t.Primary(), c)
-	case *tree.Scatter:
-		return nil // replicas are placed by themselves
+	case *tree.Scatter, *tree.Relocate, *tree.InjectStatistics:
+		return sqlstate.New(sqlstate.SyntaxError, "SCATTER, EXPERIMENTAL_RELOCATE and INJECT STATISTICS must be the only command of their statement").At(c.Position())
 	}
 	return sqlstate.New(sqlstate.FeatureNotSupported, "this form of ALTER TABLE is not supported yet").At(c.Position())
 }
@@ -210,7 +208,9 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		return sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", c.Name, t.Name)
 	}
 	id := col.ID
-	if inKey(t.Primary(), id) {
+	if inKey(t.Primary(), id) || slices.ContainsFunc(t.Primary().Columns, func(k catalog.IndexColumn) bool {
+		return slices.Contains(columnsOf(t.Column(k.Column).Computed), c.Name)
+	}) {
 		return sqlstate.New(sqlstate.InvalidColumnReference, "column %q is referenced by the primary key", c.Name)
 	}
 	if user := uses(t, c.Name); user != "" && c.Behavior != "CASCADE" {
@@ -219,6 +219,10 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 	}
 	if err := e.dropViews(t, c.Behavior == "CASCADE", "drop", c.Name); err != nil {
 		return err
+	}
+	computed := func(o catalog.Column) bool { return slices.Contains(columnsOf(o.Computed), c.Name) }
+	if e.job != nil && slices.ContainsFunc(t.Columns, computed) {
+		return ErrWhole
 	}
 	if e.job != nil {
 		if err := e.unreferenced(t, func(f *catalog.ForeignKey) bool { return slices.Contains(f.RefColumns, id) }, false); err != nil {
@@ -238,7 +242,10 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		return err
 	}
 	t.Indexes = slices.DeleteFunc(t.Indexes, func(x catalog.Index) bool {
-		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), c.Name)
+		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), c.Name) ||
+			slices.ContainsFunc(t.Columns, func(o catalog.Column) bool {
+				return computed(o) && (inKey(&x, o.ID) || slices.Contains(x.Storing, o.ID))
+			})
 		if gone {
 			e.Garbage = append(e.Garbage, indexSpan(t, &x))
 		}
@@ -311,6 +318,11 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	if err := e.dropViews(t, false, "alter type of", col.Name); err != nil {
 		return err
 	}
+	for i := range t.Indexes {
+		if x := &t.Indexes[i]; x.Inverted && x.Named()[0].Column == col.ID && !row.Invertible(typ) {
+			return sqlstate.New(sqlstate.DatatypeMismatch, "inverted index %q cannot hold values of type %s", x.Name, typ).WithHint("Drop the index first.")
+		}
+	}
 	from := col.Type
 	value := tree.Quote(col.Name)
 	if c.Using != nil {
@@ -328,10 +340,10 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 		}
 		in := *col
 		in.Type = typ
-		return e.typeLater(t, in, fmt.Sprintf("(%s)::%s", value, typ.SQL()))
+		return e.typeLater(t, in, assigned(value, typ))
 	}
 	col.Type, col.Missing = typ, nil
-	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: fmt.Sprintf("(%s)::%s", value, typ.SQL())}); err != nil {
+	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
 		return err
 	}
 	return e.validateStored(t)

@@ -16,6 +16,9 @@ type Session struct {
 	Database   string
 	SearchPath []string // without pg_catalog, which comes first by itself unless it is there
 	Temporary  string   // schema of what ends with the session; "": it can make nothing temporary
+	Serial     string   // what SERIAL stands for: "rowid", "virtual_sequence"; else a sequence
+	NarrowInt  bool     // columns of type INT get 32 bits
+	NeedsKeys  bool     // CREATE TABLE must state a primary key
 }
 
 // Virtual has the tables that are computed. Package virtual implements it.
@@ -194,7 +197,20 @@ func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 		return nil, sqlstate.New(sqlstate.InvalidCatalogName, "cannot access virtual schema in anonymous database").At(n.Position()).
 			WithHint("verify that the current database is set")
 	}
+	if db := c.object(name{name: n.Catalog}); o.Table.Kind == catalog.VirtualKind && n.Catalog != "" && n.Catalog != c.session.Database && db != nil {
+		of := *o.Table // it describes that database
+		of.Database = db.header().ID
+		return &of, nil
+	}
 	return o.Table, nil
+}
+
+// DatabaseOf is the name of a table's database. Of a virtual table it is "", unless its name had another database than the session's.
+func (c *Catalog) DatabaseOf(t *catalog.Table) string {
+	if o := c.snap.objects[t.Database]; o != nil {
+		return o.header().Name
+	}
+	return ""
 }
 
 // TableByID implements catalog.Reader.
@@ -246,7 +262,12 @@ func (c *Catalog) FullName(t *catalog.Table) tree.TableName {
 }
 
 // Statistics implements catalog.Reader.
-func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics { return c.snap.stats[t.ID] }
+func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics {
+	if s := c.snap.stats[t.ID]; s != nil && len(s.Columns) > 0 { // INJECT STATISTICS '[]' leaves none
+		return s
+	}
+	return nil
+}
 
 // Databases are all databases, by ID.
 func (c *Catalog) Databases() []*catalog.Database {

@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -125,7 +126,7 @@ func parseSelect(sql string) (*tree.Select, error) {
 // uses reports whether a column is named by anything that the table's descriptor keeps beside the column itself.
 func uses(t *catalog.Table, name string) string {
 	for _, c := range t.Columns {
-		if c.Name != name && slices.Contains(columnsOf(c.Computed), name) {
+		if c.Name != name && !(c.Hidden && c.Virtual) && slices.Contains(columnsOf(c.Computed), name) {
 			return "column " + c.Name
 		}
 	}
@@ -141,6 +142,14 @@ func namesIn(q *tree.Select) []string {
 			out = append(out, n.Parts[len(n.Parts)-1])
 		case *tree.Star:
 			out = append(out, "*")
+		case *tree.JoinExpr:
+			if out = append(out, n.Using...); n.Natural {
+				out = append(out, "*")
+			}
+		case *tree.TableRef:
+			if n.ColumnIDs != nil || n.Alias.Columns != nil { // by position
+				out = append(out, "*")
+			}
 		}
 	})
 	return out
@@ -192,6 +201,9 @@ func (e *Editor) dequalify(t *catalog.Table, x tree.Expr) error {
 	return err
 }
 
+// Storable fails if an expression has a part that needs a query around it: a column, a subquery, an aggregate or a window function.
+func Storable(x tree.Expr, where string) error { return storable(x, where, false) }
+
 // storable fails if an expression that a descriptor is to keep has a part that makes no sense there. columns says whether it may name columns.
 func storable(x tree.Expr, where string, columns bool) error {
 	var err *sqlstate.Error
@@ -214,7 +226,7 @@ func storable(x tree.Expr, where string, columns bool) error {
 				fail(sqlstate.WindowingError, "window functions are not allowed in %s", n.Position())
 			case len(builtins.Aggregates(name)) > 0 && len(builtins.Functions(name)) == 0:
 				fail(sqlstate.GroupingError, "aggregate functions are not allowed in %s", n.Position())
-			case where == "computed column" && slices.Contains(volatile, name):
+			case (where == "computed column" || strings.HasPrefix(where, "index")) && impure(n):
 				fail(sqlstate.InvalidTableDefinition, "impure functions are not allowed in %s", n.Position())
 			}
 		}
@@ -223,4 +235,12 @@ func storable(x tree.Expr, where string, columns bool) error {
 		return nil
 	}
 	return err
+}
+
+// impure reports that a call gives another value for the same row at another time: what was stored of it would be wrong then.
+func impure(f *tree.Func) bool {
+	all := builtins.Functions(f.Name[len(f.Name)-1])
+	return len(all) > 0 && !slices.ContainsFunc(all, func(o *scalar.Overload) bool {
+		return o.Volatility == scalar.Immutable || o.Volatility == scalar.Stable && len(f.Args) > 0
+	})
 }

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
+	"simulacrum/sim/env"
 )
 
 func indexSpan(t *catalog.Table, x *catalog.Index) keys.Span {
@@ -28,6 +29,11 @@ func (e *Editor) renew(t *catalog.Table) {
 	}
 }
 
+// assigned is an expression as a value of a column's type.
+func assigned(x string, t *types.Type) string {
+	return fmt.Sprintf("crdb_internal.assignment_cast(%s, NULL::%s)", x, t.SQL())
+}
+
 // rewrite copies all rows into new indexes. The statement still sees the table as it was before t was changed; values are
 // expressions over that, for columns that it lacks or has otherwise.
 func (e *Editor) rewrite(t *catalog.Table, values map[catalog.ColumnID]string) error {
@@ -39,7 +45,7 @@ func (e *Editor) rewrite(t *catalog.Table, values map[catalog.ColumnID]string) e
 		c := &t.Columns[i]
 		switch value, ok := values[c.ID]; {
 		case ok:
-			list = append(list, value)
+			list = append(list, assigned(value, c.Type))
 		case old.Column(c.ID) == nil:
 			continue
 		case c.Virtual && !slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return inKey(&x, c.ID) }):
@@ -105,6 +111,9 @@ func (e *Editor) alterPrimaryKey(t *catalog.Table, cols []tree.IndexElem, name s
 		if !row.Keyable(col.Type) {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "column %s is of type %s and thus is not indexable", col.Name, strings.ToLower(col.Type.String()))
 		}
+		if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Inverted && x.Named()[0].Column == col.ID }) {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "column %q has an inverted index and cannot be in the primary key", col.Name)
+		}
 		if e.job != nil && !col.NotNull {
 			return ErrWhole
 		}
@@ -140,6 +149,14 @@ func (e *Editor) alterPrimaryKey(t *catalog.Table, cols []tree.IndexElem, name s
 	return e.rewrite(t, nil)
 }
 
+// SplitKeys are the keys at which SPLIT AT has ranges of an index begin. No descriptor changes for that.
+func (c *Catalog) SplitKeys(task env.Task, run Runner, t *catalog.Table, x *catalog.Index, s *tree.SplitAt) ([]keys.Key, error) {
+	c.t = task
+	e := &Editor{Catalog: c, run: run}
+	err := e.splitAt(t, x, s)
+	return e.Splits, err
+}
+
 // splitAt notes where ranges are to begin. They do when the transaction has committed.
 func (e *Editor) splitAt(t *catalog.Table, x *catalog.Index, s *tree.SplitAt) error {
 	if s.Unsplit {
@@ -147,6 +164,9 @@ func (e *Editor) splitAt(t *catalog.Table, x *catalog.Index, s *tree.SplitAt) er
 	}
 	c, err := row.NewIndex(t, x)
 	if err != nil {
+		return err
+	}
+	if _, _, _, err := e.run.Describe(s.Rows); err != nil { // with the user's privileges: Run has root's
 		return err
 	}
 	return e.run.Run(tree.String(s.Rows), func(b *types.Batch) error {

@@ -67,7 +67,7 @@ func (e *Editor) createTable(s *tree.CreateTable) (*catalog.Table, error) {
 	if s.Source != nil {
 		return t, e.createAs(t, s)
 	}
-	var constraints []*tree.ConstraintDef
+	var constraints, references []*tree.ConstraintDef
 	for _, l := range s.Like {
 		if err := e.like(t, l); err != nil {
 			return nil, err
@@ -77,9 +77,15 @@ func (e *Editor) createTable(s *tree.CreateTable) (*catalog.Table, error) {
 		if err := e.addColumn(t, d); err != nil {
 			return nil, err
 		}
-		constraints = append(constraints, d.Constraints...)
+		for _, k := range d.Constraints {
+			if k.Kind == "FOREIGN KEY" { // after the unique constraints that it may refer to
+				references = append(references, k)
+			} else {
+				constraints = append(constraints, k)
+			}
+		}
 	}
-	constraints = append(constraints, s.Constraints...)
+	constraints = slices.Concat(constraints, s.Constraints, references)
 	if err := e.primaryKey(t, constraints); err != nil {
 		return nil, err
 	}
@@ -142,16 +148,20 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 		}
 		c.Type, serial = typ, nil
 	}
+	if d.Type.Sized && d.Type.Dims == 0 && e.session.NarrowInt {
+		c.Type = types.Int4Type
+	}
 	if c.Type.Family == types.VoidFamily || c.Type.Family == types.AnyFamily || c.Type.Family == types.TupleFamily {
 		return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", d.Name, c.Type)
 	}
 	if err := e.expressions(t, &c, d); err != nil {
 		return err
 	}
-	if serial != nil && d.Default != nil {
-		return sqlstate.New(sqlstate.SyntaxError, "multiple default values specified for column %q of table %q", d.Name, t.Name)
-	}
-	if serial != nil || d.Identity != "" {
+	if serial != nil {
+		if err := e.serial(t, &c, d); err != nil {
+			return err
+		}
+	} else if d.Identity != "" {
 		if err := e.ownSequence(t, &c, d.IdentityOpt); err != nil {
 			return err
 		}
@@ -164,6 +174,25 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 		e.family(t, d.Family, d.Name)
 	}
 	return nil
+}
+
+// serial gives a SERIAL column its default, as the session says. Row IDs need 64 bits, whatever the type asked for.
+func (e *Editor) serial(t *catalog.Table, c *catalog.Column, d *tree.ColumnDef) error {
+	switch {
+	case d.Default != nil:
+		return sqlstate.New(sqlstate.SyntaxError, "multiple default values specified for column %q of table %q", d.Name, t.Name)
+	case d.Null:
+		return sqlstate.New(sqlstate.SyntaxError, "conflicting NULL/NOT NULL declarations for column %q of table %q", d.Name, t.Name)
+	case d.Computed != nil:
+		return sqlstate.New(sqlstate.SyntaxError, "SERIAL column %q of table %q cannot be computed", d.Name, t.Name)
+	case e.session.Serial == "rowid":
+		c.Type, c.Default = types.IntType, "unique_rowid()"
+		return nil
+	case e.session.Serial == "virtual_sequence":
+		c.Type = types.IntType
+		return e.ownSequence(t, c, &tree.SequenceOptions{Virtual: true})
+	}
+	return e.ownSequence(t, c, nil)
 }
 
 // expressions sets the column's default and the like.
@@ -334,6 +363,9 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 		if typ.Family == types.UnknownFamily {
 			typ = types.StringType
 		}
+		if typ.Family == types.TupleFamily || typ.Family == types.VoidFamily {
+			return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", n, typ)
+		}
 		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: n, Type: typ, State: catalog.Public})
 		t.NextColumn++
 		list = append(list, tree.Quote(n))
@@ -345,6 +377,14 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 	if err := e.primaryKey(t, append(constraints, s.Constraints...)); err != nil {
 		return err
 	}
+	for _, d := range s.Columns {
+		if d.Family != "" {
+			e.family(t, d.Family, d.Name)
+		}
+	}
+	for _, f := range s.Families {
+		e.family(t, f.Name, f.Columns...)
+	}
 	if err := e.saveTable(t); err != nil || s.NoData {
 		return err
 	}
@@ -354,7 +394,7 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 // constant computes an expression that depends on nothing, as a value of a column that rows have which were written before it.
 func (e *Editor) constant(c *catalog.Column) ([]byte, error) {
 	var d types.Datum
-	err := e.run.Run(fmt.Sprintf("SELECT (%s)::%s", c.Default, c.Type.SQL()), func(b *types.Batch) error {
+	err := e.run.Run("SELECT "+assigned(c.Default, c.Type), func(b *types.Batch) error {
 		d = b.Cols[0].Get(0)
 		return nil
 	})

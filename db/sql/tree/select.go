@@ -101,9 +101,10 @@ type (
 	TableRef struct {
 		Pos
 		Name       TableName
-		Index      string // t@idx; "primary" is the primary key
-		IndexID    uint64 // t@[1]
-		NoJoin     bool   // t@{NO_INDEX_JOIN}, t@{FORCE_INDEX=idx,...}: see Hints
+		Index      string  // t@idx; "primary" is the primary key
+		IndexID    uint64  // t@[1]
+		ColumnIDs  []int64 // [53(1, 2) AS t]; nil: all
+		NoJoin     bool    // t@{NO_INDEX_JOIN}, t@{FORCE_INDEX=idx,...}: see Hints
 		Hints      []string
 		Only       bool
 		Ordinality bool
@@ -145,3 +146,39 @@ type (
 		Alias      Alias
 	}
 )
+
+// FirstTable is the table that a query names first; nil if there is none.
+func FirstTable(s Statement) *TableRef {
+	q, ok := s.(*Select)
+	for ok {
+		switch b := q.Body.(type) {
+		case *Select:
+			q = b
+			continue
+		case *SetOp:
+			q = b.Left
+			continue
+		case *SelectCore:
+			if len(b.From) == 0 {
+				return nil
+			}
+			from := b.From[0]
+			for {
+				j, joined := from.(*JoinExpr)
+				if !joined {
+					break
+				}
+				from = j.Left
+			}
+			switch from := from.(type) {
+			case *TableRef:
+				return from
+			case *SubqueryRef:
+				q = from.Query
+				continue
+			}
+		}
+		return nil
+	}
+	return nil
+}

@@ -380,8 +380,6 @@ type (
 		Rows    *Select
 		Expires Expr
 	}
-	// Scatter is SCATTER.
-	Scatter struct{ Pos }
 
 	// AlterDatabase is ALTER DATABASE: of RENAME TO, OWNER TO and of regions.
 	AlterDatabase struct {
@@ -418,9 +416,10 @@ type (
 	// CommentOn is COMMENT ON. Kind is "TABLE", "COLUMN", "DATABASE", "INDEX", "SCHEMA", "CONSTRAINT".
 	CommentOn struct {
 		Pos
-		Kind string
-		Name []string
-		Text *string
+		Kind  string
+		Name  []string
+		Index string // of INDEX table@index, where Name is the table
+		Text  *string
 	}
 	// ConfigureZone is ALTER ... CONFIGURE ZONE, whose parts are kept as text.
 	ConfigureZone struct {
@@ -502,7 +501,9 @@ type (
 		Names   []string // grantees and the like
 		On      string   // what kind Table or Names is of, where a SHOW takes several
 		Cluster bool
-		Options []string // "WITH COMMENT", "FOR GRANTEE", "ALL"
+		Options []string    // "WITH COMMENT", "FOR GRANTEE", "ALL"
+		Row     []Expr      // of SHOW RANGE ... FOR ROW
+		More    []TableName // of SHOW GRANTS: the names after Table
 	}
 	// Explain is EXPLAIN.
 	Explain struct {

@@ -14,7 +14,7 @@ type unit struct {
 }
 
 var units = map[string]unit{
-	"microsecond": {micros: 1}, "us": {micros: 1}, "usec": {micros: 1}, "usecond": {micros: 1},
+	"microsecond": {micros: 1}, "us": {micros: 1}, "µs": {micros: 1}, "μs": {micros: 1}, "usec": {micros: 1}, "usecond": {micros: 1},
 	"millisecond": {micros: 1e3}, "ms": {micros: 1e3}, "msec": {micros: 1e3}, "msecond": {micros: 1e3},
 	"second": {micros: 1e6}, "s": {micros: 1e6}, "sec": {micros: 1e6},
 	"minute": {micros: 60e6}, "m": {micros: 60e6}, "min": {micros: 60e6},
@@ -92,7 +92,7 @@ func parseInterval(s string, t *Type, f *Format) (Datum, error) {
 	case in[0] == 'p':
 		p.iso(in[1:])
 	default:
-		p.words(in, f != nil && f.IntervalStyle == "sql_standard")
+		p.words(withUnit(in, t), f != nil && f.IntervalStyle == "sql_standard")
 	}
 	if p.bad {
 		return nil, sqlstate.New(sqlstate.InvalidDatetimeFormat, "invalid input syntax for type interval: \"%s\"", s)

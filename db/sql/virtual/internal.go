@@ -38,7 +38,7 @@ var internalTables = []*definition{
 				if i == 0 {
 					kind = "primary"
 				}
-				w.add("descriptor_id", t.ID, "descriptor_name", t.Name, "index_id", int(x.ID), "index_name", x.Name, "index_type", kind, "is_unique", x.Unique)
+				w.add("descriptor_id", t.ID, "descriptor_name", t.Name, "index_id", int(x.ID), "index_name", x.Name, "index_type", kind, "is_unique", x.Unique, "is_inverted", x.Inverted)
 			}
 		})
 	}},
@@ -207,7 +207,9 @@ func (s *Source) each(fn func(db string, t relation)) {
 	for _, d := range s.Catalog.Databases() {
 		schemas := s.Catalog.Schemas(d.ID)
 		for _, t := range s.Catalog.Tables(d.ID) {
-			fn(d.Name, relation{t, schemaName(schemas, t.Schema), t.Schema})
+			if !s.private || s.Catalog.Sees(s.User, t) {
+				fn(d.Name, relation{t, schemaName(schemas, t.Schema), t.Schema})
+			}
 		}
 	}
 }
@@ -271,7 +273,7 @@ func showStatistics(w *writer) {
 		if s == nil {
 			return
 		}
-		for _, c := range s.Columns {
+		for _, c := range slices.Concat(s.Earlier, s.Columns) {
 			var names []string
 			for _, id := range c.Columns {
 				if col := t.Column(id); col != nil {

@@ -1,6 +1,8 @@
 package virtual
 
 import (
+	"cmp"
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/parser"
@@ -49,6 +51,9 @@ func show(statement tree.Statement, from bool) *tree.Select {
 }
 
 func showQuery(s *tree.Show) (text string) {
+	if s.Table == nil && (s.What == "COLUMNS" || s.What == "INDEXES" || s.What == "CONSTRAINTS") {
+		return ""
+	}
 	switch s.What {
 	case "":
 		if s.Name == "all" && !s.Cluster {
@@ -63,7 +68,12 @@ func showQuery(s *tree.Show) (text string) {
 	case "COLUMNS":
 		text = "SELECT column_name, data_type, is_nullable, column_default, generation_expression, indices, is_hidden" + comment(s, "") + " FROM crdb_internal.show_columns WHERE table_id = " + tableID(s)
 	case "INDEXES":
-		text = "SELECT table_name, index_name, non_unique, seq_in_index, column_name, direction, storing, implicit" + comment(s, "") + " FROM crdb_internal.show_indexes WHERE table_id = " + tableID(s)
+		text = "SELECT table_name, index_name, non_unique, seq_in_index, column_name, direction, storing, implicit" + comment(s, "") + " FROM crdb_internal.show_indexes WHERE "
+		if s.On != "DATABASE" {
+			text += "table_id = " + tableID(s)
+			break
+		}
+		text += exists(s.Table.Table) + " AND table_id::INT8 IN (SELECT table_id FROM crdb_internal.tables WHERE database_name = " + tree.QuoteText(s.Table.Table) + ") ORDER BY 1, 2, 4"
 	case "CONSTRAINTS":
 		text = "SELECT table_name, constraint_name, constraint_type, details, validated FROM crdb_internal.show_constraints WHERE table_id = " + tableID(s) + " ORDER BY constraint_name"
 	case "CREATE":
@@ -79,17 +89,20 @@ func showQuery(s *tree.Show) (text string) {
 	case "GRANTS":
 		text = showGrantsQuery(s)
 	case "USERS":
-		text = "SELECT username AS user_name FROM crdb_internal.show_roles WHERE login ORDER BY username"
+		text = "SELECT username AS user_name FROM system.users WHERE NOT \"isRole\" ORDER BY username"
 	case "ROLES":
 		text = "SELECT username, options, member_of FROM crdb_internal.show_roles ORDER BY username"
 	case "TYPES", "ENUMS":
 		text = "SELECT schema_name AS schema, name, labels AS values, owner FROM crdb_internal.show_types WHERE database_name = current_database() ORDER BY name"
 	case "STATISTICS":
+		if s.Table == nil || slices.Contains(s.Options, "USING JSON") {
+			break
+		}
 		text = "SELECT statistics_name, column_names, created, row_count, distinct_count, null_count, histogram_id FROM crdb_internal.show_statistics WHERE table_id = " + tableID(s)
 	case "HISTOGRAM":
 		text = "SELECT upper_bound, range_rows, distinct_range_rows, equal_rows FROM crdb_internal.show_histograms WHERE histogram_id = " + s.Name
 	case "JOBS":
-		text = "SELECT job_id, job_type, description, statement, user_name, status, created, finished, error FROM crdb_internal.jobs"
+		text = "SELECT job_id, job_type, description, statement, user_name, status, running_status, created, started, finished, modified, fraction_completed, error, coordinator_id FROM crdb_internal.jobs"
 	}
 	return text
 }
@@ -123,9 +136,11 @@ func written(n *tree.TableName) string {
 	return strings.Join(parts, ".")
 }
 
-// tableID is an expression that finds the table, or fails with 42P01.
-func tableID(s *tree.Show) string {
-	return tree.QuoteText(tree.String(s.Table)) + "::REGCLASS::OID"
+// tableID is an expression that finds the table, or fails with 42P01 or 42501.
+func tableID(s *tree.Show) string { return "crdb_internal.shown_table(" + regclass(s.Table) + ")" }
+
+func regclass(n *tree.TableName) string {
+	return tree.QuoteText(tree.String(n)) + "::REGCLASS::OID"
 }
 
 // showTables lists tables of a database, a schema, or a schema of a database.
@@ -138,7 +153,7 @@ func showTables(s *tree.Show) string {
 		where = "type = 'view'"
 	}
 	n := s.Table
-	if n != nil && n.Schema == "" && schemaIDs[n.Table] == 0 {
+	if n != nil && n.Schema == "" && !slices.Contains(schemaNames, n.Table) {
 		where += " AND (EXISTS (SELECT 1 FROM crdb_internal.show_schemas WHERE database_name = current_database() AND schema_name = " + tree.QuoteText(n.Table) + ") OR " + exists(n.Table) + ")"
 	}
 	text += " FROM crdb_internal.show_tables WHERE " + where
@@ -147,7 +162,7 @@ func showTables(s *tree.Show) string {
 		text += " AND database_name = current_database() AND schema_name = 'public'"
 	case n.Schema != "": // database.schema
 		text += " AND coalesce(database_name, " + tree.QuoteText(n.Schema) + ") = " + tree.QuoteText(n.Schema) + " AND schema_name = " + tree.QuoteText(n.Table)
-	case schemaIDs[n.Table] != 0:
+	case slices.Contains(schemaNames, n.Table):
 		text += " AND schema_name = " + tree.QuoteText(n.Table)
 	default: // a schema of this database, or else another database
 		q := tree.QuoteText(n.Table)
@@ -163,24 +178,58 @@ func exists(database string) string {
 }
 
 func showGrantsQuery(s *tree.Show) string {
+	if s.On == "ROLE" {
+		where := "true"
+		if s.Table != nil {
+			roles := []string{s.Table.Table}
+			for _, n := range s.More {
+				roles = append(roles, n.Table)
+			}
+			where = `"role"` + among(roles)
+		}
+		if s.Names != nil {
+			where += " AND member" + among(s.Names)
+		}
+		return `SELECT "role" AS role_name, member, "isAdmin" AS is_admin FROM system.role_members WHERE ` + where + " ORDER BY 1, 2"
+	}
 	columns, where := "database_name, schema_name, table_name, grantee, privilege_type", "kind = 'TABLE' AND database_name = current_database()"
-	switch {
-	case s.On == "ROLE":
-		return "SELECT role_name, grantee AS member, is_grantable = 'YES' AS is_admin FROM information_schema.applicable_roles ORDER BY 1, 2"
-	case s.On == "DATABASE":
+	if s.On == "DATABASE" || s.On == "SCHEMA" {
 		columns = "database_name, schema_name, grantee, privilege_type"
-		where = exists(s.Table.Table) + " AND kind = 'DATABASE' AND database_name = " + tree.QuoteText(s.Table.Table)
-	case s.On == "SCHEMA":
-		columns, where = "database_name, schema_name, grantee, privilege_type", "kind = 'SCHEMA' AND database_name = current_database() AND schema_name = "+tree.QuoteText(s.Table.Table)
-	case s.Table != nil && s.Table.Table != "*":
-		where = "kind = 'TABLE' AND object_id = " + tableID(s) + "::INT8"
+	}
+	if s.Table != nil {
+		var each []string
+		for _, n := range append([]tree.TableName{*s.Table}, s.More...) {
+			each = append(each, grantedOn(s.On, &n))
+		}
+		where = "(" + strings.Join(each, " OR ") + ")"
 	}
 	if s.Names != nil {
-		var names []string
-		for _, n := range s.Names {
-			names = append(names, tree.QuoteText(n))
-		}
-		where += " AND grantee IN (" + strings.Join(names, ", ") + ")"
+		where += " AND grantee" + among(s.Names)
 	}
 	return "SELECT " + columns + " FROM crdb_internal.show_grants WHERE " + where + " ORDER BY " + columns
+}
+
+// grantedOn is the condition for the grants on one name, of a kind.
+func grantedOn(kind string, n *tree.TableName) string {
+	switch {
+	case kind == "DATABASE":
+		return exists(n.Table) + " AND kind = 'DATABASE' AND database_name = " + tree.QuoteText(n.Table)
+	case kind == "SCHEMA":
+		return "kind = 'SCHEMA' AND database_name = current_database() AND schema_name = " + tree.QuoteText(n.Table)
+	case n.Table != "*":
+		return "kind = 'TABLE' AND object_id = " + regclass(n) + "::INT8"
+	case n.Catalog != "" || n.Schema == "":
+		return "kind = 'TABLE' AND database_name = " + database(n.Catalog) + " AND schema_name = " + tree.QuoteText(cmp.Or(n.Schema, "public"))
+	}
+	q := tree.QuoteText(n.Schema) // a schema of this database, or another database
+	return "kind = 'TABLE' AND (database_name = current_database() AND schema_name = " + q + " OR database_name = " + q + " AND schema_name = 'public')"
+}
+
+// among is IN with a list of texts.
+func among(names []string) string {
+	var quoted []string
+	for _, n := range names {
+		quoted = append(quoted, tree.QuoteText(n))
+	}
+	return " IN (" + strings.Join(quoted, ", ") + ")"
 }
