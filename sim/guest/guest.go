@@ -89,6 +89,8 @@ func (p *Program) Run(t env.Task, e env.Env, cfg Config) error {
 		}
 	}
 	e.Listen(g.net.accept)
+	// A peer that keeps its end of a connection keeps g reachable, for as long as the peer runs.
+	defer func() { g.cfg.Output, g.files, g.maps = nil, nil, nil }()
 	code, err := p.engine.run(g)
 	if err == nil && code != 0 {
 		return &Exit{Code: code, DiskFailed: g.diskFailed}

@@ -7,8 +7,13 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+	"time"
+	"weak"
 
 	"simulacrum/cmd/simulate/run"
+	"simulacrum/nemesis"
+	"simulacrum/sim/env"
+	"simulacrum/sim/guest"
 	"simulacrum/simtest"
 )
 
@@ -228,5 +233,42 @@ func TestEngines(t *testing.T) {
 	}
 	if traces[0] != traces[1] {
 		t.Errorf("the traces are %v", traces)
+	}
+}
+
+// A peer that keeps a connection to a crashed program does not keep what that program was given.
+func TestPeerKeepsNoOutput(t *testing.T) {
+	s, spec := store(t), tool()
+	p, err := newProcess(&spec, "")
+	if err == nil {
+		err = p.prepare()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	if s.Plan, err = nemesis.ParsePlan("at T+3s crash n1 for 1s"); err != nil {
+		t.Fatal(err)
+	}
+	s.Faults = []nemesis.Family{}
+	var outputs []weak.Pointer[tail]
+	s.Node = func(task env.Task, e env.Env) error {
+		last := &tail{}
+		outputs = append(outputs, weak.Make(last))
+		return p.program.Run(task, e, guest.Config{Args: []string{"tool", "store"}, Hosts: hosts(e), Output: func(_ int, text []byte) { last.write(text) }})
+	}
+	looked := false
+	s.Client = func(task env.Task, c *simtest.Client) error {
+		_ = task.Sleep(time.Second)
+		conn, err := NewConns(task, c, time.Second).Dial("n1", 8080)
+		_ = task.Sleep(10 * time.Second)
+		runtime.GC()
+		if looked = true; err != nil || len(outputs) != 2 || outputs[0].Value() != nil {
+			t.Errorf("%v, or the first of %d incarnations is kept", err, len(outputs))
+		}
+		runtime.KeepAlive(conn)
+		return task.Sleep(time.Hour)
+	}
+	if once(t, s, 1); !looked {
+		t.Error("no client ran")
 	}
 }
