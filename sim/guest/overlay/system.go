@@ -1,6 +1,7 @@
 package overlay
 
-// systemEdits give programs what a Linux machine has beyond WASI: a name, interfaces, options of sockets, and system calls by number.
+// systemEdits give programs what a Linux machine has beyond WASI: a name, interfaces, options of sockets, system calls by number, and a poller
+// that busy goroutines do not starve.
 func systemEdits() []edit {
 	const (
 		calls  = "syscall/syscall_wasip1.go"
@@ -19,6 +20,9 @@ func systemEdits() []edit {
 		returns("syscall/net_wasip1.go", "func SetsockoptInt(fd, level, opt int, value int) error {\n\treturn ", "ENOSYS", "nil"),
 		returns("net/interface_stub.go", "func interfaceTable(ifindex int) ([]Interface, error) {\n\treturn ", "nil, nil", "simInterfaces(ifindex)"),
 		returns("net/interface_stub.go", "func interfaceAddrTable(ifi *Interface) ([]Addr, error) {\n\treturn ", "nil, nil", "simAddresses(ifi)"),
+		// A busy program still looks at its sockets and syncs.
+		{"runtime/proc.go", "\t// Check the global runnable queue once in a while", "\tsimBusy()\n\t// Check the global runnable queue once in a while"},
+		{"runtime/netpoll_wasip1.go", "func netpoll(delay int64) (gList, int32) {\n", "func netpoll(delay int64) (gList, int32) {\n\tsimRounds = 0\n"},
 	}
 	// The simulated network has its own buffers, and a closed connection delivers what was written.
 	for _, call := range []string{"setReadBuffer(bytes)", "setWriteBuffer(bytes)", "setLinger(sec)"} {

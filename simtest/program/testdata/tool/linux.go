@@ -9,8 +9,10 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"runtime"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 	"unsafe"
@@ -87,6 +89,13 @@ func machine(*flag.FlagSet, []string) {
 	must(file.ReadAt(b, 0))
 	_, err := syscall.Mmap(int(file.Fd()), 0, 4096, syscall.PROT_READ, syscall.MAP_SHARED)
 	log.Println("mapped:", b, shared[:3], private[:3], err == syscall.ENOTSUP)
+
+	var synced atomic.Bool
+	go func() { synced.Store(file.Sync() == nil) }()
+	for i := 0; i < 1e6 && !synced.Load(); i++ {
+		runtime.Gosched()
+	}
+	log.Println("a sync ends while a goroutine spins:", synced.Load())
 
 	datagrams()
 }
