@@ -32,6 +32,28 @@ func (b *Builder) owner(p *place, e *tree.Func) *scope {
 	if p.s == nil || p.s.parent == nil {
 		return nil
 	}
+	// To find out is to build the arguments once more, and with them the aggregates in their subqueries: without the note, twice as often with
+	// each level.
+	up, known := b.owners[e]
+	if !known {
+		up = b.levelsUp(p, e)
+		if b.owners == nil {
+			b.owners = map[*tree.Func]int{}
+		}
+		b.owners[e] = up
+	}
+	if up == 0 {
+		return nil
+	}
+	s := p.s
+	for ; up > 0 && s != nil; up-- {
+		s = s.parent
+	}
+	return s
+}
+
+// levelsUp is how many scopes above its own an aggregate's owner is.
+func (b *Builder) levelsUp(p *place, e *tree.Func) int {
 	in := &place{s: p.s, clause: "an aggregate", inAgg: true}
 	var named memo.ColSet
 	for _, x := range b.args(in, e) {
@@ -44,15 +66,12 @@ func (b *Builder) owner(p *place, e *tree.Func) *scope {
 	for _, o := range more {
 		named = named.Union(memo.ColsOf(b.expr(in, o.X)))
 	}
-	for s := p.s; s != nil; s = s.parent {
+	for s, up := p.s, 0; s != nil; s, up = s.parent, up+1 {
 		if slices.ContainsFunc(s.cols, func(c column) bool { return named.Has(c.id) }) {
-			if s == p.s {
-				break
-			}
-			return s
+			return up
 		}
 	}
-	return nil
+	return 0
 }
 
 // outerAggregate adds an aggregate to an outer query. For the query that it stands in, it is a value from outside.

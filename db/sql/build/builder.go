@@ -72,8 +72,9 @@ type Builder struct {
 	names    map[scalar.Col]int // where a column was first named, for errors
 	ctes     []*cte
 	depth    int
-	asOf     tree.Expr       // AS OF SYSTEM TIME of the statement; nil: it has none
-	views    []*catalog.View // that are being built, the innermost last
+	asOf     tree.Expr          // AS OF SYSTEM TIME of the statement; nil: it has none
+	owners   map[*tree.Func]int // of aggregates in subqueries: see owner
+	views    []*catalog.View    // that are being built, the innermost last
 	checks   []Check
 	cascades []Cascade
 	top      []*cte // mutations in FROM, which run before everything else

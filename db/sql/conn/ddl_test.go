@@ -1,6 +1,8 @@
 package conn_test
 
 import (
+	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -20,12 +22,23 @@ import (
 func TestPredictedStates(t *testing.T) {
 	for name, knobs := range map[string]map[string]int64{"whole": noLeases, "stepwise": leases} {
 		for seed := range uint64(1) {
-			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) { predicted(t, sqltest.With(t, 1, knobs), seed) })
+			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) { predicted(t, sqltest.With(t, 1, knobs), seed, false) })
 		}
 	}
 }
 
-func predicted(t *testing.T, w *sqltest.World, seed uint64) {
+var ddlSeeds = flag.Uint64("ddl-seeds", 2, "how many random series of changes to a table with regions")
+
+// TestPredictedStatesWithRegions: the same holds while the table changes to and from REGIONAL BY ROW.
+func TestPredictedStatesWithRegions(t *testing.T) {
+	for seed := range *ddlSeeds {
+		t.Run(fmt.Sprint(seed), func(t *testing.T) {
+			predicted(t, sqltest.With(t, 1, map[string]int64{"sql.online": int64(seed % 2)}), seed, true)
+		})
+	}
+}
+
+func predicted(t *testing.T, w *sqltest.World, seed uint64, regions bool) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
 		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
@@ -44,6 +57,15 @@ func predicted(t *testing.T, w *sqltest.World, seed uint64) {
 		table := ddl.New("t")
 		done := 0
 		for i := range 120 {
+			if regions && i%30 == 2 {
+				locality := []string{"REGIONAL BY ROW", "GLOBAL", "REGIONAL BY ROW", "REGIONAL BY ROW AS crdb_region"}[i/30]
+				if code, out := ask(`ALTER DATABASE defaultdb SET PRIMARY REGION "us-east"`); code != ddl.OK {
+					return errors.New(out)
+				}
+				if code, out := ask("ALTER TABLE t SET LOCALITY " + locality); code != ddl.OK {
+					return fmt.Errorf("%s: %s", locality, out)
+				}
+			}
 			s := ddl.Use(r, table)
 			switch {
 			case i == 0:

@@ -136,8 +136,10 @@ func written(n *tree.TableName) string {
 	return strings.Join(parts, ".")
 }
 
-// tableID is an expression that finds the table, or fails with 42P01 or 42501.
-func tableID(s *tree.Show) string { return "crdb_internal.shown_table(" + regclass(s.Table) + ")" }
+// tableID is an expression that finds the table, or fails with 42P01 or 42501. It is a subquery, so that it is computed once and not for each row.
+func tableID(s *tree.Show) string {
+	return "(SELECT crdb_internal.shown_table(" + regclass(s.Table) + "))"
+}
 
 func regclass(n *tree.TableName) string {
 	return tree.QuoteText(tree.String(n)) + "::REGCLASS::OID"
