@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
@@ -108,19 +107,19 @@ func (c *constraint) violations() string {
 }
 
 // checkConstraints looks for rows that break a constraint, and says how many constraints there are.
-func checkConstraints(t env.Task, db *client.Conn) (n int, wrong []string, err error) {
+func checkConstraints(t env.Task, db *comparisons) (n int, wrong []string, err error) {
 	for _, list := range []string{listConstraints, listNotNull} {
 		rows, err := db.Exec(t, list)
 		if err != nil {
 			return n, nil, err
 		}
 		for _, c := range constraintsOf(rows) {
-			var r client.Result
-			if err := db.Query(t, c.violations(), &r); err != nil {
+			rows, err := db.ask(t, c.violations())
+			if err != nil {
 				return n, nil, fmt.Errorf("%s: %w", c.violations(), err)
 			}
 			n++
-			for _, row := range r.Texts() {
+			for _, row := range rows {
 				wrong = append(wrong, fmt.Sprintf("%s of %s is broken by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
 			}
 		}

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -24,6 +25,27 @@ type indexCheck struct {
 	done        bool
 }
 
+// comparisons asks the queries that look for wrong entries and rows. Each reads a snapshot of its own tables, so its answer stays good when the
+// transaction fails later: many tables may take longer than one transaction can read the past.
+type comparisons struct {
+	*client.Conn
+	answers  map[string][][]string
+	answered func() // called for each new answer
+}
+
+func (c *comparisons) ask(t env.Task, sql string) ([][]string, error) {
+	if rows, ok := c.answers[sql]; ok {
+		return rows, nil
+	}
+	var r client.Result
+	if err := c.Query(t, sql, &r); err != nil {
+		return nil, err
+	}
+	c.answers[sql] = r.Texts()
+	c.answered()
+	return c.answers[sql], nil
+}
+
 const listIndexes = `SELECT s.table_name, s.index_name, s.column_name, pg_get_expr(x.indpred, x.indrelid)
 FROM information_schema.statistics s
 JOIN pg_class i ON i.relname = s.index_name
@@ -31,7 +53,8 @@ JOIN pg_index x ON x.indexrelid = i.oid AND x.indrelid = s.table_name::REGCLASS
 WHERE s.table_schema = 'public' AND s.index_name <> 'primary' AND i.relam NOT IN (SELECT oid FROM pg_am WHERE amname = 'gin')
 ORDER BY s.table_name, s.index_name, s.seq_in_index`
 
-// checkIndexes has a client that is alive ask for all indexes. Errors of the way are tried again until the time is over.
+// checkIndexes has a client that is alive ask for all indexes. Errors of the way are tried again, until no query has been answered for as
+// long as the cluster has to settle.
 func (x *run) checkIndexes() {
 	var s *cluster.Session
 	for _, p := range x.Topology.Clients {
@@ -45,22 +68,26 @@ func (x *run) checkIndexes() {
 	}
 	check := &indexCheck{}
 	x.indexes = check
+	limit := x.sim.Now().Add(x.Settle + clientsEnd)
 	s.Env().Go("check indexes", func(t env.Task) {
-		t.SetDeadline(s.Env().Mono() + x.Settle)
+		db := &comparisons{answers: map[string][][]string{}, answered: func() {
+			t.SetDeadline(s.Env().Mono() + x.Settle)
+			limit = x.sim.Now().Add(x.Settle + clientsEnd)
+		}}
+		db.answered()
 		for {
 			*check = indexCheck{}
-			if check.err = check.run(t, s); check.err == nil || t.Sleep(500*time.Millisecond) != nil {
+			if check.err = check.run(t, s, db); check.err == nil || t.Sleep(500*time.Millisecond) != nil {
 				break
 			}
 		}
 		check.done = true
 	})
-	x.runWhile(x.sim.Now().Add(x.Settle+clientsEnd), func() bool { return !check.done })
+	x.runWhile(math.MaxInt64, func() bool { return !check.done && x.sim.Now() < limit })
 }
 
-func (c *indexCheck) run(t env.Task, s *cluster.Session) error {
-	db, err := s.SQL(t, conn.Options{})
-	if err != nil {
+func (c *indexCheck) run(t env.Task, s *cluster.Session, db *comparisons) (err error) {
+	if db.Conn, err = s.SQL(t, conn.Options{}); err != nil {
 		return err
 	}
 	defer db.Close()
@@ -90,7 +117,7 @@ func (c *indexCheck) run(t env.Task, s *cluster.Session) error {
 }
 
 // compare looks for rows without an entry and for entries without a row, in one snapshot.
-func (c *indexCheck) compare(t env.Task, db *client.Conn, columns [][]types.Datum) error {
+func (c *indexCheck) compare(t env.Task, db *comparisons, columns [][]types.Datum) error {
 	var cols []string
 	for _, r := range columns {
 		cols = append(cols, quoteName(r[2]))
@@ -104,7 +131,7 @@ func (c *indexCheck) compare(t env.Task, db *client.Conn, columns [][]types.Datu
 	c.indexes++
 	for _, way := range [][3]string{{"primary", index, "has no entry for the row"}, {index, "primary", "has an entry without a row:"}} {
 		first, second := way[0], way[1]
-		rows, err := db.Exec(t, of(first)+" EXCEPT ALL "+of(second)+" LIMIT 3")
+		rows, err := db.ask(t, of(first)+" EXCEPT ALL "+of(second)+" LIMIT 3")
 		if err != nil {
 			return err
 		}
