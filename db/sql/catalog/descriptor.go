@@ -152,7 +152,7 @@ type Index struct {
 	Predicate  string // of partial indexes, as SQL text
 	Constraint bool   // it was made by a UNIQUE or PRIMARY KEY constraint
 	Backfilled bool   // all rows that were there when it came have entries
-	Inverted   bool   // a row has an entry for each term of the last of Columns, an array or a JSONB: see row.Terms
+	Inverted   bool   `json:",omitempty"` // a row has an entry for each term of the last of Columns, an array or a JSONB: see row.Terms
 	Comment    string
 	Job        int64 // the schema change that adds or drops the index; 0: none
 	// Copy says that the job puts the index in the place of one with the same Named columns, which keeps them unique until then.
@@ -227,7 +227,7 @@ type View struct {
 	Query     string // with names resolved at creation
 	DependsOn []ID
 	// Known has, for each of these, its NextColumn when the view was made: * does not grow with a table.
-	Known map[ID]ColumnID
+	Known map[ID]ColumnID `json:",omitempty"`
 }
 
 // Sequence is what a sequence counts. Its value has a key of its own.

@@ -46,7 +46,7 @@ type Statistics struct {
 	Rows    int64
 	Columns []ColumnStatistics // the newest of each column or set of columns
 	At      int64              // microseconds since 1970
-	Earlier []ColumnStatistics // automatic ones that newer ones have replaced, the oldest first and without histograms: the optimizer does not read them
+	Earlier []ColumnStatistics `json:",omitempty"` // automatic ones that newer ones have replaced, the oldest first and without histograms: the optimizer does not read them
 }
 
 // ColumnStatistics describe a column, or several together.

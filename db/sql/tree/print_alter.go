@@ -80,7 +80,10 @@ func (p *printer) command(n Node) bool {
 	case *Scatter:
 		p.put("SCATTER")
 		if c.From != nil {
-			p.put(" FROM ", &Row{Items: c.From}, " TO ", &Row{Items: c.To})
+			p.put(" FROM ")
+			p.keyValues(c.From)
+			p.put(" TO ")
+			p.keyValues(c.To)
 		}
 	case *Relocate:
 		p.put("EXPERIMENTAL_RELOCATE ", when(c.Lease, "LEASE "), c.Rows)

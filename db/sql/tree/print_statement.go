@@ -313,7 +313,8 @@ func (p *printer) show(s *Show) {
 	case "RANGE FOR ROW":
 		p.put("RANGE FROM ", s.On, " ")
 		p.shown(s)
-		p.put(" FOR ROW ", &Row{Items: s.Row})
+		p.put(" FOR ROW ")
+		p.keyValues(s.Row)
 		return
 	case "STATISTICS":
 		p.put("STATISTICS", when(slices.Contains(s.Options, "USING JSON"), " USING JSON"))

@@ -19,3 +19,10 @@ type (
 		JSON Expr
 	}
 )
+
+// keyValues writes values in parentheses. Unlike in a row, no comma follows a single one.
+func (p *printer) keyValues(list []Expr) {
+	p.put("(")
+	each(p, list, func(x Expr) { p.put(x) })
+	p.put(")")
+}
