@@ -39,7 +39,7 @@ func (b *Builder) insert(s *tree.Insert, outer *scope) *query {
 	vals := make([]scalar.Col, len(m.cols))
 	var items []memo.Item
 	for i, c := range m.cols {
-		if at := slices.Index(given, c); at >= 0 && at < len(from.cols) {
+		if at := slices.Index(given, c); at >= 0 && at < len(from.cols) && m.takes(s, c, at) {
 			vals[i] = from.cols[at].id
 			continue
 		}

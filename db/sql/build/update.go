@@ -114,6 +114,8 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 		changed[c.ID] = true
 		if x == nil {
 			x = m.defaultOf(c)
+		} else if c.Identity == "ALWAYS" {
+			b.fail(generatedAlways(c, "column %q can only be updated to DEFAULT").At(pos))
 		}
 		id := b.m.NewCol(c.Name, c.Type)
 		items = append(items, memo.Item{Col: id, X: b.assign(x, c, pos)})

@@ -239,7 +239,7 @@ func copyType(x *catalog.Column) *types.Type {
 func copyInsert(table tree.TableName, cols []*catalog.Column) *tree.Insert {
 	from := &tree.FuncRef{RowsFrom: true, Alias: tree.Alias{Name: "x"}}
 	core := &tree.SelectCore{From: []tree.TableExpr{from}}
-	s := &tree.Insert{Table: table, Source: &tree.Select{Body: core}}
+	s := &tree.Insert{Table: table, Overriding: "SYSTEM", Source: &tree.Select{Body: core}}
 	for i, x := range cols {
 		name := "c" + strconv.Itoa(i+1)
 		from.Funcs = append(from.Funcs, &tree.Func{Name: []string{"unnest"}, Args: []tree.Expr{&tree.Param{N: i + 1}}})

@@ -22,6 +22,8 @@ type internal struct {
 	cat *schema.Catalog
 	// shared says that rows were read or written of tables that others use.
 	shared bool
+	// user has the statements run with the privileges of the session's user: they are the client's own text.
+	user bool
 }
 
 // root is the catalog as it stands, for root.
@@ -41,7 +43,11 @@ func (r *internal) Run(sql string, fn func(b *types.Batch) error) error {
 	if err != nil {
 		return err
 	}
-	p, err := r.c.plan(r.root(), s, nil)
+	cat := r.cat
+	if !r.user {
+		cat = r.root()
+	}
+	p, err := r.c.plan(cat, s, nil)
 	if err != nil {
 		return err
 	}

@@ -274,7 +274,7 @@ func (c *Conn) jobStatement(t env.Task, s *tree.Cancel) error {
 		sql = tree.String(q.Query)
 	}
 	var ids []int64
-	err = (&internal{c: c, t: t, cat: cat}).Run(sql, func(b *types.Batch) error {
+	err = (&internal{c: c, t: t, cat: cat, user: true}).Run(sql, func(b *types.Batch) error {
 		for i := range b.N {
 			id, ok := b.Cols[0].Get(i).(types.Int)
 			if !ok {

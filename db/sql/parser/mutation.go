@@ -26,8 +26,9 @@ func (p *parser) insert(pos tree.Pos, with *tree.With) tree.Statement {
 		p.expectOp(")")
 	}
 	if p.accept("overriding") {
-		if !p.accept("system") {
+		if s.Overriding = "SYSTEM"; !p.accept("system") {
 			p.expect("user")
+			s.Overriding = "USER"
 		}
 		p.expect("value")
 	}

@@ -45,7 +45,7 @@ func (p *printer) insert(s *Insert) {
 	if s.Alias != "" {
 		p.put(" AS ", name(s.Alias))
 	}
-	p.put(paren(s.Columns))
+	p.put(paren(s.Columns), when(s.Overriding != "", " OVERRIDING "+s.Overriding+" VALUE"))
 	if s.Source == nil {
 		p.put(" DEFAULT VALUES")
 	} else {

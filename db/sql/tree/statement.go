@@ -12,6 +12,7 @@ type (
 		Table      TableName
 		Alias      string
 		Columns    []string
+		Overriding string  // whose values for identity columns give way: "SYSTEM", "USER", or ""
 		Source     *Select // nil: DEFAULT VALUES
 		OnConflict *OnConflict
 		Returning  []SelectItem // nil: none; RETURNING NOTHING is none as well

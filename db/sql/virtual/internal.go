@@ -73,15 +73,18 @@ var internalTables = []*definition{
 			for _, id := range j.Tables {
 				tables = append(tables, int(id))
 			}
-			var finished, failure any
+			var finished, failure, fraction any
 			if j.Ended != 0 {
 				finished = types.Timestamp(j.Ended)
+			}
+			if j.Status == schema.JobSucceeded {
+				fraction = types.Float(1)
 			}
 			if j.Failure != nil {
 				failure = j.Failure.Message
 			}
 			w.add("job_id", j.ID, "job_type", j.Kind, "description", j.Text, "statement", j.Text, "user_name", j.User, "descriptor_ids", tables, "status", string(j.Status), "running_status", some(j.Progress()),
-				"created", types.Timestamp(j.Created), "started", types.Timestamp(j.Created), "finished", finished, "error", failure)
+				"created", types.Timestamp(j.Created), "started", types.Timestamp(j.Created), "finished", finished, "fraction_completed", fraction, "error", failure)
 		}
 	}},
 	{schema: internal, name: "forward_dependencies", columns: "descriptor_id int8, descriptor_name text!, index_id int8, dependedonby_id int8!, dependedonby_type text!, dependedonby_index_id int8, dependedonby_name text, dependedonby_details text", rows: func(w *writer) {
