@@ -137,7 +137,7 @@ func (x *execution) summarize(q run.Request, h *history.History, verdicts []chec
 		out.Faults = append(out.Faults, run.FaultCount{Kind: f.Fault.Kind.String(), Fault: f.Fault.String(), Effects: f.Count, Unit: "effects", Nothing: f.Nothing})
 	}
 	for _, v := range verdicts {
-		shown := run.Verdict{Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary, Confirmed: v.Confirmed, Liveness: v.Check == "liveness"}
+		shown := run.Verdict{Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary, Confirmed: v.Confirmed, Liveness: ofLiveness(v.Check)}
 		if v.Valid != checker.OK {
 			shown.Details, shown.Event = v.Details, v.Event
 		}
@@ -216,4 +216,9 @@ func (all Systems) Catalog() []run.Section {
 		}
 	}
 	return []run.Section{systems, faults}
+}
+
+// ofLiveness reports that a check is about what has to happen in the end, and not about what must never happen.
+func ofLiveness(check string) bool {
+	return check == "liveness" || check == "watch-delivery" || check == "lease-expiry"
 }
