@@ -25,16 +25,18 @@ type evaluator struct {
 	row func(Col) types.Datum
 }
 
-func (ev *evaluator) column(col Col) types.Datum {
+// column returns the value of a column of the row or of an outer query, and whether either has the column.
+func (ev *evaluator) column(col Col) (types.Datum, bool) {
 	if ev.row != nil {
 		if d := ev.row(col); d != Missing {
-			return d
+			return d, true
 		}
 	}
 	if ev.c == nil {
-		return nil
+		return nil, false
 	}
-	return ev.c.Outer[col]
+	d, ok := ev.c.Outer[col]
+	return d, ok
 }
 
 func (ev *evaluator) eval(e Expr) (types.Datum, error) {
@@ -42,7 +44,11 @@ func (ev *evaluator) eval(e Expr) (types.Datum, error) {
 	case *Const:
 		return e.Value, nil
 	case *Var:
-		return ev.column(e.Col), nil
+		d, ok := ev.column(e.Col)
+		if !ok { // a fault of the planner, which NULL would turn into a wrong answer
+			return nil, sqlstate.New(sqlstate.Internal, "the plan uses column @%d, which no input produces", e.Col)
+		}
+		return d, nil
 	case *Placeholder:
 		return placeholder(ev.c, e)
 	case *And:
@@ -132,7 +138,9 @@ func (ev *evaluator) subquery(e *Subquery) (types.Datum, error) {
 	inner := *ev.c
 	inner.Outer = make(map[Col]types.Datum, len(e.Outer))
 	for _, col := range e.Outer {
-		inner.Outer[col] = ev.column(col)
+		if d, ok := ev.column(col); ok {
+			inner.Outer[col] = d
+		}
 	}
 	if e.Left != nil {
 		d, err := ev.eval(e.Left)

@@ -45,7 +45,17 @@ func (s *scanner) stored() *scanner {
 func (s *scanner) expressions() map[scalar.Col]scalar.Expr {
 	by := make(map[scalar.Col]scalar.Expr, len(s.e.Computed))
 	for _, c := range s.e.Computed {
+		// A rule may add a table column to the scan under a new ID after pruning removed the ID that the expression uses.
+		fetched := map[scalar.Col]scalar.Expr{}
+		for _, col := range memo.ColsOf(c.X).List() {
+			if to := s.cols[s.o.m.Col(col).Column]; to != 0 && to != col {
+				fetched[col] = s.o.m.Var(to)
+			}
+		}
 		by[c.Col] = c.X
+		if len(fetched) > 0 {
+			by[c.Col] = s.o.f.Replace(c.X, fetched)
+		}
 	}
 	return by
 }
