@@ -202,6 +202,9 @@ func (m *Manager[S]) renew(t env.Task) error {
 	}
 	stop := false
 	err := m.cfg.DB.Txn(t, func(tx *kv.TxnHandle) (err error) {
+		// The renewal pushes a schema change that has not committed, and does not wait for it: otherwise a gateway that dies
+		// with an intent on the catalog's version stops the statements of all nodes until its transaction expires.
+		tx.SetPriority(kv.MaxPriority)
 		if stop, err = claimed(t, tx); err != nil || stop {
 			return err
 		}
