@@ -3,6 +3,7 @@ package conn_test
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/lease"
 	"simulacrum/sim/env"
 )
 
@@ -65,8 +67,13 @@ func insertDuringBackfill(t *testing.T, resume bool) {
 }
 
 // TestStatementsPassStalledSchemaChange: a schema change that stops before its commit, as when its gateway dies, leaves an intent on the
-// version of the catalog. Nodes take and renew their leases all the same, and statements do not wait for the intent.
+// version of the catalog. Statements do not wait for that intent, whether their nodes have leases or a claim keeps them from having any.
 func TestStatementsPassStalledSchemaChange(t *testing.T) {
+	t.Run("with leases", func(t *testing.T) { passStalledChange(t, false) })
+	t.Run("under a claim", func(t *testing.T) { passStalledChange(t, true) })
+}
+
+func passStalledChange(t *testing.T, claim bool) {
 	w := sqltest.With(t, 3, map[string]int64{"sql.online": 1, "sql.lease": int64(8 * time.Second)})
 	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {
 		leased, idle := session(t, task, w, 1), session(t, task, w, 2)
@@ -82,25 +89,53 @@ func TestStatementsPassStalledSchemaChange(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		for _, row := range rows {
-			if !bytes.Contains(row.Key, []byte("version")) {
-				continue
-			}
-			change, err := db.Begin(task, kv.TxnOptions{})
+		i := slices.IndexFunc(rows, func(row kv.KeyValue) bool { return bytes.Contains(row.Key, []byte("version")) })
+		if i < 0 {
+			return errors.New("the catalog has no version key")
+		}
+		change, err := db.Begin(task, kv.TxnOptions{})
+		if err != nil {
+			return err
+		}
+		defer change.Rollback(task)
+		if err := change.Put(task, rows[i].Key, []byte("never committed")); err != nil {
+			return err
+		}
+		seconds := 20 // more than two leases
+		if claim {
+			node := w.Cluster.Nodes()[0].Server()
+			c, err := lease.NewClaim(task, node.Env(), db, node.Clock(), "test", 0, func() error { return nil })
 			if err != nil {
 				return err
 			}
-			if err := change.Put(task, row.Key, []byte("never committed")); err != nil {
-				return err
-			}
-			idle("UPSERT INTO t VALUES (2)")
-			for range 20 { // more than two leases
-				leased("UPSERT INTO t VALUES (1)")
-				task.Sleep(time.Second)
-			}
-			change.Rollback(task)
-			return nil
+			defer c.Release(task)
+			seconds = 4 // while the claim counts as alive
 		}
-		return errors.New("the catalog has no version key")
+		for range seconds {
+			idle("UPSERT INTO t VALUES (2)")
+			idle("UPSERT INTO t VALUES (3)") // just after its node's attempt to take a lease
+			leased("UPSERT INTO t VALUES (1)")
+			task.Sleep(time.Second)
+		}
+		return nil
 	})
+}
+
+// TestRenewalsSpareOpenSchemaChange: a transaction that holds a claim stays open for longer than the claim counts as alive. The nodes that
+// try to take leases meanwhile do not abort it.
+func TestRenewalsSpareOpenSchemaChange(t *testing.T) {
+	w := sqltest.With(t, 3, leases)
+	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
+		owner := session(t, task, w, 0)
+		owner("CREATE TABLE t (k INT PRIMARY KEY, v INT); CREATE TABLE u (k INT PRIMARY KEY); INSERT INTO t VALUES (1, 1)")
+		owner("BEGIN; CREATE INDEX i ON t (v)")
+		for range 15 {
+			e.Go("client", func(task env.Task) { session(t, task, w, 1)("SELECT * FROM u") })
+			task.Sleep(time.Second)
+			owner("SELECT 1")
+		}
+		owner("COMMIT")
+		return task.Sleep(5 * time.Second)
+	})
+	agree(t, w, "t", "i", "k, v")
 }

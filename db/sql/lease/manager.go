@@ -30,9 +30,12 @@ type Manager[S any] struct {
 	task env.Task    // that takes, renews and gives back; nil: none
 	// news says that the catalog or the claims may have changed.
 	news bool
-	used bool          // a transaction has asked since the last renewal
-	next time.Duration // by the monotonic clock: when to try again without a lease
-	rows int64         // that were ever written
+	// missed says that a transaction has begun without a lease since the last renewal began. It reads the version itself, at a later
+	// timestamp than that renewal, and may wait for an intent until another renewal pushes it.
+	missed bool
+	used   bool          // a transaction has asked since the last renewal
+	next   time.Duration // by the monotonic clock: when to try again without a lease
+	rows   int64         // that were ever written
 }
 
 // NewManager returns a manager without leases.
@@ -72,7 +75,8 @@ func (m *Manager[S]) Get(at hlc.Timestamp) *Lease[S] {
 			return l
 		}
 	}
-	if m.task == nil && m.cfg.Env.Mono() >= m.next {
+	m.missed = true
+	if m.task == nil {
 		m.task = m.cfg.Env.Go("sql: leases on descriptors", m.run)
 	}
 	return nil
@@ -130,6 +134,9 @@ func (m *Manager[S]) useless(l *Lease[S]) bool {
 func (m *Manager[S]) run(t env.Task) {
 	defer func() { m.task = nil }()
 	for m.news = true; ; {
+		if wait := m.next - m.cfg.Env.Mono(); wait > 0 && t.Sleep(wait) != nil {
+			return
+		}
 		m.forget()
 		if m.news || m.due() <= 0 {
 			if !m.news && m.unused() {
@@ -147,7 +154,11 @@ func (m *Manager[S]) run(t env.Task) {
 		}
 		if len(m.held) == 0 {
 			m.next = m.cfg.Env.Mono() + retryAfter
-			return
+			if !m.missed {
+				return
+			}
+			m.news = true
+			continue
 		}
 		pause := m.due()
 		if err != nil || pause <= 0 || len(m.held) > 1 || m.useless(m.held[0]) {
@@ -193,7 +204,7 @@ func (m *Manager[S]) forget() {
 // renew takes a lease on the newest version, or renews it if that is due, unless there is a claim: then all leases are over.
 func (m *Manager[S]) renew(t env.Task) error {
 	due := m.due() <= 0
-	if m.news = false; due {
+	if m.news, m.missed = false, false; due {
 		m.used = false
 	}
 	var l, current *Lease[S]
@@ -202,14 +213,11 @@ func (m *Manager[S]) renew(t env.Task) error {
 	}
 	stop := false
 	err := m.cfg.DB.Txn(t, func(tx *kv.TxnHandle) (err error) {
-		// The renewal pushes a schema change that has not committed, and does not wait for it: otherwise a gateway that dies
-		// with an intent on the catalog's version stops the statements of all nodes until its transaction expires.
-		tx.SetPriority(kv.MaxPriority)
-		if stop, err = claimed(t, tx); err != nil || stop {
+		if stop, err = claimed(t, tx); err != nil {
 			return err
 		}
-		l = &Lease[S]{m: m}
-		if l.Descriptors, l.Version, l.at, err = m.cfg.Load(t, tx); err != nil {
+		// Under a claim, too: statements without a lease may be waiting for an intent that load pushes.
+		if l, err = m.load(t, tx); err != nil || stop {
 			return err
 		}
 		if current != nil && current.Version == l.Version {
@@ -239,8 +247,20 @@ func (m *Manager[S]) renew(t env.Task) error {
 			current.replaced = m.cfg.Env.Mono()
 		}
 		m.held = append(m.held, l)
+		m.news = m.news || m.missed
 	}
 	return nil
+}
+
+// load reads the newest descriptors. It pushes a schema change that has not committed instead of waiting for it: otherwise a gateway that
+// dies with an intent on the catalog's version stops the statements of all nodes until its transaction expires. Only this read has high
+// priority. A change that uses a claim must not be pushed or aborted, so the caller waits for it first, in claimed.
+func (m *Manager[S]) load(t env.Task, tx *kv.TxnHandle) (l *Lease[S], err error) {
+	defer tx.SetPriority(tx.Txn().Priority)
+	tx.SetPriority(kv.MaxPriority)
+	l = &Lease[S]{m: m}
+	l.Descriptors, l.Version, l.at, err = m.cfg.Load(t, tx)
+	return l, err
 }
 
 // length is how long a lease lasts, up to a twentieth more or less, so that nodes do not renew theirs together.
