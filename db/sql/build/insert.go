@@ -225,11 +225,11 @@ func (m *mutator) upsert(given []*catalog.Column, all bool) {
 		ids[i] = k.Column
 	}
 	if blind { // of two rows with one key the later stays, as in CockroachDB
-m.spec.Blind = true
-m.conditions(m.spec.Insert, nil)
-return
-}
-m.once(ids, "UPSERT")
+		m.spec.Blind = true
+		m.conditions(m.spec.Insert, nil)
+		return
+	}
+	m.once(ids, "UPSERT")
 	m.findRow(ids, nil)
 	now := make([]scalar.Col, len(m.cols))
 	for i, c := range m.cols {

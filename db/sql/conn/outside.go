@@ -124,9 +124,9 @@ func (o *outside) Sequence(function string, args []types.Datum) (types.Datum, er
 		return nil, sqlstate.New(sqlstate.InsufficientPrivilege, "%s(): user %s does not have UPDATE privilege on relation %s", function, c.session.User, t.Name)
 	}
 	if function != "currval" && c.txn.readOnly {
-return nil, sqlstate.New(sqlstate.ReadOnlyTransaction, "cannot execute %s() in a read-only transaction", function)
-}
-switch function {
+		return nil, sqlstate.New(sqlstate.ReadOnlyTransaction, "cannot execute %s() in a read-only transaction", function)
+	}
+	switch function {
 	case "currval":
 		v, ok := c.sequences[id]
 		if !ok {

@@ -209,9 +209,9 @@ func (c *Conn) show(t env.Task, s *tree.Show) error {
 		case Failed:
 			status = "Aborted"
 		}
-if c.txn != nil && c.txn.released {
-status = "CommitWait"
-}
+		if c.txn != nil && c.txn.released {
+			status = "CommitWait"
+		}
 		return c.text([]string{"TRANSACTION STATUS"}, [][]string{{status}}, "SHOW")
 	case "SESSIONS", "QUERIES":
 		return c.showSessions(t, s)
