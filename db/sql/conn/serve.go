@@ -79,7 +79,7 @@ func (s *sender) Rows(b *types.Batch) error {
 		for _, v := range b.Cols {
 			size += v.RowMemory(i)
 		}
-		if size >= messageBytes || i == b.N-1 {
+		if size >= messageBytes || i+1-from == types.MaxBatch || i == b.N-1 { // the client refuses a larger batch
 			if err := s.stream.Send(s.t, &Response{Rows: part(b, from, i+1)}); err != nil {
 				return err
 			}

@@ -30,15 +30,19 @@ func (p *pairing) match(m *matcher, c candidates, hit []bool) (*types.Batch, err
 	from, before := p.row, p.begun && p.matched
 	p.li, p.ri = p.li[:0], p.ri[:0]
 	open := false
-	for int(p.row) < p.b.N && len(p.li) < types.MaxBatch {
+	room := types.MaxBatch // for pairs; a left row without a candidate takes a place too, since an outer join returns it
+	for int(p.row) < p.b.N && len(p.li) < room {
 		if !p.begun {
 			p.begun, p.matched = true, false
 			var err error
 			if p.at, err = c.begin(p.row); err != nil {
 				return nil, err
 			}
+			if p.at < 0 {
+				room--
+			}
 		}
-		for p.at >= 0 && len(p.li) < types.MaxBatch {
+		for p.at >= 0 && len(p.li) < room {
 			p.li, p.ri = append(p.li, p.row), append(p.ri, p.at)
 			p.at = c.following(p.at)
 		}
