@@ -228,7 +228,7 @@ func (r *runner) judgeError(rec *record, err error) {
 	if len(rec.args) > 1 {
 		want = rec.args[1]
 	}
-	if err == nil && missingThere.MatchString(want) {
+	if err == nil && wantsRefusal.MatchString(want) {
 		r.verdict(rec, Unsupported, "the record wants a feature to be missing")
 		return
 	}
@@ -244,7 +244,7 @@ func (r *runner) judgeError(rec *record, err error) {
 		}
 		want = "" // the code is the contract, the words after it are CockroachDB's
 	}
-	if want == "" || sameError(want, err) || unsupported(err) && missingThere.MatchString(want) { // both refuse it as missing
+	if want == "" || sameError(want, err) || unsupported(err) && wantsRefusal.MatchString(want) { // both refuse it as missing
 		r.verdict(rec, Passed, "")
 		return
 	}
@@ -255,8 +255,9 @@ func (r *runner) judgeError(rec *record, err error) {
 	r.verdict(rec, Failed, fmt.Sprintf("%s, want an error like %s", describe(err), want))
 }
 
-// missingThere matches the errors for features that CockroachDB did not have when the record was written.
-var missingThere = regexp.MustCompile(`unimplemented|not (yet )?(supported|implemented|allowed in)|are unsupported|not indexable(?: due|$)|arrays of \w+ not allowed|arrays cannot have arrays|0A000`)
+// wantsRefusal matches the expected error of a record that wants a feature refused because CockroachDB lacked it. The record passes if
+// this database refuses the feature too, and counts as unsupported if the statement succeeds.
+var wantsRefusal = regexp.MustCompile(`unimplemented|not (yet )?(supported|implemented|allowed in)|are unsupported|not indexable(?: due|$)|arrays of \w+ not allowed|arrays cannot have arrays|0A000`)
 
 func verdictOf(err error) Outcome {
 	if unsupported(err) {
