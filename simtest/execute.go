@@ -10,10 +10,10 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
 

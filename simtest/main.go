@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"os"
 
-	"simulacrum/cmd/simulate/command"
-	"simulacrum/cmd/simulate/flags"
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
-	"simulacrum/cmd/simulate/sweep"
+	"simulacrum/simtest/cli"
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/sweep"
 )
 
 // Main is the whole of a program that tests systems: it takes the flags of simulate, and ends the process with its exit codes.
@@ -21,7 +21,7 @@ func Main(systems ...*System) {
 	if len(systems) == 0 {
 		os.Exit(c.End(run.ExitOK, &run.UsageError{What: "simtest.Main has no system to test", Remedy: "hand it one"}))
 	}
-	runs := &command.Runs{Console: c, Runner: Systems(systems), Build: sweep.BuildHash, Help: help}
+	runs := &cli.Runs{Console: c, Runner: Systems(systems), Build: sweep.BuildHash, Help: help}
 	os.Exit(runs.Main(os.Args[1:]))
 }
 

@@ -11,8 +11,8 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	page "simulacrum/checker/report"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/world"
 )
 

@@ -8,9 +8,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
+	"simulacrum/simtest/run"
 )
 
 // Systems makes runs of systems, for the command line and tests. It implements run.Runner.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
 )
 
 // scenario is one run of a system with every draw made but those of the simulation itself. Each run writes its own as

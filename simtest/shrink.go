@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/run"
 )
 
 // Shrink implements run.Runner: it looks for fewer faults, done less often, with fewer knobs and clients, in less time, that fail alike.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
 )
 
 // counter is a register on one node. It is right if it syncs what it writes before it answers.

@@ -13,9 +13,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 // shortSeeds is how many seeds Run makes with -short.

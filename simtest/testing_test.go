@@ -11,9 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
 )
 
 // child runs one test of this executable, in which inChild is true.

@@ -18,8 +18,8 @@ import (
 	"simulacrum/checker/recorded"
 	"simulacrum/checker/report"
 	"simulacrum/checker/verify"
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 const checkHead = `usage: simulate check -model M [flags] FILE...

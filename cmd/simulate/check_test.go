@@ -11,7 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"simulacrum/checker/history"
-	"simulacrum/cmd/simulate/run"
+	"simulacrum/simtest/run"
 )
 
 // Goldens of simulate check, each file opening with its claim. "file NAME" writes

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/cmd/simulate/output"
+	"simulacrum/simtest/cli/output"
 )
 
 // printChecked prints the verdict on one file for people: the gravest first, each with

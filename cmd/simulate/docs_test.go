@@ -12,7 +12,7 @@ import (
 
 	"gopkg.in/yaml.v3"
 
-	"simulacrum/cmd/simulate/flags"
+	"simulacrum/simtest/cli/flags"
 )
 
 // shellWords splits a line as a shell does, up to a comment, a pipe or the next command.

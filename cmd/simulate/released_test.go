@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/cmd/simulate/command"
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/runner"
+	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/cli"
+	"simulacrum/simtest/cli/output"
 )
 
 // What earlier releases wrote is read as it was then: each command of the labels ends with
@@ -47,7 +47,7 @@ func TestReleasedFiles(t *testing.T) {
 				all = append(all, "-out", t.TempDir())
 			}
 			c := &output.Console{Out: &out, Err: &errs, Now: time.Now}
-			if got := dispatch(c, all, &command.Runs{Console: c, Runner: runner.Scenarios{}, Help: help}); got != want {
+			if got := dispatch(c, all, &cli.Runs{Console: c, Runner: runner.Scenarios{}, Help: help}); got != want {
 				t.Errorf("simulate %s: exit code %d, want %d\n%s%s", args, got, want, out.String(), errs.String())
 			}
 			commands++

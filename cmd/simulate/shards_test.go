@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 // made is how much of a sweep is new, which its results do not depend on.

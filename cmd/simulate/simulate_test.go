@@ -13,9 +13,9 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"simulacrum/cmd/simulate/command"
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
+	"simulacrum/simtest/cli"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 // fake is a runner whose runs end by seed: in scenario "mixed" the last digit
@@ -145,7 +145,7 @@ func (f *fake) spoil(r *run.Result, q run.Request, again int) (*run.Result, erro
 }
 
 // app is the command with a fake runner.
-type app struct{ *command.Runs }
+type app struct{ *cli.Runs }
 
 func (a *app) run(args []string) int { return dispatch(a.Console, args, a.Runs) }
 
@@ -154,7 +154,7 @@ func newApp(t *testing.T) (*app, *fake, *bytes.Buffer, *bytes.Buffer) {
 	f := &fake{runs: map[string]int{}}
 	var out, errs bytes.Buffer
 	c := &output.Console{Out: &out, Err: &errs, Now: func() time.Time { return time.Unix(0, 0) }}
-	return &app{&command.Runs{Console: c, Runner: f, Build: func() (string, error) { return "0123456789ab", nil }, Help: help}}, f, &out, &errs
+	return &app{&cli.Runs{Console: c, Runner: f, Build: func() (string, error) { return "0123456789ab", nil }, Help: help}}, f, &out, &errs
 }
 
 // brief leaves the paragraphs out that do not belong to the claim of a golden.

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/cmd/simulate/run"
+	"simulacrum/simtest/run"
 )
 
 // Ctrl-C ends a sweep at once, with the table of what was made and the command that goes

@@ -5,8 +5,8 @@ import (
 	"runtime/debug"
 	"strings"
 
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 // version prints which build this is: the version of the module, and the commit where

@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/internal/determinism"
 	"simulacrum/internal/source"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 const vetUsage = `usage: simulate vet [PACKAGE...]

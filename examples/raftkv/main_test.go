@@ -3,8 +3,8 @@ package main
 import (
 	"testing"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
 func TestStore(t *testing.T) { simtest.Run(t, system("raftkv", false), 1, 20) }

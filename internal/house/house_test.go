@@ -214,6 +214,14 @@ func TestImportRules(t *testing.T) {
 		{"scenarios", ours + "internal/mutants", false},
 		{"internal/mutants", ours + "scenarios", false},
 		{"cmd/simulate", ours + "scenarios", true},
+		{"cmd/simulate", ours + "cmd/simulate/sql", true},
+		{"simtest", ours + "cmd/simulate/run", false},
+		{"examples/register", ours + "cmd/simulate/run", false},
+		{"simtest/sweep", ours + "scenarios", false},
+		{"scenarios", ours + "simtest/run", true},
+		{"nemesis", ours + "simtest/world", false},
+		{"cluster", ours + "simtest/world", true},
+		{"cluster", ours + "simtest/run", false},
 		{"cmd/simulate", "github.com/spf13/cobra", false},
 	} {
 		problems := importProblems(c.from, []string{c.imports})

@@ -17,6 +17,11 @@ type importRule struct {
 	use    string // what to do instead
 }
 
+const (
+	belowHarness    = "imports go from cmd to scenarios to simtest to nemesis, checker and sim"
+	harnessArgument = "an argument or a small interface that the harness supplies"
+)
+
 // Import paths of our own rooms are written relative to the module, prefixed with
 // a dot and a slash, so that "./db" is never confused with a library.
 var importRules = []importRule{
@@ -38,7 +43,7 @@ var importRules = []importRule{
 	},
 	{
 		room: "db", only: []string{"./sim/env"},
-		ban: []string{"./sim", "./cluster", "./nemesis", "./checker", "./workloads", "./scenarios", "./cmd", "./internal"},
+		ban: []string{"./sim", "./cluster", "./nemesis", "./checker", "./workloads", "./scenarios", "./internal"},
 		why: "the database could run anywhere",
 		use: "sim/env, the one thing both halves know",
 	},
@@ -109,17 +114,38 @@ var importRules = []importRule{
 		use: "the small client interface that the workload declares",
 	},
 	{
-		room: "cluster", ban: []string{"./scenarios", "./cmd", "./internal"},
+		room: "cluster", ban: []string{"./scenarios", "./internal"},
 		why: "nothing imports upward",
 		use: "scenarios, which joins cluster, faults and workloads (the interfaces of nemesis and workloads are cluster's to satisfy)",
 	},
 	{
-		room: "scenarios", ban: []string{"./cmd", "./internal"},
+		room: "", except: []string{"cmd"}, ban: []string{"./cmd"},
+		why: "commands are at the top of the import graph",
+		use: "the packages below simtest, or scenarios/runner for the database",
+	},
+	{
+		// simtest/live serves the database to outside clients, so it stands above scenarios.
+		room: "simtest", except: []string{"simtest/live"}, ban: []string{"./scenarios", "./cluster", "./db", "./workloads", "./simtest/live"},
+		why: "the harness is the same for every system under test",
+		use: "an interface of the harness, which scenarios implements for the database",
+	},
+	{room: "sim", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
+	{room: "db", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
+	{room: "nemesis", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
+	{room: "checker", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
+	{room: "workloads", ban: []string{"./simtest"}, why: belowHarness, use: harnessArgument},
+	{
+		room: "cluster", ban: []string{"./simtest"}, only: []string{"./simtest/world"},
+		why: "a cluster needs machines, not runs",
+		use: "simtest/world",
+	},
+	{
+		room: "scenarios", ban: []string{"./internal"},
 		why: "nothing imports upward",
 		use: "an argument or a small interface",
 	},
 	{
-		room: "internal", except: []string{"internal/house", "internal/clients"}, ban: []string{"./scenarios", "./cluster", "./cmd"},
+		room: "internal", except: []string{"internal/house", "internal/clients"}, ban: []string{"./scenarios", "./cluster"},
 		why: "the tools of the house read code, they do not run it in process",
 		use: "the built command, as a subprocess",
 	},

@@ -9,12 +9,12 @@ import (
 	"testing"
 	"time"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/internal/cputime"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
 // etcd is the system of etcd.toml. The first use downloads and compiles it.

@@ -11,10 +11,10 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim/disk"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
 // File is a scenario with [program]. Only Program.Module or Program.Package is needed.

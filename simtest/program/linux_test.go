@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
 // machines is a system of testdata/tool whose clients read and write keys.

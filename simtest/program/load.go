@@ -9,9 +9,9 @@ import (
 	"strings"
 	"sync"
 
-	"simulacrum/cmd/simulate/build"
 	"simulacrum/sim/guest"
 	"simulacrum/sim/guest/overlay"
+	"simulacrum/simtest/program/build"
 )
 
 // loaded are the programs of this process, by what was asked for and by what was compiled: tests and sweeps have many scenarios with one of

@@ -10,11 +10,11 @@ import (
 	"time"
 	"weak"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
 // tool is testdata/tool, which all tests of a process share, and the processes that they start.

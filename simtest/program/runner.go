@@ -6,9 +6,9 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/nemesis"
 	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
 // Runner runs scenarios with [program], and leaves all others to another Runner.

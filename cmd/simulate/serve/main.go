@@ -16,12 +16,12 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/cmd/simulate/flags"
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
-	"simulacrum/cmd/simulate/runner"
 	"simulacrum/scenarios/outside"
+	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/live"
+	"simulacrum/simtest/run"
 )
 
 const usage = `usage: simulate serve [-seed N] [-scenario FILE] [-pace real|fast|N] [-listen ADDR] [-from T DIR]

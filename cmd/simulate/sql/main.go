@@ -7,11 +7,11 @@ import (
 	"io"
 	"os"
 
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/db/hlc"
 	"simulacrum/db/server"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 const usage = `usage: simulate sql [-scenario calm] [-nodes N] [-seed N] [-e SQL] [FILE]

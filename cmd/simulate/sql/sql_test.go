@@ -10,7 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
-	"simulacrum/cmd/simulate/output"
+	"simulacrum/simtest/cli/output"
 )
 
 // simulate runs the subcommand and returns what it printed, errors behind the rest, and its exit code.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/peterh/liner"
 
-	"simulacrum/cmd/simulate/output"
+	"simulacrum/simtest/cli/output"
 )
 
 // interactive reads lines from a terminal, with history and editing. Control-C ends the statement that runs.

@@ -7,14 +7,14 @@ import (
 	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/cmd/simulate/output"
-	"simulacrum/cmd/simulate/run"
 	"simulacrum/cmd/simulate/sqltest"
 	"simulacrum/db/server"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
 )
 
 // shown is how many failures of a file are printed without -v.

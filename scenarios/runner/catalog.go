@@ -1,0 +1,87 @@
+package runner
+
+import (
+	"fmt"
+	"strings"
+
+	"simulacrum/db/server"
+	"simulacrum/nemesis"
+	"simulacrum/scenarios"
+	"simulacrum/simtest/run"
+	"simulacrum/workloads"
+)
+
+// Catalog lists everything that can be named.
+func (h Scenarios) Catalog() []run.Section {
+	return []run.Section{
+		{Title: "scenarios", Doc: foundDoc(), Entries: scenarioEntries(h.Scenarios())},
+		{Title: "workloads", Entries: workloadEntries()},
+		{Title: "faults", Doc: faultsDoc, Entries: faultEntries()},
+		{Title: "checks", Entries: checkEntries()},
+		{Title: "probes", Entries: probeEntries()},
+		{Title: "knobs", Entries: knobEntries()},
+	}
+}
+
+// faultsDoc is what the lines of all faults have in common.
+const faultsDoc = `Such a line begins with its time, as in: at T+12.5s crash n2 for 4s; or with a probe: at probe "NAME" n3 #1 crash for 4s. ` +
+	`Hit are n2, c1, region:us-east, zone:us-east/a, rack:us-east/a/1 or all, or several of these; times=6 every=9s does it again.`
+
+// foundDoc tells of the runs that have scenarios of their own and no place in a list.
+func foundDoc() string {
+	found := scenarios.Found()
+	return fmt.Sprintf("%d runs that once found a bug are there as well, each with its seed: %s and others in scenarios/found.", len(found), found[0])
+}
+
+func scenarioEntries(names []string) []run.Entry {
+	var list []run.Entry
+	for _, name := range names {
+		s, err := scenarios.Load(name)
+		if err != nil {
+			panic("simulate: an embedded scenario does not load: " + err.Error())
+		}
+		list = append(list, run.Entry{Name: name, Doc: strings.Join(strings.Fields(s.Doc), " ")})
+	}
+	return list
+}
+
+func workloadEntries() []run.Entry {
+	var list []run.Entry
+	for _, name := range workloads.Names() {
+		list = append(list, run.Entry{Name: name, Doc: workloads.Doc(name)})
+	}
+	return list
+}
+
+func faultEntries() []run.Entry {
+	var list []run.Entry
+	for _, k := range nemesis.Kinds() {
+		list = append(list, run.Entry{Name: k.String(), Doc: fmt.Sprintf("%s: %s; such as %q", k.Family(), k.Doc(), k.Example())})
+	}
+	return list
+}
+
+func checkEntries() []run.Entry {
+	var list []run.Entry
+	for _, c := range scenarios.CheckDocs() {
+		list = append(list, run.Entry{Name: c.Name, Doc: c.Doc})
+	}
+	return list
+}
+
+func probeEntries() []run.Entry {
+	var list []run.Entry
+	for _, p := range server.Probes() {
+		list = append(list, run.Entry{Name: string(p)})
+	}
+	return list
+}
+
+func knobEntries() []run.Entry {
+	var list []run.Entry
+	for _, k := range server.Knobs() {
+		value := func(n int64) scenarios.Setting { return scenarios.SettingOf(k, n) }
+		list = append(list, run.Entry{Name: k.Name, Doc: fmt.Sprintf("%s, from %s to %s: %s", value(k.Default), value(k.Min), value(k.Max), k.Doc)})
+	}
+	return list
+}

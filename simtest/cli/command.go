@@ -1,0 +1,77 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/shrink"
+	"simulacrum/simtest/sweep"
+)
+
+// Runs makes one run, a sweep of many, or a failing run smaller, as the flags say.
+type Runs struct {
+	Console *output.Console
+	Runner  run.Runner
+	Build   func() (string, error)             // hash of the binary
+	Help    func(c *output.Console) (exit int) // prints what the command takes
+}
+
+// Main follows the arguments and returns the exit code.
+func (s *Runs) Main(args []string) int {
+	o, err := flags.Parse(args)
+	if errors.Is(err, flag.ErrHelp) {
+		return s.Help(s.Console)
+	}
+	code := run.ExitOK
+	if err == nil {
+		code, err = s.follow(o)
+	}
+	return s.Console.End(code, err)
+}
+
+func (s *Runs) follow(o *flags.Options) (int, error) {
+	if o.List {
+		return run.ExitOK, s.Console.Catalog(s.Runner.Catalog(), o.JSON)
+	}
+	o.Program = s.Console.Name()
+	if err := o.Resolve(s.Runner); err != nil {
+		return 0, err
+	}
+	switch {
+	case o.Sweep:
+		build, err := s.Build()
+		if err != nil {
+			return 0, err
+		}
+		if o.Shrink {
+			return sweep.Shrink(s.Console, s.Runner, o, build)
+		}
+		return sweep.Run(s.Console, s.Runner, o, build)
+	case o.Shrink:
+		return shrink.Run(s.Console, s.Runner, o)
+	}
+	return s.single(o)
+}
+
+// single makes one run and reports it in full.
+func (s *Runs) single(o *flags.Options) (int, error) {
+	q := o.Request
+	q.Scenario, q.Seed = o.Scenarios[0], o.First
+	q.Out = run.Folder(s.Runner, q)
+	if err := run.CheckFolder(q.Out); err != nil {
+		return 0, err
+	}
+	if o.Verbose {
+		q.Log, q.Record = s.Console.Err, &run.Window{} // the whole trace
+	} else if q.Why > 0 {
+		q.Record = &run.Window{To: q.Why + 1}
+	}
+	r, err := run.Once(s.Runner, q, o.Twice)
+	if err != nil {
+		return 0, err
+	}
+	return s.Console.Tell(q, r, o.Twice, o.JSON)
+}

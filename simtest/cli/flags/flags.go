@@ -1,0 +1,198 @@
+package flags
+
+import (
+	"cmp"
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"runtime"
+	"strconv"
+	"strings"
+	"time"
+
+	"simulacrum/internal/shard"
+	"simulacrum/simtest/run"
+)
+
+// Options are the command line, read.
+type Options struct {
+	run.Request
+	Scenarios []string // to run, names or files; empty: the default one
+	First     uint64   // of the seeds
+	Last      uint64
+	Seeded    bool // the seed was given
+	Sweep     bool
+	Jobs      int     // runs at the same time; 0: none is made, and the progress of the sweep is told
+	Shard     int     // of a sweep on many machines: this part, from 0
+	Shards    int     // of so many parts; 0: the sweep is not divided
+	JUnit     string  // file for the results of a sweep as JUnit XML; "": none
+	Shuffle   *uint64 // nil: seed by seed
+	Budget    time.Duration
+	Twice     bool // -check-determinism
+	JSON      bool
+	Verbose   bool
+	Shrink    bool
+	List      bool
+}
+
+const exitCodes = `
+exit codes: 0 ok, 1 internal error, 2 usage, 3 safety violation, 4 liveness violation,
+            5 not deterministic, 6 unknown, 7 vacuous, 143 a shard that was stopped
+
+flags:
+`
+
+// PrintUsage prints the exit codes and the flags.
+func PrintUsage(w io.Writer) {
+	fmt.Fprint(w, exitCodes)
+	f := flagsInto(&Options{})
+	f.SetOutput(w)
+	f.PrintDefaults()
+}
+
+// forRuns and forSweeps are the flags that make sense for one kind only.
+var (
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v"}
+	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
+)
+
+// Parse reads the command line. flag.ErrHelp means that help was asked for.
+func Parse(args []string) (*Options, error) {
+	o := &Options{First: 1, Last: 1, Jobs: runtime.GOMAXPROCS(0)}
+	f := flagsInto(o)
+	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return nil, err
+	} else if err != nil {
+		return nil, &run.UsageError{What: err.Error(), Remedy: "simulate -help lists the flags"}
+	}
+	if f.NArg() > 0 {
+		return nil, &run.UsageError{What: fmt.Sprintf("unexpected argument %q", f.Arg(0)), Remedy: "everything is a flag: name a scenario with -scenario"}
+	}
+	given := map[string]bool{}
+	f.Visit(func(fl *flag.Flag) { given[fl.Name] = true })
+	return o, o.validate(given)
+}
+
+// flagsInto are the flags, which put what they are given into o.
+func flagsInto(o *Options) *flag.FlagSet {
+	f := flag.NewFlagSet("simulate", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.Func("seed", "the run's `seed` (default: what the scenario's file records, or 1)", func(s string) (err error) {
+		o.First, err = ParseSeed(s)
+		o.Last, o.Seeded = o.First, true
+		return err
+	})
+	f.Func("seeds", "sweep the seeds from `A-B`, both included; 200@COMMIT are 200 seeds that follow from a commit's hash", o.parseRange)
+	f.Func("scenario", "`name` or file of the scenario; a sweep takes a comma list, or all", o.parseScenarios)
+	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; longer if what heals last needs it", Time(&o.Duration))
+	f.Func("until", "stop at this virtual `time` and judge nothing that needs the end: vacuous at best", Time(&o.Until))
+	f.StringVar(&o.Plan, "plan", "", "replay the faults of this recorded plan `file`")
+	f.Func("why", "tell the chain of causes that led to this `event`", o.parseWhy)
+	f.Func("fork", "`EVENT:SEED`, continue with other randomness from that event on", o.parseFork)
+	f.StringVar(&o.Out, "out", "", "`folder` for the run's files (default simulate-out)")
+	f.BoolVar(&o.JSON, "json", false, "print results as JSON; a sweep prints one line a run, from 10,000 runs on one for the first failure of each check")
+	f.BoolVar(&o.Verbose, "v", false, "tell on stderr what happens, as it happens")
+	f.Func("jobs", "`runs` at the same time in a sweep (default: as many as there are CPUs); 0 makes none and tells which are missing", func(s string) (err error) {
+		o.Jobs, err = strconv.Atoi(s)
+		return err
+	})
+	f.Func("shard", "make only part `I/N` of a sweep, whose other parts are made elsewhere with the same -out; 0 and N are the same", func(s string) (err error) {
+		o.Shard, o.Shards, err = shard.Parse(s)
+		return err
+	})
+	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
+	f.Func("shuffle", "sweep in an order drawn from this `seed`", o.parseShuffle)
+	f.Func("budget", "wall `time` after which a sweep, or -shrink, starts no more runs but for reports of failures", Time(&o.Budget))
+	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails alike; with -seeds, for the first failure of each check that the sweep has kept")
+	f.BoolVar(&o.Twice, "check-determinism", false, "make each run twice and compare the traces")
+	f.BoolVar(&o.List, "list", false, "list scenarios, workloads, faults, checks, probes and knobs")
+	return f
+}
+
+// validate finds flags that contradict each other or make no sense.
+func (o *Options) validate(given map[string]bool) error {
+	if o.Sweep {
+		for _, name := range forRuns {
+			if given[name] {
+				return &run.UsageError{What: fmt.Sprintf("-%s is for one run and -seeds is for many", name), Remedy: "drop one of the two"}
+			}
+		}
+	} else {
+		for _, name := range forSweeps {
+			if given[name] && !(o.Shrink && name == "budget") {
+				return &run.UsageError{What: fmt.Sprintf("-%s is for sweeps", name), Remedy: "give -seeds A-B"}
+			}
+		}
+		if len(o.Scenarios) > 1 || len(o.Scenarios) == 1 && o.Scenarios[0] == "all" {
+			return &run.UsageError{What: "one run has one scenario", Remedy: fmt.Sprintf("give -seeds %d-%d to sweep several", o.First, o.First)}
+		}
+	}
+	switch {
+	case o.Jobs < 0:
+		return &run.UsageError{What: "-jobs must be at least 1, or 0 to see what is missing"}
+	case o.Sweep && o.Shrink && (o.Shuffle != nil || o.JUnit != ""):
+		return &run.UsageError{What: "-shrink with -seeds takes failures that a sweep has kept", Remedy: "drop -shuffle and -junit"}
+	case o.Duration < 0 || o.Until < 0 || o.Budget < 0:
+		return &run.UsageError{What: "times are not negative", Remedy: "write -duration 90s, -until 12.5s or -budget 15m"}
+	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):
+		return &run.UsageError{What: "-shrink makes many whole runs", Remedy: "drop -v, -why, -until, -fork and -check-determinism"}
+	case o.Twice && (o.Why > 0 || o.Until > 0):
+		return &run.UsageError{What: "-check-determinism compares whole runs", Remedy: "drop -why and -until"}
+	}
+	o.Into, o.Out = o.Out, cmp.Or(o.Out, "simulate-out")
+	return nil
+}
+
+// ParseSeed takes what a scenario's file can record, where 0 stands for none.
+func ParseSeed(s string) (uint64, error) {
+	n, err := strconv.ParseUint(s, 0, 63)
+	if err != nil || n == 0 {
+		return 0, fmt.Errorf("%q is no seed: a seed is a number from 1 to 2^63-1", s)
+	}
+	return n, nil
+}
+
+// Time reads a flag that is a time.
+func Time(d *time.Duration) func(string) error {
+	return func(s string) (err error) {
+		if *d, err = time.ParseDuration(s); err != nil {
+			return fmt.Errorf("%q is no time: write 90s, 12.5s or 15m", s)
+		}
+		return nil
+	}
+}
+
+func (o *Options) parseScenarios(s string) error {
+	for name := range strings.SplitSeq(s, ",") {
+		if name = strings.TrimSpace(name); name == "" {
+			return fmt.Errorf("%q names an empty scenario", s)
+		}
+		o.Scenarios = append(o.Scenarios, name)
+	}
+	return nil
+}
+
+func (o *Options) parseFork(s string) (err error) {
+	at, seed, ok := strings.Cut(s, ":")
+	o.Fork = &run.Fork{}
+	if o.Fork.Event, err = strconv.ParseUint(at, 10, 64); err != nil || !ok || o.Fork.Event == 0 {
+		return fmt.Errorf("%q is no fork: write -fork EVENT:SEED, where events count from 1", s)
+	}
+	o.Fork.Seed, err = ParseSeed(seed)
+	return err
+}
+
+func (o *Options) parseWhy(s string) (err error) {
+	if o.Why, err = strconv.ParseUint(s, 10, 64); err != nil {
+		return fmt.Errorf("%q is no event: write its number, such as -why 150000", s)
+	}
+	o.Start = o.Why == 0
+	return nil
+}
+
+func (o *Options) parseShuffle(s string) error {
+	n, err := ParseSeed(s)
+	o.Shuffle = &n
+	return err
+}

@@ -1,0 +1,125 @@
+package output
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"simulacrum/simtest/run"
+)
+
+// Console is where a command prints, and what it knows of its surroundings, so that
+// tests can hold all of it.
+type Console struct {
+	Program  string    // how the command was called, for the commands that it prints
+	In       io.Reader // standard input, for who asks for it
+	Out, Err io.Writer
+	Color    bool // results in colour
+	Live     bool // Err shows a progress line that rewrites itself
+	Now      func() time.Time
+	GitHub   *GitHub // the job of GitHub Actions that this is; nil: none
+}
+
+// Standard is the console of this process.
+func Standard() *Console {
+	dumb := os.Getenv("TERM") == "dumb"
+	return &Console{
+		Program: invokedAs(os.Args[0]), In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
+		Color: terminal(os.Stdout) && os.Getenv("NO_COLOR") == "" && !dumb,
+		Live:  terminal(os.Stderr) && !dumb,
+		Now:   time.Now, GitHub: inGitHub(),
+	}
+}
+
+// terminal reports whether f is one, or another device on which a line that
+// rewrites itself does no harm.
+func terminal(f *os.File) bool {
+	st, err := f.Stat()
+	return err == nil && st.Mode()&os.ModeCharDevice != 0
+}
+
+// invokedAs is what to type for this program again: what go run builds is gone
+// afterwards.
+func invokedAs(arg0 string) string {
+	if !strings.Contains(filepath.ToSlash(arg0), "/go-build") {
+		return run.Quote(arg0)
+	}
+	if _, err := os.Stat("cmd/simulate/main.go"); err != nil {
+		return "go run simulacrum/cmd/simulate" // from a module that requires this one
+	}
+	return "go run ./cmd/simulate"
+}
+
+// Verdict is one line that says how a run ended and, if it failed, by which check.
+func (c *Console) Verdict(r *run.Result) string {
+	line := fmt.Sprintf("%s, seed %d: %s", r.Scenario, r.Seed, c.Paint(r.Exit, r.Outcome))
+	why := cmp.Or(r.Internal, r.Unwritten)
+	for _, v := range r.Verdicts {
+		if why == "" && r.Exit != run.ExitOK && r.Exit != run.ExitNotDeterministic && v.Exit() == r.Exit {
+			why = strings.TrimSuffix(v.Check+": "+v.Summary, ": ")
+		}
+	}
+	if why != "" {
+		line += ": " + OneLine(why)
+	}
+	return line
+}
+
+// Name is the program's, for the commands that it prints.
+func (c *Console) Name() string { return cmp.Or(c.Program, "simulate") }
+
+// End prints an error, if there is one, and gives the command's exit code: that of
+// the error, or else code.
+func (c *Console) End(code int, err error) int {
+	var usage *run.UsageError
+	switch {
+	case err == nil:
+		return code
+	case errors.As(err, &usage):
+		fmt.Fprintln(c.Err, "simulate:", err)
+		return run.ExitUsage
+	}
+	fmt.Fprintln(c.Err, "simulate: internal error:", err)
+	return run.ExitInternal
+}
+
+// Paint puts text in the colour of an exit code, on a terminal.
+func (c *Console) Paint(code int, text string) string {
+	if !c.Color {
+		return text
+	}
+	color := "31" // red
+	switch code {
+	case run.ExitOK:
+		color = "32"
+	case run.ExitUnknown, run.ExitVacuous:
+		color = "33"
+	}
+	return "\x1b[" + color + "m" + text + "\x1b[0m"
+}
+
+// JSON prints a value for programs; indent is "" for one line.
+func JSON(w io.Writer, v any, indent string) error {
+	enc := json.NewEncoder(w)
+	enc.SetIndent("", indent)
+	enc.SetEscapeHTML(false)
+	return enc.Encode(v)
+}
+
+// Tell prints one run, for people or as JSON, and returns its exit code. twice says
+// that it was made twice.
+func (c *Console) Tell(q run.Request, r *run.Result, twice, asJSON bool) (int, error) {
+	if c.GitHub != nil && r.Exit != run.ExitOK {
+		c.GitHub.Error(c.Err, fmt.Sprintf("%s, seed %d", r.Scenario, r.Seed), c.Verdict(r)+"\n"+q.Again())
+	}
+	if asJSON {
+		return r.Exit, JSON(c.Out, r, "  ")
+	}
+	return r.Exit, c.Run(q, r, twice)
+}

@@ -1,0 +1,116 @@
+package shrink
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+// Run makes a run, and if it fails looks for a smaller scenario that fails alike. It
+// reports the run of that, and returns its exit code.
+func Run(c *output.Console, runner run.Runner, o *flags.Options) (int, error) {
+	q := o.Request
+	q.Scenario, q.Seed = o.Scenarios[0], o.First
+	q.Out = run.Folder(runner, q)
+	if err := run.CheckFolder(q.Out); err != nil {
+		return 0, err
+	}
+	interrupted, stop := output.Interrupted()
+	defer stop()
+	least, err := Least(c, runner, q, Until(c, o.Budget, interrupted))
+	if err != nil {
+		return 0, err
+	}
+	if least.Result.Exit == run.ExitOK {
+		fmt.Fprintln(c.Err, "simulate: nothing to shrink: the run is ok")
+	}
+	return c.Tell(least.Request, least.Result, false, o.JSON)
+}
+
+// Until gives a function that tells whether there is time to go on: it is false once the
+// budget of wall time has ended, if there is one, or the channel is closed.
+func Until(c *output.Console, budget time.Duration, interrupted <-chan struct{}) (goesOn func() bool) {
+	start := c.Now()
+	return func() bool {
+		select {
+		case <-interrupted:
+			return false
+		default:
+			return budget == 0 || c.Now().Sub(start) < budget
+		}
+	}
+}
+
+// Small is the smallest run that was found to fail as another does.
+type Small struct {
+	Request run.Request
+	Result  *run.Result
+	Whole   bool // all was tried
+}
+
+// Least makes a run, and if it fails looks for a smaller scenario that fails alike, as long as
+// there is time. It writes that beside q.Out, the folder of the run, and makes it. What is ok
+// is not made smaller.
+func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bool) (*Small, error) {
+	whole, err := run.Once(runner, q, false)
+	if err != nil {
+		return nil, err
+	}
+	if whole.Exit == run.ExitOK {
+		return &Small{q, whole, true}, nil
+	}
+	start, runs := c.Now(), 0
+	least, err := runner.Shrink(q, goesOn, func(r *run.Result) bool {
+		runs++
+		if c.Live {
+			fmt.Fprintf(c.Err, "\rshrinking: %d runs, %v \x1b[K", runs, c.Now().Sub(start).Round(time.Second))
+		}
+		return alike(whole, r)
+	})
+	if c.Live {
+		fmt.Fprint(c.Err, "\r\x1b[K")
+	}
+	if err != nil {
+		return nil, err
+	}
+	file := q.Out + "-shrunk.toml"
+	if err = os.MkdirAll(filepath.Dir(q.Out), 0o777); err == nil {
+		err = os.WriteFile(file, []byte(least.Text), 0o666)
+	}
+	if err != nil {
+		return nil, &run.UsageError{What: err.Error(), Remedy: "name a folder that can be written with -out"}
+	}
+	small := run.Request{Scenario: file, Seed: q.Seed, Out: q.Out + "-shrunk", Into: q.Into, Program: q.Program}
+	r, err := run.Once(runner, small, false)
+	if err != nil {
+		return nil, err
+	}
+	all := goesOn()
+	story := fmt.Sprintf("shrunk from %s, seed %d, by %d runs: %s", q.Scenario, q.Seed, runs, least.Story)
+	if !all {
+		story += "; it was ended before all was tried"
+	}
+	r.Notes, r.Unreached = append([]string{story}, r.Notes...), nil // little is reached by what is small
+	return &Small{small, r, all}, nil
+}
+
+// alike reports that a run fails as another did: as gravely, and by one of the same checks, if
+// any objected.
+func alike(a, b *run.Result) bool {
+	blamed := func(r *run.Result) (checks []string) {
+		for _, v := range r.Verdicts {
+			if v.Exit() == r.Exit {
+				checks = append(checks, v.Check)
+			}
+		}
+		return checks
+	}
+	checks := blamed(a)
+	return a.Exit == b.Exit && (len(checks) == 0 || slices.ContainsFunc(blamed(b), func(c string) bool { return slices.Contains(checks, c) }))
+}

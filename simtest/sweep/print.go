@@ -1,0 +1,213 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+// printLines prints the sweep as JSON, one line a run and the summary last. Of blocks only the
+// failures are kept that are the first of their kind.
+func (s *sweeping) printLines(sum *summary) error {
+	runs := sum.runs
+	if s.trials.blocked {
+		runs = sum.failures
+	}
+	for _, r := range runs {
+		if err := output.JSON(s.console.Out, r, ""); err != nil {
+			return err
+		}
+	}
+	return output.JSON(s.console.Out, sum, "")
+}
+
+// columns of the sweep's table, by exit code.
+var columns = [...]int{run.ExitOK, run.ExitSafety, run.ExitLiveness, run.ExitUnknown, run.ExitVacuous, run.ExitNotDeterministic, run.ExitInternal}
+
+// maxFailures is the number of failing runs that a sweep prints one by one.
+const maxFailures = 20
+
+// print prints the sweep for people: a table, the failures with the command for
+// each, and last the command that makes the first failure, or the sweep, again.
+func (s *sweeping) print(sum *summary) error {
+	w := &strings.Builder{}
+	fmt.Fprintf(w, "%d runs: %s\n\n", sum.Runs, s.console.Paint(sum.Exit, sum.Outcome))
+	printTallies(w, sum.Scenarios)
+	printIdleFaults(w, sum.Scenarios)
+	printRangeEvents(w, sum.Scenarios)
+	s.printFailures(w, sum.failures)
+	for _, d := range sum.Differing {
+		fmt.Fprintf(w, "\n%s: %s\n", s.console.Paint(run.ExitNotDeterministic, run.Outcomes[run.ExitNotDeterministic]), d)
+	}
+	if len(sum.Unreached) > 0 {
+		fmt.Fprintf(w, "\nprobes never reached in any run: %d of %d; -json lists them\n", len(sum.Unreached), sum.Probes)
+	}
+	var events uint64
+	var virtual int64
+	for _, t := range sum.Scenarios {
+		events, virtual = events+t.Events, virtual+t.Virtual
+	}
+	fmt.Fprintf(w, "\n%s\n", output.Pace(events, virtual, sum.Wall))
+	if sum.Reused > 0 {
+		fmt.Fprintf(w, "%d results are of an earlier sweep of this build\n", sum.Reused)
+	}
+	if sum.NotRun > 0 && !s.stopped {
+		fmt.Fprintf(w, "%d runs were not made: the budget of %v ended before\n", sum.NotRun, s.opts.Budget)
+	}
+	fmt.Fprintf(w, "traces %s\n", sum.Traces)
+	if len(sum.failures) > 0 {
+		first := worst(sum.failures)
+		fmt.Fprintf(w, "%s\n%s\n", s.console.Verdict(first), s.reproduce(first))
+	}
+	if s.stopped {
+		fmt.Fprintf(w, "interrupted: %d runs were not made; the sweep goes on with\n", sum.NotRun)
+	}
+	if s.stopped || len(sum.failures) == 0 {
+		fmt.Fprintln(w, s.command())
+	}
+	_, err := io.WriteString(s.console.Out, w.String())
+	return err
+}
+
+// command is the line that makes the sweep again.
+func (s *sweeping) command() string {
+	o := s.opts
+	line := fmt.Sprintf("%s -scenario %s -seeds %d-%d", s.console.Name(), run.Quote(strings.Join(o.Scenarios, ",")), o.First, o.Last)
+	if o.Duration > 0 {
+		line += fmt.Sprintf(" -duration %v", o.Duration)
+	}
+	if o.Twice {
+		line += " -check-determinism"
+	}
+	if o.Shards > 0 {
+		line += fmt.Sprintf(" -shard %d/%d", o.Shard, o.Shards)
+	}
+	if s.stopped && o.Shuffle != nil {
+		line += fmt.Sprintf(" -shuffle %d", *o.Shuffle)
+	}
+	if o.Into != "" {
+		line += " -out " + run.Quote(o.Into)
+	}
+	return line
+}
+
+func printTallies(w io.Writer, tallies []tally) {
+	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
+	fmt.Fprint(t, "scenario\truns")
+	for _, code := range columns {
+		fmt.Fprintf(t, "\t%s", run.Outcomes[code])
+	}
+	fmt.Fprintln(t)
+	for _, c := range tallies {
+		fmt.Fprintf(t, "%s\t%d", c.Scenario, c.Runs)
+		for _, code := range columns {
+			fmt.Fprintf(t, "\t%d", c.Outcomes[run.Outcomes[code]])
+		}
+		fmt.Fprintln(t)
+	}
+	t.Flush()
+	for _, c := range tallies {
+		for _, check := range slices.Sorted(maps.Keys(c.Blame)) {
+			b := c.Blame[check]
+			fmt.Fprintf(w, "\n%s: %s objects to %d of %d runs, first to seed %d\n", c.Scenario, check, b.Runs, c.Runs, b.First)
+		}
+	}
+}
+
+// printIdleFaults tells which kinds of faults never changed anything: what they should break was
+// not tried.
+func printIdleFaults(w io.Writer, tallies []tally) {
+	for _, c := range tallies {
+		var idle []string
+		for _, kind := range slices.Sorted(maps.Keys(c.Faults)) {
+			if n := c.Faults[kind]; n.Effective == 0 {
+				idle = append(idle, fmt.Sprintf("%s (%d planned)", kind, n.Planned))
+			}
+		}
+		if len(idle) > 0 {
+			fmt.Fprintf(w, "\n%s: faults without effect in any of %d runs: %s\n", c.Scenario, c.Runs, strings.Join(idle, ", "))
+		}
+	}
+}
+
+// printRangeEvents tells what happened to ranges, and what never did: a sweep proves nothing
+// about it.
+func printRangeEvents(w io.Writer, tallies []tally) {
+	for _, c := range tallies {
+		var happened, never []string
+		for _, e := range c.Ranges {
+			if e.Count > 0 {
+				happened = append(happened, fmt.Sprintf("%s %d", e.Kind, e.Count))
+			} else if !slices.Contains(c.Missing, e.Kind) {
+				never = append(never, e.Kind)
+			}
+		}
+		if len(happened)+len(c.Missing) == 0 {
+			continue
+		}
+		fmt.Fprintf(w, "\n%s: ranges: %s\n", c.Scenario, cmp.Or(strings.Join(happened, ", "), "nothing happened to them"))
+		if len(c.Missing) > 0 {
+			fmt.Fprintf(w, "  NEVER in %d runs: %s; the scenario is there to have them, so the sweep is vacuous\n", c.Counted, strings.Join(c.Missing, ", "))
+		}
+		if len(never) > 0 {
+			fmt.Fprintf(w, "  never in %d runs: %s\n", c.Counted, strings.Join(never, ", "))
+		}
+	}
+}
+
+// shown are the failures that are printed one by one, and have reports: the first, and the
+// first of the gravest, which the last line makes again.
+func shown(failures []*run.Result) []*run.Result {
+	if len(failures) <= maxFailures {
+		return failures
+	}
+	list := slices.Clone(failures[:maxFailures])
+	if w := worst(failures); !slices.Contains(list, w) {
+		list[maxFailures-1] = w
+	}
+	return list
+}
+
+func (s *sweeping) printFailures(w io.Writer, failures []*run.Result) {
+	if s.trials.blocked && len(failures) > 0 {
+		fmt.Fprintln(w, "\nthe first failure of each scenario and check")
+	}
+	for _, r := range shown(failures) {
+		fmt.Fprintf(w, "\n%s, seed %d: %s\n", r.Scenario, r.Seed, s.console.Paint(r.Exit, r.Outcome))
+		if _, all := reasons(r); all != "" {
+			fmt.Fprintln(w, output.Indent(all))
+		}
+		fmt.Fprintf(w, "  %s\n", s.reproduce(r))
+	}
+	if more := len(failures) - maxFailures; more > 0 {
+		fmt.Fprintf(w, "\n... and %d more: see sweep-*.jsonl in %s\n", more, s.opts.Out)
+	}
+}
+
+func (s *sweeping) reproduce(r *run.Result) string {
+	q := s.opts.Request
+	q.Scenario, q.Seed = r.Scenario, r.Seed
+	line := q.Again()
+	if r.Exit == run.ExitNotDeterministic {
+		line += " -check-determinism"
+	}
+	return line
+}
+
+// worst is the first of the gravest failures.
+func worst(failures []*run.Result) *run.Result {
+	w := failures[0]
+	for _, r := range failures {
+		if r.Exit != w.Exit && run.Gravest(r.Exit, w.Exit) == r.Exit {
+			w = r
+		}
+	}
+	return w
+}

@@ -1,0 +1,112 @@
+package sweep
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+// progress is the one line on stderr that tells how far a sweep is. Off a terminal
+// it prints nothing.
+type progress struct {
+	console  *output.Console
+	total    int
+	start    time.Time
+	last     time.Time
+	finished int // runs, with those whose results were kept
+	kept     int
+	failed   int
+}
+
+// progressEvery is the least time between two changes of the line.
+const progressEvery = 200 * time.Millisecond
+
+func newProgress(c *output.Console, total, kept int) *progress {
+	return &progress{console: c, total: total, finished: kept, kept: kept, start: c.Now()}
+}
+
+// done counts a run. The caller sees to it that only one calls at a time.
+func (p *progress) done(r *run.Result) {
+	p.finished++
+	if r.Exit != run.ExitOK {
+		p.failed++
+	}
+	now := p.console.Now()
+	if !p.console.Live || now.Sub(p.last) < progressEvery {
+		return
+	}
+	p.last = now
+	left := time.Duration(float64(now.Sub(p.start)) / float64(p.finished-p.kept) * float64(p.total-p.finished))
+	fmt.Fprintf(p.console.Err, "\r%d of %d runs, %d not ok, %v left \x1b[K", p.finished, p.total, p.failed, left.Round(time.Second))
+}
+
+// end removes the line.
+func (p *progress) end() {
+	if p.console.Live && !p.last.IsZero() {
+		fmt.Fprint(p.console.Err, "\r\x1b[K")
+	}
+}
+
+// maxMissing is how many stretches of missing seeds are told one by one.
+const maxMissing = 40
+
+// missing are the seeds that have no result, in order. Of blocks, those that are not complete.
+func (s *sweeping) missing() []span {
+	var gaps []span
+	for j, scenario := range s.trials.scenarios {
+		own, ok := s.trials.own(j)
+		if !ok {
+			continue
+		}
+		next := own.First
+		done := s.results.spans(scenario)
+		slices.SortFunc(done, func(a, b span) int { return cmp.Compare(a.First, b.First) })
+		for _, d := range append(done, span{First: own.Last + 1}) {
+			if d.First > next {
+				gaps = append(gaps, span{scenario, next, d.First - 1, own.Options})
+			}
+			next = d.Last + 1
+		}
+	}
+	return gaps
+}
+
+// printProgress tells how far the sweep is, wherever it is made, and what is missing.
+func (s *sweeping) printProgress() error {
+	sum := s.results.summary()
+	sum.judge(false)
+	sum.Reused, sum.NotRun = s.reused, s.trials.size()-s.reused
+	if s.opts.JSON {
+		return output.JSON(s.console.Out, sum, "")
+	}
+	w := &strings.Builder{}
+	ok := 0
+	for _, t := range sum.Scenarios {
+		ok += t.Outcomes[run.Outcomes[run.ExitOK]]
+	}
+	fmt.Fprintf(w, "%d of %d runs are made, %d not ok\n", sum.Runs, s.trials.size(), sum.Runs-ok)
+	gaps := s.missing()
+	if len(gaps) > 0 {
+		what := "missing"
+		if s.trials.blocked {
+			what = fmt.Sprintf("missing, by blocks of %d seeds", blockSeeds)
+		}
+		fmt.Fprintf(w, "\n%s\n", what)
+	}
+	for i, g := range gaps {
+		if i == maxMissing {
+			fmt.Fprintf(w, "  ... and %d more stretches\n", len(gaps)-i)
+			break
+		}
+		fmt.Fprintf(w, "  %s\n", g)
+	}
+	fmt.Fprintf(w, "\n%s\n", s.command())
+	_, err := io.WriteString(s.console.Out, w.String())
+	return err
+}

@@ -1,0 +1,182 @@
+package sweep
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"sync"
+
+	"simulacrum/internal/shard"
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/shrink"
+)
+
+// shrinking makes failures smaller that a sweep has kept.
+type shrinking struct {
+	*sweeping
+	todo  []*run.Result // the failures, in order
+	small []*run.Result // what is left of each; nil: it was not made smaller
+	fails []error       // why it cannot be
+	out   *file
+	goes  func() bool
+}
+
+// Shrink makes the first failure smaller that a sweep has kept of each scenario and check, or
+// of a shard its part of them, and tells what is left. Those that were made smaller before are
+// not tried again. It returns the gravest exit code.
+func Shrink(c *output.Console, runner run.Runner, o *flags.Options, build string) (int, error) {
+	reading := *o
+	reading.Jobs, reading.Shards = 0, 0 // failures of all shards, of which no run is missing here
+	s, err := open(c, runner, &reading, build)
+	if err != nil {
+		return 0, err
+	}
+	s.opts = o
+	h := &shrinking{sweeping: s}
+	if h.todo, err = s.firstFailures(); err != nil {
+		return 0, err
+	}
+	if o.Shards > 0 {
+		from, to := shard.Of(len(h.todo), o.Shard, o.Shards)
+		h.todo = h.todo[from:to]
+	}
+	for _, r := range h.todo {
+		h.small = append(h.small, s.shrunk[s.trialOf(r)])
+	}
+	h.fails = make([]error, len(h.todo))
+	if o.Jobs == 0 {
+		return run.ExitOK, h.print()
+	}
+	f, err := openFolder(o, build)
+	if err == nil {
+		h.out, err = f.output(s.trials.blocked)
+	}
+	if err != nil {
+		return 0, err
+	}
+	interrupted, stop := output.Interrupted()
+	defer stop()
+	h.goes = shrink.Until(c, o.Budget, interrupted)
+	var wg sync.WaitGroup
+	for range o.Jobs {
+		wg.Go(h.work)
+	}
+	wg.Wait()
+	if err := errors.Join(s.err, h.out.Close()); err != nil {
+		return 0, err
+	}
+	code := run.ExitOK
+	for i, r := range h.small {
+		if r != nil {
+			code = run.Gravest(code, r.Exit)
+		} else if h.fails[i] != nil {
+			code = run.ExitInternal
+		}
+	}
+	return code, h.print()
+}
+
+// firstFailures are the first that are kept of each scenario and check. A run in which too
+// little happened is none: less of it would be vacuous as well.
+func (s *sweeping) firstFailures() ([]*run.Result, error) {
+	sum := s.results.summary()
+	if sum.Runs == 0 {
+		return nil, &run.UsageError{What: s.opts.Out + " holds no results of these seeds", Remedy: "sweep them first: the same command without -shrink"}
+	}
+	if n := s.trials.size(); sum.Runs < n {
+		fmt.Fprintf(s.console.Err, "simulate: %d of %d runs are made; the failures among the others are not known\n", sum.Runs, n)
+	}
+	all := firsts{}
+	for _, r := range sum.failures {
+		if r.Exit != run.ExitVacuous {
+			all.add(r)
+		}
+	}
+	return all.list(s.trials.scenarios), nil
+}
+
+func (h *shrinking) work() {
+	quiet := *h.console
+	quiet.Live = false // several would rewrite one line
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for h.next < len(h.todo) && h.err == nil && h.goes() {
+		i := h.next
+		h.next++
+		if h.small[i] != nil {
+			continue
+		}
+		failure := h.todo[i]
+		q := h.opts.Request
+		q.Scenario, q.Seed = failure.Scenario, failure.Seed
+		q.Out = run.Folder(h.runner, q)
+		h.mu.Unlock()
+		least, err := h.least(&quiet, q)
+		h.mu.Lock()
+		var usage *run.UsageError
+		if err != nil && !errors.As(err, &usage) {
+			h.fails[i], err = err, nil
+		} else if err == nil {
+			r := least.Result
+			if r.Exit == run.ExitOK {
+				r.Difference = "the sweep kept a failure, and the same run made again is ok"
+				r.Judge()
+			}
+			if h.small[i] = r; least.Whole {
+				t := h.trialOf(failure)
+				err = h.out.write(&line{Trial: &t, Result: r, Shrunk: true})
+			}
+		}
+		if err != nil && h.err == nil {
+			h.err = err
+		}
+	}
+}
+
+// least makes one failure smaller. A panic ends that alone, and not what is done of others.
+func (h *shrinking) least(c *output.Console, q run.Request) (least *shrink.Small, err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic: %v", p)
+		}
+	}()
+	return shrink.Least(c, h.runner, q, h.goes)
+}
+
+// print tells what is left of each failure, or that it was not made smaller yet.
+func (h *shrinking) print() error {
+	w := &strings.Builder{}
+	done := 0
+	for i, failure := range h.todo {
+		r := h.small[i]
+		if r != nil {
+			done++
+		}
+		if h.opts.JSON {
+			if r != nil {
+				if err := output.JSON(w, r, ""); err != nil {
+					return err
+				}
+			}
+			continue
+		}
+		fmt.Fprintln(w, h.console.Verdict(failure))
+		switch {
+		case h.fails[i] != nil:
+			fmt.Fprintln(w, "  cannot be made smaller:", output.OneLine(h.fails[i].Error()))
+		case r == nil:
+			fmt.Fprintln(w, "  not made smaller yet")
+		default:
+			again := run.Request{Scenario: r.Scenario, Seed: r.Seed, Into: h.opts.Into, Program: h.opts.Program}
+			fmt.Fprintf(w, "%s\n  %s\n", output.Indent(strings.Join(r.Notes[:min(1, len(r.Notes))], "")), again.Again())
+		}
+	}
+	if !h.opts.JSON {
+		fmt.Fprintf(w, "%d of %d failures are made smaller\n%s -shrink\n", done, len(h.todo), h.command())
+	}
+	_, err := io.WriteString(h.console.Out, w.String())
+	return err
+}

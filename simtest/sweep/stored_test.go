@@ -1,0 +1,89 @@
+package sweep
+
+import (
+	"fmt"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"simulacrum/simtest/run"
+)
+
+// simulate builds the command, and tells the hash that it will know itself by.
+func simulate(t *testing.T) (program, hash string) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("builds the command and makes many runs: not with -short")
+	}
+	t.Setenv("GITHUB_ACTIONS", "") // its sweeps are none of the job that runs the tests
+	program = filepath.Join(t.TempDir(), "simulate")
+	if out, err := exec.Command("go", "build", "-o", program, "simulacrum/cmd/simulate").CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	hash, err := hashOf(program)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return program, hash
+}
+
+// storedRun is the result of a run as long as that of the default scenario.
+func storedRun(scenario string, seed uint64) *run.Result {
+	r := &run.Result{Scenario: scenario, Seed: seed, Outcome: "ok", Events: 280_000 + seed, Virtual: int64(time.Minute), Wall: int64(time.Second / 2), Trace: fmt.Sprintf("%016x", seed*0x9e3779b97f4a7c15), Probes: 214}
+	for i := range 25 {
+		r.Faults = append(r.Faults, run.FaultCount{Kind: fmt.Sprintf("kind-of-fault-%d", i), Fault: "crash", Effects: int64(i)})
+	}
+	for i := range 15 {
+		r.Ranges = append(r.Ranges, run.EventCount{Kind: fmt.Sprintf("kind of event of ranges %d", i), Count: int64(i) + 1})
+	}
+	for i := range 60 {
+		r.Unreached = append(r.Unreached, fmt.Sprintf("replica: a point in the code that is rarely reached %d", i))
+	}
+	return r
+}
+
+// A million stored runs are summed up in 5 s of processor time and 300 MB.
+func TestMillionRuns(t *testing.T) {
+	program, hash := simulate(t)
+	const seeds, limitTime, limitMemory = 250_000, 5 * time.Second, 300 << 20
+	scenarios := []string{"default", "bank", "disks", "sql"}
+	dir := t.TempDir()
+	f := &folder{dir: dir, build: hash}
+	out, err := f.create("all")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, scenario := range scenarios {
+		var runs []*run.Result
+		for seed := range uint64(blockSeeds) {
+			runs = append(runs, storedRun(scenario, seed+1))
+		}
+		sum := summarize(runs, scenarios)
+		for first := uint64(1); first < seeds; first += blockSeeds {
+			if err := out.write(&line{Block: &span{Scenario: scenario, First: first, Last: first + blockSeeds - 1}, Summary: sum}); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	st, err := out.Stat()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := out.Close(); err != nil {
+		t.Fatal(err)
+	}
+	cmd := exec.Command(program, "-scenario", strings.Join(scenarios, ","), "-seeds", fmt.Sprintf("1-%d", seeds), "-out", dir)
+	text, err := cmd.Output()
+	if err != nil || !strings.HasPrefix(string(text), "1000000 runs: ok\n") {
+		t.Fatalf("%v\n%s", err, text)
+	}
+	used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+	memory := cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
+	t.Logf("%d MB in %v of processor time and %d MB of memory", st.Size()>>20, used.Round(time.Millisecond), memory>>20)
+	if used > limitTime || memory > limitMemory {
+		t.Errorf("a million runs take %v of processor time and %d MB, want at most %v and %d MB", used, memory>>20, limitTime, limitMemory>>20)
+	}
+}

@@ -1,0 +1,249 @@
+package sweep
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+// sweeping is the state that the workers of one sweep share.
+type sweeping struct {
+	console  *output.Console
+	runner   run.Runner
+	opts     *flags.Options
+	trials   *trials
+	deadline time.Time
+	progress *progress
+
+	mu      sync.Mutex
+	results results
+	reused  int
+	shrunk  map[trial]*run.Result // what is left of failures
+	next    int
+	again   []*run.Result // failures to make again
+	stopped bool          // by Ctrl-C: what still runs counts no more
+	err     error
+}
+
+// Run makes all runs that are asked for, prints what they gave, and returns the exit
+// code. build tells builds of the program apart: results of another are not used. An
+// error means that the sweep itself could not go on.
+func Run(c *output.Console, runner run.Runner, o *flags.Options, build string) (code int, err error) {
+	s, err := open(c, runner, o, build)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { // network file systems tell of lost writes when a file is closed
+		err = errors.Join(err, s.results.Close())
+	}()
+	if o.Jobs == 0 {
+		return run.ExitOK, s.printProgress()
+	}
+	return s.run()
+}
+
+// run makes what is missing, and prints and judges all.
+func (s *sweeping) run() (int, error) {
+	c, o, start := s.console, s.opts, s.console.Now()
+	if err := s.checkJUnit(); err != nil {
+		return 0, err
+	}
+	if o.Budget > 0 {
+		s.deadline = start.Add(o.Budget)
+	}
+	s.progress = newProgress(c, s.trials.size(), s.reused)
+	s.workAll(s.work)
+	s.progress.end()
+	if !s.trials.sharded && !s.stopped && s.err == nil {
+		s.again = s.unreported()
+		s.workAll(s.report)
+	}
+	s.mu.Lock() // against runs that go on after Ctrl-C
+	defer s.mu.Unlock()
+	if s.err != nil {
+		return 0, s.err
+	}
+	sum := s.results.summary()
+	if sum.judge(!s.trials.sharded); s.trials.size() == 0 { // more shards than runs
+		sum.Exit, sum.Outcome = run.ExitOK, run.Outcomes[run.ExitOK]
+	}
+	sum.Reused, sum.NotRun, sum.Wall = s.reused, s.trials.size()-s.results.made(), int64(c.Now().Sub(start))
+	tell := s.print
+	if o.JSON {
+		tell = s.printLines
+	}
+	err := tell(sum)
+	s.tellGitHub(sum)
+	if err = errors.Join(err, s.writeJUnit(sum)); s.stopped && s.trials.sharded {
+		return run.ExitStopped, err
+	}
+	return sum.Exit, err
+}
+
+// open reads what is kept of the sweep, and makes ready to keep more of it.
+func open(c *output.Console, runner run.Runner, o *flags.Options, build string) (*sweeping, error) {
+	s := &sweeping{console: c, runner: runner, opts: o, shrunk: map[trial]*run.Result{}}
+	var err error
+	if s.trials, err = trialsOf(o); err != nil {
+		return nil, err
+	}
+	f, err := openFolder(o, build)
+	if err != nil {
+		return nil, err
+	}
+	var out *file
+	if o.Jobs > 0 {
+		if out, err = f.output(s.trials.blocked); err != nil {
+			return nil, err
+		}
+	}
+	if s.trials.blocked {
+		var j *journal
+		if out != nil && !s.trials.sharded {
+			j = newJournal(f)
+		}
+		s.results = newBlocks(s.trials, out, j)
+	} else {
+		s.results = newSingly(s.trials, out)
+	}
+	err = f.read(func(l *line, file string) {
+		if l.Shrunk && l.Trial != nil && l.Result != nil {
+			s.shrunk[*l.Trial] = l.Result
+		} else {
+			s.results.read(l, file)
+		}
+	})
+	if err == nil {
+		err = s.results.ready()
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.results.Close())
+	}
+	s.reused = s.results.made()
+	return s, nil
+}
+
+// workAll returns when the workers have done all, or at once after Ctrl-C: the user wants the
+// table, and not to wait for the runs that are under way.
+func (s *sweeping) workAll(work func()) {
+	interrupted, restore := output.Interrupted()
+	defer restore()
+	var wg sync.WaitGroup
+	for range s.opts.Jobs {
+		wg.Go(work)
+	}
+	done := make(chan struct{})
+	go func() {
+		wg.Wait()
+		close(done)
+	}()
+	select {
+	case <-done:
+	case <-interrupted:
+		s.mu.Lock()
+		s.stopped = true
+		s.mu.Unlock()
+	}
+}
+
+// take is the next trial that has no result.
+func (s *sweeping) take() (trial, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.err != nil || s.stopped || s.results.made() == s.trials.size() || !s.deadline.IsZero() && !s.console.Now().Before(s.deadline) {
+		return trial{}, false
+	}
+	for s.next < s.trials.turns() {
+		s.next++
+		if t, ok := s.trials.at(s.next - 1); ok && !s.results.has(t) {
+			return t, true
+		}
+	}
+	return trial{}, false
+}
+
+func (s *sweeping) work() {
+	for {
+		t, ok := s.take()
+		if !ok {
+			return
+		}
+		r, err := s.make(t, s.trials.sharded || s.trials.blocked)
+		s.mu.Lock()
+		if s.stopped {
+			s.mu.Unlock()
+			return
+		}
+		if err == nil {
+			err = s.results.put(t, r, r.Unwritten == "") // without its files: the next sweep may be able to write them
+			s.progress.done(r)
+		}
+		if err != nil && s.err == nil {
+			s.err = err
+		}
+		s.mu.Unlock()
+	}
+}
+
+// make makes one run, which writes a report if it fails unless it is to be bare.
+func (s *sweeping) make(t trial, bare bool) (*run.Result, error) {
+	q := s.opts.Request
+	q.Scenario, q.Seed, q.Failures = t.Scenario, t.Seed, true
+	if q.Out = run.Folder(s.runner, q); bare {
+		q.Out = ""
+	}
+	r, err := run.Once(s.runner, q, s.opts.Twice)
+	if err != nil || r.Unwritten != "" {
+		return r, err
+	}
+	if fingerprint(q, s.opts.Twice) != t.Options {
+		return nil, &run.UsageError{File: t.Scenario, What: "the file was changed while the sweep ran", Remedy: "begin the sweep again: results from before the change are kept apart"}
+	}
+	return r, nil
+}
+
+// unreported are the failures that are printed and have no report: shards and blocks write
+// none, since each takes 2 MB.
+func (s *sweeping) unreported() []*run.Result {
+	return slices.DeleteFunc(slices.Clone(shown(s.results.summary().failures)), func(r *run.Result) bool {
+		return s.results.reported(s.trialOf(r))
+	})
+}
+
+func (s *sweeping) trialOf(r *run.Result) trial {
+	return trial{r.Scenario, r.Seed, s.trials.print(r.Scenario)}
+}
+
+// report makes failures again for their reports. Another trace than the one that was kept is
+// a failure of its own.
+func (s *sweeping) report() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for len(s.again) > 0 && !s.stopped && s.err == nil {
+		was := s.again[0]
+		s.again = s.again[1:]
+		t := s.trialOf(was)
+		s.mu.Unlock()
+		r, err := s.make(t, false)
+		s.mu.Lock()
+		if s.stopped {
+			return
+		}
+		if err == nil {
+			if differ(was, r) {
+				r.Difference = fmt.Sprintf("the sweep kept trace %s, and the same run made again has trace %s", was.Trace, r.Trace)
+				r.Judge()
+			}
+			err = s.results.repeat(t, r)
+		}
+		if err != nil && s.err == nil {
+			s.err = err
+		}
+	}
+}
