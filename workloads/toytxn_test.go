@@ -2,6 +2,7 @@ package workloads
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"slices"
 	"sort"
@@ -171,7 +172,7 @@ func (x *toyTxn) Do(t env.Task, ops ...Op) ([]OpResult, error) {
 // Commit implements Tx: the toy commits when fn has returned.
 func (x *toyTxn) Commit(t env.Task, ops ...Op) ([]OpResult, error) {
 	out, err := x.Do(t, ops...)
-	if isCondition(err) {
+	if cond := (*ConditionError)(nil); errors.As(err, &cond) {
 		return nil, fmt.Errorf("%w: a condition of the commit does not hold", ErrFailed)
 	}
 	return out, err

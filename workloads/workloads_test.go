@@ -15,6 +15,7 @@ import (
 	_ "simulacrum/internal/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
 )
 
 // store is a database of one key-value map with all its versions. It executes each
@@ -231,24 +232,6 @@ func TestHonestStore(t *testing.T) {
 	}
 }
 
-// The two spans of a group have no key in common, also where one range has both.
-func TestSidesOfAGroupAreApart(t *testing.T) {
-	for _, ranges := range []int{1, 2, 7, 12} {
-		w := newGuarded(&base{Params: Params{Slots: ranges}, done: map[string]int{}})
-		for range 2 * ranges {
-			g := w.begin()
-			for side, places := range g.places {
-				key, end := g.span(side)
-				for _, k := range g.places[1-side] {
-					if k >= string(key) && k < string(end) {
-						t.Errorf("%d ranges: the span of %s holds %s", ranges, places[0], k)
-					}
-				}
-			}
-		}
-	}
-}
-
 // Each broken promise is noticed, by the check whose matter it is.
 func TestBrokenStores(t *testing.T) {
 	for _, c := range []struct{ workload, defect, check string }{
@@ -341,19 +324,6 @@ func TestSplitsSeparateSlots(t *testing.T) {
 	}
 }
 
-// Think times have the mean that was asked for.
-func TestExponential(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 2))
-	var sum time.Duration
-	const n = 100_000
-	for range n {
-		sum += exponential(r, 100*time.Millisecond)
-	}
-	if mean := sum / n; mean < 98*time.Millisecond || mean > 102*time.Millisecond {
-		t.Errorf("mean %v", mean)
-	}
-}
-
 // Parameters that make no sense are refused with what would.
 func TestParams(t *testing.T) {
 	for _, p := range []Params{{Slots: 100}, {Keys: -1}, {Hot: 50}, {HotPercent: 101}, {Mix: Mix{Read: -1}}} {
@@ -397,12 +367,12 @@ func TestTouchedUntilServed(t *testing.T) {
 	c := &Client{KV: kv, Recorder: history.NewRecorder(), Rand: s.Rand("c1"),
 		Now: func() int64 { return int64(s.Now()) }, Done: func() bool { return false }}
 	s.Go("client", func(task env.Task) {
-		var o outcome
+		var o driver.Outcome
 		for kv.refusals == refusals && task.Err() == nil {
-			o = w.(*transactional).step(task, c)
+			o = w.(*driver.Transactional).Step(task, c)
 		}
-		if kv.refusals > 0 || !o.ok() {
-			t.Errorf("the client gave up after %d refusals: %v", refusals-kv.refusals, o.err)
+		if kv.refusals > 0 || !o.OK() {
+			t.Errorf("the client gave up after %d refusals: %v", refusals-kv.refusals, o.Err)
 		}
 	})
 	s.RunUntil(sim.Time(time.Hour))
@@ -411,52 +381,5 @@ func TestTouchedUntilServed(t *testing.T) {
 	}
 	if kv.refusals == refusals {
 		t.Error("no slot was asked for")
-	}
-}
-
-// Transactions have the ranks, and come back to their keys, as often as was asked for;
-// not at all if it was not asked for.
-func TestRanksAndComingBack(t *testing.T) {
-	for _, share := range []int{0, 20} {
-		p := Params{Keys: 999, Hot: -1, Txn: Defaults().Txn}
-		p.Txn.Low, p.Txn.High, p.Txn.Again, p.Txn.Nested = share, share/2, share, 0
-		w, err := New("registers", p)
-		if err != nil {
-			t.Fatal(err)
-		}
-		l := w.(*transactional).script.(*ledger)
-		l.done = map[string]int{}
-		for _, kind := range l.wanted {
-			l.done[kind] = 1 // nothing is owed, for which courses would be picked
-		}
-		c := &Client{Rand: rand.New(rand.NewPCG(1, 2))}
-		ranks := map[Priority]int{}
-		const n = 10_000
-		later, back := 0, 0
-		for range n {
-			course := l.draw(c, func(readOnly bool, before []move) move { return l.next(c, readOnly, before) })
-			ranks[course.o.Priority]++
-			seen := map[int]bool{}
-			for _, m := range course.moves {
-				if !ofOneKey(m.kind) {
-					continue
-				}
-				if len(seen) > 0 {
-					later++
-					if seen[m.at] {
-						back++
-					}
-				}
-				seen[m.at] = true
-			}
-		}
-		about := func(what string, got, of, percent int) {
-			if 100*got < of*(percent-1) || 100*got > of*(percent+1) {
-				t.Errorf("%s: %d of %d, not %d percent", what, got, of, percent)
-			}
-		}
-		about("low", ranks[LowPriority], n, share)
-		about("high", ranks[HighPriority], n, share/2)
-		about("operations that come back", back, later, share)
 	}
 }

@@ -1,0 +1,45 @@
+package driver
+
+import (
+	"fmt"
+
+	"simulacrum/checker/history"
+)
+
+// Definition describes a workload to the registry in package workloads.
+type Definition struct {
+	// Name is the workload's name in scenarios, and Doc describes it in one line.
+	Name, Doc string
+	// Transactional is set if the clients run transactions.
+	Transactional bool
+	// SQL is set if the clients must implement the interface SQL.
+	SQL bool
+	// New creates the workload for one run. It fails if the parameters do not suit it.
+	New func(b *Base) (Workload, error)
+}
+
+// NewBase returns the shared state of one run of the named workload. Parameters that are zero
+// get their defaults.
+func NewBase(name string, p Params) *Base {
+	return &Base{Params: p.fill(), WorkloadName: name, Succeeded: map[string]int{}, StatementsByCommit: map[history.Timestamp][]string{}}
+}
+
+// Scripted returns a Definition.New for a workload whose transactions come from a Script.
+func Scripted[S Script](newScript func(b *Base) S) func(b *Base) (Workload, error) {
+	return func(b *Base) (Workload, error) {
+		s := newScript(b)
+		b.wanted = s.Wants()
+		return &Transactional{Base: b, Script: s}, nil
+	}
+}
+
+// RequireKeys wraps a Definition.New so that it refuses fewer than n keys. The noun says what a
+// key stands for in the workload.
+func RequireKeys(n int, noun string, create func(b *Base) (Workload, error)) func(b *Base) (Workload, error) {
+	return func(b *Base) (Workload, error) {
+		if b.Keys < n {
+			return nil, fmt.Errorf("keys = %d: the workload %q needs at least %d %s", b.Keys, b.WorkloadName, n, noun)
+		}
+		return create(b)
+	}
+}

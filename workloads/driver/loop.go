@@ -1,0 +1,54 @@
+package driver
+
+import (
+	"time"
+
+	"simulacrum/sim/env"
+)
+
+// Loop does step after step, until the client is done.
+func (b *Base) Loop(t env.Task, c *Client, step func() Outcome) {
+	for !c.Done() && t.Err() == nil {
+		o := step()
+		pause := Exponential(c.Rand, b.Think)
+		if !o.OK() { // a refusal may cost no time: never ask again at the same instant
+			pause = max(pause, b.Backoff(c))
+		}
+		if pause > 0 && t.Sleep(pause) != nil {
+			return
+		}
+	}
+}
+
+// Backoff draws how long a client waits after an error.
+func (b *Base) Backoff(c *Client) time.Duration {
+	return time.Duration(5+c.Rand.IntN(45)) * time.Millisecond
+}
+
+// Wait sleeps as long as clients are to work, and reports whether they still are.
+func (b *Base) Wait(t env.Task, c *Client, d time.Duration) bool {
+	const slice = 250 * time.Millisecond
+	for ; d > 0 && !c.Done(); d -= slice {
+		if t.Sleep(min(d, slice)) != nil {
+			return false
+		}
+	}
+	return !c.Done()
+}
+
+// ServeSlots has slot after slot served, until one is not.
+func (b *Base) ServeSlots(c *Client, serve func(slot int) error) Final {
+	f := Final{Slots: b.Slots}
+	for slot := range b.Slots {
+		begin := c.Now()
+		if err := serve(slot); err != nil {
+			f.Missing, f.LastError = SlotPrefix(slot), err.Error()
+			break
+		}
+		f.Served++
+		if took := time.Duration(c.Now() - begin); took > f.Longest {
+			f.Longest, f.Slowest = took, SlotPrefix(slot)
+		}
+	}
+	return f
+}

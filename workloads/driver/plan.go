@@ -1,0 +1,293 @@
+package driver
+
+import (
+	"slices"
+	"time"
+
+	"simulacrum/sim/env"
+)
+
+// MoveKind is what one move of a transaction does.
+type MoveKind uint8
+
+const (
+	MoveRead MoveKind = iota
+	MoveWrite
+	MoveCAS
+	MoveInitPut
+	MoveDelete
+	MoveDeleteRange
+	MoveScan
+	MoveReverse
+	MoveLimited
+	MoveAdd
+	MoveIncrement
+	MoveNested // a savepoint with moves of its own
+)
+
+var moveNames = [...]string{"read", "write", "cas", "init-put", "delete", "delete-range", "scan", "reverse scan", "limited scan", "add", "increment", "savepoint"}
+
+// String names a move as counts do.
+func (k MoveKind) String() string { return moveNames[k] }
+
+// Move is one step of a transaction as it is drawn.
+type Move struct {
+	Kind       MoveKind
+	At         int // which key of the script
+	To         int // of a stretch: the last one
+	Delta      int64
+	Lock       Lock
+	Replicated bool // the lock is replicated
+	inner      []Move
+	Undone     bool // roll back to the savepoint
+}
+
+// Plan is what one transaction does, drawn before it begins: a client that must
+// begin anew does the same again.
+type Plan struct {
+	Kind     string
+	Moves    []Move
+	Options  TxnOptions
+	Pause    time.Duration // between moves on average; 0: none
+	FixAt    int           // before this move the timestamp is fixed; -1: it is not
+	VanishAt int           // before this move the client stops talking; -1: it does not
+	away     time.Duration
+	goesOn   bool // after having been away
+}
+
+// Kinds of transactions, as counts name them.
+const (
+	KindReadWrite = "read-write transaction"
+	KindReadOnly  = "read-only transaction"
+	KindPast      = "transaction in the past"
+	KindLong      = "long transaction"
+	KindAlone     = "operation outside of transactions"
+	KindShared    = "shared lock"
+	KindExclusive = "exclusive lock"
+	KindUndone    = "savepoint rolled back"
+	KindAtOnce    = "commit with the last write"
+	KindLow       = "transaction of low priority"
+	KindHigh      = "transaction of high priority"
+	KindFixed     = "transaction with a fixed timestamp"
+)
+
+// owedTries is how many courses a client draws in search of one that does something
+// which no transaction of the run has done yet.
+const owedTries = 12
+
+// DrawPlan draws a course; moves come from next, which is told whether the transaction
+// may write, and which moves it makes before. Every second client or so looks for a course with something that is still
+// owed to the run: short runs through many faults would else often lack a rare kind, and
+// say nothing.
+func (b *Base) DrawPlan(c *Client, next func(readOnly bool, before []Move) Move) Plan {
+	p := b.drawOne(c, next)
+	if c.Rand.IntN(2) == 0 {
+		return p
+	}
+	owed := b.owed()
+	for n := 0; n < owedTries && len(owed) > 0 && !slices.ContainsFunc(owed, func(kind string) bool { return p.does(kind) }); n++ {
+		p = b.drawOne(c, next)
+	}
+	return p
+}
+
+// owed are the kinds that committed transactions must do in this run, and have not.
+func (b *Base) owed() []string {
+	return slices.DeleteFunc(slices.Clone(b.wanted), func(kind string) bool { return b.Succeeded[kind] > 0 })
+}
+
+// does reports that the course, if it commits, does something of the kind.
+func (p *Plan) does(kind string) bool {
+	return p.Kind == kind || kind == KindLong && p.Pause > 0 || kind == KindLow && p.Options.Priority == LowPriority ||
+		kind == KindHigh && p.Options.Priority == HighPriority || kind == KindFixed && p.FixAt >= 0 || slices.ContainsFunc(p.Moves, func(m Move) bool { return m.does(kind) })
+}
+
+func (m *Move) does(kind string) bool {
+	switch {
+	case m.Kind != MoveNested:
+		return m.Kind.String() == kind || m.Lock == SharedLock && kind == KindShared || m.Lock == ExclusiveLock && kind == KindExclusive
+	case m.Undone && kind == KindUndone || !m.Undone && kind == MoveNested.String():
+		return true
+	}
+	return slices.ContainsFunc(m.inner, func(m Move) bool { return m.does(kind) })
+}
+
+func (b *Base) drawOne(c *Client, next func(readOnly bool, before []Move) Move) Plan {
+	x, r := &b.Txn, c.Rand
+	p := Plan{Kind: KindReadWrite, FixAt: -1, VanishAt: -1}
+	switch n := r.IntN(100); {
+	case n < x.Past && len(c.PastTimestamps) > 0:
+		p.Kind, p.Options.At = KindPast, Timestamp(c.PastTimestamps[r.IntN(len(c.PastTimestamps))])
+	case n < x.Past+x.ReadOnly:
+		p.Kind = KindReadOnly
+	}
+	p.Options.Name = p.Kind
+	readOnly := p.Kind != KindReadWrite
+	for range 1 + r.IntN(x.Ops) {
+		p.Moves = append(p.Moves, next(readOnly, p.Moves))
+	}
+	if !readOnly && r.IntN(100) < x.Nested {
+		p.Moves = nest(c, p.Moves, func(before []Move) Move { return next(false, before) }, 0)
+	}
+	if r.IntN(100) < x.Long {
+		p.Pause = x.Pause
+	}
+	if !readOnly && x.Fixed > 0 && r.IntN(100) < x.Fixed {
+		p.FixAt = r.IntN(len(p.Moves))
+	}
+	p.Options.Priority = b.DrawPriority(c)
+	if r.IntN(1000) < x.Vanish {
+		p.VanishAt, p.away, p.goesOn = r.IntN(len(p.Moves)), Exponential(r, x.Away), r.IntN(2) == 0
+	}
+	return p
+}
+
+// DrawPriority draws the rank of a transaction.
+func (b *Base) DrawPriority(c *Client) Priority {
+	x := &b.Txn
+	if x.Low+x.High == 0 {
+		return NormalPriority
+	}
+	switch n := c.Rand.IntN(100); {
+	case n < x.Low:
+		return LowPriority
+	case n < x.Low+x.High:
+		return HighPriority
+	}
+	return NormalPriority
+}
+
+// RevisitKey is the place of one of the moves made before, of those that may, to which the
+// next one comes back; -1: it goes where it was drawn.
+func (b *Base) RevisitKey(c *Client, before []Move, may func(MoveKind) bool) int {
+	if b.Txn.Again == 0 || c.Rand.IntN(100) >= b.Txn.Again {
+		return -1
+	}
+	var places []int
+	for i := range before {
+		if may(before[i].Kind) {
+			places = append(places, before[i].At)
+		}
+	}
+	if len(places) == 0 {
+		return -1
+	}
+	return places[c.Rand.IntN(len(places))]
+}
+
+// nest puts a savepoint somewhere, with moves of its own and perhaps another
+// savepoint within.
+func nest(c *Client, moves []Move, next func(before []Move) Move, depth int) []Move {
+	at := c.Rand.IntN(len(moves) + 1)
+	m := Move{Kind: MoveNested, Undone: c.Rand.IntN(2) == 0}
+	for range 1 + c.Rand.IntN(3) {
+		m.inner = append(m.inner, next(append(moves[:at:at], m.inner...)))
+	}
+	if depth < 2 && c.Rand.IntN(2) == 0 {
+		m.inner = nest(c, m.inner, next, depth+1)
+	}
+	out := append(append([]Move{}, moves[:at]...), m)
+	return append(out, moves[at:]...)
+}
+
+// RunPlan does a transaction along its course. exec does a move, and last what is to
+// be done before the commit. Half of the clients send their last write together with
+// the commit.
+func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, m Move) error, last func(x *Transaction) error) Outcome {
+	atOnce := c.Rand.IntN(2) == 0
+	return b.Transact(t, c, p.Options, func(x *Transaction) error {
+		for i, m := range p.Moves {
+			if i == p.VanishAt {
+				if err := x.Pause(t, p.away); err != nil {
+					return err
+				}
+				if !p.goesOn {
+					return ErrRollback
+				}
+			}
+			if i == p.FixAt {
+				if err := x.fix(t); err != nil {
+					return err
+				}
+			}
+			if i > 0 && p.Pause > 0 {
+				if err := x.Pause(t, Exponential(c.Rand, p.Pause)); err != nil {
+					return err
+				}
+			}
+			// What last would do after a write to a register is nothing.
+			x.last = atOnce && i == len(p.Moves)-1 && (last == nil || m.Kind == MoveWrite || m.Kind == MoveCAS || m.Kind == MoveInitPut) && m.Kind != MoveNested
+			if err := x.move(t, m, exec); err != nil {
+				return err
+			}
+		}
+		x.Count(p.Kind)
+		if x.paused {
+			x.Count(KindLong)
+		}
+		switch p.Options.Priority {
+		case LowPriority:
+			x.Count(KindLow)
+		case HighPriority:
+			x.Count(KindHigh)
+		}
+		if p.Kind != KindReadWrite || last == nil {
+			return nil
+		}
+		return last(x)
+	})
+}
+
+// Move does a move, or all within a savepoint.
+func (x *Transaction) move(t env.Task, m Move, exec func(x *Transaction, m Move) error) error {
+	if m.Kind != MoveNested {
+		err := exec(x, m)
+		switch {
+		case err != nil:
+		case m.Lock == SharedLock:
+			x.Count(KindShared)
+		case m.Lock == ExclusiveLock:
+			x.Count(KindExclusive)
+		}
+		if err == nil {
+			x.Count(m.Kind.String())
+		}
+		if isCondition(err) {
+			return nil
+		}
+		return err
+	}
+	s, err := x.savepoint(t)
+	if err != nil {
+		return err
+	}
+	for _, inner := range m.inner {
+		if err := x.move(t, inner, exec); err != nil {
+			return err
+		}
+	}
+	if m.Undone {
+		return x.rollback(t, s)
+	}
+	x.Count(MoveNested.String())
+	return nil
+}
+
+// DrawLock draws what a read locks. A transaction that only reads locks nothing.
+func (b *Base) DrawLock(c *Client, readOnly bool) (Lock, bool) {
+	n, safe := c.Rand.IntN(100), c.Rand.IntN(2) == 0
+	switch {
+	case readOnly:
+	case n < b.Txn.Shared:
+		return SharedLock, safe
+	case n < b.Txn.Shared+b.Txn.Exclusive:
+		return ExclusiveLock, safe
+	}
+	return NoLock, false
+}
+
+// Locked is a step that locks what it reads.
+func (m Move) Locked(s Step) Step {
+	s.Op.Lock, s.Op.LockReplicated = m.Lock, m.Lock != NoLock && m.Replicated
+	return s
+}

@@ -1,0 +1,221 @@
+package driver
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+)
+
+// SQL is a client endpoint that speaks SQL: its transactions are of type SQLTx. Package cluster satisfies it.
+type SQL interface {
+	Txns
+	// Exec runs a statement that commits by itself.
+	Exec(t env.Task, sql string, args ...any) (SQLResult, error)
+}
+
+// SQLTx is an attempt of a transaction that runs SQL statements.
+type SQLTx interface {
+	Tx
+	// Exec runs a statement. Args stand for $1, $2 and so on: numbers of type int64, strings, and Decimal. Its error may be an *SQLError.
+	Exec(t env.Task, sql string, args ...any) (SQLResult, error)
+}
+
+// Decimal is an argument of type DECIMAL, such as "12.34".
+type Decimal string
+
+// SQLResult is what a statement gave.
+type SQLResult struct {
+	Rows    [][]string // as text, with NULL for a NULL
+	Changed int64      // rows written, or given
+	Commit  Timestamp  // of a statement that committed by itself
+}
+
+// SQLError is an error that the database sent.
+type SQLError struct {
+	Code string // SQLSTATE
+	Err  error
+}
+
+// Error implements error.
+func (e *SQLError) Error() string { return e.Err.Error() + " (" + e.Code + ")" }
+
+// Unwrap returns the error as the client got it.
+func (e *SQLError) Unwrap() error { return e.Err }
+
+const (
+	CodeForeignKey = "23503" // a foreign key is violated
+	codeInternal   = "XX000"
+)
+
+// violated is the code of a violated constraint, "" if err says nothing of the kind.
+func violated(err error) string {
+	var e *SQLError
+	if errors.As(err, &e) && strings.HasPrefix(e.Code, "23") {
+		return e.Code
+	}
+	return ""
+}
+
+// Exec runs a statement in the transaction.
+func (x *Transaction) Exec(t env.Task, sql string, args ...any) (SQLResult, error) {
+	x.statements = append(x.statements, FormatStatement(sql, args))
+	return x.Tx.(SQLTx).Exec(t, sql, args...)
+}
+
+// Try runs a statement that may violate a constraint. If it does, the transaction goes on as if it had not run, and code is the SQLSTATE.
+func (x *Transaction) Try(t env.Task, sql string, args ...any) (res SQLResult, code string, err error) {
+	s, err := x.Tx.Savepoint(t)
+	if err != nil {
+		return res, "", err
+	}
+	res, err = x.Exec(t, sql, args...)
+	if code = violated(err); code != "" {
+		err = x.Tx.RollbackTo(t, s)
+	}
+	return res, code, err
+}
+
+// FormatStatement is a statement with its arguments, for people.
+func FormatStatement(sql string, args []any) string {
+	if len(args) == 0 {
+		return sql
+	}
+	return fmt.Sprintf("%s -- %v", sql, args)
+}
+
+// Statements are those of the transaction that committed at a timestamp; nil if it was none of SQL.
+func (b *Base) Statements(commit history.Timestamp) []string { return b.StatementsByCommit[commit] }
+
+// ExecSetup runs statements that make tables.
+func (b *Base) ExecSetup(t env.Task, c *Client, statements []string) error {
+	db, ok := c.KV.(SQL)
+	if !ok {
+		return errors.New("the workload needs clients that speak SQL")
+	}
+	for len(statements) > 0 {
+		// Few transactions, since each waits for leases and clocks: the tables should be there when the faults begin.
+		n := 1
+		for n < len(statements) && !byItself(statements[n-1]) && !byItself(statements[n]) {
+			n++
+		}
+		text := strings.Join(statements[:n], "; ")
+		if _, err := db.Exec(t, text); err != nil {
+			return fmt.Errorf("%s: %w", text, err)
+		}
+		statements = statements[n:]
+	}
+	return nil
+}
+
+// byItself reports that a statement of a set-up shares no transaction with others: splits take their time, which a client's time-out bounds.
+func byItself(sql string) bool {
+	return strings.Contains(sql, " SPLIT AT ") || strings.HasPrefix(sql, "SET CLUSTER SETTING")
+}
+
+// Scattered is a number that no other n has, anywhere in 32 bits, so that rows with new numbers lie in all ranges.
+func Scattered(n int64) int64 { return int64(uint32(n) * 2654435761) }
+
+// SplitInQuarters are the statements that split a table whose keys are scattered.
+func SplitInQuarters(table string) string {
+	return fmt.Sprintf("ALTER TABLE %s SPLIT AT VALUES (%d), (%d), (%d)", table, 1<<30, 2<<30, 3<<30)
+}
+
+// internal notes an error by which the database says that it has a bug, whatever the statement was.
+func (b *Base) internal(op *history.Op, err error) {
+	var e *SQLError
+	if errors.As(err, &e) && e.Code == codeInternal {
+		b.reportMalformed(op, "%v", e)
+	}
+}
+
+// Complete records how a statement went that commits by itself.
+func (b *Base) Complete(c *Client, op *history.Op, commit Timestamp, err error) {
+	b.internal(op, err)
+	switch ts := history.Timestamp(commit); {
+	case err == nil:
+		c.Recorder.Complete(op, c.Now(), history.OK, "", ts)
+		c.remember(ts)
+	case errors.Is(err, ErrFailed) && !errors.Is(err, ErrAmbiguous):
+		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
+	default:
+		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+	}
+}
+
+// Requirement is a kind that transactions of a run must do, and the choice of a client that may do it.
+type Requirement struct {
+	Kind   string
+	Choice int
+}
+
+func KindsOf(duties []Requirement) []string {
+	var out []string
+	for _, d := range duties {
+		out = append(out, d.Kind)
+	}
+	return out
+}
+
+// Choose replaces the choice of every second client by one that may do what no transaction of the run has done yet: see draw.
+func (b *Base) Choose(c *Client, choice int, duties []Requirement) int {
+	owed := b.owed()
+	if len(owed) == 0 || c.Rand.IntN(2) == 0 {
+		return choice
+	}
+	want := owed[c.Rand.IntN(len(owed))]
+	for _, d := range duties {
+		if d.Kind == want {
+			return d.Choice
+		}
+	}
+	return choice
+}
+
+// ExecImplicit runs a statement that commits by itself. It is recorded with what it writes, or with what saw makes of its answer.
+func (b *Base) ExecImplicit(t env.Task, c *Client, writes []history.Action, saw func(SQLResult) []history.Action, sql string, args ...any) Outcome {
+	op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), writes...)
+	res, err := c.KV.(SQL).Exec(t, sql, args...)
+	if err == nil && saw != nil {
+		if actions := saw(res); actions != nil {
+			op.Actions = actions
+		}
+	}
+	b.Complete(c, op, res.Commit, err)
+	if ts := history.Timestamp(res.Commit); err == nil && !ts.IsZero() {
+		b.StatementsByCommit[ts] = []string{FormatStatement(sql, args)}
+	}
+	return Outcome{op, err}
+}
+
+// ParseNumber reads a number out of a result.
+func (x *Transaction) ParseNumber(text string) history.Value {
+	n, err := strconv.ParseInt(text, 10, 64)
+	if err != nil {
+		x.Contradictions = append(x.Contradictions, fmt.Sprintf("%q is not a row number", text))
+	}
+	return history.Int(n)
+}
+
+// RecordWrite notes a write to a row, for readers of the history.
+func (x *Transaction) RecordWrite(f history.F, table string, id int64) {
+	a := history.Action{F: f, Key: fmt.Sprintf("%s%s/%d", SlotPrefix(int(id)%x.Slots), table, id)}
+	if f != history.Delete {
+		a.Arg = history.Int(x.NextValue())
+	}
+	x.Op.Actions = append(x.Op.Actions, a)
+}
+
+// AwaitNodes lets nodes begin to listen. A client that is refused by the nearest goes to one far away, and stays there: it would load tables
+// from another region.
+func AwaitNodes(t env.Task, c *Client) error {
+	const boot = 3 * time.Second
+	if left := boot - time.Duration(c.Now()); left > 0 {
+		return t.Sleep(left)
+	}
+	return nil
+}

@@ -1,0 +1,121 @@
+package kv
+
+import (
+	"fmt"
+	"slices"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/workloads/driver"
+)
+
+// Check implements Workload: vacuity of each kind of operation, answers that are
+// wrong in themselves, and what each part promises of its own keys.
+func (w *mixed) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	all := []checker.Verdict{w.vacuity(h), w.WellFormed(h)}
+	for _, p := range w.parts {
+		all = append(all, p.Check(h, ctx)...)
+	}
+	return all
+}
+
+// Universe lists the keys of all parts as histories call them: what the checks
+// cover, and what liveness is measured on.
+func (w *mixed) Universe() []string {
+	var all []string
+	for _, p := range w.parts {
+		all = append(all, p.universe()...)
+	}
+	slices.Sort(all)
+	return all
+}
+
+// wants lists the kinds of operations that must have succeeded.
+func (w *mixed) wants() []checker.Want {
+	var all []checker.Want
+	for i, p := range w.parts {
+		if w.weights[i] == 0 {
+			continue
+		}
+		for _, f := range p.kinds() {
+			if !slices.ContainsFunc(all, func(x checker.Want) bool { return x.F == f }) {
+				all = append(all, checker.Want{F: f, Min: 1})
+			}
+		}
+	}
+	return all
+}
+
+// vacuity asks whether each kind of operation succeeded, and each manner of asking for registers:
+// to a history a batch is its operations, and a read of the past is a read.
+func (w *mixed) vacuity(h *history.History) checker.Verdict {
+	v := checker.Vacuity(h, w.wants())
+	for i, p := range w.parts {
+		r, ok := p.(*registers)
+		if !ok || w.weights[i] == 0 {
+			continue
+		}
+		for _, manner := range driver.WeightedKinds(r.Mix.Reverse, kindReverse, r.Mix.Batch, kindBatch, r.Mix.Past, kindPastRead, r.Mix.Past, kindBounded) {
+			v.Counts = append(v.Counts, checker.Count{Name: manner + " succeeded", N: int64(w.Succeeded[manner])})
+			if w.Succeeded[manner] > 0 {
+				continue
+			}
+			if v.Valid == checker.OK {
+				v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: no %s succeeded among %s", manner, checker.Plural(len(h.Ops), "operation"))
+			}
+			v.Details = append(v.Details, fmt.Sprintf("No %s succeeded.", manner))
+		}
+	}
+	return v
+}
+
+// Registers implements Workload.
+func (w *mixed) Registers(ctx driver.Context) checker.Options {
+	for _, p := range w.parts {
+		if r, ok := p.(*registers); ok {
+			return r.options(ctx)
+		}
+	}
+	return checker.Options{}
+}
+
+func (r *registers) options(ctx driver.Context) checker.Options {
+	keys := r.universe()
+	return checker.Options{Keys: keys, Universe: keys, Versions: ctx.Versions, SkewExceeded: ctx.Skewed}
+}
+
+func (r *registers) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	o := r.options(ctx)
+	all := checker.Registers(h, o).Verdicts
+	if ctx.Versions != nil {
+		all = append(all, checker.Witness(h, ctx.Versions, o))
+	}
+	return all
+}
+
+// kinds lists what the mixture asks for.
+func (r *registers) kinds() []history.F {
+	var all []history.F
+	m := r.Mix
+	for _, k := range []struct {
+		weight int
+		f      history.F
+	}{{m.Read, history.Read}, {m.Write, history.Write}, {m.CAS, history.CAS}, {m.Delete, history.Delete}, {m.Scan + m.Reverse, history.Scan}} {
+		if k.weight > 0 {
+			all = append(all, k.f)
+		}
+	}
+	return all
+}
+
+func (w *counters) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	return []checker.Verdict{checker.Counter(h, checker.Options{Keys: w.universe(), SkewExceeded: ctx.Skewed})}
+}
+
+func (w *counters) kinds() []history.F { return []history.F{history.Increment, history.Read} }
+
+func (w *sets) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	return []checker.Verdict{checker.SetDurable(h, checker.Options{Keys: w.universe()})}
+}
+
+func (w *sets) kinds() []history.F { return []history.F{history.Add, history.Read} }

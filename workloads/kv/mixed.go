@@ -1,0 +1,106 @@
+package kv
+
+import (
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// part is one kind of data that a workload keeps, on keys of its own.
+type part interface {
+	name() string
+	// Once does one operation of one client.
+	Once(t env.Task, c *driver.Client) driver.Outcome
+	// touch is a batch that writes to a slot, sweep one that reads all of it; nil if
+	// the part has nothing there.
+	touch(slot int) []driver.Step
+	Sweep(slot int) []driver.Step
+	// universe lists the keys, as histories call them.
+	universe() []string
+	// kinds are the operations that must succeed in a run that means anything.
+	kinds() []history.F
+	// Check judges the part's keys.
+	Check(h *history.History, ctx driver.Context) []checker.Verdict
+}
+
+// mixed is a workload of one or more parts. A client draws for each operation
+// which part it is of.
+type mixed struct {
+	*driver.Base
+	parts   []part
+	weights []int
+}
+
+func newMixed(b *driver.Base, parts ...part) *mixed {
+	return &mixed{Base: b, parts: parts, weights: []int{1}}
+}
+
+// Name implements Workload.
+func (w *mixed) Name() string { return w.WorkloadName }
+
+// Splits implements Workload.
+func (w *mixed) Splits() [][]byte { return driver.SplitsOf(w.Slots) }
+
+// Setup implements Workload: a first write to each slot, so that the run begins
+// with every range served.
+func (w *mixed) Setup(t env.Task, c *driver.Client) error {
+	for slot := range w.Slots {
+		for _, p := range w.parts {
+			if err := w.insist(t, c, func() []driver.Step { return p.touch(slot) }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// Run implements Workload.
+func (w *mixed) Run(t env.Task, c *driver.Client) {
+	w.Loop(t, c, func() driver.Outcome { return w.parts[driver.Weighted(c.Rand, w.weights...)].Once(t, c) })
+}
+
+// Final implements Workload.
+func (w *mixed) Final(t env.Task, c *driver.Client) driver.Final {
+	return w.ServeSlots(c, func(slot int) error { return w.serve(t, c, slot) })
+}
+
+// serve writes to a slot, then reads all of it.
+func (w *mixed) serve(t env.Task, c *driver.Client, slot int) error {
+	for _, p := range w.parts {
+		if err := w.insist(t, c, func() []driver.Step { return p.touch(slot) }); err != nil {
+			return err
+		}
+	}
+	// A read that is called at the very instant at which a write was answered does
+	// not certainly come after it.
+	if err := t.Sleep(time.Millisecond); err != nil {
+		return err
+	}
+	for _, p := range w.parts {
+		if err := w.insist(t, c, func() []driver.Step { return p.Sweep(slot) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// insist does a batch until it is acknowledged. Each attempt is an operation of
+// its own, with values of its own. It gives up when the task must end.
+func (w *mixed) insist(t env.Task, c *driver.Client, batch func() []driver.Step) error {
+	for {
+		steps := batch()
+		if len(steps) == 0 {
+			return nil
+		}
+		o := w.Do(t, c, driver.Options{}, steps...)
+		if o.OK() {
+			return nil
+		}
+		if t.Sleep(w.Backoff(c)) != nil || c.Done() {
+			return o.Err
+		}
+	}
+}

@@ -1,0 +1,59 @@
+package workloads
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/workloads/bench"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/kv"
+	"simulacrum/workloads/sql"
+)
+
+func definitions() []driver.Definition {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), bench.Definitions(), []driver.Definition{{
+		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
+		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
+	}})
+}
+
+// lookup returns the named definition, or the zero Definition.
+func lookup(name string) driver.Definition {
+	for _, d := range definitions() {
+		if d.Name == name {
+			return d
+		}
+	}
+	return driver.Definition{}
+}
+
+// Names returns the names that New accepts.
+func Names() []string {
+	var names []string
+	for _, d := range definitions() {
+		names = append(names, d.Name)
+	}
+	return names
+}
+
+// Doc returns a one-line description of a workload, or "" if the name is unknown.
+func Doc(name string) string { return lookup(name).Doc }
+
+// Transactional reports whether the clients of a workload run transactions.
+func Transactional(name string) bool { return lookup(name).Transactional }
+
+// SpeaksSQL reports whether the clients of a workload must implement SQL.
+func SpeaksSQL(name string) bool { return lookup(name).SQL }
+
+// New creates a workload for one run.
+func New(name string, p Params) (Workload, error) {
+	if err := p.Validate(); err != nil {
+		return nil, err
+	}
+	d := lookup(name)
+	if d.New == nil {
+		return nil, fmt.Errorf("no workload is called %q: there are %s", name, strings.Join(Names(), ", "))
+	}
+	return d.New(driver.NewBase(name, p))
+}

@@ -1,0 +1,291 @@
+package sql
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/ddl"
+	"simulacrum/workloads/driver"
+)
+
+// changes is a workload of clients that change tables while others use them. Each table is changed by one client, so that there are two things
+// at most that it can be: the one without the change that is under way, or the one with it. If the outcome of a change stays unknown, the client goes on
+// with another table.
+type changes struct {
+	*driver.Base
+	tables  []*changing
+	told    map[string]int // statements by their SQLSTATE, as predicted
+	changed int            // changes that succeeded
+	wrong   []string
+	broken  []string // what tables were found to be at the end
+	checked int
+}
+
+// changing is a table and what it may be.
+type changing struct {
+	by   string       // the client that changes it
+	been []*ddl.Table // in order of time
+	from int          // it is one of been[from:]
+	lost bool         // an outcome is unknown: no client changes it any more
+}
+
+func (x *changing) newest() *ddl.Table { return x.been[len(x.been)-1] }
+
+// allKey stands for all tables in histories.
+const allKey = "tables"
+
+var _ driver.Workload = (*changes)(nil)
+
+func newChanges(b *driver.Base) *changes { return &changes{Base: b, told: map[string]int{}} }
+
+func (w *changes) Name() string                             { return "changes" }
+func (w *changes) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
+func (w *changes) Setup(env.Task, *driver.Client) error     { return nil }
+func (w *changes) Registers(driver.Context) checker.Options { return checker.Options{} }
+func (w *changes) Universe() []string                       { return []string{allKey} }
+
+// Run implements Workload.
+func (w *changes) Run(t env.Task, c *driver.Client) {
+	for !c.Done() {
+		if x := w.ownTable(c); x != nil {
+			w.change(t, c, x)
+		} else {
+			w.use(t, c)
+		}
+		if w.Think > 0 && t.Sleep(time.Duration(c.Rand.ExpFloat64()*float64(w.Think))) != nil {
+			return
+		}
+	}
+}
+
+// ownTable is the table that the client changes; nil: it is one of those that use what others change.
+func (w *changes) ownTable(c *driver.Client) *changing {
+	owners := map[string]bool{}
+	for _, x := range w.tables {
+		if x.by == c.Name() && !x.lost {
+			return x
+		}
+		owners[x.by] = true
+	}
+	if !owners[c.Name()] && len(owners) >= w.Keys {
+		return nil
+	}
+	x := &changing{by: c.Name(), been: []*ddl.Table{ddl.New(fmt.Sprintf("t%d", len(w.tables)))}}
+	w.tables = append(w.tables, x)
+	return x
+}
+
+// change changes the client's table.
+func (w *changes) change(t env.Task, c *driver.Client, x *changing) {
+	before := x.newest()
+	s := ddl.Change(c.Rand, before)
+	if before.Gone {
+		s = ddl.Create(before.Name)
+	}
+	after := s.After(before)
+	want := s.Codes(before)
+	x.been = append(x.been, after)
+	x.lost = true // until the answer comes: the client may die here
+	code, ok := w.ask(t, c, s.SQL, func() []string {
+		if before.Gone {
+			return want
+		}
+		return append(slices.Clone(want), ddl.Controlled...)
+	})
+	switch {
+	case !ok || slices.Contains(ddl.Controlled, code): // it may be resumed, or have ended when it was to be canceled
+		return
+	case code == ddl.OK:
+		w.changed++
+		x.from = len(x.been) - 1
+	default:
+		x.been = append(x.been, before)
+		x.from = len(x.been) - 1
+	}
+	x.lost = false
+	if before.Gone && code == ddl.OK {
+		w.ask(t, c, ddl.Fill(before.Name).SQL, func() []string { return []string{ddl.OK} })
+	}
+}
+
+// use reads or writes rows of a table, which may change meanwhile.
+func (w *changes) use(t env.Task, c *driver.Client) {
+	if len(w.tables) == 0 {
+		return
+	}
+	if c.Rand.IntN(100) == 0 {
+		w.ask(t, c, ddl.Control(c.Rand), func() []string { return []string{ddl.OK, "55000"} })
+		return
+	}
+	x := w.tables[c.Rand.IntN(len(w.tables))]
+	if x.newest().Gone && c.Rand.IntN(10) > 0 {
+		return
+	}
+	s := ddl.Use(c.Rand, x.been[x.from+c.Rand.IntN(len(x.been)-x.from)])
+	from := x.from
+	w.ask(t, c, s.SQL, func() []string {
+		var all []string
+		for _, was := range x.been[from:] {
+			all = append(all, s.Codes(was)...)
+		}
+		return all
+	})
+}
+
+// ask runs a text that may end as want says when it has ended. ok is false if its outcome is unknown.
+func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []string) (code string, ok bool) {
+	op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: allKey, Result: history.NoKey()})
+	_, code, err := askSQL(t, c.KV.(driver.SQL), sql)
+	text := ""
+	if err != nil {
+		text = err.Error() + ": " + sql
+	}
+	expected := slices.Contains(want(), code)
+	switch {
+	case expected:
+		w.told[code]++
+		c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+		return code, true
+	case without(code):
+		c.Recorder.Complete(op, c.Now(), history.Fail, text, history.Timestamp{})
+		return code, true
+	case !ofFaults(code):
+		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s: %s\n%s\nwant one of %v", op.ID, op.Client, sql, text, want()))
+	}
+	c.Recorder.Complete(op, c.Now(), history.Info, text, history.Timestamp{})
+	return code, false
+}
+
+// askSQL runs a text and returns its rows and its SQLSTATE.
+func askSQL(t env.Task, db driver.SQL, sql string) (rows [][]string, code string, err error) {
+	res, err := db.Exec(t, sql)
+	var e *driver.SQLError
+	switch {
+	case err == nil:
+		return res.Rows, ddl.OK, nil
+	case errors.As(err, &e):
+		return nil, e.Code, err
+	}
+	return nil, noConnection, err
+}
+
+// noConnection is the code of clients that find no gateway.
+const noConnection = "08001"
+
+// without tells codes of statements that had no effect, for reasons of their own.
+func without(code string) bool { return code == "40001" || code == noConnection || code == "08003" }
+
+// ofFaults tells codes that statements may end with where nodes fail: lost connections, unknown outcomes, time-outs, unavailable ranges.
+func ofFaults(code string) bool {
+	return strings.HasPrefix(code, "08") || strings.HasPrefix(code, "57") || slices.Contains([]string{"40003", "55P03", "58C00"}, code)
+}
+
+// Final implements Workload: it waits until all changes are done, and then compares the tables with what they must be.
+func (w *changes) Final(t env.Task, c *driver.Client) driver.Final {
+	f := driver.Final{Slots: 1, Missing: "the schema"}
+	for {
+		err := w.compare(t, c.KV.(driver.SQL))
+		if err == nil {
+			f.Served = 1
+			return f
+		}
+		f.LastError = err.Error()
+		if t.Sleep(500*time.Millisecond) != nil {
+			return f
+		}
+	}
+}
+
+// compare looks at all tables. Its error says what has to be asked again.
+func (w *changes) compare(t env.Task, db driver.SQL) error {
+	if _, _, err := askSQL(t, db, ddl.Resume); err != nil {
+		return err
+	}
+	rows, _, err := askSQL(t, db, "SELECT job_id, status, description FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'")
+	if err != nil {
+		return err
+	}
+	if len(rows) > 0 {
+		return fmt.Errorf("%d changes of the schema have not ended, such as %v", len(rows), rows[0])
+	}
+	// One transaction: the tables are of one moment, and what a transaction waits for at its end, such as the clocks of other nodes, is
+	// waited for once.
+	if _, _, err := askSQL(t, db, "BEGIN READ ONLY"); err != nil {
+		return err
+	}
+	broken, err := w.look(t, db)
+	if err != nil {
+		askSQL(t, db, "ROLLBACK") // a connection that fails here has no transaction any more
+		return err
+	}
+	if _, _, err := askSQL(t, db, "COMMIT"); err != nil {
+		return err
+	}
+	w.checked, w.broken = len(w.tables), broken
+	return nil
+}
+
+// look tells how the tables differ from what they must be.
+func (w *changes) look(t env.Task, db driver.SQL) (broken []string, err error) {
+	there, _, err := askSQL(t, db, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'public'")
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range w.tables {
+		name := x.newest().Name
+		parts := "gone"
+		if slices.ContainsFunc(there, func(row []string) bool { return row[0] == name }) {
+			rows, _, err := askSQL(t, db, ddl.Look(name))
+			if err != nil {
+				return nil, err
+			}
+			parts = rows[0][0]
+		}
+		at := slices.IndexFunc(x.been[x.from:], func(is *ddl.Table) bool { return is.Parts() == parts })
+		if at < 0 {
+			broken = append(broken, fmt.Sprintf("%s has %s, and should have %s", name, parts, x.newest().Parts()))
+			continue
+		}
+		for _, q := range x.been[x.from+at].Broken() {
+			rows, _, err := askSQL(t, db, q)
+			if err != nil {
+				return nil, err
+			}
+			if rows[0][0] != "0" {
+				broken = append(broken, fmt.Sprintf("%s finds %s", q, rows[0][0]))
+			}
+		}
+	}
+	return broken, nil
+}
+
+// Check implements Workload.
+func (w *changes) Check(*history.History, driver.Context) []checker.Verdict {
+	states := checker.Verdict{Check: "sqlstates", Valid: checker.OK, Details: w.wrong}
+	var counts []string
+	total := 0
+	for _, code := range slices.Sorted(maps.Keys(w.told)) {
+		counts = append(counts, fmt.Sprintf("%s %d times", code, w.told[code]))
+		total += w.told[code]
+	}
+	states.Summary = fmt.Sprintf("%d statements ended as predicted: %s", total, strings.Join(counts, ", "))
+	if len(w.wrong) > 0 {
+		states.Valid, states.Summary = checker.Violation, w.wrong[0]
+	}
+	tables := checker.Verdict{Check: "tables", Valid: checker.OK, Details: w.broken,
+		Summary: fmt.Sprintf("%d tables are after %d changes what they must be", w.checked, w.changed)}
+	switch {
+	case len(w.broken) > 0:
+		tables.Valid, tables.Summary = checker.Violation, w.broken[0]
+	case w.changed < 5:
+		tables.Valid, tables.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d changes of tables", w.changed)
+	}
+	return []checker.Verdict{states, tables}
+}

@@ -1,0 +1,27 @@
+package sql
+
+import "simulacrum/workloads/driver"
+
+// Definitions returns the workloads that test SQL features.
+func Definitions() []driver.Definition {
+	return []driver.Definition{
+		{Name: "emails", Transactional: true, SQL: true, New: driver.Scripted(newEmails),
+			Doc: "SQL: rows claim, change and release unique e-mail addresses; each address has one owner, with or without a unique index"},
+		{Name: "foreign-keys", Transactional: true, SQL: true, New: driver.RequireKeys(2, "parents", driver.Scripted(newForeignKeys)),
+			Doc: "SQL: parents are deleted while children reference them with CASCADE, RESTRICT and SET NULL; no child is orphaned"},
+		{Name: "queries", Transactional: true, SQL: true, New: driver.Scripted(newQueries),
+			Doc: "SQL: random queries run in several equivalent forms at one timestamp and must agree, while other clients write"},
+		{Name: "distributed", Transactional: true, SQL: true, New: driver.Scripted(newDistributed),
+			Doc: "SQL: distributed queries, both random and with known results, while other clients write"},
+		{Name: "changes", SQL: true, New: func(b *driver.Base) (driver.Workload, error) { return newChanges(b), nil },
+			Doc: "SQL: some clients change the schema while others use the tables; the outcome of each statement is predicted"},
+		{Name: byRow, Transactional: true, SQL: true, New: driver.Scripted(newRegional),
+			Doc: "SQL: the emails workload on REGIONAL BY ROW tables"},
+		{Name: global, Transactional: true, SQL: true, New: driver.Scripted(newRegional),
+			Doc: "SQL: the emails workload on GLOBAL tables"},
+		{Name: domiciling, Transactional: true, SQL: true, New: driver.Scripted(newRegional),
+			Doc: "SQL: the emails workload on tables whose rows must not leave their regions"},
+		{Name: localities, Transactional: true, SQL: true, New: driver.Scripted(newLocalities),
+			Doc: "SQL: the emails workload on tables that change to and from REGIONAL BY ROW"},
+	}
+}

@@ -1,0 +1,102 @@
+package sql
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// relocating is the workload "localities": regional, while one client at a time gives a table another locality. The addresses must keep
+// their owners through each step of that.
+type relocating struct {
+	*regional
+	by      *driver.Client // that changes a table; nil: none
+	since   time.Duration
+	byRow   map[string]bool // which tables were last asked to be REGIONAL BY ROW
+	changed int             // jobs that had succeeded at the end
+	wrong   []string
+}
+
+const localities = "localities"
+
+// giveUpChange is how long a client may be at a change before others take it to be dead.
+const giveUpChange = 20 * time.Second
+
+func newLocalities(b *driver.Base) *relocating {
+	return &relocating{regional: newRegional(b), byRow: map[string]bool{"users": true, "members": true}}
+}
+
+func (w *relocating) Once(t env.Task, c *driver.Client) driver.Outcome {
+	if now := time.Duration(c.Now()); w.by == nil || now-w.since > giveUpChange {
+		w.by, w.since = c, now
+		w.relocate(t, c)
+		if w.by == c {
+			w.by = nil
+		}
+	}
+	return w.regional.Once(t, c)
+}
+
+// relocate has the rows of a table get regions, or lose them.
+func (w *relocating) relocate(t env.Task, c *driver.Client) {
+	table, to := []string{"users", "members"}[c.Rand.IntN(2)], "REGIONAL BY ROW"
+	if w.byRow[table] {
+		to = []string{"REGIONAL BY TABLE", "GLOBAL"}[c.Rand.IntN(2)]
+	}
+	sql := "ALTER TABLE " + table + " SET LOCALITY " + to
+	_, code, err := askSQL(t, c.KV.(driver.SQL), sql)
+	switch {
+	case err == nil:
+	case without(code), code == "55000": // the job of a client that got no answer is still under way
+		t.Sleep(time.Second)
+		return
+	case !ofFaults(code):
+		w.wrong = append(w.wrong, fmt.Sprintf("%s: %v", sql, err))
+	}
+	w.byRow[table] = !w.byRow[table]
+}
+
+// ReadBack also waits, after the last slot, until all jobs have ended: those of clients that got no answer go on by themselves.
+func (w *relocating) ReadBack(t env.Task, c *driver.Client, slot int) error {
+	if err := w.regional.ReadBack(t, c, slot); err != nil || slot < w.Slots-1 {
+		return err
+	}
+	for {
+		rows, _, err := askSQL(t, c.KV.(driver.SQL), "SELECT status, description FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND description LIKE '%SET LOCALITY%'")
+		if err != nil {
+			return err
+		}
+		if !slices.ContainsFunc(rows, func(job []string) bool { return job[0] != "succeeded" }) {
+			w.changed = len(rows)
+			return nil
+		}
+		if at := slices.IndexFunc(rows, func(job []string) bool { return job[0] == "failed" }); at >= 0 {
+			w.wrong = append(w.wrong, "the job of "+rows[at][1]+" has failed")
+			return nil
+		}
+		if err := t.Sleep(time.Second); err != nil {
+			return err
+		}
+	}
+}
+
+// Wants leaves out rows at home: ranges are on their way most of the time.
+func (w *relocating) Wants() []string {
+	return slices.DeleteFunc(w.regional.Wants(), func(kind string) bool { return kind == kindHome })
+}
+
+func (w *relocating) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	v := checker.Verdict{Check: localities, Valid: checker.OK, Details: w.wrong, Summary: fmt.Sprintf("tables changed their locality %d times", w.changed)}
+	switch {
+	case len(w.wrong) > 0:
+		v.Valid, v.Summary = checker.Violation, w.wrong[0]
+	case w.changed == 0:
+		v.Valid, v.Summary = checker.Vacuous, "too little happened: no table changed its locality"
+	}
+	return append(w.emails.Check(h, ctx), v)
+}

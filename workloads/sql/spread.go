@@ -1,0 +1,134 @@
+package sql
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// spread has queries run in parts on all nodes that have rows. The answers of some are known: amounts move between accounts of a group, so that
+// counts and sums of groups never change. The others are those of random.
+type spread struct {
+	*random
+	wrong []string
+}
+
+// Accounts of spread.
+const (
+	spreadAccounts = 240
+	spreadGroups   = 8
+	spreadAmount   = 100
+)
+
+// Kinds of what is done to accounts.
+const (
+	kindMovedAmount = "amount moved within a group"
+	kindKnown       = "query with a known answer"
+	kindKnownOwn    = "query with a known answer, after writes of its own transaction"
+)
+
+func newDistributed(b *driver.Base) *spread { return &spread{random: newQueries(b)} }
+
+func (w *spread) Setup(t env.Task, c *driver.Client) error {
+	err := w.ExecSetup(t, c, []string{
+		"SET CLUSTER SETTING sql.defaults.distsql = 'always'",
+		"DROP TABLE IF EXISTS accounts",
+		"CREATE TABLE accounts (id INT PRIMARY KEY, grp INT NOT NULL, amount INT NOT NULL, INDEX by_group (grp) STORING (amount))",
+		fmt.Sprintf("INSERT INTO accounts SELECT i, i %% %d, %d FROM generate_series(0, %d) AS g(i)", spreadGroups, spreadAmount, spreadAccounts-1),
+		"ALTER TABLE accounts SPLIT AT VALUES (80), (160)",
+	})
+	if err != nil {
+		return err
+	}
+	return w.random.Setup(t, c)
+}
+
+// known is a query and its answer.
+type known struct{ sql, rows string }
+
+// knownQueries are all queries whose answers no transfer alters.
+func knownQueries() []known {
+	const each = spreadAccounts / spreadGroups
+	var groups, firsts, pairs []string
+	for g := range spreadGroups {
+		groups = append(groups, fmt.Sprintf("%d %d %d %d %d", g, each, each*spreadAmount, g, spreadAccounts-spreadGroups+g))
+		firsts = append(firsts, fmt.Sprint(g))
+		pairs = append(pairs, fmt.Sprintf("%d %d", g, each*spreadAmount))
+	}
+	last := fmt.Sprintf("%d;%d;%d", spreadAccounts-1, spreadAccounts-2, spreadAccounts-3)
+	return []known{
+		{"SELECT grp, count(*), sum(amount), min(id), max(id) FROM accounts GROUP BY grp ORDER BY grp", strings.Join(groups, ";")},
+		{"SELECT count(*), sum(amount), count(DISTINCT grp) FROM accounts", fmt.Sprintf("%d %d %d", spreadAccounts, spreadAccounts*spreadAmount, spreadGroups)},
+		{"SELECT DISTINCT grp FROM accounts ORDER BY grp", strings.Join(firsts, ";")},
+		{"SELECT id FROM accounts ORDER BY id DESC LIMIT 3", last},
+		{"SELECT grp, sum(amount) FROM accounts@by_group GROUP BY grp ORDER BY grp", strings.Join(pairs, ";")},
+		{"SELECT count(*), sum(b.amount) FROM accounts AS a JOIN accounts AS b ON a.id = b.id", fmt.Sprintf("%d %d", spreadAccounts, spreadAccounts*spreadAmount)},
+		{"SELECT count(*) FROM accounts AS a WHERE EXISTS (SELECT 1 FROM accounts AS b WHERE b.id = a.id + 1)", fmt.Sprint(spreadAccounts - 1)},
+	}
+}
+
+// Once moves an amount, asks what is known, or does what random does.
+func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
+	all := knownQueries()
+	what, from, n := w.Choose(c, driver.Weighted(c.Rand, 6, 5, 3, 6), w.own()), c.Rand.IntN(spreadAccounts), 1+c.Rand.IntN(9)
+	to := (from + spreadGroups*(1+c.Rand.IntN(9))) % spreadAccounts
+	q := all[c.Rand.IntN(len(all))]
+	if what == 3 {
+		return w.random.Once(t, c)
+	}
+	o, got := driver.TxnOptions{Name: "accounts", Priority: w.DrawPriority(c)}, ""
+	if what == 1 && c.Rand.IntN(3) == 0 && len(c.PastTimestamps) > 0 {
+		o.At = driver.Timestamp(c.PastTimestamps[len(c.PastTimestamps)-1])
+	}
+	out := w.Transact(t, c, o, func(x *driver.Transaction) error {
+		got = ""
+		if what != 1 {
+			for _, part := range [][2]int{{from, -n}, {to, n}} {
+				if _, err := x.Exec(t, "UPDATE accounts SET amount = amount + $1 WHERE id = $2", int64(part[1]), int64(part[0])); err != nil {
+					return err
+				}
+			}
+		}
+		x.Count([]string{kindMovedAmount, kindKnown, kindKnownOwn}[what])
+		if what == 0 {
+			return nil
+		}
+		res, err := x.Exec(t, q.sql)
+		for i, r := range res.Rows {
+			if i > 0 {
+				got += ";"
+			}
+			got += strings.Join(r, " ")
+		}
+		return err
+	})
+	if what != 0 && out.OK() && got != q.rows {
+		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s at %s: %s gave %s, and must give %s", out.Op.ID, c.Name(), out.Op.TS, q.sql, got, q.rows))
+	}
+	return out
+}
+
+func (w *spread) own() []driver.Requirement {
+	all := []driver.Requirement{{Kind: kindMovedAmount, Choice: 0}, {Kind: kindKnown, Choice: 1}, {Kind: kindKnownOwn, Choice: 2}}
+	for _, d := range w.random.duties() {
+		all = append(all, driver.Requirement{Kind: d.Kind, Choice: 3})
+	}
+	return all
+}
+
+func (w *spread) Wants() []string { return driver.KindsOf(w.own()) }
+
+func (w *spread) Check(h *history.History, x driver.Context) []checker.Verdict {
+	v := checker.Verdict{Check: "known-answers", Valid: checker.OK, Details: w.wrong,
+		Counts: []checker.Count{{Name: kindKnown, N: int64(w.Succeeded[kindKnown])}, {Name: kindKnownOwn, N: int64(w.Succeeded[kindKnownOwn])}}}
+	v.Summary = fmt.Sprintf("%d queries gave the answer that is known", w.Succeeded[kindKnown]+w.Succeeded[kindKnownOwn])
+	if len(w.wrong) > 0 {
+		v.Valid, v.Summary = checker.Violation, "a query gives a wrong answer: "+w.wrong[0]
+	}
+	return slices.Concat([]checker.Verdict{v}, w.random.Check(h, x))
+}
