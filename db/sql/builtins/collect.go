@@ -63,6 +63,12 @@ func addCollecting(b *tables) {
 	}), nil, ""}})
 }
 
+// IsOrderedSet reports whether an aggregate requires WITHIN GROUP. Its last parameter is the
+// ordering expression, and the others are its direct arguments.
+func IsOrderedSet(name string) bool {
+	return name == "percentile_disc" || name == "percentile_cont" || name == "mode"
+}
+
 // folded combines the values two by two.
 type folded struct {
 	value types.Datum

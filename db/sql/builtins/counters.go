@@ -6,7 +6,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// addCounters adds what gives every row a number of its own, which the session counts, and the transaction's.
+// addCounters adds what gives every row a number of its own, which the session counts.
 func addCounters(b *tables) {
 	var defs []def
 	for _, signature := range []string{"unique_rowid() int", "nextval(regclass) int", "nextval(text) int", "currval(regclass) int", "currval(text) int",
@@ -19,11 +19,5 @@ func addCounters(b *tables) {
 			return c.Session.Sequence(name, a)
 		}})
 	}
-	defs = append(defs, def{"cluster_logical_timestamp() decimal", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-		if c == nil || c.Session == nil {
-			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "cluster_logical_timestamp() needs a session")
-		}
-		return c.Session.Catalog("cluster_logical_timestamp", a)
-	}})
 	b.register(scalar.Volatile, defs)
 }

@@ -8,6 +8,33 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// specialForms declares the signatures of the calls that special builds. They have no Eval.
+var specialForms = []string{
+	"?coalesce(anyelement, anyelement...) anyelement", "?if(bool, anyelement, anyelement) anyelement",
+	"?iferror(anyelement, anyelement) anyelement", "?ifnull(anyelement, anyelement) anyelement",
+	"?iserror(any) bool", "?isnull(any) bool", "?pg_typeof(any) regtype",
+}
+
+// SpecialFormNames returns the names that are called like functions but control the evaluation of
+// their arguments, such as coalesce. Names does not include them.
+func SpecialFormNames() []string {
+	names := make([]string, len(specialForms))
+	for i, s := range specialForms {
+		names[i] = parseSignature(s).name
+	}
+	return names
+}
+
+// SpecialForms returns the signatures of a special form, for pg_proc. Use NewCall to call one.
+func SpecialForms(name string) []*scalar.Overload {
+	for _, s := range specialForms {
+		if strings.HasPrefix(s[1:], name+"(") {
+			return []*scalar.Overload{overload(scalar.Stable, def{signature: s})}
+		}
+	}
+	return nil
+}
+
 // special makes calls that are no functions: they choose which arguments are evaluated, or look at types alone. ok is false for all other names.
 func special(name string, args []scalar.Expr) (e scalar.Expr, ok bool, err error) {
 	switch {

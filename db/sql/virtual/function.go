@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
@@ -121,6 +120,9 @@ func formatType(s *Source, a []types.Datum) (types.Datum, error) {
 	}
 	t := types.ByOID(oidOf(a[0]))
 	if t == nil {
+		if name := pseudoTypeNames[oidOf(a[0])]; name != "" {
+			return types.String(name), nil
+		}
 		for _, e := range s.enums() {
 			if enumOID(e) == oidOf(a[0]) {
 				return types.String(e.Name), nil
@@ -335,7 +337,7 @@ func (s *Source) castType(text string, isText bool, oid uint32) (types.Datum, er
 		if t := types.ByOID(oid); t != nil {
 			return types.OID{ID: oid, Name: t.String()}, nil
 		}
-		return types.OID{ID: oid}, nil
+		return types.OID{ID: oid, Name: pseudoTypeNames[oid]}, nil
 	}
 	n, err := parser.ParseType(text)
 	if err != nil {
@@ -370,7 +372,7 @@ func castFunction(text string, isText bool, oid uint32) (types.Datum, error) {
 	}
 	name, _, _ := strings.Cut(strings.ToLower(text), "(")
 	name = strings.TrimPrefix(strings.TrimSpace(name), "pg_catalog.")
-	if !slices.Contains(builtins.Names(), name) {
+	if !slices.Contains(procedureNames(), name) {
 		return nil, sqlstate.New(sqlstate.UndefinedFunction, "unknown function: %s()", name)
 	}
 	return types.OID{ID: functionOID(name), Name: name}, nil

@@ -1,6 +1,9 @@
 package virtual
 
 import (
+	"maps"
+	"slices"
+
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/types"
 )
@@ -115,6 +118,9 @@ func pgType(w *writer) {
 		default:
 			one(oid, t.Internal(), t, "typarray", types.ArrayOf(t).OID)
 		}
+	}
+	for _, oid := range slices.Sorted(maps.Keys(pseudoTypeNames)) {
+		one(oid, pseudoTypeNames[oid], types.AnyType, "typtype", "p")
 	}
 	for _, e := range w.enums() {
 		t := types.EnumOf(e.Name, uint64(e.ID), nil)

@@ -19,6 +19,10 @@ type procedure struct {
 	variadic bool
 	strict   bool
 	volatile string // "i", "s" or "v"
+
+	// The output columns of a set-returning function that has more than one.
+	outNames []string
+	outTypes []*types.Type
 }
 
 // oid is made of the name, which a regproc is cast from, and of the parameters of all but the first function of a name.
@@ -44,9 +48,9 @@ func (p *procedure) arguments() string {
 // procedures calls fn for every built-in function.
 func procedures(fn func(oid uint32, p *procedure)) {
 	volatility := map[scalar.Volatility]string{scalar.Immutable: "i", scalar.Stable: "s", scalar.Volatile: "v"}
-	for _, n := range builtins.Names() {
+	for _, n := range procedureNames() {
 		var all []procedure
-		for _, o := range builtins.Functions(n) {
+		for _, o := range slices.Concat(builtins.Functions(n), builtins.SpecialForms(n)) {
 			all = append(all, procedure{name: n, kind: "f", params: o.Params, result: o.Returns(o.Params), variadic: o.Variadic, strict: !o.NullArgs, volatile: volatility[o.Volatility]})
 		}
 		for _, a := range builtins.Aggregates(n) {
@@ -57,8 +61,10 @@ func procedures(fn func(oid uint32, p *procedure)) {
 		}
 		for _, s := range builtins.SetFuncs(n) {
 			p := procedure{name: n, kind: "f", params: s.Params, result: types.RecordType, set: true, variadic: s.Variadic, strict: !s.NullArgs, volatile: "s"}
-			if _, cols := s.Columns(s.Params); len(cols) == 1 {
+			if names, cols := s.Columns(s.Params); len(cols) == 1 {
 				p.result = cols[0]
+			} else {
+				p.outNames, p.outTypes = names, cols
 			}
 			all = append(all, p)
 		}
@@ -68,36 +74,69 @@ func procedures(fn func(oid uint32, p *procedure)) {
 	}
 }
 
-// pseudo is the OID of a parameter's type, and of the pseudo-types that PostgreSQL has for those that take anything.
+// procedureNames returns the names in pg_proc, sorted.
+func procedureNames() []string {
+	names := slices.Concat(builtins.Names(), builtins.SpecialFormNames())
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// PostgreSQL's OIDs of the pseudo-types that appear in signatures.
+const (
+	oidAny         = 2276
+	oidAnyArray    = 2277
+	oidAnyElement  = 2283
+	oidAnyNonArray = 2776
+	oidAnyEnum     = 3500
+)
+
+var pseudoTypeNames = map[uint32]string{
+	oidAny: "any", oidAnyArray: "anyarray", oidAnyElement: "anyelement", oidAnyNonArray: "anynonarray", oidAnyEnum: "anyenum",
+}
+
+// pseudo returns the OID of a type in a signature, which may be a pseudo-type.
 func pseudo(t *types.Type) uint32 {
 	switch {
-	case t == nil:
-		return 2283 // anyelement
+	case t == nil || t == types.AnyElementType:
+		return oidAnyElement
 	case t.Family == types.ArrayFamily && t.Elem != nil && t.Elem.Family == types.AnyFamily:
-		return 2277 // anyarray
+		return oidAnyArray
+	case t.Family == types.AnyFamily && t.Name == "anynonarray":
+		return oidAnyNonArray
 	case t.Family == types.AnyFamily:
-		return 2283
+		return oidAny
 	case t.Family == types.EnumFamily:
-		return 3500 // anyenum
+		return oidAnyEnum
 	}
 	return t.OID
 }
 
+func typeOIDs(list []*types.Type) []int {
+	oids := make([]int, len(list))
+	for i, t := range list {
+		oids[i] = int(pseudo(t))
+	}
+	return oids
+}
+
 func pgProc(w *writer) {
 	procedures(func(oid uint32, p *procedure) {
-		args, modes := make([]int, len(p.params)), any(nil)
-		for i, t := range p.params {
-			args[i] = int(pseudo(t))
-		}
-		variadic := 0
-		if p.variadic {
-			m := slices.Repeat([]string{"i"}, len(args))
-			m[len(m)-1] = "v"
-			modes, variadic = m, args[len(args)-1]
-		}
-		w.add("oid", oid, "proname", p.name, "pronamespace", schemaIDs[pgCatalog], "provariadic", variadic, "prokind", p.kind, "proisagg", p.kind == "a", "proiswindow", p.kind == "w",
+		args := typeOIDs(p.params)
+		row := []any{"oid", oid, "proname", p.name, "pronamespace", schemaIDs[pgCatalog], "prokind", p.kind, "proisagg", p.kind == "a", "proiswindow", p.kind == "w",
 			"proleakproof", p.volatile == "i", "proisstrict", p.strict, "proretset", p.set, "provolatile", p.volatile, "proparallel", "s", "pronargs", len(args), "prorettype", pseudo(p.result),
-			"proargtypes", args, "proargmodes", modes, "prosrc", p.name)
+			"proargtypes", args, "prosrc", p.name}
+		modes := slices.Concat(slices.Repeat([]string{"i"}, len(args)), slices.Repeat([]string{"o"}, len(p.outTypes)))
+		if p.variadic {
+			modes[len(args)-1] = "v"
+			row = append(row, "provariadic", args[len(args)-1])
+		}
+		if p.variadic || p.outTypes != nil {
+			row = append(row, "proargmodes", modes)
+		}
+		if p.outTypes != nil {
+			row = append(row, "proallargtypes", slices.Concat(args, typeOIDs(p.outTypes)), "proargnames", slices.Concat(make([]string, len(args)), p.outNames))
+		}
+		w.add(row...)
 	})
 }
 
@@ -137,22 +176,31 @@ func pgOperator(w *writer) {
 			"oprcom", 0, "oprnegate", 0, "oprcode", types.OID{}, "oprrest", types.OID{}, "oprjoin", types.OID{}}, more...)
 		w.add(row...)
 	}
+	// The result type of integer division depends on the session's dialect.
+	settings := &scalar.Settings{IntegerDivision: w.Format != nil && w.Format.Postgres}
 	for _, name := range builtins.Signs() {
 		for _, o := range builtins.Operators(name) {
 			sign := name
 			if s := signs[name]; s != "" {
 				sign = s
 			}
-			add(sign, o.Params, o.Returns(o.Params))
+			result := o.Returns(o.Params)
+			if _, _, t, err := builtins.ResolveOperator(settings, name, o.Params...); name == "/" && err == nil {
+				result = t
+			}
+			add(sign, o.Params, result)
 		}
 	}
 	commutes := map[string]string{"=": "=", "<>": "<>", "<": ">", ">": "<", "<=": ">=", ">=": "<="}
 	negates := map[string]string{"=": "<>", "<>": "=", "<": ">=", ">": "<=", "<=": ">", ">=": "<"}
+	ordered := []*types.Type{types.AnyArrayType, {Family: types.EnumFamily}}
 	for oid := uint32(1); oid < lastOID; oid++ {
-		t := types.ByOID(oid)
-		if t == nil || t.Family == types.VoidFamily || t.Family == types.UnknownFamily || t.Family == types.ArrayFamily {
-			continue
+		if t := types.ByOID(oid); t != nil && t.Family != types.VoidFamily && t.Family != types.UnknownFamily && t.Family != types.ArrayFamily {
+			ordered = append(ordered, t)
 		}
+	}
+	for _, t := range ordered {
+		oid := pseudo(t)
 		for _, op := range []string{"=", "<>", "<", ">", "<=", ">="} {
 			add(op, []*types.Type{t, t}, types.BoolType, "oprcanmerge", op == "=", "oprcanhash", op == "=", "oprcom", operatorOID(commutes[op], oid, oid), "oprnegate", operatorOID(negates[op], oid, oid))
 		}
@@ -196,7 +244,11 @@ func pgCast(w *writer) {
 func pgAggregate(w *writer) {
 	procedures(func(oid uint32, p *procedure) {
 		if p.kind == "a" {
-			w.add("aggfnoid", types.OID{ID: oid, Name: p.name}, "aggkind", "n", "aggnumdirectargs", 0, "aggtransfn", types.OID{}, "aggfinalfn", types.OID{}, "aggsortop", 0, "aggtranstype", pseudo(p.result))
+			kind, direct := "n", 0
+			if builtins.IsOrderedSet(p.name) {
+				kind, direct = "o", len(p.params)-1
+			}
+			w.add("aggfnoid", types.OID{ID: oid, Name: p.name}, "aggkind", kind, "aggnumdirectargs", direct, "aggtransfn", types.OID{}, "aggfinalfn", types.OID{}, "aggsortop", 0, "aggtranstype", pseudo(p.result))
 		}
 	})
 }
