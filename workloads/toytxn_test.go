@@ -36,7 +36,7 @@ type toyWrite struct {
 func (s *store) tick() Timestamp {
 	ts := Timestamp{Wall: int64(s.s.Now())}
 	if !s.last.Less(ts) {
-		ts = Timestamp{s.last.Wall, s.last.Logical + 1}
+		ts = Timestamp{Wall: s.last.Wall, Logical: s.last.Logical + 1}
 	}
 	s.last = ts
 	return ts
@@ -183,7 +183,7 @@ func (x *toyTxn) one(op Op) (r OpResult, actual *[]byte) {
 	if len(op.End) > 0 {
 		x.reads = append(x.reads, toySpan{string(op.Key), string(op.End)})
 		for _, key := range x.keys(op) {
-			r.Rows = append(r.Rows, Row{[]byte(key), x.get(key)})
+			r.Rows = append(r.Rows, Row{Key: []byte(key), Value: x.get(key)})
 		}
 		if op.Limit > 0 && int64(len(r.Rows)) > op.Limit && x.e.defect != "limits are ignored" {
 			r.Rows, r.More = r.Rows[:op.Limit], true

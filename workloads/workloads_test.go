@@ -129,7 +129,7 @@ func (s *store) execute(ops []Op, at Timestamp) (Result, error) {
 				slices.Reverse(keys)
 			}
 			for _, k := range keys {
-				r.Rows = append(r.Rows, Row{[]byte(k), s.at([]byte(k), read)})
+				r.Rows = append(r.Rows, Row{Key: []byte(k), Value: s.at([]byte(k), read)})
 			}
 		}
 		res.Ops = append(res.Ops, r)

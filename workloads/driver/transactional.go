@@ -49,7 +49,7 @@ func (w *Transactional) Splits() [][]byte { return SplitsOf(w.Slots) }
 // first write to each slot.
 func (w *Transactional) Setup(t env.Task, c *Client) error {
 	for !w.ready {
-		err := w.Setup(t, c)
+		err := w.Script.Setup(t, c)
 		w.ready = err == nil
 		if err != nil && (t.Sleep(w.Backoff(c)) != nil || c.Done()) {
 			return err
@@ -185,7 +185,7 @@ func (w *Transactional) Registers(Context) checker.Options { return checker.Opti
 // Check implements Workload.
 func (w *Transactional) Check(h *history.History, ctx Context) []checker.Verdict {
 	all := []checker.Verdict{w.vacuity(h), w.WellFormed(h), w.kept(ctx)}
-	return append(all, w.Check(h, ctx)...)
+	return append(all, w.Script.Check(h, ctx)...)
 }
 
 // vacuity asks whether each kind of thing was done by a transaction that committed,
