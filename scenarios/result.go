@@ -68,7 +68,7 @@ func (x *run) result() *Result {
 	if r.quiet = x.quiet; x.watch != nil {
 		r.differ = x.watch.Differ()
 	}
-	for _, p := range server.Probes() {
+	for _, p := range append(server.Probes(), server.CoverageProbes()...) {
 		r.Probes = append(r.Probes, ProbeCount{p, x.sim.ProbeCount(p)})
 	}
 	for _, k := range x.Knobs {

@@ -12,7 +12,9 @@ import (
 	"simulacrum/db/rpc"
 	"simulacrum/db/session"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/search"
 	"simulacrum/db/storage"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
@@ -33,7 +35,7 @@ const (
 func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
-		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), {knobPublish, knobClockBound}} {
+		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}
 	return all
@@ -48,3 +50,7 @@ func Probes() []env.Probe {
 	}
 	return all
 }
+
+// CoverageProbes lists the probes that count optimizer rules and SQL operators. Unlike those of
+// Probes they are not rare, so faults are not drawn for them.
+func CoverageProbes() []env.Probe { return append(search.Probes(), exec.Probes()...) }

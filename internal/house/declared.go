@@ -21,6 +21,10 @@ type names struct {
 	forwards []string // places that pass on a name which is not a constant
 }
 
+// generatedProbes is the package that derives its probes from the plan that it runs: one for each
+// operator and optimizer rule. Its own test checks that they are listed.
+const generatedProbes = "db/sql/exec"
+
 // declaredProblems checks that each probe and knob that the room uses stands in
 // its function Probes or Knobs, and that nothing stands there unused.
 func declaredProblems(set *source.Set, p *source.Package) []string {
@@ -33,7 +37,10 @@ func declaredProblems(set *source.Set, p *source.Package) []string {
 			d.decl(decl)
 		}
 	}
-	out := d.probes.problems(p.Rel(), "probe", "Probes")
+	var out []string
+	if p.Rel() != generatedProbes {
+		out = d.probes.problems(p.Rel(), "probe", "Probes")
+	}
 	return append(out, d.knobs.problems(p.Rel(), "knob", "Knobs")...)
 }
 

@@ -237,6 +237,7 @@ type states struct {
 	fn   *scalar.Aggregate
 	s    []scalar.State
 	args []types.Datum
+	held int64 // the sum of State.Bytes
 }
 
 func (a *states) grow(n int) {
@@ -258,9 +259,11 @@ rows:
 				continue rows
 			}
 		}
+		before := a.s[g].Bytes()
 		if err := a.s[g].Add(a.args); err != nil {
 			return err
 		}
+		a.held += a.s[g].Bytes() - before
 	}
 	return nil
 }
@@ -274,13 +277,7 @@ func (a *states) result(g int, out *types.Vec) error {
 	return nil
 }
 
-func (a *states) bytes() int64 {
-	total := int64(len(a.s)) * 64
-	for _, s := range a.s {
-		total += s.Bytes()
-	}
-	return total
-}
+func (a *states) bytes() int64 { return int64(len(a.s))*64 + a.held }
 
 // collected is an aggregate with DISTINCT or ORDER BY: it keeps its arguments until the end.
 type collected struct {
@@ -388,6 +385,9 @@ func (k *collected) compute() error {
 			args[j] = all.Cols[j].Get(int(i))
 		}
 		if err := states[k.group[i]].Add(args); err != nil {
+			return err
+		}
+		if err := k.c.worked(1); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,8 @@
 package exec
 
 import (
+	"encoding/binary"
+
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -12,6 +14,7 @@ type program struct {
 	e     scalar.Expr
 	first *plan.Col
 	n     int
+	ids   string // instead of first, where each operator builds its own list of columns
 }
 
 func (c *Context) compile(e scalar.Expr, cols []plan.Col) *scalar.Program {
@@ -22,9 +25,26 @@ func (c *Context) compile(e scalar.Expr, cols []plan.Col) *scalar.Program {
 	if len(cols) > 0 {
 		key.first = &cols[0]
 	}
+	return c.cachedProgram(key, cols)
+}
+
+// compileJoin compiles a join condition. cols is a new slice each time the join is built, so its
+// address would add an entry to the cache for every round of a recursion or row of an apply join.
+func (c *Context) compileJoin(e scalar.Expr, cols []plan.Col) *scalar.Program {
+	if c.repeated == 0 {
+		return scalar.Compile(e, colIDs(cols))
+	}
+	var ids []byte
+	for _, col := range cols {
+		ids = binary.AppendVarint(ids, int64(col.ID))
+	}
+	return c.cachedProgram(program{e: e, ids: string(ids)}, cols)
+}
+
+func (c *Context) cachedProgram(key program, cols []plan.Col) *scalar.Program {
 	p := c.programs[key]
 	if p == nil {
-		p = scalar.Compile(e, colIDs(cols))
+		p = scalar.Compile(key.e, colIDs(cols))
 		if c.programs == nil {
 			c.programs = make(map[program]*scalar.Program)
 		}
@@ -87,6 +107,9 @@ func (a *apply) Next() (*types.Batch, error) {
 		out, err := a.step()
 		if err != nil || out != nil {
 			return out, err
+		}
+		if err := a.c.worked(1); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -19,6 +19,7 @@ func (c *Context) Build(n plan.Node) (Operator, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.probe(operatorProbe(n))
 	w := &worker{c: c, op: op}
 	if c.Measure != nil {
 		m := c.Measure[n]

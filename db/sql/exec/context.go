@@ -29,13 +29,17 @@ type Context struct {
 	Divided
 	// Measure collects what EXPLAIN ANALYZE shows; nil: nothing is measured.
 	Measure map[plan.Node]*Measured
+	// Sizes overrides the knobs of Env unless it is zero.
+	Sizes Sizes
 
-	buffers  map[plan.BufferID]*spool
-	subs     map[*plan.Subplan]*kept
-	subBytes int64
-	lasting  []*spool // buffers that checks read after the statement's own operators
-	files    int      // names of spill files are numbered
-	charged  int      // rows since other tasks were let in
+	buffers    map[plan.BufferID]*spool
+	subs       map[*plan.Subplan]*kept
+	subBytes   int64
+	dependents map[plan.BufferID][]*kept // subquery results by the buffers that they read
+	filling    []*kept                   // subquery results that are being computed, the innermost last
+	lasting    []*spool                  // buffers that checks read after the statement's own operators
+	files      int                       // names of spill files are numbered
+	charged    int                       // rows since other tasks were let in
 
 	repeated   int // parts of the plan are being built again and again: keep what is compiled
 	programs   map[program]*scalar.Program
@@ -96,6 +100,15 @@ func (c *Context) grow(n int64) bool {
 		c.Env.Memory(n)
 	}
 	return c.Budget.used <= c.Budget.Limit
+}
+
+// overdraft is the least amount by which operators that have stopped taking on new keys, but
+// cannot spill what they hold, may exceed the budget. It covers the batch that crossed the limit.
+const overdraft = 4 << 20
+
+// overdrawn reports whether an operator that holds the given bytes and cannot spill them must fail.
+func (c *Context) overdrawn(held int64) bool {
+	return held-c.Budget.Limit > max(c.Budget.Limit, overdraft)
 }
 
 func (c *Context) shrink(n int64) {

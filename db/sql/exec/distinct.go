@@ -1,7 +1,10 @@
 package exec
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 )
 
@@ -21,6 +24,8 @@ type distinct struct {
 	found []int32
 	idx   []int32
 	out   *types.Batch
+	// delegated is set by spillInOrder: in returns distinct rows, with their number as a last column.
+	delegated bool
 }
 
 func newDistinct(c *Context, n *plan.Distinct) (Operator, error) {
@@ -28,13 +33,36 @@ func newDistinct(c *Context, n *plan.Distinct) (Operator, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &distinct{c: c, n: n, in: in, cols: n.Input.Base().Cols}
-	if d.at, err = positions(d.cols, n.Keys); err != nil {
+	at, err := positions(n.Input.Base().Cols, n.Keys)
+	if err != nil {
 		return nil, err
 	}
-	d.out = newBatch(d.cols, 0)
-	d.table = newKeyTable(d.out.Cols, d.at)
-	return d, nil
+	return distinctOver(c, n, in, n.Input.Base().Cols, at), nil
+}
+
+// distinctOver returns an operator that removes the rows of in that repeat the columns at.
+func distinctOver(c *Context, n *plan.Distinct, in Operator, cols []plan.Col, at []int) *distinct {
+	d := &distinct{c: c, n: n, in: in, cols: cols, at: at, out: newBatch(cols, 0)}
+	d.table = newKeyTable(d.out.Cols, at)
+	return d
+}
+
+// spillInOrder hands the remaining input to a second operator that spills. Partitions lose the
+// order of the input, which the plan relies on, so the rows are numbered first and sorted afterwards.
+func (d *distinct) spillInOrder() error {
+	const rowNumber scalar.Col = -1
+	cols := append(slices.Clip(d.cols), plan.Col{ID: rowNumber, Type: types.IntType})
+	by := []plan.Order{{Col: rowNumber}}
+	order, err := newOrder(cols, by)
+	if err != nil {
+		return err
+	}
+	numbered := &ordinality{in: d.in, num: types.NewVec(types.IntType, 0)}
+	rest := distinctOver(d.c, &plan.Distinct{Err: d.n.Err}, numbered, cols, d.at)
+	rest.table, rest.held, rest.spill = d.table, d.held, newDivided(d.c, cols, d.at, 0)
+	d.in = &sorter{c: d.c, n: &plan.Sort{By: by}, in: rest, cols: cols, order: order, mem: newRows(d.c, cols)}
+	d.held, d.delegated = 0, true
+	return nil
 }
 
 func (d *distinct) Next() (*types.Batch, error) {
@@ -48,6 +76,9 @@ func (d *distinct) Next() (*types.Batch, error) {
 				return nil, err
 			}
 			continue
+		}
+		if d.delegated {
+			return &types.Batch{N: b.N, Cols: b.Cols[:len(d.cols)]}, nil
 		}
 		if err := d.firsts(b); err != nil {
 			return nil, err
@@ -77,12 +108,13 @@ func (d *distinct) firsts(b *types.Batch) error {
 		}
 		return nil
 	}
-	if d.n.Streaming && d.table.n >= types.MaxBatch {
+	if d.n.Streaming && d.table.n >= int32(d.c.batchRows()) {
 		// The input is ordered by the keys: only the last one can come again.
 		last := d.table.n - 1
 		d.found = d.table.find(b, d.at, false, nil, d.found)
-		if d.found[0] != last {
-			d.table = newKeyTable(d.out.Cols, d.at)
+		d.table = newKeyTable(d.out.Cols, d.at)
+		if d.found[0] == last {
+			d.found = d.table.find(cut(b, 0, 1), d.at, true, nil, d.found)
 		}
 	}
 	was := d.table.n
@@ -101,11 +133,15 @@ func (d *distinct) firsts(b *types.Batch) error {
 	}
 	fits := d.c.grow(d.table.bytes - d.held)
 	d.held = d.table.bytes
-	if fits || d.spill != nil || d.n.Streaming {
+	if fits && !d.c.spillsEarly(d.held, d.level) || d.spill != nil || d.n.Streaming {
 		return nil
 	}
 	if d.level >= mostDivided {
 		return errMemory("DISTINCT", d.c.Budget.Limit)
+	}
+	d.c.probe(probeSpillDistinct)
+	if len(d.n.B.Ordering) > 0 {
+		return d.spillInOrder()
 	}
 	d.spill = newDivided(d.c, d.cols, d.at, d.level)
 	return nil

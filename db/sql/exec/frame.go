@@ -1,8 +1,11 @@
 package exec
 
 import (
-	"errors"
+	"cmp"
+	"math"
 	"sort"
+
+	"github.com/cockroachdb/apd/v3"
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/plan"
@@ -68,19 +71,20 @@ func (e *edges) offset(b plan.Bound, which string) (int64, types.Datum, error) {
 	if n < 0 {
 		return 0, nil, sqlstate.New("22013", "frame %s offset must not be negative", which)
 	}
-	return int64(n), nil, nil
+	return min(int64(n), int64(e.all.N)), nil, nil // larger offsets select the same rows, and could overflow
 }
 
 var frameModes = [...]string{plan.Range: "RANGE", plan.Rows: "ROWS", plan.Groups: "GROUPS"}
 
+// negative reports whether an offset of a RANGE frame is negative or NaN.
 func negative(d types.Datum) bool {
 	switch d := d.(type) {
 	case types.Int:
 		return d < 0
 	case types.Float:
-		return d < 0
+		return !(d >= 0)
 	case types.Decimal:
-		return d.Negative && !d.IsZero()
+		return d.Negative && !d.IsZero() || isNaN(d)
 	case types.Interval:
 		return types.Compare(d, types.Interval{}) < 0
 	}
@@ -153,28 +157,17 @@ func (e *edges) rangeBound(row int, b plan.Bound, offset types.Datum, start bool
 	at, by := e.by.at[0], e.by.by[0]
 	v := e.all.Cols[at]
 	own := v.Get(row)
-	if own == nil { // the NULLs are peers of each other alone
+	if own == nil || isNaN(own) { // NULL and NaN are in range of their peers alone
 		p := e.peers.groups[e.peers.of[row]]
 		if start {
 			return p.start, nil
 		}
 		return p.end, nil
 	}
-	op := "+"
-	if (b.Kind == plan.Preceding) != by.Desc {
-		op = "-"
-	}
-	limit, sum, err := e.shifted(op, own, v.Type, offset, b)
+	subtract := (b.Kind == plan.Preceding) != by.Desc
+	compare, err := e.rangeLimit(own, v.Type, offset, b.Offset.Type(), subtract, start != by.Desc)
 	if err != nil {
 		return 0, err
-	}
-	value := v.Get
-	if sum.Family != v.Type.Family { // a date and an interval make a timestamp
-		value = func(i int) types.Datum {
-			d, failed := types.Cast(v.Get(i), v.Type, sum, &e.c.Eval.Settings.Format, types.Implicit)
-			err = errors.Join(err, failed)
-			return d
-		}
 	}
 	// NULLs stand together at one end: search among the others.
 	lo, hi := 0, e.all.N
@@ -185,7 +178,8 @@ func (e *edges) rangeBound(row int, b plan.Bound, offset types.Datum, start bool
 		hi = e.peers.groups[e.peers.of[hi-1]].start
 	}
 	found := sort.Search(hi-lo, func(i int) bool {
-		c := types.Compare(value(lo+i), limit)
+		c, failed := compare(v.Get(lo + i))
+		err = cmp.Or(err, failed)
 		if by.Desc {
 			c = -c
 		}
@@ -194,12 +188,89 @@ func (e *edges) rangeBound(row int, b plan.Bound, offset types.Datum, start bool
 	return lo + found, err
 }
 
-// shifted is a value plus or minus the offset, by the operator that SQL has for the two types, and the type of that.
-func (e *edges) shifted(op string, own types.Datum, t *types.Type, offset types.Datum, b plan.Bound) (types.Datum, *types.Type, error) {
-	sum, err := builtins.NewOperator(e.c.Eval.Settings, op, &scalar.Const{Value: own, Typ: t}, &scalar.Const{Value: offset, Typ: b.Offset.Type()})
-	if err != nil {
-		return nil, nil, sqlstate.New(sqlstate.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s and offset type %s", t, b.Offset.Type())
+// rangeLimit returns a function that compares a value with own plus or minus the offset, as
+// PostgreSQL's in_range functions do: the sum neither overflows nor wraps around midnight. lower
+// says whether the limit is the lower one of the frame.
+func (e *edges) rangeLimit(own types.Datum, t *types.Type, offset types.Datum, offsetType *types.Type, subtract, lower bool) (func(types.Datum) (int, error), error) {
+	op, sign := "+", 1
+	if subtract {
+		op, sign = "-", -1
 	}
-	d, err := scalar.Eval(e.c.Eval, sum, nil)
-	return d, sum.Type(), err
+	against := func(limit types.Datum) func(types.Datum) (int, error) {
+		return func(d types.Datum) (int, error) { return types.Compare(d, limit), nil }
+	}
+	switch {
+	case infinity(offset) != 0 && infinity(own) == -sign: // the sum is undefined: every number is in range
+		if lower {
+			return against(infinite(t, -1)), nil
+		}
+		return against(infinite(t, 1)), nil
+	case t.Family == types.FloatFamily:
+		return against(own.(types.Float) + types.Float(float64(sign)*float64(offset.(types.Float)))), nil
+	case t.Family == types.TimeFamily || t.Family == types.TimeTZFamily:
+		return timeLimit(own, offset.(types.Interval), sign), nil
+	}
+	sum, err := builtins.NewOperator(e.c.Eval.Settings, op, &scalar.Const{Value: own, Typ: t}, &scalar.Const{Value: offset, Typ: offsetType})
+	if err != nil {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s and offset type %s", t, offsetType)
+	}
+	limit, err := scalar.Eval(e.c.Eval, sum, nil)
+	switch {
+	case t.Family == types.IntFamily && err != nil && sqlstate.CodeOf(err) == sqlstate.NumericValueOutOfRange:
+		return func(types.Datum) (int, error) { return -sign, nil }, nil
+	case err != nil || sum.Type().Family == t.Family:
+		return against(limit), err
+	}
+	return func(d types.Datum) (int, error) { // a date and an interval make a timestamp
+		d, err := types.Cast(d, t, sum.Type(), &e.c.Eval.Settings.Format, types.Implicit)
+		return types.Compare(d, limit), err
+	}, nil
+}
+
+// timeLimit is rangeLimit for times of day, for which the days and months of an offset do not count.
+func timeLimit(own types.Datum, offset types.Interval, sign int) func(types.Datum) (int, error) {
+	const beyond = 7 * 24 * 3600 * 1_000_000 // more than any two times differ by
+	shift := int64(sign) * min(max(offset.Micros, -beyond), beyond)
+	var limit types.Datum
+	switch own := own.(type) {
+	case types.Time:
+		limit = own + types.Time(shift)
+	case types.TimeTZ:
+		own.Micros += shift
+		limit = own
+	}
+	return func(d types.Datum) (int, error) { return types.Compare(d, limit), nil }
+}
+
+func isNaN(d types.Datum) bool {
+	switch d := d.(type) {
+	case types.Float:
+		return math.IsNaN(float64(d))
+	case types.Decimal:
+		return d.Form == apd.NaN || d.Form == apd.NaNSignaling
+	}
+	return false
+}
+
+// infinity returns the sign of an infinite number, and 0 for any other value.
+func infinity(d types.Datum) int {
+	switch d := d.(type) {
+	case types.Float:
+		if math.IsInf(float64(d), 0) {
+			return cmp.Compare(d, 0)
+		}
+	case types.Decimal:
+		if d.Form == apd.Infinite {
+			return d.Sign()
+		}
+	}
+	return 0
+}
+
+// infinite returns the infinity of a FLOAT or DECIMAL type that has the given sign.
+func infinite(t *types.Type, sign int) types.Datum {
+	if t.Family == types.FloatFamily {
+		return types.Float(math.Inf(sign))
+	}
+	return types.Decimal{Decimal: &apd.Decimal{Form: apd.Infinite, Negative: sign < 0}}
 }

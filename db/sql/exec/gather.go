@@ -65,7 +65,7 @@ func newGather(c *Context, n *plan.Gather) (Operator, error) {
 		if g.by, err = newOrder(cols, n.Merge); err != nil {
 			return nil, err
 		}
-		g.out = newBatch(cols, types.MaxBatch)
+		g.out = newBatch(cols, c.batchRows())
 	}
 	return g, nil
 }
@@ -101,7 +101,7 @@ func (g *gathering) merged() (*types.Batch, error) {
 		}
 	}
 	resetBatch(g.out)
-	for g.out.N < types.MaxBatch {
+	for g.out.N < g.c.batchRows() {
 		least := -1
 		for i, h := range g.heads {
 			if h.b != nil && (least < 0 || g.by.compare(h.b, h.row, g.heads[least].b, g.heads[least].row) < 0) {

@@ -25,6 +25,7 @@ type groupBy struct {
 
 	given  int // groups
 	loaded bool
+	full   bool         // the budget is spent: a stream returns its complete groups now
 	rest   *types.Batch // Streaming: rows of later groups
 	ended  bool         // the input
 	groups []int32
@@ -90,13 +91,18 @@ func (g *groupBy) begin() error {
 	}
 	g.keys = newRows(g.c, keyCols)
 	g.table = newKeyTable(newBatch(g.cols, 0).Cols, g.at)
-	g.given, g.loaded = 0, false
+	g.given, g.loaded, g.full = 0, false, false
 	return nil
 }
 
 func (g *groupBy) release() {
 	if g.keys != nil {
 		g.keys.clear()
+	}
+	for i := range g.aggs {
+		if k, ok := g.aggs[i].acc.(*collected); ok {
+			k.kept.clear()
+		}
 	}
 	g.c.shrink(g.held)
 	g.held = 0
@@ -166,7 +172,7 @@ func (g *groupBy) load() error {
 			g.ended = true
 			return nil
 		}
-		if g.n.Streaming && g.table.n >= types.MaxBatch {
+		if g.n.Streaming && (g.full || g.table.n >= int32(g.c.batchRows())) {
 			if n := g.known(b); n < b.N {
 				g.rest = cut(b, n, b.N)
 				if n == 0 {
@@ -239,21 +245,29 @@ func (g *groupBy) keep(b *types.Batch, was int32) {
 	g.keys.addRows(keys, idx)
 }
 
-// account tells the budget what is held, and begins to spill when that is too much.
+// account charges the groups to the budget, and starts to spill when they exceed it. Groups that
+// exist already cannot spill, so the statement fails if they keep growing.
 func (g *groupBy) account() error {
-	held := g.table.bytes
+	held, rows := g.table.bytes, g.keys.bytes
 	for i := range g.aggs {
 		held += g.aggs[i].acc.bytes()
+		if k, ok := g.aggs[i].acc.(*collected); ok {
+			rows += k.kept.bytes
+		}
 	}
 	fits := g.c.grow(held - g.held)
-	g.held = held
-	if fits || g.spill != nil || g.n.Streaming {
-		return nil
-	}
-	if len(g.at) == 0 || g.level >= mostDivided {
+	g.held, g.full = held, !fits
+	switch {
+	case g.spill != nil || g.n.Streaming:
+		if g.c.overdrawn(held + rows) {
+			return errMemory("an aggregate", g.c.Budget.Limit)
+		}
+	case !fits && (len(g.at) == 0 || g.level >= mostDivided):
 		return errMemory("an aggregate", g.c.Budget.Limit)
+	case !fits || len(g.at) > 0 && g.c.spillsEarly(held+rows, g.level):
+		g.c.probe(probeSpillGroup)
+		g.spill = newDivided(g.c, g.cols, g.at, g.level)
 	}
-	g.spill = newDivided(g.c, g.cols, g.at, g.level)
 	return nil
 }
 
@@ -275,9 +289,12 @@ func (a *aggregate) add(c *Context, b *types.Batch, groups []int32) error {
 			a.masked[i] = -1
 		}
 		groups = a.masked
+		if len(a.sel) == 0 {
+			return nil
+		}
 	}
 	for _, p := range a.args {
-		v, err := p.Run(c.Eval, b)
+		v, err := runFiltered(c, p, b, a.cond != nil, a.sel)
 		if err != nil {
 			return err
 		}
@@ -291,7 +308,7 @@ func (a *aggregate) add(c *Context, b *types.Batch, groups []int32) error {
 
 // give returns the next groups.
 func (g *groupBy) give() (*types.Batch, error) {
-	to := min(g.given+types.MaxBatch, int(g.table.n))
+	to := min(g.given+g.c.batchRows(), int(g.table.n))
 	out := newBatch(g.n.B.Cols, to-g.given)
 	out.N = to - g.given
 	for i := range g.at {
@@ -317,4 +334,16 @@ func (g *groupBy) Close() {
 	for _, p := range g.later {
 		p.d.files[p.p].remove()
 	}
+}
+
+// runFiltered evaluates an aggregate's argument. With a FILTER it evaluates only the selected rows:
+// the argument may fail or have side effects on the others.
+func runFiltered(c *Context, p *scalar.Program, b *types.Batch, filtered bool, sel []int32) (*types.Vec, error) {
+	switch {
+	case !filtered:
+		return p.Run(c.Eval, b)
+	case len(sel) == 0:
+		return types.NewVec(p.Type(), 0), nil
+	}
+	return p.RunRows(c.Eval, b, sel)
 }

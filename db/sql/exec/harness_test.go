@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
+	"pgregory.net/rapid"
 
+	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
@@ -56,6 +58,19 @@ func inWorld(t failing, fn func(e env.Env, task env.Task) error) {
 
 func newContext(e env.Env, task env.Task, budget int64) *Context {
 	return &Context{Task: task, Env: e, Eval: &scalar.Context{Settings: &scalar.Settings{}}, Budget: &Budget{Limit: budget}}
+}
+
+func withSizes(c *Context, s Sizes) *Context {
+	c.Sizes = s
+	return c
+}
+
+// drawSizes draws thresholds that small tables cross.
+func drawSizes(t *rapid.T) Sizes {
+	return Sizes{
+		Sizes:      fetch.Sizes{BatchRows: rapid.SampledFrom([]int64{1, 2, 3, 7, types.MaxBatch}).Draw(t, "batch rows")},
+		SpillBytes: rapid.SampledFrom([]int64{0, 1, 200}).Draw(t, "spill bytes"),
+	}
 }
 
 // table makes a Values node of constants.

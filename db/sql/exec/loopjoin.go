@@ -53,7 +53,7 @@ func (j *loopJoin) Next() (*types.Batch, error) {
 		if j.kind == plan.Right || j.kind == plan.Full {
 			j.hit = make([]bool, j.kept.n)
 		}
-		if j.kept.n <= types.MaxBatch && j.kept.disk == nil {
+		if j.kept.n <= j.c.batchRows() && j.kept.disk == nil {
 			j.single = j.kept.mem.all()
 		}
 		j.ready = true
@@ -86,7 +86,7 @@ func (j *loopJoin) Next() (*types.Batch, error) {
 func (j *loopJoin) matchSingle() (*types.Batch, error) {
 	from := j.row
 	j.li, j.ri = j.li[:0], j.ri[:0]
-	for int(j.row) < j.b.N && (j.row == from || len(j.li)+j.single.N <= types.MaxBatch) && j.row-from < types.MaxBatch {
+	for int(j.row) < j.b.N && (j.row == from || len(j.li)+j.single.N <= j.c.batchRows()) && int(j.row-from) < j.c.batchRows() {
 		for r := range j.single.N {
 			j.li, j.ri = append(j.li, j.row), append(j.ri, int32(r))
 		}

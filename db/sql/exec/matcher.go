@@ -24,7 +24,7 @@ func newMatcher(c *Context, kind plan.JoinKind, left, right []plan.Col, on scala
 	m := &matcher{c: c, kind: kind, nl: len(left)}
 	m.all = append(append(m.all, left...), right...)
 	if on != nil {
-		m.on = c.compile(on, m.all)
+		m.on = c.compileJoin(on, m.all)
 		m.cand = newBatch(m.all, 0)
 	}
 	return m

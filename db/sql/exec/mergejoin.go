@@ -58,7 +58,7 @@ func (j *mergeJoin) Next() (*types.Batch, error) {
 			}
 			j.p.start(b)
 		}
-		if !j.p.begun && j.from > types.MaxBatch {
+		if !j.p.begun && j.from > j.c.batchRows() {
 			j.forget()
 		}
 		out, err := j.p.match(j.m, j, nil)

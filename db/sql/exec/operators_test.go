@@ -94,6 +94,7 @@ func wantJoin(kind plan.JoinKind, left, right [][]types.Datum, on func(l, r []ty
 // TestJoins claims that every operator gives the join's definition, whatever the memory: with a tiny budget they go to files.
 func TestJoins(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		sizes := drawSizes(t)
 		typ := rapid.SampledFrom(kinds).Draw(t, "type")
 		typs := []*types.Type{typ, types.IntType}
 		most := rapid.SampledFrom([]int{5, 40, 1500}).Draw(t, "most")
@@ -139,7 +140,7 @@ func TestJoins(t *testing.T) {
 					continue // rows with one key must fit into memory
 				}
 				inWorld(t, func(e env.Env, task env.Task) error {
-					got, err := results(newContext(e, task, budget), n)
+					got, err := results(withSizes(newContext(e, task, budget), sizes), n)
 					if err != nil && budget < 1<<20 && strings.Contains(err.Error(), "more memory") {
 						return nil // a few keys with very many rows
 					}
@@ -159,6 +160,7 @@ func TestJoins(t *testing.T) {
 // TestGroupsAndDistinct claims that groupings, DISTINCT and set operations give what their definitions say, with and without files.
 func TestGroupsAndDistinct(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		sizes := drawSizes(t)
 		typ := rapid.SampledFrom(kinds).Draw(t, "type")
 		most := rapid.SampledFrom([]int{5, 40, 2500}).Draw(t, "most")
 		in, rows := drawTable(t, 1, []*types.Type{typ, types.IntType}, most)
@@ -177,7 +179,7 @@ func TestGroupsAndDistinct(t *testing.T) {
 		check := func(name string, n plan.Node, want []string) {
 			for _, budget := range []int64{1 << 30, 6 << 10} {
 				inWorld(t, func(e env.Env, task env.Task) error {
-					got, err := results(newContext(e, task, budget), n)
+					got, err := results(withSizes(newContext(e, task, budget), sizes), n)
 					if err != nil && budget < 1<<20 && strings.Contains(err.Error(), "more memory") {
 						return nil
 					}
@@ -289,6 +291,7 @@ func wantSet(kind plan.SetKind, all bool, left, right [][]types.Datum) []string 
 // TestSort claims that sorts are stable in the order asked for, with a limit, with a sorted prefix and with files.
 func TestSort(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
+		sizes := drawSizes(t)
 		typ := rapid.SampledFrom(kinds).Draw(t, "type")
 		in, rows := drawTable(t, 1, []*types.Type{typ, types.IntType, types.IntType}, rapid.SampledFrom([]int{5, 3000}).Draw(t, "most"))
 		by := []plan.Order{
@@ -328,9 +331,13 @@ func TestSort(t *testing.T) {
 			want = want[:min(limit, len(want))]
 		}
 		n := &plan.Sort{B: in.B, Input: in, By: by, Limit: int64(limit), Prefix: prefix}
+		var limited plan.Node = n // the optimizer puts no Limit above a top-k sort
+		if prefix > 0 {
+			limited = &plan.Limit{B: in.B, Input: n, Count: limitOf(limit)}
+		}
 		for _, budget := range []int64{1 << 30, 16 << 10} {
 			inWorld(t, func(e env.Env, task env.Task) error {
-				got, err := results(newContext(e, task, budget), &plan.Limit{B: in.B, Input: n, Count: limitOf(limit)})
+				got, err := results(withSizes(newContext(e, task, budget), sizes), limited)
 				if err != nil {
 					return err
 				}

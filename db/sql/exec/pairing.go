@@ -30,7 +30,7 @@ func (p *pairing) match(m *matcher, c candidates, hit []bool) (*types.Batch, err
 	from, before := p.row, p.begun && p.matched
 	p.li, p.ri = p.li[:0], p.ri[:0]
 	open := false
-	room := types.MaxBatch // for pairs; a left row without a candidate takes a place too, since an outer join returns it
+	room := m.c.batchRows() // for pairs; a left row without a candidate takes a place too, since an outer join returns it
 	for int(p.row) < p.b.N && len(p.li) < room {
 		if !p.begun {
 			p.begun, p.matched = true, false
@@ -75,8 +75,8 @@ func (p *pairing) match(m *matcher, c candidates, hit []bool) (*types.Batch, err
 	if int(p.row) >= p.b.N {
 		p.b = nil
 	}
-	if len(li) == 0 {
-		return nil, nil
+	if len(li) == 0 { // the caller loops without returning a batch, so yield here
+		return nil, m.c.worked(len(p.li) / 8)
 	}
 	return m.joined(left, right, li, ri), nil
 }

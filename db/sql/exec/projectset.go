@@ -42,7 +42,7 @@ func newProjectSet(c *Context, n *plan.ProjectSet) (Operator, error) {
 
 func (p *projectSet) Next() (*types.Batch, error) {
 	resetBatch(p.out)
-	for p.out.N < types.MaxBatch {
+	for p.out.N < p.c.batchRows() {
 		if p.b == nil {
 			if p.out.N > 0 { // the rows so far refer to the last input
 				return p.out, nil

@@ -24,6 +24,17 @@ func newRows(c *Context, cols []plan.Col) *rows {
 // add appends a batch and reports whether the budget allows what is held now.
 func (r *rows) add(b *types.Batch) bool { return r.addRange(b, 0, b.N) }
 
+// addHashed appends a batch of rows that will be entered into a keyTable, and reports whether they
+// may stay in memory. The table can be several times larger than narrow rows, so it must fit too.
+// Partitions (level > 0) are exempt: rows with equal keys cannot be split any further, and
+// need a single entry.
+func (r *rows) addHashed(b *types.Batch, level int) bool {
+	if !r.add(b) || r.c.spillsEarly(r.bytes, level) {
+		return false
+	}
+	return level > 0 || r.c.Env == nil || r.c.Budget.used+int64(r.n)*entryBytes <= r.c.Budget.Limit
+}
+
 func (r *rows) addRange(b *types.Batch, from, to int) bool {
 	var bytes int64
 	for i, v := range r.cols {
@@ -79,7 +90,7 @@ func (s *rowSource) Next() (*types.Batch, error) {
 		return nil, nil
 	}
 	from := s.at
-	s.at = min(s.at+types.MaxBatch, s.r.n)
+	s.at = min(s.at+s.r.c.batchRows(), s.r.n)
 	return s.r.batch(from, s.at), nil
 }
 

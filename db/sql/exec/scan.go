@@ -47,7 +47,7 @@ func (s *scan) start() error {
 	}
 	s.in, err = fetch.NewScanner(s.c.Txn, fetch.Spec{
 		Table: s.n.Table, Index: s.n.Index, Columns: columnIDs(s.n.Fetch), Locking: s.n.Locking, LockTimeout: s.c.LockTimeout,
-		Reverse: s.n.Reverse, Limit: s.n.Limit, Hint: s.n.Hint,
+		Reverse: s.n.Reverse, Limit: s.n.Limit, Hint: s.n.Hint, Sizes: s.c.sizes().Sizes,
 	}, spans)
 	return err
 }
@@ -133,7 +133,7 @@ func (v *virtualScan) Next() (*types.Batch, error) {
 			return nil, err
 		}
 	}
-	n := min(len(v.rows), types.MaxBatch)
+	n := min(len(v.rows), v.c.batchRows())
 	if n == 0 {
 		return nil, nil
 	}

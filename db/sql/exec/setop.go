@@ -22,7 +22,11 @@ func newSetOp(c *Context, n *plan.SetOp) (Operator, error) {
 	for i := range at {
 		at[i] = i
 	}
-	return &intersect{c: c, n: n, left: left, right: right, at: at, out: newBatch(n.B.Cols, 0)}, nil
+	var op Operator = &intersect{c: c, n: n, left: left, right: right, at: at, out: newBatch(n.B.Cols, 0)}
+	if n.Kind == plan.Except && !n.All { // distinct accounts for the rows that it remembers, and spills
+		op = distinctOver(c, &plan.Distinct{}, op, n.B.Cols, at)
+	}
+	return op, nil
 }
 
 // union gives the left side's rows and then the right side's. Without ALL the optimizer puts a Distinct above it.
@@ -57,7 +61,6 @@ type intersect struct {
 	level       int
 	table       *keyTable
 	count       []int64 // of each row on the right, less those that the left side has used
-	given       []bool  // without ALL: the row was given already
 	held        int64
 	ready       bool
 	later       []pair
@@ -115,18 +118,17 @@ func (s *intersect) load() error {
 		if b == nil {
 			break
 		}
-		if !mem.add(b) {
+		if !mem.addHashed(b, s.level) {
 			return s.divide(mem)
 		}
 	}
 	s.table = newKeyTable(s.out.Cols, s.at)
 	s.found = s.table.find(mem.all(), s.at, true, nil, s.found)
 	s.count = make([]int64, s.table.n)
-	s.given = make([]bool, s.table.n)
 	for _, k := range s.found {
 		s.count[k]++
 	}
-	held := s.table.bytes + int64(len(s.count))*9
+	held := s.table.bytes + int64(len(s.count))*8
 	s.c.grow(held - s.held)
 	s.held = held
 	return nil
@@ -137,6 +139,7 @@ func (s *intersect) divide(mem *rows) error {
 	if s.level >= mostDivided {
 		return errMemory("a set operation", s.c.Budget.Limit)
 	}
+	s.c.probe(probeSpillSetOperation)
 	left, right := newDivided(s.c, s.n.B.Cols, s.at, s.level), newDivided(s.c, s.n.B.Cols, s.at, s.level)
 	if err := right.add(mem.all(), nil); err != nil {
 		return err
@@ -184,12 +187,7 @@ func (p pair) remove() {
 func (s *intersect) choose(b *types.Batch) {
 	s.idx = s.idx[:0]
 	except := s.n.Kind == plan.Except
-	// Without ALL a row of EXCEPT that the right side lacks is given once, so it is remembered.
-	s.found = s.table.find(b, s.at, except && !s.n.All, nil, s.found)
-	for len(s.count) < int(s.table.n) {
-		s.count = append(s.count, 0)
-		s.given = append(s.given, false)
-	}
+	s.found = s.table.find(b, s.at, false, nil, s.found)
 	for i, k := range s.found {
 		on := k >= 0 && s.count[k] > 0
 		if s.n.All {
@@ -201,9 +199,11 @@ func (s *intersect) choose(b *types.Batch) {
 			}
 			continue
 		}
-		if on != except && !s.given[k] {
-			s.given[k] = true
+		if on != except {
 			s.idx = append(s.idx, int32(i))
+		}
+		if on && !except { // INTERSECT returns the row once
+			s.count[k] = 0
 		}
 	}
 }

@@ -48,8 +48,8 @@ func (v *values) Next() (*types.Batch, error) {
 	if v.at >= len(v.n.Rows) {
 		return nil, nil
 	}
-	b := newBatch(v.n.B.Cols, min(len(v.n.Rows)-v.at, types.MaxBatch))
-	for ; v.at < len(v.n.Rows) && b.N < types.MaxBatch; v.at++ {
+	b := newBatch(v.n.B.Cols, min(len(v.n.Rows)-v.at, v.c.batchRows()))
+	for ; v.at < len(v.n.Rows) && b.N < v.c.batchRows(); v.at++ {
 		for i, e := range v.n.Rows[v.at] {
 			d, err := scalar.Eval(v.c.Eval, e, nil)
 			if err != nil {

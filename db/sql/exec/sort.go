@@ -75,7 +75,8 @@ type sorter struct {
 	in    Operator
 	cols  []plan.Col
 	order *order
-	pre   *order // the part of the order that the input has already
+	pre   *order       // the part of the order that the input has already
+	first *types.Batch // with pre: the first row of the current group, which outlives a spill
 	mem   *rows
 	runs  []*file
 	out   Operator
@@ -152,13 +153,16 @@ func (s *sorter) load() error {
 	}
 }
 
-// sameGroup is how many rows of b belong to the group under way.
+// sameGroup returns how many leading rows of b belong to the current group.
 func (s *sorter) sameGroup(b *types.Batch) int {
-	first, at, i := b, 0, 1
-	if s.mem.n > 0 {
-		first, at, i = s.mem.all(), 0, 0
+	if s.first == nil {
+		s.first = newBatch(s.cols, 1)
+		for i, v := range s.first.Cols {
+			appendRange(v, b.Cols[i], 0, 1)
+		}
 	}
-	for i < b.N && s.pre.compare(first, at, b, i) == 0 {
+	i := 0
+	for i < b.N && s.pre.compare(s.first, 0, b, i) == 0 {
 		i++
 	}
 	return i
@@ -166,11 +170,15 @@ func (s *sorter) sameGroup(b *types.Batch) int {
 
 func (s *sorter) add(b *types.Batch, n int) error {
 	fits := s.mem.addRange(b, 0, n)
-	if s.n.Limit > 0 && int64(s.mem.n) >= max(4*s.n.Limit, types.MaxBatch) {
+	if s.n.Limit > 0 && int64(s.mem.n/4) >= s.n.Limit && (s.mem.n >= s.c.batchRows() || !fits) {
 		s.keepFirst()
+		fits = s.c.grow(0)
+	}
+	if s.mem.n == 0 || fits && !s.c.spillsEarly(s.mem.bytes, len(s.runs)) {
 		return nil
 	}
-	if fits || s.pre != nil {
+	// The budget may be held by other operators. Small groups would then get one file each.
+	if s.pre != nil && !fits && s.mem.bytes < s.c.Budget.Limit/2 {
 		return nil
 	}
 	return s.spill()
@@ -201,6 +209,7 @@ func (s *sorter) spill() error {
 	if err != nil {
 		return err
 	}
+	s.c.probe(probeSpillSort)
 	s.runs = append(s.runs, f)
 	out := &permuted{r: s.mem, idx: s.sorted()}
 	for {
@@ -220,6 +229,7 @@ func (s *sorter) spill() error {
 }
 
 func (s *sorter) finish() error {
+	s.first = nil
 	if len(s.runs) == 0 {
 		idx := s.sorted()
 		if s.n.Limit > 0 && int64(len(idx)) > s.n.Limit {
@@ -233,7 +243,7 @@ func (s *sorter) finish() error {
 			return err
 		}
 	}
-	m := &merger{c: s.c, order: s.order, out: newBatch(s.cols, types.MaxBatch)}
+	m := &merger{c: s.c, order: s.order, out: newBatch(s.cols, s.c.batchRows()), left: cmp.Or(s.n.Limit, math.MaxInt64)}
 	for _, f := range s.runs {
 		m.runs = append(m.runs, &run{src: f.source(s.cols, true)})
 	}
@@ -261,7 +271,7 @@ type permuted struct {
 }
 
 func (p *permuted) Next() (*types.Batch, error) {
-	n := min(len(p.idx), types.MaxBatch)
+	n := min(len(p.idx), p.r.c.batchRows())
 	if n == 0 {
 		return nil, nil
 	}
@@ -291,6 +301,7 @@ type merger struct {
 	ready bool
 	out   *types.Batch
 	one   [1]int32
+	left  int64 // rows that the sort's limit still allows
 }
 
 func (m *merger) Next() (*types.Batch, error) {
@@ -303,7 +314,7 @@ func (m *merger) Next() (*types.Batch, error) {
 		}
 	}
 	resetBatch(m.out)
-	for m.out.N < types.MaxBatch {
+	for m.out.N < m.c.batchRows() && m.left > 0 {
 		var least *run
 		for _, r := range m.runs {
 			if r.b != nil && (least == nil || m.order.compare(r.b, r.at, least.b, least.at) < 0) {
@@ -318,6 +329,7 @@ func (m *merger) Next() (*types.Batch, error) {
 			gather(v, least.b.Cols[i], m.one[:])
 		}
 		m.out.N++
+		m.left--
 		if least.at++; least.at == least.b.N {
 			if err := least.next(); err != nil {
 				return nil, err

@@ -23,16 +23,17 @@ func (s *spool) add(b *types.Batch) error {
 	if s.disk != nil {
 		return s.disk.write(b)
 	}
-	if s.mem.add(b) {
+	if s.mem.add(b) && !s.c.spillsEarly(s.mem.bytes, 0) {
 		return nil
 	}
+	s.c.probe(probeSpillBuffer)
 	f, err := s.c.newFile()
 	if err != nil {
 		return err
 	}
 	s.disk = f
-	for at := 0; at < s.mem.n; at += types.MaxBatch {
-		if err := f.write(s.mem.batch(at, min(at+types.MaxBatch, s.mem.n))); err != nil {
+	for at := 0; at < s.mem.n; at += s.c.batchRows() {
+		if err := f.write(s.mem.batch(at, min(at+s.c.batchRows(), s.mem.n))); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,8 @@
 package exec
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -11,6 +13,35 @@ import (
 type kept struct {
 	values []types.Datum
 	done   bool
+	bytes  int64
+	// buffers are those that the subquery read. A correlated WITH and a recursion fill theirs again,
+	// which makes the result stale.
+	buffers []plan.BufferID
+}
+
+// readBuffers notes that the subquery results being computed depend on the given buffers.
+func (c *Context) readBuffers(ids ...plan.BufferID) {
+	for _, k := range c.filling {
+		for _, id := range ids {
+			if !slices.Contains(k.buffers, id) {
+				k.buffers = append(k.buffers, id)
+				c.dependents[id] = append(c.dependents[id], k)
+			}
+		}
+	}
+}
+
+// invalidate drops the subquery results that were computed from a buffer.
+func (c *Context) invalidate(id plan.BufferID) {
+	for _, k := range c.dependents[id] {
+		k.buffers = slices.DeleteFunc(k.buffers, func(b plan.BufferID) bool { return b == id })
+		if k.done { // otherwise the buffer belongs to a WITH inside the subquery
+			c.shrink(k.bytes)
+			c.subBytes -= k.bytes
+			k.values, k.bytes, k.done = nil, 0, false
+		}
+	}
+	delete(c.dependents, id)
 }
 
 // Subquery implements that part of scalar.Session: it runs a subquery with the outer columns of e.
@@ -30,7 +61,7 @@ func (c *Context) Subquery(e *scalar.Context, q *scalar.Subquery) (types.Datum, 
 		k := c.subs[sub]
 		if k == nil {
 			if c.subs == nil {
-				c.subs = make(map[*plan.Subplan]*kept)
+				c.subs, c.dependents = make(map[*plan.Subplan]*kept), make(map[plan.BufferID][]*kept)
 			}
 			k = &kept{}
 			c.subs[sub] = k
@@ -44,10 +75,15 @@ func (c *Context) Subquery(e *scalar.Context, q *scalar.Subquery) (types.Datum, 
 // what they need again only if it is a single value that is asked for.
 func (c *Context) once(sub *plan.Subplan, q *scalar.Subquery, k *kept) (types.Datum, error) {
 	if !k.done {
+		c.shrink(k.bytes) // of an attempt that failed
+		c.subBytes -= k.bytes
+		k.values, k.bytes = nil, 0
+		c.filling = append(c.filling, k)
 		err := c.each(sub, func(d types.Datum) (bool, error) {
 			k.values = append(k.values, d)
 			bytes := types.Memory(d) + 16
 			c.subBytes += bytes
+			k.bytes += bytes
 			if !c.grow(bytes) {
 				return false, errMemory("a subquery", c.Budget.Limit)
 			}
@@ -59,10 +95,15 @@ func (c *Context) once(sub *plan.Subplan, q *scalar.Subquery, k *kept) (types.Da
 			}
 			return true, nil
 		})
+		c.filling = c.filling[:len(c.filling)-1]
 		if err != nil {
 			return nil, err
 		}
 		k.done = true
+	}
+	c.readBuffers(k.buffers...)
+	if err := c.worked(len(k.values) / 8); err != nil {
+		return nil, err
 	}
 	return c.fold(q, func(each func(d types.Datum) (bool, error)) error {
 		for _, d := range k.values {
@@ -117,7 +158,11 @@ func (c *Context) fold(q *scalar.Subquery, rows func(func(d types.Datum) (bool, 
 		return value, err
 	case scalar.ArrayQuery:
 		a := &types.Array{Elem: q.Typ.Elem}
+		var bytes int64
 		err := rows(func(d types.Datum) (bool, error) {
+			if bytes += types.Memory(d) + 16; bytes > c.Budget.Limit {
+				return false, errMemory("an ARRAY subquery", c.Budget.Limit)
+			}
 			a.Items = append(a.Items, d)
 			return true, nil
 		})

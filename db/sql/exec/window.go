@@ -23,6 +23,7 @@ type window struct {
 	mem   *rows
 	out   []*types.Vec // results for mem
 	given int
+	held  int64 // bytes of out
 }
 
 func newWindow(c *Context, n *plan.Window) (Operator, error) {
@@ -68,7 +69,7 @@ func (w *window) Next() (*types.Batch, error) {
 			return nil, err
 		}
 	}
-	to := min(w.given+types.MaxBatch, w.mem.n)
+	to := min(w.given+w.c.batchRows(), w.mem.n)
 	b := w.mem.batch(w.given, to)
 	for _, v := range w.out {
 		b.Cols = append(b.Cols, view(v, w.given, to))
@@ -79,7 +80,7 @@ func (w *window) Next() (*types.Batch, error) {
 
 // load reads the next partition and computes all functions over it.
 func (w *window) load() error {
-	w.mem.clear()
+	w.release()
 	w.given = 0
 	for {
 		b := w.rest
@@ -134,24 +135,25 @@ func (w *window) compute() error {
 	w.out = w.out[:0]
 	for i := range w.n.Funcs {
 		f := &w.n.Funcs[i]
-		args := make([]*types.Vec, len(f.Args))
-		for k, p := range w.args[i] {
-			v, err := p.Run(w.c.Eval, all)
-			if err != nil {
-				return err
-			}
-			args[k] = v
-		}
-		counts := make([]bool, 0)
+		var counts []bool
+		var sel []int32
 		if w.cond[i] != nil {
-			sel, err := w.cond[i].Select(w.c.Eval, all, nil)
-			if err != nil {
+			var err error
+			if sel, err = w.cond[i].Select(w.c.Eval, all, nil); err != nil {
 				return err
 			}
 			counts = make([]bool, all.N)
 			for _, s := range sel {
 				counts[s] = true
 			}
+		}
+		args := make([]*types.Vec, len(f.Args))
+		for k, p := range w.args[i] {
+			v, err := runFiltered(w.c, p, all, w.cond[i] != nil, sel)
+			if err != nil {
+				return err
+			}
+			args[k] = v
 		}
 		out := types.NewVec(w.n.B.Cols[len(w.cols)+i].Type, all.N)
 		if err := w.edge[i].begin(all, peers); err != nil {
@@ -251,6 +253,9 @@ func (w *window) aggregate(f *plan.WindowFunc, e *edges, args []*types.Vec, coun
 		if result, err = state.Result(); err != nil {
 			return err
 		}
+		if err := w.account(result); err != nil {
+			return err
+		}
 		out.Append(result)
 	}
 	return nil
@@ -258,5 +263,22 @@ func (w *window) aggregate(f *plan.WindowFunc, e *edges, args []*types.Vec, coun
 
 func (w *window) Close() {
 	w.in.Close()
+	w.release()
+}
+
+// account charges a result to the budget. A running array_agg needs quadratic space.
+func (w *window) account(d types.Datum) error {
+	bytes := types.Memory(d)
+	w.held += bytes
+	if !w.c.grow(bytes) && w.c.overdrawn(w.held+w.mem.bytes) {
+		return errMemory("the result of a window function", w.c.Budget.Limit)
+	}
+	return nil
+}
+
+// release frees the current partition and its results.
+func (w *window) release() {
 	w.mem.clear()
+	w.c.shrink(w.held)
+	w.held = 0
 }

@@ -92,6 +92,7 @@ func TestScansFindWhatWasWritten(t *testing.T) {
 				delete(rows, a)
 			}
 		}
+		sizes := drawSizes(rt)
 		ahead := rapid.Bool().Draw(rt, "ahead")
 		limit := int64(rapid.IntRange(0, 4).Draw(rt, "limit"))
 		from, to := rapid.IntRange(0, 9).Draw(rt, "from"), rapid.IntRange(0, 9).Draw(rt, "to")
@@ -99,7 +100,7 @@ func TestScansFindWhatWasWritten(t *testing.T) {
 		reverse := rapid.Bool().Draw(rt, "reverse")
 		w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
 			return db.Txn(task, func(tx *kv.TxnHandle) error {
-				wr, err := fetch.NewWriter(tx, fetch.WriteSpec{Table: tab, Columns: []catalog.ColumnID{1, 2, 3}})
+				wr, err := fetch.NewWriter(tx, fetch.WriteSpec{Table: tab, Columns: []catalog.ColumnID{1, 2, 3}, Sizes: sizes})
 				if err != nil {
 					return err
 				}
@@ -111,7 +112,7 @@ func TestScansFindWhatWasWritten(t *testing.T) {
 				if err := wr.Finish(task, false); err != nil {
 					return err
 				}
-				spec := fetch.Spec{Table: tab, Columns: []catalog.ColumnID{3, 1}, Limit: limit, Reverse: reverse}
+				spec := fetch.Spec{Table: tab, Columns: []catalog.ColumnID{3, 1}, Limit: limit, Reverse: reverse, Sizes: sizes}
 				if ahead {
 					spec.Ahead = e
 				}
@@ -198,7 +199,7 @@ func TestLookupsFindEachKeysRows(t *testing.T) {
 			if err := wr.Finish(task, false); err != nil {
 				return err
 			}
-			l, err := fetch.NewLookup(tx, fetch.Spec{Table: tab, Index: &tab.Indexes[1], Columns: []catalog.ColumnID{1}}, 1)
+			l, err := fetch.NewLookup(tx, fetch.Spec{Table: tab, Index: &tab.Indexes[1], Columns: []catalog.ColumnID{1}, Sizes: fetch.Sizes{PageRows: 3, PageSpans: 2, BatchRows: 5}}, 1)
 			if err != nil {
 				return err
 			}
@@ -300,4 +301,13 @@ func TestWritesOfOneRowAreOneBatch(t *testing.T) {
 		}
 		return err
 	})
+}
+
+// drawSizes draws thresholds that a table of a few rows crosses; 0 is the default.
+func drawSizes(t *rapid.T) fetch.Sizes {
+	draw := func(name string) int64 { return rapid.Int64Range(0, 3).Draw(t, name) }
+	return fetch.Sizes{
+		PageRows: draw("page rows"), PageBytes: draw("page bytes"), PageSpans: draw("page spans"),
+		WriteRequests: draw("write requests"), WriteBytes: draw("write bytes"), BatchRows: draw("batch rows"),
+	}
 }

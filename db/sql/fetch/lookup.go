@@ -15,6 +15,7 @@ type Lookup struct {
 	dec    *row.Decoder
 	header kv.Header
 	lock   kv.Locking
+	sizes  Sizes
 	unique bool // a key finds one row at most
 
 	asks  []ask // in order, the first ones with what is left of them
@@ -43,7 +44,7 @@ func NewLookup(tx *kv.TxnHandle, s Spec, keys int) (*Lookup, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Lookup{tx: tx, x: x, dec: dec, unique: x.Unique(keys)}
+	l := &Lookup{tx: tx, x: x, dec: dec, unique: x.Unique(keys), sizes: s.Sizes.withDefaults()}
 	l.header, l.lock = locking(s.Locking, s.LockTimeout)
 	l.batch.Cols = vectors(s.Table, s.Columns)
 	return l, nil
@@ -97,7 +98,7 @@ func (l *Lookup) Next(t env.Task) (rows *types.Batch, of []int32, err error) {
 				return nil, nil, err
 			}
 		}
-		for l.batch.N < types.MaxBatch {
+		for l.batch.N < int(l.sizes.BatchRows) {
 			key, value, request, ok := l.page.next()
 			if !ok {
 				break
@@ -114,7 +115,8 @@ func (l *Lookup) Next(t env.Task) (rows *types.Batch, of []int32, err error) {
 
 // read sends the next requests. Scans that limits cut short are asked again, before those behind them.
 func (l *Lookup) read(t env.Task) error {
-	n := min(len(l.asks), pageSpans)
+	defer l.sizes.double()
+	n := min(len(l.asks), int(l.sizes.PageSpans))
 	for i, a := range l.asks[:n] {
 		if a.request.Method() != l.asks[0].request.Method() {
 			n = i // a limit cuts scans alone, and the order would be lost
@@ -128,7 +130,7 @@ func (l *Lookup) read(t env.Task) error {
 		requests[i] = a.request
 		l.of = append(l.of, a.of)
 		if a.request.Method() != kv.Get {
-			h.MaxKeys, h.MaxBytes = laterPage, pageBytes
+			h.MaxKeys, h.MaxBytes = l.sizes.pageRows(laterPage), l.sizes.PageBytes
 		}
 	}
 	br, err := l.tx.Batch(t, h, requests...)

@@ -21,6 +21,7 @@ type Spec struct {
 	Locking plan.Locking
 	// LockTimeout is how long to wait for any one lock; 0: as long as it takes.
 	LockTimeout time.Duration
+	Sizes       Sizes
 
 	// Of scans alone:
 	Reverse bool
@@ -143,6 +144,7 @@ func NewScanner(tx *kv.TxnHandle, s Spec, spans []keys.Span) (*Scanner, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.Sizes = s.Sizes.withDefaults()
 	sc := &Scanner{tx: tx, spec: s, dec: dec, left: s.Limit, size: firstPage}
 	if s.Hint > 0 {
 		sc.size = min(s.Hint, laterPage)
@@ -191,7 +193,7 @@ func (s *Scanner) Next(t env.Task) (*types.Batch, error) {
 		v.Reset()
 	}
 	s.batch.N = 0
-	room := types.MaxBatch
+	room := int(s.spec.Sizes.BatchRows)
 	if s.spec.Limit > 0 {
 		room = int(min(int64(room), s.spec.Limit-s.given))
 	}
@@ -244,10 +246,12 @@ func (s *Scanner) turn(t env.Task) (more bool, err error) {
 
 // read sends one batch, for the next spans of one kind, and notes what is left.
 func (s *Scanner) read(t env.Task) (page, error) {
-	n, points := min(len(s.spans), pageSpans), s.spans[0].IsPoint()
+	sizes := &s.spec.Sizes
+	defer sizes.double()
+	n, points := min(len(s.spans), int(sizes.PageSpans)), s.spans[0].IsPoint()
 	h := s.header
 	if !points {
-		h.MaxKeys, h.MaxBytes = s.size, pageBytes
+		h.MaxKeys, h.MaxBytes = sizes.pageRows(s.size), sizes.PageBytes
 	} else if s.spec.Limit > 0 {
 		n = min(n, int(s.size)) // no limit holds for points
 	}

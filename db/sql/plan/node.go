@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
+	"simulacrum/sim/env"
 )
 
 // Col is a column that a node gives.
@@ -56,6 +57,8 @@ type Plan struct {
 	// Mutation tells that rows are written. Count: clients are told how many instead of being given them.
 	Mutation bool
 	Count    bool
+	// Rules are the probes of the optimizer rules that produced the plan; running it counts them.
+	Rules []env.Probe
 }
 
 // Version is a descriptor in a version.

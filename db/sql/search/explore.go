@@ -48,7 +48,9 @@ func (o *optimizer) explore(g *memo.Group) {
 	e := g.Members[0]
 	for _, r := range o.rules {
 		if r.op == e.Op() && o.m.Groups() < o.cfg.Budget {
+			first, members := g.Members[0], len(g.Members)
 			r.apply(o, g, e)
+			o.note(r.name, g.Members[0] != first || len(g.Members) != members)
 		}
 	}
 }

@@ -45,6 +45,7 @@ func (o *optimizer) join(e *memo.Join, s *slot) {
 		j.lookup()
 	}
 	if e.Kind == plan.Inner && e.Hint == "" && o.on("CommuteJoin") {
+		uncommuted := s.best
 		c := &joiner{o: o, e: e, l: e.Right, r: e.Left, kind: e.Kind, to: s, rest: j.rest}
 		for _, k := range j.keys {
 			c.keys = append(c.keys, joinKey{k.r, k.l, k.cond})
@@ -58,6 +59,7 @@ func (o *optimizer) join(e *memo.Join, s *slot) {
 		if len(c.keys) == 0 {
 			c.loop()
 		}
+		o.note("CommuteJoin", s.best != uncommuted)
 	}
 	if len(j.keys) == 0 || s.best == had || j.l.Props().Rows*j.r.Props().Rows < 1000 {
 		j.loop()

@@ -19,6 +19,7 @@ type optimizer struct {
 	tried uint64 // candidates, which also numbers them for the noise of their costs
 	seen  map[*memo.Group]bool
 	rules []exploration
+	used  []string // exploration and implementation rules; see note
 	subs  map[memo.Rel]*plan.Subplan
 	given map[*memo.Group][][]plan.Order // by orders
 	// hidden are columns that plans read for themselves.
@@ -274,6 +275,7 @@ func (o *optimizer) subplan(r memo.Rel, kind scalar.SubqueryKind) *plan.Subplan 
 	}
 	s := &plan.Subplan{Root: o.arrange(o.optimize(r, n), r.Props().Out.List()).node, Once: r.Props().Outer.Empty()}
 	o.subs[r] = s
+	o.noteImplementations(s.Root)
 	return s
 }
 
