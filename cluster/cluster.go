@@ -12,8 +12,8 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
-	"simulacrum/sim/env"
 	"simulacrum/sim/network"
+	"simulacrum/simtest/world"
 )
 
 // Config is what a cluster is made of.
@@ -49,9 +49,9 @@ type Config struct {
 
 // Cluster is the nodes and clients of one simulation. It implements nemesis.Target.
 type Cluster struct {
+	*world.Machines
 	sim     *sim.Sim
 	cfg     Config
-	net     *network.Network
 	topo    nemesis.Topology
 	nodes   []*Node
 	clients []*Client
@@ -60,9 +60,7 @@ type Cluster struct {
 	wanted  *placement.Layout   // of all ranges, as anybody knew last
 	since   hlc.Timestamp       // the version of that
 	wishes  []*wishing          // of operators, taken or not
-	paused  map[string]bool     // by nemesis
 	asked   map[asked]*sim.Proc // ranges that nemesis asked for something, and who is at it
-	onProbe func(name string, p env.Probe)
 	items   items
 }
 
@@ -70,7 +68,6 @@ var _ nemesis.Target = (*Cluster)(nil)
 
 // endpoint is what nodes and clients have in common.
 type endpoint interface {
-	machineOf() *sim.Machine
 	// start boots an incarnation; none may be alive.
 	start()
 }
@@ -83,34 +80,26 @@ func New(s *sim.Sim, cfg Config) *Cluster {
 	if cfg.Placement.Default.Replicas == 0 {
 		cfg.Placement.Default = placement.DefaultConfig()
 	}
-	c := &Cluster{sim: s, cfg: cfg, net: network.New(s, cfg.Network), topo: cfg.Topology, byName: map[string]endpoint{}, paused: map[string]bool{}, asked: map[asked]*sim.Proc{}}
+	c := &Cluster{sim: s, cfg: cfg, topo: cfg.Topology, byName: map[string]endpoint{}, asked: map[asked]*sim.Proc{}}
+	c.Machines = world.NewMachines(s, world.Hardware{
+		Topology: cfg.Topology, Network: cfg.Network, Disk: cfg.Disk, DiskSizes: cfg.DiskSizes,
+		Offsets: cfg.Offsets, Cores: cfg.Cores, Memory: cfg.Memory,
+	})
 	for i, p := range c.topo.All() {
-		d := cfg.Disk
-		if i < len(cfg.DiskSizes) && cfg.DiskSizes[i] > 0 {
-			d.Capacity = cfg.DiskSizes[i]
-		}
-		n := newNode(c, p, kv.NodeID(i+1), d)
-		if i < len(cfg.Offsets) {
-			n.machine.Clock().SetOffset(cfg.Offsets[i])
-		}
+		n := &Node{cluster: c, place: p, id: kv.NodeID(i + 1), machine: c.Machine(p.Name)}
 		n.joined = i < len(c.topo.Nodes)
 		c.nodes = append(c.nodes, n)
 		c.byName[p.Name] = n
 	}
 	turns := map[string]int{}
 	for _, p := range c.topo.Clients {
-		cl := newClient(c, p, turns[zoneOf(p)])
+		cl := &Client{cluster: c, place: p, turn: turns[zoneOf(p)], machine: c.Machine(p.Name)}
 		turns[zoneOf(p)]++
 		c.clients = append(c.clients, cl)
 		c.byName[p.Name] = cl
 	}
 	c.ranges = layout(c.topo.Nodes, cfg.Splits, &c.cfg.Placement)
 	c.topo.Ranges, c.wanted = len(c.ranges), &c.cfg.Placement
-	s.OnProbe(func(p *sim.Proc, probe env.Probe, _ int64) {
-		if c.onProbe != nil {
-			c.onProbe(p.Name(), probe)
-		}
-	})
 	return c
 }
 
@@ -142,9 +131,6 @@ func (c *Cluster) Clients() []*Client { return c.clients }
 
 // Ranges are the ranges that the cluster was laid out with.
 func (c *Cluster) Ranges() []*kv.RangeDescriptor { return c.ranges }
-
-// Network is what the endpoints are joined by.
-func (c *Cluster) Network() *network.Network { return c.net }
 
 // Sim is the simulation that the cluster lives in.
 func (c *Cluster) Sim() *sim.Sim { return c.sim }

@@ -1,4 +1,4 @@
-// Package cluster is the one place where the simulator and the database meet: N
+// Package cluster runs the database on simulated machines (simtest/world): N
 // servers and M clients in one simulation. It lays out the topology, boots nodes on
 // their disks, lets them crash, lose power, stop and come back, and gives faults,
 // workloads and invariants something to hold on to.

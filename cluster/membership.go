@@ -9,7 +9,6 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
-	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 )
 
@@ -111,7 +110,7 @@ func (c *Cluster) LoseDisk(name string) (spared string) {
 	n.kept = nil
 	n.disks++
 	n.id += idsPerDisk
-	n.disk = disk.New(c.sim, fmt.Sprintf("%s/disk%d", name, n.disks), n.diskConfig)
+	n.machine.ReplaceDisk(fmt.Sprintf("%s/disk%d", name, n.disks))
 	return ""
 }
 

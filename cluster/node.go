@@ -7,67 +7,28 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/db/sql/flow"
 	"simulacrum/nemesis"
-	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
-	"simulacrum/sim/network"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
+	"simulacrum/simtest/world"
 )
 
 // Node is one database node: a machine, its disk, and the server that runs there
 // when one does.
 type Node struct {
-	cluster    *Cluster
-	place      nemesis.Place
-	id         kv.NodeID // of the present disk
-	disks      int       // that were lost before it
-	joined     bool      // it is, or was, part of the cluster
-	began      kv.NodeID // who was started last
-	leaves     kv.NodeID // who was asked to leave: see Leaves
-	left       bool      // it was decommissioned, for good
-	rotten     kv.NodeID // whose disk has rotted: see Rotten
-	machine    *sim.Machine
-	disk       *disk.Disk
-	diskConfig disk.Config    // also of the next one, if this is lost
-	server     *server.Server // nil while down or starting
-	kept       []held         // what it had when it went down
-	flows      flow.Total     // of incarnations that are gone
-	stopping   *sim.Proc      // the incarnation that was asked to stop
-	deaths     []string       // why each incarnation ended
-}
-
-func newNode(c *Cluster, p nemesis.Place, id kv.NodeID, d disk.Config) *Node {
-	return &Node{
-		cluster:    c,
-		place:      p,
-		id:         id,
-		machine:    c.sim.Machine(p.Name, sim.MachineConfig{Region: p.Region, Zone: p.Zone, Cores: c.cfg.Cores, Memory: c.cfg.Memory}),
-		disk:       disk.New(c.sim, p.Name, d),
-		diskConfig: d,
-	}
-}
-
-// procEnv is an env.Env put together: the kernel's part, the network's, the disk's.
-type procEnv struct {
-	*sim.Proc
-	*network.Endpoint
-	fs vfs.FS
-}
-
-var _ env.Env = (*procEnv)(nil)
-
-// FS implements env.Env.
-func (e *procEnv) FS() vfs.FS { return e.fs }
-
-// newEnv starts an incarnation on a machine. d is nil for endpoints without a disk.
-func (c *Cluster) newEnv(m *sim.Machine, at nemesis.Place, label string, d *disk.Disk) *procEnv {
-	p := m.Start(label)
-	e := &procEnv{Proc: p, Endpoint: c.net.Attach(p, network.Location{Region: at.Region, Zone: at.Zone, Rack: at.Rack})}
-	if d != nil {
-		e.fs = d.Mount(p)
-	}
-	return e
+	cluster *Cluster
+	place   nemesis.Place
+	id      kv.NodeID // of the present disk
+	disks   int       // that were lost before it
+	joined  bool      // it is, or was, part of the cluster
+	began   kv.NodeID // who was started last
+	leaves  kv.NodeID // who was asked to leave: see Leaves
+	left    bool      // it was decommissioned, for good
+	rotten  kv.NodeID // whose disk has rotted: see Rotten
+	machine *world.Machine
+	server  *server.Server // nil while down or starting
+	kept    []held         // what it had when it went down
+	flows   flow.Total     // of incarnations that are gone
+	deaths  []string       // why each incarnation ended
 }
 
 // Name is the node's, such as "n3".
@@ -80,7 +41,7 @@ func (n *Node) Place() nemesis.Place { return n.place }
 func (n *Node) Server() *server.Server { return n.server }
 
 // Disk is the node's disk.
-func (n *Node) Disk() *disk.Disk { return n.disk }
+func (n *Node) Disk() *disk.Disk { return n.machine.Disk }
 
 // Paused reports whether the node's machine stands still, on account of a fault.
 func (n *Node) Paused() bool { return n.machine.Paused() }
@@ -88,12 +49,10 @@ func (n *Node) Paused() bool { return n.machine.Paused() }
 // Deaths lists why each incarnation so far ended.
 func (n *Node) Deaths() []string { return n.deaths }
 
-func (n *Node) machineOf() *sim.Machine { return n.machine }
-
 // start boots an incarnation on what is left of the disk.
 func (n *Node) start() {
 	n.began = n.id
-	e := n.cluster.newEnv(n.machine, n.place, "server", n.disk)
+	e := n.machine.StartProcess("server")
 	e.OnDeath(func() {
 		n.kept = n.copies()
 		if n.server != nil {
@@ -143,21 +102,12 @@ func (n *Node) stop() bool {
 	return n.end("stop", func(t env.Task, s *server.Server) { s.Stop(t) })
 }
 
-// end has the server end in a given order, and ends the process when it has.
-func (n *Node) end(label string, how func(t env.Task, s *server.Server)) bool {
-	p := n.machine.Proc()
-	if p == nil || p == n.stopping {
-		return false // down, or on its way there: a slow node takes its time
-	}
-	n.stopping = p
+// end shuts the server down with the given function, and then kills the process.
+func (n *Node) end(label string, shutdown func(t env.Task, s *server.Server)) bool {
 	s := n.server
-	if s == nil {
+	if s == nil && !n.machine.Stopping() {
 		n.machine.Kill("stopped while starting")
 		return true
 	}
-	p.Go(label, func(t env.Task) {
-		how(t, s)
-		n.machine.Kill("stopped")
-	})
-	return true
+	return n.machine.StopProcess(label, func(t env.Task) { shutdown(t, s) })
 }

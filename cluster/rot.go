@@ -34,7 +34,7 @@ type rot struct {
 func (c *Cluster) rotDisk(n *Node, sectors int64) nemesis.Effect {
 	r := &rot{cluster: c, node: n, id: n.id}
 	if n.Joined() && c.complete() && c.bereaves(n) == "" {
-		r.flipped = n.disk.BitRot("", int(sectors)).Count()
+		r.flipped = n.Disk().BitRot("", int(sectors)).Count()
 	}
 	if r.flipped > 0 {
 		n.rotten = n.id

@@ -2,11 +2,10 @@ package cluster
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 
 	"simulacrum/db/placement"
 	"simulacrum/nemesis"
+	"simulacrum/simtest/world"
 )
 
 // Uniform is a topology of regions × zones × nodes, with the given number of
@@ -102,27 +101,5 @@ func nearest(nodes []nemesis.Place, p nemesis.Place, turn int) []string {
 	return out
 }
 
-// Describe lists a topology for people, a line a zone, or a rack where there are some; spares
-// have a plus.
-func Describe(t nemesis.Topology) string {
-	var racks []string
-	line := map[string]string{}
-	spares := slices.Clone(t.Spares)
-	for i := range spares {
-		spares[i].Name = "+" + spares[i].Name
-	}
-	for _, list := range [][]nemesis.Place{t.Nodes, spares, t.Clients} {
-		for _, p := range list {
-			if line[rackOf(p)] == "" {
-				racks = append(racks, rackOf(p))
-				line[rackOf(p)] = rackOf(p) + ":"
-			}
-			line[rackOf(p)] += " " + p.Name
-		}
-	}
-	var b strings.Builder
-	for _, r := range racks {
-		b.WriteString(line[r] + "\n")
-	}
-	return b.String()
-}
+// Describe lists a topology: see world.Describe.
+func Describe(t nemesis.Topology) string { return world.Describe(t) }

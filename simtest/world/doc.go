@@ -1,14 +1,16 @@
-// Package world is machines on which any program runs under the faults of a nemesis plan: processes, clocks, disks and
-// a network that fail. It knows nothing of what the programs do.
+// Package world is the machines on which any system runs under the faults of a nemesis plan:
+// processes, clocks, disks and a network that fail. It knows nothing about what runs on them.
 //
-//	nemesis plan ──> World (nemesis.Target) ──┬─ machine n1: disk, clocks, one incarnation of the node's program
-//	                                          ├─ machine n2 ...
-//	                                          └─ machine c1: a client's program, no disk
+//	nemesis plan ──> World, or cluster.Cluster     how processes start and stop, membership, ranges
+//	                   └─ Machines                 crashes, pauses, power, clocks, disks, links
+//	                        ├─ n1: disk, clocks, one incarnation of the node's process
+//	                        └─ c1: a client's process, no disk
 //
-// A program is a function that is called for each incarnation, and gets its env.Env. When it returns an error the
-// process ends; when it returns nil the process lives on, with its listeners, timers and tasks.
+// Machines is shared by all systems. World runs a Program on each machine: a function that is
+// called for each incarnation with its env.Env. If it returns an error the process exits; if it
+// returns nil the process lives on with its listeners, timers and tasks.
 //
-// Fault model: that of packages sim, sim/network and sim/disk. Faults that only a database with ranges can have do
-// nothing here, and say so. A lost disk is one that the system had to do without: which plans it must survive is for its
-// author to say.
+// Fault model: that of packages sim, sim/network and sim/disk. Faults of ranges do nothing in a
+// World, and are reported as such. A World loses a disk whenever the plan says so, even if the
+// system cannot survive it.
 package world

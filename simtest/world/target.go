@@ -1,12 +1,8 @@
 package world
 
 import (
-	"time"
-
 	"simulacrum/nemesis"
-	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
-	"simulacrum/sim/network"
 )
 
 // Reasons for which nemesis ends a process.
@@ -30,54 +26,14 @@ func ByNemesis(death string) bool {
 // Topology implements nemesis.Target.
 func (w *World) Topology() nemesis.Topology { return w.cfg.Topology }
 
-// Alive implements nemesis.Target.
-func (w *World) Alive(name string) bool { return w.endpoint(name).machine.Proc() != nil }
-
-// Crash implements nemesis.Target.
-func (w *World) Crash(name string) bool {
-	m := w.endpoint(name).machine
-	if m.Proc() == nil {
-		return false
-	}
-	m.Kill(crashed)
-	return true
-}
-
-// PowerLoss implements nemesis.Target. The hosts fall silent before the first process dies, so that no connection is reset.
-func (w *World) PowerLoss(nodes []string) int {
-	w.net.PowerOff(nodes...)
-	alive := 0
-	for _, name := range nodes {
-		e := w.endpoint(name)
-		if e.machine.Proc() != nil {
-			alive++
-			e.machine.Kill(noPower)
-		}
-		if e.disk != nil {
-			e.disk.PowerLoss()
-		}
-	}
-	return alive
-}
-
 // Stop implements nemesis.Target.
 func (w *World) Stop(name string) bool {
 	e := w.endpoint(name)
-	p := e.machine.Proc()
-	if p == nil || p == e.stopping {
-		return false
-	}
-	e.stopping = p
-	if w.cfg.Stop == nil || e.disk == nil {
-		e.machine.Kill(stopped)
-		return true
+	if w.cfg.Stop == nil || e.machine.Disk == nil {
+		return e.machine.StopProcess("stop", nil)
 	}
 	x := e.env
-	p.Go("stop", func(t env.Task) {
-		w.cfg.Stop(t, x)
-		e.machine.Kill(stopped)
-	})
-	return true
+	return e.machine.StopProcess("stop", func(t env.Task) { w.cfg.Stop(t, x) })
 }
 
 // Drain implements nemesis.Target: what a node has to hand over is for its program's Stop.
@@ -91,113 +47,6 @@ func (w *World) Start(name string) bool {
 	}
 	w.start(e)
 	return true
-}
-
-// Pause implements nemesis.Target.
-func (w *World) Pause(name string) bool {
-	e := w.endpoint(name)
-	if e.paused {
-		return false
-	}
-	e.paused = true
-	e.machine.Pause()
-	return e.machine.Proc() != nil
-}
-
-// Resume implements nemesis.Target.
-func (w *World) Resume(name string) bool {
-	e := w.endpoint(name)
-	if !e.paused {
-		return false
-	}
-	e.paused = false
-	e.machine.Resume()
-	return true
-}
-
-// SetSpeed implements nemesis.Target.
-func (w *World) SetSpeed(name string, factor int64) {
-	w.endpoint(name).machine.SetSpeed(max(1, factor), 1)
-}
-
-// ClockOffset implements nemesis.Target.
-func (w *World) ClockOffset(name string) time.Duration {
-	return w.endpoint(name).machine.Clock().Offset()
-}
-
-// StepClock implements nemesis.Target.
-func (w *World) StepClock(name string, by time.Duration) { w.endpoint(name).machine.Clock().Step(by) }
-
-// DriftClock implements nemesis.Target.
-func (w *World) DriftClock(name string, ppm int64) nemesis.Effect {
-	c := w.endpoint(name).machine.Clock()
-	c.Drift(ppm)
-	c.DriftMono(ppm)
-	return &once{n: 1, heal: func() {
-		c.Drift(0)
-		c.DriftMono(0)
-	}}
-}
-
-// FreezeClock implements nemesis.Target.
-func (w *World) FreezeClock(name string) nemesis.Effect {
-	c := w.endpoint(name).machine.Clock()
-	c.Freeze()
-	return &once{n: 1, heal: c.Unfreeze}
-}
-
-// once is an effect whose count is known, and which heals once.
-type once struct {
-	n    int64
-	heal func()
-}
-
-// Heal implements nemesis.Effect.
-func (o *once) Heal() {
-	if o.heal != nil {
-		o.heal()
-		o.heal = nil
-	}
-}
-
-// Count implements nemesis.Effect.
-func (o *once) Count() int64 { return o.n }
-
-// Cut implements nemesis.Target.
-func (w *World) Cut(from, to []string, mode nemesis.CutMode) nemesis.Effect {
-	if mode == nemesis.Hold {
-		return w.net.Cut(from, to, network.Hold)
-	}
-	return w.net.Cut(from, to, network.Drop)
-}
-
-// Degrade implements nemesis.Target.
-func (w *World) Degrade(from, to []string, f nemesis.LinkFault) nemesis.Effect {
-	return w.net.Degrade(from, to, network.LinkFault(f))
-}
-
-// Reset implements nemesis.Target.
-func (w *World) Reset(a, b []string) int64 { return w.net.Reset(a, b) }
-
-// Disk implements nemesis.Target.
-func (w *World) Disk(node string, f nemesis.DiskFault) nemesis.Effect {
-	d := w.endpoint(node).disk
-	switch f.Kind {
-	case nemesis.DiskSlow:
-		return d.Slow(f.Factor)
-	case nemesis.DiskStall:
-		return d.Stall()
-	case nemesis.DiskFull:
-		return d.Full(0)
-	case nemesis.DiskRot:
-		return d.BitRot("*", int(f.Sectors))
-	case nemesis.DiskWriteError:
-		return d.WriteError(disk.Trigger{PerMillion: f.Rate})
-	case nemesis.DiskReadError:
-		return d.ReadError(disk.Trigger{PerMillion: f.Rate})
-	default:
-		return d.SyncError(disk.Trigger{PerMillion: f.Rate})
-	}
 }
 
 // Join implements nemesis.Target.
@@ -214,10 +63,10 @@ func (w *World) Join(name string) bool {
 func (w *World) LoseDisk(name string) (spared string) {
 	e := w.endpoint(name)
 	if !e.joined || e.left {
-		return name + " is no part of the system"
+		return name + " is not a member of the system"
 	}
 	w.PowerLoss([]string{name})
-	e.disk.LoseAll().Heal()
+	e.machine.Disk.LoseAll().Heal()
 	return ""
 }
 
@@ -245,6 +94,3 @@ func (w *World) Leases(string) []string { return nil }
 
 // Range implements nemesis.Target.
 func (w *World) Range(string, nemesis.RangeFault) nemesis.Effect { return &once{} }
-
-// OnProbe implements nemesis.Target.
-func (w *World) OnProbe(fn func(name string, p env.Probe)) { w.onProbe = fn }

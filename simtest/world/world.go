@@ -1,10 +1,7 @@
 package world
 
 import (
-	"fmt"
 	"time"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -25,79 +22,62 @@ type Config struct {
 	Memory   int64       // that a node's process may account as held, in bytes; 0: no limit
 	// Offsets are the nodes' wall clocks at the beginning less true time, in the order of Topology.All. Missing ones are 0.
 	Offsets []time.Duration
+	// DiskSizes are the capacities of the nodes' disks, in the same order; missing or 0: that of Disk.
+	DiskSizes []int64
 	// Node and Client are what nodes and clients run.
 	Node, Client Program
 	// Stop ends a node's program in order, before its process ends; nil: a node that is stopped is killed.
 	Stop func(t env.Task, e env.Env)
 }
 
-// World is the machines of one simulation. It implements nemesis.Target.
+// World runs one program on each machine of a simulation. It implements nemesis.Target.
 type World struct {
-	sim     *sim.Sim
-	cfg     Config
-	net     *network.Network
-	all     []*endpoint
-	byName  map[string]*endpoint // looked up only
-	onProbe func(name string, p env.Probe)
-	shared  map[string]any // by Shared; looked up only
+	*Machines
+	cfg       Config
+	all       []*endpoint
+	endpoints map[string]*endpoint // looked up only
+	shared    map[string]any       // by Shared; looked up only
 }
 
 var _ nemesis.Target = (*World)(nil)
 
 // endpoint is a machine and what runs there.
 type endpoint struct {
-	place    nemesis.Place
-	machine  *sim.Machine
-	disk     *disk.Disk // nil: a client
-	program  Program
-	joined   bool // it is part of the system: a spare is not until it joins
-	left     bool // it was decommissioned
-	paused   bool // by nemesis
-	env      *procEnv
-	stopping *sim.Proc
-	deaths   []string
-	output   output
+	machine *Machine
+	program Program
+	joined  bool // it is part of the system: a spare is not until it joins
+	left    bool // it was decommissioned
+	env     *procEnv
+	deaths  []string
+	output  output
 }
 
-// procEnv is an env.Env put together: the kernel's part, the network's, the disk's.
+// procEnv is the environment of a program, with a way back to its world.
 type procEnv struct {
-	*sim.Proc
-	*network.Endpoint
-	fs       vfs.FS
+	*Env
 	world    *World
 	endpoint *endpoint
 }
 
-// FS implements env.Env. Clients have no disk, and get a file system in memory that dies with them.
-func (e *procEnv) FS() vfs.FS { return e.fs }
-
-// New lays out a world in which nothing runs yet.
+// New creates a world in which nothing runs yet.
 func New(s *sim.Sim, cfg Config) *World {
-	w := &World{sim: s, cfg: cfg, net: network.New(s, cfg.Network), byName: map[string]*endpoint{}, shared: map[string]any{}}
+	w := &World{cfg: cfg, endpoints: map[string]*endpoint{}, shared: map[string]any{}}
+	w.Machines = NewMachines(s, Hardware{
+		Topology: cfg.Topology, Network: cfg.Network, Disk: cfg.Disk, DiskSizes: cfg.DiskSizes,
+		Offsets: cfg.Offsets, Cores: cfg.Cores, ClientCores: cfg.Cores, Memory: cfg.Memory,
+	})
 	for i, p := range cfg.Topology.All() {
-		e := w.add(p, cfg.Node, cfg.Memory)
-		e.disk = disk.New(s, p.Name, cfg.Disk)
-		e.joined = i < len(cfg.Topology.Nodes)
-		if i < len(cfg.Offsets) {
-			e.machine.Clock().SetOffset(cfg.Offsets[i])
-		}
+		w.addEndpoint(p.Name, cfg.Node, i < len(cfg.Topology.Nodes))
 	}
 	for _, p := range cfg.Topology.Clients {
-		w.add(p, cfg.Client, 0).joined = true
+		w.addEndpoint(p.Name, cfg.Client, true)
 	}
-	s.OnProbe(func(p *sim.Proc, probe env.Probe, _ int64) {
-		if w.onProbe != nil {
-			w.onProbe(p.Name(), probe)
-		}
-	})
 	return w
 }
 
-func (w *World) add(p nemesis.Place, program Program, memory int64) *endpoint {
-	e := &endpoint{place: p, program: program,
-		machine: w.sim.Machine(p.Name, sim.MachineConfig{Region: p.Region, Zone: p.Zone, Cores: w.cfg.Cores, Memory: memory})}
-	w.all, w.byName[p.Name] = append(w.all, e), e
-	return e
+func (w *World) addEndpoint(name string, program Program, joined bool) {
+	e := &endpoint{machine: w.Machine(name), program: program, joined: joined}
+	w.all, w.endpoints[name] = append(w.all, e), e
 }
 
 // Boot starts everything that is there from the beginning.
@@ -114,13 +94,7 @@ func (w *World) start(e *endpoint) {
 	if e.program == nil {
 		return
 	}
-	p := e.machine.Start("process")
-	x := &procEnv{Proc: p, world: w, endpoint: e, Endpoint: w.net.Attach(p, network.Location{Region: e.place.Region, Zone: e.place.Zone, Rack: e.place.Rack})}
-	if e.disk != nil {
-		x.fs = e.disk.Mount(p)
-	} else {
-		x.fs = vfs.NewMem()
-	}
+	x := &procEnv{Env: e.machine.StartProcess("process"), world: w, endpoint: e}
 	e.env = x
 	x.OnDeath(func() { e.deaths = append(e.deaths, x.Reason()) })
 	x.Go("main", func(t env.Task) {
@@ -135,17 +109,10 @@ func (w *World) Deaths() []string {
 	var all []string
 	for _, e := range w.all {
 		for _, why := range e.deaths {
-			all = append(all, e.place.Name+": "+why)
+			all = append(all, e.machine.Place.Name+": "+why)
 		}
 	}
 	return all
 }
 
-// endpoint panics on a name that is not in the topology: plans are checked before.
-func (w *World) endpoint(name string) *endpoint {
-	e, ok := w.byName[name]
-	if !ok {
-		panic(fmt.Sprintf("world: no endpoint %q", name))
-	}
-	return e
-}
+func (w *World) endpoint(name string) *endpoint { return w.endpoints[w.Machine(name).Place.Name] }

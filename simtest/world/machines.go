@@ -1,0 +1,146 @@
+package world
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/sim/disk"
+	"simulacrum/sim/env"
+	"simulacrum/sim/network"
+)
+
+// Hardware describes the machines of a simulation and the network between them.
+type Hardware struct {
+	Topology nemesis.Topology
+	Network  network.Config
+	Disk     disk.Config // of each node
+	// DiskSizes are the capacities of the nodes' disks in bytes, in the order of Topology.All.
+	// Where one is missing or 0, Disk.Capacity applies.
+	DiskSizes []int64
+	// Offsets are the nodes' initial wall clocks minus true time, in the order of Topology.All.
+	// Missing ones are 0.
+	Offsets            []time.Duration
+	Cores, ClientCores int   // 0: 4
+	Memory             int64 // that a node's process may hold, in bytes; 0: no limit
+}
+
+// Machines is the machines, disks, clocks and links of one simulation. It implements the part of
+// nemesis.Target that is the same for every system. A system embeds it and adds how its processes
+// start and stop, and what membership and ranges mean to it.
+type Machines struct {
+	sim     *sim.Sim
+	net     *network.Network
+	byName  map[string]*Machine // looked up only
+	onProbe func(name string, p env.Probe)
+}
+
+// Machine is the host of a node or of a client.
+type Machine struct {
+	*sim.Machine
+	Place nemesis.Place
+	Disk  *disk.Disk // nil for a client
+
+	owner         *Machines
+	diskConfig    disk.Config
+	pausedByFault bool      // a stalled disk pauses the machine too, independently
+	stopping      *sim.Proc // the incarnation that was asked to stop
+}
+
+// Env is the env.Env of one incarnation of a process.
+type Env struct {
+	*sim.Proc
+	*network.Endpoint
+	fs vfs.FS
+}
+
+var _ env.Env = (*Env)(nil)
+
+// FS implements env.Env.
+func (e *Env) FS() vfs.FS { return e.fs }
+
+// NewMachines creates the machines. Nothing runs on them yet.
+func NewMachines(s *sim.Sim, hw Hardware) *Machines {
+	ms := &Machines{sim: s, net: network.New(s, hw.Network), byName: map[string]*Machine{}}
+	for i, p := range hw.Topology.All() {
+		m := ms.add(p, hw.Cores, hw.Memory)
+		m.diskConfig = hw.Disk
+		if i < len(hw.DiskSizes) && hw.DiskSizes[i] > 0 {
+			m.diskConfig.Capacity = hw.DiskSizes[i]
+		}
+		m.ReplaceDisk(p.Name)
+		if i < len(hw.Offsets) {
+			m.Clock().SetOffset(hw.Offsets[i])
+		}
+	}
+	for _, p := range hw.Topology.Clients {
+		ms.add(p, hw.ClientCores, 0)
+	}
+	s.OnProbe(func(p *sim.Proc, probe env.Probe, _ int64) {
+		if ms.onProbe != nil {
+			ms.onProbe(p.Name(), probe)
+		}
+	})
+	return ms
+}
+
+func (ms *Machines) add(p nemesis.Place, cores int, memory int64) *Machine {
+	cfg := sim.MachineConfig{Region: p.Region, Zone: p.Zone, Cores: cores, Memory: memory}
+	m := &Machine{Machine: ms.sim.Machine(p.Name, cfg), Place: p, owner: ms}
+	ms.byName[p.Name] = m
+	return m
+}
+
+// Machine returns the machine with the given name. It panics on a name that is not in the
+// topology, since plans are validated before they run.
+func (ms *Machines) Machine(name string) *Machine {
+	m, ok := ms.byName[name]
+	if !ok {
+		panic(fmt.Sprintf("world: no endpoint %q", name))
+	}
+	return m
+}
+
+// Network returns the network between the machines.
+func (ms *Machines) Network() *network.Network { return ms.net }
+
+// ReplaceDisk gives the machine an empty disk. The name selects the disk's random stream.
+func (m *Machine) ReplaceDisk(name string) { m.Disk = disk.New(m.owner.sim, name, m.diskConfig) }
+
+// StartProcess starts an incarnation, attaches it to the network and mounts the disk. A client has
+// no disk, and gets a file system in memory that is lost when it dies.
+func (m *Machine) StartProcess(label string) *Env {
+	p := m.Start(label)
+	at := network.Location{Region: m.Place.Region, Zone: m.Place.Zone, Rack: m.Place.Rack}
+	e := &Env{Proc: p, Endpoint: m.owner.net.Attach(p, at)}
+	if m.Disk != nil {
+		e.fs = m.Disk.Mount(p)
+	} else {
+		e.fs = vfs.NewMem()
+	}
+	return e
+}
+
+// Stopping reports whether the process is down or has been asked to stop.
+func (m *Machine) Stopping() bool { return m.Proc() == nil || m.Proc() == m.stopping }
+
+// StopProcess runs shutdown in a task of the process and then kills the process. A nil shutdown
+// kills it at once. StopProcess reports false if the process is down or already stopping.
+func (m *Machine) StopProcess(label string, shutdown func(env.Task)) bool {
+	if m.Stopping() {
+		return false
+	}
+	m.stopping = m.Proc()
+	if shutdown == nil {
+		m.Kill(stopped)
+		return true
+	}
+	m.Proc().Go(label, func(t env.Task) {
+		shutdown(t)
+		m.Kill(stopped)
+	})
+	return true
+}
