@@ -56,6 +56,9 @@ func (s *System) execute(c *scenario, q run.Request) *execution {
 	x.world = world.New(x.sim, world.Config{
 		Topology: x.topology, Network: x.system.Network, Disk: x.system.Disk, Memory: x.system.Memory, Offsets: x.offsets(),
 		Node: x.system.Node, Stop: x.system.Stop, Client: x.client,
+		FaultInjected: func() bool {
+			return slices.ContainsFunc(x.nemesis.Reports(), func(r nemesis.Report) bool { return r.Done > 0 })
+		},
 	})
 	x.nemesis = nemesis.Run(x.sim.World(), x.world, c.plan, nemesis.Options{End: healed(c.length)})
 	x.world.Boot()

@@ -25,7 +25,7 @@ func (Scenarios) Run(q run.Request) (*run.Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	opt := scenarios.Options{Until: sim.Time(q.Until)}
+	opt := scenarios.Options{Until: sim.Time(q.Until), Reference: q.Reference}
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

@@ -24,6 +24,10 @@ type Request struct {
 	Program  string        // how this program is called, for the same; "": simulate
 	Failures bool          // write files only when the run fails
 	Log      io.Writer     // told what happens as it happens; nil: nothing is told
+
+	// Reference is the URL of a PostgreSQL server that the run's SQL results are compared with;
+	// "": none.
+	Reference string
 }
 
 // Fork re-derives all randomness from another seed at one event.
@@ -50,6 +54,9 @@ func (q Request) Command(program string) string {
 	}
 	if q.Fork != nil {
 		fmt.Fprintf(&b, " -fork %d:%d", q.Fork.Event, q.Fork.Seed)
+	}
+	if q.Reference != "" {
+		fmt.Fprintf(&b, " -reference %s", Quote(q.Reference))
 	}
 	if q.Into != "" {
 		fmt.Fprintf(&b, " -out %s", Quote(q.Into))

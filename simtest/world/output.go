@@ -79,3 +79,9 @@ func Shared[T any](e env.Env, name string, make func() T) T {
 	}
 	return v
 }
+
+// FaultInjected reports whether any fault has begun in the world of a program.
+func FaultInjected(e env.Env) bool {
+	injected := of(e).world.cfg.FaultInjected
+	return injected != nil && injected()
+}

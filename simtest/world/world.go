@@ -28,6 +28,8 @@ type Config struct {
 	Node, Client Program
 	// Stop ends a node's program in order, before its process ends; nil: a node that is stopped is killed.
 	Stop func(t env.Task, e env.Env)
+	// FaultInjected reports whether any fault of the plan has begun; nil: there is no plan.
+	FaultInjected func() bool
 }
 
 // World runs one program on each machine of a simulation. It implements nemesis.Target.

@@ -88,6 +88,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; longer if what heals last needs it", Time(&o.Duration))
 	f.Func("until", "stop at this virtual `time` and judge nothing that needs the end: vacuous at best", Time(&o.Until))
 	f.StringVar(&o.Plan, "plan", "", "replay the faults of this recorded plan `file`")
+	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
 	f.Func("why", "tell the chain of causes that led to this `event`", o.parseWhy)
 	f.Func("fork", "`EVENT:SEED`, continue with other randomness from that event on", o.parseFork)
 	f.StringVar(&o.Out, "out", "", "`folder` for the run's files (default simulate-out)")
