@@ -191,3 +191,25 @@ func TestLoseAll(t *testing.T) {
 		t.Errorf("%d bytes used", m.disk.Used())
 	}
 }
+
+// A file's durable size can exceed its cached pages: after it was extended with a hole, or
+// truncated without a sync.
+func TestBitRotOfResizedFiles(t *testing.T) {
+	for _, size := range []int64{100, 2 << 30} {
+		m := newMachine(t, 1, disk.Config{})
+		f := m.file("a", strings.Repeat("x", 20_000)).(cuttable)
+		m.task(func(env.Task) {
+			must(t, f.Truncate(size))
+			if size > 20_000 {
+				syncFile(t, f)
+			}
+		})
+		m.run(time.Second)
+		if disk.Rotted(m.fs) {
+			t.Error("the disk has rotted before BitRot")
+		}
+		if flipped := m.disk.BitRot("", 1000).Count(); disk.Rotted(m.fs) != (flipped > 0) || size > 20_000 && flipped == 0 {
+			t.Errorf("size %d: %d bits flipped, Rotted = %v", size, flipped, disk.Rotted(m.fs))
+		}
+	}
+}

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"simulacrum/sim"
 )
 
@@ -218,7 +220,9 @@ func (d *Disk) BitRot(pattern string, count int) *Effect {
 		}
 		seen[n.id] = true
 		c := &n.file
-		for s := int64(0); s*SectorSize < c.durableSize; s++ {
+		// The cache has no pages for a hole at the end of a file, nor beyond an unsynced truncation.
+		end := min(c.durableSize, c.size, int64(len(c.pages))*PageSize)
+		for s := int64(0); s*SectorSize < end; s++ {
 			if pg := &c.pages[s/sectorsPerPage]; pg.data != nil && pg.slot[s%sectorsPerPage] == 0 {
 				places = append(places, place{c, s})
 			}
@@ -232,12 +236,19 @@ func (d *Disk) BitRot(pattern string, count int) *Effect {
 		p := places[i]
 		places[i] = places[len(places)-1] // a second flip might undo the first
 		places = places[:len(places)-1]
-		n := min(SectorSize, p.file.durableSize-p.sector*SectorSize)
+		n := min(SectorSize, min(p.file.durableSize, p.file.size)-p.sector*SectorSize)
 		bit := r.Int64N(n * 8)
 		p.file.pages[p.sector/sectorsPerPage].sectorBytes(p.sector)[bit/8] ^= 1 << (bit % 8)
 		e.count++
+		d.volume.rotted = true
 	}
 	return e
+}
+
+// Rotted reports whether BitRot has damaged the disk that fs is a mount of.
+func Rotted(fs vfs.FS) bool {
+	m, ok := fs.(*mount)
+	return ok && m.disk.volume.rotted
 }
 
 // Used is the space taken, in bytes.
