@@ -1,6 +1,5 @@
-// Package cputime tells benchmarks how much processor time the program has used, on
-// all cores and with the garbage collector: on a machine that others use as well,
-// wall time measures them.
+//go:build unix
+
 package cputime
 
 import (

@@ -2,6 +2,7 @@ package program
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
@@ -11,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"simulacrum/internal/cputime"
 	"simulacrum/sim/guest"
 )
 
@@ -46,29 +48,31 @@ func guard(text string) {
 		}
 		os.Exit(0)
 	}()
-	who, limit, well := "a program", patience, time.Now()
-	for {
+	who, limit, stuck := "a program", patience, time.Duration(0)
+	meter := cputime.NewMeter(pid)
+	for ticks := time.Tick(guardStep); stuck <= limit; {
 		select {
 		case line := <-lines:
 			f := strings.SplitN(line, " ", 3)
 			if f[0] == "ok" {
-				well = time.Now()
+				stuck = 0
 			}
 			if d, err := time.ParseDuration(f[1]); err == nil {
 				limit = d
 			}
-			if who = f[2]; who == "" {
-				who = "a program"
+			who = cmp.Or(f[2], "a program")
+		case <-ticks:
+			if meter.Advanced() {
+				stuck += guardStep
 			}
-		case <-time.After(time.Until(well.Add(limit))):
-			fmt.Fprintf(os.Stderr, "\n%s has computed for %v without a wait, a look at a clock or any other call. Virtual time stands still meanwhile, so that the run was ended: it never would by itself.\n"+
-				"Look for a loop without a wait in the program. If it only needs longer, say patience = \"30m\" below [program].\n", who, limit)
-			if p, err := os.FindProcess(pid); err == nil {
-				p.Kill()
-			}
-			os.Exit(0)
 		}
 	}
+	fmt.Fprintf(os.Stderr, "\n%s has computed for %v without a wait, a clock reading or any other system call. Virtual time cannot advance, so the run was stopped.\n"+
+		"Look for a busy loop in the program. If it only needs more time, set patience = \"30m\" in [program].\n", who, limit)
+	if p, err := os.FindProcess(pid); err == nil {
+		p.Kill()
+	}
+	os.Exit(0)
 }
 
 // guards knows the programs that run in this process.

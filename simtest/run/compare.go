@@ -10,7 +10,7 @@ import (
 // record it, to name the event.
 func compare(runner Runner, q Request, first *Result) (string, error) {
 	q.Out, q.Log = "", nil // the first run has written the files
-	second, err := try(runner, q)
+	second, err := watched(runner, q)
 	if err != nil {
 		return "", err
 	}
@@ -27,7 +27,7 @@ func compare(runner Runner, q Request, first *Result) (string, error) {
 	q.Record = parting(first, second)
 	var sides [2]*Result
 	for i := range sides {
-		if sides[i], err = try(runner, q); err != nil {
+		if sides[i], err = watched(runner, q); err != nil {
 			return "", err
 		}
 	}

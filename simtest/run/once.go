@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
+
+	"simulacrum/simtest/watchdog"
 )
 
 // Once makes one run, or two that are compared. Only usage errors are returned;
 // whatever else goes wrong is in the result.
 func Once(runner Runner, q Request, twice bool) (*Result, error) {
-	r, err := try(runner, q)
+	r, err := watched(runner, q)
 	if err != nil {
 		return nil, err
 	}
@@ -23,6 +25,30 @@ func Once(runner Runner, q Request, twice bool) (*Result, error) {
 	}
 	r.Judge()
 	return r, nil
+}
+
+// watched makes one run and abandons it if a task stops yielding. The task keeps its thread
+// until the process exits, but a sweep continues with the other runs.
+func watched(runner Runner, q Request) (*Result, error) {
+	type outcome struct {
+		result *Result
+		err    error
+	}
+	done := make(chan outcome, 2)
+	w := watchdog.Watchdog{Stuck: func(r watchdog.Report) {
+		done <- outcome{result: &Result{Scenario: q.Scenario, Seed: q.Seed, Internal: r.Summary() + "\n\n" + r.Stack}}
+	}}
+	if q.Watchdog != nil {
+		w.Limit = q.Watchdog.Limit
+	}
+	q.Watchdog = &w
+	go func(q Request) {
+		o := outcome{result: &Result{Scenario: q.Scenario, Seed: q.Seed, Internal: "simulated code called runtime.Goexit"}}
+		defer func() { done <- o }()
+		o.result, o.err = try(runner, q)
+	}(q)
+	o := <-done
+	return o.result, o.err
 }
 
 // try makes one run. A panic that escapes it becomes the result's internal error,

@@ -6,6 +6,8 @@ import (
 	"io"
 	"strings"
 	"time"
+
+	"simulacrum/simtest/watchdog"
 )
 
 // Request says which run to make.
@@ -28,6 +30,8 @@ type Request struct {
 	// Reference is the URL of a PostgreSQL server that the run's SQL results are compared with;
 	// "": none.
 	Reference string
+	// Watchdog is given the run's simulation to watch. Once sets it.
+	Watchdog *watchdog.Watchdog
 }
 
 // Fork re-derives all randomness from another seed at one event.

@@ -4,6 +4,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"simulacrum/simtest/watchdog"
 )
 
 // Interrupted gives a channel on which Ctrl-C is told, once, instead of ending the
@@ -14,6 +16,7 @@ func Interrupted() (told <-chan struct{}, stop func()) {
 	go func() {
 		if _, ok := <-signals; ok {
 			signal.Stop(signals)
+			watchdog.Interrupt()
 			close(done)
 		}
 	}()
