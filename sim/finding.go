@@ -14,6 +14,8 @@ type Finding struct {
 	Task    string // label of the task, or of the callback
 	Value   string
 	Stack   string
+	// Guest is set if a guest program failed. Stack is then the guest's, and may be empty.
+	Guest bool
 }
 
 // InDatabase reports whether the code that panicked is the database's: then it is
@@ -54,13 +56,13 @@ const maxFrames = 12
 func (f *Finding) Frames() []string {
 	lines := strings.Split(f.Stack, "\n")
 	var out []string
-	after := false
+	after := f.Guest // the runtime omits the frame of panic from the stack of a program that it ends
 	for i, l := range lines {
 		if strings.HasPrefix(l, "panic(") {
 			after, out = true, nil
 			continue
 		}
-		if !after || i+1 == len(lines) || strings.HasPrefix(l, "\t") || strings.HasPrefix(l, "runtime.") {
+		if !after || i+1 == len(lines) || strings.HasPrefix(l, "\t") || strings.HasPrefix(l, "runtime.") || !strings.HasPrefix(lines[i+1], "\t") {
 			continue
 		}
 		if strings.HasPrefix(l, "simulacrum/sim.(*Sim).execute") || strings.HasPrefix(l, "simulacrum/sim.(*Sim).runTask") {
@@ -77,7 +79,7 @@ func (f *Finding) Frames() []string {
 // frame shortens a call of a stack: no arguments, no addresses, the file from its
 // room on.
 func frame(call, file string) string {
-	if i := strings.LastIndexByte(call, '('); i > 0 {
+	if i := strings.LastIndexByte(call, '('); i > 0 && strings.HasSuffix(call, ")") {
 		call = call[:i]
 	}
 	call = strings.TrimPrefix(call, "simulacrum/")
@@ -94,6 +96,12 @@ func (s *Sim) Findings() []Finding { return s.findings }
 func (s *Sim) find(f Finding) {
 	f.At, f.Event = s.now, s.trace.events
 	s.findings = append(s.findings, f)
+}
+
+// ReportGuestFailure records a finding for the guest program of this process. The stack is that
+// of one goroutine, as the guest's runtime printed it. The process continues.
+func (p *Proc) ReportGuestFailure(summary, stack string) {
+	p.sim.find(Finding{Machine: p.machine.name, Task: "program", Value: summary, Stack: stack, Guest: true})
 }
 
 // findPanic records a panic, where the stack still is. The process is killed by

@@ -10,6 +10,7 @@
 //	sys, err := program.Load("kv.toml")            // or a File that is filled in
 //	simtest.Run(t, sys, 1, 20)
 //
-// Fault model: that of package simtest/world. A program that ends is started again a second later. One that Go's runtime ends,
-// by a panic or a deadlock, is a finding, unless its disk had failed it before.
+// Fault model: that of package simtest/world. A program that exits is restarted a second
+// later. A panic, a deadlock or a failure status is a violation, unless a fault explains it or
+// the scenario allows it.
 package program

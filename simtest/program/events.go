@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/simtest"
+	"simulacrum/simtest/world"
 )
 
 // events turns what a client program writes to its standard output into operations of the history: a line when one begins, and a line when
@@ -28,7 +29,7 @@ type events struct {
 
 const maxLine = 1 << 20
 
-// write takes lines, whole or in parts. One that is no event is a mistake in the program, which panics by it.
+// write takes lines, whole or in parts. A line that is not an event is a failure of the program.
 func (e *events) write(text []byte) {
 	e.line = append(e.line, text...)
 	for {
@@ -42,12 +43,18 @@ func (e *events) write(text []byte) {
 			continue
 		}
 		if err := e.event(line); err != nil {
-			panic(fmt.Sprintf("a client wrote to its standard output, which is for the history: %s\n%v", firstLine(line), err))
+			e.fail(fmt.Errorf("a client wrote an invalid history event to its standard output: %s\n%w", firstLine(line), err))
 		}
 	}
 	if len(e.line) > maxLine {
-		panic(fmt.Sprintf("a client wrote a line of more than %d bytes to its standard output, which is for the history", maxLine))
+		e.fail(fmt.Errorf("a client wrote a history event of more than %d bytes to its standard output", maxLine))
 	}
+}
+
+// fail reports a mistake of the client program and ends its process. It does not return.
+func (e *events) fail(err error) {
+	world.ReportGuestFailure(e.client, err.Error(), "")
+	e.client.Fatal(err)
 }
 
 // event is a line, of either kind.

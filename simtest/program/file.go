@@ -74,6 +74,11 @@ type Program struct {
 	Ready string `toml:"ready,omitempty"`
 	// Patience is for how long, in real time, it may compute without any call; then the run is ended. "": 3m.
 	Patience string `toml:"patience,omitempty"`
+	// AllowExit lists failure statuses with which the program may exit. Any other is a violation,
+	// unless a fault explains it.
+	AllowExit []int `toml:"allow-exit,omitempty"`
+	// AllowPanic is a regular expression for the messages of panics that are not violations.
+	AllowPanic string `toml:"allow-panic,omitempty"`
 	// Engine is "wazero" to have that run the program even where a faster engine can: see guest.CompilePortable. A run is the same in both.
 	Engine string `toml:"engine,omitempty"`
 }

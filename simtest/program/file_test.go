@@ -20,7 +20,7 @@ func TestMistakes(t *testing.T) {
 		{"[program]\nmodule = \"a\"\nports = [80]\npatience = \"no\"\n" + client, "such as 30m"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "value = \"x\"\n", "in parentheses"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "swap = \"PUT /{key} {value}\"\n", "both {expect} and {value}"},
-		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "swapped = \"x\"\n", "say both swap and swapped"},
+		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "swapped = \"x\"\n", "swap and swapped must be set together"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "protocol = \"grpc\"\n", "http or line"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"x\"\n", "use one of register"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nfamilies = [\"x\"]\n", "say process, power"},
@@ -38,22 +38,6 @@ func TestMistakes(t *testing.T) {
 		}
 		if _, err := Load(name); err == nil || !strings.Contains(err.Error(), c.says) {
 			t.Errorf("%s\ngives %v\nand not %q", c.text, err, c.says)
-		}
-	}
-}
-
-// What Go's runtime says at the end of a program is told apart from what the program says itself.
-func TestFailure(t *testing.T) {
-	for text, want := range map[string]string{
-		"ready\npanic: boom\n\ngoroutine 1 [running]:\nmain.main()\n":                            "panic: boom\n\ngoroutine 1 [running]:\nmain.main()",
-		"fatal error: all goroutines are asleep - deadlock!\n\ngoroutine 1 [select (no cases)]:": "fatal error: all goroutines are asleep - deadlock!\n\ngoroutine 1 [select (no cases)]:",
-		"panic: is a word\n": "",
-		"log.Fatal\n":        "",
-	} {
-		l := &tail{}
-		l.write([]byte(text))
-		if got := l.failure(); got != want {
-			t.Errorf("%q gives %q", text, got)
 		}
 	}
 }

@@ -29,6 +29,7 @@ type process struct {
 	program *guest.Program // once prepared
 
 	patience time.Duration // of the guard
+	allowed  allowedFailures
 }
 
 // newProcess makes the names of files in a spec absolute.
@@ -49,6 +50,9 @@ func newProcess(spec *Program, folder string) (*process, error) {
 		if p.patience, err = time.ParseDuration(spec.Patience); err != nil || p.patience < time.Second {
 			return nil, fmt.Errorf("patience = %q: say a time of a second or more, such as 30m", spec.Patience)
 		}
+	}
+	if p.allowed, err = parseAllowedFailures(spec); err != nil {
+		return nil, err
 	}
 	p.prepare = sync.OnceValue(func() (err error) {
 		p.program, err = load(spec)
@@ -93,20 +97,17 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 	}
 	c.Progress = &guest.Progress{}
 	defer watch(c.Progress, e.Name(), p.patience)()
-	last := &tail{}
+	failures := &failureDetector{env: e, allowed: p.allowed}
 	c.Output = func(fd int, text []byte) {
-		last.write(text)
 		output(fd, text)
+		failures.observe(text)
 	}
 	err := p.program.Run(t, e, c)
-	var exit *guest.Exit
-	if errors.As(err, &exit) && !exit.DiskFailed {
-		if why := last.failure(); why != "" {
-			panic(why) // the kernel keeps it as a finding, and ends the process
-		}
+	if exit := (*guest.Exit)(nil); errors.As(err, &exit) {
+		failures.exited(exit)
 	}
 	if err == nil {
-		err = errors.New("the program has ended, with exit status 0")
+		err = errors.New("the program exited with status 0")
 	}
 	return err
 }
@@ -167,28 +168,3 @@ func filler(e env.Env) func(string) string {
 		return text
 	}
 }
-
-// tail keeps the last of what a program wrote, for Go's runtime says there why it ended it.
-type tail struct{ text []byte }
-
-const tailSize = 64 << 10
-
-func (l *tail) write(p []byte) {
-	l.text = append(l.text, p...)
-	if len(l.text) > 2*tailSize {
-		l.text = append(l.text[:0], l.text[len(l.text)-tailSize:]...)
-	}
-}
-
-// failure is what Go's runtime says when it ends a program, with the first goroutine; "" if the program ended itself.
-func (l *tail) failure() string {
-	text := "\n" + string(l.text)
-	at := max(strings.LastIndex(text, "\nfatal error: "), strings.LastIndex(text, "\npanic: "))
-	if at < 0 || !strings.Contains(text[at:], "\ngoroutine ") {
-		return ""
-	}
-	lines := strings.Split(strings.TrimSpace(text[at:]), "\n")
-	return strings.Join(lines[:min(len(lines), maxFailure)], "\n")
-}
-
-const maxFailure = 40

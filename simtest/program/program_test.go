@@ -1,6 +1,7 @@
 package program
 
 import (
+	"bytes"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -250,11 +251,11 @@ func TestPeerKeepsNoOutput(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Faults = []nemesis.Family{}
-	var outputs []weak.Pointer[tail]
+	var outputs []weak.Pointer[bytes.Buffer]
 	s.Node = func(task env.Task, e env.Env) error {
-		last := &tail{}
+		last := &bytes.Buffer{}
 		outputs = append(outputs, weak.Make(last))
-		return p.program.Run(task, e, guest.Config{Args: []string{"tool", "store"}, Hosts: hosts(e), Output: func(_ int, text []byte) { last.write(text) }})
+		return p.program.Run(task, e, guest.Config{Args: []string{"tool", "store"}, Hosts: hosts(e), Output: func(_ int, text []byte) { last.Write(text) }})
 	}
 	looked := false
 	s.Client = func(task env.Task, c *simtest.Client) error {

@@ -26,6 +26,9 @@ type Requests struct {
 	// the answer matches only if it wrote; "": HTTP status 409 or 412 says that it did not.
 	Swap    string `toml:"swap,omitempty"`
 	Swapped string `toml:"swapped,omitempty"`
+	// NoEffect is a regular expression for the responses that guarantee that a request has not
+	// taken effect and never will. It is matched against "STATUS BODY" for HTTP, else the line.
+	NoEffect string `toml:"no-effect,omitempty"`
 	// Protocol is http or line; "": http. Port is where they go; 0: the first of the program's.
 	Protocol string `toml:"protocol,omitempty"`
 	Port     uint16 `toml:"port,omitzero"`
@@ -50,8 +53,8 @@ const maxKeys = 1_000_000
 // client is what clients of the system run.
 func (r *Requests) client(of *process, folder string, s *simtest.System) (func(env.Task, *simtest.Client) error, error) {
 	if r.Module != "" || r.Package != "" {
-		if r.Read != "" || r.Write != "" {
-			return nil, errors.New("a program makes its own requests: leave out read and write")
+		if r.Read != "" || r.Write != "" || r.NoEffect != "" {
+			return nil, errors.New("a client program makes its own requests: remove read, write and no-effect")
 		}
 		return programClient(r, folder, s)
 	}
@@ -64,11 +67,11 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 	case r.Swap != "" && !(strings.Contains(r.Swap, "{value}") && strings.Contains(r.Swap, "{expect}")):
 		return nil, fmt.Errorf("swap = %q: it needs both {expect} and {value}", r.Swap)
 	case r.Swapped != "" && r.Swap == "", r.Swap != "" && r.Swapped == "" && r.Protocol == "line":
-		return nil, errors.New("a swap, and by which answer it is known to have written, go together: say both swap and swapped")
+		return nil, errors.New("swap and swapped must be set together: swapped matches the response of a successful swap")
 	case r.Keys < 0 || r.Keys > maxKeys:
 		return nil, fmt.Errorf("%d keys: say 1 to %d", r.Keys, maxKeys)
 	case r.Port == 0 && len(of.spec.Ports) == 0:
-		return nil, errors.New("it is not known where to ask: say ports = [8080] below [program]")
+		return nil, errors.New("the clients need a port: set ports = [8080] in [program]")
 	case !slices.Contains([]string{"", "http", "line"}, r.Protocol):
 		return nil, fmt.Errorf("protocol %q: say http or line", r.Protocol)
 	case !slices.Contains([]string{"", "base64"}, r.Encoding):
@@ -86,6 +89,9 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 	}
 	if u.swapped, err = regexp.Compile(r.Swapped); err != nil {
 		return nil, fmt.Errorf("swapped: %w", err)
+	}
+	if u.noEffect, err = regexp.Compile(r.NoEffect); err != nil {
+		return nil, fmt.Errorf("no-effect: %w", err)
 	}
 	if r.Value != "" && u.value.NumSubexp() != 1 {
 		return nil, fmt.Errorf("value = %q: put the part that is the value in parentheses, and nothing else", r.Value)
@@ -111,36 +117,24 @@ type user struct {
 	port           uint16
 	keys           int
 	value, swapped *regexp.Regexp
+	noEffect       *regexp.Regexp
 	think, timeout time.Duration
 }
 
 func (u *user) run(t env.Task, c *simtest.Client) error {
 	rng, conns := c.Rand("client"), NewConns(t, c, u.timeout)
 	u.program.awaitReady(t, c)
-	written := world.Shared(c.Env, "values written", func() *int64 { return new(int64) }) // each is another
-	known := map[string]history.Value{}                                                   // by this client, for its swaps; looked up only
+	known := map[string]history.Value{} // the last values that this client saw, for its swaps
 	for !c.Done() {
 		node, do := c.Nodes[rng.IntN(len(c.Nodes))], history.Action{F: history.Read, Key: fmt.Sprintf("k%d", rng.IntN(u.keys))}
 		if rng.IntN(2) == 0 {
-			*written++
-			do.F, do.Arg = history.Write, history.Int(*written)
+			do.F, do.Arg = history.Write, uniqueValue(c)
 			if _, is := known[do.Key].Int(); is && u.Swap != "" && rng.IntN(2) == 0 {
 				do.F, do.Expect = history.CAS, known[do.Key]
 			}
 		}
-		op := c.Begin(node, do)
-		result, err := u.ask(conns, node, do)
-		switch {
-		case err == nil && do.F == history.Read:
-			op.Actions[0].Result, known[do.Key] = result, result
-			c.OK(op)
-		case err == nil:
-			known[do.Key] = do.Arg
-			c.OK(op)
-		case do.F == history.Read || errors.Is(err, env.ErrRefused) || errors.Is(err, errNotSwapped):
-			c.Failed(op, err)
-		default:
-			c.Unknown(op, err)
+		if value, err := u.perform(c, conns, node, do); err == nil {
+			known[do.Key] = value
 		}
 		if err := t.Sleep(time.Duration(rng.Int64N(int64(2 * u.think)))); err != nil {
 			return err
@@ -148,6 +142,35 @@ func (u *user) run(t env.Task, c *simtest.Client) error {
 	}
 	return nil
 }
+
+// uniqueValue returns a value that no client of the run has written.
+func uniqueValue(c *simtest.Client) history.Value {
+	last := world.Shared(c.Env, "values written", func() *int64 { return new(int64) })
+	*last++
+	return history.Int(*last)
+}
+
+// perform sends one operation and records it. It returns the value that was read or written.
+func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.Action) (history.Value, error) {
+	op := c.Begin(node, do)
+	result, err := u.ask(conns, node, do)
+	switch {
+	case err == nil && do.F == history.Read:
+		op.Actions[0].Result = result
+		c.OK(op)
+	case err == nil:
+		result = do.Arg
+		c.OK(op)
+	case do.F == history.Read || errors.Is(err, env.ErrRefused) || errors.Is(err, errNotSwapped) || errors.Is(err, errNoEffect):
+		c.Failed(op, err)
+	default:
+		c.Unknown(op, err)
+	}
+	return result, err
+}
+
+// errNoEffect marks a response that matches Requests.NoEffect.
+var errNoEffect = errors.New("rejected")
 
 // errNotSwapped is the answer to a swap that found another value.
 var errNotSwapped = errors.New(history.ConditionFailed)
@@ -163,17 +186,21 @@ func (u *user) ask(conns *Conns, node string, do history.Action) (history.Value,
 		fields = append(fields, f[0], f[1])
 	}
 	request = strings.NewReplacer(fields...).Replace(request)
-	answer, status, err := "", 0, error(nil)
+	answer, response, status, err := "", "", 0, error(nil)
 	if u.Protocol == "line" {
 		answer, err = conns.Line(node, u.port, request)
+		response = answer
 	} else {
 		method, rest, _ := strings.Cut(request, " ")
 		path, body, _ := strings.Cut(rest, " ")
 		status, answer, err = conns.HTTP(method, node, u.port, path, body)
+		response = strconv.Itoa(status) + " " + answer
 	}
 	switch {
 	case err != nil:
 		return history.Value{}, err
+	case u.NoEffect != "" && u.noEffect.MatchString(response):
+		return history.Value{}, fmt.Errorf("%w: %s", errNoEffect, firstLine(response))
 	case do.F == history.CAS && u.Swapped == "" && (status == 409 || status == 412):
 		return history.Value{}, errNotSwapped
 	case status >= 400 && (status != 404 || do.F != history.Read):
@@ -212,7 +239,7 @@ func (u *user) result(answer string, found bool) (history.Value, error) {
 	}
 	n, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
-		return history.Value{}, fmt.Errorf("the answer %q is no value that was written", firstLine(text))
+		return history.Value{}, fmt.Errorf("the answer %q is not a value that a client writes", firstLine(text))
 	}
 	return history.Int(n), nil
 }

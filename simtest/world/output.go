@@ -85,3 +85,6 @@ func FaultInjected(e env.Env) bool {
 	injected := of(e).world.cfg.FaultInjected
 	return injected != nil && injected()
 }
+
+// ReportGuestFailure records a failure of the guest program that runs in e.
+func ReportGuestFailure(e env.Env, summary, stack string) { of(e).ReportGuestFailure(summary, stack) }

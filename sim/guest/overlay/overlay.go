@@ -39,6 +39,9 @@ func edits() []edit {
 		{"net/tcpsockopt_stub.go", "func setNoDelay(fd *netFD, noDelay bool) error {\n\treturn syscall.ENOPROTOOPT", "func setNoDelay(fd *netFD, noDelay bool) error {\n\treturn nil"},
 		{"net/tcpsockopt_stub.go", "func setKeepAliveIdle(fd *netFD, d time.Duration) error {\n\treturn syscall.ENOPROTOOPT", "func setKeepAliveIdle(fd *netFD, d time.Duration) error {\n\treturn nil"},
 		{"net/tcpsockopt_stub.go", "func setKeepAliveInterval(fd *netFD, d time.Duration) error {\n\treturn syscall.ENOPROTOOPT", "func setKeepAliveInterval(fd *netFD, d time.Duration) error {\n\treturn nil"},
+		// The simulator learns of a handler's panic from standard error, wherever the server logs it.
+		{"net/http/server.go", "\t\t\tc.server.logf(\"http: panic serving", "\t\t\tsimHandlerPanic(c.server, c.remoteAddr, err, buf)\n\t\t\tc.server.logf(\"http: panic serving"},
+		{"net/http/h2_bundle.go", "\t\t\t\tsc.logf(\"http2: panic serving", "\t\t\t\tsimHandlerPanic(sc.hs, sc.remoteAddrStr, e, buf)\n\t\t\t\tsc.logf(\"http2: panic serving"},
 		// signal.Notify waits by this for signals, which never come, and would keep the program awake.
 		{"runtime/lock_wasip1.go", "\t\tGosched()\n", "\t\tif ns < 0 {\n\t\t\ttimeSleep(3600_000_000_000)\n\t\t} else {\n\t\t\tGosched()\n\t\t}\n"},
 		// Which goroutine runs next is drawn; the queue is first-in first-out.

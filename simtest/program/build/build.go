@@ -72,7 +72,7 @@ func checkProgram(name, file string) error {
 	defer f.Close()
 	if _, err := f.Read(b); err != nil || string(b) != "\x00asm" {
 		os.Remove(file)
-		return fmt.Errorf("%s is no program: name a package main, such as ./cmd/server", name)
+		return fmt.Errorf("%s is not a program: name a package main, such as ./cmd/server", name)
 	}
 	return nil
 }
@@ -88,7 +88,7 @@ func fetch(scratch, name, version string) (dir string, err error) {
 		return "", err
 	}
 	if _, err := g.run("get", name+"@"+version); err != nil {
-		return "", fmt.Errorf("%s@%s cannot be had: %w", name, version, err)
+		return "", fmt.Errorf("cannot download %s@%s: %w", name, version, err)
 	}
 	return dir, g.adoptReplacements(name)
 }

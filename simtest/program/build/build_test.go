@@ -191,9 +191,9 @@ func TestErrors(t *testing.T) {
 	for _, c := range []struct{ args, want []string }{
 		{[]string{"./epoll"}, []string{"example.test/app/poll (tried with its files for Linux as well)", "poll_linux_sim.go:3", "syscall.EpollCreate1"}},
 		{[]string{"./cgo"}, []string{"without cgo: example.test/app/c has no files"}},
-		{[]string{"./lib"}, []string{"./lib is no program"}},
+		{[]string{"./lib"}, []string{"./lib is not a program"}},
 		{[]string{"./none"}, []string{"./none does not compile"}},
-		{[]string{"example.test/none@v1.0.0"}, []string{"example.test/none@v1.0.0 cannot be had"}},
+		{[]string{"example.test/none@v1.0.0"}, []string{"cannot download example.test/none@v1.0.0"}},
 		{[]string{"./lib", "./cgo"}, []string{"one package, not 2"}},
 	} {
 		printed, program := simulateBuild(t, dir, run.ExitUsage, c.args...)

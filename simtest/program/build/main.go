@@ -43,7 +43,7 @@ func Main(c *output.Console, args []string) int {
 		err = fmt.Errorf("it takes one package, not %d", len(packages))
 	}
 	if err != nil {
-		return c.End(0, &run.UsageError{What: err.Error(), Remedy: "simulate build -help tells what it takes"})
+		return c.End(0, &run.UsageError{What: err.Error(), Remedy: "see simulate build -help"})
 	}
 	p := Program{Package: packages[0], Output: *out, Tags: *tags, Log: c.Out}
 	if p.Output == "" {

@@ -1,0 +1,125 @@
+package program
+
+import (
+	"bytes"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"simulacrum/sim/disk"
+	"simulacrum/sim/env"
+	"simulacrum/sim/guest"
+	"simulacrum/simtest/world"
+)
+
+// allowedFailures are the failures that a scenario declares to be expected.
+type allowedFailures struct {
+	statuses []int
+	panics   *regexp.Regexp // nil: none
+}
+
+func parseAllowedFailures(spec *Program) (a allowedFailures, err error) {
+	for _, status := range spec.AllowExit {
+		if status < 1 || status > 255 {
+			return a, fmt.Errorf("allow-exit has %d: list exit statuses from 1 to 255", status)
+		}
+	}
+	a.statuses = spec.AllowExit
+	if spec.AllowPanic != "" {
+		if a.panics, err = regexp.Compile(spec.AllowPanic); err != nil {
+			return a, fmt.Errorf("allow-panic: %w", err)
+		}
+	}
+	return a, nil
+}
+
+// tailSize is the amount of recent output that is searched for the reason of an exit.
+const tailSize = 64 << 10
+
+var (
+	// handlerPanic matches what net/http logs when it recovers from the panic of a handler.
+	handlerPanic = regexp.MustCompile(`(?s)http2?: panic serving \S+: (.*?)\n(goroutine \d+ .*)`)
+	// networkError matches the texts of the errors that a fault of a peer or a link causes.
+	networkError = regexp.MustCompile(`(?i)connection (refused|reset|timed out)|broken pipe|unreachable|no route to host|i/o timeout|deadline exceeded|\bEOF\b`)
+)
+
+// failureDetector reports the panics and failure exits of one incarnation as findings.
+type failureDetector struct {
+	env     env.Env
+	allowed allowedFailures
+	tail    []byte
+	// A broken handler panics on every request, so only the first panic is reported.
+	handlerPanicked bool
+}
+
+// observe takes one write of the program to standard output or standard error.
+func (d *failureDetector) observe(text []byte) {
+	d.tail = append(d.tail, text...)
+	if len(d.tail) > 2*tailSize {
+		d.tail = append(d.tail[:0], d.tail[len(d.tail)-tailSize:]...)
+	}
+	if d.handlerPanicked || !bytes.Contains(text, []byte(": panic serving ")) {
+		return
+	}
+	if m := handlerPanic.FindSubmatch(text); m != nil && !d.panicAllowed(string(m[1])) && !d.diskRotted() {
+		d.handlerPanicked = true
+		d.report("an HTTP handler panicked: "+string(m[1]), string(m[2]))
+	}
+}
+
+// exited reports the exit, unless a fault explains it or the scenario allows it.
+func (d *failureDetector) exited(exit *guest.Exit) {
+	if exit.DiskFailed || d.diskRotted() {
+		return
+	}
+	if message, stack := runtimeFailure(string(d.tail)); message != "" {
+		if !d.panicAllowed(message) {
+			d.report(message, stack)
+		}
+		return
+	}
+	last := lastLine(string(d.tail))
+	// A fault alone explains nothing: most broken invariants are detected during one. The
+	// program must also name a network error as its reason.
+	if slices.Contains(d.allowed.statuses, exit.Code) || world.FaultInjected(d.env) && networkError.MatchString(last) {
+		return
+	}
+	summary := fmt.Sprintf("the program exited with status %d", exit.Code)
+	if last != "" {
+		summary += ": " + last
+	}
+	d.report(fmt.Sprintf("%s\nIf this exit is expected, add allow-exit = [%d] to the scenario.", summary, exit.Code), "")
+}
+
+func (d *failureDetector) panicAllowed(message string) bool {
+	return d.allowed.panics != nil && d.allowed.panics.MatchString(message)
+}
+
+func (d *failureDetector) diskRotted() bool { return disk.Rotted(d.env.FS()) }
+
+func (d *failureDetector) report(summary, stack string) {
+	world.ReportGuestFailure(d.env, summary, stack)
+}
+
+// runtimeFailure returns the message with which Go's runtime ended a program, and the stack of
+// the first goroutine. The message is empty if the program exited by itself.
+func runtimeFailure(output string) (message, stack string) {
+	text := "\n" + output
+	at := max(strings.LastIndex(text, "\nfatal error: "), strings.LastIndex(text, "\npanic: "))
+	if at < 0 {
+		return "", ""
+	}
+	message, stack, found := strings.Cut(text[at:], "\ngoroutine ")
+	if !found {
+		return "", ""
+	}
+	message, _, _ = strings.Cut(message, "\nruntime stack:")
+	stack, _, _ = strings.Cut(stack, "\n\n")
+	return strings.TrimSpace(message), "goroutine " + stack
+}
+
+func lastLine(output string) string {
+	output = strings.TrimSpace(output)
+	return output[strings.LastIndexByte(output, '\n')+1:]
+}

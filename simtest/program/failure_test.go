@@ -1,0 +1,99 @@
+package program
+
+import (
+	"strings"
+	"testing"
+
+	"simulacrum/simtest/run"
+)
+
+// failingFile returns a scenario of one node that runs p, without random faults.
+func failingFile(p Program, plan ...string) *File {
+	return &File{Name: "failing", Duration: "6s", Program: p, Client: Requests{Read: "GET /{key}", Write: "PUT /{key} {value}"},
+		Topology: Topology{Region: []Region{{Name: "here", Nodes: 1, Clients: 2}}}, Faults: Faults{Families: []string{}, Plan: plan}}
+}
+
+func runFile(t *testing.T, f *File) *run.Result {
+	t.Helper()
+	s, err := f.System()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return once(t, s, 1)
+}
+
+func verdictOf(t *testing.T, r *run.Result, check string) run.Verdict {
+	t.Helper()
+	for _, v := range r.Verdicts {
+		if v.Check == check {
+			return v
+		}
+	}
+	t.Fatalf("no verdict of %q: %+v", check, r)
+	return run.Verdict{}
+}
+
+func TestProgramFailures(t *testing.T) {
+	const pause = "at T+1s pause n1 for 100ms"
+	fatal, refused, panics := tool("fail", "-fatal=log is corrupt"), tool("fail", "-fatal=dial n2: connection refused"), tool("fail", "-panic")
+	handler := Program{Package: "./testdata/handler", Ports: []uint16{8080}}
+	allowExit := func(p Program, status int) Program { p.AllowExit = []int{status}; return p }
+	allowPanic := func(p Program, pattern string) Program { p.AllowPanic = pattern; return p }
+	for _, c := range []struct {
+		name           string
+		file           *File
+		summary, frame string // both empty: no violation
+	}{
+		{"exit", failingFile(fatal), "exited with status 1: 2026/01/01 00:00:02 log is corrupt", ""},
+		{"allowed exit", failingFile(allowExit(fatal, 1)), "", ""},
+		{"another status is allowed", failingFile(allowExit(fatal, 3)), "exited with status 1", ""},
+		{"unrelated fault", failingFile(fatal, pause), "exited with status 1", ""},
+		{"network error after a fault", failingFile(refused, pause), "", ""},
+		{"network error without a fault", failingFile(refused), "connection refused", ""},
+		{"panic", failingFile(panics), "panic: index out of order", "main.checkInvariant fail.go:"},
+		{"panic is not an allowed exit", failingFile(allowExit(panics, 2)), "panic: index out of order", ""},
+		{"allowed panic", failingFile(allowPanic(panics, "out of order")), "", ""},
+		{"handler", failingFile(handler), "an HTTP handler panicked: no such tenant", "main.brokenHandler main.go:"},
+		{"allowed panic of a handler", failingFile(allowPanic(handler, "tenant")), "", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := runFile(t, c.file)
+			v := verdictOf(t, r, "panics")
+			details := strings.Join(v.Details, "\n")
+			if (v.Exit() == run.ExitSafety) != (c.summary != "") || !strings.Contains(v.Summary, c.summary) ||
+				!strings.Contains(details, c.frame) || strings.Contains(details, "simtest/program.") || r.Internal != "" {
+				t.Errorf("%+v\n%s", v, r.Internal)
+			}
+		})
+	}
+}
+
+func TestRuntimeFailure(t *testing.T) {
+	for _, c := range []struct{ output, message, stack string }{
+		{"ready\npanic: boom\n\ngoroutine 1 [running]:\nmain.main()\n\ngoroutine 2 [select]:\n", "panic: boom", "goroutine 1 [running]:\nmain.main()"},
+		{"fatal error: all goroutines are asleep - deadlock!\n\ngoroutine 1 [select]:", "fatal error: all goroutines are asleep - deadlock!", "goroutine 1 [select]:"},
+		{"panic: is a word\n", "", ""},
+		{"log.Fatal\n", "", ""},
+	} {
+		if message, stack := runtimeFailure(c.output); message != c.message || stack != c.stack {
+			t.Errorf("%q: got %q and %q", c.output, message, stack)
+		}
+	}
+}
+
+// A response that the scenario declares to have no effect is a failure, not an open write.
+func TestNoEffect(t *testing.T) {
+	for _, pattern := range []string{"", "^503 not the leader"} {
+		f := failingFile(tool("fail", "-writes=reject"))
+		f.Client.NoEffect = pattern
+		var writes run.OpCount
+		for _, n := range runFile(t, f).Operations {
+			if n.Kind == "w" {
+				writes = n
+			}
+		}
+		if writes.OK == 0 || (writes.Failed > 0) != (pattern != "") || (writes.Info > 0) != (pattern == "") {
+			t.Errorf("no-effect = %q: %+v", pattern, writes)
+		}
+	}
+}

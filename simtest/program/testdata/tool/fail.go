@@ -1,0 +1,44 @@
+package main
+
+import (
+	"flag"
+	"log"
+	"os"
+	"strings"
+	"time"
+)
+
+// fail is a store in memory that fails in the way that its flags select.
+func fail(flags *flag.FlagSet, args []string) {
+	message := flags.String("fatal", "", "exit with status 1 and this message after two seconds")
+	crash := flags.Bool("panic", false, "panic after two seconds")
+	writes := flags.String("writes", "", "hang: never respond to writes; reject: refuse every second write")
+	flags.Parse(args)
+	if _, err := os.Stat("failed"); err != nil && (*crash || *message != "") {
+		time.AfterFunc(2*time.Second, func() {
+			os.WriteFile("failed", nil, 0o644)
+			if *crash {
+				checkInvariant()
+			}
+			log.Fatal(*message)
+		})
+	}
+	values, count := map[string]string{}, 0
+	serve(func(method, path, body string) (int, string) {
+		key := strings.TrimPrefix(path, "/")
+		if method == "GET" {
+			return 200, values[key]
+		}
+		if count++; *writes == "reject" && count%2 == 0 {
+			return 503, "not the leader"
+		}
+		if *writes == "hang" {
+			time.Sleep(time.Hour)
+		}
+		values[key] = body
+		return 200, ""
+	})
+}
+
+//go:noinline
+func checkInvariant() { panic("index out of order") }
