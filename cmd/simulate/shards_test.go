@@ -15,7 +15,7 @@ import (
 )
 
 // made is how much of a sweep is new, which its results do not depend on.
-var made = regexp.MustCompile(`\n[0-9]+ results are of an earlier sweep of this build|goroutine [^#]*?\n\n`)
+var made = regexp.MustCompile(`\n[0-9]+ results were reused from an earlier sweep with the same build and inputs|goroutine [^#]*?\n\n`)
 
 // Shards, however many, and a last command give what the sweep gives on one machine; the last
 // makes only the failures again that it prints, for their reports. A sweep of many runs keeps
@@ -102,7 +102,7 @@ func TestCopiesOfAShard(t *testing.T) {
 		}
 		copyTo(dirs[0])
 		code, text := sweepFolder(t, a, dirs[0], flags)
-		if !strings.Contains(text, "not deterministic: mixed, seed") || !strings.Contains(text, ": made twice, with traces ") || code != run.ExitNotDeterministic && code != run.ExitInternal {
+		if !strings.Contains(text, "not deterministic: mixed, seed") || !strings.Contains(text, ": ran twice, with traces ") || code != run.ExitNotDeterministic && code != run.ExitInternal {
 			t.Errorf("%s: exit code %d of copies that differ:\n%s", flags, code, text)
 		}
 	}
@@ -168,9 +168,9 @@ func TestShardsDoNotJudgeWhatIsMissing(t *testing.T) {
 // -jobs 0 makes nothing and tells what is missing, of blocks the seeds of whole ones.
 func TestProgress(t *testing.T) {
 	for _, c := range []struct{ flags, shard, want string }{
-		{"-scenario all -seeds 1-12", "1/3", "8 of 24 runs are made, 2 not ok\n\nmissing\n  calm, seeds 1-4\n  calm, seeds 9-12\n  mixed, seeds 1-4\n  mixed, seeds 9-12\n\nsimulate -scenario calm,mixed -seeds 1-12 -out DIR\n"},
-		{"-scenario calm -seeds 51-10050", "1/3", "3400 of 10000 runs are made, 0 not ok\n\nmissing, by blocks of 100 seeds\n  calm, seeds 51-3300\n  calm, seeds 6701-10050\n\n"},
-		{"-scenario calm -seeds 1-3", "1/1", "3 of 3 runs are made, 0 not ok\n\nsimulate "},
+		{"-scenario all -seeds 1-12", "1/3", "8 of 24 runs are done, 2 not ok\n\nmissing\n  calm, seeds 1-4\n  calm, seeds 9-12\n  mixed, seeds 1-4\n  mixed, seeds 9-12\n\nsimulate -scenario calm,mixed -seeds 1-12 -out DIR\n"},
+		{"-scenario calm -seeds 51-10050", "1/3", "3400 of 10000 runs are done, 0 not ok\n\nmissing, by blocks of 100 seeds\n  calm, seeds 51-3300\n  calm, seeds 6701-10050\n\n"},
+		{"-scenario calm -seeds 1-3", "1/1", "3 of 3 runs are done, 0 not ok\n\nsimulate "},
 	} {
 		a, f, _, _ := newApp(t)
 		dir := t.TempDir()
@@ -183,7 +183,7 @@ func TestProgress(t *testing.T) {
 	}
 	a, _, _, _ := newApp(t)
 	dir := filepath.Join(t.TempDir(), "none")
-	if code, text := sweepFolder(t, a, dir, "-seeds 1-3 -jobs 0"); code != run.ExitOK || !strings.HasPrefix(text, "0 of 3 runs are made") {
+	if code, text := sweepFolder(t, a, dir, "-seeds 1-3 -jobs 0"); code != run.ExitOK || !strings.HasPrefix(text, "0 of 3 runs are done") {
 		t.Errorf("without a folder: exit code %d: %s", code, text)
 	}
 	if _, err := os.Stat(dir); err == nil {
@@ -238,7 +238,7 @@ func TestReleasedSweepResumes(t *testing.T) {
 	}
 	a, f, _, _ := newApp(t)
 	code, text := sweepFolder(t, a, dir, "-scenario all -seeds 1-3")
-	if code != run.ExitSafety || f.made != 2 || !strings.Contains(text, "4 results are of an earlier sweep") {
+	if code != run.ExitSafety || f.made != 2 || !strings.Contains(text, "4 results were reused") {
 		t.Errorf("exit code %d after %d runs\n%s", code, f.made, text)
 	}
 }
@@ -254,17 +254,17 @@ func TestShrunkSweep(t *testing.T) {
 	}
 	sweepFolder(t, a, dir, flags+" -shard 0/1")
 	_, before := sweepFolder(t, a, dir, flags+" -shrink -jobs 0")
-	if !strings.Contains(before, "\n0 of 4 failures are made smaller\n") {
+	if !strings.Contains(before, "\n0 of 4 failures are shrunk\n") {
 		t.Errorf("before:\n%s", before)
 	}
-	for shard, want := range map[string]string{"2/2": "\n2 of 2 failures are made smaller\n", "1/2": "\n0 of 2 failures are made smaller\n"} {
+	for shard, want := range map[string]string{"2/2": "\n2 of 2 failures are shrunk\n", "1/2": "\n0 of 2 failures are shrunk\n"} {
 		if code, text := sweepFolder(t, a, dir, flags+" -shrink -shard "+shard); !strings.Contains(text, want) {
 			t.Errorf("shard %s: exit code %d\n%s", shard, code, text)
 		}
 	}
 	f.made = 0 // the other two are each made and tried four times
 	code, text := sweepFolder(t, a, dir, flags+" -shrink")
-	if code != run.ExitInternal || f.made != 10 || !strings.Contains(text, "\n2 of 4 failures are made smaller\n") || !strings.Contains(text, "mixed-1-shrunk.toml -seed 1 -out ") || !strings.Contains(text, "\n  cannot be made smaller: nothing fails alike\n") {
+	if code != run.ExitInternal || f.made != 10 || !strings.Contains(text, "\n2 of 4 failures are shrunk\n") || !strings.Contains(text, "mixed-1-shrunk.toml -seed 1 -out ") || !strings.Contains(text, "\n  cannot be shrunk: nothing fails alike\n") {
 		t.Errorf("exit code %d after %d runs\n%s", code, f.made, text)
 	}
 }

@@ -376,7 +376,7 @@ func TestBudget(t *testing.T) {
 	if code != run.ExitOK || f.made == 0 || f.made > 20 {
 		t.Errorf("exit code %d after %d runs", code, f.made)
 	}
-	if want := fmt.Sprintf("%d runs were not made: the budget of 20s ended before", 100-f.made); !strings.Contains(out.String(), want) {
+	if want := fmt.Sprintf("%d runs were skipped: the budget of 20s was used up", 100-f.made); !strings.Contains(out.String(), want) {
 		t.Errorf("nothing says %q in\n%s", want, out)
 	}
 	f.made = 0

@@ -36,7 +36,7 @@ func TestInterruptedSweep(t *testing.T) {
 		t.Fatal("the sweep goes on")
 	}
 	close(release)
-	for _, want := range []string{"3 runs: ok", "interrupted: 6 runs were not made; the sweep goes on with\nsimulate -scenario calm -seeds 1-9 -out " + dir + "\n"} {
+	for _, want := range []string{"3 runs: ok", "interrupted: 6 runs remain; resume the sweep with\nsimulate -scenario calm -seeds 1-9 -out " + dir + "\n"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("nothing says %q in\n%s", want, out)
 		}

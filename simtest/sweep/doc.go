@@ -1,8 +1,8 @@
 // Package sweep makes many runs side by side, one for each seed and scenario, and sums
-// them up: outcomes, what checks objected to, faults and probes that were never tried.
+// them up: outcomes, failed checks, faults and probes that were never tried.
 //
-// Results are kept in files as they come, named after the build, so that a sweep that was
-// killed goes on where it was. A run that breaks down is one failure in the table and never
+// Results are stored as they come, keyed by the build and by the contents of all files that a run
+// depends on, so that a killed sweep resumes. A run that breaks down is one failure in the table and never
 // the end of the sweep.
 //
 // Many machines can share a sweep and its folder. Each makes a shard, in any order and more

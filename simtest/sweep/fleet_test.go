@@ -40,7 +40,7 @@ code=$?
 `
 
 // lines of a sweep's output that tell how it was made, and not what came of it.
-var how = regexp.MustCompile(`(?m)^.* simulated in .*\n|^\d+ results are of an earlier sweep of this build\n`)
+var how = regexp.MustCompile(`(?m)^.* simulated in .*\n|^\d+ results were reused from an earlier sweep with the same build and inputs\n`)
 
 // GNU parallel makes a sweep in six shards, of which one is killed and started again. The last
 // command then prints what the sweep prints on one machine: nothing is lost or counts twice.

@@ -56,10 +56,10 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	fmt.Fprintf(w, "\n%s\n", output.Pace(events, virtual, sum.Wall))
 	if sum.Reused > 0 {
-		fmt.Fprintf(w, "%d results are of an earlier sweep of this build\n", sum.Reused)
+		fmt.Fprintf(w, "%d results were reused from an earlier sweep with the same build and inputs\n", sum.Reused)
 	}
 	if sum.NotRun > 0 && !s.stopped {
-		fmt.Fprintf(w, "%d runs were not made: the budget of %v ended before\n", sum.NotRun, s.opts.Budget)
+		fmt.Fprintf(w, "%d runs were skipped: the budget of %v was used up\n", sum.NotRun, s.opts.Budget)
 	}
 	fmt.Fprintf(w, "traces %s\n", sum.Traces)
 	if len(sum.failures) > 0 {
@@ -67,7 +67,7 @@ func (s *sweeping) print(sum *summary) error {
 		fmt.Fprintf(w, "%s\n%s\n", s.console.Verdict(first), s.reproduce(first))
 	}
 	if s.stopped {
-		fmt.Fprintf(w, "interrupted: %d runs were not made; the sweep goes on with\n", sum.NotRun)
+		fmt.Fprintf(w, "interrupted: %d runs remain; resume the sweep with\n", sum.NotRun)
 	}
 	if s.stopped || len(sum.failures) == 0 {
 		fmt.Fprintln(w, s.command())
@@ -85,6 +85,9 @@ func (s *sweeping) command() string {
 	}
 	if o.Twice {
 		line += " -check-determinism"
+	}
+	if o.Reference != "" {
+		line += " -reference " + run.Quote(o.Reference)
 	}
 	if o.Shards > 0 {
 		line += fmt.Sprintf(" -shard %d/%d", o.Shard, o.Shards)
@@ -116,7 +119,7 @@ func printTallies(w io.Writer, tallies []tally) {
 	for _, c := range tallies {
 		for _, check := range slices.Sorted(maps.Keys(c.Blame)) {
 			b := c.Blame[check]
-			fmt.Fprintf(w, "\n%s: %s objects to %d of %d runs, first to seed %d\n", c.Scenario, check, b.Runs, c.Runs, b.First)
+			fmt.Fprintf(w, "\n%s: check %q failed in %d of %d runs, first with seed %d\n", c.Scenario, check, b.Runs, c.Runs, b.First)
 		}
 	}
 }
@@ -152,9 +155,9 @@ func printRangeEvents(w io.Writer, tallies []tally) {
 		if len(happened)+len(c.Missing) == 0 {
 			continue
 		}
-		fmt.Fprintf(w, "\n%s: ranges: %s\n", c.Scenario, cmp.Or(strings.Join(happened, ", "), "nothing happened to them"))
+		fmt.Fprintf(w, "\n%s: ranges: %s\n", c.Scenario, cmp.Or(strings.Join(happened, ", "), "no events"))
 		if len(c.Missing) > 0 {
-			fmt.Fprintf(w, "  NEVER in %d runs: %s; the scenario is there to have them, so the sweep is vacuous\n", c.Counted, strings.Join(c.Missing, ", "))
+			fmt.Fprintf(w, "  NEVER in %d runs: %s; the scenario requires these events, so the sweep is vacuous\n", c.Counted, strings.Join(c.Missing, ", "))
 		}
 		if len(never) > 0 {
 			fmt.Fprintf(w, "  never in %d runs: %s\n", c.Counted, strings.Join(never, ", "))

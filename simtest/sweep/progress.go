@@ -90,7 +90,7 @@ func (s *sweeping) printProgress() error {
 	for _, t := range sum.Scenarios {
 		ok += t.Outcomes[run.Outcomes[run.ExitOK]]
 	}
-	fmt.Fprintf(w, "%d of %d runs are made, %d not ok\n", sum.Runs, s.trials.size(), sum.Runs-ok)
+	fmt.Fprintf(w, "%d of %d runs are done, %d not ok\n", sum.Runs, s.trials.size(), sum.Runs-ok)
 	gaps := s.missing()
 	if len(gaps) > 0 {
 		what := "missing"
@@ -101,7 +101,7 @@ func (s *sweeping) printProgress() error {
 	}
 	for i, g := range gaps {
 		if i == maxMissing {
-			fmt.Fprintf(w, "  ... and %d more stretches\n", len(gaps)-i)
+			fmt.Fprintf(w, "  ... and %d more intervals\n", len(gaps)-i)
 			break
 		}
 		fmt.Fprintf(w, "  %s\n", g)

@@ -63,7 +63,7 @@ func differ(a, b *run.Result) bool {
 
 // differing says that two processes have made the same runs, and another thing came of them.
 func differing(s span, a, b string) string {
-	return fmt.Sprintf("%s: made twice, with traces %s and %s", s, a, b)
+	return fmt.Sprintf("%s: ran twice, with traces %s and %s", s, a, b)
 }
 
 func (s *singly) ready() error { return nil }

@@ -87,7 +87,7 @@ func (s *sweeping) firstFailures() ([]*run.Result, error) {
 		return nil, &run.UsageError{What: s.opts.Out + " holds no results of these seeds", Remedy: "sweep them first: the same command without -shrink"}
 	}
 	if n := s.trials.size(); sum.Runs < n {
-		fmt.Fprintf(s.console.Err, "simulate: %d of %d runs are made; the failures among the others are not known\n", sum.Runs, n)
+		fmt.Fprintf(s.console.Err, "simulate: %d of %d runs are done; the others may have further failures\n", sum.Runs, n)
 	}
 	all := firsts{}
 	for _, r := range sum.failures {
@@ -122,7 +122,7 @@ func (h *shrinking) work() {
 		} else if err == nil {
 			r := least.Result
 			if r.Exit == run.ExitOK {
-				r.Difference = "the sweep kept a failure, and the same run made again is ok"
+				r.Difference = "the sweep stored a failure, but the repeated run is ok"
 				r.Judge()
 			}
 			if h.small[i] = r; least.Whole {
@@ -146,7 +146,7 @@ func (h *shrinking) least(c *output.Console, q run.Request) (least *shrink.Small
 	return shrink.Least(c, h.runner, q, h.goes)
 }
 
-// print tells what is left of each failure, or that it was not made smaller yet.
+// print tells what is left of each failure, or that it was not shrunk yet.
 func (h *shrinking) print() error {
 	w := &strings.Builder{}
 	done := 0
@@ -166,16 +166,16 @@ func (h *shrinking) print() error {
 		fmt.Fprintln(w, h.console.Verdict(failure))
 		switch {
 		case h.fails[i] != nil:
-			fmt.Fprintln(w, "  cannot be made smaller:", output.OneLine(h.fails[i].Error()))
+			fmt.Fprintln(w, "  cannot be shrunk:", output.OneLine(h.fails[i].Error()))
 		case r == nil:
-			fmt.Fprintln(w, "  not made smaller yet")
+			fmt.Fprintln(w, "  not shrunk yet")
 		default:
 			again := run.Request{Scenario: r.Scenario, Seed: r.Seed, Into: h.opts.Into, Program: h.opts.Program}
 			fmt.Fprintf(w, "%s\n  %s\n", output.Indent(strings.Join(r.Notes[:min(1, len(r.Notes))], "")), again.Again())
 		}
 	}
 	if !h.opts.JSON {
-		fmt.Fprintf(w, "%d of %d failures are made smaller\n%s -shrink\n", done, len(h.todo), h.command())
+		fmt.Fprintf(w, "%d of %d failures are shrunk\n%s -shrink\n", done, len(h.todo), h.command())
 	}
 	_, err := io.WriteString(h.console.Out, w.String())
 	return err

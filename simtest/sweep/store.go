@@ -3,8 +3,6 @@ package sweep
 import (
 	"bufio"
 	"bytes"
-	"crypto/sha256"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -199,51 +197,6 @@ func (f *file) Close() error {
 		err = errors.Join(err, os.Remove(f.Name()))
 	}
 	return err
-}
-
-// fingerprint hashes what options beside scenario and seed a result depends on,
-// with the content of the scenario's file if it is one.
-func fingerprint(q run.Request, twice bool) string {
-	h := sha256.New()
-	used := false
-	if q.Duration > 0 {
-		fmt.Fprintf(h, "duration %v\n", q.Duration)
-		used = true
-	}
-	if twice {
-		fmt.Fprintln(h, "twice")
-		used = true
-	}
-	if text, err := os.ReadFile(q.Scenario); err == nil {
-		h.Write(text)
-		used = true
-	}
-	if !used {
-		return ""
-	}
-	return hex.EncodeToString(h.Sum(nil)[:6])
-}
-
-// BuildHash is a hash of the running binary.
-func BuildHash() (string, error) {
-	name, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
-	return hashOf(name)
-}
-
-func hashOf(name string) (string, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)[:6]), nil
 }
 
 // output is the file that this process writes its results to.

@@ -196,7 +196,7 @@ func (t *tally) blame(check string, b blameCount) {
 	t.Blame[check] = b
 }
 
-// missing are the kinds of events that the scenario is there to have and that none of its runs
+// missing are the kinds of events that the scenario requires and that none of its runs
 // had, if there were enough runs to say so.
 func (t *tally) missing() []string {
 	var kinds []string

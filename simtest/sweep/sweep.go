@@ -18,6 +18,7 @@ type sweeping struct {
 	runner   run.Runner
 	opts     *flags.Options
 	trials   *trials
+	keys     *fingerprinter
 	deadline time.Time
 	progress *progress
 
@@ -88,10 +89,17 @@ func (s *sweeping) run() (int, error) {
 
 // open reads what is kept of the sweep, and makes ready to keep more of it.
 func open(c *output.Console, runner run.Runner, o *flags.Options, build string) (*sweeping, error) {
-	s := &sweeping{console: c, runner: runner, opts: o, shrunk: map[trial]*run.Result{}}
+	s := &sweeping{console: c, runner: runner, opts: o, keys: &fingerprinter{runner: runner, twice: o.Twice}, shrunk: map[trial]*run.Result{}}
 	var err error
 	if s.trials, err = trialsOf(o); err != nil {
 		return nil, err
+	}
+	for i, name := range o.Scenarios {
+		q := o.Request
+		q.Scenario, q.Seed = name, o.First
+		if s.trials.prints[i], err = s.keys.of(q); err != nil {
+			return nil, err
+		}
 	}
 	f, err := openFolder(o, build)
 	if err != nil {
@@ -202,8 +210,10 @@ func (s *sweeping) make(t trial, bare bool) (*run.Result, error) {
 	if err != nil || r.Unwritten != "" {
 		return r, err
 	}
-	if fingerprint(q, s.opts.Twice) != t.Options {
-		return nil, &run.UsageError{File: t.Scenario, What: "the file was changed while the sweep ran", Remedy: "begin the sweep again: results from before the change are kept apart"}
+	if now, err := s.keys.of(q); err != nil {
+		return nil, err
+	} else if now != t.Options {
+		return nil, &run.UsageError{File: t.Scenario, What: "the scenario or one of its files was changed while the sweep ran", Remedy: "restart the sweep; results from before the change are not reused"}
 	}
 	return r, nil
 }
@@ -237,7 +247,7 @@ func (s *sweeping) report() {
 		}
 		if err == nil {
 			if differ(was, r) {
-				r.Difference = fmt.Sprintf("the sweep kept trace %s, and the same run made again has trace %s", was.Trace, r.Trace)
+				r.Difference = fmt.Sprintf("the sweep stored trace %s, but the repeated run has trace %s", was.Trace, r.Trace)
 				r.Judge()
 			}
 			err = s.results.repeat(t, r)

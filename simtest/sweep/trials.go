@@ -38,11 +38,7 @@ const (
 
 func trialsOf(o *flags.Options) (*trials, error) {
 	t := &trials{scenarios: o.Scenarios, first: o.First, last: o.Last, total: int(o.Last-o.First+1) * len(o.Scenarios), sharded: o.Shards > 0}
-	for _, name := range o.Scenarios {
-		q := o.Request
-		q.Scenario = name
-		t.prints = append(t.prints, fingerprint(q, o.Twice))
-	}
+	t.prints = make([]string, len(t.scenarios))
 	t.blocked = t.total >= manyRuns
 	t.to = t.total
 	if t.blocked {
