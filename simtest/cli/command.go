@@ -37,6 +37,7 @@ func (s *Runs) follow(o *flags.Options) (int, error) {
 		return run.ExitOK, s.Console.Catalog(s.Runner.Catalog(), o.JSON)
 	}
 	o.Program = s.Console.Name()
+	s.Console.Details = o.Details
 	if err := o.Resolve(s.Runner); err != nil {
 		return 0, err
 	}

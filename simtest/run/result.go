@@ -1,36 +1,43 @@
 package run
 
-import "simulacrum/checker/report"
+import (
+	"simulacrum/checker"
+	"simulacrum/checker/report"
+)
 
 // Result is what one run gave. Its JSON form is the output of -json and what a
 // sweep keeps.
 type Result struct {
-	Scenario   string        `json:"scenario"`
-	Seed       uint64        `json:"seed"`
-	Exit       int           `json:"exit"`
-	Outcome    string        `json:"outcome"`
-	Topology   string        `json:"topology,omitempty"`
-	RoundTrips []RoundTrip   `json:"round_trips,omitempty"`
-	Faults     []FaultCount  `json:"faults,omitempty"`
-	Operations []OpCount     `json:"operations,omitempty"`
-	Messages   []report.Cost `json:"messages,omitempty"`
-	Ranges     []EventCount  `json:"range_events,omitempty"`        // of every kind that there is
-	Flows      *Flows        `json:"distributed_queries,omitempty"` // nil: there were none
-	Verdicts   []Verdict     `json:"verdicts,omitempty"`
-	Unreached  []string      `json:"probes_never_reached,omitempty"`
-	Probes     int           `json:"probes,omitempty"` // there are; 0: the run broke down and tells of none
-	Cut        bool          `json:"cut,omitempty"`    // stopped before its end
-	Notes      []string      `json:"notes,omitempty"`  // what a reader must know to read the rest
-	Events     uint64        `json:"events"`
-	Virtual    int64         `json:"virtual_ns"`
-	Wall       int64         `json:"wall_ns"`
-	Trace      string        `json:"trace,omitempty"` // 16 hexadecimal digits
-	Files      []string      `json:"files,omitempty"`
-	Why        []string      `json:"why,omitempty"`
-	Leads      []Lead        `json:"leads,omitempty"`      // of the first example of each violation
-	Internal   string        `json:"internal,omitempty"`   // internal error, with its stack
-	Unwritten  string        `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well
-	Difference string        `json:"difference,omitempty"` // between two runs of the seed
+	Scenario   string           `json:"scenario"`
+	Seed       uint64           `json:"seed"`
+	Exit       int              `json:"exit"`
+	Outcome    string           `json:"outcome"`
+	Topology   string           `json:"topology,omitempty"`
+	Nodes      int              `json:"nodes,omitempty"`
+	Regions    int              `json:"regions,omitempty"`
+	Clients    int              `json:"clients,omitempty"`
+	RoundTrips []RoundTrip      `json:"round_trips,omitempty"`
+	Faults     []FaultCount     `json:"faults,omitempty"`
+	Operations []OpCount        `json:"operations,omitempty"`
+	Latency    *checker.Latency `json:"latency,omitempty"` // nil: no operation succeeded
+	Messages   []report.Cost    `json:"messages,omitempty"`
+	Ranges     []EventCount     `json:"range_events,omitempty"`        // of every kind that there is
+	Flows      *Flows           `json:"distributed_queries,omitempty"` // nil: there were none
+	Verdicts   []Verdict        `json:"verdicts,omitempty"`
+	Unreached  []string         `json:"probes_never_reached,omitempty"`
+	Probes     int              `json:"probes,omitempty"` // there are; 0: the run broke down and tells of none
+	Cut        bool             `json:"cut,omitempty"`    // stopped before its end
+	Notes      []string         `json:"notes,omitempty"`  // what a reader must know to read the rest
+	Events     uint64           `json:"events"`
+	Virtual    int64            `json:"virtual_ns"`
+	Wall       int64            `json:"wall_ns"`
+	Trace      string           `json:"trace,omitempty"` // 16 hexadecimal digits
+	Files      []string         `json:"files,omitempty"`
+	Why        []string         `json:"why,omitempty"`
+	Leads      []Lead           `json:"leads,omitempty"`      // of the first example of each violation
+	Internal   string           `json:"internal,omitempty"`   // internal error, with its stack
+	Unwritten  string           `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well
+	Difference string           `json:"difference,omitempty"` // between two runs of the seed
 
 	Spacing     uint64   `json:"-"` // events between two checkpoints
 	Checkpoints []uint64 `json:"-"` // trace hashes

@@ -32,6 +32,7 @@ type Options struct {
 	Twice     bool // -check-determinism
 	JSON      bool
 	Verbose   bool
+	Details   bool
 	Shrink    bool
 	List      bool
 }
@@ -53,7 +54,7 @@ func PrintUsage(w io.Writer) {
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v"}
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
 )
 
@@ -93,6 +94,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("fork", "`EVENT:SEED`, continue with other randomness from that event on", o.parseFork)
 	f.StringVar(&o.Out, "out", "", "`folder` for the run's files (default simulate-out)")
 	f.BoolVar(&o.JSON, "json", false, "print results as JSON; a sweep prints one line a run, from 10,000 runs on one for the first failure of each check")
+	f.BoolVar(&o.Details, "details", false, "print the topology, every fault and every check of a run instead of the summary")
 	f.BoolVar(&o.Verbose, "v", false, "tell on stderr what happens, as it happens")
 	f.Func("jobs", "`runs` at the same time in a sweep (default: as many as there are CPUs); 0 makes none and tells which are missing", func(s string) (err error) {
 		o.Jobs, err = strconv.Atoi(s)

@@ -22,6 +22,7 @@ type Console struct {
 	Out, Err io.Writer
 	Color    bool // results in colour
 	Live     bool // Err shows a progress line that rewrites itself
+	Details  bool // print a run in full, not its summary
 	Now      func() time.Time
 	GitHub   *GitHub // the job of GitHub Actions that this is; nil: none
 }

@@ -4,11 +4,8 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"simulacrum/checker"
-	"simulacrum/checker/history"
-	"simulacrum/checker/report"
 	"simulacrum/simtest/run"
 )
 
@@ -17,40 +14,10 @@ import (
 func (c *Console) Run(q run.Request, r *run.Result, twice bool) error {
 	w := &strings.Builder{}
 	fmt.Fprintf(w, "%s, seed %d: %s\n", r.Scenario, r.Seed, c.Paint(r.Exit, r.Outcome))
-	if r.Topology != "" {
-		fmt.Fprintf(w, "\ntopology\n%s\n", Indent(r.Topology))
-	}
-	reportRoundTrips(w, r.RoundTrips)
-	reportFaults(w, r.Faults)
-	reportOperations(w, r.Operations)
-	reportReads(w, r.Messages)
-	c.reportVerdicts(w, q, r.Verdicts)
-	if len(r.Notes) > 0 {
-		fmt.Fprintf(w, "\nnotes\n%s\n", Indent(strings.Join(r.Notes, "\n")))
-	}
-	reportRanges(w, r.Ranges)
-	reportFlows(w, r.Flows)
-	if len(r.Unreached) > 0 && !r.Cut { // else their time may not have come
-		head := fmt.Sprintf("probes never reached: %d", len(r.Unreached))
-		if r.Probes > 0 {
-			head += fmt.Sprintf(" of %d", r.Probes)
-		}
-		fmt.Fprintf(w, "\n%s\n", head)
-		if len(r.Files) > 0 {
-			fmt.Fprintln(w, "  listed in index.html; what no run of a sweep reaches is what matters")
-		}
-	}
-	reportWhy(w, q, r)
-	for _, text := range []string{r.Internal, r.Unwritten} {
-		if text != "" {
-			fmt.Fprintf(w, "\ninternal error\n%s\n", Indent(text))
-		}
-	}
-	if r.Difference != "" {
-		fmt.Fprintf(w, "\nnot deterministic\n%s\n", Indent(r.Difference))
-	}
-	if len(r.Files) > 0 {
-		fmt.Fprintf(w, "\nfiles\n%s\n", Indent(strings.Join(r.Files, "\n")))
+	if c.Details {
+		c.reportDetails(w, q, r)
+	} else {
+		c.reportSummary(w, q, r)
 	}
 	c.reportHint(w, q, r)
 	fmt.Fprintf(w, "\n%s\n", Pace(r.Events, r.Virtual, r.Wall))
@@ -72,83 +39,23 @@ func (c *Console) Run(q run.Request, r *run.Result, twice bool) error {
 	return err
 }
 
-func reportRanges(w io.Writer, events []run.EventCount) {
-	var list []string
-	for _, e := range events {
-		list = append(list, fmt.Sprintf("%s %d", e.Kind, e.Count))
-	}
-	if len(list) > 0 {
-		fmt.Fprintf(w, "\nranges\n%s\n", Indent(strings.Join(list, ", ")))
-	}
-}
-
-func reportFlows(w io.Writer, f *run.Flows) {
-	if f != nil {
-		fmt.Fprintf(w, "\ndistributed queries\n  %d parts, and %d interrupted; %d bytes between nodes, %d if the gateways had read all by themselves\n",
-			f.Parts, f.Interrupted, f.Sent, f.Read)
-	}
-}
-
-func reportFaults(w io.Writer, faults []run.FaultCount) {
-	fmt.Fprintf(w, "\nfaults\n")
-	if len(faults) == 0 {
-		fmt.Fprintln(w, "  none: the plan is empty")
-		return
-	}
-	var idle []string
-	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
-	for _, f := range faults {
-		if f.Effects == 0 {
-			if f.Nothing != "" {
-				f.Fault += ": " + f.Nothing
-			}
-			idle = append(idle, f.Fault)
-			continue
+// reportBreakdown prints the failures that are not verdicts of checks.
+func reportBreakdown(w io.Writer, r *run.Result) {
+	for _, text := range []string{r.Internal, r.Unwritten} {
+		if text != "" {
+			fmt.Fprintf(w, "\ninternal error\n%s\n", Indent(text))
 		}
-		fmt.Fprintf(t, "  %s\t%d %s\n", f.Fault, f.Effects, f.Unit)
 	}
-	t.Flush()
-	if len(idle) > 0 {
-		fmt.Fprintf(w, "\nfaults that did nothing\n%s\n", Indent(strings.Join(idle, "\n")))
-	}
-}
-
-func reportOperations(w io.Writer, ops []run.OpCount) {
-	if len(ops) == 0 {
-		return
-	}
-	fmt.Fprintln(w)
-	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(t, "operations\tok\tfailed\tunknown\t")
-	for _, o := range ops {
-		fmt.Fprintf(t, "%s\t%d\t%d\t%d\t\n", o.Kind, o.OK, o.Failed, o.Info)
-	}
-	t.Flush()
-}
-
-// reportReads tells what reads cost, with and without consensus.
-func reportReads(w io.Writer, all []report.Cost) {
-	for _, c := range all {
-		if c.Kind != history.Read.String() {
-			continue
-		}
-		how := "without consensus"
-		if c.Consensus {
-			how = "with consensus"
-		}
-		fmt.Fprintf(w, "  a read %s: %d messages between nodes (median of %d), %.1f on average\n", how, c.Median, c.Operations, c.Mean)
+	if r.Difference != "" {
+		fmt.Fprintf(w, "\nnot deterministic\n%s\n", Indent(r.Difference))
 	}
 }
 
 func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verdict) {
-	if len(verdicts) == 0 {
-		return
-	}
 	width := 0
 	for _, v := range verdicts {
 		width = max(width, len(v.Check))
 	}
-	fmt.Fprintf(w, "\nverdicts\n")
 	for _, v := range verdicts {
 		word := v.Verdict
 		if v.Exit() == run.ExitLiveness {
@@ -201,7 +108,7 @@ const maxWhy = 40
 func reportWhy(w io.Writer, q run.Request, r *run.Result) {
 	switch n := len(r.Why); {
 	case q.Start:
-		fmt.Fprint(w, "\nwhy event 0\n  it is the beginning of the run, which nothing caused: events count from 1\n")
+		fmt.Fprint(w, "\nwhy event 0\n  event 0 is the start of the run and has no cause: events count from 1\n")
 	case q.Why == 0:
 	case n == 0:
 		fmt.Fprintf(w, "\nwhy event %d\n  the run has no such event: it ended after %d\n", q.Why, r.Events)
@@ -227,8 +134,8 @@ func (c *Console) reportHint(w io.Writer, q run.Request, r *run.Result) {
 	if r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Trace == "" || q.Log != nil {
 		return
 	}
-	fmt.Fprint(w, "\nnext: the same with -v writes trace.txt (every event, message and operation); with -why EVENT it tells an event's causes\n")
+	fmt.Fprint(w, "\nnext: add -shrink for a smaller failing run, -v for trace.txt with every event, or -why EVENT for the causes of an event\n")
 	for _, l := range r.Leads {
-		fmt.Fprintf(w, "  what led to the answer of T%d: %s -why %d\n", l.Op, q.Again(), l.Answer)
+		fmt.Fprintf(w, "  causes of the response to T%d: %s -why %d\n", l.Op, q.Again(), l.Answer)
 	}
 }

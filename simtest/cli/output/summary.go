@@ -1,0 +1,196 @@
+package output
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/simtest/run"
+)
+
+// The summary of a passing run has at most 25 lines, whatever the run contains.
+const (
+	labelWidth    = 14
+	summaryWidth  = 100 - labelWidth
+	maxFaultKinds = 6
+	maxCheckLines = 3
+	maxNotes      = 3
+)
+
+// reportSummary prints the failed checks with their explanations, and then a table about the run.
+func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
+	reportBreakdown(w, r)
+	if failed := failedVerdicts(r); len(failed) > 0 {
+		fmt.Fprintln(w)
+		c.reportVerdicts(w, q, failed)
+	}
+	reportWhy(w, q, r)
+	if r.Trace == "" { // the run broke down
+		return
+	}
+	fmt.Fprintln(w)
+	row := func(label, text string) {
+		if text != "" {
+			fmt.Fprintf(w, "%-*s%s\n", labelWidth, label, strings.ReplaceAll(text, "\n", "\n"+strings.Repeat(" ", labelWidth)))
+		}
+	}
+	row("system", systemText(r))
+	row("operations", operationsText(r.Operations))
+	row("faults", faultsText(r.Faults))
+	row("checks", checksText(r.Verdicts))
+	if r.Latency != nil {
+		row("latency", latencyText(r.Latency))
+	}
+	for _, v := range r.Verdicts {
+		if v.Check == "availability" && v.Exit() == run.ExitOK {
+			row("availability", limitLines(wrap(OneLine(v.Summary)), 2))
+		}
+	}
+	row("notes", notesText(r.Notes))
+	row("report", reportPath(r.Files))
+	row("more", "-details lists every fault and check")
+}
+
+// failedVerdicts returns the verdicts that are not ok, those that decide the exit code first.
+func failedVerdicts(r *run.Result) []run.Verdict {
+	var deciding, others []run.Verdict
+	for _, v := range r.Verdicts {
+		switch v.Exit() {
+		case run.ExitOK:
+		case r.Exit:
+			deciding = append(deciding, v)
+		default:
+			others = append(others, v)
+		}
+	}
+	return append(deciding, others...)
+}
+
+func systemText(r *run.Result) string {
+	if r.Nodes == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%s in %s, %s", checker.Plural(r.Nodes, "node"), checker.Plural(r.Regions, "region"), checker.Plural(r.Clients, "client"))
+}
+
+func operationsText(kinds []run.OpCount) string {
+	var sum run.OpCount
+	for _, k := range kinds {
+		sum.OK, sum.Failed, sum.Info = sum.OK+k.OK, sum.Failed+k.Failed, sum.Info+k.Info
+	}
+	if len(kinds) == 0 {
+		return "none"
+	}
+	return fmt.Sprintf("%d ok, %d failed, %d with unknown outcome", sum.OK, sum.Failed, sum.Info)
+}
+
+// faultsText counts the faults that had an effect, and names the most frequent kinds.
+func faultsText(faults []run.FaultCount) string {
+	if len(faults) == 0 {
+		return "none"
+	}
+	byKind, injected := map[string]int{}, 0
+	for _, f := range faults {
+		if f.Effects > 0 {
+			byKind[f.Kind]++
+			injected++
+		}
+	}
+	kinds := slices.Sorted(maps.Keys(byKind))
+	slices.SortStableFunc(kinds, func(a, b string) int { return cmp.Compare(byKind[b], byKind[a]) })
+	var list []string
+	rest := injected
+	for _, kind := range kinds[:min(len(kinds), maxFaultKinds)] {
+		list = append(list, fmt.Sprintf("%d %s", byKind[kind], kind))
+		rest -= byKind[kind]
+	}
+	if rest > 0 {
+		list = append(list, fmt.Sprintf("%d of other kinds", rest))
+	}
+	text := fmt.Sprintf("%d injected", injected)
+	if injected > 0 {
+		text += ": " + strings.Join(list, ", ")
+	}
+	if idle := len(faults) - injected; idle > 0 {
+		text += fmt.Sprintf("; %d without effect", idle)
+	}
+	return limitLines(wrap(text), 2)
+}
+
+// checksText names the checks that passed, and separately those that had nothing to judge.
+func checksText(verdicts []run.Verdict) string {
+	var passed, unjudged []string
+	for _, v := range verdicts {
+		switch {
+		case v.Exit() != run.ExitOK:
+		case v.Unjudged:
+			unjudged = append(unjudged, v.Check)
+		default:
+			passed = append(passed, v.Check)
+		}
+	}
+	text := strings.TrimSuffix(fmt.Sprintf("%d passed: %s", len(passed), strings.Join(passed, ", ")), ": ")
+	text = limitLines(wrap(text), maxCheckLines)
+	if len(unjudged) > 0 {
+		text += "\n" + limitLines(wrap(checker.NotJudged+": "+strings.Join(unjudged, ", ")), 1)
+	}
+	return text
+}
+
+func latencyText(l *checker.Latency) string {
+	return fmt.Sprintf("p50 %v, p95 %v, p99 %v, max %v", threeDigits(l.P50), threeDigits(l.P95), threeDigits(l.P99), threeDigits(l.Max))
+}
+
+// threeDigits rounds nanoseconds to three significant digits.
+func threeDigits(ns int64) time.Duration {
+	unit := time.Nanosecond
+	for time.Duration(ns) >= 1000*unit {
+		unit *= 10
+	}
+	return time.Duration(ns).Round(unit)
+}
+
+func notesText(notes []string) string {
+	var lines []string
+	for _, note := range notes {
+		lines = append(lines, OneLine(note))
+	}
+	if len(lines) > maxNotes {
+		lines = append(lines[:maxNotes-1], fmt.Sprintf("and %d more", len(lines)-maxNotes+1))
+	}
+	return strings.Join(lines, "\n")
+}
+
+// reportPath returns the HTML report among the files of a run, or else the first file.
+func reportPath(files []string) string {
+	if len(files) == 0 {
+		return ""
+	}
+	return files[max(0, slices.IndexFunc(files, func(f string) bool { return filepath.Base(f) == "index.html" }))]
+}
+
+// wrap breaks a text into lines of the summary's width.
+func wrap(text string) []string {
+	var lines []string
+	for word := range strings.FieldsSeq(text) {
+		if n := len(lines) - 1; n >= 0 && len(lines[n])+1+len(word) <= summaryWidth {
+			lines[n] += " " + word
+		} else {
+			lines = append(lines, word)
+		}
+	}
+	return lines
+}
+
+func limitLines(lines []string, limit int) string {
+	if len(lines) > limit {
+		return strings.Join(lines[:limit], "\n") + " ..."
+	}
+	return strings.Join(lines, "\n")
+}
