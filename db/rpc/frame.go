@@ -34,7 +34,13 @@ type Kind struct {
 	Class    Class
 	Request  func(*codec.Reader) env.Message // decodes the request or one-way message
 	Response func(*codec.Reader) env.Message // decodes the answer; nil for one-way messages
+	// Lane, if not nil, assigns a request to one of Lanes admission limits. Requests that wait
+	// must not share a lane with the requests that they wait for.
+	Lane func(env.Message) int
 }
+
+// Lanes is the number of separate admission limits of one Kind.
+const Lanes = 4
 
 type frameType uint8
 

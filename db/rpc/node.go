@@ -22,7 +22,7 @@ var (
 	knobBackoffMax = &env.Knob{Name: "rpc.backoff_max", Default: int64(time.Second), Min: int64(10 * time.Millisecond), Max: int64(30 * time.Second),
 		Time: true, Doc: "time until the next attempt to connect, after many failures"}
 	knobMaxCalls = &env.Knob{Name: "rpc.max_calls", Default: 1024, Min: 16, Max: 1 << 20,
-		Doc: "calls of one kind that a server has in progress at most"}
+		Doc: "calls of one kind and lane that a server has in progress at most"}
 	knobMaxBytes = &env.Knob{Name: "rpc.max_bytes", Default: 128 << 20, Min: 1 << 20, Max: 1 << 34,
 		Doc: "bytes of requests of one kind that a server has in progress at most"}
 	knobMaxHeld = &env.Knob{Name: "rpc.max_held", Default: 1024, Min: 16, Max: 1 << 20,
@@ -91,7 +91,7 @@ type Node struct {
 	// end a node has talked to everybody, and should not look at all of them each second.
 	measuredPeers []*peer
 	calls         callTable
-	load          [256]load // by kind
+	load          map[loadKey]*load // looked up only
 	stats         Stats
 	stopped       bool
 }
@@ -102,6 +102,23 @@ type Node struct {
 type load struct {
 	calls int
 	bytes int64
+}
+
+type loadKey struct {
+	kind uint8
+	lane int
+}
+
+// loadOf returns the load that a request counts toward.
+func (n *Node) loadOf(f *frame) *load {
+	key := loadKey{kind: f.kind}
+	if lane := n.kinds[f.kind].Lane; lane != nil {
+		key.lane = min(lane(f.payload), Lanes-1)
+	}
+	if n.load[key] == nil {
+		n.load[key] = new(load)
+	}
+	return n.load[key]
 }
 
 // Stats counts what happened since the node was made.
@@ -122,7 +139,7 @@ func New(e env.Env, clock *hlc.Clock) *Node {
 		pingInterval: env.Duration(e, knobPingInterval), pingTimeout: env.Duration(e, knobPingTimeout),
 		idle:       env.Duration(e, knobIdle),
 		backoffMin: env.Duration(e, knobBackoffMin), backoffMax: env.Duration(e, knobBackoffMax),
-		maxCalls: int(e.Knob(knobMaxCalls)), maxBytes: e.Knob(knobMaxBytes), maxHeld: int(e.Knob(knobMaxHeld)),
+		load: map[loadKey]*load{}, maxCalls: int(e.Knob(knobMaxCalls)), maxBytes: e.Knob(knobMaxBytes), maxHeld: int(e.Knob(knobMaxHeld)),
 		peers: make(map[string]*peer),
 	}
 }

@@ -80,7 +80,7 @@ func TestManyCalls(t *testing.T) {
 			}
 		}
 	}
-	if l := b.node.load[echoKind.ID]; l != (load{}) || b.MemoryHeld() != 0 {
+	if l := *b.node.load[loadKey{kind: echoKind.ID}]; l != (load{}) || b.MemoryHeld() != 0 {
 		t.Fatalf("left in progress: %+v, %d bytes", l, b.MemoryHeld())
 	}
 	if len(a.node.calls.slots) > 200 || len(a.node.calls.free) != len(a.node.calls.slots) {
@@ -242,6 +242,34 @@ func TestOverload(t *testing.T) {
 	}
 	if refused != 10 || b.node.Stats().Overloaded != 6 {
 		t.Fatalf("%d, %+v", refused, b.node.Stats())
+	}
+}
+
+// Calls that fill one lane do not keep out the calls of another.
+func TestLanes(t *testing.T) {
+	w := newWorld(t, 6, map[string]int64{"rpc.max_calls": 4})
+	a, b := w.start("a"), w.start("b").serve()
+	laned := &Kind{ID: 9, Name: "laned", Class: Default, Request: decodeText, Response: decodeText, Lane: func(m env.Message) int {
+		if m == text("release") {
+			return 1
+		}
+		return 0
+	}}
+	b.node.Handle(laned, func(t env.Task, _ string, m env.Message) env.Message {
+		if m != text("release") {
+			t.Sleep(time.Second)
+		}
+		return m
+	})
+	for range 4 {
+		a.call("b", laned, "wait", 2*time.Second)
+	}
+	w.run(100 * time.Millisecond)
+	waiter, release := a.call("b", laned, "wait", time.Second), a.call("b", laned, "release", time.Second)
+	w.run(50 * time.Millisecond)
+	waiter.want(t, "refused", false, ErrOverloaded)
+	if release.answer != "release" {
+		t.Fatalf("%+v", release)
 	}
 }
 

@@ -79,7 +79,7 @@ func (n *Node) admit(c env.Conn, f *frame) {
 	}
 	k := n.kinds[f.kind]
 	size := int64(f.payloadSize())
-	l := &n.load[f.kind]
+	l := n.loadOf(f)
 	if l.calls >= n.maxCalls || l.bytes+size > n.maxBytes && l.calls > 0 {
 		n.stats.Overloaded++
 		n.e.Probe(ProbeOverloaded)

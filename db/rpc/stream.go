@@ -287,7 +287,10 @@ func (a *accepted) remove(s *Stream) {
 // serveStream starts the handler of a new stream, or refuses it.
 func (n *Node) serveStream(s *Stream, f *frame) {
 	h := n.streams[f.kind]
-	l := &n.load[f.kind]
+	var l *load
+	if h != nil {
+		l = n.loadOf(f)
+	}
 	code := rejection(0)
 	switch {
 	case h == nil:
