@@ -69,6 +69,9 @@ func (w *mixed) vacuity(h *history.History) checker.Verdict {
 	return v
 }
 
+// BelowQuota implements driver.Quota.
+func (w *mixed) BelowQuota(h *history.History) bool { return w.vacuity(h).Valid == checker.Vacuous }
+
 // Registers implements Workload.
 func (w *mixed) Registers(ctx driver.Context) checker.Options {
 	for _, p := range w.parts {

@@ -267,7 +267,7 @@ func (w *changes) look(t env.Task, db driver.SQL) (broken []string, err error) {
 }
 
 // Check implements Workload.
-func (w *changes) Check(*history.History, driver.Context) []checker.Verdict {
+func (w *changes) Check(h *history.History, _ driver.Context) []checker.Verdict {
 	states := checker.Verdict{Check: "sqlstates", Valid: checker.OK, Details: w.wrong}
 	var counts []string
 	total := 0
@@ -284,8 +284,14 @@ func (w *changes) Check(*history.History, driver.Context) []checker.Verdict {
 	switch {
 	case len(w.broken) > 0:
 		tables.Valid, tables.Summary = checker.Violation, w.broken[0]
-	case w.changed < 5:
+	case w.BelowQuota(h):
 		tables.Valid, tables.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d changes of tables", w.changed)
 	}
 	return []checker.Verdict{states, tables}
 }
+
+// minChanges is the number of schema changes below which a run is vacuous.
+const minChanges = 5
+
+// BelowQuota implements driver.Quota.
+func (w *changes) BelowQuota(*history.History) bool { return w.changed < minChanges }

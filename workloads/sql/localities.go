@@ -19,6 +19,7 @@ type relocating struct {
 	since   time.Duration
 	byRow   map[string]bool // which tables were last asked to be REGIONAL BY ROW
 	changed int             // jobs that had succeeded at the end
+	started bool            // some SET LOCALITY has succeeded
 	wrong   []string
 }
 
@@ -52,6 +53,7 @@ func (w *relocating) relocate(t env.Task, c *driver.Client) {
 	_, code, err := askSQL(t, c.KV.(driver.SQL), sql)
 	switch {
 	case err == nil:
+		w.started = true
 	case without(code), code == "55000": // the job of a client that got no answer is still under way
 		t.Sleep(time.Second)
 		return
@@ -89,6 +91,9 @@ func (w *relocating) ReadBack(t env.Task, c *driver.Client, slot int) error {
 func (w *relocating) Wants() []string {
 	return slices.DeleteFunc(w.regional.Wants(), func(kind string) bool { return kind == kindHome })
 }
+
+// BelowQuota implements driver.Quota.
+func (w *relocating) BelowQuota(*history.History) bool { return !w.started }
 
 func (w *relocating) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	v := checker.Verdict{Check: localities, Valid: checker.OK, Details: w.wrong, Summary: fmt.Sprintf("tables changed their locality %d times", w.changed)}
