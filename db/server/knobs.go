@@ -12,8 +12,11 @@ import (
 	"simulacrum/db/rpc"
 	"simulacrum/db/session"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/distribute"
 	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/storage"
 	"simulacrum/db/store"
@@ -35,7 +38,7 @@ const (
 func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
-		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), {knobPublish, knobClockBound}} {
+		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}
 	return all

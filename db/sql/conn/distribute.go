@@ -37,6 +37,7 @@ func (c *Conn) distributed(t env.Task, p *plan.Plan, args []types.Datum) (*plan.
 		Mode: mode, Self: int32(c.s.cfg.Node), Args: args, Spans: ctx.Spans,
 		Shares: func(spans []keys.Span) ([]plan.Share, error) { return c.shares(t, spans, at) },
 		Flow:   c.s.cfg.Flows.Number,
+		Limits: distribute.LimitsOf(c.s.cfg.Env),
 		Trip:   func(n int32) time.Duration { return where.Distance(kv.NodeID(n)) },
 	})
 }

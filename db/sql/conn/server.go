@@ -59,6 +59,7 @@ type Server struct {
 // NewServer returns the SQL side of a node. It does nothing until a client connects.
 func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg}
+	s.catalogs.ReadKnobs(cfg.Env)
 	if cfg.Clock != nil && lease.Online(cfg.Env) {
 		s.catalogs.Use(&schema.Online{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, TTL: cfg.TTL, JobID: s.rowID, Loaded: s.watch})
 	}

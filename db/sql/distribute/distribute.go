@@ -44,11 +44,13 @@ type Config struct {
 	Flow func() uint64
 	// Trip is the time of a round trip to a node.
 	Trip func(node int32) time.Duration
+	// Limits are the thresholds of the decision.
+	Limits Limits
 }
 
 // Plan returns p with parts of it on other nodes, or p itself if it stays at the gateway whole.
 func Plan(p *plan.Plan, c *Config) (*plan.Plan, error) {
-	if c.Mode == Off || c.Mode == Auto && !large(p.Root) || p.Mutation || len(p.Checks)+len(p.Cascades) > 0 {
+	if c.Mode == Off || c.Mode == Auto && !c.large(p.Root) || p.Mutation || len(p.Checks)+len(p.Cascades) > 0 {
 		return p, nil
 	}
 	d := &divider{Config: c, next: firstCol, shares: map[*plan.Scan][]plan.Share{}}
@@ -61,15 +63,12 @@ func Plan(p *plan.Plan, c *Config) (*plan.Plan, error) {
 	return &out, nil
 }
 
-// fewRows is how many rows a scan has at least that is worth a thought about other nodes, in the mode Auto.
-const fewRows = 2000
-
 // large tells whether a scan in a plan may be worth distribution.
-func large(n plan.Node) bool {
+func (c *Config) large(n plan.Node) bool {
 	if s, ok := n.(*plan.Scan); ok {
-		return s.B.Rows >= fewRows
+		return s.B.Rows >= c.Limits.minRows()
 	}
-	return slices.ContainsFunc(n.Inputs(), large)
+	return slices.ContainsFunc(n.Inputs(), c.large)
 }
 
 // firstCol is the identity of the first column that a distributed plan has beside those of the plan.
@@ -157,24 +156,20 @@ func (d *divider) drive(n plan.Node) *plan.Scan {
 	return nil
 }
 
-// copiedRows is how many rows of one side of a join every node reads at most, if it need not. In the mode Always, which is for tests, nodes
-// exchange rows of small tables already.
-const (
-	copiedRows       = 10_000
-	copiedRowsAlways = 50
-)
+// copiedRowsAlways replaces a larger Limits.BroadcastRows in the mode Always, which is for tests.
+const copiedRowsAlways = 50
 
 func (d *divider) copied() float64 {
 	if d.Mode == Always {
-		return copiedRowsAlways
+		return min(copiedRowsAlways, d.Limits.broadcastRows())
 	}
-	return copiedRows
+	return d.Limits.broadcastRows()
 }
 
 // most is how many rows every node reads of one side of a join that has no other way.
 func (d *divider) most() float64 {
 	if d.Mode == Auto {
-		return copiedRows
+		return d.Limits.broadcastRows()
 	}
 	return math.Inf(1)
 }
@@ -221,7 +216,7 @@ func (d *divider) gather(part plan.Node, scan *plan.Scan) plan.Node {
 	if !closed(part) {
 		return nil
 	}
-	if d.Mode == Auto && scan.B.Rows < fewRows {
+	if d.Mode == Auto && scan.B.Rows < d.Limits.minRows() {
 		return nil
 	}
 	shares := d.sharesOf(scan)
@@ -245,12 +240,9 @@ func (d *divider) sharesOf(scan *plan.Scan) []plan.Share {
 		return shares
 	}
 	spans, err := d.Spans(scan)
-	if err == nil && len(spans) > 0 && len(spans) <= mostSpans {
+	if err == nil && len(spans) > 0 && len(spans) <= d.Limits.maxSpans() {
 		shares, err = d.Shares(spans)
 	}
 	d.shares[scan], d.err = shares, err
 	return shares
 }
-
-// mostSpans is how many spans a divided scan has at most.
-const mostSpans = 1000

@@ -59,9 +59,6 @@ func Serve(cfg Config) *Flows {
 // Total is what the flows of this gateway cost by now.
 func (f *Flows) Total() Total { return f.total }
 
-// messageBytes is about how much one message has of rows.
-const messageBytes = 256 << 10
-
 // errUnwanted ends a part whose gateway has closed the stream, or is gone.
 var errUnwanted = errors.New("the gateway does not wait for the rows any more")
 
@@ -70,6 +67,8 @@ type part struct {
 	t      env.Task
 	stream *rpc.Stream
 	rows   int64
+	// messageBytes is the size at which the next message is sent.
+	messageBytes int64
 }
 
 // serve runs one part, and sends its rows and how it ended.
@@ -82,7 +81,7 @@ func (f *Flows) serve(t env.Task, _ string, stream *rpc.Stream, first env.Messag
 		t.SetDeadline(f.cfg.Env.Mono() + q.Left)
 	}
 	f.cfg.Env.Probe(ProbePart)
-	p := &part{t: t, stream: stream}
+	p := &part{t: t, stream: stream, messageBytes: f.cfg.Env.Knob(knobMessageBytes)}
 	began := f.cfg.Env.Mono()
 	run := f.run
 	if len(q.Hash) > 0 {
@@ -157,7 +156,7 @@ func (p *part) send(b *types.Batch) error {
 		for _, v := range b.Cols {
 			size += v.RowMemory(i)
 		}
-		if size < messageBytes && i < b.N-1 {
+		if size < p.messageBytes && i < b.N-1 {
 			continue
 		}
 		if err := p.stream.Send(p.t, &Response{Rows: exec.EncodeRows(b, from, i+1)}); err != nil {
@@ -167,7 +166,7 @@ func (p *part) send(b *types.Batch) error {
 			return err
 		}
 		p.rows += int64(i + 1 - from)
-		from, size = i+1, 0
+		from, size, p.messageBytes = i+1, 0, min(2*p.messageBytes, maxMessageBytes)
 	}
 	return nil
 }

@@ -104,6 +104,7 @@ func (e *Editor) raise(version int64) error {
 	all := append([]kv.Request{&kv.IncrementRequest{Key: versionKey, By: 1}}, e.values...)
 	all = append(all, e.writes...)
 	e.values, e.writes = nil, nil
+	perBatch := e.cache.sizes.catalogBatch()
 	for from := 0; from < len(all); from += perBatch {
 		br, err := e.tx.Batch(e.t, kv.Header{}, all[from:min(from+perBatch, len(all))]...)
 		if err != nil {
@@ -157,7 +158,7 @@ func (e *Editor) put(k keys.Key, v []byte) {
 
 // flush writes a list, and empties it.
 func (e *Editor) flush(list *[]kv.Request) error {
-	for part := range slices.Chunk(*list, perBatch) {
+	for part := range slices.Chunk(*list, e.cache.sizes.catalogBatch()) {
 		if _, err := e.tx.Batch(e.t, kv.Header{}, part...); err != nil {
 			return err
 		}

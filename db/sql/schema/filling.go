@@ -14,9 +14,6 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// fillRows is how many rows one transaction of a job fills: few enough that clients who write among them hardly notice.
-const fillRows = 200
-
 // fillSome gives the next rows values in the columns, and entries in the indexes, that a job adds. All nodes maintain these for what they
 // write, once no lease is left that is older than the table's descriptor; what was written before that is read here.
 func (e *Editor) fillSome(t *catalog.Table, j *Job) (err error) {
@@ -43,7 +40,8 @@ func (e *Editor) some(t *catalog.Table, j *Job, do func() error) (done bool, err
 	if e.Retried { // writers have changed the rows under an earlier attempt, and would again
 		lock.Lock = kv.LockExclusive
 	}
-	rows, err := e.tx.ScanLocked(e.t, from, all.EndKey, fillRows+1, lock)
+	fillRows := e.cache.sizes.backfillChunk(j.Rows)
+	rows, err := e.tx.ScanLocked(e.t, from, all.EndKey, int64(fillRows)+1, lock)
 	if err != nil {
 		return false, err
 	}
@@ -193,7 +191,7 @@ func isCall(text string) bool {
 // enter adds the entries of rows to an index, which may have some of them: writers maintain it.
 func (e *Editor) enter(t *catalog.Table, x *catalog.Index) error {
 	var names []string
-	spec := fetch.WriteSpec{Table: t, Only: x.ID, Fill: true}
+	spec := fetch.WriteSpec{Table: t, Only: x.ID, Fill: true, Sizes: e.cache.sizes.write}
 	for i := range t.Columns {
 		if c := &t.Columns[i]; c.State == catalog.Public && (!c.Virtual || slices.ContainsFunc(x.Columns, func(k catalog.IndexColumn) bool { return k.Column == c.ID })) {
 			names, spec.Columns = append(names, tree.Quote(c.Name)), append(spec.Columns, c.ID)

@@ -114,6 +114,12 @@ const jobTable catalog.ID = 8
 // beatsIndex of jobTable has a row for each job that has not ended.
 const beatsIndex = 2
 
+// JobRecords returns the span that holds the JSON records of all jobs.
+func JobRecords() keys.Span {
+	prefix := keys.IndexPrefix(uint64(jobTable), 1)
+	return keys.Span{Key: prefix, EndKey: prefix.PrefixEnd()}
+}
+
 func jobKey(id int64) keys.Key { return systemKey(jobTable, catalog.ID(id)) }
 
 func beatKey(id int64) keys.Key {
@@ -177,8 +183,8 @@ func ReadJob(t env.Task, tx *kv.TxnHandle, id int64) (*Job, error) {
 
 // Jobs reads the records of all jobs, by ID.
 func Jobs(t env.Task, tx *kv.TxnHandle) ([]*Job, error) {
-	prefix := keys.IndexPrefix(uint64(jobTable), 1)
-	rows, err := tx.Scan(t, prefix, prefix.PrefixEnd(), 0)
+	span := JobRecords()
+	rows, err := tx.Scan(t, span.Key, span.EndKey, 0)
 	if err != nil {
 		return nil, err
 	}

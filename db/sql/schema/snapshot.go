@@ -82,6 +82,7 @@ func (s *snapshot) sorted(f func(o *object) bool) []*object {
 
 // Cache keeps the newest descriptors that a node has seen. The zero Cache is ready to use.
 type Cache struct {
+	sizes  sizes
 	newest *snapshot
 	online *Online // nil: each transaction reads the version
 	leases *lease.Manager[*snapshot]
@@ -129,7 +130,7 @@ func (c *Cache) read(t env.Task, tx *kv.TxnHandle) (*snapshot, error) {
 	case have.version > version: // of the past, by AS OF SYSTEM TIME
 		have, lists = newSnapshot(), nil
 	}
-	next, err := have.advance(t, tx, version, lists)
+	next, err := have.advance(t, tx, version, lists, c.sizes.catalogBatch())
 	if err != nil {
 		return nil, err
 	}
@@ -204,7 +205,7 @@ func (c *Cache) Assume(t env.Task, tx *kv.TxnHandle, s *Session, virtual Virtual
 }
 
 // advance reads what changed between the versions. lists are the lists of changes since s, if they were read already.
-func (s *snapshot) advance(t env.Task, tx *kv.TxnHandle, version int64, lists []kv.KeyValue) (*snapshot, error) {
+func (s *snapshot) advance(t env.Task, tx *kv.TxnHandle, version int64, lists []kv.KeyValue, perBatch int) (*snapshot, error) {
 	if version == s.version {
 		return s, nil
 	}
@@ -230,7 +231,7 @@ func (s *snapshot) advance(t env.Task, tx *kv.TxnHandle, version int64, lists []
 		}
 		all = all.with(&c)
 	}
-	if err := next.load(t, tx, &all); err != nil {
+	if err := next.load(t, tx, &all, perBatch); err != nil {
 		return nil, err
 	}
 	next.link(all.Objects)
@@ -238,7 +239,7 @@ func (s *snapshot) advance(t env.Task, tx *kv.TxnHandle, version int64, lists []
 }
 
 // load reads what is listed, all in one batch.
-func (s *snapshot) load(t env.Task, tx *kv.TxnHandle, all *changes) error {
+func (s *snapshot) load(t env.Task, tx *kv.TxnHandle, all *changes, perBatch int) error {
 	var gets []kv.Request
 	var take []func(r *kv.GetResponse) error
 	add := func(k keys.Key, f func(r *kv.GetResponse) error) {
@@ -270,9 +271,6 @@ func (s *snapshot) load(t env.Task, tx *kv.TxnHandle, all *changes) error {
 	}
 	return nil
 }
-
-// perBatch is how many system rows are read or written together.
-const perBatch = 1000
 
 // object takes a descriptor that was read.
 func (s *snapshot) object(id catalog.ID, r *kv.GetResponse) error {

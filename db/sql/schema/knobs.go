@@ -1,0 +1,43 @@
+package schema
+
+import (
+	"cmp"
+
+	"simulacrum/db/sql/fetch"
+	"simulacrum/sim/env"
+)
+
+const (
+	// maxBackfillRows keeps a backfill's transactions short, so that writers rarely conflict.
+	maxBackfillRows = 200
+	maxCatalogBatch = 1000
+)
+
+var (
+	knobBackfillRows = &env.Knob{Name: "sql.backfill.rows", Default: maxBackfillRows, Min: 1, Max: maxBackfillRows,
+		Doc: "rows in the first transaction of a backfill; later transactions double"}
+	knobCatalogBatch = &env.Knob{Name: "sql.catalog.batch", Default: maxCatalogBatch, Min: 4, Max: maxCatalogBatch,
+		Doc: "catalog rows that are read or written in one batch"}
+)
+
+// Knobs lists the tunables of the package.
+func Knobs() []*env.Knob { return []*env.Knob{knobBackfillRows, knobCatalogBatch} }
+
+// sizes holds the values of the knobs. A zero field means the default.
+type sizes struct {
+	backfillRows, catalogRows int64
+	write                     fetch.Sizes
+}
+
+// ReadKnobs makes the cache use the knobs of p instead of their defaults.
+func (c *Cache) ReadKnobs(p env.Process) {
+	c.sizes = sizes{p.Knob(knobBackfillRows), p.Knob(knobCatalogBatch), fetch.SizesOf(p)}
+}
+
+// backfillChunk returns the number of rows for the next transaction of a backfill. Chunks grow
+// with the rows that are done, so a small knob costs a large table only a few more transactions.
+func (s *sizes) backfillChunk(done int64) int {
+	return int(min(cmp.Or(s.backfillRows, maxBackfillRows)+done, maxBackfillRows))
+}
+
+func (s *sizes) catalogBatch() int { return int(cmp.Or(s.catalogRows, maxCatalogBatch)) }
