@@ -117,7 +117,7 @@ func TestRepeatedFailureDiffers(t *testing.T) {
 		sweepFolder(t, a, dir, flags+" -shard 0/1")
 		for range 2 { // what was found out stays
 			code, text := sweepFolder(t, a, dir, flags)
-			if !strings.Contains(text, "the sweep kept trace 0000000000000001, and the same run made again has trace 0000000000000002") || code != run.ExitNotDeterministic && code != run.ExitInternal {
+			if !strings.Contains(text, "the sweep stored trace 0000000000000001, but the repeated run has trace 0000000000000002") || code != run.ExitNotDeterministic && code != run.ExitInternal {
 				t.Errorf("%s: exit code %d\n%s", flags, code, text)
 			}
 		}

@@ -162,7 +162,7 @@ func brief(text string) string {
 	var kept []string
 	for _, p := range strings.Split(text, "\n\n") {
 		switch head, _, _ := strings.Cut(strings.TrimSpace(p), "\n"); {
-		case head == "topology", head == "faults", head == "faults that did nothing",
+		case head == "topology", head == "faults", head == "faults without effect", strings.HasPrefix(head, "system "),
 			strings.HasPrefix(head, "probes never reached: "), strings.HasPrefix(head, "operations"):
 		default:
 			kept = append(kept, p)

@@ -1,0 +1,150 @@
+package main
+
+import (
+	"fmt"
+	"go/types"
+	"io"
+	"log"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/tools/go/packages"
+)
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 3 {
+		log.Fatal("usage: apimoves OLD-CHECKOUT NEW-CHECKOUT < output of apidiff")
+	}
+	changes, err := io.ReadAll(os.Stdin)
+	if err != nil {
+		log.Fatal(err)
+	}
+	for _, line := range unexplained(string(changes), load(os.Args[1]), load(os.Args[2])) {
+		fmt.Println(line)
+	}
+}
+
+// module holds the packages of a checkout by their relative paths, such as "./db/kv".
+type module map[string]*types.Package
+
+// relative returns an import path in the form that apidiff prints.
+func relative(path string) string {
+	if rest, ok := strings.CutPrefix(path, "simulacrum/"); ok {
+		return "./" + rest
+	}
+	return path
+}
+
+func load(dir string) module {
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes}, "./...")
+	if err != nil || packages.PrintErrors(loaded) > 0 {
+		log.Fatalf("cannot load %s: %v", dir, err)
+	}
+	m := module{}
+	for _, p := range loaded {
+		m[relative(p.PkgPath)] = p.Types
+	}
+	return m
+}
+
+func (m module) lookup(path, name string) types.Object {
+	if m[path] == nil {
+		return nil
+	}
+	return m[path].Scope().Lookup(name)
+}
+
+var (
+	typeChange = regexp.MustCompile(`^- (\./[\w/]+)\.(?:\(\*)?(\w+)\)?(?:\.(\w+))?(?:, method set of \S+)?: changed from `)
+	typeName   = regexp.MustCompile(`(\./[\w/]+)\.(\w+)`)
+)
+
+// unexplained returns the lines of apidiff's output that still break programs.
+func unexplained(changes string, old, current module) []string {
+	var lines []string
+	for line := range strings.Lines(changes) {
+		line = strings.TrimSpace(line)
+		m := typeChange.FindStringSubmatch(line)
+		if m == nil || old.lookup(m[1], m[2]) == nil || current.lookup(m[1], m[2]) == nil {
+			lines = append(lines, line)
+			continue
+		}
+		was, is := current.features(old.lookup(m[1], m[2])), current.features(current.lookup(m[1], m[2]))
+		if member := m[3]; member != "" {
+			if was[member] == "" || was[member] != is[member] {
+				lines = append(lines, line)
+			}
+			continue
+		}
+		for name, feature := range was {
+			if is[name] != feature {
+				lines = append(lines, fmt.Sprintf("- %s.%s: %s changed from %q to %q", m[1], m[2], name, feature, is[name]))
+			}
+		}
+	}
+	slices.Sort(lines)
+	return slices.DeleteFunc(slices.Compact(lines), func(line string) bool { return line == "" })
+}
+
+// features returns what programs can rely on in a declaration: its exported members by name,
+// and its other properties under lower-case keys.
+func (m module) features(o types.Object) map[string]string {
+	if _, isType := o.(*types.TypeName); !isType {
+		if c, ok := o.(*types.Const); ok {
+			return map[string]string{"type": m.typeString(o.Type()), "value": c.Val().ExactString()}
+		}
+		return map[string]string{"type": m.typeString(o.Type())}
+	}
+	t, f := types.Unalias(o.Type()), map[string]string{}
+	if types.Comparable(t) {
+		f["comparability"] = "comparable"
+	}
+	// The methods of the value come last, since losing one of them to the pointer is a break.
+	for _, receiver := range []types.Type{types.NewPointer(t), t} {
+		for method := range types.NewMethodSet(receiver).Methods() {
+			if name := method.Obj().Name(); method.Obj().Exported() {
+				f[name] = m.typeString(method.Type())
+				if receiver == t {
+					f["receiver of "+name] = "value"
+				}
+			}
+		}
+	}
+	switch u := t.Underlying().(type) {
+	case *types.Struct:
+		for field := range u.Fields() {
+			if field.Exported() {
+				f[field.Name()] = "field " + m.typeString(field.Type())
+			}
+		}
+	case *types.Interface:
+		f["method count"] = fmt.Sprint(u.NumMethods()) // a new method breaks implementations
+	default:
+		f["underlying type"] = m.typeString(u)
+	}
+	return f
+}
+
+// parameterName matches the name of a parameter or a result, which programs do not depend on.
+var parameterName = regexp.MustCompile(`(\(|, )(\w+) `)
+
+// typeString prints a type with every named type replaced by what that name denotes in m.
+func (m module) typeString(t types.Type) string {
+	text := types.TypeString(t, func(p *types.Package) string { return relative(p.Path()) })
+	text = parameterName.ReplaceAllStringFunc(text, func(s string) string {
+		if parts := parameterName.FindStringSubmatch(s); parts[2] != "chan" {
+			return parts[1]
+		}
+		return s
+	})
+	return typeName.ReplaceAllStringFunc(text, func(name string) string {
+		parts := typeName.FindStringSubmatch(name)
+		if o, ok := m.lookup(parts[1], parts[2]).(*types.TypeName); ok && o.IsAlias() {
+			return m.typeString(types.Unalias(o.Type()))
+		}
+		return name
+	})
+}
