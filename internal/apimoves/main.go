@@ -115,17 +115,34 @@ func (m module) features(o types.Object) map[string]string {
 	}
 	switch u := t.Underlying().(type) {
 	case *types.Struct:
-		for field := range u.Fields() {
-			if field.Exported() {
-				f[field.Name()] = "field " + m.typeString(field.Type())
-			}
-		}
+		m.addFields(f, u)
 	case *types.Interface:
 		f["method count"] = fmt.Sprint(u.NumMethods()) // a new method breaks implementations
 	default:
 		f["underlying type"] = m.typeString(u)
 	}
 	return f
+}
+
+// addFields adds the exported fields of a struct, including those of embedded structs.
+func (m module) addFields(features map[string]string, s *types.Struct) {
+	for queue := []*types.Struct{s}; len(queue) > 0; queue = queue[1:] {
+		for field := range queue[0].Fields() {
+			if features[field.Name()] != "" { // shadowed, or a type that embeds itself
+				continue
+			}
+			if field.Exported() {
+				features[field.Name()] = "field " + m.typeString(field.Type())
+			}
+			t := field.Type()
+			if p, ok := t.(*types.Pointer); ok && field.Exported() {
+				t = p.Elem()
+			}
+			if inner, ok := t.Underlying().(*types.Struct); ok && field.Embedded() {
+				queue = append(queue, inner)
+			}
+		}
+	}
 }
 
 // parameterName matches the name of a parameter or a result, which programs do not depend on.
