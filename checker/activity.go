@@ -190,31 +190,3 @@ func FirstSuccessByKey(h *history.History, healed, bound int64, keys []string) [
 	}
 	return out
 }
-
-// Availability sums up how well clients were served. It never fails a run: what
-// a fault costs is a measurement, and what must hold after healing is Liveness.
-func Availability(h *history.History) Verdict {
-	v := Verdict{Check: "availability", Valid: OK}
-	var n [3]int64
-	total, answered := 0, 0
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if op.Err == history.Undone {
-			continue
-		}
-		total++
-		n[op.Outcome]++
-		if Answered(op) {
-			answered++
-		}
-	}
-	if total == 0 {
-		v.Valid, v.Summary = Vacuous, "no operations"
-		return v
-	}
-	gap, from := Silence(h, func(string) bool { return true })
-	served := float64(answered) / float64(total) * 100
-	v.Counts = []Count{{"answered", int64(answered)}, {"failed", n[history.Fail]}, {"unknown outcomes", n[history.Info]}, {"longest silence (ms)", gap / 1e6}}
-	v.Summary = fmt.Sprintf("%.2f %% of %d operations answered; longest time without an answer %.3f s from %s", served, total, float64(gap)/1e9, history.Clock(from))
-	return v
-}

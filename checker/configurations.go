@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"math"
 	"sort"
 
@@ -20,6 +21,8 @@ type configuration struct {
 	state *searchState
 	done  uint64 // the operations at work that have happened, by slot
 	used  string // how many of each kind of unknown outcome have, two bytes each
+	// origin is the state before the open operations that have just been applied, or nil.
+	origin *searchState
 }
 
 // maxSlots is how many operations can be at work at once.
@@ -46,7 +49,7 @@ func (k *searchKey) follow(maxSteps int) (wrong *porcupine.Operation, decided bo
 		}
 		return !ms[i].ends && ms[j].ends // intervals are closed
 	})
-	f := &follower{states: searchStates{}, kinds: map[string]int{}, left: maxSteps}
+	f := &follower{states: searchStates{}, kinds: map[string]int{}, moves: map[*searchState]*openMoves{}, left: maxSteps, selfLimiting: k.selfLimiting}
 	now := []configuration{{state: f.states.of(k.inits)}}
 	slots := map[int]int{}
 	for _, m := range ms {
@@ -82,6 +85,32 @@ type follower struct {
 	of     []*searchInput // one of each kind
 	many   []int          // how many of each kind were called
 	left   int            // steps
+	moves  map[*searchState]*openMoves
+
+	selfLimiting map[*searchInput]bool // see searchKey
+}
+
+// openMoves caches the kinds of open operations that change one state. Most open compare-and-sets
+// apply to a single state, and must not cost a step in all the others.
+type openMoves struct {
+	tried int // how many kinds
+	kinds []int
+}
+
+// movesFrom returns the kinds of open operations that change a state.
+func (f *follower) movesFrom(s *searchState) []int {
+	m := f.moves[s]
+	if m == nil {
+		m = &openMoves{}
+		f.moves[s] = m
+	}
+	for ; m.tried < len(f.of); m.tried++ {
+		f.left--
+		if ok, v := step(s.value, f.of[m.tried]); ok && !v.Equal(s.value) {
+			m.kinds = append(m.kinds, m.tried)
+		}
+	}
+	return m.kinds
 }
 
 // enter gives an operation a slot, or -1.
@@ -143,21 +172,33 @@ func (f *follower) answer(now []configuration, slot int) (next []configuration) 
 				continue
 			}
 			f.left--
-			if to := f.states.step(c.state, in); to != nil {
-				put(configuration{to, c.done | 1<<i, c.used})
+			if to := f.states.step(c.state, in); to != nil && !f.premature(c, in, to) {
+				put(configuration{state: to, done: c.done | 1<<i, used: c.used})
 			}
 		}
-		for kind, in := range f.of {
+		for _, kind := range f.movesFrom(c.state) {
 			if c.count(kind) == f.many[kind] {
 				continue
 			}
 			f.left--
-			if to := f.states.step(c.state, in); to != nil && to != c.state {
-				put(configuration{to, c.done, c.with(kind)})
+			next := configuration{f.states.step(c.state, f.of[kind]), c.done, c.used, cmp.Or(c.origin, c.state)}
+			if !f.selfLimiting[f.of[kind]] {
+				next.used = c.with(kind)
 			}
+			put(next)
 		}
 	}
 	return next
+}
+
+// premature reports whether the open operations that led to c were not needed for the step from c
+// to a state. They can wait until an answer needs them, which keeps the configurations few.
+func (f *follower) premature(c configuration, in *searchInput, to *searchState) bool {
+	if c.origin == nil {
+		return false
+	}
+	direct := f.states.step(c.origin, in)
+	return direct == to || direct == c.origin && to == c.state
 }
 
 // noMore reports whether a has used no more of any kind than b.

@@ -38,9 +38,9 @@ type ordered struct {
 // proves that it happened: it is among the stored versions, or an operation with
 // a timestamp found what only it can have left, and then it stands just before
 // the earliest such operation, after every write with a timestamp at or below.
-func (k *keyHistory) order(initial history.Value, stored []Version) ordered {
+func (k *keyHistory) order(initial history.Value, stored []Version, reinsert bool) ordered {
 	start := k.values.id(initial)
-	w := &orderer{k: k, cur: start, out: ordered{versions: []version{{value: start}}}}
+	w := &orderer{k: k, reinsert: reinsert, cur: start, out: ordered{versions: []version{{value: start}}}}
 	known, ok := w.known()
 	if !ok {
 		return w.out
@@ -61,6 +61,13 @@ type orderer struct {
 	// sets finds the operation of unknown outcome that leaves a value.
 	sets map[valueID]*keyOp
 	out  ordered
+	// reinsert is Options.ReinsertAtSameTimestamp.
+	reinsert bool
+}
+
+// legalTie reports whether two writers may share a timestamp, with a ordered before b.
+func (w *orderer) legalTie(a, b *keyOp) bool {
+	return w.reinsert && a.does == doesSet && a.arg == absentID && b.does == doesSet && b.arg != absentID
 }
 
 // known lists the acknowledged writes by timestamp, and sorts out the rest.
@@ -97,12 +104,15 @@ func (w *orderer) known() ([]*keyOp, bool) {
 	if adders && setters {
 		w.out.uncertain = "an addition of unknown outcome and plain writes can leave the same value"
 	}
-	sort.SliceStable(known, func(i, j int) bool { return known[i].op.TS.Compare(known[j].op.TS) < 0 })
+	sort.SliceStable(known, func(i, j int) bool {
+		c := known[i].op.TS.Compare(known[j].op.TS)
+		return c < 0 || c == 0 && w.legalTie(known[i], known[j])
+	})
 	// Earliest call first: where several operations of unknown outcome would do,
 	// the one that could have happened earliest constrains the least.
 	sort.SliceStable(w.maybe, func(i, j int) bool { return w.maybe[i].call < w.maybe[j].call })
 	for i := 1; i < len(known); i++ {
-		if a, b := known[i-1], known[i]; a.op.TS == b.op.TS {
+		if a, b := known[i-1], known[i]; a.op.TS == b.op.TS && !w.legalTie(a, b) {
 			w.out.wrong = append(w.out.wrong, problem{when: max(a.end, b.end), key: w.k.key, ops: []int{a.op.ID, b.op.ID},
 				text: fmt.Sprintf("Key %s: two writers share one timestamp, so that their order is not defined.\n  %s\n  %s", w.k.key, a.op, b.op)})
 		}

@@ -28,7 +28,7 @@ func (k *searchKey) phantom() (text string, ops []int) {
 	for _, r := range k.inits.Rows() {
 		note(r.Key, r.Value, -1<<63)
 	}
-	for _, o := range append(k.ops[:len(k.ops):len(k.ops)], k.pruned...) {
+	for _, o := range k.ops {
 		in := o.Input.(*searchInput)
 		if in.op.Outcome == history.Fail {
 			continue

@@ -47,10 +47,12 @@ type searchInput struct {
 type searchKey struct {
 	key    string
 	ops    []porcupine.Operation
-	pruned []porcupine.Operation // what the search leaves out
 	inits  history.Value
 	wrong  *porcupine.Operation     // whose answer nothing explains, if a search has found it
 	failed map[keyValue]*history.Op // that tried to write a value
+	// selfLimiting are open compare-and-sets whose expected value is written only once. They cannot
+	// apply twice, so a search need not remember whether they have.
+	selfLimiting map[*searchInput]bool
 }
 
 // searchKeys takes a history apart for the search.
@@ -91,9 +93,8 @@ func searchKeys(h *history.History, o *Options) []*searchKey {
 		}
 	}
 	var out []*searchKey
-	for _, k := range by { //determinism:ok each key is pruned alone, and the list is sorted below
+	for _, k := range by { //determinism:ok the list is sorted below
 		if len(k.ops) > 0 {
-			k.prune()
 			out = append(out, k)
 		}
 	}
@@ -176,37 +177,6 @@ func relevant(op *history.Op, actions []history.Action) []history.Action {
 	return out
 }
 
-// prune drops single writes of unknown outcome whose value nobody found or
-// expected: leaving one out changes nothing that anybody saw, and each would be
-// open to the end and double the search. It is off where values are not found as
-// they were written: increments, lists, failures that do not say what they found.
-func (k *searchKey) prune() {
-	seen := map[int64]bool{}
-	for _, o := range k.ops {
-		in := o.Input.(*searchInput)
-		for _, a := range in.actions {
-			if a.F == history.Increment || a.F == history.Append || in.op.Outcome == history.Fail && a.F == history.CAS {
-				return
-			}
-			for _, v := range []history.Value{a.Result, a.Expect} {
-				if n, ok := v.Int(); ok {
-					seen[n] = true
-				}
-			}
-		}
-	}
-	kept := k.ops[:0]
-	for _, o := range k.ops {
-		in := o.Input.(*searchInput)
-		if n, ok := in.actions[0].Arg.Int(); ok && in.op.Outcome == history.Info && len(in.actions) == 1 && in.actions[0].F == history.Write && !seen[n] {
-			k.pruned = append(k.pruned, o)
-			continue
-		}
-		kept = append(kept, o)
-	}
-	k.ops = kept
-}
-
 // search decides one key within the bounds.
 func (k *searchKey) search(o *Options) KeyResult {
 	_, _, maxSteps := o.bounds()
@@ -224,46 +194,77 @@ func (k *searchKey) search(o *Options) KeyResult {
 // read of what no client wrote is a violation.
 func (k *searchKey) bounded(o *Options) (r KeyResult, done bool) {
 	maxOps, maxConcurrency, _ := o.bounds()
-	r = KeyResult{Key: k.key, Ops: len(k.ops), Concurrency: searchConcurrency(k.ops)}
+	ops := k.reduced().ops
+	r = KeyResult{Key: k.key, Ops: len(ops), Concurrency: searchConcurrency(ops)}
 	if r.Why, r.Witness = k.phantom(); r.Why != "" {
 		r.Valid = Violation
 		return r, true
 	}
-	switch {
+	completed := slices.DeleteFunc(slices.Clone(ops), isOpen)
+	switch inFlight := searchConcurrency(completed); {
 	case r.Ops > maxOps:
 		r.Why = fmt.Sprintf("it has %d operations, and the search is bounded to %d", r.Ops, maxOps)
-	case r.Concurrency > maxConcurrency:
-		r.Why = fmt.Sprintf("%d operations are open at once, and the search is bounded to %d", r.Concurrency, maxConcurrency)
+	case inFlight > maxConcurrency:
+		r.Why = fmt.Sprintf("%d operations are in flight at once, and the search is bounded to %d", inFlight, maxConcurrency)
 	}
 	return r, r.Why != ""
 }
 
-// decide searches with a number of steps. Unless it ends within them, the key is unknown.
+// isOpen reports whether an operation may take effect at any time after its call.
+func isOpen(o porcupine.Operation) bool { return o.Return == math.MaxInt64 }
+
+// maxOpenForPorcupine is the number of open operations above which Porcupine, whose work doubles
+// with each, is tried last.
+const maxOpenForPorcupine = 8
+
+// decide searches with a budget of steps for each method. If none finishes, the key is unknown.
 func (k *searchKey) decide(r *KeyResult, maxSteps int) {
-	r.Steps, r.Why = 0, ""
-	legal := porcupine.CheckOperations(k.model(&r.Steps, maxSteps), k.ops)
-	switch {
-	case legal:
-		r.Valid = OK // a linearization was found, whatever it cost
-	case r.Steps > maxSteps:
-		if why, ops, decided := k.zones(); decided {
+	r.Valid, r.Steps, r.Why = Unknown, 0, ""
+	small := k.reduced()
+	byPorcupine := func() {
+		steps := 0
+		if porcupine.CheckOperations(small.model(&steps, maxSteps), small.ops) {
+			r.Valid = OK // a linearization was found, whatever it cost
+		} else if steps <= maxSteps {
+			r.Valid = Violation
+		}
+		r.Steps += steps
+	}
+	byZones := func() {
+		if why, ops, decided := small.zones(); decided {
 			if r.Valid = OK; why != "" {
 				r.Valid, r.Why, r.Witness = Violation, why, ops
 			}
+		}
+	}
+	byConfigurations := func() {
+		if wrong, decided := small.follow(maxSteps); decided {
+			if r.Valid = OK; wrong != nil {
+				r.Valid, k.wrong = Violation, wrong
+			}
+		}
+	}
+	methods := []func(){byPorcupine, byZones, byConfigurations}
+	if len(small.ops)-len(slices.DeleteFunc(slices.Clone(small.ops), isOpen)) > maxOpenForPorcupine {
+		methods = []func(){byZones, byConfigurations, byPorcupine}
+	}
+	for _, method := range methods {
+		if method(); r.Valid != Unknown {
 			return
 		}
-		wrong, decided := k.follow(maxSteps)
-		switch {
-		case !decided:
-			r.Why = fmt.Sprintf("the search took more than %d steps", maxSteps)
-		case wrong == nil:
-			r.Valid = OK
-		default:
-			r.Valid, k.wrong = Violation, wrong
-		}
-	default:
-		r.Valid = Violation
 	}
+	r.Why = fmt.Sprintf("the search took more than %d steps", maxSteps)
+}
+
+// withoutUnobserved returns k without the operations that the reductions drop. The others keep
+// their recorded values and times, for display.
+func (k *searchKey) withoutUnobserved() *searchKey {
+	kept := map[*history.Op]bool{}
+	for _, o := range k.reduced().ops {
+		kept[o.Input.(*searchInput).op] = true
+	}
+	ops := slices.DeleteFunc(slices.Clone(k.ops), func(o porcupine.Operation) bool { return !kept[o.Input.(*searchInput).op] })
+	return &searchKey{key: k.key, inits: k.inits, ops: ops}
 }
 
 func searchConcurrency(ops []porcupine.Operation) int {
@@ -423,7 +424,7 @@ func Picture(w io.Writer, h *history.History, o Options, key string) error {
 		}
 		steps := 0
 		_, _, maxSteps := o.bounds()
-		k = k.prefix(pictureOps)
+		k = k.prefix(pictureOps).withoutUnobserved()
 		m := k.model(&steps, maxSteps)
 		_, info := porcupine.CheckOperationsVerbose(m, k.ops, 0)
 		// Drawing replays the order found; those steps are not part of the search.

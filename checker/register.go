@@ -25,6 +25,11 @@ type Options struct {
 	// less: writes stay linearizable, and a read finds some version written before
 	// the read ended. Stale reads are counted and not failed.
 	SkewExceeded bool
+	// ReinsertAtSameTimestamp allows a delete and the next write of a key to share a timestamp.
+	// That is legal where a key stands for rows under different physical keys, such as a unique
+	// value in a partitioned index: the insert reads the deletion, and the delete never touches the
+	// new row. The delete is ordered first. Any other tie between writers remains a violation.
+	ReinsertAtSameTimestamp bool
 	// MaxOps, MaxConcurrency and MaxSteps bound the search of Porcupine for each
 	// key; 0 means 5,000 operations, 14 at once, 400,000 steps of the model.
 	MaxOps, MaxConcurrency, MaxSteps int
@@ -140,7 +145,7 @@ func (t *tally) key(k *keyHistory, o *Options, stored []Version) KeyResult {
 		r.Why = k.undecidable
 		return r
 	}
-	ord := k.order(o.initial(k.key), stored)
+	ord := k.order(o.initial(k.key), stored, o.ReinsertAtSameTimestamp)
 	if ord.why != "" {
 		r.Why = ord.why
 		return r

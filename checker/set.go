@@ -16,7 +16,7 @@ import (
 // an earlier read missed and a later one found are counted as stale and not
 // failed, in the manner of Jepsen's set-full.
 func SetDurable(h *history.History, o Options) Verdict {
-	s := &sets{byKey: map[string]*setHistory{}, lastRead: o.LastRead}
+	s := &sets{byKey: map[string]*setHistory{}, lastRead: o.LastRead, truncated: h.Truncated}
 	want := map[string]bool{}
 	for _, k := range o.Keys {
 		want[k] = true
@@ -54,7 +54,7 @@ func SetDurable(h *history.History, o Options) Verdict {
 }
 
 type sets struct {
-	lastRead                                      bool
+	lastRead, truncated                           bool
 	byKey                                         map[string]*setHistory
 	keys                                          []*setHistory
 	acked, unknown, recovered, lost, stale, reads int
@@ -167,7 +167,7 @@ func (s *sets) judge(k *setHistory) bool {
 				everMissed[a.n]++
 			}
 		}
-		if i < len(k.reads)-1 || r.op.Call <= k.lastAck && !s.lastRead {
+		if s.truncated || i < len(k.reads)-1 || r.op.Call <= k.lastAck && !s.lastRead {
 			continue
 		}
 		final = true

@@ -82,11 +82,7 @@ func groupKeys(h *history.History, o *Options) []*searchKey {
 		}
 		k.ops = append(k.ops, porcupine.Operation{ClientId: clients[op.Client], Input: &searchInput{op, op.Actions}, Call: op.Call, Return: ret})
 	}
-	all = slices.DeleteFunc(all, func(k *searchKey) bool { return len(k.ops) == 0 })
-	for _, k := range all {
-		k.prune()
-	}
-	return all
+	return slices.DeleteFunc(all, func(k *searchKey) bool { return len(k.ops) == 0 })
 }
 
 // stepSeveral applies a transaction to the values of several keys.

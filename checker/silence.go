@@ -30,9 +30,25 @@ func Silence(h *history.History, of func(client string) bool) (length, from int6
 	return length, from
 }
 
-// demand is when anybody waited, with pauses shorter than patience, and when there was an
-// answer; both in order.
+// demand returns the periods in which clients waited, joined across pauses shorter than patience,
+// and the times of the answers. Both are sorted.
 func demand(h *history.History, of func(client string) bool) (asked []Window, answers []int64) {
+	asked, answers = requestsOf(h, of)
+	n := 0
+	for _, w := range asked {
+		if n > 0 && w.From <= asked[n-1].To+patience {
+			asked[n-1].To = max(asked[n-1].To, w.To)
+			continue
+		}
+		asked[n] = w
+		n++
+	}
+	return asked[:n], answers
+}
+
+// requestsOf returns the period of each request of some clients, and the times of the answers.
+// Both are sorted.
+func requestsOf(h *history.History, of func(client string) bool) (asked []Window, answers []int64) {
 	again, end := map[string]int64{}, int64(0) // the last call of each client; the end of all
 	for i := range h.Ops {
 		op := &h.Ops[i]
@@ -62,16 +78,7 @@ func demand(h *history.History, of func(client string) bool) (asked []Window, an
 	}
 	slices.Sort(answers)
 	slices.SortFunc(asked, func(a, b Window) int { return cmp.Compare(a.From, b.From) })
-	n := 0
-	for _, w := range asked {
-		if n > 0 && w.From <= asked[n-1].To+patience {
-			asked[n-1].To = max(asked[n-1].To, w.To)
-			continue
-		}
-		asked[n] = w
-		n++
-	}
-	return asked[:n], answers
+	return asked, answers
 }
 
 // Answered reports that an operation had the answer that it asked for, if only that its

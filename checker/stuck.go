@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
 
@@ -29,7 +30,7 @@ func (k *searchKey) stuck(maxSteps int) (text string, ops []int) {
 		ends := k.answered()
 		broken := func(n int) bool {
 			steps := 0
-			p := k.until(ends[n].Return)
+			p := k.until(ends[n].Return).reduced()
 			return !porcupine.CheckOperations(p.model(&steps, maxSteps), p.ops) && steps <= maxSteps
 		}
 		if len(ends) == 0 || !broken(len(ends)-1) {
@@ -74,14 +75,9 @@ func (k *searchKey) couldFind(last porcupine.Operation, maxSteps int) string {
 	if len(in.actions) != 1 || in.actions[0].F != history.Read {
 		return ""
 	}
-	type guess struct {
-		found  history.Value
-		pruned []porcupine.Operation
-	}
-	guesses := []guess{{found: k.inits}}
+	guesses := []history.Value{k.inits}
 	tried := map[string]bool{k.inits.String(): true}
-	// A pruned write was one that nobody saw; whoever guesses its value saw it.
-	for i, o := range append(append([]porcupine.Operation{}, k.ops...), k.pruned...) {
+	for _, o := range k.ops {
 		for _, a := range o.Input.(*searchInput).actions {
 			switch {
 			case o.Call > last.Return:
@@ -89,11 +85,7 @@ func (k *searchKey) couldFind(last porcupine.Operation, maxSteps int) string {
 				return "" // what there was is a sum of many, and no single one's
 			case a.F.Writes() && !tried[a.Arg.String()]:
 				tried[a.Arg.String()] = true
-				g := guess{found: a.Arg}
-				if i >= len(k.ops) {
-					g.pruned = append(g.pruned, o)
-				}
-				guesses = append(guesses, g)
+				guesses = append(guesses, a.Arg)
 			}
 		}
 	}
@@ -104,19 +96,19 @@ func (k *searchKey) couldFind(last porcupine.Operation, maxSteps int) string {
 	var could []string
 	for _, g := range guesses {
 		a := in.actions[0]
-		if g.found.Equal(a.Result) {
+		if g.Equal(a.Result) {
 			continue // that is what it did find, and it fits nowhere
 		}
-		a.Result = g.found
-		with := &searchKey{key: p.key, inits: p.inits, ops: append(append([]porcupine.Operation{}, p.ops...), g.pruned...)}
+		a.Result = g
+		with := &searchKey{key: p.key, inits: p.inits, ops: slices.Clone(p.ops)}
 		for i := range with.ops {
 			if with.ops[i].Input.(*searchInput).op.ID == in.op.ID {
 				with.ops[i].Input = &searchInput{in.op, []history.Action{a}}
 			}
 		}
 		steps := 0
-		if porcupine.CheckOperations(with.model(&steps, maxSteps), with.ops) {
-			could = append(could, g.found.String())
+		if with = with.reduced(); porcupine.CheckOperations(with.model(&steps, maxSteps), with.ops) {
+			could = append(could, g.String())
 		}
 	}
 	if len(could) == 0 {
@@ -130,7 +122,7 @@ func (k *searchKey) couldFind(last porcupine.Operation, maxSteps int) string {
 func (k *searchKey) before(last porcupine.Operation) []porcupine.Operation {
 	id := last.Input.(*searchInput).op.ID
 	var out []porcupine.Operation
-	for _, o := range append(append([]porcupine.Operation{}, k.ops...), k.pruned...) {
+	for _, o := range k.ops {
 		in := o.Input.(*searchInput)
 		writes := false
 		for _, a := range in.actions {

@@ -193,3 +193,12 @@ type RangeFault struct {
 	// in turn, which for MoveLeader and Campaign is never the node that holds the lease.
 	To string
 }
+
+// ClientRegions maps the name of each client to its region.
+func (t Topology) ClientRegions() map[string]string {
+	regions := map[string]string{}
+	for _, c := range t.Clients {
+		regions[c.Name] = c.Region
+	}
+	return regions
+}

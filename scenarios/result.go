@@ -153,7 +153,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	if len(x.workload.Universe()) == 0 && len(r.History.Ops) == 0 {
 		return all // clients that did nothing waited for nothing
 	}
-	return append(all, x.liveness(r.History), checker.Availability(r.History))
+	return append(all, x.liveness(r.History), checker.AvailabilityByRegion(r.History, x.Topology.ClientRegions()))
 }
 
 // liveness holds the time at which each key was served again against the bound,

@@ -102,6 +102,7 @@ func (j *judgement) upwards() {
 				}
 			}
 		}
+		j.findCircularReads(group)
 		for _, i := range group {
 			x := &j.txns[i]
 			if len(x.Reads) == 0 {

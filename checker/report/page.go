@@ -58,6 +58,7 @@ type page struct {
 	Errors           []errorRow
 	MoreErrors       int
 	Places           *places
+	Availability     []availabilityRow
 	NeverReached     []Probe
 	Reached          int
 	Files            []fact
@@ -124,6 +125,7 @@ func (r *Report) HTML(w io.Writer) error {
 	p.faults(r)
 	p.regions(r)
 	p.places(r)
+	p.Availability = r.availability()
 	for _, probe := range r.Probes {
 		if probe.Count == 0 {
 			p.NeverReached = append(p.NeverReached, probe)

@@ -93,7 +93,7 @@ type Service struct {
 func (s Service) Share() string {
 	all := s.Answered + s.Failed + s.Unknown
 	if all == 0 {
-		return "nothing asked"
+		return "no requests"
 	}
 	return fmt.Sprintf("%.2f %%", float64(s.Answered)/float64(all)*100)
 }

@@ -97,7 +97,7 @@ func TestByRegion(t *testing.T) {
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("%+v", got)
 	}
-	if got[0].Share() != "50.00 %" || got[2].Share() != "nothing asked" {
+	if got[0].Share() != "50.00 %" || got[2].Share() != "no requests" {
 		t.Errorf("%s, %s", got[0].Share(), got[2].Share())
 	}
 }

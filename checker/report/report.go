@@ -30,13 +30,15 @@ type Report struct {
 	RoundTrips     []RoundTrips
 	RoundTripsNote string
 	// Clients are the names of the endpoints that ask.
-	Clients  []string
-	Verdicts []checker.Verdict
-	History  *history.History
-	Costs    []Cost
-	Faults   []Fault
-	Probes   []Probe
-	Knobs    []Knob
+	Clients []string
+	// ClientRegions maps clients to their regions, for availability by region.
+	ClientRegions map[string]string
+	Verdicts      []checker.Verdict
+	History       *history.History
+	Costs         []Cost
+	Faults        []Fault
+	Probes        []Probe
+	Knobs         []Knob
 	// Reproduce is the command that runs this again.
 	Reproduce string
 	// Plan is the content of plan.txt.

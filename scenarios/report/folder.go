@@ -65,7 +65,7 @@ func Write(q run.Request, res *scenarios.Result, out *run.Result) ([]string, err
 // fill puts into the report what the result tells of the run itself: where everything was,
 // what broke, and what was reached.
 func fill(rep *page.Report, res *scenarios.Result) {
-	rep.Places = placesOf(res)
+	rep.Places, rep.ClientRegions = placesOf(res), res.Topology.ClientRegions()
 	for i, n := range res.Topology.All() {
 		node := page.Node{Name: n.Name, Region: n.Region, Zone: n.Zone}
 		if n.Rack != "" {

@@ -54,7 +54,7 @@ func session(op *history.Op) string {
 
 // Restrict is a history of some keys alone. Operations that have none are left out.
 func Restrict(h *history.History, part string) *history.History {
-	out := &history.History{}
+	out := &history.History{Truncated: h.Truncated}
 	for i := range h.Ops {
 		op := h.Ops[i]
 		op.Actions = nil

@@ -287,5 +287,7 @@ func (w *emails) Wants() []string {
 }
 
 func (w *emails) Check(h *history.History, ctx driver.Context) []checker.Verdict {
-	return checker.Registers(driver.Restrict(h, "mail"), checker.Options{Keys: w.addresses, Universe: w.addresses, SkewExceeded: ctx.Skewed}).Verdicts
+	// Rows of one address have different index keys if they differ in region, or if the index is not unique.
+	o := checker.Options{Keys: w.addresses, Universe: w.addresses, SkewExceeded: ctx.Skewed, ReinsertAtSameTimestamp: true}
+	return checker.Registers(driver.Restrict(h, "mail"), o).Verdicts
 }
