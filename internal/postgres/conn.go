@@ -56,3 +56,17 @@ func (c *Conn) Exec(sql string) (Result, error) {
 
 // Close ends the connection.
 func (c *Conn) Close() { _ = c.c.Close(context.Background()) }
+
+// Text returns the rows as text, with "NULL" for NULL.
+func (r Result) Text() [][]string {
+	rows := make([][]string, len(r.Rows))
+	for i, row := range r.Rows {
+		rows[i] = make([]string, len(row))
+		for j, v := range row {
+			if rows[i][j] = "NULL"; v != nil {
+				rows[i][j] = *v
+			}
+		}
+	}
+	return rows
+}

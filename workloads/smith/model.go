@@ -1,0 +1,302 @@
+package smith
+
+import (
+	"slices"
+	"strings"
+)
+
+// Schema describes the objects that exist in the database. Objects refer to each other by pointer,
+// so renaming one is a single assignment.
+type Schema struct {
+	Tables    []*Table // and views
+	Enums     []*Enum
+	Sequences []string
+	Schemas   []string // other than public
+	Databases []string // other than the current one
+}
+
+// Table is a table or a view.
+type Table struct {
+	Database, Schema string // empty for the current database and for public
+	Name             string
+	Columns          []*Column
+	PrimaryKey       []IndexColumn // empty if the table has a hidden row ID
+	Indexes          []*Index
+	Checks           []*Check
+	ForeignKeys      []*ForeignKey
+	Locality         string   // the text after LOCALITY
+	View             string   // the query of a view
+	Reads            []*Table // the relations that a view reads
+	Rows             int      // an estimate, which limits the size of joins
+
+	// dense is the number of rows loaded, if it is certain that none of them was skipped.
+	dense int
+}
+
+// Column is a column of a table or view.
+type Column struct {
+	Name            string
+	Type            Type
+	NotNull         bool
+	Default         string
+	VolatileDefault bool // deterministic statements never use the default
+	Computed        Expr
+	Virtual         bool
+	Identity        string // the identity clause
+	Hidden          bool   // the database adds the column itself, as it does crdb_region
+	Counter         bool   // holds row numbers, which keep keys distinct
+	Unpredictable   bool   // deterministic statements never read the column
+
+	// domain holds the text of the values that most rows have, and stored the value of each loaded
+	// row. Both are valid only while Type equals sampledAs.
+	domain    []string
+	stored    []string
+	sampledAs Type
+}
+
+// Expr is an expression over the columns of one table.
+type Expr struct {
+	Format  string // $1 stands for Columns[0]
+	Columns []*Column
+	Type    Type
+}
+
+// IndexColumn is one part of an index key.
+type IndexColumn struct {
+	Column *Column
+	Expr   Expr // if Column is nil
+	Desc   bool
+}
+
+// Index is a secondary index.
+type Index struct {
+	Name             string
+	Columns          []IndexColumn
+	Storing          []*Column
+	Unique, Inverted bool
+	Where            Expr
+}
+
+// Check is a CHECK constraint.
+type Check struct {
+	Name string
+	Expr Expr
+}
+
+// ForeignKey is a FOREIGN KEY constraint.
+type ForeignKey struct {
+	Name               string
+	Columns            []*Column
+	Parent             *Table
+	ParentColumns      []*Column
+	OnDelete, OnUpdate string
+	MatchFull          bool
+}
+
+// Enum is an enum type.
+type Enum struct {
+	Name   string
+	Labels []string
+}
+
+// IsZero reports whether e is absent.
+func (e Expr) IsZero() bool { return e.Format == "" }
+
+// Uses reports whether e reads c.
+func (e Expr) Uses(c *Column) bool { return slices.Contains(e.Columns, c) }
+
+// String returns the expression with unqualified column names.
+func (e Expr) String() string { return substitute(e.Format, columnNames(e.Columns)) }
+
+// in returns the expression with its columns qualified by a table alias.
+func (e Expr) in(alias string) term {
+	return term{substitute(e.Format, each(e.Columns, func(c *Column) string { return alias + "." + c.Name })), e.Type.base()}
+}
+
+func (e Expr) unpredictable() bool {
+	return slices.ContainsFunc(e.Columns, func(c *Column) bool { return c.Unpredictable })
+}
+
+func columnExpr(c *Column) Expr { return Expr{Format: "$1", Columns: []*Column{c}, Type: c.Type} }
+
+func columnNames(cols []*Column) []string {
+	return each(cols, func(c *Column) string { return c.Name })
+}
+
+// expr returns the indexed value.
+func (k IndexColumn) expr() Expr {
+	if k.Column != nil {
+		return columnExpr(k.Column)
+	}
+	return k.Expr
+}
+
+// sql returns the key part without its direction.
+func (k IndexColumn) sql() string {
+	if k.Column != nil {
+		return k.Column.Name
+	}
+	return "(" + k.Expr.String() + ")"
+}
+
+func keyList(key []IndexColumn) string {
+	return commas(each(key, func(k IndexColumn) string {
+		if k.Desc {
+			return k.sql() + " DESC"
+		}
+		return k.sql()
+	}))
+}
+
+// FullName returns the name by which statements refer to the table.
+func (t *Table) FullName() string {
+	switch {
+	case t.Database != "" && t.Schema == "":
+		return t.Database + ".public." + t.Name
+	case t.Database != "":
+		return t.Database + "." + t.Schema + "." + t.Name
+	case t.Schema != "":
+		return t.Schema + "." + t.Name
+	}
+	return t.Name
+}
+
+// Column returns the column with the given name, or nil.
+func (t *Table) Column(name string) *Column {
+	for _, c := range t.Columns {
+		if c.Name == name {
+			return c
+		}
+	}
+	return nil
+}
+
+// CreateSQL returns CREATE VIEW, or CREATE TABLE without the secondary indexes.
+func (t *Table) CreateSQL() string {
+	if t.View != "" {
+		return "CREATE VIEW " + t.FullName() + " (" + commas(columnNames(t.Columns)) + ") AS " + t.View
+	}
+	parts := each(filter(t.Columns, func(c *Column) bool { return !c.Hidden }), (*Column).Definition)
+	if len(t.PrimaryKey) > 0 {
+		parts = append(parts, "PRIMARY KEY ("+keyList(t.PrimaryKey)+")")
+	}
+	parts = append(parts, each(t.Checks, (*Check).Definition)...)
+	parts = append(parts, each(t.ForeignKeys, (*ForeignKey).Definition)...)
+	sql := "CREATE TABLE " + t.FullName() + " (" + commas(parts) + ")"
+	if t.Locality != "" {
+		sql += " LOCALITY " + t.Locality
+	}
+	return sql
+}
+
+// allIndexes returns the primary index, if the table has a key, followed by the secondary indexes.
+func (t *Table) allIndexes() []*Index {
+	if len(t.PrimaryKey) == 0 {
+		return t.Indexes
+	}
+	return append([]*Index{{Columns: t.PrimaryKey, Unique: true}}, t.Indexes...)
+}
+
+func (t *Table) uniqueIndexes() []*Index {
+	return filter(t.allIndexes(), func(x *Index) bool { return x.Unique })
+}
+
+// uniqueKeys returns the column sets that are unique over all rows.
+func (t *Table) uniqueKeys() [][]*Column {
+	var keys [][]*Column
+	for _, x := range t.uniqueIndexes() {
+		key := each(x.Columns, func(k IndexColumn) *Column { return k.Column })
+		if x.Where.IsZero() && !slices.Contains(key, nil) && !x.unpredictable() {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// counter returns the column that holds row numbers, or nil.
+func (t *Table) counter() *Column {
+	for _, c := range t.Columns {
+		if c.Counter && c.Type.isInteger() {
+			return c
+		}
+	}
+	return nil
+}
+
+// Definition returns the column as CREATE TABLE and ADD COLUMN declare it.
+func (c *Column) Definition() string {
+	parts := []string{c.Name, c.Type.SQL()}
+	if c.NotNull {
+		parts = append(parts, "NOT NULL")
+	}
+	switch {
+	case c.Identity != "":
+		parts = append(parts, c.Identity)
+	case c.Default != "":
+		parts = append(parts, "DEFAULT "+c.Default)
+	case c.Virtual:
+		parts = append(parts, "AS ("+c.Computed.String()+") VIRTUAL")
+	case !c.Computed.IsZero():
+		parts = append(parts, "GENERATED ALWAYS AS ("+c.Computed.String()+") STORED")
+	}
+	return strings.Join(parts, " ")
+}
+
+// CreateSQL returns the statement that creates the index on t.
+func (x *Index) CreateSQL(t *Table) string {
+	sql := "CREATE INDEX "
+	if x.Unique {
+		sql = "CREATE UNIQUE INDEX "
+	}
+	sql += x.Name + " ON " + t.FullName()
+	if x.Inverted {
+		sql += " USING gin"
+	}
+	sql += " (" + keyList(x.Columns) + ")"
+	if len(x.Storing) > 0 {
+		sql += " INCLUDE (" + commas(columnNames(x.Storing)) + ")"
+	}
+	if !x.Where.IsZero() {
+		sql += " WHERE " + x.Where.String()
+	}
+	return sql
+}
+
+// Uses reports whether the index has c in its key, its stored columns or its predicate.
+func (x *Index) Uses(c *Column) bool {
+	return x.Where.Uses(c) || slices.Contains(x.Storing, c) || x.hasKey(c)
+}
+
+func (x *Index) hasKey(c *Column) bool {
+	return slices.ContainsFunc(x.Columns, func(k IndexColumn) bool { return k.expr().Uses(c) })
+}
+
+func (x *Index) unpredictable() bool {
+	return x.Where.unpredictable() || slices.ContainsFunc(x.Columns, func(k IndexColumn) bool { return k.expr().unpredictable() })
+}
+
+// Definition returns the constraint as CREATE TABLE and ALTER TABLE ADD declare it.
+func (c *Check) Definition() string {
+	return "CONSTRAINT " + c.Name + " CHECK (" + c.Expr.String() + ")"
+}
+
+// Definition returns the constraint as CREATE TABLE and ALTER TABLE ADD declare it.
+func (f *ForeignKey) Definition() string {
+	sql := "CONSTRAINT " + f.Name + " FOREIGN KEY (" + commas(columnNames(f.Columns)) + ") REFERENCES " +
+		f.Parent.FullName() + " (" + commas(columnNames(f.ParentColumns)) + ")"
+	if f.MatchFull {
+		sql += " MATCH FULL"
+	}
+	if f.OnDelete != "" {
+		sql += " ON DELETE " + f.OnDelete
+	}
+	if f.OnUpdate != "" {
+		sql += " ON UPDATE " + f.OnUpdate
+	}
+	return sql
+}
+
+// CreateSQL returns the statement that creates the type.
+func (e *Enum) CreateSQL() string {
+	return "CREATE TYPE " + e.Name + " AS ENUM (" + commas(each(e.Labels, quote)) + ")"
+}
