@@ -16,6 +16,7 @@ import (
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/pgwire"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/storage"
@@ -38,7 +39,8 @@ const (
 func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
-		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(), {knobPublish, knobClockBound}} {
+		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(),
+		conn.Knobs(), pgwire.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}
 	return all

@@ -4,6 +4,9 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/sim/env"
 )
 
 // commands are what begins with a backslash or a point.
@@ -38,6 +41,7 @@ func init() {
 				s.complain("%v", err)
 			}
 		}},
+		{`\copy`, "TABLE FROM|TO FILE", "COPY from or to a file; options follow the file name", (*shell).copyCommand},
 		{`\echo`, "TEXT", "print a text", func(s *shell, arg string) { fmt.Fprintln(s.out, unquote(arg)) }},
 		{`\d`, "[NAME]", "describe a table, view, sequence or index; or list them", (*shell).describe},
 		{`\dt`, "[PATTERN]", "list tables; also \\dv views, \\ds sequences, \\di indexes", func(s *shell, arg string) { s.relations("'r'", arg) }},
@@ -198,7 +202,29 @@ func (s *shell) sleep(arg string) {
 		s.complain(".sleep needs a time of up to 24h, such as .sleep 5s")
 		return
 	}
+	if c := s.world.conn; c != nil {
+		if limit, reason := c.IdleTimeout(); limit > 0 && limit <= d {
+			d -= limit
+			s.timeOut(limit, reason)
+		}
+	}
 	if err := s.world.sleep(d); err != nil {
 		s.fail("", err)
 	}
+}
+
+// timeOut waits for an idle timeout, ends the session and opens a new one.
+func (s *shell) timeOut(after time.Duration, reason error) {
+	c := s.world.conn
+	err := s.world.sleep(after)
+	if err == nil {
+		err = s.world.task(func(t env.Task) error { c.Close(t); return nil })
+	}
+	if err != nil {
+		s.fail("", err)
+		return
+	}
+	s.failed = true
+	s.message("FATAL", "", sqlstate.As(reason))
+	s.reconnect()
 }

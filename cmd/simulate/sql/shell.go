@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"simulacrum/cluster/always"
+	"simulacrum/cmd/simulate/sqltest"
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/parser"
@@ -23,15 +24,17 @@ type shell struct {
 	style  style
 	timing bool
 	// wall shows wall time beside virtual time: on a terminal only, so that the output of a script is always the same.
-	wall    func() time.Time
-	buffer  string // of a statement that has not ended
-	failed  bool   // a statement has failed
-	quit    bool
-	depth   int // of files that include files
-	watched []always.Invariant
-	said    map[hlc.Timestamp]string // statements of the session's commits; looked up only
-	saying  []string                 // those of the open transaction
-	spoken  hlc.Timestamp            // the last commit that said knows
+	wall   func() time.Time
+	buffer string // of a statement that has not ended
+	// nextLine returns the next line of the current script or terminal, for the data of COPY.
+	nextLine func() (line string, ok bool)
+	failed   bool // a statement has failed
+	quit     bool
+	depth    int // of files that include files
+	watched  []always.Invariant
+	said     map[hlc.Timestamp]string // statements of the session's commits; looked up only
+	saying   []string                 // those of the open transaction
+	spoken   hlc.Timestamp            // the last commit that said knows
 }
 
 // maxDepth is how deep files may include each other.
@@ -89,6 +92,16 @@ func (s *shell) end() {
 
 // run runs statements and prints their results.
 func (s *shell) run(sql string) {
+	out := &copySink{sink: sink{done: s.print, notice: s.notice}, in: strings.NewReader(""), out: s.out}
+	if c := parseCopy(sql); c != nil && c.To {
+		out.done = func(*result) {} // as in psql, the tag is not mixed into the data
+	} else if c != nil {
+		out.in = s.inlineData()
+	}
+	s.runWith(sql, out)
+}
+
+func (s *shell) runWith(sql string, out *copySink) {
 	virtual := s.world.now()
 	var wall time.Time
 	if s.wall != nil {
@@ -97,7 +110,8 @@ func (s *shell) run(sql string) {
 	if !s.connected() {
 		return
 	}
-	err := s.world.exec(sql, sink{done: s.print, notice: s.notice})
+	out.conn = s.world.conn
+	err := s.world.query(sql, out)
 	if err != nil {
 		s.fail(sql, err)
 	} else {
@@ -225,13 +239,20 @@ func (s *shell) file(name string) error {
 	return nil
 }
 
-// text runs the lines of a text.
+// text runs the lines of a script.
 func (s *shell) text(text string) {
-	for _, l := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
-		if s.quit {
+	lines, outer := sqltest.Lines(text), s.nextLine
+	defer func() { s.nextLine = outer }()
+	s.nextLine = func() (line string, ok bool) {
+		if ok = len(lines) > 0; ok {
+			line, lines = lines[0], lines[1:]
+		}
+		return line, ok
+	}
+	for line, ok := s.nextLine(); ok; line, ok = s.nextLine() {
+		if s.line(line); s.quit {
 			return
 		}
-		s.line(strings.TrimSuffix(l, "\r"))
 	}
 	s.end()
 	if s.depth <= 1 && len(s.watched) > 0 && !s.quit {

@@ -40,6 +40,10 @@ func (s *shell) interactive(c *output.Console) error {
 		f.Close()
 	}
 	fmt.Fprintf(c.Out, "A simulated cluster: %s. You are connected to %s.\n\\? lists the commands.\n\n", s.world.stage.Cluster, s.world.where())
+	s.nextLine = func() (string, bool) {
+		line, err := l.Prompt(">> ")
+		return line, err == nil
+	}
 	for !s.quit {
 		line, err := l.Prompt(s.prompt())
 		switch {

@@ -28,7 +28,7 @@ func tests(c *output.Console, r *scenarios.Resolved, files []string, splits, ver
 		if err != nil {
 			return 0, &run.UsageError{What: err.Error()}
 		}
-		of, ranges, err := testFile(c, r, file, string(text), splits, verbose)
+		of, ranges, err := testFile(c, r, file, strings.Join(sqltest.Lines(string(text)), "\n")+"\n", splits, verbose)
 		if err != nil {
 			return 0, fmt.Errorf("%s: %w", file, err)
 		}

@@ -101,7 +101,11 @@ func (w *world) open(n *cluster.Node) error {
 	w.gateway, w.server, w.conn = n, n.Server(), nil
 	var c *conn.Conn
 	err := w.task(func(t env.Task) (err error) {
-		c, err = w.server.SQL().Open(t, w.options)
+		// With a user the login reads the catalog, as it does for every real client. Otherwise the first
+		// transaction could start before the catalog's range has a lease, and would be aborted by it.
+		o := w.options
+		o.User = or(o.User, "root")
+		c, err = w.server.SQL().Open(t, o)
 		return err
 	})
 	if err == nil {

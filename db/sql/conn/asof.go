@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -11,10 +12,11 @@ import (
 	"simulacrum/sim/env"
 )
 
-// followerLag is how far back every replica may answer: the closed timestamp's lag, and some more.
-const followerLag = 4800 * time.Millisecond
+// followerReadLag is how old a read must be for every replica to serve it: the closed timestamp's
+// lag plus a margin.
+const followerReadLag = 4800 * time.Millisecond
 
-// asOfClause is the AS OF SYSTEM TIME of a query, which stands at its first table.
+// asOfClause returns the AS OF SYSTEM TIME expression of a query, or nil.
 func asOfClause(s tree.Statement) tree.Expr {
 	if t := tree.FirstTable(s); t != nil {
 		return t.AsOf
@@ -22,37 +24,39 @@ func asOfClause(s tree.Statement) tree.Expr {
 	return nil
 }
 
-// asOf has the transaction read at a time of the past.
+// asOf makes the transaction historical.
 func (c *Conn) asOf(t env.Task, x tree.Expr) error {
 	now := c.s.cfg.Clock.Now()
-	at, err := c.moment(x, now)
+	at, err := c.timestampOf(t, x, now)
 	if err != nil {
 		return err
 	}
 	if now.Less(at) {
 		return sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: cannot specify timestamp in the future")
 	}
-	if c.txn.ran > 0 || c.txn.cat != nil {
+	if c.txn.steps > 0 || c.txn.cat != nil {
 		return sqlstate.New(sqlstate.ActiveTransaction, "inconsistent AS OF SYSTEM TIME timestamp: the transaction has begun to read").WithHint("Use BEGIN AS OF SYSTEM TIME.")
 	}
 	if err := c.txn.tx.FixTimestamp(t, at); err != nil {
 		return err
 	}
-	c.txn.fixed, c.txn.readOnly, c.txn.start = true, true, at.Wall/1000
+	c.vars.SetHistorical()
+	c.txn.start = at.Wall / 1000
 	return nil
 }
 
-// moment is the time that AS OF SYSTEM TIME names: a timestamp, an interval before now, or nanoseconds since 1970 with a counter behind the point.
-func (c *Conn) moment(x tree.Expr, now hlc.Timestamp) (hlc.Timestamp, error) {
+// timestampOf evaluates the argument of AS OF SYSTEM TIME: a timestamp, an interval relative to now,
+// or an HLC timestamp in decimal form.
+func (c *Conn) timestampOf(t env.Task, x tree.Expr, now hlc.Timestamp) (hlc.Timestamp, error) {
 	if f, ok := x.(*tree.Func); ok && len(f.Args) == 0 && strings.Contains(f.Name[len(f.Name)-1], "follower_read_timestamp") {
-		return now.Add(-followerLag), nil
+		return now.Add(-followerReadLag), nil
 	}
-	if cast, ok := x.(*tree.Cast); ok && literal(cast.X) {
+	if cast, ok := x.(*tree.Cast); ok && isLiteral(cast.X) {
 		x = cast.X
 	}
 	text := settingText(x)
-	if !literal(x) {
-		d, typ, err := c.constant(c.task, x, false)
+	if !isLiteral(x) {
+		d, typ, err := c.constant(t, x, false)
 		if err != nil {
 			return hlc.Timestamp{}, err
 		}
@@ -64,7 +68,7 @@ func (c *Conn) moment(x tree.Expr, now hlc.Timestamp) (hlc.Timestamp, error) {
 		}
 		return ts, nil
 	}
-	f := c.settings.Format
+	f := c.vars.Eval.Format
 	f.Now = now.Wall / 1000
 	if d, err := types.ParseText(text, types.IntervalType, &f); err == nil {
 		iv := d.(types.Interval)
@@ -81,7 +85,7 @@ func (c *Conn) moment(x tree.Expr, now hlc.Timestamp) (hlc.Timestamp, error) {
 	return hlc.Timestamp{Wall: int64(d.(types.TimestampTZ)) * 1000}, nil
 }
 
-// parseHLC reads nanoseconds, with the logical part as ten digits behind the point.
+// parseHLC parses the form that formatHLC produces.
 func parseHLC(s string) (ts hlc.Timestamp, ok bool) {
 	whole, logical, _ := strings.Cut(s, ".")
 	for i, part := range []string{whole, logical} {
@@ -100,3 +104,6 @@ func parseHLC(s string) (ts hlc.Timestamp, ok bool) {
 	}
 	return ts, whole != ""
 }
+
+// formatHLC prints nanoseconds since 1970, with the logical part as ten decimal places.
+func formatHLC(ts hlc.Timestamp) string { return fmt.Sprintf("%d.%010d", ts.Wall, ts.Logical) }

@@ -4,351 +4,327 @@ import (
 	"errors"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"simulacrum/db/hlc"
-	"simulacrum/db/kv"
-	"simulacrum/db/sql/exec"
-	"simulacrum/db/sql/lease"
-	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
-	"simulacrum/db/sql/search"
+	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/txnstate"
 	"simulacrum/db/sql/types"
-	"simulacrum/db/sql/virtual"
 	"simulacrum/sim/env"
 )
 
-// Conn is a connection. It is for one task at a time; Cancel is for others.
+// Conn is a SQL connection. One task uses it at a time; only Cancel may be called by others.
 type Conn struct {
-	s        *Server
-	id       uint64
-	session  schema.Session
-	settings *scalar.Settings
-	plans    *search.Config
-	values   map[string]string // session variables, as SHOW prints them
-	defaults map[string]string // that the client began with
+	s  *Server
+	id uint64 // 0 for the sessions of jobs
 
-	readOnly    bool // of new transactions
-	apart       bool // each statement of a text is a transaction of its own
-	safeUpdates bool
-	timeout     time.Duration
-	lockTimeout time.Duration
-	memory      int64 // bytes that a statement may hold
-	buffer      int64 // bytes of results that are held back
-	// generation counts changes of session variables: plans depend on them.
-	generation uint64
-
-	txn        *txn // nil: none
+	state txnstate.Machine
+	// txn is the KV transaction. It starts on demand, so it can be nil in state Implicit.
+	// It is always nil in state None.
+	txn        *txn
 	lastCommit hlc.Timestamp
-	out        *hold
-	told       []Column // what the client takes the columns of the statement under way to be; nil: it does not know
-	prepared   map[string]*statement
-	portals    map[string]*portal
-	cursors    map[string]*portal
-	opening    bool                  // the query under way is for a portal or cursor
-	opened     *exec.Cursor          // and this is it, if its rows need not be read at once
-	cache      map[string]*statement // of statements by their text
-	templates  map[string]*statement // by their text with placeholders for its numbers
-	scratch    []byte                // where such a text is made
-	sequences  map[uint64]int64      // last values of nextval, for currval
-	lastSeq    uint64
-	task       env.Task        // of the statement that runs
-	showed     bool            // planning has run a statement of FROM [SHOW ...]
-	own        map[string]bool // session variables that SET has changed
-	followed   int64           // one more than the version of the catalog whose cluster settings the session follows
-	stale      bool            // the last attempt took old descriptors for the newest
-	tries      int             // of a change of the schema that had to begin anew
-	gone       func() bool     // reports that the client has left; nil: it cannot
-	whole      bool            // the next attempt changes the schema in one transaction
-	fills      bool            // the next step of the job concerns rows, and not the schema
-	spare      *lease.Claim    // for the next transaction; nil: none
-	within     exec.Within
-	counted    kv.TxnID // see counting
 
-	deadline    time.Duration // of the statement that runs, or ran last, by the monotonic clock; 0: none
-	connected   int64         // microseconds since 1970
-	current     *statement    // that runs, or ran last; nil: none yet
-	began       int64         // when that began, in microseconds since 1970
-	served      uint64        // statements by now
-	priority    string        // of the transaction prioritized, as SHOW prints it
-	prioritized *txn
+	vars      *settings.Session
+	portals   portal.Set
+	cache     portal.Cache
+	sequences sequenceValues
+	// hasTemporary is set once a transaction that created temporary objects has committed.
+	hasTemporary bool
 
-	// For an Observer:
-	follower   Follower    // nil: the connection is not followed
-	statements []Statement // of the transaction
-	call       int         // how many of them are of earlier calls
-	cut        bool
+	out      *resultBuffer
+	call     call
+	activity activity
+	schema   schemaAttempt
+	observed observation
+}
+
+// call is the state of one call of an exported method.
+type call struct {
+	// batch is set for a query string of several statements, which is an implicit transaction block.
+	batch bool
+	// ended is set when a transaction ends, after which its statements must not be retried.
+	ended bool
+	// retrying keeps the deadline of the first attempt in force.
+	retrying bool
+	// args and argTypes are the parameters of a statement that the optimizer does not plan.
+	args     []types.Datum
+	argTypes []*types.Type
+	task     env.Task // for callbacks of the optimizer
+	// ranNested is set when planning has run a statement, as for FROM [SHOW ...].
+	ranNested bool
+	depth     int // of nested EXECUTE statements
+}
+
+// activity is what the connection is doing, for cancellation and SHOW SESSIONS.
+type activity struct {
+	connected  int64             // microseconds since 1970
+	statement  *portal.Statement // running or last statement; nil before the first
+	started    int64             // of statement, in microseconds since 1970
+	statements uint64            // number of statements so far
+	// pipelined is set if an Execute message has completed in the open transaction.
+	pipelined bool
+
+	task       env.Task      // task of the running statement, or nil
+	deadline   time.Duration // of the running or last statement, by the monotonic clock; 0 if none
 	canceled   bool
-	running    env.Task // of the statement that runs, or nil
+	clientGone func() bool // nil if the client cannot disconnect
 	closed     bool
-	temporary  bool // there are temporary tables
-	saves      int  // savepoints that there were when the present call began
 }
 
 func newConn(s *Server, id uint64, o Options) *Conn {
-	c := &Conn{s: s, id: id, settings: scalar.DefaultSettings(), values: map[string]string{}, defaults: map[string]string{}, memory: 64 << 20, buffer: 16 << 10,
-		prepared: map[string]*statement{}, portals: map[string]*portal{}, cursors: map[string]*portal{}, cache: map[string]*statement{}, sequences: map[uint64]int64{}, own: map[string]bool{}}
-	c.session = schema.Session{User: o.User, Database: o.Database, SearchPath: []string{"$user", "public"}, Temporary: temporarySchema(s.Node(), id)}
-	if c.session.User == "" {
-		c.session.User = schema.Root
-	}
-	if c.session.Database == "" {
-		c.session.Database = "defaultdb"
-	}
-	c.settings.User, c.settings.Database = c.session.User, c.session.Database
-	c.settings.Region = s.region()
-	c.connected = s.cfg.Env.Wall() / 1000
-	c.plans = &search.Config{Settings: c.settings, Trip: c.tripTo, TripTo: c.tripToRegion, Show: func(s any) ([]string, []*types.Type, [][]types.Datum, error) {
-		return c.inFrom(c.task, s.(tree.Statement))
+	c := &Conn{s: s, id: id, out: &resultBuffer{}}
+	c.state = txnstate.New((*txnHandler)(c))
+	c.cache.Limit = int(s.cfg.Env.Knob(knobCachedStatements))
+	c.activity.connected = s.cfg.Env.Wall() / 1000
+	who := settings.Identity{User: o.User, Database: o.Database, TemporarySchema: temporarySchema(s.Node(), id), Defaults: [][2]string{
+		{"node_id", strconv.Itoa(int(s.cfg.Node))}, {"session_id", c.sessionID()},
+		{"results_buffer_size", strconv.FormatInt(s.cfg.Env.Knob(knobResultBuffer), 10)},
 	}}
-	for _, v := range s.variables {
-		c.values[v.name] = v.value
+	if who.User == "" {
+		who.User = schema.Root
 	}
-	c.values["session_user"], c.values["session_authorization"], c.values["database"] = c.session.User, c.session.User, c.session.Database
-	c.values["node_id"], c.values["session_id"] = strconv.Itoa(int(s.cfg.Node)), c.sessionID()
-	if c.session.User != schema.Root {
-		c.values["is_superuser"] = "off"
+	if who.Database == "" {
+		who.Database = "defaultdb"
 	}
-	c.defaults["database"] = c.session.Database
-	if s.cfg.Observer != nil && id != 0 { // 0: the node's own work
-		c.follower = s.cfg.Observer.Connected(s.cfg.Name, o.Client)
+	c.vars = settings.New(who, func(n *sqlstate.Error) { c.out.notice(n) })
+	c.vars.Eval.Region = s.region()
+	c.vars.Planner.Trip, c.vars.Planner.TripTo = c.tripTo, c.tripToRegion
+	c.vars.Planner.Show = func(s any) ([]string, []*types.Type, [][]types.Datum, error) {
+		return c.runNested(c.call.task, s.(tree.Statement))
+	}
+	if s.cfg.Observer != nil && id != 0 {
+		c.observed.follower = s.cfg.Observer.Connected(s.cfg.Name, o.Client)
 	}
 	return c
 }
 
-// maxCached is how many statements a connection remembers by their text.
-const maxCached = 1000
-
-// parse reads the statements of a text, or remembers them.
-func (c *Conn) parse(sql string) ([]*statement, error) {
-	if s := c.cache[sql]; s != nil {
-		return []*statement{s}, nil
-	}
-	all, err := parser.Parse(sql)
-	if err != nil {
-		return nil, err
-	}
-	out := make([]*statement, len(all))
-	for i := range all {
-		virtual.Expand(&all[i])
-		out[i] = &statement{tree: all[i].Tree, text: all[i].Text, params: all[i].Params}
-	}
-	if len(out) == 1 && out[0].cacheable() {
-		if len(c.cache) >= maxCached {
-			clear(c.cache)
-		}
-		c.cache[sql] = out[0]
-	}
-	return out, nil
-}
-
-// Query runs the statements of a string in order, up to the first that fails. Those outside of explicit transactions are one
-// transaction together, as in PostgreSQL.
+// Query runs the statements of a string in order, until one fails. Statements outside transaction
+// blocks form one implicit transaction, as in PostgreSQL.
 func (c *Conn) Query(t env.Task, sql string, out Sink) error {
-	c.start(out)
-	if c.txn == nil {
-		if s, args := c.template(sql); s != nil {
-			return c.single(t, s, args, true)
+	c.start(t, out)
+	defer c.ReportParameters(out)
+	idle := c.state.State() == txnstate.None
+	if idle {
+		if s, args := c.cache.Template(sql, c.stamp()); s != nil {
+			return c.runOne(t, s, args)
 		}
 	}
-	all, err := c.parse(sql)
+	all, err := c.cache.Parse(sql)
 	if err != nil {
 		return c.fail(t, err)
 	}
 	if len(all) == 0 {
-		return out.Done("")
+		return c.runOne(t, &portal.Statement{}, nil)
 	}
-	before := c.txn
-	if before == nil && len(all) == 1 {
-		defer c.learn(sql, all[0])
+	if idle && len(all) == 1 {
+		defer c.addTemplate(sql, all[0])
 	}
-	first := 0 // the statement from which the transaction can be run again
-	if c.txn != nil && c.txn.ran > 0 {
-		first = -1
-	}
-	for i := 0; i < len(all); i++ {
-		had := c.txn
-		last := i == len(all)-1 || c.apart
-		err := c.run(t, all[i], nil, last)
-		if err == nil && last && c.txn != nil && !c.txn.explicit {
-			err = c.commit(t)
+	c.call.batch = len(all) > 1 && c.vars.BatchIsTransaction
+	for len(all) > 0 {
+		n := 0
+		err := c.withRetry(t, func() (err error) {
+			n, err = c.runUntilIdle(t, all)
+			return err
+		})
+		if err := c.finish(t, err); err != nil {
+			return err
 		}
-		if c.txn == nil && err == nil {
-			if err = c.out.flush(); err != nil { // what is committed is told
-				return c.fail(t, err)
-			}
-			c.out.sent, first = false, i+1
-			continue
-		}
-		if err != nil {
-			if first >= 0 && c.again(t, err) {
-				c.out.drop()
-				if c.txn != nil && c.txn != before { // its BEGIN is run again too
-					c.txn.explicit, c.txn.saves = false, nil
-				}
-				i = first - 1
-				continue
-			}
-			return c.fail(t, err)
-		}
-		if had == nil && first < 0 {
-			first = i
-		}
-	}
-	return c.finish(t)
-}
-
-// start prepares for the statements of one call.
-func (c *Conn) start(out Sink) {
-	if c.out == nil {
-		c.out = &hold{}
-	}
-	c.out.drop()
-	c.out.out, c.out.limit, c.out.size, c.out.sent = out, c.buffer, 0, false
-	c.canceled, c.saves, c.told = false, 0, nil
-	if c.txn == nil {
-		c.statements = nil
-	} else {
-		c.saves = len(c.txn.saves)
-	}
-	c.call = len(c.statements)
-}
-
-// finish hands out what is left of a call that succeeded, and commits what was not in an explicit transaction.
-func (c *Conn) finish(t env.Task) error {
-	if c.txn != nil && !c.txn.explicit {
-		if err := c.commit(t); err != nil {
-			return c.fail(t, err)
-		}
-	}
-	if err := c.out.flush(); err != nil {
-		return c.fail(t, err)
-	}
-	if c.txn != nil && c.txn.ran > 0 {
-		c.txn.told = true
+		all = all[n:]
 	}
 	return nil
 }
 
-// errCommit is an error of a commit, whose outcome may be unknown.
-type errCommit struct{ error }
+// runUntilIdle runs statements until a transaction ends or none are left, and returns how many it ran.
+func (c *Conn) runUntilIdle(t env.Task, all []*portal.Statement) (n int, err error) {
+	for n < len(all) {
+		last := n == len(all)-1 || !c.call.batch
+		if err = c.run(t, all[n], nil, last); err == nil && last {
+			err = c.sync(t)
+		}
+		if n++; err != nil || c.state.State() == txnstate.None {
+			break
+		}
+	}
+	return n, err
+}
 
-func (e errCommit) Unwrap() error { return e.error }
+// runOne runs one statement and commits its implicit transaction.
+func (c *Conn) runOne(t env.Task, s *portal.Statement, args []types.Datum) error {
+	return c.finish(t, c.withRetry(t, func() error {
+		if err := c.run(t, s, args, true); err != nil {
+			return err
+		}
+		return c.sync(t)
+	}))
+}
 
-// fail ends a call with an error: an implicit transaction is rolled back, an explicit one waits for that. What was done before stays told.
+// sync commits an implicit transaction.
+func (c *Conn) sync(t env.Task) error { return c.state.Apply(t, txnstate.Sync, "") }
+
+// start begins a call whose results go to out. With a nil out, notices wait for the next call.
+func (c *Conn) start(t env.Task, out Sink) {
+	c.out.reset(out, c.vars.ResultBuffer)
+	c.call, c.activity.canceled = call{task: t}, false
+	if c.txn == nil {
+		c.observed.statements = nil
+	}
+}
+
+// finish delivers the buffered results, or reports err.
+func (c *Conn) finish(t env.Task, err error) error {
+	if err == nil {
+		err = c.out.flush()
+	}
+	if err != nil {
+		return c.fail(t, err)
+	}
+	return nil
+}
+
+// fail aborts the transaction and returns the error for the client. The results of earlier
+// statements are still delivered.
 func (c *Conn) fail(t env.Task, err error) error {
-	if c.canceled && timedOut(err) {
-		err = errCanceled
-	}
-	var e errCommit
-	out := translate(err, errors.As(err, &e))
 	x := c.txn
-	if x != nil && x.commits {
-		x.unknown = uncertain(err)
+	out := translate(err, x != nil && x.commitSent)
+	if out.Code == sqlstate.RangeUnavailable && c.pastDeadline() { // an interrupted write is ambiguous, but will not commit
+		out = translate(env.ErrDeadline, false)
 	}
-	switch {
-	case x == nil:
-	case !x.explicit:
-		c.rollback(t)
-	case x.released:
-	case x.failed == nil && out.Code != sqlstate.ActiveTransaction:
-		x.failed = err
+	if c.activity.canceled && (timedOut(err) || out.Code == sqlstate.RangeUnavailable) {
+		out = translate(errCanceled, false)
 	}
-	c.out.undo()
-	c.out.flush()
+	if x != nil && x.lease.committing {
+		x.lease.ambiguous = mayHaveCommitted(err)
+	}
+	from := c.state.State()
+	_ = c.state.Apply(t, txnstate.Error, "") // the client is told about the first error only
+	if from == txnstate.Explicit {
+		c.aborted(t, err)
+	}
+	c.out.discardStatement()
+	_ = c.out.flush()
 	return out
 }
 
-// warn sends a warning beside the results.
-func (c *Conn) warn(code sqlstate.Code, format string, args ...any) {
-	c.out.add(event{notice: sqlstate.New(code, format, args...)})
+// Fail aborts the transaction because of an error that the caller has found, such as an invalid
+// parameter value. It returns the error for the client.
+func (c *Conn) Fail(t env.Task, err error) error {
+	c.start(t, nil)
+	return c.fail(t, err)
 }
 
-// Status is that of the transaction.
+// Status returns the transaction status that ReadyForQuery reports.
 func (c *Conn) Status() Status {
-	switch {
-	case c.txn == nil || !c.txn.explicit:
-		return Idle
-	case c.txn.failed != nil:
+	switch c.state.State() {
+	case txnstate.Explicit, txnstate.CommitWait:
+		return InTxn
+	case txnstate.Aborted:
 		return Failed
 	}
-	return InTxn
+	return Idle
 }
 
-// Committed is the timestamp of the last transaction that committed, zero before the first.
+// Committed returns the timestamp of the last transaction that committed, or zero.
 func (c *Conn) Committed() hlc.Timestamp { return c.lastCommit }
 
-// Format is how values are written for this client.
-func (c *Conn) Format() *types.Format { return &c.settings.Format }
+// Format returns how values are formatted for this client.
+func (c *Conn) Format() *types.Format { return &c.vars.Eval.Format }
 
-// Setting returns a session variable, such as "server_version"; ok is false if there is none.
+// Identity returns the gateway and the connection's number there.
+func (c *Conn) Identity() (node uint32, id uint64) { return c.s.Node(), c.id }
+
+// Setting returns a session variable, such as "server_version". ok is false if it does not exist.
 func (c *Conn) Setting(name string) (value string, ok bool) {
-	if v := c.variable(name); v != nil {
-		name = v.name
-	}
-	if name == "transaction_read_only" && c.txn != nil {
-		return map[bool]string{false: "off", true: "on"}[c.txn.readOnly], true
-	}
-	if name == "transaction_priority" && c.txn != nil && c.txn == c.prioritized {
-		return c.priority, true
-	}
-	if name == farRequests {
-		return c.far(), true
-	}
-	if value, ok = c.values[name]; !ok {
-		value, ok = foreign[strings.ToLower(name)]
-	}
-	return value, ok
+	value, err := c.variable(name)
+	return value, err == nil
 }
 
-// WhenGone has the connection ask whether its client has left, before it runs a transaction again or waits for long: others would meet the
-// locks of a transaction whose outcome no client hears.
-func (c *Conn) WhenGone(gone func() bool) { c.gone = gone }
+// Greet sends what a client is told after login: notices about its startup settings, and the values
+// of all reported variables.
+func (c *Conn) Greet(out Sink) {
+	c.out.reset(out, 0)
+	_ = c.out.flush() // there are only notices, which cannot fail
+	c.vars.Report(true, out.Parameter)
+}
 
-// left reports that the client has left.
-func (c *Conn) left() bool { return c.gone != nil && c.gone() }
+// ReportParameters calls out.Parameter for each reported variable that has changed since the last report.
+func (c *Conn) ReportParameters(out Sink) { c.vars.Report(false, out.Parameter) }
 
-// Cancel ends the statement that runs, with 57014, also while it waits for a lock. Any task may call it.
+// IdleTimeout returns how long the client may now stay idle, and the error with which its session
+// must end afterwards. The duration is 0 if there is no limit.
+func (c *Conn) IdleTimeout() (time.Duration, error) {
+	switch idle := c.Status() == Idle; {
+	case idle && c.vars.IdleTimeout > 0:
+		return c.vars.IdleTimeout, sqlstate.New("57P05", "terminating connection due to idle-session timeout")
+	case !idle && c.vars.IdleInTxnTimeout > 0:
+		return c.vars.IdleInTxnTimeout, sqlstate.New("25P03", "terminating connection due to idle-in-transaction timeout")
+	}
+	return 0, nil
+}
+
+// WhenGone registers a function that reports whether the client has disconnected. The connection
+// calls it before retries and long waits, so that it holds no locks for a client that has left.
+func (c *Conn) WhenGone(gone func() bool) { c.activity.clientGone = gone }
+
+// interrupted returns an error if the client has canceled the statement or has disconnected.
+func (c *Conn) interrupted() error {
+	if a := &c.activity; a.canceled || a.clientGone != nil && a.clientGone() {
+		return errCanceled
+	}
+	return nil
+}
+
+// Cancel ends the running statement with 57014, also while it waits for a lock. Any task may call it.
 func (c *Conn) Cancel() {
-	c.canceled = true
-	if c.running != nil {
-		c.running.Cancel(errCanceled)
+	c.activity.canceled = true
+	if c.activity.task != nil {
+		c.activity.task.Cancel(errCanceled)
 	}
 }
 
-// Close rolls back what is open and forgets the connection.
+// Close rolls back the open transaction and releases the connection.
 func (c *Conn) Close(t env.Task) {
-	if c.closed {
+	if c.activity.closed {
 		return
 	}
-	c.rollback(t)
-	c.dropTemporary(t) // if it fails another connection of this name does it
-	c.closed = true
-	c.closeAll(c.portals, 0)
+	c.activity.closed = true
+	c.start(t, nil)
+	_ = c.state.Apply(t, txnstate.Disconnect, "") // there is no client to report to
+	c.portals.ClosePortals(func(*portal.Portal) bool { return true })
+	c.dropTemporary(t)
 	c.s.conns = slices.DeleteFunc(c.s.conns, func(o *Conn) bool { return o == c })
 }
 
-// limitTime has the task's waits end when the statement's time is over, or when it is canceled. The function that it returns undoes that.
-func (c *Conn) limitTime(t env.Task) (undo func()) {
-	if c.running != nil { // within another statement, whose limit holds
+// limitTime makes the task's waits end at the statement timeout or on Cancel, until the returned
+// function is called.
+func (c *Conn) limitTime(t env.Task) (restore func()) {
+	a := &c.activity
+	if a.task != nil { // the limit of the enclosing statement applies
 		return func() {}
 	}
-	c.running = t
+	a.task = t
+	if !c.call.retrying {
+		if a.deadline = 0; c.vars.StatementTimeout != 0 {
+			a.deadline = c.s.cfg.Env.Mono() + c.vars.StatementTimeout
+		}
+	}
 	before := t.SetDeadline(0)
 	t.SetDeadline(before)
-	if c.deadline = 0; c.timeout != 0 {
-		c.deadline = c.s.cfg.Env.Mono() + c.timeout
-		t.SetDeadline(env.DeadlineBy(t, c.deadline))
+	if a.deadline != 0 {
+		t.SetDeadline(env.DeadlineBy(t, a.deadline))
 	}
 	return func() {
-		c.running = nil
+		a.task = nil
 		t.SetDeadline(before)
-		if c.canceled {
+		if a.canceled && errors.Is(t.Err(), errCanceled) {
 			t.Cancel(nil)
 		}
 	}
+}
+
+func (c *Conn) pastDeadline() bool {
+	return c.activity.deadline != 0 && c.s.cfg.Env.Mono() >= c.activity.deadline
 }

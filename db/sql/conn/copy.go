@@ -3,20 +3,22 @@ package conn
 import (
 	"errors"
 	"io"
+	"slices"
 	"strconv"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/copydata"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
 
-// Copier is a Sink whose client can send and take the data of COPY.
+// Copier is a Sink whose client can send and receive COPY data.
 type Copier interface {
 	Sink
-	// CopyIn asks the client for data. The reader ends with io.EOF, or with the reason for which the client gives up.
+	// CopyIn asks the client for data. The reader ends with io.EOF, or with the client's error.
 	CopyIn(columns int, binary bool) (io.Reader, error)
 	// CopyOut announces data; what is written then goes to the client, until CopyEnd.
 	CopyOut(columns int, binary bool) error
@@ -24,34 +26,33 @@ type Copier interface {
 	CopyEnd() error
 }
 
-// copyRows is how many rows COPY FROM inserts with one statement.
-const copyRows = 1000
-
-// copyStatement runs COPY.
-func (c *Conn) copyStatement(t env.Task, s *tree.Copy) error {
+// runCopy runs COPY.
+func (c *Conn) runCopy(t env.Task, s *tree.Copy) (tag string, err error) {
 	if s.File != "" {
-		return sqlstate.New(sqlstate.FeatureNotSupported, "COPY %q is not supported: the server reads and writes no files", s.File).
+		return "", sqlstate.New(sqlstate.FeatureNotSupported, "COPY %q is not supported: the server reads and writes no files", s.File).
 			WithHint("Use COPY ... FROM STDIN or TO STDOUT; psql's \\copy does that with a file of yours.")
 	}
-	client, ok := c.out.out.(Copier)
+	client, ok := c.out.sink.(Copier)
 	if !ok {
-		return sqlstate.New(sqlstate.FeatureNotSupported, "this client cannot take part in COPY").WithHint("Use INSERT or SELECT.")
+		return "", sqlstate.New(sqlstate.FeatureNotSupported, "this client cannot take part in COPY").WithHint("Use INSERT or SELECT.")
 	}
 	f, err := copydata.ParseOptions(s.Options)
 	if err != nil {
-		return err
+		return "", err
 	}
-	if err := c.begin(t, false); err != nil {
-		return err
+	if f.Freeze {
+		c.vars.Notice("COPY option FREEZE is accepted without effect")
 	}
+	transfer := c.copyFrom
 	if s.To {
-		return c.copyTo(t, s, f, client)
+		transfer = c.copyTo
 	}
-	return c.copyFrom(t, s, f, client)
+	rows, err := transfer(t, s, f, client)
+	return countTag("COPY", rows), err
 }
 
-// copied are the columns of the table that take part.
-func (c *Conn) copied(t env.Task, s *tree.Copy) ([]*catalog.Column, error) {
+// copyColumns returns the columns that a COPY of a table transfers.
+func (c *Conn) copyColumns(t env.Task, s *tree.Copy) ([]*catalog.Column, error) {
 	cat, err := c.catalog(t)
 	if err != nil {
 		return nil, err
@@ -74,141 +75,132 @@ func (c *Conn) copied(t env.Task, s *tree.Copy) ([]*catalog.Column, error) {
 		if x == nil {
 			return nil, sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", name, tab.Name)
 		}
+		if slices.Contains(cols, x) {
+			return nil, sqlstate.New(sqlstate.DuplicateColumn, "column %q specified more than once", name)
+		}
 		cols = append(cols, x)
 	}
 	return cols, nil
 }
 
-// copyTo sends the rows of a table or query.
-func (c *Conn) copyTo(t env.Task, s *tree.Copy, f *copydata.Format, client Copier) error {
-	query := s.Query
-	if query == nil {
-		cols, err := c.copied(t, s)
+// copyTo sends the rows of a table or query and returns their number.
+func (c *Conn) copyTo(t env.Task, s *tree.Copy, f *copydata.Format, client Copier) (int64, error) {
+	query := &portal.Statement{Tree: s.Query}
+	if s.Query == nil {
+		cols, err := c.copyColumns(t, s)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		core := &tree.SelectCore{From: []tree.TableExpr{&tree.TableRef{Name: s.Table}}}
 		for _, x := range cols {
 			core.Items = append(core.Items, tree.SelectItem{X: &tree.ColumnRef{Parts: []string{x.Name}}})
 		}
-		query = &tree.Select{Body: core}
+		query.Tree = &tree.Select{Body: core}
 	}
-	cat, err := c.catalog(t)
+	p, err := c.planInTxn(t, query, nil, false)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	st := &statement{tree: query}
-	p, err := c.plan(cat, st, nil)
-	if err != nil {
-		return err
+	if err := f.Bind(query.Prepared.Names, true); err != nil {
+		return 0, err
 	}
-	if err := c.out.flush(); err != nil {
-		return err
+	if err := c.out.stream(); err != nil {
+		return 0, err
 	}
-	if err := client.CopyOut(len(st.cols), f.Binary); err != nil {
-		return err
+	if err := client.CopyOut(len(query.Columns), f.Binary); err != nil {
+		return 0, err
 	}
-	c.out.sent = true
 	w := copydata.NewWriter(f, c.Format(), client.CopyData)
-	var names []string
-	for _, x := range st.cols {
-		names = append(names, x.Name)
+	if err := w.Begin(query.Prepared.Names); err != nil {
+		return 0, err
 	}
-	if err := w.Begin(names); err != nil {
-		return err
-	}
-	rows, _, err := c.execute(t, p, nil, w.Rows, false)
+	rows, err := c.execute(t, p, nil, w.Rows, false)
 	if err == nil {
 		err = w.End()
 	}
 	if err == nil {
 		err = client.CopyEnd()
 	}
-	if err != nil {
-		return err
-	}
-	return c.out.add(event{done: true, tag: copyTag(rows)})
+	return rows, err
 }
 
-// copyFrom inserts what the client sends, some rows at a time. All of it is one transaction, or a part of one; it cannot begin again by itself,
-// since what was sent is gone.
-func (c *Conn) copyFrom(t env.Task, s *tree.Copy, f *copydata.Format, client Copier) error {
-	cols, err := c.copied(t, s)
+// copyFrom inserts the client's rows in batches and returns their number. The transaction cannot be
+// retried automatically, because the data is not kept.
+func (c *Conn) copyFrom(t env.Task, s *tree.Copy, f *copydata.Format, client Copier) (total int64, err error) {
+	cols, err := c.copyColumns(t, s)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	typs, sent := make([]*types.Type, len(cols)), make([]*types.Type, len(cols))
-	insert := &statement{}
+	if err := c.checkWritable("COPY FROM"); err != nil {
+		return 0, err
+	}
+	insert := &portal.Statement{Tree: copyInsert(s.Table, cols)}
+	names, wire := make([]string, len(cols)), make([]*types.Type, len(cols))
 	for i, x := range cols {
-		typs[i] = copyType(x)
-		if sent[i] = typs[i]; f.Binary && x.Type.Family == types.ArrayFamily {
-			sent[i] = x.Type
+		if names[i], wire[i] = x.Name, copyType(x); f.Binary && x.Type.Family == types.ArrayFamily {
+			wire[i] = x.Type
 		}
-		insert.types = append(insert.types, types.ArrayOf(typs[i]))
+		insert.Declared = append(insert.Declared, types.ArrayOf(copyType(x)))
 	}
-	insert.tree = copyInsert(s.Table, cols)
-	if err := c.out.flush(); err != nil {
-		return err
+	if err := f.Bind(names, false); err != nil {
+		return 0, err
+	}
+	if err := c.resolve(c.txn.cat, insert); err != nil { // checks privileges before any data is sent
+		return 0, err
+	}
+	if err := c.out.stream(); err != nil {
+		return 0, err
 	}
 	in, err := client.CopyIn(len(cols), f.Binary)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	c.out.sent = true
-	r := copydata.NewReader(f, in, sent, c.Format())
-	var total int64
-	for more := true; more; {
-		args := make([]*types.Array, len(cols))
-		for i := range args {
-			args[i] = types.NewArray(typs[i], nil)
-		}
-		n := 0
-		for ; n < copyRows; n++ {
-			row, err := r.Next()
-			if errors.Is(err, io.EOF) {
-				more = false
-				break
+	c.vars.Eval.Now = c.txn.start
+	r := copydata.NewReaderSize(f, in, wire, c.Format(), int(c.s.cfg.Env.Knob(knobCopyBytes)))
+	for {
+		args, n, readErr := c.readCopyBatch(r, insert, wire)
+		if n > 0 { // an error in these rows comes before readErr
+			p, err := c.planInTxn(t, insert, args, false)
+			if err == nil {
+				_, err = c.execute(t, p, args, discardRows, false)
 			}
 			if err != nil {
-				return located(err, s.Table.Table, r.Line(), r.Line())
-			}
-			for i, d := range row {
-				if d != nil && sent[i].Family == types.ArrayFamily {
-					d = types.String(types.AppendText(nil, d, sent[i], c.Format()))
-				}
-				args[i].Items = append(args[i].Items, d)
+				return 0, withCopyLines(err, s.Table.Table, total+1, total+n)
 			}
 		}
-		if n == 0 {
-			break
+		if total += n; errors.Is(readErr, io.EOF) {
+			return total, nil
 		}
-		if err := c.insertCopied(t, insert, args); err != nil {
-			return located(err, s.Table.Table, total+1, total+int64(n))
+		if readErr != nil {
+			return 0, withCopyLines(readErr, s.Table.Table, r.Line(), r.Line())
 		}
-		total += int64(n)
 	}
-	return c.out.add(event{done: true, tag: copyTag(total), data: true})
 }
 
-func (c *Conn) insertCopied(t env.Task, insert *statement, args []*types.Array) error {
-	cat, err := c.catalog(t)
-	if err != nil {
-		return err
+// readCopyBatch reads the next rows as one array for each column. It can return rows and an error.
+func (c *Conn) readCopyBatch(r *copydata.Reader, insert *portal.Statement, wire []*types.Type) (args []types.Datum, n int64, err error) {
+	for _, typ := range insert.Declared {
+		args = append(args, types.NewArray(typ.Elem, nil))
 	}
-	vals := make([]types.Datum, len(args))
-	for i, a := range args {
-		vals[i] = a
+	start := r.Bytes()
+	for limit := c.s.cfg.Env.Knob(knobCopyRows); n < limit && r.Bytes()-start < copydata.MaxRow; n++ {
+		row, err := r.Next()
+		if err != nil {
+			return args, n, err
+		}
+		for i, d := range row {
+			if d != nil && wire[i].Family == types.ArrayFamily {
+				d = types.String(types.AppendText(nil, d, wire[i], c.Format()))
+			}
+			column := args[i].(*types.Array)
+			column.Items = append(column.Items, d)
+		}
 	}
-	p, err := c.plan(cat, insert, vals)
-	if err != nil {
-		return err
-	}
-	_, _, err = c.execute(t, p, vals, func(*types.Batch) error { return nil }, false)
-	return err
+	return args, n, nil
 }
 
-// located says in which rows an error was.
-func located(err error, table string, from, to int64) error {
+// withCopyLines adds the input lines in which an error occurred to its detail.
+func withCopyLines(err error, table string, from, to int64) error {
 	var e *sqlstate.Error
 	if !errors.As(err, &e) {
 		return err
@@ -222,8 +214,8 @@ func located(err error, table string, from, to int64) error {
 	return &own
 }
 
-// copyType is the type by which the values of a column are read. The column's length and digits are enforced when they are inserted. Arrays
-// are read as text: a list of them would be one array.
+// copyType returns the type with which a column's values are parsed. Length and precision are enforced
+// by the INSERT. Arrays are passed as text, because an array of arrays would be flattened.
 func copyType(x *catalog.Column) *types.Type {
 	switch x.Type.Family {
 	case types.ArrayFamily:
@@ -234,8 +226,8 @@ func copyType(x *catalog.Column) *types.Type {
 	return types.ByOID(x.Type.OID)
 }
 
-// copyInsert is INSERT INTO table (a, b) SELECT c1, c2 FROM ROWS FROM (unnest($1), unnest($2)) AS x (c1, c2): one array of values a column, which
-// go through the conversions, defaults and checks that any INSERT makes.
+// copyInsert returns INSERT INTO table (a, b) SELECT c1, c2 FROM ROWS FROM (unnest($1), unnest($2)) AS x (c1, c2),
+// so that copied rows get the same casts, defaults and checks as inserted ones.
 func copyInsert(table tree.TableName, cols []*catalog.Column) *tree.Insert {
 	from := &tree.FuncRef{RowsFrom: true, Alias: tree.Alias{Name: "x"}}
 	core := &tree.SelectCore{From: []tree.TableExpr{from}}
@@ -253,5 +245,3 @@ func copyInsert(table tree.TableName, cols []*catalog.Column) *tree.Insert {
 	}
 	return s
 }
-
-func copyTag(rows int64) string { return "COPY " + strconv.FormatInt(rows, 10) }

@@ -1,105 +1,165 @@
 package conn
 
 import (
-	"fmt"
-	"strconv"
-	"time"
-
-	"simulacrum/db/sql/exec"
-	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/txnstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
 
-// cursor runs DECLARE, FETCH and CLOSE. A cursor's rows are read as they are fetched, and are those of the moment at which it was
-// declared.
-func (c *Conn) cursor(t env.Task, s tree.Statement) error {
-	switch s := s.(type) {
-	case *tree.DeclareCursor:
-		if c.txn == nil || !c.txn.explicit {
-			return sqlstate.New(sqlstate.NoActiveTransaction, "DECLARE CURSOR can only be used in transaction blocks")
-		}
-		if c.cursors[s.Name] != nil {
-			return sqlstate.New(sqlstate.DuplicateCursor, "cursor %q already exists", s.Name)
-		}
-		p := &portal{}
-		if err := c.openPortal(p, func() error { return c.data(t, &statement{tree: s.Query}, nil, false) }); err != nil {
+// openPortal starts the statement of a portal whose rows are fetched in parts. A query without side
+// effects is read on demand, from a snapshot that later writes of the transaction do not change.
+// Any other statement runs to completion, and the portal buffers its rows.
+func (c *Conn) openPortal(t env.Task, p *portal.Portal) error {
+	s := p.Statement
+	p.Status = portal.Failed // until it has started
+	run := func() error { return c.run(t, s, p.Args, false) }
+	if s.IsQuery() {
+		plan, err := c.planInTxn(t, s, p.Args, false)
+		if err != nil {
 			return err
 		}
-		c.cursors[s.Name] = p
-		return c.out.add(event{done: true, tag: "DECLARE CURSOR"})
-	case *tree.CloseCursor:
-		if s.Name == "" {
-			c.closeAll(c.cursors, 0)
-		} else if p := c.cursors[s.Name]; p == nil {
-			return sqlstate.New(sqlstate.InvalidCursorName, "cursor %q does not exist", s.Name)
-		} else {
-			p.rows.Close()
-			delete(c.cursors, s.Name)
+		c.observed.record(s, p.Args)
+		if !plan.Mutation && len(plan.Checks)+len(plan.Cascades) == 0 {
+			c.txn.steps++
+			ctx := c.execContext(t, p.Args)
+			if ctx.Txn, err = c.txn.tx.Snapshot(); err != nil {
+				return err
+			}
+			source, err := ctx.Open(plan)
+			if err == nil {
+				p.Start(s.Columns, rowsTag(s.Tree, 0), source)
+			}
+			return err
 		}
-		return c.out.add(event{done: true, tag: "CLOSE CURSOR"})
-	case *tree.Fetch:
-		return c.fetch(t, s)
+		run = func() error { return c.runPlan(t, s, plan, p.Args, false) }
 	}
-	return nil
+	cols, tag, err := c.capture(p.Append, run)
+	if err == nil {
+		p.Start(cols, tag, nil)
+	}
+	return err
 }
 
-func (c *Conn) fetch(t env.Task, s *tree.Fetch) error {
-	p := c.cursors[s.Name]
-	if p == nil {
-		return sqlstate.New(sqlstate.InvalidCursorName, "cursor %q does not exist", s.Name)
+// startBoundQueries opens the queries that are bound but not yet executed, before a statement that may
+// write. A portal sees the data as of its Bind; opening it only now keeps the common case cheap.
+func (c *Conn) startBoundQueries(t env.Task, next *portal.Statement) {
+	switch next.Tree.(type) {
+	case *tree.Set, *tree.SetTransaction, *tree.Show, *tree.Fetch, *tree.CloseCursor, *tree.Prepare, *tree.Deallocate:
+		return
 	}
-	count := s.Count
+	for _, p := range c.portals.Portals() {
+		if s := p.Statement; p.Status != portal.Bound || !s.IsQuery() || asOfClause(s.Tree) != nil {
+			continue
+		}
+		// A query with side effects must wait for its Execute, which also reports planning errors.
+		if plan, err := c.planInTxn(t, p.Statement, p.Args, false); err == nil && !plan.Mutation && c.openPortal(t, p) != nil {
+			p.Reset()
+		}
+	}
+}
+
+// read opens a portal if necessary and calls fetch. An error makes the portal unusable.
+func (c *Conn) read(t env.Task, p *portal.Portal, fetch func() (int64, error)) (n int64, err error) {
 	switch {
-	case s.Direction == "NEXT":
-		count = 1
-	case s.All:
-		count = 0
-	case s.Direction != "FORWARD" && s.Direction != "RELATIVE" || count < 0:
-		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "cursor can only scan forward").WithHint("Declare it with SCROLL option to enable backward scan.")
+	case p.Status == portal.Bound:
+		err = c.openPortal(t, p)
+	case p.Status != portal.Open:
+		return 0, sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "portal %q cannot be run", p.Name)
+	case p.Held(): // a retry could not restore its position
+		err = c.out.stream()
 	}
-	if !s.Move {
-		if err := c.out.add(event{cols: p.cols}); err != nil {
-			return err
-		}
+	if err == nil {
+		n, err = fetch()
 	}
-	n := int64(0)
-	if s.All || count > 0 {
-		var err error
-		if n, err = c.give(t, p, count, !s.Move); err != nil {
-			return err
-		}
+	if err != nil {
+		p.Fail()
 	}
-	verb := "FETCH "
-	if s.Move {
-		verb = "MOVE "
-	}
-	return c.out.add(event{done: true, tag: verb + strconv.FormatInt(n, 10), data: true})
+	return n, err
 }
 
-// measure runs a plan for EXPLAIN ANALYZE, and returns what is said of each node.
-func (c *Conn) measure(t env.Task, p *plan.Plan, args []types.Datum) (note func(plan.Node) string, share func(*plan.Gather, int32) string, err error) {
-	c.txn.ran++
-	if err := c.txn.tx.Step(); err != nil {
-		return nil, nil, err
+func (c *Conn) emitUnlessCanceled(b *types.Batch) error {
+	if c.activity.canceled {
+		return errCanceled
 	}
-	ctx := c.context(t, args)
-	ctx.Measure = map[plan.Node]*exec.Measured{}
-	if _, _, err := ctx.Run(p, exec.RunOptions{Step: c.txn.tx.Step, Out: func(*types.Batch) error { return nil }}); err != nil {
-		return nil, nil, err
+	return c.out.rows(b)
+}
+
+// declareCursor runs DECLARE.
+func (c *Conn) declareCursor(t env.Task, s *tree.DeclareCursor, query *portal.Statement, args []types.Datum) error {
+	if s.Binary {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "DECLARE BINARY CURSOR is not supported").WithHint("Ask for the binary format when you bind FETCH.")
 	}
-	share = func(n *plan.Gather, node int32) string { return measuredShare(ctx.Measure[n], node) }
-	return func(n plan.Node) string {
-		m := ctx.Measure[n]
-		if m == nil {
-			return ""
+	plan, err := c.planInTxn(t, query, args, false)
+	switch {
+	case err != nil:
+		return err
+	case plan.Mutation:
+		return sqlstate.New(sqlstate.FeatureNotSupported, "DECLARE CURSOR must not contain data-modifying statements in WITH")
+	case !s.Hold && !c.inBlock():
+		return txnstate.NeedsBlock("DECLARE CURSOR")
+	}
+	p := &portal.Portal{Statement: query, Args: args, Scroll: s.Scroll, Hold: s.Hold}
+	if err := c.portals.AddPortal(s.Name, p); err != nil {
+		return err
+	}
+	return c.openPortal(t, p)
+}
+
+func (c *Conn) cursor(name string) (*portal.Portal, error) {
+	if p := c.portals.Portal(name); p != nil {
+		return p, nil
+	}
+	return nil, sqlstate.New(sqlstate.InvalidCursorName, "cursor %q does not exist", name)
+}
+
+// fetch runs FETCH and MOVE.
+func (c *Conn) fetch(t env.Task, s *tree.Fetch) (tag string, err error) {
+	p, err := c.cursor(s.Name)
+	if err != nil {
+		return "", err
+	}
+	if p.Columns == nil {
+		return "", sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "portal %q returns no rows", s.Name)
+	}
+	n, err := c.read(t, p, func() (int64, error) {
+		if s.Move {
+			return p.Fetch(t, s, func(*types.Batch) error { return c.interrupted() })
 		}
-		s := fmt.Sprintf("%d rows in %s", m.Rows, time.Duration(m.Nanos))
-		if m.Spilled > 0 {
-			s += fmt.Sprintf(", %d bytes spilled to disk", m.Spilled)
+		if err := c.out.columns(p.Columns); err != nil {
+			return 0, err
 		}
-		return s
-	}, share, nil
+		return p.Fetch(t, s, c.emitUnlessCanceled)
+	})
+	if s.Move {
+		return countTag("MOVE", n), err
+	}
+	return countTag("FETCH", n), err
+}
+
+// closeCursor runs CLOSE.
+func (c *Conn) closeCursor(s *tree.CloseCursor) (tag string, err error) {
+	tag = "CLOSE CURSOR ALL"
+	if s.Name != "" {
+		if _, err := c.cursor(s.Name); err != nil {
+			return "", err
+		}
+		tag = "CLOSE CURSOR"
+	}
+	c.portals.ClosePortals(func(p *portal.Portal) bool {
+		// The portal that is running this statement stays.
+		return p.Name == s.Name && s.Name != "" || s.Name == "" && p.Statement.Tree != s
+	})
+	return tag, c.out.stream() // a retry could not reopen them
+}
+
+// persistCursors reads the rest of WITH HOLD cursors before the commit.
+func (c *Conn) persistCursors(t env.Task) error {
+	if !c.portals.NeedsPersist() {
+		return nil
+	}
+	defer c.limitTime(t)()
+	return c.portals.Persist(t)
 }

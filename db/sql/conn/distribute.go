@@ -2,7 +2,6 @@ package conn
 
 import (
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -10,29 +9,27 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/distribute"
-	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/plan"
-	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
 
-// distributed is the plan with parts of it on the nodes that have the rows, as far as the session and what is known of ranges say; or p itself.
-func (c *Conn) distributed(t env.Task, p *plan.Plan, args []types.Datum) (*plan.Plan, error) {
-	where, mode := c.s.cfg.Topology, distribute.Mode(c.values["distsql"])
-	if mode == distribute.Off || where == nil || c.s.cfg.Flows == nil || c.within.Table != 0 {
+// distributedPlan returns a plan with parts on the nodes that have the rows, or p itself if the session
+// or the placement of ranges speaks against that.
+func (c *Conn) distributedPlan(t env.Task, p *plan.Plan, args []types.Datum) (*plan.Plan, error) {
+	where, mode := c.s.cfg.Topology, distribute.Mode(c.vars.DistSQL)
+	if mode == distribute.Off || where == nil || c.s.cfg.Flows == nil || c.schema.within.Table != 0 {
 		return p, nil
 	}
-	if mode == distribute.Auto && c.follower != nil {
-		return p, nil // an observer judges what the gateway reads
+	if mode == distribute.Auto && c.observed.follower != nil {
+		return p, nil // an observer sees only the reads of the gateway
 	}
 	at := hlc.Timestamp{}
-	if c.txn.fixed {
+	if c.vars.Modes().Historical {
 		at = c.txn.tx.ReadTimestamp()
 	}
-	ctx := c.context(t, args)
+	ctx := c.execContext(t, args)
 	return distribute.Plan(p, &distribute.Config{
 		Mode: mode, Self: int32(c.s.cfg.Node), Args: args, Spans: ctx.Spans,
 		Shares: func(spans []keys.Span) ([]plan.Share, error) { return c.shares(t, spans, at) },
@@ -42,7 +39,7 @@ func (c *Conn) distributed(t env.Task, p *plan.Plan, args []types.Datum) (*plan.
 	})
 }
 
-// shares divides spans among the nodes that answer reads of them, in the order in which the nodes come first.
+// shares partitions spans by the node that serves their reads, in order of first appearance.
 func (c *Conn) shares(t env.Task, spans []keys.Span, at hlc.Timestamp) ([]plan.Share, error) {
 	var out []plan.Share
 	for _, s := range spans {
@@ -62,69 +59,26 @@ func (c *Conn) shares(t env.Task, spans []keys.Span, at hlc.Timestamp) ([]plan.S
 	return out, nil
 }
 
-// spread is execute of a query that may run in parts on other nodes. If one of them is interrupted, and the client has seen nothing of the
-// rows, the gateway runs all of it.
-func (c *Conn) spread(t env.Task, p *plan.Plan, args []types.Datum, out func(b *types.Batch) error, commit bool) (rows int64, committed bool, err error) {
-	far, err := c.distributed(t, p, args)
+// executeDistributed is execute for a plan that may run partly on other nodes. If one of them fails
+// before the client has seen any rows, the gateway runs the whole plan itself.
+func (c *Conn) executeDistributed(t env.Task, p *plan.Plan, args []types.Datum, emit func(*types.Batch) error, commit bool) (int64, error) {
+	distributed, err := c.distributedPlan(t, p, args)
 	if err != nil {
-		return 0, false, err
+		return 0, err
 	}
-	if far == p {
-		return c.execute(t, p, args, out, commit)
+	before := c.out.mark()
+	rows, err := c.execute(t, distributed, args, emit, commit)
+	if err == nil || distributed == p {
+		return rows, err
 	}
-	kept, size := len(c.out.kept), c.out.size
-	rows, committed, err = c.execute(t, far, args, out, commit)
-	var cut *flow.Interrupted
-	if !errors.As(err, &cut) {
-		return rows, committed, err
+	var interrupted *flow.Interrupted
+	if !errors.As(err, &interrupted) {
+		return rows, err
 	}
-	if !c.out.back(kept, size) {
-		return 0, false, sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", cut).WithHint("Run the transaction again from its beginning.")
+	if c.out.streaming {
+		return 0, restartError(interrupted.Error())
 	}
+	c.out.truncate(before)
 	c.s.cfg.Env.Probe(ProbeAlone)
-	return c.execute(t, p, args, out, commit)
+	return c.execute(t, p, args, emit, commit)
 }
-
-// explained is the plan that EXPLAIN shows: with DISTSQL and ANALYZE the distributed one, and with ANALYZE measured.
-func (c *Conn) explained(t env.Task, s *tree.Explain, p *plan.Plan, args []types.Datum, detail *plan.Detail) (*plan.Plan, error) {
-	analyze := slices.Contains(s.Options, "ANALYZE")
-	if !analyze && !slices.Contains(s.Options, "DISTSQL") {
-		return p, nil
-	}
-	far, err := c.distributed(t, p, args)
-	if err != nil || !analyze {
-		return far, err
-	}
-	var cut *flow.Interrupted
-	if detail.Note, detail.Share, err = c.measure(t, far, args); errors.As(err, &cut) {
-		far = p
-		detail.Note, detail.Share, err = c.measure(t, far, args)
-	}
-	return far, err
-}
-
-// measuredShare tells what a node did for a Gather.
-func measuredShare(m *exec.Measured, node int32) string {
-	if m == nil {
-		return ""
-	}
-	for _, p := range m.Parts {
-		if p.Node == node {
-			return fmt.Sprintf("; %d rows, %d bytes sent, %d bytes read, %s", p.Rows, p.Bytes, p.Read, time.Duration(p.Nanos))
-		}
-	}
-	return "; not needed to its end"
-}
-
-// back forgets the rows that were added since so many events and bytes were held. It is false if some have gone out.
-func (h *hold) back(kept int, size int64) bool {
-	if h.size > h.limit {
-		return false
-	}
-	clear(h.kept[kept:])
-	h.kept, h.size = h.kept[:kept], size
-	return true
-}
-
-// ProbeAlone marks that the gateway runs a query by itself after a part of it was interrupted elsewhere.
-const ProbeAlone env.Probe = "sql: a distributed query is run again at the gateway"

@@ -1,12 +1,19 @@
-// Package conn holds one SQL connection at its gateway: the session's variables, the state of its
-// transaction, prepared statements, portals and the cache of plans.
+// Package conn runs one SQL connection at its gateway. It dispatches statements, plans and executes
+// them in a KV transaction, and retries that transaction when it can.
 //
-//	Conn.Query       all statements of a string, one after the other
-//	Conn.Prepare, Bind, Execute   the same in parts, with values for placeholders
+//	Conn.Query                           the simple protocol: all statements of a string
+//	Conn.Prepare, Bind, Execute, Sync    the extended protocol
 //
-// Results go to a Sink, which a wire protocol, a prompt or a workload implements. Until 16 KiB of a
-// statement's result are ready nothing is handed out, and until then a transaction that has to be run again is run again by
-// the connection. After that it is the client's turn: 40001.
+//	             +-> txnstate   transaction state; calls txnHandler.End when a transaction ends
+//	             +-> portal     prepared statements, portals, cursors
+//	Conn --------+-> settings   session variables, with a stack for savepoints
+//	             +-> admin      statistics, splits, relocation
+//	Server ------+-> jobs       schema change jobs
 //
-// Only errors of type *sqlstate.Error leave the package. What kv says is translated in one place.
+// Results go to a Sink, which the wire protocol, the prompt or a workload implements. They pass
+// through a buffer (results_buffer_size). While the client has seen nothing that depends on the
+// transaction's reads, a serialization failure is retried automatically. Afterwards the client
+// receives 40001.
+//
+// Only errors of type *sqlstate.Error leave the package; translate converts those of lower layers.
 package conn

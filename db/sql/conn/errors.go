@@ -9,17 +9,17 @@ import (
 	"simulacrum/sim/env"
 )
 
-// errCanceled ends what Cancel was called for.
+// errCanceled is the error of a statement that Cancel has ended.
 var errCanceled = errors.New("canceled by the client")
 
-// timedOut reports that a statement ended without effect since its time was over.
+// timedOut reports whether a statement ended at its deadline, without effect.
 func timedOut(err error) bool {
 	var e *kv.Error
 	return errors.Is(err, env.ErrDeadline) || errors.As(err, &e) && e.Kind == kv.Timeout
 }
 
-// translate gives an error of the layers below its code. committing tells that the commit was on its way. What SQL should have
-// prevented is XX000, a bug.
+// translate converts an error of a lower layer. committing reports that a commit was sent. Errors that
+// the SQL layer should have prevented become XX000.
 func translate(err error, committing bool) *sqlstate.Error {
 	var own *sqlstate.Error
 	var busy *schema.InUse
@@ -30,8 +30,7 @@ func translate(err error, committing bool) *sqlstate.Error {
 	case errors.As(err, &own):
 		return own
 	case errors.Is(err, sqlstate.ErrRetry):
-		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: its writes came later than what it has read").
-			WithHint("Run the transaction again from its beginning.")
+		return restartError("its writes came later than what it has read")
 	case errors.Is(err, errCanceled):
 		return sqlstate.New(sqlstate.QueryCanceled, "query execution canceled")
 	case errors.Is(err, env.ErrDeadline), errors.Is(err, env.ErrTimeout):
@@ -48,8 +47,7 @@ func translate(err error, committing bool) *sqlstate.Error {
 
 func translateKV(e *kv.Error, committing bool) *sqlstate.Error {
 	if e.Retryable() {
-		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", e).
-			WithHint("Run the transaction again from its beginning.")
+		return restartError(e.Error())
 	}
 	switch e.Kind {
 	case kv.Ambiguous:
@@ -72,4 +70,9 @@ func translateKV(e *kv.Error, committing bool) *sqlstate.Error {
 		return sqlstate.New(sqlstate.UniqueViolation, "duplicate key value violates unique constraint")
 	}
 	return sqlstate.New(sqlstate.Internal, "internal error: %s", e)
+}
+
+// restartError returns the error that asks the client to retry its transaction.
+func restartError(reason string) *sqlstate.Error {
+	return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", reason).WithHint("Run the transaction again from its beginning.")
 }

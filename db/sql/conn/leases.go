@@ -14,111 +14,162 @@ import (
 	"simulacrum/sim/env"
 )
 
-// footing is what the descriptors of a transaction rest on, if it has not read their version itself.
-type footing struct {
-	lease   *schema.Lease // nil: none
-	commits bool          // a commit has begun that rests on the lease
-	unknown bool          // its outcome is not known
-	claim   *lease.Claim  // of a change of the schema; nil: none
-	alone   bool          // this attempt changes the schema under the claim
-	// For a SchemaObserver:
-	used, made []plan.Version
-	exact      *schema.Catalog // the newest, if the transaction has read which that is; nil: not yet
+// leaseState is a transaction's use of the node's descriptor lease. A transaction without a lease has
+// read the schema version itself, so a schema change conflicts with it.
+type leaseState struct {
+	held       *schema.Lease // nil if none
+	committing bool          // a commit that relies on the lease has started
+	ambiguous  bool          // the outcome of that commit is unknown
+	exclusive  bool          // this attempt changes the schema under its claim
+	// newest is the newest catalog, if the transaction has read it in addition to the leased one.
+	newest *schema.Catalog
 }
 
-// SchemaObserver is told of the descriptors of committed transactions. It is called in the middle of events: it does not wait, and changes
-// nothing.
+// release gives up the transaction's reference to the lease.
+func (l *leaseState) release() {
+	if l.held != nil {
+		if l.committing {
+			l.held.Committed(l.ambiguous)
+		}
+		l.held.End()
+	}
+	*l = leaseState{}
+}
+
+// SchemaObserver is told which descriptor versions committed transactions have used. It is called
+// during events, so it must not wait or change anything.
 type SchemaObserver interface {
-	// Committed is told of a commit: the versions that the transaction's plans were made with, and those that it made.
+	// Committed reports a commit, the versions that its plans used, and the versions that it created.
 	Committed(node string, at hlc.Timestamp, used, made []plan.Version)
 }
 
-// leased gives the transaction the node's descriptors, if there is a lease on them.
-func (c *Conn) leased(t env.Task) *schema.Catalog {
-	x := c.txn
-	if c.stale || x.fixed || x.cat != nil {
-		return x.cat
+func (x *txn) setCatalog(cat *schema.Catalog) {
+	if cat != nil && cat != x.cat {
+		x.cat, x.catStart = cat, cat.Mark()
 	}
-	x.cat, x.lease = c.s.catalogs.Leased(t, x.tx, &c.session, c.virtual())
+}
+
+// catalog returns the schema as the transaction sees it. It starts the KV transaction if necessary.
+func (c *Conn) catalog(t env.Task) (*schema.Catalog, error) {
+	if err := c.begin(t); err != nil {
+		return nil, err
+	}
+	cat := c.leasedCatalog(t)
+	if cat == nil {
+		var err error
+		if cat, err = c.s.catalogs.Open(t, c.txn.tx, &c.vars.Schema, virtualTables()); err != nil {
+			return nil, err
+		}
+		c.txn.setCatalog(cat)
+		c.s.resumePlacement(cat)
+	}
+	if !c.vars.Modes().Historical {
+		c.vars.FollowCluster(cat)
+	}
+	return cat, nil
+}
+
+// leasedCatalog returns the transaction's catalog. If there is none yet, it takes the node's leased
+// descriptors. It returns nil if that is not possible.
+func (c *Conn) leasedCatalog(t env.Task) *schema.Catalog {
+	x := c.txn
+	if x.cat == nil && !c.schema.stale && !c.vars.Modes().Historical {
+		var cat *schema.Catalog
+		cat, x.lease.held = c.s.catalogs.Leased(t, x.tx, &c.vars.Schema, virtualTables())
+		x.setCatalog(cat)
+	}
 	return x.cat
 }
 
-// newest reads the newest descriptors, for what must not be told from those of the lease: they lack what others have made since.
-func (c *Conn) newest(t env.Task) (*schema.Catalog, error) {
-	if x := c.txn; x == nil || x.lease == nil || x.cat.Changed() {
-		return c.catalog(t)
+// newestCatalog returns the newest descriptors. Leased ones can lack objects that others have just created.
+func (c *Conn) newestCatalog(t env.Task) (*schema.Catalog, error) {
+	cat, err := c.catalog(t)
+	if err != nil || c.txn.lease.held == nil || cat.Changed() {
+		return cat, err
 	}
-	if c.txn.exact == nil {
-		cat, err := c.s.catalogs.Open(t, c.txn.tx, &c.session, c.virtual())
-		if err != nil {
+	l := &c.txn.lease
+	if l.newest == nil {
+		if l.newest, err = c.s.catalogs.Open(t, c.txn.tx, &c.vars.Schema, virtualTables()); err != nil {
 			return nil, err
 		}
-		c.txn.exact = cat
 	}
-	return c.txn.exact, nil
+	return l.newest, nil
 }
 
-// newer is newest if that is another version than the transaction's, which then goes on with it; nil otherwise.
-func (c *Conn) newer(t env.Task) *schema.Catalog {
+// upgradeCatalog switches the transaction to the newest descriptors and returns them. It returns nil
+// if they are not newer than those of the lease.
+func (c *Conn) upgradeCatalog(t env.Task) *schema.Catalog {
 	x := c.txn
-	if x.lease == nil || x.cat.Changed() {
+	if x.lease.held == nil || x.cat.Changed() {
 		return nil
 	}
-	cat, err := c.newest(t)
+	cat, err := c.newestCatalog(t)
 	if err != nil || cat.Version() == x.cat.Version() {
 		return nil
 	}
-	x.cat = cat
-	if x.ran == 0 {
-		x.footing.end()
+	x.setCatalog(cat)
+	if x.steps == 0 {
+		x.lease.release()
 	}
 	return cat
 }
 
-// cover has the commit that is about to be sent fail if it could take effect when the lease is over. Without a lease the transaction must
-// see that its descriptors are the newest, so that a change of them is a conflict.
-func (c *Conn) cover(t env.Task) error {
+// catalogForChange returns the catalog for a schema change. That must be the newest one, and everything
+// that the transaction has done so far must be valid for it.
+func (c *Conn) catalogForChange(t env.Task) (*schema.Catalog, error) {
+	if err := c.begin(t); err != nil {
+		return nil, err
+	}
 	x := c.txn
-	if x == nil || x.lease == nil {
+	if x.lease.held == nil {
+		c.schema.stale = true // keeps catalog from taking a lease
+		defer func() { c.schema.stale = false }()
+		return c.catalog(t)
+	}
+	cat, err := c.newestCatalog(t)
+	if err != nil {
+		return nil, err
+	}
+	if x.steps > 0 && cat.Version() != x.cat.Version() {
+		return nil, restartError("the schema has changed")
+	}
+	x.lease.release()
+	x.setCatalog(cat)
+	return cat, nil
+}
+
+// checkLease runs before each commit and gives it the lease's expiration as its deadline. If the lease
+// has ended, the transaction must instead read that its descriptors are still the newest.
+func (c *Conn) checkLease(t env.Task) error {
+	x := c.txn
+	if x == nil || x.lease.held == nil {
 		return nil
 	}
-	if x.commits {
-		x.lease.Committed(false)
-		x.commits = false
+	l := &x.lease
+	if l.committing {
+		l.held.Committed(false)
+		l.committing = false
 	}
-	if deadline, ok := x.lease.Commit(); ok {
-		x.commits = true
+	if deadline, ok := l.held.Commit(); ok {
+		l.committing = true
 		x.tx.SetDeadline(deadline)
 		return nil
 	}
 	c.s.cfg.Env.Probe(ProbeLeaseOver)
-	still, err := c.s.catalogs.Still(t, x.tx, x.lease)
+	current, err := c.s.catalogs.Still(t, x.tx, l.held)
 	if err != nil {
 		return err
 	}
-	if still {
-		x.footing.end()
+	if current {
+		l.release()
 		return nil
 	}
-	x.tx.SetDeadline(hlc.Timestamp{Wall: 1}) // the commit fails, and the transaction begins anew
+	x.tx.SetDeadline(hlc.Timestamp{Wall: 1}) // makes the commit fail with a retryable error
 	return nil
 }
 
-// end gives up the transaction's part in the lease.
-func (f *footing) end() {
-	f.exact, f.alone = nil, false
-	if f.lease == nil {
-		return
-	}
-	if f.commits {
-		f.lease.Committed(f.unknown)
-	}
-	f.lease.End()
-	f.lease, f.commits, f.unknown = nil, false, false
-}
-
-// uncertain reports that a commit may take effect though err was returned.
-func uncertain(err error) bool {
+// mayHaveCommitted reports whether a commit that returned err can still take effect.
+func mayHaveCommitted(err error) bool {
 	var own *sqlstate.Error
 	var e *kv.Error
 	if errors.As(err, &own) {
@@ -127,22 +178,23 @@ func uncertain(err error) bool {
 	return !errors.As(err, &e) || e.Ambiguous()
 }
 
-// claimWait is how long a change of the schema in an explicit transaction waits for others' commits, which may wait for its locks.
+// claimWait limits how long a schema change in a transaction block waits for other commits, because
+// they may be waiting for its locks.
 const claimWait = 10 * time.Second
 
-// alone has the transaction change the schema while no node has a lease on descriptors.
-func (c *Conn) alone(t env.Task) error {
+// excludeLeases ensures that no node holds a descriptor lease while the transaction changes the schema.
+func (c *Conn) excludeLeases(t env.Task) error {
 	x := c.txn
-	for !x.alone {
+	for !x.lease.exclusive {
 		if x.claim == nil {
-			if err := c.claim(t); err != nil {
+			if err := c.acquireClaim(t); err != nil {
 				return err
 			}
-			x.claim, c.spare = c.spare, nil
+			x.claim = c.schema.takeClaim()
 		}
 		err := x.claim.Use(t, x.tx)
-		switch x.alone = err == nil; {
-		case errors.Is(err, lease.ErrLost): // it was of an earlier attempt
+		switch x.lease.exclusive = err == nil; {
+		case errors.Is(err, lease.ErrLost): // it belonged to an earlier attempt
 			x.claim = nil
 		case err != nil:
 			return err
@@ -151,11 +203,11 @@ func (c *Conn) alone(t env.Task) error {
 	return nil
 }
 
-// claim has all nodes give their leases back, for the next transaction or the one that is open.
-func (c *Conn) claim(t env.Task) error {
+// acquireClaim makes all nodes release their descriptor leases, and stores the claim in c.schema.
+func (c *Conn) acquireClaim(t env.Task) error {
 	c.s.claims++
 	limit := time.Duration(0)
-	if c.txn != nil && c.txn.explicit {
+	if c.state.State().InBlock() {
 		limit = claimWait
 	}
 	name := fmt.Sprintf("%s/%d", c.s.cfg.Name, c.s.claims)
@@ -164,33 +216,30 @@ func (c *Conn) claim(t env.Task) error {
 		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", err).
 			WithHint("Change the schema outside of transactions that write rows.")
 	}
-	c.spare = claim
+	c.schema.claim = claim
 	return err
 }
 
-// announce is the server's, for a client that waits.
+// announce is Server.announce for a wait that the client can interrupt.
 func (c *Conn) announce() error {
-	if c.left() || c.canceled {
-		return errCanceled
+	if err := c.interrupted(); err != nil {
+		return err
 	}
 	c.s.announce()
 	return nil
 }
 
-// announceEvery is the least time between two announcements.
-const announceEvery = 250 * time.Millisecond
+// announceInterval is the minimum time between two announcements.
+const announceInterval = 250 * time.Millisecond
 
-// announce has all nodes look for a newer version of the schema, or for a claim.
+// announce asks all nodes to look for a new schema version or a claim.
 func (s *Server) announce() {
 	s.catalogs.News()
-	if now := s.cfg.Env.Mono(); s.cfg.Announce != nil && (s.announced == 0 || now-s.announced >= announceEvery) {
+	if now := s.cfg.Env.Mono(); s.cfg.Announce != nil && (s.announced == 0 || now-s.announced >= announceInterval) {
 		s.announced = now
 		s.cfg.Announce()
 	}
 }
 
-// News says that the schema may have changed, or that a node wants to change it.
+// News tells the server that the schema may have changed, or that a node wants to change it.
 func (s *Server) News() { s.catalogs.News() }
-
-// ProbeLeaseOver marks that a transaction whose lease has ended is about to look at the version itself.
-const ProbeLeaseOver env.Probe = "sql: lease over before the commit"

@@ -7,21 +7,34 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/admin"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/sql/jobs"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
 
-// Rare points of the room. Only transactions that write, or lock, reach them.
+// Probes of the package.
 const (
-	ProbeCommitted  env.Probe = "sql: committed, before the answer"
-	ProbeRefreshed  env.Probe = "sql: statistics refreshed by themselves"
+	// ProbeCommitting and ProbeCommitted surround the commit of a transaction that writes or locks.
 	ProbeCommitting env.Probe = "sql: before the commit"
+	ProbeCommitted  env.Probe = "sql: committed, before the answer"
+	// ProbeLeaseOver marks that a transaction whose descriptor lease has ended reads the schema version.
+	ProbeLeaseOver env.Probe = "sql: lease over before the commit"
+	// ProbeJobStep marks that a node is about to commit a step of a job.
+	ProbeJobStep env.Probe = "sql: step of a schema change, before its commit"
+	// ProbeJobTaken marks that a node has adopted the job of another node.
+	ProbeJobTaken = jobs.ProbeAdopted
+	// ProbeAlone marks that the gateway reruns a query itself after a remote part has failed.
+	ProbeAlone env.Probe = "sql: a distributed query is run again at the gateway"
+	// ProbeRefreshed marks that statistics were refreshed automatically.
+	ProbeRefreshed = admin.ProbeRefreshed
 )
 
-// Probes lists the rare points of the room.
+// Probes lists the probes of the SQL layer.
 func Probes() []env.Probe {
 	return append([]env.Probe{ProbeCommitted, ProbeCommitting, ProbeLeaseOver, ProbeJobStep, ProbeJobTaken, ProbeAlone, ProbeRefreshed}, append(flow.Probes(), schema.Probes()...)...)
 }
@@ -75,42 +88,54 @@ func (s Statement) String() string {
 	return text
 }
 
-// errCut ends the call in which the connection is cut. The client does not hear of it.
+// errCut ends the call in which a Follower cuts the connection. The client never receives it.
 var errCut = sqlstate.New(sqlstate.ConnectionException, "the connection is cut")
 
-// Cut reports that the connection is to end without another word to its client.
-func (c *Conn) Cut() bool { return c.cut }
+// Cut reports whether the connection must end without sending anything more to its client.
+func (c *Conn) Cut() bool { return c.observed.cut }
 
-// Answer tells the connection's follower that the n-th message to the client will answer all its requests.
+// Answer tells the Follower that the n-th message to the client answers all requests so far.
 func (c *Conn) Answer(n int64) {
-	if c.follower != nil {
-		c.follower.Answer(n)
+	if f := c.observed.follower; f != nil {
+		f.Answer(n)
 	}
 }
 
-// said notes a statement for the connection's follower.
-func (c *Conn) said(s *statement, args []types.Datum) {
-	n := Statement{Text: s.text}
-	if s.prep != nil && len(s.prep.Params) == len(args) {
-		n.args, n.types = args, s.prep.Params
+// observation is what a connection records for its Follower.
+type observation struct {
+	follower   Follower    // nil if the connection is not observed
+	statements []Statement // of the open transaction
+	cut        bool
+}
+
+func (o *observation) record(s *portal.Statement, args []types.Datum) {
+	if o.follower == nil {
+		return
 	}
-	c.statements = append(c.statements, n)
+	n := Statement{Text: s.Text}
+	if s.Prepared != nil && len(s.Prepared.Params) == len(args) {
+		n.args, n.types = args, s.Prepared.Params
+	}
+	o.statements = append(o.statements, n)
 }
 
-// committer is a connection as the kv.Committer of its transactions.
-type committer Conn
+// truncate forgets the statements of an attempt that is retried.
+func (o *observation) truncate(n int) { o.statements = o.statements[:min(n, len(o.statements))] }
 
-// Committing implements kv.Committer.
-func (c *committer) Committing() error {
-	c.s.cfg.Env.Probe(ProbeCommitting)
-	return (*Conn)(c).tell(false)
-}
-
-// tell lets the follower know of a commit. The error says that it cuts the connection.
-func (c *Conn) tell(done bool) error {
-	if c.follower != nil && c.follower.Commit(done, c.statements) {
-		c.cut = true
+// commit reports a commit before it is sent, or after it is done. It returns errCut if the Follower
+// cuts the connection.
+func (o *observation) commit(done bool) error {
+	if o.follower != nil && o.follower.Commit(done, o.statements) {
+		o.cut = true
 		return errCut
 	}
 	return nil
+}
+
+// end reports the end of a KV transaction.
+func (o *observation) end() {
+	if o.follower != nil {
+		o.follower.End(o.statements)
+		o.statements = nil
+	}
 }

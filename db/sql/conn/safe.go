@@ -6,8 +6,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// dangerous is the error for a statement that sql_safe_updates rejects, as one that loses much data by a slip; nil for all others.
-func (c *Conn) dangerous(t env.Task, s tree.Statement) error {
+// checkSafeUpdate returns an error for a statement that sql_safe_updates rejects.
+func (c *Conn) checkSafeUpdate(t env.Task, s tree.Statement) error {
 	what := ""
 	switch s := s.(type) {
 	case *tree.Update:
@@ -20,10 +20,10 @@ func (c *Conn) dangerous(t env.Task, s tree.Statement) error {
 		}
 	case *tree.Drop:
 		if s.Kind == "DATABASE" && s.Behavior == "" {
-			return c.dangerousDrop(t, s.Names[0].Table)
+			return c.checkSafeDrop(t, s.Names[0].Table)
 		}
 	case *tree.AlterDatabase:
-		if s.Rename != "" && s.Name == c.session.Database {
+		if s.Rename != "" && s.Name == c.vars.Schema.Database {
 			what = "RENAME DATABASE on current database"
 		}
 	case *tree.AlterTable:
@@ -43,15 +43,12 @@ func (c *Conn) dangerous(t env.Task, s tree.Statement) error {
 	return rejected(what)
 }
 
-// dangerousDrop rejects DROP DATABASE without CASCADE for the session's database, and for one that has tables.
-func (c *Conn) dangerousDrop(t env.Task, name string) error {
-	if name == c.session.Database {
+// checkSafeDrop rejects DROP DATABASE without CASCADE for the session's database, and for one that has tables.
+func (c *Conn) checkSafeDrop(t env.Task, name string) error {
+	if name == c.vars.Schema.Database {
 		return rejected("DROP DATABASE on current database")
 	}
-	if err := c.begin(t, false); err != nil {
-		return err
-	}
-	cat, err := c.newest(t)
+	cat, err := c.newestCatalog(t)
 	if err != nil {
 		return err
 	}

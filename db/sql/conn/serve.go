@@ -25,7 +25,7 @@ func (s *Server) serve(t env.Task, _ string, stream *rpc.Stream, first env.Messa
 	}
 	defer c.Close(t)
 	c.WhenGone(func() bool { return stream.Err() != nil })
-	out := &sender{t: t, stream: stream}
+	out := &sender{t: t, stream: stream, messageBytes: s.cfg.Env.Knob(knobMessageBytes)}
 	server := s.cfg.Name
 	for err := error(nil); ; {
 		r := &Ready{Status: c.Status(), Commit: c.lastCommit, Server: server}
@@ -35,7 +35,11 @@ func (s *Server) serve(t env.Task, _ string, stream *rpc.Stream, first env.Messa
 		if stream.Send(t, &Response{Ready: r}) != nil {
 			return
 		}
+		if limit, _ := c.IdleTimeout(); limit > 0 {
+			t.SetDeadline(s.cfg.Env.Mono() + limit)
+		}
 		m, gone := stream.Recv(t)
+		t.SetDeadline(0)
 		if gone != nil {
 			return
 		}
@@ -60,16 +64,14 @@ func (s *Server) serve(t env.Task, _ string, stream *rpc.Stream, first env.Messa
 
 // sender is a Sink that sends what it is told.
 type sender struct {
-	t      env.Task
-	stream *rpc.Stream
+	t            env.Task
+	stream       *rpc.Stream
+	messageBytes int64 // approximate size of a message with rows
 }
 
 func (s *sender) Columns(cols []Column) error {
 	return s.stream.Send(s.t, &Response{Columns: append([]Column{}, cols...)})
 }
-
-// messageBytes is about how much one message has of rows.
-const messageBytes = 1 << 20
 
 // Rows sends a batch, in parts if it is large. What is sent must not change any more.
 func (s *sender) Rows(b *types.Batch) error {
@@ -79,8 +81,8 @@ func (s *sender) Rows(b *types.Batch) error {
 		for _, v := range b.Cols {
 			size += v.RowMemory(i)
 		}
-		if size >= messageBytes || i+1-from == types.MaxBatch || i == b.N-1 { // the client refuses a larger batch
-			if err := s.stream.Send(s.t, &Response{Rows: part(b, from, i+1)}); err != nil {
+		if size >= s.messageBytes || i+1-from == types.MaxBatch || i == b.N-1 { // the client refuses a larger batch
+			if err := s.stream.Send(s.t, &Response{Rows: copyRows(b, from, i+1)}); err != nil {
 				return err
 			}
 			from, size = i+1, 0
@@ -95,3 +97,16 @@ func (s *sender) Notice(n *sqlstate.Error) { s.stream.Send(s.t, &Response{Notice
 
 // Parameter implements Sink: simulated clients read no settings.
 func (s *sender) Parameter(string, string) {}
+
+// copyRows returns a copy of rows [from, to) of a batch.
+func copyRows(b *types.Batch, from, to int) *types.Batch {
+	p := &types.Batch{N: to - from}
+	for _, v := range b.Cols {
+		w := types.NewVec(v.Type, p.N)
+		for i := from; i < to; i++ {
+			w.AppendFrom(v, i)
+		}
+		p.Cols = append(p.Cols, w)
+	}
+	return p
+}

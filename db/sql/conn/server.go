@@ -8,11 +8,13 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/admin"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/sql/jobs"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema"
-	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
 
@@ -27,50 +29,74 @@ type Config struct {
 	Observer Observer
 	// Schema is told which versions of descriptors transactions use and make; nil: there is none.
 	Schema SchemaObserver
-	// Announce has all nodes call News soon, this one included or not; nil: there are no others.
+	// Announce makes all nodes call News soon. It is nil if there are no other nodes.
 	Announce func()
 	// Topology says where ranges are; nil: it is not known, and SHOW RANGES names no leaseholders.
 	Topology Topology
 	// TTL is how long the past can be read.
 	TTL time.Duration
-	// Flows has parts of queries run on other nodes; nil: all is run here.
+	// Flows runs parts of queries on other nodes. If it is nil, everything runs on the gateway.
 	Flows *flow.Flows
 }
 
-// Server makes connections, and knows those that are open.
+// Server creates the connections of a node and holds what they share.
 type Server struct {
-	cfg       Config
-	variables []variable
-	catalogs  schema.Cache
-	rand      *rand.Rand
-	conns     []*Conn // open ones, in the order in which they came
-	opened    uint64
-	lastRowID int64
-	features  map[string]int64 // how often statements used them: see count
+	cfg      Config
+	catalogs schema.Cache
+	jobs     *jobs.Registry
+	stats    admin.Refresher
+	rand     *rand.Rand // see random
 
-	jobs      []*working    // schema changes that this node works on
-	watcher   env.Task      // looks for those of silent nodes; nil: there are none
-	claims    int           // that were ever made
-	announced time.Duration // by the monotonic clock; 0: never
-	reminded  bool          // see remind
-	refreshes refreshes
+	conns     []*Conn // open connections, oldest first
+	opened    uint64  // number of connections so far
+	lastRowID int64
+
+	claims           int           // number of claims so far
+	announced        time.Duration // time of the last announcement by the monotonic clock, or 0
+	placementResumed bool
 }
 
-// NewServer returns the SQL side of a node. It does nothing until a client connects.
+// NewServer returns the SQL server of a node. It does nothing until a client connects.
 func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg}
 	s.catalogs.ReadKnobs(cfg.Env)
+	s.jobs = jobs.NewRegistry(jobs.Config{
+		Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Holder: cfg.Name, Catalogs: &s.catalogs, Announce: s.announce,
+		NewSession: func() jobs.Session { return jobSession{newConn(s, 0, Options{})} },
+	})
+	s.stats = admin.Refresher{Env: cfg.Env, Run: func(t env.Task, sql string) error { return s.queryAsRoot(t, "", sql, discardRows) }}
 	if cfg.Clock != nil && lease.Online(cfg.Env) {
-		s.catalogs.Use(&schema.Online{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, TTL: cfg.TTL, JobID: s.rowID, Loaded: s.watch})
+		s.catalogs.Use(&schema.Online{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, TTL: cfg.TTL, JobID: s.rowID, Loaded: s.jobs.Watch})
 	}
 	return s
 }
 
-// prepare makes what all connections share.
-func (s *Server) prepare() {
-	if s.variables == nil {
-		s.variables, s.rand = variables(), s.cfg.Env.Rand("sql")
+// random returns the node's random stream for SQL, which is created on first use.
+func (s *Server) random() *rand.Rand {
+	if s.rand == nil {
+		s.rand = s.cfg.Env.Rand("sql")
 	}
+	return s.rand
+}
+
+// Node returns the ID of the gateway.
+func (s *Server) Node() uint32 { return uint32(s.cfg.Node) }
+
+// Cancel cancels the statement of each open connection whose number equals id in the bits of mask.
+func (s *Server) Cancel(id, mask uint64) {
+	for _, c := range s.conns {
+		if c.id&mask == id {
+			c.Cancel()
+		}
+	}
+}
+
+// queryAsRoot runs a statement in a session of its own.
+func (s *Server) queryAsRoot(t env.Task, database, sql string, emit func(*types.Batch) error) error {
+	s.opened++
+	c := newConn(s, s.opened, Options{Database: database})
+	defer c.Close(t)
+	return c.Query(t, sql, rowSink{rows: emit})
 }
 
 // Options are what a client says when it connects.
@@ -83,39 +109,34 @@ type Options struct {
 	Client string
 }
 
-// Open makes a connection: 3D000 without the database, 28000 without the user.
+// Open creates a connection. It fails with 3D000 if the database does not exist, and with 28000 if the
+// user does not.
 func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
-	s.prepare()
 	s.opened++
 	c := newConn(s, s.opened, o)
-	if err := c.set("database", &c.session.Database); err != nil {
+	if err := c.vars.SetDefaults(o.Settings); err != nil {
 		return nil, err
 	}
-	for _, p := range o.Settings {
-		if err := c.set(p[0], &p[1]); err != nil {
-			return nil, err
-		}
-		c.defaults[p[0]] = c.values[p[0]]
-	}
-	if o.User != "" || o.Database != "" { // what is there by itself need not be looked for
-		if err := c.admit(t); err != nil {
+	if o.User != "" || o.Database != "" { // the default user and database always exist
+		if err := c.login(t); err != nil {
 			return nil, err
 		}
 	}
+	c.vars.Report(true, func(string, string) {}) // later reports are relative to these values
 	s.conns = append(s.conns, c)
 	return c, nil
 }
 
-// admit fails if the user or the database does not exist. While another client's transaction has changed the schema and goes on, a login
-// does not wait for it: it reads the schema at a time just below that transaction's.
-func (c *Conn) admit(t env.Task) error {
+// login checks the user and the database. It does not wait for an open transaction that has changed the
+// schema, but reads just below that transaction's timestamp.
+func (c *Conn) login(t env.Task) error {
 	err := c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
 		tx.SetWaitPolicy(kv.WaitError)
-		return c.admitted(t, tx)
+		return c.checkLogin(t, tx)
 	})
 	if e := kv.AsError(err); e != nil && e.Kind == kv.LockConflict {
-		if err = c.admitBefore(t, e.Detail.Locks); err != nil { // what is new since then may be meant
-			err = c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error { return c.admitted(t, tx) })
+		if err = c.checkLoginBefore(t, e.Detail.Locks); err != nil { // the user or database may be newer
+			err = c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error { return c.checkLogin(t, tx) })
 		}
 	}
 	if err != nil {
@@ -124,16 +145,17 @@ func (c *Conn) admit(t env.Task) error {
 	return nil
 }
 
-func (c *Conn) admitted(t env.Task, tx *kv.TxnHandle) error {
-	cat, err := c.s.catalogs.Open(t, tx, &c.session, nil)
+func (c *Conn) checkLogin(t env.Task, tx *kv.TxnHandle) error {
+	cat, err := c.s.catalogs.Open(t, tx, &c.vars.Schema, nil)
 	if err != nil {
 		return err
 	}
+	c.vars.FollowCluster(cat)
 	return cat.Admit()
 }
 
-// admitBefore looks at the time just before the transactions began that hold the locks.
-func (c *Conn) admitBefore(t env.Task, locks []kv.Lock) error {
+// checkLoginBefore reads at a time before the holders of the locks started.
+func (c *Conn) checkLoginBefore(t env.Task, locks []kv.Lock) error {
 	return c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
 		ts := tx.ReadTimestamp()
 		for _, l := range locks {
@@ -143,77 +165,22 @@ func (c *Conn) admitBefore(t env.Task, locks []kv.Lock) error {
 			return err
 		}
 		tx.SetWaitPolicy(kv.WaitError)
-		return c.admitted(t, tx)
+		return c.checkLogin(t, tx)
 	})
 }
 
-// collect removes what no statement can reach, in a task of its own. If the node dies meanwhile some of it stays.
-func (s *Server) collect(garbage []keys.Span) {
-	if len(garbage) == 0 {
-		return
-	}
-	s.cfg.Env.Go("sql: remove dropped data", func(t env.Task) {
-		for _, g := range garbage {
-			for more := true; more; {
-				rest, err := s.removeSome(t, g)
-				if err != nil {
-					return
-				}
-				if more = !rest.IsPoint(); more {
-					g = rest
-				}
-			}
-		}
-	})
-}
-
-// removeSome deletes the first keys of a span, and returns the rest. No reader minds in how many steps they go, so a transaction, which writes each
-// key twice, is only for spans that cross ranges.
-func (s *Server) removeSome(t env.Task, g keys.Span) (rest keys.Span, err error) {
-	h, request := kv.Header{MaxKeys: kv.DefaultPage}, &kv.DeleteRangeRequest{Key: g.Key, EndKey: g.EndKey}
-	for {
-		br, err := s.cfg.DB.Batch(t, h, request)
-		e := kv.AsError(err)
-		switch {
-		case e == nil:
-			return kv.ResumeOf(br.Responses[0]), nil
-		case e.Kind == kv.BatchCrossesRanges:
-			err = s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
-				br, err := tx.Batch(t, h, request)
-				if err == nil {
-					rest = kv.ResumeOf(br.Responses[0])
-				}
-				return err
-			})
-			return rest, err
-		case !e.Ambiguous() || t.Err() != nil:
-			return rest, err
-		}
-	}
-}
-
-// split has ranges begin at the keys.
-func (s *Server) split(t env.Task, at []keys.Key) error {
-	for _, k := range at {
-		if _, err := s.cfg.DB.Batch(t, kv.Header{}, &kv.AdminSplitRequest{Key: k, SplitKey: k}); err != nil {
-			return sqlstate.New(sqlstate.RangeUnavailable, "the range cannot be split: %s", err)
-		}
-	}
-	return nil
-}
-
-// rowIDEpoch is when unique_rowid began to count, in nanoseconds: as in CockroachDB, so that numbers have its length.
+// rowIDEpoch is the origin of unique_rowid in nanoseconds. It is that of CockroachDB, so that values
+// have the same length.
 const rowIDEpoch = 1420070400e9
 
-// rowID returns a number that no node gives again: ten microseconds of the hybrid clock, and the node.
+// rowID returns a value that is unique in the cluster: the hybrid clock in units of 10 µs, and the node ID.
 func (s *Server) rowID() int64 {
 	now := (s.cfg.Clock.Now().Wall - rowIDEpoch) / 10_000
 	s.lastRowID = max(s.lastRowID+1, now)
 	return s.lastRowID<<15 | int64(s.cfg.Node)&(1<<15-1)
 }
 
-// PrintKey prints a key of a table as a path of names and values, by the newest tables that the node has heard of; ok is false if the
-// key's is not among them.
+// PrintKey prints a table key as a path of names and values. ok is false if the node does not know the table.
 func (s *Server) PrintKey(k keys.Key) (text string, ok bool) {
 	if t := s.catalogs.Find(k); t != nil {
 		return row.Print(t, k), true

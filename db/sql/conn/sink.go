@@ -1,19 +1,13 @@
 package conn
 
 import (
-	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )
 
 // Column is a column of a result.
-type Column struct {
-	Name string
-	Type *types.Type
-	// Table and Attr tell where the column comes from; 0 if it is computed.
-	Table catalog.ID
-	Attr  catalog.ColumnID
-}
+type Column = portal.Column
 
 // Sink takes what statements give, in order. Each statement ends with one call of Done; one that fails ends with the error
 // that the connection's method returns. An error of a Sink ends the statement: the client is gone.
@@ -26,7 +20,8 @@ type Sink interface {
 	Done(tag string) error
 	// Notice passes a notice or warning on. Its Code is sqlstate.Warning or Successful.
 	Notice(n *sqlstate.Error)
-	// Parameter tells that a session variable has changed that clients are told of: TimeZone, DateStyle, application_name and the like.
+	// Parameter reports the new value of a variable that clients track, such as TimeZone or DateStyle.
+	// It is called at the end of Query and Run, and by ReportParameters.
 	Parameter(name, value string)
 }
 

@@ -8,37 +8,37 @@ import (
 	"simulacrum/sim/env"
 )
 
-// temporarySchema is where a connection has its temporary tables.
+// temporarySchema returns the name of the schema for a connection's temporary tables.
 func temporarySchema(node uint32, id uint64) string { return fmt.Sprintf("pg_temp_%d_%d", node, id) }
 
-// makesTemporary prepares for a statement that makes something temporary: what a connection of the same name left behind when its gateway
-// crashed goes first.
-func (c *Conn) makesTemporary(e *schema.Editor, s tree.Statement) error {
+// prepareTemporary runs before each DDL statement. Before the session's first temporary object, it
+// drops what a connection with the same number left behind when its gateway crashed.
+func (c *Conn) prepareTemporary(e *schema.Editor, s tree.Statement) error {
 	if !schema.MakesTemporary(s) {
 		return nil
 	}
 	if t, ok := s.(*tree.CreateTable); ok && t.OnCommit == "DROP" {
-		c.txn.ends = append(c.txn.ends, t.Name)
+		c.txn.dropOnCommit = append(c.txn.dropOnCommit, t.Name)
 	}
-	if c.temporary || c.txn.temporary {
+	if c.hasTemporary || c.txn.createdTemporary {
 		return nil
 	}
-	c.txn.temporary = true
+	c.txn.createdTemporary = true
 	return e.DropTemporary()
 }
 
-// dropEnding drops the tables that are to end with the transaction.
-func (c *Conn) dropEnding(t env.Task) error {
-	names := c.txn.ends
+// dropOnCommit drops the tables that were created with ON COMMIT DROP.
+func (c *Conn) dropOnCommit(t env.Task) error {
+	names := c.txn.dropOnCommit
 	if len(names) == 0 {
 		return nil
 	}
-	c.txn.ends = nil
-	return c.edit(t, func(e *schema.Editor) error {
+	c.txn.dropOnCommit = nil
+	return c.editSchema(t, func(e *schema.Editor) error {
 		for _, n := range names {
 			n.Schema = "pg_temp"
-			if o, err := e.Table(n); err != nil || o == nil {
-				continue // it is dropped, or a savepoint took it back
+			if table, err := e.Table(n); err != nil || table == nil {
+				continue // the transaction has dropped it
 			}
 			if err := e.Run(&tree.Drop{Kind: "TABLE", Names: []tree.TableName{n}, Behavior: "CASCADE"}); err != nil {
 				return err
@@ -48,22 +48,20 @@ func (c *Conn) dropEnding(t env.Task) error {
 	})
 }
 
-// dropTemporary ends the connection's temporary tables.
-func (c *Conn) dropTemporary(t env.Task) error {
-	if !c.temporary {
-		return nil
+// dropTemporary drops the temporary objects of a connection that is closing. If that fails, the next
+// connection with the same number drops them.
+func (c *Conn) dropTemporary(t env.Task) {
+	if !c.hasTemporary {
+		return
 	}
-	c.temporary = false
-	return c.Query(t, "DROP SCHEMA IF EXISTS "+tree.Quote(c.session.Temporary)+" CASCADE", &collector{})
+	c.activity.clientGone = nil // the statement must be retried even though the client has left
+	_ = c.Query(t, "SET TRANSACTION READ WRITE; DROP SCHEMA IF EXISTS "+tree.Quote(c.vars.Schema.Temporary)+" CASCADE", rowSink{rows: discardRows})
 }
 
-// discardTemporary is dropTemporary within a statement.
+// discardTemporary runs DISCARD TEMP.
 func (c *Conn) discardTemporary(t env.Task) error {
-	if !c.temporary {
+	if !c.hasTemporary && (c.txn == nil || !c.txn.createdTemporary) {
 		return nil
 	}
-	if err := c.begin(t, false); err != nil {
-		return err
-	}
-	return c.edit(t, (*schema.Editor).DropTemporary)
+	return c.editSchema(t, (*schema.Editor).DropTemporary)
 }

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
@@ -15,7 +16,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// evaluate computes expressions that refer to no table, as values of the given types.
+// evaluate computes scalar expressions and casts them to the given types.
 func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]types.Datum, error) {
 	if len(list) == 0 {
 		return nil, nil
@@ -23,7 +24,7 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	var items []string
 	for i, x := range list {
 		item := "(" + tree.String(x) + ")"
-		if want[i].Family != types.TupleFamily { // no cast names a type of rows
+		if want[i].Family != types.TupleFamily { // a row type has no name to cast to
 			item += "::" + want[i].SQL()
 		}
 		items = append(items, item)
@@ -32,20 +33,18 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	if err != nil {
 		return nil, err
 	}
-	if err := c.begin(t, false); err != nil {
-		return nil, err
-	}
 	cat, err := c.catalog(t)
 	if err != nil {
 		return nil, err
 	}
-	p, err := c.plan(cat, &statement{tree: all[0].Tree}, nil)
+	args := c.call.args
+	p, err := c.plan(cat, &portal.Statement{Tree: all[0].Tree, Declared: c.call.argTypes}, args)
 	if err != nil {
 		return nil, err
 	}
 	out := make([]types.Datum, len(list))
-	ran := c.txn.ran
-	_, _, err = c.execute(t, p, nil, func(b *types.Batch) error {
+	steps := c.txn.steps
+	_, err = c.execute(t, p, args, func(b *types.Batch) error {
 		for i, v := range b.Cols {
 			out[i] = v.Get(0)
 			if t := want[i]; t.Family == types.TupleFamily && out[i] != nil && len(t.Fields) > 0 && len(v.Type.Fields) != len(t.Fields) {
@@ -54,12 +53,12 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 		}
 		return nil
 	}, false)
-	c.txn.ran = ran
+	c.txn.steps = steps
 	return out, err
 }
 
-// literal reports that an expression stands for its own text in SET and AS OF SYSTEM TIME.
-func literal(x tree.Expr) bool {
+// isLiteral reports whether SET and AS OF SYSTEM TIME take an expression as its own text.
+func isLiteral(x tree.Expr) bool {
 	switch x := x.(type) {
 	case *tree.StrLit, *tree.ColumnRef, *tree.BoolLit, *tree.NumLit, *tree.NullLit, *tree.Param:
 		return true
@@ -70,8 +69,8 @@ func literal(x tree.Expr) bool {
 	return false
 }
 
-// constant computes an expression that reads no table, and leaves the transaction as it was: AS OF SYSTEM TIME may still fix its
-// timestamp. With impure it may call functions such as now().
+// constant computes an expression without reading anything, so that AS OF SYSTEM TIME can still fix
+// the timestamp. With impure it may call functions such as now().
 func (c *Conn) constant(t env.Task, x tree.Expr, impure bool) (types.Datum, *types.Type, error) {
 	what := "SET"
 	if !impure {
@@ -80,26 +79,35 @@ func (c *Conn) constant(t env.Task, x tree.Expr, impure bool) (types.Datum, *typ
 	if err := schema.Storable(x, what); err != nil {
 		return nil, nil, err
 	}
-	e, err := build.Constant(c.settings, x)
+	e, err := build.Constant(c.vars.Eval, x)
 	if err != nil {
 		return nil, nil, err
 	}
 	if !impure && scalar.Calls(e, scalar.Stable) {
 		return nil, nil, sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: only constant expressions or follower_read_timestamp are allowed").At(x.Position())
 	}
-	if err := c.begin(t, false); err != nil {
+	if err := c.begin(t); err != nil {
 		return nil, nil, err
 	}
-	d, err := scalar.Eval(c.context(t, nil).Eval, e, nil)
+	d, err := scalar.Eval(c.execContext(t, nil).Eval, e, nil)
 	if err == nil && d == nil {
 		err = sqlstate.New(sqlstate.InvalidParameterValue, "%s needs a value, not NULL", what).At(x.Position())
 	}
 	return d, e.Type(), err
 }
 
-// settingValue is the text that an expression gives a variable.
+// settingValue returns the text that an expression in SET assigns to a variable.
 func (c *Conn) settingValue(t env.Task, name string, x tree.Expr) (string, error) {
-	if literal(x) {
+	if p, ok := x.(*tree.Param); ok {
+		if p.N > len(c.call.args) {
+			return "", sqlstate.New(sqlstate.UndefinedParameter, "there is no parameter $%d", p.N)
+		}
+		if c.call.args[p.N-1] == nil {
+			return "", sqlstate.New(sqlstate.InvalidParameterValue, "SET needs a value, not NULL")
+		}
+		return types.FormatText(c.call.args[p.N-1], nil, c.Format()), nil
+	}
+	if isLiteral(x) {
 		return settingText(x), nil
 	}
 	d, typ, err := c.constant(t, x, true)
@@ -111,4 +119,33 @@ func (c *Conn) settingValue(t env.Task, name string, x tree.Expr) (string, error
 		return strconv.FormatFloat(hours, 'f', -1, 64), nil
 	}
 	return types.FormatText(d, typ, nil), nil
+}
+
+// settingText returns the text of a literal in SET, where a name stands for itself.
+func settingText(x tree.Expr) string {
+	switch x := x.(type) {
+	case *tree.StrLit:
+		return x.Value
+	case *tree.ColumnRef:
+		return strings.Join(x.Parts, ".")
+	case *tree.BoolLit:
+		if x.Value {
+			return "on"
+		}
+		return "off"
+	}
+	return tree.String(x)
+}
+
+// evaluateList computes a single value, or the rows of a subquery with one column.
+func (c *Conn) evaluateList(t env.Task, x tree.Expr, elem *types.Type) ([]types.Datum, error) {
+	list := tree.Expr(&tree.ArrayLit{Items: []tree.Expr{x}})
+	if q, ok := x.(*tree.Subquery); ok {
+		list = &tree.Subquery{Kind: tree.ArraySubquery, Query: q.Query}
+	}
+	values, err := c.evaluate(t, []tree.Expr{list}, []*types.Type{types.ArrayOf(elem)})
+	if err != nil {
+		return nil, err
+	}
+	return values[0].(*types.Array).Items, nil
 }

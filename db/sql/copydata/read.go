@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"unicode/utf8"
 
 	"simulacrum/db/sql/sqlstate"
@@ -22,24 +23,36 @@ type Reader struct {
 	in     *bufio.Reader
 	types  []*types.Type
 	values *types.Format
-	line   int64 // lines read
-	row    []types.Datum
-	fields []field
-	buf    []byte
-	begun  bool
-	ended  bool
+
+	line    int64  // lines read
+	bytes   int64  // bytes read
+	newline string // the line ending of the first line, which all others must have
+	raw     []byte // the current record, without its line ending
+	buf     []byte // its field values
+	fields  []field
+	row     []types.Datum
+	begun   bool
+	ended   bool
 }
 
-// field is a part of buf. Quoted fields of CSV are never NULL.
+// field is a part of buf.
 type field struct {
 	from, to int
 	null     bool
 }
 
-// NewReader reads values of the given types, one for each column.
+// NewReader returns a reader for rows of the given column types.
 func NewReader(f *Format, in io.Reader, cols []*types.Type, values *types.Format) *Reader {
-	return &Reader{f: f, in: bufio.NewReaderSize(in, 64<<10), types: cols, values: values}
+	return NewReaderSize(f, in, cols, values, 64<<10)
 }
+
+// NewReaderSize is NewReader with a read buffer of the given size.
+func NewReaderSize(f *Format, in io.Reader, cols []*types.Type, values *types.Format, size int) *Reader {
+	return &Reader{f: f, in: bufio.NewReaderSize(in, size), types: cols, values: values}
+}
+
+// Bytes returns about how many bytes of rows have been read.
+func (r *Reader) Bytes() int64 { return r.bytes }
 
 // Line is the number of the last line that was read, for errors; rows of the binary format count as lines.
 func (r *Reader) Line() int64 { return r.line }
@@ -74,7 +87,7 @@ func (r *Reader) Next() ([]types.Datum, error) {
 			continue
 		}
 		text := r.buf[f.from:f.to]
-		if !utf8.Valid(text) {
+		if !utf8.Valid(text) || bytes.IndexByte(text, 0) >= 0 {
 			return nil, sqlstate.New(sqlstate.CharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\" in column %d", i+1)
 		}
 		d, err := types.ParseText(string(text), r.types[i], r.values)
@@ -94,95 +107,118 @@ func (r *Reader) begin() error {
 	switch {
 	case r.f.Binary:
 		return r.binaryHeader()
-	case r.f.Header:
-		if err := r.record(); err != nil {
-			return err
+	case !r.f.Header:
+		return nil
+	}
+	if err := r.record(); err != nil || !r.f.MatchHeader || r.f.columns == nil {
+		return err
+	}
+	columns := *r.f.columns
+	if len(r.fields) != len(columns) {
+		return bad("wrong number of fields in header line: got %d, expected %d", len(r.fields), len(columns))
+	}
+	for i, f := range r.fields {
+		if name := string(r.buf[f.from:f.to]); f.null || name != columns[i].name {
+			return bad("column name mismatch in header line field %d: got %q, expected %q", i+1, name, columns[i].name)
 		}
 	}
 	return nil
 }
 
-// record reads one line, or what CSV takes for one, into fields.
+// record reads the next record into fields.
 func (r *Reader) record() error {
 	r.buf, r.fields = r.buf[:0], r.fields[:0]
-	var err error
-	if r.f.CSV {
-		err = r.csv()
-	} else {
-		err = r.text()
+	err := r.readRecord()
+	if err == nil && string(r.raw) == `\.` {
+		err = r.drain()
 	}
-	if errors.Is(err, io.EOF) {
-		r.ended = true
-	}
-	return err
-}
-
-// rawLine reads up to the end of a line, which may end with \n or \r\n.
-func (r *Reader) rawLine() ([]byte, error) {
-	var long []byte
-	for {
-		part, err := r.in.ReadSlice('\n')
-		switch {
-		case err == nil && long == nil:
-			r.line++
-			return trimEnd(part), nil
-		case errors.Is(err, bufio.ErrBufferFull) || err == nil:
-			if len(long)+len(part) > MaxRow {
-				return nil, bad("a line is longer than %d MiB", MaxRow>>20)
-			}
-			long = append(long, part...)
-			if err == nil {
-				r.line++
-				return trimEnd(long), nil
-			}
-		case errors.Is(err, io.EOF):
-			long = append(long, part...)
-			if len(long) == 0 {
-				return nil, io.EOF
-			}
-			r.line++
-			return trimEnd(long), nil
-		default:
-			return nil, err
-		}
-	}
-}
-
-func trimEnd(b []byte) []byte {
-	b = bytes.TrimSuffix(b, []byte{'\n'})
-	return bytes.TrimSuffix(b, []byte{'\r'})
-}
-
-var endMark = []byte(`\.`)
-
-// text reads a line of the text format, whose escapes begin with a backslash. A backslash before the end of a line stands for that line break.
-func (r *Reader) text() error {
-	line, err := r.rawLine()
 	if err != nil {
+		r.ended = errors.Is(err, io.EOF)
 		return err
 	}
-	if bytes.Equal(line, endMark) {
-		return io.EOF
+	r.bytes += int64(len(r.raw))
+	if r.f.CSV {
+		return r.splitCSV(r.raw)
 	}
-	for endsEscaped(line) {
-		own := append([]byte(nil), line...)
-		more, err := r.rawLine()
-		if err != nil && !errors.Is(err, io.EOF) {
+	r.splitText(r.raw)
+	return nil
+}
+
+// drain skips what follows the end marker. It returns io.EOF, unless the client reports an error.
+func (r *Reader) drain() error {
+	if _, err := io.Copy(io.Discard, r.in); err != nil {
+		return err
+	}
+	return io.EOF
+}
+
+// readRecord reads up to the next line ending that is neither escaped nor inside CSV quotes.
+func (r *Reader) readRecord() error {
+	r.raw = r.raw[:0]
+	quoted, escaped := false, false
+	for {
+		c, err := r.in.ReadByte()
+		switch {
+		case errors.Is(err, io.EOF) && len(r.raw) > 0:
+			r.line++
+			return nil
+		case err != nil:
 			return err
-		}
-		line = append(append(own, '\n'), more...)
-		if len(line) > MaxRow {
+		case len(r.raw) >= MaxRow:
 			return bad("a row is longer than %d MiB", MaxRow>>20)
+		case escaped && (!r.f.CSV || c == r.f.Quote || c == r.f.Escape):
+			escaped = false
+		case (c == '\n' || c == '\r') && !quoted:
+			r.line++
+			return r.endLine(c)
+		case !r.f.CSV:
+			escaped = c == '\\'
+		case c == r.f.Quote:
+			quoted, escaped = !quoted, false
+		default:
+			escaped = quoted && c == r.f.Escape
 		}
-		if err != nil {
-			break
+		r.raw = append(r.raw, c)
+	}
+}
+
+// endLine consumes the line ending that starts with c. As in PostgreSQL, the first line decides
+// between LF, CR LF and CR, and any other line break is taken for data that lacks its escape.
+func (r *Reader) endLine(c byte) error {
+	newline := "\n"
+	if c == '\r' {
+		if newline = "\r"; r.newline != "\r" {
+			next, err := r.in.Peek(1)
+			if err != nil && !errors.Is(err, io.EOF) {
+				return err
+			}
+			if len(next) == 1 && next[0] == '\n' {
+				newline = "\r\n"
+				_, _ = r.in.Discard(1) // it is buffered
+			}
 		}
 	}
-	raw := 0
-	from := 0
+	if r.newline == "" {
+		r.newline = newline
+	}
+	if newline == r.newline {
+		return nil
+	}
+	how, what := "literal", "newline"
+	if r.f.CSV {
+		how = "unquoted"
+	}
+	if c == '\r' {
+		what = "carriage return"
+	}
+	return sqlstate.New(sqlstate.BadCopyFileFormat, "%s %s found in data", how, what).WithHint("All lines must end like the first one.")
+}
+
+// splitText splits a record of the text format and decodes its backslash escapes.
+func (r *Reader) splitText(line []byte) {
+	raw, from := 0, 0
 	add := func(end int) {
-		null := string(line[raw:end]) == r.f.Null
-		r.fields = append(r.fields, field{from: from, to: len(r.buf), null: null})
+		r.fields = append(r.fields, field{from: from, to: len(r.buf), null: string(line[raw:end]) == r.f.Null})
 		from = len(r.buf)
 	}
 	for i := 0; i < len(line); i++ {
@@ -198,16 +234,6 @@ func (r *Reader) text() error {
 		}
 	}
 	add(len(line))
-	return nil
-}
-
-// endsEscaped reports that a line ends with an odd number of backslashes.
-func endsEscaped(line []byte) bool {
-	n := 0
-	for n < len(line) && line[len(line)-1-n] == '\\' {
-		n++
-	}
-	return n%2 == 1
 }
 
 // unescape adds what the characters behind a backslash mean, and returns how many it took beyond the first.
@@ -243,65 +269,54 @@ func (r *Reader) unescape(s []byte) int {
 	return 0
 }
 
-// csv reads a record, in which quoted fields may hold line breaks.
-func (r *Reader) csv() error {
-	line, err := r.rawLine()
-	if err != nil {
-		return err
-	}
-	if bytes.Equal(line, endMark) {
-		return io.EOF
-	}
-	from, quoted, in := 0, false, false
+// splitCSV splits a CSV record and removes its quotes.
+func (r *Reader) splitCSV(line []byte) error {
+	from, hasQuotes, inQuotes := 0, false, false
 	add := func() {
-		null := !quoted && string(r.buf[from:]) == r.f.Null
+		null := string(r.buf[from:]) == r.f.Null
+		if i := len(r.fields); hasQuotes && !r.f.forces(forceNull, i) || !hasQuotes && r.f.forces(forceNotNull, i) {
+			null = false
+		}
 		r.fields = append(r.fields, field{from: from, to: len(r.buf), null: null})
-		from, quoted = len(r.buf), false
+		from, hasQuotes = len(r.buf), false
 	}
-	for {
-		for i := 0; i < len(line); i++ {
-			c := line[i]
-			switch {
-			case in && c == r.f.Escape && i+1 < len(line) && (line[i+1] == r.f.Quote || line[i+1] == r.f.Escape):
-				i++
-				r.buf = append(r.buf, line[i])
-			case c == r.f.Quote:
-				in, quoted = !in, true
-			case !in && c == r.f.Delimiter:
-				add()
-			default:
-				r.buf = append(r.buf, c)
-			}
-		}
-		if !in {
+	for i := 0; i < len(line); i++ {
+		switch c := line[i]; {
+		case inQuotes && c == r.f.Escape && i+1 < len(line) && (line[i+1] == r.f.Quote || line[i+1] == r.f.Escape):
+			i++
+			r.buf = append(r.buf, line[i])
+		case c == r.f.Quote:
+			inQuotes, hasQuotes = !inQuotes, true
+		case !inQuotes && c == r.f.Delimiter:
 			add()
-			return nil
-		}
-		if len(r.buf) > MaxRow {
-			return bad("a row is longer than %d MiB: is a quote missing?", MaxRow>>20)
-		}
-		r.buf = append(r.buf, '\n')
-		if line, err = r.rawLine(); errors.Is(err, io.EOF) {
-			return bad("unterminated CSV quoted field")
-		} else if err != nil {
-			return err
+		default:
+			r.buf = append(r.buf, c)
 		}
 	}
+	if inQuotes {
+		return bad("unterminated CSV quoted field")
+	}
+	add()
+	return nil
 }
 
 var signature = []byte("PGCOPY\n\xff\r\n\x00")
 
 func (r *Reader) binaryHeader() error {
 	head := make([]byte, len(signature)+8)
-	if _, err := io.ReadFull(r.in, head); err != nil || !bytes.HasPrefix(head, signature) {
+	_, err := io.ReadFull(r.in, head)
+	if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, io.ErrUnexpectedEOF) {
+		return err
+	}
+	if err != nil || !bytes.HasPrefix(head, signature) {
 		return bad("COPY file signature not recognized")
 	}
 	flags, extra := binary.BigEndian.Uint32(head[11:]), binary.BigEndian.Uint32(head[15:])
-	if flags != 0 || extra > MaxRow {
+	if flags>>16 != 0 || extra > MaxRow {
 		return bad("unrecognized flags or length in the header of a binary COPY")
 	}
-	_, err := r.in.Discard(int(extra))
-	return err
+	_, err = r.in.Discard(int(extra))
+	return cutOff(err)
 }
 
 func (r *Reader) binaryRow() ([]types.Datum, error) {
@@ -314,9 +329,10 @@ func (r *Reader) binaryRow() ([]types.Datum, error) {
 	n := int16(binary.BigEndian.Uint16(b[:]))
 	if n == -1 {
 		r.ended = true
-		// What follows the trailer is the end of the client's data.
-		_, err := io.Copy(io.Discard, r.in)
-		return nil, errors.Join(err, io.EOF)
+		if _, err := r.in.ReadByte(); err != nil {
+			return nil, err
+		}
+		return nil, bad("received copy data after EOF marker")
 	}
 	if int(n) != len(r.types) {
 		return nil, bad("row field count is %d, expected %d", n, len(r.types))
@@ -344,8 +360,12 @@ func (r *Reader) binaryRow() ([]types.Datum, error) {
 		if err != nil {
 			return nil, err
 		}
+		if s, ok := d.(types.String); ok && (!utf8.ValidString(string(s)) || strings.IndexByte(string(s), 0) >= 0) {
+			return nil, sqlstate.New(sqlstate.CharacterNotInRepertoire, "invalid byte sequence for encoding \"UTF8\" in column %d", i+1)
+		}
 		r.row = append(r.row, d)
 	}
+	r.bytes += int64(total)
 	return r.row, nil
 }
 

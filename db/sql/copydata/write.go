@@ -33,7 +33,7 @@ func (w *Writer) Begin(names []string) error {
 		if i > 0 {
 			b = append(b, w.f.Delimiter)
 		}
-		b = w.cellOf(b, []byte(n))
+		b = w.appendCell(b, []byte(n), false, len(names))
 	}
 	return w.out(append(b, '\n'))
 }
@@ -81,15 +81,15 @@ func (w *Writer) row(b *types.Batch, i int) []byte {
 			continue
 		}
 		w.cell = types.AppendText(w.cell[:0], d, v.Type, w.values)
-		out = w.cellOf(out, w.cell)
+		out = w.appendCell(out, w.cell, w.f.ForceAll || w.f.forces(forceQuote, k), len(b.Cols))
 	}
 	return append(out, '\n')
 }
 
-// cellOf appends a value that is not NULL, escaped or quoted.
-func (w *Writer) cellOf(b, cell []byte) []byte {
+// appendCell appends a value that is not NULL, escaped or quoted.
+func (w *Writer) appendCell(b, cell []byte, force bool, columns int) []byte {
 	if w.f.CSV {
-		return w.quoted(b, cell)
+		return w.quoted(b, cell, force || columns == 1 && string(cell) == `\.`)
 	}
 	for _, c := range cell {
 		switch c {
@@ -114,8 +114,8 @@ func (w *Writer) cellOf(b, cell []byte) []byte {
 	return b
 }
 
-func (w *Writer) quoted(b, cell []byte) []byte {
-	need := w.f.ForceAll || string(cell) == w.f.Null || string(cell) == `\.`
+func (w *Writer) quoted(b, cell []byte, force bool) []byte {
+	need := force || string(cell) == w.f.Null
 	for _, c := range cell {
 		need = need || c == w.f.Delimiter || c == w.f.Quote || c == '\n' || c == '\r'
 	}

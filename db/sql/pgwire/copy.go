@@ -9,13 +9,13 @@ import (
 	"simulacrum/db/sql/sqlstate"
 )
 
-// copying is the output of a statement whose client can take part in COPY.
-type copying struct {
+// copier adds the COPY subprotocol to an output.
+type copier struct {
 	*output
 	x *session
 }
 
-var _ conn.Copier = (*copying)(nil)
+var _ conn.Copier = (*copier)(nil)
 
 func copyFormats(columns int, binary bool) (overall byte, each []uint16) {
 	each = make([]uint16, columns)
@@ -29,30 +29,27 @@ func copyFormats(columns int, binary bool) (overall byte, each []uint16) {
 }
 
 // CopyIn implements conn.Copier.
-func (c *copying) CopyIn(columns int, binary bool) (io.Reader, error) {
+func (c *copier) CopyIn(columns int, binary bool) (io.Reader, error) {
 	overall, each := copyFormats(columns, binary)
 	c.send(&pgproto3.CopyInResponse{OverallFormat: overall, ColumnFormatCodes: each})
 	return &copyReader{x: c.x}, c.flush()
 }
 
 // CopyOut implements conn.Copier.
-func (c *copying) CopyOut(columns int, binary bool) error {
+func (c *copier) CopyOut(columns int, binary bool) error {
 	overall, each := copyFormats(columns, binary)
 	c.send(&pgproto3.CopyOutResponse{OverallFormat: overall, ColumnFormatCodes: each})
 	return c.err
 }
 
 // CopyData implements conn.Copier.
-func (c *copying) CopyData(b []byte) error {
+func (c *copier) CopyData(b []byte) error {
 	c.send(&pgproto3.CopyData{Data: b})
-	if len(c.buf) >= flushBytes {
-		return c.flush()
-	}
-	return c.err
+	return c.flushIfFull()
 }
 
 // CopyEnd implements conn.Copier.
-func (c *copying) CopyEnd() error {
+func (c *copier) CopyEnd() error {
 	c.send(&pgproto3.CopyDone{})
 	return c.err
 }
@@ -69,22 +66,25 @@ func (r *copyReader) Read(p []byte) (int, error) {
 		if r.err != nil {
 			return 0, r.err
 		}
-		m, err := r.x.be.Receive()
+		m, err := r.x.in.next()
 		if err != nil {
-			r.err = err
+			if r.err = err; r.x.t.Err() == nil { // not a timeout or cancellation of the statement
+				r.err, r.x.fatal = sqlstate.New(sqlstate.ConnectionException, "COPY from stdin failed: %v", err), err
+			}
 			continue
 		}
 		switch m := m.(type) {
 		case *pgproto3.CopyData:
-			r.rest = m.Data // valid until the next message is received, when it is used up
+			r.rest = m.Data
 		case *pgproto3.CopyDone:
 			r.err = io.EOF
 		case *pgproto3.CopyFail:
 			r.err = sqlstate.New(sqlstate.QueryCanceled, "COPY from stdin failed: %s", m.Message)
 		case *pgproto3.Flush, *pgproto3.Sync:
-			// Drivers of the extended protocol send these before the data; both mean nothing here.
+			// Drivers send these after Execute, before they know that COPY has started.
 		default:
 			r.err = sqlstate.New(sqlstate.ProtocolViolation, "unexpected message %T during COPY from stdin", m)
+			r.x.fatal = violation("terminating connection because protocol synchronization was lost")
 		}
 	}
 	n := copy(p, r.rest)

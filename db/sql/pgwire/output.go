@@ -13,26 +13,29 @@ import (
 	"simulacrum/sim/env"
 )
 
-// flushBytes is how much is collected before it is sent without being asked for.
-const flushBytes = 32 << 10
+var knobFlushBytes = &env.Knob{Name: "sql.wire.flush.bytes", Default: 32 << 10, Min: 16, Max: 32 << 10,
+	Doc: "how many bytes of messages for a PostgreSQL client are collected before they are sent"}
+
+// Knobs lists the tunables of the package.
+func Knobs() []*env.Knob { return []*env.Knob{knobFlushBytes} }
 
 // output collects messages for the client. It is the conn.Sink of every statement.
 type output struct {
-	t      env.Task
-	s      *rpc.Stream
-	c      *conn.Conn
-	buf    []byte
-	sent   int64 // messages
-	err    error // of the stream: nothing more can be sent
-	binary []int16
-	cols   []conn.Column // of the result under way
-	told   bool          // a RowDescription is sent with the rows: simple queries
+	t          env.Task
+	s          *rpc.Stream
+	c          *conn.Conn
+	buf        []byte
+	sent       int64   // messages
+	err        error   // of the stream: nothing more can be sent
+	formats    []int16 // result format codes of the running portal
+	flushBytes int
+	idle       bool // the last message was ReadyForQuery
 }
 
 func (o *output) send(m pgproto3.BackendMessage) {
 	b, err := m.Encode(o.buf)
 	if err != nil {
-		o.fail(sqlstate.New(sqlstate.ProgramLimitExceeded, "the answer does not fit into a message: %v", err))
+		o.sendError("ERROR", sqlstate.New(sqlstate.ProgramLimitExceeded, "the answer does not fit into a message: %v", err))
 		return
 	}
 	o.buf = b
@@ -51,17 +54,25 @@ func (o *output) flush() error {
 	return o.err
 }
 
-// Columns implements conn.Sink.
-func (o *output) Columns(cols []conn.Column) error {
-	o.cols = cols
-	if o.told {
-		o.describe(cols, nil)
+func (o *output) flushIfFull() error {
+	if len(o.buf) >= o.flushBytes {
+		return o.flush()
 	}
 	return o.err
 }
 
-// describe sends the columns of a result; formats are those that a portal was bound with.
+// Columns implements conn.Sink.
+func (o *output) Columns(cols []conn.Column) error {
+	o.describe(cols, nil)
+	return o.err
+}
+
+// describe sends a RowDescription with the given format codes, or NoData if cols is nil.
 func (o *output) describe(cols []conn.Column, formats []int16) {
+	if cols == nil {
+		o.send(&pgproto3.NoData{})
+		return
+	}
 	d := pgproto3.RowDescription{}
 	for i, c := range cols {
 		f := pgproto3.FieldDescription{
@@ -137,7 +148,7 @@ func (o *output) Rows(b *types.Batch) error {
 			}
 			from := len(o.buf)
 			o.buf = append(o.buf, 0, 0, 0, 0)
-			if format(o.binary, k) == 1 {
+			if format(o.formats, k) == 1 {
 				o.buf = types.AppendBinary(o.buf, v.Get(i), v.Type)
 			} else {
 				o.buf = appendText(o.buf, v, i, f)
@@ -149,10 +160,8 @@ func (o *output) Rows(b *types.Batch) error {
 			return sqlstate.New(sqlstate.ProgramLimitExceeded, "a row of more than %d MiB cannot be sent", MaxMessage>>20)
 		}
 		binary.BigEndian.PutUint32(o.buf[at+1:], uint32(len(o.buf)-at-1))
-		if len(o.buf) >= flushBytes {
-			if err := o.flush(); err != nil {
-				return err
-			}
+		if err := o.flushIfFull(); err != nil {
+			return err
 		}
 	}
 	return o.err
@@ -185,7 +194,7 @@ func (o *output) Done(tag string) error {
 func (o *output) Notice(n *sqlstate.Error) {
 	e := response(n)
 	severity := "NOTICE"
-	if n.Code == sqlstate.Warning || n.Code != sqlstate.Successful {
+	if n.Code != sqlstate.Successful {
 		severity = "WARNING"
 	}
 	e.Severity, e.SeverityUnlocalized = severity, severity
@@ -197,10 +206,9 @@ func (o *output) Parameter(name, value string) {
 	o.send(&pgproto3.ParameterStatus{Name: name, Value: value})
 }
 
-// fail tells the client of an error.
-func (o *output) fail(err error) {
-	e := response(sqlstate.As(err))
-	e.Severity, e.SeverityUnlocalized = "ERROR", "ERROR"
+func (o *output) sendError(severity string, err *sqlstate.Error) {
+	e := response(err)
+	e.Severity, e.SeverityUnlocalized = severity, severity
 	o.send(e)
 }
 
@@ -211,9 +219,11 @@ func response(e *sqlstate.Error) *pgproto3.ErrorResponse {
 	}
 }
 
-// ready tells that the next request may come.
-func (o *output) ready() error {
+// ready sends changed variables and ReadyForQuery, and flushes.
+func (o *output) ready() {
+	o.c.ReportParameters(o)
 	o.send(&pgproto3.ReadyForQuery{TxStatus: byte(o.c.Status())})
 	o.c.Answer(o.sent + 1)
-	return o.flush()
+	o.idle = true
+	o.flush()
 }

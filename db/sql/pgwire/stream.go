@@ -1,9 +1,7 @@
 package pgwire
 
 import (
-	"errors"
 	"fmt"
-	"io"
 
 	"simulacrum/db/codec"
 	"simulacrum/db/rpc"
@@ -30,26 +28,3 @@ func (m *Bytes) Encode(b []byte) []byte { return codec.AppendBytes(b, m.Data) }
 func (m *Bytes) String() string { return fmt.Sprintf("%d bytes of a postgres client", len(m.Data)) }
 
 func decodeBytes(r *codec.Reader) *Bytes { return &Bytes{Data: r.Bytes()} }
-
-// reader is what a client sends, as an io.Reader: the task parks until something comes.
-type reader struct {
-	t    env.Task
-	s    *rpc.Stream
-	rest []byte
-}
-
-func (r *reader) Read(p []byte) (int, error) {
-	for len(r.rest) == 0 {
-		m, err := r.s.Recv(r.t)
-		if errors.Is(err, rpc.ErrStreamClosed) {
-			return 0, io.EOF
-		}
-		if err != nil {
-			return 0, err
-		}
-		r.rest = m.(*Bytes).Data
-	}
-	n := copy(p, r.rest)
-	r.rest = r.rest[n:]
-	return n, nil
-}

@@ -1,0 +1,186 @@
+package conn
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/txnstate"
+	"simulacrum/sim/env"
+)
+
+// schemaAttempt tells the next attempt of a transaction how to read and change the schema. It
+// outlives KV transactions, because a failed attempt decides what the next one does differently.
+type schemaAttempt struct {
+	stale     bool         // the cached descriptors may be old, so read the newest
+	atomic    bool         // make the change in one transaction, not as a job
+	backfill  bool         // the job's next step only writes rows
+	conflicts int          // how often the change has conflicted with other changes
+	claim     *lease.Claim // for the next KV transaction, or nil
+	within    exec.Within  // limits the scans of a backfill step
+}
+
+func (a *schemaAttempt) takeClaim() *lease.Claim {
+	claim := a.claim
+	a.claim = nil
+	return claim
+}
+
+// execDDL runs a statement that changes the schema. If it is alone in its transaction, it may start a
+// job that makes the change in steps.
+func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
+	s := withRoleNames(n.Tree, c.call.args)
+	if n.Inner() == nil { // other DDL stores its expressions, so they must not see parameters
+		c.call.args, c.call.argTypes = nil, nil
+	}
+	if err := c.checkWritable(schema.Tag(s)); err != nil {
+		return err
+	}
+	online := c.s.catalogs.Online()
+	sole := last && c.state.State() == txnstate.Implicit && (c.txn == nil || c.txn.steps == 0)
+	stepwise := online && sole && !c.schema.atomic && schema.Stepwise(s)
+	if online && !stepwise && c.txn == nil && c.schema.claim == nil && schema.Alters(s) {
+		// Claim before the transaction starts: others may change the schema during the wait.
+		if err := c.acquireClaim(t); err != nil {
+			return err
+		}
+	}
+	var job *schema.Job
+	if stepwise {
+		job = &schema.Job{ID: c.s.rowID(), Kind: "SCHEMA CHANGE", Text: n.Text, User: c.vars.Schema.User}
+	}
+	c.schema.atomic = false
+	err := c.editSchema(t, func(e *schema.Editor) error {
+		e.Begin(job)
+		if err := c.prepareTemporary(e, s); err != nil {
+			return err
+		}
+		return e.Run(s)
+	})
+	if err == nil && job != nil && slices.Contains(c.txn.jobs, job.ID) {
+		c.txn.awaitedJob = job.ID
+	}
+	return err
+}
+
+// editSchema calls fn with an editor for the newest descriptors, in the open transaction.
+func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
+	if err := c.begin(t); err != nil {
+		return err
+	}
+	x, online := c.txn, c.s.catalogs.Online()
+	queue := (c.schema.conflicts > 0 || online) && !c.schema.backfill && x.steps == 0 && x.cat == nil
+	if x.claim != nil { // before the transaction reads anything
+		if err := c.excludeLeases(t); err != nil {
+			return err
+		}
+	}
+	if queue {
+		if err := schema.InTurn(t, x.tx); err != nil {
+			return err
+		}
+	}
+	cat, err := c.catalogForChange(t)
+	if err != nil {
+		return err
+	}
+	x.editsSchema = true
+	if err := x.step(); err != nil {
+		return err
+	}
+	run := &runner{c: c, t: t, cat: cat}
+	e := cat.Edit(t, run)
+	if queue {
+		e.HasTurn()
+	}
+	if x.lease.exclusive {
+		e.Alone()
+	}
+	e.Places, e.Retried = c.s.regions(), c.schema.conflicts > 0
+	if err := fn(e); err != nil {
+		return err
+	}
+	// A transaction block defers its descriptor writes until commit, so that others do not wait for it.
+	if online && c.state.State().InBlock() && x.claim == nil && !run.usedSharedTable {
+		x.splits = append(x.splits, e.Splits...)
+		return e.Keep()
+	}
+	return c.writeSchema(t, e)
+}
+
+// publishSchema writes the descriptors that a transaction block has deferred.
+func (c *Conn) publishSchema(t env.Task) error {
+	cat := c.txn.cat
+	if cat == nil {
+		return nil
+	}
+	e := cat.Publish(t, &runner{c: c, t: t, cat: cat})
+	if e == nil {
+		return nil
+	}
+	return c.writeSchema(t, e)
+}
+
+// writeSchema writes an editor's descriptors. From then on other transactions wait for this one.
+func (c *Conn) writeSchema(t env.Task, e *schema.Editor) error {
+	err := e.Finish()
+	if errors.Is(err, schema.ErrAlone) {
+		if err = c.excludeLeases(t); err == nil {
+			e.Alone()
+			err = e.Finish()
+		}
+	}
+	if err != nil {
+		return err
+	}
+	x := c.txn
+	if c.s.cfg.Schema != nil {
+		x.madeVersions = append(x.madeVersions, e.Made()...)
+	}
+	x.garbage, x.splits, x.jobs = append(x.garbage, e.Garbage...), append(x.splits, e.Splits...), append(x.jobs, e.Jobs...)
+	return nil
+}
+
+// maxSchemaBackoff is the longest pause between two attempts of a schema change.
+const maxSchemaBackoff = 5 * time.Second
+
+// schemaBackoff waits before a schema change is retried. All changes write the schema version, so
+// immediate retries could abort each other forever. The first retries rely on the lock queue instead.
+func (c *Conn) schemaBackoff(t env.Task) error {
+	if c.schema.conflicts++; c.schema.conflicts < 4 {
+		return nil
+	}
+	limit := min(100*time.Millisecond<<min(c.schema.conflicts, 10), maxSchemaBackoff)
+	return t.Sleep(time.Duration(c.s.random().Int64N(int64(limit))))
+}
+
+// jobSession is a connection without a client that implements jobs.Session.
+type jobSession struct{ c *Conn }
+
+// SetBackfill implements jobs.Session.
+func (j jobSession) SetBackfill(on bool) { j.c.schema.backfill = on }
+
+// RunStep implements jobs.Session. It returns errors untranslated.
+func (j jobSession) RunStep(t env.Task, fn func(*schema.Editor) error) error {
+	c := j.c
+	c.start(t, rowSink{rows: discardRows})
+	defer c.out.truncate(bufferMark{})
+	err := c.withRetry(t, func() error {
+		if err := c.state.Apply(t, txnstate.Statement, ""); err != nil {
+			return err
+		}
+		if err := c.editSchema(t, fn); err != nil {
+			return err
+		}
+		c.s.cfg.Env.Probe(ProbeJobStep)
+		return c.sync(t)
+	})
+	if err != nil {
+		_ = c.fail(t, err)
+	}
+	return err
+}

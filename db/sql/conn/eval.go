@@ -1,0 +1,72 @@
+package conn
+
+import (
+	"time"
+
+	"github.com/cockroachdb/apd/v3"
+
+	"simulacrum/db/hlc"
+	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
+	"simulacrum/db/sql/virtual"
+)
+
+// evalSession gives the expressions of one statement access to the session. It implements scalar.Session.
+type evalSession struct {
+	c    *Conn
+	exec *exec.Context // its Task is the one that runs the statement now
+
+	// mayReserve is set if returnReserved will be called when the statement ends. Cursors have no such end.
+	mayReserve   bool
+	reservations []reservation
+}
+
+var _ scalar.Session = (*evalSession)(nil)
+
+// Random implements scalar.Session.
+func (e *evalSession) Random() uint64 { return e.c.s.random().Uint64() }
+
+// ClockMicros implements scalar.Session.
+func (e *evalSession) ClockMicros() int64 { return e.c.s.cfg.Env.Wall() / 1000 }
+
+// Subquery implements scalar.Session.
+func (e *evalSession) Subquery(c *scalar.Context, q *scalar.Subquery) (types.Datum, error) {
+	return e.exec.Subquery(c, q)
+}
+
+// Sleep implements scalar.Session.
+func (e *evalSession) Sleep(seconds float64) error {
+	if !(seconds > 0) { // also NaN
+		return nil
+	}
+	const century = 100 * 365 * 24 * 3600 // keeps the conversion from overflowing
+	return e.exec.Task.Sleep(time.Duration(min(seconds, century) * float64(time.Second)))
+}
+
+// Setting implements scalar.Session.
+func (e *evalSession) Setting(name string, value *string, local bool) (string, error) {
+	if value != nil {
+		if err := e.c.vars.Set(name, value, local); err != nil {
+			return "", err
+		}
+	}
+	return e.c.variable(name)
+}
+
+// Catalog implements scalar.Session.
+func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum, error) {
+	if function == "cluster_logical_timestamp" { // once it is known, the transaction must commit at it
+		tx := e.c.txn.tx
+		if err := tx.FixTimestamp(e.exec.Task, hlc.Timestamp{}); err != nil {
+			return nil, err
+		}
+		d, _, err := apd.NewFromString(formatHLC(tx.ReadTimestamp()))
+		return types.Decimal{Decimal: d}, err
+	}
+	s, err := e.c.virtualSource(e.exec.Task)
+	if err != nil {
+		return nil, err
+	}
+	return virtual.Function(function, args, s)
+}

@@ -1,0 +1,116 @@
+package conn
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+	"simulacrum/sim/env"
+)
+
+// runner runs the internal statements of a schema change or an administrative statement, in the same
+// transaction. It implements schema.Runner and admin.Executor.
+type runner struct {
+	c   *Conn
+	t   env.Task
+	cat *schema.Catalog
+	// usedSharedTable is set once rows of a table that other transactions can see were read or written.
+	usedSharedTable bool
+}
+
+// statement returns an internal statement, which can refer to the parameters of the client's statement.
+func (r *runner) statement(s tree.Statement) *portal.Statement {
+	return &portal.Statement{Tree: s, Declared: r.c.call.argTypes}
+}
+
+func (r *runner) parse(sql string) (*portal.Statement, error) {
+	all, err := r.c.cache.Parse(sql)
+	if err != nil {
+		return nil, errors.Join(sqlstate.New(sqlstate.Internal, "internal statement %q: %v", sql, err), err)
+	}
+	return r.statement(all[0].Tree), nil
+}
+
+func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.Batch) error) error {
+	args := r.c.call.args
+	p, err := r.c.plan(cat, s, args)
+	if err != nil {
+		return err
+	}
+	if len(p.Versions) > 0 && !slices.ContainsFunc(p.Versions, func(v plan.Version) bool { return r.cat.Own(v.ID) }) {
+		r.usedSharedTable = true
+	}
+	if emit == nil {
+		emit = discardRows
+	}
+	changes := r.c.txn.changes
+	_, err = r.c.execute(r.t, p, args, emit, false)
+	r.c.txn.changes = changes // a backfill does not make statistics stale
+	return err
+}
+
+// Run implements schema.Runner. The statement runs as root.
+func (r *runner) Run(sql string, emit func(b *types.Batch) error) error {
+	s, err := r.parse(sql)
+	if err != nil {
+		return err
+	}
+	return r.run(r.cat.As(schema.Root), s, emit)
+}
+
+// Prepare implements schema.Runner.
+func (r *runner) Prepare(sql string) error {
+	s, err := r.parse(sql)
+	if err != nil {
+		return err
+	}
+	return r.c.resolve(r.cat.As(schema.Root), s)
+}
+
+// Describe implements schema.Runner.
+func (r *runner) Describe(q *tree.Select) (names []string, cols []*types.Type, uses []catalog.ID, err error) {
+	s := r.statement(q)
+	if err := r.c.resolve(r.cat, s); err != nil {
+		return nil, nil, nil, err
+	}
+	if n := len(s.Prepared.Params); n > len(r.c.call.args) {
+		return nil, nil, nil, sqlstate.New(sqlstate.UndefinedParameter, "there is no parameter $%d", n)
+	}
+	for _, v := range s.Prepared.Versions {
+		uses = append(uses, v.ID)
+	}
+	return s.Prepared.Names, s.Prepared.Types, uses, nil
+}
+
+// Within implements schema.Runner.
+func (r *runner) Within(table catalog.ID, s keys.Span) {
+	r.c.schema.within = exec.Within{Table: table, Span: s}
+}
+
+// Notice implements schema.Runner.
+func (r *runner) Notice(format string, args ...any) { r.c.vars.Notice(format, args...) }
+
+// Query implements admin.Executor.
+func (r *runner) Query(q *tree.Select, emit func(*types.Batch) error) error {
+	return r.run(r.cat, r.statement(q), emit)
+}
+
+// QueryAsOf implements admin.Executor.
+func (r *runner) QueryAsOf(sql string, at hlc.Timestamp, emit func(*types.Batch) error) error {
+	return r.c.s.queryAsRoot(r.t, r.c.vars.Schema.Database, fmt.Sprintf("%s AS OF SYSTEM TIME '%s'", sql, formatHLC(at)), emit)
+}
+
+// Evaluate implements admin.Executor.
+func (r *runner) Evaluate(list []tree.Expr, want []*types.Type) ([]types.Datum, error) {
+	return r.c.evaluate(r.t, list, want)
+}

@@ -1,0 +1,10 @@
+// Package jobs runs schema change jobs on a node: it adopts the jobs of failed nodes, drives each
+// job through its steps, and lets clients wait for, pause, resume and cancel jobs.
+//
+// The job records and the steps themselves belong to package schema. A job has one holder, which
+// renews its record with heartbeats. Every step is a transaction that checks the holder, so a job
+// that two nodes believe they hold still takes each step once.
+//
+// Fault model: a node may crash or be cut off between any two steps, or during one. Another node then
+// adopts the job and continues after the last committed step.
+package jobs

@@ -1,0 +1,161 @@
+package portal
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/search"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// Column is a column of a result.
+type Column struct {
+	Name string
+	Type *types.Type
+	// Table and Attr identify the source column. They are 0 if the column is computed.
+	Table catalog.ID
+	Attr  catalog.ColumnID
+}
+
+// Stamp identifies what a plan depends on. A plan with another stamp must not be used.
+type Stamp struct {
+	Schema   int64  // version of the catalog; -1 if the plan must not be reused at all
+	Settings uint64 // generation of the session variables
+}
+
+// Statement is one parsed statement and what is cached from planning it.
+type Statement struct {
+	Tree      tree.Statement // nil for an empty query string
+	Text      string
+	NumParams int           // highest placeholder number in the text
+	Declared  []*types.Type // placeholder types that the client gave; nil entries are inferred
+	// Definition is the PREPARE statement that created this one, or "" if a Parse message did.
+	Definition string
+
+	Prepared *search.Prepared // nil until names and types are resolved
+	Columns  []Column         // nil if the statement returns no rows
+	Point    *PointRead       // set once the statement has run as a point read
+	Stamp    Stamp
+	// FixedResult is set once a client knows the column types. They must not change afterwards.
+	FixedResult bool
+	// LastPrepared is the copy of a cached statement that the last Parse message produced.
+	LastPrepared *Statement
+
+	inner *Statement
+}
+
+// HasPlan reports whether the statement is a query or a mutation, which the optimizer plans.
+func (s *Statement) HasPlan() bool {
+	switch s.Tree.(type) {
+	case *tree.Select, *tree.Insert, *tree.Update, *tree.Delete:
+		return true
+	}
+	return false
+}
+
+// IsQuery reports whether the statement is a SELECT.
+func (s *Statement) IsQuery() bool {
+	_, ok := s.Tree.(*tree.Select)
+	return ok
+}
+
+// MayReturnRows reports whether statements of this kind can have a result set.
+func (s *Statement) MayReturnRows() bool {
+	switch s.Tree.(type) {
+	case *tree.Show, *tree.Explain, *tree.Execute, *tree.Fetch:
+		return true
+	}
+	return s.HasPlan()
+}
+
+// Inner returns the statement inside EXPLAIN, DECLARE or CREATE TABLE AS, or nil.
+func (s *Statement) Inner() *Statement {
+	if s.inner != nil {
+		return s.inner
+	}
+	var inner tree.Statement
+	switch n := s.Tree.(type) {
+	case *tree.Explain:
+		inner = n.Statement
+	case *tree.DeclareCursor:
+		inner = n.Query
+	case *tree.CreateTable:
+		if n.Source == nil {
+			return nil
+		}
+		inner = n.Source
+	default:
+		return nil
+	}
+	s.inner = &Statement{Tree: inner, NumParams: s.NumParams, Declared: s.Declared}
+	return s.inner
+}
+
+// KnownParams returns the placeholder types to plan with. Inferred types are kept, as in PostgreSQL,
+// because the client may already have sent values. Enums are resolved again: they may have new labels.
+func (s *Statement) KnownParams() []*types.Type {
+	if s.Prepared == nil {
+		return s.Declared
+	}
+	known := slices.Clone(s.Prepared.Params)
+	for i, t := range known {
+		if t != nil && (t.Family == types.EnumFamily || t.Elem != nil && t.Elem.Family == types.EnumFamily) {
+			known[i] = nil
+		}
+	}
+	return known
+}
+
+// Params returns the types of the values that Bind must supply. A placeholder that is neither
+// declared nor inferred is text.
+func (s *Statement) Params() []*types.Type {
+	var params []*types.Type
+	n := len(s.Declared)
+	switch s.Tree.(type) {
+	case *tree.Set, *tree.Execute, *tree.Cancel, *tree.CreateRole, *tree.Drop, *tree.AlterTable, *tree.Show:
+		n = max(n, s.NumParams)
+	}
+	if inner := s.Inner(); inner != nil {
+		return inner.Params()
+	}
+	if s.Prepared != nil {
+		params = slices.Clip(s.Prepared.Params)
+	}
+	for i := len(params); i < n; i++ {
+		typ := types.StringType
+		if i < len(s.Declared) && s.Declared[i] != nil {
+			typ = s.Declared[i]
+		}
+		params = append(params, typ)
+	}
+	return params
+}
+
+// SetPrepared stores the result of resolving names and types. It fails if that would change a fixed result.
+func (s *Statement) SetPrepared(p *search.Prepared, stamp Stamp) error {
+	var cols []Column // drivers take an empty list for a result set, so a mutation without RETURNING has nil
+	if s.IsQuery() || len(p.Names) > 0 {
+		cols = make([]Column, len(p.Names))
+	}
+	for i, name := range p.Names {
+		cols[i] = Column{Name: name, Type: p.Types[i]}
+	}
+	if s.FixedResult {
+		if err := CheckColumns(s.Columns, cols); err != nil {
+			return err
+		}
+	}
+	s.Prepared, s.Columns, s.Point, s.Stamp = p, cols, nil, stamp
+	return nil
+}
+
+// CheckColumns returns an error if a result does not have the columns that were described to the
+// client. A nil description matches every result.
+func CheckColumns(described, cols []Column) error {
+	if described == nil || slices.EqualFunc(described, cols, func(a, b Column) bool { return a.Name == b.Name && a.Type.OID == b.Type.OID }) {
+		return nil
+	}
+	return sqlstate.New(sqlstate.FeatureNotSupported, "cached plan must not change result type").WithHint("The schema has changed: prepare the statement again.")
+}
