@@ -91,7 +91,7 @@ func TestDistributedAnswers(t *testing.T) {
 			"SELECT g FROM t WHERE k < 10 UNION ALL SELECT g FROM u ORDER BY g",
 			"WITH big AS (SELECT g, sum(k) AS n FROM t GROUP BY g) SELECT max(n) FROM big",
 		} {
-			ask("SET distsql = off")
+			ask("SET distsql = off; SET TIME ZONE 5") // a query that sets it again reports no change
 			alone := ask(q)
 			ask("SET distsql = always")
 			if plan := ask("EXPLAIN (DISTSQL) " + q[strings.Index(q, ";")+1:]); !strings.Contains(plan, "gather from ") {
