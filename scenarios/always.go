@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/cluster/always"
+	"simulacrum/simtest/spec"
 )
 
 // maxAlways is how many invariants a scenario may state, and maxAlwaysText how long each may be.
@@ -26,7 +27,7 @@ func (s *Scenario) validateAlways() (toml.Key, error) {
 			err = fmt.Errorf("it has %d bytes: say at most %d", len(q), maxAlwaysText)
 		}
 		if err != nil {
-			return toml.Key{"always", element(i)}, fmt.Errorf("always holds %q: %w", q[:min(len(q), 80)], err)
+			return toml.Key{"always", spec.Element(i)}, fmt.Errorf("always holds %q: %w", q[:min(len(q), 80)], err)
 		}
 	}
 	return nil, nil

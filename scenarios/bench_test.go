@@ -19,7 +19,7 @@ func BenchmarkFaultless(b *testing.B) {
 		quiet(s)
 		s.Checks.Invariants = false
 	})
-	defer x.sim.Close()
+	defer x.life.Close()
 	x.sim.RunUntil(sim.Time(20 * time.Second))
 	events := x.sim.Events()
 	b.ReportAllocs()
@@ -107,12 +107,12 @@ func transactionLoop(s *Scenario) {
 // checkedTransactions works a run off and judges it: how many transactions have
 // committed, of how many operations, and how long judging took.
 func checkedTransactions(tb testing.TB, x *run) (txns, ops int, checks time.Duration) {
-	x.work()
-	x.finish()
-	x.runner.Close()
+	x.life.Work()
+	x.life.Finish()
+	x.life.Nemesis.Close()
 	start := cputime.Used()
-	r := x.result()
-	x.sim.Close()
+	r := judged(x)
+	x.life.Close()
 	for _, v := range r.Verdicts {
 		if v.Valid != checker.OK {
 			tb.Fatalf("%s: %s", v.Check, v.Summary)
@@ -179,12 +179,12 @@ func prepared(tb testing.TB, name string, seed uint64, change func(*Scenario)) *
 // wholeRun works a run off and judges it: how many operations had an answer, and
 // how long judging took.
 func wholeRun(tb testing.TB, x *run) (ops int, checks time.Duration) {
-	x.work()
-	x.finish()
-	x.runner.Close()
+	x.life.Work()
+	x.life.Finish()
+	x.life.Nemesis.Close()
 	start := time.Now()
-	r := x.result()
-	x.sim.Close()
+	r := judged(x)
+	x.life.Close()
 	for i := range r.History.Ops {
 		if r.History.Ops[i].Outcome == history.OK {
 			ops++

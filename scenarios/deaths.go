@@ -66,7 +66,7 @@ func (x *run) provoked(node, why string, happened *nemesis.Plan) bool {
 		return hit(nemesis.WriteError, nemesis.SyncError, nemesis.ReadError)
 	case strings.Contains(why, syscall.ENOSPC.Error()):
 		i := slices.IndexFunc(x.Topology.All(), func(p nemesis.Place) bool { return p.Name == node })
-		return hit(nemesis.FullDisk) || x.Scenario.diskSizes()[i] > 0
+		return hit(nemesis.FullDisk) || x.Scenario.Spec().DiskSizes()[i] > 0
 	case strings.Contains(why, "clock is more than"): // it cannot know whose clock is wrong
 		apart := max(slices.Max(x.Offsets)-slices.Min(x.Offsets), happened.Budget(x.Model()).MaxSkew)
 		return apart*100 > x.MaxOffset*time.Duration(x.Knob("rpc.offset_percent", 80))

@@ -71,8 +71,8 @@ func TestUnprovokedDeathIsAViolation(t *testing.T) {
 		failing := x.cluster.Nodes()[0].Disk().SyncError(disk.Trigger{PerMillion: 1_000_000})
 		x.sim.Schedule(time.Second, "and is mended", failing.Heal)
 	})
-	x.work()
-	for _, v := range x.result().Verdicts {
+	x.life.Work()
+	for _, v := range judged(x).Verdicts {
 		if v.Check == "deaths" && v.Valid == checker.Violation {
 			return
 		}

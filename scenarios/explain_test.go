@@ -34,7 +34,7 @@ func TestExplain(t *testing.T) {
 	if err := res.Explain(); err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []uint64{max(leads[0].Answer, leads[1].Answer), leads[1].Answer, 7, 0, res.quiet} {
+	for i, want := range []uint64{max(leads[0].Answer, leads[1].Answer), leads[1].Answer, 7, 0, res.outcome.StoppedAt} {
 		if got := res.Verdicts[i].Event; got != want {
 			t.Errorf("%s: event %d, want %d", res.Verdicts[i].Check, got, want)
 		}

@@ -83,7 +83,7 @@ func (x *run) checkIndexes() {
 		}
 		check.done = true
 	})
-	x.runWhile(math.MaxInt64, func() bool { return !check.done && x.sim.Now() < limit })
+	x.life.While(math.MaxInt64, func() bool { return !check.done && x.sim.Now() < limit })
 }
 
 func (c *indexCheck) run(t env.Task, s *cluster.Session, db *comparisons) (err error) {

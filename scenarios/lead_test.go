@@ -58,7 +58,7 @@ func TestLeads(t *testing.T) {
 		t.Errorf("told again it differs (%v)", err)
 	}
 	res.Checkpoints[0]++
-	if _, err := res.Leads(ops); err == nil || !strings.Contains(err.Error(), "another way") {
+	if _, err := res.Leads(ops); err == nil || !strings.Contains(err.Error(), "diverged") {
 		t.Errorf("a run that goes another way is told all the same: %v", err)
 	}
 }

@@ -6,6 +6,9 @@ import (
 	"fmt"
 	"path"
 	"strings"
+
+	"simulacrum/nemesis"
+	"simulacrum/simtest/spec"
 )
 
 //go:embed files/*.toml found/*.toml
@@ -49,11 +52,11 @@ func Load(nameOrPath string) (*Scenario, error) {
 		where = nameOrPath + ".toml"
 		raw, err = files.ReadFile(where)
 	} else if strings.Contains(nameOrPath, "/") || strings.HasSuffix(nameOrPath, ".toml") {
-		text, err = ReadText(nameOrPath)
+		text, err = nemesis.ReadText(nameOrPath)
 	} else {
 		where = path.Join("files", nameOrPath+".toml")
 		if raw, err = files.ReadFile(where); err != nil {
-			return nil, fmt.Errorf("no scenario is called %q: there are %s, or give the path of a file that ends in .toml", nameOrPath, strings.Join(List(), ", "))
+			return nil, fmt.Errorf("unknown scenario %q: use one of %s, or the path of a file that ends in .toml", nameOrPath, strings.Join(List(), ", "))
 		}
 	}
 	if err != nil {
@@ -61,7 +64,7 @@ func Load(nameOrPath string) (*Scenario, error) {
 	}
 	s, err := Parse(cmp.Or(text, string(raw)))
 	if err != nil {
-		return nil, fmt.Errorf("%s: %w", where, err)
+		return nil, spec.InFile(where, err)
 	}
 	if s.Outside != "" && !path.IsAbs(s.Outside) {
 		s.Outside = path.Join(path.Dir(nameOrPath), s.Outside)

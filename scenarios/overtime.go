@@ -18,7 +18,7 @@ func (x *run) overtime() {
 		return
 	}
 	limit := x.sim.Now().Add(x.Settle)
-	for x.sim.Now() < limit && !x.sim.Halted() && !x.cut && q.BelowQuota(x.recorder.History()) {
-		x.advance(x.sim.Now().Add(overtimeStep))
+	for x.sim.Now() < limit && !x.sim.Halted() && !x.life.Cut && q.BelowQuota(x.life.Recorder.History()) {
+		x.life.Advance(x.sim.Now().Add(overtimeStep))
 	}
 }

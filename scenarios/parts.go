@@ -11,6 +11,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/simtest/spec"
 )
 
 // part is what is wanted of some of the ranges that a scenario lays out.
@@ -37,7 +38,7 @@ func (s *Scenario) parseParts(all placement.Config) ([]part, toml.Key, error) {
 	last := s.Topology.Ranges + 1
 	for i, p := range s.Topology.Placements {
 		which := strings.ReplaceAll(fmt.Sprint(p.Ranges), " ", ", ")
-		key := toml.Key{"topology", "placement", element(i), "ranges"}
+		key := toml.Key{"topology", "placement", spec.Element(i), "ranges"}
 		if len(p.Ranges) != 2 || p.Ranges[0] < 1 || p.Ranges[1] < p.Ranges[0] || p.Ranges[1] > last {
 			return nil, key, fmt.Errorf("ranges = %s: say the first and the last, such as [2, %d]: r1 holds the index, r2 to r%d the workload's keys", which, last, last)
 		}
@@ -49,7 +50,7 @@ func (s *Scenario) parseParts(all placement.Config) ([]part, toml.Key, error) {
 		}
 		var err error
 		if next.config, err = s.parsePart(p.Config, all); err != nil {
-			return nil, toml.Key{"topology", "placement", element(i), "config"}, fmt.Errorf("the placement of ranges %s: %w", which, err)
+			return nil, toml.Key{"topology", "placement", spec.Element(i), "config"}, fmt.Errorf("the placement of ranges %s: %w", which, err)
 		}
 		parts = append(parts, next)
 	}

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/schema"
 	"simulacrum/sim"
+	"simulacrum/simtest/harness"
 )
 
 // programs observes the transactions of SQL clients at their gateways, and keeps what they read and wrote until the run is judged. It
@@ -347,12 +348,12 @@ func (p *programs) finish() {
 }
 
 // judge decides, and gives the transactions as a history with the events of its operations.
-func (p *programs) judge(skewed bool) (checker.Verdict, *history.History, []moment) {
+func (p *programs) judge(skewed bool) (checker.Verdict, *history.History, []harness.Moment) {
 	p.finish()
 	slices.SortStableFunc(p.ended, func(a, b *program) int { return cmp.Compare(a.Begin, b.Begin) })
-	txns, moments := make([]observed.Txn, len(p.ended)), make([]moment, len(p.ended))
+	txns, moments := make([]observed.Txn, len(p.ended)), make([]harness.Moment, len(p.ended))
 	for i, x := range p.ended {
-		txns[i], moments[i] = x.Txn, moment{call: x.call, answer: x.answer}
+		txns[i], moments[i] = x.Txn, harness.Moment{Call: x.call, Answer: x.answer}
 	}
 	v, h := observed.Judge(txns, observed.Options{SkewExceeded: skewed, Name: p.print})
 	if p.until > 0 {

@@ -1,13 +1,8 @@
 package scenarios
 
 import (
-	"cmp"
-	"fmt"
-	"hash/fnv"
 	"math/rand/v2"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"simulacrum/db/placement"
@@ -15,6 +10,7 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
+	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 )
 
@@ -53,74 +49,19 @@ type Resolved struct {
 	Lease, Election time.Duration
 }
 
-// KnobValue is a knob that was set or drawn.
-type KnobValue struct {
-	Name  string
-	Value Setting
-}
+// namespace is the prefix of the database's random streams.
+const namespace = "scenario"
 
-// NameError is a knob or a probe that a scenario names, and what is wrong with that.
-type NameError struct{ Name, What string }
-
-// Error implements error.
-func (e *NameError) Error() string { return fmt.Sprintf("%q: %s", e.Name, e.What) }
-
-// stream is the named stream of a seed. Streams are independent, so that a draw
-// added to one shifts no other.
-func stream(seed uint64, name string) *rand.Rand {
-	h := fnv.New64a()
-	h.Write([]byte("scenario/" + name))
-	return rand.New(rand.NewPCG(seed, h.Sum64()))
-}
-
-// places deals nodes n1.. and clients c1.. to the zones, and to spares the numbers after
-// those of all nodes. In the racks of their zone nodes stand in turn, and spares go on with that.
-func (s *Scenario) places() nemesis.Topology {
-	t := nemesis.Topology{Ranges: 1 + s.Topology.Ranges} // the first holds the index of the others
-	for _, r := range s.Topology.Regions {
-		for _, z := range r.Zones {
-			for i := range r.Nodes {
-				t.Nodes = append(t.Nodes, nemesis.Place{Name: fmt.Sprintf("n%d", len(t.Nodes)+1), Region: r.Name, Zone: z, Rack: r.rack(i)})
-			}
-		}
-		for i := range r.Clients {
-			t.Clients = append(t.Clients, nemesis.Place{Name: fmt.Sprintf("c%d", len(t.Clients)+1), Region: r.Name, Zone: r.Zones[i%len(r.Zones)]})
-		}
+// common returns the part of the run that all systems have.
+func (r *Resolved) common() *spec.Resolved {
+	return &spec.Resolved{
+		Scenario: r.Scenario.Spec(), Seed: r.Seed, Namespace: namespace, Topology: r.Topology,
+		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan,
+		Duration: r.Duration, Healed: r.Healed, Settle: r.Settle, Liveness: r.Liveness,
 	}
-	for _, r := range s.Topology.Regions {
-		for i := range r.Spares * len(r.Zones) {
-			t.Spares = append(t.Spares, nemesis.Place{Name: fmt.Sprintf("n%d", len(t.Nodes)+len(t.Spares)+1), Region: r.Name, Zone: r.Zones[i/r.Spares], Rack: r.rack(r.Nodes + i%r.Spares)})
-		}
-	}
-	return t
 }
 
-// rack is where the i-th node of a zone stands, "" if there are no racks.
-func (r *Region) rack(i int) string {
-	if r.Racks == 0 {
-		return ""
-	}
-	return strconv.Itoa(i%r.Racks + 1)
-}
-
-// diskSizes are those of all nodes' disks, in their order; 0 is the usual one.
-func (s *Scenario) diskSizes() []int64 {
-	var all []int64
-	for _, n := range s.places().All() {
-		i := slices.IndexFunc(s.Topology.Regions, func(r Region) bool { return r.Name == n.Region })
-		all = append(all, int64(s.Topology.Regions[i].Disk))
-	}
-	return all
-}
-
-// explicit is the plan that happens whatever the seed. It has been validated.
-func (s *Scenario) explicit() *nemesis.Plan {
-	p, err := nemesis.ParsePlan(strings.Join(s.Faults.Plan, "\n"))
-	if err != nil {
-		panic("scenarios: a plan that was validated does not parse: " + err.Error())
-	}
-	return p
-}
+func (s *Scenario) places() nemesis.Topology { return s.Spec().Places() }
 
 // graceAfterQuorum is what a system is given to recover when a quorum returns: two
 // lease durations, for a lease and the election before it.
@@ -129,12 +70,8 @@ const graceAfterQuorum = 12 * time.Second
 // model is what budgets are reckoned against before anything is drawn. Any range
 // may lie anywhere that spreads its copies best.
 func (s *Scenario) model() nemesis.Model {
-	m := nemesis.Model{Topology: s.places(), MaxOffset: time.Duration(s.Clocks.MaxOffset), End: time.Duration(s.Faults.To), Grace: graceAfterQuorum}
-	distances := s.distances()
-	m.RoundTrip = func(a, b string) time.Duration {
-		_, longest, _ := distances.RoundTrip(network.Location{Region: a}, network.Location{Region: b})
-		return longest
-	}
+	m := s.Spec().Model(network.Config{})
+	m.Grace = graceAfterQuorum
 	wanted, parts := s.wanted()
 	configs := []placement.Config{wanted}
 	for _, p := range parts {
@@ -147,70 +84,51 @@ func (s *Scenario) model() nemesis.Model {
 			m.Copies, m.Repair = append(m.Copies, copies), time.Duration(s.Checks.Placement)
 		}
 	}
-	for _, d := range s.Clocks.Offsets {
-		m.Offsets = append(m.Offsets, time.Duration(d))
-	}
 	return m
 }
 
-// Resolve makes every draw of a run. knobs and probes are those of all rooms; the
-// error is a *NameError: of a knob or a probe that the scenario names and no room has, or
-// of a knob's value beyond its bounds.
+// Resolve makes every draw of a run. knobs and probes are all that the database has. The error is a
+// *NameError: an unknown knob or probe, or a knob's value out of bounds.
 func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
-	r := &Resolved{Scenario: s, Seed: seed, Topology: s.places(), Ranges: s.Topology.Ranges, Params: s.Params(),
-		MaxOffset: time.Duration(s.Clocks.MaxOffset), Duration: time.Duration(s.Duration), Healed: time.Duration(s.Faults.To),
-		Settle: time.Duration(s.Settle), Liveness: time.Duration(s.Checks.Liveness), Placement: time.Duration(s.Checks.Placement),
-		Decode: s.Network.Decode || stream(seed, "decode").IntN(4) == 0}
-	if err := r.drawKnobs(knobs); err != nil {
+	c := s.Spec().Resolve(seed, namespace)
+	if err := c.DrawKnobs(knobs, func(k *env.Knob) int64 { return drawKnob(c.Stream("knob/"+k.Name), k) }); err != nil {
 		return nil, err
 	}
-	r.drawOffsets(knobs)
-	r.slowness(knobs)
-	r.Plan = s.explicit()
-	for _, f := range r.Plan.Faults {
-		if p := f.At.Probe; p != "" && !slices.Contains(probes, p) {
-			return nil, &NameError{string(p), "no room has that probe: simulate -list names all"}
-		}
+	if err := c.CheckProbes(probes); err != nil {
+		return nil, err
 	}
-	r.drawPlan(probes)
+	r := &Resolved{
+		Scenario: s, Seed: seed, Topology: c.Topology, Ranges: s.Topology.Ranges, Params: s.Params(),
+		MaxOffset: c.MaxOffset, Knobs: c.Knobs, Decode: c.Decode || c.Stream("decode").IntN(4) == 0,
+		Duration: c.Duration, Healed: c.Healed, Settle: c.Settle, Liveness: c.Liveness, Placement: time.Duration(s.Checks.Placement),
+	}
+	r.slowness(knobs)
+	c.DrawOffsets(r.offsetDraw(knobs))
+	r.Offsets = c.Offsets
+	m := r.Model()
+	c.DrawPlan(r.bounds(m, probes))
+	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
 	return r, nil
 }
 
-// drawOffsets sets the clocks before any fault: most anywhere in the spread, some
-// at its ends, where bugs are. Where nodes stop themselves on finding their clock
-// too far from their peers', offsets that last for the whole run stay short of
-// that, or some node could never live; clock faults go beyond for a while.
-func (r *Resolved) drawOffsets(knobs []*env.Knob) {
-	for _, d := range r.Scenario.Clocks.Offsets {
-		r.Offsets = append(r.Offsets, time.Duration(d))
-	}
-	if len(r.Offsets) > 0 {
-		return
-	}
-	rng := stream(r.Seed, "offsets")
+// offsetDraw returns how the initial clock offsets are drawn: half of them anywhere in the spread,
+// and half at its ends, where the bugs are. If nodes exit when their clock is too far from their
+// peers', the offsets stay below that limit, or some node could never run.
+func (r *Resolved) offsetDraw(knobs []*env.Knob) func(*rand.Rand) time.Duration {
 	share := int64(r.Scenario.Clocks.Spread)
 	if r.inForce(knobs, "rpc.offset_check", 0) != 0 {
 		share = min(share, r.inForce(knobs, "rpc.offset_percent", 80)*9_500)
 	}
 	half := int64(r.MaxOffset) / 1000 * share / 1000 / 2
-	for range r.Topology.All() {
-		d := half
+	return func(rng *rand.Rand) time.Duration {
 		switch rng.IntN(4) {
 		case 0:
-			d = -half
+			return time.Duration(-half)
 		case 1:
-		default:
-			d = rng.Int64N(2*half+1) - half
+			return time.Duration(half)
 		}
-		r.Offsets = append(r.Offsets, time.Duration(d).Truncate(time.Microsecond))
+		return time.Duration(rng.Int64N(2*half+1) - half)
 	}
-}
-
-// notDrawn reports that a knob is only ever set. Where each range has room for a few rows, who
-// reads them all asks hundreds of ranges, one after the other, and no client waits so
-// long: scenarios that are about small ranges set it, with clients to match.
-func notDrawn(knob string) bool {
-	return knob == "range.max.bytes" || knob == "range.min.bytes"
 }
 
 // drawRound draws a time in which a queue looks once at all ranges. By default that takes longer
@@ -226,39 +144,17 @@ func drawRound(rng *rand.Rand, k *env.Knob) int64 {
 	return round
 }
 
-// drawKnobs sets what the scenario sets and, if it says so, draws the others.
-func (r *Resolved) drawKnobs(knobs []*env.Knob) error {
-	set := r.Scenario.Knobs.Set
-	names := make([]string, 0, len(set))
-	for name := range set {
-		names = append(names, name)
+// drawKnob draws the value of a knob that the scenario does not set.
+func drawKnob(rng *rand.Rand, k *env.Knob) int64 {
+	switch k.Name {
+	case "range.max.bytes", "range.min.bytes":
+		// With tiny ranges a full scan visits hundreds of them in turn, and clients time out.
+		// Scenarios about small ranges set these knobs, and client time-outs to match.
+		return k.Default
+	case "allocator.interval", "consistency.interval", "replicagc.interval":
+		return drawRound(rng, k)
 	}
-	slices.Sort(names)
-	for _, name := range names {
-		i := slices.IndexFunc(knobs, func(k *env.Knob) bool { return k.Name == name })
-		if i < 0 {
-			return &NameError{name, "no room has that knob: simulate -list names all"}
-		}
-		if wrong := set[name].fits(knobs[i], r.Scenario.Seed != 0); wrong != "" {
-			return &NameError{name, wrong}
-		}
-		r.Knobs = append(r.Knobs, KnobValue{name, SettingOf(knobs[i], set[name].N)})
-	}
-	for _, k := range knobs {
-		if _, fixed := set[k.Name]; fixed || !r.Scenario.Knobs.Perturb || notDrawn(k.Name) {
-			continue
-		}
-		how := draw
-		switch k.Name {
-		case "allocator.interval", "consistency.interval", "replicagc.interval":
-			how = drawRound
-		}
-		if v := how(stream(r.Seed, "knob/"+k.Name), k); v != k.Default {
-			r.Knobs = append(r.Knobs, KnobValue{k.Name, SettingOf(k, v)})
-		}
-	}
-	slices.SortFunc(r.Knobs, func(a, b KnobValue) int { return cmp.Compare(a.Name, b.Name) })
-	return nil
+	return draw(rng, k)
 }
 
 // draw draws a knob's value: its default in two of five runs, else something near,
@@ -340,32 +236,15 @@ func (r *Resolved) slowness(knobs []*env.Knob) {
 	r.Duration = max(r.Duration, r.Healed+r.Liveness, r.Healed+r.Placement)
 }
 
-// drawPlan joins the scenario's own faults with those that the seed draws.
-func (r *Resolved) drawPlan(probes []env.Probe) {
-	f := r.Scenario.Faults
-	m := r.Scenario.model()
-	m.Offsets = r.Offsets
-	m.Grace = max(m.Grace, 2*r.Lease)
-	b := nemesis.Bounds{From: time.Duration(f.From), To: time.Duration(f.To), Strength: f.Strength, MaxDown: f.MaxDown, MaxActive: f.MaxActive,
-		MinAvailable: int64(f.MinAvailable), BeyondMaxOffset: f.Beyond, Lease: r.Lease, Election: r.Election, Model: m, Given: r.Plan}
-	// While it draws, the full time of grace would leave room for hardly one fault
-	// that takes a quorum; that half a lease may pass between two is enough.
-	b.Model.Grace = r.Election + r.Lease/2
-	if f.Expect == "available" {
-		b.MinAvailable = 1_000_000
-	} else if f.Probes {
-		b.Probes = probes             // whose faults come at unknown times, and can take any quorum away
-		if !r.Scenario.Workload.SQL { // then these are never reached
-			b.Probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
-		}
+// bounds returns the database's part of the bounds within which faults are drawn.
+func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
+	// The full grace period would leave room for hardly one fault that takes a quorum. For drawing,
+	// half a lease between two such faults is enough.
+	m.Grace = r.Election + r.Lease/2
+	if !r.Scenario.Workload.SQL { // then these are never reached
+		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
-	for _, name := range f.Families {
-		if family, err := nemesis.ParseFamily(name); err == nil {
-			b.Families = append(b.Families, family)
-		}
-	}
-	r.Plan = nemesis.Swarm(stream(r.Seed, "faults"), b)
-	r.Budget = r.Plan.Budget(m)
+	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes}
 }
 
 // Model is what the plan's budget, and that of what really happened, is reckoned
@@ -376,22 +255,8 @@ func (r *Resolved) Model() nemesis.Model {
 	return m
 }
 
-// Pin is a scenario in which nothing is left to draw but what the simulator itself
-// draws, from the seed that it records: it gives the same run.
-func (r *Resolved) Pin() *Scenario {
-	s := *r.Scenario
-	s.Seed = r.Seed
-	s.Faults.Families, s.Faults.Plan = []string{}, []string{}
-	for _, f := range r.Plan.Faults {
-		s.Faults.Plan = append(s.Faults.Plan, f.String())
-	}
-	s.Clocks.Offsets = nil
-	for _, d := range r.Offsets {
-		s.Clocks.Offsets = append(s.Clocks.Offsets, Duration(d))
-	}
-	s.Network, s.Knobs = r.pinned(), Knobs{Set: map[string]Setting{}}
-	for _, k := range r.Knobs {
-		s.Knobs.Set[k.Name] = k.Value
-	}
-	return &s
-}
+// Pin returns a scenario that gives this run without drawing anything: see spec.Resolved.Pin.
+func (r *Resolved) Pin() *Scenario { return FromSpec(r.common().Pin(network.Config{})) }
+
+// RoundTrips returns the round trips between regions and zones: see spec.Scenario.RoundTrips.
+func (r *Resolved) RoundTrips() []RoundTrip { return r.Scenario.Spec().RoundTrips(network.Config{}) }

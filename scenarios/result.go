@@ -3,18 +3,16 @@ package scenarios
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
-	"simulacrum/db/server"
 	"simulacrum/db/sql/flow"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
-	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 	"simulacrum/workloads"
 )
 
@@ -42,75 +40,55 @@ type Result struct {
 	Cut         bool            // stopped before its end: judged only as far as that needs none
 	Skewed      bool            // clocks were out of bounds, where the database promises less
 	registers   checker.Options // under which the registers were judged
-	opt         Options         // how the run was made, to make it again
-	moments     []moment        // of the operations, by id
-	costs       []*cost         // of the operations, by id
-	differ      uint64          // the event in which replicas were found to differ; 0: they were not
-	quiet       uint64          // the last event before the end was waited for; 0: it was not
-}
-
-// ProbeCount is how often a rare point was reached.
-type ProbeCount struct {
-	Probe env.Probe
-	Count int64
+	outcome     *harness.Outcome
+	replay      *Replay // nil unless a recorded session was replayed
+	costs       []*cost // of the operations, by id
+	differ      uint64  // the event in which replicas were found to differ; 0: they were not
 }
 
 // LivenessChecks are the names of verdicts that concern progress, not safety.
 var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery"}
 
-func (x *run) result() *Result {
+// Judge implements harness.Deployment.
+func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
 	r := &Result{
-		Resolved: x.Resolved, History: x.recorder.History(), Faults: x.runner.Reports(), Findings: x.sim.Findings(),
-		Events: x.sim.Events(), Hash: x.sim.Hash(), Checkpoints: x.sim.Checkpoints(), Recorded: x.sim.Recorded(),
-		Why: x.sim.Why, End: x.sim.Now(), Cut: x.cut, Deaths: x.deaths(), opt: x.opt, moments: x.moments, costs: x.costs,
-		Survey: x.survey, RangeEvents: x.rangeEvents(), Movements: x.movements(), Flows: x.cluster.Flows(),
+		Resolved: x.Resolved, History: o.History, Faults: o.Faults, Probes: o.Probes, Unknown: o.UnreadKnobs, Findings: o.Findings,
+		Events: o.Events, Hash: o.Hash, Checkpoints: o.Checkpoints, Recorded: o.Recorded, Why: o.Why, End: o.End, Cut: o.Cut,
+		Deaths: x.deaths(), Survey: x.survey, RangeEvents: x.rangeEvents(), Movements: x.movements(), Flows: x.cluster.Flows(),
+		outcome: o, costs: x.costs,
 	}
-	if r.quiet = x.quiet; x.watch != nil {
+	r.replay, _ = x.opt.Outside.(*Replay)
+	if x.watch != nil {
 		r.differ = x.watch.Differ()
 	}
-	for _, p := range append(server.Probes(), server.CoverageProbes()...) {
-		r.Probes = append(r.Probes, ProbeCount{p, x.sim.ProbeCount(p)})
+	o.Deaths, o.Reporter = r.Deaths, reporter{r}
+	all := []checker.Verdict{x.unprovoked(r)}
+	if !o.Cut {
+		return append(all, x.judge(r)...)
 	}
-	for _, k := range x.Knobs {
-		if !x.sim.KnobsRead(k.Name) {
-			r.Unknown = append(r.Unknown, k.Name)
-		}
-	}
-	r.Verdicts = append(x.panics(), x.unprovoked(r))
-	if !x.cut {
-		r.Verdicts = append(r.Verdicts, x.judge(r)...)
-		return r
-	}
-	r.Verdicts = append(r.Verdicts, checker.Verdict{Check: "vacuity", Valid: checker.Vacuous, Summary: fmt.Sprintf("stopped at %s: no check was made that needs the run's end", r.End)})
 	if x.watch != nil { // what is broken by now needs no end of the run; all else does
-		r.Verdicts = append(r.Verdicts, slices.DeleteFunc(x.watch.Verdicts(), func(v checker.Verdict) bool { return v.Valid != checker.Violation })...)
+		all = append(all, slices.DeleteFunc(x.watch.Verdicts(), func(v checker.Verdict) bool { return v.Valid != checker.Violation })...)
 	}
+	return all
+}
+
+// resultOf returns the Result that Judge made for an outcome.
+func resultOf(o *harness.Outcome) *Result {
+	r := o.Reporter.(reporter).Result
+	r.Verdicts = o.Verdicts
 	return r
 }
 
-// panics turns panics of simulated code into verdicts: the database's are
-// violations, all others errors of the simulator.
-func (x *run) panics() []checker.Verdict {
-	v := checker.Verdict{Check: "panics", Valid: checker.OK, Summary: "no simulated code panicked"}
-	internal := checker.Verdict{Check: "internal", Valid: checker.Violation}
-	for _, f := range x.sim.Findings() {
-		text := f.String() + "\n  " + strings.Join(f.Frames(), "\n  ")
-		if f.InDatabase() {
-			v.Valid, v.Details = checker.Violation, append(v.Details, text)
-			if len(v.Details) == 1 {
-				v.Summary, v.Event = f.String(), f.Event
-			}
-		} else {
-			internal.Details = append(internal.Details, text)
-			if len(internal.Details) == 1 {
-				internal.Summary, internal.Event = f.String(), f.Event
-			}
-		}
+// Outcome returns the result in the form that all systems share. It includes changes that the caller
+// has made to the result's verdicts, history, faults and checkpoints.
+func (r *Result) Outcome() *harness.Outcome {
+	var o harness.Outcome
+	if r.outcome != nil {
+		o = *r.outcome
 	}
-	if len(internal.Details) > 0 {
-		return []checker.Verdict{internal, v}
-	}
-	return []checker.Verdict{v}
+	o.Verdicts, o.History, o.Faults, o.Checkpoints, o.Cut = r.Verdicts, r.History, r.Faults, r.Checkpoints, r.Cut
+	o.Reporter = reporter{r}
+	return &o
 }
 
 // judge makes all verdicts on a run that came to its end.
@@ -144,7 +122,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	if x.programs != nil {
 		v, h, moments := x.programs.judge(skewed)
 		if len(r.History.Ops) == 0 { // what the run's own clients did
-			r.History, r.moments = h, moments
+			r.History, r.outcome.History, r.outcome.Moments = h, h, moments
 			return append(all, v)
 		}
 		v.Ops, v.Figures = nil, nil // they name operations of another history

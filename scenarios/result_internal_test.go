@@ -75,8 +75,8 @@ func TestMisplacedTowardsTheEnd(t *testing.T) {
 			}
 		}
 	})
-	x.work()
-	x.finish()
+	x.life.Work()
+	x.life.Finish()
 	if v := x.survey.Placement(x.Placement); v.Valid != checker.Violation || x.sim.Now() > sim.Time(55*time.Second) {
 		t.Errorf("at %s: %s", x.sim.Now(), v)
 	}

@@ -7,7 +7,19 @@ import (
 	"simulacrum/checker"
 	"simulacrum/db/server"
 	"simulacrum/sim"
+	"simulacrum/simtest/harness"
 )
+
+// layOut starts a run in which no event has been executed yet.
+func layOut(r *Resolved, opt Options) (*run, error) {
+	life, err := harness.Start(r.setup(opt), opt.common())
+	if err != nil {
+		return nil, err
+	}
+	return life.Deployment.(*run), nil
+}
+
+func judged(x *run) *Result { return resultOf(x.life.Judge()) }
 
 // laidOut is a run that has not begun, of a scenario with seed 5. The test sees to what happens in it.
 func laidOut(t *testing.T, s *Scenario, o Options) *run {
@@ -20,7 +32,7 @@ func laidOut(t *testing.T, s *Scenario, o Options) *run {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(x.sim.Close)
+	t.Cleanup(x.life.Close)
 	return x
 }
 
@@ -28,9 +40,8 @@ func laidOut(t *testing.T, s *Scenario, o Options) *run {
 func TestWhatIsFoundEndsTheRun(t *testing.T) {
 	x := laidOut(t, shortened(t, "default"), Options{})
 	x.sim.Schedule(10*time.Second, "found", func() { x.watch.Diverged(1, nil, "as a test has it") })
-	x.work()
-	x.runner.Close()
-	res := x.result()
+	x.life.Work()
+	res := judged(x)
 	if last := res.Verdicts[len(res.Verdicts)-1]; !res.Cut || res.End != sim.Time(10*time.Second) || last.Check != "invariants" || last.Valid != checker.Violation {
 		t.Errorf("cut %t at %s, %s", res.Cut, res.End, last)
 	}
@@ -51,11 +62,11 @@ func TestClocksWithin(t *testing.T) {
 		{x.Lease, 0, true},
 	} {
 		at = at.Add(c.after)
-		x.advance(at)
+		x.life.Advance(at)
 		x.cluster.StepClock("n1", c.step)
 		if got := x.clocksWithin(); got != c.within {
 			t.Errorf("at %s, clock moved by %s: within bounds %t", at, c.step, got)
 		}
 	}
-	x.runner.Close()
+	x.life.Nemesis.Close()
 }

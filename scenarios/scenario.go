@@ -1,13 +1,7 @@
 package scenarios
 
 import (
-	"bytes"
-	"fmt"
-	"strconv"
-	"strings"
 	"time"
-
-	"github.com/BurntSushi/toml"
 
 	"simulacrum/workloads"
 	"simulacrum/workloads/sysbench"
@@ -15,8 +9,8 @@ import (
 	"simulacrum/workloads/ycsb"
 )
 
-// Scenario is a run before its seed. The comments give what a file says; the
-// fields that a file leaves out have the values of Default.
+// Scenario is a scenario of the database: the common sections of spec.Scenario and the database's
+// own keys in one struct. Fields that a file omits have the values of Default.
 type Scenario struct {
 	Name string `toml:"name"`          // letters, digits and dashes
 	Doc  string `toml:"doc"`           // what it is for, in a sentence or two
@@ -63,17 +57,6 @@ type Topology struct {
 type Placement struct {
 	Ranges []int  `toml:"ranges"` // the first and the last, as they are laid out: r1 holds the index, r2 the workload's first keys
 	Config string `toml:"config"` // in the words of an operator: "num_replicas = 5"; what it leaves out is as for the others
-}
-
-// Region is a place with zones of equal size.
-type Region struct {
-	Name    string   `toml:"name"`
-	Zones   []string `toml:"zones"`
-	Nodes   int      `toml:"nodes"`           // in each zone
-	Racks   int      `toml:"racks,omitzero"`  // in each zone: its nodes stand in them in turn; left out: none
-	Spares  int      `toml:"spares,omitzero"` // in each zone, not there at the start: the fault add-node has them join
-	Clients int      `toml:"clients"`         // in the region, dealt to its zones in turn
-	Disk    Bytes    `toml:"disk,omitzero"`   // size of each node's disk; left out: 1 TiB
 }
 
 // Workload is what clients do.
@@ -140,33 +123,6 @@ type Txn struct {
 	CommitWait  bool     `toml:"commit-wait"`  // commits are waited out, and order in real time is judged across keys
 }
 
-// Faults say what may go wrong.
-type Faults struct {
-	Families     []string `toml:"families"`          // that a seed may have on; none: only the plan's faults
-	Strength     int      `toml:"strength"`          // 1 (few) to 5 (many)
-	From         Duration `toml:"from"`              // the fault window
-	To           Duration `toml:"to"`                //
-	MaxDown      int      `toml:"max-down"`          // nodes out at one instant; 0: any number
-	MaxActive    int      `toml:"max-active"`        // faults in force at one instant; 0: any number
-	MinAvailable Percent  `toml:"min-available"`     // of the window with a quorum of every range
-	Beyond       bool     `toml:"beyond-max-offset"` // clocks may stray further than max-offset
-	Probes       bool     `toml:"probes"`            // faults may wait for rare points in the code
-	Plan         []string `toml:"plan"`              // lines of package nemesis that happen for every seed
-	// Expect is "available" when every seed must leave a quorum of every range at
-	// all times, or "safe" when a scenario may take it away.
-	Expect string `toml:"expect"`
-}
-
-// Clocks say how wrong they are before any fault.
-type Clocks struct {
-	MaxOffset Duration `toml:"max-offset"` // how far apart two clocks may be
-	// Spread is the part of max-offset within which the initial offsets are drawn;
-	// less, where nodes with such clocks would stop themselves.
-	Spread Percent `toml:"spread"`
-	// Offsets, if given, are those of the nodes in order instead.
-	Offsets []Duration `toml:"offsets,omitempty"`
-}
-
 // Checks bound what is judged beside safety.
 type Checks struct {
 	// Liveness is the time from healing to the first success on every key, with
@@ -183,30 +139,6 @@ type Checks struct {
 	// Events are kinds of what happens to ranges, such as "merges", that the scenario is there
 	// to have: a long sweep in which one of them never happened proves nothing about it.
 	Events []string `toml:"events,omitempty"`
-}
-
-// Disk names a profile: nvme, ssd or spinning.
-type Disk struct {
-	Profile string `toml:"profile"`
-}
-
-// Network says what messages go through when no fault is in force.
-type Network struct {
-	Decode bool `toml:"decode"` // deliver decoded copies always, not only on some seeds
-	// Regions is the round trip between two regions of which nothing else says it: their
-	// names are of no cloud, and RoundTrips does not have them. Left out: 150 ms.
-	Regions Duration `toml:"between-regions,omitzero"`
-	Zones   Duration `toml:"between-zones,omitzero"` // between zones of a region; left out: 1 to 1.4 ms
-	Racks   Duration `toml:"between-racks,omitzero"` // between racks of a zone; left out: 0.1 ms
-	// RoundTrips are those between certain regions, zones or racks, as "us-east|europe-west"
-	// or "us-east/a|us-east/b". A pointer, so that values of type Network can be compared.
-	RoundTrips *map[string]Duration `toml:"round-trips,omitempty"`
-}
-
-// Knobs are tunables of the database.
-type Knobs struct {
-	Perturb bool               `toml:"perturb"` // draw them from their legal ranges
-	Set     map[string]Setting `toml:"set"`     // these are fixed
 }
 
 // Default is what a file's omissions mean.
@@ -266,97 +198,5 @@ func (x Txn) params() workloads.Txn {
 		Vanish: x.Vanish, Away: time.Duration(x.Away), Low: x.Low, High: x.High, Again: x.Again, Fixed: x.Fixed, PerKey: x.PerKey, CommitWait: x.CommitWait}
 }
 
-// String is the scenario as a file that parses to it.
-func (s *Scenario) String() string {
-	var b bytes.Buffer
-	e := toml.NewEncoder(&b)
-	e.Indent = ""
-	if err := e.Encode(s); err != nil {
-		panic(fmt.Sprintf("scenarios: a scenario does not print: %v", err)) // all its types do
-	}
-	return b.String()
-}
-
-// Duration is a time.Duration that files write as "500ms".
-type Duration time.Duration
-
-// String is the form in files.
-func (d Duration) String() string { return time.Duration(d).String() }
-
-// MarshalText implements encoding.TextMarshaler.
-func (d Duration) MarshalText() ([]byte, error) { return []byte(d.String()), nil }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (d *Duration) UnmarshalText(b []byte) error {
-	t, err := time.ParseDuration(string(b))
-	if err != nil {
-		return fmt.Errorf("%q is no duration: write it in quotes with its unit, such as \"500ms\"", b)
-	}
-	*d = Duration(t)
-	return nil
-}
-
-// Bytes is an amount of data that files write as "64MiB".
-type Bytes int64
-
-// units are those of Bytes, the largest first. Nothing assigns to it.
-var units = [...]struct {
-	name string
-	size Bytes
-}{{"TiB", 1 << 40}, {"GiB", 1 << 30}, {"MiB", 1 << 20}, {"KiB", 1 << 10}, {"B", 1}}
-
-// String is the form in files.
-func (b Bytes) String() string {
-	for _, u := range units {
-		if b != 0 && b%u.size == 0 {
-			return fmt.Sprintf("%d%s", b/u.size, u.name)
-		}
-	}
-	return "0B"
-}
-
-// MarshalText implements encoding.TextMarshaler.
-func (b Bytes) MarshalText() ([]byte, error) { return []byte(b.String()), nil }
-
-// maxBytes is a pebibyte.
-const maxBytes Bytes = 1 << 50
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (b *Bytes) UnmarshalText(text []byte) error {
-	for _, u := range units {
-		s, ok := strings.CutSuffix(string(text), u.name)
-		if !ok {
-			continue
-		}
-		if n, err := strconv.ParseUint(s, 10, 63); err == nil && Bytes(n) <= maxBytes/u.size {
-			*b = Bytes(n) * u.size
-			return nil
-		}
-		break
-	}
-	return fmt.Errorf("%q is no amount of data: write it in quotes with its unit, such as \"64MiB\", up to %s", text, maxBytes)
-}
-
-// Percent is a share in millionths, which files write as "40%".
-type Percent int64
-
-// String is the form in files.
-func (p Percent) String() string {
-	s := fmt.Sprintf("%d.%04d", int64(p)/10_000, int64(p)%10_000)
-	return strings.TrimSuffix(strings.TrimRight(s, "0"), ".") + "%"
-}
-
-// MarshalText implements encoding.TextMarshaler.
-func (p Percent) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
-
-// UnmarshalText implements encoding.TextUnmarshaler.
-func (p *Percent) UnmarshalText(b []byte) error {
-	s, ok := strings.CutSuffix(string(b), "%")
-	whole, frac, _ := strings.Cut(s, ".")
-	n, err := strconv.ParseUint(whole+(frac + "0000")[:4], 10, 32)
-	if !ok || err != nil || len(frac) > 4 || whole == "" {
-		return fmt.Errorf("%q is no share: write it in quotes, such as \"40%%\", with at most four decimals", b)
-	}
-	*p = Percent(n)
-	return nil
-}
+// String returns the scenario as a file that parses back to it.
+func (s *Scenario) String() string { return s.Spec().String() }

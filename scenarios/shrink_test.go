@@ -24,7 +24,7 @@ func TestShrink(t *testing.T) {
 	}
 	whole := r.Pin()
 	whole.Faults.Plan = append(whole.Faults.Plan, "at T+9.000s crash n2 for 500ms times=9 every=2s", "at T+11.000s pause n3 for 1s")
-	whole.Knobs.Set["txn.cleanup.delay"] = Setting{7, true}
+	whole.Knobs.Set["txn.cleanup.delay"] = Setting{N: 7, Time: true}
 	runs := 0
 	least := Shrink(whole, func(s *Scenario) bool {
 		runs++

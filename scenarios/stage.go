@@ -7,7 +7,6 @@ import (
 	"simulacrum/cluster/always"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
-	"simulacrum/sim/disk"
 )
 
 // Stage is the cluster of a scenario without its workload, to be driven by hand.
@@ -24,15 +23,12 @@ const endless = 100 * 365 * 24 * time.Hour
 
 // NewStage lays out the cluster, in which nothing happens until the caller steps the simulation. Options are as for Run.
 func NewStage(r *Resolved, opt Options) *Stage {
-	x := &run{Resolved: r, opt: opt}
-	s := &Stage{Sim: sim.New(sim.Config{Seed: r.Seed, Knobs: x.knobValues(), Seams: x.seams(), OnLog: opt.OnLog})}
+	simulation, cfg := r.common().SimConfig(), r.clusterConfig(nil)
+	simulation.OnLog = opt.OnLog
+	s := &Stage{Sim: sim.New(simulation)}
 	s.Record = always.NewRecord(s.Sim)
-	s.Cluster = cluster.New(s.Sim, cluster.Config{
-		Topology: r.Topology, Placement: r.Scenario.layout(nil), Network: x.network(),
-		Disk: disk.Config{Profile: profile(r.Scenario.Disk.Profile)}, DiskSizes: r.Scenario.diskSizes(),
-		MaxOffset: r.MaxOffset, Offsets: r.Offsets, ClientTimeout: time.Duration(r.Scenario.Workload.Timeout),
-		Observer: always.Observer{Record: s.Record},
-	})
+	cfg.Observer = always.Observer{Record: s.Record}
+	s.Cluster = cluster.New(s.Sim, cfg)
 	plan := &nemesis.Plan{}
 	for _, f := range r.Plan.Faults {
 		if f.For == 0 && f.At.T < r.Healed { // it would last until the end of the scenario's window

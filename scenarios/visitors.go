@@ -104,7 +104,7 @@ func (v *Visitors) Queued(conn uint64) int64 {
 }
 
 // Faults are those that are in force or over.
-func (v *Visitors) Faults() []nemesis.Report { return v.x.runner.Reports() }
+func (v *Visitors) Faults() []nemesis.Report { return v.x.life.Nemesis.Reports() }
 
 // CheckFault reports what is wrong with a fault in the words of a plan, without its time.
 func (v *Visitors) CheckFault(text string) error {
@@ -170,11 +170,11 @@ func (v *Visitors) take(in *outside.Input) {
 			return
 		}
 		if f, err := v.fault(in.Text); err == nil { // it was checked before it was recorded; another future may lack its target
-			v.x.runner.Begin(f)
+			v.x.life.Nemesis.Begin(f)
 		}
 	case outside.Heal:
 		v.cutting = cutting{}
-		v.x.runner.EndFaults()
+		v.x.life.Nemesis.EndFaults()
 	case outside.End:
 		v.ended = true
 	}
@@ -262,23 +262,23 @@ func (v *Visitors) shut(c *visitor) {
 func (x *run) to(t sim.Time) {
 	for x.visitors != nil && !x.visitors.ended && x.sim.Now() < t && !x.sim.Halted() {
 		at, inputs := x.opt.Outside.Next(t)
-		x.runUntil(at)
+		x.life.Step(at)
 		if len(inputs) > 0 {
 			x.visitors.Deliver(0, inputs)
-			x.runUntil(at)
+			x.life.Step(at)
 		}
 	}
-	x.runUntil(t)
+	x.life.Step(t)
 }
 
 // host lets outside programs work until their session ends. Then all faults heal, and the run goes on as any other does.
 func (x *run) host() {
-	for !x.visitors.ended && !x.cut && !x.sim.Halted() {
-		x.advance(x.sim.Now().Add(lookEvery))
+	for !x.visitors.ended && !x.life.Cut && !x.sim.Halted() {
+		x.life.Advance(x.sim.Now().Add(lookEvery))
 	}
 	x.programs.over = true
-	x.runner.HealAll()
-	x.Healed = time.Duration(x.sim.Now())
-	x.advance(x.sim.Now().Add(x.Liveness))
-	x.Duration = time.Duration(x.sim.Now())
+	x.life.Nemesis.HealAll()
+	x.setTimes(time.Duration(x.sim.Now()), endless)
+	x.life.Advance(x.sim.Now().Add(x.Liveness))
+	x.setTimes(x.Healed, time.Duration(x.sim.Now()))
 }

@@ -4,19 +4,17 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
-	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 )
 
 // Client is one incarnation of a client: an endpoint like any other, without a disk, whose operations are recorded.
 type Client struct {
 	env.Env
 	// Nodes are the names of the system's nodes.
-	Nodes    []string
-	recorder *history.Recorder
-	sim      *sim.Sim
-	stopped  *bool
-	start    time.Duration
+	Nodes []string
+	run   *harness.Run
+	start time.Duration
 }
 
 // Unwrap is the environment without what a client adds to it.
@@ -26,12 +24,12 @@ func (c *Client) Unwrap() env.Env { return c.Env }
 func (c *Client) Start() time.Duration { return c.start }
 
 // Done reports that the run is about to end: the client returns.
-func (c *Client) Done() bool { return *c.stopped }
+func (c *Client) Done() bool { return c.run.Stopped }
 
 // Begin records that the client asks a node to do something: one action, or several that are to be atomic. The answer is recorded by one
 // of OK, Failed and Unknown, with what was read in op.Actions[i].Result. A client that dies meanwhile leaves it unknown.
 func (c *Client) Begin(node string, actions ...history.Action) (op *history.Op) {
-	return c.recorder.Invoke(c.Name(), node, int64(c.sim.Now()), actions...)
+	return c.run.Recorder.Invoke(c.Name(), node, int64(c.run.Sim.Now()), actions...)
 }
 
 // OK records that the operation took effect.
@@ -48,5 +46,5 @@ func (c *Client) complete(op *history.Op, outcome history.Outcome, why error) {
 	if why != nil {
 		text = why.Error()
 	}
-	c.recorder.Complete(op, int64(c.sim.Now()), outcome, text, history.Timestamp{})
+	c.run.Recorder.Complete(op, int64(c.run.Sim.Now()), outcome, text, history.Timestamp{})
 }

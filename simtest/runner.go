@@ -2,23 +2,25 @@ package simtest
 
 import (
 	"fmt"
+	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
-	"simulacrum/checker"
-	"simulacrum/checker/history"
 	"simulacrum/nemesis"
-	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
-// Systems makes runs of systems, for the command line and tests. It implements run.Runner.
+// Systems runs systems, for the command line and for tests. It implements run.Runner.
 type Systems []*System
 
 var _ run.Runner = Systems{}
 
-// Scenarios implements run.Runner: each system has one scenario, which has its name.
+func (all Systems) runner() harness.Runner { return harness.Runner{Library: library{all}} }
+
+// Scenarios implements run.Runner: each system has one scenario, under its own name.
 func (all Systems) Scenarios() []string {
 	var names []string
 	for _, s := range all {
@@ -28,179 +30,20 @@ func (all Systems) Scenarios() []string {
 }
 
 // Recorded implements run.Runner.
-func (all Systems) Recorded(name string) (string, uint64) {
-	switch i := all.described(name); {
-	case i >= 0:
-		return all[i].Name, 0
-	case isFile(name):
-		if c, err := load(name); err == nil {
-			return c.System, c.Seed
-		}
-		return run.Stem(name), 0
-	}
-	return name, 0
-}
-
-// described is the system whose file that is; -1: none.
-func (all Systems) described(file string) int {
-	return slices.IndexFunc(all, func(s *System) bool { return s.File != "" && s.File == file })
-}
+func (all Systems) Recorded(name string) (string, uint64) { return all.runner().Recorded(name) }
 
 // Check implements run.Runner.
-func (all Systems) Check(q run.Request) error {
-	_, _, err := all.resolve(q)
-	return err
-}
+func (all Systems) Check(q run.Request) error { return all.runner().Check(q) }
 
-// resolve is the system of a request and the run that it says.
-func (all Systems) resolve(q run.Request) (*System, *scenario, error) {
-	name, c := q.Scenario, (*scenario)(nil)
-	if i := all.described(name); i >= 0 {
-		name = all[i].Name
-	} else if isFile(name) {
-		var err error
-		if c, err = load(name); err != nil {
-			return nil, nil, err
-		}
-		name = c.System
-	}
-	i := slices.IndexFunc(all, func(s *System) bool { return s.Name == name })
-	if i < 0 {
-		return nil, nil, &run.UsageError{What: fmt.Sprintf("there is no system %q", name), Remedy: "say one of " + strings.Join(all.Scenarios(), ", ")}
-	}
-	s := all[i]
-	if err := s.validate(); err != nil {
-		return nil, nil, &run.UsageError{What: err.Error()}
-	}
-	if s.Prepare != nil {
-		if err := s.Prepare(); err != nil {
-			return nil, nil, &run.UsageError{File: s.File, What: err.Error()}
-		}
-	}
-	if c == nil {
-		c = s.draw(q.Seed, q.Duration)
-	} else {
-		var err error
-		if s, err = s.resized(c.Regions); err != nil {
-			return nil, nil, &run.UsageError{File: q.Scenario, What: err.Error()}
-		}
-		c.Seed, c.text = q.Seed, s.Text
-		if q.Duration > 0 {
-			c.length = q.Duration
-		}
-	}
-	if q.Plan != "" {
-		text, err := nemesis.ReadText(q.Plan)
-		if err != nil {
-			return nil, nil, &run.UsageError{What: err.Error(), Remedy: "a run writes its plan into its folder below simulate-out"}
-		}
-		if c.plan, err = nemesis.ParsePlan(text); err != nil {
-			return nil, nil, &run.UsageError{File: q.Plan, What: err.Error()}
-		}
-	}
-	if err := c.fits(s); err != nil {
-		return nil, nil, &run.UsageError{File: q.Plan, What: err.Error()}
-	}
-	return s, c, nil
-}
+// Inputs implements run.InputLister.
+func (all Systems) Inputs(q run.Request) ([]string, error) { return all.runner().Inputs(q) }
 
 // Run implements run.Runner.
-func (all Systems) Run(q run.Request) (*run.Result, error) {
-	s, c, err := all.resolve(q)
-	if err != nil {
-		return nil, err
-	}
-	start := time.Now()
-	x := s.execute(c, q)
-	defer x.sim.Close()
-	h := x.recorder.History()
-	verdicts := x.judge(h)
-	out := x.summarize(q, h, verdicts)
-	out.Wall = int64(time.Since(start))
-	out.Judge()
-	if q.Out != "" && (!q.Failures || out.Exit != run.ExitOK) {
-		if out.Files, err = x.write(q, h, verdicts, out); err != nil {
-			out.Unwritten = "its files could not be written: " + err.Error()
-		}
-	}
-	return out, nil
-}
+func (all Systems) Run(q run.Request) (*run.Result, error) { return all.runner().Run(q) }
 
-// summarize turns a run into what the command prints.
-func (x *execution) summarize(q run.Request, h *history.History, verdicts []checker.Verdict) *run.Result {
-	out := &run.Result{
-		Scenario: x.system.Name, Seed: x.scenario.Seed, Topology: fmt.Sprintf("%d nodes, %d clients", len(x.topology.Nodes), len(x.topology.Clients)),
-		Events: x.sim.Events(), Virtual: int64(x.sim.Now()), Trace: fmt.Sprintf("%016x", x.sim.Hash()),
-		Spacing: sim.CheckpointEvery(), Checkpoints: x.sim.Checkpoints(), Cut: x.cut, Probes: len(x.system.Probes),
-	}
-	for _, f := range x.nemesis.Reports() {
-		out.Faults = append(out.Faults, run.FaultCount{Kind: f.Fault.Kind.String(), Fault: f.Fault.String(), Effects: f.Count, Unit: "effects", Nothing: f.Nothing})
-	}
-	for _, v := range verdicts {
-		shown := run.Verdict{Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary, Confirmed: v.Confirmed, Liveness: ofLiveness(v.Check)}
-		if v.Valid != checker.OK {
-			shown.Details, shown.Event = v.Details, v.Event
-		}
-		out.Verdicts = append(out.Verdicts, shown)
-	}
-	for _, p := range x.system.Probes {
-		if x.sim.ProbeCount(p) == 0 {
-			out.Unreached = append(out.Unreached, string(p))
-		}
-	}
-	for i, d := range x.ownDeaths() {
-		if i == maxDeaths {
-			out.Notes = append(out.Notes, "... and more processes that ended themselves")
-			break
-		}
-		out.Notes = append(out.Notes, d)
-	}
-	out.Operations = counts(h)
-	x.recorded(q, out)
-	return out
-}
-
-// maxDeaths bounds the processes whose ends are told one by one.
-const maxDeaths = 6
-
-// recorded adds the events that the request asks for.
-func (x *execution) recorded(q run.Request, out *run.Result) {
-	if q.Why > 0 {
-		for _, e := range x.sim.Why(q.Why) {
-			out.Why = append(out.Why, e.String())
-		}
-		return
-	}
-	if q.Log == nil { // recorded to be compared
-		for _, e := range x.sim.Recorded() {
-			out.Recorded = append(out.Recorded, run.Event{Number: e.Number, Hash: e.Hash, Text: strings.Join(append([]string{e.String()}, e.Digests...), " | ")})
-		}
-	}
-}
-
-// counts are the operations by kind and outcome; several actions are one transaction.
-func counts(h *history.History) []run.OpCount {
-	var all []run.OpCount
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		kind := "transaction"
-		if len(op.Actions) == 1 {
-			kind = op.Actions[0].F.String()
-		}
-		at := slices.IndexFunc(all, func(c run.OpCount) bool { return c.Kind == kind })
-		if at < 0 {
-			at, all = len(all), append(all, run.OpCount{Kind: kind})
-		}
-		switch op.Outcome {
-		case history.OK:
-			all[at].OK++
-		case history.Fail:
-			all[at].Failed++
-		default:
-			all[at].Info++
-		}
-	}
-	return all
+// Shrink implements run.Runner.
+func (all Systems) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
+	return all.runner().Shrink(q, goesOn, same)
 }
 
 // Catalog implements run.Runner.
@@ -215,10 +58,52 @@ func (all Systems) Catalog() []run.Section {
 			faults.Entries = append(faults.Entries, run.Entry{Name: k.Example(), Doc: k.Doc()})
 		}
 	}
-	return []run.Section{systems, faults}
+	sections := []run.Section{systems, faults}
+	var probes []env.Probe
+	var knobs []*env.Knob
+	for _, s := range all {
+		probes, knobs = append(probes, s.Probes...), append(knobs, s.Knobs...)
+	}
+	for _, section := range []run.Section{harness.ProbeSection(probes), harness.KnobSection(knobs)} {
+		if len(section.Entries) > 0 {
+			sections = append(sections, section)
+		}
+	}
+	return sections
 }
 
-// ofLiveness reports that a check is about what has to happen in the end, and not about what must never happen.
-func ofLiveness(check string) bool {
-	return check == "liveness" || check == "watch-delivery" || check == "lease-expiry"
+// library implements harness.Library.
+type library struct{ Systems }
+
+// Load implements harness.Library. A file names its system with the key "system", which it may omit
+// if there is only one.
+func (l library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
+	name, text := nameOrFile, ""
+	own := slices.IndexFunc(l.Systems, func(s *System) bool { return s.File != "" && s.File == nameOrFile })
+	isFile := own < 0 && (filepath.Ext(name) != "" || strings.ContainsAny(name, `/\`))
+	if own >= 0 {
+		name = l.Systems[own].Name
+	} else if isFile {
+		var err error
+		if text, err = nemesis.ReadText(nameOrFile); err != nil {
+			return nil, nil, err
+		}
+		if name = spec.SystemName(text); name == "" && len(l.Systems) == 1 {
+			name = l.Systems[0].Name
+		} else if name == "" {
+			return nil, nil, fmt.Errorf(`%s: set system = "NAME" to one of %s`, nameOrFile, strings.Join(l.Scenarios(), ", "))
+		}
+	}
+	i := slices.IndexFunc(l.Systems, func(s *System) bool { return s.Name == name })
+	if i < 0 {
+		return nil, nil, &run.UsageError{What: fmt.Sprintf("there is no system %q", name), Remedy: "use one of " + strings.Join(l.Scenarios(), ", ")}
+	}
+	s := l.Systems[i]
+	sc, err := s.validScenario()
+	if err == nil && isFile {
+		if sc, err = spec.Parse(text, sc); err != nil {
+			err = spec.InFile(nameOrFile, err)
+		}
+	}
+	return sc, underTest{s}, err
 }

@@ -1,174 +1,145 @@
 package simtest
 
 import (
-	"bytes"
+	"cmp"
 	"fmt"
-	"hash/fnv"
-	"math/rand/v2"
-	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/nemesis"
-	"simulacrum/sim/env"
-	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
-// scenario is one run of a system with every draw made but those of the simulation itself. Each run writes its own as
-// scenario.toml, which -scenario takes.
-type scenario struct {
-	System   string           `toml:"system"`
-	Seed     uint64           `toml:"seed"`
-	Duration string           `toml:"duration"`
-	Clients  int              `toml:"clients"`
-	Faults   []string         `toml:"faults"`
-	Knobs    map[string]int64 `toml:"knobs,omitempty"`
-	Regions  []regionSize     `toml:"regions,omitempty"` // one for each of the system's, if Check drew them
+// maxDuration is the longest run of a system.
+const maxDuration = 24 * time.Hour
 
-	length time.Duration
-	plan   *nemesis.Plan
-	text   string // System.Text
+// section is what a System adds to a scenario file.
+type section struct {
+	System string `toml:"system,omitempty"` // its name
+
+	system *System
 }
 
-// regionSize is how many nodes each zone of a region has, and how many clients all of it.
-type regionSize struct {
-	Nodes   int `toml:"nodes"`
-	Clients int `toml:"clients"`
+// Complete implements spec.Section.
+func (c *section) Complete(s *spec.Scenario, given spec.Given) {
+	if given("system") && !given("name") {
+		s.Name = c.System
+	}
+	from, to := defaultWindow(s.Duration)
+	if !given("faults", "from") {
+		s.Faults.From = from
+	}
+	s.DefaultWindow(from, to, given)
 }
 
-// resized is the system with other sizes of its regions; without any, the system itself.
-func (s *System) resized(sizes []regionSize) (*System, error) {
-	if len(sizes) == 0 {
-		return s, nil
-	}
-	own := *s
-	own.Regions = slices.Clone(s.withDefaults().Regions)
-	if len(sizes) != len(own.Regions) {
-		return nil, fmt.Errorf("%d regions, and %s has %d", len(sizes), s.Name, len(own.Regions))
-	}
-	for i, size := range sizes {
-		r := &own.Regions[i]
-		if size.Nodes > r.Nodes || size.Clients > r.Clients {
-			return nil, fmt.Errorf("region %s of %s has at most %d nodes a zone and %d clients", r.Name, s.Name, r.Nodes, r.Clients)
-		}
-		r.Nodes, r.Clients = size.Nodes, size.Clients
-	}
-	return &own, own.validate()
-}
+// defaultWindow returns the fault window of a run whose scenario sets none.
+func defaultWindow(d spec.Duration) (from, to spec.Duration) { return d / 10, d * 3 / 4 }
 
-// described are the tables of a scenario that System.Text may hold: what they say is in the System.
-var described = []string{"program", "client", "topology", "checks"}
-
-func (s *scenario) String() string {
-	s.Duration = s.length.String()
-	s.Faults = []string{}
-	for _, f := range s.plan.Faults {
-		s.Faults = append(s.Faults, f.String())
+// Validate implements spec.Section.
+func (c *section) Validate(s *spec.Scenario) (toml.Key, error) {
+	if s.Duration > spec.Duration(maxDuration) {
+		return toml.Key{"duration"}, fmt.Errorf("duration = %q: use at most %v", s.Duration, maxDuration)
 	}
-	var b bytes.Buffer
-	enc := toml.NewEncoder(&b)
-	enc.Indent = ""
-	if err := enc.Encode(s); err != nil {
-		panic("simtest: a scenario does not print: " + err.Error()) // strings and integers always do
-	}
-	text := strings.ReplaceAll(b.String(), `", "at `, "\",\n  \"at ") // a fault a line
-	if s.text != "" {
-		text += "\n" + s.text
-	}
-	return text
-}
-
-// stream is the named stream of a seed.
-func stream(seed uint64, name string) *rand.Rand {
-	h := fnv.New64a()
-	h.Write([]byte("simtest/" + name))
-	return rand.New(rand.NewPCG(seed, h.Sum64()))
-}
-
-// healed is when the last fault of a run heals that lasts so long.
-func healed(length time.Duration) time.Duration { return length * 3 / 4 }
-
-// draw is the system's run for a seed. length 0 is the system's own duration.
-func (s *System) draw(seed uint64, length time.Duration) *scenario {
-	d := s.withDefaults()
-	if length == 0 {
-		length = d.Duration
-	}
-	topo := d.topology(-1)
-	c := &scenario{System: d.Name, Seed: seed, Clients: len(topo.Clients), length: length, text: d.Text, Knobs: map[string]int64{}}
-	c.plan = nemesis.Swarm(stream(seed, "faults"), nemesis.Bounds{
-		From: length / 10, To: healed(length), Families: d.Faults, Strength: d.Strength, MaxDown: d.MaxDown,
-		Lease: 3 * d.Timeout, Election: d.Timeout, Probes: d.Probes, Given: d.Plan, Model: d.model(topo, length),
-	})
-	rng := stream(seed, "knobs")
-	for _, k := range d.Knobs {
-		switch rng.IntN(5) { // most runs are those that people have
-		case 0:
-			c.Knobs[k.Name] = k.Min
-		case 1:
-			c.Knobs[k.Name] = k.Max
+	for _, f := range s.Faults.ParsedFamilies() {
+		if f == nemesis.Ranges || f == nemesis.Membership {
+			return toml.Key{"faults", "families"}, fmt.Errorf("only the database has faults of the family %s: remove it", f)
 		}
 	}
-	return c
+	return s.ValidateExpect(func() nemesis.Model { return c.system.model(s) })
 }
 
-// model is what budgets are reckoned against: all nodes hold what clients ask for.
-func (s *System) model(topo nemesis.Topology, length time.Duration) nemesis.Model {
-	all := make([]string, len(topo.Nodes))
-	for i, n := range topo.Nodes {
-		all[i] = n.Name
+// model returns the nemesis's model of the system, in which all nodes replicate all data.
+func (s *System) model(sc *spec.Scenario) nemesis.Model {
+	m := sc.Model(s.Network)
+	var nodes []string
+	for _, n := range m.Topology.Nodes {
+		nodes = append(nodes, n.Name)
 	}
-	return nemesis.Model{Topology: topo, Groups: [][]string{all}, MaxOffset: s.MaxOffset, End: healed(length), Grace: s.Recovery}
+	m.Groups, m.Grace = [][]string{nodes}, time.Duration(sc.Checks.Liveness)
+	return m
 }
 
-// isFile reports that what was named is a scenario's file and not a system.
-func isFile(name string) bool { return filepath.Ext(name) != "" || strings.ContainsAny(name, `/\`) }
-
-// load reads a scenario's file.
-func load(file string) (*scenario, error) {
-	text, err := nemesis.ReadText(file)
-	if err != nil {
-		return nil, &run.UsageError{What: err.Error(), Remedy: "-list names the systems, which need no file"}
+// Scenario returns the scenario that runs under the system's name. It is also the default for the
+// keys that a scenario file omits.
+func (s *System) Scenario() *spec.Scenario {
+	sc := &spec.Scenario{
+		Duration: spec.Duration(30 * time.Second), Settle: spec.Duration(5 * time.Second),
+		Faults:   spec.Faults{Probes: true, Expect: spec.ExpectSafe},
+		Clocks:   spec.Clocks{Spread: spec.Whole / 2},
+		Knobs:    spec.Knobs{Perturb: true, Set: map[string]spec.Setting{}},
+		Sections: []spec.Section{&section{}}, Comment: s.Text,
 	}
-	c := &scenario{}
-	meta, err := toml.Decode(text, c)
-	if err != nil {
-		return nil, &run.UsageError{File: file, What: err.Error()}
+	if s.base != nil {
+		sc = s.base.Clone()
+	} else {
+		sc.Duration = cmp.Or(spec.Duration(s.Duration), sc.Duration)
+		sc.Faults.From, sc.Faults.To = defaultWindow(sc.Duration)
 	}
-	for _, extra := range meta.Undecoded() {
-		if !slices.Contains(described, extra[0]) {
-			return nil, &run.UsageError{File: file, What: fmt.Sprintf("unknown key %s", extra), Remedy: "it takes system, seed, duration, clients, faults, knobs and regions"}
-		}
+	*spec.SectionOf[*section](sc) = section{System: s.Name, system: s}
+	sc.Name, sc.Doc = s.Name, s.Doc
+	sc.Checks.Liveness = spec.Duration(cmp.Or(s.Recovery, 5*time.Second))
+	sc.Clocks.MaxOffset = spec.Duration(cmp.Or(s.MaxOffset, 250*time.Millisecond))
+	if len(s.Regions) == 0 || !slices.Equal(s.Regions, regionsOf(sc)) {
+		sc.Topology.Regions = specRegions(s.Regions)
 	}
-	if c.length, err = time.ParseDuration(c.Duration); err != nil || c.length <= 0 {
-		return nil, &run.UsageError{File: file, What: fmt.Sprintf("the duration %q", c.Duration), Remedy: "say a time with its unit, such as 30s"}
+	s.applyFaults(&sc.Faults)
+	if s.Duration > 0 && spec.Duration(s.Duration) != sc.Duration {
+		sc.SetDuration(s.Duration)
 	}
-	if c.plan, err = nemesis.ParsePlan(strings.Join(c.Faults, "\n")); err != nil {
-		return nil, &run.UsageError{File: file, What: err.Error()}
-	}
-	return c, nil
+	sc.CoverPlan()
+	return sc
 }
 
-// fits says what a scenario names that its system does not have.
-func (c *scenario) fits(s *System) error {
-	if _, err := c.plan.Check(s.topology(c.Clients)); err != nil {
-		return err
+func (s *System) applyFaults(f *spec.Faults) {
+	families := s.Faults
+	if families == nil {
+		families = []nemesis.Family{nemesis.Process, nemesis.Power, nemesis.Network, nemesis.Clock, nemesis.Disk, nemesis.Clients}
 	}
-	known := func(name string) *env.Knob {
-		for _, k := range s.Knobs {
-			if k.Name == name {
-				return k
+	f.Families, f.Plan = []string{}, []string{}
+	for _, family := range families {
+		f.Families = append(f.Families, family.String())
+	}
+	if s.Plan != nil {
+		f.Plan = spec.PlanLines(s.Plan)
+	}
+	f.Strength, f.MaxDown = min(max(cmp.Or(s.Strength, 3), 1), 5), max(s.MaxDown, 0)
+}
+
+// SetScenario makes a valid scenario the system's own. It must derive from the result of Scenario,
+// for example by spec.Parse. SetScenario sets the fields of System that the scenario has too, and
+// keeps the rest, such as [network] and [clocks]. Later changes to these fields still apply.
+func (s *System) SetScenario(sc *spec.Scenario) {
+	s.base, s.Name, s.Doc, s.Regions = sc.Clone(), sc.Name, sc.Doc, regionsOf(sc)
+	s.Duration, s.Recovery, s.MaxOffset = time.Duration(sc.Duration), time.Duration(sc.Checks.Liveness), time.Duration(sc.Clocks.MaxOffset)
+	s.Faults, s.Strength, s.MaxDown, s.Plan = sc.Faults.ParsedFamilies(), sc.Faults.Strength, sc.Faults.MaxDown, sc.Plan()
+}
+
+func regionsOf(sc *spec.Scenario) []Region {
+	var regions []Region
+	for _, r := range sc.Topology.Regions {
+		regions = append(regions, Region{Name: r.Name, Zones: len(r.Zones), Nodes: r.Nodes, Clients: r.Clients})
+	}
+	return regions
+}
+
+// specRegions names the zones a to z, and then z27, z28 and so on.
+func specRegions(regions []Region) []spec.Region {
+	if len(regions) == 0 {
+		regions = []Region{{Zones: 3, Nodes: 1, Clients: 4}}
+	}
+	var out []spec.Region
+	for _, r := range regions {
+		region := spec.Region{Name: cmp.Or(r.Name, "local"), Nodes: r.Nodes, Clients: r.Clients}
+		for i := range max(1, r.Zones) {
+			zone := string(rune('a' + i))
+			if i >= 26 {
+				zone = fmt.Sprint("z", i+1)
 			}
+			region.Zones = append(region.Zones, zone)
 		}
-		return nil
+		out = append(out, region)
 	}
-	for name := range c.Knobs { //determinism:ok any of those that are wrong will do
-		if known(name) == nil {
-			return fmt.Errorf("%s has no knob %q", s.Name, name)
-		}
-	}
-	return nil
+	return out
 }

@@ -154,7 +154,7 @@ func TestBadInput(t *testing.T) {
 		q    run.Request
 		want string
 	}{
-		{run.Request{Scenario: "other"}, "say one of counter, idle"},
+		{run.Request{Scenario: "other"}, "use one of counter, idle"},
 		{run.Request{Scenario: "idle"}, "needs both a Node and a Client"},
 		{run.Request{Scenario: filepath.Join(dir, "none.toml")}, "no such file"},
 		{run.Request{Scenario: write("unit.toml", head+"duration = \"30\"")}, "with its unit"},

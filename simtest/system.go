@@ -1,10 +1,8 @@
 package simtest
 
 import (
-	"cmp"
 	"fmt"
 	"regexp"
-	"slices"
 	"time"
 
 	"simulacrum/checker"
@@ -13,6 +11,7 @@ import (
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
+	"simulacrum/simtest/spec"
 )
 
 // System is a distributed system under test, and the clients that use it. Name, Node and Client are needed; the zero values
@@ -66,9 +65,14 @@ type System struct {
 
 	// Prepare is called before the first run, once for each; an error ends it as a mistake of the user's.
 	Prepare func() error
-	// File is the scenario's file that describes the system, if one does: -scenario takes it. Text is what of it each run's own
-	// scenario holds as well.
+	// Inputs returns the files that runs depend on, such as programs that Prepare has built. Sweeps
+	// discard stored results when one of them changes. nil: there are none.
+	Inputs func() ([]string, error)
+	// File is the scenario file that describes the system, if there is one: -scenario accepts it.
+	// Text is appended as a comment to the scenario that each run writes, unless SetScenario was called.
 	File, Text string
+
+	base *spec.Scenario // of SetScenario
 }
 
 // Region is a place with some zones.
@@ -79,78 +83,19 @@ type Region struct {
 	Clients int // in all of the region
 }
 
-// Limits of a system, far above what a run can use.
-const (
-	maxNodes   = 1_000
-	maxClients = 10_000
-)
-
 var nameForm = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
 
-// withDefaults is a copy in which nothing is left to guess.
-func (s *System) withDefaults() *System {
-	d := *s
-	if len(d.Regions) == 0 {
-		d.Regions = []Region{{Name: "local", Zones: 3, Nodes: 1, Clients: 4}}
-	}
-	d.Duration = cmp.Or(d.Duration, 30*time.Second)
-	d.Recovery = cmp.Or(d.Recovery, 5*time.Second)
-	d.Strength = cmp.Or(d.Strength, 3)
-	d.Timeout = cmp.Or(d.Timeout, time.Second)
-	d.MaxOffset = cmp.Or(d.MaxOffset, 250*time.Millisecond)
-	if d.Faults == nil {
-		d.Faults = []nemesis.Family{nemesis.Process, nemesis.Power, nemesis.Network, nemesis.Clock, nemesis.Disk, nemesis.Clients}
-	}
-	if d.Check == nil {
-		d.Check = registers
-	}
-	return &d
-}
-
-// registers is the check of systems that bring none. Their histories are short and tell no order of versions, and operations without an answer stay
-// open to the end: so there is more room for the search than checker.Registers takes by itself.
-func registers(h *history.History) []checker.Verdict {
-	return checker.Registers(h, checker.Options{MaxConcurrency: 60, MaxSteps: 4_000_000}).Verdicts
-}
-
-// validate says what is wrong with the system, and what would be right.
-func (s *System) validate() error {
+// validScenario returns the system's scenario, or what is wrong with the system.
+func (s *System) validScenario() (*spec.Scenario, error) {
 	switch {
 	case !nameForm.MatchString(s.Name):
-		return fmt.Errorf("simtest: the name %q of a system: use lower-case letters, digits and dashes, a letter first", s.Name)
+		return nil, fmt.Errorf("simtest: invalid system name %q: use lower-case letters, digits and dashes, and start with a letter", s.Name)
 	case s.Node == nil || s.Client == nil:
-		return fmt.Errorf("simtest: %s needs both a Node and a Client", s.Name)
-	case s.Duration < 0 || s.Duration > 24*time.Hour:
-		return fmt.Errorf("simtest: the duration %v of %s: say more than 0 and at most 24h", s.Duration, s.Name)
-	case slices.Contains(s.Faults, nemesis.Ranges), slices.Contains(s.Faults, nemesis.Membership):
-		return fmt.Errorf("simtest: faults of ranges and of membership are the database's: leave them out of %s", s.Name)
+		return nil, fmt.Errorf("simtest: %s needs both a Node and a Client", s.Name)
 	}
-	topo := s.topology(-1)
-	if n := len(topo.Nodes); n == 0 || n > maxNodes {
-		return fmt.Errorf("simtest: %s has %d nodes: say 1 to %d", s.Name, n, maxNodes)
+	sc := s.Scenario()
+	if _, err := sc.Validate(); err != nil {
+		return nil, fmt.Errorf("simtest: %s: %w", s.Name, err)
 	}
-	if n := len(topo.Clients); n == 0 || n > maxClients {
-		return fmt.Errorf("simtest: %s has %d clients: say 1 to %d", s.Name, n, maxClients)
-	}
-	return nil
-}
-
-// topology deals nodes and clients to the zones. Of the clients only the first so many are there; -1: all.
-func (s *System) topology(clients int) nemesis.Topology {
-	var t nemesis.Topology
-	for _, r := range s.withDefaults().Regions {
-		zone := func(i int) string { return string(rune('a' + i%max(1, r.Zones))) }
-		for i := range max(1, r.Zones) {
-			for range r.Nodes {
-				t.Nodes = append(t.Nodes, nemesis.Place{Name: fmt.Sprintf("n%d", len(t.Nodes)+1), Region: r.Name, Zone: zone(i)})
-			}
-		}
-		for i := range r.Clients {
-			t.Clients = append(t.Clients, nemesis.Place{Name: fmt.Sprintf("c%d", len(t.Clients)+1), Region: r.Name, Zone: zone(i)})
-		}
-	}
-	if clients >= 0 {
-		t.Clients = t.Clients[:min(clients, len(t.Clients))]
-	}
-	return t
+	return sc, nil
 }

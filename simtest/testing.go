@@ -13,9 +13,10 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/nemesis"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // shortSeeds is how many seeds Run makes with -short.
@@ -95,61 +96,65 @@ func Check(t *testing.T, s *System) {
 	if err := (Systems{s}).Check(run.Request{Scenario: s.Name, Seed: 1}); err != nil { // which prepares it as well
 		t.Fatal(err)
 	}
-	var least *scenario // the last that failed: rapid ends with the smallest
+	var least *spec.Scenario // the last that failed: rapid ends with the smallest
 	defer func() {
 		if least != nil {
-			report(t, s, least)
+			writeFound(t, s, least)
 		}
 	}()
 	rapid.Check(t, func(t *rapid.T) {
-		own, c := s.drawn(t)
-		x := own.execute(c, run.Request{})
-		defer x.sim.Close()
-		h := x.recorder.History()
-		out := x.summarize(run.Request{Scenario: s.Name, Seed: c.Seed}, h, x.judge(h))
-		if out.Judge(); out.Exit != run.ExitOK && out.Exit != run.ExitVacuous && out.Exit != run.ExitUnknown { // one client may see little
+		c := s.drawScenario(t)
+		q := run.Request{Scenario: s.Name, Seed: c.Seed}
+		setup, err := underTest{s}.Prepare(c, q)
+		if err != nil {
+			t.Fatal(err)
+		}
+		o, err := harness.Execute(setup, harness.Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if out := harness.Summarize(q, o); out.Exit != run.ExitOK && out.Exit != run.ExitVacuous && out.Exit != run.ExitUnknown { // one client may see little
 			least = c
 			t.Fatalf("%s\nits scenario:\n%s", explain(out), c)
 		}
 	})
 }
 
-// drawn is a run that rapid draws, and the system in its size.
-func (s *System) drawn(t *rapid.T) (*System, *scenario) {
-	var sizes []regionSize
-	for _, r := range s.withDefaults().Regions {
-		sizes = append(sizes, regionSize{
-			Nodes:   rapid.IntRange(min(1, r.Nodes), r.Nodes).Draw(t, "nodes a zone in "+r.Name),
-			Clients: rapid.IntRange(min(1, r.Clients), r.Clients).Draw(t, "clients in "+r.Name),
-		})
+// drawScenario has rapid draw a pinned scenario.
+func (s *System) drawScenario(t *rapid.T) *spec.Scenario {
+	c := s.Scenario()
+	for i := range c.Topology.Regions {
+		r := &c.Topology.Regions[i]
+		r.Nodes = rapid.IntRange(min(1, r.Nodes), r.Nodes).Draw(t, "nodes per zone in "+r.Name)
+		r.Clients = rapid.IntRange(min(1, r.Clients), r.Clients).Draw(t, "clients in "+r.Name)
 	}
-	own, err := s.resized(sizes)
+	if _, err := c.Validate(); err != nil { // the plan names a machine that was left out
+		c = s.Scenario()
+	}
+	r, err := s.resolve(c, rapid.Uint64Range(1, 1<<32).Draw(t, "seed"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Plan != nil {
-		if _, err := s.Plan.Check(own.topology(-1)); err != nil { // it names a machine that is left out
-			own, sizes = s, nil
-		}
-	}
-	c := own.draw(rapid.Uint64Range(1, 1<<32).Draw(t, "seed"), 0)
-	c.Regions = sizes
+	fixed := c.Knobs.Set
+	c = r.Pin(s.Network)
 	for _, k := range s.Knobs {
-		c.Knobs[k.Name] = rapid.SampledFrom([]int64{k.Default, k.Min, k.Max}).Draw(t, k.Name)
-	}
-	happens := rapid.SliceOfN(rapid.Bool(), len(c.plan.Faults), len(c.plan.Faults)).Draw(t, "faults that happen")
-	kept := &nemesis.Plan{}
-	for i, f := range c.plan.Faults {
-		if happens[i] {
-			kept.Faults = append(kept.Faults, f)
+		if _, ok := fixed[k.Name]; !ok {
+			c.Knobs.Set[k.Name] = spec.SettingOf(k, rapid.SampledFrom([]int64{k.Default, k.Min, k.Max}).Draw(t, k.Name))
 		}
 	}
-	c.plan = kept
-	return own, c
+	happens := rapid.SliceOfN(rapid.Bool(), len(c.Faults.Plan), len(c.Faults.Plan)).Draw(t, "faults that happen")
+	kept := []string{}
+	for i, f := range c.Faults.Plan {
+		if happens[i] {
+			kept = append(kept, f)
+		}
+	}
+	c.Faults.Plan = kept
+	return c
 }
 
-// report writes a scenario into the test's folder of artifacts, and the report of its run beside it.
-func report(t *testing.T, s *System, c *scenario) {
+// writeFound writes a scenario into the test's folder of artifacts, and the report of its run beside it.
+func writeFound(t *testing.T, s *System, c *spec.Scenario) {
 	q := run.Request{Scenario: filepath.Join(t.ArtifactDir(), "found.toml"), Seed: c.Seed, Out: filepath.Join(t.ArtifactDir(), "report")}
 	err := os.WriteFile(q.Scenario, []byte(c.String()), 0o666)
 	if err == nil {

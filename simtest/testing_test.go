@@ -85,7 +85,7 @@ func TestDrawnFailureIsTold(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if r.Exit != run.ExitSafety || strings.HasPrefix(r.Topology, "3 nodes") {
+	if r.Exit != run.ExitSafety || r.Nodes == 3 {
 		t.Errorf("the scenario has %s, and ends with %d", r.Topology, r.Exit)
 	}
 }
@@ -98,7 +98,7 @@ func TestDrawnFits(t *testing.T) {
 		t.Fatal(err)
 	}
 	rapid.Check(t, func(t *rapid.T) {
-		if own, _ := s.drawn(t); own.Regions[0].Nodes < 2 || own.Regions[1].Nodes != 0 {
+		if own := s.drawScenario(t).Topology; own.Regions[0].Nodes < 2 || own.Regions[1].Nodes != 0 {
 			t.Fatalf("%+v", own.Regions)
 		}
 	})

@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/workloads"
 )
@@ -18,8 +19,8 @@ func (h Scenarios) Catalog() []run.Section {
 		{Title: "workloads", Entries: workloadEntries()},
 		{Title: "faults", Doc: faultsDoc, Entries: faultEntries()},
 		{Title: "checks", Entries: checkEntries()},
-		{Title: "probes", Entries: probeEntries()},
-		{Title: "knobs", Entries: knobEntries()},
+		harness.ProbeSection(server.Probes()),
+		harness.KnobSection(server.Knobs()),
 	}
 }
 
@@ -65,23 +66,6 @@ func checkEntries() []run.Entry {
 	var list []run.Entry
 	for _, c := range scenarios.CheckDocs() {
 		list = append(list, run.Entry{Name: c.Name, Doc: c.Doc})
-	}
-	return list
-}
-
-func probeEntries() []run.Entry {
-	var list []run.Entry
-	for _, p := range server.Probes() {
-		list = append(list, run.Entry{Name: string(p)})
-	}
-	return list
-}
-
-func knobEntries() []run.Entry {
-	var list []run.Entry
-	for _, k := range server.Knobs() {
-		value := func(n int64) scenarios.Setting { return scenarios.SettingOf(k, n) }
-		list = append(list, run.Entry{Name: k.Name, Doc: fmt.Sprintf("%s, from %s to %s: %s", value(k.Default), value(k.Min), value(k.Max), k.Doc)})
 	}
 	return list
 }

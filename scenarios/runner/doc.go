@@ -1,6 +1,3 @@
-// Package runner makes runs of the scenarios in this module and of scenario files: it is
-// the run.Runner of the command, and the common way to build and run a scenario.
-//
-// Resolve turns a run.Request into a scenario with every draw made; mistakes in a
-// scenario or plan are usage errors with file, line and remedy.
+// Package runner is the run.Runner of the database: it finds the built-in scenarios and scenario
+// files, runs them with package harness, and lists what they can name.
 package runner

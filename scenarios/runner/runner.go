@@ -1,41 +1,82 @@
 package runner
 
 import (
-	"cmp"
+	"path/filepath"
 	"slices"
+	"time"
 
+	"simulacrum/db/server"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
-// Scenarios runs the scenarios of this module, and those in files.
+// Scenarios runs the built-in scenarios and scenario files of the database.
 type Scenarios struct{}
 
 var _ run.Runner = Scenarios{}
 
-// Scenarios puts the default one first.
+func (Scenarios) runner() harness.Runner { return harness.Runner{Library: library{}} }
+
+// Scenarios implements run.Runner. The default scenario comes first.
 func (Scenarios) Scenarios() []string {
-	names := scenarios.List()
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(rankOf(a), rankOf(b)) })
-	return names
+	others := slices.DeleteFunc(scenarios.List(), func(name string) bool { return name == "default" })
+	return append([]string{"default"}, others...)
 }
 
-func rankOf(scenario string) int {
-	if scenario == "default" {
-		return 0
+// Recorded implements run.Runner.
+func (s Scenarios) Recorded(scenario string) (name string, seed uint64) {
+	return s.runner().Recorded(scenario)
+}
+
+// Check implements run.Runner.
+func (s Scenarios) Check(q run.Request) error { return s.runner().Check(q) }
+
+// Inputs implements run.InputLister.
+func (s Scenarios) Inputs(q run.Request) ([]string, error) { return s.runner().Inputs(q) }
+
+// Run implements run.Runner.
+func (s Scenarios) Run(q run.Request) (*run.Result, error) { return s.runner().Run(q) }
+
+// Shrink implements run.Runner.
+func (s Scenarios) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
+	return s.runner().Shrink(q, goesOn, same)
+}
+
+// library implements harness.Library.
+type library struct{}
+
+// Scenarios implements harness.Library.
+func (library) Scenarios() []string { return Scenarios{}.Scenarios() }
+
+// Catalog implements harness.Library.
+func (library) Catalog() []run.Section { return Scenarios{}.Catalog() }
+
+// Load implements harness.Library.
+func (library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
+	s, err := scenarios.Load(nameOrFile)
+	if err == nil && s.Outside != "" { // a shrunk scenario is written to another folder
+		s.Outside, err = filepath.Abs(s.Outside)
 	}
-	return 1
-}
-
-// Recorded takes what cannot be read by its file's name: the mistake is for Check to tell.
-func (Scenarios) Recorded(scenario string) (name string, seed uint64) {
-	if s, err := scenarios.Load(scenario); err == nil {
-		return s.Name, s.Seed
+	if err != nil {
+		return nil, nil, err
 	}
-	return run.Stem(scenario), 0
+	return s.Spec(), scenarios.Database{}, nil
 }
 
-func (Scenarios) Check(q run.Request) error {
-	_, err := Resolve(q)
-	return err
+// Resolve returns the scenario of a request with every draw made. A mistake in the scenario or the
+// plan is a *run.UsageError.
+func Resolve(q run.Request) (*scenarios.Resolved, error) {
+	setup, _, err := Scenarios{}.runner().Prepare(q)
+	if err != nil {
+		return nil, err
+	}
+	return scenarios.FromSpec(setup.Scenario).Resolve(q.Seed, server.Knobs(), server.Probes())
+}
+
+// Finish returns the result of a run that took the given wall time, and writes its files if the
+// request asks for them. The error is always nil: the result tells of files that were not written.
+func Finish(q run.Request, res *scenarios.Result, wall time.Duration) (*run.Result, error) {
+	return harness.Conclude(q, res.Outcome(), wall), nil
 }

@@ -13,13 +13,13 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/report"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 )
 
-// The scenarios of this build resolve, also when they are made longer, and cut
-// short where the plan in their file allows; the default one comes first. A run
+// The scenarios of this build resolve, also when they are made longer or
+// shorter; the default one comes first. A run
 // goes on longer than asked for if what heals last needs the time.
 func TestScenariosResolve(t *testing.T) {
 	names := Scenarios{}.Scenarios()
@@ -29,9 +29,7 @@ func TestScenariosResolve(t *testing.T) {
 	for _, name := range names {
 		for _, d := range []time.Duration{0, 20 * time.Second, 3 * time.Minute} {
 			r, err := Resolve(run.Request{Scenario: name, Seed: 7, Duration: d})
-			var usage *run.UsageError
 			switch {
-			case errors.As(err, &usage) && d == 20*time.Second && strings.Contains(err.Error(), "its time does not come"):
 			case err != nil:
 				t.Errorf("%s for %v: %v", name, d, err)
 			case r.Duration < d:
@@ -101,17 +99,16 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 		q    run.Request
 		want string
 	}{
-		{run.Request{Scenario: "defualt"}, `no scenario is called "defualt"`},
+		{run.Request{Scenario: "defualt"}, `unknown scenario "defualt"`},
 		{run.Request{Scenario: filepath.Join(dir, "none.toml")}, "no such file"},
-		{run.Request{Scenario: write("bad.toml", "name = \"bad\"\ncolour = 3\n")}, "bad.toml: line 2"},
+		{run.Request{Scenario: write("bad.toml", "name = \"bad\"\ncolour = 3\n")}, "bad.toml:2"},
 		{run.Request{Scenario: "default", Plan: filepath.Join(dir, "none")}, "no such file"},
 		{run.Request{Scenario: "default", Plan: write("plan", "# a plan\nT+5s crush n1\n")}, "plan:2: "},
 		{run.Request{Scenario: "default", Plan: write("plan2", "# a plan\nat T+5s crash n1 for 1s\n\nat T+6s crash n77 for 1s\n")}, `plan2:4: at T+6.000s crash n77 for 1s: there is no "n77"`},
 		{run.Request{Scenario: "default", Plan: write("plan4", "at T+9s crash n77 for 1s\nat T+6s crash n1 for 1s\n")}, "plan4:1: "},
-		{run.Request{Scenario: "default", Plan: write("plan5", "at T+9s crash n1 for 1s\nat probe \"append writen\" any #1 crash for 1s\n")}, `plan5:2: "append writen": no room has that probe`},
-		{run.Request{Scenario: write("probe.toml", "name = \"probe\"\n[[topology.region]]\nname = \"a\"\nzones = [\"a\"]\nnodes = 3\nclients = 1\n[faults]\nplan = [\"at probe \\\"append writen\\\" any #1 crash for 1s\"]\n")}, `probe.toml:8: "append writen": no room has that probe`},
-		{run.Request{Scenario: "default", Plan: write("plan3", "at T+55s crash n1 for 1s\n")}, "plan3:1: its time does not come"},
-		{run.Request{Scenario: write("knob.toml", "name = \"knob\"\n[[topology.region]]\nname = \"a\"\nzones = [\"a\"]\nnodes = 3\nclients = 1\n[knobs.set]\n\"rpc.offset_chek\" = 1\n")}, `knob.toml:8: "rpc.offset_chek": no room has that knob`},
+		{run.Request{Scenario: "default", Plan: write("plan5", "at T+9s crash n1 for 1s\nat probe \"append writen\" any #1 crash for 1s\n")}, `plan5:2: "append writen": unknown probe`},
+		{run.Request{Scenario: write("probe.toml", "name = \"probe\"\n[[topology.region]]\nname = \"a\"\nzones = [\"a\"]\nnodes = 3\nclients = 1\n[faults]\nplan = [\"at probe \\\"append writen\\\" any #1 crash for 1s\"]\n")}, `probe.toml:8: "append writen": unknown probe`},
+		{run.Request{Scenario: write("knob.toml", "name = \"knob\"\n[[topology.region]]\nname = \"a\"\nzones = [\"a\"]\nnodes = 3\nclients = 1\n[knobs.set]\n\"rpc.offset_chek\" = 1\n")}, `knob.toml:8: "rpc.offset_chek": unknown knob`},
 	} {
 		_, err := Resolve(c.q)
 		var usage *run.UsageError
@@ -138,9 +135,9 @@ func TestViolationIsLedUpTo(t *testing.T) {
 	v.Report([]checker.Finding{{Text: "Somebody does not like this operation.\n  " + op.String(), Ops: []int{5}}})
 	v.Valid, v.Summary = checker.Violation, "one operation is not liked"
 	res.Verdicts = append(res.Verdicts, v)
-	out := summarize(q, res)
+	out := harness.Summarize(q, res.Outcome())
 	out.Judge()
-	if out.Files, err = report.Write(q, res, out); err != nil {
+	if out.Files, err = harness.WriteReport(q, res.Outcome(), out); err != nil {
 		t.Fatal(err)
 	}
 	for name, wants := range map[string][]string{
@@ -176,7 +173,7 @@ func TestViolationIsLedUpTo(t *testing.T) {
 	// Made again it takes another way: it has its report, and is not deterministic.
 	res.Checkpoints[0]++
 	q.Out = t.TempDir()
-	if files, err := report.Write(q, res, out); err != nil || len(files) == 0 || !strings.Contains(out.Difference, "another way") {
+	if files, err := harness.WriteReport(q, res.Outcome(), out); err != nil || len(files) == 0 || !strings.Contains(out.Difference, "diverged") {
 		t.Errorf("a run that does not repeat itself has files %v (%v) and the difference %q", files, err, out.Difference)
 	}
 }

@@ -1,23 +1,24 @@
 package program
 
 import (
-	"bytes"
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/nemesis"
 	"simulacrum/sim/disk"
 	"simulacrum/simtest"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
-// File is a scenario with [program]. Only Program.Module or Program.Package is needed.
+// File is a scenario with [program] as a Go value. Only Program.Module or Program.Package is needed.
+// A file that Load reads may have every key of package spec as well.
 type File struct {
 	Name     string   `toml:"name,omitempty"` // "": the file's
 	Doc      string   `toml:"doc,omitempty"`
@@ -28,8 +29,6 @@ type File struct {
 	Topology Topology `toml:"topology,omitempty"`
 	Faults   Faults   `toml:"faults,omitempty"`
 	Checks   Checks   `toml:"checks,omitempty"`
-
-	folder string // names of files are relative to it
 }
 
 // Topology is where machines stand. None: one region of three zones, with a node in each and four clients.
@@ -90,145 +89,131 @@ const (
 	maxArgs     = 10_000
 )
 
-// Load reads a scenario's file: one with [program], or one that a run of such wrote.
+// section is what guest programs add to a scenario file.
+type section struct {
+	Recovery spec.Duration `toml:"recovery,omitzero"` // another name for liveness in [checks]
+	Program  Program       `toml:"program"`
+	Client   Requests      `toml:"client,omitempty"`
+	Checks   Checks        `toml:"checks"`
+}
+
+// Complete implements spec.Section.
+func (c *section) Complete(s *spec.Scenario, given spec.Given) {
+	if given("recovery") && !given("checks", "liveness") {
+		s.Checks.Liveness, c.Recovery = c.Recovery, 0
+	}
+}
+
+// Validate implements spec.Section.
+func (c *section) Validate(*spec.Scenario) (toml.Key, error) {
+	if c.Recovery != 0 {
+		return toml.Key{"recovery"}, errors.New("recovery is another name for liveness in [checks]: keep one of the two")
+	}
+	if err := c.Program.check(); err != nil {
+		return toml.Key{"program"}, fmt.Errorf("[program]: %w", err)
+	}
+	if _, err := c.Checks.judge(); err != nil {
+		return toml.Key{"checks"}, fmt.Errorf("[checks]: %w", err)
+	}
+	return nil, nil
+}
+
+// defaults returns the scenario whose values apply to the keys that a file omits.
+func defaults(name string) *spec.Scenario {
+	s := (&simtest.System{Name: name}).Scenario()
+	s.Sections = append(s.Sections, &section{})
+	return s
+}
+
+// Load reads a scenario file with [program], which may be one that a run has written.
 func Load(name string) (*simtest.System, error) {
-	text, err := nemesis.ReadText(name)
+	sc, err := spec.Load(name, defaults(run.Stem(name)))
 	if err != nil {
-		return nil, &run.UsageError{What: err.Error()}
+		return nil, harness.UsageError(err)
 	}
-	f := &File{}
-	pinned := described{}
-	_, err = toml.Decode(text, &pinned)
-	if err != nil {
-		return nil, mistake(name, err)
-	}
-	if pinned.System != "" { // of a run: what was drawn is for package simtest to read
-		f.Name, f.Program, f.Client, f.Topology, f.Checks = pinned.System, pinned.Program, pinned.Client, pinned.Topology, pinned.Checks
-	} else if meta, err := toml.Decode(text, f); err != nil {
-		return nil, mistake(name, err)
-	} else if extra := meta.Undecoded(); len(extra) > 0 {
-		return nil, &run.UsageError{File: name, Line: lineOf(text, extra[0]), What: "unknown key " + extra[0].String(), Remedy: "docs/guests.md lists what there is"}
-	}
-	f.folder = filepath.Dir(name)
-	if f.Name == "" {
-		f.Name = run.Stem(name)
-	}
-	s, err := f.System()
+	s, err := systemOf(sc, filepath.Dir(name))
 	if err != nil {
 		return nil, &run.UsageError{File: name, What: err.Error()}
 	}
-	if pinned.System == "" {
-		s.File = name
-	}
+	s.File = name
 	return s, nil
 }
 
-func mistake(file string, err error) error {
-	u := &run.UsageError{File: file, What: err.Error()}
-	if p, ok := err.(toml.ParseError); ok {
-		u.Line, u.What = p.Position.Line, p.Message
-	}
-	return u
-}
-
-// lineOf finds the line of a key, roughly: the first that begins with its last part. 0: none.
-func lineOf(text string, key toml.Key) int {
-	for i, line := range strings.Split(text, "\n") {
-		if strings.HasPrefix(strings.Trim(line, "[ \t\"'"), key[len(key)-1]) {
-			return i + 1
-		}
-	}
-	return 0
-}
-
-// System is the system of a file: its nodes run the program.
+// System returns the system whose nodes run the program.
 func (f *File) System() (*simtest.System, error) {
-	if err := f.Program.check(); err != nil {
-		return nil, fmt.Errorf("[program]: %w", err)
-	}
-	own := *f
-	p, err := newProcess(&own.Program, f.folder)
+	text, err := toml.Marshal(f)
 	if err != nil {
 		return nil, err
 	}
-	s := &simtest.System{Name: f.Name, Doc: cmp.Or(f.Doc, "the program "+cmp.Or(f.Program.Package, f.Program.Module)), Node: p.run, Prepare: p.prepare, Disk: disk.Config{Ordered: true},
-		Strength: f.Faults.Strength, MaxDown: f.Faults.MaxDown, Probes: probes()}
-	if s.Check, err = f.Checks.judge(); err != nil {
+	sc, err := spec.Parse(string(text), defaults("program"))
+	if err != nil {
+		return nil, errors.Unwrap(err) // the line is in no file
+	}
+	if f.Faults.Families != nil && len(f.Faults.Families) == 0 { // the encoder omits an empty list
+		sc.Faults.Families = []string{}
+	}
+	return systemOf(sc, "")
+}
+
+// systemOf returns the system of a valid scenario, whose file names are relative to folder. It makes
+// them absolute, so that the scenarios that runs write work from anywhere.
+func systemOf(sc *spec.Scenario, folder string) (*simtest.System, error) {
+	c := spec.SectionOf[*section](sc)
+	sc.Doc = cmp.Or(sc.Doc, "the program "+cmp.Or(c.Program.Package, c.Program.Module))
+	p, err := newProcess(&c.Program, folder)
+	if err != nil {
+		return nil, err
+	}
+	s := &simtest.System{Node: p.run, Prepare: p.prepare, Inputs: c.modules, Disk: disk.Config{Ordered: true}, Probes: probes()}
+	if s.Check, err = c.Checks.judge(); err != nil {
 		return nil, fmt.Errorf("[checks]: %w", err)
 	}
-	if s.Client, err = own.Client.client(p, f.folder, s); err != nil {
+	if s.Client, err = c.Client.client(p, folder, s); err != nil {
 		return nil, fmt.Errorf("[client]: %w", err)
 	}
-	for _, t := range []struct {
-		text string
-		to   *time.Duration
-	}{{f.Duration, &s.Duration}, {f.Recovery, &s.Recovery}} {
-		if t.text == "" {
-			continue
-		}
-		if *t.to, err = time.ParseDuration(t.text); err != nil || *t.to <= 0 {
-			return nil, fmt.Errorf("the time %q: say one with its unit, such as 30s", t.text)
-		}
-	}
-	for _, r := range f.Topology.Region {
-		s.Regions = append(s.Regions, simtest.Region{Name: r.Name, Zones: len(r.Zones), Nodes: r.Nodes, Clients: r.Clients})
-	}
-	if f.Faults.Families != nil {
-		s.Faults = []nemesis.Family{}
-	}
-	for _, name := range f.Faults.Families {
-		family, err := nemesis.ParseFamily(name)
-		if err != nil {
-			return nil, err
-		}
-		s.Faults = append(s.Faults, family)
-	}
-	if s.Plan, err = nemesis.ParsePlan(strings.Join(f.Faults.Plan, "\n")); err != nil {
-		return nil, fmt.Errorf("[faults]: %w", err)
-	}
-	s.Text, err = own.text()
-	return s, err
+	s.SetScenario(sc)
+	s.Text = sc.String()
+	return s, nil
 }
 
-// described is what a run's own scenario says of its program.
-type described struct {
-	System   string   `toml:"system,omitempty"`
-	Program  Program  `toml:"program"`
-	Client   Requests `toml:"client,omitempty"`
-	Topology Topology `toml:"topology,omitempty"`
-	Checks   Checks   `toml:"checks,omitempty"`
-}
-
-// text is what each run's own scenario holds of the file: all but what is drawn.
-func (f *File) text() (string, error) {
-	var b bytes.Buffer
-	e := toml.NewEncoder(&b)
-	e.Indent = ""
-	err := e.Encode(described{Program: f.Program, Client: f.Client, Topology: f.Topology, Checks: f.Checks})
-	return b.String(), err
+// modules returns the files of the compiled programs of nodes and clients.
+func (c *section) modules() ([]string, error) {
+	var files []string
+	for _, p := range []Program{c.Program, {Module: c.Client.Module, Package: c.Client.Package, Tags: c.Client.Tags}} {
+		if p.Package != "" {
+			var err error
+			if p.Module, err = place(&p); err != nil {
+				return nil, err
+			}
+		}
+		if p.Module != "" {
+			files = append(files, p.Module)
+		}
+	}
+	return files, nil
 }
 
 func (p *Program) check() error {
 	switch {
 	case (p.Module == "") == (p.Package == ""):
-		return fmt.Errorf(`say module = "server.wasm", which simulate build makes, or package = "./cmd/server"`)
+		return fmt.Errorf(`set module = "server.wasm", which simulate build makes, or package = "./cmd/server"`)
 	case len(p.Args)+len(p.Env) > maxArgs:
-		return fmt.Errorf("%d arguments and variables: say at most %d", len(p.Args)+len(p.Env), maxArgs)
+		return fmt.Errorf("%d arguments and variables: use at most %d", len(p.Args)+len(p.Env), maxArgs)
 	case len(p.Files) > maxFiles:
-		return fmt.Errorf("%d files: say at most %d", len(p.Files), maxFiles)
+		return fmt.Errorf("%d files: use at most %d", len(p.Files), maxFiles)
 	case p.Engine != "" && p.Engine != portableEngine:
-		return fmt.Errorf("engine %q: say %s, or leave it out", p.Engine, portableEngine)
+		return fmt.Errorf("engine %q: use %s, or omit it", p.Engine, portableEngine)
 	case slices.Contains(p.Ports, 0):
-		return fmt.Errorf("port 0: say the one at which the program listens")
+		return fmt.Errorf("port 0: use the port on which the program listens")
 	}
 	for _, v := range p.Env {
 		if !strings.Contains(v, "=") {
-			return fmt.Errorf("env has %q: say NAME=VALUE", v)
+			return fmt.Errorf("env has %q: use NAME=VALUE", v)
 		}
 	}
 	for name, text := range p.Files {
 		if !filepath.IsAbs(name) || len(text) > maxFileSize {
-			return fmt.Errorf("the file %q: say an absolute name, and at most %d MB", name, maxFileSize>>20)
+			return fmt.Errorf("the file %q: use an absolute path, and at most %d MB", name, maxFileSize>>20)
 		}
 	}
 	return nil

@@ -24,12 +24,12 @@ func TestMistakes(t *testing.T) {
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "protocol = \"grpc\"\n", "http or line"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"x\"\n", "use one of register"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nfamilies = [\"x\"]\n", "say process, power"},
-		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nplan = [\"crash\"]\n", "[faults]"},
-		{"[program]\nmodule = \"a\"\nports = [80]\nengine = \"x\"\n" + client, "say wazero"},
+		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nplan = [\"crash\"]\n", "scenario.toml:8: "},
+		{"[program]\nmodule = \"a\"\nports = [80]\nengine = \"x\"\n" + client, "use wazero"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\ngrace = \"1s\"\n", "grace is for the models watch and lease"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"watch\"\ngrace = \"1\"\n", "such as 5s"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"lease\"\ndrift = \"0.1\"\n", "say 0% to 100%"},
-		{"duration = \"30\"\n[program]\nmodule = \"a\"\nports = [80]\n" + client, "such as 30s"},
+		{"duration = \"30\"\n[program]\nmodule = \"a\"\nports = [80]\n" + client, "with its unit"},
 		{"[program\n", "scenario.toml:2"},
 	} {
 		name := filepath.Join(t.TempDir(), "scenario.toml")

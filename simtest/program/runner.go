@@ -4,11 +4,10 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/BurntSushi/toml"
-
 	"simulacrum/nemesis"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // Runner runs scenarios with [program], and leaves all others to another Runner.
@@ -20,68 +19,66 @@ type Runner struct {
 // With adds scenarios with [program] to those of r.
 func With(r run.Runner) Runner { return Runner{r, &sync.Map{}} }
 
-// system is that of a scenario with [program]. ok is false if it is none.
-func (r Runner) system(scenario string) (s simtest.Systems, ok bool, err error) {
+// runnerOf returns the runner of a scenario: that of its own system if it has [program].
+func (r Runner) runnerOf(scenario string) (run.Runner, error) {
 	if known, ok := r.systems.Load(scenario); ok {
-		return known.(simtest.Systems), true, nil
+		return known.(simtest.Systems), nil
 	}
 	if !strings.HasSuffix(scenario, ".toml") {
-		return nil, false, nil
+		return r.Runner, nil
 	}
-	text, err := nemesis.ReadText(scenario)
-	if err != nil {
-		return nil, false, nil // the other one says it
-	}
-	var has struct{ Program map[string]any }
-	if _, err := toml.Decode(text, &has); err != nil || has.Program == nil {
-		return nil, false, nil
+	if text, err := nemesis.ReadText(scenario); err != nil || !spec.HasKey(text, "program") {
+		return r.Runner, nil // which also reports a file that cannot be read
 	}
 	one, err := Load(scenario)
 	if err != nil {
-		return nil, true, err
+		return nil, err
 	}
 	known, _ := r.systems.LoadOrStore(scenario, simtest.Systems{one})
-	return known.(simtest.Systems), true, nil
+	return known.(simtest.Systems), nil
 }
 
 // Recorded implements run.Runner.
 func (r Runner) Recorded(scenario string) (string, uint64) {
-	s, ok, err := r.system(scenario)
-	if ok && err == nil {
-		return s.Recorded(scenario)
+	runner, err := r.runnerOf(scenario)
+	if err != nil {
+		return run.Stem(scenario), 0
 	}
-	return r.Runner.Recorded(scenario)
+	return runner.Recorded(scenario)
 }
 
 // Check implements run.Runner.
 func (r Runner) Check(q run.Request) error {
-	s, ok, err := r.system(q.Scenario)
+	runner, err := r.runnerOf(q.Scenario)
 	if err != nil {
 		return err
-	} else if ok {
-		return s.Check(q)
 	}
-	return r.Runner.Check(q)
+	return runner.Check(q)
+}
+
+// Inputs implements run.InputLister.
+func (r Runner) Inputs(q run.Request) ([]string, error) {
+	runner, err := r.runnerOf(q.Scenario)
+	if err != nil {
+		return nil, err
+	}
+	return run.Inputs(runner, q)
 }
 
 // Run implements run.Runner.
 func (r Runner) Run(q run.Request) (*run.Result, error) {
-	s, ok, err := r.system(q.Scenario)
+	runner, err := r.runnerOf(q.Scenario)
 	if err != nil {
 		return nil, err
-	} else if ok {
-		return s.Run(q)
 	}
-	return r.Runner.Run(q)
+	return runner.Run(q)
 }
 
 // Shrink implements run.Runner.
 func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
-	s, ok, err := r.system(q.Scenario)
+	runner, err := r.runnerOf(q.Scenario)
 	if err != nil {
 		return run.Shrunk{}, err
-	} else if ok {
-		return s.Shrink(q, goesOn, same)
 	}
-	return r.Runner.Shrink(q, goesOn, same)
+	return runner.Shrink(q, goesOn, same)
 }

@@ -1,19 +1,19 @@
-// Package report forwards to simulacrum/scenarios/report.
+// Package report forwards to simulacrum/simtest/harness.
 //
-// Deprecated: import simulacrum/scenarios/report instead.
+// Deprecated: import simulacrum/simtest/harness instead.
 package report
 
 import (
 	"simulacrum/nemesis"
 	"simulacrum/scenarios"
-	"simulacrum/scenarios/report"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 )
 
-// Deprecated: use [report.Write].
+// Deprecated: use [harness.WriteReport].
 func Write(q run.Request, res *scenarios.Result, out *run.Result) ([]string, error) {
-	return report.Write(q, res, out)
+	return harness.WriteReport(q, res.Outcome(), out)
 }
 
-// Deprecated: use [report.Faults].
-func Faults(res *scenarios.Result) []nemesis.Report { return report.Faults(res) }
+// Deprecated: use [harness.Outcome.StartedFaults].
+func Faults(res *scenarios.Result) []nemesis.Report { return res.Outcome().StartedFaults() }

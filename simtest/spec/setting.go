@@ -1,4 +1,4 @@
-package scenarios
+package spec
 
 import (
 	"fmt"
@@ -48,26 +48,26 @@ func (s *Setting) UnmarshalTOML(value any) error {
 			*s = Setting{int64(d), true}
 			return nil
 		}
-		return fmt.Errorf("%q is no value of a knob: say a whole number without quotes, or a time such as \"500ms\"", v)
+		return fmt.Errorf("%q is not a knob value: write an integer without quotes, or a time such as \"500ms\"", v)
 	}
-	return fmt.Errorf("%v is no value of a knob: say a whole number, or a time such as \"500ms\"", value)
+	return fmt.Errorf("%v is not a knob value: write an integer, or a time such as \"500ms\"", value)
 }
 
 // leastBare is the least time, in ns, that a person may give a knob without a unit: people
 // mean seconds or milliseconds, and not so few nanoseconds.
 const leastBare = 1_000_000
 
-// fits says what is wrong with a value that a file gives a knob; "" if nothing is. Runs
-// that were recorded, formerly without units, may have any.
-func (s Setting) fits(k *env.Knob, recorded bool) string {
+// check returns what is wrong with a file's value for a knob, or "". Old recorded runs have times
+// without units, so recorded runs may omit them.
+func (s Setting) check(k *env.Knob, recorded bool) string {
 	lo, hi := SettingOf(k, k.Min), SettingOf(k, k.Max)
 	switch {
 	case k.Time && !s.Time && !recorded && 0 < s.N && s.N < leastBare:
 		return fmt.Sprintf("%d has no unit: write the time in quotes, such as \"%ds\" or \"%dms\"", s.N, s.N, s.N)
 	case s.Time && !lo.Time:
-		return fmt.Sprintf("%s is a time, and the knob holds none: say %s to %s", s, lo, hi)
-	case s.N < k.Min || s.N > k.Max:
-		return fmt.Sprintf("%s is out of bounds: say %s to %s", SettingOf(k, s.N), lo.file(), hi.file())
+		return fmt.Sprintf("%s is a time, but the knob is a number: use %s to %s", s, lo, hi)
+	case s.N != k.Default && (s.N < k.Min || s.N > k.Max):
+		return fmt.Sprintf("%s is out of bounds: use %s to %s", SettingOf(k, s.N), lo.file(), hi.file())
 	}
 	return ""
 }

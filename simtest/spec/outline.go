@@ -1,4 +1,4 @@
-package scenarios
+package spec
 
 import (
 	"cmp"
@@ -47,7 +47,7 @@ func outlineOf(text string) *outline {
 		case unstable.ArrayTable:
 			table = o.names(nil, e.Key())
 			id := strings.Join(table, "\x00")
-			table = append(table, element(o.counts[id]))
+			table = append(table, Element(o.counts[id]))
 			o.counts[id]++
 			o.spots = append(o.spots, spot{slices.Clone(table), o.spots[len(o.spots)-1].line})
 		case unstable.KeyValue:
@@ -57,7 +57,8 @@ func outlineOf(text string) *outline {
 	return o
 }
 
-func element(i int) string { return "#" + strconv.Itoa(i) }
+// Element returns the part of a toml.Key that stands for the i-th element of a list.
+func Element(i int) string { return "#" + strconv.Itoa(i) }
 
 // names is a dotted key below a table. A list of tables stands for its last element.
 func (o *outline) names(table []string, key unstable.Iterator) []string {
@@ -68,7 +69,7 @@ func (o *outline) names(table []string, key unstable.Iterator) []string {
 		line, _ := slices.BinarySearch(o.breaks, int(k.Raw.Offset))
 		o.spots = append(o.spots, spot{slices.Clone(path), line + 1})
 		if n := o.counts[strings.Join(path, "\x00")]; n > 0 && !key.IsLast() {
-			path = append(path, element(n-1))
+			path = append(path, Element(n-1))
 		}
 	}
 	return path
@@ -87,7 +88,7 @@ func (o *outline) value(path []string, v *unstable.Node) {
 		}
 	case unstable.Array:
 		for i := 0; each.Next(); i++ {
-			at, line := append(slices.Clone(path), element(i)), o.spots[len(o.spots)-1].line
+			at, line := append(slices.Clone(path), Element(i)), o.spots[len(o.spots)-1].line
 			if raw := each.Node().Raw; raw.Length > 0 {
 				line, _ = slices.BinarySearch(o.breaks, int(raw.Offset))
 				line++
@@ -116,7 +117,7 @@ func fits(path, key []string) bool {
 		switch {
 		case strings.EqualFold(path[0], key[0]):
 			key = key[1:]
-		case path[0][0] != '#' || key[0][0] == '#':
+		case !strings.HasPrefix(path[0], "#") || strings.HasPrefix(key[0], "#"):
 			return false
 		}
 		path = path[1:]
@@ -124,24 +125,29 @@ func fits(path, key []string) bool {
 	return len(path) == 0 && len(key) == 0
 }
 
-// misspelt finds keys that the decoder would misread: two spellings of one, of which it
-// takes either, and the name of a knob without quotes, whose dots make tables.
-func (o *outline) misspelt() error {
+// has reports whether the file sets a key or has a table.
+func (o *outline) has(key ...string) bool {
+	return slices.ContainsFunc(o.spots, func(s spot) bool { return fits(s.path, key) })
+}
+
+// checkSpelling finds keys that the decoder would misread: two spellings of one key, of which it
+// takes either, and a map key with dots but no quotes, such as the name of a knob. mapKey returns
+// the index of the part of a path that is the key of a map, or -1.
+func (o *outline) checkSpelling(mapKey func(path []string) int) error {
 	written := map[string]spot{}
 	for _, s := range o.spots {
 		last := s.path[len(s.path)-1]
 		if strings.HasPrefix(last, "#") {
 			continue
 		}
-		if len(s.path) > 3 && strings.EqualFold(strings.Join(s.path[:2], "."), "knobs.set") {
-			return fmt.Errorf("line %d: quote the key: %q", s.line, strings.Join(s.path[2:], "."))
-		}
-		if len(s.path) > 2 && strings.EqualFold(strings.Join(s.path[:2], "."), "knobs.set") {
-			continue // names of knobs have one spelling
+		if at := mapKey(s.path); at >= 0 && at < len(s.path)-1 {
+			return &Error{Line: s.line, Err: fmt.Errorf("quote the key: %q", strings.Join(s.path[at:], "."))}
+		} else if at >= 0 {
+			continue // map keys are case-sensitive
 		}
 		id := strings.ToLower(strings.Join(s.path, "\x00"))
 		if first, ok := written[id]; ok && first.path[len(first.path)-1] != last {
-			return fmt.Errorf("line %d: %s is given twice, in line %d as %s: keep one", s.line, last, first.line, first.path[len(first.path)-1])
+			return &Error{Line: s.line, Err: fmt.Errorf("%s is given twice, in line %d as %s: keep one", last, first.line, first.path[len(first.path)-1])}
 		}
 		written[id] = s
 	}
@@ -161,7 +167,7 @@ func checkNesting(text string) error {
 			line++
 		case '[', '{':
 			if depth++; depth > maxNesting {
-				return fmt.Errorf("line %d: lists and tables lie in each other %d deep: a scenario needs 4 levels", line, depth)
+				return &Error{Line: line, Err: fmt.Errorf("lists and tables are nested %d deep: the limit is %d", depth, maxNesting)}
 			}
 		case ']', '}':
 			depth = max(0, depth-1)
@@ -200,28 +206,49 @@ func quoted(text string) int {
 	return len(text)
 }
 
-// badType is how the decoder tells that a value is of another type than its key takes.
-var badType = regexp.MustCompile(`^line (\d+) \(last key "([^"]*)"\): incompatible types: TOML value has type (\w+); destination has type (\w+)`)
+// decoderError matches an error of the decoder that is not a toml.ParseError, and typeMismatch its
+// message for a value of the wrong type.
+var (
+	decoderError = regexp.MustCompile(`(?s)^(?:toml: )?line (\d+) \(last key "([^"]*)"\): (.*)`)
+	typeMismatch = regexp.MustCompile(`^incompatible types: TOML value has type (\S+(?: \{\})?); destination has type (\w+)`)
+)
 
-func mistyped(message string) string {
-	names := map[string]string{"string": "text in quotes", "integer": "a whole number", "int64": "a whole number", "float": "a number with decimals",
-		"float64": "a number with decimals", "boolean": "true or false", "bool": "true or false", "slice": "a list", "array": "a list", "map": "a table"}
-	m := badType.FindStringSubmatch(message)
-	if m == nil {
-		return message
+// syntaxError converts an error of the decoder to an *Error.
+func syntaxError(err error) error {
+	var at toml.ParseError
+	if errors.As(err, &at) {
+		message := strings.TrimPrefix(cmp.Or(at.Message, at.Error()), "toml: ")
+		return &Error{Line: max(1, at.Position.Line), Err: errors.New(message)}
 	}
-	return fmt.Sprintf("line %s: %s takes %s, and this is %s", m[1], m[2], cmp.Or(names[m[4]], m[4]), cmp.Or(names[m[3]], m[3]))
+	m := decoderError.FindStringSubmatch(err.Error())
+	if m == nil {
+		return &Error{Err: err}
+	}
+	line, _ := strconv.Atoi(m[1])
+	if types := typeMismatch.FindStringSubmatch(m[3]); types != nil {
+		return &Error{Line: line, Err: fmt.Errorf("%s must be %s, not %s", m[2], typeName(types[2]), typeName(types[1]))}
+	}
+	if strings.HasPrefix(m[3], "type mismatch") { // the message would print the merged struct
+		return &Error{Line: line, Err: fmt.Errorf("%s must be a table", m[2])}
+	}
+	return &Error{Line: line, Err: fmt.Errorf("%s: %s", m[2], m[3])}
 }
 
-// syntax is an error of the decoder, with its line.
-func syntax(err error) error {
-	var at toml.ParseError
-	if !errors.As(err, &at) {
-		return errors.New(mistyped(strings.TrimPrefix(err.Error(), "toml: ")))
+// typeName describes a Go type in the terms of TOML.
+func typeName(goType string) string {
+	switch {
+	case goType == "string":
+		return "a quoted string"
+	case strings.HasPrefix(goType, "int"):
+		return "an integer"
+	case strings.HasPrefix(goType, "float"):
+		return "a decimal number"
+	case strings.HasPrefix(goType, "bool"):
+		return "true or false"
+	case goType == "slice", goType == "array", strings.HasPrefix(goType, "[]"):
+		return "a list"
+	case strings.HasPrefix(goType, "map"):
+		return "a table"
 	}
-	message := strings.TrimPrefix(at.Message, "toml: ")
-	if message == "" {
-		message = strings.TrimPrefix(at.Error(), "toml: ")
-	}
-	return fmt.Errorf("line %d: %s", max(1, at.Position.Line), message)
+	return goType
 }

@@ -1,4 +1,4 @@
-package report
+package scenarios
 
 import (
 	"cmp"
@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	page "simulacrum/checker/report"
+	"simulacrum/checker/report"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/keys"
-	"simulacrum/scenarios"
 	"simulacrum/simtest/cli/output"
 )
 
@@ -19,35 +18,35 @@ const maxMoves = 5000
 
 // placesOf turns what was seen of copies and leases into a section of the report; nil if
 // nobody looked.
-func placesOf(res *scenarios.Result) *page.Places {
+func placesOf(res *Result) *report.Places {
 	s := res.Survey
 	if s == nil {
 		return nil
 	}
-	p := &page.Places{Recoveries: res.Recoveries}
+	p := &report.Places{Recoveries: res.Recoveries}
 	for _, m := range s.Moments {
-		now := page.Moment{At: int64(m.At), Ranges: m.Ranges, Lack: m.Lacking, Down: m.Down}
+		now := report.Moment{At: int64(m.At), Ranges: m.Ranges, Lack: m.Lacking, Down: m.Down}
 		for _, l := range m.Nodes {
-			now.Loads = append(now.Loads, page.Load(l))
+			now.Loads = append(now.Loads, report.Load(l))
 		}
 		p.Moments = append(p.Moments, now)
 	}
 	for _, o := range s.Outages {
-		p.Outages = append(p.Outages, page.Outage{Range: fmt.Sprint("r", o.Range), From: int64(o.From), To: int64(o.To), Cause: o.Cause})
+		p.Outages = append(p.Outages, report.Outage{Range: fmt.Sprint("r", o.Range), From: int64(o.From), To: int64(o.To), Cause: o.Cause})
 	}
 	for _, e := range s.Events {
-		p.Moves = append(p.Moves, page.Move{At: int64(e.At), Range: fmt.Sprint("r", e.Range), Kind: e.Kind, Text: e.Text, Reason: res.Reason(e)})
+		p.Moves = append(p.Moves, report.Move{At: int64(e.At), Range: fmt.Sprint("r", e.Range), Kind: e.Kind, Text: e.Text, Reason: res.Reason(e)})
 	}
 	for i := range res.Movements {
 		m := &res.Movements[i]
 		if m.Right != 0 && slices.ContainsFunc(s.Events, func(e survey.Event) bool { return e.Range == m.Right && e.Kind == m.Action.String() }) {
 			continue // it is listed as what came of it
 		}
-		decision, reason := scenarios.Told(m)
-		p.Moves = append(p.Moves, page.Move{At: int64(m.At), Range: fmt.Sprint("r", m.Range), Kind: "allocator",
+		decision, reason := Told(m)
+		p.Moves = append(p.Moves, report.Move{At: int64(m.At), Range: fmt.Sprint("r", m.Range), Kind: "allocator",
 			Text: fmt.Sprintf("s%d: %s: %s", m.Store, decision, output.OneLine(m.Outcome)), Reason: reason})
 	}
-	slices.SortStableFunc(p.Moves, func(a, b page.Move) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(p.Moves, func(a, b report.Move) int { return cmp.Compare(a.At, b.At) })
 	p.MoreMoves = s.Unsaid
 	if n := len(p.Moves); n > maxMoves {
 		p.Moves, p.MoreMoves = p.Moves[n-maxMoves:], p.MoreMoves+n-maxMoves
@@ -58,7 +57,7 @@ func placesOf(res *scenarios.Result) *page.Places {
 		// One that is as the one before, but for what the ranges hold, tells nothing.
 		all := leaves(t)
 		if shape := shapeOf(all); shape != last && shape != shapeOf(p.Tree) {
-			p.Earlier, last = append(p.Earlier, page.Tree{At: int64(t.At), Ranges: all}), shape
+			p.Earlier, last = append(p.Earlier, report.Tree{At: int64(t.At), Ranges: all}), shape
 		}
 	}
 	regionOf := map[string]string{}
@@ -69,22 +68,22 @@ func placesOf(res *scenarios.Result) *page.Places {
 			regions = append(regions, c.Region)
 		}
 	}
-	p.Regions = page.ByRegion(res.History, regions, regionOf)
+	p.Regions = report.ByRegion(res.History, regions, regionOf)
 	return p
 }
 
-func leaves(t survey.Tree) []page.Leaf {
-	var all []page.Leaf
+func leaves(t survey.Tree) []report.Leaf {
+	var all []report.Leaf
 	for _, row := range t.Ranges {
 		d := row.Desc
-		all = append(all, page.Leaf{Range: fmt.Sprint("r", d.RangeID), Start: d.StartKey.String(), End: d.EndKey.String(), Generation: d.Generation,
+		all = append(all, report.Leaf{Range: fmt.Sprint("r", d.RangeID), Start: d.StartKey.String(), End: d.EndKey.String(), Generation: d.Generation,
 			Copies: row.Copies, Holder: row.Lease, Bytes: row.Bytes, Index: d.StartKey.Less(keys.ClientStart)})
 	}
 	return all
 }
 
 // shapeOf is which ranges there are, and where.
-func shapeOf(all []page.Leaf) string {
+func shapeOf(all []report.Leaf) string {
 	var b strings.Builder
 	for _, l := range all {
 		fmt.Fprintln(&b, l.Range, l.Start, l.Copies, l.Holder)

@@ -1,0 +1,64 @@
+package scenarios
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/checker/report"
+	"simulacrum/db/sql/flow"
+	"simulacrum/simtest/harness"
+	runs "simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+	"simulacrum/workloads"
+)
+
+// reporter adds what only the database knows to the result and the report of a run. It implements
+// harness.Reporter.
+type reporter struct{ *Result }
+
+// Summarize implements harness.Reporter.
+func (r reporter) Summarize(out *runs.Result) {
+	for _, c := range r.Costs() {
+		out.Messages = append(out.Messages, report.Cost(c))
+	}
+	if f := r.Flows; f != (flow.Total{}) {
+		out.Flows = &runs.Flows{Parts: f.Parts, Interrupted: f.Interrupted, Sent: f.Wire, Read: f.Read}
+	}
+	for _, c := range r.RangeEvents {
+		out.Ranges = append(out.Ranges, runs.EventCount{Kind: c.Name, Count: c.N, Wanted: slices.Contains(r.Scenario.Checks.Events, c.Name)})
+	}
+	// Without interactive transactions, an operation with several actions is one batch.
+	interactive := slices.ContainsFunc(r.History.Ops, func(op history.Op) bool { return strings.Contains(op.Gateway, "/") || op.Text != "" })
+	for i := range out.Operations {
+		if c := &out.Operations[i]; c.Kind == harness.Transaction && !interactive {
+			c.Kind = "batch"
+		}
+	}
+	if r.replay != nil && r.replay.Diverged != "" {
+		out.Notes = append(out.Notes, "the run diverged from the recording "+r.replay.Diverged+"; from there on each request waits for the answer to the one before")
+	}
+}
+
+// sessionFile is the name under which a run stores the recording that it replays.
+const sessionFile = "outside.log"
+
+// Report implements harness.Reporter.
+func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.File, error) {
+	page.Plain, page.Skewed, page.Places = workloads.Plain, r.Skewed, placesOf(r.Result)
+	if regs, o, ok := r.Registers(); ok && regs.PictureKey != "" {
+		var b bytes.Buffer
+		if err := checker.Picture(&b, r.History, o, regs.PictureKey); err == nil {
+			page.Porcupine, page.PorcupineKey = b.Bytes(), regs.PictureKey
+		}
+	}
+	if r.Scenario.Outside == "" {
+		return nil, nil
+	}
+	recording, err := os.ReadFile(r.Scenario.Outside)
+	spec.SectionOf[*section](pinned).Outside = sessionFile
+	return []harness.File{{Name: sessionFile, Doc: "the recorded session that scenario.toml replays", Data: recording, Private: true}}, err
+}

@@ -1,0 +1,146 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/nemesis"
+	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/shrink"
+	"simulacrum/simtest/spec"
+)
+
+// section is what the database adds to a scenario file. Its fields are documented in Scenario.
+type section struct {
+	Outside  string   `toml:"outside,omitempty"`
+	Without  []string `toml:"without,omitempty"`
+	Always   []string `toml:"always,omitempty"`
+	Topology struct {
+		Ranges           int         `toml:"ranges"`
+		Replicas         int         `toml:"replicas"`
+		Constraints      []string    `toml:"constraints,omitempty"`
+		LeasePreferences []string    `toml:"lease-preferences,omitempty"`
+		Survive          string      `toml:"survive,omitempty"`
+		Home             string      `toml:"home,omitempty"`
+		Placements       []Placement `toml:"placement,omitempty"`
+	} `toml:"topology"`
+	Workload Workload `toml:"workload"`
+	Checks   struct {
+		Placement  Duration `toml:"placement,omitzero"`
+		Invariants bool     `toml:"invariants"`
+		Programs   bool     `toml:"programs,omitempty"`
+		Events     []string `toml:"events,omitempty"`
+	} `toml:"checks"`
+}
+
+var (
+	_ spec.RangeCounter = (*section)(nil)
+	_ shrink.Section    = (*section)(nil)
+)
+
+// Spec returns the scenario in the form that all systems share. The two share their slices and maps.
+func (s *Scenario) Spec() *spec.Scenario {
+	own := &section{Outside: s.Outside, Without: s.Without, Always: s.Always, Workload: s.Workload}
+	t, c := &own.Topology, &own.Checks
+	t.Ranges, t.Replicas, t.Placements = s.Topology.Ranges, s.Topology.Replicas, s.Topology.Placements
+	t.Constraints, t.LeasePreferences = s.Topology.Constraints, s.Topology.LeasePreferences
+	t.Survive, t.Home = s.Topology.Survive, s.Topology.Home
+	c.Placement, c.Invariants, c.Programs, c.Events = s.Checks.Placement, s.Checks.Invariants, s.Checks.Programs, s.Checks.Events
+	return &spec.Scenario{
+		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
+		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
+		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs,
+		Sections: []spec.Section{own},
+	}
+}
+
+// FromSpec is the inverse of Scenario.Spec. The scenario must derive from a result of Spec.
+func FromSpec(s *spec.Scenario) *Scenario {
+	own := spec.SectionOf[*section](s)
+	t, c := &own.Topology, &own.Checks
+	return &Scenario{
+		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
+		Outside: own.Outside, Without: own.Without, Always: own.Always, Workload: own.Workload,
+		Topology: Topology{
+			Ranges: t.Ranges, Replicas: t.Replicas, Constraints: t.Constraints, LeasePreferences: t.LeasePreferences,
+			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
+		},
+		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events},
+		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs,
+	}
+}
+
+// Parse reads a scenario of the database. Every error names its line and a remedy.
+func Parse(text string) (*Scenario, error) {
+	s, err := spec.Parse(text, Default().Spec())
+	if err != nil {
+		return nil, err
+	}
+	return FromSpec(s), nil
+}
+
+// Complete implements spec.Section.
+func (c *section) Complete(s *spec.Scenario, given spec.Given) {
+	// A run that is shorter than the default fault window gets a window in proportion.
+	if usual := Default(); 0 < s.Duration && s.Duration < usual.Faults.To {
+		scale := func(t Duration) Duration {
+			return Duration((time.Duration(t) * time.Duration(s.Duration/1e6) / time.Duration(usual.Duration/1e6)).Truncate(time.Millisecond))
+		}
+		s.DefaultWindow(scale(usual.Faults.From), scale(usual.Faults.To), given)
+	}
+	for _, list := range []*[]string{&c.Topology.Constraints, &c.Topology.LeasePreferences, &c.Checks.Events, &c.Always, &c.Without} {
+		*list = nilIfEmpty(*list)
+	}
+	c.Topology.Placements = nilIfEmpty(c.Topology.Placements)
+	if c.Topology.Survive != "" && !given("topology", "replicas") {
+		if config, _, err := FromSpec(s).parsePlacement(); err == nil {
+			c.Topology.Replicas = config.Replicas
+		}
+	}
+}
+
+// nilIfEmpty makes an empty list, which is not printed, equal to one that was omitted.
+func nilIfEmpty[T any](list []T) []T {
+	if len(list) == 0 {
+		return nil
+	}
+	return list
+}
+
+// Validate implements spec.Section.
+func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
+	s := FromSpec(common)
+	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateTopology, s.validateChecks, s.validateWorkload} {
+		if key, err := check(); err != nil {
+			return key, err
+		}
+	}
+	return common.ValidateExpect(s.model)
+}
+
+// InitialRanges implements spec.RangeCounter. The first range holds the index of the others.
+func (c *section) InitialRanges() int { return 1 + c.Topology.Ranges }
+
+// Shrink implements shrink.Section. It leaves out connections and faults of a recorded session.
+func (c *section) Shrink(try func(change func(*spec.Scenario)) bool) {
+	if c.Outside == "" {
+		return
+	}
+	inputs, err := outside.Read(c.Outside)
+	if err != nil {
+		return // the run reports it
+	}
+	except := func(names []string) []string {
+		return slices.DeleteFunc(outside.Names(inputs), func(n string) bool { return slices.Contains(names, n) })
+	}
+	nemesis.Thin(except(c.Without), func(rest []string) bool {
+		return try(func(s *spec.Scenario) { spec.SectionOf[*section](s).Without = except(rest) })
+	})
+}
+
+// Shrink returns a smaller version of a pinned scenario that still fails: see shrink.Scenario.
+func Shrink(s *Scenario, fails func(*Scenario) bool) *Scenario {
+	return FromSpec(shrink.Scenario(s.Spec(), func(s *spec.Scenario) bool { return fails(FromSpec(s)) }))
+}

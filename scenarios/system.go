@@ -1,0 +1,70 @@
+package scenarios
+
+import (
+	"time"
+
+	"simulacrum/db/server"
+	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/harness"
+	runs "simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// Database is the database as a system under test. It implements harness.System for the scenarios
+// that Scenario.Spec returns.
+type Database struct{}
+
+// Prepare implements harness.System.
+func (Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, error) {
+	r, err := FromSpec(s).Resolve(q.Seed, server.Knobs(), server.Probes())
+	if err != nil {
+		return nil, err
+	}
+	opt, record := Options{Reference: q.Reference}, r.Scenario.Outside
+	if record == "" {
+		return r.setup(opt), nil
+	}
+	inputs, err := outside.Read(record)
+	if err != nil {
+		return nil, &runs.UsageError{What: err.Error(), Remedy: "keep the record of a session in the folder of its scenario"}
+	}
+	// With any of these changes the run cannot be the recorded one, event for event.
+	loose := q.Fork != nil || q.Plan != "" || s.Seed != 0 && q.Seed != s.Seed || len(r.Scenario.Without) > 0
+	opt.Outside = NewReplay(outside.Without(inputs, r.Scenario.Without), loose)
+	setup := r.setup(opt)
+	setup.Inputs = []string{record}
+	return setup, nil
+}
+
+// setup returns the run as the harness executes it. Of the options it uses Outside and Reference.
+func (r *Resolved) setup(opt Options) *harness.Setup {
+	replay, isReplay := opt.Outside.(*Replay)
+	return &harness.Setup{
+		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
+		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
+		Unrepeatable: opt.Outside != nil && !isReplay,
+		Build: func(life *harness.Run) (harness.Deployment, error) {
+			own := opt
+			if isReplay && replay.v != nil { // it has been used
+				own.Outside = replay.again()
+			}
+			return deploy(r, own, life)
+		},
+	}
+}
+
+// Run makes a run and judges it. It is a function of its arguments; the caller measures wall time.
+func Run(r *Resolved, opt Options) (*Result, error) {
+	o, err := harness.Execute(r.setup(opt), opt.common())
+	if err != nil {
+		return nil, err
+	}
+	return resultOf(o), nil
+}
+
+func (opt Options) common() harness.Options {
+	return harness.Options{
+		Until: opt.Until, ForkAt: opt.ForkAt, ForkSeed: opt.ForkSeed,
+		Record: opt.Record, RecordFrom: opt.RecordFrom, RecordTo: opt.RecordTo, OnLog: opt.OnLog,
+	}
+}

@@ -1,0 +1,174 @@
+package simtest
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/checker/report"
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+	"simulacrum/simtest/world"
+)
+
+// underTest implements harness.System for a System.
+type underTest struct{ *System }
+
+// Prepare implements harness.System.
+func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, error) {
+	if q.Reference != "" {
+		return nil, &run.UsageError{What: fmt.Sprintf("-reference compares SQL results, and %s has none", s.Name), Remedy: "remove the flag"}
+	}
+	if s.System.Prepare != nil {
+		if err := s.System.Prepare(); err != nil {
+			return nil, &run.UsageError{File: s.File, What: err.Error()}
+		}
+	}
+	r, err := s.resolve(sc, q.Seed)
+	if err != nil {
+		return nil, err
+	}
+	setup := &harness.Setup{
+		Resolved: r, Build: s.build, Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
+		LivenessChecks: []string{"liveness", "watch-delivery", "lease-expiry"},
+	}
+	if s.Inputs != nil {
+		setup.Inputs, err = s.Inputs()
+	}
+	return setup, err
+}
+
+// resolve makes the draws of a seed.
+func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error) {
+	r := sc.Resolve(seed, "simtest")
+	knobs := r.Stream("knobs")
+	err := r.DrawKnobs(s.Knobs, func(k *env.Knob) int64 {
+		// Most runs use the value that users have.
+		return [...]int64{k.Min, k.Max, k.Default, k.Default, k.Default}[knobs.IntN(5)]
+	})
+	if err != nil {
+		return nil, err
+	}
+	spread := int64(r.MaxOffset) / 1000 * int64(sc.Clocks.Spread) / 1000
+	r.DrawOffsets(func(rng *rand.Rand) time.Duration { return time.Duration(rng.Int64N(spread + 1)) })
+	m, timeout := s.model(sc), cmp.Or(s.Timeout, time.Second)
+	m.RoundTrip = nil // it bounds repeated resets by the time that the database needs to redial
+	r.DrawPlan(nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes})
+	if _, usual := defaultWindow(sc.Duration); r.Healed > time.Duration(usual)+time.Millisecond {
+		r.Duration = max(r.Duration, r.Healed+r.Liveness) // a late window leaves no time to recover
+	}
+	return r, nil
+}
+
+// deployment is a System on the machines of one simulation. It implements harness.Deployment and
+// harness.Reporter.
+type deployment struct {
+	system *System
+	run    *harness.Run
+	world  *world.World
+}
+
+func (s *System) build(r *harness.Run) (harness.Deployment, error) {
+	d := &deployment{system: s, run: r}
+	d.world = world.New(r.Sim, world.Config{
+		Topology: r.Topology, Network: r.NetworkConfig(s.Network), Offsets: r.Offsets, Memory: s.Memory,
+		Disk: r.Scenario.DiskConfig(s.Disk), DiskSizes: r.Scenario.DiskSizes(),
+		Node: s.Node, Stop: s.Stop, Client: d.runClient,
+		FaultInjected: func() bool {
+			return slices.ContainsFunc(r.Nemesis.Reports(), func(f nemesis.Report) bool { return f.Done > 0 })
+		},
+	})
+	return d, nil
+}
+
+func (d *deployment) runClient(t env.Task, e env.Env) error {
+	boot := e.Mono() - time.Duration(d.run.Sim.Now())
+	c := &Client{Env: e, run: d.run, start: boot + time.Duration(d.run.Scenario.Faults.From)}
+	for _, n := range d.run.Topology.Nodes {
+		c.Nodes = append(c.Nodes, n.Name)
+	}
+	return d.system.Client(t, c)
+}
+
+// Target implements harness.Deployment.
+func (d *deployment) Target() nemesis.Target { return d.world }
+
+// Start implements harness.Deployment.
+func (d *deployment) Start() { d.world.Boot() }
+
+// Finish implements harness.Deployment.
+func (d *deployment) Finish(sim.Time) {}
+
+// Judge implements harness.Deployment.
+func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
+	o.Deaths, o.Reporter = slices.DeleteFunc(d.world.Deaths(), world.ByNemesis), d
+	if o.Cut {
+		return nil
+	}
+	check := d.system.Check
+	if check == nil {
+		check = checkRegisters
+	}
+	h, healed, bound := o.History, int64(o.Healed), int64(o.Liveness)
+	return append(check(h), checker.Liveness(healed, bound, checker.FirstSuccessByKey(h, healed, bound, keysOf(h))), checkActivity(h))
+}
+
+// checkRegisters is the check of a system that has none. Its histories are short and have no order
+// of versions, and unanswered operations stay open to the end, so the search gets higher limits
+// than checker.Registers has by default.
+func checkRegisters(h *history.History) []checker.Verdict {
+	return checker.Registers(h, checker.Options{MaxConcurrency: 60, MaxSteps: 4_000_000}).Verdicts
+}
+
+// checkActivity checks that some operation succeeded: a run in which all failed passes every other
+// safety check.
+func checkActivity(h *history.History) checker.Verdict {
+	v := checker.Verdict{Check: "vacuity", Valid: checker.Vacuous, Summary: "no operation of a client succeeded"}
+	n := int64(0)
+	for i := range h.Ops {
+		if h.Ops[i].Outcome == history.OK {
+			n++
+		}
+	}
+	if n > 0 {
+		v.Valid, v.Summary = checker.OK, fmt.Sprintf("%d of %d operations succeeded", n, len(h.Ops))
+	}
+	v.Counts = []checker.Count{{Name: "operations that succeeded", N: n}}
+	return v
+}
+
+// keysOf returns the keys that clients asked for, sorted.
+func keysOf(h *history.History) []string {
+	keys := map[string]bool{}
+	for i := range h.Ops {
+		for _, a := range h.Ops[i].Actions {
+			keys[a.Key] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(keys))
+}
+
+// Explain implements harness.Reporter.
+func (d *deployment) Explain(*harness.Outcome) error { return nil }
+
+// Summarize implements harness.Reporter.
+func (d *deployment) Summarize(*run.Result) {}
+
+// Report implements harness.Reporter. It returns the output of each machine's programs.
+func (d *deployment) Report(*report.Report, *spec.Scenario) ([]harness.File, error) {
+	var files []harness.File
+	for _, p := range slices.Concat(d.run.Topology.All(), d.run.Topology.Clients) {
+		doc := "the output of the programs on " + p.Name + ", with virtual times"
+		files = append(files, harness.File{Name: p.Name + ".log", Doc: doc, Data: d.world.Output(p.Name)})
+	}
+	return files, nil
+}

@@ -1,0 +1,80 @@
+package harness
+
+import (
+	"fmt"
+	"slices"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/spec"
+)
+
+// Outcome is a finished and judged run.
+type Outcome struct {
+	// Resolved has the times that the run ended with.
+	*spec.Resolved
+	Setup   *Setup
+	Options Options
+
+	History *history.History
+	// Moments are the events of the history's operations, by id.
+	Moments  []Moment
+	Verdicts []checker.Verdict // in the order of importance to a reader
+	Faults   []nemesis.Report
+	Findings []sim.Finding
+	Deaths   []string // processes that exited without being told to, and why
+	Probes   []ProbeCount
+	// UnreadKnobs were set or drawn, but no code read them.
+	UnreadKnobs []string
+
+	End sim.Time
+	Cut bool // the run stopped early, and was judged only as far as a prefix allows
+	// StoppedAt is the last event before the clients were stopped; 0 if they were not.
+	StoppedAt   uint64
+	Events      uint64
+	Hash        uint64
+	Checkpoints []uint64
+	Recorded    []sim.Event
+	Why         func(event uint64) []sim.Event
+
+	Reporter Reporter // nil if the system adds nothing
+}
+
+// ProbeCount is how often a probe was reached.
+type ProbeCount struct {
+	Probe env.Probe
+	Count int64
+}
+
+// Judge checks the run as far as it has come.
+func (r *Run) Judge() *Outcome {
+	o := &Outcome{
+		Resolved: r.Resolved, Setup: r.setup, Options: r.opt, History: r.Recorder.History(), Moments: r.moments,
+		Faults: r.Nemesis.Reports(), Findings: r.Sim.Findings(), End: r.Sim.Now(), Cut: r.Cut, StoppedAt: r.stoppedAt,
+		Events: r.Sim.Events(), Hash: r.Sim.Hash(), Checkpoints: r.Sim.Checkpoints(), Recorded: r.Sim.Recorded(), Why: r.Sim.Why,
+	}
+	for _, p := range r.setup.Probes {
+		o.Probes = append(o.Probes, ProbeCount{p, r.Sim.ProbeCount(p)})
+	}
+	for _, k := range r.Knobs {
+		if !r.Sim.KnobsRead(k.Name) {
+			o.UnreadKnobs = append(o.UnreadKnobs, k.Name)
+		}
+	}
+	o.Verdicts = judgePanics(o.Findings)
+	if o.Cut {
+		summary := fmt.Sprintf("stopped at %s: the checks that need the end of the run were not made", o.End)
+		o.Verdicts = append(o.Verdicts, checker.Verdict{Check: "vacuity", Valid: checker.Vacuous, Summary: summary})
+	}
+	o.Verdicts = append(o.Verdicts, r.Deployment.Judge(o)...)
+	return o
+}
+
+// StartedFaults returns the reports of the plan's faults. For a run that was cut, it omits the
+// faults whose time had not come.
+func (o *Outcome) StartedFaults() []nemesis.Report {
+	return slices.DeleteFunc(slices.Clone(o.Faults), func(f nemesis.Report) bool { return o.Cut && f.Done == 0 })
+}

@@ -1,0 +1,176 @@
+package harness
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/report"
+	"simulacrum/nemesis"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// WriteReport writes the run's folder, q.Out, and returns the files that a person should open.
+// After a violation it executes the run again to record the events of the operations involved.
+func WriteReport(q run.Request, o *Outcome, out *run.Result) ([]string, error) {
+	page, pinned := o.page(q, out), o.Pin(o.Setup.Network)
+	var own []File
+	if o.Reporter != nil {
+		var err error
+		if own, err = o.Reporter.Report(page, pinned); err != nil {
+			return nil, err
+		}
+	}
+	var stacks bytes.Buffer
+	for _, f := range o.Findings {
+		fmt.Fprintf(&stacks, "%s\n%s\n", &f, f.Stack)
+	}
+	files := append([]File{
+		{Name: run.PinnedFile, Doc: "this run as a scenario, with every draw made", Data: []byte(pinned.String())},
+		{Name: "stacks.txt", Doc: "the full stack of each panic", Data: stacks.Bytes()},
+		{Name: "why.txt", Doc: "the chain of causes that -why asked for", Data: []byte(strings.Join(out.Why, "\n"))},
+	}, own...)
+	for _, f := range files {
+		if len(f.Data) > 0 {
+			page.Files = append(page.Files, report.File{Name: f.Name, Doc: f.Doc})
+		}
+	}
+	if err := page.Write(q.Out); err != nil {
+		return nil, err
+	}
+	written := []string{filepath.Join(q.Out, "index.html"), filepath.Join(q.Out, "plan.txt")}
+	for _, f := range files {
+		if err := f.write(q.Out); err != nil {
+			return nil, err
+		}
+		if len(f.Data) > 0 {
+			written = append(written, filepath.Join(q.Out, f.Name))
+		}
+	}
+	if page.Trace != nil {
+		written = append(written, filepath.Join(q.Out, "trace.txt"))
+	}
+	return written, nil
+}
+
+func (f *File) write(dir string) error {
+	name := filepath.Join(dir, f.Name)
+	switch {
+	case len(f.Data) == 0: // a file from an earlier run would mislead
+		if err := os.Remove(name); !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+		return nil
+	case f.Private:
+		return os.WriteFile(name, f.Data, 0o600)
+	}
+	return os.WriteFile(name, f.Data, 0o666)
+}
+
+// page returns the part of the report that all systems have.
+func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
+	page := &report.Report{
+		Title: o.Scenario.Doc, Scenario: o.Scenario.Name, Seed: o.Seed, TraceHash: out.Trace,
+		Events: o.Events, SimTime: time.Duration(o.End), WallTime: time.Duration(out.Wall),
+		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), Plan: o.Plan.String(),
+		Leads: o.reportLeads(q, out), Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
+	}
+	addTopology(page, o.Topology, out.RoundTrips)
+	for _, f := range o.StartedFaults() {
+		shown := report.Fault{Line: f.Fault.String(), Family: f.Fault.Kind.Family().String(), Effects: f.Count, Nothing: f.Nothing}
+		for _, each := range f.Each() {
+			spell := report.Spell{Targets: each.Fault.Targets(o.Topology), Start: int64(each.Start), End: int64(each.End), Effects: each.Count}
+			shown.Spells = append(shown.Spells, spell)
+		}
+		page.Faults = append(page.Faults, shown)
+	}
+	for _, p := range o.Probes {
+		page.Probes = append(page.Probes, report.Probe{Name: string(p.Probe), Count: p.Count})
+	}
+	for _, k := range o.Knobs {
+		line := report.Knob{Name: k.Name, Value: k.Value.String()}
+		for _, known := range o.Setup.KnownKnobs {
+			if known.Name == k.Name {
+				line.Default = spec.SettingOf(known, known.Default).String()
+			}
+		}
+		page.Knobs = append(page.Knobs, line)
+	}
+	for i := range o.Recorded {
+		page.Trace = fmt.Appendln(page.Trace, &o.Recorded[i])
+	}
+	return page
+}
+
+// addTopology adds the machines, and the matrix of round trips if there are several regions.
+func addTopology(page *report.Report, t nemesis.Topology, trips []run.RoundTrip) {
+	for i, n := range t.All() {
+		node := report.Node{Name: n.Name, Region: n.Region, Zone: n.Zone}
+		if n.Rack != "" {
+			node.Zone += "/" + n.Rack
+		}
+		if i >= len(t.Nodes) {
+			node.Note = "spare"
+		}
+		page.Topology = append(page.Topology, node)
+	}
+	for _, c := range t.Clients {
+		page.Clients = append(page.Clients, c.Name)
+	}
+	regions := output.Regions(trips)
+	if len(regions) < 2 {
+		return
+	}
+	for _, a := range regions {
+		row := report.RoundTrips{Region: a}
+		for _, b := range regions {
+			row.To = append(row.To, output.Trip(trips, a, b))
+		}
+		page.RoundTrips = append(page.RoundTrips, row)
+	}
+	page.RoundTripsNote = output.AssumedTrips(trips)
+}
+
+// maxLeads is the number of operations whose events a report shows.
+const maxLeads = 16
+
+// reportLeads returns the events of the operations in the first example of each violation, and adds
+// the commands that show more to the result. A run that diverges when it is repeated has no leads
+// and is marked as not deterministic; its violations are still reported.
+func (o *Outcome) reportLeads(q run.Request, out *run.Result) []report.Lead {
+	var ops []int
+	for _, v := range o.Verdicts {
+		if v.Valid != checker.Violation || len(v.Figures) == 0 {
+			continue
+		}
+		for _, id := range v.Figures[0].Ops {
+			if len(ops) < maxLeads && !slices.Contains(ops, id) {
+				ops = append(ops, id)
+			}
+		}
+	}
+	leads, err := o.Leads(ops)
+	if err != nil {
+		out.Difference = err.Error()
+		return nil
+	}
+	var list []report.Lead
+	for _, l := range leads {
+		lead := report.Lead{Op: l.Op, Why: fmt.Sprintf("%s -why %d", q.Again(), l.Answer)}
+		for i := range l.Events {
+			e := &l.Events[i]
+			lead.Events = append(lead.Events, report.Event{Number: e.Number, At: int64(e.At), Machine: e.Machine, Text: e.Doing(), Notes: e.Notes})
+		}
+		list = append(list, lead)
+		out.Leads = append(out.Leads, run.Lead{Op: l.Op, Answer: l.Answer})
+	}
+	return list
+}

@@ -1,0 +1,186 @@
+package harness
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/checker/verify"
+	"simulacrum/sim"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/world"
+)
+
+// Conclude explains the violations of a run that took the given wall time, and returns its result.
+// It writes the run's folder if the request asks for that.
+func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
+	diverged := o.Explain()
+	out := Summarize(q, o)
+	if diverged != nil {
+		out.Difference = diverged.Error()
+	}
+	out.Wall = int64(wall)
+	out.Judge()
+	if q.Out != "" && (!q.Failures || out.Exit != run.ExitOK) {
+		var err error
+		if out.Files, err = WriteReport(q, o, out); err != nil {
+			out.Unwritten = "cannot write the run's files: " + err.Error()
+		}
+		out.Judge()
+	}
+	return out
+}
+
+// Summarize returns the result of a run, with its exit code.
+func Summarize(q run.Request, o *Outcome) *run.Result {
+	out := &run.Result{
+		Scenario: o.Scenario.Name, Seed: o.Seed, Topology: world.Describe(o.Topology),
+		Nodes: len(o.Topology.Nodes), Clients: len(o.Topology.Clients), Regions: len(o.Scenario.Topology.Regions),
+		Operations: countOperations(o.History), Latency: checker.LatencyOf(o.History), Notes: o.notes(q),
+		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
+		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
+	}
+	for _, t := range o.Scenario.RoundTrips(o.Setup.Network) {
+		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})
+	}
+	for _, f := range o.StartedFaults() {
+		count := run.FaultCount{Kind: f.Fault.Kind.String(), Fault: f.Fault.String(), Effects: f.Count, Unit: "effects", Nothing: f.Nothing}
+		if f.Count == 1 {
+			count.Unit = "effect"
+		}
+		out.Faults = append(out.Faults, count)
+	}
+	for _, p := range o.Probes {
+		if p.Count == 0 {
+			out.Unreached = append(out.Unreached, string(p.Probe))
+		}
+	}
+	o.addVerdicts(out)
+	o.addEvents(q, out)
+	if o.Reporter != nil {
+		o.Reporter.Summarize(out)
+	}
+	out.Judge()
+	return out
+}
+
+func (o *Outcome) addVerdicts(out *run.Result) {
+	for _, v := range o.Verdicts {
+		if v.Valid == checker.Violation && isAboutSimulator(v.Check) {
+			var b strings.Builder
+			fmt.Fprintln(&b, output.OneLine(v.Summary))
+			output.Details(&b, v.Summary, v.Details)
+			out.Internal += b.String()
+			continue
+		}
+		shown := run.Verdict{
+			Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary,
+			Confirmed: v.Confirmed, Liveness: slices.Contains(o.Setup.LivenessChecks, v.Check),
+		}
+		if v.Valid != checker.OK {
+			shown.Details, shown.Event = v.Details, v.Event
+		}
+		out.Verdicts = append(out.Verdicts, shown)
+	}
+}
+
+// isAboutSimulator reports whether a violation of the check is a bug in the simulator or in a
+// checker, and not in the system under test.
+func isAboutSimulator(check string) bool {
+	return check == internalCheck || check == "agreement" || check == "transactions-agreement" || check == verify.Evidence
+}
+
+// addEvents adds the chain of causes, or the events that were recorded to compare two runs.
+func (o *Outcome) addEvents(q run.Request, out *run.Result) {
+	switch {
+	case q.Why > 0:
+		for _, e := range o.Why(q.Why) {
+			out.Why = append(out.Why, e.String())
+		}
+	case q.Log == nil:
+		for _, e := range o.Recorded {
+			text := strings.Join(append([]string{e.String()}, e.Digests...), " | ")
+			out.Recorded = append(out.Recorded, run.Event{Number: e.Number, Hash: e.Hash, Text: text})
+		}
+	}
+}
+
+// maxDeathNotes is how many distinct causes of process exits a result lists.
+const maxDeathNotes = 6
+
+// notes returns what a reader would otherwise miss or misread.
+func (o *Outcome) notes(q run.Request) []string {
+	notes := slices.Clone(o.Setup.Notes)
+	if q.Fork != nil && o.Events < q.Fork.Event {
+		notes = append(notes, fmt.Sprintf("not forked: the run ended after %d events", o.Events))
+	}
+	var causes []string
+	count := map[string]int{}
+	for _, d := range o.Deaths {
+		if d = output.OneLine(d); count[d] == 0 {
+			causes = append(causes, d)
+		}
+		count[d]++
+	}
+	for _, d := range causes[:min(len(causes), maxDeathNotes)] {
+		if count[d] > 1 {
+			d += fmt.Sprintf(" (%d times)", count[d])
+		}
+		notes = append(notes, d)
+	}
+	if more := len(causes) - maxDeathNotes; more > 0 {
+		notes = append(notes, fmt.Sprintf("... and %d other causes of process exits", more))
+	}
+	for _, name := range o.UnreadKnobs {
+		// Without perturb the scenario may be a recorded run, which sets every knob that was drawn.
+		if _, set := o.Scenario.Knobs.Set[name]; set && o.Scenario.Knobs.Perturb {
+			notes = append(notes, fmt.Sprintf("the scenario sets the knob %s, which no code read", name))
+		}
+	}
+	return notes
+}
+
+// Transaction is the kind under which operations with several actions are counted.
+const Transaction = "transaction"
+
+// countOperations counts by kind and outcome: first single actions, then transactions, then the
+// kinds that clients have named. Attempts that were rolled back to a savepoint are not counted.
+func countOperations(h *history.History) []run.OpCount {
+	const transactionRank, namedRank = 1 << 16, 1<<16 + 1
+	var counts []run.OpCount
+	index, rank := map[string]int{}, map[string]int{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Err == history.Undone {
+			continue
+		}
+		kind, order := Transaction, transactionRank
+		if op.Kind != "" {
+			kind, order = op.Kind, namedRank
+		} else if len(op.Actions) == 1 {
+			kind, order = op.Actions[0].F.String(), int(op.Actions[0].F)
+		}
+		at, seen := index[kind]
+		if !seen {
+			at, counts = len(counts), append(counts, run.OpCount{Kind: kind})
+			index[kind], rank[kind] = at, order
+		}
+		switch op.Outcome {
+		case history.OK:
+			counts[at].OK++
+		case history.Fail:
+			counts[at].Failed++
+		default:
+			counts[at].Info++
+		}
+	}
+	slices.SortFunc(counts, func(a, b run.OpCount) int {
+		return cmp.Or(cmp.Compare(rank[a.Kind], rank[b.Kind]), strings.Compare(a.Kind, b.Kind))
+	})
+	return counts
+}

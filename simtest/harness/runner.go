@@ -1,0 +1,197 @@
+package harness
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/shrink"
+	"simulacrum/simtest/spec"
+)
+
+// Library finds scenarios and the systems that they test.
+type Library interface {
+	// Scenarios and Catalog are those of run.Runner.
+	Scenarios() []string
+	Catalog() []run.Section
+	// Load returns a valid scenario, which the caller may change, by its name or its file. An error
+	// is a mistake in the user's input.
+	Load(nameOrFile string) (*spec.Scenario, System, error)
+}
+
+// Runner is the run.Runner of the scenarios in a library.
+type Runner struct{ Library }
+
+var (
+	_ run.Runner      = Runner{}
+	_ run.InputLister = Runner{}
+)
+
+// Recorded implements run.Runner. A scenario that does not load is named after its file; Check
+// reports the error.
+func (r Runner) Recorded(scenario string) (name string, seed uint64) {
+	if s, _, err := r.Load(scenario); err == nil {
+		return s.Name, s.Seed
+	}
+	return run.Stem(scenario), 0
+}
+
+// Check implements run.Runner.
+func (r Runner) Check(q run.Request) error {
+	_, _, err := r.Prepare(q)
+	return err
+}
+
+// Inputs implements run.InputLister.
+func (r Runner) Inputs(q run.Request) ([]string, error) {
+	setup, _, err := r.Prepare(q)
+	if err != nil {
+		return nil, err
+	}
+	var files []string
+	if info, err := os.Stat(q.Scenario); err == nil && !info.IsDir() && !slices.Contains(r.Scenarios(), q.Scenario) {
+		files = append(files, q.Scenario)
+	}
+	if q.Plan != "" {
+		files = append(files, q.Plan)
+	}
+	return append(files, setup.Inputs...), nil
+}
+
+// Run implements run.Runner.
+func (r Runner) Run(q run.Request) (*run.Result, error) {
+	setup, _, err := r.Prepare(q)
+	if err != nil {
+		return nil, err
+	}
+	start := time.Now() //determinism:ok wall time is only reported
+	o, err := Execute(setup, optionsOf(q))
+	if err != nil {
+		return nil, err
+	}
+	return Conclude(q, o, time.Since(start)), nil //determinism:ok wall time is only reported
+}
+
+func optionsOf(q run.Request) Options {
+	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog}
+	if q.Fork != nil {
+		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
+	}
+	if q.Record != nil {
+		opt.Record, opt.RecordFrom, opt.RecordTo = true, q.Record.From, q.Record.To
+	}
+	if q.Log != nil {
+		opt.OnLog = func(at sim.Time, who, line string) { fmt.Fprintf(q.Log, "%s %s: %s\n", at, who, line) }
+	}
+	return opt
+}
+
+// Shrink implements run.Runner. It pins the request's run and shrinks that scenario.
+func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
+	setup, system, err := r.Prepare(q)
+	if err != nil {
+		return run.Shrunk{}, err
+	}
+	whole := setup.Pinned()
+	least := shrink.Scenario(whole, func(s *spec.Scenario) bool {
+		if !goesOn() {
+			return false
+		}
+		candidate, err := system.Prepare(s, q)
+		if err != nil {
+			return false
+		}
+		o, err := Execute(candidate, Options{Watchdog: q.Watchdog})
+		return err == nil && same(Summarize(q, o))
+	})
+	return run.Shrunk{Text: least.String(), Story: shrink.Describe(whole, least)}, nil
+}
+
+// Prepare loads the request's scenario, applies -duration and -plan to it, and makes the draws of
+// the seed. The error is a *run.UsageError.
+func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
+	s, system, err := r.Load(q.Scenario)
+	if err != nil {
+		return nil, nil, UsageError(err)
+	}
+	notes, err := applyFlags(s, q)
+	if err != nil {
+		return nil, nil, UsageError(err)
+	}
+	setup, err := system.Prepare(s, q)
+	if err != nil {
+		return nil, nil, UsageError(locate(err, q))
+	}
+	setup.Notes = append(notes, setup.Notes...)
+	return setup, system, nil
+}
+
+// applyFlags applies -duration and -plan, and returns notes on what they changed besides.
+func applyFlags(s *spec.Scenario, q run.Request) (notes []string, err error) {
+	if q.Duration == 0 && q.Plan == "" {
+		return nil, nil
+	}
+	if q.Plan != "" {
+		s.Faults.Plan = nil // it is about to be replaced, so it must not affect the window
+	}
+	if q.Duration > 0 && s.SetDuration(q.Duration) {
+		notes = append(notes, fmt.Sprintf("the start times of the scenario's faults were scaled to fit -duration %v", q.Duration))
+	}
+	if q.Plan != "" {
+		text, err := nemesis.ReadText(q.Plan)
+		if err != nil {
+			return nil, &run.UsageError{What: err.Error(), Remedy: "each run writes its plan.txt into its folder below simulate-out"}
+		}
+		end := s.Faults.To
+		if err := s.SetPlan(text); err != nil {
+			return nil, spec.InFile(q.Plan, err)
+		}
+		if s.Faults.To > end {
+			notes = append(notes, fmt.Sprintf("the fault window was extended to T+%s to cover the plan", s.Faults.To))
+		}
+	}
+	if _, err := s.Validate(); err != nil {
+		return nil, fmt.Errorf("%s with -duration or -plan: %w", q.Scenario, err)
+	}
+	return notes, nil
+}
+
+// locate adds the file and the line to an error about the name of a knob or a probe.
+func locate(err error, q run.Request) error {
+	var wrong *spec.NameError
+	if !errors.As(err, &wrong) {
+		return err
+	}
+	for _, file := range []string{q.Plan, q.Scenario} {
+		text, _ := nemesis.ReadText(file) // it may be a name and not a file
+		for i, line := range strings.Split(text, "\n") {
+			// In a scenario a fault is a string, and its quotes are escaped.
+			if strings.Contains(strings.ReplaceAll(line, `\"`, `"`), strconv.Quote(wrong.Name)) {
+				return &spec.Error{File: file, Line: i + 1, Err: err}
+			}
+		}
+	}
+	return &spec.Error{File: q.Scenario, Err: err}
+}
+
+// UsageError converts a mistake in the user's input to a *run.UsageError, with its file and line.
+func UsageError(err error) error {
+	var usage *run.UsageError
+	var at *spec.Error
+	switch {
+	case errors.As(err, &usage):
+		return usage
+	case errors.As(err, &at):
+		return &run.UsageError{File: at.File, Line: at.Line, What: at.Err.Error()}
+	case errors.Is(err, os.ErrNotExist):
+		return &run.UsageError{What: err.Error(), Remedy: "-list shows the scenarios that need no file"}
+	}
+	return &run.UsageError{What: err.Error()}
+}

@@ -1,0 +1,90 @@
+package harness
+
+import (
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/report"
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/sim/network"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// System is a system under test.
+type System interface {
+	// Prepare makes the draws of the request's seed for a valid scenario, and builds or reads what
+	// the run needs. An error is a mistake in the user's input.
+	Prepare(s *spec.Scenario, q run.Request) (*Setup, error)
+}
+
+// Setup is a run that is ready to be executed, any number of times.
+type Setup struct {
+	*spec.Resolved
+	// Build creates the machines in a new simulation. It starts nothing.
+	Build func(*Run) (Deployment, error)
+
+	// Network is the system's own configuration, to which the scenario's [network] is applied.
+	Network network.Config
+	// Probes and KnownKnobs are all that the system has, for the report.
+	Probes     []env.Probe
+	KnownKnobs []*env.Knob
+	// Drain is how long operations in flight may take once the clients stop.
+	Drain time.Duration
+	// LivenessChecks name the verdicts that are about progress and not about safety.
+	LivenessChecks []string
+	// Inputs are the files that the run depends on, besides those of the scenario and the plan.
+	Inputs []string
+	// Notes are shown with the result.
+	Notes []string
+	// Unrepeatable is set if the run takes live input, so that it cannot be executed again to
+	// explain a violation.
+	Unrepeatable bool
+}
+
+// Pinned returns the run as a scenario with every draw made.
+func (s *Setup) Pinned() *spec.Scenario { return s.Pin(s.Network) }
+
+// Deployment is a system on the machines of one simulation.
+type Deployment interface {
+	// Target returns what the faults act on.
+	Target() nemesis.Target
+	// Start boots the nodes and the clients. Clients work until Run.Stopped is set.
+	Start()
+	// Finish runs the final operations with Run.While, after all faults have healed and the clients
+	// have stopped. The deadline is the scenario's settle time after they were told to stop.
+	Finish(deadline sim.Time)
+	// Judge returns the system's verdicts. It may set the outcome's Deaths and Reporter. If the run
+	// was cut, it makes only the checks that need no end.
+	Judge(o *Outcome) []checker.Verdict
+}
+
+// Driver is a Deployment that controls how virtual time passes, in order to look at its state
+// between events or to take input from outside.
+type Driver interface {
+	// Work replaces the phase in which clients work until the scenario's duration.
+	Work()
+	// Drive takes the simulation to the given time by calls of Run.Step.
+	Drive(to sim.Time)
+}
+
+// Reporter adds what only one system knows to the result and the report of a run.
+type Reporter interface {
+	// Explain sets the Event of those violations whose origin the system can find. It returns an
+	// error if it executed the run again and got another trace.
+	Explain(o *Outcome) error
+	// Summarize adds to the result.
+	Summarize(out *run.Result)
+	// Report adds to the report and returns further files for its folder. It may change the pinned
+	// scenario so that it names them.
+	Report(page *report.Report, pinned *spec.Scenario) ([]File, error)
+}
+
+// File is a file in the folder of a run.
+type File struct {
+	Name, Doc string
+	Data      []byte // if empty, the file that an earlier run left is removed
+	Private   bool   // only the owner may read it
+}

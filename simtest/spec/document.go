@@ -1,0 +1,197 @@
+package spec
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+)
+
+// document is the keys of several structs as one struct, which the TOML library can decode and
+// encode in one pass. Decoding the file once for each struct would not tell which keys none of
+// them knows, and their tables could not be printed together.
+type document struct {
+	value reflect.Value   // a pointer to the merged struct
+	parts []reflect.Value // the structs
+}
+
+// newDocument merges the struct that common points to with the sections, and copies their values.
+func newDocument(common any, sections []Section) *document {
+	d := &document{parts: []reflect.Value{reflect.ValueOf(common).Elem()}}
+	merged := mergeTables(d.parts[0].Type(), reflect.TypeFor[struct{}]())
+	for _, s := range sections {
+		part := reflect.ValueOf(s).Elem()
+		d.parts, merged = append(d.parts, part), mergeTables(merged, part.Type())
+	}
+	d.value = reflect.New(merged)
+	for _, part := range d.parts {
+		copyKeys(d.value.Elem(), part)
+	}
+	return d
+}
+
+// decode reads a file into the document's structs.
+func (d *document) decode(text string, lines *outline) error {
+	if err := lines.checkSpelling(d.mapKey); err != nil {
+		return err
+	}
+	meta, err := toml.Decode(text, d.value.Interface())
+	if err != nil {
+		return syntaxError(err)
+	}
+	if unknown := meta.Undecoded(); len(unknown) > 0 {
+		return &Error{Line: lines.line(unknown[0]), Err: d.unknownKey(unknown[0])}
+	}
+	for _, part := range d.parts {
+		copyKeys(part, d.value.Elem())
+	}
+	return nil
+}
+
+// mapKey returns the index of the part of a path that is the key of a map, or -1.
+func (d *document) mapKey(path []string) int {
+	t := d.value.Type()
+	for i, name := range path {
+		if t.Kind() == reflect.Pointer {
+			t = t.Elem()
+		}
+		switch t.Kind() {
+		case reflect.Map:
+			return i
+		case reflect.Slice: // name is the number of an element
+			t = t.Elem()
+		case reflect.Struct:
+			f, ok := fieldOf(t, name)
+			if !ok {
+				return -1
+			}
+			t = f.Type
+		}
+	}
+	return -1
+}
+
+// unknownKey returns an error that lists the keys of the table in which an unknown key stands.
+func (d *document) unknownKey(key toml.Key) error {
+	table, path := d.value.Type().Elem(), key[:len(key)-1]
+	for _, name := range path {
+		f, ok := fieldOf(table, name)
+		if table = f.Type; ok && table.Kind() == reflect.Slice {
+			table = table.Elem()
+		}
+		if !ok || table.Kind() != reflect.Struct {
+			return fmt.Errorf("unknown key %s", key)
+		}
+	}
+	var names []string
+	for _, f := range keyFields(table) {
+		names = append(names, keyOf(f))
+	}
+	where := "a scenario"
+	if len(path) > 0 {
+		where = "[" + path.String() + "]"
+	}
+	return fmt.Errorf("unknown key %s: %s accepts %s", key, where, strings.Join(names, ", "))
+}
+
+func keyOf(f reflect.StructField) string {
+	name, _, _ := strings.Cut(f.Tag.Get("toml"), ",")
+	return name
+}
+
+// keyFields returns the fields of a struct that are TOML keys.
+func keyFields(t reflect.Type) []reflect.StructField {
+	var fields []reflect.StructField
+	for i := range t.NumField() {
+		if f := t.Field(i); f.IsExported() && keyOf(f) != "" && keyOf(f) != "-" {
+			fields = append(fields, f)
+		}
+	}
+	return fields
+}
+
+func fieldOf(t reflect.Type, key string) (reflect.StructField, bool) {
+	for _, f := range keyFields(t) {
+		if strings.EqualFold(keyOf(f), key) {
+			return f, true
+		}
+	}
+	return reflect.StructField{}, false
+}
+
+func isTable(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct || t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Struct
+}
+
+// mergeTables returns a struct with the keys of both. Those that only added has come before the
+// first table that only base has, so that a file names its system before its faults.
+func mergeTables(base, added reflect.Type) reflect.Type {
+	fields := keyFields(base)
+	at := len(fields)
+	for i, f := range fields {
+		other, shared := fieldOf(added, keyOf(f))
+		switch {
+		case shared && (f.Type.Kind() != reflect.Struct || other.Type.Kind() != reflect.Struct):
+			panic(fmt.Sprintf("spec: %s redefines the key %q", added, keyOf(f)))
+		case shared:
+			fields[i].Type = mergeTables(f.Type, other.Type)
+		case isTable(f.Type):
+			at = min(at, i)
+		}
+	}
+	own := slices.DeleteFunc(keyFields(added), func(f reflect.StructField) bool {
+		_, shared := fieldOf(base, keyOf(f))
+		return shared
+	})
+	fields = slices.Insert(fields, at, own...)
+	for i, f := range fields {
+		fields[i] = reflect.StructField{Name: fmt.Sprint("F", i), Type: f.Type, Tag: f.Tag}
+	}
+	return reflect.StructOf(fields)
+}
+
+// copyKeys copies the keys that both structs have.
+func copyKeys(dst, src reflect.Value) {
+	for _, f := range keyFields(dst.Type()) {
+		from, ok := fieldOf(src.Type(), keyOf(f))
+		switch {
+		case !ok:
+		case from.Type == f.Type:
+			dst.FieldByIndex(f.Index).Set(src.FieldByIndex(from.Index))
+		default:
+			copyKeys(dst.FieldByIndex(f.Index), src.FieldByIndex(from.Index))
+		}
+	}
+}
+
+// deepCopy copies a value and all that its exported fields refer to.
+func deepCopy(v reflect.Value) reflect.Value {
+	out := reflect.New(v.Type()).Elem()
+	out.Set(v)
+	switch kind := v.Kind(); {
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			if v.Type().Field(i).IsExported() {
+				out.Field(i).Set(deepCopy(v.Field(i)))
+			}
+		}
+	case v.IsZero():
+	case kind == reflect.Interface:
+		out.Set(deepCopy(v.Elem()))
+	case kind == reflect.Pointer:
+		out.Set(deepCopy(v.Elem()).Addr())
+	case kind == reflect.Slice:
+		out.Set(reflect.MakeSlice(v.Type(), v.Len(), v.Len()))
+		for i := range v.Len() {
+			out.Index(i).Set(deepCopy(v.Index(i)))
+		}
+	case kind == reflect.Map:
+		out.Set(reflect.MakeMap(v.Type()))
+		for entry := v.MapRange(); entry.Next(); { //determinism:ok the order does not affect the copy
+			out.SetMapIndex(entry.Key(), deepCopy(entry.Value()))
+		}
+	}
+	return out
+}

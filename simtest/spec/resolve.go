@@ -1,0 +1,193 @@
+package spec
+
+import (
+	"cmp"
+	"fmt"
+	"hash/fnv"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/sim/network"
+)
+
+// Resolved is a scenario with everything drawn that is not drawn by the simulation itself.
+type Resolved struct {
+	Scenario *Scenario
+	Seed     uint64
+	// Namespace is the prefix of the names of the seed's random streams. Each kind of system has its
+	// own, and changing it changes every run.
+	Namespace string
+
+	Topology  nemesis.Topology
+	MaxOffset time.Duration
+	Offsets   []time.Duration // of the nodes' clocks, in the order of Topology.All
+	Knobs     []KnobValue     // those that are set or differ from their defaults, sorted by name
+	Decode    bool            // messages are delivered as decoded copies
+	Plan      *nemesis.Plan
+
+	Duration time.Duration // clients work this long
+	Healed   time.Duration // all faults heal at this time
+	Settle   time.Duration // the final operations may take this long
+	Liveness time.Duration // requests must succeed this long after Healed
+}
+
+// KnobValue is a knob that was set or drawn.
+type KnobValue struct {
+	Name  string
+	Value Setting
+}
+
+// NameError is a knob or a probe that a scenario names, and what is wrong with it.
+type NameError struct{ Name, What string }
+
+// Error implements error.
+func (e *NameError) Error() string { return fmt.Sprintf("%q: %s", e.Name, e.What) }
+
+// Resolve returns the run of a valid scenario before any draw. A system completes it by calling
+// DrawKnobs, DrawOffsets and DrawPlan in this order, and may widen the time bounds in between.
+func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
+	return &Resolved{
+		Scenario: s, Seed: seed, Namespace: namespace, Topology: s.Places(), Plan: s.Plan(),
+		MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), Decode: s.Network.Decode,
+		Duration: time.Duration(s.Duration), Healed: time.Duration(s.Faults.To),
+		Settle: time.Duration(s.Settle), Liveness: time.Duration(s.Checks.Liveness),
+	}
+}
+
+func (s *Scenario) offsets() (all []time.Duration) {
+	for _, d := range s.Clocks.Offsets {
+		all = append(all, time.Duration(d))
+	}
+	return all
+}
+
+// Stream returns a named random stream of the seed. Streams are independent, so a draw added to one
+// does not shift another.
+func (r *Resolved) Stream(name string) *rand.Rand {
+	h := fnv.New64a()
+	h.Write([]byte(r.Namespace + "/" + name))
+	return rand.New(rand.NewPCG(r.Seed, h.Sum64()))
+}
+
+// DrawKnobs applies [knobs.set] and, with perturb, calls draw for each other known knob in order.
+// The error is a *NameError.
+func (r *Resolved) DrawKnobs(known []*env.Knob, draw func(*env.Knob) int64) error {
+	set := r.Scenario.Knobs.Set
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		i := slices.IndexFunc(known, func(k *env.Knob) bool { return k.Name == name })
+		if i < 0 {
+			return &NameError{name, "unknown knob: -list shows all knobs"}
+		}
+		if problem := set[name].check(known[i], r.Scenario.Seed != 0); problem != "" {
+			return &NameError{name, problem}
+		}
+		r.Knobs = append(r.Knobs, KnobValue{name, SettingOf(known[i], set[name].N)})
+	}
+	for _, k := range known {
+		if _, fixed := set[k.Name]; fixed || !r.Scenario.Knobs.Perturb {
+			continue
+		}
+		if v := draw(k); v != k.Default {
+			r.Knobs = append(r.Knobs, KnobValue{k.Name, SettingOf(k, v)})
+		}
+	}
+	slices.SortFunc(r.Knobs, func(a, b KnobValue) int { return cmp.Compare(a.Name, b.Name) })
+	return nil
+}
+
+// DrawOffsets calls draw for the initial clock offset of each node, unless the scenario lists them.
+func (r *Resolved) DrawOffsets(draw func(*rand.Rand) time.Duration) {
+	if len(r.Offsets) > 0 {
+		return
+	}
+	rng := r.Stream("offsets")
+	for range r.Topology.All() {
+		r.Offsets = append(r.Offsets, draw(rng).Truncate(time.Microsecond))
+	}
+}
+
+// CheckProbes returns a *NameError if the plan waits for a probe that is not known.
+func (r *Resolved) CheckProbes(known []env.Probe) error {
+	for _, f := range r.Plan.Faults {
+		if p := f.At.Probe; p != "" && !slices.Contains(known, p) {
+			return &NameError{string(p), "unknown probe: -list shows all probes"}
+		}
+	}
+	return nil
+}
+
+// Model returns the part of the nemesis's model that the common sections determine. A system adds
+// which nodes form a quorum and how long recovery takes. base is its own network configuration.
+func (s *Scenario) Model(base network.Config) nemesis.Model {
+	distances := s.distances(base)
+	return nemesis.Model{
+		Topology: s.Places(), MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), End: time.Duration(s.Faults.To),
+		RoundTrip: func(a, b string) time.Duration {
+			_, longest, _ := distances.RoundTrip(network.Location{Region: a}, network.Location{Region: b})
+			return longest
+		},
+	}
+}
+
+// DrawPlan adds the faults that the seed draws to the scenario's own. The system supplies Model,
+// Lease, Election and Probes of the bounds, and [faults] the rest.
+func (r *Resolved) DrawPlan(b nemesis.Bounds) {
+	f := r.Scenario.Faults
+	b.From, b.To, b.Given = time.Duration(f.From), time.Duration(f.To), r.Plan
+	b.Strength, b.MaxDown, b.MaxActive = f.Strength, f.MaxDown, f.MaxActive
+	b.MinAvailable, b.BeyondMaxOffset = int64(f.MinAvailable), f.Beyond
+	if f.Expect == ExpectAvailable {
+		b.MinAvailable = int64(Whole)
+	}
+	if f.Expect == ExpectAvailable || !f.Probes {
+		b.Probes = nil // their faults come at unknown times, and can take any quorum away
+	}
+	b.Families = f.ParsedFamilies()
+	r.Plan = nemesis.Swarm(r.Stream("faults"), b)
+}
+
+// ParsedFamilies returns the families of a valid scenario.
+func (f *Faults) ParsedFamilies() []nemesis.Family {
+	families := []nemesis.Family{}
+	for _, name := range f.Families {
+		if family, err := nemesis.ParseFamily(name); err == nil {
+			families = append(families, family)
+		}
+	}
+	return families
+}
+
+// SimConfig returns the configuration of the run's simulation. Half of the seeds let other tasks
+// run at yield seams, with a probability of 8 to 256 in 1,024.
+func (r *Resolved) SimConfig() sim.Config {
+	cfg := sim.Config{Seed: r.Seed, Knobs: map[string]int64{}}
+	for _, k := range r.Knobs {
+		cfg.Knobs[k.Name] = k.Value.N
+	}
+	if rng := r.Stream("seams"); rng.IntN(2) != 0 {
+		cfg.Seams = map[string]int{"*": 8 << rng.IntN(6)}
+	}
+	return cfg
+}
+
+// Pin returns a scenario that resolves to this run without drawing anything. base is the system's
+// own network configuration.
+func (r *Resolved) Pin(base network.Config) *Scenario {
+	s := r.Scenario.Clone()
+	s.Seed = r.Seed
+	s.Faults.Families, s.Faults.Plan = []string{}, PlanLines(r.Plan)
+	s.Clocks.Offsets = nil
+	for _, d := range r.Offsets {
+		s.Clocks.Offsets = append(s.Clocks.Offsets, Duration(d))
+	}
+	s.Network, s.Knobs = r.Scenario.pinnedNetwork(base), Knobs{Set: map[string]Setting{}}
+	for _, k := range r.Knobs {
+		s.Knobs.Set[k.Name] = k.Value
+	}
+	return s
+}

@@ -1,0 +1,151 @@
+package spec
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+)
+
+// Scenario describes a run before its seed is known. Keys that a file omits keep the defaults of
+// the system under test.
+type Scenario struct {
+	Name string `toml:"name"`          // lower-case letters, digits and dashes
+	Doc  string `toml:"doc"`           // what it tests, in a sentence or two
+	Seed uint64 `toml:"seed,omitzero"` // of a recorded run
+
+	Duration Duration `toml:"duration"` // how long clients work
+	Settle   Duration `toml:"settle"`   // how long the final operations may take after that
+
+	Topology Topology `toml:"topology"`
+	Faults   Faults   `toml:"faults"`
+	Clocks   Clocks   `toml:"clocks"`
+	Checks   Checks   `toml:"checks"`
+	Disk     Disk     `toml:"disk"`
+	Network  Network  `toml:"network"`
+	Knobs    Knobs    `toml:"knobs"`
+
+	// Sections hold the keys that the system under test adds.
+	Sections []Section `toml:"-"`
+	// Comment is printed at the end of the file. Parse does not read it back.
+	Comment string `toml:"-"`
+}
+
+// Section is a pointer to a struct whose TOML keys a system adds to the scenario. A table that the
+// Scenario has too, such as [checks], is merged with it.
+type Section interface {
+	// Complete fills in the defaults that depend on other keys, after a file has been decoded.
+	Complete(s *Scenario, given Given)
+	// Validate returns the first key that is wrong, and an error with the remedy. It is called only
+	// if the common sections are valid.
+	Validate(s *Scenario) (toml.Key, error)
+}
+
+// Given reports whether a file sets a key, such as ("faults", "to").
+type Given func(key ...string) bool
+
+// SectionOf returns the scenario's section of type T, or the zero T if it has none.
+func SectionOf[T any](s *Scenario) (section T) {
+	for _, each := range s.Sections {
+		if found, ok := each.(T); ok {
+			return found
+		}
+	}
+	return section
+}
+
+// Topology says where machines are.
+type Topology struct {
+	Regions []Region `toml:"region"`
+}
+
+// Region is a location with zones of equal size.
+type Region struct {
+	Name    string   `toml:"name"`
+	Zones   []string `toml:"zones"`           // omitted: one zone, "a"
+	Nodes   int      `toml:"nodes"`           // per zone
+	Racks   int      `toml:"racks,omitzero"`  // per zone, filled round-robin; omitted: none
+	Spares  int      `toml:"spares,omitzero"` // per zone; they join by the fault add-node
+	Clients int      `toml:"clients"`         // per region, spread over its zones round-robin
+	Disk    Bytes    `toml:"disk,omitzero"`   // size of each node's disk; omitted: 1 TiB
+}
+
+// Faults say which faults are injected.
+type Faults struct {
+	Families     []string `toml:"families"`          // that a seed draws from; empty: only the plan
+	Strength     int      `toml:"strength"`          // 1 (few) to 5 (many)
+	From         Duration `toml:"from"`              // start of the fault window
+	To           Duration `toml:"to"`                // its end, when all faults heal
+	MaxDown      int      `toml:"max-down"`          // nodes down at one time; 0: no limit
+	MaxActive    int      `toml:"max-active"`        // faults active at one time; 0: no limit
+	MinAvailable Percent  `toml:"min-available"`     // of the window in which there is a quorum
+	Beyond       bool     `toml:"beyond-max-offset"` // clock faults may exceed max-offset
+	Probes       bool     `toml:"probes"`            // faults may be triggered by probes
+	Plan         []string `toml:"plan"`              // faults that happen for every seed
+	// Expect is "available" if every seed must leave a quorum at all times, or "safe" if faults may
+	// take it away.
+	Expect string `toml:"expect"`
+}
+
+// The values of Faults.Expect.
+const (
+	ExpectAvailable = "available"
+	ExpectSafe      = "safe"
+)
+
+// Clocks say how far apart the wall clocks are before any fault.
+type Clocks struct {
+	MaxOffset Duration `toml:"max-offset"` // how far apart two clocks may be
+	// Spread is the share of max-offset by which the initial clocks differ at most.
+	Spread Percent `toml:"spread"`
+	// Offsets, if given, are the initial offsets of the nodes in order.
+	Offsets []Duration `toml:"offsets,omitempty"`
+}
+
+// Checks hold the bounds of the checks that all systems have.
+type Checks struct {
+	// Liveness is the time after healing within which requests must succeed again.
+	Liveness Duration `toml:"liveness"`
+}
+
+// Disk names a latency profile: nvme, ssd or spinning.
+type Disk struct {
+	Profile string `toml:"profile,omitempty"` // "": the system's own
+}
+
+// Network says how messages travel while no fault is active.
+type Network struct {
+	Decode bool `toml:"decode"` // always encode and decode messages
+	// Regions is the round trip between two regions that are neither known cloud regions nor listed
+	// in RoundTrips. Omitted: 150 ms.
+	Regions Duration `toml:"between-regions,omitzero"`
+	Zones   Duration `toml:"between-zones,omitzero"` // within a region; omitted: 1 to 1.4 ms
+	Racks   Duration `toml:"between-racks,omitzero"` // within a zone; omitted: 0.1 ms
+	// RoundTrips are those between specific regions, zones or racks, keyed by "us-east|europe-west"
+	// or "us-east/a|us-east/b". It is a pointer so that Network stays comparable.
+	RoundTrips *map[string]Duration `toml:"round-trips,omitempty"`
+}
+
+// Knobs are the tunables of the system under test.
+type Knobs struct {
+	Perturb bool               `toml:"perturb"` // each seed draws the knobs that are not set
+	Set     map[string]Setting `toml:"set"`
+}
+
+// Clone returns a deep copy of the scenario. Unexported fields of sections are copied shallowly.
+func (s *Scenario) Clone() *Scenario { return deepCopy(reflect.ValueOf(s)).Interface().(*Scenario) }
+
+// String returns the scenario as a file that parses back to it.
+func (s *Scenario) String() string {
+	var b strings.Builder
+	e := toml.NewEncoder(&b)
+	e.Indent = ""
+	if err := e.Encode(newDocument(s, s.Sections).value.Interface()); err != nil {
+		panic(fmt.Sprintf("spec: cannot encode a scenario: %v", err)) // all its types can be encoded
+	}
+	for line := range strings.Lines(s.Comment) {
+		b.WriteString("# " + strings.TrimRight(line, "\n") + "\n")
+	}
+	return b.String()
+}

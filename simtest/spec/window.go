@@ -1,0 +1,128 @@
+package spec
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/nemesis"
+)
+
+// openEndedLength is how much of the window is left to a fault that has no length of its own, when
+// the window grows to cover it.
+const openEndedLength = 5 * time.Second
+
+// Plan returns the faults that happen for every seed. The scenario must be valid.
+func (s *Scenario) Plan() *nemesis.Plan {
+	p, err := s.parsePlan()
+	if err != nil {
+		panic("spec: a validated plan does not parse: " + err.Error())
+	}
+	return p
+}
+
+func (s *Scenario) parsePlan() (*nemesis.Plan, error) {
+	return nemesis.ParsePlan(strings.Join(s.Faults.Plan, "\n"))
+}
+
+// PlanLines returns a plan in the form of Faults.Plan.
+func PlanLines(p *nemesis.Plan) []string {
+	lines := []string{}
+	for _, f := range p.Faults {
+		lines = append(lines, f.String())
+	}
+	return lines
+}
+
+// startsLate reports whether a fault is due when the window has already ended.
+func (s *Scenario) startsLate(f nemesis.Fault) bool {
+	return f.At.Probe == "" && f.At.T >= time.Duration(s.Faults.To)
+}
+
+// DefaultWindow sets the ends of the fault window that the file omits. It keeps them in order with
+// an end that the file gives.
+func (s *Scenario) DefaultWindow(from, to Duration, given Given) {
+	hasFrom, hasTo := given("faults", "from"), given("faults", "to")
+	if !hasTo {
+		s.Faults.To = to
+		if hasFrom {
+			s.Faults.To = max(to, min(s.Faults.From, s.Duration))
+		}
+	}
+	if !hasFrom && (!hasTo || s.Faults.From > s.Faults.To) {
+		s.Faults.From = min(from, s.Faults.To)
+	}
+}
+
+// CoverPlan extends the fault window if a fault of the plan would start after it. The window then
+// lasts until all faults have ended, and clients work until the liveness bound has passed. A plan
+// that does not parse is left to Validate.
+func (s *Scenario) CoverPlan() {
+	p, err := s.parsePlan()
+	if err != nil || s.Duration <= 0 || !slices.ContainsFunc(p.Faults, s.startsLate) {
+		return
+	}
+	nodes := 0
+	for _, r := range s.Topology.Regions {
+		nodes += (r.Nodes + r.Spares) * len(r.Zones)
+	}
+	for _, f := range p.Faults {
+		if f.At.Probe == "" {
+			last := f.At.T + time.Duration(f.Times-1)*f.Every + time.Duration(nodes-1)*f.Stagger
+			s.Faults.To = max(s.Faults.To, Duration(last+cmp.Or(f.For, openEndedLength)))
+		}
+	}
+	s.Duration = max(s.Duration, s.Faults.To+s.Checks.Liveness)
+}
+
+// SetDuration changes the duration, and scales the fault window with it. If the
+// plan no longer fits, the start times of its faults are scaled too, which SetDuration reports.
+func (s *Scenario) SetDuration(d time.Duration) (movedFaults bool) {
+	ratio := float64(d) / float64(s.Duration)
+	scale := func(t Duration) Duration {
+		return Duration(min(time.Duration(float64(t)*ratio).Round(time.Millisecond), d))
+	}
+	s.Faults.From, s.Faults.To, s.Duration = scale(s.Faults.From), scale(s.Faults.To), Duration(d)
+	p, err := s.parsePlan()
+	if err != nil || !slices.ContainsFunc(p.Faults, s.startsLate) {
+		return false
+	}
+	for i := range p.Faults {
+		p.Faults[i].At.T = time.Duration(scale(Duration(p.Faults[i].At.T)))
+	}
+	s.replacePlan(p)
+	return true
+}
+
+// SetPlan makes the text of a plan file the scenario's only faults, and extends the fault window to
+// cover them. The error is an *Error with the line.
+func (s *Scenario) SetPlan(text string) error {
+	plan, places, n := &nemesis.Plan{}, s.Places(), 0
+	for line := range strings.Lines(strings.ReplaceAll(text, "\u00a0", " ")) { // pasted from a web page
+		n++
+		p, err := parsePlanLine(line, places)
+		if err != nil {
+			return &Error{Line: n, Err: err}
+		}
+		plan.Faults = append(plan.Faults, p.Faults...)
+	}
+	plan.Sort()
+	atProbe := slices.ContainsFunc(plan.Faults, func(f nemesis.Fault) bool { return f.At.Probe != "" })
+	if s.Faults.To == 0 && atProbe { // a probe can trigger a fault only inside the window
+		s.Faults.To = s.Duration / 2
+	}
+	s.Faults.Families = []string{}
+	s.replacePlan(plan)
+	return nil
+}
+
+// replacePlan sets a plan that the scenario's author has not seen, so the author's claim that the
+// plan keeps a quorum is dropped. Drawn faults still keep one.
+func (s *Scenario) replacePlan(p *nemesis.Plan) {
+	s.Faults.Plan = PlanLines(p)
+	if s.Faults.Expect == ExpectAvailable {
+		s.Faults.Expect, s.Faults.MinAvailable, s.Faults.Probes = ExpectSafe, Whole, false
+	}
+	s.CoverPlan()
+}
