@@ -17,7 +17,7 @@ func (b *Builder) function(pos int, name string, args ...scalar.Expr) scalar.Exp
 	if b.err != nil {
 		return memo.Null(types.UnknownType)
 	}
-	e, err := builtins.NewCall(name, args...)
+	e, err := builtins.NewSessionCall(b.cfg.Settings, name, args...)
 	if b.nullDecides(err, args) {
 		return memo.Null(types.UnknownType)
 	}

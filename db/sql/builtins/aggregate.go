@@ -34,8 +34,8 @@ func addBasicAggregates(b *tables) {
 		{"sum(int) decimal", newBigSum, []string{"sum"}, "sum"},
 		{"sum_int(int) int", newIntSum, []string{"sum_int"}, "sum_int"},
 		{"sum(decimal) decimal", newDecimalSum, []string{"sum"}, "sum"},
-		{"sum(float4) float4", newFloatSum, nil, ""},
-		{"sum(float) float", newFloatSum, nil, ""},
+		{"sum(float4) float4", newFloatSum(types.Float4Type), nil, ""},
+		{"sum(float) float", newFloatSum(types.FloatType), nil, ""},
 		{"sum(interval) interval", newIntervalSum, []string{"sum"}, "sum"},
 	})
 	for _, t := range []string{"int2", "int4", "int8", "float4", "float8", "numeric", "text", "bytea", "date", "time", "timetz", "timestamp", "timestamptz",
@@ -146,7 +146,7 @@ func (s *decimalSum) Add(a []types.Datum) error {
 	}
 	if s.sum.Form == apd.Finite && x.Form == apd.Finite {
 		c := exactContext()
-		_, err := c.Add(s.sum, s.sum, x)
+		err := overflowIfFailed(c.Add(s.sum, s.sum, x))
 		return err
 	}
 	r, err := addDecimals(s.sum, x)
@@ -163,15 +163,22 @@ func (s *decimalSum) Result() (types.Datum, error) {
 
 type floatSum struct {
 	fixed
+	typ *types.Type
 	sum float64
 	any bool
 }
 
-func newFloatSum(*scalar.Context) scalar.State { return &floatSum{} }
+func newFloatSum(t *types.Type) func(*scalar.Context) scalar.State {
+	return func(*scalar.Context) scalar.State { return &floatSum{typ: t} }
+}
 
-func (s *floatSum) Add(a []types.Datum) error {
-	s.sum, s.any = s.sum+float64(a[0].(types.Float)), true
-	return nil
+func (s *floatSum) Add(a []types.Datum) (err error) {
+	x := float(a[0])
+	if s.any {
+		x, err = checkFloat(s.sum+x, s.typ, !finite(s.sum) || !finite(x), true)
+	}
+	s.sum, s.any = x, true
+	return err
 }
 
 func (s *floatSum) Result() (types.Datum, error) {
@@ -189,10 +196,10 @@ type intervalSum struct {
 
 func newIntervalSum(*scalar.Context) scalar.State { return &intervalSum{} }
 
-func (s *intervalSum) Add(a []types.Datum) error {
-	x := a[0].(types.Interval)
-	s.sum, s.any = types.Interval{Months: s.sum.Months + x.Months, Days: s.sum.Days + x.Days, Micros: s.sum.Micros + x.Micros}, true
-	return nil
+func (s *intervalSum) Add(a []types.Datum) (err error) {
+	s.sum, err = addIntervals(s.sum, a[0].(types.Interval))
+	s.any = true
+	return err
 }
 
 func (s *intervalSum) Result() (types.Datum, error) {

@@ -125,13 +125,17 @@ func always(t *types.Type) func([]*types.Type) *types.Type {
 	return func([]*types.Type) *types.Type { return t }
 }
 
+func floatOverflow() error {
+	return sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: overflow")
+}
+
 // checkFloat fails if a result is infinite or 0 though the arguments were not, as PostgreSQL does.
 func checkFloat(r float64, t *types.Type, fromInfinity, mayBeZero bool) (float64, error) {
 	if t.Width == 32 {
 		r = float64(float32(r))
 	}
 	if math.IsInf(r, 0) && !fromInfinity {
-		return 0, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: overflow")
+		return 0, floatOverflow()
 	}
 	if r == 0 && !mayBeZero {
 		return 0, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: underflow")
@@ -166,7 +170,7 @@ func (b *tables) addFloatDivision(t *types.Type) {
 		if b == 0 {
 			return 0, divisionByZero()
 		}
-		return math.Trunc(a / b), nil
+		return checkFloat(math.Trunc(a/b), t, !finite(a), true)
 	}))
 }
 

@@ -1,6 +1,8 @@
 package builtins
 
 import (
+	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -86,7 +88,7 @@ func addArrays(b *tables) {
 			x := array(a[0])
 			var out []types.Datum
 			for i := indexOf(x, a[1], 0); i >= 0; i = indexOf(x, a[1], i+1) {
-				out = append(out, types.Int(i+1))
+				out = append(out, types.Int(i)+types.Int(x.Dimensions()[0].Lower))
 			}
 			return types.NewArray(types.IntType, out), oneDimensional(x, "searching for elements in multidimensional arrays")
 		}},
@@ -100,18 +102,20 @@ func addArrays(b *tables) {
 			if a[0] == nil {
 				return nil, nil
 			}
-			return mapItems(array(a[0]), func(d types.Datum) (types.Datum, bool) {
+			out := mapItems(array(a[0]), func(d types.Datum) (types.Datum, bool) {
 				if equalItems(d, a[1]) {
 					return a[2], true
 				}
 				return d, true
-			}), nil
+			})
+			return out, types.CheckSize(out.Items...)
 		}},
-		{"?array_to_string(anyarray, text) text", arrayToString}, {"?array_to_string(anyarray, text, text) text", arrayToString},
 		{"?string_to_array(text, text) text[]", stringToArray}, {"?string_to_array(text, text, text) text[]", stringToArray},
 		{"?array_fill(anyelement, int[]) anyarray", arrayFill}, {"?array_fill(anyelement, int[], int[]) anyarray", arrayFill},
 		{"trim_array(anyarray, int) anyarray", trimArray},
 	})
+	b.registerTyped(scalar.Immutable, "?array_to_string(anyarray, text) text", arrayToString)
+	b.registerTyped(scalar.Immutable, "?array_to_string(anyarray, text, text) text", arrayToString)
 }
 
 func equalItems(a, b types.Datum) bool { return types.Compare(a, b) == 0 }
@@ -134,6 +138,8 @@ func mapItems(a *types.Array, f func(types.Datum) (types.Datum, bool)) *types.Ar
 	}
 	if len(out.Items) == len(a.Items) {
 		out.Dims = a.Dims
+	} else if len(a.Dims) == 1 && len(out.Items) > 0 {
+		out.Dims = []types.Dim{{Lower: a.Dims[0].Lower, Length: int32(len(out.Items))}}
 	}
 	return out
 }
@@ -154,6 +160,9 @@ func extend(to, d types.Datum, front bool) (types.Datum, error) {
 	if len(a.Dimensions()) > 1 {
 		return nil, sqlstate.New("22000", "argument must be empty or one-dimensional array")
 	}
+	if err := types.CheckSize(a, d); err != nil {
+		return nil, err
+	}
 	out := &types.Array{Elem: a.Elem, Items: make([]types.Datum, 0, len(a.Items)+1)}
 	if front {
 		out.Items = append(append(out.Items, d), a.Items...)
@@ -164,7 +173,17 @@ func extend(to, d types.Datum, front bool) (types.Datum, error) {
 		lower := a.Dims[0].Lower
 		out.Dims = []types.Dim{{Lower: lower, Length: int32(len(out.Items))}}
 	}
-	return out, nil
+	return out, checkBounds(out.Dims)
+}
+
+// checkBounds fails if an upper bound does not fit in an INT4.
+func checkBounds(dims []types.Dim) error {
+	for _, d := range dims {
+		if int64(d.Lower)+int64(d.Length) > math.MaxInt32 {
+			return sqlstate.New(sqlstate.ProgramLimitExceeded, "array lower bound is too large: %d", d.Lower)
+		}
+	}
+	return nil
 }
 
 func concatArrays(x, y types.Datum) (types.Datum, error) {
@@ -176,17 +195,13 @@ func concatArrays(x, y types.Datum) (types.Datum, error) {
 	case y == nil || len(array(y).Items) == 0:
 		return x, nil
 	}
+	if err := types.CheckSize(x, y); err != nil {
+		return nil, err
+	}
 	a, b := array(x), array(y)
 	da, db := a.Dimensions(), b.Dimensions()
-	out := &types.Array{Elem: a.Elem, Items: append(append([]types.Datum{}, a.Items...), b.Items...)}
-	same := func(p, q []types.Dim) bool {
-		for i := range p {
-			if p[i].Length != q[i].Length {
-				return false
-			}
-		}
-		return true
-	}
+	out := &types.Array{Elem: a.Elem, Items: slices.Concat(a.Items, b.Items)}
+	same := slices.Equal[[]types.Dim]
 	var dims []types.Dim
 	switch {
 	case len(da) == len(db) && same(da[1:], db[1:]):
@@ -204,7 +219,7 @@ func concatArrays(x, y types.Datum) (types.Datum, error) {
 	if len(dims) > 1 || dims[0].Lower != 1 {
 		out.Dims = dims
 	}
-	return out, nil
+	return out, checkBounds(dims)
 }
 
 func arrayPosition(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -220,7 +235,7 @@ func arrayPosition(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		if a[2] == nil {
 			return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "initial position must not be null")
 		}
-		from = max(integer(a[2])-lower, 0)
+		from = min(max(integer(a[2]), lower), math.MaxInt32) - lower
 	}
 	if i := indexOf(x, a[1], int(min(from, int64(len(x.Items))))); i >= 0 {
 		return types.Int(int64(i) + lower), oneDimensional(x, "searching for elements in multidimensional arrays")
@@ -228,21 +243,28 @@ func arrayPosition(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	return nil, oneDimensional(x, "searching for elements in multidimensional arrays")
 }
 
-func arrayToString(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+func arrayToString(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
 	if a[0] == nil || a[1] == nil {
 		return nil, nil
 	}
 	x := array(a[0])
-	var parts []string
+	elem := x.Elem
+	if t != nil {
+		elem = t[0].Elem
+	}
+	var b textBuilder
+	separator := ""
 	for _, it := range x.Items {
-		switch {
-		case it != nil:
-			parts = append(parts, types.FormatText(it, x.Elem, c.Format()))
-		case len(a) == 3 && a[2] != nil:
-			parts = append(parts, text(a[2]))
+		if it == nil && len(a) == 3 {
+			it = a[2]
+		}
+		if it != nil && b.err == nil {
+			b.write(separator)
+			b.write(types.FormatText(it, elem, c.Format()))
+			separator = text(a[1])
 		}
 	}
-	return types.String(strings.Join(parts, text(a[1]))), nil
+	return b.result()
 }
 
 func stringToArray(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -250,26 +272,33 @@ func stringToArray(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		return nil, nil
 	}
 	s := text(a[0])
-	var parts []string
+	parts := slices.Values([]string{s})
 	switch {
 	case s == "":
-	case a[1] == nil:
-		parts = strings.Split(s, "")
-	case text(a[1]) == "":
-		parts = []string{s}
-	default:
-		parts = strings.Split(s, text(a[1]))
+		return types.NewArray(types.StringType, nil), nil
+	case a[1] == nil || text(a[1]) != "":
+		separator := types.TextOf(a[1])
+		var size types.Sizer
+		if err := size.AddCopies(nil, int64(strings.Count(s, separator))); err != nil {
+			return nil, err
+		}
+		parts = strings.SplitSeq(s, separator)
 	}
-	items := make([]types.Datum, len(parts))
-	for i, p := range parts {
-		if len(a) < 3 || a[2] == nil || text(a[2]) != p {
-			items[i] = types.String(p)
+	var items []types.Datum
+	for part := range parts {
+		if len(a) == 3 && a[2] == types.String(part) {
+			items = append(items, nil)
+		} else {
+			items = append(items, types.String(part))
 		}
 	}
 	return types.NewArray(types.StringType, items), nil
 }
 
 func arrayFill(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	if _, nested := a[0].(*types.Array); nested {
+		return nil, sqlstate.New(sqlstate.UndefinedObject, "could not find array type for an array")
+	}
 	for _, d := range a[1:] {
 		if d == nil {
 			return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "dimension array or low bound array cannot be null")
@@ -288,15 +317,23 @@ func arrayFill(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	for i, d := range array(a[1]).Items {
 		dim := types.Dim{Lower: 1, Length: int32(integer(d))}
 		if len(a) == 3 {
-			dim.Lower = int32(integer(array(a[2]).Items[i]))
+			lower, err := types.Fit(array(a[2]).Items[i], types.Int4Type, types.Explicit)
+			if err != nil {
+				return nil, err
+			}
+			dim.Lower = int32(integer(lower))
 		}
-		if total *= integer(d); integer(d) < 0 || total > 1<<27 || i >= 6 {
+		if total *= integer(d); integer(d) < 0 || integer(d) > 1<<27 || total > 1<<27 || i >= 6 {
 			return nil, sqlstate.New(sqlstate.ProgramLimitExceeded, "array size exceeds the maximum allowed (%d)", 1<<27)
 		}
 		out.Dims = append(out.Dims, dim)
 	}
 	if len(out.Dims) == 0 || total == 0 {
 		return &types.Array{}, nil
+	}
+	var size types.Sizer
+	if err := cmp.Or(size.AddCopies(a[0], total), checkBounds(out.Dims)); err != nil {
+		return nil, err
 	}
 	out.Items = make([]types.Datum, total)
 	for i := range out.Items {
@@ -324,7 +361,10 @@ func trimArray(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	}
 	dims[0].Length -= int32(n)
 	out := types.NewArray(x.Elem, x.Items[:int64(len(x.Items))/have*(have-n)])
-	if x.Dims != nil {
+	if len(dims) > 1 { // a slice counts from 1
+		for i := range dims {
+			dims[i].Lower = 1
+		}
 		out.Dims = dims
 	}
 	return out, nil

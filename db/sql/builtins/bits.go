@@ -2,6 +2,7 @@ package builtins
 
 import (
 	mathbits "math/bits"
+	"strings"
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -59,8 +60,8 @@ func addBits(b *tables) {
 		}},
 		{"<<(varbit, int) varbit", shift(1)}, {">>(varbit, int) varbit", shift(-1)},
 		{"||(varbit, varbit) varbit", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			x, y := bitsOf(a[0]), bitsOf(a[1])
-			return makeBits(x.N+y.N, func(i int) bool { return i < x.N && bitAt(x, i) || i >= x.N && bitAt(y, i-x.N) }), nil
+			x := bitsOf(a[0])
+			return spliceBits(x, x.N, x.N, bitsOf(a[1]))
 		}},
 	})
 	index := func(n int64, size int) error {
@@ -95,8 +96,41 @@ func addBits(b *tables) {
 			}
 			return makeBits(x.N, func(i int) bool { return int64(i) == at && to == 1 || int64(i) != at && bitAt(x, i) }), nil
 		}},
+		{"overlay(varbit, varbit, int) varbit", overlayBits}, {"overlay(varbit, varbit, int, int) varbit", overlayBits},
+		{"strpos(varbit, varbit) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			if bitsOf(a[0]).N == 0 {
+				return types.Int(0), nil
+			}
+			return types.Int(strings.Index(types.FormatText(a[0], nil, nil), types.FormatText(a[1], nil, nil)) + 1), nil
+		}},
 		{"substring(varbit, int) varbit", cutBits}, {"substring(varbit, int, int) varbit", cutBits},
 	})
+}
+
+// spliceBits returns x with the bits in [from, to) replaced. A bit counts as a byte of the result's
+// size, because that is what its text takes.
+func spliceBits(x types.Bits, from, to int, with types.Bits) (types.Datum, error) {
+	n := from + with.N + x.N - to
+	if err := types.CheckLength(int64(n)); err != nil {
+		return nil, err
+	}
+	return makeBits(n, func(i int) bool {
+		switch {
+		case i < from:
+			return bitAt(x, i)
+		case i < from+with.N:
+			return bitAt(with, i-from)
+		}
+		return bitAt(x, i-from-with.N+to)
+	}), nil
+}
+
+func overlayBits(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	from, to, err := overlayBounds(a, bitsOf(a[0]).N, bitsOf(a[1]).N)
+	if err != nil {
+		return nil, err
+	}
+	return spliceBits(bitsOf(a[0]), int(from), int(to), bitsOf(a[1]))
 }
 
 func countBits(_ *scalar.Context, a []types.Datum) (types.Datum, error) {

@@ -33,7 +33,13 @@ func addBytes(b *tables) {
 			return s[len(s)-kept(len(s), integer(a[1])):], nil
 		}},
 		{"to_hex(text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.String(hex.EncodeToString(content(a[0]))), nil
+			return encodeHex(types.TextOf(a[0]))
+		}},
+		{"btrim(bytea, bytea) bytea", trimBytes(true, true)}, {"ltrim(bytea, bytea) bytea", trimBytes(true, false)},
+		{"rtrim(bytea, bytea) bytea", trimBytes(false, true)},
+		{"overlay(bytea, bytea, int) bytea", overlayBytes}, {"overlay(bytea, bytea, int, int) bytea", overlayBytes},
+		{"strpos(bytea, bytea) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return types.Int(strings.Index(types.TextOf(a[0]), types.TextOf(a[1])) + 1), nil
 		}},
 		{"get_bit(bytea, int) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			s, at := a[0].(types.Bytes), integer(a[1])
@@ -56,6 +62,36 @@ func addBytes(b *tables) {
 	})
 }
 
+func encodeHex(s string) (types.Datum, error) {
+	if err := types.CheckLength(2 * int64(len(s))); err != nil {
+		return nil, err
+	}
+	return types.String(hex.EncodeToString([]byte(s))), nil
+}
+
+func trimBytes(left, right bool) evalFunc {
+	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		s, set := a[0].(types.Bytes), types.TextOf(a[1])
+		for left && s != "" && strings.IndexByte(set, s[0]) >= 0 {
+			s = s[1:]
+		}
+		for right && s != "" && strings.IndexByte(set, s[len(s)-1]) >= 0 {
+			s = s[:len(s)-1]
+		}
+		return s, nil
+	}
+}
+
+func overlayBytes(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	s, with := a[0].(types.Bytes), a[1].(types.Bytes)
+	from, to, err := overlayBounds(a, len(s), len(with))
+	if err != nil {
+		return nil, err
+	}
+	d, err := joinTexts("", []types.Datum{s[:from], with, s[to:]})
+	return types.Bytes(types.TextOf(d)), err
+}
+
 // isLatin1 tells the two encodings apart that convert_from and convert_to know.
 func isLatin1(name string) (bool, error) {
 	switch strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(name)) {
@@ -67,21 +103,19 @@ func isLatin1(name string) (bool, error) {
 	return false, sqlstate.New(sqlstate.InvalidParameterValue, "invalid encoding name \"%s\"", name).WithHint("UTF8 and LATIN1 are the encodings here.")
 }
 
-func decodeText(p []byte, encoding string) (types.Datum, error) {
+func decodeText(c *scalar.Context, p []byte, encoding string) (types.Datum, error) {
 	latin1, err := isLatin1(encoding)
 	switch {
 	case err != nil:
 		return nil, err
 	case latin1:
-		var s []rune
-		for _, c := range p {
-			s = append(s, rune(c))
+		var decoded []byte
+		for _, b := range p {
+			decoded = utf8.AppendRune(decoded, rune(b))
 		}
-		return types.String(s), nil
-	case !utf8.Valid(p):
-		return nil, sqlstate.New("22021", `invalid byte sequence for encoding "UTF8"`)
+		p = decoded
 	}
-	return types.String(p), nil
+	return types.ParseText(string(p), types.StringType, c.Format())
 }
 
 func encodeText(s, encoding string) (types.Datum, error) {

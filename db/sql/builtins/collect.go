@@ -3,7 +3,6 @@ package builtins
 import (
 	"math"
 	"slices"
-	"strings"
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -20,15 +19,17 @@ func addCollecting(b *tables) {
 	or := fold(func(a, b types.Datum) (types.Datum, error) { return a.(types.Bool) || b.(types.Bool), nil })
 	b.registerAggregates([]agg{
 		{"bool_and(bool) bool", and, []string{"bool_and"}, "bool_and"}, {"every(bool) bool", and, []string{"every"}, "every"}, {"bool_or(bool) bool", or, []string{"bool_or"}, "bool_or"},
-		{"string_agg(text, text) text", newTexts, nil, ""}, {"string_agg(bytea, bytea) bytea", newTexts, nil, ""},
+		{"?string_agg(text, text) text", newTexts, nil, ""}, {"?string_agg(bytea, bytea) bytea", newTexts, nil, ""},
 		{"concat_agg(text) text", newTexts, nil, ""}, {"concat_agg(bytea) bytea", newTexts, nil, ""},
 		{"?array_agg(anyelement) anyarray", func(*scalar.Context) scalar.State { return &list{} }, nil, ""},
+		{"?array_agg(anyarray) anyarray", func(c *scalar.Context) scalar.State { return &arrayList{strict: postgresDialect(c)} }, nil, ""},
 		{"any_value(anyelement) anyelement", fold(func(a, _ types.Datum) (types.Datum, error) { return a, nil }), nil, ""},
 		{"percentile_disc(float, anyelement) anyelement", func(*scalar.Context) scalar.State { return &percentile{} }, nil, ""},
 		{"percentile_disc(float[], anyelement) anyarray", func(*scalar.Context) scalar.State { return &percentile{} }, nil, ""},
 		{"percentile_cont(float, float) float", func(*scalar.Context) scalar.State { return &percentile{between: true} }, nil, ""},
 		{"percentile_cont(float[], float) float[]", func(*scalar.Context) scalar.State { return &percentile{between: true} }, nil, ""},
 		{"percentile_cont(float, interval) interval", func(*scalar.Context) scalar.State { return &percentile{between: true} }, nil, ""},
+		{"percentile_cont(float[], interval) interval[]", func(*scalar.Context) scalar.State { return &percentile{between: true} }, nil, ""},
 		{"mode(anyelement) anyelement", func(*scalar.Context) scalar.State { return &mode{} }, nil, ""},
 	})
 	for _, p := range []string{"json", "jsonb"} {
@@ -89,7 +90,7 @@ func (s *folded) Bytes() int64                 { return types.Memory(s.value) }
 
 // texts is string_agg: each value but the first follows its own separator.
 type texts struct {
-	b     strings.Builder
+	textBuilder
 	bytes bool
 	any   bool
 }
@@ -97,15 +98,15 @@ type texts struct {
 func newTexts(*scalar.Context) scalar.State { return &texts{} }
 
 func (s *texts) Add(a []types.Datum) error {
-	if s.any && len(a) > 1 {
-		s.b.WriteString(types.TextOf(a[1]))
+	if a[0] == nil {
+		return nil
+	}
+	if s.any && len(a) > 1 && a[1] != nil {
+		s.write(types.TextOf(a[1]))
 	}
 	s.any, s.bytes = true, a[0].Family() == types.BytesFamily
-	s.b.WriteString(types.TextOf(a[0]))
-	if s.b.Len() > maxText*4 {
-		return tooLong()
-	}
-	return nil
+	s.write(types.TextOf(a[0]))
+	return s.err
 }
 
 func (s *texts) Result() (types.Datum, error) {
@@ -120,56 +121,86 @@ func (s *texts) Result() (types.Datum, error) {
 
 func (s *texts) Bytes() int64 { return int64(s.b.Cap()) }
 
-// list is array_agg; arrays become one array with one dimension more.
+// list is array_agg.
 type list struct {
-	items []types.Datum
-	size  int64
+	items  []types.Datum
+	memory int64
+	size   types.Sizer
 }
 
 func (s *list) Add(a []types.Datum) error {
 	s.items = append(s.items, a[0])
-	s.size += 16 + types.Memory(a[0])
-	return nil
+	s.memory += 16 + types.Memory(a[0])
+	return s.size.Add(a[0])
 }
 
 func (s *list) Result() (types.Datum, error) {
 	if len(s.items) == 0 {
 		return nil, nil
 	}
-	if first, ok := s.items[0].(*types.Array); ok {
-		if slices.Contains(s.items, nil) {
-			return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "cannot accumulate null arrays")
-		}
-		return types.Nest(first.Elem, s.items)
-	}
-	return types.NewArray(nil, s.items), nil
+	return types.NewArray(nil, slices.Clip(s.items)), nil
 }
 
-func (s *list) Bytes() int64 { return s.size }
+func (s *list) Bytes() int64 { return s.memory }
 
+// arrayList is array_agg of arrays, which returns an array with one more dimension.
+type arrayList struct {
+	list
+	strict bool // the PostgreSQL dialect refuses input that consists of NULL or empty arrays alone
+}
+
+func (s *arrayList) Result() (types.Datum, error) {
+	if len(s.items) == 0 {
+		return nil, nil
+	}
+	first := array(s.items[0])
+	switch {
+	case s.items[0] == nil && !s.strict && !slices.ContainsFunc(s.items, func(d types.Datum) bool { return d != nil }):
+		return s.list.Result()
+	case s.strict && s.items[0] != nil && len(first.Items) == 0:
+		return nil, sqlstate.New(sqlstate.ArraySubscriptError, "cannot accumulate empty arrays")
+	case slices.Contains(s.items, nil):
+		return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "cannot accumulate null arrays")
+	}
+	return types.Nest(first.Elem, s.items)
+}
+
+// jsonList is jsonb_agg, or with object set jsonb_object_agg.
 type jsonList struct {
 	c      *scalar.Context
 	object bool
+	types  argTypes
 	keys   []string
 	items  []*types.JSON
-	size   int64
+	memory int64
+	size   types.Sizer
 }
+
+func (s *jsonList) setTypes(t argTypes) { s.types = t }
 
 func (s *jsonList) Add(a []types.Datum) error {
 	if s.object {
 		if a[0] == nil {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "field name must not be null")
 		}
-		k, err := types.Cast(a[0], nil, types.StringType, s.c.Format(), types.Explicit)
+		key, err := jsonKey(s.c, a[0], s.types.at(0))
+		if err != nil && !postgresDialect(s.c) {
+			key, err = types.FormatText(a[0], s.types.at(0), s.c.Format()), nil
+		}
+		if err == nil {
+			err = s.size.Add(types.String(key))
+		}
 		if err != nil {
 			return err
 		}
-		s.keys = append(s.keys, text(k))
-		a = a[1:]
+		s.keys = append(s.keys, key)
+		s.memory += int64(len(key))
 	}
-	s.items = append(s.items, ToJSON(a[0], nil, s.c.Format()))
-	s.size += 80 + types.Memory(a[0])
-	return nil
+	last := len(a) - 1
+	item := ToJSON(a[last], s.types.at(last), s.c.Format())
+	s.items = append(s.items, item)
+	s.memory += 80 + types.Memory(a[last])
+	return s.size.Add(item)
 }
 
 func (s *jsonList) Result() (types.Datum, error) {
@@ -177,24 +208,29 @@ func (s *jsonList) Result() (types.Datum, error) {
 	case len(s.items) == 0:
 		return nil, nil
 	case s.object:
-		return types.ObjectJSON(s.keys, s.items), nil
+		return checkedJSON(types.ObjectJSON(s.keys, s.items), nil)
 	}
-	return types.ArrayJSON(s.items), nil
+	return checkedJSON(types.ArrayJSON(slices.Clip(s.items)), nil)
 }
 
-func (s *jsonList) Bytes() int64 { return s.size }
+func (s *jsonList) Bytes() int64 { return s.memory }
 
 // percentile keeps its values, which come in order. between takes the mean of two neighbours, weighted by their distance.
 type percentile struct {
-	list
+	items   []types.Datum
+	memory  int64
 	at      types.Datum
 	between bool
 }
 
 func (s *percentile) Add(a []types.Datum) error {
 	s.at = a[0]
-	return s.list.Add(a[1:])
+	s.items = append(s.items, a[1])
+	s.memory += 16 + types.Memory(a[1])
+	return nil
 }
+
+func (s *percentile) Bytes() int64 { return s.memory }
 
 func (s *percentile) Result() (types.Datum, error) {
 	if len(s.items) == 0 {
@@ -209,7 +245,7 @@ func (s *percentile) Result() (types.Datum, error) {
 			}
 			out.Items = append(out.Items, d)
 		}
-		return out, nil
+		return out, types.CheckSize(out.Items...)
 	}
 	return s.value(s.at)
 }
@@ -232,14 +268,14 @@ func (s *percentile) value(p types.Datum) (types.Datum, error) {
 		return low, nil
 	}
 	if x, ok := low.(types.Interval); ok {
-		d, err := addIntervals(high.(types.Interval), negateInterval(x))
+		d, err := subIntervals(high.(types.Interval), x)
 		if err != nil {
 			return nil, err
 		}
-		if d, err = scaleInterval(d.(types.Interval), part); err != nil {
+		if d, err = multiplyInterval(d, part); err != nil {
 			return nil, err
 		}
-		return addIntervals(x, d.(types.Interval))
+		return addIntervals(x, d)
 	}
 	return types.Float(float(low) + float64(part*(float(high)-float(low)))), nil
 }

@@ -8,11 +8,24 @@ import (
 
 // NewCall calls a function by name, with its arguments converted to what it takes.
 func NewCall(name string, args ...scalar.Expr) (scalar.Expr, error) {
+	return NewSessionCall(nil, name, args...)
+}
+
+// NewSessionCall is NewCall for a session, whose dialect selects among the overloads. s may be nil.
+func NewSessionCall(s *scalar.Settings, name string, args ...scalar.Expr) (scalar.Expr, error) {
 	if e, ok, err := special(name, args); ok {
 		return e, err
 	}
 	o, params, result, err := ResolveFunction(name, typesOf(args))
+	if list := all.postgres[name]; list != nil && s != nil && s.Postgres {
+		if po, pp, pr, perr := resolveAmong(list, name, typesOf(args)); perr == nil {
+			o, params, result, err = po, pp, pr, nil
+		}
+	}
 	if err != nil {
+		if cast, err := functionStyleCast(name, args); cast != nil || err != nil {
+			return cast, err
+		}
 		return nil, err
 	}
 	args, err = CoerceAll(args, params)
@@ -181,9 +194,9 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		if from.Family == types.UnknownFamily {
 			cast.X = &scalar.Const{Value: e.Value, Typ: types.StringType}
 		}
-		if scalar.VolatilityOf(cast) != scalar.Immutable {
+		if scalar.VolatilityOf(cast) != scalar.Immutable || t.Family == types.StringFamily && printsBySession(from) {
 			if from.Family == types.UnknownFamily && category(t) == 'D' { // the session decides what it means, not whether it is a time at all
-				if _, err := types.Cast(e.Value, types.StringType, t, nil, kind); err != nil && sqlstate.CodeOf(err) == sqlstate.InvalidDatetimeFormat {
+				if err := checkDateSyntax(e.Value, t); err != nil {
 					return nil, err
 				}
 			}
@@ -192,6 +205,11 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		d, err := types.Cast(e.Value, cast.X.Type(), t, nil, kind)
 		if err != nil {
 			return nil, err
+		}
+		if t.Precision > 0 || t.Elem != nil && t.Elem.Precision > 0 {
+			if _, err := types.Cast(e.Value, cast.X.Type(), t, &types.Format{Postgres: true}, kind); err != nil {
+				return cast, nil // the dialect decides whether an infinity fits
+			}
 		}
 		return &scalar.Const{Value: d, Typ: t}, nil
 	case *scalar.Tuple:
@@ -205,6 +223,23 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		}
 	}
 	return cast, nil
+}
+
+// checkDateSyntax returns an error if a literal is malformed whatever the DateStyle.
+func checkDateSyntax(literal types.Datum, t *types.Type) (err error) {
+	for _, style := range []string{"MDY", "DMY", "YMD"} {
+		_, err = types.Cast(literal, types.StringType, t, &types.Format{DateStyle: style}, types.Explicit)
+		if err == nil || sqlstate.CodeOf(err) != sqlstate.InvalidDatetimeFormat {
+			return nil
+		}
+	}
+	return err
+}
+
+// printsBySession reports whether session variables affect the text of a type, although its cast to
+// text counts as immutable. A constant must print as a column with the same value does.
+func printsBySession(t *types.Type) bool {
+	return t.Family == types.FloatFamily || t.Family == types.DecimalFamily || t.Family == types.TupleFamily || t.Elem != nil && printsBySession(t.Elem)
 }
 
 // untyped takes an array of text literals for one of literals whose type the context decides, as CockroachDB does: ARRAY['1.2.3.4'] goes into an INET[].

@@ -1,6 +1,7 @@
 package builtins
 
 import (
+	"cmp"
 	"math"
 	"strings"
 
@@ -39,14 +40,8 @@ func addDateFunctions(b *tables) {
 		{"age(timestamptz, timestamptz) interval", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return age(zoneOf(c).ToLocal(a[0].(types.TimestampTZ)), zoneOf(c).ToLocal(a[1].(types.TimestampTZ)))
 		}},
-		{"date_trunc(text, timestamptz) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, err := truncate(text(a[0]), zoneOf(c).ToLocal(a[1].(types.TimestampTZ)), "timestamp with time zone")
-			return zoneOf(c).FromLocal(t), err
-		}},
-		{"make_timestamptz(int, int, int, int, int, float) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, err := makeTimestamp(a)
-			return zoneOf(c).FromLocal(t), err
-		}},
+		{"make_timestamptz(int, int, int, int, int, float) timestamptz", makeTimestampTZ},
+		{"make_timestamptz(int, int, int, int, int, float, text) timestamptz", makeTimestampTZ},
 	})
 	b.addPrecisions()
 	b.register(scalar.Volatile, []def{{"clock_timestamp() timestamptz", func(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
@@ -59,6 +54,7 @@ func addDateFunctions(b *tables) {
 	b.addCalendar()
 	b.addMakeInterval()
 	b.addZones()
+	b.addOverlaps()
 }
 
 // addCalendar has the functions of dates that do not look at the session.
@@ -69,60 +65,33 @@ func (b *tables) addCalendar() {
 		{"age(timestamp, timestamp) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return age(a[0].(types.Timestamp), a[1].(types.Timestamp))
 		}},
-		{"date_trunc(text, timestamp) timestamp", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return truncate(text(a[0]), a[1].(types.Timestamp), "timestamp without time zone")
+		{"make_date(int, int, int) date", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return makeDate(a) }},
+		{"make_time(int, int, float) time", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return makeTime(a) }},
+		{"make_timestamp(int, int, int, int, int, float) timestamp", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return checkedTimestamp(makeTimestamp(a))
 		}},
-		{"date_trunc(text, date) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, err := truncate(text(a[0]), a[1].(types.Date).Timestamp(), "timestamp with time zone")
-			return zoneOf(c).FromLocal(t), err
-		}},
-		{"date_trunc(text, time) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			switch unitName(text(a[0])) {
-			case "day", "week", "month", "quarter", "year", "decade", "century", "millennium":
-				return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unsupported timespan: %s", text(a[0]))
-			}
-			return truncateInterval(text(a[0]), types.Interval{Micros: int64(a[1].(types.Time))})
-		}},
-		{"date_trunc(text, interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return truncateInterval(text(a[0]), a[1].(types.Interval))
-		}},
-		{"date_trunc(text, timestamptz, text) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			z, err := findZone(c, text(a[2]))
-			if err != nil {
-				return nil, err
-			}
-			t, err := truncate(text(a[0]), z.ToLocal(a[1].(types.TimestampTZ)), "timestamp with time zone")
-			return z.FromLocal(t), err
-		}},
-		{"make_date(int, int, int) date", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, err := makeTimestamp([]types.Datum{a[0], a[1], a[2], types.Int(0), types.Int(0), types.Float(0)})
-			return types.Date(types.FloorDiv(int64(t), types.DayMicros)), err
-		}},
-		{"make_time(int, int, float) time", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, err := makeTimestamp([]types.Datum{types.Int(1970), types.Int(1), types.Int(1), a[0], a[1], a[2]})
-			return types.Time(t), err
-		}},
-		{"make_timestamp(int, int, int, int, int, float) timestamp", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return makeTimestamp(a) }},
 		{"to_timestamp(float) timestamptz", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			x := math.RoundToEven(float64(float(a[0]) * 1e6))
+			// Rounding relative to PostgreSQL's epoch gives its digits.
+			const epoch = 946684800
+			seconds := float(a[0])
 			switch {
-			case math.IsInf(x, 1):
+			case math.IsInf(seconds, 1):
 				return types.TimestampTZ(types.MaxInstant), nil
-			case math.IsInf(x, -1):
+			case math.IsInf(seconds, -1):
 				return types.TimestampTZ(types.MinInstant), nil
-			case !(math.Abs(x) < 9.2e18):
+			case !(math.Abs(seconds) < math.MaxInt64/1e6-1):
 				return nil, timestampRange()
 			}
-			return types.TimestampTZ(x), nil
+			return checkedTimestamp(types.TimestampTZ(math.RoundToEven(float64((seconds-epoch)*1e6)))+epoch*1e6, nil)
 		}},
 		{"justify_days(interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return justify(a[0].(types.Interval), false, true), nil
+			return justify(a[0].(types.Interval), false, true)
 		}},
 		{"justify_hours(interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return justify(a[0].(types.Interval), true, false), nil
+			return justify(a[0].(types.Interval), true, false)
 		}},
 		{"justify_interval(interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return justify(a[0].(types.Interval), true, true), nil
+			return justify(a[0].(types.Interval), true, true)
 		}},
 		{"isfinite(date) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return types.Bool(a[0] != types.Date(types.MinDate) && a[0] != types.Date(types.MaxDate)), nil
@@ -171,40 +140,88 @@ func (b *tables) addMakeInterval() {
 			sig += map[bool]string{true: ", "}[n > 1] + map[bool]string{true: "float", false: "int"}[n == 7]
 		}
 		b.register(scalar.Immutable, []def{{sig + ") interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			var p [6]int64
-			for i := range min(len(a), 6) {
-				p[i] = integer(a[i])
+			// Years, months, weeks, days, hours and minutes, as months, days and microseconds.
+			var parts [3]int64
+			ok := true
+			for i, factor := range []int64{12, 1, 7, 1, 3600e6, 60e6}[:min(len(a), 6)] {
+				n, fits := mulInt(integer(a[i]), factor)
+				total, added := addInt(parts[i/2], n)
+				parts[i/2], ok = total, ok && fits && added
 			}
-			secs := 0.0
 			if len(a) == 7 {
-				secs = float(a[6])
+				micros := math.RoundToEven(float64(float(a[6]) * 1e6))
+				total, added := addInt(parts[2], int64(micros))
+				parts[2], ok = total, ok && added && math.Abs(micros) < 1<<63
 			}
-			if !(math.Abs(secs) < 1e12) || max(p[0], -p[0]) > 1e8 || max(p[1], -p[1]) > 1e9 || max(p[2], -p[2]) > 1e8 || max(p[3], -p[3]) > 1e9 || max(p[4], -p[4]) > 1e9 || max(p[5], -p[5]) > 1e10 {
-				return nil, intervalRange()
-			}
-			return types.Interval{Months: int32(p[0]*12 + p[1]), Days: int32(p[2]*7 + p[3]), Micros: p[4]*3600e6 + p[5]*60e6 + int64(math.RoundToEven(float64(secs*1e6)))}, nil
+			return makeInterval(parts[0], parts[1], parts[2], ok)
 		}}})
 	}
 }
 
+// makeDate returns the date of a year, a month and a day. Negative years are BC.
+func makeDate(a []types.Datum) (types.Date, error) {
+	year, month, day := integer(a[0]), integer(a[1]), integer(a[2])
+	if year < 0 {
+		year++
+	}
+	if integer(a[0]) == 0 || month < 1 || month > 12 || day < 1 || day > int64(types.MonthLength(year, int(month))) {
+		return 0, sqlstate.New(sqlstate.DatetimeFieldOverflow, "date field value out of range")
+	}
+	days := types.Days(year, int(month), int(day))
+	if year != int64(int32(year)) || !types.ValidDate(days) {
+		return 0, sqlstate.New(sqlstate.DatetimeFieldOverflow, "date out of range")
+	}
+	return types.Date(days), nil
+}
+
+// makeTime returns the time of an hour, a minute and a number of seconds.
+func makeTime(a []types.Datum) (types.Time, error) {
+	hour, minute, seconds := integer(a[0]), integer(a[1]), float(a[2])
+	if hour >= 0 && hour <= 24 && minute >= 0 && minute <= 59 && seconds >= 0 && seconds <= 60 {
+		if micros := hour*3600e6 + minute*60e6 + int64(math.RoundToEven(float64(seconds*1e6))); micros <= types.DayMicros {
+			return types.Time(micros), nil
+		}
+	}
+	return 0, sqlstate.New(sqlstate.DatetimeFieldOverflow, "time field value out of range")
+}
+
 func makeTimestamp(a []types.Datum) (types.Timestamp, error) {
-	y, mon, d, h, min, sec := integer(a[0]), integer(a[1]), integer(a[2]), integer(a[3]), integer(a[4]), float(a[5])
-	bad := func(what string) error {
-		return sqlstate.New(sqlstate.DatetimeFieldOverflow, "%s field value out of range", what)
+	date, err := makeDate(a)
+	if err != nil {
+		return 0, err
 	}
-	if y < 0 {
-		y++
-	} else if y == 0 {
-		return 0, bad("date")
+	time, err := makeTime(a[3:])
+	if err != nil {
+		return 0, err
 	}
-	if mon < 1 || mon > 12 || d < 1 || d > int64(types.MonthLength(y, int(mon))) || y > 294246 || y < -4713 {
-		return 0, bad("date")
+	t, ok := types.MakeTimestamp(int64(date), int64(time))
+	if !ok {
+		return 0, timestampRange()
 	}
-	micros := h*3600e6 + min*60e6 + int64(math.RoundToEven(float64(sec*1e6)))
-	if h < 0 || min < 0 || min > 59 || !(sec >= 0 && sec <= 60) || micros > types.DayMicros {
-		return 0, bad("time")
+	return t, nil
+}
+
+// makeTimestampTZ takes the zone from an optional last argument, whose offsets count east of UTC.
+func makeTimestampTZ(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+	t, err := makeTimestamp(a)
+	if err != nil {
+		return nil, err
 	}
-	return types.Timestamp(types.Days(y, int(mon), int(d))*types.DayMicros + micros), nil
+	zone := zoneOf(c)
+	switch name := flagsAt(a, 6); {
+	case len(a) == 6:
+	case strings.IndexAny(name, "+-0123456789") == 0:
+		offset, err := types.ParseText("00:00 "+name, types.TimeTZType, &types.Format{Postgres: true})
+		if err != nil || isDigit(name[0]) {
+			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "invalid numeric time zone \"%s\"", name)
+		}
+		zone = types.FixedZone(int(-offset.(types.TimeTZ).Offset))
+	default:
+		if zone, err = findZone(c, name); err != nil {
+			return nil, err
+		}
+	}
+	return checkedTimestamp(zone.FromLocal(t), nil)
 }
 
 // age is the difference in years, months and days as people count them.
@@ -231,43 +248,43 @@ func age(a, b types.Timestamp) (types.Datum, error) {
 	}
 	iv := types.Interval{Months: int32(months), Days: int32(days), Micros: micros}
 	if neg {
-		iv = negateInterval(iv)
+		return negateInterval(iv)
 	}
 	return iv, nil
 }
 
-func justify(iv types.Interval, hours, days bool) types.Datum {
+// justify carries 24 hours into a day, or 30 days into a month, or both, and gives the parts that it
+// touches the same sign.
+func justify(iv types.Interval, hours, months bool) (types.Datum, error) {
+	m, d, micros := int64(iv.Months), int64(iv.Days), iv.Micros
+	// sign is that of the first of its arguments that is not 0.
+	sign := func(parts ...int64) int64 { return min(max(cmp.Or(parts...), -1), 1) }
 	if hours {
-		iv.Days += int32(iv.Micros / types.DayMicros)
-		iv.Micros %= types.DayMicros
+		d, micros = d+micros/types.DayMicros, micros%types.DayMicros
 	}
-	if days {
-		iv.Months += iv.Days / 30
-		iv.Days %= 30
+	if months {
+		m, d = m+d/30, d%30
 	}
-	if days && hours {
-		if iv.Months > 0 && (iv.Days < 0 || iv.Days == 0 && iv.Micros < 0) {
-			iv.Days, iv.Months = iv.Days+30, iv.Months-1
-		} else if iv.Months < 0 && (iv.Days > 0 || iv.Days == 0 && iv.Micros > 0) {
-			iv.Days, iv.Months = iv.Days-30, iv.Months+1
-		}
+	if m != int64(int32(m)) || d != int64(int32(d)) {
+		return nil, intervalRange()
 	}
+	below := sign(d)
 	if hours {
-		if iv.Days > 0 && iv.Micros < 0 {
-			iv.Micros, iv.Days = iv.Micros+types.DayMicros, iv.Days-1
-		} else if iv.Days < 0 && iv.Micros > 0 {
-			iv.Micros, iv.Days = iv.Micros-types.DayMicros, iv.Days+1
-		}
-	} else if iv.Months > 0 && iv.Days < 0 {
-		iv.Days, iv.Months = iv.Days+30, iv.Months-1
-	} else if iv.Months < 0 && iv.Days > 0 {
-		iv.Days, iv.Months = iv.Days-30, iv.Months+1
+		below = sign(d, micros)
 	}
-	return iv
+	if months && sign(m)*below < 0 {
+		m, d = m+below, d-30*below
+	}
+	if s := sign(micros); hours && sign(d)*s < 0 {
+		d, micros = d+s, micros-s*types.DayMicros
+	}
+	return makeInterval(m, d, micros, true)
 }
 
 func bin(stride types.Interval, t, origin int64) (int64, error) {
-	size := int64(stride.Days)*types.DayMicros + stride.Micros
+	size, daysFit := mulInt(int64(stride.Days), types.DayMicros)
+	size, sumFits := addInt(size, stride.Micros)
+	distance, distanceFits := subInt(t, origin)
 	switch {
 	case isInfinite(t):
 		return t, nil
@@ -275,21 +292,22 @@ func bin(stride types.Interval, t, origin int64) (int64, error) {
 		return 0, sqlstate.New(sqlstate.DatetimeFieldOverflow, "origin out of range")
 	case stride.Months != 0:
 		return 0, sqlstate.New(sqlstate.FeatureNotSupported, "timestamps cannot be binned into intervals containing months or years")
+	case !daysFit || !sumFits || !distanceFits:
+		return 0, intervalRange()
 	case size <= 0:
 		return 0, sqlstate.New(sqlstate.DatetimeFieldOverflow, "stride must be greater than zero")
 	}
-	return origin + types.FloorDiv(t-origin, size)*size, nil
+	start, ok := subInt(t, types.FloorMod(distance, size))
+	if !ok || !types.ValidTimestamp(start) {
+		return 0, timestampRange()
+	}
+	return start, nil
 }
 
 // findZone returns a time zone by name, or 22023.
 func findZone(c *scalar.Context, name string) (*types.Zone, error) {
 	z, err := c.Memo("zone "+name, func() (any, error) {
-		z := types.LoadZone(name)
-		if z != nil && strings.IndexByte("+-0123456789", name[0]) >= 0 { // POSIX counts to the west
-			seconds, _ := z.OffsetAt(0)
-			z = types.FixedZone(int(-seconds))
-		}
-		if z != nil {
+		if z := types.ConversionZone(name); z != nil {
 			return z, nil
 		}
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "time zone \"%s\" not recognized", name)
@@ -302,153 +320,85 @@ func findZone(c *scalar.Context, name string) (*types.Zone, error) {
 
 // addZones has timezone(zone, x), which is x AT TIME ZONE zone.
 func (b *tables) addZones() {
-	in := func(z *types.Zone, d types.Datum) types.Datum {
+	in := func(c *scalar.Context, z *types.Zone, d types.Datum) (types.Datum, error) {
 		switch x := d.(type) {
 		case types.Timestamp:
-			return z.FromLocal(x)
+			return checkedTimestamp(z.FromLocal(x), nil)
 		case types.TimestampTZ:
-			return z.ToLocal(x)
-		case types.TimeTZ:
-			off, _ := z.OffsetAt(0)
-			return types.TimeTZ{Micros: types.FloorMod(x.UTC()+off*1e6, types.DayMicros), Offset: int32(-off)}
+			return checkedTimestamp(z.ToLocal(x), nil)
 		}
-		return d
+		off, _ := z.OffsetAt(txnStart(c))
+		return types.TimeTZ{Micros: types.FloorMod(d.(types.TimeTZ).UTC()+off*1e6, types.DayMicros), Offset: int32(-off)}, nil
 	}
 	byName := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		z, err := findZone(c, text(a[0]))
 		if err != nil {
 			return nil, err
 		}
-		return in(z, a[1]), nil
+		return in(c, z, a[1])
 	}
 	byOffset := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		iv := a[0].(types.Interval)
 		if iv.Months != 0 || iv.Days != 0 {
 			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "interval time zone \"%s\" must not include months or days", types.FormatText(iv, nil, nil))
 		}
-		return in(types.FixedZone(int(iv.Micros/1e6)), a[1]), nil
+		if iv.Micros <= -7*types.DayMicros || iv.Micros >= 7*types.DayMicros {
+			return nil, sqlstate.New("22009", "time zone displacement out of range: \"%s\"", types.FormatText(iv, nil, nil))
+		}
+		return in(c, types.FixedZone(int(iv.Micros/1e6)), a[1])
 	}
 	for _, t := range [][2]string{{"timestamp", "timestamptz"}, {"timestamptz", "timestamp"}, {"timetz", "timetz"}} {
 		b.register(scalar.Stable, []def{{"timezone(text, " + t[0] + ") " + t[1], byName}, {"timezone(interval, " + t[0] + ") " + t[1], byOffset}})
 	}
 }
 
-// truncate cuts a timestamp to a unit.
-func truncate(unit string, t types.Timestamp, typ string) (types.Timestamp, error) {
-	if isInfinite(int64(t)) {
-		return t, nil
+// addOverlaps registers overlaps(start1, end1, start2, end2), which is the OVERLAPS operator. Each
+// end may also be an interval.
+func (b *tables) addOverlaps() {
+	for _, t := range []string{"timestamp", "timestamptz", "time"} {
+		var plus evalFunc
+		for _, o := range b.operators["+"] {
+			if o.Params[0] == typeNamed(t) && len(o.Params) == 2 && o.Params[1] == types.IntervalType {
+				plus = o.Eval
+			}
+		}
+		eval := func(c *scalar.Context, a []types.Datum) (d types.Datum, err error) {
+			v := [4]types.Datum(a)
+			for i := 1; i < len(v) && err == nil; i += 2 {
+				if _, isLength := v[i].(types.Interval); isLength && v[i-1] == nil {
+					v[i] = nil
+				} else if isLength {
+					v[i], err = plus(c, a[i-1:i+1])
+				}
+			}
+			return overlaps(v[0], v[1], v[2], v[3]), err
+		}
+		for _, ends := range [][2]string{{t, t}, {t, "interval"}, {"interval", t}, {"interval", "interval"}} {
+			b.register(scalar.Stable, []def{{"?overlaps(" + t + ", " + ends[0] + ", " + t + ", " + ends[1] + ") bool", eval}})
+		}
 	}
-	days, micros := types.FloorDiv(int64(t), types.DayMicros), types.FloorMod(int64(t), types.DayMicros)
-	y, m, _ := types.Civil(days)
-	at := func(days, micros int64) (types.Timestamp, error) {
-		return types.Timestamp(days*types.DayMicros + micros), nil
-	}
-	first := func(y int64, m int) (types.Timestamp, error) { return at(types.Days(y, m, 1), 0) }
-	switch u := unitName(unit); u {
-	case "microsecond":
-		return t, nil
-	case "millisecond":
-		return at(days, micros/1e3*1e3)
-	case "second":
-		return at(days, micros/1e6*1e6)
-	case "minute":
-		return at(days, micros/60e6*60e6)
-	case "hour":
-		return at(days, micros/3600e6*3600e6)
-	case "day":
-		return at(days, 0)
-	case "week":
-		return at(days-types.FloorMod(days+3, 7), 0)
-	case "month":
-		return first(y, m)
-	case "quarter":
-		return first(y, (m-1)/3*3+1)
-	case "year":
-		return first(y, 1)
-	case "decade":
-		return first(types.FloorDiv(y, 10)*10, 1)
-	case "century":
-		return first(types.FloorDiv(y-1, 100)*100+1, 1)
-	case "millennium":
-		return first(types.FloorDiv(y-1, 1000)*1000+1, 1)
-	}
-	return 0, unknownUnit(unit, typ)
 }
 
-func unknownUnit(unit, typ string) error {
-	return sqlstate.New(sqlstate.InvalidParameterValue, "unit \"%s\" not recognized for type %s", strings.ToLower(unit), typ)
-}
-
-func truncateInterval(unit string, iv types.Interval) (types.Datum, error) {
-	cut := func(n int64) (types.Datum, error) {
-		iv.Micros = iv.Micros / n * n
-		return iv, nil
+// overlaps reports whether two half-open periods overlap, by the SQL standard's rules for NULL.
+func overlaps(start1, end1, start2, end2 types.Datum) types.Datum {
+	if start1 == nil || end1 != nil && types.Compare(start1, end1) > 0 {
+		start1, end1 = end1, start1
 	}
-	months := func(n int32) (types.Datum, error) { return types.Interval{Months: iv.Months / n * n}, nil }
-	switch unitName(unit) {
-	case "microsecond":
-		return iv, nil
-	case "millisecond":
-		return cut(1e3)
-	case "second":
-		return cut(1e6)
-	case "minute":
-		return cut(60e6)
-	case "hour":
-		return cut(3600e6)
-	case "day":
-		iv.Micros = 0
-		return iv, nil
-	case "month":
-		return months(1)
-	case "quarter":
-		return months(3)
-	case "year":
-		return months(12)
-	case "decade":
-		return months(120)
-	case "century":
-		return months(1200)
-	case "millennium":
-		return months(12000)
+	if start2 == nil || end2 != nil && types.Compare(start2, end2) > 0 {
+		start2, end2 = end2, start2
 	}
-	return nil, unknownUnit(unit, "interval")
-}
-
-// unitName folds the names of a unit: "Hours" is "hour".
-func unitName(s string) string {
-	s = strings.ToLower(strings.TrimSpace(s))
-	switch s {
-	case "h", "hr", "hrs":
-		return "hour"
-	case "m", "min", "mins":
-		return "minute"
-	case "s", "sec", "secs":
-		return "second"
-	case "ms", "msec", "msecs":
-		return "millisecond"
-	case "us", "usec", "usecs":
-		return "microsecond"
-	case "d":
-		return "day"
-	case "w":
-		return "week"
-	case "mon", "mons":
-		return "month"
-	case "qtr":
-		return "quarter"
-	case "y", "yr", "yrs":
-		return "year"
-	case "dec", "decs":
-		return "decade"
-	case "c", "cent", "centuries":
-		return "century"
-	case "mil", "mils", "millennia":
-		return "millennium"
-	case "dayofweek":
-		return "dow"
-	case "dayofyear":
-		return "doy"
+	if start1 == nil || start2 == nil {
+		return nil
 	}
-	return strings.TrimSuffix(s, "s")
+	order := types.Compare(start1, start2)
+	if order > 0 {
+		start2, end1, end2 = start1, end2, end1 // let the first period be the earlier one
+	}
+	switch {
+	case order != 0 && end1 != nil && types.Compare(start2, end1) < 0:
+		return types.Bool(true)
+	case end1 == nil || end2 == nil:
+		return nil
+	}
+	return types.Bool(order == 0)
 }

@@ -14,10 +14,24 @@ func timestampRange() error {
 
 func isInfinite(t int64) bool { return t == types.MinInstant || t == types.MaxInstant }
 
+// checkedTimestamp returns a TIMESTAMP or TIMESTAMPTZ, or an error if it is out of range.
+func checkedTimestamp(t types.Datum, err error) (types.Datum, error) {
+	if err != nil {
+		return nil, err
+	}
+	if n := types.ToWord(t); !isInfinite(n) && !types.ValidTimestamp(n) {
+		return nil, timestampRange()
+	}
+	return t, nil
+}
+
 // addToTimestamp adds months first, where the day is cut to the month's length, then days, then the time.
 func addToTimestamp(t types.Timestamp, iv types.Interval) (types.Timestamp, error) {
 	if isInfinite(int64(t)) {
 		return t, nil
+	}
+	if _, ok := types.MakeTimestamp(0, int64(t)); !ok {
+		return 0, timestampRange()
 	}
 	days, micros := types.FloorDiv(int64(t), types.DayMicros), types.FloorMod(int64(t), types.DayMicros)
 	if iv.Months != 0 {
@@ -27,11 +41,9 @@ func addToTimestamp(t types.Timestamp, iv types.Interval) (types.Timestamp, erro
 		days = types.Days(y, m, min(d, types.MonthLength(y, m)))
 	}
 	days += int64(iv.Days)
-	if days > 106751991 || days < -106751991 {
-		return 0, timestampRange()
-	}
-	r, ok := addInt(days*types.DayMicros+micros, iv.Micros)
-	if !ok || isInfinite(r) {
+	shifted, inRange := types.MakeTimestamp(days, micros)
+	r, ok := addInt(int64(shifted), iv.Micros)
+	if !inRange || !ok || !types.ValidTimestamp(r) {
 		return 0, timestampRange()
 	}
 	return types.Timestamp(r), nil
@@ -50,7 +62,7 @@ func addToTimestampTZ(c *scalar.Context, t types.TimestampTZ, iv types.Interval)
 		t = zoneOf(c).FromLocal(local)
 	}
 	r, ok := addInt(int64(t), iv.Micros)
-	if !ok {
+	if !ok || !types.ValidTimestamp(r) {
 		return 0, timestampRange()
 	}
 	return types.TimestampTZ(r), nil
@@ -63,26 +75,46 @@ func zoneOf(c *scalar.Context) *types.Zone {
 	return types.UTC
 }
 
-func negateInterval(iv types.Interval) types.Interval {
-	return types.Interval{Months: -iv.Months, Days: -iv.Days, Micros: -iv.Micros}
-}
-
-func addIntervals(a, b types.Interval) (types.Datum, error) {
-	months, days := int64(a.Months)+int64(b.Months), int64(a.Days)+int64(b.Days)
-	micros, ok := addInt(a.Micros, b.Micros)
+// makeInterval returns an interval, or an error if a part is out of range or ok is false.
+func makeInterval(months, days, micros int64, ok bool) (types.Interval, error) {
 	if !ok || months != int64(int32(months)) || days != int64(int32(days)) {
-		return nil, intervalRange()
+		return types.Interval{}, intervalRange()
 	}
 	return types.Interval{Months: int32(months), Days: int32(days), Micros: micros}, nil
+}
+
+func addIntervals(a, b types.Interval) (types.Interval, error) {
+	micros, ok := addInt(a.Micros, b.Micros)
+	return makeInterval(int64(a.Months)+int64(b.Months), int64(a.Days)+int64(b.Days), micros, ok)
+}
+
+func subIntervals(a, b types.Interval) (types.Interval, error) {
+	micros, ok := subInt(a.Micros, b.Micros)
+	return makeInterval(int64(a.Months)-int64(b.Months), int64(a.Days)-int64(b.Days), micros, ok)
+}
+
+func negateInterval(iv types.Interval) (types.Interval, error) {
+	return subIntervals(types.Interval{}, iv)
+}
+
+func multiplyInterval(iv types.Interval, f float64) (types.Interval, error) {
+	return scaleInterval(iv, func(x float64) float64 { return float64(x * f) })
+}
+
+func divideInterval(iv types.Interval, f float64) (types.Interval, error) {
+	if f == 0 {
+		return iv, divisionByZero()
+	}
+	return scaleInterval(iv, func(x float64) float64 { return x / f })
 }
 
 func intervalRange() error {
 	return sqlstate.New(sqlstate.DatetimeFieldOverflow, "interval out of range")
 }
 
-// scaleInterval multiplies; fractions of months go over into days, fractions of days into time.
-func scaleInterval(iv types.Interval, f float64) (types.Datum, error) {
-	months, days := float64(float64(iv.Months)*f), float64(float64(iv.Days)*f)
+// scaleInterval scales each part; fractions of months go over into days, fractions of days into time.
+func scaleInterval(iv types.Interval, scale func(float64) float64) (types.Interval, error) {
+	months, days := scale(float64(iv.Months)), scale(float64(iv.Days))
 	wholeMonths, wholeDays := math.Trunc(months), math.Trunc(days)
 	restDays := math.RoundToEven(float64((months-wholeMonths)*30)*1e6) / 1e6
 	rest := days - wholeDays + restDays - math.Trunc(restDays)
@@ -92,11 +124,9 @@ func scaleInterval(iv types.Interval, f float64) (types.Datum, error) {
 		wholeDays, seconds = wholeDays+n, seconds-float64(n*86400)
 	}
 	wholeDays += math.Trunc(restDays)
-	micros := math.RoundToEven(float64(float64(iv.Micros)*f) + float64(seconds*1e6))
-	if !(math.Abs(wholeMonths) <= math.MaxInt32) || !(math.Abs(wholeDays) <= math.MaxInt32) || !(math.Abs(micros) < 1<<63) {
-		return nil, intervalRange()
-	}
-	return types.Interval{Months: int32(wholeMonths), Days: int32(wholeDays), Micros: int64(micros)}, nil
+	micros := math.RoundToEven(scale(float64(iv.Micros)) + float64(seconds*1e6))
+	ok := math.Abs(wholeMonths) <= 1<<31 && math.Abs(wholeDays) <= 1<<31 && micros >= -1<<63 && micros < 1<<63
+	return makeInterval(int64(wholeMonths), int64(wholeDays), int64(micros), ok)
 }
 
 //house:flat declarations
@@ -106,7 +136,7 @@ func addDates(b *tables) {
 			return d, nil
 		}
 		r := int64(d) + n
-		if n > 1<<33 || n < -1<<33 || r >= types.MaxDate || r < -2440588 {
+		if n > 1<<33 || n < -1<<33 || !types.ValidDate(r) {
 			return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "date out of range")
 		}
 		return types.Date(r), nil
@@ -138,6 +168,10 @@ func addDates(b *tables) {
 			t, err := addToTimestamp(a[0].(types.Date).Timestamp(), types.Interval{Micros: a[1].(types.TimeTZ).UTC()})
 			return types.TimestampTZ(t), err
 		}},
+		{"+(timetz, date) timestamptz", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			t, err := addToTimestamp(a[1].(types.Date).Timestamp(), types.Interval{Micros: a[0].(types.TimeTZ).UTC()})
+			return types.TimestampTZ(t), err
+		}},
 		{"-(timestamp, timestamp) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return between(int64(a[0].(types.Timestamp)), int64(a[1].(types.Timestamp)))
 		}},
@@ -151,22 +185,19 @@ func addDates(b *tables) {
 			return addIntervals(a[0].(types.Interval), a[1].(types.Interval))
 		}},
 		{"-(interval, interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return addIntervals(a[0].(types.Interval), negateInterval(a[1].(types.Interval)))
+			return subIntervals(a[0].(types.Interval), a[1].(types.Interval))
 		}},
 		{"-(interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return negateInterval(a[0].(types.Interval)), nil
+			return negateInterval(a[0].(types.Interval))
 		}},
 		{"*(interval, float) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return scaleInterval(a[0].(types.Interval), float(a[1]))
+			return multiplyInterval(a[0].(types.Interval), float(a[1]))
 		}},
 		{"*(float, interval) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return scaleInterval(a[1].(types.Interval), float(a[0]))
+			return multiplyInterval(a[1].(types.Interval), float(a[0]))
 		}},
 		{"/(interval, float) interval", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			if float(a[1]) == 0 {
-				return nil, divisionByZero()
-			}
-			return scaleInterval(a[0].(types.Interval), 1/float(a[1]))
+			return divideInterval(a[0].(types.Interval), float(a[1]))
 		}},
 	})
 	b.addShifts()
@@ -200,11 +231,11 @@ func (b *tables) addShifts() {
 			return addToTimestampTZ(c, x.(types.TimestampTZ), iv)
 		}},
 		{"time", "time", func(_ *scalar.Context, x types.Datum, iv types.Interval) (types.Datum, error) {
-			return types.Time(types.FloorMod(int64(x.(types.Time))+iv.Micros, types.DayMicros)), nil
+			return types.Time(types.FloorMod(int64(x.(types.Time))+iv.Micros%types.DayMicros, types.DayMicros)), nil
 		}},
 		{"timetz", "timetz", func(_ *scalar.Context, x types.Datum, iv types.Interval) (types.Datum, error) {
 			t := x.(types.TimeTZ)
-			t.Micros = types.FloorMod(t.Micros+iv.Micros, types.DayMicros)
+			t.Micros = types.FloorMod(t.Micros+iv.Micros%types.DayMicros, types.DayMicros)
 			return t, nil
 		}},
 	} {
@@ -217,7 +248,15 @@ func (b *tables) addShifts() {
 				return s.add(c, a[1], a[0].(types.Interval))
 			}},
 			{"-(" + s.from + ", interval) " + s.to, func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return s.add(c, a[0], negateInterval(a[1].(types.Interval)))
+				iv := a[1].(types.Interval)
+				if f := a[0].Family(); f == types.TimeFamily || f == types.TimeTZFamily {
+					iv = types.Interval{Micros: iv.Micros % types.DayMicros}
+				}
+				iv, err := negateInterval(iv)
+				if err != nil {
+					return nil, err
+				}
+				return s.add(c, a[0], iv)
 			}},
 		})
 	}

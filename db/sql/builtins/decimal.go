@@ -36,16 +36,36 @@ func divInts(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	return decimal(r, err)
 }
 
+// maxDecimalScale is the largest number of digits after the point.
+const maxDecimalScale = 16383
+
+func decimalOverflow() error {
+	return sqlstate.New(sqlstate.NumericValueOutOfRange, "value overflows numeric format")
+}
+
+// overflowIfFailed turns an error of package apd, whose only failure in exact arithmetic is an
+// exponent out of range, into an SQL error.
+func overflowIfFailed(_ apd.Condition, err error) error {
+	if err != nil {
+		return decimalOverflow()
+	}
+	return nil
+}
+
+// decimal returns r as a value, within the limits of the type.
 func decimal(r *apd.Decimal, err error) (types.Datum, error) {
 	if err != nil {
 		return nil, err
 	}
 	if r.Form == apd.Finite {
+		if r.Exponent < -maxDecimalScale {
+			r = types.RoundDecimal(r, maxDecimalScale)
+		}
 		if r.IsZero() {
 			r.Negative = false
 		}
 		if r.NumDigits()+int64(r.Exponent) > types.MaxDigits {
-			return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value overflows numeric format")
+			return nil, decimalOverflow()
 		}
 	}
 	return types.Decimal{Decimal: r}, nil
@@ -88,7 +108,7 @@ func addDecimals(a, b *apd.Decimal) (*apd.Decimal, error) {
 	}
 	r = new(apd.Decimal)
 	c := exactContext()
-	_, err := c.Add(r, a, b)
+	err := overflowIfFailed(c.Add(r, a, b))
 	return r, err
 }
 
@@ -114,7 +134,7 @@ func mulDecimals(a, b *apd.Decimal) (*apd.Decimal, error) {
 	}
 	r = new(apd.Decimal)
 	c := exactContext()
-	_, err := c.Mul(r, a, b)
+	err := overflowIfFailed(c.Mul(r, a, b))
 	return r, err
 }
 
@@ -130,17 +150,17 @@ func divDecimals(c *scalar.Context, a, b *apd.Decimal) (*apd.Decimal, error) {
 		return nil, divisionByZero()
 	case a.Form == apd.Infinite:
 		return infinity(a.Negative != b.Negative), nil
-	case b.Form == apd.Infinite && (c == nil || c.Settings == nil || !c.Settings.Postgres):
+	case b.Form == apd.Infinite && !postgresDialect(c):
 		return &apd.Decimal{Exponent: smallestExponent}, nil
 	case b.Form == apd.Infinite:
 		return new(apd.Decimal), nil
-	case c != nil && c.Settings != nil && c.Settings.Postgres:
+	case postgresDialect(c):
 		return quotient(a, b, quotientScale(a, b)), nil
 	}
 	r := new(apd.Decimal)
 	ctx := exactContext()
 	ctx.Precision = quotientDigits
-	if _, err := ctx.Quo(r, a, b); err != nil {
+	if err := overflowIfFailed(ctx.Quo(r, a, b)); err != nil {
 		return nil, err
 	}
 	return trimDecimal(r, max(b.Exponent-a.Exponent, 0)), nil
@@ -148,7 +168,7 @@ func divDecimals(c *scalar.Context, a, b *apd.Decimal) (*apd.Decimal, error) {
 
 // trimDecimal removes zeros at the end of a fraction, down to scale digits.
 func trimDecimal(r *apd.Decimal, scale int32) *apd.Decimal {
-	if r.Exponent >= -scale {
+	if r.Form != apd.Finite || r.Exponent >= -scale {
 		return types.RoundDecimal(r, scale)
 	}
 	var s apd.Decimal
@@ -216,21 +236,21 @@ func modDecimals(a, b *apd.Decimal) (*apd.Decimal, error) {
 		return r, nil
 	}
 	switch {
-	case a.Form == apd.Infinite:
-		return &apd.Decimal{Form: apd.NaN}, nil
 	case b.IsZero():
 		return nil, divisionByZero()
+	case a.Form == apd.Infinite:
+		return &apd.Decimal{Form: apd.NaN}, nil
 	case b.Form == apd.Infinite:
 		return new(apd.Decimal).Set(a), nil
 	}
 	q := truncated(a, b)
 	var p apd.Decimal
 	ctx := exactContext()
-	if _, err := ctx.Mul(&p, q, b); err != nil {
+	if err := overflowIfFailed(ctx.Mul(&p, q, b)); err != nil {
 		return nil, err
 	}
 	r := new(apd.Decimal)
-	_, err := ctx.Sub(r, a, &p)
+	err := overflowIfFailed(ctx.Sub(r, a, &p))
 	return r, err
 }
 
@@ -254,6 +274,8 @@ func intDivDecimals(a, b *apd.Decimal) (*apd.Decimal, error) {
 	switch {
 	case b.IsZero():
 		return nil, divisionByZero()
+	case a.Form == apd.Infinite && b.Form == apd.Infinite:
+		return &apd.Decimal{Form: apd.NaN}, nil
 	case a.Form == apd.Infinite:
 		return infinity(a.Negative != b.Negative), nil
 	case b.Form == apd.Infinite:

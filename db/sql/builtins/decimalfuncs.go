@@ -1,20 +1,17 @@
 package builtins
 
 import (
-	"math"
+	"math/big"
 
 	"simulacrum/db/sql/scalar"
-	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 
 	"github.com/cockroachdb/apd/v3"
 )
 
 func factorialOf(n int64) *apd.Decimal {
-	r := apd.New(1, 0)
-	for i := int64(2); i <= n; i++ {
-		r.Coeff.Mul(&r.Coeff, apd.NewBigInt(i))
-	}
+	r := new(apd.Decimal)
+	r.Coeff.SetMathBigInt(new(big.Int).MulRange(1, n))
 	return r
 }
 
@@ -43,7 +40,7 @@ func addDecimalFunctions(b *tables) {
 		return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			scale := int64(0)
 			if len(a) == 2 {
-				scale = min(max(integer(a[1]), -types.MaxDigits), 2000)
+				scale = min(max(integer(a[1]), -types.MaxDigits-1), maxDecimalScale)
 			}
 			return decimal(f(number(a[0]), int32(scale)), nil)
 		}
@@ -51,13 +48,12 @@ func addDecimalFunctions(b *tables) {
 	floor, ceil, trunc := rounded(apd.RoundFloor), rounded(apd.RoundCeiling), rounded(apd.RoundDown)
 	abs := one(func(x *apd.Decimal) *apd.Decimal { return new(apd.Decimal).Abs(x) })
 	negate := one(func(x *apd.Decimal) *apd.Decimal { return new(apd.Decimal).Neg(x) })
-	pow := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-		return decimalPower(c, number(a[0]), number(a[1]))
-	}
+	pow := decimalPower
 	b.registerOperators([]def{
 		{"-(decimal) decimal", negate}, {"+(decimal) decimal", one(func(x *apd.Decimal) *apd.Decimal { return x })}, {"@(decimal) decimal", abs}, {"^(decimal, decimal) decimal", pow},
 		{"-(float) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return -a[0].(types.Float), nil }},
 		{"+(float) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return a[0], nil }},
+		{"+(float4) float4", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return a[0], nil }},
 		{"-(float4) float4", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return -a[0].(types.Float), nil }},
 	})
 	b.register(scalar.Immutable, []def{
@@ -85,162 +81,34 @@ func addDecimalFunctions(b *tables) {
 			return types.Int(-trimDecimal(number(a[0]), 0).Exponent), nil
 		}},
 		{"trim_scale(decimal) decimal", one(func(x *apd.Decimal) *apd.Decimal { return trimDecimal(x, 0) })},
-		{"sqrt(decimal) decimal", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			x := number(a[0])
-			if x.Negative && !x.IsZero() && x.Form != apd.NaN {
-				return nil, sqlstate.New(sqlstate.InvalidArgumentForPower, "cannot take square root of a negative number")
-			}
-			return irrational(c, x, func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error) { return ctx.Sqrt(r, x) }, digitsBefore(x)/2)
-		}},
-		{"exp(decimal) decimal", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			x := number(a[0])
-			f, _ := x.Float64()
-			if f > 6000 && x.Form == apd.Finite {
-				return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value overflows numeric format")
-			}
-			return irrational(c, x, func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error) { return ctx.Exp(r, x) }, int32(float64(f*0.434294481903252)))
-		}},
-		{"ln(decimal) decimal", decimalLog(func(ctx *apd.Context, r, x *apd.Decimal) (apd.Condition, error) { return ctx.Ln(r, x) })},
-		{"log(decimal) decimal", decimalLog(func(ctx *apd.Context, r, x *apd.Decimal) (apd.Condition, error) { return ctx.Log10(r, x) })},
-		{"log10(decimal) decimal", decimalLog(func(ctx *apd.Context, r, x *apd.Decimal) (apd.Condition, error) { return ctx.Log10(r, x) })},
-		{"log(decimal, decimal) decimal", logBase},
-		{"cbrt(decimal) decimal", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			x := number(a[0])
-			return irrational(c, x, func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error) { return ctx.Cbrt(r, x) }, digitsBefore(x)/3)
-		}},
-		{"gcd(decimal, decimal) decimal", decimalOp(func(x, y *apd.Decimal) (*apd.Decimal, error) {
-			if x.Form != apd.Finite || y.Form != apd.Finite {
-				return &apd.Decimal{Form: apd.NaN}, nil
-			}
-			for !y.IsZero() {
-				r, err := modDecimals(x, y)
-				if err != nil {
-					return nil, err
-				}
-				x, y = y, r
-			}
-			return new(apd.Decimal).Abs(x), nil
-		})},
+		{"sqrt(decimal) decimal", decimalSqrt}, {"cbrt(decimal) decimal", decimalCbrt}, {"exp(decimal) decimal", decimalExp},
+		{"ln(decimal) decimal", decimalLn}, {"log(decimal) decimal", decimalLog}, {"log10(decimal) decimal", decimalLog},
+		{"log(decimal, decimal) decimal", decimalLog},
+		{"gcd(decimal, decimal) decimal", decimalOp(gcdDecimals)}, {"lcm(decimal, decimal) decimal", decimalOp(lcmDecimals)},
 	})
+}
+
+func gcdDecimals(x, y *apd.Decimal) (*apd.Decimal, error) {
+	if x.Form != apd.Finite || y.Form != apd.Finite {
+		return &apd.Decimal{Form: apd.NaN}, nil
+	}
+	scale := max(-x.Exponent, -y.Exponent, 0)
+	r := &apd.Decimal{Exponent: -scale}
+	r.Coeff.GCD(nil, nil, &types.RoundDecimal(x, scale).Coeff, &types.RoundDecimal(y, scale).Coeff)
+	return r, nil
+}
+
+func lcmDecimals(x, y *apd.Decimal) (*apd.Decimal, error) {
+	g, err := gcdDecimals(x, y)
+	if g.Form != apd.Finite || g.IsZero() {
+		return g, err
+	}
+	r, err := mulDecimals(truncated(x, g), y)
+	if err != nil {
+		return nil, err
+	}
+	return types.RoundDecimal(r.Abs(r), -g.Exponent), nil
 }
 
 // digitsBefore is the number of digits before the point, negative for zeros behind it.
 func digitsBefore(x *apd.Decimal) int32 { return int32(x.NumDigits()) + x.Exponent }
-
-// irrational computes with 20 significant digits, or to the scale that PostgreSQL chooses: 16 digits, of which some stand before the point, but
-// never fewer after the point than the argument has.
-func irrational(c *scalar.Context, x *apd.Decimal, f func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error), before int32) (types.Datum, error) {
-	if x.Form == apd.NaN || x.Form == apd.Infinite && !x.Negative {
-		return types.Decimal{Decimal: x}, nil
-	}
-	ctx := exactContext()
-	ctx.Precision = quotientDigits
-	r := new(apd.Decimal)
-	scale := int32(0)
-	postgres := c != nil && c.Settings != nil && c.Settings.Postgres
-	if postgres {
-		scale = min(max(16-before, -x.Exponent, 0), 1000)
-		ctx.Precision = uint32(scale+max(before, digitsBefore(x), 0)) + 10
-	}
-	if _, err := f(&ctx, r); err != nil {
-		if sqlstate.CodeOf(err) != sqlstate.Internal {
-			return nil, err
-		}
-		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: %s", err)
-	}
-	if postgres {
-		return decimal(types.RoundDecimal(r, scale), nil)
-	}
-	return decimal(trimDecimal(r, 0), nil)
-}
-
-func decimalLog(f func(ctx *apd.Context, r, x *apd.Decimal) (apd.Condition, error)) evalFunc {
-	return func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-		x := number(a[0])
-		if err := checkLog(x.Form == apd.Finite && x.IsZero(), x.Form != apd.NaN && x.Negative); err != nil {
-			return nil, err
-		}
-		return irrational(c, x, func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error) { return f(ctx, r, x) }, 0)
-	}
-}
-
-func logBase(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-	base, x := number(a[0]), number(a[1])
-	if r := nan(base, x); r != nil {
-		return types.Decimal{Decimal: r}, nil
-	}
-	for _, d := range []*apd.Decimal{base, x} {
-		if err := checkLog(d.Form == apd.Finite && d.IsZero(), d.Form != apd.NaN && d.Negative); err != nil {
-			return nil, err
-		}
-	}
-	return irrational(c, x, func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error) {
-		wide := *ctx
-		wide.Precision += 10
-		var l apd.Decimal
-		if _, err := wide.Ln(&l, base); err != nil {
-			return 0, err
-		}
-		if l.IsZero() {
-			return 0, divisionByZero()
-		}
-		if _, err := wide.Ln(r, x); err != nil {
-			return 0, err
-		}
-		return ctx.Quo(r, r, &l)
-	}, 0)
-}
-
-// decimalPower computes whole powers exactly where few digits are enough, and others by logarithms.
-func decimalPower(c *scalar.Context, x, y *apd.Decimal) (types.Datum, error) {
-	isOne := func(d *apd.Decimal) bool { return types.CompareDecimals(d, apd.New(1, 0)) == 0 }
-	if r := nan(x, y); r != nil {
-		if isOne(x) || y.Form == apd.Finite && y.IsZero() {
-			r = apd.New(1, 0)
-		}
-		return types.Decimal{Decimal: r}, nil
-	}
-	isWhole := y.Form == apd.Finite && types.CompareDecimals(y, rounded(apd.RoundDown)(y, 0)) == 0
-	switch {
-	case x.IsZero() && y.Negative && !y.IsZero():
-		return nil, sqlstate.New(sqlstate.InvalidArgumentForPower, "zero raised to a negative power is undefined")
-	case x.Negative && !isWhole:
-		return nil, sqlstate.New(sqlstate.InvalidArgumentForPower, "a negative number raised to a non-integer power yields a complex result")
-	}
-	fx, _ := x.Float64()
-	fy, _ := y.Float64()
-	digits := 0.0
-	if !x.IsZero() {
-		digits = float64(fy*logFloat(math.Abs(fx))) / 2.302585092994046
-	}
-	if digits > types.MaxDigits {
-		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value overflows numeric format")
-	}
-	before := int32(max(digits, -1000))
-	wanted := x
-	if isWhole {
-		before = 0
-	} else if y.Exponent < x.Exponent {
-		wanted = y // whose scale is the greater one
-	}
-	return irrational(c, wanted, func(ctx *apd.Context, r *apd.Decimal) (apd.Condition, error) {
-		if ctx.Precision > quotientDigits {
-			ctx.Precision += uint32(max(digits, 0))
-		}
-		switch {
-		case digits < -2000 || x.IsZero() && !y.IsZero():
-			r.SetInt64(0)
-			return 0, nil
-		case isWhole && fy >= 0 && fy*float64(x.NumDigits()) <= 4000:
-			exact := exactContext()
-			r.SetInt64(1)
-			for range int(fy) {
-				if _, err := exact.Mul(r, r, x); err != nil {
-					return 0, err
-				}
-			}
-			return 0, nil
-		}
-		return ctx.Pow(r, x, y)
-	}, before)
-}

@@ -262,8 +262,11 @@ func atanDouble(x double) double {
 	return sum.mul(x).scale(8)
 }
 
+// tiny is a bound below which atan, asin and sinh equal their argument. Their series would underflow.
+const tiny = 1e-100
+
 func atanFloat(x float64) float64 {
-	if x != x || x == 0 {
+	if x != x || math.Abs(x) < tiny {
 		return x
 	}
 	if math.IsInf(x, 0) {
@@ -277,7 +280,9 @@ func atan2Float(y, x float64) float64 {
 		return math.Atan2(y, x) // a matter of cases
 	}
 	a := halfPi
-	if r := math.Abs(y) / math.Abs(x); r < 1e30 {
+	if r := math.Abs(y) / math.Abs(x); r < tiny {
+		a = whole(r)
+	} else if r < 1e30 {
 		a = atanDouble(whole(math.Abs(y)).div(whole(math.Abs(x))))
 	}
 	if x < 0 {
@@ -288,7 +293,7 @@ func atan2Float(y, x float64) float64 {
 
 // asinFloat and acosFloat take -1 to 1.
 func asinFloat(x float64) float64 {
-	if x == 0 {
+	if math.Abs(x) < tiny {
 		return x
 	}
 	if math.Abs(x) == 1 {
@@ -315,7 +320,10 @@ func expm1Double(x float64) double {
 }
 
 func sinhFloat(x float64) float64 {
-	if x == 0 || math.Abs(x) > 40 {
+	if math.Abs(x) < tiny {
+		return x
+	}
+	if math.Abs(x) > 40 {
 		if math.Abs(x) <= 1420 {
 			return math.Copysign(halfExp(math.Abs(x)), x)
 		}

@@ -9,8 +9,10 @@ import (
 	"encoding/hex"
 	"hash/crc32"
 	"hash/fnv"
+	"slices"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -32,13 +34,18 @@ func addEncodings(b *tables) {
 	} {
 		// The variadic forms are CockroachDB's: they pass over NULLs and give NULL for nothing.
 		f := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			p, ok := joined(a)
-			if !ok {
-				return nil, nil
+			p, err := joined(a)
+			if p == nil {
+				return nil, err
 			}
 			return types.String(hex.EncodeToString(h.sum(p))), nil
 		}
 		b.register(scalar.Immutable, []def{{"?" + h.name + "(text...) text", f}, {"?" + h.name + "(bytea...) text", f}})
+		if h.name != "md5" && h.name != "sha1" {
+			b.registerPostgres(scalar.Immutable, []def{{h.name + "(bytea) bytea", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+				return types.Bytes(h.sum(content(a[0]))), nil
+			}}})
+		}
 	}
 	for _, h := range []struct {
 		name string
@@ -52,9 +59,9 @@ func addEncodings(b *tables) {
 		{"crc32c", func(p []byte) int64 { return int64(crc32.Checksum(p, crc32.MakeTable(crc32.Castagnoli))) }},
 	} {
 		f := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			p, ok := joined(a)
-			if !ok {
-				return nil, nil
+			p, err := joined(a)
+			if p == nil {
+				return nil, err
 			}
 			return types.Int(h.sum(p)), nil
 		}
@@ -69,7 +76,7 @@ func addEncodings(b *tables) {
 			return types.String(strconv.FormatUint(uint64(uint32(integer(a[0]))), 16)), nil
 		}},
 		{"to_hex(bytea) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.String(hex.EncodeToString(content(a[0]))), nil
+			return encodeHex(types.TextOf(a[0]))
 		}},
 		{"to_english(int) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return types.String(english(integer(a[0]))), nil
@@ -84,45 +91,70 @@ func addEncodings(b *tables) {
 		}},
 		{"?format(text, astext...) text", format},
 		{"get_byte(bytea, int) int", getByte}, {"set_byte(bytea, int, int) bytea", setByte},
-		{"convert_from(bytea, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return decodeText(content(a[0]), text(a[1]))
+		{"convert_from(bytea, text) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return decodeText(c, content(a[0]), text(a[1]))
 		}},
 		{"convert_to(text, text) bytea", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return encodeText(text(a[0]), text(a[1]))
 		}},
 	})
+	for _, signature := range []string{"?concat(any...) text", "?concat_ws(text, any...) text", "?format(text, any...) text"} {
+		s := parseSignature(signature)
+		general := b.functions[s.name][0].Eval
+		b.postgres[s.name] = append(b.postgres[s.name], b.typedOverload(scalar.Immutable, signature, printing(len(s.params)-1, general)))
+	}
 }
 
-func joined(a []types.Datum) ([]byte, bool) {
-	var p []byte
-	any := false
-	for _, d := range a {
-		if d != nil {
-			p, any = append(p, content(d)...), true
-		}
+// joined concatenates the arguments that are not NULL. It returns nil if there are none.
+func joined(a []types.Datum) ([]byte, error) {
+	d, err := joinTexts("", a)
+	if err != nil || !slices.ContainsFunc(a, func(d types.Datum) bool { return d != nil }) {
+		return nil, err
 	}
-	return p, any
+	return append([]byte{}, text(d)...), nil
+}
+
+// printing returns f with its arguments from the first-th on replaced by their output text. Unlike
+// a cast to text, that is "t" for true, and it exists for arrays.
+func printing(first int, f evalFunc) typedFunc {
+	return func(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
+		printed := slices.Clone(a)
+		size := int64(0)
+		for i := first; i < len(a); i++ {
+			if a[i] != nil {
+				s := types.FormatText(a[i], t.at(i), c.Format())
+				if size += int64(len(s)); size > types.MaxValueSize {
+					return nil, types.ErrValueTooLarge()
+				}
+				printed[i] = types.String(s)
+			}
+		}
+		return f(c, printed)
+	}
 }
 
 func encode(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	p := content(a[0])
 	switch strings.ToLower(text(a[1])) {
 	case "hex":
-		return types.String(hex.EncodeToString(p)), nil
+		return encodeHex(types.TextOf(a[0]))
 	case "escape":
-		var b strings.Builder
-		for _, c := range p {
-			switch {
+		var b textBuilder
+		for i := 0; i < len(p) && b.err == nil; i++ {
+			switch c := p[i]; {
 			case c == '\\':
-				b.WriteString(`\\`)
+				b.write(`\\`)
 			case c == 0 || c >= 0x80:
-				b.Write([]byte{'\\', '0' + c>>6, '0' + c>>3&7, '0' + c&7})
+				b.write(string([]byte{'\\', '0' + c>>6, '0' + c>>3&7, '0' + c&7}))
 			default:
-				b.WriteByte(c)
+				b.write(string(p[i : i+1]))
 			}
 		}
-		return types.String(b.String()), nil
+		return b.result()
 	case "base64":
+		if err := types.CheckLength(int64(base64.StdEncoding.EncodedLen(len(p))) * 77 / 76); err != nil {
+			return nil, err
+		}
 		s := base64.StdEncoding.EncodeToString(p)
 		var b strings.Builder
 		for len(s) > 76 {
@@ -222,15 +254,15 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	}
 	f, args, next := text(a[0]), a[1:], 0
 	tooFew := sqlstate.New(sqlstate.InvalidParameterValue, "too few arguments for format()")
-	var b strings.Builder
-	for i := 0; i < len(f); i++ {
+	var b textBuilder
+	for i := 0; i < len(f) && b.err == nil; i++ {
 		if f[i] != '%' {
-			b.WriteByte(f[i])
+			b.write(f[i : i+1])
 			continue
 		}
 		i++
 		if i < len(f) && f[i] == '%' {
-			b.WriteByte('%')
+			b.write("%")
 			continue
 		}
 		number := func() (int, bool) {
@@ -238,8 +270,8 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			for i < len(f) && f[i] >= '0' && f[i] <= '9' {
 				i++
 			}
-			n, err := strconv.Atoi(f[from:i])
-			return n, err == nil
+			n, _ := strconv.ParseInt(f[from:i], 10, 32) // a number out of range becomes the largest one
+			return int(n), i > from
 		}
 		from := i
 		if n, ok := number(); ok && i < len(f) && f[i] == '$' {
@@ -263,7 +295,11 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				return nil, tooFew
 			}
 			if args[next] != nil {
-				width, _ = strconv.Atoi(text(args[next]))
+				n, err := types.ParseText(text(args[next]), types.Int4Type, nil)
+				if err != nil {
+					return nil, err
+				}
+				width = int(integer(n))
 			}
 			if next++; width < 0 {
 				left, width = true, -width
@@ -280,16 +316,13 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return nil, err
 		}
 		next++
-		if width > maxText {
-			return nil, tooLong()
-		}
-		p, err := padText(s, int64(max(width, len([]rune(s)))), " ", !left)
+		p, err := padText(s, int64(max(width, utf8.RuneCountInString(s))), " ", !left)
 		if err != nil {
 			return nil, err
 		}
-		b.WriteString(text(p))
+		b.write(text(p))
 	}
-	return types.String(b.String()), nil
+	return b.result()
 }
 
 func formatted(kind byte, d types.Datum) (string, error) {

@@ -1,112 +1,165 @@
 package builtins
 
 import (
-	"math"
+	"slices"
+	"strings"
 
 	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+
+	"github.com/cockroachdb/apd/v3"
 )
 
-// addExtract has extract and date_part. Both return FLOAT, as in CockroachDB.
+// addExtract registers extract and date_part. Both return FLOAT, as in CockroachDB, except that
+// extract returns DECIMAL with the PostgreSQL dialect.
 func addExtract(b *tables) {
-	for _, name := range []string{"extract", "date_part"} {
-		b.register(scalar.Immutable, []def{
-			{name + "(text, date) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return fieldOf(text(a[0]), a[1].(types.Date).Timestamp(), nil, types.DateType)
-			}},
-			{name + "(text, timestamp) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return fieldOf(text(a[0]), a[1].(types.Timestamp), nil, types.TimestampType)
-			}},
-			{name + "(text, time) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return fieldOfTime(text(a[0]), int64(a[1].(types.Time)), nil, types.TimeType)
-			}},
-			{name + "(text, timetz) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				t := a[1].(types.TimeTZ)
-				off := -int64(t.Offset)
-				return fieldOfTime(text(a[0]), t.Micros, &off, types.TimeTZType)
-			}},
-			{name + "(text, interval) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return fieldOfInterval(text(a[0]), a[1].(types.Interval))
-			}},
-		})
-		b.register(scalar.Stable, []def{{name + "(text, timestamptz) float", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t := a[1].(types.TimestampTZ)
-			off, _ := zoneOf(c).OffsetAt(int64(t))
-			return fieldOf(text(a[0]), zoneOf(c).ToLocal(t), &off, types.TimestampTZType)
-		}}})
+	asDecimal := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		unit := unitName(text(a[0]))
+		if a[1].Family() == types.DateFamily && slices.Contains(clockUnits, unit) {
+			return nil, unitError(c, unit, types.DateType)
+		}
+		r, err := extractField(c, unit, a[1])
+		if r == nil {
+			return nil, err
+		}
+		if a[1].Family() == types.DateFamily {
+			r = types.RoundDecimal(r, 0)
+		}
+		return types.Decimal{Decimal: r}, nil
+	}
+	asFloat := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		r, err := extractField(c, unitName(text(a[0])), a[1])
+		if r == nil {
+			return nil, err
+		}
+		return types.Cast(types.Decimal{Decimal: r}, types.DecimalType, types.FloatType, nil, types.Explicit)
+	}
+	for _, t := range []string{"date", "timestamp", "time", "timetz", "interval", "timestamptz"} {
+		volatility := scalar.Immutable
+		if t == "timestamptz" {
+			volatility = scalar.Stable
+		}
+		b.register(volatility, []def{{"extract(text, " + t + ") float", asFloat}, {"date_part(text, " + t + ") float", asFloat}})
+		b.registerPostgres(volatility, []def{{"extract(text, " + t + ") decimal", asDecimal}})
 	}
 }
 
-func infiniteField(unit string, t types.Timestamp, typ *types.Type) (types.Datum, error) {
-	switch unit {
-	case "year", "decade", "century", "millennium", "epoch", "julian", "isoyear":
-		return types.Float(math.Inf(int(max(min(t, 1), -1)))), nil
-	case "hour", "minute", "second", "millisecond", "microsecond", "day", "month", "quarter", "week", "dow", "isodow", "doy", "timezone", "timezone_hour", "timezone_minute":
+var (
+	clockUnits = strings.Fields("microsecond millisecond second minute hour timezone timezone_hour timezone_minute")
+	// cyclicUnits have no value for an infinite date, and growingUnits are infinite.
+	cyclicUnits  = strings.Fields("day week month quarter dow isodow doy")
+	growingUnits = strings.Fields("year isoyear decade century millennium epoch julian")
+)
+
+// unitError returns the error for a unit that does not exist, or that a type does not have.
+func unitError(c *scalar.Context, unit string, t *types.Type) error {
+	if postgresDialect(c) && slices.Contains(slices.Concat(clockUnits, cyclicUnits, growingUnits), unit) {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "unit \"%s\" not supported for type %s", unit, t)
+	}
+	return sqlstate.New(sqlstate.InvalidParameterValue, "unit \"%s\" not recognized for type %s", unit, t)
+}
+
+// extractField returns a field of a date, time or interval, or nil for NULL.
+func extractField(c *scalar.Context, unit string, d types.Datum) (*apd.Decimal, error) {
+	var r *apd.Decimal
+	var t *types.Type
+	switch x := d.(type) {
+	case types.Date:
+		if t = types.DateType; x == types.MinDate || x == types.MaxDate {
+			return infiniteField(c, unit, x < 0, t)
+		}
+		r = calendarField(unit, int64(x), 0, 0)
+	case types.Timestamp, types.TimestampTZ:
+		local, offset := types.ToWord(d), int64(0)
+		if t = types.TimestampType; d.Family() == types.TimestampTZFamily {
+			t = types.TimestampTZType
+		}
+		if isInfinite(local) {
+			return infiniteField(c, unit, local < 0, t)
+		}
+		if t == types.TimestampTZType {
+			offset, _ = zoneOf(c).OffsetAt(local)
+			local, r = local+offset*1e6, offsetField(unit, offset)
+		}
+		if r == nil {
+			r = calendarField(unit, types.FloorDiv(local, types.DayMicros), types.FloorMod(local, types.DayMicros), offset)
+		}
+	case types.Time:
+		t, r = types.TimeType, clockField(unit, int64(x))
+	case types.TimeTZ:
+		if t, r = types.TimeTZType, offsetField(unit, -int64(x.Offset)); unit == "epoch" {
+			r = apd.New(x.UTC(), -6)
+		} else if r == nil {
+			r = clockField(unit, x.Micros)
+		}
+	case types.Interval:
+		t, r = types.IntervalType, intervalField(unit, x)
+	}
+	if r == nil {
+		return nil, unitError(c, unit, t)
+	}
+	return r, nil
+}
+
+func infiniteField(c *scalar.Context, unit string, negative bool, t *types.Type) (*apd.Decimal, error) {
+	switch {
+	case slices.Contains(growingUnits, unit):
+		return infinity(negative), nil
+	case slices.Contains(cyclicUnits, unit) || slices.Contains(clockUnits, unit):
 		return nil, nil
 	}
-	return nil, unknownUnit(unit, typ.String())
+	return nil, unitError(c, unit, t)
 }
 
-// fieldOf is a field of a timestamp; offset is set if it has a time zone, in seconds ahead of UTC.
-func fieldOf(name string, t types.Timestamp, offset *int64, typ *types.Type) (types.Datum, error) {
-	unit := unitName(name)
-	if isInfinite(int64(t)) {
-		return infiniteField(unit, t, typ)
-	}
-	days, micros := types.FloorDiv(int64(t), types.DayMicros), types.FloorMod(int64(t), types.DayMicros)
-	y, m, d := types.Civil(days)
-	years := func(n int64) (types.Datum, error) { // centuries and millennia count from 1
-		if y > 0 {
-			return types.Float((y + n - 1) / n), nil
+// calendarField returns a field of a local day and time, or nil if there is no such field. offset
+// is in seconds east of UTC.
+func calendarField(unit string, days, micros, offset int64) *apd.Decimal {
+	year, month, day := types.Civil(days)
+	// There is no year, century or millennium 0.
+	counted := func(year, size int64) *apd.Decimal {
+		n := types.FloorDiv(year-1, size)
+		if n >= 0 {
+			n++
 		}
-		return types.Float(-((n - 1 - (y - 1)) / n)), nil
+		return apd.New(n, 0)
 	}
 	switch unit {
 	case "year":
-		if y <= 0 {
-			y--
-		}
-		return types.Float(y), nil
-	case "month":
-		return types.Float(m), nil
-	case "day":
-		return types.Float(d), nil
-	case "quarter":
-		return types.Float((m-1)/3 + 1), nil
-	case "decade":
-		return types.Float(types.FloorDiv(y, 10)), nil
+		return counted(year, 1)
 	case "century":
-		return years(100)
+		return counted(year, 100)
 	case "millennium":
-		return years(1000)
+		return counted(year, 1000)
+	case "decade":
+		return apd.New(types.FloorDiv(year, 10), 0)
+	case "quarter":
+		return apd.New(int64(month-1)/3+1, 0)
+	case "month":
+		return apd.New(int64(month), 0)
+	case "day":
+		return apd.New(int64(day), 0)
 	case "dow":
-		return types.Float(types.FloorMod(days+4, 7)), nil
+		return apd.New(types.FloorMod(days+4, 7), 0)
 	case "isodow":
-		return types.Float(types.FloorMod(days+3, 7) + 1), nil
+		return apd.New(types.FloorMod(days+3, 7)+1, 0)
 	case "doy":
-		return types.Float(days - types.Days(y, 1, 1) + 1), nil
-	case "week", "isoyear":
-		year, week := isoWeek(days)
-		if unit == "week" {
-			return types.Float(week), nil
-		}
-		if year <= 0 {
-			year--
-		}
-		return types.Float(year), nil
+		return apd.New(days-types.Days(year, 1, 1)+1, 0)
+	case "week":
+		_, week := isoWeek(days)
+		return apd.New(week, 0)
+	case "isoyear":
+		isoYear, _ := isoWeek(days)
+		return counted(isoYear, 1)
 	case "julian":
-		return types.Float(float64(days+2440588) + float64(micros)/types.DayMicros), nil
+		elapsed, length := apd.New(micros, 0), apd.New(types.DayMicros, 0)
+		r, _ := addDecimals(apd.New(days+2440588, 0), quotient(elapsed, length, quotientScale(elapsed, length)))
+		return r
 	case "epoch":
-		utc := int64(t)
-		if offset != nil {
-			utc -= *offset * 1e6
-		}
-		return types.Float(float64(utc) / 1e6), nil
+		r, _ := addDecimals(apd.New(days*86400-offset, 0), apd.New(micros, -6))
+		return r
 	}
-	if typ.Family == types.DateFamily && unit != "hour" && unit != "minute" && unit != "second" {
-		return nil, unknownUnit(unit, typ.String())
-	}
-	return fieldOfTime(name, micros, offset, typ)
+	return clockField(unit, micros)
 }
 
 // isoWeek returns the year and week that a day belongs to by ISO 8601: weeks begin on Monday, and the first one has the year's first Thursday.
@@ -116,59 +169,57 @@ func isoWeek(days int64) (year, week int64) {
 	return year, (thursday-types.Days(year, 1, 1))/7 + 1
 }
 
-func fieldOfTime(name string, micros int64, offset *int64, typ *types.Type) (types.Datum, error) {
-	unit := unitName(name)
+func clockField(unit string, micros int64) *apd.Decimal {
 	switch unit {
 	case "hour":
-		return types.Float(micros / 3600e6), nil
+		return apd.New(micros/3600e6, 0)
 	case "minute":
-		return types.Float(micros / 60e6 % 60), nil
+		return apd.New(micros/60e6%60, 0)
 	case "second":
-		return types.Float(float64(micros%60e6) / 1e6), nil
+		return apd.New(micros%60e6, -6)
 	case "millisecond":
-		return types.Float(float64(micros%60e6) / 1e3), nil
+		return apd.New(micros%60e6, -3)
 	case "microsecond":
-		return types.Float(micros % 60e6), nil
+		return apd.New(micros%60e6, 0)
 	case "epoch":
-		if offset != nil {
-			micros -= *offset * 1e6
-		}
-		return types.Float(float64(micros) / 1e6), nil
+		return apd.New(micros, -6)
 	}
-	if offset != nil {
-		switch unit {
-		case "timezone":
-			return types.Float(*offset), nil
-		case "timezone_hour":
-			return types.Float(*offset / 3600), nil
-		case "timezone_minute":
-			return types.Float(*offset / 60 % 60), nil
-		}
-	}
-	return nil, unknownUnit(unit, typ.String())
+	return nil
 }
 
-func fieldOfInterval(name string, iv types.Interval) (types.Datum, error) {
-	years, months := iv.Months/12, iv.Months%12
-	unit := unitName(name)
+func offsetField(unit string, seconds int64) *apd.Decimal {
+	switch unit {
+	case "timezone":
+		return apd.New(seconds, 0)
+	case "timezone_hour":
+		return apd.New(seconds/3600, 0)
+	case "timezone_minute":
+		return apd.New(seconds/60%60, 0)
+	}
+	return nil
+}
+
+func intervalField(unit string, iv types.Interval) *apd.Decimal {
+	years, months := int64(iv.Months/12), int64(iv.Months%12)
 	switch unit {
 	case "year":
-		return types.Float(years), nil
+		return apd.New(years, 0)
 	case "month":
-		return types.Float(months), nil
+		return apd.New(months, 0)
 	case "day":
-		return types.Float(iv.Days), nil
+		return apd.New(int64(iv.Days), 0)
 	case "quarter":
-		return types.Float(months/3 + 1), nil
+		return apd.New(months/3+1, 0)
 	case "decade":
-		return types.Float(years / 10), nil
+		return apd.New(years/10, 0)
 	case "century":
-		return types.Float(years / 100), nil
+		return apd.New(years/100, 0)
 	case "millennium":
-		return types.Float(years / 1000), nil
+		return apd.New(years/1000, 0)
 	case "epoch":
-		days := float64(float64(years)*365.25) + float64(float64(months)*30) + float64(iv.Days)
-		return types.Float(float64(days*86400) + float64(iv.Micros)/1e6), nil
+		const yearSeconds = 365.25 * 86400
+		r, _ := addDecimals(apd.New(years*yearSeconds+(months*30+int64(iv.Days))*86400, 0), apd.New(iv.Micros, -6))
+		return r
 	}
-	return fieldOfTime(name, iv.Micros, nil, types.IntervalType)
+	return clockField(unit, iv.Micros)
 }

@@ -20,6 +20,7 @@ const (
 	anIntegerDivision
 	anAggregate
 	aPart
+	aPostgresFunction
 )
 
 // IdentityOf is that of a function or operator; ok is false if it has none.
@@ -29,7 +30,8 @@ func IdentityOf(o *scalar.Overload) (id Identity, ok bool) {
 			return Identity{byte(kind), o.Name, n}, true
 		}
 	}
-	return id, false
+	n := slices.Index(all.postgres[o.Name], o)
+	return Identity{aPostgresFunction, o.Name, n}, n >= 0
 }
 
 // ByIdentity is the function or operator of an identity; nil if there is none.
@@ -40,6 +42,8 @@ func ByIdentity(id Identity) *scalar.Overload {
 		list = all.functions[id.Name]
 	case anOperator:
 		list = all.operators[id.Name]
+	case aPostgresFunction:
+		list = all.postgres[id.Name]
 	case anIntegerDivision:
 		list = all.integerDivision
 	}
@@ -75,7 +79,7 @@ var outside = []func(*tables){addSystem, addCatalog, addCounters}
 var gatewayOnly = findGatewayOnly()
 
 func findGatewayOnly() map[string]bool {
-	b := &tables{functions: map[string][]*scalar.Overload{}, operators: map[string][]*scalar.Overload{}}
+	b := newTables()
 	for _, add := range outside {
 		add(b)
 	}

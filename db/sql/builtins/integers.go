@@ -107,7 +107,7 @@ func factorial(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "factorial of a negative number is undefined")
 	}
 	if n > 32177 {
-		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value overflows numeric format")
+		return nil, decimalOverflow()
 	}
-	return types.Decimal{Decimal: factorialOf(n)}, nil
+	return decimal(factorialOf(n), nil)
 }

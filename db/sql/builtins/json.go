@@ -12,6 +12,18 @@ import (
 
 func json(d types.Datum) *types.JSON { return d.(*types.JSON) }
 
+// checkedJSON returns j, or an error if it is too large or too deeply nested. The parts of j may be
+// shared, so building it was cheap; printing or storing it would not be.
+func checkedJSON(j *types.JSON, err error) (types.Datum, error) {
+	if err == nil {
+		err = types.CheckSize(j)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return j, nil
+}
+
 // orNull turns a missing value into NULL.
 func orNull(j *types.JSON) (types.Datum, error) {
 	if j == nil {
@@ -114,6 +126,19 @@ func addJSON(b *tables) {
 		o.Name = "?" + o.Name // in a signature the question mark has a meaning
 		b.operators[o.Name] = append(b.operators[o.Name], o)
 	}
+	// PostgreSQL's names for the operators. Drivers that reserve "?" for parameters need them.
+	for _, alias := range [][2]string{
+		{"@>", "jsonb_contains"}, {"<@", "jsonb_contained"}, {"?|", "jsonb_exists_any"}, {"?&", "jsonb_exists_all"},
+		{"||", "jsonb_concat"}, {"-", "jsonb_delete"}, {"#-", "jsonb_delete_path"},
+	} {
+		for _, o := range b.operators[alias[0]] {
+			if o.Params[0] == types.JSONType {
+				f := *o
+				f.Name = alias[1]
+				b.functions[f.Name] = append(b.functions[f.Name], &f)
+			}
+		}
+	}
 }
 
 func hasKey(j *types.JSON, key string) bool {
@@ -157,7 +182,7 @@ func containsJSON(j, k *types.JSON, top bool) bool {
 
 func concatJSON(j, k *types.JSON) (types.Datum, error) {
 	if j.Kind == types.JSONObject && k.Kind == types.JSONObject {
-		return types.ObjectJSON(append(slices.Clone(j.Keys), k.Keys...), append(slices.Clone(j.Items), k.Items...)), nil
+		return checkedJSON(types.ObjectJSON(slices.Concat(j.Keys, k.Keys), slices.Concat(j.Items, k.Items)), nil)
 	}
 	list := func(x *types.JSON) []*types.JSON {
 		if x.Kind == types.JSONArray {
@@ -165,7 +190,7 @@ func concatJSON(j, k *types.JSON) (types.Datum, error) {
 		}
 		return []*types.JSON{x}
 	}
-	return types.ArrayJSON(append(slices.Clone(list(j)), list(k)...)), nil
+	return checkedJSON(types.ArrayJSON(slices.Concat(list(j), list(k))), nil)
 }
 
 func scalarJSON(j *types.JSON) bool { return j.Kind != types.JSONArray && j.Kind != types.JSONObject }

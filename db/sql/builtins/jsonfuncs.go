@@ -34,14 +34,21 @@ func ToJSON(d types.Datum, t *types.Type, f *types.Format) *types.JSON {
 			}
 		}
 	case *types.Array:
-		items, _ := nestedJSON(x.Items, x.Dimensions(), x.Elem, f)
+		elem := x.Elem
+		if t != nil && t.Elem != nil {
+			elem = t.Elem
+		}
+		items, _ := nestedJSON(x.Items, x.Dimensions(), elem, f)
 		return types.ArrayJSON(items)
 	case *types.Tuple:
 		return tupleJSON(x, t, f)
 	case types.Timestamp, types.TimestampTZ:
-		s := strings.Replace(types.FormatText(d, t, f), " ", "T", 1)
+		s, bc := strings.CutSuffix(strings.Replace(types.FormatText(d, t, f), " ", "T", 1), " BC")
 		if n := len(s); n > 3 && (s[n-3] == '+' || s[n-3] == '-') && d.Family() == types.TimestampTZFamily {
 			s += ":00"
+		}
+		if bc {
+			s += " BC"
 		}
 		return types.StringJSON(s)
 	}
@@ -84,13 +91,10 @@ func tupleJSON(x *types.Tuple, t *types.Type, f *types.Format) *types.JSON {
 
 func addJSONFunctions(b *tables) {
 	for _, p := range []string{"json", "jsonb"} {
+		b.registerTyped(scalar.Immutable, "to_"+p+"(any) jsonb", toJSON)
+		b.registerTyped(scalar.Immutable, "?"+p+"_build_array(any...) jsonb", buildArray)
+		b.registerTyped(scalar.Immutable, "?"+p+"_build_object(any...) jsonb", buildObject)
 		b.register(scalar.Immutable, []def{
-			{"?to_" + p + "(any) jsonb", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-				if a[0] == nil {
-					return nil, nil
-				}
-				return ToJSON(a[0], nil, c.Format()), nil
-			}},
 			{p + "_typeof(jsonb) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				return types.String([...]string{"null", "string", "number", "boolean", "boolean", "array", "object"}[json(a[0]).Kind]), nil
 			}},
@@ -107,18 +111,12 @@ func addJSONFunctions(b *tables) {
 			{p + "_extract_path_text(jsonb, text...) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				return asJSONText(path(json(a[0]), a[1:]))
 			}},
-			{"?" + p + "_build_array(any...) jsonb", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-				items := make([]*types.JSON, len(a))
-				for i, d := range a {
-					items[i] = ToJSON(d, nil, c.Format())
-				}
-				return types.ArrayJSON(items), nil
-			}},
-			{"?" + p + "_build_object(any...) jsonb", buildObject},
 			{p + "_object(text[]) jsonb", jsonObject}, {p + "_object(text[], text[]) jsonb", jsonObject},
 			{p + "_strip_nulls(jsonb) jsonb", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return stripNulls(json(a[0])), nil }},
 			{p + "_pretty(jsonb) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return types.String(pretty(nil, json(a[0]), "")), nil
+				var b textBuilder
+				writePretty(&b, json(a[0]), "\n")
+				return b.result()
 			}},
 			{p + "_set(jsonb, text[], jsonb) jsonb", jsonSet}, {p + "_set(jsonb, text[], jsonb, bool) jsonb", jsonSet},
 			{p + "_insert(jsonb, text[], jsonb) jsonb", jsonInsert}, {p + "_insert(jsonb, text[], jsonb, bool) jsonb", jsonInsert},
@@ -134,29 +132,55 @@ func addJSONFunctions(b *tables) {
 			}},
 		})
 	}
+	for _, signature := range []string{"array_to_json(anyarray", "row_to_json(record"} {
+		b.registerTyped(scalar.Immutable, signature+") jsonb", toJSON)
+		b.registerTyped(scalar.Immutable, signature+", bool) jsonb", toJSON)
+	}
 	b.register(scalar.Immutable, []def{
-		{"array_to_json(anyarray) jsonb", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return ToJSON(a[0], nil, c.Format()), nil
-		}},
-		{"?array_to_json(anyarray, bool) jsonb", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			if a[0] == nil || a[1] == nil {
-				return nil, nil
-			}
-			if a[1].(types.Bool) {
-				return nil, sqlstate.New(sqlstate.FeatureNotSupported, "pretty printing is not supported")
-			}
-			return ToJSON(a[0], nil, c.Format()), nil
-		}},
-		{"row_to_json(record) jsonb", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return ToJSON(a[0], nil, c.Format()), nil
-		}},
+		{"?jsonb_set_lax(jsonb, text[], jsonb) jsonb", jsonSetLax}, {"?jsonb_set_lax(jsonb, text[], jsonb, bool) jsonb", jsonSetLax},
+		{"?jsonb_set_lax(jsonb, text[], jsonb, bool, text) jsonb", jsonSetLax},
 	})
 }
 
-func buildObject(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+func toJSON(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
+	if len(a) == 2 && a[1] == types.Bool(true) {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "pretty printing is not supported")
+	}
+	return checkedJSON(ToJSON(a[0], t.at(0), c.Format()), nil)
+}
+
+func buildArray(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
+	if err := types.CheckSize(a...); err != nil {
+		return nil, err
+	}
+	items := make([]*types.JSON, len(a))
+	for i, d := range a {
+		items[i] = ToJSON(d, t.at(i), c.Format())
+	}
+	return checkedJSON(types.ArrayJSON(items), nil)
+}
+
+// jsonKey returns the text of a value as the key of an object.
+func jsonKey(c *scalar.Context, d types.Datum, t *types.Type) (string, error) {
+	switch d.Family() {
+	case types.JSONFamily, types.ArrayFamily, types.TupleFamily:
+		return "", sqlstate.New(sqlstate.InvalidParameterValue, "key value must be scalar, not array, composite, or json")
+	case types.TimestampFamily, types.TimestampTZFamily, types.INetFamily:
+		if postgresDialect(c) {
+			return ToJSON(d, t, c.Format()).Str, nil
+		}
+	}
+	key, err := types.Cast(d, t, types.StringType, c.Format(), types.Explicit)
+	return types.TextOf(key), err
+}
+
+func buildObject(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
 	if len(a)%2 != 0 {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "argument list must have even number of elements").
 			WithHint("The arguments of jsonb_build_object() must consist of alternating keys and values.")
+	}
+	if err := types.CheckSize(a...); err != nil {
+		return nil, err
 	}
 	var keys []string
 	var values []*types.JSON
@@ -164,16 +188,13 @@ func buildObject(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		if a[i] == nil {
 			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "argument %d: key must not be null", i+1)
 		}
-		if f := a[i].Family(); f == types.JSONFamily || f == types.ArrayFamily || f == types.TupleFamily {
-			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "key value must be scalar, not array, composite, or json")
-		}
-		k, err := types.Cast(a[i], nil, types.StringType, c.Format(), types.Explicit)
+		key, err := jsonKey(c, a[i], t.at(i))
 		if err != nil {
 			return nil, err
 		}
-		keys, values = append(keys, text(k)), append(values, ToJSON(a[i+1], nil, c.Format()))
+		keys, values = append(keys, key), append(values, ToJSON(a[i+1], t.at(i+1), c.Format()))
 	}
-	return types.ObjectJSON(keys, values), nil
+	return checkedJSON(types.ObjectJSON(keys, values), nil)
 }
 
 // jsonObject makes an object of keys and values in one array, or in two.
@@ -183,7 +204,7 @@ func jsonObject(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	switch dims := x.Dimensions(); {
 	case len(a) == 2:
 		keys, values = x.Items, array(a[1]).Items
-		if len(keys) != len(values) {
+		if len(keys) != len(values) || len(dims) > 1 || len(array(a[1]).Dims) > 1 {
 			return nil, sqlstate.New(sqlstate.ArraySubscriptError, "mismatched array dimensions")
 		}
 	case len(dims) > 2 || len(dims) == 2 && dims[1].Length != 2:
@@ -206,7 +227,7 @@ func jsonObject(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		}
 		names[i], items[i] = text(k), ToJSON(values[i], nil, nil)
 	}
-	return types.ObjectJSON(names, items), nil
+	return checkedJSON(types.ObjectJSON(names, items), nil)
 }
 
 // stripNulls removes fields of objects that are null.
@@ -227,26 +248,53 @@ func stripNulls(j *types.JSON) *types.JSON {
 	return out
 }
 
-func pretty(b []byte, j *types.JSON, indent string) []byte {
+// writePretty writes j with one element on each line. newline includes the current indentation.
+func writePretty(b *textBuilder, j *types.JSON, newline string) {
 	if scalarJSON(j) {
-		return append(b, j.String()...)
+		b.write(j.String())
+		return
 	}
 	open, end := "[", "]"
 	if j.Kind == types.JSONObject {
 		open, end = "{", "}"
 	}
-	b = append(b, open...)
-	for i, it := range j.Items {
+	b.write(open)
+	inner := newline + "    "
+	for i := 0; i < len(j.Items) && b.err == nil; i++ {
 		if i > 0 {
-			b = append(b, ',')
+			b.write(",")
 		}
-		b = append(append(b, '\n'), indent+"    "...)
+		b.write(inner)
 		if j.Kind == types.JSONObject {
-			b = append(types.AppendJSONString(b, j.Keys[i]), ": "...)
+			b.write(string(types.AppendJSONString(nil, j.Keys[i])) + ": ")
 		}
-		b = pretty(b, it, indent+"    ")
+		writePretty(b, j.Items[i], inner)
 	}
-	return append(append(append(b, '\n'), indent...), end...)
+	b.write(newline + end)
+}
+
+// jsonSetLax is jsonb_set with a choice of what a new value of NULL does.
+func jsonSetLax(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+	full := []types.Datum{nil, nil, nil, types.Bool(true), types.String("use_json_null")}
+	copy(full, a)
+	switch {
+	case full[0] == nil || full[1] == nil || full[3] == nil:
+		return nil, nil
+	case full[2] != nil && full[4] != nil:
+		return jsonSet(c, full[:4])
+	}
+	switch types.TextOf(full[4]) {
+	case "use_json_null":
+		full[2] = types.NullJSON
+		return jsonSet(c, full[:4])
+	case "delete_key":
+		return removePath(json(full[0]), array(full[1]).Items)
+	case "return_target":
+		return full[0], nil
+	case "raise_exception":
+		return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "JSON value must not be null")
+	}
+	return nil, sqlstate.New(sqlstate.InvalidParameterValue, `null_value_treatment must be "delete_key", "return_target", "use_json_null", or "raise_exception"`)
 }
 
 func jsonSet(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -257,7 +305,7 @@ func jsonSet(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if len(json(a[0]).Items) == 0 && !create {
 		return a[0], nil
 	}
-	return change(json(a[0]), array(a[1]).Items, 1, func(at *types.JSON, key string) (*types.JSON, error) {
+	return checkedJSON(change(json(a[0]), array(a[1]).Items, 1, func(at *types.JSON, key string) (*types.JSON, error) {
 		if at.Kind == types.JSONObject {
 			if at.Field(key) == nil && !create {
 				return at, nil
@@ -281,7 +329,7 @@ func jsonSet(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			items = append(items, value)
 		}
 		return types.ArrayJSON(items), nil
-	})
+	}))
 }
 
 func jsonInsert(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -289,7 +337,7 @@ func jsonInsert(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if scalarJSON(json(a[0])) {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "cannot set path in scalar")
 	}
-	return change(json(a[0]), array(a[1]).Items, 1, func(at *types.JSON, key string) (*types.JSON, error) {
+	return checkedJSON(change(json(a[0]), array(a[1]).Items, 1, func(at *types.JSON, key string) (*types.JSON, error) {
 		if at.Kind == types.JSONObject {
 			if at.Field(key) != nil {
 				return nil, sqlstate.New(sqlstate.InvalidParameterValue, "cannot replace existing key").WithHint("Try using the function jsonb_set to replace key value.")
@@ -309,5 +357,5 @@ func jsonInsert(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			n++
 		}
 		return types.ArrayJSON(slices.Insert(slices.Clone(at.Items), min(n, len(at.Items)), value)), nil
-	})
+	}))
 }

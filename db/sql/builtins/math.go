@@ -18,22 +18,23 @@ func outOfDomain() error {
 	return sqlstate.New(sqlstate.NumericValueOutOfRange, "input is out of range")
 }
 
-// floatFunc makes a function of one float. Outside of the domain it fails; infinite results of finite arguments are overflows.
+// floatFunc returns a function of one float that fails outside of a domain, which may be nil.
 func floatFunc(f func(float64) float64, inDomain func(float64) bool) evalFunc {
-	overflows := !math.IsInf(f(1), 0) && !math.IsInf(f(0), 0) && f(800) > 0 && math.IsInf(f(800), 1) && f(-800) == 0 // exp alone
 	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		x := float(a[0])
-		if x != x {
-			return types.Float(f(x)), nil
-		}
-		if inDomain != nil && !inDomain(x) {
+		if x == x && inDomain != nil && !inDomain(x) {
 			return nil, outOfDomain()
 		}
-		r := f(x)
-		if math.IsInf(r, 0) && !math.IsInf(x, 0) && overflows {
-			return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: overflow")
-		}
-		return types.Float(r), nil
+		return types.Float(f(x)), nil
+	}
+}
+
+// rangeChecked returns a function of one float that fails if its result overflows or underflows.
+func rangeChecked(f func(float64) float64) evalFunc {
+	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		x := float(a[0])
+		r, err := checkFloat(f(x), types.FloatType, !finite(x), x == 0 || !finite(x))
+		return types.Float(r), err
 	}
 }
 
@@ -48,28 +49,10 @@ func addMath(b *tables) {
 	tan := func(x float64) float64 { s, c := sinCos(x); return s.div(c).value() }
 	cot := func(x float64) float64 {
 		s, c := sinCos(x)
-		if s.hi == 0 {
+		if math.Abs(s.hi) < tiny {
 			return c.hi / s.hi
 		}
 		return c.div(s).value()
-	}
-	degrees := func(x float64) float64 {
-		if x == 0 || !finite(x) {
-			return x
-		}
-		return whole(x).scale(180).div(halfPi.scale(2)).value()
-	}
-	radians := func(x float64) float64 {
-		if x == 0 || !finite(x) {
-			return x
-		}
-		return whole(x).div(whole(180)).mul(halfPi.scale(2)).value()
-	}
-	inDegrees := func(f func(float64) float64) func(float64) float64 {
-		return func(x float64) float64 { return degrees(f(x)) }
-	}
-	ofDegrees := func(f func(float64) float64) func(float64) float64 {
-		return func(x float64) float64 { return f(radians(math.Mod(x, 360))) }
 	}
 	for _, f := range []struct {
 		name     string
@@ -77,12 +60,14 @@ func addMath(b *tables) {
 		inDomain func(float64) bool
 	}{
 		{"sin", sin, finite}, {"cos", cos, finite}, {"tan", tan, finite}, {"cot", cot, finite},
-		{"sind", ofDegrees(sin), finite}, {"cosd", ofDegrees(cos), finite}, {"tand", ofDegrees(tan), finite}, {"cotd", ofDegrees(cot), finite},
+		{"sind", ofDegrees(func(sin, _ double) float64 { return sin.value() }), finite},
+		{"cosd", ofDegrees(func(_, cos double) float64 { return cos.value() }), finite},
+		{"tand", ofDegrees(ratio), finite}, {"cotd", ofDegrees(func(sin, cos double) float64 { return ratio(cos, sin) }), finite},
 		{"asin", asinFloat, unit}, {"acos", acosFloat, unit}, {"atan", atanFloat, nil},
-		{"asind", inDegrees(asinFloat), unit}, {"acosd", inDegrees(acosFloat), unit}, {"atand", inDegrees(atanFloat), nil},
+		{"asind", asinDegrees, unit}, {"acosd", acosDegrees, unit}, {"atand", func(x float64) float64 { return toDegrees(atanFloat(x)) }, nil},
 		{"sinh", sinhFloat, nil}, {"cosh", coshFloat, nil}, {"tanh", tanhFloat, nil}, {"asinh", asinhFloat, nil},
 		{"acosh", acoshFloat, func(x float64) bool { return x >= 1 }}, {"atanh", atanhFloat, unit},
-		{"degrees", degrees, nil}, {"radians", radians, nil}, {"exp", expFloat, nil}, {"cbrt", cbrtFloat, nil},
+		{"cbrt", cbrtFloat, nil},
 		{"floor", math.Floor, nil}, {"ceil", math.Ceil, nil}, {"ceiling", math.Ceil, nil}, {"trunc", math.Trunc, nil}, {"round", math.RoundToEven, nil},
 		{"abs", math.Abs, nil},
 		{"sign", func(x float64) float64 {
@@ -94,13 +79,24 @@ func addMath(b *tables) {
 	} {
 		b.register(scalar.Immutable, []def{{f.name + "(float) float", floatFunc(f.f, f.inDomain)}})
 	}
-	b.addRoots(degrees)
+	b.register(scalar.Immutable, []def{
+		{"degrees(float) float", rangeChecked(toDegrees)}, {"radians(float) float", rangeChecked(toRadians)},
+		{"exp(float) float", floatExp}, {"abs(float4) float4", floatFunc(math.Abs, nil)},
+	})
+	b.addRoots()
+}
+
+// floatExp is exp. A result that is too small is 0 in CockroachDB and an error in PostgreSQL.
+func floatExp(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+	x := float(a[0])
+	r, err := checkFloat(expFloat(x), types.FloatType, !finite(x), !finite(x) || !postgresDialect(c))
+	return types.Float(r), err
 }
 
 // addRoots has roots, powers, logarithms and what takes more than one float.
 //
 //house:flat declarations
-func (b *tables) addRoots(degrees func(float64) float64) {
+func (b *tables) addRoots() {
 	sqrt := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		if float(a[0]) < 0 {
 			return nil, sqlstate.New(sqlstate.InvalidArgumentForPower, "cannot take square root of a negative number")
@@ -116,7 +112,8 @@ func (b *tables) addRoots(degrees func(float64) float64) {
 		}
 	}
 	pow := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return power(float(a[0]), float(a[1])) }
-	b.registerOperators([]def{{"^(float, float) float", pow}, {"|/(float) float", sqrt}, {"||/(float) float", floatFunc(cbrtFloat, nil)}, {"@(float) float", floatFunc(math.Abs, nil)}})
+	b.registerOperators([]def{{"^(float, float) float", pow}, {"|/(float) float", sqrt}, {"||/(float) float", floatFunc(cbrtFloat, nil)}, {"@(float) float", floatFunc(math.Abs, nil)},
+		{"@(float4) float4", floatFunc(math.Abs, nil)}})
 	b.register(scalar.Immutable, []def{
 		{"sqrt(float) float", sqrt}, {"pow(float, float) float", pow}, {"power(float, float) float", pow},
 		{"ln(float) float", log(logFloat)}, {"log(float) float", log(log10Float)}, {"log10(float) float", log(log10Float)},
@@ -126,13 +123,18 @@ func (b *tables) addRoots(degrees func(float64) float64) {
 					return nil, err
 				}
 			}
+			if x, base := float(a[1]), float(a[0]); base == 1 {
+				return nil, divisionByZero()
+			} else if x-x != 0 || base-base != 0 {
+				return types.Float(logFloat(x) / logFloat(base)), nil
+			}
 			return types.Float(logDouble(whole(float(a[1]))).div(logDouble(whole(float(a[0])))).value()), nil
 		}},
 		{"atan2(float, float) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return types.Float(atan2Float(float(a[0]), float(a[1]))), nil
 		}},
 		{"atan2d(float, float) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Float(degrees(atan2Float(float(a[0]), float(a[1])))), nil
+			return types.Float(toDegrees(atan2Float(float(a[0]), float(a[1])))), nil
 		}},
 		{"pi() float", func(*scalar.Context, []types.Datum) (types.Datum, error) { return types.Float(math.Pi), nil }},
 		{"isnan(float) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -151,15 +153,14 @@ func (b *tables) addRoots(degrees func(float64) float64) {
 			if float(a[1]) == 0 {
 				return nil, divisionByZero()
 			}
-			return types.Float(math.Trunc(float(a[0]) / float(a[1]))), nil
+			r, err := checkFloat(math.Trunc(float(a[0])/float(a[1])), types.FloatType, !finite(float(a[0])), true)
+			return types.Float(r), err
 		}},
 		{"round(float, int) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return roundFloat(float(a[0]), integer(a[1]))
 		}},
-		{"width_bucket(float, float, float, int) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return widthBucket(float(a[0]), float(a[1]), float(a[2]), integer(a[3]))
-		}},
-		{"width_bucket(decimal, decimal, decimal, int) int", decimalBucket},
+		{"width_bucket(float, float, float, int) int", widthBucket},
+		{"width_bucket(decimal, decimal, decimal, int) int", widthBucket},
 		{"width_bucket(anyelement, anyarray) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			n := 0
 			if len(a[1].(*types.Array).Dims) > 1 {
@@ -175,6 +176,16 @@ func (b *tables) addRoots(degrees func(float64) float64) {
 			}
 			return types.Int(n), nil
 		}},
+	})
+	narrowBucket := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		d, err := widthBucket(c, a)
+		if err != nil {
+			return nil, err
+		}
+		return types.Fit(d, types.Int4Type, types.Explicit)
+	}
+	b.registerPostgres(scalar.Immutable, []def{
+		{"width_bucket(float, float, float, int4) int4", narrowBucket}, {"width_bucket(decimal, decimal, decimal, int4) int4", narrowBucket},
 	})
 	b.register(scalar.Volatile, []def{{"random() float", func(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
 		s, err := session(c)
@@ -213,7 +224,7 @@ func power(x, y float64) (types.Datum, error) {
 	}
 	r := powFloat(x, y)
 	if math.IsInf(r, 0) && finite(x) && finite(y) {
-		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: overflow")
+		return nil, floatOverflow()
 	}
 	if r == 0 && x != 0 && finite(x) && finite(y) {
 		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: underflow")
@@ -237,57 +248,43 @@ func roundFloat(x float64, digits int64) (types.Datum, error) {
 	return r, err
 }
 
-func widthBucket(x, low, high float64, n int64) (types.Datum, error) {
+// widthBucket is width_bucket(x, low, high, count) of floats or decimals.
+func widthBucket(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	var v [3]*apd.Decimal
+	for i := range v {
+		if f, ok := a[i].(types.Float); ok {
+			v[i], _ = new(apd.Decimal).SetFloat64(float64(f))
+		} else {
+			v[i] = number(a[i])
+		}
+	}
+	x, low, high, n := v[0], v[1], v[2], integer(a[3])
 	switch {
 	case n <= 0:
 		return nil, sqlstate.New("2201G", "count must be greater than zero")
-	case x != x || low != low || high != high:
+	case nan(x, low) != nil || nan(x, high) != nil:
 		return nil, sqlstate.New("2201G", "operand, lower bound, and upper bound cannot be NaN")
-	case !finite(low) || !finite(high):
+	case low.Form != apd.Finite || high.Form != apd.Finite:
 		return nil, sqlstate.New("2201G", "lower and upper bounds must be finite")
-	case low == high:
+	case low.Cmp(high) == 0:
 		return nil, sqlstate.New("2201G", "lower bound cannot equal upper bound")
 	}
-	if low > high {
-		x, low, high = -x, -low, -high
-	}
+	direction := high.Cmp(low)
 	switch {
-	case x < low:
+	case x.Cmp(low) == -direction:
 		return types.Int(0), nil
-	case x >= high:
-		return types.Int(n + 1), nil
-	}
-	return types.Int(int64(float64(float64(n)*(x-low))/(high-low)) + 1), nil
-}
-
-func decimalBucket(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	x, low, high, n := number(a[0]), number(a[1]), number(a[2]), integer(a[3])
-	if nan(x, low) != nil || nan(x, high) != nil {
-		return widthBucket(math.NaN(), 0, 1, n)
-	}
-	if n <= 0 || types.CompareDecimals(low, high) == 0 {
-		return widthBucket(0, 0, 0, n)
-	}
-	if types.CompareDecimals(low, high) > 0 {
-		x, low, high = new(apd.Decimal).Neg(x), new(apd.Decimal).Neg(low), new(apd.Decimal).Neg(high)
-	}
-	if types.CompareDecimals(x, low) < 0 {
-		return types.Int(0), nil
-	}
-	if types.CompareDecimals(x, high) >= 0 {
+	case x.Cmp(high) != -direction && n == math.MaxInt64:
+		return nil, intOutOfRange(types.IntType)
+	case x.Cmp(high) != -direction:
 		return types.Int(n + 1), nil
 	}
 	var part, size apd.Decimal
-	c := exactContext()
-	if _, err := c.Sub(&part, x, low); err != nil {
-		return nil, err
+	exact := exactContext()
+	ed := apd.MakeErrDecimal(&exact)
+	ed.Mul(&part, ed.Sub(&part, x, low), apd.New(n, 0))
+	if ed.Sub(&size, high, low); ed.Err() != nil {
+		return nil, decimalOverflow()
 	}
-	if _, err := c.Sub(&size, high, low); err != nil {
-		return nil, err
-	}
-	if _, err := c.Mul(&part, &part, apd.New(n, 0)); err != nil {
-		return nil, err
-	}
-	k, err := truncated(&part, &size).Int64()
-	return types.Int(k + 1), err
+	bucket, err := truncated(&part, &size).Int64()
+	return types.Int(bucket + 1), err
 }

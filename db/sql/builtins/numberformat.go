@@ -1,6 +1,7 @@
 package builtins
 
 import (
+	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/scalar"
@@ -21,14 +22,20 @@ type numberFormat struct {
 	shift              int // digits behind V
 	point, v           bool
 	fill               bool
+	noFraction         bool // the number has no digits after the point, so the point is not written
 	sign, pr, exponent bool
 	roman, hasSign     bool
 }
 
 func readNumberFormat(f string) (*numberFormat, error) {
-	nf := &numberFormat{items: formatItems(f, numberPatterns), zeroFrom: -1}
-	nf.fill = strings.HasPrefix(strings.ToUpper(f), "FM")
+	items, err := formatItems(f, numberPatterns)
+	if err != nil {
+		return nil, err
+	}
+	nf := &numberFormat{items: items, zeroFrom: -1}
+	nf.fill = strings.HasPrefix(strings.ToUpper(f), "FM") || strings.HasSuffix(strings.ToUpper(f), "FM")
 	for _, it := range nf.items {
+		nf.fill = nf.fill || it.fill
 		switch it.pattern {
 		case "9", "0":
 			switch {
@@ -64,11 +71,29 @@ func readNumberFormat(f string) (*numberFormat, error) {
 			nf.roman = true
 		}
 	}
+	if nf.v && nf.point {
+		return nil, sqlstate.New(sqlstate.SyntaxError, `cannot use "V" and decimal point together`)
+	}
 	return nf, nil
 }
 
-// formatNumber is to_char of a number.
-func formatNumber(x *apd.Decimal, f string) (types.Datum, error) {
+func formatInt(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	return formatNumber(apd.New(integer(a[0]), 0), text(a[1]), 0)
+}
+
+// formatFloat is to_char of a float that has a number of significant digits.
+func formatFloat(x float64, f string, digits int) (types.Datum, error) {
+	d := types.FloatToDecimal(x, false)
+	if d.Form == apd.Finite {
+		// PostgreSQL rounds the exact binary value, which these digits are close enough to.
+		d, _, _ = apd.NewFromString(strconv.FormatFloat(x, 'e', 40, 64))
+	}
+	return formatNumber(d, f, digits)
+}
+
+// formatNumber is to_char of a number. If digits is not 0, it limits the significant digits after
+// the point, and halves are rounded to even as printf does.
+func formatNumber(x *apd.Decimal, f string, digits int) (types.Datum, error) {
 	nf, err := readNumberFormat(f)
 	if err != nil {
 		return nil, err
@@ -82,16 +107,26 @@ func formatNumber(x *apd.Decimal, f string) (types.Datum, error) {
 	if nf.shift > 0 {
 		x = &apd.Decimal{Form: x.Form, Negative: x.Negative, Exponent: x.Exponent + int32(nf.shift), Coeff: x.Coeff}
 	}
+	if digits > 0 {
+		wholeDigits := len(types.AppendDecimal(nil, types.RoundDecimal(new(apd.Decimal).Abs(x), 0)))
+		if nf.frac = min(nf.frac, max(digits-wholeDigits, 0)); x.Form == apd.Finite {
+			var even apd.Decimal
+			c := apd.Context{Precision: 400, MaxExponent: apd.MaxExponent, MinExponent: apd.MinExponent, Rounding: apd.RoundHalfEven}
+			if _, err := c.Quantize(&even, x, -int32(nf.frac)); err == nil {
+				x = &even
+			}
+		}
+	}
 	r := types.RoundDecimal(x, int32(nf.frac))
-	digits := string(types.AppendDecimal(nil, new(apd.Decimal).Abs(r)))
-	whole, frac, _ := strings.Cut(digits, ".")
+	whole, frac, _ := strings.Cut(string(types.AppendDecimal(nil, new(apd.Decimal).Abs(r))), ".")
+	nf.noFraction = frac == "" && len(whole) <= nf.whole
 	if whole == "0" && nf.whole > 0 && nf.frac > 0 && nf.zeroFrom < 0 {
 		whole = ""
 	}
 	if whole == "0" && nf.frac > 0 && nf.whole == 0 {
 		whole = ""
 	}
-	if len(whole) > nf.whole || r.Form != apd.Finite {
+	if len(whole) > nf.whole {
 		whole, frac = strings.Repeat("#", nf.whole), strings.Repeat("#", nf.frac)
 	}
 	return types.String(nf.write(whole, frac, r.Negative && !r.IsZero())), nil
@@ -114,7 +149,7 @@ func (nf *numberFormat) write(whole, frac string, negative bool) string {
 	}
 	if nf.fill {
 		keep := len(strings.TrimRight(frac, "0"))
-		if frac = frac[:max(keep, nf.lastZero)]; frac == "" && whole == "" && nf.whole > 0 {
+		if frac = frac[:min(max(keep, nf.lastZero), len(frac))]; frac == "" && whole == "" && nf.whole > 0 {
 			whole = "0"
 		}
 	}
@@ -164,7 +199,7 @@ func (nf *numberFormat) write(whole, frac string, negative bool) string {
 		case ".", "D":
 			begin()
 			point = true
-			if !nf.fill || frac != "" || nf.frac > 0 {
+			if !nf.noFraction {
 				b.WriteByte('.')
 			}
 		case ",", "G":
@@ -209,7 +244,7 @@ func (nf *numberFormat) write(whole, frac string, negative bool) string {
 // scientific is the format with EEEE.
 func scientific(x *apd.Decimal, frac int) string {
 	if x.Form != apd.Finite {
-		return " " + strings.Repeat("#", frac+6)
+		return " #." + strings.Repeat("#", frac+4)
 	}
 	exp := int32(0)
 	if !x.IsZero() {
@@ -258,7 +293,7 @@ func toNumber(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		return nil, err
 	}
 	s := strings.TrimSpace(text(a[0]))
-	negative := strings.HasPrefix(s, "-") || strings.HasPrefix(s, "<") || strings.HasSuffix(s, "-")
+	negative := strings.HasPrefix(s, "-") || strings.HasPrefix(s, "<") || strings.HasSuffix(s, "-") || nf.hasSign && strings.Contains(s, "-")
 	var b strings.Builder
 	whole, point := 0, false
 	for _, r := range s {

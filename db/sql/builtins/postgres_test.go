@@ -3,6 +3,7 @@ package builtins
 import (
 	"context"
 	"errors"
+	"flag"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -28,16 +29,16 @@ var samples = map[uint32][]string{
 	types.OIDInt4:        {"0", "1", "-1", "2", "7", "-13", "2147483647", "-2147483648"},
 	types.OIDInt8:        {"0", "1", "-1", "2", "3", "7", "-13", "100", "9223372036854775807", "-9223372036854775808"},
 	types.OIDFloat4:      {"0", "1", "-1.5", "2.25"},
-	types.OIDFloat8:      {"0", "1", "-1", "0.5", "-0.5", "2", "2.5", "3.7", "-100.25", "1e10", "1e300", "NaN", "Infinity", "-Infinity", "0.1", "1e-10", "45"},
-	types.OIDNumeric:     {"0", "1", "-1", "2", "0.5", "-2.50", "3.14159", "12345678901234567890.5", "1000", "0.001", "7", "NaN", "99.995", "1e-8"},
-	types.OIDText:        {"", "a", "Hello World", "hello", "xyxyx", "é€😀", "a_b%c", " pad ", "1,2,3", "o", "l+", "%lo%", "_", "12", "\\", "it''s", "(l)(l)", "g", "x", "hex", "aGk="},
+	types.OIDFloat8:      {"0", "1", "-1", "0.5", "-0.5", "2", "2.5", "3.7", "-100.25", "1e10", "1e300", "NaN", "Infinity", "-Infinity", "0.1", "1e-10", "45", "1.7e308", "-90", "1e-300"},
+	types.OIDNumeric:     {"0", "1", "-1", "2", "0.5", "-2.50", "3.14159", "12345678901234567890.5", "1000", "0.001", "7", "NaN", "99.995", "1e-8", "Infinity", "-Infinity", "1.0001", "1e40"},
+	types.OIDText:        {"", "a", "Hello World", "hello", "xyxyx", "é€😀", "a_b%c", " pad ", "1,2,3", "o", "l+", "%lo%", "_", "12", "\\", "it''s", "(l)(l)", "g", "x", "hex", "aGk=", "day", "epoch", "century", "hours", "MSK", "UTC+3", "x*"},
 	types.OIDBytea:       {`\x`, `\x00ff10`, `\x616263`},
-	types.OIDDate:        {"2020-02-29", "1999-12-31", "0001-01-01 BC", "infinity", "2021-01-03", "1970-01-01"},
+	types.OIDDate:        {"2020-02-29", "1999-12-31", "0001-01-01 BC", "infinity", "2021-01-03", "1970-01-01", "5874897-12-31", "4714-11-24 BC"},
 	types.OIDTime:        {"00:00:00", "13:14:15.5", "24:00:00", "23:59:59.999999"},
 	types.OIDTimeTZ:      {"13:14:15+02", "00:30:00-08", "23:59:59.5+00"},
-	types.OIDTimestamp:   {"2020-02-29 13:14:15.678", "1999-12-31 23:59:59", "infinity", "-infinity", "2021-01-31 00:00:00", "0044-03-15 12:00:00 BC", "1969-07-20 20:17:40"},
+	types.OIDTimestamp:   {"2020-02-29 13:14:15.678", "1999-12-31 23:59:59", "infinity", "-infinity", "2021-01-31 00:00:00", "0044-03-15 12:00:00 BC", "1969-07-20 20:17:40", "4714-11-24 00:00:00 BC"},
 	types.OIDTimestampTZ: {"2020-02-29 13:14:15.678+01", "1999-12-31 23:59:59Z", "infinity", "2020-03-31 02:30:00Z"},
-	types.OIDInterval:    {"1 day", "-1 day", "1 mon", "1 year 2 mons 3 days 04:05:06.789", "-1 mon -1 day", "36:00:00", "-00:00:01", "40 days", "00:00:00", "1 mon -1 day"},
+	types.OIDInterval:    {"1 day", "-1 day", "1 mon", "1 year 2 mons 3 days 04:05:06.789", "-1 mon -1 day", "36:00:00", "-00:00:01", "40 days", "00:00:00", "1 mon -1 day", "2147483647 days 48:00:00", "2147483647 mons"},
 	types.OIDUUID:        {"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"},
 	types.OIDINet:        {"192.168.1.5/24", "10.0.0.1", "2001:db8::1/64", "192.168.1.0/26", "192.168.1.5"},
 	types.OIDVarBit:      {"", "0101", "1111000011", "0"},
@@ -45,11 +46,13 @@ var samples = map[uint32][]string{
 	types.OIDOID:         {"0", "16"},
 	types.OIDJSONB:       {`{"a": 1, "b": [1, 2, {"c": null}]}`, `[1, "a", 2.50, null, true]`, `"a"`, `1.50`, `null`, `{}`, `[]`, `{"a": {"b": "x"}}`, `{"a": "y"}`, `[[1, 2], 3]`, `2`},
 	1007:                 {"{1,2,3}", "{}", "{1,NULL,2,1}", "{{1,2},{3,4}}"},
-	1016:                 {"{1,2,3}", "{}", "{1,NULL,2,1}", "{{1,2},{3,4}}", "{2}"},
+	1016:                 {"{1,2,3}", "{}", "{1,NULL,2,1}", "{{1,2},{3,4}}", "{2}", "[0:1]={1,2}"},
 	1009:                 {"{a,b,NULL}", "{}", `{"",a}`, "{a}", "{a,b}"},
 	1231:                 {"{1.5,2}", "{}"},
 	1001:                 {`{"\\x01"}`},
 }
+
+var combinations = flag.Int("combinations", 40, "how many lists of arguments to try for each overload")
 
 // differences are answers of ours that may differ from PostgreSQL's.
 var differences = map[string]string{
@@ -57,6 +60,7 @@ var differences = map[string]string{
 	"convert_from":  "error 22023", // UTF8 is the only encoding
 	"convert_to":    "error 22023",
 	"div":           "error 22003", // div(int, int) is an INT
+	"date_part":     "error 22023", // an unknown unit is reported before a date out of range
 	"date_trunc":    "error 22023", // unknown units are refused for infinity, too
 	"timezone":      "error 22023", // unknown zones likewise
 	"pow":           "error 22003", // more than some 2,000 digits before the point, with a fraction as exponent
@@ -83,7 +87,7 @@ func TestFunctionsLikePostgres(t *testing.T) {
 	c.context.TxnStart = time.Now().UnixMicro()
 	only := os.Getenv("FUNCTION")
 	for _, name := range Names() {
-		for _, o := range Functions(name) {
+		for _, o := range DialectFunctions(name, true) {
 			if o.Volatility != scalar.Volatile && !leftOut(name) && (only == "" || only == name) {
 				c.overload(o, false)
 			}
@@ -103,9 +107,10 @@ func TestFunctionsLikePostgres(t *testing.T) {
 	t.Logf("%d calls compared, %d functions unknown to PostgreSQL", c.calls, c.unknown)
 }
 
-// ofSession tells whether a function's result is a matter of the session.
+// leftOut reports whether a function depends on the session or has tests of its own. PostgreSQL 15's
+// width_bucket overflows for extreme bounds.
 func leftOut(name string) bool {
-	return slices.Contains([]string{"to_char", "to_date", "to_timestamp", "to_number", "array_to_json"}, name) || strings.HasSuffix(name, "_timestamp") || name == "now" || strings.HasPrefix(name, "inet_client") || strings.HasPrefix(name, "inet_server") || name == "current_database" || name == "version" || name == "pg_backend_pid" || name == "pg_encoding_to_char"
+	return slices.Contains([]string{"to_char", "to_date", "to_timestamp", "to_number", "array_to_json", "width_bucket"}, name) || strings.HasSuffix(name, "_timestamp") || name == "now" || strings.HasPrefix(name, "inet_client") || strings.HasPrefix(name, "inet_server") || name == "current_database" || name == "version" || name == "pg_backend_pid" || name == "pg_encoding_to_char"
 }
 
 func sortedNames(m map[string][]*scalar.Overload) []string {
@@ -141,7 +146,7 @@ func (c *comparison) overload(o *scalar.Overload, operator bool) {
 		combined *= max(len(samples[c.concrete(p, elem).OID]), 1)
 	}
 	wrong := 0
-	for range min(combined, 40) {
+	for range min(combined, *combinations) {
 		args := make([]scalar.Expr, len(params))
 		texts := make([]string, len(params))
 		for i, p := range params {

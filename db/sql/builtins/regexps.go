@@ -41,13 +41,6 @@ func addRegexps(b *tables) {
 		}
 	}
 	b.registerOperators([]def{{"SIMILAR TO(text, text) bool", similar(false)}, {"NOT SIMILAR TO(text, text) bool", similar(true)}})
-	replace := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-		flags := ""
-		if len(a) == 4 {
-			flags = text(a[3])
-		}
-		return regexpReplace(c, text(a[0]), text(a[1]), text(a[2]), flags)
-	}
 	extract := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		re, err := compileRegexp(c, text(a[1]), "")
 		if err != nil {
@@ -64,19 +57,11 @@ func addRegexps(b *tables) {
 	}
 	b.register(scalar.Immutable, []def{
 		{"similar_to_escape(text, text, text) bool", similar(false)}, {"not_similar_to_escape(text, text, text) bool", similar(true)},
-		{"regexp_replace(text, text, text) text", replace}, {"regexp_replace(text, text, text, text) text", replace},
 		{"regexp_extract(text, text) text", extract}, {"substring(text, text) text", extract}, {"substr(text, text) text", extract},
 		{"substring(text, text, text) text", similarPart}, {"substr(text, text, text) text", similarPart},
 		{"regexp_match(text, text) text[]", regexpMatch}, {"regexp_match(text, text, text) text[]", regexpMatch},
 		{"regexp_split_to_array(text, text) text[]", regexpSplit}, {"regexp_split_to_array(text, text, text) text[]", regexpSplit},
 		{"regexp_like(text, text) bool", regexpLike}, {"regexp_like(text, text, text) bool", regexpLike},
-		{"regexp_count(text, text) int", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			re, err := compileRegexp(c, text(a[1]), "")
-			if err != nil {
-				return nil, err
-			}
-			return types.Int(len(re.FindAllStringIndex(text(a[0]), -1))), nil
-		}},
 	})
 }
 
@@ -111,11 +96,11 @@ func regexpMatch(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if m == nil {
 		return nil, nil
 	}
-	return groups(text(a[0]), m), nil
+	return groups(text(a[0]), m)
 }
 
 // groups is the array of what the groups of a pattern matched; of the whole match if it has none.
-func groups(s string, m []int) types.Datum {
+func groups(s string, m []int) (types.Datum, error) {
 	if len(m) > 2 {
 		m = m[2:]
 	}
@@ -123,7 +108,7 @@ func groups(s string, m []int) types.Datum {
 	for ; len(m) > 0; m = m[2:] {
 		items = append(items, group(s, m))
 	}
-	return types.NewArray(types.StringType, items)
+	return types.NewArray(types.StringType, items), types.CheckSize(items...)
 }
 
 func regexpSplit(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -134,71 +119,15 @@ func regexpSplit(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	return types.NewArray(types.StringType, parts), nil
 }
 
-// splitByRegexp ignores empty matches at the ends and right after another match, as PostgreSQL does.
-func splitByRegexp(c *scalar.Context, s, pattern, flags string) ([]types.Datum, error) {
-	re, err := compileRegexp(c, pattern, flags)
-	if err != nil {
-		return nil, err
-	}
-	var out []types.Datum
-	at := 0
-	for _, m := range re.FindAllStringIndex(s, -1) {
-		if m[0] == m[1] && (m[0] == at || m[0] == len(s)) {
-			continue
-		}
-		out = append(out, types.String(s[at:m[0]]))
-		at = m[1]
-	}
-	return append(out, types.String(s[at:])), nil
-}
-
-// regexpReplace replaces the first match, or all with the flag g. In the replacement \1 is a group and \& the match.
-func regexpReplace(c *scalar.Context, s, pattern, with, flags string) (types.Datum, error) {
-	n := 1
-	if strings.Contains(flags, "g") {
-		n, flags = -1, strings.ReplaceAll(flags, "g", "")
-	}
-	re, err := compileRegexp(c, pattern, flags)
-	if err != nil {
-		return nil, err
-	}
-	var b strings.Builder
-	at := 0
-	for _, m := range re.FindAllStringSubmatchIndex(s, n) {
-		b.WriteString(s[at:m[0]])
-		for i := 0; i < len(with); i++ {
-			if with[i] != '\\' || i+1 == len(with) {
-				b.WriteByte(with[i])
-				continue
-			}
-			i++
-			k := int(with[i]) - '0'
-			switch {
-			case with[i] == '&':
-				k = 0
-				b.WriteString(s[m[0]:m[1]])
-			case k >= 1 && k <= 9:
-				if 2*k < len(m) && m[2*k] >= 0 {
-					b.WriteString(s[m[2*k]:m[2*k+1]])
-				}
-			case with[i] == '\\':
-				b.WriteByte('\\')
-			default:
-				b.WriteString(with[i-1 : i+1])
-			}
-		}
-		at = m[1]
-		if b.Len() > maxText {
-			return nil, tooLong()
-		}
-	}
-	b.WriteString(s[at:])
-	return types.String(b.String()), nil
-}
+// maxPattern limits the length of a regular expression, which takes far more memory when compiled.
+const maxPattern = 256 << 10
 
 // compileRegexp reads a regular expression of PostgreSQL's kind. Its escapes for borders of words become \b; references
 // back and looking ahead are refused, because matching must not take longer than the text is long.
 func compileRegexp(c *scalar.Context, pattern, flags string) (*regexp.Regexp, error) {
+	if len(pattern) > maxPattern || len(flags) > maxPattern {
+		return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: it is longer than %d KiB", maxPattern>>10)
+	}
 	v, err := c.Memo("regexp "+flags+" "+pattern, func() (any, error) {
 		goFlags := "s"
 		literal := false
@@ -206,7 +135,9 @@ func compileRegexp(c *scalar.Context, pattern, flags string) (*regexp.Regexp, er
 			switch f {
 			case 'i':
 				goFlags += "i"
-			case 'c', 'e', 't', 'b':
+			case 'c':
+				goFlags = strings.ReplaceAll(goFlags, "i", "")
+			case 'e', 't', 'b':
 			case 'n', 'm':
 				goFlags = strings.Replace(goFlags, "s", "", 1) + "m"
 			case 's':
@@ -227,9 +158,25 @@ func compileRegexp(c *scalar.Context, pattern, flags string) (*regexp.Regexp, er
 		} else {
 			pattern = strings.NewReplacer(`\\`, `\\`, `\y`, `\b`, `\m`, `\b`, `\M`, `\b`, `\Y`, `\B`, `\Z`, `\z`, `[[:<:]]`, `\b`, `[[:>:]]`, `\b`).Replace(pattern)
 		}
-		re, err := regexp.Compile("(?" + goFlags + ")" + pattern)
+		return compileGoRegexp(c, "(?"+goFlags+")"+pattern)
+	})
+	if err != nil {
+		return nil, err
+	}
+	return v.(*regexp.Regexp), nil
+}
+
+// compileGoRegexp compiles a pattern in Go's syntax. As in PostgreSQL it prefers the longest match,
+// unless the pattern has a non-greedy quantifier.
+func compileGoRegexp(c *scalar.Context, pattern string) (*regexp.Regexp, error) {
+	v, err := c.Memo("compiled "+pattern, func() (any, error) {
+		re, err := regexp.Compile(pattern)
 		if err != nil {
-			return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: %s", strings.TrimPrefix(err.Error(), "error parsing regexp: "))
+			problem := strings.TrimPrefix(err.Error(), "error parsing regexp: ")
+			if unsupportedRegexp.MatchString(problem) {
+				return nil, sqlstate.New(sqlstate.FeatureNotSupported, "back references and lookaround in regular expressions are not supported")
+			}
+			return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: %s", problem)
 		}
 		if !strings.Contains(pattern, "*?") && !strings.Contains(pattern, "+?") && !strings.Contains(pattern, "??") && !strings.Contains(pattern, "}?") {
 			re.Longest()
@@ -242,10 +189,14 @@ func compileRegexp(c *scalar.Context, pattern, flags string) (*regexp.Regexp, er
 	return v.(*regexp.Regexp), nil
 }
 
+// unsupportedRegexp matches Go's errors for back references, lookahead and lookbehind.
+var unsupportedRegexp = regexp.MustCompile("^[^`]*`(\\\\[1-9]|\\(\\?<?[=!])")
+
 // compileSimilar turns a pattern of SIMILAR TO into a regular expression for the whole text.
 func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, error) {
 	var b strings.Builder
 	b.WriteString("^(?:")
+	classStart := -1 // where the bracket expression at i begins, if there is one
 	for i := 0; i < len(pattern); {
 		r, n := utf8.DecodeRuneInString(pattern[i:])
 		switch {
@@ -260,6 +211,18 @@ func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, 
 			} else {
 				b.WriteString(regexp.QuoteMeta(string(r)))
 			}
+		case classStart >= 0:
+			if end := strings.Index(pattern[i:], ":]"); end > 0 && strings.HasPrefix(pattern[i:], "[:") {
+				n = end + 2
+			} else if r == '\\' {
+				b.WriteByte('\\')
+			} else if r == ']' && strings.TrimPrefix(pattern[classStart+1:i], "^") != "" {
+				classStart = -1
+			}
+			b.WriteString(pattern[i : i+n])
+		case r == '[':
+			classStart = i
+			b.WriteByte('[')
 		case r == '%':
 			b.WriteString(".*")
 		case r == '_':

@@ -23,6 +23,8 @@ type def struct {
 // tables hold everything by name. They are filled before anything runs, and read only afterwards.
 type tables struct {
 	functions       map[string][]*scalar.Overload
+	postgres        map[string][]*scalar.Overload // tried before functions with the PostgreSQL dialect
+	typed           map[*scalar.Overload]typedFunc
 	operators       map[string][]*scalar.Overload
 	integerDivision []*scalar.Overload // "/" of sessions that divide integers as PostgreSQL does
 	aggregates      map[string][]*scalar.Aggregate
@@ -32,18 +34,24 @@ type tables struct {
 
 var all = build()
 
-func build() *tables {
-	b := &tables{functions: map[string][]*scalar.Overload{}, operators: map[string][]*scalar.Overload{},
+func newTables() *tables {
+	return &tables{functions: map[string][]*scalar.Overload{}, operators: map[string][]*scalar.Overload{},
+		postgres: map[string][]*scalar.Overload{}, typed: map[*scalar.Overload]typedFunc{},
 		aggregates: map[string][]*scalar.Aggregate{}, windows: map[string][]*scalar.WindowFunc{}, sets: map[string][]*scalar.SetFunc{}}
+}
+
+func build() *tables {
+	b := newTables()
 	for _, part := range []func(*tables){
 		addArithmetic, addDecimalOperators,
 		addIntegers, addMath, addDecimalFunctions,
 		addBits, addNetworks, addSystem, addCatalog, addCounters, addRegions,
 		addArrays, addJSON, addJSONFunctions,
-		addDates, addDateFunctions, addExtract, addToChar,
+		addDates, addDateFunctions, addTruncation, addExtract, addToChar,
 		addBytes, addStrftime, addInternal,
-		addStrings, addPatterns, addRegexps, addEncodings,
+		addStrings, addPatterns, addRegexps, addRegexpSearches, addEncodings, addConversions,
 		addBasicAggregates, addStatistics, addCollecting, addWindows, addSets,
+		addPostgresOverloads,
 	} {
 		part(b)
 	}

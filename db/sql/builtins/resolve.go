@@ -16,12 +16,15 @@ const noOperatorHint = "No operator matches the given name and argument types. Y
 // ResolveFunction finds the function that a call means, as PostgreSQL does. params are the types that the arguments must be
 // converted to, result is what it returns. Errors: 42883 if there is none, 42725 if several fit equally well.
 func ResolveFunction(name string, args []*types.Type) (o *scalar.Overload, params []*types.Type, result *types.Type, err error) {
-	list := all.functions[name]
+	return resolveAmong(all.functions[name], name, args)
+}
+
+func resolveAmong(list []*scalar.Overload, name string, args []*types.Type) (*scalar.Overload, []*types.Type, *types.Type, error) {
 	i, params, err := choose(len(list), func(i int) ([]*types.Type, bool) { return list[i].Params, list[i].Variadic }, args, false)
 	if err != nil {
 		return nil, nil, nil, functionError(err, name, args)
 	}
-	return list[i], params, list[i].Returns(params), nil
+	return bindTypes(list[i], params), params, list[i].Returns(params), nil
 }
 
 // ResolveAggregate is ResolveFunction for aggregates.
@@ -31,7 +34,7 @@ func ResolveAggregate(name string, args []*types.Type) (a *scalar.Aggregate, par
 	if err != nil {
 		return nil, nil, nil, functionError(err, name, args)
 	}
-	return list[i], params, list[i].Returns(params), nil
+	return bindAggregateTypes(list[i], params), params, list[i].Returns(params), nil
 }
 
 // ResolveWindow is ResolveFunction for functions that serve in windows only.
@@ -87,6 +90,9 @@ func bare(t *types.Type) *types.Type {
 }
 
 func functionError(err error, name string, args []*types.Type) error {
+	if err := unsupportedFunction(name); err != nil {
+		return err
+	}
 	if err == errAmbiguous {
 		return sqlstate.New(sqlstate.AmbiguousFunction, "function %s(%s) is not unique", name, typeList(args)).
 			WithHint("Could not choose a best candidate function. You might need to add explicit type casts.")
@@ -95,6 +101,9 @@ func functionError(err error, name string, args []*types.Type) error {
 }
 
 func operatorError(err error, op string, args []*types.Type) error {
+	if err := unsupportedOperator(op); err != nil {
+		return err
+	}
 	call := op + " " + bare(args[0]).String()
 	if len(args) == 2 {
 		call = bare(args[0]).String() + " " + op + " " + bare(args[1]).String()
@@ -150,6 +159,14 @@ func choose(n int, get func(i int) (params []*types.Type, variadic bool), args [
 	}
 	if len(fits) > 1 {
 		fits = byUnknowns(fits, args)
+	}
+	if len(fits) > 1 && len(args) == 1 { // f(anyarray) takes arrays, and f(anyelement) the rest
+		fits = best(fits, func(c candidate) int {
+			if p := c.params[0]; p == types.AnyArrayType && args[0].Family == types.ArrayFamily || p == types.AnyElementType && args[0].Family != types.ArrayFamily {
+				return 1
+			}
+			return 0
+		})
 	}
 	if len(fits) > 1 {
 		return 0, nil, errAmbiguous

@@ -94,10 +94,7 @@ func addSets(b *tables) {
 				return []types.Datum{types.String(words[i]), types.String("R"), types.String("reserved")}
 			}), nil
 		}},
-		{"string_to_table(text, text)", "string_to_table text", func(c *scalar.Context, a []types.Datum) (rows, error) {
-			d, err := stringToArray(c, a)
-			return items(array(d).Items), err
-		}},
+		{"?string_to_table(text, text)", "string_to_table text", stringToTable}, {"?string_to_table(text, text, text)", "string_to_table text", stringToTable},
 		{"regexp_split_to_table(text, text)", "regexp_split_to_table text", regexpTable}, {"regexp_split_to_table(text, text, text)", "regexp_split_to_table text", regexpTable},
 		{"regexp_matches(text, text)", "regexp_matches text[]", regexpMatches}, {"regexp_matches(text, text, text)", "regexp_matches text[]", regexpMatches},
 	})
@@ -203,6 +200,10 @@ func timeSeries(a []types.Datum, add func(types.Datum, types.Interval) (types.Da
 		}
 		row := []types.Datum{at}
 		next, err := add(at, by)
+		if err == nil && types.Compare(next, at) != sign {
+			// A step such as '1 month -29 days' can stand still or go back, and would never end.
+			err = sqlstate.New(sqlstate.InvalidParameterValue, "step size does not advance the series")
+		}
 		at = next
 		return row, err
 	}, nil
@@ -237,22 +238,14 @@ func subscripts(_ *scalar.Context, a []types.Datum) (rows, error) {
 	}), nil
 }
 
+func stringToTable(c *scalar.Context, a []types.Datum) (rows, error) {
+	d, err := stringToArray(c, a)
+	return items(array(d).Items), err
+}
+
 func regexpTable(c *scalar.Context, a []types.Datum) (rows, error) {
 	parts, err := splitByRegexp(c, text(a[0]), text(a[1]), flagsAt(a, 2))
 	return items(parts), err
-}
-
-func regexpMatches(c *scalar.Context, a []types.Datum) (rows, error) {
-	flags, n := flagsAt(a, 2), 1
-	if strings.Contains(flags, "g") {
-		flags, n = strings.ReplaceAll(flags, "g", ""), -1
-	}
-	re, err := compileRegexp(c, text(a[1]), flags)
-	if err != nil {
-		return nil, err
-	}
-	found := re.FindAllStringSubmatchIndex(text(a[0]), n)
-	return each(len(found), func(i int) []types.Datum { return []types.Datum{groups(text(a[0]), found[i])} }), nil
 }
 
 func (b *tables) addJSONSets(p string) {

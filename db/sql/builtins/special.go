@@ -72,8 +72,6 @@ func special(name string, args []scalar.Expr) (e scalar.Expr, ok bool, err error
 			}
 			return d
 		}, args[1]), true, nil
-	case strings.HasSuffix(name, "to_json") || strings.HasSuffix(name, "to_jsonb"):
-		return typedJSON(name, args)
 	}
 	return nil, false, nil
 }
@@ -134,23 +132,4 @@ func attempt(name string, x scalar.Expr, t *types.Type, result func(d types.Datu
 			return result(d, err != nil, instead), nil
 		}}
 	return &scalar.Call{Overload: o, Args: args, Typ: t}
-}
-
-// typedJSON makes calls of to_json and its like that know the argument's type: names of fields, and how a FLOAT4 is written.
-func typedJSON(name string, args []scalar.Expr) (scalar.Expr, bool, error) {
-	if len(args) != 1 || args[0].Type().Family != types.TupleFamily && args[0].Type().Family != types.FloatFamily {
-		return nil, false, nil
-	}
-	o, _, result, err := ResolveFunction(name, typesOf(args))
-	if err != nil {
-		return nil, true, err
-	}
-	typed, t := *o, args[0].Type()
-	typed.Eval = func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-		if a[0] == nil {
-			return nil, nil
-		}
-		return ToJSON(a[0], t, c.Format()), nil
-	}
-	return &scalar.Call{Overload: &typed, Args: args, Typ: result}, true, nil
 }

@@ -2,6 +2,7 @@ package builtins
 
 import (
 	"math"
+	"math/big"
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
@@ -81,7 +82,7 @@ func (s *moments) Add(a []types.Datum) error {
 	}
 	c := exactContext()
 	if a[0].Family() == types.DecimalFamily {
-		if _, err := c.Add(&s.sum, &s.sum, x); err != nil {
+		if err := overflowIfFailed(c.Add(&s.sum, &s.sum, x)); err != nil {
 			return err
 		}
 	}
@@ -89,10 +90,10 @@ func (s *moments) Add(a []types.Datum) error {
 		return nil
 	}
 	var sq apd.Decimal
-	if _, err := c.Mul(&sq, x, x); err != nil {
+	if err := overflowIfFailed(c.Mul(&sq, x, x)); err != nil {
 		return err
 	}
-	_, err := c.Add(&s.square, &s.square, &sq)
+	err := overflowIfFailed(c.Add(&s.square, &s.square, &sq))
 	return err
 }
 
@@ -117,13 +118,13 @@ func (s *moments) Result() (types.Datum, error) {
 	}
 	var num, sq apd.Decimal // n times the sum of squares, less the square of the sum
 	c := exactContext()
-	if _, err := c.Mul(&num, n, &s.square); err != nil {
+	if err := overflowIfFailed(c.Mul(&num, n, &s.square)); err != nil {
 		return nil, err
 	}
-	if _, err := c.Mul(&sq, sum, sum); err != nil {
+	if err := overflowIfFailed(c.Mul(&sq, sum, sum)); err != nil {
 		return nil, err
 	}
-	if _, err := c.Sub(&num, &num, &sq); err != nil {
+	if err := overflowIfFailed(c.Sub(&num, &num, &sq)); err != nil {
 		return nil, err
 	}
 	den := new(apd.Decimal)
@@ -134,7 +135,7 @@ func (s *moments) Result() (types.Datum, error) {
 	if s.what == squares {
 		by = 1
 	}
-	if _, err := c.Mul(den, n, apd.New(by, 0)); err != nil {
+	if err := overflowIfFailed(c.Mul(den, n, apd.New(by, 0))); err != nil {
 		return nil, err
 	}
 	if num.IsZero() {
@@ -147,20 +148,18 @@ func (s *moments) Result() (types.Datum, error) {
 }
 
 func (s *moments) root(num, den *apd.Decimal) (types.Datum, error) {
-	ctx := exactContext()
-	r := new(apd.Decimal)
-	if s.c != nil && s.c.Settings != nil && s.c.Settings.Postgres {
+	if postgresDialect(s.c) {
 		scale := quotientScale(num, den)
 		v := quotient(num, den, scale)
-		ctx.Precision = uint32(max(digitsBefore(v), 0)+scale) + 10
-		_, err := ctx.Sqrt(r, v)
-		return decimal(types.RoundDecimal(r, scale), err)
+		return approximate(s.c, digitsBefore(v), scale, func(bits uint) *big.Float { return newFloat(bits).Sqrt(toBigFloat(v, bits)) })
 	}
+	ctx := exactContext()
+	r := new(apd.Decimal)
 	ctx.Precision = quotientDigits
-	if _, err := ctx.Quo(r, num, den); err != nil {
+	if err := overflowIfFailed(ctx.Quo(r, num, den)); err != nil {
 		return nil, err
 	}
-	_, err := ctx.Sqrt(r, r)
+	err := overflowIfFailed(ctx.Sqrt(r, r))
 	if short := trimDecimal(r, 0); err == nil && short.NumDigits() <= quotientDigits/2 { // an exact root has no zeros at its end
 		r = short
 	}
@@ -175,14 +174,23 @@ type floatMoments struct {
 }
 
 func (s *floatMoments) Add(a []types.Datum) error {
-	x := float(a[0])
+	x, previous := float(a[0]), s.sum
 	s.n++
 	s.sum += x
 	if s.n > 1 {
 		t := float64(x*s.n) - s.sum
 		s.sxx += float64(t*t) / float64(s.n*(s.n-1))
-	} else if x-x != 0 {
-		s.sxx = math.NaN()
+	}
+	return checkMoments(x, previous, s.sum, &s.sxx)
+}
+
+// checkMoments fails if a sum or a sum of squares has overflowed although the input was finite.
+// Input that is not finite makes the sum of squares NaN.
+func checkMoments(x, previousSum, sum float64, squares *float64) error {
+	if x-x != 0 || previousSum-previousSum != 0 {
+		*squares = math.NaN()
+	} else if !finite(sum) || !finite(*squares) {
+		return floatOverflow()
 	}
 	return nil
 }
@@ -222,7 +230,7 @@ func (s *intervalMean) Result() (types.Datum, error) {
 	if s.n == 0 {
 		return nil, nil
 	}
-	return scaleInterval(s.sum, 1/float64(s.n))
+	return divideInterval(s.sum, float64(s.n))
 }
 
 // regression is the family of corr(y, x).
@@ -234,6 +242,7 @@ type regression struct {
 
 func (s *regression) Add(a []types.Datum) error {
 	y, x := float(a[0]), float(a[1])
+	previousX, previousY := s.sx, s.sy
 	s.n++
 	s.sx += x
 	s.sy += y
@@ -243,10 +252,15 @@ func (s *regression) Add(a []types.Datum) error {
 		s.sxx += float64(float64(tx*tx) * scale)
 		s.syy += float64(float64(ty*ty) * scale)
 		s.sxy += float64(float64(tx*ty) * scale)
-	} else if x-x != 0 || y-y != 0 {
-		s.sxx, s.syy, s.sxy = math.NaN(), math.NaN(), math.NaN()
 	}
-	return nil
+	if err := checkMoments(x, previousX, s.sx, &s.sxx); err != nil {
+		return err
+	}
+	err := checkMoments(y, previousY, s.sy, &s.syy)
+	if s.sxx != s.sxx || s.syy != s.syy {
+		s.sxy = math.NaN()
+	}
+	return err
 }
 
 func (s *regression) Result() (types.Datum, error) {

@@ -24,6 +24,9 @@ func addStrftime(b *tables) {
 			if d, ok := a[0].(types.Date); ok {
 				micros = int64(d.Timestamp())
 			}
+			if !types.ValidTimestamp(micros) {
+				return nil, timestampRange()
+			}
 			return strftime(time.UnixMicro(micros).UTC(), text(a[1]))
 		}}})
 	}
@@ -37,6 +40,9 @@ func addStrftime(b *tables) {
 }
 
 func strftime(t time.Time, format string) (types.Datum, error) {
+	if len(format) > maxTemplate {
+		return nil, templateTooLong()
+	}
 	var out []byte
 	for i := 0; i < len(format); i++ {
 		if format[i] != '%' || i+1 == len(format) {

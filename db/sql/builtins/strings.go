@@ -11,9 +11,6 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// maxText limits what one function makes of a short text: repeat, lpad and the like.
-const maxText = 64 << 20
-
 func text(d types.Datum) string   { return string(d.(types.String)) }
 func integer(d types.Datum) int64 { return int64(d.(types.Int)) }
 
@@ -22,18 +19,16 @@ func ofText(f func(string) string) evalFunc {
 	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return types.String(f(text(a[0]))), nil }
 }
 
-func tooLong() error {
-	return sqlstate.New(sqlstate.ProgramLimitExceeded, "requested length too large").WithHint("A text that a function makes has at most %d MiB.", maxText>>20)
-}
-
 //house:flat declarations
 func addStrings(b *tables) {
 	b.registerOperators([]def{
 		{"||(text, text) text", concatTwo},
 		{"||(text, astext) text", concatTwo},
 		{"||(astext, text) text", concatTwo},
+		{"^@(text, text) bool", startsWith},
 		{"||(bytea, bytea) bytea", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return a[0].(types.Bytes) + a[1].(types.Bytes), nil
+			d, err := joinTexts("", a)
+			return types.Bytes(types.TextOf(d)), err
 		}},
 	})
 	length := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -58,32 +53,35 @@ func addStrings(b *tables) {
 		{"upper(text) text", ofText(strings.ToUpper)},
 		{"initcap(text) text", ofText(initcap)},
 		{"reverse(text) text", ofText(func(s string) string {
-			r := []rune(s)
-			for i, j := 0, len(r)-1; i < j; i, j = i+1, j-1 {
-				r[i], r[j] = r[j], r[i]
+			reversed := make([]byte, 0, len(s))
+			for s != "" {
+				_, n := utf8.DecodeLastRuneInString(s)
+				reversed, s = append(reversed, s[len(s)-n:]...), s[:len(s)-n]
 			}
-			return string(r)
+			return string(reversed)
 		})},
-		{"?concat(astext...) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return joinTexts("", a), nil }},
+		{"?concat(astext...) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return joinTexts("", a) }},
 		{"?concat_ws(text, astext...) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if a[0] == nil {
 				return nil, nil
 			}
-			return joinTexts(text(a[0]), a[1:]), nil
+			return joinTexts(text(a[0]), a[1:])
 		}},
 		{"replace(text, text, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if text(a[1]) == "" {
 				return a[0], nil
 			}
-			return types.String(strings.ReplaceAll(text(a[0]), text(a[1]), text(a[2]))), nil
+			s, from, to := text(a[0]), text(a[1]), text(a[2])
+			if err := types.CheckLength(int64(len(s)) + int64(strings.Count(s, from))*int64(len(to)-len(from))); err != nil {
+				return nil, err
+			}
+			return types.String(strings.ReplaceAll(s, from, to)), nil
 		}},
 		{"translate(text, text, text) text", translate},
 		{"strpos(text, text) int", strpos}, {"position(text, text) int", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return strpos(c, []types.Datum{a[1], a[0]})
 		}},
-		{"starts_with(text, text) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Bool(strings.HasPrefix(text(a[0]), text(a[1]))), nil
-		}},
+		{"starts_with(text, text) bool", startsWith},
 		{"split_part(text, text, int) text", splitPart},
 		{"ascii(text) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if text(a[0]) == "" {
@@ -98,8 +96,8 @@ func addStrings(b *tables) {
 			if n <= 0 || s == "" {
 				return types.String(""), nil
 			}
-			if n > maxText/int64(len(s)) {
-				return nil, tooLong()
+			if n > types.MaxValueSize/int64(len(s)) {
+				return nil, types.ErrValueTooLarge()
 			}
 			return types.String(strings.Repeat(s, int(n))), nil
 		}},
@@ -109,27 +107,15 @@ func addStrings(b *tables) {
 	b.addCuts()
 }
 
-func concatTwo(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	if len(a[0].(types.String))+len(a[1].(types.String)) > maxText {
-		return nil, tooLong()
-	}
-	return a[0].(types.String) + a[1].(types.String), nil
+func startsWith(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	return types.Bool(strings.HasPrefix(text(a[0]), text(a[1]))), nil
 }
 
-func joinTexts(sep string, a []types.Datum) types.Datum {
-	var b strings.Builder
-	first := true
-	for _, d := range a {
-		if d == nil {
-			continue
-		}
-		if !first {
-			b.WriteString(sep)
-		}
-		first = false
-		b.WriteString(text(d))
+func concatTwo(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	if err := types.CheckLength(int64(len(text(a[0])) + len(text(a[1])))); err != nil {
+		return nil, err
 	}
-	return types.String(b.String())
+	return a[0].(types.String) + a[1].(types.String), nil
 }
 
 func initcap(s string) string {
@@ -145,18 +131,26 @@ func initcap(s string) string {
 }
 
 func translate(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	from, to := []rune(text(a[1])), []rune(text(a[2]))
-	return types.String(strings.Map(func(r rune) rune {
-		for i, f := range from {
-			if f == r {
-				if i < len(to) {
-					return to[i]
-				}
-				return -1
-			}
+	replacements := map[rune]string{}
+	to := text(a[2])
+	for _, r := range text(a[1]) {
+		next := firstRunes(to, 1)
+		if _, seen := replacements[r]; !seen {
+			replacements[r] = next
 		}
-		return r
-	}, text(a[0]))), nil
+		to = to[len(next):]
+	}
+	var b textBuilder
+	for s := text(a[0]); s != "" && b.err == nil; {
+		r, n := utf8.DecodeRuneInString(s)
+		replacement, ok := replacements[r]
+		if !ok {
+			replacement = s[:n]
+		}
+		b.write(replacement)
+		s = s[n:]
+	}
+	return b.result()
 }
 
 func strpos(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -173,17 +167,21 @@ func splitPart(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if n == 0 {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "field position must not be zero")
 	}
-	parts := []string{s}
-	if sep != "" {
-		parts = strings.Split(s, sep)
-	}
-	if n < 0 {
-		n += int64(len(parts)) + 1
-	}
-	if n < 1 || n > int64(len(parts)) {
+	if sep == "" {
+		if n == 1 || n == -1 {
+			return a[0], nil
+		}
 		return types.String(""), nil
 	}
-	return types.String(parts[n-1]), nil
+	if n < 0 {
+		n += int64(strings.Count(s, sep)) + 2
+	}
+	for part := range strings.SplitSeq(s, sep) {
+		if n--; n == 0 {
+			return types.String(part), nil
+		}
+	}
+	return types.String(""), nil
 }
 
 func chr(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -200,7 +198,7 @@ func chr(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 }
 
 func levenshtein(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	x, y := []rune(text(a[0])), []rune(text(a[1]))
+	x, y := []rune(firstRunes(text(a[0]), 256)), []rune(firstRunes(text(a[1]), 256))
 	if len(x) > 255 || len(y) > 255 {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "levenshtein argument exceeds maximum length of 255 characters")
 	}
@@ -256,21 +254,15 @@ func padText(s string, n int64, fill string, left bool) (types.Datum, error) {
 	if n <= have || fill == "" {
 		return types.String(firstRunes(s, n)), nil
 	}
-	if n > maxText {
-		return nil, tooLong()
-	}
-	f := []rune(fill)
-	var b strings.Builder
-	if !left {
-		b.WriteString(s)
-	}
-	for i := range int(n - have) {
-		b.WriteRune(f[i%len(f)])
+	width := int64(utf8.RuneCountInString(fill))
+	copies, partial := (n-have)/width, firstRunes(fill, (n-have)%width)
+	if err := types.CheckLength(min(copies, types.MaxValueSize+1)*int64(len(fill)) + int64(len(partial)+len(s))); err != nil {
+		return nil, err
 	}
 	if left {
-		b.WriteString(s)
+		return types.String(strings.Repeat(fill, int(copies)) + partial + s), nil
 	}
-	return types.String(b.String()), nil
+	return types.String(s + strings.Repeat(fill, int(copies)) + partial), nil
 }
 
 // firstRunes returns the first n characters; none if n is negative.
@@ -314,20 +306,12 @@ func (b *tables) addCuts() {
 		})
 	}
 	overlay := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-		s, with, from := text(a[0]), text(a[1]), integer(a[2])
-		n := int64(utf8.RuneCountInString(with))
-		if len(a) == 4 {
-			n = integer(a[3])
+		s, with := text(a[0]), text(a[1])
+		from, to, err := overlayBounds(a, len(s), utf8.RuneCountInString(with))
+		if err != nil {
+			return nil, err
 		}
-		if from < 1 {
-			return nil, sqlstate.New(sqlstate.SubstringError, "negative substring length not allowed")
-		}
-		head := firstRunes(s, from-1)
-		tail := ""
-		if end := from - 1 + n; end < int64(utf8.RuneCountInString(s)) {
-			tail = s[len(firstRunes(s, max(end, 0))):]
-		}
-		return types.String(head + with + tail), nil
+		return joinTexts("", []types.Datum{types.String(firstRunes(s, from)), a[1], types.String(s[len(firstRunes(s, to)):])})
 	}
 	b.register(scalar.Immutable, []def{
 		{"overlay(text, text, int) text", overlay}, {"overlay(text, text, int, int) text", overlay},
@@ -349,6 +333,22 @@ func (b *tables) addCuts() {
 	})
 }
 
+// overlayBounds returns the range that overlay(s, with, start[, count]) replaces, within size.
+func overlayBounds(a []types.Datum, size, withLength int) (from, to int64, err error) {
+	start, n := integer(a[2]), int64(withLength)
+	if len(a) == 4 {
+		n = integer(a[3])
+	}
+	if start < 1 {
+		return 0, 0, sqlstate.New(sqlstate.SubstringError, "negative substring length not allowed")
+	}
+	end, ok := addInt(start, n)
+	if !ok {
+		return 0, 0, intOutOfRange(types.IntType)
+	}
+	return min(start-1, int64(size)), min(max(end, 1)-1, int64(size)), nil
+}
+
 // cutBounds turns a start that counts from 1 and a length into offsets; what lies before the start of the text counts, too.
 func cutBounds(start, n, size int64) (from, to int64, err error) {
 	end := start + n
@@ -359,7 +359,7 @@ func cutBounds(start, n, size int64) (from, to int64, err error) {
 		return 0, 0, sqlstate.New(sqlstate.SubstringError, "negative substring length not allowed")
 	}
 	from = min(max(start, 1)-1, size)
-	return from, max(min(end-1, size), from), nil
+	return from, max(min(max(end, 1)-1, size), from), nil
 }
 
 func substring(s string, start, n int64) (types.Datum, error) {

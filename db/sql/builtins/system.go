@@ -70,6 +70,14 @@ func addSystem(b *tables) {
 			}
 			return types.String(""), s.Sleep(float(a[0]))
 		}},
+		{"pg_sleep_for(interval) void", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			s, err := session(c)
+			if err != nil {
+				return nil, err
+			}
+			seconds, _ := intervalField("epoch", a[0].(types.Interval)).Float64()
+			return types.String(""), s.Sleep(seconds)
+		}},
 		{"set_config(text, text, bool) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			s, err := session(c)
 			if err != nil {
@@ -158,7 +166,6 @@ func addSystem(b *tables) {
 			u, err := types.Cast(a[0], types.BytesType, types.UUIDType, nil, types.Explicit)
 			return types.String(types.FormatText(u, nil, nil)), err
 		}},
-		{"?enum_first(anyenum) anyenum", enumEnd(func(t *types.Type) int { return 0 })}, {"?enum_last(anyenum) anyenum", enumEnd(func(t *types.Type) int { return len(t.Labels) - 1 })},
 	})
 }
 
@@ -183,16 +190,6 @@ func countNulls(null bool) evalFunc {
 			}
 		}
 		return types.Int(n), nil
-	}
-}
-
-func enumEnd(at func(t *types.Type) int) evalFunc {
-	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-		e, ok := a[0].(types.Enum)
-		if !ok {
-			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "the argument must be a value of the enum, not NULL")
-		}
-		return types.Enum{Type: e.Type, Order: int32(at(e.Type))}, nil
 	}
 }
 

@@ -1,12 +1,14 @@
 package builtins
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )
 
@@ -18,7 +20,7 @@ var (
 
 // timePatterns are what to_char and to_timestamp know, longer ones before their beginnings. Those of letters that may be written in
 // capitals, in small letters or mixed are here in capitals.
-var timePatterns = strings.Fields("SSSSS SSSS Y,YYY IYYY YYYY MONTH IDDD HH24 HH12 A.M. P.M. A.D. B.C. YYY IYY MON DAY DDD TZH TZM FF1 FF2 FF3 FF4 FF5 FF6 " +
+var timePatterns = strings.Fields("FX SSSSS SSSS Y,YYY IYYY YYYY MONTH IDDD HH24 HH12 A.M. P.M. A.D. B.C. YYY IYY MON DAY DDD TZH TZM FF1 FF2 FF3 FF4 FF5 FF6 " +
 	"YY IY HH MI SS MS US AM PM AD BC MM DY DD ID WW IW CC RM TZ OF Y I D W Q J")
 
 // formatItem is a part of a format: a pattern, or text to be taken as it is.
@@ -26,22 +28,33 @@ type formatItem struct {
 	pattern string // in capitals; "" for text
 	text    string // as written
 	fill    bool   // FM: without padding
+	quoted  bool   // the text stood in double quotes
 	ordinal string // "TH" or "th" behind the pattern
 }
 
+// maxTemplate limits the length of a template, whose output can be a dozen times as long.
+const maxTemplate = 1 << 20
+
+func templateTooLong() error {
+	return sqlstate.New(sqlstate.ProgramLimitExceeded, "a template may have at most %d MiB", maxTemplate>>20)
+}
+
 // formatItems reads a format of to_char.
-func formatItems(f string, patterns []string) []formatItem {
+func formatItems(f string, patterns []string) ([]formatItem, error) {
+	if len(f) > maxTemplate {
+		return nil, templateTooLong()
+	}
 	var out []formatItem
 	fill := false
 next:
 	for f != "" {
-		up := strings.ToUpper(f[:min(len(f), 8)])
+		up := upperASCII(f[:min(len(f), 8)])
 		if strings.HasPrefix(up, "FM") {
 			fill, f = true, f[2:]
 			continue
 		}
-		if strings.HasPrefix(up, "FX") || strings.HasPrefix(up, "TM") {
-			f = f[2:]
+		if strings.HasPrefix(up, "TM") {
+			fill, f = true, f[2:]
 			continue
 		}
 		for _, p := range patterns {
@@ -56,11 +69,22 @@ next:
 			out = append(out, it)
 			continue next
 		}
-		var s string
-		s, f = literal(f)
-		out = append(out, formatItem{text: s})
+		it := formatItem{quoted: f[0] == '"'}
+		it.text, f = literal(f)
+		out = append(out, it)
 	}
-	return out
+	return out, nil
+}
+
+// upperASCII is strings.ToUpper for ASCII letters alone, so that the length stays the same.
+func upperASCII(s string) string {
+	b := []byte(s)
+	for i, c := range b {
+		if c >= 'a' && c <= 'z' {
+			b[i] -= 'a' - 'A'
+		}
+	}
+	return string(b)
 }
 
 // literal reads "quoted text" or one character, which a backslash may precede.
@@ -85,20 +109,21 @@ func literal(f string) (text, rest string) {
 
 // clock is a moment taken apart, for to_char.
 type clock struct {
-	year             int64
-	month, day       int
-	days             int64 // since 1970
-	micros           int64 // of the day; of intervals, all
-	offset           int64
-	zone             string
-	interval, hasDay bool
+	year       int64
+	month, day int
+	days       int64 // since 1970
+	micros     int64 // of the day; of intervals, all
+	offset     int64
+	zone       string
+	interval   bool
+	strict     bool // patterns that need a calendar are refused for an interval
 }
 
 func addToChar(b *tables) {
 	stamp := func(t types.Timestamp) clock {
 		days := types.FloorDiv(int64(t), types.DayMicros)
 		y, m, d := types.Civil(days)
-		return clock{year: y, month: m, day: d, days: days, micros: types.FloorMod(int64(t), types.DayMicros), hasDay: true}
+		return clock{year: y, month: m, day: d, days: days, micros: types.FloorMod(int64(t), types.DayMicros)}
 	}
 	b.register(scalar.Stable, []def{
 		{"to_char(timestamptz, text) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -108,17 +133,18 @@ func addToChar(b *tables) {
 			}
 			k := stamp(zoneOf(c).ToLocal(t))
 			k.offset, k.zone = zoneOf(c).OffsetAt(int64(t))
-			return types.String(formatTime(k, text(a[1]))), nil
+			return formatTime(k, text(a[1]))
 		}},
 		{"to_timestamp(text, text) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, offset, err := parseByFormat(text(a[0]), text(a[1]))
+			days, micros, zone, err := parseByTemplate(text(a[0]), text(a[1]), postgresDialect(c))
 			if err != nil {
 				return nil, err
 			}
-			if offset != nil {
-				return types.TimestampTZ(int64(t) - *offset*1e6), nil
+			t, ok := types.MakeTimestamp(days, micros)
+			if !ok {
+				return nil, timestampRange()
 			}
-			return zoneOf(c).FromLocal(t), nil
+			return checkedTimestamp(cmp.Or(zone, zoneOf(c)).FromLocal(t), nil)
 		}},
 	})
 	b.register(scalar.Immutable, []def{
@@ -126,48 +152,58 @@ func addToChar(b *tables) {
 			if isInfinite(types.ToWord(a[0])) {
 				return nil, nil
 			}
-			return types.String(formatTime(stamp(a[0].(types.Timestamp)), text(a[1]))), nil
+			return formatTime(stamp(a[0].(types.Timestamp)), text(a[1]))
 		}},
-		{"to_char(interval, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		{"to_char(interval, text) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			iv := a[0].(types.Interval)
-			k := clock{year: int64(iv.Months / 12), month: int(iv.Months % 12), day: int(iv.Days), days: int64(iv.Days), micros: iv.Micros, interval: true}
-			return types.String(formatTime(k, text(a[1]))), nil
+			k := clock{year: int64(iv.Months / 12), month: int(iv.Months % 12), day: int(iv.Days), days: int64(iv.Days), micros: iv.Micros, interval: true, strict: postgresDialect(c)}
+			return formatTime(k, text(a[1]))
 		}},
-		{"to_date(text, text) date", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, _, err := parseByFormat(text(a[0]), text(a[1]))
-			return types.Date(types.FloorDiv(int64(t), types.DayMicros)), err
-		}},
-		{"to_char(int, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			d, err := types.Cast(a[0], types.IntType, types.DecimalType, nil, types.Explicit)
-			if err != nil {
-				return nil, err
+		{"to_date(text, text) date", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			days, _, _, err := parseByTemplate(text(a[0]), text(a[1]), postgresDialect(c))
+			if err == nil && !types.ValidDate(days) {
+				err = sqlstate.New(sqlstate.DatetimeFieldOverflow, "date out of range: \"%s\"", text(a[0]))
 			}
-			return formatNumber(number(d), text(a[1]))
+			return types.Date(days), err
 		}},
+		{"to_char(int, text) text", formatInt}, {"to_char(int4, text) text", formatInt},
 		{"to_char(decimal, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return formatNumber(number(a[0]), text(a[1]))
+			return formatNumber(number(a[0]), text(a[1]), 0)
 		}},
 		{"to_char(float, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return formatNumber(types.FloatToDecimal(float(a[0]), false), text(a[1]))
+			return formatFloat(float(a[0]), text(a[1]), 15)
+		}},
+		{"to_char(float4, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return formatFloat(float(a[0]), text(a[1]), 6)
 		}},
 		{"to_number(text, text) decimal", toNumber},
 	})
 }
 
-func formatTime(k clock, f string) string {
-	var b strings.Builder
-	for _, it := range formatItems(f, timePatterns) {
-		if it.pattern == "" {
-			b.WriteString(it.text)
-			continue
-		}
-		s := k.field(it)
-		if it.ordinal != "" {
-			s += ordinal(s, it.ordinal)
-		}
-		b.WriteString(s)
+// calendarPatterns have no meaning for an interval.
+var calendarPatterns = strings.Fields("MONTH MON DAY DY D ID AD BC A.D. B.C. TZ TZH TZM OF")
+
+func formatTime(k clock, f string) (types.Datum, error) {
+	items, err := formatItems(f, timePatterns)
+	if err != nil || f == "" {
+		return nil, err
 	}
-	return b.String()
+	var b strings.Builder
+	for _, it := range items {
+		switch {
+		case it.pattern == "":
+			b.WriteString(it.text)
+		case k.strict && slices.Contains(calendarPatterns, it.pattern):
+			return nil, badFormat("invalid format specification for an interval value").WithHint("Intervals are not tied to specific calendar dates.")
+		case it.pattern != "FX":
+			s := k.field(it)
+			if it.ordinal != "" && s != "" && isDigit(s[len(s)-1]) {
+				s += ordinal(s, it.ordinal)
+			}
+			b.WriteString(s)
+		}
+	}
+	return types.String(b.String()), nil
 }
 
 // ordinal is the ending of 1st, 2nd, 3rd, 4th.
@@ -229,6 +265,9 @@ func (k clock) field(it formatItem) string {
 	}
 	weekday := types.FloorMod(k.days+4, 7)
 	isoYear, isoWeekNumber := isoWeek(k.days)
+	if isoYear <= 0 {
+		isoYear = 1 - isoYear
+	}
 	yearDay := k.days - types.Days(k.year, 1, 1) + 1
 	if k.interval {
 		yearDay = int64(k.year)*360 + int64(k.month)*30 + int64(k.day)
@@ -250,9 +289,9 @@ func (k clock) field(it formatItem) string {
 	case "SS":
 		return padded(k.micros/1e6%60, 2, it.fill)
 	case "MS", "FF3":
-		return padded(k.micros%1e6/1e3, 3, it.fill)
+		return fmt.Sprintf("%03d", k.micros%1e6/1e3)
 	case "US", "FF6":
-		return padded(k.micros%1e6, 6, it.fill)
+		return fmt.Sprintf("%06d", k.micros%1e6)
 	case "FF1", "FF2", "FF4", "FF5":
 		return fmt.Sprintf("%06d", k.micros%1e6)[:it.pattern[2]-'0']
 	case "SSSS", "SSSSS":
@@ -282,9 +321,6 @@ func (k clock) field(it formatItem) string {
 	case "YYY", "YY", "Y":
 		return last(year, len(it.pattern))
 	case "IYYY":
-		if isoYear <= 0 {
-			isoYear = 1 - isoYear
-		}
 		return padded(isoYear, 4, it.fill)
 	case "IYY", "IY", "I":
 		return last(isoYear, len(it.pattern))
@@ -326,6 +362,14 @@ func (k clock) field(it formatItem) string {
 }
 
 func (k clock) monthName(it formatItem) string {
+	if it.pattern == "RM" && k.month <= 0 && (k.month != 0 || k.year != 0) { // of an interval
+		k.month += 12
+		if k.month == 12 && k.year < 0 {
+			k.month = 1
+		} else if k.month < 12 {
+			k.month++
+		}
+	}
 	if k.month < 1 {
 		return ""
 	}
@@ -352,19 +396,7 @@ func (k clock) zoneField(it formatItem) string {
 		return fmt.Sprintf("%02d", off/60%60)
 	}
 	if off%3600 != 0 { // OF
-		return fmt.Sprintf("%s%02d:%02d", sign, off/3600, off/60%60)
+		return fmt.Sprintf("%s%s:%02d", sign, padded(off/3600, 2, it.fill), off/60%60)
 	}
-	return fmt.Sprintf("%s%02d", sign, off/3600)
-}
-
-// index finds a name or the beginning of it in a list, regardless of case, and tells its length in s.
-func nameIndex(s string, list []string, short bool) (index, length int) {
-	i := slices.IndexFunc(list, func(n string) bool {
-		if short {
-			n = n[:3]
-		}
-		length = len(n)
-		return len(s) >= len(n) && strings.EqualFold(s[:len(n)], n)
-	})
-	return i, length
+	return sign + padded(off/3600, 2, it.fill)
 }

@@ -106,13 +106,14 @@ func (ev *evaluator) rest(e Expr) (types.Datum, error) {
 		if len(e.Items) > 0 && e.Items[0].Type().Family == types.ArrayFamily && e.Typ.Elem.Family != types.ArrayFamily {
 			return types.Nest(e.Typ.Elem, items)
 		}
-		return types.NewArray(e.Typ.Elem, items), nil
+		return types.NewArray(e.Typ.Elem, items), types.CheckSize(items...)
 	case *Tuple:
 		items, err := ev.all(e.Items)
 		if err != nil {
 			return nil, err
 		}
-		return &types.Tuple{Items: items}, nil
+		tuple := &types.Tuple{Items: items}
+		return tuple, types.CheckSize(tuple)
 	case *Field:
 		d, err := ev.eval(e.X)
 		t, ok := d.(*types.Tuple)
@@ -163,10 +164,14 @@ func placeholder(c *Context, e *Placeholder) (types.Datum, error) {
 
 func (ev *evaluator) all(list []Expr) ([]types.Datum, error) {
 	out := make([]types.Datum, len(list))
+	var size int64
 	for i, e := range list {
 		d, err := ev.eval(e)
 		if err != nil {
 			return nil, err
+		}
+		if size += shallowSize(d); size > maxLiveBytes {
+			return nil, errLiveBytes()
 		}
 		out[i] = d
 	}
@@ -294,13 +299,9 @@ func (ev *evaluator) in(e *In) (types.Datum, error) {
 }
 
 func (ev *evaluator) call(e *Call) (types.Datum, error) {
-	args := make([]types.Datum, len(e.Args))
-	for i, a := range e.Args {
-		d, err := ev.eval(a)
-		if err != nil {
-			return nil, err
-		}
-		args[i] = d
+	args, err := ev.all(e.Args)
+	if err != nil {
+		return nil, err
 	}
 	return Apply(ev.c, e.Overload, args)
 }
@@ -314,7 +315,7 @@ func Apply(c *Context, o *Overload, args []types.Datum) (types.Datum, error) {
 			}
 		}
 	}
-	return o.Eval(c, args)
+	return callChecked(c, o, args)
 }
 
 // castDatum converts one value. Names of tables and functions as regclass and the like are the catalog's to know.
@@ -329,7 +330,13 @@ func castDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 			return c.Session.Catalog("cast_"+e.Typ.Internal(), []types.Datum{d})
 		}
 	}
-	return types.Cast(d, e.X.Type(), e.Typ, c.Format(), e.Kind)
+	f := c.Format()
+	if f != nil && c.TxnStart != 0 && f.Now != c.TxnStart && castVolatility(e.X.Type(), e.Typ) == Stable {
+		current := *f
+		current.Now = c.TxnStart // for 'now' and 'today'
+		f = &current
+	}
+	return types.Cast(d, e.X.Type(), e.Typ, f, e.Kind)
 }
 
 func numeric(s string) bool { return s != "" && s[0] >= '0' && s[0] <= '9' }

@@ -231,11 +231,13 @@ func (n *callNode) run(p *Program, sel []int32) (*types.Vec, error) {
 				n.row[k] = v.Get(int(i))
 			}
 		}
-		d, err := n.o.Eval(p.c, n.row)
+		d, err := callChecked(p.c, n.o, n.row)
+		if err == nil {
+			err = p.store(n.out, i, d)
+		}
 		if err != nil {
 			return nil, err
 		}
-		n.out.Set(int(i), d)
 	}
 	return n.out, nil
 }
@@ -311,7 +313,9 @@ func (n *castNode) run(p *Program, sel []int32) (*types.Vec, error) {
 				return nil, err
 			}
 		}
-		n.out.Set(int(i), d)
+		if err := p.store(n.out, i, d); err != nil {
+			return nil, err
+		}
 	}
 	return n.out, nil
 }

@@ -10,12 +10,15 @@ import (
 // A node computes only the rows that it is asked for, because an expression may fail on others:
 // CASE WHEN x <> 0 THEN 1/x END.
 type Program struct {
+	expr  Expr
 	root  node
 	typ   *types.Type
 	input []Col
 	all   []int32 // 0, 1, 2, ...
 	batch *types.Batch
 	c     *Context
+
+	liveBytes int64 // of the values computed for the current batch
 }
 
 // node is a compiled expression.
@@ -26,7 +29,7 @@ type node interface {
 
 // Compile prepares e for batches whose columns are cols, in order. Other columns are those of an outer query: Context.Outer has them.
 func Compile(e Expr, cols []Col) *Program {
-	p := &Program{typ: e.Type(), input: cols, all: make([]int32, types.MaxBatch)}
+	p := &Program{expr: e, typ: e.Type(), input: cols, all: make([]int32, types.MaxBatch)}
 	for i := range p.all {
 		p.all[i] = int32(i)
 	}
@@ -44,8 +47,12 @@ func (p *Program) Run(c *Context, b *types.Batch) (*types.Vec, error) {
 
 // RunRows is Run for the rows that sel names, in ascending order; other rows of the result mean nothing.
 func (p *Program) RunRows(c *Context, b *types.Batch, sel []int32) (*types.Vec, error) {
-	p.c, p.batch = c, b
-	return p.root.run(p, sel)
+	p.c, p.batch, p.liveBytes = c, b, 0
+	v, err := p.root.run(p, sel)
+	if err != nil && p.switchToRows() {
+		return p.root.run(p, sel)
+	}
+	return v, err
 }
 
 // rows returns 0 to n-1.
@@ -58,8 +65,12 @@ func (p *Program) rows(n int) []int32 {
 
 // Select appends to sel the rows of b for which the condition is true.
 func (p *Program) Select(c *Context, b *types.Batch, sel []int32) ([]int32, error) {
-	p.c, p.batch = c, b
-	return p.selectRows(p.root, p.rows(b.N), sel)
+	p.c, p.batch, p.liveBytes = c, b, 0
+	out, err := p.selectRows(p.root, p.rows(b.N), sel)
+	if err != nil && p.switchToRows() {
+		return p.selectRows(p.root, p.rows(b.N), sel)
+	}
+	return out, err
 }
 
 // selectRows appends the rows among in for which n is true. The parts of an AND narrow the rows down one after the other.
@@ -240,10 +251,12 @@ func (n *rowNode) run(p *Program, sel []int32) (*types.Vec, error) {
 	for _, i := range sel {
 		n.at = int(i)
 		d, err := n.ev.eval(n.e)
+		if err == nil {
+			err = p.store(n.out, i, d)
+		}
 		if err != nil {
 			return nil, err
 		}
-		n.out.Set(int(i), d)
 	}
 	return n.out, nil
 }

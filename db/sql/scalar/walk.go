@@ -211,6 +211,12 @@ func VolatilityOf(e Expr) Volatility {
 
 // castVolatility: text of times depends on the session's time zone and style, and so does a moment made of a local time.
 func castVolatility(from, to *types.Type) Volatility {
+	if from.Elem != nil && from.Elem.Family != types.OIDFamily {
+		from = from.Elem
+	}
+	if to.Elem != nil && to.Elem.Family != types.OIDFamily {
+		to = to.Elem
+	}
 	zoned := func(t *types.Type) bool {
 		return t.Family == types.TimestampTZFamily || t.Family == types.TimeTZFamily || t.Family == types.OIDFamily
 	}

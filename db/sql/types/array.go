@@ -1,6 +1,7 @@
 package types
 
 import (
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -30,7 +31,13 @@ func (a *Array) Dimensions() []Dim {
 
 // Nest makes one array of arrays, whose dimensions must be the same.
 func Nest(elem *Type, arrays []Datum) (*Array, error) {
+	if err := CheckSize(arrays...); err != nil {
+		return nil, err
+	}
 	out := &Array{Elem: elem}
+	if !slices.ContainsFunc(arrays, func(d Datum) bool { a, ok := d.(*Array); return ok && len(a.Items) > 0 }) {
+		return out, nil // NULL and empty arrays alone make an empty array
+	}
 	var inner []Dim
 	for i, d := range arrays {
 		a, ok := d.(*Array)
@@ -66,14 +73,19 @@ type arrayParser struct {
 	f     *Format
 	items []Datum
 	dims  []Dim
+	size  Sizer
 	err   error
 }
 
 func parseArray(s string, t *Type, f *Format) (Datum, error) {
 	if t.OID == OIDInt2Vector || t.OID == OIDOIDVector {
 		a := &Array{Elem: t.Elem}
-		for _, w := range strings.Fields(s) {
+		var size Sizer
+		for w := range strings.FieldsSeq(s) {
 			d, err := ParseText(w, t.Elem, f)
+			if err == nil {
+				err = size.Add(d)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -161,7 +173,7 @@ func (p *arrayParser) bounds() []Dim {
 		}
 		l, err1 := strconv.ParseInt(low, 10, 32)
 		h, err2 := strconv.ParseInt(high, 10, 32)
-		if err1 != nil || err2 != nil || h < l {
+		if err1 != nil || err2 != nil || h < l || h-l >= math.MaxInt32 || h == math.MaxInt32 {
 			p.fail("\"[\" must introduce explicitly-specified array dimensions.")
 			return nil
 		}
@@ -260,10 +272,17 @@ func (p *arrayParser) element() {
 	}
 	s := string(b[:solid])
 	if !quoted && strings.EqualFold(s, "NULL") {
-		p.items = append(p.items, nil)
+		p.add(nil, nil)
 		return
 	}
-	d, err := parseText(s, p.elem, p.f) // the whole array is fitted afterwards
+	p.add(parseText(s, p.elem, p.f)) // the whole array is fitted afterwards
+}
+
+// add appends an element, or records the error of parsing it.
+func (p *arrayParser) add(d Datum, err error) {
+	if err == nil {
+		err = p.size.Add(d)
+	}
 	if err != nil && p.err == nil {
 		p.err = err
 		p.at = len(p.s)
@@ -285,6 +304,9 @@ func (p *arrayParser) quoted(b *[]byte) {
 func parseTuple(s string, t *Type, f *Format) (Datum, error) {
 	bad := func(detail string) error {
 		return sqlstate.New(sqlstate.InvalidTextRepresentation, "malformed record literal: \"%s\"", s).WithDetail("%s", detail)
+	}
+	if len(t.Fields) == 0 && f.strict() {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "input of anonymous composite types is not implemented")
 	}
 	in := strings.TrimSpace(s)
 	if !strings.HasPrefix(in, "(") {

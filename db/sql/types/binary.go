@@ -239,6 +239,9 @@ func (r *binaryReader) value(t *Type, depth int) (Datum, error) {
 	case DateFamily:
 		n := r.int32()
 		if n != MinDate && n != MaxDate {
+			if !ValidDate(int64(n) + epochDays) {
+				return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "date out of range")
+			}
 			n += epochDays
 		}
 		return Date(n), nil
@@ -249,11 +252,15 @@ func (r *binaryReader) value(t *Type, depth int) (Datum, error) {
 		}
 		return Time(n), nil
 	case TimeTZFamily:
-		return TimeTZ{Micros: r.int64(), Offset: r.int32()}, nil
+		x := TimeTZ{Micros: r.int64(), Offset: r.int32()}
+		if x.Micros < 0 || x.Micros > DayMicros || x.Offset <= -16*3600 || x.Offset >= 16*3600 {
+			return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "time out of range")
+		}
+		return x, nil
 	case TimestampFamily, TimestampTZFamily:
 		n := r.int64()
 		if n != MinInstant && n != MaxInstant {
-			if n > MaxInstant-epochMicros {
+			if n > MaxInstant-epochMicros || !ValidTimestamp(n+epochMicros) {
 				return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "timestamp out of range")
 			}
 			n += epochMicros
@@ -329,6 +336,9 @@ func (r *binaryReader) numeric() Datum {
 	if len(digits) > 0 {
 		d.Coeff.SetString(string(digits), 10)
 	}
+	if weight >= MaxDigits/4 {
+		return nil
+	}
 	if d.Exponent = (weight - int32(n) + 1) * 4; d.IsZero() {
 		d.Exponent, d.Negative = 0, false
 	}
@@ -356,16 +366,20 @@ func (r *binaryReader) array(t *Type, depth int) (Datum, error) {
 	a, total := &Array{Elem: t.Elem}, int64(1)
 	for range n {
 		d := Dim{Length: r.int32(), Lower: r.int32()}
-		if total *= int64(d.Length); d.Length < 0 || total > int64(len(r.b))/4 {
+		if total *= int64(d.Length); d.Length < 0 || int64(d.Lower)+int64(d.Length) > math.MaxInt32 || total > int64(len(r.b))/4 {
 			return nil, nil
 		}
 		a.Dims = append(a.Dims, d)
 	}
-	if n == 0 {
-		return a, nil
+	if n == 0 || total == 0 {
+		return &Array{Elem: t.Elem}, nil
 	}
+	var size Sizer
 	for range total {
 		d, err := r.element(t.Elem, depth)
+		if err == nil {
+			err = size.Add(d)
+		}
 		if err != nil || r.bad {
 			return nil, err
 		}

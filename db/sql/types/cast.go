@@ -1,6 +1,7 @@
 package types
 
 import (
+	"errors"
 	"math"
 	"strconv"
 
@@ -20,16 +21,19 @@ func Cast(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 		if err != nil || r == nil {
 			return nil, err
 		}
-		return Fit(r, to, kind)
+		return fitForSession(r, to, f, kind)
 	}
 	r, err := convert(d, from, to, f, kind)
+	if err == errNullResult {
+		return nil, nil
+	}
 	if err != nil {
 		return nil, err
 	}
 	if r == nil {
 		return nil, cannotCast(from, to)
 	}
-	return Fit(r, to, kind)
+	return fitForSession(r, to, f, kind)
 }
 
 func cannotCast(from, to *Type) error {
@@ -43,7 +47,7 @@ func convert(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	}
 	switch to.Family {
 	case StringFamily:
-		return castString(d, from, f), nil
+		return castString(d, from, f)
 	case BoolFamily:
 		return castBool(d)
 	case IntFamily:
@@ -53,7 +57,7 @@ func convert(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	case DecimalFamily:
 		return castDecimal(d, from)
 	case DateFamily, TimeFamily, TimeTZFamily, TimestampFamily, TimestampTZFamily, IntervalFamily:
-		return castMoment(d, to, f), nil
+		return castMomentChecked(d, to, f)
 	case ArrayFamily:
 		if a, ok := d.(*Array); ok {
 			return castArray(a, from, to, f, kind)
@@ -126,16 +130,25 @@ func (x Bits) Int() int64 {
 	return n
 }
 
-func castString(d Datum, from *Type, f *Format) Datum {
+func castString(d Datum, from *Type, f *Format) (Datum, error) {
+	size := 0
 	switch x := d.(type) {
 	case String:
-		return x
+		return x, nil
 	case Bool:
-		return String(strconv.FormatBool(bool(x)))
+		return String(strconv.FormatBool(bool(x))), nil
 	case INet:
-		return String(x.Host() + "/" + strconv.Itoa(int(x.Prefix)))
+		return String(x.Host() + "/" + strconv.Itoa(int(x.Prefix))), nil
+	case Bits:
+		size = x.N
+	case Bytes:
+		size = 2 * len(x)
 	}
-	return String(FormatText(d, from, f))
+	if err := CheckLength(int64(size)); err != nil {
+		return nil, err
+	}
+	s := FormatText(d, from, f)
+	return String(s), CheckLength(int64(len(s)))
 }
 
 func castBool(d Datum) (Datum, error) {
@@ -248,7 +261,7 @@ func decimalToFloat(d *apd.Decimal) (f float64, ok bool) {
 		return f, true
 	}
 	f, err := strconv.ParseFloat(string(d.Append(nil, 'e')), 64)
-	return f, err == nil
+	return f, err == nil && (f != 0 || d.IsZero())
 }
 
 var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
@@ -296,6 +309,34 @@ func castDecimal(d Datum, from *Type) (Datum, error) {
 	}
 	return nil, nil
 }
+
+// castMomentChecked is castMoment with the range of timestamps enforced.
+func castMomentChecked(d Datum, to *Type, f *Format) (Datum, error) {
+	toTimestamp := to.Family == TimestampFamily || to.Family == TimestampTZFamily
+	switch x := d.(type) {
+	case Date:
+		if toTimestamp && x > lastTimestampDay && x != MaxDate {
+			return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "date out of range for timestamp")
+		}
+	case Timestamp, TimestampTZ:
+		if isInfinite(ToWord(d)) && (to.Family == TimeFamily || to.Family == TimeTZFamily) {
+			return nil, errNullResult
+		}
+	}
+	r := castMoment(d, to, f)
+	if x, ok := r.(Date); ok && x < firstDay && x != MinDate {
+		return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "date out of range")
+	}
+	if r != nil && toTimestamp && !isInfinite(ToWord(r)) && !ValidTimestamp(ToWord(r)) {
+		return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "timestamp out of range")
+	}
+	return r, nil
+}
+
+// errNullResult tells Cast that a value converts to NULL: an infinite timestamp has no time of day.
+var errNullResult = errors.New("the cast returns NULL")
+
+func isInfinite(micros int64) bool { return micros == MinInstant || micros == MaxInstant }
 
 // castMoment converts between dates and times; nil if there is no such conversion.
 func castMoment(d Datum, to *Type, f *Format) Datum {
@@ -359,7 +400,8 @@ func castMoment(d Datum, to *Type, f *Format) Datum {
 	return nil
 }
 
-// Timestamp is midnight at the beginning of the date.
+// Timestamp returns midnight at the beginning of the date. For a finite date after the last
+// timestamp it returns a finite value for which ValidTimestamp is false.
 func (d Date) Timestamp() Timestamp {
 	switch d {
 	case MinDate:
@@ -367,7 +409,7 @@ func (d Date) Timestamp() Timestamp {
 	case MaxDate:
 		return MaxInstant
 	}
-	return Timestamp(int64(d) * DayMicros)
+	return Timestamp(min(int64(d), lastTimestampDay+2) * DayMicros)
 }
 
 func castArray(a *Array, from, to *Type, f *Format, kind CastKind) (Datum, error) {
@@ -379,8 +421,12 @@ func castArray(a *Array, from, to *Type, f *Format, kind CastKind) (Datum, error
 		return a, nil
 	}
 	out := &Array{Elem: to.Elem, Dims: a.Dims, Items: make([]Datum, len(a.Items))}
+	var size Sizer
 	for i, it := range a.Items {
 		d, err := Cast(it, elem, to.Elem, f, kind)
+		if err == nil {
+			err = size.Add(d)
+		}
 		if err != nil {
 			return nil, err
 		}

@@ -46,13 +46,6 @@ func castCount(d Datum, from, to *Type) (Datum, error) {
 	return convert(Decimal{apd.New(micros, -6)}, DecimalType, to, nil, Explicit)
 }
 
-// The days since 1970 that a DATE and a timestamp can have.
-const (
-	firstDay         = -2440588
-	lastDate         = 2145042905
-	lastTimestampDay = 106751990
-)
-
 func timeOfCount(d Datum, from, to *Type) (Datum, error) {
 	tooFar := sqlstate.New(sqlstate.DatetimeFieldOverflow, "%s out of range", to)
 	if to.Family == IntervalFamily {

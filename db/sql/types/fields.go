@@ -34,27 +34,6 @@ func (t *Type) lastField() string {
 	return f[strings.LastIndexByte(f, ' ')+1:]
 }
 
-// withUnit rewrites the end of an interval's text, in lower case, as the fields of its type have it read: a bare number is in the last
-// field, and 1:2 is minutes and seconds for MINUTE TO SECOND.
-func withUnit(s string, t *Type) string {
-	words := strings.Fields(s)
-	if t.fields() == "" || len(words) == 0 {
-		return s
-	}
-	isNumber := func(w string) bool { return strings.Trim(strings.TrimLeft(w, "+-"), "0123456789.") == "" }
-	last := len(words) - 1
-	switch w := words[last]; {
-	case isNumber(w):
-		words[last] += " " + strings.ToLower(t.lastField())
-		if last > 0 && isNumber(words[last-1]) && t.lastField() == "HOUR" {
-			words[last-1] += " day"
-		}
-	case t.fields() == "MINUTE TO SECOND" && strings.Count(w, ":") == 1 && !strings.Contains(w, "."):
-		words[last] += ".0"
-	}
-	return strings.Join(words, " ")
-}
-
 // cutToFields drops what is below the last field of a type.
 func cutToFields(x Interval, t *Type) Interval {
 	switch t.lastField() {

@@ -54,19 +54,41 @@ func Fit(d Datum, t *Type, kind CastKind) (Datum, error) {
 			d = cutToFields(x, t)
 		}
 		if t.PrecisionSet || t.Precision > 0 {
-			return fitSeconds(d, t), nil
+			return fitSeconds(d, t)
 		}
 	}
 	return d, nil
 }
 
+// fitForSession is Fit, and with the PostgreSQL dialect it also refuses an infinity for a DECIMAL
+// with a precision. CockroachDB stores it.
+func fitForSession(d Datum, t *Type, f *Format, kind CastKind) (Datum, error) {
+	values, elem := []Datum{d}, t
+	if a, ok := d.(*Array); ok && t.Elem != nil {
+		values, elem = a.Items, t.Elem
+	}
+	if f.strict() && elem.Family == DecimalFamily && elem.Precision > 0 {
+		for _, v := range values {
+			if x, ok := v.(Decimal); ok && x.Form == apd.Infinite {
+				return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "numeric field overflow").
+					WithDetail("A field with precision %d, scale %d cannot hold an infinite value.", elem.Precision, elem.Scale)
+			}
+		}
+	}
+	return Fit(d, t, kind)
+}
+
 func fitItems(a *Array, t *Type, kind CastKind) (Datum, error) {
-	if t.Elem == nil || t.Elem.Width == 0 && t.Elem.Precision == 0 && !t.Elem.PrecisionSet {
+	if t.Elem == nil || t.Elem.Width == 0 && t.Elem.Precision == 0 && !t.Elem.PrecisionSet && t.Elem.Scale == 0 {
 		return a, nil
 	}
 	out := &Array{Elem: t.Elem, Dims: a.Dims, Items: make([]Datum, len(a.Items))}
+	var size Sizer
 	for i, it := range a.Items {
 		d, err := Fit(it, t.Elem, kind)
+		if err == nil {
+			err = size.Add(d)
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +103,7 @@ func fitDecimal(x Decimal, t *Type) (Datum, error) {
 		return x, nil
 	}
 	r := RoundDecimal(x.Decimal, t.Scale)
-	if !r.IsZero() && r.NumDigits()-int64(t.Scale) > int64(t.Precision-t.Scale) {
+	if !r.IsZero() && r.NumDigits()+int64(r.Exponent) > int64(t.Precision-t.Scale) {
 		limit := "10^" + itoa(t.Precision-t.Scale)
 		if t.Precision == t.Scale {
 			limit = "1"
@@ -98,7 +120,6 @@ func RoundDecimal(x *apd.Decimal, scale int32) *apd.Decimal {
 		return x
 	}
 	r := new(apd.Decimal)
-	c := apd.Context{Precision: 0, MaxExponent: apd.MaxExponent, MinExponent: apd.MinExponent, Rounding: apd.RoundHalfUp}
 	if -scale <= x.Exponent { // more digits: nothing is lost
 		r.Set(x)
 		if n := int64(x.Exponent) + int64(scale); n > 0 {
@@ -108,10 +129,13 @@ func RoundDecimal(x *apd.Decimal, scale int32) *apd.Decimal {
 		}
 		r.Exponent = -scale
 	} else {
-		c.Precision = uint32(max(1, x.NumDigits()+1))
-		if _, err := c.Quantize(r, x, -scale); err != nil {
-			r.SetInt64(0)
+		var unit, rest apd.BigInt
+		unit.Exp(apd.NewBigInt(10), apd.NewBigInt(-int64(scale)-int64(x.Exponent)), nil)
+		r.Coeff.QuoRem(&x.Coeff, &unit, &rest)
+		if rest.Add(&rest, &rest).Cmp(&unit) >= 0 {
+			r.Coeff.Add(&r.Coeff, apd.NewBigInt(1))
 		}
+		r.Negative, r.Exponent = x.Negative, -scale
 	}
 	if r.Exponent > 0 {
 		plainScale(r)
@@ -126,7 +150,7 @@ func fitString(x String, t *Type, kind CastKind) (Datum, error) {
 	switch t.OID {
 	case OIDChar:
 		if len(x) > 1 {
-			return x[:1], nil
+			return String(cutRunes(string(x), 1)), nil
 		}
 		return x, nil
 	case OIDName:
@@ -198,32 +222,36 @@ func (x Bits) Resize(n int) Bits {
 }
 
 // fitSeconds rounds times to the type's number of fractional digits.
-func fitSeconds(d Datum, t *Type) Datum {
+func fitSeconds(d Datum, t *Type) (Datum, error) {
 	unit := int64(1)
 	for i := t.Precision; i < 6; i++ {
 		unit *= 10
 	}
 	round := func(n int64) int64 {
-		if unit == 1 || n == MinInstant || n == MaxInstant {
-			return n
-		}
 		if n < 0 {
-			return -((-n + unit/2) / unit * unit)
+			return (n - unit/2) / unit * unit
 		}
 		return (n + unit/2) / unit * unit
 	}
 	switch x := d.(type) {
 	case Time:
-		return Time(round(int64(x)))
+		return Time(round(int64(x))), nil
 	case TimeTZ:
-		return TimeTZ{Micros: round(x.Micros), Offset: x.Offset}
-	case Timestamp:
-		return Timestamp(round(int64(x)))
-	case TimestampTZ:
-		return TimestampTZ(round(int64(x)))
+		return TimeTZ{Micros: round(x.Micros), Offset: x.Offset}, nil
+	case Timestamp, TimestampTZ:
+		if n := ToWord(d); !isInfinite(n) {
+			// PostgreSQL rounds halves away from its own epoch.
+			if n = round(n-epochMicros) + epochMicros; !ValidTimestamp(n) {
+				return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "timestamp out of range")
+			}
+			return FromWord(d.Family(), n), nil
+		}
 	case Interval:
+		if x.Micros > math.MaxInt64-unit/2 || x.Micros < math.MinInt64+unit/2 {
+			return nil, sqlstate.New(sqlstate.DatetimeFieldOverflow, "interval out of range")
+		}
 		x.Micros = round(x.Micros)
-		return x
+		return x, nil
 	}
-	return d
+	return d, nil
 }

@@ -38,6 +38,9 @@ func (f *Format) yearFirst() bool {
 	return f != nil && strings.Contains(strings.ToUpper(f.DateStyle), "YMD")
 }
 
+// strict reports whether input that only CockroachDB accepts is refused.
+func (f *Format) strict() bool { return f != nil && f.Postgres }
+
 func (f *Format) now() int64 {
 	if f == nil {
 		return 0
@@ -50,6 +53,9 @@ func (f *Format) now() int64 {
 type Zone struct {
 	Name     string
 	Location *time.Location
+
+	// abbreviated is set if Name is an abbreviation that takes its offset from Location's history.
+	abbreviated bool
 }
 
 // UTC is the zone of sessions that ask for none.
@@ -61,7 +67,11 @@ func (z *Zone) OffsetAt(micros int64) (seconds int64, abbreviation string) {
 	if z.Location == time.UTC {
 		return 0, "UTC"
 	}
-	name, off := time.Unix(FloorDiv(micros, 1e6), 0).In(z.Location).Zone()
+	t := time.Unix(FloorDiv(micros, 1e6), 0).In(z.Location)
+	if z.abbreviated {
+		return int64(z.abbreviationOffset(t)), z.Name
+	}
+	name, off := t.Zone()
 	return int64(off), name
 }
 
@@ -79,6 +89,10 @@ func (z *Zone) ToLocal(t TimestampTZ) Timestamp {
 func (z *Zone) FromLocal(t Timestamp) TimestampTZ {
 	if t == Timestamp(MinInstant) || t == Timestamp(MaxInstant) || z.Location == time.UTC {
 		return TimestampTZ(t)
+	}
+	if z.abbreviated {
+		off, _ := z.OffsetAt(int64((&Zone{Location: z.Location}).FromLocal(t)))
+		return TimestampTZ(int64(t) - off*1e6)
 	}
 	const day = 24 * 3600 * 1e6
 	before, _ := z.OffsetAt(int64(t) - day)
@@ -98,6 +112,30 @@ const (
 	MinDate    = -1 << 31
 	MaxDate    = 1<<31 - 1
 )
+
+// The range of finite dates and timestamps, in days since 1970. The first day is 4714-11-24 BC, as
+// in PostgreSQL. Timestamps end with the year 294246, which leaves room in an int64 for any time
+// zone offset.
+const (
+	firstDay         = -2440588
+	lastDate         = 2145042905
+	lastTimestampDay = 106751981
+)
+
+// ValidDate reports whether a number of days since 1970 is within the range of DATE.
+func ValidDate(days int64) bool { return days >= firstDay && days <= lastDate }
+
+// ValidTimestamp reports whether a number of microseconds since 1970 is a finite timestamp.
+func ValidTimestamp(micros int64) bool {
+	return micros >= firstDay*DayMicros && micros < (lastTimestampDay+1)*DayMicros
+}
+
+// MakeTimestamp returns the local time that is micros after the start of a day. It reports false if
+// the day is so far out of range that no time zone offset could make the result valid.
+func MakeTimestamp(days, micros int64) (Timestamp, bool) {
+	days += FloorDiv(micros, DayMicros)
+	return Timestamp(days*DayMicros + FloorMod(micros, DayMicros)), days >= firstDay-1 && days <= lastTimestampDay+1
+}
 
 // FloorDiv divides and rounds down, also below zero.
 func FloorDiv(a, b int64) int64 {

@@ -6,7 +6,7 @@ import (
 	"unicode/utf16"
 	"unicode/utf8"
 
-	"github.com/cockroachdb/apd/v3"
+	"simulacrum/db/sql/sqlstate"
 )
 
 func (j *JSON) appendText(b []byte) []byte {
@@ -77,6 +77,9 @@ func ParseJSON(s string) (*JSON, error) {
 	if p.err == "" && p.at < len(s) {
 		p.fail("Expected end of input, but found \"%s\".", p.token())
 	}
+	if p.cause != nil {
+		return nil, p.cause
+	}
 	if p.err != "" {
 		return nil, invalidText("json", "").WithDetail("%s", p.err)
 	}
@@ -88,6 +91,18 @@ type jsonParser struct {
 	s   string
 	at  int
 	err string
+	// cause is set if the text is valid JSON that cannot be stored.
+	cause error
+	size  int64 // of the values so far, as CheckSize counts it
+}
+
+// refuse stops parsing with an error other than a syntax error.
+func (p *jsonParser) refuse(err error) *JSON {
+	if p.err == "" {
+		p.err, p.cause = err.Error(), err
+	}
+	p.at = len(p.s)
+	return NullJSON
 }
 
 func (p *jsonParser) fail(format string, token string) {
@@ -129,9 +144,10 @@ func (p *jsonParser) peek() byte {
 func (p *jsonParser) value(depth int) *JSON {
 	c := p.peek()
 	if depth > maxDepth {
-		p.err = "JSON is nested deeper than " + strconv.Itoa(maxDepth) + "."
-		p.at = len(p.s)
-		return NullJSON
+		return p.refuse(errTooDeep())
+	}
+	if p.size += jsonNodeSize; p.size > MaxValueSize {
+		return p.refuse(ErrValueTooLarge())
 	}
 	switch {
 	case c == '{':
@@ -229,17 +245,18 @@ func (p *jsonParser) number() *JSON {
 		}
 		ok = digits() && ok
 	}
-	d, _, err := apd.NewFromString(p.s[start:p.at])
-	if !ok || err != nil || p.at < len(p.s) && len(p.token()) > 0 && (p.s[p.at]|0x20 >= 'a' && p.s[p.at]|0x20 <= 'z') {
+	if !ok || p.at < len(p.s) && len(p.token()) > 0 && (p.s[p.at]|0x20 >= 'a' && p.s[p.at]|0x20 <= 'z') {
 		text := p.s[start:p.at] + p.token()
 		p.at = start
 		p.fail(`Token "%s" is invalid.`, text)
 		return NullJSON
 	}
-	if d.Exponent > 0 {
-		plainScale(d)
+	d, err := parseDecimal(p.s[start:p.at])
+	if err != nil {
+		return p.refuse(err)
 	}
-	return NumberJSON(d)
+	p.size += decimalSize(d.(Decimal).Decimal)
+	return NumberJSON(d.(Decimal).Decimal)
 }
 
 // str reads a string; the current byte is its quote.
@@ -296,13 +313,16 @@ func (p *jsonParser) escape(b []byte) []byte {
 		return append(b, '\t')
 	case 'u':
 		r := p.hex4()
-		if utf16.IsSurrogate(r) && strings.HasPrefix(p.s[p.at:], `\u`) {
+		paired := utf16.IsSurrogate(r) && strings.HasPrefix(p.s[p.at:], `\u`)
+		if paired {
 			p.at += 2
 			r = utf16.DecodeRune(r, p.hex4())
 		}
-		if r == 0 && p.err == "" {
-			p.err = `\u0000 cannot be converted to text.`
-			p.at = len(p.s)
+		if utf16.IsSurrogate(r) || r == utf8.RuneError && paired {
+			p.fail("Unicode surrogates must come in pairs.", "")
+		}
+		if r == 0 {
+			p.refuse(sqlstate.New("22P05", "unsupported Unicode escape sequence").WithDetail(`\u0000 cannot be converted to text.`))
 		}
 		return utf8.AppendRune(b, r)
 	}

@@ -1,6 +1,7 @@
 package types
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -160,6 +161,16 @@ func itoa(n int32) string { return strconv.Itoa(int(n)) }
 // folds them ("int8", "varchar", "timestamptz"), or as format_type gives them, or nil. "bpchar"
 // and "char" are both CHAR.
 func Named(name string) *Type { return builtinTypes[name] }
+
+// unsupportedTypes lists PostgreSQL's built-in types that do not exist here.
+var unsupportedTypes = strings.Fields(`aclitem box cid cidr circle datemultirange daterange int4multirange
+	int4range int8multirange int8range jsonpath line lseg macaddr macaddr8 money nummultirange numrange
+	path pg_lsn pg_node_tree pg_snapshot point polygon refcursor regcollation regconfig regdictionary
+	regoper regoperator tid tsmultirange tsquery tsrange tstzmultirange tstzrange tsvector txid_snapshot
+	xid xid8 xml`)
+
+// IsUnsupported reports whether name is a built-in type of PostgreSQL that does not exist here.
+func IsUnsupported(name string) bool { return slices.Contains(unsupportedTypes, name) }
 
 // ByOID returns the built-in type with an OID, arrays included, or nil.
 func ByOID(oid uint32) *Type { return typesByOID[oid] }

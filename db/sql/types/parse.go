@@ -5,6 +5,7 @@ import (
 	"math"
 	"strconv"
 	"strings"
+	"unicode/utf8"
 
 	"simulacrum/db/sql/sqlstate"
 
@@ -18,7 +19,7 @@ func ParseText(s string, t *Type, f *Format) (Datum, error) {
 	if err != nil || d == nil {
 		return nil, err
 	}
-	return Fit(d, t, Assignment)
+	return fitForSession(d, t, f, Assignment)
 }
 
 func parseText(s string, t *Type, f *Format) (Datum, error) {
@@ -32,7 +33,7 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 	case DecimalFamily:
 		return parseDecimal(s)
 	case StringFamily, UnknownFamily, AnyFamily:
-		return String(s), nil
+		return String(s), checkText(s, f)
 	case BytesFamily:
 		return parseBytes(s)
 	case DateFamily, TimeFamily, TimeTZFamily, TimestampFamily, TimestampTZFamily:
@@ -66,6 +67,20 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 		return parseOID(s, t)
 	}
 	return nil, sqlstate.New(sqlstate.FeatureNotSupported, "cannot accept a value of type %s", t)
+}
+
+// checkText refuses invalid UTF-8, and with the PostgreSQL dialect also the NUL character.
+func checkText(s string, f *Format) error {
+	if utf8.ValidString(s) && !(f.strict() && strings.IndexByte(s, 0) >= 0) {
+		return nil
+	}
+	for i := 0; ; {
+		r, n := utf8.DecodeRuneInString(s[i:])
+		if r == 0 && f.strict() || r == utf8.RuneError && n == 1 {
+			return sqlstate.New(sqlstate.CharacterNotInRepertoire, `invalid byte sequence for encoding "UTF8": 0x%02x`, s[i])
+		}
+		i += n
+	}
 }
 
 func invalidText(typ, s string) *sqlstate.Error {
@@ -179,8 +194,13 @@ func parseDecimal(s string) (Datum, error) {
 		}
 		in = in[:at]
 	}
+	// Converting digits takes quadratic time, so refuse long input first.
+	whole, fraction, _ := strings.Cut(strings.TrimLeft(in, "+-"), ".")
+	if len(strings.TrimLeft(whole, "0")) > MaxDigits || len(fraction) > MaxDigits {
+		return nil, numericOverflow()
+	}
 	d, _, err := apd.NewFromString(in)
-	if err != nil {
+	if err != nil || strings.ContainsAny(in, "eE") || strings.ContainsAny(fraction, "+-") {
 		return nil, invalidText("numeric", s)
 	}
 	d.Exponent += int32(exponent)
@@ -266,7 +286,7 @@ func parseUUID(s string) (Datum, error) {
 		switch {
 		case c == '-' && !half && n%2 == 0 && n > 0 && n < 16:
 			continue
-		case v < 0 || n == 16 || c == '-':
+		case v < 0 || n == 16 || c < '0':
 			return nil, invalidText("uuid", s)
 		case half:
 			u[n] |= byte(v)
@@ -284,6 +304,9 @@ func parseUUID(s string) (Datum, error) {
 
 func parseBits(s string) (Datum, error) {
 	if s != "" && (s[0] == 'x' || s[0] == 'X') {
+		if err := CheckLength(4 * int64(len(s))); err != nil {
+			return nil, err
+		}
 		var b strings.Builder
 		for _, r := range s[1:] {
 			n, err := strconv.ParseUint(string(r), 16, 8)

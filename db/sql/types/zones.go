@@ -3,6 +3,9 @@ package types
 import (
 	_ "embed" // the zone data
 	"encoding/binary"
+	"regexp"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -50,44 +53,111 @@ func ZoneNames() []string {
 	return sorted(names)
 }
 
-// LoadZone returns a time zone by what SET TIME ZONE and AT TIME ZONE take: a name of the IANA
-// database in any case, an abbreviation ("PST"), an offset in hours ("-8", "+05:30") or a POSIX
-// zone ("UTC-3", whose sign is the other way round). It returns nil if there is none.
+// LoadZone returns a time zone by name, or nil if there is none. It accepts a name of the IANA
+// database in any case, an abbreviation ("PST"), an offset east of UTC ("-8", "+05:30") and a POSIX
+// zone ("UTC-3", "CST7CDT,M4.1.0,M10.5.0"), whose offsets count west of UTC.
 func LoadZone(name string) *Zone {
-	lower := strings.ToLower(strings.TrimSpace(name))
+	name = strings.TrimSpace(name)
+	lower := strings.ToLower(name)
 	switch lower {
 	case "", "localtime":
 		return nil
-	case "utc", "z", "zulu", "universal":
-		return UTC
-	case "default":
+	case "utc", "z", "zulu", "universal", "default":
 		return UTC
 	}
-	if e, ok := zoneIndex[lower]; ok {
-		loc, err := time.LoadLocationFromTZData(e.name, []byte(zoneData[e.start:e.end]))
-		if err != nil {
-			return nil
-		}
-		return &Zone{Name: e.name, Location: loc}
+	if z := namedZone(lower); z != nil {
+		return z
 	}
-	if off, ok := abbreviations[lower]; ok {
-		return fixedZone(strings.ToUpper(lower), int(off*3600))
+	if z := abbreviatedZone(lower); z != nil {
+		return z
 	}
-	i := 0
-	for i < len(lower) && (lower[i] >= 'a' && lower[i] <= 'z' || lower[i] == '<' || lower[i] == '>') {
-		i++
+	if seconds, rest, ok := scanOffset(lower); ok && rest == "" {
+		return FixedZone(seconds)
 	}
-	if i == len(lower) {
+	return posixZone(name)
+}
+
+// SessionZone returns the zone that SET TIME ZONE means, or nil. A plain number is in hours east of
+// UTC. An offset with a colon counts west in PostgreSQL, which reads it as a POSIX zone, and east
+// in CockroachDB.
+func SessionZone(name string, postgres bool) *Zone {
+	limit := 24.0
+	if postgres {
+		limit = maxPOSIXHours
+	}
+	if hours, err := strconv.ParseFloat(name, 64); err == nil && hours >= -limit && hours <= limit {
+		return FixedZone(int(hours * 3600))
+	}
+	if postgres && isBareOffset(name) {
+		return posixZone(name)
+	}
+	return LoadZone(name)
+}
+
+// ConversionZone returns the zone that AT TIME ZONE and literals mean, or nil. Abbreviations take
+// precedence over names, so that CET has no daylight saving time, and offsets count west of UTC.
+func ConversionZone(name string) *Zone {
+	if z := abbreviatedZone(strings.ToLower(name)); z != nil {
+		return z
+	}
+	if !isBareOffset(name) {
+		return LoadZone(name)
+	}
+	if seconds, rest, ok := scanOffset(name); ok && rest == "" {
+		return FixedZone(-seconds)
+	}
+	return posixZone(name)
+}
+
+func isBareOffset(s string) bool { return s != "" && (s[0] == '+' || s[0] == '-' || isDigit(s[0])) }
+
+// namedZone returns a zone of the IANA database by its lower-case name, or nil.
+func namedZone(lower string) *Zone {
+	e, ok := zoneIndex[lower]
+	if !ok {
 		return nil
 	}
-	seconds, rest, ok := scanOffset(lower[i:])
-	if !ok || rest != "" {
+	loc, err := time.LoadLocationFromTZData(e.name, []byte(zoneData[e.start:e.end]))
+	if err != nil {
 		return nil
 	}
-	if i > 0 {
-		return fixedZone(name, -seconds)
+	return &Zone{Name: e.name, Location: loc}
+}
+
+// maxPOSIXHours is the largest offset of a POSIX zone.
+const maxPOSIXHours = 167
+
+// posixSyntax matches "STD offset [DST [offset] [,rule,rule]]".
+var posixSyntax = regexp.MustCompile(`^(<[^>]*>|[A-Za-z/_]*)([+-]?)(\d{1,3})(?::(\d\d?))?(?::(\d\d?))?` +
+	`((?:<[^>]+>|[A-Za-z]{3,})(?:[+-]?\d{1,2}(?::\d\d){0,2})?(?:(?:,(?:M\d\d?\.[1-5]\.[0-6]|J?\d{1,3})(?:/[+-]?[\d:]+)?){2})?)?$`)
+
+// posixZone returns the zone of a POSIX TZ string, or nil.
+func posixZone(name string) *Zone {
+	m := posixSyntax.FindStringSubmatch(name)
+	if m == nil || atoi(m[3]) > maxPOSIXHours || atoi(m[4]) > 59 || atoi(m[5]) > 60 {
+		return nil
 	}
-	return fixedZone(OffsetName(seconds), seconds)
+	east := atoi(m[3])*3600 + atoi(m[4])*60 + atoi(m[5])
+	if m[2] != "-" {
+		east = -east
+	}
+	standard := strings.ToUpper(strings.Trim(m[1], "<>"))
+	switch {
+	case m[6] == "" && m[1] == "":
+		return FixedZone(east)
+	case m[6] == "":
+		return &Zone{Name: name, Location: time.FixedZone(standard, east)}
+	}
+	// Package time reads POSIX rules only from the footer of a TZif file, so build one that has a
+	// single local time type and no transitions.
+	block := append([]byte("TZif2"), make([]byte, 15+4*4)...)
+	block = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(block, 1), 1)
+	block = append(binary.BigEndian.AppendUint32(block, uint32(east)), 0, 0, 0)
+	loc, err := time.LoadLocationFromTZData(name, slices.Concat(block, block, []byte("\n"+strings.ToUpper(name)+"\n")))
+	if err != nil {
+		return nil
+	}
+	return &Zone{Name: name, Location: loc}
 }
 
 // OffsetName is PostgreSQL's name of a zone without rules: "<-08>+08".
@@ -96,18 +166,12 @@ func OffsetName(seconds int) string {
 }
 
 // FixedZone is the zone that is always the same number of seconds ahead of UTC.
-func FixedZone(seconds int) *Zone { return fixedZone(OffsetName(seconds), seconds) }
+func FixedZone(seconds int) *Zone {
+	return &Zone{Name: OffsetName(seconds), Location: time.FixedZone(string(appendOffset(nil, int64(seconds))), seconds)}
+}
 
 func fixedZone(name string, seconds int) *Zone {
 	return &Zone{Name: name, Location: time.FixedZone(name, seconds)}
-}
-
-// abbreviations are those of PostgreSQL's default list that people use, in hours ahead of UTC.
-var abbreviations = map[string]float64{
-	"gmt": 0, "ut": 0, "wet": 0, "west": 1, "cet": 1, "cest": 2, "met": 1, "mest": 2, "eet": 2, "eest": 3, "msk": 3, "msd": 4, "bst": 1,
-	"est": -5, "edt": -4, "cst": -6, "cdt": -5, "mst": -7, "mdt": -6, "pst": -8, "pdt": -7, "akst": -9, "akdt": -8, "hst": -10, "ast": -4, "adt": -3,
-	"nst": -3.5, "ndt": -2.5, "jst": 9, "kst": 9, "hkt": 8, "sgt": 8, "ist": 2, "idt": 3, "pkt": 5, "npt": 5.75, "aest": 10, "aedt": 11,
-	"acst": 9.5, "acdt": 10.5, "awst": 8, "nzst": 12, "nzdt": 13, "brt": -3, "art": -3, "clt": -4, "sast": 2, "eat": 3, "wat": 1, "cat": 2,
 }
 
 // scanOffset reads "+5", "-08", "+05:30", "-0330" or "+01:02:03" at the beginning of s, as seconds.

@@ -327,7 +327,7 @@ func (s *Source) cast(to string, d types.Datum) (types.Datum, error) {
 			return nil, sqlstate.New(sqlstate.UndefinedObject, "role %q does not exist", string(text))
 		}
 	case "regproc", "regprocedure":
-		return castFunction(string(text), isText, oid)
+		return s.castFunction(string(text), isText, oid)
 	}
 	return types.OID{ID: oid}, nil
 }
@@ -360,10 +360,10 @@ func (s *Source) castType(text string, isText bool, oid uint32) (types.Datum, er
 }
 
 // castFunction finds a function by name. Its OID is made of the name.
-func castFunction(text string, isText bool, oid uint32) (types.Datum, error) {
+func (s *Source) castFunction(text string, isText bool, oid uint32) (types.Datum, error) {
 	if !isText {
 		out := types.OID{ID: oid}
-		procedures(func(at uint32, p *procedure) {
+		procedures(s.postgres(), func(at uint32, p *procedure) {
 			if at == oid {
 				out.Name = p.name
 			}

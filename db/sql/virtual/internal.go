@@ -2,7 +2,6 @@ package virtual
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"simulacrum/db/sql/catalog"
@@ -60,11 +59,6 @@ var internalTables = []*definition{
 	{schema: internal, name: "session_variables", columns: "variable text!, value text!, hidden bool=f", rows: func(w *writer) {
 		for _, v := range w.Settings {
 			w.add("variable", v[0], "value", v[1])
-		}
-	}},
-	{schema: internal, name: "feature_usage", columns: "feature_name text!, usage_count int8!", rows: func(w *writer) {
-		for _, n := range slices.Sorted(maps.Keys(w.Features)) {
-			w.add("feature_name", n, "usage_count", w.Features[n])
 		}
 	}},
 	{schema: internal, name: "jobs", columns: "job_id int8, job_type text, description text, statement text, user_name text, descriptor_ids int8[], status text, running_status text, created timestamp, started timestamp, finished timestamp, modified timestamp, fraction_completed float4, high_water_timestamp numeric, error text, coordinator_id int8", rows: func(w *writer) {

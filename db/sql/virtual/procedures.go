@@ -46,11 +46,11 @@ func (p *procedure) arguments() string {
 }
 
 // procedures calls fn for every built-in function.
-func procedures(fn func(oid uint32, p *procedure)) {
+func procedures(postgres bool, fn func(oid uint32, p *procedure)) {
 	volatility := map[scalar.Volatility]string{scalar.Immutable: "i", scalar.Stable: "s", scalar.Volatile: "v"}
 	for _, n := range procedureNames() {
 		var all []procedure
-		for _, o := range slices.Concat(builtins.Functions(n), builtins.SpecialForms(n)) {
+		for _, o := range slices.Concat(builtins.DialectFunctions(n, postgres), builtins.SpecialForms(n)) {
 			all = append(all, procedure{name: n, kind: "f", params: o.Params, result: o.Returns(o.Params), variadic: o.Variadic, strict: !o.NullArgs, volatile: volatility[o.Volatility]})
 		}
 		for _, a := range builtins.Aggregates(n) {
@@ -73,6 +73,9 @@ func procedures(fn func(oid uint32, p *procedure)) {
 		}
 	}
 }
+
+// postgres reports whether the session uses the PostgreSQL dialect.
+func (s *Source) postgres() bool { return s.Format != nil && s.Format.Postgres }
 
 // procedureNames returns the names in pg_proc, sorted.
 func procedureNames() []string {
@@ -120,7 +123,7 @@ func typeOIDs(list []*types.Type) []int {
 }
 
 func pgProc(w *writer) {
-	procedures(func(oid uint32, p *procedure) {
+	procedures(w.postgres(), func(oid uint32, p *procedure) {
 		args := typeOIDs(p.params)
 		row := []any{"oid", oid, "proname", p.name, "pronamespace", schemaIDs[pgCatalog], "prokind", p.kind, "proisagg", p.kind == "a", "proiswindow", p.kind == "w",
 			"proleakproof", p.volatile == "i", "proisstrict", p.strict, "proretset", p.set, "provolatile", p.volatile, "proparallel", "s", "pronargs", len(args), "prorettype", pseudo(p.result),
@@ -142,9 +145,9 @@ func pgProc(w *writer) {
 
 // ofProcedure answers pg_get_function_result and its like; NULL if there is no such function.
 func ofProcedure(what func(p *procedure) string) function {
-	return func(_ *Source, a []types.Datum) (types.Datum, error) {
+	return func(s *Source, a []types.Datum) (types.Datum, error) {
 		var out types.Datum
-		procedures(func(oid uint32, p *procedure) {
+		procedures(s.postgres(), func(oid uint32, p *procedure) {
 			if oid == oidOf(a[0]) {
 				out = types.String(what(p))
 			}
@@ -177,7 +180,7 @@ func pgOperator(w *writer) {
 		w.add(row...)
 	}
 	// The result type of integer division depends on the session's dialect.
-	settings := &scalar.Settings{IntegerDivision: w.Format != nil && w.Format.Postgres}
+	settings := &scalar.Settings{IntegerDivision: w.postgres()}
 	for _, name := range builtins.Signs() {
 		for _, o := range builtins.Operators(name) {
 			sign := name
@@ -242,7 +245,7 @@ func pgCast(w *writer) {
 
 // pgAggregate lists the aggregates.
 func pgAggregate(w *writer) {
-	procedures(func(oid uint32, p *procedure) {
+	procedures(w.postgres(), func(oid uint32, p *procedure) {
 		if p.kind == "a" {
 			kind, direct := "n", 0
 			if builtins.IsOrderedSet(p.name) {

@@ -16,9 +16,10 @@ type Source struct {
 	User     string
 	Settings [][2]string // session variables with their values, by name
 	Format   *types.Format
-	Features map[string]int64 // that this node has counted
-	Jobs     []*schema.Job    // for crdb_internal.jobs
-	Prepared []Prepared       // for pg_prepared_statements
+	// Deprecated: Features is ignored.
+	Features map[string]int64
+	Jobs     []*schema.Job // for crdb_internal.jobs
+	Prepared []Prepared    // for pg_prepared_statements
 
 	// private: tables on which the user has no privilege are left out, as everywhere but in pg_catalog.
 	private bool
