@@ -20,7 +20,7 @@ import (
 // addition was, which may legally be stale. The check is vacuous for want of a read after
 // the last acknowledged addition: only such a final read proves that none was lost.
 func Counter(h *history.History, o Options) Verdict {
-	c := &counter{skewed: o.SkewExceeded}
+	c := &counter{skewed: o.SkewExceeded, unbounded: o.MissingIncrements}
 	keys := o.keysOf(h)
 	final, withFinal := 0, 0
 	for _, k := range keys {
@@ -52,7 +52,7 @@ func Counter(h *history.History, o Options) Verdict {
 }
 
 type counter struct {
-	skewed                      bool
+	skewed, unbounded           bool
 	added, open, reads, skipped int
 	undecided                   int // reads
 	problems                    []problem
@@ -101,7 +101,7 @@ func (c *counter) key(k *keyHistory, initial history.Value) int {
 	start, _ := k.values.number(k.values.id(initial))
 	found := len(c.problems)
 	final := c.bounds(k, adds, reads, start, lastAck)
-	if len(c.problems) == found {
+	if len(c.problems) == found && !c.unbounded {
 		c.undecided += c.sums(k, adds, reads, start)
 	}
 	if len(adds) == 0 {
@@ -185,7 +185,7 @@ func (c *counter) bounds(k *keyHistory, adds []addition, reads []*keyOp, start, 
 			text = "no number"
 		case n < p.low:
 			text = fmt.Sprintf("less than %d, which the additions acknowledged before it began make: an acknowledged addition is lost", p.low)
-		case n > p.high:
+		case n > p.high && !c.unbounded:
 			text = fmt.Sprintf("more than %d, which all additions attempted before it ended make: one was counted twice, or one that had failed", p.high)
 		default:
 			continue

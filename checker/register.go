@@ -36,6 +36,8 @@ type Options struct {
 	// LastRead: the last read of a set is its final one, even if additions were acknowledged
 	// after it began, and an element may be added more than once.
 	LastRead bool
+	// MissingIncrements: the history of a counter may lack increments, so a read has no upper bound.
+	MissingIncrements bool
 	// Sample is how many of the keys that the sweep decided Porcupine checks as
 	// well, spread evenly; 0 means 16, negative means none.
 	Sample int

@@ -36,8 +36,8 @@ type Options struct {
 	MaxSteps int64
 	// instead: more was asked for, and this is to find out what is violated of it.
 	instead bool
-	// recordedOnly: values that no transaction of the history wrote say nothing.
-	recordedOnly bool
+	// lenient: unrecorded writes that a recorded value reappears after are left out. See untimely.
+	lenient bool
 	// unasked: sessions are kept to find an order sooner.
 	unasked bool
 	// Session names the session of an operation, empty for none; operations of one
@@ -210,6 +210,8 @@ func (a *analysis) finish() Result {
 		a.explainCycles(g, c)
 	} else if a.open() {
 		a.choose(g, &r)
+	} else if !a.ordered() && !a.violated() {
+		a.findInterleavedWrites(g)
 	}
 	a.result(g, c, &r)
 	return r
@@ -223,9 +225,14 @@ func (a *analysis) forbidden(g *csr, c *condensed) bool {
 	return components(a.split(g)).cyclic > 0
 }
 
+// violated reports whether an anomaly that the isolation forbids has been found.
+func (a *analysis) violated() bool {
+	return slices.ContainsFunc(a.found, func(x Anomaly) bool { return !x.Warning })
+}
+
 // open: the edges alone do not say whether there is an order, or do not give it.
 func (a *analysis) open() bool {
-	if len(a.found) > 0 && slices.ContainsFunc(a.found, func(x Anomaly) bool { return !x.Warning }) {
+	if a.violated() {
 		return false
 	}
 	return a.o.Isolation == SnapshotIsolation || a.o.Isolation == Serializable && a.check != "list-append" && a.o.Versions == nil

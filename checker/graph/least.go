@@ -55,15 +55,15 @@ func (o Options) least(h *history.History, r Result) Result {
 	return r
 }
 
-// untimely judges registers that contradict time only if somebody whom the history lacks
-// wrote each value that nobody in it did, and wrote it once. Nothing is known of when and
-// how often they did: so time is held against the other values alone.
+// untimely checks registers that contradict time only through writes that the history lacks. If a
+// recorded value is read again after an unrecorded one, the history may as well lack a second write
+// of it, so that unrecorded write is not ordered in time. All others are, preloaded values included.
 func (o Options) untimely(h *history.History, timeless Result) Result {
-	o.recordedOnly = true
+	o.lenient = true
 	if r := registers(h, o); r.Verdict.Valid == checker.Violation {
 		return r
 	}
 	timeless.Timeless = true
-	timeless.Verdict.Summary += "; what nobody in the history wrote is not held against time"
+	timeless.Verdict.Summary += "; warning: time order was not checked for some values that no recorded transaction wrote"
 	return timeless
 }

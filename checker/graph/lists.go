@@ -95,11 +95,23 @@ func (a *analysis) looseRead(t int32, s step) {
 	n := len(list) - len(own)
 	if n < 0 || !slices.Equal(list[n:], own) {
 		if n = len(list); slices.ContainsFunc(own, func(e int64) bool { return slices.Contains(list, e) }) {
-			a.undecide(fmt.Sprintf("operation %d read %s at key %s and had appended %s itself: what it saw of others is not known", a.id(t), show(list), a.keys[s.key], show(own)))
-			return
+			a.misplacedOwnAppends(t, s, own)
 		}
 	}
 	a.reads = append(a.reads, readRec{txn: t, key: s.key, n: int32(n), of: int32(s.n)})
+}
+
+// misplacedOwnAppends handles a read that contains some of the transaction's earlier appends, but
+// not all of them at its end. Under read committed no version looks like that.
+func (a *analysis) misplacedOwnAppends(t int32, s step, own []int64) {
+	if a.ownAppends == nil {
+		a.ownAppends = map[int32][]int64{}
+	}
+	a.ownAppends[int32(s.n)] = own
+	list := a.lists[s.n]
+	if a.o.Isolation == ReadCommitted && slices.Contains(own, list[len(list)-1]) {
+		a.finding(intermediateRead, s.key, fmt.Sprintf("it read %s, which does not end in its own appends %s", show(list), show(own)), t)
+	}
 }
 
 // sameList compares, without looking where both are the same memory.
@@ -232,7 +244,7 @@ func (a *analysis) matchPrefixes() {
 		}
 		early := false
 		for i := own; i < len(w.txn) && w.txn[i] == r.txn; i++ {
-			if w.key[i] == r.key && w.pos[i] != noWrite && w.pos[i] < r.n {
+			if w.key[i] == r.key && w.pos[i] != noWrite && w.pos[i] < r.n && !slices.Contains(a.ownAppends[r.of], w.value[i]) {
 				early = true
 				a.finding(futureRead, r.key, fmt.Sprintf("it read %s before it appended %d itself", show(a.lists[r.of][:r.n]), w.value[i]), r.txn)
 				break

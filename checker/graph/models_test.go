@@ -32,7 +32,7 @@ func satisfies(h *history.History, o graph.Options, lists bool) bool {
 
 func (d *adya) choose(i int) bool {
 	if i == len(d.h.Ops) {
-		return d.order(0)
+		return !d.interleaved() && d.order(0)
 	}
 	outcome := d.h.Ops[i].Outcome
 	for _, in := range []bool{false, true} {
@@ -44,6 +44,24 @@ func (d *adya) choose(i int) bool {
 		}
 	}
 	return false
+}
+
+// interleaved reports whether reads of registers between a transaction's own writes show an order
+// of writes that has a cycle (G0).
+func (d *adya) interleaved() bool {
+	var edge [16][16]bool
+	for t, op := range d.h.Ops {
+		for step, a := range op.Actions {
+			n, read := a.Result.Int()
+			for u := range d.h.Ops {
+				if k := keyNumber(a.Key); read && u != t && d.in[t] && d.in[u] && slices.Contains(own(&d.h.Ops[u], k), n) {
+					edge[t][u] = edge[t][u] || own(&history.Op{Actions: op.Actions[:step]}, k) != nil
+					edge[u][t] = edge[u][t] || own(&history.Op{Actions: op.Actions[step:]}, k) != nil
+				}
+			}
+		}
+	}
+	return cyclic(edge)
 }
 
 // order tries all orders of the writers of each key.
@@ -194,6 +212,10 @@ func (d *adya) acyclic() bool {
 			}
 		}
 	}
+	return !cyclic(edge)
+}
+
+func cyclic(edge [16][16]bool) bool {
 	for m := range edge {
 		for i := range edge {
 			for j := range edge {
@@ -203,10 +225,10 @@ func (d *adya) acyclic() bool {
 	}
 	for i := range edge {
 		if edge[i][i] {
-			return false
+			return true
 		}
 	}
-	return true
+	return false
 }
 
 func (d *adya) precedes(x, y *history.Op) bool {

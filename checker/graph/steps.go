@@ -58,6 +58,8 @@ type analysis struct {
 	first []int32 // of each transaction, its first step; one more at the end
 	steps []step
 	lists [][]int64
+	// ownAppends are the reader's earlier appends, for the lists that have them out of place.
+	ownAppends map[int32][]int64
 
 	// in tells which transactions certainly happened: those that were acknowledged,
 	// and those of unknown outcome of which somebody saw a write.
@@ -309,9 +311,23 @@ func (a *analysis) finding(name string, key int32, text string, txns ...int32) {
 	}
 	x.Warning = name == garbage && a.o.Imported || a.o.Isolation.allows(name)
 	if x.Warning && name == incompatible {
-		a.undecide(fmt.Sprintf("reads of key %s contradict each other, so that the order of its versions is not known", a.keys[key]))
+		// Read uncommitted may show appends that are rolled back later. Without any, no order of
+		// versions explains the reads.
+		if x.Warning = a.mayRollBack(key); x.Warning {
+			a.undecide(fmt.Sprintf("reads of key %s disagree on the order of its versions, which a rollback may explain", a.keys[key]))
+		}
 	}
 	a.found = append(a.found, x)
+}
+
+// mayRollBack reports whether a transaction that was not acknowledged wrote a key.
+func (a *analysis) mayRollBack(key int32) bool {
+	for x, t := range a.writes.txn {
+		if a.writes.key[x] == key && a.h.Ops[t].Outcome != history.OK {
+			return true
+		}
+	}
+	return false
 }
 
 // scratch remembers something for each key while one transaction is looked at;

@@ -2,6 +2,7 @@ package graph
 
 import (
 	"fmt"
+	"slices"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -47,7 +48,10 @@ func (a *analysis) supplement() *history.History {
 // complete judges the history again, with those who wrote what nobody in it did. What was
 // found to be theirs stays a warning.
 func (a *analysis) complete(read func(*analysis)) *analysis {
-	if !a.o.Imported || a.o.recordedOnly || len(a.foreign) == 0 {
+	if a.o.lenient {
+		a.foreign = a.withoutReverted(a.foreign)
+	}
+	if !a.o.Imported || len(a.foreign) == 0 {
 		return a
 	}
 	b := newAnalysis(a.supplement(), a.o, a.check)
@@ -61,6 +65,33 @@ func (a *analysis) complete(read func(*analysis)) *analysis {
 	}
 	b.found = append(warnings, b.found...)
 	return b
+}
+
+// withoutReverted removes the unrecorded values after whose first read a transaction read a
+// recorded value whose write had already begun.
+func (a *analysis) withoutReverted(all []foreign) []foreign {
+	firstRead := map[foreign]int64{}
+	recorded := make([][]checker.Window, len(a.keys)) // from the call of a write to that of its reader
+	for t := range int32(a.n) {
+		op := &a.h.Ops[t]
+		for _, s := range a.stepsOf(t) {
+			if !a.in[t] || s.does != readsInt {
+				continue
+			}
+			if x := a.writes.find(s.key, s.n); x != noWrite {
+				recorded[s.key] = append(recorded[s.key], checker.Window{From: a.h.Ops[a.writes.txn[x]].Call, To: op.Call})
+			} else if end, ok := firstRead[foreign{s.key, s.n}]; !ok || op.End() < end {
+				firstRead[foreign{s.key, s.n}] = op.End()
+			}
+		}
+	}
+	reverted := map[foreign]bool{}
+	return slices.DeleteFunc(all, func(x foreign) bool {
+		if _, known := reverted[x]; !known {
+			reverted[x] = slices.ContainsFunc(recorded[x.key], func(w checker.Window) bool { return w.From <= firstRead[x] && firstRead[x] < w.To })
+		}
+		return reverted[x]
+	})
 }
 
 // loaded finds the value that several registers held from the beginning: the only one that

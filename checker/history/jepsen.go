@@ -271,7 +271,17 @@ func (j *jepsen) invoke(v *event, p *process, place int64) error {
 		return err
 	}
 	op.Actions = j.keep(actions)
+	j.markFinal(op, v)
 	return nil
+}
+
+// FinalRead is the Kind of a read of a counter that its history marks with :final? true.
+const FinalRead = "final read"
+
+func (j *jepsen) markFinal(op *Op, v *event) {
+	if j.shape == Counters && v.final.kind() == selfNode && string(v.final[0].text) == "true" {
+		op.Kind = FinalRead
+	}
 }
 
 // keep copies actions to where they stay.
@@ -316,6 +326,7 @@ func (j *jepsen) answer(op *Op, v *event, place int64) error {
 			}
 		}
 	}
+	j.markFinal(op, v)
 	op.Return = place
 	switch typ {
 	case "ok":

@@ -131,7 +131,7 @@ type event struct {
 	typ, f                              []byte
 	process, time, index, value, error  form
 	id, client, node, stale, result, ts form
-	text, sort                          form
+	text, sort, final                   form
 	typForm, fForm, more, key           form
 	hasValue                            bool
 }
@@ -167,6 +167,8 @@ func eventOf(f form) (v event) {
 			v.sort = x
 		case "text":
 			v.text = x
+		case "final?", "final":
+			v.final = x
 		case "stale":
 			v.stale = x
 		case "result":

@@ -221,6 +221,18 @@ func (r *reader) value(f form) (Value, error) {
 	return r.element(f)
 }
 
+// ParseValue parses one EDN value, such as 0, nil, :free or "text", as a history of the shape would
+// hold it. It adds a value that is not an integer to words.
+func ParseValue(text string, shape Shape, words *Words) (Value, error) {
+	p := &parser{last: true, text: []byte(text)}
+	if err := p.form(0); err != nil || p.space(0) != nil || p.at < len(text) {
+		return Value{}, fmt.Errorf(`%q is not one EDN value, such as 0, nil, :free or "text"`, text)
+	}
+	r := newReader(shape, false)
+	r.words = words
+	return r.value(p.nodes)
+}
+
 // text is a string as the list of its characters: what is appended to it goes behind them.
 func text(s string) Value {
 	ns := make([]int64, 0, len(s))

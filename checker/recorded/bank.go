@@ -10,7 +10,7 @@ import (
 )
 
 // judgeBank judges accounts between which money moves. A history does not say what
-// all accounts hold together: the first read of all of them does.
+// all accounts hold together: the options do, or else the first read of all accounts.
 func judgeBank(h *history.History, o Options) []checker.Verdict { return bank(h, o, false) }
 
 // judgeDebts is the same where accounts may be overdrawn.
@@ -19,6 +19,9 @@ func judgeDebts(h *history.History, o Options) []checker.Verdict { return bank(h
 func bank(h *history.History, o Options, debts bool) []checker.Verdict {
 	accounts := accountsOf(h)
 	total, ok := firstTotal(h, len(accounts))
+	if o.HasTotal {
+		total = o.Total
+	}
 	v := txn.Bank(h, txn.BankOptions{Accounts: accounts, Total: total, NegativeAllowed: debts})
 	if !ok {
 		// Reads of some accounts have no total, and still may show one below zero.

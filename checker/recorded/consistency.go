@@ -13,6 +13,13 @@ import (
 // that the model asks.
 func held(model string, g graph.Options) (graph.Options, bool) {
 	g.NoRealTime, g.NoSessions = true, true
+	// A transaction is one operation on the whole database, so these models coincide with others.
+	switch model {
+	case "linearizable":
+		model = strictSerializable
+	case "sequential", "session-serializable":
+		model = "strong-session-serializable"
+	}
 	base := model
 	switch {
 	case model == noStaleReads:
@@ -52,6 +59,7 @@ func (m Model) consistent(o *Options) error {
 		}
 		models = append(models, model)
 	}
+	named := models != nil
 	if o.NoRealTime && models == nil {
 		models = []string{"serializable"}
 	}
@@ -63,6 +71,17 @@ func (m Model) consistent(o *Options) error {
 		base, _ := splitName(plain(name))
 		if groups[base] == nil && !slices.Contains(graph.Names(), base) {
 			return fmt.Errorf("no anomaly %q; use one of %s, or G1 or G2, with -session or -realtime behind the name of a cycle", name, strings.Join(graph.Names(), " "))
+		}
+	}
+	if named {
+		all := o.Anomalies.List()
+		o.Anomalies = ""
+		for _, name := range all {
+			if strings.HasPrefix(name, "-") {
+				o.Anomalies = o.Anomalies.And(name)
+			} else {
+				o.extra = o.extra.And(plain(name))
+			}
 		}
 	}
 	return nil
@@ -123,9 +142,6 @@ func (o *Options) narrow(g *graph.Options) {
 	g.NoRealTime = g.NoRealTime || !timed("-realtime")
 	g.NoSessions = g.NoSessions || !timed("-session") && !timed("-realtime")
 }
-
-// Accepts tells whether a model can be asked for what the options say.
-func (m Model) Accepts(o Options) error { return m.consistent(&o) }
 
 // ConsistencyHelp says what transactions can be held to, and by which anomalies.
 func ConsistencyHelp() string {

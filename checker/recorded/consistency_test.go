@@ -68,7 +68,7 @@ func TestConsistency(t *testing.T) {
 0 ok [[:append :x 1]] 9
 1 ok [[:append :y 1]] 9
 2 ok [[:r :x [1]] [:r :y nil]] 9
-3 ok [[:r :x nil] [:r :y [1]]] 9`, "read-committed", "serializable snapshot-isolation -a,G-nonadjacent", "parallel-snapshot-isolation"},
+3 ok [[:r :x nil] [:r :y [1]]] 9`, "read-committed parallel-snapshot-isolation causal update-serializable", "serializable snapshot-isolation prefix -a,G-nonadjacent", ""},
 		{"a lost answer of one whose write was seen, and then of another", "rw-register", `
 0 invoke [[:w :x 1]] 0
 1 invoke [[:r :x nil] [:w :y 1]] 1

@@ -54,6 +54,9 @@ func Open(path string, stdin io.Reader, format history.Format, shape history.Sha
 		}
 	}
 	f.History, err = text.Read(f.Format, shape)
+	if err == nil && f.Format.Ours() {
+		f.History.Warnings = append(f.History.Warnings, unknownErrors(f.History)...)
+	}
 	f.Skewed = path != Stdin && skewed(filepath.Join(filepath.Dir(f.Path), "results.json"))
 	return f, err
 }

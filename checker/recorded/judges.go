@@ -3,6 +3,7 @@ package recorded
 import (
 	"fmt"
 	"math"
+	"slices"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -11,7 +12,7 @@ import (
 // search are the bounds of a search: here only its work counts, since somebody
 // asked for this history and waits.
 func search(o Options) checker.Options {
-	return checker.Options{MaxOps: math.MaxInt, MaxConcurrency: math.MaxInt, MaxSteps: o.Steps, SkewExceeded: o.Skewed}
+	return checker.Options{MaxOps: math.MaxInt, MaxConcurrency: math.MaxInt, MaxSteps: o.Steps, SkewExceeded: o.Skewed, Initial: o.initialValue()}
 }
 
 // judgeRegisters sweeps along timestamps where the history has some, and searches
@@ -53,10 +54,34 @@ func judgeSet(h *history.History, o Options) []checker.Verdict {
 // of ours vacuous: it was to end with a read. The part of a history that has none
 // contradicts nothing, which is what can be said of it.
 func judgeCounter(h *history.History, o Options) []checker.Verdict {
-	v := checker.Counter(h, checker.Options{SkewExceeded: o.Skewed})
+	v := checker.Counter(h, checker.Options{SkewExceeded: o.Skewed, Initial: o.initialValue(), MissingIncrements: o.missingIncrements})
 	if n := v.Count("additions acknowledged"); o.Partial && v.Valid == checker.Vacuous && n > 0 {
 		v.Valid = checker.OK
 		v.Summary = fmt.Sprintf("nothing contradicts %d additions; warning: no read follows the last, so that none was lost is not shown", n)
+	}
+	return []checker.Verdict{v}
+}
+
+// judgePNCounter checks an eventually consistent counter, as Maelstrom does: each final read must
+// be the sum of the acknowledged increments and of some with an unknown outcome.
+func judgePNCounter(h *history.History, o Options) []checker.Verdict {
+	final := &history.History{Words: h.Words}
+	reads := 0
+	for _, op := range h.Ops {
+		op.Actions = slices.Clone(op.Actions)
+		for i := range op.Actions {
+			if op.Kind != history.FinalRead {
+				op.Actions[i].Result = history.Value{}
+			} else if op.Outcome == history.OK {
+				reads++
+			}
+		}
+		op.Actions = slices.DeleteFunc(op.Actions, func(a history.Action) bool { return a.F == history.Read && a.Result.IsNone() })
+		final.Ops = append(final.Ops, op)
+	}
+	v := judgeCounter(final, o)[0]
+	if v.Check = "pn-counter"; reads == 0 {
+		v.Valid, v.Summary = checker.Vacuous, "nothing to check: no successful read is marked :final? true"
 	}
 	return []checker.Verdict{v}
 }

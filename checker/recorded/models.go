@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"simulacrum/checker"
@@ -42,6 +43,7 @@ func Models() []Model {
 		{"set", "elements added once, none lost or out of nowhere in the final read", history.Sets, []history.F{r, add}, judgeSet},
 		{"set-full", "elements that were once there are found by the last read; all reads count", history.Sets, []history.F{r, add}, judgeSetFull},
 		{"counter", "additions that each count once", history.Counters, []history.F{r, inc}, judgeCounter},
+		{"pn-counter", "an eventually consistent counter: only reads marked :final? true are checked", history.Counters, []history.F{r, inc}, judgePNCounter},
 		{"unique-ids", "ids that are generated, none twice", history.Registers, []history.F{r}, judgeUniqueIDs},
 		{"total-queue", "what is put into a queue comes out, and nothing else; order and repetition do not count", history.Queues, []history.F{app, deq}, judgeTotalQueue},
 		{"fifo-queue", "a linearizable queue: first in, first out", history.Queues, []history.F{app, deq}, judgeQueue},
@@ -79,17 +81,69 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 			}
 		}
 	}
+	ignored := (o.Consistency != "" || o.Anomalies != "") && (m.Name == "multi-register" || m.Name == "long-fork" && m.own(h) == nil)
+	if err := m.Accepts(o); err != nil {
+		return nil, err
+	}
 	if err := m.consistent(&o); err != nil {
 		return nil, err
+	}
+	if o.Initial != "" {
+		h = withWords(h)
+		initial, _ := history.ParseValue(o.Initial, m.Shape, h.Words) // Accepts has parsed it
+		o.initial = &initial
 	}
 	if o.Steps == 0 {
 		o.Steps = DefaultSteps
 	}
+	o.Partial = o.Partial || o.Incomplete
+	h = withFailedConditions(h)
 	vs := judge(h, o)
+	if o.Incomplete && checker.Worst(vs...) == checker.Violation {
+		vs = m.allowForMissing(h, o, judge, vs)
+	}
+	if ignored {
+		vs[0].Summary += "; warning: -consistency and -anomalies do not apply to the model " + m.Name
+	}
 	for i := range vs {
 		vs[i].Speak(h.Words)
 	}
 	return vs, nil
+}
+
+// withWords returns h, or a copy that can hold words if h has none.
+func withWords(h *history.History) *history.History {
+	if h.Words != nil {
+		return h
+	}
+	with := *h
+	with.Words = &history.Words{}
+	return &with
+}
+
+// Accepts returns an error if an option is malformed or does not apply to the model.
+func (m Model) Accepts(o Options) error {
+	if o.HasTotal && m.Shape != history.Accounts {
+		return fmt.Errorf("-total applies to the models bank and bank-negative-allowed, not to %s", m.Name)
+	}
+	if o.Initial == "" {
+		return m.consistent(&o)
+	}
+	models := []string{"register", "cas-register", "etcd-register", "kv", "multi-register", "rw-register", "counter", "pn-counter"}
+	if !slices.Contains(models, m.Name) {
+		return fmt.Errorf("-initial does not apply to the model %s; it applies to %s", m.Name, strings.Join(models, ", "))
+	}
+	initial, err := history.ParseValue(o.Initial, m.Shape, &history.Words{})
+	if err != nil {
+		return fmt.Errorf("-initial: %w", err)
+	}
+	if _, err := strconv.ParseInt(o.Initial, 10, 64); err != nil && m.Shape == history.Counters {
+		return fmt.Errorf("-initial: a counter starts at an integer, not at %s", o.Initial)
+	}
+	if initial.Kind() == history.ListKind && m.Name == "rw-register" {
+		return fmt.Errorf("-initial: the model rw-register needs a single value, not the list %s", o.Initial)
+	}
+	return m.consistent(&o)
 }
 
 // Only is the part of a history whose keys match a pattern, in which * stands for

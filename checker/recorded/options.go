@@ -1,19 +1,33 @@
 package recorded
 
-import "strings"
+import (
+	"strings"
+
+	"simulacrum/checker/history"
+)
 
 // Options say what is known of a history beside its operations.
 type Options struct {
-	// Partial: the history may lack operations.
+	// Partial: the history comes from another tool and may lack operations. The models of
+	// transactions then accept values that no operation wrote; the others still report them.
 	Partial bool
+	// Incomplete: the history is known to lack operations (-partial true). No model reports a
+	// violation that a missing operation could explain. It implies Partial.
+	Incomplete bool
+	// Initial is the value of every key before the first write, in EDN; empty means absent (-initial).
+	Initial string
+	// Total is the sum of a bank's accounts if HasTotal is set (-total). Otherwise the first read
+	// of all accounts sets it.
+	Total    int64
+	HasTotal bool
 	// NoRealTime: transactions need a serial order alone, which may run against real
 	// time and sessions.
 	NoRealTime bool
 	// Consistency names the consistency models that transactions must satisfy, as Elle
 	// calls them (-consistency and -consistency-models); none means the default.
 	Consistency Names
-	// Anomalies are the names of the only anomalies to report; a name behind a minus
-	// sign is one to leave out (-anomalies). None means all that the models forbid.
+	// Anomalies names anomalies to forbid: in addition to the models of Consistency, or, if there
+	// are none, as the only ones. A name after a minus sign is allowed (-anomalies).
 	Anomalies Names
 	// Skewed: clocks of the database were out of bounds. Then reads may be stale.
 	Skewed bool
@@ -22,6 +36,19 @@ type Options struct {
 	Steps int
 
 	own bool // the history is one of ours: sessions are those of ownSession
+	// extra are the anomalies that are forbidden in addition to the models of Consistency.
+	extra   Names
+	initial *history.Value // parsed
+	// missingIncrements lifts the upper bound on the reads of a counter.
+	missingIncrements bool
+}
+
+// initialValue returns the initial value of each key, or nil if keys start absent.
+func (o *Options) initialValue() func(key string) history.Value {
+	if o.initial == nil {
+		return nil
+	}
+	return func(string) history.Value { return *o.initial }
 }
 
 // Names are names with commas between them. Options can be compared, as programs may rely

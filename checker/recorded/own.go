@@ -108,7 +108,7 @@ func (m Model) judgeOwn(h *history.History, o Options) []checker.Verdict {
 	var v checker.Verdict
 	switch m.Name {
 	case "bank", "bank-negative-allowed":
-		v = ownBank(h, m.Name != "bank")
+		v = ownBank(h, o, m.Name != "bank")
 	case "long-fork":
 		v = txn.LongFork(h, nil)
 	case "g2":
@@ -138,7 +138,7 @@ const (
 
 // ownBank judges accounts of ours. An account that is closed holds nothing; what the
 // opening of the bank found before it is left out.
-func ownBank(h *history.History, debts bool) checker.Verdict {
+func ownBank(h *history.History, o Options, debts bool) checker.Verdict {
 	accounts := accountsOf(h)
 	balance := func(v history.Value) history.Value {
 		n, _ := v.Int()
@@ -181,5 +181,8 @@ func ownBank(h *history.History, debts bool) checker.Verdict {
 			out.Ops = append(out.Ops, op)
 		}
 	}
-	return txn.Bank(out, txn.BankOptions{Accounts: accounts, Total: initialBalance * int64(len(accounts)), NegativeAllowed: debts})
+	if !o.HasTotal {
+		o.Total = initialBalance * int64(len(accounts))
+	}
+	return txn.Bank(out, txn.BankOptions{Accounts: accounts, Total: o.Total, NegativeAllowed: debts})
 }

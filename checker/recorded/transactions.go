@@ -1,7 +1,7 @@
 package recorded
 
 import (
-	"fmt"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/txn"
 	"simulacrum/checker/verify"
+	"simulacrum/checker/weak"
 )
 
 // decider judges transactions by what their reads prove: graph.ListAppend or
@@ -39,7 +40,7 @@ func judgeModels(h *history.History, o Options, decide decider) []checker.Verdic
 		j := &judgement{h: h, o: &o, decide: decide, model: model}
 		all = append(all, j.verdicts()...)
 	}
-	return all
+	return append(all, judgeExtraAnomalies(h, o, decide)...)
 }
 
 // judgement is the work on one model.
@@ -58,6 +59,9 @@ func (j *judgement) verdicts() []checker.Verdict {
 	} else {
 		v = j.between()
 	}
+	if v.Valid == checker.OK && j.o.Anomalies != "" {
+		v.Summary += j.untested()
+	}
 	all := []checker.Verdict{v}
 	if j.refuse != nil {
 		all = append(all, *j.refuse)
@@ -65,7 +69,7 @@ func (j *judgement) verdicts() []checker.Verdict {
 	// The second decider goes by the timestamps that the history tells, and asks for a
 	// serial order. It counts when it decides: a history alone seldom says all that it
 	// needs, and then the first verdict stands by itself.
-	if !timed(j.h) || j.o.Anomalies != "" || !implies(j.model, noStaleReads) {
+	if !timed(j.h) || j.o.Incomplete || j.o.initial != nil || j.o.Anomalies != "" || !implies(j.model, noStaleReads) {
 		return all
 	}
 	if w, _ := txn.Witness(j.h, txn.Options{}); w.Valid == checker.OK || w.Valid == checker.Violation {
@@ -76,7 +80,7 @@ func (j *judgement) verdicts() []checker.Verdict {
 
 // run decides a model that the deciders know, and has the evidence confirmed.
 func (j *judgement) run(model string) graph.Result {
-	g, _ := held(model, graph.Options{Imported: j.o.Partial, SkewExceeded: j.o.Skewed, Session: j.o.sessions()})
+	g, _ := held(model, graph.Options{Imported: j.o.Partial, SkewExceeded: j.o.Skewed, Session: j.o.sessions(), Initial: j.o.initialValue()})
 	j.o.narrow(&g)
 	r := j.decide(j.h, g)
 	if evidence := verify.Confirm(j.h, &r, g); evidence.Valid != checker.OK && j.refuse == nil {
@@ -125,7 +129,7 @@ func (j *judgement) choose(r graph.Result) checker.Verdict {
 	if v.Count("cyclic components") > 1 {
 		v.Valid, v.Summary = checker.Unknown, "found and left out: "+found+"; whether there are others among so many is not decided"
 	}
-	return v
+	return j.unmask(v)
 }
 
 // blame names the weakest models that a violation rules out.
@@ -136,7 +140,9 @@ func (j *judgement) blame(r graph.Result) string {
 			holds = noStaleReads
 		}
 	}
-	models := weakest(func(model string) bool { return model != holds && ruledOut(r, model) })
+	models := weakest(func(model string) bool {
+		return model != holds && (ruledOut(r, model) || model == j.model && j.o.Anomalies == "")
+	})
 	text := "; weakest models violated: " + strings.Join(models, ", ")
 	if holds != "" {
 		text += "; " + holds + " holds"
@@ -151,10 +157,10 @@ func ruledOut(r graph.Result, model string) bool {
 	})
 }
 
-// between judges a model that lies between others which are decided: it holds if a
-// stronger one does, and is violated if a weaker one is, or by an anomaly that it forbids.
+// between judges a model that package graph does not decide. It holds if a stronger model does,
+// which is quick to confirm and has a certificate. Otherwise package weak decides it.
 func (j *judgement) between() checker.Verdict {
-	var stronger, lesser string
+	var stronger string
 	for _, model := range modelNames() {
 		if _, exact := held(model, graph.Options{}); !exact {
 			continue
@@ -162,30 +168,46 @@ func (j *judgement) between() checker.Verdict {
 		if implies(model, j.model) && (stronger == "" || implies(stronger, model)) {
 			stronger = model
 		}
-		if implies(j.model, model) && (lesser == "" || implies(model, lesser)) {
-			lesser = model
-		}
 	}
 	r := j.run(stronger)
 	v := j.choose(r)
-	if v.Valid != checker.Violation {
+	if v.Valid == checker.OK || v.Valid == checker.Vacuous {
 		v.Summary += "; " + stronger + " implies " + j.model
 		return v
 	}
-	if ruledOut(r, j.model) {
+	if v.Valid == checker.Violation && ruledOut(r, j.model) {
 		v.Summary += j.blame(r)
 		return v
 	}
-	held := "nothing weaker was tested"
-	if lesser != "" {
-		if x := j.run(lesser); x.Verdict.Valid == checker.Violation {
-			x.Verdict.Summary += j.blame(x)
-			return x.Verdict
-		}
-		held = lesser + " holds"
+	v = j.weakly(j.model)
+	if v.Valid == checker.Violation && !j.wantedIn(v) {
+		v.Valid, v.Summary = checker.Unknown, v.Summary+", which -anomalies allows; it may hide other anomalies"
 	}
-	v.Valid = checker.Unknown
-	v.Summary = fmt.Sprintf("%s does not hold (%s), and %s; whether %s does, which lies between, is not decided", stronger, v.Summary, held, j.model)
+	return v
+}
+
+// weakly decides a model of package weak. All of them include read committed.
+func (j *judgement) weakly(model string) checker.Verdict {
+	all := *j.o
+	all.Anomalies = ""
+	base := &judgement{h: j.h, o: &all, decide: j.decide, model: model}
+	r := base.run("read-committed")
+	if j.refuse == nil {
+		j.refuse = base.refuse
+	}
+	v := r.Verdict
+	switch {
+	case v.Valid == checker.Violation:
+		v.Summary += base.blame(r)
+	case v.Valid != checker.OK:
+	case r.Order == nil:
+		v.Valid, v.Summary = checker.Unknown, "read-committed holds; "+model+" is not decided, because a read of a deleted key does not show which delete it saw"
+	default:
+		o := weak.Options{Lists: v.Check == "list-append", Committed: r.Order, Initial: r.Initial, Session: j.o.sessions()}
+		w := weak.Check(cmp.Or(r.History, j.h), model, o)
+		w.Check, w.Counts, w.Details = v.Check, v.Counts, append(w.Details, v.Details...)
+		return w
+	}
 	return v
 }
 

@@ -147,6 +147,19 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 		c.options.Anomalies = c.options.Anomalies.And(commas(s)...)
 		return nil
 	})
+	f.Func("total", "the `sum` of all accounts of a bank (default: that of the first read of all accounts)", func(s string) (err error) {
+		if c.options.Total, err = strconv.ParseInt(s, 10, 64); err != nil {
+			return fmt.Errorf("%q is not a 64-bit integer", s)
+		}
+		c.options.HasTotal = true
+		return nil
+	})
+	f.Func("initial", "the `value` of every register or counter before the first write, in EDN: 0, :free, \"text\" (default: absent)", func(s string) error {
+		if c.options.Initial = strings.TrimSpace(s); c.options.Initial == "" {
+			return errors.New(`the value is empty; write nil for an absent key, or "" with its quotes for an empty string`)
+		}
+		return nil
+	})
 	f.BoolVar(&c.options.Skewed, "skewed", false, "clocks of the database were further apart than it allows: reads may be stale")
 	f.StringVar(&c.keys, "keys", "", "judge only keys like this `pattern`, where * stands for any text")
 	f.IntVar(&c.options.Steps, "steps", recorded.DefaultSteps, "`bound` of the search for an order of one key's operations; unknown beyond")
@@ -291,7 +304,7 @@ func (c *checking) judge(stdin io.Reader, file string) (*checked, error) {
 	o.Partial = !f.Format.Ours()
 	o.Skewed = o.Skewed || f.Skewed
 	if c.partial != "" {
-		o.Partial = c.partial == "true"
+		o.Partial, o.Incomplete = c.partial == "true", c.partial == "true"
 	}
 	r := &checked{File: f.Path, Format: f.Format, Model: c.model.Name, Operations: len(h.Ops), Warnings: h.Warnings, history: h}
 	if r.Verdicts, err = c.model.Judge(h, o); err != nil {
@@ -322,6 +335,12 @@ func (c *checking) write(r *checked) error {
 	}
 	if c.options.Anomalies != "" {
 		command += " -anomalies " + string(c.options.Anomalies)
+	}
+	if c.options.HasTotal {
+		command += fmt.Sprintf(" -total %d", c.options.Total)
+	}
+	if c.options.Initial != "" {
+		command += " -initial " + run.Quote(c.options.Initial)
 	}
 	if c.options.Skewed {
 		command += " -skewed"

@@ -168,3 +168,20 @@ func TestCheckReportsOfOneName(t *testing.T) {
 		t.Errorf("ends with %d: %s", code, errs)
 	}
 }
+
+// Each history of data/faults/histories gets the exit code of its label.
+func TestCheckFaultLabels(t *testing.T) {
+	dir := filepath.Join(history.SharedDir(), "data", "faults", "histories")
+	labels, err := os.ReadFile(filepath.Join(dir, "LABELS.tsv"))
+	if err != nil {
+		t.Skipf("no shared data: %v", err)
+	}
+	for _, line := range strings.Split(strings.TrimSpace(string(labels)), "\n")[1:] {
+		f := strings.Split(line, "\t")
+		a, _, out, errs := newApp(t)
+		args := append(append([]string{"check", "-model"}, strings.Fields(f[1])...), filepath.Join(dir, f[0]))
+		if code := a.run(args); fmt.Sprint(code) != f[2] {
+			t.Errorf("%s as %s exits with %d, want %s\n%s%s", f[0], f[1], code, f[2], out, errs)
+		}
+	}
+}

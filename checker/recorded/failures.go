@@ -1,0 +1,73 @@
+package recorded
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+)
+
+// A failed operation observed its key only if its error is history.ConditionFailed. A file that
+// spells this differently would lose those observations, and could pass because of it.
+
+// failedCAS reports whether op is a single compare-and-set that failed with an error that the
+// checkers do not interpret.
+func failedCAS(op *history.Op) bool {
+	return op.Outcome == history.Fail && len(op.Actions) == 1 && op.Actions[0].F == history.CAS &&
+		op.Err != history.ConditionFailed && op.Err != history.Undone
+}
+
+// withFailedConditions returns the history in which each failed compare-and-set that reports a
+// value other than the expected one has failed its condition, whatever its error says.
+func withFailedConditions(h *history.History) *history.History {
+	out := h
+	for i := range h.Ops {
+		if op := &h.Ops[i]; failedCAS(op) && foundOtherValue(op) {
+			if out == h {
+				out = &history.History{Ops: slices.Clone(h.Ops), Words: h.Words, Warnings: h.Warnings}
+			}
+			out.Ops[i].Err = history.ConditionFailed
+		}
+	}
+	return out
+}
+
+func foundOtherValue(op *history.Op) bool {
+	a := &op.Actions[0]
+	return !a.Result.IsNone() && !a.Result.Equal(a.Expect)
+}
+
+// unknownErrors returns a warning for each way in which the checkers had to guess what an error means.
+func unknownErrors(h *history.History) []string {
+	const ownFailure = "failed, without effect" // how the workloads of a run record a definite failure
+	var warnings []string
+	for _, c := range []struct {
+		applies func(*history.Op) bool
+		meaning string
+	}{
+		{func(op *history.Op) bool { return failedCAS(op) && foundOtherValue(op) },
+			fmt.Sprintf("read as %q, because the compare-and-set has a result", history.ConditionFailed)},
+		{func(op *history.Op) bool {
+			return failedCAS(op) && !foundOtherValue(op) && !strings.HasPrefix(op.Err, ownFailure)
+		},
+			fmt.Sprintf("read as a failure that observed nothing; write %q if the compare-and-set found another value", history.ConditionFailed)},
+		{func(op *history.Op) bool { return op.Outcome == history.OK && op.Err != "" },
+			"ignored, because the outcome is ok; use fail or info if the operation did not succeed"},
+	} {
+		var first *history.Op
+		n := 0
+		for i := range h.Ops {
+			if op := &h.Ops[i]; c.applies(op) {
+				if n++; first == nil {
+					first = op
+				}
+			}
+		}
+		if n > 0 {
+			warnings = append(warnings, fmt.Sprintf("unknown err in %s, first %q in op %d: %s", checker.Plural(n, "operation"), first.Err, first.ID, c.meaning))
+		}
+	}
+	return warnings
+}
