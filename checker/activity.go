@@ -47,7 +47,7 @@ func Vacuity(h *history.History, wants []Want) Verdict {
 		v.Counts = append(v.Counts, Count{w.F.String() + " succeeded", int64(ok[w.F])})
 		if ok[w.F] < w.Min {
 			short++
-			v.Details = append(v.Details, fmt.Sprintf("%s succeeded %d times; at least %d were asked for.", w.F, ok[w.F], w.Min))
+			v.Details = append(v.Details, fmt.Sprintf("%s succeeded %d times; the workload requires at least %d.", w.F, ok[w.F], w.Min))
 		}
 	}
 	v.Counts = append(v.Counts, Count{"operations", int64(len(h.Ops) - undone)}, Count{"conflicts", int64(conflicts(h))},
@@ -58,7 +58,7 @@ func Vacuity(h *history.History, wants []Want) Verdict {
 	v.Summary = fmt.Sprintf("%s, of which %d failed and %d have an unknown outcome", plural(len(h.Ops)-undone, "operation"), failed, info)
 	if short > 0 || len(h.Ops) == 0 {
 		v.Valid = Vacuous
-		v.Summary = fmt.Sprintf("too little happened: %s below what was asked for", plural(short, "kind"))
+		v.Summary = fmt.Sprintf("too few operations succeeded: %s below the required minimum", plural(short, "kind"))
 	}
 	return v
 }
@@ -146,22 +146,22 @@ func Liveness(healed, bound int64, firsts []FirstSuccess) Verdict {
 			never++
 		}
 		if len(v.Details) < maxDetails {
-			at := "not before the run ended"
+			at := "never"
 			if f.At != history.Never {
-				at = fmt.Sprintf("only at %s, after it had been asked for in vain for %.3f s", history.Clock(f.At), float64(f.InVain)/1e9)
+				at = fmt.Sprintf("only at %s, after requests had failed for %.3f s", history.Clock(f.At), float64(f.InVain)/1e9)
 			}
-			v.Details = append(v.Details, fmt.Sprintf("%s worked again %s.", f.Name, at))
+			v.Details = append(v.Details, fmt.Sprintf("%s recovered: %s.", f.Name, at))
 		}
 	}
 	v.Counts = []Count{{"observed", int64(len(firsts))}, {"late", int64(late)}, {"never", int64(never)}, {"longest in vain (ms)", longest / 1e6}}
 	limit := fmt.Sprintf("%.1f s of healing at %s", float64(bound)/1e9, history.Clock(healed))
 	switch {
 	case late > 0:
-		v.Valid, v.Since, v.Summary = Violation, healed, fmt.Sprintf("%d of %d did not work again within %s", late, len(firsts), limit)
+		v.Valid, v.Since, v.Summary = Violation, healed, fmt.Sprintf("%d of %d did not recover within %s", late, len(firsts), limit)
 	case len(firsts) == 0:
-		v.Valid, v.Summary = Vacuous, "nothing was observed after healing"
+		v.Valid, v.Summary = Vacuous, "no requests after healing"
 	default:
-		v.Summary = fmt.Sprintf("all %d worked again within %s; %s was last", len(firsts), limit, last.Name)
+		v.Summary = fmt.Sprintf("all %d recovered within %s; %s was last", len(firsts), limit, last.Name)
 	}
 	return v
 }

@@ -108,10 +108,10 @@ func (t *tally) adopt(i int, r KeyResult) {
 	t.keys[i].Valid, t.keys[i].Steps = r.Valid, r.Steps
 	switch r.Valid {
 	case Unknown:
-		t.keys[i].Why = why + "; the search does not decide it either: " + r.Why
+		t.keys[i].Why = why + "; the search did not decide it either: " + r.Why
 	case Violation:
 		t.problems = append(t.problems, problem{key: r.Key, when: history.Never, ops: r.Witness,
-			text: fmt.Sprintf("Key %s: no order of its %d operations explains what they found (decided by search: %s). %s", r.Key, r.Ops, why, r.Why)})
+			text: fmt.Sprintf("Key %s: its %d operations have no linearization (decided by search: %s). %s", r.Key, r.Ops, why, r.Why)})
 	default:
 		t.searched += r.Ops
 	}
@@ -130,16 +130,16 @@ func agreement(keys []KeyResult, search map[string]KeyResult) Verdict {
 		switch {
 		case k.Valid == OK && r.Valid == Violation:
 			contradictions++
-			v.Details = append(v.Details, fmt.Sprintf("Key %s: the sweep put its operations in order and Porcupine says that there is none. This is a bug of a checker, not of the database.", k.Key))
+			v.Details = append(v.Details, fmt.Sprintf("Key %s: the timestamp order is a linearization, but Porcupine finds none. This is a bug in a checker, not in the database.", k.Key))
 		case k.Valid == Violation && r.Valid == OK:
 			order++
-			v.Details = append(v.Details, fmt.Sprintf("Key %s: some order explains what its clients found, but not the order of the timestamps (or not the versions in the store). The fault is in those.", k.Key))
+			v.Details = append(v.Details, fmt.Sprintf("Key %s: a linearization exists, but it differs from the order of the timestamps or stored versions, so those are wrong.", k.Key))
 		}
 	}
 	v.Counts = []Count{{"keys decided twice", both}, {"contradictions", contradictions}, {"wrong in the order of timestamps only", order}}
-	v.Summary = fmt.Sprintf("sweep and search agree on %s", plural(int(both), "key"))
+	v.Summary = fmt.Sprintf("the timestamp check and Porcupine agree on %s", plural(int(both), "key"))
 	if contradictions > 0 {
-		v.Valid, v.Summary = Violation, fmt.Sprintf("sweep and search contradict each other on %s: a bug of a checker", plural(int(contradictions), "key"))
+		v.Valid, v.Summary = Violation, fmt.Sprintf("the timestamp check and Porcupine disagree on %s: a bug in a checker", plural(int(contradictions), "key"))
 	}
 	return v
 }

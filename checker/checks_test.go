@@ -44,7 +44,7 @@ func TestStaleReadIsExplained(t *testing.T) {
 	line(h, "a", 20, 30, history.OK, 25, w(2))
 	line(h, "b", 40, 50, history.OK, 12, r(1))
 	v := Register(h, Options{})
-	wants(t, v, Violation, "stale read. The write of 2 had ended")
+	wants(t, v, Violation, "stale read. The write of 2 ended")
 	if len(v.Ops) != 3 || v.Ops[0] != 2 || v.Ops[1] != 1 || v.Ops[2] != 0 {
 		t.Errorf("witnesses %v", v.Ops)
 	}
@@ -66,7 +66,7 @@ func TestSkewStillForbids(t *testing.T) {
 	line(h, "a", 0, 10, history.OK, 50, w(1))
 	line(h, "a", 20, 30, history.OK, 40, w(2))
 	line(h, "a", 40, 50, history.OK, 60, r(1))
-	wants(t, Register(h, Options{SkewExceeded: true}), Violation, "timestamps run against real time")
+	wants(t, Register(h, Options{SkewExceeded: true}), Violation, "timestamps contradict real time")
 }
 
 // Each way to be wrong has its own words.
@@ -80,8 +80,8 @@ func TestExplanations(t *testing.T) {
 	line(h, "a", 0, 10, history.OK, 5, inc(1))
 	line(h, "b", 0, 10, history.OK, 6, inc(1))
 	line(h, "b", 20, 30, history.OK, 26, r(1))
-	wants(t, Register(h, Options{}), Violation, "An update is lost")
-	wants(t, Counter(h, Options{}), Violation, "two additions returned 1")
+	wants(t, Register(h, Options{}), Violation, "An update was lost")
+	wants(t, Counter(h, Options{}), Violation, "two increments returned 1")
 
 	h = &history.History{}
 	line(h, "a", 0, 10, history.OK, 5, w(1))
@@ -116,8 +116,8 @@ func TestStoredVersionsBind(t *testing.T) {
 	wants(t, Witness(h, []Version{one, two}, Options{}), OK, "newest of 2 versions")
 	wants(t, Witness(h, []Version{one, two, {"x", history.Timestamp{Wall: 25}, history.Int(1)}}, Options{}), Violation, "two different values")
 	h.Ops[2].Stale, h.Ops[2].TS = true, history.Timestamp{Wall: 7}
-	wants(t, Witness(h, []Version{one, two}, Options{}), Violation, "should have found 1")
-	wants(t, Register(h, Options{}), Vacuous, "nothing to judge")
+	wants(t, Witness(h, []Version{one, two}, Options{}), Violation, "should have read 1")
+	wants(t, Register(h, Options{}), Vacuous, "nothing to check")
 }
 
 // Two replicas that applied the same command give one version, not a conflict; a
@@ -126,7 +126,7 @@ func TestWitnessVacuous(t *testing.T) {
 	h := &history.History{}
 	line(h, "a", 0, 10, history.OK, 5, w(1))
 	v := Version{"x", history.Timestamp{Wall: 5}, history.Int(1)}
-	wants(t, Witness(h, []Version{v, v, v}, Options{}), Vacuous, "nothing to judge")
+	wants(t, Witness(h, []Version{v, v, v}, Options{}), Vacuous, "nothing to check")
 }
 
 // The search out of its bounds is unknown, never ok.
@@ -156,17 +156,17 @@ func TestCounter(t *testing.T) {
 		line(h, "b", 40, 50, history.OK, 45, r(final))
 		return h
 	}
-	wants(t, Counter(make(1), Options{}), Violation, "an acknowledged addition is lost")
+	wants(t, Counter(make(1), Options{}), Violation, "an increment was lost")
 	wants(t, Counter(make(2), Options{}), OK, "exactly once")
 	wants(t, Counter(make(3), Options{}), OK, "exactly once")
-	wants(t, Counter(make(4), Options{}), Violation, "counted twice")
+	wants(t, Counter(make(4), Options{}), Violation, "duplicate or failed increment")
 	h := make(2)
 	line(h, "c", 35, 38, history.OK, 5, r(1))
-	wants(t, Counter(h, Options{}), Violation, "an acknowledged addition is lost")
-	wants(t, Counter(h, Options{SkewExceeded: true}), Violation, "an acknowledged addition is lost") // called after the last addition
+	wants(t, Counter(h, Options{}), Violation, "an increment was lost")
+	wants(t, Counter(h, Options{SkewExceeded: true}), Violation, "an increment was lost") // called after the last addition
 	h = make(2)
 	line(h, "c", 18, 38, history.OK, 3, r(0))
-	wants(t, Counter(h, Options{}), Violation, "an acknowledged addition is lost")
+	wants(t, Counter(h, Options{}), Violation, "an increment was lost")
 	wants(t, Counter(h, Options{SkewExceeded: true}), OK, "exactly once")
 	h = make(2)
 	h.Ops = h.Ops[:3]
@@ -202,8 +202,8 @@ func TestSetDurable(t *testing.T) {
 		t.Errorf("%s", v)
 	}
 	wants(t, SetDurable(make(1), Options{}), Violation, "lacks 1 that were acknowledged")
-	wants(t, SetDurable(make(1, 2, 3), Options{}), Violation, "certainly failed")
-	wants(t, SetDurable(make(1, 2, 9), Options{}), Violation, "nobody added")
+	wants(t, SetDurable(make(1, 2, 3), Options{}), Violation, "whose add (op 2) failed")
+	wants(t, SetDurable(make(1, 2, 9), Options{}), Violation, "no client added")
 	wants(t, SetDurable(make(1, 2, 2), Options{}), Violation, "twice")
 	wants(t, SetDurable(make(1, 2, 5), Options{}), Violation, "only later")
 	h := make(1, 2)
@@ -226,12 +226,12 @@ func TestActivity(t *testing.T) {
 	live := func(key string, bound int64) Verdict {
 		return Liveness(3e9, bound, FirstSuccessByKey(h, 3e9, bound, []string{key}))
 	}
-	wants(t, live("x", 10e9), Violation, "in vain for 45.000 s")
+	wants(t, live("x", 10e9), Violation, "had failed for 45.000 s")
 	wants(t, live("x", 50e9), OK, "key x was last")
-	wants(t, live("y", 50e9), Violation, "not before the run ended")
+	wants(t, live("y", 50e9), Violation, "never")
 	line(h, "c", 60e9, 61e9, history.OK, 0, history.Action{F: history.Scan, Key: "x", Arg: history.Rows(history.Row{Key: "x"}, history.Row{Key: "y"})})
 	wants(t, live("y", 50e9), OK, "key y was last")
-	wants(t, Liveness(0, 1, nil), Vacuous, "nothing")
+	wants(t, Liveness(0, 1, nil), Vacuous, "no requests")
 }
 
 // While nobody asks for a key the clock of its liveness stands still, and an answer is one
@@ -249,11 +249,11 @@ func TestLivenessOfRareKeys(t *testing.T) {
 		return Liveness(0, 20*second, FirstSuccessByKey(h, 0, 20*second, []string{"x"}))
 	}
 	wants(t, after(5, 40), OK, "key x was last")
-	wants(t, after(5, 10, 15, 20, 25), Violation, "in vain for 25.000 s")
+	wants(t, after(5, 10, 15, 20, 25), Violation, "had failed for 25.000 s")
 	h := &history.History{}
 	line(h, "a", 0, 5*second, history.Fail, 0, w(1))
 	line(h, "a", 40*second, 45*second, history.Fail, 0, w(1))
-	wants(t, Liveness(0, 20*second, FirstSuccessByKey(h, 0, 20*second, []string{"x"})), Violation, "not before the run ended")
+	wants(t, Liveness(0, 20*second, FirstSuccessByKey(h, 0, 20*second, []string{"x"})), Violation, "never")
 }
 
 // Silence is counted while somebody waits: through errors and the pauses after them, but not
@@ -336,7 +336,7 @@ func TestFailedBatch(t *testing.T) {
 	}
 	res := Registers(batch(r(4), w(7)), Options{})
 	wants(t, res.Verdicts[0], Violation, "phantom")
-	wants(t, res.Verdicts[1], Violation, "no order")
+	wants(t, res.Verdicts[1], Violation, "no linearization")
 	if k := PictureKey(batch(r(4), w(7)), res.Verdicts, []string{"x", "y"}); k != "x" {
 		t.Errorf("picture of %q", k)
 	}

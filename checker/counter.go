@@ -38,15 +38,15 @@ func Counter(h *history.History, o Options) Verdict {
 	v.report(c.problems)
 	switch {
 	case len(c.problems) > 0:
-		v.Valid, v.Summary = Violation, fmt.Sprintf("not exactly once: %s", plural(len(c.problems), "problem"))
+		v.Valid, v.Summary = Violation, fmt.Sprintf("increments lost or duplicated: %s", plural(len(c.problems), "problem"))
 	case c.skipped > 0:
-		v.Valid, v.Summary = Unknown, plural(c.skipped, "key")+" hold writes other than additions"
+		v.Valid, v.Summary = Unknown, plural(c.skipped, "key")+" have writes other than increments"
 	case c.undecided > 0:
-		v.Valid, v.Summary = Unknown, fmt.Sprintf("%s lie between what must and what may have been added, whose sums are too many to try", plural(c.undecided, "read"))
+		v.Valid, v.Summary = Unknown, fmt.Sprintf("%s are within bounds, but there are too many possible sums to check them", plural(c.undecided, "read"))
 	case c.added == 0 || withFinal < final || final == 0:
-		v.Valid, v.Summary = Vacuous, fmt.Sprintf("%s acknowledged, %d of %d keys have a final read", plural(c.added, "addition"), withFinal, final)
+		v.Valid, v.Summary = Vacuous, fmt.Sprintf("%s acknowledged, %d of %d keys have a final read", plural(c.added, "increment"), withFinal, final)
 	default:
-		v.Summary = fmt.Sprintf("each of %s counted exactly once, %d more may or may not have", plural(c.added, "addition"), c.open)
+		v.Summary = fmt.Sprintf("%s counted exactly once; %d more have an unknown outcome", plural(c.added, "increment"), c.open)
 	}
 	return v
 }
@@ -182,16 +182,16 @@ func (c *counter) bounds(k *keyHistory, adds []addition, reads []*keyOp, start, 
 		text := ""
 		switch {
 		case !isInt:
-			text = "no number"
+			text = "not a number"
 		case n < p.low:
-			text = fmt.Sprintf("less than %d, which the additions acknowledged before it began make: an acknowledged addition is lost", p.low)
+			text = fmt.Sprintf("less than %d, the sum of the increments acknowledged before it began: an increment was lost", p.low)
 		case n > p.high && !c.unbounded:
-			text = fmt.Sprintf("more than %d, which all additions attempted before it ended make: one was counted twice, or one that had failed", p.high)
+			text = fmt.Sprintf("more than %d, the sum of all increments attempted before it ended: a duplicate or failed increment was counted", p.high)
 		default:
 			continue
 		}
 		c.problems = append(c.problems, problem{when: r.end, key: k.key, ops: []int{r.op.ID},
-			text: fmt.Sprintf("Key %s: %s found %s, %s.", k.key, r.op, k.values.String(r.seen), text)})
+			text: fmt.Sprintf("Key %s: %s returned %s, %s.", k.key, r.op, k.values.String(r.seen), text)})
 	}
 	return final
 }
@@ -209,7 +209,7 @@ func (c *counter) results(k *keyHistory, adds []addition) {
 	for _, a := range known {
 		if o := by[a.result]; o != nil {
 			c.problems = append(c.problems, problem{when: a.o.end, key: k.key, ops: []int{o.op.ID, a.o.op.ID},
-				text: fmt.Sprintf("Key %s: two additions returned %d, so that one is lost.\n  %s\n  %s", k.key, a.result, o.op, a.o.op)})
+				text: fmt.Sprintf("Key %s: two increments returned %d, so one was lost.\n  %s\n  %s", k.key, a.result, o.op, a.o.op)})
 		}
 		by[a.result] = a.o
 	}
@@ -226,7 +226,7 @@ func (c *counter) results(k *keyHistory, adds []addition) {
 		}
 		if top != nil && a.result < top.result {
 			c.problems = append(c.problems, problem{when: a.o.end, key: k.key, ops: []int{top.o.op.ID, a.o.op.ID},
-				text: fmt.Sprintf("Key %s: an addition returned %d after another had already returned %d.\n  %s\n  %s", k.key, a.result, top.result, top.o.op, a.o.op)})
+				text: fmt.Sprintf("Key %s: an increment returned %d after another had already returned %d.\n  %s\n  %s", k.key, a.result, top.result, top.o.op, a.o.op)})
 		}
 	}
 }

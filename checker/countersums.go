@@ -68,7 +68,7 @@ func (c *counter) sums(k *keyHistory, adds []addition, reads []*keyOp, start int
 			undecided++
 		default:
 			c.problems = append(c.problems, problem{when: r.end, key: k.key, ops: []int{r.op.ID},
-				text: fmt.Sprintf("Key %s: %s found %s, which no choice of the additions that were at work makes.", k.key, r.op, k.values.String(r.seen))})
+				text: fmt.Sprintf("Key %s: %s returned %s, which is not the sum of any subset of the concurrent increments.", k.key, r.op, k.values.String(r.seen))})
 		}
 	}
 	return undecided

@@ -62,11 +62,11 @@ func (k *keyHistory) explainStray(o *ordered, r *keyOp) problem {
 		w := &k.ops[i]
 		if w.does == doesSet && w.arg == r.seen && w.maybe {
 			p.ops = append(p.ops, w.op.ID)
-			p.text = fmt.Sprintf("Key %s: %s found %s. Only an operation of unknown outcome wrote it, and it has no place in the order of versions:\n  %s", k.key, r.op, what, w.op)
+			p.text = fmt.Sprintf("Key %s: %s read %s. Only an operation of unknown outcome wrote it, and that write does not fit the version order:\n  %s", k.key, r.op, what, w.op)
 			return p
 		}
 	}
-	p.text = fmt.Sprintf("Key %s: %s found %s, which nobody wrote (or whose write certainly failed): a phantom.", k.key, r.op, what)
+	p.text = fmt.Sprintf("Key %s: %s read %s, which no client wrote or whose write failed: a phantom.", k.key, r.op, what)
 	return p
 }
 
@@ -75,24 +75,24 @@ func (k *keyHistory) explainStray(o *ordered, r *keyOp) problem {
 func (k *keyHistory) explainBroken(o *ordered, i int) problem {
 	w, prev := o.versions[i].writer, o.versions[i-1]
 	p := problem{when: w.end, key: k.key, ops: []int{w.op.ID}}
-	p.text = fmt.Sprintf("Key %s: %s read and wrote at one moment, but by timestamp the version just before its write is %s (%s)", k.key, w.op, k.values.String(prev.value), k.author(prev))
+	p.text = fmt.Sprintf("Key %s: %s read and wrote atomically, but by timestamp the previous version is %s (%s)", k.key, w.op, k.values.String(prev.value), k.author(prev))
 	if prev.writer != nil {
 		p.ops = append(p.ops, prev.writer.op.ID)
 	}
 	switch w.sees {
 	case seesSum:
-		p.text += fmt.Sprintf(", and it added to %d. An update is lost.", w.sum)
+		p.text += fmt.Sprintf(", and it incremented %d. An update was lost.", w.sum)
 	case seesNot:
-		p.text += ", which is what it says it did not find."
+		p.text += ", which is the value that it reported not finding."
 	default:
-		p.text += fmt.Sprintf(", and it found %s. An update is lost, or the condition was tested against the wrong version.", k.values.String(w.seen))
+		p.text += fmt.Sprintf(", and it read %s. An update was lost, or the condition was tested against the wrong version.", k.values.String(w.seen))
 	}
 	return p
 }
 
 func (k *keyHistory) author(v version) string {
 	if v.writer == nil {
-		return "the beginning"
+		return "the initial value"
 	}
 	return "by op " + fmt.Sprint(v.writer.op.ID)
 }
@@ -111,14 +111,14 @@ func (k *keyHistory) explainMisfit(o *ordered, m misfit) problem {
 	case m.cause.write && m.cause.version == m.version:
 		p.when = m.op.end
 		p.ops = []int{m.op.op.ID, by.op.ID}
-		p.text = fmt.Sprintf("Key %s: read from the future. A read found %s and had ended at %s, before the write of it began at %s.\n  read:  %s\n  write: %s", k.key, value(m.version), ended, began, m.op.op, by.op)
+		p.text = fmt.Sprintf("Key %s: read from the future. A read returned %s and ended at %s, before the write of that value began at %s.\n  read:  %s\n  write: %s", k.key, value(m.version), ended, began, m.op.op, by.op)
 	case m.cause.write:
 		p.ops = []int{by.op.ID, m.op.op.ID}
-		p.text = fmt.Sprintf("Key %s: timestamps run against real time. %s of %s had ended at %s. The write of %s began later, at %s, and yet its timestamp puts it before.\n  ended: %s\n  began: %s",
+		p.text = fmt.Sprintf("Key %s: timestamps contradict real time. %s of %s ended at %s. The write of %s began later, at %s, but has an earlier timestamp.\n  ended: %s\n  began: %s",
 			k.key, title(m), value(m.version), ended, value(m.cause.version), began, m.op.op, by.op)
 	default:
 		p.ops = []int{by.op.ID, m.op.op.ID}
-		p.text = fmt.Sprintf("Key %s: stale read. %s of %s had ended at %s. A read that began later, at %s, still found %s, an older version.\n  newer: %s\n  stale: %s",
+		p.text = fmt.Sprintf("Key %s: stale read. %s of %s ended at %s. A read that began later, at %s, returned %s, an older version.\n  newer: %s\n  stale: %s",
 			k.key, title(m), value(m.version), ended, began, value(m.cause.version), m.op.op, by.op)
 	}
 	if w := o.versions[m.version].writer; w != nil && !m.write && w != by {

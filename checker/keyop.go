@@ -327,7 +327,7 @@ func (k *keyHistory) fold(op *history.Op, a *history.Action) {
 	case history.Increment:
 		k.increment(k.slot(op), a, ok)
 	default:
-		k.undecidable = fmt.Sprintf("op %d does %s, which is not done to a register", op.ID, a.F)
+		k.undecidable = fmt.Sprintf("op %d does %s, which is not a register operation", op.ID, a.F)
 	}
 }
 
@@ -337,20 +337,20 @@ func (k *keyHistory) observe(o *keyOp, v history.Value) {
 	switch o.does {
 	case doesSet:
 		if o.arg != id {
-			k.contradict(o.op, fmt.Sprintf("it read %s after writing %s itself", v, k.values.String(o.arg)))
+			k.contradict(o.op, fmt.Sprintf("it read %s after writing %s", v, k.values.String(o.arg)))
 		}
 		return
 	case doesAdd:
 		n, isInt := v.Int()
 		if !isInt {
-			k.contradict(o.op, fmt.Sprintf("it read %s after adding to a number", v))
+			k.contradict(o.op, fmt.Sprintf("it read %s after incrementing the key", v))
 			return
 		}
 		k.observeSum(o, n-o.delta)
 		return
 	}
 	if o.sees != seesNothing && !k.matches(o, id) {
-		k.contradict(o.op, fmt.Sprintf("it read both %s and another value at one moment", v))
+		k.contradict(o.op, fmt.Sprintf("it read both %s and another value", v))
 		return
 	}
 	o.sees, o.seen = seesValue, id
@@ -362,11 +362,11 @@ func (k *keyHistory) observeSum(o *keyOp, n int64) {
 		o.sees, o.sum = seesSum, n
 	case seesValue:
 		if found, ok := k.values.number(o.seen); !ok || found != n {
-			k.contradict(o.op, fmt.Sprintf("it found %s and added to %d", k.values.String(o.seen), n))
+			k.contradict(o.op, fmt.Sprintf("it read %s and incremented %d", k.values.String(o.seen), n))
 		}
 	case seesSum:
 		if o.sum != n {
-			k.contradict(o.op, fmt.Sprintf("it added to both %d and %d at one moment", o.sum, n))
+			k.contradict(o.op, fmt.Sprintf("it incremented both %d and %d", o.sum, n))
 		}
 	}
 }

@@ -102,7 +102,7 @@ func (w *orderer) known() ([]*keyOp, bool) {
 		}
 	}
 	if adders && setters {
-		w.out.uncertain = "an addition of unknown outcome and plain writes can leave the same value"
+		w.out.uncertain = "an increment of unknown outcome and plain writes can leave the same value"
 	}
 	sort.SliceStable(known, func(i, j int) bool {
 		c := known[i].op.TS.Compare(known[j].op.TS)
@@ -114,7 +114,7 @@ func (w *orderer) known() ([]*keyOp, bool) {
 	for i := 1; i < len(known); i++ {
 		if a, b := known[i-1], known[i]; a.op.TS == b.op.TS && !w.legalTie(a, b) {
 			w.out.wrong = append(w.out.wrong, problem{when: max(a.end, b.end), key: w.k.key, ops: []int{a.op.ID, b.op.ID},
-				text: fmt.Sprintf("Key %s: two writers share one timestamp, so that their order is not defined.\n  %s\n  %s", w.k.key, a.op, b.op)})
+				text: fmt.Sprintf("Key %s: two writers share one timestamp, so their order is undefined.\n  %s\n  %s", w.k.key, a.op, b.op)})
 		}
 	}
 	return known, true
@@ -125,7 +125,7 @@ func (w *orderer) put(o *keyOp) {
 	next, ok := w.k.after(o, w.cur)
 	if !ok {
 		w.out.wrong = append(w.out.wrong, problem{when: o.end, key: w.k.key, ops: []int{o.op.ID},
-			text: fmt.Sprintf("Key %s: %s added to %s, which is no number.", w.k.key, o.op, w.k.values.String(w.cur))})
+			text: fmt.Sprintf("Key %s: %s incremented %s, which is not a number.", w.k.key, o.op, w.k.values.String(w.cur))})
 	}
 	w.cur = next
 	w.out.versions = append(w.out.versions, version{writer: o, value: next})
@@ -187,7 +187,7 @@ func (w *orderer) explain(e *keyOp) {
 			w.reach(absentID, len(w.maybe))
 		}
 	case seesNot:
-		w.out.uncertain = "a condition failed without saying what it found"
+		w.out.uncertain = "a condition failed without reporting the value that it found"
 	}
 }
 
@@ -233,7 +233,7 @@ func (w *orderer) count(v valueID) bool {
 			continue
 		}
 		if len(adders) > 0 && adders[0].delta != o.delta {
-			w.out.uncertain = "additions of unknown outcome add different amounts"
+			w.out.uncertain = "increments of unknown outcome add different amounts"
 			return false
 		}
 		adders = append(adders, o)
@@ -287,7 +287,7 @@ func (w *orderer) fromStored(known []*keyOp, stored []Version) {
 			w.put(o)
 			if w.cur != id {
 				w.out.wrong = append(w.out.wrong, problem{when: o.end, key: w.k.key, ops: []int{o.op.ID},
-					text: fmt.Sprintf("Key %s: the store holds %s at %s, but %s left %s.", w.k.key, s.Value, s.TS, o.op, w.k.values.String(w.cur))})
+					text: fmt.Sprintf("Key %s: the store holds %s at %s, but %s wrote %s.", w.k.key, s.Value, s.TS, o.op, w.k.values.String(w.cur))})
 				w.cur = id
 				w.out.versions[len(w.out.versions)-1].value = id
 			}
@@ -301,7 +301,7 @@ func (w *orderer) fromStored(known []*keyOp, stored []Version) {
 		w.out.versions = append(w.out.versions, version{value: id})
 		w.cur = id
 		w.out.wrong = append(w.out.wrong, problem{when: s.TS.Wall, key: w.k.key,
-			text: fmt.Sprintf("Key %s: the store applied %s at %s, which no client wrote (or which was reported as certainly failed).", w.k.key, s.Value, s.TS)})
+			text: fmt.Sprintf("Key %s: the store applied %s at %s, which no client wrote (or whose write was reported as failed).", w.k.key, s.Value, s.TS)})
 	}
 	for _, o := range known {
 		if byTS[o.op.TS] == o {

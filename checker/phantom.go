@@ -57,10 +57,10 @@ func (k *searchKey) phantom() (text string, ops []int) {
 				if ok && first <= o.Return {
 					continue
 				}
-				text = fmt.Sprintf("Nobody had written %d when it was found:\n  %s", n, in.op)
+				text = fmt.Sprintf("No client had written %d when it was read:\n  %s", n, in.op)
 				ops = []int{in.op.ID}
 				if failed := k.failed[keyValue{a.Key, n}]; failed != nil {
-					text += "\nIts write had failed for certain:\n  " + failed.String()
+					text += "\nIts write had failed:\n  " + failed.String()
 					ops = append(ops, failed.ID)
 				}
 				return text, ops

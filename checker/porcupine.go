@@ -203,9 +203,9 @@ func (k *searchKey) bounded(o *Options) (r KeyResult, done bool) {
 	completed := slices.DeleteFunc(slices.Clone(ops), isOpen)
 	switch inFlight := searchConcurrency(completed); {
 	case r.Ops > maxOps:
-		r.Why = fmt.Sprintf("it has %d operations, and the search is bounded to %d", r.Ops, maxOps)
+		r.Why = fmt.Sprintf("it has %d operations, and the search is limited to %d", r.Ops, maxOps)
 	case inFlight > maxConcurrency:
-		r.Why = fmt.Sprintf("%d operations are in flight at once, and the search is bounded to %d", inFlight, maxConcurrency)
+		r.Why = fmt.Sprintf("%d operations are in flight at once, and the search is limited to %d", inFlight, maxConcurrency)
 	}
 	return r, r.Why != ""
 }
@@ -372,7 +372,7 @@ func searchAll(keys []*searchKey, o *Options) (Verdict, []KeyResult) {
 			explained++
 		}
 		if r.Valid == Unknown && r.Why == "" {
-			r.Why = "another key decides the history, so that it was not searched"
+			r.Why = "not searched, because another key already has a violation"
 		}
 	}
 	return searchVerdict(results), results
@@ -389,7 +389,7 @@ func searchVerdict(results []KeyResult) Verdict {
 			good++
 		case Violation:
 			bad++
-			v.Details = append(v.Details, fmt.Sprintf("Key %s: no order of its %d operations explains what they found. %s", r.Key, r.Ops, r.Why))
+			v.Details = append(v.Details, fmt.Sprintf("Key %s: its %d operations have no linearization. %s", r.Key, r.Ops, r.Why))
 			v.Ops = append(v.Ops, r.Witness...)
 		default:
 			unknown++
@@ -405,7 +405,7 @@ func searchVerdict(results []KeyResult) Verdict {
 	case bad > 0:
 		v.Valid, v.Summary = Violation, fmt.Sprintf("%s of %d not linearizable in any order", plural(bad, "key"), len(results))
 	case unknown > 0:
-		v.Valid, v.Summary = Unknown, fmt.Sprintf("%s of %d undecided within the bounds of the search", plural(unknown, "key"), len(results))
+		v.Valid, v.Summary = Unknown, fmt.Sprintf("%s of %d undecided within the search limits", plural(unknown, "key"), len(results))
 	case good == 0:
 		v.Valid, v.Summary = Vacuous, "no key to search"
 	default:

@@ -105,9 +105,9 @@ func seconds(ns int64) string { return fmt.Sprintf("%.3f s", float64(ns)/1e9) }
 func excuse(in Window, x Excuses, others []Window) string {
 	switch {
 	case slices.ContainsFunc(others, func(w Window) bool { return w.From < in.To && in.From < w.To }):
-		return "a fault broke something else at the time"
+		return "another fault was active at the time"
 	case !slices.ContainsFunc(x.Windows, func(w Window) bool { return w.From <= in.From && in.To <= w.To }):
-		return "there was an excuse, or the run ended too soon"
+		return "progress was not required then, or the run ended too soon"
 	}
 	return ""
 }
@@ -128,7 +128,7 @@ func until(at, bound int64, losses []Loss) int64 {
 func Recovery(rs []Recovered) Verdict {
 	v := Verdict{Check: "recovery", Valid: OK}
 	if len(rs) == 0 {
-		v.Unjudged, v.Summary = true, "nothing was lost"
+		v.Unjudged, v.Summary = true, "no node was lost"
 		return v
 	}
 	var kinds, reasons []string
@@ -143,7 +143,7 @@ func Recovery(rs []Recovered) Verdict {
 		worst[r.What], bounds[r.What] = max(worst[r.What], r.Served), r.Bound
 		if r.Judged.Key != "" {
 			judged++
-		} else if why := cmp.Or(r.Unjudged, r.Excused, "nobody asked for anything"); !slices.Contains(reasons, why) {
+		} else if why := cmp.Or(r.Unjudged, r.Excused, "no client sent a request"); !slices.Contains(reasons, why) {
 			reasons = append(reasons, why)
 		}
 		if r.Late {
@@ -163,18 +163,18 @@ func Recovery(rs []Recovered) Verdict {
 		v.Counts = append(v.Counts, Count{"slowest after loss of a " + what + " (ms)", worst[what] / 1e6})
 		allowed = append(allowed, fmt.Sprintf("%s %.1f s", what, float64(bounds[what])/1e9))
 	}
-	waited := fmt.Sprintf("after %s of nodes the worst part of the keys waited ", plural(len(rs), "removal"))
+	waited := fmt.Sprintf("after %s of nodes the longest wait was ", plural(len(rs), "removal"))
 	switch {
 	case late > 0:
 		v.Valid = Violation
 		w := slowest.Judged
-		v.Summary = fmt.Sprintf("after %s %s was asked for in vain for %s; %.1f s are allowed", slowest.Name, w.Key, seconds(w.Took), float64(w.Allowed)/1e9)
+		v.Summary = fmt.Sprintf("after %s, requests for %s failed for %s; the bound is %.1f s", slowest.Name, w.Key, seconds(w.Took), float64(w.Allowed)/1e9)
 	case judged == 0:
 		v.Unjudged = true
-		v.Summary = fmt.Sprintf("no bound holds for %s, since %s; the longest wait was %s, after %s",
+		v.Summary = fmt.Sprintf("no bound applies to %s, because %s; the longest wait was %s, after %s",
 			plural(len(rs), "removal")+" of nodes", strings.Join(reasons, ", or "), seconds(excused.Served), excused.Name)
 	default:
-		v.Summary = fmt.Sprintf("%s%s, after %s; %d judged, by the bounds %s", waited, slowest.Judged, slowest.Name, judged, strings.Join(allowed, ", "))
+		v.Summary = fmt.Sprintf("%s%s, after %s; %d checked against the bounds %s", waited, slowest.Judged, slowest.Name, judged, strings.Join(allowed, ", "))
 		if excused.Excused != "" && excused.Served > slowest.Judged.Took {
 			v.Summary += fmt.Sprintf("; not judged: %s after %s (%s)", seconds(excused.Served), excused.Name, excused.Excused)
 		}
@@ -187,24 +187,24 @@ func (r *Recovered) String() string {
 	text := fmt.Sprintf("%s at %s: ", r.Name, history.Clock(r.At))
 	switch {
 	case r.Key == "":
-		text += "nobody asked for anything"
+		text += "no client sent a request"
 	case r.Excused == "":
 		text += fmt.Sprintf("requests for %s waited longest, %s", r.Judged.Key, r.Judged)
 	default:
 		text += fmt.Sprintf("requests for %s waited longest, %s (not judged: %s)", r.Key, seconds(r.Served), r.Excused)
 		if r.Judged.Key != "" {
-			text += fmt.Sprintf("; of those that were judged, for %s, %s", r.Judged.Key, r.Judged)
+			text += fmt.Sprintf("; the longest that was checked was for %s, %s", r.Judged.Key, r.Judged)
 		}
 	}
 	if r.Late {
-		text += ", which is too long"
+		text += ", which exceeds the bound"
 	}
 	switch r.Restored {
 	case 0:
 	case history.Never:
-		text += "; its copies were not restored before the end"
+		text += "; its replicas were not restored before the run ended"
 	default:
-		text += fmt.Sprintf("; its copies were restored after %.1f s", float64(r.Restored-r.At)/1e9)
+		text += fmt.Sprintf("; its replicas were restored after %.1f s", float64(r.Restored-r.At)/1e9)
 	}
 	return text + "."
 }

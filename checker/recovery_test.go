@@ -29,11 +29,11 @@ func TestRecovery(t *testing.T) {
 		"asked for at its end":    {[][2]int64{{1, 2}, {14, 28}, {30, 31}}, []Loss{loss(2), loss(50)}, whole, nil, 14, true, ""},
 		"never used before":       {late[1:], []Loss{loss(10)}, whole, nil, 0, false, ""},
 		"another loss in between": {late, []Loss{loss(10), loss(15)}, whole, nil, 14, false, ""},
-		"no quorum":               {late, []Loss{loss(10)}, Excuses{Windows: []Window{{0, 11 * second}}}, nil, 14, false, "there was an excuse"},
-		"a disk was slow":         {late, []Loss{loss(10)}, whole, []Window{{0, 11 * second}}, 14, false, "something else"},
+		"no quorum":               {late, []Loss{loss(10)}, Excuses{Windows: []Window{{0, 11 * second}}}, nil, 14, false, "progress was not required"},
+		"a disk was slow":         {late, []Loss{loss(10)}, whole, []Window{{0, 11 * second}}, 14, false, "another fault"},
 		"a disk was slow before":  {late, []Loss{loss(10)}, whole, []Window{{0, 9 * second}}, 14, true, ""},
 		"too close to the end":    {late, []Loss{loss(90)}, whole, nil, 0, false, "ended too soon"},
-		"nobody asked":            {late, []Loss{loss(60)}, whole, nil, 0, false, ""},
+		"no client sent":          {late, []Loss{loss(60)}, whole, nil, 0, false, ""},
 		"asked for before it":     {late, []Loss{loss(13)}, whole, nil, 0, false, ""},
 	} {
 		d := DemandOf(asked("a", test.asked...), nil)
@@ -57,7 +57,7 @@ func TestRecoveryTells(t *testing.T) {
 	if v.Valid != OK || v.Count("slowest after loss of a node (ms)") != 7000 || v.Count("slowest after loss of a region (ms)") != 1000 {
 		t.Error(v)
 	}
-	for _, part := range []string{"its copies were restored after 30.0 s", "were not restored", "2 judged, by the bounds node 12.0 s, region 14.0 s"} {
+	for _, part := range []string{"its replicas were restored after 30.0 s", "were not restored", "2 checked against the bounds node 12.0 s, region 14.0 s"} {
 		if !strings.Contains(v.String(), part) {
 			t.Errorf("%q is missing in %s", part, v)
 		}
@@ -82,7 +82,7 @@ func TestRecoveryLeadsWithWhatWasJudged(t *testing.T) {
 	}
 	rs := Recoveries(DemandOf(asked, nil), whole, []Loss{loss(10), loss(15), loss(60)}, []Window{{59 * second, 61 * second}})
 	v := Recovery(rs)
-	const want = "waited 14.000 s of 15.0 s, after crash at 10; 1 judged, by the bounds node 12.0 s; not judged: 29.000 s after crash at 60 (a fault broke something else at the time)"
+	const want = "wait was 14.000 s of 15.0 s, after crash at 10; 1 checked against the bounds node 12.0 s; not judged: 29.000 s after crash at 60 (another fault was active at the time)"
 	if v.Valid != OK || !strings.HasSuffix(v.Summary, want) {
 		t.Errorf("%s\nwant ... %s", v, want)
 	}

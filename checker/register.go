@@ -158,13 +158,13 @@ func (t *tally) key(k *keyHistory, o *Options, stored []Version) KeyResult {
 	r.Valid = OK
 	switch {
 	case len(problems) > 0 && ord.uncertain != "":
-		r.Valid, r.Why = Unknown, "it fits no order tried, but "+ord.uncertain
+		r.Valid, r.Why = Unknown, "no order that was tried fits, but "+ord.uncertain
 		return r
 	case len(problems) > 0:
 		r.Valid = Violation
 		t.problems = append(t.problems, problems...)
 	case s.gaveUp:
-		r.Valid, r.Why = Unknown, fmt.Sprintf("its reads could not be given to versions in %d passes", maxPasses)
+		r.Valid, r.Why = Unknown, fmt.Sprintf("its reads could not be matched to versions in %d passes", maxPasses)
 	}
 	t.reads += s.reads
 	t.writes += len(ord.versions) - 1
@@ -187,7 +187,7 @@ func (t *tally) verdict(loose bool) Verdict {
 		case Unknown:
 			unknown++
 			if unknown <= 3 {
-				v.Details = append(v.Details, fmt.Sprintf("Key %s is not decided by the sweep: %s.", k.Key, k.Why))
+				v.Details = append(v.Details, fmt.Sprintf("Key %s is not decided by its timestamps: %s.", k.Key, k.Why))
 			}
 		case Violation:
 			bad++
@@ -214,11 +214,11 @@ func (t *tally) verdict(loose bool) Verdict {
 		v.Summary = fmt.Sprintf("%s undecided of %s", plural(unknown, "key"), of)
 	case (t.writes == 0 || t.reads == 0) && t.searched == 0:
 		v.Valid = Vacuous
-		v.Summary = fmt.Sprintf("nothing to judge: %s", of)
+		v.Summary = fmt.Sprintf("nothing to check: %s", of)
 	case loose:
 		v.Summary = fmt.Sprintf("writes are linearizable; clocks were out of bounds and %s stale (%s)", isAre(t.stale, "read"), of)
 	default:
-		v.Summary = "linearizable in the order of timestamps: " + of
+		v.Summary = "linearizable in timestamp order: " + of
 	}
 	return v
 }

@@ -48,7 +48,7 @@ func SetDurable(h *history.History, o Options) Verdict {
 		v.Valid = Vacuous
 		v.Summary = fmt.Sprintf("%s acknowledged, %d of %d sets have a final read", plural(s.acked, "element"), finals, len(s.keys))
 	default:
-		v.Summary = fmt.Sprintf("all %d acknowledged elements are in the final read, and nothing else but %d of unknown outcome", s.acked, s.recovered)
+		v.Summary = fmt.Sprintf("all %d acknowledged elements are in the final read, as are %d of unknown outcome and no others", s.acked, s.recovered)
 	}
 	return v
 }
@@ -123,7 +123,7 @@ func (s *sets) action(op *history.Op, a *history.Action) {
 			}
 			if k.adds[i].op.Outcome != history.Fail {
 				s.problems = append(s.problems, problem{when: op.Call, key: a.Key, ops: []int{k.adds[i].op.ID, op.ID},
-					text: fmt.Sprintf("Set %s: element %d was added twice by the workload, which must not do so: nothing could be concluded.", a.Key, n)})
+					text: fmt.Sprintf("Set %s: the workload added element %d twice; the check requires unique elements.", a.Key, n)})
 			}
 			k.adds[i].op, k.adds[i].first = op, op.Call
 		} else {
@@ -199,7 +199,7 @@ func (s *sets) reportLost(k *setHistory, r setRead, missed map[int64]bool) {
 	}
 	s.lost += len(lost)
 	p := problem{when: r.op.Return, key: k.key, ops: []int{r.op.ID}}
-	p.text = fmt.Sprintf("Set %s: op %d of %s [%s … %s], a final read of %d elements, lacks %d that were acknowledged before it began. First of them:", k.key, r.op.ID, r.op.Client,
+	p.text = fmt.Sprintf("Set %s: op %d of %s [%s … %s], a final read of %d elements, lacks %d that were acknowledged before it began. The first of them:", k.key, r.op.ID, r.op.Client,
 		history.Clock(r.op.Call), history.Clock(r.op.Return), len(r.elems), len(lost))
 	for i, a := range lost {
 		if i == 3 {
@@ -216,7 +216,7 @@ func (s *sets) content(k *setHistory, r setRead) map[int64]bool {
 	in := make(map[int64]bool, len(r.elems))
 	wrong := func(n int64, why string, ops ...int) {
 		s.problems = append(s.problems, problem{when: r.op.Return, key: k.key, ops: append([]int{r.op.ID}, ops...),
-			text: fmt.Sprintf("Set %s: op %d of %s [%s … %s] found the element %d, %s.", k.key, r.op.ID, r.op.Client, history.Clock(r.op.Call), history.Clock(r.op.Return), n, why)})
+			text: fmt.Sprintf("Set %s: op %d of %s [%s … %s] read the element %d, %s.", k.key, r.op.ID, r.op.Client, history.Clock(r.op.Call), history.Clock(r.op.Return), n, why)})
 	}
 	for _, n := range r.elems {
 		if in[n] {
@@ -227,9 +227,9 @@ func (s *sets) content(k *setHistory, r setRead) map[int64]bool {
 		i, ok := k.byValue[n]
 		switch {
 		case !ok:
-			wrong(n, "which nobody added")
+			wrong(n, "which no client added")
 		case k.adds[i].op.Outcome == history.Fail:
-			wrong(n, fmt.Sprintf("whose addition (op %d) certainly failed", k.adds[i].op.ID), k.adds[i].op.ID)
+			wrong(n, fmt.Sprintf("whose add (op %d) failed", k.adds[i].op.ID), k.adds[i].op.ID)
 		case k.adds[i].first > r.op.Return:
 			wrong(n, fmt.Sprintf("which op %d began to add only later", k.adds[i].op.ID), k.adds[i].op.ID)
 		}

@@ -40,13 +40,13 @@ func (k *searchKey) stuck(maxSteps int) (text string, ops []int) {
 	}
 	in := last.Input.(*searchInput)
 	ops = []int{in.op.ID}
-	text = fmt.Sprintf("Until just before the answer to op %d there is one, and with it there is none:\n  %s", in.op.ID, in.op)
+	text = fmt.Sprintf("The history is linearizable until op %d returns:\n  %s", in.op.ID, in.op)
 	if could := k.couldFind(last, maxSteps); could != "" {
 		text += "\n" + could
 	}
 	shown := k.before(last)
 	if len(shown) > 0 {
-		text += "\nWhat wrote last, or was at work:"
+		text += "\nThe latest and concurrent writes:"
 	}
 	for _, o := range shown {
 		op := o.Input.(*searchInput).op
@@ -114,7 +114,7 @@ func (k *searchKey) couldFind(last porcupine.Operation, maxSteps int) string {
 	if len(could) == 0 {
 		return ""
 	}
-	return "It could have found " + strings.Join(could, " or ") + "."
+	return "It could have returned " + strings.Join(could, " or ") + "."
 }
 
 // before are the last writes that began before an operation ended, in the order

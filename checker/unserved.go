@@ -31,7 +31,7 @@ func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 					v.Since = s.From
 				}
 				if len(v.Details) < maxDetails {
-					v.Details = append(v.Details, fmt.Sprintf("Key %s was asked for from %s to %s, and nobody was served.", key, history.Clock(s.From), history.Clock(s.To)))
+					v.Details = append(v.Details, fmt.Sprintf("No request for key %s succeeded from %s to %s.", key, history.Clock(s.From), history.Clock(s.To)))
 				}
 			}
 		}
@@ -41,15 +41,15 @@ func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 	v.Unjudged = late == 0 && (total == 0 || stretches == 0)
 	switch {
 	case late > 0:
-		v.Valid, v.Summary = Violation, fmt.Sprintf("%s unserved for longer than %.1f s while a quorum of every range lived", plural(late, "key"), seconds)
+		v.Valid, v.Summary = Violation, fmt.Sprintf("%s unavailable for longer than %.1f s while every range had a quorum", plural(late, "key"), seconds)
 	case total == 0 && x.Why != "":
-		v.Summary = fmt.Sprintf("at no time for as long as %.1f s was there no excuse (%s)", seconds, x.Why)
+		v.Summary = fmt.Sprintf("faults left no period of %.1f s in which progress was required (%s)", seconds, x.Why)
 	case total == 0:
-		v.Summary = fmt.Sprintf("clients worked for less than %.1f s", seconds)
+		v.Summary = fmt.Sprintf("clients ran for less than %.1f s", seconds)
 	case stretches == 0:
-		v.Summary = fmt.Sprintf("in the %d s without an excuse no key was asked for early enough to wait for %.1f s", total/1e9, seconds)
+		v.Summary = fmt.Sprintf("in the %d s in which progress was required, no key was requested early enough to wait for %.1f s", total/1e9, seconds)
 	default:
-		v.Summary = fmt.Sprintf("while a quorum of every range lived, for %d s, no key went unserved for longer than %.3f s", total/1e9, float64(longest)/1e9)
+		v.Summary = fmt.Sprintf("while every range had a quorum, for %d s, no key was unavailable for longer than %.3f s", total/1e9, float64(longest)/1e9)
 	}
 	return v
 }

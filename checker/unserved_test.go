@@ -71,7 +71,7 @@ func TestUnservedOfTransactionThatFails(t *testing.T) {
 		return rec.History()
 	}
 	v := Unserved(DemandOf(h(history.Int(1)), nil), whole, 20*second)
-	if v.Valid != Violation || v.Count("keys unserved") != 1 || !strings.HasPrefix(v.Details[0], "Key b ") {
+	if v.Valid != Violation || v.Count("keys unserved") != 1 || !strings.HasPrefix(v.Details[0], "No request for key b ") {
 		t.Errorf("one read was answered each time: %s", v)
 	}
 	if v = Unserved(DemandOf(h(history.Value{}), nil), whole, 20*second); v.Count("keys unserved") != 2 {
@@ -103,7 +103,7 @@ func TestUnservedOfWriteThatWasAnswered(t *testing.T) {
 			rec.Complete(op, (at+8)*second, history.Fail, "deadline exceeded", history.Timestamp{})
 		}
 		v := Unserved(DemandOf(rec.History(), nil), whole, 20*second)
-		if told := strings.Contains(strings.Join(v.Details, " "), "Key a "); told != test.bad {
+		if told := strings.Contains(strings.Join(v.Details, " "), "key a "); told != test.bad {
 			t.Errorf("%s: %s", name, v)
 		}
 	}
@@ -190,9 +190,9 @@ func TestUnservedBesideWhoIsCutOff(t *testing.T) {
 func TestUnservedNotJudged(t *testing.T) {
 	d := DemandOf(asked("a", [2]int64{10, 31}), nil)
 	for want, x := range map[string]Excuses{
-		"at no time for as long as 20.0 s was there no excuse (clocks were 9s apart)":        {Windows: []Window{{0, 9 * second}}, Why: "clocks were 9s apart"},
-		"clients worked for less than 20.0 s":                                                {Windows: []Window{{0, 19 * second}}},
-		"in the 50 s without an excuse no key was asked for early enough to wait for 20.0 s": {Windows: []Window{{50 * second, 100 * second}}},
+		"faults left no period of 20.0 s in which progress was required (clocks were 9s apart)": {Windows: []Window{{0, 9 * second}}, Why: "clocks were 9s apart"},
+		"clients ran for less than 20.0 s": {Windows: []Window{{0, 19 * second}}},
+		"in the 50 s in which progress was required, no key was requested early enough to wait for 20.0 s": {Windows: []Window{{50 * second, 100 * second}}},
 	} {
 		if v := Unserved(d, x, 20*second); v.Valid != OK || !v.Unjudged || v.Summary != want {
 			t.Errorf("%s, not %q", v, want)

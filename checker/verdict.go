@@ -69,6 +69,33 @@ type Count struct {
 	N    int64  `json:"n"`
 }
 
+// Label returns the count's name for display. Name itself is stable, since programs look it up.
+func (c Count) Label() string {
+	switch c.Name {
+	case "undone on the way":
+		return "rolled-back attempts"
+	case "longest in vain (ms)":
+		return "longest wait (ms)"
+	case "seconds without an excuse":
+		return "seconds with progress required"
+	case "stretches":
+		return "waits"
+	case "held against their bounds":
+		return "checked against their bounds"
+	case "outcomes that reads told":
+		return "outcomes resolved by reads"
+	case "reads of the past":
+		return "historical reads"
+	case "stale sightings":
+		return "stale reads"
+	case "inserts that did not look":
+		return "inserts without a read"
+	case "longest silence (ms)":
+		return "longest time without a response (ms)"
+	}
+	return c.Name
+}
+
 // Verdict is what one check concluded.
 type Verdict struct {
 	// Check is the name of the check: "register", "porcupine", "witness" …
@@ -135,7 +162,7 @@ func (v Verdict) String() string {
 		} else {
 			b.WriteString(", ")
 		}
-		fmt.Fprintf(&b, "%s %d", c.Name, c.N)
+		fmt.Fprintf(&b, "%s %d", c.Label(), c.N)
 	}
 	if len(v.Counts) > 0 {
 		b.WriteByte('\n')

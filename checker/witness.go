@@ -35,15 +35,15 @@ func Witness(h *history.History, versions []Version, o Options) Verdict {
 	switch {
 	case len(w.problems) > 0:
 		v.Valid = Violation
-		v.Summary = fmt.Sprintf("%s with the versions that were applied: %s", disagree(len(w.problems)), plural(w.reads, "read"))
+		v.Summary = fmt.Sprintf("%s with the stored versions: %s", disagree(len(w.problems)), plural(w.reads, "read"))
 	case w.skipped > 0:
 		v.Valid = Unknown
-		v.Summary = plural(w.skipped, "key") + " that are no registers cannot be judged"
+		v.Summary = plural(w.skipped, "key") + " cannot be checked as registers"
 	case w.reads == 0 || w.versions == 0:
 		v.Valid = Vacuous
-		v.Summary = fmt.Sprintf("nothing to judge: %s, %s with a timestamp", plural(w.versions, "version"), plural(w.reads, "read"))
+		v.Summary = fmt.Sprintf("nothing to check: %s, %s with a timestamp", plural(w.versions, "version"), plural(w.reads, "read"))
 	default:
-		v.Summary = fmt.Sprintf("each of %s is the newest of %s at or below its timestamp", plural(w.reads, "read"), plural(w.versions, "version"))
+		v.Summary = fmt.Sprintf("each of %s returned the newest of %s at or below its timestamp", plural(w.reads, "read"), plural(w.versions, "version"))
 	}
 	return v
 }
@@ -93,7 +93,7 @@ func (w *witness) key(k *keyHistory, stored []Version, initial history.Value) {
 			continue
 		}
 		w.problems = append(w.problems, problem{when: s.TS.Wall, key: k.key,
-			text: fmt.Sprintf("Key %s: the store applied %s at %s, which no operation tried to write (or which was reported as certainly failed).", k.key, s.Value, s.TS)})
+			text: fmt.Sprintf("Key %s: the store applied %s at %s, which no operation tried to write (or whose write was reported as failed).", k.key, s.Value, s.TS)})
 	}
 }
 
@@ -106,7 +106,7 @@ func (w *witness) write(k *keyHistory, op *keyOp, stored []Version, writers map[
 	}
 	if other := writers[ts]; other != nil {
 		w.problems = append(w.problems, problem{when: max(op.end, other.end), key: k.key, ops: []int{other.op.ID, op.op.ID},
-			text: fmt.Sprintf("Key %s: two writers at one timestamp.\n  %s\n  %s", k.key, other.op, op.op)})
+			text: fmt.Sprintf("Key %s: two writers share one timestamp.\n  %s\n  %s", k.key, other.op, op.op)})
 	}
 	writers[ts] = op
 	i := atOrBelow(stored, ts)
@@ -138,7 +138,7 @@ func (w *witness) read(k *keyHistory, op *keyOp, stored []Version, initial histo
 	if op.does != doesNothing && i >= 0 && stored[i].TS == ts {
 		i--
 	}
-	want, from := initial, "the value at the beginning"
+	want, from := initial, "the initial value"
 	if i >= 0 {
 		want, from = stored[i].Value, "version "+stored[i].TS.String()
 	}
@@ -146,7 +146,7 @@ func (w *witness) read(k *keyHistory, op *keyOp, stored []Version, initial histo
 		return
 	}
 	w.problems = append(w.problems, problem{when: op.end, key: k.key, ops: []int{op.op.ID},
-		text: fmt.Sprintf("Key %s: %s should have found %s (%s), the newest at its timestamp.", k.key, op.op, want, from)})
+		text: fmt.Sprintf("Key %s: %s should have read %s (%s), the newest at its timestamp.", k.key, op.op, want, from)})
 }
 
 // atOrBelow is the index of the newest version at or below ts, or -1.

@@ -106,7 +106,7 @@ func (k *searchKey) zones() (wrong string, ops []int, decided bool) {
 // tell says from when to when a value was there for certain, and names those who found
 // another.
 func (z *zone) tell(others ...*history.Op) (string, []int) {
-	text, from := "", "the beginning"
+	text, from := "", "the start"
 	var ops []int
 	for _, op := range append([]*history.Op{z.ended, z.next}, others...) {
 		if op != nil && !slices.Contains(ops, op.ID) {
@@ -117,5 +117,5 @@ func (z *zone) tell(others ...*history.Op) (string, []int) {
 	if z.ended != nil {
 		from = fmt.Sprintf("the end of op %d", z.ended.ID)
 	}
-	return fmt.Sprintf("From %s to the call of op %d one value was there, and meanwhile another was:%s", from, z.next.ID, text), ops
+	return fmt.Sprintf("From %s to the call of op %d the key must have held one value, but it also held another:%s", from, z.next.ID, text), ops
 }

@@ -32,7 +32,7 @@ func (r *Runner) apply(x *running, o *occurrence) {
 		a, b := r.sides(x)
 		n := r.t.Reset(a, b)
 		o.count = func() int64 { return n }
-		x.reason = "no connection stood"
+		x.reason = "no connection was open"
 	case ClockStep, ClockOffset:
 		r.moveClocks(x, o)
 	case ClockDrift, ClockFreeze:
@@ -50,12 +50,12 @@ func (r *Runner) apply(x *running, o *occurrence) {
 	case NeedSnapshot:
 		r.outrun(x, o)
 	case Configure:
-		x.reason = "nobody took the wish before the run ended"
+		x.reason = "no node acted on the request before the run ended"
 		x.later(r.t.Configure(x.wish(r.topo)))
 	default:
 		kind := map[Kind]DiskKind{SlowDisk: DiskSlow, StallDisk: DiskStall, FullDisk: DiskFull, WriteError: DiskWriteError, SyncError: DiskSyncError, ReadError: DiskReadError, BitRot: DiskRot}[x.Kind]
 		if x.Kind == BitRot {
-			x.reason = "the disks held nothing, or were spared: a range lacked a copy or would have lost most voters, or another disk had rotted"
+			x.reason = "the disks were empty, or were spared because a range was under-replicated or would have lost its quorum, or another disk was corrupt"
 		}
 		var effects []Effect
 		for _, n := range r.victims(x) {
@@ -110,7 +110,7 @@ func (r *Runner) takeDown(x *running, o *occurrence) {
 			}
 		}
 		if count == before {
-			x.reason = fmt.Sprintf("%s down already", strings.Join(names, ","))
+			x.reason = fmt.Sprintf("%s already down", strings.Join(names, ","))
 		}
 		if x.Stagger > 0 {
 			r.turn(x, o, names[0], count-before)
@@ -180,7 +180,7 @@ func (r *Runner) pause(x *running, o *occurrence) {
 			count++
 		}
 	}
-	x.reason = "paused or down already"
+	x.reason = "already paused or down"
 	o.count = func() int64 { return count }
 	o.heal = func() {
 		for _, n := range names {
@@ -338,7 +338,7 @@ func (r *Runner) strobe(x *running, o *occurrence) {
 	names := r.victims(x)
 	var jumps int64
 	away, healed := false, false
-	x.reason = "nobody was up"
+	x.reason = "no target was running"
 	o.count = func() int64 { return jumps }
 	flip := func() {
 		by := x.By

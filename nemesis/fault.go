@@ -162,7 +162,7 @@ func ParseFamily(s string) (Family, error) {
 			return f, nil
 		}
 	}
-	return 0, fmt.Errorf("no family of faults is called %q: say process, power, network, clock, disk, clients, ranges or topology", s)
+	return 0, fmt.Errorf("unknown fault family %q: use process, power, network, clock, disk, clients, ranges or topology", s)
 }
 
 // Shape is how a partition divides its groups.
@@ -202,43 +202,43 @@ const many = 1 << 20
 
 // kinds is the grammar, by Kind. Nothing assigns to it.
 var kinds = [numKinds]kindInfo{
-	Crash:       {name: "crash", family: Process, min: 1, max: 1, params: "stagger", lasting: true, doc: "processes die, and what they had not synced survives; they start again when it is over"},
-	CleanStop:   {name: "stop", family: Process, min: 1, max: 1, params: "stagger", lasting: true, doc: "processes close their disks in order and end, without handing anything over"},
-	Pause:       {name: "pause", family: Process, min: 1, max: 1, lasting: true, doc: "processes freeze, and their clocks go on"},
-	SlowCPU:     {name: "slow-cpu", family: Process, min: 1, max: 1, params: "factor", needs: "factor", lasting: true, doc: "all work takes so many times as long"},
-	PowerLoss:   {name: "power-loss", family: Power, min: 1, max: 1, params: "stagger", lasting: true, nodes: true, doc: "machines lose power at one instant, and some of what their disks had not synced"},
-	Partition:   {name: "partition", family: Network, min: 1, max: many, params: "mode", lasting: true, doc: "groups hear nothing of each other; instead of halves also majority-ring, bridge, one-way, isolate or partial; what is held arrives when it is over, else it is lost"},
-	Degrade:     {name: "degrade", family: Network, min: 1, max: 2, params: "loss dup reorder corrupt delay jitter bandwidth", lasting: true, doc: "links between two groups, or of one with everybody, do one or more of these"},
-	Reset:       {name: "reset", family: Network, min: 1, max: 2, doc: "connections between two groups, or of one with everybody, break"},
-	ClockStep:   {name: "clock-step", family: Clock, min: 1, max: 1, params: "by", needs: "by", doc: "wall clocks jump, and are put right when everything heals"},
-	ClockOffset: {name: "clock-offset", family: Clock, min: 1, max: 1, params: "by", needs: "by", lasting: true, doc: "wall clocks jump, and back when it is over"},
-	ClockDrift:  {name: "clock-drift", family: Clock, min: 1, max: 1, params: "ppm", needs: "ppm", lasting: true, doc: "clocks run fast by so many millionths, or slow"},
-	ClockStrobe: {name: "clock-strobe", family: Clock, min: 1, max: 1, params: "by period", needs: "by period", lasting: true, doc: "wall clocks jump to and fro, once in each period"},
-	ClockFreeze: {name: "clock-freeze", family: Clock, min: 1, max: 1, lasting: true, doc: "wall clocks stand"},
-	SlowDisk:    {name: "disk-slow", family: Disk, min: 1, max: 1, params: "factor", needs: "factor", lasting: true, nodes: true, doc: "disks take so many times as long"},
-	StallDisk:   {name: "disk-stall", family: Disk, min: 1, max: 1, lasting: true, nodes: true, doc: "nothing that is asked of disks is completed before it is over"},
+	Crash:       {name: "crash", family: Process, min: 1, max: 1, params: "stagger", lasting: true, doc: "processes crash, keeping their unsynced writes, and restart when the fault ends"},
+	CleanStop:   {name: "stop", family: Process, min: 1, max: 1, params: "stagger", lasting: true, doc: "processes shut down cleanly, without transferring leases"},
+	Pause:       {name: "pause", family: Process, min: 1, max: 1, lasting: true, doc: "processes freeze while their clocks keep running"},
+	SlowCPU:     {name: "slow-cpu", family: Process, min: 1, max: 1, params: "factor", needs: "factor", lasting: true, doc: "all computation is slower by a factor"},
+	PowerLoss:   {name: "power-loss", family: Power, min: 1, max: 1, params: "stagger", lasting: true, nodes: true, doc: "machines lose power at the same instant, and some of their unsynced writes"},
+	Partition:   {name: "partition", family: Network, min: 1, max: many, params: "mode", lasting: true, doc: "groups cannot reach each other; other shapes are majority-ring, bridge, one-way, isolate and partial; held messages arrive after healing, others are dropped"},
+	Degrade:     {name: "degrade", family: Network, min: 1, max: 2, params: "loss dup reorder corrupt delay jitter bandwidth", lasting: true, doc: "links between two groups, or between one and all others, degrade in one or more of these ways"},
+	Reset:       {name: "reset", family: Network, min: 1, max: 2, doc: "connections between two groups, or between one and all others, are reset"},
+	ClockStep:   {name: "clock-step", family: Clock, min: 1, max: 1, params: "by", needs: "by", doc: "wall clocks jump, and are corrected when all faults heal"},
+	ClockOffset: {name: "clock-offset", family: Clock, min: 1, max: 1, params: "by", needs: "by", lasting: true, doc: "wall clocks jump, and jump back when the fault ends"},
+	ClockDrift:  {name: "clock-drift", family: Clock, min: 1, max: 1, params: "ppm", needs: "ppm", lasting: true, doc: "clocks run fast or slow, in parts per million"},
+	ClockStrobe: {name: "clock-strobe", family: Clock, min: 1, max: 1, params: "by period", needs: "by period", lasting: true, doc: "wall clocks jump back and forth once per period"},
+	ClockFreeze: {name: "clock-freeze", family: Clock, min: 1, max: 1, lasting: true, doc: "wall clocks stop"},
+	SlowDisk:    {name: "disk-slow", family: Disk, min: 1, max: 1, params: "factor", needs: "factor", lasting: true, nodes: true, doc: "disk operations are slower by a factor"},
+	StallDisk:   {name: "disk-stall", family: Disk, min: 1, max: 1, lasting: true, nodes: true, doc: "no disk operation completes until the fault ends"},
 	FullDisk:    {name: "disk-full", family: Disk, min: 1, max: 1, lasting: true, nodes: true, doc: "writes that need space fail"},
-	WriteError:  {name: "disk-write-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "so many writes fail"},
-	SyncError:   {name: "disk-sync-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "so many syncs fail, and what they covered may be lost"},
-	ReadError:   {name: "disk-read-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "so many reads of files fail"},
-	BitRot:      {name: "bit-rot", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "a bit flips in so many sectors of what disks hold, 16 if nothing is said; nodes that notice end themselves, and when it is over others begin on empty disks"},
+	WriteError:  {name: "disk-write-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of writes fails"},
+	SyncError:   {name: "disk-sync-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of syncs fails, and their data may be lost"},
+	ReadError:   {name: "disk-read-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of file reads fails"},
+	BitRot:      {name: "bit-rot", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends"},
 
-	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases of ranges go to another node, the next in turn if none is named"},
-	LeaderTransfer: {name: "leader-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leaders hand over to another node, which they let catch up"},
-	ForcedElection: {name: "campaign", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "another node stands for election at once, and may lose it"},
-	TruncateLog:    {name: "truncate-log", family: Ranges, min: 1, max: 1, asks: true, doc: "logs of ranges are cut short, whoever lags"},
-	SplitRange:     {name: "split", family: Ranges, min: 1, max: 1, asks: true, doc: "ranges are divided in their middle"},
+	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases are transferred to the named node, or to the next in turn"},
+	LeaderTransfer: {name: "leader-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "Raft leadership is transferred to another node, once it has caught up"},
+	ForcedElection: {name: "campaign", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "another node starts an election at once, and may lose it"},
+	TruncateLog:    {name: "truncate-log", family: Ranges, min: 1, max: 1, asks: true, doc: "Raft logs are truncated, even if followers lag"},
+	SplitRange:     {name: "split", family: Ranges, min: 1, max: 1, asks: true, doc: "ranges are split in the middle"},
 
-	AddNode:      {name: "add-node", family: Membership, min: 1, max: 1, params: "stagger", doc: "spare nodes join, where the topology has some"},
-	DrainNode:    {name: "drain", family: Membership, min: 1, max: 1, params: "stagger", lasting: true, nodes: true, doc: "nodes hand over what they serve and end in order; they start again when it is over"},
-	Decommission: {name: "decommission", family: Membership, min: 1, max: 1, nodes: true, doc: "nodes are emptied, and leave for good"},
-	ReplaceNode:  {name: "replace-node", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes lose their disks, and others begin in their places when it is over"},
-	LoseDisk:     {name: "lose-disk", family: Membership, min: 1, max: 1, nodes: true, doc: "nodes lose power and their disks, for good"},
-	MergeRanges:  {name: "merge", family: Membership, min: 1, max: 1, asks: true, doc: "ranges take in their neighbours to the right"},
-	MoveReplica:  {name: "move-replica", family: Membership, min: 1, max: 1, params: "to", asks: true, doc: "a copy of each range goes to a node that has none, the next in turn if none is named"},
-	ScatterRange: {name: "scatter", family: Membership, min: 1, max: 1, asks: true, doc: "all copies of ranges but one go elsewhere, and the leases with them"},
-	NeedSnapshot: {name: "snapshot", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes are cut off until logs are cut short behind them, so that they catch up by snapshots"},
-	Configure:    {name: "configure", family: Membership, min: 1, max: 1, params: "copies survive", doc: "from now on ranges without a placement of their own are to have leases there, and so many copies; survive says instead what may be lost, a zone or a region"},
+	AddNode:      {name: "add-node", family: Membership, min: 1, max: 1, params: "stagger", doc: "spare nodes of the topology join the cluster"},
+	DrainNode:    {name: "drain", family: Membership, min: 1, max: 1, params: "stagger", lasting: true, nodes: true, doc: "nodes transfer their leases, shut down, and restart when the fault ends"},
+	Decommission: {name: "decommission", family: Membership, min: 1, max: 1, nodes: true, doc: "nodes move their replicas away and leave permanently"},
+	ReplaceNode:  {name: "replace-node", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes lose their disks, and are replaced when the fault ends"},
+	LoseDisk:     {name: "lose-disk", family: Membership, min: 1, max: 1, nodes: true, doc: "nodes lose power and their disks permanently"},
+	MergeRanges:  {name: "merge", family: Membership, min: 1, max: 1, asks: true, doc: "ranges are merged with their right neighbours"},
+	MoveReplica:  {name: "move-replica", family: Membership, min: 1, max: 1, params: "to", asks: true, doc: "one replica of each range moves to the named node, or to the next in turn without one"},
+	ScatterRange: {name: "scatter", family: Membership, min: 1, max: 1, asks: true, doc: "all replicas of a range but one move to other nodes, and the lease with them"},
+	NeedSnapshot: {name: "snapshot", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes are partitioned until the logs are truncated, so that they must catch up by snapshot"},
+	Configure:    {name: "configure", family: Membership, min: 1, max: 1, params: "copies survive", doc: "changes the default placement: lease preference and number of replicas, or the survival goal (zone or region)"},
 }
 
 // String is the word in a plan's line.

@@ -18,7 +18,7 @@ func (r *Runner) addNodes(x *running, o *occurrence) {
 				return
 			}
 			if !r.t.Join(n) {
-				x.reason = fmt.Sprintf("%s was there already", n)
+				x.reason = fmt.Sprintf("%s had already joined", n)
 				return
 			}
 			came.n++
@@ -79,7 +79,7 @@ func (r *Runner) loseDisks(x *running, o *occurrence) {
 // decommission has nodes emptied and ended. It may take longer than the fault window:
 // what was asked for is not taken back when everything heals.
 func (r *Runner) decommission(x *running) {
-	x.reason = "no node was emptied before the run ended"
+	x.reason = "no node finished decommissioning before the run ended"
 	for _, n := range r.victims(x) {
 		x.later(r.t.Decommission(n))
 	}
@@ -111,7 +111,7 @@ func (r *Runner) outrun(x *running, o *occurrence) {
 	names := r.victims(x)
 	others := without(r.topo.everyone(), names)
 	cuts := []Effect{r.t.Cut(names, others, Drop), r.t.Cut(others, names, Drop)}
-	x.reason = fmt.Sprintf("no log of the ranges of %s could be cut", strings.Join(names, ","))
+	x.reason = fmt.Sprintf("no log of the ranges of %s could be truncated", strings.Join(names, ","))
 	asked := false
 	ask := func() {
 		if asked {
@@ -211,7 +211,7 @@ func (p *Plan) leaves(m Model) string {
 			return fmt.Sprintf("%s leaves %d nodes in %s for %d voters", f, here[home.region], home.region, home.voters)
 		}
 		if members < need {
-			return fmt.Sprintf("%s leaves %d nodes for %d copies", f, members, need)
+			return fmt.Sprintf("%s leaves %d nodes for %d replicas", f, members, need)
 		}
 	}
 	for _, g := range m.Groups {
@@ -222,7 +222,7 @@ func (p *Plan) leaves(m Model) string {
 			}
 		}
 		if left <= len(g)/2 {
-			return fmt.Sprintf("%s: the disks lost hold a majority of the copies on %s", strings.Join(lost, ","), strings.Join(g, ","))
+			return fmt.Sprintf("%s: the lost disks hold a majority of the replicas on %s", strings.Join(lost, ","), strings.Join(g, ","))
 		}
 	}
 	return ""

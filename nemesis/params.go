@@ -29,7 +29,7 @@ var params = []param{
 		case "hold":
 			f.Mode = Hold
 		default:
-			return fmt.Errorf("say drop (messages are lost) or hold (they arrive after healing)")
+			return fmt.Errorf("use drop (messages are lost) or hold (they arrive after healing)")
 		}
 		return nil
 	}},
@@ -54,14 +54,14 @@ var params = []param{
 	countParam("copies", "5", func(f *Fault) *int64 { return &f.Copies }, 3, 7),
 	{"survive", "region", func(f *Fault) string { return f.Survive }, func(f *Fault, s string) error {
 		if s != "zone" && s != "region" {
-			return fmt.Errorf("say zone or region, whichever may be lost without a range being so")
+			return fmt.Errorf("use zone or region: the failure that ranges must survive")
 		}
 		f.Survive = s
 		return nil
 	}},
 	{"to", "n5", func(f *Fault) string { return f.To }, func(f *Fault, s string) error {
 		if !isName(s) {
-			return fmt.Errorf("say which node takes over, such as to=n5, or leave it out for the next in turn")
+			return fmt.Errorf("name the node that takes over, such as to=n5, or leave it out for the next in turn")
 		}
 		f.To = s
 		return nil
@@ -74,7 +74,7 @@ var params = []param{
 	}, func(f *Fault, s string) error {
 		n, err := strconv.Atoi(s)
 		if err != nil || n < 2 || n > 10_000 {
-			return fmt.Errorf("say a whole number from 2 to 10000, or leave it out for once")
+			return fmt.Errorf("use an integer from 2 to 10000, or leave it out for once")
 		}
 		f.Times = n
 		return nil
@@ -104,7 +104,7 @@ func countParam(name, sample string, at func(*Fault) *int64, lo, hi int64) param
 	}, func(f *Fault, s string) error {
 		n, err := strconv.ParseInt(s, 10, 64)
 		if err != nil || n < lo || n > hi || n == 0 {
-			return fmt.Errorf("say a whole number from %d to %d, not 0", lo, hi)
+			return fmt.Errorf("use an integer from %d to %d, not 0", lo, hi)
 		}
 		*at(f) = n
 		return nil
@@ -127,13 +127,13 @@ func parseDuration(s string, signed bool) (time.Duration, error) {
 	d, err := time.ParseDuration(s)
 	switch {
 	case err != nil:
-		return 0, fmt.Errorf("say a duration with its unit, such as 500ms or 4s")
+		return 0, fmt.Errorf("use a duration with a unit, such as 500ms or 4s")
 	case d == 0:
-		return 0, fmt.Errorf("a duration of 0 means nothing here: leave it out")
+		return 0, fmt.Errorf("a duration of 0 has no effect: leave it out")
 	case d < 0 && !signed:
-		return 0, fmt.Errorf("say a duration above 0")
+		return 0, fmt.Errorf("use a duration above 0")
 	case d > maxDuration || d < -maxDuration:
-		return 0, fmt.Errorf("say at most %v", maxDuration)
+		return 0, fmt.Errorf("use at most %v", maxDuration)
 	}
 	return d, nil
 }
@@ -148,7 +148,7 @@ func formatRate(ppm int64) string {
 }
 
 func parseRate(s string) (int64, error) {
-	bad := fmt.Errorf("say a percentage above 0 and at most 100, with at most four decimals, such as 2.5%%")
+	bad := fmt.Errorf("use a percentage above 0 and at most 100, with at most four decimals, such as 2.5%%")
 	s, ok := strings.CutSuffix(s, "%")
 	whole, frac, _ := strings.Cut(s, ".")
 	if !ok || whole == "" || len(whole) > 3 || len(frac) > 4 {
@@ -183,7 +183,7 @@ func parseBandwidth(s string) (int64, error) {
 	}
 	n, err := strconv.ParseUint(digits, 10, 31)
 	if !ok || err != nil || n == 0 {
-		return 0, fmt.Errorf("say whole bytes a second, such as 64kB/s")
+		return 0, fmt.Errorf("use whole bytes per second, such as 64kB/s")
 	}
 	return int64(n) * unit, nil
 }

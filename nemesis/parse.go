@@ -37,11 +37,11 @@ func split(line string) ([]string, error) {
 		if line[0] == '"' {
 			q, err := strconv.QuotedPrefix(line)
 			if err != nil {
-				return nil, fmt.Errorf("the quotes of %s do not close: probe names stand in double quotes", line)
+				return nil, fmt.Errorf("unterminated quotes in %s: write probe names in double quotes", line)
 			}
 			n = len(q)
 			if n < len(line) && !strings.ContainsAny(line[n:n+1], " \t\r") {
-				return nil, fmt.Errorf("leave a blank after %s", q)
+				return nil, fmt.Errorf("put a space after %s", q)
 			}
 		}
 		if n < 0 {
@@ -68,7 +68,7 @@ func (p *parser) next() string {
 
 func (p *parser) trigger() error {
 	if w := p.next(); w != "at" {
-		return fmt.Errorf("a line begins with \"at\", not %q: at T+12.500s ..., or at probe \"name\" n3 #1 ...", w)
+		return fmt.Errorf("a line must begin with \"at\", not %q: at T+12.500s ..., or at probe \"name\" n3 #1 ...", w)
 	}
 	w := p.next()
 	if w == "probe" {
@@ -76,11 +76,11 @@ func (p *parser) trigger() error {
 	}
 	s, ok := strings.CutPrefix(w, "T+")
 	if !ok {
-		return fmt.Errorf("%q is no moment: say T+12.500s, or probe \"name\" n3 #1", w)
+		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1", w)
 	}
 	t, err := time.ParseDuration(s)
 	if err != nil || t < 0 || t > maxDuration {
-		return fmt.Errorf("%q is no moment: say a time from the run's begin, such as T+12.500s", w)
+		return fmt.Errorf("%q is not a time: use the time since the start of the run, such as T+12.500s", w)
 	}
 	p.f.At.T = t
 	return nil
@@ -90,17 +90,17 @@ func (p *parser) probe() error {
 	w := p.next()
 	name, err := strconv.Unquote(w)
 	if err != nil || name == "" || w[0] != '"' {
-		return fmt.Errorf("%q is no name of a probe: put it in double quotes", w)
+		return fmt.Errorf("%q is not a probe name: put it in double quotes", w)
 	}
 	node := p.next()
 	if !isName(node) {
-		return fmt.Errorf("%q is no endpoint: after the probe say who reaches it, such as n3, or any", node)
+		return fmt.Errorf("%q is not an endpoint: after the probe, name the node that reaches it, such as n3, or any", node)
 	}
 	w = p.next()
 	digits, ok := strings.CutPrefix(w, "#")
 	nth, err := strconv.ParseInt(digits, 10, 64)
 	if !ok || err != nil || nth < 1 {
-		return fmt.Errorf("%q is no count: say which visit to the probe, from #1", w)
+		return fmt.Errorf("%q is not a count: name the visit to the probe, from #1", w)
 	}
 	p.f.At = Trigger{Probe: env.Probe(name), Node: node, Nth: nth}
 	return nil
@@ -114,7 +114,7 @@ func (p *parser) kind() error {
 		for _, k := range kinds {
 			names = append(names, k.name)
 		}
-		return fmt.Errorf("no fault is called %q: there are %s", w, strings.Join(names, ", "))
+		return fmt.Errorf("unknown fault %q: use one of %s", w, strings.Join(names, ", "))
 	}
 	p.f.Kind = Kind(i)
 	if p.f.Kind != Partition {
@@ -127,7 +127,7 @@ func (p *parser) kind() error {
 			return nil
 		}
 	}
-	return fmt.Errorf("no partition has the shape %q: there are halves, majority-ring, bridge, one-way, isolate, partial", w)
+	return fmt.Errorf("unknown partition shape %q: use halves, majority-ring, bridge, one-way, isolate or partial", w)
 }
 
 func (p *parser) who() error {
@@ -142,9 +142,9 @@ func (p *parser) who() error {
 		return nil
 	}
 	if kinds[p.f.Kind].asks {
-		return fmt.Errorf("%s hits nothing: name ranges, such as r3,r4 or all, or whoever holds their leases, such as n3 or region:us-east", p.f.Kind)
+		return fmt.Errorf("%s has no target: name ranges, such as r3,r4 or all, or their leaseholders, such as n3 or region:us-east", p.f.Kind)
 	}
-	return fmt.Errorf("%s hits nobody: name endpoints, such as n1,n2, or region:us-east, zone:us-east/a, rack:us-east/a/1, all", p.f.Kind)
+	return fmt.Errorf("%s has no target: name endpoints, such as n1,n2, or region:us-east, zone:us-east/a, rack:us-east/a/1, all", p.f.Kind)
 }
 
 func (p *parser) duration() error {
@@ -168,10 +168,10 @@ func (p *parser) params() error {
 		name, value, ok := strings.Cut(w, "=")
 		i := slices.IndexFunc(params, func(q param) bool { return q.name == name })
 		if !ok || i < 0 {
-			return fmt.Errorf("%q is not understood here: %s takes %s", w, p.f.Kind, p.f.Kind.takes())
+			return fmt.Errorf("unexpected %q: %s takes %s", w, p.f.Kind, p.f.Kind.takes())
 		}
 		if slices.Contains(seen, name) {
-			return fmt.Errorf("%s is said twice: leave one", name)
+			return fmt.Errorf("%s is given twice: remove one", name)
 		}
 		seen = append(seen, name)
 		if !p.f.Kind.allows(name) {
@@ -203,7 +203,7 @@ func (f Fault) Validate() error {
 	for _, g := range f.Who {
 		for _, name := range g {
 			if !isSelector(name) {
-				return fmt.Errorf("%q names nobody: say n1, region:us-east, zone:us-east/a, rack:us-east/a/1 or all", name)
+				return fmt.Errorf("%q is not a target: use n1, region:us-east, zone:us-east/a, rack:us-east/a/1 or all", name)
 			}
 		}
 		if len(g) == 0 {
@@ -217,7 +217,7 @@ func (f Fault) Validate() error {
 		return err
 	}
 	if f.For < 0 || f.For > maxDuration {
-		return fmt.Errorf("for %v: say a duration above 0", f.For)
+		return fmt.Errorf("for %v: use a duration above 0", f.For)
 	}
 	for i := range params {
 		name, value := params[i].name, params[i].get(&f)
@@ -231,14 +231,14 @@ func (f Fault) Validate() error {
 			return fmt.Errorf("%s takes no %s: it takes %s", f.Kind, name, f.Kind.takes())
 		}
 		if !set && slices.Contains(strings.Fields(k.needs), name) {
-			return fmt.Errorf("%s needs %s=: say how much", f.Kind, name)
+			return fmt.Errorf("%s needs a value for %s=", f.Kind, name)
 		}
 	}
 	if f.Kind == Degrade && f.Link == (LinkFault{}) {
 		return fmt.Errorf("degrade needs at least one of %s", strings.Join(strings.Fields(k.params), ", "))
 	}
 	if !k.lasting && f.For != 0 {
-		return fmt.Errorf("%s happens at once: leave out \"for\"", f.Kind)
+		return fmt.Errorf("%s is instantaneous: leave out \"for\"", f.Kind)
 	}
 	if err := f.validateRepeats(); err != nil {
 		return err
@@ -249,9 +249,9 @@ func (f Fault) Validate() error {
 func (t Trigger) validate() error {
 	switch {
 	case t.Probe == "" && (t.Node != "" || t.Nth != 0 || t.T < 0 || t.T > maxDuration):
-		return fmt.Errorf("a fault without a probe begins at a time from T+0s, and has no endpoint or count to wait for")
+		return fmt.Errorf("a fault without a probe needs a time from T+0s, and takes no endpoint or count")
 	case t.Probe != "" && (!isName(t.Node) || t.Nth < 1 || t.T != 0):
-		return fmt.Errorf("a fault at a probe says who reaches it and at which visit, from #1, and no time")
+		return fmt.Errorf("a fault at a probe needs a node and a visit, from #1, and takes no time")
 	}
 	return nil
 }
@@ -264,13 +264,13 @@ func (f Fault) validateAny() error {
 	}
 	switch {
 	case f.At.Node != Any:
-		return fmt.Errorf("any is whoever reaches a probe: say at probe \"name\" any #1, or name endpoints, or all")
+		return fmt.Errorf("any means the node that reaches a probe: use at probe \"name\" any #1, or name endpoints, or all")
 	case !f.hitsAny():
-		return fmt.Errorf("any stands alone: leave out who else is hit")
+		return fmt.Errorf("any cannot be combined with other targets")
 	}
 	switch f.Kind {
 	case AddNode, Decommission, ReplaceNode, LoseDisk, BitRot:
-		return fmt.Errorf("%s needs names: nobody comes or leaves for good who happens to be at a probe", f.Kind)
+		return fmt.Errorf("%s needs named nodes: a change of membership cannot target any", f.Kind)
 	}
 	return nil
 }
@@ -288,22 +288,22 @@ func groupsWord(lo, hi int) string {
 func (f Fault) validateRepeats() error {
 	switch {
 	case f.Times < 1:
-		return fmt.Errorf("times=%d: a fault is done at least once", f.Times)
+		return fmt.Errorf("times=%d: a fault must occur at least once", f.Times)
 	case f.Times == 1 && f.Every != 0:
-		return fmt.Errorf("every without times: say times=2 or more")
+		return fmt.Errorf("every without times: add times=2 or more")
 	case f.Times > 1 && f.Every == 0:
-		return fmt.Errorf("times without every: say every=2s, from start to start")
+		return fmt.Errorf("times without every: add every=2s, measured from start to start")
 	case f.Times > 1 && kinds[f.Kind].lasting && f.For == 0:
-		return fmt.Errorf("a fault that repeats must end before: say for how long each lasts")
+		return fmt.Errorf("a repeated fault needs a duration: add for, such as for 1s")
 	case f.Times > 1 && f.For >= f.Every && f.For != 0:
-		return fmt.Errorf("each lasts %v and they come every %v: make every the longer", f.For, f.Every)
+		return fmt.Errorf("each repetition lasts %v and they start every %v: make every longer than for", f.For, f.Every)
 	}
 	return nil
 }
 
 func (f Fault) validateShape() error {
 	if (f.Shape != NoShape) != (f.Kind == Partition) {
-		return fmt.Errorf("a partition, and nothing else, has a shape")
+		return fmt.Errorf("a partition needs a shape, and no other fault takes one")
 	}
 	n, lo, hi := len(f.Who), 1, 1
 	switch f.Shape {

@@ -98,13 +98,13 @@ func (p *Plan) Check(topo Topology) (int, error) {
 			for _, s := range g {
 				switch {
 				case f.Kind == AddNode && len(topo.newcomers([]string{s})) == 0:
-					return i, fmt.Errorf("%s: there is no spare node %q in this topology: give its region spares", f, s)
+					return i, fmt.Errorf("%s: there is no spare node %q in this topology: add spares to its region", f, s)
 				case len(topo.resolve(s, true)) == 0 && strings.HasPrefix(s, "rack:"):
-					return i, fmt.Errorf("%s: there is no %q in this topology: give its region racks, which are numbered from 1", f, s)
+					return i, fmt.Errorf("%s: there is no %q in this topology: add racks to its region; they are numbered from 1", f, s)
 				case len(topo.resolve(s, true)) == 0 && (!kinds[f.Kind].asks || !isRange(s)):
 					return i, fmt.Errorf("%s: there is no %q in this topology", f, s)
 				case kinds[f.Kind].nodes && len(nodes.resolve(s, false)) == 0:
-					return i, fmt.Errorf("%s: %s is for nodes, and %q names none", f, f.Kind, s)
+					return i, fmt.Errorf("%s: %s applies to nodes, and %q matches none", f, f.Kind, s)
 				}
 			}
 		}
@@ -114,10 +114,10 @@ func (p *Plan) Check(topo Topology) (int, error) {
 			}
 		}
 		if at := f.At; at.Probe != "" && at.Node != Any && !slices.Contains(topo.everyone(), at.Node) {
-			return i, fmt.Errorf("%s: nobody is called %q in this topology: say who reaches the probe by one name, or any", f, at.Node)
+			return i, fmt.Errorf("%s: there is no endpoint %q in this topology: name one node that reaches the probe, or any", f, at.Node)
 		}
 		if f.Survive == "region" && len(topo.regions()) < 3 {
-			return i, fmt.Errorf("%s: surviving a region takes nodes in three, and they are in %s: say survive=zone", f, strings.Join(topo.regions(), ", "))
+			return i, fmt.Errorf("%s: surviving a region failure needs nodes in three regions, and they are in %s: use survive=zone", f, strings.Join(topo.regions(), ", "))
 		}
 	}
 	return -1, nil

@@ -27,7 +27,7 @@ type presence struct {
 
 // present begins to count, for a fault that begins now.
 func (r *Runner) present(x *running, names []string) *presence {
-	x.reason = "nobody was up"
+	x.reason = "no target was running"
 	return &presence{r: r, from: r.now(), names: names, alive: slices.DeleteFunc(slices.Clone(names), func(n string) bool { return !r.t.Alive(n) })}
 }
 

@@ -93,7 +93,7 @@ func asked(k Kind) RangeKind {
 func (r *Runner) askRanges(x *running) {
 	kind := asked(x.Kind)
 	names := r.rangesOf(x)
-	x.reason = "every range that was asked refused"
+	x.reason = "every range refused the request"
 	if len(names) == 0 {
 		x.reason = fmt.Sprintf("%s held no lease", strings.Join(x.Who[0], ","))
 	}

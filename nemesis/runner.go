@@ -43,7 +43,7 @@ func (r Report) spared() bool {
 // String is a line for a person.
 func (r Report) String() string {
 	if r.Nothing != "" {
-		return fmt.Sprintf("%s: DID NOTHING: %s", r.Fault, r.Nothing)
+		return fmt.Sprintf("%s: NO EFFECT: %s", r.Fault, r.Nothing)
 	}
 	return fmt.Sprintf("%s: %d times from %s to %s, %d effects", r.Fault, r.Done, formatTime(r.Start), formatTime(r.End), r.Count)
 }
@@ -268,11 +268,11 @@ func (r *Runner) Reports() []Report {
 			}
 			rep.Nothing = fmt.Sprintf("%s reached the probe %d times", who, r.visitsOf(x.At).n)
 		case rep.Done == 0:
-			rep.Nothing = "its time did not come"
+			rep.Nothing = "the run ended before its start time"
 		case rep.Count == 0:
 			rep.Nothing = x.reason
 			if rep.Nothing == "" {
-				rep.Nothing = "nothing passed that it could have touched"
+				rep.Nothing = "no operation or message was affected"
 			}
 		}
 		all = append(all, rep)

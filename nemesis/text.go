@@ -28,7 +28,7 @@ func ReadText(file string) (string, error) {
 	case err != nil:
 		return "", err
 	case len(raw) > maxText:
-		return "", fmt.Errorf("%s is longer than %d MB, as no scenario or plan is", file, maxText>>20)
+		return "", fmt.Errorf("%s is larger than the limit of %d MB for a scenario or plan", file, maxText>>20)
 	}
 	text, err := decode(raw)
 	if err != nil {
@@ -57,7 +57,7 @@ func decode(raw []byte) (string, error) {
 	}
 	for i, line := range strings.Split(text, "\n") {
 		if !utf8.ValidString(line) {
-			return "", fmt.Errorf("line %d: it is neither UTF-8 nor UTF-16: save the file as UTF-8", i+1)
+			return "", fmt.Errorf("line %d: the text is neither UTF-8 nor UTF-16: save the file as UTF-8", i+1)
 		}
 	}
 	return text, nil

@@ -109,7 +109,7 @@ func TestTextOfWindows(t *testing.T) {
 	if err := os.WriteFile(file, []byte("name = \"x\"\ndoc = \"caf\xe9\"\n"), 0o666); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Load(file); err == nil || !strings.Contains(err.Error(), "line 2: it is neither UTF-8 nor UTF-16") {
+	if _, err := Load(file); err == nil || !strings.Contains(err.Error(), "line 2: the text is neither UTF-8 nor UTF-16") {
 		t.Errorf("Latin-1: %v", err)
 	}
 }

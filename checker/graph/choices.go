@@ -157,12 +157,12 @@ func (a *analysis) choose(g *csr, r *Result) {
 		}
 		if key, ok := a.replayAbsences(answer.Order); !ok {
 			r.Order = nil
-			a.undecide(fmt.Sprintf("key %s is deleted, and who found nothing there may have seen any of several absences", key))
+			a.undecide(fmt.Sprintf("key %s was deleted, and a read of the absent key does not show which delete it saw", key))
 		}
 	case answer.Refuted != nil:
 		a.refuted(g, p, answer.Refuted)
 	default:
-		a.undecide(fmt.Sprintf("the order of writes is open, and none that explains all reads was found within %d steps", p.MaxSteps))
+		a.undecide(fmt.Sprintf("the order of writes is unknown, and no valid order was found within %d steps", p.MaxSteps))
 	}
 }
 
@@ -199,7 +199,7 @@ func (a *analysis) refuted(g *csr, p *problem, sets [][]polygraph.Choice) {
 	for _, set := range sets {
 		c := a.cycleOf(g, p, set)
 		if c == nil {
-			a.undecide("a search found that no order of the writes explains all reads, and cannot show it")
+			a.undecide("the search found no valid order of the writes, but could not produce a cycle")
 			return
 		}
 		cy := &Cycle{Name: label(c)}

@@ -65,7 +65,7 @@ func TestReadsOfNothing(t *testing.T) {
 		{"stale", "G-single-realtime", append(life, "ok 40-45 d @25: r k nothing")},
 		{"concurrent", "", append(life, "ok 24-45 d @25: r k nothing")},
 		{"asked for the past", "", append(life, "stale 40-45 d @25: r k nothing")},
-		{"from the beginning", "G-single-realtime", append(life, "ok 8-45 d @5: r k nothing")},
+		{"initial value", "G-single-realtime", append(life, "ok 8-45 d @5: r k nothing")},
 		{"before the first write", "", append(life, "ok 4-45 d @5: r k nothing")},
 		{"at the timestamp of the delete", "", append(life, "ok 12-14 d @20: r k nothing")},
 		{"before it is written", "", []string{"ok 0-5 a @10: r k nothing, w k 1", "ok 6-9 b @20: del k", "ok 10-15 c @30: r k nothing, w k 2"}},

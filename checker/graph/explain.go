@@ -32,9 +32,9 @@ func (a *analysis) tellCycle(c []hop, cy *Cycle) {
 		cy.Name = lostUpdate
 	}
 	x.Name = cy.Name
-	fmt.Fprintf(&b, "%s: each of %d transactions comes before the next, and the last before the first.", cy.Name, len(c))
+	fmt.Fprintf(&b, "%s: these %d transactions form a dependency cycle.", cy.Name, len(c))
 	if len(cy.Given) > 0 {
-		fmt.Fprintf(&b, " That is so %s.", cy.assumes())
+		fmt.Fprintf(&b, " This holds %s.", cy.assumes())
 	}
 	b.WriteString(reasons.String())
 	b.WriteString(nodes.String())
@@ -101,13 +101,13 @@ func (a *analysis) explainTime(e hop, out *Edge, from, to string) {
 			return
 		}
 		out.Via, out.Key = a.id(via), a.keys[key]
-		out.Text = fmt.Sprintf("%s had read at %s what %s wrote to %s, and was answered at %s, before %s began at %s", tn(out.Via), out.Key, from, out.Key, history.Clock(a.h.Ops[via].Return), to, history.Clock(y.Call))
+		out.Text = fmt.Sprintf("%s read from %s the value that %s wrote to %s, and returned at %s, before %s began at %s", tn(out.Via), out.Key, from, out.Key, history.Clock(a.h.Ops[via].Return), to, history.Clock(y.Call))
 		return
 	}
-	out.Text = fmt.Sprintf("%s was answered at %s, before %s began at %s", from, history.Clock(x.Return), to, history.Clock(y.Call))
+	out.Text = fmt.Sprintf("%s returned at %s, before %s began at %s", from, history.Clock(x.Return), to, history.Clock(y.Call))
 	if key, ok := a.meet(e.from, e.to); ok {
 		out.Key = a.keys[key]
-		out.Text += ", and both touch " + out.Key
+		out.Text += ", and both access " + out.Key
 	}
 }
 
@@ -146,7 +146,7 @@ func (a *analysis) explainWW(e hop, out *Edge, from, to string) {
 			if r.of != noWrite && w.txn[r.of] == e.from {
 				if x := a.finalWrite(e.to, r.key); x != noWrite {
 					out.Key = a.keys[r.key]
-					out.Text = fmt.Sprintf("%s wrote %s to %s after it had read the %s of %s there", to, a.value(x), out.Key, a.value(r.of), from)
+					out.Text = fmt.Sprintf("%s wrote %s to %s after reading the %s of %s", to, a.value(x), out.Key, a.value(r.of), from)
 					return
 				}
 			}
@@ -176,7 +176,7 @@ func (a *analysis) explainWW(e hop, out *Edge, from, to string) {
 	if v := a.order.shown[k]; v >= 0 {
 		out.Via = a.id(v)
 	}
-	out.Text = fmt.Sprintf("%s %s behind the %s of %s", to, a.name(bestY), a.value(bestX), from)
+	out.Text = fmt.Sprintf("%s %s after the %s of %s", to, a.name(bestY), a.value(bestX), from)
 	if a.order.list != nil && w.pos[bestY] == noWrite {
 		out.Text += fmt.Sprintf(", which T%d read as %s without it", out.Via, show(a.order.list[k]))
 	} else if out.Via >= 0 {
@@ -206,7 +206,7 @@ func (a *analysis) explainWR(e hop, out *Edge, from, to string) {
 		out.Key = a.keys[r.key]
 		out.Text = fmt.Sprintf("%s read %s from %s, which %s %s", to, a.sawOf(r), out.Key, from, a.did(x))
 		if a.lists == nil && x != r.of {
-			out.Text = fmt.Sprintf("%s found %s deleted, by whom nobody knows, after %s %s", to, out.Key, from, a.name(x))
+			out.Text = fmt.Sprintf("%s found %s deleted by an unknown transaction, after %s %s", to, out.Key, from, a.name(x))
 		}
 		return
 	}
@@ -243,7 +243,7 @@ func (a *analysis) explainRW(e hop, out *Edge, from, to string) {
 		return
 	}
 	out.Key = a.keys[best.key]
-	out.Text = fmt.Sprintf("%s %s after %s had read %s there", to, a.name(next), from, a.sawOf(best))
+	out.Text = fmt.Sprintf("%s %s after %s had read %s", to, a.name(next), from, a.sawOf(best))
 }
 
 // overtaken: in the case at hand a transaction wrote the key after what was read there.

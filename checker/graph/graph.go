@@ -297,11 +297,11 @@ func (a *analysis) decide(v *checker.Verdict, names []string, g *csr) {
 		v.Valid, v.Summary = checker.Unknown, a.undecided
 	case len(a.reads) == 0 || len(a.writes.txn) == 0:
 		v.Valid = checker.Vacuous
-		v.Summary = fmt.Sprintf("nothing to judge: %s, %s", checker.Plural(len(a.reads), "read"), checker.Plural(len(a.writes.txn), "write"))
+		v.Summary = fmt.Sprintf("nothing to check: %s, %s", checker.Plural(len(a.reads), "read"), checker.Plural(len(a.writes.txn), "write"))
 	default:
 		v.Summary = fmt.Sprintf("%s have a serial order%s", checker.Plural(a.judged(), "transaction"), a.kept())
 		if a.o.Isolation != Serializable {
-			v.Summary = fmt.Sprintf("%s keep %s%s", checker.Plural(a.judged(), "transaction"), a.o.Isolation, strings.Replace(a.kept(), " that keeps", " and", 1))
+			v.Summary = fmt.Sprintf("%s satisfy %s%s", checker.Plural(a.judged(), "transaction"), a.o.Isolation, strings.Replace(a.kept(), " that respects", " and", 1))
 		}
 	}
 }
@@ -322,15 +322,15 @@ func (a *analysis) kept() string {
 	if len(all) == 0 {
 		return ""
 	}
-	text := " that keeps " + strings.Join(all, " and ")
+	text := " that respects " + strings.Join(all, " and ")
 	if a.o.SkewExceeded && !a.o.NoRealTime {
-		text += ", but for reads, which may be stale"
+		text += ", except that reads may be stale"
 	}
 	return text
 }
 
 // onlyAgainst begins the verdict on registers whose cycles all need time.
-const onlyAgainst = "no contradiction but to "
+const onlyAgainst = "consistent except for "
 
 // broken says what does not hold. Where each cycle needs time, and without time there is
 // none, the transactions have a serial order, as far as the order of versions is known.
@@ -343,7 +343,7 @@ func (a *analysis) broken(names []string, g *csr) string {
 				against = "real time"
 			}
 			if a.ordered() {
-				return "serializable, but against " + against
+				return "serializable, but not consistent with " + against
 			}
 			return onlyAgainst + against
 		}

@@ -50,7 +50,7 @@ func (o Options) least(h *history.History, r Result) Result {
 		}
 	}
 	if x.Verdict.Valid == checker.OK {
-		r.Verdict.Summary = strings.Replace(r.Verdict.Summary, onlyAgainst, "serializable, but against ", 1)
+		r.Verdict.Summary = strings.Replace(r.Verdict.Summary, onlyAgainst, "serializable, but not consistent with ", 1)
 	}
 	return r
 }

@@ -67,12 +67,12 @@ func (a *analysis) readList(t int32, s step, o *ownList) {
 		case a.o.Isolation.allows(internal):
 			a.looseRead(t, s)
 		default:
-			a.finding(internal, s.key, fmt.Sprintf("it read %s after it had read %s and appended %s itself", show(list), show(o.read), show(o.since)), t)
+			a.finding(internal, s.key, fmt.Sprintf("it read %s after reading %s and appending %s", show(list), show(o.read), show(o.since)), t)
 		}
 	} else if fits := base >= 0 && slices.Equal(list[base:], o.since); !fits && a.o.Isolation.allows(internal) {
 		a.looseRead(t, s)
 	} else if !fits {
-		a.finding(internal, s.key, fmt.Sprintf("it read %s after it had appended %s itself", show(list), show(o.since)), t)
+		a.finding(internal, s.key, fmt.Sprintf("it read %s after appending %s", show(list), show(o.since)), t)
 	} else {
 		a.reads = append(a.reads, readRec{txn: t, key: s.key, n: int32(base), of: int32(s.n)})
 	}
@@ -210,11 +210,11 @@ func (a *analysis) orderList(k int32) {
 		switch {
 		case x == noWrite:
 			a.foreign = append(a.foreign, foreign{k, e})
-			a.finding(garbage, k, fmt.Sprintf("nobody appended %d, and yet %s was read", e, show(v.list[k])), v.shown[k])
+			a.finding(garbage, k, fmt.Sprintf("no transaction appended %d, but %s was read", e, show(v.list[k])), v.shown[k])
 		case w.unclear(x):
 			x = noWrite
 		case w.pos[x] != noWrite:
-			a.finding(duplicates, k, fmt.Sprintf("%d stands twice in %s", e, show(v.list[k])), v.shown[k], w.txn[x])
+			a.finding(duplicates, k, fmt.Sprintf("%d appears twice in %s", e, show(v.list[k])), v.shown[k], w.txn[x])
 			x = noWrite
 		case a.failed(w.txn[x]):
 			v.firstFailed[k] = min(v.firstFailed[k], int32(i))
@@ -224,7 +224,7 @@ func (a *analysis) orderList(k int32) {
 			a.in[w.txn[x]] = true
 			if f := v.firstFailed[k]; int(f) < i {
 				bad := v.write[int(v.at[k])+int(f)]
-				a.finding(dirtyUpdate, k, fmt.Sprintf("%d was appended behind %d, whose transaction failed", e, w.value[bad]), w.txn[x], w.txn[bad])
+				a.finding(dirtyUpdate, k, fmt.Sprintf("%d was appended after %d, whose transaction failed", e, w.value[bad]), w.txn[x], w.txn[bad])
 				v.firstFailed[k] = f
 			}
 		}
@@ -284,7 +284,7 @@ func (a *analysis) intermediate(t, k, x int32, list []int64) {
 // mismatch explains a read that is no beginning of the order of its key.
 func (a *analysis) mismatch(r readRec, list []int64) {
 	v, w := &a.order, &a.writes
-	a.finding(incompatible, r.key, fmt.Sprintf("%s and %s cannot both have been", show(list), show(v.list[r.key])), r.txn, v.shown[r.key])
+	a.finding(incompatible, r.key, fmt.Sprintf("%s and %s are not prefixes of one list", show(list), show(v.list[r.key])), r.txn, v.shown[r.key])
 	sorted := slices.Clone(list)
 	slices.Sort(sorted)
 	for i, e := range sorted {
@@ -292,14 +292,14 @@ func (a *analysis) mismatch(r readRec, list []int64) {
 			continue
 		}
 		if i > 0 && sorted[i-1] == e {
-			a.finding(duplicates, r.key, fmt.Sprintf("%d stands twice in %s", e, show(list)), r.txn)
+			a.finding(duplicates, r.key, fmt.Sprintf("%d appears twice in %s", e, show(list)), r.txn)
 			continue
 		}
 		x := w.find(r.key, e)
 		switch {
 		case x == noWrite:
 			a.foreign = append(a.foreign, foreign{r.key, e})
-			a.finding(garbage, r.key, fmt.Sprintf("nobody appended %d, and yet %s was read", e, show(list)), r.txn)
+			a.finding(garbage, r.key, fmt.Sprintf("no transaction appended %d, but %s was read", e, show(list)), r.txn)
 		case a.failed(w.txn[x]):
 			a.finding(abortedRead, r.key, a.aborted(list, x), r.txn, w.txn[x])
 		default:
@@ -319,11 +319,11 @@ func (a *analysis) lostWrites() {
 		switch {
 		case !a.in[t] || w.pos[i] != noWrite || w.unclear(int32(i)) || !w.final[i] && a.check != "list-append":
 		case !w.deletes[i]:
-			a.finding(lostWrite, w.key[i], fmt.Sprintf("%d was written by a transaction that certainly happened, and the store never held it", w.value[i]), t)
+			a.finding(lostWrite, w.key[i], fmt.Sprintf("%d was written by a committed transaction, but the store never applied it", w.value[i]), t)
 		case a.moment(t).IsZero():
 			a.anyDelete = true // the store may hold it, and does not say whose it is
 		default:
-			a.finding(lostWrite, w.key[i], "a transaction that certainly happened deleted it, and the store did not", t)
+			a.finding(lostWrite, w.key[i], "a committed transaction deleted it, but the store never applied the delete", t)
 		}
 	}
 }

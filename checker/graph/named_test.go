@@ -150,9 +150,9 @@ func TestWords(t *testing.T) {
 	v := graph.ListAppend(h, graph.Options{}).Verdict
 	want := `violation list-append: not serializable: G2-item
           transactions 2, reads 2, writes 2, keys 2, ww edges 0, wr edges 0, rw edges 2, session edges 0, real-time edges 0, cyclic components 1, unknown outcomes 0, G2-item 1
-    G2-item: each of 2 transactions comes before the next, and the last before the first.
-      T0 → T1  rw       T1 appended 5 to x after T0 had read [] there
-      T1 → T0  rw       T0 appended 1 to y after T1 had read [] there
+    G2-item: these 2 transactions form a dependency cycle.
+      T0 → T1  rw       T1 appended 5 to x after T0 had read []
+      T1 → T0  rw       T0 appended 1 to y after T1 had read []
       T0: op 0 of a at n1 [T+0.000000s … T+0.000000s] ok r x = []; append y 1
       T1: op 1 of b at n1 [T+0.000000s … T+0.000000s] ok r y = []; append x 5
 `

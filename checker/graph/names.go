@@ -31,35 +31,35 @@ func Doc(name string) string {
 	doc := ""
 	switch base {
 	case "G0":
-		doc = "writes alone form a cycle: each wrote over the next (a dirty write)"
+		doc = "a cycle of ww dependencies: each transaction overwrote the previous one (a dirty write)"
 	case "G1c":
-		doc = "writes and reads form a cycle: each transaction saw or overwrote what the one before had written (circular information flow)"
+		doc = "a cycle of ww and wr dependencies: each transaction read or overwrote a write of the previous one (circular information flow)"
 	case "G-single":
 		doc = "a cycle with one anti-dependency: a transaction saw part of another's effects and missed another part (read skew)"
 	case "G-nonadjacent":
-		doc = "a cycle with several anti-dependencies, no two of them next to each other: not even snapshot isolation allows it"
+		doc = "a cycle with several anti-dependencies, none adjacent: snapshot isolation forbids it too"
 	case "G2-item":
-		doc = "a cycle with anti-dependencies next to each other: each missed what the next wrote (write skew)"
+		doc = "a cycle with adjacent anti-dependencies: each transaction missed a write of the next (write skew)"
 	case lostUpdate:
-		doc = "a transaction wrote over a version that it had not read, from one that it had: the update between them is lost"
+		doc = "a transaction read a key and wrote it, overwriting an update that was committed in between"
 	case abortedRead:
-		doc = "a transaction read what one wrote that failed (an aborted read)"
+		doc = "a transaction read a write of a failed transaction (an aborted read)"
 	case intermediateRead:
-		doc = "a transaction read what another wrote over before it ended (an intermediate read)"
+		doc = "a transaction read a value that its writer overwrote before committing (an intermediate read)"
 	case dirtyUpdate:
-		doc = "a transaction that happened wrote on top of what one wrote that failed"
+		doc = "a committed transaction built on a write of a failed transaction"
 	case internal:
-		doc = "a transaction contradicts what it has itself read or written before"
+		doc = "a transaction contradicts its own earlier reads or writes"
 	case futureRead:
-		doc = "a transaction read what it wrote itself only later"
+		doc = "a transaction read its own later write"
 	case incompatible:
-		doc = "two reads of one key show orders of its versions that cannot both have been"
+		doc = "two reads of one key disagree on the order of its versions"
 	case duplicates:
 		doc = "one write took effect twice"
 	case garbage:
-		doc = "a value was read that nobody wrote"
+		doc = "a read returned a value that no transaction wrote"
 	case lostWrite:
-		doc = "a write of a transaction that certainly happened was never applied"
+		doc = "a write of a committed transaction was never applied"
 	case abortedWrite:
 		doc = "the store applied a write of a transaction that failed"
 	default:
@@ -67,9 +67,9 @@ func Doc(name string) string {
 	}
 	switch {
 	case timed:
-		doc += "; the cycle needs an edge of real time, from an answer to a later call on the same key"
+		doc += "; the cycle includes a real-time edge, from a response to a later request"
 	case session:
-		doc += "; the cycle needs the order of one session"
+		doc += "; the cycle includes session order"
 	}
 	return doc
 }

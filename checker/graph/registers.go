@@ -68,9 +68,9 @@ func (o ownInt) String() string {
 
 func (o ownInt) how() string {
 	if o.wrote {
-		return "it had left " + o.String() + " there itself"
+		return "it wrote " + o.String()
 	}
-	return "it had read " + o.String()
+	return "it read " + o.String()
 }
 
 func (a *analysis) readInt(t int32, s step, deleted bool) {
@@ -91,15 +91,15 @@ func (a *analysis) readInt(t int32, s step, deleted bool) {
 		case s.does == readsAbsent && !isInt, s.does == readsInt && isInt && first == s.n:
 			a.reads = append(a.reads, readRec{txn: t, key: s.key, of: noWrite})
 		case s.does == readsAbsent:
-			a.finding(garbage, s.key, fmt.Sprintf("nothing was there, although it held %d from the beginning and nobody deletes", first), t)
+			a.finding(garbage, s.key, fmt.Sprintf("the key was absent, although its initial value is %d and no transaction deletes it", first), t)
 		default:
 			a.foreign = append(a.foreign, foreign{s.key, s.n})
-			a.finding(garbage, s.key, fmt.Sprintf("nobody wrote %d, and yet it was read", s.n), t)
+			a.finding(garbage, s.key, fmt.Sprintf("no transaction wrote %d, but it was read", s.n), t)
 		}
 		return
 	}
 	if isInt && first == s.n {
-		a.undecide(fmt.Sprintf("key %s holds %d from the beginning, and it is written as well: who was read cannot be known", a.keys[s.key], s.n))
+		a.undecide(fmt.Sprintf("key %s has the initial value %d, which is also written: the source of a read is ambiguous", a.keys[s.key], s.n))
 	}
 	writer := w.txn[x]
 	switch {
@@ -177,7 +177,7 @@ func (a *analysis) orderRegisters() {
 			r.n = w.pos[r.of] + 1
 			if r.n == 0 {
 				if w.final[r.of] {
-					a.finding(lostWrite, r.key, fmt.Sprintf("%d was read and the store never held it", w.value[r.of]), r.txn, w.txn[r.of])
+					a.finding(lostWrite, r.key, fmt.Sprintf("%d was read, but the store never applied it", w.value[r.of]), r.txn, w.txn[r.of])
 				}
 				continue
 			}
@@ -201,7 +201,7 @@ func (a *analysis) storedWrite(k int32, s *checker.Version, deletions map[deleti
 			return noWrite
 		}
 		if x == noWrite {
-			a.finding(garbage, k, fmt.Sprintf("the store applied %d at %s, which nobody wrote", n, s.TS))
+			a.finding(garbage, k, fmt.Sprintf("the store applied %d at %s, which no transaction wrote", n, s.TS))
 		} else if a.failed(w.txn[x]) {
 			a.finding(abortedWrite, k, fmt.Sprintf("the store applied %d at %s, whose transaction failed", n, s.TS), w.txn[x])
 		}

@@ -283,7 +283,7 @@ func (a *analysis) universe() []string {
 
 // cannot notes an action that this check has no meaning for.
 func (a *analysis) cannot(op *history.Op, x *history.Action) {
-	a.undecide(fmt.Sprintf("operation %d does %s, which has no place in a history of %s", op.ID, x, a.check))
+	a.undecide(fmt.Sprintf("operation %d does %s, which the model %s does not support", op.ID, x, a.check))
 }
 
 func (a *analysis) undecide(why string) {

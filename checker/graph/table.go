@@ -112,7 +112,7 @@ func (a *analysis) collect() {
 	if len(w.twice) > 0 {
 		i := w.twice[0]
 		other := w.find(w.key[i], w.value[i])
-		a.undecide(fmt.Sprintf("operations %d and %d write the same value %d to key %s: who was read cannot be known", a.id(w.txn[other]), a.id(w.txn[i]), w.value[i], a.keys[w.key[i]]))
+		a.undecide(fmt.Sprintf("operations %d and %d write the same value %d to key %s: the source of a read is ambiguous", a.id(w.txn[other]), a.id(w.txn[i]), w.value[i], a.keys[w.key[i]]))
 	}
 }
 

@@ -143,6 +143,6 @@ func (a *analysis) begin(read func(*analysis)) (b *analysis, ok bool) {
 	b = newAnalysis(a.h, &o, a.check)
 	read(b)
 	b.found = append(b.found, Anomaly{Name: garbage, Warning: true,
-		Text: fmt.Sprintf("%s at %s: nobody wrote %d, which is taken to have been there from the beginning", garbage, checker.Plural(len(at), "key"), value)})
+		Text: fmt.Sprintf("%s at %s: no transaction wrote %d, which is assumed to be the initial value", garbage, checker.Plural(len(at), "key"), value)})
 	return b, true
 }

@@ -82,12 +82,12 @@ func (o *etcdOperations) operation(f form) error {
 	in, out := f.at("Input"), f.at("Output")
 	kind := in.at("Type").text()
 	if kind == "" {
-		return errors.New("the Input has no Type; it is a request of etcd")
+		return errors.New("the Input has no Type; expected an etcd request")
 	}
 	call, ok1 := f.at("Call").int()
 	ret, ok2 := f.at("Return").int()
 	if !ok1 {
-		return fmt.Errorf("the Call is %s; it is a whole number", f.at("Call"))
+		return fmt.Errorf("the Call is %s; expected an integer", f.at("Call"))
 	}
 	op := Op{ID: len(o.ops), Client: o.names.of("c" + f.at("ClientId").String()), Call: call, Return: Never}
 	answered := !out.isNil() && out.at("Error").text() == "" && string(out.at("Persisted").String()) != "true"
@@ -122,7 +122,7 @@ func (o *etcdOperations) operation(f form) error {
 		}
 	case "leaseGrant", "defragment", "compact":
 	default:
-		return fmt.Errorf("a request of type %q is unknown; known are range, txn, leaseGrant, leaseRevoke, defragment and compact", kind)
+		return fmt.Errorf("unknown request type %q; expected range, txn, leaseGrant, leaseRevoke, defragment or compact", kind)
 	}
 	return nil
 }
@@ -167,7 +167,7 @@ func (o *etcdOperations) txn(in, out form, revision int64) error {
 		case "delete-operation":
 			op.Actions = append(op.Actions, Action{F: Delete, Key: o.keyName(step.at("Delete", "Key"))})
 		default:
-			return fmt.Errorf("a step of type %q is unknown; known are range-operation, put-operation and delete-operation", kind)
+			return fmt.Errorf("unknown step type %q; expected range-operation, put-operation or delete-operation", kind)
 		}
 	}
 	return nil

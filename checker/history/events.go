@@ -63,7 +63,7 @@ func (e *events) one() (form, int, error) {
 		c := e.parser.text[0]
 		switch {
 		case e.closed:
-			return nil, 0, e.fault("something follows the end of the history: %s; put all events into one vector, or in none", brief(e.parser.text, 20))
+			return nil, 0, e.fault("unexpected text after the end of the history: %s; put all events into one vector, or in none", brief(e.parser.text, 20))
 		case c == '#' && !bytes.HasPrefix(e.parser.text, []byte("#{")):
 			// A tag such as #jepsen.history.Op: newer versions of Jepsen print events with
 			// their type.
@@ -92,7 +92,7 @@ func (e *events) one() (form, int, error) {
 			}
 			return e.nodes, line, err
 		default:
-			return nil, 0, e.fault("expected an event, which is a map as {:type :invoke, :f :read, :process 0, …}, and found %s", brief(e.parser.text, 20))
+			return nil, 0, e.fault("expected an event, a map such as {:type :invoke, :f :read, :process 0, …}, but found %s", brief(e.parser.text, 20))
 		}
 	}
 }

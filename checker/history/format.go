@@ -31,19 +31,19 @@ func Formats() []Format { return []Format{JSONL, EDN, JSON, TXT, Log, Etcd, KV, 
 func (f Format) Doc() string {
 	switch f {
 	case JSONL:
-		return "our own: one operation a line, as in history.jsonl of a run"
+		return "one operation per line, as in a run's history.jsonl"
 	case EDN:
 		return "events of Jepsen, Elle and Knossos: {:type :invoke, :f :read, …}"
 	case JSON:
 		return "the same events as JSON objects"
 	case Etcd:
-		return "Jepsen's log of a register in etcd, as Porcupine keeps it"
+		return "Jepsen's log of an etcd register, as in Porcupine's test data"
 	case KV:
-		return "get, put and append on strings, as Porcupine keeps it"
+		return "get, put and append on strings, as in Porcupine's test data"
 	case TXT:
 		return "history.txt of Jepsen's store: process, type, f, value and error on a line"
 	case Log:
-		return "jepsen.log: the same lines among others"
+		return "jepsen.log: the same lines among other log output"
 	case Operations:
 		return "operations.json of etcd's robustness tests"
 	}
@@ -81,7 +81,7 @@ func (t *Text) Detect() (Format, error) {
 	key := bytes.TrimLeft(bytes.TrimPrefix(inner, []byte("{")), " \t\r\n")
 	switch {
 	case len(text) == 0:
-		return "", errors.New("the history is empty; it has one operation or event a line")
+		return "", errors.New("the history is empty; expected one operation or event per line")
 	case kvLine.Match(line):
 		if !onlyTokens(text) {
 			return EDN, nil
@@ -103,7 +103,7 @@ func (t *Text) Detect() (Format, error) {
 	if f := detectLines(text); f != "" {
 		return f, nil
 	}
-	return "", fmt.Errorf("line 1 begins no history that is known: %.40q; name the format: one of %s", line, strings.Trim(fmt.Sprint(Formats()), "[]"))
+	return "", fmt.Errorf("line 1 matches no known format: %.40q; name the format: one of %s", line, strings.Trim(fmt.Sprint(Formats()), "[]"))
 }
 
 // detectLines tells apart files that have an event in some of their lines; "" when none

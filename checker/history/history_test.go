@@ -213,9 +213,9 @@ func TestReadSharedLogs(t *testing.T) {
 // Errors of the log readers name the line.
 func TestLogErrors(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
-		{"INFO  jepsen.util - 0\t:ok\t:read\t1\n", "nothing open"},
+		{"INFO  jepsen.util - 0\t:ok\t:read\t1\n", "no open operation"},
 		{"INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.util - 0\t:invoke\t:read\tnil\n", "line 2"},
-		{"INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.util - 0\t:ok\t:write\t1\n", "answers w"},
+		{"INFO  jepsen.util - 0\t:invoke\t:read\tnil\nINFO  jepsen.util - 0\t:ok\t:write\t1\n", "responds with w"},
 		{"hello\n", "line 1 is not"},
 	} {
 		if _, err := ReadEtcdLog(strings.NewReader(c.text)); err == nil || !strings.Contains(err.Error(), c.want) {

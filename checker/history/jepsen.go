@@ -89,7 +89,7 @@ func (j *jepsen) event(v *event) error {
 	switch string(v.typ) {
 	case "invoke", "ok", "fail", "info":
 	default:
-		return fmt.Errorf(":type is %s; it is :invoke, :ok, :fail or :info", v.typForm)
+		return fmt.Errorf(":type is %s; expected :invoke, :ok, :fail or :info", v.typForm)
 	}
 	asks := v.typ[0] == 'i' && v.typ[2] == 'v'
 	if p.open == nil && !asks && string(v.typ) != "ok" {
@@ -115,7 +115,7 @@ func (j *jepsen) event(v *event) error {
 	}
 	if asks {
 		if p.open != nil {
-			return fmt.Errorf("process %s invokes, and its operation of line %d is still open; a process does one thing at a time (an :info event ends what was never answered)", p.name[1:], p.line)
+			return fmt.Errorf("process %s invokes an operation while its operation of line %d is still open; a process runs one operation at a time (an :info event ends one that got no response)", p.name[1:], p.line)
 		}
 		return j.invoke(v, p, place)
 	}
@@ -224,7 +224,7 @@ func (j *jepsen) clock(v *event, asks bool) error {
 		t *= 1e9
 	}
 	if j.ours && !v.time.isNil() && !ok || t < -maxTime || t > maxTime {
-		return fmt.Errorf(":time is %s; it is a whole number of nanoseconds", v.time)
+		return fmt.Errorf(":time is %s; expected an integer number of nanoseconds", v.time)
 	}
 	j.timed = j.timed && ok
 	index, has := v.index.int()
@@ -322,7 +322,7 @@ func (j *jepsen) answer(op *Op, v *event, place int64) error {
 	case typ == "ok":
 		for _, a := range op.Actions {
 			if !a.F.Writes() {
-				return errors.New("a read is :ok and has no :value; it says what was read, nil for nothing")
+				return errors.New("a read is :ok and has no :value; expected the value read, or nil for an absent key")
 			}
 		}
 	}
@@ -377,11 +377,11 @@ func (j *jepsen) errorOf(v *event) string {
 // sameActions compares what was invoked with what was answered.
 func sameActions(was, told []Action) error {
 	if len(was) != len(told) {
-		return fmt.Errorf("the answer has %d steps, and %d were invoked", len(told), len(was))
+		return fmt.Errorf("the response has %d steps, but %d were invoked", len(told), len(was))
 	}
 	for i := range was {
 		if was[i].F != told[i].F || was[i].Key != told[i].Key {
-			return fmt.Errorf("the answer's step %d is %s, and %s was invoked", i+1, told[i], was[i])
+			return fmt.Errorf("step %d of the response is %s, but %s was invoked", i+1, told[i], was[i])
 		}
 	}
 	return nil
@@ -392,13 +392,13 @@ func (j *jepsen) ownFields(op *Op, v *event) error {
 	if v.id != nil {
 		n, isInt := v.id.int()
 		if !isInt || n < 0 || n > 1<<40 {
-			return fmt.Errorf(":id is %s; it counts operations from 0", v.id)
+			return fmt.Errorf(":id is %s; expected an integer from 0", v.id)
 		}
 		op.ID = int(n)
 	}
 	if v.client != nil && j.ours {
 		if v.client.kind() != textNode {
-			return fmt.Errorf(":client is %s; it is a name in quotes", v.client)
+			return fmt.Errorf(":client is %s; expected a string", v.client)
 		}
 		op.Client = j.names.of(string(v.client[0].text))
 	}

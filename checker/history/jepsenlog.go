@@ -27,7 +27,7 @@ func (t *Text) readLines(shape Shape, log bool) (*History, error) {
 		}
 		if !ok {
 			if !found && log {
-				return nil, errors.New("history: no line holds an event, as `3	:invoke	:read	nil`")
+				return nil, errors.New("history: no line is an event such as `3	:invoke	:read	nil`")
 			}
 			return j.finish()
 		}
@@ -36,7 +36,7 @@ func (t *Text) readLines(shape Shape, log bool) (*History, error) {
 			continue
 		}
 		if found = true; !is {
-			err = errors.New("is no event, as `3	:invoke	:read	nil`")
+			err = errors.New("is not an event such as `3	:invoke	:read	nil`")
 		}
 		if err == nil {
 			v.line = line
@@ -88,7 +88,7 @@ func (p *parser) lineEvent(line []byte) (v event, is bool, err error) {
 		return v, true, nil // whatever it printed
 	}
 	if err != nil || read < 3 {
-		return v, true, errors.New("is no whole event, as `3	:invoke	:read	nil`")
+		return v, true, errors.New("is not a complete event such as `3	:invoke	:read	nil`")
 	}
 	v.typForm, nodes = nodes.cut()
 	v.fForm, nodes = nodes.cut()

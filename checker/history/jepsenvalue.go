@@ -97,7 +97,7 @@ func (r *reader) actions(v *event, done bool) ([]Action, error) {
 		if k, inner, ok := value.pair(); ok {
 			value, key = inner, k
 			if micro(value) {
-				return nil, errors.New(":value is a key and a transaction; judge the transactions of one key at a time")
+				return nil, errors.New(":value is a key and a transaction; check the transactions of one key at a time")
 			}
 		}
 	}
@@ -140,7 +140,7 @@ func (r *reader) actions(v *event, done bool) ([]Action, error) {
 	case "enqueue", "dequeue", "drain":
 		err = r.queue(&a, f, value, done)
 	default:
-		return nil, fmt.Errorf(":f is %s, which no model here knows; they know read, write, cas, add, transfer, acquire, enqueue, generate and txn", v.fForm)
+		return nil, fmt.Errorf(":f is %s, which no model supports; expected read, write, cas, add, transfer, acquire, enqueue, generate or txn", v.fForm)
 	}
 	if v.result != nil && err == nil {
 		a.Result, err = r.value(v.result)
@@ -185,7 +185,7 @@ func micro(f form) bool {
 
 func (r *reader) micros(f form, done bool) ([]Action, error) {
 	if f.kind() != listNode && !f.isNil() {
-		return nil, fmt.Errorf(":value is %s; that of a transaction is a vector of steps such as [[:r 8 nil] [:append 9 1]]", f)
+		return nil, fmt.Errorf(":value is %s; expected a vector of steps such as [[:r 8 nil] [:append 9 1]]", f)
 	}
 	r.buf = r.buf[:0]
 	for rest := f.parts(); len(rest) > 0; {
@@ -208,7 +208,7 @@ func (r *reader) merge(f form, done bool) ([]Action, error) {
 		place, m, _ := step.pair()
 		at, ok := place.int()
 		if !ok || at < 0 || at > int64(len(r.buf)) {
-			return nil, fmt.Errorf("a step apart is %s; it is [place step]", step)
+			return nil, fmt.Errorf("an entry of :more is %s; expected [position step]", step)
 		}
 		a, err := r.micro(m, done)
 		if err != nil {
@@ -223,7 +223,7 @@ func (r *reader) merge(f form, done bool) ([]Action, error) {
 // has no place in those.
 func (r *reader) micro(m form, done bool) (a Action, err error) {
 	if m.kind() != listNode || m.len() < 2 || m.len() > 4 {
-		return a, fmt.Errorf("a step is %s; it is [:r key value], [:w key value] or [:append key element]", m)
+		return a, fmt.Errorf("a step is %s; expected [:r key value], [:w key value] or [:append key element]", m)
 	}
 	name, rest := m.parts().cut()
 	key, rest := rest.cut()
@@ -258,7 +258,7 @@ func (r *reader) micro(m form, done bool) (a Action, err error) {
 		return a, err
 	}
 	if rest.kind() != mapNode {
-		return a, fmt.Errorf("a step ends with %s; behind the value there is at most a map with :arg, :expect or :result", rest)
+		return a, fmt.Errorf("a step ends with %s; after the value only a map with :arg, :expect or :result may follow", rest)
 	}
 	for i, to := range [...]*Value{&a.Arg, &a.Expect, &a.Result} {
 		if x, ok := rest.get(valueNames[i]); ok && err == nil {
@@ -286,7 +286,7 @@ func (r *reader) read(a *Action, f form, done bool) (err error) {
 			a.Result = Rows(rows...)
 			return err
 		case f.kind() != mapNode && !f.isNil():
-			return fmt.Errorf("a read found %s; that of a bank is a map of accounts to balances", f)
+			return fmt.Errorf("a read returned %s; expected a map of accounts to balances", f)
 		case done && !f.isNil():
 			a.Result, err = r.balances(f)
 		}
@@ -336,7 +336,7 @@ func (r *reader) transfer(f form) ([]Action, error) {
 	amount, _ := f.get("amount")
 	n, ok3 := amount.int()
 	if !ok1 || !ok2 || !ok3 {
-		return nil, fmt.Errorf("a transfer is %s; it is {:from a, :to b, :amount n}", f)
+		return nil, fmt.Errorf("a transfer is %s; expected {:from a, :to b, :amount n}", f)
 	}
 	a, err1 := r.key(from)
 	b, err2 := r.key(to)
@@ -349,7 +349,7 @@ func (r *reader) cas(a *Action, f form) (err error) {
 	a.F = CAS
 	from, to, ok := f.pair()
 	if !ok {
-		return fmt.Errorf("a cas has the value %s; it is [from to], or [key [from to]]", f)
+		return fmt.Errorf("a cas has the value %s; expected [from to], or [key [from to]]", f)
 	}
 	if a.Expect, err = r.value(from); err == nil {
 		a.Arg, err = r.value(to)
@@ -362,7 +362,7 @@ func (r *reader) add(a *Action, f string, v form) (err error) {
 	if r.shape == Sets {
 		a.F = Add
 		if v.isNil() {
-			return errors.New(":add has no value; it names the element")
+			return errors.New(":add has no value; expected the element")
 		}
 		a.Arg, err = r.element(v)
 		return err
@@ -373,7 +373,7 @@ func (r *reader) add(a *Action, f string, v form) (err error) {
 		n, ok = 1, true
 	}
 	if !ok {
-		return fmt.Errorf(":%s has the value %s; it is a whole number, or [key number]", f, v)
+		return fmt.Errorf(":%s has the value %s; expected an integer, or [key integer]", f, v)
 	}
 	if f == "decrement" {
 		n = -n
@@ -395,7 +395,7 @@ func (r *reader) queue(a *Action, f string, v form, done bool) (err error) {
 			return nil
 		}
 		if v.kind() != listNode && v.kind() != setNode && !v.isNil() {
-			return fmt.Errorf(":drain found %s; it is a vector of what was left in the queue", v)
+			return fmt.Errorf(":drain returned %s; expected a vector of the remaining elements", v)
 		}
 		if a.Result, err = r.value(v); a.Result.IsAbsent() {
 			a.Result = List()
@@ -416,7 +416,7 @@ func (r *reader) ordered(f string, v *event, done bool) (a Action, err error) {
 	a = Action{F: Read, Key: SetKey}
 	reads := f == "read" || f == "r"
 	if !reads && f != "write" && f != "add" && f != "insert" {
-		return a, fmt.Errorf(":f is %s; this model knows :read, :write and :add", v.fForm)
+		return a, fmt.Errorf(":f is %s; this model supports :read, :write and :add", v.fForm)
 	}
 	if r.shape == Rising {
 		if !reads {
@@ -445,7 +445,7 @@ func (r *reader) ordered(f string, v *event, done bool) (a Action, err error) {
 		return a, nil
 	}
 	if found == nil {
-		return a, fmt.Errorf("a read found %s; it is [key [part …]], the last part first, nil for what was not there", v.value)
+		return a, fmt.Errorf("a read returned %s; expected [key [part …]], the last part first, with nil for an absent part", v.value)
 	}
 	var rows []Row
 	for rest := found.parts(); len(rest) > 0; {
@@ -464,7 +464,7 @@ func (r *reader) ordered(f string, v *event, done bool) (a Action, err error) {
 // rising reads values with their timestamps.
 func (r *reader) rising(f form) (Value, error) {
 	if f.kind() != listNode && !f.isNil() {
-		return Value{}, fmt.Errorf("a read found %s; it is a vector of {:val n, :sts timestamp}, or of numbers", f)
+		return Value{}, fmt.Errorf("a read returned %s; expected a vector of {:val n, :sts timestamp}, or of numbers", f)
 	}
 	rows := []Row{}
 	for rest := f.parts(); len(rest) > 0; {
@@ -480,7 +480,7 @@ func (r *reader) rising(f form) (Value, error) {
 		}
 		n, ok := x.int()
 		if !ok {
-			return Value{}, fmt.Errorf("a read found the value %s; it is a whole number", x)
+			return Value{}, fmt.Errorf("a read returned the value %s; expected an integer", x)
 		}
 		row.Value = Int(n)
 		rows = append(rows, row)

@@ -34,7 +34,7 @@ func (j *jepsen) finish() (*History, error) {
 		op := &h.Ops[i]
 		op.Call, op.Return = at(op.Call), at(op.Return)
 		if op.Return < op.Call {
-			return nil, fmt.Errorf("history: operation %d of process %s ends at %d and began at %d; a process does one thing after the other", op.ID, op.Client[1:], op.Return, op.Call)
+			return nil, fmt.Errorf("history: operation %d of process %s ends at %d but began at %d; a process runs one operation at a time", op.ID, op.Client[1:], op.Return, op.Call)
 		}
 	}
 	if j.ours {
@@ -49,7 +49,7 @@ func (j *jepsen) finish() (*History, error) {
 	}
 	for i := 1; i < len(h.Ops); i++ {
 		if h.Ops[i].ID == h.Ops[i-1].ID {
-			return nil, fmt.Errorf("history: two operations have the :id %d; each operation has its own", h.Ops[i].ID)
+			return nil, fmt.Errorf("history: two operations have the :id %d; ids must be unique", h.Ops[i].ID)
 		}
 	}
 	return h, nil

@@ -104,7 +104,7 @@ func (e *lineError) Error() string { return fmt.Sprintf("line %d: %s", e.line, e
 // form reads one form and appends its nodes.
 func (p *parser) form(depth int) error {
 	if depth > maxDepth {
-		return p.fault("an event nests more than %d deep; that is no history", maxDepth)
+		return p.fault("an event is nested more than %d levels deep", maxDepth)
 	}
 	if err := p.space(depth); err != nil {
 		return err
@@ -137,7 +137,7 @@ func (p *parser) form(depth int) error {
 		p.nodes = p.nodes[:kept]
 		return p.form(depth + 1)
 	case '}', ']', ')':
-		return p.fault("%q closes nothing here", c)
+		return p.fault("unmatched %q", c)
 	}
 	return p.token()
 }
@@ -181,7 +181,7 @@ func (p *parser) put(kind nodeKind, n int64, text []byte) error {
 // alone, or a number such as ##Inf.
 func (p *parser) tagged(depth int) error {
 	if p.at+1 == len(p.text) {
-		return p.fault("a # stands alone")
+		return p.fault("a # has no tag or set after it")
 	}
 	switch p.text[p.at+1] {
 	case '{':
@@ -317,7 +317,7 @@ func (p *parser) quoted() error {
 	if !p.last {
 		return errMore
 	}
-	return p.fault("a string begins and does not end; is the file complete?")
+	return p.fault("unterminated string; is the file complete?")
 }
 
 // unescape resolves the escapes of a string. Those that neither EDN nor JSON know stand

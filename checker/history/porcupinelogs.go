@@ -71,7 +71,7 @@ func (t *Text) readEtcdLog() (*History, error) {
 				}
 				a.Expect, a.Arg = from, to
 			} else if m[2] == "invoke" {
-				return fmt.Errorf("has a cas of %q; it is [from to]", m[4])
+				return fmt.Errorf("has a cas of %q; expected [from to]", m[4])
 			}
 		}
 		return p.event(m[1], m[2], a)
@@ -84,7 +84,7 @@ func etcdValue(s string) (Value, error) {
 	}
 	n, err := strconv.ParseInt(s, 10, 64)
 	if err != nil {
-		return Value{}, fmt.Errorf("has value %q; it is nil or an integer", s)
+		return Value{}, fmt.Errorf("has value %q; expected nil or an integer", s)
 	}
 	return Int(n), nil
 }
@@ -156,7 +156,7 @@ func kvTokens(s string) ([]int64, error) {
 	for s != "" {
 		t := kvToken.FindStringSubmatch(s)
 		if t == nil {
-			return nil, fmt.Errorf("has a value that goes on with %.20q; it is a row of tokens `x <client> <number> y`", s)
+			return nil, fmt.Errorf("has a value that continues with %.20q; expected tokens of the form `x <client> <number> y`", s)
 		}
 		client, err1 := strconv.ParseInt(t[1], 10, 32)
 		number, err2 := strconv.ParseInt(t[2], 10, 32)
@@ -204,20 +204,20 @@ func (p *pairer) event(process, typ string, a Action) error {
 	i, busy := p.open[process]
 	if typ == "invoke" {
 		if busy {
-			return fmt.Errorf("invokes for process %s, whose operation %d is still open; a process does one thing at a time", process, i)
+			return fmt.Errorf("invokes for process %s, whose operation %d is still open; a process runs one operation at a time", process, i)
 		}
 		p.open[process] = len(p.h.Ops)
 		p.h.Ops = append(p.h.Ops, Op{ID: len(p.h.Ops), Client: "p" + process, Call: p.now * perPlace, Return: Never, Actions: []Action{a}})
 		return nil
 	}
 	if !busy {
-		return fmt.Errorf("answers process %s, which has nothing open", process)
+		return fmt.Errorf("responds to process %s, which has no open operation", process)
 	}
 	delete(p.open, process)
 	op := &p.h.Ops[i]
 	was := &op.Actions[0]
 	if was.F != a.F || was.Key != a.Key {
-		return fmt.Errorf("answers %s to operation %d, which was %s", a.F, i, was.F)
+		return fmt.Errorf("responds with %s to operation %d, which was %s", a.F, i, was.F)
 	}
 	was.Result = a.Result
 	op.Return = p.now * perPlace

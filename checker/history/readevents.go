@@ -108,7 +108,7 @@ func (t *Text) whole() ([]byte, error) {
 		}
 	}
 	if t.kept == nil {
-		return nil, fmt.Errorf("it takes a second look to read the file, which is too long for that (%d MB); split it by keys, or sort it", maxKept>>20)
+		return nil, fmt.Errorf("the file must be read twice and is too large for that (%d MB); split it by keys, or sort it", maxKept>>20)
 	}
 	return bytes.Join(t.kept, nil), nil
 }
@@ -119,7 +119,7 @@ func again(text []byte) *Text {
 }
 
 // errNotKeyed says that values which were read as [key value] are none.
-var errNotKeyed = errors.New("values are no pairs of key and value")
+var errNotKeyed = errors.New("values are not pairs of key and value")
 
 func outOfOrder(line int) string {
 	return fmt.Sprintf("from line %d on events are not in the order of :time; they were sorted by it", line)

@@ -62,10 +62,10 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 		if at, ok := err.(*lineError); ok {
 			what = at.what
 		}
-		return op, fmt.Errorf("%s; each line is one JSON object as written by WriteJSONL", what)
+		return op, fmt.Errorf("%s; expected one JSON object per line, as in a run's history.jsonl", what)
 	}
 	if p.nodes.kind() != mapNode {
-		return op, fmt.Errorf("it is %s; each line is one JSON object as written by WriteJSONL", p.nodes)
+		return op, fmt.Errorf("the line is %s; expected one JSON object per line, as in a run's history.jsonl", p.nodes)
 	}
 	if err := p.space(0); err != nil || p.at < len(text) {
 		return op, errors.New("text follows the object; put one operation on a line")
@@ -83,11 +83,11 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 			continue
 		case name == "id" || name == "call" || name == "return":
 			if !isInt {
-				return op, fmt.Errorf("%s is %s; it is a whole number", name, v)
+				return op, fmt.Errorf("%s is %s; expected an integer", name, v)
 			}
 		case name == "client" || name == "gateway" || name == "outcome" || name == "err" || name == "ts" || name == "kind" || name == "text":
 			if v.kind() != textNode {
-				return op, fmt.Errorf("%s is %s; it is a text in quotes", name, v)
+				return op, fmt.Errorf("%s is %s; expected a string", name, v)
 			}
 		}
 		switch name {
@@ -133,7 +133,7 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 		return op, fmt.Errorf("return %d is before call %d; both are virtual nanoseconds", op.Return, op.Call)
 	}
 	if op.Outcome != Info && op.Return == Never {
-		return op, fmt.Errorf("outcome %s needs a return; without an answer the outcome is info", op.Outcome)
+		return op, fmt.Errorf("outcome %s needs a return; without a response the outcome is info", op.Outcome)
 	}
 	return op, nil
 }
@@ -144,7 +144,7 @@ func (j *jsonl) steps(f form) ([]Action, error) {
 		return nil, nil
 	}
 	if f.kind() != listNode {
-		return nil, fmt.Errorf("actions are %s; they are a list of objects", f)
+		return nil, fmt.Errorf("actions are %s; expected a list of objects", f)
 	}
 	if cap(j.slab)-len(j.slab) < f.len() {
 		j.slab = make([]Action, 0, max(1024, f.len()))
@@ -165,7 +165,7 @@ func (j *jsonl) steps(f form) ([]Action, error) {
 // step reads one action.
 func (j *jsonl) step(f form) (a Action, err error) {
 	if f.kind() != mapNode {
-		return a, fmt.Errorf(`an action is %s; it is {"f":"r","key":"x",…}`, f)
+		return a, fmt.Errorf(`an action is %s; expected {"f":"r","key":"x",…}`, f)
 	}
 	var k *key
 	var result form
@@ -179,7 +179,7 @@ func (j *jsonl) step(f form) (a Action, err error) {
 			a.F, err = ParseF(string(v.name()))
 		case "key":
 			if v.kind() != textNode {
-				return a, fmt.Errorf("a key is %s; it is a text in quotes", v)
+				return a, fmt.Errorf("a key is %s; expected a string", v)
 			}
 			k = j.named(v[0].text)
 			a.Key = k.name
@@ -244,7 +244,7 @@ func (j *jsonl) plain(f form) (Value, error) {
 		}
 		if rows, ok := f.get("rows"); ok && f.len() == 2 {
 			if rows.kind() != listNode && !rows.isNil() {
-				return Value{}, fmt.Errorf("rows are %s; they are a list of [key, value]", rows)
+				return Value{}, fmt.Errorf("rows are %s; expected a list of [key, value]", rows)
 			}
 			return j.rows(rows)
 		}

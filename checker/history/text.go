@@ -73,16 +73,16 @@ func NewText(r io.Reader) (*Text, error) {
 			t.Packed = "zstd"
 			unpacked, err = zstd.NewReader(counted, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
 		case bytes.HasPrefix(head, []byte("PK\x03\x04")), bytes.HasPrefix(head, []byte("BZh")), bytes.Equal(head, []byte{0xfd, '7', 'z', 'X'}):
-			return nil, errors.New("the file is packed by zip, bzip2 or xz; unpack it first (gzip and zstd are read as they are)")
+			return nil, errors.New("the file is compressed with zip, bzip2 or xz; decompress it first (gzip and zstd are read directly)")
 		default:
 			t.src = &limited{r: plainText(in, t), left: MaxText}
 			return t, t.fill()
 		}
 		if err != nil {
-			return nil, fmt.Errorf("the file begins as %s and does not unpack: %w", t.Packed, err)
+			return nil, fmt.Errorf("the file has a %s header but cannot be decompressed: %w", t.Packed, err)
 		}
 		if layers == 2 {
-			return nil, errors.New("the file is packed more than twice; unpack it first")
+			return nil, errors.New("the file is compressed more than twice; decompress it first")
 		}
 		in = bufio.NewReaderSize(&unpacker{r: unpacked, packed: counted, how: t.Packed}, 64<<10)
 	}
@@ -138,10 +138,10 @@ func (u *unpacker) Read(b []byte) (int, error) {
 	n, err := u.r.Read(b)
 	u.n += int64(n)
 	if u.n > freeRatio && u.n/maxRatio > u.packed.n {
-		return n, fmt.Errorf("the file unpacks to more than %d times its size, as no history does", maxRatio)
+		return n, fmt.Errorf("the file expands to more than %d times its size, which is the limit", maxRatio)
 	}
 	if err != nil && !errors.Is(err, io.EOF) {
-		return n, fmt.Errorf("the file is packed by %s and broken; was it copied whole? %w", u.how, err)
+		return n, fmt.Errorf("the %s data is corrupt; was the file copied completely? %w", u.how, err)
 	}
 	return n, err
 }
@@ -156,7 +156,7 @@ type limited struct {
 func (l *limited) Read(b []byte) (int, error) {
 	n, err := l.r.Read(b)
 	if l.left -= int64(n); l.left < 0 {
-		return 0, fmt.Errorf("the history is longer than %d GB; judge it in parts", MaxText>>30)
+		return 0, fmt.Errorf("the history is longer than %d GB; check it in parts", MaxText>>30)
 	}
 	return n, err
 }

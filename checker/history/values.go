@@ -190,7 +190,7 @@ func (r *reader) number(f form) int64 {
 // element is a value that is no collection to anybody: a list is a word as well.
 func (r *reader) element(f form) (Value, error) {
 	if f.isNil() {
-		return Value{}, fmt.Errorf("nil stands where an element should")
+		return Value{}, fmt.Errorf("expected an element, but found nil")
 	}
 	if n, ok := f.int(); ok && !isWord(n) {
 		return Int(n), nil
@@ -304,17 +304,17 @@ func (r *reader) rows(f form) (Value, error) {
 		row, rest = rest.cut()
 		k, x, ok := row.pair()
 		if !ok {
-			return Value{}, fmt.Errorf("a row is %s; it is [key, value]", row)
+			return Value{}, fmt.Errorf("a row is %s; expected [key, value]", row)
 		}
 		if k.kind() != textNode {
-			return Value{}, fmt.Errorf("a row has the key %s; it is a string", k)
+			return Value{}, fmt.Errorf("a row has the key %s; expected a string", k)
 		}
 		v, err := r.value(x)
 		if err != nil {
 			return Value{}, err
 		}
 		if v.Kind() == RowsKind {
-			return Value{}, fmt.Errorf("a row holds rows; it holds nil, a number or a list")
+			return Value{}, fmt.Errorf("a row contains rows; expected nil, a number or a list")
 		}
 		rows = append(rows, Row{Key: r.names.of(string(k[0].text)), Value: v})
 	}

@@ -72,20 +72,20 @@ func (o *operations) lease(id int64) *lease {
 
 func (o *operations) add(op *history.Op) (problem string) {
 	if len(op.Actions) != 1 {
-		return "an operation has one action"
+		return "an operation must have one action"
 	}
 	a, ok := op.Actions[0], op.Outcome == history.OK
 	id, isLease := a.Arg.Int()
 	switch pair := a.Arg.List(); {
 	case a.F == history.Read:
 		if ok && a.Result.Kind() != history.ListKind {
-			return "the result of r is the list of the keys that are there"
+			return "the result of r must be the list of the keys that exist"
 		} else if ok {
 			o.reads = append(o.reads, op)
 		}
 	case a.F == history.Add && len(pair) == 2:
 		if o.keys[pair[1]] != nil {
-			return "each key is attached once"
+			return "each key must be attached only once"
 		}
 		k := &key{id: pair[1], lease: o.lease(pair[0]), attach: op}
 		o.keys[k.id], k.lease.keys = k, append(k.lease.keys, k)

@@ -52,7 +52,7 @@ func Check(h *history.History, o Options) ([]checker.Verdict, error) {
 	}
 	ops.expire(&expiry, o.Grace)
 	return []checker.Verdict{
-		keys.verdict("lease-keys", "lease", "the keys of %s vanished together and for good"),
+		keys.verdict("lease-keys", "lease", "the keys of %s were deleted atomically and permanently"),
 		early.verdict("lease-ttl", "expired lease", "%s lasted for the TTL"),
 		renewal.verdict("lease-renewal", "answer", "%s to grants and renewals agree with the keys"),
 		expiry.verdict("lease-expiry", "abandoned lease", "%s expired"),
@@ -85,7 +85,7 @@ func (t *tally) verdict(check, thing, passed string) checker.Verdict {
 		v.Valid = checker.Violation
 		v.Summary, _, _ = strings.Cut(v.Details[0], ".\n")
 	} else if t.judged == 0 {
-		v.Valid, v.Summary = checker.Vacuous, "there is no "+thing+" to judge"
+		v.Valid, v.Summary = checker.Vacuous, "there is no "+thing+" to check"
 	}
 	return v
 }
@@ -179,7 +179,7 @@ func (l *lease) wronglyRefused() bool {
 
 func (l *lease) renews(t *tally) {
 	if l.wronglyRefused() {
-		t.object(fmt.Sprintf("A renewal was told that there is no lease %d, which had a key afterwards.", l.id), l.unknown, l.alive)
+		t.object(fmt.Sprintf("A renewal failed because lease %d did not exist, but the lease had a key afterwards.", l.id), l.unknown, l.alive)
 	}
 	for _, op := range l.renewals {
 		if op.Outcome == history.OK {
@@ -191,7 +191,7 @@ func (l *lease) renews(t *tally) {
 		if l.gone != nil && op.Call > l.gone.Return {
 			t.object(fmt.Sprintf("Lease %d was renewed after it had ended.", l.id), l.missedSince(), l.gone, op)
 		} else if l.unknown != nil && op.Call > l.unknown.Return {
-			t.object(fmt.Sprintf("Lease %d was renewed after a renewal was told that there is no such lease.", l.id), l.unknown, op)
+			t.object(fmt.Sprintf("Lease %d was renewed after a renewal had reported that it did not exist.", l.id), l.unknown, op)
 		}
 	}
 }

@@ -99,9 +99,9 @@ func TestCases(t *testing.T) {
 		{held + "100 110 ok del; 120 130 ok w 1100", "lease-renewal: Lease 1 was renewed after it had ended"},
 		{held + "2000 2010 ok r; 2020 2030 ok w 1100", "lease-renewal: Lease 1 was renewed after it had ended"},
 		{held + "100 125 ok del; 120 130 ok w 1100", ""},
-		{held + "2000 2010 ok w none; 2020 2030 ok r 7 8", "lease-renewal: A renewal was told that there is no lease 1"},
+		{held + "2000 2010 ok w none; 2020 2030 ok r 7 8", "lease-renewal: A renewal failed because lease 1 did not exist"},
 		{held + "100 110 ok w none; 120 130 ok r 7 8; 140 150 ok r", "lease-ttl: Lease 1 ended at most 150ms"}, // not by the wrong answer
-		{held + "2000 2010 ok w none; 2020 2030 ok w 1100", "lease-renewal: Lease 1 was renewed after a renewal was told"},
+		{held + "2000 2010 ok w none; 2020 2030 ok w 1100", "lease-renewal: Lease 1 was renewed after a renewal had reported"},
 
 		{held + "6110 6120 ok r 7 8", ""},
 		{held + "6111 6120 ok r 7 8", "lease-expiry: Lease 1 still has a key 6.101s after its last renewal for 1.1s"},
@@ -110,7 +110,7 @@ func TestCases(t *testing.T) {
 		{held + "500 600 fail w; 6700 6710 ok r 7 8", "lease-expiry"},
 		{held + "7000 7010 ok r 7 8; 9000 9010 ok r", ""}, // a new leader may have renewed it
 
-		{held + "60 70 ok add 7", "each key is attached once"},
+		{held + "60 70 ok add 7", "each key must be attached only once"},
 		{"0 10 ok w", "the result of w is the time to live"},
 		{"0 10 ok inc", "an action is w or del"},
 	} {

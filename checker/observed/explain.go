@@ -50,11 +50,11 @@ func (j *judgement) verdict(h *history.History) checker.Verdict {
 	case len(j.wrong) > 0:
 		j.explain(&v, h)
 	case j.found == 0 || writes == 0:
-		v.Summary, v.Unjudged = fmt.Sprintf("nothing to judge: %s, %s", checker.Plural(int(j.reads), "read"), checker.Plural(writes, "write")), true
+		v.Summary, v.Unjudged = fmt.Sprintf("nothing to check: %s, %s", checker.Plural(int(j.reads), "read"), checker.Plural(writes, "write")), true
 	default:
-		v.Summary = fmt.Sprintf("%s have a serial order, that of their timestamps", checker.Plural(len(j.order), "transaction"))
+		v.Summary = fmt.Sprintf("%s are serializable in timestamp order", checker.Plural(len(j.order), "transaction"))
 		if !j.o.SkewExceeded {
-			v.Summary += ", and none missed what was answered before it began"
+			v.Summary += ", with no stale reads"
 		}
 	}
 	return v
@@ -81,7 +81,7 @@ func (j *judgement) explain(v *checker.Verdict, h *history.History) {
 	r := graph.Registers(part, options)
 	if r.Verdict.Valid != checker.Violation {
 		v.Report(fs)
-		v.Summary = fmt.Sprintf("the order of timestamps does not explain what transactions read: %s", checker.Plural(len(fs), "contradiction"))
+		v.Summary = fmt.Sprintf("the timestamp order does not explain the reads: %s", checker.Plural(len(fs), "contradiction"))
 		return
 	}
 	v.Summary, v.Details, v.Figures, v.Ops = r.Verdict.Summary, r.Verdict.Details, r.Verdict.Figures, r.Verdict.Ops

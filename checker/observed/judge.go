@@ -98,7 +98,7 @@ func (j *judgement) upwards() {
 				k := t.ids[w.Key]
 				set(k, !w.Delete)
 				if v := t.lives[k].at(j.txns[i].TS, i); v != nil && v.ts == j.txns[i].TS && v.txn >= 0 && v.txn < i {
-					j.contradict(i, v.txn, k, "both wrote %s at one timestamp")
+					j.contradict(i, v.txn, k, "both wrote %s at the same timestamp")
 				}
 			}
 		}
@@ -143,11 +143,11 @@ func (j *judgement) read(i int32, r *Read, mine []written, there counter, live [
 			}
 		case row.Absent && t.lives[k].unsure:
 		case !row.Absent && row.TS.Compare(x.TS) > 0:
-			j.contradict(i, writer(&t.lives[k], row.TS), k, "the first read a version of %s that is younger than itself")
+			j.contradict(i, writer(&t.lives[k], row.TS), k, "the first read a version of %s above its own timestamp")
 		case v == nil || v.txn < 0:
-			j.contradict(i, -1, k, "it did not find what was at %s")
+			j.contradict(i, -1, k, "it missed the current version of %s")
 		default:
-			j.contradict(i, v.txn, k, "the first did not find what the second had left at %s")
+			j.contradict(i, v.txn, k, "the first missed the second's write to %s")
 		}
 	}
 	if r.End == "" || r.Some || len(j.wrong) >= mostWrong {
@@ -244,7 +244,7 @@ func (j *judgement) stale(i int32, ends *earliest) {
 		for k := from; k < to; k++ {
 			for _, v := range t.lives[k].versions {
 				if v.txn >= 0 && v.ts.Compare(x.TS) > 0 && j.txns[v.txn].End < x.Begin {
-					j.contradict(i, v.txn, int32(k), "the first touched %s after the second was answered, and lies before it (stale)")
+					j.contradict(i, v.txn, int32(k), "the first accessed %s after the second had returned, but has an earlier timestamp (stale)")
 					return
 				}
 			}

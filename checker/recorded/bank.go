@@ -26,14 +26,14 @@ func bank(h *history.History, o Options, debts bool) []checker.Verdict {
 	if !ok {
 		// Reads of some accounts have no total, and still may show one below zero.
 		if v.Valid != checker.Violation {
-			v.Valid, v.Summary = checker.Vacuous, "nothing to judge: no read of all of "+checker.Plural(len(accounts), "account")
+			v.Valid, v.Summary = checker.Vacuous, "nothing to check: no read of all "+checker.Plural(len(accounts), "account")
 		}
 		return []checker.Verdict{v}
 	}
 	if o.Partial && v.Valid == checker.Vacuous {
 		// The file has reads, and for want of transfers they prove little.
 		v.Valid = checker.OK
-		v.Summary = fmt.Sprintf("nothing contradicts a total of %d; warning: reads of all accounts: %d, transfers: %d", total, v.Count("reads of all accounts"), v.Count("transfers"))
+		v.Summary = fmt.Sprintf("no read contradicts a total of %d; warning: reads of all accounts: %d, transfers: %d", total, v.Count("reads of all accounts"), v.Count("transfers"))
 	}
 	return []checker.Verdict{v}
 }

@@ -52,13 +52,13 @@ func judgeSetFull(h *history.History, _ Options) []checker.Verdict {
 			l := of(element{key, n})
 			switch {
 			case has[op][n]:
-				fs = append(fs, finding(key, fmt.Sprintf("%d was found twice.", n), op))
+				fs = append(fs, finding(key, fmt.Sprintf("%d was read twice.", n), op))
 			case l.add == nil:
-				fs = append(fs, finding(key, fmt.Sprintf("%d was found, and nobody added it.", n), op))
+				fs = append(fs, finding(key, fmt.Sprintf("%d was read, but no client added it.", n), op))
 			case l.add.Outcome == history.Fail:
-				fs = append(fs, finding(key, fmt.Sprintf("%d was found, and its addition had failed.", n), op, l.add))
+				fs = append(fs, finding(key, fmt.Sprintf("%d was read, but its add had failed.", n), op, l.add))
 			case l.add.Call > op.Return:
-				fs = append(fs, finding(key, fmt.Sprintf("%d was found before its addition began.", n), op, l.add))
+				fs = append(fs, finding(key, fmt.Sprintf("%d was read before its add began.", n), op, l.add))
 			}
 			has[op][n] = true
 			l.known = min(l.known, op.Return)
@@ -87,13 +87,13 @@ func judgeSetFull(h *history.History, _ Options) []checker.Verdict {
 			if l.present != nil {
 				ops = append(ops, l.present)
 			}
-			fs = append(fs, finding(e.key, fmt.Sprintf("%d is lost: it was there, and from this read on nobody finds it.", e.n), ops...))
+			fs = append(fs, finding(e.key, fmt.Sprintf("%d was lost: it was present, but neither this read nor a later one returns it.", e.n), ops...))
 		case l.present != nil:
 			stable++
 		}
 	}
 	v.Counts = []checker.Count{{Name: "elements", N: int64(len(order))}, {Name: "stable", N: int64(stable)}, {Name: "lost", N: int64(lost)}, {Name: "reads", N: int64(reads)}}
-	return conclude(v, fs, checker.Plural(stable, "element")+" found by every later read, or in the end", "no element was known and read afterwards", stable > 0)
+	return conclude(v, fs, checker.Plural(stable, "element")+" present in every later read, or eventually", "no element was read after it was added", stable > 0)
 }
 
 // element is one element of one set or queue.
@@ -126,7 +126,7 @@ func conclude(v checker.Verdict, fs []checker.Finding, fine, little string, enou
 	case len(fs) > 0:
 		v.Valid, v.Summary = checker.Violation, checker.Plural(len(fs), "problem")
 	case !enough:
-		v.Valid, v.Summary = checker.Vacuous, "nothing to judge: "+little
+		v.Valid, v.Summary = checker.Vacuous, "nothing to check: "+little
 	default:
 		v.Valid, v.Summary = checker.OK, fine
 	}
@@ -146,14 +146,14 @@ func judgeUniqueIDs(h *history.History, _ Options) []checker.Verdict {
 			}
 			e := element{a.Key, n}
 			if first := given[e]; first != nil {
-				fs = append(fs, finding("ids", fmt.Sprintf("%d was given twice.", n), op, first))
+				fs = append(fs, finding("ids", fmt.Sprintf("%d was generated twice.", n), op, first))
 				continue
 			}
 			given[e] = op
 		}
 	}
 	v := checker.Verdict{Check: "unique-ids", Counts: []checker.Count{{Name: "ids", N: int64(len(given))}}}
-	return conclude(v, fs, checker.Plural(len(given), "id")+", each given once", "no id was generated", len(given) > 0)
+	return conclude(v, fs, checker.Plural(len(given), "id")+", all unique", "no id was generated", len(given) > 0)
 }
 
 // judgeTotalQueue asks whether all that was put into a queue came out of it, and nothing
@@ -207,11 +207,11 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 		taken += c.taken
 		twice += max(0, c.taken-c.tried)
 		if c.tried == 0 {
-			fs = append(fs, finding(e.key, fmt.Sprintf("%d came out, and nobody had put it in.", e.n), c.found))
+			fs = append(fs, finding(e.key, fmt.Sprintf("%d was dequeued, but no client enqueued it.", e.n), c.found))
 		}
 		if n := c.put - c.taken; n > 0 {
 			lost[e.key] += n
-			missing = append(missing, finding(e.key, fmt.Sprintf("%d never came out.", e.n), c.op))
+			missing = append(missing, finding(e.key, fmt.Sprintf("%d was never dequeued.", e.n), c.op))
 		}
 	}
 	v := checker.Verdict{Check: "total-queue", Counts: []checker.Count{{Name: "elements", N: int64(len(order))}, {Name: "taken", N: int64(taken)}, {Name: "taken again", N: int64(twice)}}}
@@ -220,10 +220,10 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 		if lost[f.Key] > maybe[f.Key] {
 			fs = append(fs, f)
 		} else {
-			undecided = fmt.Sprintf("%d elements of %s never came out, and %d dequeues of unknown outcome may have taken them", lost[f.Key], f.Key, maybe[f.Key])
+			undecided = fmt.Sprintf("%d elements of %s were never dequeued, and %d dequeues of unknown outcome may have taken them", lost[f.Key], f.Key, maybe[f.Key])
 		}
 	}
-	out := conclude(v, fs, fmt.Sprintf("all of %s that were put in came out", checker.Plural(len(order), "element")), "nothing was put in", len(order) > 0)
+	out := conclude(v, fs, fmt.Sprintf("%s enqueued, none lost", checker.Plural(len(order), "element")), "nothing was enqueued", len(order) > 0)
 	if len(fs) == 0 && undecided != "" {
 		out[0].Valid, out[0].Summary = checker.Unknown, undecided
 	}

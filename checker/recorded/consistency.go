@@ -49,7 +49,7 @@ func held(model string, g graph.Options) (graph.Options, bool) {
 // consistent checks what is asked of transactions, and brings names into one form.
 func (m Model) consistent(o *Options) error {
 	if (o.Consistency != "" || o.Anomalies != "") && m.Shape != history.Transactions {
-		return fmt.Errorf("the model %s judges no transactions, to which alone consistency models and anomalies apply", m.Name)
+		return fmt.Errorf("-consistency and -anomalies apply only to models of transactions, not to %s", m.Name)
 	}
 	var models []string
 	for _, name := range o.Consistency.List() {
@@ -70,7 +70,7 @@ func (m Model) consistent(o *Options) error {
 	for _, name := range o.Anomalies.List() {
 		base, _ := splitName(plain(name))
 		if groups[base] == nil && !slices.Contains(graph.Names(), base) {
-			return fmt.Errorf("no anomaly %q; use one of %s, or G1 or G2, with -session or -realtime behind the name of a cycle", name, strings.Join(graph.Names(), " "))
+			return fmt.Errorf("no anomaly %q; use one of %s, or G1 or G2; a cycle's name may end in -session or -realtime", name, strings.Join(graph.Names(), " "))
 		}
 	}
 	if named {
@@ -148,9 +148,9 @@ func ConsistencyHelp() string {
 	var b strings.Builder
 	b.WriteString("\nconsistency models of transactions, as jepsen.io/consistency and Elle name them:\n")
 	wrap(&b, modelNames())
-	b.WriteString("  The default, no-stale-reads, is serializable, and keeps sessions and real time between\n" +
-		"  transactions on common keys; strict-serializable keeps real time between all.\n")
-	b.WriteString("\nanomalies; those of cycles also with -session or -realtime behind them:\n")
+	b.WriteString("  The default, no-stale-reads, is serializable with session order, and real-time order between\n" +
+		"  transactions on common keys; strict-serializable has real-time order between all.\n")
+	b.WriteString("\nanomalies; the name of a cycle may end in -session or -realtime:\n")
 	wrap(&b, append(graph.Names(), "G1", "G2"))
 	return b.String()
 }

@@ -111,5 +111,5 @@ func Locate(path string) (string, error) {
 			}
 		}
 	}
-	return path, fmt.Errorf("is a folder without a history; a history is a file named %s", strings.Join(historyFiles, ", "))
+	return path, fmt.Errorf("is a folder without a history; expected a file named %s", strings.Join(historyFiles, ", "))
 }

@@ -111,14 +111,14 @@ func TestOpenLimits(t *testing.T) {
 		in   io.Reader
 		want string
 	}{
-		"unpacks too far":  {strings.NewReader(bomb), "as no history does"},
+		"unpacks too far":  {strings.NewReader(bomb), "which is the limit"},
 		"nothing at first": {&endless{"          ", 1 << 40}, "empty"},
 		"no end of blanks": {io.MultiReader(strings.NewReader(oneWrite), &endless{"          ", 1 << 40}), "longer than"},
 		"one long text":    {io.MultiReader(strings.NewReader(`{:value "`), &endless{"abc", 1 << 40}), "longer than"},
 		"one long event":   {io.MultiReader(strings.NewReader("{:value ["), &endless{"1 ", 1 << 40}), "more than"},
-		"deep":             {strings.NewReader("{:value " + strings.Repeat("[", 1e6)), "100 deep"},
-		"broken gzip":      {strings.NewReader(packed(t, strings.Repeat(oneWrite, 99), byGzip)[:60]), "broken"},
-		"zip":              {strings.NewReader("PK\x03\x04abcdef"), "unpack it first"},
+		"deep":             {strings.NewReader("{:value " + strings.Repeat("[", 1e6)), "100 levels deep"},
+		"broken gzip":      {strings.NewReader(packed(t, strings.Repeat(oneWrite, 99), byGzip)[:60]), "corrupt"},
+		"zip":              {strings.NewReader("PK\x03\x04abcdef"), "decompress it first"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Open(Stdin, c.in, "", history.Registers); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -29,7 +29,7 @@ func judgeRegisters(h *history.History, o Options) []checker.Verdict {
 func judgeKV(h *history.History, o Options) []checker.Verdict {
 	v, _ := checker.Porcupine(h, search(o))
 	if o.Skewed && v.Valid == checker.Violation {
-		v.Valid, v.Summary = checker.Unknown, v.Summary+"; whether by stale reads alone, timestamps would tell"
+		v.Valid, v.Summary = checker.Unknown, v.Summary+"; without timestamps it is unknown whether stale reads explain it"
 	}
 	return []checker.Verdict{v}
 }
@@ -57,7 +57,7 @@ func judgeCounter(h *history.History, o Options) []checker.Verdict {
 	v := checker.Counter(h, checker.Options{SkewExceeded: o.Skewed, Initial: o.initialValue(), MissingIncrements: o.missingIncrements})
 	if n := v.Count("additions acknowledged"); o.Partial && v.Valid == checker.Vacuous && n > 0 {
 		v.Valid = checker.OK
-		v.Summary = fmt.Sprintf("nothing contradicts %d additions; warning: no read follows the last, so that none was lost is not shown", n)
+		v.Summary = fmt.Sprintf("no read contradicts %d increments; warning: no read follows the last one, so a loss would go unnoticed", n)
 	}
 	return []checker.Verdict{v}
 }

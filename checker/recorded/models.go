@@ -29,29 +29,29 @@ func Models() []Model {
 	registers := []history.F{r, w, cas, inc, del, scan}
 	return []Model{
 		{"register", "each key linearizable: read, write, increment, delete", history.Registers, registers, judgeRegisters},
-		{"cas-register", "the same with compare-and-set; one that failed says nothing", history.Registers, registers, judgeRegisters},
+		{"cas-register", "the same with compare-and-set; a failed one observed nothing", history.Registers, registers, judgeRegisters},
 		{"etcd-register", "the same; a failed compare-and-set found another value", history.Registers, registers, judgeEtcd},
 		{"kv", "each key linearizable: get, put, append", history.Strings, []history.F{r, w, cas, del, app, scan}, judgeKV},
-		{"multi-register", "transactions of read and write, linearizable as wholes", history.Transactions, []history.F{r, w}, judgeSeveral},
+		{"multi-register", "transactions of reads and writes, each linearizable as a whole", history.Transactions, []history.F{r, w}, judgeSeveral},
 		{"mutex", "each lock is held by one client at a time: acquire, release", history.Registers, []history.F{cas}, judgeKV},
-		{"list-append", "transactions of append and read, serializable", history.Transactions, []history.F{r, app, scan}, judgeLists},
-		{"rw-register", "transactions of read and write of unique values, serializable", history.Transactions, []history.F{r, w, cas, del, scan}, judgeTransactions},
-		{"bank", "accounts with one total in every read, none below zero", history.Accounts, []history.F{r, w, cas, inc, del, scan}, judgeBank},
+		{"list-append", "transactions of appends and reads, serializable", history.Transactions, []history.F{r, app, scan}, judgeLists},
+		{"rw-register", "transactions of reads and of writes of unique values, serializable", history.Transactions, []history.F{r, w, cas, del, scan}, judgeTransactions},
+		{"bank", "every read of all accounts has the same total; no negative balance", history.Accounts, []history.F{r, w, cas, inc, del, scan}, judgeBank},
 		{"bank-negative-allowed", "the same, and accounts may be overdrawn", history.Accounts, []history.F{r, w, cas, inc, del, scan}, judgeDebts},
 		{"long-fork", "reads of groups of keys, each written once, agree on the order of writes", history.Transactions, []history.F{r, w, scan}, judgeLongFork},
-		{"g2", "transactions that each insert only where they found nothing (own histories)", history.Transactions, []history.F{r, w, scan}, judgeTransactions},
-		{"set", "elements added once, none lost or out of nowhere in the final read", history.Sets, []history.F{r, add}, judgeSet},
-		{"set-full", "elements that were once there are found by the last read; all reads count", history.Sets, []history.F{r, add}, judgeSetFull},
-		{"counter", "additions that each count once", history.Counters, []history.F{r, inc}, judgeCounter},
+		{"g2", "transactions that insert only if a predicate matches nothing (jsonl only)", history.Transactions, []history.F{r, w, scan}, judgeTransactions},
+		{"set", "the final read has every acknowledged element and no unexpected one", history.Sets, []history.F{r, add}, judgeSet},
+		{"set-full", "the same across all reads: an element that was present is not lost", history.Sets, []history.F{r, add}, judgeSetFull},
+		{"counter", "each increment counts exactly once", history.Counters, []history.F{r, inc}, judgeCounter},
 		{"pn-counter", "an eventually consistent counter: only reads marked :final? true are checked", history.Counters, []history.F{r, inc}, judgePNCounter},
-		{"unique-ids", "ids that are generated, none twice", history.Registers, []history.F{r}, judgeUniqueIDs},
-		{"total-queue", "what is put into a queue comes out, and nothing else; order and repetition do not count", history.Queues, []history.F{app, deq}, judgeTotalQueue},
+		{"unique-ids", "generated ids are unique", history.Registers, []history.F{r}, judgeUniqueIDs},
+		{"total-queue", "every enqueued element is dequeued, and no other; in any order, possibly twice", history.Queues, []history.F{app, deq}, judgeTotalQueue},
 		{"fifo-queue", "a linearizable queue: first in, first out", history.Queues, []history.F{app, deq}, judgeQueue},
-		{"comments", "who finds a write finds all that had ended before it began", history.Sets, []history.F{r, w, add}, judgeComments},
-		{"sequential", "who finds a later part of a key finds the earlier ones", history.Sequences, []history.F{r, w, scan}, judgeSequential},
-		{"monotonic", "values rise with their timestamps in the last read, none lost or twice", history.Rising, []history.F{r, w, add}, judgeMonotonic},
-		{"watch", "watchers get the changes in order of revisions, without gaps (own histories)", history.Registers, []history.F{r, w, del}, judgeWatches},
-		{"lease", "leases last for their time, and their keys vanish with them (own histories)", history.Registers, []history.F{r, w, add, del}, judgeLeases},
+		{"comments", "a read that sees a write sees all writes that ended before that write began", history.Sets, []history.F{r, w, add}, judgeComments},
+		{"sequential", "a read that sees a later subkey sees the earlier ones", history.Sequences, []history.F{r, w, scan}, judgeSequential},
+		{"monotonic", "values increase with their timestamps in the last read, none lost or duplicated", history.Rising, []history.F{r, w, add}, judgeMonotonic},
+		{"watch", "watchers receive changes in revision order, without gaps (jsonl only)", history.Registers, []history.F{r, w, del}, judgeWatches},
+		{"lease", "leases last for their TTL, and their keys are deleted with them (jsonl only)", history.Registers, []history.F{r, w, add, del}, judgeLeases},
 	}
 }
 
@@ -77,7 +77,7 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	for i := range h.Ops {
 		for _, a := range h.Ops[i].Actions {
 			if !slices.Contains(m.does, a.F) {
-				return nil, fmt.Errorf("the model %s knows no %s, which op %d of %s does to key %q", m.Name, a.F, h.Ops[i].ID, h.Ops[i].Client, a.Key)
+				return nil, fmt.Errorf("the model %s does not support %s, which op %d of %s does to key %q", m.Name, a.F, h.Ops[i].ID, h.Ops[i].Client, a.Key)
 			}
 		}
 	}

@@ -50,14 +50,14 @@ func judgeComments(h *history.History, _ Options) []checker.Verdict {
 			}
 			for _, e := range ended[a.Key] {
 				if w := writes[e]; last != nil && !found[e.n] && w.end < last.call {
-					fs = append(fs, finding(a.Key, fmt.Sprintf("%d was not found, and had ended before a write began that was found.", e.n), op, w.op, last.op))
+					fs = append(fs, finding(a.Key, fmt.Sprintf("%d is missing, although its write ended before a visible write began.", e.n), op, w.op, last.op))
 					break
 				}
 			}
 		}
 	}
 	v := checker.Verdict{Check: "comments", Counts: []checker.Count{{Name: "writes", N: int64(len(writes))}, {Name: "reads", N: int64(reads)}}}
-	return conclude(v, fs, checker.Plural(reads, "read")+" found all that came before what they found", "nothing was read and written", reads > 0 && len(writes) > 0)
+	return conclude(v, fs, checker.Plural(reads, "read")+" saw all writes that preceded the visible ones", "the history needs both reads and writes", reads > 0 && len(writes) > 0)
 }
 
 // judgeSequential looks for a read that found a later part of a key and then not an earlier
@@ -74,7 +74,7 @@ func judgeSequential(h *history.History, _ Options) []checker.Verdict {
 		seen := false
 		for _, part := range op.Actions[0].Result.Rows() {
 			if seen && part.Value.IsAbsent() {
-				fs = append(fs, finding(op.Actions[0].Key, "a later part was found, and then an earlier one was not there.", op))
+				fs = append(fs, finding(op.Actions[0].Key, "a later subkey was visible, but an earlier one was missing.", op))
 				break
 			}
 			seen = seen || !part.Value.IsAbsent()
@@ -84,7 +84,7 @@ func judgeSequential(h *history.History, _ Options) []checker.Verdict {
 		}
 	}
 	v := checker.Verdict{Check: "sequential", Counts: []checker.Count{{Name: "reads", N: int64(reads)}, {Name: "reads that found something", N: int64(some)}}}
-	return conclude(v, fs, checker.Plural(reads, "read")+" found parts in the order of their writes", "nothing was read", reads > 0)
+	return conclude(v, fs, checker.Plural(reads, "read")+" saw subkeys in the order of their writes", "nothing was read", reads > 0)
 }
 
 // judgeMonotonic asks whether values rise in the order of their timestamps, each once, and
@@ -106,7 +106,7 @@ func judgeMonotonic(h *history.History, _ Options) []checker.Verdict {
 	for i, row := range rows {
 		n, _ := row.Value.Int()
 		if found[n] {
-			fs = append(fs, finding(key, fmt.Sprintf("%d is there twice.", n), last))
+			fs = append(fs, finding(key, fmt.Sprintf("%d appears twice.", n), last))
 		}
 		found[n] = true
 		if i == 0 {
@@ -129,15 +129,15 @@ func judgeMonotonic(h *history.History, _ Options) []checker.Verdict {
 			}
 			added++
 			if op.Outcome == history.OK && op.Return < last.Call && !found[n] {
-				fs = append(fs, finding(key, fmt.Sprintf("%d is lost.", n), last, op))
+				fs = append(fs, finding(key, fmt.Sprintf("%d was lost.", n), last, op))
 			}
 			if op.Outcome == history.Fail && found[n] {
-				fs = append(fs, finding(key, fmt.Sprintf("%d is there, and its addition had failed.", n), last, op))
+				fs = append(fs, finding(key, fmt.Sprintf("%d is present, but its add had failed.", n), last, op))
 			}
 		}
 	}
 	v.Counts = []checker.Count{{Name: "added", N: int64(added)}, {Name: "values read", N: int64(len(rows))}}
-	return conclude(v, fs, checker.Plural(len(rows), "value")+" rise with their timestamps", "no values to compare", len(rows) > 1)
+	return conclude(v, fs, checker.Plural(len(rows), "value")+" increase with their timestamps", "no values to compare", len(rows) > 1)
 }
 
 // later compares two timestamps, which may be longer than 64 bits. What is none has no order.

@@ -95,7 +95,7 @@ func (j *judgement) exactly() checker.Verdict {
 	switch v.Valid {
 	case checker.OK:
 		if j.model == noStaleReads && j.o.Anomalies == "" {
-			v.Summary += "; not tested: " + strictSerializable + ", which counts real time between all transactions"
+			v.Summary += "; not tested: " + strictSerializable + ", which requires real-time order between all transactions"
 		}
 	case checker.Violation:
 		v.Summary += j.blame(r)
@@ -125,9 +125,9 @@ func (j *judgement) choose(r graph.Result) checker.Verdict {
 	}
 	slices.Sort(others)
 	found := strings.Join(slices.Compact(others), ", ")
-	v.Valid, v.Summary = checker.OK, "none of the anomalies that were asked for; found and left out: "+found
+	v.Valid, v.Summary = checker.OK, "none of the named anomalies; found and ignored: "+found
 	if v.Count("cyclic components") > 1 {
-		v.Valid, v.Summary = checker.Unknown, "found and left out: "+found+"; whether there are others among so many is not decided"
+		v.Valid, v.Summary = checker.Unknown, "found and ignored: "+found+"; there are too many cycles to rule out other anomalies"
 	}
 	return j.unmask(v)
 }

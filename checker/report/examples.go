@@ -97,7 +97,7 @@ func (p *page) examples(r *Report) error {
 func opName(id int) string { return fmt.Sprintf("T%d", id) }
 
 func (r *Report) partOf(op *history.Op) part {
-	x := part{Name: opName(op.ID), Client: op.Client, Gateway: op.Gateway, Outcome: op.Outcome.String(), Call: moment(op.Call), Return: "no answer", Err: op.Err}
+	x := part{Name: opName(op.ID), Client: op.Client, Gateway: op.Gateway, Outcome: op.Outcome.String(), Call: moment(op.Call), Return: "no response", Err: op.Err}
 	if op.Return != history.Never {
 		x.Return = moment(op.Return)
 		x.Took = millis(op.Return - op.Call)
@@ -106,7 +106,7 @@ func (r *Report) partOf(op *history.Op) part {
 		x.Timestamp = op.TS.String()
 	}
 	if op.Stale {
-		x.Outcome += ", reads the past"
+		x.Outcome += ", historical read"
 	}
 	if op.Text != "" {
 		x.Actions = strings.Split(op.Text, "; ")
@@ -191,7 +191,7 @@ func writeLeads(w io.Writer, leads []Lead) error {
 		if i > 0 {
 			b.WriteByte('\n')
 		}
-		fmt.Fprintf(&b, "%s, from its call to its answer\n", opName(l.Op))
+		fmt.Fprintf(&b, "%s, from its request to its response\n", opName(l.Op))
 		if l.Why != "" {
 			fmt.Fprintf(&b, "  %s\n", l.Why)
 		}

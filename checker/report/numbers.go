@@ -312,7 +312,7 @@ func kindName(op *history.Op) string {
 		name = kindNames[f]
 	}
 	if op.Stale {
-		return name + " of the past"
+		return name + ", historical"
 	}
 	return name
 }

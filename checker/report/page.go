@@ -112,9 +112,9 @@ func (r *Report) HTML(w io.Writer) error {
 	}
 	p.facts(r)
 	p.Charts, p.Marked = s.Of > 0, len(s.Marks) > 0
-	p.PointsNote = fmt.Sprintf("All %s answered operations are drawn.", thousands(s.Of))
+	p.PointsNote = fmt.Sprintf("All %s completed operations are drawn.", thousands(s.Of))
 	if s.Shown < s.Of {
-		p.PointsNote = fmt.Sprintf("%s of %s answered operations are drawn: the slowest of each outcome in each thousandth of the run, and of the rest every n-th.", thousands(s.Shown), thousands(s.Of))
+		p.PointsNote = fmt.Sprintf("%s of %s completed operations are drawn: the slowest of each outcome in each thousandth of the run, and a sample of the rest.", thousands(s.Shown), thousands(s.Of))
 	}
 	p.Kinds, p.Errors = r.operations()
 	if len(p.Errors) > 8 {
@@ -183,9 +183,9 @@ func glyphOf(v *checker.Verdict) string {
 // holds sums up checks without an objection, of which some had nothing to judge.
 func holds(checks, unjudged int) string {
 	if unjudged == 0 {
-		return fmt.Sprintf("all %d checks hold", checks)
+		return fmt.Sprintf("all %d checks passed", checks)
 	}
-	return fmt.Sprintf("%s hold, %d had nothing to judge", checker.Plural(checks-unjudged, "check"), unjudged)
+	return fmt.Sprintf("%s passed, %d had nothing to check", checker.Plural(checks-unjudged, "check"), unjudged)
 }
 
 // named tells whether a verdict has anomalies by name to show.
@@ -196,7 +196,7 @@ func named(v *checker.Verdict) bool { return len(v.Figures) > 0 && v.Figures[0].
 func (p *page) verdict(r *Report) {
 	worst := checker.Worst(r.Verdicts...)
 	p.Valid, p.Glyph = worst.String(), glyph(worst)
-	p.Headline = map[checker.Valid]string{checker.OK: "No violation found", checker.Violation: "Violation", checker.Unknown: "Not decided", checker.Vacuous: "Too little happened"}[worst]
+	p.Headline = map[checker.Valid]string{checker.OK: "No violation found", checker.Violation: "Violation", checker.Unknown: "Not decided", checker.Vacuous: "Too few operations"}[worst]
 	vs := r.verdicts()
 	sort.SliceStable(vs, func(i, j int) bool {
 		if vs[i].Valid == vs[j].Valid {
@@ -334,21 +334,21 @@ func (p *page) regions(r *Report) {
 }
 
 func (p *page) files(r *Report) {
-	p.Files = []fact{{"results.json", "every verdict, with counts and witnesses"}, {"history.jsonl", "every operation, one a line"}, {"history.edn", "the same as events of Jepsen"}}
+	p.Files = []fact{{"results.json", "every verdict, with counts and witnesses"}, {"history.jsonl", "every operation, one per line"}, {"history.edn", "the same as Jepsen events"}}
 	if r.Recorded == "" {
-		p.Files = append(p.Files, fact{"plan.txt", "the faults, to run again or to edit"})
+		p.Files = append(p.Files, fact{"plan.txt", "the fault plan, to replay or edit"})
 	}
 	if r.certified() {
-		p.Files = append(p.Files, fact{"certificate.json", "the serial order of each pass, the cycles of each violation, for another to confirm"})
+		p.Files = append(p.Files, fact{"certificate.json", "the serial order of each pass and the cycles of each violation, for independent verification"})
 	}
 	if len(r.Leads) > 0 {
-		p.Files = append(p.Files, fact{"events.txt", "how each operation of the examples came to its answer, event by event"})
+		p.Files = append(p.Files, fact{"events.txt", "the events of each operation in the examples"})
 	}
 	if r.Trace != nil {
 		p.Files = append(p.Files, fact{"trace.txt", "every event with its cause and its messages; operations by number"})
 	}
 	if r.Porcupine != nil {
-		p.Files = append(p.Files, fact{"porcupine.html", "the operations on key " + r.PorcupineKey + ", in order as far as there is one"})
+		p.Files = append(p.Files, fact{"porcupine.html", "the operations on key " + r.PorcupineKey + ", with the longest linearization"})
 	}
 	for _, f := range r.Files {
 		p.Files = append(p.Files, fact{f.Name, f.Doc})

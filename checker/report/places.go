@@ -200,7 +200,7 @@ func (p *Places) endOf(moment int, span int64) int64 {
 func (p *Places) lacking(span int64) []block {
 	var all []block
 	for i, m := range p.Moments {
-		b := block{Class: "lacking", Hint: fmt.Sprintf("%d of %d lack copies, %d have no quorum", m.Lack, m.Ranges, m.Down), start: m.At, end: p.endOf(i, span)}
+		b := block{Class: "lacking", Hint: fmt.Sprintf("%d of %d under-replicated, %d without a quorum", m.Lack, m.Ranges, m.Down), start: m.At, end: p.endOf(i, span)}
 		if k := len(all); k > 0 && all[k-1].Hint == b.Hint {
 			all[k-1].end = b.end
 			continue
@@ -238,7 +238,7 @@ func (b *block) draw(name string, most int, span int64) {
 	case !b.load.Up:
 		b.Class, b.Hint = "down", "down"
 	default:
-		b.Class, b.Hint = "up", fmt.Sprintf("%d copies, %d leases", b.load.Replicas, b.load.Leases)
+		b.Class, b.Hint = "up", fmt.Sprintf("%d replicas, %d leases", b.load.Replicas, b.load.Leases)
 		b.ReplicaH = heightOf(b.load.Replicas, most)
 		b.LeaseH = min(b.ReplicaH, heightOf(b.load.Leases, most))
 	}
@@ -306,7 +306,7 @@ func (p *page) places(r *Report) {
 	})
 	s.MoreOutages, s.MoreMoves = len(r.Places.Outages)-len(s.Outages), r.Places.MoreMoves+len(r.Places.Moves)-len(s.Moves)
 	for _, rec := range r.Places.Recoveries {
-		row := recoveryRow{What: rec.What, Loss: rec.Name, At: moment(rec.At), Waited: "not served again", Key: rec.Key, Restored: "none was lacking"}
+		row := recoveryRow{What: rec.What, Loss: rec.Name, At: moment(rec.At), Waited: "never recovered", Key: rec.Key, Restored: "none was missing"}
 		if rec.Served != history.Never {
 			row.Waited = millis(rec.Served)
 		}

@@ -41,7 +41,7 @@ func samplePlaces(rep *Report) *Places {
 }
 
 // The page shows the map of copies and leases with a row for each node, in which a node
-// that is down or not there yet looks it, and one for the ranges that lack copies; outages, movements with their reasons, the tree
+// that is down or not there yet looks it, and one for the ranges that under-replicated; outages, movements with their reasons, the tree
 // and recoveries are there, and in results.json as they were given.
 func TestPlaces(t *testing.T) {
 	rep := sample(300)
@@ -55,8 +55,8 @@ func TestPlaces(t *testing.T) {
 	}
 	page = []byte(html.UnescapeString(string(page)))
 	for _, want := range []string{"n9, 0 s to 30 s: not part of the cluster", "n2, 8 s to 14 s: down", "n1, 0 s to",
-		"ranges, 0 s to 40 s: 0 of 20 lack copies", "ranges, 40 s to 49 s: 5 of 20 lack copies, 1 have no quorum", "ranges, 49 s to 52 s: 5 of 20 lack copies, 0 have",
-		"2 of 3 voters missing: n4 (power lost)", "diversity 0.92 -> diversity 1.00", "power-loss region:eu-west", "not served again", "after 12.0 s", "2 ranges at the end", "1 ranges at 20 s", "n1 n8 (learner)", `<td>r</td><td>yes</td><td class="n">31</td><td class="n">0</td><td class="n">8</td><td class="n">13.4</td>`, `n4 <small title="zone a">a</small>`} {
+		"ranges, 0 s to 40 s: 0 of 20 under-replicated", "ranges, 40 s to 49 s: 5 of 20 under-replicated, 1 without a quorum", "ranges, 49 s to 52 s: 5 of 20 under-replicated, 0 without",
+		"2 of 3 voters missing: n4 (power lost)", "diversity 0.92 -> diversity 1.00", "power-loss region:eu-west", "never recovered", "after 12.0 s", "2 ranges at the end", "1 ranges at 20 s", "n1 n8 (learner)", `<td>r</td><td>yes</td><td class="n">31</td><td class="n">0</td><td class="n">8</td><td class="n">13.4</td>`, `n4 <small title="zone a">a</small>`} {
 		if !bytes.Contains(page, []byte(want)) {
 			t.Errorf("the page does not say %q", want)
 		}

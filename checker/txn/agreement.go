@@ -20,20 +20,20 @@ func Agreement(g graph.Result, witness checker.Verdict) checker.Verdict {
 	}
 	switch {
 	case g.Verdict.Valid == checker.Unknown || witness.Valid == checker.Unknown:
-		v.Valid, v.Summary = checker.Unknown, "one of the two did not decide"
+		v.Valid, v.Summary = checker.Unknown, "one of the two checks was undecided"
 	case g.Verdict.Valid == checker.Vacuous || witness.Valid == checker.Vacuous:
-		v.Valid, v.Summary = checker.Vacuous, "one of the two had nothing to decide"
+		v.Valid, v.Summary = checker.Vacuous, "one of the two checks had nothing to check"
 	case witness.Valid == checker.OK && contradiction != "":
 		v.Valid = checker.Violation
-		v.Summary = "the order of timestamps explains every read, and the graph says " + contradiction + ": a bug of a checker"
+		v.Summary = "the timestamp order explains every read, but the dependency graph reports " + contradiction + ": a bug in a checker"
 	case witness.Valid == checker.OK && g.Verdict.Valid == checker.Violation:
-		v.Summary = "serializable in the order of timestamps, which runs against real time"
+		v.Summary = "serializable in timestamp order, which contradicts real time"
 	case witness.Valid == checker.Violation && g.Verdict.Valid == checker.OK:
-		v.Summary = "some serial order explains every read, but not that of the timestamps: the fault is in those"
+		v.Summary = "a serial order exists, but it is not the timestamp order: the timestamps are wrong"
 	case witness.Valid == checker.Violation:
-		v.Summary = "both find the history wrong"
+		v.Summary = "both checks find a violation"
 	default:
-		v.Summary = "both find a serial order"
+		v.Summary = "both checks find a serial order"
 	}
 	return v
 }

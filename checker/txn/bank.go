@@ -48,11 +48,11 @@ func Bank(h *history.History, o BankOptions) checker.Verdict {
 			n, isInt := s.value.Int()
 			switch {
 			case !account[s.key]:
-				wrong(s.key, fmt.Sprintf("Account %s does not exist, and it was found with %s.", s.key, s.value))
+				wrong(s.key, fmt.Sprintf("Account %s does not exist, but was read with %s.", s.key, s.value))
 			case !isInt:
-				wrong(s.key, fmt.Sprintf("Account %s was found with %s for a balance.", s.key, s.value))
+				wrong(s.key, fmt.Sprintf("Account %s has the invalid balance %s.", s.key, s.value))
 			case n < 0 && !o.NegativeAllowed:
-				wrong(s.key, fmt.Sprintf("Account %s was found at %d.", s.key, n))
+				wrong(s.key, fmt.Sprintf("Account %s has the negative balance %d.", s.key, n))
 			}
 			if account[s.key] && !balances[s.key] {
 				balances[s.key] = true
@@ -62,7 +62,7 @@ func Bank(h *history.History, o BankOptions) checker.Verdict {
 		switch {
 		case len(balances) == len(o.Accounts) && len(balances) > 0:
 			if whole++; sum != o.Total {
-				wrong("", fmt.Sprintf("All accounts together hold %d; this transaction saw %d (%+d).", o.Total, sum, sum-o.Total))
+				wrong("", fmt.Sprintf("The total of all accounts is %d; this transaction saw %d (%+d).", o.Total, sum, sum-o.Total))
 			}
 		case len(balances) > 0:
 			partial++
@@ -70,7 +70,7 @@ func Bank(h *history.History, o BankOptions) checker.Verdict {
 	}
 	v.Counts = []checker.Count{{Name: "accounts", N: int64(len(o.Accounts))}, {Name: "reads of all accounts", N: int64(whole)},
 		{Name: "reads of some", N: int64(partial)}, {Name: "transfers", N: int64(transfers)}}
-	return settle(v, fs, fmt.Sprintf("%s of the bank", checker.Plural(len(fs), "wrong sight")),
+	return settle(v, fs, fmt.Sprintf("%s of accounts", checker.Plural(len(fs), "invalid read")),
 		fmt.Sprintf("%s of all accounts saw %d", checker.Plural(whole, "read"), o.Total),
-		fmt.Sprintf("%d reads of all accounts, %d transfers: too few to mean anything", whole, transfers), whole > 0 && transfers > 0)
+		fmt.Sprintf("%d reads of all accounts, %d transfers: too few to check", whole, transfers), whole > 0 && transfers > 0)
 }

@@ -59,11 +59,11 @@ func LongFork(h *history.History, universe []string) checker.Verdict {
 	}
 	v.Counts = []checker.Count{{Name: "keys written", N: int64(len(writers))}, {Name: "reads of groups", N: int64(reads)}, {Name: "groups", N: int64(len(groups))}}
 	if twice != "" {
-		v.Valid, v.Summary = checker.Unknown, "key "+twice+" is written more than once: what was seen has no one order"
+		v.Valid, v.Summary = checker.Unknown, "key "+twice+" is written more than once, so its writes cannot be ordered"
 		return v
 	}
 	return settle(v, fs, checker.Plural(len(fs), "long fork"), fmt.Sprintf("%s of groups agree on one order of writes", checker.Plural(reads, "read")),
-		"nobody read two keys together that somebody wrote", reads > 1 && len(writers) > 1)
+		"no transaction read two written keys together", reads > 1 && len(writers) > 1)
 }
 
 // groupRead is what a transaction found of a group of keys that it read together.

@@ -60,7 +60,7 @@ func Monotonic(h *history.History) checker.Verdict {
 		case a.n > b.n:
 			what = fmt.Sprintf("%d has an earlier timestamp than %d", a.n, b.n)
 		case a.op != b.op && a.op.TS == b.op.TS:
-			what = fmt.Sprintf("%d and %d have one timestamp", a.n, b.n)
+			what = fmt.Sprintf("%d and %d have the same timestamp", a.n, b.n)
 		default:
 			continue
 		}
@@ -71,7 +71,7 @@ func Monotonic(h *history.History) checker.Verdict {
 		v.Valid, v.Summary = checker.Unknown, checker.Plural(untimed, "value")+" without a timestamp"
 		return v
 	}
-	return settle(v, fs, fmt.Sprintf("timestamps and values disagree %d times", len(fs)), fmt.Sprintf("%s rise with their timestamps", checker.Plural(len(all), "value")),
+	return settle(v, fs, fmt.Sprintf("timestamps and values disagree %d times", len(fs)), fmt.Sprintf("%s increase with their timestamps", checker.Plural(len(all), "value")),
 		"fewer than two values were written", len(all) > 1)
 }
 
@@ -133,7 +133,7 @@ func Sequential(h *history.History, universe []string, parse func(key string) (f
 		}
 	}
 	v.Counts = []checker.Count{{Name: "keys written", N: int64(len(writer))}, {Name: "reads", N: int64(reads)}, {Name: "out of order across gateways", N: int64(across)}}
-	return settle(v, fs, fmt.Sprintf("%s out of order", checker.Plural(len(fs), "sight")), fmt.Sprintf("%s saw what each gateway wrote in its order", checker.Plural(reads, "read")),
+	return settle(v, fs, fmt.Sprintf("%s out of order", checker.Plural(len(fs), "sight")), fmt.Sprintf("%s saw each gateway's writes in order", checker.Plural(reads, "read")),
 		"nothing was written or read", reads > 0 && len(writer) > 1)
 }
 
@@ -191,7 +191,7 @@ func CausalReverse(h *history.History, universe []string) checker.Verdict {
 		}
 		if missed != nil && saw != nil && missed != saw && missed.Return < saw.Call {
 			if reversed++; example == "" {
-				example = fmt.Sprintf("Seen: the second write; not seen: the first, which had been answered before the second began.\n  %s\n  %s\n  %s", title(op), title(missed), title(saw))
+				example = fmt.Sprintf("The second write was visible but not the first, which had returned before the second began.\n  %s\n  %s\n  %s", title(op), title(missed), title(saw))
 			}
 		}
 	}
@@ -201,7 +201,7 @@ func CausalReverse(h *history.History, universe []string) checker.Verdict {
 	}
 	v.Valid, v.Summary = checker.OK, fmt.Sprintf("%d of %s of several keys saw real time reversed across keys (allowed)", reversed, checker.Plural(reads, "read"))
 	if reads == 0 {
-		v.Valid, v.Summary = checker.Vacuous, "nobody read several keys"
+		v.Valid, v.Summary = checker.Vacuous, "no transaction read several keys"
 	}
 	return v
 }

@@ -55,11 +55,11 @@ func Predicate(h *history.History, universe []string, group func(key string) str
 		}
 		if taken[g] {
 			fs = append(fs, checker.Finding{When: op.Return, Key: g, Ops: []int{op.ID},
-				Text: fmt.Sprintf("Group %s: this transaction inserted although it had found something there.\n  %s", g, title(op))})
+				Text: fmt.Sprintf("Group %s: this transaction inserted although the group was not empty.\n  %s", g, title(op))})
 		}
 		if first := inserted[g]; first != nil {
 			fs = append(fs, checker.Finding{When: max(first.Return, op.Return), Key: g, Ops: []int{first.ID, op.ID},
-				Text: fmt.Sprintf("Group %s: two transactions found it empty and both inserted. Each missed what the other wrote (G2).\n  %s\n  %s", g, title(first), title(op))})
+				Text: fmt.Sprintf("Group %s: two transactions found it empty and both inserted. Each missed the other's write (G2).\n  %s\n  %s", g, title(first), title(op))})
 			continue
 		}
 		inserted[g] = op
@@ -76,7 +76,7 @@ func Predicate(h *history.History, universe []string, group func(key string) str
 			}
 			if other := in[g]; other != "" {
 				fs = append(fs, checker.Finding{When: op.Return, Key: g, Ops: []int{op.ID},
-					Text: fmt.Sprintf("Group %s: %s and %s were both there.\n  %s", g, other, s.key, title(op))})
+					Text: fmt.Sprintf("Group %s: %s and %s were both present.\n  %s", g, other, s.key, title(op))})
 				break
 			}
 			in[g] = s.key
@@ -84,6 +84,6 @@ func Predicate(h *history.History, universe []string, group func(key string) str
 	}
 	v.Counts = []checker.Count{{Name: "inserts acknowledged", N: int64(acknowledged)}, {Name: "groups with an insert", N: int64(len(order))},
 		{Name: "refused or unknown", N: int64(refused)}, {Name: "inserts that did not look", N: int64(blind)}}
-	return settle(v, fs, fmt.Sprintf("%s broken by predicate", checker.Plural(len(fs), "promise")), fmt.Sprintf("%s have one insert each", checker.Plural(len(order), "group")),
-		"nobody inserted after looking", len(order) > 0)
+	return settle(v, fs, fmt.Sprintf("%s with a predicate anomaly", checker.Plural(len(fs), "promise")), fmt.Sprintf("%s have one insert each", checker.Plural(len(order), "group")),
+		"no transaction inserted after a read", len(order) > 0)
 }

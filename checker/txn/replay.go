@@ -36,7 +36,7 @@ func (w *witness) run(t, group int32) {
 			w.write(op, t, w.key(a.Key), group, a)
 		default:
 			if w.strange == "" {
-				w.strange = fmt.Sprintf("operation %d does %s, which is neither of lists nor of registers", op.ID, a)
+				w.strange = fmt.Sprintf("operation %d does %s, which is not a list or register operation", op.ID, a)
 			}
 		}
 	}
@@ -93,7 +93,7 @@ func (w *witness) see(op *history.Op, k int32, found history.Value) {
 		w.cells[k].set(found)
 		return
 	}
-	w.wrongAt(op.Return, k, fmt.Sprintf("Key %s: %s was there at the timestamp of this transaction, and it found %s.\n  %s", w.names.Name(k), brief(w.cells[k].value()), brief(found), title(op)), op.ID)
+	w.wrongAt(op.Return, k, fmt.Sprintf("Key %s: the value at this transaction's timestamp was %s, but it read %s.\n  %s", w.names.Name(k), brief(w.cells[k].value()), brief(found), title(op)), op.ID)
 }
 
 // happenLate replays, just before they are seen, the transactions without a
@@ -122,7 +122,7 @@ func (w *witness) write(op *history.Op, t, k, group int32, a *history.Action) {
 	c := &w.cells[k]
 	if c.group == group && c.writer != t && group >= 0 {
 		other := &w.h.Ops[c.writer]
-		w.wrongAt(max(op.Call, other.Call), k, fmt.Sprintf("Key %s: two transactions wrote it at one timestamp.\n  %s\n  %s", w.names.Name(k), title(other), title(op)), other.ID, op.ID)
+		w.wrongAt(max(op.Call, other.Call), k, fmt.Sprintf("Key %s: two transactions wrote it at the same timestamp.\n  %s\n  %s", w.names.Name(k), title(other), title(op)), other.ID, op.ID)
 	}
 	c.writer, c.group = t, group
 	w.writes++
@@ -165,7 +165,7 @@ func (w *witness) compare(group []moment, id int32) {
 		w.compared++
 		if c := &w.cells[k]; !c.shows(s.Value) {
 			writer := &w.h.Ops[c.writer]
-			w.wrongAt(s.TS.Wall, k, fmt.Sprintf("Key %s: the store applied %s at %s, where the transactions up to then make %s.\n  %s", s.Key, brief(s.Value), s.TS, brief(c.value()), title(writer)), writer.ID)
+			w.wrongAt(s.TS.Wall, k, fmt.Sprintf("Key %s: the store applied %s at %s, but replaying the transactions yields %s.\n  %s", s.Key, brief(s.Value), s.TS, brief(c.value()), title(writer)), writer.ID)
 		}
 		w.cells[k].matched = id + 1
 	}
@@ -184,7 +184,7 @@ func (w *witness) compare(group []moment, id int32) {
 // foreign is a stored version at a timestamp at which no transaction wrote the key.
 func (w *witness) foreign(s *checker.Version) {
 	k := w.key(s.Key)
-	w.wrongAt(s.TS.Wall, k, fmt.Sprintf("Key %s: the store applied %s at %s, and no transaction that may have happened wrote the key at that timestamp.", s.Key, brief(s.Value), s.TS))
+	w.wrongAt(s.TS.Wall, k, fmt.Sprintf("Key %s: the store applied %s at %s, but no possibly committed transaction wrote the key at that timestamp.", s.Key, brief(s.Value), s.TS))
 }
 
 func brief(v history.Value) string {

@@ -64,7 +64,7 @@ func AtTimestamps(h *history.History, o Options) checker.Verdict {
 		}
 		s.add(&h.Ops[m.txn], rank, rank+1)
 	}
-	v := s.run("timestamp-search", "in the order of timestamps")
+	v := s.run("timestamp-search", "in timestamp order")
 	if untimed > 0 && v.Valid == checker.OK {
 		v.Valid, v.Summary = checker.Unknown, checker.Plural(untimed, "transaction")+" without timestamp"
 	}
@@ -134,7 +134,7 @@ func (s *search) run(check, how string) checker.Verdict {
 		v.Valid, v.Summary = checker.Vacuous, "no transactions"
 		return v
 	case len(s.ops) > maxOps:
-		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("%d transactions are more than the %d that a search takes on", len(s.ops), maxOps)
+		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("%d transactions exceed the search limit of %d", len(s.ops), maxOps)
 		return v
 	}
 	found := porcupine.CheckOperations(s.model(maxSteps), s.ops)
@@ -143,9 +143,9 @@ func (s *search) run(check, how string) checker.Verdict {
 	case found:
 		v.Summary = fmt.Sprintf("%s have a serial order %s", checker.Plural(len(s.ops), "transaction"), how)
 	case s.steps > maxSteps:
-		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("gave up after %d steps", maxSteps)
+		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the search took more than %d steps", maxSteps)
 	default:
-		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("no serial order of %s %s explains what they read", checker.Plural(len(s.ops), "transaction"), how)
+		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("no serial order of %s %s explains their reads", checker.Plural(len(s.ops), "transaction"), how)
 	}
 	return v
 }

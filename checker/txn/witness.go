@@ -47,7 +47,7 @@ func Witness(h *history.History, o Options) (checker.Verdict, []int) {
 	switch {
 	case w.wrong > 0:
 		v.Valid = checker.Violation
-		v.Summary = fmt.Sprintf("the order of timestamps does not explain what happened: %s", checker.Plural(w.wrong, "contradiction"))
+		v.Summary = fmt.Sprintf("the timestamp order does not explain the history: %s", checker.Plural(w.wrong, "contradiction"))
 	case w.open > 0 || w.untimed > 0 || w.strange != "":
 		v.Valid = checker.Unknown
 		v.Summary = fmt.Sprintf("%d transactions have no timestamp and %d reads depend on unknown outcomes", w.untimed, w.open)
@@ -56,9 +56,9 @@ func Witness(h *history.History, o Options) (checker.Verdict, []int) {
 		}
 	case w.reads == 0 || w.writes == 0:
 		v.Valid = checker.Vacuous
-		v.Summary = fmt.Sprintf("nothing to judge: %d reads, %d writes", w.reads, w.writes)
+		v.Summary = fmt.Sprintf("nothing to check: %d reads, %d writes", w.reads, w.writes)
 	default:
-		v.Summary = fmt.Sprintf("%d reads of %d transactions found what was there at their timestamps", w.reads, len(w.order))
+		v.Summary = fmt.Sprintf("%d reads of %d transactions returned the version at their timestamps", w.reads, len(w.order))
 		return v, w.order
 	}
 	return v, nil

@@ -113,9 +113,9 @@ func TestWitnessTies(t *testing.T) {
 		want string
 	}{
 		{"reader called first", hist(at(5, read("x", 1)), at(5, app("x", 1))), ""},
-		{"reader misses the write", hist(at(5, read("x")), at(5, app("x", 1))), "[1] was there"},
-		{"two writers", hist(at(5, app("x", 1)), at(5, app("x", 2)), at(6, read("x", 1, 2))), "two transactions wrote it at one timestamp"},
-		{"write skew", hist(at(5, read("x"), app("y", 1)), at(5, read("y"), app("x", 1))), "was there"},
+		{"reader misses the write", hist(at(5, read("x")), at(5, app("x", 1))), "timestamp was [1]"},
+		{"two writers", hist(at(5, app("x", 1)), at(5, app("x", 2)), at(6, read("x", 1, 2))), "two transactions wrote it at the same timestamp"},
+		{"write skew", hist(at(5, read("x"), app("y", 1)), at(5, read("y"), app("x", 1))), "but it read"},
 		{"scans of other keys", hist(at(5, app("a", 1), scanKey("x", 2)), at(5, app("x", 2), scanKey("y"))), ""},
 		{"chain", hist(at(5, read("x", 1), app("y", 1)), at(5, app("x", 1)), at(5, read("y", 1))), ""},
 	} {

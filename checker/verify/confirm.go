@@ -22,7 +22,7 @@ func Confirm(h *history.History, r *graph.Result, o graph.Options) checker.Verdi
 	o.Initial = r.Initial
 	if r.History != nil {
 		if err := extends(r.History, h); err != nil {
-			v.Valid, v.Unjudged, v.Summary = checker.Violation, false, "a bug of the checker "+r.Verdict.Check+": "+err.Error()
+			v.Valid, v.Unjudged, v.Summary = checker.Violation, false, "a bug in the checker "+r.Verdict.Check+": "+err.Error()
 			return v
 		}
 		h = r.History
@@ -50,12 +50,12 @@ func Confirm(h *history.History, r *graph.Result, o graph.Options) checker.Verdi
 	switch {
 	case refused != nil:
 		v.Valid, v.Unjudged = checker.Violation, false
-		v.Summary = "a bug of the checker " + r.Verdict.Check + ", whose evidence does not hold: " + refused.Error()
+		v.Summary = "a bug in the checker " + r.Verdict.Check + ", whose evidence is invalid: " + refused.Error()
 		return v
 	case passed != "":
 		r.Verdict.Confirmed = passed
 	case cycles > 0:
-		r.Verdict.Confirmed = fmt.Sprintf("verify derived each edge of %s again", checker.Plural(cycles, "cycle"))
+		r.Verdict.Confirmed = fmt.Sprintf("an independent verifier derived each edge of %s", checker.Plural(cycles, "cycle"))
 	default:
 		return v
 	}
@@ -70,21 +70,21 @@ func confirmPass(h *history.History, r *graph.Result, o graph.Options) (string, 
 	case r.Moments != nil:
 		n = len(r.Moments) / 2
 		if err := Snapshots(h, r.Moments, o); err != nil {
-			return "", fmt.Errorf("the order of beginnings and commits: %w", err)
+			return "", fmt.Errorf("the order of starts and commits: %w", err)
 		}
-		return fmt.Sprintf("verify replayed the snapshots of %s", checker.Plural(n, "transaction")), nil
+		return fmt.Sprintf("an independent verifier replayed the snapshots of %s", checker.Plural(n, "transaction")), nil
 	case r.Order == nil || o.Isolation == graph.ReadUncommitted:
 		return "", nil
 	case o.Isolation == graph.ReadCommitted:
 		if err := Commits(h, r.Order, o); err != nil {
 			return "", fmt.Errorf("the order of commits: %w", err)
 		}
-		return fmt.Sprintf("verify replayed the commits of %s", checker.Plural(n, "transaction")), nil
+		return fmt.Sprintf("an independent verifier replayed the commits of %s", checker.Plural(n, "transaction")), nil
 	}
 	if err := Order(h, r.Order, o); err != nil {
 		return "", fmt.Errorf("the serial order: %w", err)
 	}
-	return fmt.Sprintf("verify replayed the serial order of %s", checker.Plural(n, "transaction")), nil
+	return fmt.Sprintf("an independent verifier replayed the serial order of %s", checker.Plural(n, "transaction")), nil
 }
 
 // extends: a history is another with writes behind it of which nobody knows whether and
@@ -115,11 +115,11 @@ func ConfirmWitness(h *history.History, w *checker.Verdict, order []int, o graph
 	}
 	o.NoRealTime, o.NoSessions = true, true
 	if err := Order(h, order, o); err != nil {
-		v.Valid, v.Unjudged, v.Summary = checker.Violation, false, "a bug of the checker "+w.Check+", whose order does not replay: "+err.Error()
+		v.Valid, v.Unjudged, v.Summary = checker.Violation, false, "a bug in the checker "+w.Check+", whose order does not replay: "+err.Error()
 		return v
 	}
 	w.Certificate = order
-	w.Confirmed = fmt.Sprintf("verify replayed %s in the order of their timestamps", checker.Plural(len(order), "transaction"))
+	w.Confirmed = fmt.Sprintf("an independent verifier replayed %s in timestamp order", checker.Plural(len(order), "transaction"))
 	v.Unjudged, v.Summary = false, w.Check+": "+w.Confirmed
 	return v
 }

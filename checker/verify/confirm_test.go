@@ -24,7 +24,7 @@ func TestConfirm(t *testing.T) {
 		if (r.Verdict.Valid == checker.Violation) != (d != "") {
 			t.Fatalf("defect %q: %s", d, r.Verdict)
 		}
-		if v := verify.Confirm(h, &r, graph.Options{}); v.Valid != checker.OK || !strings.Contains(r.Verdict.String(), "confirmed: verify") {
+		if v := verify.Confirm(h, &r, graph.Options{}); v.Valid != checker.OK || !strings.Contains(r.Verdict.String(), "confirmed: an independent verifier") {
 			t.Errorf("defect %q: %s%s", d, v, r.Verdict)
 		}
 		r.Verdict.Confirmed = ""

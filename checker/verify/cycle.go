@@ -37,7 +37,7 @@ func (v *cycleCheck) cycle(c *graph.Cycle) error {
 			return fmt.Errorf("edge %d joins operations %d and %d, which are not two of the history", i, e.From, e.To)
 		}
 		if !v.happened(from) {
-			return fmt.Errorf("operation %d may never have happened", e.From)
+			return fmt.Errorf("operation %d may not have committed", e.From)
 		}
 		if err := v.edge(e, from, to); err != nil {
 			return fmt.Errorf("edge %d, %s from operation %d to %d: %w", i, e.Kind, e.From, e.To, err)
@@ -129,7 +129,7 @@ func (v *cycleCheck) edge(e graph.Edge, from, to *history.Op) error {
 		return v.readWrite(e, from, to)
 	case graph.Session:
 		if from.End() >= to.Call || from.Stale || to.Stale {
-			return errors.New("the first had not ended when the second began, or one reads the past")
+			return errors.New("the first had not ended when the second began, or one is a historical read")
 		}
 		if a, b := sessionName(from, v.o), sessionName(to, v.o); a != b || !a.any {
 			return fmt.Errorf("the sessions are %s and %s", a, b)
@@ -137,7 +137,7 @@ func (v *cycleCheck) edge(e graph.Edge, from, to *history.Op) error {
 		return nil
 	case graph.RealTime:
 		if to.Stale {
-			return errors.New("the second reads the past")
+			return errors.New("the second is a historical read")
 		}
 		if from.End() >= to.Call {
 			return v.seenBefore(e, from, to)

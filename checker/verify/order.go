@@ -23,9 +23,9 @@ func Order(h *history.History, order []int, o graph.Options) error {
 		op := &h.Ops[i]
 		switch {
 		case used[i]:
-			return fmt.Errorf("operation %d stands in the order twice", id)
+			return fmt.Errorf("operation %d appears in the order twice", id)
 		case op.Outcome == history.Fail:
-			return fmt.Errorf("operation %d certainly failed and stands in the order", id)
+			return fmt.Errorf("operation %d failed but appears in the order", id)
 		}
 		used[i] = true
 		if op.Outcome == history.OK {

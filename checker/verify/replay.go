@@ -97,7 +97,7 @@ func (r *replay) run(op *history.Op) error {
 		case history.Append:
 			r.append(c, a)
 		default:
-			return fmt.Errorf("operation %d does %s, which is neither of lists nor of registers", op.ID, a)
+			return fmt.Errorf("operation %d does %s, which is not a list or register operation", op.ID, a)
 		}
 	}
 	return nil
@@ -108,7 +108,7 @@ func (r *replay) see(op *history.Op, c *cell, key string, found history.Value) e
 		return nil
 	}
 	if now := r.valueOf(c, key); !same(now, found) {
-		return fmt.Errorf("operation %d read %s at %s, where %s was", op.ID, found, key, now)
+		return fmt.Errorf("operation %d read %s at %s, but the value was %s", op.ID, found, key, now)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ func Snapshots(h *history.History, moments []graph.Moment, o graph.Options) erro
 	for place, m := range moments {
 		op := ops.op(m.ID)
 		if op == nil || op.Outcome == history.Fail {
-			return fmt.Errorf("moment %d is of operation %d, which did not happen", place, m.ID)
+			return fmt.Errorf("moment %d is of operation %d, which did not commit", place, m.ID)
 		}
 		if !m.Commit {
 			if err := s.begin(op, place); err != nil {
@@ -70,13 +70,13 @@ func (s *snapshots) begin(op *history.Op, place int) error {
 func (s *snapshots) commit(op *history.Op, place int) error {
 	t := s.open[op.ID]
 	if t == nil || t.written == nil {
-		return fmt.Errorf("operation %d commits and is not under way", op.ID)
+		return fmt.Errorf("operation %d commits before it begins", op.ID)
 	}
 	if s.o.AllRealTime && s.begun > op.End() {
-		return fmt.Errorf("operation %d had ended before another began, and commits behind its beginning", op.ID)
+		return fmt.Errorf("operation %d ended before another began, but commits after that one's start", op.ID)
 	}
 	if at, ok := s.sessions[sessionName(op, s.o)]; ok && !s.o.NoSessions && !op.Stale && at > op.End() {
-		return fmt.Errorf("operation %d had ended before another of its session began, and commits behind its beginning", op.ID)
+		return fmt.Errorf("operation %d ended before another of its session began, but commits after that one's start", op.ID)
 	}
 	keys := make([]string, 0, len(t.written))
 	for key, c := range t.written {
@@ -105,7 +105,7 @@ func Commits(h *history.History, order []int, o graph.Options) error {
 	for place, id := range order {
 		op := ops.op(id)
 		if op == nil || op.Outcome == history.Fail {
-			return fmt.Errorf("place %d is of operation %d, which did not happen", place, id)
+			return fmt.Errorf("place %d is of operation %d, which did not commit", place, id)
 		}
 		if op.Outcome == history.OK {
 			ops.acknowledged--
@@ -117,7 +117,7 @@ func Commits(h *history.History, order []int, o graph.Options) error {
 				found = a.Expect
 			}
 			if n, ok := found.Int(); ok && !own[a.Key] && !seen[a.Key][n] {
-				return fmt.Errorf("operation %d read %d at %s, which nobody had committed", id, n, a.Key)
+				return fmt.Errorf("operation %d read %d at %s, which no transaction had committed", id, n, a.Key)
 			}
 			now := r.now(a.Key).List()
 			if l := found.List(); !own[a.Key] && (len(l) > len(now) || !slices.Equal(l, now[:len(l)])) {

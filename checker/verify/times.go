@@ -69,7 +69,7 @@ func (t *clock) place(op *history.Op) error {
 }
 
 func (t *clock) late(op *history.Op, what string) error {
-	return fmt.Errorf("operation %d had ended at %s, before another began that stands earlier in the order; they share %s", op.ID, history.Clock(op.End()), what)
+	return fmt.Errorf("operation %d ended at %s, before the start of another that is earlier in the order; they share %s", op.ID, history.Clock(op.End()), what)
 }
 
 func (t *clock) action(op *history.Op, a *history.Action, end int64) error {

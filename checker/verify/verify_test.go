@@ -124,10 +124,10 @@ func TestReasons(t *testing.T) {
 		order []int
 		want  string
 	}{
-		{[]int{0, 1}, "read [] at x, where [1] was"},
-		{[]int{1, 0}, "had ended at"},
+		{[]int{0, 1}, "read [] at x, but the value was [1]"},
+		{[]int{1, 0}, "ended at"},
 		{[]int{1}, "missing"},
-		{[]int{1, 2}, "certainly failed"},
+		{[]int{1, 2}, "failed but appears"},
 		{[]int{1, 7}, "not in the history"},
 	} {
 		if err := verify.Order(h, c.order, graph.Options{}); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -143,7 +143,7 @@ func (c *changes) deleted(k known) {
 			return
 		}
 	}
-	c.object(fmt.Sprintf("A watcher saw %s, which no client asked for.", k), k.by)
+	c.object(fmt.Sprintf("A watcher saw %s, which no client requested.", k), k.by)
 }
 
 // realTime finds changes whose revision is below that of one which had been acknowledged before they began.

@@ -40,8 +40,8 @@ func Check(h *history.History, o Options) ([]checker.Verdict, error) {
 	watchers, late := c.delivery(int64(o.Grace))
 	return []checker.Verdict{
 		verdict("watch-agreement", c.findings, len(c.events), "event", "clients agree on %s"),
-		verdict("watch-order", order, events, "event", "watchers got %s in order, without a gap or a duplicate"),
-		verdict("watch-delivery", late, watchers, "watcher", "%s got the acknowledged changes"),
+		verdict("watch-order", order, events, "event", "watchers received %s in order, without a gap or a duplicate"),
+		verdict("watch-delivery", late, watchers, "watcher", "%s received the acknowledged changes"),
 	}, nil
 }
 
@@ -52,7 +52,7 @@ func verdict(check string, findings []checker.Finding, n int, thing, passed stri
 		v.Valid = checker.Violation
 		v.Summary, _, _ = strings.Cut(v.Details[0], ".\n")
 	} else if n == 0 {
-		v.Valid, v.Summary = checker.Vacuous, "there is no "+thing+" to judge"
+		v.Valid, v.Summary = checker.Vacuous, "there is no "+thing+" to check"
 	}
 	return v
 }
@@ -68,10 +68,10 @@ func (c *changes) order(a *answer) []checker.Finding {
 	got := map[slot]bool{}
 	for _, e := range a.events {
 		if !a.covers(e.key) {
-			return object(fmt.Sprintf("A watcher of %s got %s.", a.prefix, e))
+			return object(fmt.Sprintf("A watcher of %s received %s.", a.prefix, e))
 		}
 		if got[slot{e.revision, e.key}] {
-			return object(fmt.Sprintf("A watcher got %s twice.", e))
+			return object(fmt.Sprintf("A watcher received %s twice.", e))
 		}
 		got[slot{e.revision, e.key}] = true
 	}
@@ -125,7 +125,7 @@ func (c *changes) delivery(grace int64) (judged int, findings []checker.Finding)
 		judged++
 		for _, k := range c.after(w.reached) {
 			if change := c.owners[k.revision]; change != nil && change.End() <= due && strings.HasPrefix(k.key, w.last.Actions[0].Key) {
-				text := fmt.Sprintf("A watcher of %s has not got %s by %s.", w.last.Client, k, history.Clock(min(w.last.Return, c.end)))
+				text := fmt.Sprintf("A watcher of %s had not received %s by %s.", w.last.Client, k, history.Clock(min(w.last.Return, c.end)))
 				findings = append(findings, finding(text, change, w.last))
 				break
 			}

@@ -85,8 +85,8 @@ func TestCases(t *testing.T) {
 		{two + "w 0 4 ok >0 a=2@3 b=3@3 a=1@2", "comes after revision 3"},
 		{two + "w 0 4 ok >0 2 a=1@2", "a = 1 at revision 2 comes after revision 2"},
 		{two + "w 0 4 ok >3 2", "a notice of progress up to revision 2 comes after revision 3"},
-		{two + "w 0 4 ok >0 a=1@2 a=1@2", "watch-order: A watcher got a = 1 at revision 2 twice"},
-		{two + "w 0 4 ok b>2 a=2@3 b=3@3", "watch-order: A watcher of b got a = 2"},
+		{two + "w 0 4 ok >0 a=1@2 a=1@2", "watch-order: A watcher received a = 1 at revision 2 twice"},
+		{two + "w 0 4 ok b>2 a=2@3 b=3@3", "watch-order: A watcher of b received a = 2"},
 		{two + "w 0 4 ok >0 a@2", "watch-agreement: Clients disagree"},
 		{two + "w 0 4 ok >3 a=9@4", "a value that no client wrote"},
 		{two + "w 0 4 ok >3 a=1@4", "which the change with that value did not do"},
@@ -103,10 +103,10 @@ func TestCases(t *testing.T) {
 		{"c 0 1 fail a=1@0; w 0 4 ok >0 a=1@2", "did not do"},
 		{"w 0 1 ok >0 a=1@2; c 2 3 info a=1@0", "did not do"},
 		{"c 0 1 info a@0; w 0 4 ok >0 a@2", ""},
-		{"c 0 1 ok a@0; w 0 4 ok >0 a@2", "which no client asked for"},
-		{"c 0 1 info a@0 b=1@0; w 0 4 ok >0 b=1@2 a@3", "which no client asked for"},
+		{"c 0 1 ok a@0; w 0 4 ok >0 a@2", "which no client requested"},
+		{"c 0 1 info a@0 b=1@0; w 0 4 ok >0 b=1@2 a@3", "which no client requested"},
 
-		{two + "w 0 1 ok >0 a=1@2; w 8 9 fail >2", "watch-delivery: A watcher of w has not got a = 2 at revision 3"},
+		{two + "w 0 1 ok >0 a=1@2; w 8 9 fail >2", "watch-delivery: A watcher of w had not received a = 2 at revision 3"},
 		{two + "w 0 1 ok >0 a=1@2; w 6 7 fail >2", ""},                 // within the grace
 		{two + "w 0 1 ok >0 a=1@2; c 8 9 ok c=4@4", ""},                // the watcher has stopped
 		{two + "w 8 9 ok >0 a=1@2", ""},                                // it has just begun

@@ -14,14 +14,14 @@ func (s *Survey) compare(tree []Leaf, at sim.Time) {
 	for i := range s.Tree {
 		old := &s.Tree[i]
 		if find(tree, old.Desc.RangeID) == nil {
-			s.event(at, old.Desc.RangeID, KindMerge, "r%d is taken in by its left neighbour", old.Desc.RangeID)
+			s.event(at, old.Desc.RangeID, KindMerge, "r%d is merged into its left neighbour", old.Desc.RangeID)
 		}
 	}
 	for i := range tree {
 		now := &tree[i]
 		old := find(s.Tree, now.Desc.RangeID)
 		if old == nil {
-			s.event(at, now.Desc.RangeID, KindSplit, "r%d begins at %s", now.Desc.RangeID, now.Desc.StartKey)
+			s.event(at, now.Desc.RangeID, KindSplit, "r%d is split off at %s", now.Desc.RangeID, now.Desc.StartKey)
 			continue
 		}
 		if text := s.moved(old.Desc, now.Desc); text != "" {
@@ -61,7 +61,7 @@ func (s *Survey) follow(tree []Leaf) {
 func (s *Survey) lostLease(old, now *Leaf) string {
 	name, n := s.name(old.last), s.c.NodeOf(old.last)
 	if n == nil {
-		return name + " has lost its disk"
+		return name + " lost its disk"
 	}
 	if deaths := n.Deaths(); len(deaths) > old.deaths {
 		why, _, _ := strings.Cut(deaths[old.deaths], "\n")
@@ -73,7 +73,7 @@ func (s *Survey) lostLease(old, now *Leaf) string {
 	case s.lostHolder(now.Desc, old.last) != "":
 		return name + " is cut off from most voters"
 	case old.Holder == 0:
-		return "the lease of " + name + " had run out"
+		return "the lease of " + name + " expired"
 	}
 	return ""
 }
@@ -85,22 +85,22 @@ func (s *Survey) moved(old, now *kv.RangeDescriptor) string {
 		was, had := old.ReplicaByID(rd.ReplicaID)
 		switch {
 		case !had:
-			parts = append(parts, fmt.Sprintf("copy on %s begins%s", s.name(rd.NodeID), typeOf(rd)))
+			parts = append(parts, fmt.Sprintf("replica on %s is added%s", s.name(rd.NodeID), typeOf(rd)))
 		case was.Type != rd.Type:
-			parts = append(parts, fmt.Sprintf("copy on %s is a %s now", s.name(rd.NodeID), role(rd)))
+			parts = append(parts, fmt.Sprintf("replica on %s is now a %s", s.name(rd.NodeID), role(rd)))
 		}
 	}
 	for _, rd := range old.Replicas {
 		if _, has := now.ReplicaByID(rd.ReplicaID); !has {
-			parts = append(parts, fmt.Sprintf("copy on %s is removed", s.name(rd.NodeID)))
+			parts = append(parts, fmt.Sprintf("replica on %s is removed", s.name(rd.NodeID)))
 		}
 	}
 	return strings.Join(parts, ", ")
 }
 
 func role(rd kv.ReplicaDescriptor) string {
-	return [...]string{kv.VoterFull: "voter", kv.VoterIncoming: "voter of the new half", kv.VoterOutgoing: "voter of the old half",
-		kv.VoterDemoting: "voter of the old half, to be a learner", kv.Learner: "learner", kv.NonVoter: "non-voter"}[rd.Type]
+	return [...]string{kv.VoterFull: "voter", kv.VoterIncoming: "incoming voter", kv.VoterOutgoing: "outgoing voter",
+		kv.VoterDemoting: "voter being demoted to learner", kv.Learner: "learner", kv.NonVoter: "non-voter"}[rd.Type]
 }
 
 func typeOf(rd kv.ReplicaDescriptor) string {

@@ -25,7 +25,7 @@ func (s *Survey) outage(d *kv.RangeDescriptor, at sim.Time, holder kv.NodeID, wa
 	case holder != 0:
 		cause = s.lostHolder(d, holder)
 	case waiting:
-		cause = "proposals wait, and nobody holds a valid lease"
+		cause = "proposals are pending, and no replica holds a valid lease"
 	}
 	if cause == "" {
 		return
@@ -134,7 +134,7 @@ func (s *Survey) why(id kv.NodeID) string {
 	case n.Left():
 		return " (decommissioned)"
 	case n.Server() != nil:
-		return " (no replica there)"
+		return " (no replica)"
 	case s.c.Alive(n.Name()):
 		return " (starting)"
 	}

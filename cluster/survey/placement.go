@@ -97,10 +97,10 @@ func (s *Survey) Placement(bound time.Duration) checker.Verdict {
 		case open >= bound:
 			never++
 			v.Event = cmp.Or(v.Event, p.event)
-			v.Details = append(v.Details, fmt.Sprintf("r%d was not placed right in the last %.1f s: %s.", p.id, open.Seconds(), p.wrong))
+			v.Details = append(v.Details, fmt.Sprintf("r%d was misplaced for the last %.1f s: %s.", p.id, open.Seconds(), p.wrong))
 		case took > bound:
 			late++
-			v.Details = append(v.Details, fmt.Sprintf("r%d was placed right only after %.1f s.", p.id, took.Seconds()))
+			v.Details = append(v.Details, fmt.Sprintf("r%d was placed correctly only after %.1f s.", p.id, took.Seconds()))
 		case !p.right:
 			judged-- // it began so late that its time is not over
 			continue
@@ -112,11 +112,11 @@ func (s *Survey) Placement(bound time.Duration) checker.Verdict {
 	switch {
 	case never+late > 0:
 		v.Valid = checker.Violation
-		v.Summary = fmt.Sprintf("%d of %d ranges were not placed right within %.1f s: %s", never+late, judged, bound.Seconds(), strings.TrimSuffix(v.Details[0], "."))
+		v.Summary = fmt.Sprintf("%d of %d ranges were not placed correctly within %.1f s: %s", never+late, judged, bound.Seconds(), strings.TrimSuffix(v.Details[0], "."))
 	case unused != "":
 		v.Valid, v.Summary = checker.Violation, unused
 	case judged == 0:
-		v.Valid, v.Summary = checker.Vacuous, "no range was looked at after healing"
+		v.Valid, v.Summary = checker.Vacuous, "no range was sampled after healing"
 	default:
 		v.Counts = append(v.Counts, checker.Count{Name: "slowest (ms)", N: slowest.Milliseconds()})
 		wishes := s.c.Placement().Configs()
@@ -126,11 +126,11 @@ func (s *Survey) Placement(bound time.Duration) checker.Verdict {
 				copies = append(copies, n)
 			}
 		}
-		v.Summary = fmt.Sprintf("all %d ranges have %s copies as far apart as they can be, none where nobody serves; the slowest after %.1f s", judged, strings.Join(copies, " or "), slowest.Seconds())
+		v.Summary = fmt.Sprintf("all %d ranges have %s replicas, as diverse as possible and all on live nodes; the slowest took %.1f s", judged, strings.Join(copies, " or "), slowest.Seconds())
 		if slices.ContainsFunc(wishes, func(w *placement.Config) bool {
 			return len(w.Constraints)+len(w.VoterConstraints)+len(w.LeasePreferences) > 0
 		}) {
-			v.Summary += "; copies and leases are where constraints and preferences want them"
+			v.Summary += "; replicas and leases satisfy their constraints and preferences"
 		}
 	}
 	if len(v.Details) > 20 {

@@ -110,7 +110,7 @@ func TestOutagesOfTheLiving(t *testing.T) {
 func TestFailover(t *testing.T) {
 	s, _ := watched(t, "at T+10s replace-node n1 for 15s", "", sim.Time(28*time.Second))
 	i := slices.IndexFunc(s.Events, func(e survey.Event) bool { return e.Kind == survey.KindLease })
-	if i < 0 || !strings.Contains(s.Events[i].Text, "lease from old n1 to n") || s.Events[i].Reason != "old n1 has lost its disk" {
+	if i < 0 || !strings.Contains(s.Events[i].Text, "lease from old n1 to n") || s.Events[i].Reason != "old n1 lost its disk" {
 		t.Errorf("%+v", s.Events)
 	}
 	if len(s.Earlier) < 3 || len(s.Earlier) > 6 || !slices.Contains(s.Earlier[0].Ranges[0].Copies, "n1") || !slices.Contains(s.Now().Ranges[0].Copies, "old n1") {
@@ -139,7 +139,7 @@ func TestMisplaced(t *testing.T) {
 		}
 	}
 	s, _ = watched(t, "at T+5s add-node n4", "num_replicas = 4", sim.Time(20*time.Second))
-	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "3 copies, not 4") {
+	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "3 replicas, not 4") {
 		t.Error(v)
 	}
 	if v := s.Placement(20 * time.Second); v.Valid != checker.Vacuous { // its time is not over
@@ -150,7 +150,7 @@ func TestMisplaced(t *testing.T) {
 // Nor is it enough that copies were once where they belong, or are at the end.
 func TestMisplacedLater(t *testing.T) {
 	s, _ := watched(t, "at T+10s power-loss n1 for 8s", "", sim.Time(5*time.Second))
-	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "placed right only after 8") {
+	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "placed correctly only after 8") {
 		t.Error(v)
 	}
 	if v := s.Placement(10 * time.Second); v.Valid != checker.OK {
@@ -200,7 +200,7 @@ func TestUnwanted(t *testing.T) {
 // Neither is a cluster in which nobody takes a wish: here because two voters make no sense.
 func TestAskedInVain(t *testing.T) {
 	s, _ := watched(t, "at T+5s decommission n1", "", sim.Time(20*time.Second))
-	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "a copy is on n1, which is to leave") {
+	if v := s.Placement(5 * time.Second); v.Valid != checker.Violation || !strings.Contains(v.Summary, "a replica is on n1, which is being decommissioned") {
 		t.Error(v)
 	}
 	s, c := watched(t, "at T+5s add-node n4\nat T+8s decommission n4", "", sim.Time(20*time.Second))
@@ -231,7 +231,7 @@ func TestUnusedNode(t *testing.T) {
 		{"at T+5s add-node n4", "constraints = '[-region=asia]'", []string{"c", "f", "k"}, checker.OK},
 	} {
 		s, _ := watched(t, c.plan, c.wanted, sim.Time(15*time.Second), c.splits...)
-		if v := s.Placement(10 * time.Second); v.Valid != c.want || c.want == checker.Violation && !strings.Contains(v.Summary, "n4 has been there for") {
+		if v := s.Placement(10 * time.Second); v.Valid != c.want || c.want == checker.Violation && !strings.Contains(v.Summary, "n4 joined") {
 			t.Errorf("%+v: %v", c, v)
 		}
 	}

@@ -32,13 +32,13 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 	for _, rd := range d.Replicas {
 		switch {
 		case rd.Type != kv.VoterFull && rd.Type != kv.NonVoter:
-			return fmt.Sprintf("a copy on %s is a %s", s.name(rd.NodeID), role(rd))
+			return fmt.Sprintf("a replica on %s is a %s", s.name(rd.NodeID), role(rd))
 		case s.replica(d, rd) == nil:
-			return fmt.Sprintf("a copy is on %s%s", s.name(rd.NodeID), s.why(rd.NodeID))
+			return fmt.Sprintf("a replica is on %s%s", s.name(rd.NodeID), s.why(rd.NodeID))
 		case s.c.NodeOf(rd.NodeID).Left():
-			return fmt.Sprintf("a copy is on %s, which has left", s.name(rd.NodeID))
+			return fmt.Sprintf("a replica is on %s, which has left", s.name(rd.NodeID))
 		case s.c.NodeOf(rd.NodeID).Leaves():
-			return fmt.Sprintf("a copy is on %s, which is to leave", s.name(rd.NodeID))
+			return fmt.Sprintf("a replica is on %s, which is being decommissioned", s.name(rd.NodeID))
 		}
 		at = append(at, spot{s.c.NodeOf(rd.NodeID), rd.Type == kv.VoterFull})
 		if rd.Type == kv.VoterFull {
@@ -52,7 +52,7 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 		}
 	}
 	if k := s.c.Placement().Boundary(d.Span()); k != nil {
-		return fmt.Sprintf("other things are wanted of its keys from %s on, and it is not divided there", k)
+		return fmt.Sprintf("its keys from %s on have another placement, but it is not split there", k)
 	}
 	wish := s.c.Placement().For(d.StartKey)
 	want := min(wish.NumVoters(), len(living))
@@ -61,9 +61,9 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 	}
 	if others := min(wish.NumNonVoters(), len(living)-want); voters != want || len(at)-voters != others {
 		if others == 0 && len(at) == voters {
-			return fmt.Sprintf("%d copies, not %d", voters, want)
+			return fmt.Sprintf("%d replicas, not %d", voters, want)
 		}
-		return fmt.Sprintf("%d voters and %d other copies, not %d and %d", voters, len(at)-voters, want, others)
+		return fmt.Sprintf("%d voters and %d non-voters, not %d and %d", voters, len(at)-voters, want, others)
 	}
 	return cmp.Or(s.improvable(wish, at, living), unpreferred(wish, at, holder), s.c.Undone())
 }
@@ -104,9 +104,9 @@ func improve(wish *placement.Config, at []spot, living []*cluster.Node) string {
 				continue
 			}
 			if then := judgement(wish, next); slices.Compare(then[:], now[:]) < 0 {
-				why := "copies on %s are closer together than they need be"
+				why := "replicas on %s are less diverse than they could be"
 				if then[0]+then[1] < now[0]+now[1] {
-					why = "copies on %s violate " + wish.String()
+					why = "replicas on %s violate " + wish.String()
 				}
 				return fmt.Sprintf(why+": %s would be better than %s", names(at), n.Name(), old.node.Name())
 			}
@@ -128,7 +128,7 @@ func (s *Survey) unused(bound time.Duration) string {
 			continue
 		}
 		if from := s.relieved(n); from != nil {
-			return fmt.Sprintf("%s has been there for %.1f s and holds no copy of any range, though %s could give it some", n.Name(), idle.Seconds(), from.Name())
+			return fmt.Sprintf("%s joined %.1f s ago and has no replicas, though %s could hand it some", n.Name(), idle.Seconds(), from.Name())
 		}
 	}
 	return ""

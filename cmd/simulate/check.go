@@ -24,28 +24,30 @@ import (
 
 const checkHead = `usage: simulate check -model M [flags] FILE...
 
-Judges recorded histories: what clients did and were told, by a run of ours or by
-any other test. The verdict comes first, then its first example, explained.
+Checks recorded histories, from a run of the simulator or from another test such as
+Jepsen. It prints the verdict first, then explains the first example.
 
   simulate check -model register simulate-out/default-7
   simulate check -model list-append store/latest
   zcat history.edn.gz | simulate check -model cas-register -
 
-A FILE may also be a folder of Jepsen's store or of a run of ours, or - for standard
-input. It may be packed by gzip or zstd, and in UTF-8 or UTF-16. Values, keys and
-names of clients may be of any type. The limits: 32 GB of text; 64 MB, and brackets
-100 deep, in one event.
+A FILE may also be a Jepsen store folder, a run's output folder, or - for standard
+input. It may be compressed with gzip or zstd, and encoded in UTF-8 or UTF-16. Values,
+keys and client names may have any type. The limits are 32 GB of text, and 64 MB and
+100 levels of nesting in one event.
 
-A history from elsewhere may be a part of one. Of a value that nobody wrote the models
-list-append and rw-register then only warn; the others judge it as in a whole one.
-Ours (jsonl) are whole; -partial decides otherwise. Of a run of ours each model judges
-the part that is its own: register, counter and set those of the default workload. That
-clocks had left their bounds is read from results.json beside the history, or said by
--skewed.
+With -partial true the history may lack operations, and no model reports a violation
+that a missing operation could explain. With -partial false it is complete, which is the
+default for jsonl. For other formats, by default, list-append and rw-register only warn
+of a value that no operation wrote, and the other models report it as a violation.
 
-exit codes: 0 ok, 1 internal error, 2 usage, 3 violation, 6 unknown, 7 vacuous: the
-            history holds too little to judge; of several files the gravest counts: 3,
-            then 2 for one that cannot be read
+In a run's history each model checks its own keys: register, counter and set those of
+the default workload. Whether clocks exceeded their maximum offset is read from the
+results.json next to the history, or set with -skewed.
+
+exit codes: 0 ok, 1 internal error, 2 usage, 3 violation, 6 unknown, 7 vacuous (too few
+            operations to check); with several files the most severe counts: 3, then 2
+            for a file that cannot be read
 `
 
 // checking are the arguments of simulate check, read.
@@ -129,21 +131,21 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 	c := &checking{}
 	f := flag.NewFlagSet("simulate check", flag.ContinueOnError)
 	f.SetOutput(io.Discard)
-	model := f.String("model", "", "what the history must satisfy: one of the `models` below")
-	format := f.String("format", "", "of the files: one of the `formats` below (default: told by the content)")
-	f.Func("partial", "`true or false`: the history may lack operations (default: true, but for jsonl)", func(s string) error {
+	model := f.String("model", "", "the model to check: one of the `models` below")
+	format := f.String("format", "", "the file format: one of the `formats` below (default: detected from the content)")
+	f.Func("partial", "`true or false`: whether the history may lack operations (see above for the default)", func(s string) error {
 		if c.partial = s; s != "true" && s != "false" {
 			return fmt.Errorf("%q is neither true nor false", s)
 		}
 		return nil
 	})
 	for _, name := range []string{"consistency", "consistency-models"} {
-		f.Func(name, "`names`, separated by commas, of the consistency models below that transactions must satisfy (default no-stale-reads)", func(s string) error {
+		f.Func(name, "comma-separated `names` of the consistency models below that transactions must satisfy (default no-stale-reads)", func(s string) error {
 			c.options.Consistency = c.options.Consistency.And(commas(s)...)
 			return nil
 		})
 	}
-	f.Func("anomalies", "`names`, separated by commas, of the only anomalies to look for; -name leaves one out", func(s string) error {
+	f.Func("anomalies", "comma-separated `names` of anomalies to forbid in addition to -consistency, or without it the only ones; -name allows one", func(s string) error {
 		c.options.Anomalies = c.options.Anomalies.And(commas(s)...)
 		return nil
 	})
@@ -160,12 +162,12 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 		}
 		return nil
 	})
-	f.BoolVar(&c.options.Skewed, "skewed", false, "clocks of the database were further apart than it allows: reads may be stale")
-	f.StringVar(&c.keys, "keys", "", "judge only keys like this `pattern`, where * stands for any text")
-	f.IntVar(&c.options.Steps, "steps", recorded.DefaultSteps, "`bound` of the search for an order of one key's operations; unknown beyond")
-	f.BoolVar(&c.json, "json", false, "print the verdicts as JSON; of several files one line each")
-	f.BoolVar(&c.verbose, "verbose", false, "print all that was found; of several files more than one line each")
-	f.StringVar(&c.out, "out", "", "write a report, with pictures and certificates, into this `folder`; of several files each into its own below it")
+	f.BoolVar(&c.options.Skewed, "skewed", false, "the database's clocks exceeded their maximum offset, so reads may be stale")
+	f.StringVar(&c.keys, "keys", "", "check only keys that match this `pattern`, where * matches any text")
+	f.IntVar(&c.options.Steps, "steps", recorded.DefaultSteps, "`limit` on the steps of the linearizability search for one key; beyond it the verdict is unknown")
+	f.BoolVar(&c.json, "json", false, "print the verdicts as JSON, one line per file if there are several")
+	f.BoolVar(&c.verbose, "verbose", false, "print all findings, also when there are several files")
+	f.StringVar(&c.out, "out", "", "write a report with pictures and certificates to this `folder`, or to one subfolder per file")
 	elleFlags(f)
 	for rest := args; ; {
 		if err := f.Parse(rest); err != nil {
@@ -195,7 +197,7 @@ func commas(s string) []string {
 // resolve finds the model and the format, and what is missing.
 func (c *checking) resolve(model, format string) (err error) {
 	if model == "" {
-		return &run.UsageError{What: "no model", Remedy: "name what the history must satisfy with -model; simulate check -help lists models"}
+		return &run.UsageError{What: "no model", Remedy: "choose a model with -model; simulate check -help lists them"}
 	}
 	if c.model, err = recorded.Find(model); err != nil {
 		return &run.UsageError{What: err.Error()}
@@ -209,11 +211,11 @@ func (c *checking) resolve(model, format string) (err error) {
 		}
 	}
 	if len(c.files) == 0 {
-		return &run.UsageError{What: "no file to check", Remedy: "name at least one behind the flags"}
+		return &run.UsageError{What: "no file to check", Remedy: "name at least one file after the flags"}
 	}
 	if len(c.files) > 1 && c.out != "" {
 		if a, b := run.SameFolder(c.files, filepath.Base); a != "" {
-			return &run.UsageError{What: fmt.Sprintf("the reports on %s and %s would lie in one folder below %s", a, b, c.out), Remedy: "check them one at a time, each with an -out of its own"}
+			return &run.UsageError{What: fmt.Sprintf("the reports on %s and %s would share one folder below %s", a, b, c.out), Remedy: "check them one at a time, each with its own -out"}
 		}
 	}
 	if c.options.Steps < 1 {
@@ -236,7 +238,7 @@ func (c *checking) spare() error {
 		}
 		for _, other := range c.files {
 			if sameFile(filepath.Dir(real), c.folder(other)) {
-				return &run.UsageError{What: fmt.Sprintf("the report would overwrite what lies beside %s", file), Remedy: "name another folder with -out"}
+				return &run.UsageError{What: fmt.Sprintf("the report would overwrite files next to %s", file), Remedy: "name another folder with -out"}
 			}
 		}
 	}

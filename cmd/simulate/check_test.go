@@ -106,7 +106,7 @@ func TestCheckReport(t *testing.T) {
 			place = filepath.Join(out, filepath.Base(file))
 		}
 		for name, wants := range map[string][]string{
-			"index.html":       {`<svg xmlns="http://www.w3.org/2000/svg" class="cycle"`, "No serial order exists", "verify derived each edge", filepath.Base(file)},
+			"index.html":       {`<svg xmlns="http://www.w3.org/2000/svg" class="cycle"`, "No serial order exists", "verifier derived each edge", filepath.Base(file)},
 			"certificate.json": {`"valid":"violation"`, `"kind":"rw"`},
 			"results.json":     {`"figures"`, `"confirmed"`},
 		} {
@@ -164,7 +164,7 @@ func TestCheckIsRepeated(t *testing.T) {
 // judged.
 func TestCheckReportsOfOneName(t *testing.T) {
 	a, _, _, errs := newApp(t)
-	if code := a.run([]string{"check", "-model", "list-append", "-out", t.TempDir(), "a/history.edn", "b/history.edn"}); code != run.ExitUsage || !strings.Contains(errs.String(), "a/history.edn and b/history.edn would lie in one folder") {
+	if code := a.run([]string{"check", "-model", "list-append", "-out", t.TempDir(), "a/history.edn", "b/history.edn"}); code != run.ExitUsage || !strings.Contains(errs.String(), "a/history.edn and b/history.edn would share one folder") {
 		t.Errorf("ends with %d: %s", code, errs)
 	}
 }

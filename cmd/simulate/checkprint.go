@@ -96,5 +96,5 @@ func printFlags(w io.Writer, f *flag.FlagSet) {
 	for _, n := range elleNames {
 		names = append(names, "-"+n[0]+" is -"+n[1])
 	}
-	fmt.Fprintf(w, "\nas in elle-cli: %s;\n-cycle-search-timeout is taken and not needed: every cycle is found\n", output.Flow(names, 78))
+	fmt.Fprintf(w, "\nas in elle-cli: %s;\n-cycle-search-timeout is accepted and has no effect: every cycle is found\n", output.Flow(names, 78))
 }

@@ -142,7 +142,7 @@ func TestViolationIsLedUpTo(t *testing.T) {
 	}
 	for name, wants := range map[string][]string{
 		"index.html": {"What went wrong, explained", "The events that led there", "begins op 5 of " + op.Client, "ends op 5 of " + op.Client},
-		"events.txt": {"T5, from its call to its answer", "begins op 5 of " + op.Client},
+		"events.txt": {"T5, from its request to its response", "begins op 5 of " + op.Client},
 	} {
 		text, err := os.ReadFile(filepath.Join(q.Out, name))
 		if err != nil {

@@ -23,7 +23,7 @@ func TestMistakes(t *testing.T) {
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "swapped = \"x\"\n", "swap and swapped must be set together"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "protocol = \"grpc\"\n", "http or line"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"x\"\n", "use one of register"},
-		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nfamilies = [\"x\"]\n", "say process, power"},
+		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nfamilies = [\"x\"]\n", "use process, power"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[faults]\nplan = [\"crash\"]\n", "scenario.toml:8: "},
 		{"[program]\nmodule = \"a\"\nports = [80]\nengine = \"x\"\n" + client, "use wazero"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\ngrace = \"1s\"\n", "grace is for the models watch and lease"},
