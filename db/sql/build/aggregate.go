@@ -67,7 +67,7 @@ func (b *Builder) levelsUp(p *place, e *tree.Func) int {
 		named = named.Union(memo.ColsOf(b.expr(in, o.X)))
 	}
 	for s, up := p.s, 0; s != nil; s, up = s.parent, up+1 {
-		if slices.ContainsFunc(s.cols, func(c column) bool { return named.Has(c.id) }) {
+		if slices.ContainsFunc(s.cols, func(c column) bool { return named.Has(c.id) }) || s.core != nil && s.core.made.Intersects(named) {
 			return up
 		}
 	}

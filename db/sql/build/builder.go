@@ -49,6 +49,8 @@ type Check struct {
 	// Title is what the check looks at, for people; "": the name says it.
 	Title string
 	Err   func(row []types.Datum) error
+	// Deferrable is set if the check can be postponed until commit.
+	Deferrable *plan.DeferrableKey
 }
 
 // Cascade is what a foreign key does to the rows that referred to changed ones.
@@ -77,7 +79,9 @@ type Builder struct {
 	views    []*catalog.View    // that are being built, the innermost last
 	checks   []Check
 	cascades []Cascade
-	top      []*cte // mutations in FROM, which run before everything else
+	// nonlinear names the enclosing constructs that must not contain a recursive reference.
+	nonlinear []string
+	top       []*cte // mutations in FROM, which run before everything else
 }
 
 // maxDepth limits how deep expressions, subqueries and views may be nested.

@@ -49,7 +49,7 @@ func (b *Builder) args(p *place, e *tree.Func) []scalar.Expr {
 	out := make([]scalar.Expr, 0, len(e.Args))
 	for _, a := range e.Args {
 		if s, ok := a.(*tree.Star); ok && s.X == nil { // f(t.*) is f of the whole row
-			out = append(out, b.tupleOf(b.star(p.s, s)))
+			out = append(out, b.rowOf(b.star(p.s, s)))
 			continue
 		}
 		out = append(out, b.expr(p, a))
@@ -72,7 +72,7 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 	switch {
 	case e.Over != nil:
 		return b.window(p, e, name)
-	case aggregate && !(e.Star && name != "count"):
+	case aggregate && !(e.Star && name != "count"), len(e.Within) > 0 && isHypothetical(name):
 		return b.aggregate(p, e, name)
 	case e.Star:
 		b.failf(e.Position(), sqlstate.WrongObjectType, "%s(*) specified, but %s is not an aggregate function", name, name)
@@ -211,10 +211,15 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 	}
 	defer func(open bool) { c.open = open }(c.open)
 	c.open = false
+	b.checkAggregateForm(e, name)
 	args := b.args(in, e)
 	order := e.OrderBy
 	if len(e.Within) > 0 {
-		order = nil
+		c.checkDirectArguments(args)
+		if isHypothetical(name) {
+			return b.hypothetical(in, e, name, args)
+		}
+		order = e.Within
 		for _, o := range e.Within {
 			args = append(args, b.expr(in, o.X))
 		}
@@ -238,7 +243,11 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 		a.Filter = b.f.Expr(b.boolean(in, e.Filter, "FILTER"))
 	}
 	for _, o := range order {
-		a.OrderBy = append(a.OrderBy, b.orderBy(o, c.before(b.known(b.expr(in, o.X)))))
+		x := b.known(b.expr(in, o.X))
+		if e.Distinct {
+			b.checkDistinctOrder(o, x, args)
+		}
+		a.OrderBy = append(a.OrderBy, b.orderBy(o, c.before(onlyIf(a.Filter, x))))
 	}
 	if len(order) == 0 && ordered(name) {
 		a.OrderBy = c.order

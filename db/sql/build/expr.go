@@ -2,7 +2,6 @@ package build
 
 import (
 	"slices"
-	"strings"
 
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/memo"
@@ -50,7 +49,7 @@ func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
 	case *tree.NumLit:
 		return b.number(e)
 	case *tree.StrLit:
-		return &scalar.Const{Value: types.String(e.Value), Typ: types.UnknownType}
+		return b.text(e)
 	case *tree.BytesLit:
 		return &scalar.Const{Value: types.Bytes(e.Value), Typ: types.BytesType}
 	case *tree.BitLit:
@@ -126,7 +125,7 @@ func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
 			return b.expr(p, e.X)
 		}
 		if len(e.Parts) > 0 {
-			return b.tupleOf(b.star(p.s, e))
+			return b.rowOf(b.star(p.s, e))
 		}
 		b.failf(e.Position(), sqlstate.SyntaxError, "row expansion via \"*\" is not supported here")
 	default:
@@ -389,6 +388,9 @@ func (b *Builder) quantified(p *place, e *tree.Quantified) scalar.Expr {
 	// The operator is chosen for one element, and tells what both sides have to be converted to.
 	elem := &scalar.Var{Typ: a.Type().Elem}
 	r := b.operator(e.Position(), e.Op, x, elem)
+	if f := r.Type().Family; f != types.BoolFamily && f != types.UnknownFamily {
+		b.failf(e.Position(), sqlstate.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean")
+	}
 	q := &scalar.Quantified{Op: op, All: e.All}
 	switch r := r.(type) {
 	case *scalar.Compare:
@@ -444,43 +446,23 @@ func (b *Builder) caseOf(p *place, e *tree.Case) scalar.Expr {
 	if e.Else != nil {
 		c.Else = b.implicit(results[0], c.Typ, e.Position())
 	}
+	if x != nil && memo.NewCond(x).Vol {
+		evaluateOperandOnce(c)
+	}
 	return c
 }
 
-func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
-	t := b.typeName(e.Type)
-	if a, ok := e.X.(*tree.ArrayLit); ok && len(a.Items) == 0 {
-		return b.explicit(&scalar.Array{Typ: t}, t, e.Position())
-	}
-	x := b.expr(p, e.X)
-	if s, ok := e.X.(*tree.StrLit); ok && t.Family == types.StringFamily {
-		x = &scalar.Const{Value: types.String(s.Value), Typ: types.StringType}
-	}
-	if !b.cockroach() && types.CountsTime(x.Type(), t) {
-		b.failf(e.Position(), sqlstate.CannotCoerce, "cannot cast type %s to %s", x.Type(), t)
-	}
-	return b.explicit(x, t, e.Position())
-}
-
-// annotate is x:::type. A number that is written as a decimal may be taken for an integer if it is one.
-func (b *Builder) annotate(p *place, e *tree.Annotate) scalar.Expr {
-	x, t := b.expr(p, e.X), b.typeName(e.Type)
-	if k, ok := x.(*scalar.Const); ok && t.Family == types.IntFamily {
-		if d, ok := k.Value.(types.Decimal); ok {
-			if n, err := d.Int64(); err == nil {
-				x = &scalar.Const{Value: types.Int(n), Typ: types.IntType}
-			}
+// evaluateOperandOnce turns CASE WHEN x = a ... WHEN x = b back into CASE x WHEN a ... WHEN b, if all
+// branches compare x as the same type.
+func evaluateOperandOnce(c *scalar.Case) {
+	whens := slices.Clone(c.Whens)
+	var x scalar.Expr
+	for i, w := range whens {
+		eq, ok := w.Cond.(*scalar.Compare)
+		if !ok || x != nil && !types.Equal(x.Type(), eq.Left.Type()) {
+			return
 		}
+		x, whens[i].Cond = eq.Left, eq.Right
 	}
-	return b.implicit(x, t, e.Position())
-}
-
-func (b *Builder) collate(p *place, e *tree.Collate) scalar.Expr {
-	x := b.known(b.expr(p, e.X))
-	switch strings.ToLower(e.Locale) {
-	case "default", "c", "posix", "ucs_basic":
-		return x
-	}
-	b.failf(e.Position(), sqlstate.FeatureNotSupported, "collation %q is not supported: text is ordered by its bytes", e.Locale)
-	return x
+	c.X, c.Whens = x, whens
 }

@@ -168,7 +168,7 @@ func (m *mutator) hasParent(f *catalog.ForeignKey) {
 	s, cols := m.kept(f.Columns, false)
 	rows := b.f.Select(b.f.Add(s), b.f.Conds(b.notNull(cols)...))
 	parents, refs := b.tableFor(parent, f.RefColumns)
-	b.checks = append(b.checks, Check{Rel: b.f.Project(b.f.Join(plan.Anti, rows, parents, b.f.Conds(b.equal(cols, refs)...)), memo.SetOf(cols...), nil), Cols: cols, Name: f.Name, Err: orphan})
+	b.checks = append(b.checks, Check{Rel: b.f.Project(b.f.Join(plan.Anti, rows, parents, b.f.Conds(b.equal(cols, refs)...)), memo.SetOf(cols...), nil), Cols: cols, Name: f.Name, Err: orphan, Deferrable: deferrable(m.t, f)})
 	if !f.Full || len(cols) < 2 {
 		return
 	}
@@ -254,6 +254,9 @@ func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 	}
 	if action == catalog.NoAction || action == catalog.Restrict {
 		m.noChildren(child, f)
+		if action == catalog.NoAction { // RESTRICT is never deferred
+			m.b.checks[len(m.b.checks)-1].Deferrable = deferrable(child, f)
+		}
 		return
 	}
 	if m.spec.Keep == 0 {
@@ -303,4 +306,11 @@ func (m *mutator) noChildren(child *catalog.Table, f *catalog.ForeignKey) {
 			return e
 		},
 	})
+}
+
+func deferrable(child *catalog.Table, f *catalog.ForeignKey) *plan.DeferrableKey {
+	if !f.Deferrable {
+		return nil
+	}
+	return &plan.DeferrableKey{Table: child.ID, Constraint: f.ID, Deferred: f.Deferred}
 }

@@ -14,8 +14,8 @@ import (
 
 func (f *fromer) join(e *tree.JoinExpr, left *scope) *query {
 	b := f.b
-	l := f.item(e.Left, left)
-	r := f.item(e.Right, &scope{parent: left, cols: l.cols})
+	l := f.joinInput(e.Left, left, e.Kind == "RIGHT" || e.Kind == "FULL")
+	r := f.joinInput(e.Right, &scope{parent: left, cols: l.cols}, e.Kind == "LEFT" || e.Kind == "FULL")
 	if b.err != nil {
 		return b.nothing()
 	}
@@ -68,7 +68,38 @@ func (f *fromer) join(e *tree.JoinExpr, left *scope) *query {
 		lr, rr = rr, lr
 	}
 	q.rel = b.f.Add(&memo.Join{Kind: kind, Left: lr, Right: rr, On: b.f.Conds(on...), Hint: e.Hint})
-	return b.merge(e, q, pairs)
+	return f.usingAlias(e, b.merge(e, q, pairs), len(pairs))
+}
+
+// joinInput builds one input of a join. padded says that the join adds rows of NULLs for it.
+func (f *fromer) joinInput(e tree.TableExpr, left *scope, padded bool) *query {
+	defer f.b.within("an outer join", padded)()
+	q := f.item(e, left)
+	if !padded || f.b.err != nil {
+		return q
+	}
+	var witness scalar.Col
+	if i := slices.IndexFunc(q.cols, func(c column) bool { return q.rel.Props().NotNull.Has(c.id) }); i >= 0 {
+		witness = q.cols[i].id
+	}
+	for i := range q.cols {
+		if c := &q.cols[i]; !c.padded {
+			c.padded, c.witness = true, witness
+		}
+	}
+	return q
+}
+
+// usingAlias makes the first n columns of a join, which USING merged, visible under its alias.
+func (f *fromer) usingAlias(e *tree.JoinExpr, q *query, n int) *query {
+	if e.UsingAlias == "" {
+		return q
+	}
+	for _, c := range f.alias(&query{rel: q.rel, cols: q.cols[:n]}, tree.Alias{Name: e.UsingAlias}, "", false, e.Position()).cols {
+		c.under = true
+		q.cols = append(q.cols, c)
+	}
+	return q
 }
 
 // merge puts one column in the place of each pair of USING: of a full join, whichever is not NULL.
@@ -113,7 +144,7 @@ func (b *Builder) subquery(p *place, e *tree.Subquery) scalar.Expr {
 	if b.noSubquery(p, e.Position()) {
 		return memo.Null(types.UnknownType)
 	}
-	q := b.query(e.Query, p.s)
+	q := b.queryWithin("a subquery", true, e.Query, p.s)
 	if b.err != nil {
 		return memo.Null(types.UnknownType)
 	}
@@ -171,7 +202,7 @@ func (b *Builder) anyQuery(p *place, x tree.Expr, s *tree.Select, op scalar.Comp
 	if b.noSubquery(p, pos) {
 		return memo.Null(types.BoolType)
 	}
-	q := b.query(s, p.s)
+	q := b.queryWithin("a subquery", true, s, p.s)
 	if b.err != nil {
 		return memo.Null(types.BoolType)
 	}

@@ -69,6 +69,13 @@ func (b *Builder) ordinalFirst(e tree.Expr) bool {
 	return ok
 }
 
+func (b *Builder) text(e *tree.StrLit) scalar.Expr {
+	if !b.cockroach() && strings.IndexByte(e.Value, 0) >= 0 {
+		b.failf(e.Position(), sqlstate.CharacterNotInRepertoire, `invalid byte sequence for encoding "UTF8": 0x00`)
+	}
+	return &scalar.Const{Value: types.String(e.Value), Typ: types.UnknownType}
+}
+
 func (b *Builder) number(e *tree.NumLit) scalar.Expr {
 	text := strings.ReplaceAll(e.Text, "_", "")
 	if i, err := strconv.ParseInt(text, 0, 64); err == nil && (len(text) < 2 || text[0] != '0' || strings.ContainsAny(text, "xXoObB")) {
@@ -77,12 +84,15 @@ func (b *Builder) number(e *tree.NumLit) scalar.Expr {
 	if i, err := strconv.ParseInt(text, 10, 64); err == nil {
 		return &scalar.Const{Value: types.Int(i), Typ: b.intType(i)}
 	}
-	d, _, err := apd.NewFromString(text)
+	if d, _, err := apd.NewFromString(text); err == nil && b.cockroach() {
+		return &scalar.Const{Value: types.Decimal{Decimal: d}, Typ: types.DecimalType}
+	}
+	d, err := types.ParseText(text, types.DecimalType, nil)
 	if err != nil {
-		b.failf(e.Position(), sqlstate.SyntaxError, "invalid number %q", e.Text)
+		b.fail(sqlstate.As(err).At(e.Position()))
 		return memo.Null(types.DecimalType)
 	}
-	return &scalar.Const{Value: types.Decimal{Decimal: d}, Typ: types.DecimalType}
+	return &scalar.Const{Value: d, Typ: types.DecimalType}
 }
 
 // intType is the type of an integer literal: INT8, or in PostgreSQL the first of INT4 and INT8 that has it.
@@ -203,38 +213,52 @@ func (b *Builder) row(p *place, e *tree.Row) scalar.Expr {
 }
 
 func (b *Builder) subscript(p *place, e *tree.Subscript) scalar.Expr {
-	r := &scalar.Subscript{}
-	var x tree.Expr = e
-	for { // several subscripts are one access
-		s, ok := x.(*tree.Subscript)
-		if !ok {
-			break
-		}
-		bound := func(y tree.Expr) scalar.Expr {
-			if y == nil {
-				return nil
-			}
-			return b.coerce(b.expr(p, y), types.IntType, types.Assignment, y.Position())
-		}
-		r.Index = append([]scalar.Index{{Low: bound(s.Low), High: bound(s.High), Slice: s.Slice}}, r.Index...)
-		x = s.X
+	chain := []*tree.Subscript{e} // several subscripts are one access
+	for s, ok := e.X.(*tree.Subscript); ok; s, ok = s.X.(*tree.Subscript) {
+		chain = append(chain, s)
 	}
-	r.X = b.expr(p, x)
-	t := r.X.Type()
-	if t.Family == types.JSONFamily && !r.Index[0].Slice {
-		return b.operator(e.Position(), "->", r.X, r.Index[0].Low)
+	slices.Reverse(chain)
+	x := b.expr(p, chain[0].X)
+	t := x.Type()
+	if t.Family == types.JSONFamily {
+		return b.jsonSubscripts(p, x, chain)
 	}
 	if t.Family != types.ArrayFamily {
 		b.failf(e.Position(), sqlstate.DatatypeMismatch, "cannot subscript type %s because it does not support subscripting", t)
 		return memo.Null(types.UnknownType)
 	}
-	r.Typ = t.Elem
-	for _, i := range r.Index {
-		if i.Slice {
+	bound := func(y tree.Expr) scalar.Expr {
+		if y == nil {
+			return nil
+		}
+		return b.coerce(b.expr(p, y), types.IntType, types.Assignment, y.Position())
+	}
+	r := &scalar.Subscript{X: x, Typ: t.Elem}
+	for _, s := range chain {
+		r.Index = append(r.Index, scalar.Index{Low: bound(s.Low), High: bound(s.High), Slice: s.Slice})
+		if s.Slice {
 			r.Typ = t
 		}
 	}
 	return r
+}
+
+// jsonSubscripts builds j[a][b] as j #> ARRAY[a, b]: each subscript is a key or an index,
+// depending on the value that it meets.
+func (b *Builder) jsonSubscripts(p *place, x scalar.Expr, chain []*tree.Subscript) scalar.Expr {
+	path := &scalar.Array{Typ: types.ArrayOf(types.StringType)}
+	for _, s := range chain {
+		if s.Slice {
+			b.failf(s.Position(), sqlstate.DatatypeMismatch, "jsonb subscript does not support slices")
+			break
+		}
+		step := b.known(b.expr(p, s.Low))
+		if f := step.Type().Family; f != types.StringFamily && f != types.IntFamily {
+			b.failf(s.Position(), sqlstate.DatatypeMismatch, "subscript type %s is not supported", step.Type())
+		}
+		path.Items = append(path.Items, b.explicit(step, types.StringType, s.Position()))
+	}
+	return b.operator(chain[0].Position(), "#>", x, path)
 }
 
 func (b *Builder) field(x scalar.Expr, name string, pos int) scalar.Expr {

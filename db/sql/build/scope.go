@@ -22,6 +22,10 @@ type column struct {
 	unknown  bool // its values are literals whose type nothing has decided
 	null     bool // each of them is the literal NULL
 	under    bool // a column of USING, whose name alone means the merged one
+	// padded is set if an outer join may add rows of NULLs for the column's table. witness is then a
+	// column that is NULL in exactly those rows; 0 if there is none.
+	padded  bool
+	witness scalar.Col
 }
 
 // query is a relation whose columns have names.
@@ -29,6 +33,8 @@ type query struct {
 	rel   memo.Rel
 	cols  []column
 	order []plan.Order // that its rows are asked to come in
+	// late are volatile results that rel does not compute yet: limit adds them.
+	late []memo.Item
 }
 
 // scope is where names are looked up.
@@ -139,10 +145,24 @@ func (b *Builder) wholeRow(s *scope, e *tree.ColumnRef) scalar.Expr {
 			if len(cols) == 1 && cols[0].name == e.Parts[0] {
 				return b.m.Var(cols[0].id)
 			}
-			return b.tupleOf(cols)
+			return b.rowOf(cols)
 		}
 	}
 	return nil
+}
+
+// rowOf returns the whole row of a table. In PostgreSQL it is NULL, and not a row of NULLs, where an
+// outer join found no match. Without a witness, a row of NULLs is taken for such a row.
+func (b *Builder) rowOf(cols []column) scalar.Expr {
+	row := b.tupleOf(cols)
+	if b.cockroach() || len(cols) == 0 || !cols[0].padded {
+		return row
+	}
+	missing := &scalar.IsNull{X: row}
+	if w := cols[0].witness; w != 0 {
+		missing.X = b.m.Var(w)
+	}
+	return &scalar.Case{Whens: []scalar.When{{Cond: missing, Then: memo.Null(row.Type())}}, Else: row, Typ: row.Type()}
 }
 
 func (b *Builder) tupleOf(cols []column) scalar.Expr {

@@ -97,39 +97,6 @@ func (b *Builder) orderResult(q *query, by []*tree.Order) {
 	}
 }
 
-func (b *Builder) limit(q *query, s *tree.Select, outer *scope) {
-	if s.Limit == nil && s.Offset == nil || b.err != nil {
-		return
-	}
-	one := func(e tree.Expr, clause string) scalar.Expr {
-		if e == nil {
-			return nil
-		}
-		x := b.expr(&place{s: &scope{parent: outer}, clause: clause}, e)
-		x = b.f.Expr(b.coerce(x, types.IntType, types.Assignment, e.Position()))
-		if c, ok := x.(*scalar.Const); ok {
-			if n, _ := c.Value.(types.Int); n < 0 {
-				code := sqlstate.InvalidRowCountInLimit
-				if clause == "OFFSET" {
-					code = sqlstate.InvalidRowCountInOffset
-				}
-				b.failf(e.Position(), code, "%s must not be negative", clause)
-			}
-			if c.Value == nil {
-				return nil
-			}
-		}
-		return x
-	}
-	if s.Ties && len(q.order) == 0 {
-		b.failf(s.Position(), sqlstate.SyntaxError, "WITH TIES cannot be specified without ORDER BY clause")
-	}
-	l := &memo.Limit{Input: q.rel, Count: one(s.Limit, "LIMIT"), Offset: one(s.Offset, "OFFSET"), Order: q.order, Ties: s.Ties}
-	if l.Count != nil || l.Offset != nil {
-		q.rel = b.f.Add(l)
-	}
-}
-
 // values builds VALUES.
 func (b *Builder) values(v *tree.Values, outer *scope) *query {
 	p := &place{s: &scope{parent: outer}, clause: "VALUES"}
@@ -180,7 +147,8 @@ func (b *Builder) valuesItem(x scalar.Expr, t *types.Type, pos int) scalar.Expr 
 
 // setOp builds UNION, INTERSECT and EXCEPT. A long chain of them nests to the left.
 func (b *Builder) setOp(s *tree.SetOp, outer *scope) *query {
-	return b.combine(s, b.query(s.Left, outer), b.query(s.Right, outer))
+	left := b.queryWithin(s.Kind, s.Kind != "UNION" && s.All, s.Left, outer)
+	return b.combine(s, left, b.queryWithin(s.Kind, s.Kind == "EXCEPT" || s.Kind == "INTERSECT" && s.All, s.Right, outer))
 }
 
 func (b *Builder) combine(s *tree.SetOp, l, r *query) *query {
@@ -274,6 +242,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 		having = b.boolean(&place{s: sc, clause: "HAVING", core: c}, e.Having, "HAVING")
 	}
 	list := b.results(c, e.Items)
+	c.bindKeys(list)
 	order := b.orderKeys(c, s.OrderBy, list, e.Items)
 	var on []scalar.Expr
 	for _, x := range e.DistinctOn {
@@ -283,6 +252,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 		return b.nothing()
 	}
 	c.lockable(e, s)
+	c.checkRecursiveAggregates(e)
 	// From here on the expressions are over the groups.
 	having = c.grouped(having)
 	for i := range list {
@@ -319,7 +289,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	if b.err != nil {
 		return b.nothing()
 	}
-	q.rel = b.f.Project(rel, out.pass, out.items)
+	q.rel = b.project(q, rel, out, e, s)
 	b.distinct(q, e, s, keys, out.cols[:shown])
 	return q
 }

@@ -174,10 +174,11 @@ func (m *mutator) assignment(p *place, a *tree.Assignment, assign func(string, s
 	}
 	switch x := a.X.(type) {
 	case *tree.Row:
-		if wrong(len(x.Items)) {
+		items := b.expand(p.s, x.Items)
+		if wrong(len(items)) {
 			return
 		}
-		for i, y := range x.Items {
+		for i, y := range items {
 			assign(a.Columns[i], value(y), y.Position())
 		}
 	case *tree.Subquery:

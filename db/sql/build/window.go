@@ -1,6 +1,8 @@
 package build
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/plan"
@@ -42,7 +44,14 @@ func (b *Builder) window(p *place, e *tree.Func, name string) scalar.Expr {
 	case e.Distinct:
 		b.failf(e.Position(), sqlstate.FeatureNotSupported, "DISTINCT is not implemented for window functions")
 		return null
+	case len(e.Within) > 0 && (builtins.IsOrderedSet(name) || isHypothetical(name)):
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "OVER is not supported for ordered-set aggregate %s", name)
+		return null
+	case len(e.OrderBy) > 0:
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "aggregate ORDER BY is not implemented for window functions")
+		return null
 	}
+	b.checkAggregateForm(e, name)
 	in := &place{s: p.s, clause: "a window function", core: c, inOver: true}
 	spec := b.windowSpec(c, e.Over)
 	g := b.windowGroup(in, spec)
@@ -60,7 +69,7 @@ func (b *Builder) window(p *place, e *tree.Func, name string) scalar.Expr {
 func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowFunc, *types.Type) {
 	var f plan.WindowFunc
 	args := b.args(in, e)
-	if e.Star {
+	if e.Star && name == "count" {
 		if name = "count_rows"; len(builtins.Aggregates(name)) == 0 {
 			name = "count"
 		}
@@ -84,7 +93,7 @@ func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowF
 		f.Args = append(f.Args, b.implicit(args[i], params[i], e.Position()))
 	}
 	if e.Filter != nil {
-		f.Filter = b.boolean(&place{s: in.s, clause: "FILTER"}, e.Filter, "FILTER")
+		f.Filter = b.boolean(&place{s: in.s, clause: "FILTER", core: in.core, inOver: true}, e.Filter, "FILTER")
 		if f.Func != nil {
 			b.failf(e.Position(), sqlstate.FeatureNotSupported, "FILTER is not implemented for non-aggregate window functions")
 		}
@@ -94,6 +103,10 @@ func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowF
 
 func (b *Builder) nameWindows(c *core, list []*tree.Window) {
 	for i, w := range list {
+		if w.Base != "" && !slices.ContainsFunc(list[:i], func(o *tree.Window) bool { return o.Name == w.Base }) {
+			b.failf(w.Position(), sqlstate.UndefinedObject, "window %q does not exist", w.Base)
+			return
+		}
 		for _, o := range list[:i] {
 			if o.Name == w.Name {
 				b.failf(w.Position(), sqlstate.WindowingError, "window %q is already defined", w.Name)
@@ -239,29 +252,8 @@ func (b *Builder) frame(in *place, f *tree.Frame, g *windowGroup) plan.Frame {
 	case "TIES":
 		out.Exclude = plan.ExcludeTies
 	}
-	bound := func(w tree.Bound) plan.Bound {
-		r := plan.Bound{Kind: plan.BoundKind(w.Kind)}
-		if w.Offset == nil {
-			return r
-		}
-		x := b.expr(in, w.Offset)
-		if out.Mode != plan.Range {
-			r.Offset = b.implicit(x, types.IntType, w.Offset.Position())
-			return r
-		}
-		if len(g.order) != 1 {
-			b.failf(w.Offset.Position(), sqlstate.WindowingError, "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column")
-			return r
-		}
-		t := g.order[0].x.Type()
-		switch t.Family {
-		case types.DateFamily, types.TimeFamily, types.TimeTZFamily, types.TimestampFamily, types.TimestampTZFamily, types.IntervalFamily:
-			t = types.IntervalType
-		}
-		r.Offset = b.coerce(x, t, types.Assignment, w.Offset.Position())
-		return r
-	}
-	out.Start, out.End = bound(f.Start), bound(f.End)
+	out.Start = plan.Bound{Kind: plan.BoundKind(f.Start.Kind), Offset: b.frameOffset(in, f.Mode, f.Start.Offset, g)}
+	out.End = plan.Bound{Kind: plan.BoundKind(f.End.Kind), Offset: b.frameOffset(in, f.Mode, f.End.Offset, g)}
 	switch {
 	case out.Start.Kind == plan.UnboundedFollowing:
 		b.failf(0, sqlstate.WindowingError, "frame start cannot be UNBOUNDED FOLLOWING")
@@ -271,6 +263,43 @@ func (b *Builder) frame(in *place, f *tree.Frame, g *windowGroup) plan.Frame {
 		b.failf(0, sqlstate.WindowingError, "frame starting from %s cannot have %s rows", boundNames[out.Start.Kind], boundNames[out.End.Kind])
 	}
 	return out
+}
+
+// frameOffset types the offset of a frame bound, which is evaluated once for all rows.
+func (b *Builder) frameOffset(in *place, mode string, e tree.Expr, g *windowGroup) scalar.Expr {
+	if e == nil {
+		return nil
+	}
+	x := b.expr(&place{s: in.s, clause: "window " + mode}, e)
+	if memo.ColsOf(x).Intersects(in.core.in.Union(in.core.made)) {
+		b.failf(e.Position(), sqlstate.InvalidColumnReference, "argument of %s must not contain variables", mode)
+	}
+	if mode != "RANGE" {
+		return b.coerce(x, types.IntType, types.Assignment, e.Position())
+	}
+	if len(g.order) != 1 {
+		b.failf(e.Position(), sqlstate.WindowingError, "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column")
+		return nil
+	}
+	var t *types.Type
+	key := g.order[0].x.Type()
+	switch key.Family {
+	case types.DateFamily, types.TimeFamily, types.TimeTZFamily, types.TimestampFamily, types.TimestampTZFamily, types.IntervalFamily:
+		t = types.IntervalType
+	case types.IntFamily:
+		t = types.IntType
+	case types.FloatFamily:
+		t = types.FloatType
+	case types.DecimalFamily:
+		t = types.DecimalType
+	default:
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s", key)
+		return nil
+	}
+	if !b.cockroach() && !builtins.CastAllowed(x.Type(), t, types.Implicit) {
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "RANGE with offset PRECEDING/FOLLOWING is not supported for column type %s and offset type %s", key, x.Type())
+	}
+	return b.coerce(x, t, types.Assignment, e.Position())
 }
 
 var boundNames = [...]string{"the partition's start", "preceding", "current row", "following row", "the partition's end"}

@@ -19,6 +19,8 @@ type cte struct {
 	used        int
 	materialize bool
 	working     bool // the rows of the round before, inside of a recursion
+	// nonlinear is the length of Builder.nonlinear where a recursion was defined.
+	nonlinear int
 }
 
 // beginWith makes the names of a WITH known, and returns how many names there were before.
@@ -27,7 +29,7 @@ func (b *Builder) beginWith(w *tree.With, outer *scope) int {
 	if w == nil {
 		return before
 	}
-	for _, e := range w.CTEs {
+	for _, e := range b.definitionOrder(w) {
 		if slices.ContainsFunc(b.ctes[before:], func(c *cte) bool { return c.name == e.Name }) {
 			b.failf(e.Position(), sqlstate.DuplicateAlias, "WITH query name %q specified more than once", e.Name)
 		}
@@ -115,6 +117,9 @@ func (b *Builder) findCTE(name string) *cte {
 // scanCTE reads a buffer, each time under new columns.
 func (b *Builder) scanCTE(c *cte) *query {
 	c.used++
+	if c.working {
+		b.checkRecursiveReference(c)
+	}
 	from := c.columns()
 	s := &memo.WithScan{ID: c.id, Name: c.name, Cols: b.copies(from)}
 	if c.q.rel != nil {
@@ -147,21 +152,27 @@ func (b *Builder) scanCTE(c *cte) *query {
 // recursive builds a name of WITH RECURSIVE, which may refer to itself on the right side of a UNION.
 func (b *Builder) recursive(e *tree.CTE, s *tree.Select, outer *scope) *query {
 	u, ok := s.Body.(*tree.SetOp)
-	if !ok || u.Kind != "UNION" || s.With != nil {
-		before := len(b.ctes)
+	if !ok || u.Kind != "UNION" {
 		q := b.query(s, outer)
-		b.ctes = b.ctes[:before]
-		if b.err != nil && b.err.Code == sqlstate.UndefinedTable && b.err.Message == `relation "`+e.Name+`" does not exist` {
-			b.err = sqlstate.New(sqlstate.InvalidRecursion, "recursive query %q does not have the form non-recursive-term UNION [ALL] recursive-term", e.Name).At(e.Position())
-		}
+		b.explainSelfReference(e, "recursive query %q does not have the form non-recursive-term UNION [ALL] recursive-term")
+		return q
+	}
+	if s.With != nil {
+		before := b.beginWith(s.With, outer)
+		b.explainSelfReference(e, "recursive reference to query %q must not appear within a subquery")
+		body := *s
+		body.With = nil
+		q := b.recursive(e, &body, outer)
+		b.endWith(before, q)
 		return q
 	}
 	first := b.query(u.Left, outer)
+	b.explainSelfReference(e, "recursive reference to query %q must not appear within its non-recursive term")
 	if b.err != nil {
 		return first
 	}
 	named := b.renamed(first, e)
-	work := &cte{name: e.Name, id: b.m.NewBuffer(), q: named, working: true}
+	work := &cte{name: e.Name, id: b.m.NewBuffer(), q: named, working: true, nonlinear: len(b.nonlinear)}
 	// The buffer has one column for each of the result, in its order.
 	first, work.cols = b.inOrder(named)
 	work.q = first
@@ -215,6 +226,9 @@ func (b *Builder) recursion(e *tree.CTE, u *tree.SetOp, work *cte, first, step *
 	for i, c := range next {
 		t := b.typeOf(work.cols[i])
 		v := b.m.Var(c.id)
+		if !b.cockroach() && !c.unknown && v.Typ.Family != t.Family {
+			b.implicit(v, t, 0) // an explicit cast would silently round or truncate
+		}
 		r.StepCols, items = b.as(v, t, items, r.StepCols)
 	}
 	if b.err != nil {

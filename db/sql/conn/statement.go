@@ -36,6 +36,9 @@ func (c *Conn) run(t env.Task, s *portal.Statement, args []types.Datum, last boo
 	if err := c.admitStatement(t, s.Tree); err != nil {
 		return err
 	}
+	for _, notice := range s.Notices {
+		c.vars.Notice("%s", notice)
+	}
 	if !s.IsQuery() {
 		c.startBoundQueries(t, s)
 	}
@@ -93,6 +96,8 @@ func (c *Conn) dispatch(t env.Task, s *portal.Statement, args []types.Datum, las
 	switch n := s.Tree.(type) {
 	case *tree.SetTransaction:
 		return c.complete("SET", c.setTransaction(t, n))
+	case *tree.SetConstraints:
+		return c.complete("SET CONSTRAINTS", c.setConstraints(t, n))
 	case *tree.Set:
 		return c.complete(c.set(t, n))
 	case *tree.Show:

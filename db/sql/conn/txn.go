@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/schema"
@@ -31,6 +32,8 @@ type txn struct {
 	editsSchema  bool
 	usedVersions []plan.Version // for a SchemaObserver
 
+	deferred exec.DeferredChecks // use Conn.deferredChecks
+
 	savepoints []savepoint
 	effects
 }
@@ -46,6 +49,7 @@ type effects struct {
 	// createdTemporary is set if the transaction created the session's first temporary object.
 	createdTemporary bool
 	dropOnCommit     []tree.TableName
+	constraintModes  []exec.ConstraintMode
 }
 
 // begin starts the KV transaction, unless it has started.
@@ -117,6 +121,9 @@ func (h *txnHandler) Commit(t env.Task) error {
 	c, x := (*Conn)(h), h.txn
 	if x == nil || x.committed { // the last statement may have committed with its write
 		return nil
+	}
+	if err := c.checkDeferred(t); err != nil {
+		return err
 	}
 	if err := c.persistCursors(t); err != nil {
 		return err

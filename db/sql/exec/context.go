@@ -29,6 +29,8 @@ type Context struct {
 	Divided
 	// Measure collects what EXPLAIN ANALYZE shows; nil: nothing is measured.
 	Measure map[plan.Node]*Measured
+	// Deferred collects the violations of deferred constraints; nil: all are checked at once.
+	Deferred *DeferredChecks
 	// Sizes overrides the knobs of Env unless it is zero.
 	Sizes Sizes
 

@@ -38,8 +38,8 @@ func newEdges(c *Context, w *window, f plan.Frame) (*edges, error) {
 	return e, nil
 }
 
-func (e *edges) begin(all *types.Batch, p *peers) (err error) {
-	e.all, e.peers = all, p
+// evaluate computes the offsets, which are the same for all rows.
+func (e *edges) evaluate() (err error) {
 	if e.start, e.startOffset, err = e.offset(e.f.Start, "starting"); err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (e *edges) offset(b plan.Bound, which string) (int64, types.Datum, error) {
 	if n < 0 {
 		return 0, nil, sqlstate.New("22013", "frame %s offset must not be negative", which)
 	}
-	return min(int64(n), int64(e.all.N)), nil, nil // larger offsets select the same rows, and could overflow
+	return min(int64(n), math.MaxInt32), nil, nil // larger offsets select the same rows, and could overflow
 }
 
 var frameModes = [...]string{plan.Range: "RANGE", plan.Rows: "ROWS", plan.Groups: "GROUPS"}

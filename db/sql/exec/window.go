@@ -18,12 +18,13 @@ type window struct {
 	cond []*scalar.Program
 	edge []*edges
 
-	rest  *types.Batch
-	ended bool
-	mem   *rows
-	out   []*types.Vec // results for mem
-	given int
-	held  int64 // bytes of out
+	rest    *types.Batch
+	started bool
+	ended   bool
+	mem     *rows
+	out     []*types.Vec // results for mem
+	given   int
+	held    int64 // bytes of out
 }
 
 func newWindow(c *Context, n *plan.Window) (Operator, error) {
@@ -61,6 +62,14 @@ func newWindow(c *Context, n *plan.Window) (Operator, error) {
 }
 
 func (w *window) Next() (*types.Batch, error) {
+	if !w.started {
+		w.started = true
+		for _, e := range w.edge {
+			if err := e.evaluate(); err != nil {
+				return nil, err
+			}
+		}
+	}
 	for w.given >= w.mem.n {
 		if w.ended {
 			return nil, nil
@@ -156,9 +165,7 @@ func (w *window) compute() error {
 			args[k] = v
 		}
 		out := types.NewVec(w.n.B.Cols[len(w.cols)+i].Type, all.N)
-		if err := w.edge[i].begin(all, peers); err != nil {
-			return err
-		}
+		w.edge[i].all, w.edge[i].peers = all, peers
 		var err error
 		if f.Agg != nil {
 			err = w.aggregate(f, w.edge[i], args, counts, all.N, out)

@@ -31,8 +31,15 @@ func (m *Memo) deriveJoin(e *Join, p *Props) {
 	}
 	p.Keys, p.deps = nil, nil
 	p.side(l, e.Kind == plan.Full)
-	p.side(r, e.Kind != plan.Inner)
-	p.joinKind(e, l, r)
+	if r.Outer.Intersects(l.Out) {
+		// The right side's constants and dependencies hold for each left row, not across them.
+		perRow := *r
+		perRow.Const = ColSet{}
+		p.joinKind(e, l, &perRow)
+	} else {
+		p.side(r, e.Kind != plan.Inner)
+		p.joinKind(e, l, r)
+	}
 	m.joinKeys(e, p, l, r)
 	p.one()
 }
@@ -98,7 +105,7 @@ func (m *Memo) joinKeys(e *Join, p, l, r *Props) {
 			p.addKey(k)
 		}
 	}
-	if oneLeft && e.Kind == plan.Inner {
+	if oneLeft && e.Kind == plan.Inner && !r.Outer.Intersects(l.Out) {
 		p.Max = min(p.Max, r.Max)
 		for _, k := range r.Keys {
 			p.addKey(k)

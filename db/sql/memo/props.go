@@ -428,7 +428,7 @@ func (m *Memo) deriveProject(e *Project, p *Props) {
 		case c.Vol:
 		case !c.Cols.Intersects(in.Out):
 			p.Const = p.Const.With(it.Col)
-		default:
+		case !m.Distinguishes(it.X, c.Cols.Intersect(in.Out)):
 			p.deps = append(p.deps, dep{c.Cols.Intersect(in.Out), SetOf(it.Col)})
 		}
 	}

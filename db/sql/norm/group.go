@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
 )
 
 func groupRules() []*Rule {
@@ -21,6 +22,9 @@ func groupRules() []*Rule {
 	}
 }
 
+// pruneGroupBy removes input columns that no key, argument, FILTER or ORDER BY of a grouping uses.
+//
+// Precondition: Prune can remove one; it keeps volatile expressions.
 func pruneGroupBy(f *Factory, e *memo.GroupBy) memo.Rel {
 	need := e.Keys
 	for _, a := range e.Aggs {
@@ -38,7 +42,10 @@ func pruneGroupBy(f *Factory, e *memo.GroupBy) memo.Rel {
 	return f.Add(&memo.GroupBy{Input: in, Keys: e.Keys, Aggs: e.Aggs, Scalar: e.Scalar})
 }
 
-// eliminateDistinct leaves out a DISTINCT whose columns are a key already.
+// eliminateDistinct replaces DISTINCT by a projection.
+//
+// Precondition: the grouping has no aggregates, is not scalar, and its columns are a key of the
+// input.
 func eliminateDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 	if len(e.Aggs) > 0 || e.Scalar || !e.Input.Props().IsKey(e.Keys) {
 		return nil
@@ -46,7 +53,11 @@ func eliminateDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 	return f.Project(e.Input, e.Keys, nil)
 }
 
-// eliminateAggDistinct leaves out DISTINCT in aggregates that do not mind duplicates, and where there are none.
+// eliminateAggDistinct removes DISTINCT from an aggregate.
+//
+// Precondition: the aggregate ignores duplicates (min, max, bool_and, bool_or, every), or its
+// arguments and the grouping columns are a key of the input and its result does not show their
+// order.
 func eliminateAggDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 	in := e.Input.Props()
 	aggs, changed := slices.Clone(e.Aggs), false
@@ -63,7 +74,7 @@ func eliminateAggDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 		switch a.Func.Name {
 		case "min", "max", "bool_and", "bool_or", "every":
 		default:
-			if !in.IsKey(cols) {
+			if !in.IsKey(cols) || showsOrder(f.M.Col(a.Col).Type) {
 				continue
 			}
 		}
@@ -75,7 +86,10 @@ func eliminateAggDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 	return f.Add(&memo.GroupBy{Input: e.Input, Keys: e.Keys, Aggs: aggs, Scalar: e.Scalar})
 }
 
-// distinctOfDistinct merges two DISTINCTs.
+// distinctOfDistinct removes a DISTINCT below another one.
+//
+// Precondition: neither grouping has aggregates or is scalar, and no column is computed between
+// them.
 func distinctOfDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 	below := e.Input
 	if p, ok := below.(*memo.Project); ok && len(p.Items) == 0 {
@@ -88,6 +102,9 @@ func distinctOfDistinct(f *Factory, e *memo.GroupBy) memo.Rel {
 	return f.Add(&memo.GroupBy{Input: in.Input, Keys: e.Keys})
 }
 
+// eliminateDistinctOn removes DISTINCT ON.
+//
+// Precondition: its columns are a key of the input.
 func eliminateDistinctOn(f *Factory, r memo.Rel) memo.Rel {
 	e := r.(*memo.DistinctOn)
 	if !e.Input.Props().IsKey(e.Keys) {
@@ -110,7 +127,10 @@ func limitRules() []*Rule {
 	}
 }
 
-// eliminateLimit leaves out limits that no row is beyond.
+// eliminateLimit removes a limit that drops no row.
+//
+// Precondition: there is no offset, and either there is neither a count nor an order, or the count
+// is a constant that the input cannot exceed.
 func eliminateLimit(_ *Factory, e *memo.Limit) memo.Rel {
 	if e.Offset != nil && limitOf(e.Offset) != 0 {
 		return nil
@@ -121,6 +141,9 @@ func eliminateLimit(_ *Factory, e *memo.Limit) memo.Rel {
 	return nil
 }
 
+// limitZero replaces LIMIT 0 by an empty relation.
+//
+// Precondition: the input writes nothing.
 func limitZero(f *Factory, e *memo.Limit) memo.Rel {
 	if e.Count == nil || limitOf(e.Count) != 0 || e.Input.Props().Mutates {
 		return nil
@@ -128,7 +151,9 @@ func limitZero(f *Factory, e *memo.Limit) memo.Rel {
 	return f.Empty(e.Input.Props().Out)
 }
 
-// simplifyLimitOrder leaves out parts of the order that decide nothing.
+// simplifyLimitOrder removes columns from the order of a limit.
+//
+// Precondition: earlier columns of the order determine them, and the limit is not WITH TIES.
 func simplifyLimitOrder(f *Factory, e *memo.Limit) memo.Rel {
 	o := SimplifyOrder(e.Order, e.Input.Props())
 	if len(o) == len(e.Order) || e.Ties {
@@ -151,7 +176,10 @@ func SimplifyOrder(o []plan.Order, p *memo.Props) []plan.Order {
 	return out
 }
 
-// pushLimitIntoProject limits rows before columns are computed of them, unless that has effects, which rows that OFFSET skips have too.
+// pushLimitIntoProject limits rows before a projection computes columns of them.
+//
+// Precondition: the order uses only input columns, and no computed column is volatile: its side
+// effects would be lost for the rows that OFFSET skips.
 func pushLimitIntoProject(f *Factory, e *memo.Limit) memo.Rel {
 	in, ok := e.Input.(*memo.Project)
 	if !ok || slices.ContainsFunc(in.Items, func(it memo.Item) bool { return memo.NewCond(it.X).Vol }) || !orderCols(e.Order).In(in.Input.Props().Out) {
@@ -160,7 +188,10 @@ func pushLimitIntoProject(f *Factory, e *memo.Limit) memo.Rel {
 	return f.Project(f.Add(&memo.Limit{Input: in.Input, Count: e.Count, Offset: e.Offset, Order: e.Order, Ties: e.Ties}), in.Pass, in.Items)
 }
 
-// pushLimitIntoUnion limits both sides too: no more rows of either can be in the result.
+// pushLimitIntoUnion copies a limit to both inputs of UNION ALL.
+//
+// Precondition: the count is a constant of at most 10,000 that an input can exceed, and there is
+// neither an offset nor WITH TIES.
 func pushLimitIntoUnion(f *Factory, e *memo.Limit) memo.Rel {
 	in, ok := e.Input.(*memo.SetOp)
 	if !ok || in.Kind != plan.Union || e.Count == nil || !isKnown(e.Count) || e.Offset != nil || e.Ties || limitOf(e.Count) > 10000 {
@@ -181,7 +212,11 @@ func pushLimitIntoUnion(f *Factory, e *memo.Limit) memo.Rel {
 	return f.Add(&memo.Limit{Input: s, Count: e.Count, Order: e.Order})
 }
 
-// pushLimitIntoLeftJoin limits the left side too, of which each row gives at least one row of the result.
+// pushLimitIntoLeftJoin copies a limit to the left input of a left join, each row of which gives at
+// least one result row.
+//
+// Precondition: the count is a constant that the left input can exceed, there is neither an offset
+// nor WITH TIES, the order uses only left columns, and the right input is not volatile.
 func pushLimitIntoLeftJoin(f *Factory, e *memo.Limit) memo.Rel {
 	j, ok := e.Input.(*memo.Join)
 	if !ok || j.Kind != plan.Left || e.Count == nil || !isKnown(e.Count) || e.Offset != nil || e.Ties {
@@ -196,18 +231,27 @@ func pushLimitIntoLeftJoin(f *Factory, e *memo.Limit) memo.Rel {
 
 func otherRules() []*Rule {
 	return []*Rule{
-		{"EliminateOneRow", memo.OneRowOp, func(_ *Factory, r memo.Rel) memo.Rel {
-			if in := r.(*memo.OneRow).Input; in.Props().Max <= 1 {
-				return in
-			}
-			return nil
-		}},
+		{"EliminateOneRow", memo.OneRowOp, eliminateOneRow},
 		{"SetOpWithNothing", memo.SetOpOp, setOpWithNothing},
 		{"MergeValues", memo.SetOpOp, mergeValues},
 		{"InlineWith", memo.WithOp, inlineWith},
 	}
 }
 
+// eliminateOneRow removes the check that a subquery returns at most one row.
+//
+// Precondition: the input cannot have more than one row.
+func eliminateOneRow(_ *Factory, r memo.Rel) memo.Rel {
+	if in := r.(*memo.OneRow).Input; in.Props().Max <= 1 {
+		return in
+	}
+	return nil
+}
+
+// setOpWithNothing replaces a set operation by its other input, made distinct if necessary, or by
+// an empty relation.
+//
+// Precondition: one input is known to be empty, and neither writes.
 func setOpWithNothing(f *Factory, r memo.Rel) memo.Rel {
 	e := r.(*memo.SetOp)
 	l, right := e.Left.Props(), e.Right.Props()
@@ -236,7 +280,9 @@ func setOpWithNothing(f *Factory, r memo.Rel) memo.Rel {
 	return nil
 }
 
-// mergeValues makes one list of rows of SELECT 1 UNION ALL SELECT 2.
+// mergeValues combines SELECT 1 UNION ALL SELECT 2 into one VALUES list.
+//
+// Precondition: both inputs of UNION ALL are VALUES lists.
 func mergeValues(f *Factory, r memo.Rel) memo.Rel {
 	e := r.(*memo.SetOp)
 	l, okL := e.Left.(*memo.Values)
@@ -259,7 +305,10 @@ func mergeValues(f *Factory, r memo.Rel) memo.Rel {
 	return f.Add(n)
 }
 
-// inlineWith computes the query of a WITH where its name stands, if it stands once, and leaves it out if it stands nowhere.
+// inlineWith removes an unused WITH, or substitutes its query for its only reference.
+//
+// Precondition: the query is not volatile and writes nothing. For substitution it is also
+// unordered, not MATERIALIZED, and referenced once, outside subqueries and recursions.
 func inlineWith(f *Factory, r memo.Rel) memo.Rel {
 	e := r.(*memo.With)
 	if e.Value.Props().Mutates {
@@ -314,4 +363,10 @@ func (f *Factory) inline(e memo.Rel, w *memo.With) memo.Rel {
 		return e
 	}
 	return f.Add(memo.Rebuild(e, func(r memo.Rel) memo.Rel { return f.inline(r, w) }, func(x scalar.Expr) scalar.Expr { return x }))
+}
+
+// showsOrder reports whether an aggregate with this result type lists its inputs. DISTINCT sorts
+// them, as in PostgreSQL, so it has an effect even where there are no duplicates.
+func showsOrder(t *types.Type) bool {
+	return t.Family == types.ArrayFamily || t.Family == types.StringFamily || t.Family == types.BytesFamily || t.Family == types.JSONFamily
 }

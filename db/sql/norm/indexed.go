@@ -9,7 +9,10 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// filterIndexed reads the column of an indexed expression where a filter of a table has the expression.
+// filterIndexed replaces an indexed expression in a filter by the column that the index stores.
+//
+// Precondition: the input is a table scan, the expression has the same canonical text as the
+// indexed one, and the condition has no subquery and is not volatile.
 func filterIndexed(f *Factory, e *memo.Select) memo.Rel {
 	scan, ok := e.Input.(*memo.Scan)
 	if !ok || len(scan.Computed) == 0 {
@@ -30,7 +33,11 @@ func filterIndexed(f *Factory, e *memo.Select) memo.Rel {
 	return f.Project(f.Select(f.withComputed(scan, used), on), scan.Props().Out, nil)
 }
 
-// projectIndexed does the same for what is computed of a table's rows, by which they may be sorted or grouped.
+// projectIndexed replaces an indexed expression in a projection, so that the index can supply its
+// order.
+//
+// Precondition: the input is a table scan with at most a filter, and the expression matches as for
+// filterIndexed.
 func projectIndexed(f *Factory, e *memo.Project) memo.Rel {
 	sel, _ := e.Input.(*memo.Select)
 	in := e.Input

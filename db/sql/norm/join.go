@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
 )
 
 func joinRule(name string, apply func(f *Factory, e *memo.Join) memo.Rel) *Rule {
@@ -25,6 +26,7 @@ func joinRules() []*Rule {
 		joinRule("DecorrelateJoin", decorrelateJoin),
 		joinRule("DecorrelateProject", decorrelateProject),
 		joinRule("DecorrelateAggregate", decorrelateAggregate),
+		joinRule("DecorrelateNestedJoin", decorrelateNestedJoin),
 	}
 }
 
@@ -32,6 +34,11 @@ func (f *Factory) rejoin(e *memo.Join, l, r memo.Rel, on memo.Conds) memo.Rel {
 	return f.Add(&memo.Join{Kind: e.Kind, Left: l, Right: r, On: on, Hint: e.Hint})
 }
 
+// simplifyJoinConditions removes true and repeated join conditions, and replaces contradictory ones
+// by FALSE.
+//
+// Precondition: a repeated condition is not volatile. Only whether a condition is true matters, so
+// NULL counts as FALSE.
 func simplifyJoinConditions(f *Factory, e *memo.Join) memo.Rel {
 	if on, changed := cleanConds(f, e.On, nil); changed {
 		return f.rejoin(e, e.Left, e.Right, on)
@@ -42,8 +49,12 @@ func simplifyJoinConditions(f *Factory, e *memo.Join) memo.Rel {
 	return f.rejoin(e, e.Left, e.Right, memo.Conds{memo.NewCond(memo.False())})
 }
 
-// pushJoinConditions moves conditions on one side to that side, where the kind of join allows it; what is known to be constant on the one
-// side becomes a condition of the other.
+// pushJoinConditions moves conditions that use one input into that input, and derives b.x = 5 from
+// a.x = b.x and a.x = 5.
+//
+// Precondition: the condition is not volatile, and the join does not return unmatched rows of that
+// input: left for inner and semi joins, right for all but full joins. Constants are derived only
+// for types whose equal values are identical (types.Exact).
 func pushJoinConditions(f *Factory, e *memo.Join) memo.Rel {
 	l, r := e.Left.Props(), e.Right.Props()
 	canLeft := e.Kind == plan.Inner || e.Kind == plan.Semi
@@ -92,7 +103,7 @@ func (f *Factory) impliedBy(e *memo.Join, from, to *memo.Props, may bool) memo.C
 		if from.Out.Has(b) {
 			a, b = b, a
 		}
-		if !from.Out.Has(a) || !to.Out.Has(b) || !from.Const.Has(a) || to.Const.Has(b) || f.M.Col(b).Table == nil || !exact(f.M.Col(a).Type) || !exact(f.M.Col(b).Type) {
+		if !from.Out.Has(a) || !to.Out.Has(b) || !from.Const.Has(a) || to.Const.Has(b) || f.M.Col(b).Table == nil || !types.Exact(f.M.Col(a).Type) || !types.Exact(f.M.Col(b).Type) {
 			continue
 		}
 		if v := constantOf(side, a); v != nil {
@@ -131,7 +142,10 @@ func constantOf(e memo.Rel, col scalar.Col) scalar.Expr {
 	return nil
 }
 
-// simplifyOuterInput makes an outer join below another join inner where the conditions drop the rows that it adds.
+// simplifyOuterInput turns an outer join below another join into an inner or left join.
+//
+// Precondition: the upper condition rejects the NULL-extended rows, and the upper join drops
+// unmatched rows of that input.
 func simplifyOuterInput(f *Factory, e *memo.Join) memo.Rel {
 	simpler := func(in memo.Rel) memo.Rel {
 		j, ok := in.(*memo.Join)
@@ -157,7 +171,9 @@ func simplifyOuterInput(f *Factory, e *memo.Join) memo.Rel {
 	return f.rejoin(e, l, r, e.On)
 }
 
-// joinWithNothing simplifies joins of which one side has no rows, or whose condition never holds.
+// joinWithNothing replaces a join by an empty relation or by one input, NULL-extended if necessary.
+//
+// Precondition: an input is known to be empty or the condition is FALSE, and neither input writes.
 func joinWithNothing(f *Factory, e *memo.Join) memo.Rel {
 	l, r := e.Left.Props(), e.Right.Props()
 	if l.Mutates || r.Mutates {
@@ -190,7 +206,10 @@ func (f *Factory) padded(e memo.Rel, cols memo.ColSet) memo.Rel {
 	return f.Project(e, e.Props().Out, items)
 }
 
-// joinWithOneRow replaces an inner join with one row of values by a projection.
+// joinWithOneRow replaces an inner join with a single row of VALUES by a projection.
+//
+// Precondition: the row is not volatile, and its expressions are columns, constants or placeholders
+// unless the other input has at most one row.
 func joinWithOneRow(f *Factory, e *memo.Join) memo.Rel {
 	if e.Kind != plan.Inner {
 		return nil
@@ -222,7 +241,10 @@ func oneRow(e memo.Rel) *memo.Values {
 	return nil
 }
 
-// hoistSemiProject computes what a semi-join compares in its condition, and not below it.
+// hoistSemiProject moves a projection from the right input of a semi or anti join into the join
+// condition.
+//
+// Precondition: the right input is not volatile, and the projection has no subquery.
 func hoistSemiProject(f *Factory, e *memo.Join) memo.Rel {
 	p, ok := e.Right.(*memo.Project)
 	if !ok || e.Kind != plan.Semi && e.Kind != plan.Anti || p.Props().Volatile {
@@ -236,19 +258,27 @@ func hoistSemiProject(f *Factory, e *memo.Join) memo.Rel {
 	return f.rejoin(e, e.Left, p.Input, f.ReplaceConds(e.On, itemMap(p.Items)))
 }
 
-// pruneSemiJoin leaves out what the right side of a semi-join is not asked for: columns, order and duplicates.
+// pruneSemiJoin removes unused columns, DISTINCT and LIMIT from the right input of a semi or anti
+// join.
+//
+// Precondition: for DISTINCT, every join condition is not volatile, uses only the distinct columns,
+// and cannot tell equal values apart (see uniformWithin). For LIMIT, there is no join condition and
+// no offset, and the count is a constant of at least 1.
 func pruneSemiJoin(f *Factory, e *memo.Join) memo.Rel {
 	if e.Kind != plan.Semi && e.Kind != plan.Anti {
 		return nil
 	}
 	r := f.Prune(e.Right, e.On.Cols())
+	uniform := func(keys memo.ColSet) bool {
+		return !slices.ContainsFunc(e.On, func(c memo.Cond) bool { return !f.uniformWithin(&c, r, keys) })
+	}
 	switch in := r.(type) {
 	case *memo.GroupBy:
-		if len(in.Aggs) == 0 && !in.Scalar {
+		if len(in.Aggs) == 0 && !in.Scalar && uniform(in.Keys) {
 			r = in.Input
 		}
 	case *memo.DistinctOn:
-		if in.Err == nil && e.On.Cols().Intersect(in.Props().Out).In(in.Keys) {
+		if in.Err == nil && uniform(in.Keys) {
 			r = in.Input
 		}
 	case *memo.Limit:
@@ -262,7 +292,10 @@ func pruneSemiJoin(f *Factory, e *memo.Join) memo.Rel {
 	return f.rejoin(e, e.Left, r, e.On)
 }
 
-// joinFunction computes functions in FROM that refer to the rows before them as part of those rows.
+// joinFunction evaluates a lateral set-returning function directly over the rows of the left input.
+//
+// Precondition: the join is an inner join, and its right input consists of the function calls alone
+// and refers to the left input.
 func joinFunction(f *Factory, e *memo.Join) memo.Rel {
 	p, ok := e.Right.(*memo.ProjectSet)
 	if !ok || e.Kind != plan.Inner || !p.Props().Outer.Intersects(e.Left.Props().Out) {

@@ -22,6 +22,9 @@ func projectRules() []*Rule {
 	}
 }
 
+// eliminateProject removes a projection.
+//
+// Precondition: it computes nothing and passes on all columns of its input.
 func eliminateProject(_ *Factory, e *memo.Project) memo.Rel {
 	if len(e.Items) == 0 && e.Pass.Equal(e.Input.Props().Out) {
 		return e.Input
@@ -29,7 +32,10 @@ func eliminateProject(_ *Factory, e *memo.Project) memo.Rel {
 	return nil
 }
 
-// mergeProjects computes two projections in one, unless that would repeat work.
+// mergeProjects combines two projections into one.
+//
+// Precondition: each inner expression is a column, constant or placeholder, or is used at most
+// once, outside subqueries. A volatile one is used exactly once.
 func mergeProjects(f *Factory, e *memo.Project) memo.Rel {
 	in, ok := e.Input.(*memo.Project)
 	if !ok {
@@ -78,7 +84,10 @@ func cheap(e scalar.Expr) bool {
 	return false
 }
 
-// pruneProject takes away columns that no operator above needs, at the source.
+// pruneProject removes unused columns from the input of a projection, as far down as possible.
+//
+// Precondition: Prune can remove one. It keeps volatile expressions, and drops the right input of a
+// left join only if that adds neither rows nor used columns.
 func pruneProject(f *Factory, e *memo.Project) memo.Rel {
 	need := e.Pass
 	for _, it := range e.Items {
@@ -91,7 +100,10 @@ func pruneProject(f *Factory, e *memo.Project) memo.Rel {
 	return f.Project(in, e.Pass, e.Items)
 }
 
-// projectValues computes expressions over constant rows in place.
+// projectValues folds a projection into a VALUES list.
+//
+// Precondition: the list has at most one row, and the projection computes only with those of its
+// values that are columns, constants or placeholders.
 func projectValues(f *Factory, e *memo.Project) memo.Rel {
 	in, ok := e.Input.(*memo.Values)
 	if !ok || len(in.Rows) > 1 {

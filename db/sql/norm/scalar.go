@@ -32,6 +32,10 @@ func ScalarRules() []*ScalarRule {
 	}
 }
 
+// foldNull replaces an operation on the constant NULL by NULL.
+//
+// Precondition: the operation is strict: not IS [NOT] DISTINCT FROM, IN of an empty list, or a
+// function that accepts NULL.
 func foldNull(_ *Factory, e scalar.Expr) scalar.Expr {
 	null := func(args ...scalar.Expr) bool { return slices.ContainsFunc(args, memo.IsNullConst) }
 	switch e := e.(type) {
@@ -59,7 +63,10 @@ func foldNull(_ *Factory, e scalar.Expr) scalar.Expr {
 	return nil
 }
 
-// foldConstants computes what depends on nothing. What fails stays as it is and fails when a row needs it.
+// foldConstants evaluates an expression at planning time.
+//
+// Precondition: the expression is immutable and all its arguments are constants. One that fails is
+// kept, and fails only if a row needs it.
 func foldConstants(f *Factory, e scalar.Expr) scalar.Expr {
 	if f.cfg.Eval == nil {
 		return nil
@@ -82,12 +89,16 @@ func foldConstants(f *Factory, e scalar.Expr) scalar.Expr {
 		return nil
 	}
 	d, err := f.cfg.Eval(e)
-	if err != nil {
+	if err != nil || types.Memory(d) > maxFolded && isCall(e) {
 		return nil
 	}
 	return &scalar.Const{Value: d, Typ: e.Type()}
 }
 
+// simplifyAnd flattens nested ANDs, removes TRUE and repeated operands, and reduces an AND with
+// FALSE to FALSE.
+//
+// Precondition: a repeated operand is small and not volatile.
 func simplifyAnd(f *Factory, e scalar.Expr) scalar.Expr {
 	a, ok := e.(*scalar.And)
 	if !ok {
@@ -100,6 +111,10 @@ func simplifyAnd(f *Factory, e scalar.Expr) scalar.Expr {
 	return join(args, true)
 }
 
+// simplifyOr flattens nested ORs, removes FALSE and repeated operands, and reduces an OR with TRUE
+// to TRUE.
+//
+// Precondition: a repeated operand is small and not volatile.
 func simplifyOr(f *Factory, e scalar.Expr) scalar.Expr {
 	a, ok := e.(*scalar.Or)
 	if !ok {
@@ -143,7 +158,7 @@ func flatten(args []scalar.Expr, and bool) ([]scalar.Expr, bool) {
 			changed = changed || len(args) > 1
 			return false
 		}
-		if len(args) <= 64 && isSmall(x) {
+		if len(args) <= 64 && isSmall(x) && !memo.NewCond(x).Vol {
 			key := memo.Text(x)
 			if slices.Contains(seen, key) {
 				changed = true
@@ -176,6 +191,10 @@ func join(args []scalar.Expr, and bool) scalar.Expr {
 	return &scalar.Or{Args: args}
 }
 
+// pushNot moves NOT into comparisons, AND, OR, IS NULL, ANY and ALL.
+//
+// Precondition: the operand is not an ordering comparison or IS NULL of a row, whose negations are
+// not their complements.
 func pushNot(f *Factory, e scalar.Expr) scalar.Expr {
 	n, ok := e.(*scalar.Not)
 	if !ok {
@@ -213,6 +232,10 @@ func pushNot(f *Factory, e scalar.Expr) scalar.Expr {
 	return nil
 }
 
+// simplifyIsNull replaces IS [NOT] NULL by TRUE or FALSE.
+//
+// Precondition: the operand is a constant, an array constructor or another IS NULL, and is not a
+// row.
 func simplifyIsNull(_ *Factory, e scalar.Expr) scalar.Expr {
 	n, ok := e.(*scalar.IsNull)
 	if !ok || n.X.Type().Family == types.TupleFamily {
@@ -230,7 +253,9 @@ func simplifyIsNull(_ *Factory, e scalar.Expr) scalar.Expr {
 	return memo.False()
 }
 
-// constantRight writes 5 < x as x > 5.
+// constantRight rewrites 5 < x as x > 5.
+//
+// Precondition: the left operand, and only that, has no columns or subqueries and is not volatile.
 func constantRight(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	if !ok || !isFixed(c.Left) || isFixed(c.Right) {
@@ -244,7 +269,9 @@ func isFixed(e scalar.Expr) bool {
 	return c.Cols.Empty() && !c.Sub && !c.Vol
 }
 
-// columnLeft writes y + 1 = x as x = y + 1, and of two columns the older one first.
+// columnLeft rewrites y + 1 = x as x = y + 1, and puts the lower-numbered of two columns first.
+//
+// Precondition: the right operand is a column.
 func columnLeft(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	if !ok || isFixed(c.Right) {
@@ -257,10 +284,14 @@ func columnLeft(f *Factory, e scalar.Expr) scalar.Expr {
 	return nil
 }
 
-// sameColumn simplifies x = x, which holds unless x is NULL.
+// sameColumn simplifies x = x, x <= x and x >= x to x IS NOT NULL OR NULL, and folds x IS [NOT]
+// DISTINCT FROM x.
+//
+// Precondition: both operands are the same column, and it is not a row, whose NULL fields make x =
+// x NULL.
 func sameColumn(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
-	if !ok || memo.AsVar(c.Left) == 0 || memo.AsVar(c.Left) != memo.AsVar(c.Right) {
+	if !ok || memo.AsVar(c.Left) == 0 || memo.AsVar(c.Left) != memo.AsVar(c.Right) || c.Left.Type().Family == types.TupleFamily {
 		return nil
 	}
 	switch c.Op {
@@ -274,6 +305,9 @@ func sameColumn(f *Factory, e scalar.Expr) scalar.Expr {
 	return nil
 }
 
+// singleIn rewrites x IN (y) as x = y, and x IN () as FALSE.
+//
+// Precondition: the list has at most one item.
 func singleIn(f *Factory, e scalar.Expr) scalar.Expr {
 	n, ok := e.(*scalar.In)
 	if !ok {
@@ -288,7 +322,9 @@ func singleIn(f *Factory, e scalar.Expr) scalar.Expr {
 	return nil
 }
 
-// sortIn brings constants into order and leaves out repeated ones.
+// sortIn sorts an IN list and removes repeated items.
+//
+// Precondition: all items are constants.
 func sortIn(_ *Factory, e scalar.Expr) scalar.Expr {
 	n, ok := e.(*scalar.In)
 	if !ok || slices.ContainsFunc(n.List, func(x scalar.Expr) bool { _, is := x.(*scalar.Const); return !is }) {
@@ -308,14 +344,16 @@ func sortIn(_ *Factory, e scalar.Expr) scalar.Expr {
 	return &scalar.In{X: n.X, List: list}
 }
 
-// splitTuple writes (a, b) = (c, d) as a = c AND b = d.
+// splitTuple rewrites (a, b) = (c, d) as a = c AND b = d, and <> with OR.
+//
+// Precondition: both operands are row constructors or constants of the same, non-zero length.
 func splitTuple(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	if !ok || c.Op != scalar.EQ && c.Op != scalar.NE {
 		return nil
 	}
 	l, r := items(c.Left), items(c.Right)
-	if l == nil || r == nil || len(l) != len(r) {
+	if len(l) == 0 || len(l) != len(r) {
 		return nil
 	}
 	args := make([]scalar.Expr, len(l))
@@ -365,4 +403,13 @@ func size(e scalar.Expr, n int) int {
 		n = size(k, n)
 	}
 	return n
+}
+
+// maxFolded is the size of the largest function result that a plan holds as a constant. Plans are
+// cached, and no memory budget covers them.
+const maxFolded = 1 << 20
+
+func isCall(e scalar.Expr) bool {
+	_, ok := e.(*scalar.Call)
+	return ok
 }

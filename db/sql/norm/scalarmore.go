@@ -9,7 +9,11 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// unwrapCast compares the column itself where a constant can be converted to its type and back: x::DECIMAL < 5 becomes x < 5.
+// unwrapCast rewrites x::DECIMAL < 5 as x < 5, so that an index of x can be used.
+//
+// Precondition: x is a column, the cast preserves values and their order (see widens), and the
+// constant converts to x's type. If it does so only by rounding, the operator is an inequality,
+// which is adjusted.
 func unwrapCast(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	if !ok || f.cfg.Eval == nil {
@@ -69,6 +73,9 @@ func widens(from, to *types.Type) bool {
 	return false
 }
 
+// simplifyCase removes the branches of a CASE that cannot be taken.
+//
+// Precondition: the operand or a condition is a constant.
 func simplifyCase(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Case)
 	if !ok {
@@ -106,6 +113,9 @@ func simplifyCase(f *Factory, e scalar.Expr) scalar.Expr {
 	return nil
 }
 
+// simplifyCoalesce removes NULL arguments of COALESCE, and those after a constant.
+//
+// Precondition: an argument is a constant.
 func simplifyCoalesce(f *Factory, e scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Coalesce)
 	if !ok {
@@ -132,6 +142,9 @@ func simplifyCoalesce(f *Factory, e scalar.Expr) scalar.Expr {
 	return &scalar.Coalesce{Args: args, Typ: c.Typ}
 }
 
+// fieldOfTuple replaces a field of a row constructor by its expression.
+//
+// Precondition: the row is not volatile.
 func fieldOfTuple(_ *Factory, e scalar.Expr) scalar.Expr {
 	x, ok := e.(*scalar.Field)
 	if !ok {
@@ -144,7 +157,9 @@ func fieldOfTuple(_ *Factory, e scalar.Expr) scalar.Expr {
 	return t.Items[x.Index]
 }
 
-// orToIn writes x = 1 OR x = 2 as x IN (1, 2).
+// orToIn rewrites x = 1 OR x = 2 as x IN (1, 2).
+//
+// Precondition: at least two operands compare the same column with constants.
 func orToIn(f *Factory, e scalar.Expr) scalar.Expr {
 	o, ok := e.(*scalar.Or)
 	if !ok {
@@ -189,7 +204,9 @@ func equalities(e scalar.Expr) (*scalar.Var, []scalar.Expr) {
 	return nil, nil
 }
 
-// factorOr writes (a AND b) OR (a AND c) as a AND (b OR c), so that a can be used by itself.
+// factorOr rewrites (a AND b) OR (a AND c) as a AND (b OR c), so that a can be pushed down alone.
+//
+// Precondition: a occurs in every operand, is small, has no subquery and is not volatile.
 func factorOr(f *Factory, e scalar.Expr) scalar.Expr {
 	o, ok := e.(*scalar.Or)
 	if !ok {

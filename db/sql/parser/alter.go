@@ -127,15 +127,11 @@ func (p *parser) command(s *tree.AlterTable) tree.AlterCommand {
 		return p.dropPart(pos)
 	case p.accept("alter", "primary", "key"):
 		p.expect("using", "columns")
-		c := &tree.AlterPrimaryKey{Pos: pos, Columns: p.indexElems()}
-		if p.accept("using", "hash") {
-			c.Sharded = true
-			p.hashed()
-		}
-		if p.is("interleave") {
-			p.interleave()
-		}
-		return c
+		return p.alterPrimaryKey(pos)
+	case p.accept("alter", "constraint"):
+		d := &tree.ConstraintDef{Pos: pos, Kind: "FOREIGN KEY", Name: p.name()}
+		p.constraintState(d)
+		return &tree.AlterConstraint{Pos: pos, Name: d.Name, Deferrable: d.Deferrable}
 	case p.accept("alter"):
 		p.accept("column")
 		return p.alterColumn(pos)
@@ -151,7 +147,7 @@ func (p *parser) command(s *tree.AlterTable) tree.AlterCommand {
 	case p.is("set") && p.peek(1).text == "(", p.is("reset") && p.peek(1).text == "(":
 		reset := p.is("reset")
 		p.at++
-		o := &tree.SetOptions{Pos: pos, Options: p.options()}
+		o := &tree.SetOptions{Pos: pos, Options: p.storageParameters()}
 		if reset {
 			for i := range o.Options {
 				o.Options[i].Value = ""
@@ -180,6 +176,19 @@ func (p *parser) command(s *tree.AlterTable) tree.AlterCommand {
 	}
 	p.unexpected()
 	return nil
+}
+
+func (p *parser) alterPrimaryKey(pos tree.Pos) tree.AlterCommand {
+	c := &tree.AlterPrimaryKey{Pos: pos, Columns: p.indexElems()}
+	if p.accept("using", "hash") {
+		c.Sharded = true
+		p.hashed()
+		p.ignore("USING HASH", "the primary key is not sharded")
+	}
+	if p.is("interleave") {
+		p.interleave()
+	}
+	return c
 }
 
 // keyValues reads values in parentheses.
@@ -238,15 +247,20 @@ func (p *parser) alterColumn(pos tree.Pos) tree.AlterCommand {
 			p.at += 3
 		}
 		c.Action, c.Type = "TYPE", p.typeName()
+		p.columnCollation(c.Type)
 		if p.accept("using") {
 			c.Using = p.expr()
 		}
 	case p.accept("set", "statistics"):
 		c.Action = "SET STATISTICS"
 		p.integer()
+		p.ignore(c.Action, "all histograms have the same number of buckets")
+	case p.accept("drop", "expression"):
+		c.Action = "DROP STORED"
 	case p.accept("set", "storage"):
 		c.Action = "SET STORAGE"
 		p.name()
+		p.ignore(c.Action, "values are stored in their rows")
 	default:
 		for _, a := range [][]string{{"drop", "default"}, {"set", "not", "null"}, {"drop", "not", "null"}, {"drop", "stored"},
 			{"set", "visible"}, {"set", "not", "visible"}, {"drop", "on", "update"}} {

@@ -1,8 +1,10 @@
 package parser
 
 import (
+	"cmp"
 	"strings"
 
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
 
@@ -73,6 +75,7 @@ func (p *parser) constraint() *tree.ConstraintDef {
 }
 
 func (p *parser) keyColumns(d *tree.ConstraintDef) {
+	p.accept("nulls", "distinct")
 	if p.accept("using", "index") {
 		d.UsingIndex = p.name()
 		return
@@ -90,9 +93,10 @@ func (p *parser) constraintIndex(d *tree.ConstraintDef) {
 			d.Storing = p.columns()
 		case p.is("with") && p.peek(1).text == "(":
 			p.at++
-			p.options()
+			p.storageParameters()
 		case p.accept("using", "index", "tablespace"):
-			p.name()
+			p.tablespace()
+		case p.accept("nulls", "distinct"):
 		case p.is("interleave"):
 			p.interleave()
 		case p.is("using", "hash"):
@@ -117,6 +121,8 @@ func (p *parser) reference() *tree.Reference {
 	if p.accept("match") {
 		if r.Match = p.oneOf("full", "simple", "partial"); r.Match == "" {
 			p.unexpected()
+		} else if r.Match == "PARTIAL" {
+			p.unsupported(p.pos(), "MATCH PARTIAL")
 		}
 	}
 	for p.err == nil {
@@ -144,20 +150,28 @@ func (p *parser) action() string {
 
 // constraintState reads DEFERRABLE, INITIALLY and NOT VALID.
 func (p *parser) constraintState(d *tree.ConstraintDef) {
-	for p.err == nil {
+	immediate := false
+	for more := true; more && p.err == nil; {
 		switch {
-		case p.accept("not", "deferrable"), p.accept("initially", "immediate"):
+		case p.accept("not", "deferrable"):
+			immediate = true
+		case p.accept("initially", "immediate"):
 		case p.accept("deferrable"):
-			if d.Deferrable == "" {
-				d.Deferrable = "DEFERRABLE"
-			}
+			d.Deferrable = cmp.Or(d.Deferrable, "DEFERRABLE")
 		case p.accept("initially", "deferred"):
 			d.Deferrable = "INITIALLY DEFERRED"
 		case p.accept("not", "valid"):
 			d.NotValid = true
 		default:
-			return
+			more = false
 		}
+	}
+	switch {
+	case d.Deferrable == "":
+	case immediate:
+		p.failAt(d.Pos, sqlstate.SyntaxError, "a constraint declared %s cannot be NOT DEFERRABLE", d.Deferrable)
+	case d.Kind != "FOREIGN KEY":
+		p.ignore(d.Deferrable+" of a "+d.Kind+" constraint", "only foreign keys can be deferred")
 	}
 }
 

@@ -17,7 +17,9 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 		}
 	}
 	temporary := p.accept("temporary") || p.accept("temp")
-	p.accept("unlogged")
+	if p.accept("unlogged") {
+		p.ignore("UNLOGGED", "all writes are replicated")
+	}
 	switch {
 	case p.is("recursive", "view"):
 		p.unsupported(pos, "CREATE RECURSIVE VIEW")
@@ -76,7 +78,9 @@ func (p *parser) createView(pos tree.Pos, replace, temporary bool) tree.Statemen
 	from := p.at
 	s.Query = p.query()
 	s.Text = p.source(from, p.at)
-	if !p.accept("with", "no", "data") {
+	if p.accept("with", "no", "data") {
+		p.ignore("WITH NO DATA", "a materialized view is filled when it is created")
+	} else {
 		p.accept("with", "data")
 	}
 	return s
@@ -90,7 +94,7 @@ func (p *parser) createIndex(pos tree.Pos) tree.Statement {
 	p.expect("index")
 	s.Concurrently = p.accept("concurrently")
 	s.IfNotExists = p.ifNotExists()
-	if !p.is("on") {
+	if !p.is("on") || s.IfNotExists {
 		s.Name = p.name()
 	}
 	p.expect("on")
@@ -99,6 +103,9 @@ func (p *parser) createIndex(pos tree.Pos) tree.Statement {
 	if p.accept("using") {
 		s.Method = p.name()
 		s.Inverted = s.Inverted || s.Method == "gin"
+		if s.Method != "gin" && s.Method != "btree" {
+			p.ignore("USING "+s.Method, "the index is an ordered one")
+		}
 	}
 	p.indexBody(&s.IndexDef)
 	return s
@@ -166,8 +173,7 @@ func (p *parser) createSchema(pos tree.Pos) tree.Statement {
 
 func (p *parser) createType(pos tree.Pos) tree.Statement {
 	s := &tree.CreateType{Pos: pos, IfNotExists: p.ifNotExists(), Name: p.tableName()}
-	p.expect("as")
-	if !p.accept("enum") {
+	if !p.accept("as", "enum") {
 		p.unsupported(p.pos(), "CREATE TYPE other than AS ENUM")
 	}
 	p.expectOp("(")
@@ -394,8 +400,11 @@ func (p *parser) role(pos tree.Pos, alter bool) tree.Statement {
 		case "connection":
 			p.expect("limit")
 			o = tree.Option{Name: "connection limit", Value: p.optionValue()}
-		case "set", "reset", "rename", "in", "admin":
+		case "set", "reset", "rename", "in", "admin", "role", "user", "sysid", "add", "drop":
 			p.unsupported(pos, "ROLE ... "+upper(o.Name))
+		case "for":
+			p.at--
+			p.unexpected()
 		default:
 			if !roleOptions[o.Name] {
 				p.at--

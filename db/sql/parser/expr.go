@@ -1,6 +1,9 @@
 package parser
 
 import (
+	"slices"
+
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
 
@@ -144,6 +147,10 @@ func (p *parser) infix(x tree.Expr, min int, b bool) (next tree.Expr, prec int, 
 			o := p.operatorName()
 			return p.apply(x, o, pos, precOther, b), precOther, false
 		}
+	case "overlaps":
+		if left, ok := x.(*tree.Row); ok {
+			return p.overlaps(left, pos), precUnary, false
+		}
 	case "at":
 		if min <= precAt && p.is("at", "time", "zone") {
 			p.at += 3
@@ -156,6 +163,18 @@ func (p *parser) infix(x tree.Expr, min int, b bool) (next tree.Expr, prec int, 
 		}
 	}
 	return nil, 0, false
+}
+
+// overlaps reads OVERLAPS and its right operand.
+func (p *parser) overlaps(left *tree.Row, pos tree.Pos) tree.Expr {
+	p.at++
+	x, _ := p.primary()
+	right, ok := x.(*tree.Row)
+	if !ok || len(left.Items) != 2 || len(right.Items) != 2 {
+		p.failAt(pos, sqlstate.SyntaxError, "each side of OVERLAPS must be a row of two values")
+		return left
+	}
+	return &tree.Func{Pos: pos, Name: []string{"overlaps"}, Args: slices.Concat(left.Items, right.Items)}
 }
 
 // collation reads a name of a collation; the schema does not matter.
@@ -294,6 +313,8 @@ func (p *parser) membership(x tree.Expr, pos tree.Pos) (next tree.Expr, open boo
 		default:
 			return nil, false
 		}
+	} else if p.is("similar") && !p.is("similar", "to") { // of SUBSTRING
+		return nil, false
 	}
 	switch {
 	case p.accept("between"):
@@ -358,6 +379,9 @@ func (p *parser) prefix(b bool) tree.Expr {
 			return &tree.Unary{Pos: pos, Op: t.text, X: p.climb(precOther+1, b)}
 		}
 	case word:
+		if t.text == "operator" && p.peek(1).text == "(" {
+			return &tree.Unary{Pos: pos, Op: p.operatorName(), X: p.climb(precOther+1, b)}
+		}
 		if t.text == "not" && !b {
 			p.at++
 			return &tree.Not{Pos: pos, X: p.climb(precNot, b)}

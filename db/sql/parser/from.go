@@ -95,16 +95,22 @@ func (p *parser) rightSide() tree.TableExpr {
 	p.enter()
 	defer p.leave()
 	for p.err == nil && !p.is("on") && !p.is("using") {
-		j := &tree.JoinExpr{Pos: p.pos(), Kind: "INNER", Left: right}
-		if k := p.oneOf("left", "right", "full"); k != "" {
+		j := &tree.JoinExpr{Pos: p.pos(), Kind: "INNER", Left: right, Natural: p.accept("natural")}
+		if p.accept("cross") {
+			j.Kind = "CROSS"
+		} else if k := p.oneOf("left", "right", "full"); k != "" {
 			j.Kind = k
 			p.accept("outer")
 		} else {
 			p.accept("inner")
 		}
 		p.expect("join")
-		j.Right = p.rightSide()
-		p.condition(j)
+		if j.Natural || j.Kind == "CROSS" {
+			j.Right = p.table()
+		} else {
+			j.Right = p.rightSide()
+			p.condition(j)
+		}
 		right = j
 	}
 	return right
@@ -113,6 +119,9 @@ func (p *parser) rightSide() tree.TableExpr {
 func (p *parser) condition(j *tree.JoinExpr) {
 	if p.accept("using") {
 		j.Using = p.columns()
+		if !p.is("as", "of", "system") && p.accept("as") {
+			j.UsingAlias = p.name()
+		}
 		return
 	}
 	p.expect("on")
@@ -245,6 +254,7 @@ func (p *parser) hint(r *tree.TableRef) {
 	if p.acceptOp("=") {
 		h += "=" + p.label()
 	}
+	p.ignore("index hint "+upper(h), "only FORCE_INDEX and NO_INDEX_JOIN are followed")
 	r.Hints = append(r.Hints, strings.ToUpper(h))
 }
 

@@ -170,15 +170,16 @@ func (l *lexer) unicode(t *token) {
 		t.kind = str
 	}
 	s := l.quote(q, false)
+	escape := l.unicodeEscape()
 	var b strings.Builder
 	for i := 0; i < len(s); i++ {
-		if s[i] != '\\' {
+		if s[i] != escape {
 			b.WriteByte(s[i])
 			continue
 		}
 		rest := s[i+1:]
-		if strings.HasPrefix(rest, `\`) {
-			b.WriteByte('\\')
+		if rest != "" && rest[0] == escape {
+			b.WriteByte(escape)
 			i++
 			continue
 		}
@@ -199,6 +200,30 @@ func (l *lexer) unicode(t *token) {
 		i += skip + n
 	}
 	t.text = b.String()
+}
+
+// unicodeEscape reads UESCAPE 'c', if it follows, and returns the escape character.
+func (l *lexer) unicodeEscape() byte {
+	const keyword = "uescape"
+	end := l.at
+	l.space()
+	if rest := l.src[l.at:]; len(rest) <= len(keyword) || lower(rest[:len(keyword)]) != keyword || letter(rest[len(keyword)]) {
+		if l.err == nil {
+			l.at = end
+		}
+		return '\\'
+	}
+	l.at += len(keyword)
+	l.space()
+	start, c := l.at, ""
+	if strings.HasPrefix(l.src[l.at:], "'") {
+		c = l.quote('\'', false)
+	}
+	if len(c) != 1 || hex(c[0]) >= 0 || strings.Contains("+'\" \t\n\r\f", c) {
+		l.fail(start, sqlstate.SyntaxError, "invalid Unicode escape character")
+		return '\\'
+	}
+	return c[0]
 }
 
 // dollar reads $$...$$ or $tag$...$tag$.

@@ -64,6 +64,9 @@ func (p *parser) onConflict() *tree.OnConflict {
 	} else if p.acceptOp("(") {
 		for p.err == nil {
 			c.Columns = append(c.Columns, p.expr())
+			if p.isName() {
+				p.unsupported(p.pos(), "an operator class in ON CONFLICT")
+			}
 			if !p.acceptOp(",") {
 				break
 			}
@@ -188,8 +191,7 @@ func (p *parser) rows() (where tree.Expr, order []*tree.Order, limit tree.Expr) 
 func (p *parser) truncate(pos tree.Pos) tree.Statement {
 	p.at++
 	p.accept("table")
-	p.accept("only")
-	s := &tree.Truncate{Pos: pos, Tables: p.tableNames()}
+	s := &tree.Truncate{Pos: pos, Tables: p.relationNames()}
 	if p.accept("restart") {
 		p.expect("identity")
 		s.Restart = true
@@ -200,4 +202,15 @@ func (p *parser) truncate(pos tree.Pos) tree.Statement {
 		p.accept("restrict")
 	}
 	return s
+}
+
+// relationNames reads tables with ONLY before or * after each. Without inheritance neither matters.
+func (p *parser) relationNames() []tree.TableName {
+	var list []tree.TableName
+	for more := true; more; more = p.acceptOp(",") {
+		p.accept("only")
+		list = append(list, p.tableName())
+		p.acceptOp("*")
+	}
+	return list
 }

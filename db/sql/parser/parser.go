@@ -15,6 +15,8 @@ type Statement struct {
 	Params int    // the highest N of $N: so many values the statement needs
 	// Refs are the statements in FROM: those that are SHOW are to be replaced by queries.
 	Refs []*tree.StatementRef
+	// Notices tell the client of clauses that were accepted and have no effect.
+	Notices []string
 }
 
 // Parse reads all statements of a text; empty ones are left out. Positions, of trees and of errors, count characters
@@ -45,7 +47,7 @@ func Parse(sql string) ([]Statement, error) {
 			return nil, p.err
 		}
 		text := strings.TrimSpace(sql[first.start:last.start])
-		all = append(all, Statement{Tree: s, Text: text, Params: p.params, Refs: p.refs})
+		all = append(all, Statement{Tree: s, Text: text, Params: p.params, Refs: p.refs, Notices: p.notices})
 	}
 	return all, nil
 }
@@ -88,14 +90,15 @@ func one[T any](text string, rule func(*parser) T) (T, error) {
 // parser reads one statement after the other. Its rules are methods that return trees; after a failure
 // they see only the end of the statement, and what they return is thrown away.
 type parser struct {
-	lex    lexer
-	toks   []token
-	at     int
-	params int
-	refs   []*tree.StatementRef
-	depth  int // of rules that call themselves
-	height int // of the expression read last
-	err    *sqlstate.Error
+	lex     lexer
+	toks    []token
+	at      int
+	params  int
+	refs    []*tree.StatementRef
+	notices []string
+	depth   int // of rules that call themselves
+	height  int // of the expression read last
+	err     *sqlstate.Error
 }
 
 func start(sql string) (*parser, error) {
@@ -113,6 +116,7 @@ func start(sql string) (*parser, error) {
 func (p *parser) advanceStatement() {
 	p.lex.statement()
 	p.toks, p.at, p.params, p.refs, p.depth, p.height = p.lex.toks, 0, 0, nil, 0, 0
+	p.notices = nil
 	if p.lex.err != nil {
 		p.fail(p.lex.err)
 	}
@@ -141,6 +145,14 @@ func (p *parser) failAt(pos tree.Pos, code sqlstate.Code, format string, args ..
 // unexpected fails at the token that no rule wants.
 func (p *parser) unexpected() {
 	t := *p.tok()
+	if p.err != nil {
+		p.fail(p.err)
+		return
+	}
+	if feature := p.missingFeature(); feature != "" {
+		p.unsupported(tree.Pos(t.pos), feature)
+		return
+	}
 	if t.kind == eof && t.text == "" {
 		p.failAt(tree.Pos(t.pos), sqlstate.SyntaxError, "syntax error at end of input")
 		return

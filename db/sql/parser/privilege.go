@@ -57,6 +57,9 @@ func (p *parser) roleNames() []string {
 func (p *parser) privilegeList(s *tree.Grant) {
 	for p.err == nil {
 		t := p.tok()
+		if p.is("set") || p.is("alter", "system") {
+			p.unsupported(p.pos(), "a privilege on a parameter")
+		}
 		if t.kind != word || !privileges[t.text] {
 			p.unexpected()
 			return
@@ -75,6 +78,9 @@ func (p *parser) privilegeList(s *tree.Grant) {
 	}
 }
 
+// otherGrantTargets are the kinds of objects that PostgreSQL has privileges on, and this database lacks.
+var otherGrantTargets = set(`function procedure routine domain language large tablespace parameter`)
+
 // grantTarget reads what the privileges are for.
 func (p *parser) grantTarget(s *tree.Grant) {
 	s.On = "TABLE"
@@ -83,6 +89,10 @@ func (p *parser) grantTarget(s *tree.Grant) {
 		s.On = "ALL TABLES IN SCHEMA"
 	case p.accept("all", "sequences", "in", "schema"):
 		s.On = "ALL SEQUENCES IN SCHEMA"
+	case p.is("all"):
+		p.unsupported(p.pos(), "a privilege on ALL "+upper(p.peek(1).text))
+	case p.is("foreign"), p.tok().kind == word && otherGrantTargets[p.tok().text] && p.peek(1).kind != op && !p.matches(p.at+1, []string{"to"}) && !p.matches(p.at+1, []string{"from"}):
+		p.unsupported(p.pos(), "a privilege on a "+upper(p.tok().text))
 	default:
 		for _, k := range []string{"table", "database", "schema", "sequence", "type"} {
 			if p.is(k) && p.peek(1).kind != eof && p.peek(1).text != "," {

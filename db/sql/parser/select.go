@@ -200,6 +200,7 @@ func (p *parser) operand() *tree.Select {
 		}
 		p.accept("only")
 		n := p.tableName()
+		p.acceptOp("*")
 		r := &tree.TableRef{Pos: n.Pos, Name: n}
 		if all.TableOnly = !p.acceptOp("@"); !all.TableOnly {
 			p.indexHint(r)
@@ -373,6 +374,9 @@ func (p *parser) order() *tree.Order {
 	if p.accept("using") {
 		t := p.tok().text
 		if o.Desc = t == ">"; !o.Desc && t != "<" {
+			if p.tok().kind == op || p.is("operator") {
+				p.unsupported(p.pos(), "ORDER BY USING an operator other than < and >")
+			}
 			p.unexpected()
 			return o
 		}

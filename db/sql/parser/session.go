@@ -111,7 +111,14 @@ func (p *parser) set(pos tree.Pos) tree.Statement {
 	case p.accept("session", "transaction"):
 		return &tree.SetTransaction{Pos: pos, Modes: p.modes()}
 	case p.accept("constraints"):
-		p.unsupported(pos, "SET CONSTRAINTS")
+		s := &tree.SetConstraints{Pos: pos}
+		if !p.accept("all") {
+			s.Names = p.tableNames()
+		}
+		if s.Deferred = p.accept("deferred"); !s.Deferred {
+			p.expect("immediate")
+		}
+		return s
 	}
 	s := &tree.Set{Pos: pos}
 	switch {

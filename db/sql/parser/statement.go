@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"strings"
+
 	"simulacrum/db/sql/tree"
 )
 
@@ -238,6 +240,15 @@ func (p *parser) copy(pos tree.Pos) tree.Statement {
 			p.accept("as")
 			p.acceptOp("=")
 			s.Options = append(s.Options, tree.Option{Name: o, Value: p.stringLit()})
+		case "force":
+			name := "force_quote"
+			if !p.accept("quote") {
+				if name = "force_null"; p.accept("not") {
+					name = "force_not_null"
+				}
+				p.expect("null")
+			}
+			s.Options = append(s.Options, tree.Option{Name: name, Value: p.copyColumns()})
 		default:
 			p.at--
 			p.unexpected()
@@ -250,13 +261,30 @@ func (p *parser) copyOptions() []tree.Option {
 	p.expectOp("(")
 	var list []tree.Option
 	for p.err == nil {
-		list = append(list, p.option())
+		if next := p.peek(1); next.kind == op && (next.text == "(" || next.text == "*") {
+			o := tree.Option{Name: p.label()}
+			parenthesized := p.acceptOp("(")
+			if o.Value = p.copyColumns(); parenthesized {
+				p.expectOp(")")
+			}
+			list = append(list, o)
+		} else {
+			list = append(list, p.option())
+		}
 		if !p.acceptOp(",") {
 			break
 		}
 	}
 	p.expectOp(")")
 	return list
+}
+
+// copyColumns reads the argument of FORCE_QUOTE and the like: * or names, which it joins with commas.
+func (p *parser) copyColumns() string {
+	if p.acceptOp("*") {
+		return "*"
+	}
+	return strings.Join(p.names(), ",")
 }
 
 func (p *parser) vacuum(pos tree.Pos) tree.Statement {
@@ -278,8 +306,7 @@ func (p *parser) vacuum(pos tree.Pos) tree.Statement {
 
 func (p *parser) lock(pos tree.Pos) tree.Statement {
 	p.accept("table")
-	p.accept("only")
-	s := &tree.Lock{Pos: pos, Tables: p.tableNames(), Mode: "ACCESS EXCLUSIVE"}
+	s := &tree.Lock{Pos: pos, Tables: p.relationNames(), Mode: "ACCESS EXCLUSIVE"}
 	if p.accept("in") {
 		s.Mode = ""
 		for p.err == nil && !p.accept("mode") {

@@ -1,6 +1,7 @@
 package parser
 
 import (
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
 
@@ -60,7 +61,7 @@ func (p *parser) namesOnly() bool {
 func (p *parser) element(s *tree.CreateTable) {
 	switch pos := p.pos(); {
 	case p.is("constraint"), p.is("primary", "key"), p.is("check") && p.peek(1).text == "(", p.is("foreign", "key"),
-		p.is("unique") && p.peek(1).text != "index" && p.peek(1).text != "inverted", p.is("exclude") && p.peek(1).text == "using":
+		p.is("unique") && p.peek(1).text != "index" && p.peek(1).text != "inverted", p.is("exclude") && (p.peek(1).text == "using" || p.peek(1).text == "("):
 		s.Constraints = append(s.Constraints, p.constraint())
 	case p.is("family") && (p.peek(1).text == "(" || p.peek(2).text == "("):
 		p.at++
@@ -124,13 +125,14 @@ func (p *parser) indexBody(d *tree.IndexDef) {
 			d.Storing = p.columns()
 		case p.is("with") && p.peek(1).text == "(":
 			p.at++
-			d.Options = p.options()
+			d.Options = p.storageParameters()
 		case p.is("partition"):
 			d.Raw = p.raw()
 		case p.is("interleave"):
 			p.interleave()
 		case p.accept("tablespace"):
-			p.name()
+			p.tablespace()
+		case p.accept("nulls", "distinct"):
 		case p.accept("where"):
 			d.Predicate = p.expr()
 		default:
@@ -206,11 +208,18 @@ func (p *parser) indexElem() tree.IndexElem {
 		e.X = x
 	}
 	if p.accept("collate") {
-		e.X = &tree.Collate{Pos: e.Pos, X: &tree.ColumnRef{Pos: e.Pos, Parts: []string{e.Name}}, Locale: p.collation()}
-		e.Name = ""
+		if e.X == nil {
+			e.X = &tree.ColumnRef{Pos: e.Pos, Parts: []string{e.Name}}
+		}
+		e.X, e.Name = &tree.Collate{Pos: e.Pos, X: e.X, Locale: p.collation()}, ""
 	}
 	if t := p.tok(); t.kind == word && t.class == tree.Plain && t.text != "nulls" {
-		e.OpClass = p.name()
+		parts := p.dotted(2)
+		e.OpClass = parts[len(parts)-1]
+		p.ignore("operator class "+e.OpClass, "an index serves the operators of its column's type")
+		if p.isOp("(") {
+			p.unsupported(p.pos(), "a parameter of an operator class")
+		}
 	}
 	if e.Desc = p.accept("desc"); !e.Desc {
 		p.accept("asc")
@@ -218,6 +227,9 @@ func (p *parser) indexElem() tree.IndexElem {
 	if p.accept("nulls") {
 		if e.Nulls = p.oneOf("first", "last"); e.Nulls == "" {
 			p.unexpected()
+		}
+		if (e.Nulls == "FIRST") == e.Desc {
+			p.ignore("NULLS "+e.Nulls, "an index stores NULL as the lowest value")
 		}
 	}
 	return e
@@ -233,7 +245,7 @@ func (p *parser) tableOptions(s *tree.CreateTable) {
 			s.Interleave = p.interleave()
 		case p.is("with") && p.peek(1).text == "(":
 			p.at++
-			s.Options = append(s.Options, p.options()...)
+			s.Options = append(s.Options, p.storageParameters()...)
 		case p.accept("locality"):
 			s.Locality = p.locality()
 		case p.accept("on", "commit"):
@@ -245,7 +257,7 @@ func (p *parser) tableOptions(s *tree.CreateTable) {
 			}
 		case p.accept("without", "oids"):
 		case p.accept("tablespace"):
-			p.name()
+			p.tablespace()
 		case p.is("inherits"):
 			p.unsupported(p.pos(), "INHERITS")
 		default:
@@ -304,7 +316,18 @@ func (p *parser) column() *tree.ColumnDef {
 	}
 	for p.err == nil && p.columnPart(c) {
 	}
+	if c.Null && c.NotNull {
+		p.failAt(c.Pos, sqlstate.SyntaxError, "conflicting NULL/NOT NULL declarations for column %q", c.Name)
+	}
+	p.columnCollation(c.Type)
 	return c
+}
+
+// columnCollation notes a COLLATE clause on the type of a column, unless it asks for byte order.
+func (p *parser) columnCollation(t *tree.TypeName) {
+	if t != nil && t.Collate != "" && !tree.OrdersByBytes(t.Collate) {
+		p.ignore("COLLATE "+t.Collate, "text is ordered by its bytes")
+	}
 }
 
 // columnWords continue a column that has no type, as in CREATE TABLE AS.
@@ -325,6 +348,9 @@ func (p *parser) columnPart(c *tree.ColumnDef) bool {
 	case p.accept("not", "visible"):
 		c.Hidden = true
 	case p.accept("default"):
+		if c.Default != nil {
+			p.failAt(pos, sqlstate.SyntaxError, "multiple default values specified for column %q", c.Name)
+		}
 		c.Default = p.exprB()
 	case p.accept("on", "update"):
 		c.OnUpdate = p.exprB()

@@ -74,6 +74,15 @@ type PostCheck struct {
 	Title string // for people; "": the name
 	// Err makes the error from the first row that Input gives.
 	Err func(row []types.Datum) error
+	// Deferrable is set if the check can be postponed. Input then gives values of the foreign key.
+	Deferrable *DeferrableKey
+}
+
+// DeferrableKey is a foreign key whose check can be postponed until commit.
+type DeferrableKey struct {
+	Table      catalog.ID // the referencing table
+	Constraint catalog.ConstraintID
+	Deferred   bool // INITIALLY DEFERRED
 }
 
 // Cascade is what a foreign key does to the rows that referred to changed ones.

@@ -44,7 +44,7 @@ func (c *Cache) Parse(sql string) ([]*Statement, error) {
 	all := make([]*Statement, len(parsed))
 	for i := range parsed {
 		virtual.Expand(&parsed[i])
-		all[i] = &Statement{Tree: parsed[i].Tree, Text: parsed[i].Text, NumParams: parsed[i].Params}
+		all[i] = &Statement{Tree: parsed[i].Tree, Text: parsed[i].Text, NumParams: parsed[i].Params, Notices: parsed[i].Notices}
 	}
 	if len(all) == 1 && all[0].HasPlan() && len(sql) <= maxCachedText {
 		c.put(&c.statements, sql, all[0])

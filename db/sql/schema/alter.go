@@ -98,12 +98,17 @@ func (e *Editor) alter(t *catalog.Table, c tree.AlterCommand) error {
 		if c.IfNotExists && c.Constraint.Name != "" && free(t, c.Constraint.Name) != c.Constraint.Name {
 			return nil
 		}
+		if c.Constraint.UsingIndex != "" {
+			return e.constraintUsingIndex(t, c.Constraint)
+		}
 		if c.Constraint.Kind == "PRIMARY KEY" {
 			return e.alterPrimaryKey(t, c.Constraint.Columns, c.Constraint.Name, true)
 		}
 		return e.addConstraint(t, c.Constraint, true)
 	case *tree.DropConstraint:
 		return e.dropConstraint(t, c)
+	case *tree.AlterConstraint:
+		return e.alterConstraint(t, c)
 	case *tree.ValidateConstraint:
 		return e.validate(t, c)
 	case *tree.Rename:
@@ -323,6 +328,9 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 			return sqlstate.New(sqlstate.DatatypeMismatch, "inverted index %q cannot hold values of type %s", x.Name, typ).WithHint("Drop the index first.")
 		}
 	}
+	if err := e.checkForeignKeyTypes(t, col, typ); err != nil {
+		return err
+	}
 	from := col.Type
 	value := tree.Quote(col.Name)
 	if c.Using != nil {
@@ -346,7 +354,10 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
 		return err
 	}
-	return e.validateStored(t)
+	if err := e.validateStored(t); err != nil {
+		return err
+	}
+	return e.validateColumn(t, col)
 }
 
 // wider reports that each value of a type is one of the other, and stored in the same way.

@@ -16,6 +16,9 @@ import (
 func (e *Editor) primaryKey(t *catalog.Table, all []*tree.ConstraintDef) error {
 	var key *tree.ConstraintDef
 	for _, d := range all {
+		if d.UsingIndex != "" {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "cannot use an existing index in CREATE TABLE").At(d.Position())
+		}
 		if d.Kind != "PRIMARY KEY" {
 			continue
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -25,6 +26,7 @@ func (e *Editor) addForeignKey(t *catalog.Table, d *tree.ConstraintDef, rows boo
 	}
 	f := catalog.ForeignKey{ID: t.NextConstraint, Name: d.Name, Columns: ids, RefTable: parent.ID, Full: d.Ref.Match == "FULL",
 		OnDelete: actions[d.Ref.OnDelete], OnUpdate: actions[d.Ref.OnUpdate], State: catalog.Public, Valid: !d.NotValid}
+	setDeferrable(&f, d.Deferrable)
 	for _, n := range d.Ref.Columns {
 		col := parent.ColumnNamed(n)
 		if col == nil {
@@ -33,6 +35,9 @@ func (e *Editor) addForeignKey(t *catalog.Table, d *tree.ConstraintDef, rows boo
 		f.RefColumns = append(f.RefColumns, col.ID)
 	}
 	if len(f.RefColumns) == 0 {
+		if hasHiddenKey(parent) {
+			return sqlstate.New(sqlstate.UndefinedObject, "there is no primary key for referenced table %q", parent.Name)
+		}
 		for _, c := range parent.Primary().Named() {
 			f.RefColumns = append(f.RefColumns, c.Column)
 		}
@@ -157,6 +162,11 @@ func uniqueOn(t *catalog.Table, ids []catalog.ColumnID) bool {
 }
 
 func (e *Editor) validateForeignKey(t *catalog.Table, f *catalog.ForeignKey) error {
+	return e.validateForeignKeyWhere(t, f, "true")
+}
+
+// validateForeignKeyWhere checks the rows of t, under the alias c, for which a condition holds.
+func (e *Editor) validateForeignKeyWhere(t *catalog.Table, f *catalog.ForeignKey, where string) error {
 	parent, err := e.TableByID(f.RefTable)
 	if err != nil {
 		return err
@@ -177,13 +187,13 @@ func (e *Editor) validateForeignKey(t *catalog.Table, f *catalog.ForeignKey) err
 	all := strings.Join(notNull, " AND ")
 	if f.Full {
 		some := strings.Join(notNull, " OR ")
-		err := e.none(fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE (%s) AND NOT (%s) LIMIT 1", strings.Join(names, ", c."), t.ID, some, all), fail)
+		err := e.none(fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE (%s) AND (%s) AND NOT (%s) LIMIT 1", strings.Join(names, ", c."), t.ID, where, some, all), fail)
 		if err != nil {
 			return err
 		}
 	}
-	return e.none(fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE %s AND NOT EXISTS (SELECT 1 FROM [%d AS p] WHERE %s) LIMIT 1",
-		strings.Join(names, ", c."), t.ID, all, parent.ID, strings.Join(equal, " AND ")), fail)
+	return e.none(fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE (%s) AND %s AND NOT EXISTS (SELECT 1 FROM [%d AS p] WHERE %s) LIMIT 1",
+		strings.Join(names, ", c."), t.ID, where, all, parent.ID, strings.Join(equal, " AND ")), fail)
 }
 
 // dropForeignKey removes a foreign key, and the mark of it at the other table.
@@ -209,4 +219,67 @@ func (e *Editor) dropForeignKey(t *catalog.Table, id catalog.ConstraintID) error
 		return nil
 	}
 	return e.saveTable(parent)
+}
+
+// hasHiddenKey reports whether a table was created without a primary key.
+func hasHiddenKey(t *catalog.Table) bool {
+	key := t.Primary().Named()
+	return len(key) == 1 && t.Column(key[0].Column).Hidden && strings.HasPrefix(t.Column(key[0].Column).Name, "rowid")
+}
+
+// eachForeignKey calls fn for the foreign keys that have a column of t on either side.
+func (e *Editor) eachForeignKey(t *catalog.Table, col catalog.ColumnID, fn func(child, parent *catalog.Table, f *catalog.ForeignKey) error) error {
+	table := func(id catalog.ID) (*catalog.Table, error) {
+		if id == t.ID {
+			return t, nil
+		}
+		return e.TableByID(id)
+	}
+	var refs []catalog.Reference
+	for _, f := range t.ForeignKeys {
+		refs = append(refs, catalog.Reference{Table: t.ID, Constraint: f.ID})
+	}
+	for _, r := range append(refs, t.References...) {
+		child, err := table(r.Table)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(child.ForeignKeys, func(f catalog.ForeignKey) bool { return f.ID == r.Constraint })
+		if i < 0 {
+			continue
+		}
+		f := &child.ForeignKeys[i]
+		parent, err := table(f.RefTable)
+		if err == nil && (child == t && slices.Contains(f.Columns, col) || parent == t && slices.Contains(f.RefColumns, col)) {
+			err = fn(child, parent, f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkForeignKeyTypes fails if a foreign key cannot compare col once it has another type.
+func (e *Editor) checkForeignKeyTypes(t *catalog.Table, col *catalog.Column, typ *types.Type) error {
+	return e.eachForeignKey(t, col.ID, func(child, parent *catalog.Table, f *catalog.ForeignKey) error {
+		for i, id := range f.Columns {
+			from, to := child.Column(id), parent.Column(f.RefColumns[i])
+			other := from
+			if from == col {
+				other = to
+			} else if to != col {
+				continue
+			}
+			if other != col && !comparableTypes(typ, other.Type) {
+				return sqlstate.New(sqlstate.DatatypeMismatch, "foreign key constraint %q cannot be implemented", f.Name).
+					WithDetail("Key columns %q and %q would be of incompatible types: %s and %s.", col.Name, other.Name, typ, other.Type)
+			}
+		}
+		return nil
+	})
+}
+
+func comparableTypes(a, b *types.Type) bool {
+	return builtins.CastAllowed(a, b, types.Implicit) || builtins.CastAllowed(b, a, types.Implicit)
 }

@@ -226,3 +226,9 @@ func (e *Editor) alterIndex(s *tree.AlterTable) error {
 	}
 	return e.saveTable(t)
 }
+
+// HasIndex reports whether a name without a table refers to an index.
+func (c *Catalog) HasIndex(name tree.TableName) bool {
+	_, _, err := (&Editor{Catalog: c}).findIndex(name, "")
+	return err == nil || sqlstate.CodeOf(err) == sqlstate.AmbiguousColumn
+}

@@ -20,6 +20,7 @@ func explorations() []exploration {
 	return []exploration{
 		{"ReorderJoins", memo.JoinOp, reorderJoins},
 		{"SemiJoinToInnerJoin", memo.JoinOp, semiToInner},
+		{"DecorrelateByDomain", memo.JoinOp, decorrelateByDomain},
 		{"MinMaxToLimit", memo.GroupByOp, minMaxToLimit},
 		{"SplitOr", memo.SelectOp, splitOr},
 	}

@@ -1,5 +1,9 @@
 package tree
 
+import (
+	"cmp"
+)
+
 // change writes ALTER of everything, and the commands of ALTER TABLE; false if n is none.
 func (p *printer) change(n Node) bool {
 	switch s := n.(type) {
@@ -49,6 +53,8 @@ func (p *printer) command(n Node) bool {
 		p.addConstraint(c)
 	case *DropConstraint:
 		p.put("DROP CONSTRAINT ", exists(c.IfExists, false), name(c.Name), word(c.Behavior))
+	case *AlterConstraint:
+		p.put("ALTER CONSTRAINT ", name(c.Name), " ", cmp.Or(c.Deferrable, "NOT DEFERRABLE"))
 	case *ValidateConstraint:
 		p.put("VALIDATE CONSTRAINT ", name(c.Name))
 	case *Rename:

@@ -229,6 +229,9 @@ func (p *printer) join(j *JoinExpr) {
 	if j.Using != nil {
 		p.put(" USING ", paren(j.Using))
 	}
+	if j.UsingAlias != "" {
+		p.put(" AS ", name(j.UsingAlias))
+	}
 }
 
 func (p *printer) tableRef(t *TableRef) {

@@ -156,6 +156,10 @@ func (p *printer) session(n Node) bool {
 	case *SetTransaction:
 		p.put("SET ", when(s.Session, "SESSION CHARACTERISTICS AS "), "TRANSACTION")
 		p.modes(s.Modes)
+	case *SetConstraints:
+		p.put("SET CONSTRAINTS ", when(s.Names == nil, "ALL"))
+		list(p, s.Names)
+		p.put(when(s.Deferred, " DEFERRED"), when(!s.Deferred, " IMMEDIATE"))
 	case *Set:
 		p.set(s)
 	case *Show:

@@ -127,6 +127,7 @@ type (
 		Left, Right TableExpr
 		On          Expr
 		Using       []string
+		UsingAlias  string // USING (a, b) AS alias
 		Hint        string // "HASH", "MERGE", "LOOKUP" or ""
 	}
 	// FuncRef is a function in FROM, or ROWS FROM with several.

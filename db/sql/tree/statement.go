@@ -333,6 +333,12 @@ type (
 		Name     string
 		Behavior string
 	}
+	// AlterConstraint is ALTER CONSTRAINT.
+	AlterConstraint struct {
+		Pos
+		Name       string
+		Deferrable string // as in ConstraintDef
+	}
 	// ValidateConstraint is VALIDATE CONSTRAINT.
 	ValidateConstraint struct {
 		Pos
@@ -482,6 +488,12 @@ type (
 		Modes   Modes
 	}
 
+	// SetConstraints is SET CONSTRAINTS.
+	SetConstraints struct {
+		Pos
+		Names    []TableName // of constraints, in the field Table; nil: ALL
+		Deferred bool
+	}
 	// Set is SET, SET LOCAL, and RESET if Reset.
 	Set struct {
 		Pos

@@ -331,7 +331,8 @@ func pgConstraint(w *writer) {
 				if f.Full {
 					match = "f"
 				}
-				row = append(row, "confrelid", f.RefTable, "confupdtype", actionLetters[f.OnUpdate], "confdeltype", actionLetters[f.OnDelete], "confmatchtype", match, "confkey", numbers(f.RefColumns))
+				row = append(row, "confrelid", f.RefTable, "confupdtype", actionLetters[f.OnUpdate], "confdeltype", actionLetters[f.OnDelete], "confmatchtype", match, "confkey", numbers(f.RefColumns),
+					"condeferrable", f.Deferrable, "condeferred", f.Deferred)
 				if to, err := w.Catalog.TableByID(f.RefTable); err == nil {
 					if x := referenced(to, f); x != nil {
 						row = append(row, "conindid", indexOID(to, x))

@@ -93,6 +93,12 @@ func (s *Source) foreignKey(t *catalog.Table, f *catalog.ForeignKey) string {
 	if a := actionNames[f.OnUpdate]; a != "" {
 		text += " ON UPDATE " + a
 	}
+	if f.Deferrable {
+		text += " DEFERRABLE"
+	}
+	if f.Deferred {
+		text += " INITIALLY DEFERRED"
+	}
 	return text
 }
 

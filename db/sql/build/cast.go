@@ -1,0 +1,76 @@
+package build
+
+import (
+	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
+	t := b.typeName(e.Type)
+	if a, ok := e.X.(*tree.ArrayLit); ok && len(a.Items) == 0 {
+		return b.explicit(&scalar.Array{Typ: t}, t, e.Position())
+	}
+	if e.Type.Collate != "" {
+		b.checkCollation(e.Type.Collate, t, e.Position())
+	}
+	if s, ok := e.X.(*tree.StrLit); ok && t.OID == types.OIDRegClass && !b.cockroach() && !p.stored {
+		b.checkRelationLiteral(s)
+	}
+	x := b.expr(p, e.X)
+	if s, ok := e.X.(*tree.StrLit); ok && t.Family == types.StringFamily {
+		x = &scalar.Const{Value: types.String(s.Value), Typ: types.StringType}
+	}
+	if !b.cockroach() && types.CountsTime(x.Type(), t) {
+		b.failf(e.Position(), sqlstate.CannotCoerce, "cannot cast type %s to %s", x.Type(), t)
+	}
+	return b.explicit(x, t, e.Position())
+}
+
+// annotate is x:::type. A number that is written as a decimal may be taken for an integer if it is one.
+func (b *Builder) annotate(p *place, e *tree.Annotate) scalar.Expr {
+	x, t := b.expr(p, e.X), b.typeName(e.Type)
+	if k, ok := x.(*scalar.Const); ok && t.Family == types.IntFamily {
+		if d, ok := k.Value.(types.Decimal); ok {
+			if n, err := d.Int64(); err == nil {
+				x = &scalar.Const{Value: types.Int(n), Typ: types.IntType}
+			}
+		}
+	}
+	return b.implicit(x, t, e.Position())
+}
+
+func (b *Builder) collate(p *place, e *tree.Collate) scalar.Expr {
+	x := b.known(b.expr(p, e.X))
+	b.checkCollation(e.Locale, x.Type(), e.Position())
+	return x
+}
+
+func (b *Builder) checkCollation(name string, t *types.Type, pos int) {
+	if t.Family == types.ArrayFamily {
+		t = t.Elem
+	}
+	switch {
+	case !tree.OrdersByBytes(name):
+		b.failf(pos, sqlstate.FeatureNotSupported, "collation %q is not supported: text is ordered by its bytes", name)
+	case t.Family != types.StringFamily && !b.cockroach():
+		b.failf(pos, sqlstate.DatatypeMismatch, "collations are not supported by type %s", t)
+	}
+}
+
+// checkRelationLiteral fails if 'name'::REGCLASS names no relation. PostgreSQL resolves the literal
+// with the statement's other names, so the error does not depend on whether a row needs it.
+func (b *Builder) checkRelationLiteral(s *tree.StrLit) {
+	indexes, ok := b.cat.(interface {
+		HasIndex(name tree.TableName) bool
+	})
+	name, err := parser.ParseTableName(s.Value)
+	if !ok || err != nil { // the cast also reads numbers, and reports malformed names
+		return
+	}
+	if _, err := b.cat.Table(*name); err != nil && sqlstate.CodeOf(err) == sqlstate.UndefinedTable && !indexes.HasIndex(*name) {
+		b.failf(s.Position(), sqlstate.UndefinedTable, "relation %q does not exist", s.Value)
+	}
+}

@@ -1,0 +1,49 @@
+package conn
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/sim/env"
+)
+
+// deferredChecks returns the postponed foreign key checks of the transaction, with the modes
+// that are in force after any rollback to a savepoint.
+func (c *Conn) deferredChecks() *exec.DeferredChecks {
+	c.txn.deferred.Modes = slices.Clip(c.txn.constraintModes)
+	return &c.txn.deferred
+}
+
+// checkDeferred fails if a foreign key whose check was postponed is still violated.
+func (c *Conn) checkDeferred(t env.Task) error {
+	if !c.txn.deferred.Pending() {
+		return nil
+	}
+	cat, err := c.catalog(t)
+	if err != nil {
+		return err
+	}
+	return cat.CheckDeferred(t, &runner{c: c, t: t, cat: cat}, c.deferredChecks())
+}
+
+func (c *Conn) setConstraints(t env.Task, s *tree.SetConstraints) error {
+	if !c.inBlock() {
+		warning := sqlstate.New(sqlstate.NoActiveTransaction, "SET CONSTRAINTS can only be used in transaction blocks")
+		c.vars.Send(warning)
+	}
+	if err := c.begin(t); err != nil {
+		return err
+	}
+	cat, err := c.catalog(t)
+	if err != nil {
+		return err
+	}
+	d := c.deferredChecks()
+	if err := cat.SetConstraints(t, &runner{c: c, t: t, cat: cat}, d, s); err != nil {
+		return err
+	}
+	c.txn.constraintModes = d.Modes
+	return nil
+}

@@ -1,0 +1,95 @@
+package parser_test
+
+import (
+	"strings"
+	"testing"
+
+	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/sqlstate"
+)
+
+// TestUnsupportedSyntax checks that valid PostgreSQL is refused by the name of the missing feature.
+func TestUnsupportedSyntax(t *testing.T) {
+	for _, c := range [][2]string{
+		{"SELECT a FROM t GROUP BY DISTINCT ROLLUP (a)", "GROUP BY DISTINCT"},
+		{"WITH RECURSIVE r AS (SELECT 1 a) SEARCH DEPTH FIRST BY a SET s TABLE r", "SEARCH"},
+		{"WITH RECURSIVE r AS (SELECT 1 a) CYCLE a SET c USING p TABLE r", "CYCLE"},
+		{"WITH r AS (SELECT 1) MERGE INTO t USING r ON true WHEN MATCHED THEN DELETE", "MERGE"},
+		{"SELECT a IS NOT NFC NORMALIZED", "IS NORMALIZED"},
+		{"SELECT xmlelement(name a)", "XMLELEMENT"},
+		{"SELECT a <-> b", "operator <->"},
+		{"SELECT j @? '$.a'", "operator @?"},
+		{"SELECT a ~>=~ b", "operator ~>=~"},
+		{"SELECT 1 ORDER BY a USING ~<~", "ORDER BY USING"},
+		{"SELECT * FROM ROWS FROM (f() AS (a INT))", "column definition list"},
+		{"INSERT INTO t VALUES (1) ON CONFLICT (a text_ops) DO NOTHING", "operator class"},
+		{"CREATE TABLE t (a INT UNIQUE NULLS NOT DISTINCT)", "NULLS NOT DISTINCT"},
+		{"CREATE TABLE t (a INT REFERENCES u ON DELETE SET NULL (a))", "column list"},
+		{"CREATE TABLE t (a INT REFERENCES u MATCH PARTIAL)", "MATCH PARTIAL"},
+		{"CREATE TABLE t (a TEXT COMPRESSION lz4)", "COMPRESSION"},
+		{"CREATE TABLE t (a INT, EXCLUDE (a WITH =))", "EXCLUDE"},
+		{"CREATE TABLE t PARTITION OF u DEFAULT", "PARTITION OF"},
+		{"CREATE TABLE t OF point3", "OF a type"},
+		{"CREATE TABLE t (a INT) USING heap", "access method"},
+		{"EXPLAIN CREATE TABLE t AS EXECUTE q", "AS EXECUTE"},
+		{"CREATE VIEW v WITH (security_barrier) AS SELECT 1", "view option"},
+		{"CREATE VIEW v AS SELECT * FROM t WITH LOCAL CHECK OPTION", "CHECK OPTION"},
+		{"CREATE CONSTRAINT TRIGGER g AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()", "TRIGGER"},
+		{"CREATE SCHEMA s CREATE TABLE t (a INT)", "inside CREATE SCHEMA"},
+		{"CREATE STATISTICS s (ndistinct) ON a, b FROM t", "extended statistics"},
+		{"CREATE TYPE shell", "CREATE TYPE"},
+		{"CREATE USER MAPPING FOR u SERVER s", "USER MAPPING"},
+		{"ALTER TABLE t SET UNLOGGED", "SET UNLOGGED"},
+		{"ALTER TABLE t ALTER a ADD GENERATED ALWAYS AS IDENTITY", "IDENTITY"},
+		{"ALTER TABLE t ALTER a SET (n_distinct = 1)", "column option"},
+		{"ALTER TABLE ALL IN TABLESPACE a SET TABLESPACE b", "TABLESPACE"},
+		{"ALTER INDEX i ALTER COLUMN 2 SET STATISTICS 10", "SET STATISTICS"},
+		{"ALTER TYPE c ADD ATTRIBUTE a INT", "composite type"},
+		{"ALTER ROUTINE f RENAME TO g", "ALTER ROUTINE"},
+		{"DROP DATABASE d WITH (FORCE)", "FORCE"},
+		{"GRANT EXECUTE ON FUNCTION f(INT) TO u", "FUNCTION"},
+		{"GRANT SELECT ON t TO u GRANTED BY v", "GRANTED BY"},
+		{"PREPARE TRANSACTION 'x'", "PREPARE TRANSACTION"},
+		{"COMMIT PREPARED 'x'", "COMMIT PREPARED"},
+		{"SET SESSION ROLE u", "SET ROLE"},
+		{"SET TRANSACTION SNAPSHOT 'x'", "SNAPSHOT"},
+		{"COPY t FROM STDIN WHERE a > 1", "WHERE"},
+		{"COPY (DELETE FROM t RETURNING a) TO STDOUT", "DELETE"},
+		{"ANALYZE a, b", "several tables"},
+	} {
+		_, err := parser.Parse(c[0])
+		if err == nil || sqlstate.CodeOf(err) != sqlstate.FeatureNotSupported || !strings.Contains(err.Error(), c[1]) {
+			t.Errorf("%s: got %v, want 0A000 that names %s", c[0], err, c[1])
+		}
+	}
+}
+
+func TestIgnoredClausesGiveNotices(t *testing.T) {
+	for _, c := range [][2]string{
+		{"CREATE TABLE t (a INT UNIQUE DEFERRABLE)", "DEFERRABLE of a UNIQUE constraint"},
+		{"CREATE UNLOGGED TABLE t (a INT)", "UNLOGGED"},
+		{"CREATE TABLE t (a INT) WITH (fillfactor = 70)", "storage parameter fillfactor"},
+		{"CREATE TABLE t (a INT) TABLESPACE fast", "TABLESPACE"},
+		{"CREATE TABLE t (a TEXT COLLATE de)", "COLLATE de"},
+		{"CREATE INDEX ON t USING hash (a)", "USING hash"},
+		{"CREATE INDEX ON t (lower(a) COLLATE \"C\" text_pattern_ops)", "operator class text_pattern_ops"},
+		{"CREATE INDEX ON t (a NULLS LAST)", "NULLS LAST"},
+		{"CREATE MATERIALIZED VIEW v AS SELECT 1 WITH NO DATA", "WITH NO DATA"},
+		{"ALTER TABLE t ALTER a SET STORAGE plain", "SET STORAGE"},
+		{"CREATE TABLE t (a TEXT COLLATE \"C\" UNIQUE NULLS DISTINCT REFERENCES u DEFERRABLE)", ""},
+		{"ALTER TABLE t ALTER CONSTRAINT c INITIALLY DEFERRED", ""},
+		{"SET CONSTRAINTS a, s.b DEFERRED", ""},
+		{"COPY t TO STDOUT (FORMAT csv, FORCE_QUOTE (a, b))", ""},
+		{"SELECT (a, b) OVERLAPS (c, d), substring(a SIMILAR b ESCAPE c), U&'!0061' UESCAPE '!' FROM t JOIN u USING (a) AS j", ""},
+	} {
+		all, err := parser.Parse(c[0] + "; SELECT 1")
+		if err != nil {
+			t.Errorf("%s: %v", c[0], err)
+			continue
+		}
+		if got, _, _ := strings.Cut(strings.Join(all[0].Notices, "\n"), " is ignored: "); got != c[1] || all[1].Notices != nil {
+			t.Errorf("%s: got notices %q and %q, want one about %q", c[0], all[0].Notices, all[1].Notices, c[1])
+		}
+		checkPrinted(t, c[0])
+	}
+}

@@ -1,0 +1,139 @@
+package schema
+
+import (
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+	"simulacrum/sim/env"
+)
+
+// keysPerCheck is how many recorded violations one query checks again.
+const keysPerCheck = 100
+
+// CheckDeferred fails if a foreign key whose check was postponed is still violated. It must
+// succeed before the transaction commits.
+func (c *Catalog) CheckDeferred(task env.Task, run Runner, d *exec.DeferredChecks) error {
+	c.t = task
+	e := &Editor{Catalog: c, run: run}
+	for _, v := range d.Violations {
+		if err := e.recheck(v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// SetConstraints runs SET CONSTRAINTS. Constraints that become immediate are checked now.
+func (c *Catalog) SetConstraints(task env.Task, run Runner, d *exec.DeferredChecks, s *tree.SetConstraints) error {
+	c.t = task
+	e := &Editor{Catalog: c, run: run}
+	var modes []exec.ConstraintMode
+	if s.Names == nil {
+		modes = []exec.ConstraintMode{{Deferred: s.Deferred}}
+	}
+	for _, n := range s.Names {
+		found, err := e.constraintModes(n, s.Deferred)
+		if err != nil {
+			return err
+		}
+		modes = append(modes, found...)
+	}
+	d.Modes = append(d.Modes, modes...)
+	for _, v := range d.Violations {
+		if d.IsDeferred(v.Key) {
+			continue
+		}
+		if err := e.recheck(v); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// constraintModes returns a mode for each deferrable constraint with the given name.
+func (e *Editor) constraintModes(n tree.TableName, deferred bool) ([]exec.ConstraintMode, error) {
+	schemas, err := e.indexSchemas(n)
+	if err != nil {
+		return nil, err
+	}
+	var modes []exec.ConstraintMode
+	exists := false
+	for _, t := range e.Tables(0) {
+		if !slices.Contains(schemas, t.Schema) || free(t, n.Table) == n.Table {
+			continue
+		}
+		exists = true
+		if f, ok := constraint(t, n.Table).(*catalog.ForeignKey); ok && f.Deferrable {
+			modes = append(modes, exec.ConstraintMode{Table: t.ID, Constraint: f.ID, Deferred: deferred})
+		} else if deferred {
+			return nil, sqlstate.New(sqlstate.WrongObjectType, "constraint %q is not deferrable", n.Table).At(n.Position())
+		}
+	}
+	if !exists {
+		return nil, sqlstate.New(sqlstate.UndefinedObject, "constraint %q does not exist", n.Table).At(n.Position())
+	}
+	return modes, nil
+}
+
+// recheck fails if a row has one of the recorded values and still lacks its referenced row.
+func (e *Editor) recheck(v *exec.Violations) error {
+	t, err := e.TableByID(v.Key.Table)
+	if err != nil && sqlstate.CodeOf(err) != sqlstate.UndefinedTable {
+		return err
+	}
+	if err != nil || t.Dropped {
+		return nil
+	}
+	i := slices.IndexFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return f.ID == v.Key.Constraint })
+	if i < 0 { // the transaction has dropped it
+		return nil
+	}
+	f := &t.ForeignKeys[i]
+	if v.Overflow {
+		return e.validateForeignKey(t, f)
+	}
+	for rows := range slices.Chunk(v.Rows, keysPerCheck) {
+		if err := e.validateForeignKeyWhere(t, f, keyFilter(t, f, rows)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keyFilter returns a condition that holds for the rows of c whose foreign key is one of rows.
+func keyFilter(t *catalog.Table, f *catalog.ForeignKey, rows [][]types.Datum) string {
+	format := types.DefaultFormat()
+	format.Postgres, format.ExtraFloat = true, 3 // floats must read back exactly
+	var keys []string
+	for _, row := range rows {
+		var parts []string
+		for i, id := range f.Columns {
+			value := &tree.StrLit{Value: types.FormatText(row[i], nil, &format)}
+			parts = append(parts, "c."+tree.Quote(t.Column(id).Name)+" = "+tree.String(value))
+		}
+		keys = append(keys, strings.Join(parts, " AND "))
+	}
+	return strings.Join(keys, " OR ")
+}
+
+func (e *Editor) alterConstraint(t *catalog.Table, c *tree.AlterConstraint) error {
+	f, ok := constraint(t, c.Name).(*catalog.ForeignKey)
+	switch {
+	case free(t, c.Name) == c.Name:
+		return sqlstate.New(sqlstate.UndefinedObject, "constraint %q of relation %q does not exist", c.Name, t.Name)
+	case !ok:
+		return sqlstate.New(sqlstate.WrongObjectType, "constraint %q of relation %q is not a foreign key constraint", c.Name, t.Name)
+	}
+	setDeferrable(f, c.Deferrable)
+	return nil
+}
+
+// setDeferrable applies tree.ConstraintDef.Deferrable.
+func setDeferrable(f *catalog.ForeignKey, clause string) {
+	f.Deferrable, f.Deferred = clause != "", clause == "INITIALLY DEFERRED"
+}
