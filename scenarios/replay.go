@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 )
@@ -61,6 +62,23 @@ func (r *Replay) Over() bool { return r.next == len(r.inputs) && r.left == 0 }
 
 // Cut is that of the run's Visitors: the last commit at which a connection was cut.
 func (r *Replay) Cut() *Commit { return r.v.Cut() }
+
+// verdict reports how much of the recording ran. A replay with another seed or build stalls where a
+// client waits for an answer that does not come, and the other checks would pass on what is left.
+func (r *Replay) verdict() checker.Verdict {
+	recorded := 0
+	for i := range r.whole {
+		if r.whole[i].Kind == outside.Bytes {
+			recorded++
+		}
+	}
+	v := checker.Verdict{Check: "replay", Valid: checker.OK, Summary: fmt.Sprintf("%d of %d recorded client requests were replayed", r.v.delivered, recorded)}
+	v.Counts = []checker.Count{{Name: "requests recorded", N: int64(recorded)}, {Name: "requests replayed", N: int64(r.v.delivered)}}
+	if 2*r.v.delivered < recorded {
+		v.Valid, v.Summary = checker.Vacuous, "only "+v.Summary
+	}
+	return v
+}
 
 // Next implements Outside.
 func (r *Replay) Next(limit sim.Time) (sim.Time, []outside.Input) {

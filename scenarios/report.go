@@ -38,8 +38,11 @@ func (r reporter) Summarize(out *runs.Result) {
 			c.Kind = "batch"
 		}
 	}
+	if r.replay != nil && r.replay.loose && !r.Cut {
+		out.Notes = append(out.Notes, r.replay.verdict().Summary)
+	}
 	if r.replay != nil && r.replay.Diverged != "" {
-		out.Notes = append(out.Notes, "the run diverged from the recording "+r.replay.Diverged+"; from there on each request waits for the answer to the one before")
+		out.Notes = append(out.Notes, "not the recorded run: it diverged "+r.replay.Diverged+"; from there on each request waits for the answer to the one before")
 	}
 }
 

@@ -63,13 +63,28 @@ func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
 	}
 	o.Deaths, o.Reporter = r.Deaths, reporter{r}
 	all := []checker.Verdict{x.unprovoked(r)}
-	if !o.Cut {
-		return append(all, x.judge(r)...)
+	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
+	if o.Cut {
+		return append(all, x.judgePrefix(r)...)
 	}
-	if x.watch != nil { // what is broken by now needs no end of the run; all else does
-		all = append(all, slices.DeleteFunc(x.watch.Verdicts(), func(v checker.Verdict) bool { return v.Valid != checker.Violation })...)
+	all = append(all, x.judge(r)...)
+	if r.replay != nil {
+		all = append(all, r.replay.verdict())
 	}
 	return all
+}
+
+// judgePrefix makes the checks that need no end of the run. The history checks get no stored
+// versions, since a write whose intent is not resolved yet would look lost.
+func (x *run) judgePrefix(r *Result) []checker.Verdict {
+	all := x.workload.Check(r.History, workloads.Context{Skewed: r.Skewed})
+	if x.schema != nil {
+		all = append(all, x.schema.Verdict())
+	}
+	if x.watch != nil { // its passes rest on comparisons at the end of the run
+		all = append(all, slices.DeleteFunc(x.watch.Verdicts(), func(v checker.Verdict) bool { return v.Valid != checker.Violation })...)
+	}
+	return append(all, x.domiciled()...)
 }
 
 // resultOf returns the Result that Judge made for an outcome.
@@ -93,8 +108,7 @@ func (r *Result) Outcome() *harness.Outcome {
 
 // judge makes all verdicts on a run that came to its end.
 func (x *run) judge(r *Result) []checker.Verdict {
-	skewed := !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
-	r.Skewed = skewed
+	skewed := r.Skewed
 	ctx := workloads.Context{Skewed: skewed}
 	if x.watch != nil {
 		ctx.Versions = x.watch.Versions()
@@ -131,7 +145,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	if len(x.workload.Universe()) == 0 && len(r.History.Ops) == 0 {
 		return all // clients that did nothing waited for nothing
 	}
-	return append(all, x.liveness(r.History), checker.AvailabilityByRegion(r.History, x.Topology.ClientRegions()))
+	return append(all, x.liveness(r.History))
 }
 
 // liveness holds the time at which each key was served again against the bound,

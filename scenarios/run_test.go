@@ -42,7 +42,7 @@ func TestWhatIsFoundEndsTheRun(t *testing.T) {
 	x.sim.Schedule(10*time.Second, "found", func() { x.watch.Diverged(1, nil, "as a test has it") })
 	x.life.Work()
 	res := judged(x)
-	if last := res.Verdicts[len(res.Verdicts)-1]; !res.Cut || res.End != sim.Time(10*time.Second) || last.Check != "invariants" || last.Valid != checker.Violation {
+	if last := res.Verdicts[len(res.Verdicts)-2]; !res.Cut || res.End != sim.Time(10*time.Second) || last.Check != "invariants" || last.Valid != checker.Violation {
 		t.Errorf("cut %t at %s, %s", res.Cut, res.End, last)
 	}
 }

@@ -39,6 +39,8 @@ type Visitors struct {
 	cut     *Commit // see Cut
 	cuts    int
 	ended   bool
+	// delivered counts the pieces of client input that reached an open connection.
+	delivered int
 	// Digest covers every byte that went in or out, with its moment.
 	Digest uint64
 }
@@ -150,6 +152,7 @@ func (v *Visitors) take(in *outside.Input) {
 		v.open(in)
 	case outside.Bytes:
 		if c != nil {
+			v.delivered++
 			c.asks(v.x.sim.Now())
 			c.queued += int64(len(in.Data))
 			c.in.Push(in.Data)

@@ -3,7 +3,6 @@ package simtest
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/nemesis"
-	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -72,13 +70,14 @@ func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error)
 // deployment is a System on the machines of one simulation. It implements harness.Deployment and
 // harness.Reporter.
 type deployment struct {
-	system *System
-	run    *harness.Run
-	world  *world.World
+	system  *System
+	run     *harness.Run
+	world   *world.World
+	clients map[string]*Client // the latest incarnation of each; looked up only
 }
 
 func (s *System) build(r *harness.Run) (harness.Deployment, error) {
-	d := &deployment{system: s, run: r}
+	d := &deployment{system: s, run: r, clients: map[string]*Client{}}
 	d.world = world.New(r.Sim, world.Config{
 		Topology: r.Topology, Network: r.NetworkConfig(s.Network), Offsets: r.Offsets, Memory: s.Memory,
 		Disk: r.Scenario.DiskConfig(s.Disk), DiskSizes: r.Scenario.DiskSizes(),
@@ -96,6 +95,7 @@ func (d *deployment) runClient(t env.Task, e env.Env) error {
 	for _, n := range d.run.Topology.Nodes {
 		c.Nodes = append(c.Nodes, n.Name)
 	}
+	d.clients[e.Name()] = c
 	return d.system.Client(t, c)
 }
 
@@ -105,21 +105,18 @@ func (d *deployment) Target() nemesis.Target { return d.world }
 // Start implements harness.Deployment.
 func (d *deployment) Start() { d.world.Boot() }
 
-// Finish implements harness.Deployment.
-func (d *deployment) Finish(sim.Time) {}
-
 // Judge implements harness.Deployment.
 func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	o.Deaths, o.Reporter = slices.DeleteFunc(d.world.Deaths(), world.ByNemesis), d
-	if o.Cut {
-		return nil
-	}
 	check := d.system.Check
 	if check == nil {
 		check = checkRegisters
 	}
-	h, healed, bound := o.History, int64(o.Healed), int64(o.Liveness)
-	return append(check(h), checker.Liveness(healed, bound, checker.FirstSuccessByKey(h, healed, bound, keysOf(h))), checkActivity(h))
+	h := o.History
+	if o.Cut {
+		return check(h)
+	}
+	return append(check(h), checker.LivenessByKind(h, int64(o.Healed), int64(o.Liveness), int64(o.End)), checkActivity(h))
 }
 
 // checkRegisters is the check of a system that has none. Its histories are short and have no order
@@ -144,17 +141,6 @@ func checkActivity(h *history.History) checker.Verdict {
 	}
 	v.Counts = []checker.Count{{Name: "operations that succeeded", N: n}}
 	return v
-}
-
-// keysOf returns the keys that clients asked for, sorted.
-func keysOf(h *history.History) []string {
-	keys := map[string]bool{}
-	for i := range h.Ops {
-		for _, a := range h.Ops[i].Actions {
-			keys[a.Key] = true
-		}
-	}
-	return slices.Sorted(maps.Keys(keys))
 }
 
 // Explain implements harness.Reporter.

@@ -38,6 +38,10 @@ type System struct {
 	Stop func(t env.Task, e env.Env)
 	// Client is called for each incarnation of a client. It works until c.Done().
 	Client func(t env.Task, c *Client) error
+	// Probe reads and writes one key through c, recording the operations as Client does, and returns
+	// nil if they succeeded. After the clients have stopped, it is retried for each key that has not
+	// been both read and written since healing. nil: such keys are not judged for liveness.
+	Probe func(t env.Task, c *Client, key string) error
 	// Check judges the history; nil: each key is a linearizable register (checker.Registers).
 	Check func(h *history.History) []checker.Verdict
 

@@ -65,12 +65,28 @@ func (r *Run) Judge() *Outcome {
 		}
 	}
 	o.Verdicts = judgePanics(o.Findings)
+	recorded := o.History // the deployment may substitute a history of outside clients
 	if o.Cut {
-		summary := fmt.Sprintf("stopped at %s: the checks that need the end of the run were not made", o.End)
-		o.Verdicts = append(o.Verdicts, checker.Verdict{Check: "vacuity", Valid: checker.Vacuous, Summary: summary})
+		o.Verdicts = append(o.Verdicts, r.judgePrefix(o)...)
+	} else {
+		o.Verdicts = append(o.Verdicts, r.Deployment.Judge(o)...)
 	}
-	o.Verdicts = append(o.Verdicts, r.Deployment.Judge(o)...)
+	if len(recorded.Ops) > 0 {
+		o.Verdicts = append(o.Verdicts, checker.AvailabilityByRegion(recorded, r.Topology.ClientRegions()))
+	}
 	return o
+}
+
+// judgePrefix judges a run that was cut. Safety violations stand, since nothing that happens later
+// can repair them. Liveness is not judged, and the run is vacuous at best.
+func (r *Run) judgePrefix(o *Outcome) []checker.Verdict {
+	const vacuity = "vacuity"
+	o.History = checker.Prefix(o.History, int64(o.End))
+	safety := slices.DeleteFunc(r.Deployment.Judge(o), func(v checker.Verdict) bool {
+		return v.Check == vacuity || slices.Contains(r.setup.LivenessChecks, v.Check)
+	})
+	summary := fmt.Sprintf("stopped at %s: the checks that need the end of the run were not made", o.End)
+	return append([]checker.Verdict{{Check: vacuity, Valid: checker.Vacuous, Summary: summary}}, checker.OnPrefix(safety)...)
 }
 
 // StartedFaults returns the reports of the plan's faults. For a run that was cut, it omits the

@@ -107,6 +107,7 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 			return nil, fmt.Errorf("the time %q: say one with its unit, such as 50ms", t.text)
 		}
 	}
+	s.Probe = u.probe
 	return u.run, nil
 }
 
@@ -141,6 +142,24 @@ func (u *user) run(t env.Task, c *simtest.Client) error {
 		}
 	}
 	return nil
+}
+
+// probe reads a key and then writes it. The read comes first, so that it can show a lost write.
+func (u *user) probe(t env.Task, c *simtest.Client, key string) error {
+	type prober struct {
+		conns *Conns
+		next  int // the node to ask; it changes after a failure
+	}
+	p := world.Shared(c.Env, "prober "+c.Name(), func() *prober { return &prober{conns: NewConns(t, c, u.timeout)} })
+	node := c.Nodes[p.next%len(c.Nodes)]
+	_, err := u.perform(c, p.conns, node, history.Action{F: history.Read, Key: key})
+	if err == nil {
+		_, err = u.perform(c, p.conns, node, history.Action{F: history.Write, Key: key, Arg: uniqueValue(c)})
+	}
+	if err != nil {
+		p.next++
+	}
+	return err
 }
 
 // uniqueValue returns a value that no client of the run has written.

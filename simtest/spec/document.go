@@ -189,7 +189,7 @@ func deepCopy(v reflect.Value) reflect.Value {
 		}
 	case kind == reflect.Map:
 		out.Set(reflect.MakeMap(v.Type()))
-		for entry := v.MapRange(); entry.Next(); { //determinism:ok the order does not affect the copy
+		for entry := v.MapRange(); entry.Next(); {
 			out.SetMapIndex(entry.Key(), deepCopy(entry.Value()))
 		}
 	}

@@ -1,0 +1,76 @@
+package simtest
+
+import (
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+)
+
+// probePause is the time between two attempts to probe a key.
+const probePause = 100 * time.Millisecond
+
+// Finish implements harness.Deployment. The living clients probe the keys that the workload has not
+// both read and written since healing, so that the liveness check has evidence on every key.
+func (d *deployment) Finish(sim.Time) {
+	if d.system.Probe == nil {
+		return
+	}
+	var clients []*Client
+	for _, p := range d.run.Topology.Clients {
+		if c := d.clients[p.Name]; c != nil && d.world.Alive(p.Name) {
+			clients = append(clients, c)
+		}
+	}
+	keys := unprovenKeys(d.run.Recorder.History(), int64(d.run.Healed))
+	limit, working := d.run.Sim.Now(), 0
+	for _, c := range clients[:min(len(clients), len(keys))] {
+		working++
+		c.Go("probe", func(t env.Task) {
+			defer func() { working-- }()
+			for len(keys) > 0 {
+				key := keys[0]
+				keys, limit = keys[1:], d.run.Sim.Now().Add(d.run.Liveness+d.run.Settle)
+				if !d.probe(t, c, key) {
+					keys = nil // one key that stays unavailable decides the verdict
+				}
+			}
+		})
+	}
+	// Each key that is begun extends the limit, which ends a probe that never returns.
+	limit = limit.Add(probePause)
+	d.run.While(math.MaxInt64, func() bool { return working > 0 && d.run.Sim.Now() < limit })
+}
+
+// probe retries a key until it is served or the liveness bound has passed.
+func (d *deployment) probe(t env.Task, c *Client, key string) (served bool) {
+	deadline := d.run.Sim.Now().Add(d.run.Liveness + 2*probePause)
+	for d.system.Probe(t, c, key) != nil {
+		if d.run.Sim.Now() > deadline || t.Sleep(probePause) != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// unprovenKeys returns the sorted keys of a history that lack a successful read or a successful
+// write that began after healing.
+func unprovenKeys(h *history.History, healed int64) []string {
+	type evidence struct{ read, written bool }
+	seen := map[string]evidence{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		for _, a := range op.Actions {
+			e := seen[a.Key]
+			if op.Outcome == history.OK && op.Call >= healed {
+				e.read, e.written = e.read || !a.F.Writes(), e.written || a.F.Writes()
+			}
+			seen[a.Key] = e
+		}
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(seen)), func(key string) bool { return seen[key].read && seen[key].written })
+}
