@@ -122,8 +122,9 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 			on = append(on, b.stored(inPredicate, a.pred, m.old, types.BoolType), b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType))
 		}
 		m.rel = b.f.Join(plan.Anti, m.rel, table, b.f.Conds(on...))
-		if a.pred == "" && m.rel.Props().Max > 1 {
-			m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: m.conflictKeys(a.cols)})
+		if m.rel.Props().Max > 1 {
+			keys := m.conflictKeys(a) // adds columns to m.rel
+			m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: keys})
 		}
 	}
 	m.old = nil
@@ -141,7 +142,7 @@ func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 		return
 	}
 	a := found[0]
-	m.once(a.cols, "ON CONFLICT DO UPDATE")
+	m.once(a, "ON CONFLICT DO UPDATE")
 	var pred func([]column) scalar.Expr
 	if a.pred != "" {
 		pred = func(cols []column) scalar.Expr { return b.stored(inPredicate, a.pred, cols, types.BoolType) }

@@ -271,6 +271,11 @@ func (b *Builder) field(x scalar.Expr, name string, pos int) scalar.Expr {
 			return b.fieldAt(x, i, pos)
 		}
 	}
+	for i := range t.Fields {
+		if len(t.Labels) == 0 && name == "f"+itoa(i+1) { // the fields of an anonymous row
+			return b.fieldAt(x, i, pos)
+		}
+	}
 	if t.Family != types.TupleFamily {
 		b.failf(pos, sqlstate.WrongObjectType, "column notation .%s applied to type %s, which is not a composite type", name, t)
 	} else {

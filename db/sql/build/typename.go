@@ -43,6 +43,9 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "type %q does not exist", strings.Join(n.Name, "."))
 	}
 	e, err := cat.Type(schema, name)
+	if err != nil && (schema == "" || schema == "pg_catalog") && types.IsUnsupported(name) {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "type %s is not supported", name)
+	}
 	if err != nil {
 		return nil, err
 	}

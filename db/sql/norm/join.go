@@ -103,7 +103,7 @@ func (f *Factory) impliedBy(e *memo.Join, from, to *memo.Props, may bool) memo.C
 		if from.Out.Has(b) {
 			a, b = b, a
 		}
-		if !from.Out.Has(a) || !to.Out.Has(b) || !from.Const.Has(a) || to.Const.Has(b) || f.M.Col(b).Table == nil || !types.Exact(f.M.Col(a).Type) || !types.Exact(f.M.Col(b).Type) {
+		if !from.Out.Has(a) || !to.Out.Has(b) || !from.Const.Has(a) || to.Const.Has(b) || !isStored(f.M.Col(b)) || !types.Exact(f.M.Col(a).Type) || !types.Exact(f.M.Col(b).Type) {
 			continue
 		}
 		if v := constantOf(side, a); v != nil {
@@ -331,3 +331,6 @@ func equalityWith(c *memo.Cond, out memo.ColSet) scalar.Col {
 func without[T any](list []T, drop func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(list), drop)
 }
+
+// isStored reports whether a column is read from a table, and not computed from other columns.
+func isStored(c *memo.ColMeta) bool { return c.Table != nil && !c.Table.Column(c.Column).Virtual }

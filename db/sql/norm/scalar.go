@@ -325,7 +325,7 @@ func singleIn(f *Factory, e scalar.Expr) scalar.Expr {
 // sortIn sorts an IN list and removes repeated items.
 //
 // Precondition: all items are constants.
-func sortIn(_ *Factory, e scalar.Expr) scalar.Expr {
+func sortIn(f *Factory, e scalar.Expr) scalar.Expr {
 	n, ok := e.(*scalar.In)
 	if !ok || slices.ContainsFunc(n.List, func(x scalar.Expr) bool { _, is := x.(*scalar.Const); return !is }) {
 		return nil
@@ -341,7 +341,7 @@ func sortIn(_ *Factory, e scalar.Expr) scalar.Expr {
 	list := slices.Clone(n.List)
 	slices.SortStableFunc(list, order)
 	list = slices.CompactFunc(list, func(a, b scalar.Expr) bool { return order(a, b) == 0 })
-	return &scalar.In{X: n.X, List: list}
+	return f.top(&scalar.In{X: n.X, List: list})
 }
 
 // splitTuple rewrites (a, b) = (c, d) as a = c AND b = d, and <> with OR.
