@@ -49,6 +49,8 @@ type run struct {
 	asked   []string
 	finding *Finding
 	err     error
+	// inconclusive is set once a generated statement has raised an error.
+	inconclusive bool
 }
 
 type oracle struct {

@@ -135,7 +135,10 @@ func (g *Generator) aggregateReturning(t Type, sc *scope) (string, bool) {
 
 func (g *Generator) aggregateFilter(sc *scope) string {
 	if g.chance(15) {
-		return " FILTER (WHERE " + g.condition(sc.own(), 0) + ")"
+		own := sc.own()
+		// A window function over groups sees aggregates, which FILTER must not contain.
+		own.refs = filter(own.refs, func(r ref) bool { return !r.local })
+		return " FILTER (WHERE " + g.condition(own, 0) + ")"
 	}
 	return ""
 }

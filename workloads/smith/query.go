@@ -316,7 +316,7 @@ func (g *Generator) with(want []Type, start *scope, depth int) relation {
 // recursive returns the body of a recursive CTE. Its first column counts the iterations.
 func (g *Generator) recursive(name string, start *scope) relation {
 	t := g.scalarType()
-	if t.ambiguous() {
+	if t.ambiguous() || t.is("bit", "varbit") { // PostgreSQL cannot hash bit strings
 		t = intType
 	}
 	from, sc := g.fromItem(start, 0)
@@ -335,4 +335,14 @@ func (g *Generator) recursive(name string, start *scope) relation {
 	r.sql = initial + g.oneOf(" UNION ", " UNION ALL ") + "SELECT " + name + ".r1 + 1, " + g.expr(t, self.own(), 1) + "::" + t.SQL() +
 		" FROM " + step + " WHERE " + name + ".r1 < " + g.number(1, 4)
 	return r
+}
+
+// Filtered is a query in parts, for oracles that vary its WHERE clause.
+type Filtered struct{ List, From, Condition string }
+
+// Filtered returns a select list, a FROM clause and a condition over it.
+func (g *Generator) Filtered() Filtered {
+	g.begin()
+	from, sc := g.from(emptyScope(), 1)
+	return Filtered{List: selectList(g.items(nil, sc, 0)), From: from, Condition: g.condition(sc, 2)}
 }

@@ -228,7 +228,7 @@ func groupEdits(sql string, level []token, i int) []edit {
 			edits = append(edits, edit{start, t.end, text})
 		}
 	}
-	if len(t.children) == 0 || i > 0 && slices.Contains([]string{"VALUES", ","}, level[i-1].text) && level[0].text == "INSERT" {
+	if len(t.children) == 0 || level[0].text == "CREATE" || i > 0 && slices.Contains([]string{"VALUES", ","}, level[i-1].text) && level[0].text == "INSERT" {
 		return nil
 	}
 	add("true")
