@@ -37,8 +37,11 @@ func (w *random) Setup(t env.Task, c *driver.Client) error {
 	if !ok {
 		return errors.New("the workload needs clients that speak SQL")
 	}
-	// Each attempt has tables of its own, since the one before may have come to any point.
-	w.suite = queries.NewSuite(c.Rand.Uint64())
+	// All attempts create the same tables, because an attempt that timed out may still commit after
+	// a later one and replace its tables.
+	if w.suite == nil {
+		w.suite = queries.NewSuite(c.Rand.Uint64())
+	}
 	reset := []string{"DROP TABLE IF EXISTS t0, t1, t2, t3, t4"}
 	if err := w.ExecSetup(t, c, append(reset, w.suite.Schema()...)); err != nil {
 		return err

@@ -75,10 +75,10 @@ func holds(t *catalog.Table, ix *catalog.Index, fetch []plan.Fetch) error {
 	return nil
 }
 
-// widen computes columns that came with an index for the rows that were there before it.
+// widen computes the virtual columns of existing rows, which a new index may be the first to store.
 func (db *DB) widen(name tree.TableName) error {
 	t, err := db.Cat.Table(name)
-	if err != nil || len(db.rows[t.ID]) == 0 || len(db.rows[t.ID][0]) == len(t.Columns) {
+	if err != nil || len(db.rows[t.ID]) == 0 {
 		return err
 	}
 	q := &tree.Select{Body: &tree.SelectCore{From: []tree.TableExpr{&tree.TableRef{Name: tree.TableName{ID: uint64(t.ID)}, Index: "primary"}}}}
