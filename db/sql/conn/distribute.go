@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/sql/distribute"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
@@ -21,6 +22,9 @@ func (c *Conn) distributedPlan(t env.Task, p *plan.Plan, args []types.Datum) (*p
 	where, mode := c.s.cfg.Topology, distribute.Mode(c.vars.DistSQL)
 	if mode == distribute.Off || where == nil || c.s.cfg.Flows == nil || c.schema.within.Table != 0 {
 		return p, nil
+	}
+	if portal.ReadsOneKey(p) {
+		return p, nil // its one read may also end the transaction, which a remote part cannot do
 	}
 	if mode == distribute.Auto && c.observed.follower != nil {
 		return p, nil // an observer sees only the reads of the gateway

@@ -29,6 +29,9 @@ func translate(err error, committing bool) *sqlstate.Error {
 		return sqlstate.New(sqlstate.LockNotAvailable, "%s", err)
 	case errors.As(err, &own):
 		return own
+	case errors.Is(err, schema.ErrStale): // results have been sent, so the gateway cannot retry
+		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", err).
+			WithHint("Run the transaction again from its beginning.")
 	case errors.Is(err, sqlstate.ErrRetry):
 		return restartError("its writes came later than what it has read")
 	case errors.Is(err, errCanceled):
