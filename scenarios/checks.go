@@ -31,6 +31,8 @@ func CheckDocs() []CheckDoc {
 		{"monotonic", "values rise with their timestamps"},
 		{"sequential", "who sees a later write of one client through one gateway sees its earlier ones"},
 		{"causal-reverse", "counts orders that go against real time across keys; never fails"},
+		{"serial-replay", "committed SQL transactions give the same results, errors and tables when a reference runs them in timestamp order"},
+		{"statements", "no generated statement returned an internal error, and none that was reported as failed committed"},
 		{"sqlstates", "each SQL statement ended as a model of its tables predicts, whatever change was under way"},
 		{"descriptors", "SQL transactions commit with the newest version of a descriptor, or the one before"},
 		{"tables", "tables have the columns, indexes and constraints that changes gave them, and no row breaks one"},

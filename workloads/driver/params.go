@@ -37,6 +37,8 @@ type Params struct {
 	YCSB ycsb.Options
 	// Sysbench are the size and the scripts of "sysbench".
 	Sysbench sysbench.Options
+	// Replay is the mixture of "replay".
+	Replay Replay
 }
 
 // Txn is what transactions consist of. Percentages are of 100 transactions, unless
@@ -114,6 +116,7 @@ func (p Params) fill() Params {
 	if p.Registers == 0 && p.Increments == 0 && p.Sets == 0 {
 		p.Registers, p.Increments, p.Sets = d.Registers, d.Increments, d.Sets
 	}
+	p.Replay.fill()
 	if p.Txn == (Txn{}) {
 		p.Txn = d.Txn
 	}
@@ -134,7 +137,7 @@ func (p Params) Validate() error {
 		min(p.Registers, p.Increments, p.Sets) < 0:
 		return fmt.Errorf("a weight is below 0: leave an operation out with 0")
 	}
-	return errors.Join(p.TPCC.Validate(), p.YCSB.Validate(), p.Sysbench.Validate(), p.Txn.validate())
+	return errors.Join(p.TPCC.Validate(), p.YCSB.Validate(), p.Sysbench.Validate(), p.Replay.validate(), p.Txn.validate())
 }
 
 func (x Txn) validate() error {

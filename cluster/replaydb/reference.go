@@ -1,0 +1,107 @@
+package replaydb
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"simulacrum/cluster"
+	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/search"
+	"simulacrum/db/sql/types"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/replay"
+	"simulacrum/workloads/serial"
+)
+
+// statementLimit bounds the virtual time, and thereby the work, of a statement on the reference.
+// Without the optimizer a join is a cross product.
+const statementLimit = "200ms"
+
+// Reference returns the built-in reference. If postgres is set, it uses the PostgreSQL dialect.
+func Reference(postgres bool) *serial.Reference {
+	settings := [][2]string{{"distsql", "off"}}
+	if postgres {
+		settings = append(settings, replay.PostgresDialect())
+	}
+	return &serial.Reference{
+		Name:      "one node without the optimizer",
+		Open:      func() (serial.Session, error) { return openNode(settings) },
+		Plain:     fmt.Sprintf("SET optimizer_rules_off = '%s'; SET statement_timeout = '%s'", strings.Join(search.AllRules(), ","), statementLimit),
+		Optimized: "SET optimizer_rules_off = ''; SET statement_timeout = '60s'",
+	}
+}
+
+// node is a session on a single-node cluster in a simulation of its own.
+type node struct {
+	sim    *sim.Sim
+	env    env.Env
+	conn   *conn.Conn
+	format *types.Format
+}
+
+func openNode(settings [][2]string) (serial.Session, error) {
+	s := sim.New(sim.Config{Seed: 1, Epoch: 1_700_000_000e9, Knobs: map[string]int64{"sql.online": 0}})
+	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"reference"}, 1, 1, 0), MaxOffset: 500 * time.Millisecond})
+	c.Boot()
+	n := &node{sim: s, format: formatFor(settings)}
+	err := n.runUntil(c.Ready)
+	if err == nil {
+		server := c.Nodes()[0].Server()
+		n.env = server.Env()
+		var openErr error
+		task := n.env.Go("reference", func(t env.Task) {
+			if n.conn, openErr = server.SQL().Open(t, conn.Options{Settings: settings}); openErr == nil {
+				openErr = n.conn.Query(t, "SET CLUSTER SETTING sql.stats.automatic_collection.enabled = false", &resultSink{})
+			}
+		})
+		err = errors.Join(n.runUntil(task.Done), openErr)
+	}
+	if err != nil {
+		s.Close()
+		return nil, fmt.Errorf("starting the reference: %w", err)
+	}
+	return n, nil
+}
+
+// hangLimit is the virtual time after which the reference is considered to hang.
+const hangLimit = 5 * time.Minute
+
+func (n *node) runUntil(done func() bool) error {
+	limit := n.sim.Now().Add(hangLimit)
+	for !done() && len(n.sim.Findings()) == 0 {
+		if !n.sim.Step() || n.sim.Now() > limit {
+			return fmt.Errorf("no answer within %v", hangLimit)
+		}
+	}
+	if found := n.sim.Findings(); len(found) > 0 {
+		return errors.New(found[0].String() + "\n  " + strings.Join(found[0].Frames(), "\n  "))
+	}
+	return nil
+}
+
+// Exec implements serial.Session. A panic or a hang is a bug in the database, so it is returned
+// as an internal error of the statement.
+func (n *node) Exec(sql string) (serial.Result, error) {
+	if n.conn == nil {
+		return serial.Result{}, nil // after a panic; lets the caller finish with ROLLBACK
+	}
+	var results []serial.Result
+	task := n.env.Go("reference", func(t env.Task) {
+		out := &resultSink{format: n.format}
+		results = out.finish(n.conn.Query(t, sql, out))
+	})
+	if err := n.runUntil(task.Done); err != nil {
+		n.conn = nil
+		return failure(err), nil
+	}
+	return results[len(results)-1], nil
+}
+
+// Close implements serial.Session.
+func (n *node) Close() error {
+	n.sim.Close()
+	return nil
+}

@@ -1,0 +1,63 @@
+package scenarios
+
+import (
+	"fmt"
+	"time"
+
+	"simulacrum/cluster"
+	"simulacrum/cluster/always"
+	"simulacrum/cluster/replaydb"
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
+	"simulacrum/workloads"
+	"simulacrum/workloads/replay"
+	"simulacrum/workloads/serial"
+)
+
+// SerialReplay configures the workload "replay": see driver.Replay.
+type SerialReplay struct {
+	Changers    int  `toml:"changers,omitzero"`    // clients that change the schema; left out: 3, and -1 for none
+	Distributed int  `toml:"distributed,omitzero"` // percent of the sessions that distribute queries; 30, and -1 for none
+	Postgres    bool `toml:"postgres,omitempty"`   // only the dialect that PostgreSQL shares; -reference turns it on
+}
+
+// referenceFor returns the reference on which a run is replayed, or nil if its workload has no
+// replay. With a URL it restricts the workload to PostgreSQL's dialect.
+func referenceFor(s *Scenario, workload workloads.Workload, url string) (*serial.Reference, error) {
+	w, ok := workload.(*replay.Workload)
+	switch {
+	case !ok && url != "":
+		return nil, fmt.Errorf("scenario %s: -reference needs the workload %q, as in scenarios/replay/serial-replay.toml; this one has %q", s.Name, replay.Name, s.Workload.Name)
+	case !ok:
+		return nil, nil
+	case !s.Checks.Invariants || s.Checks.Programs:
+		return nil, fmt.Errorf("scenario %s: the workload %q observes replicas and gateways itself: set checks.invariants = true and checks.programs = false", s.Name, replay.Name)
+	case url == "":
+		return replaydb.Reference(w.Replay.Postgres), nil
+	}
+	w.Replay.Postgres = true
+	ref, err := replaydb.Postgres(url)
+	if err != nil {
+		return nil, fmt.Errorf("-reference: %w", err)
+	}
+	return ref, nil
+}
+
+// attachReplay lets the workload "replay" observe commits and jobs.
+func (x *run) attachReplay(cfg *cluster.Config) {
+	w, ok := x.workload.(*replay.Workload)
+	if !ok {
+		return
+	}
+	record := x.record
+	if record == nil {
+		record = always.NewRecord(x.sim)
+	}
+	db := replaydb.New(x.sim, record, time.Duration(x.Scenario.Workload.Timeout))
+	cfg.Clients = db
+	x.watch.OnCommand = func(id kv.RangeID, index uint64, c *replica.Command) {
+		record.Command(id, index, c)
+		db.Command(c)
+	}
+	w.Attach(db, x.reference, replaydb.Reference(w.Replay.Postgres))
+}

@@ -1,0 +1,158 @@
+package alter
+
+import (
+	"fmt"
+	"strings"
+
+	"simulacrum/workloads/serial"
+	"simulacrum/workloads/smith"
+)
+
+// regionTypeName is the enum of a database's regions. The reference gets a plain enum of that name.
+const regionTypeName = "crdb_internal_region"
+
+func (g *Generator) regional() bool { return len(g.opts.Regions) > 1 }
+
+func (g *Generator) isRegionColumn(c *smith.Column) bool {
+	return g.regionType != nil && c.Type.Enum == g.regionType
+}
+
+// optionalRegion returns the one region that is dropped and added again. No value names it.
+func (g *Generator) optionalRegion() string { return g.opts.Regions[len(g.opts.Regions)-1] }
+
+func (g *Generator) createRegions() *Change {
+	var labels []string
+	c := physical(&serial.Change{}, `ALTER DATABASE defaultdb PRIMARY REGION "%s"`, g.opts.Regions[0])
+	for i, region := range g.opts.Regions {
+		if labels = append(labels, quote(region)); i > 0 {
+			c.Statements = append(c.Statements, physical(&serial.Change{}, `ALTER DATABASE defaultdb ADD REGION "%s"`, region).Statements...)
+		}
+	}
+	first := &c.Statements[0]
+	first.Physical, first.Reference = false, fmt.Sprintf("CREATE TYPE %s AS ENUM (%s)", regionTypeName, strings.Join(labels, ", "))
+	return c
+}
+
+func (g *Generator) setLocality(t *smith.Table) *Change {
+	if !g.regional() {
+		return nil
+	}
+	locality := pick(g, []string{"REGIONAL BY ROW", "REGIONAL BY ROW", "REGIONAL BY ROW", "REGIONAL BY ROW", "GLOBAL", "REGIONAL BY TABLE",
+		`REGIONAL BY TABLE IN "` + pick(g, g.opts.Regions) + `"`})
+	if c := pick(g, filter(t.Columns, g.isRegionColumn)); c != nil && g.chance(60) {
+		locality = "REGIONAL BY ROW AS " + c.Name
+	}
+	c := physical(&serial.Change{Names: []string{t.Name}}, "ALTER TABLE %s SET LOCALITY %s", t.FullName(), locality)
+	c.table = t
+	return c
+}
+
+// addRegionColumn adds a column for REGIONAL BY ROW AS, which clients assign or which is computed.
+func (g *Generator) addRegionColumn(t *smith.Table) *Change {
+	if !g.regional() || len(filter(t.Columns, g.isRegionColumn)) > 0 {
+		return nil
+	}
+	typ := smith.Type{Name: regionTypeName, Enum: g.regionType}
+	c := &smith.Column{Name: g.Smith.Name("col"), Type: typ, NotNull: true}
+	first, last := quote(g.regionType.Labels[0]), quote(g.regionType.Labels[len(g.regionType.Labels)-1])
+	if g.chance(40) {
+		c.Default = last
+		return g.addColumnOf(t, c)
+	}
+	stored := &smith.Table{Name: t.Name, Columns: filter(visibleColumns(t), func(c *smith.Column) bool { return c.Computed.IsZero() })}
+	if len(stored.Columns) == 0 {
+		return nil
+	}
+	c.Computed = g.Smith.Predicate(stored)
+	c.Computed.Type = typ
+	c.Computed.Format = fmt.Sprintf("CASE WHEN %s THEN %s::%[4]s ELSE %[3]s::%[4]s END", c.Computed.Format, first, last, regionTypeName)
+	return g.addColumnOf(t, c)
+}
+
+func (g *Generator) changeRegions(*smith.Table) *Change {
+	if !g.regional() {
+		return nil
+	}
+	optional := `"` + g.optionalRegion() + `"`
+	command := pick(g, []string{"ADD REGION IF NOT EXISTS " + optional, "ADD REGION IF NOT EXISTS " + optional, "DROP REGION IF EXISTS " + optional,
+		"DROP REGION " + optional, `SET PRIMARY REGION "` + pick(g, g.regionType.Labels) + `"`, "SURVIVE REGION FAILURE", "SURVIVE ZONE FAILURE",
+		"SURVIVE ZONE FAILURE", "PLACEMENT RESTRICTED", "PLACEMENT DEFAULT"})
+	return physical(&serial.Change{}, "ALTER DATABASE defaultdb %s", command)
+}
+
+// MoveRows returns a statement that moves rows of a REGIONAL BY ROW table to another region, or
+// false if the database has no regions. It fails on tables without the hidden column.
+func (g *Generator) MoveRows(t *smith.Table) (serial.Statement, bool) {
+	if !g.regional() {
+		return serial.Statement{}, false
+	}
+	to, where := pick(g, g.opts.Regions), g.Smith.Predicate(t).String()
+	if g.chance(50) { // lets DROP REGION succeed
+		to, where = pick(g, g.regionType.Labels), "crdb_region::TEXT = "+quote(g.optionalRegion())
+	}
+	sql := fmt.Sprintf("UPDATE %s SET crdb_region = %s WHERE %s", t.FullName(), quote(to), where)
+	return serial.Statement{SQL: sql, Physical: true, Writes: true}, true
+}
+
+func (g *Generator) configureZone(t *smith.Table) *Change {
+	target := "TABLE " + t.FullName()
+	if x := pick(g, g.namedIndexes(t)); x != nil && g.chance(40) {
+		target = "INDEX " + t.FullName() + "@" + x.Name
+	} else if g.regional() && g.chance(30) {
+		target = `PARTITION "` + pick(g, g.opts.Regions) + `" OF ` + target
+	}
+	setting := pick(g, []string{"USING num_replicas = 3", "USING gc.ttlseconds = 600", "USING global_reads = true", "USING global_reads = false", "DISCARD",
+		"USING lease_preferences = '[[+region=" + pick(g, g.opts.Regions) + "]]'"})
+	return physical(&serial.Change{}, "ALTER %s CONFIGURE ZONE %s", target, setting)
+}
+
+// changeRanges splits a table or index and spreads the leases, so that scans have several nodes.
+func (g *Generator) changeRanges(t *smith.Table) *Change {
+	target, key := "TABLE "+t.FullName(), t.PrimaryKey
+	if x := pick(g, filter(g.namedIndexes(t), isPlain)); x != nil && g.chance(40) {
+		target, key = "INDEX "+t.FullName()+"@"+x.Name, x.Columns
+	}
+	if len(key) == 0 || g.chance(30) {
+		return unversioned("ALTER %s SCATTER", target)
+	}
+	value := g.value(t, key[0].Column)
+	if g.regional() && g.chance(50) {
+		value = quote(pick(g, g.opts.Regions)) + ", " + value
+	}
+	if g.chance(30) {
+		return unversioned("ALTER %s EXPERIMENTAL_RELOCATE LEASE VALUES (%d, %s)", target, 1+g.intN(g.opts.Nodes), value)
+	}
+	return unversioned("ALTER %s SPLIT AT VALUES (%s)", target, value)
+}
+
+// Spread returns the changes that give each table ranges on several nodes.
+func (g *Generator) Spread() []*Change {
+	var all []*Change
+	for _, t := range g.Tables() {
+		if key := t.PrimaryKey; len(key) > 0 && !g.regional() {
+			all = append(all, unversioned("ALTER TABLE %s SPLIT AT VALUES (%s), (%s)", t.FullName(), g.value(t, key[0].Column), g.value(t, key[0].Column)),
+				unversioned("ALTER TABLE %s SCATTER", t.FullName()))
+		}
+	}
+	return all
+}
+
+func (g *Generator) statistics(t *smith.Table) *Change {
+	return unversioned("%s", g.Smith.Statistics(t).SQL)
+}
+
+// unversioned returns a physical change that leaves the descriptors alone.
+func unversioned(format string, args ...any) *Change {
+	return single(serial.Statement{SQL: fmt.Sprintf(format, args...), Physical: true}, nil)
+}
+
+// ResumeJobs resumes all paused jobs.
+const ResumeJobs = "RESUME JOBS (SELECT job_id FROM [SHOW JOBS] WHERE status = 'paused')"
+
+// ControlJobs returns a statement that pauses, cancels or resumes schema change jobs.
+func (g *Generator) ControlJobs() serial.Statement {
+	const jobs = "(SELECT job_id FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND status = '%s' ORDER BY job_id DESC LIMIT 1)"
+	sql := pick(g, []string{"PAUSE JOBS " + fmt.Sprintf(jobs, "running"), "CANCEL JOBS " + fmt.Sprintf(jobs, "running"),
+		"CANCEL JOBS " + fmt.Sprintf(jobs, "paused"), ResumeJobs, ResumeJobs})
+	return serial.Statement{SQL: sql, Physical: true}
+}

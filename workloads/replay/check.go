@@ -1,0 +1,112 @@
+package replay
+
+import (
+	"fmt"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/serial"
+)
+
+// visibilityMargin bounds the time from a commit until every node reads it. A write to a GLOBAL
+// table commits about a second in the future.
+const visibilityMargin = 5 * time.Second
+
+// Check implements driver.Workload.
+func (w *Workload) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	resolved, wrong := w.resolveOutcomes()
+	statements := checker.Verdict{Check: "statements", Valid: checker.OK, Summary: "no statement returned an internal error or a wrong outcome",
+		Counts: []checker.Count{{Name: "transactions", N: int64(len(w.attempts))}, {Name: "commits with a lost answer", N: int64(resolved)}}}
+	if wrong = append(wrong, w.internal...); len(wrong) > 0 {
+		m := wrong[0]
+		m.Prefix = w.log.Before(m.Txn)
+		w.report(&statements, m)
+	}
+	return []checker.Verdict{statements, w.replay(h, ctx)}
+}
+
+// resolveOutcomes completes the log with what the clients could not know. It returns the number
+// of commits that no client was told of, and the commits that were reported as failures.
+func (w *Workload) resolveOutcomes() (resolved int, wrong []*serial.Mismatch) {
+	jobs := w.db.Jobs()
+	for _, a := range w.attempts {
+		out := w.db.Outcome(a.ID)
+		a.Sequence = out.Sequence
+		if a.Implicit && a.Steps[0].Change != nil && !out.Commit.IsZero() {
+			if a.Job = jobs[out.Commit]; a.Job != nil {
+				a.Commit, a.Job.Adopted = out.Commit, a.Returned
+				if modeled := a.Steps[0].Change.Modeled; a.ambiguous && modeled != history.Never {
+					a.Returned = modeled + int64(visibilityMargin)
+				}
+				if told := a.acknowledged; !a.ambiguous && told == a.Job.Visible.IsZero() {
+					wrong = append(wrong, a.wrongOutcome(fmt.Sprintf("reported success = %t, which contradicts its job", told)))
+				}
+				continue
+			}
+		}
+		switch {
+		case out.Commit.IsZero() || a.acknowledged:
+		case a.ambiguous:
+			a.Commit, a.Returned = out.Commit, out.Applied+int64(visibilityMargin)
+			resolved++
+		case !a.Steps[0].Physical: // ANALYZE and SPLIT AT can fail after a commit
+			a.Commit = out.Commit
+			wrong = append(wrong, a.wrongOutcome("committed, although its client was told that it had not"))
+		}
+	}
+	return resolved, wrong
+}
+
+func (a *attempt) wrongOutcome(problem string) *serial.Mismatch {
+	m := &serial.Mismatch{Txn: a.Txn, Statement: &a.Steps[len(a.Steps)-1].Statement, Got: a.err, Problem: problem}
+	if m.Got == nil {
+		m.Got = &serial.Result{}
+	}
+	return m
+}
+
+func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdict {
+	v := checker.Verdict{Check: "serial-replay", Valid: checker.OK}
+	if ctx.Skewed {
+		v.Unjudged, v.Summary = true, "clocks were further apart than the database allows, so reads may be stale"
+		return v
+	}
+	r, err := serial.Replay(&w.log, w.reference)
+	if err != nil {
+		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the reference (%s) failed: %v", w.reference.Name, err)
+		return v
+	}
+	for _, c := range []struct {
+		name string
+		n    int
+	}{{"committed", r.Committed}, {"replayed", r.Replayed}, {"statements", r.Matched}, {"writes", r.Writes}, {"errors", r.Errors},
+		{"schema changes", r.Changes}, {"online jobs", r.Jobs}, {"equal timestamps", r.Ties}, {"inconclusive", r.Inconclusive}} {
+		v.Counts = append(v.Counts, checker.Count{Name: c.name, N: int64(c.n)})
+	}
+	v.Summary = fmt.Sprintf("%d transactions with %d statements and %d schema changes agree with %s", r.Replayed, r.Matched, r.Changes, w.reference.Name)
+	switch {
+	case r.Mismatch != nil:
+		w.report(&v, r.Mismatch)
+	case w.BelowQuota(h) || r.Replayed < minCommitted:
+		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d transactions and %d schema changes were replayed", r.Replayed, r.Changes)
+	case r.Abandoned != "":
+		v.Unjudged = true
+		v.Summary += fmt.Sprintf("; the other %d could not be judged: %s", r.Committed-r.Replayed, r.Abandoned)
+	case !w.audited:
+		v.Valid, v.Summary = checker.Unknown, "the final tables could not be read; "+v.Summary
+	}
+	return v
+}
+
+// report makes the verdict a violation that shows the statement, the results and a script.
+func (w *Workload) report(v *checker.Verdict, m *serial.Mismatch) {
+	v.Valid, v.Ops = checker.Violation, []int{m.Txn.ID}
+	v.Summary = fmt.Sprintf("a statement of op %d (%s) %s", m.Txn.ID, m.Txn.Client, m.Problem)
+	v.Details = []string{"Statement: " + m.Statement.SQL, "Database: " + m.Got.String()}
+	if m.Want != nil {
+		v.Details = append(v.Details, "Reference: "+m.Want.String())
+	}
+	v.Details = append(v.Details, w.log.Script(m, w.reference, w.builtIn))
+}

@@ -1,0 +1,66 @@
+package replay
+
+import (
+	"slices"
+	"strings"
+
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/serial"
+)
+
+// Database is the system under test.
+type Database interface {
+	// Connect opens a connection with the given session variables.
+	Connect(t env.Task, c *driver.Client, settings [][2]string) (Conn, error)
+	// Outcome returns what is known so far of the transaction that ran under a label.
+	Outcome(label int) Outcome
+	// Jobs returns the online schema changes by the timestamps of their first steps.
+	Jobs() map[history.Timestamp]*serial.Job
+}
+
+// Conn is a SQL connection.
+type Conn interface {
+	// Label attributes the following commits to a label, for Database.Outcome.
+	Label(label int)
+	// Exec runs a text. It returns a result for each statement up to the first that failed.
+	Exec(t env.Task, sql string) []serial.Result
+	// Commit returns the timestamp of the last transaction that committed.
+	Commit() history.Timestamp
+	// InTxn reports whether an explicit transaction is open.
+	InTxn() bool
+	// Broken reports whether the connection has ended.
+	Broken() bool
+	Close()
+}
+
+// NoLabel is the label of statements that are not replayed.
+const NoLabel = -1
+
+// Outcome is what became of a transaction that tried to commit writes or locks.
+type Outcome struct {
+	// Sequence is the serial.Txn.Sequence, or 0 if there was no such attempt.
+	Sequence int64
+	// Commit is the commit timestamp, or zero if no replica has applied the commit. Applied is the
+	// true time at which the first one did.
+	Commit  history.Timestamp
+	Applied int64
+}
+
+// PostgresDialect returns the session variable that selects PostgreSQL's semantics.
+func PostgresDialect() [2]string { return [2]string{"dialect", "postgresql"} }
+
+// causedByFault reports whether an error comes from faults or contention, and so says nothing
+// about the statement.
+func causedByFault(r *serial.Result) bool {
+	prefixes := []string{"08", "40", "57", "58", "55P03", "53100", "53300"}
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(r.Code, p) }) ||
+		// The database reports a snapshot that it cannot serve as an invalid parameter.
+		r.Code == "22023" && (strings.Contains(r.Message, "may have been removed") || strings.Contains(r.Message, "in the future"))
+}
+
+// mayHaveCommitted reports whether an error leaves the outcome of a commit open.
+func mayHaveCommitted(r *serial.Result) bool {
+	return causedByFault(r) && r.Code != "40001"
+}

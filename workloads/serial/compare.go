@@ -1,0 +1,88 @@
+package serial
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// SQLSTATEs with a meaning for the replay.
+const (
+	// CodeInternal is an internal error. No statement may return it.
+	CodeInternal = "XX000"
+	// CodeCanceled is returned for a statement that timed out and for a canceled job.
+	CodeCanceled = "57014"
+
+	codeMemory       = "53200"
+	codeObjectState  = "55000"
+	codeDependencies = "2BP01"
+)
+
+func hasPrefix(code string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
+}
+
+// dataError reports whether a code comes from evaluating an expression on particular values.
+// A plan that does not evaluate the expression, or not on those values, does not raise it.
+func dataError(code string) bool { return hasPrefix(code, "21", "22", "54", codeMemory) }
+
+// rowError reports whether a code is caused by a particular row.
+func rowError(code string) bool { return dataError(code) || hasPrefix(code, "23") }
+
+// sameError reports whether two failures of a statement are equivalent.
+func sameError(s *Statement, got, want string) bool {
+	if got == want {
+		return true
+	}
+	anyRow := !s.ExactErrors || s.Writes && !s.OneRow
+	return anyRow && rowError(got) && rowError(want)
+}
+
+// difference describes how two results of a statement differ, or returns "".
+func difference(s *Statement, got, want *Result) string {
+	switch {
+	case got.Failed() && want.Failed() && sameError(s, got.Code, want.Code):
+		return ""
+	case got.Failed() && want.Failed():
+		return fmt.Sprintf("failed with %s, but with %s on the reference", got.Code, want.Code)
+	case got.Failed():
+		return fmt.Sprintf("failed with %s, but succeeds on the reference", got.Code)
+	case want.Failed():
+		return fmt.Sprintf("succeeded, but fails with %s on the reference", want.Code)
+	case s.Change != nil:
+		return ""
+	case s.Writes && got.Count != want.Count:
+		return fmt.Sprintf("affected %d rows, but %d on the reference", got.Count, want.Count)
+	}
+	a, b := joinRows(got.Rows), joinRows(want.Rows)
+	if slices.Equal(a, b) {
+		return ""
+	}
+	slices.Sort(a)
+	slices.Sort(b)
+	for i := 0; i < len(a) || i < len(b); i++ {
+		switch {
+		case i == len(b) || i < len(a) && a[i] < b[i]:
+			return fmt.Sprintf("returned the row (%.200s), which the reference does not", printRow(a[i]))
+		case i == len(a) || a[i] > b[i]:
+			return fmt.Sprintf("did not return the reference's row (%.200s)", printRow(b[i]))
+		}
+	}
+	if s.Ordered {
+		return "returned its rows in another order than the reference"
+	}
+	return ""
+}
+
+// separator cannot occur in SQL text values.
+const separator = "\x00"
+
+func joinRows(rows [][]string) []string {
+	joined := make([]string, len(rows))
+	for i, row := range rows {
+		joined[i] = strings.Join(row, separator)
+	}
+	return joined
+}
+
+func printRow(joined string) string { return strings.ReplaceAll(joined, separator, ", ") }

@@ -1,0 +1,139 @@
+package serial
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"simulacrum/checker/history"
+)
+
+// Statement is a SQL statement and the rules for comparing its result.
+type Statement struct {
+	SQL string
+	// Reference is the text that the reference runs. If it is empty, the reference runs SQL.
+	Reference string
+	// Physical is set if the statement only affects where or how data is stored, or returns
+	// something that differs between databases. The reference does not run it.
+	Physical bool
+	// Ordered is set if the order of the rows is part of the result.
+	Ordered bool
+	// Writes is set for statements that change rows or the schema.
+	Writes bool
+	// ExactErrors is set if the plan has no influence on whether a data error is raised.
+	ExactErrors bool
+	// OneRow is set if a write affects at most one row. Otherwise the order of the rows decides
+	// which of several row errors is raised.
+	OneRow bool
+	// Robust is set if the effect of a write is well defined under any set of constraints.
+	Robust bool
+	// Tolerated lists SQLSTATEs, or their prefixes, for conditions that the reference lacks.
+	Tolerated []string
+	// Generated is the time at which the statement was generated from the clients' model.
+	Generated int64
+	// Change is set for schema changes.
+	Change *Change
+}
+
+func (s *Statement) referenceSQL() string { return cmp.Or(s.Reference, s.SQL) }
+
+// Change describes how a schema change affects concurrent statements.
+type Change struct {
+	// Names are the tables and constraints that the change concerns.
+	Names []string
+	// Transient lists SQLSTATEs, or their prefixes, that statements on Names may get while the
+	// change runs as a job.
+	Transient []string
+	// Writes, AllWrites and Reads are names. A statement that mentions one and was generated for
+	// the old schema may have no defined result under the new one. Writes applies to writes that
+	// are not Robust.
+	Writes, AllWrites, Reads []string
+	// OldName and NewName are set if the change renames something.
+	OldName, NewName string
+	// Modeled is the time from which statements were generated for the outcome of the change.
+	Modeled int64
+}
+
+// Result is the outcome of one statement.
+type Result struct {
+	Rows [][]string
+	// Count is the number at the end of the command tag.
+	Count int64
+	// Code is the SQLSTATE, or "" on success.
+	Code    string
+	Message string
+}
+
+// Failed reports whether the statement returned an error.
+func (r *Result) Failed() bool { return r.Code != "" }
+
+// maxPrintedRows limits the rows of a result in a report.
+const maxPrintedRows = 20
+
+// String formats the result for a report.
+func (r *Result) String() string {
+	if r.Failed() {
+		return fmt.Sprintf("error %s: %s", r.Code, r.Message)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d rows", max(r.Count, int64(len(r.Rows))))
+	for i, row := range r.Rows {
+		if i == maxPrintedRows {
+			b.WriteString("\n  ...")
+			break
+		}
+		fmt.Fprintf(&b, "\n  %.300s", strings.Join(row, " | "))
+	}
+	return b.String()
+}
+
+// Step is one statement of a transaction.
+type Step struct {
+	Statement
+	// Result is nil if the client received none.
+	Result *Result
+	// Undone is set if the client rolled the statement back to a savepoint.
+	Undone bool
+}
+
+// Txn is one transaction of one client.
+type Txn struct {
+	// ID is the transaction's operation in the history.
+	ID     int
+	Client string
+	// Settings are the SET statements that reproduce the client's session.
+	Settings []string
+	// Invoked and Returned are true times. If the client got no final answer, Returned is a time
+	// from which all nodes see the commit, or history.Never.
+	Invoked, Returned int64
+	Steps             []Step
+	// Implicit is set for a single statement outside BEGIN and COMMIT.
+	Implicit bool
+	// Historical is set for AS OF SYSTEM TIME.
+	Historical bool
+	// Commit is the commit timestamp, or zero if the transaction did not commit.
+	Commit history.Timestamp
+	// Sequence orders the commit requests of all writers in real time. It is 0 for readers.
+	Sequence int64
+	// Job is set if the transaction started an online schema change.
+	Job *Job
+}
+
+// Job is the course of an online schema change. Its first step is the commit of its Txn.
+type Job struct {
+	// Visible is the timestamp of the step that exposed the new schema, or zero if none did.
+	Visible history.Timestamp
+	// End is the timestamp of the last step, or zero if the job has not ended.
+	End history.Timestamp
+	// Adopted is a true time at which no node used the job's intermediate descriptors any more,
+	// or history.Never.
+	Adopted int64
+	// Failure is the error that made the job revert.
+	Failure Result
+}
+
+// Log holds the transactions of a run.
+type Log struct {
+	Txns []*Txn
+	Aliases
+}

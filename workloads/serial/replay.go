@@ -1,0 +1,277 @@
+package serial
+
+import (
+	"fmt"
+	"slices"
+)
+
+// Session is a connection to an empty database of its own.
+type Session interface {
+	// Exec runs one statement. An error means that the database can no longer be reached.
+	Exec(sql string) (Result, error)
+	// Close discards the database.
+	Close() error
+}
+
+// Reference is a database on which transactions are replayed.
+type Reference struct {
+	// Name identifies the reference in reports.
+	Name string
+	Open func() (Session, error)
+	// Plain turns the optimizer off and Optimized turns it on. Both are empty if it has no switch.
+	Plain, Optimized string
+}
+
+// Mismatch is a statement whose result the serial order does not explain.
+type Mismatch struct {
+	Txn       *Txn
+	Statement *Statement
+	// Problem completes a sentence whose subject is the statement.
+	Problem   string
+	Got, Want *Result
+	// Prefix holds the statements that brought the reference into the state for the statement.
+	Prefix []string
+}
+
+// Report is the outcome of a replay.
+type Report struct {
+	// Committed counts the transactions that took effect, and Replayed those that were replayed.
+	Committed, Replayed int
+	// Matched counts statements with equal results. Errors and Writes are subsets.
+	Matched, Errors, Writes int
+	// Changes counts the schema changes that succeeded, physical ones included.
+	Changes int
+	// Inconclusive counts differences that the plan or a concurrent schema change can explain.
+	Inconclusive int
+	// Jobs counts the replayed schema changes that ran online.
+	Jobs int
+	// Ties counts transactions with the same timestamp as their predecessor.
+	Ties int
+	// Mismatch is the first unexplained difference, or nil.
+	Mismatch *Mismatch
+	// Abandoned says why the replay ended early without a mismatch, or is "".
+	Abandoned string
+}
+
+type replayer struct {
+	Report
+	log     *Log
+	ref     *Reference
+	session Session
+	err     error // the first failure of session
+	changes []issuedChange
+	renames []issuedChange // applied so far
+	applied []string       // statements that changed the reference
+	// undefined names the first applied write whose effect may depend on the plan. The states of
+	// the two databases may differ from then on, so no later difference proves a bug.
+	undefined string
+}
+
+// Replay replays a log on a new session of the reference. It stops at the first mismatch. An
+// error means that the reference failed and nothing was decided.
+func Replay(log *Log, ref *Reference) (report *Report, err error) {
+	session, err := ref.Open()
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if closeErr := session.Close(); err == nil {
+			err = closeErr
+		}
+	}()
+	r := &replayer{log: log, ref: ref, session: session, changes: issuedChanges(log.Txns)}
+	r.control(ref.Plain)
+	r.run()
+	return &r.Report, r.err
+}
+
+func (r *replayer) stopped() bool { return r.err != nil || r.Mismatch != nil || r.Abandoned != "" }
+
+func (r *replayer) run() {
+	order := schedule(r.log.Txns)
+	r.Committed = len(order)
+	waiting := rejections(r.log.Txns, order)
+	var open []*rejection
+	changed := false
+	for i := 0; !r.stopped(); i++ {
+		for len(waiting) > 0 && waiting[0].first <= i {
+			open, waiting = append(open, waiting[0]), waiting[1:]
+		}
+		open = slices.DeleteFunc(open, func(f *rejection) bool { return r.stopped() || r.decide(f, i, changed) })
+		if i == len(order) || r.stopped() {
+			return
+		}
+		if i > 0 && order[i].at == order[i-1].at {
+			r.Ties++
+		}
+		before := len(r.applied)
+		r.replayTxn(order[i].Txn)
+		changed = len(r.applied) > before
+	}
+}
+
+// decide tries a rejected statement in the state after n entries. It reports whether the
+// statement needs no further attempt.
+func (r *replayer) decide(f *rejection, n int, changed bool) bool {
+	s := &f.step.Statement
+	if s.Physical {
+		r.checkPhysical(f.txn, s, f.got)
+		return true
+	}
+	if f.want == nil || changed {
+		first := f.want == nil
+		f.want = r.exec(s.referenceSQL(), s.Writes)
+		if difference(s, f.got, f.want) == "" {
+			r.count(s, f.got)
+			return true
+		}
+		if first && (r.excusesFailure(f.txn, s, f.got) || r.outdated(f.txn, s) || !s.ExactErrors && dataError(f.want.Code)) {
+			r.Inconclusive++
+			return true
+		}
+	}
+	if n >= f.last {
+		r.mismatch(f.txn, s, f.got, f.want, difference(s, f.got, f.want)+", in every state that it can have seen")
+	}
+	return n >= f.last
+}
+
+// checkPhysical fails the replay if moving or rebuilding rows found a violated constraint that
+// every row satisfies.
+func (r *replayer) checkPhysical(x *Txn, s *Statement, got *Result) {
+	if hasPrefix(got.Code, "23505", "23502") && !r.excusesFailure(x, s, got) {
+		r.mismatch(x, s, got, &Result{}, "failed with "+got.Code+", although it changes no value")
+	}
+}
+
+func (r *replayer) replayTxn(x *Txn) {
+	for i := range x.Steps {
+		if r.replayStep(x, &x.Steps[i]); r.stopped() {
+			return
+		}
+	}
+	if r.Replayed++; x.Job != nil {
+		r.Jobs++
+	}
+}
+
+func (r *replayer) replayStep(x *Txn, step *Step) {
+	s, got := &step.Statement, step.Result
+	if x.Job != nil {
+		got = nil // the job took effect, whatever its client was told
+	}
+	failed := got != nil && got.Failed()
+	if s.Physical {
+		if failed {
+			r.checkPhysical(x, s, got)
+		} else if s.Change != nil && !step.Undone {
+			r.Changes++
+		}
+		return
+	}
+	if got == nil && !s.Writes {
+		return
+	}
+	sql := r.currentText(x, s)
+	applies := s.Writes && !failed && !step.Undone
+	if applies && r.undefined == "" && r.outdated(x, s) {
+		r.undefined = fmt.Sprintf("op %d was generated before a schema change and committed after it", x.ID)
+	}
+	want := r.exec(sql, s.Writes && !applies)
+	if !failed && planDependent(s, want) && r.ref.Optimized != "" {
+		// The optimizer may avoid the error, or the time-out, as the database's plan did.
+		r.control(r.ref.Optimized)
+		want = r.exec(sql, s.Writes && !applies)
+		r.control(r.ref.Plain)
+	}
+	if got == nil {
+		got = &Result{Rows: want.Rows, Count: want.Count} // the client lost the answer
+	}
+	r.judge(x, s, got, want, applies)
+	if applies && !r.stopped() {
+		r.applied = append(r.applied, sql)
+		if s.Change != nil && s.Change.NewName != "" {
+			r.renames = append(r.renames, issuedChange{s.Change, x})
+		}
+	}
+}
+
+// planDependent reports whether another plan might not have raised the error.
+func planDependent(s *Statement, res *Result) bool {
+	return res.Code == CodeCanceled || res.Code == codeMemory || !s.ExactErrors && dataError(res.Code)
+}
+
+func (r *replayer) judge(x *Txn, s *Statement, got, want *Result, applies bool) {
+	problem := difference(s, got, want)
+	switch {
+	case r.err != nil:
+	case want.Code == CodeInternal:
+		r.undefined = ""
+		r.mismatch(x, s, got, want, "causes an internal error on the reference")
+	case problem == "":
+		r.count(s, got)
+	case applies && planDependent(s, want):
+		r.Abandoned = fmt.Sprintf("op %d committed, but its plan on the reference fails with %s", x.ID, want.Code)
+	case !applies && (planDependent(s, want) || r.outdated(x, s)), got.Failed() && r.excusesFailure(x, s, got):
+		r.Inconclusive++
+	default:
+		r.mismatch(x, s, got, want, problem)
+	}
+}
+
+// currentText returns the reference's text of a statement. A job follows the renames that
+// committed while it ran, so its text has to as well.
+func (r *replayer) currentText(x *Txn, s *Statement) string {
+	sql := s.referenceSQL()
+	for _, c := range r.renames {
+		if x.Job != nil && less(x.Commit, c.txn.Commit) {
+			sql = replaceWord(sql, c.OldName, c.NewName)
+		}
+	}
+	return sql
+}
+
+func (r *replayer) count(s *Statement, got *Result) {
+	r.Matched++
+	switch {
+	case got.Failed():
+		r.Errors++
+	case s.Change != nil:
+		r.Changes++
+	case s.Writes:
+		r.Writes++
+	}
+}
+
+func (r *replayer) mismatch(x *Txn, s *Statement, got, want *Result, problem string) {
+	if r.undefined != "" {
+		r.Abandoned = r.undefined
+		return
+	}
+	r.Mismatch = &Mismatch{Txn: x, Statement: s, Problem: problem, Got: got, Want: want, Prefix: r.applied}
+}
+
+// exec runs a statement on the reference. Each statement commits by itself, which is equivalent
+// in a serial order and keeps the reference independent of the savepoint code under test.
+func (r *replayer) exec(sql string, rollBack bool) *Result {
+	if rollBack {
+		r.control("BEGIN")
+		defer r.control("ROLLBACK")
+	}
+	if r.err != nil {
+		return &Result{}
+	}
+	var res Result
+	res, r.err = r.session.Exec(sql)
+	return &res
+}
+
+// control runs a statement that must succeed.
+func (r *replayer) control(sql string) {
+	if sql == "" {
+		return
+	}
+	if res := r.exec(sql, false); res.Failed() && r.err == nil {
+		r.err = fmt.Errorf("%.60s: %s", sql, res)
+	}
+}
