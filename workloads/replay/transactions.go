@@ -143,8 +143,11 @@ func (c *client) historicalRead(a *attempt) {
 	}
 	a.Historical = true
 	a.control(fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", c.snapshot.Wall, c.snapshot.Logical))
-	a.run(c.read(), protected)
-	a.run(c.read(), protected)
+	for range 2 {
+		s := c.read()
+		s.Tolerated = []string{"25006"} // a snapshot cannot lock rows, but the reference can
+		a.run(s, protected)
+	}
 	a.commit()
 }
 
