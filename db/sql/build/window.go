@@ -93,7 +93,11 @@ func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowF
 		f.Args = append(f.Args, b.implicit(args[i], params[i], e.Position()))
 	}
 	if e.Filter != nil {
-		f.Filter = b.boolean(&place{s: in.s, clause: "FILTER", core: in.core, inOver: true}, e.Filter, "FILTER")
+		p := &place{s: in.s, clause: "FILTER"}
+		if !b.cockroach() { // PostgreSQL allows aggregates of the enclosing query here
+			p.core, p.inOver = in.core, true
+		}
+		f.Filter = b.boolean(p, e.Filter, "FILTER")
 		if f.Func != nil {
 			b.failf(e.Position(), sqlstate.FeatureNotSupported, "FILTER is not implemented for non-aggregate window functions")
 		}
@@ -273,6 +277,9 @@ func (b *Builder) frameOffset(in *place, mode string, e tree.Expr, g *windowGrou
 	x := b.expr(&place{s: in.s, clause: "window " + mode}, e)
 	if memo.ColsOf(x).Intersects(in.core.in.Union(in.core.made)) {
 		b.failf(e.Position(), sqlstate.InvalidColumnReference, "argument of %s must not contain variables", mode)
+	}
+	if mode != "RANGE" && b.cockroach() {
+		return b.implicit(x, types.IntType, e.Position())
 	}
 	if mode != "RANGE" {
 		return b.coerce(x, types.IntType, types.Assignment, e.Position())
