@@ -111,6 +111,9 @@ func (c *comparison) compare(seed uint64, s smith.Statement) {
 	}
 	c.counts["differ"]++
 	budget := 60
+	if theirs.code() == "57014" { // each attempt would wait for the time-out again
+		budget = 0
+	}
 	s.SQL = smith.ReduceText(s.SQL, func(sql string) (fails, more bool) {
 		smaller := s
 		smaller.SQL = sql
@@ -155,6 +158,9 @@ func TestGeneratedStatementsAsPostgreSQL(t *testing.T) {
 		name, err := server.Database()
 		if err == nil {
 			c.theirs, err = server.Connect(name, "root")
+		}
+		if err == nil {
+			_, err = c.theirs.Exec("SET statement_timeout = '10s'; SET jit = off")
 		}
 		if err != nil {
 			t.Fatal(err)

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"simulacrum/cluster"
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/client"
@@ -16,7 +15,7 @@ import (
 )
 
 func inMemory(t *testing.T) queries.Generated {
-	s := queries.Generated{Open: cluster.OpenMemoryDatabase, Rules: search.AllRules(), Comparisons: 50}
+	s := queries.Generated{Open: openMemoryDatabase, Rules: search.AllRules(), Comparisons: 50}
 	s.Generator = smith.Options{Seed: 1, Disable: queries.NotInMemory}
 	w := sqltest.New(t, 1)
 	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
@@ -65,7 +64,7 @@ func TestGeneratedFailureIsReduced(t *testing.T) {
 	s := inMemory(t)
 	s.Comparisons = 500
 	s.Open = func() (queries.Client, error) {
-		c, err := cluster.OpenMemoryDatabase()
+		c, err := openMemoryDatabase()
 		return dropsNullRows{c}, err
 	}
 	found, _, err := s.Run()

@@ -1,6 +1,10 @@
 package smith
 
-import "strings"
+import (
+	"maps"
+	"slices"
+	"strings"
+)
 
 // commonSyntax and extendedSyntax declare calls with a syntax of their own, which pg_proc cannot
 // describe, in the format of parseFunctions. PostgreSQL lacks those of extendedSyntax.
@@ -176,9 +180,9 @@ var argumentLists = expandKeys(map[string]string{
 // expandKeys returns m with one entry for each space-separated word of a key.
 func expandKeys(m map[string]string) map[string]string {
 	out := map[string]string{}
-	for names, value := range m { // order-insensitive: the names are distinct
+	for _, names := range slices.Sorted(maps.Keys(m)) {
 		for _, name := range strings.Fields(names) {
-			out[name] = value
+			out[name] = m[names]
 		}
 	}
 	return out

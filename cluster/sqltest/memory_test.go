@@ -1,4 +1,4 @@
-package cluster
+package sqltest_test
 
 import (
 	"fmt"
@@ -11,15 +11,15 @@ import (
 	"simulacrum/workloads/queries"
 )
 
-// OpenMemoryDatabase returns an empty database that runs the cluster's optimizer and operators over
-// tables in memory. Its statements take no virtual time. It has no sequences, no statistics, and
+// openMemoryDatabase returns an empty database that runs the cluster's optimizer and operators over
+// tables in memory. It has no sequences, no statistics, and
 // only one schema.
-func OpenMemoryDatabase() (queries.Client, error) { return memoryClient{memdb.New()}, nil }
+func openMemoryDatabase() (queries.Client, error) { return memoryClient{memdb.New()}, nil }
 
 type memoryClient struct{ db *memdb.DB }
 
 // Exec implements queries.Client. It returns a panic as an internal error, so that the caller can
-// reduce the statement. No task is cancelled in here, because memdb never waits.
+// reduce the statement.
 func (c memoryClient) Exec(sql string) (a queries.Answer, err error) {
 	defer func() {
 		if p := recover(); p != nil {
