@@ -19,15 +19,15 @@ const maxAlways, maxAlwaysText = 32, 16 << 10
 // validateAlways finds invariants that are no queries. What they mean shows when their tables are there.
 func (s *Scenario) validateAlways() (toml.Key, error) {
 	if len(s.Always) > maxAlways {
-		return toml.Key{"always"}, fmt.Errorf("there are %d invariants: say at most %d", len(s.Always), maxAlways)
+		return toml.Key{"always"}, fmt.Errorf("there are %d invariants: use at most %d", len(s.Always), maxAlways)
 	}
 	for i, q := range s.Always {
 		err := always.Validate(q)
 		if err == nil && len(q) > maxAlwaysText {
-			err = fmt.Errorf("it has %d bytes: say at most %d", len(q), maxAlwaysText)
+			err = fmt.Errorf("it has %d bytes: use at most %d", len(q), maxAlwaysText)
 		}
 		if err != nil {
-			return toml.Key{"always", spec.Element(i)}, fmt.Errorf("always holds %q: %w", q[:min(len(q), 80)], err)
+			return toml.Key{"always", spec.Element(i)}, fmt.Errorf("always has %q: %w", q[:min(len(q), 80)], err)
 		}
 	}
 	return nil, nil

@@ -120,7 +120,7 @@ func checkConstraints(t env.Task, db *comparisons) (n int, wrong []string, err e
 			}
 			n++
 			for _, row := range rows {
-				wrong = append(wrong, fmt.Sprintf("%s of %s is broken by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
+				wrong = append(wrong, fmt.Sprintf("%s of %s is violated by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
 			}
 		}
 	}

@@ -28,7 +28,7 @@ func (x *run) deaths() []string {
 // unprovoked asks whether nodes ended themselves although nothing was done to them that calls
 // for it. The nemesis starts them again, so that nobody else may notice.
 func (x *run) unprovoked(r *Result) checker.Verdict {
-	v := checker.Verdict{Check: "deaths", Valid: checker.OK, Summary: "no node ended itself"}
+	v := checker.Verdict{Check: "deaths", Valid: checker.OK, Summary: "no node exited unexpectedly"}
 	happened := nemesis.Happened(r.Faults)
 	died := 0
 	for _, d := range r.Deaths {
@@ -44,9 +44,9 @@ func (x *run) unprovoked(r *Result) checker.Verdict {
 	switch {
 	case len(v.Details) > 0:
 		first, _, _ := strings.Cut(v.Details[0], "\n")
-		v.Valid, v.Summary = checker.Violation, "a node ended itself for no fault that was done to it: "+first
+		v.Valid, v.Summary = checker.Violation, "a node exited, and no fault explains it: "+first
 	case died > 0:
-		v.Summary = fmt.Sprintf("nodes ended themselves %d times, each on account of a fault", died)
+		v.Summary = fmt.Sprintf("nodes exited %d times, each time because of a fault", died)
 	}
 	return v
 }

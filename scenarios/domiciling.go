@@ -40,11 +40,11 @@ func (x *run) domiciled() []checker.Verdict {
 	v.Counts = []checker.Count{{Name: "on disks at home", N: int64(home)}, {Name: "elsewhere", N: int64(abroad)}}
 	switch {
 	case abroad > 0:
-		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("rows lie outside of their regions, %d times: %s", abroad, v.Details[0])
+		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("rows were found outside their regions, %d times: %s", abroad, v.Details[0])
 	case home == 0:
 		v.Valid, v.Summary = checker.Vacuous, "there are no rows on any disk"
 	default:
-		v.Summary = fmt.Sprintf("rows lie on disks %d times, each time in their own region", home)
+		v.Summary = fmt.Sprintf("all %d occurrences of rows on disk are in their own region", home)
 	}
 	return []checker.Verdict{v}
 }

@@ -144,7 +144,7 @@ func (c *indexCheck) compare(t env.Task, db *comparisons, columns [][]types.Datu
 
 func (c *indexCheck) verdicts() []checker.Verdict {
 	indexes := checker.Verdict{Check: "indexes", Valid: checker.OK, Summary: fmt.Sprintf("%d indexes have an entry for each row of their table, and no others", c.indexes)}
-	constraints := checker.Verdict{Check: "constraints", Valid: checker.OK, Summary: fmt.Sprintf("every row fulfils the %d constraints", c.constraints)}
+	constraints := checker.Verdict{Check: "constraints", Valid: checker.OK, Summary: fmt.Sprintf("every row satisfies the %d constraints", c.constraints)}
 	for _, v := range []struct {
 		*checker.Verdict
 		wrong []string

@@ -40,7 +40,7 @@ func (s *Scenario) parseParts(all placement.Config) ([]part, toml.Key, error) {
 		which := strings.ReplaceAll(fmt.Sprint(p.Ranges), " ", ", ")
 		key := toml.Key{"topology", "placement", spec.Element(i), "ranges"}
 		if len(p.Ranges) != 2 || p.Ranges[0] < 1 || p.Ranges[1] < p.Ranges[0] || p.Ranges[1] > last {
-			return nil, key, fmt.Errorf("ranges = %s: say the first and the last, such as [2, %d]: r1 holds the index, r2 to r%d the workload's keys", which, last, last)
+			return nil, key, fmt.Errorf("ranges = %s: give the first and the last, such as [2, %d]: r1 holds the index, r2 to r%d the workload's keys", which, last, last)
 		}
 		next := part{first: kv.RangeID(p.Ranges[0]), last: kv.RangeID(p.Ranges[1])}
 		for _, o := range parts {
@@ -67,7 +67,7 @@ func (s *Scenario) parsePart(text string, all placement.Config) (placement.Confi
 		return c, fmt.Errorf("%q: times and sizes hold for all ranges: set \"gc.ttl\", \"range.min.bytes\" or \"range.max.bytes\" in [knobs.set]", text)
 	}
 	if nodes := len(s.places().Nodes); c.Replicas > nodes {
-		return c, fmt.Errorf("%q takes %d copies, and there are %d nodes: add nodes, or ask for less", text, c.Replicas, nodes)
+		return c, fmt.Errorf("%q needs %d replicas, and there are %d nodes: add nodes, or use fewer replicas", text, c.Replicas, nodes)
 	}
 	named := slices.Clone(c.LeasePreferences)
 	for _, j := range slices.Concat(c.Constraints, c.VoterConstraints) {

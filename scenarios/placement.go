@@ -41,7 +41,7 @@ func (s *Scenario) parsePlacement() (placement.Config, toml.Key, error) {
 	for _, text := range t.LeasePreferences {
 		j, err := s.parseConjunction(text)
 		if err == nil && j.Replicas > 0 {
-			err = fmt.Errorf("%q: a range has one lease: leave out the number", text)
+			err = fmt.Errorf("%q: a range has one lease: omit the number", text)
 		}
 		if err != nil {
 			return c, toml.Key{"topology", "lease-preferences"}, err
@@ -61,11 +61,11 @@ func (s *Scenario) parseGoal(c placement.Config) (placement.Config, toml.Key, er
 	goal := placement.SurviveZone
 	switch {
 	case len(t.Constraints)+len(t.LeasePreferences) > 0:
-		return c, toml.Key{"topology", "survive"}, fmt.Errorf("survive and home stand for constraints and lease-preferences: leave out the ones or the others")
+		return c, toml.Key{"topology", "survive"}, fmt.Errorf("survive and home replace constraints and lease-preferences: use one pair or the other")
 	case t.Survive == placement.SurviveRegion.String():
 		goal = placement.SurviveRegion
 	case t.Survive != placement.SurviveZone.String():
-		return c, toml.Key{"topology", "survive"}, fmt.Errorf("survive = %q: say zone or region, whichever may be lost", t.Survive)
+		return c, toml.Key{"topology", "survive"}, fmt.Errorf("survive = %q: use zone or region, the failure to survive", t.Survive)
 	}
 	m := placement.MultiRegion{Home: t.Home, Goal: goal}
 	for _, r := range t.Regions {
@@ -74,7 +74,7 @@ func (s *Scenario) parseGoal(c placement.Config) (placement.Config, toml.Key, er
 		}
 	}
 	if !slices.Contains(m.Regions, t.Home) {
-		return c, toml.Key{"topology", "home"}, fmt.Errorf("home = %q: say one of the regions %s", t.Home, strings.Join(m.Regions, ", "))
+		return c, toml.Key{"topology", "home"}, fmt.Errorf("home = %q: use one of the regions %s", t.Home, strings.Join(m.Regions, ", "))
 	}
 	c, err := m.Config(c)
 	return c, toml.Key{"topology", "survive"}, err
@@ -97,7 +97,7 @@ func (s *Scenario) parseConjunction(text string) (placement.Conjunction, error) 
 	}
 	all, err := placement.ParseConstraints(list)
 	if err != nil || len(all) != 1 {
-		return placement.Conjunction{}, fmt.Errorf("%q is no place: say region=us-east, or with a number region=us-east: 2 (%w)", text, err)
+		return placement.Conjunction{}, fmt.Errorf("%q is not a constraint: use region=us-east, or with a number region=us-east: 2 (%w)", text, err)
 	}
 	return all[0], s.knows(text, all[0].Constraints)
 }
@@ -115,11 +115,11 @@ func (s *Scenario) knows(text string, constraints []placement.Constraint) error 
 	for _, c := range constraints {
 		switch values := known[c.Key]; {
 		case values == nil && c.Key == placement.RackKey:
-			return fmt.Errorf("%q: no region has racks: say racks = 2 in its block, or region= or zone= here", text)
+			return fmt.Errorf("%q: no region has racks: set racks = 2 in its block, or region= or zone= here", text)
 		case values == nil:
-			return fmt.Errorf("%q: nodes have no %q: say region= or zone=", text, c.Key)
+			return fmt.Errorf("%q: nodes have no %q: use region= or zone=", text, c.Key)
 		case !slices.Contains(values, c.Value):
-			return fmt.Errorf("%q: no node stands in %s %s: there are %s", text, c.Key, c.Value, strings.Join(values, ", "))
+			return fmt.Errorf("%q: no node is in %s %s: there are %s", text, c.Key, c.Value, strings.Join(values, ", "))
 		}
 	}
 	return nil
@@ -133,9 +133,9 @@ func (s *Scenario) validatePlacement() (toml.Key, error) {
 	t, nodes := s.Topology, len(s.places().Nodes)
 	switch {
 	case c.Replicas > nodes:
-		return toml.Key{"topology", "survive"}, fmt.Errorf("survive = %q with home %s takes %d copies, and there are %d nodes: add nodes", t.Survive, t.Home, c.Replicas, nodes)
+		return toml.Key{"topology", "survive"}, fmt.Errorf("survive = %q with home %s needs %d replicas, and there are %d nodes: add nodes", t.Survive, t.Home, c.Replicas, nodes)
 	case c.Replicas != t.Replicas:
-		return toml.Key{"topology", "replicas"}, fmt.Errorf("replicas = %d: survive = %q with home %s takes %d: say so, or leave it out", t.Replicas, t.Survive, t.Home, c.Replicas)
+		return toml.Key{"topology", "replicas"}, fmt.Errorf("replicas = %d: survive = %q with home %s needs %d: set that, or omit replicas", t.Replicas, t.Survive, t.Home, c.Replicas)
 	}
 	if err := s.possible(&c); err != nil {
 		return key, err
@@ -158,7 +158,7 @@ func (s *Scenario) possible(c *placement.Config) error {
 		}
 	}
 	if against(set) > 0 {
-		return fmt.Errorf("no %d of the nodes are as is wanted: add nodes, or ask for less", c.NumVoters())
+		return fmt.Errorf("no set of %d nodes satisfies the constraints: add nodes, or relax the constraints", c.NumVoters())
 	}
 	return nil
 }

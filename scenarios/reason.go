@@ -38,7 +38,7 @@ func (r *Result) Reason(e survey.Event) string {
 		}
 	}
 	if reason == "" && (e.Kind == survey.KindSplit || e.Kind == survey.KindMerge) {
-		return "not known: the store that did it went down before it told"
+		return "unknown: the store crashed before it reported the reason"
 	}
 	return reason
 }

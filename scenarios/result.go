@@ -181,9 +181,9 @@ func (x *run) unfinished(f *final) string {
 	case !f.done:
 		return fmt.Sprintf("%s did not finish the final reads within %v", f.client, x.Settle)
 	case f.Served < f.Slots:
-		return fmt.Sprintf("%s: %d of %d parts of the key space served at the end, %s not: %s", f.client, f.Served, f.Slots, f.Missing, f.LastError)
+		return fmt.Sprintf("%s: %d of %d parts of the key space were served at the end, but not %s: %s", f.client, f.Served, f.Slots, f.Missing, f.LastError)
 	case f.Longest > x.Liveness:
-		return fmt.Sprintf("%s asked for %s for %.1f s at the end until it was served, long after healing", f.client, f.Slowest, f.Longest.Seconds())
+		return fmt.Sprintf("%s had to retry %s for %.1f s at the end, long after healing", f.client, f.Slowest, f.Longest.Seconds())
 	}
 	return ""
 }
@@ -194,7 +194,7 @@ func (x *run) deadlocks() checker.Verdict {
 	v := x.watch.Deadlocks(x.DeadlockBound)
 	if patience := time.Duration(x.Scenario.Workload.Timeout); v.Valid == checker.OK && patience <= x.DeadlockBound {
 		v.Unjudged = true
-		v.Summary = fmt.Sprintf("no circle of waiting can last for the %.1f s that make a deadlock: clients give up after %v", x.DeadlockBound.Seconds(), patience)
+		v.Summary = fmt.Sprintf("no wait cycle can last the %.1f s that count as a deadlock: clients time out after %v", x.DeadlockBound.Seconds(), patience)
 	}
 	return v
 }
@@ -208,15 +208,15 @@ func (x *run) convergence() checker.Verdict {
 	left := x.leftOver()
 	switch {
 	case x.settled && x.indexed == 0:
-		v.Valid, v.Summary = checker.Violation, "no replica holds any entry of the index of ranges"
+		v.Valid, v.Summary = checker.Violation, "no replica holds any entry of the meta ranges"
 	case x.settled && left != "":
-		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("%v after the last write a replica was left over: %s", x.Settle.Round(time.Millisecond), left)
+		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("%v after the last write a removed replica still existed: %s", x.Settle.Round(time.Millisecond), left)
 	case x.settled && !x.alike:
-		v.Summary = "all replicas of all ranges have what any had when the clients were done; a range is written to without pause"
+		v.Summary = "all replicas caught up with the state when the clients stopped; some range is still being written"
 	case !x.settled:
 		v.Valid = checker.Violation
 		v.Summary = fmt.Sprintf("replicas had not reached the same index %v after the last write", x.Settle.Round(time.Millisecond))
-		v.Details = append(v.Details, "Not checked for that reason: whether the index of ranges says where they are.")
+		v.Details = append(v.Details, "The meta ranges were therefore not compared with the replicas.")
 		for _, n := range x.cluster.Nodes() {
 			if s := n.Server(); s != nil {
 				v.Details = append(v.Details, s.String())

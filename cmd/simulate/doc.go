@@ -8,9 +8,9 @@
 //	simulate check -model M FILE...           judge recorded histories
 //
 // This package holds main, the table of subcommands (commands), and the subcommands
-// that have no package of their own. What they share lies below it, for programs of
-// other modules as well: run (a request, its result, exit codes), flags, runner (makes
-// runs of scenarios), report (a run's folder), output (the terminal), sweep and shrink.
+// that have no package of their own. What they share is below simtest:
+// run (request, result, exit codes), cli (flags and terminal output), harness, sweep and shrink.
+// The packages of these names below cmd/simulate are deprecated forwarders.
 //
 // To add a subcommand, write a function like check, in a file or package of its own, and
 // add it to the table.

@@ -25,13 +25,13 @@ func (h Scenarios) Catalog() []run.Section {
 }
 
 // faultsDoc is what the lines of all faults have in common.
-const faultsDoc = `Such a line begins with its time, as in: at T+12.5s crash n2 for 4s; or with a probe: at probe "NAME" n3 #1 crash for 4s. ` +
-	`Hit are n2, c1, region:us-east, zone:us-east/a, rack:us-east/a/1 or all, or several of these; times=6 every=9s does it again.`
+const faultsDoc = `A fault starts at a time: at T+12.5s crash n2 for 4s; or with a probe: at probe "NAME" n3 #1 crash for 4s. ` +
+	`Targets are n2, c1, region:us-east, zone:us-east/a, rack:us-east/a/1 or all, or several of these; times=6 every=9s repeats it.`
 
 // foundDoc tells of the runs that have scenarios of their own and no place in a list.
 func foundDoc() string {
 	found := scenarios.Found()
-	return fmt.Sprintf("%d runs that once found a bug are there as well, each with its seed: %s and others in scenarios/found.", len(found), found[0])
+	return fmt.Sprintf("There are also %d recorded runs that once found a bug: %s and others in scenarios/found.", len(found), found[0])
 }
 
 func scenarioEntries(names []string) []run.Entry {

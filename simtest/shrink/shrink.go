@@ -94,7 +94,7 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 	all := goesOn()
 	story := fmt.Sprintf("shrunk from %s, seed %d, by %d runs: %s", q.Scenario, q.Seed, runs, least.Story)
 	if !all {
-		story += "; it was ended before all was tried"
+		story += "; stopped before all candidates were tried"
 	}
 	r.Notes, r.Unreached = append([]string{story}, r.Notes...), nil // little is reached by what is small
 	return &Small{small, r, all}, nil

@@ -86,29 +86,29 @@ func flagsInto(o *Options) *flag.FlagSet {
 	})
 	f.Func("seeds", "sweep the seeds from `A-B`, both included; 200@COMMIT are 200 seeds that follow from a commit's hash", o.parseRange)
 	f.Func("scenario", "`name` or file of the scenario; a sweep takes a comma list, or all", o.parseScenarios)
-	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; longer if what heals last needs it", Time(&o.Duration))
-	f.Func("until", "stop at this virtual `time` and judge nothing that needs the end: vacuous at best", Time(&o.Until))
-	f.StringVar(&o.Plan, "plan", "", "replay the faults of this recorded plan `file`")
+	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; the fault window is scaled with it", Time(&o.Duration))
+	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
+	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
-	f.Func("why", "tell the chain of causes that led to this `event`", o.parseWhy)
+	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
 	f.Func("fork", "`EVENT:SEED`, continue with other randomness from that event on", o.parseFork)
 	f.StringVar(&o.Out, "out", "", "`folder` for the run's files (default simulate-out)")
 	f.BoolVar(&o.JSON, "json", false, "print results as JSON; a sweep prints one line a run, from 10,000 runs on one for the first failure of each check")
 	f.BoolVar(&o.Details, "details", false, "print the topology, every fault and every check of a run instead of the summary")
-	f.BoolVar(&o.Verbose, "v", false, "tell on stderr what happens, as it happens")
-	f.Func("jobs", "`runs` at the same time in a sweep (default: as many as there are CPUs); 0 makes none and tells which are missing", func(s string) (err error) {
+	f.BoolVar(&o.Verbose, "v", false, "log events to stderr as they happen")
+	f.Func("jobs", "`runs` at the same time in a sweep (default: as many as there are CPUs); 0 only lists the missing runs", func(s string) (err error) {
 		o.Jobs, err = strconv.Atoi(s)
 		return err
 	})
-	f.Func("shard", "make only part `I/N` of a sweep, whose other parts are made elsewhere with the same -out; 0 and N are the same", func(s string) (err error) {
+	f.Func("shard", "run only shard `I/N` of a sweep; the other shards run elsewhere with the same -out; 0 and N are the same", func(s string) (err error) {
 		o.Shard, o.Shards, err = shard.Parse(s)
 		return err
 	})
 	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
 	f.Func("shuffle", "sweep in an order drawn from this `seed`", o.parseShuffle)
 	f.Func("budget", "wall `time` after which a sweep, or -shrink, starts no more runs but for reports of failures", Time(&o.Budget))
-	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails alike; with -seeds, for the first failure of each check that the sweep has kept")
-	f.BoolVar(&o.Twice, "check-determinism", false, "make each run twice and compare the traces")
+	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails the same way; with -seeds, for the first failure of each check that the sweep has kept")
+	f.BoolVar(&o.Twice, "check-determinism", false, "execute each run twice and compare the traces")
 	f.BoolVar(&o.List, "list", false, "list scenarios, workloads, faults, checks, probes and knobs")
 	return f
 }
@@ -137,7 +137,7 @@ func (o *Options) validate(given map[string]bool) error {
 	case o.Sweep && o.Shrink && (o.Shuffle != nil || o.JUnit != ""):
 		return &run.UsageError{What: "-shrink with -seeds takes failures that a sweep has kept", Remedy: "drop -shuffle and -junit"}
 	case o.Duration < 0 || o.Until < 0 || o.Budget < 0:
-		return &run.UsageError{What: "times are not negative", Remedy: "write -duration 90s, -until 12.5s or -budget 15m"}
+		return &run.UsageError{What: "times must not be negative", Remedy: "write -duration 90s, -until 12.5s or -budget 15m"}
 	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):
 		return &run.UsageError{What: "-shrink makes many whole runs", Remedy: "drop -v, -why, -until, -fork and -check-determinism"}
 	case o.Twice && (o.Why > 0 || o.Until > 0):
@@ -151,7 +151,7 @@ func (o *Options) validate(given map[string]bool) error {
 func ParseSeed(s string) (uint64, error) {
 	n, err := strconv.ParseUint(s, 0, 63)
 	if err != nil || n == 0 {
-		return 0, fmt.Errorf("%q is no seed: a seed is a number from 1 to 2^63-1", s)
+		return 0, fmt.Errorf("%q is not a seed: a seed is a number from 1 to 2^63-1", s)
 	}
 	return n, nil
 }
@@ -160,7 +160,7 @@ func ParseSeed(s string) (uint64, error) {
 func Time(d *time.Duration) func(string) error {
 	return func(s string) (err error) {
 		if *d, err = time.ParseDuration(s); err != nil {
-			return fmt.Errorf("%q is no time: write 90s, 12.5s or 15m", s)
+			return fmt.Errorf("%q is not a duration: write 90s, 12.5s or 15m", s)
 		}
 		return nil
 	}
@@ -180,7 +180,7 @@ func (o *Options) parseFork(s string) (err error) {
 	at, seed, ok := strings.Cut(s, ":")
 	o.Fork = &run.Fork{}
 	if o.Fork.Event, err = strconv.ParseUint(at, 10, 64); err != nil || !ok || o.Fork.Event == 0 {
-		return fmt.Errorf("%q is no fork: write -fork EVENT:SEED, where events count from 1", s)
+		return fmt.Errorf("%q is not a fork: write -fork EVENT:SEED, where events count from 1", s)
 	}
 	o.Fork.Seed, err = ParseSeed(seed)
 	return err
@@ -188,7 +188,7 @@ func (o *Options) parseFork(s string) (err error) {
 
 func (o *Options) parseWhy(s string) (err error) {
 	if o.Why, err = strconv.ParseUint(s, 10, 64); err != nil {
-		return fmt.Errorf("%q is no event: write its number, such as -why 150000", s)
+		return fmt.Errorf("%q is not an event: write its number, such as -why 150000", s)
 	}
 	o.Start = o.Why == 0
 	return nil

@@ -17,7 +17,7 @@ func (o *Options) parseRange(s string) (err error) {
 	}
 	from, to, ok := strings.Cut(s, "-")
 	if !ok {
-		return fmt.Errorf("%q is no range: write -seeds 1-1000", s)
+		return fmt.Errorf("%q is not a range: write -seeds 1-1000", s)
 	}
 	if o.First, err = ParseSeed(from); err != nil {
 		return err
@@ -26,7 +26,7 @@ func (o *Options) parseRange(s string) (err error) {
 		return err
 	}
 	if o.Last < o.First || o.Last-o.First >= maxSeeds {
-		return fmt.Errorf("%q is no range: the first seed comes first, and four thousand million are enough", s)
+		return fmt.Errorf("%q is not a range: put the lower seed first, and use at most 2^32 seeds", s)
 	}
 	o.Sweep = true
 	return nil
@@ -41,11 +41,11 @@ const hashedRanges = 10_000_000_000
 func (o *Options) parseCommit(s, count, commit string) error {
 	n, err := strconv.ParseUint(count, 10, 64)
 	if err != nil || n == 0 || n > maxSeeds {
-		return fmt.Errorf("%q is no range: write -seeds 200@COMMIT for 200 seeds", s)
+		return fmt.Errorf("%q is not a range: write -seeds 200@COMMIT for 200 seeds", s)
 	}
 	digits := strings.ToLower(commit)
 	if len(digits) < 7 || len(digits) > 64 || strings.Trim(digits, "0123456789abcdef") != "" {
-		return fmt.Errorf("%q names no commit: behind the @ stands a hash of 7 to 64 hexadecimal digits, such as that of git rev-parse HEAD", s)
+		return fmt.Errorf("%q names no commit: the @ must be followed by a hash of 7 to 64 hexadecimal digits, such as that of git rev-parse HEAD", s)
 	}
 	sum := sha256.Sum256([]byte(digits))
 	o.First = 1 + 100*(binary.BigEndian.Uint64(sum[:])%hashedRanges)
