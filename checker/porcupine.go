@@ -93,7 +93,7 @@ func searchKeys(h *history.History, o *Options) []*searchKey {
 		}
 	}
 	var out []*searchKey
-	for _, k := range by { //determinism:ok the list is sorted below
+	for _, k := range by {
 		if len(k.ops) > 0 {
 			out = append(out, k)
 		}
