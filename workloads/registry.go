@@ -9,11 +9,12 @@ import (
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/kv"
 	"simulacrum/workloads/replay"
+	"simulacrum/workloads/sessions"
 	"simulacrum/workloads/sql"
 )
 
 func definitions() []driver.Definition {
-	return slices.Concat(kv.Definitions(), sql.Definitions(), bench.Definitions(), []driver.Definition{replay.Definition(), {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), {
 		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
 		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
 	}})

@@ -59,7 +59,8 @@ func (p *printer) Parameter(name, value string) {
 
 func fail(out *strings.Builder, err error) {
 	e := sqlstate.As(err)
-	fmt.Fprintf(out, "error %s: %s\n", e.Code, e.Message)
+	message, _, _ := strings.Cut(e.Message, ": what was read at") // timestamps vary
+	fmt.Fprintf(out, "error %s: %s\n", e.Code, message)
 	if e.Detail != "" {
 		fmt.Fprintf(out, "  %s\n", e.Detail)
 	}

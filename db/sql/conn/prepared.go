@@ -103,6 +103,9 @@ func (c *Conn) executeTarget(t env.Task, n *tree.Execute) (*portal.Statement, []
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := c.describe(t, s); err != nil {
+		return nil, nil, err
+	}
 	want := s.Params()
 	if !s.HasPlan() && s.Inner() == nil && s.Definition != "" { // its undeclared placeholders are text
 		s = &portal.Statement{Tree: s.Tree, Text: s.Text, Declared: s.Declared, NumParams: len(n.Args)}

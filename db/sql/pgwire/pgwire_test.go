@@ -4,9 +4,13 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net"
+	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/cockroachdb/datadriven"
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -15,6 +19,7 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/pgwire"
+	"simulacrum/internal/postgres"
 	"simulacrum/sim/env"
 )
 
@@ -191,7 +196,7 @@ func message(t *testing.T, line string) pgproto3.FrontendMessage {
 		return &pgproto3.Parse{ParameterOIDs: []uint32{uint32(oid)}, Name: name(), Query: rest}
 	case "parse":
 		return &pgproto3.Parse{Name: name(), Query: rest}
-	case "bind", "bindbinary":
+	case "bind", "bindbinary", "bindinvalid":
 		m := &pgproto3.Bind{DestinationPortal: name(), PreparedStatement: name()}
 		for _, v := range strings.Fields(rest) {
 			if v == "null" {
@@ -202,6 +207,9 @@ func message(t *testing.T, line string) pgproto3.FrontendMessage {
 				}
 				m.Parameters = append(m.Parameters, []byte(v))
 			}
+		}
+		if word == "bindinvalid" {
+			m.ResultFormatCodes = []int16{2}
 		}
 		if word == "bindbinary" {
 			m.ResultFormatCodes = []int16{1}
@@ -235,4 +243,61 @@ func message(t *testing.T, line string) pgproto3.FrontendMessage {
 	}
 	t.Fatalf("unknown message %q", line)
 	return nil
+}
+
+// TestDialoguesOnPostgres sends the recorded dialogue to PostgreSQL and compares the types of the
+// messages, error codes, command tags and transaction statuses. Steps marked "differs" must differ.
+func TestDialoguesOnPostgres(t *testing.T) {
+	c, err := net.Dial("unix", filepath.Join(postgres.Start(t).Dir(), ".s.PGSQL.5432"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	if err := c.SetDeadline(time.Now().Add(time.Minute)); err != nil {
+		t.Fatal(err)
+	}
+	f := pgproto3.NewFrontend(c, c)
+	datadriven.RunTest(t, "testdata/protocol", func(t *testing.T, d *datadriven.TestData) string {
+		switch d.Cmd {
+		case "raw":
+			return d.Expected
+		case "connect":
+			f.Send(&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": "root", "database": "postgres"}})
+		default:
+			for line := range strings.SplitSeq(d.Input, "\n") {
+				f.Send(message(t, strings.NewReplacer(" INT,", " INT8,", " INT)", " INT8)", " INT ", " INT8 ", " INT[", " INT8[").Replace(line)))
+			}
+		}
+		if err := f.Flush(); err != nil {
+			t.Fatal(err)
+		}
+		var got strings.Builder
+		most := 1 << 30
+		d.MaybeScanArgs(t, "read", &most)
+		for ready := false; !ready && most > 0; most-- {
+			m, err := f.Receive()
+			if err != nil {
+				t.Fatal(err)
+			}
+			fmt.Fprintln(&got, show(t, m))
+			_, ready = m.(*pgproto3.ReadyForQuery)
+		}
+		if same := outline(got.String()) == outline(d.Expected); same == d.HasArg("differs") {
+			t.Errorf("%s: PostgreSQL answers\n%s\nrecorded:\n%s", d.Pos, outline(got.String()), outline(d.Expected))
+		}
+		return d.Expected
+	})
+}
+
+var outlineParts = regexp.MustCompile(`(?m)^\w+|"(Code|CommandTag|TxStatus)":"[^"]*"`)
+
+// outline reduces printed messages to the parts that do not depend on the dialect.
+func outline(messages string) string {
+	var out []string
+	for line := range strings.Lines(messages) {
+		if !strings.HasPrefix(line, "ParameterStatus") && !strings.HasPrefix(line, "NoticeResponse") {
+			out = append(out, outlineParts.FindAllString(line, -1)...)
+		}
+	}
+	return strings.Join(out, " ")
 }

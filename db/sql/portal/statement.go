@@ -144,10 +144,8 @@ func (s *Statement) SetPrepared(p *search.Prepared, stamp Stamp) error {
 	for i, name := range p.Names {
 		cols[i] = Column{Name: name, Type: p.Types[i]}
 	}
-	if s.FixedResult {
-		if err := CheckColumns(s.Columns, cols); err != nil {
-			return err
-		}
+	if s.FixedResult && !slices.EqualFunc(s.Columns, cols, func(a, b Column) bool { return a.Type.OID == b.Type.OID }) {
+		return errResultChanged()
 	}
 	s.Prepared, s.Columns, s.Point, s.Stamp = p, cols, nil, stamp
 	return nil
@@ -159,5 +157,9 @@ func CheckColumns(described, cols []Column) error {
 	if described == nil || slices.EqualFunc(described, cols, func(a, b Column) bool { return a.Name == b.Name && a.Type.OID == b.Type.OID }) {
 		return nil
 	}
+	return errResultChanged()
+}
+
+func errResultChanged() error {
 	return sqlstate.New(sqlstate.FeatureNotSupported, "cached plan must not change result type").WithHint("The schema has changed: prepare the statement again.")
 }

@@ -47,7 +47,7 @@ func parseBool(text string) (bool, error) {
 	return d == types.Bool(true), nil
 }
 
-// boolean, oneOf, integer and size return an applyFunc. With a nil store it only validates.
+// boolean, oneOf and size return an applyFunc. With a nil store it only validates.
 
 func boolean(store func(*Session, bool)) applyFunc {
 	return func(s *Session, text string) (string, error) {
@@ -71,14 +71,11 @@ func oneOf(store func(*Session, string), allowed ...string) applyFunc {
 	}
 }
 
-func integer(low, high int64, store func(*Session, int64)) applyFunc {
-	return func(s *Session, text string) (string, error) {
+func checkInteger(low, high int64) applyFunc {
+	return func(_ *Session, text string) (string, error) {
 		n, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
 		if err != nil || n < low || n > high {
 			return "", invalidValue(fmt.Sprintf("The value must be an integer from %d to %d.", low, high))
-		}
-		if store != nil {
-			store(s, n)
 		}
 		return strconv.FormatInt(n, 10), nil
 	}
@@ -172,6 +169,15 @@ func formatTimeout(d time.Duration, postgres bool) string {
 		}
 	}
 	return ms + "ms"
+}
+
+func applyFloatDigits(s *Session, text string) (string, error) {
+	n, err := strconv.Atoi(text)
+	if err != nil || n < -15 || n > 3 {
+		return "", sqlstate.New(sqlstate.InvalidParameterValue, "%s is outside the valid range for parameter \"extra_float_digits\" (-15 .. 3)", text)
+	}
+	s.Eval.ExtraFloat = n
+	return strconv.Itoa(n), nil
 }
 
 func applyIsolation(s *Session, text string) (string, error) {

@@ -1,0 +1,148 @@
+package sessions
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// Dialer is a client endpoint that can open connections of the PostgreSQL protocol. Package cluster
+// implements it.
+type Dialer interface {
+	// DialPostgres opens a connection to the client's gateway. Its reads and writes wait in task t.
+	DialPostgres(t env.Task) io.ReadWriteCloser
+}
+
+// Definition returns the workload "sessions".
+func Definition() driver.Definition {
+	return driver.Definition{
+		Name: "sessions", SQL: true, New: func(b *driver.Base) (driver.Workload, error) { return &workload{Base: b}, nil },
+		Doc: "SQL: random sessions over the PostgreSQL wire protocol; a model predicts every response and the rows that survive",
+	}
+}
+
+const (
+	database = "defaultdb"
+	// historyKey stands for all rows in the history, which has one operation for each session.
+	historyKey = "sessions"
+	// minChecked is the number of checked requests below which a run is vacuous.
+	minChecked = 100
+)
+
+type workload struct {
+	*driver.Base
+	sessions []*Session
+	ready    bool // the table exists
+	verified bool
+	wrong    []string
+}
+
+// simulated is the cluster as a Server.
+type simulated struct {
+	t env.Task
+	c *driver.Client
+}
+
+func (s simulated) Dial() (io.ReadWriteCloser, error) {
+	d, ok := s.c.KV.(Dialer)
+	if !ok {
+		return nil, errors.New("the workload needs clients that speak the PostgreSQL protocol")
+	}
+	return d.DialPostgres(s.t), nil
+}
+
+func (s simulated) Sleep(d time.Duration) { _ = s.t.Sleep(d) } // the next read returns the task's error
+
+func (w *workload) Name() string                             { return w.WorkloadName }
+func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
+func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
+func (w *workload) Universe() []string                       { return []string{historyKey} }
+
+// Setup implements driver.Workload. It retries, because a lost answer must not leave the run without a table.
+func (w *workload) Setup(t env.Task, c *driver.Client) error {
+	err := driver.AwaitNodes(t, c)
+	for err == nil && !w.ready {
+		if _, failed := Exec(simulated{t, c}, database, Schema); failed != nil {
+			err = t.Sleep(w.Backoff(c))
+		} else {
+			w.ready = true
+		}
+	}
+	if err == nil { // the sessions do not depend on the splits
+		_, _ = Exec(simulated{t, c}, database, "ALTER TABLE session_rows SPLIT AT VALUES (10, 12), (40, 1)")
+	}
+	return err
+}
+
+// Run implements driver.Workload.
+func (w *workload) Run(t env.Task, c *driver.Client) {
+	for !c.Done() && t.Sleep(w.Backoff(c)) == nil {
+		if !w.ready {
+			continue
+		}
+		s := &Session{Options: Options{Database: database, Owner: w.NextValue(), Requests: 5 + c.Rand.IntN(60), Faults: true}}
+		s.Before = func() bool { return !c.Done() && t.Sleep(driver.Exponential(c.Rand, w.Think)) == nil }
+		w.sessions = append(w.sessions, s)
+		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+		if s.Run(simulated{t, c}, c.Rand); s.Fault != nil {
+			c.Recorder.Complete(op, c.Now(), history.Info, s.Fault.Error(), history.Timestamp{})
+		} else {
+			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+		}
+	}
+}
+
+// Final implements driver.Workload.
+func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
+	for {
+		wrong, err := Verify(simulated{t, c}, database, w.sessions)
+		if err == nil {
+			if w.verified = true; len(wrong) > 0 {
+				w.wrong = wrong
+			}
+			return driver.Final{Slots: 1, Served: 1}
+		}
+		if t.Sleep(500*time.Millisecond) != nil {
+			return driver.Final{Slots: 1, Missing: "the rows of the sessions", LastError: err.Error()}
+		}
+	}
+}
+
+func (w *workload) checked() (n int) {
+	for _, s := range w.sessions {
+		n += s.Checked
+	}
+	return n
+}
+
+// BelowQuota implements driver.Quota.
+func (w *workload) BelowQuota(*history.History) bool { return w.checked() < minChecked }
+
+// Check implements driver.Workload.
+func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
+	responses := checker.Verdict{Check: "session-responses", Valid: checker.OK,
+		Summary: fmt.Sprintf("%d requests of %d sessions got the predicted response", w.checked(), len(w.sessions))}
+	for _, s := range w.sessions {
+		if s.Mismatch != "" {
+			responses.Details = append(responses.Details, s.Mismatch)
+		}
+	}
+	if len(responses.Details) > 0 {
+		responses.Valid, responses.Summary = checker.Violation, responses.Details[0]
+	} else if w.BelowQuota(h) {
+		responses.Valid = checker.Vacuous
+	}
+	rows := checker.Verdict{Check: "session-rows", Valid: checker.OK, Details: w.wrong, Summary: "each session left the rows of its last commit"}
+	if len(w.wrong) > 0 {
+		rows.Valid, rows.Summary = checker.Violation, w.wrong[0]
+	} else if !w.verified {
+		rows.Valid, rows.Summary = checker.Vacuous, "the final rows could not be read"
+	}
+	return []checker.Verdict{responses, rows}
+}
