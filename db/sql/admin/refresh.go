@@ -15,6 +15,9 @@ import (
 // ProbeRefreshed marks that statistics were refreshed automatically.
 const ProbeRefreshed env.Probe = "sql: statistics refreshed by themselves"
 
+// Probes lists the probes of the package.
+func Probes() []env.Probe { return []env.Probe{ProbeRefreshed} }
+
 const (
 	// Statistics are refreshed when 1/staleFraction of a table's rows have changed.
 	staleFraction = 5

@@ -2,6 +2,7 @@ package conn
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/db/hlc"
@@ -36,7 +37,8 @@ const (
 
 // Probes lists the probes of the SQL layer.
 func Probes() []env.Probe {
-	return append([]env.Probe{ProbeCommitted, ProbeCommitting, ProbeLeaseOver, ProbeJobStep, ProbeJobTaken, ProbeAlone, ProbeRefreshed}, append(flow.Probes(), schema.Probes()...)...)
+	own := []env.Probe{ProbeCommitted, ProbeCommitting, ProbeLeaseOver, ProbeJobStep}
+	return slices.Concat(own, jobs.Probes(), []env.Probe{ProbeAlone}, admin.Probes(), flow.Probes(), schema.Probes())
 }
 
 // Observer is told of the connections of one node's clients. It is called in the middle of events: it does not wait, and changes

@@ -13,6 +13,7 @@ type Writer struct {
 	values *types.Format
 	out    func(b []byte) error
 	cell   []byte
+	header []byte // of the binary format; sent with the first row, as PostgreSQL does
 }
 
 // NewWriter hands each row, as one piece that the receiver may keep, to out.
@@ -23,7 +24,8 @@ func NewWriter(f *Format, values *types.Format, out func(b []byte) error) *Write
 // Begin writes what stands before the rows.
 func (w *Writer) Begin(names []string) error {
 	if w.f.Binary {
-		return w.out(append(append([]byte(nil), signature...), make([]byte, 8)...))
+		w.header = append(append([]byte(nil), signature...), make([]byte, 8)...)
+		return nil
 	}
 	if !w.f.Header {
 		return nil
@@ -41,7 +43,7 @@ func (w *Writer) Begin(names []string) error {
 // End writes what stands behind the rows.
 func (w *Writer) End() error {
 	if w.f.Binary {
-		return w.out([]byte{0xff, 0xff})
+		return w.out(append(w.header, 0xff, 0xff))
 	}
 	return nil
 }
@@ -57,7 +59,8 @@ func (w *Writer) Rows(b *types.Batch) error {
 }
 
 func (w *Writer) row(b *types.Batch, i int) []byte {
-	var out []byte
+	out := w.header
+	w.header = nil
 	if w.f.Binary {
 		out = binary.BigEndian.AppendUint16(out, uint16(len(b.Cols)))
 		for _, v := range b.Cols {

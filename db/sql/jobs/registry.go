@@ -15,6 +15,9 @@ import (
 // ProbeAdopted marks that a node is about to continue the job of another node.
 const ProbeAdopted env.Probe = "sql: job of a silent node taken over"
 
+// Probes lists the probes of the package.
+func Probes() []env.Probe { return []env.Probe{ProbeAdopted} }
+
 // pollInterval is the pause after a transient error, and between two reads of a job's status.
 const pollInterval = 500 * time.Millisecond
 

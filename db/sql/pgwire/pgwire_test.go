@@ -246,7 +246,7 @@ func message(t *testing.T, line string) pgproto3.FrontendMessage {
 }
 
 // TestDialoguesOnPostgres sends the recorded dialogue to PostgreSQL and compares the types of the
-// messages, error codes, command tags and transaction statuses. Steps marked "differs" must differ.
+// messages, error codes, command tags and transaction statuses.
 func TestDialoguesOnPostgres(t *testing.T) {
 	c, err := net.Dial("unix", filepath.Join(postgres.Start(t).Dir(), ".s.PGSQL.5432"))
 	if err != nil {
@@ -282,7 +282,7 @@ func TestDialoguesOnPostgres(t *testing.T) {
 			fmt.Fprintln(&got, show(t, m))
 			_, ready = m.(*pgproto3.ReadyForQuery)
 		}
-		if same := outline(got.String()) == outline(d.Expected); same == d.HasArg("differs") {
+		if outline(got.String()) != outline(d.Expected) {
 			t.Errorf("%s: PostgreSQL answers\n%s\nrecorded:\n%s", d.Pos, outline(got.String()), outline(d.Expected))
 		}
 		return d.Expected

@@ -239,10 +239,7 @@ func applyTimeZone(s *Session, text string) (string, error) {
 	if strings.EqualFold(name, "local") || strings.EqualFold(name, "default") {
 		name = "UTC"
 	}
-	zone := types.LoadZone(name)
-	if hours, err := strconv.ParseFloat(name, 64); err == nil && hours >= -24 && hours <= 24 {
-		zone = types.FixedZone(int(hours * 3600))
-	}
+	zone := types.SessionZone(name, s.Eval.Postgres)
 	if zone == nil {
 		return "", sqlstate.New(sqlstate.InvalidParameterValue, "invalid value for parameter \"TimeZone\": %q", text)
 	}

@@ -87,8 +87,8 @@ func New(id Identity, notify func(*sqlstate.Error)) *Session {
 	for _, d := range append(own, id.Defaults...) {
 		s.defaults[d[0]] = value{input: d[1], shown: d[1], isSet: true}
 	}
-	for i := range variables {
-		s.reapply(&variables[i])
+	for _, v := range variables {
+		s.reapply(&v)
 	}
 	s.End(true)
 	return s
@@ -146,8 +146,8 @@ func (s *Session) ColumnName(name string) string {
 // All returns the names and values that SHOW ALL lists, sorted by name.
 func (s *Session) All() (all [][2]string) {
 	names := slices.Sorted(maps.Keys(s.defaults))
-	for i := range variables {
-		if v := &variables[i]; !v.unlisted || s.current.entries[v.name].current.isSet {
+	for _, v := range variables {
+		if !v.unlisted || s.current.entries[v.name].current.isSet {
 			names = append(names, v.name)
 		}
 	}
@@ -284,9 +284,9 @@ func (s *Session) restore(to snapshot) {
 		return
 	}
 	s.generation++
-	for i := range variables {
-		if v := &variables[i]; from.entries[v.name].current != to.entries[v.name].current {
-			s.reapply(v)
+	for _, v := range variables {
+		if from.entries[v.name].current != to.entries[v.name].current {
+			s.reapply(&v)
 		}
 	}
 }

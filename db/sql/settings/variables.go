@@ -163,5 +163,6 @@ func lookup(name string) *variable {
 	if !found {
 		return nil
 	}
-	return &variables[i]
+	v := variables[i]
+	return &v
 }

@@ -208,7 +208,7 @@ func (m *Machine) Check(e Event, command string) error {
 // the following Error rolls back and returns to None.
 func (m *Machine) Apply(t env.Task, e Event, command string) error {
 	from := m.state
-	tr := &table[from][e]
+	tr := table[from][e]
 	if tr.refusal != "" {
 		return m.Check(e, command)
 	}
