@@ -37,7 +37,8 @@ func findUnit(name string) *intervalUnit {
 	for i := range intervalUnits {
 		for n := range strings.SplitSeq(intervalUnits[i].names, " ") {
 			if n == name {
-				return &intervalUnits[i]
+				unit := intervalUnits[i]
+				return &unit
 			}
 		}
 	}
