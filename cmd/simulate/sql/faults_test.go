@@ -1,0 +1,23 @@
+package sql
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestKnownFaults runs the inputs that earlier versions got wrong.
+func TestKnownFaults(t *testing.T) {
+	files, _ := filepath.Glob("../../../../shared/data/faults/sql/*.test")
+	if len(files) == 0 {
+		t.Skip("../shared/data/faults/sql is not there")
+	}
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			got, code := simulate("", "-test", "-nodes", "1", file)
+			if code != 0 || !strings.HasSuffix(got, " 0 failed, 0 unsupported\n") {
+				t.Errorf("exit code %d\n%s", code, got)
+			}
+		})
+	}
+}
