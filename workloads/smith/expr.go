@@ -213,6 +213,9 @@ func (g *Generator) callable(f *function) bool {
 
 // bind chooses the type of the polymorphic parameters of f.
 func (g *Generator) bind(f *function, sc *scope) Type {
+	if f.name == "width_bucket" { // its thresholds must be sorted, so arguments supplies integers
+		return intType
+	}
 	if slices.Contains(f.params, Type{Name: "anyenum"}) {
 		return Type{Enum: pick(g, g.Schema.Enums)}
 	}
@@ -286,11 +289,13 @@ func (g *Generator) arguments(f *function, bound Type, sc *scope, depth int) []t
 			}
 		}
 		switch {
+		case f.name == "width_bucket" && p.Array:
+			args[i] = term{literal("{0,2,2,7}", intType.array()), intType.array()}
 		case p.is("record"):
 			args[i] = term{"ROW(" + g.anyExpr(sc, depth).sql + ", " + g.anyExpr(sc, 0).sql + ")", p}
 		case p.is("any"):
 			args[i] = g.anyExpr(sc, depth)
-		case p.is("anynonarray"):
+		case p.is("anynonarray") && !f.result.polymorphic():
 			t := g.likelyType(sc).element()
 			args[i] = term{g.expr(t, sc, depth), t}
 		default:
