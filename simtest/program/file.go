@@ -172,7 +172,7 @@ func systemOf(sc *spec.Scenario, folder string) (*simtest.System, error) {
 		return nil, fmt.Errorf("[client]: %w", err)
 	}
 	s.SetScenario(sc)
-	s.Text = sc.String()
+	s.Text = s.Scenario().String()
 	return s, nil
 }
 

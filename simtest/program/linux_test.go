@@ -13,6 +13,7 @@ func machines(t *testing.T, nodes int, faults Faults, args ...string) *simtest.S
 	t.Helper()
 	f := &File{Name: "machines", Duration: "8s", Program: tool(args...), Client: Requests{Read: "GET /{key}", Write: "PUT /{key} {value}"},
 		Topology: Topology{Region: []Region{{Name: "here", Nodes: nodes, Clients: 2}}}, Faults: faults}
+	f.Program.AllowExit = []int{1} // mapped-store -exits
 	s, err := f.System()
 	if err != nil {
 		t.Fatal(err)
