@@ -1,20 +1,48 @@
-// Package roomy has memory collected less often in every program, or test, that imports it for
-// its effect. A simulation holds some 15 MB and makes 400 MB of garbage a second: with the usual
-// setting it is collected dozens of times a second, which takes a third of the processor's time
-// and is the one thing that runs side by side share. GOGC, if set, says otherwise.
+// Package roomy tunes the Go heap for simulations, in every program or test that imports it for
+// its effect. It changes speed and memory use only, never the result of a run.
+//
+// A simulation holds some tens of megabytes and allocates hundreds a second. With GOGC=100 the
+// collector would take a third of the processor time, so a small heap may grow by 400 percent
+// between collections. A large heap grows by less, down to 100 percent, so that peak memory
+// follows the live data. Setting GOGC turns this policy off.
+//
+// On Linux the heap also asks for transparent huge pages: see hugepages_linux.go.
 package roomy
 
 import (
 	"os"
+	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 )
 
-// collectAt is how much garbage, in percent of what lives, starts a collection. The memory
-// that this costs is bounded by the memory of the simulated nodes.
-const collectAt = 400
+const (
+	minPercent = 100
+	maxPercent = 400
+	// garbagePerProc is how much garbage may accumulate for each processor, as far as the
+	// percentages allow. A sweep runs one simulation on each. At least two processors are counted.
+	garbagePerProc = 96 << 20
+)
 
 func init() {
+	useHugePages()
 	if os.Getenv("GOGC") == "" {
-		debug.SetGCPercent(collectAt)
+		adjust()
 	}
+}
+
+// gcPercent returns the collector's setting for a heap with the given number of live bytes.
+func gcPercent(live uint64, procs int) int {
+	garbage := uint64(max(procs, 2)) * garbagePerProc
+	return int(min(max(100*garbage/max(live, 1), minPercent), maxPercent))
+}
+
+// adjust sets the collector's percentage from the last collection, and arranges to be called again
+// after the next one.
+func adjust() {
+	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
+	metrics.Read(live)
+	debug.SetGCPercent(gcPercent(live[0].Value.Uint64(), runtime.GOMAXPROCS(0)))
+	// An object without pointers could share its block with others and outlive the collection.
+	runtime.AddCleanup(new(*byte), func(struct{}) { adjust() }, struct{}{})
 }
