@@ -1,9 +1,9 @@
 package invariants
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
+	"math/bits"
 	"slices"
 	"syscall"
 
@@ -94,16 +94,14 @@ func (w *Watcher) unread(err error, id kv.NodeID, what string) {
 
 // checksum hashes everything that the replicas of a range have in common, and counts it.
 func checksum(s *server.Server, r *replica.Replica) (sum uint64, entries int64, err error) {
-	h := xxhash.New()
-	var lengths [8]byte // so that no other cut into keys and values hashes alike
 	for _, span := range replica.ReplicatedSpans(r.Desc()) {
 		it := s.Engine().NewIter(span.Key, span.EndKey)
 		for it.First(); it.Valid(); it.Next() {
-			binary.LittleEndian.PutUint32(lengths[:], uint32(len(it.Key())))
-			binary.LittleEndian.PutUint32(lengths[4:], uint32(len(it.Value())))
-			_, _ = h.Write(lengths[:])
-			_, _ = h.Write(it.Key())
-			_, _ = h.Write(it.Value())
+			// Each step is a bijection of sum, so one differing key or value changes the result.
+			// Hashing short slices whole is several times faster than streaming them.
+			const odd = 0x9e3779b97f4a7c15
+			sum = bits.RotateLeft64((sum^xxhash.Sum64(it.Key()))*odd, 29)
+			sum = bits.RotateLeft64((sum^xxhash.Sum64(it.Value()))*odd, 29)
 			entries++
 		}
 		err := it.Err()
@@ -112,7 +110,7 @@ func checksum(s *server.Server, r *replica.Replica) (sum uint64, entries int64, 
 			return 0, entries, err
 		}
 	}
-	return h.Sum64(), entries, nil
+	return sum, entries, nil
 }
 
 // Goal is how far a range has come on the replica that is ahead of the others.

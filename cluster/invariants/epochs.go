@@ -39,7 +39,7 @@ func (e *epochs) apply(repr []byte) error {
 		return err
 	}
 	records := keys.NodeLivenessSpan()
-	for _, op := range b.Ops() {
+	for op := range b.All() {
 		if op.Kind != "put" || keys.Key(op.Key).Less(keys.LocalEnd) {
 			continue
 		}

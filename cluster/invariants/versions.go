@@ -74,7 +74,7 @@ func (l *ledger) apply(repr []byte, out []checker.Version) ([]checker.Version, e
 	l.touched, l.local = l.touched[:0], hlc.Timestamp{}
 	l.stands, l.taken, l.notes = l.stands[:0], l.taken[:0], l.notes[:0]
 	clear(l.index)
-	for _, op := range b.Ops() {
+	for op := range b.All() {
 		if err := l.operation(op); err != nil {
 			return out, err
 		}

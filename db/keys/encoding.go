@@ -23,6 +23,9 @@ func appendEscaped(b []byte, k Key) []byte {
 
 // decodeEscaped reads what appendEscaped wrote.
 func decodeEscaped(b []byte) (k, rest Key, ok bool) {
+	if len(b) > 0 && !(len(b) > 1 && b[0] == escape && b[1] == escapedEnd) { // the empty key is nil
+		k = make(Key, 0, len(b))
+	}
 	for i := 0; i < len(b); i++ {
 		if b[i] != escape {
 			k = append(k, b[i])

@@ -31,7 +31,7 @@ func (k Key) Equal(l Key) bool { return bytes.Equal(k, l) }
 func (k Key) HasPrefix(p Key) bool { return bytes.HasPrefix(k, p) }
 
 // Next is the lowest key above k.
-func (k Key) Next() Key { return append(k[:len(k):len(k)], 0) }
+func (k Key) Next() Key { return append(append(make(Key, 0, len(k)+1), k...), 0) }
 
 // Clone returns a copy that shares no memory.
 func (k Key) Clone() Key { return append(make(Key, 0, len(k)), k...) }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -22,11 +23,20 @@ const (
 // EncodeKey appends the engine key of version ts of k; of the bare key, which sorts
 // before all versions, when ts is empty.
 func EncodeKey(b []byte, k keys.Key, ts hlc.Timestamp) []byte {
-	b = append(appendEscaped(b, k), 0, endMark)
 	if ts.IsEmpty() {
-		return b
+		return append(appendEscaped(slices.Grow(b, bareLen(k)), k), 0, endMark)
 	}
-	return appendVersion(b, ts)
+	b = slices.Grow(b, bareLen(k)+versionLen)
+	return appendVersion(append(appendEscaped(b, k), 0, endMark), ts)
+}
+
+// bareLen returns the length of the bare engine key of k.
+func bareLen(k keys.Key) int { return len(k) + bytes.Count(k, []byte{0}) + 2 }
+
+// versionKey returns a new engine key for version ts of a bare key, with capacity for extra
+// more bytes.
+func versionKey(bare []byte, ts hlc.Timestamp, extra int) []byte {
+	return appendVersion(append(make([]byte, 0, len(bare)+versionLen+extra), bare...), ts)
 }
 
 func appendVersion(b []byte, ts hlc.Timestamp) []byte {
@@ -118,9 +128,11 @@ func unescape(escaped []byte) keys.Key {
 // EncodeSpan is the bounds, in the engine, of all versions of the keys in s: what
 // to iterate over, hand to a snapshot, or clear.
 func EncodeSpan(s keys.Span) (lo, hi []byte) {
-	lo = EncodeKey(nil, s.Key, hlc.Timestamp{})
 	if s.IsPoint() {
-		return lo, append(appendEscaped(nil, s.Key), 0, afterEnd)
+		return pointBounds(s.Key)
 	}
-	return lo, EncodeKey(nil, s.EndKey, hlc.Timestamp{})
+	b := EncodeKey(make([]byte, 0, bareLen(s.Key)+bareLen(s.EndKey)), s.Key, hlc.Timestamp{})
+	n := len(b)
+	b = EncodeKey(b, s.EndKey, hlc.Timestamp{})
+	return b[:n:n], b[n:]
 }

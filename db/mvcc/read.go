@@ -115,7 +115,7 @@ func GetWith(r storage.Reader, k keys.Key, ts hlc.Timestamp, o ReadOptions) (Val
 
 // pointBounds are the bounds of what the engine holds of one key, in one allocation.
 func pointBounds(k keys.Key) (lo, hi []byte) {
-	b := make([]byte, 0, 2*len(k)+4+versionLen)
+	b := make([]byte, 0, 2*bareLen(k))
 	b = append(appendEscaped(b, k), 0, endMark)
 	n := len(b)
 	b = append(append(b, b[:n-1]...), afterEnd)

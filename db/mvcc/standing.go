@@ -66,7 +66,7 @@ func lookFront(r storage.Reader, k keys.Key) (st standing, err error) {
 		return st, err
 	}
 	if in := st.rec.Intent; in != nil {
-		if st.prov, err = newestFrom(r, appendVersion(lo, hlc.Max), hi); err != nil {
+		if st.prov, err = newestFrom(r, versionKey(lo, hlc.Max, 0), hi); err != nil {
 			return st, err
 		}
 		if st.prov.Timestamp != in.Txn.WriteTS {
@@ -80,9 +80,9 @@ func lookFront(r storage.Reader, k keys.Key) (st standing, err error) {
 func (st *standing) lookBelow(r storage.Reader, k keys.Key) (err error) {
 	lo, hi := pointBounds(k)
 	if st.rec.Intent == nil {
-		lo = appendVersion(lo, hlc.Max)
+		lo = versionKey(lo, hlc.Max, 0)
 	} else {
-		lo = append(appendVersion(lo, st.prov.Timestamp), 0) // right behind
+		lo = append(versionKey(lo, st.prov.Timestamp, 1), 0) // right behind
 	}
 	st.last, err = newestFrom(r, lo, hi)
 	return err
@@ -115,7 +115,7 @@ func (w *Writer) replace(k keys.Key, st *standing, rec *Record, prov Value) {
 	if had {
 		w.Stats.provisional(st.prov, -1)
 		if !has || prov.Timestamp != st.prov.Timestamp {
-			w.Batch.Delete(appendVersion(bytes.Clone(bare), st.prov.Timestamp))
+			w.Batch.Delete(versionKey(bare, st.prov.Timestamp, 0))
 		}
 	}
 	if has {
@@ -134,7 +134,7 @@ func (w *Writer) commit(k keys.Key, st *standing, v Value) {
 	defer w.Stats.attribute(k, w.Stats.bytes())
 	bare := EncodeKey(nil, k, hlc.Timestamp{})
 	if v.Timestamp != st.prov.Timestamp {
-		w.Batch.Delete(appendVersion(bytes.Clone(bare), st.prov.Timestamp))
+		w.Batch.Delete(versionKey(bare, st.prov.Timestamp, 0))
 	}
 	if !v.same(&st.prov) {
 		w.putVersion(bare, v)
@@ -146,9 +146,12 @@ func (w *Writer) commit(k keys.Key, st *standing, v Value) {
 }
 
 func (w *Writer) putVersion(bare []byte, v Value) {
-	key := appendVersion(bytes.Clone(bare), v.Timestamp)
-	w.Batch.Put(key, encodeValue(nil, key, v))
+	key := versionKey(bare, v.Timestamp, valueHeader+v.Local.Size()+len(v.Bytes))
+	w.Batch.Put(key, encodeValue(key[len(key):], key, v))
 }
+
+// usualRecordLen is enough for a record with one intent and a short anchor key.
+const usualRecordLen = 96
 
 // putRecord puts rec, or nothing if it is nil or empty, in the place of st's.
 func (w *Writer) putRecord(bare []byte, st *standing, rec *Record) {
@@ -156,7 +159,7 @@ func (w *Writer) putRecord(bare []byte, st *standing, rec *Record) {
 		w.Stats.record(len(bare), st.rec, st.recSize, -1)
 	}
 	if rec != nil && !rec.empty() {
-		val := encodeRecord(nil, bare, rec)
+		val := encodeRecord(make([]byte, 0, usualRecordLen), bare, rec)
 		w.Batch.Put(bare, val)
 		w.Stats.record(len(bare), rec, len(val), 1)
 	} else if st.rec != nil {

@@ -3,6 +3,7 @@ package replica
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"go.etcd.io/raft/v3"
 	"go.etcd.io/raft/v3/raftpb"
@@ -101,12 +102,14 @@ func encodeEntry(b []byte, e *raftpb.Entry) []byte {
 	return append(b, e.Data...)
 }
 
-// decodeEntry copies the data: entries outlive the iterator that they came from.
+// decodeEntry returns an entry whose data shares the memory of v, which the engine never changes.
 func decodeEntry(k, v []byte) (raftpb.Entry, error) {
 	_, index, ok := keys.RaftLogIndex(k)
 	r := codec.MakeReader(v)
 	e := raftpb.Entry{Index: index, Term: r.Uvarint(), Type: raftpb.EntryType(r.Byte())}
-	e.Data = append([]byte(nil), r.Rest()...)
+	if data := r.Rest(); len(data) > 0 {
+		e.Data = slices.Clip(data)
+	}
 	if err := r.Done(); err != nil {
 		return e, err
 	}
@@ -162,6 +165,10 @@ func (l *raftLog) cut(first uint64) {
 
 // push appends to the cache alone, dropping its oldest entries beyond the limit.
 func (l *raftLog) push(e raftpb.Entry) {
+	if len(l.cache) == cap(l.cache) {
+		// The cache slides through its array. Without slack a short one would move at every push.
+		l.cache = slices.Grow(l.cache, max(len(l.cache), 8))
+	}
 	l.cache = append(l.cache, e)
 	l.grow(entrySize(&e))
 	l.last = entryID{e.Index, e.Term}

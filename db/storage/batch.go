@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 )
 
@@ -39,6 +40,7 @@ type Batch struct {
 
 // Put sets key k to value v.
 func (b *Batch) Put(k, v []byte) {
+	b.reserve(len(k) + len(v))
 	b.begin(kindPut, k)
 	b.data = binary.AppendUvarint(b.data, uint64(len(v)))
 	b.data = append(b.data, v...)
@@ -60,9 +62,16 @@ func (b *Batch) DeleteRange(lo, hi []byte) {
 // firstRoom is what a new batch has room for: most hold a write or two.
 const firstRoom = 256
 
+// reserve makes space for an operation whose key and value have n bytes together.
+func (b *Batch) reserve(n int) {
+	const framing = batchHeader + 1 + 2*binary.MaxVarintLen32
+	b.data = room(b.data, max(n+framing, firstRoom-len(b.data)))
+}
+
 func (b *Batch) begin(k kind, key []byte) {
+	b.reserve(len(key))
 	if len(b.data) == 0 {
-		b.data = append(slices.Grow(b.data, firstRoom), 0, 0, 0, 0)
+		b.data = append(b.data, 0, 0, 0, 0)
 	}
 	binary.LittleEndian.PutUint32(b.data, binary.LittleEndian.Uint32(b.data)+1)
 	b.data = append(b.data, byte(k))
@@ -116,7 +125,7 @@ func (b *Batch) AppendRepr(r []byte) error {
 		return nil
 	}
 	n := binary.LittleEndian.Uint32(b.data) + binary.LittleEndian.Uint32(r)
-	b.data = append(b.data, r[batchHeader:]...)
+	b.data = append(room(b.data, len(r)), r[batchHeader:]...)
 	binary.LittleEndian.PutUint32(b.data, n)
 	return nil
 }
@@ -129,14 +138,17 @@ type Op struct {
 }
 
 // Ops lists the operations. They share the batch's memory.
-func (b *Batch) Ops() []Op {
-	var ops []Op
-	for r := readBatch(b.data); ; {
-		k, key, val, ok := r.next()
-		if !ok {
-			return ops
+func (b *Batch) Ops() []Op { return slices.Collect(b.All()) }
+
+// All iterates over the operations. They share the batch's memory.
+func (b *Batch) All() iter.Seq[Op] {
+	return func(yield func(Op) bool) {
+		for r := readBatch(b.data); ; {
+			k, key, val, ok := r.next()
+			if !ok || !yield(Op{Kind: k.String(), Key: key, Value: val}) {
+				return
+			}
 		}
-		ops = append(ops, Op{Kind: k.String(), Key: key, Value: val})
 	}
 }
 

@@ -1,75 +1,107 @@
 package storage
 
-// blockCache holds parsed blocks, the least recently used of which goes first. It
-// is private to an engine: a cache shared by engines would tie simulations of one
-// process together.
+// blockCache models the node's cache of parsed blocks, which evicts the least recently used. It
+// is private to an engine: a cache shared by engines would tie simulations of one process
+// together.
+//
+// Runs draw tiny caches to exercise the disk, and then read the same blocks over and over. A miss
+// always reads the file, so its cost and its faults are simulated. But an evicted block may be
+// retained: if the read returns the same bytes, it is used again without a new allocation,
+// checksum or parse. Retained blocks are memory of the simulator, not of the node.
 type blockCache struct {
 	limit, held int64
 	memory      func(delta int64)
-	m           map[blockKey]*cached // looked up, never ranged over
-	head        cached               // ring: head.next is the most recently used
-	aside       bool                 // what is read changes nothing here: see Engine.Aside
+	head        blockSlot // ring: head.next is the most recently used
+	aside       bool      // reads change nothing here: see Engine.Aside
+	retained    int64     // bytes of the blocks that have a slot but are not in the ring
+	scratch     []byte    // for reads that are compared with a retained block
 }
 
-type blockKey struct{ table, off uint64 }
-
-type cached struct {
-	key        blockKey
-	k          *block
-	prev, next *cached
+// blockSlot is the state of one data block of a table.
+type blockSlot struct {
+	k          *block     // nil if the block is neither cached nor retained, or its table is closed
+	size       int64      // accounted while it is cached
+	prev, next *blockSlot // nil if it is not cached
 }
 
-// cachedOverhead is what an entry costs beside its bytes.
-const cachedOverhead = 160
+const (
+	// cachedOverhead is what an entry costs beside its bytes.
+	cachedOverhead = 160
+	// maxRetained bounds blockCache.retained.
+	maxRetained = 2 << 20
+)
 
 func newBlockCache(limit int64, memory func(int64)) *blockCache {
-	c := &blockCache{limit: limit, memory: memory, m: map[blockKey]*cached{}}
+	c := &blockCache{limit: limit, memory: memory}
 	c.head.prev, c.head.next = &c.head, &c.head
 	return c
 }
 
-func (c *blockCache) get(table, off uint64) *block {
-	e := c.m[blockKey{table, off}]
-	if e == nil {
-		return nil
-	}
-	if c.head.next != e && !c.aside {
-		e.prev.next, e.next.prev = e.next, e.prev
-		c.front(e)
-	}
-	return e.k
+func (s *blockSlot) cached() bool { return s.next != nil }
+
+func (s *blockSlot) unlink() {
+	s.prev.next, s.next.prev = s.next, s.prev
+	s.prev, s.next = nil, nil
 }
 
-func (c *blockCache) front(e *cached) {
-	e.prev, e.next = &c.head, c.head.next
-	e.prev.next, e.next.prev = e, e
+// touch makes a cached block the most recently used.
+func (c *blockCache) touch(s *blockSlot) {
+	if c.head.next != s && !c.aside {
+		s.unlink()
+		c.front(s)
+	}
 }
 
-func (c *blockCache) put(table, off uint64, k *block) {
-	key := blockKey{table, off}
-	if c.m[key] != nil || c.aside {
+func (c *blockCache) front(s *blockSlot) {
+	s.prev, s.next = &c.head, c.head.next
+	s.prev.next, s.next.prev = s, s
+}
+
+// put caches k in s, which is not cached.
+func (c *blockCache) put(s *blockSlot, k *block) {
+	c.forget(s)
+	s.k, s.size = k, int64(len(k.b))+cachedOverhead
+	if c.aside {
+		c.retain(s)
 		return
 	}
-	e := &cached{key: key, k: k}
-	c.m[key] = e
-	c.front(e)
-	delta := int64(len(k.b)) + cachedOverhead
-	for c.held+delta > c.limit && c.head.prev != e {
+	c.front(s)
+	delta := s.size
+	for c.held+delta > c.limit && c.head.prev != s {
 		old := c.head.prev
-		old.prev.next, old.next.prev = old.next, old.prev
-		delete(c.m, old.key)
-		delta -= int64(len(old.k.b)) + cachedOverhead
+		old.unlink()
+		delta -= old.size
+		c.retain(old)
 	}
 	c.held += delta
 	c.memory(delta)
 }
 
-// drop forgets everything.
+// retain keeps the block of a slot that is not cached, if there is space for it.
+func (c *blockCache) retain(s *blockSlot) {
+	if s.k != nil && c.retained+s.size <= maxRetained {
+		c.retained += s.size
+	} else {
+		s.k = nil
+	}
+}
+
+// forget drops the block of a slot. A cached slot stays accounted until it is evicted.
+func (c *blockCache) forget(s *blockSlot) {
+	if s.k != nil && !s.cached() {
+		c.retained -= s.size
+	}
+	s.k = nil
+}
+
+// drop evicts everything.
 func (c *blockCache) drop() {
 	c.memory(-c.held)
 	c.held = 0
-	c.m = map[blockKey]*cached{}
-	c.head.prev, c.head.next = &c.head, &c.head
+	for s := c.head.next; s != &c.head; s = c.head.next {
+		s.unlink()
+		s.k = nil
+	}
 }
 
 // Aside runs fn, whose reads do not change what the engine keeps in memory: for observers

@@ -40,6 +40,8 @@ type Engine struct {
 	cache     *blockCache
 	writer    *tableWriter // one that has finished, to be used again
 
+	spareSources []*sourceSet // of closed iterators
+
 	// Where front stands. It keeps them here to allocate nothing.
 	frontMem   memIter
 	frontTable tableIter

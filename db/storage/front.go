@@ -38,7 +38,8 @@ func (e *Engine) front(extra *memtable, seq uint64, lo, hi []byte) (k, v []byte,
 		e.env.Charge(env.ClassKey, f.seen)
 		return c.key, c.val, true, nil
 	}
-	i := e.newIter(e.state, extra, seq, lo, hi)
+	var i Iter
+	i.open(e, e.state, extra, seq, lo, hi)
 	defer i.Close()
 	if !i.First() {
 		return nil, nil, false, i.Err()

@@ -33,15 +33,9 @@ type Iter struct {
 	s      *state
 	seq    uint64
 	lo, hi []byte
-	srcs   []source
-	curs   []*entry // srcs[i].cur()
-
-	// Room for the sources of most iterators, so that one allocation makes them.
-	srcRoom   [6]source
-	curRoom   [6]*entry
-	memRoom   [2]memIter
-	tableRoom [2]tableIter
-	levelRoom [1]levelIter
+	set    *sourceSet
+	srcs   []source // of set; nil once closed
+	curs   []*entry
 
 	valid    bool
 	backward bool
@@ -52,65 +46,20 @@ type Iter struct {
 // newIter makes an iterator over the state s at seq; extra, if not nil, is a
 // memtable newer than all of s.
 func (e *Engine) newIter(s *state, extra *memtable, seq uint64, lo, hi []byte) *Iter {
-	i := &Iter{e: e, s: s, seq: seq, lo: lo}
+	i := &Iter{}
+	i.open(e, s, extra, seq, lo, hi)
+	return i
+}
+
+func (i *Iter) open(e *Engine, s *state, extra *memtable, seq uint64, lo, hi []byte) {
+	i.e, i.s, i.seq, i.lo = e, s, seq, lo
 	if len(hi) > 0 {
 		i.hi = hi
 	}
 	s.refs++
 	e.openIters++
-	i.srcs, i.curs = i.srcRoom[:0], i.curRoom[:0]
-	if extra != nil {
-		i.addMem(extra)
-	}
-	tables, levels := i.tableRoom[:0], i.levelRoom[:0]
-	for _, m := range s.mems {
-		if t := m.above; t != nil && i.touches(t) {
-			tables = append(nextRoom(tables), tableIter{t: t})
-			i.srcs = append(i.srcs, &tables[len(tables)-1])
-		}
-		i.addMem(m)
-	}
-	for _, t := range s.levels[0] {
-		if i.touches(t) {
-			tables = append(nextRoom(tables), tableIter{t: t})
-			i.srcs = append(i.srcs, &tables[len(tables)-1])
-		}
-	}
-	for n := 1; n < numLevels; n++ {
-		if len(s.levels[n]) > 0 {
-			levels = append(nextRoom(levels), levelIter{tables: s.levels[n]})
-			i.srcs = append(i.srcs, &levels[len(levels)-1])
-		}
-	}
-	for _, src := range i.srcs {
-		i.curs = append(i.curs, src.cur())
-	}
-	return i
-}
-
-func (i *Iter) addMem(m *memtable) {
-	if m.empty() {
-		return
-	}
-	if n := len(i.srcs); n < len(i.memRoom) {
-		i.memRoom[n].m = m
-		i.srcs = append(i.srcs, &i.memRoom[n])
-		return
-	}
-	i.srcs = append(i.srcs, &memIter{m: m})
-}
-
-// nextRoom is a slice to append to, whose elements do not move: a full one is left to
-// those who point into it.
-func nextRoom[T any](room []T) []T {
-	if len(room) == cap(room) {
-		return make([]T, 0, 4)
-	}
-	return room
-}
-
-func (i *Iter) touches(t *table) bool {
-	return bytes.Compare(i.lo, t.hi) < 0 && (i.hi == nil || bytes.Compare(t.lo, i.hi) < 0)
+	i.set = e.openSources(s, extra, lo, i.hi)
+	i.srcs, i.curs = i.set.srcs, i.set.curs
 }
 
 // Close releases what the iterator holds. It may be called again.
@@ -120,7 +69,8 @@ func (i *Iter) Close() {
 	}
 	i.e.openIters--
 	i.e.release(i.s)
-	i.s, i.srcs, i.valid = nil, nil, false
+	i.e.closeSources(i.set)
+	i.s, i.set, i.srcs, i.curs, i.valid = nil, nil, nil, nil, false
 }
 
 // Valid reports whether the iterator stands at a key.
@@ -219,8 +169,11 @@ func pass(s source, c *entry, key []byte) {
 
 // failed notes the first error of a source.
 func (i *Iter) failed() bool {
-	for _, s := range i.srcs {
-		if err := s.err(); err != nil {
+	for n, c := range i.curs {
+		if c.ok {
+			continue
+		}
+		if err := i.srcs[n].err(); err != nil {
 			i.e1 = err
 			return true
 		}
@@ -268,6 +221,9 @@ func (i *Iter) findForward() bool {
 // version at or below the iterator's sequence number, and stops at the first source
 // that has one: no later source has a newer one.
 func (i *Iter) resolve(from int, key []byte) (at int, ok bool) {
+	if i.curs[from].trailer.seq() <= i.seq {
+		return from, true
+	}
 	for n := from; n < len(i.srcs); n++ {
 		c := i.curs[n]
 		if !c.ok || !bytes.Equal(c.key, key) {

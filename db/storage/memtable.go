@@ -11,21 +11,24 @@ import (
 // next level it serves some 4^12 entries.
 const maxHeight = 12
 
-// A node is where key and value begin in the arena, their lengths, its trailer, the
-// node before it, and one successor for each level of its tower. All are words of four
-// bytes but the trailer, which has eight. Key and value follow.
+// A node is its tower of successors, highest level first, then a header, then its key: what a
+// search reads of it is contiguous. All fields are words of four bytes but the trailer, which has
+// eight. Offsets count from where a tower of maxHeight levels would begin.
 const (
-	nodeData    = 0
-	nodeKeyLen  = 4
-	nodeValLen  = 8
-	nodeTrailer = 12
-	nodePrev    = 20
-	nodeNext    = 24
+	nodeKeyLen  = 4 * maxHeight
+	nodeNext    = nodeKeyLen - 4 // of level 0
+	nodePrev    = nodeKeyLen + 4
+	nodeTrailer = nodePrev + 4
+	nodeValue   = nodeTrailer + 8 // the three words of a valueRef
+	nodeKey     = nodeValue + 12
 )
 
+// entryOverhead is what an entry adds to memtable.used beside its key, value and tower.
+const entryOverhead = 24
+
 // memtable holds the newest commits in memory: an append-only skiplist ordered by
-// key, then newest first, in one arena: a search waits for memory, and what it needs of
-// a node is in one place. No key or value ever changes or moves away, and no node that a
+// key, then newest first. Nodes and keys are in one arena, and values in a valueStore.
+// No key or value ever changes or moves away, and no node that a
 // reader can meet, so that slices of them stay valid for as long as anyone holds them, and
 // a snapshot is a sequence number. (A copy-on-write tree costs ten times as much a write.)
 //
@@ -33,6 +36,8 @@ const (
 // "none".
 type memtable struct {
 	data   []byte
+	values valueStore
+	size   int64 // of the entries, replaced ones included
 	height int
 	rng    *rand.Rand
 	prevs  [maxHeight]uint32 // predecessors of the place after the last insert
@@ -49,11 +54,9 @@ type memtable struct {
 	accounted        int64  // what Memory was told
 }
 
-const headSize = nodeNext + 4*maxHeight
-
 func newMemtable(rng *rand.Rand, stem func([]byte) int, log, prevSeq uint64) *memtable {
 	return &memtable{
-		data: make([]byte, headSize, 1024), height: 1, rng: rng,
+		data: make([]byte, nodeKey, 320), size: entryOverhead + 4*maxHeight, height: 1, rng: rng,
 		hints: hints{stem: stem}, log: log, prevSeq: prevSeq, lastSeq: prevSeq,
 	}
 }
@@ -61,15 +64,15 @@ func newMemtable(rng *rand.Rand, stem func([]byte) int, log, prevSeq uint64) *me
 // reserve makes room for as much as a former memtable held, so that the arena of a
 // busy store is not copied again and again while it grows.
 func (m *memtable) reserve(former *memtable) {
-	m.data = make([]byte, headSize, len(former.data)+len(former.data)/16)
+	m.data = make([]byte, nodeKey, len(former.data)+len(former.data)/16)
 	m.hints.nodes = make([]uint32, len(former.hints.nodes))
 }
 
 // used is the number of bytes filled, which decides when to flush; held is the
 // number allocated, which is accounted.
-func (m *memtable) used() int64 { return int64(len(m.data)) + m.dels.bytes }
+func (m *memtable) used() int64 { return m.size + m.dels.bytes }
 func (m *memtable) held() int64 {
-	return int64(cap(m.data)) + 4*int64(len(m.hints.nodes)) + m.dels.bytes
+	return int64(cap(m.data)) + m.values.held + 4*int64(len(m.hints.nodes)) + m.dels.bytes
 }
 
 func (m *memtable) empty() bool { return m.entries == 0 && len(m.dels.frags) == 0 }
@@ -78,15 +81,12 @@ func (m *memtable) word(at uint32) uint32       { return binary.LittleEndian.Uin
 func (m *memtable) setWord(at uint32, w uint32) { binary.LittleEndian.PutUint32(m.data[at:], w) }
 
 func (m *memtable) key(n uint32) []byte {
-	off := m.word(n + nodeData)
-	end := off + m.word(n+nodeKeyLen)
-	return m.data[off:end:end]
+	end := n + nodeKey + m.word(n+nodeKeyLen)
+	return m.data[n+nodeKey : end : end]
 }
 
 func (m *memtable) value(n uint32) []byte {
-	off := m.word(n+nodeData) + m.word(n+nodeKeyLen)
-	end := off + m.word(n+nodeValLen)
-	return m.data[off:end:end]
+	return m.values.get(valueRef{m.word(n + nodeValue), m.word(n + nodeValue + 4), m.word(n + nodeValue + 8)})
 }
 
 func (m *memtable) trailer(n uint32) trailer {
@@ -94,7 +94,7 @@ func (m *memtable) trailer(n uint32) trailer {
 }
 
 func (m *memtable) next(n uint32, level int) uint32 {
-	return m.word(n + nodeNext + 4*uint32(level))
+	return m.word(n + nodeNext - 4*uint32(level))
 }
 
 // apply adds the operations of a well-formed Repr under the sequence numbers from
@@ -130,20 +130,18 @@ func (m *memtable) insert(key, val []byte, t trailer, squash func(seq uint64) bo
 	if near && squash != nil {
 		n := m.next(prev, 0)
 		if n != 0 && bytes.Equal(m.key(n), key) && squash(m.trailer(n).seq()) {
-			m.data = room(m.data, len(key)+len(val))
-			m.fill(n, key, val, t)
+			m.size += int64(len(key) + len(val))
+			m.setValue(n, val, t)
 			*hint = n
 			return
 		}
 	}
 	h := m.drawHeight()
-	n := uint32(len(m.data))
-	*hint = n
 	if near && h <= 2 {
 		// A node of two levels makes do with one here: a search steps over a few more
 		// neighbours, and most inserts need no search.
-		m.push(key, val, t, 1, prev)
-		m.link(n, 0, prev)
+		*hint = m.push(key, val, t, 1, prev)
+		m.link(*hint, 0, prev)
 		return
 	}
 	if !m.follows(key) {
@@ -153,38 +151,40 @@ func (m *memtable) insert(key, val []byte, t trailer, squash func(seq uint64) bo
 		m.prevs[m.height] = 0
 		m.height++
 	}
-	m.push(key, val, t, h, m.prevs[0])
+	n := m.push(key, val, t, h, m.prevs[0])
+	*hint = n
 	for l := 0; l < h; l++ {
 		m.link(n, l, m.prevs[l])
 		m.prevs[l] = n
 	}
 }
 
-// push adds a node that will follow prev, and makes prev's successor look back at it.
-func (m *memtable) push(key, val []byte, t trailer, h int, prev uint32) {
-	n, size := uint32(len(m.data)), nodeNext+4*h
-	m.data = room(m.data, size+len(key)+len(val))
-	m.data = m.data[:int(n)+size]
-	m.fill(n, key, val, t)
+// push adds a node of height h that will follow prev, and makes prev's successor look back at it.
+func (m *memtable) push(key, val []byte, t trailer, h int, prev uint32) (n uint32) {
+	n = uint32(len(m.data) - 4*(maxHeight-h))
+	m.data = room(m.data, int(n)+nodeKey+len(key)-len(m.data))
+	m.data = append(m.data[:n+nodeKey], key...)
+	m.setWord(n+nodeKeyLen, uint32(len(key)))
+	m.setValue(n, val, t)
 	m.setWord(n+nodePrev, prev)
 	m.setWord(m.next(prev, 0)+nodePrev, n) // of the head, when there is no next: the last node
 	m.entries++
+	m.size += int64(entryOverhead + 4*h + len(key) + len(val))
+	return n
 }
 
-// fill puts key and value at the end of the arena, where there is room, and into node n
-// that they are there.
-func (m *memtable) fill(n uint32, key, val []byte, t trailer) {
-	off := uint32(len(m.data))
-	m.data = append(append(m.data, key...), val...)
-	m.setWord(n+nodeData, off)
-	m.setWord(n+nodeKeyLen, uint32(len(key)))
-	m.setWord(n+nodeValLen, uint32(len(val)))
+// setValue sets the value and the trailer of node n.
+func (m *memtable) setValue(n uint32, val []byte, t trailer) {
+	ref := m.values.add(val)
+	m.setWord(n+nodeValue, ref.chunk)
+	m.setWord(n+nodeValue+4, ref.offset)
+	m.setWord(n+nodeValue+8, ref.length)
 	binary.LittleEndian.PutUint64(m.data[n+nodeTrailer:], uint64(t))
 }
 
 // link puts node n after prev at one level.
 func (m *memtable) link(n uint32, level int, prev uint32) {
-	at := nodeNext + 4*uint32(level)
+	at := nodeNext - 4*uint32(level)
 	m.setWord(n+at, m.word(prev+at))
 	m.setWord(prev+at, n)
 }

@@ -27,6 +27,7 @@ func (f *fragment) newest(seq uint64) uint64 {
 type rangeDels struct {
 	frags []fragment
 	bytes int64 // roughly what it holds
+	last  int   // the last result of find
 }
 
 // cover is the newest deletion at or below seq that covers key, 0 if none does.
@@ -44,6 +45,11 @@ func (r *rangeDels) cover(key []byte, seq uint64) uint64 {
 // find is the index of the first fragment that ends after key.
 func (r *rangeDels) find(key []byte) int {
 	lo, hi := 0, len(r.frags)
+	// An iterator asks about one key after the other, and mostly gets the same result.
+	if i := r.last; i <= hi && (i == hi || bytes.Compare(r.frags[i].hi, key) > 0) &&
+		(i == 0 || bytes.Compare(r.frags[i-1].hi, key) <= 0) {
+		return i
+	}
 	for lo < hi {
 		mid := int(uint(lo+hi) >> 1)
 		if bytes.Compare(r.frags[mid].hi, key) > 0 {
@@ -52,6 +58,7 @@ func (r *rangeDels) find(key []byte) int {
 			lo = mid + 1
 		}
 	}
+	r.last = lo
 	return lo
 }
 

@@ -45,6 +45,7 @@ type table struct {
 	f     vfs.File
 	cache *blockCache
 	index *block
+	slots []blockSlot // by data block; nil until one is read
 	dels  *rangeDels
 	refs  int   // states that list it
 	held  int64 // memory accounted for index and deletions
@@ -114,6 +115,15 @@ func (t *table) load() error {
 
 // read reads and checks the bytes of one part, into buf if there is room.
 func (t *table) read(h handle, buf []byte) ([]byte, error) {
+	b, err := t.readRaw(h, buf)
+	if err != nil {
+		return nil, err
+	}
+	return t.verify(h, b)
+}
+
+// readRaw reads one part with its checksum, into buf if it is large enough.
+func (t *table) readRaw(h handle, buf []byte) ([]byte, error) {
 	if h.size > uint64(t.size) || h.off > uint64(t.size)-h.size || h.off+h.size+blockSuffix > uint64(t.size) {
 		return nil, t.corrupt(int64(h.off), "part of %d bytes in a file of %d", h.size, t.size)
 	}
@@ -121,7 +131,12 @@ func (t *table) read(h handle, buf []byte) ([]byte, error) {
 	if n, err := t.f.ReadAt(b, int64(h.off)); n < len(b) {
 		return nil, fmt.Errorf("storage: read %s at %d: %w", t.name, h.off, err)
 	}
-	b, sum := b[:h.size], b[h.size:]
+	return b, nil
+}
+
+// verify checks the checksum of what readRaw returned, and returns the part without it.
+func (t *table) verify(h handle, raw []byte) ([]byte, error) {
+	b, sum := raw[:h.size], raw[h.size:]
 	if checksum(b, t.num, int64(h.off)) != binary.LittleEndian.Uint32(sum) {
 		return nil, t.corrupt(int64(h.off), "checksum mismatch in %d bytes", h.size)
 	}
@@ -139,24 +154,60 @@ func (t *table) blockHandle(i int) (handle, error) {
 
 // block returns data block i of the index, from the cache if it is there.
 func (t *table) block(i int) (*block, error) {
+	if t.slots == nil {
+		t.slots = make([]blockSlot, t.index.count)
+	}
+	s := &t.slots[i]
+	if s.cached() {
+		t.cache.touch(s)
+		return s.k, nil
+	}
 	h, err := t.blockHandle(i)
 	if err != nil {
 		return nil, err
 	}
-	if k := t.cache.get(t.num, h.off); k != nil {
-		return k, nil
+	k := s.k
+	if k != nil {
+		k, err = t.rereadBlock(h, k)
+	} else {
+		k = &block{}
+		err = t.readBlock(h, k)
 	}
-	k := &block{}
-	if err := t.readBlock(h, k); err != nil {
+	if err != nil {
 		return nil, err
 	}
-	t.cache.put(t.num, h.off, k)
+	t.cache.put(s, k)
 	return k, nil
+}
+
+// rereadBlock reads a data block that was retained as old, and returns old if the file still
+// holds the same bytes and the same checksum.
+func (t *table) rereadBlock(h handle, old *block) (*block, error) {
+	raw, err := t.readRaw(h, t.cache.scratch)
+	if err != nil {
+		return nil, err
+	}
+	t.cache.scratch = raw
+	if bytes.Equal(raw, old.b[:len(old.b)+blockSuffix]) {
+		return old, nil
+	}
+	k := &block{}
+	return k, t.parseRaw(h, bytes.Clone(raw), k)
 }
 
 // readBlock reads a data block into k, whose memory it uses again.
 func (t *table) readBlock(h handle, k *block) error {
-	b, err := t.read(h, k.b)
+	raw, err := t.readRaw(h, k.b)
+	if err != nil {
+		return err
+	}
+	return t.parseRaw(h, raw, k)
+}
+
+// parseRaw verifies what readRaw returned and parses it into k. The checksum stays in the
+// capacity of k.b, for rereadBlock.
+func (t *table) parseRaw(h handle, raw []byte, k *block) error {
+	b, err := t.verify(h, raw)
 	if err != nil {
 		return err
 	}

@@ -229,6 +229,10 @@ func (e *Engine) unlist(t *table) {
 func (e *Engine) closeTable(t *table) {
 	e.env.Memory(-t.held)
 	t.held = 0
+	for i := range t.slots {
+		e.cache.forget(&t.slots[i])
+	}
+	t.slots = nil
 	if err := t.f.Close(); err != nil {
 		e.env.Fatal(fmt.Errorf("storage: close %s: %w", t.name, err))
 	}

@@ -11,6 +11,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
+	"simulacrum/db/storage"
 	"simulacrum/sim/env"
 )
 
@@ -28,7 +29,8 @@ type consistency struct {
 	rate     int64
 	observer ConsistencyObserver // may be nil
 	sums     map[replica.CommandID]*checksum
-	recent   []*checksum // those of sums, oldest first
+	recent   []*checksum   // those of sums, oldest first
+	chunk    storage.Batch // scratch: a chunk is hashed before its task waits again
 }
 
 // ConsistencyObserver is an Observer that wants to know of the comparison of replicas.
@@ -246,7 +248,7 @@ func (s *Store) ComputeChecksum(r *replica.Replica, id replica.CommandID) {
 		out := ChecksumReply{Known: true, Index: state.Index}
 		h := xxhash.New()
 		for last := false; !last; {
-			data, end, err := state.Next(checksumChunk)
+			data, end, err := state.NextInto(&s.checks.chunk, checksumChunk)
 			if err != nil {
 				s.cfg.Env.Fatal(err)
 			}
