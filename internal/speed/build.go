@@ -21,10 +21,17 @@ import (
 	"runtime"
 )
 
-var exitWithStats = func(code int) {
+func totalAlloc() uint64 {
 	var m runtime.MemStats
 	runtime.ReadMemStats(&m)
-	fmt.Fprintf(os.Stderr, "\n` + allocatedPrefix + `%d\n", m.TotalAlloc)
+	return m.TotalAlloc
+}
+
+// Package initialization is left out: it reserves address space that is not touched.
+var allocatedAtStart = totalAlloc()
+
+func exitWithStats(code int) {
+	fmt.Fprintf(os.Stderr, "\n` + allocatedPrefix + `%d\n", totalAlloc()-allocatedAtStart)
 	os.Exit(code)
 }
 `
