@@ -141,7 +141,7 @@ func TestViolationIsLedUpTo(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, wants := range map[string][]string{
-		"index.html": {"What went wrong, explained", "The events that led there", "begins op 5 of " + op.Client, "ends op 5 of " + op.Client},
+		"index.html": {"What went wrong, explained", "Events that led to it", "begins op 5 of " + op.Client, "ends op 5 of " + op.Client},
 		"events.txt": {"T5, from its request to its response", "begins op 5 of " + op.Client},
 	} {
 		text, err := os.ReadFile(filepath.Join(q.Out, name))
@@ -158,7 +158,7 @@ func TestViolationIsLedUpTo(t *testing.T) {
 	if err := (&output.Console{Out: &stdout}).Run(q, out, false); err != nil {
 		t.Fatal(err)
 	}
-	if want := fmt.Sprintf("what led to the answer of T5: simulate -scenario default -seed 2 -duration 20s -why %d\n", out.Leads[0].Answer); !strings.Contains(stdout.String(), want) {
+	if want := fmt.Sprintf("causes of the response to T5: simulate -scenario default -seed 2 -duration 20s -why %d\n", out.Leads[0].Answer); !strings.Contains(stdout.String(), want) {
 		t.Errorf("the terminal does not say %q:\n%s", want, &stdout)
 	}
 	q.Why, q.Record, q.Out = out.Leads[0].Answer, &run.Window{To: out.Leads[0].Answer + 1}, ""
