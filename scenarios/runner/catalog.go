@@ -21,7 +21,16 @@ func (h Scenarios) Catalog() []run.Section {
 		{Title: "checks", Entries: checkEntries()},
 		harness.ProbeSection(server.Probes()),
 		harness.KnobSection(server.Knobs()),
+		coverageSection(),
 	}
+}
+
+func coverageSection() run.Section {
+	s := run.Section{Title: "optimizer rules and SQL operators", Doc: "A sweep that runs SQL lists those that it never used.", Coverage: true}
+	for _, p := range server.CoverageProbes() {
+		s.Entries = append(s.Entries, run.Entry{Name: string(p)})
+	}
+	return s
 }
 
 // faultsDoc is what the lines of all faults have in common.

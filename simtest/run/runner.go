@@ -28,6 +28,8 @@ type Section struct {
 	Title   string  `json:"title"`
 	Doc     string  `json:"doc,omitempty"` // of all of them
 	Entries []Entry `json:"entries"`
+	// Coverage is set if the entries are probes, of which a sweep lists those that it missed.
+	Coverage bool `json:"coverage,omitempty"`
 }
 
 // Entry is a name and what it is, in a few words.

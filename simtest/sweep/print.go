@@ -48,6 +48,7 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	if len(sum.Unreached) > 0 {
 		fmt.Fprintf(w, "\nprobes never reached in any run: %d of %d; -json lists them\n", len(sum.Unreached), sum.Probes)
+		printUnused(w, s.runner.Catalog(), sum.Unreached)
 	}
 	var events uint64
 	var virtual int64
@@ -74,6 +75,22 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	_, err := io.WriteString(s.console.Out, w.String())
 	return err
+}
+
+// printUnused lists the unreached probes of each coverage section. It omits a section of which no
+// probe was reached, since the sweep's scenarios are then about something else.
+func printUnused(w io.Writer, catalog []run.Section, unreached []string) {
+	for _, section := range catalog {
+		var unused []string
+		for _, e := range section.Entries {
+			if section.Coverage && slices.Contains(unreached, e.Name) {
+				unused = append(unused, e.Name)
+			}
+		}
+		if len(unused) > 0 && len(unused) < len(section.Entries) {
+			fmt.Fprintf(w, "\n%s never used: %d of %d\n%s\n", section.Title, len(unused), len(section.Entries), output.Indent(output.Flow(unused, 100)))
+		}
+	}
 }
 
 // command is the line that makes the sweep again.

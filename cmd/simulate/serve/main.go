@@ -22,6 +22,7 @@ import (
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/live"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/watchdog"
 )
 
 const usage = `usage: simulate serve [-seed N] [-scenario FILE] [-pace real|fast|N] [-listen ADDR] [-from T DIR]
@@ -152,6 +153,7 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 	defer signal.Stop(interrupt)
 	select {
 	case <-interrupt:
+		watchdog.Interrupt()
 		fmt.Fprintln(c.Err, "\nfaults heal; the session is judged")
 	case <-s.Done():
 	}
