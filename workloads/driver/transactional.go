@@ -37,6 +37,8 @@ type Transactional struct {
 	Script
 	ready bool // set up: before, clients wait
 	found []whole
+
+	setupErr error // of the last attempt to set up
 }
 
 // Name implements Workload.
@@ -50,7 +52,7 @@ func (w *Transactional) Splits() [][]byte { return SplitsOf(w.Slots) }
 func (w *Transactional) Setup(t env.Task, c *Client) error {
 	for !w.ready {
 		err := w.Script.Setup(t, c)
-		w.ready = err == nil
+		w.ready, w.setupErr = err == nil, err
 		if err != nil && (t.Sleep(w.Backoff(c)) != nil || c.Done()) {
 			return err
 		}
@@ -207,8 +209,12 @@ func (w *Transactional) vacuity(h *history.History) checker.Verdict {
 		v.Valid = checker.Vacuous
 		v.Summary = fmt.Sprintf("too little happened: no %s among %s", missing[0], checker.Plural(len(h.Ops), "operation"))
 		for _, kind := range missing {
-			v.Details = append(v.Details, fmt.Sprintf("No committed transaction had a %s.", kind))
+			v.Details = append(v.Details, fmt.Sprintf("No committed transaction included this: %s.", kind))
 		}
+	}
+	if w.setupErr != nil {
+		v.Valid, v.Summary = checker.Vacuous, "the set-up of the workload never finished"
+		v.Details = append([]string{"Its last attempt failed: " + w.setupErr.Error()}, v.Details...)
 	}
 	return v
 }
