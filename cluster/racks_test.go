@@ -74,7 +74,7 @@ func TestCopiesSpreadOverRacks(t *testing.T) {
 			look.Look()
 		}
 		v := look.Placement(40 * time.Second)
-		if allocates != (v.Valid == checker.OK) || !allocates && !strings.Contains(v.Summary, "closer together than they need be: n5 would be better than") {
+		if allocates != (v.Valid == checker.OK) || !allocates && !strings.Contains(v.Summary, "less diverse than they could be: n5 would be better than") {
 			t.Errorf("allocates %t: %v", allocates, v)
 		}
 		for _, d := range w.Ranges() {

@@ -1,6 +1,8 @@
 package conn
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/admin"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/sqlstate"
@@ -167,6 +169,13 @@ func (b *resultBuffer) stream() error {
 
 // beginStatement marks the start of a statement's events.
 func (b *resultBuffer) beginStatement() { b.start, b.lastColumns = len(b.events), nil }
+
+// discardColumns drops the buffered columns of the running statement, and their rows.
+func (b *resultBuffer) discardColumns() {
+	b.discardStatement()
+	kept := slices.DeleteFunc(b.events[b.start:], func(e event) bool { return e.cols != nil })
+	b.events = b.events[:b.start+len(kept)]
+}
 
 // discardStatement drops the rows and the tag of the last statement, which has failed or whose commit
 // has. Its columns and notices preceded the failure and stay.

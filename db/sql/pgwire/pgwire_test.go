@@ -282,7 +282,7 @@ func TestDialoguesOnPostgres(t *testing.T) {
 			fmt.Fprintln(&got, show(t, m))
 			_, ready = m.(*pgproto3.ReadyForQuery)
 		}
-		if outline(got.String()) != outline(d.Expected) {
+		if differs := outline(got.String()) != outline(d.Expected); differs != d.HasArg("differs-from-postgres") {
 			t.Errorf("%s: PostgreSQL answers\n%s\nrecorded:\n%s", d.Pos, outline(got.String()), outline(d.Expected))
 		}
 		return d.Expected

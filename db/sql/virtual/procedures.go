@@ -102,7 +102,7 @@ func pseudo(t *types.Type) uint32 {
 	switch {
 	case t == nil || t == types.AnyElementType:
 		return oidAnyElement
-	case t.Family == types.ArrayFamily && t.Elem != nil && t.Elem.Family == types.AnyFamily:
+	case t.Family == types.ArrayFamily && t.Elem != nil && (t.Elem.Family == types.AnyFamily || t.Elem.Family == types.EnumFamily):
 		return oidAnyArray
 	case t.Family == types.AnyFamily && t.Name == "anynonarray":
 		return oidAnyNonArray
