@@ -40,6 +40,8 @@ func CheckDocs() []CheckDoc {
 		{"constraints", "every row satisfies CHECK, NOT NULL, UNIQUE and FOREIGN KEY, whether or not an index enforces them"},
 		{"set-null", "ON DELETE SET NULL keeps the rows whose parent was deleted"},
 		{"queries", "a random query gives the same rows in each way in which it is asked, at one timestamp"},
+		{"session-responses", "every request of a generated SQL session gets the response that the session model predicts"},
+		{"session-rows", "each generated SQL session leaves the rows of its last commit"},
 		{"tpcc", "TPC-C's consistency conditions hold after loading, and at the end"},
 		{"sysbench", "the sums of sysbench's tables are unchanged at the end, and inserted rows are present"},
 		{"graph", "at the end each edge of the social graph exists in both directions, and friend and follower counts are right"},

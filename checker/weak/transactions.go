@@ -206,7 +206,7 @@ func (r *read) resolve(reader *txn, v history.Value, o *Options) error {
 	for _, n := range elements(v) {
 		switch w := r.key.byValue[n]; {
 		case w == nil:
-			return fmt.Errorf("T%d read %d from key %s, and its writer is unknown", reader.op.ID, n, r.key.name)
+			return fmt.Errorf("transaction T%d read %d from key %s, and its writer is unknown", reader.op.ID, n, r.key.name)
 		case w.txn == reader:
 			r.sawOwn = true
 		case w != r.from:
