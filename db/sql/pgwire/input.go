@@ -81,7 +81,7 @@ func (in *input) next() (pgproto3.FrontendMessage, error) {
 	if err := in.fill(5); err != nil {
 		return nil, err
 	}
-	m, n := newMessage(in.buf[0]), int64(binary.BigEndian.Uint32(in.buf[1:]))-4
+	m, n := newMessage(in.buf[0]), int64(int32(binary.BigEndian.Uint32(in.buf[1:])))-4
 	switch {
 	case m == nil:
 		return nil, violation("invalid frontend message type %d", in.buf[0])
