@@ -22,7 +22,7 @@ type Node struct {
 	joined  bool      // it is, or was, part of the cluster
 	began   kv.NodeID // who was started last
 	leaves  kv.NodeID // who was asked to leave: see Leaves
-	left    bool      // it was decommissioned, for good
+	left    bool      // it was decommissioned permanently
 	rotten  kv.NodeID // whose disk has rotted: see Rotten
 	machine *world.Machine
 	server  *server.Server // nil while down or starting

@@ -76,7 +76,7 @@ func Resolve(q run.Request) (*scenarios.Resolved, error) {
 }
 
 // Finish returns the result of a run that took the given wall time, and writes its files if the
-// request asks for them. The error is always nil: the result tells of files that were not written.
+// request asks for them. The error is always nil: the result reports files that were not written.
 func Finish(q run.Request, res *scenarios.Result, wall time.Duration) (*run.Result, error) {
 	return harness.Conclude(q, res.Outcome(), wall), nil
 }

@@ -25,7 +25,7 @@ type Outcome struct {
 	Verdicts []checker.Verdict // in the order of importance to a reader
 	Faults   []nemesis.Report
 	Findings []sim.Finding
-	Deaths   []string // processes that exited without being told to, and why
+	Deaths   []string // processes that exited unexpectedly, and why
 	Probes   []ProbeCount
 	// UnreadKnobs were set or drawn, but no code read them.
 	UnreadKnobs []string

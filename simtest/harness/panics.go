@@ -23,7 +23,7 @@ func judgePanics(findings []sim.Finding) []checker.Verdict {
 		if v.Valid == checker.OK {
 			v.Valid, v.Summary, v.Event = checker.Violation, f.String(), f.Event
 		}
-		v.Details = append(v.Details, f.String()+"\n  "+strings.Join(f.Frames(), "\n  "))
+		v.Details = append(v.Details, strings.Join(append([]string{f.String()}, f.Frames()...), "\n  "))
 	}
 	if internal.Valid != checker.OK {
 		return []checker.Verdict{internal, system}

@@ -89,7 +89,7 @@ func (d *failureDetector) exited(exit *guest.Exit) {
 	if last != "" {
 		summary += ": " + last
 	}
-	d.report(fmt.Sprintf("%s\nIf this exit is expected, add allow-exit = [%d] to the scenario.", summary, exit.Code), "")
+	d.report(fmt.Sprintf("%s (if that is expected, set allow-exit = [%d])", summary, exit.Code), "")
 }
 
 func (d *failureDetector) panicAllowed(message string) bool {

@@ -25,7 +25,7 @@ type Result struct {
 	Flows      *Flows           `json:"distributed_queries,omitempty"` // nil: there were none
 	Verdicts   []Verdict        `json:"verdicts,omitempty"`
 	Unreached  []string         `json:"probes_never_reached,omitempty"`
-	Probes     int              `json:"probes,omitempty"` // there are; 0: the run broke down and tells of none
+	Probes     int              `json:"probes,omitempty"` // in total; 0: the run broke down and reported none
 	Cut        bool             `json:"cut,omitempty"`    // stopped before its end
 	Notes      []string         `json:"notes,omitempty"`  // what a reader must know to read the rest
 	Events     uint64           `json:"events"`

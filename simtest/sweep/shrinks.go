@@ -146,7 +146,7 @@ func (h *shrinking) least(c *output.Console, q run.Request) (least *shrink.Small
 	return shrink.Least(c, h.runner, q, h.goes)
 }
 
-// print tells what is left of each failure, or that it was not shrunk yet.
+// print prints the shrunk form of each failure, or that it was not shrunk yet.
 func (h *shrinking) print() error {
 	w := &strings.Builder{}
 	done := 0

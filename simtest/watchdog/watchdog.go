@@ -109,7 +109,7 @@ func runningStack(s *sim.Sim) string {
 		}
 		dump = make([]byte, 4*len(dump))
 	}
-	// The receiver's address tells this simulation from others in the process.
+	// The receiver's address distinguishes this simulation from others in the process.
 	task, callback := fmt.Sprintf("sim.(*Sim).runTask(%p", s), fmt.Sprintf("sim.(*Sim).execute(%p", s)
 	for stack := range strings.SplitSeq(string(dump), "\n\n") {
 		header, _, _ := strings.Cut(stack, "\n")

@@ -84,7 +84,7 @@ func (w *rows) Once(t env.Task, c *driver.Client) driver.Outcome {
 
 func (w *rows) Sweep(int) []driver.Step { return nil }
 
-// ReadBack looks whether the sums are what they were, and rows that were added are there.
+// ReadBack checks that the sums are unchanged and that all inserted rows exist.
 func (w *rows) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	n := w.Options.Rows
 	var all []driver.Condition

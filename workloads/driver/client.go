@@ -47,7 +47,7 @@ type Base struct {
 	StatementsByCommit map[history.Timestamp][]string // SQL statements of committed transactions; looked up only
 }
 
-// NextValue is a value that nobody has written.
+// NextValue returns a value that no client has written.
 func (b *Base) NextValue() int64 { b.values++; return b.values }
 
 // Count counts what was done of a kind that must be done in a run.

@@ -70,7 +70,7 @@ func Restrict(h *history.History, part string) *history.History {
 	return out
 }
 
-// VersionsOf are the versions of some keys alone; nil if nobody collected any.
+// VersionsOf returns the versions of one part's keys, or nil if none were collected.
 func VersionsOf(ctx Context, part string) []checker.Version {
 	if ctx.Versions == nil {
 		return nil

@@ -75,7 +75,7 @@ const (
 // which no transaction of the run has done yet.
 const owedTries = 12
 
-// DrawPlan draws a course; moves come from next, which is told whether the transaction
+// DrawPlan draws a plan; moves come from next, whose arguments say whether the transaction
 // may write, and which moves it makes before. Every second client or so looks for a course with something that is still
 // owed to the run: short runs through many faults would else often lack a rare kind, and
 // say nothing.

@@ -6,7 +6,7 @@ import (
 )
 
 // Quota is implemented by workloads that need a minimum of completed work for their checks. If a
-// slow set-up or the faults left too little, the run lets the clients go on for a bounded time.
+// slow set-up or the faults left too little, the run lets the clients continue for a bounded time.
 type Quota interface {
 	// BelowQuota reports whether the checks would be vacuous if the clients stopped now.
 	BelowQuota(h *history.History) bool

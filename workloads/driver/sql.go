@@ -67,7 +67,7 @@ func (x *Transaction) Exec(t env.Task, sql string, args ...any) (SQLResult, erro
 	return x.Tx.(SQLTx).Exec(t, sql, args...)
 }
 
-// Try runs a statement that may violate a constraint. If it does, the transaction goes on as if it had not run, and code is the SQLSTATE.
+// Try runs a statement that may violate a constraint. If it does, the transaction continues as if it had not run, and code is the SQLSTATE.
 func (x *Transaction) Try(t env.Task, sql string, args ...any) (res SQLResult, code string, err error) {
 	s, err := x.Tx.Savepoint(t)
 	if err != nil {

@@ -118,7 +118,7 @@ func (x *Transaction) undo(actions []history.Action) {
 // Count notes that the attempt did something of a kind.
 func (x *Transaction) Count(kind string) { x.kinds = append(x.kinds, kind) }
 
-// Do executes steps in order. Their writes are recorded before anybody can see them.
+// Do executes steps in order. Their writes are recorded before other clients can see them.
 // After a condition that failed the transaction goes on as if they had not been, unless
 // the commit was with them: then nothing of it has happened.
 func (x *Transaction) Do(t env.Task, steps ...Step) error {

@@ -13,7 +13,7 @@ import (
 
 // Script is what a workload of transactions does with its keys.
 type Script interface {
-	// Setup writes what must be there before anybody begins. It is asked again until
+	// Setup writes the initial data before the clients begin. It is retried until
 	// it succeeds, also when an attempt of unknown outcome has.
 	Setup(t env.Task, c *Client) error
 	// Once does one transaction of one client.

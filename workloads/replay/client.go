@@ -66,7 +66,7 @@ type attempt struct {
 	op     *history.Op
 	// err is the error that ended the transaction, or nil.
 	err *serial.Result
-	// acknowledged is set if the client was told of the commit, and ambiguous if it was told nothing.
+	// acknowledged is set if the commit was reported to the client, and ambiguous if no outcome was.
 	acknowledged, ambiguous bool
 }
 
@@ -200,7 +200,7 @@ type savepoint int
 
 const (
 	unprotected savepoint = iota // an error aborts the transaction
-	protected                    // an error is rolled back, and the transaction goes on
+	protected                    // an error is rolled back, and the transaction continues
 	undone                       // the statement is rolled back in any case
 )
 

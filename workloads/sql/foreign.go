@@ -192,7 +192,7 @@ func (w *foreign) renumber(t env.Task, x *driver.Transaction, p, q int64) error 
 
 func (w *foreign) Sweep(int) []driver.Step { return nil }
 
-// ReadBack looks whether the children are there that had to stay.
+// ReadBack checks that the children that must survive exist.
 func (w *foreign) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	if slot > 0 {
 		return nil

@@ -10,7 +10,7 @@ import (
 func TestKnownFaults(t *testing.T) {
 	files, _ := filepath.Glob("../../../../shared/data/faults/sql/*.test")
 	if len(files) == 0 {
-		t.Skip("../shared/data/faults/sql is not there")
+		t.Skip("../shared/data/faults/sql is absent")
 	}
 	for _, file := range files {
 		t.Run(filepath.Base(file), func(t *testing.T) {

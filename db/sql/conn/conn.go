@@ -200,7 +200,7 @@ func (c *Conn) fail(t env.Task, err error) error {
 		x.lease.ambiguous = mayHaveCommitted(err)
 	}
 	from := c.state.State()
-	_ = c.state.Apply(t, txnstate.Error, "") // the client is told about the first error only
+	_ = c.state.Apply(t, txnstate.Error, "") // the client gets only the first error
 	if from == txnstate.Explicit {
 		c.aborted(t, err)
 	}
@@ -242,7 +242,7 @@ func (c *Conn) Setting(name string) (value string, ok bool) {
 	return value, err == nil
 }
 
-// Greet sends what a client is told after login: notices about its startup settings, and the values
+// Greet sends the messages that follow login: notices about its startup settings, and the values
 // of all reported variables.
 func (c *Conn) Greet(out Sink) {
 	c.out.reset(out, 0)

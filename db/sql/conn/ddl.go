@@ -13,7 +13,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// schemaAttempt tells the next attempt of a transaction how to read and change the schema. It
+// schemaAttempt selects how the next attempt of a transaction reads and changes the schema. It
 // outlives KV transactions, because a failed attempt decides what the next one does differently.
 type schemaAttempt struct {
 	stale     bool         // the cached descriptors may be old, so read the newest

@@ -93,7 +93,7 @@ func (c *Conn) describe(t env.Task, s *portal.Statement) error {
 
 // describePlanned resolves the names and types of a query or mutation.
 func (c *Conn) describePlanned(t env.Task, s *portal.Statement) error {
-	// Without a transaction, one get tells whether the node's descriptors are the newest.
+	// Without a transaction, one get shows whether the node's descriptors are the newest.
 	if version := c.s.catalogs.Version(); c.txn == nil && version != 0 {
 		br, within, err := c.s.cfg.DB.ReadWithin(t, kv.Header{Patient: true}, c.s.catalogs.VersionRequest())
 		if err == nil && within && schema.IsVersion(br.Responses[0], version) && c.s.catalogs.Version() == version {
@@ -123,7 +123,7 @@ func (c *Conn) refresh(t env.Task, s *portal.Statement) error {
 	return c.describe(t, s)
 }
 
-// Described is what is known about a prepared statement.
+// Described holds the description of a prepared statement.
 type Described struct {
 	Params  []*types.Type
 	Columns []Column // nil if the statement returns no rows

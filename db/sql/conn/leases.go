@@ -36,7 +36,7 @@ func (l *leaseState) release() {
 	*l = leaseState{}
 }
 
-// SchemaObserver is told which descriptor versions committed transactions have used. It is called
+// SchemaObserver receives the descriptor versions that committed transactions used. It is called
 // during events, so it must not wait or change anything.
 type SchemaObserver interface {
 	// Committed reports a commit, the versions that its plans used, and the versions that it created.
@@ -241,5 +241,5 @@ func (s *Server) announce() {
 	}
 }
 
-// News tells the server that the schema may have changed, or that a node wants to change it.
+// News notifies the server that the schema may have changed, or that a node wants to change it.
 func (s *Server) News() { s.catalogs.News() }

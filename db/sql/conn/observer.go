@@ -96,7 +96,7 @@ var errCut = sqlstate.New(sqlstate.ConnectionException, "the connection is cut")
 // Cut reports whether the connection must end without sending anything more to its client.
 func (c *Conn) Cut() bool { return c.observed.cut }
 
-// Answer tells the Follower that the n-th message to the client answers all requests so far.
+// Answer notifies the Follower that the n-th message to the client answers all requests so far.
 func (c *Conn) Answer(n int64) {
 	if f := c.observed.follower; f != nil {
 		f.Answer(n)

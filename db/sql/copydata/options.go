@@ -41,7 +41,7 @@ type column struct {
 	forced [numForced]bool
 }
 
-// Bind tells the format the names of the transferred columns and the direction, and checks the options
+// Bind passes the format the names of the transferred columns and the direction, and checks the options
 // that depend on them.
 func (f *Format) Bind(names []string, output bool) error {
 	switch {

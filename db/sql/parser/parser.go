@@ -15,7 +15,7 @@ type Statement struct {
 	Params int    // the highest N of $N: so many values the statement needs
 	// Refs are the statements in FROM: those that are SHOW are to be replaced by queries.
 	Refs []*tree.StatementRef
-	// Notices tell the client of clauses that were accepted and have no effect.
+	// Notices report clauses that were accepted and have no effect.
 	Notices []string
 }
 

@@ -85,7 +85,7 @@ func (x *session) receive() (pgproto3.FrontendMessage, error) {
 	return m, err
 }
 
-// disconnect tells the client why its connection ends, if the reason is a SQL error.
+// disconnect reports to the client why its connection ends, if the reason is a SQL error.
 func (x *session) disconnect(reason error) {
 	var e *sqlstate.Error
 	if errors.As(reason, &e) {

@@ -43,7 +43,7 @@ type Portal struct {
 	Statement *Statement
 	Args      []types.Datum
 	Formats   []int16  // result format codes of the Bind message
-	Described []Column // what Describe told the client, or nil
+	Described []Column // the columns that Describe sent, or nil
 	// Scroll allows backward fetches. Hold lets the portal outlive its transaction.
 	Scroll, Hold bool
 

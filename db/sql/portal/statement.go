@@ -33,7 +33,7 @@ type Statement struct {
 	Declared  []*types.Type // placeholder types that the client gave; nil entries are inferred
 	// Definition is the PREPARE statement that created this one, or "" if a Parse message did.
 	Definition string
-	// Notices tell of clauses that have no effect. They are sent with each execution.
+	// Notices report clauses that have no effect. They are sent with each execution.
 	Notices []string
 
 	Prepared *search.Prepared // nil until names and types are resolved

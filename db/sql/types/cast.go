@@ -333,7 +333,7 @@ func castMomentChecked(d Datum, to *Type, f *Format) (Datum, error) {
 	return r, nil
 }
 
-// errNullResult tells Cast that a value converts to NULL: an infinite timestamp has no time of day.
+// errNullResult signals to Cast that a value converts to NULL: an infinite timestamp has no time of day.
 var errNullResult = errors.New("the cast returns NULL")
 
 func isInfinite(micros int64) bool { return micros == MinInstant || micros == MaxInstant }

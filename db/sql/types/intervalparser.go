@@ -188,7 +188,7 @@ func (p *intervalParser) clock(s string, negative, minutesFirst bool) error {
 		err = errFieldRange
 	}
 	if err != nil && unsigned != s {
-		return errDateSyntax // PostgreSQL goes on to read a signed token as a number
+		return errDateSyntax // PostgreSQL then reads a signed token as a number
 	}
 	if negative {
 		sum.micros = -sum.micros
