@@ -18,10 +18,11 @@ import (
 // UPDATE and DELETE are part of the comparison, and sometimes if other nodes are.
 type random struct {
 	*driver.Base
-	suite    *queries.Suite
-	rules    []string // of the optimizer, as the database lists them
-	rounds   int
-	findings []string
+	pendingSetup [][]string // transactions of the set-up that have not committed
+	suite        *queries.Suite
+	rules        []string // of the optimizer, as the database lists them
+	rounds       int
+	findings     []string
 }
 
 // Kinds of what is done to random tables.
@@ -37,13 +38,7 @@ func (w *random) Setup(t env.Task, c *driver.Client) error {
 	if !ok {
 		return errors.New("the workload needs clients that speak SQL")
 	}
-	// All attempts create the same tables, because an attempt that timed out may still commit after
-	// a later one and replace its tables.
-	if w.suite == nil {
-		w.suite = queries.NewSuite(c.Rand.Uint64())
-	}
-	reset := []string{"DROP TABLE IF EXISTS t0, t1, t2, t3, t4"}
-	if err := w.ExecSetup(t, c, append(reset, w.suite.Schema()...)); err != nil {
+	if err := w.createTables(t, c); err != nil {
 		return err
 	}
 	res, err := db.Exec(t, "SHOW optimizer_rules")
@@ -167,4 +162,38 @@ func (w *random) Check(*history.History, driver.Context) []checker.Verdict {
 		v.Summary = "a query gives different answers: " + strings.SplitN(w.findings[0], "\n", 2)[0]
 	}
 	return []checker.Verdict{v}
+}
+
+// createTables first tries the whole schema in one transaction, which is fastest. That may take
+// longer than a client waits, so later attempts create one table at a time and resume where they
+// failed. All attempts create the same tables, because one that timed out may still commit.
+func (w *random) createTables(t env.Task, c *driver.Client) error {
+	if w.suite == nil {
+		w.suite = queries.NewSuite(c.Rand.Uint64())
+		w.pendingSetup = groupByTable(w.suite.Schema())
+		if err := w.ExecSetup(t, c, append([]string{"DROP TABLE IF EXISTS t0, t1, t2, t3, t4"}, w.suite.Schema()...)); err != nil {
+			return err
+		}
+		w.pendingSetup = nil
+	}
+	for ; len(w.pendingSetup) > 0; w.pendingSetup = w.pendingSetup[1:] {
+		const duplicateTable = "42P07" // an earlier attempt has committed
+		var refused *driver.SQLError
+		if err := w.ExecSetup(t, c, w.pendingSetup[0]); err != nil && !(errors.As(err, &refused) && refused.Code == duplicateTable) {
+			return err
+		}
+	}
+	return nil
+}
+
+// groupByTable divides a schema into one group for each table, with its indexes and rows, and one
+// for each statistic.
+func groupByTable(schema []string) (groups [][]string) {
+	for _, s := range schema {
+		if len(groups) == 0 || strings.HasPrefix(s, "CREATE TABLE") || strings.HasPrefix(s, "CREATE STATISTICS") {
+			groups = append(groups, nil)
+		}
+		groups[len(groups)-1] = append(groups[len(groups)-1], s)
+	}
+	return groups
 }
