@@ -12,6 +12,7 @@ const (
 	laneDefault    = iota // holds no locks yet
 	laneLockHolder        // reads and writes of a transaction that already holds locks
 	lanePush              // waits for a transaction to end
+	laneQuery             // finds wait cycles for the pushers
 	laneRelease           // keeps a transaction alive, ends it or cleans up after it
 )
 
@@ -22,7 +23,9 @@ func laneOf(m env.Message) int {
 	for _, r := range ba.Requests {
 		switch r.Method() {
 		case kv.EndTxn, kv.HeartbeatTxn, kv.RecoverTxn, kv.ResolveIntent, kv.ResolveIntentRange, kv.QueryIntent, kv.Refresh, kv.RefreshRange:
-		case kv.PushTxn, kv.QueryTxn:
+		case kv.QueryTxn:
+			lane = min(lane, laneQuery)
+		case kv.PushTxn:
 			lane = min(lane, lanePush)
 		default:
 			firstWrite := r.Method().Intents() && r.Seq() == 1

@@ -40,7 +40,7 @@ type Kind struct {
 }
 
 // Lanes is the number of separate admission limits of one Kind.
-const Lanes = 4
+const Lanes = 5
 
 type frameType uint8
 
