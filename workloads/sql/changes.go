@@ -280,12 +280,14 @@ func (w *changes) Check(h *history.History, _ driver.Context) []checker.Verdict 
 		states.Valid, states.Summary = checker.Violation, w.wrong[0]
 	}
 	tables := checker.Verdict{Check: "tables", Valid: checker.OK, Details: w.broken,
-		Summary: fmt.Sprintf("%d tables are after %d changes what they must be", w.checked, w.changed)}
+		Summary: fmt.Sprintf("%d tables match their model after %d changes", w.checked, w.changed)}
 	switch {
 	case len(w.broken) > 0:
 		tables.Valid, tables.Summary = checker.Violation, w.broken[0]
 	case w.BelowQuota(h):
 		tables.Valid, tables.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d changes of tables", w.changed)
+	case w.checked == 0:
+		tables.Unjudged, tables.Summary = true, "no table was compared at the end"
 	}
 	return []checker.Verdict{states, tables}
 }
