@@ -214,8 +214,8 @@ func (r *run) agree(a, b Answer, ordered bool, what string) {
 // NotInMemory are the features that a database in memory lacks.
 const NotInMemory = smith.Sequences | smith.OtherSchemas | smith.OtherDatabases | smith.Statistics | smith.InvertedIndexes
 
-// causedByData reports whether a value caused the error. As in PostgreSQL, a cast of NaN or infinity
-// to an integer reports 0A000.
+// causedByData reports whether a value caused the error. Two values report 0A000 only if they are
+// evaluated: NaN or infinity in a cast to an integer, and true as the "pretty" flag of a JSON function.
 func causedByData(a Answer) bool {
-	return smith.DataError(a.Code) || a.Code == "0A000" && strings.HasPrefix(a.Message, "cannot convert")
+	return smith.DataError(a.Code) || a.Code == "0A000" && (strings.HasPrefix(a.Message, "cannot convert") || strings.HasPrefix(a.Message, "pretty printing"))
 }
