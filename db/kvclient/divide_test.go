@@ -368,10 +368,16 @@ func TestIndexesAreJoinedLast(t *testing.T) {
 	}; has(row(101, 7)) || !has(row(100, 7)) || !has(row(102, 7)) || c.bytes > budget {
 		t.Errorf("%v", c.list())
 	}
-	for table := range uint64(50) { // more indexes than the budget has room for
+	for table := range uint64(20) {
 		c.add(keys.Span{Key: row(200+table, 1)}, budget)
 	}
-	if c.tidy(); c.bytes > budget {
+	if len(c.list()) < 22 {
+		t.Errorf("a few indexes were joined: %v", c.list())
+	}
+	for table := range uint64(500) { // more indexes than the budget has room for
+		c.add(keys.Span{Key: row(200+table, 1)}, budget)
+	}
+	if c.tidy(); len(c.spans) > minSpans {
 		t.Errorf("%d bytes of %d: %v", c.bytes, budget, c.list())
 	}
 }

@@ -16,6 +16,12 @@ type spanSet struct {
 
 const tidyFrom = 16
 
+// minSpans is the number of spans that a set may keep beyond its budget instead of joining
+// different indexes. One span from the catalog to a user's table covers the writes of all tables
+// in between, so a transaction that had read both could never refresh
+// (scenarios/found/condensed-across-tables.toml).
+const minSpans = 32
+
 func spanBytes(s keys.Span) int { return len(s.Key) + len(s.EndKey) }
 
 // add puts s in. It reports whether the budget forced spans to be joined across keys
@@ -37,7 +43,7 @@ func (c *spanSet) add(s keys.Span, budget int) (condensed bool) {
 		before = len(c.spans)
 		c.halve(false)
 	}
-	for before := 0; c.bytes > budget*3/4 && len(c.spans) != before; {
+	for before := 0; c.bytes > budget*3/4 && len(c.spans) > minSpans && len(c.spans) != before; {
 		before = len(c.spans)
 		c.halve(true)
 	}
