@@ -1,7 +1,10 @@
 package server
 
 import (
+	"simulacrum/db/hlc"
+	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
+	"simulacrum/sim/env"
 )
 
 // startLiveness begins the node's heartbeats. It does not wait for the first: the ranges
@@ -13,4 +16,26 @@ func (s *Server) startLiveness() {
 	s.store.SetEpochs(s.liveness)
 	s.liveness.OnLive(s.store.WakeFor)
 	s.liveness.Start()
+}
+
+// epochs is a server in its role as lease.Epochs.
+type epochs Server
+
+// Self implements lease.Epochs.
+func (s *epochs) Self() (kv.NodeID, int64, hlc.Timestamp) {
+	epoch, expiration := s.liveness.Self()
+	return s.cfg.NodeID, epoch, expiration
+}
+
+// End implements lease.Epochs. The expiration in a node's record never decreases.
+func (s *epochs) End(t env.Task, node kv.NodeID, epoch int64) (hlc.Timestamp, bool) {
+	status, seen := s.liveness.Epoch(node, epoch, s.clock.Present())
+	var err error
+	switch status {
+	case liveness.EpochUnknown:
+		seen, err = s.liveness.Read(t, node)
+	case liveness.EpochExpired:
+		seen, err = s.liveness.IncrementEpoch(t, seen)
+	}
+	return seen.Expiration, err == nil && seen.Epoch > epoch
 }

@@ -121,7 +121,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})
 	s.sql = conn.NewServer(conn.Config{Env: e, DB: s.db, Node: cfg.NodeID, Clock: s.clock, Observer: cfg.Clients, Schema: cfg.Schema,
 		Name: fmt.Sprintf("%s/%d", e.Name(), s.store.Incarnation()), Announce: s.announceSchema, Topology: (*topology)(s),
-		Flows: s.flows, TTL: store.TTL(e)})
+		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s)})
 	s.sql.Serve(s.rpc)
 	pgwire.Serve(e, s.rpc, s.sql, func(n kv.NodeID) string { return s.peers.address(n) })
 	s.serveTransport()

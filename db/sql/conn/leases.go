@@ -211,7 +211,7 @@ func (c *Conn) acquireClaim(t env.Task) error {
 		limit = claimWait
 	}
 	name := fmt.Sprintf("%s/%d", c.s.cfg.Name, c.s.claims)
-	claim, err := lease.NewClaim(t, c.s.cfg.Env, c.s.cfg.DB, c.s.cfg.Clock, name, limit, c.announce)
+	claim, err := c.s.catalogs.Claim(t, name, limit, c.announce)
 	if errors.Is(err, lease.ErrBusy) {
 		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", err).
 			WithHint("Change the schema outside of transactions that write rows.")

@@ -37,6 +37,8 @@ type Config struct {
 	TTL time.Duration
 	// Flows runs parts of queries on other nodes. If it is nil, everything runs on the gateway.
 	Flows *flow.Flows
+	// Epochs ties descriptor leases to node liveness. It may be nil.
+	Epochs lease.Epochs
 }
 
 // Server creates the connections of a node and holds what they share.
@@ -66,7 +68,7 @@ func NewServer(cfg Config) *Server {
 	})
 	s.stats = admin.Refresher{Env: cfg.Env, Run: func(t env.Task, sql string) error { return s.queryAsRoot(t, "", sql, discardRows) }}
 	if cfg.Clock != nil && lease.Online(cfg.Env) {
-		s.catalogs.Use(&schema.Online{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, TTL: cfg.TTL, JobID: s.rowID, Loaded: s.jobs.Watch})
+		s.catalogs.Use(&schema.Online{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, TTL: cfg.TTL, JobID: s.rowID, Loaded: s.jobs.Watch, Epochs: cfg.Epochs})
 	}
 	return s
 }

@@ -17,5 +17,9 @@
 //
 // Fault model: nodes die with leases, which then expire; their clocks differ by any amount; messages are late. Whether a
 // transaction is within its lease is decided by its commit timestamp alone, so clocks decide only how long a change waits.
-// A commit whose outcome is unknown keeps its lease until that expires.
+// A commit whose outcome is unknown keeps its lease until its deadline has passed.
+//
+// With Config.Epochs a lease is also tied to the node's liveness epoch: no commit lies more than
+// livenessSlack beyond the expiration of the node's liveness record. A change that waits for the
+// lease of a crashed or restarted node ends that epoch and shortens the lease accordingly.
 package lease

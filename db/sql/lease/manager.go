@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"errors"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -20,6 +21,8 @@ type Config[S any] struct {
 	Load func(t env.Task, tx *kv.TxnHandle) (descriptors S, version int64, at hlc.Timestamp, err error)
 	// Looked is called whenever the node has looked for claims and a newer version, whether it has got a lease or not; nil: never.
 	Looked func()
+	// Epochs may be nil. Leases then end only when they are released or expire.
+	Epochs Epochs
 }
 
 // Manager holds the leases of one node. A node without transactions has no lease, no task and no timer.
@@ -49,11 +52,14 @@ type Lease[S any] struct {
 	row         int64         // its number among those of the node
 	at          hlc.Timestamp // of the commit that made the version
 	expires     hlc.Timestamp
-	users       int  // transactions that are open
-	commits     int  // commits under way that rest on the lease
-	over        bool // it is given back: open transactions must look for themselves
+	epoch       int64 // of the node when it took the lease, or 0
+	users       int   // transactions that are open
+	commits     int   // commits under way that rest on the lease
+	over        bool  // it is given back: open transactions must look for themselves
 	// kept is the deadline of a commit that may still take effect.
 	kept hlc.Timestamp
+	// issued is the latest deadline that Commit has returned.
+	issued hlc.Timestamp
 	// replaced is when the node took a lease on a newer version, by the monotonic clock; 0: it has not.
 	replaced time.Duration
 }
@@ -70,9 +76,15 @@ const retryAfter = time.Second
 func (m *Manager[S]) Get(at hlc.Timestamp) *Lease[S] {
 	m.used = true
 	if n := len(m.held); n > 0 {
-		if l := m.held[n-1]; !l.over && l.at.LessEq(at) && m.cfg.Clock.Present().Less(l.expires) && at.Less(l.expires) {
+		l := m.held[n-1]
+		deadline := l.deadline()
+		if !l.over && l.at.LessEq(at) && m.cfg.Clock.Present().Less(deadline) && at.Less(deadline) {
 			l.users++
 			return l
+		}
+		if !l.over && deadline.IsEmpty() {
+			m.end()
+			m.News()
 		}
 	}
 	m.missed = true
@@ -85,17 +97,19 @@ func (m *Manager[S]) Get(at hlc.Timestamp) *Lease[S] {
 // Commit begins a commit that rests on the lease, and returns the timestamp that it must stay below. ok is false if the lease is over: the
 // transaction may commit only if it reads that the version is still the newest.
 func (l *Lease[S]) Commit() (deadline hlc.Timestamp, ok bool) {
-	if l.over || !l.m.cfg.Clock.Present().Less(l.expires) {
-		return deadline, false
+	deadline = l.deadline()
+	if l.over || !l.m.cfg.Clock.Present().Less(deadline) {
+		return hlc.Timestamp{}, false
 	}
 	l.commits++
-	return l.expires, true
+	l.issued = l.issued.Forward(deadline)
+	return deadline, true
 }
 
 // Committed ends what Commit began. unknown says that the commit may still take effect.
 func (l *Lease[S]) Committed(unknown bool) {
 	if l.commits--; unknown {
-		l.kept = l.expires
+		l.kept = l.issued
 	}
 	l.m.idle(l)
 }
@@ -196,10 +210,12 @@ func (m *Manager[S]) forget() {
 	now := m.cfg.Clock.Now()
 	m.held = slices.DeleteFunc(m.held, func(l *Lease[S]) bool {
 		gone := !now.Less(l.expires)
-		l.over = l.over || gone || l.replaced != 0 && m.cfg.Env.Mono()-l.replaced >= grace
+		l.over = l.over || gone || l.deadline().IsEmpty() || l.replaced != 0 && m.cfg.Env.Mono()-l.replaced >= grace
 		return gone
 	})
 }
+
+var errNotLive = errors.New("the node has no liveness epoch yet")
 
 // renew takes a lease on the newest version, or renews it if that is due, unless there is a claim: then all leases are over.
 func (m *Manager[S]) renew(t env.Task) error {
@@ -211,7 +227,12 @@ func (m *Manager[S]) renew(t env.Task) error {
 	if n := len(m.held); n > 0 && !m.held[n-1].over {
 		current = m.held[n-1]
 	}
-	stop := false
+	stop, row := false, record{Holder: m.cfg.Name}
+	if m.cfg.Epochs != nil {
+		if row.Node, row.Epoch, _ = m.cfg.Epochs.Self(); row.Epoch == 0 {
+			return errNotLive
+		}
+	}
 	err := m.cfg.DB.Txn(t, func(tx *kv.TxnHandle) (err error) {
 		if stop, err = claimed(t, tx); err != nil {
 			return err
@@ -229,7 +250,8 @@ func (m *Manager[S]) renew(t env.Task) error {
 			l.row = m.rows
 		}
 		l.expires = m.cfg.Clock.Now().Add(m.length())
-		return tx.Put(t, leaseKey(m.cfg.Name, l.row), (&record{Holder: m.cfg.Name, Version: l.Version, Expires: l.expires}).encode())
+		l.epoch, row.Version, row.Expires = row.Epoch, l.Version, l.expires
+		return tx.Put(t, leaseKey(m.cfg.Name, l.row), row.encode())
 	})
 	if err == nil && m.cfg.Looked != nil {
 		m.cfg.Looked()

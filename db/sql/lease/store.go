@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -42,6 +43,11 @@ type record struct {
 	Expires hlc.Timestamp
 	// Alive is until when the holder of a claim is taken to be alive.
 	Alive hlc.Timestamp `json:",omitzero"`
+	// Node and Epoch name the liveness epoch to which a lease is tied. Epoch is 0 if there is none.
+	Node  kv.NodeID `json:",omitempty"`
+	Epoch int64     `json:",omitempty"`
+
+	key keys.Key
 }
 
 func (r *record) encode() []byte {
@@ -61,7 +67,7 @@ func read(t env.Task, tx *kv.TxnHandle, index uint64) ([]record, error) {
 	}
 	var out []record
 	for _, kv := range rows {
-		var r record
+		r := record{key: kv.Key}
 		if err := json.Unmarshal(kv.Value, &r); err != nil {
 			return nil, fmt.Errorf("a schema lease at %s cannot be read: %w", kv.Key, err)
 		}
@@ -75,16 +81,23 @@ func read(t env.Task, tx *kv.TxnHandle, index uint64) ([]record, error) {
 // Older tells who holds a lease on a version below the given one, as the transaction sees it; "" if there is none. What a transaction
 // publishes after that is safe from those who use older descriptors.
 func Older(t env.Task, tx *kv.TxnHandle, version int64) (holder string, err error) {
-	all, err := read(t, tx, leases)
-	if err != nil {
+	held, err := olderLeases(t, tx, version)
+	if len(held) == 0 {
 		return "", err
 	}
-	for _, r := range all {
-		if r.Version < version {
-			return r.Holder, nil
-		}
-	}
-	return "", nil
+	return held[0].Holder, nil
+}
+
+func olderLeases(t env.Task, tx *kv.TxnHandle, version int64) ([]record, error) {
+	all, err := read(t, tx, leases)
+	return slices.DeleteFunc(all, func(r record) bool { return r.Version >= version }), err
+}
+
+// waiter waits for the leases of all nodes. epochs may be nil.
+type waiter struct {
+	p      env.Process
+	db     *kv.DB
+	epochs Epochs
 }
 
 // ErrBusy says that leases were not given back in time.
@@ -101,6 +114,11 @@ const (
 // one give it back, and its error ends the wait. limit bounds the wait (0: none), after which the error is ErrBusy. Transactions that begin afterwards see what was
 // committed with those leases. None can come later: a lease is on the newest version when it is taken.
 func Wait(t env.Task, p env.Process, db *kv.DB, version int64, limit time.Duration, ask func() error) (at hlc.Timestamp, err error) {
+	return waiter{p: p, db: db}.wait(t, version, limit, ask)
+}
+
+func (w waiter) wait(t env.Task, version int64, limit time.Duration, ask func() error) (at hlc.Timestamp, err error) {
+	p, db := w.p, w.db
 	asked := p.Mono()
 	end := asked + limit
 	if err := ask(); err != nil {
@@ -113,19 +131,22 @@ func Wait(t env.Task, p env.Process, db *kv.DB, version int64, limit time.Durati
 				return at, err
 			}
 		}
-		holder := ""
+		var held []record
 		err := db.Txn(t, func(tx *kv.TxnHandle) (err error) {
-			holder, err = Older(t, tx, version)
+			held, err = olderLeases(t, tx, version)
 			at = tx.ReadTimestamp()
 			return err
 		})
+		if err == nil {
+			err = w.expireOrphans(t, held)
+		}
 		switch {
 		case err != nil:
 			return at, err
-		case holder == "":
+		case len(held) == 0:
 			return at, nil
 		case limit > 0 && p.Mono() >= end:
-			return at, fmt.Errorf("%w by %s", ErrBusy, holder)
+			return at, fmt.Errorf("%w by %s", ErrBusy, held[0].Holder)
 		}
 		if err := t.Sleep(pause); err != nil {
 			return at, err
@@ -153,6 +174,11 @@ var ErrLost = errors.New("the claim on the schema is over")
 // NewClaim makes a claim and waits until no node holds a lease. The name must be unique among those that are held. ask has the nodes
 // look for claims.
 func NewClaim(t env.Task, p env.Process, db *kv.DB, clock *hlc.Clock, name string, limit time.Duration, ask func() error) (*Claim, error) {
+	return waiter{p: p, db: db}.claim(t, clock, name, limit, ask)
+}
+
+func (w waiter) claim(t env.Task, clock *hlc.Clock, name string, limit time.Duration, ask func() error) (*Claim, error) {
+	p, db := w.p, w.db
 	c := &Claim{db: db, key: key(claims, types.String(name)), r: record{Holder: name, Expires: clock.Now().Add(claimFor)}}
 	write := func(put func(t env.Task, k keys.Key, v []byte) error) error {
 		c.r.Alive = clock.Now().Add(aliveFor)
@@ -171,7 +197,7 @@ func NewClaim(t env.Task, p env.Process, db *kv.DB, clock *hlc.Clock, name strin
 		if first { // often no node has a lease, or all give theirs back at once
 			err = again()
 		} else {
-			_, err = Wait(t, p, db, 1<<62, limit, again)
+			_, err = w.wait(t, 1<<62, limit, again)
 		}
 		if err == nil {
 			// Above all that was committed with leases: see Use. Had the claim been taken away meanwhile there could be a lease.

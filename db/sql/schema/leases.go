@@ -23,6 +23,8 @@ type Online struct {
 	JobID func() int64
 	// Loaded is called whenever the node has looked for a newer version, or for a claim that keeps it from having a lease; nil: never.
 	Loaded func()
+	// Epochs ties the leases to node liveness. It may be nil.
+	Epochs lease.Epochs
 }
 
 // Use has transactions get their descriptors by leases. All nodes of a cluster must do so, or none.
@@ -35,16 +37,21 @@ func (c *Cache) Use(o *Online) {
 				return nil, 0, hlc.Timestamp{}, err
 			}
 			return s, s.version, s.at, nil
-		}, Looked: o.Loaded})
+		}, Looked: o.Loaded, Epochs: o.Epochs})
 }
 
 // Await returns when no node has a lease on a version of the catalog below the given one. ask is as for lease.Wait.
 func (c *Cache) Await(t env.Task, version int64, ask func() error) error {
-	at, err := lease.Wait(t, c.online.Env, c.online.DB, version, 0, ask)
+	at, err := c.leases.Wait(t, version, 0, ask)
 	if err == nil && c.settled.version <= version {
 		c.settled = settled{version, at}
 	}
 	return err
+}
+
+// Claim makes all nodes release their leases, as lease.NewClaim does.
+func (c *Cache) Claim(t env.Task, name string, limit time.Duration, ask func() error) (*lease.Claim, error) {
+	return c.leases.Claim(t, name, limit, ask)
 }
 
 // settled says that no lease below a version was left at a time.
