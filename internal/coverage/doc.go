@@ -1,10 +1,14 @@
 // Coverage measures which statements of db/sql the simulator's sweeps execute.
 //
-//	go run ./internal/coverage [-budget 15m] [-scenario all] [-jobs 1]
+//	go run ./internal/coverage [-budget 15m] [-scenario all] [-jobs 1] [-dir DIR [-reuse]] [-blocks]
 //
-// It builds cmd/simulate with coverage counters, sweeps the scenarios for the budget, and prints
-// the share of executed statements in each package and the functions that never ran. Code that
-// only tests and debugging use is left out. Run it in the module's root.
+// It builds cmd/simulate with coverage counters and runs the scenarios, seed by seed, until the runs
+// have used the budget of processor time. It prints the functions that never ran and the share of
+// executed statements in each package. Code that only tests and debugging use is left out. Run it
+// in the module's root.
+//
+// With -dir, the binary, the counters and the runs stay in DIR. With -reuse as well, the binary in
+// DIR is not built again and new counts are added to the old ones; -budget 0 only prints them.
 //
 // Exit codes: 0 the table was printed, whether or not the runs passed; 1 a step failed; 2 usage.
 package main

@@ -11,58 +11,134 @@ import (
 	"time"
 )
 
+type options struct {
+	budget        time.Duration
+	scenario, dir string
+	seed          uint64
+	jobs          int
+	reuse, blocks bool
+}
+
 func main() {
-	budget := flag.Duration("budget", 15*time.Minute, "wall `time` after which the sweep starts no more runs")
-	scenario := flag.String("scenario", "all", "the `scenarios` to sweep, as for simulate")
-	jobs := flag.Int("jobs", 1, "`runs` at the same time")
+	var o options
+	flag.DurationVar(&o.budget, "budget", 15*time.Minute, "processor `time` after which no more runs start")
+	flag.StringVar(&o.scenario, "scenario", "all", "the `scenarios` to sweep, as for simulate")
+	flag.Uint64Var(&o.seed, "seed", 1, "the first `seed`")
+	flag.IntVar(&o.jobs, "jobs", 1, "`runs` at the same time")
+	flag.StringVar(&o.dir, "dir", "", "`folder` that keeps the binary, the counters and the runs (default: a temporary one)")
+	flag.BoolVar(&o.reuse, "reuse", false, "use the binary in -dir, and add to its counters")
+	flag.BoolVar(&o.blocks, "blocks", false, "also list the lines that never ran")
 	flag.Parse()
-	if flag.NArg() > 0 || *budget <= 0 || *jobs < 1 {
-		fmt.Fprintln(os.Stderr, "coverage: -budget and -jobs must be positive, and there are no arguments")
+	if err := o.validate(flag.Args()); err != nil {
+		fmt.Fprintln(os.Stderr, "coverage:", err)
 		os.Exit(2)
 	}
-	sweep := []string{"-scenario", *scenario, "-seeds", "1-1000", "-shuffle", "1", "-budget", budget.String(), "-jobs", fmt.Sprint(*jobs)}
-	if err := measure(os.Stdout, sweep); err != nil {
+	if err := measure(os.Stdout, o); err != nil {
 		fmt.Fprintln(os.Stderr, "coverage:", err)
 		os.Exit(1)
 	}
 }
 
-func measure(out io.Writer, sweepArgs []string) error {
-	dir, err := os.MkdirTemp("", "coverage")
-	if err != nil {
+func (o options) validate(args []string) error {
+	switch {
+	case len(args) > 0:
+		return fmt.Errorf("unexpected argument %q: choose scenarios with -scenario", args[0])
+	case o.jobs < 1 || o.seed < 1:
+		return errors.New("-jobs and -seed must be at least 1")
+	case o.reuse && o.dir == "":
+		return errors.New("-reuse needs the -dir of an earlier measurement")
+	case o.budget < 0 || o.budget == 0 && !o.reuse:
+		return errors.New("-budget must be positive, or 0 with -reuse")
+	}
+	return nil
+}
+
+func (o options) binary() string   { return filepath.Join(o.dir, "simulate") }
+func (o options) counters() string { return filepath.Join(o.dir, "counters") }
+
+func measure(out io.Writer, o options) (err error) {
+	if o.dir == "" {
+		if o.dir, err = os.MkdirTemp("", "coverage"); err != nil {
+			return err
+		}
+		defer os.RemoveAll(o.dir)
+	}
+	if o.dir, err = filepath.Abs(o.dir); err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	binary, profile := filepath.Join(dir, "simulate"), filepath.Join(dir, "profile")
+	if !o.reuse {
+		if err := build(o); err != nil {
+			return err
+		}
+	}
+	used, err := sweep(o)
+	if err == nil {
+		err = report(out, o)
+	}
+	if err == nil {
+		_, err = fmt.Fprintf(out, "\nthe runs used %v of processor time\n", used.Round(time.Second))
+	}
+	return err
+}
+
+// build compiles the instrumented binary and discards the counters of an earlier one.
+func build(o options) error {
+	if err := errors.Join(os.RemoveAll(o.counters()), os.MkdirAll(o.counters(), 0o777)); err != nil {
+		return err
+	}
 	// The main package must be instrumented too, or the binary writes no counters.
-	if _, err := goTool("build", "-cover", "-coverpkg=./db/sql/...,./cmd/simulate", "-o", binary, "./cmd/simulate"); err != nil {
+	_, err := goTool("build", "-cover", "-coverpkg=./db/sql/...,./cmd/simulate", "-o", o.binary(), "./cmd/simulate")
+	return err
+}
+
+// sweep runs one seed after the other and returns the processor time that they used. The budget of
+// simulate itself is wall time, which would make the result depend on the machine's load.
+func sweep(o options) (used time.Duration, err error) {
+	// A sweep skips the runs that its output folder already has, so each measurement needs its own.
+	runs, err := os.MkdirTemp(o.dir, "runs")
+	if err != nil {
+		return 0, err
+	}
+	for seed := o.seed; used < o.budget; seed++ {
+		left := max((o.budget-used)/time.Duration(o.jobs), time.Second).Round(time.Second)
+		cmd := exec.Command(o.binary(), "-scenario", o.scenario, "-seeds", fmt.Sprintf("%d-%d", seed, seed), "-shuffle", fmt.Sprint(seed),
+			"-budget", left.String(), "-jobs", fmt.Sprint(o.jobs), "-out", filepath.Join(runs, fmt.Sprint(seed)))
+		cmd.Env = append(os.Environ(), "GOCOVERDIR="+o.counters())
+		output, err := cmd.CombinedOutput()
+		// Exit codes from 3 on are verdicts. Runs that found a bug count like any other.
+		var exit *exec.ExitError
+		if err != nil && !(errors.As(err, &exit) && exit.ExitCode() >= 3) {
+			return used, fmt.Errorf("seed %d: %w\n%s", seed, err, output)
+		}
+		used += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+		fmt.Fprintf(os.Stderr, "seed %d: exit code %d, %v of %v used\n", seed, cmd.ProcessState.ExitCode(), used.Round(time.Second), o.budget)
+	}
+	return used, nil
+}
+
+func report(out io.Writer, o options) error {
+	file := filepath.Join(o.dir, "profile")
+	if _, err := goTool("tool", "covdata", "textfmt", "-i", o.counters(), "-o", file); err != nil {
 		return err
 	}
-	sweep := exec.Command(binary, append(sweepArgs, "-out", filepath.Join(dir, "runs"))...)
-	sweep.Env, sweep.Stdout, sweep.Stderr = append(os.Environ(), "GOCOVERDIR="+dir), os.Stderr, os.Stderr
-	// Exit codes from 3 on are verdicts. Runs that found a bug count like any other.
-	var exit *exec.ExitError
-	if err := sweep.Run(); err != nil && !(errors.As(err, &exit) && exit.ExitCode() >= 3) {
-		return fmt.Errorf("the sweep failed: %w", err)
-	}
-	if _, err := goTool("tool", "covdata", "textfmt", "-i", dir, "-o", profile); err != nil {
-		return err
-	}
-	blocks, err := os.ReadFile(profile)
+	profile, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
-	functions, err := goTool("tool", "covdata", "func", "-i", dir)
+	blocks, err := parseProfile(string(profile))
 	if err != nil {
 		return err
+	}
+	functions, err := goTool("tool", "covdata", "func", "-i", o.counters())
+	if err != nil {
+		return err
+	}
+	if o.blocks {
+		printBlocks(out, blocks)
 	}
 	printUnexecuted(out, functions)
-	if err := printPackages(out, string(blocks)); err != nil {
-		return err
-	}
-	used := sweep.ProcessState.UserTime() + sweep.ProcessState.SystemTime()
-	_, err = fmt.Fprintf(out, "\nthe sweep used %v of processor time\n", used.Round(time.Second))
-	return err
+	printPackages(out, blocks)
+	return nil
 }
 
 func goTool(args ...string) (string, error) {

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -18,24 +20,50 @@ func measuredFile(location string) (string, bool) {
 	return file, inSQL && !slices.ContainsFunc(excluded, func(prefix string) bool { return strings.HasPrefix(file, prefix) })
 }
 
-type tally struct{ executed, total int }
+// block is a sequence of statements without a branch.
+type block struct {
+	file        string // below db/sql
+	first, last int    // lines
+	statements  int
+	executed    bool
+}
 
-// printPackages prints the coverage of each package from a profile in Go's text format.
-func printPackages(out io.Writer, profile string) error {
-	packages, all := map[string]tally{}, tally{}
+// parseProfile returns the measured blocks of a profile in Go's text format.
+func parseProfile(profile string) ([]block, error) {
+	var blocks []block
 	for line := range strings.Lines(profile) {
 		file, ok := measuredFile(line)
 		if !ok {
 			continue
 		}
-		var location string
-		var statements, count int
-		if _, err := fmt.Sscan(line, &location, &statements, &count); err != nil {
-			return fmt.Errorf("profile line %q: %w", line, err)
+		b, column, count := block{file: file}, 0, 0
+		_, position, _ := strings.Cut(line, ":")
+		if _, err := fmt.Sscanf(position, "%d.%d,%d.%d %d %d", &b.first, &column, &b.last, &column, &b.statements, &count); err != nil {
+			return nil, fmt.Errorf("profile line %q: %w", line, err)
 		}
-		executed, t := statements*min(count, 1), packages[path.Dir(file)]
-		packages[path.Dir(file)] = tally{t.executed + executed, t.total + statements}
-		all = tally{all.executed + executed, all.total + statements}
+		b.executed = count > 0
+		blocks = append(blocks, b)
+	}
+	if len(blocks) == 0 {
+		return nil, errors.New("there are no counters for db/sql")
+	}
+	return blocks, nil
+}
+
+type tally struct{ executed, total int }
+
+func (t tally) add(b block) tally {
+	if t.total += b.statements; b.executed {
+		t.executed += b.statements
+	}
+	return t
+}
+
+// printPackages prints the share of executed statements in each package and in all of them.
+func printPackages(out io.Writer, blocks []block) {
+	packages, all := map[string]tally{}, tally{}
+	for _, b := range blocks {
+		packages[path.Dir(b.file)], all = packages[path.Dir(b.file)].add(b), all.add(b)
 	}
 	row := func(name string, t tally) {
 		fmt.Fprintf(out, "%-12s %5.1f %%  %6d of %6d\n", name, 100*float64(t.executed)/float64(max(t.total, 1)), t.executed, t.total)
@@ -45,7 +73,30 @@ func printPackages(out io.Writer, profile string) error {
 		row(name, packages[name])
 	}
 	row("db/sql", all)
-	return nil
+}
+
+// printBlocks prints the lines that never ran, file by file. Adjacent blocks are merged.
+func printBlocks(out io.Writer, blocks []block) {
+	blocks = slices.SortedFunc(slices.Values(blocks), func(a, b block) int {
+		return cmp.Or(cmp.Compare(a.file, b.file), cmp.Compare(a.first, b.first))
+	})
+	fmt.Fprint(out, "lines never executed")
+	file := ""
+	for i := 0; i < len(blocks); i++ {
+		b := blocks[i]
+		if b.executed {
+			continue
+		}
+		for ; i+1 < len(blocks) && blocks[i+1].file == b.file && !blocks[i+1].executed; i++ {
+			b.last = max(b.last, blocks[i+1].last)
+		}
+		if b.file != file {
+			file = b.file
+			fmt.Fprintf(out, "\n  %s:", file)
+		}
+		fmt.Fprintf(out, " %d-%d", b.first, b.last)
+	}
+	fmt.Fprint(out, "\n\n")
 }
 
 // printUnexecuted prints the functions without coverage from the output of "go tool covdata func".
