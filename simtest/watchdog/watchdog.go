@@ -49,14 +49,15 @@ func (r Report) Summary() string {
 // Watch watches a simulation until stop is called.
 func (w *Watchdog) Watch(s *sim.Sim) (stop func()) {
 	if w == nil {
-		w = &Watchdog{Stuck: exit}
+		w = &Watchdog{Stuck: Exit}
 	}
 	done := make(chan struct{})
 	go w.watch(s, done)
 	return func() { close(done) }
 }
 
-func exit(r Report) {
+// Exit prints a report and ends the process with status 1.
+func Exit(r Report) {
 	fmt.Fprintf(os.Stderr, "\nsimulate: %s\n\n%s\n", r.Summary(), r.Stack)
 	os.Exit(1)
 }

@@ -12,6 +12,7 @@ import (
 	"simulacrum/scenarios"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/watchdog"
 )
 
 const usage = `usage: simulate sql [-scenario calm] [-nodes N] [-seed N] [-e SQL] [FILE]
@@ -100,7 +101,8 @@ func session(c *output.Console, r *scenarios.Resolved, text, file string) (int, 
 			return 0, &run.UsageError{What: err.Error()}
 		}
 	}
-	w, err := newWorld(r)
+	var term tty
+	w, err := newWorld(r, &watchdog.Watchdog{Stuck: term.exit})
 	if err != nil {
 		return 0, err
 	}
@@ -114,7 +116,7 @@ func session(c *output.Console, r *scenarios.Resolved, text, file string) (int, 
 			return 0, err
 		}
 	case isTerminal(c.In):
-		if err := s.interactive(c); err != nil {
+		if err := s.interactive(c, &term); err != nil {
 			return 0, err
 		}
 		return run.ExitOK, nil

@@ -8,29 +8,59 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/peterh/liner"
 
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/watchdog"
 )
 
-// interactive reads lines from a terminal, with history and editing. Control-C ends the statement that runs.
-func (s *shell) interactive(c *output.Console) error {
-	s.wall = time.Now
-	interrupts := make(chan os.Signal, 1)
-	signal.Notify(interrupts, os.Interrupt)
-	defer signal.Stop(interrupts)
-	s.world.interrupted = func() bool {
-		select {
-		case <-interrupts:
-			return true
-		default:
-			return false
+// tty is the state that the prompt shares with the signal handler and the watchdog.
+type tty struct {
+	editor      atomic.Pointer[liner.State] // nil while the terminal is in its original mode
+	interrupted atomic.Bool
+}
+
+// catchInterrupts records Ctrl-C until stop is called. A task that never yields cannot see the flag,
+// so the watchdog is told as well.
+func (t *tty) catchInterrupts() (stop func()) {
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, os.Interrupt)
+	go func() {
+		for range signals {
+			watchdog.Interrupt()
+			t.interrupted.Store(true)
 		}
+	}()
+	return func() {
+		signal.Stop(signals)
+		close(signals)
 	}
+}
+
+// restore returns the terminal to its original mode.
+func (t *tty) restore() {
+	if l := t.editor.Swap(nil); l != nil {
+		l.Close()
+	}
+}
+
+// exit ends the process because a task never yields.
+func (t *tty) exit(r watchdog.Report) {
+	t.restore()
+	watchdog.Exit(r)
+}
+
+// interactive reads lines from a terminal, with history and editing. Control-C ends the statement that runs.
+func (s *shell) interactive(c *output.Console, term *tty) error {
+	s.wall = time.Now
+	defer term.catchInterrupts()()
+	s.world.interrupted = func() bool { return term.interrupted.CompareAndSwap(true, false) }
 	l := liner.NewLiner()
-	defer l.Close()
+	term.editor.Store(l)
+	defer term.restore()
 	l.SetCtrlCAborts(true)
 	l.SetMultiLineMode(true)
 	l.SetCompleter(complete)
@@ -60,6 +90,7 @@ func (s *shell) interactive(c *output.Console) error {
 		if strings.TrimSpace(line) != "" {
 			l.AppendHistory(line)
 		}
+		term.interrupted.Store(false) // it was meant for an earlier statement
 		s.line(line)
 	}
 	if f, err := os.Create(history); err == nil {

@@ -58,7 +58,7 @@ func testFile(c *output.Console, r *scenarios.Resolved, file, text string, split
 			return totals, 0, err
 		}
 	}
-	w, err := newWorld(r)
+	w, err := newWorld(r, nil)
 	if err != nil {
 		return totals, 0, err
 	}

@@ -14,6 +14,7 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/scenarios"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/watchdog"
 )
 
 // world is a simulated cluster with one connection to it. Virtual time passes only within its methods.
@@ -24,7 +25,8 @@ type world struct {
 	conn    *conn.Conn     // nil: none
 	options conn.Options
 	// interrupted reports whether the person wants the statement to end.
-	interrupted func() bool
+	interrupted  func() bool
+	stopWatchdog func()
 }
 
 // patience is how much virtual time a statement may take: what waits longer waits for something that does not come back by itself.
@@ -33,17 +35,26 @@ const patience = 10 * time.Minute
 // errLost says that the node that the client was connected to is gone.
 var errLost = errors.New("the server closed the connection unexpectedly")
 
-// newWorld starts the cluster of a scenario and waits until it serves.
-func newWorld(r *scenarios.Resolved) (*world, error) {
+// newWorld starts the cluster of a scenario and waits until it serves. A nil watchdog ends the process
+// if a task never yields.
+func newWorld(r *scenarios.Resolved, dog *watchdog.Watchdog) (*world, error) {
 	w := &world{stage: scenarios.NewStage(r, scenarios.Options{}), interrupted: func() bool { return false }}
-	w.gateway = w.stage.Cluster.Nodes()[0]
-	if err := w.until(w.stage.Cluster.Ready); err != nil {
+	w.gateway, w.stopWatchdog = w.stage.Cluster.Nodes()[0], dog.Watch(w.stage.Sim)
+	err := w.until(w.stage.Cluster.Ready)
+	if err == nil {
+		err = w.connect()
+	}
+	if err != nil {
+		w.close()
 		return nil, err
 	}
-	return w, w.connect()
+	return w, nil
 }
 
-func (w *world) close() { w.stage.Close() }
+func (w *world) close() {
+	w.stage.Close()
+	w.stopWatchdog()
+}
 
 // now is the virtual time since the nodes were switched on.
 func (w *world) now() time.Duration { return time.Duration(w.stage.Sim.Now()) }
@@ -61,11 +72,11 @@ func (w *world) until(done func() bool) error {
 	return nil
 }
 
-// sleep lets virtual time pass.
+// sleep lets virtual time pass, unless the user interrupts it.
 func (w *world) sleep(d time.Duration) error {
 	end := w.now() + d
 	w.stage.Sim.Schedule(d, "prompt", func() {})
-	return w.until(func() bool { return w.now() >= end })
+	return w.until(func() bool { return w.now() >= end || w.interrupted() })
 }
 
 // connect opens a connection to the present gateway. If that is down, the next node is tried, and so on.
@@ -126,7 +137,7 @@ func (w *world) task(fn func(t env.Task) error) error {
 	steps := 0
 	stuck := w.until(func() bool {
 		steps++
-		if steps%1024 == 0 && !canceled && (w.now() > end || w.interrupted()) {
+		if !canceled && (steps%1024 == 0 && w.now() > end || w.interrupted()) {
 			canceled = true
 			if w.conn != nil {
 				w.conn.Cancel()
