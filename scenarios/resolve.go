@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/db/placement"
+	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
@@ -91,7 +92,7 @@ func (s *Scenario) model() nemesis.Model {
 // *NameError: an unknown knob or probe, or a knob's value out of bounds.
 func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
 	c := s.Spec().Resolve(seed, namespace)
-	if err := c.DrawKnobs(knobs, func(k *env.Knob) int64 { return drawKnob(c.Stream("knob/"+k.Name), k) }); err != nil {
+	if err := c.DrawKnobs(knobs, func(k *env.Knob) int64 { return s.drawKnob(c.Stream("knob/"+k.Name), k) }); err != nil {
 		return nil, err
 	}
 	if err := c.CheckProbes(probes); err != nil {
@@ -145,8 +146,13 @@ func drawRound(rng *rand.Rand, k *env.Knob) int64 {
 }
 
 // drawKnob draws the value of a knob that the scenario does not set.
-func drawKnob(rng *rand.Rand, k *env.Knob) int64 {
+func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 	switch k.Name {
+	case client.ProtocolKnob:
+		if !s.speaksSQL() {
+			return k.Default
+		}
+		return int64([]client.Protocol{client.Native, client.Native, client.PostgresSimple, client.PostgresExtended}[rng.IntN(4)])
 	case "range.max.bytes", "range.min.bytes":
 		// With tiny ranges a full scan visits hundreds of them in turn, and clients time out.
 		// Scenarios about small ranges set these knobs, and client time-outs to match.

@@ -38,6 +38,12 @@ func (c *connection) Exec(t env.Task, sql string) []serial.Result {
 	return out.finish(c.conn.Query(t, sql, out))
 }
 
+// withExactFloats adds the setting that the PostgreSQL protocol has by default, so that casts of
+// floats to text agree between a client of any protocol and the reference.
+func withExactFloats(settings [][2]string) [][2]string {
+	return append(slices.Clip(settings), [2]string{"extra_float_digits", "1"})
+}
+
 // formatFor returns the text format of a session. Floats keep all their digits.
 func formatFor(settings [][2]string) *types.Format {
 	f := types.DefaultFormat()

@@ -69,7 +69,7 @@ func (d *Database) Command(c *replica.Command) {
 // Connect implements replay.Database.
 func (d *Database) Connect(t env.Task, c *driver.Client, settings [][2]string) (replay.Conn, error) {
 	session := c.KV.(*cluster.SQLSession)
-	sqlConn, err := session.SQL(t, conn.Options{Settings: settings})
+	sqlConn, err := session.SQL(t, conn.Options{Settings: withExactFloats(settings)})
 	if err != nil {
 		return nil, err
 	}

@@ -53,7 +53,7 @@ func openNode(settings [][2]string) (serial.Session, error) {
 		n.env = server.Env()
 		var openErr error
 		task := n.env.Go("reference", func(t env.Task) {
-			if n.conn, openErr = server.SQL().Open(t, conn.Options{Settings: settings}); openErr == nil {
+			if n.conn, openErr = server.SQL().Open(t, conn.Options{Settings: withExactFloats(settings)}); openErr == nil {
 				openErr = n.conn.Query(t, "SET CLUSTER SETTING sql.stats.automatic_collection.enabled = false", &resultSink{})
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
 	"simulacrum/db/session"
+	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/distribute"
 	"simulacrum/db/sql/exec"
@@ -40,7 +41,7 @@ func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
 		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(),
-		conn.Knobs(), pgwire.Knobs(), {knobPublish, knobClockBound}} {
+		conn.Knobs(), pgwire.Knobs(), client.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}
 	return all

@@ -3,6 +3,8 @@
 //
 //	Conn --conn.Request--> stream --> conn.Server of the gateway --conn.Response--> Sink
 //
+// With OpenWith, the stream can carry the PostgreSQL protocol instead: see Protocol.
+//
 // When the stream breaks the connection is over, and with it its transaction. Whether a commit that was on its way took
 // effect is unknown then (08007); all that was not committed has no effect.
 package client
@@ -28,20 +30,32 @@ const (
 
 // Conn is a connection to a gateway. It is for one task at a time.
 type Conn struct {
-	stream *rpc.Stream
-	status conn.Status
-	commit hlc.Timestamp
-	server string
-	ends   map[string]bool // prepared statements that may commit
+	stream  *rpc.Stream
+	dialect dialect
+	status  conn.Status
+	commit  hlc.Timestamp
+	server  string
+	ends    map[string]bool // prepared statements that may commit
 }
 
 // Open connects to a gateway. Errors are of type *sqlstate.Error, as those of all methods.
 func Open(t env.Task, n *rpc.Node, gateway string, o conn.Options) (*Conn, error) {
-	s, err := n.Open(gateway, conn.StreamKind, &conn.Request{Action: conn.ActConnect, Name: o.User, Text: o.Database, Settings: o.Settings})
+	return OpenWith(t, n, gateway, o, Native)
+}
+
+// OpenWith is Open with a choice of protocol. Over the PostgreSQL protocol, values of enums, records,
+// bit strings and OID types arrive as text, and extra_float_digits defaults to 1.
+func OpenWith(t env.Task, n *rpc.Node, gateway string, o conn.Options, p Protocol) (*Conn, error) {
+	var d dialect = native{}
+	if p != Native {
+		d = newPostgres(p)
+	}
+	kind, first := d.connect(o)
+	s, err := n.Open(gateway, kind, first)
 	if err != nil {
 		return nil, broken(CannotConnect, err)
 	}
-	c := &Conn{stream: s}
+	c := &Conn{stream: s, dialect: d}
 	if err := c.answer(t, nil); err != nil {
 		c.Close()
 		if sqlstate.CodeOf(err) == ResolutionUnknown {
@@ -75,12 +89,12 @@ func (c *Conn) Close() { c.stream.Close() }
 
 // Query runs the statements of a string: see conn.Conn.Query. out may be nil.
 func (c *Conn) Query(t env.Task, sql string, out conn.Sink) error {
-	return c.ask(t, &conn.Request{Action: conn.ActQuery, Text: sql}, out, mayCommit(sql))
+	return c.ask(t, c.dialect.query(sql), out, mayCommit(sql))
 }
 
 // Prepare keeps a statement under a name, in place of one that had it.
 func (c *Conn) Prepare(t env.Task, name, sql string) error {
-	err := c.ask(t, &conn.Request{Action: conn.ActPrepare, Name: name, Text: sql}, nil, false)
+	err := c.ask(t, c.dialect.prepare(name, sql), nil, false)
 	if err == nil {
 		if c.ends == nil {
 			c.ends = map[string]bool{}
@@ -98,11 +112,16 @@ func (c *Conn) Prepared(name string) bool {
 
 // Run runs a prepared statement with values for its placeholders.
 func (c *Conn) Run(t env.Task, name string, out conn.Sink, args ...types.Datum) error {
-	return c.ask(t, &conn.Request{Action: conn.ActRun, Name: name, Args: args}, out, c.ends[name])
+	err := c.ask(t, c.dialect.run(name, args), out, c.ends[name])
+	if e, ok := err.(*sqlstate.Error); ok && e.Code == sqlstate.FeatureNotSupported {
+		// The result type of a described statement may have changed. Drivers prepare it again.
+		delete(c.ends, name)
+	}
+	return err
 }
 
 // ask sends a request and takes the answer. commits tells that it may end an explicit transaction; one that is implicit always may.
-func (c *Conn) ask(t env.Task, q *conn.Request, out conn.Sink, commits bool) error {
+func (c *Conn) ask(t env.Task, q env.Message, out conn.Sink, commits bool) error {
 	if err := c.stream.Err(); err != nil {
 		return broken(ConnectionNotThere, err)
 	}
@@ -122,12 +141,11 @@ func (c *Conn) ask(t env.Task, q *conn.Request, out conn.Sink, commits bool) err
 func (c *Conn) answer(t env.Task, out conn.Sink) error {
 	var failed error
 	for {
-		m, err := c.stream.Recv(t)
+		r, err := c.dialect.receive(t, c.stream)
 		if err != nil {
 			c.stream.Close()
 			return broken(ResolutionUnknown, err)
 		}
-		r := m.(*conn.Response)
 		if r.Ready != nil {
 			c.status, c.commit = r.Ready.Status, r.Ready.Commit
 			if r.Ready.Server != "" {

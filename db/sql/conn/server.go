@@ -84,6 +84,9 @@ func (s *Server) random() *rand.Rand {
 // Node returns the ID of the gateway.
 func (s *Server) Node() uint32 { return uint32(s.cfg.Node) }
 
+// Name returns Config.Name.
+func (s *Server) Name() string { return s.cfg.Name }
+
 // Cancel cancels the statement of each open connection whose number equals id in the bits of mask.
 func (s *Server) Cancel(id, mask uint64) {
 	for _, c := range s.conns {

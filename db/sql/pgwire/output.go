@@ -2,10 +2,12 @@ package pgwire
 
 import (
 	"encoding/binary"
+	"fmt"
 	"strconv"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/db/hlc"
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
@@ -30,6 +32,9 @@ type output struct {
 	formats    []int16 // result format codes of the running portal
 	flushBytes int
 	idle       bool // the last message was ReadyForQuery
+
+	reportCommits  bool
+	reportedCommit hlc.Timestamp
 }
 
 func (o *output) send(m pgproto3.BackendMessage) {
@@ -222,6 +227,10 @@ func response(e *sqlstate.Error) *pgproto3.ErrorResponse {
 // ready sends changed variables and ReadyForQuery, and flushes.
 func (o *output) ready() {
 	o.c.ReportParameters(o)
+	if at := o.c.Committed(); o.reportCommits && at != o.reportedCommit {
+		o.reportedCommit = at
+		o.Parameter(CommitParameter, fmt.Sprintf("%d,%d", at.Wall, at.Logical))
+	}
 	o.send(&pgproto3.ReadyForQuery{TxStatus: byte(o.c.Status())})
 	o.c.Answer(o.sent + 1)
 	o.idle = true

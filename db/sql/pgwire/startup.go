@@ -17,6 +17,16 @@ const (
 	gssRequestCode    = 80877104
 )
 
+// ReportCommits is a protocol option for simulated clients, which record histories. If the startup
+// message sets it to "on", the server sends two more ParameterStatus messages.
+const (
+	ReportCommits = "_pq_.report_commits"
+	// GatewayParameter is the name and incarnation of the node, such as "n3/2".
+	GatewayParameter = "gateway"
+	// CommitParameter is the timestamp of the last commit, as "wall,logical". It precedes ReadyForQuery.
+	CommitParameter = "commit_timestamp"
+)
+
 // start handles the startup messages and reports whether the client has logged in.
 func (x *session) start() bool {
 	for {
@@ -47,8 +57,8 @@ func (x *session) start() bool {
 	}
 }
 
-// login handles a StartupMessage. A client that asks for a later version 3.x or for protocol options
-// is told that the server speaks 3.0 without options.
+// login handles a StartupMessage. A client that asks for a later version 3.x or for unknown protocol
+// options is told that the server speaks 3.0 without them.
 func (x *session) login(version uint32, body string) error {
 	major, minor := version>>16, version&0xffff
 	if major != 3 {
@@ -60,7 +70,9 @@ func (x *session) login(version uint32, body string) error {
 	}
 	var unknown []string
 	for _, name := range sortedKeys(params) {
-		if strings.HasPrefix(name, "_pq_.") {
+		if name == ReportCommits && params[name] == "on" {
+			x.out.reportCommits = true
+		} else if strings.HasPrefix(name, "_pq_.") {
 			unknown = append(unknown, name)
 		}
 	}
@@ -79,6 +91,9 @@ func (x *session) login(version uint32, body string) error {
 	x.c.WhenGone(func() bool { return x.in.s.Err() != nil })
 	x.out.send(&pgproto3.AuthenticationOk{})
 	x.c.Greet(x.out)
+	if x.out.reportCommits {
+		x.out.Parameter(GatewayParameter, x.srv.sql.Name())
+	}
 	node, id := x.c.Identity()
 	x.out.send(&pgproto3.BackendKeyData{ProcessID: processID(node, id), SecretKey: secret(node, id)})
 	x.out.ready()
