@@ -1,5 +1,6 @@
 // Package postgres starts a real PostgreSQL for tests that compare its answers with ours.
 //
 // The server is that of Debian's package postgresql. It keeps its data in a temporary folder, listens on a socket
-// in that folder alone, and ends with the test. Where it is not installed the test is skipped.
+// in that folder alone, and ends with the test, even if the test is killed. Statements have limits on
+// time and memory. Where it is not installed the test is skipped.
 package postgres

@@ -23,6 +23,16 @@ type Server struct {
 	admin     *Conn
 }
 
+// supervisor is a shell script that runs the server with 2 GiB of address space per process. When
+// its input closes, which also happens if the test is killed, it stops the server and removes the
+// directory $1. On SIGQUIT the server also kills backends that do not check for interrupts.
+const supervisor = `dir=$1; shift; ulimit -v 2097152; "$@" & read -r line; kill -QUIT $!; wait; rm -rf "$dir"`
+
+var settings = []string{
+	"listen_addresses=", "fsync=off", "full_page_writes=off", "synchronous_commit=off", "timezone=UTC", "log_min_messages=panic",
+	"max_locks_per_transaction=1024", "statement_timeout=2min", "temp_file_limit=1GB", "jit=off",
+}
+
 // Start starts a server, or skips the test if PostgreSQL is not installed.
 func Start(t testing.TB) *Server {
 	t.Helper()
@@ -50,22 +60,30 @@ func Start(t testing.TB) *Server {
 	if out, err := initdb.CombinedOutput(); err != nil {
 		t.Fatalf("initdb: %v\n%s", err, out)
 	}
-	server := exec.Command(filepath.Join(bin, "postgres"), "-D", data, "-k", dir, "-c", "listen_addresses=", "-c", "fsync=off", "-c", "full_page_writes=off",
-		"-c", "synchronous_commit=off", "-c", "timezone=UTC", "-c", "log_min_messages=panic", "-c", "max_locks_per_transaction=1024")
-	server.SysProcAttr, server.Dir = who, dir
-	if err := server.Start(); err != nil {
+	args := []string{"-c", supervisor, "supervisor", dir, filepath.Join(bin, "postgres"), "-D", data, "-k", dir}
+	for _, setting := range settings {
+		args = append(args, "-c", setting)
+	}
+	server := exec.Command("/bin/sh", args...)
+	// The supervisor must outlive a signal to the process group of the test.
+	server.SysProcAttr, server.Dir = &syscall.SysProcAttr{Credential: who.Credential, Setpgid: true}, dir
+	input, err := server.StdinPipe()
+	if err == nil {
+		err = server.Start()
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = server.Process.Signal(syscall.SIGINT)
+		_ = input.Close()
 		_ = server.Wait()
 	})
 	s := &Server{dir: dir}
-	for range 100 {
+	for range 1000 {
 		if s.admin, err = s.connect("postgres", "root"); err == nil {
 			return s
 		}
-		time.Sleep(100 * time.Millisecond)
+		time.Sleep(30 * time.Millisecond)
 	}
 	t.Fatalf("PostgreSQL does not answer: %v", err)
 	return nil
