@@ -90,13 +90,13 @@ func addArrays(b *tables) {
 			for i := indexOf(x, a[1], 0); i >= 0; i = indexOf(x, a[1], i+1) {
 				out = append(out, types.Int(i)+types.Int(x.Dimensions()[0].Lower))
 			}
-			return types.NewArray(types.IntType, out), oneDimensional(x, "searching for elements in multidimensional arrays")
+			return types.NewArray(types.IntType, out), oneDimensional(x, "searching for elements")
 		}},
 		{"?array_remove(anyarray, anyelement) anyarray", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if a[0] == nil {
 				return nil, nil
 			}
-			return mapItems(array(a[0]), func(d types.Datum) (types.Datum, bool) { return d, !equalItems(d, a[1]) }), oneDimensional(array(a[0]), "removing elements from multidimensional arrays")
+			return mapItems(array(a[0]), func(d types.Datum) (types.Datum, bool) { return d, !equalItems(d, a[1]) }), oneDimensional(array(a[0]), "removing elements")
 		}},
 		{"?array_replace(anyarray, anyelement, anyelement) anyarray", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if a[0] == nil {
@@ -114,8 +114,8 @@ func addArrays(b *tables) {
 		{"?array_fill(anyelement, int[]) anyarray", arrayFill}, {"?array_fill(anyelement, int[], int[]) anyarray", arrayFill},
 		{"trim_array(anyarray, int) anyarray", trimArray},
 	})
-	b.registerTyped(scalar.Immutable, "?array_to_string(anyarray, text) text", arrayToString)
-	b.registerTyped(scalar.Immutable, "?array_to_string(anyarray, text, text) text", arrayToString)
+	b.registerPrinting("?array_to_string(anyarray, text) text", arrayToString)
+	b.registerPrinting("?array_to_string(anyarray, text, text) text", arrayToString)
 }
 
 func equalItems(a, b types.Datum) bool { return types.Compare(a, b) == 0 }
@@ -227,6 +227,9 @@ func arrayPosition(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		return nil, nil
 	}
 	x := array(a[0])
+	if err := oneDimensional(x, "searching for elements"); err != nil || len(x.Items) == 0 || a[1] == nil && indexOf(x, nil, 0) < 0 {
+		return nil, err
+	}
 	lower, from := int64(1), int64(0)
 	if d := x.Dimensions(); len(d) == 1 {
 		lower = int64(d[0].Lower)
@@ -238,9 +241,9 @@ func arrayPosition(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		from = min(max(integer(a[2]), lower), math.MaxInt32) - lower
 	}
 	if i := indexOf(x, a[1], int(min(from, int64(len(x.Items))))); i >= 0 {
-		return types.Int(int64(i) + lower), oneDimensional(x, "searching for elements in multidimensional arrays")
+		return types.Int(int64(i) + lower), nil
 	}
-	return nil, oneDimensional(x, "searching for elements in multidimensional arrays")
+	return nil, nil
 }
 
 func arrayToString(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {

@@ -125,8 +125,8 @@ func spliceBits(x types.Bits, from, to int, with types.Bits) (types.Datum, error
 	}), nil
 }
 
-func overlayBits(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	from, to, err := overlayBounds(a, bitsOf(a[0]).N, bitsOf(a[1]).N)
+func overlayBits(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+	from, to, err := overlayBounds(c, a, bitsOf(a[0]).N, bitsOf(a[1]).N)
 	if err != nil {
 		return nil, err
 	}

@@ -3,7 +3,6 @@ package builtins
 import (
 	"encoding/hex"
 	"strings"
-	"unicode/utf8"
 
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -82,9 +81,9 @@ func trimBytes(left, right bool) evalFunc {
 	}
 }
 
-func overlayBytes(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+func overlayBytes(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	s, with := a[0].(types.Bytes), a[1].(types.Bytes)
-	from, to, err := overlayBounds(a, len(s), len(with))
+	from, to, err := overlayBounds(c, a, len(s), len(with))
 	if err != nil {
 		return nil, err
 	}
@@ -109,11 +108,7 @@ func decodeText(c *scalar.Context, p []byte, encoding string) (types.Datum, erro
 	case err != nil:
 		return nil, err
 	case latin1:
-		var decoded []byte
-		for _, b := range p {
-			decoded = utf8.AppendRune(decoded, rune(b))
-		}
-		p = decoded
+		p = []byte(fromLatin1(string(p)))
 	}
 	return types.ParseText(string(p), types.StringType, c.Format())
 }

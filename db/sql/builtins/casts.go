@@ -22,7 +22,7 @@ func CastAllowed(from, to *types.Type, kind types.CastKind) bool {
 	if implicitCast(from, to) {
 		return true
 	}
-	if kind == types.Implicit {
+	if kind == types.Implicit || kind == types.Comparison {
 		return false
 	}
 	if to.Family == types.StringFamily || assignmentCast(from, to) {

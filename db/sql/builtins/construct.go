@@ -16,6 +16,9 @@ func NewSessionCall(s *scalar.Settings, name string, args ...scalar.Expr) (scala
 	if e, ok, err := special(name, args); ok {
 		return e, err
 	}
+	if (name == "quote_literal" || name == "quote_nullable") && hasAmbiguousChar(s, args) {
+		return nil, functionError(errAmbiguous, name, typesOf(args))
+	}
 	o, params, result, err := ResolveFunction(name, typesOf(args))
 	if list := all.postgres[name]; list != nil && s != nil && s.Postgres {
 		if po, pp, pr, perr := resolveAmong(list, name, typesOf(args)); perr == nil {
@@ -41,8 +44,24 @@ func NewOperator(s *scalar.Settings, op string, args ...scalar.Expr) (scalar.Exp
 	if err != nil {
 		return nil, err
 	}
+	if op == "||" && result.Family == types.StringFamily && hasAmbiguousChar(s, args) {
+		return nil, operatorError(errAmbiguous, op, typesOf(args))
+	}
 	args, err = CoerceAll(args, params)
 	return &scalar.Call{Overload: o, Args: args, Typ: result}, err
+}
+
+// hasAmbiguousChar reports whether the arguments are strings, one of them a "char", in the
+// PostgreSQL dialect. There "char" fits a text parameter and a polymorphic one equally well.
+func hasAmbiguousChar(s *scalar.Settings, args []scalar.Expr) bool {
+	found := false
+	for _, a := range args {
+		if f := a.Type().Family; f != types.StringFamily && f != types.UnknownFamily {
+			return false
+		}
+		found = found || a.Type().OID == types.OIDChar
+	}
+	return found && s != nil && s.Postgres
 }
 
 var comparisons = map[string]scalar.CompareOp{
@@ -56,13 +75,21 @@ func NewComparison(op scalar.CompareOp, left, right scalar.Expr) (scalar.Expr, e
 	if err != nil {
 		return nil, err
 	}
-	if left, err = Coerce(left, l, types.Implicit); err != nil {
+	if left, err = coerceOperand(left, l); err != nil {
 		return nil, err
 	}
-	if right, err = Coerce(right, r, types.Implicit); err != nil {
+	if right, err = coerceOperand(right, r); err != nil {
 		return nil, err
 	}
 	return &scalar.Compare{Op: op, Left: left, Right: right}, nil
+}
+
+// coerceOperand converts one side of a comparison.
+func coerceOperand(e scalar.Expr, t *types.Type) (scalar.Expr, error) {
+	if e.Type().Family == types.DateFamily {
+		return Coerce(e, t, types.Comparison)
+	}
+	return Coerce(e, t, types.Implicit)
 }
 
 // ComparisonTypes returns the types that both sides of a comparison must be converted to, or 42883.
@@ -165,6 +192,12 @@ func CommonType(what string, list ...*types.Type) (*types.Type, error) {
 	if t == nil {
 		return types.StringType, nil
 	}
+	for _, n := range list {
+		// One value's modifiers must not round or cut another value.
+		if !types.Equal(n, t) && (n.Family != types.UnknownFamily || t.Family != types.BitFamily) {
+			return bare(t), nil
+		}
+	}
 	return t, nil
 }
 
@@ -206,9 +239,9 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		if err != nil {
 			return nil, err
 		}
-		if t.Precision > 0 || t.Elem != nil && t.Elem.Precision > 0 {
+		if t.Precision > 0 || t.Elem != nil && (t.Elem.Precision > 0 || t.Elem.Family == types.OIDFamily) {
 			if _, err := types.Cast(e.Value, cast.X.Type(), t, &types.Format{Postgres: true}, kind); err != nil {
-				return cast, nil // the dialect decides whether an infinity fits
+				return cast, nil // the dialect decides whether an infinity or a negative OID fits
 			}
 		}
 		return &scalar.Const{Value: d, Typ: t}, nil

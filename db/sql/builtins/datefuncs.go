@@ -331,6 +331,9 @@ func (b *tables) addZones() {
 		return types.TimeTZ{Micros: types.FloorMod(d.(types.TimeTZ).UTC()+off*1e6, types.DayMicros), Offset: int32(-off)}, nil
 	}
 	byName := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		if a[1].Family() != types.TimeTZFamily && isInfinite(types.ToWord(a[1])) {
+			return in(c, types.UTC, a[1])
+		}
 		z, err := findZone(c, text(a[0]))
 		if err != nil {
 			return nil, err
@@ -338,6 +341,9 @@ func (b *tables) addZones() {
 		return in(c, z, a[1])
 	}
 	byOffset := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		if a[1].Family() != types.TimeTZFamily && isInfinite(types.ToWord(a[1])) {
+			return in(c, types.UTC, a[1])
+		}
 		iv := a[0].(types.Interval)
 		if iv.Months != 0 || iv.Days != 0 {
 			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "interval time zone \"%s\" must not include months or days", types.FormatText(iv, nil, nil))
@@ -348,7 +354,12 @@ func (b *tables) addZones() {
 		return in(c, types.FixedZone(int(iv.Micros/1e6)), a[1])
 	}
 	for _, t := range [][2]string{{"timestamp", "timestamptz"}, {"timestamptz", "timestamp"}, {"timetz", "timetz"}} {
-		b.register(scalar.Stable, []def{{"timezone(text, " + t[0] + ") " + t[1], byName}, {"timezone(interval, " + t[0] + ") " + t[1], byOffset}})
+		volatility := scalar.Immutable
+		if t[0] == "timetz" { // it takes the offset that the zone has today
+			volatility = scalar.Stable
+		}
+		b.register(volatility, []def{{"timezone(text, " + t[0] + ") " + t[1], byName}})
+		b.register(scalar.Immutable, []def{{"timezone(interval, " + t[0] + ") " + t[1], byOffset}})
 	}
 }
 

@@ -54,8 +54,11 @@ func addToTimestampTZ(c *scalar.Context, t types.TimestampTZ, iv types.Interval)
 	if isInfinite(int64(t)) {
 		return t, nil
 	}
-	if iv.Months != 0 || iv.Days != 0 {
-		local, err := addToTimestamp(zoneOf(c).ToLocal(t), types.Interval{Months: iv.Months, Days: iv.Days})
+	for _, part := range []types.Interval{{Months: iv.Months}, {Days: iv.Days}} {
+		if part == (types.Interval{}) {
+			continue
+		}
+		local, err := addToTimestamp(zoneOf(c).ToLocal(t), part)
 		if err != nil {
 			return 0, err
 		}
@@ -242,7 +245,11 @@ func (b *tables) addShifts() {
 		plus := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return s.add(c, a[0], a[1].(types.Interval))
 		}
-		b.registerOperators([]def{
+		volatility := scalar.Immutable
+		if s.from == "timestamptz" { // the length of a day depends on the session's time zone
+			volatility = scalar.Stable
+		}
+		b.registerOperatorsAs(volatility, []def{
 			{"+(" + s.from + ", interval) " + s.to, plus},
 			{"+(interval, " + s.from + ") " + s.to, func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 				return s.add(c, a[1], a[0].(types.Interval))

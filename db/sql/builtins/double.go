@@ -152,7 +152,7 @@ func powFloat(x, y float64) float64 {
 		return math.Pow(x, y) // a matter of cases, not of arithmetic
 	}
 	negative := x < 0 && math.Mod(y, 2) != 0
-	l := logDouble(whole(math.Abs(x))).scale(y)
+	l := logDouble(whole(math.Abs(x))).scale(min(max(y, -1e30), 1e30)) // a larger exponent could overflow the product
 	var r float64
 	switch {
 	case l.hi > 709.8:
@@ -246,8 +246,32 @@ func sinCos(x float64) (sin, cos double) {
 	return s, c
 }
 
+func sinFloat(x float64) float64 {
+	if math.Abs(x) < tiny {
+		return x
+	}
+	s, _ := sinCos(x)
+	return s.value()
+}
+
+func cosFloat(x float64) float64 {
+	_, c := sinCos(x)
+	return c.value()
+}
+
+func tanFloat(x float64) float64 {
+	if math.Abs(x) < tiny {
+		return x
+	}
+	s, c := sinCos(x)
+	return s.div(c).value()
+}
+
 // atanDouble is the arc tangent of x >= 0: three halvings of the angle, then the series.
 func atanDouble(x double) double {
+	if x.hi > 1/tiny {
+		return halfPi
+	}
 	if x.hi > 1 {
 		return halfPi.sub(atanDouble(whole(1).div(x)))
 	}
@@ -283,7 +307,8 @@ func atan2Float(y, x float64) float64 {
 	if r := math.Abs(y) / math.Abs(x); r < tiny {
 		a = whole(r)
 	} else if r < 1e30 {
-		a = atanDouble(whole(math.Abs(y)).div(whole(math.Abs(x))))
+		_, e := math.Frexp(x) // scaled, so that the division neither underflows nor overflows
+		a = atanDouble(whole(math.Ldexp(math.Abs(y), -e)).div(whole(math.Ldexp(math.Abs(x), -e))))
 	}
 	if x < 0 {
 		a = halfPi.scale(2).sub(a)
@@ -343,7 +368,9 @@ func halfExp(x float64) float64 {
 }
 
 func coshFloat(x float64) float64 {
-	x = math.Abs(x)
+	if x = math.Abs(x); x != x {
+		return x
+	}
 	if x > 40 {
 		if x <= 1420 {
 			return halfExp(x)
@@ -355,7 +382,7 @@ func coshFloat(x float64) float64 {
 }
 
 func tanhFloat(x float64) float64 {
-	if x == 0 || x != x {
+	if math.Abs(x) < tiny || x != x {
 		return x
 	}
 	if math.Abs(x) > 20 {

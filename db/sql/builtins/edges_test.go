@@ -136,6 +136,46 @@ func TestEdgeValues(t *testing.T) {
 	}
 }
 
+// TestImmutableIgnoresSession checks that no immutable call depends on the time zone, the styles or
+// the clock. The optimizer evaluates such calls once and caches the plan.
+func TestImmutableIgnoresSession(t *testing.T) {
+	e := &edgeTester{t: t, rng: rand.New(rand.NewPCG(5, 6)), values: map[uint32][]types.Datum{}}
+	plain, other := &scalar.Context{Settings: scalar.DefaultSettings()}, &scalar.Context{Settings: scalar.DefaultSettings(), TxnStart: 1e15}
+	other.Settings.Format = types.Format{Location: types.LoadZone("America/New_York"), DateStyle: "ISO, DMY", IntervalStyle: "iso_8601", ByteaEscape: true}
+	var overloads []*scalar.Overload
+	for _, name := range Names() {
+		overloads = append(overloads, DialectFunctions(name, true)...)
+	}
+	for _, sign := range Signs() {
+		overloads = append(overloads, Operators(sign)...)
+	}
+	for _, o := range overloads {
+		for _, elem := range []*types.Type{types.TimestampTZType, types.IntervalType, types.BytesType} {
+			call := &scalar.Call{Overload: o}
+			params := make([]*types.Type, len(o.Params))
+			for i, p := range o.Params {
+				if params[i] = (*comparison).concrete(nil, p, elem); p == types.AnyType {
+					params[i] = elem
+				}
+				call.Args = append(call.Args, &scalar.Const{Typ: params[i]})
+			}
+			if scalar.VolatilityOf(call) != scalar.Immutable {
+				continue
+			}
+			e.try(o.Name, params, false, o.Returns, func(a []types.Datum) (types.Datum, error) {
+				x, _ := scalar.Apply(plain, o, a)
+				if y, err := scalar.Apply(other, o, a); err == nil && types.Compare(x, y) != 0 {
+					t.Errorf("%s(%s) is immutable, but returns %v or %v", o.Name, typeList(params), x, y)
+				}
+				return nil, nil
+			})
+			if !slices.ContainsFunc(o.Params, func(p *types.Type) bool { return polymorphic(p) || p == types.AnyType }) {
+				break
+			}
+		}
+	}
+}
+
 func (e *edgeTester) aggregatesAndSets(name string) {
 	for _, a := range Aggregates(name) {
 		n := len(a.Params)

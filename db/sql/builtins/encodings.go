@@ -9,6 +9,7 @@ import (
 	"encoding/hex"
 	"hash/crc32"
 	"hash/fnv"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -101,7 +102,7 @@ func addEncodings(b *tables) {
 	for _, signature := range []string{"?concat(any...) text", "?concat_ws(text, any...) text", "?format(text, any...) text"} {
 		s := parseSignature(signature)
 		general := b.functions[s.name][0].Eval
-		b.postgres[s.name] = append(b.postgres[s.name], b.typedOverload(scalar.Immutable, signature, printing(len(s.params)-1, general)))
+		b.postgres[s.name] = append(b.postgres[s.name], b.printingOverload(signature, printing(len(s.params)-1, general)))
 	}
 }
 
@@ -157,7 +158,7 @@ func encode(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		}
 		s := base64.StdEncoding.EncodeToString(p)
 		var b strings.Builder
-		for len(s) > 76 {
+		for len(s) > 76 || len(s) == 76 && s[75] != '=' {
 			b.WriteString(s[:76] + "\n")
 			s = s[76:]
 		}
@@ -265,32 +266,16 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			b.write("%")
 			continue
 		}
-		number := func() (int, bool) {
-			from := i
-			for i < len(f) && f[i] >= '0' && f[i] <= '9' {
-				i++
+		spec, n, err := parseFormatSpecifier(f[i:])
+		if err != nil {
+			return nil, err
+		}
+		i += n - 1
+		left, width := spec.left, spec.width
+		if spec.widthArg >= 0 {
+			if spec.widthArg > 0 {
+				next = spec.widthArg - 1
 			}
-			n, _ := strconv.ParseInt(f[from:i], 10, 32) // a number out of range becomes the largest one
-			return int(n), i > from
-		}
-		from := i
-		if n, ok := number(); ok && i < len(f) && f[i] == '$' {
-			if n == 0 {
-				return nil, sqlstate.New(sqlstate.InvalidParameterValue, "format specifies argument 0, but arguments are numbered from 1")
-			}
-			next = n - 1
-			i++
-		} else {
-			i = from
-		}
-		left := false
-		for i < len(f) && f[i] == '-' {
-			left = true
-			i++
-		}
-		width, _ := number()
-		if i < len(f) && f[i] == '*' {
-			i++
 			if next >= len(args) {
 				return nil, tooFew
 			}
@@ -305,8 +290,8 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				left, width = true, -width
 			}
 		}
-		if i >= len(f) {
-			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unterminated format() type specifier").WithHint("For a single \"%%\" use \"%%%%\".")
+		if spec.arg > 0 {
+			next = spec.arg - 1
 		}
 		if next >= len(args) {
 			return nil, tooFew
@@ -325,10 +310,41 @@ func format(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	return b.result()
 }
 
+// formatSpecifier is what follows a % in format: [arg$][-][width|*[arg$]]type.
+type formatSpecifier struct {
+	arg      int // counted from 1; 0 for the next argument
+	widthArg int // likewise, or -1 if the width is a number
+	width    int
+	left     bool
+}
+
+var formatSpecifierSyntax = regexp.MustCompile(`^(?:(\d+)\$)?(-*)(?:(\*)(?:(\d+)\$)?|(\d*))[sIL]`)
+
+// parseFormatSpecifier returns the specifier at the start of s and its length.
+func parseFormatSpecifier(s string) (spec formatSpecifier, length int, err error) {
+	m := formatSpecifierSyntax.FindStringSubmatch(s)
+	if m == nil {
+		return spec, 0, sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized format() type specifier in \"%%%s\"", firstRunes(s, 8)).
+			WithHint("For a single \"%%\" use \"%%%%\".")
+	}
+	parse := func(digits string, isPosition bool) int {
+		n, problem := strconv.ParseInt("0"+digits, 10, 32)
+		if problem != nil {
+			err = sqlstate.New(sqlstate.NumericValueOutOfRange, "number is out of range")
+		} else if isPosition && digits != "" && n == 0 {
+			err = sqlstate.New(sqlstate.InvalidParameterValue, "format specifies argument 0, but arguments are numbered from 1")
+		}
+		return int(n)
+	}
+	spec = formatSpecifier{arg: parse(m[1], true), left: m[2] != "", widthArg: parse(m[4], true), width: parse(m[5], false)}
+	if m[3] == "" {
+		spec.widthArg = -1
+	}
+	return spec, len(m[0]), err
+}
+
 func formatted(kind byte, d types.Datum) (string, error) {
 	switch {
-	case kind != 's' && kind != 'I' && kind != 'L':
-		return "", sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized format() type specifier \"%c\"", kind).WithHint("For a single \"%%\" use \"%%%%\".")
 	case d == nil && kind == 's':
 		return "", nil
 	case d == nil && kind == 'L':

@@ -29,6 +29,11 @@ func addExtract(b *tables) {
 		return types.Decimal{Decimal: r}, nil
 	}
 	asFloat := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		if a[1].Family() == types.DateFamily && postgresDialect(c) { // PostgreSQL converts the date first
+			if _, err := types.Cast(a[1], types.DateType, types.TimestampType, nil, types.Implicit); err != nil {
+				return nil, err
+			}
+		}
 		r, err := extractField(c, unitName(text(a[0])), a[1])
 		if r == nil {
 			return nil, err

@@ -47,7 +47,7 @@ func (p *templateParser) skipBlanks() int {
 
 // parse reads the input. It stops without an error where either the input or the template ends.
 func (p *templateParser) parse(template string) error {
-	items, err := formatItems(template, timePatterns)
+	items, err := formatItems(template, timePatterns, true)
 	if err != nil {
 		return err
 	}

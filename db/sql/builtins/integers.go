@@ -68,14 +68,15 @@ func addIntegers(b *tables) {
 	b.registerOperators([]def{{"!(int) decimal", factorial}})
 }
 
-// shift moves bits; as on most processors, the distance counts modulo the width.
+// shift returns << or >>. The distance counts modulo the width, which is at least 32. Without the
+// PostgreSQL dialect, a negative distance is an error, and so is one of 64 or more for an INT8.
 func shift(t *types.Type, left bool) evalFunc {
-	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	return func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		x, n := integer(a[0]), integer(a[1])
-		if n < 0 || n >= 64 && t.Width == 64 {
+		if (n < 0 || n >= 64 && t.Width == 64) && !postgresDialect(c) {
 			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "shift argument out of range")
 		}
-		if n %= int64(max(t.Width, 32)); !left {
+		if n &= int64(max(t.Width, 32)) - 1; !left {
 			return types.Int(x >> n), nil
 		}
 		rest := 64 - t.Width

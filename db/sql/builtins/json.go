@@ -48,7 +48,7 @@ func step(j *types.JSON, key string) *types.JSON {
 	if j.Kind != types.JSONArray {
 		return j.Field(key)
 	}
-	n, err := strconv.Atoi(strings.TrimSpace(key))
+	n, err := pathIndex(key, 0)
 	if err != nil {
 		return nil
 	}
@@ -76,7 +76,10 @@ func addJSON(b *tables) {
 			{g.op + "(jsonb, text) " + g.typ, func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				return g.out(json(a[0]).Field(text(a[1])))
 			}},
-			{g.op + "(jsonb, int) " + g.typ, func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			{g.op + "(jsonb, int) " + g.typ, func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+				if j := json(a[0]); scalarJSON(j) && postgresDialect(c) { // PostgreSQL stores a scalar as an array of one
+					return g.out(types.ArrayJSON([]*types.JSON{j}).At(int(integer(a[1]))))
+				}
 				return g.out(json(a[0]).At(int(integer(a[1]))))
 			}},
 		})
@@ -113,13 +116,16 @@ func addJSON(b *tables) {
 			return removeKeys(json(a[0]), []types.Datum{a[1]})
 		}},
 		{"-(jsonb, text[]) jsonb", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			if err := checkPath(a[1]); err != nil {
+				return nil, err
+			}
 			return removeKeys(json(a[0]), array(a[1]).Items)
 		}},
 		{"-(jsonb, int) jsonb", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return removeAt(json(a[0]), int(integer(a[1])))
 		}},
 		{"#-(jsonb, text[]) jsonb", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return removePath(json(a[0]), array(a[1]).Items)
+			return removePath(json(a[0]), a[1])
 		}},
 	})
 	for _, o := range []*scalar.Overload{overload(scalar.Immutable, def{"|(jsonb, text[]) bool", exists(true)}), overload(scalar.Immutable, def{"&(jsonb, text[]) bool", exists(false)})} {
@@ -241,14 +247,25 @@ func removeAt(j *types.JSON, n int) (types.Datum, error) {
 	return types.ArrayJSON(slices.Delete(slices.Clone(j.Items), n, n+1)), nil
 }
 
-func removePath(j *types.JSON, keys []types.Datum) (types.Datum, error) {
+// checkPath returns an error if a list of keys has several dimensions.
+func checkPath(keys types.Datum) error {
+	if len(array(keys).Dims) > 1 {
+		return sqlstate.New(sqlstate.ArraySubscriptError, "wrong number of array subscripts")
+	}
+	return nil
+}
+
+func removePath(j *types.JSON, path types.Datum) (types.Datum, error) {
+	if err := checkPath(path); err != nil {
+		return nil, err
+	}
 	if scalarJSON(j) {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "cannot delete path in scalar")
 	}
 	if len(j.Items) == 0 {
 		return j, nil
 	}
-	r, err := change(j, keys, 1, func(at *types.JSON, key string) (*types.JSON, error) {
+	r, err := change(j, array(path).Items, 1, func(at *types.JSON, key string) (*types.JSON, error) {
 		if at.Kind == types.JSONObject {
 			d, err := removeKeys(at, []types.Datum{types.String(key)})
 			return json(d), err
@@ -264,11 +281,11 @@ func removePath(j *types.JSON, keys []types.Datum) (types.Datum, error) {
 }
 
 func pathIndex(key string, depth int) (int, error) {
-	n, err := strconv.Atoi(strings.TrimSpace(key))
+	n, err := strconv.ParseInt(strings.TrimLeft(key, " \t\n\r"), 10, 32)
 	if err != nil {
 		return 0, sqlstate.New(sqlstate.InvalidTextRepresentation, "path element at position %d is not an integer: \"%s\"", depth, key)
 	}
-	return n, nil
+	return int(n), nil
 }
 
 // change rebuilds the values along a path; f changes the object or array that holds the last key. What is not there stays away.

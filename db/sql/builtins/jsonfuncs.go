@@ -91,9 +91,9 @@ func tupleJSON(x *types.Tuple, t *types.Type, f *types.Format) *types.JSON {
 
 func addJSONFunctions(b *tables) {
 	for _, p := range []string{"json", "jsonb"} {
-		b.registerTyped(scalar.Immutable, "to_"+p+"(any) jsonb", toJSON)
-		b.registerTyped(scalar.Immutable, "?"+p+"_build_array(any...) jsonb", buildArray)
-		b.registerTyped(scalar.Immutable, "?"+p+"_build_object(any...) jsonb", buildObject)
+		b.registerPrinting("to_"+p+"(any) jsonb", toJSON)
+		b.registerPrinting("?"+p+"_build_array(any...) jsonb", buildArray)
+		b.registerPrinting("?"+p+"_build_object(any...) jsonb", buildObject)
 		b.register(scalar.Immutable, []def{
 			{p + "_typeof(jsonb) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				return types.String([...]string{"null", "string", "number", "boolean", "boolean", "array", "object"}[json(a[0]).Kind]), nil
@@ -128,13 +128,13 @@ func addJSONFunctions(b *tables) {
 				return types.Bool(err == nil), nil
 			}},
 			{p + "_remove_path(jsonb, text[]) jsonb", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return removePath(json(a[0]), array(a[1]).Items)
+				return removePath(json(a[0]), a[1])
 			}},
 		})
 	}
 	for _, signature := range []string{"array_to_json(anyarray", "row_to_json(record"} {
-		b.registerTyped(scalar.Immutable, signature+") jsonb", toJSON)
-		b.registerTyped(scalar.Immutable, signature+", bool) jsonb", toJSON)
+		b.registerPrinting(signature+") jsonb", toJSON)
+		b.registerPrinting(signature+", bool) jsonb", toJSON)
 	}
 	b.register(scalar.Immutable, []def{
 		{"?jsonb_set_lax(jsonb, text[], jsonb) jsonb", jsonSetLax}, {"?jsonb_set_lax(jsonb, text[], jsonb, bool) jsonb", jsonSetLax},
@@ -288,7 +288,7 @@ func jsonSetLax(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		full[2] = types.NullJSON
 		return jsonSet(c, full[:4])
 	case "delete_key":
-		return removePath(json(full[0]), array(full[1]).Items)
+		return removePath(json(full[0]), full[1])
 	case "return_target":
 		return full[0], nil
 	case "raise_exception":
@@ -299,6 +299,9 @@ func jsonSetLax(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 
 func jsonSet(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	value, create := json(a[2]), len(a) < 4 || bool(a[3].(types.Bool))
+	if err := checkPath(a[1]); err != nil {
+		return nil, err
+	}
 	if scalarJSON(json(a[0])) {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "cannot set path in scalar")
 	}
@@ -334,6 +337,9 @@ func jsonSet(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 
 func jsonInsert(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	value, after := json(a[2]), len(a) == 4 && bool(a[3].(types.Bool))
+	if err := checkPath(a[1]); err != nil {
+		return nil, err
+	}
 	if scalarJSON(json(a[0])) {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "cannot set path in scalar")
 	}

@@ -22,7 +22,10 @@ func outOfDomain() error {
 func floatFunc(f func(float64) float64, inDomain func(float64) bool) evalFunc {
 	return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 		x := float(a[0])
-		if x == x && inDomain != nil && !inDomain(x) {
+		if x != x && inDomain != nil {
+			return a[0], nil
+		}
+		if inDomain != nil && !inDomain(x) {
 			return nil, outOfDomain()
 		}
 		return types.Float(f(x)), nil
@@ -44,27 +47,16 @@ func unit(x float64) bool { return x >= -1 && x <= 1 }
 
 //house:flat declarations
 func addMath(b *tables) {
-	sin := func(x float64) float64 { s, _ := sinCos(x); return s.value() }
-	cos := func(x float64) float64 { _, c := sinCos(x); return c.value() }
-	tan := func(x float64) float64 { s, c := sinCos(x); return s.div(c).value() }
-	cot := func(x float64) float64 {
-		s, c := sinCos(x)
-		if math.Abs(s.hi) < tiny {
-			return c.hi / s.hi
-		}
-		return c.div(s).value()
-	}
+	cot := func(x float64) float64 { return 1 / tanFloat(x) }
 	for _, f := range []struct {
 		name     string
 		f        func(float64) float64
 		inDomain func(float64) bool
 	}{
-		{"sin", sin, finite}, {"cos", cos, finite}, {"tan", tan, finite}, {"cot", cot, finite},
-		{"sind", ofDegrees(func(sin, _ double) float64 { return sin.value() }), finite},
-		{"cosd", ofDegrees(func(_, cos double) float64 { return cos.value() }), finite},
-		{"tand", ofDegrees(ratio), finite}, {"cotd", ofDegrees(func(sin, cos double) float64 { return ratio(cos, sin) }), finite},
+		{"sin", sinFloat, finite}, {"cos", cosFloat, finite}, {"tan", tanFloat, finite}, {"cot", cot, finite},
+		{"sind", sinDegrees, finite}, {"cosd", cosDegrees, finite}, {"tand", tanDegrees, finite}, {"cotd", cotDegrees, finite},
 		{"asin", asinFloat, unit}, {"acos", acosFloat, unit}, {"atan", atanFloat, nil},
-		{"asind", asinDegrees, unit}, {"acosd", acosDegrees, unit}, {"atand", func(x float64) float64 { return toDegrees(atanFloat(x)) }, nil},
+		{"asind", asinDegrees, unit}, {"acosd", acosDegrees, unit}, {"atand", func(x float64) float64 { return arcDegrees(atanFloat(x)) }, nil},
 		{"sinh", sinhFloat, nil}, {"cosh", coshFloat, nil}, {"tanh", tanhFloat, nil}, {"asinh", asinhFloat, nil},
 		{"acosh", acoshFloat, func(x float64) bool { return x >= 1 }}, {"atanh", atanhFloat, unit},
 		{"cbrt", cbrtFloat, nil},
@@ -134,7 +126,7 @@ func (b *tables) addRoots() {
 			return types.Float(atan2Float(float(a[0]), float(a[1]))), nil
 		}},
 		{"atan2d(float, float) float", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Float(toDegrees(atan2Float(float(a[0]), float(a[1])))), nil
+			return types.Float(arcDegrees(atan2Float(float(a[0]), float(a[1])))), nil
 		}},
 		{"pi() float", func(*scalar.Context, []types.Datum) (types.Datum, error) { return types.Float(math.Pi), nil }},
 		{"isnan(float) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -249,7 +241,7 @@ func roundFloat(x float64, digits int64) (types.Datum, error) {
 }
 
 // widthBucket is width_bucket(x, low, high, count) of floats or decimals.
-func widthBucket(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+func widthBucket(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	var v [3]*apd.Decimal
 	for i := range v {
 		if f, ok := a[i].(types.Float); ok {
@@ -278,12 +270,23 @@ func widthBucket(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	case x.Cmp(high) != -direction:
 		return types.Int(n + 1), nil
 	}
+	if f, ok := a[0].(types.Float); ok && postgresDialect(c) {
+		// PostgreSQL rounds each step. Where a step overflows, the exact result follows below.
+		bucket := float64(float64(n)*(float64(f)-float(a[1])))/(float(a[2])-float(a[1])) + 1
+		if bucket-bucket == 0 {
+			return types.Int(bucket), nil
+		}
+	}
 	var part, size apd.Decimal
 	exact := exactContext()
 	ed := apd.MakeErrDecimal(&exact)
 	ed.Mul(&part, ed.Sub(&part, x, low), apd.New(n, 0))
 	if ed.Sub(&size, high, low); ed.Err() != nil {
 		return nil, decimalOverflow()
+	}
+	if a[0].Family() == types.DecimalFamily && postgresDialect(c) {
+		part.Set(quotient(&part, &size, quotientScale(&part, &size)))
+		size.SetInt64(1)
 	}
 	bucket, err := truncated(&part, &size).Int64()
 	return types.Int(bucket + 1), err

@@ -1,6 +1,7 @@
 package builtins
 
 import (
+	"math"
 	"strconv"
 	"strings"
 
@@ -11,264 +12,97 @@ import (
 	"github.com/cockroachdb/apd/v3"
 )
 
-var numberPatterns = strings.Fields("EEEE PR MI PL SG RN 9 0 . , D G S L V")
-
-// numberFormat is a format of numbers, looked over once.
-type numberFormat struct {
-	items              []formatItem
-	whole, frac        int // digits before and behind the point
-	zeroFrom           int // the first 0 before the point: from there on, zeros are written
-	lastZero           int // the last 0 behind the point: up to there, zeros stay with FM
-	shift              int // digits behind V
-	point, v           bool
-	fill               bool
-	noFraction         bool // the number has no digits after the point, so the point is not written
-	sign, pr, exponent bool
-	roman, hasSign     bool
+// formatNumber returns to_char for numbers of a type.
+func formatNumber(typ *types.Type) evalFunc {
+	return func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		t, err := parseNumberTemplate(text(a[1]))
+		if err != nil || len(t.items) == 0 {
+			return types.String(""), err
+		}
+		if t.exponent {
+			return types.String(t.scientific(a[0], typ)), nil
+		}
+		var digits string
+		if t.roman {
+			n, err := types.Cast(a[0], typ, types.Int4Type, nil, types.Explicit)
+			if err != nil && typ.Family != types.FloatFamily && postgresDialect(c) {
+				return nil, err
+			}
+			whole, _ := n.(types.Int)
+			digits = romanNumber(int64(whole))
+		} else if digits, err = t.digits(c, a[0], typ); err != nil {
+			return nil, err
+		}
+		return newNumberWriter(t, digits).write()
+	}
 }
 
-func readNumberFormat(f string) (*numberFormat, error) {
-	items, err := formatItems(f, numberPatterns)
-	if err != nil {
-		return nil, err
+// digits returns x, scaled by V and rounded, as text. It adjusts the digit positions of t.
+func (t *numberTemplate) digits(c *scalar.Context, x types.Datum, typ *types.Type) (string, error) {
+	t.whole += t.shift
+	if f, ok := x.(types.Float); ok {
+		scale, significant := powFloat(10, float64(t.shift)), 15
+		v := float64(float64(f) * scale)
+		if typ.Width == 32 {
+			v, significant = float64(float32(float32(f)*float32(scale))), 6
+		}
+		t.frac = min(t.frac, max(significant-len(fixedFloat(math.Abs(v), 0)), 0))
+		return fixedFloat(v, t.frac), nil
 	}
-	nf := &numberFormat{items: items, zeroFrom: -1}
-	nf.fill = strings.HasPrefix(strings.ToUpper(f), "FM") || strings.HasSuffix(strings.ToUpper(f), "FM")
-	for _, it := range nf.items {
-		nf.fill = nf.fill || it.fill
-		switch it.pattern {
-		case "9", "0":
-			switch {
-			case nf.v:
-				nf.shift++
-				nf.whole++
-			case nf.point:
-				nf.frac++
-				if it.pattern == "0" {
-					nf.lastZero = nf.frac
-				}
-			default:
-				if it.pattern == "0" && nf.zeroFrom < 0 {
-					nf.zeroFrom = nf.whole
-				}
-				nf.whole++
+	if t.shift > types.MaxDigits/2 || t.frac > maxDecimalScale {
+		return "", decimalOverflow()
+	}
+	v := new(apd.Decimal).Set(exactly(x))
+	v.Exponent += int32(t.shift)
+	if postgresDialect(c) && typ.Family == types.IntFamily {
+		for _, d := range []*apd.Decimal{v, apd.New(1, int32(t.shift))} {
+			if _, err := types.Cast(types.Decimal{Decimal: d}, types.DecimalType, typ, nil, types.Explicit); err != nil {
+				return "", err
 			}
-		case ".", "D":
-			if nf.point {
-				return nil, sqlstate.New(sqlstate.SyntaxError, "multiple decimal points")
-			}
-			nf.point = true
-		case "V":
-			nf.v = true
-		case "S", "SG", "MI":
-			nf.hasSign = true
-			nf.sign = nf.sign || it.pattern == "S"
-		case "PR":
-			nf.pr = true
-		case "EEEE":
-			nf.exponent = true
-		case "RN":
-			nf.roman = true
 		}
 	}
-	if nf.v && nf.point {
-		return nil, sqlstate.New(sqlstate.SyntaxError, `cannot use "V" and decimal point together`)
-	}
-	return nf, nil
+	return string(types.AppendDecimal(nil, types.RoundDecimal(v, int32(t.frac)))), nil
 }
 
-func formatInt(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	return formatNumber(apd.New(integer(a[0]), 0), text(a[1]), 0)
+func fixedFloat(x float64, frac int) string {
+	if x-x != 0 {
+		return string(types.AppendFloat(nil, x, false, nil))
+	}
+	return strconv.FormatFloat(x, 'f', frac, 64)
 }
 
-// formatFloat is to_char of a float that has a number of significant digits.
-func formatFloat(x float64, f string, digits int) (types.Datum, error) {
-	d := types.FloatToDecimal(x, false)
-	if d.Form == apd.Finite {
-		// PostgreSQL rounds the exact binary value, which these digits are close enough to.
-		d, _, _ = apd.NewFromString(strconv.FormatFloat(x, 'e', 40, 64))
+// scientific formats x for EEEE.
+func (t *numberTemplate) scientific(x types.Datum, typ *types.Type) string {
+	f, isFloat := x.(types.Float)
+	if typ == types.Int4Type {
+		f, isFloat = types.Float(integer(x)), true
 	}
-	return formatNumber(d, f, digits)
+	var s string
+	switch {
+	case isFloat && f-f != 0, !isFloat && exactly(x).Form != apd.Finite:
+		return " " + strings.Repeat("#", t.whole) + "." + strings.Repeat("#", t.frac+4)
+	case isFloat:
+		s = strconv.FormatFloat(float64(f), 'e', t.frac, 64)
+	default:
+		mantissa, exp := new(apd.Decimal).Set(exactly(x)), int32(0)
+		if !mantissa.IsZero() {
+			exp = digitsBefore(mantissa) - 1
+		}
+		mantissa.Exponent -= exp
+		s = string(types.AppendDecimal(nil, types.RoundDecimal(mantissa, int32(t.frac)))) + "e"
+		if exp >= 0 {
+			s += "+"
+		}
+		s += padded(int64(exp), 2, false)
+	}
+	if s[0] != '-' {
+		return " " + s
+	}
+	return s
 }
 
-// formatNumber is to_char of a number. If digits is not 0, it limits the significant digits after
-// the point, and halves are rounded to even as printf does.
-func formatNumber(x *apd.Decimal, f string, digits int) (types.Datum, error) {
-	nf, err := readNumberFormat(f)
-	if err != nil {
-		return nil, err
-	}
-	if nf.roman {
-		return types.String(romanNumber(x, nf.fill)), nil
-	}
-	if nf.exponent {
-		return types.String(scientific(x, nf.frac)), nil
-	}
-	if nf.shift > 0 {
-		x = &apd.Decimal{Form: x.Form, Negative: x.Negative, Exponent: x.Exponent + int32(nf.shift), Coeff: x.Coeff}
-	}
-	if digits > 0 {
-		wholeDigits := len(types.AppendDecimal(nil, types.RoundDecimal(new(apd.Decimal).Abs(x), 0)))
-		if nf.frac = min(nf.frac, max(digits-wholeDigits, 0)); x.Form == apd.Finite {
-			var even apd.Decimal
-			c := apd.Context{Precision: 400, MaxExponent: apd.MaxExponent, MinExponent: apd.MinExponent, Rounding: apd.RoundHalfEven}
-			if _, err := c.Quantize(&even, x, -int32(nf.frac)); err == nil {
-				x = &even
-			}
-		}
-	}
-	r := types.RoundDecimal(x, int32(nf.frac))
-	whole, frac, _ := strings.Cut(string(types.AppendDecimal(nil, new(apd.Decimal).Abs(r))), ".")
-	nf.noFraction = frac == "" && len(whole) <= nf.whole
-	if whole == "0" && nf.whole > 0 && nf.frac > 0 && nf.zeroFrom < 0 {
-		whole = ""
-	}
-	if whole == "0" && nf.frac > 0 && nf.whole == 0 {
-		whole = ""
-	}
-	if len(whole) > nf.whole {
-		whole, frac = strings.Repeat("#", nf.whole), strings.Repeat("#", nf.frac)
-	}
-	return types.String(nf.write(whole, frac, r.Negative && !r.IsZero())), nil
-}
-
-// write fills the digits into the format, from left to right.
-func (nf *numberFormat) write(whole, frac string, negative bool) string {
-	var b strings.Builder
-	started, at := false, 0 // whether a digit was written; the place before the point
-	sign := func(plus string) string {
-		if negative {
-			return "-"
-		}
-		return plus
-	}
-	blank := func() {
-		if !nf.fill {
-			b.WriteByte(' ')
-		}
-	}
-	if nf.fill {
-		keep := len(strings.TrimRight(frac, "0"))
-		if frac = frac[:min(max(keep, nf.lastZero), len(frac))]; frac == "" && whole == "" && nf.whole > 0 {
-			whole = "0"
-		}
-	}
-	pendingSign := !nf.hasSign && !nf.pr || nf.sign && strings.HasPrefix(strings.ToUpper(nf.items[0].text), "S")
-	begin := func() {
-		if started {
-			return
-		}
-		started = true
-		switch {
-		case nf.pr && negative:
-			b.WriteByte('<')
-		case nf.pr:
-			blank()
-		case pendingSign && nf.sign:
-			b.WriteString(sign("+"))
-		case pendingSign && negative:
-			b.WriteByte('-')
-		case pendingSign:
-			blank()
-		}
-	}
-	point := false
-	for i, it := range nf.items {
-		switch it.pattern {
-		case "9", "0":
-			switch {
-			case point:
-				if len(frac) > 0 {
-					b.WriteByte(frac[0])
-					frac = frac[1:]
-				}
-			default:
-				left := nf.whole - at // digits from here to the point
-				at++
-				switch {
-				case left <= len(whole):
-					begin()
-					b.WriteByte(whole[len(whole)-left])
-				case nf.zeroFrom >= 0 && at > nf.zeroFrom:
-					begin()
-					b.WriteByte('0')
-				default:
-					blank()
-				}
-			}
-		case ".", "D":
-			begin()
-			point = true
-			if !nf.noFraction {
-				b.WriteByte('.')
-			}
-		case ",", "G":
-			if started {
-				b.WriteByte(',')
-			} else {
-				blank()
-			}
-		case "S":
-			if i > 0 {
-				b.WriteString(sign("+"))
-			}
-		case "SG":
-			b.WriteString(sign("+"))
-		case "MI":
-			if negative {
-				b.WriteByte('-')
-			} else {
-				blank()
-			}
-		case "PL":
-			if negative {
-				blank()
-			} else {
-				b.WriteByte('+')
-			}
-		case "PR":
-			if negative {
-				b.WriteByte('>')
-			} else {
-				blank()
-			}
-		case "L":
-			blank()
-		case "":
-			b.WriteString(it.text)
-		}
-	}
-	return b.String()
-}
-
-// scientific is the format with EEEE.
-func scientific(x *apd.Decimal, frac int) string {
-	if x.Form != apd.Finite {
-		return " #." + strings.Repeat("#", frac+4)
-	}
-	exp := int32(0)
-	if !x.IsZero() {
-		exp = int32(x.NumDigits()) + x.Exponent - 1
-	}
-	m := types.RoundDecimal(&apd.Decimal{Negative: x.Negative, Exponent: x.Exponent - exp, Coeff: x.Coeff}, int32(frac))
-	if m.NumDigits()+int64(m.Exponent) > 1 { // rounded up to ten
-		exp++
-		m = types.RoundDecimal(&apd.Decimal{Negative: m.Negative, Exponent: m.Exponent - 1, Coeff: m.Coeff}, int32(frac))
-	}
-	s := string(types.AppendDecimal(nil, m))
-	if !m.Negative {
-		s = " " + s
-	}
-	sign := "+"
-	if exp < 0 {
-		sign, exp = "-", -exp
-	}
-	return s + "e" + sign + padded(int64(exp), 2, false)
-}
-
-func romanNumber(x *apd.Decimal, fill bool) string {
-	n, err := types.RoundDecimal(x, 0).Int64()
-	if err != nil || n < 1 || n > 3999 {
+func romanNumber(n int64) string {
+	if n < 1 || n > 3999 {
 		return strings.Repeat("#", 15)
 	}
 	var b strings.Builder
@@ -280,42 +114,172 @@ func romanNumber(x *apd.Decimal, fill bool) string {
 			b.WriteString(d.s)
 		}
 	}
-	if fill {
-		return b.String()
-	}
-	return strings.Repeat(" ", max(15-b.Len(), 0)) + b.String()
+	return b.String()
 }
 
-// toNumber reads the digits that a format has places for.
-func toNumber(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-	nf, err := readNumberFormat(text(a[1]))
-	if err != nil {
-		return nil, err
+// numberWriter fills a template with the digits of a number.
+type numberWriter struct {
+	numberTemplate
+	out      []byte
+	number   string // without its sign
+	negative bool
+	at       int // the next byte of number
+	position int // the next digit position of the template
+	leading  int // digit positions before the first digit
+	end      int // the position after which a trailing sign is written
+	last     int // with FM, the last byte of number to write; otherwise -1
+
+	signWritten, inNumber bool
+}
+
+func newNumberWriter(t *numberTemplate, digits string) *numberWriter {
+	w := &numberWriter{numberTemplate: *t, last: -1}
+	w.number, w.negative = strings.CutPrefix(digits, "-")
+	if t.roman {
+		return w
 	}
-	s := strings.TrimSpace(text(a[0]))
-	negative := strings.HasPrefix(s, "-") || strings.HasPrefix(s, "<") || strings.HasSuffix(s, "-") || nf.hasSign && strings.Contains(s, "-")
-	var b strings.Builder
-	whole, point := 0, false
-	for _, r := range s {
-		switch {
-		case r >= '0' && r <= '9':
-			if !point {
-				if whole++; whole > nf.whole {
-					continue
-				}
-			}
-			b.WriteRune(r)
-		case r == '.' && nf.point && !point:
-			point = true
-			b.WriteByte('.')
+	whole, _, _ := strings.Cut(w.number, ".")
+	if w.leading = max(t.whole-len(whole), 0); len(whole) > t.whole {
+		w.number = strings.Repeat("#", t.whole) + "." + strings.Repeat("#", t.frac)
+	}
+	if w.signWritten = t.minus; !t.minus && !t.plus {
+		w.signWritten = !w.negative && t.fill && !t.anchored
+		w.brackets = t.brackets && (w.negative || !t.fill)
+		w.signFirst = t.signFirst && t.beforeSign != t.whole
+	}
+	if t.fill && t.point && strings.Contains(w.number, ".") {
+		w.last = len(strings.TrimRight(w.number, "0")) - 1
+		if t.zeroEnd > w.leading {
+			w.last = max(w.last, min(len(w.number)-1, t.zeroEnd-w.leading))
 		}
 	}
-	if b.Len() == 0 {
-		return nil, sqlstate.New(sqlstate.InvalidTextRepresentation, "invalid input syntax for type numeric: \"%s\"", s)
+	if w.end = t.whole + t.frac - 1; !w.signWritten || w.leading > 0 {
+		w.end++
 	}
-	d, err := types.ParseText(b.String(), types.DecimalType, nil)
-	if err != nil || !negative {
-		return d, err
+	if t.point {
+		w.end++
 	}
-	return types.Decimal{Decimal: new(apd.Decimal).Neg(number(d))}, nil
+	return w
+}
+
+func (w *numberWriter) put(s string) { w.out = append(w.out, s...) }
+
+// putIf writes s if the condition holds, and otherwise padding.
+func (w *numberWriter) putIf(condition bool, s string) {
+	if condition {
+		w.put(s)
+	} else if !w.fill {
+		w.put(" ")
+	}
+}
+
+func (w *numberWriter) putSign(minus, plus string) {
+	if w.negative {
+		w.put(minus)
+	} else {
+		w.put(plus)
+	}
+}
+
+func (w *numberWriter) write() (types.Datum, error) {
+	for _, it := range w.items {
+		switch it.pattern {
+		case "":
+			w.put(it.text)
+		case "9", "0", ".", "D":
+			if !w.roman {
+				w.leadingSign()
+				w.digit(it.pattern == "0")
+			}
+		case ",", "G":
+			w.putIf(w.inNumber, ",")
+		case "L":
+			w.put(" ")
+		case "RN":
+			w.put(strings.Repeat(" ", w.romanPadding()) + name(w.number[w.at:], formatItem{text: it.text}, 0))
+		case "TH":
+			if w.roman || w.negative || w.point || w.number[0] == '#' {
+				continue
+			}
+			if !isDigit(w.number[len(w.number)-1]) {
+				return nil, sqlstate.New(sqlstate.InvalidTextRepresentation, "\"%s\" is not a number", w.number)
+			}
+			w.put(ordinal(w.number, it.text))
+		case "MI":
+			w.putIf(w.negative, "-")
+		case "PL":
+			w.putIf(!w.negative && !w.roman, "+")
+		case "SG":
+			if w.roman { // PostgreSQL writes a zero byte for the sign, which ends the text
+				w.put("\x00")
+			}
+			w.putSign("-", "+")
+		}
+	}
+	s, _, _ := strings.Cut(string(w.out), "\x00")
+	return types.String(s), nil
+}
+
+func (w *numberWriter) romanPadding() int {
+	if w.fill {
+		return 0
+	}
+	return max(15-len(w.number), 0)
+}
+
+// atBareZero reports whether the next digit is the 0 of "0.5", which only the pattern 0 shows.
+func (w *numberWriter) atBareZero() bool {
+	return !w.zero && w.at == 0 && w.number[0] == '0' && w.frac > 0
+}
+
+// endsAtPoint reports whether FM has removed all digits after the point.
+func (w *numberWriter) endsAtPoint() bool { return w.last >= 0 && w.number[w.last] == '.' }
+
+// leadingSign writes the sign if the next position holds the first digit.
+func (w *numberWriter) leadingSign() {
+	first := w.position >= w.leading || w.zero && w.zeroStart == w.position
+	if w.signWritten || !first || w.atBareZero() && !w.endsAtPoint() || w.anchored && !w.signFirst {
+		return
+	}
+	switch w.signWritten = true; {
+	case w.anchored:
+		w.putSign("-", "+")
+	case w.brackets:
+		w.putSign("<", " ")
+	default:
+		w.putIf(w.negative, "-")
+	}
+}
+
+// digit writes one digit position or the point, and a trailing sign after the last one.
+func (w *numberWriter) digit(keepZero bool) {
+	w.inNumber = false
+	if w.position < w.leading {
+		w.inNumber = w.zero && w.zeroStart <= w.position
+		w.putIf(w.inNumber, "0")
+	} else {
+		next := "\x00" // a template that is longer than the number ends here
+		if w.at < len(w.number) {
+			next = w.number[w.at : w.at+1]
+		}
+		switch {
+		case next == ".":
+			w.put(next)
+		case w.last >= 0 && w.at > w.last && !keepZero:
+		case w.atBareZero():
+			w.putIf(w.endsAtPoint(), "0")
+		default:
+			w.put(next)
+			w.inNumber = true
+		}
+		w.at = min(w.at+1, len(w.number))
+	}
+	if w.position++; w.position != w.end || w.last == w.at {
+		return
+	}
+	if w.signWritten && w.brackets {
+		w.putSign(">", " ")
+	} else if w.anchored && !w.signFirst {
+		w.putSign("-", "+")
+	}
 }

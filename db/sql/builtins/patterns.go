@@ -43,6 +43,9 @@ func addPatterns(b *tables) {
 
 func likeOperator(name string, of *types.Type, fold, negate bool) *scalar.Overload {
 	match := func(s, p string) (bool, error) {
+		if of == types.BytesType { // _ matches one byte
+			s, p = fromLatin1(s), fromLatin1(p)
+		}
 		if fold {
 			s, p = strings.ToLower(s), strings.ToLower(p)
 		}
@@ -81,10 +84,7 @@ func like(s, p, escape string) (bool, error) {
 			continue
 		}
 		if i == len(s) {
-			if p[j:] == escape && escape != "" && s == "" { // PostgreSQL does not look at the pattern then
-				return false, nil
-			}
-			return j == len(p), dangling(p[j:], escape)
+			return j == len(p), nil
 		}
 		ok, ds, dp := false, 0, 0
 		if j < len(p) {
@@ -129,4 +129,13 @@ func dangling(rest, escape string) error {
 		return sqlstate.New(sqlstate.InvalidEscapeSequence, "LIKE pattern must not end with escape character")
 	}
 	return nil
+}
+
+// fromLatin1 returns the text that has one character for each byte of s.
+func fromLatin1(s string) string {
+	decoded := make([]byte, 0, len(s))
+	for i := range len(s) {
+		decoded = utf8.AppendRune(decoded, rune(s[i]))
+	}
+	return string(decoded)
 }

@@ -1,9 +1,9 @@
 package builtins
 
 import (
+	"fmt"
 	"regexp"
 	"strings"
-	"unicode"
 	"unicode/utf8"
 
 	"simulacrum/db/sql/scalar"
@@ -122,48 +122,51 @@ func regexpSplit(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 // maxPattern limits the length of a regular expression, which takes far more memory when compiled.
 const maxPattern = 256 << 10
 
-// compileRegexp reads a regular expression of PostgreSQL's kind. Its escapes for borders of words become \b; references
-// back and looking ahead are refused, because matching must not take longer than the text is long.
+// compileRegexp compiles a regular expression. Back references and lookaround are refused, so that
+// matching takes linear time.
 func compileRegexp(c *scalar.Context, pattern, flags string) (*regexp.Regexp, error) {
 	if len(pattern) > maxPattern || len(flags) > maxPattern {
 		return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: it is longer than %d KiB", maxPattern>>10)
 	}
-	v, err := c.Memo("regexp "+flags+" "+pattern, func() (any, error) {
-		goFlags := "s"
-		literal := false
-		for _, f := range flags {
-			switch f {
-			case 'i':
-				goFlags += "i"
-			case 'c':
-				goFlags = strings.ReplaceAll(goFlags, "i", "")
-			case 'e', 't', 'b':
-			case 'n', 'm':
-				goFlags = strings.Replace(goFlags, "s", "", 1) + "m"
-			case 's':
-			case 'w':
-				goFlags += "m"
-			case 'p':
-				goFlags = strings.Replace(goFlags, "s", "", 1)
-			case 'x':
-				pattern = strings.Join(strings.Fields(pattern), "")
-			case 'q':
-				literal = true
-			default:
-				return nil, sqlstate.New(sqlstate.InvalidParameterValue, "invalid regular expression option: \"%c\"", f)
-			}
+	v, err := c.Memo(fmt.Sprintf("regexp %t %q %s", postgresDialect(c), flags, pattern), func() (any, error) {
+		translated, err := goSyntax(c, pattern, flags)
+		if err != nil {
+			return nil, err
 		}
-		if literal {
-			pattern = regexp.QuoteMeta(pattern)
-		} else {
-			pattern = strings.NewReplacer(`\\`, `\\`, `\y`, `\b`, `\m`, `\b`, `\M`, `\b`, `\Y`, `\B`, `\Z`, `\z`, `[[:<:]]`, `\b`, `[[:>:]]`, `\b`).Replace(pattern)
-		}
-		return compileGoRegexp(c, "(?"+goFlags+")"+pattern)
+		return compileGoRegexp(c, translated)
 	})
 	if err != nil {
 		return nil, err
 	}
 	return v.(*regexp.Regexp), nil
+}
+
+// goSyntax returns a pattern in Go's syntax. Without the PostgreSQL dialect the pattern already has
+// that syntax, as in CockroachDB, but may also use PostgreSQL's escapes for word boundaries.
+func goSyntax(c *scalar.Context, pattern, flags string) (string, error) {
+	var o regexpOptions
+	for _, f := range flags {
+		if f == 'e' { // PostgreSQL's functions treat it as b, unlike the embedded option
+			f = 'b'
+		}
+		if !o.set(f) {
+			return "", sqlstate.New(sqlstate.InvalidParameterValue, "invalid regular expression option: \"%c\"", f)
+		}
+	}
+	if postgresDialect(c) {
+		return translateRegexp(pattern, o)
+	}
+	if o.expanded {
+		pattern = strings.Join(strings.Fields(pattern), "")
+	}
+	if o.flavor == literalRegexp {
+		return o.goFlags() + regexp.QuoteMeta(pattern), nil
+	}
+	return o.goFlags() + strings.NewReplacer(`\\`, `\\`, `\y`, `\b`, `\m`, `\b`, `\M`, `\b`, `\Y`, `\B`, `\Z`, `\z`, `[[:<:]]`, `\b`, `[[:>:]]`, `\b`).Replace(pattern), nil
+}
+
+func errUnsupportedRegexp() error {
+	return sqlstate.New(sqlstate.FeatureNotSupported, "back references and lookaround in regular expressions are not supported")
 }
 
 // compileGoRegexp compiles a pattern in Go's syntax. As in PostgreSQL it prefers the longest match,
@@ -174,7 +177,7 @@ func compileGoRegexp(c *scalar.Context, pattern string) (*regexp.Regexp, error) 
 		if err != nil {
 			problem := strings.TrimPrefix(err.Error(), "error parsing regexp: ")
 			if unsupportedRegexp.MatchString(problem) {
-				return nil, sqlstate.New(sqlstate.FeatureNotSupported, "back references and lookaround in regular expressions are not supported")
+				return nil, errUnsupportedRegexp()
 			}
 			return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: %s", problem)
 		}
@@ -192,10 +195,19 @@ func compileGoRegexp(c *scalar.Context, pattern string) (*regexp.Regexp, error) 
 // unsupportedRegexp matches Go's errors for back references, lookahead and lookbehind.
 var unsupportedRegexp = regexp.MustCompile("^[^`]*`(\\\\[1-9]|\\(\\?<?[=!])")
 
-// compileSimilar turns a pattern of SIMILAR TO into a regular expression for the whole text.
+// compileSimilar compiles a pattern of SIMILAR TO, which must match the whole text.
 func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, error) {
+	parts, err := similarParts(pattern, escape)
+	if err != nil {
+		return nil, err
+	}
+	return compileRegexp(c, "^(?:"+strings.Join(parts, ")(?:")+")$", "")
+}
+
+// similarParts splits a pattern of SIMILAR TO where the escape character precedes a double quote,
+// and returns each part as a regular expression.
+func similarParts(pattern, escape string) (parts []string, err error) {
 	var b strings.Builder
-	b.WriteString("^(?:")
 	classStart := -1 // where the bracket expression at i begins, if there is one
 	for i := 0; i < len(pattern); {
 		r, n := utf8.DecodeRuneInString(pattern[i:])
@@ -206,10 +218,13 @@ func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, 
 				continue // PostgreSQL ignores an escape character at the end, where LIKE refuses it
 			}
 			r, n = utf8.DecodeRuneInString(pattern[i:])
-			if r < utf8.RuneSelf && (unicode.IsLetter(r) || unicode.IsDigit(r)) {
-				b.WriteString(`\` + string(r)) // an escape of regular expressions, such as \d and \A
+			if r == '"' && classStart < 0 {
+				parts = append(parts, b.String())
+				b.Reset()
+			} else if r < utf8.RuneSelf {
+				b.WriteString(`\` + string(r)) // letters keep their meaning as escapes, such as \d and \A
 			} else {
-				b.WriteString(regexp.QuoteMeta(string(r)))
+				b.WriteRune(r)
 			}
 		case classStart >= 0:
 			if end := strings.Index(pattern[i:], ":]"); end > 0 && strings.HasPrefix(pattern[i:], "[:") {
@@ -223,6 +238,8 @@ func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, 
 		case r == '[':
 			classStart = i
 			b.WriteByte('[')
+		case r == '(':
+			b.WriteString("(?:")
 		case r == '%':
 			b.WriteString(".*")
 		case r == '_':
@@ -234,8 +251,10 @@ func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, 
 		}
 		i += n
 	}
-	b.WriteString(")$")
-	return compileRegexp(c, b.String(), "")
+	if len(parts) > 2 {
+		return nil, sqlstate.New("2200C", "SQL regular expression may not contain more than two escape-double-quote separators")
+	}
+	return append(parts, b.String()), nil
 }
 
 // similarPart is substring(s FROM pattern FOR escape): if the whole text is similar to the pattern, the part between the two places where
@@ -245,21 +264,21 @@ func similarPart(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if utf8.RuneCountInString(escape) > 1 {
 		return nil, sqlstate.New(sqlstate.InvalidEscapeSequence, "invalid escape string").WithHint("Escape string must be empty or one character.")
 	}
-	parts := []string{"", text(a[1]), ""}
-	if cut := strings.Split(text(a[1]), escape+`"`); escape != "" && len(cut) > 3 {
-		return nil, sqlstate.New("2200C", "SQL regular expression may not contain more than two escape-double-quote separators")
-	} else if escape != "" && len(cut) > 1 {
-		parts = append(cut, "")[:3]
+	if _, err := compileSimilar(c, text(a[1]), escape); err != nil {
+		return nil, err
 	}
+	parts, _ := similarParts(text(a[1]), escape)
+	if len(parts) == 1 {
+		parts = []string{"", parts[0]}
+	}
+	parts = append(parts, "")
 	for i, p := range parts {
-		re, err := compileSimilar(c, p, escape)
-		if err != nil {
+		var err error
+		if parts[i], err = goSyntax(c, "(?:"+p+")", ""); err != nil {
 			return nil, err
 		}
-		_, whole, _ := strings.Cut(re.String(), "^")
-		parts[i] = strings.TrimSuffix(whole, "$")
 	}
-	re, err := regexp.Compile("(?s)^(?U:" + parts[0] + ")(?P<part>" + parts[1] + ")" + parts[2] + "$")
+	re, err := regexp.Compile("^(?U:" + parts[0] + ")(?P<part>" + parts[1] + ")" + parts[2] + "$")
 	if err != nil {
 		return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: %s", err)
 	}

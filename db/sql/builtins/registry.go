@@ -204,9 +204,11 @@ func (b *tables) register(v scalar.Volatility, defs []def) {
 	}
 }
 
-func (b *tables) registerOperators(defs []def) {
+func (b *tables) registerOperators(defs []def) { b.registerOperatorsAs(scalar.Immutable, defs) }
+
+func (b *tables) registerOperatorsAs(v scalar.Volatility, defs []def) {
 	for _, d := range defs {
-		o := overload(scalar.Immutable, d)
+		o := overload(v, d)
 		b.operators[o.Name] = append(b.operators[o.Name], o)
 	}
 }

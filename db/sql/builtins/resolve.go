@@ -259,6 +259,15 @@ func concrete(params, args []*types.Type) []*types.Type {
 	if elem == nil {
 		elem = types.StringType
 	}
+	for i, p := range params {
+		a := args[i]
+		if p.Family == types.ArrayFamily && a.Elem != nil {
+			a = a.Elem
+		}
+		if polymorphic(p) && !types.Equal(a, elem) { // one argument's modifiers must not cut another
+			elem = bare(elem)
+		}
+	}
 	out := make([]*types.Type, len(params))
 	for i, p := range params {
 		switch {

@@ -79,6 +79,9 @@ func addStrings(b *tables) {
 		}},
 		{"translate(text, text, text) text", translate},
 		{"strpos(text, text) int", strpos}, {"position(text, text) int", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			if postgresDialect(c) { // the function takes the text first, unlike POSITION(part IN text)
+				return strpos(c, a)
+			}
 			return strpos(c, []types.Datum{a[1], a[0]})
 		}},
 		{"starts_with(text, text) bool", startsWith},
@@ -305,9 +308,9 @@ func (b *tables) addCuts() {
 			{name + "(bytea, int) bytea", substrBytes}, {name + "(bytea, int, int) bytea", substrBytes},
 		})
 	}
-	overlay := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	overlay := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 		s, with := text(a[0]), text(a[1])
-		from, to, err := overlayBounds(a, len(s), utf8.RuneCountInString(with))
+		from, to, err := overlayBounds(c, a, len(s), utf8.RuneCountInString(with))
 		if err != nil {
 			return nil, err
 		}
@@ -334,7 +337,7 @@ func (b *tables) addCuts() {
 }
 
 // overlayBounds returns the range that overlay(s, with, start[, count]) replaces, within size.
-func overlayBounds(a []types.Datum, size, withLength int) (from, to int64, err error) {
+func overlayBounds(c *scalar.Context, a []types.Datum, size, withLength int) (from, to int64, err error) {
 	start, n := integer(a[2]), int64(withLength)
 	if len(a) == 4 {
 		n = integer(a[3])
@@ -345,6 +348,9 @@ func overlayBounds(a []types.Datum, size, withLength int) (from, to int64, err e
 	end, ok := addInt(start, n)
 	if !ok {
 		return 0, 0, intOutOfRange(types.IntType)
+	}
+	if end > math.MaxInt32 && postgresDialect(c) {
+		return 0, 0, intOutOfRange(types.Int4Type)
 	}
 	return min(start-1, int64(size)), min(max(end, 1)-1, int64(size)), nil
 }

@@ -30,6 +30,8 @@ type formatItem struct {
 	fill    bool   // FM: without padding
 	quoted  bool   // the text stood in double quotes
 	ordinal string // "TH" or "th" behind the pattern
+	// translated is set by TM, which leaves names of months and days unpadded.
+	translated bool
 }
 
 // maxTemplate limits the length of a template, whose output can be a dozen times as long.
@@ -39,41 +41,48 @@ func templateTooLong() error {
 	return sqlstate.New(sqlstate.ProgramLimitExceeded, "a template may have at most %d MiB", maxTemplate>>20)
 }
 
-// formatItems reads a format of to_char.
-func formatItems(f string, patterns []string) ([]formatItem, error) {
+// formatItems parses a template. With modifiers, FM and TM may precede a pattern, and TH may follow.
+func formatItems(f string, patterns []string, modifiers bool) ([]formatItem, error) {
 	if len(f) > maxTemplate {
 		return nil, templateTooLong()
 	}
 	var out []formatItem
-	fill := false
-next:
 	for f != "" {
-		up := upperASCII(f[:min(len(f), 8)])
-		if strings.HasPrefix(up, "FM") {
-			fill, f = true, f[2:]
-			continue
+		var it formatItem
+		if p := leadingPattern(f, []string{"FM", "TM"}); p != "" && modifiers {
+			it.fill, it.translated, f = p == "FM", p == "TM", f[2:]
 		}
-		if strings.HasPrefix(up, "TM") {
-			fill, f = true, f[2:]
-			continue
-		}
-		for _, p := range patterns {
-			if !strings.HasPrefix(up, p) {
-				continue
+		if it.pattern = leadingPattern(f, patterns); it.pattern != "" {
+			it.text, f = f[:len(it.pattern)], f[len(it.pattern):]
+			if p := leadingPattern(f, []string{"TH", "SP"}); p != "" && modifiers {
+				if p == "TH" {
+					it.ordinal = f[:2]
+				}
+				f = f[2:]
 			}
-			it := formatItem{pattern: p, text: f[:len(p)], fill: fill}
-			f, fill = f[len(p):], false
-			if len(f) >= 2 && strings.EqualFold(f[:2], "TH") {
-				it.ordinal, f = f[:2], f[2:]
-			}
-			out = append(out, it)
-			continue next
+		} else if f != "" {
+			it = formatItem{quoted: f[0] == '"'}
+			it.text, f = literal(f)
 		}
-		it := formatItem{quoted: f[0] == '"'}
-		it.text, f = literal(f)
 		out = append(out, it)
 	}
 	return out, nil
+}
+
+// leadingPattern returns the first of the patterns that f starts with, or "". A pattern is written
+// in upper or in lower case; names of months and days may also be capitalized.
+func leadingPattern(f string, patterns []string) string {
+	upper := upperASCII(f[:min(len(f), 5)])
+	for _, p := range patterns {
+		if !strings.HasPrefix(upper, p) {
+			continue
+		}
+		written := f[:len(p)]
+		if written == p || written == strings.ToLower(p) || slices.Contains([]string{"Month", "Mon", "Day", "Dy"}, written) {
+			return p
+		}
+	}
+	return ""
 }
 
 // upperASCII is strings.ToUpper for ASCII letters alone, so that the length stays the same.
@@ -156,7 +165,8 @@ func addToChar(b *tables) {
 		}},
 		{"to_char(interval, text) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			iv := a[0].(types.Interval)
-			k := clock{year: int64(iv.Months / 12), month: int(iv.Months % 12), day: int(iv.Days), days: int64(iv.Days), micros: iv.Micros, interval: true, strict: postgresDialect(c)}
+			k := clock{year: int64(iv.Months / 12), month: int(iv.Months % 12), day: int(iv.Days), micros: iv.Micros, interval: true, strict: postgresDialect(c)}
+			k.days = julianDay(k.year, k.month, k.day) - unixJulianDay
 			return formatTime(k, text(a[1]))
 		}},
 		{"to_date(text, text) date", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -166,16 +176,9 @@ func addToChar(b *tables) {
 			}
 			return types.Date(days), err
 		}},
-		{"to_char(int, text) text", formatInt}, {"to_char(int4, text) text", formatInt},
-		{"to_char(decimal, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return formatNumber(number(a[0]), text(a[1]), 0)
-		}},
-		{"to_char(float, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return formatFloat(float(a[0]), text(a[1]), 15)
-		}},
-		{"to_char(float4, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return formatFloat(float(a[0]), text(a[1]), 6)
-		}},
+		{"to_char(int, text) text", formatNumber(types.IntType)}, {"to_char(int4, text) text", formatNumber(types.Int4Type)},
+		{"to_char(decimal, text) text", formatNumber(types.DecimalType)},
+		{"to_char(float, text) text", formatNumber(types.FloatType)}, {"to_char(float4, text) text", formatNumber(types.Float4Type)},
 		{"to_number(text, text) decimal", toNumber},
 	})
 }
@@ -184,7 +187,7 @@ func addToChar(b *tables) {
 var calendarPatterns = strings.Fields("MONTH MON DAY DY D ID AD BC A.D. B.C. TZ TZH TZM OF")
 
 func formatTime(k clock, f string) (types.Datum, error) {
-	items, err := formatItems(f, timePatterns)
+	items, err := formatItems(f, timePatterns, true)
 	if err != nil || f == "" {
 		return nil, err
 	}
@@ -197,7 +200,7 @@ func formatTime(k clock, f string) (types.Datum, error) {
 			return nil, badFormat("invalid format specification for an interval value").WithHint("Intervals are not tied to specific calendar dates.")
 		case it.pattern != "FX":
 			s := k.field(it)
-			if it.ordinal != "" && s != "" && isDigit(s[len(s)-1]) {
+			if it.ordinal != "" && s != "" && isDigit(s[len(s)-1]) && !slices.Contains([]string{"TZ", "TZH", "TZM", "OF"}, it.pattern) {
 				s += ordinal(s, it.ordinal)
 			}
 			b.WriteString(s)
@@ -244,7 +247,7 @@ func name(s string, it formatItem, width int) string {
 	case it.text == strings.ToLower(it.text):
 		s = strings.ToLower(s)
 	}
-	if !it.fill && len(s) < width {
+	if !it.fill && (!it.translated || it.pattern == "RM") && len(s) < width {
 		s += strings.Repeat(" ", width-len(s))
 	}
 	return s
@@ -264,24 +267,29 @@ func (k clock) field(it formatItem) string {
 		year = 1 - year
 	}
 	weekday := types.FloorMod(k.days+4, 7)
-	isoYear, isoWeekNumber := isoWeek(k.days)
-	if isoYear <= 0 {
+	isoYear, isoDay := k.isoDate()
+	if !k.interval && isoYear <= 0 {
 		isoYear = 1 - isoYear
 	}
 	yearDay := k.days - types.Days(k.year, 1, 1) + 1
 	if k.interval {
 		yearDay = int64(k.year)*360 + int64(k.month)*30 + int64(k.day)
 	}
-	last := func(y int64, digits int) string {
-		mod := int64(1)
-		for range digits {
-			mod *= 10
+	// The fields of an interval may be negative. Some get an extra position for the sign.
+	fixed := func(n int64, width int, negative bool) string {
+		if it.fill {
+			width = 0
+		} else if negative {
+			width++
 		}
-		return padded(y%mod, digits, it.fill)
+		return fmt.Sprintf("%0*d", width, n)
+	}
+	last := func(y int64, digits int) string {
+		return fixed(y%power10(int32(digits)).Int64(), digits, year < 0 && digits > 1)
 	}
 	switch it.pattern {
 	case "HH", "HH12":
-		return padded(half, 2, it.fill)
+		return fixed(half, 2, hour < 0)
 	case "HH24":
 		return padded(hour, 2, it.fill)
 	case "MI":
@@ -293,7 +301,8 @@ func (k clock) field(it formatItem) string {
 	case "US", "FF6":
 		return fmt.Sprintf("%06d", k.micros%1e6)
 	case "FF1", "FF2", "FF4", "FF5":
-		return fmt.Sprintf("%06d", k.micros%1e6)[:it.pattern[2]-'0']
+		digits := int32(it.pattern[2] - '0')
+		return fmt.Sprintf("%0*d", digits, k.micros%1e6/power10(6-digits).Int64())
 	case "SSSS", "SSSSS":
 		return strconv.FormatInt(k.micros/1e6, 10)
 	case "AM", "PM", "A.M.", "P.M.":
@@ -321,7 +330,7 @@ func (k clock) field(it formatItem) string {
 	case "YYY", "YY", "Y":
 		return last(year, len(it.pattern))
 	case "IYYY":
-		return padded(isoYear, 4, it.fill)
+		return fixed(isoYear, 4, year < 0)
 	case "IYY", "IY", "I":
 		return last(isoYear, len(it.pattern))
 	case "MONTH", "MON", "RM":
@@ -333,11 +342,11 @@ func (k clock) field(it formatItem) string {
 	case "DY":
 		return name(dayNames[weekday][:3], it, 0)
 	case "DDD":
-		return padded(yearDay, 3, it.fill)
+		return fixed(yearDay, 3, false)
 	case "IDDD":
-		return padded((isoWeekNumber-1)*7+types.FloorMod(k.days+3, 7)+1, 3, it.fill)
+		return fixed(isoDay+1, 3, false)
 	case "DD":
-		return padded(int64(k.day), 2, it.fill)
+		return fixed(int64(k.day), 2, false)
 	case "D":
 		return strconv.FormatInt(weekday+1, 10)
 	case "ID":
@@ -345,20 +354,54 @@ func (k clock) field(it formatItem) string {
 	case "W":
 		return strconv.Itoa((k.day-1)/7 + 1)
 	case "WW":
-		return padded((yearDay-1)/7+1, 2, it.fill)
+		return fixed((yearDay-1)/7+1, 2, false)
 	case "IW":
-		return padded(isoWeekNumber, 2, it.fill)
+		return fixed(isoDay/7+1, 2, false)
 	case "CC":
-		if k.year <= 0 && !k.interval {
+		if k.interval {
+			return padded(year/100, 2, it.fill)
+		}
+		if k.year <= 0 {
 			return "-" + padded((year+99)/100, 2, it.fill)
 		}
 		return padded((year+99)/100, 2, it.fill)
 	case "Q":
+		if k.month == 0 {
+			return ""
+		}
 		return strconv.Itoa((k.month-1)/3 + 1)
 	case "J":
-		return strconv.FormatInt(k.days+2440588, 10)
+		return strconv.FormatInt(k.days+unixJulianDay, 10)
 	}
 	return k.zoneField(it)
+}
+
+// unixJulianDay is the Julian day of 1970-01-01.
+const unixJulianDay = 2440588
+
+// julianDay is PostgreSQL's formula for the Julian day. For the fields of an interval, which may be
+// zero or negative, it differs from types.Days.
+func julianDay(year int64, month, day int) int64 {
+	y, m := year+4799, int64(month)+13
+	if month > 2 {
+		y, m = year+4800, int64(month)+1
+	}
+	return y*365 - 32167 + y/4 - y/100 + y/400 + 7834*m/256 + int64(day)
+}
+
+// isoDate returns the ISO 8601 year and the days since its start.
+func (k clock) isoDate() (year, day int64) {
+	elapsed := func(year int64) int64 {
+		january4 := julianDay(year, 1, 4)
+		return k.days + unixJulianDay - january4 + types.FloorMod(january4, 7)
+	}
+	if year = k.year; elapsed(year) < 0 {
+		year--
+	}
+	if elapsed(year) >= 51*7 && elapsed(year+1) >= 0 {
+		year++
+	}
+	return year, elapsed(year)
 }
 
 func (k clock) monthName(it formatItem) string {

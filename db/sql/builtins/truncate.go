@@ -16,13 +16,9 @@ var (
 )
 
 func addTruncation(b *tables) {
-	b.register(scalar.Stable, []def{{"date_trunc(text, timestamptz) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-		return truncateInZone(c, unitName(text(a[0])), a[1].(types.TimestampTZ), zoneOf(c))
-	}}})
-	b.register(scalar.Immutable, []def{
-		{"date_trunc(text, timestamp) timestamp", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
-			t, err := truncate(c, unitName(text(a[0])), a[1].(types.Timestamp), types.TimestampType)
-			return checkedTimestamp(t, err)
+	b.register(scalar.Stable, []def{
+		{"date_trunc(text, timestamptz) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return truncateInZone(c, unitName(text(a[0])), a[1].(types.TimestampTZ), zoneOf(c))
 		}},
 		{"date_trunc(text, date) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			t, err := types.Cast(a[1], types.DateType, types.TimestampTZType, c.Format(), types.Implicit)
@@ -30,6 +26,12 @@ func addTruncation(b *tables) {
 				return nil, err
 			}
 			return truncateInZone(c, unitName(text(a[0])), t.(types.TimestampTZ), zoneOf(c))
+		}},
+	})
+	b.register(scalar.Immutable, []def{
+		{"date_trunc(text, timestamp) timestamp", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			t, err := truncate(c, unitName(text(a[0])), a[1].(types.Timestamp), types.TimestampType)
+			return checkedTimestamp(t, err)
 		}},
 		{"date_trunc(text, time) interval", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			unit := unitName(text(a[0]))
@@ -42,6 +44,9 @@ func addTruncation(b *tables) {
 			return truncateInterval(c, unitName(text(a[0])), a[1].(types.Interval))
 		}},
 		{"date_trunc(text, timestamptz, text) timestamptz", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			if isInfinite(types.ToWord(a[1])) {
+				return a[1], nil
+			}
 			z, err := findZone(c, text(a[2]))
 			if err != nil {
 				return nil, err

@@ -32,6 +32,18 @@ func (b *tables) registerTyped(v scalar.Volatility, signature string, f typedFun
 	b.functions[o.Name] = append(b.functions[o.Name], o)
 }
 
+// printingOverload returns an overload whose result contains the text of its arguments.
+func (b *tables) printingOverload(signature string, f typedFunc) *scalar.Overload {
+	o := b.typedOverload(scalar.Stable, signature, f)
+	o.PrintsArgs = true
+	return o
+}
+
+func (b *tables) registerPrinting(signature string, f typedFunc) {
+	o := b.printingOverload(signature, f)
+	b.functions[o.Name] = append(b.functions[o.Name], o)
+}
+
 // needsTypes reports whether printing values of these types requires the types.
 func needsTypes(list ...*types.Type) bool {
 	for _, t := range list {

@@ -31,7 +31,7 @@ func appendArray(b []byte, t *types.Type, a *types.Array) ([]byte, error) {
 	return append(b, listEnd), nil
 }
 
-// emptyArray is the rank of [], which sorts below every other JSONB.
+// emptyArray is the rank of [], which at the top level sorts below every other JSONB.
 const emptyArray = -1
 
 // appendJSON sorts as comparisons do: by the kind, then by the number of items, then by the items.
@@ -40,6 +40,10 @@ func appendJSON(b []byte, j *types.JSON) []byte {
 	if j.Kind == types.JSONArray && len(j.Items) == 0 {
 		rank = emptyArray
 	}
+	return appendRankedJSON(b, j, rank)
+}
+
+func appendRankedJSON(b []byte, j *types.JSON, rank int64) []byte {
 	b = appendInt(append(b, tagJSON), rank)
 	switch j.Kind {
 	case types.JSONString:
@@ -52,7 +56,7 @@ func appendJSON(b []byte, j *types.JSON) []byte {
 			if j.Kind == types.JSONObject {
 				b = appendText(append(b, tagText), j.Keys[i])
 			}
-			b = appendJSON(b, item)
+			b = appendRankedJSON(b, item, int64(item.Kind))
 		}
 	}
 	return append(b, listEnd)

@@ -20,6 +20,9 @@ type Overload struct {
 	Returns    func(args []*types.Type) *types.Type
 	Volatility Volatility
 	NullArgs   bool // called with NULL arguments; else the result is NULL if one is
+	// PrintsArgs is set if the function is Stable only because its result contains the text of its
+	// arguments. A call is Immutable if casting each argument to text is.
+	PrintsArgs bool
 	// Eval computes the result. Arguments are not NULL unless NullArgs is set.
 	Eval func(c *Context, args []types.Datum) (types.Datum, error)
 	// Kernel computes the rows that sel names of a whole vector, if there is such a form of it: for arithmetic on INT and

@@ -194,7 +194,7 @@ func VolatilityOf(e Expr) Volatility {
 	Walk(e, func(e Expr) bool {
 		switch e := e.(type) {
 		case *Call:
-			v = max(v, e.Overload.Volatility)
+			v = max(v, callVolatility(e))
 		case *Placeholder, *Subquery:
 			v = max(v, Stable)
 		case *Quantified:
@@ -209,6 +209,18 @@ func VolatilityOf(e Expr) Volatility {
 	return v
 }
 
+// callVolatility returns the volatility of a call, without that of its arguments.
+func callVolatility(c *Call) Volatility {
+	if !c.Overload.PrintsArgs {
+		return c.Overload.Volatility
+	}
+	v := Immutable
+	for _, a := range c.Args {
+		v = max(v, castVolatility(a.Type(), types.StringType))
+	}
+	return v
+}
+
 // castVolatility: text of times depends on the session's time zone and style, and so does a moment made of a local time.
 func castVolatility(from, to *types.Type) Volatility {
 	if from.Elem != nil && from.Elem.Family != types.OIDFamily {
@@ -216,6 +228,15 @@ func castVolatility(from, to *types.Type) Volatility {
 	}
 	if to.Elem != nil && to.Elem.Family != types.OIDFamily {
 		to = to.Elem
+	}
+	for i, field := range from.Fields {
+		target := to
+		if i < len(to.Fields) {
+			target = to.Fields[i]
+		}
+		if target.Family != types.TupleFamily && castVolatility(field, target) == Stable {
+			return Stable
+		}
 	}
 	zoned := func(t *types.Type) bool {
 		return t.Family == types.TimestampTZFamily || t.Family == types.TimeTZFamily || t.Family == types.OIDFamily
@@ -233,7 +254,7 @@ func castVolatility(from, to *types.Type) Volatility {
 // Calls reports that e calls a function that is at least as volatile as v.
 func Calls(e Expr, v Volatility) (found bool) {
 	Walk(e, func(e Expr) bool {
-		if c, ok := e.(*Call); ok && c.Overload.Volatility >= v {
+		if c, ok := e.(*Call); ok && callVolatility(c) >= v {
 			found = true
 		}
 		return !found

@@ -3,7 +3,6 @@ package types
 import (
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/sqlstate"
@@ -75,6 +74,8 @@ type arrayParser struct {
 	dims  []Dim
 	size  Sizer
 	err   error
+	// elemErr is the first error of an element. An error in the structure takes precedence.
+	elemErr error
 }
 
 func parseArray(s string, t *Type, f *Format) (Datum, error) {
@@ -96,6 +97,9 @@ func parseArray(s string, t *Type, f *Format) (Datum, error) {
 	p := &arrayParser{s: s, elem: t.Elem, f: f}
 	p.space()
 	lowers := p.bounds()
+	if p.err != nil {
+		return nil, p.err
+	}
 	if p.peek() != '{' {
 		return nil, malformedArray(s, `Array value must start with "{" or dimension information.`)
 	}
@@ -108,7 +112,7 @@ func parseArray(s string, t *Type, f *Format) (Datum, error) {
 		return nil, p.err
 	}
 	a := &Array{Elem: t.Elem, Items: p.items}
-	if len(p.items) == 0 {
+	if len(p.items) == 0 && lowers == nil {
 		return a, nil
 	}
 	if lowers != nil {
@@ -125,7 +129,7 @@ func parseArray(s string, t *Type, f *Format) (Datum, error) {
 	if len(p.dims) > 1 || !allFromOne(p.dims) {
 		a.Dims = p.dims
 	}
-	return a, nil
+	return a, p.elemErr
 }
 
 func malformedArray(s, detail string) error {
@@ -156,30 +160,45 @@ func (p *arrayParser) peek() byte {
 }
 
 // bounds reads [1:2][0:3]= if it is there.
-func (p *arrayParser) bounds() []Dim {
-	if p.peek() != '[' {
-		return nil
-	}
-	spec, _, ok := strings.Cut(p.s[p.at:], "=")
-	if !ok {
-		return nil
-	}
-	p.at += len(spec) + 1
-	var dims []Dim
-	for _, part := range strings.Split(strings.Trim(strings.TrimSpace(spec), "[]"), "][") {
-		low, high, two := strings.Cut(part, ":")
-		if !two {
-			low, high = "1", part
+func (p *arrayParser) bounds() (dims []Dim) {
+	for p.peek() == '[' && len(dims) <= maxDims {
+		low, high := int64(1), p.bound()
+		if byteAt(p.s, p.at) == ':' {
+			low, high = high, p.bound()
 		}
-		l, err1 := strconv.ParseInt(low, 10, 32)
-		h, err2 := strconv.ParseInt(high, 10, 32)
-		if err1 != nil || err2 != nil || h < l || h-l >= math.MaxInt32 || h == math.MaxInt32 {
-			p.fail("\"[\" must introduce explicitly-specified array dimensions.")
+		switch {
+		case byteAt(p.s, p.at) != ']':
+			p.fail(`Missing "]" after array dimensions.`)
+			return nil
+		case high < low:
+			p.err = sqlstate.New(sqlstate.ArraySubscriptError, "upper bound cannot be less than lower bound")
+			return nil
+		case high-low >= math.MaxInt32 || high == math.MaxInt32:
+			p.fail("Array bound is out of range.")
 			return nil
 		}
-		dims = append(dims, Dim{Lower: int32(l), Length: int32(h - l + 1)})
+		p.at++
+		dims = append(dims, Dim{Lower: int32(low), Length: int32(high - low + 1)})
+	}
+	if dims != nil {
+		if p.peek() != '=' {
+			p.fail(`Missing "=" after array dimensions.`)
+			return nil
+		}
+		p.at++
 	}
 	return dims
+}
+
+// bound reads the number after a "[" or a ":". Like PostgreSQL, it ignores surplus signs.
+func (p *arrayParser) bound() int64 {
+	start := min(p.at+1, len(p.s))
+	p.at = skip(p.s, start, "+-"+digitChars)
+	n, _, err := leadingInt(p.s[start:p.at], 32)
+	if err != nil || p.at == start {
+		p.fail(`"[" must introduce explicitly-specified array dimensions.`)
+	}
+	return n
 }
 
 // level reads one pair of braces. All levels of one depth must be of the same length.
@@ -237,7 +256,7 @@ func (p *arrayParser) element() {
 		return
 	}
 	var b []byte
-	quoted, closed, solid := false, false, 0
+	quoted, closed, solid := false, false, 0 // solid is the length without trailing white space
 	for ; p.at < len(p.s); p.at++ {
 		c = p.s[p.at]
 		if c == '"' {
@@ -263,7 +282,7 @@ func (p *arrayParser) element() {
 		}
 		if c == '\\' && p.at+1 < len(p.s) {
 			p.at++
-			c, quoted = p.s[p.at], true
+			c, quoted, solid = p.s[p.at], true, len(b)+1
 		}
 		b = append(b, c)
 		if !isSpace(c) {
@@ -280,10 +299,10 @@ func (p *arrayParser) element() {
 
 // add appends an element, or records the error of parsing it.
 func (p *arrayParser) add(d Datum, err error) {
-	if err == nil {
-		err = p.size.Add(d)
+	if p.elemErr == nil {
+		p.elemErr = err
 	}
-	if err != nil && p.err == nil {
+	if err := p.size.Add(d); err != nil && p.err == nil {
 		p.err = err
 		p.at = len(p.s)
 	}

@@ -16,6 +16,16 @@ func Cast(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	if d == nil {
 		return nil, nil
 	}
+	if x, ok := d.(Date); ok && kind == Comparison && x > lastTimestampDay && x != MaxDate && to.Family != DateFamily {
+		return FromWord(to.Family, int64(x.Timestamp())), nil
+	}
+	if s, ok := d.(String); ok && from != nil && from.OID == OIDChar && to.OID == OIDInt4 {
+		code, ok := octalChar(s)
+		if !ok {
+			code = byteAt(string(s), 0)
+		}
+		return Int(int8(code)), nil
+	}
 	if s, ok := d.(String); ok && to.Family != StringFamily {
 		r, err := parseText(string(s), to, f)
 		if err != nil || r == nil {
@@ -47,12 +57,21 @@ func convert(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	}
 	switch to.Family {
 	case StringFamily:
+		if x, ok := d.(Int); ok && to.OID == OIDChar && from != nil && from.OID == OIDInt4 {
+			if x != Int(int8(x)) {
+				return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, `"char" out of range`)
+			}
+			return charOfCode(byte(x)), nil
+		}
 		return castString(d, from, f)
 	case BoolFamily:
 		return castBool(d)
 	case IntFamily:
 		return castInt(d, to)
 	case FloatFamily:
+		if x, ok := d.(Int); ok && to.Width == 32 { // rounding twice could give another value
+			return Float(float32(x)), nil
+		}
 		return castFloat(d)
 	case DecimalFamily:
 		return castDecimal(d, from)
@@ -69,7 +88,7 @@ func convert(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	case OIDFamily:
 		switch x := d.(type) {
 		case Int:
-			if x < math.MinInt32 || x > math.MaxUint32 {
+			if x < math.MinInt32 || x > math.MaxUint32 || x < 0 && f.strict() && from != nil && from.Width == 64 {
 				return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "OID out of range")
 			}
 			return OID{ID: uint32(x)}, nil
@@ -198,6 +217,9 @@ func castInt(d Datum, to *Type) (Datum, error) {
 		}
 		return Int(n), nil
 	case OID:
+		if to.Width == 32 {
+			return Int(int32(x.ID)), nil
+		}
 		return Int(x.ID), nil
 	case Bits:
 		if x.N > int(max(to.Width, 32)) {

@@ -170,7 +170,7 @@ func (m *dateDecoder) clockTime(s string) (set fieldSet, err error) {
 		return 0, errDateSyntax
 	}
 	m.label = 0
-	if m.clock, err = parseClock(s, false); err == nil && m.clock.exceedsDay() {
+	if m.clock, err = parseClock(s, false); err == nil && !m.timeOnly && m.clock.exceedsDay() {
 		err = errFieldRange
 	}
 	return timeFields, err

@@ -18,6 +18,9 @@ const (
 	Explicit   CastKind = iota // x::t
 	Implicit                   // the context asked
 	Assignment                 // a value goes into a column: too long a string is an error (22001)
+	// Comparison is Implicit for an operand of a comparison. A date after the last timestamp
+	// becomes a value between that timestamp and infinity.
+	Comparison
 )
 
 // Fit applies the modifiers of t to a value of its family: it rounds a DECIMAL to its scale, checks
@@ -79,7 +82,7 @@ func fitForSession(d Datum, t *Type, f *Format, kind CastKind) (Datum, error) {
 }
 
 func fitItems(a *Array, t *Type, kind CastKind) (Datum, error) {
-	if t.Elem == nil || t.Elem.Width == 0 && t.Elem.Precision == 0 && !t.Elem.PrecisionSet && t.Elem.Scale == 0 {
+	if e := t.Elem; e == nil || e.Width == 0 && e.Precision == 0 && !e.PrecisionSet && e.Scale == 0 && e.OID != OIDChar && e.OID != OIDName {
 		return a, nil
 	}
 	out := &Array{Elem: t.Elem, Dims: a.Dims, Items: make([]Datum, len(a.Items))}
@@ -149,6 +152,9 @@ func RoundDecimal(x *apd.Decimal, scale int32) *apd.Decimal {
 func fitString(x String, t *Type, kind CastKind) (Datum, error) {
 	switch t.OID {
 	case OIDChar:
+		if code, ok := octalChar(x); ok {
+			return charOfCode(code), nil
+		}
 		if len(x) > 1 {
 			return String(cutRunes(string(x), 1)), nil
 		}
@@ -173,6 +179,25 @@ func fitString(x String, t *Type, kind CastKind) (Datum, error) {
 	return x, nil
 }
 
+// charOfCode returns the "char" with a code. Codes beyond ASCII are kept as their text, \ooo.
+func charOfCode(c byte) String {
+	switch {
+	case c == 0:
+		return ""
+	case c >= utf8.RuneSelf:
+		return String(appendEscaped(nil, string([]byte{c})))
+	}
+	return String(rune(c))
+}
+
+// octalChar returns the code of a "char" that is written as \ooo.
+func octalChar(s String) (byte, bool) {
+	if len(s) != 4 || s[0] != '\\' || !isOctal(s[1]) || !isOctal(s[2]) || !isOctal(s[3]) {
+		return 0, false
+	}
+	return (s[1]-'0')<<6 | (s[2]-'0')<<3 | (s[3] - '0'), true
+}
+
 // cutRunes returns the first n characters of s.
 func cutRunes(s string, n int) string {
 	for i := range s {
@@ -195,6 +220,8 @@ func cutBytes(s string, n int) string {
 func fitBits(x Bits, t *Type, kind CastKind) (Datum, error) {
 	n := int(t.Width)
 	switch {
+	case n == 0 && kind == Implicit: // operands of different lengths have a common type without one
+		return x, nil
 	case t.OID == OIDBit:
 		n = max(n, 1)
 		if x.N == n {

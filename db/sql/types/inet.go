@@ -170,7 +170,7 @@ func hexGroups(s string) ([]byte, bool) {
 	for i, p := range parts {
 		if i == len(parts)-1 && strings.Contains(p, ".") {
 			v4 := make([]byte, 4)
-			ok := parseIPv4(p, v4, false)
+			ok := parseIPv4(p, v4, true)
 			return append(out, v4...), ok
 		}
 		n, err := strconv.ParseUint(p, 16, 16)

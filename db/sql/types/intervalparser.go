@@ -141,7 +141,9 @@ func (p *intervalParser) words(s string, t *Type, f *Format) error {
 		var set fieldSet
 		switch text := token.text; {
 		case text == "ago":
-			ago = true
+			if ago = true; f.strict() {
+				unit = nil // a number before "ago" needs a unit of its own
+			}
 		case token.kind == wordToken:
 			if unit, unitUsed = findUnit(text), false; unit == nil {
 				return errDateSyntax
@@ -150,6 +152,9 @@ func (p *intervalParser) words(s string, t *Type, f *Format) error {
 			set, unit, unitUsed = timeFields, findUnit("day"), true
 			err = p.clock(text, text[0] == '-' || allNegative, t.fields() == "MINUTE TO SECOND")
 		default:
+			if unit == nil && strings.LastIndexByte(text, '-') <= 0 {
+				return errDateSyntax
+			}
 			if !f.strict() && seen != 0 && unitUsed {
 				unit = findUnit("day")
 			}

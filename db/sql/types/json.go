@@ -79,10 +79,18 @@ func (j *JSON) At(i int) *JSON {
 }
 
 // Compare orders JSON as PostgreSQL does: objects above arrays, booleans, numbers, strings and null;
-// arrays and objects with more elements above those with fewer.
+// arrays and objects with more elements above those with fewer. An empty array is lowest, but only
+// at the top level.
 func (j *JSON) Compare(k *JSON) int {
 	if j.Kind != k.Kind {
 		return cmp.Compare(j.rank(), k.rank())
+	}
+	return j.compareNested(k)
+}
+
+func (j *JSON) compareNested(k *JSON) int {
+	if j.Kind != k.Kind {
+		return cmp.Compare(j.Kind, k.Kind)
 	}
 	switch j.Kind {
 	case JSONString:
@@ -99,7 +107,7 @@ func (j *JSON) Compare(k *JSON) int {
 					return c
 				}
 			}
-			if c := j.Items[i].Compare(k.Items[i]); c != 0 {
+			if c := j.Items[i].compareNested(k.Items[i]); c != 0 {
 				return c
 			}
 		}

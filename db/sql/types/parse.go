@@ -41,10 +41,13 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 	case IntervalFamily:
 		return parseInterval(s, t, f)
 	case UUIDFamily:
+		if f.strict() && (s != strings.TrimSpace(s) || strings.HasPrefix(s, "urn:")) {
+			return nil, invalidText("uuid", s)
+		}
 		return parseUUID(s)
 	case INetFamily:
 		ip, ok := parseINet(s)
-		if !ok {
+		if !ok || f.strict() && s != strings.TrimSpace(s) {
 			return nil, invalidText("inet", s)
 		}
 		return ip, nil
@@ -235,9 +238,12 @@ func plainScale(d *apd.Decimal) {
 
 func parseBytes(s string) (Datum, error) {
 	if strings.HasPrefix(s, `\x`) {
-		b, err := hex.DecodeString(strings.Join(strings.Fields(s[2:]), ""))
-		if err != nil {
-			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "invalid hexadecimal data: %s", hexProblem(s[2:]))
+		var b []byte
+		for pairs := range strings.FieldsSeq(s[2:]) {
+			var err error
+			if b, err = hex.AppendDecode(b, []byte(pairs)); err != nil {
+				return nil, sqlstate.New(sqlstate.InvalidParameterValue, "invalid hexadecimal data: %s", hexProblem(s[2:]))
+			}
 		}
 		return Bytes(b), nil
 	}
@@ -284,7 +290,7 @@ func parseUUID(s string) (Datum, error) {
 		c := in[i]
 		v := strings.IndexByte("0123456789abcdef", c|0x20)
 		switch {
-		case c == '-' && !half && n%2 == 0 && n > 0 && n < 16:
+		case c == '-' && !half && n%2 == 0 && n > 0 && n < 16 && in[i-1] != '-':
 			continue
 		case v < 0 || n == 16 || c < '0':
 			return nil, invalidText("uuid", s)

@@ -3,6 +3,7 @@ package types
 import (
 	"encoding/hex"
 	"math"
+	"math/big"
 	"strconv"
 	"strings"
 
@@ -111,6 +112,12 @@ func AppendFloat(b []byte, x float64, single bool, f *Format) []byte {
 	}
 	start := len(b)
 	b = strconv.AppendFloat(b, x, 'e', precision, size)
+	if precision < 0 {
+		for digits := 0; isHalfway(string(b[start:]), x, single); {
+			digits = max(digits+1, strings.IndexByte(strings.TrimPrefix(string(b[start:]), "-"), 'e')-1)
+			b = strconv.AppendFloat(b[:start], x, 'e', digits, size)
+		}
+	}
 	mark := start + strings.LastIndexByte(string(b[start:]), 'e')
 	exp, _ := strconv.Atoi(string(b[mark+1:]))
 	if precision >= 0 {
@@ -123,6 +130,25 @@ func AppendFloat(b []byte, x float64, single bool, f *Format) []byte {
 		return strconv.AppendFloat(b[:start], x, 'f', -1, size)
 	}
 	return trimZeros(strconv.AppendFloat(b[:start], x, 'f', precision-exp, size), start)
+}
+
+// isHalfway reports whether the number in text lies exactly between x and a neighboring float.
+// Go prints such a number if it rounds to x; PostgreSQL does not rely on the reader's rounding.
+func isHalfway(text string, x float64, single bool) bool {
+	if math.Abs(x) < 1<<24 || !single && math.Abs(x) < 1<<53 || math.Abs(x) > 1e40 {
+		return false
+	}
+	exact, _, err := big.ParseFloat(text, 10, 256, big.ToNearestEven)
+	if err != nil {
+		return false
+	}
+	direction := math.Inf(exact.Cmp(big.NewFloat(x)))
+	neighbor := math.Nextafter(x, direction)
+	if single {
+		neighbor = float64(math.Nextafter32(float32(x), float32(direction)))
+	}
+	exact.Add(exact, exact).Sub(exact, big.NewFloat(x))
+	return exact.Cmp(big.NewFloat(neighbor)) == 0
 }
 
 // trimZeros removes zeros at the end of a fraction, and a point that nothing follows.

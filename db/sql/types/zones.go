@@ -103,6 +103,9 @@ func ConversionZone(name string) *Zone {
 	if !isBareOffset(name) {
 		return LoadZone(name)
 	}
+	if z := posixZone(name); z != nil && isDigit(name[0]) {
+		return z
+	}
 	if seconds, rest, ok := scanOffset(name); ok && rest == "" {
 		return FixedZone(-seconds)
 	}
@@ -128,8 +131,9 @@ func namedZone(lower string) *Zone {
 const maxPOSIXHours = 167
 
 // posixSyntax matches "STD offset [DST [offset] [,rule,rule]]".
-var posixSyntax = regexp.MustCompile(`^(<[^>]*>|[A-Za-z/_]*)([+-]?)(\d{1,3})(?::(\d\d?))?(?::(\d\d?))?` +
-	`((?:<[^>]+>|[A-Za-z]{3,})(?:[+-]?\d{1,2}(?::\d\d){0,2})?(?:(?:,(?:M\d\d?\.[1-5]\.[0-6]|J?\d{1,3})(?:/[+-]?[\d:]+)?){2})?)?$`)
+// A name may contain anything but digits, commas and signs.
+var posixSyntax = regexp.MustCompile(`^(<[^>]*>|[^\d,+-]*)([+-]?)(\d{1,3})(?::(\d\d?))?(?::(\d\d?))?` +
+	`(?:(<[^>]+>|[^\d,+:-][^\d,+-]*)((?:[+-]?\d{1,2}(?::\d\d){0,2})?(?:(?:,(?:M\d\d?\.[1-5]\.[0-6]|J?\d{1,3})(?:/[+-]?[\d:]+)?){2})?))?$`)
 
 // posixZone returns the zone of a POSIX TZ string, or nil.
 func posixZone(name string) *Zone {
@@ -153,7 +157,8 @@ func posixZone(name string) *Zone {
 	block := append([]byte("TZif2"), make([]byte, 15+4*4)...)
 	block = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(block, 1), 1)
 	block = append(binary.BigEndian.AppendUint32(block, uint32(east)), 0, 0, 0)
-	loc, err := time.LoadLocationFromTZData(name, slices.Concat(block, block, []byte("\n"+strings.ToUpper(name)+"\n")))
+	rule := "<" + standard + ">" + string(appendOffset(nil, int64(-east))) + "<" + strings.ToUpper(strings.Trim(m[6], "<>")) + ">" + m[7]
+	loc, err := time.LoadLocationFromTZData(name, slices.Concat(block, block, []byte("\n"+rule+"\n")))
 	if err != nil {
 		return nil
 	}
