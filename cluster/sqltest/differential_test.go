@@ -3,7 +3,9 @@ package sqltest_test
 import (
 	"flag"
 	"fmt"
+	"maps"
 	"regexp"
+	"runtime/debug"
 	"slices"
 	"strings"
 	"testing"
@@ -13,32 +15,31 @@ import (
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/smith"
 )
 
-var statements = flag.Int("statements", 0, "compare this many generated statements with PostgreSQL, from -seed on")
+var (
+	statements      = flag.Int("statements", 0, "compare this many generated statements with PostgreSQL, from -seed on")
+	onlyExpressions = flag.Bool("expressions", false, "compare only expressions on constants with PostgreSQL")
+	logInconclusive = flag.Bool("inconclusive", false, "log the statements whose comparison with PostgreSQL is inconclusive")
+)
 
 const statementsPerSchema = 300
 
-// answer is a result as sorted lines, or an error.
+// answer is the rows of a result, or an error.
 type answer struct {
-	lines []string
-	err   *sqlstate.Error
+	rows [][]string
+	err  *sqlstate.Error
 }
 
-func newAnswer(rows [][]string, err error, ordered bool) (a answer) {
+func newAnswer(rows [][]string, err error) answer {
 	if err != nil {
 		return answer{err: sqlstate.As(err)}
 	}
-	for _, row := range rows {
-		a.lines = append(a.lines, strings.Join(row, " | "))
-	}
-	if !ordered {
-		slices.Sort(a.lines)
-	}
-	return a
+	return answer{rows: rows}
 }
 
 func (a answer) code() string {
@@ -48,148 +49,317 @@ func (a answer) code() string {
 	return string(a.err.Code)
 }
 
-func (a answer) String() string {
+func (a answer) equal(b answer) bool {
+	return a.code() == b.code() && slices.EqualFunc(a.rows, b.rows, slices.Equal)
+}
+
+// describe returns the error, or the rows from the first one that other does not have in its place.
+func (a answer) describe(other answer) string {
 	if a.err != nil {
 		return a.code() + " " + a.err.Message
 	}
-	return fmt.Sprintf("%d rows %.200q", len(a.lines), strings.Join(a.lines, "; "))
+	same := 0
+	for same < min(len(a.rows), len(other.rows)) && slices.Equal(a.rows[same], other.rows[same]) {
+		same++
+	}
+	return fmt.Sprintf("%d rows, from row %d: %.300s", len(a.rows), same+1, fmt.Sprintf("%q", a.rows[same:]))
+}
+
+// executor runs SQL on one of the databases.
+type executor func(sql string) answer
+
+func postgresExecutor(c *postgres.Conn) executor {
+	return func(sql string) answer {
+		r, err := c.Exec(sql)
+		return newAnswer(r.Text(), err)
+	}
 }
 
 // comparison runs statements on both databases and collects the distinct differences.
 type comparison struct {
-	t      *testing.T
-	ours   func(sql string) ([][]string, error)
-	theirs *postgres.Conn
-	seen   map[string]bool
-	counts map[string]int
+	server   *postgres.Server
+	theirs   executor
+	adjusted adjustedDatabase
+	catalog  *smith.Catalog
+	seen     map[string]bool // the reported differences, by differenceKey
+	counts   map[string]int  // by verdict
+	total    int
+
+	// The state of one seed.
+	t         *testing.T
+	seed      uint64
+	ours      executor
+	generator *smith.Generator
+	committed []string // the statements that have changed the databases
 }
 
-func (c *comparison) exec(s smith.Statement) (ours, theirs answer) {
-	rows, err := c.ours(s.SQL)
-	r, pgErr := c.theirs.Exec(s.SQL)
-	return newAnswer(rows, err, s.Ordered), newAnswer(r.Text(), pgErr, s.Ordered)
+func (c *comparison) mustRun(db executor, sql string) {
+	if got := db(sql); got.err != nil {
+		c.t.Fatalf("%s: %v", sql, got.err)
+	}
 }
 
-// verdict returns "agree", "inconclusive" if an error may depend on the plan, or the difference.
+// run runs a statement. A write stays in an open transaction, and its answer also has the rows of
+// the tables that it names.
+func (c *comparison) run(db executor, s smith.Statement) answer {
+	if s.Writes {
+		c.mustRun(db, "BEGIN")
+	}
+	a := db(s.SQL)
+	if !s.Ordered {
+		slices.SortFunc(a.rows, slices.Compare)
+	}
+	for _, t := range c.generator.Schema.Tables {
+		if s.Writes && a.err == nil && t.View == "" && strings.Contains(s.SQL+" ", " "+t.FullName()+" ") {
+			table := c.run(db, c.generator.Dump(t))
+			a.rows, a.err = append(append(a.rows, []string{t.FullName()}), table.rows...), table.err
+		}
+	}
+	return a
+}
+
+// finish ends the transaction of a write with COMMIT or ROLLBACK.
+func (c *comparison) finish(db executor, s smith.Statement, end string) {
+	if s.Writes {
+		c.mustRun(db, end)
+	}
+}
+
+// attempt runs a statement on both databases. A write commits if commit is set and they agree.
+func (c *comparison) attempt(s smith.Statement, commit bool) (ours, theirs answer) {
+	ours, theirs = c.run(c.ours, s), c.run(c.theirs, s)
+	end := "ROLLBACK"
+	if commit && s.Writes && ours.err == nil && ours.equal(theirs) {
+		end, c.committed = "COMMIT", append(c.committed, s.SQL)
+	}
+	c.finish(c.ours, s, end)
+	c.finish(c.theirs, s, end)
+	return ours, theirs
+}
+
+// verdict returns how two answers compare. They are inconclusive if an error may depend on the plan.
 func verdict(s smith.Statement, ours, theirs answer) string {
-	a, b := ours.code(), theirs.code()
-	switch {
-	case a == b && slices.Equal(ours.lines, theirs.lines):
+	switch equal := ours.equal(theirs); {
+	case ours.code() == "XX000":
+	case equal && ours.err == nil:
 		return "agree"
-	case a == "XX000":
-	case !s.ExactErrors && (smith.DataError(a) || smith.DataError(b) || smith.ConstraintError(a) && smith.ConstraintError(b)):
+	case equal && strings.HasPrefix(ours.code(), "42"):
+		return "agree that the statement is invalid"
+	case equal:
+		return "agree on another error"
+	case !s.ExactErrors && (planDependent(ours, theirs) || planDependent(theirs, ours)):
 		return "inconclusive"
 	}
-	return a + " against " + b
+	return "differ"
 }
 
-var functionName = regexp.MustCompile(`[a-z_0-9]+\(|::[A-Z0-9]+$`)
+// planDependent reports whether another plan could have turned the error a into b.
+func planDependent(a, b answer) bool {
+	return a.dataError() && (b.err == nil || b.dataError()) || smith.ConstraintError(b.code()) && (a.dataError() || smith.ConstraintError(a.code()))
+}
 
-// compare runs one statement. A write commits only if both databases agree on it.
-func (c *comparison) compare(seed uint64, s smith.Statement) {
-	try := func(s smith.Statement, commit bool) (string, answer, answer) {
-		if s.Writes {
-			c.exec(smith.Statement{SQL: "BEGIN"})
-		}
-		ours, theirs := c.exec(s)
-		v := verdict(s, ours, theirs)
-		if s.Writes {
-			c.exec(smith.Statement{SQL: map[bool]string{true: "COMMIT", false: "ROLLBACK"}[commit && v == "agree"]})
-		}
-		return v, ours, theirs
-	}
-	v, ours, theirs := try(s, true)
-	if v == "agree" && ours.err != nil {
-		v = "agree on error"
-		if strings.HasPrefix(ours.code(), "42") {
-			c.t.Logf("invalid statement: %v: %.300s", ours, s.SQL)
+// unsupportedValue matches the errors with SQLSTATE 0A000 that are raised for a particular value.
+var unsupportedValue = regexp.MustCompile(`^cannot convert|multidimensional arrays|^timestamps cannot be binned|^unit .* not supported`)
+
+func (a answer) dataError() bool {
+	return smith.DataError(a.code()) || a.code() == "0A000" && unsupportedValue.MatchString(a.err.Message)
+}
+
+// compare runs one statement, counts its verdict, and reports it if it shows a new difference.
+func (c *comparison) compare(s smith.Statement) {
+	ours, theirs := c.attempt(s, true)
+	v := verdict(s, ours, theirs)
+	if v == "differ" {
+		if name := c.listedDifference(s, ours, theirs); name != "" {
+			v = "listed: " + name
 		}
 	}
-	if !strings.Contains(v, "against") {
-		c.counts[v]++
+	c.total++
+	c.counts[v]++
+	if v == "inconclusive" && *logInconclusive {
+		c.t.Logf("inconclusive: %s\n\tours: %s\n\tPostgreSQL: %s", s.SQL, ours.describe(theirs), theirs.describe(ours))
+	}
+	if v != "differ" || c.seen[differenceKey(s.SQL, ours, theirs)] {
 		return
 	}
-	c.counts["differ"]++
-	budget := 60
-	if theirs.code() == "57014" { // each attempt would wait for the time-out again
-		budget = 0
+	if theirs.code() != "57014" { // each attempt would wait for the time-out again
+		s, ours, theirs = c.reduce(s, ours, theirs)
 	}
-	s.SQL = smith.ReduceText(s.SQL, func(sql string) (fails, more bool) {
-		smaller := s
-		smaller.SQL = sql
-		got, a, b := try(smaller, false)
-		if budget--; got == v {
-			ours, theirs = a, b
-		}
-		return got == v, budget > 0
-	}).SQL
-	if key := v + strings.Join(functionName.FindAllString(s.SQL, 3), ""); !c.seen[key] {
+	if key := differenceKey(s.SQL, ours, theirs); !c.seen[key] {
 		c.seen[key] = true
-		c.t.Errorf("seed %d: %s\n\tours: %v\n\tPostgreSQL: %v", seed, s.SQL, ours, theirs)
+		c.t.Errorf("seed=%d: %s\n\tours: %s\n\tPostgreSQL: %s", c.seed, s.SQL, ours.describe(theirs), theirs.describe(ours))
 	}
 }
 
-func (c *comparison) runSchema(catalog *smith.Catalog, seed uint64) {
-	g := smith.New(catalog, smith.Options{Seed: seed, Postgres: true, Deterministic: true})
+// reduce returns a smaller statement that has the same SQLSTATEs and still differs.
+func (c *comparison) reduce(s smith.Statement, ours, theirs answer) (smith.Statement, answer, answer) {
+	budget := 100
+	s.SQL = smith.ReduceText(s.SQL, func(sql string) (fails, more bool) {
+		smaller := s
+		smaller.SQL, smaller.Ordered = sql, s.Ordered && strings.Count(sql, "ORDER BY") == strings.Count(s.SQL, "ORDER BY")
+		a, b := c.attempt(smaller, false)
+		if fails = a.code() == ours.code() && b.code() == theirs.code() && !a.equal(b); fails {
+			s, ours, theirs = smaller, a, b
+		}
+		budget--
+		return fails, budget > 0
+	}).SQL
+	return s, ours, theirs
+}
+
+var constants = regexp.MustCompile(`'(?:[^']|'')*'|".*"|\b[a-z]?\d+\b`)
+
+// differenceKey returns the same text for differences that are probably of one kind.
+func differenceKey(sql string, ours, theirs answer) string {
+	for _, a := range []answer{ours, theirs} {
+		if strings.HasPrefix(a.code(), "42") || a.code() == "0A000" {
+			sql = a.err.Message
+		}
+	}
+	return ours.code() + theirs.code() + constants.ReplaceAllString(sql, "")
+}
+
+// define runs a statement that must succeed on both databases, and reports whether it did.
+func (c *comparison) define(sql string) bool {
+	c.total++
+	switch ours := c.ours(sql); {
+	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "inverted indexes of a column of the primary key"):
+		c.counts["listed: no inverted index on a column of the primary key"]++
+	case ours.err != nil:
+		c.counts["differ"]++
+		c.t.Errorf("%.600s\n\tours: %v", sql, ours.err)
+		return false
+	default:
+		c.mustRun(c.theirs, sql)
+		c.counts["agree"]++
+		c.committed = append(c.committed, sql)
+	}
+	return true
+}
+
+// sessionSettings are applied by every fourth seed. The zones no longer change their offset, so
+// results do not depend on today's date.
+var sessionSettings = []string{
+	"SET TIME ZONE 'America/Sao_Paulo'",
+	"SET TIME ZONE 'Asia/Kathmandu'; SET IntervalStyle = iso_8601; SET bytea_output = escape",
+	"SET TIME ZONE 'Europe/Moscow'; SET DateStyle = 'ISO, DMY'; SET IntervalStyle = postgres_verbose",
+	"SET DateStyle = 'ISO, YMD'; SET IntervalStyle = sql_standard",
+}
+
+func (c *comparison) runSeed(seed uint64) {
+	g := smith.New(c.catalog, smith.Options{Seed: seed, Postgres: true, Deterministic: true})
+	c.seed, c.generator, c.committed, c.adjusted.applied = seed, g, nil, 0
+	c.mustRun(c.theirs, resetPostgres)
+	c.mustRun(c.ours, "SET dialect = postgresql; SET extra_float_digits = 1")
+	if seed%4 == 0 && !c.define(sessionSettings[seed/4%uint64(len(sessionSettings))]) {
+		return
+	}
+	if *onlyExpressions {
+		for range 5 * statementsPerSchema {
+			c.compare(g.Expression())
+		}
+		return
+	}
 	for _, s := range g.CreateSchema() {
-		if ours, theirs := c.exec(s); ours.err != nil || theirs.err != nil {
-			c.t.Errorf("seed %d: %.600s\n\tours: %v\n\tPostgreSQL: %v", seed, s.SQL, ours, theirs)
+		if !c.define(s.SQL) {
 			return
 		}
 	}
 	kinds := []func() smith.Statement{g.Query, g.Expression, g.Query, g.DML, g.Query, g.Expression}
 	for i := range statementsPerSchema {
-		c.compare(seed, kinds[i%len(kinds)]())
+		c.compare(kinds[i%len(kinds)]())
 	}
 	for _, t := range g.Schema.Tables {
-		c.compare(seed, g.Dump(t))
+		c.compare(g.Dump(t))
 	}
 }
 
-// TestGeneratedStatementsAsPostgreSQL compares rows, SQLSTATEs and final tables with PostgreSQL's.
-func TestGeneratedStatementsAsPostgreSQL(t *testing.T) {
-	if *statements == 0 {
-		t.Skip("needs -statements N")
-	}
-	server := postgres.Start(t)
-	c := &comparison{t: t, seen: map[string]bool{}, counts: map[string]int{}}
-	var catalog *smith.Catalog
-	for n, seed := 0, *firstSeed; n < *statements; n, seed = n+statementsPerSchema, seed+1 {
-		name, err := server.Database()
-		if err == nil {
-			c.theirs, err = server.Connect(name, "root")
+// resetPostgres empties a database, which is much faster than creating a new one.
+const resetPostgres = `ROLLBACK; RESET TIME ZONE; RESET DateStyle; RESET IntervalStyle; RESET bytea_output;
+DO $$ DECLARE s name; BEGIN
+	FOR s IN SELECT nspname FROM pg_namespace WHERE nspname !~ '^(pg_|information_schema|listed)' LOOP
+		EXECUTE format('DROP SCHEMA %I CASCADE', s);
+	END LOOP;
+END $$; CREATE SCHEMA public; SET statement_timeout = '20s'`
+
+// runOnNewCluster runs a seed on a cluster of one node.
+func (c *comparison) runOnNewCluster(t *testing.T, seed uint64) {
+	running := ""
+	defer func() {
+		if running != "" {
+			t.Logf("the node failed during: %s", running)
 		}
-		if err == nil {
-			_, err = c.theirs.Exec("SET statement_timeout = '10s'; SET jit = off")
-		}
+	}()
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		session, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
 		if err != nil {
-			t.Fatal(err)
+			return err
 		}
-		t.Run(fmt.Sprint(seed), func(t *testing.T) {
-			c.t = t
-			w := sqltest.New(t, 1)
-			w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
-				session, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
-				if err != nil {
-					return err
-				}
-				c.ours = func(sql string) ([][]string, error) {
-					var r client.Result
-					err := session.Query(task, sql, &r)
-					return r.Texts(), err
-				}
-				if catalog == nil {
-					if catalog, err = smith.LoadCatalog(c.ours); err != nil {
-						return err
-					}
-				}
-				if _, err = c.ours("SET dialect = postgresql; SET extra_float_digits = 1"); err == nil {
-					c.runSchema(catalog, seed)
-				}
+		query := func(sql string) ([][]string, error) {
+			var r client.Result
+			running = sql
+			err := session.Query(task, sql, &r)
+			running = ""
+			return formatRows(r, session.Format()), err
+		}
+		if c.catalog == nil {
+			if c.catalog, err = smith.LoadCatalog(query); err != nil {
 				return err
-			})
-		})
-		c.theirs.Close()
+			}
+		}
+		c.t, c.ours = t, func(sql string) answer { return newAnswer(query(sql)) }
+		c.runSeed(seed)
+		return nil
+	})
+}
+
+// formatRows returns the rows as a client with the session's settings sees them.
+func formatRows(r client.Result, f *types.Format) [][]string {
+	rows := make([][]string, len(r.Values))
+	for i, row := range r.Values {
+		rows[i] = slices.Repeat([]string{"NULL"}, len(row))
+		for j, v := range row {
+			if v != nil {
+				rows[i][j] = types.FormatText(v, r.Types[j], f)
+			}
+		}
 	}
-	t.Log(c.counts)
+	return rows
+}
+
+// TestGeneratedStatementsAsPostgreSQL compares rows, SQLSTATEs and tables with PostgreSQL's.
+func TestGeneratedStatementsAsPostgreSQL(t *testing.T) {
+	c := &comparison{server: postgres.Start(t), seen: map[string]bool{}, counts: map[string]int{}}
+	theirs, err := c.server.Connect("postgres", "root")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer theirs.Close()
+	c.theirs = postgresExecutor(theirs)
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small and short-lived
+	seed := *firstSeed
+	for ; c.total < *statements; seed++ {
+		before := c.total
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) { c.runOnNewCluster(t, seed) })
+		if c.total == before {
+			t.Fatalf("seed %d ran no statement", seed)
+		}
+	}
+	t.Logf("%d statements of seeds %d to %d", c.total, *firstSeed, seed-1)
+	for _, name := range slices.Sorted(maps.Keys(c.counts)) {
+		t.Logf("%7d %s", c.counts[name], name)
+	}
+}
+
+// TestRowIsNotDistinctFromNulls checks that a filter does not treat IS NOT DISTINCT FROM as =.
+func TestRowIsNotDistinctFromNulls(t *testing.T) {
+	db, err := openMemoryDatabase()
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := db.Exec("SELECT a FROM (VALUES (1, NULL), (2, 2)) AS v (a, b) WHERE (a, b) IS NOT DISTINCT FROM (1, NULL)")
+	if err != nil || len(got.Rows) != 1 {
+		t.Errorf("got %v, %v; want one row", got, err)
+	}
 }

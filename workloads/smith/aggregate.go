@@ -77,7 +77,9 @@ func (g *Generator) groupBy(input, groups *scope) string {
 	}
 	groups.rows = input.rows
 	list := selectList(keys)
-	if !g.use(GroupingSets, 20) {
+	// PostgreSQL folds a constant key in the select list, even where a grouping set omits it.
+	constantKey := !slices.ContainsFunc(input.refs, func(r ref) bool { return strings.Contains(keys[len(keys)-1].sql, r.sql) })
+	if !g.use(GroupingSets, 20) || g.options.Postgres && constantKey {
 		return list
 	}
 	grouping := ref{term: term{"GROUPING(" + list + ")::INT8", intType}, local: true}

@@ -47,6 +47,7 @@ f trim(text,text) text TRIM(LEADING $2 FROM $1)
 f trim(text) text TRIM(TRAILING FROM $1)
 f at_time_zone(timestamp,text) timestamptz ($1 AT TIME ZONE $2)
 f at_time_zone(timestamptz,text) timestamp ($1 AT TIME ZONE $2)
+f overlaps(timestamp,timestamp,timestamp,interval) bool (($1, $2) OVERLAPS ($3, $4))
 f extract_year(timestamp) float8 EXTRACT(YEAR FROM $1)::FLOAT8
 f extract_epoch(interval) float8 EXTRACT(EPOCH FROM $1)::FLOAT8
 `
@@ -105,26 +106,29 @@ var argumentPools = map[string]argumentPool{
 	"similar":   {isText, strings.Split(`a%;%(b|c);(a|b)*;[a-c]+;a_;ab?c?;_{2};%;a{1,2}b%;[^a]%;%#"b#"%;a.c;(ab)+%`, ";")},
 	"regexp": {isText, strings.Split(`a;^a;b$;a.;[a-c]+;(a)(b)?;a|b;\d+;\s;\w+;(l+)o;^$;.;x*;[[:alpha:]]+;[^a];(?:ab)+;a{2,};A;o.*?o;`+
 		`(.)(.);^(.*)$;\.;,;ä;;(a|b)c?;\mw;[;(`, ";")},
-	"flags":       {isText, split("i|i|c||n|s|x")},
+	"flags":       {isText, split("i|i|c||n|s|x|p|w|q|b|e|t|ic|m")},
 	"globalflags": {isText, split("g|g|i|gi|")},
 	"replacement": {isText, split(`X||\1|[\&]|\2\1|\\|ä`)},
 	"separator":   {isText, split(",| |b||ab|l")},
-	"field":       {isText, split("year|month|day|hour|minute|second|quarter|week|decade|century|millennium|milliseconds|microseconds|YEAR|days")},
+	"field":       {isText, split("year|month|day|hour|minute|second|quarter|week|decade|century|millennium|milliseconds|microseconds|YEAR|days|s|ms|us|mon|hrs|y")},
 	"datefield":   {isText, split("year|month|day|quarter|week|decade|century|millennium|dow|isodow|doy|isoyear|epoch|julian")},
 	"timefield":   {isText, split("hour|minute|second|milliseconds|microseconds|epoch")},
 	"anyfield": {isText, split("year|month|day|hour|minute|second|quarter|week|decade|century|millennium|milliseconds|microseconds|" +
 		"dow|isodow|doy|isoyear|epoch|julian|timezone|timezone_hour|timezone_minute")},
-	"zone": {isText, split("UTC|America/New_York|Europe/Berlin|Asia/Kolkata|Australia/Lord_Howe|Pacific/Apia|EST|PST|CET|UTC+3|+05:30|-8|utc|america/los_angeles|EST5EDT")},
+	"zone": {isText, split("UTC|America/New_York|Europe/Berlin|Asia/Kolkata|Australia/Lord_Howe|Pacific/Apia|EST|PST|CET|UTC+3|+05:30|-8|utc|america/los_angeles|EST5EDT|" +
+		"MSK|NOVT|<+03>-3|CST6CDT,M4.1.0,M10.5.0|AAA-1:30BBB")},
 	"timeformat": {isText, split(`YYYY-MM-DD|HH24:MI:SS|HH12:MI AM|HH:MI p.m.|Month DD, YYYY|FMMonth FMDDth|MON mon Mon|DAY day Day|DY Dy dy|DDD D ID|IYYY-IW-ID|IDDD IYY IY I|` +
 		`WW W Q CC|J|RM rm|Y,YYY YYY YY Y|MS US|FF1 FF3 FF6|SSSS|BC b.c. AD|TZ OF|TZH:TZM|"year" YYYY|DDTH FMHH24th|FXYYYY|TMMonth|\"YY\"|`)},
 	"numberformat": {isText, split(`999|9999.99|0000|FM999.990|9,999,999.9|S999|999S|999MI|999PR|SG999|PL999|999D99|9G999|L999|999V99|RN|FMrn|999th|9.99EEEE|FM9999999999999999999.999|` +
 		`.99|90.00|B999|"n="999|9 9 9|FM0.0|MI999|`)},
 	"strftime":  {isText, split("%Y-%m-%d|%H:%M:%S|%a %A %b %B|%j %U %W %w %u|%y %C %e %I %p|%f %z %Z|%c|%x %X|%D %F %T %R|%s %%|%G %V|%")},
-	"format":    {isText, split(`%s|%s and %s|%I|%L|%%%s|%2$s %1$s|%5s.|%-5s.|%1$L %1$I|%*s|plain|%3$s|%z`)},
+	"format":    {isText, split(`%s|%s and %s|%I|%L|%%%s|%2$s %1$s|%5s.|%-5s.|%1$L %1$I|%*s|plain|%3$s|%z|%2$*1$s|%-*2$L|%0$s|%`)},
 	"encoding":  {isText, split("hex|base64|escape|HEX")},
 	"charset":   {isText, split("UTF8|LATIN1|utf-8|SQL_ASCII")},
 	"privilege": {isText, split("SELECT|INSERT|UPDATE|USAGE|CREATE|CONNECT|EXECUTE|MEMBER|select, delete|SELECT WITH GRANT OPTION")},
 	"setting":   {isText, split("timezone|search_path|datestyle|application_name|server_version|no.such")},
+	"unicode":   {isText, split(`\0061|\+01F600|\u00e4b|\U0001F600|\D83D\DE00|\\|a|\0000|\+110000`)},
+	"treatment": {isText, split("use_json_null|delete_key|return_target|raise_exception")},
 	"address":   {isText, samples["inet"].common},
 	"uuid":      {isText, samples["uuid"].common},
 	"bytes16":   {func(t Type) bool { return t.is("bytea") }, split(`\x00000000000000000000ffff01020304|\xa0eebc999c0b4ef8bb6d6bb9bd380a11`)},
@@ -153,9 +157,10 @@ var argumentHints = expandKeys(map[string]string{
 	"date_part/interval extract/interval": "field _", "date_bin": "stride _",
 	"date_part/time extract/time date_part/timetz extract/timetz date_trunc/time extract_duration": "timefield _",
 	"timezone": "zone|offset _", "at_time_zone": "_ zone", "to_char": "_ timeformat", "experimental_strftime": "_ strftime",
-	"to_char/int4 to_char/int8 to_char/numeric to_char/float4 to_char/float8": "_ numberformat",
+	"to_char/int4 to_char/int8 to_char/numeric to_char/float4 to_char/float8": "_ !numberformat",
 	"make_date make_timestamp make_timestamptz":                               "year positive positive size size size zone", "make_time": "positive",
 	"encode": "_ encoding", "convert_to convert_from": "_ charset", "pg_char_to_encoding": "charset", "current_setting": "setting _",
+	"unistr": "!unicode", "jsonb_set_lax": "container path _ _ treatment", "jsonb_delete_path": "container path", "jsonb_delete": "container key|small|path",
 	"to_ip": "address", "to_uuid": "uuid", "from_ip from_uuid": "bytes16", "json_valid": "json",
 	"-> ->> ? json_exists jsonb_exists": "_ key|small", "#> #>> ?| ?&": "_ path", "-/jsonb": "container key|small|path",
 	"json_extract_path jsonb_extract_path json_extract_path_text jsonb_extract_path_text": "_ key",
@@ -222,7 +227,11 @@ func (g *Generator) hintedArgument(hints []string, i int, t Type) (term, bool) {
 			if t.polymorphic() {
 				t = textType
 			}
-			return term{literal(pick(g, pool.values), t), t}, true
+			value := pick(g, pool.values)
+			if parts := templateParts[name]; parts != nil && g.stmt.probing && g.chance(60) {
+				value = g.compose(parts)
+			}
+			return term{literal(value, t), t}, true
 		}
 	}
 	return term{}, false

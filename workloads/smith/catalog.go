@@ -186,7 +186,7 @@ func readsEnvironment(f *function, stable bool) bool {
 			return true
 		}
 	}
-	return len(f.params) == 0 || f.name == "age" && len(f.params) == 1
+	return len(f.params) == 0 || f.name == "age" && len(f.params) == 1 || f.name == "timezone" && f.result.is("timetz")
 }
 
 func (r *catalogReader) addOperator(row []string) {

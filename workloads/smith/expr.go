@@ -268,7 +268,7 @@ func (f *function) returned(sql string, bound Type) term {
 // arguments returns the arguments for a call of f.
 func (g *Generator) arguments(f *function, bound Type, sc *scope, depth int) []term {
 	if lists, ok := argumentLists[f.name]; ok && len(f.params) == 2 && (!g.stmt.probing || g.chance(85)) {
-		return each(strings.Split(pick(g, split(lists)), ";"), func(s string) term { return term{literal(s, textType), textType} })
+		return each(g.matchingArguments(f.name, lists), func(s string) term { return term{literal(s, textType), textType} })
 	}
 	params, hints := f.params, hintsFor(f)
 	if f.variadic {
@@ -317,7 +317,7 @@ func (g *Generator) Expression() Statement {
 	t.Array = g.chance(12)
 	var sql string
 	switch n := g.Rand.IntN(100); {
-	case n < 10:
+	case n < 14:
 		if m := modifiers[t.Name]; m != nil && g.chance(25) {
 			t.Modifier = pick(g, m)
 		}
@@ -329,8 +329,10 @@ func (g *Generator) Expression() Statement {
 	case n < 33:
 		sql = g.setFunctionCall(sc).sql
 	default:
+		// Functions that parse a pattern or a template have the most branches.
+		parsing := g.chance(25)
 		f := pick(g, g.catalog.byKind[scalarFunction])
-		for !g.callable(f) || f.varies && !g.vary(100) {
+		for tries := 0; !g.callable(f) || parsing && tries < 200 && !f.parsesText() || f.varies && !g.vary(100); tries++ {
 			f = pick(g, g.catalog.byKind[scalarFunction])
 		}
 		sql = g.call(f, g.bind(f, sc), sc, 0).sql

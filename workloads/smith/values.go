@@ -54,7 +54,7 @@ func (g *Generator) valueText(t Type) string {
 	// Extreme numbers do not fit a declared precision.
 	if len(s.edge) > 0 && g.chance(percent) && (t.Name != "numeric" || t.Modifier == "") {
 		// docs/sql.md lists the sort order of NaN as a difference from PostgreSQL.
-		if text := pick(g, s.edge); text != "NaN" || !g.options.Postgres {
+		if text := pick(g, s.edge); text != "NaN" || !g.options.Postgres || g.stmt.probing {
 			return text
 		}
 	}
@@ -117,6 +117,18 @@ func (g *Generator) elementText(t Type) string {
 
 // unusualText returns input for the parser of t, which may be invalid.
 func (g *Generator) unusualText(t Type) string {
+	if parts := inputParts[t.Name]; parts != nil && !t.Array && g.chance(35) {
+		return g.compose(parts)
+	}
+	if (t.family() == timestampFamily || t.is("time", "timetz")) && g.vary(5) {
+		return pick(g, clockInputs)
+	}
+	if g.chance(25) {
+		return g.mutate(g.unusualText(t))
+	}
+	if g.chance(10) {
+		return g.mutate(g.valueText(t))
+	}
 	if t.Array {
 		return substitute(pick(g, unusualArrays), []string{g.elementText(t.element()), g.elementText(t.element())})
 	}

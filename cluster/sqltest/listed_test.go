@@ -1,0 +1,123 @@
+package sqltest_test
+
+import (
+	_ "embed"
+	"math"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"simulacrum/db/sql/types"
+	"simulacrum/internal/postgres"
+	"simulacrum/workloads/smith"
+)
+
+// This file recognizes the differences from PostgreSQL that docs/sql.md lists. Where it can, it
+// removes the listed cause on PostgreSQL's side and requires the results to be equal.
+
+//go:embed testdata/listed.sql
+var listedDifferencesSQL string
+
+// adjustedDatabase is a PostgreSQL database that has the differences of testdata/listed.sql. It is
+// brought up to date only when a statement differs.
+type adjustedDatabase struct {
+	conn    *postgres.Conn
+	applied int // how many of the committed statements it has run
+}
+
+// runAdjusted runs a statement on the adjusted database and rolls it back.
+func (c *comparison) runAdjusted(s smith.Statement) answer {
+	a := &c.adjusted
+	if a.conn == nil {
+		name, err := c.server.Database()
+		if err == nil {
+			a.conn, err = c.server.Connect(name, "root")
+		}
+		if err == nil {
+			_, err = a.conn.Exec("SET search_path = public, listed, pg_catalog; " + listedDifferencesSQL)
+		}
+		if err != nil {
+			c.t.Fatal(err)
+		}
+	}
+	db := postgresExecutor(a.conn)
+	if a.applied == 0 {
+		c.mustRun(db, resetPostgres)
+	}
+	for _, sql := range c.committed[a.applied:] {
+		if strings.HasPrefix(sql, "CREATE TYPE") {
+			sql += "; CALL listed.order_arrays()"
+		}
+		if got := db(sql); got.err != nil {
+			a.applied = 0
+			return got
+		}
+		a.applied++
+	}
+	defer c.finish(db, s, "ROLLBACK")
+	return c.run(db, s)
+}
+
+var (
+	libmCall         = regexp.MustCompile(`\b(a?(sin|cos|tan|cot)[hd]?|atan2d?|exp|ln|log|log10|cbrt|pow|power)\(|\|\|/| \^ `)
+	uncheckedInPG    = regexp.MustCompile(`\bmake_interval\(|\bage\(.*infinity|'294000-.* - | - '294000-`)
+	hugeOffset       = regexp.MustCompile(`^time zone displacement out of range: "-?\d{3,}:\d\d:\d\d"$`)
+	buildsJSONObject = regexp.MustCompile(`jsonb?_|::JSONB`)
+)
+
+// listedDifference returns the name of the listed difference that explains two answers, or "".
+func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) string {
+	bothSucceed := ours.err == nil && theirs.err == nil
+	switch {
+	case ours.code() == "22008" && ours.err.Message == "interval out of range" && theirs.err == nil && uncheckedInPG.MatchString(s.SQL):
+		return "an interval that overflows is an error"
+	case ours.code() == "22009" && theirs.err == nil && hugeOffset.MatchString(ours.err.Message):
+		return "an offset from UTC of a week or more is an error"
+	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "back references and lookaround") && theirs.err == nil:
+		return "back references and lookaround"
+	case bothSucceed && libmCall.MatchString(s.SQL) && equalCells(ours, theirs, adjacentFloats):
+		return "last digit of float functions"
+	case bothSucceed && buildsJSONObject.MatchString(s.SQL) && equalCells(ours, theirs, c.equalJSON):
+		return "order of the keys of a JSONB object"
+	}
+	switch {
+	case strings.Contains(s.SQL, "'EST5EDT'") && ours.equal(c.runWithLinkedZone(s)):
+		return "EST5EDT is America/New_York"
+	case !ours.equal(c.runAdjusted(s)):
+		return ""
+	case libmCall.MatchString(s.SQL):
+		return "last digit of float functions"
+	case strings.Contains(s.SQL, "width_bucket("):
+		return "width_bucket does not overflow"
+	}
+	return "order of NaN, of NULL within arrays, or collation of NAME"
+}
+
+func (c *comparison) runWithLinkedZone(s smith.Statement) answer {
+	s.SQL = strings.ReplaceAll(s.SQL, "'EST5EDT'", "'America/New_York'")
+	return c.runAdjusted(s)
+}
+
+// equalCells reports whether all cells are equal, or accepted by equivalent.
+func equalCells(a, b answer, equivalent func(ours, theirs string) bool) bool {
+	return slices.EqualFunc(a.rows, b.rows, func(x, y []string) bool {
+		return slices.EqualFunc(x, y, func(x, y string) bool { return x == y || equivalent(x, y) })
+	})
+}
+
+// adjacentFloats reports whether two floats are at most two units in the last place apart.
+func adjacentFloats(a, b string) bool {
+	x, errX := strconv.ParseFloat(a, 64)
+	y, errY := strconv.ParseFloat(b, 64)
+	shortest := a == types.FormatText(types.Float(x), nil, nil) && b == types.FormatText(types.Float(y), nil, nil)
+	return errX == nil && errY == nil && shortest && x != y && math.Nextafter(math.Nextafter(x, y), y) == y
+}
+
+// equalJSON reports whether PostgreSQL prints our JSONB, or array of JSONB, as it printed its own.
+func (c *comparison) equalJSON(ours, theirs string) bool {
+	return len(ours) == len(theirs) && slices.ContainsFunc([]string{"JSONB", "JSONB[]"}, func(typ string) bool {
+		got := c.theirs("SELECT '" + strings.ReplaceAll(ours, "'", "''") + "'::" + typ)
+		return got.err == nil && got.rows[0][0] == theirs
+	})
+}
