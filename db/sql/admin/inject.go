@@ -117,7 +117,7 @@ func (c *Context) InjectStatistics(tab *catalog.Table, s *tree.InjectStatistics)
 	if err := e.SetStatistics(tab, st); err != nil {
 		return err
 	}
-	return e.Finish()
+	return e.Submit()
 }
 
 func fromJSON(tab *catalog.Table, s *statisticJSON) (catalog.ColumnStatistics, error) {

@@ -186,7 +186,7 @@ func (c *Context) analyze(tab *catalog.Table, s *tree.CreateStats, asOf hlc.Time
 	if err := e.SetStatistics(tab, st); err != nil {
 		return err
 	}
-	return e.Finish()
+	return e.Submit()
 }
 
 // add counts the rows of a batch and offers them to the sample.

@@ -52,12 +52,16 @@ func (b *Builder) owner(p *place, e *tree.Func) *scope {
 	return s
 }
 
-// levelsUp is how many scopes above its own an aggregate's owner is.
+// levelsUp returns how many scopes above its own an aggregate's owner is. The direct arguments of
+// an ordered-set aggregate do not decide that, and must not come from a scope below the owner.
 func (b *Builder) levelsUp(p *place, e *tree.Func) int {
 	in := &place{s: p.s, clause: "an aggregate", inAgg: true}
-	var named memo.ColSet
+	var direct, named memo.ColSet
 	for _, x := range b.args(in, e) {
-		named = named.Union(memo.ColsOf(x))
+		direct = direct.Union(memo.ColsOf(x))
+	}
+	if len(e.Within) == 0 {
+		direct, named = named, direct
 	}
 	more := slices.Concat(e.OrderBy, e.Within)
 	if e.Filter != nil {
@@ -66,12 +70,21 @@ func (b *Builder) levelsUp(p *place, e *tree.Func) int {
 	for _, o := range more {
 		named = named.Union(memo.ColsOf(b.expr(in, o.X)))
 	}
-	for s, up := p.s, 0; s != nil; s, up = s.parent, up+1 {
-		if slices.ContainsFunc(s.cols, func(c column) bool { return named.Has(c.id) }) || s.core != nil && s.core.made.Intersects(named) {
+	up := max(p.s.levelOf(named), 0)
+	if level := p.s.levelOf(direct); level >= 0 && level < up {
+		b.failf(e.Position(), sqlstate.GroupingError, "outer-level aggregate cannot contain a lower-level variable in its direct arguments")
+	}
+	return up
+}
+
+// levelOf returns the distance to the nearest scope that has one of the columns, or -1.
+func (s *scope) levelOf(cols memo.ColSet) int {
+	for up := 0; s != nil; s, up = s.parent, up+1 {
+		if slices.ContainsFunc(s.cols, func(c column) bool { return cols.Has(c.id) }) || s.core != nil && s.core.made.Intersects(cols) {
 			return up
 		}
 	}
-	return 0
+	return -1
 }
 
 // outerAggregate adds an aggregate to an outer query. For the query that it stands in, it is a value from outside.

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/builtins"
@@ -74,6 +75,11 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 		return b.window(p, e, name)
 	case aggregate && !(e.Star && name != "count"), len(e.Within) > 0 && isHypothetical(name):
 		return b.aggregate(p, e, name)
+	case (e.Star || e.Distinct || e.Filter != nil || len(e.OrderBy)+len(e.Within) > 0) && !isFunction(name):
+		if e.Star {
+			return b.function(e.Position(), name) // reports the unknown name
+		}
+		return b.function(e.Position(), name, b.args(p, e)...)
 	case e.Star:
 		b.failf(e.Position(), sqlstate.WrongObjectType, "%s(*) specified, but %s is not an aggregate function", name, name)
 		return memo.Null(types.UnknownType)
@@ -96,6 +102,9 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 	if x := b.construct(p, e, name); x != nil {
 		return x
 	}
+	if form, ok := recordFormOf(name); ok {
+		return b.jsonRecordValue(p, e, form)
+	}
 	if len(builtins.SetFuncs(name)) > 0 {
 		return b.setFunction(p, e, name)
 	}
@@ -104,6 +113,12 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 		return b.variadic(e, name, args)
 	}
 	return b.function(e.Position(), name, args...)
+}
+
+// isFunction reports whether something can be called by this name.
+func isFunction(name string) bool {
+	_, record := recordFormOf(name)
+	return record || slices.Contains(builtins.Names(), name) || slices.Contains(builtins.SpecialFormNames(), name) || types.Named(name) != nil
 }
 
 // variadic passes the items of a written array one by one.
@@ -266,22 +281,34 @@ func ordered(name string) bool {
 
 // setFunction adds a function that returns rows to the SELECT and returns its column.
 func (b *Builder) setFunction(p *place, e *tree.Func, name string) scalar.Expr {
-	if p.core == nil || p.inAgg || p.inOver || p.clause == "HAVING" {
-		b.failf(e.Position(), sqlstate.FeatureNotSupported, "set-returning functions are not allowed in %s", p.clause)
+	if !b.allowsSets(p, e.Position()) {
 		return memo.Null(types.UnknownType)
 	}
 	f, cols := b.setFunc(p, e, name)
 	if f == nil {
 		return memo.Null(types.UnknownType)
 	}
-	p.core.sets = append(p.core.sets, *f)
-	for _, c := range f.Cols {
-		p.core.made.Add(c)
-	}
+	p.core.addSet(*f)
 	if len(cols) == 1 {
 		return b.m.Var(cols[0].id)
 	}
 	return b.tupleOf(cols)
+}
+
+// allowsSets reports whether a set-returning function may be called here, and fails if not.
+func (b *Builder) allowsSets(p *place, pos int) bool {
+	if p.core == nil || p.inAgg || p.inOver || p.clause == "HAVING" {
+		b.failf(pos, sqlstate.FeatureNotSupported, "set-returning functions are not allowed in %s", p.clause)
+		return false
+	}
+	return true
+}
+
+func (c *core) addSet(f plan.SetFunc) {
+	c.sets = append(c.sets, f)
+	for _, col := range f.Cols {
+		c.made.Add(col)
+	}
 }
 
 // setFunc resolves a function that returns rows and makes its columns.

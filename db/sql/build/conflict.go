@@ -99,6 +99,9 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 // implied tells whether the predicate that the statement gives is that of a partial index.
 func (m *mutator) implied(e tree.Expr, pred string) bool {
 	row := m.row(m.spec.Insert)
+	for i := range row {
+		row[i].table = m.alias
+	}
 	given := m.b.f.Conds(m.b.boolean(&place{s: &scope{cols: row}, clause: "ON CONFLICT"}, e, "WHERE"))
 	for _, c := range m.b.f.Conds(m.b.stored(inPredicate, pred, row, types.BoolType)) {
 		text := memo.Text(c.X)
@@ -107,6 +110,55 @@ func (m *mutator) implied(e tree.Expr, pred string) bool {
 		}
 	}
 	return true
+}
+
+// checkProposedRow enforces NOT NULL and CHECK on each new row before conflicts are looked for, as
+// PostgreSQL does. The mutation itself checks only the rows that it writes.
+func (m *mutator) checkProposedRow() {
+	b := m.b
+	var conditions []scalar.Expr
+	var violations []func() error
+	for i, c := range m.cols {
+		if v := m.spec.Insert[i]; c.NotNull && c.State == catalog.Public && v != 0 && !m.rel.Props().NotNull.Has(v) {
+			conditions = append(conditions, &scalar.IsNull{X: b.m.Var(v), Not: true})
+			violations = append(violations, notNullViolation(m.t, c))
+		}
+	}
+	for i := range m.t.Checks {
+		if c := &m.t.Checks[i]; c.State >= catalog.WriteOnly {
+			conditions = append(conditions, b.stored(inCheck, c.Expr, m.row(m.spec.Insert), types.BoolType))
+			violations = append(violations, checkViolation(m.t, c))
+		}
+	}
+	if len(conditions) == 0 || b.err != nil {
+		return
+	}
+	// The function is volatile so that the optimizer neither removes nor moves the filter.
+	check := &scalar.Overload{Name: "check_row", Params: []*types.Type{types.BoolType}, Variadic: true, NullArgs: true, Volatility: scalar.Volatile,
+		Returns: func([]*types.Type) *types.Type { return types.BoolType },
+		Eval: func(_ *scalar.Context, holds []types.Datum) (types.Datum, error) {
+			if i := slices.Index(holds, types.Datum(types.Bool(false))); i >= 0 {
+				return nil, violations[i]()
+			}
+			return types.Bool(true), nil
+		}}
+	m.rel = b.f.Select(m.rel, b.f.Conds(&scalar.Call{Overload: check, Args: conditions, Typ: types.BoolType}))
+}
+
+func notNullViolation(t *catalog.Table, c *catalog.Column) func() error {
+	return func() error {
+		err := sqlstate.New(sqlstate.NotNullViolation, "null value in column %q of relation %q violates not-null constraint", c.Name, t.Name)
+		err.Table, err.Column = t.Name, c.Name
+		return err
+	}
+}
+
+func checkViolation(t *catalog.Table, c *catalog.Check) func() error {
+	return func() error {
+		err := sqlstate.New(sqlstate.CheckViolation, "new row for relation %q violates check constraint %q", t.Name, c.Name)
+		err.Table, err.Constraint = t.Name, c.Name
+		return err
+	}
 }
 
 // ignoreConflicts leaves out new rows that collide with the table or with an earlier new row.

@@ -95,7 +95,8 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 		}
 		f.names[name] = append(f.names[name], in)
 	}
-	cols := slices.Clone(q.cols)
+	q = b.separateColumns(q)
+	cols := q.cols
 	n := 0
 	for i := range cols {
 		if a.Name != "" || cols[i].table == "" {
@@ -116,6 +117,25 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 		b.failf(pos, sqlstate.InvalidColumnReference, "table %q has %d columns available but %d columns specified", name, n, len(a.Columns))
 	}
 	return &query{rel: q.rel, cols: cols, order: q.order}
+}
+
+// separateColumns returns a copy of q in which no two columns have the same ID, as those of SELECT k
+// AS a, k AS b do. USING and grouping sets tell columns apart by their IDs.
+func (b *Builder) separateColumns(q *query) *query {
+	out := &query{rel: q.rel, cols: slices.Clone(q.cols), order: q.order}
+	var seen memo.ColSet
+	var copies []memo.Item
+	for i, c := range q.cols {
+		if seen.Has(c.id) {
+			out.cols[i].id = b.m.NewCol(c.name, b.typeOf(c.id))
+			copies = append(copies, memo.Item{Col: out.cols[i].id, X: b.m.Var(c.id)})
+		}
+		seen.Add(c.id)
+	}
+	if copies != nil {
+		out.rel = b.f.Project(q.rel, q.rel.Props().Out, copies)
+	}
+	return out
 }
 
 // tableRef builds a table, view or name of WITH.
@@ -289,10 +309,12 @@ func (b *Builder) hints(s *memo.Scan, t *catalog.Table, e *tree.TableRef) {
 	s.Index = ix.ID
 }
 
+const inFromFunction = "functions in FROM"
+
 // function builds functions in FROM, side by side.
 func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	b := f.b
-	p := &place{s: left, clause: "functions in FROM"}
+	p := &place{s: left, clause: inFromFunction}
 	set := &memo.ProjectSet{Input: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}})}
 	var cols []column
 	name := ""
@@ -300,6 +322,9 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 		fn, ok := x.(*tree.Func)
 		if ok && name == "" {
 			name = fn.Name[len(fn.Name)-1]
+		}
+		if form, isRecord := recordFormOf(figureName(x)); ok && isRecord {
+			return f.alias(b.jsonRecordTable(p, e, fn, form), e.Alias, name, e.Ordinality, e.Position())
 		}
 		if ok && len(builtins.SetFuncs(fn.Name[len(fn.Name)-1])) > 0 {
 			s, c := b.setFunc(p, fn, fn.Name[len(fn.Name)-1])
@@ -317,10 +342,11 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	if len(cols) == 1 && e.Alias.Name != "" {
 		cols[0].name = e.Alias.Name // AS x names the column as well
 	}
-	for i, t := range e.Alias.Types {
-		if i < len(cols) && t != nil {
-			b.typeName(t)
-		}
+	if e.Alias.Types != nil && !b.cockroach() && !slices.ContainsFunc(cols, func(c column) bool { return b.typeOf(c.id).Family == types.TupleFamily }) {
+		b.failf(e.Position(), sqlstate.SyntaxError, `a column definition list is only allowed for functions returning "record"`)
+	}
+	for _, t := range e.Alias.Types {
+		b.typeName(t)
 	}
 	return f.alias(&query{rel: b.f.Add(set), cols: cols}, e.Alias, name, e.Ordinality, e.Position())
 }

@@ -95,6 +95,11 @@ func (f *fromer) usingAlias(e *tree.JoinExpr, q *query, n int) *query {
 	if e.UsingAlias == "" {
 		return q
 	}
+	for _, l := range f.locking {
+		if slices.ContainsFunc(l.Of, func(n *tree.TableName) bool { return n.Table == e.UsingAlias }) {
+			f.b.failf(e.Position(), sqlstate.FeatureNotSupported, "FOR %s cannot be applied to a join", l.Strength)
+		}
+	}
 	for _, c := range f.alias(&query{rel: q.rel, cols: q.cols[:n]}, tree.Alias{Name: e.UsingAlias}, "", false, e.Position()).cols {
 		c.under = true
 		q.cols = append(q.cols, c)

@@ -214,7 +214,7 @@ func (b *Builder) row(p *place, e *tree.Row) scalar.Expr {
 
 func (b *Builder) subscript(p *place, e *tree.Subscript) scalar.Expr {
 	chain := []*tree.Subscript{e} // several subscripts are one access
-	for s, ok := e.X.(*tree.Subscript); ok; s, ok = s.X.(*tree.Subscript) {
+	for s, ok := e.X.(*tree.Subscript); ok && !chain[len(chain)-1].Separate; s, ok = s.X.(*tree.Subscript) {
 		chain = append(chain, s)
 	}
 	slices.Reverse(chain)
@@ -248,15 +248,7 @@ func (b *Builder) subscript(p *place, e *tree.Subscript) scalar.Expr {
 func (b *Builder) jsonSubscripts(p *place, x scalar.Expr, chain []*tree.Subscript) scalar.Expr {
 	path := &scalar.Array{Typ: types.ArrayOf(types.StringType)}
 	for _, s := range chain {
-		if s.Slice {
-			b.failf(s.Position(), sqlstate.DatatypeMismatch, "jsonb subscript does not support slices")
-			break
-		}
-		step := b.known(b.expr(p, s.Low))
-		if f := step.Type().Family; f != types.StringFamily && f != types.IntFamily {
-			b.failf(s.Position(), sqlstate.DatatypeMismatch, "subscript type %s is not supported", step.Type())
-		}
-		path.Items = append(path.Items, b.explicit(step, types.StringType, s.Position()))
+		path.Items = append(path.Items, b.explicit(b.jsonSubscript(p, s), types.StringType, s.Position()))
 	}
 	return b.operator(chain[0].Position(), "#>", x, path)
 }

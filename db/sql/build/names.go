@@ -16,6 +16,23 @@ func figureName(e tree.Expr) string {
 	return "?column?"
 }
 
+// IndexColumnName returns the name by which an indexed expression appears in the name of its index.
+func IndexColumnName(e tree.Expr) string {
+	if n, _ := naming(e); n != "" {
+		return n
+	}
+	return "expr"
+}
+
+// IsSystemColumn reports whether PostgreSQL has a column of this name in every table.
+func IsSystemColumn(name string) bool {
+	switch name {
+	case "tableoid", "ctid", "xmin", "xmax", "cmin", "cmax":
+		return true
+	}
+	return false
+}
+
 // naming returns a name and how strong it is: a cast gives its type's name only if nothing inside has a better one.
 func naming(e tree.Expr) (string, int) {
 	switch e := e.(type) {

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/memo"
@@ -82,6 +83,16 @@ func (c *column) of(qualifier []string) bool {
 func (s *scope) hasTable(qualifier []string) bool {
 	for i := range s.cols {
 		if s.cols[i].of(qualifier) {
+			return true
+		}
+	}
+	return false
+}
+
+// seesTable reports whether the qualifier names a table in this scope or an outer one.
+func (s *scope) seesTable(qualifier []string) bool {
+	for ; s != nil; s = s.parent {
+		if slices.ContainsFunc(s.cols, func(c column) bool { return c.of(qualifier) && (len(qualifier) > 0 || c.table != "") }) {
 			return true
 		}
 	}
@@ -192,6 +203,10 @@ func (b *Builder) fieldOfColumn(s *scope, e *tree.ColumnRef) scalar.Expr {
 
 func (b *Builder) undefined(s *scope, e *tree.ColumnRef) {
 	name := strings.Join(e.Parts, ".")
+	if last := e.Parts[len(e.Parts)-1]; IsSystemColumn(last) && s.seesTable(e.Parts[:len(e.Parts)-1]) {
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "system column %q is not supported", last)
+		return
+	}
 	if len(e.Parts) == 1 {
 		b.failf(e.Position(), sqlstate.UndefinedColumn, "column %q does not exist", name)
 		return

@@ -253,6 +253,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	}
 	c.lockable(e, s)
 	c.checkRecursiveAggregates(e)
+	orderItems, onItems := resultIndexes(list, order, on)
 	// From here on the expressions are over the groups.
 	having = c.grouped(having)
 	for i := range list {
@@ -271,12 +272,12 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 		q.cols = append(q.cols, column{id: id, name: r.name, unknown: r.unknown, null: r.null})
 	}
 	shown := len(out.cols)
-	for _, k := range order {
-		q.order = append(q.order, plan.Order{Col: out.col(k.x, ""), Desc: k.desc, NullsLast: k.nullsLast})
+	for i, k := range order {
+		q.order = append(q.order, plan.Order{Col: out.key(k.x, orderItems[i]), Desc: k.desc, NullsLast: k.nullsLast})
 	}
 	var keys memo.ColSet
-	for _, x := range on {
-		keys.Add(out.col(x, ""))
+	for i, x := range on {
+		keys.Add(out.key(x, onItems[i]))
 	}
 	if len(s.OrderBy) == 0 && !c.grouping {
 		q.order = from.order
@@ -353,6 +354,32 @@ func (p *projection) col(x scalar.Expr, name string) scalar.Col {
 	id := p.b.m.NewCol(name, x.Type())
 	p.items, p.text, p.cols = append(p.items, memo.Item{Col: id, X: x}), append(p.text, text), append(p.cols, id)
 	return id
+}
+
+// key returns the column for an expression of ORDER BY or DISTINCT ON. item is its index in the
+// SELECT list, or -1. Unlike col, key shares volatile expressions: rows are sorted by the values
+// that they show.
+func (p *projection) key(x scalar.Expr, item int) scalar.Col {
+	if item >= 0 {
+		return p.cols[item]
+	}
+	if i := slices.Index(p.text, memo.Text(x)); i >= 0 {
+		return p.items[i].Col
+	}
+	return p.col(x, "")
+}
+
+// resultIndexes returns, for each key of ORDER BY and DISTINCT ON, the index of the result that it
+// refers to by position or name, or -1.
+func resultIndexes(list []result, order []sortKey, on []scalar.Expr) (orderItems, onItems []int) {
+	index := func(x scalar.Expr) int { return slices.IndexFunc(list, func(r result) bool { return r.x == x }) }
+	for _, k := range order {
+		orderItems = append(orderItems, index(k.x))
+	}
+	for _, x := range on {
+		onItems = append(onItems, index(x))
+	}
+	return orderItems, onItems
 }
 
 // results types the SELECT list.

@@ -47,6 +47,9 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "type %s is not supported", name)
 	}
 	if err != nil {
+		if _, tableErr := cat.Table(tree.TableName{Schema: schema, Table: name}); tableErr == nil {
+			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "the row type of table %q is not supported", name)
+		}
 		return nil, err
 	}
 	return EnumType(e), nil

@@ -122,8 +122,13 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 		now[slices.Index(m.cols, c)] = id
 	}
 	p := &place{s: s, clause: "UPDATE"}
-	for _, a := range list {
-		m.assignment(p, a, assign)
+	for i, a := range list {
+		switch {
+		case a.Subscripts == nil:
+			m.assignment(p, a, assign)
+		case !slices.ContainsFunc(list[:i], func(o *tree.Assignment) bool { return assignsPartOf(o, a.Columns[0]) }):
+			m.assignParts(p, list[i:], assign)
+		}
 	}
 	for _, c := range m.cols {
 		if c.OnUpdate != "" && !changed[c.ID] {
@@ -135,6 +140,31 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 	}
 	m.project(items)
 	return now
+}
+
+func assignsPartOf(a *tree.Assignment, column string) bool {
+	return a.Subscripts != nil && a.Columns[0] == column
+}
+
+// assignParts applies, in order, the assignments with subscripts to the column of list[0].
+func (m *mutator) assignParts(p *place, list []*tree.Assignment, assign func(string, scalar.Expr, int)) {
+	name, pos := list[0].Columns[0], list[0].Position()
+	c := m.settable(name, pos)
+	if c == nil {
+		return
+	}
+	var x scalar.Expr = m.b.m.Var(m.oldCol(c.ID))
+	for i, a := range list {
+		if !assignsPartOf(a, name) {
+			continue
+		}
+		if i >= maxDepth {
+			m.b.failf(a.Position(), sqlstate.StatementTooComplex, "more than %d assignments to parts of column %q", maxDepth, name)
+			return
+		}
+		x = m.b.assignPart(p, x, a)
+	}
+	assign(name, x, pos)
 }
 
 func (m *mutator) settable(name string, pos int) *catalog.Column {

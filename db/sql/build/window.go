@@ -327,6 +327,19 @@ func (m *mid) col(x scalar.Expr) scalar.Col {
 	return v
 }
 
+// inheritsOrder reports whether a window without ORDER BY gets its rows in the order of the subquery
+// in FROM, as row_number() OVER () is expected to. That is not possible if a function looks at peers,
+// because all rows must remain peers.
+func (c *core) inheritsOrder(g *windowGroup) bool {
+	if len(g.order) > 0 || len(c.order) == 0 || c.grouping {
+		return false
+	}
+	return !slices.ContainsFunc(g.funcs, func(f memo.WindowItem) bool {
+		return f.Func != nil && isHypothetical(f.Func.Name) ||
+			f.Frame.Explicit && (f.Frame.Mode != plan.Rows || f.Frame.Exclude == plan.ExcludeGroup || f.Frame.Exclude == plan.ExcludeTies)
+	})
+}
+
 // overWindows computes the window functions, and then the functions that return rows.
 func (c *core) overWindows(in memo.Rel) memo.Rel {
 	b := c.b
@@ -340,7 +353,14 @@ func (c *core) overWindows(in memo.Rel) memo.Rel {
 		for _, k := range g.order {
 			w.Order = append(w.Order, plan.Order{Col: m.col(k.x), Desc: k.desc, NullsLast: k.nullsLast})
 		}
+		inherits := c.inheritsOrder(g)
+		if inherits {
+			w.Order = c.order
+		}
 		for _, f := range g.funcs {
+			if inherits && !f.Frame.Explicit { // without ORDER BY the default frame is the whole partition
+				f.Frame = plan.Frame{Explicit: true, Mode: plan.Rows, End: plan.Bound{Kind: plan.UnboundedFollowing}}
+			}
 			f.Args = append([]scalar.Expr(nil), f.Args...)
 			for i := range f.Args {
 				f.Args[i] = b.f.Expr(c.grouped(f.Args[i]))

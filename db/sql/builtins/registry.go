@@ -51,6 +51,7 @@ func build() *tables {
 		addBytes, addStrftime, addInternal,
 		addStrings, addPatterns, addRegexps, addRegexpSearches, addEncodings, addConversions,
 		addBasicAggregates, addStatistics, addCollecting, addWindows, addSets,
+		addExtensions, addRandomExtensions,
 		addPostgresOverloads,
 	} {
 		part(b)

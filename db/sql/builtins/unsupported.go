@@ -1,6 +1,7 @@
 package builtins
 
 import (
+	_ "embed"
 	"slices"
 	"strings"
 
@@ -17,11 +18,11 @@ var missingFunctions = strings.Fields(`
 	diameter dlog1 dlog10 dround dtrunc get_current_ts_config getpgusername gin_clean_pending_list
 	has_parameter_privilege height in_range inet_merge int4multirange int4range int8multirange
 	int8range is_normalized isclosed isempty ishorizontal isopen isparallel isperp isvertical
-	json_populate_record json_populate_recordset json_to_record json_to_recordset json_to_tsvector
+	json_to_tsvector
 	jsonb_path_exists jsonb_path_exists_tz jsonb_path_match jsonb_path_match_tz jsonb_path_query
 	jsonb_path_query_array jsonb_path_query_array_tz jsonb_path_query_first
-	jsonb_path_query_first_tz jsonb_path_query_tz jsonb_populate_record jsonb_populate_recordset
-	jsonb_to_record jsonb_to_recordset jsonb_to_tsvector like line lo_close lo_creat lo_create
+	jsonb_path_query_first_tz jsonb_path_query_tz
+	jsonb_to_tsvector like line lo_close lo_creat lo_create
 	lo_export lo_from_bytea lo_get lo_import lo_lseek lo_lseek64 lo_open lo_put lo_tell lo_tell64
 	lo_truncate lo_truncate64 lo_unlink loread lower_inc lower_inf lowrite lseg macaddr macaddr8
 	macaddr8_set7bit makeaclitem money multirange mxid_age nameconcatoid network normalize notlike
@@ -91,10 +92,24 @@ var missingFunctions = strings.Fields(`
 var missingOperators = strings.Fields(`!! ## &< &<| &> *< *<= *<> *= *> *>= -|- <-> <<| <^ >^ ?# ?- ?-| ?||
 	@-@ @? @@ @@@ |&> |>> ~<=~ ~<~ ~= ~>=~ ~>~`)
 
+// supportFunctions lists the other names in pg_proc of PostgreSQL 15, which implement its operators,
+// types, aggregates and indexes, and the functions of pgcrypto that do not exist here.
+//
+//go:embed support_functions.txt
+var supportFunctions string
+
+func isSupportFunction(name string) bool {
+	if len(all.functions[name])+len(all.aggregates[name])+len(all.windows[name])+len(all.sets[name]) > 0 {
+		return false
+	}
+	return slices.Contains(strings.Fields(supportFunctions), name)
+}
+
 // unsupportedFunction returns 0A000 if name is a function of PostgreSQL that does not exist here.
 // For any other name it returns nil.
 func unsupportedFunction(name string) error {
-	if _, missing := slices.BinarySearch(missingFunctions, name); !missing {
+	_, missing := slices.BinarySearch(missingFunctions, name)
+	if !missing && !isSupportFunction(name) {
 		return nil
 	}
 	return sqlstate.New(sqlstate.FeatureNotSupported, "function %s is not supported", name)

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/copydata"
 	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -41,6 +42,9 @@ func (c *Conn) runCopy(t env.Task, s *tree.Copy) (tag string, err error) {
 		return "", err
 	}
 	if f.Freeze {
+		if err := c.checkFreeze(t, s); err != nil {
+			return "", err
+		}
 		c.vars.Notice("COPY option FREEZE is accepted without effect")
 	}
 	transfer := c.copyFrom
@@ -49,6 +53,19 @@ func (c *Conn) runCopy(t env.Task, s *tree.Copy) (tag string, err error) {
 	}
 	rows, err := transfer(t, s, f, client)
 	return countTag("COPY", rows), err
+}
+
+// checkFreeze enforces PostgreSQL's precondition of COPY FROM ... FREEZE.
+func (c *Conn) checkFreeze(t env.Task, s *tree.Copy) error {
+	cat, err := c.catalog(t)
+	if err != nil || s.To {
+		return err
+	}
+	var since schema.Mark
+	if n := len(c.txn.savepoints); n > 0 {
+		since = c.txn.savepoints[n-1].catMark
+	}
+	return cat.CheckFreeze(s.Table, since)
 }
 
 // copyColumns returns the columns that a COPY of a table transfers.

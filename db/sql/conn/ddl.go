@@ -40,6 +40,9 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	if err := c.checkWritable(schema.Tag(s)); err != nil {
 		return err
 	}
+	if command := schema.ForbidsBlock(s); command != "" && c.inBlock() {
+		return txnstate.ForbidsBlock(command)
+	}
 	online := c.s.catalogs.Online()
 	sole := last && c.state.State() == txnstate.Implicit && (c.txn == nil || c.txn.steps == 0)
 	stepwise := online && sole && !c.schema.atomic && schema.Stepwise(s)
@@ -57,6 +60,9 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	err := c.editSchema(t, func(e *schema.Editor) error {
 		e.Begin(job)
 		if err := c.prepareTemporary(e, s); err != nil {
+			return err
+		}
+		if err := e.CheckPending(s, c.deferredChecks()); err != nil {
 			return err
 		}
 		return e.Run(s)

@@ -97,7 +97,7 @@ func (c *Conn) setCluster(t env.Task, name string, value *string) error {
 	if !setting.HasEffect() {
 		c.vars.Notice("cluster setting %s is accepted without effect", setting.Name)
 	}
-	return e.Finish()
+	return e.Submit()
 }
 
 func (c *Conn) checkAdmin(cat *schema.Catalog, command string) error {

@@ -114,6 +114,8 @@ func (c *Conn) dispatch(t env.Task, s *portal.Statement, args []types.Datum, las
 		return c.complete(c.deallocate(n))
 	case *tree.Discard:
 		return c.complete("DISCARD "+n.What, c.discard(t, n))
+	case *tree.Unlisten: // LISTEN is refused, so there is nothing to undo
+		return c.complete("UNLISTEN", nil)
 	case *tree.Explain:
 		return c.explain(t, n, s.Inner(), args)
 	case *tree.DeclareCursor:

@@ -240,6 +240,13 @@ func (p *parser) alterColumn(pos tree.Pos) tree.AlterCommand {
 	switch {
 	case p.accept("set", "default"):
 		c.Action, c.Value = "SET DEFAULT", p.expr()
+	case p.accept("add", "generated"):
+		c.Action = "ADD IDENTITY"
+		c.Identity, c.Sequence = p.identity()
+	case p.accept("drop", "identity"):
+		c.Action, c.IfExists = "DROP IDENTITY", p.ifExists()
+	case p.altersIdentity():
+		p.alterIdentity(c)
 	case p.accept("set", "on", "update"):
 		c.Action, c.Value = "SET ON UPDATE", p.expr()
 	case p.is("set", "data", "type"), p.is("type"):

@@ -113,7 +113,7 @@ func (p *parser) checkBody(d *tree.ConstraintDef) {
 	p.expectOp("(")
 	d.Check = p.expr()
 	p.expectOp(")")
-	p.accept("no", "inherit")
+	d.NoInherit = p.accept("no", "inherit")
 }
 
 func (p *parser) reference() *tree.Reference {

@@ -47,6 +47,8 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 		return p.role(pos, false)
 	case p.accept("statistics"):
 		return p.createStats(pos)
+	case p.accept("extension"):
+		return p.createExtension(pos)
 	}
 	return p.unsupportedCreate(pos)
 }
@@ -188,6 +190,22 @@ func (p *parser) createType(pos tree.Pos) tree.Statement {
 	return s
 }
 
+func (p *parser) createExtension(pos tree.Pos) tree.Statement {
+	s := &tree.CreateExtension{Pos: pos, IfNotExists: p.ifNotExists(), Name: p.name()}
+	p.accept("with")
+	for p.err == nil {
+		switch {
+		case p.accept("schema"):
+			s.Schema = p.name()
+		case p.accept("version"):
+			s.Version = p.textOrName()
+		case !p.accept("cascade"): // no extension requires another
+			return s
+		}
+	}
+	return s
+}
+
 func (p *parser) createStats(pos tree.Pos) tree.Statement {
 	s := &tree.CreateStats{Pos: pos}
 	if t := p.tok(); t.kind == quoted && t.text == "" { // statistics need no name
@@ -217,71 +235,6 @@ func (p *parser) createStats(pos tree.Pos) tree.Statement {
 	return s
 }
 
-// sequenceOptions reads the options of CREATE SEQUENCE, ALTER SEQUENCE and identity columns.
-// sequenceOptions are the words that begin an option.
-var sequenceOptions = set(`increment minvalue maxvalue cycle start restart cache owned virtual as`)
-
-func (p *parser) sequenceOptions() tree.SequenceOptions {
-	var o tree.SequenceOptions
-	value := func() *int64 {
-		n := p.integer()
-		return &n
-	}
-	truth := func(b bool) *bool { return &b }
-	given := map[string]bool{}
-	for p.err == nil {
-		t := p.tok()
-		option := t.text
-		if option == "no" {
-			option = p.peek(1).text
-		}
-		if sequenceOptions[option] && t.kind == word {
-			if given[option] {
-				p.failAt(p.pos(), sqlstate.SyntaxError, "conflicting or redundant options")
-				return o
-			}
-			given[option] = true
-		}
-		switch {
-		case p.accept("as"):
-			o.As = p.typeName()
-		case p.accept("increment"):
-			p.accept("by")
-			o.Increment = value()
-		case p.accept("minvalue"):
-			o.MinValue = value()
-		case p.accept("maxvalue"):
-			o.MaxValue = value()
-		case p.accept("no", "minvalue"):
-			o.NoMin = true
-		case p.accept("no", "maxvalue"):
-			o.NoMax = true
-		case p.accept("no", "cycle"):
-			o.Cycle = truth(false)
-		case p.accept("cycle"):
-			o.Cycle = truth(true)
-		case p.accept("start"):
-			p.accept("with")
-			o.Start = value()
-		case p.accept("restart"):
-			if t := p.tok(); p.accept("with") || t.kind == number || t.kind == op && t.text == "-" {
-				o.Restart = value()
-			} else {
-				o.RestartIt = true
-			}
-		case p.accept("cache"):
-			o.Cache = value()
-		case p.accept("owned", "by"):
-			o.OwnedBy = p.dotted(4)
-		case p.accept("virtual"):
-			o.Virtual = true
-		default:
-			return o
-		}
-	}
-	return o
-}
-
 // droppable are the things that DROP knows, the longer names first.
 var droppable = []struct {
 	words []string
@@ -290,6 +243,7 @@ var droppable = []struct {
 	{[]string{"materialized", "view"}, "MATERIALIZED VIEW"}, {[]string{"table"}, "TABLE"}, {[]string{"view"}, "VIEW"},
 	{[]string{"sequence"}, "SEQUENCE"}, {[]string{"index"}, "INDEX"}, {[]string{"schema"}, "SCHEMA"}, {[]string{"database"}, "DATABASE"},
 	{[]string{"type"}, "TYPE"}, {[]string{"role"}, "ROLE"}, {[]string{"user"}, "USER"}, {[]string{"group"}, "ROLE"},
+	{[]string{"extension"}, "EXTENSION"},
 }
 
 func (p *parser) drop(pos tree.Pos) tree.Statement {
@@ -312,7 +266,7 @@ func (p *parser) drop(pos tree.Pos) tree.Statement {
 		p.unexpected()
 		return s
 	}
-	s.Concurrently = p.accept("concurrently")
+	s.Concurrently = s.Kind == "INDEX" && p.accept("concurrently")
 	s.IfExists = p.ifExists()
 	for p.err == nil {
 		p.dropped(s)
@@ -424,7 +378,10 @@ var roleOptions = set(`login nologin superuser nosuperuser createdb nocreatedb c
 func (p *parser) comment(pos tree.Pos) tree.Statement {
 	p.at++
 	p.expect("on")
-	s := &tree.CommentOn{Pos: pos, Kind: p.oneOf("table", "column", "database", "index", "schema", "constraint")}
+	s := &tree.CommentOn{Pos: pos, Kind: p.oneOf("table", "column", "database", "index", "schema", "constraint", "view", "sequence", "extension")}
+	if s.Kind == "" && p.accept("materialized", "view") {
+		s.Kind = "MATERIALIZED VIEW"
+	}
 	switch s.Kind {
 	case "":
 		p.unsupported(p.pos(), "COMMENT ON "+upper(p.tok().text))

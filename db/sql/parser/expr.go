@@ -36,7 +36,7 @@ func precedence(op string) int {
 	case "^":
 		return precPower
 	case "||", "&", "|", "#", "<<", ">>", "@>", "<@", "?", "?|", "?&", "->", "->>", "#>", "#>>", "#-", "&&",
-		"~", "~*", "!~", "!~*", "~~", "~~*", "!~~", "!~~*", "<<=", ">>=", "@@":
+		"~", "~*", "!~", "!~*", "~~", "~~*", "!~~", "!~~*", "<<=", ">>=", "@@", "^@":
 		return precOther
 	}
 	return 0
@@ -393,13 +393,16 @@ func (p *parser) prefix(b bool) tree.Expr {
 // postfix reads a primary expression with the casts, subscripts and fields behind it.
 func (p *parser) postfix() tree.Expr {
 	x, field := p.primary()
+	inner := x // if it is a subscript, it was written in parentheses
 	for p.err == nil && p.tok().kind == op {
 		pos := p.pos()
 		switch p.tok().text {
 		case "::", ":::":
 			x = p.castTo(x, pos)
 		case "[":
-			x = p.subscript(x, pos)
+			s := p.subscript(x, pos)
+			_, nested := x.(*tree.Subscript)
+			s.Separate, x = nested && x == inner, s
 			p.grow()
 			continue
 		case ".":
@@ -442,7 +445,7 @@ func (p *parser) field(x tree.Expr, pos tree.Pos) tree.Expr {
 }
 
 // subscript reads [i], [i:j], [:j], [i:] or [:].
-func (p *parser) subscript(x tree.Expr, pos tree.Pos) tree.Expr {
+func (p *parser) subscript(x tree.Expr, pos tree.Pos) *tree.Subscript {
 	p.at++
 	s := &tree.Subscript{Pos: pos, X: x}
 	if !p.isOp(":") {

@@ -21,6 +21,17 @@ func hex(c byte) int {
 	return -1
 }
 
+// continuesString reports whether the space between two literals joins them: it must have a line
+// break and no block comment.
+func continuesString(space string) bool {
+	for line := range strings.Lines(space) {
+		if before, _, _ := strings.Cut(line, "--"); strings.Contains(before, "/*") {
+			return false
+		}
+	}
+	return strings.ContainsAny(space, "\n\r")
+}
+
 // strings reads a literal at l.at, and those that continue it on later lines.
 func (l *lexer) strings(escapes bool) string {
 	start := l.at
@@ -28,7 +39,7 @@ func (l *lexer) strings(escapes bool) string {
 	for l.err == nil {
 		at := l.at
 		l.space()
-		if l.at >= len(l.src) || l.src[l.at] != '\'' || !strings.Contains(l.src[at:l.at], "\n") {
+		if l.at >= len(l.src) || l.src[l.at] != '\'' || !continuesString(l.src[at:l.at]) {
 			l.at = at
 			break
 		}

@@ -111,8 +111,12 @@ func (p *parser) assignments() []*tree.Assignment {
 			}
 		} else {
 			a.Columns = []string{p.name()}
-			if p.isOp("[") || p.isOp(".") {
-				p.unsupported(p.pos(), "a part of a column as the target of an assignment")
+			for p.isOp("[") {
+				a.Subscripts = append(a.Subscripts, p.subscript(nil, p.pos()))
+				p.grow()
+			}
+			if p.isOp(".") {
+				p.unsupported(p.pos(), "a field of a column as the target of an assignment")
 			}
 			p.expectOp("=")
 			a.X = p.expr()

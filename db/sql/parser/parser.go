@@ -43,6 +43,9 @@ func Parse(sql string) ([]Statement, error) {
 		if p.tok().kind != eof {
 			p.unexpected()
 		}
+		if p.err == nil {
+			s = p.applyInto(s)
+		}
 		if p.err != nil {
 			return nil, p.err
 		}
@@ -96,6 +99,7 @@ type parser struct {
 	params  int
 	refs    []*tree.StatementRef
 	notices []string
+	into    *intoClause
 	depth   int // of rules that call themselves
 	height  int // of the expression read last
 	err     *sqlstate.Error
@@ -116,7 +120,7 @@ func start(sql string) (*parser, error) {
 func (p *parser) advanceStatement() {
 	p.lex.statement()
 	p.toks, p.at, p.params, p.refs, p.depth, p.height = p.lex.toks, 0, 0, nil, 0, 0
-	p.notices = nil
+	p.notices, p.into = nil, nil
 	if p.lex.err != nil {
 		p.fail(p.lex.err)
 	}

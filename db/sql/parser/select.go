@@ -249,7 +249,7 @@ func (p *parser) core(pos tree.Pos) *tree.SelectCore {
 		s.Items = p.items()
 	}
 	if p.is("into") {
-		p.unsupported(p.pos(), "SELECT INTO")
+		p.selectInto(s)
 	}
 	if p.accept("from") {
 		s.From = p.from()

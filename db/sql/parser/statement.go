@@ -70,7 +70,7 @@ func (p *parser) withStatement(pos tree.Pos) tree.Statement {
 }
 
 // unsupportedStatements are recognized by their first word, to be refused by name.
-var unsupportedStatements = set(`backup restore import export pause resume listen notify unlisten call do load merge cluster reindex
+var unsupportedStatements = set(`backup restore import export pause resume listen notify call do load merge cluster reindex
 	refresh checkpoint security reassign`)
 
 // utility reads the statements that are neither queries, mutations, transactions nor schema changes.
@@ -121,6 +121,11 @@ func (p *parser) utility(first string, pos tree.Pos) tree.Statement {
 			what = "TEMP"
 		}
 		return &tree.Discard{Pos: pos, What: what}
+	case "unlisten":
+		if p.acceptOp("*") {
+			return &tree.Unlisten{Pos: pos}
+		}
+		return &tree.Unlisten{Pos: pos, Channel: p.name()}
 	case "declare":
 		return p.declare(pos)
 	case "fetch", "move":

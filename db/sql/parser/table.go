@@ -391,23 +391,10 @@ func (p *parser) computed(c *tree.ColumnDef) {
 }
 
 func (p *parser) generated(c *tree.ColumnDef) {
-	always := p.accept("always")
-	if !always {
-		p.expect("by", "default")
-	}
-	p.expect("as")
-	if always && p.isOp("(") {
+	if p.is("always", "as") && p.peek(2).text == "(" {
+		p.at += 2
 		p.computed(c)
 		return
 	}
-	p.expect("identity")
-	c.Identity = "BY DEFAULT"
-	if always {
-		c.Identity = "ALWAYS"
-	}
-	if p.acceptOp("(") {
-		o := p.sequenceOptions()
-		c.IdentityOpt = &o
-		p.expectOp(")")
-	}
+	c.Identity, c.IdentityOpt = p.identity()
 }

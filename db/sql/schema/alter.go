@@ -31,7 +31,7 @@ func (e *Editor) alterTable(s *tree.AlterTable) error {
 	if want := kinds[s.Kind]; old.Kind != want && s.Kind != "TABLE" {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is not a %s", old.Name, kindNames[want])
 	}
-	if old.Kind == catalog.SequenceKind && s.Kind == "TABLE" && renames(s) {
+	if old.Kind == catalog.SequenceKind && s.Kind == "TABLE" && renames(s) && !e.session.Postgres {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", old.Name)
 	}
 	t, err := e.modifyTable(old)
@@ -98,13 +98,7 @@ func (e *Editor) alter(t *catalog.Table, c tree.AlterCommand) error {
 		if c.IfNotExists && c.Constraint.Name != "" && free(t, c.Constraint.Name) != c.Constraint.Name {
 			return nil
 		}
-		if c.Constraint.UsingIndex != "" {
-			return e.constraintUsingIndex(t, c.Constraint)
-		}
-		if c.Constraint.Kind == "PRIMARY KEY" {
-			return e.alterPrimaryKey(t, c.Constraint.Columns, c.Constraint.Name, true)
-		}
-		return e.addConstraint(t, c.Constraint, true)
+		return e.alterAddConstraint(t, c.Constraint)
 	case *tree.DropConstraint:
 		return e.dropConstraint(t, c)
 	case *tree.AlterConstraint:
@@ -138,7 +132,8 @@ func (e *Editor) alter(t *catalog.Table, c tree.AlterCommand) error {
 }
 
 // volatile functions give each row a value of its own.
-var volatile = []string{"nextval", "random", "gen_random_uuid", "uuid_generate_v4", "unique_rowid", "clock_timestamp", "timeofday", "setval"}
+var volatile = []string{"nextval", "random", "gen_random_uuid", "uuid_generate_v1", "uuid_generate_v1mc", "uuid_generate_v4", "gen_random_bytes",
+	"unique_rowid", "clock_timestamp", "timeofday", "setval"}
 
 func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 	if t.ColumnNamed(c.Column.Name) != nil {
@@ -152,7 +147,7 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 		return err
 	}
 	for _, d := range c.Column.Constraints {
-		if d.Kind == "PRIMARY KEY" {
+		if d.Kind == "PRIMARY KEY" && !hasHiddenKey(t) {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "multiple primary keys for table %q are not allowed", t.Name)
 		}
 	}
@@ -188,11 +183,22 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 		col.NotNull = true
 	}
 	for _, d := range c.Column.Constraints {
-		if err := e.addConstraint(t, d, true); err != nil {
+		if err := e.alterAddConstraint(t, d); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// alterAddConstraint adds a constraint of any kind to a table that may have rows.
+func (e *Editor) alterAddConstraint(t *catalog.Table, d *tree.ConstraintDef) error {
+	switch {
+	case d.UsingIndex != "":
+		return e.constraintUsingIndex(t, d)
+	case d.Kind == "PRIMARY KEY":
+		return e.alterPrimaryKey(t, d.Columns, d.Name, true)
+	}
+	return e.addConstraint(t, d, true)
 }
 
 func (e *Editor) validateNotNull(t *catalog.Table, c *catalog.Column) error {
@@ -213,6 +219,12 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		return sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", c.Name, t.Name)
 	}
 	id := col.ID
+	if e.session.Postgres && !col.Hidden && inKey(t.Primary(), id) { // the key goes with its column
+		if err := e.dropPrimaryKey(t, c.Behavior == "CASCADE"); err != nil {
+			return err
+		}
+		col = t.Column(id)
+	}
 	if inKey(t.Primary(), id) || slices.ContainsFunc(t.Primary().Columns, func(k catalog.IndexColumn) bool {
 		return slices.Contains(columnsOf(t.Column(k.Column).Computed), c.Name)
 	}) {
@@ -246,8 +258,15 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 	if err := e.unreferenced(t, func(f *catalog.ForeignKey) bool { return slices.Contains(f.RefColumns, id) }, c.Behavior == "CASCADE"); err != nil {
 		return err
 	}
+	return e.removeColumn(t, col, c.Behavior == "CASCADE")
+}
+
+// removeColumn removes a column with the indexes, checks, sequences and computed columns that need it.
+func (e *Editor) removeColumn(t *catalog.Table, col *catalog.Column, cascade bool) error {
+	id, name := col.ID, col.Name
+	computed := func(o catalog.Column) bool { return slices.Contains(columnsOf(o.Computed), name) }
 	t.Indexes = slices.DeleteFunc(t.Indexes, func(x catalog.Index) bool {
-		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), c.Name) ||
+		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), name) ||
 			slices.ContainsFunc(t.Columns, func(o catalog.Column) bool {
 				return computed(o) && (inKey(&x, o.ID) || slices.Contains(x.Storing, o.ID))
 			})
@@ -259,13 +278,11 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 	t.Checks = slices.DeleteFunc(t.Checks, func(k catalog.Check) bool { return slices.Contains(k.Columns, id) })
 	t.Uniques = slices.DeleteFunc(t.Uniques, func(u catalog.Unique) bool { return slices.Contains(u.Columns, id) })
 	for _, seq := range col.Owns {
-		if err := e.dropSequence(seq, t, col.ID, c.Behavior == "CASCADE"); err != nil {
+		if err := e.dropSequence(seq, t, id, cascade); err != nil {
 			return err
 		}
 	}
-	t.Columns = slices.DeleteFunc(t.Columns, func(o catalog.Column) bool {
-		return o.ID == id || o.Computed != "" && slices.Contains(columnsOf(o.Computed), c.Name)
-	})
+	t.Columns = slices.DeleteFunc(t.Columns, func(o catalog.Column) bool { return o.ID == id || computed(o) })
 	return nil
 }
 
@@ -274,7 +291,15 @@ func (e *Editor) alterColumn(t *catalog.Table, c *tree.AlterColumn) error {
 	if col == nil {
 		return sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", c.Name, t.Name).At(c.Position())
 	}
+	if col.Identity != "" && (c.Action == "SET DEFAULT" || c.Action == "DROP DEFAULT" || c.Action == "DROP NOT NULL") {
+		return sqlstate.New(sqlstate.SyntaxError, "column %q of relation %q is an identity column", c.Name, t.Name).
+			WithHint("Use ALTER COLUMN ... DROP IDENTITY first.")
+	}
 	switch c.Action {
+	case "ADD IDENTITY":
+		return e.addIdentity(t, col, c)
+	case "SET IDENTITY", "DROP IDENTITY":
+		return e.alterIdentity(t, col, c)
 	case "SET DEFAULT":
 		if err := storable(c.Value, "DEFAULT", false); err != nil {
 			return err
@@ -309,7 +334,10 @@ func (e *Editor) alterColumn(t *catalog.Table, c *tree.AlterColumn) error {
 	case "SET VISIBLE", "SET NOT VISIBLE":
 		col.Hidden = c.Action == "SET NOT VISIBLE"
 	case "TYPE":
-		return e.alterType(t, col, c)
+		if err := e.alterType(t, col, c); err != nil {
+			return err
+		}
+		return e.changeIdentitySequence(col, nil)
 	}
 	return nil
 }
@@ -379,8 +407,8 @@ func wider(from, to *types.Type) bool {
 }
 
 func (e *Editor) dropConstraint(t *catalog.Table, c *tree.DropConstraint) error {
-	if i := slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name && x.Unique }); i == 0 {
-		return sqlstate.New(sqlstate.FeatureNotSupported, "a primary key can only be changed, by ALTER PRIMARY KEY")
+	if i := slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name && x.Unique }); i == 0 && !hasHiddenKey(t) {
+		return e.dropPrimaryKey(t, c.Behavior == "CASCADE")
 	} else if i > 0 {
 		return e.removeIndex(t, i, c.Behavior == "CASCADE")
 	}

@@ -19,6 +19,7 @@ type Session struct {
 	Serial     string   // what SERIAL stands for: "rowid", "virtual_sequence"; else a sequence
 	NarrowInt  bool     // columns of type INT get 32 bits
 	NeedsKeys  bool     // CREATE TABLE must state a primary key
+	Postgres   bool     // the PostgreSQL dialect: names of indexes and constraints follow its rules
 }
 
 // Virtual has the tables that are computed. Package virtual implements it.
@@ -190,6 +191,11 @@ func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 		return c.TableByID(catalog.ID(n.ID))
 	}
 	o, _ := c.find(n)
+	if v, ok := c.virtual.(interface {
+		Missing(schema, name string) bool
+	}); ok && o == nil && v.Missing(n.Schema, n.Table) {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "system catalog %q is not supported", written(n)).At(n.Position())
+	}
 	if o == nil || o.Table == nil {
 		return nil, sqlstate.New(sqlstate.UndefinedTable, "relation %q does not exist", written(n)).At(n.Position())
 	}

@@ -41,6 +41,8 @@ func (e *Editor) primaryKey(t *catalog.Table, all []*tree.ConstraintDef) error {
 		def.Columns = key.Columns
 		if key.Name != "" {
 			def.Name = key.Name
+		} else if e.session.Postgres {
+			def.Name = e.indexName(t, nil, nil, "pkey")
 		}
 	} else {
 		def.Columns = []tree.IndexElem{{Name: e.hiddenKey(t)}}
@@ -111,14 +113,8 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 	if err := invertible(t, &x, d); err != nil {
 		return nil, err
 	}
-	if x.Name == "" {
-		end := "_idx"
-		if d.Unique {
-			end = "_key"
-		}
-		x.Name = free(t, t.Name+"_"+strings.Join(names, "_")+end)
-	} else if slices.ContainsFunc(t.Indexes, func(o catalog.Index) bool { return o.Name == x.Name }) {
-		return nil, sqlstate.New(sqlstate.DuplicateRelation, "duplicate index name: %q", x.Name).At(d.Position())
+	if err := e.nameIndex(t, &x, d, names); err != nil {
+		return nil, err
 	}
 	if d.Predicate != nil {
 		if err := storable(d.Predicate, "index predicates", true); err != nil {
@@ -139,6 +135,9 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 			return nil, sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", n)
 		}
 		if inKey(&x, col.ID) || slices.Contains(x.Storing, col.ID) {
+			if e.session.Postgres { // the index has the column, which is all that INCLUDE asks for
+				continue
+			}
 			return nil, sqlstate.New(sqlstate.DuplicateColumn, "index %q already contains column %q", x.Name, n)
 		}
 		x.Storing = append(x.Storing, col.ID)
@@ -146,6 +145,23 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 	t.NextIndex++
 	t.Indexes = append(t.Indexes, x)
 	return &t.Indexes[len(t.Indexes)-1], nil
+}
+
+// nameIndex generates a name for a new index on the given columns, or checks the one that it has.
+func (e *Editor) nameIndex(t *catalog.Table, x *catalog.Index, d *tree.IndexDef, columns []string) error {
+	switch {
+	case x.Name == "" && e.session.Postgres:
+		x.Name = e.indexName(t, d.Columns, d.Storing, "idx")
+	case x.Name == "" && d.Unique:
+		x.Name = free(t, t.Name+"_"+strings.Join(columns, "_")+"_key")
+	case x.Name == "":
+		x.Name = free(t, t.Name+"_"+strings.Join(columns, "_")+"_idx")
+	case slices.ContainsFunc(t.Indexes, func(o catalog.Index) bool { return o.Name == x.Name }):
+		return sqlstate.New(sqlstate.DuplicateRelation, "duplicate index name: %q", x.Name).At(d.Position())
+	default:
+		return e.checkIndexName(t, x.Name)
+	}
+	return nil
 }
 
 // invertible fails if an index is inverted, and asks for something that such an index cannot do.
@@ -287,7 +303,11 @@ func (e *Editor) addUnique(t *catalog.Table, d *tree.ConstraintDef, rows bool) e
 		t.Uniques = append(t.Uniques, u)
 		return nil
 	}
-	x, err := e.addIndex(t, &tree.IndexDef{Name: d.Name, Unique: true, Columns: d.Columns, Storing: d.Storing, Predicate: d.Predicate})
+	def := &tree.IndexDef{Name: d.Name, Unique: true, Columns: d.Columns, Storing: d.Storing, Predicate: d.Predicate}
+	if def.Name == "" && e.session.Postgres {
+		def.Name = e.indexName(t, d.Columns, d.Storing, "key")
+	}
+	x, err := e.addIndex(t, def)
 	if err != nil {
 		return err
 	}
@@ -344,7 +364,7 @@ func (e *Editor) addCheck(t *catalog.Table, d *tree.ConstraintDef, rows bool) er
 	if err := e.dequalify(t, d.Check); err != nil {
 		return err
 	}
-	c := catalog.Check{ID: t.NextConstraint, Name: d.Name, Expr: tree.String(d.Check), State: catalog.Public, Valid: !d.NotValid}
+	c := catalog.Check{ID: t.NextConstraint, Name: d.Name, Expr: tree.String(d.Check), State: catalog.Public, Valid: !d.NotValid, NoInherit: d.NoInherit}
 	name := "check"
 	for _, n := range columnNames(d.Check) {
 		if col := t.ColumnNamed(n); col != nil && !slices.Contains(c.Columns, col.ID) {
@@ -352,8 +372,14 @@ func (e *Editor) addCheck(t *catalog.Table, d *tree.ConstraintDef, rows bool) er
 			name += "_" + n
 		}
 	}
-	if c.Name == "" {
+	switch {
+	case c.Name != "":
+	case !e.session.Postgres:
 		c.Name = free(t, name)
+	case len(c.Columns) == 1:
+		c.Name = e.constraintName(t, []string{t.Column(c.Columns[0]).Name}, "check")
+	default:
+		c.Name = e.constraintName(t, nil, "check")
 	}
 	t.NextConstraint++
 	valid := c.Valid

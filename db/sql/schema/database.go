@@ -107,7 +107,7 @@ func (e *Editor) emptySchema(s *catalog.Schema, cascade bool, what string) error
 	all := e.snap.sorted(func(o *object) bool {
 		return o.Table != nil && o.Table.Schema == s.ID || o.Enum != nil && o.Enum.Schema == s.ID
 	})
-	if len(all) > 0 && !cascade {
+	if len(all)+len(s.Extensions) > 0 && !cascade {
 		return sqlstate.New(sqlstate.DependentObjectsStillExist, "%s is not empty and RESTRICT was specified", what)
 	}
 	var tables []*catalog.Table

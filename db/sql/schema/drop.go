@@ -31,6 +31,8 @@ func (e *Editor) drop(s *tree.Drop) error {
 		return e.dropTypes(s)
 	case "ROLE", "USER":
 		return e.dropRoles(s)
+	case "EXTENSION":
+		return e.dropExtensions(s)
 	}
 	want, ok := kinds[s.Kind]
 	if !ok {
@@ -204,7 +206,7 @@ func (e *Editor) createIndex(s *tree.CreateIndex) error {
 	if err := e.changeable(old); err != nil {
 		return err
 	}
-	if s.IfNotExists && slices.ContainsFunc(old.Indexes, func(x catalog.Index) bool { return x.Name == s.Name }) {
+	if s.IfNotExists && (slices.ContainsFunc(old.Indexes, func(x catalog.Index) bool { return x.Name == s.Name }) || e.checkIndexName(old, s.Name) != nil) {
 		e.run.Notice("relation %q already exists, skipping", s.Name)
 		return nil
 	}
@@ -229,6 +231,9 @@ func (e *Editor) createIndex(s *tree.CreateIndex) error {
 }
 
 func (e *Editor) dropIndexes(s *tree.Drop) error {
+	if s.Concurrently && e.session.Postgres && (len(s.Names) > 1 || s.Behavior == "CASCADE") {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "DROP INDEX CONCURRENTLY does not support CASCADE or several indexes")
+	}
 	for i, n := range s.Names {
 		index := ""
 		if i < len(s.Indexes) {

@@ -281,12 +281,13 @@ func (e *Editor) place(n tree.TableName, ifNotExists bool, what string) (db *cat
 	if err != nil {
 		return nil, nil, false, err
 	}
-	if o := e.object(name{db.ID, s.ID, n.Table}); o != nil {
+	isIndex := what == "relation" && e.indexNameTaken(&catalog.Table{Schema: s.ID}, n.Table)
+	if o := e.object(name{db.ID, s.ID, n.Table}); o != nil || isIndex {
 		if ifNotExists {
 			e.run.Notice("%s %q already exists, skipping", what, n.Table)
 			return db, s, true, nil
 		}
-		if o.Enum != nil {
+		if o != nil && o.Enum != nil {
 			return nil, nil, false, sqlstate.New(sqlstate.DuplicateObject, "type %q already exists", n.Table)
 		}
 		return nil, nil, false, sqlstate.New(sqlstate.DuplicateRelation, "relation %q already exists", n.Table)

@@ -42,7 +42,9 @@ func (e *Editor) addForeignKey(t *catalog.Table, d *tree.ConstraintDef, rows boo
 			f.RefColumns = append(f.RefColumns, c.Column)
 		}
 	}
-	if f.Name == "" {
+	if f.Name == "" && e.session.Postgres {
+		f.Name = e.constraintName(t, names, "fkey")
+	} else if f.Name == "" {
 		f.Name = free(t, "fk_"+names[0]+"_ref_"+parent.Name)
 	}
 	if err := e.fits(t, parent, &f); err != nil {
@@ -85,12 +87,18 @@ func (e *Editor) indexForeignKey(t *catalog.Table, f *catalog.ForeignKey, names 
 		return nil
 	}
 	d := &tree.IndexDef{Name: t.Name + "_auto_index_" + f.Name}
+	if e.session.Postgres { // the user cannot see the index that may have the name
+		d.Name = free(t, d.Name)
+	}
 	for _, n := range names {
 		d.Columns = append(d.Columns, tree.IndexElem{Name: n})
 	}
 	x, err := e.addIndex(t, d)
-	if err != nil || !rows {
+	if err != nil {
 		return err
+	}
+	if x.Automatic = true; !rows {
+		return nil
 	}
 	return e.backfill(t, x.ID)
 }

@@ -78,3 +78,12 @@ func (e *Editor) await() error {
 
 // Own reports that the transaction has made a table itself.
 func (c *Catalog) Own(id catalog.ID) bool { return c.opened != nil && c.opened.objects[id] == nil }
+
+// Submit ends a statement that changes only statistics or settings. If the transaction has deferred
+// other changes, this one joins them: Finish would write them all, which may need every lease.
+func (e *Editor) Submit() error {
+	if e.kept != nil {
+		return e.Keep()
+	}
+	return e.Finish()
+}

@@ -91,9 +91,9 @@ func calls(text string, functions ...string) bool {
 	return found
 }
 
-// sequenceNames are the sequences that an expression counts with.
-func sequenceNames(x tree.Expr) []string {
-	var out []string
+// sequenceLiterals returns the names that an expression passes to nextval and its relatives.
+func sequenceLiterals(x tree.Expr) []*tree.StrLit {
+	var out []*tree.StrLit
 	walk(reflect.ValueOf(x), func(n any) {
 		f, ok := n.(*tree.Func)
 		if !ok || len(f.Args) == 0 || !strings.HasSuffix(f.Name[len(f.Name)-1], "val") {
@@ -104,7 +104,7 @@ func sequenceNames(x tree.Expr) []string {
 			arg = c.X
 		}
 		if s, ok := arg.(*tree.StrLit); ok {
-			out = append(out, s.Value)
+			out = append(out, s)
 		}
 	})
 	return out
@@ -176,6 +176,21 @@ func (c *Catalog) qualify(q *tree.Select) {
 			r.Name.Catalog, r.Name.Schema = full.Catalog, full.Schema
 		}
 	})
+}
+
+// WithoutDatabase returns the query of a view with the database removed from the names of its
+// tables, so that a dump can be restored into another database.
+func WithoutDatabase(query, database string) string {
+	q, err := parseSelect(query)
+	if err != nil {
+		return query
+	}
+	walk(reflect.ValueOf(q), func(n any) {
+		if r, ok := n.(*tree.TableRef); ok && r.Name.Catalog == database {
+			r.Name.Catalog = ""
+		}
+	})
+	return tree.String(q)
 }
 
 // dequalify leaves out the table before the columns of an expression that the table's descriptor keeps, and fails if it is another one.

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/sql/catalog"
@@ -51,10 +52,13 @@ func (e *Editor) move(t *catalog.Table, database, schema, to string) error {
 			return err
 		}
 	}
-	if o := e.object(name{t.Database, t.Schema, to}); o != nil && o.header().ID != t.ID {
-		return sqlstate.New(sqlstate.DuplicateRelation, "relation %q already exists", to)
+	if o := e.object(name{t.Database, t.Schema, to}); o != nil && o.header().ID != t.ID || e.indexNameTaken(t, to) {
+		return duplicateRelation(to)
 	}
 	t.Name = to
+	if t.Sequence != nil {
+		return e.followSequence(t)
+	}
 	return nil
 }
 
@@ -69,7 +73,7 @@ func (e *Editor) renameColumn(t *catalog.Table, r *tree.Rename) error {
 	if t.ColumnNamed(r.To) != nil {
 		return sqlstate.New(sqlstate.DuplicateColumn, "column name %q already exists", r.To)
 	}
-	if err := e.dropViews(t, false, "rename", r.From); err != nil {
+	if err := cmp.Or(e.checkColumnName(r.To), e.dropViews(t, false, "rename", r.From)); err != nil {
 		return err
 	}
 	c.Name = r.To
@@ -95,7 +99,7 @@ func (e *Editor) renameConstraint(t *catalog.Table, from, to string) error {
 	for i := range t.Indexes {
 		if x := &t.Indexes[i]; x.Name == from && x.Unique {
 			x.Name = to
-			return nil
+			return e.checkIndexName(t, to)
 		}
 	}
 	switch c := constraint(t, from).(type) {
@@ -138,6 +142,14 @@ func (e *Editor) findIndex(n tree.TableName, index string) (*catalog.Table, int,
 	if err != nil {
 		return nil, 0, err
 	}
+	if e.session.Postgres { // the first schema of the search path wins
+		all := e.Tables(0)
+		if i := slices.IndexFunc(schemas, func(s catalog.ID) bool {
+			return slices.ContainsFunc(all, func(t *catalog.Table) bool { return t.Schema == s && t.IndexNamed(n.Table) != nil })
+		}); i >= 0 {
+			schemas = schemas[i : i+1]
+		}
+	}
 	var found *catalog.Table
 	at := 0
 	for _, t := range e.Tables(0) {
@@ -163,8 +175,11 @@ func (e *Editor) indexSchemas(n tree.TableName) ([]catalog.ID, error) {
 		return nil, err
 	}
 	names := []string{n.Schema}
-	if n.Schema == "" {
-		names = e.path()
+	switch n.Schema {
+	case "":
+		names = append([]string{e.session.Temporary}, e.path()...)
+	case "pg_temp":
+		names = []string{e.session.Temporary}
 	}
 	var out []catalog.ID
 	for _, s := range names {
@@ -210,6 +225,9 @@ func (e *Editor) alterIndex(s *tree.AlterTable) error {
 			if to != t.Indexes[i].Name && free(t, to) != to {
 				return sqlstate.New(sqlstate.DuplicateRelation, "index name %q already exists", to)
 			}
+			if err := e.checkIndexName(t, to); err != nil {
+				return err
+			}
 			for _, v := range e.viewsOf(t) {
 				if hints(v, t, &t.Indexes[i]) {
 					return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot rename index %q because view %q depends on it", t.Indexes[i].Name, v.Name)
@@ -231,4 +249,13 @@ func (e *Editor) alterIndex(s *tree.AlterTable) error {
 func (c *Catalog) HasIndex(name tree.TableName) bool {
 	_, _, err := (&Editor{Catalog: c}).findIndex(name, "")
 	return err == nil || sqlstate.CodeOf(err) == sqlstate.AmbiguousColumn
+}
+
+// Index returns the index that a name without a table refers to, and its table.
+func (c *Catalog) Index(name tree.TableName) (*catalog.Table, *catalog.Index, error) {
+	t, i, err := (&Editor{Catalog: c}).findIndex(name, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	return t, &t.Indexes[i], nil
 }

@@ -60,7 +60,7 @@ func (e *Editor) constraintUsingIndex(t *catalog.Table, d *tree.ConstraintDef) e
 		return sqlstate.New(sqlstate.WrongObjectType, "index %q cannot be used for a constraint", x.Name).
 			WithDetail("It must be unique and ascending, without a predicate or expressions.")
 	case d.Kind == "PRIMARY KEY":
-		return sqlstate.New(sqlstate.FeatureNotSupported, "PRIMARY KEY USING INDEX is not supported").WithHint("Name the columns of the key.")
+		return e.primaryKeyUsingIndex(t, x, d.Name)
 	case d.Name != "" && d.Name != x.Name && free(t, d.Name) != d.Name:
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", d.Name)
 	}

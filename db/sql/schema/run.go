@@ -33,6 +33,8 @@ func Tag(s tree.Statement) string {
 		return "CREATE SEQUENCE"
 	case *tree.CreateType:
 		return "CREATE TYPE"
+	case *tree.CreateExtension:
+		return "CREATE EXTENSION"
 	case *tree.CreateRole:
 		if s.Alter {
 			return "ALTER ROLE"
@@ -83,6 +85,8 @@ func (e *Editor) Run(s tree.Statement) error {
 		return e.createSequence(s)
 	case *tree.CreateType:
 		return e.createType(s)
+	case *tree.CreateExtension:
+		return e.createExtension(s)
 	case *tree.CreateRole:
 		return e.createRole(s)
 	case *tree.Drop:
@@ -229,6 +233,8 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 	}
 	n := tree.TableName{Table: s.Name[len(s.Name)-1]}
 	switch s.Kind {
+	case "EXTENSION":
+		return e.commentOnExtension(n.Table, text)
 	case "DATABASE", "SCHEMA":
 		d, err := e.database("")
 		if s.Kind == "DATABASE" {
@@ -293,7 +299,10 @@ func (e *Editor) commentWithin(s *tree.CommentOn, text string) error {
 		return err
 	}
 	switch s.Kind {
-	case "TABLE", "VIEW", "SEQUENCE":
+	case "TABLE", "VIEW", "MATERIALIZED VIEW", "SEQUENCE":
+		if s.Kind != "TABLE" && t.Kind != kinds[s.Kind] {
+			return sqlstate.New(sqlstate.WrongObjectType, "%q is not a %s", t.Name, kindNames[kinds[s.Kind]])
+		}
 		t.Comment = text
 	case "INDEX":
 		t.Indexes[index].Comment = text

@@ -41,11 +41,11 @@ func (e *Editor) createSequence(s *tree.CreateSequence) error {
 		return err
 	}
 	t.Temporary = s.Temporary
-	return e.newSequence(t, &s.Options)
+	return e.newSequence(t, &s.Options, types.IntType)
 }
 
-func (e *Editor) newSequence(t *catalog.Table, o *tree.SequenceOptions) error {
-	t.Sequence = &catalog.Sequence{Increment: 1, Cache: 1, Type: types.IntType, Virtual: o != nil && o.Virtual}
+func (e *Editor) newSequence(t *catalog.Table, o *tree.SequenceOptions, typ *types.Type) error {
+	t.Sequence = &catalog.Sequence{Increment: 1, Cache: 1, Type: typ, Virtual: o != nil && o.Virtual}
 	for i, c := range []struct {
 		name string
 		typ  *types.Type
@@ -66,38 +66,25 @@ func (e *Editor) options(t *catalog.Table, o *tree.SequenceOptions, create bool)
 	if o == nil {
 		o = &tree.SequenceOptions{}
 	}
+	typ := s.Type
 	if o.As != nil {
-		typ, err := build.ResolveType(e, o.As)
+		var err error
+		typ, err = build.ResolveType(e, o.As)
 		if err != nil {
 			return err
 		}
 		if typ.Family != types.IntFamily {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "sequence type must be smallint, integer, or bigint")
 		}
-		s.Type = typ
 	}
+	setSequenceType(s, typ)
 	if o.Increment != nil {
 		if s.Increment = *o.Increment; s.Increment == 0 {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "INCREMENT must not be zero")
 		}
 	}
-	low, high := int64(math.MinInt64), int64(math.MaxInt64)
-	if s.Type.Width < 64 {
-		low, high = -1<<(s.Type.Width-1), 1<<(s.Type.Width-1)-1
-	}
-	if create || o.NoMin || o.NoMax || o.As != nil {
-		if s.Min, s.Max = 1, high; s.Increment < 0 {
-			s.Min, s.Max = low, -1
-		}
-	}
-	if o.MinValue != nil {
-		s.Min = *o.MinValue
-	}
-	if o.MaxValue != nil {
-		s.Max = *o.MaxValue
-	}
-	if s.Min > s.Max {
-		return sqlstate.New(sqlstate.InvalidParameterValue, "MINVALUE (%d) must be less than MAXVALUE (%d)", s.Min, s.Max)
+	if err := setSequenceBounds(s, o, create); err != nil {
+		return err
 	}
 	if create {
 		if s.Start = s.Min; s.Increment < 0 {
@@ -124,9 +111,59 @@ func (e *Editor) options(t *catalog.Table, o *tree.SequenceOptions, create bool)
 	return e.ownedBy(t, o.OwnedBy)
 }
 
+// integerRange returns the least and the greatest value of an integer type.
+func integerRange(t *types.Type) (low, high int64) {
+	if t.Width >= 64 {
+		return math.MinInt64, math.MaxInt64
+	}
+	return -1 << (t.Width - 1), 1<<(t.Width-1) - 1
+}
+
+// setSequenceType changes the type of a sequence. Bounds that were the limits of the old type
+// become those of the new one.
+func setSequenceType(s *catalog.Sequence, t *types.Type) {
+	oldLow, oldHigh := integerRange(s.Type)
+	low, high := integerRange(t)
+	if s.Min == oldLow {
+		s.Min = low
+	}
+	if s.Max == oldHigh {
+		s.Max = high
+	}
+	s.Type = t
+}
+
+func setSequenceBounds(s *catalog.Sequence, o *tree.SequenceOptions, create bool) error {
+	low, high := integerRange(s.Type)
+	defaultMin, defaultMax := int64(1), high
+	if s.Increment < 0 {
+		defaultMin, defaultMax = low, -1
+	}
+	if o.MinValue != nil {
+		s.Min = *o.MinValue
+	} else if create || o.NoMin {
+		s.Min = defaultMin
+	}
+	if o.MaxValue != nil {
+		s.Max = *o.MaxValue
+	} else if create || o.NoMax {
+		s.Max = defaultMax
+	}
+	switch {
+	case s.Min < low || s.Max > high:
+		return sqlstate.New(sqlstate.InvalidParameterValue, "MINVALUE (%d) or MAXVALUE (%d) is out of range for sequence data type %s", s.Min, s.Max, s.Type)
+	case s.Min > s.Max:
+		return sqlstate.New(sqlstate.InvalidParameterValue, "MINVALUE (%d) must be less than MAXVALUE (%d)", s.Min, s.Max)
+	}
+	return nil
+}
+
 func (e *Editor) ownedBy(seq *catalog.Table, by []string) error {
 	if len(by) == 0 {
 		return nil
+	}
+	if e.identityColumn(seq) != nil {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "cannot change ownership of identity sequence")
 	}
 	if old := e.snap.objects[seq.Sequence.OwnerTable]; old != nil && !old.Table.Dropped {
 		t, err := e.modifyTable(old.Table)
@@ -177,54 +214,131 @@ func (e *Editor) setSequence(t *catalog.Table, o *tree.SequenceOptions) error {
 		restart = &t.Sequence.Start
 	}
 	if restart != nil {
+		if s := t.Sequence; *restart < s.Min || *restart > s.Max {
+			return sqlstate.New(sqlstate.InvalidParameterValue, "RESTART value (%d) must be between MINVALUE (%d) and MAXVALUE (%d)", *restart, s.Min, s.Max)
+		}
 		e.values = append(e.values, &kv.PutRequest{Key: SequenceKey(t.ID), Value: Counter(*restart - t.Sequence.Increment)})
 	}
 	return nil
 }
 
-// ownSequence makes the sequence of a SERIAL or identity column, whose default it is.
+// ownSequence creates the sequence of a SERIAL or identity column, and makes it the column's default.
 func (e *Editor) ownSequence(t *catalog.Table, c *catalog.Column, o *tree.SequenceOptions) error {
+	taken := func(n string) bool { return e.object(name{t.Database, t.Schema, n}) != nil || e.indexNameTaken(t, n) }
 	base := t.Name + "_" + c.Name + "_seq"
-	seq := *t // in the same place
-	seq.Header = catalog.Header{Version: 1, Name: base, Owner: t.Owner}
-	for n := 1; e.object(name{t.Database, t.Schema, seq.Name}) != nil; n++ {
-		seq.Name = base + strconv.Itoa(n)
+	n := base
+	switch {
+	case o != nil && o.Name != nil:
+		if n = o.Name.Table; o.Name.Schema != "" && o.Name.Schema != e.FullName(t).Schema {
+			return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
+		}
+		if taken(n) || n == t.Name {
+			return duplicateRelation(n)
+		}
+	case e.session.Postgres:
+		n = generatedName(t.Name, []string{c.Name}, "seq", taken)
+	default:
+		for i := 1; taken(n); i++ {
+			n = base + strconv.Itoa(i)
+		}
 	}
 	id, err := e.newID()
 	if err != nil {
 		return err
 	}
-	seq = catalog.Table{Header: seq.Header, Kind: catalog.SequenceKind, Database: t.Database, Schema: t.Schema}
-	seq.ID = id
-	if err := e.newSequence(&seq, o); err != nil {
+	seq := &catalog.Table{Header: catalog.Header{ID: id, Version: 1, Name: n, Owner: t.Owner}, Kind: catalog.SequenceKind,
+		Database: t.Database, Schema: t.Schema, Temporary: t.Temporary}
+	typ := types.IntType
+	if c.Identity != "" || e.session.Postgres {
+		typ = c.Type
+	}
+	if err := e.newSequence(seq, o, typ); err != nil {
 		return err
 	}
 	seq.Sequence.OwnerTable, seq.Sequence.OwnerColumn = t.ID, c.ID
-	if err := e.saveTable(&seq); err != nil {
+	if err := e.saveTable(seq); err != nil {
 		return err
 	}
-	full := e.FullName(&seq)
-	c.Default = "nextval(" + tree.QuoteText(tree.Quote(full.Schema)+"."+tree.Quote(full.Table)) + "::regclass)"
+	c.Default = "nextval(" + tree.QuoteText(e.sequenceLiteral(seq, t)) + "::regclass)"
 	c.Owns, c.Sequences, c.NotNull = append(c.Owns, id), append(c.Sequences, id), true
 	return nil
 }
 
-// useSequences notes which sequences a default counts with, so that they are not dropped.
-func (e *Editor) useSequences(_ *catalog.Table, c *catalog.Column, x tree.Expr) {
-	c.Sequences = slices.Clone(c.Owns)
-	for _, n := range sequenceNames(x) {
-		at, err := parser.ParseTableName(n)
+// sequenceLiteral returns the name by which a default of t refers to a sequence.
+func (e *Editor) sequenceLiteral(seq, t *catalog.Table) string {
+	n := e.FullName(seq)
+	if seq.Database == t.Database {
+		n.Catalog = ""
+	}
+	return tree.String(n)
+}
+
+// followSequence rewrites the defaults that use a sequence, which is about to be saved under
+// another name.
+func (e *Editor) followSequence(seq *catalog.Table) error {
+	users := e.snap.sorted(func(o *object) bool {
+		return o.Table != nil && slices.ContainsFunc(o.Table.Columns, func(c catalog.Column) bool { return slices.Contains(c.Sequences, seq.ID) })
+	})
+	for _, o := range users {
+		t, err := e.modifyTable(o.Table)
 		if err != nil {
-			continue
+			return err
 		}
-		if t, err := e.Table(*at); err == nil && t.Sequence != nil && !slices.Contains(c.Sequences, t.ID) {
-			c.Sequences = append(c.Sequences, t.ID)
+		for i := range t.Columns {
+			c := &t.Columns[i]
+			x, err := parser.ParseExpr(c.Default)
+			if err != nil || !slices.Contains(c.Sequences, seq.ID) {
+				continue
+			}
+			for _, literal := range sequenceLiterals(x) {
+				if old := e.sequenceNamed(literal.Value, t); old != nil && old.ID == seq.ID {
+					literal.Value = e.sequenceLiteral(seq, t)
+				}
+			}
+			c.Default = tree.String(x)
+		}
+		if err := e.saveTable(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// sequenceNamed returns the sequence that a default of t names, or nil.
+func (e *Editor) sequenceNamed(literal string, t *catalog.Table) *catalog.Table {
+	n, err := parser.ParseTableName(literal)
+	if err != nil {
+		return nil
+	}
+	seq, err := e.Table(*n)
+	if n.Catalog == "" && (err != nil || seq.Database != t.Database) {
+		n.Catalog = e.DatabaseOf(t)
+		if own, ownErr := e.Table(*n); ownErr == nil {
+			seq, err = own, nil
+		}
+	}
+	if err != nil || seq.Sequence == nil {
+		return nil
+	}
+	return seq
+}
+
+// useSequences records which sequences a default uses, so that they are not dropped.
+func (e *Editor) useSequences(t *catalog.Table, c *catalog.Column, x tree.Expr) {
+	c.Sequences = slices.Clone(c.Owns)
+	for _, literal := range sequenceLiterals(x) {
+		if seq := e.sequenceNamed(literal.Value, t); seq != nil && !slices.Contains(c.Sequences, seq.ID) {
+			c.Sequences = append(c.Sequences, seq.ID)
 		}
 	}
 }
 
 // unusedSequence fails if a column counts with a sequence that is to be dropped. With cascade it loses its default.
 func (e *Editor) unusedSequence(seq *catalog.Table, cascade bool, goes func(catalog.ID) bool) error {
+	if c := e.identityColumn(seq); c != nil && !goes(seq.Sequence.OwnerTable) {
+		return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop sequence %s because column %s requires it", seq.Name, c.Name).
+			WithHint("Use ALTER COLUMN ... DROP IDENTITY.")
+	}
 	users := e.snap.sorted(func(o *object) bool {
 		return o.Table != nil && slices.ContainsFunc(o.Table.Columns, func(c catalog.Column) bool { return slices.Contains(c.Sequences, seq.ID) })
 	})

@@ -137,6 +137,9 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 	if slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return c.Name == d.Name }) {
 		return sqlstate.New(sqlstate.DuplicateColumn, "column %q specified more than once", d.Name).At(d.Position())
 	}
+	if err := e.checkColumnName(d.Name); err != nil {
+		return err
+	}
 	c := catalog.Column{ID: t.NextColumn, Name: d.Name, State: catalog.Public, NotNull: d.NotNull, Hidden: d.Hidden, Virtual: d.Virtual, Identity: d.Identity}
 	serial := serials[d.Type.Name[len(d.Type.Name)-1]]
 	if serial != nil && len(d.Type.Name) == 1 {
@@ -157,12 +160,15 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 	if err := e.expressions(t, &c, d); err != nil {
 		return err
 	}
-	if serial != nil {
-		if err := e.serial(t, &c, d); err != nil {
+	if d.Identity != "" {
+		if serial != nil || d.Default != nil || d.Computed != nil || d.Null {
+			return sqlstate.New(sqlstate.SyntaxError, "identity column %q of table %q cannot have a default or a generation expression, or allow NULL", d.Name, t.Name)
+		}
+		if err := e.makeIdentity(t, &c, d.Identity, d.IdentityOpt); err != nil {
 			return err
 		}
-	} else if d.Identity != "" {
-		if err := e.ownSequence(t, &c, d.IdentityOpt); err != nil {
+	} else if serial != nil {
+		if err := e.serial(t, &c, d); err != nil {
 			return err
 		}
 	} else if d.Default != nil {
@@ -285,35 +291,36 @@ func (e *Editor) like(t *catalog.Table, l *tree.LikeDef) error {
 	if err != nil {
 		return err
 	}
-	includes := func(what string) bool {
-		in := false
-		for _, o := range l.Options {
-			if strings.HasSuffix(o, " "+what) || strings.HasSuffix(o, " ALL") {
-				in = strings.HasPrefix(o, "INCLUDING")
-			}
-		}
-		return in
-	}
+	includes := func(what string) bool { return likeIncludes(l, what) }
 	ids := map[catalog.ColumnID]catalog.ColumnID{}
 	for _, c := range from.Columns {
 		if c.State != catalog.Public || c.Hidden && (!includes("INDEXES") || from.ByRow() && c.ID == from.Locality.Column) {
 			continue
 		}
 		ids[c.ID] = t.NextColumn
-		c.ID, c.Missing, c.Sequences, c.Owns = t.NextColumn, nil, nil, nil
-		if !includes("DEFAULTS") && !c.Hidden {
-			c.Default, c.OnUpdate = "", ""
+		identity := e.identitySequence(&c)
+		c.ID, c.Missing, c.Owns = t.NextColumn, nil, nil
+		if !includes("DEFAULTS") && !c.Hidden || c.Identity != "" {
+			c.Default, c.OnUpdate, c.Sequences = "", "", nil
 		}
-		if !includes("GENERATED") {
+		if !includes("GENERATED") && !c.Hidden {
 			c.Computed, c.Virtual = "", false
+		}
+		if identity == nil || !includes("IDENTITY") {
+			c.Identity = ""
+		} else if err := e.makeIdentity(t, &c, c.Identity, optionsOf(identity.Sequence)); err != nil {
+			return err
 		}
 		t.Columns = append(t.Columns, c)
 		t.NextColumn++
 	}
 	if includes("CONSTRAINTS") {
 		for _, c := range from.Checks {
-			c.ID = t.NextConstraint
+			c.ID, c.Columns = t.NextConstraint, slices.Clone(c.Columns)
 			t.NextConstraint++
+			for i, id := range c.Columns {
+				c.Columns[i] = ids[id]
+			}
 			t.Checks = append(t.Checks, c)
 		}
 	}
@@ -334,8 +341,22 @@ func (e *Editor) like(t *catalog.Table, l *tree.LikeDef) error {
 			}
 			t.Indexes = append(t.Indexes, x)
 		}
+		if e.session.Postgres {
+			e.nameCopiedIndexes(t)
+		}
 	}
 	return nil
+}
+
+// likeIncludes reports whether the last option of LIKE that covers what is INCLUDING.
+func likeIncludes(l *tree.LikeDef, what string) bool {
+	in := false
+	for _, o := range l.Options {
+		if strings.HasSuffix(o, " "+what) || strings.HasSuffix(o, " ALL") {
+			in = strings.HasPrefix(o, "INCLUDING")
+		}
+	}
+	return in
 }
 
 // createAs makes a table of the columns of a query, and fills it.

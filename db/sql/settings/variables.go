@@ -63,7 +63,7 @@ var variables = []variable{
 	{name: "default_transaction_isolation", initial: "serializable", apply: applyIsolation},
 	{name: "default_transaction_priority", initial: "normal", apply: oneOf(func(s *Session, v string) { s.defaultModes.Priority = v }, "low", "normal", "high")},
 	{name: "default_transaction_read_only", initial: "off", apply: boolean(func(s *Session, on bool) { s.defaultModes.ReadOnly = on })},
-	{name: "dialect", initial: "cockroachdb", apply: oneOf(func(s *Session, v string) { s.Eval.Postgres = v == "postgresql" }, "postgresql", "cockroachdb")},
+	{name: "dialect", initial: "cockroachdb", apply: oneOf(func(s *Session, v string) { s.Eval.Postgres, s.Schema.Postgres = v == "postgresql", v == "postgresql" }, "postgresql", "cockroachdb")},
 	{name: "distsql", initial: "auto", apply: oneOf(func(s *Session, v string) { s.DistSQL = v }, "auto", "on", "off", "always")},
 	unlisted("enable_bitmapscan", "on", boolean(nil)),
 	unlisted("enable_experimental_alter_column_type_general", "on", boolean(nil)),

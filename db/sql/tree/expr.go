@@ -175,6 +175,8 @@ type (
 		X         Expr
 		Low, High Expr // High only for slices; each may be nil in a slice
 		Slice     bool
+		// Separate is set for the outer subscript of (x[i])[j], which applies to the result of the inner one.
+		Separate bool
 	}
 	// Field is (x).name, or (x).@n in CockroachDB (Index n from 1 on).
 	Field struct {

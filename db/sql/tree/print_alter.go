@@ -102,7 +102,18 @@ func (p *printer) command(n Node) bool {
 }
 
 func (p *printer) alterColumn(c *AlterColumn) {
-	p.put("ALTER COLUMN ", name(c.Name), " ", c.Action)
+	p.put("ALTER COLUMN ", name(c.Name))
+	switch c.Action {
+	case "ADD IDENTITY":
+		p.put(" ADD")
+		p.identity(c.Identity, c.Sequence)
+		return
+	case "SET IDENTITY":
+		p.put(when(c.Identity != "", " SET GENERATED "+c.Identity))
+		p.identityOptions(c.Sequence)
+		return
+	}
+	p.put(" ", c.Action, when(c.IfExists, " IF EXISTS"))
 	switch c.Action {
 	case "TYPE":
 		p.put(" ", c.Type)
@@ -116,6 +127,26 @@ func (p *printer) alterColumn(c *AlterColumn) {
 	case "SET STORAGE":
 		p.put(" plain")
 	}
+}
+
+// identityOptions writes the options of ALTER COLUMN, where all but RESTART follow a SET of their own.
+func (p *printer) identityOptions(o *SequenceOptions) {
+	if o == nil {
+		return
+	}
+	set := func(given bool, option SequenceOptions) {
+		if given {
+			p.put(" SET")
+			p.sequence(&option)
+		}
+	}
+	set(o.Increment != nil, SequenceOptions{Increment: o.Increment})
+	set(o.MinValue != nil || o.NoMin, SequenceOptions{MinValue: o.MinValue, NoMin: o.NoMin})
+	set(o.MaxValue != nil || o.NoMax, SequenceOptions{MaxValue: o.MaxValue, NoMax: o.NoMax})
+	set(o.Start != nil, SequenceOptions{Start: o.Start})
+	set(o.Cache != nil, SequenceOptions{Cache: o.Cache})
+	set(o.Cycle != nil, SequenceOptions{Cycle: o.Cycle})
+	p.sequence(&SequenceOptions{Restart: o.Restart, RestartIt: o.RestartIt})
 }
 
 func (p *printer) addConstraint(c *AddConstraint) {

@@ -46,6 +46,8 @@ func (p *printer) definition(n Node) bool {
 		p.put("CREATE TYPE ", exists(s.IfNotExists, true), s.Name, " AS ENUM (")
 		each(p, s.Labels, func(l string) { p.put(text(l)) })
 		p.put(")")
+	case *CreateExtension:
+		p.createExtension(s)
 	case *CreateRole:
 		p.role(s)
 	case *CreateStats:
@@ -148,12 +150,7 @@ func (p *printer) column(c *ColumnDef) {
 		p.put(" AS (", c.Computed, ")", when(c.Virtual, " VIRTUAL"), when(!c.Virtual, " STORED"))
 	}
 	if c.Identity != "" {
-		p.put(" GENERATED ", c.Identity, " AS IDENTITY")
-		if c.IdentityOpt != nil {
-			p.put(" (")
-			p.sequence(c.IdentityOpt)
-			p.put(")")
-		}
+		p.identity(c.Identity, c.IdentityOpt)
 	}
 	if c.Family != "" {
 		p.put(" FAMILY ", name(c.Family))
@@ -161,6 +158,15 @@ func (p *printer) column(c *ColumnDef) {
 	for _, d := range c.Constraints {
 		p.put(" ")
 		p.constraint(d, true)
+	}
+}
+
+func (p *printer) identity(kind string, o *SequenceOptions) {
+	p.put(" GENERATED ", kind, " AS IDENTITY")
+	if o != nil {
+		p.put(" (")
+		p.sequence(o)
+		p.put(")")
 	}
 }
 
@@ -186,7 +192,7 @@ func (p *printer) constraint(d *ConstraintDef, column bool) {
 	}
 	switch {
 	case d.Kind == "CHECK":
-		p.put("CHECK (", d.Check, ")")
+		p.put("CHECK (", d.Check, ")", when(d.NoInherit, " NO INHERIT"))
 	case d.Kind == "FOREIGN KEY" && column:
 	case d.Kind == "FOREIGN KEY":
 		p.put("FOREIGN KEY (")
@@ -273,6 +279,9 @@ func (p *printer) sequence(o *SequenceOptions) {
 		if n != nil {
 			p.put(" ", what, " ", *n)
 		}
+	}
+	if o.Name != nil {
+		p.put(" SEQUENCE NAME ", o.Name)
 	}
 	if o.As != nil {
 		p.put(" AS ", o.As)

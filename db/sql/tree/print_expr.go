@@ -265,12 +265,21 @@ func (p *printer) row(x *Row) {
 }
 
 func (p *printer) subscript(x *Subscript) {
+	parenthesize := x.Separate
 	switch x.X.(type) {
 	case *Cast, *Annotate:
+		parenthesize = true
+	}
+	if parenthesize {
 		p.put("(", x.X, ")")
-	default:
+	} else {
 		p.at(x.X, bindPostfix)
 	}
+	p.brackets(x)
+}
+
+// brackets writes [i] or [i:j].
+func (p *printer) brackets(x *Subscript) {
 	p.put("[")
 	if x.Low != nil {
 		p.put(x.Low)

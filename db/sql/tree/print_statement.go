@@ -80,7 +80,11 @@ func (p *printer) insert(s *Insert) {
 func (p *printer) assignments(list []*Assignment) {
 	each(p, list, func(a *Assignment) {
 		if len(a.Columns) == 1 {
-			p.put(name(a.Columns[0]), " = ", a.X)
+			p.put(name(a.Columns[0]))
+			for _, s := range a.Subscripts {
+				p.brackets(s)
+			}
+			p.put(" = ", a.X)
 			return
 		}
 		p.put(paren(a.Columns), " = ", a.X)
@@ -191,6 +195,12 @@ func (p *printer) session(n Node) bool {
 		p.nameOrAll(s.Name)
 	case *Discard:
 		p.put("DISCARD ", s.What)
+	case *Unlisten:
+		if p.put("UNLISTEN "); s.Channel == "" {
+			p.put("*")
+		} else {
+			p.put(name(s.Channel))
+		}
 	case *DeclareCursor:
 		p.put("DECLARE ", name(s.Name), when(s.Binary, " BINARY"), when(s.Scroll, " SCROLL"), " CURSOR", when(s.Hold, " WITH HOLD"), " FOR ", s.Query)
 	case *Fetch:

@@ -31,6 +31,8 @@ type (
 		Pos
 		Columns []string
 		X       Expr // for several columns: a *Row or *Subquery
+		// Subscripts select the part of a single column that is assigned, as in a[1][2] = x. Their X is nil.
+		Subscripts []*Subscript
 	}
 	// Update is UPDATE ... SET ... [FROM ...].
 	Update struct {
@@ -170,6 +172,7 @@ type (
 		Ref        *Reference
 		NoIndex    bool // UNIQUE WITHOUT INDEX
 		NotValid   bool
+		NoInherit  bool   // of CHECK
 		Deferrable string // "", "DEFERRABLE", "INITIALLY DEFERRED"
 		UsingIndex string // ALTER TABLE ... ADD CONSTRAINT ... USING INDEX
 	}
@@ -244,7 +247,8 @@ type (
 		RestartIt bool // RESTART without a value
 		Cache     *int64
 		Cycle     *bool
-		OwnedBy   []string // table, column; "none" alone
+		OwnedBy   []string   // table, column; "none" alone
+		Name      *TableName // SEQUENCE NAME of an identity column
 		Virtual   bool
 	}
 	// CreateType is CREATE TYPE ... AS ENUM.
@@ -311,7 +315,8 @@ type (
 		Behavior string
 	}
 	// AlterColumn is ALTER COLUMN. Action is "SET DEFAULT" (Value), "DROP DEFAULT", "SET NOT NULL", "DROP NOT NULL", "TYPE" (Type, Using),
-	// "DROP STORED", "SET VISIBLE", "SET NOT VISIBLE", "SET ON UPDATE", "DROP ON UPDATE", "SET STATISTICS", "SET STORAGE".
+	// "DROP STORED", "SET VISIBLE", "SET NOT VISIBLE", "SET ON UPDATE", "DROP ON UPDATE", "SET STATISTICS", "SET STORAGE",
+	// "ADD IDENTITY" and "SET IDENTITY" (Identity, Sequence), "DROP IDENTITY" (IfExists).
 	AlterColumn struct {
 		Pos
 		Name   string
@@ -319,6 +324,10 @@ type (
 		Value  Expr
 		Type   *TypeName
 		Using  Expr
+
+		Identity string // as in ColumnDef
+		Sequence *SequenceOptions
+		IfExists bool
 	}
 	// AddConstraint is ADD CONSTRAINT.
 	AddConstraint struct {
@@ -547,6 +556,11 @@ type (
 	Discard struct {
 		Pos
 		What string
+	}
+	// Unlisten is UNLISTEN; Channel is "" for *.
+	Unlisten struct {
+		Pos
+		Channel string
 	}
 	// DeclareCursor, Fetch and CloseCursor are SQL's cursors.
 	DeclareCursor struct {

@@ -1,7 +1,10 @@
 package virtual
 
 import (
+	"cmp"
+	"fmt"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -59,8 +62,8 @@ var classes = []*definition{
 		attisdropped bool=f, attislocal bool=t, attinhcount int4=0, attcollation oid=0, attcompression "char"=, attacl text[], attoptions text[], attfdwoptions text[]`, rows: pgAttribute},
 	{schema: pgCatalog, name: "pg_attrdef", columns: `oid oid, adrelid oid!, adnum int2, adbin text, adsrc text`, rows: func(w *writer) {
 		for _, t := range w.stored() {
-			for _, c := range shown(t.Table) {
-				if d := c.Default + c.Computed; d != "" {
+			for _, c := range w.columnsOf(t.Table) {
+				if d := w.defaultOf(t.Table, c) + w.columnExpression(t.Table, c, c.Computed); d != "" {
 					w.add("oid", constraintOID(t.Table, "default "+c.Name), "adrelid", t.ID, "adnum", c.ID, "adbin", d, "adsrc", d)
 				}
 			}
@@ -71,7 +74,7 @@ var classes = []*definition{
 		indclass oidvector, indoption int2vector, indexprs text, indpred text`, rows: pgIndex},
 	{schema: pgCatalog, name: "pg_indexes", columns: `crdb_oid oid, schemaname name, tablename name, indexname name, tablespace name, indexdef text`, rows: func(w *writer) {
 		for _, t := range w.stored() {
-			for _, x := range public(t.Table) {
+			for _, x := range w.indexesOf(t.Table) {
 				w.add("crdb_oid", indexOID(t.Table, x), "schemaname", t.schema, "tablename", t.Name, "indexname", x.Name, "indexdef", w.indexDefinition(t.Table, x))
 			}
 		}
@@ -79,7 +82,7 @@ var classes = []*definition{
 	{schema: pgCatalog, name: "pg_tables", columns: `schemaname name, tablename name, tableowner name, tablespace name, hasindexes bool=f, hasrules bool=f, hastriggers bool=f, rowsecurity bool=f`, rows: func(w *writer) {
 		for _, t := range w.relations() {
 			if t.Kind == catalog.TableKind || t.Kind == catalog.VirtualKind {
-				w.add("schemaname", t.schema, "tablename", t.Name, "tableowner", t.Owner, "hasindexes", len(t.Indexes) > 0)
+				w.add("schemaname", t.schema, "tablename", t.Name, "tableowner", t.Owner, "hasindexes", len(w.indexesOf(t.Table)) > 0)
 			}
 		}
 	}},
@@ -116,39 +119,25 @@ var classes = []*definition{
 		contypid oid=0, conindid oid=0, conparentid oid=0, confrelid oid=0, confupdtype "char", confdeltype "char", confmatchtype "char", conislocal bool=t, coninhcount int4=0, connoinherit bool=t,
 		conkey int2[], confkey int2[], conpfeqop oid[], conppeqop oid[], conffeqop oid[], conexclop oid[], conbin text, consrc text, condef text`, rows: pgConstraint},
 	{schema: pgCatalog, name: "pg_description", columns: `objoid oid, classoid oid, objsubid int4=0, description text`, rows: func(w *writer) {
+		extensionComments(w)
 		class := Tables{}.Table(pgCatalog, "pg_class").ID
 		for _, t := range w.stored() {
 			if t.Comment != "" {
 				w.add("objoid", t.ID, "classoid", class, "description", t.Comment)
 			}
-			for _, c := range shown(t.Table) {
+			for _, c := range w.columnsOf(t.Table) {
 				if c.Comment != "" {
 					w.add("objoid", t.ID, "classoid", class, "objsubid", c.ID, "description", c.Comment)
 				}
 			}
-			for _, x := range public(t.Table) {
+			for _, x := range w.indexesOf(t.Table) {
 				if x.Comment != "" {
 					w.add("objoid", indexOID(t.Table, x), "classoid", class, "description", x.Comment)
 				}
 			}
 		}
 	}},
-	{schema: pgCatalog, name: "pg_depend", columns: `classid oid, objid oid, objsubid int4=0, refclassid oid, refobjid oid, refobjsubid int4=0, deptype "char"`, rows: func(w *writer) {
-		class, constraint := Tables{}.Table(pgCatalog, "pg_class").ID, Tables{}.Table(pgCatalog, "pg_constraint").ID
-		for _, t := range w.stored() {
-			if s := t.Sequence; s != nil && s.OwnerTable != 0 {
-				w.add("classid", class, "objid", t.ID, "refclassid", class, "refobjid", s.OwnerTable, "refobjsubid", s.OwnerColumn, "deptype", "a")
-			}
-			for i := range t.ForeignKeys {
-				f := &t.ForeignKeys[i]
-				if to, err := w.Catalog.TableByID(f.RefTable); err == nil {
-					if x := referenced(to, f); x != nil {
-						w.add("classid", constraint, "objid", constraintOID(t.Table, f.Name), "refclassid", class, "refobjid", indexOID(to, x), "deptype", "n")
-					}
-				}
-			}
-		}
-	}},
+	{schema: pgCatalog, name: "pg_depend", columns: `classid oid, objid oid, objsubid int4=0, refclassid oid, refobjid oid, refobjsubid int4=0, deptype "char"`, rows: pgDepend},
 }
 
 func sequenceType(s *catalog.Sequence) *types.Type {
@@ -183,21 +172,21 @@ func pgClass(w *writer) {
 	prefix := accessMethod("prefix")
 	for _, t := range w.relations() {
 		am := uint32(0)
-		if len(t.Indexes) > 0 {
+		if len(t.Indexes) > 0 && !w.postgres() {
 			am = prefix
 		}
 		persistence := "p"
 		if t.Temporary {
 			persistence = "t"
 		}
-		w.add("oid", t.ID, "relname", t.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relhasindex", len(t.Indexes) > 0, "relpersistence", persistence,
-			"relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(shown(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
+		w.add("oid", t.ID, "relname", t.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relhasindex", len(w.indexesOf(t.Table)) > 0, "relpersistence", persistence,
+			"relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(w.columnsOf(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
 			"relhastriggers", len(t.ForeignKeys)+len(t.References) > 0) // PostgreSQL keeps them by triggers, and psql looks for them only then
-		for _, x := range public(t.Table) {
+		for _, x := range w.indexesOf(t.Table) {
 			if am = prefix; x.Inverted {
 				am = accessMethod("inverted")
 			}
-			w.add("oid", indexOID(t.Table, x), "relname", x.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relkind", "i", "relnatts", len(x.Columns))
+			w.add("oid", indexOID(t.Table, x), "relname", x.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relkind", "i", "relnatts", len(w.attributesOf(x)))
 		}
 	}
 }
@@ -221,6 +210,22 @@ func size(t *types.Type) int {
 		return 64
 	}
 	return -1
+}
+
+// storage returns the typstorage of a type: plain for those of a fixed size, else extended.
+func storage(t *types.Type) string {
+	if size(t) > 0 {
+		return "p"
+	}
+	return "x"
+}
+
+// alignment returns the typalign of a type.
+func alignment(t *types.Type) string {
+	if size(t) == 8 {
+		return "d"
+	}
+	return "i"
 }
 
 // modifier is the atttypmod of a type.
@@ -260,20 +265,26 @@ func pgAttribute(w *writer) {
 		if c.Computed != "" {
 			generated = "s"
 		}
-		storage := "x"
-		if size(c.Type) > 0 {
-			storage = "p"
-		}
-		w.add("attrelid", relation, "attname", c.Name, "atttypid", c.Type.OID, "attlen", size(c.Type), "attstorage", storage, "attstattarget", -1, "attnum", number, "attnotnull", c.NotNull,
-			"atthasdef", c.Default != "" || c.Computed != "", "attidentity", identity, "attgenerated", generated, "atttypmod", modifier(c.Type), "attcollation", collationOf(c.Type))
+		w.add("attrelid", relation, "attname", c.Name, "atttypid", c.Type.OID, "attlen", size(c.Type), "attstorage", storage(c.Type), "attalign", alignment(c.Type), "attstattarget", -1, "attnum", number, "attnotnull", c.NotNull,
+			"atthasdef", c.Default != "" && (c.Identity == "" || !w.postgres()) || c.Computed != "", "attidentity", identity, "attgenerated", generated, "atttypmod", modifier(c.Type), "attcollation", collationOf(c.Type))
 	}
 	for _, t := range w.relations() {
-		for _, c := range shown(t.Table) {
+		columns := w.columnsOf(t.Table)
+		var last catalog.ColumnID
+		for _, c := range columns {
 			column(t.ID, c.ID, c)
+			last = max(last, c.ID)
 		}
-		for _, x := range public(t.Table) {
-			for i, k := range x.Columns {
-				if c := t.Column(k.Column); c != nil {
+		// PostgreSQL numbers the columns without gaps, and pg_dump relies on that.
+		for id := catalog.ColumnID(1); id < last && w.postgres(); id++ {
+			if !slices.ContainsFunc(columns, func(c *catalog.Column) bool { return c.ID == id }) {
+				w.add("attrelid", t.ID, "attname", fmt.Sprintf("........pg.dropped.%d........", id), "attnum", id, "atttypid", 0, "attlen", -1,
+					"attstorage", "x", "attalign", "i", "attisdropped", true)
+			}
+		}
+		for _, x := range w.indexesOf(t.Table) {
+			for i, id := range w.attributesOf(x) {
+				if c := t.Column(id); c != nil {
 					column(indexOID(t.Table, x), catalog.ColumnID(i+1), c)
 				}
 			}
@@ -283,23 +294,73 @@ func pgAttribute(w *writer) {
 
 func pgIndex(w *writer) {
 	for _, t := range w.stored() {
-		for i, x := range public(t.Table) {
+		for _, x := range w.indexesOf(t.Table) {
 			var keys, collations, options, ops []int
-			for _, k := range x.Columns {
-				c := t.Column(k.Column)
-				number := int(k.Column)
-				if indexed(c) {
-					number = 0
+			var expressions []string
+			for _, id := range w.attributesOf(x) {
+				if c := t.Column(id); indexed(c) {
+					id, expressions = 0, append(expressions, w.expression(t.Table, c.Computed))
 				}
-				keys, collations, ops = append(keys, number), append(collations, int(collationOf(c.Type))), append(ops, 0)
-				option := 2 // NULL is first
-				if k.Desc {
-					option = 1
-				}
-				options = append(options, option)
+				keys = append(keys, int(id))
 			}
-			w.add("indexrelid", indexOID(t.Table, x), "indrelid", t.ID, "indnatts", len(x.Columns), "indnkeyatts", len(x.Columns), "indisunique", x.Unique, "indisprimary", i == 0, "indimmediate", x.Unique,
-				"indkey", keys, "indcollation", collations, "indclass", ops, "indoption", options, "indpred", some(x.Predicate))
+			for _, k := range w.keyOf(x) {
+				collations, ops = append(collations, int(collationOf(t.Column(k.Column).Type))), append(ops, 0)
+				options = append(options, w.indexOption(k))
+			}
+			w.add("indexrelid", indexOID(t.Table, x), "indrelid", t.ID, "indnatts", len(keys), "indnkeyatts", len(options), "indisunique", x.Unique,
+				"indisprimary", x == t.Primary(), "indimmediate", x.Unique || w.postgres(), "indkey", keys, "indcollation", collations, "indclass", ops, "indoption", options,
+				"indexprs", some(strings.Join(expressions, ", ")), "indpred", some(w.expression(t.Table, x.Predicate)))
+		}
+	}
+}
+
+// indexOption returns the flags of a key column in pg_index. The position of NULL is the dialect's default.
+func (s *Source) indexOption(k catalog.IndexColumn) (flags int) {
+	const descending, nullsFirst = 1, 2
+	if k.Desc {
+		flags = descending
+	}
+	if k.Desc == s.postgres() {
+		flags |= nullsFirst
+	}
+	return flags
+}
+
+func pgDepend(w *writer) {
+	id := func(name string) catalog.ID { return Tables{}.Table(pgCatalog, name).ID }
+	class := id("pg_class")
+	for _, t := range w.stored() {
+		if s := t.Sequence; s != nil && s.OwnerTable != 0 {
+			kind := "a"
+			if owner, err := w.Catalog.TableByID(s.OwnerTable); err == nil {
+				if c := owner.Column(s.OwnerColumn); c != nil && c.Identity != "" && slices.Contains(c.Sequences, t.ID) {
+					kind = "i"
+				}
+			}
+			w.add("classid", class, "objid", t.ID, "refclassid", class, "refobjid", s.OwnerTable, "refobjsubid", s.OwnerColumn, "deptype", kind)
+		}
+		for i := range t.ForeignKeys {
+			f := &t.ForeignKeys[i]
+			if to, err := w.Catalog.TableByID(f.RefTable); err == nil {
+				if x := referenced(to, f); x != nil {
+					w.add("classid", id("pg_constraint"), "objid", constraintOID(t.Table, f.Name), "refclassid", class, "refobjid", indexOID(to, x), "deptype", "n")
+				}
+			}
+		}
+		for _, c := range w.columnsOf(t.Table) {
+			for _, seq := range c.Sequences {
+				if c.Identity == "" {
+					w.add("classid", id("pg_attrdef"), "objid", constraintOID(t.Table, "default "+c.Name), "refclassid", class, "refobjid", seq, "deptype", "n")
+				}
+			}
+			if elem := cmp.Or(c.Type.Elem, c.Type); elem.Family == types.EnumFamily {
+				w.add("classid", class, "objid", t.ID, "objsubid", c.ID, "refclassid", id("pg_type"), "refobjid", elem.OID, "deptype", "n")
+			}
+		}
+		if t.View != nil && w.postgres() {
+			for _, used := range t.View.DependsOn {
+				w.add("classid", class, "objid", t.ID, "refclassid", class, "refobjid", used, "deptype", "n")
+			}
 		}
 	}
 }
@@ -324,7 +385,7 @@ func pgConstraint(w *writer) {
 				row = append(row, "conindid", indexOID(t.Table, c.index))
 			}
 			if c.letter == "c" {
-				row = append(row, "conbin", c.check, "consrc", c.check)
+				row = append(row, "conbin", c.check, "consrc", c.check, "connoinherit", c.noInherit || !w.postgres())
 			}
 			if f := c.foreign; f != nil {
 				match := "s"

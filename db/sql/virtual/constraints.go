@@ -23,13 +23,15 @@ type constraint struct {
 	foreign *catalog.ForeignKey // of f
 	check   string              // of c
 	valid   bool
+
+	noInherit bool // of c
 }
 
 // constraints are those of a table, by name.
 func (s *Source) constraints(t *catalog.Table) []constraint {
 	var all []constraint
 	for i, x := range public(t) {
-		if t.Kind != catalog.TableKind || i > 0 && !x.Unique || i == 0 && hiddenKey(t) {
+		if t.Kind != catalog.TableKind || i > 0 && !x.Unique || i == 0 && hiddenKey(t) || i > 0 && s.postgres() && !x.Constraint {
 			continue
 		}
 		c := constraint{name: x.Name, letter: "u", kind: "UNIQUE", index: x, valid: true}
@@ -39,7 +41,9 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 		for _, k := range x.Named() {
 			c.columns = append(c.columns, k.Column)
 		}
-		c.details = c.kind + " (" + s.keyColumns(t, x) + ")"
+		if c.details = c.kind + " (" + s.keyColumns(t, x) + ")"; s.postgres() {
+			c.details = c.kind + " " + s.postgresKey(t, x)
+		}
 		all = append(all, c)
 	}
 	for i := range t.Uniques {
@@ -48,11 +52,24 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 	}
 	for i := range t.Checks {
 		c := &t.Checks[i]
-		all = append(all, constraint{name: c.Name, letter: "c", kind: "CHECK", columns: c.Columns, valid: c.Valid, check: c.Expr, details: "CHECK ((" + c.Expr + "))"})
+		check, details := c.Expr, "CHECK (("+c.Expr+"))"
+		if s.postgres() {
+			check = s.expression(t, c.Expr)
+			details = "CHECK (" + check + ")"
+		}
+		if c.NoInherit {
+			details += " NO INHERIT"
+		}
+		all = append(all, constraint{name: c.Name, noInherit: c.NoInherit, letter: "c", kind: "CHECK", columns: c.Columns, valid: c.Valid, check: check, details: details})
 	}
 	for i := range t.ForeignKeys {
 		f := &t.ForeignKeys[i]
 		all = append(all, constraint{name: f.Name, letter: "f", kind: "FOREIGN KEY", columns: f.Columns, valid: f.Valid, foreign: f, details: s.foreignKey(t, f)})
+	}
+	for i := range all {
+		if !all[i].valid && s.postgres() {
+			all[i].details += " NOT VALID"
+		}
 	}
 	slices.SortStableFunc(all, func(a, b constraint) int { return cmp.Compare(a.name, b.name) })
 	return all
@@ -87,12 +104,17 @@ func (s *Source) foreignKey(t *catalog.Table, f *catalog.ForeignKey) string {
 	if f.Full {
 		text += " MATCH FULL"
 	}
+	var actions []string
 	if a := actionNames[f.OnDelete]; a != "" {
-		text += " ON DELETE " + a
+		actions = append(actions, " ON DELETE "+a)
 	}
 	if a := actionNames[f.OnUpdate]; a != "" {
-		text += " ON UPDATE " + a
+		actions = append(actions, " ON UPDATE "+a)
 	}
+	if s.postgres() {
+		slices.Reverse(actions)
+	}
+	text += strings.Join(actions, "")
 	if f.Deferrable {
 		text += " DEFERRABLE"
 	}
@@ -104,6 +126,9 @@ func (s *Source) foreignKey(t *catalog.Table, f *catalog.ForeignKey) string {
 
 // nameFor is the name of a table to which another one refers, with as much before it as is needed there.
 func (s *Source) nameFor(from, t *catalog.Table) string {
+	if s.postgres() {
+		return s.relationName(t)
+	}
 	n := s.Catalog.FullName(t)
 	if t.Database == from.Database {
 		n.Catalog = ""
@@ -120,8 +145,15 @@ func (s *Source) indexDefinition(t *catalog.Table, x *catalog.Index) string {
 	if x.Unique {
 		text += "UNIQUE "
 	}
-	text += "INDEX " + tree.Quote(x.Name) + " ON " + tree.String(s.Catalog.FullName(t)) + " USING " + method(x) + " (" + s.keyColumns(t, x) + ")"
-	return text + indexTail(t, x)
+	text += "INDEX " + tree.Quote(x.Name) + " ON "
+	if !s.postgres() {
+		return text + tree.String(s.Catalog.FullName(t)) + " USING " + method(x) + " (" + s.keyColumns(t, x) + ")" + indexTail(t, x)
+	}
+	text += s.qualifiedName(t) + " USING " + method(x) + " " + s.postgresKey(t, x)
+	if x.Predicate != "" {
+		text += " WHERE " + s.expression(t, x.Predicate)
+	}
+	return text
 }
 
 // method is the access method of an index, by PostgreSQL's name.

@@ -3,10 +3,13 @@ package virtual
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
+	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -119,13 +122,19 @@ func formatType(s *Source, a []types.Datum) (types.Datum, error) {
 		return nil, nil
 	}
 	t := types.ByOID(oidOf(a[0]))
+	if oidOf(a[0]) == 0 && s.postgres() { // of a dropped column
+		return types.String("-"), nil
+	}
 	if t == nil {
 		if name := pseudoTypeNames[oidOf(a[0])]; name != "" {
 			return types.String(name), nil
 		}
 		for _, e := range s.enums() {
-			if enumOID(e) == oidOf(a[0]) {
-				return types.String(e.Name), nil
+			switch t := build.EnumType(e); oidOf(a[0]) {
+			case t.OID:
+				return types.String(s.typeName(t)), nil
+			case types.ArrayOf(t).OID:
+				return types.String(s.typeName(t) + "[]"), nil
 			}
 		}
 		return types.String("???"), nil
@@ -177,8 +186,11 @@ func indexDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 	}
 	if len(a) > 1 { // the definition of one column
 		n := int(a[1].(types.Int))
-		if n > 0 && n <= len(x.Columns) {
-			c := t.Column(x.Columns[n-1].Column)
+		if ids := s.attributesOf(x); n > 0 && n <= len(ids) {
+			c := t.Column(ids[n-1])
+			if s.postgres() {
+				return types.String(s.keyElement(t, c)), nil
+			}
 			if indexed(c) {
 				return types.String(c.Computed), nil
 			}
@@ -204,7 +216,10 @@ func viewDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 	if t == nil || t.View == nil {
 		return nil, nil
 	}
-	return types.String(t.View.Query), nil
+	if !s.postgres() {
+		return types.String(t.View.Query), nil
+	}
+	return types.String(schema.WithoutDatabase(t.View.Query, s.Database) + ";"), nil
 }
 
 func userByID(s *Source, a []types.Datum) (types.Datum, error) {
@@ -231,7 +246,7 @@ func serialSequence(s *Source, a []types.Datum) (types.Datum, error) {
 	}
 	for _, id := range append(slices.Clone(c.Owns), c.Sequences...) {
 		if q, err := s.Catalog.TableByID(id); err == nil {
-			return types.String(s.Catalog.FullName(q).Schema + "." + q.Name), nil
+			return types.String(s.qualifiedName(q)), nil
 		}
 	}
 	return nil, nil
@@ -289,23 +304,7 @@ func (s *Source) cast(to string, d types.Datum) (types.Datum, error) {
 	oid := oidOf(d)
 	switch to {
 	case "regclass":
-		if isText {
-			n, err := parser.ParseTableName(string(text))
-			if err != nil {
-				return nil, err
-			}
-			t, err := s.Catalog.Table(*n)
-			if err != nil {
-				return nil, err
-			}
-			return types.OID{ID: uint32(t.ID), Name: t.Name}, nil
-		}
-		if t, x := s.find(oid); x != nil {
-			return types.OID{ID: oid, Name: x.Name}, nil
-		} else if t != nil {
-			return types.OID{ID: oid, Name: t.Name}, nil
-		}
-		return types.OID{ID: oid}, nil
+		return s.castClass(string(text), isText, oid)
 	case "regtype":
 		return s.castType(string(text), isText, oid)
 	case "regnamespace":
@@ -330,6 +329,39 @@ func (s *Source) cast(to string, d types.Datum) (types.Datum, error) {
 		return s.castFunction(string(text), isText, oid)
 	}
 	return types.OID{ID: oid}, nil
+}
+
+// castClass finds a table or an index by its name or its OID.
+func (s *Source) castClass(text string, isText bool, oid uint32) (types.Datum, error) {
+	var t *catalog.Table
+	var x *catalog.Index
+	if number, err := strconv.ParseUint(text, 10, 32); isText && err == nil {
+		isText, oid = false, uint32(number)
+	}
+	if isText {
+		n, err := parser.ParseTableName(text)
+		if err != nil {
+			return nil, err
+		}
+		if t, err = s.Catalog.Table(*n); err == nil {
+			oid = uint32(t.ID)
+		} else if t, x, _ = s.Catalog.Index(*n); x != nil {
+			oid = indexOID(t, x)
+		} else {
+			return nil, err
+		}
+	} else if t, x = s.find(oid); t == nil {
+		return types.OID{ID: oid}, nil
+	}
+	switch {
+	case x != nil && s.postgres():
+		return types.OID{ID: oid, Name: tree.Quote(x.Name)}, nil
+	case x != nil:
+		return types.OID{ID: oid, Name: x.Name}, nil
+	case s.postgres():
+		return types.OID{ID: oid, Name: s.relationName(t)}, nil
+	}
+	return types.OID{ID: oid, Name: t.Name}, nil
 }
 
 func (s *Source) castType(text string, isText bool, oid uint32) (types.Datum, error) {
@@ -372,7 +404,7 @@ func (s *Source) castFunction(text string, isText bool, oid uint32) (types.Datum
 	}
 	name, _, _ := strings.Cut(strings.ToLower(text), "(")
 	name = strings.TrimPrefix(strings.TrimSpace(name), "pg_catalog.")
-	if !slices.Contains(procedureNames(), name) {
+	if !slices.Contains(procedureNames(), name) && !slices.Contains([]string{"array_in", "array_out", "array_recv", "array_send"}, name) {
 		return nil, sqlstate.New(sqlstate.UndefinedFunction, "unknown function: %s()", name)
 	}
 	return types.OID{ID: functionOID(name), Name: name}, nil

@@ -1,6 +1,9 @@
 package virtual
 
 import (
+	"strconv"
+	"strings"
+
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/types"
@@ -72,7 +75,8 @@ var informationTables = []*definition{
 		is_deferrable text=NO, initially_deferred text=NO`, rows: func(w *writer) {
 		for _, t := range w.stored() {
 			for _, c := range w.constraints(t.Table) {
-				w.add("constraint_catalog", w.Database, "constraint_schema", t.schema, "constraint_name", c.name, "table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "constraint_type", c.kind)
+				w.add("constraint_catalog", w.Database, "constraint_schema", t.schema, "constraint_name", c.name, "table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "constraint_type", c.kind,
+					"is_deferrable", yes(c.foreign != nil && c.foreign.Deferrable), "initially_deferred", yes(c.foreign != nil && c.foreign.Deferred))
 			}
 		}
 	}},
@@ -80,7 +84,8 @@ var informationTables = []*definition{
 		for _, t := range w.stored() {
 			for _, c := range w.constraints(t.Table) {
 				if c.letter == "c" {
-					w.add("constraint_catalog", w.Database, "constraint_schema", t.schema, "constraint_name", c.name, "check_clause", "(("+c.check+"))")
+					clause := c.details[len("CHECK ") : strings.LastIndex(c.details, ")")+1]
+					w.add("constraint_catalog", w.Database, "constraint_schema", t.schema, "constraint_name", c.name, "check_clause", clause)
 				}
 			}
 		}
@@ -175,12 +180,19 @@ func roles(w *writer) {
 
 func columns(w *writer) {
 	for _, t := range w.relations() {
-		for i, c := range shown(t.Table) {
-			row := []any{"table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "column_name", c.Name, "ordinal_position", i + 1, "column_default", some(c.Default),
+		for i, c := range w.columnsOf(t.Table) {
+			row := []any{"table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "column_name", c.Name, "ordinal_position", i + 1, "column_default", some(w.defaultOf(t.Table, c)),
 				"is_nullable", yes(!c.NotNull), "data_type", dataType(c.Type), "udt_catalog", w.Database, "udt_schema", pgCatalog, "udt_name", c.Type.Internal(), "is_updatable", yes(c.Computed == "" && t.Kind == catalog.TableKind),
 				"is_hidden", yes(c.Hidden), "crdb_sql_type", c.Type.SQL(), "generation_expression", c.Computed, "is_identity", yes(c.Identity != ""), "identity_generation", some(c.Identity)}
 			if c.Computed != "" {
 				row = append(row, "is_generated", "ALWAYS")
+			}
+			if c.Identity != "" && len(c.Sequences) > 0 {
+				if seq, err := w.Catalog.TableByID(c.Sequences[0]); err == nil {
+					s, text := seq.Sequence, func(n int64) string { return strconv.FormatInt(n, 10) }
+					row = append(row, "identity_start", text(s.Start), "identity_increment", text(s.Increment), "identity_maximum", text(s.Max),
+						"identity_minimum", text(s.Min), "identity_cycle", yes(s.Cycle))
+				}
 			}
 			w.add(append(row, sizes(c.Type)...)...)
 		}

@@ -97,12 +97,11 @@ const lastOID = 4200
 func pgType(w *writer) {
 	one := func(oid uint32, name string, t *types.Type, more ...any) {
 		length, procedure := size(t), func(what string) types.OID { return types.OID{ID: oid<<4 | uint32(len(what)), Name: name + what} }
-		align := "i"
-		if length == 8 {
-			align = "d"
+		if t.Family == types.ArrayFamily { // drivers recognize arrays by their input function
+			procedure = func(what string) types.OID { return types.OID{ID: functionOID("array_" + what), Name: "array_" + what} }
 		}
 		row := append([]any{"oid", oid, "typname", name, "typnamespace", schemaIDs[pgCatalog], "typlen", length, "typbyval", length > 0 && length <= 8, "typcategory", category(t), "typdelim", ",",
-			"typinput", procedure("in"), "typoutput", procedure("out"), "typreceive", procedure("recv"), "typsend", procedure("send"), "typalign", align, "typstorage", "p", "typcollation", collationOf(t)}, more...)
+			"typinput", procedure("in"), "typoutput", procedure("out"), "typreceive", procedure("recv"), "typsend", procedure("send"), "typalign", alignment(t), "typstorage", storage(t), "typcollation", collationOf(t)}, more...)
 		w.add(row...)
 	}
 	for oid := uint32(1); oid < lastOID; oid++ {
@@ -124,6 +123,9 @@ func pgType(w *writer) {
 	}
 	for _, e := range w.enums() {
 		t := types.EnumOf(e.Name, uint64(e.ID), nil)
-		one(t.OID, e.Name, t, "typnamespace", e.Schema, "typtype", "e", "typcategory", "E", "typarray", types.ArrayOf(t).OID)
+		one(t.OID, e.Name, t, "typnamespace", e.Schema, "typtype", "e", "typcategory", "E", "typarray", types.ArrayOf(t).OID, "typowner", roleOID(e.Owner))
+		if array := types.ArrayOf(t); w.postgres() {
+			one(array.OID, "_"+e.Name, array, "typnamespace", e.Schema, "typelem", t.OID, "typowner", roleOID(e.Owner))
+		}
 	}
 }

@@ -67,7 +67,7 @@ var (
 
 // The functions that make rows refer to the tables: so these are filled in when all of them are there.
 func init() {
-	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables, privilegeTables)
+	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables, privilegeTables, featureTables)
 }
 
 func define(parts ...[]*definition) ([]*definition, map[string]*definition) {
@@ -100,6 +100,10 @@ func (d *definition) build(id catalog.ID) {
 			def, _ = types.ParseText(value, t, nil) // a test compares the defaults with their text
 		}
 		d.defaults = append(d.defaults, def)
+	}
+	if d.schema == pgCatalog { // pg_dump identifies each object by its OID and that of its catalog
+		d.table.Columns = append(d.table.Columns, catalog.Column{ID: catalog.ColumnID(len(d.defaults) + 1), Name: "tableoid", Type: typeOf("oid"), State: catalog.Public, Hidden: true})
+		d.defaults = append(d.defaults, types.OID{ID: uint32(id)})
 	}
 	d.table.NextColumn = catalog.ColumnID(len(d.table.Columns) + 1)
 }
@@ -286,7 +290,7 @@ func (s *Source) relations() []relation {
 func shown(t *catalog.Table) []*catalog.Column {
 	var all []*catalog.Column
 	for i := range t.Columns {
-		if c := &t.Columns[i]; c.State == catalog.Public && !indexed(c) {
+		if c := &t.Columns[i]; c.State == catalog.Public && !indexed(c) && !(c.Hidden && t.Kind == catalog.VirtualKind) {
 			all = append(all, c)
 		}
 	}

@@ -1,0 +1,122 @@
+package schema
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
+
+// AvailableExtension describes an extension that CREATE EXTENSION accepts. Its functions are built
+// in, so installing it only records it in the descriptor of a schema.
+type AvailableExtension struct{ Name, Version, Comment string }
+
+// DefaultExtension is installed in pg_catalog of every database, as in PostgreSQL.
+const DefaultExtension = "plpgsql"
+
+// AvailableExtensions returns the extensions that exist, with PostgreSQL 15's versions.
+func AvailableExtensions() []AvailableExtension {
+	return []AvailableExtension{
+		{"pgcrypto", "1.3", "cryptographic functions"},
+		{DefaultExtension, "1.0", "PL/pgSQL procedural language"},
+		{"uuid-ossp", "1.1", "generate universally unique identifiers (UUIDs)"},
+	}
+}
+
+// Extension returns an extension that was created in the session's database, and its schema. Both
+// are nil if there is none.
+func (c *Catalog) Extension(name string) (*catalog.Extension, *catalog.Schema) {
+	db, err := c.database("")
+	if err != nil {
+		return nil, nil
+	}
+	for _, s := range c.Schemas(db.ID) {
+		if i := slices.IndexFunc(s.Extensions, func(x catalog.Extension) bool { return x.Name == name }); i >= 0 {
+			return &s.Extensions[i], s
+		}
+	}
+	return nil, nil
+}
+
+func (e *Editor) createExtension(s *tree.CreateExtension) error {
+	all := AvailableExtensions()
+	i := slices.IndexFunc(all, func(x AvailableExtension) bool { return x.Name == s.Name })
+	if i < 0 {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "extension %q is not supported", s.Name).
+			WithHint("pg_available_extensions lists the extensions that exist.")
+	}
+	if x, _ := e.Extension(s.Name); x != nil || s.Name == DefaultExtension {
+		if !s.IfNotExists {
+			return sqlstate.New(sqlstate.DuplicateObject, "extension %q already exists", s.Name)
+		}
+		e.run.Notice("extension %q already exists, skipping", s.Name)
+		return nil
+	}
+	if s.Version != "" && s.Version != all[i].Version {
+		return sqlstate.New(sqlstate.InvalidParameterValue, "extension %q has no version %q", s.Name, s.Version).
+			WithHint("The only version is %s.", all[i].Version)
+	}
+	_, in, _, err := e.place(tree.TableName{Schema: s.Schema}, false, "extension")
+	if err != nil {
+		return err
+	}
+	return e.editExtensions(in, func(list []catalog.Extension) []catalog.Extension {
+		return append(list, catalog.Extension{Name: s.Name, Comment: all[i].Comment})
+	})
+}
+
+func (e *Editor) dropExtensions(s *tree.Drop) error {
+	for _, n := range s.Names {
+		x, in := e.Extension(n.Table)
+		if x == nil && s.IfExists && n.Table != DefaultExtension {
+			e.run.Notice("extension %q does not exist, skipping", n.Table)
+			continue
+		}
+		if x == nil {
+			return noExtension(n.Table)
+		}
+		err := e.editExtensions(in, func(list []catalog.Extension) []catalog.Extension {
+			return slices.DeleteFunc(list, func(o catalog.Extension) bool { return o.Name == n.Table })
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (e *Editor) commentOnExtension(name, text string) error {
+	x, in := e.Extension(name)
+	if name == DefaultExtension { // older dumps set the comment that it has anyway
+		e.run.Notice("the comment of extension %q does not change", name)
+		return nil
+	}
+	if x == nil {
+		return noExtension(name)
+	}
+	return e.editExtensions(in, func(list []catalog.Extension) []catalog.Extension {
+		list[slices.Index(list, *x)].Comment = text
+		return list
+	})
+}
+
+func noExtension(name string) error {
+	if name == DefaultExtension {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "dropping extension %q is not supported", name)
+	}
+	return sqlstate.New(sqlstate.UndefinedObject, "extension %q does not exist", name)
+}
+
+// editExtensions replaces the extensions of a schema, in which the user must be allowed to create objects.
+func (e *Editor) editExtensions(s *catalog.Schema, edit func([]catalog.Extension) []catalog.Extension) error {
+	if err := e.makeIn(e.snap.objects[s.Database].Database, s); err != nil {
+		return err
+	}
+	o, err := e.modify(s.ID)
+	if err != nil {
+		return err
+	}
+	o.Schema.Extensions = edit(o.Schema.Extensions)
+	return e.save(o)
+}

@@ -1,0 +1,115 @@
+package schema
+
+import (
+	"cmp"
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// An identity column owns a sequence, and has nextval of it as its default. That sequence is the
+// only entry of Column.Sequences, because the default cannot be changed.
+
+// makeIdentity makes c an identity column. kind is "ALWAYS" or "BY DEFAULT"; o may be nil.
+func (e *Editor) makeIdentity(t *catalog.Table, c *catalog.Column, kind string, o *tree.SequenceOptions) error {
+	if err := checkIdentityType(c.Type); err != nil {
+		return err
+	}
+	if o != nil && (o.As != nil || o.OwnedBy != nil) {
+		return sqlstate.New(sqlstate.SyntaxError, "conflicting or redundant options").
+			WithDetail("The column determines the type and the owner of its sequence.")
+	}
+	c.Identity, c.Sequences = kind, nil
+	return e.ownSequence(t, c, o)
+}
+
+func checkIdentityType(t *types.Type) error {
+	if t.Family != types.IntFamily {
+		return sqlstate.New(sqlstate.InvalidParameterValue, "identity column type must be smallint, integer, or bigint")
+	}
+	return nil
+}
+
+// identitySequence returns the sequence of an identity column, or nil for other columns.
+func (e *Editor) identitySequence(c *catalog.Column) *catalog.Table {
+	if c.Identity == "" || len(c.Sequences) == 0 {
+		return nil
+	}
+	seq, _ := e.TableByID(c.Sequences[0])
+	return seq
+}
+
+// identityColumn returns the identity column that a sequence belongs to, or nil.
+func (e *Editor) identityColumn(seq *catalog.Table) *catalog.Column {
+	t, err := e.TableByID(seq.Sequence.OwnerTable)
+	if err != nil {
+		return nil
+	}
+	if c := t.Column(seq.Sequence.OwnerColumn); c != nil && c.Identity != "" && slices.Contains(c.Sequences, seq.ID) {
+		return c
+	}
+	return nil
+}
+
+// optionsOf returns the options that create a sequence like s.
+func optionsOf(s *catalog.Sequence) *tree.SequenceOptions {
+	return &tree.SequenceOptions{Increment: &s.Increment, MinValue: &s.Min, MaxValue: &s.Max, Start: &s.Start, Cache: &s.Cache, Cycle: &s.Cycle}
+}
+
+func (e *Editor) addIdentity(t *catalog.Table, col *catalog.Column, c *tree.AlterColumn) error {
+	problem := ""
+	switch {
+	case !col.NotNull:
+		problem = "must be declared NOT NULL before identity can be added"
+	case col.Identity != "":
+		problem = "is already an identity column"
+	case col.Default != "" || col.Computed != "":
+		problem = "already has a default value"
+	default:
+		return e.makeIdentity(t, col, c.Identity, c.Sequence)
+	}
+	return cmp.Or[error](checkIdentityType(col.Type),
+		sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "column %q of relation %q %s", col.Name, t.Name, problem))
+}
+
+// alterIdentity runs SET GENERATED, SET of a sequence option, RESTART and DROP IDENTITY.
+func (e *Editor) alterIdentity(t *catalog.Table, col *catalog.Column, c *tree.AlterColumn) error {
+	seq := e.identitySequence(col)
+	switch {
+	case seq == nil && c.IfExists:
+		e.run.Notice("column %q of relation %q is not an identity column, skipping", col.Name, t.Name)
+		return nil
+	case seq == nil:
+		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "column %q of relation %q is not an identity column", col.Name, t.Name)
+	case c.Action == "DROP IDENTITY":
+		col.Identity, col.Default, col.Sequences = "", "", nil
+		col.Owns = slices.DeleteFunc(col.Owns, func(id catalog.ID) bool { return id == seq.ID })
+		return e.dropSequence(seq.ID, t, col.ID, false)
+	}
+	col.Identity = cmp.Or(c.Identity, col.Identity)
+	return e.changeIdentitySequence(col, c.Sequence)
+}
+
+// changeIdentitySequence applies options, which may be nil, and the type of an identity column to
+// its sequence. It does nothing for other columns.
+func (e *Editor) changeIdentitySequence(col *catalog.Column, o *tree.SequenceOptions) error {
+	old := e.identitySequence(col)
+	if old == nil {
+		return nil
+	}
+	if err := checkIdentityType(col.Type); err != nil {
+		return err
+	}
+	seq, err := e.modifyTable(old)
+	if err != nil {
+		return err
+	}
+	setSequenceType(seq.Sequence, col.Type)
+	if err := e.setSequence(seq, cmp.Or(o, &tree.SequenceOptions{})); err != nil {
+		return err
+	}
+	return e.saveTable(seq)
+}

@@ -1,0 +1,127 @@
+package virtual
+
+import (
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/tree"
+)
+
+// With the PostgreSQL dialect, pg_catalog and information_schema.columns show only what statements
+// have declared, in PostgreSQL's words. Tools that compare schemas would try to drop anything else.
+
+// columnsOf returns the columns of t that the catalogs list.
+func (s *Source) columnsOf(t *catalog.Table) []*catalog.Column {
+	return slices.DeleteFunc(shown(t), func(c *catalog.Column) bool { return c.Hidden && s.postgres() })
+}
+
+// indexesOf returns the indexes of t that pg_catalog lists.
+func (s *Source) indexesOf(t *catalog.Table) []*catalog.Index {
+	return slices.DeleteFunc(public(t), func(x *catalog.Index) bool {
+		return s.postgres() && (x.Automatic || x == t.Primary() && hiddenKey(t))
+	})
+}
+
+// keyOf returns the key columns of x that pg_catalog lists.
+func (s *Source) keyOf(x *catalog.Index) []catalog.IndexColumn {
+	if s.postgres() {
+		return x.Named()
+	}
+	return x.Columns
+}
+
+// attributesOf returns the columns of an index in pg_attribute: its key, and those of INCLUDE.
+func (s *Source) attributesOf(x *catalog.Index) (ids []catalog.ColumnID) {
+	for _, k := range s.keyOf(x) {
+		ids = append(ids, k.Column)
+	}
+	if s.postgres() {
+		ids = append(ids, x.Storing...)
+	}
+	return ids
+}
+
+// expression returns a stored expression over the columns of t as the catalogs show it.
+func (s *Source) expression(t *catalog.Table, text string) string {
+	return s.columnExpression(t, &catalog.Column{}, text)
+}
+
+// columnExpression is expression for the default or the generation expression of c.
+func (s *Source) columnExpression(t *catalog.Table, c *catalog.Column, text string) string {
+	if !s.postgres() || text == "" {
+		return text
+	}
+	x, err := parser.ParseExpr(text)
+	if err != nil {
+		return text
+	}
+	d := deparser{source: s, table: t}
+	out := d.expr(x)
+	if out.literal == nil {
+		return out.text
+	}
+	return d.coerce(out, c.Type)
+}
+
+// defaultOf returns the default of a column. PostgreSQL's identity columns have none.
+func (s *Source) defaultOf(t *catalog.Table, c *catalog.Column) string {
+	if c.Identity != "" && s.postgres() {
+		return ""
+	}
+	return s.columnExpression(t, c, c.Default)
+}
+
+// postgresKey returns the key of an index as pg_get_indexdef of PostgreSQL writes it.
+func (s *Source) postgresKey(t *catalog.Table, x *catalog.Index) string {
+	var parts []string
+	for _, k := range x.Named() {
+		part := s.keyElement(t, t.Column(k.Column))
+		if k.Desc {
+			part += " DESC"
+		}
+		parts = append(parts, part)
+	}
+	text := "(" + strings.Join(parts, ", ") + ")"
+	if len(x.Storing) > 0 {
+		text += " INCLUDE (" + columnNames(t, x.Storing) + ")"
+	}
+	return text
+}
+
+// keyElement returns a column of an index, or the expression that it was made for.
+func (s *Source) keyElement(t *catalog.Table, c *catalog.Column) string {
+	if !indexed(c) {
+		return tree.Quote(c.Name)
+	}
+	x, err := parser.ParseExpr(c.Computed)
+	if err != nil {
+		return "(" + c.Computed + ")"
+	}
+	collation := ""
+	if collate, ok := outerCollate(x).(*tree.Collate); ok {
+		x, collation = collate.X, " COLLATE "+tree.Quote(collate.Locale)
+	}
+	text := (&deparser{source: s, table: t}).expr(x).text
+	if isA[*tree.Func](x) || isA[*tree.ColumnRef](x) {
+		return text + collation
+	}
+	return "(" + text + ")" + collation
+}
+
+// relationName returns the name of a table, with its schema unless the search path finds it.
+func (s *Source) relationName(t *catalog.Table) string {
+	if found, err := s.Catalog.Table(tree.TableName{Table: t.Name}); err == nil && found.ID == t.ID {
+		return tree.Quote(t.Name)
+	}
+	return s.qualifiedName(t)
+}
+
+func (s *Source) qualifiedName(t *catalog.Table) string {
+	n := s.Catalog.FullName(t)
+	if n.Catalog == s.Database {
+		n.Catalog = ""
+	}
+	return tree.String(n)
+}
