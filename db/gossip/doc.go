@@ -14,6 +14,7 @@
 // that carries news both ways: the caller's with the request, the callee's with the
 // answer. It takes place at once when there is news for the peer, though not before
 // gossip.pace has passed since the last, and every gossip.interval when there is none.
+// Two nodes that chose each other share these idle exchanges.
 // What a node sends and receives in a second is therefore bounded by fanout, incoming
 // and pace, however large the cluster. What an exchange holds grows with the rate at
 // which the cluster publishes, for everybody is told everything: that is the one cost

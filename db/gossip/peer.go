@@ -23,11 +23,12 @@ type peering struct {
 // acquaintance is what is remembered about an address, also while it is no peer: to
 // tell everything again to each peer that comes back would be a waste.
 type acquaintance struct {
-	teller         // the peer's memory that the numbers are about; zero: not known yet
-	told    uint64 // own infos are known to it up to this number
-	have    uint64 // its infos are known here up to this number
-	retryAt time.Duration
-	failed  bool // the last exchange
+	teller          // the peer's memory that the numbers are about; zero: not known yet
+	told     uint64 // own infos are known to it up to this number
+	have     uint64 // its infos are known here up to this number
+	retryAt  time.Duration
+	calledAt time.Duration // when it last began an exchange with this node; by Mono
+	failed   bool          // the last exchange
 }
 
 // String prints the peering for people.
@@ -61,11 +62,13 @@ func (p *peering) run(t env.Task) {
 	}
 }
 
-// await returns when the next exchange is due.
+// await returns when the next exchange is due. An exchange carries news in both directions, so
+// one that the peer began postpones the next idle exchange as well.
 func (p *peering) await(t env.Task) {
 	g := p.g
-	calm := p.lastAt + g.between(g.interval*3/4, g.interval)
+	idle := g.between(g.interval*3/4, g.interval)
 	for t.Err() == nil {
+		calm := max(p.lastAt, p.known.calledAt) + idle
 		due := calm
 		if g.infos.hasNews(p.known.told, p.known.teller) {
 			due = min(calm, p.lastAt+g.pace)
@@ -186,6 +189,7 @@ func (g *Gossip) noteCaller(from string, q *request, have uint64) {
 		*k = acquaintance{teller: q.teller, retryAt: k.retryAt}
 	}
 	k.told, k.have = max(k.told, have), max(k.have, q.UpTo)
+	k.calledAt = g.e.Mono()
 }
 
 // admit reports whether a caller may go on calling: those who did lately may, and

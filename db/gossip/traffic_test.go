@@ -105,3 +105,14 @@ func (w *world) total() (sum Stats) {
 	}
 	return sum
 }
+
+// Three nodes all choose each other. Without news each pair needs one exchange an interval, not two.
+func TestMutualPeersShareIdleExchanges(t *testing.T) {
+	w := newWorld(t, 1, 3, nil).start()
+	w.run(10 * time.Second)
+	before := w.total().Exchanges
+	w.run(30 * time.Second)
+	if n := w.total().Exchanges - before; n < 3*30 || n > 3*30*3/2 {
+		t.Errorf("%d exchanges of three pairs in 30 s", n)
+	}
+}

@@ -9,6 +9,7 @@ type Gateways struct {
 	p       env.Process
 	names   []string
 	current int
+	release func(name string) // closes the connections to a gateway that was left; may be nil
 }
 
 // NewGateways returns a choice that begins with the first of the endpoints.
@@ -27,6 +28,9 @@ func (g *Gateways) Leave(name string) {
 	if g.Current() == name && len(g.names) > 1 {
 		g.p.Probe(ProbeGatewayLost)
 		g.current = (g.current + 1) % len(g.names)
+		if g.release != nil {
+			g.release(name)
+		}
 	}
 }
 

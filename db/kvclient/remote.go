@@ -22,7 +22,9 @@ type Remote struct {
 
 // NewRemote returns a Remote that begins with the first of the gateways.
 func NewRemote(p env.Process, n *rpc.Node, gateways []string) *Remote {
-	return &Remote{p: p, node: n, gateways: NewGateways(p, gateways), set: readSettings(p), rand: p.Rand("kvclient.backoff")}
+	g := NewGateways(p, gateways)
+	g.release = n.Release
+	return &Remote{p: p, node: n, gateways: g, set: readSettings(p), rand: p.Rand("kvclient.backoff")}
 }
 
 // Gateway is the endpoint that the next batch goes to first.

@@ -18,6 +18,10 @@
 // first ping was answered: what waits for that and is lost was certainly never
 // sent, and no call runs on a node whose clock was not looked at.
 //
+// The system connection is pinged every rpc.ping_interval, which measures the peer's clock. On the
+// others any frame counts as a sign of life, and one that has nothing in flight relies on the
+// system connection's pings. A client has no clock, and dials only the classes that it uses.
+//
 // A connection is closed when nobody has used it for rpc.idle; sooner if its last user says
 // that he is done with it (Release).
 //
@@ -33,7 +37,7 @@
 // false) or may have run, or may still run. One-way messages may be lost silently.
 //
 // A stream (Open) is a conversation on such a connection, in order, with a limit on what its reader has not taken. It breaks with
-// its connection, and both ends learn of that: while there are streams the opener pings, and a server that hears nothing
+// its connection, and both ends learn of that: while there are streams the opener pings if it has nothing else to send, and a server that hears nothing
 // closes the connection.
 //
 // A server runs each call in a task of its own (the kernel reuses the stacks),

@@ -13,7 +13,7 @@ import (
 func (c *conn) ping(now time.Duration) {
 	n := c.link.node
 	c.pingID++
-	c.pingAt, c.waiting = now, true
+	c.pingAt, c.sentAt, c.waiting, c.unconfirmed = now, now, true, false
 	n.transmit(c.conn, &frame{typ: framePing, id: c.pingID})
 	c.arm(min(n.pingInterval, n.pingTimeout))
 }
@@ -24,18 +24,16 @@ func (c *conn) arm(d time.Duration) {
 	}
 }
 
-// tick closes the connection if it gave no sign for too long since the last ping,
-// or is not needed any more, and otherwise sends the next ping. Only the system
-// connection is pinged while it is busy: its pings measure, those of the others
-// merely find out whether the peer is still there. With streams it is pinged in any case: by
-// that the peer knows that this node is.
+// tick closes the connection if the peer has been silent for too long since the last ping or if
+// the connection is unused, and otherwise sends the next ping when it is due.
 func (c *conn) tick() {
 	n := c.link.node
 	now := n.e.Mono()
-	if c.link.class != System {
-		// The system connection may have broken by itself, and be due again: by it the
-		// peer counts as healthy (scenarios/found/nobody-dials).
-		c.link.peer.links[System].open(now)
+	// The system connection may have broken on its own, and it decides whether the peer counts
+	// as healthy (see `scenarios/found/nobody-dials`).
+	c.link.openSystem(now)
+	if c.link.class == System {
+		c.link.peer.closeUnusedCovered(now)
 	}
 	if c.waiting {
 		left := max(c.heardAt, c.pingAt) + n.pingTimeout - now
@@ -52,11 +50,26 @@ func (c *conn) tick() {
 		c.close(ErrIdle)
 		return
 	}
-	if left := c.heardAt + n.pingInterval - now; c.link.class != System && left > 0 && len(c.streams) == 0 {
+	switch left := c.pingDue() - now; {
+	case c.link.class == System: // its pings measure the clocks, so traffic does not replace them
+		c.ping(now)
+	case c.coverable():
+		c.covered, c.skippedPings = true, true
+	case left > 0:
 		c.arm(left)
-		return
+	default:
+		c.ping(now)
 	}
-	c.ping(now)
+}
+
+// pingDue returns when a connection of another class than System needs its next ping. Any frame
+// from the peer is a sign of life. While streams are open, the peer expects such signs too.
+func (c *conn) pingDue() time.Duration {
+	last := c.heardAt
+	if len(c.streams) > 0 {
+		last = min(last, c.sentAt)
+	}
+	return last + c.link.node.pingInterval
 }
 
 // unused reports that nothing goes over the connection any more. The system
@@ -103,6 +116,9 @@ func (c *conn) pong(f *frame) {
 		return
 	}
 	c.waiting = false
+	if n := c.link.node; c.link.class != System && n.e.Stop(c.timer) {
+		c.arm(c.pingDue() - c.heardAt) // saves a tick that would only find that no ping is due
+	}
 	if !c.ready {
 		c.stands()
 	}

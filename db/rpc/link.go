@@ -58,11 +58,17 @@ func (l *link) open(now time.Duration) (*conn, error) {
 	return l.dial(now), nil
 }
 
-// dial begins a connection. The system connection is dialled beside every other, for its pings.
-func (l *link) dial(now time.Duration) *conn {
-	if l.class != System {
+// openSystem dials the system connection beside a connection of another class, because its pings
+// measure the peer's clock. A client has no clock to compare and does without.
+func (l *link) openSystem(now time.Duration) {
+	if l.class != System && l.node.clock != nil {
 		l.peer.links[System].open(now)
 	}
+}
+
+// dial begins a connection.
+func (l *link) dial(now time.Duration) *conn {
+	l.openSystem(now)
 	n := l.node
 	n.e.Stop(l.redials)
 	n.stats.Dials++
@@ -135,12 +141,20 @@ type conn struct {
 	waiting bool          // for an answer to that ping
 	heardAt time.Duration // when anything last came
 	usedAt  time.Duration // when anything but pings was last sent
+	sentAt  time.Duration // when any frame was last sent
+	readyAt time.Duration // when the first ping was answered
+
+	// See covered.go.
+	covered      bool   // it has no timer, and relies on the system connection's pings
+	skippedPings bool   // it has been covered since it last received a frame
+	unconfirmed  bool   // the last frame sent is neither a ping nor an answered call
+	lastCall     uint64 // the ID of the last frame sent, if that is a request; otherwise 0
 }
 
 // send sends f now, or when the connection stands.
 func (c *conn) send(f *frame) error {
 	n := c.link.node
-	c.usedAt = n.e.Mono()
+	c.noteSend(f, n.e.Mono())
 	if c.ready {
 		return n.transmit(c.conn, f)
 	}
@@ -178,11 +192,12 @@ func (c *conn) Receive(_ env.Conn, m env.Message) {
 		c.close(err)
 		return
 	}
-	c.heardAt = n.e.Mono()
+	c.heardAt, c.skippedPings = n.e.Mono(), false
 	switch f.typ {
 	case framePong:
 		c.pong(f)
 	case frameResponse:
+		c.unconfirmed = c.unconfirmed && f.id != c.lastCall
 		n.finish(c, f.id, f.payload, nil)
 	case frameReject:
 		n.finish(c, f.id, nil, f.code.err(c.link.peer.name))
@@ -230,6 +245,9 @@ func (c *conn) end(err error) {
 	n.e.Stop(c.timer)
 	if err != ErrIdle && err != ErrStopped {
 		l.failed(c, err)
+		if l.class == System {
+			l.peer.uncover(err)
+		}
 	}
 	if c.ready && c.first != nil {
 		n.e.Probe(ProbeLostCall)
@@ -254,6 +272,7 @@ func (c *conn) stands() {
 	c.ready = true
 	c.link.failures = 0
 	now := n.e.Mono()
+	c.readyAt = now
 	held := c.held
 	c.held = nil
 	for _, f := range held {

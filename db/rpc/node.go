@@ -3,6 +3,7 @@ package rpc
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"sort"
 	"time"
 
@@ -216,27 +217,41 @@ func (n *Node) Healthy(to string) bool {
 	if p == nil {
 		return false
 	}
-	c := p.links[System].conn
-	return c != nil && c.ready && n.e.Mono()-c.heardAt < n.pingInterval+n.pingTimeout
+	return slices.ContainsFunc(n.pingedLinks(p), func(l *link) bool {
+		c := l.conn
+		return c != nil && c.ready && n.e.Mono()-c.heardAt < n.pingInterval+n.pingTimeout
+	})
+}
+
+// pingedLinks returns the links that show whether p is healthy: the system link, or all links of
+// a client, which dials no system connection unless it has calls of that class.
+func (n *Node) pingedLinks(p *peer) []*link {
+	if n.clock == nil {
+		return p.links[:]
+	}
+	return p.links[:System+1]
 }
 
 // Failing reports that the last attempt to connect failed, or the last connection
 // broke, and that none stands now.
 func (n *Node) Failing(to string) bool {
 	p := n.peers[to]
-	return p != nil && p.links[System].failures > 0
+	return p != nil && slices.ContainsFunc(n.pingedLinks(p), func(l *link) bool { return l.failures > 0 })
 }
 
 // Release says that the caller has no more use for the connection to a peer. If nobody else
-// uses it soon, it is closed, long before it would be for being idle.
+// uses it soon, it is closed, long before it would be for being idle. It applies to the system
+// connection of a node, and to all connections of a client.
 func (n *Node) Release(to string) {
 	p := n.peers[to]
 	if p == nil {
 		return
 	}
 	p.links[System].wantedAt = n.e.Mono() - redialFor*n.pingInterval
-	if c := p.links[System].conn; c != nil {
-		c.usedAt = min(c.usedAt, n.e.Mono()-n.idle+releaseWithin*n.pingInterval)
+	for _, l := range n.pingedLinks(p) {
+		if c := l.conn; c != nil {
+			c.usedAt = min(c.usedAt, n.e.Mono()-n.idle+releaseWithin*n.pingInterval)
+		}
 	}
 }
 
