@@ -76,38 +76,27 @@ func (j *judgement) tabulate() {
 	}
 }
 
-// resolve looks at versions that were found and have no writer yet.
+// resolve finds the writers of versions that were read and that no committed transaction wrote.
 func (j *judgement) resolve(known map[stamp]bool, doubtful map[int32][]int32) {
 	t := &j.table
+	var orphans []*Row
+	listed := map[stamp]bool{}
 	j.rows(func(_ int, r *Row) {
-		k := t.ids[r.Key]
-		if r.TS.IsZero() || known[stamp{k, r.TS}] {
-			return
-		}
-		known[stamp{k, r.TS}] = true
-		var by []int32
-		for _, i := range doubtful[k] {
-			if j.txns[i].TS.IsZero() && !j.txns[i].found(r) {
-				by = append(by, i)
-			}
-		}
-		if len(by) != 1 {
-			t.lives[k].versions = append(t.lives[k].versions, version{r.TS, -1, r.Absent})
-			if len(by) == 0 {
-				t.lives[k].unsure = true
-				j.unobserved++
-			}
-			return
-		}
-		x := &j.txns[by[0]]
-		x.TS = r.TS
-		j.learnt++
-		for _, w := range final(x) {
-			k := t.ids[w.Key]
-			t.lives[k].versions = append(t.lives[k].versions, version{x.TS, by[0], w.Delete})
-			known[stamp{k, x.TS}] = true
+		if s := (stamp{t.ids[r.Key], r.TS}); !r.TS.IsZero() && !known[s] && !listed[s] {
+			listed[s] = true
+			orphans = append(orphans, r)
 		}
 	})
+	// Attributing one version explains the writer's other versions and removes it as a candidate
+	// for the rest, so versions with several candidates are tried again.
+	for before := -1; len(orphans) != before; {
+		before = len(orphans)
+		orphans = slices.DeleteFunc(orphans, func(r *Row) bool { return j.attribute(r, known, doubtful) })
+	}
+	for _, r := range orphans {
+		l := &t.lives[t.ids[r.Key]]
+		l.versions = append(l.versions, version{r.TS, -1, r.Absent})
+	}
 	for i := range j.txns {
 		if j.txns[i].TS.IsZero() {
 			for _, w := range final(&j.txns[i]) { // what it wrote shows when it is there, and what it deleted does not
@@ -116,6 +105,38 @@ func (j *judgement) resolve(known map[stamp]bool, doubtful map[int32][]int32) {
 			}
 		}
 	}
+}
+
+// attribute records the writer of a version. It reports false if several transactions of unknown
+// outcome may have written it.
+func (j *judgement) attribute(r *Row, known map[stamp]bool, doubtful map[int32][]int32) bool {
+	t := &j.table
+	k := t.ids[r.Key]
+	if known[stamp{k, r.TS}] {
+		return true
+	}
+	var candidates []int32
+	for _, i := range doubtful[k] {
+		if j.txns[i].TS.IsZero() && !j.txns[i].found(r) {
+			candidates = append(candidates, i)
+		}
+	}
+	switch len(candidates) {
+	case 0:
+		t.lives[k].versions = append(t.lives[k].versions, version{r.TS, -1, r.Absent})
+		t.lives[k].unsure = true
+		j.unobserved++
+	case 1:
+		x := &j.txns[candidates[0]]
+		x.TS = r.TS
+		j.learnt++
+		for _, w := range final(x) {
+			k := t.ids[w.Key]
+			t.lives[k].versions = append(t.lives[k].versions, version{x.TS, candidates[0], w.Delete})
+			known[stamp{k, x.TS}] = true
+		}
+	}
+	return len(candidates) < 2
 }
 
 // found reports whether the transaction has read a version: then another has written it.
