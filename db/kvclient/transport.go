@@ -13,7 +13,7 @@ import (
 // has a replica, GatewayKind from a client to a gateway.
 var (
 	StoreKind = &rpc.Kind{ID: 10, Name: "batch", Class: rpc.Default,
-		Request: decodeRequest, Response: decodeResponse, Lane: laneOf}
+		Request: decodeRequest, Response: decodeResponse, Unblocks: unblocksWaiters}
 	GatewayKind = &rpc.Kind{ID: 11, Name: "batch via gateway", Class: rpc.Default,
 		Request: decodeRequest, Response: decodeResponse}
 )

@@ -34,13 +34,10 @@ type Kind struct {
 	Class    Class
 	Request  func(*codec.Reader) env.Message // decodes the request or one-way message
 	Response func(*codec.Reader) env.Message // decodes the answer; nil for one-way messages
-	// Lane, if not nil, assigns a request to one of Lanes admission limits. Requests that wait
-	// must not share a lane with the requests that they wait for.
-	Lane func(env.Message) int
+	// Unblocks, if not nil, reports whether admitted requests may be waiting for this one. Such a
+	// request is exempt from the limit on calls, or the waiters could keep it out for ever.
+	Unblocks func(env.Message) bool
 }
-
-// Lanes is the number of separate admission limits of one Kind.
-const Lanes = 5
 
 type frameType uint8
 

@@ -23,7 +23,7 @@ var (
 	knobBackoffMax = &env.Knob{Name: "rpc.backoff_max", Default: int64(time.Second), Min: int64(10 * time.Millisecond), Max: int64(30 * time.Second),
 		Time: true, Doc: "time until the next attempt to connect, after many failures"}
 	knobMaxCalls = &env.Knob{Name: "rpc.max_calls", Default: 1024, Min: 16, Max: 1 << 20,
-		Doc: "calls of one kind and lane that a server has in progress at most"}
+		Doc: "calls of one kind that a server has in progress at most"}
 	knobMaxBytes = &env.Knob{Name: "rpc.max_bytes", Default: 128 << 20, Min: 1 << 20, Max: 1 << 34,
 		Doc: "bytes of requests of one kind that a server has in progress at most"}
 	knobMaxHeld = &env.Knob{Name: "rpc.max_held", Default: 1024, Min: 16, Max: 1 << 20,
@@ -101,23 +101,24 @@ type Node struct {
 // own: were they shared, calls of clients that wait for other nodes could keep the
 // calls of those nodes out, which wait for nobody.
 type load struct {
-	calls int
-	bytes int64
+	calls     int
+	bytes     int64
+	unlimited bool // only the limit on bytes applies: see Kind.Unblocks
 }
 
 type loadKey struct {
-	kind uint8
-	lane int
+	kind     uint8
+	unblocks bool
 }
 
 // loadOf returns the load that a request counts toward.
 func (n *Node) loadOf(f *frame) *load {
 	key := loadKey{kind: f.kind}
-	if lane := n.kinds[f.kind].Lane; lane != nil {
-		key.lane = min(lane(f.payload), Lanes-1)
+	if unblocks := n.kinds[f.kind].Unblocks; unblocks != nil {
+		key.unblocks = unblocks(f.payload)
 	}
 	if n.load[key] == nil {
-		n.load[key] = new(load)
+		n.load[key] = &load{unlimited: key.unblocks}
 	}
 	return n.load[key]
 }

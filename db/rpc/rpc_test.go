@@ -245,27 +245,24 @@ func TestOverload(t *testing.T) {
 	}
 }
 
-// Calls that fill one lane do not keep out the calls of another.
-func TestLanes(t *testing.T) {
+// Calls that others wait for are admitted beyond the limit, even if they wait themselves.
+func TestUnblockingCallsAreAdmitted(t *testing.T) {
 	w := newWorld(t, 6, map[string]int64{"rpc.max_calls": 4})
 	a, b := w.start("a"), w.start("b").serve()
-	laned := &Kind{ID: 9, Name: "laned", Class: Default, Request: decodeText, Response: decodeText, Lane: func(m env.Message) int {
-		if m == text("release") {
-			return 1
-		}
-		return 0
-	}}
-	b.node.Handle(laned, func(t env.Task, _ string, m env.Message) env.Message {
+	kind := &Kind{ID: 9, Name: "locking", Class: Default, Request: decodeText, Response: decodeText,
+		Unblocks: func(m env.Message) bool { return m != text("wait") }}
+	b.node.Handle(kind, func(t env.Task, _ string, m env.Message) env.Message {
 		if m != text("release") {
 			t.Sleep(time.Second)
 		}
 		return m
 	})
 	for range 4 {
-		a.call("b", laned, "wait", 2*time.Second)
+		a.call("b", kind, "wait", 2*time.Second)
+		a.call("b", kind, "wait with locks", 2*time.Second)
 	}
 	w.run(100 * time.Millisecond)
-	waiter, release := a.call("b", laned, "wait", time.Second), a.call("b", laned, "release", time.Second)
+	waiter, release := a.call("b", kind, "wait", time.Second), a.call("b", kind, "release", time.Second)
 	w.run(50 * time.Millisecond)
 	waiter.want(t, "refused", false, ErrOverloaded)
 	if release.answer != "release" {

@@ -80,7 +80,7 @@ func (n *Node) admit(c env.Conn, f *frame) {
 	k := n.kinds[f.kind]
 	size := int64(f.payloadSize())
 	l := n.loadOf(f)
-	if l.calls >= n.maxCalls || l.bytes+size > n.maxBytes && l.calls > 0 {
+	if l.calls >= n.maxCalls && !l.unlimited || l.bytes+size > n.maxBytes && l.calls > 0 {
 		n.stats.Overloaded++
 		n.e.Probe(ProbeOverloaded)
 		n.reject(c, f.id, rejectOverloaded)
