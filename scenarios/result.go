@@ -84,7 +84,30 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 	if x.watch != nil { // its passes rest on comparisons at the end of the run
 		all = append(all, slices.DeleteFunc(x.watch.Verdicts(), func(v checker.Verdict) bool { return v.Valid != checker.Violation })...)
 	}
-	return append(all, x.domiciled()...)
+	all = append(all, x.domiciled()...)
+	if x.record != nil {
+		v := x.always(r.History)
+		if v.Valid == checker.Unknown { // its tables may not exist yet
+			v.Valid, v.Unjudged = checker.OK, true
+		}
+		all = append(all, v)
+	}
+	if x.programs != nil {
+		all = append(all, x.judgePrograms(r))
+	}
+	return all
+}
+
+// judgePrograms checks the transactions of SQL clients. If the workload recorded no operations,
+// these transactions become the run's history.
+func (x *run) judgePrograms(r *Result) checker.Verdict {
+	v, h, moments := x.programs.judge(r.Skewed)
+	if len(r.History.Ops) == 0 {
+		r.History, r.outcome.History, r.outcome.Moments = h, h, moments
+	} else {
+		v.Ops, v.Figures = nil, nil // they name operations of another history
+	}
+	return v
 }
 
 // resultOf returns the Result that Judge made for an outcome.
@@ -134,13 +157,10 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	}
 	all = append(all, x.topologyVerdicts(r)...)
 	if x.programs != nil {
-		v, h, moments := x.programs.judge(skewed)
-		if len(r.History.Ops) == 0 { // what the run's own clients did
-			r.History, r.outcome.History, r.outcome.Moments = h, h, moments
-			return append(all, v)
+		idle := len(r.History.Ops) == 0
+		if all = append(all, x.judgePrograms(r)); idle {
+			return all
 		}
-		v.Ops, v.Figures = nil, nil // they name operations of another history
-		all = append(all, v)
 	}
 	if len(x.workload.Universe()) == 0 && len(r.History.Ops) == 0 {
 		return all // clients that did nothing waited for nothing

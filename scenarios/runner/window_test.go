@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -42,5 +43,31 @@ func TestPrefixOfDatabaseIsJudged(t *testing.T) {
 	judged := slices.ContainsFunc(r.Verdicts, func(v run.Verdict) bool { return v.Check == "register" && !v.Unjudged })
 	if r.Exit != run.ExitVacuous || !judged || slices.ContainsFunc(r.Verdicts, func(v run.Verdict) bool { return v.Liveness }) {
 		t.Errorf("exit %d: %v", r.Exit, r.Verdicts)
+	}
+}
+
+func TestInvariantsOfPrefixAreJudged(t *testing.T) {
+	const scenario = `name = "prefix"
+always = ["SELECT count(*) >= 0 FROM items", %q]
+[workload]
+name = "bank"
+sql = true
+[checks]
+programs = true
+`
+	for invariant, want := range map[string]int{"SELECT true": run.ExitVacuous, "SELECT count(*) < 2 FROM items": run.ExitSafety} {
+		file := filepath.Join(t.TempDir(), "prefix.toml")
+		if err := os.WriteFile(file, fmt.Appendf(nil, scenario, invariant), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		r, err := Scenarios{}.Run(run.Request{Scenario: file, Seed: 1, Until: 20 * time.Second})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, check := range []string{"always", "programs"} {
+			if r.Exit != want || !slices.ContainsFunc(r.Verdicts, func(v run.Verdict) bool { return v.Check == check && !v.Unjudged }) {
+				t.Errorf("%s, check %s: exit %d: %v", invariant, check, r.Exit, r.Verdicts)
+			}
+		}
 	}
 }
