@@ -92,7 +92,7 @@ func (s *Scenario) model() nemesis.Model {
 // *NameError: an unknown knob or probe, or a knob's value out of bounds.
 func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
 	c := s.Spec().Resolve(seed, namespace)
-	if err := c.DrawKnobs(knobs, func(k *env.Knob) int64 { return s.drawKnob(c.Stream("knob/"+k.Name), k) }); err != nil {
+	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
 		return nil, err
 	}
 	if err := c.CheckProbes(probes); err != nil {
@@ -104,7 +104,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 		Duration: c.Duration, Healed: c.Healed, Settle: c.Settle, Liveness: c.Liveness, Placement: time.Duration(s.Checks.Placement),
 	}
 	r.slowness(knobs)
-	c.DrawOffsets(r.offsetDraw(knobs))
+	c.DrawOffsets(r.offsetLimit(knobs))
 	r.Offsets = c.Offsets
 	m := r.Model()
 	c.DrawPlan(r.bounds(m, probes))
@@ -112,24 +112,13 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	return r, nil
 }
 
-// offsetDraw returns how the initial clock offsets are drawn: half of them anywhere in the spread,
-// and half at its ends, where the bugs are. If nodes exit when their clock is too far from their
-// peers', the offsets stay below that limit, or some node could never run.
-func (r *Resolved) offsetDraw(knobs []*env.Knob) func(*rand.Rand) time.Duration {
-	share := int64(r.Scenario.Clocks.Spread)
-	if r.inForce(knobs, "rpc.offset_check", 0) != 0 {
-		share = min(share, r.inForce(knobs, "rpc.offset_percent", 80)*9_500)
+// offsetLimit returns how far apart clocks may start. If nodes exit when their clock is too far
+// from their peers', the offsets stay below that distance, or some node could never run.
+func (r *Resolved) offsetLimit(knobs []*env.Knob) spec.Percent {
+	if r.inForce(knobs, "rpc.offset_check", 0) == 0 {
+		return r.Scenario.Clocks.Spread
 	}
-	half := int64(r.MaxOffset) / 1000 * share / 1000 / 2
-	return func(rng *rand.Rand) time.Duration {
-		switch rng.IntN(4) {
-		case 0:
-			return time.Duration(-half)
-		case 1:
-			return time.Duration(half)
-		}
-		return time.Duration(rng.Int64N(2*half+1) - half)
-	}
+	return spec.Percent(r.inForce(knobs, "rpc.offset_percent", 80) * 9_500)
 }
 
 // drawRound draws a time in which a queue looks once at all ranges. By default that takes longer
@@ -160,35 +149,7 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
 		return drawRound(rng, k)
 	}
-	return draw(rng, k)
-}
-
-// draw draws a knob's value: its default in two of five runs, else something near,
-// anywhere (evenly by its number of digits), or an extreme. Nothing is near to nothing: then
-// it is anywhere, evenly. A switch is thrown in one run
-// of five: what is new is mostly on, and two switches must often be on together.
-func draw(rng *rand.Rand, k *env.Knob) int64 {
-	v := k.Default
-	if k.Min == 0 && k.Max == 1 {
-		if rng.IntN(5) == 0 {
-			v = 1 - v
-		}
-		return v
-	}
-	switch rng.IntN(10) {
-	case 0, 1, 2, 3:
-	case 4, 5, 6:
-		if v == 0 {
-			v = rng.Int64N(k.Max + 1)
-			break
-		}
-		v = k.Default/2 + rng.Int64N(max(1, k.Default+k.Default/2))
-	case 7, 8:
-		v = k.Min + rng.Int64N(max(1, k.Max-k.Min+1))>>rng.IntN(20)
-	default:
-		v = []int64{k.Min, k.Max}[rng.IntN(2)]
-	}
-	return min(max(v, k.Min), k.Max)
+	return spec.DrawKnob(rng, k)
 }
 
 // Knob is the value in force, or def if it was neither set nor drawn.

@@ -3,7 +3,6 @@ package simtest
 import (
 	"cmp"
 	"fmt"
-	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -48,16 +47,10 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 // resolve makes the draws of a seed.
 func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error) {
 	r := sc.Resolve(seed, "simtest")
-	knobs := r.Stream("knobs")
-	err := r.DrawKnobs(s.Knobs, func(k *env.Knob) int64 {
-		// Most runs use the value that users have.
-		return [...]int64{k.Min, k.Max, k.Default, k.Default, k.Default}[knobs.IntN(5)]
-	})
-	if err != nil {
+	if err := r.DrawKnobs(s.Knobs, spec.DrawKnob); err != nil {
 		return nil, err
 	}
-	spread := int64(r.MaxOffset) / 1000 * int64(sc.Clocks.Spread) / 1000
-	r.DrawOffsets(func(rng *rand.Rand) time.Duration { return time.Duration(rng.Int64N(spread + 1)) })
+	r.DrawOffsets(sc.Clocks.Spread)
 	m, timeout := s.model(sc), cmp.Or(s.Timeout, time.Second)
 	m.RoundTrip = nil // it bounds repeated resets by the time that the database needs to redial
 	r.DrawPlan(nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes})

@@ -1,10 +1,8 @@
 package spec
 
 import (
-	"cmp"
 	"fmt"
 	"hash/fnv"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -42,7 +40,7 @@ type KnobValue struct {
 	Value Setting
 }
 
-// NameError is a knob or a probe that a scenario names, and what is wrong with it.
+// NameError reports an unknown or invalid knob or probe in a scenario.
 type NameError struct{ Name, What string }
 
 // Error implements error.
@@ -72,43 +70,6 @@ func (r *Resolved) Stream(name string) *rand.Rand {
 	h := fnv.New64a()
 	h.Write([]byte(r.Namespace + "/" + name))
 	return rand.New(rand.NewPCG(r.Seed, h.Sum64()))
-}
-
-// DrawKnobs applies [knobs.set] and, with perturb, calls draw for each other known knob in order.
-// The error is a *NameError.
-func (r *Resolved) DrawKnobs(known []*env.Knob, draw func(*env.Knob) int64) error {
-	set := r.Scenario.Knobs.Set
-	for _, name := range slices.Sorted(maps.Keys(set)) {
-		i := slices.IndexFunc(known, func(k *env.Knob) bool { return k.Name == name })
-		if i < 0 {
-			return &NameError{name, "unknown knob: -list shows all knobs"}
-		}
-		if problem := set[name].check(known[i], r.Scenario.Seed != 0); problem != "" {
-			return &NameError{name, problem}
-		}
-		r.Knobs = append(r.Knobs, KnobValue{name, SettingOf(known[i], set[name].N)})
-	}
-	for _, k := range known {
-		if _, fixed := set[k.Name]; fixed || !r.Scenario.Knobs.Perturb {
-			continue
-		}
-		if v := draw(k); v != k.Default {
-			r.Knobs = append(r.Knobs, KnobValue{k.Name, SettingOf(k, v)})
-		}
-	}
-	slices.SortFunc(r.Knobs, func(a, b KnobValue) int { return cmp.Compare(a.Name, b.Name) })
-	return nil
-}
-
-// DrawOffsets calls draw for the initial clock offset of each node, unless the scenario lists them.
-func (r *Resolved) DrawOffsets(draw func(*rand.Rand) time.Duration) {
-	if len(r.Offsets) > 0 {
-		return
-	}
-	rng := r.Stream("offsets")
-	for range r.Topology.All() {
-		r.Offsets = append(r.Offsets, draw(rng).Truncate(time.Microsecond))
-	}
 }
 
 // CheckProbes returns a *NameError if the plan waits for a probe that is not known.
