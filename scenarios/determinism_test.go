@@ -123,22 +123,29 @@ func sideBySide(t *testing.T, runs []*Resolved) (got, flipped [][]string) {
 // elsewhere names the file into which this test, in a process of its own, writes its accounts.
 const elsewhere = "SIMULATE_ACCOUNTS"
 
+// elsewhereEvery selects the scenarios that the other process runs: every fifth.
+const elsewhereEvery = 5
+
 // A run is the same whatever else the process did before, does beside it, on how many
 // threads, and however often memory is collected. Nothing of a run stays behind. And clients
 // are told the same, at the same moments, whether messages are handed over as they are or
 // encoded and decoded: no receiver depends on the sender's memory, and no field is lost on
 // the way.
 //
-// Each scenario runs in a process of its own, in order, on one thread, with memory collected all
-// the time; and twice here, in another order, side by side with others, once with messages handed
-// over the other way.
+// Each scenario runs twice here, in a shuffled order and beside others, once with messages handed
+// over the other way. Some also run in another process, on one thread and with constant garbage
+// collection; .ci/run makes that comparison for all scenarios at their full length.
 func TestSameRunWhateverTheHost(t *testing.T) {
 	runs := sample(t)
 	if testing.Short() {
 		runs = runs[:4]
 	}
 	if name := os.Getenv(elsewhere); name != "" {
-		writeAccounts(t, runs, name)
+		var some []*Resolved
+		for i := 0; i < len(runs); i += elsewhereEvery {
+			some = append(some, runs[i])
+		}
+		writeAccounts(t, some, name)
 		return
 	}
 	file := filepath.Join(t.TempDir(), "accounts")
@@ -166,7 +173,9 @@ func TestSameRunWhateverTheHost(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, r := range runs {
-		differ(t, r, "in a process of its own, on one thread", want[i], "here", got[i])
+		if i%elsewhereEvery == 0 {
+			differ(t, r, "in a process of its own, on one thread", want[i/elsewhereEvery], "here", got[i])
+		}
 		differ(t, r, fmt.Sprint("decode=", r.Decode), got[i][1:], "the other way", flipped[i][1:]) // a trace has checksums of what is encoded
 	}
 	got, flipped, want, text = nil, nil, nil, nil
