@@ -46,7 +46,7 @@ func (x *run) unprovoked(r *Result) checker.Verdict {
 		first, _, _ := strings.Cut(v.Details[0], "\n")
 		v.Valid, v.Summary = checker.Violation, "a node exited, and no fault explains it: "+first
 	case died > 0:
-		v.Summary = fmt.Sprintf("nodes exited %d times, each time because of a fault", died)
+		v.Summary = fmt.Sprintf("faults explain all exits of nodes (%d)", died)
 	}
 	return v
 }

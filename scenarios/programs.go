@@ -357,7 +357,7 @@ func (p *programs) judge(skewed bool) (checker.Verdict, *history.History, []harn
 	}
 	v, h := observed.Judge(txns, observed.Options{SkewExceeded: skewed, Name: p.print})
 	if p.until > 0 {
-		v.Summary += ", up to " + p.until.String() + ": there was no room for more"
+		v.Summary += ", up to " + p.until.String() + ", when the limit on recorded reads and writes was reached"
 	}
 	return v, h, moments
 }

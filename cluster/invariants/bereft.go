@@ -72,7 +72,7 @@ func (w *Watcher) warned(d *kv.RangeDescriptor) {
 	b := &w.bereft
 	for _, id := range slices.SortedFunc(maps.Keys(b.of), func(a, b kv.TxnID) int { return bytes.Compare(a[:], b[:]) }) {
 		if k := b.in(d, math.MaxUint64, id); k != nil && !b.notes[note{in: d.RangeID, txn: id}] {
-			w.problem("%s has no note of the aborted %s, whose value of %s was removed", d, kv.FormatTxnID(id), k)
+			w.problem("%s has no abort-span entry for the aborted %s, whose value of %s was removed", d, kv.FormatTxnID(id), k)
 		}
 	}
 }

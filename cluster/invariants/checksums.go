@@ -204,7 +204,7 @@ func (w *Watcher) LeftOver() string {
 			}
 			i := w.space.find(r.RangeID())
 			if i < 0 {
-				found = fmt.Sprintf("%s has %s of r%d, which was taken in by another range", n.Name(), r.Self(), r.RangeID())
+				found = fmt.Sprintf("%s has %s of r%d, which was merged into another range", n.Name(), r.Self(), r.RangeID())
 			} else if _, has := w.space.ranges[i].ReplicaByID(r.Self().ReplicaID); !has {
 				found = fmt.Sprintf("%s has %s, which is not in %s", n.Name(), r.Self(), w.space.ranges[i])
 			}

@@ -119,10 +119,10 @@ func (w *Watcher) Deadlocks(bound time.Duration) checker.Verdict {
 	}}
 	if d.worst > bound {
 		v.Valid, v.Event = checker.Violation, d.event
-		v.Summary = fmt.Sprintf("transaction %s waited for %s, and that one for it, for at least %s", kv.FormatTxnID(d.what.pusher), kv.FormatTxnID(d.what.pushee), d.worst)
-		v.Details = []string{fmt.Sprintf("seen last at %s; a circle of waiting is to be broken within %s", d.at, bound)}
+		v.Summary = fmt.Sprintf("transactions %s and %s waited for each other for at least %s", kv.FormatTxnID(d.what.pusher), kv.FormatTxnID(d.what.pushee), d.worst)
+		v.Details = []string{fmt.Sprintf("last seen at %s; a deadlock must be broken within %s", d.at, bound)}
 		return v
 	}
-	v.Summary = fmt.Sprintf("no circle of waiting was seen for longer than %s", d.worst)
+	v.Summary = fmt.Sprintf("no wait cycle lasted longer than %s", d.worst)
 	return v
 }

@@ -123,7 +123,7 @@ func (w *Watcher) runOut(l kv.Lease, start hlc.Timestamp) string {
 	}
 	switch since, over := w.epochs.overSince(l.Replica.NodeID, l.Epoch); {
 	case !over:
-		return "nobody has ended its epoch"
+		return "its epoch has not been ended"
 	case !since.Less(start):
 		return fmt.Sprintf("its epoch was ended at %s", since)
 	}

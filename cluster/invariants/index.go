@@ -91,9 +91,9 @@ func (w *Watcher) checkPart(id kv.NodeID, part keys.Span, due []entry) {
 			w.unread(err, id, fmt.Sprintf("n%d: the entry at %s", id, e.key))
 		case slices.Contains(says, e.is):
 		case e.is == "":
-			w.problem("n%d: the index says %q at %s, where no range ends", id, says, e.key)
+			w.problem("n%d: the meta ranges hold %q at %s, where no range ends", id, says, e.key)
 		default:
-			w.problem("n%d: the index says %q at %s, where there is %s", id, says, e.key, e.is)
+			w.problem("n%d: the meta ranges hold %q at %s, but the range is %s", id, says, e.key, e.is)
 		}
 	}
 }

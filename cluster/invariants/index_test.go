@@ -44,9 +44,9 @@ func TestIndexIsCompared(t *testing.T) {
 	}{
 		"left over in meta2": {keys.Meta2Key(left), clients, "where no range ends"},
 		"left over in meta1": {keys.Meta1Key(left), first, "where no range ends"},
-		"gone":               {keys.Meta2Key(keys.Max), nil, "where there is r2"},
-		"another range's":    {keys.Meta2Key(keys.Max), first, "where there is r2"},
-		"gone, of the first": {keys.Meta1Key(keys.Max), nil, "where there is r1"},
+		"gone":               {keys.Meta2Key(keys.Max), nil, "but the range is r2"},
+		"another range's":    {keys.Meta2Key(keys.Max), first, "but the range is r2"},
+		"gone, of the first": {keys.Meta1Key(keys.Max), nil, "but the range is r1"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c, w := watched(t)

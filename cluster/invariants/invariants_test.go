@@ -213,7 +213,7 @@ func TestEachReadIsHandedOver(t *testing.T) {
 		}
 		w.Applied(r, r.State().AppliedIndex+1, cmd, replica.Applied)
 		if !said {
-			wantProblem(t, w, "of which the next holder was not told")
+			wantProblem(t, w, "missing from the read summary of lease")
 		} else if v := w.Verdicts()[0]; v.Valid != checker.OK {
 			t.Errorf("the next holder was told: %s", v)
 		}
@@ -287,7 +287,7 @@ func TestOverlappingLeasesAreFound(t *testing.T) {
 		start := hlc.Timestamp{Wall: l.Expiration.Wall - 1}
 		w.Applied(r, r.State().AppliedIndex+1, takeOver(r, l, start, transfer), replica.Applied)
 		if !transfer {
-			wantProblem(t, w, "begins before")
+			wantProblem(t, w, "starts before")
 		} else if v := w.Verdicts()[0]; v.Valid != checker.OK {
 			t.Errorf("a transfer is no overlap: %s", v)
 		}

@@ -41,18 +41,18 @@ func (s *keyspace) split(left, right *kv.RangeDescriptor) string {
 	i := s.find(left.RangeID)
 	switch {
 	case i < 0:
-		return fmt.Sprintf("%s is divided, and is not there", left)
+		return fmt.Sprintf("%s is split, but does not exist", left)
 	case s.find(right.RangeID) >= 0 || s.gone[right.RangeID] != nil:
-		return fmt.Sprintf("%s begins, and has begun before", right)
+		return fmt.Sprintf("%s is created a second time", right)
 	}
 	old := s.ranges[i]
 	switch {
 	case !old.StartKey.Equal(left.StartKey) || !left.EndKey.Equal(right.StartKey) || !right.EndKey.Equal(old.EndKey):
-		return fmt.Sprintf("%s and %s do not come of %s", left, right, old)
+		return fmt.Sprintf("%s and %s are not the result of splitting %s", left, right, old)
 	case left.Generation <= old.Generation || right.Generation < left.Generation:
-		return fmt.Sprintf("%s and %s are no newer than %s, of which they come", left, right, old)
+		return fmt.Sprintf("%s and %s have no newer generation than their parent %s", left, right, old)
 	case !sameReplicas(old, left) || !sameReplicas(old, right):
-		return fmt.Sprintf("%s is divided into %s and %s, which are elsewhere", old, left, right)
+		return fmt.Sprintf("%s is split into %s and %s, which have other replicas", old, left, right)
 	}
 	s.ranges[i] = left
 	s.ranges = slices.Insert(s.ranges, i+1, right)
@@ -63,10 +63,10 @@ func (s *keyspace) split(left, right *kv.RangeDescriptor) string {
 func (s *keyspace) merge(whole, right *kv.RangeDescriptor) string {
 	i := s.find(whole.RangeID)
 	if i < 0 || i+1 == len(s.ranges) || s.ranges[i+1].String() != right.String() {
-		return fmt.Sprintf("%s has taken in %s, and they are not there side by side", whole, right)
+		return fmt.Sprintf("%s is merged with %s, but they are not adjacent ranges", whole, right)
 	}
 	if merged := kv.Merged(s.ranges[i], right); merged.String() != whole.String() {
-		return fmt.Sprintf("%s does not come of %s and %s", whole, s.ranges[i], right)
+		return fmt.Sprintf("%s is not the result of merging %s and %s", whole, s.ranges[i], right)
 	}
 	s.ranges[i] = whole
 	s.ranges = slices.Delete(s.ranges, i+1, i+2)
@@ -80,21 +80,21 @@ func (s *keyspace) merge(whole, right *kv.RangeDescriptor) string {
 func (s *keyspace) change(d *kv.RangeDescriptor) string {
 	i := s.find(d.RangeID)
 	if i < 0 {
-		return fmt.Sprintf("the replicas of %s change, and it is not there", d)
+		return fmt.Sprintf("the replicas of %s change, but it does not exist", d)
 	}
 	old := s.ranges[i]
 	switch {
 	case !old.StartKey.Equal(d.StartKey) || !old.EndKey.Equal(d.EndKey):
-		return fmt.Sprintf("%s becomes %s: a change of replicas moves no bounds", old, d)
+		return fmt.Sprintf("%s becomes %s: a replica change must not move the bounds", old, d)
 	case d.Generation <= old.Generation:
-		return fmt.Sprintf("%s becomes %s, which is no newer", old, d)
+		return fmt.Sprintf("%s becomes %s, whose generation is not newer", old, d)
 	case d.NextReplicaID < old.NextReplicaID:
-		return fmt.Sprintf("%s becomes %s: an identity of replicas may be used twice", old, d)
+		return fmt.Sprintf("%s becomes %s: a replica ID could be reused", old, d)
 	}
 	for _, r := range d.Replicas {
 		was, known := old.ReplicaByID(r.ReplicaID)
 		if !known && r.ReplicaID < old.NextReplicaID || known && was.StoreID != r.StoreID {
-			return fmt.Sprintf("%s becomes %s: identity %d has been that of another replica", old, d, r.ReplicaID)
+			return fmt.Sprintf("%s becomes %s: replica ID %d is reused", old, d, r.ReplicaID)
 		}
 		if !known {
 			s.changes.added++
@@ -114,7 +114,7 @@ func (s *keyspace) change(d *kv.RangeDescriptor) string {
 		apart = differ(before[0], after[0]) > 1
 	}
 	if apart {
-		return fmt.Sprintf("%s becomes %s in one step: majorities of the two need not meet", old, d)
+		return fmt.Sprintf("%s becomes %s in one step: their quorums need not intersect", old, d)
 	}
 	if !d.Joint() {
 		for _, id := range before[0] {
@@ -163,7 +163,7 @@ func (s *keyspace) tiles() string {
 	end := keys.Min
 	for _, d := range s.ranges {
 		if !d.StartKey.Equal(end) {
-			return fmt.Sprintf("%s begins elsewhere than at %s, where the range before it ends", d, end)
+			return fmt.Sprintf("%s does not start at %s, where the previous range ends", d, end)
 		}
 		end = d.EndKey
 	}
@@ -182,9 +182,9 @@ func (s *keyspace) knows(d *kv.RangeDescriptor) string {
 	}
 	switch {
 	case newest == nil:
-		return fmt.Sprintf("%s is there, and never began", d)
+		return fmt.Sprintf("%s exists, but was never created", d)
 	case d.Generation > newest.Generation || d.Generation == newest.Generation && d.String() != newest.String():
-		return fmt.Sprintf("%s is there, and the newest in any log is %s", d, newest)
+		return fmt.Sprintf("%s exists, but the newest descriptor in any log is %s", d, newest)
 	}
 	return ""
 }

@@ -45,24 +45,24 @@ func TestKeyspace(t *testing.T) {
 		wrong string // what is said of the last step
 	}{
 		"a split":                    {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(3, "f", "m", 2, a, b, c))}, ""},
-		"a split that leaves a gap":  {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(3, "g", "m", 2, a, b, c))}, "do not come of"},
+		"a split that leaves a gap":  {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(3, "g", "m", 2, a, b, c))}, "not the result of splitting"},
 		"a split that is no newer":   {[]func(*keyspace) string{split(rangeOf(1, "", "f", 1, a, b, c), rangeOf(3, "f", "m", 2, a, b, c))}, "no newer"},
-		"a split elsewhere":          {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(3, "f", "m", 2, a, b, d))}, "elsewhere"},
-		"a split of nothing":         {[]func(*keyspace) string{split(rangeOf(7, "", "f", 2, a, b, c), rangeOf(3, "f", "m", 2, a, b, c))}, "is not there"},
-		"a split into one there is":  {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(2, "f", "m", 2, a, b, c))}, "has begun before"},
+		"a split elsewhere":          {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(3, "f", "m", 2, a, b, d))}, "have other replicas"},
+		"a split of nothing":         {[]func(*keyspace) string{split(rangeOf(7, "", "f", 2, a, b, c), rangeOf(3, "f", "m", 2, a, b, c))}, "does not exist"},
+		"a split into one there is":  {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(2, "f", "m", 2, a, b, c))}, "created a second time"},
 		"a merge":                    {[]func(*keyspace) string{merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c))}, ""},
-		"a merge of what is past":    {[]func(*keyspace) string{change(rangeOf(2, "m", "", 5, a, b, c, learner)), merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c))}, "not there side by side"},
-		"a range that begins again":  {[]func(*keyspace) string{merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c)), split(rangeOf(1, "", "f", 9, a, b, c), rangeOf(2, "f", "", 9, a, b, c))}, "has begun before"},
+		"a merge of what is past":    {[]func(*keyspace) string{change(rangeOf(2, "m", "", 5, a, b, c, learner)), merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c))}, "not adjacent ranges"},
+		"a range that begins again":  {[]func(*keyspace) string{merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c)), split(rangeOf(1, "", "f", 9, a, b, c), rangeOf(2, "f", "", 9, a, b, c))}, "created a second time"},
 		"a learner":                  {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, a, b, c, learner))}, ""},
 		"one voter more":             {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, a, b, c, d))}, ""},
-		"one voter for another":      {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, b, c, d))}, "need not meet"},
+		"one voter for another":      {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, b, c, d))}, "need not intersect"},
 		"into a joint configuration": {[]func(*keyspace) string{change(joint)}, ""},
 		"and out of it":              {[]func(*keyspace) string{change(joint), change(rangeOf(1, "", "m", 3, b, c, d))}, ""},
-		"and out of it elsewhere":    {[]func(*keyspace) string{change(joint), change(rangeOf(1, "", "m", 3, a, b, c))}, "need not meet"},
-		"a joint one of others":      {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, outgoing, c, incoming))}, "need not meet"},
-		"an identity used twice":     {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, a, b, c, kv.ReplicaDescriptor{NodeID: 5, StoreID: 5, ReplicaID: 3, Type: kv.Learner}))}, "that of another"},
-		"replicas and bounds":        {[]func(*keyspace) string{change(rangeOf(1, "", "n", 2, a, b, c, learner))}, "moves no bounds"},
-		"replicas, and no newer":     {[]func(*keyspace) string{change(rangeOf(1, "", "m", 1, a, b, c, learner))}, "no newer"},
+		"and out of it elsewhere":    {[]func(*keyspace) string{change(joint), change(rangeOf(1, "", "m", 3, a, b, c))}, "need not intersect"},
+		"a joint one of others":      {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, outgoing, c, incoming))}, "need not intersect"},
+		"an identity used twice":     {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, a, b, c, kv.ReplicaDescriptor{NodeID: 5, StoreID: 5, ReplicaID: 3, Type: kv.Learner}))}, "is reused"},
+		"replicas and bounds":        {[]func(*keyspace) string{change(rangeOf(1, "", "n", 2, a, b, c, learner))}, "must not move the bounds"},
+		"replicas, and no newer":     {[]func(*keyspace) string{change(rangeOf(1, "", "m", 1, a, b, c, learner))}, "is not newer"},
 	} {
 		s := begin()
 		for _, r := range s.ranges {
@@ -83,10 +83,10 @@ func TestKeyspace(t *testing.T) {
 	}
 	s := begin()
 	for wrong, d := range map[string]*kv.RangeDescriptor{
-		"":                  rangeOf(2, "m", "z", 3, a, b),
-		"never began":       rangeOf(7, "m", "z", 3, a, b),
-		"the newest in any": rangeOf(2, "m", "z", 4, a, b, c),
-		"log is":            rangeOf(2, "m", "", 5, a, b, c),
+		"":                             rangeOf(2, "m", "z", 3, a, b),
+		"never created":                rangeOf(7, "m", "z", 3, a, b),
+		"the newest descriptor in any": rangeOf(2, "m", "z", 4, a, b, c),
+		"log is":                       rangeOf(2, "m", "", 5, a, b, c),
 	} {
 		if said := s.knows(d); !strings.Contains(said, wrong) || wrong == "" && said != "" {
 			t.Errorf("%s: %q", d, said)

@@ -145,7 +145,7 @@ func TestMergesKnowWhatWasRead(t *testing.T) {
 		read int64
 		said bool
 		want string
-	}{{30_999, false, ""}, {31_001, false, "which it did not say"}, {31_001, true, ""}} {
+	}{{30_999, false, ""}, {31_001, false, "missing from the read summary of its freeze"}, {31_001, true, ""}} {
 		l := newLogged(t)
 		l.split(nil)
 		read, told := keys.Span{Key: clientKey("x")}, concurrency.ReadSummary{}
@@ -168,7 +168,7 @@ func TestWhoLostAValueIsNotServed(t *testing.T) {
 		want  string
 	}{
 		{"refused", func(*logged, kv.TxnID) {}, ""},
-		{"served", func(l *logged, id kv.TxnID) { l.w.Read(l.r, keys.Span{Key: clientKey("a")}, l.at(2), writer(id)) }, "had removed what that wrote"},
+		{"served", func(l *logged, id kv.TxnID) { l.w.Read(l.r, keys.Span{Key: clientKey("a")}, l.at(2), writer(id)) }, "after removing that transaction's write"},
 		{"asked long ago, before it wrote", func(l *logged, id kv.TxnID) {
 			l.w.Read(l.r, keys.Span{Key: clientKey("a")}, l.at(2), &kv.Txn{TxnMeta: kv.TxnMeta{ID: id}})
 		}, ""},
@@ -183,7 +183,7 @@ func TestWhoLostAValueIsNotServed(t *testing.T) {
 		{"divided, with the note", func(l *logged, id kv.TxnID) {
 			l.split(func(b *storage.Batch) { b.Put(keys.AbortSpanKey(99, id), []byte("note")) })
 		}, ""},
-		{"divided, without", func(l *logged, id kv.TxnID) { l.split(nil) }, "has no note of the aborted"},
+		{"divided, without", func(l *logged, id kv.TxnID) { l.split(nil) }, "has no abort-span entry for the aborted"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			l := newLogged(t)

@@ -45,7 +45,7 @@ func (p *promises) give(who identity, term uint64, vote kv.ReplicaID) string {
 	case old == nil:
 		p.given[who] = &promise{term, vote}
 	case term < old.term:
-		return fmt.Sprintf("replica %d is in term %d, and has promised to be in none before %d", who.id, term, old.term)
+		return fmt.Sprintf("replica %d is in term %d, although it had reached term %d", who.id, term, old.term)
 	case term == old.term && old.vote != 0 && vote != old.vote:
 		return fmt.Sprintf("replica %d has voted for %d in term %d, and now for %d", who.id, old.vote, term, vote)
 	default:
@@ -57,7 +57,7 @@ func (p *promises) give(who identity, term uint64, vote kv.ReplicaID) string {
 // follow notes whom a replica takes for the leader of a term; 0: it knows of none.
 func (p *promises) follow(who identity, term uint64, leader kv.ReplicaID) string {
 	if old := p.given[who]; old != nil && term < old.term {
-		return fmt.Sprintf("replica %d is in term %d, and has promised to be in none before %d", who.id, term, old.term)
+		return fmt.Sprintf("replica %d is in term %d, although it had reached term %d", who.id, term, old.term)
 	}
 	at := reign{who.of, term}
 	switch other := p.leaders[at]; {

@@ -145,7 +145,7 @@ func (w *Watcher) Read(r *replica.Replica, s keys.Span, ts hlc.Timestamp, txn *k
 	// A read from before it wrote anything may come so late that all is over: the transaction
 	// has asked again since, and hears of no answer to this one.
 	if k := w.bereft.in(r.Desc(), r.State().LeaseAppliedIndex, by); k != nil && len(txn.Key) > 0 {
-		w.problem("r%d: %s told %s what %s holds, and had removed what that wrote to %s", r.RangeID(), r.Self(), kv.FormatTxnID(by), s, k)
+		w.problem("r%d: %s served %s a read of %s after removing that transaction's write to %s", r.RangeID(), r.Self(), kv.FormatTxnID(by), s, k)
 	}
 }
 
@@ -169,7 +169,7 @@ func (w *Watcher) handedOver(l *rangeLog, c *replica.Command) {
 	next, said := c.Lease.Next, c.Lease.Reads
 	said.Low = said.Low.Forward(next.Start).Forward(c.Closed) // whoever has the next lease writes nothing below these
 	if read := w.reads.untold(w.space.ranges[i].Span(), &said); read != "" {
-		w.problem("r%d: %s, of which the next holder was not told with lease %s", l.id, read, next)
+		w.problem("r%d: %s, which is missing from the read summary of lease %s", l.id, read, next)
 	}
 }
 
@@ -179,11 +179,11 @@ func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) {
 	in := codec.MakeReader(m.Subsumed.Reads)
 	told := concurrency.DecodeReadSummary(&in)
 	if err := in.Done(); err != nil {
-		w.problem("r%d: what was read before it was taken in: %v", right.id, err)
+		w.problem("r%d: the read summary before its merge: %v", right.id, err)
 	} else if read := w.reads.untold(m.Right.Span(), &told); read != "" {
-		w.problem("r%d: %s, which it did not say when it stopped for a merge at %s", right.id, read, m.Subsumed.FreezeStart)
+		w.problem("r%d: %s, which is missing from the read summary of its freeze for a merge at %s", right.id, read, m.Subsumed.FreezeStart)
 	}
 	if right.lastWrite > m.Subsumed.LeaseIndex {
-		w.problem("r%d: a write of lease index %d has applied, and it had stopped for a merge at %d", right.id, right.lastWrite, m.Subsumed.LeaseIndex)
+		w.problem("r%d: a write with lease index %d applied after the range was frozen for a merge at index %d", right.id, right.lastWrite, m.Subsumed.LeaseIndex)
 	}
 }

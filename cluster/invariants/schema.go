@@ -62,10 +62,10 @@ func (s *Schema) Verdict() checker.Verdict {
 		case newest == u.of.Version+1:
 			older++
 		default:
-			v.Details = append(v.Details, fmt.Sprintf("%s committed at %s with version %d of descriptor %d, when version %d was there", u.node, u.at, u.of.Version, u.of.ID, newest))
+			v.Details = append(v.Details, fmt.Sprintf("%s committed at %s with version %d of descriptor %d, when version %d existed", u.node, u.at, u.of.Version, u.of.ID, newest))
 		}
 	}
-	v.Summary = fmt.Sprintf("%d uses of descriptors were of the newest version or the one before, %d of these", len(s.uses), older)
+	v.Summary = fmt.Sprintf("all %d uses of descriptors were of the newest version or its predecessor; %d used the predecessor", len(s.uses), older)
 	if len(v.Details) > 0 {
 		v.Valid, v.Summary = checker.Violation, v.Details[0]
 	}

@@ -92,7 +92,7 @@ func (l *ledger) apply(repr []byte, out []checker.Version) ([]checker.Version, e
 func (l *ledger) operation(op storage.Op) error {
 	if op.Kind == "delete-range" {
 		if lo, hi := mvcc.EncodeSpan(keys.Span{Key: keys.ClientStart, EndKey: keys.Max}); string(op.Key) < string(hi) && string(op.Value) > string(lo) {
-			return fmt.Errorf("a command removes the versions from %q to %q, whatever they are", op.Key, op.Value)
+			return fmt.Errorf("a command removes all versions from %q to %q unconditionally", op.Key, op.Value)
 		}
 		return nil
 	}
@@ -195,7 +195,7 @@ func (l *ledger) settle(t *touch, out []checker.Version) ([]checker.Version, err
 		l.taken = append(l.taken, stand{key: t.at, by: before.by})
 	}
 	if !found && intent != (history.Timestamp{}) {
-		return out, fmt.Errorf("the key %q is left with an intent at %v and no value there", t.key, intent)
+		return out, fmt.Errorf("the key %q has an intent at %v without a value", t.key, intent)
 	}
 	return out, nil
 }

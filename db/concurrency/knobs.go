@@ -8,15 +8,15 @@ import (
 
 // The tunables of this room.
 var (
-	knobPagesBytes   = env.Knob{Name: "tscache.page.bytes", Default: 32 << 10, Min: 256, Max: 1 << 20, Doc: "bytes of marks in one page of a range's timestamp cache"}
+	knobPagesBytes   = env.Knob{Name: "tscache.page.bytes", Default: 32 << 10, Min: 256, Max: 1 << 20, Doc: "bytes of entries in one page of a range's timestamp cache"}
 	knobPages        = env.Knob{Name: "tscache.pages", Default: 4, Min: 2, Max: 16, Doc: "pages of a range's timestamp cache"}
-	knobRetention    = env.Knob{Name: "tscache.retention", Default: int64(5 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true, Doc: "for how long a timestamp cache remembers each read, whatever its pages may take"}
+	knobRetention    = env.Knob{Name: "tscache.retention", Default: int64(5 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true, Doc: "minimum time for which a timestamp cache keeps a read, even beyond its page limit"}
 	knobSummaryBytes = env.Knob{Name: "tscache.summary.bytes", Default: 16 << 10, Min: 64, Max: 1 << 20, Doc: "bytes of a read summary that travels with a lease"}
-	knobLiveness     = env.Knob{Name: "lock.push.liveness", Default: int64(50 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "how long the first in line waits at a lock before it finds out whether the holder is alive"}
-	knobDeadlock     = env.Knob{Name: "lock.push.deadlock", Default: int64(100 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "how long the others wait before they push, so that a deadlock is found"}
-	knobLocks        = env.Knob{Name: "lock.table.limit", Default: 10_000, Min: 1, Max: 1 << 20, Doc: "locks that a range lists; above it those that nobody waits for are forgotten"}
+	knobLiveness     = env.Knob{Name: "lock.push.liveness", Default: int64(50 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "how long the first waiter at a lock waits before it checks whether the holder is alive"}
+	knobDeadlock     = env.Knob{Name: "lock.push.deadlock", Default: int64(100 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "how long other waiters wait before they push to detect deadlocks"}
+	knobLocks        = env.Knob{Name: "lock.table.limit", Default: 10_000, Min: 1, Max: 1 << 20, Doc: "locks in a range's lock table above which those without waiters are evicted"}
 	knobExpiration   = env.Knob{Name: "txn.expiration", Default: int64(5 * time.Second), Min: int64(2 * time.Second), Max: int64(30 * time.Second), Time: true, Doc: "time without a heartbeat after which a transaction counts as abandoned"}
-	knobQueryWait    = env.Knob{Name: "txnwait.query", Default: int64(time.Second), Min: int64(50 * time.Millisecond), Max: int64(5 * time.Second), Time: true, Doc: "how long a query of a transaction waits for news at most"}
+	knobQueryWait    = env.Knob{Name: "txnwait.query", Default: int64(time.Second), Min: int64(50 * time.Millisecond), Max: int64(5 * time.Second), Time: true, Doc: "maximum time that a QueryTxn request waits for an update"}
 )
 
 // Knobs lists the tunables of this room.

@@ -17,7 +17,7 @@ var (
 	knobBackoffMax = &env.Knob{Name: "kvclient.backoff_max", Default: int64(500 * time.Millisecond), Min: int64(time.Millisecond), Max: int64(10 * time.Second),
 		Time: true, Doc: "longest pause between rounds"}
 	knobPastAge = &env.Knob{Name: "kvclient.past_age", Default: int64(4 * time.Second), Min: int64(time.Second), Max: int64(time.Minute),
-		Time: true, Doc: "age from which on the past is read at the nearest replica: a little more than closed.lag"}
+		Time: true, Doc: "minimum age of a historical read that goes to the nearest replica; a little more than closed.lag"}
 	knobPrefetch = &env.Knob{Name: "kvclient.prefetch", Default: 8, Min: 1, Max: 1000,
 		Doc: "range descriptors that are read at a time"}
 
@@ -34,7 +34,7 @@ var (
 	knobTxnRefreshSpans = &env.Knob{Name: "txn.refresh_span_bytes", Default: 256 << 10, Min: 1, Max: 64 << 20,
 		Doc: "bytes of spans of reads until they are condensed"}
 	knobTxnCleanup = &env.Knob{Name: "txn.cleanup_timeout", Default: int64(time.Minute), Min: int64(time.Second), Max: int64(10 * time.Minute),
-		Time: true, Doc: "time for a rollback, or an explicit commit, that nobody waits for"}
+		Time: true, Doc: "time-out of an asynchronous rollback or explicit commit"}
 	knobTxnCommitWait = &env.Knob{Name: "txn.commit_wait", Default: 0, Min: 0, Max: 1,
 		Doc: "whether all transactions wait until every clock has passed their timestamp (strict serializability)"}
 )

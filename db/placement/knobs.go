@@ -10,21 +10,21 @@ import (
 // whole numbers, which every processor rounds alike.
 var (
 	knobDeadAfter     = env.Knob{Name: "store.dead.after", Default: int64(5 * time.Minute), Min: int64(5 * time.Second), Max: int64(time.Hour), Time: true, Doc: "silence after which a store's replicas are replaced"}
-	knobSuspectFor    = env.Knob{Name: "store.suspect.for", Default: int64(30 * time.Second), Min: 0, Max: int64(5 * time.Minute), Time: true, Doc: "how long a store that was silent is given nothing new"}
+	knobSuspectFor    = env.Knob{Name: "store.suspect.for", Default: int64(30 * time.Second), Min: 0, Max: int64(5 * time.Minute), Time: true, Doc: "how long a store receives no replicas or leases after it was unavailable"}
 	knobFullRepair    = env.Knob{Name: "placement.full.repair", Default: 950, Min: 500, Max: 990, Doc: "fullness above which a store gets no replica at all, thousandths"}
 	knobFullRebalance = env.Knob{Name: "placement.full.rebalance", Default: 925, Min: 400, Max: 980, Doc: "fullness above which a store sheds replicas, thousandths"}
-	knobFullEven      = env.Knob{Name: "placement.full.even", Default: 850, Min: 300, Max: 980, Doc: "fullness above which a store gets no replica only to even things out, thousandths; no more than that above which it sheds"}
+	knobFullEven      = env.Knob{Name: "placement.full.even", Default: 850, Min: 300, Max: 980, Doc: "fullness above which a store gets no replicas for balance alone, thousandths; at most placement.full.rebalance"}
 	knobRangeBand     = env.Knob{Name: "placement.band.ranges", Default: 50, Min: 10, Max: 500, Doc: "how far a store's replicas may be from the mean, thousandths"}
-	knobRangeMin      = env.Knob{Name: "placement.band.ranges.min", Default: 2, Min: 1, Max: 50, Doc: "how many replicas that is at least"}
+	knobRangeMin      = env.Knob{Name: "placement.band.ranges.min", Default: 2, Min: 1, Max: 50, Doc: "minimum width of that band, in replicas"}
 	knobLeaseBand     = env.Knob{Name: "placement.band.leases", Default: 50, Min: 10, Max: 500, Doc: "how far a store's leases may be from the mean, thousandths"}
-	knobLeaseMin      = env.Knob{Name: "placement.band.leases.min", Default: 5, Min: 1, Max: 50, Doc: "how many leases that is at least"}
+	knobLeaseMin      = env.Knob{Name: "placement.band.leases.min", Default: 5, Min: 1, Max: 50, Doc: "minimum width of that band, in leases"}
 	knobLoadBand      = env.Knob{Name: "placement.band.load", Default: 100, Min: 20, Max: 1000, Doc: "how far a store's requests, CPU and writes may be from the mean, thousandths"}
-	knobRequestsMin   = env.Knob{Name: "placement.band.requests.min", Default: 100, Min: 1, Max: 10_000, Doc: "how many requests a second that is at least"}
-	knobCPUMin        = env.Knob{Name: "placement.band.cpu.min", Default: int64(50 * time.Millisecond), Min: int64(time.Millisecond), Max: int64(time.Second), Time: true, Doc: "how much CPU a second that is at least"}
-	knobWritesMin     = env.Knob{Name: "placement.band.writes.min", Default: 100, Min: 1, Max: 10_000, Doc: "how many keys written a second that is at least"}
+	knobRequestsMin   = env.Knob{Name: "placement.band.requests.min", Default: 100, Min: 1, Max: 10_000, Doc: "minimum width of the load band, in requests a second"}
+	knobCPUMin        = env.Knob{Name: "placement.band.cpu.min", Default: int64(50 * time.Millisecond), Min: int64(time.Millisecond), Max: int64(time.Second), Time: true, Doc: "minimum width of the load band, in CPU time a second"}
+	knobWritesMin     = env.Knob{Name: "placement.band.writes.min", Default: 100, Min: 1, Max: 10_000, Doc: "minimum width of the load band, in keys written a second"}
 	knobFollowMin     = env.Knob{Name: "placement.follow.min", Default: 10, Min: 1, Max: 10_000, Doc: "requests a second of a range below which its lease does not follow them"}
 	knobFollowBand    = env.Knob{Name: "placement.follow.band", Default: 100, Min: 10, Max: 1000, Doc: "how much farther from the requests than the best replica counts as near, thousandths"}
-	knobFollowSlack   = env.Knob{Name: "placement.follow.slack", Default: int64(5 * time.Millisecond), Min: 0, Max: int64(100 * time.Millisecond), Time: true, Doc: "and how much in round trip a request"}
+	knobFollowSlack   = env.Knob{Name: "placement.follow.slack", Default: int64(5 * time.Millisecond), Min: 0, Max: int64(100 * time.Millisecond), Time: true, Doc: "the same tolerance as round-trip time per request"}
 	knobSplitRequests = env.Knob{Name: "range.split.requests", Default: 2500, Min: 50, Max: 100_000, Doc: "requests a second above which a range splits"}
 )
 

@@ -9,14 +9,14 @@ import (
 
 // The tunables of a replica.
 var (
-	knobTick        = env.Knob{Name: "raft.tick", Default: int64(500 * time.Millisecond), Min: int64(50 * time.Millisecond), Max: int64(time.Second), Time: true, Doc: "time between two ticks of consensus"}
+	knobTick        = env.Knob{Name: "raft.tick", Default: int64(500 * time.Millisecond), Min: int64(50 * time.Millisecond), Max: int64(time.Second), Time: true, Doc: "time between Raft ticks"}
 	knobCommitDelay = env.Knob{Name: "raft.commit.delay", Default: int64(10 * time.Millisecond), Min: 0, Max: int64(200 * time.Millisecond), Time: true, Doc: "time that a leader waits for entries to send a higher commit index with; 0: sends it at once"}
 	knobHeartbeat   = env.Knob{Name: "raft.heartbeat.ticks", Default: 2, Min: 1, Max: 3, Doc: "ticks between heartbeats"}
 	knobElection    = env.Knob{Name: "raft.election.ticks", Default: 4, Min: 4, Max: 20, Doc: "ticks without a leader before a follower campaigns, at least; at most twice as many"}
 	knobMessage     = env.Knob{Name: "raft.message.bytes", Default: 32 << 10, Min: 1, Max: 1 << 20, Doc: "bytes of entries in one append message"}
 	// With fewer in flight, of one entry each, a group across an ocean replicates fewer
 	// entries than its nodes write to prove that they live (region-failure-repaired, seed 104, at commit 0779300).
-	knobInflight     = env.Knob{Name: "raft.inflight", Default: 128, Min: 8, Max: 512, Doc: "append messages on their way to one follower"}
+	knobInflight     = env.Knob{Name: "raft.inflight", Default: 128, Min: 8, Max: 512, Doc: "maximum append messages in flight to one follower"}
 	knobUncommitted  = env.Knob{Name: "raft.uncommitted.bytes", Default: 16 << 20, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of uncommitted entries above which the leader drops proposals"}
 	knobApply        = env.Knob{Name: "raft.apply.bytes", Default: 64 << 10, Min: 1, Max: 4 << 20, Doc: "bytes of entries that are applied in one batch"}
 	knobEntryCache   = env.Knob{Name: "raft.entry.cache.bytes", Default: 256 << 10, Min: 0, Max: 16 << 20, Doc: "bytes of recent log entries that a replica keeps in memory"}
@@ -24,15 +24,15 @@ var (
 	knobLogSize      = env.Knob{Name: "raft.log.bytes", Default: 16 << 20, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of log above which the leader truncates it"}
 	knobLogKeep      = env.Knob{Name: "raft.log.keep.factor", Default: 4, Min: 1, Max: 16, Doc: "how many times raft.log.bytes the log may reach for followers that are down"}
 	knobLogStale     = env.Knob{Name: "raft.log.stale.bytes", Default: 64 << 10, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of log that start a truncation of what all replicas have"}
-	knobQuiesceAfter = env.Knob{Name: "raft.quiesce.ticks", Default: 6, Min: 1, Max: 1 << 30, Doc: "ticks without a request after which an idle range may go to sleep"}
+	knobQuiesceAfter = env.Knob{Name: "raft.quiesce.ticks", Default: 6, Min: 1, Max: 1 << 30, Doc: "ticks without a request after which an idle range may quiesce"}
 	knobLease        = env.Knob{Name: "lease.duration", Default: int64(6 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true, Doc: "length of an expiration lease"}
 	knobLeaseRenew   = env.Knob{Name: "lease.renew.percent", Default: 50, Min: 20, Max: 90, Doc: "percent of the lease that may be left when it is renewed"}
 	knobLeaseEpoch   = env.Knob{Name: "lease.epoch", Default: 1, Min: 0, Max: 1, Doc: "1: ranges that liveness does not need have leases that last as long as their holder's epoch"}
 	// What a transaction writes after longer than that is moved up, and it has to refresh all it has
 	// read: with a tenth of a second nobody who talks across an ocean gets a commit through where
 	// others write too (lose-node-forever, seed 3, at commit 3f49e4a).
-	knobClosedLag  = env.Knob{Name: "closed.lag", Default: int64(3 * time.Second), Min: int64(time.Second), Max: int64(30 * time.Second), Time: true, Doc: "how far behind the present writes are ruled out, so that any replica may be read there"}
-	knobClosedLead = env.Knob{Name: "closed.lead", Default: int64(300 * time.Millisecond), Min: int64(10 * time.Millisecond), Max: int64(2 * time.Second), Time: true, Doc: "how far beyond the maximum clock offset a range is closed whose replicas are all read as of now: the time until they hear of it"}
+	knobClosedLag  = env.Knob{Name: "closed.lag", Default: int64(3 * time.Second), Min: int64(time.Second), Max: int64(30 * time.Second), Time: true, Doc: "how far the closed timestamp lags behind the present; any replica can serve reads below it"}
+	knobClosedLead = env.Knob{Name: "closed.lead", Default: int64(300 * time.Millisecond), Min: int64(10 * time.Millisecond), Max: int64(2 * time.Second), Time: true, Doc: "how far beyond the maximum clock offset a range with global reads is closed, to cover the propagation delay"}
 	knobMaxCommand = env.Knob{Name: "replica.command.bytes", Default: 8 << 20, Min: 64 << 10, Max: 32 << 20, Doc: "bytes above which a batch's writes are refused"}
 	knobSnapChunk  = env.Knob{Name: "snapshot.chunk.bytes", Default: 256 << 10, Min: 256, Max: 8 << 20, Doc: "bytes of a snapshot in its first message; those that follow are larger"}
 )

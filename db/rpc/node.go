@@ -15,7 +15,7 @@ var (
 	knobPingInterval = &env.Knob{Name: "rpc.ping_interval", Default: int64(time.Second), Min: int64(100 * time.Millisecond), Max: int64(5 * time.Second),
 		Time: true, Doc: "time between pings of a connection"}
 	knobPingTimeout = &env.Knob{Name: "rpc.ping_timeout", Default: int64(2 * time.Second), Min: int64(1500 * time.Millisecond), Max: int64(20 * time.Second),
-		Time: true, Doc: "a connection that gave no sign for this long after a ping is closed"}
+		Time: true, Doc: "a connection that is silent for this long after a ping is closed"}
 	knobIdle = &env.Knob{Name: "rpc.idle", Default: int64(time.Minute), Min: int64(2 * time.Second), Max: int64(time.Hour),
 		Time: true, Doc: "a connection unused for this long is closed"}
 	knobBackoffMin = &env.Knob{Name: "rpc.backoff_min", Default: int64(50 * time.Millisecond), Min: int64(time.Millisecond), Max: int64(time.Second),
@@ -27,11 +27,11 @@ var (
 	knobMaxBytes = &env.Knob{Name: "rpc.max_bytes", Default: 128 << 20, Min: 1 << 20, Max: 1 << 34,
 		Doc: "bytes of requests of one kind that a server has in progress at most"}
 	knobMaxHeld = &env.Knob{Name: "rpc.max_held", Default: 1024, Min: 16, Max: 1 << 20,
-		Doc: "frames that wait for one connection to stand at most"}
+		Doc: "maximum frames that are buffered while a connection is established"}
 	knobOffsetCheck = &env.Knob{Name: "rpc.offset_check", Default: 1, Min: 0, Max: 1,
-		Doc: "1: a node whose clock is far from those of most peers finds fault with itself"}
+		Doc: "1: a node exits if its clock is too far from those of most peers"}
 	knobOffsetPercent = &env.Knob{Name: "rpc.offset_percent", Default: 80, Min: 50, Max: 100,
-		Doc: "how far is far, in percent of the maximum offset"}
+		Doc: "the clock distance at which a node exits, in percent of the maximum offset"}
 )
 
 // Knobs lists the tunables of the room.

@@ -26,10 +26,10 @@ import (
 )
 
 var knobPublish = &env.Knob{Name: "server.publish", Default: int64(10 * time.Second), Min: int64(time.Second), Max: int64(time.Minute),
-	Time: true, Doc: "time between two statements of a node about what its store holds, while that changes"}
+	Time: true, Doc: "time between gossip updates of a store's capacity, while it changes"}
 
 var knobClockBound = &env.Knob{Name: "clock.bound", Default: int64(time.Second), Min: int64(200 * time.Millisecond), Max: int64(5 * time.Second),
-	Time: true, Doc: "how far ahead a node notes durably up to where it serves; it waits until that has passed when it begins again"}
+	Time: true, Doc: "how far ahead a node persists an upper bound of its clock; after a restart it waits until the bound has passed"}
 
 const (
 	probeClockStrayed   env.Probe = "server: own clock strayed"

@@ -12,13 +12,13 @@ var (
 	knobIdle = &env.Knob{Name: "session.idle", Default: int64(15 * time.Second), Min: int64(time.Second), Max: int64(time.Minute),
 		Time: true, Doc: "a session without a step for this long is rolled back"}
 	knobGrace = &env.Knob{Name: "session.grace", Default: int64(2 * time.Second), Min: int64(500 * time.Millisecond), Max: int64(time.Minute),
-		Time: true, Doc: "a client whose connection broke, and who is not heard of again for this long, is taken for gone"}
+		Time: true, Doc: "how long a gateway keeps a session after its client's connection broke"}
 	knobRemember = &env.Knob{Name: "session.remember", Default: int64(30 * time.Second), Min: int64(time.Second), Max: int64(10 * time.Minute),
-		Time: true, Doc: "how long the end of a session is remembered, for who asks again"}
+		Time: true, Doc: "how long the outcome of a session is kept for clients that retry"}
 	knobMax = &env.Knob{Name: "session.max", Default: 4096, Min: 16, Max: 1 << 20,
-		Doc: "sessions that a gateway has at most, those included that have ended and are remembered"}
+		Doc: "maximum sessions of a gateway, including ended ones whose outcome is kept"}
 	knobAnswerBytes = &env.Knob{Name: "session.answer_bytes", Default: 64 << 10, Min: 256, Max: 64 << 20,
-		Doc: "answers larger than this are not kept for who asks again"}
+		Doc: "larger responses are not kept for clients that retry"}
 	knobDrain = &env.Knob{Name: "session.drain", Default: int64(time.Second), Min: 0, Max: int64(time.Minute),
 		Time: true, Doc: "how long a node that stops waits for sessions to end before it rolls them back"}
 
@@ -27,7 +27,7 @@ var (
 	knobBegin = &env.Knob{Name: "session.begin_attempt", Default: int64(2 * time.Second), Min: int64(time.Second), Max: int64(time.Minute),
 		Time: true, Doc: "time until another gateway is asked to begin"}
 	knobPause = &env.Knob{Name: "session.pause", Default: int64(100 * time.Millisecond), Min: int64(5 * time.Millisecond), Max: int64(5 * time.Second),
-		Time: true, Doc: "pause before a step is asked again, and between rounds of gateways"}
+		Time: true, Doc: "pause before a step is retried, and between rounds of gateways"}
 )
 
 // Knobs lists the tunables of the room.

@@ -12,43 +12,43 @@ var (
 	knobSnapSenders   = env.Knob{Name: "snapshot.senders", Default: 2, Min: 1, Max: 16, Doc: "snapshots that a store sends at once"}
 	knobSnapReceivers = env.Knob{Name: "snapshot.receivers", Default: 2, Min: 1, Max: 16, Doc: "snapshots that a store receives at once"}
 	knobSnapMemory    = env.Knob{Name: "snapshot.memory.bytes", Default: 8 << 20, Min: 256, Max: 64 << 20, Doc: "bytes of a snapshot that its receiver holds in memory; more goes to the disk"}
-	knobSnapIdle      = env.Knob{Name: "snapshot.idle", Default: int64(10 * time.Second), Min: int64(2 * time.Second), Max: int64(time.Minute), Time: true, Doc: "time without a chunk after which half a snapshot is dropped"}
+	knobSnapIdle      = env.Knob{Name: "snapshot.idle", Default: int64(10 * time.Second), Min: int64(2 * time.Second), Max: int64(time.Minute), Time: true, Doc: "time without a chunk after which an incomplete snapshot is dropped"}
 
-	knobClosedInterval = env.Knob{Name: "closed.interval", Default: int64(200 * time.Millisecond), Min: int64(10 * time.Millisecond), Max: int64(10 * time.Second), Time: true, Doc: "time between two messages that tell who reads an idle range without the lease, and all replicas of one with global_reads, how far it is closed"}
+	knobClosedInterval = env.Knob{Name: "closed.interval", Default: int64(200 * time.Millisecond), Min: int64(10 * time.Millisecond), Max: int64(10 * time.Second), Time: true, Doc: "time between closed timestamp updates for idle ranges with follower reads, and for ranges with global_reads"}
 
 	knobRecoveryBatch = env.Knob{Name: "txn.recovery.batch", Default: 128, Min: 1, Max: 10_000, Doc: "writes in flight that a recovery asks for in one batch"}
 	knobResolveBatch  = env.Knob{Name: "txn.resolve.batch", Default: 100, Min: 1, Max: 10_000, Doc: "locks that are resolved by one batch"}
 	knobResolveSpan   = env.Knob{Name: "txn.resolve.span", Default: 5000, Min: 1, Max: 100_000, Doc: "locks in a span that are resolved by one batch"}
 	knobCleanupTasks  = env.Knob{Name: "txn.cleanup.tasks", Default: 16, Min: 1, Max: 1000, Doc: "ended transactions that a store cleans up after at once"}
-	knobCleanupQueue  = env.Knob{Name: "txn.cleanup.queue", Default: 1000, Min: 0, Max: 100_000, Doc: "ended transactions that wait for that; more are left to who meets them"}
+	knobCleanupQueue  = env.Knob{Name: "txn.cleanup.queue", Default: 1000, Min: 0, Max: 100_000, Doc: "ended transactions that are queued for cleanup; further ones are left to conflicting requests"}
 	knobCleanupTries  = env.Knob{Name: "txn.cleanup.tries", Default: 3, Min: 1, Max: 20, Doc: "attempts to clean up after a transaction"}
-	knobCleanupDelay  = env.Knob{Name: "txn.cleanup.delay", Default: 0, Min: 0, Max: int64(2 * time.Second), Time: true, Doc: "time for which locks and record of an ended transaction are left to who meets them before they are cleaned up"}
+	knobCleanupDelay  = env.Knob{Name: "txn.cleanup.delay", Default: 0, Min: 0, Max: int64(2 * time.Second), Time: true, Doc: "delay before the locks and the record of an ended transaction are cleaned up"}
 	knobTxnPause      = env.Knob{Name: "txn.pause", Default: int64(50 * time.Millisecond), Min: int64(time.Millisecond), Max: int64(5 * time.Second), Time: true, Doc: "pause before a push, or a cleanup, is tried again; doubles, up to 16 times that"}
 
-	knobGCTTL      = env.Knob{Name: "gc.ttl", Default: int64(4 * time.Hour), Min: int64(10 * time.Second), Max: int64(48 * time.Hour), Time: true, Doc: "time for which the past can be read, and what a transaction may take"}
-	knobGCInterval = env.Knob{Name: "gc.interval", Default: int64(time.Minute), Min: int64(100 * time.Millisecond), Max: int64(time.Hour), Time: true, Doc: "time between two searches of a store for garbage"}
+	knobGCTTL      = env.Knob{Name: "gc.ttl", Default: int64(4 * time.Hour), Min: int64(10 * time.Second), Max: int64(48 * time.Hour), Time: true, Doc: "how long old versions are kept, which limits historical reads and the age of transactions"}
+	knobGCInterval = env.Knob{Name: "gc.interval", Default: int64(time.Minute), Min: int64(100 * time.Millisecond), Max: int64(time.Hour), Time: true, Doc: "time between a store's garbage collection scans"}
 	knobGCBatch    = env.Knob{Name: "gc.batch", Default: 256, Min: 1, Max: 10_000, Doc: "keys whose garbage one command removes"}
-	knobGCNotes    = env.Knob{Name: "gc.abort_notes", Default: int64(time.Minute), Min: int64(10 * time.Second), Max: int64(48 * time.Hour), Time: true, Doc: "time for which the abort span tells a transaction that it is aborted: several times that after which one without heartbeats is abandoned"}
+	knobGCNotes    = env.Knob{Name: "gc.abort_notes", Default: int64(time.Minute), Min: int64(10 * time.Second), Max: int64(48 * time.Hour), Time: true, Doc: "how long abort span entries are kept; it should be several times txn.expiration"}
 )
 
 // The tunables of splits.
 var (
-	knobRangeMax      = env.Knob{Name: "range.max.bytes", Default: 512 << 20, Min: 256, Max: 16 << 30, Doc: "bytes above which a range is divided"}
-	knobSplitInterval = env.Knob{Name: "range.split.interval", Default: int64(time.Second), Min: int64(10 * time.Millisecond), Max: int64(time.Hour), Time: true, Doc: "time between two searches of a store for ranges to divide"}
+	knobRangeMax      = env.Knob{Name: "range.max.bytes", Default: 512 << 20, Min: 256, Max: 16 << 30, Doc: "bytes above which a range splits"}
+	knobSplitInterval = env.Knob{Name: "range.split.interval", Default: int64(time.Second), Min: int64(10 * time.Millisecond), Max: int64(time.Hour), Time: true, Doc: "time between a store's scans for ranges to split"}
 )
 
 // The tunables of the allocator.
 var (
-	knobAllocator  = env.Knob{Name: "allocator.interval", Default: int64(10 * time.Minute), Min: 0, Max: int64(time.Hour), Time: true, Doc: "time in which a store looks once at where the replicas and leases of its ranges are; 0: never"}
+	knobAllocator  = env.Knob{Name: "allocator.interval", Default: int64(10 * time.Minute), Min: 0, Max: int64(time.Hour), Time: true, Doc: "time in which a store checks the placement of all its replicas and leases once; 0: never"}
 	knobLoadWindow = env.Knob{Name: "allocator.load.window", Default: int64(30 * time.Second), Min: int64(time.Second), Max: int64(time.Hour), Time: true, Doc: "time over which the load of a range is counted"}
 )
 
 // The tunables of changes of replicas.
-var knobReplicaGC = env.Knob{Name: "replicagc.interval", Default: int64(12 * time.Hour), Min: 0, Max: int64(24 * time.Hour), Time: true, Doc: "time in which a store asks once for each of its replicas whether the range still has it; 0: it does not ask"}
+var knobReplicaGC = env.Knob{Name: "replicagc.interval", Default: int64(12 * time.Hour), Min: 0, Max: int64(24 * time.Hour), Time: true, Doc: "time in which a store checks once whether each of its replicas was removed from its range; 0: never"}
 
 // The tunables of merges. Where ranges are laid out by hand, as most simulations do, they are to
 // stay: whoever wants them to merge says below which size.
-var knobRangeMin = env.Knob{Name: "range.min.bytes", Default: 0, Min: 0, Max: 4 << 30, Doc: "bytes below which a range takes in its neighbour; 0: none does"}
+var knobRangeMin = env.Knob{Name: "range.min.bytes", Default: 0, Min: 0, Max: 4 << 30, Doc: "bytes below which a range merges with its right neighbour; 0: no merges"}
 
 // The tunables of the consistency queue.
 var (

@@ -213,9 +213,9 @@ func (w *friends) Sweep(int) []driver.Step { return nil }
 func (w *friends) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	return w.EvaluateAtEnd(t, c, slot, []driver.Condition{
 		{Description: "a friendship exists in both directions", Query: "SELECT f.a, f.b FROM friends AS f LEFT JOIN friends AS g ON g.a = f.b AND g.b = f.a AND g.since = f.since WHERE g.a IS NULL LIMIT 3"},
-		{Description: "who follows is a follower", Query: "SELECT f.a, f.b, g.a, g.b FROM follows AS f FULL JOIN followers AS g ON g.a = f.a AND g.b = f.b AND g.since = f.since WHERE f.a IS NULL OR g.a IS NULL LIMIT 3"},
-		{Description: "people have as many friends as they are said to have", Query: "SELECT id, friends, n FROM people LEFT JOIN (SELECT a, count(*) AS n FROM friends GROUP BY a) AS f ON a = id WHERE friends <> coalesce(n, 0) LIMIT 3"},
-		{Description: "people have as many followers as they are said to have", Query: "SELECT id, followers, n FROM people LEFT JOIN (SELECT b, count(*) AS n FROM followers GROUP BY b) AS f ON b = id WHERE followers <> coalesce(n, 0) LIMIT 3"},
+		{Description: "each followed person lists the follower", Query: "SELECT f.a, f.b, g.a, g.b FROM follows AS f FULL JOIN followers AS g ON g.a = f.a AND g.b = f.b AND g.since = f.since WHERE f.a IS NULL OR g.a IS NULL LIMIT 3"},
+		{Description: "friend counts match the friendships", Query: "SELECT id, friends, n FROM people LEFT JOIN (SELECT a, count(*) AS n FROM friends GROUP BY a) AS f ON a = id WHERE friends <> coalesce(n, 0) LIMIT 3"},
+		{Description: "follower counts match the followers", Query: "SELECT id, followers, n FROM people LEFT JOIN (SELECT b, count(*) AS n FROM followers GROUP BY b) AS f ON b = id WHERE followers <> coalesce(n, 0) LIMIT 3"},
 	})
 }
 

@@ -23,7 +23,7 @@ type orders struct {
 	dealt  map[int]int    // clients by region, to deal warehouses to them
 }
 
-const kindUnused = "new order taken back for an invalid item"
+const kindUnused = "new order rolled back for an invalid item"
 
 func newTPCC(b *driver.Base) *orders {
 	b.Think = -1 // terminals have times of their own

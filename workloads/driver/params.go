@@ -128,11 +128,11 @@ func (p Params) Validate() error {
 	p = p.fill()
 	switch m := p.Mix; {
 	case p.Slots < 1 || p.Slots > 99:
-		return fmt.Errorf("slots = %d: say 1 to 99, one for each range", p.Slots)
+		return fmt.Errorf("slots = %d: use 1 to 99, one for each range", p.Slots)
 	case p.Keys < 1 || p.Keys > 999 || p.Counters < 1 || p.Counters > 999:
-		return fmt.Errorf("keys = %d and counters = %d: say 1 to 999 of each", p.Keys, p.Counters)
+		return fmt.Errorf("keys = %d and counters = %d: use 1 to 999 of each", p.Keys, p.Counters)
 	case p.Hot > p.Keys || p.HotPercent < 0 || p.HotPercent > 100:
-		return fmt.Errorf("hot = %d with %d percent: say at most %d keys, and 0 to 100", p.Hot, p.HotPercent, p.Keys)
+		return fmt.Errorf("hot = %d with %d percent: use at most %d keys, and 0 to 100", p.Hot, p.HotPercent, p.Keys)
 	case min(m.Read, m.Write, m.CAS, m.Delete, m.Scan, m.Reverse, m.Batch, m.Past) < 0,
 		min(p.Registers, p.Increments, p.Sets) < 0:
 		return fmt.Errorf("a weight is below 0: leave an operation out with 0")
@@ -145,19 +145,19 @@ func (x Txn) validate() error {
 	shares := []int{x.Shared + x.Exclusive, x.ReadOnly + x.Past + x.Alone, x.Nested, x.Long, x.Low + x.High, x.Again, x.Fixed}
 	switch {
 	case x.Ops < 1 || x.Ops > 64:
-		return fmt.Errorf("txn.ops = %d: say 1 to 64 operations of a transaction", x.Ops)
+		return fmt.Errorf("txn.ops = %d: use 1 to 64 operations per transaction", x.Ops)
 	case slices.Min(weights) < 0:
 		return fmt.Errorf("a weight of txn is below 0: leave an operation out with 0")
 	case x.Read == 0 || x.Write == 0:
-		return fmt.Errorf("txn.read = %d and txn.write = %d: say at least 1, or there is nothing to judge", x.Read, x.Write)
+		return fmt.Errorf("txn.read = %d and txn.write = %d: use at least 1, or there is nothing to check", x.Read, x.Write)
 	case min(x.Shared, x.Exclusive, x.ReadOnly, x.Past, x.Nested, x.Alone, x.Long, x.Low, x.High, x.Again, x.Fixed) < 0 || slices.Max(shares) > 100:
-		return fmt.Errorf("a share of txn is out of bounds: say 0 to 100, of shared and exclusive together too, of read-only, past and alone, and of low and high")
+		return fmt.Errorf("a percentage in txn is out of range: use 0 to 100 for each, and for each of the sums shared + exclusive, read-only + past + alone, and low + high")
 	case x.Vanish < 0 || x.Vanish > 1000:
-		return fmt.Errorf("txn.vanish = %d: say 0 to 1000, of 1,000 transactions", x.Vanish)
+		return fmt.Errorf("txn.vanish = %d: use 0 to 1000, per 1,000 transactions", x.Vanish)
 	case x.Pause < 0 || x.Long > 0 && x.Pause == 0 || x.Away < 0 || x.Vanish > 0 && x.Away == 0:
-		return fmt.Errorf("txn.pause = %v and txn.away = %v: say how long they last on average", x.Pause, x.Away)
+		return fmt.Errorf("txn.pause = %v and txn.away = %v: give their mean durations", x.Pause, x.Away)
 	case x.PerKey < 2 || x.PerKey > 10_000:
-		return fmt.Errorf("txn.per-key = %d: say 2 to 10000 appends, after which a list gives way to another", x.PerKey)
+		return fmt.Errorf("txn.per-key = %d: use 2 to 10000, the appends after which a new list is started", x.PerKey)
 	}
 	return nil
 }

@@ -213,7 +213,7 @@ func (w *changes) compare(t env.Task, db driver.SQL) error {
 		return err
 	}
 	if len(rows) > 0 {
-		return fmt.Errorf("%d changes of the schema have not ended, such as %v", len(rows), rows[0])
+		return fmt.Errorf("%d schema changes have not finished, such as %v", len(rows), rows[0])
 	}
 	// One transaction: the tables are of one moment, and what a transaction waits for at its end, such as the clocks of other nodes, is
 	// waited for once.

@@ -233,11 +233,11 @@ func (w *foreign) Wants() []string {
 }
 
 func (w *foreign) Check(*history.History, driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "set-null", Valid: checker.OK, Summary: fmt.Sprintf("%s of deleted or living parents are there, as ON DELETE SET NULL has it", checker.Plural(w.seen, "row")),
+	v := checker.Verdict{Check: "set-null", Valid: checker.OK, Summary: fmt.Sprintf("%s still exist, as ON DELETE SET NULL requires", checker.Plural(w.seen, "row")),
 		Counts: []checker.Count{{Name: "rows that had to stay", N: int64(w.seen + len(w.lost))}}}
 	if len(w.lost) > 0 {
 		v.Valid = checker.Violation
-		v.Summary = fmt.Sprintf("ON DELETE SET NULL has deleted rows: %d are gone from nulls, the first %s", len(w.lost), w.lost[0])
+		v.Summary = fmt.Sprintf("ON DELETE SET NULL deleted %d rows of the table nulls, the first %s", len(w.lost), w.lost[0])
 	}
 	return []checker.Verdict{v}
 }

@@ -126,9 +126,9 @@ func (w *spread) Wants() []string { return driver.KindsOf(w.own()) }
 func (w *spread) Check(h *history.History, x driver.Context) []checker.Verdict {
 	v := checker.Verdict{Check: "known-answers", Valid: checker.OK, Details: w.wrong,
 		Counts: []checker.Count{{Name: kindKnown, N: int64(w.Succeeded[kindKnown])}, {Name: kindKnownOwn, N: int64(w.Succeeded[kindKnownOwn])}}}
-	v.Summary = fmt.Sprintf("%d queries gave the answer that is known", w.Succeeded[kindKnown]+w.Succeeded[kindKnownOwn])
+	v.Summary = fmt.Sprintf("%d queries returned their known result", w.Succeeded[kindKnown]+w.Succeeded[kindKnownOwn])
 	if len(w.wrong) > 0 {
-		v.Valid, v.Summary = checker.Violation, "a query gives a wrong answer: "+w.wrong[0]
+		v.Valid, v.Summary = checker.Violation, "a query returned a wrong result: "+w.wrong[0]
 	}
 	return slices.Concat([]checker.Verdict{v}, w.random.Check(h, x))
 }

@@ -7,7 +7,7 @@ import (
 )
 
 var knobLease = &env.Knob{Name: "sql.lease", Default: int64(30 * time.Second), Min: int64(5 * time.Second), Max: int64(10 * time.Minute),
-	Time: true, Doc: "how long a node may use the descriptors of tables without a look at them, give or take a twentieth"}
+	Time: true, Doc: "duration of a descriptor lease, with 5% jitter"}
 
 var knobOnline = &env.Knob{Name: "sql.online", Default: 1, Min: 0, Max: 1,
 	Doc: "1: nodes have leases on descriptors, and changes of the schema go step by step; 0: each transaction reads the version of the schema, and a change is one transaction"}
