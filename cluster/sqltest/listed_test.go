@@ -62,6 +62,7 @@ func (c *comparison) runAdjusted(s smith.Statement) answer {
 var (
 	libmCall         = regexp.MustCompile(`\b(a?(sin|cos|tan|cot)[hd]?|atan2d?|exp|ln|log|log10|cbrt|pow|power)\(|\|\|/| \^ `)
 	uncheckedInPG    = regexp.MustCompile(`\bmake_interval\(|\bage\(.*infinity|'294000-.* - | - '294000-`)
+	scaledInt4       = regexp.MustCompile(`to_char\('-?\d{7,}'::INT4, '[^']*V`)
 	hugeOffset       = regexp.MustCompile(`^time zone displacement out of range: "-?\d{3,}:\d\d:\d\d"$`)
 	buildsJSONObject = regexp.MustCompile(`jsonb?_|::JSONB`)
 )
@@ -72,6 +73,8 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 	switch {
 	case ours.code() == "22008" && ours.err.Message == "interval out of range" && theirs.err == nil && uncheckedInPG.MatchString(s.SQL):
 		return "an interval that overflows is an error"
+	case ours.code() == "22003" && theirs.err == nil && scaledInt4.MatchString(s.SQL):
+		return "an INT4 that overflows in to_char is an error"
 	case ours.code() == "22009" && theirs.err == nil && hugeOffset.MatchString(ours.err.Message):
 		return "an offset from UTC of a week or more is an error"
 	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "back references and lookaround") && theirs.err == nil:

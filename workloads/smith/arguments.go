@@ -26,6 +26,9 @@ f row(any,any) text (ROW($1, $2))::TEXT
 f row(anyelement,any) anyelement ((ROW($1, $2)).f1)
 f row(any,any) bool (ROW($1, $2) IS NULL)
 f row(any,any) bool (ROW($1, $2) IS NOT NULL)
+f row(int8,anyelement,numeric,anyelement) bool (ROW($1, $2) <= ROW($3, $4))
+f row(float8,anyelement,int4,anyelement) bool (ROW($1, $2) IS DISTINCT FROM ROW($3, $4))
+f row(any,any) jsonb to_jsonb(ROW($1, ROW($2)))
 f any(anyelement,anyelement[]) bool ($1 = ANY ($2))
 f any(anyelement,anyelement[]) bool ($1 <> ALL ($2))
 f any(anyelement,anyelement[]) bool ($1 < SOME ($2))
@@ -60,6 +63,16 @@ f is_of(any) bool ($1 IS OF (INT8, TEXT))
 f annotate(int8) int8 ANNOTATE_TYPE($1, INT8)
 f labeled(anyelement,any) anyelement ((($1, $2) AS a, b)).a
 f type_of(any) text pg_typeof($1)::TEXT
+f days(int8) date ($1::DATE)
+f seconds(int8) timestamp ($1::TIMESTAMP)
+f seconds(int8) timestamptz ($1::TIMESTAMPTZ)
+f seconds(numeric) interval ($1::INTERVAL)
+f count(date) int8 ($1::INT8)
+f count(timestamptz) numeric ($1::NUMERIC)
+f count(interval) float8 ($1::FLOAT8)
+f count(interval) int8 ($1::INT8)
+f record(int8,text) bool (ROW($1, $2) = '(1,"a ""b"" \c")')
+f record(text,text) bool (ROW($1, $2) < '(a,)')
 `
 
 // argumentPool holds meaningful values for parameters of some types.
@@ -81,6 +94,8 @@ var argumentPools = map[string]argumentPool{
 	"small":     {isNumber, split("1|1|2|2|3|4|0|-1|-2|7")},
 	"index":     {isNumber, split("0|0|1|2|3")},
 	"positive":  {isNumber, split("1|2|3|4|7|10")},
+	"base":      {isFraction, split("1|2|3|4|7|10|0.5")},
+	"exponent":  {isFraction, split("1|2|2|3|4|0|-1|-2|7|0.5")},
 	"bit":       {isNumber, split("0|1")},
 	"dimension": {isNumber, split("1|1|1|2|0")},
 	"step":      {isNumber, split("1|2|3|-1|-2")},
@@ -140,9 +155,9 @@ var argumentPools = map[string]argumentPool{
 // mandatory, because other values would produce huge results. Functions without hints get random
 // arguments of the right types.
 var argumentHints = expandKeys(map[string]string{
-	"repeat lpad rpad": "_ !size _", "factorial !": "!size", "array_fill": "_ !sizes", "^ pow power": "positive !small",
-	"<< >>": "_ size", "round trunc": "_ !small", "exp sinh cosh": "!small", "/ // % mod div": "_ positive", "chr": "code",
-	"sqrt ln log log10 |/ acosh": "positive", "acos asin acosd asind atanh": "unit", "cot cotd": "positive",
+	"repeat lpad rpad": "_ !size _", "factorial !": "!size", "array_fill": "_ !sizes", "^ pow power": "base !exponent",
+	"<< >>": "_ size", "round trunc": "_ !small", "exp sinh cosh": "!exponent", "/ // % mod div": "_ positive", "chr": "code",
+	"sqrt ln log log10 |/ acosh": "base", "acos asin acosd asind atanh": "unit", "cot cotd": "positive",
 	"generate_series": "!small|recent !size|recent !step|longstep", "generate_subscripts": "_ dimension _",
 	"array_length array_lower array_upper": "_ dimension", "trim_array": "_ bit", "subscript": "_ !small", "array_position": "_ _ small",
 	"left right": "_ small", "substr substring": "_ small|regexp index|escape", "overlay": "_ _ positive index", "split_part": "_ separator step",

@@ -43,6 +43,8 @@ var (
 // templateParts describes further values for the argument pools of the same names.
 var templateParts = map[string]textParts{
 	"numberformat": numberTemplate,
+	"base":         {slot(1, 1, "0;1;-1;-2;0.95;1.0001;2.5;1e-20;123456.789;1e100;Infinity;-Infinity;NaN")},
+	"exponent":     {slot(1, 1, "0;1;-3;2.5;-0.5;1e-10;25;50.5;-100;710;-750;Infinity;-Infinity;NaN")},
 	"timeformat": {slot(0, 1, "FM;FM;TM;FX"), slot(1, 4, "YYYY;YYY;YY;Y;Y,YYY;IYYY;IYY;IY;I;CC;Q;MM;Month;MONTH;mon;Mon;RM;rm;WW;IW;W;J;DDD;IDDD;DD;D;ID;"+
 		`Day;dy;HH;HH12;hh24;MI;SS;SSSSS;MS;US;FF2;FF4;FF5;AM;p.m.;BC;a.d.;TZ;tz;OF;TZH;TZM;FM;th;TH; ; ;-;:;"q"`)},
 	"like":    {slot(0, 4, `%;%;_;a;b;c;A;ä;\%;\\;\a;#_;o`), slot(0, 1, `%;%;%;\`)},
@@ -53,12 +55,12 @@ var templateParts = map[string]textParts{
 }
 
 var (
-	clockInput = slot(1, 1, "10:20;10:20:30;04:05:06.789;102030;1020;4:05 pm;12:00:00 am;24:00;23:59:60.5;20:30.5;T102030.5;102030-08;h10 mm20 s30.5")
+	clockInput = slot(1, 1, "10:20;10:20:30;04:05:06.789;102030;1020;4:05 pm;12:00:00 am;24:00;23:59:60.5;20:30.5;T102030.5;102030-08;h10 mm20 s30.5;3 pm")
 	zoneInput  = slot(0, 1, "Z; UTC;+02; -0330;+05:30:15; PST; PDT; CET DST; MSK; zulu;+16")
 	dateInput  = textParts{
 		slot(0, 1, "Mon ;tuesday, "),
 		slot(1, 1, "2020-03-08 ;2021-11-07 ;3/8/2020 ;8.3.2020 ;Mar 8 2020 ;8 March 20 ;2020 Mar 8 ;20200308 ;200308 ;2020-068 ;J2458917.25 ;"+
-			"8-mar-2020 ;Sept 30, 1999 at ;y2020m03d08 ;99-01-08 ;1850-01-01 "),
+			"8-mar-2020 ;Sept 30, 1999 at ;y2020m03d08 ;99-01-08 ;1850-01-01 ;the 2nd of Jan 2020 ;1999-08-Jan "),
 		{0, 1, clockInput.choices}, zoneInput, slot(0, 1, ";; BC; AD; Europe/Berlin"),
 	}
 	timeInput = textParts{slot(0, 1, ";2020-07-01 "), clockInput, zoneInput}

@@ -66,7 +66,7 @@ var samples = map[string]valueSamples{
 		split("24:00:00+00|00:00:00+15:59|23:59:59.999999-15:59|12:00:00+00:00:01"), unusualTimes},
 	"interval": {split("0|1 day|24 hours|1 mon|30 days|1 hour|90 minutes|1 year|2 days 03:04:05|-1 day|1.5 seconds|1 year 2 mons 3 days"),
 		split("1 mon -30 days|-1 day +25 hours|0.000001 seconds|-0.000001 seconds|360 days|100000 years|-100000 years|1000000 hours|-1 year +1 mon -1 day +1 hour"),
-		split("P1Y2M3DT4H5M6S|P1W|PT0.5S|P0001-02-03T04:05:06|P1.5Y|PT|P|1-2|-1-2|3 4:05:06|-3 4:05:06|1-2 3 4:05:06|@ 1 day ago|1 day 2 hours ago|1.5 years|" +
+		split("P1Y2M3DT4H5M6S|P1W|PT0.5S|P0001-02-03T04:05:06|P00010203T040506|P1-2|PT1e1M|P-1.5DT-2H|P1.5Y|PT|P|1-2|-1-2|3 4:05:06|-3 4:05:06|1-2 3 4:05:06|@ 1 day ago|1 day 2 hours ago|1.5 years|" +
 			"1.5 months|1.5 weeks|0.5 days|1 decade|2 centuries|1 millennium|5 ms|5 us|1d 2h 3m 4s|10|1:2|1:2.5|100:00:00|1 day 1 day|1 fortnight||ago|" +
 			"2147483648 days|178956971 years|2562047789 hours|+1 day -01:00|1 yr 2 mon|1 quarter|1-12|1:60")},
 	"uuid": {split("00000000-0000-0000-0000-000000000001|00000000-0000-0000-0000-000000000002|a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11|7f000000-0000-4000-8000-000000000000"),

@@ -49,7 +49,7 @@ func (g *Generator) valueText(t Type) string {
 	}
 	percent := g.edgePercent
 	if g.stmt.probing {
-		percent = 35
+		percent = 45
 	}
 	// Extreme numbers do not fit a declared precision.
 	if len(s.edge) > 0 && g.chance(percent) && (t.Name != "numeric" || t.Modifier == "") {

@@ -383,6 +383,8 @@ func (m *dateDecoder) finish() error {
 		return errFieldRange
 	case m.timeOnly && !m.has(timeFields), !m.timeOnly && !m.has(dateFields), m.has(daylightField) && !m.has(zoneField):
 		return errDateSyntax
+	case m.timeOnly && !m.has(dateFields) && m.format.strict() && m.zone != nil && m.zone.needsDate():
+		return errDateSyntax
 	}
 	return nil
 }

@@ -75,6 +75,12 @@ func (z *Zone) OffsetAt(micros int64) (seconds int64, abbreviation string) {
 	return int64(off), name
 }
 
+// needsDate reports whether the zone is given by a name and has had more than one offset.
+func (z *Zone) needsDate() bool {
+	start, end := time.Unix(0, 0).In(z.Location).ZoneBounds()
+	return !z.abbreviated && !(start.IsZero() && end.IsZero())
+}
+
 // ToLocal returns what the zone's clocks show at a moment.
 func (z *Zone) ToLocal(t TimestampTZ) Timestamp {
 	if t == MinInstant || t == MaxInstant || z.Location == time.UTC {

@@ -100,9 +100,6 @@ func (ip INet) appendText(b []byte) []byte {
 }
 
 func parseINet(s string) (INet, bool) {
-	if strings.Count(s, ".") == 4 { // PostgreSQL lets a point follow the last number
-		s = strings.TrimSuffix(s, ".")
-	}
 	addr, prefix, hasPrefix := strings.Cut(strings.TrimSpace(s), "/")
 	var ip INet
 	var ok bool
@@ -110,6 +107,7 @@ func parseINet(s string) (INet, bool) {
 		ip.V6 = true
 		ok = parseIPv6(addr, &ip.Addr)
 	} else {
+		addr = strings.TrimSuffix(addr, ".") // PostgreSQL lets a point follow the last number
 		ok = parseIPv4(addr, ip.Addr[:4], hasPrefix)
 	}
 	ip.Prefix = uint8(ip.Size())
@@ -134,7 +132,7 @@ func parseIPv4(s string, out []byte, short bool) bool {
 	}
 	for i, p := range parts {
 		n, err := strconv.ParseUint(p, 10, 8)
-		if err != nil || len(p) > 3 {
+		if err != nil {
 			return false
 		}
 		out[i] = byte(n)

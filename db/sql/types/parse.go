@@ -3,6 +3,7 @@ package types
 import (
 	"encoding/hex"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode/utf8"
@@ -121,15 +122,13 @@ func parseBool(s string) (Datum, error) {
 }
 
 func parseInt(s string, t *Type) (Datum, error) {
-	n, err := strconv.ParseInt(strings.TrimSpace(s), 10, 64)
-	if err != nil {
-		if isRange(err) {
-			return nil, outOfRange(s, t)
-		}
-		return nil, invalidText(t.String(), s)
-	}
-	if !fitsInt(n, t) {
+	in := strings.TrimSpace(s)
+	n, rest, err := leadingInt(in, 64)
+	switch {
+	case err != nil || !fitsInt(n, t): // PostgreSQL reports this before it sees what follows the digits
 		return nil, outOfRange(s, t)
+	case rest != "" || in == "":
+		return nil, invalidText(t.String(), s)
 	}
 	return Int(n), nil
 }
@@ -153,10 +152,17 @@ func fitsInt(n int64, t *Type) bool {
 	return true
 }
 
+var floatPrefix = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?`)
+
 func parseFloat(s string, t *Type) (Datum, error) {
 	in := strings.TrimSpace(s)
 	x, err := strconv.ParseFloat(in, int(max(t.Width, 32)))
 	if err != nil && !isRange(err) || strings.ContainsAny(in, "_xXpP") {
+		if prefix := floatPrefix.FindString(in); prefix != "" && prefix != in {
+			if _, err := parseFloat(prefix, t); err != nil {
+				return nil, err // the range is checked first, as for integers
+			}
+		}
 		return nil, invalidText(t.String(), s)
 	}
 	if err != nil || x == 0 && strings.Trim(strings.ToLower(strings.SplitN(strings.ToLower(in), "e", 2)[0]), "+-0.") != "" {
@@ -180,6 +186,9 @@ func parseDecimal(s string) (Datum, error) {
 		return Decimal{&apd.Decimal{Form: apd.Infinite}}, nil
 	case "-inf", "-infinity":
 		return Decimal{&apd.Decimal{Form: apd.Infinite, Negative: true}}, nil
+	}
+	if at := strings.IndexAny(in, "eE"); at > 0 && isSpace(byteAt(in, at+1)) { // PostgreSQL allows blanks there
+		in = in[:at+1] + strings.TrimSpace(in[at+1:])
 	}
 	for i := range len(in) {
 		if !isDigit(in[i]) && strings.IndexByte("+-.eE", in[i]) < 0 {
