@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	statements      = flag.Int("statements", 0, "compare this many generated statements with PostgreSQL, from -seed on")
+	statements      = flag.Int("statements", 2000, "compare this many generated statements with PostgreSQL, from -seed on")
 	onlyExpressions = flag.Bool("expressions", false, "compare only expressions on constants with PostgreSQL")
 	logInconclusive = flag.Bool("inconclusive", false, "log the statements whose comparison with PostgreSQL is inconclusive")
 )
@@ -103,7 +103,9 @@ func (c *comparison) mustRun(db executor, sql string) {
 // the tables that it names.
 func (c *comparison) run(db executor, s smith.Statement) answer {
 	if s.Writes {
-		c.mustRun(db, "BEGIN")
+		if a := db("BEGIN"); a.err != nil {
+			return a
+		}
 	}
 	a := db(s.SQL)
 	if !s.Ordered {
@@ -127,7 +129,10 @@ func (c *comparison) finish(db executor, s smith.Statement, end string) {
 
 // attempt runs a statement on both databases. A write commits if commit is set and they agree.
 func (c *comparison) attempt(s smith.Statement, commit bool) (ours, theirs answer) {
-	ours, theirs = c.run(c.ours, s), c.run(c.theirs, s)
+	answered := make(chan answer, 1)
+	go func() { answered <- c.run(c.theirs, s) }()
+	ours = c.run(c.ours, s)
+	theirs = <-answered
 	end := "ROLLBACK"
 	if commit && s.Writes && ours.err == nil && ours.equal(theirs) {
 		end, c.committed = "COMMIT", append(c.committed, s.SQL)
@@ -187,7 +192,8 @@ func (c *comparison) compare(s smith.Statement) {
 	}
 	if key := differenceKey(s.SQL, ours, theirs); !c.seen[key] {
 		c.seen[key] = true
-		c.t.Errorf("seed=%d: %s\n\tours: %s\n\tPostgreSQL: %s", c.seed, s.SQL, ours.describe(theirs), theirs.describe(ours))
+		c.t.Errorf("seed=%d: %s\n\tours: %s\n\tPostgreSQL: %s\n\twith the listed differences: %s",
+			c.seed, s.SQL, ours.describe(theirs), theirs.describe(ours), c.runAdjusted(s).describe(ours))
 	}
 }
 

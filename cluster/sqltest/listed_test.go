@@ -49,10 +49,8 @@ func (c *comparison) runAdjusted(s smith.Statement) answer {
 		if strings.HasPrefix(sql, "CREATE TYPE") {
 			sql += "; CALL listed.order_arrays()"
 		}
-		if got := db(sql); got.err != nil {
-			a.applied = 0
-			return got
-		}
+		// Another plan can make a write fail here. That only makes later answers less likely to match.
+		db(sql)
 		a.applied++
 	}
 	defer c.finish(db, s, "ROLLBACK")
@@ -87,6 +85,8 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 	switch {
 	case strings.Contains(s.SQL, "'EST5EDT'") && ours.equal(c.runWithLinkedZone(s)):
 		return "EST5EDT is America/New_York"
+	case (theirs.code() == "42P21" || theirs.code() == "42P22") && ours.equal(c.runWithoutFieldSelections(s)):
+		return "a field of an anonymous row can be compared"
 	case !ours.equal(c.runAdjusted(s)):
 		return ""
 	case libmCall.MatchString(s.SQL):
@@ -99,6 +99,28 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 
 func (c *comparison) runWithLinkedZone(s smith.Statement) answer {
 	s.SQL = strings.ReplaceAll(s.SQL, "'EST5EDT'", "'America/New_York'")
+	return c.runAdjusted(s)
+}
+
+// runWithoutFieldSelections replaces each (ROW(a, b)).f1, which loses its collation, with a.
+func (c *comparison) runWithoutFieldSelections(s smith.Statement) answer {
+	var open []int // the offsets of the open parentheses
+	sql, quoted := []byte(s.SQL), false
+	for i, b := range sql {
+		switch {
+		case b == '\'':
+			quoted = !quoted
+		case b == '(' && !quoted:
+			open = append(open, i)
+		case b == ')' && !quoted:
+			start := open[len(open)-1]
+			if open = open[:len(open)-1]; strings.HasPrefix(s.SQL[start:], "(ROW(") && strings.HasPrefix(s.SQL[i:], ").f1") {
+				copy(sql[start:], "(fst(")
+				copy(sql[i:], ")   ")
+			}
+		}
+	}
+	s.SQL = string(sql)
 	return c.runAdjusted(s)
 }
 

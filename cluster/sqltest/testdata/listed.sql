@@ -5,6 +5,8 @@ CREATE SCHEMA listed;
 -- A NAME has the collation of any other text.
 UPDATE pg_type SET typcollation = (SELECT typcollation FROM pg_type WHERE typname = 'text') WHERE typname IN ('name', '_name');
 
+CREATE FUNCTION listed.fst(anyelement, anycompatible) RETURNS anyelement IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+
 -- Defines the order of type a, or between the types a and b, by an expression of a and b.
 CREATE PROCEDURE listed.define_order(a regtype, b regtype, comparison text) LANGUAGE plpgsql AS $$
 DECLARE op text[];
