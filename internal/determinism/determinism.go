@@ -23,7 +23,7 @@ func Analyzers() []*analysis.Analyzer {
 // that live in the real world.
 var (
 	scope  = []string{"sim", "db", "cluster", "nemesis", "checker", "workloads", "scenarios", "simtest/world", "simtest/spec", "simtest/harness"}
-	except = []string{"sim/env/realenv", "sim/env/envtest", "checker/history", "checker/report"}
+	except = []string{"sim/env/realenv", "sim/env/envtest", "sim/disk/crashtest", "checker/history", "checker/report"}
 )
 
 // InScope reports whether a package, named relative to the module, is under

@@ -17,7 +17,7 @@ func (d *Disk) Clone(s *sim.Sim, name string) *Disk {
 	c := New(s, name, d.cfg)
 	to := cloning{from: d.volume, to: c.volume, done: make(map[*inode]*inode)}
 	to.volume()
-	c.digest = d.digest
+	c.digest, c.pageCache.clock = d.digest, d.pageCache.clock
 	return c
 }
 

@@ -40,21 +40,22 @@ type Profile struct {
 	SyncP99        time.Duration // 99th percentile; the slowest takes four times as long
 	BytesPerSecond int64         // of writing; 0: without limit
 	Channels       int           // syncs served side by side; 0 means 1
+	Read           time.Duration // of one read that misses the page cache, without its bytes
 }
 
 // NVMe is a fast local drive.
 func NVMe() Profile {
-	return Profile{"nvme", 200 * time.Microsecond, 260 * time.Microsecond, 2 << 30, 4}
+	return Profile{"nvme", 200 * time.Microsecond, 260 * time.Microsecond, 2 << 30, 4, 80 * time.Microsecond}
 }
 
 // SSD is an ordinary solid-state drive, or a good network volume.
 func SSD() Profile {
-	return Profile{"ssd", 700 * time.Microsecond, 2 * time.Millisecond, 500 << 20, 2}
+	return Profile{"ssd", 700 * time.Microsecond, 2 * time.Millisecond, 500 << 20, 2, 150 * time.Microsecond}
 }
 
 // Spinning is a disk with a head.
 func Spinning() Profile {
-	return Profile{"spinning", 10 * time.Millisecond, 25 * time.Millisecond, 150 << 20, 1}
+	return Profile{"spinning", 10 * time.Millisecond, 25 * time.Millisecond, 150 << 20, 1, 8 * time.Millisecond}
 }
 
 // draw returns the time that one sync of n bytes takes. The distribution is given

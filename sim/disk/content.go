@@ -40,8 +40,9 @@ type content struct {
 // page is PageSize bytes of cache. slot[i] is 0 when sector i is clean, and
 // otherwise 1 + the index of its entry in content.dirty.
 type page struct {
-	data *[PageSize]byte // nil: a hole, reads as zeros
-	slot [sectorsPerPage]int32
+	data   *[PageSize]byte // nil: a hole, reads as zeros
+	slot   [sectorsPerPage]int32
+	loaded int64 // pageCache.clock when the page last entered a limited cache
 }
 
 // dirtySector describes a sector whose durable image is not (known to be) what

@@ -6,39 +6,47 @@ import (
 	"slices"
 )
 
-// survival draws what of a set of unsynced things a power loss keeps. Drawing each
-// thing by itself alone would, for a hundred things, never show the cases that
-// find most mistakes: all kept, none, or the first few.
-type survival struct {
-	r      *rand.Rand
-	prefix int // things that are kept before the rest is dropped; -1: draw each
-	chance int // of 256, when each is drawn
+// chooser makes the decisions of a power loss: at random, or in turn for Disk.CrashImages.
+type chooser interface {
+	// survivors returns which of n unsynced sectors or operations are kept.
+	survivors(n int) []bool
+	// size returns one of a file's possible sizes: the durable one, the newest one, or the end
+	// of the last sector that survived.
+	size(durable, newest, survived int64) int64
+	// IntN returns one of n alternatives.
+	IntN(n int) int
 }
 
-func drawSurvival(r *rand.Rand, n int) survival {
+type randomChooser struct{ *rand.Rand }
+
+// survivors draws a pattern first. Drawing each of a hundred sectors independently would never
+// produce the cases that find most bugs: all kept, none, or the first few.
+func (r randomChooser) survivors(n int) []bool {
+	prefix, chance := 0, 0 // chance is out of 256
 	switch r.IntN(8) {
 	case 0:
-		return survival{r, 0, 0}
 	case 1:
-		return survival{r, n, 0}
+		prefix = n
 	case 2, 3:
-		return survival{r, r.IntN(n + 1), 0}
+		prefix = r.IntN(n + 1)
 	default:
-		return survival{r, -1, 16 + r.IntN(224)}
+		chance = 16 + r.IntN(224)
 	}
+	kept := make([]bool, n)
+	for i := range kept {
+		kept[i] = i < prefix || chance > 0 && r.IntN(256) < chance
+	}
+	return kept
 }
 
-func (s *survival) keeps(i int) bool {
-	if s.prefix >= 0 {
-		return i < s.prefix
-	}
-	return s.r.IntN(256) < s.chance
+func (r randomChooser) size(durable, newest, survived int64) int64 {
+	return [...]int64{durable, newest, survived, survived}[r.IntN(4)]
 }
 
 // powerLoss turns the volume into what a machine finds when the power is back:
 // first the directories, then the content of every file that still has a name.
 // It reports how many sectors and directory operations were lost.
-func (v *volume) powerLoss(r *rand.Rand) (sectors, operations int) {
+func (v *volume) powerLoss(r chooser) (sectors, operations int) {
 	operations = v.journal.powerLoss(r)
 	for _, n := range v.restart() {
 		if n.dir == nil && (len(n.file.dirty) > 0 || n.file.size != n.file.durableSize) {
@@ -51,15 +59,15 @@ func (v *volume) powerLoss(r *rand.Rand) (sectors, operations int) {
 
 // powerLoss makes durable the operations that survive and forgets the rest. An
 // operation is dropped with an earlier one that it depends on.
-func (j *journal) powerLoss(r *rand.Rand) (lost int) {
+func (j *journal) powerLoss(r chooser) (lost int) {
 	if len(j.ops) == 0 {
 		return 0
 	}
-	s := drawSurvival(r, len(j.ops))
+	kept := r.survivors(len(j.ops))
 	dropped := make(map[entryName]bool)
 	for i := range j.ops {
 		op := &j.ops[i]
-		if kept := s.keeps(i); kept && !op.in(dropped) {
+		if kept[i] && !op.in(dropped) {
 			op.persist()
 		} else {
 			op.addTo(dropped)
@@ -103,14 +111,10 @@ func (v *volume) restart() []*inode {
 // powerLoss draws for each unsynced sector which of its contents is on the medium,
 // then a size, and makes the result the content. It returns the number of sectors
 // whose newest content was lost.
-func (c *content) powerLoss(r *rand.Rand) (lost int) {
+func (c *content) powerLoss(r chooser) (lost int) {
 	lost = c.settleCut(r)
-	s := drawSurvival(r, len(c.dirty))
+	kept := r.survivors(len(c.dirty)) // in the order of writing, for which a prefix means something
 	end := c.durableSize
-	kept := make([]bool, len(c.dirty))
-	for i := range kept { // in the order of writing, for which a prefix means something
-		kept[i] = s.keeps(i)
-	}
 	for i := range c.dirty {
 		e := &c.dirty[i]
 		version := e.old
@@ -126,13 +130,7 @@ func (c *content) powerLoss(r *rand.Rand) (lost int) {
 	}
 	clear(c.dirty)
 	c.dirty, c.fresh = c.dirty[:0], 0
-	switch r.IntN(4) {
-	case 0: // the data arrived, the size did not
-		end = c.durableSize
-	case 1: // the size arrived, whatever of the data did
-		end = c.size
-	}
-	c.truncate(end)
+	c.truncate(r.size(c.durableSize, c.size, end))
 	return lost
 }
 
@@ -166,7 +164,7 @@ func (c *content) restore(index int64, m *image) {
 
 // pick draws among the unsynced contents of a sector: nil is the newest, which the
 // cache holds, and the others are what syncs in flight were writing.
-func (e *dirtySector) pick(r *rand.Rand) *image {
+func (e *dirtySector) pick(r chooser) *image {
 	if e.versions == nil {
 		return nil
 	}

@@ -1,7 +1,5 @@
 package disk
 
-import "math/rand/v2"
-
 // cut describes a truncation that is not yet durable.
 //
 // To the page cache, cutting a file writes zeros beyond its new end. On the medium it is one
@@ -37,7 +35,7 @@ func (c *content) resize(size int64) {
 }
 
 // settleCut draws whether the medium has a cut that no sync covered.
-func (c *content) settleCut(r *rand.Rand) (lost int) {
+func (c *content) settleCut(r chooser) (lost int) {
 	if !c.cut.pending {
 		return 0
 	}

@@ -63,6 +63,8 @@ func TestCutFiles(t *testing.T) {
 				if err := f.Truncate(int64(size)); err != nil {
 					t.Fatal(err)
 				}
+				// The cut may reach the medium without the writes that preceded it.
+				since = append(since, since[0][:min(size, len(since[0]))])
 				now = append(slices.Clone(now[:min(size, len(now))]), make([]byte, max(0, size-len(now)))...)
 			case 4:
 				if err := f.Sync(); err != nil {

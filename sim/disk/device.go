@@ -40,6 +40,7 @@ type request struct {
 	upTo   uint64 // journal sequence
 	err    error  // drawn when it is submitted
 	served bool
+	name   string   // under which the file was opened
 	task   env.Task // that waits, or nil
 	proc   *sim.Proc
 	serve  func() // the event, made once for each request object
@@ -165,8 +166,12 @@ func (v *device) apply(r *request) {
 	case n.dir != nil && r.err == nil:
 		v.disk.volume.journal.commit(n, r.upTo)
 	case n.dir == nil && r.err == nil:
+		dropped := v.disk.dropWrites(r)
 		if freed := n.file.complete(r.data); n.links > 0 || n.opens > 0 {
 			v.disk.volume.pages -= freed
+		}
+		if dropped {
+			n.file.evict()
 		}
 		if v.disk.cfg.Ordered {
 			v.disk.volume.journal.commitNames(n, r.upTo)
@@ -195,6 +200,7 @@ func (v *device) powerLoss() {
 // sync makes n durable as of now, taking the time that it takes.
 func (v *device) sync(m *mount, n *inode, name string) error {
 	r := v.prepare(n)
+	r.name = name
 	if v.disk.faults.sync.hits(name) {
 		r.err = syscall.EIO
 	}

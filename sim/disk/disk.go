@@ -17,11 +17,12 @@ type Disk struct {
 	name string
 	cfg  Config
 
-	volume *volume
-	device device
-	faults faults
-	mount  *mount     // the only one whose calls have an effect; nil: none
-	maps   []*mapping // of that mount
+	volume    *volume
+	device    device
+	faults    faults
+	pageCache pageCache
+	mount     *mount     // the only one whose calls have an effect; nil: none
+	maps      []*mapping // of that mount
 
 	crash  *rand.Rand // what a power loss keeps
 	digest uint64     // of everything written so far, for the trace
@@ -90,7 +91,8 @@ func (d *Disk) PowerLoss() (sectors, operations int) {
 	}
 	d.unmount()
 	d.device.powerLoss()
-	sectors, operations = d.volume.powerLoss(d.crash)
+	sectors, operations = d.volume.powerLoss(randomChooser{d.crash})
+	d.pageCache.flush()
 	d.sim.Note("disk power loss", uint64(sectors), uint64(operations))
 	return sectors, operations
 }

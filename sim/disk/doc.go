@@ -55,12 +55,15 @@
 // Never happens unasked: durable bytes do not change, reads return what was last
 // written, errors are reported to the caller whom they concern. Each can be asked
 // for by a fault: BitRot, ReadError, WriteError, SyncError, Full, Slow, Stall,
-// LoseAll. Misdirected writes are not modelled.
+// LoseAll, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors.
+//
+// PowerLoss draws one outcome, and CrashImages enumerates all of them.
 //
 // # Time
 //
 // Writes go to the cache and take none. Reads are charged by the byte
-// (env.ClassDiskRead), as if all were cached. Sync waits for the device, which
+// (env.ClassDiskRead). If the process has limited the page cache, a read that misses it
+// also keeps the machine busy for Profile.Read and the transfer. Sync waits for the device, which
 // takes Profile.Channels syncs at a time from one line; a task parks for it, and a
 // callback makes its machine busy instead. The device works on while the process is
 // paused, busy or dead.

@@ -33,6 +33,7 @@ type Effect struct {
 	limit   int64
 	count   int64
 	onHeal  func()
+	sectors []sectorRef // of UnreadableSectors
 }
 
 // Heal ends the fault. What it has destroyed stays so. A second Heal does nothing.
@@ -100,12 +101,14 @@ func matches(pattern, name string) bool {
 
 // faults is what is wrong with a disk at present.
 type faults struct {
-	disk              *Disk
-	r                 *rand.Rand
-	slow, stall, full effects
-	sync, write, read effects
-	gone              effects
-	frozen            []*sim.Machine // paused, because a callback synced during a stall
+	disk                        *Disk
+	r                           *rand.Rand
+	slow, stall, full           effects
+	sync, write, read           effects
+	gone                        effects
+	lostWrite, misdirectedWrite effects
+	misdirectedRead, unreadable effects
+	frozen                      []*sim.Machine // paused, because a callback synced during a stall
 }
 
 func (f *faults) add(list *effects, e *Effect) *Effect {
@@ -208,44 +211,20 @@ func (d *Disk) LoseAll() *Effect {
 // so that the next read sees them; sectors that are dirty are spared. Count is the
 // number of bits flipped. Heal does nothing.
 func (d *Disk) BitRot(pattern string, count int) *Effect {
-	type place struct {
-		file   *content
-		sector int64
-	}
-	var places []place
-	seen := make(map[uint64]bool)
-	d.volume.walk(func(name string, n *inode) bool {
-		if n.dir != nil || seen[n.id] || !matches(pattern, name) {
-			return true
-		}
-		seen[n.id] = true
-		c := &n.file
-		// The cache has no pages for a hole at the end of a file, nor beyond an unsynced truncation.
-		end := min(c.durableSize, c.size, int64(len(c.pages))*PageSize)
-		for s := int64(0); s*SectorSize < end; s++ {
-			if pg := &c.pages[s/sectorsPerPage]; pg.data != nil && pg.slot[s%sectorsPerPage] == 0 {
-				places = append(places, place{c, s})
-			}
-		}
-		return true
-	})
 	e := &Effect{}
 	r := d.faults.r
-	for ; count > 0 && len(places) > 0; count-- {
-		i := r.IntN(len(places))
-		p := places[i]
-		places[i] = places[len(places)-1] // a second flip might undo the first
-		places = places[:len(places)-1]
-		n := min(SectorSize, min(p.file.durableSize, p.file.size)-p.sector*SectorSize)
-		bit := r.Int64N(n * 8)
-		p.file.pages[p.sector/sectorsPerPage].sectorBytes(p.sector)[bit/8] ^= 1 << (bit % 8)
+	for places := d.durableSectors(pattern); count > 0 && len(places) > 0; count-- {
+		b := takeSector(r, &places).bytes() // each only once: a second flip might undo the first
+		bit := r.Int64N(int64(len(b)) * 8)
+		b[bit/8] ^= 1 << (bit % 8)
 		e.count++
 		d.volume.rotted = true
 	}
 	return e
 }
 
-// Rotted reports whether BitRot has damaged the disk that fs is a mount of.
+// Rotted reports whether the disk that fs is a mount of has silently corrupted data, through
+// BitRot or a lost or misdirected operation.
 func Rotted(fs vfs.FS) bool {
 	m, ok := fs.(*mount)
 	return ok && m.disk.volume.rotted

@@ -20,6 +20,7 @@ type file struct {
 	pos         int64 // of the next Read or Write; ReadAt and WriteAt leave it
 	read, write bool
 	closed      bool
+	lastMissEnd int64 // where the last read ended that missed the page cache
 }
 
 var _ vfs.File = (*file)(nil)
@@ -81,6 +82,14 @@ func (f *file) readAt(p []byte, off int64) (int, error) {
 	}
 	f.mount.disk.absorbFile(f.inode, off, off+int64(len(p)))
 	n := f.inode.file.readAt(p, off)
+	if d := f.mount.disk; !d.sim.IsAside() {
+		if d.faults.unreadable.covers(&f.inode.file, off, n) {
+			clear(p[:n])
+			return 0, f.fail("read", syscall.EIO)
+		}
+		d.misdirectRead(f, p[:n], off)
+		f.chargeMisses(off, n)
+	}
 	if f.mount.proc != nil {
 		f.mount.proc.Charge(env.ClassDiskRead, int64(n))
 	}
@@ -119,6 +128,8 @@ func (f *file) writeAt(p []byte, off int64) (int, error) {
 	d.volume.write(f.inode, p, off)
 	f.inode.file.modified = f.mount.now()
 	d.wrote(f.inode, off, p)
+	d.faults.unreadable.remap(&f.inode.file, off, len(p))
+	d.pageCache.load(&f.inode.file, off, len(p))
 	return len(p), f.fail("write", failure)
 }
 

@@ -18,7 +18,7 @@ type volume struct {
 	pages   int64    // allocated to inodes that have a name or a handle
 	orphans []*inode // no name, but a handle
 	images  imagePool
-	rotted  bool // BitRot has flipped a bit
+	rotted  bool // data was corrupted silently
 }
 
 func newVolume(journalLimit int) *volume {
