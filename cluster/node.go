@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/storage"
 	"simulacrum/nemesis"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -29,6 +30,8 @@ type Node struct {
 	kept    []held         // what it had when it went down
 	flows   flow.Total     // of incarnations that are gone
 	deaths  []string       // why each incarnation ended
+
+	encrypted bool // the node is started with store keys
 }
 
 // Name is the node's, such as "n3".
@@ -66,6 +69,7 @@ func (n *Node) start() {
 		n.deaths = append(n.deaths, why)
 	})
 	e.Go("boot", func(t env.Task) {
+		n.encrypted = storage.EncryptionRequired(e)
 		s, err := server.Start(t, e, n.serverConfig())
 		if err != nil {
 			e.Fatal(err)
@@ -94,6 +98,7 @@ func (n *Node) serverConfig() server.Config {
 		Clients:        n.cluster.cfg.Clients,
 		Schema:         n.cluster.cfg.Schema,
 		Decommissioned: func() { n.machine.Kill("decommissioned") },
+		StoreKeys:      n.storeKeys(),
 	}
 }
 

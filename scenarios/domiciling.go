@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"simulacrum/checker"
-	"simulacrum/sim/disk"
 	"simulacrum/workloads"
 )
 
@@ -17,7 +16,7 @@ func (x *run) domiciled() []checker.Verdict {
 	}
 	v := checker.Verdict{Check: "domiciling", Valid: checker.OK}
 	home, abroad := 0, 0
-	var regions []string
+	var regions, exposed, unreadable []string
 	for _, p := range x.Topology.Nodes {
 		if !slices.Contains(regions, p.Region) {
 			regions = append(regions, p.Region)
@@ -25,9 +24,16 @@ func (x *run) domiciled() []checker.Verdict {
 	}
 	for i, n := range x.cluster.Nodes() {
 		at := x.Topology.Nodes[i].Region
-		for f := range n.Disk().Walk() {
+		files, err := n.Files()
+		if err != nil {
+			unreadable = append(unreadable, fmt.Sprintf("the disk of %s cannot be decrypted: %v", n.Name(), err))
+		}
+		for _, f := range files {
+			if f.Encrypted && bytes.Contains(f.Stored, []byte(workloads.Domicile)) {
+				exposed = append(exposed, fmt.Sprintf("%s of %s has rows in plain text.", f.Path, n.Name()))
+			}
 			for _, r := range regions {
-				found := occurrences(f, []byte(workloads.Domicile+r))
+				found := bytes.Count(f.Content, []byte(workloads.Domicile+r))
 				if r == at {
 					home += found
 				} else if found > 0 {
@@ -41,18 +47,14 @@ func (x *run) domiciled() []checker.Verdict {
 	switch {
 	case abroad > 0:
 		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("rows were found outside their regions, %d times: %s", abroad, v.Details[0])
+	case len(exposed) > 0:
+		v.Valid, v.Summary, v.Details = checker.Violation, "encryption at rest is on, but "+exposed[0], exposed
+	case len(unreadable) > 0:
+		v.Valid, v.Summary, v.Details = checker.Unknown, unreadable[0], unreadable
 	case home == 0:
 		v.Valid, v.Summary = checker.Vacuous, "there are no rows on any disk"
 	default:
 		v.Summary = fmt.Sprintf("all %d occurrences of rows on disk are in their own region", home)
 	}
 	return []checker.Verdict{v}
-}
-
-// occurrences counts a text in a file, deleted parts of its pages included as long as the file has them.
-func occurrences(f disk.View, text []byte) int {
-	if f.Dir {
-		return 0
-	}
-	return bytes.Count(f.Bytes(), text)
 }

@@ -149,6 +149,9 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
 		return drawRound(rng, k)
 	}
+	if v, ok := drawStorageKnob(rng, k); ok {
+		return v
+	}
 	return spec.DrawKnob(rng, k)
 }
 

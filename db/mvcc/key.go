@@ -77,6 +77,20 @@ func Stem(b []byte) int {
 	return len(b)
 }
 
+// Prefix returns the length of the bare key that an engine key begins with, for the Bloom filters
+// of storage.Options. All versions of a key have the same prefix, and so has any bound between them.
+func Prefix(b []byte) int {
+	for n := 0; ; {
+		i := bytes.IndexByte(b[n:], 0)
+		if i < 0 || n+i+1 == len(b) {
+			return len(b)
+		}
+		if n += i + 1; b[n] == endMark {
+			return n + 1
+		}
+	}
+}
+
 // splitKey cuts an engine key into the escaped user key, without end mark, and the
 // timestamp, which is zero for the bare key.
 func splitKey(b []byte) (escaped []byte, ts hlc.Timestamp, err error) {

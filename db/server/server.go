@@ -19,6 +19,7 @@ import (
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/pgwire"
 	"simulacrum/db/storage"
+	"simulacrum/db/storage/crypt"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
@@ -45,6 +46,9 @@ type Config struct {
 	// Decommissioned is called when the node has found that it does not belong to the
 	// cluster any more, and has stopped. It may be nil.
 	Decommissioned func()
+	// StoreKeys turn on encryption at rest. The first is the current store key, and the others are
+	// earlier ones that the disk may still use.
+	StoreKeys []crypt.Key
 }
 
 // Server is one incarnation of a node.
@@ -81,9 +85,12 @@ var bootstrapKey = keys.StoreKey("bootstrapped")
 // Start boots the node on its disk and returns when it serves. An error says that
 // the disk cannot be used.
 func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
+	e, err := storage.Encrypt(e, cfg.StoreKeys)
+	if err != nil {
+		return nil, err
+	}
 	s := &Server{env: e, cfg: cfg, first: cfg.Ranges[0], clock: hlc.NewClock(e, cfg.MaxOffset)}
-	var err error
-	if s.engine, err = storage.Open(t, e, "data", storage.Options{Stem: mvcc.Stem}); err != nil {
+	if s.engine, err = storage.Open(t, e, "data", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
 		return nil, err
 	}
 	if err := s.bootstrap(t); err != nil {

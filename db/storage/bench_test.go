@@ -3,197 +3,252 @@ package storage
 import (
 	"fmt"
 	"math/rand/v2"
+	"runtime"
 	"testing"
 	"time"
 
+	"simulacrum/internal/cputime"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2"
+	"github.com/cockroachdb/pebble/v2/bloom"
+	"github.com/cockroachdb/pebble/v2/sstable"
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
+// The benchmarks run this engine and pebble on vfs.MemFS with the same options: a 4 MiB memtable,
+// an 8 MiB block cache, 4 KiB blocks, filters of 10 bits and no compression. Run them with -cpu 1.
+
 const benchKeys = 100_000
 
-func benchKey(buf []byte, n int) []byte { return fmt.Appendf(buf[:0], "key%09d", n*7919%benchKeys) }
-
-// benchOurs runs fn in a task with an engine of default knobs.
-func benchOurs(b *testing.B, fn func(env.Task, *Engine)) {
-	w := newWorld(b, 1, nil)
-	w.run(func(t env.Task) { fn(t, w.open(t)) })
+// benchStore is what the benchmarks need of an engine.
+type benchStore interface {
+	commit(keys [][]byte, value []byte, sync bool)
+	get(key []byte) bool
+	scan(from []byte, limit int) int
+	flush()
+	compact()
 }
 
-func benchPebble(b *testing.B) *pebble.DB {
-	db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem(), Logger: quiet{}})
+type ourStore struct {
+	b       *testing.B
+	task    env.Task
+	e       *Engine
+	batch   Batch
+	written int
+}
+
+func (s *ourStore) commit(keys [][]byte, value []byte, sync bool) {
+	s.batch.Reset()
+	for _, k := range keys {
+		s.batch.Put(k, value)
+	}
+	if sync {
+		s.check(s.e.CommitDurably(s.task, &s.batch, "benchmark"))
+		return
+	}
+	s.e.Commit(&s.batch, false, nil)
+	if s.written += len(keys); s.written >= 256 { // let the background tasks run
+		s.written = 0
+		s.check(s.task.Sleep(100 * time.Microsecond))
+	}
+}
+
+func (s *ourStore) check(err error) {
 	if err != nil {
-		b.Fatal(err)
+		s.b.Fatal(err)
 	}
-	b.Cleanup(func() { db.Close() })
-	return db
 }
 
-// keysOf makes keys outside of the timed part.
-func keysOf(n int) [][]byte {
-	out := make([][]byte, n)
-	for i := range out {
-		out[i] = benchKey(nil, i)
-	}
-	return out
+func (s *ourStore) get(key []byte) bool {
+	_, ok, err := s.e.Get(key)
+	s.check(err)
+	return ok
 }
 
-func BenchmarkCommit100(b *testing.B) {
-	keys, val := keysOf(benchKeys), make([]byte, 80)
+func (s *ourStore) scan(from []byte, limit int) (bytes int) {
+	it := s.e.NewIter(from, nil)
+	defer it.Close()
+	for ok := it.First(); ok && limit > 0; ok, limit = it.Next(), limit-1 {
+		bytes += len(it.Value())
+	}
+	s.check(it.Err())
+	return bytes
+}
+
+func (s *ourStore) flush()   { s.check(s.e.Flush(s.task)) }
+func (s *ourStore) compact() { s.check(s.e.Compact(s.task)) }
+
+type pebbleStore struct {
+	b  *testing.B
+	db *pebble.DB
+}
+
+func (s pebbleStore) check(err error) {
+	if err != nil {
+		s.b.Fatal(err)
+	}
+}
+
+func (s pebbleStore) commit(keys [][]byte, value []byte, sync bool) {
+	batch := s.db.NewBatch()
+	for _, k := range keys {
+		s.check(batch.Set(k, value, nil))
+	}
+	s.check(batch.Commit(&pebble.WriteOptions{Sync: sync}))
+	s.check(batch.Close())
+}
+
+func (s pebbleStore) get(key []byte) bool {
+	_, closer, err := s.db.Get(key)
+	if err == pebble.ErrNotFound {
+		return false
+	}
+	s.check(err)
+	s.check(closer.Close())
+	return true
+}
+
+func (s pebbleStore) scan(from []byte, limit int) (bytes int) {
+	it, err := s.db.NewIter(&pebble.IterOptions{LowerBound: from})
+	s.check(err)
+	for ok := it.First(); ok && limit > 0; ok, limit = it.Next(), limit-1 {
+		bytes += len(it.Value())
+	}
+	s.check(it.Close())
+	return bytes
+}
+
+func (s pebbleStore) flush()   { s.check(s.db.Flush()) }
+func (s pebbleStore) compact() { s.check(s.db.Compact(s.b.Context(), []byte("a"), []byte("z"), false)) }
+
+// measure runs the timed part of a benchmark. It also reports processor time, which other jobs on
+// the machine do not distort.
+func measure(b *testing.B, run func()) {
+	runtime.GC()
+	b.ResetTimer()
+	start := cputime.Used()
+	run()
+	b.StopTimer()
+	b.ReportMetric(float64(cputime.Used()-start)/float64(b.N), "cpu-ns/op")
+}
+
+// benchBoth calls setup with each engine, and measures the function that it returns.
+func benchBoth(b *testing.B, setup func(*testing.B, benchStore) func()) {
 	b.Run("ours", func(b *testing.B) {
-		benchOurs(b, func(t env.Task, e *Engine) {
-			batch := e.NewBatch()
-			b.ReportAllocs()
-			b.ResetTimer()
-			for n := 0; n < b.N; n++ {
-				batch.Reset()
-				batch.Put(keys[n%benchKeys], val)
-				e.Commit(batch, false, nil)
-				if n%256 == 255 {
-					_ = t.Sleep(time.Microsecond)
-				}
-			}
-			b.StopTimer()
+		b.ReportAllocs()
+		runOn(b, vfs.NewMem(), nil, func(w *world, task env.Task) {
+			measure(b, setup(b, &ourStore{b: b, task: task, e: w.open(task)}))
 		})
 	})
-	b.Run("ours-memtable", func(b *testing.B) { // without log, flush and environment
-		m := newMemtable(testRand(), stemOfTests, 0, 0)
-		var batch Batch
-		b.ReportAllocs()
-		for n := 0; n < b.N; n++ {
-			batch.Reset()
-			batch.Put(keys[n%benchKeys], val)
-			m.apply(batch.Repr(), uint64(n+1), nil)
-			if m.used() > 4<<20 {
-				b.StopTimer()
-				m = newMemtable(testRand(), stemOfTests, 0, 0)
-				b.StartTimer()
-			}
-		}
-	})
 	b.Run("pebble", func(b *testing.B) {
-		db := benchPebble(b)
 		b.ReportAllocs()
-		b.ResetTimer()
-		for n := 0; n < b.N; n++ {
-			batch := db.NewBatch()
-			batch.Set(keys[n%benchKeys], val, nil)
-			if err := batch.Commit(pebble.NoSync); err != nil {
-				b.Fatal(err)
-			}
-			batch.Close()
+		// Pebble takes its memtables out of the cache's budget.
+		o := &pebble.Options{FS: vfs.NewMem(), Logger: quiet{}, MemTableSize: 4 << 20, CacheSize: (8 + 2*4) << 20}
+		for i := range o.Levels {
+			o.Levels[i].FilterPolicy = bloom.FilterPolicy(10)
+			o.Levels[i].Compression = func() *sstable.CompressionProfile { return sstable.NoCompression }
 		}
+		db, err := pebble.Open("", o)
+		must(b, err)
+		defer db.Close()
+		measure(b, setup(b, pebbleStore{b, db}))
 	})
+}
+
+// scatteredKeys returns benchKeys keys in a scattered order. Those of different suffixes interleave.
+func scatteredKeys(suffix string) [][]byte {
+	keys := make([][]byte, benchKeys)
+	for i := range keys {
+		keys[i] = fmt.Appendf(nil, "key%09d%s", i*7919%benchKeys, suffix)
+	}
+	return keys
+}
+
+func BenchmarkCommit(b *testing.B) {
+	keys, value := scatteredKeys(""), make([]byte, 80)
+	for _, sync := range []bool{true, false} {
+		b.Run(fmt.Sprint("sync=", sync), func(b *testing.B) {
+			benchBoth(b, func(b *testing.B, s benchStore) func() {
+				return func() {
+					for n := range b.N {
+						s.commit(keys[n%benchKeys:][:1], value, sync)
+					}
+				}
+			})
+		})
+	}
+}
+
+// load writes the keys, and leaves them in the memtable if they are few, else in one sorted run.
+func load(s benchStore, keys [][]byte) {
+	for i := 0; i < len(keys); i += 1000 {
+		s.commit(keys[i:i+1000], make([]byte, 80), false)
+	}
+	if len(keys) == benchKeys {
+		s.flush()
+		s.compact()
+	}
 }
 
 func BenchmarkGet(b *testing.B) {
-	keys, val := keysOf(benchKeys), make([]byte, 80)
-	for _, where := range []string{"memtable", "tables"} {
-		n := benchKeys
-		if where == "memtable" {
-			n = 20_000
-		}
-		b.Run(where+"/ours", func(b *testing.B) {
-			benchOurs(b, func(t env.Task, e *Engine) {
-				batch := e.NewBatch()
-				for i := 0; i < n; i++ {
-					batch.Reset()
-					batch.Put(keys[i], val)
-					e.Commit(batch, false, nil)
-				}
-				if where == "tables" {
-					if err := e.Compact(t); err != nil {
-						b.Fatal(err)
-					}
-				}
+	present, absent := scatteredKeys(""), scatteredKeys("x")
+	for _, c := range []struct {
+		name   string
+		loaded int
+		read   [][]byte
+		found  bool
+	}{
+		{"memtable", 10_000, present, true},
+		{"present", benchKeys, present, true},
+		{"absent", benchKeys, absent, false},
+	} {
+		b.Run(c.name, func(b *testing.B) {
+			benchBoth(b, func(b *testing.B, s benchStore) func() {
+				load(s, present[:c.loaded])
 				rng := rand.New(rand.NewPCG(1, 1))
-				b.ReportAllocs()
-				b.ResetTimer()
-				for i := 0; i < b.N; i++ {
-					if _, ok, err := e.Get(keys[rng.IntN(n)]); !ok || err != nil {
-						b.Fatal(err)
+				return func() {
+					for range b.N {
+						if s.get(c.read[rng.IntN(c.loaded)]) != c.found {
+							b.Fatal("wrong result")
+						}
 					}
 				}
-				b.StopTimer()
 			})
-		})
-		b.Run(where+"/pebble", func(b *testing.B) {
-			db := benchPebble(b)
-			for i := 0; i < n; i++ {
-				if err := db.Set(keys[i], val, pebble.NoSync); err != nil {
-					b.Fatal(err)
-				}
-			}
-			if where == "tables" {
-				if err := db.Compact(b.Context(), []byte("a"), []byte("z"), false); err != nil {
-					b.Fatal(err)
-				}
-			}
-			rng := rand.New(rand.NewPCG(1, 1))
-			b.ReportAllocs()
-			b.ResetTimer()
-			for i := 0; i < b.N; i++ {
-				_, c, err := db.Get(keys[rng.IntN(n)])
-				if err != nil {
-					b.Fatal(err)
-				}
-				c.Close()
-			}
 		})
 	}
 }
 
-func BenchmarkIter(b *testing.B) {
-	keys, val := keysOf(benchKeys), make([]byte, 80)
-	fill := func(e *Engine) {
-		batch := e.NewBatch()
-		for i := range keys {
-			batch.Reset()
-			batch.Put(keys[i], val)
-			e.Commit(batch, false, nil)
-		}
-	}
-	b.Run("new-seek/ours", func(b *testing.B) {
-		benchOurs(b, func(_ env.Task, e *Engine) {
-			fill(e)
-			b.ReportAllocs()
-			b.ResetTimer()
-			for i := 0; i < b.N; i++ {
-				it := e.NewIter(keys[i%benchKeys], nil)
-				it.First()
-				it.Close()
-			}
-			b.StopTimer()
-		})
-	})
-	b.Run("next/ours", func(b *testing.B) {
-		benchOurs(b, func(_ env.Task, e *Engine) {
-			fill(e)
-			it := e.NewIter(nil, nil)
-			defer it.Close()
-			b.ResetTimer()
-			for i := 0; i < b.N; i++ {
-				if !it.Next() {
-					it.First()
+func BenchmarkScan(b *testing.B) {
+	keys := scatteredKeys("")
+	for _, length := range []int{10, 1000} {
+		b.Run(fmt.Sprint(length), func(b *testing.B) {
+			benchBoth(b, func(b *testing.B, s benchStore) func() {
+				load(s, keys)
+				return func() {
+					for n := range b.N {
+						if s.scan(keys[n%benchKeys], length) == 0 {
+							b.Fatal("empty scan")
+						}
+					}
 				}
-			}
-			b.StopTimer()
+			})
 		})
-	})
-	b.Run("next/pebble", func(b *testing.B) {
-		db := benchPebble(b)
+	}
+}
+
+// BenchmarkBulkLoad writes ascending keys in batches of 1,000, and flushes. One operation is one key.
+func BenchmarkBulkLoad(b *testing.B) {
+	benchBoth(b, func(b *testing.B, s benchStore) func() {
+		keys, value := make([][]byte, b.N), make([]byte, 80)
 		for i := range keys {
-			db.Set(keys[i], val, pebble.NoSync)
+			keys[i] = fmt.Appendf(nil, "key%09d", i)
 		}
-		it, _ := db.NewIter(nil)
-		defer it.Close()
-		b.ResetTimer()
-		for i := 0; i < b.N; i++ {
-			if !it.Next() {
-				it.First()
+		return func() {
+			for i := 0; i < b.N; i += 1000 {
+				s.commit(keys[i:min(i+1000, b.N)], value, false)
 			}
+			s.flush()
 		}
 	})
 }

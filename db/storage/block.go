@@ -18,6 +18,9 @@ type block struct {
 	b     []byte
 	count int
 	table int // where the offsets begin
+
+	stored   []byte // a data block as it is in the file, with its checksum
+	expanded []byte // the buffer that holds b if the block is stored compressed
 }
 
 // blockBuilder makes a block from entries that come in order.
@@ -42,7 +45,8 @@ func (w *blockBuilder) finish() []byte {
 	for _, o := range w.offsets {
 		w.b = binary.LittleEndian.AppendUint32(w.b, o)
 	}
-	return binary.LittleEndian.AppendUint32(w.b, uint32(len(w.offsets)))
+	w.b = binary.LittleEndian.AppendUint32(w.b, uint32(len(w.offsets)))
+	return w.b
 }
 
 func (w *blockBuilder) reset() { w.b, w.offsets = w.b[:0], w.offsets[:0] }
@@ -65,28 +69,29 @@ func (k *block) parse(b []byte) error {
 	if n == 0 || 4*n+4 > uint64(len(b)) {
 		return fmt.Errorf("block of %d bytes with %d entries", len(b), n)
 	}
-	*k = block{b: b, count: int(n), table: len(b) - 4 - 4*int(n)}
+	k.b, k.count, k.table = b, int(n), len(b)-4-4*int(n)
+	if first := binary.LittleEndian.Uint32(b[k.table:]); first != 0 {
+		return fmt.Errorf("first entry at %d", first)
+	}
+	var nextKey []byte
+	var nextTrailer uint64
 	end := k.table
 	for i := k.count - 1; i >= 0; i-- {
 		off := int(binary.LittleEndian.Uint32(b[k.table+4*i:]))
 		if off >= end || off+8 > end {
 			return fmt.Errorf("entry %d at %d ends at %d", i, off, end)
 		}
-		if _, _, ok := cutBytes(b[off+8 : end]); !ok {
+		key, _, ok := cutBytes(b[off+8 : end])
+		if !ok {
 			return fmt.Errorf("entry %d has no key", i)
 		}
-		end = off
-	}
-	if end != 0 {
-		return fmt.Errorf("first entry at %d", end)
-	}
-	p := k.at(0)
-	for i := 1; i < k.count; i++ {
-		q := k.at(i)
-		if c := bytes.Compare(p.key, q.key); c > 0 || c == 0 && p.trailer <= q.trailer {
-			return fmt.Errorf("entry %d is out of order", i)
+		t := binary.LittleEndian.Uint64(b[off:])
+		if i+1 < k.count {
+			if c := bytes.Compare(key, nextKey); c > 0 || c == 0 && t <= nextTrailer {
+				return fmt.Errorf("entry %d is out of order", i+1)
+			}
 		}
-		p = q
+		end, nextKey, nextTrailer = off, key, t
 	}
 	return nil
 }
@@ -129,20 +134,33 @@ func entryKey(b []byte) []byte {
 }
 
 // handle says where a block lies in a file; its checksum follows it.
-type handle struct{ off, size uint64 }
+type handle struct {
+	off, size uint64
+	expanded  uint64 // size after decompression; 0 if the block is not compressed
+}
 
 func (h handle) append(b []byte) []byte {
-	return binary.AppendUvarint(binary.AppendUvarint(b, h.off), h.size)
+	b = binary.AppendUvarint(binary.AppendUvarint(b, h.off), h.size)
+	if h.expanded > 0 {
+		b = binary.AppendUvarint(b, h.expanded)
+	}
+	return b
 }
 
 func parseHandle(b []byte) (h handle, ok bool) {
-	var n, m int
-	h.off, n = binary.Uvarint(b)
-	if n <= 0 {
+	var n int
+	if h.off, n = binary.Uvarint(b); n <= 0 {
 		return h, false
 	}
-	h.size, m = binary.Uvarint(b[n:])
-	return h, m > 0 && n+m == len(b)
+	b = b[n:]
+	if h.size, n = binary.Uvarint(b); n <= 0 {
+		return h, false
+	}
+	if b = b[n:]; len(b) == 0 {
+		return h, true
+	}
+	h.expanded, n = binary.Uvarint(b)
+	return h, n == len(b)
 }
 
 // encodeRangeDels lays fragments out as

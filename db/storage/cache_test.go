@@ -4,51 +4,26 @@ import (
 	"bytes"
 	"errors"
 	"testing"
-
-	"github.com/cockroachdb/pebble/v2/vfs"
 )
-
-// countedFile serves reads from memory and counts them.
-type countedFile struct {
-	vfs.File
-	data  []byte
-	reads int
-}
-
-func (f *countedFile) ReadAt(p []byte, off int64) (int, error) {
-	f.reads++
-	return copy(p, f.data[off:]), nil
-}
 
 // A retained block saves the parse but never the read, so corruption of any byte is still found.
 func TestRetainedBlockIsReadAgain(t *testing.T) {
-	w := &tableWriter{}
-	for _, key := range []string{"a", "b"} {
-		w.data.add([]byte(key), []byte("value"), makeTrailer(1, kindPut))
-		w.last.key = []byte(key)
-		if err := w.endBlock(); err != nil {
-			t.Fatal(err)
+	for compression := range int64(2) {
+		tb, f := memoryTable(t, map[string]int64{"storage.cache": 0, "storage.block": 64, "storage.compression": compression}, 2)
+		first, _ := tb.block(0)
+		tb.block(1) // evicts the first
+		if again, err := tb.block(0); err != nil || again != first || f.reads != 3 {
+			t.Fatalf("reused %v after %d reads, error %v", again == first, f.reads, err)
 		}
-	}
-	index, err := parseBlock(w.index.finish())
-	if err != nil {
-		t.Fatal(err)
-	}
-	f := &countedFile{data: w.buf}
-	tb := &table{tableMeta: tableMeta{size: w.off}, f: f, index: index, cache: newBlockCache(0, func(int64) {})}
-	first, _ := tb.block(0)
-	tb.block(1) // evicts the first
-	if again, err := tb.block(0); err != nil || again != first || f.reads != 3 {
-		t.Fatalf("reused %v after %d reads, error %v", again == first, f.reads, err)
-	}
-	tb.block(1)
-	for i := range len(first.b) + blockSuffix {
-		f.data[i] ^= 1
-		var corrupt *CorruptionError
-		if _, err := tb.block(0); !errors.As(err, &corrupt) {
-			t.Errorf("byte %d flipped: %v", i, err)
+		tb.block(1)
+		for i := range first.stored {
+			f.data[i] ^= 1
+			var corrupt *CorruptionError
+			if _, err := tb.block(0); !errors.As(err, &corrupt) {
+				t.Errorf("byte %d flipped: %v", i, err)
+			}
+			f.data[i] ^= 1
 		}
-		f.data[i] ^= 1
 	}
 }
 

@@ -109,7 +109,7 @@ func (e *Engine) Reclaim() {
 	if !e.mem.empty() {
 		e.rotate()
 	}
-	e.reclaims = true
+	e.reclaims, e.draining = true, true
 	e.lookForCompactions()
 }
 
@@ -125,16 +125,19 @@ func (e *Engine) runCompaction(t env.Task) {
 	for !e.closing {
 		job, ok := e.pick()
 		if !ok || !e.fits(job) {
-			e.wantAll = false
+			e.wantAll, e.compacting = false, false
+			e.endStall()
 			e.announce()
 			if err := t.Park("storage: nothing to compact", -1); err != nil {
 				e.env.Fatal(fmt.Errorf("storage: compaction task: %w", err))
 			}
 			continue
 		}
+		e.compacting = true
 		if err := e.compact(t, job); err != nil {
 			e.env.Fatal(err)
 		}
+		e.endStall()
 	}
 	e.compactor = nil
 	e.announce()
@@ -144,6 +147,9 @@ func (e *Engine) runCompaction(t env.Task) {
 // disk that it filled would let no later start recover, which writes the log anew as tables:
 // room for that must remain should the node die in the middle.
 func (e *Engine) fits(job mergeJob) bool {
+	if job.move {
+		return true
+	}
 	need := 2 * e.Metrics().MemtableBytes
 	for _, in := range job.inputs {
 		need += in.size
@@ -153,6 +159,10 @@ func (e *Engine) fits(job mergeJob) bool {
 }
 
 func (e *Engine) compact(t env.Task, job mergeJob) error {
+	if job.move {
+		return e.moveTable(t, job.inputs[0], job.output)
+	}
+	e.stats.Compactions++
 	metas, err := e.writeTables(t, job)
 	if err != nil {
 		return err
@@ -169,8 +179,9 @@ func (e *Engine) compact(t env.Task, job mergeJob) error {
 		levels := e.state.levels
 		for _, in := range job.inputs {
 			in.gone = true
-			levels[in.level] = slices.DeleteFunc(slices.Clone(levels[in.level]),
-				func(t *table) bool { return t == in.table })
+		}
+		for n := job.inputs[0].level; n <= job.output; n++ {
+			levels[n] = slices.DeleteFunc(slices.Clone(levels[n]), func(t *table) bool { return t.gone })
 		}
 		levels, err := e.addTables(levels, job.output, metas)
 		if err == nil {
@@ -180,10 +191,22 @@ func (e *Engine) compact(t env.Task, job mergeJob) error {
 	})
 }
 
-// pick chooses the next compaction: a level 0 with too many tables, then the upper
-// of the levels that are too large, then tables of little but deletions, which
-// would otherwise keep what they delete on the disk for as long as nothing pushes
-// them down.
+// moveTable puts a table into a deeper level, in which it overlaps nothing, without rewriting it.
+func (e *Engine) moveTable(t env.Task, in placedInput, level int) error {
+	ed := &edit{
+		removed: []placedTable{{in.level, tableMeta{num: in.num}}},
+		added:   []placedTable{{level, in.tableMeta}},
+	}
+	return e.switchTo(t, ed, func() error {
+		levels := e.state.levels
+		levels[in.level] = slices.DeleteFunc(slices.Clone(levels[in.level]), func(t *table) bool { return t == in.table })
+		levels[level] = slices.Insert(slices.Clone(levels[level]), findTable(levels[level], in.lo), in.table)
+		e.install(&state{mems: e.state.mems, levels: levels})
+		return nil
+	})
+}
+
+// pick chooses the next compaction.
 func (e *Engine) pick() (mergeJob, bool) {
 	s := e.state
 	if e.wantAll {
@@ -200,7 +223,24 @@ func (e *Engine) pick() (mergeJob, bool) {
 	if e.opts.NoCompaction {
 		return mergeJob{}, false
 	}
+	if e.limits.tiered {
+		return e.pickTiered()
+	}
+	return e.pickLeveled()
+}
+
+// pickLeveled chooses a level 0 with too many tables, then the upper of the levels that are too
+// large, then tables that hold mostly deletions, which would otherwise keep what they delete on
+// the disk for as long as nothing pushes them down.
+func (e *Engine) pickLeveled() (mergeJob, bool) {
+	s := e.state
 	if len(s.levels[0]) >= e.limits.level0 {
+		// A load in key order flushes disjoint tables, which need no merge. Only the oldest may
+		// leave, because Front relies on level 0 being newer than all below it.
+		oldest := s.levels[0][len(s.levels[0])-1]
+		if job := pickMove(s, 0, oldest); job.move && len(overlapping(0, s.levels[0], oldest.lo, oldest.hi)) == 1 {
+			return job, true
+		}
 		return pickInto(s, 0, s.levels[0]), true
 	}
 	if e.reclaims {
@@ -211,13 +251,8 @@ func (e *Engine) pick() (mergeJob, bool) {
 	}
 	limit := e.limits.levelBase
 	for n := 1; n < numLevels-1; n++ {
-		var size int64
-		for _, t := range s.levels[n] {
-			size += t.size
-		}
-		if size > limit {
-			t := e.nextInTurn(n)
-			return pickInto(s, n, []*table{t}), true
+		if totalSize(s.levels[n]) > limit {
+			return pickMove(s, n, e.nextInTurn(n)), true
 		}
 		limit = min(limit*e.limits.levelGrow, 1<<50)
 	}
@@ -230,6 +265,14 @@ func (e *Engine) pick() (mergeJob, bool) {
 		}
 	}
 	return mergeJob{}, false
+}
+
+func totalSize(tables []*table) int64 {
+	var size int64
+	for _, t := range tables {
+		size += t.size
+	}
+	return size
 }
 
 // unpinned reports that no snapshot stands below seq.
@@ -253,6 +296,14 @@ func (j *mergeJob) add(level int, tables []*table) {
 	for _, t := range tables {
 		j.inputs = append(j.inputs, placedInput{level, t})
 	}
+}
+
+// pickMove returns the job that takes one table of level n to the next. It is a move if the table
+// overlaps nothing there, and has no deletions that a merge could drop.
+func pickMove(s *state, n int, t *table) mergeJob {
+	job := pickInto(s, n, []*table{t})
+	job.move = len(job.inputs) == 1 && t.deletes == 0 && t.rangeDels == 0
+	return job
 }
 
 // pickInto merges tables of level n with all of the next that they overlap.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"flag"
 	"math/rand/v2"
 	"testing"
 
@@ -17,17 +18,25 @@ func TestCrashes(t *testing.T) {
 		seeds = 3
 	}
 	for seed := uint64(1); seed <= seeds; seed++ {
-		crashes(t, seed)
+		knobs := small
+		if seed%2 == 0 {
+			knobs = drawKnobs(rand.New(rand.NewPCG(seed, 2)))
+		}
+		crashes(t, newWorld(t, seed, knobs), seed, 40, 1500)
 	}
 }
 
-func crashes(t *testing.T, seed uint64) {
-	rng := rand.New(rand.NewPCG(seed, 1))
-	knobs := small
-	if seed%2 == 0 {
-		knobs = drawKnobs(rng)
+var effort = flag.Int("effort", 1, "multiplies the length of the tests that run for every combination of options")
+
+func TestCrashesWithEveryOption(t *testing.T) {
+	for i, v := range variants() {
+		seed := uint64(1000**effort + i)
+		t.Run(v.name, func(t *testing.T) { crashes(t, v.world(t, seed), seed, 8**effort, 400) })
 	}
-	w := newWorld(t, seed, knobs)
+}
+
+func crashes(t *testing.T, w *world, seed uint64, rounds, maxSteps int) {
+	rng := rand.New(rand.NewPCG(seed, 1))
 	// At every round one probe is armed, or none: the process dies there.
 	var armed env.Probe
 	var countdown int
@@ -41,17 +50,17 @@ func crashes(t *testing.T, seed uint64) {
 	})
 	l := &commitLog{}
 	probes := Probes()
-	for round := 0; round < 40; round++ {
+	for round := 0; round < rounds; round++ {
 		armed, countdown = "", 0
 		if rng.IntN(2) == 0 {
 			armed, countdown = probes[rng.IntN(len(probes))], 1+rng.IntN(3)
 		}
-		steps := 1 + rng.IntN(1500)
+		steps := 1 + rng.IntN(maxSteps)
 		if rng.IntN(3) == 0 {
 			steps = 1 + rng.IntN(60) // likely within the recovery
 		}
 		w.e.Go("test", func(task env.Task) {
-			e, err := Open(task, w.e, "data/store", Options{})
+			e, err := w.tryOpen(task)
 			if err != nil {
 				t.Fatalf("seed %d round %d: open: %v", seed, round, err)
 			}
@@ -80,7 +89,11 @@ func crashes(t *testing.T, seed uint64) {
 func drawKnobs(rng *rand.Rand) map[string]int64 {
 	m := map[string]int64{}
 	for _, k := range Knobs() {
-		m[k.Name] = []int64{k.Min, k.Max, k.Default, small[k.Name]}[rng.IntN(4)]
+		little, ok := small[k.Name]
+		if !ok {
+			little = k.Default
+		}
+		m[k.Name] = []int64{k.Min, k.Max, k.Default, little}[rng.IntN(4)]
 	}
 	return m
 }
@@ -130,7 +143,8 @@ func TestProbesAreReached(t *testing.T) {
 // the disk.
 func TestSameBytes(t *testing.T) {
 	run := func(seed uint64) (uint64, uint64) {
-		w := newWorld(t, seed, small)
+		all := variants()
+		w := all[len(all)-1].world(t, seed) // every feature
 		rng := rand.New(rand.NewPCG(seed, 1))
 		w.e.Go("test", func(task env.Task) { w.workload(&commitLog{}, rng, w.open(task))(task) })
 		for n := 0; n < 4000; n++ {

@@ -11,6 +11,9 @@
 //	   ▼                                              CURRENT
 //	NNNNNN.log (removed when the manifest has its contents in tables)
 //
+// Tables may have Bloom filters and compressed blocks, compaction is leveled or tiered, and Encrypt
+// puts all files behind package crypt. Knobs select these; docs/storage.md describes them.
+//
 // What is too large for one record, or for memory, is written to a table first and
 // committed by naming that (Stage).
 //

@@ -21,6 +21,11 @@ type Options struct {
 	// Whatever it says, keys are found; if it is right, they are found without a search.
 	// Nil: all.
 	Stem func(key []byte) int
+	// Prefix returns the length of the part of a key that Bloom filters hash. With it, filters
+	// also serve Front, and every key in a span passed to Front must have the prefix of the span's
+	// start. The function is part of the table format: a store must not be opened with a
+	// different one. If it is nil, filters hash whole keys and serve only Get.
+	Prefix func(key []byte) int
 }
 
 // Engine is one store, in one directory, of one incarnation of a process.
@@ -32,13 +37,16 @@ type Engine struct {
 	limits  limits
 	heights *rand.Rand // of memtable towers
 
-	seq       uint64 // of the last commit
-	mem       *memtable
-	state     *state
-	snapshots Snapshot // ring, oldest first after it
-	openIters int
-	cache     *blockCache
-	writer    *tableWriter // one that has finished, to be used again
+	seq        uint64 // of the last commit
+	mem        *memtable
+	state      *state
+	snapshots  Snapshot // ring, oldest first after it
+	openIters  int
+	cache      *blockCache
+	codec      codec
+	stats      Stats
+	unrecorded Stats        // takes the counts of reads under Aside
+	writer     *tableWriter // one that has finished, to be used again
 
 	spareSources []*sourceSet // of closed iterators
 
@@ -52,14 +60,17 @@ type Engine struct {
 	manifestTurn env.Semaphore
 	nextFile     uint64
 
-	flusher   env.Task
-	compactor env.Task
-	cursors   [numLevels][]byte // where the next compaction of a level begins
-	waiting   []env.Task        // for a flush or compaction to end
-	closing   bool
-	closed    bool
-	wantAll   bool // somebody asked for a full compaction
-	reclaims  bool // somebody asked for the room of what is deleted
+	flusher    env.Task
+	compactor  env.Task
+	cursors    [numLevels][]byte // where the next compaction of a level begins
+	waiting    []env.Task        // for a flush or compaction to end
+	closing    bool
+	closed     bool
+	wantAll    bool // Compact is waiting
+	reclaims   bool // Reclaim was called, and deletions may remain in level 0
+	draining   bool // tiered compaction follows the leveled rules until Reclaim is served
+	compacting bool // the compaction task is working on a job
+	stalled    bool // the log task is waiting for compaction
 }
 
 // Open opens the store in dir, or makes one. It replays the log into tables, so
@@ -76,6 +87,7 @@ func Open(t env.Task, e env.Env, dir string, o Options) (*Engine, error) {
 	s.snapshots.prev, s.snapshots.next = &s.snapshots, &s.snapshots
 	s.cache = newBlockCache(s.limits.cache, e.Memory)
 	s.wal.e = s
+	limitPageCache(s.fs, s.limits.pageCache)
 	if err := s.recover(t); err != nil {
 		s.abandon()
 		return nil, err
@@ -84,6 +96,17 @@ func Open(t env.Task, e env.Env, dir string, o Options) (*Engine, error) {
 	s.flusher = e.Go("storage: flush", s.runFlush)
 	s.compactor = e.Go("storage: compaction", s.runCompaction)
 	return s, nil
+}
+
+// limitPageCache passes the limit to the file system below all wrappers, if that models a page
+// cache. The simulated disk does, and charges device time for reads that miss it.
+func limitPageCache(fs vfs.FS, bytes int64) {
+	for ; fs != nil && bytes > 0; fs = fs.Unwrap() {
+		if c, ok := fs.(interface{ LimitPageCache(bytes int64) }); ok {
+			c.LimitPageCache(bytes)
+			return
+		}
+	}
 }
 
 func (e *Engine) path(name string) string { return e.fs.PathJoin(e.dir, name) }
@@ -127,6 +150,7 @@ func (e *Engine) Commit(b *Batch, sync bool, done func()) {
 		}
 		base := e.seq + 1
 		e.seq += uint64(n)
+		e.stats.CommittedBytes += int64(b.Size())
 		e.wal.append(b.data, base, e.seq)
 		e.mem.apply(b.data, base, e.unread)
 		e.env.Charge(env.ClassKey, int64(n))
@@ -212,7 +236,8 @@ func (e *Engine) Front(lo, hi []byte) (k, v []byte, ok bool, err error) {
 // knows the key: older ones only have older entries of it.
 func (e *Engine) get(extra *memtable, seq uint64, k []byte) ([]byte, bool, error) {
 	e.env.Charge(env.ClassKey, 1)
-	s := e.state
+	e.readStats().PointReads++
+	s, p := e.state, filterProbe{key: k}
 	if extra != nil {
 		if v, found, ok := getMem(extra, k, seq); found {
 			return v, ok, nil
@@ -220,7 +245,7 @@ func (e *Engine) get(extra *memtable, seq uint64, k []byte) ([]byte, bool, error
 	}
 	for _, m := range s.mems {
 		if m.above != nil {
-			if v, found, ok, err := getTable(m.above, k, seq); found || err != nil {
+			if v, found, ok, err := getTable(m.above, &p, seq); found || err != nil {
 				return v, ok, err
 			}
 		}
@@ -229,14 +254,14 @@ func (e *Engine) get(extra *memtable, seq uint64, k []byte) ([]byte, bool, error
 		}
 	}
 	for _, t := range s.levels[0] {
-		if v, found, ok, err := getTable(t, k, seq); found || err != nil {
+		if v, found, ok, err := getTable(t, &p, seq); found || err != nil {
 			return v, ok, err
 		}
 	}
 	for n := 1; n < numLevels; n++ {
 		tables := s.levels[n]
 		if i := findTable(tables, k); i < len(tables) {
-			if v, found, ok, err := getTable(tables[i], k, seq); found || err != nil {
+			if v, found, ok, err := getTable(tables[i], &p, seq); found || err != nil {
 				return v, ok, err
 			}
 		}
@@ -248,13 +273,21 @@ func (e *Engine) get(extra *memtable, seq uint64, k []byte) ([]byte, bool, error
 // there is a value.
 func getMem(m *memtable, k []byte, seq uint64) (v []byte, found, ok bool) {
 	v, t, hit := m.get(k, seq)
+	if hit && t.seq() > m.lastRangeDel {
+		return decide(v, t, hit, 0)
+	}
 	return decide(v, t, hit, m.dels.cover(k, seq))
 }
 
-func getTable(tb *table, k []byte, seq uint64) (v []byte, found, ok bool, err error) {
+func getTable(tb *table, p *filterProbe, seq uint64) (v []byte, found, ok bool, err error) {
+	k := p.key
 	if !tb.contains(k) {
 		return nil, false, false, nil
 	}
+	if !tb.mayContain(p) {
+		return nil, tb.dels.cover(k, seq) > 0, false, nil // filters do not cover range deletions
+	}
+	tb.e.readStats().TableSearches++
 	v, t, hit, err := tb.get(k, seq)
 	if err != nil {
 		return nil, false, false, err
@@ -297,6 +330,9 @@ func (e *Engine) Close(t env.Task) error {
 	e.abandon()
 	return nil
 }
+
+// Closed reports whether Close has finished. A closed engine cannot be read.
+func (e *Engine) Closed() bool { return e.closed }
 
 // abandon closes all files and gives the memory back.
 func (e *Engine) abandon() {

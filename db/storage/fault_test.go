@@ -13,24 +13,32 @@ import (
 
 func testRand() *rand.Rand { return rand.New(rand.NewPCG(1, 1)) }
 
+// plainOrFull returns a world with the small limits, and with every optional feature if full is set.
+func plainOrFull(t *testing.T, seed uint64, full bool) *world {
+	if all := variants(); full {
+		return all[len(all)-1].world(t, seed)
+	}
+	return newWorld(t, seed, small)
+}
+
 // TestFailingDisk claims: when a write or sync fails, the process ends or Open
 // returns an error, and nothing that was acknowledged before is lost, nor is
 // anything acknowledged that the failed sync covered.
 func TestFailingDisk(t *testing.T) {
 	fatal := 0
 	for seed := uint64(1); seed <= 6; seed++ {
-		w := newWorld(t, seed, small)
+		w := plainOrFull(t, seed, seed%2 == 0)
 		rng := rand.New(rand.NewPCG(seed, 4))
 		l := &commitLog{}
 		for round := 0; round < 25; round++ {
-			trigger := disk.Trigger{Pattern: []string{"", "*.log", "*.sst", "MANIFEST-*", "CURRENT*", "store"}[rng.IntN(6)], PerMillion: 50_000}
+			trigger := disk.Trigger{Pattern: []string{"", "*.log", "*.sst", "MANIFEST-*", "CURRENT*", "store", "KEYS*"}[rng.IntN(7)], PerMillion: 50_000}
 			effect := w.d.SyncError(trigger)
 			if rng.IntN(2) == 0 {
 				effect.Heal()
 				effect = w.d.WriteError(trigger)
 			}
 			w.e.Go("test", func(task env.Task) {
-				e, err := Open(task, w.e, "data/store", Options{})
+				e, err := w.tryOpen(task)
 				if err != nil {
 					return
 				}
@@ -92,7 +100,7 @@ func TestBitRot(t *testing.T) {
 	found := map[string]int{}
 	for seed := uint64(1); seed <= 40; seed++ {
 		pattern := []string{"*.sst", "MANIFEST-*", "CURRENT", "*.log"}[seed%4]
-		w := newWorld(t, seed, small)
+		w := plainOrFull(t, seed, seed > 20)
 		rng := rand.New(rand.NewPCG(seed, 5))
 		l := &commitLog{}
 		w.e.Go("test", func(task env.Task) { w.workload(l, rng, w.open(task))(task) })
@@ -105,7 +113,7 @@ func TestBitRot(t *testing.T) {
 			continue
 		}
 		w.run(func(task env.Task) {
-			e, err := Open(task, w.e, "data/store", Options{})
+			e, err := w.tryOpen(task)
 			if err != nil {
 				found[pattern]++
 				var c *CorruptionError

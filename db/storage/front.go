@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"slices"
 
 	"simulacrum/sim/env"
 )
@@ -27,24 +28,54 @@ type front struct {
 	seq    uint64
 	gone   [maxGone][]byte // keys whose newest entry, in the sources so far, is a deletion
 	nGone  int
-	seen   int64 // keys
-	full   bool  // there were more deletions than can be remembered
+	seen   int64       // keys
+	full   bool        // there were more deletions than can be remembered
+	probe  filterProbe // of lo
 }
 
 // front is the first key of the run [lo, hi), as Front promises it.
 func (e *Engine) front(extra *memtable, seq uint64, lo, hi []byte) (k, v []byte, ok bool, err error) {
-	f := front{lo: lo, hi: hi, seq: seq}
+	e.readStats().PointReads++
+	f := front{lo: lo, hi: hi, seq: seq, probe: filterProbe{key: lo}}
 	if c, ok := e.newestFront(&f, extra); ok {
 		e.env.Charge(env.ClassKey, f.seen)
 		return c.key, c.val, true, nil
 	}
+	// The iterator gets only the sources that can matter. Unless the newer ones have deletions
+	// in the run, they are not searched a second time.
+	var s state
+	deep := false
+	if len(hi) == 0 { // no upper bound
+		s.levels, f.full = e.state.levels, true
+	}
+	for n := 1; n < numLevels && len(hi) > 0; n++ {
+		tables := overlapping(n, e.state.levels[n], lo, hi)
+		if slices.ContainsFunc(tables, f.needs) {
+			s.levels[n], deep = tables, true
+			e.readStats().TableSearches++
+		}
+	}
+	if !deep && !f.full {
+		e.env.Charge(env.ClassKey, f.seen+1)
+		return nil, nil, false, nil
+	}
+	if f.full || f.nGone > 0 {
+		s.mems, s.levels[0] = e.state.mems, e.state.levels[0]
+	} else {
+		extra = nil
+	}
 	var i Iter
-	i.open(e, e.state, extra, seq, lo, hi)
+	i.open(e, &s, extra, seq, lo, hi)
 	defer i.Close()
 	if !i.First() {
 		return nil, nil, false, i.Err()
 	}
 	return i.Key(), i.Value(), true, nil
+}
+
+// needs reports whether t, whose bounds overlap the run, may hold a key or a deletion of it.
+func (f *front) needs(t *table) bool {
+	return !t.filter.byPrefix || t.dels.touch(f.lo, f.hi) || t.mayContain(&f.probe)
 }
 
 // newestFront looks through the sources that are ordered by commits.
@@ -74,12 +105,14 @@ func (e *Engine) newestFront(f *front, extra *memtable) (c entry, ok bool) {
 
 // frontOfTable is over if no older source has to be looked at, or none can help.
 func (e *Engine) frontOfTable(f *front, t *table) (c entry, ok, over bool) {
-	if bytes.Compare(f.lo, t.hi) >= 0 || bytes.Compare(t.lo, f.hi) >= 0 {
+	if bytes.Compare(f.lo, t.hi) >= 0 || bytes.Compare(t.lo, f.hi) >= 0 || !f.needs(t) {
 		return c, false, false
 	}
+	e.readStats().TableSearches++
 	e.frontTable = tableIter{t: t}
 	c, ok = f.of(&e.frontTable, t.dels)
 	if e.frontTable.e != nil { // the iterator that is made instead will say so
+		f.full = true
 		return c, false, true
 	}
 	return c, ok, ok || f.full
@@ -131,7 +164,7 @@ func (f *front) isGone(key []byte) bool {
 
 // touch reports that something in [lo, hi) was deleted as part of a range.
 func (r *rangeDels) touch(lo, hi []byte) bool {
-	if len(r.frags) == 0 {
+	if r.endsBefore(lo) {
 		return false
 	}
 	i := r.find(lo)

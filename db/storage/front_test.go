@@ -116,7 +116,10 @@ func (r *runs) restage(t env.Task, e *Engine) {
 // memtable and table.
 func TestFront(t *testing.T) {
 	for seed := uint64(1); seed <= 6; seed++ {
-		w := newWorld(t, seed, small)
+		w := newWorld(t, seed, with(small, map[string]int64{"storage.compaction.tiered": int64(seed / 5)}))
+		if seed%2 == 0 {
+			w.prefix = func([]byte) int { return len("run00/") }
+		}
 		r := &runs{rng: rand.New(rand.NewPCG(seed, 11))}
 		var hits, reads int
 		compare := func(rd Reader) {
@@ -148,7 +151,7 @@ func TestFront(t *testing.T) {
 				compare(e)
 				for n := range r.all {
 					lo, hi := r.span(n)
-					f := front{lo: lo, hi: hi, seq: e.seq}
+					f := front{lo: lo, hi: hi, seq: e.seq, probe: filterProbe{key: lo}}
 					reads++
 					if _, ok := e.newestFront(&f, nil); ok {
 						hits++

@@ -121,7 +121,7 @@ func FuzzLog(f *testing.F) {
 			}
 		}
 		for _, last := range []bool{true, false} {
-			replay("x", 5, b, 0, last, func(repr []byte, _ uint64, n int) error {
+			replay("x", 5, plainImage(b), 0, last, func(repr []byte, _ uint64, n int) error {
 				newMemtable(testRand(), stemOfTests, 0, 0).apply(repr, 1, nil)
 				if (&Batch{data: repr}).Len() != n {
 					t.Fatal("a batch of another length")
@@ -129,7 +129,7 @@ func FuzzLog(f *testing.F) {
 				return nil
 			})
 		}
-		decodeManifest("x", 5, b)
+		decodeManifest("x", 5, plainImage(b))
 		decodeCurrent(b)
 		parseName(string(b))
 	})
@@ -155,7 +155,7 @@ func logOf(file uint64, size int) (b []byte, ends []int) {
 }
 
 func countRecords(file uint64, b []byte, last bool) (n int, err error) {
-	_, _, err = replay("log", file, b, 0, last, func([]byte, uint64, int) error { n++; return nil })
+	_, _, err = replay("log", file, plainImage(b), 0, last, func([]byte, uint64, int) error { n++; return nil })
 	return n, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/db/storage/crypt"
 	_ "simulacrum/internal/roomy"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
@@ -41,6 +42,10 @@ type world struct {
 	d *disk.Disk
 	p *sim.Proc
 	e env.Env
+
+	prefix    func([]byte) int // Options.Prefix
+	starts    int
+	encrypted env.Env // of this incarnation, once it has opened the store
 }
 
 func newWorld(t testing.TB, seed uint64, knobs map[string]int64) *world {
@@ -53,6 +58,8 @@ func newWorld(t testing.TB, seed uint64, knobs map[string]int64) *world {
 }
 
 func (w *world) start() {
+	w.starts++
+	w.encrypted = nil
 	w.p = w.m.Start("test")
 	w.e = testEnv{Proc: w.p, fs: w.d.Mount(w.p)}
 }
@@ -94,8 +101,72 @@ func (w *world) check() {
 // found must not depend on it.
 func stemOfTests(key []byte) int { return len(key) * 2 / 3 }
 
+// storeKeys returns the keys of this incarnation if the world is encrypted. Every third one has a new key.
+func (w *world) storeKeys() (keys []crypt.Key) {
+	for n := w.starts / 3; n >= 0 && EncryptionRequired(w.e); n-- {
+		keys = append(keys, crypt.Key{1, byte(n)})
+	}
+	return keys
+}
+
+func (w *world) tryOpen(t env.Task) (*Engine, error) {
+	if w.encrypted == nil {
+		e, err := Encrypt(w.e, w.storeKeys())
+		if err != nil {
+			return nil, err
+		}
+		w.encrypted = e
+	}
+	return Open(t, w.encrypted, "data/store", Options{Stem: stemOfTests, Prefix: w.prefix})
+}
+
+// variant is a combination of the engine's optional features.
+type variant struct {
+	name   string
+	knobs  map[string]int64
+	prefix func([]byte) int
+}
+
+// variants returns every combination of features, each on top of the small limits.
+func variants() []variant {
+	base := with(small, map[string]int64{"storage.filter.bits": 0, "storage.block": 300})
+	all := []variant{{name: "plain", knobs: base}}
+	add := func(features ...variant) {
+		for _, v := range all {
+			for _, f := range features {
+				next := variant{strings.TrimPrefix(v.name+"+"+f.name, "plain+"), with(v.knobs, f.knobs), v.prefix}
+				if f.prefix != nil {
+					next.prefix = f.prefix
+				}
+				all = append(all, next)
+			}
+		}
+	}
+	filter := map[string]int64{"storage.filter.bits": 10}
+	add(variant{name: "filter", knobs: filter}, variant{"prefix", filter, func(k []byte) int { return min(len(k), 4) }})
+	add(variant{name: "zstd", knobs: map[string]int64{"storage.compression": 1}})
+	add(variant{name: "tiered", knobs: map[string]int64{"storage.compaction.tiered": 1}})
+	add(variant{name: "encrypted", knobs: map[string]int64{"storage.encryption": 1, "storage.encryption.rotation": int64(3 * time.Millisecond)}})
+	add(variant{name: "slow", knobs: map[string]int64{"storage.compaction.rate": 1 << 20, "storage.stall.tables": 1,
+		"storage.stall.max": int64(time.Millisecond), "storage.pagecache": 16 << 10}})
+	return all
+}
+
+func (v variant) world(t testing.TB, seed uint64) *world {
+	w := newWorld(t, seed, v.knobs)
+	w.prefix = v.prefix
+	return w
+}
+
+// with returns the knobs of base, overridden by those of more.
+func with(base, more map[string]int64) map[string]int64 {
+	m := maps.Clone(base)
+	maps.Copy(m, more)
+	return m
+}
+
 func (w *world) open(t env.Task) *Engine {
-	e, err := Open(t, w.e, "data/store", Options{Stem: stemOfTests})
+	e, err := w.tryOpen(t)
 	if err != nil {
 		w.t.Fatalf("open: %v", err)
 	}
@@ -161,7 +232,7 @@ func fill(rng *rand.Rand, b *Batch, keys int) {
 			b.DeleteRange(lo, hi)
 		default:
 			v := make([]byte, rng.IntN(200))
-			for i := range v {
+			for i := range v[:len(v)>>(len(v)%3)] { // the rest is zeros, so that some blocks compress
 				v[i] = byte(rng.Uint32())
 			}
 			b.Put(testKey(rng, keys), v)

@@ -29,7 +29,7 @@ func TestHints(t *testing.T) {
 		}
 		m.insert(key, nil, makeTrailer(seq, kindPut), nil)
 	}
-	if near < all*4/5 {
+	if near < all {
 		t.Errorf("of %d places, %d were found without a search", all, near)
 	}
 }

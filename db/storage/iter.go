@@ -51,12 +51,13 @@ func (e *Engine) newIter(s *state, extra *memtable, seq uint64, lo, hi []byte) *
 	return i
 }
 
+// open sets up the iterator over s, which is the engine's current state or a part of it.
 func (i *Iter) open(e *Engine, s *state, extra *memtable, seq uint64, lo, hi []byte) {
-	i.e, i.s, i.seq, i.lo = e, s, seq, lo
+	i.e, i.s, i.seq, i.lo = e, e.state, seq, lo
 	if len(hi) > 0 {
 		i.hi = hi
 	}
-	s.refs++
+	i.s.refs++
 	e.openIters++
 	i.set = e.openSources(s, extra, lo, i.hi)
 	i.srcs, i.curs = i.set.srcs, i.set.curs
@@ -352,7 +353,7 @@ func (o *Overlay) refresh() {
 		}
 		o.seq++
 		if k == kindDeleteRange {
-			o.mem.dels.add(bytes.Clone(key), bytes.Clone(val), o.seq, nil)
+			o.mem.deleteRange(key, val, o.seq, nil)
 		} else {
 			o.mem.insert(key, val, makeTrailer(o.seq, k), nil)
 		}

@@ -1,6 +1,10 @@
 package storage
 
-import "simulacrum/sim/env"
+import (
+	"time"
+
+	"simulacrum/sim/env"
+)
 
 // The tunables of an engine.
 var (
@@ -14,12 +18,24 @@ var (
 	knobLevel0    = env.Knob{Name: "storage.level0.tables", Default: 4, Min: 1, Max: 20, Doc: "tables in level 0 that start a compaction"}
 	knobCache     = env.Knob{Name: "storage.cache", Default: 8 << 20, Min: 0, Max: 256 << 20, Doc: "bytes of blocks kept in memory"}
 	knobManifest  = env.Knob{Name: "storage.manifest", Default: 256 << 10, Min: 256, Max: 16 << 20, Doc: "bytes after which the manifest is begun anew"}
+
+	knobFilterBits  = env.Knob{Name: "storage.filter.bits", Default: 10, Min: 0, Max: 20, Doc: "bits for each key in the Bloom filter of a table; 0: no filters"}
+	knobCompression = env.Knob{Name: "storage.compression", Default: 0, Min: 0, Max: 1, Doc: "1: compress the data blocks of tables with zstd"}
+	knobTiered      = env.Knob{Name: "storage.compaction.tiered", Default: 0, Min: 0, Max: 1, Doc: "1: tiered compaction instead of leveled"}
+	knobRate        = env.Knob{Name: "storage.compaction.rate", Default: 0, Min: 0, Max: 1 << 30, Doc: "bytes a second that compaction may merge while it keeps up; 0: no limit"}
+	knobStallTables = env.Knob{Name: "storage.stall.tables", Default: 20, Min: 1, Max: 100, Doc: "tables in level 0, beyond those that start a compaction, at which writes stall"}
+	knobStallMax    = env.Knob{Name: "storage.stall.max", Default: int64(10 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "longest time that a write stall delays one sync of the log"}
+	knobPageCache   = env.Knob{Name: "storage.pagecache", Default: 0, Min: 0, Max: 1 << 30, Doc: "bytes of the simulated machine's page cache; reads that miss it cost device time; 0: all reads hit"}
+	knobEncryption  = env.Knob{Name: "storage.encryption", Default: 0, Min: 0, Max: 1, Doc: "1: a node needs a store key, and encrypts all its files"}
+	knobKeyRotation = env.Knob{Name: "storage.encryption.rotation", Default: int64(20 * time.Second), Min: int64(time.Second), Max: int64(24 * time.Hour), Time: true, Doc: "time between two rotations of the data key"}
 )
 
 // Knobs lists the tunables of this room.
 func Knobs() []*env.Knob {
 	return []*env.Knob{&knobMemtable, &knobLogFile, &knobLogBuffer, &knobBlock, &knobTable,
-		&knobLevelBase, &knobLevelGrow, &knobLevel0, &knobCache, &knobManifest}
+		&knobLevelBase, &knobLevelGrow, &knobLevel0, &knobCache, &knobManifest,
+		&knobFilterBits, &knobCompression, &knobTiered, &knobRate, &knobStallTables, &knobStallMax,
+		&knobPageCache, &knobEncryption, &knobKeyRotation}
 }
 
 // limits are the values in force, read once: Commit is too hot to ask each time.
@@ -29,6 +45,10 @@ type limits struct {
 	table, levelBase, levelGrow int64
 	level0                      int
 	cache, manifest             int64
+	filterBits, stallTables     int
+	compression, tiered         bool
+	rate, pageCache             int64
+	stallMax                    time.Duration
 }
 
 func readLimits(p env.Process) limits {
@@ -38,6 +58,9 @@ func readLimits(p env.Process) limits {
 		table: p.Knob(&knobTable), levelBase: p.Knob(&knobLevelBase),
 		levelGrow: p.Knob(&knobLevelGrow), level0: int(p.Knob(&knobLevel0)),
 		cache: p.Knob(&knobCache), manifest: p.Knob(&knobManifest),
+		filterBits: int(p.Knob(&knobFilterBits)), stallTables: int(p.Knob(&knobStallTables)),
+		compression: p.Knob(&knobCompression) != 0, tiered: p.Knob(&knobTiered) != 0,
+		rate: p.Knob(&knobRate), pageCache: p.Knob(&knobPageCache), stallMax: env.Duration(p, &knobStallMax),
 	}
 }
 

@@ -172,6 +172,7 @@ func (w *wal) run(t env.Task) {
 		if len(w.pending) == 0 && w.finish {
 			break
 		}
+		w.e.stallWrites(t)
 		w.write(t)
 		if w.wantSync > w.durable || w.finish {
 			t.Yield("storage: log written, before sync")
@@ -201,6 +202,7 @@ func (w *wal) write(t env.Task) {
 		_, err := w.f.Write(c.buf)
 		w.must("write", err)
 		w.written += int64(len(c.buf))
+		w.e.stats.LogBytes += int64(len(c.buf))
 		w.writtenSeq = c.lastSeq
 		if cap(c.buf) <= 1<<20 {
 			w.spare = c.buf
@@ -253,9 +255,9 @@ func (w *wal) must(what string, err error) {
 // replay reads one log file and hands each batch to apply. prev is the sequence
 // number of the last commit before the file; the new last one is returned. last
 // says that this is the newest file, whose tail a crash may have torn.
-func replay(name string, file uint64, b []byte, prev uint64, last bool,
+func replay(name string, file uint64, image fileImage, prev uint64, last bool,
 	apply func(repr []byte, base uint64, n int) error) (seq uint64, torn bool, err error) {
-	r := recordReader{name: name, file: file, b: b}
+	r := recordReader{name: name, file: file, fileImage: image}
 	bad := func(reason string) error { return &CorruptionError{name, int64(r.off), reason} }
 	for first := true; ; first = false {
 		at := r.off

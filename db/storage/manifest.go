@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/db/storage/crypt"
+
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -72,20 +74,23 @@ func readManifest(fs vfs.FS, dir string, names []string) (l layout, num uint64, 
 		return l, 0, false, nil
 	}
 	path := fs.PathJoin(dir, currentName)
-	b, err := readFile(fs, path)
+	image, err := readFile(fs, path)
 	if err != nil {
 		return l, 0, true, fmt.Errorf("storage: read %s: %w", path, err)
 	}
-	num, err = decodeCurrent(b)
+	if crypt.IsEncrypted(image.b) {
+		return l, 0, true, fmt.Errorf("storage: %s: %w", dir, ErrKeyRequired)
+	}
+	num, err = decodeCurrent(image.b)
 	if err != nil {
 		return l, 0, true, &CorruptionError{path, 0, err.Error()}
 	}
 	path = fs.PathJoin(dir, manifestName(num))
-	b, err = readFile(fs, path)
+	image, err = readFile(fs, path)
 	if err != nil {
 		return l, num, true, fmt.Errorf("storage: read %s, which CURRENT names: %w", path, err)
 	}
-	l, err = decodeManifest(path, num, b)
+	l, err = decodeManifest(path, num, image)
 	return l, num, true, err
 }
 
@@ -109,8 +114,8 @@ func decodeCurrent(b []byte) (uint64, error) {
 
 // decodeManifest replays the edits. Each was synced before anything relied on it,
 // so that what a crash tore off the end is not missed.
-func decodeManifest(name string, num uint64, b []byte) (l layout, err error) {
-	r := recordReader{name: name, file: num, b: b}
+func decodeManifest(name string, num uint64, image fileImage) (l layout, err error) {
+	r := recordReader{name: name, file: num, fileImage: image}
 	for n := 0; ; n++ {
 		at := r.off
 		payload, ok, err := r.next()

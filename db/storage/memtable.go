@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 )
 
 // maxHeight bounds the towers of the skiplist; with a quarter of the nodes at each
@@ -43,7 +44,8 @@ type memtable struct {
 	prevs  [maxHeight]uint32 // predecessors of the place after the last insert
 	hints  hints             // where keys were last inserted, to begin there
 
-	dels rangeDels
+	dels         rangeDels
+	lastRangeDel uint64 // sequence number of the newest of dels; it cannot cover later entries
 	// log is the number of the first log file that may hold entries of this
 	// memtable, prevSeq the last sequence number before it, lastSeq its own last.
 	log              uint64
@@ -65,14 +67,14 @@ func newMemtable(rng *rand.Rand, stem func([]byte) int, log, prevSeq uint64) *me
 // busy store is not copied again and again while it grows.
 func (m *memtable) reserve(former *memtable) {
 	m.data = make([]byte, nodeKey, len(former.data)+len(former.data)/16)
-	m.hints.nodes = make([]uint32, len(former.hints.nodes))
+	m.hints.slots = make([]hint, len(former.hints.slots))
 }
 
 // used is the number of bytes filled, which decides when to flush; held is the
 // number allocated, which is accounted.
 func (m *memtable) used() int64 { return m.size + m.dels.bytes }
 func (m *memtable) held() int64 {
-	return int64(cap(m.data)) + m.values.held + 4*int64(len(m.hints.nodes)) + m.dels.bytes
+	return int64(cap(m.data)) + m.values.held + hintSize*int64(len(m.hints.slots)) + m.dels.bytes
 }
 
 func (m *memtable) empty() bool { return m.entries == 0 && len(m.dels.frags) == 0 }
@@ -109,13 +111,20 @@ func (m *memtable) apply(repr []byte, base uint64, squash func(seq uint64) bool)
 		}
 		switch k {
 		case kindDeleteRange:
-			m.dels.add(bytes.Clone(key), bytes.Clone(val), seq, squash)
+			m.deleteRange(key, val, seq, squash)
 		case kindTable:
 		default:
 			m.insert(key, val, makeTrailer(seq, k), squash)
 		}
 		m.lastSeq = seq
 	}
+}
+
+// deleteRange adds a deletion of [lo, hi) that is newer than all entries.
+func (m *memtable) deleteRange(lo, hi []byte, seq uint64, squash func(seq uint64) bool) {
+	bounds := slices.Concat(lo, hi)
+	m.dels.add(bounds[:len(lo):len(lo)], bounds[len(lo):], seq, squash)
+	m.lastRangeDel = seq
 }
 
 // insert adds an entry that is newer than all others of its key. Its place is
@@ -125,7 +134,7 @@ func (m *memtable) apply(repr []byte, base uint64, squash func(seq uint64) bool)
 // every command, as how far application has come, a memtable would otherwise hold
 // thousands.
 func (m *memtable) insert(key, val []byte, t trailer, squash func(seq uint64) bool) {
-	hint := m.hints.of(key, m.entries)
+	hint := m.hints.of(key)
 	prev, near := m.beside(*hint, key)
 	if near && squash != nil {
 		n := m.next(prev, 0)
@@ -253,7 +262,12 @@ func (m *memtable) drawHeight() int {
 // seekGE is the first node at or after (key, seq), 0 if there is none. Of one key
 // the newest comes first, so "after" means an older sequence number.
 func (m *memtable) seekGE(key []byte, seq uint64) uint32 {
-	if prev, ok := m.beside(m.hints.at(key), key); ok {
+	return m.seekNear(m.hints.at(key), key, seq)
+}
+
+// seekNear is seekGE that tries the neighbours of the node hint first.
+func (m *memtable) seekNear(hint uint32, key []byte, seq uint64) uint32 {
+	if prev, ok := m.beside(hint, key); ok {
 		n := m.next(prev, 0)
 		if n == 0 || m.trailer(n).seq() <= seq || !bytes.Equal(m.key(n), key) {
 			return n
@@ -294,7 +308,10 @@ func (m *memtable) seekLT(key []byte) uint32 {
 
 // get finds the newest entry of key at or below seq.
 func (m *memtable) get(key []byte, seq uint64) (val []byte, t trailer, ok bool) {
-	n := m.seekGE(key, seq)
+	n := m.hints.at(key)
+	if n != 0 {
+		n = m.seekNear(n, key, seq)
+	}
 	if n == 0 || !bytes.Equal(m.key(n), key) {
 		return nil, 0, false
 	}

@@ -14,7 +14,8 @@ import (
 type mergeJob struct {
 	mems   []*memtable
 	inputs []placedInput
-	output int // level; 0 for a flush
+	output int  // level; 0 for a flush
+	move   bool // the only input goes to the output level as it is
 }
 
 type placedInput struct {
@@ -39,6 +40,7 @@ type merger struct {
 	snaps []uint64   // ascending
 	below int        // first level that may hold older versions than the inputs
 	w     *tableWriter
+	after []byte // scratch: the successor of the current key
 	cut   []byte // where the current table begins; nil for the first
 	metas []tableMeta
 	bytes int64
@@ -62,8 +64,9 @@ func (e *Engine) writeTables(t env.Task, job mergeJob) ([]tableMeta, error) {
 		m.srcs, dels = append(m.srcs, &memIter{m: mem}), append(dels, &mem.dels)
 	}
 	for _, in := range job.inputs {
-		m.srcs, dels = append(m.srcs, &tableIter{t: in.table, once: true}), append(dels, in.dels)
+		dels = append(dels, in.dels)
 	}
+	m.srcs = append(m.srcs, job.tableSources()...)
 	m.dels = mergeRangeDels(dels)
 	m.thinRangeDels()
 	for _, s := range m.srcs {
@@ -85,7 +88,25 @@ func (e *Engine) writeTables(t env.Task, job mergeJob) ([]tableMeta, error) {
 		m.pace()
 	}
 	err := m.endTable(nil)
+	if job.output > 0 {
+		e.throttle(t, m.bytes-m.paced)
+	}
 	return m.metas, err
+}
+
+// tableSources returns a source for each sorted run of the inputs, newest first. One source for
+// each table would make every key cost a comparison with every table.
+func (j *mergeJob) tableSources() []source {
+	var srcs []source
+	var run *levelIter
+	for i, in := range j.inputs {
+		if i == 0 || in.level == 0 || in.level != j.inputs[i-1].level {
+			run = &levelIter{once: true}
+			srcs = append(srcs, run)
+		}
+		run.tables = append(run.tables, in.table)
+	}
+	return srcs
 }
 
 // least is the newest of the sources that stand at the least key, -1 at the end.
@@ -110,6 +131,9 @@ func (m *merger) pace() {
 		return
 	}
 	m.e.env.Charge(env.ClassByte, m.bytes-m.paced)
+	if m.job.output > 0 {
+		m.e.throttle(m.t, m.bytes-m.paced)
+	}
 	m.paced = m.bytes
 	// If the task was cancelled, the merge ends without further pauses.
 	_ = m.t.Sleep(time.Microsecond)
@@ -173,7 +197,7 @@ func (m *merger) key(from int, key []byte) error {
 			if m.dels.cover(key, m.top(st)) > c.trailer.seq() {
 				continue
 			}
-			if c.trailer.kind() == kindDelete && st == 0 && !m.e.state.overlaps(m.below, key, append(bytes.Clone(key), 0)) {
+			if c.trailer.kind() == kindDelete && st == 0 && !m.mayExistBelow(key) {
 				continue
 			}
 			if m.w == nil {
@@ -189,6 +213,12 @@ func (m *merger) key(from int, key []byte) error {
 		}
 	}
 	return nil
+}
+
+// mayExistBelow reports whether a table older than the inputs may hold a version of key.
+func (m *merger) mayExistBelow(key []byte) bool {
+	m.after = append(append(m.after[:0], key...), 0)
+	return m.e.state.overlaps(m.below, key, m.after)
 }
 
 // endTable finishes the current table with the range deletions up to end, where the
@@ -213,6 +243,11 @@ func (m *merger) endTable(end []byte) error {
 		return err
 	}
 	m.metas = append(m.metas, meta)
+	if m.job.output > 0 {
+		m.e.stats.CompactedBytes += meta.size
+	} else {
+		m.e.stats.FlushedBytes += meta.size
+	}
 	return nil
 }
 
@@ -220,7 +255,7 @@ func (m *merger) endTable(end []byte) error {
 func (e *Engine) addTables(levels [numLevels][]*table, level int, metas []tableMeta) ([numLevels][]*table, error) {
 	tables := slices.Clone(levels[level])
 	for _, meta := range metas {
-		t, err := openTable(e.fs, e.path(tableName(meta.num)), meta, e.cache)
+		t, err := e.openTable(meta)
 		if err != nil {
 			return levels, fmt.Errorf("storage: a table just written: %w", err)
 		}

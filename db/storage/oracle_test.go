@@ -36,21 +36,28 @@ func TestAgainstPebble(t *testing.T) {
 		seeds = 3
 	}
 	for seed := uint64(1); seed <= seeds; seed++ {
-		t.Run(fmt.Sprint(seed), func(t *testing.T) { againstPebble(t, seed) })
+		t.Run(fmt.Sprint(seed), func(t *testing.T) { againstPebble(t, newWorld(t, seed, small), seed, 500) })
 	}
 }
 
-func againstPebble(t *testing.T, seed uint64) {
+func TestAgainstPebbleWithEveryOption(t *testing.T) {
+	for i, v := range variants() {
+		seed := uint64(1000**effort + i)
+		v.knobs = with(v.knobs, map[string]int64{"storage.memtable": 2 << 10, "storage.level.base": 4 << 10, "storage.table": 2 << 10})
+		t.Run(v.name, func(t *testing.T) { againstPebble(t, v.world(t, seed), seed, 120**effort) })
+	}
+}
+
+func againstPebble(t *testing.T, w *world, seed uint64, steps int) {
 	db, err := pebble.Open("", &pebble.Options{FS: vfs.NewMem(), Logger: quiet{}})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	w := newWorld(t, seed, small)
 	o := &oracle{t: t, rng: rand.New(rand.NewPCG(seed, 3)), db: db}
 	w.run(func(task env.Task) {
 		o.e = w.open(task)
-		for step := 0; step < 500; step++ {
+		for step := 0; step < steps; step++ {
 			o.commit(task)
 			o.step(task, w)
 		}

@@ -32,7 +32,7 @@ type rangeDels struct {
 
 // cover is the newest deletion at or below seq that covers key, 0 if none does.
 func (r *rangeDels) cover(key []byte, seq uint64) uint64 {
-	if len(r.frags) == 0 {
+	if r.endsBefore(key) {
 		return 0
 	}
 	i := r.find(key)
@@ -40,6 +40,12 @@ func (r *rangeDels) cover(key []byte, seq uint64) uint64 {
 		return 0
 	}
 	return r.frags[i].newest(seq)
+}
+
+// endsBefore reports whether all deletions lie before key. Most are truncations of Raft logs, which
+// sort before all user keys, so this saves most searches.
+func (r *rangeDels) endsBefore(key []byte) bool {
+	return len(r.frags) == 0 || bytes.Compare(r.frags[len(r.frags)-1].hi, key) <= 0
 }
 
 // find is the index of the first fragment that ends after key.

@@ -7,6 +7,8 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"simulacrum/db/storage/crypt"
+
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
@@ -65,9 +67,19 @@ func (e *CorruptionError) Error() string {
 type recordReader struct {
 	name string
 	file uint64
-	b    []byte
-	off  int
+	fileImage
+	off int
 }
+
+// fileImage is the content of a whole file.
+type fileImage struct {
+	b []byte
+	// stored is what the disk holds at the same offsets: b itself, or its ciphertext. A sector
+	// that a power loss dropped is zeros there, and decrypts to noise.
+	stored []byte
+}
+
+func plainImage(b []byte) fileImage { return fileImage{b, b} }
 
 // next returns the next payload. At the end of what was written, or of what a
 // crash left of it, ok is false. err says that durable bytes are damaged.
@@ -155,7 +167,7 @@ func (r *recordReader) complete(next int) bool {
 	}
 	for at := r.off; at < end; {
 		to := min(at/sectorSize*sectorSize+sectorSize, len(r.b))
-		if zeros(r.b[at:to]) {
+		if zeros(r.stored[at:to]) {
 			return false
 		}
 		at = to
@@ -176,23 +188,22 @@ func zeros(b []byte) bool {
 }
 
 // readFile reads a whole file.
-func readFile(fs vfs.FS, name string) ([]byte, error) {
+func readFile(fs vfs.FS, name string) (fileImage, error) {
 	f, err := fs.Open(name)
 	if err != nil {
-		return nil, err
+		return fileImage{}, err
 	}
 	defer f.Close()
 	st, err := f.Stat()
-	if err != nil {
-		return nil, err
+	if err != nil || st.Size() == 0 {
+		return fileImage{}, err
 	}
 	b := make([]byte, st.Size())
-	if len(b) == 0 {
-		return b, nil
+	if n, err := f.ReadAt(b, 0); n < len(b) {
+		return fileImage{}, err
 	}
-	n, err := f.ReadAt(b, 0)
-	if n == len(b) {
-		err = nil
+	if encrypted, ok := f.(*crypt.File); ok {
+		return fileImage{b, encrypted.Ciphertext(b, 0)}, nil
 	}
-	return b[:n], err
+	return plainImage(b), nil
 }

@@ -89,7 +89,7 @@ func (e *Engine) openTables(l *layout) error {
 	e.install(s)
 	for n, metas := range l.levels {
 		for _, meta := range metas {
-			t, err := openTable(e.fs, e.path(tableName(meta.num)), meta, e.cache)
+			t, err := e.openTable(meta)
 			if err != nil {
 				return err
 			}
@@ -107,13 +107,13 @@ func (e *Engine) replayLogs(t env.Task, l layout, logs []uint64, names []string)
 	ed := &edit{}
 	for i, n := range logs {
 		name := e.path(logName(n))
-		b, err := readFile(e.fs, name)
+		image, err := readFile(e.fs, name)
 		if err != nil {
 			return fmt.Errorf("storage: read %s: %w", name, err)
 		}
-		e.env.Memory(int64(len(b)))
+		e.env.Memory(int64(len(image.b)))
 		last := i == len(logs)-1
-		seq, torn, err := replay(name, n, b, e.seq, last, func(repr []byte, base uint64, n int) error {
+		seq, torn, err := replay(name, n, image, e.seq, last, func(repr []byte, base uint64, n int) error {
 			e.mem.apply(repr, base, nil)
 			e.account(e.mem)
 			e.seq += uint64(n)
@@ -130,7 +130,7 @@ func (e *Engine) replayLogs(t env.Task, l layout, logs []uint64, names []string)
 			}
 			return e.flushReplayed(t, ed)
 		})
-		e.env.Memory(-int64(len(b)))
+		e.env.Memory(-int64(len(image.b)))
 		if err != nil {
 			return err
 		}
@@ -188,7 +188,7 @@ func (e *Engine) flushReplayed(t env.Task, ed *edit) error {
 
 // replayStaged shows a table that was committed with the last record.
 func (e *Engine) replayStaged(t env.Task, ed *edit, meta tableMeta) error {
-	staged, err := openTable(e.fs, e.path(tableName(meta.num)), meta, e.cache)
+	staged, err := e.openTable(meta)
 	if err != nil {
 		return err
 	}

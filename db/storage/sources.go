@@ -41,7 +41,15 @@ func (e *Engine) openSources(s *state, extra *memtable, lo, hi []byte) *sourceSe
 		set.addTable(t, lo, hi)
 	}
 	for n, tables := range s.levels[1:] {
-		if len(tables) > 0 {
+		// A seek must not continue into a table beyond hi, and read a block there.
+		if hi != nil {
+			if end := findTable(tables, hi); end < len(tables) && bytes.Compare(tables[end].lo, hi) < 0 {
+				tables = tables[:end+1]
+			} else {
+				tables = tables[:end]
+			}
+		}
+		if len(tables) > 0 && bytes.Compare(lo, tables[len(tables)-1].hi) < 0 {
 			set.levels[n].tables = tables
 			set.add(&set.levels[n])
 		}

@@ -97,8 +97,9 @@ func (s *Stage) Finish() {
 	meta, err := s.w.finish(nil)
 	s.must(err)
 	s.w = nil
+	s.e.stats.StagedBytes += meta.size
 	s.must(s.e.syncDir(s.e.dir))
-	s.t, err = openTable(s.e.fs, s.e.path(tableName(meta.num)), meta, s.e.cache)
+	s.t, err = s.e.openTable(meta)
 	s.must(err)
 	s.e.env.Memory(s.t.held)
 	s.e.env.Probe(ProbeStaged)

@@ -6,16 +6,19 @@ import (
 	"fmt"
 	"slices"
 
+	"simulacrum/sim/env"
+
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // A table is a sorted file that never changes:
 //
-//	data block ... | range deletions | index block | footer
+//	data block ... | range deletions | index block | filter | footer
 //
 // Each part is followed by its CRC-32C, started from file number and offset. The
 // index has one entry for each data block: the last key and trailer in it, and its
-// handle. The footer has a fixed size:
+// handle, which also says whether the block is compressed. The filter is optional and fills
+// the space between the index and the footer. The footer has a fixed size:
 //
 //	u64 index offset, size | u64 deletions offset, size | u64 entries | magic | u32 checksum
 const (
@@ -41,23 +44,25 @@ type tableMeta struct {
 // table is a table that is open for reading.
 type table struct {
 	tableMeta
-	name  string
-	f     vfs.File
-	cache *blockCache
-	index *block
-	slots []blockSlot // by data block; nil until one is read
-	dels  *rangeDels
-	refs  int   // states that list it
-	held  int64 // memory accounted for index and deletions
-	gone  bool  // no longer in the manifest
+	name   string
+	f      vfs.File
+	e      *Engine
+	filter filter // empty if the table has none
+	index  *block
+	slots  []blockSlot // by data block; nil until one is read
+	dels   *rangeDels
+	refs   int   // states that list it
+	held   int64 // memory accounted for index, filter and deletions
+	gone   bool  // no longer in the manifest
 }
 
-func openTable(fs vfs.FS, name string, meta tableMeta, cache *blockCache) (*table, error) {
-	f, err := fs.Open(name)
+func (e *Engine) openTable(meta tableMeta) (*table, error) {
+	name := e.path(tableName(meta.num))
+	f, err := e.fs.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("storage: open table: %w", err)
 	}
-	t := &table{tableMeta: meta, name: name, f: f, cache: cache}
+	t := &table{tableMeta: meta, name: name, f: f, e: e}
 	if err := t.load(); err != nil {
 		f.Close()
 		return nil, err
@@ -78,7 +83,7 @@ func (t *table) load() error {
 		return t.corrupt(0, "%d bytes long, %d in the manifest", st.Size(), t.size)
 	}
 	at := t.size - int64(footerSize)
-	b, err := t.read(handle{uint64(at), uint64(footerSize - blockSuffix)}, nil)
+	b, err := t.read(handle{off: uint64(at), size: uint64(footerSize - blockSuffix)}, nil)
 	if err != nil {
 		return err
 	}
@@ -89,7 +94,7 @@ func (t *table) load() error {
 	if u(4) != t.entries {
 		return t.corrupt(at, "%d entries, %d in the manifest", u(4), t.entries)
 	}
-	if h := (handle{u(0), u(1)}); h.size > 0 {
+	if h := (handle{off: u(0), size: u(1)}); h.size > 0 {
 		ib, err := t.read(h, nil)
 		if err != nil {
 			return err
@@ -98,9 +103,12 @@ func (t *table) load() error {
 			return t.corrupt(int64(h.off), "index: %v", err)
 		}
 		t.held += int64(len(ib))
+		if err := t.loadFilter(h.off+h.size+blockSuffix, uint64(at)); err != nil {
+			return err
+		}
 	}
 	t.dels = &rangeDels{}
-	if h := (handle{u(2), u(3)}); h.size > 0 {
+	if h := (handle{off: u(2), size: u(3)}); h.size > 0 {
 		db, err := t.read(h, nil)
 		if err != nil {
 			return err
@@ -109,6 +117,27 @@ func (t *table) load() error {
 			return t.corrupt(int64(h.off), "%v", err)
 		}
 		t.held += t.dels.bytes
+	}
+	return nil
+}
+
+// loadFilter reads the filter that lies between two offsets, if there is one.
+func (t *table) loadFilter(from, to uint64) error {
+	if from+blockSuffix >= to {
+		return nil
+	}
+	b, err := t.read(handle{off: from, size: to - from - blockSuffix}, nil)
+	if err != nil {
+		return err
+	}
+	f, err := parseFilter(b)
+	if err != nil {
+		return t.corrupt(int64(from), "%v", err)
+	}
+	// A filter of prefixes cannot answer for whole keys, nor the other way round.
+	if f.byPrefix == (t.e.opts.Prefix != nil) {
+		t.filter = f
+		t.held += int64(len(b))
 	}
 	return nil
 }
@@ -157,15 +186,17 @@ func (t *table) block(i int) (*block, error) {
 	if t.slots == nil {
 		t.slots = make([]blockSlot, t.index.count)
 	}
-	s := &t.slots[i]
+	s, stats := &t.slots[i], t.e.readStats()
+	stats.BlockReads++
 	if s.cached() {
-		t.cache.touch(s)
+		t.e.cache.touch(s)
 		return s.k, nil
 	}
 	h, err := t.blockHandle(i)
 	if err != nil {
 		return nil, err
 	}
+	stats.BlockMisses++
 	k := s.k
 	if k != nil {
 		k, err = t.rereadBlock(h, k)
@@ -176,19 +207,20 @@ func (t *table) block(i int) (*block, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.cache.put(s, k)
+	t.e.cache.put(s, k)
 	return k, nil
 }
 
 // rereadBlock reads a data block that was retained as old, and returns old if the file still
 // holds the same bytes and the same checksum.
 func (t *table) rereadBlock(h handle, old *block) (*block, error) {
-	raw, err := t.readRaw(h, t.cache.scratch)
+	raw, err := t.readRaw(h, t.e.cache.scratch)
 	if err != nil {
 		return nil, err
 	}
-	t.cache.scratch = raw
-	if bytes.Equal(raw, old.b[:len(old.b)+blockSuffix]) {
+	t.e.cache.scratch = raw
+	if bytes.Equal(raw, old.stored) {
+		t.chargeDecompression(h) // retained blocks must not change the simulated cost
 		return old, nil
 	}
 	k := &block{}
@@ -197,19 +229,32 @@ func (t *table) rereadBlock(h handle, old *block) (*block, error) {
 
 // readBlock reads a data block into k, whose memory it uses again.
 func (t *table) readBlock(h handle, k *block) error {
-	raw, err := t.readRaw(h, k.b)
+	raw, err := t.readRaw(h, k.stored)
 	if err != nil {
 		return err
 	}
 	return t.parseRaw(h, raw, k)
 }
 
-// parseRaw verifies what readRaw returned and parses it into k. The checksum stays in the
-// capacity of k.b, for rereadBlock.
+func (t *table) chargeDecompression(h handle) {
+	if h.expanded > 0 {
+		t.e.env.Charge(env.ClassByte, int64(h.expanded))
+	}
+}
+
+// parseRaw verifies what readRaw returned, decompresses it if necessary and parses it into k.
 func (t *table) parseRaw(h handle, raw []byte, k *block) error {
 	b, err := t.verify(h, raw)
 	if err != nil {
 		return err
+	}
+	k.stored = raw
+	if h.expanded > 0 {
+		t.chargeDecompression(h)
+		if b, err = t.e.codec.decompress(k.expanded, b, h.expanded); err != nil {
+			return t.corrupt(int64(h.off), "%v", err)
+		}
+		k.expanded = b
 	}
 	if err := k.parse(b); err != nil {
 		return t.corrupt(int64(h.off), "%v", err)
@@ -252,208 +297,4 @@ func (t *table) dated(e entry) entry {
 		e.trailer = makeTrailer(t.maxSeq, e.trailer.kind())
 	}
 	return e
-}
-
-// tableIter walks a table; it is a source of Iter.
-type tableIter struct {
-	t    *table
-	k    *block
-	i, j int // block, and entry in it
-	entry
-	e error
-	// once: each block is read once and its bytes are valid until the next is, for
-	// merges. They pass the cache by: what they read is soon to be removed.
-	once bool
-	own  block
-}
-
-func (i *tableIter) cur() *entry { return &i.entry }
-func (i *tableIter) err() error  { return i.e }
-func (i *tableIter) cover(key []byte, seq uint64) uint64 {
-	return i.t.dels.cover(key, seq)
-}
-
-// enter loads block n; false past either end or on an error.
-func (i *tableIter) enter(n int) bool {
-	i.ok = false
-	if i.e != nil || i.t.index == nil || n < 0 || n >= i.t.index.count {
-		return false
-	}
-	if i.k == nil || i.i != n {
-		if i.k, i.e = i.read(n); i.e != nil {
-			i.k = nil
-			return false
-		}
-	}
-	i.i = n
-	return true
-}
-
-func (i *tableIter) read(n int) (*block, error) {
-	if !i.once {
-		return i.t.block(n)
-	}
-	h, err := i.t.blockHandle(n)
-	if err != nil {
-		return nil, err
-	}
-	return &i.own, i.t.readBlock(h, &i.own)
-}
-
-func (i *tableIter) load(j int) {
-	i.j = j
-	i.entry = i.t.dated(i.k.at(j))
-}
-
-func (i *tableIter) first() {
-	if i.enter(0) {
-		i.load(0)
-	}
-}
-
-func (i *tableIter) last() {
-	if i.t.index != nil && i.enter(i.t.index.count-1) {
-		i.load(i.k.count - 1)
-	}
-}
-
-func (i *tableIter) seekGE(key []byte, seq uint64) {
-	i.ok = false
-	if i.t.index == nil || !i.enter(i.t.index.seekGE(key, seq)) {
-		return
-	}
-	if j := i.k.seekGE(key, seq); j < i.k.count {
-		i.load(j)
-	} else {
-		i.e = i.t.corrupt(0, "block %d ends before its index entry", i.i)
-	}
-	if i.ok && i.trailer.seq() > seq && bytes.Equal(i.key, key) {
-		i.next() // the block does not know how new what was staged is
-	}
-}
-
-func (i *tableIter) seekLT(key []byte) {
-	i.ok = false
-	if i.t.index == nil {
-		return
-	}
-	// The entry sought is before the first one of key, in the same block or in
-	// the one before it.
-	n := i.t.index.seekGE(key, maxSeq)
-	if n == i.t.index.count {
-		i.last()
-		return
-	}
-	if !i.enter(n) {
-		return
-	}
-	if j := i.k.seekGE(key, maxSeq); j > 0 {
-		i.load(j - 1)
-	} else if i.enter(n - 1) {
-		i.load(i.k.count - 1)
-	}
-}
-
-func (i *tableIter) next() {
-	if i.j+1 < i.k.count {
-		i.load(i.j + 1)
-	} else if i.enter(i.i + 1) {
-		i.load(0)
-	}
-}
-
-func (i *tableIter) prev() {
-	if i.j > 0 {
-		i.load(i.j - 1)
-	} else if i.enter(i.i - 1) {
-		i.load(i.k.count - 1)
-	}
-}
-
-// levelIter walks the tables of a level, which do not overlap and are sorted. It
-// opens no more than one of them at a time.
-type levelIter struct {
-	tables []*table
-	n      int
-	it     tableIter
-}
-
-func (l *levelIter) enter(n int) bool {
-	if n < 0 || n >= len(l.tables) {
-		l.it = tableIter{e: l.it.e}
-		return false
-	}
-	if l.it.t != l.tables[n] {
-		l.it = tableIter{t: l.tables[n], e: l.it.e}
-	}
-	l.n = n
-	return true
-}
-
-// findTable is the index of the first table that ends after key.
-func findTable(tables []*table, key []byte) int {
-	lo, hi := 0, len(tables)
-	for lo < hi {
-		mid := int(uint(lo+hi) >> 1)
-		if bytes.Compare(tables[mid].hi, key) > 0 {
-			hi = mid
-		} else {
-			lo = mid + 1
-		}
-	}
-	return lo
-}
-
-// settle moves over tables that have no more entries in the direction.
-func (l *levelIter) settle(step int) {
-	for !l.it.ok && l.it.e == nil && l.enter(l.n+step) {
-		if step > 0 {
-			l.it.first()
-		} else {
-			l.it.last()
-		}
-	}
-}
-
-func (l *levelIter) first() {
-	if l.enter(0) {
-		l.it.first()
-		l.settle(1)
-	}
-}
-
-func (l *levelIter) last() {
-	if l.enter(len(l.tables) - 1) {
-		l.it.last()
-		l.settle(-1)
-	}
-}
-
-func (l *levelIter) seekGE(key []byte, seq uint64) {
-	if l.enter(findTable(l.tables, key)) {
-		l.it.seekGE(key, seq)
-		l.settle(1)
-	}
-}
-
-func (l *levelIter) seekLT(key []byte) {
-	n := findTable(l.tables, key)
-	if n == len(l.tables) {
-		l.last()
-	} else if l.enter(n) {
-		l.it.seekLT(key)
-		l.settle(-1)
-	}
-}
-
-func (l *levelIter) next()       { l.it.next(); l.settle(1) }
-func (l *levelIter) prev()       { l.it.prev(); l.settle(-1) }
-func (l *levelIter) cur() *entry { return &l.it.entry }
-func (l *levelIter) err() error  { return l.it.e }
-
-func (l *levelIter) cover(key []byte, seq uint64) uint64 {
-	if n := findTable(l.tables, key); n < len(l.tables) {
-		return l.tables[n].dels.cover(key, seq)
-	}
-	return 0
 }

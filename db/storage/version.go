@@ -110,18 +110,26 @@ func (l *layout) apply(e *edit) error {
 		return fmt.Errorf("%w: log %d, sequence %d, file %d go back", errEdit, e.log, e.seq, e.nextFile)
 	}
 	l.log, l.seq, l.nextFile = e.log, e.seq, e.nextFile
+	// Other layouts share the levels, so each one that changes is copied, once.
+	var copied [numLevels]bool
+	own := func(level int) []tableMeta {
+		if !copied[level] {
+			l.levels[level], copied[level] = slices.Clone(l.levels[level]), true
+		}
+		return l.levels[level]
+	}
 	for _, r := range e.removed {
 		i := slices.IndexFunc(l.levels[r.level], func(t tableMeta) bool { return t.num == r.num })
 		if i < 0 {
 			return fmt.Errorf("%w: table %d is not in level %d", errEdit, r.num, r.level)
 		}
-		l.levels[r.level] = slices.Delete(slices.Clone(l.levels[r.level]), i, i+1)
+		l.levels[r.level] = slices.Delete(own(r.level), i, i+1)
 	}
 	for _, a := range e.added {
 		if a.num >= l.nextFile {
 			return fmt.Errorf("%w: table %d is above %d", errEdit, a.num, l.nextFile)
 		}
-		l.levels[a.level] = append(slices.Clone(l.levels[a.level]), a.tableMeta)
+		l.levels[a.level] = append(own(a.level), a.tableMeta)
 	}
 	return l.check()
 }

@@ -5,20 +5,24 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"simulacrum/sim/env"
+
 	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // tableWriter writes one table from entries that come in order.
 type tableWriter struct {
-	e     *Engine
-	f     vfs.File
-	meta  tableMeta
-	buf   []byte // what the file system has not been handed yet
-	off   int64  // where the next part goes
-	data  blockBuilder
-	index blockBuilder
-	place []byte // scratch: an encoded handle
-	last  struct {
+	e       *Engine
+	f       vfs.File
+	meta    tableMeta
+	buf     []byte // what the file system has not been handed yet
+	off     int64  // where the next part goes
+	data    blockBuilder
+	index   blockBuilder
+	filter  filterBuilder
+	place   []byte // scratch: an encoded handle
+	scratch []byte // a compressed block, or the filter
+	last    struct {
 		key     []byte
 		trailer trailer
 	}
@@ -45,6 +49,7 @@ func (e *Engine) newTable() (*tableWriter, error) {
 // are larger than most tables.
 func (w *tableWriter) retire() {
 	w.index.reset()
+	w.filter.reset()
 	w.f, w.meta = nil, tableMeta{}
 	w.e.writer = w
 }
@@ -61,6 +66,9 @@ func (w *tableWriter) add(key, val []byte, t trailer) error {
 	if w.meta.entries == 0 {
 		w.meta.lo = bytes.Clone(key)
 	}
+	if w.e.limits.filterBits > 0 {
+		w.filter.add(w.e.filterHash(key))
+	}
 	w.data.add(key, val, t)
 	w.last.key, w.last.trailer = append(w.last.key[:0], key...), t
 	w.meta.entries++
@@ -72,7 +80,16 @@ func (w *tableWriter) add(key, val []byte, t trailer) error {
 }
 
 func (w *tableWriter) endBlock() error {
-	h, err := w.part(w.data.finish())
+	b, expanded := w.data.finish(), 0
+	if w.e.limits.compression {
+		w.e.env.Charge(env.ClassByte, int64(len(b)))
+		var smaller bool
+		if w.scratch, smaller = w.e.codec.compress(w.scratch, b); smaller {
+			b, expanded = w.scratch, len(b)
+		}
+	}
+	h, err := w.part(b)
+	h.expanded = uint64(expanded)
 	w.data.reset()
 	w.place = h.append(w.place[:0])
 	w.index.add(w.last.key, w.place, w.last.trailer)
@@ -81,7 +98,7 @@ func (w *tableWriter) endBlock() error {
 
 // part appends b and its checksum.
 func (w *tableWriter) part(b []byte) (handle, error) {
-	h := handle{uint64(w.off), uint64(len(b))}
+	h := handle{off: uint64(w.off), size: uint64(len(b))}
 	w.buf = append(w.buf, b...)
 	w.buf = binary.LittleEndian.AppendUint32(w.buf, checksum(b, w.meta.num, w.off))
 	w.off += int64(len(b)) + blockSuffix
@@ -126,6 +143,12 @@ func (w *tableWriter) finish(frags []fragment) (tableMeta, error) {
 			return w.meta, err
 		}
 		parts[0], parts[1] = h.off, h.size
+	}
+	if !w.filter.empty() {
+		w.scratch = w.filter.finish(w.scratch, w.e.limits.filterBits, w.e.opts.Prefix != nil)
+		if _, err := w.part(w.scratch); err != nil {
+			return w.meta, err
+		}
 	}
 	var foot []byte
 	for _, u := range parts {
