@@ -40,6 +40,8 @@ type Outcome struct {
 	Recorded    []sim.Event
 	Why         func(event uint64) []sim.Event
 
+	Inspection string // see Options.Inspect
+
 	Reporter Reporter // nil if the system adds nothing
 }
 

@@ -80,7 +80,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 }
 
 func optionsOf(q run.Request) Options {
-	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog}
+	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect}
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

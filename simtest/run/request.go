@@ -30,6 +30,8 @@ type Request struct {
 	// Reference is the URL of a PostgreSQL server that the run's SQL results are compared with;
 	// "": none.
 	Reference string
+	// Inspect is the node whose storage is described when the run ends or stops; "": none.
+	Inspect string
 	// Watchdog is given the run's simulation to watch. Once sets it.
 	Watchdog *watchdog.Watchdog
 }

@@ -34,6 +34,7 @@ type Result struct {
 	Trace      string           `json:"trace,omitempty"` // 16 hexadecimal digits
 	Files      []string         `json:"files,omitempty"`
 	Why        []string         `json:"why,omitempty"`
+	Inspection string           `json:"inspection,omitempty"` // of the node that -inspect names
 	Leads      []Lead           `json:"leads,omitempty"`      // of the first example of each violation
 	Internal   string           `json:"internal,omitempty"`   // internal error, with its stack
 	Unwritten  string           `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well

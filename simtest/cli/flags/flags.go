@@ -54,7 +54,7 @@ func PrintUsage(w io.Writer) {
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details"}
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
 )
 
@@ -88,6 +88,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("scenario", "`name` or file of the scenario; a sweep takes a comma list, or all", o.parseScenarios)
 	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; the fault window is scaled with it", Time(&o.Duration))
 	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
+	f.StringVar(&o.Inspect, "inspect", "", "print the storage of this `node` when the run ends, or stops at -until: levels, files, sizes, amplification")
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
 	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
@@ -140,6 +141,8 @@ func (o *Options) validate(given map[string]bool) error {
 		return &run.UsageError{What: "times must not be negative", Remedy: "write -duration 90s, -until 12.5s or -budget 15m"}
 	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):
 		return &run.UsageError{What: "-shrink makes many whole runs", Remedy: "drop -v, -why, -until, -fork and -check-determinism"}
+	case o.Shrink && o.Inspect != "":
+		return &run.UsageError{What: "-inspect is for one run and -shrink makes many", Remedy: "drop one of the two"}
 	case o.Twice && (o.Why > 0 || o.Until > 0):
 		return &run.UsageError{What: "-check-determinism compares whole runs", Remedy: "drop -why and -until"}
 	}

@@ -43,6 +43,7 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 		}
 	}
 	reportWhy(w, q, r)
+	reportInspection(w, q, r)
 	reportBreakdown(w, r)
 	if len(r.Files) > 0 {
 		fmt.Fprintf(w, "\nfiles\n%s\n", Indent(strings.Join(r.Files, "\n")))

@@ -101,6 +101,13 @@ func Details(w io.Writer, summary string, details []string) {
 	}
 }
 
+// reportInspection prints what -inspect asked for.
+func reportInspection(w io.Writer, q run.Request, r *run.Result) {
+	if r.Inspection != "" {
+		fmt.Fprintf(w, "\nstorage of %s\n%s\n", q.Inspect, Indent(r.Inspection))
+	}
+}
+
 // maxWhy is how many links of a chain of causes a terminal shows.
 const maxWhy = 40
 

@@ -31,6 +31,7 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 		c.reportVerdicts(w, q, failed)
 	}
 	reportWhy(w, q, r)
+	reportInspection(w, q, r)
 	if r.Trace == "" { // the run broke down
 		return
 	}
