@@ -37,6 +37,8 @@ type Outcome struct {
 	Checks []string `json:"checks,omitempty"` // those that were violated
 	Error  string   `json:"error,omitempty"`  // why there is no verdict
 	Millis int64    `json:"millis"`
+	// CPU is the processor time of the run. Unlike Millis it does not depend on the machine's load.
+	CPU time.Duration `json:"cpu_ns,omitempty"`
 }
 
 // Caught reports whether a check objected.
@@ -152,6 +154,9 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 	start := time.Now()
 	err = cmd.Run()
 	o := Outcome{Trial: t, Millis: time.Since(start).Milliseconds()}
+	if state := cmd.ProcessState; state != nil {
+		o.CPU = state.UserTime() + state.SystemTime()
+	}
 	var exit *exec.ExitError
 	switch {
 	case ctx.Err() != nil:

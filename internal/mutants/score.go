@@ -273,7 +273,7 @@ func (s Score) checks(say func(string) string) (names []string) {
 // those that are not as expected.
 func PrintTable(w io.Writer, scores []Score, seeds int) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(t, "id\trule\tresult\tby\tfirst seed\tmedian\truns\twall")
+	fmt.Fprintln(t, "id\trule\tresult\tby\tfirst seed\tmedian\truns\tcpu\twall")
 	for _, s := range scores {
 		first, median := "-", "-"
 		if b := slices.IndexFunc(s.Blocks, func(b Block) bool { return b.First != nil }); b >= 0 {
@@ -285,11 +285,13 @@ func PrintTable(w io.Writer, scores []Score, seeds int) error {
 		for _, b := range s.Blocks {
 			tried += b.Tried
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%d\t%v\n", s.ID, s.Rule, s.verdict(), cmp.Or(s.by(), "-"), first, median, tried, s.Elapsed.Round(100*time.Millisecond))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%d\t%v\t%v\n", s.ID, s.Rule, s.verdict(), cmp.Or(s.by(), "-"), first, median, tried,
+			s.cost().Round(100*time.Millisecond), s.Elapsed.Round(100*time.Millisecond))
 	}
 	if err := t.Flush(); err != nil {
 		return err
 	}
+	printMedianCost(w, scores)
 	for _, s := range scores {
 		s.explain(w)
 	}

@@ -2,13 +2,15 @@ package main
 
 import (
 	"sync"
+	"time"
 )
 
 // Block is the sweep of one block of seeds, up to the first catch.
 type Block struct {
-	First  *Outcome // the catching outcome with the lowest seed, or nil
-	Depth  uint64   // seeds from the block's start to First, itself included
-	Tried  int      // runs that were needed, in the order of seeds
+	First  *Outcome      // the catching outcome with the lowest seed, or nil
+	Depth  uint64        // seeds from the block's start to First, itself included
+	Tried  int           // runs that were needed, in the order of seeds
+	CPU    time.Duration // processor time of those runs
 	Errors []Outcome
 	Doubts []Outcome // catches that do not count: the unpatched build does not pass there
 }
@@ -92,6 +94,7 @@ func (s *sweep) block(start uint64) Block {
 	b := Block{Tried: s.stop}
 	for i := range s.stop {
 		o := s.outcomes[i]
+		b.CPU += o.CPU
 		switch {
 		case s.doubtful[i]:
 			b.Doubts = append(b.Doubts, o)

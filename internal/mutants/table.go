@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // UpdateTable writes what was measured into the table of a document in Markdown: the rows
@@ -66,6 +67,9 @@ func (s Score) row() string {
 		runs = fmt.Sprint(s.tried())
 	case len(s.Blocks) > 0:
 		runs = fmt.Sprintf("more than %d", s.Blocks[0].Tried)
+	}
+	if seconds := s.cost().Round(time.Second) / time.Second; seconds > 0 {
+		runs += fmt.Sprintf(" (%d s)", seconds)
 	}
 	return fmt.Sprintf("| %s | %s | %s | %s |", s.ID, s.Rule, strings.Join(by, ", "), runs)
 }
