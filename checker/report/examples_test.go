@@ -17,6 +17,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/browser"
 )
 
 // anomalous is the report of a store that serves reads too early, with the events of
@@ -60,25 +61,25 @@ func TestExampleInBrowser(t *testing.T) {
 	if err := rep.Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	ctx := browser(t)
+	ctx := browser.Start(t)
 	messages := chromedp.Console(ctx)
 	if err := chromedp.Do(ctx, chromedp.Navigate("file://"+filepath.Join(dir, "index.html")), chromedp.WaitVisible(chromedp.CSS("#examples .picture svg")), chromedp.Sleep(200*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
-	order := ask[string](ctx, t, `[...document.querySelectorAll("#verdict, #check-list-append, #examples, #points")].sort((a, b) => a.getBoundingClientRect().top - b.getBoundingClientRect().top).map(e => e.id).join(" ")`)
+	order := browser.Eval[string](ctx, t, `[...document.querySelectorAll("#verdict, #check-list-append, #examples, #points")].sort((a, b) => a.getBoundingClientRect().top - b.getBoundingClientRect().top).map(e => e.id).join(" ")`)
 	if order != "verdict examples check-list-append points" {
 		t.Errorf("from top to bottom the page shows %s", order)
 	}
-	open := ask[string](ctx, t, `[...document.querySelectorAll(".example[open] > summary b")].map(e => e.textContent).join(" ")`)
+	open := browser.Eval[string](ctx, t, `[...document.querySelectorAll(".example[open] > summary b")].map(e => e.textContent).join(" ")`)
 	if open != first.Name {
 		t.Errorf("open are the examples %q, want %q", open, first.Name)
 	}
-	boxes := ask[int](ctx, t, `document.querySelectorAll(".example[open] svg .txn").length`)
-	inside := ask[bool](ctx, t, `(() => { const p = document.querySelector(".example[open] .picture svg").getBoundingClientRect(); return [...document.querySelectorAll(".example[open] svg text")].every(e => { const b = e.getBoundingClientRect(); return b.width > 0 && b.left >= p.left && b.right <= p.right && b.top >= p.top && b.bottom <= p.bottom }) })()`)
+	boxes := browser.Eval[int](ctx, t, `document.querySelectorAll(".example[open] svg .txn").length`)
+	inside := browser.Eval[bool](ctx, t, `(() => { const p = document.querySelector(".example[open] .picture svg").getBoundingClientRect(); return [...document.querySelectorAll(".example[open] svg text")].every(e => { const b = e.getBoundingClientRect(); return b.width > 0 && b.left >= p.left && b.right <= p.right && b.top >= p.top && b.bottom <= p.bottom }) })()`)
 	if boxes != len(first.Ops) || !inside {
 		t.Errorf("%d boxes of %d transactions, all text inside the picture: %v", boxes, len(first.Ops), inside)
 	}
-	words := ask[string](ctx, t, `document.querySelector(".example[open]").innerText`)
+	words := browser.Eval[string](ctx, t, `document.querySelector(".example[open]").innerText`)
 	for _, e := range first.Edges {
 		if !strings.Contains(words, e.Text) {
 			t.Errorf("the example does not say %q", e.Text)
@@ -92,20 +93,20 @@ func TestExampleInBrowser(t *testing.T) {
 			}
 		}
 	}
-	if rows, want := ask[int](ctx, t, `document.querySelectorAll(".example[open] .events tbody tr").length`), 30*len(first.Ops)+1; rows != want {
+	if rows, want := browser.Eval[int](ctx, t, `document.querySelectorAll(".example[open] .events tbody tr").length`), 30*len(first.Ops)+1; rows != want {
 		t.Errorf("%d events are shown, want %d", rows, want)
 	}
 	if !strings.Contains(words, "-seed 5 -why 2040") {
 		t.Error("the example does not tell how to ask for more")
 	}
-	if wide := ask[int](ctx, t, `document.documentElement.scrollWidth - innerWidth`); wide > 0 {
+	if wide := browser.Eval[int](ctx, t, `document.documentElement.scrollWidth - innerWidth`); wide > 0 {
 		t.Errorf("the page is %d px wider than the window", wide)
 	}
 	if shots := os.Getenv("REPORT_SHOTS"); shots != "" {
 		keepShots(ctx, t, shots)
 	}
 	const last = "the test has seen enough"
-	ask[bool](ctx, t, `console.log("`+last+`"), true`)
+	browser.Eval[bool](ctx, t, `console.log("`+last+`"), true`)
 	for m, err := range messages {
 		if err != nil {
 			t.Fatal(err)

@@ -146,6 +146,10 @@ func (r *Report) HTML(w io.Writer) error {
 	return err
 }
 
+// Stylesheet returns the style of a report, and the content security policy for a page that has
+// this style and no scripts.
+func Stylesheet() (template.CSS, template.HTMLAttr) { return template.CSS(pageCSS), policy(pageCSS) }
+
 // policy allows the inline blocks by their hashes and nothing else: no network,
 // no frames, no forms, no script that a history smuggled in.
 func policy(style string, scripts ...string) template.HTMLAttr {

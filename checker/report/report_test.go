@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -16,6 +15,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/browser"
 )
 
 // Equal reports give equal bytes, all files are there and none of an earlier report, and the
@@ -122,36 +122,11 @@ func TestPointsAreThinned(t *testing.T) {
 	}
 }
 
-func browser(t *testing.T) context.Context {
-	t.Helper()
-	path := ""
-	for _, name := range []string{"chromium", "chromium-browser", "google-chrome", "chrome"} {
-		if p, err := exec.LookPath(name); err == nil {
-			path = p
-			break
-		}
-	}
-	if path == "" {
-		t.Skip("no browser (chromium, chromium-browser, google-chrome, chrome) on the path: the page was not opened")
-	}
-	opts := append(chromedp.DefaultExecAllocatorOptions[:], chromedp.ExecPath(path), chromedp.WindowSize(1280, 900), chromedp.Flag("hide-scrollbars", true))
-	if os.Geteuid() == 0 {
-		opts = append(opts, chromedp.NoSandbox)
-	}
-	ctx, cancel := chromedp.NewExecAllocator(context.Background(), opts...)
-	t.Cleanup(cancel)
-	ctx, cancel = chromedp.NewContext(ctx)
-	t.Cleanup(cancel)
-	ctx, cancel = context.WithTimeout(ctx, 60*time.Second)
-	t.Cleanup(cancel)
-	return ctx
-}
-
 // The page opens from disk in a browser: no error on the console, no violation of
 // its own policy, charts drawn, the verdict there, nothing wider than the window.
 // REPORT_SHOTS=dir keeps pictures of it, for the README.
 func TestPageInBrowser(t *testing.T) {
-	ctx := browser(t)
+	ctx := browser.Start(t)
 	dir := t.TempDir()
 	if err := sample(20_000).Write(dir); err != nil {
 		t.Fatal(err)
@@ -160,11 +135,11 @@ func TestPageInBrowser(t *testing.T) {
 	if err := chromedp.Do(ctx, chromedp.Navigate("file://"+filepath.Join(dir, "index.html")), chromedp.WaitVisible(chromedp.CSS("#verdict")), chromedp.Sleep(300*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
-	verdict := ask[string](ctx, t, `document.querySelector("#verdict").innerText`)
-	charts := ask[string](ctx, t, `document.documentElement.dataset.charts || ""`)
-	inked := ask[int](ctx, t, `[...document.querySelectorAll(".chart canvas")].filter(c => { const d = c.getContext("2d").getImageData(0, 0, c.width, c.height).data; let n = 0; for (let i = 3; i < d.length; i += 4) if (d[i] > 0) n++; return n > d.length / 4 / 50 }).length`)
-	overflow := ask[int](ctx, t, `document.documentElement.scrollWidth - innerWidth`)
-	took := ask[float64](ctx, t, `performance.getEntriesByType("navigation")[0].domComplete`)
+	verdict := browser.Eval[string](ctx, t, `document.querySelector("#verdict").innerText`)
+	charts := browser.Eval[string](ctx, t, `document.documentElement.dataset.charts || ""`)
+	inked := browser.Eval[int](ctx, t, `[...document.querySelectorAll(".chart canvas")].filter(c => { const d = c.getContext("2d").getImageData(0, 0, c.width, c.height).data; let n = 0; for (let i = 3; i < d.length; i += 4) if (d[i] > 0) n++; return n > d.length / 4 / 50 }).length`)
+	overflow := browser.Eval[int](ctx, t, `document.documentElement.scrollWidth - innerWidth`)
+	took := browser.Eval[float64](ctx, t, `performance.getEntriesByType("navigation")[0].domComplete`)
 	if !strings.Contains(verdict, "Violation") || !strings.Contains(verdict, "not linearizable") {
 		t.Errorf("the verdict reads %q", verdict)
 	}
@@ -180,7 +155,7 @@ func TestPageInBrowser(t *testing.T) {
 		keepShots(ctx, t, shots)
 	}
 	const last = "the test has seen enough"
-	ask[bool](ctx, t, `console.log("`+last+`"), true`)
+	browser.Eval[bool](ctx, t, `console.log("`+last+`"), true`)
 	for m, err := range messages {
 		if err != nil {
 			t.Fatal(err)
@@ -217,15 +192,6 @@ func zoom(ctx context.Context, t *testing.T) {
 	if shown, err = chromedp.Run(ctx, chromedp.Evaluate[string](back, chromedp.EvalAwaitPromise)); err != nil || !strings.HasPrefix(shown, "0.0 ") {
 		t.Errorf("after a double click the chart shows %q (%v)", shown, err)
 	}
-}
-
-func ask[T any](ctx context.Context, t *testing.T, expression string) T {
-	t.Helper()
-	v, err := chromedp.Run(ctx, chromedp.Evaluate[T](expression))
-	if err != nil {
-		t.Fatalf("%s: %v", expression, err)
-	}
-	return v
 }
 
 func keepShots(ctx context.Context, t *testing.T, dir string) {

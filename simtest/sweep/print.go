@@ -55,6 +55,9 @@ func (s *sweeping) print(sum *summary) error {
 	for _, t := range sum.Scenarios {
 		events, virtual = events+t.Events, virtual+t.Virtual
 	}
+	if page := s.pageFile(); page != "" {
+		fmt.Fprintf(w, "\npage %s\n", page)
+	}
 	fmt.Fprintf(w, "\n%s\n", output.Pace(events, virtual, sum.Wall))
 	if sum.Reused > 0 {
 		fmt.Fprintf(w, "%d results were reused from an earlier sweep with the same build and inputs\n", sum.Reused)
@@ -81,16 +84,20 @@ func (s *sweeping) print(sum *summary) error {
 // probe was reached, since the sweep's scenarios are then about something else.
 func printUnused(w io.Writer, catalog []run.Section, unreached []string) {
 	for _, section := range catalog {
-		var unused []string
-		for _, e := range section.Entries {
-			if section.Coverage && slices.Contains(unreached, e.Name) {
-				unused = append(unused, e.Name)
-			}
-		}
-		if len(unused) > 0 && len(unused) < len(section.Entries) {
+		if unused := unreachedIn(section, unreached); section.Coverage && len(unused) > 0 && len(unused) < len(section.Entries) {
 			fmt.Fprintf(w, "\n%s never used: %d of %d\n%s\n", section.Title, len(unused), len(section.Entries), output.Indent(output.Flow(unused, 100)))
 		}
 	}
+}
+
+// unreachedIn returns the names of a section's entries that are among the unreached probes.
+func unreachedIn(section run.Section, unreached []string) (names []string) {
+	for _, e := range section.Entries {
+		if slices.Contains(unreached, e.Name) {
+			names = append(names, e.Name)
+		}
+	}
+	return names
 }
 
 // command is the line that makes the sweep again.

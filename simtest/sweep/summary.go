@@ -30,17 +30,18 @@ type summary struct {
 
 // tally counts the outcomes of one scenario.
 type tally struct {
-	Scenario string                `json:"scenario"`
-	Runs     int                   `json:"runs"`
-	Outcomes map[string]int        `json:"outcomes"` // none of those that did not occur
-	Events   uint64                `json:"events"`
-	Virtual  int64                 `json:"virtual_ns"`
-	Wall     int64                 `json:"wall_ns"` // of the runs, one after another
-	Blame    map[string]blameCount `json:"checks,omitempty"`
-	Faults   map[string]kindCount  `json:"faults,omitempty"`
-	Ranges   []run.EventCount      `json:"range_events,omitempty"`      // over all runs, every kind
-	Counted  int                   `json:"range_events_runs,omitempty"` // runs that told of them
-	Missing  []string              `json:"missing_events,omitempty"`    // that the scenario is there to have
+	Scenario string                  `json:"scenario"`
+	Runs     int                     `json:"runs"`
+	Outcomes map[string]int          `json:"outcomes"` // none of those that did not occur
+	Events   uint64                  `json:"events"`
+	Virtual  int64                   `json:"virtual_ns"`
+	Wall     int64                   `json:"wall_ns"` // of the runs, one after another
+	Blame    map[string]blameCount   `json:"checks,omitempty"`
+	Groups   map[string]failureGroup `json:"signatures,omitempty"`
+	Faults   map[string]kindCount    `json:"faults,omitempty"`
+	Ranges   []run.EventCount        `json:"range_events,omitempty"`      // over all runs, every kind
+	Counted  int                     `json:"range_events_runs,omitempty"` // runs that told of them
+	Missing  []string                `json:"missing_events,omitempty"`    // that the scenario is there to have
 }
 
 // enoughRuns is how many runs of a scenario must have had each kind of event that it is there
@@ -113,6 +114,9 @@ func (sum *summary) add(r *run.Result) {
 	t := sum.of(r.Scenario)
 	t.Runs++
 	t.Outcomes[run.Outcomes[r.Exit]]++
+	if r.Exit != run.ExitOK {
+		t.group(groupOf(r))
+	}
 	t.Events += r.Events
 	t.Virtual += r.Virtual
 	t.Wall += r.Wall
@@ -159,6 +163,9 @@ func (sum *summary) merge(other *summary) {
 		}
 		for _, e := range o.Ranges {
 			t.count(e)
+		}
+		for signature, g := range o.Groups {
+			t.group(signature, g)
 		}
 		for check, b := range o.Blame {
 			t.blame(check, b)

@@ -79,7 +79,7 @@ func (s *sweeping) run() (int, error) {
 	if o.JSON {
 		tell = s.printLines
 	}
-	err := tell(sum)
+	err := errors.Join(s.writePage(sum), tell(sum))
 	s.tellGitHub(sum)
 	if err = errors.Join(err, s.writeJUnit(sum)); s.stopped && s.trials.sharded {
 		return run.ExitStopped, err

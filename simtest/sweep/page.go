@@ -1,0 +1,216 @@
+package sweep
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"errors"
+	"fmt"
+	"html/template"
+	"maps"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/report"
+	"simulacrum/simtest/run"
+)
+
+//go:embed page.html
+var pageHTML string
+
+// maxPageGroups limits the groups of failures on the page.
+const maxPageGroups = 100
+
+// page is the data of a sweep's index.html. Its size does not depend on the number of runs.
+type page struct {
+	Policy template.HTMLAttr
+	Style  template.CSS
+
+	Outcome, Class, Glyph, Reason string
+	Command                       string
+	Simulated                     time.Duration
+	Sum                           *summary
+
+	Groups     []*pageGroup
+	MoreGroups int
+	Columns    []string // the outcomes that occurred
+	Faults     []pageFault
+	Unreached  []pageSection
+}
+
+// pageGroup is the failures of all scenarios that have one signature.
+type pageGroup struct {
+	example                 // the smallest
+	Scenario, Again  string // of the example
+	Outcome          string
+	Failed, Runs     int // Runs counts the scenarios with such a failure
+	Scenarios        []string
+	Report, ReportOf string // link to the report of a run in the group, if one was written
+}
+
+// Rate returns the share of runs that failed.
+func (g *pageGroup) Rate() string {
+	return fmt.Sprintf("%.3g %%", 100*float64(g.Failed)/float64(g.Runs))
+}
+
+// CleanRuns returns how many passing runs show that the failure is gone.
+func (g *pageGroup) CleanRuns() int { return cleanRunsNeeded(g.Failed, g.Runs) }
+
+type pageFault struct {
+	Kind string
+	kindCount
+}
+
+type pageSection struct {
+	Title string
+	Total int
+	Names []string
+}
+
+// pageFile returns the path of the sweep's page, or "" for a shard, which sees only some results.
+func (s *sweeping) pageFile() string {
+	if s.trials.sharded {
+		return ""
+	}
+	return filepath.Join(s.opts.Out, "index.html")
+}
+
+// writePage replaces the sweep's page atomically, since sweeps may share a folder.
+func (s *sweeping) writePage(sum *summary) error {
+	name := s.pageFile()
+	if name == "" {
+		return nil
+	}
+	t, err := template.New("sweep").Parse(pageHTML)
+	if err != nil {
+		return err
+	}
+	var text bytes.Buffer
+	if err := t.Execute(&text, s.pageOf(sum)); err != nil {
+		return err
+	}
+	temporary := fmt.Sprintf("%s.%d.tmp", name, os.Getpid())
+	if err := cmp.Or(os.WriteFile(temporary, text.Bytes(), 0o666), os.Rename(temporary, name)); err != nil {
+		return errors.Join(fmt.Errorf("writing the sweep's page: %w", err), os.RemoveAll(temporary))
+	}
+	return nil
+}
+
+func (s *sweeping) pageOf(sum *summary) *page {
+	p := &page{Outcome: sum.Outcome, Command: s.command(), Sum: sum, Groups: s.pageGroups(sum)}
+	p.Style, p.Policy = report.Stylesheet()
+	p.Class, p.Glyph = appearance(sum.Exit)
+	failed, faults := 0, map[string]kindCount{}
+	for _, t := range sum.Scenarios {
+		failed += t.Runs - t.Outcomes[run.Outcomes[run.ExitOK]]
+		p.Simulated += time.Duration(t.Virtual).Round(time.Second)
+		for kind, n := range t.Faults {
+			faults[kind] = kindCount{faults[kind].Planned + n.Planned, faults[kind].Effective + n.Effective}
+		}
+	}
+	p.Reason = fmt.Sprintf("%d of %s passed", sum.Runs-failed, checker.Plural(sum.Runs, "run"))
+	if failed > 0 {
+		p.Reason += "; the others have " + checker.Plural(len(p.Groups), "signature")
+	}
+	if len(p.Groups) > maxPageGroups {
+		p.Groups, p.MoreGroups = p.Groups[:maxPageGroups], len(p.Groups)-maxPageGroups
+	}
+	for _, code := range columns {
+		if slices.ContainsFunc(sum.Scenarios, func(t tally) bool { return t.Outcomes[run.Outcomes[code]] > 0 }) {
+			p.Columns = append(p.Columns, run.Outcomes[code])
+		}
+	}
+	for _, kind := range slices.Sorted(maps.Keys(faults)) {
+		p.Faults = append(p.Faults, pageFault{kind, faults[kind]})
+	}
+	p.Unreached = unreachedSections(s.runner.Catalog(), sum)
+	return p
+}
+
+// appearance returns the CSS class and the symbol of an exit code.
+func appearance(exit int) (class, glyph string) {
+	switch exit {
+	case run.ExitOK:
+		return "ok", "✓"
+	case run.ExitUnknown:
+		return "unknown", "?"
+	case run.ExitVacuous:
+		return "vacuous", "∅"
+	}
+	return "violation", "✕"
+}
+
+// pageGroups merges the scenarios' groups, and orders them by gravity and then by frequency.
+func (s *sweeping) pageGroups(sum *summary) []*pageGroup {
+	bySignature := map[string]*pageGroup{}
+	for _, t := range sum.Scenarios {
+		for signature, g := range t.Groups {
+			merged := bySignature[signature]
+			if merged == nil {
+				merged = &pageGroup{Outcome: run.Outcomes[g.Smallest.Exit]}
+				bySignature[signature] = merged
+			}
+			if merged.Failed == 0 || g.Smallest.compare(merged.example) < 0 {
+				merged.example, merged.Scenario = g.Smallest, t.Scenario
+			}
+			merged.Failed, merged.Runs = merged.Failed+g.Runs, merged.Runs+t.Runs
+			merged.Scenarios = append(merged.Scenarios, t.Scenario)
+		}
+	}
+	for _, r := range sum.failures {
+		signature, _ := groupOf(r)
+		if g := bySignature[signature]; g != nil && (g.Report == "" || r.Scenario == g.Scenario && r.Seed == g.Seed) {
+			s.linkReport(g, r)
+		}
+	}
+	var groups []*pageGroup
+	for _, signature := range slices.Sorted(maps.Keys(bySignature)) {
+		g := bySignature[signature]
+		g.Again = s.reproduce(&run.Result{Scenario: g.Scenario, Seed: g.Seed, Exit: g.Exit})
+		groups = append(groups, g)
+	}
+	slices.SortStableFunc(groups, func(a, b *pageGroup) int {
+		switch {
+		case a.Exit == b.Exit:
+			return b.Failed - a.Failed
+		case run.Gravest(a.Exit, b.Exit) == a.Exit:
+			return -1
+		}
+		return 1
+	})
+	return groups
+}
+
+// linkReport links the group to the report of r, if r has written one.
+func (s *sweeping) linkReport(g *pageGroup, r *run.Result) {
+	if !s.results.reported(s.trialOf(r)) {
+		return
+	}
+	q := s.opts.Request
+	q.Scenario, q.Seed = r.Scenario, r.Seed
+	folder := run.Folder(s.runner, q)
+	if _, err := os.Stat(filepath.Join(folder, "index.html")); err == nil {
+		g.Report, g.ReportOf = "./"+url.PathEscape(filepath.Base(folder))+"/index.html", fmt.Sprintf("%s, seed %d", r.Scenario, r.Seed)
+	}
+}
+
+// unreachedSections divides the probes that no run reached into the catalog's coverage sections,
+// such as optimizer rules, and the rest.
+func unreachedSections(catalog []run.Section, sum *summary) []pageSection {
+	rest := pageSection{Title: "probes", Total: sum.Probes, Names: slices.Clone(sum.Unreached)}
+	var sections []pageSection
+	for _, c := range catalog {
+		if !c.Coverage {
+			continue
+		}
+		names := unreachedIn(c, sum.Unreached)
+		sections = append(sections, pageSection{c.Title, len(c.Entries), names})
+		rest.Total -= len(c.Entries)
+		rest.Names = slices.DeleteFunc(rest.Names, func(name string) bool { return slices.Contains(names, name) })
+	}
+	return slices.DeleteFunc(append([]pageSection{rest}, sections...), func(s pageSection) bool { return len(s.Names) == 0 })
+}

@@ -1,0 +1,111 @@
+package sweep
+
+import (
+	"cmp"
+	"math"
+	"regexp"
+	"sort"
+	"strings"
+	"unicode"
+
+	"simulacrum/simtest/run"
+)
+
+// failureGroup summarizes the failing runs of one scenario that have the same signature.
+type failureGroup struct {
+	Runs     int     `json:"runs"`
+	Smallest example `json:"smallest"`
+}
+
+// example is one failing run.
+type example struct {
+	Seed   uint64 `json:"seed"`
+	Exit   int    `json:"exit"`
+	Faults int    `json:"faults"` // that had an effect
+	Events uint64 `json:"events"`
+	Reason string `json:"reason"`
+}
+
+// compare orders examples from the easiest to debug: few faults first, then few events.
+func (e example) compare(other example) int {
+	return cmp.Or(cmp.Compare(e.Faults, other.Faults), cmp.Compare(e.Events, other.Events), cmp.Compare(e.Seed, other.Seed))
+}
+
+const (
+	// signatureWords is how many words of a failure's description distinguish it from others.
+	signatureWords = 12
+	// maxReasonRunes limits an example's description, which is stored with every block.
+	maxReasonRunes = 300
+)
+
+// particulars matches the parts of a description that vary between runs with one cause.
+var particulars = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\([^()]*\)|\[[^\[\]]*\]`)
+
+// groupOf returns the signature of a failing run, and the group that has only this run.
+func groupOf(r *run.Result) (signature string, g failureGroup) {
+	check, text := cause(r)
+	text, _, _ = strings.Cut(text, "\n")
+	e := example{Seed: r.Seed, Exit: r.Exit, Events: r.Events, Reason: check + ": " + text}
+	if runes := []rune(e.Reason); len(runes) > maxReasonRunes {
+		e.Reason = string(runes[:maxReasonRunes]) + "…"
+	}
+	for _, f := range r.Faults {
+		if f.Effects > 0 {
+			e.Faults++
+		}
+	}
+	return run.Outcomes[r.Exit] + ": " + check + ": " + generalize(text), failureGroup{Runs: 1, Smallest: e}
+}
+
+// cause returns the first check that accounts for a run's exit code, and its summary.
+func cause(r *run.Result) (check, text string) {
+	for _, v := range r.Verdicts {
+		if v.Exit() == r.Exit {
+			return v.Check, v.Summary
+		}
+	}
+	if r.Exit == run.ExitNotDeterministic {
+		return "determinism", "two runs of one seed differ"
+	}
+	return "simulator", cmp.Or(r.Internal, r.Unwritten)
+}
+
+// generalize removes numbers, names with digits, quotations and plural endings from a description.
+func generalize(text string) string {
+	var words []string
+	for word := range strings.FieldsSeq(particulars.ReplaceAllString(text, " ")) {
+		word = strings.TrimSuffix(strings.TrimRight(word, ".,:;"), "s")
+		if word != "" && !strings.ContainsFunc(word, unicode.IsDigit) {
+			words = append(words, word)
+		}
+	}
+	return strings.Join(words[:min(len(words), signatureWords)], " ")
+}
+
+// group adds failing runs to the tally.
+func (t *tally) group(signature string, g failureGroup) {
+	if t.Groups == nil {
+		t.Groups = map[string]failureGroup{}
+	}
+	if old, ok := t.Groups[signature]; ok {
+		if g.Runs += old.Runs; old.Smallest.compare(g.Smallest) < 0 {
+			g.Smallest = old.Smallest
+		}
+	}
+	t.Groups[signature] = g
+}
+
+// cleanRunsNeeded returns how many further runs must pass to show, with 95% confidence, that a
+// failure seen in failed of runs is gone. It is the smallest number for which Fisher's exact test
+// rejects an unchanged failure rate, so it allows for the uncertainty of a rate from few failures.
+func cleanRunsNeeded(failed, runs int) int {
+	logFactorial := func(n int) float64 {
+		v, _ := math.Lgamma(float64(n + 1))
+		return v
+	}
+	// One failure needs the most: 19 times as many runs.
+	return sort.Search(19*runs, func(clean int) bool {
+		allEarly := logFactorial(runs) - logFactorial(runs-failed) + logFactorial(runs+clean-failed) - logFactorial(runs+clean)
+		return allEarly <= math.Log(0.05)
+	})
+}
