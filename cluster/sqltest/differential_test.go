@@ -271,6 +271,16 @@ func (c *comparison) runSeed(seed uint64) {
 			return
 		}
 	}
+	for _, t := range g.Schema.Tables {
+		// If the loaded rows differ, most statements would, for no reason of their own.
+		before := c.counts["differ"]
+		if t.View == "" {
+			c.compare(g.Dump(t))
+		}
+		if c.counts["differ"] > before {
+			return
+		}
+	}
 	kinds := []func() smith.Statement{g.Query, g.Expression, g.Query, g.DML, g.Query, g.Expression}
 	for i := range statementsPerSchema {
 		c.compare(kinds[i%len(kinds)]())
@@ -368,4 +378,28 @@ func TestRowIsNotDistinctFromNulls(t *testing.T) {
 	if err != nil || len(got.Rows) != 1 {
 		t.Errorf("got %v, %v; want one row", got, err)
 	}
+}
+
+// TestSkippedRowDisplacesNoOther checks that only inserted rows conflict with later rows.
+func TestSkippedRowDisplacesNoOther(t *testing.T) {
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		session, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
+		for _, tc := range []struct{ sql, want string }{
+			{"CREATE TABLE t (a INT PRIMARY KEY, b INT UNIQUE)", "[]"},
+			{"INSERT INTO t VALUES (1, 1)", "[]"},
+			{"INSERT INTO t VALUES (2, 1), (2, 2) ON CONFLICT DO NOTHING RETURNING a, b", "[[2 2]]"},
+			{"SET dialect = postgresql", "[]"},
+			{"INSERT INTO t VALUES (3, 3), (4, 3), (4, NULL), (5, NULL) ON CONFLICT DO NOTHING RETURNING a, b", "[[3 3] [4 NULL] [5 NULL]]"},
+		} {
+			var r client.Result
+			if err == nil {
+				err = session.Query(task, tc.sql, &r)
+			}
+			if got := fmt.Sprint(r.Texts()); got != tc.want {
+				t.Errorf("%s: got %s, want %s", tc.sql, got, tc.want)
+			}
+		}
+		return err
+	})
 }

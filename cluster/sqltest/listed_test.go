@@ -61,6 +61,7 @@ var (
 	libmCall         = regexp.MustCompile(`\b(a?(sin|cos|tan|cot)[hd]?|atan2d?|exp|ln|log|log10|cbrt|pow|power)\(|\|\|/| \^ `)
 	uncheckedInPG    = regexp.MustCompile(`\bmake_interval\(|\bage\(.*infinity|'294000-.* - | - '294000-`)
 	scaledInt4       = regexp.MustCompile(`to_char\('-?\d{7,}'::INT4, '[^']*V`)
+	groupingSets     = regexp.MustCompile(`ROLLUP|CUBE|GROUPING SETS`)
 	hugeOffset       = regexp.MustCompile(`^time zone displacement out of range: "-?\d{3,}:\d\d:\d\d"$`)
 	buildsJSONObject = regexp.MustCompile(`jsonb?_|::JSONB`)
 )
@@ -88,6 +89,9 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 	case (theirs.code() == "42P21" || theirs.code() == "42P22") && ours.equal(c.runWithoutFieldSelections(s)):
 		return "a field of an anonymous row can be compared"
 	case !ours.equal(c.runAdjusted(s)):
+		if groupingSets.MatchString(s.SQL) && ours.equal(c.runWithoutPullUp(s)) {
+			return "grouping keys that are the same column stay separate"
+		}
 		return ""
 	case libmCall.MatchString(s.SQL):
 		return "last digit of float functions"
@@ -104,24 +108,44 @@ func (c *comparison) runWithLinkedZone(s smith.Statement) answer {
 
 // runWithoutFieldSelections replaces each (ROW(a, b)).f1, which loses its collation, with a.
 func (c *comparison) runWithoutFieldSelections(s smith.Statement) answer {
-	var open []int // the offsets of the open parentheses
-	sql, quoted := []byte(s.SQL), false
-	for i, b := range sql {
-		switch {
+	s.SQL = rewriteGroups(s.SQL, func(group string) string {
+		if args, ok := strings.CutPrefix(group, "((ROW("); ok && strings.HasSuffix(args, ")).f1)") {
+			return "(fst(" + strings.TrimSuffix(args, ").f1)") + ")"
+		}
+		return group
+	})
+	return c.runAdjusted(s)
+}
+
+// runWithoutPullUp keeps PostgreSQL from merging subqueries into a query with grouping sets, which
+// makes it confuse two keys that are the same column.
+func (c *comparison) runWithoutPullUp(s smith.Statement) answer {
+	s.SQL = rewriteGroups(s.SQL, func(group string) string {
+		if strings.HasPrefix(group, "(SELECT ") {
+			return "(SELECT * FROM " + group + " AS kept OFFSET 0)"
+		}
+		return group
+	})
+	return c.runAdjusted(s)
+}
+
+// rewriteGroups replaces each part of sql that is in parentheses, from the inside out.
+func rewriteGroups(sql string, rewrite func(group string) string) string {
+	var out []byte
+	var open []int // offsets in out
+	quoted := false
+	for _, b := range []byte(sql) {
+		switch out = append(out, b); {
 		case b == '\'':
 			quoted = !quoted
 		case b == '(' && !quoted:
-			open = append(open, i)
+			open = append(open, len(out)-1)
 		case b == ')' && !quoted:
 			start := open[len(open)-1]
-			if open = open[:len(open)-1]; strings.HasPrefix(s.SQL[start:], "(ROW(") && strings.HasPrefix(s.SQL[i:], ").f1") {
-				copy(sql[start:], "(fst(")
-				copy(sql[i:], ")   ")
-			}
+			out, open = append(out[:start], rewrite(string(out[start:]))...), open[:len(open)-1]
 		}
 	}
-	s.SQL = string(sql)
-	return c.runAdjusted(s)
+	return string(out)
 }
 
 // equalCells reports whether all cells are equal, or accepted by equivalent.

@@ -164,7 +164,14 @@ func checkViolation(t *catalog.Table, c *catalog.Check) func() error {
 // ignoreConflicts leaves out new rows that collide with the table or with an earlier new row.
 func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 	b := m.b
-	for _, a := range m.arbiters(oc) {
+	arbiters := m.arbiters(oc)
+	var position scalar.Col
+	// The exact method holds all new rows in memory, so only the PostgreSQL dialect uses it.
+	if len(arbiters) > 1 && m.rel.Props().Max > 2 && !b.cockroach() {
+		position = b.m.NewCol("position", types.IntType)
+		m.rel = b.f.Add(&memo.Ordinality{Input: m.rel, Col: position})
+	}
+	for _, a := range arbiters {
 		if b.err != nil {
 			return
 		}
@@ -174,12 +181,18 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 			on = append(on, b.stored(inPredicate, a.pred, m.old, types.BoolType), b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType))
 		}
 		m.rel = b.f.Join(plan.Anti, m.rel, table, b.f.Conds(on...))
+	}
+	m.old = nil
+	if position != 0 {
+		m.dropConflictsInOrder(arbiters, position)
+		return
+	}
+	for _, a := range arbiters {
 		if m.rel.Props().Max > 1 {
 			keys := m.conflictKeys(a) // adds columns to m.rel
 			m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: keys})
 		}
 	}
-	m.old = nil
 }
 
 // updateConflicts changes the row that is there already.

@@ -2,6 +2,7 @@ package types
 
 import (
 	"cmp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -168,7 +169,13 @@ func hexGroups(s string) ([]byte, bool) {
 	for i, p := range parts {
 		if i == len(parts)-1 && strings.Contains(p, ".") {
 			v4 := make([]byte, 4)
-			ok := parseIPv4(p, v4, true)
+			// Here PostgreSQL takes an empty number for 0, and refuses leading zeros.
+			numbers := strings.Split(p, ".")
+			for j, n := range numbers[:len(numbers)-1] {
+				numbers[j] = cmp.Or(n, "0")
+			}
+			ok := parseIPv4(strings.Join(numbers, "."), v4, true) &&
+				!slices.ContainsFunc(numbers, func(n string) bool { return len(n) > 1 && n[0] == '0' })
 			return append(out, v4...), ok
 		}
 		n, err := strconv.ParseUint(p, 16, 16)
