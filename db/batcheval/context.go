@@ -91,4 +91,6 @@ type Input struct {
 	Ticket *concurrency.Ticket
 	// Follower: the replica reads what is closed, without the lease.
 	Follower bool
+	// MaxCommandBytes is the size above which the replica refuses the batch's writes; 0: no limit.
+	MaxCommandBytes int64
 }

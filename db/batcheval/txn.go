@@ -162,6 +162,10 @@ func (ev *evaluation) finalize(q *kv.EndTxnRequest, rec *kv.Txn) error {
 		over.LastHeartbeat = over.LastHeartbeat.Forward(rec.LastHeartbeat)
 	}
 	changed, most := int64(0), int64(resolvedAtEnd)
+	if limit := ev.in.MaxCommandBytes; limit > 0 {
+		const bytesPerLock = 4 << 10 // resolving may rewrite the value, and other writes share the command
+		most = min(most, max(limit/bytesPerLock, 1))
+	}
 	d := ev.ec.Desc()
 	if t := q.Trigger; t != nil && t.Merge != nil {
 		d, most = &t.Merge.Left, 0 // what is to be resolved on the right side is here with the commit

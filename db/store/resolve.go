@@ -19,17 +19,23 @@ func (x *Txns) LocksPerSpan() int { return x.set.resolveSpan }
 // resolve has the updates done in their order, several points in one batch, or several spans, whose number of locks is not known: each
 // batch does a limited number. left are those that are not known to be done.
 func (x *Txns) resolve(t env.Task, ups []kv.LockUpdate) (left []kv.LockUpdate, err *kv.Error) {
+	maxRequests, maxKeys := x.set.resolveBatch, int64(x.set.resolveSpan)
 	for len(ups) > 0 {
 		points := ups[0].Span.IsPoint()
 		var reqs []kv.Request
-		for len(reqs) < len(ups) && len(reqs) < x.set.resolveBatch && ups[len(reqs)].Span.IsPoint() == points {
+		for len(reqs) < len(ups) && len(reqs) < maxRequests && ups[len(reqs)].Span.IsPoint() == points {
 			reqs = append(reqs, resolveRequest(ups[len(reqs)]))
 		}
 		h := kv.Header{}
 		if !points {
-			h.MaxKeys = int64(x.set.resolveSpan)
+			h.MaxKeys = maxKeys
 		}
 		br := x.send(t, h, reqs...)
+		if br.Err != nil && br.Err.Kind == kv.BadRequest && (len(reqs) > 1 || h.MaxKeys > 1) {
+			// The command was too large. The same batch would be refused for ever.
+			maxRequests, maxKeys = max(len(reqs)/4, 1), max(maxKeys/4, 1)
+			continue
+		}
 		if br.Err != nil {
 			return ups, br.Err
 		}
