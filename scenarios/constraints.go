@@ -30,8 +30,11 @@ const (
 
 // listConstraints has a row for each column of each constraint that all rows must fulfil. Unique indexes are among them. Primary keys are
 // not looked at: two rows with one key would be one row. The hidden column of an indexed expression is no attribute: its index names it.
+// The key of that index may begin with a region column that the constraint does not list.
 const listConstraints = `SELECT con.contype::STRING, c.relname, con.conname, COALESCE(ca.attname::STRING, (SELECT s.column_name::STRING
-    FROM information_schema.statistics AS s WHERE s.table_name = c.relname AND s.index_name = con.conname AND s.seq_in_index = k.n)), p.relname, pa.attname, pg_get_constraintdef(con.oid),
+    FROM information_schema.statistics AS s WHERE s.table_name = c.relname AND s.index_name = con.conname AND s.seq_in_index = k.n - cardinality(con.conkey) +
+      (SELECT count(*) FROM information_schema.statistics AS o WHERE o.table_name = c.relname AND o.index_name = con.conname AND o.storing = 'NO' AND o.implicit = 'NO'))),
+  (SELECT quote_ident(n.nspname) FROM pg_namespace AS n WHERE n.oid = p.relnamespace) || '.' || quote_ident(p.relname), pa.attname, pg_get_constraintdef(con.oid),
   (SELECT pg_get_expr(x.indpred, x.indrelid) FROM pg_index AS x JOIN pg_class AS i ON i.oid = x.indexrelid WHERE i.relname = con.conname AND x.indrelid = con.conrelid)
 FROM pg_constraint AS con JOIN pg_class AS c ON c.oid = con.conrelid
 CROSS JOIN LATERAL unnest(con.conkey, con.confkey) WITH ORDINALITY AS k(child, parent, n)
@@ -66,7 +69,7 @@ func constraintsOf(rows [][]types.Datum) []*constraint {
 			c.columns = append(c.columns, quoteName(r[3]))
 		}
 		if r[4] != nil {
-			c.parent, c.references = quoteName(r[4]), append(c.references, quoteName(r[5]))
+			c.parent, c.references = types.TextOf(r[4]), append(c.references, quoteName(r[5]))
 		}
 	}
 	// A unique index on an expression has no column to group by; the check of indexes compares it with its table.
