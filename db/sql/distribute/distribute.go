@@ -104,6 +104,14 @@ func (d *divider) node(n plan.Node) plan.Node {
 		return n
 	case *plan.Recursive, *plan.Mutate:
 		return n
+	case *plan.IndexJoin:
+		// Its input may lack the columns of the order, so the input is not distributed alone.
+		if scan := d.drive(n); scan != nil {
+			out = d.gather(n, scan)
+		}
+		if in := n.Input.Base(); out == nil && len(in.Kept()) < len(in.Ordering) {
+			return n
+		}
 	default:
 		if scan := d.drive(n); scan != nil {
 			out = d.gather(n, scan)
@@ -133,8 +141,12 @@ func (d *divider) drive(n plan.Node) *plan.Scan {
 		if n.Limit == 0 && n.Locking == (plan.Locking{}) {
 			return n
 		}
-	case *plan.Filter, *plan.Project:
-		return d.drive(n.Inputs()[0])
+	case *plan.Filter:
+		return d.drive(n.Input)
+	case *plan.Project:
+		if !n.DropsOrder {
+			return d.drive(n.Input)
+		}
 	case *plan.IndexJoin:
 		return d.drive(n.Input)
 	case *plan.LookupJoin:

@@ -188,6 +188,9 @@ type (
 		B     Base
 		Input Node
 		Exprs []scalar.Expr
+		// DropsOrder is set if the rows must stay in an order by columns that the projection drops.
+		// Streams of its output cannot be merged, so it is never distributed.
+		DropsOrder bool
 	}
 	// HashJoin builds a table of the right side. Keys are compared as by EQ: NULL joins nothing.
 	HashJoin struct {

@@ -61,7 +61,7 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 		in := o.optimize(e.Input, need{rows: 2})
 		s.offer(&cand{&plan.OneRow{B: plan.Base{Cols: in.node.Base().Cols}, Input: in.node}, in.start, in.total})
 	case *memo.With:
-		v := o.arrange(o.optimize(e.Value, all(e.ValueOrder)), e.ValueCols)
+		v := o.arrangeOrdered(e.Value, e.ValueOrder, e.ValueCols)
 		in := o.optimize(e.Input, s.n)
 		b := in.node.Base()
 		n := &plan.With{B: plan.Base{Cols: b.Cols, Ordering: b.Ordering, Rows: b.Rows}, Buffer: e.ID, Name: e.Name, Value: v.node, Input: in.node}

@@ -242,6 +242,16 @@ func (o *optimizer) arrange(c *cand, list []scalar.Col) *cand {
 	return r
 }
 
+// arrangeOrdered returns the best plan for e in the given order, with exactly the columns of list.
+func (o *optimizer) arrangeOrdered(e memo.Rel, order []plan.Order, list []scalar.Col) *cand {
+	in := o.optimize(e, all(order))
+	out := o.arrange(in, list)
+	if b := out.node.Base(); out != in && len(order) > 0 {
+		out.node.(*plan.Project).DropsOrder = prefix(b.Kept(), order, e.Props()) < len(order)
+	}
+	return out
+}
+
 // scalar makes an expression ready for execution: subqueries get their plans.
 func (o *optimizer) scalar(e scalar.Expr) scalar.Expr {
 	if e == nil {

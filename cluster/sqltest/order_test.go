@@ -1,0 +1,55 @@
+package sqltest_test
+
+import (
+	"fmt"
+	"testing"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/client"
+	"simulacrum/db/sql/conn"
+	"simulacrum/sim/env"
+)
+
+// expectRows runs pairs of a statement and its printed rows on the first node.
+func expectRows(t *testing.T, w *sqltest.World, steps [][2]string) {
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
+		if err != nil {
+			return err
+		}
+		for _, step := range steps {
+			var r client.Result
+			if err := c.Query(task, step[0], &r); err != nil {
+				return fmt.Errorf("%s: %w", step[0], err)
+			}
+			if got := fmt.Sprint(r.Texts()); step[1] != "" && got != step[1] {
+				t.Errorf("%s: got %s, want %s", step[0], got, step[1])
+			}
+		}
+		return nil
+	})
+}
+
+func TestDistributedOrderByUnselectedColumn(t *testing.T) {
+	expectRows(t, sqltest.New(t, 3), [][2]string{
+		{"CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t SELECT i, i * 10 FROM generate_series(1, 6) AS g (i)"},
+		{"ALTER TABLE t SPLIT AT VALUES (3), (5)"},
+		{"SELECT pg_sleep(30)"}, // the ranges get their replicas
+		{"ALTER TABLE t EXPERIMENTAL_RELOCATE LEASE VALUES (1, 1), (2, 3), (1, 5)"},
+		{"SET distsql = always; SELECT count(*) FROM t"},
+		{"SELECT v FROM t ORDER BY k", "[[10] [20] [30] [40] [50] [60]]"},
+		{"SELECT v FROM t ORDER BY k DESC", "[[60] [50] [40] [30] [20] [10]]"},
+		{"SELECT v FROM t ORDER BY -k", "[[60] [50] [40] [30] [20] [10]]"},
+	})
+}
+
+// Neither the commit nor the later cleanup can resolve all locks in one command.
+func TestLocksExceedCommand(t *testing.T) {
+	w := sqltest.With(t, 1, map[string]int64{"replica.command.bytes": 64 << 10, "txn.resolve.batch": 5000, "txn.resolve.span": 5000})
+	expectRows(t, w, [][2]string{
+		{"CREATE TABLE t (k TEXT PRIMARY KEY); SET statement_timeout = '20s'"},
+		{"BEGIN; INSERT INTO t SELECT lpad(i::TEXT, 100, '0') FROM generate_series(1, 1500) AS g (i); COMMIT"},
+		{"SELECT count(*) FROM t", "[[1500]]"},
+	})
+}
