@@ -95,15 +95,28 @@ func (c *Context) InjectStatistics(tab *catalog.Table, s *tree.InjectStatistics)
 	if values[0] == nil {
 		return sqlstate.New(sqlstate.NullValueNotAllowed, "statistics cannot be NULL")
 	}
+	st, err := ParseStatistics(tab, types.FormatText(values[0], types.JSONType, nil), s.JSON.Position())
+	if err != nil {
+		return err
+	}
+	e := c.Catalog.Edit(c.Task, c.Exec)
+	if err := e.SetStatistics(tab, st); err != nil {
+		return err
+	}
+	return e.Submit()
+}
+
+// ParseStatistics parses the JSON argument of INJECT STATISTICS, which is at the given position.
+func ParseStatistics(tab *catalog.Table, text string, position int) (_ *catalog.Statistics, err error) {
 	var items []statisticJSON
-	if err := json.Unmarshal([]byte(types.FormatText(values[0], types.JSONType, nil)), &items); err != nil {
-		return sqlstate.New(sqlstate.InvalidParameterValue, "the statistics must be an array of objects with integer counts").
-			WithHint("SHOW STATISTICS USING JSON FOR TABLE t shows the form.").At(s.JSON.Position())
+	if err := json.Unmarshal([]byte(text), &items); err != nil {
+		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "the statistics must be an array of objects with integer counts").
+			WithHint("SHOW STATISTICS USING JSON FOR TABLE t shows the form.").At(position)
 	}
 	all := make([]catalog.ColumnStatistics, len(items))
 	for i := range items {
 		if all[i], err = fromJSON(tab, &items[i]); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	slices.SortStableFunc(all, func(a, b catalog.ColumnStatistics) int { return cmp.Compare(a.At, b.At) })
@@ -113,11 +126,7 @@ func (c *Context) InjectStatistics(tab *catalog.Table, s *tree.InjectStatistics)
 		supersede(next, st)
 		st = next
 	}
-	e := c.Catalog.Edit(c.Task, c.Exec)
-	if err := e.SetStatistics(tab, st); err != nil {
-		return err
-	}
-	return e.Submit()
+	return st, nil
 }
 
 func fromJSON(tab *catalog.Table, s *statisticJSON) (catalog.ColumnStatistics, error) {

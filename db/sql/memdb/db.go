@@ -1,5 +1,5 @@
 // Package memdb runs SQL statements over tables in memory, through the same optimizer and the same
-// operators as a cluster: for tests that need many queries and no storage.
+// operators as a cluster: for checks that need many queries and no storage.
 //
 // Before a plan runs, its nodes that reach stored rows are replaced by computed tables: scans that
 // honour spans, order and limit, joins by hash in the place of lookups, and mutations that change the
@@ -27,6 +27,8 @@ type DB struct {
 	Cat *testcat.Catalog
 	// Config is used for all statements.
 	Config search.Config
+	// Sizes are the thresholds of the operators. Zero fields mean the defaults.
+	Sizes  exec.Sizes
 	rows   map[catalog.ID][]row
 	saved  map[catalog.ID][]row // at BEGIN, which ROLLBACK takes back to
 	keys   map[catalog.ID]map[catalog.IndexID]map[string]int
@@ -76,6 +78,10 @@ func (db *DB) Run(s tree.Statement, cfg *search.Config) (*Result, error) {
 		return &Result{}, nil
 	case *tree.Explain:
 		return db.explain(s, cfg)
+	case *tree.CreateStats:
+		return &Result{}, db.analyze(s)
+	case *tree.AlterTable:
+		return &Result{}, db.inject(s)
 	case *tree.CreateIndex:
 		if err := db.Cat.Apply(s); err != nil {
 			return nil, err
@@ -175,7 +181,7 @@ func (x *runner) statement(p *plan.Plan, r *Result) error {
 
 // query runs a node and hands on its rows.
 func (x *runner) query(n plan.Node, out func([]types.Datum)) (int64, error) {
-	c := &exec.Context{Budget: &exec.Budget{Limit: 1 << 30}, Virtual: x.virtual}
+	c := &exec.Context{Budget: &exec.Budget{Limit: 1 << 30}, Virtual: x.virtual, Sizes: x.db.Sizes}
 	c.Eval = &scalar.Context{Settings: x.settings, Session: &session{c: c}, TxnStart: 1e15, StatementStart: 1e15}
 	x.c = c
 	rows, _, err := c.Run(&plan.Plan{Root: x.local(n)}, exec.RunOptions{Out: func(b *types.Batch) error {

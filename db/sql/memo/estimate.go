@@ -123,10 +123,28 @@ next:
 				continue
 			}
 		}
-		part *= m.condPart(c)
+		part *= max(m.condPart(c), m.leastPart(c))
 	}
 	for _, k := range cols {
 		part *= k.part
+	}
+	return part
+}
+
+// leastPart returns a lower bound for a guessed selectivity: the share of the most common value of
+// any column of the condition. Next to col = constant, normalization may reduce the condition to
+// true. Without the bound, adding that equality could raise the estimate.
+func (m *Memo) leastPart(c *Cond) float64 {
+	if e, ok := c.X.(*scalar.Compare); ok && e.Op == scalar.EQ && AsVar(e.Left) != 0 && (c.Cols.Len() == 1 || AsVar(e.Right) != 0) {
+		return 0 // distinct counts estimate an equality with a parameter or a column
+	}
+	part := 0.0
+	for _, col := range c.Cols.List() {
+		if s := m.ColStats(col); s.Hist != nil {
+			part = max(part, s.Hist.MostCommon())
+		} else {
+			part = max(part, (1-s.Nulls)/max(s.Distinct, 1))
+		}
 	}
 	return part
 }

@@ -19,6 +19,7 @@ type Histogram struct {
 	buckets []catalog.Bucket
 	before  []float64 // rows in the buckets before each
 	total   float64
+	most    float64 // rows with the most common value
 }
 
 // End is one end of a range of values.
@@ -37,6 +38,7 @@ func NewHistogram(t *types.Type, buckets []catalog.Bucket) *Histogram {
 	for i := range buckets {
 		h.before[i] = h.total
 		h.total += float64(buckets[i].Equal + buckets[i].Less)
+		h.most = max(h.most, float64(buckets[i].Equal), float64(buckets[i].Less)/float64(max(buckets[i].DistinctLess, 1)))
 	}
 	if h.total == 0 {
 		return nil
@@ -61,6 +63,9 @@ func (h *Histogram) Equal(d types.Datum) float64 {
 	}
 	return float64(h.buckets[i].Less) / float64(h.buckets[i].DistinctLess) / h.total
 }
+
+// MostCommon estimates the share of the rows that have the most common value.
+func (h *Histogram) MostCommon() float64 { return h.most / h.total }
 
 // Between estimates which part of the rows lies between two ends.
 func (h *Histogram) Between(lo, hi End) float64 {
