@@ -39,7 +39,7 @@ func CheckDocs() []CheckDoc {
 		{"indexes", "each SQL index has an entry for each row of its table, and no others"},
 		{"constraints", "every row satisfies CHECK, NOT NULL, UNIQUE and FOREIGN KEY, whether or not an index enforces them"},
 		{"set-null", "ON DELETE SET NULL keeps the rows whose parent was deleted"},
-		{"queries", "a random query gives the same rows in each way in which it is asked, at one timestamp"},
+		{"queries", "generated SQL statements agree with their equivalent forms, keep indexes and constraints intact, and neither hang nor fail internally"},
 		{"session-responses", "every request of a generated SQL session gets the response that the session model predicts"},
 		{"session-rows", "each generated SQL session leaves the rows of its last commit"},
 		{"tpcc", "TPC-C's consistency conditions hold after loading, and at the end"},

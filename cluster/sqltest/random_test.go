@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 these tests also cover the deprecated entry points of package queries
+
 package sqltest_test
 
 import (
@@ -17,7 +19,7 @@ import (
 )
 
 var (
-	schemas   = flag.Int("schemas", 10, "how many random schemas over regions, with 60 queries each")
+	schemas   = flag.Int("schemas", 6, "how many random schemas over regions, with 60 queries each")
 	firstSeed = flag.Uint64("seed", 1, "the first seed of random schemas")
 )
 

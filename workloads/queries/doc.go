@@ -1,13 +1,21 @@
-// Package queries makes random schemas, rows and SQL queries, and judges the answers without knowing
-// the right ones: it asks the same in several ways, which must agree.
+// Package queries checks a database with statements from package smith, without knowing their
+// results. Each oracle runs several statements whose results must be related:
 //
-//	partition    rows where p holds, where it does not, and where it is NULL are all rows; likewise for aggregates, DISTINCT and HAVING
-//	unoptimized  the answer does not depend on which rules of the optimizer are on
-//	plans        nor on what the optimizer believes that things cost
-//	distributed  nor on whether the gateway reads all rows, or other nodes do their part
-//	predicate    SELECT, UPDATE and DELETE choose the same rows by one condition
-//	constants    a subquery may be replaced by its result
-//	estimates    a stricter condition is not estimated to give more rows
+//	partition    the rows for which a condition is true, false and NULL are all rows
+//	unoptimized  a result does not depend on which optimizer rules are on
+//	plans        nor on the costs that the optimizer assumes
+//	distributed  nor on whether other nodes run parts of the query
+//	predicate    SELECT, UPDATE and DELETE select the same rows with one condition
+//	constants    a subquery can be replaced with its result
+//	estimates    an additional condition does not raise the estimated number of rows
+//	identities   different formulations of one query agree
+//	limits       LIMIT and OFFSET return a slice of the full result
+//	parameters   a constant can be replaced with a parameter
+//	writes       the effect of a write does not depend on the optimizer rules
+//	effects      a table holds the rows that a write returned, and its indexes and constraints hold
+//	expressions  a constant expression has the same value when folded and when evaluated
+//	statements   SHOW, EXPLAIN and volatile statements raise no internal error
 //
-// Everything follows from the seed. A client is any connection to a cluster, or tables in memory.
+// An internal error fails every oracle. The seed determines all statements. A Client is a
+// connection to a cluster or to tables in memory.
 package queries

@@ -1,74 +1,39 @@
 package queries
 
 import (
-	"fmt"
-	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/smith"
 )
 
-// Answer is what a statement gives: rows as text with NULL for a NULL, or an error with its SQLSTATE.
-type Answer struct {
-	Rows    [][]string
-	Code    string // "" without an error
-	Message string
-}
-
-// Client runs one SQL statement after the other. Its error ends the run: the database cannot be reached.
-type Client interface {
-	Exec(sql string) (Answer, error)
-}
-
-// Options say what is run.
-type Options struct {
-	Seed    uint64
-	Queries int      // over one schema
-	Rules   []string // of the optimizer: what optimizer_rules_off may name
-	Only    string   // one oracle by its name; "" is all
-}
-
-// Finding is a disagreement.
-type Finding struct {
-	Oracle string
-	Schema []string // the statements that make tables and rows
-	Asked  []string // the statements whose answers disagree
-	Why    string
-}
-
-// String prints a finding as a script with a comment.
-func (f *Finding) String() string {
-	return fmt.Sprintf("-- %s: %s\n%s;\n\n%s;\n", f.Oracle, f.Why, strings.Join(f.Schema, ";\n"), strings.Join(f.Asked, ";\n"))
-}
-
-// run is the judgement on one query.
-type run struct {
-	*generator
-	c       Client
-	o       *Options
-	asked   []string
-	finding *Finding
-	err     error
-	// inconclusive is set once a generated statement has raised an error.
-	inconclusive bool
-}
-
+// oracle generates comparisons of one kind.
 type oracle struct {
-	name  string
-	check func(r *run)
+	name     string
+	weight   int // relative frequency
+	generate func(s *Suite) Comparison
 }
 
 var oracles = []oracle{
-	{"partition", (*run).partition},
-	{"unoptimized", (*run).unoptimized},
-	{"plans", (*run).plans},
-	{"distributed", (*run).distributed},
-	{"predicate", (*run).predicate},
-	{"constants", (*run).constants},
-	{"estimates", (*run).estimates},
+	{"partition", 6, (*Suite).partition},
+	{"unoptimized", 16, (*Suite).unoptimized},
+	{"plans", 10, (*Suite).plans},
+	{"distributed", 12, (*Suite).distributed},
+	{"predicate", 3, (*Suite).predicate},
+	{"constants", 3, (*Suite).constants},
+	{"estimates", 2, (*Suite).estimates},
+	{"identities", 16, (*Suite).identities},
+	{"limits", 10, (*Suite).limits},
+	{"parameters", 3, (*Suite).parameters},
+	{"writes", 3, (*Suite).writes},
+	{"effects", 12, (*Suite).effects},
+	{"expressions", 3, (*Suite).expressions},
+	{"statements", 4, (*Suite).statements},
 }
 
-// Oracles names all oracles.
+// Oracles returns the names of all oracles.
 func Oracles() []string {
 	var out []string
 	for _, o := range oracles {
@@ -77,314 +42,193 @@ func Oracles() []string {
 	return out
 }
 
-// Suite is a random schema with its rows, and random queries over it.
-type Suite struct {
-	tables []table
-	schema []string
-	stats  []string
-	names  int
-}
-
-// NewSuite makes a suite from a seed.
-func NewSuite(seed uint64) *Suite { return newSuite(rand.New(rand.NewPCG(seed, 0x5eed))) }
-
-func newSuite(r *rand.Rand) *Suite {
-	g := &generator{r: r}
-	s := &Suite{schema: g.schema(), tables: g.tables}
-	for _, t := range g.tables {
-		if g.chance(60) {
-			s.stats = append(s.stats, "CREATE STATISTICS s"+t.name+" FROM "+t.name)
+// partition checks that the rows for which a condition is true, false and NULL are all rows.
+func (s *Suite) partition() Comparison {
+	f := s.gen.Filtered()
+	return Comparison{parts: []string{f.Condition, f.List, f.From}, check: func(r *run, parts []string) {
+		query, p := "SELECT "+parts[1]+" FROM "+parts[2], "("+parts[0]+")"
+		whole := r.try(query)
+		var union Answer
+		for _, where := range []string{p, "NOT " + p, p + " IS NULL"} {
+			union.Rows = append(union.Rows, r.try(query+" WHERE "+where).Rows...)
 		}
-	}
-	return s
-}
-
-// Schema are the statements that make the tables, their indexes, rows and statistics.
-func (s *Suite) Schema() []string { return slices.Concat(s.schema, s.stats) }
-
-// Judge asks random queries for one oracle, the n-th in turn unless Options.Only names it, and returns a disagreement, or nil.
-func (s *Suite) Judge(c Client, rng *rand.Rand, n int, o Options) (*Finding, error) {
-	x := oracles[n%len(oracles)]
-	if o.Only != "" && o.Only != x.name {
-		i := slices.IndexFunc(oracles, func(y oracle) bool { return y.name == o.Only })
-		if i < 0 {
-			return nil, fmt.Errorf("there is no oracle %q; there are %s", o.Only, strings.Join(Oracles(), ", "))
+		if !r.inconclusive {
+			r.same(whole, union, false, "all rows against the parts")
 		}
-		x = oracles[i]
-	}
-	r := &run{generator: &generator{r: rng, tables: s.tables, names: s.names}, c: c, o: &o}
-	x.check(r)
-	if s.names = r.names; r.err != nil {
-		return nil, r.err
-	}
-	if r.finding != nil {
-		r.finding.Oracle, r.finding.Schema, r.finding.Asked = x.name, s.schema, r.asked
-	}
-	return r.finding, nil
+	}}
 }
 
-// Run makes a schema and judges queries over it. It returns the first disagreement, or nil, and how many queries were judged.
-func Run(c Client, o Options) (*Finding, int, error) {
-	rng := rand.New(rand.NewPCG(o.Seed, 0x5eed))
-	s := newSuite(rng)
-	for _, sql := range s.schema {
-		r := &run{c: c}
-		if a := r.ask(sql); r.err != nil || a.Code != "" {
-			return r.finding, 0, r.err
+func (s *Suite) unoptimized() Comparison {
+	return underSettings(s.gen.Query(), "all rules against some", s.rulesOff())
+}
+
+func (s *Suite) plans() Comparison {
+	return underSettings(s.gen.Query(), "the cheapest plan against another", s.costSeed(), s.costSeed())
+}
+
+func (s *Suite) distributed() Comparison {
+	q := s.gen.Query()
+	return Comparison{Writes: locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
+		local := r.tryWith(distribution("off"), parts[0])
+		r.agree(local, r.tryWith(distribution("always"), parts[0]), stillOrdered(q, parts[0]), "the gateway against many nodes")
+	}}
+}
+
+// underSettings compares the result of a query with its results under settings that change its plan.
+func underSettings(q smith.Statement, what string, settings ...setting) Comparison {
+	return Comparison{Writes: locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
+		first := r.try(parts[0])
+		for _, s := range settings {
+			r.agree(first, r.tryWith(s, parts[0]), stillOrdered(q, parts[0]), what)
 		}
-	}
-	for _, sql := range s.stats {
-		if _, err := c.Exec(sql); err != nil {
-			return nil, 0, err
+	}}
+}
+
+var lockingClause = regexp.MustCompile(` FOR (UPDATE|SHARE|NO KEY|KEY SHARE)`)
+
+// locks reports whether a query has a locking clause.
+func locks(sql string) bool { return lockingClause.MatchString(sql) }
+
+// stillOrdered reports whether a reduction of q has a defined order. The reducer removes ORDER BY
+// only from the end of a query.
+func stillOrdered(q smith.Statement, reduced string) bool {
+	return q.Ordered && strings.HasSuffix(reduced, q.SQL[strings.LastIndex(q.SQL, " ORDER BY "):])
+}
+
+// identities compares different formulations of one query.
+func (s *Suite) identities() Comparison {
+	e := s.gen.Equivalence()
+	return Comparison{parts: e.Parts, check: func(r *run, parts []string) {
+		forms := e.Statements(parts)
+		first := r.try(forms[0])
+		for _, sql := range forms[1:] {
+			r.same(first, r.try(sql), false, "two forms of "+e.Name)
 		}
-	}
-	for n := range o.Queries {
-		f, err := s.Judge(c, rng, n, o)
-		if err != nil {
-			return nil, n, err
-		}
-		if f != nil {
-			return f, n + 1, nil
-		}
-	}
-	return nil, o.Queries, nil
+	}}
 }
 
-// ask runs a statement. An error that no statement may have is a finding by itself.
-func (r *run) ask(sql string) Answer {
-	if r.err != nil {
-		return Answer{Code: "08000"}
-	}
-	r.asked = append(r.asked, sql)
-	a, err := r.c.Exec(sql)
-	if err != nil {
-		r.err = err
-		return Answer{Code: "08000"}
-	}
-	if a.Code != "" && !excused(a.Code) && r.finding == nil {
-		r.finding = &Finding{Why: a.Code + " " + a.Message}
-	}
-	return a
-}
-
-// excused tells whether data may cause an error: values out of range, too long a computation. Whether it comes depends on the plan.
-func excused(code string) bool {
-	return strings.HasPrefix(code, "22") || code == "57014" || code == "53200" || code == "54001"
-}
-
-func (r *run) disagree(format string, args ...any) {
-	if r.finding == nil {
-		r.finding = &Finding{Why: fmt.Sprintf(format, args...)}
-	}
-}
-
-// lines makes one text of each row, in an order that does not depend on the plan unless ordered is set.
-func lines(rows [][]string, ordered bool) []string {
-	out := make([]string, len(rows))
-	for i, r := range rows {
-		out[i] = strings.Join(r, " | ")
-	}
-	if !ordered {
-		slices.Sort(out)
-	}
-	return out
-}
-
-func (r *run) same(a, b Answer, ordered bool, what string) {
-	if a.Code != "" || b.Code != "" {
-		return
-	}
-	r.sameLines(lines(a.Rows, ordered), lines(b.Rows, ordered), what)
-}
-
-func (r *run) sameLines(x, y []string, what string) {
-	if slices.Equal(x, y) {
-		return
-	}
-	i := 0
-	for i < len(x) && i < len(y) && x[i] == y[i] {
-		i++
-	}
-	at := func(l []string) string {
-		if i < len(l) {
-			return strconv.Quote(l[i])
-		}
-		return "nothing"
-	}
-	r.disagree("%s: %d rows and %d, of which number %d is %s and %s", what, len(x), len(y), i+1, at(x), at(y))
-}
-
-// partition divides the rows of a query by a condition, which is true, false or NULL for each.
-func (r *run) partition() {
-	from, cols := r.source(1)
-	p := r.cond(cols, 3)
-	parts := []string{p, "NOT (" + p + ")", "(" + p + ") IS NULL"}
-	distinct, list, counted := "", one(r.generator, cols).name+", "+one(r.generator, cols).name, ""
-	count := r.chance(20)
-	switch {
-	case count:
-		counted = one(r.generator, cols).name
-		list = "count(*), count(" + counted + ")"
-	case r.chance(25):
-		distinct = "DISTINCT "
-	}
-	whole := r.ask(fmt.Sprintf("SELECT %s%s FROM %s", distinct, list, from))
-	var all [][]string
-	for _, w := range parts {
-		a := r.ask(fmt.Sprintf("SELECT %s%s FROM %s WHERE %s", distinct, list, from, w))
-		if a.Code != "" || whole.Code != "" {
-			return
-		}
-		all = append(all, a.Rows...)
-	}
-	if count && len(all) > 0 {
-		all = [][]string{sums(all)}
-		known := r.ask(fmt.Sprintf("SELECT count(*) FROM %s WHERE %s IS NOT NULL", from, counted))
-		if known.Code == "" && known.Rows[0][0] != whole.Rows[0][1] {
-			r.disagree("%s values are counted in %s rows that have one", whole.Rows[0][1], known.Rows[0][0])
-		}
-	}
-	x, y := lines(whole.Rows, false), lines(all, false)
-	if distinct != "" {
-		y = slices.Compact(y)
-	}
-	r.sameLines(x, y, "all rows against the parts")
-}
-
-func sums(rows [][]string) []string {
-	total := make([]int, len(rows[0]))
-	for _, row := range rows {
-		for i, v := range row {
-			n, _ := strconv.Atoi(v)
-			total[i] += n
-		}
-	}
-	out := make([]string, len(total))
-	for i, n := range total {
-		out[i] = strconv.Itoa(n)
-	}
-	return out
-}
-
-// unoptimized asks with all rules, and with none or half of them.
-func (r *run) unoptimized() {
-	q, ordered := r.query()
-	a := r.ask(q)
-	off := r.o.Rules
-	if r.chance(60) {
-		off = nil
-		for _, x := range r.o.Rules {
-			if r.chance(50) {
-				off = append(off, x)
+// limits checks that LIMIT and OFFSET return the right slice of an ordered result, and the right
+// number of rows of an unordered one.
+func (s *Suite) limits() Comparison {
+	q := s.gen.Unlimited()
+	type window struct{ offset, count int }
+	windows := []window{{0, 1 + s.intN(6)}, {s.intN(12), s.intN(12)}}
+	return Comparison{parts: []string{q.SQL}, check: func(r *run, parts []string) {
+		all := r.try(parts[0])
+		for _, w := range windows {
+			sql := parts[0] + " LIMIT " + strconv.Itoa(w.count)
+			if w.offset > 0 {
+				sql += " OFFSET " + strconv.Itoa(w.offset)
+			}
+			got := r.try(sql)
+			if r.inconclusive {
+				return
+			}
+			want := all.Rows[min(w.offset, len(all.Rows)):min(w.offset+w.count, len(all.Rows))]
+			if stillOrdered(q, parts[0]) {
+				r.sameLines(lines(want, true), lines(got.Rows, true), "a slice of all rows against LIMIT")
+			} else if _, foreign := subtract(lines(all.Rows, false), lines(got.Rows, false)); len(got.Rows) != len(want) || len(foreign) > 0 {
+				r.fail("LIMIT without an order: %d rows, want %d; not in the full result: %q", len(got.Rows), len(want), foreign)
 			}
 		}
-	}
-	r.ask("SET optimizer_rules_off = '" + strings.Join(off, ",") + "'")
-	b := r.ask(q)
-	r.ask("SET optimizer_rules_off = ''")
-	r.same(a, b, ordered, "with all rules against with some")
+	}}
 }
 
-// plans asks with other costs.
-func (r *run) plans() {
-	q, ordered := r.query()
-	a := r.ask(q)
-	for range 3 {
-		r.ask(fmt.Sprintf("SET optimizer_cost_seed = %d", 1+r.r.IntN(1000)))
-		b := r.ask(q)
-		r.ask("SET optimizer_cost_seed = 0")
-		r.same(a, b, ordered, "the cheapest plan against another")
-	}
-}
+// maxConstants limits the rows of a subquery that constants writes out.
+const maxConstants = 60
 
-// distributed asks the gateway alone, and all nodes that have rows.
-func (r *run) distributed() {
-	q, ordered := r.query()
-	r.ask("SET distsql = off")
-	a := r.ask(q)
-	r.ask("SET distsql = always")
-	b := r.ask(q)
-	r.ask("RESET distsql")
-	r.same(a, b, ordered, "at the gateway against on many nodes")
-}
-
-// predicate changes and deletes what a condition chooses, and takes it back.
-func (r *run) predicate() {
-	t := one(r.generator, r.tables)
-	p := r.cond(t.under(t.name), 3)
-	a := r.ask(fmt.Sprintf("SELECT pk FROM %s WHERE %s", t.name, p))
-	r.ask("BEGIN")
-	b := r.ask(fmt.Sprintf("UPDATE %s SET pk = pk WHERE %s RETURNING pk", t.name, p))
-	r.ask("ROLLBACK")
-	r.ask("BEGIN")
-	c := r.ask(fmt.Sprintf("DELETE FROM %s WHERE %s RETURNING pk", t.name, p))
-	r.ask("ROLLBACK")
-	r.same(a, b, false, "SELECT against UPDATE")
-	r.same(a, c, false, "SELECT against DELETE")
-}
-
-// constants replaces a subquery by its result.
-func (r *run) constants() {
-	from, cols := r.source(0)
-	c := one(r.generator, cols)
-	op := one(r.generator, comparisons)
-	if r.chance(50) {
-		sub := r.scalarQuery(c.kind, nil, 1)
-		v := r.ask("SELECT " + sub)
-		if v.Code != "" || len(v.Rows) != 1 {
+// constants replaces a subquery with the literals of its result.
+func (s *Suite) constants() Comparison {
+	m := s.gen.Membership()
+	operator := []string{" IN ", " NOT IN ", " = ", " < ", " IS DISTINCT FROM "}[s.intN(5)]
+	return Comparison{parts: []string{m.Subquery, m.From, m.Value}, check: func(r *run, parts []string) {
+		subquery := parts[0]
+		if !strings.HasSuffix(operator, "IN ") {
+			subquery = "SELECT v FROM (" + subquery + ") AS s (v) ORDER BY v DESC LIMIT 1"
+		}
+		var literals []string
+		for _, row := range r.try("SELECT v, num_nulls(v) FROM (" + subquery + ") AS s (v)").Rows {
+			text := "'" + strings.ReplaceAll(row[0], "'", "''") + "'"
+			if row[len(row)-1] == "1" {
+				text = "NULL"
+			}
+			literals = append(literals, text+"::"+m.Type.SQL())
+		}
+		slices.Sort(literals)
+		if literals = slices.Compact(literals); len(literals) == 0 || len(literals) > maxConstants {
+			r.inconclusive = true
 			return
 		}
-		q := fmt.Sprintf("SELECT %s FROM %s WHERE %s %s ", c.name, from, c.name, op)
-		r.same(r.ask(q+sub), r.ask(q+literal(v.Rows[0][0], c.kind)), false, "a subquery against its value")
-		return
-	}
-	inner, mine := r.scan()
-	same := of(c.kind, mine)
-	if len(same) == 0 {
-		return
-	}
-	sub := fmt.Sprintf("SELECT %s FROM %s WHERE %s", one(r.generator, same).name, inner, r.cond(mine, 2))
-	v := r.ask(sub)
-	if v.Code != "" || len(v.Rows) == 0 {
-		return
-	}
-	var list []string
-	for _, row := range v.Rows {
-		list = append(list, literal(row[0], c.kind))
-	}
-	not := one(r.generator, []string{"", "NOT "})
-	q := fmt.Sprintf("SELECT %s FROM %s WHERE %s %sIN (", c.name, from, c.name, not)
-	r.same(r.ask(q+sub+")"), r.ask(q+strings.Join(list, ", ")+")"), false, "a subquery against the list of its values")
+		query := "SELECT " + parts[2] + " FROM " + parts[1] + " WHERE " + parts[2] + operator
+		r.same(r.try(query+"("+subquery+")"), r.try(query+"("+strings.Join(literals, ", ")+")"), false, "a subquery against its values")
+	}}
 }
 
-func literal(v string, k kind) string {
-	if v == "NULL" {
-		return "NULL::" + typeNames[k]
-	}
-	return "'" + strings.ReplaceAll(v, "'", "''") + "'::" + typeNames[k]
+// quotedText matches a string literal and the cast that follows it, if any.
+var quotedText = regexp.MustCompile(`'(?:[^']|'')*'(::[A-Z][A-Z0-9]*(?:\[\])?[ ,)])?`)
+
+// parameters replaces some constants of a query with parameters. The second execution may use a
+// cached plan.
+func (s *Suite) parameters() Comparison {
+	q, mask := s.gen.Query(), s.gen.Rand.Uint64()
+	return Comparison{Writes: locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
+		var arguments []string
+		n := 0
+		prepared := quotedText.ReplaceAllStringFunc(parts[0], func(match string) string {
+			end := strings.LastIndexByte(match, '\'') + 1
+			if n++; end == len(match) || mask>>(n%64)&1 == 0 || strings.Contains(match[end:], "INTERVAL") { // its fields may follow
+				return match
+			}
+			constant := match[:len(match)-1]
+			if !slices.Contains(arguments, constant) {
+				arguments = append(arguments, constant)
+			}
+			return "$" + strconv.Itoa(slices.Index(arguments, constant)+1) + match[end:]
+		})
+		s.prepared++ // a connection keeps the statement if the comparison is interrupted
+		name := "generated" + strconv.Itoa(s.prepared)
+		want := r.try(parts[0])
+		if r.try("PREPARE "+name+" AS "+prepared).Code != "" {
+			return
+		}
+		execute := "EXECUTE " + name
+		if len(arguments) > 0 {
+			execute += " (" + strings.Join(arguments, ", ") + ")"
+		}
+		for range 2 {
+			r.same(want, r.try(execute), stillOrdered(q, parts[0]), "constants against parameters")
+		}
+		r.try("DEALLOCATE " + name)
+	}}
 }
 
 // estimates compares the estimated rows of a query with those of a stricter one.
-func (r *run) estimates() {
-	t := one(r.generator, r.tables)
-	p, q := r.simple(t.under(t.name), 0), r.simple(t.under(t.name), 0)
-	a := r.ask(fmt.Sprintf("EXPLAIN (VERBOSE) SELECT * FROM %s WHERE %s", t.name, p))
-	b := r.ask(fmt.Sprintf("EXPLAIN (VERBOSE) SELECT * FROM %s WHERE (%s) AND (%s)", t.name, p, q))
-	x, okA := estimated(a)
-	y, okB := estimated(b)
-	if okA && okB && y > x*1.01+1 {
-		r.disagree("%g rows are estimated, and %g with one more condition", x, y)
-	}
+func (s *Suite) estimates() Comparison {
+	t := s.table()
+	return Comparison{parts: []string{s.gen.Selection(t, 0), s.gen.Selection(t, 0)}, check: func(r *run, parts []string) {
+		query := "EXPLAIN (VERBOSE) SELECT * FROM " + t.FullName() + " AS x WHERE (" + parts[0] + ")"
+		for range 2 { // new statistics may arrive between two statements
+			loose, okLoose := estimated(r.try(query))
+			strict, okStrict := estimated(r.try(query + " AND (" + parts[1] + ")"))
+			if !okLoose || !okStrict || strict <= float64(loose*1.01)+1 {
+				return
+			}
+			if again, _ := estimated(r.try(query)); again == loose {
+				r.fail("an additional condition raises the estimate: from %g to %g rows", loose, strict)
+				return
+			}
+		}
+	}}
 }
 
-// estimated finds the first "rows N" in the lines of an EXPLAIN: the estimate of the root.
+// estimated returns the first "rows N" in the output of EXPLAIN, which is the estimate of the root.
 func estimated(a Answer) (float64, bool) {
 	for _, row := range a.Rows {
 		_, rest, ok := strings.Cut(row[0], "rows ")
 		if !ok {
 			continue
 		}
-		n := strings.IndexFunc(rest, func(c rune) bool { return c != '.' && (c < '0' || c > '9') })
+		n := strings.IndexFunc(rest, func(c rune) bool { return !strings.ContainsRune("0123456789.e+", c) })
 		if n < 0 {
 			n = len(rest)
 		}
@@ -392,4 +236,47 @@ func estimated(a Answer) (float64, bool) {
 		return f, err == nil
 	}
 	return 0, false
+}
+
+// batchSize is the number of cheap statements in one comparison.
+const batchSize = 30
+
+// expressions evaluates constant expressions with and without the optimizer's constant folding.
+func (s *Suite) expressions() Comparison {
+	var batch []string
+	for range batchSize {
+		batch = append(batch, s.gen.Expression().SQL)
+	}
+	unfolded := []setting{rulesOff(s.rules)}
+	var session []setting
+	if !s.inMemory { // functions behave differently under these
+		session = [][]setting{nil, {{"dialect", "postgresql", "DEFAULT"}}, {{"timezone", "'America/New_York'", "DEFAULT"}}}[s.intN(3)]
+	}
+	return Comparison{settings: session, parts: batch, check: func(r *run, parts []string) {
+		folded := make([]Answer, len(parts))
+		for i, sql := range parts {
+			folded[i] = r.exec(sql)
+		}
+		r.with(unfolded, func() {
+			for i, sql := range parts {
+				if folded[i].Code == "" {
+					r.same(folded[i], r.exec(sql), false, "a folded expression against an evaluated one")
+				}
+			}
+		})
+	}}
+}
+
+// statements runs statements that have no single correct result, and fails only on an internal error.
+func (s *Suite) statements() Comparison {
+	g := s.gen.Nondeterministic()
+	batch := []string{g.Query().SQL, g.Expression().SQL}
+	for !s.inMemory && len(batch) < 6 {
+		batch = append(batch, g.Inspect().SQL)
+	}
+	return Comparison{Writes: true, parts: batch, check: func(r *run, parts []string) {
+		for _, sql := range parts {
+			r.exec(sql)
+		}
+	}}
 }

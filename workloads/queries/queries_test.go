@@ -11,6 +11,7 @@ type liar struct {
 	settings int  // counts with each SET: answers change with it
 	always   bool // one row, whatever is asked
 	code     string
+	counter  *int // each query returns the next number
 }
 
 func (l *liar) Exec(sql string) (Answer, error) {
@@ -22,6 +23,9 @@ func (l *liar) Exec(sql string) (Answer, error) {
 		return Answer{}, nil
 	case l.code != "":
 		return Answer{Code: l.code, Message: "no"}, nil
+	case l.counter != nil:
+		*l.counter++
+		return Answer{Rows: [][]string{{strconv.Itoa(*l.counter)}}}, nil
 	case l.always:
 		return Answer{Rows: [][]string{{"1", "2"}}}, nil
 	}
@@ -38,6 +42,11 @@ func TestOraclesNoticeLies(t *testing.T) {
 		{"unoptimized", &liar{}},
 		{"plans", &liar{}},
 		{"distributed", &liar{}},
+		{"identities", &liar{counter: new(int)}},
+		{"limits", &liar{counter: new(int)}},
+		{"constants", &liar{counter: new(int)}},
+		{"expressions", &liar{}},
+		{"statements", &liar{code: "XX000"}},
 		{"plans", &liar{code: "XX000"}},
 	} {
 		f, _, err := Run(c.client, Options{Seed: 1, Queries: 20, Rules: []string{"A", "B"}, Only: c.oracle})

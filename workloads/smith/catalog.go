@@ -214,6 +214,10 @@ func (c *Catalog) index(postgres bool) {
 	if !postgres {
 		c.functions = append(c.functions, parseFunctions(extendedSyntax)...)
 	}
+	c.buildLookups()
+}
+
+func (c *Catalog) buildLookups() {
 	c.byKind, c.byResult, c.castsTo = map[functionKind][]*function{}, map[Type][]*function{}, map[Type][]cast{}
 	for _, f := range c.functions {
 		if slices.Contains(sideEffects, f.name) {
@@ -232,5 +236,5 @@ func (c *Catalog) index(postgres bool) {
 
 // sideEffects are the functions that change the session or a sequence, wait, or fail on purpose.
 // Inspect calls them with harmless arguments.
-var sideEffects = []string{"force_error", "force_retry", "force_panic", "pg_sleep", "set_config", "setval", "nextval",
+var sideEffects = []string{"force_error", "force_retry", "force_panic", "pg_sleep", "pg_sleep_for", "pg_sleep_until", "set_config", "setval", "nextval",
 	"pg_cancel_backend", "pg_terminate_backend", "setseed"}

@@ -97,18 +97,7 @@ func (g *Generator) DML() Statement {
 func (g *Generator) DMLOn(t *Table) Statement {
 	g.begin()
 	sc := g.tableScope(t, "x", emptyScope())
-	var sql string
-	switch k, n := t.counter(), g.Rand.IntN(100); {
-	case t.Rows > 3*g.options.MaxRows && k != nil && n < 50: // keeps joins small
-		sql = "DELETE FROM " + t.FullName() + " AS x WHERE x." + k.Name + " >= " + strconv.Itoa(firstInsertedRow)
-		t.Rows = g.options.MaxRows
-	case len(insertable(t)) == 0 || n >= 85:
-		sql = g.delete(t, sc)
-	case n >= 48:
-		sql = g.update(t, sc)
-	default:
-		sql = g.insert(t, sc)
-	}
+	sql := g.mutation(t, sc)
 	if len(sc.refs) > 0 && g.chance(45) {
 		items := g.items(nil, sc.own(), 1)
 		sql += " RETURNING " + namedList(items)
@@ -120,6 +109,20 @@ func (g *Generator) DMLOn(t *Table) Statement {
 	s := g.finish(sql)
 	s.Writes = true
 	return s
+}
+
+// mutation returns an INSERT, UPSERT, UPDATE or DELETE without RETURNING.
+func (g *Generator) mutation(t *Table, sc *scope) string {
+	switch k, n := t.counter(), g.Rand.IntN(100); {
+	case t.Rows > 3*g.options.MaxRows && k != nil && n < 50: // keeps joins small
+		t.Rows = g.options.MaxRows
+		return "DELETE FROM " + t.FullName() + " AS x WHERE x." + k.Name + " >= " + strconv.Itoa(firstInsertedRow)
+	case len(insertable(t)) == 0 || n >= 85:
+		return g.delete(t, sc)
+	case n >= 48:
+		return g.update(t, sc)
+	}
+	return g.insert(t, sc)
 }
 
 // newValue returns a value to store in c, which may be computed from the values in sc.

@@ -196,6 +196,9 @@ func (g *Generator) functionReturning(t Type, sc *scope) (*function, Type) {
 			continue
 		}
 		if f.result.polymorphic() {
+			if t.Enum == nil && slices.Contains(f.params, Type{Name: "anyenum"}) {
+				continue
+			}
 			return f, t.element()
 		}
 		return f, g.bind(f, sc)

@@ -117,6 +117,8 @@ type statementState struct {
 	varies  bool // the result is not deterministic
 	inView  bool // the text is stored: it must be deterministic and must not name indexes
 	probing bool // failures are cheap, so unusual and invalid arguments are welcome
+	// unlimited forbids LIMIT and locking clauses, so that the caller can append a LIMIT.
+	unlimited bool
 }
 
 // New returns a generator with an empty schema.
@@ -141,6 +143,14 @@ func New(c *Catalog, o Options) *Generator {
 	g.types = g.chooseTypes()
 	g.regionEnum = &Enum{Name: "crdb_internal_region", Labels: o.Regions}
 	return g
+}
+
+// Nondeterministic returns a generator over the same schema and source of choices whose statements
+// need not be deterministic. It must not create schema objects.
+func (g *Generator) Nondeterministic() *Generator {
+	relaxed := *g
+	relaxed.options.Deterministic = false
+	return &relaxed
 }
 
 // Has reports whether all features of f are enabled.

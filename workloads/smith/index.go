@@ -7,7 +7,9 @@ import "slices"
 func (g *Generator) NewIndex(t *Table) *Index {
 	x := &Index{Name: g.Name("i")}
 	columns := filter(t.Columns, func(c *Column) bool { return !c.Hidden && c.Type.Enum != g.regionEnum })
-	containers := filter(columns, func(c *Column) bool { return c.Type.Array || c.Type == jsonType })
+	containers := filter(columns, func(c *Column) bool {
+		return (c.Type.Array || c.Type == jsonType) && !(&Index{Columns: t.PrimaryKey}).hasKey(c) // the primary key cannot be inverted
+	})
 	switch {
 	case len(t.Indexes) > 0 && g.chance(25):
 		twin := pick(g, t.Indexes)
@@ -21,7 +23,10 @@ func (g *Generator) NewIndex(t *Table) *Index {
 		for _, c := range sample(g, columns, pick(g, []int{1, 1, 2, 2, 3})) {
 			k := IndexColumn{Column: c, Desc: g.chance(30)}
 			if c.Computed.IsZero() && g.use(ExpressionIndexes, 20) {
-				k.Column, k.Expr = nil, g.tableExpr([]*Column{c})
+				// The database would use a computed column with that expression, which may be in the key already.
+				if e := g.tableExpr([]*Column{c}); !slices.ContainsFunc(columns, func(o *Column) bool { return o.Computed.String() == e.String() }) {
+					k.Column, k.Expr = nil, e
+				}
 			}
 			x.Columns = append(x.Columns, k)
 		}

@@ -139,7 +139,7 @@ func (g *Generator) typedCondition(r ref) string {
 
 // usableIndexes returns the indexes of t whose values deterministic statements may read.
 func (g *Generator) usableIndexes(t *Table) []*Index {
-	return filter(t.allIndexes(), func(x *Index) bool { return !g.options.Deterministic || !x.unpredictable() })
+	return g.withRegionPrefix(t, filter(t.allIndexes(), func(x *Index) bool { return !g.options.Deterministic || !x.unpredictable() }))
 }
 
 // keyRef returns a part of an index key as a reference.

@@ -9,10 +9,20 @@ import (
 // Query returns a SELECT statement over the schema.
 func (g *Generator) Query() Statement {
 	g.begin()
+	return g.anyQuery(25)
+}
+
+// anyQuery returns a query. scanPercent is the share of the queries that scan one index.
+func (g *Generator) anyQuery(scanPercent int) Statement {
 	var r relation
-	if tables := g.baseTables(); len(tables) > 0 && g.chance(20) {
+	switch tables := g.baseTables(); {
+	case len(tables) > 0 && g.chance(scanPercent):
 		r = g.indexScan(pick(g, tables))
-	} else {
+	case len(tables) > 0 && g.use(Joins, 20):
+		r = g.indexJoinQuery()
+	case len(tables) > 0 && g.use(Aggregates, 12):
+		r = g.aggregateScan(pick(g, tables))
+	default:
 		r = g.tighten(g.query(nil, emptyScope(), pick(g, []int{0, 1, 1, 2, 2, 3})))
 	}
 	s := g.finish(r.sql)
@@ -132,7 +142,7 @@ func (g *Generator) project(want []Type, body string, sc *scope, depth int) rela
 
 // limit adds LIMIT and OFFSET with the given probability.
 func (g *Generator) limit(r *relation, percent int) {
-	if !g.chance(percent) {
+	if g.stmt.unlimited || !g.chance(percent) {
 		return
 	}
 	n := pick(g, []int{0, 1, 1, 1, 2, 2, 3, 3, 5, 5, 8, 10, 10, 20, 100})
@@ -222,7 +232,7 @@ func (g *Generator) indexScan(t *Table) relation {
 		r.sql, r.ordered = r.sql+" ORDER BY "+commas(order), true
 		g.limit(&r, 70)
 	}
-	if g.use(Locking, 8) {
+	if !g.stmt.unlimited && g.use(Locking, 8) {
 		r.sql += g.oneOf(" FOR UPDATE", " FOR SHARE", " FOR NO KEY UPDATE", " FOR KEY SHARE", " FOR UPDATE OF x")
 		if g.vary(30) {
 			r.sql += g.oneOf(" SKIP LOCKED", " NOWAIT")

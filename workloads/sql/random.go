@@ -1,10 +1,10 @@
 package sql
 
 import (
-	"errors"
 	"fmt"
-	"math/rand/v2"
+	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -13,134 +13,214 @@ import (
 	"simulacrum/workloads/queries"
 )
 
-// random has clients ask random queries in several ways that must agree (package queries), while others change the rows and divide the ranges.
-// All that is compared is asked in one transaction, of one timestamp: in the past, where nothing changes any more, or in the present if
-// UPDATE and DELETE are part of the comparison, and sometimes if other nodes are.
+// random runs the oracles of package queries on a cluster, while clients change the rows and split
+// the ranges. Each comparison runs in one transaction, so its statements see the same rows. A run
+// works through several schemas, because many bugs need a particular one.
 type random struct {
 	*driver.Base
-	pendingSetup [][]string // transactions of the set-up that have not committed
-	suite        *queries.Suite
-	rules        []string // of the optimizer, as the database lists them
-	rounds       int
-	findings     []string
+	// regionalPercent is the chance that a cluster with several regions gets a multi-region database.
+	regionalPercent int
+
+	language *language
+	regions  []string // of the database
+	// regionSetup holds the statements that have yet to add the regions.
+	regionSetup []string
+
+	schemas     []*generatedSchema // in use, oldest first
+	next        *generatedSchema   // being created, or nil
+	builder     claim
+	comparisons int // started, on all schemas
+	timedOut    []timeout
+	audited     int // the tables of the last schema that the final audit has checked
+	auditor     claim
+
+	findings []string
+	hangs    []string
+	failed   bool // a comparison has failed, so the tables must stay as they are
 }
 
-// Kinds of what is done to random tables.
+// Kinds of work besides the comparisons.
 const (
 	kindChange = "change of random rows"
 	kindSplit  = "split of a random table"
 )
 
-func newQueries(b *driver.Base) *random { return &random{Base: b} }
+// The choices of a client. Choice i+firstOracle is the i-th oracle.
+const (
+	chooseAnyOracle = iota
+	chooseChange
+	chooseSplit
+	chooseStatistics
+	firstOracle
+)
 
-func (w *random) Setup(t env.Task, c *driver.Client) error {
-	db, ok := c.KV.(driver.SQL)
-	if !ok {
-		return errors.New("the workload needs clients that speak SQL")
-	}
-	if err := w.createTables(t, c); err != nil {
-		return err
-	}
-	res, err := db.Exec(t, "SHOW optimizer_rules")
-	if err == nil {
-		w.rules = strings.Split(res.Rows[0][0], ",")
-	}
-	return err
+func newQueries(b *driver.Base) *random { return &random{Base: b, regionalPercent: 90} }
+
+// claim gives one client at a time a duty. It expires, because clients crash.
+type claim struct {
+	holder *driver.Client
+	until  int64
 }
 
-// Once changes rows, divides a table, or judges a query.
+// take reports whether c holds the claim now.
+func (l *claim) take(c *driver.Client, d time.Duration) bool {
+	if l.holder != nil && l.holder != c && c.Now() < l.until {
+		return false
+	}
+	l.holder, l.until = c, c.Now()+int64(d)
+	return true
+}
+
+func (l *claim) release(c *driver.Client) {
+	if l.holder == c {
+		l.holder = nil
+	}
+}
+
+// busyComparisons is the number of comparisons after which the clients slow down. Knobs can make a
+// run several times longer than its duration, and a new seed finds more than a longer run.
+const busyComparisons = 400
+
+// Once runs a comparison, changes rows or ranges, or works on the next schema.
 func (w *random) Once(t env.Task, c *driver.Client) driver.Outcome {
-	switch what := w.Choose(c, driver.Weighted(c.Rand, 6, 3, 1), w.duties()); {
-	case what == 1:
-		sql := w.suite.Write(c.Rand)
-		return w.Transact(t, c, driver.TxnOptions{Name: "change", Priority: w.DrawPriority(c)}, func(x *driver.Transaction) error {
-			x.Count(kindChange)
-			_, err := x.Exec(t, sql)
-			return err
-		})
-	case what == 2:
-		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now())
-		res, err := c.KV.(driver.SQL).Exec(t, w.suite.Split(c.Rand))
-		if w.Complete(c, op, res.Commit, err); err == nil {
-			w.Count(kindSplit)
-		}
-		return driver.Outcome{Op: op, Err: err}
+	if w.failed || w.comparisons >= busyComparisons && c.Rand.IntN(20) > 0 {
+		return driver.Outcome{}
 	}
-	return w.round(t, c)
+	s := w.schemas[len(w.schemas)-1]
+	if w.comparisons < busyComparisons && s.comparisons >= comparisonsBeforeNext && w.builder.take(c, buildClaim) {
+		return driver.Outcome{Err: w.buildStep(t, c)}
+	}
+	switch choice := w.Choose(c, driver.Weighted(c.Rand, 170, 26, 3, 1), w.duties()); choice {
+	case chooseAnyOracle:
+		return w.compare(t, c, s, s.ChooseOracle(c.Rand))
+	case chooseChange:
+		return w.change(t, c, s)
+	case chooseSplit:
+		return w.CountIfOK(kindSplit, w.ExecImplicit(t, c, nil, nil, s.Split(c.Rand)))
+	case chooseStatistics:
+		return w.ExecImplicit(t, c, nil, nil, s.Statistics(c.Rand))
+	default:
+		return w.compare(t, c, s, queries.Oracles()[choice-firstOracle])
+	}
 }
 
-// round judges one query.
-func (w *random) round(t env.Task, c *driver.Client) driver.Outcome {
-	w.rounds++
-	n, seed := w.rounds%len(queries.Oracles()), c.Rand.Uint64()
-	name := queries.Oracles()[n]
-	o := driver.TxnOptions{Name: name}
-	if present := name == "predicate" || name == "distributed" && seed%2 == 0; !present && len(c.PastTimestamps) > 0 {
-		o.At = driver.Timestamp(c.PastTimestamps[len(c.PastTimestamps)-1])
+// change runs a write that commits by itself, which the comparisons never do.
+func (w *random) change(t env.Task, c *driver.Client, s *generatedSchema) driver.Outcome {
+	sql := s.DML(c.Rand)
+	out := w.ExecImplicit(t, c, []history.Action{w.tableWrite()}, nil, sql)
+	if out.OK() {
+		s.writes = append(s.writes, sql)
 	}
-	var found *queries.Finding
-	var a *asker
-	out := w.Transact(t, c, o, func(x *driver.Transaction) (err error) {
-		x.Count(name)
-		a = &asker{t: t, x: x}
-		found, err = w.suite.Judge(a, rand.New(rand.NewPCG(seed, 0)), n, queries.Options{Rules: w.rules})
-		if a.over {
-			return driver.ErrRollback
-		}
-		return err
-	})
-	// What a transaction has read counts if it commits; in the past it does in any case, and so does an error that no query may have.
-	if found != nil && (out.OK() || o.At != (driver.Timestamp{}) || a.over) {
-		w.findings = append(w.findings, fmt.Sprintf("op %d of %s at %s: %s", out.Op.ID, c.Name(), out.Op.TS, found))
+	return w.CountIfOK(kindChange, out)
+}
+
+// tablesKey stands for all generated tables in the history.
+func tablesKey() string { return driver.SlotPrefix(0) + "generated" }
+
+func (w *random) tableWrite() history.Action {
+	return history.Action{F: history.Write, Key: tablesKey(), Arg: history.Int(w.NextValue())}
+}
+
+// reduceBudget limits the transactions that shorten the statements of a failed comparison.
+const reduceBudget = 120
+
+// compare runs one comparison of an oracle, and reports and reduces its failure.
+func (w *random) compare(t env.Task, c *driver.Client, s *generatedSchema, oracle string) driver.Outcome {
+	x, err := s.Comparison(c.Rand, oracle)
+	if err != nil {
+		panic(err) // the name comes from the same package
+	}
+	s.comparisons++
+	w.comparisons++
+	o := driver.TxnOptions{Name: oracle}
+	// Reads of the past do not conflict with the writers. Reads of the present meet uncertainty
+	// and intents.
+	if n := len(c.PastTimestamps); !x.Writes && n > 0 && c.Rand.IntN(100) < 65 && s.ready.Less(driver.Timestamp(c.PastTimestamps[n-1])) {
+		o.At = driver.Timestamp(c.PastTimestamps[n-1])
+	}
+	out, found := w.transact(t, c, s, x, o)
+	if found != nil {
+		first := w.report(s, out, found)
+		_, found = x.Reduce(found, reduceBudget, func(x queries.Comparison) (f *queries.Finding) {
+			if first == 0 && !c.Done() {
+				_, f = w.transact(t, c, s, x, o)
+			}
+			return f
+		})
+		w.findings[first] = describe(s, out, found)
 	}
 	return out
 }
 
-// errOver ends a round after a statement that failed for its data: the transaction answers no more.
-var errOver = errors.New("the round is over")
-
-// asker is a transaction as a client of package queries. BEGIN and ROLLBACK within it are savepoints.
-type asker struct {
-	t     env.Task
-	x     *driver.Transaction
-	point driver.Savepoint
-	over  bool
+// report records a finding and returns its index.
+func (w *random) report(s *generatedSchema, out driver.Outcome, f *queries.Finding) int {
+	w.failed, w.findings = true, append(w.findings, describe(s, out, f))
+	return len(w.findings) - 1
 }
 
-// Exec implements queries.Client.
-func (a *asker) Exec(sql string) (queries.Answer, error) {
-	var err error
-	switch {
-	case a.over:
-		return queries.Answer{}, errOver
-	case sql == "BEGIN":
-		a.point, err = a.x.Tx.Savepoint(a.t)
-		return queries.Answer{}, err
-	case sql == "ROLLBACK":
-		return queries.Answer{}, a.x.Tx.RollbackTo(a.t, a.point)
-	}
-	res, err := a.x.Exec(a.t, sql)
-	var e *driver.SQLError
-	if errors.As(err, &e) && !elsewhere(e.Code) {
-		a.over = true
-		return queries.Answer{Code: e.Code, Message: e.Error()}, nil
-	}
-	return queries.Answer{Rows: res.Rows}, err
+func describe(s *generatedSchema, out driver.Outcome, f *queries.Finding) string {
+	f.Schema = slices.Concat(s.script, s.writes)
+	return fmt.Sprintf("op %d of %s at %s: %s", out.Op.ID, out.Op.Client, out.Op.TS, f)
 }
 
-// elsewhere reports that an error concerns connections, nodes or other transactions, and says nothing of the query.
-func elsewhere(code string) bool {
-	switch code[:2] {
-	case "08", "40", "55", "57", "58", "72":
-		return true
+// transact runs a comparison in a transaction, and returns its finding if that is certain.
+func (w *random) transact(t env.Task, c *driver.Client, s *generatedSchema, x queries.Comparison, o driver.TxnOptions) (driver.Outcome, *queries.Finding) {
+	var res queries.Result
+	var client *txnClient
+	out := w.Transact(t, c, o, func(txn *driver.Transaction) (err error) {
+		client = &txnClient{task: t, txn: txn}
+		if res, err = x.Run(client); res.Judged {
+			txn.Count(x.Oracle)
+		}
+		if res.Written != "" {
+			txn.Op.Actions = append(txn.Op.Actions, w.tableWrite())
+		}
+		if res.Finding != nil && res.Finding.Internal() {
+			return driver.ErrRollback
+		}
+		return err
+	})
+	if out.OK() && res.Written != "" && res.Finding == nil {
+		s.writes = append(s.writes, res.Written)
 	}
-	return false
+	if client != nil && client.timedOut != nil && len(w.timedOut) < maxTimeouts {
+		w.timedOut = append(w.timedOut, *client.timedOut)
+	}
+	// Reads of the present are consistent only if the transaction commits.
+	if res.Finding != nil && (out.OK() || o.At != (driver.Timestamp{}) || res.Finding.Internal()) {
+		return out, res.Finding
+	}
+	return out, nil
+}
+
+// ReadBack implements driver.FinalReader. After the last slot, one client audits the tables of
+// the last schema and repeats the statements that timed out.
+func (w *random) ReadBack(t env.Task, c *driver.Client, slot int) error {
+	if slot < w.Slots-1 || w.failed || len(w.schemas) == 0 || !w.auditor.take(c, time.Hour) {
+		return nil
+	}
+	s := w.schemas[len(w.schemas)-1]
+	for _, audit := range s.Audits() {
+		out, found := w.transact(t, c, s, audit, driver.TxnOptions{Name: audit.Oracle})
+		if found != nil {
+			w.report(s, out, found)
+		} else if out.OK() {
+			w.audited++
+		}
+	}
+	for _, x := range slices.Clone(w.timedOut) {
+		if x.hangs(t, c, w.Base) {
+			w.hangs = append(w.hangs, describeHang(s, x))
+			break
+		}
+	}
+	return nil
 }
 
 func (w *random) duties() []driver.Requirement {
-	all := []driver.Requirement{{Kind: kindChange, Choice: 1}, {Kind: kindSplit, Choice: 2}}
-	for _, name := range queries.Oracles() {
-		all = append(all, driver.Requirement{Kind: name, Choice: 0})
+	all := []driver.Requirement{{Kind: kindChange, Choice: chooseChange}, {Kind: kindSplit, Choice: chooseSplit}}
+	for i, name := range queries.Oracles() {
+		all = append(all, driver.Requirement{Kind: name, Choice: firstOracle + i})
 	}
 	return all
 }
@@ -150,50 +230,22 @@ func (w *random) Sweep(int) []driver.Step { return nil }
 func (w *random) Wants() []string { return driver.KindsOf(w.duties()) }
 
 func (w *random) Check(*history.History, driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "queries", Valid: checker.OK, Details: w.findings}
+	v := checker.Verdict{Check: "queries", Valid: checker.OK, Details: slices.Concat(w.findings, w.hangs)}
 	total := 0
 	for _, name := range queries.Oracles() {
 		total += w.Succeeded[name]
 		v.Counts = append(v.Counts, checker.Count{Name: name, N: int64(w.Succeeded[name])})
 	}
-	v.Summary = fmt.Sprintf("%d random queries gave the same in every way in which they were asked", total)
-	if len(w.findings) > 0 {
-		v.Valid = checker.Violation
-		v.Summary = "a query gives different answers: " + strings.SplitN(w.findings[0], "\n", 2)[0]
+	v.Counts = append(v.Counts, checker.Count{Name: "schemas", N: int64(len(w.schemas))}, checker.Count{Name: "tables audited at the end", N: int64(w.audited)},
+		checker.Count{Name: "timed-out statements repeated", N: int64(len(w.timedOut))})
+	v.Summary = fmt.Sprintf("%d comparisons on %s agreed", total, checker.Plural(len(w.schemas), "schema"))
+	if len(v.Details) > 0 {
+		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(v.Details[0])
 	}
 	return []checker.Verdict{v}
 }
 
-// createTables first tries the whole schema in one transaction, which is fastest. That may take
-// longer than a client waits, so later attempts create one table at a time and resume where they
-// failed. All attempts create the same tables, because one that timed out may still commit.
-func (w *random) createTables(t env.Task, c *driver.Client) error {
-	if w.suite == nil {
-		w.suite = queries.NewSuite(c.Rand.Uint64())
-		w.pendingSetup = groupByTable(w.suite.Schema())
-		if err := w.ExecSetup(t, c, append([]string{"DROP TABLE IF EXISTS t0, t1, t2, t3, t4"}, w.suite.Schema()...)); err != nil {
-			return err
-		}
-		w.pendingSetup = nil
-	}
-	for ; len(w.pendingSetup) > 0; w.pendingSetup = w.pendingSetup[1:] {
-		const duplicateTable = "42P07" // an earlier attempt has committed
-		var refused *driver.SQLError
-		if err := w.ExecSetup(t, c, w.pendingSetup[0]); err != nil && !(errors.As(err, &refused) && refused.Code == duplicateTable) {
-			return err
-		}
-	}
-	return nil
-}
-
-// groupByTable divides a schema into one group for each table, with its indexes and rows, and one
-// for each statistic.
-func groupByTable(schema []string) (groups [][]string) {
-	for _, s := range schema {
-		if len(groups) == 0 || strings.HasPrefix(s, "CREATE TABLE") || strings.HasPrefix(s, "CREATE STATISTICS") {
-			groups = append(groups, nil)
-		}
-		groups[len(groups)-1] = append(groups[len(groups)-1], s)
-	}
-	return groups
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
 }

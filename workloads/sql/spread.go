@@ -32,7 +32,11 @@ const (
 	kindKnownOwn    = "query with a known answer, after writes of its own transaction"
 )
 
-func newDistributed(b *driver.Base) *spread { return &spread{random: newQueries(b)} }
+func newDistributed(b *driver.Base) *spread {
+	w := &spread{random: newQueries(b)}
+	w.regionalPercent = 25 // a primary region would attract all leases of the accounts
+	return w
+}
 
 func (w *spread) Setup(t env.Task, c *driver.Client) error {
 	err := w.ExecSetup(t, c, []string{

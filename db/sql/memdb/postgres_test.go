@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 these tests also cover the deprecated entry points of package queries
+
 package memdb_test
 
 import (
@@ -13,8 +15,8 @@ import (
 	"simulacrum/workloads/queries"
 )
 
-// PostgreSQL is asked over every eighth schema, since a database takes it longer than its queries.
-const asked, every = 60, 8
+// PostgreSQL is asked over every fourth schema, since a database takes it longer than its queries.
+const asked, every = 60, 4
 
 // TestRandomQueriesAsPostgreSQL asks a real PostgreSQL the same random queries, in the dialect that both have in common. What only
 // one of them refuses is a difference, too.

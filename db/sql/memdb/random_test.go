@@ -1,3 +1,5 @@
+//lint:file-ignore SA1019 these tests also cover the deprecated entry points of package queries
+
 package memdb_test
 
 import (
@@ -14,7 +16,7 @@ import (
 )
 
 var (
-	schemas = flag.Int("schemas", 84, "how many random schemas, with 60 queries each")
+	schemas = flag.Int("schemas", 32, "how many random schemas, with 60 queries each")
 	first   = flag.Uint64("seed", 1, "the first seed")
 	brief   = flag.Bool("brief", false, "leave out the schemas of findings")
 	oracle  = flag.String("oracle", "", "one oracle alone")

@@ -1,0 +1,43 @@
+package sql
+
+import (
+	"errors"
+	"strconv"
+
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/queries"
+)
+
+// newBulk returns a job that fills one table. Its size is a little above 100, 1,000 or 10,000 rows,
+// because limits in code tend to be round numbers.
+func newBulk() job {
+	tables := 0
+	return job{steps: 1, noun: "table", step: func(t env.Task, c *driver.Client) (*queries.Finding, int, error) {
+		tables++ // after a fault the contents are unknown, so each attempt has its own table
+		rows := []int{100, 1000, 10_000}[c.Rand.IntN(3)] * (105 + c.Rand.IntN(146)) / 100
+		res, err := queries.Bulk(c.Rand.Uint64(), "bulk"+strconv.Itoa(tables), rows).Run(autocommit{t, c.KV.(driver.SQL)})
+		if err == nil && res.Finding == nil && !res.Judged {
+			err = errors.New("a statement exceeded a limit")
+		}
+		if err != nil {
+			return res.Finding, 0, err
+		}
+		return res.Finding, 1, nil
+	}}
+}
+
+// autocommit is a queries.Client whose statements commit by themselves.
+type autocommit struct {
+	task env.Task
+	db   driver.SQL
+}
+
+// Exec implements queries.Client.
+func (a autocommit) Exec(sql string) (queries.Answer, error) {
+	res, err := a.db.Exec(a.task, sql)
+	if code := statementCode(err); code != "" {
+		return queries.Answer{Code: code, Message: err.Error()}, nil
+	}
+	return queries.Answer{Rows: res.Rows}, err
+}

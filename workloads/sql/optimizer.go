@@ -1,0 +1,57 @@
+package sql
+
+import (
+	"errors"
+	"time"
+
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/queries"
+	"simulacrum/workloads/smith"
+)
+
+// memoryDatabases is a client endpoint that can run the database's optimizer and operators over
+// tables in its own memory. Package cluster satisfies it.
+type memoryDatabases interface {
+	OpenInMemory(region string, batchRows int) queries.Client
+}
+
+// newOptimizer returns a job that runs the oracles on many schemas in memory. It uses the cluster
+// only to read the catalog.
+func newOptimizer() job {
+	var l *language
+	return job{steps: 12, noun: "schema", step: func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
+		databases, ok := c.KV.(memoryDatabases)
+		if !ok {
+			return nil, 0, errors.New("the workload needs clients with databases in memory")
+		}
+		if l == nil {
+			if l, err = loadLanguage(t, c); err != nil {
+				return nil, 0, err
+			}
+		}
+		g := queries.Generated{Catalog: l.catalog, Rules: l.rules, Comparisons: 70, Generator: smith.Options{Seed: c.Rand.Uint64()}}
+		region, batchRows := "", []int{0, 1, 2, 3, 5, 16}[c.Rand.IntN(6)]
+		if c.Rand.IntN(3) == 0 {
+			g.Generator.Regions = []string{"east", "west", "north"}
+			region = g.Generator.Regions[c.Rand.IntN(3)]
+		}
+		g.Open = func() (queries.Client, error) { return yielding{t, databases.OpenInMemory(region, batchRows)}, nil }
+		return g.Run()
+	}}
+}
+
+// yielding sleeps before each statement, so that the simulator's watchdog for tasks that never
+// yield applies to single statements.
+type yielding struct {
+	task env.Task
+	queries.Client
+}
+
+// Exec implements queries.Client.
+func (y yielding) Exec(sql string) (queries.Answer, error) {
+	if err := y.task.Sleep(time.Microsecond); err != nil {
+		return queries.Answer{}, err
+	}
+	return y.Client.Exec(sql)
+}

@@ -1,0 +1,173 @@
+package sql
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/queries"
+	"simulacrum/workloads/smith"
+)
+
+const (
+	// comparisonsBeforeNext is the number of comparisons on a schema after which a client starts
+	// to create the next one.
+	comparisonsBeforeNext = 40
+	// buildClaim is how long other clients wait for a step of the client that creates a schema.
+	buildClaim = 15 * time.Second
+)
+
+// language is what the generator needs to know about the database.
+type language struct {
+	catalog *smith.Catalog
+	rules   []string // of the optimizer
+}
+
+func loadLanguage(t env.Task, c *driver.Client) (*language, error) {
+	db, ok := c.KV.(driver.SQL)
+	if !ok {
+		return nil, errors.New("the workload needs clients that speak SQL")
+	}
+	res, err := db.Exec(t, "SHOW optimizer_rules")
+	if err != nil {
+		return nil, err
+	}
+	catalog, err := smith.LoadCatalog(func(sql string) ([][]string, error) {
+		res, err := db.Exec(t, sql)
+		return res.Rows, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return &language{catalog, strings.Split(res.Rows[0][0], ",")}, nil
+}
+
+// generatedSchema is a suite and the progress of creating its tables.
+type generatedSchema struct {
+	*queries.Suite
+	// pending holds the transactions that have yet to commit.
+	pending [][]string
+	// failures counts the attempts of pending[0] that faults or the time-out ended.
+	failures int
+	// uncertain is set once an attempt may have committed without the client knowing.
+	uncertain bool
+	ready     driver.Timestamp // the last commit of the set-up
+
+	script, writes []string // for reports
+	comparisons    int
+}
+
+// Setup creates the first schema. It resumes where an earlier attempt failed.
+func (w *random) Setup(t env.Task, c *driver.Client) error {
+	if w.language == nil {
+		if err := w.chooseLanguage(t, c); err != nil {
+			return err
+		}
+	}
+	if err := w.ExecSetup(t, c, w.regionSetup); err != nil {
+		return err
+	}
+	w.regionSetup = nil
+	for len(w.schemas) == 0 && !w.failed {
+		if err := w.buildStep(t, c); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// chooseLanguage reads the catalog and decides whether the database has regions.
+func (w *random) chooseLanguage(t env.Task, c *driver.Client) error {
+	if err := driver.AwaitNodes(t, c); err != nil {
+		return err
+	}
+	l, err := loadLanguage(t, c)
+	if err != nil {
+		return err
+	}
+	if c.Regions > 1 && c.Rand.IntN(100) < w.regionalPercent {
+		res, err := c.KV.(driver.SQL).Exec(t, "SELECT region FROM [SHOW REGIONS FROM CLUSTER]")
+		if err != nil {
+			return err
+		}
+		if len(res.Rows) < c.Regions {
+			return fmt.Errorf("the gateway knows only %d of %d regions", len(res.Rows), c.Regions)
+		}
+		w.regions = slices.Concat(res.Rows...)
+		w.regionSetup = w.regionScript()
+	}
+	w.language = l
+	return nil
+}
+
+func (w *random) generateSchema(c *driver.Client) *generatedSchema {
+	o := smith.Options{Seed: c.Rand.Uint64(), Regions: w.regions, Prefix: "s" + strconv.Itoa(len(w.schemas)+1) + "_", MaxRows: 30}
+	s := &generatedSchema{Suite: queries.GenerateSuite(w.language.catalog, o, w.language.rules)}
+	// One transaction is fastest, because each commit of a schema change waits for clocks and leases.
+	s.pending = [][]string{s.Schema()}
+	for _, sql := range s.Spread() {
+		s.pending = append(s.pending, []string{sql})
+	}
+	s.script = slices.Concat(w.regionScript(), s.Schema())
+	return s
+}
+
+func (w *random) regionScript() []string {
+	var out []string
+	for i, region := range w.regions {
+		out = append(out, "ALTER DATABASE defaultdb "+[]string{"PRIMARY REGION", "ADD REGION IF NOT EXISTS"}[min(i, 1)]+` "`+region+`"`)
+	}
+	return out
+}
+
+// alreadyExists lists the SQLSTATEs for creating a database, schema, relation or type twice.
+var alreadyExists = []string{"42P04", "42P06", "42P07", "42710"}
+
+// buildStep runs the next transaction of the next schema. A transaction that fails is split in two,
+// so that it fits the client's time-out and an error concerns a single statement.
+func (w *random) buildStep(t env.Task, c *driver.Client) error {
+	if w.next == nil {
+		w.next = w.generateSchema(c)
+	}
+	s := w.next
+	step, remaining := s.pending[0], len(s.pending)
+	op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now())
+	wasUncertain := s.uncertain
+	s.uncertain = true // in case this client crashes
+	res, err := c.KV.(driver.SQL).Exec(t, strings.Join(step, "; "))
+	w.Complete(c, op, res.Commit, err)
+	if w.next != s || len(s.pending) != remaining || len(s.pending[0]) != len(step) { // another client has taken over
+		return err
+	}
+	code := statementCode(err)
+	s.uncertain = wasUncertain || err != nil && code == ""
+	creates := strings.HasPrefix(step[0], "CREATE") && !strings.HasPrefix(step[0], "CREATE STATISTICS")
+	switch {
+	case err == nil:
+		if s.ready.Less(res.Commit) {
+			s.ready = res.Commit
+		}
+	case len(step) > 1:
+		s.pending = slices.Replace(s.pending, 0, 1, step[:len(step)/2], step[len(step)/2:])
+		return err
+	case code == "":
+		// The oracles work without any given rows, statistics or splits.
+		if s.failures++; creates || s.failures < 2 {
+			return err
+		}
+	case s.uncertain && slices.Contains(alreadyExists, code), queries.RowsRejected(step[0], code), strings.Contains(step[0], " SPLIT AT ") && smith.DataError(code):
+	default:
+		w.report(s, driver.Outcome{Op: op}, &queries.Finding{Oracle: "schema", Asked: step, Why: strings.ReplaceAll(err.Error(), "\n", ": ")})
+		return nil
+	}
+	if s.pending, s.failures = s.pending[1:], 0; len(s.pending) == 0 {
+		w.schemas, w.next = append(w.schemas, s), nil
+		w.builder.release(c)
+	}
+	return nil
+}

@@ -1,0 +1,88 @@
+package sql
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/queries"
+)
+
+// job is a fixed amount of work that needs only one client at a time.
+type job struct {
+	// steps is the number of calls of step that must finish without an error.
+	steps int
+	// step returns a finding or nil, and the number of comparisons that it judged.
+	step func(t env.Task, c *driver.Client) (*queries.Finding, int, error)
+	noun string // names a step
+}
+
+// soloScript runs a job. The other clients only probe whether the cluster is available.
+type soloScript struct {
+	job
+	worker       claim
+	done, judged int
+	finding      *queries.Finding
+}
+
+// solo is the workload of a soloScript. Its clients never conflict, so it has its own vacuity check.
+type solo struct {
+	*driver.Transactional
+	script *soloScript
+}
+
+func newSolo(newJob func() job) func(b *driver.Base) (driver.Workload, error) {
+	return func(b *driver.Base) (driver.Workload, error) {
+		s := &soloScript{job: newJob()}
+		return &solo{&driver.Transactional{Base: b, Script: s}, s}, nil
+	}
+}
+
+// BelowQuota implements driver.Quota.
+func (w *solo) BelowQuota(*history.History) bool { return w.script.unfinished() }
+
+// Check implements driver.Workload.
+func (w *solo) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	all := w.Transactional.Check(h, ctx)
+	v := checker.Vacuity(h, nil)
+	if s := w.script; s.finding == nil && (s.unfinished() || s.judged == 0) {
+		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d of %s finished", s.done, checker.Plural(s.steps, s.noun))
+	}
+	all[slices.IndexFunc(all, func(o checker.Verdict) bool { return o.Check == v.Check })] = v
+	return all
+}
+
+func (s *soloScript) unfinished() bool { return s.finding == nil && s.done < s.steps }
+
+func (s *soloScript) Setup(t env.Task, c *driver.Client) error { return driver.AwaitNodes(t, c) }
+
+func (s *soloScript) Once(t env.Task, c *driver.Client) driver.Outcome {
+	if !s.unfinished() || !s.worker.take(c, 30*time.Second) {
+		return driver.Outcome{}
+	}
+	found, judged, err := s.step(t, c)
+	if s.judged += judged; found != nil {
+		s.finding = found
+	} else if err == nil {
+		s.done++
+	}
+	return driver.Outcome{Err: err}
+}
+
+func (s *soloScript) Sweep(int) []driver.Step { return nil }
+
+func (s *soloScript) Wants() []string { return nil }
+
+func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
+	v := checker.Verdict{Check: "queries", Valid: checker.OK, Counts: []checker.Count{{Name: "comparisons", N: int64(s.judged)}},
+		Summary: fmt.Sprintf("%s on %s agreed", checker.Plural(s.judged, "comparison"), checker.Plural(s.done, s.noun))}
+	if s.finding != nil {
+		v.Details = []string{s.finding.String()}
+		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(v.Details[0])
+	}
+	return []checker.Verdict{v}
+}
