@@ -78,7 +78,7 @@ func (c Checks) grace(otherwise time.Duration) (time.Duration, error) {
 	}
 	d, err := time.ParseDuration(c.Grace)
 	if err != nil || d <= 0 || d > 24*time.Hour {
-		return 0, fmt.Errorf("grace = %q: say a time of at most a day with its unit, such as 5s", c.Grace)
+		return 0, fmt.Errorf("grace = %q: use a time of at most a day with its unit, such as 5s", c.Grace)
 	}
 	return d, nil
 }
@@ -91,7 +91,7 @@ func (c Checks) drift() (int64, error) {
 	number, found := strings.CutSuffix(c.Drift, "%")
 	percent, err := strconv.ParseFloat(number, 64)
 	if !found || err != nil || !(percent >= 0 && percent <= 100) {
-		return 0, fmt.Errorf("drift = %q: say 0%% to 100%%", c.Drift)
+		return 0, fmt.Errorf("drift = %q: use 0%% to 100%%", c.Drift)
 	}
 	return int64(math.Round(percent * 1e4)), nil
 }

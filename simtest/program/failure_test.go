@@ -97,3 +97,14 @@ func TestNoEffect(t *testing.T) {
 		}
 	}
 }
+
+// A corrupt value is a violation and not a failed read, and a redirected write is not acknowledged.
+func TestResponsesAreClassified(t *testing.T) {
+	r := runFile(t, failingFile(tool("fail", "-writes=corrupt")))
+	if v := verdictOf(t, r, "register"); v.Exit() != run.ExitSafety || !strings.Contains(strings.Join(v.Details, "\n"), `the response held "\x00\x00"`) {
+		t.Errorf("corrupt values: %+v", v)
+	}
+	if r := runFile(t, failingFile(tool("fail", "-writes=redirect"))); r.Exit != run.ExitOK {
+		t.Errorf("redirected writes: %+v", r.Verdicts)
+	}
+}

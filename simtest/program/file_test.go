@@ -28,7 +28,7 @@ func TestMistakes(t *testing.T) {
 		{"[program]\nmodule = \"a\"\nports = [80]\nengine = \"x\"\n" + client, "use wazero"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\ngrace = \"1s\"\n", "grace is for the models watch and lease"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"watch\"\ngrace = \"1\"\n", "such as 5s"},
-		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"lease\"\ndrift = \"0.1\"\n", "say 0% to 100%"},
+		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "[checks]\nmodel = \"lease\"\ndrift = \"0.1\"\n", "use 0% to 100%"},
 		{"duration = \"30\"\n[program]\nmodule = \"a\"\nports = [80]\n" + client, "with its unit"},
 		{"[program\n", "scenario.toml:2"},
 	} {

@@ -48,7 +48,7 @@ func newProcess(spec *Program, folder string) (*process, error) {
 	p := &process{spec: spec, patience: patience}
 	if spec.Patience != "" {
 		if p.patience, err = time.ParseDuration(spec.Patience); err != nil || p.patience < time.Second {
-			return nil, fmt.Errorf("patience = %q: say a time of a second or more, such as 30m", spec.Patience)
+			return nil, fmt.Errorf("patience = %q: use a time of a second or more, such as 30m", spec.Patience)
 		}
 	}
 	if p.allowed, err = parseAllowedFailures(spec); err != nil {

@@ -61,7 +61,7 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 	u := &user{Requests: r, program: of}
 	switch {
 	case r.Read == "" || r.Write == "":
-		return nil, errors.New(`say read = "GET /{key}" and write = "PUT /{key} {value}", or which program is the client`)
+		return nil, errors.New(`set read = "GET /{key}" and write = "PUT /{key} {value}", or name a client program`)
 	case !strings.Contains(r.Write, "{value}"):
 		return nil, fmt.Errorf("write = %q has no {value}", r.Write)
 	case r.Swap != "" && !(strings.Contains(r.Swap, "{value}") && strings.Contains(r.Swap, "{expect}")):
@@ -69,13 +69,13 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 	case r.Swapped != "" && r.Swap == "", r.Swap != "" && r.Swapped == "" && r.Protocol == "line":
 		return nil, errors.New("swap and swapped must be set together: swapped matches the response of a successful swap")
 	case r.Keys < 0 || r.Keys > maxKeys:
-		return nil, fmt.Errorf("%d keys: say 1 to %d", r.Keys, maxKeys)
+		return nil, fmt.Errorf("%d keys: use 1 to %d", r.Keys, maxKeys)
 	case r.Port == 0 && len(of.spec.Ports) == 0:
 		return nil, errors.New("the clients need a port: set ports = [8080] in [program]")
 	case !slices.Contains([]string{"", "http", "line"}, r.Protocol):
-		return nil, fmt.Errorf("protocol %q: say http or line", r.Protocol)
+		return nil, fmt.Errorf("protocol %q: use http or line", r.Protocol)
 	case !slices.Contains([]string{"", "base64"}, r.Encoding):
-		return nil, fmt.Errorf("encoding %q: say base64, or leave it out", r.Encoding)
+		return nil, fmt.Errorf("encoding %q: use base64, or leave it out", r.Encoding)
 	}
 	if u.port = r.Port; u.port == 0 {
 		u.port = of.spec.Ports[0]
@@ -104,7 +104,7 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 			t.text = t.otherwise
 		}
 		if *t.to, err = time.ParseDuration(t.text); err != nil || *t.to <= 0 {
-			return nil, fmt.Errorf("the time %q: say one with its unit, such as 50ms", t.text)
+			return nil, fmt.Errorf("the time %q: use one with its unit, such as 50ms", t.text)
 		}
 	}
 	s.Probe = u.probe
@@ -173,7 +173,11 @@ func uniqueValue(c *simtest.Client) history.Value {
 func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.Action) (history.Value, error) {
 	op := c.Begin(node, do)
 	result, err := u.ask(conns, node, do)
+	var corrupt *corruptValueError
 	switch {
+	case errors.As(err, &corrupt):
+		op.Actions[0].Result, op.Text = history.Int(neverWritten), err.Error()
+		c.OK(op)
 	case err == nil && do.F == history.Read:
 		op.Actions[0].Result = result
 		c.OK(op)
@@ -186,6 +190,16 @@ func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.
 		c.Unknown(op, err)
 	}
 	return result, err
+}
+
+// neverWritten stands for a corrupt value in the history. Clients write only positive numbers.
+const neverWritten = -1
+
+// corruptValueError is a successful response to a read whose value no client can have written.
+type corruptValueError struct{ text string }
+
+func (e *corruptValueError) Error() string {
+	return fmt.Sprintf("the response held %q, recorded as %d; if that is not a value, set value or no-effect in [client]", firstLine(e.text), neverWritten)
 }
 
 // errNoEffect marks a response that matches Requests.NoEffect.
@@ -222,7 +236,7 @@ func (u *user) ask(conns *Conns, node string, do history.Action) (history.Value,
 		return history.Value{}, fmt.Errorf("%w: %s", errNoEffect, firstLine(response))
 	case do.F == history.CAS && u.Swapped == "" && (status == 409 || status == 412):
 		return history.Value{}, errNotSwapped
-	case status >= 400 && (status != 404 || do.F != history.Read):
+	case status >= 300 && (status != 404 || do.F != history.Read):
 		return history.Value{}, fmt.Errorf("status %d: %s", status, firstLine(answer))
 	case do.F == history.CAS && !u.swapped.MatchString(answer):
 		return history.Value{}, errNotSwapped
@@ -249,18 +263,18 @@ func (u *user) result(answer string, found bool) (history.Value, error) {
 	if !found || text == "" {
 		return history.NoKey(), nil
 	}
+	var err error
+	digits := []byte(text)
 	if u.Encoding == "base64" {
-		b, err := base64.StdEncoding.DecodeString(text)
-		if err != nil {
-			return history.Value{}, err
-		}
-		text = string(b)
+		digits, err = base64.StdEncoding.DecodeString(text)
 	}
-	n, err := strconv.ParseInt(text, 10, 64)
-	if err != nil {
+	if n, invalid := strconv.ParseInt(string(digits), 10, 64); err == nil && invalid == nil {
+		return history.Int(n), nil
+	}
+	if u.Protocol == "line" && u.Value == "" { // without a status, the line may be an error message
 		return history.Value{}, fmt.Errorf("the answer %q is not a value that a client writes", firstLine(text))
 	}
-	return history.Int(n), nil
+	return history.Value{}, &corruptValueError{text}
 }
 
 func firstLine(text string) string {

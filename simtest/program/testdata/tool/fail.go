@@ -12,7 +12,7 @@ import (
 func fail(flags *flag.FlagSet, args []string) {
 	message := flags.String("fatal", "", "exit with status 1 and this message after two seconds")
 	crash := flags.Bool("panic", false, "panic after two seconds")
-	writes := flags.String("writes", "", "hang: never respond to writes; reject: refuse every second write")
+	writes := flags.String("writes", "", "hang: never respond to writes; reject or redirect: do that to every second write; corrupt: store garbage for every 20th")
 	flags.Parse(args)
 	if _, err := os.Stat("failed"); err != nil && (*crash || *message != "") {
 		time.AfterFunc(2*time.Second, func() {
@@ -31,6 +31,12 @@ func fail(flags *flag.FlagSet, args []string) {
 		}
 		if count++; *writes == "reject" && count%2 == 0 {
 			return 503, "not the leader"
+		}
+		if *writes == "redirect" && count%2 == 0 {
+			return 307, "ask n2"
+		}
+		if *writes == "corrupt" && count%20 == 0 {
+			body = "\x00\x00"
 		}
 		if *writes == "hang" {
 			time.Sleep(time.Hour)
