@@ -28,7 +28,7 @@ const shortSeeds = 3
 func Run(t *testing.T, s *System, first, last uint64) {
 	t.Helper()
 	if first > last {
-		t.Fatalf("simtest: there are no seeds from %d to %d: say the first and the last", first, last)
+		t.Fatalf("simtest: there are no seeds from %d to %d: give the first and the last", first, last)
 	}
 	if testing.Short() {
 		last = min(last, first+shortSeeds-1)

@@ -51,11 +51,11 @@ func (o Options) Validate() error {
 	}
 	switch o = o.Fill(); {
 	case o.Tables < 1 || o.Tables > 64:
-		return fmt.Errorf("sysbench.tables = %d: say 1 to 64", o.Tables)
+		return fmt.Errorf("sysbench.tables = %d: use 1 to 64", o.Tables)
 	case o.Rows < 1 || o.Rows > 100_000:
-		return fmt.Errorf("sysbench.rows = %d: say 1 to 100000", o.Rows)
+		return fmt.Errorf("sysbench.rows = %d: use 1 to 100000", o.Rows)
 	case o.Range < 1 || o.Range > o.Rows:
-		return fmt.Errorf("sysbench.range = %d: say 1 to %d, the rows that there are", o.Range, o.Rows)
+		return fmt.Errorf("sysbench.range = %d: use 1 to %d, the rows that there are", o.Range, o.Rows)
 	}
 	return nil
 }

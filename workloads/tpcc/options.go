@@ -39,17 +39,17 @@ func (o Options) Validate() error {
 	o = o.Fill()
 	switch {
 	case o.Warehouses < 1 || o.Warehouses > 1000:
-		return fmt.Errorf("tpcc.warehouses = %d: say 1 to 1000", o.Warehouses)
+		return fmt.Errorf("tpcc.warehouses = %d: use 1 to 1000", o.Warehouses)
 	case o.Districts < 1 || o.Districts > 10:
-		return fmt.Errorf("tpcc.districts = %d: say 1 to 10, of each warehouse", o.Districts)
+		return fmt.Errorf("tpcc.districts = %d: use 1 to 10, of each warehouse", o.Districts)
 	case o.Customers < 4 || o.Customers > 3000:
-		return fmt.Errorf("tpcc.customers = %d: say 4 to 3000, of each district", o.Customers)
+		return fmt.Errorf("tpcc.customers = %d: use 4 to 3000, of each district", o.Customers)
 	case o.Items < 2*maxLines || o.Items > 100_000:
-		return fmt.Errorf("tpcc.items = %d: say %d to 100000", o.Items, 2*maxLines)
+		return fmt.Errorf("tpcc.items = %d: use %d to 100000", o.Items, 2*maxLines)
 	case o.Remote > 100:
-		return fmt.Errorf("tpcc.remote = %d: say how many of 100 orders are remote, -1 for none", o.Remote)
+		return fmt.Errorf("tpcc.remote = %d: use the percentage of remote orders, -1 for none", o.Remote)
 	case o.Pace > 100:
-		return fmt.Errorf("tpcc.pace = %d: say at most 100 percent of the specified times, -1 for none", o.Pace)
+		return fmt.Errorf("tpcc.pace = %d: use at most 100 percent of the specified times, -1 for none", o.Pace)
 	}
 	return nil
 }

@@ -35,13 +35,13 @@ func (o Options) Validate() error {
 	o = o.Fill()
 	switch {
 	case strings.Trim(o.Workload, "abcdef") != "":
-		return fmt.Errorf("ycsb.workload = %q: say one letter from a to f, or several, which clients take in turn", o.Workload)
+		return fmt.Errorf("ycsb.workload = %q: use one letter from a to f, or several, which clients take in turn", o.Workload)
 	case o.Records < 1 || o.Records > 100_000:
-		return fmt.Errorf("ycsb.records = %d: say 1 to 100000", o.Records)
+		return fmt.Errorf("ycsb.records = %d: use 1 to 100000", o.Records)
 	case o.Fields < 1 || o.Fields > 100:
-		return fmt.Errorf("ycsb.fields = %d: say 1 to 100", o.Fields)
+		return fmt.Errorf("ycsb.fields = %d: use 1 to 100", o.Fields)
 	case o.Distribution != "" && !slices.Contains(distributions[:], o.Distribution):
-		return fmt.Errorf("ycsb.distribution = %q: say %s, or leave it out for that of the workload", o.Distribution, strings.Join(distributions[:], ", "))
+		return fmt.Errorf("ycsb.distribution = %q: use %s, or leave it out for that of the workload", o.Distribution, strings.Join(distributions[:], ", "))
 	}
 	return nil
 }

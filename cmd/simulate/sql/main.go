@@ -79,7 +79,7 @@ func resolve(name string, nodes int, seed uint64) (*scenarios.Resolved, error) {
 		return nil, &run.UsageError{What: err.Error(), Remedy: "simulate -list names the scenarios that need no file"}
 	}
 	if nodes < 0 || nodes > maxNodes {
-		return nil, &run.UsageError{What: fmt.Sprintf("there cannot be %d nodes", nodes), Remedy: fmt.Sprintf("say 1 to %d, or leave -nodes out for those of the scenario", maxNodes)}
+		return nil, &run.UsageError{What: fmt.Sprintf("there cannot be %d nodes", nodes), Remedy: fmt.Sprintf("use 1 to %d, or leave -nodes out for those of the scenario", maxNodes)}
 	}
 	if nodes > 0 {
 		s = s.OneRegion(nodes)
