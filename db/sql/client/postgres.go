@@ -216,11 +216,13 @@ func (p *postgres) parameter(name, value string) {
 	case pgwire.GatewayParameter:
 		p.ready.Server = value
 	case pgwire.CommitParameter:
-		var ts hlc.Timestamp
-		if _, err := fmt.Sscanf(value, "%d,%d", &ts.Wall, &ts.Logical); err != nil {
+		first, second, _ := strings.Cut(value, ",")
+		wall, badWall := strconv.ParseInt(first, 10, 64)
+		logical, badLogical := strconv.ParseInt(second, 10, 32)
+		if badWall != nil || badLogical != nil {
 			p.malformed("commit timestamp %q", value)
 		}
-		p.ready.Commit = ts
+		p.ready.Commit = hlc.Timestamp{Wall: wall, Logical: int32(logical)}
 	case "DateStyle":
 		p.format.DateStyle = value
 	case "IntervalStyle":
