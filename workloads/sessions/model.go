@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 )
 
 // state is the part of a session that a rollback restores.
@@ -38,14 +39,16 @@ type commit struct {
 // model predicts the responses of PostgreSQL 15 to one session.
 type model struct {
 	state
-	committed  state
-	status     byte // of ReadyForQuery
-	queried    bool
-	batch      bool // in a query string of several statements
-	savepoints []savepoint
-	cursors    map[string]*cursor
-	opened     int
-	prepared   bool
+	committed state
+	// chainedReadOnly is set if AND CHAIN has started the transaction read-only, which an error does not undo.
+	chainedReadOnly bool
+	status          byte // of ReadyForQuery
+	queried         bool
+	batch           bool // in a query string of several statements
+	savepoints      []savepoint
+	cursors         map[string]*cursor
+	opened          int
+	prepared        bool
 
 	// The current exchange:
 	want    []string
@@ -91,6 +94,7 @@ func (m *model) end(keep bool) {
 		m.commits = append(m.commits, commit{m.keys, len(m.want)})
 	}
 	m.state, m.status, m.savepoints, m.queried = m.committed, 'I', nil, false
+	m.chainedReadOnly = false
 	maps.DeleteFunc(m.cursors, func(_ string, c *cursor) bool {
 		c.held = c.held || keep && c.hold
 		return !c.held
@@ -108,6 +112,7 @@ func (m *model) fail(code string) {
 		m.status, m.state = 'E', m.savepoints[n-1].state
 	default:
 		m.status, m.state = 'E', m.committed
+		m.readOnly = m.chainedReadOnly
 	}
 }
 
@@ -122,7 +127,8 @@ func (m *model) run(s statement, describe bool, limit int) {
 		return
 	}
 	onError := m.statusAfterError()
-	if s.sql == "COMMIT" {
+	commits := strings.HasPrefix(s.sql, "COMMIT")
+	if commits {
 		onError = 'I'
 	}
 	m.queried, m.warning = m.queried || s.query, ""
@@ -150,7 +156,7 @@ func (m *model) run(s statement, describe bool, limit int) {
 		r.rows, r.tag = r.rows[n:], withCount(r.tag, len(r.rows)-n)
 	}
 	m.expect(onError, r.rows...)
-	if n := len(m.commits); s.sql == "COMMIT" && n > 0 && r.tag == "COMMIT" {
+	if n := len(m.commits); commits && n > 0 && r.tag == "COMMIT" {
 		m.commits[n-1].ack = len(m.want)
 	}
 	m.expect(onError, "tag "+r.tag)

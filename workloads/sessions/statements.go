@@ -61,7 +61,27 @@ func selectKeys(owner int64, condition string) string {
 	return fmt.Sprintf("SELECT k FROM session_rows WHERE owner = %d%s ORDER BY k", owner, condition)
 }
 
+// chain returns COMMIT AND CHAIN or ROLLBACK AND CHAIN.
+func (g *generator) chain() statement {
+	command := g.pick("COMMIT", "ROLLBACK")
+	return statement{sql: command + " AND CHAIN", endsAborted: true, apply: func(m *model) result {
+		if m.status == 'I' {
+			return result{code: "25P01"}
+		}
+		tag, readOnly := command, m.readOnly
+		if m.status == 'E' {
+			tag = "ROLLBACK"
+		}
+		m.end(tag == "COMMIT")
+		m.status, m.readOnly, m.chainedReadOnly = 'T', readOnly, readOnly
+		return result{tag: tag}
+	}}
+}
+
 func (g *generator) control() statement {
+	if g.IntN(10) == 0 {
+		return g.chain()
+	}
 	sql := g.pick("BEGIN", "BEGIN", "BEGIN", "COMMIT", "COMMIT", "ROLLBACK")
 	return statement{sql: sql, endsAborted: sql != "BEGIN", apply: func(m *model) result {
 		switch {

@@ -41,16 +41,32 @@ func (c *Conn) control(t env.Task, s tree.Statement) (tag string, err error) {
 		if tag = "COMMIT"; c.state.State() == txnstate.Aborted {
 			tag = "ROLLBACK"
 		}
-		return tag, c.state.Apply(t, txnstate.Commit, "COMMIT")
+		return tag, c.endBlock(t, txnstate.Commit, "COMMIT", s.Chain)
 	case *tree.Rollback:
 		if s.To != "" {
 			return "ROLLBACK", c.rollbackTo(t, s.To)
 		}
-		return "ROLLBACK", c.state.Apply(t, txnstate.Rollback, "ROLLBACK")
+		return "ROLLBACK", c.endBlock(t, txnstate.Rollback, "ROLLBACK", s.Chain)
 	case *tree.Savepoint:
 		return "SAVEPOINT", c.savepoint(t, s.Name)
 	}
 	return "RELEASE", c.release(t, s.(*tree.Release).Name)
+}
+
+// endBlock runs COMMIT or ROLLBACK. With AND CHAIN it then starts a transaction with the same modes.
+func (c *Conn) endBlock(t env.Task, e txnstate.Event, command string, chain bool) error {
+	if chain && !c.state.State().InBlock() {
+		return txnstate.NeedsBlock(command + " AND CHAIN")
+	}
+	modes := c.vars.Modes()
+	if err := c.state.Apply(t, e, command); err != nil || !chain {
+		return err
+	}
+	if err := c.state.Apply(t, txnstate.Begin, "BEGIN"); err != nil {
+		return err
+	}
+	c.vars.Chain(modes)
+	return c.setModes(t, &tree.Modes{})
 }
 
 // inBlock reports whether the running statement is in a transaction block, which may be the implicit

@@ -18,16 +18,16 @@ func (p *parser) transaction(first string, pos tree.Pos) tree.Statement {
 		return &tree.Begin{Pos: pos, Modes: p.modes()}
 	case "commit", "end":
 		p.work()
-		p.noChain()
-		return &tree.Commit{Pos: pos}
+		return &tree.Commit{Pos: pos, Chain: p.chain()}
 	case "rollback", "abort":
 		p.work()
 		s := &tree.Rollback{Pos: pos}
 		if p.accept("to") {
 			p.accept("savepoint")
 			s.To = p.name()
+		} else {
+			s.Chain = p.chain()
 		}
-		p.noChain()
 		return s
 	case "savepoint":
 		return &tree.Savepoint{Pos: pos, Name: p.name()}
@@ -45,11 +45,8 @@ func (p *parser) work() {
 	}
 }
 
-func (p *parser) noChain() {
-	if !p.accept("and", "no", "chain") && p.is("and", "chain") {
-		p.unsupported(p.pos(), "AND CHAIN")
-	}
-}
+// chain reads AND [NO] CHAIN and reports whether a new transaction is to start.
+func (p *parser) chain() bool { return !p.accept("and", "no", "chain") && p.accept("and", "chain") }
 
 // modes reads the modes of a transaction, with or without commas.
 func (p *parser) modes() tree.Modes {
@@ -146,7 +143,7 @@ func (p *parser) setting(s *tree.Set) *tree.Set {
 		} else {
 			s.Name = "timezone"
 		}
-	} else if s.Name != "session_authorization" && !p.acceptOp("=") {
+	} else if !p.acceptOp("=") && !p.accept("to") && s.Name != "session_authorization" {
 		p.expect("to")
 	}
 	if p.accept("default") {

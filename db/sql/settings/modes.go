@@ -29,6 +29,12 @@ func (s *Session) SetHistorical() {
 	}
 }
 
+// Chain applies the modes of the previous transaction to a new one, except for AS OF SYSTEM TIME.
+func (s *Session) Chain(m Modes) {
+	m.Historical = false
+	s.current.modes, s.start.modes = m, m
+}
+
 // SetModes applies the clauses of BEGIN or SET TRANSACTION, except AS OF SYSTEM TIME.
 func (s *Session) SetModes(m *tree.Modes) error {
 	if m.ReadOnly != nil {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )
@@ -270,12 +271,16 @@ func applyCostSeed(s *Session, text string) (string, error) {
 
 func applyRulesOff(s *Session, text string) (string, error) {
 	var off map[string]bool
+	var known []string
 	for rule := range strings.SplitSeq(text, ",") {
 		if rule = strings.TrimSpace(rule); rule == "" {
 			continue
 		}
 		if off == nil {
-			off = map[string]bool{}
+			off, known = map[string]bool{}, search.AllRules()
+		}
+		if !slices.Contains(known, rule) {
+			return "", invalidValue("There is no rule " + rule + ". SHOW optimizer_rules lists them.")
 		}
 		off[rule] = true
 	}

@@ -194,6 +194,9 @@ func (s *Session) Set(name string, text *string, local bool) error {
 		if strings.HasPrefix(v.name, "session_") && (text == nil || *text == s.effective(v).shown) {
 			return nil
 		}
+		if v.name == "session_authorization" {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "SET SESSION AUTHORIZATION to another user is not supported").WithHint("Connect as that user.")
+		}
 		return sqlstate.New("55P02", "parameter %q cannot be changed", v.name)
 	}
 	var next value

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/db/sql/search"
+	"simulacrum/db/sql/sqlstate"
 )
 
 // applyFunc validates a value, stores its parsed form in the session and returns it as SHOW prints
@@ -39,6 +40,16 @@ func unlisted(name, initial string, check applyFunc) variable {
 	return variable{name: name, initial: initial, apply: check, noEffect: true, unlisted: true}
 }
 
+// only describes a variable of PostgreSQL whose other values would need a missing feature.
+func only(name, supported string) variable {
+	return variable{name: name, initial: supported, unlisted: true, apply: func(_ *Session, text string) (string, error) {
+		if !strings.EqualFold(text, supported) {
+			return "", sqlstate.New(sqlstate.FeatureNotSupported, "%s = %q is not supported", name, text).WithHint("The only supported value is %s.", supported)
+		}
+		return supported, nil
+	}}
+}
+
 func timeout(name string, field func(*Session) *time.Duration) variable {
 	return variable{name: name, initial: "0", apply: duration(field), show: func(s *Session) string { return formatTimeout(*field(s), s.Eval.Postgres) }}
 }
@@ -51,6 +62,7 @@ var variables = []variable{
 	unlisted("check_function_bodies", "on", boolean(nil)),
 	{name: "client_encoding", initial: "UTF8", apply: applyEncoding},
 	{name: "client_min_messages", initial: "notice", apply: applySeverity},
+	unlisted("constraint_exclusion", "partition", oneOf(nil, "partition", "on", "off")),
 	ignored("cost_scans_with_default_col_size", "off", boolean(nil)),
 	unlisted("cpu_tuple_cost", "0.01", checkNumber),
 	constant("crdb_version", "CockroachDB compatible simulacrum"),
@@ -59,6 +71,7 @@ var variables = []variable{
 	{name: "default_int_size", initial: "8", apply: oneOf(func(s *Session, v string) { s.Schema.NarrowInt = v == "4" }, "8", "4")},
 	unlisted("default_table_access_method", "heap", oneOf(nil, "heap")),
 	{name: "default_tablespace", apply: oneOf(nil, "", "pg_default")},
+	unlisted("default_toast_compression", "pglz", oneOf(nil, "pglz", "lz4")),
 	unlisted("default_transaction_deferrable", "off", boolean(nil)),
 	{name: "default_transaction_isolation", initial: "serializable", apply: applyIsolation},
 	{name: "default_transaction_priority", initial: "normal", apply: oneOf(func(s *Session, v string) { s.defaultModes.Priority = v }, "low", "normal", "high")},
@@ -67,17 +80,22 @@ var variables = []variable{
 	{name: "distsql", initial: "auto", apply: oneOf(func(s *Session, v string) { s.DistSQL = v }, "auto", "on", "off", "always")},
 	unlisted("enable_bitmapscan", "on", boolean(nil)),
 	unlisted("enable_experimental_alter_column_type_general", "on", boolean(nil)),
+	unlisted("enable_hashagg", "on", boolean(nil)),
 	unlisted("enable_hashjoin", "on", boolean(nil)),
 	unlisted("enable_implicit_select_for_update", "on", boolean(nil)),
 	{name: "enable_implicit_transaction_for_batch_statements", initial: "on", apply: boolean(func(s *Session, on bool) { s.BatchIsTransaction = on })},
+	unlisted("enable_incremental_sort", "on", boolean(nil)),
 	unlisted("enable_indexonlyscan", "on", boolean(nil)),
 	unlisted("enable_indexscan", "on", boolean(nil)),
 	ignored("enable_insert_fast_path", "on", boolean(nil)),
+	unlisted("enable_material", "on", boolean(nil)),
+	unlisted("enable_memoize", "on", boolean(nil)),
 	unlisted("enable_mergejoin", "on", boolean(nil)),
 	unlisted("enable_nestloop", "on", boolean(nil)),
 	unlisted("enable_seqscan", "on", boolean(nil)),
 	unlisted("enable_sort", "on", boolean(nil)),
 	ignored("enable_zigzag_join", "on", boolean(nil)),
+	unlisted("escape_string_warning", "on", boolean(nil)),
 	ignored("experimental_enable_hash_sharded_indexes", "off", boolean(nil)),
 	ignored("experimental_enable_primary_key_changes", "on", boolean(nil)),
 	ignored("experimental_enable_temp_tables", "on", boolean(nil)),
@@ -87,6 +105,9 @@ var variables = []variable{
 	{name: "extra_float_digits", initial: "0", apply: applyFloatDigits},
 	unlisted("force_parallel_mode", "off", oneOf(nil, "off", "on", "regress")),
 	{name: "force_savepoint_restart", initial: "off", apply: boolean(func(s *Session, on bool) { s.ForceRestart = on })},
+	unlisted("from_collapse_limit", "8", checkInteger(1, 1<<31-1)),
+	unlisted("geqo", "on", boolean(nil)),
+	unlisted("geqo_threshold", "12", checkInteger(2, 1<<31-1)),
 	timeout("idle_in_session_timeout", func(s *Session) *time.Duration { return &s.IdleTimeout }),
 	timeout("idle_in_transaction_session_timeout", func(s *Session) *time.Duration { return &s.IdleInTxnTimeout }),
 	{name: "in_hot_standby", initial: "off", readOnly: true, unlisted: true},
@@ -95,11 +116,19 @@ var variables = []variable{
 	{name: "intervalstyle", initial: "postgres", apply: oneOf(func(s *Session, v string) { s.Eval.IntervalStyle = v }, "postgres", "postgres_verbose", "sql_standard", "iso_8601")},
 	constant("is_superuser", "on"),
 	unlisted("jit", "off", boolean(nil)),
+	unlisted("jit_above_cost", "100000", checkNumber),
+	unlisted("join_collapse_limit", "8", checkInteger(1, 1<<31-1)),
+	only("lc_messages", "C"),
+	only("lc_monetary", "C"),
+	only("lc_numeric", "C"),
+	only("lc_time", "C"),
 	constant("locality", ""),
 	timeout("lock_timeout", func(s *Session) *time.Duration { return &s.LockTimeout }),
+	unlisted("maintenance_work_mem", "64MB", size(1<<10, 1<<20, nil)),
 	constant("max_identifier_length", "128"),
 	constant("max_index_keys", "32"),
 	unlisted("max_parallel_workers_per_gather", "2", checkInteger(0, 1024)),
+	unlisted("max_stack_depth", "2MB", size(1<<10, 100<<10, nil)),
 	unlisted("min_parallel_index_scan_size", "512kB", size(8<<10, 0, nil)),
 	unlisted("min_parallel_table_scan_size", "8MB", size(8<<10, 0, nil)),
 	constant("node_id", "1"),
@@ -116,6 +145,7 @@ var variables = []variable{
 	ignored("reorder_joins_limit", "8", checkInteger(0, 63)),
 	{name: "require_explicit_primary_keys", initial: "off", apply: boolean(func(s *Session, on bool) { s.Schema.NeedsKeys = on })},
 	{name: "results_buffer_size", initial: "16384", apply: size(1, 0, func(s *Session, n int64) { s.ResultBuffer = n })},
+	only("role", "none"),
 	ignored("row_security", "off", boolean(nil)),
 	{name: "search_path", initial: `"$user", public`, apply: applySearchPath},
 	unlisted("seq_page_cost", "1", checkNumber),
@@ -124,12 +154,14 @@ var variables = []variable{
 	constant("server_version_num", "130000"),
 	constant("session_authorization", "root"),
 	constant("session_id", ""),
+	only("session_replication_role", "origin"),
 	constant("session_user", "root"),
 	{name: "sql_safe_updates", initial: "off", apply: boolean(func(s *Session, on bool) { s.SafeUpdates = on })},
 	{name: "ssl_renegotiation_limit", initial: "0", apply: oneOf(nil, "0")},
 	{name: "standard_conforming_strings", initial: "on", apply: applyOnlyOn},
 	timeout("statement_timeout", func(s *Session) *time.Duration { return &s.StatementTimeout }),
 	ignored("synchronize_seqscans", "on", boolean(nil)),
+	unlisted("synchronous_commit", "on", oneOf(nil, "on", "off", "local", "remote_write", "remote_apply")),
 	{name: "timezone", initial: "UTC", apply: applyTimeZone},
 	ignored("tracing", "off", nil),
 	{name: "transaction_deferrable", initial: "off", unlisted: true, setMode: boolMode("transaction_deferrable", (*Session).setDeferrable)},

@@ -147,9 +147,9 @@ func (p *printer) session(n Node) bool {
 		p.put("BEGIN TRANSACTION")
 		p.modes(s.Modes)
 	case *Commit:
-		p.put("COMMIT TRANSACTION")
+		p.put("COMMIT TRANSACTION", when(s.Chain, " AND CHAIN"))
 	case *Rollback:
-		p.put("ROLLBACK TRANSACTION")
+		p.put("ROLLBACK TRANSACTION", when(s.Chain, " AND CHAIN"))
 		if s.To != "" {
 			p.put(" TO SAVEPOINT ", name(s.To))
 		}
@@ -250,14 +250,14 @@ func (p *printer) set(s *Set) {
 	n := func() {
 		joined(p, strings.Split(s.Name, "."), ".")
 	}
-	if s.Reset {
+	if s.Reset && !s.Local {
 		p.put("RESET ", when(s.Cluster, "CLUSTER SETTING "))
 		n()
 		return
 	}
 	p.put("SET ", when(s.Cluster, "CLUSTER SETTING "), when(s.Local, "LOCAL "))
 	n()
-	p.put(" = ")
+	p.put(" = ", when(s.Reset, "DEFAULT"))
 	list(p, s.Values)
 }
 
@@ -367,7 +367,7 @@ func (p *printer) show(s *Show) {
 		if s.On != "TABLE" {
 			p.put(word(s.On))
 		}
-		p.put(when(s.What == "STATISTICS" || s.On == "TABLE", " TABLE"))
+		p.put(when(s.What == "KEYS" || s.On == "TABLE", " TABLE"))
 	}
 	if s.Table != nil || s.Name != "" {
 		p.put(" ")

@@ -474,11 +474,15 @@ type (
 		Deferrable *bool
 	}
 	// Commit is COMMIT or END.
-	Commit struct{ Pos }
+	Commit struct {
+		Pos
+		Chain bool // AND CHAIN
+	}
 	// Rollback is ROLLBACK or ABORT, to a savepoint if one is named.
 	Rollback struct {
 		Pos
-		To string
+		To    string
+		Chain bool // AND CHAIN
 	}
 	// Savepoint is SAVEPOINT.
 	Savepoint struct {
