@@ -2,6 +2,7 @@ package admin
 
 import (
 	"simulacrum/db/keys"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -18,6 +19,9 @@ func (c *Context) ShowKeys(s *tree.Show) (*Result, error) {
 	cat := c.Catalog
 	tab, err := cat.Table(*s.Table)
 	if err != nil {
+		return nil, err
+	}
+	if err := cat.Check(tab, catalog.Select); err != nil {
 		return nil, err
 	}
 	if err := c.Txn.Step(); err != nil {

@@ -2,6 +2,7 @@ package conn
 
 import (
 	"fmt"
+	"math"
 	"strings"
 	"time"
 
@@ -76,13 +77,35 @@ func (c *Conn) timestampOf(t env.Task, x tree.Expr, now hlc.Timestamp) (hlc.Time
 			return hlc.Timestamp{}, sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: interval value '%s' too small, absolute value must be >= 1µs", text).At(x.Position())
 		}
 		days := int64(iv.Months)*30 + int64(iv.Days)
-		return now.Add(time.Duration(days)*24*time.Hour + time.Duration(iv.Micros)*time.Microsecond), nil
+		if max(days, -days) > maxHLCMicros/types.DayMicros || iv.Micros > maxHLCMicros || iv.Micros < -maxHLCMicros {
+			return hlc.Timestamp{}, errTimeOutOfRange(x, text)
+		}
+		micros := now.Wall/1000 + days*types.DayMicros + iv.Micros
+		if micros <= 0 || micros > maxHLCMicros {
+			return hlc.Timestamp{}, errTimeOutOfRange(x, text)
+		}
+		return now.Add(time.Duration(micros-now.Wall/1000) * time.Microsecond), nil
 	}
 	d, err := types.ParseText(text, types.TimestampTZType, &f)
 	if err != nil {
 		return hlc.Timestamp{}, sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: value is neither timestamp, decimal, nor interval").At(x.Position())
 	}
-	return hlc.Timestamp{Wall: int64(d.(types.TimestampTZ)) * 1000}, nil
+	return hlcAt(x, d.(types.TimestampTZ))
+}
+
+// maxHLCMicros is the last time, in the year 2262, whose nanoseconds since 1970 fit an HLC timestamp.
+const maxHLCMicros int64 = math.MaxInt64 / 1000
+
+// hlcAt converts the value of x to an HLC timestamp.
+func hlcAt(x tree.Expr, at types.TimestampTZ) (hlc.Timestamp, error) {
+	if at <= 0 || int64(at) > maxHLCMicros {
+		return hlc.Timestamp{}, errTimeOutOfRange(x, types.FormatText(at, types.TimestampTZType, nil))
+	}
+	return hlc.Timestamp{Wall: int64(at) * 1000}, nil
+}
+
+func errTimeOutOfRange(x tree.Expr, text string) error {
+	return sqlstate.New(sqlstate.InvalidParameterValue, "AS OF SYSTEM TIME: '%s' is not between 1970 and the present", text).At(x.Position())
 }
 
 // parseHLC parses the form that formatHLC produces.

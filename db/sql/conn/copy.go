@@ -154,10 +154,12 @@ func (c *Conn) copyFrom(t env.Task, s *tree.Copy, f *copydata.Format, client Cop
 	insert := &portal.Statement{Tree: copyInsert(s.Table, cols)}
 	names, wire := make([]string, len(cols)), make([]*types.Type, len(cols))
 	for i, x := range cols {
-		if names[i], wire[i] = x.Name, copyType(x); f.Binary && x.Type.Family == types.ArrayFamily {
-			wire[i] = x.Type
+		names[i], wire[i] = x.Name, copyType(x.Type)
+		element := wire[i]
+		if element.Family == types.ArrayFamily { // an array of arrays would be flattened
+			element = types.TupleOf([]*types.Type{element}, nil)
 		}
-		insert.Declared = append(insert.Declared, types.ArrayOf(copyType(x)))
+		insert.Declared = append(insert.Declared, types.ArrayOf(element))
 	}
 	if err := f.Bind(names, false); err != nil {
 		return 0, err
@@ -207,7 +209,7 @@ func (c *Conn) readCopyBatch(r *copydata.Reader, insert *portal.Statement, wire 
 		}
 		for i, d := range row {
 			if d != nil && wire[i].Family == types.ArrayFamily {
-				d = types.String(types.AppendText(nil, d, wire[i], c.Format()))
+				d = types.NewTuple(d)
 			}
 			column := args[i].(*types.Array)
 			column.Items = append(column.Items, d)
@@ -232,15 +234,17 @@ func withCopyLines(err error, table string, from, to int64) error {
 }
 
 // copyType returns the type with which a column's values are parsed. Length and precision are enforced
-// by the INSERT. Arrays are passed as text, because an array of arrays would be flattened.
-func copyType(x *catalog.Column) *types.Type {
-	switch x.Type.Family {
+// by the INSERT.
+func copyType(column *types.Type) *types.Type {
+	switch column.Family {
 	case types.ArrayFamily:
-		return types.StringType
+		return types.ArrayOf(copyType(column.Elem))
 	case types.EnumFamily:
-		return x.Type
+		return column
+	case types.BitFamily: // a plain BIT has one bit
+		return &types.Type{Family: types.BitFamily, OID: column.OID}
 	}
-	return types.ByOID(x.Type.OID)
+	return types.ByOID(column.OID)
 }
 
 // copyInsert returns INSERT INTO table (a, b) SELECT c1, c2 FROM ROWS FROM (unnest($1), unnest($2)) AS x (c1, c2),
@@ -255,7 +259,7 @@ func copyInsert(table tree.TableName, cols []*catalog.Column) *tree.Insert {
 		from.Alias.Columns = append(from.Alias.Columns, name)
 		var value tree.Expr = &tree.ColumnRef{Parts: []string{name}}
 		if x.Type.Family == types.ArrayFamily {
-			value = &tree.Cast{X: value, Type: &tree.TypeName{Name: []string{x.Type.Elem.Internal()}, Dims: 1}}
+			value = &tree.Field{X: value, Index: 1}
 		}
 		core.Items = append(core.Items, tree.SelectItem{X: value})
 		s.Columns = append(s.Columns, x.Name)

@@ -79,7 +79,7 @@ func (c *Conn) evaluateTimestamp(t env.Task, x tree.Expr) (hlc.Timestamp, error)
 	if !ok {
 		return hlc.Timestamp{}, sqlstate.New(sqlstate.InvalidParameterValue, "with_min_timestamp() needs a timestamp, not NULL").At(x.Position())
 	}
-	return hlc.Timestamp{Wall: int64(at) * 1000}, nil
+	return hlcAt(x, at)
 }
 
 // localKey returns a key of the table in the gateway's region, or nil.

@@ -34,7 +34,7 @@ func (p *parser) alter(pos tree.Pos) tree.Statement {
 	case p.is("role"), p.is("user"), p.is("group"):
 		return p.role(pos, true)
 	case p.accept("range"):
-		s := &tree.ConfigureZone{Pos: pos, Kind: "RANGE", Name: tree.TableName{Pos: p.pos(), Table: p.name()}}
+		s := &tree.ConfigureZone{Pos: pos, Kind: "RANGE", Name: tree.TableName{Pos: p.pos(), Table: p.label()}}
 		p.zone(s)
 		return s
 	case p.accept("partition"):

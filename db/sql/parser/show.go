@@ -239,6 +239,10 @@ func (p *parser) showZone(s *tree.Show) {
 		p.showPartition(s)
 		return
 	}
+	if s.On == "RANGE" { // such as default, which is a reserved word
+		s.Table = &tree.TableName{Pos: p.pos(), Table: p.label()}
+		return
+	}
 	n := p.tableName()
 	s.Table = &n
 	if p.acceptOp("@") {

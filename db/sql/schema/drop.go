@@ -332,7 +332,7 @@ func (e *Editor) removeIndex(t *catalog.Table, at int, cascade bool) error {
 func (e *Editor) truncate(s *tree.Truncate) error {
 	var all []*catalog.Table
 	add := func(t *catalog.Table) error {
-		if err := e.Check(t, catalog.Drop); err != nil {
+		if err := e.Check(t, catalog.Drop); err != nil && e.Check(t, catalog.Truncate) != nil {
 			return err
 		}
 		if t.Kind != catalog.TableKind {

@@ -270,6 +270,9 @@ func (e *Editor) grantRoles(s *tree.Grant) error {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "%s is not a superuser or role admin for role %s", e.session.User, role)
 		}
 		for _, to := range s.To {
+			if to == "public" {
+				return sqlstate.New(sqlstate.UndefinedObject, "role/user public does not exist")
+			}
 			if !s.Revoke && e.IsMember(role, to) {
 				return sqlstate.New("0LP01", "making %s a member of %s would create a cycle", to, role)
 			}

@@ -141,6 +141,9 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 		return err
 	}
 	c := catalog.Column{ID: t.NextColumn, Name: d.Name, State: catalog.Public, NotNull: d.NotNull, Hidden: d.Hidden, Virtual: d.Virtual, Identity: d.Identity}
+	if d.Type == nil {
+		return sqlstate.New(sqlstate.SyntaxError, "column %q needs a type", d.Name).At(d.Position())
+	}
 	serial := serials[d.Type.Name[len(d.Type.Name)-1]]
 	if serial != nil && len(d.Type.Name) == 1 {
 		c.Type, c.NotNull = serial, true

@@ -205,7 +205,13 @@ func (p *printer) tableExpr(t Node) {
 		p.alias(t.Alias)
 	case *FuncRef:
 		p.put(when(t.Lateral, "LATERAL "), when(t.RowsFrom, "ROWS FROM ("))
-		list(p, t.Funcs)
+		each(p, t.Funcs, func(x Expr) {
+			if c, ok := x.(*Cast); ok { // FROM does not accept the form with ::
+				p.put("CAST(", c.X, " AS ", c.Type, ")")
+			} else {
+				p.put(x)
+			}
+		})
 		p.put(when(t.RowsFrom, ")"), when(t.Ordinality, " WITH ORDINALITY"))
 		p.alias(t.Alias)
 	case *StatementRef:

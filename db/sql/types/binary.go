@@ -287,7 +287,11 @@ func (r *binaryReader) value(t *Type, depth int) (Datum, error) {
 		if t.OID == OIDJSONB && r.take(1)[0] != 1 {
 			return nil, nil
 		}
-		return parseJSON(string(r.take(len(r.b))))
+		text := string(r.take(len(r.b)))
+		if err := checkText(text, nil); err != nil {
+			return nil, err
+		}
+		return parseJSON(text)
 	case ArrayFamily:
 		return r.array(t, depth)
 	case TupleFamily:

@@ -208,6 +208,8 @@ func (s *Source) createTable(t *catalog.Table) string {
 	for _, c := range shown(t) {
 		if !c.Hidden {
 			lines = append(lines, columnDefinition(t, c))
+		} else if !implicitColumn(t, c) {
+			lines = append(lines, columnDefinition(t, c)+" NOT VISIBLE")
 		}
 	}
 	if t.Kind == catalog.TableKind && !hiddenKey(t) {
@@ -243,6 +245,11 @@ func (s *Source) createTable(t *catalog.Table) string {
 		temporary = "TEMP "
 	}
 	return "CREATE " + temporary + "TABLE " + tree.Quote(t.Name) + " (\n\t" + strings.Join(lines, ",\n\t") + "\n)" + s.interleave(t) + locality(t)
+}
+
+// implicitColumn reports whether CREATE TABLE adds a hidden column by itself.
+func implicitColumn(t *catalog.Table, c *catalog.Column) bool {
+	return indexed(c) || c.Default == catalog.HomeOfRow && t.ByRow() || len(t.Indexes) > 0 && hiddenKey(t) && strings.HasPrefix(c.Name, "rowid")
 }
 
 // withoutIndex defines a unique constraint that no index enforces.
