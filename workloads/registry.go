@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/workloads/bench"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/frontend"
 	"simulacrum/workloads/kv"
 	"simulacrum/workloads/replay"
 	"simulacrum/workloads/sessions"
@@ -14,7 +15,7 @@ import (
 )
 
 func definitions() []driver.Definition {
-	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), {
 		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
 		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
 	}})

@@ -1,0 +1,143 @@
+package frontend
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/sessions"
+)
+
+// Definition returns the workload "frontend".
+func Definition() driver.Definition {
+	return driver.Definition{
+		Name: "frontend", SQL: true,
+		Doc: "SQL: round trips and models for syntax, COPY, value formats, protocol errors, variables, catalogs, privileges and administration",
+		New: func(b *driver.Base) (driver.Workload, error) {
+			return &workload{Base: b, shared: environment{grammar: NewGrammar()}}, nil
+		},
+	}
+}
+
+const (
+	// historyKey stands for all data in the history.
+	historyKey = "frontend"
+	// requestsPerOp is how many requests form one operation of the history.
+	requestsPerOp = 10
+	// minChecked is the number of passed checks below which a run is vacuous.
+	minChecked = 300
+)
+
+type workload struct {
+	*driver.Base
+	shared environment
+	worker string // name of the only client that works
+	trials []*trial
+}
+
+// simulated is the cluster as a sessions.Server.
+type simulated struct {
+	t env.Task
+	c *driver.Client
+}
+
+func (s simulated) Dial() (io.ReadWriteCloser, error) {
+	d, ok := s.c.KV.(sessions.Dialer)
+	if !ok {
+		return nil, errors.New("the workload needs clients that speak the PostgreSQL protocol")
+	}
+	return d.DialPostgres(s.t), nil
+}
+
+func (s simulated) Sleep(d time.Duration) { _ = s.t.Sleep(d) } // the next read returns the task's error
+
+func (w *workload) Name() string                             { return w.WorkloadName }
+func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
+func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
+func (w *workload) Universe() []string                       { return []string{historyKey} }
+
+// Setup implements driver.Workload. Each trial creates what it needs.
+func (w *workload) Setup(t env.Task, c *driver.Client) error { return driver.AwaitNodes(t, c) }
+
+// Run implements driver.Workload. It runs all exercises in a random order, again and again.
+func (w *workload) Run(t env.Task, c *driver.Client) {
+	if w.worker != "" && w.worker != c.Name() {
+		return
+	}
+	w.worker, w.shared.server = c.Name(), simulated{t, c}
+	for all := exercises(); ; {
+		for _, i := range c.Rand.Perm(len(all)) {
+			if c.Done() || t.Sleep(w.Backoff(c)) != nil {
+				return
+			}
+			w.runTrial(t, c, all[i])
+		}
+	}
+}
+
+// runTrial runs a trial and records it as a series of operations, so that the checks of liveness
+// see its progress.
+func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
+	x := &trial{Rand: c.Rand, environment: &w.shared, database: fmt.Sprint("d", w.NextValue())}
+	invoke := func() *history.Op {
+		return c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+	}
+	op, requests := invoke(), 0
+	w.trials = append(w.trials, x)
+	w.shared.pause = func() bool {
+		if requests++; requests%requestsPerOp == 0 {
+			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+			op = invoke()
+		}
+		return !c.Done() && t.Sleep(driver.Exponential(c.Rand, w.Think)) == nil
+	}
+	if x.run(e); x.fault != nil {
+		c.Recorder.Complete(op, c.Now(), history.Info, e.name+": "+x.fault.Error(), history.Timestamp{})
+	} else {
+		c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+	}
+}
+
+// Final implements driver.Workload. It reads the catalog, which all trials have changed.
+func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
+	for {
+		_, err := sessions.Exec(simulated{t, c}, "defaultdb", "SHOW DATABASES")
+		if err == nil {
+			return driver.Final{Slots: 1, Served: 1}
+		}
+		if t.Sleep(500*time.Millisecond) != nil {
+			return driver.Final{Slots: 1, Missing: "the catalog", LastError: err.Error()}
+		}
+	}
+}
+
+func (w *workload) checked() (n int) {
+	for _, x := range w.trials {
+		n += x.checked
+	}
+	return n
+}
+
+// BelowQuota implements driver.Quota.
+func (w *workload) BelowQuota(*history.History) bool { return w.checked() < minChecked }
+
+// Check implements driver.Workload.
+func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
+	v := checker.Verdict{Check: "frontend", Valid: checker.OK, Summary: fmt.Sprintf("%d checks of %d trials passed", w.checked(), len(w.trials))}
+	for _, x := range w.trials {
+		if x.mismatch != "" {
+			v.Details = append(v.Details, x.exercise+": "+x.mismatch)
+		}
+	}
+	if len(v.Details) > 0 {
+		v.Valid, v.Summary = checker.Violation, v.Details[0]
+	} else if w.BelowQuota(h) {
+		v.Valid = checker.Vacuous
+	}
+	return []checker.Verdict{v}
+}
