@@ -24,7 +24,7 @@ func (t *trial) copyFormat() copyFormat {
 	f := copyFormat{kind: t.oneOf("text", "csv", "binary"), delimiter: t.oneOf("\t", ",", "|", ";"), null: t.oneOf(`\N`, "", "NULL"), header: t.chance(30)}
 	f.quote, f.forceQuote = t.oneOf(`"`, `"`, "'"), f.kind == "csv" && t.chance(20)
 	f.escape = t.oneOf(f.quote, `\`)
-	if f.kind == "text" { // the text format cannot tell a value from a NULL that is spelled like it
+	if f.kind == "text" { // the text format has no quotes, so no value may be spelled like NULL
 		f.null = t.oneOf(`\N`, "<null>")
 	}
 	return f
