@@ -194,9 +194,6 @@ func (r *catalogReader) addOperator(row []string) {
 	if row[1] == "0" {
 		oids, format = []string{row[3], row[2]}, "("+name+" $1)"
 	}
-	if name == "!" { // the only postfix operator
-		format = "($1 !)"
-	}
 	if types, ok := r.resolve(oids...); ok {
 		r.functions = append(r.functions, &function{name: name, kind: scalarFunction, format: format, result: types[0], params: types[1:]})
 	}

@@ -65,7 +65,6 @@ func addIntegers(b *tables) {
 		}},
 		{"factorial(int) decimal", factorial},
 	})
-	b.registerOperators([]def{{"!(int) decimal", factorial}})
 }
 
 // shift returns << or >>. The distance counts modulo the width, which is at least 32. Without the
