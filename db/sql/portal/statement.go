@@ -3,8 +3,8 @@ package portal
 import (
 	"slices"
 
-	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/build"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
