@@ -152,6 +152,8 @@ func verdict(s smith.Statement, ours, theirs answer) string {
 		return "agree that the statement is invalid"
 	case equal:
 		return "agree on another error"
+	case slices.Contains([]string{"XX000", "53200", "53400", "57014"}, theirs.code()):
+		return "not compared: PostgreSQL failed internally or exceeded a limit"
 	case !s.ExactErrors && (planDependent(ours, theirs) || planDependent(theirs, ours)):
 		return "inconclusive"
 	}
@@ -187,9 +189,7 @@ func (c *comparison) compare(s smith.Statement) {
 	if v != "differ" || c.seen[differenceKey(s.SQL, ours, theirs)] {
 		return
 	}
-	if theirs.code() != "57014" { // each attempt would wait for the time-out again
-		s, ours, theirs = c.reduce(s, ours, theirs)
-	}
+	s, ours, theirs = c.reduce(s, ours, theirs)
 	if key := differenceKey(s.SQL, ours, theirs); !c.seen[key] {
 		c.seen[key] = true
 		c.t.Errorf("seed=%d: %s\n\tours: %s\n\tPostgreSQL: %s\n\twith the listed differences: %s",
@@ -233,7 +233,7 @@ func (c *comparison) define(sql string) bool {
 		c.counts["listed: no inverted index on a column of the primary key"]++
 	case ours.err != nil:
 		c.counts["differ"]++
-		c.t.Errorf("%.600s\n\tours: %v", sql, ours.err)
+		c.t.Errorf("seed=%d: %.600s\n\tours: %v", c.seed, sql, ours.err)
 		return false
 	default:
 		c.mustRun(c.theirs, sql)

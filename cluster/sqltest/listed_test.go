@@ -74,6 +74,8 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 		return "an interval that overflows is an error"
 	case ours.code() == "22003" && theirs.err == nil && scaledInt4.MatchString(s.SQL):
 		return "an INT4 that overflows in to_char is an error"
+	case ours.err == nil && theirs.code() == "0A000" && strings.HasPrefix(theirs.err.Message, "FULL JOIN is only supported"):
+		return "FULL JOIN accepts any condition"
 	case ours.code() == "22009" && theirs.err == nil && hugeOffset.MatchString(ours.err.Message):
 		return "an offset from UTC of a week or more is an error"
 	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "back references and lookaround") && theirs.err == nil:
@@ -98,7 +100,7 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 	case strings.Contains(s.SQL, "width_bucket("):
 		return "width_bucket does not overflow"
 	}
-	return "order of NaN, of NULL within arrays, or collation of NAME"
+	return `order of NaN, of NULL within arrays or of "char"; collation of NAME`
 }
 
 func (c *comparison) runWithLinkedZone(s smith.Statement) answer {

@@ -30,7 +30,7 @@ const supervisor = `dir=$1; shift; ulimit -v 2097152; "$@" & read -r line; kill 
 
 var settings = []string{
 	"listen_addresses=", "fsync=off", "full_page_writes=off", "synchronous_commit=off", "timezone=UTC", "log_min_messages=panic",
-	"max_locks_per_transaction=1024", "statement_timeout=2min", "temp_file_limit=1GB", "jit=off",
+	"max_locks_per_transaction=1024", "statement_timeout=2min", "temp_file_limit=256MB", "jit=off",
 }
 
 // Start starts a server, or skips the test if PostgreSQL is not installed.

@@ -20,7 +20,7 @@ BEGIN
 		RETURN;
 	END IF;
 	IF a::text LIKE '%[]' THEN -- the built-in = is polymorphic, and an operator class needs the exact type
-		EXECUTE format('CREATE FUNCTION listed.eq(a %s, b %1$s) RETURNS bool IMMUTABLE STRICT RETURN array_eq(a, b)', a);
+		EXECUTE format('CREATE FUNCTION listed.eq(a %s, b %1$s) RETURNS bool IMMUTABLE STRICT LANGUAGE internal AS ''array_eq''', a);
 		EXECUTE format('CREATE OPERATOR listed.= (LEFTARG = %s, RIGHTARG = %1$s, FUNCTION = listed.eq, COMMUTATOR = OPERATOR(listed.=), MERGES)', a);
 	END IF;
 	UPDATE pg_opclass SET opcdefault = false WHERE opcintype = a AND opcmethod = (SELECT oid FROM pg_am WHERE amname = 'btree');
@@ -63,6 +63,8 @@ BEGIN
 	LOOP
 		CALL listed.define_order(f[1]::regtype, f[2]::regtype, f[3] || '(a, b) * CASE WHEN a = ''NaN'' OR b = ''NaN'' THEN -1 ELSE 1 END');
 	END LOOP;
+	-- A "char" sorts as its text.
+	CALL listed.define_order('"char"', '"char"', 'bttextcmp(a::text, b::text)');
 	CALL listed.order_arrays();
 
 	-- These functions are correctly rounded. The C library is often off by one in the last place.
