@@ -210,7 +210,14 @@ func (g *Generator) indexScan(t *Table) relation {
 	}
 	x, sc := pick(g, indexes), g.tableScope(t, "x", emptyScope())
 	body := " FROM " + t.FullName() + g.indexHint(t) + " AS x"
-	if !x.Where.IsZero() || g.chance(75) {
+	skipped := g.between(0, 1) // the leading key columns that ORDER BY leaves out
+	if len(x.Columns) > 1 && !x.Inverted && g.chance(35) {
+		// The index supplies the order of the other columns only if the prefix has a single value.
+		prefix := *x
+		prefix.Columns = x.Columns[:g.between(1, len(x.Columns)-1)]
+		body += " WHERE " + strings.Join(g.keyConditions(&prefix, "x", emptyScope()), " AND ")
+		skipped = len(prefix.Columns)
+	} else if !x.Where.IsZero() || g.chance(75) {
 		body += " WHERE " + g.conditionFor(x, sc.tables[0]) + g.maybe(20, " AND "+g.condition(sc, 0))
 	}
 	items := each(x.Columns, func(k IndexColumn) ref { return keyRef(k, "x") })
@@ -223,7 +230,7 @@ func (g *Generator) indexScan(t *Table) relation {
 	r := relation{sql: "SELECT " + selectList(items) + body, rows: sc.rows}
 	if g.chance(65) {
 		reverse := g.chance(40)
-		order := indexOrder(x.Columns[g.between(0, 1):], "x", reverse)
+		order := indexOrder(x.Columns[skipped:], "x", reverse)
 		if sc.unique {
 			order = append(order, indexOrder(t.PrimaryKey, "x", reverse)...)
 		} else {

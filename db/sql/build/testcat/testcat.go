@@ -217,12 +217,19 @@ func (c *Catalog) foreignKey(t *catalog.Table, d *tree.ConstraintDef, cols []cat
 	}
 	f := catalog.ForeignKey{ID: id, Name: name, Columns: cols, RefTable: parent.ID, Full: d.Ref.Match == "FULL", State: catalog.Public, Valid: true}
 	for _, n := range d.Ref.Columns {
-		f.RefColumns = append(f.RefColumns, parent.ColumnNamed(n).ID)
+		col := parent.ColumnNamed(n)
+		if col == nil {
+			return sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", n)
+		}
+		f.RefColumns = append(f.RefColumns, col.ID)
 	}
 	if len(f.RefColumns) == 0 {
 		for _, ic := range parent.Primary().Columns {
 			f.RefColumns = append(f.RefColumns, ic.Column)
 		}
+	}
+	if len(f.RefColumns) != len(cols) {
+		return sqlstate.New(sqlstate.InvalidForeignKey, "number of referencing and referenced columns for foreign key disagree")
 	}
 	actions := map[string]catalog.Action{"RESTRICT": catalog.Restrict, "CASCADE": catalog.Cascade, "SET NULL": catalog.SetNull, "SET DEFAULT": catalog.SetDefault}
 	f.OnDelete, f.OnUpdate = actions[d.Ref.OnDelete], actions[d.Ref.OnUpdate]
