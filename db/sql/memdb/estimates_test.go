@@ -1,6 +1,7 @@
 package memdb_test
 
 import (
+	"fmt"
 	"regexp"
 	"strconv"
 	"testing"
@@ -19,7 +20,7 @@ func TestEqualityDoesNotRaiseEstimate(t *testing.T) {
 		if len(a.Rows) == 0 {
 			return 0
 		}
-		rows, err := strconv.ParseFloat(regexp.MustCompile(`rows ([0-9.]+)`).FindStringSubmatch(a.Rows[0][0])[1], 64)
+		rows, err := strconv.ParseFloat(regexp.MustCompile(`rows ([0-9.]+)`).FindStringSubmatch(fmt.Sprint(a.Rows))[1], 64)
 		if err != nil {
 			t.Fatal(err)
 		}
