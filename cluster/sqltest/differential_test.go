@@ -236,7 +236,11 @@ func (c *comparison) define(sql string) bool {
 		c.t.Errorf("seed=%d: %.600s\n\tours: %v", c.seed, sql, ours.err)
 		return false
 	default:
-		c.mustRun(c.theirs, sql)
+		if theirs := c.theirs(sql); theirs.err != nil {
+			c.counts["differ"]++
+			c.t.Errorf("seed=%d: %.600s\n\tPostgreSQL: %v", c.seed, sql, theirs.err)
+			return false
+		}
 		c.counts["agree"]++
 		c.committed = append(c.committed, sql)
 	}

@@ -290,7 +290,7 @@ func (p *intervalParser) isoPart(s, separator string, packedWidth int, units []s
 
 // isoNumber parses the floating-point number at the start of s.
 func isoNumber(s string) (whole int64, fraction float64, rest string, err error) {
-	end := skip(s, min(skip(s, 0, "+-"), 1), "."+digitChars)
+	end := skip(s, min(skip(s, 0, "-"), 1), "."+digitChars)
 	if byteAt(s, end)|0x20 == 'e' {
 		end = skip(s, skip(s, end+1, "+-"), digitChars)
 	}
