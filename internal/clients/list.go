@@ -47,6 +47,18 @@ cmp "$SCRATCH/items.csv" "$SCRATCH/again.csv"`,
 psql -At -c "SELECT count(*) FROM orders WHERE place = 2" | grep -qx 1500`,
 	},
 	{
+		Name: "pg_dump", Needs: []string{"pg_dump postgresql-client"},
+		// A dump that is restored and dumped again must not change.
+		Prepare: dialect + `
+psql -q -v ON_ERROR_STOP=1 -f "$TESTDATA/dump.sql" -c 'CREATE DATABASE restored'
+pg_dump | grep -v restrict >"$SCRATCH/first.sql"
+grep -q 'ADD GENERATED ALWAYS AS IDENTITY' "$SCRATCH/first.sql"
+psql -q -v ON_ERROR_STOP=1 -d restored -f "$SCRATCH/first.sql"
+pg_dump restored | grep -v restrict | diff - "$SCRATCH/first.sql"`,
+		Run: dialect + `
+for i in 1 2 3; do pg_dump | grep -v restrict | diff - "$SCRATCH/first.sql"; done`,
+	},
+	{
 		Name: "pgbench", Quick: true, Needs: []string{"pgbench postgresql-contrib"},
 		Prepare: branches,
 		Run:     `for m in simple extended prepared; do pgbench -n -M $m -c 4 -t 10 --max-tries 1000; done`,
@@ -93,6 +105,7 @@ GOFLAGS=-mod=mod go build -o ../ycsb.bin .`,
 }
 
 const (
+	dialect  = `export PGOPTIONS="-c dialect=postgresql -c default_int_size=4"`
 	sysbench = `sysbench --db-driver=pgsql --pgsql-host=$PGHOST --pgsql-port=$PGPORT --pgsql-user=$PGUSER --pgsql-db=$PGDATABASE --tables=2 --table-size=1000`
 	ycsb     = `Y="pg -P $SCRATCH/workloada -p pg.host=$PGHOST -p pg.port=$PGPORT -p pg.user=$PGUSER -p pg.db=$PGDATABASE -p pg.sslmode=disable
 	-p recordcount=500 -p operationcount=20000 -p threadcount=4"`

@@ -286,6 +286,9 @@ func (g *Generator) assignments(t *Table, sc *scope, keys bool) string {
 	}
 	for i, c := range columns {
 		values[i] = c.Name + " = " + values[i]
+		if _, reference := parents[c]; !reference && (c.Type.Array || c.Type.is("jsonb")) && g.chance(25) {
+			values[i] = g.assignPart(c, sc)
+		}
 	}
 	return commas(values)
 }

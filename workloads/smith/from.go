@@ -296,6 +296,9 @@ func (g *Generator) setFunction(accept func(*function) bool) *function {
 // functionItem returns set-returning functions as a FROM item.
 func (g *Generator) functionItem(start *scope) (string, *scope) {
 	args := &scope{refs: start.outer, flat: true}
+	if g.use(JSON, 10) {
+		return g.recordItem(args, start)
+	}
 	if g.chance(20) {
 		// The catalog does not give the columns of a record, but there are at least two.
 		f := g.setFunction(func(f *function) bool { return f.result.is("record") && !strings.HasPrefix(f.name, "_") })

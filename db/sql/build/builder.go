@@ -77,6 +77,7 @@ type Builder struct {
 	asOf     tree.Expr          // AS OF SYSTEM TIME of the statement; nil: it has none
 	owners   map[*tree.Func]int // of aggregates in subqueries: see owner
 	views    []*catalog.View    // that are being built, the innermost last
+	ownEnums []*types.Type      // see noteEnums
 	checks   []Check
 	cascades []Cascade
 	// nonlinear names the enclosing constructs that must not contain a recursive reference.

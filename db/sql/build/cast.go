@@ -1,6 +1,9 @@
 package build
 
 import (
+	"strings"
+
+	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -19,6 +22,11 @@ func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
 	if s, ok := e.X.(*tree.StrLit); ok && t.OID == types.OIDRegClass && !b.cockroach() && !p.stored {
 		b.checkRelationLiteral(s)
 	}
+	if s, ok := e.X.(*tree.StrLit); ok && t.Elem != nil && t.Elem.Family == types.OIDFamily && strings.HasPrefix(t.Elem.Internal(), "reg") {
+		if names := b.nameArray(s, t); names != nil {
+			return names
+		}
+	}
 	x := b.expr(p, e.X)
 	if s, ok := e.X.(*tree.StrLit); ok && t.Family == types.StringFamily {
 		x = &scalar.Const{Value: types.String(s.Value), Typ: types.StringType}
@@ -27,6 +35,25 @@ func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
 		b.failf(e.Position(), sqlstate.CannotCoerce, "cannot cast type %s to %s", x.Type(), t)
 	}
 	return b.explicit(x, t, e.Position())
+}
+
+// nameArray builds a literal such as '{int,text}'::REGTYPE[], whose elements are looked up in the
+// catalog one by one. It returns nil unless the literal is a plain list.
+func (b *Builder) nameArray(s *tree.StrLit, t *types.Type) scalar.Expr {
+	d, err := types.ParseText(s.Value, types.ArrayOf(types.StringType), nil)
+	names, ok := d.(*types.Array)
+	if err != nil || !ok || names.Dims != nil {
+		return nil
+	}
+	out := &scalar.Array{Typ: t}
+	for _, name := range names.Items {
+		var item scalar.Expr = memo.Null(t.Elem)
+		if name != nil {
+			item = b.explicit(&scalar.Const{Value: name, Typ: types.StringType}, t.Elem, s.Position())
+		}
+		out.Items = append(out.Items, item)
+	}
+	return out
 }
 
 // annotate is x:::type. A number that is written as a decimal may be taken for an integer if it is one.

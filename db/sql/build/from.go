@@ -119,8 +119,8 @@ func (f *fromer) alias(q *query, a tree.Alias, name string, ordinality bool, pos
 	return &query{rel: q.rel, cols: cols, order: q.order}
 }
 
-// separateColumns returns a copy of q in which no two columns have the same ID, as those of SELECT k
-// AS a, k AS b do. USING and grouping sets tell columns apart by their IDs.
+// separateColumns returns a copy of q in which no two columns have the same ID, as those of
+// SELECT k AS a, k AS b do. USING and grouping sets identify columns by their IDs.
 func (b *Builder) separateColumns(q *query) *query {
 	out := &query{rel: q.rel, cols: slices.Clone(q.cols), order: q.order}
 	var seen memo.ColSet
@@ -168,6 +168,11 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 	}
 	if t.View != nil && t.Kind == catalog.ViewKind {
 		return b.view(t, e, clauses)
+	}
+	if e.Name.ID != 0 { // a schema change evaluates the table's expressions
+		for i := range t.Columns {
+			b.noteEnums(t.Columns[i].Type)
+		}
 	}
 	scan, q := b.scan(t)
 	scan.Locking = lock
@@ -242,8 +247,14 @@ func (b *Builder) stored(where string, text string, cols []column, want *types.T
 		b.failf(0, sqlstate.Internal, "the stored expression %q cannot be read: %v", text, err)
 		return memo.Null(want)
 	}
-	had := b.err
+	had, outer := b.err, b.ownEnums
+	b.ownEnums = nil
+	b.noteEnums(want)
+	for _, c := range cols {
+		b.noteEnums(b.typeOf(c.id))
+	}
 	x := b.expr(&place{s: &scope{cols: cols}, clause: where, stored: true}, e)
+	b.ownEnums = outer
 	switch from := x.Type(); {
 	case had != nil || b.err != nil:
 	case where != inDefault && where != inComputed:

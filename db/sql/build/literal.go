@@ -223,6 +223,9 @@ func (b *Builder) subscript(p *place, e *tree.Subscript) scalar.Expr {
 	if t.Family == types.JSONFamily {
 		return b.jsonSubscripts(p, x, chain)
 	}
+	if t.OID == types.OIDName && len(chain) == 1 && !e.Slice { // pg_dump reads typname[0]
+		return b.nameSubscript(p, x, e)
+	}
 	if t.Family != types.ArrayFamily {
 		b.failf(e.Position(), sqlstate.DatatypeMismatch, "cannot subscript type %s because it does not support subscripting", t)
 		return memo.Null(types.UnknownType)

@@ -80,3 +80,10 @@ func (b *Builder) jsonSubscript(p *place, s *tree.Subscript) scalar.Expr {
 	}
 	return step
 }
+
+// nameSubscript builds n[i] for a value of type NAME: its character at position i, counted from 0.
+func (b *Builder) nameSubscript(p *place, name scalar.Expr, e *tree.Subscript) scalar.Expr {
+	pos, one := e.Position(), &scalar.Const{Value: types.Int(1), Typ: types.Int4Type}
+	from := b.operator(pos, "+", b.sliceBound(p, e.Low), one)
+	return b.explicit(b.function(pos, "substr", b.explicit(name, types.StringType, pos), from, one), types.ByOID(types.OIDChar), pos)
+}

@@ -1,6 +1,8 @@
 package build
 
 import (
+	"cmp"
+	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/catalog"
@@ -42,6 +44,13 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 	if cat == nil {
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "type %q does not exist", strings.Join(n.Name, "."))
 	}
+	if id, err := strconv.ParseUint(name, 10, 64); err == nil && schema == typesByID {
+		e, err := cat.TypeByID(catalog.ID(id))
+		if err != nil {
+			return nil, err
+		}
+		return EnumType(e), nil
+	}
 	e, err := cat.Type(schema, name)
 	if err != nil && (schema == "" || schema == "pg_catalog") && types.IsUnsupported(name) {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "type %s is not supported", name)
@@ -53,6 +62,33 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		return nil, err
 	}
 	return EnumType(e), nil
+}
+
+// typesByID is the schema in which an enum has its ID as its name.
+const typesByID = "crdb_internal"
+
+// EnumReference returns a name for an enum, or an array of one, that depends neither on the search
+// path nor on the session's database. For other types it returns nil.
+func EnumReference(t *types.Type) *tree.TypeName {
+	enum := cmp.Or(t.Elem, t)
+	if enum.Family != types.EnumFamily {
+		return nil
+	}
+	n := &tree.TypeName{Name: []string{typesByID, strconv.FormatUint(enum.TypeID, 10)}}
+	if enum != t {
+		n.Dims = 1
+	}
+	return n
+}
+
+// noteEnums makes the enums of a table's columns known by their names alone. The expressions in its
+// descriptor must mean the same to every session, and to jobs, which have no search path.
+func (b *Builder) noteEnums(list ...*types.Type) {
+	for _, t := range list {
+		if enum := cmp.Or(t.Elem, t); enum.Family == types.EnumFamily {
+			b.ownEnums = append(b.ownEnums, enum)
+		}
+	}
 }
 
 // EnumType is the type that an enum's descriptor describes.
@@ -113,6 +149,11 @@ func withMods(t *types.Type, n *tree.TypeName) (*types.Type, error) {
 }
 
 func (b *Builder) typeName(n *tree.TypeName) *types.Type {
+	for _, enum := range b.ownEnums {
+		if len(n.Name) == 1 && n.Name[0] == enum.Name && types.Named(enum.Name) == nil {
+			n = &tree.TypeName{Pos: n.Pos, Name: EnumReference(enum).Name, Dims: n.Dims}
+		}
+	}
 	t, err := ResolveType(b.cat, n)
 	if err != nil {
 		b.fail(err)

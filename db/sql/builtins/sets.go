@@ -88,6 +88,7 @@ func addSets(b *tables) {
 		{"aclexplode(text[])", "grantor oid, grantee oid, privilege_type text, is_grantable bool", func(*scalar.Context, []types.Datum) (rows, error) {
 			return each(0, nil), nil // no ACL is ever stored as such
 		}},
+		{"pg_options_to_table(text[])", "option_name text, option_value text", optionsToTable},
 		{"pg_get_keywords()", "word text, catcode text, catdesc text", func(*scalar.Context, []types.Datum) (rows, error) {
 			words := slices.Sorted(maps.Keys(reserved))
 			return each(len(words), func(i int) []types.Datum {
@@ -235,6 +236,21 @@ func subscripts(_ *scalar.Context, a []types.Datum) (rows, error) {
 			i = int(d.Length) - 1 - i
 		}
 		return []types.Datum{types.Int(int(d.Lower) + i)}
+	}), nil
+}
+
+// optionsToTable splits each name=value of an array. An option without = has the value NULL.
+func optionsToTable(_ *scalar.Context, a []types.Datum) (rows, error) {
+	options := array(a[0]).Items
+	if slices.Contains(options, nil) {
+		return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "null array element not allowed in this context")
+	}
+	return each(len(options), func(i int) []types.Datum {
+		name, value, found := strings.Cut(text(options[i]), "=")
+		if !found {
+			return []types.Datum{types.String(name), nil}
+		}
+		return []types.Datum{types.String(name), types.String(value)}
 	}), nil
 }
 

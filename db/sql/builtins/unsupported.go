@@ -11,7 +11,7 @@ import (
 // missingFunctions lists, in order, the built-in functions of PostgreSQL 15 that do not exist here.
 // It leaves out those that only implement operators, types, aggregates and indexes.
 var missingFunctions = strings.Fields(`
-	acldefault amvalidate area array_to_tsvector bound_box box brin_desummarize_range
+	amvalidate area array_to_tsvector bound_box box brin_desummarize_range
 	brin_summarize_new_values brin_summarize_range cash_words center cidr circle convert
 	current_query currtid2 cursor_to_xml cursor_to_xmlschema database_to_xml
 	database_to_xml_and_xmlschema database_to_xmlschema datemultirange daterange dexp diagonal
@@ -56,7 +56,7 @@ var missingFunctions = strings.Fields(`
 	pg_logical_slot_get_changes pg_logical_slot_peek_binary_changes pg_logical_slot_peek_changes
 	pg_ls_archive_statusdir pg_ls_dir pg_ls_logdir pg_ls_logicalmapdir pg_ls_logicalsnapdir
 	pg_ls_replslotdir pg_ls_tmpdir pg_ls_waldir pg_lsn pg_mcv_list_items pg_nextoid
-	pg_notification_queue_usage pg_notify pg_options_to_table pg_partition_root pg_partition_tree
+	pg_notification_queue_usage pg_notify pg_partition_root pg_partition_tree
 	pg_postmaster_start_time pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file
 	pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath pg_reload_conf
 	pg_replication_origin_advance pg_replication_origin_create pg_replication_origin_drop

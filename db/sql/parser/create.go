@@ -88,6 +88,19 @@ func (p *parser) createView(pos tree.Pos, replace, temporary bool) tree.Statemen
 	return s
 }
 
+func (p *parser) refresh(pos tree.Pos) tree.Statement {
+	p.expect("materialized", "view")
+	if p.accept("concurrently") {
+		p.ignore("CONCURRENTLY", "readers may have to wait for the refresh")
+	}
+	s := &tree.Refresh{Pos: pos, Name: p.tableName()}
+	if p.is("with", "no", "data") {
+		p.unsupported(p.pos(), "REFRESH ... WITH NO DATA")
+	}
+	p.accept("with", "data")
+	return s
+}
+
 func (p *parser) createIndex(pos tree.Pos) tree.Statement {
 	s := &tree.CreateIndex{Pos: pos}
 	s.IndexDef.Pos = p.pos()

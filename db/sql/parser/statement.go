@@ -71,7 +71,7 @@ func (p *parser) withStatement(pos tree.Pos) tree.Statement {
 
 // unsupportedStatements are recognized by their first word, to be refused by name.
 var unsupportedStatements = set(`backup restore import export pause resume listen notify call do load merge cluster reindex
-	refresh checkpoint security reassign`)
+	checkpoint security reassign`)
 
 // utility reads the statements that are neither queries, mutations, transactions nor schema changes.
 func (p *parser) utility(first string, pos tree.Pos) tree.Statement {
@@ -121,6 +121,8 @@ func (p *parser) utility(first string, pos tree.Pos) tree.Statement {
 			what = "TEMP"
 		}
 		return &tree.Discard{Pos: pos, What: what}
+	case "refresh":
+		return p.refresh(pos)
 	case "unlisten":
 		if p.acceptOp("*") {
 			return &tree.Unlisten{Pos: pos}

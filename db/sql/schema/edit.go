@@ -174,8 +174,13 @@ func idText(id catalog.ID) []byte {
 
 // newID returns an ID that nothing ever had.
 func (e *Editor) newID() (catalog.ID, error) {
-	n, err := e.tx.Inc(e.t, idKey, 1)
-	return FirstID - 1 + catalog.ID(n), err
+	for {
+		n, err := e.tx.Inc(e.t, idKey, 1)
+		// Some virtual tables have PostgreSQL's small OIDs as their IDs.
+		if id := FirstID - 1 + catalog.ID(n); err != nil || e.virtual == nil || e.virtual.TableByID(id) == nil {
+			return id, err
+		}
+	}
 }
 
 // modify returns a copy of a descriptor in its next version, which others see after save.

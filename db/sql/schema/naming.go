@@ -117,7 +117,7 @@ func (e *Editor) indexName(t *catalog.Table, elems []tree.IndexElem, storing []s
 	})
 }
 
-// nameCopiedIndexes gives the indexes that LIKE has copied names of their own.
+// nameCopiedIndexes renames the indexes that LIKE has copied, after the new table.
 func (e *Editor) nameCopiedIndexes(t *catalog.Table) {
 	for i := range t.Indexes {
 		x := &t.Indexes[i]

@@ -29,6 +29,8 @@ func Tag(s tree.Statement) string {
 		return "CREATE INDEX"
 	case *tree.CreateView:
 		return "CREATE VIEW"
+	case *tree.Refresh:
+		return "REFRESH MATERIALIZED VIEW"
 	case *tree.CreateSequence:
 		return "CREATE SEQUENCE"
 	case *tree.CreateType:
@@ -81,6 +83,8 @@ func (e *Editor) Run(s tree.Statement) error {
 		return e.createIndex(s)
 	case *tree.CreateView:
 		return e.createView(s)
+	case *tree.Refresh:
+		return e.refresh(s)
 	case *tree.CreateSequence:
 		return e.createSequence(s)
 	case *tree.CreateType:
@@ -171,6 +175,7 @@ func (e *Editor) createView(s *tree.CreateView) error {
 	if t.View, err = e.viewOf(s.Query, uses); err != nil {
 		return err
 	}
+	t.View.NamesColumns = len(s.Columns) > 0
 	if !s.Materialized {
 		return e.saveTable(t)
 	}
@@ -205,6 +210,26 @@ func (e *Editor) viewOf(q *tree.Select, uses []catalog.ID) (v *catalog.View, err
 		}
 	}
 	return v, err
+}
+
+// refresh computes a materialized view again, into new indexes.
+func (e *Editor) refresh(s *tree.Refresh) error {
+	old, err := e.Table(s.Name)
+	if err != nil {
+		return err
+	}
+	if old.Kind != catalog.MaterializedViewKind {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "%q is not a materialized view", old.Name)
+	}
+	if err := e.own(&old.Header, "materialized view"); err != nil {
+		return err
+	}
+	t, err := e.modifyTable(old)
+	if err != nil {
+		return err
+	}
+	e.renew(t)
+	return e.fill(t)
 }
 
 // fill computes a materialized view.

@@ -206,10 +206,24 @@ func (e *Editor) setSequence(t *catalog.Table, o *tree.SequenceOptions) error {
 	if t.Sequence == nil {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is not a sequence", t.Name)
 	}
+	before := *t.Sequence
 	if err := e.options(t, o, false); err != nil {
 		return err
 	}
 	restart := o.Restart
+	if restart == nil && t.Sequence.Increment != before.Increment {
+		// The counter of an unused sequence is one increment before its start, so it has to follow.
+		if err := e.writeCounters(); err != nil {
+			return err
+		}
+		counter, err := e.tx.Get(e.t, SequenceKey(t.ID))
+		if err != nil {
+			return err
+		}
+		if Count(counter.Bytes) == before.Start-before.Increment {
+			restart = &before.Start
+		}
+	}
 	if o.RestartIt {
 		restart = &t.Sequence.Start
 	}
@@ -220,6 +234,15 @@ func (e *Editor) setSequence(t *catalog.Table, o *tree.SequenceOptions) error {
 		e.values = append(e.values, &kv.PutRequest{Key: SequenceKey(t.ID), Value: Counter(*restart - t.Sequence.Increment)})
 	}
 	return nil
+}
+
+// writeCounters writes the counters that the statement has set so far. From then on nextval must
+// count in the transaction, or it would wait for these writes.
+func (e *Editor) writeCounters() error {
+	if len(e.values) > 0 {
+		e.changed = true
+	}
+	return e.flush(&e.values)
 }
 
 // ownSequence creates the sequence of a SERIAL or identity column, and makes it the column's default.

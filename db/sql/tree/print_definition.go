@@ -28,6 +28,8 @@ func (p *printer) definition(n Node) bool {
 	case *CreateView:
 		p.put("CREATE ", when(s.Replace, "OR REPLACE "), when(s.Temporary, "TEMPORARY "), when(s.Materialized, "MATERIALIZED "),
 			"VIEW ", exists(s.IfNotExists, true), s.Name, paren(s.Columns), " AS ", s.Query)
+	case *Refresh:
+		p.put("REFRESH MATERIALIZED VIEW ", s.Name)
 	case *CreateSequence:
 		p.put("CREATE ", when(s.Temporary, "TEMPORARY "), "SEQUENCE ", exists(s.IfNotExists, true), s.Name)
 		p.sequence(&s.Options)

@@ -226,6 +226,11 @@ type (
 		Query        *Select
 		Text         string // of the query, as written
 	}
+	// Refresh is REFRESH MATERIALIZED VIEW.
+	Refresh struct {
+		Pos
+		Name TableName
+	}
 	// CreateSequence is CREATE SEQUENCE.
 	CreateSequence struct {
 		Pos

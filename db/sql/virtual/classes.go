@@ -59,7 +59,7 @@ var classes = []*definition{
 		relacl text[], reloptions text[], relpartbound text`, rows: pgClass},
 	{schema: pgCatalog, name: "pg_attribute", columns: `attrelid oid!, attname name!, atttypid oid, attstattarget int4=0, attlen int2, attnum int2, attndims int4=0,
 		attcacheoff int4=-1, atttypmod int4=-1, attbyval bool, attstorage "char", attalign "char", attnotnull bool=f, atthasdef bool=f, atthasmissing bool=f, attidentity "char"=, attgenerated "char"=,
-		attisdropped bool=f, attislocal bool=t, attinhcount int4=0, attcollation oid=0, attcompression "char"=, attacl text[], attoptions text[], attfdwoptions text[]`, rows: pgAttribute},
+		attisdropped bool=f, attislocal bool=t, attinhcount int4=0, attcollation oid=0, attcompression "char"=, attacl text[], attoptions text[], attfdwoptions text[], attmissingval text`, rows: pgAttribute},
 	{schema: pgCatalog, name: "pg_attrdef", columns: `oid oid, adrelid oid!, adnum int2, adbin text, adsrc text`, rows: func(w *writer) {
 		for _, t := range w.stored() {
 			for _, c := range w.columnsOf(t.Table) {
@@ -180,7 +180,7 @@ func pgClass(w *writer) {
 			persistence = "t"
 		}
 		w.add("oid", t.ID, "relname", t.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relhasindex", len(w.indexesOf(t.Table)) > 0, "relpersistence", persistence,
-			"relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(w.columnsOf(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
+			"relacl", w.relationACL(t.Table), "relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(w.columnsOf(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
 			"relhastriggers", len(t.ForeignKeys)+len(t.References) > 0) // PostgreSQL keeps them by triggers, and psql looks for them only then
 		for _, x := range w.indexesOf(t.Table) {
 			if am = prefix; x.Inverted {
@@ -265,7 +265,7 @@ func pgAttribute(w *writer) {
 		if c.Computed != "" {
 			generated = "s"
 		}
-		w.add("attrelid", relation, "attname", c.Name, "atttypid", c.Type.OID, "attlen", size(c.Type), "attstorage", storage(c.Type), "attalign", alignment(c.Type), "attstattarget", -1, "attnum", number, "attnotnull", c.NotNull,
+		w.add("attrelid", relation, "attname", c.Name, "atttypid", w.typeOID(c.Type), "attlen", size(c.Type), "attstorage", storage(c.Type), "attalign", alignment(c.Type), "attstattarget", -1, "attnum", number, "attnotnull", c.NotNull,
 			"atthasdef", c.Default != "" && (c.Identity == "" || !w.postgres()) || c.Computed != "", "attidentity", identity, "attgenerated", generated, "atttypmod", modifier(c.Type), "attcollation", collationOf(c.Type))
 	}
 	for _, t := range w.relations() {

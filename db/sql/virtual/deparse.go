@@ -45,7 +45,7 @@ func (d *deparser) expr(x tree.Expr) deparsed {
 			return deparsed{text: tree.Quote(c.Name), typ: c.Type}
 		}
 	case *tree.Cast:
-		if t, err := build.ResolveType(d.source.Catalog, x.Type); err == nil {
+		if t := d.typ(x.Type); t != nil {
 			return d.cast(x.X, t)
 		}
 	case *tree.Collate:
@@ -92,6 +92,44 @@ func (d *deparser) expr(x tree.Expr) deparsed {
 		return deparsed{text: tree.String(x)}
 	}
 	return deparsed{text: "(" + tree.String(x) + ")"}
+}
+
+// relation returns the relation that a literal names, or nil. pg_dump has an empty search path, so
+// a name without a schema is also looked for in the schema of the table, and in public.
+func (d *deparser) relation(literal string) *catalog.Table {
+	n, err := parser.ParseTableName(literal)
+	if err != nil {
+		return nil
+	}
+	for _, in := range d.schemasFor(n.Schema) {
+		n.Schema = in
+		if t, err := d.source.Catalog.Table(*n); err == nil {
+			return t
+		}
+	}
+	return nil
+}
+
+// typ is like relation for the name of a type.
+func (d *deparser) typ(n *tree.TypeName) *types.Type {
+	if t, err := build.ResolveType(d.source.Catalog, n); err == nil || len(n.Name) > 1 {
+		return t
+	}
+	qualified := *n
+	for _, in := range d.schemasFor("") {
+		qualified.Name = []string{in, n.Name[0]}
+		if t, err := build.ResolveType(d.source.Catalog, &qualified); err == nil {
+			return t
+		}
+	}
+	return nil
+}
+
+func (d *deparser) schemasFor(written string) []string {
+	if written != "" {
+		return []string{written}
+	}
+	return []string{"", d.source.Catalog.FullName(d.table).Schema, "public"}
 }
 
 // outerCollate returns x::t COLLATE c as a Collate. The parser reads the clause as a part of the type.
@@ -162,10 +200,8 @@ func (d *deparser) coerce(x deparsed, t *types.Type) string {
 	}
 	switch {
 	case x.literal != nil && t.OID == types.OIDRegClass:
-		if n, err := parser.ParseTableName(x.literal.Value); err == nil {
-			if table, err := d.source.Catalog.Table(*n); err == nil {
-				return tree.QuoteText(d.source.relationName(table)) + "::regclass"
-			}
+		if table := d.relation(x.literal.Value); table != nil {
+			return tree.QuoteText(d.source.relationName(table)) + "::regclass"
 		}
 		return x.text + "::regclass"
 	case x.literal != nil && t.OID == types.OIDBPChar: // "character" would mean one character

@@ -6,7 +6,9 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
 )
 
 // With the PostgreSQL dialect, pg_catalog and information_schema.columns show only what statements
@@ -124,4 +126,49 @@ func (s *Source) qualifiedName(t *catalog.Table) string {
 		n.Catalog = ""
 	}
 	return tree.String(n)
+}
+
+// systemSchemas returns the virtual schemas that the catalogs list. Tools for PostgreSQL would take
+// crdb_internal for a schema of the user.
+func (s *Source) systemSchemas() []string {
+	return slices.DeleteFunc(slices.Clone(schemaNames), func(n string) bool { return n == internal && s.postgres() })
+}
+
+// fillOwners shows root as the owner of built-in objects: pg_dump fails on an owner that is no role,
+// and PostgreSQL has no role admin.
+func (w *writer) fillOwners() {
+	root := types.OID{ID: roleOID(schema.Root)}
+	for i, c := range w.of.table.Columns {
+		if c.Type.OID != types.OIDOID || !strings.HasSuffix(c.Name, "owner") {
+			continue
+		}
+		for _, row := range w.rows {
+			if id := oidOf(row[i]); id == 0 || id == roleOID("") || id == roleOID(virtualOwner) || id == roleOID(schema.Admin) {
+				row[i] = root
+			}
+		}
+	}
+}
+
+// typeOID returns the OID of a type in the catalogs. An array of an enum has one only there.
+func (s *Source) typeOID(t *types.Type) uint32 {
+	if s.postgres() && t.Elem != nil && t.Elem.Family == types.EnumFamily {
+		return enumArrayOID(t.Elem)
+	}
+	return t.OID
+}
+
+func enumArrayOID(enum *types.Type) uint32 { return 1<<28 | enum.OID }
+
+// viewQuery returns the query of a view as pg_dump needs it: with the view's column names and a semicolon.
+func (s *Source) viewQuery(t *catalog.Table) string {
+	query := schema.WithoutDatabase(t.View.Query, s.Database)
+	if t.View.NamesColumns {
+		var names []string
+		for _, c := range s.columnsOf(t) {
+			names = append(names, tree.Quote(c.Name))
+		}
+		query = "SELECT * FROM (" + query + ") AS " + tree.Quote(t.Name) + " (" + strings.Join(names, ", ") + ")"
+	}
+	return query + ";"
 }

@@ -3,13 +3,11 @@ package virtual
 import (
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
-	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -64,7 +62,7 @@ func init() {
 
 func lookups() map[string]function {
 	return map[string]function{
-		"format_type": formatType, "pg_get_expr": func(_ *Source, a []types.Datum) (types.Datum, error) { return a[0], nil },
+		"acldefault": aclDefault, "format_type": formatType, "pg_get_expr": func(_ *Source, a []types.Datum) (types.Datum, error) { return a[0], nil },
 		"pg_get_indexdef": indexDefinition, "pg_get_constraintdef": constraintDefinition, "pg_get_viewdef": viewDefinition, "pg_get_userbyid": userByID,
 		"pg_get_serial_sequence": serialSequence, "obj_description": objectComment, "col_description": columnComment, "shobj_description": always(nil),
 		"pg_table_is_visible": visible, "pg_char_to_encoding": always(types.Int(utf8)),
@@ -133,7 +131,7 @@ func formatType(s *Source, a []types.Datum) (types.Datum, error) {
 			switch t := build.EnumType(e); oidOf(a[0]) {
 			case t.OID:
 				return types.String(s.typeName(t)), nil
-			case types.ArrayOf(t).OID:
+			case enumArrayOID(t):
 				return types.String(s.typeName(t) + "[]"), nil
 			}
 		}
@@ -219,7 +217,7 @@ func viewDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 	if !s.postgres() {
 		return types.String(t.View.Query), nil
 	}
-	return types.String(schema.WithoutDatabase(t.View.Query, s.Database) + ";"), nil
+	return types.String(s.viewQuery(t)), nil
 }
 
 func userByID(s *Source, a []types.Datum) (types.Datum, error) {
@@ -335,9 +333,6 @@ func (s *Source) cast(to string, d types.Datum) (types.Datum, error) {
 func (s *Source) castClass(text string, isText bool, oid uint32) (types.Datum, error) {
 	var t *catalog.Table
 	var x *catalog.Index
-	if number, err := strconv.ParseUint(text, 10, 32); isText && err == nil {
-		isText, oid = false, uint32(number)
-	}
 	if isText {
 		n, err := parser.ParseTableName(text)
 		if err != nil {

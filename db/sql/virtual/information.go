@@ -20,7 +20,7 @@ func yes(b bool) string {
 // informationTables are those of information_schema. Their catalog is the session's database.
 var informationTables = []*definition{
 	{schema: information, name: "schemata", columns: "catalog_name text!, schema_name text!, schema_owner text, default_character_set_name text, sql_path text", rows: func(w *writer) {
-		for _, n := range schemaNames {
+		for _, n := range w.systemSchemas() {
 			w.add("catalog_name", w.Database, "schema_name", n)
 		}
 		if db := w.database(); db != nil {

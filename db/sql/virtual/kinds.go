@@ -47,7 +47,7 @@ var kinds = []*definition{
 		prorettype oid, proargtypes oidvector, proallargtypes oid[], proargmodes text[], proargnames text[], proargdefaults text, protrftypes oid[], prosrc text, probin text, proconfig text[], proacl text[]`, rows: pgProc},
 	{schema: pgCatalog, name: "pg_operator", columns: `oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind "char", oprcanmerge bool, oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid,
 		oprcode regproc, oprrest regproc, oprjoin regproc`, rows: pgOperator},
-	{schema: pgCatalog, name: "pg_range", columns: `rngtypid oid, rngsubtype oid, rngcollation oid, rngsubopc oid, rngcanonical regproc, rngsubdiff regproc`, rows: nothing},
+	{schema: pgCatalog, name: "pg_range", columns: `rngtypid oid, rngsubtype oid, rngmultitypid oid, rngcollation oid, rngsubopc oid, rngcanonical regproc, rngsubdiff regproc`, rows: nothing},
 	{schema: pgCatalog, name: "pg_cast", columns: `oid oid, castsource oid, casttarget oid, castfunc oid, castcontext "char", castmethod "char"`, rows: pgCast},
 }
 
@@ -123,9 +123,9 @@ func pgType(w *writer) {
 	}
 	for _, e := range w.enums() {
 		t := types.EnumOf(e.Name, uint64(e.ID), nil)
-		one(t.OID, e.Name, t, "typnamespace", e.Schema, "typtype", "e", "typcategory", "E", "typarray", types.ArrayOf(t).OID, "typowner", roleOID(e.Owner))
+		one(t.OID, e.Name, t, "typnamespace", e.Schema, "typtype", "e", "typcategory", "E", "typarray", w.typeOID(types.ArrayOf(t)), "typowner", roleOID(e.Owner))
 		if array := types.ArrayOf(t); w.postgres() {
-			one(array.OID, "_"+e.Name, array, "typnamespace", e.Schema, "typelem", t.OID, "typowner", roleOID(e.Owner))
+			one(w.typeOID(array), "_"+e.Name, array, "typnamespace", e.Schema, "typelem", t.OID, "typowner", roleOID(e.Owner))
 		}
 	}
 }

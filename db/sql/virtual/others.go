@@ -7,12 +7,12 @@ import (
 // others are the tables of pg_catalog about databases, schemas, roles and settings, and those that are always empty: people join them.
 var others = []*definition{
 	{schema: pgCatalog, name: "pg_namespace", columns: `oid oid, nspname name!, nspowner oid, nspacl text[]`, rows: func(w *writer) {
-		for _, n := range schemaNames {
+		for _, n := range w.systemSchemas() {
 			w.add("oid", schemaIDs[n], "nspname", n)
 		}
 		if db := w.database(); db != nil {
 			for _, s := range w.Catalog.Schemas(db.ID) {
-				w.add("oid", s.ID, "nspname", s.Name, "nspowner", roleOID(s.Owner))
+				w.add("oid", s.ID, "nspname", s.Name, "nspowner", roleOID(s.Owner), "nspacl", w.acl(&s.Header, "n"))
 			}
 		}
 	}},
@@ -23,7 +23,11 @@ var others = []*definition{
 		}
 	}},
 	{schema: pgCatalog, name: "pg_tablespace", columns: `oid oid, spcname name, spcowner oid, spclocation text, spcacl text[], spcoptions text[]`, rows: func(w *writer) {
-		w.add("oid", 0, "spcname", "pg_default")
+		oid := 0
+		if w.postgres() { // 0 in pg_class means the database's default, which must not match a row here
+			oid = 1663
+		}
+		w.add("oid", oid, "spcname", "pg_default")
 	}},
 	{schema: pgCatalog, name: "pg_roles", columns: roleColumns, rows: pgRoles},
 	{schema: pgCatalog, name: "pg_authid", columns: roleColumns, rows: pgRoles},

@@ -216,6 +216,7 @@ func operatorOID(name string, left, right uint32) uint32 {
 
 // pgCast lists the casts between built-in types.
 func pgCast(w *writer) {
+	const firstCastOID = 10000 // pg_dump takes a cast with an OID from 16384 on for a user's
 	var all []*types.Type
 	for oid := uint32(1); oid < lastOID; oid++ {
 		if t := types.ByOID(oid); t != nil && t.Family != types.ArrayFamily && t.Family != types.VoidFamily && t.Family != types.UnknownFamily && t.Family != types.TupleFamily {
@@ -238,7 +239,7 @@ func pgCast(w *writer) {
 			default:
 				continue
 			}
-			w.add("oid", operatorOID("cast", from.OID, to.OID), "castsource", from.OID, "casttarget", to.OID, "castfunc", 0, "castcontext", context, "castmethod", "i")
+			w.add("oid", firstCastOID+len(w.rows), "castsource", from.OID, "casttarget", to.OID, "castfunc", 0, "castcontext", context, "castmethod", "i")
 		}
 	}
 }

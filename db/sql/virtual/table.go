@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -53,6 +54,18 @@ const (
 	internal               = "crdb_internal"
 )
 
+// postgresIDs are the IDs of the catalogs whose OIDs clients such as pg_dump have compiled in.
+// Package schema does not give them to other descriptors.
+var postgresIDs = map[string]catalog.ID{
+	"pg_am": 2601, "pg_attrdef": 2604, "pg_attribute": 1249, "pg_authid": 1260, "pg_cast": 2605,
+	"pg_class": 1259, "pg_collation": 3456, "pg_constraint": 2606, "pg_database": 1262,
+	"pg_extension": 3079, "pg_language": 2612, "pg_namespace": 2615, "pg_operator": 2617,
+	"pg_proc": 1255, "pg_rewrite": 2618, "pg_trigger": 2620, "pg_type": 1247,
+}
+
+// virtualOwner is the owner of virtual tables, as in CockroachDB. It is not a role.
+const virtualOwner = "node"
+
 // schemaIDs has schema.System too, which stands for the schema "public" of the database "system".
 var schemaIDs = map[string]catalog.ID{pgCatalog: 4294959001, information: 4294959002, internal: 4294959003, schema.System: 4294959004}
 
@@ -63,11 +76,16 @@ var schemaNames = []string{internal, information, pgCatalog}
 var (
 	definitions []*definition
 	byName      map[string]*definition
+	byID        map[catalog.ID]*definition
 )
 
 // The functions that make rows refer to the tables: so these are filled in when all of them are there.
 func init() {
 	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables, privilegeTables, featureTables)
+	byID = map[catalog.ID]*definition{}
+	for _, d := range definitions {
+		byID[d.table.ID] = d
+	}
 }
 
 func define(parts ...[]*definition) ([]*definition, map[string]*definition) {
@@ -75,7 +93,7 @@ func define(parts ...[]*definition) ([]*definition, map[string]*definition) {
 	names := map[string]*definition{}
 	for _, part := range parts {
 		for _, d := range part {
-			d.build(firstTable + catalog.ID(len(all)))
+			d.build(cmp.Or(postgresIDs[d.name], firstTable+catalog.ID(len(all))))
 			all = append(all, d)
 			names[d.schema+"."+d.name] = d
 		}
@@ -86,7 +104,7 @@ func define(parts ...[]*definition) ([]*definition, map[string]*definition) {
 // build makes the descriptor.
 func (d *definition) build(id catalog.ID) {
 	d.at = map[string]int{}
-	d.table = &catalog.Table{Header: catalog.Header{ID: id, Version: 1, Name: d.name, Owner: "node"}, Kind: catalog.VirtualKind, Schema: schemaIDs[d.schema]}
+	d.table = &catalog.Table{Header: catalog.Header{ID: id, Version: 1, Name: d.name, Owner: virtualOwner}, Kind: catalog.VirtualKind, Schema: schemaIDs[d.schema]}
 	for i, c := range strings.Split(d.columns, ",") {
 		name, typ, _ := strings.Cut(strings.TrimSpace(c), " ")
 		name = strings.Trim(name, `"`)
@@ -135,10 +153,10 @@ func (Tables) Table(schema, name string) *catalog.Table {
 
 // TableByID implements schema.Virtual.
 func (Tables) TableByID(id catalog.ID) *catalog.Table {
-	if id < firstTable || id >= firstTable+catalog.ID(len(definitions)) {
-		return nil
+	if d := byID[id]; d != nil {
+		return d.table
 	}
-	return definitions[id-firstTable].table
+	return nil
 }
 
 // Schema implements schema.Virtual.
@@ -156,9 +174,12 @@ func (Tables) Schema(t *catalog.Table) string {
 
 // Rows computes a table.
 func Rows(t *catalog.Table, s *Source) [][]types.Datum {
-	w := &writer{Source: s, of: definitions[t.ID-firstTable]}
+	w := &writer{Source: s, of: byID[t.ID]}
 	s.private = w.of.schema != pgCatalog
 	w.of.rows(w)
+	if s.postgres() && w.of.schema == pgCatalog {
+		w.fillOwners()
+	}
 	return w.rows
 }
 
@@ -277,6 +298,7 @@ func (s *Source) relations() []relation {
 	all := s.stored()
 	for _, d := range definitions {
 		switch {
+		case d.schema == internal && s.postgres():
 		case d.schema != schema.System:
 			all = append(all, relation{d.table, d.schema, d.table.Schema})
 		case s.Database == schema.System:

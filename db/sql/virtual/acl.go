@@ -1,0 +1,84 @@
+package virtual
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// An access control list is an array of texts in PostgreSQL's format, grantee=privileges/grantor.
+// pg_dump writes the difference between an object's list and the default one as GRANT statements.
+
+// defaultPrivileges has, for each object type of acldefault, the privileges of the owner and of PUBLIC.
+var defaultPrivileges = map[string][2]string{
+	"c": {}, "r": {"arwdDxt"}, "s": {"rwU"}, "d": {"CTc", "Tc"}, "f": {"X", "X"}, "l": {"U", "U"}, "L": {"rw"}, "n": {"UC"},
+	"p": {"sA"}, "t": {"C"}, "F": {"U"}, "S": {"U"}, "T": {"U", "U"},
+}
+
+var privilegeLetters = map[rune]catalog.Privileges{
+	'a': catalog.Insert, 'r': catalog.Select, 'w': catalog.Update, 'd': catalog.Delete, 'D': catalog.Truncate,
+	'x': catalog.References, 't': catalog.Trigger, 'U': catalog.Usage, 'C': catalog.Create,
+}
+
+func aclItem(grantee, privileges, grantor string) string {
+	if grantee == "public" {
+		return "=" + privileges + "/" + tree.Quote(grantor)
+	}
+	return tree.Quote(grantee) + "=" + privileges + "/" + tree.Quote(grantor)
+}
+
+func aclDefault(s *Source, a []types.Datum) (types.Datum, error) {
+	kind, owner := string(a[0].(types.String)), s.role(a[1])
+	privileges, ok := defaultPrivileges[kind]
+	if !ok {
+		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized object type abbreviation: %q", kind)
+	}
+	var items []types.Datum
+	if privileges[1] != "" {
+		items = append(items, types.String(aclItem("public", privileges[1], owner)))
+	}
+	if privileges[0] != "" {
+		items = append(items, types.String(aclItem(owner, privileges[0], owner)))
+	}
+	return types.NewArray(types.StringType, items), nil
+}
+
+// acl returns the access control list of an object of a type of acldefault. It is NULL if only the
+// owner has privileges, and without the PostgreSQL dialect.
+func (s *Source) acl(h *catalog.Header, kind string) types.Datum {
+	owner := h.Owner
+	if owner == schema.Admin { // as in fillOwners
+		owner = schema.Root
+	}
+	all := defaultPrivileges[kind][0]
+	items := []types.Datum{types.String(aclItem(owner, all, owner))}
+	for _, g := range h.Grants {
+		letters := ""
+		for _, letter := range all {
+			if g.Privileges&privilegeLetters[letter] != 0 {
+				letters += string(letter)
+			}
+			if g.Option&privilegeLetters[letter] != 0 {
+				letters += "*"
+			}
+		}
+		if letters != "" && !slices.Contains([]string{owner, schema.Root, schema.Admin}, g.Role) {
+			items = append(items, types.String(aclItem(g.Role, letters, owner)))
+		}
+	}
+	if len(items) == 1 || !s.postgres() {
+		return nil
+	}
+	return types.NewArray(types.StringType, items)
+}
+
+func (s *Source) relationACL(t *catalog.Table) types.Datum {
+	if t.Kind == catalog.SequenceKind {
+		return s.acl(&t.Header, "s")
+	}
+	return s.acl(&t.Header, "r")
+}

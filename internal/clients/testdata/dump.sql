@@ -1,0 +1,20 @@
+-- A schema for the client pg_dump, with one object of each kind.
+CREATE EXTENSION pgcrypto;
+CREATE SCHEMA app;
+CREATE TYPE mood AS ENUM ('sad', 'ok');
+CREATE SEQUENCE free START 5;
+CREATE TABLE users (id serial PRIMARY KEY, gone int, name varchar(20) NOT NULL DEFAULT 'x' UNIQUE, m mood DEFAULT 'ok', ms mood[], j jsonb DEFAULT '{}', at timestamptz DEFAULT now(), n numeric(8,2) CHECK (n > 0), twice numeric GENERATED ALWAYS AS (n * 2) STORED);
+ALTER TABLE users DROP gone;
+CREATE TABLE app.posts (id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY, u int REFERENCES users ON DELETE CASCADE DEFERRABLE, body text, tags text[], b bytea);
+CREATE TABLE nokey (a int DEFAULT nextval('free'), u uuid DEFAULT gen_random_uuid());
+ALTER TABLE nokey ADD z float8;
+CREATE INDEX ON app.posts (lower(body), u DESC) WHERE u IS NOT NULL;
+CREATE INDEX ON app.posts USING gin (tags);
+CREATE VIEW v AS SELECT name, count(*) FROM users JOIN app.posts ON u = users.id GROUP BY name;
+CREATE VIEW a_v AS SELECT * FROM v;
+CREATE MATERIALIZED VIEW mv AS SELECT name FROM users;
+COMMENT ON TABLE users IS 'people'; COMMENT ON COLUMN users.name IS 'it''s'; COMMENT ON VIEW v IS 'w';
+INSERT INTO users (name, n, ms) VALUES ('a', 1, '{ok}'), ('b	c', NULL, NULL);
+INSERT INTO app.posts (u, body, tags, b) VALUES (1, E'x\ny', '{a,"b c"}', '\x00ff');
+INSERT INTO nokey (z) VALUES (0.1);
+CREATE ROLE rdr; GRANT SELECT ON users TO rdr;
