@@ -47,7 +47,7 @@ var kinds = []*definition{
 		prorettype oid, proargtypes oidvector, proallargtypes oid[], proargmodes text[], proargnames text[], proargdefaults text, protrftypes oid[], prosrc text, probin text, proconfig text[], proacl text[]`, rows: pgProc},
 	{schema: pgCatalog, name: "pg_operator", columns: `oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind "char", oprcanmerge bool, oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid,
 		oprcode regproc, oprrest regproc, oprjoin regproc`, rows: pgOperator},
-	{schema: pgCatalog, name: "pg_range", columns: `rngtypid oid, rngsubtype oid, rngmultitypid oid, rngcollation oid, rngsubopc oid, rngcanonical regproc, rngsubdiff regproc`, rows: nothing},
+	{schema: pgCatalog, name: "pg_range", columns: `rngtypid oid, rngsubtype oid, rngmultitypid oid?, rngcollation oid, rngsubopc oid, rngcanonical regproc, rngsubdiff regproc`, rows: nothing},
 	{schema: pgCatalog, name: "pg_cast", columns: `oid oid, castsource oid, casttarget oid, castfunc oid, castcontext "char", castmethod "char"`, rows: pgCast},
 }
 

@@ -37,7 +37,7 @@ type Prepared struct {
 type definition struct {
 	schema, name string
 	// columns are names and types: "oid oid, relname name!, relpages int4=0". An exclamation mark is NOT NULL; what stands behind = is
-	// the value where a row does not say another, which otherwise is NULL.
+	// the value where a row does not say another, which otherwise is NULL. A question mark leaves the column out of SELECT *.
 	columns string
 	rows    func(w *writer)
 
@@ -109,10 +109,11 @@ func (d *definition) build(id catalog.ID) {
 		name, typ, _ := strings.Cut(strings.TrimSpace(c), " ")
 		name = strings.Trim(name, `"`)
 		typ, value, given := strings.Cut(typ, "=")
+		typ, hidden := strings.CutSuffix(typ, "?")
 		notNull := strings.HasSuffix(typ, "!")
 		t := typeOf(strings.TrimSuffix(typ, "!"))
 		d.at[name] = i
-		d.table.Columns = append(d.table.Columns, catalog.Column{ID: catalog.ColumnID(i + 1), Name: name, Type: t, State: catalog.Public, NotNull: notNull})
+		d.table.Columns = append(d.table.Columns, catalog.Column{ID: catalog.ColumnID(i + 1), Name: name, Type: t, State: catalog.Public, NotNull: notNull, Hidden: hidden})
 		var def types.Datum
 		if given {
 			def, _ = types.ParseText(value, t, nil) // a test compares the defaults with their text
