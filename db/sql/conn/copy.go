@@ -239,10 +239,8 @@ func copyType(column *types.Type) *types.Type {
 	switch column.Family {
 	case types.ArrayFamily:
 		return types.ArrayOf(copyType(column.Elem))
-	case types.EnumFamily:
+	case types.EnumFamily, types.BitFamily: // BIT without its length would have one bit
 		return column
-	case types.BitFamily: // a plain BIT has one bit
-		return &types.Type{Family: types.BitFamily, OID: column.OID}
 	}
 	return types.ByOID(column.OID)
 }
