@@ -27,7 +27,10 @@ func translate(err error, committing bool) *sqlstate.Error {
 	switch {
 	case errors.As(err, &busy):
 		return sqlstate.New(sqlstate.LockNotAvailable, "%s", err)
-	case errors.As(err, &own):
+	case errors.As(err, &own) && own.Code == sqlstate.Internal && own.Cause != nil:
+		// The planner labels every foreign error as internal, also that of a read for FROM [SHOW ...].
+		return translate(own.Cause, committing)
+	case own != nil:
 		return own
 	case errors.Is(err, schema.ErrStale): // results have been sent, so the gateway cannot retry
 		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: %s", err).
