@@ -64,15 +64,6 @@ func (s *Statement) IsQuery() bool {
 	return ok
 }
 
-// MayReturnRows reports whether statements of this kind can have a result set.
-func (s *Statement) MayReturnRows() bool {
-	switch s.Tree.(type) {
-	case *tree.Show, *tree.Explain, *tree.Execute, *tree.Fetch:
-		return true
-	}
-	return s.HasPlan()
-}
-
 // Inner returns the statement inside EXPLAIN, DECLARE or CREATE TABLE AS, or nil.
 func (s *Statement) Inner() *Statement {
 	if s.inner != nil {
