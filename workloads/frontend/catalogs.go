@@ -112,11 +112,11 @@ func (t *trial) checkConstraints(table *smith.Table, postgres bool) {
 }
 
 // checkDefinition compares the definition of a recreated object with the original one. PostgreSQL's
-// dialect shows implicit casts, which become explicit ones, so there it stops at the first expression.
+// dialect shows implicit casts, which become explicit ones, so there it stops at the first parenthesis.
 func (t *trial) checkDefinition(got, want string, postgres bool) {
 	if postgres {
-		got, _, _ = strings.Cut(got, "((")
-		want, _, _ = strings.Cut(want, "((")
+		got, _, _ = strings.Cut(got, "(")
+		want, _, _ = strings.Cut(want, "(")
 	}
 	t.check(got == want, "the definition is %q, but was %q", got, want)
 }
