@@ -20,6 +20,9 @@ func (w *witness) wrongAt(at int64, key int32, text string, ops ...int) {
 // run replays one transaction. Its reads see its own writes.
 func (w *witness) run(t, group int32) {
 	op := &w.h.Ops[t]
+	if len(w.late) > 0 && !w.guessed {
+		w.replayWriters(op)
+	}
 	w.order = append(w.order, op.ID)
 	for i := range op.Actions {
 		a := &op.Actions[i]
@@ -84,16 +87,34 @@ func (w *witness) see(op *history.Op, k int32, found history.Value) {
 		return
 	}
 	if w.cells[k].unsure {
-		w.happenLate(k, found, op)
-		if w.cells[k].shows(found) {
-			return
-		}
 		// The reads that follow are judged against what was seen.
 		w.open++
 		w.cells[k].set(found)
 		return
 	}
 	w.wrongAt(op.Return, k, fmt.Sprintf("Key %s: the value at this transaction's timestamp was %s, but it read %s.\n  %s", w.names.Name(k), brief(w.cells[k].value()), brief(found), title(op)), op.ID)
+}
+
+// replayWriters replays the transactions of unknown outcome whose writes op has read. They must
+// precede all of op's reads, or op could see only a part of one.
+func (w *witness) replayWriters(op *history.Op) {
+	read := func(key string, found history.Value) {
+		if k := w.key(key); w.cells[k].unsure && !found.IsNone() && !w.cells[k].shows(found) {
+			w.happenLate(k, found, op)
+		}
+	}
+	for i := range op.Actions {
+		switch a := &op.Actions[i]; a.F {
+		case history.Read:
+			read(a.Key, a.Result)
+		case history.CAS:
+			read(a.Key, a.Expect)
+		case history.Scan:
+			for _, r := range a.Result.Rows() {
+				read(r.Key, r.Value)
+			}
+		}
+	}
 }
 
 // happenLate replays, just before they are seen, the transactions without a
