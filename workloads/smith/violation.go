@@ -13,13 +13,27 @@ func (g *Generator) Write(t *Table) Statement {
 		sql = g.duplicateKey(t, sc)
 	case n >= 20 && n < 32 && len(t.ForeignKeys) > 0:
 		sql = g.orphan(t, sc)
-	default:
+	case n >= 32 && n < 60 && len(t.Indexes) > 0:
+		sql = g.updateIndexed(t, pick(g, t.Indexes))
+	}
+	if sql == "" {
 		sql = g.mutation(t, sc)
 	}
 	columns := filter(t.Columns, func(c *Column) bool { return !c.Unpredictable })
 	s := g.finish(sql + " RETURNING " + commas(each(columns, func(c *Column) string { return "x." + c.Name })))
 	s.Writes = true
 	return s
+}
+
+// updateIndexed returns an UPDATE of one column that x uses, or "". It changes many rows, so that
+// x needs new entries while other indexes of t keep theirs.
+func (g *Generator) updateIndexed(t *Table, x *Index) string {
+	columns := filter(insertable(t), func(c *Column) bool { return x.Uses(c) && !c.Counter && foreignKeyOf(t, c) == nil })
+	if len(columns) == 0 || t.counter() == nil {
+		return ""
+	}
+	c := pick(g, columns)
+	return "UPDATE " + t.FullName() + " AS x SET " + c.Name + " = " + g.Value(c) + " WHERE x." + t.counter().Name + " % 3 = " + g.number(0, 2)
 }
 
 // duplicateKey returns a statement that gives two rows the same key in one unique index, and
