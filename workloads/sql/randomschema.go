@@ -152,6 +152,8 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 		if s.ready.Less(res.Commit) {
 			s.ready = res.Commit
 		}
+	case s.uncertain && slices.Contains(alreadyExists, code):
+		// An earlier attempt has committed, and it included all statements of this step.
 	case len(step) > 1:
 		s.pending = slices.Replace(s.pending, 0, 1, step[:len(step)/2], step[len(step)/2:])
 		return err
@@ -160,7 +162,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 		if s.failures++; creates || s.failures < 2 {
 			return err
 		}
-	case s.uncertain && slices.Contains(alreadyExists, code), queries.RowsRejected(step[0], code), strings.Contains(step[0], " SPLIT AT ") && smith.DataError(code):
+	case queries.RowsRejected(step[0], code), strings.Contains(step[0], " SPLIT AT ") && smith.DataError(code):
 	default:
 		w.report(s, driver.Outcome{Op: op}, &queries.Finding{Oracle: "schema", Asked: step, Why: strings.ReplaceAll(err.Error(), "\n", ": ")})
 		return nil

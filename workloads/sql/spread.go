@@ -15,7 +15,8 @@ import (
 // counts and sums of groups never change. The others are those of random.
 type spread struct {
 	*random
-	wrong []string
+	wrong       []string
+	hasAccounts bool // a repeated Setup need not create them again
 }
 
 // Accounts of spread.
@@ -39,6 +40,9 @@ func newDistributed(b *driver.Base) *spread {
 }
 
 func (w *spread) Setup(t env.Task, c *driver.Client) error {
+	if w.hasAccounts {
+		return w.random.Setup(t, c)
+	}
 	err := w.ExecSetup(t, c, []string{
 		"SET CLUSTER SETTING sql.defaults.distsql = 'always'",
 		"DROP TABLE IF EXISTS accounts",
@@ -49,6 +53,7 @@ func (w *spread) Setup(t env.Task, c *driver.Client) error {
 	if err != nil {
 		return err
 	}
+	w.hasAccounts = true
 	return w.random.Setup(t, c)
 }
 
