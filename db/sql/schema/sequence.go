@@ -76,6 +76,9 @@ func (e *Editor) options(t *catalog.Table, o *tree.SequenceOptions, create bool)
 		if typ.Family != types.IntFamily {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "sequence type must be smallint, integer, or bigint")
 		}
+		if o.As.Sized && e.session.NarrowInt { // as for a column
+			typ = types.Int4Type
+		}
 	}
 	setSequenceType(s, typ)
 	if o.Increment != nil {
