@@ -80,6 +80,9 @@ type Builder struct {
 	ownEnums []*types.Type      // see noteEnums
 	checks   []Check
 	cascades []Cascade
+	// uniqueChecks counts the checks of unique constraints, which come first.
+	uniqueChecks int
+	mutates      bool // the statement or one of its CTEs writes rows
 	// nonlinear names the enclosing constructs that must not contain a recursive reference.
 	nonlinear []string
 	top       []*cte // mutations in FROM, which run before everything else
@@ -137,7 +140,7 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 		}
 	case *tree.Insert, *tree.Update, *tree.Delete:
 		q := b.mutation(s, nil)
-		r.Rel, r.Mutation, r.Count = q.rel, true, q.cols == nil
+		r.Rel, r.Count = q.rel, q.cols == nil
 		for _, c := range q.cols {
 			r.Cols, r.Names = append(r.Cols, c.id), append(r.Names, c.name)
 		}
@@ -149,7 +152,7 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 	}
 	r.Rel = b.buffers(b.top, r.Rel)
 	r.Rel = b.f.Project(r.Rel, memo.SetOf(r.Cols...).Union(orderCols(r.Order)), nil)
-	r.Checks, r.Cascades, r.Versions = b.checks, b.cascades, b.versions
+	r.Checks, r.Cascades, r.Versions, r.Mutation = b.checks, b.cascades, b.versions, b.mutates
 	b.finishParams()
 	r.Params = b.params
 	if b.err != nil {

@@ -40,8 +40,10 @@ type core struct {
 type groupKey struct {
 	x    scalar.Expr
 	text string
-	col  scalar.Col // before grouping
-	out  scalar.Col // after it: another one only with grouping sets, where it may be NULL
+	// written is the text before constants were folded.
+	written string
+	col     scalar.Col // before grouping
+	out     scalar.Col // after it: another one only with grouping sets, where it may be NULL
 	// items are the positions in the SELECT list by which GROUP BY named the key.
 	items []int
 	// repeats is set if the key was named by an item that repeats an earlier one. As in PostgreSQL it is
@@ -180,14 +182,15 @@ func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 		written := tree.String(e)
 		repeats = slices.ContainsFunc(items[:item], func(it tree.SelectItem) bool { return tree.String(it.X) == written })
 	}
-	x := b.f.Expr(b.known(b.expr(p, e)))
+	unfolded := b.known(b.expr(p, e))
+	x := b.f.Expr(unfolded)
 	text := memo.Text(x)
 	i := slices.IndexFunc(c.keys, func(k groupKey) bool {
 		return k.text == text && k.repeats == repeats && (!repeats || slices.Contains(k.items, item))
 	})
 	if i < 0 {
 		col := c.before(x)
-		i, c.keys = len(c.keys), append(c.keys, groupKey{x: x, text: text, col: col, out: col, repeats: repeats})
+		i, c.keys = len(c.keys), append(c.keys, groupKey{x: x, text: text, written: memo.Text(unfolded), col: col, out: col, repeats: repeats})
 	}
 	if item >= 0 {
 		c.keys[i].items = append(c.keys[i].items, item)
@@ -228,9 +231,11 @@ func (c *core) grouped(e scalar.Expr) scalar.Expr {
 		return e
 	}
 	if len(c.keys) > 0 {
-		text := memo.Text(b.f.Expr(e))
+		folded := b.f.Expr(e)
+		_, constant := folded.(*scalar.Const) // another expression with the key's value is not the key
+		text := memo.Text(folded)
 		for _, k := range c.keys {
-			if k.text == text {
+			if k.text == text && (!constant || k.written == memo.Text(e)) {
 				return b.m.Var(k.out)
 			}
 		}

@@ -31,6 +31,7 @@ func (b *Builder) mutation(s tree.Statement, outer *scope) *query {
 		return b.nothing()
 	}
 	defer b.leave()
+	b.mutates = true
 	var w *tree.With
 	switch s := s.(type) {
 	case *tree.Insert:
