@@ -133,9 +133,14 @@ func (r *Registry) step(t env.Task, s Session, id int64) (more bool) {
 	var job *schema.Job
 	var editor *schema.Editor
 	err := s.RunStep(t, func(e *schema.Editor) (err error) {
+		if editor != nil {
+			e.Attempts = editor.Attempts + 1
+		}
 		editor = e
 		job, err = e.Continue(id, r.cfg.Holder)
-		s.SetBackfill(!e.Publishes()) // in case this attempt is retried
+		// In case this attempt is retried. A backfill conflicts with every schema change that commits
+		// meanwhile, so one that keeps failing queues with them instead of starving.
+		s.SetBackfill(!e.Publishes() && e.Attempts == 0)
 		return err
 	})
 	if err == nil {

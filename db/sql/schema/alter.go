@@ -237,6 +237,10 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 	if err := e.dropViews(t, c.Behavior == "CASCADE", "drop", c.Name); err != nil {
 		return err
 	}
+	if err := e.dropDependents(t, c.Name); err != nil {
+		return err
+	}
+	col = t.Column(id)
 	computed := func(o catalog.Column) bool { return slices.Contains(columnsOf(o.Computed), c.Name) }
 	if e.job != nil && slices.ContainsFunc(t.Columns, computed) {
 		return ErrWhole
@@ -359,6 +363,9 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	if err := e.checkForeignKeyTypes(t, col, typ); err != nil {
 		return err
 	}
+	if err := e.checkNewType(t, col.ID, typ); err != nil {
+		return err
+	}
 	from := col.Type
 	value := tree.Quote(col.Name)
 	if c.Using != nil {
@@ -368,7 +375,7 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 			return ErrWhole
 		}
 		col.Type = typ
-		return e.validateStored(t)
+		return nil
 	}
 	if e.job != nil {
 		if c.Using != nil && col.NotNull {
@@ -382,8 +389,10 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
 		return err
 	}
-	if err := e.validateStored(t); err != nil {
-		return err
+	for _, dependent := range dependents(t, col.Name) {
+		if err := e.validateColumn(t, dependent); err != nil {
+			return err
+		}
 	}
 	return e.validateColumn(t, col)
 }
@@ -409,7 +418,7 @@ func wider(from, to *types.Type) bool {
 func (e *Editor) dropConstraint(t *catalog.Table, c *tree.DropConstraint) error {
 	if i := slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name && x.Unique }); i == 0 && !hasHiddenKey(t) {
 		return e.dropPrimaryKey(t, c.Behavior == "CASCADE")
-	} else if i > 0 {
+	} else if i > 0 && t.Indexes[i].State == catalog.Public {
 		return e.removeIndex(t, i, c.Behavior == "CASCADE")
 	}
 	switch k := constraint(t, c.Name).(type) {

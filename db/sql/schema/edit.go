@@ -47,6 +47,8 @@ type Editor struct {
 	Places []string
 	// Retried says that an earlier attempt of the transaction has met a conflict.
 	Retried bool
+	// Attempts counts the earlier attempts of a job's step.
+	Attempts int
 
 	job   *Job // that the statement begins, or goes on with; nil: all is done at once
 	alone bool // no node has a lease
@@ -102,11 +104,11 @@ func (e *Editor) Finish() error {
 // anew.
 func (e *Editor) raise(version int64) error {
 	all := append([]kv.Request{&kv.IncrementRequest{Key: versionKey, By: 1}}, e.values...)
-	all = append(all, e.writes...)
+	all = append(all, lastWrites(e.writes)...)
 	e.values, e.writes = nil, nil
-	perBatch := e.cache.sizes.catalogBatch()
-	for from := 0; from < len(all); from += perBatch {
-		br, err := e.tx.Batch(e.t, kv.Header{}, all[from:min(from+perBatch, len(all))]...)
+	for n := 0; len(all) > 0; all = all[n:] {
+		n = e.batchLen(all)
+		br, err := e.tx.Batch(e.t, kv.Header{}, all[:n:n]...)
 		if err != nil {
 			return err
 		}
@@ -115,6 +117,31 @@ func (e *Editor) raise(version int64) error {
 		}
 	}
 	return nil
+}
+
+// lastWrites drops the writes that a later one to the same key replaces. A transaction may save a
+// descriptor many times, and an intent keeps each of its earlier values.
+func lastWrites(writes []kv.Request) []kv.Request {
+	last := map[string]kv.Request{} // looked up only
+	for _, w := range writes {
+		last[string(w.Span().Key)] = w
+	}
+	return slices.DeleteFunc(slices.Clone(writes), func(w kv.Request) bool { return last[string(w.Span().Key)] != w })
+}
+
+// batchLen returns how many of the requests fit into one batch, and at least one.
+func (e *Editor) batchLen(requests []kv.Request) int {
+	const intentBytes = 300 // more than a range writes beside the value
+	limit, bytes := min(len(requests), e.cache.sizes.catalogBatch()), int64(0)
+	for i, r := range requests[:limit] {
+		if put, ok := r.(*kv.PutRequest); ok {
+			bytes += int64(len(put.Value))
+		}
+		if bytes += intentBytes; i > 0 && e.tx.Room() > 0 && bytes > e.tx.Room()/4 {
+			return i
+		}
+	}
+	return limit
 }
 
 // Published is the version of the catalog that Finish has made; 0: none.

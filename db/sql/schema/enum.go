@@ -97,6 +97,9 @@ func (e *Editor) alterEnum(s *tree.AlterType) error {
 			return err
 		}
 	}
+	if s.Action == "RENAME VALUE" {
+		return e.relabel(d.Database, s.Value, s.New)
+	}
 	return nil
 }
 

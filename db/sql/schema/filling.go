@@ -40,7 +40,7 @@ func (e *Editor) some(t *catalog.Table, j *Job, do func() error) (done bool, err
 	if e.Retried { // writers have changed the rows under an earlier attempt, and would again
 		lock.Lock = kv.LockExclusive
 	}
-	fillRows := e.cache.sizes.backfillChunk(j.Rows)
+	fillRows := e.chunkRows(j)
 	rows, err := e.tx.ScanLocked(e.t, from, all.EndKey, int64(fillRows)+1, lock)
 	if err != nil {
 		return false, err
@@ -62,12 +62,27 @@ func (e *Editor) some(t *catalog.Table, j *Job, do func() error) (done bool, err
 	return done, nil
 }
 
+// chunkRows returns the number of rows for this attempt of a backfill step. Rows can be slow, as
+// when each calls nextval in another region, and a long step conflicts with every other schema
+// change. Steps therefore shrink while they are retried, and grow again when they succeed.
+func (e *Editor) chunkRows(j *Job) int {
+	rows := e.cache.sizes.backfillChunk(j.Rows)
+	if j.MaxRows > 0 {
+		rows = min(rows, j.MaxRows)
+	}
+	if e.Attempts > 1 {
+		rows = max(1, rows>>(2*(e.Attempts-1)))
+	}
+	if j.MaxRows > 0 || e.Attempts > 1 {
+		j.MaxRows = rows + rows/2 + 1
+	}
+	return rows
+}
+
 // emptySome takes the values of columns that a job drops out of the next rows. Their earlier versions leave when the GC TTL has passed.
 func (e *Editor) emptySome(t *catalog.Table, j *Job) (err error) {
 	j.Emptied, err = e.some(t, j, func() error {
-		view := *t
-		view.Columns = slices.Clone(t.Columns)
-		view.Checks, view.Uniques, view.ForeignKeys, view.References = nil, nil, nil, nil
+		view := backfillView(t)
 		var set, some []string
 		for i := range view.Columns {
 			c := &view.Columns[i]
@@ -90,6 +105,19 @@ func (e *Editor) emptySome(t *catalog.Table, j *Job) (err error) {
 		return e.preview(t)
 	})
 	return err
+}
+
+// backfillView returns a copy of t for the UPDATE of a backfill step. It has no constraints, and
+// its secondary indexes are write-only, because a step covers a span of the primary index.
+func backfillView(t *catalog.Table) catalog.Table {
+	view := *t
+	view.Columns, view.Indexes = slices.Clone(t.Columns), slices.Clone(t.Indexes)
+	view.Checks, view.Uniques, view.ForeignKeys, view.References = nil, nil, nil, nil
+	for i := range view.Indexes[1:] {
+		x := &view.Indexes[1+i]
+		x.State = min(x.State, catalog.WriteOnly)
+	}
+	return view
 }
 
 // fillIndexes gives rows entries in the indexes that a job adds. If it adds a column as well, these may have it.
@@ -123,9 +151,7 @@ func (e *Editor) fillIndexes(t *catalog.Table, j *Job) error {
 func (e *Editor) fillColumns(t *catalog.Table, j *Job) error {
 	var set []string
 	where := ""
-	view := *t
-	view.Columns = slices.Clone(t.Columns)
-	view.Checks, view.Uniques, view.ForeignKeys, view.References = nil, nil, nil, nil
+	view := backfillView(t)
 	for i := range view.Columns {
 		c := &view.Columns[i]
 		c.OnUpdate, c.Identity = "", ""
@@ -134,18 +160,13 @@ func (e *Editor) fillColumns(t *catalog.Table, j *Job) error {
 		}
 		c.State, c.NotNull = catalog.Public, false
 		if name := tree.Quote(c.Name); c.Computed != "" {
-			set = append(set, "")
+			set, c.Computed = append(set, name+" = "+c.Computed), ""
 		} else if calls(c.Default, volatile...) {
 			set, where = append(set, name+" = "+c.Default), " WHERE "+name+" IS NULL"
 		}
 	}
 	if len(set) == 0 {
 		return nil
-	}
-	if set[0] == "" { // any update computes it
-		i := slices.IndexFunc(view.Columns, func(c catalog.Column) bool { return c.State == catalog.Public && c.Computed == "" })
-		name := tree.Quote(view.Columns[i].Name)
-		set[0] = name + " = " + name
 	}
 	if err := e.preview(&view); err != nil {
 		return err

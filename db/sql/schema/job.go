@@ -37,7 +37,9 @@ type Job struct {
 	// Resume is the key in the table's primary index at which filling goes on; nil: the beginning.
 	Resume keys.Key
 	Rows   int64 // that were filled by now
-	Valid  bool  // its constraints hold for all rows
+	// MaxRows limits the rows of a backfill step after conflicts, or is 0.
+	MaxRows int  `json:",omitempty"`
+	Valid   bool // its constraints hold for all rows
 	// Emptied says that no row has a value any more in the columns that go.
 	Emptied bool
 	Empties bool // that is under way

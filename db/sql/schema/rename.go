@@ -97,7 +97,7 @@ func (e *Editor) renameConstraint(t *catalog.Table, from, to string) error {
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", to)
 	}
 	for i := range t.Indexes {
-		if x := &t.Indexes[i]; x.Name == from && x.Unique {
+		if x := &t.Indexes[i]; x.Name == from && x.Unique && x.State == catalog.Public {
 			x.Name = to
 			return e.checkIndexName(t, to)
 		}

@@ -16,6 +16,8 @@ type Replacement struct {
 	Indexes []ReplacedIndex
 	Column  catalog.ColumnID // the new one; 0: none
 	Of      catalog.ColumnID // that it replaces
+	// NotNull is set if column Of was NOT NULL when the job started. The conversion then gives no NULL.
+	NotNull bool `json:",omitempty"`
 	// Locality is that of the table from then on; nil: it stays.
 	Locality *catalog.Locality `json:",omitempty"`
 }
@@ -82,7 +84,7 @@ func (e *Editor) copyAll(t *catalog.Table, key catalog.Index, secondary []catalo
 // typeLater has a job change the type of a column: another column is computed from it, and takes its place.
 func (e *Editor) typeLater(t *catalog.Table, col catalog.Column, computed string) error {
 	touches := func(ids []catalog.ColumnID) bool { return slices.Contains(ids, col.ID) }
-	if inKey(t.Primary(), col.ID) || len(t.References) > 0 || col.Computed != "" || col.Identity != "" || len(col.Owns) > 0 || uses(t, col.Name) != "" ||
+	if inKey(t.Primary(), col.ID) || len(t.References) > 0 || col.Computed != "" || col.Identity != "" || len(col.Owns) > 0 || len(dependents(t, col.Name)) > 0 ||
 		slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return touches(f.Columns) }) ||
 		slices.ContainsFunc(t.Uniques, func(u catalog.Unique) bool { return touches(u.Columns) }) ||
 		slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return touches(c.Columns) }) ||
@@ -94,7 +96,7 @@ func (e *Editor) typeLater(t *catalog.Table, col catalog.Column, computed string
 		return err
 	}
 	r := e.job.Replace
-	r.Of, r.Column = col.ID, t.NextColumn
+	r.Of, r.Column, r.NotNull = col.ID, t.NextColumn, col.NotNull
 	t.NextColumn++
 	col.ID, col.Name = r.Column, fmt.Sprintf("%s_%d", col.Name, r.Column)
 	col.Computed, col.Default, col.OnUpdate, col.Missing, col.NotNull = computed, "", "", nil, false
@@ -190,6 +192,10 @@ func (e *Editor) replaceColumn(t *catalog.Table, j *Job) error {
 	}
 	if len(e.viewsOf(t))+len(t.References) > 0 || slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return slices.Contains(c.Columns, r.Of) }) ||
 		slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return slices.Contains(f.Columns, r.Of) }) {
+		return changedMeanwhile(t)
+	}
+	if to.NotNull && !r.NotNull || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return slices.Contains(columnsOf(x.Predicate), to.Name) }) ||
+		slices.ContainsFunc(t.Uniques, func(u catalog.Unique) bool { return slices.Contains(u.Columns, r.Of) }) {
 		return changedMeanwhile(t)
 	}
 	old := *to

@@ -126,6 +126,13 @@ func (e *Editor) validateStored(t *catalog.Table) error {
 	if err := e.preview(t); err != nil {
 		return err
 	}
+	for i := range t.Columns { // an INSERT does not compile the virtual columns that no index has
+		if c := &t.Columns[i]; c.Virtual && c.State == catalog.Public {
+			if err := e.run.Prepare(fmt.Sprintf("SELECT %s FROM [%d AS t]", tree.Quote(c.Name), t.ID)); err != nil {
+				return err
+			}
+		}
+	}
 	return e.run.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
 }
 

@@ -1,0 +1,89 @@
+package conn_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/conn"
+	"simulacrum/sim/env"
+)
+
+// TestSlowBackfillAmongSchemaChanges: each row of a backfill calls nextval, which takes a round of
+// replication between regions, while another session changes the schema all the time. The job ends.
+func TestSlowBackfillAmongSchemaChanges(t *testing.T) {
+	w := sqltest.Regions(t, 1, leases)
+	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
+		owner := session(t, task, w, 0)
+		owner("CREATE SEQUENCE s; CREATE TABLE t (k INT PRIMARY KEY); INSERT INTO t SELECT generate_series(1, 150)")
+		done := false
+		e.Go("other changes", func(task env.Task) {
+			other := session(t, task, w, 0)
+			for i := 0; !done && task.Sleep(time.Second) == nil; i++ {
+				other(fmt.Sprintf("CREATE SCHEMA s%d", i))
+			}
+		})
+		owner("SET statement_timeout = '2min'")
+		owner("ALTER TABLE t ADD COLUMN n INT DEFAULT nextval('s')")
+		done = true
+		return task.Sleep(10 * time.Second)
+	})
+}
+
+// TestCommitFitsIntoCommand: a commit leaves intents unresolved rather than exceed the largest
+// command that its range can replicate.
+func TestCommitFitsIntoCommand(t *testing.T) {
+	w := sqltest.With(t, 1, map[string]int64{"replica.command.bytes": 64 << 10})
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		run := session(t, task, w, 0)
+		run("CREATE TABLE t (k INT PRIMARY KEY, v TEXT)")
+		run("BEGIN; INSERT INTO t SELECT i, repeat('x', 1500) FROM generate_series(1, 60) AS g(i)")
+		task.Sleep(5 * time.Second) // the commit is pushed, so resolving an intent rewrites its value
+		run("INSERT INTO t VALUES (0, ''); COMMIT")
+		run("BEGIN" + strings.Repeat("; COMMENT ON TABLE t IS 'each statement saves the descriptor'", 60) + "; COMMIT")
+		return nil
+	})
+}
+
+// TestDroppedConstraintIsGoneAtOnce: while a job still removes the index of a dropped column, no
+// statement finds the index's constraint.
+func TestDroppedConstraintIsGoneAtOnce(t *testing.T) {
+	w := sqltest.With(t, 3, leases)
+	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
+		reader := session(t, task, w, 1)
+		reader("CREATE TABLE t (k INT PRIMARY KEY, v INT, CONSTRAINT u UNIQUE (v))")
+		for range 3 { // the node takes a lease
+			task.Sleep(2 * time.Second)
+			reader("SELECT * FROM t")
+		}
+		reader("BEGIN; SELECT * FROM t") // keeps the job at its first step
+		e.Go("schema change", func(task env.Task) { session(t, task, w, 0)("ALTER TABLE t DROP COLUMN v") })
+		task.Sleep(time.Second)
+		c, err := w.Cluster.Nodes()[2].Server().SQL().Open(task, conn.Options{})
+		if err != nil {
+			return err
+		}
+		if err := c.Query(task, "BEGIN; ALTER TABLE t DROP CONSTRAINT u", &printer{new(strings.Builder), nil}); err == nil {
+			t.Error("the constraint of a dropped column was dropped again")
+		}
+		c.Close(task)
+		reader("COMMIT")
+		return task.Sleep(10 * time.Second)
+	})
+}
+
+// TestBackfillReadsOnlyItsRows: the UPDATE of a backfill assigns no column of a unique constraint,
+// whose check would read another index than the primary one.
+func TestBackfillReadsOnlyItsRows(t *testing.T) {
+	w := sqltest.Regions(t, 1, leases)
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		run := session(t, task, w, 0)
+		run(`ALTER DATABASE defaultdb PRIMARY REGION "us-east"`)
+		run("CREATE TABLE t (u INT UNIQUE, k INT PRIMARY KEY, v INT) LOCALITY REGIONAL BY ROW; INSERT INTO t VALUES (1, 1, 1), (2, 2, 2)")
+		run("ALTER TABLE t ALTER COLUMN v TYPE TEXT USING v::TEXT")
+		return nil
+	})
+}

@@ -1,0 +1,36 @@
+package schema
+
+import (
+	"simulacrum/db/keys"
+	"simulacrum/db/sql/catalog"
+)
+
+// DescriptorRecords returns the span that holds all descriptors.
+func DescriptorRecords() keys.Span {
+	prefix := keys.IndexPrefix(uint64(descriptorTable), 1)
+	return keys.Span{Key: prefix, EndKey: prefix.PrefixEnd()}
+}
+
+// History decodes the descriptors of successive commits, for checks that read stored rows without a
+// running node. The zero value is ready to use.
+type History struct{ snap *snapshot }
+
+// Apply takes the values that one commit wrote to DescriptorRecords and returns its tables.
+func (h *History) Apply(values [][]byte) ([]*catalog.Table, error) {
+	if h.snap == nil {
+		h.snap = newSnapshot()
+	}
+	var ids []catalog.ID
+	var tables []*catalog.Table
+	for _, v := range values {
+		o, err := decodeObject(v)
+		if err != nil {
+			return nil, err
+		}
+		if h.snap.put(o); o.Table != nil {
+			ids, tables = append(ids, o.Table.ID), append(tables, o.Table)
+		}
+	}
+	h.snap.link(ids)
+	return tables, nil
+}
