@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"simulacrum/sim/env"
@@ -25,8 +26,15 @@ func (r *Resolved) DrawKnobs(known []*env.Knob, draw func(*rand.Rand, *env.Knob)
 		}
 		r.Knobs = append(r.Knobs, KnobValue{name, SettingOf(known[i], set[name].N)})
 	}
+	only := r.Scenario.Knobs.Only
+	for _, prefix := range only {
+		if !slices.ContainsFunc(known, func(k *env.Knob) bool { return strings.HasPrefix(k.Name, prefix) }) {
+			return &NameError{prefix, "knobs.only: no knob starts with this prefix: -list shows all knobs"}
+		}
+	}
 	for _, k := range known {
-		if _, fixed := set[k.Name]; fixed || !r.Scenario.Knobs.Perturb {
+		chosen := len(only) == 0 || slices.ContainsFunc(only, func(prefix string) bool { return strings.HasPrefix(k.Name, prefix) })
+		if _, fixed := set[k.Name]; fixed || !r.Scenario.Knobs.Perturb || !chosen {
 			continue
 		}
 		if v := draw(r.Stream("knob/"+k.Name), k); v != k.Default {

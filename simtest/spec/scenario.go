@@ -129,8 +129,10 @@ type Network struct {
 
 // Knobs are the tunables of the system under test.
 type Knobs struct {
-	Perturb bool               `toml:"perturb"` // each seed draws the knobs that are not set
-	Set     map[string]Setting `toml:"set"`
+	Perturb bool `toml:"perturb"` // each seed draws the knobs that are not set
+	// Only restricts Perturb to the knobs whose names start with one of these prefixes.
+	Only []string           `toml:"only,omitempty"`
+	Set  map[string]Setting `toml:"set"`
 }
 
 // Clone returns a deep copy of the scenario. Unexported fields of sections are copied shallowly.
