@@ -32,6 +32,8 @@ func CheckDocs() []CheckDoc {
 		{"sequential", "a reader that sees a client's later write through one gateway also sees its earlier ones"},
 		{"causal-reverse", "counts orders that go against real time across keys; never fails"},
 		{"serial-replay", "committed SQL transactions give the same results, errors and tables when a reference runs them in timestamp order"},
+		{"stored-data", "whenever a table's descriptor changes, its stored rows and index entries agree with it"},
+		{"jobs", "no schema change job takes a step while it is paused or after it has ended, and none succeeds after a cancel"},
 		{"statements", "no generated statement returned an internal error, and none that was reported as failed committed"},
 		{"sqlstates", "each SQL statement ended as a model of its tables predicts, whatever change was under way"},
 		{"descriptors", "SQL transactions commit with the newest version of a descriptor, or the one before"},

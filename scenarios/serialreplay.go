@@ -27,7 +27,7 @@ func referenceFor(s *Scenario, workload workloads.Workload, url string) (*serial
 	w, ok := workload.(*replay.Workload)
 	switch {
 	case !ok && url != "":
-		return nil, fmt.Errorf("scenario %s: -reference needs the workload %q, as in scenarios/replay/serial-replay.toml; this one has %q", s.Name, replay.Name, s.Workload.Name)
+		return nil, fmt.Errorf("scenario %s: -reference needs the workload %q, as in the scenario serial-replay; this one has %q", s.Name, replay.Name, s.Workload.Name)
 	case !ok:
 		return nil, nil
 	case !s.Checks.Invariants || s.Checks.Programs:

@@ -99,5 +99,5 @@ func failure(err error) serial.Result {
 	if names := strings.TrimSpace(e.Table + " " + e.Constraint); names != "" {
 		message += " [" + names + "]"
 	}
-	return serial.Result{Code: string(e.Code), Message: message}
+	return serial.Failure(string(e.Code), message)
 }

@@ -1,8 +1,8 @@
 package replaydb
 
 import (
-	"encoding/json"
 	"slices"
+	"strings"
 	"time"
 
 	"simulacrum/checker/history"
@@ -13,12 +13,13 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/schema"
+	"simulacrum/db/store"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/replay"
-	"simulacrum/workloads/serial"
 )
 
 // Database implements replay.Database for a simulated cluster. The caller installs it as the
@@ -28,10 +29,12 @@ type Database struct {
 	record  *always.Record
 	timeout time.Duration
 	// The maps are only looked up.
-	followers map[[2]string]*follower // by gateway and stream
-	requests  map[int][]commitRequest // by label
-	commits   map[keys.TxnID]commit
-	sequence  int64
+	followers  map[[2]string]*follower // by gateway and stream
+	requests   map[int][]commitRequest // by label
+	commits    map[keys.TxnID]commit
+	jobRecords map[string]*schema.Job // by their encoding
+	sequence   int64
+	final      *always.Archive // built by the first audit
 }
 
 var (
@@ -54,7 +57,7 @@ type commit struct {
 // at most timeout for the answer to a text.
 func New(s *sim.Sim, record *always.Record, timeout time.Duration) *Database {
 	return &Database{sim: s, record: record, timeout: timeout, followers: map[[2]string]*follower{},
-		requests: map[int][]commitRequest{}, commits: map[keys.TxnID]commit{}}
+		requests: map[int][]commitRequest{}, commits: map[keys.TxnID]commit{}, jobRecords: map[string]*schema.Job{}}
 }
 
 // Command notes the transactions that an applied command commits.
@@ -81,53 +84,46 @@ func (d *Database) Connect(t env.Task, c *driver.Client, settings [][2]string) (
 func (d *Database) Outcome(label int) replay.Outcome {
 	var out replay.Outcome
 	for _, r := range d.requests[label] {
-		out.Sequence = r.sequence
-		if c, ok := d.commits[r.txn]; ok {
-			out.Commit, out.Applied = timestamp(c.at), int64(c.applied)
-			break
+		c, committed := d.commits[r.txn]
+		switch {
+		case !out.Commit.IsZero():
+			out.Repeated = out.Repeated || committed
+		case committed:
+			out.Sequence, out.Commit, out.Applied = r.sequence, timestamp(c.at), int64(c.applied)
+		default:
+			out.Sequence = r.sequence
 		}
 	}
 	return out
 }
 
+// GCTTL implements replay.Database.
+func (*Database) GCTTL(c *driver.Client) time.Duration {
+	return store.TTL(c.KV.(*cluster.SQLSession).Env())
+}
+
+// Online implements replay.Database.
+func (*Database) Online(c *driver.Client) bool { return lease.Online(c.KV.(*cluster.SQLSession).Env()) }
+
+func (d *Database) archive() *always.Archive {
+	if d.final == nil {
+		d.final = d.record.Archive()
+	}
+	return d.final
+}
+
+// InventedConflict implements replay.Database.
+func (d *Database) InventedConflict(message string) bool {
+	_, text, found := strings.Cut(message, " has a version at ")
+	if end := strings.IndexAny(text, "; "); end >= 0 {
+		text = text[:end]
+	}
+	at, err := hlc.Parse(text)
+	return found && err == nil && !d.archive().HasVersionAt(at)
+}
+
 func timestamp(ts hlc.Timestamp) history.Timestamp {
 	return history.Timestamp{Wall: ts.Wall, Logical: ts.Logical}
-}
-
-// Jobs implements replay.Database.
-func (d *Database) Jobs() map[history.Timestamp]*serial.Job {
-	jobs := map[history.Timestamp]*serial.Job{}
-	for _, versions := range d.record.Histories(schema.JobRecords()) {
-		steps := make([]schema.Job, len(versions))
-		for i, v := range versions {
-			if err := json.Unmarshal(v.Value, &steps[i]); err != nil {
-				panic("replaydb: unreadable job record: " + err.Error())
-			}
-		}
-		if len(steps[0].Tables) > 0 { // garbage collection has none
-			jobs[timestamp(versions[0].Timestamp)] = course(steps, versions)
-		}
-	}
-	return jobs
-}
-
-// course derives from a job's records when its change became visible and when it ended.
-func course(steps []schema.Job, versions []always.Version) *serial.Job {
-	j := &serial.Job{}
-	// A drop is visible from its first step on, and a type change once it drops the old column.
-	if i := slices.IndexFunc(steps, func(s schema.Job) bool {
-		return s.Failure == nil && (s.Back || s.Status == schema.JobSucceeded)
-	}); i >= 0 {
-		j.Visible = timestamp(versions[i].Timestamp)
-	}
-	last := len(steps) - 1
-	if steps[last].Status.Ended() {
-		j.End = timestamp(versions[last].Timestamp)
-	}
-	if err := steps[last].Err(); err != nil {
-		j.Failure = failure(err)
-	}
-	return j
 }
 
 // Connected implements conn.Observer.

@@ -92,7 +92,7 @@ func execPostgres(c *pgconn.PgConn, sql string) (serial.Result, error) {
 	results, err := c.Exec(context.Background(), sql).ReadAll()
 	var refused *pgconn.PgError
 	if errors.As(err, &refused) && refused.Severity == "ERROR" {
-		return serial.Result{Code: refused.Code, Message: refused.Message}, nil
+		return serial.Failure(refused.Code, refused.Message), nil
 	}
 	if err != nil || len(results) == 0 {
 		return serial.Result{}, err

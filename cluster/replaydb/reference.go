@@ -30,8 +30,17 @@ func Reference(postgres bool) *serial.Reference {
 		Name:      "one node without the optimizer",
 		Open:      func() (serial.Session, error) { return openNode(settings) },
 		Plain:     fmt.Sprintf("SET optimizer_rules_off = '%s'; SET statement_timeout = '%s'", strings.Join(search.AllRules(), ","), statementLimit),
-		Optimized: "SET optimizer_rules_off = ''; SET statement_timeout = '60s'",
+		Optimized: optimizedPlans(),
 	}
+}
+
+// optimizedPlans returns settings under which the optimizer chooses the best plan, and random ones.
+func optimizedPlans() []string {
+	var plans []string
+	for seed := range 8 {
+		plans = append(plans, fmt.Sprintf("SET optimizer_rules_off = ''; SET optimizer_cost_seed = %d; SET statement_timeout = '60s'", seed))
+	}
+	return plans
 }
 
 // node is a session on a single-node cluster in a simulation of its own.

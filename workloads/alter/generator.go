@@ -22,7 +22,8 @@ type Generator struct {
 	implicit, constraints []*smith.Index
 	// addedLabels are the enum labels that are unique words, which a rename requires.
 	addedLabels []string
-	weights     []int // of kinds()
+	weights     []int              // of kinds()
+	issued      []serial.Statement // recent schema changes
 }
 
 // Options configure a Generator.
@@ -42,12 +43,20 @@ type Change struct {
 	// NeedsTxn is set if even a single statement must run inside BEGIN and COMMIT, which keeps it
 	// from becoming an online job.
 	NeedsTxn bool
+	// Copies is set if the change moves the rows to another primary index or column.
+	Copies bool
+	// Before holds writes that run first, each in a transaction of its own.
+	Before []serial.Statement
+	// Undone is set if the change must be rolled back even if it succeeds.
+	Undone bool
 	// Apply updates the model. It may be nil.
 	Apply func()
 
 	// table and command are set if the change is one command of ALTER TABLE.
 	table   *smith.Table
 	command string
+	// volatile is set if the change gives rows values that differ on the reference.
+	volatile bool
 }
 
 // kind is a family of changes. generate returns nil if the table offers no opportunity.
@@ -67,6 +76,7 @@ func kinds() []kind {
 		{"column nullability", 3, true, (*Generator).alterNullability},
 		{"column option", 1, false, (*Generator).alterColumnOption},
 		{"create index", 12, true, (*Generator).createIndex},
+		{"marginal index", 6, true, (*Generator).marginalIndex},
 		{"drop index", 9, true, (*Generator).dropIndex},
 		{"add unique", 3, true, (*Generator).addUnique},
 		{"add check", 4, true, (*Generator).addCheck},
@@ -88,6 +98,7 @@ func kinds() []kind {
 		{"regions", 5, true, (*Generator).changeRegions},
 		{"zone", 1, true, (*Generator).configureZone},
 		{"other objects", 3, false, (*Generator).otherObjects},
+		{"misdirected", 6, false, (*Generator).misdirected},
 	}
 }
 
@@ -159,7 +170,32 @@ func (g *Generator) Next(t *smith.Table) *Change {
 		}
 		if c := all[i].generate(g, target); c != nil {
 			c.Kind = all[i].name
+			g.remember(c)
 			return c
+		}
+	}
+}
+
+// Disruptive returns a change that removes or rewrites data of t, which a running job on t must
+// survive or notice.
+func (g *Generator) Disruptive(t *smith.Table) *Change {
+	generate := pick(g, []func(*Generator, *smith.Table) *Change{(*Generator).truncate, (*Generator).truncate, (*Generator).dropTable,
+		(*Generator).dropColumn, (*Generator).alterType, (*Generator).dropIndex, (*Generator).setLocality})
+	if slices.Contains(g.Tables(), t) {
+		if c := generate(g, t); c != nil {
+			return c
+		}
+	}
+	return g.Next(t)
+}
+
+// DescriptorOnly returns a schema change that neither reads nor writes rows.
+func (g *Generator) DescriptorOnly(t *smith.Table) serial.Statement {
+	for {
+		generate := pick(g, []func(*Generator, *smith.Table) *Change{(*Generator).rename, (*Generator).alterDefault, (*Generator).dropConstraint,
+			(*Generator).dropIndex, (*Generator).dropTable, (*Generator).truncate})
+		if c := generate(g, t); c != nil {
+			return c.Statements[0]
 		}
 	}
 }
@@ -251,7 +287,7 @@ func (g *Generator) severalCommands(t *smith.Table) *Change {
 			part.Commit()
 		}
 	})
-	c.Statements[0].Tolerated = tolerated
+	c.Statements[0].Tolerated, c.volatile = tolerated, slices.ContainsFunc(parts, func(part *Change) bool { return part.volatile })
 	return c
 }
 

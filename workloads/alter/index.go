@@ -14,16 +14,38 @@ func (g *Generator) createIndex(t *smith.Table) *Change {
 	if len(t.Indexes) >= maxIndexes {
 		return nil
 	}
-	x := g.Smith.NewIndex(t)
-	if x == nil {
-		return nil
+	if x := g.Smith.NewIndex(t); x != nil {
+		return g.createIndexOf(t, x)
 	}
+	return nil
+}
+
+func (g *Generator) createIndexOf(t *smith.Table, x *smith.Index) *Change {
 	effects := &serial.Change{Names: []string{t.Name, x.Name}, Transient: []string{classData}}
 	if x.Unique {
 		effects.Transient, effects.Writes = append(effects.Transient, codeUnique), []string{t.Name}
 	}
 	c := single(ddl(effects, "%s", x.CreateSQL(t)), func() { g.addIndex(t, x) })
 	c.table = t
+	return c
+}
+
+// marginalIndex creates a unique index over two rows, which are often made duplicates first and
+// moved apart. The outcome then depends on a single pair of rows, whereas a whole table has either
+// no duplicates or many.
+func (g *Generator) marginalIndex(t *smith.Table) *Change {
+	k, key := counter(t), g.keyColumns(t, func(c *smith.Column) bool { return slices.Contains(g.plainColumns(t), c) })
+	if k == nil || len(key) == 0 || len(t.Indexes) >= maxIndexes {
+		return nil
+	}
+	where := smith.Expr{Format: "(" + g.keyRange(t, "$1", 2) + ")", Columns: []*smith.Column{k}, Type: smith.Type{Name: "bool"}}
+	c := g.createIndexOf(t, &smith.Index{Name: g.Smith.Name("i"), Unique: true, Columns: key[:1], Where: where})
+	if g.chance(70) {
+		c.Before = append(c.Before, write("UPDATE %s SET %s = %s WHERE %s", t.FullName(), key[0].Column.Name, g.value(t, key[0].Column), where))
+	}
+	if g.regional() {
+		c.Before = append(c.Before, moveRows(t, pick(g, g.opts.Regions), where.String()+" AND "+k.Name+" % 2 = 0"))
+	}
 	return c
 }
 
@@ -51,7 +73,7 @@ func (g *Generator) namedIndexes(t *smith.Table) []*smith.Index {
 
 // indexName returns the name of an index in DROP INDEX and ALTER INDEX.
 func (g *Generator) indexName(t *smith.Table, x *smith.Index) string {
-	if g.opts.Postgres {
+	if g.opts.Postgres || g.chance(25) {
 		return strings.TrimSuffix(t.FullName(), t.Name) + x.Name
 	}
 	return t.FullName() + "@" + x.Name
@@ -103,12 +125,20 @@ func keyList(key []smith.IndexColumn) string {
 }
 
 func (g *Generator) addUnique(t *smith.Table) *Change {
+	if x := pick(g, filter(g.namedIndexes(t), func(x *smith.Index) bool { return x.Unique })); x != nil && g.chance(25) {
+		return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE USING INDEX "+x.Name, serial.Change{Names: []string{x.Name}},
+			func() { g.constraints = append(g.constraints, x) })
+	}
 	x := &smith.Index{Name: g.Smith.Name("u"), Unique: true, Columns: g.keyColumns(t, func(*smith.Column) bool { return true })}
 	if len(t.Indexes) >= maxIndexes || len(x.Columns) == 0 {
 		return nil
 	}
 	effects := serial.Change{Names: []string{x.Name}, Transient: []string{codeUnique}, Writes: []string{t.Name}}
-	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE ("+keyList(x.Columns)+")", effects, func() {
+	withoutIndex := ""
+	if !g.opts.Postgres {
+		withoutIndex = g.optional(25, "WITHOUT INDEX ")
+	}
+	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE "+withoutIndex+"("+keyList(x.Columns)+")", effects, func() {
 		g.constraints = append(g.constraints, x)
 		g.addIndex(t, x)
 	})
@@ -209,7 +239,7 @@ func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
 		key[i].Desc = g.chance(30)
 	}
 	effects := serial.Change{Transient: []string{codeUnique}, Writes: []string{t.Name}}
-	return alterTable(t, "ALTER PRIMARY KEY USING COLUMNS ("+keyList(key)+")", effects, func() {
+	change := alterTable(t, "ALTER PRIMARY KEY USING COLUMNS ("+keyList(key)+")", effects, func() {
 		if len(t.PrimaryKey) > 0 {
 			name := t.Name
 			for _, k := range t.PrimaryKey {
@@ -223,6 +253,8 @@ func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
 		}
 		t.PrimaryKey = key
 	})
+	change.Copies = true
+	return change
 }
 
 // rowKey returns the columns of the primary key, or nil if their values differ on the reference.

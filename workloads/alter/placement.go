@@ -43,7 +43,7 @@ func (g *Generator) setLocality(t *smith.Table) *Change {
 		locality = "REGIONAL BY ROW AS " + c.Name
 	}
 	c := physical(&serial.Change{Names: []string{t.Name}}, "ALTER TABLE %s SET LOCALITY %s", t.FullName(), locality)
-	c.table = t
+	c.table, c.Copies = t, true
 	return c
 }
 
@@ -73,11 +73,27 @@ func (g *Generator) changeRegions(*smith.Table) *Change {
 	if !g.regional() {
 		return nil
 	}
+	if g.chance(10) {
+		return g.otherRegionalDatabase()
+	}
 	optional := `"` + g.optionalRegion() + `"`
 	command := pick(g, []string{"ADD REGION IF NOT EXISTS " + optional, "ADD REGION IF NOT EXISTS " + optional, "DROP REGION IF EXISTS " + optional,
 		"DROP REGION " + optional, `SET PRIMARY REGION "` + pick(g, g.regionType.Labels) + `"`, "SURVIVE REGION FAILURE", "SURVIVE ZONE FAILURE",
 		"SURVIVE ZONE FAILURE", "PLACEMENT RESTRICTED", "PLACEMENT DEFAULT"})
 	return physical(&serial.Change{}, "ALTER DATABASE defaultdb %s", command)
+}
+
+// otherRegionalDatabase creates a database with regions, takes them away again and drops it.
+func (g *Generator) otherRegionalDatabase() *Change {
+	names := strings.NewReplacer("$d", g.Smith.Name("db"), "$1", g.opts.Regions[0], "$2", g.opts.Regions[1])
+	c := &Change{}
+	for _, sql := range []string{`CREATE DATABASE $d PRIMARY REGION "$1" REGIONS "$1", "$2" SURVIVE ZONE FAILURE`,
+		`CREATE TABLE $d.public.x (k INT8 PRIMARY KEY) LOCALITY ` + pick(g, []string{"GLOBAL", "REGIONAL BY ROW", `REGIONAL BY TABLE IN "$2"`}),
+		`ALTER TABLE $d.public.x SET LOCALITY REGIONAL BY TABLE`, `ALTER TABLE $d.public.x DROP COLUMN IF EXISTS crdb_region`,
+		`ALTER DATABASE $d DROP REGION "$2"`, `ALTER DATABASE $d DROP REGION "$1"`, `ALTER DATABASE $d PRIMARY REGION "$2"`, `DROP DATABASE $d CASCADE`} {
+		c.Statements = append(c.Statements, physical(&serial.Change{}, "%s", names.Replace(sql)).Statements...)
+	}
+	return c
 }
 
 // MoveRows returns a statement that moves rows of a REGIONAL BY ROW table to another region, or
@@ -87,11 +103,17 @@ func (g *Generator) MoveRows(t *smith.Table) (serial.Statement, bool) {
 		return serial.Statement{}, false
 	}
 	to, where := pick(g, g.opts.Regions), g.Smith.Predicate(t).String()
-	if g.chance(50) { // lets DROP REGION succeed
+	if k := counter(t); k != nil && g.chance(60) { // neighbouring rows end up in different regions
+		where = fmt.Sprintf("%s %% %d = %d", k.Name, 2+g.intN(2), g.intN(2))
+	} else if g.chance(60) { // lets DROP REGION succeed
 		to, where = pick(g, g.regionType.Labels), "crdb_region::TEXT = "+quote(g.optionalRegion())
 	}
-	sql := fmt.Sprintf("UPDATE %s SET crdb_region = %s WHERE %s", t.FullName(), quote(to), where)
-	return serial.Statement{SQL: sql, Physical: true, Writes: true}, true
+	return moveRows(t, to, where), true
+}
+
+func moveRows(t *smith.Table, region, where string) serial.Statement {
+	sql := fmt.Sprintf("UPDATE %s SET crdb_region = %s WHERE %s", t.FullName(), quote(region), where)
+	return serial.Statement{SQL: sql, Physical: true, Writes: true}
 }
 
 func (g *Generator) configureZone(t *smith.Table) *Change {
@@ -100,6 +122,9 @@ func (g *Generator) configureZone(t *smith.Table) *Change {
 		target = "INDEX " + t.FullName() + "@" + x.Name
 	} else if g.regional() && g.chance(30) {
 		target = `PARTITION "` + pick(g, g.opts.Regions) + `" OF ` + target
+	}
+	if g.chance(30) {
+		return unversioned("%s", pick(g, []string{"SHOW ZONE CONFIGURATION FROM " + target, "SHOW ZONE CONFIGURATION FROM DATABASE defaultdb", "SHOW ALL ZONE CONFIGURATIONS"}))
 	}
 	setting := pick(g, []string{"USING num_replicas = 3", "USING gc.ttlseconds = 600", "USING global_reads = true", "USING global_reads = false", "DISCARD",
 		"USING lease_preferences = '[[+region=" + pick(g, g.opts.Regions) + "]]'"})
@@ -146,13 +171,13 @@ func unversioned(format string, args ...any) *Change {
 	return single(serial.Statement{SQL: fmt.Sprintf(format, args...), Physical: true}, nil)
 }
 
-// ResumeJobs resumes all paused jobs.
-const ResumeJobs = "RESUME JOBS (SELECT job_id FROM [SHOW JOBS] WHERE status = 'paused')"
+// ResumeJobs returns a statement that resumes all paused jobs.
+func ResumeJobs() serial.Statement {
+	return serial.Statement{SQL: "RESUME JOBS (SELECT job_id FROM [SHOW JOBS] WHERE status = 'paused')", Physical: true}
+}
 
-// ControlJobs returns a statement that pauses, cancels or resumes schema change jobs.
-func (g *Generator) ControlJobs() serial.Statement {
-	const jobs = "(SELECT job_id FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND status = '%s' ORDER BY job_id DESC LIMIT 1)"
-	sql := pick(g, []string{"PAUSE JOBS " + fmt.Sprintf(jobs, "running"), "CANCEL JOBS " + fmt.Sprintf(jobs, "running"),
-		"CANCEL JOBS " + fmt.Sprintf(jobs, "paused"), ResumeJobs, ResumeJobs})
-	return serial.Statement{SQL: sql, Physical: true}
+// ControlJobs returns a statement that applies PAUSE or CANCEL to the newest schema change with a status.
+func ControlJobs(verb, status string) serial.Statement {
+	const format = "%s JOBS (SELECT job_id FROM [SHOW JOBS] WHERE job_type = 'SCHEMA CHANGE' AND status = '%s' ORDER BY job_id DESC LIMIT 1)"
+	return serial.Statement{SQL: fmt.Sprintf(format, verb, status), Physical: true}
 }

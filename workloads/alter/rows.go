@@ -156,54 +156,10 @@ func (g *Generator) Read(t *smith.Table) serial.Statement {
 	case len(key) > 0 && g.chance(35):
 		return query("SELECT %s FROM %s WHERE %s", selectList(t), t.FullName(), g.keyCondition(t, key))
 	case len(key) > 0 && g.chance(50):
-		return g.firstKeys(t, key)
+		return g.firstRows(t, key)
 	case c == nil || g.chance(20):
 		return query("SELECT count(*) FROM (SELECT 1 FROM %s LIMIT %d) AS s", t.FullName(), 1+g.intN(t.Rows+1))
 	default:
 		return query("SELECT %s IS NULL, count(*) FROM %s WHERE %s GROUP BY 1", c.Name, t.FullName(), g.Smith.Predicate(t))
-	}
-}
-
-// firstKeys returns a query for the first keys in an order that leaves no ties.
-func (g *Generator) firstKeys(t *smith.Table, key []*smith.Column) serial.Statement {
-	var order []string
-	if c := pick(g, visibleColumns(t)); g.chance(40) && slices.Contains([]string{"int2", "int4", "int8", "text", "bool", "date"}, c.Type.Name) {
-		order = append(order, c.Name+g.optional(30, " DESC"))
-	}
-	direction := g.optional(30, " DESC")
-	for _, c := range key {
-		order = append(order, c.Name+direction)
-	}
-	s := query("SELECT %s FROM %s%s ORDER BY %s LIMIT %d%s", strings.Join(columnNames(key), ", "), t.FullName(),
-		g.optional(50, " WHERE "+g.Smith.Predicate(t).String()), strings.Join(order, ", "), 1+g.intN(6), g.optional(30, fmt.Sprint(" OFFSET ", 1+g.intN(8))))
-	s.Ordered = true
-	return s
-}
-
-// ReadThenWrite returns a query and a function that derives a write from its rows. The write goes
-// to a row that the query found, or to another table, where only read validation relates the two.
-func (g *Generator) ReadThenWrite(t *smith.Table) (serial.Statement, func(rows [][]string) serial.Statement) {
-	key := rowKey(t)
-	if len(key) == 0 || g.chance(60) {
-		return g.Read(t), func(rows [][]string) serial.Statement {
-			digest := 0
-			for _, b := range []byte(fmt.Sprint(rows)) {
-				digest = (digest + int(b)) % largeRows
-			}
-			return g.writeWhere(g.large, fmt.Sprintf("%s = %d", g.largeKey(), digest), 10)
-		}
-	}
-	return g.firstKeys(t, key), func(rows [][]string) serial.Statement {
-		row := pick(g, rows)
-		if row == nil {
-			return g.insert(t)
-		}
-		var terms []string
-		for i, c := range key {
-			terms = append(terms, fmt.Sprintf("%s = %s::%s", c.Name, quote(row[i]), c.Type.SQL()))
-		}
-		s := g.writeWhere(t, strings.Join(terms, " AND "), 25)
-		s.ExactErrors = false // a concurrent change of type can make the cast fail
-		return s
 	}
 }

@@ -18,10 +18,18 @@ type openChange struct {
 	first   int      // the index of its first step
 	// lostAt is when its client stopped waiting without a final answer, or 0.
 	lostAt int64
+	// settledAt is when the model received the change.
+	settledAt int64
 }
 
-// permitted reports whether no open change can invalidate a write.
+// permitted reports whether a write is safe from the changes that are open, and from those that
+// have committed since it was generated.
 func (w *Workload) permitted(s *serial.Statement) bool {
+	for i := len(w.committedChanges) - 1; s.Generated != 0 && i >= 0 && w.committedChanges[i].settledAt >= s.Generated; i-- {
+		if w.invalidates(w.committedChanges[i].Change, s) {
+			return false
+		}
+	}
 	return !slices.ContainsFunc(w.open, func(o *openChange) bool { return w.invalidates(o.Change, s) })
 }
 
@@ -40,12 +48,19 @@ func (c *client) changeSchema() bool {
 		target = c.open[c.Rand.IntN(len(c.open))].Table()
 	}
 	changes := []*alter.Change{g.Next(target)}
+	if target != nil && c.chance(35) {
+		changes[0] = g.Disruptive(target)
+	}
 	for joinsTxn(changes[0]) && len(changes) < 4 && c.chance(25) {
 		if next := g.Next(changes[0].Table()); joinsTxn(next) {
 			changes = append(changes, next)
 		}
 	}
 	first := changes[0]
+	generated := c.Now()
+	for _, s := range first.Before {
+		c.transact(func(a *attempt) { s.Generated = generated; a.implicit(c.orRead(s)) })
+	}
 	explicit := len(changes) > 1 || len(first.Statements) > 1 || first.NeedsTxn || joinsTxn(first) && c.chance(5)
 	return c.runChanges(changes, explicit, explicit && c.chance(40))
 }
@@ -99,14 +114,16 @@ func (c *client) explicitChanges(a *attempt, opened []*openChange, writes bool) 
 	for _, o := range opened {
 		write(o.Table())
 		mode := unprotected
-		if savepoints {
-			if mode = protected; c.ready && len(o.Statements) == 1 && c.chance(10) {
+		if savepoints || o.Undone {
+			if mode = protected; o.Undone || c.ready && len(o.Statements) == 1 && c.chance(10) {
 				mode = undone
 			}
 		}
 		o.attempt, o.first = a, len(a.Steps)
 		for _, s := range o.Statements {
-			a.run(s, mode)
+			if s.Robust || c.permitted(&s) {
+				a.run(s, mode)
+			}
 		}
 		write(o.Table())
 	}
@@ -156,6 +173,7 @@ func (c *client) drain(changes []*alter.Change) bool {
 func (c *client) settle(o *openChange, committed bool) {
 	if committed && !o.attempt.Steps[o.first].Undone {
 		o.Commit()
+		o.settledAt, c.committedChanges = c.Now(), append(c.committedChanges, o)
 		if c.ready && o.Statements[0].Change != nil {
 			c.schemaChanges++
 		}
@@ -175,7 +193,7 @@ const lostLimit = 10 * time.Second
 // settleLost settles the changes without an answer whose outcome has become known.
 func (c *client) settleLost(final bool) {
 	lost := slices.DeleteFunc(slices.Clone(c.open), func(o *openChange) bool { return o.lostAt == 0 })
-	if len(lost) == 0 || !final && c.Now()-c.polled < int64(time.Second) {
+	if len(lost) == 0 || !final && c.Now()-c.polled < int64(time.Second/4) {
 		return
 	}
 	c.polled = c.Now()

@@ -19,12 +19,25 @@ func (w *Workload) Check(h *history.History, ctx driver.Context) []checker.Verdi
 	resolved, wrong := w.resolveOutcomes()
 	statements := checker.Verdict{Check: "statements", Valid: checker.OK, Summary: "no statement returned an internal error or a wrong outcome",
 		Counts: []checker.Count{{Name: "transactions", N: int64(len(w.attempts))}, {Name: "commits with a lost answer", N: int64(resolved)}}}
+	if !ctx.Skewed {
+		wrong = append(wrong, w.collectedEarly...)
+	}
 	if wrong = append(wrong, w.internal...); len(wrong) > 0 {
 		m := wrong[0]
 		m.Prefix = w.log.Before(m.Txn)
 		w.report(&statements, m)
 	}
-	return []checker.Verdict{statements, w.replay(h, ctx)}
+	return []checker.Verdict{statements, w.replay(h, ctx),
+		w.db.AuditStoredData().verdict("stored-data", "the stored rows and index entries agree with %d versions of their descriptors"),
+		w.db.AuditJobs().verdict("jobs", "%d schema change jobs made only valid state transitions")}
+}
+
+// verdict returns the verdict of a check. format describes a success, given the number of objects.
+func (a Audit) verdict(check, format string) checker.Verdict {
+	if len(a.Problems) > 0 {
+		return checker.Verdict{Check: check, Valid: checker.Violation, Summary: a.Problems[0], Details: a.Problems}
+	}
+	return checker.Verdict{Check: check, Valid: checker.OK, Unjudged: a.Checked == 0, Summary: fmt.Sprintf(format, a.Checked)}
 }
 
 // resolveOutcomes completes the log with what the clients could not know. It returns the number
@@ -34,6 +47,12 @@ func (w *Workload) resolveOutcomes() (resolved int, wrong []*serial.Mismatch) {
 	for _, a := range w.attempts {
 		out := w.db.Outcome(a.ID)
 		a.Sequence = out.Sequence
+		switch {
+		case out.Repeated && !a.Steps[0].Physical:
+			wrong = append(wrong, a.wrongOutcome("committed twice"))
+		case a.err != nil && a.err.Code == codeRetry && len(a.Steps) > 0 && w.db.InventedConflict(a.err.Message):
+			wrong = append(wrong, a.wrongOutcome("was aborted because of a write that never committed"))
+		}
 		if a.Implicit && a.Steps[0].Change != nil && !out.Commit.IsZero() {
 			if a.Job = jobs[out.Commit]; a.Job != nil {
 				a.Commit, a.Job.Adopted = out.Commit, a.Returned
@@ -92,7 +111,7 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 	case w.BelowQuota(h) || r.Replayed < minCommitted:
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d transactions and %d schema changes were replayed", r.Replayed, r.Changes)
 	case r.Abandoned != "":
-		v.Unjudged = true
+		v.Valid = checker.Unknown
 		v.Summary += fmt.Sprintf("; the other %d could not be judged: %s", r.Committed-r.Replayed, r.Abandoned)
 	case !w.audited:
 		v.Valid, v.Summary = checker.Unknown, "the final tables could not be read; "+v.Summary

@@ -18,8 +18,7 @@ type client struct {
 	task     env.Task
 	conn     Conn // nil until the next transaction connects
 	settings [][2]string
-	// snapshot is the timestamp of the client's last commit, for AS OF SYSTEM TIME.
-	snapshot history.Timestamp
+	last     snapshot // of the client's last commit
 }
 
 func (c *client) chance(percent int) bool { return c.Rand.IntN(100) < percent }
@@ -190,7 +189,7 @@ func (a *attempt) acknowledge() {
 		a.Commit = a.client.conn.Commit()
 	}
 	if c := a.client; c.ready && !a.Commit.IsZero() && !a.Historical {
-		c.snapshot = a.Commit
+		c.remember(a)
 		c.committed++
 	}
 }
@@ -215,7 +214,8 @@ func (a *attempt) run(s serial.Statement, mode savepoint) *serial.Result {
 	}
 	results := a.exec(sql)
 	res := &results[len(results)-1]
-	if res.Failed() && (mode == unprotected || causedByFault(res)) {
+	// A text that does not parse fails before its savepoint is set.
+	if res.Failed() && (mode == unprotected || causedByFault(res) || len(results) == 1) {
 		a.fail(res, &s)
 		return nil
 	}

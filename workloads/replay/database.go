@@ -3,6 +3,7 @@ package replay
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
@@ -18,6 +19,25 @@ type Database interface {
 	Outcome(label int) Outcome
 	// Jobs returns the online schema changes by the timestamps of their first steps.
 	Jobs() map[history.Timestamp]*serial.Job
+	// GCTTL returns how long old versions and dropped data stay readable.
+	GCTTL(c *driver.Client) time.Duration
+	// Online reports whether schema changes run as jobs, beside the clients' transactions.
+	Online(c *driver.Client) bool
+
+	// The other methods are called after the run.
+
+	// AuditJobs checks the state transitions of all jobs.
+	AuditJobs() Audit
+	// AuditStoredData compares the stored rows and index entries with each version of their descriptors.
+	AuditStoredData() Audit
+	// InventedConflict reports whether an error message blames a committed write that does not exist.
+	InventedConflict(message string) bool
+}
+
+// Audit is the result of a check that the database makes of its own records.
+type Audit struct {
+	Checked  int
+	Problems []string
 }
 
 // Conn is a SQL connection.
@@ -46,10 +66,15 @@ type Outcome struct {
 	// true time at which the first one did.
 	Commit  history.Timestamp
 	Applied int64
+	// Repeated is set if the gateway retried the transaction and committed it a second time.
+	Repeated bool
 }
 
 // PostgresDialect returns the session variable that selects PostgreSQL's semantics.
 func PostgresDialect() [2]string { return [2]string{"dialect", "postgresql"} }
+
+// codeRetry is a serialization failure.
+const codeRetry = "40001"
 
 // causedByFault reports whether an error comes from faults or contention, and so says nothing
 // about the statement.
@@ -57,10 +82,14 @@ func causedByFault(r *serial.Result) bool {
 	prefixes := []string{"08", "40", "57", "58", "55P03", "53100", "53300"}
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(r.Code, p) }) ||
 		// The database reports a snapshot that it cannot serve as an invalid parameter.
-		r.Code == "22023" && (strings.Contains(r.Message, "may have been removed") || strings.Contains(r.Message, "in the future"))
+		belowGCThreshold(r) || r.Code == "22023" && strings.Contains(r.Message, "timestamp is in the future")
+}
+
+func belowGCThreshold(r *serial.Result) bool {
+	return r.Code == "22023" && strings.Contains(r.Message, "may have been removed")
 }
 
 // mayHaveCommitted reports whether an error leaves the outcome of a commit open.
 func mayHaveCommitted(r *serial.Result) bool {
-	return causedByFault(r) && r.Code != "40001"
+	return causedByFault(r) && r.Code != codeRetry
 }

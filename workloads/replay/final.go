@@ -35,6 +35,9 @@ func (w *Workload) Final(t env.Task, dc *driver.Client) driver.Final {
 			steps = append(steps, func() error { return c.repeat(h) })
 		}
 		steps = append(steps, c.auditTables())
+		for i := 0; i < openChanges && w.db.Online(dc); i++ {
+			steps = append(steps, c.passOpenChange)
+		}
 	}
 	for _, step := range steps {
 		for err := step(); err != nil; err = step() {
@@ -62,7 +65,7 @@ func (c *client) ping() error {
 }
 
 func (c *client) awaitJobs() error {
-	if _, err := c.inspect(alter.ResumeJobs); err != nil {
+	if _, err := c.inspect(alter.ResumeJobs().SQL); err != nil {
 		return err
 	}
 	jobs, err := c.inspect("SELECT status, description FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'")
@@ -85,6 +88,37 @@ func (c *client) repeat(h hang) error {
 		return fmt.Errorf("the statement hangs: %s: %s", h.statement.SQL, a.err)
 	}
 	return nil
+}
+
+// openChanges is the number of times that Final calls passOpenChange.
+const openChanges = 3
+
+// passOpenChange checks that a transaction which has only changed descriptors blocks no other
+// session while it stays open. Only the healed, idle cluster tells such a wait from a fault.
+func (c *client) passOpenChange() error {
+	other, err := c.db.Connect(c.task, c.Client, nil)
+	if err != nil {
+		return err
+	}
+	defer other.Close()
+	t := c.generator().Table()
+	change := c.gen.DescriptorOnly(t)
+	a := c.transact(func(a *attempt) {
+		a.control("BEGIN")
+		if a.run(change, unprotected) == nil {
+			return
+		}
+		for _, sql := range []string{c.gen.Ping(t).SQL, "BEGIN; " + c.gen.Write(t).SQL} {
+			results := other.Exec(c.task, sql)
+			if last := &results[len(results)-1]; causedByFault(last) && err == nil {
+				err = fmt.Errorf("%s waits for an open transaction that has run %s: %s", sql, change.SQL, last)
+			}
+		}
+	})
+	if err == nil && a.interrupted() {
+		return fmt.Errorf("%s: %s", change.SQL, a.err)
+	}
+	return err
 }
 
 // auditTables returns a step that reads the tables, and that continues where it was interrupted.

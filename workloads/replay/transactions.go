@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"fmt"
 	"slices"
 
 	"simulacrum/workloads/alter"
@@ -12,8 +11,20 @@ import (
 
 // useTables runs one random transaction. It returns false if a fault or contention ended it.
 func (c *client) useTables() bool {
+	copying := slices.IndexFunc(c.open, func(o *openChange) bool {
+		return o.Copies && o.attempt != nil && o.lostAt == 0 && slices.Contains(c.gen.Tables(), o.Table())
+	})
+	switch {
+	case len(c.requests) > 0:
+		return !c.serve().interrupted()
+	case copying >= 0 && c.chance(25):
+		return !c.shadow(c.open[copying]).interrupted()
+	case len(c.open) > 0 && c.chance(4) && c.db.Online(c.Client):
+		return !c.interruptJob().interrupted()
+	}
 	bodies := []func(*attempt){c.singleStatement, c.statementBatch, c.explicitTxn, c.dependentWrite, c.historicalRead, c.indexAudit, c.inspection}
-	return !c.transact(bodies[driver.Weighted(c.Rand, 40, 6, 24, 6+max(c.Replay.Distributed, 0)/4, 4, 6, 3)]).interrupted()
+	a := c.transact(bodies[driver.Weighted(c.Rand, 40, 6, 20, 4+max(c.Replay.Distributed, 0)/3, 6, 4, 2)])
+	return !a.interrupted() || a.err.Code == codeRetry
 }
 
 // generator returns the shared generator, drawing from this client's random stream.
@@ -57,7 +68,7 @@ func (c *client) read() serial.Statement {
 
 func (c *client) write() serial.Statement {
 	g, t := c.generator(), c.table()
-	if c.chance(8) {
+	if c.chance(15) {
 		if s, ok := g.MoveRows(t); ok {
 			return s
 		}
@@ -118,39 +129,6 @@ func (c *client) explicitTxn(a *attempt) {
 	}
 }
 
-// dependentWrite writes what it has derived from a read. If the commit is pushed to a later
-// timestamp, everything that the read touched, on whichever node, has to be validated again.
-func (c *client) dependentWrite(a *attempt) {
-	c.begin(a)
-	if c.chance(25) { // remote readers must see the transaction's own writes
-		a.run(c.write(), protected)
-	}
-	read, derive := c.generator().ReadThenWrite(c.table())
-	res := a.run(read, unprotected)
-	if res == nil {
-		return
-	}
-	c.pause(40)
-	c.generator()
-	a.run(c.orRead(derive(res.Rows)), protected)
-	a.commit()
-}
-
-func (c *client) historicalRead(a *attempt) {
-	if c.snapshot.IsZero() {
-		c.singleStatement(a)
-		return
-	}
-	a.Historical = true
-	a.control(fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", c.snapshot.Wall, c.snapshot.Logical))
-	for range 2 {
-		s := c.read()
-		s.Tolerated = []string{"25006"} // a snapshot cannot lock rows, but the reference can
-		a.run(s, protected)
-	}
-	a.commit()
-}
-
 // indexAudit compares one index with its table, before a later change drops or rebuilds it.
 func (c *client) indexAudit(a *attempt) {
 	t := c.table()
@@ -180,10 +158,5 @@ func (a *attempt) queries(limit int) alter.QueryFunc {
 
 // inspection runs a statement whose result is not compared. It must not fail internally.
 func (c *client) inspection(a *attempt) {
-	g := c.generator()
-	if c.Replay.Changers > 0 && c.chance(50) {
-		a.implicit(g.ControlJobs())
-		return
-	}
-	a.implicit(serial.Statement{SQL: g.Smith.Inspect().SQL, Physical: true})
+	a.implicit(serial.Statement{SQL: c.generator().Smith.Inspect().SQL, Physical: true})
 }

@@ -45,6 +45,12 @@ type Workload struct {
 	recent   []serial.Statement
 	timedOut []hang
 	internal []*serial.Mismatch
+	requests []*request
+
+	committedChanges []*openChange // in the order in which they were settled
+
+	snapshots      []snapshot
+	collectedEarly []*serial.Mismatch // historical reads that failed within the GC TTL
 
 	committed, schemaChanges int // acknowledged after the set-up
 	auditor                  string
@@ -160,6 +166,9 @@ func (c *client) createGenerator() error {
 	return nil
 }
 
+// changerPace shortens the pauses between schema changes, which spend most of their time waiting.
+const changerPace = 2
+
 // Run implements driver.Workload.
 func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	for !w.ready {
@@ -172,11 +181,11 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	}
 	c := &client{Workload: w, Client: dc, task: t}
 	defer c.disconnect()
-	step := c.useTables
+	step, think := c.useTables, w.Think
 	if slices.Contains(w.changers, dc.Name()) {
-		step = c.changeSchema
+		step, think = c.changeSchema, w.Think/changerPace
 	}
-	for !dc.Done() && t.Sleep(max(driver.Exponential(dc.Rand, w.Think), time.Millisecond)) == nil {
+	for !dc.Done() && t.Sleep(max(driver.Exponential(dc.Rand, think), time.Millisecond)) == nil {
 		if !step() && t.Sleep(w.Backoff(dc)) != nil {
 			return
 		}

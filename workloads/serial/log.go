@@ -64,6 +64,15 @@ type Result struct {
 	Message string
 }
 
+// Failure returns the result for an error. A few values, such as NaN in a cast to an integer, are
+// refused as unsupported. They get the code of a data error, because a plan may avoid them.
+func Failure(code, message string) Result {
+	if code == "0A000" && (strings.HasPrefix(message, "cannot convert") || strings.HasPrefix(message, "pretty printing")) {
+		code = "22000"
+	}
+	return Result{Code: code, Message: message}
+}
+
 // Failed reports whether the statement returned an error.
 func (r *Result) Failed() bool { return r.Code != "" }
 

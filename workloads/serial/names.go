@@ -75,8 +75,8 @@ func isWordByte(b byte) bool {
 	return b == '_' || b >= 0x80 || '0' <= b && b <= '9' || 'a' <= b|0x20 && b|0x20 <= 'z'
 }
 
-// replaceWord replaces every occurrence of a whole word.
-func replaceWord(text, oldWord, newWord string) string {
+// ReplaceWord replaces every occurrence of a whole word.
+func ReplaceWord(text, oldWord, newWord string) string {
 	var b strings.Builder
 	copied := 0
 	for at, word := range words(text) {

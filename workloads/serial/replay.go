@@ -18,8 +18,10 @@ type Reference struct {
 	// Name identifies the reference in reports.
 	Name string
 	Open func() (Session, error)
-	// Plain turns the optimizer off and Optimized turns it on. Both are empty if it has no switch.
-	Plain, Optimized string
+	// Plain turns the optimizer off, and each of Optimized turns it on with other plans. Both are
+	// empty if it has no switch.
+	Plain     string
+	Optimized []string
 }
 
 // Mismatch is a statement whose result the serial order does not explain.
@@ -178,9 +180,13 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 		r.undefined = fmt.Sprintf("op %d was generated before a schema change and committed after it", x.ID)
 	}
 	want := r.exec(sql, s.Writes && !applies)
-	if !failed && planDependent(s, want) && r.ref.Optimized != "" {
-		// The optimizer may avoid the error, or the time-out, as the database's plan did.
-		r.control(r.ref.Optimized)
+	for i, plan := range r.ref.Optimized {
+		// The optimizer may avoid the error, or the time-out, as the database's plan did. The
+		// replay cannot continue without a committed write, so that is tried with several plans.
+		if failed || !planDependent(s, want) || i > 0 && !applies {
+			break
+		}
+		r.control(plan)
 		want = r.exec(sql, s.Writes && !applies)
 		r.control(r.ref.Plain)
 	}
@@ -225,7 +231,7 @@ func (r *replayer) currentText(x *Txn, s *Statement) string {
 	sql := s.referenceSQL()
 	for _, c := range r.renames {
 		if x.Job != nil && less(x.Commit, c.txn.Commit) {
-			sql = replaceWord(sql, c.OldName, c.NewName)
+			sql = ReplaceWord(sql, c.OldName, c.NewName)
 		}
 	}
 	return sql

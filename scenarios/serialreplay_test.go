@@ -1,0 +1,38 @@
+package scenarios
+
+import (
+	"strings"
+	"testing"
+
+	"simulacrum/checker"
+	"simulacrum/db/server"
+	"simulacrum/internal/postgres"
+)
+
+// TestReplayOnPostgres replays a run on a real PostgreSQL, as -reference does.
+func TestReplayOnPostgres(t *testing.T) {
+	t.Parallel()
+	pg := postgres.Start(t)
+	s, err := Load("serial-replay-distributed")
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := s.Resolve(1, server.Knobs(), server.Probes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	res, err := Run(r, Options{Reference: pg.ConnString()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	replayed := false
+	for _, v := range res.Verdicts {
+		if v.Valid != checker.OK {
+			t.Error(v)
+		}
+		replayed = replayed || v.Check == "serial-replay" && !v.Unjudged && strings.Contains(v.Summary, "agree with PostgreSQL")
+	}
+	if !replayed {
+		t.Error("nothing was replayed on PostgreSQL")
+	}
+}
