@@ -99,6 +99,7 @@ func TestResolve(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			s.Knobs.Only = nil // its prefixes name the database's knobs, not those of this test
 			distinct, faults, perturbed := map[string]bool{}, 0, 0
 			var available int64
 			const seeds = 60
