@@ -55,6 +55,17 @@ func Parse(sql string) ([]Statement, error) {
 	return all, nil
 }
 
+// ParseRewrite reads a statement that replaces the client's statement at pos. All its nodes get that
+// position, since a client cannot use a position in a text that it has not sent.
+func ParseRewrite(text string, pos tree.Pos) (tree.Statement, error) {
+	return one(text, func(p *parser) tree.Statement {
+		for i := range p.toks {
+			p.toks[i].pos = int32(pos)
+		}
+		return p.statement()
+	})
+}
+
 // ParseExpr reads an expression, such as a DEFAULT or a CHECK that a descriptor stores.
 func ParseExpr(text string) (tree.Expr, error) {
 	return one(text, (*parser).expr)

@@ -43,11 +43,11 @@ func show(statement tree.Statement, from bool) *tree.Select {
 	if text == "" {
 		return nil
 	}
-	all, err := parser.Parse(text)
+	query, err := parser.ParseRewrite(text, s.Pos)
 	if err != nil {
 		return nil // a mistake in this file, which the tests of SHOW find
 	}
-	return all[0].Tree.(*tree.Select)
+	return query.(*tree.Select)
 }
 
 func showQuery(s *tree.Show) (text string) {
