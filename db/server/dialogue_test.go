@@ -71,7 +71,7 @@ type dialogue struct {
 	t       *testing.T
 	w       *world
 	out     strings.Builder
-	txns    map[string]*client
+	txns    map[string]*txnClient
 	names   map[string]string           // of transactions, by the beginning of their IDs
 	numbers map[string]int              // attempts under new IDs, by name
 	plan    map[string]mishap           // by method
@@ -83,8 +83,8 @@ type dialogue struct {
 	taken   map[string]int
 }
 
-// client is somebody with a transaction.
-type client struct {
+// txnClient is a client with an open transaction.
+type txnClient struct {
 	tx    *kv.TxnHandle
 	at    *node
 	saved map[string]kv.Savepoint
@@ -107,7 +107,7 @@ func (d *dialogue) boot(td *datadriven.TestData) {
 			knobs[a.Key] = int64(v)
 		}
 	}
-	*d = dialogue{t: d.t, w: newWorld(d.t, knobs, offsets), txns: map[string]*client{}, names: map[string]string{}, numbers: map[string]int{},
+	*d = dialogue{t: d.t, w: newWorld(d.t, knobs, offsets), txns: map[string]*txnClient{}, names: map[string]string{}, numbers: map[string]int{},
 		plan: map[string]mishap{}, lasts: map[string]bool{}, holds: map[string]bool{}, asked: map[*kv.BatchRequest]string{}, moments: map[string]string{}, taken: map[string]int{}}
 	d.w.watch = d
 }
@@ -403,7 +403,7 @@ func (d *dialogue) begin(name string, args []string) {
 		if !deadline.IsEmpty() {
 			tx.SetDeadline(deadline)
 		}
-		d.txns[name] = &client{tx: tx, at: n, saved: map[string]kv.Savepoint{}}
+		d.txns[name] = &txnClient{tx: tx, at: n, saved: map[string]kv.Savepoint{}}
 		d.names[kv.FormatTxnID(tx.Txn().ID)] = name
 		d.numbers[name] = 1
 	})

@@ -14,7 +14,7 @@ func dialogueSpan(from, to string) (a, b []byte) { return dialogueKey(from), dia
 // act is one step of a transaction.
 //
 //house:flat one case a step
-func (c *client) act(t env.Task, op string, args []string) (string, error) {
+func (c *txnClient) act(t env.Task, op string, args []string) (string, error) {
 	tx := c.tx
 	arg := func(i int) string {
 		if i < len(args) {
