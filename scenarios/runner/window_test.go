@@ -54,6 +54,11 @@ name = "bank"
 sql = true
 [checks]
 programs = true
+[[topology.region]]
+name = "here"
+zones = ["a", "b", "c"]
+nodes = 1
+clients = 3
 `
 	for invariant, want := range map[string]int{"SELECT true": run.ExitVacuous, "SELECT count(*) < 2 FROM items": run.ExitSafety} {
 		file := filepath.Join(t.TempDir(), "prefix.toml")

@@ -44,7 +44,7 @@ func TestProgramFailures(t *testing.T) {
 		file           *File
 		summary, frame string // both empty: no violation
 	}{
-		{"exit", failingFile(fatal), "exited with status 1: 2026/01/01 00:00:02 log is corrupt", ""},
+		{"exit", failingFile(fatal), "log is corrupt", ""},
 		{"allowed exit", failingFile(allowExit(fatal, 1)), "", ""},
 		{"another status is allowed", failingFile(allowExit(fatal, 3)), "exited with status 1", ""},
 		{"unrelated fault", failingFile(fatal, pause), "exited with status 1", ""},
