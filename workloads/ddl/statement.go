@@ -126,7 +126,7 @@ func Change(r *rand.Rand, t *Table) *Statement {
 // both are two changes in one transaction.
 func both(a, b *Statement) *Statement {
 	return &Statement{
-		SQL: strings.ReplaceAll(a.SQL+"; "+b.SQL, "CONCURRENTLY ", ""), // which cannot run in a transaction block
+		SQL: a.SQL + "; " + b.SQL,
 		codes: func(t *Table) []string {
 			first := a.codes(t)
 			if !slices.Contains(first, OK) {

@@ -40,7 +40,8 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	if err := c.checkWritable(schema.Tag(s)); err != nil {
 		return err
 	}
-	if command := schema.ForbidsBlock(s); command != "" && c.inBlock() {
+	// Like CockroachDB, the default dialect accepts CONCURRENTLY in a block.
+	if command := schema.ForbidsBlock(s); command != "" && c.inBlock() && c.vars.Eval.Postgres {
 		return txnstate.ForbidsBlock(command)
 	}
 	online := c.s.catalogs.Online()
