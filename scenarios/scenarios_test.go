@@ -124,7 +124,7 @@ func TestResolve(t *testing.T) {
 				}
 				available += timed.Budget(r.Model()).Share(time.Duration(s.Faults.From), r.Healed) / seeds
 			}
-			if len(distinct) < seeds*9/10 && name != "region-failure" && name != "calm" {
+			if draws := len(s.Faults.Families) > 0 || s.Knobs.Perturb; draws && len(distinct) < seeds*9/10 && name != "region-failure" {
 				t.Errorf("only %d distinct runs", len(distinct))
 			}
 			if s.Knobs.Perturb && perturbed < 20*seeds {
