@@ -223,7 +223,6 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		if err := e.dropPrimaryKey(t, c.Behavior == "CASCADE"); err != nil {
 			return err
 		}
-		col = t.Column(id)
 	}
 	if inKey(t.Primary(), id) || slices.ContainsFunc(t.Primary().Columns, func(k catalog.IndexColumn) bool {
 		return slices.Contains(columnsOf(t.Column(k.Column).Computed), c.Name)
@@ -262,7 +261,11 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 	if err := e.unreferenced(t, func(f *catalog.ForeignKey) bool { return slices.Contains(f.RefColumns, id) }, c.Behavior == "CASCADE"); err != nil {
 		return err
 	}
-	return e.removeColumn(t, col, c.Behavior == "CASCADE")
+	if err := e.removeColumn(t, col, c.Behavior == "CASCADE"); err != nil {
+		return err
+	}
+	// A unique index that only stored the column is gone too, and a foreign key may have needed it.
+	return e.unreferenced(t, func(f *catalog.ForeignKey) bool { return !uniqueOn(t, f.RefColumns) }, c.Behavior == "CASCADE")
 }
 
 // removeColumn removes a column with the indexes, checks, sequences and computed columns that need it.
