@@ -153,7 +153,11 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 			s.ready = res.Commit
 		}
 	case s.uncertain && slices.Contains(alreadyExists, code):
-		// An earlier attempt has committed, and it included all statements of this step.
+		// An earlier attempt has committed, and it included all statements of this step. Its timestamp
+		// may still be in the future, where only writers see it, and a failed transaction does not wait
+		// for that time. A schema change that commits after it does.
+		barrier := fmt.Sprintf("CREATE TABLE IF NOT EXISTS barrier_%d (k INT PRIMARY KEY)", op.ID)
+		s.pending = slices.Insert(s.pending, 1, []string{barrier})
 	case len(step) > 1:
 		s.pending = slices.Replace(s.pending, 0, 1, step[:len(step)/2], step[len(step)/2:])
 		return err
