@@ -165,11 +165,8 @@ func planDependent(a, b answer) bool {
 	return a.dataError() && (b.err == nil || b.dataError()) || smith.ConstraintError(b.code()) && (a.dataError() || smith.ConstraintError(a.code()))
 }
 
-// unsupportedValue matches the errors with SQLSTATE 0A000 that are raised for a particular value.
-var unsupportedValue = regexp.MustCompile(`^cannot convert|multidimensional arrays|^timestamps cannot be binned|^unit .* not supported`)
-
 func (a answer) dataError() bool {
-	return smith.DataError(a.code()) || a.code() == "0A000" && unsupportedValue.MatchString(a.err.Message)
+	return smith.DataError(a.code()) || a.err != nil && smith.UnsupportedValue(a.code(), a.err.Message)
 }
 
 // compare runs one statement, counts its verdict, and reports it if it shows a new difference.

@@ -155,10 +155,9 @@ func (r *run) agree(a, b Answer, ordered bool, what string) {
 	r.same(a, b, ordered, what)
 }
 
-// causedByData reports whether a value caused the error. Two values report 0A000 only if they are
-// evaluated: NaN or infinity in a cast to an integer, and true as the "pretty" flag of a JSON function.
+// causedByData reports whether a value caused the error.
 func causedByData(a Answer) bool {
-	return smith.DataError(a.Code) || a.Code == "0A000" && (strings.HasPrefix(a.Message, "cannot convert") || strings.HasPrefix(a.Message, "pretty printing"))
+	return smith.DataError(a.Code) || smith.UnsupportedValue(a.Code, a.Message)
 }
 
 // same compares the rows of two answers, unless one of them is an error.

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/workloads/smith"
 )
 
 // Statement is a SQL statement and the rules for comparing its result.
@@ -67,7 +68,7 @@ type Result struct {
 // Failure returns the result for an error. A few values, such as NaN in a cast to an integer, are
 // refused as unsupported. They get the code of a data error, because a plan may avoid them.
 func Failure(code, message string) Result {
-	if code == "0A000" && hasPrefix(message, "cannot convert", "pretty printing", `unit "`) {
+	if smith.UnsupportedValue(code, message) {
 		code = "22000"
 	}
 	return Result{Code: code, Message: message}

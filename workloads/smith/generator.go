@@ -2,6 +2,7 @@ package smith
 
 import (
 	"math/rand/v2"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -86,6 +87,19 @@ type Statement struct {
 // such as a division by zero or a value that exceeds a limit.
 func DataError(code string) bool {
 	return strings.HasPrefix(code, "21") || strings.HasPrefix(code, "22") || strings.HasPrefix(code, "54") || code == "53200"
+}
+
+// unsupportedValues are parts of the messages of 0A000 errors that a function raises when it is
+// evaluated for a particular argument.
+var unsupportedValues = []string{
+	"cannot convert", "pretty printing", "for multidimensional arrays", "timestamps cannot be binned", "not supported for type",
+	"is only supported in to_char", "are not supported for input", "input of anonymous composite types",
+}
+
+// UnsupportedValue reports whether an error refuses a value and not a statement. As with a DataError,
+// a plan that does not evaluate the expression for that value succeeds.
+func UnsupportedValue(code, message string) bool {
+	return code == "0A000" && slices.ContainsFunc(unsupportedValues, func(part string) bool { return strings.Contains(message, part) })
 }
 
 // ConstraintError reports whether a SQLSTATE is a constraint violation.
