@@ -81,9 +81,13 @@ func (g Generated) load(script []string) (Client, *Finding, error) {
 	return c, nil, nil
 }
 
-// RowsRejected reports whether a statement of a schema failed because of the rows that it loads.
-// The oracles work with any rows, so such a statement can be skipped.
+// RowsRejected reports whether a statement of a schema failed because of the rows that it loads, or
+// because a constant of a view cannot be evaluated. Such a statement can be skipped: the oracles work
+// with any rows, and a query of a missing view is inconclusive.
 func RowsRejected(sql, code string) bool {
+	if strings.HasPrefix(sql, "CREATE VIEW") {
+		return smith.DataError(code) || code == "42P01" // it may use a view that was skipped
+	}
 	return strings.HasPrefix(sql, "INSERT") && (smith.DataError(code) || smith.ConstraintError(code))
 }
 

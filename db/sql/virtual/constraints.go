@@ -234,7 +234,11 @@ func (s *Source) createTable(t *catalog.Table) string {
 	}
 	for i := range t.Checks {
 		if c := &t.Checks[i]; c.State == catalog.Public || !c.Valid {
-			lines = append(lines, "CONSTRAINT "+tree.Quote(c.Name)+" CHECK ("+c.Expr+")")
+			line := "CONSTRAINT " + tree.Quote(c.Name) + " CHECK (" + c.Expr + ")"
+			if c.NoInherit {
+				line += " NO INHERIT"
+			}
+			lines = append(lines, line)
 		}
 	}
 	for i := range t.Uniques {
