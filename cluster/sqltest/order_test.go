@@ -44,6 +44,21 @@ func TestDistributedOrderByUnselectedColumn(t *testing.T) {
 	})
 }
 
+// The gateway merges the streams, so DISTINCT on other nodes must keep its order when it spills.
+func TestRemoteDistinctSpillsInOrder(t *testing.T) {
+	var want [][]int
+	for k := 1; k <= 20; k++ {
+		want = append(want, []int{k})
+	}
+	expectRows(t, sqltest.With(t, 3, map[string]int64{"sql.spill.bytes": 1, "sql.batch.rows": 1}), [][2]string{
+		{"CREATE TABLE t (k INT, v INT, PRIMARY KEY (k, v)); INSERT INTO t SELECT i, 0 FROM generate_series(1, 20) AS g (i)"},
+		{"SELECT pg_sleep(30)"}, // the range gets its replicas
+		{"ALTER TABLE t EXPERIMENTAL_RELOCATE LEASE VALUES (2, 1)"},
+		{"SET distsql = always; SELECT count(*) FROM t"},
+		{"SELECT DISTINCT ON (k) k FROM t ORDER BY k, v", fmt.Sprint(want)},
+	})
+}
+
 // Neither the commit nor the later cleanup can resolve all locks in one command.
 func TestLocksExceedCommand(t *testing.T) {
 	w := sqltest.With(t, 1, map[string]int64{"replica.command.bytes": 64 << 10, "txn.resolve.batch": 5000, "txn.resolve.span": 5000})

@@ -219,6 +219,7 @@ func (d *decoder) node() Node {
 	case tagGroupBy:
 		return d.groupBy(b)
 	case tagDistinct:
+		b.Ordering = d.order()
 		return &Distinct{B: b, Keys: d.ids(), Streaming: d.Bool(), Input: d.node()}
 	case tagSort:
 		n := &Sort{B: b, By: d.order(), Limit: d.Varint(), Prefix: int(d.Uvarint()), Input: d.node()}

@@ -266,6 +266,7 @@ func (e *encoder) node(n Node) {
 		}
 		e.byte(tagDistinct)
 		e.cols(n.B.Cols)
+		e.order(n.B.Kept()) // the operator must keep this order when it spills
 		e.ids(n.Keys)
 		e.bool(n.Streaming)
 	case *Sort:
