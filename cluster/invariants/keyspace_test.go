@@ -51,7 +51,7 @@ func TestKeyspace(t *testing.T) {
 		"a split of nothing":         {[]func(*keyspace) string{split(rangeOf(7, "", "f", 2, a, b, c), rangeOf(3, "f", "m", 2, a, b, c))}, "does not exist"},
 		"a split into one there is":  {[]func(*keyspace) string{split(rangeOf(1, "", "f", 2, a, b, c), rangeOf(2, "f", "m", 2, a, b, c))}, "created a second time"},
 		"a merge":                    {[]func(*keyspace) string{merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c))}, ""},
-		"a merge of what is past":    {[]func(*keyspace) string{change(rangeOf(2, "m", "", 5, a, b, c, learner)), merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c))}, "not adjacent ranges"},
+		"a merge of a stale range":   {[]func(*keyspace) string{change(rangeOf(2, "m", "", 5, a, b, c, learner)), merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c))}, "not adjacent ranges"},
 		"a range that begins again":  {[]func(*keyspace) string{merge(rangeOf(1, "", "m", 1, a, b, c), rangeOf(2, "m", "", 4, a, b, c)), split(rangeOf(1, "", "f", 9, a, b, c), rangeOf(2, "f", "", 9, a, b, c))}, "created a second time"},
 		"a learner":                  {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, a, b, c, learner))}, ""},
 		"one voter more":             {[]func(*keyspace) string{change(rangeOf(1, "", "m", 2, a, b, c, d))}, ""},

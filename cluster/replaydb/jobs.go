@@ -90,7 +90,7 @@ func (d *Database) AuditJobs() replay.Audit {
 	return a
 }
 
-// invalidTransition says why one version of a job's record must not follow another, or returns "".
+// invalidTransition returns the reason why one version of a job's record must not follow another, or "".
 func invalidTransition(from, to *schema.Job) string {
 	progressed := from.Rows != to.Rows || from.Filled != to.Filled || from.Valid != to.Valid
 	switch {

@@ -244,7 +244,7 @@ func (c *comparison) define(sql string) bool {
 	return true
 }
 
-// sessionSettings are applied by every fourth seed. The zones no longer change their offset, so
+// sessionSettings are applied by every fourth seed. The zones have fixed offsets, so
 // results do not depend on today's date.
 var sessionSettings = []string{
 	"SET TIME ZONE 'America/Sao_Paulo'",

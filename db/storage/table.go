@@ -53,7 +53,7 @@ type table struct {
 	dels   *rangeDels
 	refs   int   // states that list it
 	held   int64 // memory accounted for index, filter and deletions
-	gone   bool  // no longer in the manifest
+	gone   bool  // removed from the manifest
 }
 
 func (e *Engine) openTable(meta tableMeta) (*table, error) {

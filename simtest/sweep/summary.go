@@ -40,8 +40,8 @@ type tally struct {
 	Groups   map[string]failureGroup `json:"signatures,omitempty"`
 	Faults   map[string]kindCount    `json:"faults,omitempty"`
 	Ranges   []run.EventCount        `json:"range_events,omitempty"`      // over all runs, every kind
-	Counted  int                     `json:"range_events_runs,omitempty"` // runs that told of them
-	Missing  []string                `json:"missing_events,omitempty"`    // that the scenario is there to have
+	Counted  int                     `json:"range_events_runs,omitempty"` // runs that reported range events
+	Missing  []string                `json:"missing_events,omitempty"`    // required events that never occurred
 }
 
 // enoughRuns is how many runs of a scenario must have had each kind of event that it is there

@@ -94,7 +94,7 @@ func (c *client) repeat(h hang) error {
 const openChanges = 3
 
 // passOpenChange checks that a transaction which has only changed descriptors blocks no other
-// session while it stays open. Only the healed, idle cluster tells such a wait from a fault.
+// session while it stays open. It runs on the healed, idle cluster, where no fault can explain a wait.
 func (c *client) passOpenChange() error {
 	other, err := c.db.Connect(c.task, c.Client, nil)
 	if err != nil {

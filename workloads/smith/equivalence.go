@@ -5,7 +5,7 @@ import "slices"
 // Equivalence is a set of different formulations that must return the same rows. They use
 // different operators, so they expose bugs that all plans of one formulation share.
 type Equivalence struct {
-	// Name says which identity the forms rely on.
+	// Name is the name of the identity that the forms rely on.
 	Name string
 	// Parts are the generated pieces. The identity holds for any valid parts, so a reducer may
 	// shorten them.

@@ -56,7 +56,7 @@ const (
 
 func newQueries(b *driver.Base) *random { return &random{Base: b, regionalPercent: 90} }
 
-// claim gives one client at a time a duty. It expires, because clients crash.
+// claim assigns a task to one client at a time. It expires, because clients crash.
 type claim struct {
 	holder *driver.Client
 	until  int64

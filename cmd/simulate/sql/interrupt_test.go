@@ -2,6 +2,7 @@ package sql
 
 import (
 	"os"
+	"runtime"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -19,6 +20,9 @@ func busyLoop(release *atomic.Bool) {
 
 // Ctrl-C cancels a statement, ends .sleep, and has the watchdog report a task that never yields.
 func TestInterrupt(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("Windows cannot send os.Interrupt to a process")
+	}
 	r, err := resolve("calm", 1, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +44,7 @@ func TestInterrupt(t *testing.T) {
 	interruptAfter := func(d time.Duration) {
 		w.stage.Sim.Schedule(d, "interrupt", func() {
 			if err := self.Signal(os.Interrupt); err != nil {
-				t.Skipf("cannot send a signal: %v", err)
+				t.Errorf("cannot send a signal: %v", err)
 			}
 			for !term.interrupted.Load() {
 				time.Sleep(time.Millisecond)

@@ -24,7 +24,7 @@ type tty struct {
 }
 
 // catchInterrupts records Ctrl-C until stop is called. A task that never yields cannot see the flag,
-// so the watchdog is told as well.
+// so this also notifies the watchdog.
 func (t *tty) catchInterrupts() (stop func()) {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt)

@@ -11,7 +11,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// analyze gives every column of a table exact statistics, with one bucket per value.
+// analyze computes exact statistics for every column of a table, with one bucket per value.
 func (db *DB) analyze(s *tree.CreateStats) error {
 	t, err := db.Cat.Table(s.Table)
 	if err != nil {

@@ -58,7 +58,7 @@ func (x *session) start() bool {
 }
 
 // login handles a StartupMessage. A client that asks for a later version 3.x or for unknown protocol
-// options is told that the server speaks 3.0 without them.
+// options receives a reply that offers 3.0 without them.
 func (x *session) login(version uint32, body string) error {
 	major, minor := version>>16, version&0xffff
 	if major != 3 {

@@ -78,7 +78,7 @@ func (e *Editor) relabel(database catalog.ID, from, to string) error {
 }
 
 // relabeled replaces the literals of a text that stand for the old label. A literal has no type of
-// its own, so each is tried: it is a label if the text no longer compiles with it.
+// its own, so each is tried: it is a label if the text fails to compile with it.
 func (e *Editor) relabeled(s storedText, text, from, to string) (string, error) {
 	invalid := func(text string) error {
 		if err := e.run.Prepare(s.before + text + s.after); err != nil && sqlstate.CodeOf(err) == sqlstate.InvalidTextRepresentation {
