@@ -21,6 +21,9 @@ import (
 //go:embed assets/page.html
 var pageHTML string
 
+//go:embed assets/explanation.html
+var explanationHTML string
+
 //go:embed assets/page.css
 var pageCSS string
 
@@ -45,6 +48,7 @@ type page struct {
 	Headline, Reason string
 	Facts            []fact
 	Checks           []checkRow
+	Curve            *curvePlot
 	Examples         []example
 	Charts, Marked   bool
 	PointsNote       string
@@ -111,6 +115,9 @@ func (r *Report) HTML(w io.Writer) error {
 		return err
 	}
 	p.facts(r)
+	if r.Explanation != nil {
+		p.Curve = r.Explanation.Curve.plot()
+	}
 	p.Charts, p.Marked = s.Of > 0, len(s.Marks) > 0
 	p.PointsNote = fmt.Sprintf("All %s completed operations are drawn.", thousands(s.Of))
 	if s.Shown < s.Of {
@@ -134,7 +141,7 @@ func (r *Report) HTML(w io.Writer) error {
 		}
 	}
 	p.files(r)
-	t, err := template.New("page").Funcs(template.FuncMap{"thousands": thousands, "millis": millis, "clock": moment, "isID": func(s string) string { return "check-" + s }}).Parse(pageHTML)
+	t, err := template.New("page").Funcs(templateFuncs()).Parse(pageHTML + explanationHTML)
 	if err != nil {
 		return err
 	}
@@ -144,6 +151,17 @@ func (r *Report) HTML(w io.Writer) error {
 	}
 	_, err = w.Write(b.Bytes())
 	return err
+}
+
+func templateFuncs() template.FuncMap {
+	return template.FuncMap{
+		"thousands": thousands, "millis": millis, "clock": moment, "exact": history.Clock,
+		"isID": func(s string) string { return "check-" + s },
+		"rank": func(index int) int { return index + 1 },
+		"paragraphs": func(text string) []string {
+			return slices.DeleteFunc(strings.Split(text, "\n\n"), func(p string) bool { return strings.TrimSpace(p) == "" })
+		},
+	}
 }
 
 // Stylesheet returns the style of a report, and the content security policy for a page that has

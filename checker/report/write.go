@@ -94,12 +94,13 @@ func (r *Report) results() ([]byte, error) {
 		vs = []checker.Verdict{}
 	}
 	return json.MarshalIndent(struct {
-		Valid    checker.Valid     `json:"valid"`
-		Skewed   bool              `json:"skewed,omitempty"`
-		Verdicts []checker.Verdict `json:"verdicts"`
-		Messages []Cost            `json:"messages,omitempty"`
-		Places   *Places           `json:"places,omitempty"`
-	}{checker.Worst(vs...), r.Skewed, vs, r.Costs, r.Places}, "", "  ")
+		Valid       checker.Valid     `json:"valid"`
+		Skewed      bool              `json:"skewed,omitempty"`
+		Verdicts    []checker.Verdict `json:"verdicts"`
+		Messages    []Cost            `json:"messages,omitempty"`
+		Places      *Places           `json:"places,omitempty"`
+		Explanation *Explanation      `json:"explanation,omitempty"`
+	}{checker.Worst(vs...), r.Skewed, vs, r.Costs, r.Places, r.Explanation}, "", "  ")
 }
 
 // certified tells whether some verdict has evidence to give.

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/checker/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -41,6 +42,9 @@ type Outcome struct {
 	Why         func(event uint64) []sim.Event
 
 	Inspection string // see Options.Inspect
+
+	// Explanation, if set before WriteReport or Conclude, is shown in the report after the verdict.
+	Explanation *report.Explanation
 
 	Reporter Reporter // nil if the system adds nothing
 }

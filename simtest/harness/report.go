@@ -82,6 +82,7 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Events: o.Events, SimTime: time.Duration(o.End), WallTime: time.Duration(out.Wall),
 		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), Plan: o.Plan.String(),
 		Leads: o.reportLeads(q, out), Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
+		Explanation: o.Explanation,
 	}
 	addTopology(page, o.Topology, out.RoundTrips)
 	for _, f := range o.StartedFaults() {
