@@ -47,6 +47,7 @@ func (p *programs) Connected(node, client string) conn.Follower {
 		if f.visitor = v.streams[client]; f.visitor != nil {
 			f.client = f.visitor.name()
 			f.visitor.follower = f
+			return injector{f}
 		}
 	}
 	return f
@@ -60,6 +61,7 @@ type follower struct {
 	txn             *program // the open one
 	told            []*program
 	answers         []answer
+	commitErr       error // forced on the commit that was reported last
 }
 
 // answer is a message on its way to the client, and what it tells of.
@@ -99,8 +101,10 @@ func (f *follower) Commit(done bool, statements []conn.Statement) (cut bool) {
 	if x := f.txn; x != nil && !done {
 		x.committing, x.Text = true, spoken(statements)
 	}
-	cut = f.visitor != nil && f.all.x.visitors.commit(f.visitor, done, statements)
-	if cut && !done && f.txn != nil {
+	if f.visitor != nil {
+		cut, f.commitErr = f.all.x.visitors.commit(f.visitor, done, statements)
+	}
+	if (cut || f.commitErr != nil) && !done && f.txn != nil {
 		f.txn.committing = false
 	}
 	return cut

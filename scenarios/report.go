@@ -28,6 +28,7 @@ func (r reporter) Summarize(out *runs.Result) {
 	if f := r.Flows; f != (flow.Total{}) {
 		out.Flows = &runs.Flows{Parts: f.Parts, Interrupted: f.Interrupted, Sent: f.Wire, Read: f.Read}
 	}
+	out.Faults = append(out.Faults, r.injectionCounts()...)
 	for _, c := range r.RangeEvents {
 		out.Ranges = append(out.Ranges, runs.EventCount{Kind: c.Name, Count: c.N, Wanted: slices.Contains(r.Scenario.Checks.Events, c.Name)})
 	}
@@ -52,6 +53,7 @@ const sessionFile = "outside.log"
 // Report implements harness.Reporter.
 func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.File, error) {
 	page.Plain, page.Skewed, page.Places = workloads.Plain, r.Skewed, placesOf(r.Result)
+	page.Faults = append(page.Faults, r.injectionRows()...)
 	if regs, o, ok := r.Registers(); ok && regs.PictureKey != "" {
 		var b bytes.Buffer
 		if err := checker.Picture(&b, r.History, o, regs.PictureKey); err == nil {

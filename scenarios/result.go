@@ -29,6 +29,7 @@ type Result struct {
 	Recoveries  []checker.Recovered   // what losses of nodes cost
 	Movements   []invariants.Movement // what queues of stores decided
 	RangeEvents []checker.Count       // that happened to ranges, by kind
+	Injections  []*Injection          // faults at the statements and commits of outside programs
 	Flows       flow.Total            // what distributed queries cost
 	Deaths      []string              // processes that ended by themselves, and why
 	Events      uint64
@@ -58,6 +59,9 @@ func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
 		outcome: o, costs: x.costs,
 	}
 	r.replay, _ = x.opt.Outside.(*Replay)
+	if x.visitors != nil {
+		r.Injections = x.visitors.faults.all
+	}
 	if x.watch != nil {
 		r.differ = x.watch.Differ()
 	}

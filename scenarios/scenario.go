@@ -25,6 +25,9 @@ type Scenario struct {
 	Without []string `toml:"without,omitempty"`
 	// Always are SQL queries that hold at every commit of the run: all values that they give are true. See package always.
 	Always []string `toml:"always,omitempty"`
+	// Dialect is the SQL dialect of outside programs, pgbench scripts and invariants: "postgresql" or
+	// "cockroachdb". The default is "postgresql" for the workload pgbench, and otherwise "cockroachdb".
+	Dialect string `toml:"dialect,omitempty"`
 
 	Topology Topology `toml:"topology"`
 	Workload Workload `toml:"workload"`

@@ -1,9 +1,9 @@
 package scenarios
 
 import (
+	"bytes"
 	"fmt"
 	"hash/fnv"
-	"strings"
 	"time"
 
 	"simulacrum/cluster"
@@ -35,7 +35,7 @@ type Visitors struct {
 	conns map[uint64]*visitor
 	// streams are the connections that have one, by its name: gateways know them by that. Looked up only.
 	streams map[string]*visitor
-	cutting cutting
+	faults  clientFaults
 	cut     *Commit // see Cut
 	cuts    int
 	ended   bool
@@ -60,6 +60,9 @@ type visitor struct {
 	piped    int      // it asked again before it was answered: was counts
 	received int64    // messages from the gateway
 	follower *follower
+
+	idle         bool // outside a transaction, with no request in progress
+	dropWhenIdle bool
 }
 
 func (c *visitor) name() string { return fmt.Sprintf("c%d", c.id) }
@@ -110,11 +113,10 @@ func (v *Visitors) Faults() []nemesis.Report { return v.x.life.Nemesis.Reports()
 
 // CheckFault reports what is wrong with a fault in the words of a plan, without its time.
 func (v *Visitors) CheckFault(text string) error {
-	if strings.HasPrefix(text, cutWords) {
-		_, err := parseCut(text)
-		return err
+	f, err := outside.ParseFault(text)
+	if err == nil && f.Action == outside.ClusterFault {
+		_, err = v.fault(f.Plan)
 	}
-	_, err := v.fault(text)
 	return err
 }
 
@@ -153,6 +155,7 @@ func (v *Visitors) take(in *outside.Input) {
 	case outside.Bytes:
 		if c != nil {
 			v.delivered++
+			c.idle = false
 			c.asks(v.x.sim.Now())
 			c.queued += int64(len(in.Data))
 			c.in.Push(in.Data)
@@ -168,15 +171,11 @@ func (v *Visitors) take(in *outside.Input) {
 			}
 		}
 	case outside.Fault:
-		if strings.HasPrefix(in.Text, cutWords) {
-			v.cutting, _ = parseCut(in.Text)
-			return
-		}
-		if f, err := v.fault(in.Text); err == nil { // it was checked before it was recorded; another future may lack its target
-			v.x.life.Nemesis.Begin(f)
+		if f, err := outside.ParseFault(in.Text); err == nil { // it was checked before it was recorded
+			v.arm(f)
 		}
 	case outside.Heal:
-		v.cutting = cutting{}
+		v.faults.armed = nil
 		v.x.life.Nemesis.EndFaults()
 	case outside.End:
 		v.ended = true
@@ -230,6 +229,9 @@ func (v *Visitors) answers(t env.Task, c *visitor) {
 		v.x.opt.Outside.Out(c.id, b)
 		if c.received++; c.follower != nil && c.follower.received(c.received) {
 			c.answered = true
+		}
+		if c.idle = bytes.HasSuffix(b, []byte(readyAndIdle)); c.idle && c.dropWhenIdle {
+			c.in.Push(nil)
 		}
 		for c.unread > unreadLimit {
 			if t.Park("visitor: the program reads", -1) != nil {

@@ -16,7 +16,7 @@ const (
 	Bytes             // it sends Data
 	Close             // it closes the connection, or is gone
 	Taken             // it has read N more bytes, which makes room for further ones
-	Fault             // Text is a fault in the words of a plan, without its time, or a cut: "cut after commit 3"
+	Fault             // Text is a fault that ParseFault accepts
 	Heal              // all faults end
 	End               // the session is over
 )

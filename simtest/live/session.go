@@ -3,9 +3,11 @@ package live
 import (
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -20,6 +22,8 @@ type Config struct {
 	Scenario string // name or file; "": live
 	Seed     uint64 // 0: 1
 	Pace     Pace
+	// Dialect is the SQL dialect of new connections, "postgresql" or "cockroachdb"; "": the scenario's.
+	Dialect string
 	// Port is that of the balancer of the first region; its nodes have the ports behind it, and each further region has its own hundred.
 	// 0: any free ports.
 	Port int
@@ -84,15 +88,22 @@ func Start(cfg Config) (*Session, error) {
 	if sc.Seed != 0 {
 		cfg.Seed = sc.Seed
 	}
+	if cfg.Dialect != "" {
+		sc.Dialect = cfg.Dialect
+		if _, err := sc.Spec().Validate(); err != nil {
+			return nil, err
+		}
+	}
 	r, err := sc.Resolve(cfg.Seed, server.Knobs(), server.Probes())
 	if err != nil {
 		return nil, err
 	}
 	s := &Session{cfg: cfg, resolved: r, conns: map[uint64]*client{}, wake: make(chan struct{}, 1), ready: make(chan struct{}), done: make(chan struct{})}
-	if err := s.keep(); err != nil {
-		return nil, err
+	s.closePastConnections()
+	if err = s.listen(); err == nil {
+		err = s.keep()
 	}
-	if err := s.listen(); err != nil {
+	if err != nil {
 		s.shut()
 		return nil, err
 	}
@@ -112,6 +123,23 @@ func Start(cfg Config) (*Session, error) {
 	case <-s.done:
 		s.shut()
 		return nil, errors.Join(s.err, errors.New("the simulation ended before the cluster served"))
+	}
+}
+
+// closePastConnections queues a Close for each connection that Config.Past leaves open, since its
+// program is gone. New connections are numbered after those of the past.
+func (s *Session) closePastConnections() {
+	open := map[uint64]bool{}
+	for _, in := range s.cfg.Past {
+		s.lastID = max(s.lastID, in.Conn)
+		if in.Kind == outside.Open || in.Kind == outside.Close {
+			open[in.Conn] = in.Kind == outside.Open
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(open)) {
+		if open[id] {
+			s.pending = append(s.pending, outside.Input{Conn: id, Kind: outside.Close})
+		}
 	}
 }
 
@@ -363,6 +391,13 @@ func (s *Session) Fault(text string) error {
 		}
 	})
 	return errors.Join(err, wrong)
+}
+
+// Count starts counting the statements and commits that pass a filter. The counts may be read once
+// the session has ended.
+func (s *Session) Count(filter outside.Filter) (counts *scenarios.Counts, err error) {
+	err = s.between(func() { counts = s.v.Count(filter) })
+	return counts, err
 }
 
 // Heal ends all faults.

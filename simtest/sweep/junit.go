@@ -105,7 +105,7 @@ func (s *sweeping) junitCase(r *run.Result) junitCase {
 		return c
 	}
 	why, text := reasons(r)
-	end := &junitEnd{Type: r.Outcome, Message: cmp.Or(why, r.Outcome), Text: text + s.reproduce(r) + "\n"}
+	end := &junitEnd{Type: r.Outcome, Message: cmp.Or(why, r.Outcome), Text: text + s.explanation(r) + s.reproduce(r) + "\n"}
 	if r.Exit == run.ExitInternal {
 		c.Error = end
 	} else {

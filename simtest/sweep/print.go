@@ -70,7 +70,9 @@ func (s *sweeping) print(sum *summary) error {
 		first := worst(sum.failures)
 		fmt.Fprintf(w, "%s\n%s\n", s.console.Verdict(first), s.reproduce(first))
 	}
-	if s.stopped {
+	if _, live := s.runner.(LiveRunner); s.stopped && live {
+		fmt.Fprintf(w, "interrupted: %d runs remain; start again with\n", sum.NotRun)
+	} else if s.stopped {
 		fmt.Fprintf(w, "interrupted: %d runs remain; resume the sweep with\n", sum.NotRun)
 	}
 	if s.stopped || len(sum.failures) == 0 {
@@ -102,6 +104,9 @@ func unreachedIn(section run.Section, unreached []string) (names []string) {
 
 // command is the line that makes the sweep again.
 func (s *sweeping) command() string {
+	if live, ok := s.runner.(LiveRunner); ok {
+		return live.Command()
+	}
 	o := s.opts
 	line := fmt.Sprintf("%s -scenario %s -seeds %d-%d", s.console.Name(), run.Quote(strings.Join(o.Scenarios, ",")), o.First, o.Last)
 	if o.Duration > 0 {
@@ -206,10 +211,13 @@ func (s *sweeping) printFailures(w io.Writer, failures []*run.Result) {
 	if s.trials.blocked && len(failures) > 0 {
 		fmt.Fprintln(w, "\nthe first failure of each scenario and check")
 	}
-	for _, r := range shown(failures) {
+	for i, r := range shown(failures) {
 		fmt.Fprintf(w, "\n%s, seed %d: %s\n", r.Scenario, r.Seed, s.console.Paint(r.Exit, r.Outcome))
 		if _, all := reasons(r); all != "" {
 			fmt.Fprintln(w, output.Indent(all))
+		}
+		if text := s.explanation(r); text != "" && i < maxExplained {
+			fmt.Fprintf(w, "\n%s\n", output.Indent(text))
 		}
 		fmt.Fprintf(w, "  %s\n", s.reproduce(r))
 	}
@@ -219,6 +227,9 @@ func (s *sweeping) printFailures(w io.Writer, failures []*run.Result) {
 }
 
 func (s *sweeping) reproduce(r *run.Result) string {
+	if live, ok := s.runner.(LiveRunner); ok {
+		return live.ReplayCommand(r.Seed)
+	}
 	q := s.opts.Request
 	q.Scenario, q.Seed = r.Scenario, r.Seed
 	line := q.Again()

@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"os/signal"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -22,10 +21,9 @@ import (
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/live"
 	"simulacrum/simtest/run"
-	"simulacrum/simtest/watchdog"
 )
 
-const usage = `usage: simulate serve [-seed N] [-scenario FILE] [-pace real|fast|N] [-listen ADDR] [-from T DIR]
+const usage = `usage: simulate serve [-seed N] [-scenario FILE] [-dialect NAME] [-pace real|fast|N] [-listen ADDR] [-from T DIR]
 
 A simulated cluster that psql, drivers and applications connect to. Every input is
 recorded; afterwards the session replays without the programs, event for event.
@@ -37,7 +35,8 @@ recorded; afterwards the session replays without the programs, event for event.
   simulate serve -from 42s simulate-out/live-1            # its past, another future
 
 Port 15430 leads to the nearest living node, 15431 to n1, 15432 to n2 and so on; each
-further region has a hundred ports of its own, from 15530 on. Ctrl-C ends the session.
+further region has a hundred ports of its own, from 15530 on. Ctrl-C or SIGTERM ends
+the session. Each session is recorded in a new folder.
 
 `
 
@@ -48,6 +47,7 @@ func Main(c *output.Console, args []string) int {
 	cfg := live.Config{}
 	f.StringVar(&cfg.Scenario, "scenario", "live", "the `scenario` whose cluster it is: a name or a file")
 	f.Uint64Var(&cfg.Seed, "seed", 1, "the `seed` of the simulation")
+	f.StringVar(&cfg.Dialect, "dialect", "", "the SQL `dialect` of new connections: postgresql or cockroachdb (default: the scenario's)")
 	pace := f.String("pace", "real", "`pace` of virtual time: real, fast while an answer is awaited, or virtual seconds in a second")
 	listen := f.String("listen", fmt.Sprintf("127.0.0.1:%d", live.FirstPort), "the `address` of the first port, on this machine")
 	out := f.String("out", "simulate-out", "the `folder` for the session's files")
@@ -106,15 +106,11 @@ func past(cfg *live.Config, from time.Duration, args []string) error {
 	if err != nil {
 		return err
 	}
-	open := map[uint64]bool{}
 	for _, in := range all {
 		if in.At > from || in.Kind == outside.End {
 			break
 		}
 		cfg.Past = append(cfg.Past, in)
-		if in.Conn > 0 {
-			open[in.Conn] = in.Kind != outside.Close
-		}
 	}
 	if len(cfg.Past) == 0 {
 		return fmt.Errorf("nothing had happened in %s by T+%s", args[0], from)
@@ -131,12 +127,16 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 	if cfg.Past != nil {
 		cfg.Dir += "-again"
 	}
-	if err := run.CheckFolder(cfg.Dir); err != nil {
+	if cfg.Dir, err = run.NewFolder(cfg.Dir); err != nil {
 		return 0, err
 	}
+	// Registered before the addresses are printed: a script may send the signal as soon as it has them.
+	interrupted, restore := output.Interrupted()
+	defer restore()
 	began := time.Now()
 	s, err := live.Start(cfg)
 	if err != nil {
+		os.Remove(cfg.Dir) // only if nothing was recorded
 		return 0, &run.UsageError{What: err.Error()}
 	}
 	web := 0
@@ -148,12 +148,8 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 		fmt.Fprintf(c.Err, "simulate: no live page: %v\n", err)
 	}
 	printPlaces(c.Out, s, url)
-	interrupt := make(chan os.Signal, 1)
-	signal.Notify(interrupt, os.Interrupt)
-	defer signal.Stop(interrupt)
 	select {
-	case <-interrupt:
-		watchdog.Interrupt()
+	case <-interrupted:
 		fmt.Fprintln(c.Err, "\nfaults heal; the session is judged")
 	case <-s.Done():
 	}
@@ -199,6 +195,9 @@ without its time. simulate -list names the kinds of faults.
   simulate fault 'crash region:us-east for 20s'
   simulate fault 'partition halves region:us-east|region:us-west for 10s'
   simulate fault 'cut after commit 1'    # the next commit takes effect, and its answer is lost
+  simulate fault 'error 40001 at statement 1 matching "UPDATE accounts"'
+  simulate fault 'error 40003 after commit 2'
+  simulate fault 'drop idle connections'
 
 `
 

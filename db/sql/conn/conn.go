@@ -98,6 +98,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	}
 	if s.cfg.Observer != nil && id != 0 {
 		c.observed.follower = s.cfg.Observer.Connected(s.cfg.Name, o.Client)
+		c.observed.injector, _ = c.observed.follower.(Injector)
 	}
 	return c
 }

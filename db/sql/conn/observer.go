@@ -66,12 +66,33 @@ type Follower interface {
 	Answer(n int64)
 }
 
+// Injector is a Follower that also changes what its connection does, in order to test the client.
+type Injector interface {
+	Follower
+	// Defaults returns session variables that apply unless the client sets them at login.
+	Defaults() [][2]string
+	// BeforeStatement is called before each statement, except during an automatic retry. If it
+	// returns an error, the statement fails with it and does not run.
+	BeforeStatement(s Statement) error
+	// CommitError is called after each call of Commit that did not cut the connection. If it returns
+	// an error, the client receives it: the transaction is rolled back, unless the commit is done.
+	CommitError() error
+}
+
 // Statement is what a client had run, with the values of its placeholders.
 type Statement struct {
 	Text  string
 	args  []types.Datum
 	types []*types.Type // of args
+
+	ddl, dml bool
 }
+
+// IsDDL reports whether the statement changes the schema.
+func (s Statement) IsDDL() bool { return s.ddl }
+
+// IsDML reports whether the statement is a query or changes rows.
+func (s Statement) IsDML() bool { return s.dml }
 
 // String prints the statement on one line, with the values behind it: UPDATE t SET a = $1 -- $1 = 5.
 func (s Statement) String() string {
@@ -106,6 +127,7 @@ func (c *Conn) Answer(n int64) {
 // observation is what a connection records for its Follower.
 type observation struct {
 	follower   Follower    // nil if the connection is not observed
+	injector   Injector    // follower, if it is one
 	statements []Statement // of the open transaction
 	cut        bool
 }
@@ -114,22 +136,48 @@ func (o *observation) record(s *portal.Statement, args []types.Datum) {
 	if o.follower == nil {
 		return
 	}
-	n := Statement{Text: s.Text}
+	n := Statement{Text: s.Text, ddl: schema.Changes(s.Tree)}
+	n.dml = !n.ddl && s.HasPlan()
 	if s.Prepared != nil && len(s.Prepared.Params) == len(args) {
 		n.args, n.types = args, s.Prepared.Params
 	}
 	o.statements = append(o.statements, n)
 }
 
+// injectError returns the error that the Injector forces on the statement that was recorded last.
+func (c *Conn) injectError() error {
+	o := &c.observed
+	if o.injector == nil || c.call.retrying {
+		return nil
+	}
+	s := o.statements[len(o.statements)-1]
+	if s.Text == "" { // nested in another statement
+		return nil
+	}
+	s.dml = s.dml && c.Status() != Failed // it will be rejected without running
+	return o.injector.BeforeStatement(s)
+}
+
+// withDefaults returns the settings of a login, preceded by those of the Injector.
+func (o *observation) withDefaults(settings [][2]string) [][2]string {
+	if o.injector == nil {
+		return settings
+	}
+	return slices.Concat(o.injector.Defaults(), settings)
+}
+
 // truncate forgets the statements of an attempt that is retried.
 func (o *observation) truncate(n int) { o.statements = o.statements[:min(n, len(o.statements))] }
 
 // commit reports a commit before it is sent, or after it is done. It returns errCut if the Follower
-// cuts the connection.
+// cuts the connection, or the error that an Injector forces.
 func (o *observation) commit(done bool) error {
 	if o.follower != nil && o.follower.Commit(done, o.statements) {
 		o.cut = true
 		return errCut
+	}
+	if o.injector != nil {
+		return o.injector.CommitError()
 	}
 	return nil
 }

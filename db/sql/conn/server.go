@@ -119,7 +119,7 @@ type Options struct {
 func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	s.opened++
 	c := newConn(s, s.opened, o)
-	if err := c.vars.SetDefaults(o.Settings); err != nil {
+	if err := c.vars.SetDefaults(c.observed.withDefaults(o.Settings)); err != nil {
 		return nil, err
 	}
 	if o.User != "" || o.Database != "" { // the default user and database always exist

@@ -24,6 +24,9 @@ func (c *Conn) run(t env.Task, s *portal.Statement, args []types.Datum, last boo
 	}
 	if _, indirect := s.Tree.(*tree.Execute); !indirect {
 		c.observed.record(s, args)
+		if err := c.injectError(); err != nil {
+			return err
+		}
 	}
 	if c.activity.canceled {
 		return errCanceled

@@ -52,3 +52,6 @@ func (o *Options) parseCommit(s, count, commit string) error {
 	o.Last, o.Sweep = o.First+n-1, true
 	return nil
 }
+
+// ParseSeeds sets First and Last from the value of -seeds, for a subcommand with flags of its own.
+func (o *Options) ParseSeeds(s string) error { return o.parseRange(s) }

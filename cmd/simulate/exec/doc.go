@@ -1,0 +1,11 @@
+// Package exec is the subcommand simulate exec, which runs a test suite in any language against a
+// simulated cluster, under faults.
+//
+//	-setup, once --> recording --replayed into each new cluster--.
+//	                                                             v
+//	the suite without faults --> counts of statements and commits --> one run per seed (package sweep)
+//
+// Each run is a session of package live, with the suite as a child process. Faults are tied to the
+// suite's statements and commits instead of to times, so they hit a suite of any length. A seed
+// determines the faults, but not the suite's timing: only the recording repeats a run exactly.
+package exec

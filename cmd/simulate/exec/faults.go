@@ -1,0 +1,111 @@
+package exec
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"simulacrum/nemesis"
+	"simulacrum/scenarios"
+	"simulacrum/scenarios/outside"
+)
+
+// faultKinds are the kinds of random faults.
+var faultKinds = []string{"cut", "40001", "40003", "idle", "crash", "partition"}
+
+// maxRandomFaults is the most faults that a seed draws. With few, a failure points to its cause.
+const maxRandomFaults = 3
+
+// planner chooses the faults of each seed.
+type planner struct {
+	*options
+	counts scenarios.Counts // of the run without faults
+	nodes  []string         // targets of cluster faults: the nodes of the suite's region
+}
+
+// faults returns the faults of a seed.
+func (p *planner) faults(seed uint64) []outside.FaultSpec {
+	switch {
+	case p.eachCommit:
+		point := outside.AfterCommit
+		if seed%2 == 0 {
+			point = outside.BeforeCommit
+		}
+		return []outside.FaultSpec{{Action: outside.Cut, Point: point, N: int64((seed + 1) / 2), Filter: p.filter}}
+	case p.fixed != nil:
+		all := slices.Clone(p.fixed)
+		for i := range all {
+			if f := &all[i].Filter; all[i].Point != outside.Immediately {
+				*f = outside.Filter{WithoutDDL: true, Match: cmp.Or(f.Match, p.filter.Match), Except: cmp.Or(f.Except, p.filter.Except)}
+			}
+		}
+		return all
+	}
+	return p.draw(rand.New(rand.NewPCG(seed, 0)))
+}
+
+// usableKinds returns the kinds of random faults for which the suite has a statement or commit.
+func (p *planner) usableKinds() []string {
+	kinds := p.kinds
+	if kinds == nil {
+		kinds = faultKinds
+	}
+	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
+		return p.counts.Commits == 0 && (p.counts.Statements == 0 || kind == "cut" || kind == "40003")
+	})
+}
+
+func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
+	var all []outside.FaultSpec
+	kinds := p.usableKinds()
+	for n := 1 + rng.IntN(maxRandomFaults); len(all) < n && len(kinds) > 0; {
+		f := p.drawFault(rng, kinds[rng.IntN(len(kinds))])
+		if f.Action == outside.ClusterFault { // a second one could take away the quorum
+			kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind == "crash" || kind == "partition" })
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
+	f := outside.FaultSpec{Filter: p.filter}
+	points := []outside.Point{outside.AtStatement, outside.BeforeCommit, outside.AfterCommit}
+	node, seconds := p.nodes[rng.IntN(len(p.nodes))], 1+rng.IntN(10)
+	switch kind {
+	case "cut":
+		f.Action, points = outside.Cut, points[1:]
+	case "40001":
+		f.Action, points = outside.SerializationFailure, points[:2]
+	case "40003":
+		f.Action, points = outside.AmbiguousCommit, points[1:]
+	case "idle":
+		f.Action = outside.DropIdle
+	case "crash":
+		f.Plan = fmt.Sprintf("crash %s for %ds", node, seconds)
+	case "partition":
+		f.Plan = fmt.Sprintf("partition isolate %s for %ds", node, seconds)
+	}
+	points = slices.DeleteFunc(points, func(point outside.Point) bool { return p.count(point) == 0 })
+	f.Point = points[rng.IntN(len(points))]
+	f.N = 1 + rng.Int64N(p.count(f.Point))
+	return f
+}
+
+// count returns how often the suite reached a point without faults.
+func (p *planner) count(point outside.Point) int64 {
+	if point == outside.AtStatement {
+		return p.counts.Statements
+	}
+	return p.counts.Commits
+}
+
+// checkClusterFault returns an error if a line of a plan, without its time, does not fit a topology.
+func checkClusterFault(text string, topology nemesis.Topology) error {
+	f, err := nemesis.Parse("at T+1s " + text)
+	if err == nil {
+		_, err = (&nemesis.Plan{Faults: []nemesis.Fault{f}}).Check(topology)
+	}
+	return err
+}

@@ -1,0 +1,161 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"simulacrum/checker"
+	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/live"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/sweep"
+)
+
+// Main runs simulate exec and returns its exit code.
+func Main(c *output.Console, args []string) int {
+	o, err := parseOptions(args)
+	if errors.Is(err, flag.ErrHelp) {
+		fmt.Fprint(c.Out, usage)
+		f := new(options).flagSet()
+		f.SetOutput(c.Out)
+		f.PrintDefaults()
+		return run.ExitOK
+	}
+	if err != nil {
+		return c.End(0, err)
+	}
+	// Results are never reused, since nothing tells whether the suite has changed.
+	dir, err := run.NewFolder(filepath.Join(o.sweep.Out, "exec"))
+	if err != nil {
+		return c.End(0, err)
+	}
+	// The commands have their own process groups, so a terminal's signals do not reach them.
+	signaled, restore := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	defer restore()
+	ctx, cancel := context.WithCancel(signaled)
+	r := &suiteRunner{planner: planner{options: o}, ctx: ctx, console: c, args: args, dir: dir, reported: make(chan struct{})}
+	code, err := r.runPhases()
+	close(r.reported)
+	cancel()
+	r.running.Lock() // waits until the commands of unfinished runs have been killed
+	defer r.running.Unlock()
+	if signaled.Err() != nil && (err != nil || code == run.ExitOK || code == run.ExitVacuous) {
+		fmt.Fprintln(c.Err, "simulate: interrupted")
+		return run.ExitStopped
+	}
+	return c.End(code, err)
+}
+
+// runPhases runs the setup, the suite without faults, and the sweep.
+func (r *suiteRunner) runPhases() (int, error) {
+	if r.setup != "" {
+		if err := r.runSetup(); err != nil {
+			return 0, err
+		}
+	}
+	if r.failed == nil {
+		if err := r.runWithoutFaults(); err != nil {
+			return 0, err
+		}
+	}
+	o := r.sweep
+	if r.failed != nil {
+		o.First, o.Last = 1, 1
+	} else if err := r.chooseSeeds(&o.First, &o.Last); err != nil {
+		return 0, err
+	}
+	o.Scenarios, o.Out, o.Program = []string{r.phase}, r.dir, r.console.Name()
+	return sweep.Run(r.console, r, &o, "exec")
+}
+
+// runSetup runs the command of -setup and keeps its recording.
+func (r *suiteRunner) runSetup() error {
+	r.phase = phaseSetup
+	s, err := r.runTrial(shellCommand(r.setup), 1, nil)
+	if err != nil {
+		return err
+	}
+	if r.past, err = outside.Read(filepath.Join(s.dir, live.LogFile)); err != nil {
+		return err
+	}
+	if end := slices.IndexFunc(r.past, func(in outside.Input) bool { return in.Kind == outside.End }); end >= 0 {
+		r.past = r.past[:end]
+	}
+	if len(r.past) == 0 {
+		s.makeVacuous("the setup command never connected to the cluster; it must use DATABASE_URL or the PG* variables")
+	}
+	return r.concludePhase(s, "the setup did not pass, so the suite was not run")
+}
+
+// runWithoutFaults runs the suite and counts the statements and commits at which faults can be injected.
+func (r *suiteRunner) runWithoutFaults() error {
+	r.phase = phaseNoFaults
+	s, err := r.runTrial(r.command, 1, nil)
+	if err != nil {
+		return err
+	}
+	r.counts = s.counts
+	for _, n := range s.Topology.Nodes {
+		if n.Region == s.Topology.Nodes[0].Region {
+			r.nodes = append(r.nodes, n.Name)
+		}
+	}
+	found := fmt.Sprintf("%s and %s are eligible for faults", checker.Plural(int(s.counts.Statements), "statement"), checker.Plural(int(s.counts.Commits), "commit"))
+	if len(r.usableKinds()) == 0 || r.eachCommit && s.counts.Commits == 0 {
+		s.makeVacuous(found + "; check that the command uses DATABASE_URL or the PG* variables, that it commits, and any -match and -skip")
+	}
+	if err := r.concludePhase(s, "the suite does not pass even without faults, so none were injected"); err != nil || r.failed != nil {
+		return err
+	}
+	fmt.Fprintf(r.console.Err, "the suite passes without faults; %s\n", found)
+	if r.phase = phaseFaults; r.eachCommit {
+		r.phase = phaseEachCommit
+	}
+	return nil
+}
+
+// makeVacuous adds a verdict that the session tested nothing, unless its command has failed.
+func (s *session) makeVacuous(why string) {
+	if s.Verdicts[0].Valid == checker.OK {
+		s.Verdicts = append(s.Verdicts, checker.Verdict{Check: checkInjected, Valid: checker.Vacuous, Summary: why})
+	}
+}
+
+// concludePhase judges a run without faults. If it did not pass, the sweep will report only that run.
+func (r *suiteRunner) concludePhase(s *session, message string) error {
+	res, err := s.conclude(r.console.Name())
+	if err == nil && res.Exit != run.ExitOK {
+		r.failed = res
+		fmt.Fprintln(r.console.Err, "simulate:", message)
+	}
+	return err
+}
+
+// chooseSeeds sets the seeds if -seeds was not given, and checks them against the number of commits.
+func (r *suiteRunner) chooseSeeds(first, last *uint64) error {
+	cuts := 2 * uint64(r.counts.Commits)
+	switch given := r.sweep.Sweep; {
+	case r.eachCommit && given && *first > cuts:
+		return &run.UsageError{What: fmt.Sprintf("the suite has no commit for seed %d", *first), Remedy: fmt.Sprintf("use seeds within 1-%d", cuts)}
+	case r.eachCommit && given:
+		*last = min(*last, cuts)
+	case r.eachCommit && cuts > sweep.MaxLiveRuns:
+		return &run.UsageError{What: fmt.Sprintf("the suite's commits need %d runs, and the limit is %d", cuts, sweep.MaxLiveRuns), Remedy: "select commits with -match or -skip, or runs with -seeds"}
+	case r.eachCommit:
+		*first, *last = 1, cuts
+	case given:
+	case r.fixed != nil:
+		*first, *last = 1, 1
+	default:
+		*first, *last = 1, defaultSeeds
+	}
+	return nil
+}

@@ -1,0 +1,163 @@
+package exec
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	osexec "os/exec"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/scenarios"
+	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/live"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/sweep"
+)
+
+const usage = `usage: simulate exec [flags] -- COMMAND [ARGUMENT...]
+
+Runs a test suite on a simulated cluster: once without faults, and then once for each seed.
+Every run has a new cluster on free ports, which the command finds in DATABASE_URL and the
+PG* variables. A run fails if the command fails, or if a check of the history does.
+
+  simulate exec -seeds 1-50 -- npm test
+  simulate exec -each-commit -match 'UPDATE wallets' -- npm test
+  simulate exec -setup 'python manage.py migrate' -faults 40001,idle -- pytest
+  simulate exec -fault 'error 40003 after commit 2' -- go test -count=1 ./...
+
+Output and exit codes are those of a sweep. The recording of a failed run replays exactly,
+without the command. Running the command again may give another result, since its timing
+is not simulated.
+
+`
+
+// defaultSeeds is the number of runs with random faults if -seeds is not given.
+const defaultSeeds = 20
+
+// options are the parsed command line.
+type options struct {
+	sweep   flags.Options // seeds, jobs, budget and output
+	cluster live.Config
+	command []string
+	setup   string
+	timeout time.Duration
+
+	eachCommit bool
+	kinds      []string // of random faults
+	fixed      []outside.FaultSpec
+	filter     outside.Filter
+}
+
+func (o *options) flagSet() *flag.FlagSet {
+	f := flag.NewFlagSet("simulate exec", flag.ContinueOnError)
+	f.SetOutput(io.Discard)
+	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit; 1-1 with -fault)", defaultSeeds), o.sweep.ParseSeeds)
+	f.BoolVar(&o.eachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it; skips DDL")
+	f.Func("faults", "draw random faults of these `kinds` (default: "+strings.Join(faultKinds, ",")+")", o.parseKinds)
+	f.Func("fault", "inject this `fault` instead of random ones, such as 'error 40001 at statement 3'; may be repeated", func(s string) error {
+		fault, err := outside.ParseFault(s)
+		o.fixed = append(o.fixed, fault)
+		return err
+	})
+	f.Func("match", "inject faults only at statements that match this `regexp`, and at the commits of their transactions", regexpFlag(&o.filter.Match))
+	f.Func("skip", "inject no faults at statements that match this `regexp`, or at the commits of their transactions", regexpFlag(&o.filter.Except))
+	f.StringVar(&o.setup, "setup", "", "run this shell `command` once, without faults; every run starts with the data that it leaves")
+	f.Func("timeout", "wall `time` after which a command is killed and its run fails (default 10m)", flags.Time(&o.timeout))
+	f.StringVar(&o.cluster.Scenario, "scenario", "live", "the `scenario` that describes the cluster: a name or a file")
+	f.StringVar(&o.cluster.Dialect, "dialect", "", "the SQL `dialect`: postgresql or cockroachdb (default: the scenario's, or else postgresql)")
+	f.Func("pace", "`pace` of virtual time: fast, real, or virtual seconds per second (default fast)", func(s string) (err error) {
+		o.cluster.Pace, err = live.ParsePace(s)
+		return err
+	})
+	f.IntVar(&o.sweep.Jobs, "jobs", runtime.GOMAXPROCS(0), "`runs` at the same time; use 1 if the suite has fixed ports or files")
+	f.Func("budget", "wall `time` after which no more runs are started", flags.Time(&o.sweep.Budget))
+	f.StringVar(&o.sweep.Out, "out", "simulate-out", "`folder` below which a new one is created for reports and recordings")
+	f.StringVar(&o.sweep.JUnit, "junit", "", "write the results to this `file` as JUnit XML")
+	f.BoolVar(&o.sweep.JSON, "json", false, "print one line of JSON for each run, and a summary")
+	return f
+}
+
+func regexpFlag(re **regexp.Regexp) func(string) error {
+	return func(s string) (err error) {
+		if *re != nil {
+			return errors.New("the flag is given twice: join the expressions with |")
+		}
+		*re, err = regexp.Compile(s)
+		return err
+	}
+}
+
+func (o *options) parseKinds(s string) error {
+	for kind := range strings.SplitSeq(s, ",") {
+		if kind = strings.TrimSpace(kind); !slices.Contains(faultKinds, kind) {
+			return fmt.Errorf("unknown kind %q: use some of %s", kind, strings.Join(faultKinds, ","))
+		}
+		o.kinds = append(o.kinds, kind)
+	}
+	return nil
+}
+
+// parseOptions returns flag.ErrHelp if help was requested, and otherwise only usage errors.
+func parseOptions(args []string) (*options, error) {
+	o := &options{cluster: live.Config{Pace: live.Fast}, timeout: 10 * time.Minute, filter: outside.Filter{WithoutDDL: true}}
+	f := o.flagSet()
+	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return nil, err
+	} else if err != nil {
+		return nil, &run.UsageError{What: err.Error(), Remedy: "simulate exec -help lists the flags"}
+	}
+	o.command = f.Args()
+	if err := o.validate(); err != nil {
+		return nil, err
+	}
+	return o, o.checkScenario()
+}
+
+func (o *options) validate() error {
+	switch s := &o.sweep; {
+	case len(o.command) == 0:
+		return &run.UsageError{What: "the command is missing", Remedy: "put it after the flags: simulate exec -- npm test"}
+	case o.eachCommit && (o.kinds != nil || o.fixed != nil) || o.kinds != nil && o.fixed != nil:
+		return &run.UsageError{What: "-each-commit, -faults and -fault exclude each other", Remedy: "give one of them"}
+	case s.Jobs < 1:
+		return &run.UsageError{What: "-jobs must be at least 1"}
+	case o.timeout <= 0 || s.Budget < 0:
+		return &run.UsageError{What: "-timeout and -budget must be positive", Remedy: "write -timeout 90s or -budget 15m"}
+	case s.Last-s.First >= sweep.MaxLiveRuns:
+		return &run.UsageError{What: fmt.Sprintf("-seeds %d-%d is too many runs", s.First, s.Last), Remedy: fmt.Sprintf("use at most %d seeds at a time", sweep.MaxLiveRuns)}
+	}
+	if _, err := osexec.LookPath(o.command[0]); err != nil {
+		return &run.UsageError{What: err.Error(), Remedy: "the command runs without a shell; for one, write -- sh -c 'COMMAND'"}
+	}
+	return nil
+}
+
+// checkScenario checks the cluster's scenario and the faults of -fault, and chooses the dialect.
+func (o *options) checkScenario() error {
+	s, err := scenarios.Load(o.cluster.Scenario)
+	if err != nil {
+		return &run.UsageError{What: err.Error()}
+	}
+	if s.Workload.Name != "idle" || len(s.Faults.Families)+len(s.Faults.Plan) > 0 || s.Outside != "" {
+		return &run.UsageError{File: o.cluster.Scenario, What: "the scenario has a workload, faults or a recording of its own",
+			Remedy: `use one that only describes a cluster, with name = "idle" in [workload], and give faults with -fault`}
+	}
+	if o.cluster.Dialect == "" && s.Dialect == "" {
+		o.cluster.Dialect = scenarios.DialectPostgres
+	}
+	for _, f := range o.fixed {
+		if f.Action != outside.ClusterFault {
+			continue
+		}
+		if err := checkClusterFault(f.Plan, s.Spec().Places()); err != nil {
+			return &run.UsageError{What: "-fault: " + err.Error()}
+		}
+	}
+	return nil
+}
