@@ -17,6 +17,7 @@ type trace struct {
 	record      bool
 	from, to    uint64
 	kept        []Event
+	messages    []Message // sent by the kept events
 	panicked    *Proc
 }
 

@@ -1,11 +1,14 @@
 package simtest
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"slices"
 	"time"
+	"unicode"
+	"unicode/utf8"
 
 	"simulacrum/sim/env"
 )
@@ -126,6 +129,22 @@ type packet struct {
 	kind byte
 	id   uint64
 	data []byte
+}
+
+// maxShownBytes is how much of a packet's data traces and reports show.
+const maxShownBytes = 200
+
+// String describes the packet in traces and reports. Data that is not text is shown in hexadecimal.
+func (m *packet) String() string {
+	kind := [...]string{asks: "request", answers: "answer to", refuses: "refusal of"}[m.kind]
+	if len(m.data) == 0 {
+		return fmt.Sprintf("%s %d", kind, m.id)
+	}
+	format := "%s %d: %.*s"
+	if !utf8.Valid(m.data) || bytes.ContainsFunc(m.data, unicode.IsControl) {
+		format = "%s %d: 0x%.*x"
+	}
+	return fmt.Sprintf(format, kind, m.id, maxShownBytes, m.data)
 }
 
 // Size implements env.Message.

@@ -3,6 +3,7 @@ package guest
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/tetratelabs/wazero/api"
@@ -29,6 +30,28 @@ const (
 )
 
 const segmentHeader = 5
+
+// maxShownBytes is how much of a segment's data traces and reports show.
+const maxShownBytes = 200
+
+// String describes the segment in traces and reports.
+func (s *segment) String() string {
+	switch s.kind {
+	case segOpen:
+		return fmt.Sprintf("connect to port %d", s.a)
+	case segOpened:
+		return "accepted"
+	case segRefused:
+		return "refused"
+	case segEnd:
+		return "end of stream"
+	case segCredit:
+		return "window update"
+	case segDatagram:
+		return fmt.Sprintf("datagram to port %d: %.*q", s.a, maxShownBytes, s.data)
+	}
+	return fmt.Sprintf("%.*q", maxShownBytes, s.data)
+}
 
 // Size implements env.Message.
 func (s *segment) Size() int { return segmentHeader + len(s.data) }

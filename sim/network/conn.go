@@ -164,7 +164,9 @@ func (c *Conn) Send(m env.Message) error {
 		s.errand.Sent(c.ep.node.name, c.peerNode.name)
 	}
 	if n.sim.Recording() {
-		n.sim.Remark("to %s, %d bytes: %s", c.peerNode.name, size, describe(m))
+		text := describe(m)
+		n.sim.Remark("to %s, %d bytes: %s", c.peerNode.name, size, text)
+		s.record = n.sim.RecordSend(c.ep.node.name, c.peerNode.name, size, text)
 	}
 	st.push(s)
 	c.ep.account()
@@ -175,6 +177,7 @@ func (c *Conn) Send(m env.Message) error {
 func (c *Conn) receive(s *segment) {
 	n := c.net
 	n.sim.Begin(s.errand)
+	n.sim.RecordReceive(s.record)
 	s.count.delivered(s.size)
 	c.peer.out.link.traffic.delivered(s.size)
 	c.ep.proc.Charge(env.ClassMessage, 1)

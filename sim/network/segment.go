@@ -25,6 +25,7 @@ type segment struct {
 	size    int64  // with framing
 	count   *Traffic
 	errand  sim.Errand // of whoever sent it: its event may be scheduled by another
+	record  sim.MessageID
 	kind    kind
 	flying  bool // its event is to come, or it waits at the receiver for its turn
 	event   sim.EventID
