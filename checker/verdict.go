@@ -96,6 +96,12 @@ func (c Count) Label() string {
 	return c.Name
 }
 
+// Measurement is a named value, formatted for display with its unit.
+type Measurement struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
 // Verdict is what one check concluded.
 type Verdict struct {
 	// Check is the name of the check: "register", "porcupine", "witness" …
@@ -106,6 +112,8 @@ type Verdict struct {
 	Unjudged bool `json:"unjudged,omitempty"`
 	// Summary is one line.
 	Summary string `json:"summary"`
+	// Headline is set by a check whose purpose is to measure. A report shows it as a figure.
+	Headline *Measurement `json:"headline,omitempty"`
 	// Counts say how much the verdict rests on, in a fixed order.
 	Counts []Count `json:"counts,omitempty"`
 	// Details explain: paragraphs of plain text, the first violation first.

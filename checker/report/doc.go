@@ -11,8 +11,8 @@
 //	events.txt      how the operations of the examples came to their answers, if known
 //	trace.txt       the trace, when one was kept
 //
-// Readers look first at the one-line verdict, then at the names of anomalies,
-// then at one explained example, then at the plots; the page has that order. It
+// The page shows the verdict, the explanation with its examples and space-time
+// diagram, the charts, and then the checks, of which the passing ones are folded. It
 // is one file that opens from disk without a network, under a content security
 // policy that allows nothing but its own hashed script and style.
 //

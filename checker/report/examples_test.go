@@ -67,7 +67,7 @@ func TestExampleInBrowser(t *testing.T) {
 		t.Fatal(err)
 	}
 	order := browser.Eval[string](ctx, t, `[...document.querySelectorAll("#verdict, #check-list-append, #examples, #points")].sort((a, b) => a.getBoundingClientRect().top - b.getBoundingClientRect().top).map(e => e.id).join(" ")`)
-	if order != "verdict examples check-list-append points" {
+	if order != "verdict examples points check-list-append" {
 		t.Errorf("from top to bottom the page shows %s", order)
 	}
 	open := browser.Eval[string](ctx, t, `[...document.querySelectorAll(".example[open] > summary b")].map(e => e.textContent).join(" ")`)

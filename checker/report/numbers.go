@@ -5,7 +5,6 @@ import (
 	"math"
 	"sort"
 
-	"simulacrum/checker"
 	"simulacrum/checker/history"
 )
 
@@ -19,12 +18,13 @@ const (
 // series is the data of the charts, as the script reads it. Times are virtual
 // seconds, latencies milliseconds; null is no value.
 type series struct {
-	Points [4][]num `json:"points"` // time, ok, failed, unknown
-	Rate   [4][]num `json:"rate"`   // time, ok, failed, unknown (operations a second)
-	Quant  [4][]num `json:"quant"`  // time, p50, p95, p99 of ok
-	Bands  []band   `json:"bands"`
-	Marks  []num    `json:"marks"` // the first witness of each violation
-	Span   num      `json:"span"`
+	Points  [4][]num     `json:"points"` // time, ok, failed, unknown
+	Rate    [4][]num     `json:"rate"`   // time, ok, failed, unknown (operations a second)
+	Quant   [4][]num     `json:"quant"`  // time, p50, p95, p99 of ok
+	Bands   []band       `json:"bands"`
+	Marks   []mark       `json:"marks"`
+	Diagram *diagramData `json:"diagram"`
+	Span    num          `json:"span"`
 	// Shown and Of say how many answered operations the points stand for.
 	Shown int `json:"-"`
 	Of    int `json:"-"`
@@ -72,7 +72,7 @@ func (r *Report) series() series {
 			s.Bands = append(s.Bands, band{familyOf(f.Family), seconds(x.Start), seconds(end)})
 		}
 	}
-	s.Marks = r.marks()
+	s.Marks, s.Diagram = r.marks(), r.diagram()
 	var points []point
 	if r.History != nil {
 		for i := range r.History.Ops {
@@ -99,24 +99,6 @@ func (r *Report) series() series {
 		}
 	}
 	return s
-}
-
-// marks are the moments at which the first witness of each violation was called.
-func (r *Report) marks() []num {
-	var out []num
-	seen := map[int64]bool{}
-	for _, v := range r.Verdicts {
-		if v.Valid != checker.Violation || len(v.Ops) == 0 || r.History == nil {
-			continue
-		}
-		ops := r.History.Ops
-		i := sort.Search(len(ops), func(i int) bool { return ops[i].ID >= v.Ops[0] })
-		if i < len(ops) && ops[i].ID == v.Ops[0] && !seen[ops[i].Call] && len(out) < 8 {
-			seen[ops[i].Call] = true
-			out = append(out, seconds(ops[i].Call))
-		}
-	}
-	return out
 }
 
 func column(o history.Outcome) int {

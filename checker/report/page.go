@@ -27,6 +27,12 @@ var explanationHTML string
 //go:embed assets/page.css
 var pageCSS string
 
+//go:embed assets/charts.js
+var chartsJS string
+
+//go:embed assets/diagram.js
+var diagramJS string
+
 //go:embed assets/page.js
 var pageJS string
 
@@ -47,7 +53,12 @@ type page struct {
 	Glyph            string
 	Headline, Reason string
 	Facts            []fact
+	Figures          []figure
 	Checks           []checkRow
+	Passed           []checkRow // folded
+	PassedSummary    string
+	Measured         []checkRow // shown as figures
+	Diagram          *diagramData
 	Curve            *curvePlot
 	Examples         []example
 	Charts, Marked   bool
@@ -108,12 +119,15 @@ func (r *Report) HTML(w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	p := &page{R: r, Style: template.CSS(plotCSS + "\n" + pageCSS), Plot: template.JS(plotJS), Script: template.JS(pageJS), Data: template.JS(data)}
+	p := &page{R: r, Script: template.JS(pageJS + diagramJS), Data: template.JS(data), Diagram: s.Diagram}
+	p.Style, p.Plot = Charts()
 	p.Policy = policy(string(p.Style), string(p.Plot), string(p.Script))
 	p.verdict(r)
 	if err := p.examples(r); err != nil {
 		return err
 	}
+	p.groupChecks()
+	p.Figures = r.figures(p.Measured)
 	p.facts(r)
 	if r.Explanation != nil {
 		p.Curve = r.Explanation.Curve.plot()
@@ -167,6 +181,12 @@ func templateFuncs() template.FuncMap {
 // Stylesheet returns the style of a report, and the content security policy for a page that has
 // this style and no scripts.
 func Stylesheet() (template.CSS, template.HTMLAttr) { return template.CSS(pageCSS), policy(pageCSS) }
+
+// Charts returns the style of a report including that of its charts, and a script that defines
+// uPlot and the object charts. assets/charts.js documents the latter.
+func Charts() (template.CSS, template.JS) {
+	return template.CSS(plotCSS + "\n" + pageCSS), template.JS(plotJS + "\n" + chartsJS)
+}
 
 // policy allows the inline blocks by their hashes and nothing else: no network,
 // no frames, no forms, no script that a history smuggled in.
@@ -226,9 +246,11 @@ func (p *page) verdict(r *Report) {
 		}
 		return checker.Worst(vs[i], vs[j]) == vs[i].Valid
 	})
-	unjudged := 0
+	checks, unjudged := len(vs), 0
 	for _, v := range vs {
-		if v.Unjudged {
+		if onlyMeasures(&v) {
+			checks--
+		} else if v.Unjudged {
 			unjudged++
 		}
 		row := checkRow{Verdict: v, Glyph: glyphOf(&v), Open: v.Valid != checker.OK}
@@ -251,10 +273,45 @@ func (p *page) verdict(r *Report) {
 	case len(vs) == 0:
 		p.Reason = "no check was run"
 	case worst == checker.OK:
-		p.Reason = holds(len(vs), unjudged)
+		p.Reason = holds(checks, unjudged)
 	default:
 		p.Reason = vs[0].Check + ": " + vs[0].Summary
 	}
+}
+
+// onlyMeasures reports whether a verdict is a measurement that judges nothing.
+func onlyMeasures(v *checker.Verdict) bool {
+	return v.Headline != nil && v.Valid == checker.OK && v.Unjudged
+}
+
+// groupChecks moves measurements and passing checks out of p.Checks.
+func (p *page) groupChecks() {
+	all, unjudged := p.Checks, 0
+	p.Checks = nil
+	for _, c := range all {
+		if c.Headline != nil {
+			p.Measured = append(p.Measured, c)
+		}
+		switch {
+		case c.Valid != checker.OK:
+			p.Checks = append(p.Checks, c)
+		case !onlyMeasures(&c.Verdict):
+			p.Passed = append(p.Passed, c)
+			if c.Unjudged {
+				unjudged++
+			}
+		}
+	}
+	p.PassedSummary = checker.Plural(len(p.Passed)-unjudged, "check") + " passed"
+	if unjudged > 0 {
+		p.PassedSummary = holds(len(p.Passed), unjudged)
+	}
+}
+
+// Unillustrated returns the checks that did not pass and have no example. The page shows their
+// details at the top, in place of an example.
+func (p *page) Unillustrated() []checkRow {
+	return slices.DeleteFunc(slices.Clone(p.Checks), func(c checkRow) bool { return len(c.Names) > 0 || len(c.Parts) == 0 })
 }
 
 func (p *page) facts(r *Report) {

@@ -62,6 +62,8 @@ type Report struct {
 	// Plain writes values in a text the way people do, if they are stored otherwise; nil:
 	// they are not.
 	Plain func(text string) string
+	// Diagram is the space-time diagram; nil leaves the section out.
+	Diagram *Diagram
 	// Explanation is shown after the verdict; nil leaves the section out.
 	Explanation *Explanation
 	// Files are those that somebody else writes into the same directory.

@@ -131,7 +131,7 @@ func TestPageInBrowser(t *testing.T) {
 	if err := sample(20_000).Write(dir); err != nil {
 		t.Fatal(err)
 	}
-	messages := chromedp.Console(ctx)
+	checkConsole := browser.WatchConsole(ctx, t)
 	if err := chromedp.Do(ctx, chromedp.Navigate("file://"+filepath.Join(dir, "index.html")), chromedp.WaitVisible(chromedp.CSS("#verdict")), chromedp.Sleep(300*time.Millisecond)); err != nil {
 		t.Fatal(err)
 	}
@@ -154,17 +154,7 @@ func TestPageInBrowser(t *testing.T) {
 	if shots := os.Getenv("REPORT_SHOTS"); shots != "" {
 		keepShots(ctx, t, shots)
 	}
-	const last = "the test has seen enough"
-	browser.Eval[bool](ctx, t, `console.log("`+last+`"), true`)
-	for m, err := range messages {
-		if err != nil {
-			t.Fatal(err)
-		}
-		if m.Text == last {
-			break
-		}
-		t.Errorf("the browser complains: %s", m)
-	}
+	checkConsole()
 }
 
 // zoom drags across one chart: all charts show the same shorter time, and a double

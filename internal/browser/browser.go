@@ -46,3 +46,31 @@ func Eval[T any](ctx context.Context, t *testing.T, expression string) T {
 	}
 	return v
 }
+
+// WaitFor waits until a JavaScript expression is true on the current page.
+func WaitFor(ctx context.Context, t *testing.T, condition string) {
+	t.Helper()
+	for !Eval[bool](ctx, t, condition) {
+		time.Sleep(50 * time.Millisecond)
+	}
+}
+
+// WatchConsole starts collecting the browser's console messages. The returned function fails the
+// test for each one so far: a page should log nothing, throw nothing and obey its own policy.
+func WatchConsole(ctx context.Context, t *testing.T) (check func()) {
+	messages := chromedp.Console(ctx)
+	return func() {
+		t.Helper()
+		const last = "end of the test"
+		Eval[bool](ctx, t, `console.log("`+last+`"), true`)
+		for m, err := range messages {
+			if err != nil {
+				t.Fatal(err)
+			}
+			if m.Text == last {
+				return
+			}
+			t.Errorf("the browser's console has: %s", m)
+		}
+	}
+}

@@ -3,7 +3,10 @@ package harness
 import (
 	"cmp"
 	"slices"
+	"time"
 
+	"simulacrum/checker/history"
+	"simulacrum/checker/report"
 	"simulacrum/sim"
 )
 
@@ -15,77 +18,150 @@ type Lead struct {
 	Events []sim.Event
 }
 
-// maxWindow is the number of events that a repeated run records at once. The chain of an operation
-// that took longer starts in its middle.
-const maxWindow = 1 << 17
+const (
+	// maxWindow is the number of events that a repeated run records at once. The chain of an
+	// operation that took longer starts in its middle.
+	maxWindow = 1 << 17
+	// deliveryGrace is how long a repeated run continues after its window, to find out whether the
+	// messages in flight arrive.
+	deliveryGrace = time.Second
+)
+
+// subject is an operation or a single event whose causes are recorded.
+type subject struct {
+	// Op is report.NoOp for an event. Answer is that event, or 0 for an operation without an answer.
+	Lead
+	from, to uint64 // the window of events, [from, to)
+	// messages were delivered in the chain of causes, or sent for the operation within the window.
+	messages []sim.Message
+}
 
 // Leads repeats the run with recording and returns the leads of the given operations, in their
 // order. It omits operations without an answer. Operations that are close together share one
 // repetition. Leads returns an error if the run diverges, and nothing if it is unrepeatable.
 func (o *Outcome) Leads(ops []int) ([]Lead, error) {
-	var wanted []Lead
-	if o.Setup.Unrepeatable {
-		return nil, nil
+	subjects := slices.DeleteFunc(o.operationSubjects(ops), func(s *subject) bool { return s.Answer == 0 })
+	if err := o.record(subjects); err != nil || o.Setup.Unrepeatable {
+		return nil, err
 	}
+	var leads []Lead
+	for _, s := range subjects {
+		leads = append(leads, s.Lead)
+	}
+	return leads, nil
+}
+
+// operationSubjects returns the subjects of those operations whose events are known. The window of
+// an answered operation ends with its answer; that of any other begins with its call.
+func (o *Outcome) operationSubjects(ops []int) []*subject {
+	var subjects []*subject
 	for _, id := range ops {
-		if id >= 0 && id < len(o.Moments) && o.Moments[id].Answer > 0 {
-			wanted = append(wanted, Lead{Op: id, Answer: o.Moments[id].Answer})
+		if id < 0 || id >= len(o.Moments) {
+			continue
+		}
+		switch m := o.Moments[id]; {
+		case m.Answer > 0:
+			s := eventSubject(m.Answer)
+			s.Op, s.from = id, max(s.from, m.Call)
+			subjects = append(subjects, s)
+		case m.Call > 0:
+			subjects = append(subjects, &subject{Lead: Lead{Op: id}, from: m.Call, to: min(m.Call+maxWindow/8, o.Events+1)})
 		}
 	}
-	todo := make([]*Lead, len(wanted))
-	for i := range wanted {
-		todo[i] = &wanted[i]
-	}
-	slices.SortFunc(todo, func(a, b *Lead) int { return cmp.Compare(a.Answer, b.Answer) })
-	for len(todo) > 0 {
-		from, to := o.windowOf(todo[0])
-		n := 1
-		for ; n < len(todo); n++ {
-			f, t := o.windowOf(todo[n])
-			f = min(f, from)
-			if t-f > maxWindow {
-				break
-			}
-			from, to = f, t
+	return subjects
+}
+
+func eventSubject(event uint64) *subject {
+	return &subject{Lead: Lead{Op: report.NoOp, Answer: event}, from: event + 1 - min(event, maxWindow), to: event + 1}
+}
+
+// record fills in the events and messages of the subjects, with as few repetitions as maxWindow
+// allows. It does nothing if the run is unrepeatable.
+func (o *Outcome) record(subjects []*subject) error {
+	todo := slices.Clone(subjects)
+	slices.SortStableFunc(todo, func(a, b *subject) int { return cmp.Compare(a.to, b.to) })
+	for len(todo) > 0 && !o.Setup.Unrepeatable {
+		from, n := todo[0].from, 1
+		for ; n < len(todo) && todo[n].to-min(from, todo[n].from) <= maxWindow; n++ {
+			from = min(from, todo[n].from)
 		}
-		if err := o.recordLeads(todo[:n], from, to); err != nil {
-			return nil, err
+		if err := o.recordWindow(todo[:n], from, todo[n-1].to); err != nil {
+			return err
 		}
 		todo = todo[n:]
 	}
-	return wanted, nil
+	return nil
 }
 
-// windowOf returns the range of an operation's events, limited to the last maxWindow.
-func (o *Outcome) windowOf(l *Lead) (from, to uint64) {
-	to = l.Answer + 1
-	from = o.Moments[l.Op].Call
-	if to-from > maxWindow {
-		from = to - maxWindow
-	}
-	return from, to
-}
-
-// recordLeads repeats the run to the end of a window of events, and fills in the leads within it.
-func (o *Outcome) recordLeads(leads []*Lead, from, to uint64) error {
+// recordWindow repeats the run to the end of a window of events, and fills in the subjects in it.
+func (o *Outcome) recordWindow(subjects []*subject, from, to uint64) error {
 	opt := o.Options
 	opt.Record, opt.RecordFrom, opt.RecordTo = true, from, to
-	last := leads[len(leads)-1]
-	if end := sim.Time(o.History.Ops[last.Op].Return) + 1; opt.Until == 0 || end < opt.Until {
-		opt.Until = end
-	}
-	r, err := o.Repeat(opt, nil)
+	r, err := o.Repeat(opt, func(r *Run) {
+		tagOperations(r)
+		var end sim.Time
+		r.AfterEvent = func() bool {
+			if r.Sim.Events() < to {
+				end = r.Sim.Now().Add(deliveryGrace)
+			}
+			return r.Sim.Now() > end
+		}
+	})
 	if err != nil {
 		return err
 	}
-	all := r.Sim.Recorded()
-	for _, l := range leads {
-		first, _ := o.windowOf(l)
-		l.Events = slices.DeleteFunc(r.Sim.Why(l.Answer), func(e sim.Event) bool { return e.Number < first })
-		// A chain that goes back to the call of another operation does not include this one's call.
-		if len(l.Events) > 0 && l.Events[0].Number > first && first >= all[0].Number {
-			l.Events = slices.Insert(l.Events, 0, all[first-all[0].Number])
-		}
+	for _, s := range subjects {
+		s.collect(r.Sim)
 	}
 	return nil
+}
+
+// collect takes the subject's events and messages from a recorded simulation.
+func (s *subject) collect(recorded *sim.Sim) {
+	s.Events = slices.DeleteFunc(recorded.Why(s.Answer), func(e sim.Event) bool { return e.Number < s.from })
+	// A chain that goes back to the call of another operation does not include this one's call.
+	if s.Op != report.NoOp && (len(s.Events) == 0 || s.Events[0].Number > s.from) {
+		all := recorded.Recorded()
+		if i, found := searchEvent(all, s.from); found {
+			s.Events = slices.Insert(s.Events, 0, all[i])
+		}
+	}
+	for _, m := range recorded.RecordedMessages() {
+		if s.from <= m.Sent && m.Sent < s.to && (m.Errand == operationErrand(s.Op) || s.inChain(m.Received)) {
+			s.messages = append(s.messages, m)
+		}
+	}
+}
+
+// inChain reports whether an event is among the subject's causes.
+func (s *subject) inChain(event uint64) bool {
+	_, found := searchEvent(s.Events, event)
+	return found
+}
+
+func searchEvent(events []sim.Event, number uint64) (index int, found bool) {
+	return slices.BinarySearchFunc(events, number, func(e sim.Event, n uint64) int { return cmp.Compare(e.Number, n) })
+}
+
+// operationErrand is the id of the operation for which an event is executed.
+type operationErrand int
+
+// Sent implements sim.Errand.
+func (operationErrand) Sent(from, to string) {}
+
+// Waits implements sim.Errand.
+func (operationErrand) Waits(label string) {}
+
+// tagOperations makes each operation the errand of all that follows from its call. It overrides the
+// system's own errands, which is harmless in a run that is not judged.
+func tagOperations(r *Run) {
+	told := r.Recorder.Told
+	r.Recorder.Told = func(what string, op *history.Op) {
+		told(what, op)
+		if op.Return == history.Never {
+			r.Sim.Begin(operationErrand(op.ID))
+		} else {
+			r.Sim.Begin(nil)
+		}
+	}
 }

@@ -6,11 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
-	"simulacrum/checker"
 	"simulacrum/checker/report"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/cli/output"
@@ -19,7 +17,8 @@ import (
 )
 
 // WriteReport writes the run's folder, q.Out, and returns the files that a person should open.
-// After a violation it executes the run again to record the events of the operations involved.
+// It executes the run again to record the events of the operations involved in a violation, or the
+// start of a passing run to record one sample operation.
 func WriteReport(q run.Request, o *Outcome, out *run.Result) ([]string, error) {
 	page, pinned := o.page(q, out), o.Pin(o.Setup.Network)
 	var own []File
@@ -81,9 +80,10 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Title: o.Scenario.Doc, Scenario: o.Scenario.Name, Seed: o.Seed, TraceHash: out.Trace,
 		Events: o.Events, SimTime: time.Duration(o.End), WallTime: time.Duration(out.Wall),
 		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), Plan: o.Plan.String(),
-		Leads: o.reportLeads(q, out), Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
+		Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
 		Explanation: o.Explanation,
 	}
+	o.addCauses(page, q, out)
 	addTopology(page, o.Topology, out.RoundTrips)
 	for _, f := range o.StartedFaults() {
 		shown := report.Fault{Line: f.Fault.String(), Family: f.Fault.Kind.Family().String(), Effects: f.Count, Nothing: f.Nothing}
@@ -138,40 +138,4 @@ func addTopology(page *report.Report, t nemesis.Topology, trips []run.RoundTrip)
 		page.RoundTrips = append(page.RoundTrips, row)
 	}
 	page.RoundTripsNote = output.AssumedTrips(trips)
-}
-
-// maxLeads is the number of operations whose events a report shows.
-const maxLeads = 16
-
-// reportLeads returns the events of the operations in the first example of each violation, and adds
-// the commands that show more to the result. A run that diverges when it is repeated has no leads
-// and is marked as not deterministic; its violations are still reported.
-func (o *Outcome) reportLeads(q run.Request, out *run.Result) []report.Lead {
-	var ops []int
-	for _, v := range o.Verdicts {
-		if v.Valid != checker.Violation || len(v.Figures) == 0 {
-			continue
-		}
-		for _, id := range v.Figures[0].Ops {
-			if len(ops) < maxLeads && !slices.Contains(ops, id) {
-				ops = append(ops, id)
-			}
-		}
-	}
-	leads, err := o.Leads(ops)
-	if err != nil {
-		out.Difference = err.Error()
-		return nil
-	}
-	var list []report.Lead
-	for _, l := range leads {
-		lead := report.Lead{Op: l.Op, Why: fmt.Sprintf("%s -why %d", q.Again(), l.Answer)}
-		for i := range l.Events {
-			e := &l.Events[i]
-			lead.Events = append(lead.Events, report.Event{Number: e.Number, At: int64(e.At), Machine: e.Machine, Text: e.Doing(), Notes: e.Notes})
-		}
-		list = append(list, lead)
-		out.Leads = append(out.Leads, run.Lead{Op: l.Op, Answer: l.Answer})
-	}
-	return list
 }

@@ -161,11 +161,13 @@ func (w *orders) rate(h *history.History) checker.Verdict {
 		}
 	}
 	v := checker.Verdict{Check: "tpmc", Valid: checker.OK, Unjudged: true, Summary: "no order was entered"}
+	v.Headline = &checker.Measurement{Name: "tpmC", Value: "0"}
 	if end == w.began {
 		return v
 	}
 	a := n * int64(time.Minute) / (end - w.began)
 	v.Summary = fmt.Sprintf("%d new orders a minute (tpmC)", a)
+	v.Headline.Value = strconv.FormatInt(a, 10)
 	// The first and the last slice are not full.
 	for i := w.began/slice + 1; i < int64(len(by))-1; i++ {
 		v.Counts = append(v.Counts, checker.Count{Name: fmt.Sprintf("tpmC from T+%ds", i*slice/int64(time.Second)), N: by[i] * int64(time.Minute) / slice})
