@@ -22,8 +22,12 @@ import (
 //go:embed page.html
 var pageHTML string
 
-// maxPageGroups limits the groups of failures on the page.
-const maxPageGroups = 100
+const (
+	// maxPageGroups limits the groups of failures on the page.
+	maxPageGroups = 100
+	// maxReportedGroups limits the groups whose smallest example is run again for its report.
+	maxReportedGroups = 20
+)
 
 // page is the data of a sweep's index.html. Its size does not depend on the number of runs.
 type page struct {
@@ -55,6 +59,12 @@ type pageGroup struct {
 // Rate returns the share of runs that failed.
 func (g *pageGroup) Rate() string {
 	return fmt.Sprintf("%.3g %%", 100*float64(g.Failed)/float64(g.Runs))
+}
+
+// Class returns the CSS class of the group's outcome.
+func (g *pageGroup) Class() string {
+	class, _ := appearance(g.Exit)
+	return class
 }
 
 // CleanRuns returns how many passing runs show that the failure is gone.
@@ -163,14 +173,16 @@ func (s *sweeping) pageGroups(sum *summary) []*pageGroup {
 	}
 	for _, r := range sum.failures {
 		signature, _ := groupOf(r)
-		if g := bySignature[signature]; g != nil && (g.Report == "" || r.Scenario == g.Scenario && r.Seed == g.Seed) {
+		if g := bySignature[signature]; g != nil && g.Report == "" {
 			s.linkReport(g, r)
 		}
 	}
 	var groups []*pageGroup
 	for _, signature := range slices.Sorted(maps.Keys(bySignature)) {
 		g := bySignature[signature]
-		g.Again = s.reproduce(&run.Result{Scenario: g.Scenario, Seed: g.Seed, Exit: g.Exit})
+		smallest := &run.Result{Scenario: g.Scenario, Seed: g.Seed, Exit: g.Exit}
+		g.Again = s.reproduce(smallest)
+		s.linkReport(g, smallest)
 		groups = append(groups, g)
 	}
 	slices.SortStableFunc(groups, func(a, b *pageGroup) int {
@@ -183,6 +195,21 @@ func (s *sweeping) pageGroups(sum *summary) []*pageGroup {
 		return 1
 	})
 	return groups
+}
+
+// pageExamples returns the smallest examples of the first groups. Of an example that a block did
+// not keep, only the scenario and the seed are known.
+func (s *sweeping) pageExamples(sum *summary) []*run.Result {
+	groups := s.pageGroups(sum)
+	var examples []*run.Result
+	for _, g := range groups[:min(len(groups), maxReportedGroups)] {
+		example := &run.Result{Scenario: g.Scenario, Seed: g.Seed}
+		if i := slices.IndexFunc(sum.failures, func(r *run.Result) bool { return r.Scenario == g.Scenario && r.Seed == g.Seed }); i >= 0 {
+			example = sum.failures[i]
+		}
+		examples = append(examples, example)
+	}
+	return examples
 }
 
 // linkReport links the group to the report of r, if r has written one.

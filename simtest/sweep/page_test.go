@@ -95,7 +95,7 @@ func TestPageOfLargeShardedSweep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{fmt.Sprint(manyRuns/10, " × safety violation"), "seed 30 (faults: 1", `-10/index.html"`} {
+	for _, want := range []string{fmt.Sprint(manyRuns/10, " × safety violation"), "seed 30 (faults: 1", `-30/index.html"`, `-7/index.html"`} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("the page lacks %q", want)
 		}

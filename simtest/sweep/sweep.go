@@ -218,12 +218,17 @@ func (s *sweeping) make(t trial, bare bool) (*run.Result, error) {
 	return r, nil
 }
 
-// unreported are the failures that are printed and have no report: shards and blocks write
-// none, since each takes 2 MB.
+// unreported returns the failures that need a report and have none: those that are printed, and
+// the examples of the page. Shards and blocks write no reports, since each takes 2 MB.
 func (s *sweeping) unreported() []*run.Result {
-	return slices.DeleteFunc(slices.Clone(shown(s.results.summary().failures)), func(r *run.Result) bool {
-		return s.results.reported(s.trialOf(r))
-	})
+	sum := s.results.summary()
+	list := slices.Clone(shown(sum.failures))
+	for _, example := range s.pageExamples(sum) {
+		if !slices.Contains(list, example) {
+			list = append(list, example)
+		}
+	}
+	return slices.DeleteFunc(list, func(r *run.Result) bool { return s.results.reported(s.trialOf(r)) })
 }
 
 func (s *sweeping) trialOf(r *run.Result) trial {
