@@ -143,6 +143,7 @@ type client struct {
 	last    time.Duration
 	awaits  bool
 	thinks  bool
+	tracker statementTracker
 }
 
 // accept takes in a connection.

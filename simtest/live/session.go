@@ -67,6 +67,7 @@ type Session struct {
 	caught   bool // the last step made up for a rest
 	ready    chan struct{}
 	looked   time.Time
+	traffic  traffic
 
 	done   chan struct{}
 	result *scenarios.Result
@@ -247,6 +248,7 @@ func (s *Session) take(now sim.Time) []outside.Input {
 		if c := s.client(in.Conn); c != nil && in.Kind != outside.Open {
 			in.Answers, in.Since = c.answers, time.Duration(now)-c.last
 			if in.Kind == outside.Bytes {
+				s.observeInput(c, in.Data)
 				s.awaits(c, true)
 				s.thinks(c, false)
 			}
@@ -293,6 +295,7 @@ func (s *Session) Out(conn uint64, data []byte) {
 	if c == nil {
 		return
 	}
+	s.observeOutput(c, data)
 	c.answers++
 	c.last = time.Duration(s.v.Now())
 	if data == nil || settles(data) {

@@ -1,7 +1,6 @@
 package live
 
 import (
-	_ "embed"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -14,9 +13,6 @@ import (
 	"simulacrum/db/replica"
 	"simulacrum/nemesis"
 )
-
-//go:embed page.html
-var page []byte
 
 // State is what the live page shows.
 type State struct {
@@ -148,6 +144,7 @@ func withoutTime(f nemesis.Fault) string {
 //	GET  /         the page
 //	GET  /state    State as JSON
 //	GET  /events   the same, again and again, as server-sent events
+//	GET  /activity the page's charts, ranges and statements as JSON
 //	POST /fault    the body is a fault: crash region:us-east for 20s
 //	POST /heal     all faults end
 func (s *Session) Serve(port int) (url string, err error) {
@@ -156,11 +153,8 @@ func (s *Session) Serve(port int) (url string, err error) {
 		return "", err
 	}
 	mux := http.NewServeMux()
-	mux.HandleFunc("GET /{$}", func(w http.ResponseWriter, _ *http.Request) {
-		w.Header().Set("Content-Type", "text/html; charset=utf-8")
-		w.Header().Set("Content-Security-Policy", "default-src 'none'; style-src 'unsafe-inline'; script-src 'unsafe-inline'; connect-src 'self'")
-		w.Write(page)
-	})
+	mux.HandleFunc("GET /{$}", servePage)
+	mux.HandleFunc("GET /activity", s.serveActivity)
 	mux.HandleFunc("GET /state", func(w http.ResponseWriter, _ *http.Request) {
 		st, err := s.State()
 		if err != nil {
