@@ -26,6 +26,8 @@ type Disk struct {
 
 	crash  *rand.Rand // what a power loss keeps
 	digest uint64     // of everything written so far, for the trace
+
+	lastLoss Loss
 }
 
 // New makes an empty disk. The name, such as "n3", names its random streams.
@@ -91,7 +93,12 @@ func (d *Disk) PowerLoss() (sectors, operations int) {
 	}
 	d.unmount()
 	d.device.powerLoss()
+	before := d.volume.snapshotFiles()
 	sectors, operations = d.volume.powerLoss(randomChooser{d.crash})
+	d.lastLoss = Loss{Disk: d.name, At: d.sim.Now(), Event: d.sim.Events(), Files: d.volume.lostSince(before)}
+	for _, f := range d.lastLoss.Files {
+		d.sim.Remark("%s: %s", d.name, f)
+	}
 	d.pageCache.flush()
 	d.sim.Note("disk power loss", uint64(sectors), uint64(operations))
 	return sectors, operations

@@ -127,6 +127,7 @@ func (f *file) writeAt(p []byte, off int64) (int, error) {
 	}
 	d.volume.write(f.inode, p, off)
 	f.inode.file.modified = f.mount.now()
+	f.inode.written = lastWrite{d.sim.Events(), f.name}
 	d.wrote(f.inode, off, p)
 	d.faults.unreadable.remap(&f.inode.file, off, len(p))
 	d.pageCache.load(&f.inode.file, off, len(p))

@@ -13,6 +13,8 @@ type inode struct {
 	file  content
 	links int // names in the cache
 	opens int // handles of the current mount
+
+	written lastWrite // for reports of what a power loss discarded
 }
 
 // directory has its names twice: as processes see them, and as they would be

@@ -196,6 +196,7 @@ func fdWriteAt(g *guest, m api.Memory, a []uint64) errno {
 		return n, err
 	})
 	putUint32(m, a[4], uint32(n))
+	g.remarkWrite(m, f, a[4])
 	return g.written(f, err)
 }
 
@@ -296,6 +297,7 @@ func fdWrite(g *guest, m api.Memory, a []uint64) errno {
 			f.pos += int64(n)
 			return n, err
 		})
+		g.remarkWrite(m, f, a[3])
 		e = g.written(f, err)
 	default:
 		return eBADF

@@ -22,6 +22,8 @@ type Config struct {
 	Output func(fd int, text []byte)
 	// Progress, if not nil, shows other threads whether the program gets on.
 	Progress *Progress
+	// Tracer, if not nil, receives the stack of each file write in a recorded event.
+	Tracer Tracer
 }
 
 // Progress is how far a program has come.
@@ -70,6 +72,8 @@ type guest struct {
 	reads      int   // of clocks, since it last waited
 	memory     int64 // accounted, in bytes
 	diskFailed bool
+
+	lineTableAt int // address of the program's pclntab; 0: not searched yet; -1: not found
 }
 
 // Run runs the program in task t, the only one of its process that waits for long. It returns when the program does: nil

@@ -95,7 +95,7 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 	for _, v := range p.spec.Env {
 		c.Env = append(c.Env, fill(v))
 	}
-	c.Progress = &guest.Progress{}
+	c.Progress, c.Tracer = &guest.Progress{}, world.Simulation(e)
 	defer watch(c.Progress, e.Name(), p.patience)()
 	failures := &failureDetector{env: e, allowed: p.allowed}
 	c.Output = func(fd int, text []byte) {

@@ -35,10 +35,16 @@ func (ms *Machines) PowerLoss(nodes []string) int {
 		}
 		if m.Disk != nil {
 			m.Disk.PowerLoss()
+			if loss := m.Disk.LastLoss(); len(loss.Files) > 0 {
+				ms.losses = append(ms.losses, loss)
+			}
 		}
 	}
 	return alive
 }
+
+// PowerLosses returns the power losses so far that discarded something, in order.
+func (ms *Machines) PowerLosses() []disk.Loss { return ms.losses }
 
 // Pause implements nemesis.Target. Pausing a machine whose process is down freezes the next
 // incarnation, which does not count as an effect yet.

@@ -36,6 +36,7 @@ type Machines struct {
 	net     *network.Network
 	byName  map[string]*Machine // looked up only
 	onProbe func(name string, p env.Probe)
+	losses  []disk.Loss
 }
 
 // Machine is the host of a node or of a client.

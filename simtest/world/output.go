@@ -88,3 +88,6 @@ func FaultInjected(e env.Env) bool {
 
 // ReportGuestFailure records a failure of the guest program that runs in e.
 func ReportGuestFailure(e env.Env, summary, stack string) { of(e).ReportGuestFailure(summary, stack) }
+
+// Simulation returns the simulation in which a program runs.
+func Simulation(e env.Env) *sim.Sim { return of(e).world.sim }
