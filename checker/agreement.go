@@ -110,7 +110,7 @@ func (t *tally) adopt(i int, r KeyResult) {
 	case Unknown:
 		t.keys[i].Why = why + "; the search did not decide it either: " + r.Why
 	case Violation:
-		t.problems = append(t.problems, problem{key: r.Key, when: history.Never, ops: r.Witness,
+		t.problems = append(t.problems, problem{key: r.Key, when: history.Never, ops: r.Witness, wrongOps: r.Witness[:min(1, len(r.Witness))],
 			text: fmt.Sprintf("Key %s: its %d operations have no linearization (decided by search: %s). %s", r.Key, r.Ops, why, r.Why)})
 	default:
 		t.searched += r.Ops

@@ -390,6 +390,9 @@ func searchVerdict(results []KeyResult) Verdict {
 		case Violation:
 			bad++
 			v.Details = append(v.Details, fmt.Sprintf("Key %s: its %d operations have no linearization. %s", r.Key, r.Ops, r.Why))
+			if len(v.Ops) == 0 && len(r.Witness) > 0 {
+				v.WrongOps = r.Witness[:1]
+			}
 			v.Ops = append(v.Ops, r.Witness...)
 		default:
 			unknown++

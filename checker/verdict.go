@@ -125,6 +125,9 @@ type Verdict struct {
 	Since int64 `json:"since_ns,omitempty"`
 	// Ops are the ids of the operations that prove a violation.
 	Ops []int `json:"ops,omitempty"`
+	// WrongOps are those of the first example whose results are wrong, if the check can tell them
+	// from the operations that are only context.
+	WrongOps []int `json:"-"`
 	// Figures are examples of a violation, the one to begin with first.
 	Figures []Figure `json:"figures,omitempty"`
 	// Confirmed says which evidence somebody other than the check has confirmed;
@@ -203,6 +206,8 @@ type problem struct {
 	key  string
 	text string
 	ops  []int
+	// wrongOps are those of ops whose results are wrong, if that is known.
+	wrongOps []int
 }
 
 // report turns problems into the details and witnesses of a verdict, in order of
@@ -218,6 +223,9 @@ func (v *Verdict) report(ps []problem) {
 		}
 		return a.text < b.text
 	})
+	if len(ps) > 0 {
+		v.WrongOps = ps[0].wrongOps
+	}
 	seen := map[int]bool{}
 	var figures []Figure
 	for i, p := range ps {

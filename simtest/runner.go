@@ -41,6 +41,11 @@ func (all Systems) Inputs(q run.Request) ([]string, error) { return all.runner()
 // Run implements run.Runner.
 func (all Systems) Run(q run.Request) (*run.Result, error) { return all.runner().Run(q) }
 
+// Prepare implements harness.Preparer.
+func (all Systems) Prepare(q run.Request) (*harness.Setup, harness.System, error) {
+	return all.runner().Prepare(q)
+}
+
 // Shrink implements run.Runner.
 func (all Systems) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
 	return all.runner().Shrink(q, goesOn, same)

@@ -39,6 +39,11 @@ func (s Scenarios) Inputs(q run.Request) ([]string, error) { return s.runner().I
 // Run implements run.Runner.
 func (s Scenarios) Run(q run.Request) (*run.Result, error) { return s.runner().Run(q) }
 
+// Prepare implements harness.Preparer.
+func (s Scenarios) Prepare(q run.Request) (*harness.Setup, harness.System, error) {
+	return s.runner().Prepare(q)
+}
+
 // Shrink implements run.Runner.
 func (s Scenarios) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
 	return s.runner().Shrink(q, goesOn, same)

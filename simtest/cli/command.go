@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/explain"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/shrink"
 	"simulacrum/simtest/sweep"
@@ -51,6 +52,8 @@ func (s *Runs) follow(o *flags.Options) (int, error) {
 			return sweep.Shrink(s.Console, s.Runner, o, build)
 		}
 		return sweep.Run(s.Console, s.Runner, o, build)
+	case o.Explain:
+		return explain.Run(s.Console, s.Runner, o)
 	case o.Shrink:
 		return shrink.Run(s.Console, s.Runner, o)
 	}
@@ -59,6 +62,11 @@ func (s *Runs) follow(o *flags.Options) (int, error) {
 
 // single makes one run and reports it in full.
 func (s *Runs) single(o *flags.Options) (int, error) {
+	if o.Break > 0 {
+		if err := requireDebugger(); err != nil {
+			return 0, err
+		}
+	}
 	q := o.Request
 	q.Scenario, q.Seed = o.Scenarios[0], o.First
 	q.Out = run.Folder(s.Runner, q)

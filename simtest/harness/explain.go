@@ -17,37 +17,50 @@ func (o *Outcome) Explain() error {
 	}
 	for i := range o.Verdicts {
 		if v := &o.Verdicts[i]; v.Valid == checker.Violation && v.Event == 0 {
-			v.Event = o.eventOf(v)
+			if v.Event = o.EventOf(v); v.Event == 0 {
+				v.Event, o.unlocated = cmp.Or(o.StoppedAt, o.Events), append(o.unlocated, v.Check)
+			}
 		}
 	}
 	return err
 }
 
-// eventOf returns the event in which a violation first became visible: the answer that completes
-// its example, or that of the first request after the violation began.
-func (o *Outcome) eventOf(v *checker.Verdict) (event uint64) {
-	ops := v.Ops
+// ExampleOps returns the ids of the operations in a violation's first example.
+func ExampleOps(v *checker.Verdict) []int {
 	if len(v.Figures) > 0 {
-		ops = v.Figures[0].Ops
+		return v.Figures[0].Ops
+	}
+	return v.Ops
+}
+
+// EventOf returns the event in which a violation first became visible to a client: the wrong
+// response, the one that completes its example, or that of the first request after the violation
+// began. An operation without a response is represented by its call. EventOf returns 0 if the
+// verdict names neither operations nor a time.
+func (o *Outcome) EventOf(v *checker.Verdict) uint64 {
+	var answer, call uint64
+	ops := v.WrongOps
+	if len(ops) == 0 {
+		ops = ExampleOps(v)
 	}
 	for _, id := range ops {
 		if id >= 0 && id < len(o.Moments) {
-			event = max(event, o.Moments[id].Answer)
+			answer, call = max(answer, o.Moments[id].Answer), max(call, o.Moments[id].Call)
 		}
 	}
-	for i := 0; event == 0 && v.Since > 0 && i < len(o.History.Ops); i++ {
+	for i := 0; answer == 0 && v.Since > 0 && i < len(o.History.Ops); i++ {
 		if op := &o.History.Ops[i]; op.Call >= v.Since && op.ID < len(o.Moments) {
-			event = cmp.Or(o.Moments[op.ID].Answer, o.Moments[op.ID].Call)
+			answer = cmp.Or(o.Moments[op.ID].Answer, o.Moments[op.ID].Call)
 		}
 	}
-	return cmp.Or(event, o.StoppedAt, o.Events)
+	return cmp.Or(answer, call)
 }
 
 // Repeat executes the run again with other options, and returns it finished and closed. prepare, if
 // not nil, is called before the first event. Repeat returns an error if the trace differs from that
 // of the outcome as far as it goes.
 func (o *Outcome) Repeat(opt Options, prepare func(*Run)) (*Run, error) {
-	opt.OnLog = nil
+	opt.OnLog, opt.BreakAt = nil, 0
 	r, err := Start(o.Setup, opt)
 	if err != nil {
 		return nil, err

@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/report"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
+	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/spec"
 )
@@ -28,6 +29,8 @@ type Outcome struct {
 	Findings []sim.Finding
 	Deaths   []string // processes that exited unexpectedly, and why
 	Probes   []ProbeCount
+	// PowerLosses are those that discarded something.
+	PowerLosses []disk.Loss
 	// UnreadKnobs were set or drawn, but no code read them.
 	UnreadKnobs []string
 
@@ -47,6 +50,8 @@ type Outcome struct {
 	Explanation *report.Explanation
 
 	Reporter Reporter // nil if the system adds nothing
+
+	unlocated []string // the checks for whose violations Explain found no event
 }
 
 // ProbeCount is how often a probe was reached.
@@ -61,6 +66,9 @@ func (r *Run) Judge() *Outcome {
 		Resolved: r.Resolved, Setup: r.setup, Options: r.opt, History: r.Recorder.History(), Moments: r.moments,
 		Faults: r.Nemesis.Reports(), Findings: r.Sim.Findings(), End: r.Sim.Now(), Cut: r.Cut, StoppedAt: r.stoppedAt,
 		Events: r.Sim.Events(), Hash: r.Sim.Hash(), Checkpoints: r.Sim.Checkpoints(), Recorded: r.Sim.Recorded(), Why: r.Sim.Why,
+	}
+	if machines, ok := r.Deployment.Target().(interface{ PowerLosses() []disk.Loss }); ok {
+		o.PowerLosses = machines.PowerLosses()
 	}
 	for _, p := range r.setup.Probes {
 		o.Probes = append(o.Probes, ProbeCount{p, r.Sim.ProbeCount(p)})

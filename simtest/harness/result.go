@@ -44,7 +44,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Operations: countOperations(o.History), Latency: checker.LatencyOf(o.History), Notes: o.notes(q),
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
-		Inspection: o.Inspection,
+		Inspection: o.Inspection, Explanation: o.Explanation,
 	}
 	for _, t := range o.Scenario.RoundTrips(o.Setup.Network) {
 		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})
@@ -84,7 +84,7 @@ func (o *Outcome) addVerdicts(out *run.Result) {
 			Confirmed: v.Confirmed, Liveness: slices.Contains(o.Setup.LivenessChecks, v.Check),
 		}
 		if v.Valid != checker.OK {
-			shown.Details, shown.Event = v.Details, v.Event
+			shown.Details, shown.Event, shown.Unlocated = v.Details, v.Event, slices.Contains(o.unlocated, v.Check)
 		}
 		out.Verdicts = append(out.Verdicts, shown)
 	}
@@ -119,6 +119,9 @@ func (o *Outcome) notes(q run.Request) []string {
 	notes := slices.Clone(o.Setup.Notes)
 	if q.Fork != nil && o.Events < q.Fork.Event {
 		notes = append(notes, fmt.Sprintf("not forked: the run ended after %d events", o.Events))
+	}
+	if q.Break > o.Events {
+		notes = append(notes, fmt.Sprintf("-break was not reached: the run ended after %d events", o.Events))
 	}
 	var causes []string
 	count := map[string]int{}

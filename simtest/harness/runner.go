@@ -26,12 +26,20 @@ type Library interface {
 	Load(nameOrFile string) (*spec.Scenario, System, error)
 }
 
+// Preparer is a run.Runner whose runs can be executed on the harness directly.
+type Preparer interface {
+	// Prepare returns the request's run, ready to be executed, and its system. The error is a
+	// *run.UsageError.
+	Prepare(q run.Request) (*Setup, System, error)
+}
+
 // Runner is the run.Runner of the scenarios in a library.
 type Runner struct{ Library }
 
 var (
 	_ run.Runner      = Runner{}
 	_ run.InputLister = Runner{}
+	_ Preparer        = Runner{}
 )
 
 // Recorded implements run.Runner. A scenario that does not load is named after its file; Check
@@ -80,7 +88,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 }
 
 func optionsOf(q run.Request) Options {
-	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect}
+	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, BreakAt: q.Break}
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/nemesis"
 	"simulacrum/simtest"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -72,6 +73,19 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 		return nil, err
 	}
 	return runner.Run(q)
+}
+
+// Prepare implements harness.Preparer.
+func (r Runner) Prepare(q run.Request) (*harness.Setup, harness.System, error) {
+	runner, err := r.runnerOf(q.Scenario)
+	if err != nil {
+		return nil, nil, err
+	}
+	preparer, ok := runner.(harness.Preparer)
+	if !ok {
+		return nil, nil, &run.UsageError{What: "the runner of " + q.Scenario + " does not implement harness.Preparer"}
+	}
+	return preparer.Prepare(q)
 }
 
 // Shrink implements run.Runner.

@@ -32,6 +32,8 @@ type Request struct {
 	Reference string
 	// Inspect is the node whose storage is described when the run ends or stops; "": none.
 	Inspect string
+	// Break is the event at which an attached debugger stops; 0: none.
+	Break uint64
 	// Watchdog is given the run's simulation to watch. Once sets it.
 	Watchdog *watchdog.Watchdog
 }

@@ -40,6 +40,9 @@ type Result struct {
 	Unwritten  string           `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well
 	Difference string           `json:"difference,omitempty"` // between two runs of the seed
 
+	// Explanation is what -explain found.
+	Explanation *report.Explanation `json:"explanation,omitempty"`
+
 	Spacing     uint64   `json:"-"` // events between two checkpoints
 	Checkpoints []uint64 `json:"-"` // trace hashes
 	Recorded    []Event  `json:"-"`
@@ -105,6 +108,9 @@ type Verdict struct {
 	Confirmed string   `json:"confirmed,omitempty"` // the evidence that other code confirmed
 	Details   []string `json:"details,omitempty"`   // of a violation, the first example explained
 	Event     uint64   `json:"event,omitempty"`     // of a violation: in which the state first became wrong
+	// Unlocated is set if the check knows no operation or time, so that Event is only the end of
+	// the clients' work.
+	Unlocated bool `json:"unlocated,omitempty"`
 }
 
 // The words of verdicts.

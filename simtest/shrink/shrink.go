@@ -71,7 +71,7 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 		if c.Live {
 			fmt.Fprintf(c.Err, "\rshrinking: %d runs, %v \x1b[K", runs, c.Now().Sub(start).Round(time.Second))
 		}
-		return alike(whole, r)
+		return Alike(whole, r)
 	})
 	if c.Live {
 		fmt.Fprint(c.Err, "\r\x1b[K")
@@ -100,17 +100,19 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 	return &Small{small, r, all}, nil
 }
 
-// alike reports that a run fails as another did: as gravely, and by one of the same checks, if
-// any objected.
-func alike(a, b *run.Result) bool {
-	blamed := func(r *run.Result) (checks []string) {
-		for _, v := range r.Verdicts {
-			if v.Exit() == r.Exit {
-				checks = append(checks, v.Check)
-			}
+// Alike reports whether run b fails like run a: with the same exit code, and by one of the same
+// checks if any failed.
+func Alike(a, b *run.Result) bool {
+	checks := FailedChecks(a)
+	return a.Exit == b.Exit && (len(checks) == 0 || slices.ContainsFunc(FailedChecks(b), func(c string) bool { return slices.Contains(checks, c) }))
+}
+
+// FailedChecks returns the checks that account for a run's exit code.
+func FailedChecks(r *run.Result) (checks []string) {
+	for _, v := range r.Verdicts {
+		if v.Exit() == r.Exit {
+			checks = append(checks, v.Check)
 		}
-		return checks
 	}
-	checks := blamed(a)
-	return a.Exit == b.Exit && (len(checks) == 0 || slices.ContainsFunc(blamed(b), func(c string) bool { return slices.Contains(checks, c) }))
+	return checks
 }

@@ -20,12 +20,13 @@ import (
 // with another table.
 type changes struct {
 	*driver.Base
-	tables  []*changing
-	told    map[string]int // statements by their SQLSTATE, as predicted
-	changed int            // changes that succeeded
-	wrong   []string
-	broken  []string // what tables were found to be at the end
-	checked int
+	tables   []*changing
+	told     map[string]int // statements by their SQLSTATE, as predicted
+	changed  int            // changes that succeeded
+	wrong    []string
+	wrongOps []int
+	broken   []string // what tables were found to be at the end
+	checked  int
 }
 
 // changing is a table and what it may be.
@@ -158,6 +159,7 @@ func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []st
 		return code, true
 	case !ofFaults(code):
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s: %s\n%s\nwant one of %v", op.ID, op.Client, sql, text, want()))
+		w.wrongOps = append(w.wrongOps, op.ID)
 	}
 	c.Recorder.Complete(op, c.Now(), history.Info, text, history.Timestamp{})
 	return code, false
@@ -277,7 +279,7 @@ func (w *changes) Check(h *history.History, _ driver.Context) []checker.Verdict 
 	}
 	states.Summary = fmt.Sprintf("%d statements ended as predicted: %s", total, strings.Join(counts, ", "))
 	if len(w.wrong) > 0 {
-		states.Valid, states.Summary = checker.Violation, w.wrong[0]
+		states.Valid, states.Summary, states.Ops = checker.Violation, w.wrong[0], w.wrongOps[:1]
 	}
 	tables := checker.Verdict{Check: "tables", Valid: checker.OK, Details: w.broken,
 		Summary: fmt.Sprintf("%d tables match their model after %d changes", w.checked, w.changed)}

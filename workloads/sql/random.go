@@ -35,6 +35,7 @@ type random struct {
 	auditor     claim
 
 	findings []string
+	firstOp  []int // the operation of the first finding
 	hangs    []string
 	failed   bool // a comparison has failed, so the tables must stay as they are
 }
@@ -154,6 +155,9 @@ func (w *random) compare(t env.Task, c *driver.Client, s *generatedSchema, oracl
 
 // report records a finding and returns its index.
 func (w *random) report(s *generatedSchema, out driver.Outcome, f *queries.Finding) int {
+	if len(w.findings) == 0 {
+		w.firstOp = []int{out.Op.ID}
+	}
 	w.failed, w.findings = true, append(w.findings, describe(s, out, f))
 	return len(w.findings) - 1
 }
@@ -230,7 +234,7 @@ func (w *random) Sweep(int) []driver.Step { return nil }
 func (w *random) Wants() []string { return driver.KindsOf(w.duties()) }
 
 func (w *random) Check(*history.History, driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "queries", Valid: checker.OK, Details: slices.Concat(w.findings, w.hangs)}
+	v := checker.Verdict{Check: "queries", Valid: checker.OK, Ops: w.firstOp, Details: slices.Concat(w.findings, w.hangs)}
 	total := 0
 	for _, name := range queries.Oracles() {
 		total += w.Succeeded[name]

@@ -16,6 +16,7 @@ import (
 type spread struct {
 	*random
 	wrong       []string
+	wrongOps    []int
 	hasAccounts bool // a repeated Setup need not create them again
 }
 
@@ -118,6 +119,7 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	})
 	if what != 0 && out.OK() && got != q.rows {
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s at %s: %s gave %s, and must give %s", out.Op.ID, c.Name(), out.Op.TS, q.sql, got, q.rows))
+		w.wrongOps = append(w.wrongOps, out.Op.ID)
 	}
 	return out
 }
@@ -138,6 +140,7 @@ func (w *spread) Check(h *history.History, x driver.Context) []checker.Verdict {
 	v.Summary = fmt.Sprintf("%d queries returned their known result", w.Succeeded[kindKnown]+w.Succeeded[kindKnownOwn])
 	if len(w.wrong) > 0 {
 		v.Valid, v.Summary = checker.Violation, "a query returned a wrong result: "+w.wrong[0]
+		v.Ops = w.wrongOps[:1]
 	}
 	return slices.Concat([]checker.Verdict{v}, w.random.Check(h, x))
 }

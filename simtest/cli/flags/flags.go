@@ -34,6 +34,7 @@ type Options struct {
 	Verbose   bool
 	Details   bool
 	Shrink    bool
+	Explain   bool
 	List      bool
 }
 
@@ -54,7 +55,7 @@ func PrintUsage(w io.Writer) {
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect"}
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "explain", "break"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
 )
 
@@ -92,6 +93,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
 	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
+	f.Func("break", "stop the attached debugger just before this `event` runs", o.parseBreak)
 	f.Func("fork", "`EVENT:SEED`, continue with other randomness from that event on", o.parseFork)
 	f.StringVar(&o.Out, "out", "", "`folder` for the run's files (default simulate-out)")
 	f.BoolVar(&o.JSON, "json", false, "print results as JSON; a sweep prints one line a run, from 10,000 runs on one for the first failure of each check")
@@ -107,8 +109,9 @@ func flagsInto(o *Options) *flag.FlagSet {
 	})
 	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
 	f.Func("shuffle", "sweep in an order drawn from this `seed`", o.parseShuffle)
-	f.Func("budget", "wall `time` after which a sweep, or -shrink, starts no more runs but for reports of failures", Time(&o.Budget))
+	f.Func("budget", "wall `time` after which a sweep, -shrink or -explain starts no more runs but for reports of failures", Time(&o.Budget))
 	f.BoolVar(&o.Shrink, "shrink", false, "if the run fails, look for a smaller scenario that fails the same way; with -seeds, for the first failure of each check that the sweep has kept")
+	f.BoolVar(&o.Explain, "explain", false, "if the run has a violation, shrink it, and find the faults that it needs and the moment that decides it; within -budget (default 3m), on -jobs")
 	f.BoolVar(&o.Twice, "check-determinism", false, "execute each run twice and compare the traces")
 	f.BoolVar(&o.List, "list", false, "list scenarios, workloads, faults, checks, probes and knobs")
 	return f
@@ -124,7 +127,7 @@ func (o *Options) validate(given map[string]bool) error {
 		}
 	} else {
 		for _, name := range forSweeps {
-			if given[name] && !(o.Shrink && name == "budget") {
+			if given[name] && !(o.Shrink && name == "budget") && !(o.Explain && (name == "budget" || name == "jobs")) {
 				return &run.UsageError{What: fmt.Sprintf("-%s is for sweeps", name), Remedy: "give -seeds A-B"}
 			}
 		}
@@ -139,6 +142,12 @@ func (o *Options) validate(given map[string]bool) error {
 		return &run.UsageError{What: "-shrink with -seeds takes failures that a sweep has kept", Remedy: "drop -shuffle and -junit"}
 	case o.Duration < 0 || o.Until < 0 || o.Budget < 0:
 		return &run.UsageError{What: "times must not be negative", Remedy: "write -duration 90s, -until 12.5s or -budget 15m"}
+	case o.Explain && o.Jobs == 0:
+		return &run.UsageError{What: "-explain needs at least one job", Remedy: "drop -jobs 0"}
+	case o.Explain && (o.Shrink || o.Twice || o.Verbose || given["why"] || o.Until > 0 || o.Fork != nil || o.Inspect != "" || o.Break > 0):
+		return &run.UsageError{What: "-explain shrinks the run and makes many others", Remedy: "drop -shrink, -v, -why, -until, -fork, -inspect, -break and -check-determinism"}
+	case o.Break > 0 && (o.Shrink || o.Twice):
+		return &run.UsageError{What: "-break is for one run", Remedy: "drop -shrink and -check-determinism"}
 	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):
 		return &run.UsageError{What: "-shrink makes many whole runs", Remedy: "drop -v, -why, -until, -fork and -check-determinism"}
 	case o.Shrink && o.Inspect != "":
@@ -194,6 +203,13 @@ func (o *Options) parseWhy(s string) (err error) {
 		return fmt.Errorf("%q is not an event: write its number, such as -why 150000", s)
 	}
 	o.Start = o.Why == 0
+	return nil
+}
+
+func (o *Options) parseBreak(s string) (err error) {
+	if o.Break, err = strconv.ParseUint(s, 10, 64); err != nil || o.Break == 0 {
+		return fmt.Errorf("%q is not an event: write its number, which counts from 1, such as -break 150000", s)
+	}
 	return nil
 }
 

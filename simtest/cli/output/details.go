@@ -42,7 +42,8 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 			fmt.Fprintln(w, "  listed in index.html; only probes that a whole sweep misses indicate a gap")
 		}
 	}
-	reportWhy(w, q, r)
+	reportExplanation(w, r.Explanation)
+	reportWhy(w, q, r, true)
 	reportInspection(w, q, r)
 	reportBreakdown(w, r)
 	if len(r.Files) > 0 {

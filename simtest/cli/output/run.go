@@ -72,7 +72,7 @@ func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verd
 			fmt.Fprintf(w, "    confirmed: %s\n", v.Confirmed)
 		}
 		Details(w, v.Summary, v.Details)
-		if v.Event > 0 {
+		if v.Event > 0 && !v.Unlocated {
 			fmt.Fprintf(w, "    where it went wrong: %s -why %d\n", q.Again(), v.Event)
 		}
 	}
@@ -108,40 +108,16 @@ func reportInspection(w io.Writer, q run.Request, r *run.Result) {
 	}
 }
 
-// maxWhy is how many links of a chain of causes a terminal shows.
-const maxWhy = 40
-
-// reportWhy prints the chain of causes, the event that was asked for last.
-func reportWhy(w io.Writer, q run.Request, r *run.Result) {
-	switch n := len(r.Why); {
-	case q.Start:
-		fmt.Fprint(w, "\nwhy event 0\n  event 0 is the start of the run and has no cause: events count from 1\n")
-	case q.Why == 0:
-	case n == 0:
-		fmt.Fprintf(w, "\nwhy event %d\n  the run has no such event: it ended after %d\n", q.Why, r.Events)
-	default:
-		fmt.Fprintf(w, "\nwhy event %d\n", q.Why)
-		if n > maxWhy {
-			fmt.Fprintf(w, "  ... %d earlier causes are in why.txt\n", n-maxWhy)
-		}
-		for _, text := range r.Why[max(0, n-maxWhy):] {
-			head, notes, _ := strings.Cut(text, " | ")
-			fmt.Fprintf(w, "  %s\n", head)
-			for note := range strings.SplitSeq(notes, " | ") {
-				if note != "" {
-					fmt.Fprintf(w, "      %s\n", Cut(note))
-				}
-			}
-		}
-	}
-}
-
 // reportHint says where to look next when something is wrong.
 func (c *Console) reportHint(w io.Writer, q run.Request, r *run.Result) {
 	if r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Trace == "" || q.Log != nil {
 		return
 	}
-	fmt.Fprint(w, "\nnext: add -shrink for a smaller failing run, -v for trace.txt with every event, or -why EVENT for the causes of an event\n")
+	advice := "add -shrink for a smaller failing run, -explain for its cause, "
+	if r.Explanation != nil {
+		advice = "add "
+	}
+	fmt.Fprintf(w, "\nnext: %s-v for trace.txt with every event, or -why EVENT for the causes of an event\n", advice)
 	for _, l := range r.Leads {
 		fmt.Fprintf(w, "  causes of the response to T%d: %s -why %d\n", l.Op, q.Again(), l.Answer)
 	}

@@ -30,7 +30,8 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 		fmt.Fprintln(w)
 		c.reportVerdicts(w, q, failed)
 	}
-	reportWhy(w, q, r)
+	reportExplanation(w, r.Explanation)
+	reportWhy(w, q, r, false)
 	reportInspection(w, q, r)
 	if r.Trace == "" { // the run broke down
 		return

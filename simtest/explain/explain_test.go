@@ -1,0 +1,186 @@
+package explain_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"simulacrum/checker/history"
+	"simulacrum/checker/report"
+	"simulacrum/sim/env"
+	"simulacrum/simtest"
+	"simulacrum/simtest/cli"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+const (
+	probeWrite   env.Probe = "write received"
+	probeDropped env.Probe = "write dropped"
+)
+
+// register is a register on one node that keeps its value in a file. It drops one in dropOneIn
+// writes (0: none), and syncs the others if syncs is set.
+func register(dropOneIn int, syncs bool) *simtest.System {
+	node := func(_ env.Task, e env.Env) error {
+		value, err := simtest.ReadFile(e.FS(), "value")
+		turn := &env.Semaphore{Free: 1}
+		simtest.NewCalls(e, func(t env.Task, _ string, request []byte) ([]byte, error) {
+			turn.Acquire(t, "turn", -1)
+			defer turn.Release()
+			if len(request) == 0 {
+				return value, nil
+			}
+			if e.Probe(probeWrite); dropOneIn > 0 && e.Rand("drop").IntN(dropOneIn) == 0 {
+				e.Probe(probeDropped)
+				return nil, nil
+			}
+			if value = request; syncs {
+				return nil, simtest.WriteFile(e.FS(), "value", value)
+			}
+			f, err := e.FS().Create("value", vfs.WriteCategoryUnspecified)
+			if err != nil {
+				return nil, err
+			}
+			defer f.Close()
+			_, err = f.Write(value)
+			return nil, err
+		})
+		return err
+	}
+	return &simtest.System{
+		Name: "register", Node: node, Client: client, Probes: []env.Probe{probeWrite, probeDropped},
+		Regions: []simtest.Region{{Name: "here", Nodes: 1, Clients: 1}}, Duration: 6 * time.Second,
+	}
+}
+
+// client alternates between a write and a read, and repeats each until it succeeds.
+func client(t env.Task, c *simtest.Client) error {
+	calls := simtest.NewCalls(c, nil)
+	for n := int64(1); !c.Done(); t.Sleep(100 * time.Millisecond) {
+		action, request := history.Action{F: history.Read, Key: "x"}, ""
+		if n%2 == 1 {
+			action, request = history.Action{F: history.Write, Key: "x", Arg: history.Int(n)}, fmt.Sprint(n)
+		}
+		op := c.Begin("n1", action)
+		response, err := calls.Call(t, "n1", []byte(request), time.Second)
+		if err != nil {
+			c.Unknown(op, err)
+			continue
+		}
+		if v, err := strconv.ParseInt(string(response), 10, 64); err == nil {
+			op.Actions[0].Result = history.Int(v)
+		} else if request == "" {
+			op.Actions[0].Result = history.NoKey()
+		}
+		c.OK(op)
+		n++
+	}
+	return nil
+}
+
+// command runs the command line on a system. Each look at the clock advances it by a millisecond.
+func command(t *testing.T, s *simtest.System, args ...string) (stdout, stderr string, exit int) {
+	var out, errs bytes.Buffer
+	now := time.Unix(0, 0)
+	c := &output.Console{Out: &out, Err: &errs, Live: true, Now: func() time.Time { now = now.Add(time.Millisecond); return now }}
+	exit = (&cli.Runs{Console: c, Runner: simtest.Systems{s}}).Main(append(args, "-out", t.TempDir()))
+	return out.String(), errs.String(), exit
+}
+
+func resultOf(t *testing.T, s *simtest.System, args ...string) *run.Result {
+	t.Helper()
+	stdout, stderr, _ := command(t, s, append(args, "-json")...)
+	var r run.Result
+	if err := json.Unmarshal([]byte(stdout), &r); err != nil {
+		t.Fatalf("%v\n%s%s", err, stdout, stderr)
+	}
+	return &r
+}
+
+// failingRun returns the flags of the first run with the given faults that has a violation.
+func failingRun(t *testing.T, s *simtest.System, plan string) []string {
+	t.Helper()
+	file := filepath.Join(t.TempDir(), "plan.txt")
+	if err := os.WriteFile(file, []byte(plan), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(40) {
+		if r, err := (simtest.Systems{s}).Run(run.Request{Scenario: s.Name, Seed: seed + 1, Plan: file}); err != nil {
+			t.Fatal(err)
+		} else if r.Exit == run.ExitSafety {
+			return []string{"-seed", fmt.Sprint(seed + 1), "-plan", file}
+		}
+	}
+	t.Fatal("no seed fails")
+	return nil
+}
+
+// A rare dropped write is found as the decisive event, and the fault is dropped.
+func TestRareBug(t *testing.T) {
+	s := register(150, true)
+	r := resultOf(t, s, append(failingRun(t, s, "at T+1s disk-slow n1 for 1s factor=2\n"), "-explain", "-jobs", "1")...)
+	x := r.Explanation
+	if r.Exit != run.ExitSafety || x == nil || x.Curve == nil || len(r.Faults) > 0 {
+		t.Fatalf("exit %d, faults %v, explanation %+v", r.Exit, r.Faults, x)
+	}
+	drops := func(e report.Event) bool { return strings.Contains(strings.Join(e.Notes, "\n"), string(probeDropped)) }
+	if !slices.ContainsFunc(x.Curve.Events, drops) {
+		t.Errorf("the decisive window does not contain the dropped write: %+v", x.Curve)
+	}
+	if page, err := os.ReadFile(r.Files[0]); err != nil || !bytes.Contains(page, []byte("When it became inevitable")) {
+		t.Errorf("the report lacks the explanation (%v)", err)
+	}
+	// The printed command repeats the explained run, and the suggested -why ends at the wrong read.
+	event := r.Verdicts[slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Event > 0 })].Event
+	again := resultOf(t, s, "-scenario", r.Scenario, "-why", fmt.Sprint(event))
+	if again.Trace != r.Trace || !strings.Contains(again.Why[len(again.Why)-1], "ok r x") {
+		t.Errorf("trace %s, want %s; causes %q", again.Trace, r.Trace, again.Why)
+	}
+}
+
+// Of two faults only the power loss is needed, and the explanation names the file that it discarded.
+func TestPowerLoss(t *testing.T) {
+	s := register(0, false)
+	args := failingRun(t, s, "at T+1s disk-slow n1 for 1s factor=2\nat T+2.05s power-loss n1 for 20ms\n")
+	stdout, stderr, exit := command(t, s, append(args, "-explain", "-jobs", "1")...)
+	for _, want := range []string{"1 of 2 faults", "needed      at T+2.05", "(0 of 6 seeds fail without it)", "/value ", "no sync of the file", "needs no rare timing", "world: nemesis: at T+2.05"} {
+		if !strings.Contains(stdout, want) {
+			t.Errorf("the output lacks %q", want)
+		}
+	}
+	if t.Failed() || exit != run.ExitSafety || !strings.Contains(stderr, "forking futures") {
+		t.Errorf("exit %d\n%s\n%.200s", exit, stdout, stderr)
+	}
+
+	// Without time for more runs, it claims nothing about the faults or the moment.
+	x := resultOf(t, s, append(args, "-explain", "-jobs", "1", "-budget", "1ms")...).Explanation
+	if len(x.Faults) != 2 || !x.Faults[0].Untested || x.Curve != nil || !strings.Contains(x.Blocks[0].Text, "stopped early") {
+		t.Errorf("with no budget: %+v", x)
+	}
+}
+
+func TestNothingToExplain(t *testing.T) {
+	if _, stderr, exit := command(t, register(0, true), "-explain"); exit != run.ExitOK || !strings.Contains(stderr, "nothing to explain") {
+		t.Errorf("exit %d: %s", exit, stderr)
+	}
+}
+
+// A fault that starts after the run has failed is not needed, even if there was no time to drop it.
+func TestLateFault(t *testing.T) {
+	s := register(0, false)
+	args := failingRun(t, s, "at T+1.05s power-loss n1 for 20ms\nat T+3s disk-slow n1 for 1s factor=2\n")
+	faults := resultOf(t, s, append(args, "-explain", "-jobs", "1", "-budget", "1ms")...).Explanation.Faults
+	if len(faults) != 2 || !faults[0].Untested || faults[1].Untested || faults[1].Needed {
+		t.Errorf("%+v", faults)
+	}
+}

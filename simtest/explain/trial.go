@@ -1,0 +1,148 @@
+package explain
+
+import (
+	"cmp"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/shrink"
+	"simulacrum/simtest/spec"
+)
+
+// trial is one executed run. outcome and log are nil if the simulator broke down.
+type trial struct {
+	result  *run.Result
+	outcome *harness.Outcome
+	log     *workLog
+}
+
+// runnerFunc adapts a function to run.Once, which turns its panics and hangs into results.
+type runnerFunc struct {
+	run.Runner
+	run func(run.Request) (*run.Result, error)
+}
+
+// Run implements run.Runner.
+func (r runnerFunc) Run(q run.Request) (*run.Result, error) { return r.run(q) }
+
+// execute makes one observed run. The error is a mistake in the scenario.
+func (e *explainer) execute(q run.Request, opt harness.Options, prepare func() (*harness.Setup, error)) (trial, error) {
+	var observed atomic.Pointer[trial] // an abandoned run may still be executing
+	result, err := run.Once(runnerFunc{run: func(q run.Request) (*run.Result, error) {
+		setup, err := prepare()
+		if err != nil {
+			return nil, harness.UsageError(err)
+		}
+		opt.Watchdog = q.Watchdog
+		r, err := harness.Start(setup, opt)
+		if err != nil {
+			return nil, err
+		}
+		defer r.Close()
+		log := observe(r)
+		r.Work()
+		r.Finish()
+		t := &trial{outcome: r.Judge(), log: log}
+		log.sim = nil
+		observed.Store(t)
+		return harness.Summarize(q, t.outcome), nil
+	}}, q, false)
+	e.progress.countRun()
+	if t := observed.Load(); t != nil {
+		return trial{result, t.outcome, t.log}, err
+	}
+	return trial{result: result}, err
+}
+
+// runRequest executes the run of a request.
+func (e *explainer) runRequest(q run.Request, opt harness.Options) (trial, error) {
+	return e.execute(q, opt, func() (*harness.Setup, error) {
+		setup, _, err := e.preparer.Prepare(q)
+		return setup, err
+	})
+}
+
+// runScenario executes a pinned scenario with its own seed, up to the horizon unless that is 0. A
+// scenario that the system rejects gives the zero trial.
+func (e *explainer) runScenario(s *spec.Scenario, horizon sim.Time) trial {
+	q := run.Request{Scenario: e.request.Scenario, Seed: s.Seed, Reference: e.request.Reference}
+	t, err := e.execute(q, harness.Options{Until: horizon}, func() (*harness.Setup, error) {
+		if _, err := s.Validate(); err != nil {
+			return nil, err
+		}
+		return e.system.Prepare(s.Clone(), q)
+	})
+	if err != nil {
+		return trial{}
+	}
+	return t
+}
+
+// failsAlike reports whether a trial fails in the same way as the run that is being explained.
+func (e *explainer) failsAlike(t trial) bool {
+	return t.outcome != nil && shrink.Alike(e.original, t.result)
+}
+
+// inParallel calls fn for 0 to n-1 on the explainer's jobs. It starts no call after the deadline.
+func (e *explainer) inParallel(n int, deadline time.Time, fn func(i int)) {
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(e.jobs, n) {
+		workers.Go(func() {
+			for i := int(next.Add(1)) - 1; i < n && e.hasTime(deadline); i = int(next.Add(1)) - 1 {
+				fn(i)
+			}
+		})
+	}
+	workers.Wait()
+}
+
+// anomaly is where a failing trial's violation became visible.
+type anomaly struct {
+	event uint64
+	at    sim.Time
+	// ops are the operations of the violation's first example, if it has any.
+	ops []history.Op
+	// located is false if the violation is only known to exist at the end of the run.
+	located bool
+}
+
+// anomalyOf returns the earliest violation of a failing trial among the checks that failed in the
+// original run.
+func (e *explainer) anomalyOf(t trial) anomaly {
+	o := t.outcome
+	earliest := anomaly{event: o.Events, at: o.End}
+	for i := range o.Verdicts {
+		v := &o.Verdicts[i]
+		if v.Valid != checker.Violation || !slices.Contains(shrink.FailedChecks(e.original), v.Check) {
+			continue
+		}
+		event := cmp.Or(v.Event, o.EventOf(v))
+		if event == 0 || earliest.located && event >= earliest.event {
+			continue
+		}
+		earliest = anomaly{event: event, at: t.log.timeOf(event), located: true}
+		for _, id := range harness.ExampleOps(v) {
+			if id >= 0 && id < len(o.History.Ops) {
+				earliest.ops = append(earliest.ops, o.History.Ops[id])
+			}
+		}
+	}
+	return earliest
+}
+
+// span returns the time from the first call among the anomaly's operations to the violation.
+func (a anomaly) span() time.Duration {
+	first := a.at
+	for i := range a.ops {
+		first = min(first, sim.Time(a.ops[i].Call))
+	}
+	return a.at.Sub(first)
+}
