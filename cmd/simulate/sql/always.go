@@ -14,6 +14,10 @@ const maxSaid = 100_000
 // always is .always: a query that must hold at every commit from now on. It holds if all values that it gives are true, or if it
 // gives no rows. Without a query, the invariants are checked.
 func (s *shell) always(arg string) {
+	if s.world.replayed {
+		s.complain(".always needs all commits of the cluster, which -at does not keep: put the query under always in the scenario")
+		return
+	}
 	arg = strings.TrimSuffix(strings.TrimSpace(arg), ";")
 	if arg == "" {
 		s.checkAlways()

@@ -131,7 +131,7 @@ func (s *shell) tableID(name string) (uint64, bool) {
 // query runs one statement whose result is not printed.
 func (s *shell) query(sql string) (*result, error) {
 	out := &result{}
-	if s.world.conn == nil {
+	if s.world.conn == nil && !(s.world.replayed && s.reconnect()) {
 		return out, errLost
 	}
 	err := s.world.exec(sql, sink{done: func(r *result) { out = r }, notice: s.notice})

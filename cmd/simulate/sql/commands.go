@@ -64,6 +64,13 @@ func init() {
 		{`.always`, "[QUERY]", "an invariant: all that the query gives must be true at every commit; a script checks it at its end", (*shell).always},
 		{`.nodes`, "", "the nodes and whether they are up", func(s *shell, _ string) { s.print(s.world.nodes()) }},
 		{`.ranges`, "[TABLE]", "where the ranges are, and who holds their leases", (*shell).ranges},
+		{`.leases`, "[RANGE]", "the lease as each replica sees it, of all ranges or of one such as r7", leasesView.show},
+		{`.raft`, "[RANGE]", "the Raft state of each replica, and the leader's view of its followers", raftView.show},
+		{`.locks`, "[RANGE]", "locks, intents, and the requests that wait for them", locksView.show},
+		{`.txns`, "[RANGE]", "transaction records, and which transaction waits for which", txnsView.show},
+		{`.now`, "", "the virtual time, and the number of events so far", func(s *shell, _ string) {
+			fmt.Fprintf(s.out, "%s, after event %d\n", s.world.stage.Sim.Now(), s.world.stage.Sim.Events())
+		}},
 		{`.keys`, "TABLE", "the keys and values of a table", func(s *shell, arg string) {
 			if arg == "" {
 				s.complain(".keys needs a table: .keys inventory")

@@ -10,22 +10,25 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/server"
 	"simulacrum/scenarios"
+	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/watchdog"
 )
 
 const usage = `usage: simulate sql [-scenario calm] [-nodes N] [-seed N] [-e SQL] [FILE]
+       simulate sql -at TIME [-e SQL] RUN [FILE]
        simulate sql -test [-splits] FILE...
 
 A SQL prompt on the simulated cluster of a scenario. Virtual time passes only while a
 statement runs. \? lists the commands: psql's, and others that concern the cluster, such
 as .fault crash region:us-east for 20s. A FILE, or standard input, is a script: it prints
-the same each time.
+the same each time. With -at, the cluster is that of a stored run, replayed to that time.
 
   simulate sql
   simulate sql -e "SELECT version()"
   simulate sql -seed 7 script.sql
+  simulate sql -at T+12.3s simulate-out/default-1
   simulate sql -test ../shared/data/sql/logictest/*
 
 exit codes: 0 ok, 1 internal error, 2 usage, 3 a statement or a test failed
@@ -43,6 +46,13 @@ func Main(c *output.Console, args []string) int {
 	splits := f.Bool("splits", false, "with -test: ranges of tables divide, and are served by other nodes, while the records run")
 	nodes := f.Int("nodes", 0, "how many `nodes` the cluster has, in one region; 0: those of the scenario")
 	verbose := f.Bool("v", false, "with -test: show every failure, not the first ones of a file")
+	var at sim.Time
+	f.Func("at", "replay the run whose folder is the first argument to this virtual `time`, such as T+12.3s", func(s string) (err error) {
+		if at, err = sim.ParseTime(s); err == nil && at <= 0 {
+			err = errors.New("the time must be after T+0s")
+		}
+		return err
+	})
 	if err := f.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			fmt.Fprint(c.Out, usage)
@@ -51,6 +61,9 @@ func Main(c *output.Console, args []string) int {
 			return run.ExitOK
 		}
 		return c.End(0, &run.UsageError{What: err.Error(), Remedy: "simulate sql -help lists the flags"})
+	}
+	if at > 0 {
+		return c.End(replaySession(c, f, at, *text))
 	}
 	r, err := resolve(*scenario, *nodes, *seed)
 	if err != nil {
@@ -66,7 +79,24 @@ func Main(c *output.Console, args []string) int {
 	case f.NArg() > 1 || f.NArg() == 1 && *text != "":
 		return c.End(0, &run.UsageError{What: "there is one script too many", Remedy: `in a script, \i FILE runs another one`})
 	}
-	return c.End(session(c, r, *text, f.Arg(0)))
+	return c.End(session(c, func(dog *watchdog.Watchdog) (*world, error) { return newWorld(r, dog) }, *text, f.Arg(0)))
+}
+
+// replaySession checks the arguments of -at, and runs a session on the replayed run.
+func replaySession(c *output.Console, f *flag.FlagSet, at sim.Time, text string) (int, error) {
+	var err error
+	f.Visit(func(given *flag.Flag) {
+		if given.Name != "at" && given.Name != "e" {
+			err = &run.UsageError{What: "-at takes the cluster and the seed from the run", Remedy: "drop -" + given.Name}
+		}
+	})
+	if err != nil {
+		return 0, err
+	}
+	if f.NArg() == 0 || f.NArg() > 2 || f.NArg() == 2 && text != "" {
+		return 0, &run.UsageError{What: "-at needs one run, and at most one script", Remedy: "write simulate sql -at T+12.3s [-e SQL] RUN [FILE], with the flags first"}
+	}
+	return session(c, func(dog *watchdog.Watchdog) (*world, error) { return replayWorld(f.Arg(0), at, dog) }, text, f.Arg(1))
 }
 
 // maxNodes is how many nodes -nodes can ask for.
@@ -95,14 +125,14 @@ func resolve(name string, nodes int, seed uint64) (*scenarios.Resolved, error) {
 }
 
 // session runs a text, a file, standard input or a terminal.
-func session(c *output.Console, r *scenarios.Resolved, text, file string) (int, error) {
+func session(c *output.Console, start func(*watchdog.Watchdog) (*world, error), text, file string) (int, error) {
 	if file != "" {
 		if _, err := os.Stat(file); err != nil {
 			return 0, &run.UsageError{What: err.Error()}
 		}
 	}
 	var term tty
-	w, err := newWorld(r, &watchdog.Watchdog{Stuck: term.exit})
+	w, err := start(&watchdog.Watchdog{Stuck: term.exit})
 	if err != nil {
 		return 0, err
 	}

@@ -43,6 +43,9 @@ const maxDepth = 16
 // prompt is what a terminal shows before a line.
 func (s *shell) prompt() string {
 	database, mark := "?", "!"
+	if s.world.replayed && s.world.server == nil { // not connected yet
+		return fmt.Sprintf("%s> ", s.world.stage.Sim.Now())
+	}
 	if c := s.world.conn; c != nil {
 		database, _ = c.Setting("database")
 		switch {

@@ -69,7 +69,11 @@ func (s *shell) interactive(c *output.Console, term *tty) error {
 		_, _ = l.ReadHistory(f) // a history that cannot be read is an empty one
 		f.Close()
 	}
-	fmt.Fprintf(c.Out, "A simulated cluster: %s. You are connected to %s.\n\\? lists the commands.\n\n", s.world.stage.Cluster, s.world.where())
+	state := "You are connected to " + s.world.where()
+	if s.world.replayed {
+		state = fmt.Sprintf("The run is stopped at %s, and continues while a statement runs", s.world.stage.Sim.Now())
+	}
+	fmt.Fprintf(c.Out, "A simulated cluster: %s. %s.\n\\? lists the commands.\n\n", s.world.stage.Cluster, state)
 	s.nextLine = func() (string, bool) {
 		line, err := l.Prompt(">> ")
 		return line, err == nil

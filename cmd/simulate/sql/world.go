@@ -25,8 +25,14 @@ type world struct {
 	conn    *conn.Conn     // nil: none
 	options conn.Options
 	// interrupted reports whether the person wants the statement to end.
-	interrupted  func() bool
-	stopWatchdog func()
+	interrupted func() bool
+	close       func()
+
+	// replayed is set if the world continues a stored run. That run had oldFindings panics by then,
+	// and its nemesis accepts no fault from faultsEnd on.
+	replayed    bool
+	oldFindings int
+	faultsEnd   time.Duration
 }
 
 // patience is how much virtual time a statement may take: what waits longer waits for something that does not come back by itself.
@@ -39,7 +45,11 @@ var errLost = errors.New("the server closed the connection unexpectedly")
 // if a task never yields.
 func newWorld(r *scenarios.Resolved, dog *watchdog.Watchdog) (*world, error) {
 	w := &world{stage: scenarios.NewStage(r, scenarios.Options{}), interrupted: func() bool { return false }}
-	w.gateway, w.stopWatchdog = w.stage.Cluster.Nodes()[0], dog.Watch(w.stage.Sim)
+	stopWatchdog := dog.Watch(w.stage.Sim)
+	w.gateway, w.close = w.stage.Cluster.Nodes()[0], func() {
+		w.stage.Close()
+		stopWatchdog()
+	}
 	err := w.until(w.stage.Cluster.Ready)
 	if err == nil {
 		err = w.connect()
@@ -51,11 +61,6 @@ func newWorld(r *scenarios.Resolved, dog *watchdog.Watchdog) (*world, error) {
 	return w, nil
 }
 
-func (w *world) close() {
-	w.stage.Close()
-	w.stopWatchdog()
-}
-
 // now is the virtual time since the nodes were switched on.
 func (w *world) now() time.Duration { return time.Duration(w.stage.Sim.Now()) }
 
@@ -65,7 +70,7 @@ func (w *world) until(done func() bool) error {
 		if !w.stage.Sim.Step() {
 			return errors.New("nothing is left to happen in the simulation")
 		}
-		if found := w.stage.Sim.Findings(); len(found) > 0 {
+		if found := w.stage.Sim.Findings()[w.oldFindings:]; len(found) > 0 {
 			return fmt.Errorf("%s\n%s", found[0].String(), found[0].Stack)
 		}
 	}
@@ -174,6 +179,9 @@ func (w *world) fault(text string) (nemesis.Fault, error) {
 	f, err := nemesis.Parse(fmt.Sprintf("at T+%s %s", w.now(), text))
 	if err != nil {
 		return f, err
+	}
+	if w.replayed && w.now() >= w.faultsEnd {
+		return f, fmt.Errorf("the fault window of this run ended at T+%s: replay it to an earlier time", w.faultsEnd)
 	}
 	if _, err := (&nemesis.Plan{Faults: []nemesis.Fault{f}}).Check(w.stage.Cluster.Topology()); err != nil {
 		return f, err
