@@ -125,8 +125,8 @@ type Verdict struct {
 	Since int64 `json:"since_ns,omitempty"`
 	// Ops are the ids of the operations that prove a violation.
 	Ops []int `json:"ops,omitempty"`
-	// WrongOps are those of the first example whose results are wrong, if the check can tell them
-	// from the operations that are only context.
+	// WrongOps are those of the first example whose results are wrong, if the check distinguishes
+	// them from the operations that are only context.
 	WrongOps []int `json:"-"`
 	// Figures are examples of a violation, the one to begin with first.
 	Figures []Figure `json:"figures,omitempty"`

@@ -15,6 +15,7 @@ import (
 //
 //	go run ./sim -seeds 1-1000            # a sweep, on all processors
 //	go run ./sim -seed 7 -shrink          # a failing run, made small
+//	go run ./sim -seed 7 -explain         # its cause
 //	go run ./sim -seed 7 -why 1234        # the chain of causes of an event
 func Main(systems ...*System) {
 	c := output.Standard()

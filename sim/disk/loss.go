@@ -19,7 +19,7 @@ type Loss struct {
 	Files []FileLoss // sorted by path
 }
 
-// NameChange says what a power loss did to a directory entry that was not synced.
+// NameChange is the effect of a power loss on a directory entry that was not synced.
 type NameChange uint8
 
 const (
@@ -87,8 +87,8 @@ type lastWrite struct {
 	path  string
 }
 
-// cachedFile is a file as processes saw it just before a power loss. Comparing it with what is left
-// keeps the report independent of how the power loss decides what survives.
+// cachedFile is a snapshot of a file just before a power loss. Comparing it with the surviving file
+// keeps the report independent of how the power loss chooses the survivors.
 type cachedFile struct {
 	inode    *inode
 	size     int64

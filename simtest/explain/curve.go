@@ -13,8 +13,10 @@ const (
 	maxPoints = 20
 	// minGap is the number of events between two points below which the search does not go.
 	minGap = 48
-	// minRise is the least difference between the first and the last share that counts as a rise.
-	minRise = 0.2
+	// minRise is by how many futures the last point must exceed the first to count as a rise.
+	minRise = 2
+	// smallRise is the rise below which sampling noise is as large as half of it.
+	smallRise = 0.4
 	// decisiveShare is the part of the whole rise that the decisive window must contain.
 	decisiveShare = 0.5
 )
@@ -74,15 +76,19 @@ func (c curve) nextEvent(nearEnd bool) (event uint64, ok bool) {
 }
 
 // window returns the indexes of the two closest points between which half of the rise happens, or
-// false if the curve does not rise.
+// false if the curve does not rise. Of a small rise it returns the last step.
 func (c curve) window() (from, to int, ok bool) {
 	if len(c) < 2 {
 		return 0, 0, false
 	}
 	shares := c.monotoneShares()
 	rise := shares[len(c)-1] - shares[0]
-	if rise < minRise {
+	if math.Round(rise*float64(c[0].Total)) < minRise {
 		return 0, 0, false
+	}
+	if rise < smallRise {
+		to = slices.Index(shares, shares[len(c)-1])
+		return to - 1, to, true
 	}
 	to = len(c) - 1
 	for i := range c {

@@ -12,7 +12,7 @@ import (
 func TestSearchFindsStep(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		last := rapid.Uint64Range(2, 500_000).Draw(t, "last")
-		step, base := rapid.Uint64Range(2, last).Draw(t, "step"), rapid.IntRange(0, 5).Draw(t, "base")
+		step, base := rapid.Uint64Range(2, last).Draw(t, "step"), rapid.IntRange(0, 6).Draw(t, "base")
 		c, complete := searchCurve(last, rapid.Bool().Draw(t, "nearEnd"), func(event uint64) report.CurvePoint {
 			if event >= step {
 				return report.CurvePoint{Event: event, Failed: 8, Total: 8}
@@ -36,6 +36,7 @@ func TestWindow(t *testing.T) {
 		{"flat", []int{7, 8, 7, 8}, 0, 0, false},
 		{"a dip is noise", []int{4, 0, 4, 3, 8}, 3, 4, true},
 		{"the larger of two steps", []int{0, 2, 2, 8}, 2, 3, true},
+		{"a small rise ends at certainty", []int{5, 7, 7, 8, 8}, 2, 3, true},
 		{"gradual", []int{0, 2, 4, 6, 8}, 0, 2, true},
 	} {
 		var c curve

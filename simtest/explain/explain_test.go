@@ -153,7 +153,7 @@ func TestPowerLoss(t *testing.T) {
 	s := register(0, false)
 	args := failingRun(t, s, "at T+1s disk-slow n1 for 1s factor=2\nat T+2.05s power-loss n1 for 20ms\n")
 	stdout, stderr, exit := command(t, s, append(args, "-explain", "-jobs", "1")...)
-	for _, want := range []string{"1 of 2 faults", "needed      at T+2.05", "(0 of 6 seeds fail without it)", "/value ", "no sync of the file", "needs no rare timing", "world: nemesis: at T+2.05"} {
+	for _, want := range []string{"1 of 2 faults", "needed      at T+2.05", "(0 of 6 seeds fail without it)", "/value ", "no sync of the file", "When it became inevitable"} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("the output lacks %q", want)
 		}

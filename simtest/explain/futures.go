@@ -2,11 +2,10 @@ package explain
 
 import (
 	"fmt"
-	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
-	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
@@ -20,31 +19,19 @@ const (
 	maxFutureSlack = 3 * time.Second
 )
 
-// sameInstanceWithin is how close in time two violations without operations must be to count as one.
-const sameInstanceWithin = 50 * time.Millisecond
-
-// future is the outcome of one forked run.
-type future struct {
-	forkedAt uint64
-	// failed is set if the same check failed, and sameInstance if it did so for the same anomaly.
-	failed, sameInstance bool
-}
-
 // forker runs other futures of the reduced run.
 type forker struct {
 	*explainer
 	request run.Request
 	subject trial
 	anomaly anomaly
-	horizon sim.Time // at which futures stop; 0: they run to their end
-	futures []future
-	forks   uint64 // started so far; each has its own seed
-	// byInstance is set if only futures with the reduced run's own anomaly count as failing.
-	byInstance bool
+	horizon sim.Time                     // at which futures stop; 0: they run to their end
+	points  map[uint64]report.CurvePoint // measured so far, by event
+	forks   uint64                       // started so far; each has its own seed
 }
 
 func (e *explainer) newForker(q run.Request, subject trial) *forker {
-	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject)}
+	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject), points: map[uint64]report.CurvePoint{}}
 	if f.anomaly.located && e.original.Exit == run.ExitSafety {
 		// A check on a prefix may need to see the end of operations that were in flight.
 		for _, slack := range []time.Duration{min(max(f.anomaly.span(), minFutureSlack), maxFutureSlack), 3 * maxFutureSlack} {
@@ -79,50 +66,34 @@ func (f *forker) futuresPerPoint() int {
 
 // measure returns how many of the futures forked at an event fail. It runs them on the first call.
 func (f *forker) measure(event uint64, deadline time.Time) report.CurvePoint {
-	if !slices.ContainsFunc(f.futures, func(x future) bool { return x.forkedAt == event }) {
-		f.fork(event, deadline)
+	if p, ok := f.points[event]; ok {
+		return p
 	}
 	p := report.CurvePoint{At: int64(f.subject.log.timeOf(event)), Event: event}
-	for _, x := range f.futures {
-		if x.forkedAt != event {
-			continue
-		}
-		if p.Total++; x.sameInstance || x.failed && !f.byInstance {
-			p.Failed++
-		}
+	f.addFutures(&p, deadline)
+	// If most futures fail from the start, all of one batch may fail by chance.
+	if start := f.points[1]; p.Failed == p.Total && event <= f.anomaly.event && 2*start.Failed > start.Total {
+		f.addFutures(&p, deadline)
 	}
+	f.points[event] = p
 	return p
 }
 
-func (f *forker) fork(event uint64, deadline time.Time) {
-	futures, firstSeed := make([]*future, f.futuresPerPoint()), f.forks+1
-	f.forks += uint64(len(futures))
-	f.inParallel(len(futures), deadline, func(i int) {
-		t, err := f.runRequest(f.request, harness.Options{Until: f.horizon, ForkAt: event, ForkSeed: firstSeed + uint64(i)})
-		if err == nil && t.outcome != nil {
-			failed := f.failsAlike(t)
-			futures[i] = &future{forkedAt: event, failed: failed, sameInstance: failed && f.isSameInstance(f.anomalyOf(t))}
+// addFutures runs one batch of futures from a point, and adds them to its counts.
+func (f *forker) addFutures(p *report.CurvePoint, deadline time.Time) {
+	n, firstSeed := f.futuresPerPoint(), f.forks+1
+	f.forks += uint64(n)
+	var failed, total atomic.Int64
+	f.inParallel(n, deadline, func(i int) {
+		t, err := f.runRequest(f.request, harness.Options{Until: f.horizon, ForkAt: p.Event, ForkSeed: firstSeed + uint64(i)})
+		if err != nil || t.outcome == nil {
+			return
+		}
+		if total.Add(1); f.failsAlike(t) {
+			failed.Add(1)
 		}
 	})
-	for _, x := range futures {
-		if x != nil {
-			f.futures = append(f.futures, *x)
-		}
-	}
-}
-
-// isSameInstance reports whether a future's anomaly is the reduced run's own: it has the same
-// operations or, for a check that names none, shows at about the same time.
-func (f *forker) isSameInstance(other anomaly) bool {
-	if len(f.anomaly.ops) == 0 {
-		return other.at.Sub(f.anomaly.at).Abs() <= sameInstanceWithin
-	}
-	for _, a := range f.anomaly.ops {
-		if !slices.ContainsFunc(other.ops, func(b history.Op) bool { return a.Client == b.Client && a.Call == b.Call }) {
-			return false
-		}
-	}
-	return true
+	p.Failed, p.Total = p.Failed+int(failed.Load()), p.Total+int(total.Load())
 }
 
 // explain adds the curve and the decisive window.
@@ -131,13 +102,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 	if f.anomaly.located {
 		text = append(text, fmt.Sprintf("The check points to %s (event %d).", f.anomaly.at, f.anomaly.event))
 	}
-	// If most futures fail anyway, their share cannot rise by much.
-	if start := f.measure(1, deadline); start.Total > 0 && 4*start.Failed >= 3*start.Total {
-		text = append(text, fmt.Sprintf("The violation needs no rare timing: %d of %d futures fail even when forked at the first event.", start.Failed, start.Total))
-		if f.byInstance = f.anomaly.located; f.byInstance {
-			text = append(text, "So only futures that repeat this very anomaly count as failing below.")
-		}
-	}
+	f.measure(1, deadline) // first, since it is the most useful point if time is short
 	last, nearEnd := f.anomaly.event+1, f.anomaly.located
 	if p := f.measure(last, deadline); p.Failed < p.Total && f.lastEvent() > last {
 		last, nearEnd = f.lastEvent(), false
@@ -154,7 +119,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 		x.Curve.From, x.Curve.To = first.At, last.At
 		x.Curve.Events, x.Curve.MoreEvents, err = f.decisiveEvents(first.Event, last.Event)
 	case complete:
-		text = append(text, "No moment is decisive: the share of failing futures does not rise.")
+		text = append(text, fmt.Sprintf("No moment is decisive: %d of %d futures fail even when forked at the first event.", c[0].Failed, c[0].Total))
 	default:
 		text = append(text, "Too few futures ran to find the decisive moment; raise -budget.")
 	}
@@ -165,7 +130,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 func (f *forker) curveNote(complete bool) string {
 	note := "A future repeats the reduced run up to an event, and continues with other random choices."
 	if f.horizon > 0 {
-		note += fmt.Sprintf(" It ends at %s.", f.horizon)
+		note += fmt.Sprintf(" It counts as failing if the same check fails by %s.", f.horizon)
 	}
 	if !complete {
 		note += " The search stopped early; a larger -budget narrows the window."
