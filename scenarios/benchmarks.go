@@ -18,6 +18,8 @@ type YCSB struct {
 	Records      int    `toml:"records,omitzero"`       // to begin with; 60
 	Fields       int    `toml:"fields,omitzero"`        // of a record, of 100 characters each; 10
 	Distribution string `toml:"distribution,omitempty"` // zipfian, uniform or latest; that of the workload
+	Indexes      int    `toml:"indexes,omitzero"`       // secondary indexes; 0
+	Locality     string `toml:"locality,omitempty"`     // regional-by-table, regional-by-row or global; none
 }
 
 // Sysbench are the size and the scripts of sysbench: see package sysbench. What is left out has its default there.

@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"os"
 	"slices"
-	"strings"
 
 	"simulacrum/checker"
-	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/db/sql/flow"
 	"simulacrum/simtest/harness"
@@ -31,13 +29,6 @@ func (r reporter) Summarize(out *runs.Result) {
 	out.Faults = append(out.Faults, r.injectionCounts()...)
 	for _, c := range r.RangeEvents {
 		out.Ranges = append(out.Ranges, runs.EventCount{Kind: c.Name, Count: c.N, Wanted: slices.Contains(r.Scenario.Checks.Events, c.Name)})
-	}
-	// Without interactive transactions, an operation with several actions is one batch.
-	interactive := slices.ContainsFunc(r.History.Ops, func(op history.Op) bool { return strings.Contains(op.Gateway, "/") || op.Text != "" })
-	for i := range out.Operations {
-		if c := &out.Operations[i]; c.Kind == harness.Transaction && !interactive {
-			c.Kind = "batch"
-		}
 	}
 	if r.replay != nil && r.replay.loose && !r.Cut {
 		out.Notes = append(out.Notes, r.replay.verdict().Summary)

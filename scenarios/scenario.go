@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/sysbench"
@@ -37,6 +38,8 @@ type Scenario struct {
 	Disk     Disk     `toml:"disk"`
 	Network  Network  `toml:"network"`
 	Knobs    Knobs    `toml:"knobs"`
+
+	SLO *spec.SLO `toml:"slo,omitempty"` // nil: there are no objectives
 }
 
 // Topology is who stands where, and how the data is cut and copied.

@@ -38,6 +38,9 @@ func (all Systems) Check(q run.Request) error { return all.runner().Check(q) }
 // Inputs implements run.InputLister.
 func (all Systems) Inputs(q run.Request) ([]string, error) { return all.runner().Inputs(q) }
 
+// Describe implements run.Describer.
+func (all Systems) Describe(q run.Request) (run.Description, error) { return all.runner().Describe(q) }
+
 // Run implements run.Runner.
 func (all Systems) Run(q run.Request) (*run.Result, error) { return all.runner().Run(q) }
 

@@ -36,6 +36,9 @@ func (s Scenarios) Check(q run.Request) error { return s.runner().Check(q) }
 // Inputs implements run.InputLister.
 func (s Scenarios) Inputs(q run.Request) ([]string, error) { return s.runner().Inputs(q) }
 
+// Describe implements run.Describer.
+func (s Scenarios) Describe(q run.Request) (run.Description, error) { return s.runner().Describe(q) }
+
 // Run implements run.Runner.
 func (s Scenarios) Run(q run.Request) (*run.Result, error) { return s.runner().Run(q) }
 

@@ -11,6 +11,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/measure"
 	"simulacrum/simtest/spec"
 )
 
@@ -49,6 +50,8 @@ type Outcome struct {
 	// Explanation, if set before WriteReport or Conclude, is shown in the report after the verdict.
 	Explanation *report.Explanation
 
+	Measurements *measure.Set // see Options.Measure; nil if the run was cut
+
 	Reporter Reporter // nil if the system adds nothing
 
 	unlocated []string // the checks for whose violations Explain found no event
@@ -84,6 +87,9 @@ func (r *Run) Judge() *Outcome {
 		o.Verdicts = append(o.Verdicts, r.judgePrefix(o)...)
 	} else {
 		o.Verdicts = append(o.Verdicts, r.Deployment.Judge(o)...)
+	}
+	if slo := r.Scenario.SLO; slo != nil && !o.Cut {
+		o.Verdicts = append(o.Verdicts, judgeSLO(slo, o.requests(), r.windowEnd()))
 	}
 	if len(recorded.Ops) > 0 {
 		o.Verdicts = append(o.Verdicts, checker.AvailabilityByRegion(recorded, r.Topology.ClientRegions()))

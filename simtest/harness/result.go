@@ -41,10 +41,10 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 	out := &run.Result{
 		Scenario: o.Scenario.Name, Seed: o.Seed, Topology: world.Describe(o.Topology),
 		Nodes: len(o.Topology.Nodes), Clients: len(o.Topology.Clients), Regions: len(o.Scenario.Topology.Regions),
-		Operations: countOperations(o.History), Latency: checker.LatencyOf(o.History), Notes: o.notes(q),
+		Operations: countOperations(o.History, o.kindNamer()), Latency: checker.LatencyOf(o.History), Notes: o.notes(q),
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
-		Inspection: o.Inspection, Explanation: o.Explanation,
+		Inspection: o.Inspection, Explanation: o.Explanation, Measurements: o.Measurements,
 	}
 	for _, t := range o.Scenario.RoundTrips(o.Setup.Network) {
 		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})
@@ -81,7 +81,7 @@ func (o *Outcome) addVerdicts(out *run.Result) {
 		}
 		shown := run.Verdict{
 			Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary,
-			Confirmed: v.Confirmed, Liveness: slices.Contains(o.Setup.LivenessChecks, v.Check),
+			Confirmed: v.Confirmed, Liveness: v.Check == sloCheck || slices.Contains(o.Setup.LivenessChecks, v.Check),
 		}
 		if v.Valid != checker.OK {
 			shown.Details, shown.Event, shown.Unlocated = v.Details, v.Event, slices.Contains(o.unlocated, v.Check)
@@ -152,9 +152,26 @@ func (o *Outcome) notes(q run.Request) []string {
 // Transaction is the kind under which operations with several actions are counted.
 const Transaction = "transaction"
 
+// kindNamer returns a function that names the kind under which an operation is counted.
+func (o *Outcome) kindNamer() func(*history.Op) string {
+	several := Transaction
+	if n, ok := o.Reporter.(BatchNamer); ok {
+		several = n.BatchName()
+	}
+	return func(op *history.Op) string {
+		switch {
+		case op.Kind != "":
+			return op.Kind
+		case len(op.Actions) == 1:
+			return op.Actions[0].F.String()
+		}
+		return several
+	}
+}
+
 // countOperations counts by kind and outcome: first single actions, then transactions, then the
 // kinds that clients have named. Attempts that were rolled back to a savepoint are not counted.
-func countOperations(h *history.History) []run.OpCount {
+func countOperations(h *history.History, kindOf func(*history.Op) string) []run.OpCount {
 	const transactionRank, namedRank = 1 << 16, 1<<16 + 1
 	var counts []run.OpCount
 	index, rank := map[string]int{}, map[string]int{}
@@ -163,11 +180,11 @@ func countOperations(h *history.History) []run.OpCount {
 		if op.Err == history.Undone {
 			continue
 		}
-		kind, order := Transaction, transactionRank
+		kind, order := kindOf(op), transactionRank
 		if op.Kind != "" {
-			kind, order = op.Kind, namedRank
+			order = namedRank
 		} else if len(op.Actions) == 1 {
-			kind, order = op.Actions[0].F.String(), int(op.Actions[0].F)
+			order = int(op.Actions[0].F)
 		}
 		at, seen := index[kind]
 		if !seen {

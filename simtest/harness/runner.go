@@ -40,6 +40,7 @@ var (
 	_ run.Runner      = Runner{}
 	_ run.InputLister = Runner{}
 	_ Preparer        = Runner{}
+	_ run.Describer   = Runner{}
 )
 
 // Recorded implements run.Runner. A scenario that does not load is named after its file; Check
@@ -73,6 +74,15 @@ func (r Runner) Inputs(q run.Request) ([]string, error) {
 	return append(files, setup.Inputs...), nil
 }
 
+// Describe implements run.Describer.
+func (r Runner) Describe(q run.Request) (run.Description, error) {
+	setup, _, err := r.Prepare(q)
+	if err != nil {
+		return run.Description{}, err
+	}
+	return run.Description{Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String()}, nil
+}
+
 // Run implements run.Runner.
 func (r Runner) Run(q run.Request) (*run.Result, error) {
 	setup, _, err := r.Prepare(q)
@@ -88,7 +98,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 }
 
 func optionsOf(q run.Request) Options {
-	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, BreakAt: q.Break}
+	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, BreakAt: q.Break, Measure: q.Measure}
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

@@ -66,6 +66,15 @@ func (r Runner) Inputs(q run.Request) ([]string, error) {
 	return run.Inputs(runner, q)
 }
 
+// Describe implements run.Describer.
+func (r Runner) Describe(q run.Request) (run.Description, error) {
+	runner, err := r.runnerOf(q.Scenario)
+	if err != nil {
+		return run.Description{}, err
+	}
+	return run.Describe(runner, q)
+}
+
 // Run implements run.Runner.
 func (r Runner) Run(q run.Request) (*run.Result, error) {
 	runner, err := r.runnerOf(q.Scenario)

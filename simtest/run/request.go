@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/simtest/measure"
 	"simulacrum/simtest/watchdog"
 )
 
@@ -34,6 +35,8 @@ type Request struct {
 	Inspect string
 	// Break is the event at which an attached debugger stops; 0: none.
 	Break uint64
+	// Measure asks for Result.Measurements; nil: the run is not measured.
+	Measure *measure.Options
 	// Watchdog is given the run's simulation to watch. Once sets it.
 	Watchdog *watchdog.Watchdog
 }

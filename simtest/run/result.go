@@ -3,6 +3,7 @@ package run
 import (
 	"simulacrum/checker"
 	"simulacrum/checker/report"
+	"simulacrum/simtest/measure"
 )
 
 // Result is what one run gave. Its JSON form is the output of -json and what a
@@ -42,6 +43,8 @@ type Result struct {
 
 	// Explanation is what -explain found.
 	Explanation *report.Explanation `json:"explanation,omitempty"`
+	// Measurements are set if the request asked for them and the run reached its end.
+	Measurements *measure.Set `json:"measurements,omitempty"`
 
 	Spacing     uint64   `json:"-"` // events between two checkpoints
 	Checkpoints []uint64 `json:"-"` // trace hashes

@@ -9,8 +9,8 @@
 // into a Scenario that resolves to the same run, so that the run can be stored, edited and shrunk,
 // and still replays after the generators have changed.
 //
-// The common sections are [topology], [faults], [clocks], [checks], [disk], [network] and [knobs].
-// They mean the same for every system; only their defaults differ. A system adds its own keys and
+// The common sections are [topology], [faults], [clocks], [checks], [disk], [network], [knobs] and
+// [slo]. They mean the same for every system; only their defaults differ. A system adds its own keys and
 // tables with a Section.
 //
 // Bad input is an *Error with the line and a remedy. No key is ignored.

@@ -78,7 +78,7 @@ func (d *document) unknownKey(key toml.Key) error {
 	table, path := d.value.Type().Elem(), key[:len(key)-1]
 	for _, name := range path {
 		f, ok := fieldOf(table, name)
-		if table = f.Type; ok && table.Kind() == reflect.Slice {
+		if table = f.Type; ok && (table.Kind() == reflect.Slice || table.Kind() == reflect.Pointer) {
 			table = table.Elem()
 		}
 		if !ok || table.Kind() != reflect.Struct {

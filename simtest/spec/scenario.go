@@ -25,6 +25,7 @@ type Scenario struct {
 	Disk     Disk     `toml:"disk"`
 	Network  Network  `toml:"network"`
 	Knobs    Knobs    `toml:"knobs"`
+	SLO      *SLO     `toml:"slo,omitempty"` // nil: there are no objectives
 
 	// Sections hold the keys that the system under test adds.
 	Sections []Section `toml:"-"`

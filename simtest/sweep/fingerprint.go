@@ -53,6 +53,9 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	if q.Reference != "" {
 		key = fmt.Appendln(key, "reference", q.Reference)
 	}
+	if q.Measure != nil {
+		key = fmt.Appendln(key, "measure", *q.Measure)
+	}
 	for _, name := range inputs {
 		hash, err := f.hashFile(name)
 		if err != nil {

@@ -55,26 +55,14 @@ func (s *sweeping) run() (int, error) {
 	if err := s.checkJUnit(); err != nil {
 		return 0, err
 	}
-	if o.Budget > 0 {
-		s.deadline = start.Add(o.Budget)
-	}
-	s.progress = newProgress(c, s.trials.size(), s.reused)
-	s.workAll(s.work)
-	s.progress.end()
-	if !s.trials.sharded && !s.stopped && s.err == nil {
-		s.again = s.unreported()
-		s.workAll(s.report)
-	}
+	s.makeMissing()
 	s.mu.Lock() // against runs that go on after Ctrl-C
 	defer s.mu.Unlock()
 	if s.err != nil {
 		return 0, s.err
 	}
-	sum := s.results.summary()
-	if sum.judge(!s.trials.sharded); s.trials.size() == 0 { // more shards than runs
-		sum.Exit, sum.Outcome = run.ExitOK, run.Outcomes[run.ExitOK]
-	}
-	sum.Reused, sum.NotRun, sum.Wall = s.reused, s.trials.size()-s.results.made(), int64(c.Now().Sub(start))
+	sum := s.judged()
+	sum.Wall = int64(c.Now().Sub(start))
 	tell := s.print
 	if o.JSON {
 		tell = s.printLines
@@ -85,6 +73,30 @@ func (s *sweeping) run() (int, error) {
 		return run.ExitStopped, err
 	}
 	return sum.Exit, err
+}
+
+// makeMissing makes the runs that have no result, and then the reports of failures that lack one.
+func (s *sweeping) makeMissing() {
+	if s.opts.Budget > 0 {
+		s.deadline = s.console.Now().Add(s.opts.Budget)
+	}
+	s.progress = newProgress(s.console, s.trials.size(), s.reused)
+	s.workAll(s.work)
+	s.progress.end()
+	if !s.trials.sharded && !s.stopped && s.err == nil {
+		s.again = s.unreported()
+		s.workAll(s.report)
+	}
+}
+
+// judged returns the summary with its exit code. The caller holds s.mu.
+func (s *sweeping) judged() *summary {
+	sum := s.results.summary()
+	if sum.judge(!s.trials.sharded); s.trials.size() == 0 { // more shards than runs
+		sum.Exit, sum.Outcome = run.ExitOK, run.Outcomes[run.ExitOK]
+	}
+	sum.Reused, sum.NotRun = s.reused, s.trials.size()-s.results.made()
+	return sum
 }
 
 // open reads what is kept of the sweep, and makes ready to keep more of it.

@@ -21,10 +21,13 @@ type records struct {
 	number  map[string]int // in names
 	clients map[string]int // as they came, to deal workloads to them; looked up only
 	fields  string         // all, for SELECT and INSERT
+
+	regions       []string       // of the database, the primary one first; nil without a locality
+	clientRegions map[int]string // by the numbers in clients; looked up only
 }
 
 func newYCSB(b *driver.Base) *records {
-	w := &records{Base: b, Chooser: &ycsb.Chooser{Options: b.YCSB.Fill()}, number: map[string]int{}, clients: map[string]int{}}
+	w := &records{Base: b, Chooser: &ycsb.Chooser{Options: b.YCSB.Fill()}, number: map[string]int{}, clients: map[string]int{}, clientRegions: map[int]string{}}
 	for i := range w.Fields {
 		w.fields += fmt.Sprintf(", field%d", i)
 	}
@@ -54,11 +57,12 @@ func (w *records) Setup(t env.Task, c *driver.Client) error {
 	if err := driver.AwaitNodes(t, c); err != nil {
 		return err
 	}
-	columns := strings.ReplaceAll(w.fields, ", ", " VARCHAR(100), ")[len(" VARCHAR(100)"):] + " VARCHAR(100)"
-	if err := w.ExecSetup(t, c, []string{
-		"CREATE TABLE IF NOT EXISTS usertable (ycsb_key VARCHAR(64) PRIMARY KEY" + columns + ")",
-		fmt.Sprintf("ALTER TABLE usertable SPLIT AT VALUES ('user%010d'), ('user%010d'), ('user%010d')", 1<<30, 2<<30, 3<<30),
-	}); err != nil {
+	if w.Locality != "" {
+		if err := w.addRegions(t, c); err != nil {
+			return err
+		}
+	}
+	if err := w.ExecSetup(t, c, w.schema()); err != nil {
 		return err
 	}
 	const rows = 50 // of a statement
@@ -91,7 +95,7 @@ func (w *records) Once(t env.Task, c *driver.Client) driver.Outcome {
 	}
 	me := w.clients[c.Name()]
 	kind := w.Deal(c.Rand, me)
-	record, field := w.Chooser.Choose(c.Rand, me, len(w.names)), c.Rand.IntN(w.Fields)
+	record, field := w.chooseRecord(t, c, me), c.Rand.IntN(w.Fields)
 	var o driver.Outcome
 	switch kind {
 	case ycsb.Read:

@@ -42,10 +42,14 @@ type Base struct {
 	values     int64    // the last value that was given out
 	wanted     []string // kinds that committed transactions must do in a run
 	attempts   int      // of all transactions
+	retries    int      // attempts after the first of a transaction
 	rolledBack int      // transactions that their clients did not want
 
 	StatementsByCommit map[history.Timestamp][]string // SQL statements of committed transactions; looked up only
 }
+
+// Retries returns how often transactions have been restarted so far.
+func (b *Base) Retries() int { return b.retries }
 
 // NextValue returns a value that no client has written.
 func (b *Base) NextValue() int64 { b.values++; return b.values }

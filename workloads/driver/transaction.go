@@ -84,6 +84,7 @@ func (b *Base) Transact(t env.Task, c *Client, o TxnOptions, fn func(x *Transact
 // begin begins an attempt. Of the one before nothing is left.
 func (x *Transaction) begin(tx Tx) {
 	if x.attempts++; x.attempts > 1 {
+		x.retries++
 		x.undo(x.Op.Actions)
 		x.reportContradictions()
 	}

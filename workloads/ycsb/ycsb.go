@@ -14,7 +14,18 @@ type Options struct {
 	Fields   int    // of a record, of 100 characters each
 	// Distribution is "zipfian", "uniform" or "latest", or that of the workload.
 	Distribution string
+	// Indexes is the number of secondary indexes. The i-th is on field i modulo Fields.
+	Indexes int
+	// Locality is the table's locality in a multi-region database, or "" for a database without regions.
+	Locality string
 }
+
+// The values of Options.Locality.
+const (
+	RegionalByTable = "regional-by-table"
+	RegionalByRow   = "regional-by-row"
+	Global          = "global"
+)
 
 // Fill replaces zero fields by the defaults.
 func (o Options) Fill() Options {
@@ -40,6 +51,10 @@ func (o Options) Validate() error {
 		return fmt.Errorf("ycsb.records = %d: use 1 to 100000", o.Records)
 	case o.Fields < 1 || o.Fields > 100:
 		return fmt.Errorf("ycsb.fields = %d: use 1 to 100", o.Fields)
+	case o.Indexes < 0 || o.Indexes > 16:
+		return fmt.Errorf("ycsb.indexes = %d: use 0 to 16", o.Indexes)
+	case !slices.Contains([]string{"", RegionalByTable, RegionalByRow, Global}, o.Locality):
+		return fmt.Errorf("ycsb.locality = %q: use %s, %s or %s, or omit it", o.Locality, RegionalByTable, RegionalByRow, Global)
 	case o.Distribution != "" && !slices.Contains(distributions[:], o.Distribution):
 		return fmt.Errorf("ycsb.distribution = %q: use %s, or leave it out for that of the workload", o.Distribution, strings.Join(distributions[:], ", "))
 	}

@@ -50,8 +50,8 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 		row("latency", latencyText(r.Latency))
 	}
 	for _, v := range r.Verdicts {
-		if v.Check == "availability" && v.Exit() == run.ExitOK {
-			row("availability", limitLines(wrap(OneLine(v.Summary)), 2))
+		if (v.Check == "availability" || v.Check == "slo") && v.Exit() == run.ExitOK {
+			row(v.Check, limitLines(wrap(OneLine(v.Summary)), 2))
 		}
 	}
 	row("notes", notesText(r.Notes))

@@ -1,0 +1,86 @@
+package experiments
+
+import (
+	"bytes"
+	"io/fs"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/experiment"
+	"simulacrum/simtest/measure"
+	"simulacrum/simtest/run"
+	"simulacrum/workloads/driver"
+)
+
+func simulate(t *testing.T, args ...string) (exit int, text string) {
+	var out bytes.Buffer
+	c := &experiment.Commands{Console: &output.Console{Out: &out, Err: &out, Now: time.Now}, Runner: runner.Scenarios{},
+		Build: func() (string, error) { return "test", nil }, BuiltIn: Files()}
+	return c.Experiment(append(args, "-out", t.TempDir())), out.String()
+}
+
+// With -jobs 0 every variant is generated and validated, but none is run.
+func TestVariantsAreValid(t *testing.T) {
+	names, err := fs.Glob(Files(), "*.toml")
+	if err != nil || len(names) == 0 {
+		t.Fatalf("found %v: %v", names, err)
+	}
+	for _, file := range names {
+		for _, quick := range []string{"-quick=false", "-quick"} {
+			if exit, text := simulate(t, run.Stem(file), quick, "-jobs=0"); exit != run.ExitVacuous || !strings.HasPrefix(text, run.Stem(file)) {
+				t.Errorf("%s %s: exit code %d\n%s", file, quick, exit, text)
+			}
+		}
+	}
+}
+
+// These two cover the YCSB options for indexes and localities.
+func TestQuickForms(t *testing.T) {
+	for _, name := range []string{"parallel-commits", "localities"} {
+		if exit, text := simulate(t, name, "-quick", "-seeds=1-1"); exit != run.ExitOK {
+			t.Errorf("exit code %d\n%s", exit, text)
+		}
+	}
+}
+
+func TestMeasuringKeepsTheTrace(t *testing.T) {
+	q := run.Request{Scenario: "contention", Seed: 1, Duration: 10 * time.Second}
+	plain, err := run.Once(runner.Scenarios{}, q, false)
+	if err != nil {
+		t.Fatal(err)
+	}
+	values := func(warmup time.Duration) map[string]float64 {
+		q.Measure = &measure.Options{Warmup: warmup}
+		r, err := run.Once(runner.Scenarios{}, q, false)
+		if err != nil || r.Trace != plain.Trace || r.Measurements == nil || plain.Measurements != nil {
+			t.Fatalf("trace %s without measuring, and with it: %+v, %v", plain.Trace, r, err)
+		}
+		totals := map[string]float64{}
+		for _, v := range r.Measurements.Values {
+			if v.Key == (measure.Key{Metric: v.Metric}) {
+				totals[v.Metric] = v.Value
+			}
+		}
+		return totals
+	}
+	whole, late := values(0), values(7300*time.Millisecond)
+	for _, m := range measure.Metrics() {
+		if _, ok := whole[m.Name]; !ok {
+			t.Errorf("%s was not measured", m.Name)
+		}
+	}
+	for _, counter := range []string{measure.Retries, measure.CrossRegionBytes} {
+		if late[counter] >= whole[counter] {
+			t.Errorf("%s: %v in the whole run, and %v after the warm-up", counter, whole[counter], late[counter])
+		}
+	}
+}
+
+func TestRollbacksAreRecognized(t *testing.T) {
+	if got := driver.ErrRollback.Error(); got != measure.RolledBack {
+		t.Errorf("workloads record a rollback as %q, but package measure expects %q", got, measure.RolledBack)
+	}
+}

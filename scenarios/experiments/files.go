@@ -1,0 +1,12 @@
+package experiments
+
+import (
+	"embed"
+	"io/fs"
+)
+
+//go:embed *.toml
+var files embed.FS
+
+// Files returns the experiments, each as NAME.toml.
+func Files() fs.FS { return files }

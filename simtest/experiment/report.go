@@ -1,0 +1,204 @@
+package experiment
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"time"
+
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/measure"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/sweep"
+)
+
+// ExitExpectation is the exit code of an experiment whose runs passed but whose results are not the
+// expected ones.
+const ExitExpectation = 8
+
+// report is the result of a comparison or an experiment. Its JSON form is the output of -json.
+type report struct {
+	Name    string `json:"name"`
+	Doc     string `json:"doc,omitempty"`
+	Notes   string `json:"notes,omitempty"`
+	Exit    int    `json:"exit"`
+	Outcome string `json:"outcome"`
+	Command string `json:"command"`
+
+	Runs   int      `json:"runs"`
+	Reused int      `json:"reused"`
+	NotRun int      `json:"not_run"`
+	Shard  string   `json:"shard,omitempty"` // a shard reports no measures
+	Seeds  []uint64 `json:"seeds"`           // those that every variant has measured
+
+	Parity   *parity    `json:"parity,omitempty"` // only in a comparison
+	Axes     []string   `json:"axes,omitempty"`   // only in an experiment
+	Variants []*variant `json:"variants"`
+	Rows     []*row     `json:"measures"`
+
+	Expectations []finding `json:"expectations,omitempty"`
+	Published    []finding `json:"published,omitempty"`
+
+	Failures []sweep.Failure `json:"failures,omitempty"`
+	Warnings []string        `json:"warnings,omitempty"`
+	Files    []string        `json:"files,omitempty"`
+
+	timelines []string // the metrics whose series the page shows
+}
+
+// variant is one of the scenarios that are run.
+type variant struct {
+	Label    string          `json:"label"`
+	Scenario string          `json:"scenario"`        // name or file
+	Cases    []string        `json:"cases,omitempty"` // of an experiment, one label for each axis
+	Outcomes map[string]int  `json:"outcomes"`        // of its runs
+	Window   *measure.Period `json:"window,omitempty"`
+
+	sets   []*measure.Set            // by the index of the seed in report.Seeds
+	values []map[measure.Key]float64 // likewise
+}
+
+// row is one measure, with an estimate for each variant. An estimate is nil without data.
+type row struct {
+	Name string `json:"name"`
+	measure.Key
+	Unit      string      `json:"unit,omitempty"`
+	Estimates []*estimate `json:"estimates"`
+}
+
+// addResults records the outcome of the sweep, and the measurements of the seeds that all variants have.
+func (r *report) addResults(c *sweep.Collection, o *flags.Options) {
+	r.setExit(c.Exit)
+	r.Runs, r.Reused, r.NotRun = len(c.Results), c.Reused, c.NotRun
+	r.Failures, r.Warnings = c.Failures, append(r.Warnings, c.Warnings...)
+	r.Seeds, r.Rows = []uint64{}, []*row{}
+	bySeed := map[uint64][]*measure.Set{}
+	for _, v := range r.Variants {
+		v.Outcomes = map[string]int{}
+		for _, result := range c.Results {
+			if result.Scenario != v.Scenario {
+				continue
+			}
+			v.Outcomes[result.Outcome]++
+			if result.Measurements != nil {
+				bySeed[result.Seed] = append(bySeed[result.Seed], result.Measurements)
+			}
+		}
+	}
+	if o.Shards > 0 {
+		r.Shard = fmt.Sprintf("%d/%d", o.Shard, o.Shards)
+		return
+	}
+	for _, seed := range slices.Sorted(maps.Keys(bySeed)) {
+		if sets := bySeed[seed]; len(sets) == len(r.Variants) {
+			r.Seeds = append(r.Seeds, seed)
+			for i, v := range r.Variants {
+				v.addSet(sets[i])
+			}
+		}
+	}
+	r.addWarnings(int(o.Last - o.First + 1))
+	if len(r.Seeds) == 0 {
+		r.setExit(run.Gravest(r.Exit, run.ExitVacuous))
+	}
+}
+
+func (r *report) addWarnings(seeds int) {
+	if len(r.Seeds) < seeds {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("only %d of %d seeds have measurements for every variant; the others are left out", len(r.Seeds), seeds))
+	}
+	if len(r.Failures) > 0 && len(r.Seeds) > 0 {
+		r.Warnings = append(r.Warnings, "the figures include runs that failed a check")
+	}
+	for _, v := range r.Variants {
+		var latest time.Duration
+		for _, s := range v.sets {
+			latest = max(latest, s.FirstAnswer)
+		}
+		if v.Window != nil && latest > v.Window.From+time.Second {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s: one run had its first answer at T+%v, so its set-up is part of the figures; raise -warmup", v.Label, latest.Round(100*time.Millisecond)))
+		}
+	}
+}
+
+func (r *report) setExit(code int) {
+	switch r.Exit = code; code {
+	case ExitExpectation:
+		r.Outcome = "expectation failed"
+	case run.ExitStopped:
+		r.Outcome = "stopped"
+	default:
+		r.Outcome = run.Outcomes[code]
+	}
+}
+
+func (v *variant) addSet(s *measure.Set) {
+	values := map[measure.Key]float64{}
+	for _, value := range s.Values {
+		values[value.Key] = value.Value
+	}
+	v.Window, v.sets, v.values = &s.Window, append(v.sets, s), append(v.values, values)
+}
+
+// sample returns the variant's values for a key. If some seed has an additive metric, the seeds
+// without it count as zero: skipping them would overstate the mean.
+func (v *variant) sample(key measure.Key) sample {
+	missing := math.NaN()
+	has := func(values map[measure.Key]float64) bool { _, ok := values[key]; return ok }
+	if m, _ := measure.Lookup(key.Metric); m.Additive && slices.ContainsFunc(v.values, has) {
+		missing = 0
+	}
+	s := make(sample, len(v.values))
+	for i, values := range v.values {
+		if s[i] = missing; has(values) {
+			s[i] = values[key]
+		}
+	}
+	return s
+}
+
+// addRow adds the estimates of a measure.
+func (r *report) addRow(name string, key measure.Key) *row {
+	m, _ := measure.Lookup(key.Metric)
+	added := &row{Name: name, Key: key, Unit: m.Unit}
+	for _, v := range r.Variants {
+		added.Estimates = append(added.Estimates, v.sample(key).estimate())
+	}
+	r.Rows = append(r.Rows, added)
+	return added
+}
+
+// measuredKeys returns the keys that some run has, ordered by operation, region and metric.
+func (r *report) measuredKeys() []measure.Key {
+	keys, rank := map[measure.Key]bool{}, map[string]int{}
+	for _, v := range r.Variants {
+		for _, values := range v.values {
+			for key := range values {
+				keys[key] = true
+			}
+		}
+	}
+	for i, m := range measure.Metrics() {
+		rank[m.Name] = i
+	}
+	return slices.SortedFunc(maps.Keys(keys), func(a, b measure.Key) int {
+		return cmp.Or(cmp.Compare(a.Phase, b.Phase), cmp.Compare(a.Operation, b.Operation), cmp.Compare(a.Region, b.Region),
+			cmp.Compare(rank[a.Metric], rank[b.Metric]), cmp.Compare(a.Metric, b.Metric))
+	})
+}
+
+// distinct returns the sorted non-empty values of one field of the keys.
+func distinct(keys []measure.Key, field func(measure.Key) string) []string {
+	seen := map[string]bool{}
+	for _, key := range keys {
+		seen[field(key)] = true
+	}
+	delete(seen, "")
+	return slices.Sorted(maps.Keys(seen))
+}
+
+func operationOf(k measure.Key) string { return k.Operation }
+
+func regionOf(k measure.Key) string { return k.Region }

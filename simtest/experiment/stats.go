@@ -1,0 +1,70 @@
+package experiment
+
+import "math"
+
+// estimate is the mean of a measure over seeds.
+type estimate struct {
+	N    int     `json:"n"` // seeds that have a value
+	Mean float64 `json:"mean"`
+	// Margin is half the width of the mean's 95 % confidence interval, or nil for a single seed.
+	Margin *float64 `json:"ci95,omitempty"`
+	// Change compares the measure with that of the first scenario of a comparison.
+	Change *change `json:"change,omitempty"`
+}
+
+// change is the mean of the differences between two variants, seed by seed.
+type change struct {
+	Mean   float64  `json:"mean"`
+	Margin *float64 `json:"ci95,omitempty"`
+	// Significant is set if the confidence interval excludes zero.
+	Significant bool `json:"significant"`
+}
+
+// sample has one value for each seed. NaN stands for a seed without a value.
+type sample []float64
+
+// estimate returns the mean with Student's confidence interval, or nil if no seed has a value.
+func (s sample) estimate() *estimate {
+	var n, mean, squares float64 // Welford's algorithm, which is exact for equal values
+	for _, v := range s {
+		if math.IsNaN(v) {
+			continue
+		}
+		n++
+		delta := v - mean
+		mean += delta / n
+		squares += delta * (v - mean)
+	}
+	if n == 0 {
+		return nil
+	}
+	e := &estimate{N: int(n), Mean: mean}
+	if n > 1 {
+		e.Margin = new(studentT(e.N-1) * math.Sqrt(squares/(n-1)/n))
+	}
+	return e
+}
+
+// changeFrom returns the paired difference from base, or nil if no seed has both values.
+func (s sample) changeFrom(base sample) *change {
+	differences := make(sample, len(s))
+	for i := range s {
+		differences[i] = s[i] - base[i]
+	}
+	e := differences.estimate()
+	if e == nil {
+		return nil
+	}
+	return &change{Mean: e.Mean, Margin: e.Margin, Significant: e.Margin != nil && math.Abs(e.Mean) > *e.Margin}
+}
+
+// studentT returns the 97.5th percentile of Student's t distribution.
+func studentT(degrees int) float64 {
+	exact := [...]float64{12.706, 4.303, 3.182, 2.776, 2.571, 2.447, 2.365, 2.306, 2.262, 2.228}
+	if degrees <= len(exact) {
+		return exact[degrees-1]
+	}
+	// The Cornish-Fisher expansion (Abramowitz and Stegun 26.7.5) is within 0.001 from here on.
+	n := float64(degrees)
+	return 1.959964 + 2.372272/n + 2.822499/(n*n) + 2.555850/(n*n*n)
+}

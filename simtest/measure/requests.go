@@ -1,0 +1,148 @@
+package measure
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+)
+
+// RolledBack is the error of a transaction that its client chose to roll back. Such a transaction
+// counts neither as an answered operation nor as an error.
+const RolledBack = "rolled back by its client"
+
+// Requests is a history with the kind of each operation and the region of each client.
+type Requests struct {
+	History *history.History
+	KindOf  func(*history.Op) string
+	Regions map[string]string // by client
+}
+
+// Select returns the requests of one kind from one region; "" selects all.
+func (r Requests) Select(kind, region string) []*history.Op {
+	var ops []*history.Op
+	for i := range r.History.Ops {
+		op := &r.History.Ops[i]
+		if isRequest(op) && (region == "" || r.Regions[op.Client] == region) && (kind == "" || r.KindOf(op) == kind) {
+			ops = append(ops, op)
+		}
+	}
+	return ops
+}
+
+func isRequest(op *history.Op) bool { return op.Err != history.Undone && op.Err != RolledBack }
+
+// Kinds returns the kinds of the requests that began in a period, sorted.
+func (r Requests) Kinds(p Period) []string {
+	kinds := map[string]bool{}
+	for _, op := range r.Select("", "") {
+		if p.Contains(op.Call) {
+			kinds[r.KindOf(op)] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(kinds))
+}
+
+// Downtime returns the total and the longest length of the outages that the clients of a region
+// ("" for all) saw within a period. ok is false if they had no request outstanding in it.
+func (r Requests) Downtime(region string, p Period) (total, longest time.Duration, ok bool) {
+	overlaps := func(op *history.Op) bool { return op.Call < int64(p.To) && op.Return >= int64(p.From) }
+	if !slices.ContainsFunc(r.Select("", region), overlaps) {
+		return 0, 0, false
+	}
+	include := func(client string) bool { return region == "" || r.Regions[client] == region }
+	for _, outage := range checker.UptimeOf(r.History, include).Outages {
+		if d := min(time.Duration(outage.To), p.To) - max(time.Duration(outage.From), p.From); d > 0 {
+			total, longest = total+d, max(longest, d)
+		}
+	}
+	return total, longest, true
+}
+
+// Measure returns the metrics that come from the history, for the window and for each phase.
+func (r Requests) Measure(window Period, phases []Period) *Set {
+	s := &Set{Window: window}
+	regions := append([]string{""}, slices.Compact(slices.Sorted(maps.Values(r.Regions)))...)
+	for _, p := range append([]Period{window}, phases...) {
+		kinds := append([]string{""}, r.Kinds(p)...)
+		for _, region := range regions {
+			for _, kind := range kinds {
+				s.addOperations(Key{Operation: kind, Region: region, Phase: p.Name}, r.Select(kind, region), p)
+			}
+			if total, longest, ok := r.Downtime(region, p); ok {
+				key := Key{Region: region, Phase: p.Name}
+				s.add(Availability, key, 100*float64(p.To-p.From-total)/float64(p.To-p.From))
+				s.add(LongestOutage, key, longest.Seconds())
+			}
+		}
+	}
+	s.addSeries(r.Select("", ""))
+	return s
+}
+
+func (s *Set) add(metric string, key Key, value float64) {
+	key.Metric = metric
+	s.Values = append(s.Values, Value{key, value})
+}
+
+// addOperations adds throughput, errors and latency. Latency covers the operations that began in
+// the period, so that a slow operation is not dropped because it ended after the period.
+func (s *Set) addOperations(key Key, ops []*history.Op, p Period) {
+	var latencies []int64
+	completed, failed := 0, 0
+	for _, op := range ops {
+		answered := checker.Answered(op)
+		if answered && p.Contains(op.Return) {
+			completed++
+		}
+		switch {
+		case !p.Contains(op.Call):
+		case answered:
+			latencies = append(latencies, op.Return-op.Call)
+		default:
+			failed++
+		}
+	}
+	s.add(Throughput, key, float64(completed)/(p.To-p.From).Seconds())
+	s.add(Errors, key, float64(failed))
+	if len(latencies) > 0 {
+		slices.Sort(latencies)
+		s.add(P50, key, percentileMillis(latencies, 50))
+		s.add(P90, key, percentileMillis(latencies, 90))
+		s.add(P99, key, percentileMillis(latencies, 99))
+	}
+}
+
+// percentileMillis returns the nearest-rank percentile of sorted nanoseconds, in milliseconds.
+func percentileMillis(sorted []int64, percent int) float64 {
+	return float64(sorted[(len(sorted)*percent+99)/100-1]) / 1e6
+}
+
+// addSeries adds throughput and latency over time, by the time of the answers.
+func (s *Set) addSeries(ops []*history.Op) {
+	step := s.Step()
+	buckets := make([][]int64, s.Window.To/step) // a partial last step is dropped
+	for _, op := range ops {
+		if !checker.Answered(op) {
+			continue
+		}
+		if at := time.Duration(op.Return); s.FirstAnswer == 0 || at < s.FirstAnswer {
+			s.FirstAnswer = at
+		}
+		if i := op.Return / int64(step); i < int64(len(buckets)) {
+			buckets[i] = append(buckets[i], op.Return-op.Call)
+		}
+	}
+	throughput, latency := Series{Metric: Throughput}, Series{Metric: P90}
+	for i, latencies := range buckets {
+		middle := (time.Duration(i)*step + step/2).Seconds()
+		throughput.Points = append(throughput.Points, Point{middle, float64(len(latencies)) / step.Seconds()})
+		if len(latencies) > 0 {
+			slices.Sort(latencies)
+			latency.Points = append(latency.Points, Point{middle, percentileMillis(latencies, 90)})
+		}
+	}
+	s.Series = append(s.Series, throughput, latency)
+}

@@ -1,0 +1,21 @@
+package run
+
+// Description holds the scenario of a request in two forms, both as TOML.
+type Description struct {
+	Scenario string // with the defaults filled in
+	Pinned   string // also with the draws of the request's seed
+}
+
+// Describer is implemented by a Runner that can print a scenario without running it.
+type Describer interface {
+	// Describe returns the request's scenario. A mistake in the input is a *UsageError.
+	Describe(Request) (Description, error)
+}
+
+// Describe returns the scenario of a request. It fails if the runner is not a Describer.
+func Describe(r Runner, q Request) (Description, error) {
+	if d, ok := r.(Describer); ok {
+		return d.Describe(q)
+	}
+	return Description{}, &UsageError{File: q.Scenario, What: "the runner cannot describe its scenarios", Remedy: "implement run.Describer"}
+}
