@@ -152,6 +152,9 @@ func (r *report) sections() []section {
 	add := func(title string, byOperation, byRegion bool, metrics ...string) {
 		s := section{title: title}
 		for _, each := range r.Rows {
+			if byOperation && each.isZero() { // an operation that never succeeded shows only as errors
+				continue
+			}
 			if (each.Operation != "") == byOperation && (each.Region != "") == byRegion && slices.Contains(metrics, each.Metric) {
 				s.rows = append(s.rows, each)
 			}
@@ -166,4 +169,9 @@ func (r *report) sections() []section {
 	add("by operation", true, false, measure.Throughput, measure.P50, measure.P99)
 	add("by operation and client region", true, true, measure.P50, measure.P99)
 	return sections
+}
+
+// isZero reports whether no variant has a value other than zero.
+func (r *row) isZero() bool {
+	return !slices.ContainsFunc(r.Estimates, func(e *estimate) bool { return e != nil && e.Mean != 0 })
 }
