@@ -43,9 +43,11 @@ type coordinator struct {
 	state txnState
 	err   *kv.Error // why, in txnRetry and txnFailed
 	busy  env.Semaphore
-	sent  bool           // the attempt has sent a batch
-	clean kv.TxnID       // what was cleaned up already
-	watch kv.TxnObserver // may be nil
+	sent  bool // the attempt has sent a batch
+	// accessed is set once any attempt has read or written data.
+	accessed bool
+	clean    kv.TxnID       // what was cleaned up already
+	watch    kv.TxnObserver // may be nil
 
 	// The links of the chain, from the first that is asked to the last.
 	heart  heartbeater
@@ -136,6 +138,7 @@ func (c *coordinator) send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 		return kv.ErrorResponse(err)
 	}
 	c.sent = true
+	c.accessed = c.accessed || et == nil || len(ba.Requests) > 1
 	before := c.seq.last
 	br := c.heart.Send(t, &sent.batch)
 	if br.Txn != nil {
@@ -281,7 +284,7 @@ func (c *coordinator) committed(t env.Task) *kv.Error {
 		ts = c.txn.ReadTS
 	}
 	switch {
-	case c.txn.CommitWait:
+	case c.txn.CommitWait && c.accessed: // without reads and writes, no transaction can be ordered wrongly against it
 		ts = ts.Add(c.s.clock.MaxOffset())
 	case ts.LessEq(c.s.clock.Last()):
 		return nil

@@ -16,7 +16,7 @@ func (c *coordinator) Leaf(t env.Task) (*kv.Leaf, *kv.Error) {
 	if err := c.refused(); err != nil {
 		return nil, err
 	}
-	c.sent = true
+	c.sent, c.accessed = true, true
 	for len(c.pipe.inFlight) > 0 {
 		txn := c.copyTxn()
 		txn.Sequence = c.seq.last

@@ -32,7 +32,7 @@ type DB struct {
 	rows   map[catalog.ID][]row
 	saved  map[catalog.ID][]row // at BEGIN, which ROLLBACK takes back to
 	keys   map[catalog.ID]map[catalog.IndexID]map[string]int
-	nextID int64 // of rows without a primary key
+	nextID int64 // the last value of unique_rowid
 }
 
 // row is a row with the values of all columns of its table, in the order of the descriptor.
@@ -182,7 +182,7 @@ func (x *runner) statement(p *plan.Plan, r *Result) error {
 // query runs a node and hands on its rows.
 func (x *runner) query(n plan.Node, out func([]types.Datum)) (int64, error) {
 	c := &exec.Context{Budget: &exec.Budget{Limit: 1 << 30}, Virtual: x.virtual, Sizes: x.db.Sizes}
-	c.Eval = &scalar.Context{Settings: x.settings, Session: &session{c: c}, TxnStart: 1e15, StatementStart: 1e15}
+	c.Eval = &scalar.Context{Settings: x.settings, Session: &session{db: x.db, c: c}, TxnStart: 1e15, StatementStart: 1e15}
 	x.c = c
 	rows, _, err := c.Run(&plan.Plan{Root: x.local(n)}, exec.RunOptions{Out: func(b *types.Batch) error {
 		if out != nil {
@@ -205,6 +205,7 @@ func rowOf(b *types.Batch, i int) []types.Datum {
 
 // session answers what expressions ask of a connection.
 type session struct {
+	db     *DB
 	c      *exec.Context
 	random uint64
 }
@@ -221,7 +222,11 @@ func unsupported(what string) error {
 }
 
 func (s *session) Sequence(f string, _ []types.Datum) (types.Datum, error) {
-	return nil, unsupported(f)
+	if f != "unique_rowid" {
+		return nil, unsupported(f)
+	}
+	s.db.nextID++
+	return types.Int(s.db.nextID), nil
 }
 func (s *session) Catalog(f string, _ []types.Datum) (types.Datum, error) { return nil, unsupported(f) }
 func (s *session) Setting(name string, _ *string, _ bool) (string, error) {

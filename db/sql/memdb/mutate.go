@@ -110,10 +110,6 @@ func full(n *plan.Mutate, r row) row {
 func (x *runner) valid(n *plan.Mutate, now row, at func(scalar.Col) types.Datum) error {
 	for i, id := range n.Columns {
 		c := n.Table.Column(id)
-		if now[i] == nil && c.Hidden && c.Name == "rowid" {
-			x.db.nextID++
-			now[i] = types.Int(x.db.nextID)
-		}
 		if now[i] == nil && c.NotNull {
 			return n.NullError(c)
 		}

@@ -272,13 +272,14 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 func (e *Editor) removeColumn(t *catalog.Table, col *catalog.Column, cascade bool) error {
 	id, name := col.ID, col.Name
 	computed := func(o catalog.Column) bool { return slices.Contains(columnsOf(o.Computed), name) }
+	var removed []catalog.Index
 	t.Indexes = slices.DeleteFunc(t.Indexes, func(x catalog.Index) bool {
 		gone := inKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(columnsOf(x.Predicate), name) ||
 			slices.ContainsFunc(t.Columns, func(o catalog.Column) bool {
 				return computed(o) && (inKey(&x, o.ID) || slices.Contains(x.Storing, o.ID))
 			})
 		if gone {
-			e.Garbage = append(e.Garbage, indexSpan(t, &x))
+			e.Garbage, removed = append(e.Garbage, indexSpan(t, &x)), append(removed, x)
 		}
 		return gone
 	})
@@ -290,6 +291,9 @@ func (e *Editor) removeColumn(t *catalog.Table, col *catalog.Column, cascade boo
 		}
 	}
 	t.Columns = slices.DeleteFunc(t.Columns, func(o catalog.Column) bool { return o.ID == id || computed(o) })
+	for i := range removed {
+		dropExpressionColumns(t, &removed[i])
+	}
 	return nil
 }
 

@@ -320,12 +320,16 @@ func (e *Editor) removeIndex(t *catalog.Table, at int, cascade bool) error {
 		return err
 	}
 	e.Garbage = append(e.Garbage, indexSpan(t, &x))
-	for _, c := range x.Columns { // columns of expressions go with their last index
-		if col := t.Column(c.Column); col.Virtual && col.Hidden && !slices.ContainsFunc(t.Indexes, func(o catalog.Index) bool { return inKey(&o, col.ID) }) {
-			t.Columns = slices.DeleteFunc(t.Columns, func(o catalog.Column) bool { return o.ID == c.Column })
-		}
-	}
+	dropExpressionColumns(t, &x)
 	return nil
+}
+
+// dropExpressionColumns removes the hidden columns for the expressions of a removed index, unless
+// another index uses them.
+func dropExpressionColumns(t *catalog.Table, removed *catalog.Index) {
+	t.Columns = slices.DeleteFunc(t.Columns, func(c catalog.Column) bool {
+		return c.Hidden && c.Virtual && inKey(removed, c.ID) && !slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return inKey(&x, c.ID) })
+	})
 }
 
 // truncate empties tables, and with cascade those that refer to them.

@@ -147,7 +147,7 @@ func (c *Catalog) createTable(s *tree.CreateTable) error {
 	}
 	i := slices.IndexFunc(cons, func(d *tree.ConstraintDef) bool { return d.Kind == "PRIMARY KEY" })
 	if i < 0 {
-		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: "rowid", Type: types.IntType, State: catalog.Public, NotNull: true, Hidden: true})
+		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: "rowid", Type: types.IntType, State: catalog.Public, NotNull: true, Hidden: true, Default: "unique_rowid()"})
 		t.NextColumn++
 		cons = append([]*tree.ConstraintDef{{Kind: "PRIMARY KEY", Columns: []tree.IndexElem{{Name: "rowid"}}}}, cons...)
 	} else {
