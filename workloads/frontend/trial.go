@@ -21,7 +21,7 @@ func exercises() []exercise {
 		{"syntax", (*trial).syntax}, {"statements", (*trial).statements}, {"copy", (*trial).copyData}, {"formats", (*trial).formats},
 		{"protocol", (*trial).protocol}, {"variables", (*trial).variables}, {"cluster-settings", (*trial).clusterSettings},
 		{"catalogs", (*trial).catalogs}, {"privileges", (*trial).privileges}, {"administration", (*trial).administration},
-		{"session-objects", (*trial).sessionObjects},
+		{"session-objects", (*trial).sessionObjects}, {"prepared-lookups", (*trial).preparedLookups},
 	}
 }
 

@@ -27,6 +27,7 @@ var oracles = []oracle{
 	{"identities", 16, (*Suite).identities},
 	{"limits", 10, (*Suite).limits},
 	{"parameters", 3, (*Suite).parameters},
+	{"lookups", 3, (*Suite).lookups},
 	{"writes", 3, (*Suite).writes},
 	{"effects", 12, (*Suite).effects},
 	{"expressions", 3, (*Suite).expressions},
@@ -197,6 +198,23 @@ func (s *Suite) parameters() Comparison {
 		}
 		for range 2 {
 			r.same(want, r.try(execute), stillOrdered(q, parts[0]), "constants against parameters")
+		}
+		r.try("DEALLOCATE " + name)
+	}}
+}
+
+// lookups runs one prepared statement with several arguments, and compares each result with that of
+// the same query with constants. A plan or result that is cached for one value must not serve another.
+func (s *Suite) lookups() Comparison {
+	l := s.gen.Lookup(s.table())
+	return Comparison{check: func(r *run, _ []string) {
+		s.prepared++
+		name := "generated" + strconv.Itoa(s.prepared)
+		if r.try("PREPARE "+name+" AS "+l.SQL).Code != "" {
+			return
+		}
+		for _, arguments := range l.Arguments {
+			r.same(r.try(l.With(arguments)), r.try("EXECUTE "+name+" ("+strings.Join(arguments, ", ")+")"), false, "constants against parameters")
 		}
 		r.try("DEALLOCATE " + name)
 	}}

@@ -37,7 +37,7 @@ func (s *Suite) Schema() []string { return slices.Clone(s.schema) }
 func (s *Suite) ChooseOracle(rng *rand.Rand) string {
 	var names []string
 	for _, o := range oracles {
-		if !s.inMemory || o.name != "distributed" && o.name != "parameters" {
+		if !s.inMemory || !slices.Contains([]string{"distributed", "parameters", "lookups"}, o.name) {
 			names = append(names, slices.Repeat([]string{o.name}, o.weight)...)
 		}
 	}

@@ -1,11 +1,13 @@
 package conn_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -68,4 +70,27 @@ func TestPointSeesOtherNodes(t *testing.T) {
 		return nil
 	})
 	run("a | b | c 1 | NULL | 3 SELECT 1")
+}
+
+// TestPointReadFollowsArguments checks that a plan which was made for the first arguments of a prepared
+// statement does not serve later ones.
+func TestPointReadFollowsArguments(t *testing.T) {
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
+		if err == nil {
+			err = c.Query(task, "CREATE TABLE t (k INT PRIMARY KEY); INSERT INTO t VALUES (1), (2), (3)", &client.Result{})
+		}
+		if err == nil {
+			err = c.Prepare(task, "s", "SELECT k FROM t WHERE k IN ($1, $2)", nil)
+		}
+		for k := types.Int(1); k <= 3 && err == nil; k++ {
+			var r client.Result
+			err = c.Run(task, "s", []types.Datum{k, nil}, &r)
+			if got, want := fmt.Sprint(r.Texts()), fmt.Sprintf("[[%d]]", k); got != want {
+				t.Errorf("got %s, want %s", got, want)
+			}
+		}
+		return err
+	})
 }

@@ -96,7 +96,7 @@ func (c *Cache) AddTemplate(sql string, now Stamp, planner func(*Statement, []ty
 		for range args {
 			s.Declared = append(s.Declared, types.IntType)
 		}
-		if p, err := planner(s, args); err == nil {
+		if p, err := planner(s, args); err == nil && s.Prepared != nil && s.Prepared.IsGeneric() {
 			s.Point = NewPointRead(p)
 		}
 	}
