@@ -42,6 +42,12 @@ func (c *Cache) Use(o *Online) {
 
 // Await returns when no node has a lease on a version of the catalog below the given one. ask is as for lease.Wait.
 func (c *Cache) Await(t env.Task, version int64, ask func() error) error {
+	// A version can be committed at a timestamp in the future. Until then nodes can still lease the one before.
+	if c.newest != nil && c.online.Clock.Now().Less(c.newest.at) {
+		if err := c.online.Clock.WaitUntil(t, c.newest.at); err != nil {
+			return err
+		}
+	}
 	at, err := c.leases.Wait(t, version, 0, ask)
 	if err == nil && c.settled.version <= version {
 		c.settled = settled{version, at}
