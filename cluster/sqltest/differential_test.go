@@ -390,6 +390,7 @@ func TestSkippedRowDisplacesNoOther(t *testing.T) {
 			{"CREATE TABLE t (a INT PRIMARY KEY, b INT UNIQUE)", "[]"},
 			{"INSERT INTO t VALUES (1, 1)", "[]"},
 			{"INSERT INTO t VALUES (2, 1), (2, 2) ON CONFLICT DO NOTHING RETURNING a, b", "[[2 2]]"},
+			{"INSERT INTO t VALUES (13, 13), (14, 13), (14, 14) ON CONFLICT DO NOTHING RETURNING a, b", "[[13 13] [14 14]]"},
 			{"SET dialect = postgresql", "[]"},
 			{"INSERT INTO t VALUES (3, 3), (4, 3), (4, NULL), (5, NULL) ON CONFLICT DO NOTHING RETURNING a, b", "[[3 3] [4 NULL] [5 NULL]]"},
 		} {

@@ -62,7 +62,7 @@ var (
 	uncheckedInPG    = regexp.MustCompile(`\bmake_interval\(|\bage\(.*infinity|'294000-.* - | - '294000-`)
 	scaledInt4       = regexp.MustCompile(`to_char\('-?\d{7,}'::INT4, '[^']*V`)
 	groupingSets     = regexp.MustCompile(`ROLLUP|CUBE|GROUPING SETS`)
-	hugeOffset       = regexp.MustCompile(`^time zone displacement out of range: "-?\d{3,}:\d\d:\d\d"$`)
+	hugeOffset       = regexp.MustCompile(`^time zone displacement out of range(: "-?\d{3,}:\d\d:\d\d"| for type time with time zone)$`)
 	buildsJSONObject = regexp.MustCompile(`jsonb?_|::JSONB`)
 )
 
@@ -77,7 +77,7 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 	case ours.err == nil && theirs.code() == "0A000" && strings.HasPrefix(theirs.err.Message, "FULL JOIN is only supported"):
 		return "FULL JOIN accepts any condition"
 	case ours.code() == "22009" && theirs.err == nil && hugeOffset.MatchString(ours.err.Message):
-		return "an offset from UTC of a week or more is an error"
+		return "an offset from UTC of a week or more, or of 16 hours in a TIMETZ, is an error"
 	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "back references and lookaround") && theirs.err == nil:
 		return "back references and lookaround"
 	case bothSucceed && libmCall.MatchString(s.SQL) && equalCells(ours, theirs, adjacentFloats):

@@ -39,10 +39,7 @@ func (t *trial) catalogs() {
 		c.rows(c.exec("SELECT pg_get_viewdef('counted'::REGCLASS::OID)").value(), "0")
 		t.checkVirtualTables()
 		c.exec("DROP VIEW counted")
-		if table.Schema != "" { // SHOW CREATE does not qualify the name
-			c.exec("SET LOCAL search_path = " + table.Schema + ", public")
-		}
-		t.checkRecreation(table.Name)
+		t.checkRecreation(table.FullName())
 	}
 	c.exec("ROLLBACK")
 }

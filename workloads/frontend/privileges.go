@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/jackc/pgx/v5/pgproto3"
 )
 
 // protectedStatements lists a privilege on the table t and a statement that needs only that one.
@@ -34,6 +36,8 @@ func (t *trial) privileges() {
 	m := &privilegeModel{granted: map[[2]string]bool{}, member: map[[2]string]bool{}, roles: []string{name, t.database + "_a", t.database + "_b", "public"}}
 	c.exec(fmt.Sprintf("CREATE USER %s; CREATE ROLE %s; CREATE ROLE %s; GRANT CONNECT ON DATABASE %s TO public", m.roles[0], m.roles[1], m.roles[2], t.database))
 	c.exec("CREATE TABLE t (k INT PRIMARY KEY, a INT); CREATE VIEW v AS SELECT k FROM t; CREATE SEQUENCE s; GRANT SELECT ON v TO " + name)
+	refused := t.dial().login(pgproto3.ProtocolVersion30, "user", m.roles[1], "database", t.database)
+	t.check(refused.code == "28000", "the login of a role without LOGIN gave %q, want 28000", refused.code)
 	user := t.connect(name, t.database)
 	t.repeat(14, func() {
 		t.changePrivileges(m)

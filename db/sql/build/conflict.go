@@ -161,13 +161,17 @@ func checkViolation(t *catalog.Table, c *catalog.Check) func() error {
 	}
 }
 
+// maxExactConflictRows limits the statements for which the default dialect uses
+// dropConflictsInOrder, which holds all new rows in memory.
+const maxExactConflictRows = 10000
+
 // ignoreConflicts leaves out new rows that collide with the table or with an earlier new row.
 func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 	b := m.b
 	arbiters := m.arbiters(oc)
 	var position scalar.Col
-	// The exact method holds all new rows in memory, so only the PostgreSQL dialect uses it.
-	if len(arbiters) > 1 && m.rel.Props().Max > 2 && !b.cockroach() {
+	most := m.rel.Props().Max
+	if most > 1 { // the first of several conflicting rows is inserted, but the joins may reorder them
 		position = b.m.NewCol("position", types.IntType)
 		m.rel = b.f.Add(&memo.Ordinality{Input: m.rel, Col: position})
 	}
@@ -183,14 +187,14 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 		m.rel = b.f.Join(plan.Anti, m.rel, table, b.f.Conds(on...))
 	}
 	m.old = nil
-	if position != 0 {
+	if len(arbiters) > 1 && most > 2 && (most <= maxExactConflictRows || !b.cockroach()) {
 		m.dropConflictsInOrder(arbiters, position)
 		return
 	}
 	for _, a := range arbiters {
 		if m.rel.Props().Max > 1 {
 			keys := m.conflictKeys(a) // adds columns to m.rel
-			m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: keys})
+			m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: keys, Order: []plan.Order{{Col: position}}})
 		}
 	}
 }

@@ -328,6 +328,9 @@ func (b *tables) addZones() {
 			return checkedTimestamp(z.ToLocal(x), nil)
 		}
 		off, _ := z.OffsetAt(txnStart(c))
+		if max(off, -off) >= maxTimeTZOffset { // neither the text nor the binary format could be read back
+			return nil, sqlstate.New("22009", "time zone displacement out of range for type time with time zone")
+		}
 		return types.TimeTZ{Micros: types.FloorMod(d.(types.TimeTZ).UTC()+off*1e6, types.DayMicros), Offset: int32(-off)}, nil
 	}
 	byName := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -362,6 +365,9 @@ func (b *tables) addZones() {
 		b.register(scalar.Immutable, []def{{"timezone(interval, " + t[0] + ") " + t[1], byOffset}})
 	}
 }
+
+// maxTimeTZOffset bounds the offset of a TIMETZ from UTC, in seconds.
+const maxTimeTZOffset = 16 * 3600
 
 // addOverlaps registers overlaps(start1, end1, start2, end2), which is the OVERLAPS operator. Each
 // end may also be an interval.

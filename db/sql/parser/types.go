@@ -9,7 +9,7 @@ var synonyms = map[string]string{
 	"int": "int8", "integer": "int8", "bigint": "int8", "int64": "int8", "smallint": "int2",
 	"boolean": "bool", "string": "text", "bytes": "bytea", "blob": "bytea",
 	"dec": "numeric", "decimal": "numeric", "real": "float4",
-	"character": "char", "nchar": "char", "bpchar": "char",
+	"character": "char", "nchar": "char",
 	"serial8": "serial8", "bigserial": "serial8", "smallserial": "serial2",
 }
 
@@ -93,6 +93,10 @@ func (p *parser) simpleType() *tree.TypeName {
 		p.mods(n)
 		if len(n.Mods) == 0 && (name == "char" || name == "bit") && n.Name[0] == name {
 			n.Mods = []int64{1}
+		}
+	case "bpchar": // unlike CHAR, it has no default length
+		if p.mods(n); len(n.Mods) > 0 {
+			n.Name[0] = "char"
 		}
 	case "float":
 		p.mods(n)

@@ -167,6 +167,9 @@ func (c *Catalog) Admit() error {
 	if c.snap.roles[c.session.User] == nil {
 		return sqlstate.New(sqlstate.InvalidAuthorization, "password authentication failed for user %s", c.session.User)
 	}
+	if !c.snap.roles[c.session.User].Login {
+		return sqlstate.New(sqlstate.InvalidAuthorization, "role %q is not permitted to log in", c.session.User).WithHint("Use ALTER ROLE ... LOGIN.")
+	}
 	if c.session.Database == "" {
 		return nil
 	}

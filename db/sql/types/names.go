@@ -124,6 +124,9 @@ func (t *Type) modified(name string, style int) string {
 			return name + "(" + itoa(t.Precision) + "," + itoa(t.Scale) + ")"
 		}
 	case StringFamily, BitFamily:
+		if style == 1 && t.OID == OIDBPChar && t.Width == 0 { // CHAR would mean one character
+			return "BPCHAR"
+		}
 		if t.Width > 0 && !(style == 1 && t.Width == 1 && (t.OID == OIDBPChar || t.OID == OIDBit)) {
 			return name + "(" + itoa(t.Width) + ")"
 		}

@@ -178,7 +178,7 @@ func indexTail(t *catalog.Table, x *catalog.Index) string {
 
 // create is the statement that makes a table, view or sequence as it is.
 func (s *Source) create(t *catalog.Table) string {
-	name := tree.Quote(t.Name)
+	name := s.schemaPrefix(t) + tree.Quote(t.Name)
 	switch t.Kind {
 	case catalog.ViewKind, catalog.MaterializedViewKind:
 		materialized := ""
@@ -201,6 +201,17 @@ func (s *Source) create(t *catalog.Table) string {
 		return text
 	}
 	return s.createTable(t) + s.comments(t)
+}
+
+// schemaPrefix returns the schema of t and a dot, or "" if statements find t without it.
+func (s *Source) schemaPrefix(t *catalog.Table) string {
+	if t.Kind == catalog.VirtualKind || t.Temporary {
+		return ""
+	}
+	if schema := s.Catalog.FullName(t).Schema; schema != "public" {
+		return tree.Quote(schema) + "."
+	}
+	return ""
 }
 
 func (s *Source) createTable(t *catalog.Table) string {
@@ -248,7 +259,7 @@ func (s *Source) createTable(t *catalog.Table) string {
 	if t.Temporary {
 		temporary = "TEMP "
 	}
-	return "CREATE " + temporary + "TABLE " + tree.Quote(t.Name) + " (\n\t" + strings.Join(lines, ",\n\t") + "\n)" + s.interleave(t) + locality(t)
+	return "CREATE " + temporary + "TABLE " + s.schemaPrefix(t) + tree.Quote(t.Name) + " (\n\t" + strings.Join(lines, ",\n\t") + "\n)" + s.interleave(t) + locality(t)
 }
 
 // implicitColumn reports whether CREATE TABLE adds a hidden column by itself.
@@ -359,13 +370,13 @@ func (s *Source) comments(t *catalog.Table) string {
 			b.WriteString(";\nCOMMENT ON " + kind + " " + name + " IS " + tree.QuoteText(comment))
 		}
 	}
-	name := tree.Quote(t.Name)
+	name := s.schemaPrefix(t) + tree.Quote(t.Name)
 	say("TABLE", name, t.Comment)
 	for _, c := range shown(t) {
 		say("COLUMN", name+"."+tree.Quote(c.Name), c.Comment)
 	}
 	for _, x := range public(t) {
-		say("INDEX", tree.Quote(x.Name), x.Comment)
+		say("INDEX", s.schemaPrefix(t)+tree.Quote(x.Name), x.Comment)
 	}
 	return b.String()
 }
