@@ -13,8 +13,9 @@ import (
 // Schema holds the versions of descriptors that SQL transactions used against those that were there when they committed: two that follow each
 // other are in use at once, and no more. Nodes with older descriptors would not maintain what they do not know.
 type Schema struct {
-	made map[catalog.ID][]published
-	uses []use
+	made   map[catalog.ID][]published
+	uses   []use
+	tables map[plan.Version]*catalog.Table // looked up only
 }
 
 var _ conn.SchemaObserver = (*Schema)(nil)
@@ -32,7 +33,9 @@ type use struct {
 }
 
 // NewSchema returns a Schema that has seen nothing.
-func NewSchema() *Schema { return &Schema{made: map[catalog.ID][]published{}} }
+func NewSchema() *Schema {
+	return &Schema{made: map[catalog.ID][]published{}, tables: map[plan.Version]*catalog.Table{}}
+}
 
 // Committed implements conn.SchemaObserver.
 func (s *Schema) Committed(node string, at hlc.Timestamp, used, made []plan.Version) {
@@ -61,6 +64,9 @@ func (s *Schema) Verdict() checker.Verdict {
 		case newest == u.of.Version:
 		case newest == u.of.Version+1:
 			older++
+			if problem := s.unmaintainedIndex(u.of); problem != "" {
+				v.Details = append(v.Details, fmt.Sprintf("%s committed at %s with version %d of descriptor %d, but %s", u.node, u.at, u.of.Version, u.of.ID, problem))
+			}
 		default:
 			v.Details = append(v.Details, fmt.Sprintf("%s committed at %s with version %d of descriptor %d, when version %d existed", u.node, u.at, u.of.Version, u.of.ID, newest))
 		}

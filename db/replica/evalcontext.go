@@ -30,7 +30,13 @@ func (c *evalContext) TxnExpiration() time.Duration      { return c.cfg.Requests
 
 // CommittedAt implements batcheval.EvalContext.
 func (c *evalContext) CommittedAt(txn *kv.TxnMeta) (at hlc.Timestamp, known bool) {
-	return c.cfg.commits.find(txn, c.allSince)
+	return (*Replica)(c).CommittedAt(txn)
+}
+
+// CommittedAt returns the timestamp at which the range's log committed a transaction. An empty
+// timestamp means that it did not, provided that known is set.
+func (r *Replica) CommittedAt(txn *kv.TxnMeta) (at hlc.Timestamp, known bool) {
+	return r.cfg.commits.find(txn, r.allSince)
 }
 
 // CheckChange implements batcheval.EvalContext.

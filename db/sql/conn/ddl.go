@@ -146,7 +146,7 @@ func (c *Conn) writeSchema(t env.Task, e *schema.Editor) error {
 	}
 	x := c.txn
 	if c.s.cfg.Schema != nil {
-		x.madeVersions = append(x.madeVersions, e.Made()...)
+		x.madeVersions, x.madeTables = append(x.madeVersions, e.Made()...), append(x.madeTables, e.MadeTables()...)
 	}
 	x.garbage, x.splits, x.jobs = append(x.garbage, e.Garbage...), append(x.splits, e.Splits...), append(x.jobs, e.Jobs...)
 	return nil

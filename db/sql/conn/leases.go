@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/schema"
@@ -41,6 +42,27 @@ func (l *leaseState) release() {
 type SchemaObserver interface {
 	// Committed reports a commit, the versions that its plans used, and the versions that it created.
 	Committed(node string, at hlc.Timestamp, used, made []plan.Version)
+}
+
+// TableObserver is a SchemaObserver that also receives each committed version of a table. It must not
+// modify them.
+type TableObserver interface {
+	SchemaObserver
+	Published(t *catalog.Table)
+}
+
+// reportVersions tells the observer, if any, about a transaction that has committed.
+func (c *Conn) reportVersions(x *txn) {
+	o := c.s.cfg.Schema
+	if o == nil || len(x.usedVersions)+len(x.madeVersions) == 0 {
+		return
+	}
+	o.Committed(c.s.cfg.Name, c.lastCommit, x.usedVersions, x.madeVersions)
+	if o, ok := o.(TableObserver); ok {
+		for _, t := range x.madeTables {
+			o.Published(t)
+		}
+	}
 }
 
 func (x *txn) setCatalog(cat *schema.Catalog) {

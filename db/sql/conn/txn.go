@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/plan"
@@ -30,7 +31,8 @@ type txn struct {
 	lease        leaseState
 	claim        *lease.Claim // exclusive claim for a schema change, or nil
 	editsSchema  bool
-	usedVersions []plan.Version // for a SchemaObserver
+	usedVersions []plan.Version   // for a SchemaObserver
+	madeTables   []*catalog.Table // for a TableObserver
 
 	deferred exec.DeferredChecks // use Conn.deferredChecks
 
@@ -170,9 +172,7 @@ func (h *txnHandler) End(t env.Task, committed bool) error {
 	}
 	c.lastCommit, c.schema.conflicts = x.tx.CommitTimestamp(), 0
 	c.hasTemporary = c.hasTemporary || x.createdTemporary
-	if o := c.s.cfg.Schema; o != nil && len(x.usedVersions)+len(x.madeVersions) > 0 {
-		o.Committed(c.s.cfg.Name, c.lastCommit, x.usedVersions, x.madeVersions)
-	}
+	c.reportVersions(x)
 	var cut error
 	if x.tx.Txn().IsLocking() {
 		c.s.cfg.Env.Probe(ProbeCommitted)

@@ -163,6 +163,17 @@ func (e *Editor) Made() []plan.Version {
 	return all
 }
 
+// MadeTables returns the tables among Made.
+func (e *Editor) MadeTables() []*catalog.Table {
+	var all []*catalog.Table
+	for _, id := range e.log.Objects {
+		if o := e.snap.objects[id]; o != nil && o.Table != nil {
+			all = append(all, o.Table)
+		}
+	}
+	return all
+}
+
 // writeInitial writes what a new cluster has by itself, unless the statement has changed it already.
 func (e *Editor) writeInitial() {
 	later := e.writes

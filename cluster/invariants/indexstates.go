@@ -1,0 +1,43 @@
+package invariants
+
+import (
+	"fmt"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/plan"
+)
+
+var _ conn.TableObserver = (*Schema)(nil)
+
+// Published implements conn.TableObserver.
+func (s *Schema) Published(t *catalog.Table) {
+	s.tables[plan.Version{ID: t.ID, Version: t.Version}] = t
+}
+
+// unmaintainedIndex describes an index that queries read under one of two consecutive versions of a
+// table, but that writes under the other do not maintain. It returns "" if there is none.
+func (s *Schema) unmaintainedIndex(older plan.Version) string {
+	a, b := s.tables[older], s.tables[plan.Version{ID: older.ID, Version: older.Version + 1}]
+	if a == nil || b == nil {
+		return ""
+	}
+	for _, pair := range [][2]*catalog.Table{{a, b}, {b, a}} {
+		reader, writer := pair[0], pair[1]
+		for i := range reader.Indexes {
+			if x := &reader.Indexes[i]; x.State == catalog.Public && !maintains(writer, x) {
+				return fmt.Sprintf("version %d reads index %q, which version %d does not maintain", reader.Version, x.Name, writer.Version)
+			}
+		}
+	}
+	return ""
+}
+
+func maintains(t *catalog.Table, index *catalog.Index) bool {
+	for i := range t.Indexes {
+		if x := &t.Indexes[i]; x.ID == index.ID {
+			return x.State >= catalog.WriteOnly
+		}
+	}
+	return false
+}
