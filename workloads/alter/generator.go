@@ -20,6 +20,8 @@ type Generator struct {
 	// implicit holds the unique indexes that the database named itself, and constraints those
 	// that were added with ADD CONSTRAINT.
 	implicit, constraints []*smith.Index
+	// byRow holds the tables whose rows clients can move between regions.
+	byRow []*smith.Table
 	// addedLabels are the enum labels that are unique words, which a rename requires.
 	addedLabels []string
 	weights     []int              // of kinds()

@@ -34,6 +34,9 @@ func (g *Generator) createIndexOf(t *smith.Table, x *smith.Index) *Change {
 // moved apart. The outcome then depends on a single pair of rows, whereas a whole table has either
 // no duplicates or many.
 func (g *Generator) marginalIndex(t *smith.Table) *Change {
+	if movable := pick(g, g.byRow); slices.Contains(g.Tables(), movable) && g.chance(70) {
+		t = movable
+	}
 	k, key := counter(t), g.keyColumns(t, func(c *smith.Column) bool { return slices.Contains(g.plainColumns(t), c) })
 	if k == nil || len(key) == 0 || len(t.Indexes) >= maxIndexes {
 		return nil

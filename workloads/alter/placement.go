@@ -44,6 +44,11 @@ func (g *Generator) setLocality(t *smith.Table) *Change {
 	}
 	c := physical(&serial.Change{Names: []string{t.Name}}, "ALTER TABLE %s SET LOCALITY %s", t.FullName(), locality)
 	c.table, c.Copies = t, true
+	c.Apply = func() {
+		if remove(&g.byRow, t); locality == "REGIONAL BY ROW" {
+			g.byRow = append(g.byRow, t)
+		}
+	}
 	return c
 }
 

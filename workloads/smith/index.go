@@ -31,11 +31,10 @@ func (g *Generator) NewIndex(t *Table) *Index {
 			x.Columns = append(x.Columns, k)
 		}
 	}
-	if g.use(PartialIndexes, 30) {
+	if partial := filter(t.Indexes, func(x *Index) bool { return !x.Where.IsZero() }); len(partial) > 0 && g.chance(45) {
+		x.Where = pick(g, partial).Where
+	} else if g.use(PartialIndexes, 30) {
 		x.Where = g.Predicate(t)
-		if partial := filter(t.Indexes, func(x *Index) bool { return !x.Where.IsZero() }); len(partial) > 0 && g.chance(50) {
-			x.Where = pick(g, partial).Where
-		}
 	}
 	if x.Inverted {
 		return x

@@ -18,7 +18,7 @@ func (g *Generator) anyQuery(scanPercent int) Statement {
 	switch tables := g.baseTables(); {
 	case len(tables) > 0 && g.chance(scanPercent):
 		r = g.indexScan(pick(g, tables))
-	case len(tables) > 0 && g.use(Joins, 20):
+	case len(tables) > 0 && g.use(Joins, 30):
 		r = g.indexJoinQuery()
 	case len(tables) > 0 && g.use(Aggregates, 12):
 		r = g.aggregateScan(pick(g, tables))

@@ -20,6 +20,9 @@ type indexedJoin struct {
 func (g *Generator) indexJoin() indexedJoin {
 	tables := g.baseTables()
 	l, r := pick(g, tables), pick(g, tables)
+	if g.chance(25) { // every key of a table finds rows in the same table
+		l = r
+	}
 	j := indexedJoin{leftScope: g.tableScope(l, g.alias("x"), emptyScope()), rightScope: g.tableScope(r, g.alias("x"), emptyScope())}
 	outer, inner := j.leftScope.tables[0], j.rightScope.tables[0]
 	j.left, j.right = l.FullName()+" AS "+outer.alias, r.FullName()+" AS "+inner.alias
@@ -52,16 +55,20 @@ func (g *Generator) hintFor(x *Index) string {
 // the outer scope if the types allow it.
 func (g *Generator) keyConditions(x *Index, alias string, outer *scope) []string {
 	key := x.Columns[:max(g.between(1, len(x.Columns)), g.between(1, len(x.Columns)))]
-	row, joined := g.Rand.IntN(1000), g.Rand.IntN(len(key))
+	// A join on the last column leaves the ones before it to constants, which multiply the lookups.
+	row, joined := g.Rand.IntN(1000), max(g.Rand.IntN(len(key)), g.Rand.IntN(2)*(len(key)-1))
 	var parts []string
 	for i, k := range key {
 		r := keyRef(k, alias)
 		other, ok := g.comparableRef(r.typ, outer.refs)
-		switch n := g.Rand.IntN(3); {
+		if same := slices.IndexFunc(outer.refs, func(o ref) bool { return o.column == k.Column }); k.Column != nil && same >= 0 && g.chance(60) {
+			other, ok = outer.refs[same], true
+		}
+		switch n := g.Rand.IntN(4); {
 		case ok && (i == joined || n == 0):
 			parts = append(parts, r.sql+" = "+other.sql)
-		case n == 1:
-			parts = append(parts, r.sql+" IN ("+commas(repeat(g.between(2, 4), func() string { return g.storedValue(k.expr(), g.Rand.IntN(1000)) }))+")")
+		case n <= 2:
+			parts = append(parts, r.sql+" IN ("+commas(g.storedList(k))+")")
 		default:
 			parts = append(parts, g.pointCondition(k, alias, row))
 		}
@@ -70,6 +77,16 @@ func (g *Generator) keyConditions(x *Index, alias string, outer *scope) []string
 		parts = append(parts, g.nearPredicate(x.Where.in(alias).sql))
 	}
 	return parts
+}
+
+// storedList returns values of a key column from several loaded rows. Half of the lists have no
+// NULL, as lists in applications.
+func (g *Generator) storedList(k IndexColumn) []string {
+	list := repeat(g.between(2, 8), func() string { return g.storedValue(k.expr(), g.Rand.IntN(1000)) })
+	if known := filter(list, func(v string) bool { return !strings.Contains(v, "NULL") }); len(known) > 0 && g.chance(50) {
+		return known
+	}
+	return list
 }
 
 // indexJoinQuery returns an inner, outer, semi or anti join from indexJoin.
