@@ -3,6 +3,7 @@ package scenarios
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/BurntSushi/toml"
 
@@ -10,7 +11,11 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/cluster/always"
+	"simulacrum/db/hlc"
+	"simulacrum/db/sql/conn"
+	"simulacrum/sim"
 	"simulacrum/simtest/spec"
+	"simulacrum/workloads/pgbench"
 )
 
 // maxAlways is how many invariants a scenario may state, and maxAlwaysText how long each may be.
@@ -18,24 +23,32 @@ const maxAlways, maxAlwaysText = 32, 16 << 10
 
 // validateAlways finds invariants that are no queries. What they mean shows when their tables are there.
 func (s *Scenario) validateAlways() (toml.Key, error) {
-	if len(s.Always) > maxAlways {
-		return toml.Key{"always"}, fmt.Errorf("there are %d invariants: use at most %d", len(s.Always), maxAlways)
-	}
-	for i, q := range s.Always {
+	all := s.invariants()
+	for i, q := range all {
+		key := toml.Key{"always", spec.Element(i)}
+		if i >= len(s.Always) {
+			key = toml.Key{"checks", "always", spec.Element(i - len(s.Always))}
+		}
+		if i == maxAlways {
+			return key[:len(key)-1], fmt.Errorf("there are %d invariants: use at most %d", len(all), maxAlways)
+		}
 		err := always.Validate(q)
 		if err == nil && len(q) > maxAlwaysText {
 			err = fmt.Errorf("it has %d bytes: use at most %d", len(q), maxAlwaysText)
 		}
 		if err != nil {
-			return toml.Key{"always", spec.Element(i)}, fmt.Errorf("always has %q: %w", q[:min(len(q), 80)], err)
+			return key, fmt.Errorf("always has %q: %w", q[:min(len(q), 80)], err)
 		}
 	}
 	return nil, nil
 }
 
+// invariants returns the queries of always, at the top of the file and in [checks].
+func (s *Scenario) invariants() []string { return slices.Concat(s.Always, s.Checks.Always) }
+
 // keep has all versions of SQL tables recorded, if an invariant asks for them.
 func (x *run) keep(cfg *cluster.Config) {
-	if len(x.Scenario.Always) == 0 {
+	if len(x.Scenario.invariants()) == 0 {
 		return
 	}
 	x.record = always.NewRecord(x.sim)
@@ -46,6 +59,19 @@ func (x *run) keep(cfg *cluster.Config) {
 	}
 }
 
+// lastChange returns the timestamp of the last transaction at or before limit that changed rows or the
+// schema, or zero if there is none.
+func (p *programs) lastChange(limit history.Timestamp) (last history.Timestamp) {
+	for _, x := range p.ended {
+		statements, _ := x.Text.(spoken)
+		changed := len(x.Writes) > 0 || slices.ContainsFunc(statements, conn.Statement.IsDDL)
+		if changed && x.TS.Compare(limit) <= 0 && x.TS.Compare(last) > 0 {
+			last = x.TS
+		}
+	}
+	return last
+}
+
 // speaker is a workload that knows which SQL statements a transaction consisted of.
 type speaker interface {
 	Statements(commit history.Timestamp) []string
@@ -54,9 +80,20 @@ type speaker interface {
 // always holds the scenario's invariants against every commit, and tells of the first one that was broken.
 func (x *run) always(h *history.History) checker.Verdict {
 	v := checker.Verdict{Check: "always", Valid: checker.OK}
+	var since hlc.Timestamp
+	if w, ok := x.workload.(*pgbench.Workload); ok { // invariants need not hold while the schema is loaded
+		loaded, ok := w.Loaded()
+		if !ok {
+			v.Unjudged, v.Summary = true, "the schema was not loaded"
+			return v
+		}
+		if loaded = x.programs.lastChange(loaded); !loaded.IsZero() {
+			since = hlc.Timestamp{Wall: loaded.Wall, Logical: loaded.Logical}.Prev()
+		}
+	}
 	var all []always.Invariant
-	for _, q := range x.Scenario.Always {
-		all = append(all, always.Invariant{Query: q})
+	for _, q := range x.Scenario.invariants() {
+		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Scenario.sessionDefaults()})
 	}
 	commits, evaluated := 0, 0
 	for _, r := range x.record.Check(all) {
@@ -68,8 +105,7 @@ func (x *run) always(h *history.History) checker.Verdict {
 				v.Summary = fmt.Sprintf("broken at %s by %s: %s", r.Broken.At, r.Broken, r.Query)
 			}
 			v.Valid = checker.Violation
-			v.Details = append(v.Details, r.String())
-			v.Details = append(v.Details, x.who(h, r.Broken)...)
+			v.Details = append(v.Details, strings.Join(append([]string{r.String()}, x.who(h, r.Broken)...), "\n"))
 		case r.Err != nil && v.Valid == checker.OK:
 			v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("not judged to the end: %s: %v", r.Query, r.Err)
 		}
@@ -85,14 +121,48 @@ func (x *run) always(h *history.History) checker.Verdict {
 func (x *run) who(h *history.History, c *always.Commit) []string {
 	at := history.Timestamp{Wall: c.Timestamp.Wall, Logical: c.Timestamp.Logical}
 	i := slices.IndexFunc(h.Ops, func(op history.Op) bool { return op.TS == at && op.Outcome == history.OK && !op.Stale })
-	if i < 0 {
-		return nil
+	if i < 0 || x.Scenario.Workload.Pgbench != nil { // an operation of pgbench may have several commits
+		return x.observedWriter(at, c.At)
 	}
 	out := []string{"Its client: " + h.Ops[i].String()}
 	if w, ok := x.workload.(speaker); ok {
 		for _, s := range w.Statements(at) {
 			out = append(out, "Its statement: "+s)
 		}
+	}
+	return out
+}
+
+// observedWriter returns the client and the statements of a commit, as its gateway saw them. applied
+// is when the commit first reached a replica.
+func (x *run) observedWriter(commit history.Timestamp, applied sim.Time) []string {
+	if x.programs == nil {
+		return nil
+	}
+	x.programs.finish()
+	var writer *program
+	label := "Probably its client (the gateway did not learn the outcome): "
+	for _, p := range x.programs.ended {
+		if len(p.Writes) > 0 && p.TS == commit {
+			writer, label = p, "Its client: "
+			break
+		}
+		if len(p.Writes) > 0 && p.TS.IsZero() && p.Begin <= int64(applied) && (writer == nil || p.Begin > writer.Begin) {
+			writer = p
+		}
+	}
+	if writer == nil {
+		return nil
+	}
+	if w, ok := x.workload.(*pgbench.Workload); ok {
+		if text := w.Describe(writer.Client, writer.Begin); text != "" {
+			return []string{label + text}
+		}
+	}
+	out := []string{fmt.Sprintf("%s%s at %s", label, writer.Client, writer.Gateway)}
+	statements, _ := writer.Text.(spoken)
+	for _, s := range statements {
+		out = append(out, "Its statement: "+s.String())
 	}
 	return out
 }

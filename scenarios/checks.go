@@ -46,6 +46,7 @@ func CheckDocs() []CheckDoc {
 		{"session-rows", "each generated SQL session leaves the rows of its last commit"},
 		{"tpcc", "TPC-C's consistency conditions hold after loading, and at the end"},
 		{"sysbench", "the sums of sysbench's tables are unchanged at the end, and inserted rows are present"},
+		{"scripts", "the schema and the pgbench scripts fail only by faults, by contention, or with errors that the scenario allows"},
 		{"graph", "at the end each edge of the social graph exists in both directions, and friend and follower counts are right"},
 		{"home", "counts local row lookups, and how many contacted no other region; never fails, but the run is vacuous without one"},
 		{"domiciling", "no byte of a row is on a disk outside the row's region"},

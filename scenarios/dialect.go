@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"github.com/BurntSushi/toml"
+
+	"simulacrum/workloads/pgbench"
 )
 
 // The values of Scenario.Dialect.
@@ -17,7 +19,7 @@ func (s *Scenario) validateDialect() (toml.Key, error) {
 	case s.Dialect == "":
 	case s.Dialect != DialectPostgres && s.Dialect != DialectCockroach:
 		return toml.Key{"dialect"}, fmt.Errorf("unknown dialect %q: use %s or %s", s.Dialect, DialectPostgres, DialectCockroach)
-	case name != "idle" && name != "pgbench":
+	case name != "idle" && name != pgbench.Name:
 		return toml.Key{"dialect"}, fmt.Errorf("the workload %q chooses its own dialect: set one only with the workloads idle and pgbench", name)
 	}
 	return nil, nil
@@ -25,7 +27,7 @@ func (s *Scenario) validateDialect() (toml.Key, error) {
 
 // sessionDefaults returns the session variables for the SQL that the scenario's user has written.
 func (s *Scenario) sessionDefaults() [][2]string {
-	if s.Dialect == DialectPostgres || s.Dialect == "" && s.Workload.Name == "pgbench" {
+	if s.Dialect == DialectPostgres || s.Dialect == "" && s.Workload.Name == pgbench.Name {
 		return [][2]string{{"dialect", DialectPostgres}}
 	}
 	return nil

@@ -3,12 +3,14 @@ package scenarios
 import (
 	"cmp"
 	"embed"
+	"errors"
 	"fmt"
 	"path"
 	"strings"
 
 	"simulacrum/nemesis"
 	"simulacrum/simtest/spec"
+	"simulacrum/workloads/pgbench"
 )
 
 //go:embed files/*.toml found/*.toml
@@ -65,6 +67,17 @@ func Load(nameOrPath string) (*Scenario, error) {
 	s, err := Parse(cmp.Or(text, string(raw)))
 	if err != nil {
 		return nil, spec.InFile(where, err)
+	}
+	if p := s.Workload.Pgbench; p.hasUnreadFiles() {
+		if err = p.readFiles(path.Dir(nameOrPath)); err == nil {
+			_, err = s.Spec().Validate()
+		}
+		var inScript *pgbench.Error
+		if errors.As(err, &inScript) {
+			return nil, &spec.Error{File: inScript.File, Line: inScript.Line, Err: inScript.Err}
+		} else if err != nil {
+			return nil, spec.InFile(where, err)
+		}
 	}
 	if s.Outside != "" && !path.IsAbs(s.Outside) {
 		s.Outside = path.Join(path.Dir(nameOrPath), s.Outside)

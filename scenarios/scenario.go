@@ -85,6 +85,7 @@ type Workload struct {
 	YCSB       YCSB         `toml:"ycsb,omitempty"`     // size and mixture of "ycsb"
 	Sysbench   Sysbench     `toml:"sysbench,omitempty"` // size and scripts of "sysbench"
 	Replay     SerialReplay `toml:"replay,omitempty"`   // mixture of "replay"
+	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`  // schema and scripts of "pgbench"
 }
 
 // Mix weighs operations on registers against each other.
@@ -147,6 +148,8 @@ type Checks struct {
 	// Events are kinds of what happens to ranges, such as "merges", that the scenario is there
 	// to have: a long sweep in which one of them never happened proves nothing about it.
 	Events []string `toml:"events,omitempty"`
+	// Always are further invariants, like those of Scenario.Always.
+	Always []string `toml:"always,omitempty"`
 }
 
 // Default is what a file's omissions mean.
@@ -188,7 +191,7 @@ func (s *Scenario) Params() workloads.Params {
 		w.Think = -1
 	}
 	return workloads.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
-		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay),
+		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(),
 		Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
 }
 

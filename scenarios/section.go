@@ -33,6 +33,7 @@ type section struct {
 		Invariants bool     `toml:"invariants"`
 		Programs   bool     `toml:"programs,omitempty"`
 		Events     []string `toml:"events,omitempty"`
+		Always     []string `toml:"always,omitempty"`
 	} `toml:"checks"`
 }
 
@@ -49,6 +50,7 @@ func (s *Scenario) Spec() *spec.Scenario {
 	t.Constraints, t.LeasePreferences = s.Topology.Constraints, s.Topology.LeasePreferences
 	t.Survive, t.Home = s.Topology.Survive, s.Topology.Home
 	c.Placement, c.Invariants, c.Programs, c.Events = s.Checks.Placement, s.Checks.Invariants, s.Checks.Programs, s.Checks.Events
+	c.Always = s.Checks.Always
 	return &spec.Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
 		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
@@ -68,7 +70,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 			Ranges: t.Ranges, Replicas: t.Replicas, Constraints: t.Constraints, LeasePreferences: t.LeasePreferences,
 			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
 		},
-		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events},
+		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
 	}
 }
@@ -91,7 +93,7 @@ func (c *section) Complete(s *spec.Scenario, given spec.Given) {
 		}
 		s.DefaultWindow(scale(usual.Faults.From), scale(usual.Faults.To), given)
 	}
-	for _, list := range []*[]string{&c.Topology.Constraints, &c.Topology.LeasePreferences, &c.Checks.Events, &c.Always, &c.Without} {
+	for _, list := range []*[]string{&c.Topology.Constraints, &c.Topology.LeasePreferences, &c.Checks.Events, &c.Checks.Always, &c.Always, &c.Without} {
 		*list = nilIfEmpty(*list)
 	}
 	c.Topology.Placements = nilIfEmpty(c.Topology.Placements)
@@ -113,7 +115,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateTopology, s.validateChecks, s.validateWorkload} {
+	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload} {
 		if key, err := check(); err != nil {
 			return key, err
 		}
@@ -124,8 +126,12 @@ func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 // InitialRanges implements spec.RangeCounter. The first range holds the index of the others.
 func (c *section) InitialRanges() int { return 1 + c.Topology.Ranges }
 
-// Shrink implements shrink.Section. It leaves out connections and faults of a recorded session.
+// Shrink implements shrink.Section. It leaves out connections and faults of a recorded session,
+// and runs of pgbench scripts.
 func (c *section) Shrink(try func(change func(*spec.Scenario)) bool) {
+	if c.Workload.Pgbench != nil {
+		shrinkScripts(try)
+	}
 	if c.Outside == "" {
 		return
 	}

@@ -32,7 +32,7 @@ func (Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, error
 	loose := q.Fork != nil || q.Plan != "" || s.Seed != 0 && q.Seed != s.Seed || len(r.Scenario.Without) > 0
 	opt.Outside = NewReplay(outside.Without(inputs, r.Scenario.Without), loose)
 	setup := r.setup(opt)
-	setup.Inputs = []string{record}
+	setup.Inputs = append(setup.Inputs, record)
 	return setup, nil
 }
 
@@ -42,6 +42,7 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 	return &harness.Setup{
 		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
 		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
+		Inputs:       r.Scenario.Workload.Pgbench.inputs(),
 		Unrepeatable: opt.Outside != nil && !isReplay,
 		Build: func(life *harness.Run) (harness.Deployment, error) {
 			own := opt

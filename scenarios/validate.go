@@ -60,7 +60,7 @@ func (s *Scenario) validateChecks() (toml.Key, error) {
 }
 
 func (s *Scenario) validateWorkload() (toml.Key, error) {
-	if _, err := workloads.New(s.Workload.Name, s.Params()); err != nil {
+	if _, err := workloads.New(s.Workload.Name, s.Params()); err != nil && !s.Workload.Pgbench.hasUnreadFiles() { // Load validates again
 		return toml.Key{"workload"}, err
 	}
 	switch w := s.Workload; {

@@ -9,13 +9,14 @@ import (
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/frontend"
 	"simulacrum/workloads/kv"
+	"simulacrum/workloads/pgbench"
 	"simulacrum/workloads/replay"
 	"simulacrum/workloads/sessions"
 	"simulacrum/workloads/sql"
 )
 
 func definitions() []driver.Definition {
-	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), pgbench.Definition(), {
 		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
 		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
 	}})

@@ -39,6 +39,8 @@ type Params struct {
 	Sysbench sysbench.Options
 	// Replay is the mixture of "replay".
 	Replay Replay
+	// Pgbench holds the scripts of "pgbench". It is a pointer so that Params stay comparable.
+	Pgbench *Pgbench
 }
 
 // Txn is what transactions consist of. Percentages are of 100 transactions, unless

@@ -32,7 +32,7 @@ func Main(c *output.Console, args []string) int {
 	if err != nil {
 		return c.End(0, err)
 	}
-	// Results are never reused, since nothing tells whether the suite has changed.
+	// Results are never reused, because the suite may have changed.
 	dir, err := run.NewFolder(filepath.Join(o.sweep.Out, "exec"))
 	if err != nil {
 		return c.End(0, err)

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// isolate gives a command its own process group, which receives SIGTERM when the command is
+// isolate puts a command in a new process group, which receives SIGTERM when the command is
 // canceled. The returned function kills what is left of the group.
 func isolate(cmd *osexec.Cmd) (killGroup func()) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -1,0 +1,245 @@
+//go:build unix
+
+package exec
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"simulacrum/scenarios"
+	"simulacrum/scenarios/outside"
+	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+// TestMain runs the test binary as the suite under test if its first argument is "wallet".
+func TestMain(m *testing.M) {
+	if len(os.Args) != 3 || os.Args[1] != "wallet" {
+		os.Exit(m.Run())
+	}
+	if err := wallet(os.Args[2]); err != nil {
+		fmt.Println(err)
+		os.Exit(1)
+	}
+}
+
+// wallet migrates, or makes one deposit with a retry loop that is "naive" or "idempotent".
+func wallet(mode string) error {
+	if mode == "migrate" { // it connects by the PG* variables
+		_, err := query("", "CREATE TABLE deposits (id int, amount int); INSERT INTO deposits VALUES (0, 5); SELECT 0")
+		return err
+	}
+	url := os.Getenv("DATABASE_URL")
+	if _, err := query(url, "CREATE TABLE scratch (id int); SELECT 0"); err != nil { // fails if runs share a cluster
+		return err
+	}
+	deposit := "INSERT INTO deposits SELECT 1, 10"
+	if mode == "idempotent" {
+		deposit += " WHERE NOT EXISTS (SELECT 1 FROM deposits WHERE id = 1)"
+	}
+	retry := func(sql string) (result string, err error) {
+		for range 20 {
+			if result, err = query(url, sql); err == nil {
+				break
+			}
+		}
+		return result, err
+	}
+	if _, err := retry(deposit + "; SELECT 0"); err != nil {
+		return err
+	}
+	// The division is 0 only in the PostgreSQL dialect.
+	balance, err := retry("SELECT sum(amount) + 1 / 2 FROM deposits")
+	if err == nil && balance != "15" {
+		err = fmt.Errorf("the balance is %s", balance)
+	}
+	return err
+}
+
+// query runs statements on a new connection and returns the first value of the last one.
+func query(url, sql string) (string, error) {
+	ctx := context.Background()
+	c, err := pgx.Connect(ctx, url)
+	if err != nil {
+		return "", err
+	}
+	defer c.Close(ctx)
+	results, err := c.PgConn().Exec(ctx, sql).ReadAll()
+	if err != nil {
+		return "", err
+	}
+	return string(results[len(results)-1].Rows[0][0]), nil
+}
+
+const smallCluster = `name = "small"
+[workload]
+name = "idle"
+[topology]
+ranges = 1
+[[topology.region]]
+name = "here"
+zones = ["a", "b", "c"]
+nodes = 1
+clients = 1
+`
+
+// simulateExec runs the subcommand on a small cluster, with dir as its working folder.
+func simulateExec(t *testing.T, dir string, args ...string) (code int, printed string) {
+	t.Helper()
+	scenario := filepath.Join(dir, "small.toml")
+	if err := os.WriteFile(scenario, []byte(smallCluster), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	var out strings.Builder
+	code = Main(&output.Console{Out: &out, Err: &out, Now: time.Now}, append([]string{"-scenario", scenario, "-out", dir, "-jobs", "2"}, args...))
+	return code, out.String()
+}
+
+func walletArgs(mode string, flags ...string) []string {
+	return append(flags, "-setup", run.Quote(os.Args[0])+" wallet migrate", "--", os.Args[0], "wallet", mode)
+}
+
+func expect(t *testing.T, code, wantCode int, printed string, want ...string) {
+	t.Helper()
+	missing := slices.DeleteFunc(want, func(s string) bool { return strings.Contains(printed, s) })
+	if code != wantCode || len(missing) > 0 {
+		t.Errorf("exit code %d, want %d; missing %q in:\n%s", code, wantCode, missing, printed)
+	}
+}
+
+func TestEachCommitFindsDoubleDeposit(t *testing.T) {
+	dir := t.TempDir()
+	junit, recording := filepath.Join(dir, "junit.xml"), filepath.Join(dir, "exec", "each-commit-1", "scenario.toml")
+	code, printed := simulateExec(t, dir, walletArgs("naive", "-each-commit", "-junit", junit)...)
+	explanation := []string{"the balance is 25", "cut after commit 1: the transaction committed", "INSERT INTO deposits SELECT 1, 10", "simulate -scenario " + recording}
+	expect(t, code, run.ExitSafety, printed, append([]string{"1 commit are eligible", "failed in 1 of 2 runs"}, explanation...)...)
+	xml, _ := os.ReadFile(junit)
+	expect(t, 0, 0, string(xml), append([]string{`tests="2" failures="1"`}, explanation...)...)
+
+	// The same folder again: no result is reused, and no recording is overwritten.
+	code, printed = simulateExec(t, dir, walletArgs("idempotent", "-each-commit")...)
+	expect(t, code, run.ExitOK, printed, "2 runs: ok")
+
+	var stored struct{ Result run.Result }
+	lines, _ := os.ReadFile(filepath.Join(dir, "exec", "sweep-exec.jsonl"))
+	for line := range strings.Lines(string(lines)) {
+		if err := json.Unmarshal([]byte(line), &stored); err != nil || stored.Result.Seed == 1 {
+			break
+		}
+	}
+	replay, err := runner.Scenarios{}.Run(run.Request{Scenario: recording, Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if replay.Trace != stored.Result.Trace || len(replay.Faults) != 1 || replay.Faults[0].Kind != "cut" || replay.Faults[0].Effects != 1 {
+		t.Errorf("the replay has trace %s and faults %v; the run had trace %s and one cut", replay.Trace, replay.Faults, stored.Result.Trace)
+	}
+}
+
+func TestRandomFaults(t *testing.T) {
+	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-seeds", "1-4", "-match", "deposits")...)
+	expect(t, code, run.ExitOK, printed, "4 runs: ok")
+}
+
+func TestRunsThatTestNothing(t *testing.T) {
+	for _, c := range []struct {
+		args []string
+		code int
+		want string
+	}{
+		{[]string{"sh", "-c", "echo broken; exit 1"}, run.ExitSafety, "does not pass even without faults"},
+		{[]string{"-setup", "echo broken; exit 1", "true"}, run.ExitSafety, "the setup did not pass"},
+		{[]string{"true"}, run.ExitVacuous, "uses DATABASE_URL"},
+		{walletArgs("naive", "-each-commit", "-skip", "INSERT"), run.ExitVacuous, "0 commits"},
+		{walletArgs("naive", "-fault", "error 40003 after commit 9"), run.ExitVacuous, "never reached a fault"},
+		{nil, run.ExitUsage, "the command is missing"},
+		{[]string{"./no-such-command"}, run.ExitUsage, "no-such-command"},
+		{[]string{"-each-commit", "-faults", "cut", "true"}, run.ExitUsage, "exclude each other"},
+		{[]string{"-faults", "meteor", "true"}, run.ExitUsage, "unknown kind"},
+		{[]string{"-fault", "crash n9 for 1s at statement 1", "true"}, run.ExitUsage, "n9"},
+		{[]string{"-scenario", "bank", "true"}, run.ExitUsage, "only describes a cluster"},
+		{[]string{"-dialect", "mysql", "true"}, run.ExitUsage, "unknown dialect"},
+	} {
+		code, printed := simulateExec(t, t.TempDir(), c.args...)
+		expect(t, code, c.code, printed, c.want)
+	}
+}
+
+// A timeout and a signal both kill the processes that the command has started.
+func TestChildrenAreKilled(t *testing.T) {
+	for _, c := range []struct {
+		timeout, then string
+		code          int
+	}{
+		{"1s", "", run.ExitLiveness},
+		{"1m", fmt.Sprintf("kill -INT %d;", os.Getpid()), run.ExitStopped},
+	} {
+		dir := t.TempDir()
+		// The child keeps the pipe open for as long as it lives.
+		pipe := filepath.Join(dir, "pipe")
+		if err := syscall.Mkfifo(pipe, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		closed := make(chan error, 1)
+		go func() {
+			f, err := os.Open(pipe)
+			if err == nil {
+				_, err = io.ReadAll(f)
+				err = errors.Join(err, f.Close())
+			}
+			closed <- err
+		}()
+		script := fmt.Sprintf(`exec 3>%s; (trap '' TERM; exec sleep 60) & %s wait`, run.Quote(pipe), c.then)
+		code, printed := simulateExec(t, dir, "-timeout", c.timeout, "sh", "-c", script)
+		expect(t, code, c.code, printed)
+		select {
+		case err := <-closed:
+			if err != nil {
+				t.Error(err)
+			}
+		case <-time.After(20 * time.Second):
+			t.Errorf("with -timeout %s the command's child is still running", c.timeout)
+		}
+	}
+}
+
+// Every drawn fault parses, fits the cluster, and lies within what the suite does.
+func TestDrawnFaultsAreValid(t *testing.T) {
+	s, err := scenarios.Load("live")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := planner{options: &options{}, counts: scenarios.Counts{Statements: 5, Commits: 2}, nodes: []string{"n1", "n2"}}
+	seen := map[string]bool{}
+	for seed := range uint64(200) {
+		clusterFaults := 0
+		for _, f := range p.faults(seed) {
+			parsed, err := outside.ParseFault(f.String())
+			if err == nil && f.Action == outside.ClusterFault {
+				clusterFaults++
+				err = checkClusterFault(f.Plan, s.Spec().Places())
+			}
+			if err != nil || parsed != f || f.N > p.count(f.Point) || clusterFaults > 1 {
+				t.Fatalf("seed %d draws %q: %v", seed, f, err)
+			}
+			verb, _, _ := strings.Cut(f.Plan, " ")
+			seen[string(f.Action)+verb] = true
+		}
+	}
+	if len(seen) != len(faultKinds) {
+		t.Errorf("only these kinds were drawn: %v", seen)
+	}
+}

@@ -1,0 +1,32 @@
+package outside
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestParseFault(t *testing.T) {
+	for _, text := range []string{
+		"cut after commit 3", "error 40001 at statement 1", "error 40003 before commit 2 without ddl", "drop idle connections",
+		"crash n1 for 5s", `crash n1 for 5s after commit 1 matching "\\bat statement 2\"" except "x"`,
+	} {
+		if f, err := ParseFault(text); err != nil || f.String() != text {
+			t.Errorf("%q parses to %q, %v", text, f, err)
+		}
+	}
+	for text, want := range map[string]string{
+		"":                              "is not a fault",
+		"cut at statement 1":            "cut after commit 3",
+		"cut after commit 0":            "from 1 up",
+		"error 40001 after commit 1":    "error 40001 before commit 3",
+		"error 23505 at statement 1":    "error 40001 at statement 3",
+		"cut after commit 1 for 2s":     `unexpected "for 2s"`,
+		"cut after commit 1 matching x": "double quotes",
+		`cut after commit 1 except "("`: "missing closing )",
+		"cut after\ncommit 1":           "one line",
+	} {
+		if _, err := ParseFault(text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: got error %v, want %q", text, err, want)
+		}
+	}
+}

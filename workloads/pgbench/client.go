@@ -1,0 +1,279 @@
+package pgbench
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// client is one incarnation of a client. It implements host.
+type client struct {
+	*driver.Client
+	w       *Workload
+	task    env.Task
+	timeout time.Duration
+	conn    Conn // nil until the next statement connects
+	ev      evaluator
+	current *execution
+}
+
+func (w *Workload) newClient(t env.Task, dc *driver.Client) *client {
+	c := &client{Client: dc, w: w, task: t, timeout: w.cluster.Timeout, current: &execution{}}
+	seeds := newGenerator(w.cluster.Seed)
+	c.ev.debug = func(v value) { c.current.log = append(c.current.log, fmt.Sprintf("-- debug: %s %s", v.kind, v)) }
+	c.ev.variables = map[string]value{
+		"client_id": intValue(int64(slices.Index(w.cluster.Clients, dc.Name()))), "scale": intValue(1),
+		"random_seed": intValue(int64(w.cluster.Seed)), "default_seed": intValue(int64(seeds.next())),
+	}
+	for _, name := range slices.Sorted(maps.Keys(w.Pgbench.Variables)) {
+		c.ev.variables[name] = textValue(w.Pgbench.Variables[name])
+	}
+	return c
+}
+
+// errUnavailable marks a failure to connect.
+var errUnavailable = errors.New("cannot connect")
+
+func (c *client) connect() error {
+	if c.conn != nil && !c.conn.Broken() {
+		return nil
+	}
+	c.disconnect()
+	conn, err := c.w.cluster.Connect(c.task, c.Client)
+	if err != nil {
+		return fmt.Errorf("%w: %v", errUnavailable, err)
+	}
+	c.conn = conn
+	return nil
+}
+
+func (c *client) disconnect() {
+	if c.conn != nil {
+		c.conn.Close()
+		c.conn = nil
+	}
+}
+
+func (c *client) exec(sql string) ([]Result, error) {
+	line := len(c.current.log)
+	c.current.log = append(c.current.log, strings.Join(strings.Fields(sql), " "))
+	before := c.conn.Commit()
+	results, err := c.conn.Exec(c.task, sql, c.timeout)
+	if after := c.conn.Commit(); after != before {
+		c.current.commit = after
+	}
+	if n := len(results); err != nil {
+		c.current.log[line] += " -- " + err.Error()
+	} else if n > 0 && len(results[n-1].Rows) == 1 {
+		c.current.log[line] += " -- returned " + strings.Join(results[n-1].Rows[0], ", ")
+	}
+	return results, err
+}
+
+// errStopped ends a script that is asleep when its client must stop.
+var errStopped = errors.New("the client stopped during \\sleep")
+
+func (c *client) sleep(d time.Duration) error {
+	if !c.w.Wait(c.task, c.Client, d) {
+		return errStopped
+	}
+	return nil
+}
+
+// attempt runs a script once, and leaves no transaction open.
+func (c *client) attempt(s *script) error {
+	err := s.run(&c.ev, c)
+	if c.conn.Broken() || !c.conn.InTxn() {
+		return err
+	}
+	if _, rollbackErr := c.exec("ROLLBACK"); rollbackErr != nil {
+		c.disconnect()
+	}
+	if err == nil {
+		err = &Error{s.name, s.commands[len(s.commands)-1].line, errors.New("the script ends inside a transaction: add COMMIT")}
+	}
+	return err
+}
+
+// internalErrorClass is the class of SQLSTATEs by which the database reports its own bugs.
+const internalErrorClass = "XX"
+
+// hasCode reports whether an error has a SQLSTATE that starts with one of the prefixes.
+func hasCode(err error, prefixes ...string) bool {
+	var e *driver.SQLError
+	return errors.As(err, &e) && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(e.Code, p) })
+}
+
+// isRetryable reports whether an error is a serialization failure or a deadlock.
+func isRetryable(err error) bool { return hasCode(err, "40001", "40P01") }
+
+// isTransient reports whether an error comes from faults or contention, and not from the script.
+func (c *client) isTransient(err error) bool {
+	return c.task.Err() != nil || errors.Is(err, errUnavailable) || errors.Is(err, errStopped) ||
+		hasCode(err, "08", "40", "57", "58", "53100", "53300", "55P03")
+}
+
+// setupTimeout replaces the client's timeout for the schema, which may load many rows.
+const setupTimeout = 5 * time.Minute
+
+// Setup implements driver.Workload. If a fault interrupts the schema, it starts again with an empty
+// database, since the statements need not be idempotent.
+func (w *Workload) Setup(t env.Task, dc *driver.Client) error {
+	if err := driver.AwaitNodes(t, dc); err != nil {
+		return err
+	}
+	for w.schema != nil && !w.ready && !w.setupInvalid {
+		c := w.newClient(t, dc)
+		if w.setupErr = c.loadSchema(); w.setupErr == nil {
+			w.loadedAt = c.current.commit
+			break
+		}
+		w.setupInvalid = !c.isTransient(w.setupErr)
+		if t.Sleep(w.Backoff(dc)) != nil || dc.Done() {
+			return w.setupErr
+		}
+	}
+	w.ready = !w.setupInvalid
+	return w.setupErr
+}
+
+func (c *client) loadSchema() error {
+	if err := c.connect(); err != nil {
+		return err
+	}
+	defer c.disconnect()
+	c.timeout, c.ev.random = setupTimeout, newGenerator(c.w.cluster.Seed)
+	if c.w.setupAttempts++; c.w.setupAttempts > 1 {
+		for _, sql := range []string{"SET database = postgres", "DROP DATABASE IF EXISTS defaultdb CASCADE", "CREATE DATABASE defaultdb", "SET database = defaultdb"} {
+			if _, err := c.exec(sql); err != nil {
+				return fmt.Errorf("emptying the database after a fault: %w", err)
+			}
+		}
+	}
+	return c.attempt(c.w.schema)
+}
+
+// Run implements driver.Workload.
+func (w *Workload) Run(t env.Task, dc *driver.Client) {
+	for !w.ready {
+		if w.setupInvalid || dc.Done() || t.Sleep(100*time.Millisecond) != nil {
+			return
+		}
+	}
+	c := w.newClient(t, dc)
+	defer c.disconnect()
+	for pause := time.Duration(0); ; {
+		start, ok := c.next(pause)
+		if !ok || t.Err() != nil || !w.Wait(t, dc, start.At-time.Duration(dc.Now())) {
+			return
+		}
+		w.started[dc.Name()]++
+		if pause = driver.Exponential(dc.Rand, w.Think); !c.execute(start) || time.Duration(dc.Now()) <= start.At {
+			pause = max(pause, w.Backoff(dc)) // otherwise virtual time might never advance
+		}
+	}
+}
+
+// next returns the client's next script run, or false if its schedule has no more.
+func (c *client) next(pause time.Duration) (driver.ScriptStart, bool) {
+	o := c.w.Pgbench
+	if o.Schedule != nil {
+		done := c.w.started[c.Name()]
+		for _, start := range o.Schedule {
+			if start.Client == c.Name() {
+				if done--; done < 0 {
+					return start, true
+				}
+			}
+		}
+		return driver.ScriptStart{}, false
+	}
+	total := 0
+	for _, s := range o.Scripts {
+		total += s.Weight
+	}
+	i := 0
+	for n := c.Rand.IntN(total); n >= o.Scripts[i].Weight; i++ {
+		n -= o.Scripts[i].Weight
+	}
+	return driver.ScriptStart{At: time.Duration(c.Now()) + pause, Client: c.Name(), Script: o.Scripts[i].Name, Seed: int64(c.Rand.Uint32())}, true
+}
+
+// maxFailures is the number of script errors that are reported.
+const maxFailures = 20
+
+// execute runs a script with retries and records it as one operation. It reports whether the
+// database served it.
+func (c *client) execute(start driver.ScriptStart) bool {
+	w, index := c.w, c.w.Pgbench.ScriptIndex(start.Script)
+	x := &execution{start: start, op: c.invoke(start.Script)}
+	w.executions = append(w.executions, x)
+	c.current = x
+	err := c.connect()
+	for try := 1; err == nil; try++ {
+		x.conn, c.ev.random = c.conn.Name(), newGenerator(uint64(start.Seed))
+		err = c.attempt(w.scripts[index])
+		if !isRetryable(err) || try >= cmp.Or(w.Pgbench.MaxTries, defaultMaxTries) || c.conn == nil || c.Done() {
+			break
+		}
+		w.retries++
+		err = c.task.Sleep(w.Backoff(c.Client))
+	}
+	switch {
+	case err == nil:
+		w.completed[index]++
+	case hasCode(err, w.Pgbench.AllowErrors...) && !c.isTransient(err):
+		w.rejected++
+		err = nil // the database has served the request
+	case !c.isTransient(err) && len(w.failures) < maxFailures:
+		w.failures = append(w.failures, fmt.Sprintf("%v\n%s", err, x))
+	}
+	x.op.Text = strings.Join(x.log, "; ")
+	c.complete(x.op, err)
+	return err == nil
+}
+
+func (c *client) invoke(kind string) *history.Op {
+	op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+	op.Kind = kind
+	return op
+}
+
+func (c *client) complete(op *history.Op, err error) {
+	switch {
+	case err == nil:
+		c.Recorder.Complete(op, c.Now(), history.OK, "", c.current.commit)
+	case errors.Is(err, driver.ErrAmbiguous):
+		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+	default:
+		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
+	}
+}
+
+// Final implements driver.Workload. It checks that the client can read the catalog; the harness then
+// reads the tables' indexes and constraints.
+func (w *Workload) Final(t env.Task, dc *driver.Client) driver.Final {
+	c := w.newClient(t, dc)
+	defer c.disconnect()
+	for began := dc.Now(); ; {
+		op := c.invoke("final read")
+		err := c.connect()
+		if err == nil {
+			_, err = c.exec("SELECT count(*) FROM information_schema.tables")
+		}
+		if c.complete(op, err); err == nil {
+			return driver.Final{Slots: 1, Served: 1, Longest: time.Duration(dc.Now() - began), Slowest: "the catalog"}
+		}
+		if t.Sleep(w.Backoff(dc)) != nil || dc.Done() {
+			return driver.Final{Slots: 1, Missing: "the catalog", LastError: err.Error()}
+		}
+	}
+}

@@ -1,0 +1,216 @@
+package pgbench
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// Name is the workload's name in scenarios.
+const Name = "pgbench"
+
+// Definition returns the workload's entry in the registry. A run must call Workload.Attach.
+func Definition() driver.Definition {
+	return driver.Definition{
+		Name: Name, Doc: "your own schema and weighted pgbench scripts, from [workload.pgbench]", Transactional: true, SQL: true,
+		New: func(b *driver.Base) (driver.Workload, error) { return newWorkload(b) },
+	}
+}
+
+// Conn is a SQL connection.
+type Conn interface {
+	// Exec runs one or more statements, within a timeout. Errors of the database and of the connection
+	// are of type *driver.SQLError; they also match driver.ErrAmbiguous if a commit may have happened.
+	Exec(t env.Task, sql string, timeout time.Duration) ([]Result, error)
+	// Name identifies the connection to the observers of its gateway.
+	Name() string
+	// Commit returns the timestamp of the last transaction that committed.
+	Commit() history.Timestamp
+	// InTxn reports whether a transaction block is open.
+	InTxn() bool
+	// Broken reports whether the connection has ended.
+	Broken() bool
+	Close()
+}
+
+// Cluster is what the workload needs to know about its run.
+type Cluster struct {
+	// Connect opens a connection to the client's gateway.
+	Connect func(t env.Task, c *driver.Client) (Conn, error)
+	// Clients are the names of all clients. A client's index is its :client_id.
+	Clients []string
+	Seed    uint64
+	// Timeout is how long a client waits for the response to a statement.
+	Timeout time.Duration
+}
+
+// Workload implements driver.Workload.
+type Workload struct {
+	*driver.Base
+	cluster Cluster
+	schema  *script // nil if there is none
+	scripts []*script
+
+	setupAttempts int
+	setupErr      error             // of the last attempt
+	setupInvalid  bool              // setupErr is not transient
+	ready         bool              // the schema is loaded
+	loadedAt      history.Timestamp // of the schema's last commit
+
+	executions []*execution
+	started    map[string]int // number of executions by client
+	completed  []int          // by script
+	retries    int
+	rejected   int
+	failures   []string
+}
+
+var (
+	_ driver.Workload = (*Workload)(nil)
+	_ driver.Quota    = (*Workload)(nil)
+)
+
+// Limits of the options.
+const maxScripts, maxWeight, defaultMaxTries = 128, 1_000_000, 10
+
+var codePattern = regexp.MustCompile(`^[0-9A-Z]{2}([0-9A-Z]{3})?$`)
+
+func newWorkload(b *driver.Base) (*Workload, error) {
+	o := b.Pgbench
+	if o == nil || len(o.Scripts) == 0 || len(o.Scripts) > maxScripts {
+		return nil, fmt.Errorf(`the workload pgbench needs 1 to %d scripts: add [[workload.pgbench.script]] with file = "NAME.sql"`, maxScripts)
+	}
+	if err := validateOptions(o); err != nil {
+		return nil, err
+	}
+	w := &Workload{Base: b, started: map[string]int{}, completed: make([]int, len(o.Scripts))}
+	if o.Schema != nil {
+		var err error
+		if w.schema, err = parseScript(o.Schema.Name, o.Schema.Text); err != nil {
+			return nil, err
+		}
+	}
+	for _, s := range o.Scripts {
+		parsed, err := parseScript(s.Name, s.Text)
+		if err != nil {
+			return nil, err
+		}
+		w.scripts = append(w.scripts, parsed)
+	}
+	return w, nil
+}
+
+func validateOptions(o *driver.Pgbench) error {
+	total := 0
+	for i, s := range o.Scripts {
+		if total += s.Weight; s.Weight < 0 || s.Weight > maxWeight {
+			return fmt.Errorf("the script %s has weight = %d: use 0 to %d", s.Name, s.Weight, maxWeight)
+		}
+		if o.ScriptIndex(s.Name) != i {
+			return fmt.Errorf("two scripts are named %s: rename one of the files", s.Name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(o.Variables)) {
+		if !validName.MatchString(name) {
+			return fmt.Errorf("invalid variable name %q: use letters, digits and underscores", name)
+		}
+	}
+	for _, code := range o.AllowErrors {
+		if !codePattern.MatchString(code) || code[:2] == internalErrorClass {
+			return fmt.Errorf(`allow-errors has %q: use a SQLSTATE such as "23505", or a class such as "23", other than that of internal errors`, code)
+		}
+	}
+	for _, start := range o.Schedule {
+		if o.ScriptIndex(start.Script) < 0 {
+			return fmt.Errorf("the schedule names the unknown script %q", start.Script)
+		}
+	}
+	switch {
+	case total == 0:
+		return errors.New("all scripts have weight = 0: give one a weight")
+	case o.MaxTries < 0:
+		return fmt.Errorf("max-tries = %d: use at least 1", o.MaxTries)
+	}
+	return nil
+}
+
+// Attach connects the workload to its run.
+func (w *Workload) Attach(c Cluster) { w.cluster = c }
+
+// Name implements driver.Workload.
+func (w *Workload) Name() string { return Name }
+
+// Splits implements driver.Workload. The schema may split its own tables.
+func (w *Workload) Splits() [][]byte { return nil }
+
+// Registers implements driver.Workload.
+func (w *Workload) Registers(driver.Context) checker.Options { return checker.Options{} }
+
+// historyKey is the only key in the workload's history. Liveness and availability are measured on it,
+// since the workload does not know which rows a script uses.
+const historyKey = "scripts"
+
+// Universe implements driver.Workload.
+func (w *Workload) Universe() []string { return []string{historyKey} }
+
+// Loaded reports whether the schema has been loaded, and returns the timestamp of its last commit.
+func (w *Workload) Loaded() (history.Timestamp, bool) { return w.loadedAt, w.ready }
+
+// Retries returns how often a script was run again after a serialization failure or a deadlock.
+func (w *Workload) Retries() int { return w.retries }
+
+// neverCompleted returns the name of a script that should have completed and has not, or "".
+func (w *Workload) neverCompleted() string {
+	for i, s := range w.Pgbench.Scripts {
+		expected := s.Weight > 0
+		if schedule := w.Pgbench.Schedule; schedule != nil {
+			expected = slices.ContainsFunc(schedule, func(start driver.ScriptStart) bool { return start.Script == s.Name })
+		}
+		if expected && w.completed[i] == 0 {
+			return s.Name
+		}
+	}
+	return ""
+}
+
+// BelowQuota implements driver.Quota.
+func (w *Workload) BelowQuota(*history.History) bool {
+	return !w.setupInvalid && len(w.failures) == 0 && w.neverCompleted() != ""
+}
+
+// Check implements driver.Workload.
+func (w *Workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
+	vacuity := checker.Vacuity(h, nil)
+	scripts := checker.Verdict{Check: "scripts", Valid: checker.OK, Details: w.failures}
+	completed := 0
+	for i, s := range w.scripts {
+		completed += w.completed[i]
+		scripts.Counts = append(scripts.Counts, checker.Count{Name: s.name, N: int64(w.completed[i])})
+	}
+	scripts.Counts = append(scripts.Counts, checker.Count{Name: "retries", N: int64(w.retries)}, checker.Count{Name: "allowed errors", N: int64(w.rejected)})
+	scripts.Summary = fmt.Sprintf("%d of %s completed; retries: %d, allowed errors: %d", completed, checker.Plural(len(w.executions), "script run"), w.retries, w.rejected)
+	switch name := w.neverCompleted(); {
+	case w.setupInvalid:
+		scripts.Valid, scripts.Summary = checker.Violation, "the schema failed: "+w.setupErr.Error()
+	case len(w.failures) > 0:
+		scripts.Valid = checker.Violation
+		scripts.Summary, _, _ = strings.Cut(w.failures[0], "\n")
+	case !w.ready:
+		vacuity.Valid, vacuity.Summary = checker.Vacuous, "the schema was never loaded: let the run last longer, or the faults begin later"
+		if w.setupErr != nil {
+			vacuity.Details = []string{"The last attempt failed: " + w.setupErr.Error()}
+		}
+	case name != "":
+		vacuity.Valid, vacuity.Summary = checker.Vacuous, fmt.Sprintf("the script %s never ran to its end", name)
+	}
+	return []checker.Verdict{vacuity, scripts}
+}
