@@ -144,11 +144,11 @@ func TestPastConnectionsAreClosed(t *testing.T) {
 		if err := errors.Join(err, stopErr, readErr); err != nil {
 			t.Fatal(err)
 		}
-		return inputs[:len(inputs)-1] // without the end
+		return inputs
 	}
 	past := session(nil, "CREATE TABLE t (id int PRIMARY KEY); COMMIT; BEGIN; INSERT INTO t VALUES (1)")
-	added := session(past, "SET lock_timeout = '5s'; INSERT INTO t VALUES (1)")[len(past):]
-	if added[0].Kind != outside.Close || added[0].Conn != 1 || slices.ContainsFunc(added[1:], func(in outside.Input) bool { return in.Conn != 2 }) {
+	added := session(past, "SET lock_timeout = '5s'; INSERT INTO t VALUES (1)")[len(past)-1:]
+	if added[0].Kind != outside.Close || added[0].Conn != 1 || slices.ContainsFunc(added[1:], func(in outside.Input) bool { return in.Conn == 1 }) {
 		t.Errorf("the new session added %v", added)
 	}
 }

@@ -29,7 +29,8 @@ type Config struct {
 	Port int
 	// Dir gets the session as a scenario and its record; "": nothing is kept.
 	Dir string
-	// Past are inputs of an earlier session that are replayed before the ports open.
+	// Past are inputs of an earlier session that are replayed before the ports open. If they have an
+	// outside.End, the replay lasts until its time, and then closes the connections that are still open.
 	Past []outside.Input
 	// Setup, if not nil, is called by Start once the cluster serves. Its error is that of Start.
 	Setup func(s *Session) error
@@ -61,6 +62,7 @@ type Session struct {
 	v       *scenarios.Visitors
 	clock   *clock
 	past    *scenarios.Replay
+	pastEnd sim.Time
 	awaited int // clients that wait for an answer
 	// thinking are clients that hold a transaction open and are to speak. Those that wait for its locks would see time fly.
 	thinking int
@@ -100,7 +102,7 @@ func Start(cfg Config) (*Session, error) {
 		return nil, err
 	}
 	s := &Session{cfg: cfg, resolved: r, conns: map[uint64]*client{}, wake: make(chan struct{}, 1), ready: make(chan struct{}), done: make(chan struct{})}
-	s.closePastConnections()
+	s.preparePast()
 	if err = s.listen(); err == nil {
 		err = s.keep()
 	}
@@ -127,13 +129,17 @@ func Start(cfg Config) (*Session, error) {
 	}
 }
 
-// closePastConnections queues a Close for each connection that Config.Past leaves open, since its
-// program is gone. New connections are numbered after those of the past.
-func (s *Session) closePastConnections() {
+// preparePast numbers new connections after those of Config.Past. If the past has an end, it removes
+// that input and queues a Close for each connection that is left open, since its program is gone.
+func (s *Session) preparePast() {
+	end := slices.IndexFunc(s.cfg.Past, func(in outside.Input) bool { return in.Kind == outside.End })
+	if end >= 0 {
+		s.cfg.Past, s.pastEnd = s.cfg.Past[:end], sim.Time(s.cfg.Past[end].At)
+	}
 	open := map[uint64]bool{}
 	for _, in := range s.cfg.Past {
 		s.lastID = max(s.lastID, in.Conn)
-		if in.Kind == outside.Open || in.Kind == outside.Close {
+		if end >= 0 && (in.Kind == outside.Open || in.Kind == outside.Close) {
 			open[in.Conn] = in.Kind == outside.Open
 		}
 	}
@@ -222,7 +228,7 @@ func (s *Session) begin(now, limit sim.Time) (at sim.Time, inputs []outside.Inpu
 			s.record(inputs)
 			return at, inputs, true
 		}
-		return 0, nil, false
+		return min(limit, s.pastEnd), nil, now < s.pastEnd // requests may still be in progress
 	}
 	if now < sim.Time(settled) || !s.v.Cluster().Ready() {
 		return min(limit, now.Add(100*time.Millisecond)), nil, true

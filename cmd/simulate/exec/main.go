@@ -86,10 +86,7 @@ func (r *suiteRunner) runSetup() error {
 	if r.past, err = outside.Read(filepath.Join(s.dir, live.LogFile)); err != nil {
 		return err
 	}
-	if end := slices.IndexFunc(r.past, func(in outside.Input) bool { return in.Kind == outside.End }); end >= 0 {
-		r.past = r.past[:end]
-	}
-	if len(r.past) == 0 {
+	if !slices.ContainsFunc(r.past, func(in outside.Input) bool { return in.Kind == outside.Open }) {
 		s.makeVacuous("the setup command never connected to the cluster; it must use DATABASE_URL or the PG* variables")
 	}
 	return r.concludePhase(s, "the setup did not pass, so the suite was not run")

@@ -106,8 +106,10 @@ func past(cfg *live.Config, from time.Duration, args []string) error {
 	if err != nil {
 		return err
 	}
+	end := outside.Input{At: from, Kind: outside.End}
 	for _, in := range all {
 		if in.At > from || in.Kind == outside.End {
+			end.At = min(from, in.At)
 			break
 		}
 		cfg.Past = append(cfg.Past, in)
@@ -115,6 +117,10 @@ func past(cfg *live.Config, from time.Duration, args []string) error {
 	if len(cfg.Past) == 0 {
 		return fmt.Errorf("nothing had happened in %s by T+%s", args[0], from)
 	}
+	if last := all[len(all)-1]; last.Kind != outside.End { // the simulator was killed, at an unknown time
+		end.At = min(end.At, last.At+time.Minute)
+	}
+	cfg.Past = append(cfg.Past, end)
 	return nil
 }
 
