@@ -6,12 +6,14 @@ import "simulacrum/cluster/survey"
 // be read between events.
 func (v *Visitors) Survey() *survey.Survey { return v.x.survey }
 
-// Restarts returns how many retryable errors the transactions of an open connection have had,
-// whether the gateway retried them or returned them to the client. Only transactions that are
-// observed for the checks are counted.
-func (v *Visitors) Restarts(conn uint64) int {
+// Retries returns how many automatic retries the gateway has made for an open connection. It is 0
+// if the scenario does not observe SQL clients.
+func (v *Visitors) Retries(conn uint64) int {
 	if c := v.conns[conn]; c != nil && c.follower != nil {
-		return c.follower.restarts
+		return c.follower.retries
 	}
 	return 0
 }
+
+// Retrying implements conn.Injector.
+func (i injector) Retrying() { i.retries++ }

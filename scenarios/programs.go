@@ -62,7 +62,7 @@ type follower struct {
 	told            []*program
 	answers         []answer
 	commitErr       error // forced on the commit that was reported last
-	restarts        int   // retryable errors of its transactions
+	retries         int   // automatic retries by the gateway
 }
 
 // answer is a message on its way to the client, and what it tells of.
@@ -81,7 +81,7 @@ func (f *follower) Begin() kv.TxnObserver {
 	if f.visitor != nil {
 		begin = f.visitor.asked()
 	}
-	f.txn = &program{all: p, follower: f, call: p.x.sim.Events()}
+	f.txn = &program{all: p, call: p.x.sim.Events()}
 	f.txn.Txn = observed.Txn{Client: f.client, Gateway: f.gateway, Begin: int64(begin), End: history.Never}
 	p.open[f.txn] = true
 	return f.txn
@@ -159,7 +159,6 @@ func (s spoken) String() string {
 type program struct {
 	observed.Txn
 	all          *programs
-	follower     *follower
 	call, answer uint64 // events
 	sent         *kv.BatchRequest
 	seqs         []int32         // of Writes
@@ -201,7 +200,6 @@ func (x *program) Answered(ba *kv.BatchRequest, br *kv.BatchResponse, txn *kv.Tx
 	end := ba.EndTxn()
 	if err := br.Err; err != nil {
 		if x.Err = err.Kind.String(); err.Retryable() {
-			x.follower.restarts++
 			x.forget()
 		} else if end != nil && end.Commit && err.Ambiguous() {
 			x.writes(ba, 0)

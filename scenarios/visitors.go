@@ -13,6 +13,7 @@ import (
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 )
 
 // Outside is where a run's inputs from outside come from: programs that are connected now, or the record of a session.
@@ -131,7 +132,7 @@ func (v *Visitors) fault(text string) (nemesis.Fault, error) {
 // Deliver has inputs enter after some time, as one event: events of one instant come in a drawn order, which would mix up the bytes of a
 // connection.
 func (v *Visitors) Deliver(after time.Duration, inputs []outside.Input) {
-	v.x.sim.Schedule(after, "outside", func() {
+	v.x.sim.Schedule(after, harness.OutsideInput, func() {
 		for i := range inputs {
 			v.take(&inputs[i])
 		}
@@ -158,7 +159,9 @@ func (v *Visitors) take(in *outside.Input) {
 			c.idle = false
 			c.asks(v.x.sim.Now())
 			c.queued += int64(len(in.Data))
+			v.x.sim.Begin(harness.ClientErrand(c.name()))
 			c.in.Push(in.Data)
+			v.x.sim.Begin(nil)
 		}
 	case outside.Close:
 		if c != nil {

@@ -169,15 +169,17 @@ const maxLabelBytes = 24
 // labelPrefix matches what precedes the subject of a message, such as "request 17: ".
 var labelPrefix = regexp.MustCompile(`^([^:({"]{1,60}\d: )+`)
 
-// labelSuffix matches the arguments and the timestamp that follow the subject.
-var labelSuffix = regexp.MustCompile(`(?s)(\b\(|;| at \d).*`)
+// labelSuffix matches the arguments and the timestamp that follow the subject, and the
+// further lines of a quoted text.
+var labelSuffix = regexp.MustCompile(`(?s)(\b\(|;|\\[rn]| at \d| term \d).*`)
 
 // messageLabel returns the first words of a message's subject.
 func messageLabel(text string) string {
 	text = labelSuffix.ReplaceAllString(labelPrefix.ReplaceAllString(text, ""), "")
+	text = strings.TrimPrefix(text, `"`)
 	if len(text) > maxLabelBytes {
 		if i := strings.LastIndexByte(text[:maxLabelBytes+1], ' '); i > maxLabelBytes/3 {
-			return text[:i]
+			return strings.TrimSuffix(text[:i], ",") + "…"
 		}
 	}
 	return truncate(text, maxLabelBytes)

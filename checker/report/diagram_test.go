@@ -54,7 +54,6 @@ func explained() *Report {
 				Points: []CurvePoint{{At: 4e9, Failed: 8, Total: 8}, {At: 0, Total: 8}, {At: 1e9, Failed: 1, Total: 8}, {At: 1.1e9, Failed: 8, Total: 8}, {At: 2e9}},
 				From:   1e9, To: 1.1e9, Events: []Event{{Number: 11, At: 1.05e9, Machine: "n1", Text: markup}},
 			},
-			Suspects: []Suspect{{Name: markup, Location: "node.go:12", Score: 0.9, Evidence: "in 8 of 8 failing futures"}},
 		},
 	}
 }
@@ -127,6 +126,7 @@ func TestDiagramLabels(t *testing.T) {
 		{messageLabel(`request 17: session 11 of 1h0m0s/f1c0 step 4: batch Put("k: 1", "[14]")`), "batch Put"},
 		{messageLabel("answer to 17: Put done at 1767225608.1,0"), "Put done"},
 		{messageLabel("raft r9 3->1 MsgAppResp term 6 index 17/0"), "raft r9 3->1 MsgAppResp"},
+		{messageLabel(`"PUT /k HTTP/1.1\r\nHost: n1"`), "PUT /k HTTP/1.1"},
 		{messageLabel(strings.Repeat("é", 50)), strings.Repeat("é", 12) + "…"},
 		{faultKind("at T+3s crash n2 for 4s"), "crash"},
 		{faultKind(fmt.Sprintf("at probe %q n3 #1 pause for 4s", "log written")), "pause"},

@@ -23,11 +23,11 @@ type Lead struct {
 
 // Event is one event of a trace.
 type Event struct {
-	Number  uint64
-	At      int64 // virtual ns
-	Machine string
-	Text    string   // what it is
-	Notes   []string // what was sent, reached or logged in it
+	Number  uint64   `json:"event"`
+	At      int64    `json:"at_ns"` // virtual
+	Machine string   `json:"machine"`
+	Text    string   `json:"text"`            // what it is
+	Notes   []string `json:"notes,omitempty"` // what was sent, reached or logged in it
 }
 
 // maxEvents bounds the events that the page shows of one example; events.txt has all.

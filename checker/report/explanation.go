@@ -7,15 +7,12 @@ import (
 )
 
 // Explanation is what was learned about the cause of a violation. The page shows it directly after
-// the verdict, in the order of the fields, and omits empty ones. All strings are plain text.
+// the verdict: the first block, the faults, the other blocks, and the curve. All strings are plain
+// text.
 type Explanation struct {
 	Blocks []TextBlock      `json:"blocks,omitempty"`
 	Faults []ExplainedFault `json:"faults,omitempty"`
 	Curve  *FailureCurve    `json:"curve,omitempty"`
-	// Suspects are ranked, the most likely first.
-	Suspects []Suspect `json:"suspects,omitempty"`
-	// SuspectsNote says how the suspects were ranked, or why there are none.
-	SuspectsNote string `json:"suspects_note,omitempty"`
 }
 
 // TextBlock is a titled part of an explanation.
@@ -58,17 +55,6 @@ type CurvePoint struct {
 	Event  uint64 `json:"event,omitempty"`
 	Failed int    `json:"failed"`
 	Total  int    `json:"total"`
-}
-
-// Suspect is a function or a probe that separates failing futures from passing ones.
-type Suspect struct {
-	Name string `json:"name"`
-	// Location is "file:line", if known.
-	Location string `json:"location,omitempty"`
-	// Score is between 0 and 1.
-	Score float64 `json:"score"`
-	// Evidence is the basis of the score: "in 8 of 8 failing and 0 of 11 passing futures".
-	Evidence string `json:"evidence,omitempty"`
 }
 
 // Margins and size of the curve's plot, in the units of its viewBox.

@@ -171,7 +171,6 @@ func templateFuncs() template.FuncMap {
 	return template.FuncMap{
 		"thousands": thousands, "millis": millis, "clock": moment, "exact": history.Clock,
 		"isID": func(s string) string { return "check-" + s },
-		"rank": func(index int) int { return index + 1 },
 		"paragraphs": func(text string) []string {
 			return slices.DeleteFunc(strings.Split(text, "\n\n"), func(p string) bool { return strings.TrimSpace(p) == "" })
 		},

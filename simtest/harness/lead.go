@@ -31,6 +31,7 @@ const (
 type subject struct {
 	// Op is report.NoOp for an event. Answer is that event, or 0 for an operation without an answer.
 	Lead
+	client   string // of the operation
 	from, to uint64 // the window of events, [from, to)
 	// messages were delivered in the chain of causes, or sent for the operation within the window.
 	messages []sim.Message
@@ -56,16 +57,16 @@ func (o *Outcome) Leads(ops []int) ([]Lead, error) {
 func (o *Outcome) operationSubjects(ops []int) []*subject {
 	var subjects []*subject
 	for _, id := range ops {
-		if id < 0 || id >= len(o.Moments) {
+		if id < 0 || id >= min(len(o.Moments), len(o.History.Ops)) {
 			continue
 		}
 		switch m := o.Moments[id]; {
 		case m.Answer > 0:
 			s := eventSubject(m.Answer)
-			s.Op, s.from = id, max(s.from, m.Call)
+			s.Op, s.client, s.from = id, o.History.Ops[id].Client, max(s.from, m.Call)
 			subjects = append(subjects, s)
 		case m.Call > 0:
-			subjects = append(subjects, &subject{Lead: Lead{Op: id}, from: m.Call, to: min(m.Call+maxWindow/8, o.Events+1)})
+			subjects = append(subjects, &subject{Lead: Lead{Op: id}, client: o.History.Ops[id].Client, from: m.Call, to: min(m.Call+maxWindow/8, o.Events+1)})
 		}
 	}
 	return subjects
@@ -118,7 +119,7 @@ func (o *Outcome) recordWindow(subjects []*subject, from, to uint64) error {
 
 // collect takes the subject's events and messages from a recorded simulation.
 func (s *subject) collect(recorded *sim.Sim) {
-	s.Events = slices.DeleteFunc(recorded.Why(s.Answer), func(e sim.Event) bool { return e.Number < s.from })
+	s.Events = s.chain(recorded)
 	// A chain that goes back to the call of another operation does not include this one's call.
 	if s.Op != report.NoOp && (len(s.Events) == 0 || s.Events[0].Number > s.from) {
 		all := recorded.Recorded()
@@ -127,10 +128,39 @@ func (s *subject) collect(recorded *sim.Sim) {
 		}
 	}
 	for _, m := range recorded.RecordedMessages() {
-		if s.from <= m.Sent && m.Sent < s.to && (m.Errand == operationErrand(s.Op) || s.inChain(m.Received)) {
+		if s.from <= m.Sent && m.Sent < s.to && (s.owns(m) || s.inChain(m.Received)) {
 			s.messages = append(s.messages, m)
 		}
 	}
+}
+
+// chain returns the causes of the subject's answer within its window. An outside program is not
+// simulated, so the recorded cause of its input is arbitrary: the chain continues from there with
+// the last response that the program had received.
+func (s *subject) chain(recorded *sim.Sim) (events []sim.Event) {
+	for last := s.Answer; last >= s.from && last > 0; {
+		part := slices.DeleteFunc(recorded.Why(last), func(e sim.Event) bool { return e.Number < s.from })
+		input := len(part) - 1
+		for input >= 0 && part[input].Label != OutsideInput {
+			input--
+		}
+		events = slices.Concat(part[max(input, 0):], events)
+		if input < 0 {
+			break
+		}
+		last = 0
+		for _, m := range recorded.RecordedMessages() {
+			if s.owns(m) && m.To == events[len(events)-1].Machine && m.Received < events[0].Number {
+				last = max(last, m.Received)
+			}
+		}
+	}
+	return events
+}
+
+// owns reports whether a message was sent for the subject's operation.
+func (s *subject) owns(m sim.Message) bool {
+	return m.Errand == operationErrand(s.Op) || m.Errand == ClientErrand(s.client)
 }
 
 // inChain reports whether an event is among the subject's causes.
@@ -142,6 +172,19 @@ func (s *subject) inChain(event uint64) bool {
 func searchEvent(events []sim.Event, number uint64) (index int, found bool) {
 	return slices.BinarySearchFunc(events, number, func(e sim.Event, n uint64) int { return cmp.Compare(e.Number, n) })
 }
+
+// OutsideInput is the label of events that deliver input from a program outside the simulation.
+const OutsideInput = "outside"
+
+// ClientErrand names the outside client for which an event is executed, as its operations do in the
+// history. Those operations are known only after the run, so they cannot be errands themselves.
+type ClientErrand string
+
+// Sent implements sim.Errand.
+func (ClientErrand) Sent(from, to string) {}
+
+// Waits implements sim.Errand.
+func (ClientErrand) Waits(label string) {}
 
 // operationErrand is the id of the operation for which an event is executed.
 type operationErrand int

@@ -45,9 +45,8 @@ type rangeRow struct {
 }
 
 type rangeMove struct {
-	At    float64 `json:"at"`
-	Range string  `json:"range"`
-	Text  string  `json:"text"`
+	At   float64 `json:"at"`
+	Text string  `json:"text"`
 }
 
 func (s *Session) serveActivity(w http.ResponseWriter, _ *http.Request) {
@@ -87,7 +86,7 @@ func (a *activity) addRanges(s *survey.Survey) {
 		a.Ranges = append(a.Ranges, rangeRow{fmt.Sprint("r", r.Desc.RangeID), r.Desc.StartKey.String(), r.Bytes, r.Copies, r.Lease})
 	}
 	for _, e := range lastOf(s.Events, maxRecent) {
-		a.Moves = append(a.Moves, rangeMove{time.Duration(e.At).Seconds(), fmt.Sprint("r", e.Range), e.Text})
+		a.Moves = append(a.Moves, rangeMove{time.Duration(e.At).Seconds(), e.Text})
 	}
 	a.MoreRanges, a.MoreMoves = len(all)-len(a.Ranges), s.Unsaid
 }

@@ -50,7 +50,7 @@ function showRegions(regions) {
   for (const n of nodes) {
     const row = $("node-" + n.name);
     row.className = "row machine " + n.state;
-    row.querySelector(".quiet").textContent = n.state === "up" ? count(n.leases, "lease") + ", " + count(n.replicas, "replica") : n.state;
+    row.querySelector(".quiet").textContent = n.state === "up" ? count(n.leases, "lease") + "\n" + count(n.replicas, "replica") : n.state;
   }
 }
 
@@ -104,9 +104,9 @@ function showRanges(a) {
   const names = nodes.map((n) => n.name);
   update($("ranges").tHead, names, () => [make("tr", "", make("th", "", "Range"), make("th", "", "Start key"), make("th", "n", "Bytes"), ...names.map((name) => make("th", "cell", name)))]);
   update($("ranges").tBodies[0], [ranges, rows], () => ranges.map((r, i) => make("tr", "",
-    make("td", "nowrap", r.name, r.leaseholder ? "" : make("span", "bad", " no lease")), make("td", "", make("code", "clamp", r.start)), make("td", "n", r.bytes.toLocaleString("en")),
+    make("td", "nowrap", r.name), make("td", "", make("code", "clamp", r.start)), make("td", "n", r.bytes.toLocaleString("en")),
     ...rows[i].map((cell) => make("td", cell.className, cell.symbol)))));
-  showList("moves", a.moves, "No range has changed yet.", (m) => [make("td", "n", clock(m.at)), make("td", "", m.range), make("td", "", m.text)]);
+  showList("moves", a.moves, "No range has changed yet.", (m) => [make("td", "n", clock(m.at)), make("td", "", m.text)]);
   $("omitted").textContent = (a.ranges_not_listed ? `The first ${a.ranges_not_listed} ranges are not listed. ` : "") +
     (a.moves_not_recorded ? `The list of changes is full; ${a.moves_not_recorded} later ones were not recorded.` : "");
 }

@@ -23,7 +23,7 @@ func TestPageInBrowser(t *testing.T) {
 	}
 	defer c.Close(ctx)
 	const markup = `<img src=x>`
-	for _, sql := range []string{"CREATE TABLE t (a TEXT PRIMARY KEY)", "INSERT INTO t VALUES ('" + markup + "')"} {
+	for _, sql := range []string{"CREATE TABLE t (a TEXT PRIMARY KEY)", "INSERT INTO t VALUES ('" + markup + "')", "SELECT crdb_internal.force_retry('5ms')"} {
 		if _, err := c.Exec(ctx, sql); err != nil {
 			t.Fatal(err)
 		}
@@ -37,7 +37,7 @@ func TestPageInBrowser(t *testing.T) {
 	}
 	browser.WaitFor(ctx, t, `document.querySelector("#ranges tbody").innerText.includes("●")`)
 	browser.WaitFor(ctx, t, `throughput.data[1].some((n) => n > 0) && throughput.data[2].some((n) => n > 0) && latency.data[1].some((ms) => ms > 0)`)
-	for id, want := range map[string]string{"statements": markup, "troubled": "23505"} {
+	for want, id := range map[string]string{markup: "statements", "23505": "troubled", " retries": "troubled"} {
 		if text := browser.Eval[string](ctx, t, `document.getElementById("`+id+`").innerText`); !strings.Contains(text, want) {
 			t.Errorf("#%s lacks %q:\n%s", id, want, text)
 		}

@@ -50,7 +50,7 @@ type statementTracker struct {
 	prepared, portals map[string]string // name to text
 	unexecuted        string            // the text that was last parsed or bound, until it is executed
 	pending           []request
-	restarts          int // of Visitors.Restarts, as of the last finished statement
+	retries           int // of Visitors.Retries, as of the last finished statement
 }
 
 // input takes bytes that the client has sent.

@@ -92,7 +92,7 @@ func TestTraffic(t *testing.T) {
 	for i := range 100 {
 		tr.add(1, statement{start: 0, end: time.Duration(i+1) * time.Millisecond}, 0)
 	}
-	tr.add(1, statement{end: time.Second / 2, code: "40001", message: "restart"}, 3)
+	tr.add(1, statement{end: time.Second / 2, code: "40001", message: "restart"}, 2)
 	tr.add(1, statement{end: time.Second}, 0)
 	if got, want := tr.seconds[0], (trafficSecond{OK: 100, Failed: 1, Retries: 3, P50: 50, P99: 99}); got != want {
 		t.Errorf("got %+v, want %+v", got, want)

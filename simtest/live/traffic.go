@@ -58,22 +58,21 @@ func (s *Session) observeInput(c *client, data []byte) {
 // observeOutput passes what a client is sent to its tracker, and records the statements that finish.
 func (s *Session) observeOutput(c *client, data []byte) {
 	for _, finished := range c.tracker.output(data, time.Duration(s.v.Now())) {
-		total := max(s.v.Restarts(c.id), c.tracker.restarts) // a closed connection reports 0
-		s.traffic.add(c.id, finished, total-c.tracker.restarts)
-		c.tracker.restarts = total
+		total := max(s.v.Retries(c.id), c.tracker.retries) // a closed connection reports 0
+		s.traffic.add(c.id, finished, total-c.tracker.retries)
+		c.tracker.retries = total
 	}
 }
 
-// add records a statement during which its transaction had the given number of retryable errors.
-func (t *traffic) add(conn uint64, s statement, restarts int) {
+// add records a statement that the gateway retried the given number of times.
+func (t *traffic) add(conn uint64, s statement, retries int) {
 	row := statementRow{
 		At: s.end.Seconds(), Conn: conn, Text: strings.ToValidUTF8(s.text, ""), Millis: milliseconds(s.end - s.start),
-		Tag: s.tag, Code: s.code, Error: s.message, Retries: restarts,
+		Tag: s.tag, Code: s.code, Error: s.message, Retries: retries,
 		ClientRetry: s.code == string(sqlstate.SerializationFailure) || s.code == string(sqlstate.DeadlockDetected),
 	}
 	second := t.second(int64(s.end / time.Second))
 	if row.ClientRetry {
-		row.Retries = max(restarts-1, 0) // the last error went to the client
 		second.Retries++
 	}
 	second.Retries += row.Retries

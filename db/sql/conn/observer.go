@@ -77,6 +77,8 @@ type Injector interface {
 	// CommitError is called after each call of Commit that did not cut the connection. If it returns
 	// an error, the client receives it: the transaction is rolled back, unless the commit is done.
 	CommitError() error
+	// Retrying is called before each automatic retry.
+	Retrying()
 }
 
 // Statement is what a client had run, with the values of its placeholders.
