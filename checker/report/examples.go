@@ -26,8 +26,8 @@ type Event struct {
 	Number  uint64   `json:"event"`
 	At      int64    `json:"at_ns"` // virtual
 	Machine string   `json:"machine"`
-	Text    string   `json:"text"`            // what it is
-	Notes   []string `json:"notes,omitempty"` // what was sent, reached or logged in it
+	Text    string   `json:"text"`            // the callback or task
+	Notes   []string `json:"notes,omitempty"` // messages, probes and log lines
 }
 
 // maxEvents bounds the events that the page shows of one example; events.txt has all.
