@@ -1,12 +1,12 @@
 package experiment
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
 	"strings"
 	"time"
 
@@ -126,7 +126,7 @@ func (c *Commands) collect(r *report, o *flags.Options) error {
 	if err != nil {
 		return err
 	}
-	collection, err := sweep.Collect(c.Console, distinctFolders{c.Runner, o.Scenarios}, o, build)
+	collection, err := sweep.Collect(c.Console, withDistinctFolders(c.Runner, o.Scenarios), o, build)
 	if err != nil {
 		return err
 	}
@@ -138,19 +138,25 @@ func (c *Commands) collect(r *report, o *flags.Options) error {
 // reports. Two sides of a comparison are often copies of one file.
 type distinctFolders struct {
 	run.Runner
-	scenarios []string
+	renamed map[string]string // by scenario
+}
+
+func withDistinctFolders(runner run.Runner, scenarios []string) distinctFolders {
+	d, taken := distinctFolders{runner, map[string]string{}}, map[string]bool{}
+	for i, scenario := range scenarios {
+		name, _ := runner.Recorded(scenario)
+		if taken[name] {
+			d.renamed[scenario] = fmt.Sprintf("%s.%d", name, i+1)
+		}
+		taken[name] = true
+	}
+	return d
 }
 
 // Recorded implements run.Runner.
 func (d distinctFolders) Recorded(scenario string) (string, uint64) {
 	name, seed := d.Runner.Recorded(scenario)
-	i := slices.Index(d.scenarios, scenario)
-	for _, earlier := range d.scenarios[:max(i, 0)] {
-		if other, _ := d.Runner.Recorded(earlier); other == name {
-			return fmt.Sprintf("%s.%d", name, i+1), seed
-		}
-	}
-	return name, seed
+	return cmp.Or(d.renamed[scenario], name), seed
 }
 
 // Inputs implements run.InputLister.
