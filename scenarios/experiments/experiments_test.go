@@ -3,6 +3,8 @@ package experiments
 import (
 	"bytes"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -46,8 +48,19 @@ func TestQuickForms(t *testing.T) {
 	}
 }
 
+const contended = `name = "contended"
+duration = "10s"
+workload = { name = "bank", keys = 4 }
+[topology]
+ranges = 2
+region = [{ name = "us-east-1", nodes = 2, clients = 2 }, { name = "us-east-2", nodes = 1, clients = 2 }]
+`
+
 func TestMeasuringKeepsTheTrace(t *testing.T) {
-	q := run.Request{Scenario: "contention", Seed: 1, Duration: 10 * time.Second}
+	q := run.Request{Scenario: filepath.Join(t.TempDir(), "s.toml"), Seed: 1}
+	if err := os.WriteFile(q.Scenario, []byte(contended), 0o666); err != nil {
+		t.Fatal(err)
+	}
 	plain, err := run.Once(runner.Scenarios{}, q, false)
 	if err != nil {
 		t.Fatal(err)
