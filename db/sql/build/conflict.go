@@ -31,13 +31,18 @@ func (m *mutator) arbiters(oc *tree.OnConflict) []arbiter {
 	b := m.b
 	var all []arbiter
 	var names []string
+	// A statement cannot name a constraint that a job is adding or dropping, but it must not violate one.
+	least := catalog.Public
+	if oc.Constraint == "" && len(oc.Columns) == 0 {
+		least = catalog.WriteOnly
+	}
 	for i := range m.t.Indexes {
-		if ix := &m.t.Indexes[i]; (ix.Unique || i == 0) && ix.State >= catalog.WriteOnly {
+		if ix := &m.t.Indexes[i]; (ix.Unique || i == 0) && ix.State >= least {
 			all, names = append(all, arbiterOf(ix)), append(names, ix.Name)
 		}
 	}
 	for i := range m.t.Uniques {
-		if u := &m.t.Uniques[i]; u.State >= catalog.WriteOnly {
+		if u := &m.t.Uniques[i]; u.State >= least {
 			all, names = append(all, arbiter{u.Columns, u.Predicate}), append(names, u.Name)
 		}
 	}
