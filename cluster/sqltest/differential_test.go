@@ -201,7 +201,7 @@ func (c *comparison) reduce(s smith.Statement, ours, theirs answer) (smith.State
 		smaller := s
 		smaller.SQL, smaller.Ordered = sql, s.Ordered && strings.Count(sql, "ORDER BY") == strings.Count(s.SQL, "ORDER BY")
 		a, b := c.attempt(smaller, false)
-		if fails = a.code() == ours.code() && b.code() == theirs.code() && !a.equal(b); fails {
+		if fails = a.code() == ours.code() && b.code() == theirs.code() && !a.equal(b) && c.listedDifference(smaller, a, b) == ""; fails {
 			s, ours, theirs = smaller, a, b
 		}
 		budget--
@@ -233,7 +233,10 @@ func (c *comparison) define(sql string) bool {
 		c.t.Errorf("seed=%d: %.600s\n\tours: %v", c.seed, sql, ours.err)
 		return false
 	default:
-		if theirs := c.theirs(sql); theirs.err != nil {
+		if theirs := c.theirs(sql); failsOnArrayKey(theirs) {
+			c.counts["listed: foreign keys on arrays whose type has a modifier"]++
+			return false
+		} else if theirs.err != nil {
 			c.counts["differ"]++
 			c.t.Errorf("seed=%d: %.600s\n\tPostgreSQL: %v", c.seed, sql, theirs.err)
 			return false

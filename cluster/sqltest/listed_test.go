@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
 	"simulacrum/workloads/smith"
@@ -58,12 +59,16 @@ func (c *comparison) runAdjusted(s smith.Statement) answer {
 }
 
 var (
-	libmCall         = regexp.MustCompile(`\b(a?(sin|cos|tan|cot)[hd]?|atan2d?|exp|ln|log|log10|cbrt|pow|power)\(|\|\|/| \^ `)
-	uncheckedInPG    = regexp.MustCompile(`\bmake_interval\(|\bage\(.*infinity|'294000-.* - | - '294000-`)
-	scaledInt4       = regexp.MustCompile(`to_char\('-?\d{7,}'::INT4, '[^']*V`)
-	groupingSets     = regexp.MustCompile(`ROLLUP|CUBE|GROUPING SETS`)
-	hugeOffset       = regexp.MustCompile(`^time zone displacement out of range(: "-?\d{3,}:\d\d:\d\d"| for type time with time zone)$`)
-	buildsJSONObject = regexp.MustCompile(`jsonb?_|::JSONB`)
+	libmCall          = regexp.MustCompile(`\b(a?(sin|cos|tan|cot)[hd]?|atan2d?|exp|ln|log|log10|cbrt|pow|power)\(|\|\|/| \^ `)
+	uncheckedInPG     = regexp.MustCompile(`\bmake_interval\(|\bage\(.*infinity|'294000-.* - | - '294000-`)
+	scaledInt4        = regexp.MustCompile(`to_char\('-?\d{7,}'::INT4, '[^']*V`)
+	groupingSets      = regexp.MustCompile(`ROLLUP|CUBE|GROUPING SETS`)
+	hugeOffset        = regexp.MustCompile(`^time zone displacement out of range(: "-?\d{3,}:\d\d:\d\d"| for type time with time zone)$`)
+	spacedLiteral     = regexp.MustCompile(`^invalid input syntax for type (inet|uuid): "(\s.*|.*\s)"$`)
+	unevenArray       = regexp.MustCompile(`^malformed array literal: .*([^}]\},\{\{|\}\},\{[^{])`)
+	fractionAfterTime = regexp.MustCompile(`'[^']*\d:\d\d[^']* [-+]?\d*\.\d+ ?[a-zA-Z][^']*'::INTERVAL`)
+	referencedRow     = regexp.MustCompile(`^update or delete on table .* violates foreign key constraint "(\w+)"`)
+	buildsJSONObject  = regexp.MustCompile(`jsonb?_|::JSONB`)
 )
 
 // listedDifference returns the name of the listed difference that explains two answers, or "".
@@ -80,6 +85,18 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 		return "an offset from UTC of a week or more, or of 16 hours in a TIMETZ, is an error"
 	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "back references and lookaround") && theirs.err == nil:
 		return "back references and lookaround"
+	case ours.code() == "54000" && ours.err.Message == "requested length too large" && theirs.err == nil:
+		return "the limit on the size of a value"
+	case ours.err == nil && theirs.code() == "22P02" && spacedLiteral.MatchString(theirs.err.Message):
+		return "spaces around a literal of INET or UUID"
+	case ours.code() == "22P02" && theirs.err == nil && unevenArray.MatchString(ours.err.Message):
+		return "an array literal with elements at different depths is an error"
+	case ours.invalidDate() && theirs.invalidDate():
+		return "the SQLSTATE for an invalid date or time"
+	case failsOnArrayKey(theirs) && ours.code() != "XX000":
+		return "foreign keys on arrays whose type has a modifier"
+	case bothSucceed && fractionAfterTime.MatchString(s.SQL):
+		return "a fraction after the time in an interval"
 	case bothSucceed && libmCall.MatchString(s.SQL) && equalCells(ours, theirs, adjacentFloats):
 		return "last digit of float functions"
 	case bothSucceed && buildsJSONObject.MatchString(s.SQL) && equalCells(ours, theirs, c.equalJSON):
@@ -88,11 +105,16 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 	switch {
 	case strings.Contains(s.SQL, "'EST5EDT'") && ours.equal(c.runWithLinkedZone(s)):
 		return "EST5EDT is America/New_York"
-	case (theirs.code() == "42P21" || theirs.code() == "42P22") && ours.equal(c.runWithoutFieldSelections(s)):
-		return "a field of an anonymous row can be compared"
+	case (theirs.code() == "42P21" || theirs.code() == "42P22") && verdict(s, ours, c.runWithoutFieldSelections(s)) != "differ":
+		return "collations of NAME and of the fields of anonymous rows do not conflict"
+	case ours.err == nil && theirs.code() == "23503" && ours.equal(c.runWithLateCheck(s, theirs.err.Message)):
+		return "foreign keys are checked after all cascades"
 	case !ours.equal(c.runAdjusted(s)):
 		if groupingSets.MatchString(s.SQL) && ours.equal(c.runWithoutPullUp(s)) {
 			return "grouping keys that are the same column stay separate"
+		}
+		if groupingSets.MatchString(s.SQL) && s.Ordered && ours.equal(c.runWithOpaqueFilters(s)) {
+			return "grouping sets are ordered also by keys that WHERE fixes"
 		}
 		return ""
 	case libmCall.MatchString(s.SQL):
@@ -108,6 +130,32 @@ func (c *comparison) runWithLinkedZone(s smith.Statement) answer {
 	return c.runAdjusted(s)
 }
 
+func (a answer) invalidDate() bool {
+	return slices.Contains([]string{"22007", "22008", "22009"}, a.code())
+}
+
+// failsOnArrayKey reports whether PostgreSQL could not build its own check of a foreign key.
+func failsOnArrayKey(a answer) bool {
+	return a.code() == "42883" && strings.HasPrefix(a.err.Message, "operator does not exist: anyarray pg_catalog.=")
+}
+
+// runWithLateCheck runs a write on PostgreSQL without the foreign key that an error names, and then
+// validates that key.
+func (c *comparison) runWithLateCheck(s smith.Statement, message string) answer {
+	name := referencedRow.FindStringSubmatch(message)
+	if name == nil {
+		return answer{err: sqlstate.New(sqlstate.ForeignKeyViolation, "%s", message)}
+	}
+	key := c.theirs("SELECT conrelid::REGCLASS, pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = '" + name[1] + "'").rows[0]
+	c.mustRun(c.theirs, "BEGIN; ALTER TABLE "+key[0]+" DROP CONSTRAINT "+name[1])
+	defer c.mustRun(c.theirs, "ROLLBACK")
+	a := c.run(c.theirs, s)
+	if added := c.theirs("ALTER TABLE " + key[0] + " ADD " + key[1]); added.err != nil {
+		return added
+	}
+	return a
+}
+
 // runWithoutFieldSelections replaces each (ROW(a, b)).f1, which loses its collation, with a.
 func (c *comparison) runWithoutFieldSelections(s smith.Statement) answer {
 	s.SQL = rewriteGroups(s.SQL, func(group string) string {
@@ -119,15 +167,22 @@ func (c *comparison) runWithoutFieldSelections(s smith.Statement) answer {
 	return c.runAdjusted(s)
 }
 
-// runWithoutPullUp keeps PostgreSQL from merging subqueries into a query with grouping sets, which
-// makes it confuse two keys that are the same column.
+// runWithoutPullUp keeps PostgreSQL from simplifying the subqueries and keys of a query with grouping
+// sets, which makes it confuse two keys that are the same column.
 func (c *comparison) runWithoutPullUp(s smith.Statement) answer {
 	s.SQL = rewriteGroups(s.SQL, func(group string) string {
-		if strings.HasPrefix(group, "(SELECT ") {
+		if strings.HasPrefix(group, "(SELECT ") || strings.HasPrefix(group, "(VALUES ") {
 			return "(SELECT * FROM " + group + " AS kept OFFSET 0)"
 		}
 		return group
 	})
+	return c.runWithoutFieldSelections(s)
+}
+
+// runWithOpaqueFilters hides the equalities of WHERE clauses from PostgreSQL's planner. It does not sort
+// by a column that they fix, although grouping sets can make that column NULL.
+func (c *comparison) runWithOpaqueFilters(s smith.Statement) answer {
+	s.SQL = strings.ReplaceAll(s.SQL, "WHERE (", "WHERE coalesce(")
 	return c.runAdjusted(s)
 }
 

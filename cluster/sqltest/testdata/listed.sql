@@ -5,16 +5,17 @@ CREATE SCHEMA listed;
 -- A NAME has the collation of any other text.
 UPDATE pg_type SET typcollation = (SELECT typcollation FROM pg_type WHERE typname = 'text') WHERE typname IN ('name', '_name');
 
-CREATE FUNCTION listed.fst(anyelement, anycompatible) RETURNS anyelement IMMUTABLE LANGUAGE sql AS 'SELECT $1';
+CREATE FUNCTION listed.fst(anyelement, anycompatible) RETURNS anyelement IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1; END';
 
 -- Defines the order of type a, or between the types a and b, by an expression of a and b.
 CREATE PROCEDURE listed.define_order(a regtype, b regtype, comparison text) LANGUAGE plpgsql AS $$
 DECLARE op text[];
 BEGIN
 	EXECUTE format('CREATE FUNCTION listed.cmp(a %s, b %s) RETURNS int IMMUTABLE STRICT LANGUAGE sql AS %L', a, b, 'SELECT ' || comparison);
-	FOREACH op SLICE 1 IN ARRAY '{{lt,<},{le,<=},{ge,>=},{gt,>}}'::text[] LOOP
+	FOREACH op SLICE 1 IN ARRAY '{{lt,<,>},{le,<=,>=},{ge,>=,<=},{gt,>,<}}'::text[] LOOP
 		EXECUTE format('CREATE FUNCTION listed.%s(a %s, b %s) RETURNS bool IMMUTABLE STRICT RETURN listed.cmp(a, b) %s 0', op[1], a, b, op[2]);
-		EXECUTE format('CREATE OPERATOR listed.%s (LEFTARG = %s, RIGHTARG = %s, FUNCTION = listed.%s)', op[2], a, b, op[1]);
+		EXECUTE format('CREATE OPERATOR listed.%s (LEFTARG = %s, RIGHTARG = %s, FUNCTION = listed.%s%s)', op[2], a, b, op[1],
+			CASE WHEN a = b THEN format(', COMMUTATOR = OPERATOR(listed.%s)', op[3]) END); -- ORDER BY x, x DESC needs it
 	END LOOP;
 	IF a <> b THEN
 		RETURN;

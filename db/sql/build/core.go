@@ -23,17 +23,19 @@ type core struct {
 	pre   []memo.Item // computed before grouping
 	preAt map[string]scalar.Col
 
-	open     bool // aggregates may be added: GROUP BY is built, and no argument of one is being built
-	grouping bool // GROUP BY, HAVING or an aggregate was written
-	keys     []groupKey
-	sets     []plan.SetFunc
-	groups   [][]int // of grouping sets: numbers of keys; nil: one set of all
-	setOf    []groupingCall
-	aggs     []memo.AggItem
-	aggAt    map[string]scalar.Col
-	windows  []*windowGroup
-	named    []*tree.Window
-	made     memo.ColSet // columns of aggregates, window functions and functions that return rows
+	open        bool // aggregates may be added: GROUP BY is built, and no argument of one is being built
+	grouping    bool // GROUP BY, HAVING or an aggregate was written
+	hasSets     bool // GROUP BY has grouping sets
+	keys        []groupKey
+	sets        []plan.SetFunc
+	groups      [][]int // of grouping sets: numbers of keys; nil: one set of all
+	setOf       []groupingCall
+	aggs        []memo.AggItem
+	aggAt       map[string]scalar.Col
+	windows     []*windowGroup
+	named       []*tree.Window
+	usedWindows []*tree.Window // of named
+	made        memo.ColSet    // columns of aggregates, window functions and functions that return rows
 }
 
 // groupKey is an expression of GROUP BY.
@@ -114,6 +116,7 @@ func (c *core) groupBy(list []tree.Expr, items []tree.SelectItem) {
 	if len(list) > 0 {
 		list, items = b.expand(c.s, list), c.withoutStars(items)
 	}
+	c.hasSets = slices.ContainsFunc(list, func(e tree.Expr) bool { _, ok := e.(*tree.GroupingSet); return ok })
 	for _, e := range list {
 		b.noConstant(e, "GROUP BY")
 		g, ok := e.(*tree.GroupingSet)
@@ -184,13 +187,18 @@ func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 	}
 	unfolded := b.known(b.expr(p, e))
 	x := b.f.Expr(unfolded)
-	text := memo.Text(x)
+	text, written := memo.Text(x), memo.Text(unfolded)
+	// A grouping set can have one of two keys that only simplification makes equal, such as a and coalesce(a).
 	i := slices.IndexFunc(c.keys, func(k groupKey) bool {
-		return k.text == text && k.repeats == repeats && (!repeats || slices.Contains(k.items, item))
+		return k.text == text && (!c.hasSets || k.written == written) && k.repeats == repeats && (!repeats || slices.Contains(k.items, item))
 	})
 	if i < 0 {
 		col := c.before(x)
-		i, c.keys = len(c.keys), append(c.keys, groupKey{x: x, text: text, written: memo.Text(unfolded), col: col, out: col, repeats: repeats})
+		if !repeats && slices.ContainsFunc(c.keys, func(k groupKey) bool { return k.col == col && !k.repeats }) {
+			col = b.copies([]scalar.Col{col})[0]
+			c.pre = append(c.pre, memo.Item{Col: col, X: x})
+		}
+		i, c.keys = len(c.keys), append(c.keys, groupKey{x: x, text: text, written: written, col: col, out: col, repeats: repeats})
 	}
 	if item >= 0 {
 		c.keys[i].items = append(c.keys[i].items, item)
@@ -209,16 +217,29 @@ func ordinal(n *tree.NumLit) (int, bool) {
 	return i, true
 }
 
+// keyWritten returns the index of the key of grouping sets that was written as e, or -1.
+func (c *core) keyWritten(e scalar.Expr) int {
+	if !c.hasSets {
+		return -1
+	}
+	written := memo.Text(e)
+	return slices.IndexFunc(c.keys, func(k groupKey) bool { return k.written == written && !k.repeats })
+}
+
 // grouped rewrites an expression over FROM for use above GROUP BY: what is a key becomes the key's column. Any other column is an error.
 func (c *core) grouped(e scalar.Expr) scalar.Expr {
 	if !c.grouping || e == nil {
 		return e
 	}
 	b := c.b
-	switch x := e.(type) {
+	switch e.(type) {
 	case *scalar.Const, *scalar.Placeholder:
 		return e
-	case *scalar.Var:
+	}
+	if i := c.keyWritten(e); i >= 0 {
+		return b.m.Var(c.keys[i].out)
+	}
+	if x, ok := e.(*scalar.Var); ok {
 		for _, k := range c.keys {
 			if k.col == x.Col {
 				return b.m.Var(k.out)

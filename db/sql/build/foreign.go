@@ -167,6 +167,10 @@ func (m *mutator) hasParent(f *catalog.ForeignKey) {
 	}
 	s, cols := m.kept(f.Columns, false)
 	rows := b.f.Select(b.f.Add(s), b.f.Conds(b.notNull(cols)...))
+	if m.cascadesToItself(f) { // the cascade gives such rows other values, and checks those
+		changed, old := m.changedKeys(f)
+		rows = b.f.Join(plan.Anti, rows, changed, b.f.Conds(b.equal(cols, old)...))
+	}
 	parents, refs := b.tableFor(parent, f.RefColumns)
 	b.checks = append(b.checks, Check{Rel: b.f.Project(b.f.Join(plan.Anti, rows, parents, b.f.Conds(b.equal(cols, refs)...)), memo.SetOf(cols...), nil), Cols: cols, Name: f.Name, Err: orphan, Deferrable: deferrable(m.t, f)})
 	if !f.Full || len(cols) < 2 {
@@ -267,8 +271,13 @@ func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 	m.b.cascades = append(m.b.cascades, Cascade{Buffer: m.spec.Keep, Name: f.Name, Build: c.build})
 }
 
-// gone returns the old keys that the table does not have any more.
-func (m *mutator) gone(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
+// cascadesToItself reports whether the statement may change keys that rows of the same table follow through f.
+func (m *mutator) cascadesToItself(f *catalog.ForeignKey) bool {
+	return f.RefTable == m.t.ID && m.spec.Op != plan.InsertOp && f.OnUpdate != catalog.NoAction && f.OnUpdate != catalog.Restrict && m.changes(f.RefColumns)
+}
+
+// changedKeys returns the old keys that the statement has changed or deleted.
+func (m *mutator) changedKeys(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 	b := m.b
 	s, old := m.kept(f.RefColumns, true)
 	conds := b.notNull(old)
@@ -276,7 +285,13 @@ func (m *mutator) gone(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 		m.keep(s, f.RefColumns, false)
 		conds = append(conds, differs(b, old, s.Cols[len(old):]))
 	}
-	rows := b.f.Select(b.f.Add(s), b.f.Conds(conds...))
+	return b.f.Select(b.f.Add(s), b.f.Conds(conds...)), old
+}
+
+// gone returns the old keys that the table does not have any more.
+func (m *mutator) gone(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
+	b := m.b
+	rows, old := m.changedKeys(f)
 	table, ids := b.tableFor(m.t, f.RefColumns)
 	return b.f.Join(plan.Anti, rows, table, b.f.Conds(b.equal(old, ids)...)), old
 }

@@ -96,8 +96,12 @@ func (b *Builder) groupingOf(p *place, e *tree.Func) scalar.Expr {
 	}
 	g := groupingCall{}
 	for _, a := range e.Args {
-		text := memo.Text(b.f.Expr(b.known(b.expr(&place{s: c.s, clause: "GROUPING"}, a))))
-		i := slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == text })
+		x := b.known(b.expr(&place{s: c.s, clause: "GROUPING"}, a))
+		i := c.keyWritten(x)
+		if i < 0 {
+			text := memo.Text(b.f.Expr(x))
+			i = slices.IndexFunc(c.keys, func(k groupKey) bool { return k.text == text })
+		}
 		if i < 0 {
 			b.failf(a.Position(), sqlstate.GroupingError, "arguments to GROUPING must be grouping expressions of the associated query level")
 			return memo.Null(types.IntType)

@@ -137,7 +137,7 @@ func (b *Builder) settled(x scalar.Expr) scalar.Expr {
 			return x
 		}
 		if b.params[p.N-1] == nil {
-			b.params[p.N-1] = x.Typ
+			b.params[p.N-1] = withoutLength(x.Typ)
 		}
 		p = &scalar.Placeholder{N: p.N, Typ: b.params[p.N-1]}
 		if types.Equal(p.Typ, x.Typ) {
@@ -146,6 +146,18 @@ func (b *Builder) settled(x scalar.Expr) scalar.Expr {
 		return b.coerce(p, x.Typ, x.Kind, 0)
 	}
 	return x
+}
+
+// withoutLength returns a string or bit type, or an array of one, without its length. A placeholder
+// has no length, so that the cast above it decides whether a longer value is cut or refused.
+func withoutLength(t *types.Type) *types.Type {
+	switch {
+	case t.Family == types.ArrayFamily && withoutLength(t.Elem) != t.Elem:
+		return types.ArrayOf(withoutLength(t.Elem))
+	case (t.Family == types.StringFamily || t.Family == types.BitFamily) && t.Width > 0:
+		return types.ByOID(t.OID)
+	}
+	return t
 }
 
 // nullArray gives ARRAY[NULL], which is an array of anything, the type that the context asks for; nil for others.

@@ -248,6 +248,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	for _, x := range e.DistinctOn {
 		on = append(on, b.outputExpr(c, x, list, e.Items, "DISTINCT ON"))
 	}
+	b.checkUnusedWindows(c, sc)
 	if b.err != nil {
 		return b.nothing()
 	}

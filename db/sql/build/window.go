@@ -120,11 +120,29 @@ func (b *Builder) nameWindows(c *core, list []*tree.Window) {
 	c.named = list
 }
 
+// checkUnusedWindows builds the expressions of named windows that no function uses. They can have
+// errors, and an aggregate among them makes the query an aggregation.
+func (b *Builder) checkUnusedWindows(c *core, s *scope) {
+	in := &place{s: s, clause: "a window function", core: c, inOver: true}
+	for _, w := range c.named {
+		if slices.Contains(c.usedWindows, w) {
+			continue
+		}
+		for _, e := range b.expand(s, w.PartitionBy) {
+			b.expr(in, e)
+		}
+		for _, o := range b.expandOrder(s, w.OrderBy) {
+			b.expr(in, o.X)
+		}
+	}
+}
+
 // windowSpec resolves names of the WINDOW clause.
 func (b *Builder) windowSpec(c *core, w *tree.Window) *tree.Window {
 	find := func(name string) *tree.Window {
 		for _, n := range c.named {
 			if n.Name == name {
+				c.usedWindows = append(c.usedWindows, n)
 				return b.windowSpec(c, &tree.Window{Pos: n.Pos, Base: n.Base, PartitionBy: n.PartitionBy, OrderBy: n.OrderBy, Frame: n.Frame})
 			}
 		}

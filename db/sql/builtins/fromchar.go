@@ -339,11 +339,11 @@ func (p *templateParser) astronomicalYear() int64 {
 // days returns the date in days since 1970.
 func (p *templateParser) days() (int64, error) {
 	year, month, day := p.astronomicalYear(), 1, 1
-	january4 := types.Days(year, 1, 4) // always in the first ISO week
-	isoStart := january4 - types.FloorMod(january4+3, 7)
 	if p.julian != 0 {
 		year, month, day = types.Civil(p.julian - 2440588)
 	}
+	january4 := types.Days(year, 1, 4) // always in the first ISO week
+	isoStart := january4 - types.FloorMod(january4+3, 7)
 	if p.week != 0 && p.iso {
 		offset := int64(0)
 		if p.weekday != 0 {

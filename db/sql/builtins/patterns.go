@@ -29,7 +29,7 @@ func addPatterns(b *tables) {
 			}
 			s, p := text(a[0]), text(a[1])
 			if fold {
-				s, p = strings.ToLower(s), strings.ToLower(p)
+				s, p, escape = strings.ToLower(s), strings.ToLower(withBackslashEscape(p, escape)), `\`
 			}
 			ok, err := like(s, p, escape)
 			return types.Bool(ok != negate), err
@@ -138,4 +138,24 @@ func fromLatin1(s string) string {
 		decoded = utf8.AppendRune(decoded, rune(s[i]))
 	}
 	return string(decoded)
+}
+
+// withBackslashEscape rewrites a pattern of LIKE for the backslash as its escape character. Case
+// folding could otherwise turn a letter into the escape character, or the reverse.
+func withBackslashEscape(pattern, escape string) string {
+	var b strings.Builder
+	escaped := false
+	for _, r := range pattern {
+		if !escaped && string(r) == escape {
+			b.WriteByte('\\')
+			escaped = true
+			continue
+		}
+		if !escaped && r == '\\' {
+			b.WriteByte('\\')
+		}
+		b.WriteRune(r)
+		escaped = false
+	}
+	return b.String()
 }

@@ -208,7 +208,7 @@ func compileSimilar(c *scalar.Context, pattern, escape string) (*regexp.Regexp, 
 // and returns each part as a regular expression.
 func similarParts(pattern, escape string) (parts []string, err error) {
 	var b strings.Builder
-	classStart := -1 // where the bracket expression at i begins, if there is one
+	classStart, depth := -1, 0 // where the bracket expression at i begins, if there is one, and its open brackets
 	for i := 0; i < len(pattern); {
 		r, n := utf8.DecodeRuneInString(pattern[i:])
 		switch {
@@ -227,16 +227,18 @@ func similarParts(pattern, escape string) (parts []string, err error) {
 				b.WriteRune(r)
 			}
 		case classStart >= 0:
-			if end := strings.Index(pattern[i:], ":]"); end > 0 && strings.HasPrefix(pattern[i:], "[:") {
-				n = end + 2
+			if r == '[' { // as in PostgreSQL, also where it begins no class such as [:alpha:]
+				depth++
 			} else if r == '\\' {
 				b.WriteByte('\\')
 			} else if r == ']' && strings.TrimPrefix(pattern[classStart+1:i], "^") != "" {
-				classStart = -1
+				if depth--; depth == 0 {
+					classStart = -1
+				}
 			}
 			b.WriteString(pattern[i : i+n])
 		case r == '[':
-			classStart = i
+			classStart, depth = i, 1
 			b.WriteByte('[')
 		case r == '(':
 			b.WriteString("(?:")

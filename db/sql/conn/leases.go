@@ -51,7 +51,7 @@ type TableObserver interface {
 	Published(t *catalog.Table)
 }
 
-// reportVersions tells the observer, if any, about a transaction that has committed.
+// reportVersions notifies the observer, if any, of a transaction that has committed.
 func (c *Conn) reportVersions(x *txn) {
 	o := c.s.cfg.Schema
 	if o == nil || len(x.usedVersions)+len(x.madeVersions) == 0 {

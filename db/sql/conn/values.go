@@ -27,7 +27,7 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 		if isEnum(want[i]) { // its name need not be on the search path
 			item += "::TEXT"
 		} else if want[i].Family != types.TupleFamily { // a row type has no name to cast to
-			item += "::" + want[i].SQL()
+			item += "::" + castName(want[i])
 		}
 		items = append(items, item)
 	}
@@ -161,4 +161,16 @@ func (c *Conn) evaluateList(t env.Task, x tree.Expr, elem *types.Type) ([]types.
 		return nil, err
 	}
 	return values[0].(*types.Array).Items, nil
+}
+
+// castName returns the name of a type in a cast that must not shorten the value. BIT without a length
+// would mean one bit.
+func castName(t *types.Type) string {
+	switch {
+	case t.Family == types.ArrayFamily && t.Elem.Family == types.BitFamily:
+		return castName(t.Elem) + "[]"
+	case t.Family == types.BitFamily && t.Width == 0:
+		return types.VarBitType.SQL()
+	}
+	return t.SQL()
 }

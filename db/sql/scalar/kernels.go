@@ -271,16 +271,16 @@ func (p *Program) compileCast(e *Cast) node {
 	from, to := e.X.Type(), e.Typ
 	n := &castNode{e: e, out: types.NewVec(to, 0)}
 	switch {
+	case from.Family == to.Family && types.Equal(from, to):
+		return p.compile(e.X)
 	case from.Family == types.IntFamily && to.Family == types.IntFamily && to.Width >= from.Width,
 		from.Family == types.StringFamily && to.OID == types.OIDText && to.Width == 0,
-		from.Family == to.Family && types.Equal(from, to):
-		return p.compile(e.X)
+		from.Family == types.FloatFamily && to.Family == types.FloatFamily && to.Width != 32:
+		return &relabelNode{x: p.compile(e.X), to: to}
 	case from.Family == types.IntFamily && to.Family == types.IntFamily:
 		n.kernel = narrowInts
 	case from.Family == types.IntFamily && to.Family == types.FloatFamily && to.Width != 32:
 		n.kernel = intsToFloats
-	case from.Family == types.FloatFamily && to.Family == types.FloatFamily && to.Width != 32:
-		return p.compile(e.X)
 	}
 	n.x = p.compile(e.X)
 	return n
@@ -318,6 +318,24 @@ func (n *castNode) run(p *Program, sel []int32) (*types.Vec, error) {
 		}
 	}
 	return n.out, nil
+}
+
+// relabelNode is a cast that changes no value. The vector still needs the new type, which decides how
+// its values are formatted.
+type relabelNode struct {
+	x   node
+	to  *types.Type
+	out types.Vec
+}
+
+func (n *relabelNode) run(p *Program, sel []int32) (*types.Vec, error) {
+	v, err := n.x.run(p, sel)
+	if err != nil {
+		return nil, err
+	}
+	n.out = *v
+	n.out.Type = n.to
+	return &n.out, nil
 }
 
 func narrowInts(to *types.Type, sel []int32, in, out []int64) error {
