@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// Explanation is what was learned about the cause of a violation. The page shows it directly after
+// Explanation describes the cause of a violation. The page shows it directly after
 // the verdict: the first block, the faults, the other blocks, and the curve. All strings are plain
 // text.
 type Explanation struct {
@@ -24,14 +24,14 @@ type TextBlock struct {
 	Code string `json:"code,omitempty"`
 }
 
-// ExplainedFault says whether the violation needs a fault.
+// ExplainedFault records whether the violation needs a fault.
 type ExplainedFault struct {
 	// Line is the fault as its plan prints it.
 	Line   string `json:"fault"`
 	Needed bool   `json:"needed"`
 	// Untested is set if the run was not tried without the fault. Needed is then ignored.
 	Untested bool `json:"untested,omitempty"`
-	// Note gives the evidence: "0 of 8 runs fail without it".
+	// Note is the evidence: "0 of 8 runs fail without it".
 	Note string `json:"note,omitempty"`
 }
 

@@ -45,6 +45,6 @@ func (r *recentCommits) denied(index uint64, committedAt func(*kv.TxnMeta) (hlc.
 // Clients rarely notice a wrong denial, because they usually time out before the lease has moved.
 func (w *Watcher) checkCommitsKnown(l *rangeLog, r *replica.Replica, index uint64) {
 	if c, ok := l.commits.denied(index, r.CommittedAt); ok {
-		w.problem("r%d: leaseholder %s denies that transaction %x committed, which it did at index %d", l.id, r.Self(), c.ID, c.index)
+		w.problem("r%d: leaseholder %s denies that transaction %s committed, which it did at index %d", l.id, r.Self(), kv.FormatTxnID(c.ID), c.index)
 	}
 }

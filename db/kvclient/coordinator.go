@@ -46,7 +46,7 @@ type coordinator struct {
 	sent  bool // the attempt has sent a batch
 	// accessed is set once any attempt has read or written data.
 	accessed bool
-	clean    kv.TxnID       // what was cleaned up already
+	clean    kv.TxnID       // the ID of the last attempt that was cleaned up
 	watch    kv.TxnObserver // may be nil
 
 	// The links of the chain, from the first that is asked to the last.

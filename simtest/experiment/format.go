@@ -48,7 +48,7 @@ func (e *estimate) format(unit string) string {
 }
 
 // formatChange returns the change from the first variant: "~" if it is not significant, and "" if
-// there are too few seeds to tell.
+// there are too few seeds to decide.
 func (r *row) formatChange(variant int) string {
 	e, base := r.Estimates[variant], r.Estimates[0]
 	switch {

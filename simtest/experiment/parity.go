@@ -16,7 +16,7 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// parity says whether the scenarios of a comparison were run under the same conditions.
+// parity records whether the scenarios of a comparison were run under the same conditions.
 type parity struct {
 	SameWorkload bool   `json:"same_workload"`
 	SameFaults   bool   `json:"same_faults"`
