@@ -41,7 +41,7 @@ func runWithReport(t *testing.T, s *System, q run.Request, wantExit int) (data p
 }
 
 func TestDiagramOfPassingRun(t *testing.T) {
-	d := runWithReport(t, calmCounter(true), run.Request{}, run.ExitOK).Diagram
+	d := runWithReport(t, calmCounter(true), run.Request{Sample: true}, run.ExitOK).Diagram
 	if len(d.Ops) != 1 || len(d.Messages) != 2 || len(d.Marks) != 0 {
 		t.Fatalf("want one operation with a request and an answer, got %+v", d)
 	}
@@ -90,7 +90,7 @@ func TestDiagramShowsLostMessages(t *testing.T) {
 		c.OK(op)
 		return err
 	}
-	d := runWithReport(t, s, run.Request{Until: time.Second}, run.ExitVacuous).Diagram
+	d := runWithReport(t, s, run.Request{Until: time.Second, Sample: true}, run.ExitVacuous).Diagram
 	if len(d.Messages) != 3 || d.Messages[0].Class != "lost" || d.Messages[0].Label != "copy" {
 		t.Errorf("want a lost message besides the request and the answer, got %+v", d.Messages)
 	}

@@ -68,7 +68,7 @@ func (s *Runs) single(o *flags.Options) (int, error) {
 		}
 	}
 	q := o.Request
-	q.Scenario, q.Seed = o.Scenarios[0], o.First
+	q.Scenario, q.Seed, q.Sample = o.Scenarios[0], o.First, true
 	q.Out = run.Folder(s.Runner, q)
 	if err := run.CheckFolder(q.Out); err != nil {
 		return 0, err

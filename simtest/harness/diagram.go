@@ -27,7 +27,7 @@ const (
 // neither and is marked as not deterministic; its violations are still reported.
 func (o *Outcome) addCauses(page *report.Report, q run.Request, out *run.Result) {
 	if checker.Worst(o.Verdicts...) != checker.Violation {
-		if !q.Failures { // a sweep does not pay for samples
+		if q.Sample {
 			o.addSample(page, out)
 		}
 		return

@@ -17,8 +17,8 @@ import (
 )
 
 // WriteReport writes the run's folder, q.Out, and returns the files that a person should open.
-// It executes the run again to record the events of the operations involved in a violation, or the
-// start of a passing run to record one sample operation.
+// It executes the run again to record the events of the operations involved in a violation, or, with
+// q.Sample, the start of a passing run to record one operation.
 func WriteReport(q run.Request, o *Outcome, out *run.Result) ([]string, error) {
 	page, pinned := o.page(q, out), o.Pin(o.Setup.Network)
 	var own []File

@@ -35,6 +35,9 @@ type Request struct {
 	Inspect string
 	// Break is the event at which an attached debugger stops; 0: none.
 	Break uint64
+	// Sample asks for the diagram of one operation in the report of a passing run, which executes the
+	// start of the run a second time.
+	Sample bool
 	// Measure asks for Result.Measurements; nil: the run is not measured.
 	Measure *measure.Options
 	// Watchdog is given the run's simulation to watch. Once sets it.
