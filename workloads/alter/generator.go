@@ -274,7 +274,7 @@ func (g *Generator) severalCommands(t *smith.Table) *Change {
 	var commands, tolerated []string
 	var effects serial.Change
 	for range 2 + g.intN(3) {
-		if c := pick(g, generators)(g, t); c != nil && c.command != "" && c.Statements[0].Reference == "" {
+		if c := pick(g, generators)(g, t); c != nil && g.combinable(c) {
 			e := c.Statements[0].Change
 			parts, commands, tolerated = append(parts, c), append(commands, c.command), append(tolerated, c.Statements[0].Tolerated...)
 			effects.Names, effects.Reads = append(effects.Names, e.Names...), append(effects.Reads, e.Reads...)
@@ -320,4 +320,10 @@ func filter[T any](list []T, keep func(T) bool) []T {
 // remove deletes x from the list. It does not modify the old slice, which a caller may hold.
 func remove[T comparable](list *[]T, x T) {
 	*list = filter(*list, func(y T) bool { return y != x })
+}
+
+// combinable reports whether a change can be one of several commands of ALTER TABLE. PostgreSQL checks
+// USING INDEX before it runs any command, so it would report another error first.
+func (g *Generator) combinable(c *Change) bool {
+	return c.command != "" && c.Statements[0].Reference == "" && !(g.opts.Postgres && strings.Contains(c.command, " USING INDEX "))
 }

@@ -64,6 +64,7 @@ var differences = map[string]string{
 	"power":         "error 22003",
 	"^":             "error 22003",
 	"make_interval": "error 22008",
+	"timezone":      "error 22009", // a TIMETZ cannot have an offset of 16 hours or more
 }
 
 // Every function and operator that PostgreSQL knows too gives its results, or fails with its code.

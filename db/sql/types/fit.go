@@ -220,7 +220,7 @@ func cutBytes(s string, n int) string {
 func fitBits(x Bits, t *Type, kind CastKind) (Datum, error) {
 	n := int(t.Width)
 	switch {
-	case n == 0 && kind == Implicit: // operands of different lengths have a common type without one
+	case n == 0 && kind != Explicit: // placeholders have no length, nor has the common type of operands with different ones
 		return x, nil
 	case t.OID == OIDBit:
 		n = max(n, 1)
