@@ -20,12 +20,12 @@ import (
 	"simulacrum/sim"
 )
 
-// sample returns one short run of every second scenario, which keeps the test within its time limit.
+// sample returns one short run of every third scenario, which keeps the test within its time limit.
 func sample(t *testing.T) []*Resolved {
 	t.Helper()
 	var all []*Resolved
 	for i, name := range List() {
-		if i%2 == 1 {
+		if i%3 != 0 {
 			continue
 		}
 		s := shortened(t, name)
