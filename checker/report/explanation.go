@@ -13,6 +13,8 @@ type Explanation struct {
 	Blocks []TextBlock      `json:"blocks,omitempty"`
 	Faults []ExplainedFault `json:"faults,omitempty"`
 	Curve  *FailureCurve    `json:"curve,omitempty"`
+	// Script is for tools. The blocks show the same to people.
+	Script *Script `json:"script,omitempty"`
 }
 
 // TextBlock is a titled part of an explanation.

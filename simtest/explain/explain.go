@@ -82,6 +82,12 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 		return e.conclude(q, whole, e.console.Now().Sub(e.progress.start))
 	}
 
+	firstWall, diagnosis := e.console.Now().Sub(e.progress.start), e.diagnose(whole)
+	if diagnosis.Script != nil {
+		whole.outcome.Explanation = &report.Explanation{Blocks: diagnosis.Blocks, Script: diagnosis.Script}
+		return e.conclude(q, whole, firstWall)
+	}
+
 	x := &report.Explanation{}
 	e.progress.begin("shrinking (step 1 of 3)")
 	r := e.newReducer(whole)
@@ -103,6 +109,7 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 	}
 	wall := e.console.Now().Sub(started)
 	x.Blocks = append(x.Blocks, e.describeReduction(q, pinned, r.least, complete))
+	x.Blocks = append(x.Blocks, diagnosis.Blocks...)
 
 	e.progress.begin("forking futures (step 3 of 3)")
 	f := e.newForker(q, subject)
