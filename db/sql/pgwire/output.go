@@ -199,7 +199,9 @@ func (o *output) Done(tag string) error {
 func (o *output) Notice(n *sqlstate.Error) {
 	e := response(n)
 	severity := "NOTICE"
-	if n.Code != sqlstate.Successful {
+	if n.Severity != "" {
+		severity = n.Severity
+	} else if n.Code != sqlstate.Successful {
 		severity = "WARNING"
 	}
 	e.Severity, e.SeverityUnlocalized = severity, severity
@@ -221,6 +223,7 @@ func response(e *sqlstate.Error) *pgproto3.ErrorResponse {
 	return &pgproto3.ErrorResponse{
 		Code: string(e.Code), Message: e.Message, Detail: e.Detail, Hint: e.Hint, Position: int32(e.Position),
 		SchemaName: e.Schema, TableName: e.Table, ColumnName: e.Column, DataTypeName: e.DataType, ConstraintName: e.Constraint,
+		Where: e.Context,
 	}
 }
 

@@ -23,7 +23,9 @@ type Error struct {
 	Column     string
 	DataType   string
 	Constraint string
-	Cause      error // what failed below SQL, for people who look into the database; not sent to clients
+	Context    string // the calls of routines that were active, one a line, the innermost first
+	Severity   string // of a notice, such as INFO; empty: NOTICE if Code is Successful, else WARNING
+	Cause      error  // what failed below SQL, for people who look into the database; not sent to clients
 }
 
 // New returns an error with a message in PostgreSQL's manner: no capital letter, no full stop.
