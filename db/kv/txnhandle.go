@@ -181,6 +181,16 @@ func (tx *TxnHandle) Snapshot() (*TxnHandle, error) {
 	return &snap, nil
 }
 
+// SaveStep returns a function that makes reads see again what they see now. It lets a statement go
+// on after other statements have run inside it, each with a Step of its own.
+func (tx *TxnHandle) SaveStep() (restore func(), err error) {
+	s, ok := tx.sender.(interface{ SaveStep() func() })
+	if !ok {
+		return nil, Errorf(BadRequest, "steps are for transactions that are coordinated on the same node")
+	}
+	return s.SaveStep(), nil
+}
+
 // Savepoint names the present moment, for RollbackTo.
 func (tx *TxnHandle) Savepoint(t env.Task) (Savepoint, error) {
 	s, err := tx.sender.Savepoint(t)

@@ -79,6 +79,12 @@ func (c *coordinator) SetPriority(priority int32) { c.txn.Priority = max(priorit
 // Step implements kv.Stepper.
 func (c *coordinator) Step() { c.seq.step() }
 
+// SaveStep serves kv.TxnHandle.SaveStep.
+func (c *coordinator) SaveStep() (restore func()) {
+	seen := c.seq.seen
+	return func() { c.seq.seen = seen }
+}
+
 // Snapshot implements kv.Snapshotter.
 func (c *coordinator) Snapshot() int32 { return c.seq.snapshot() }
 

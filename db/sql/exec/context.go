@@ -33,7 +33,10 @@ type Context struct {
 	Deferred *DeferredChecks
 	// Sizes overrides the knobs of Env unless it is zero.
 	Sizes Sizes
+	// Caller is the statement that has called the routine to which this one belongs, or nil.
+	Caller *Context
 
+	mutations  []*mutate // that have started and not finished
 	buffers    map[plan.BufferID]*spool
 	subs       map[*plan.Subplan]*kept
 	subBytes   int64

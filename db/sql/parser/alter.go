@@ -31,6 +31,8 @@ func (p *parser) alter(pos tree.Pos) tree.Statement {
 		return s
 	case p.accept("type"):
 		return p.alterType(pos)
+	case p.isRoutineKind():
+		return p.alterRoutine(pos)
 	case p.is("role"), p.is("user"), p.is("group"):
 		return p.role(pos, true)
 	case p.accept("range"):

@@ -25,6 +25,8 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 		p.unsupported(pos, "CREATE RECURSIVE VIEW")
 	case p.is("view"), p.is("materialized", "view"):
 		return p.createView(pos, replace, temporary)
+	case !temporary && (p.is("function") || p.is("procedure")):
+		return p.createRoutine(pos, replace)
 	case replace:
 		return p.unsupportedCreate(pos)
 	case p.accept("table"):
@@ -260,7 +262,9 @@ var droppable = []struct {
 }
 
 func (p *parser) drop(pos tree.Pos) tree.Statement {
-	p.at++
+	if p.at++; p.isRoutineKind() {
+		return p.dropRoutine(pos)
+	}
 	s := &tree.Drop{Pos: pos}
 	for _, d := range droppable {
 		if p.accept(d.words...) {
@@ -395,7 +399,12 @@ func (p *parser) comment(pos tree.Pos) tree.Statement {
 	if s.Kind == "" && p.accept("materialized", "view") {
 		s.Kind = "MATERIALIZED VIEW"
 	}
+	if s.Kind == "" {
+		s.Kind = p.routineKind()
+	}
 	switch s.Kind {
+	case "FUNCTION", "PROCEDURE", "ROUTINE":
+		s.Routine = p.routineRef()
 	case "":
 		p.unsupported(p.pos(), "COMMENT ON "+upper(p.tok().text))
 	case "INDEX":

@@ -40,11 +40,12 @@ type lexer struct {
 	toks           []token
 	open           []int32 // indexes of parentheses that wait for their end
 	err            *sqlstate.Error
+	atomicFrom     int // index of the first token of the current statement of BEGIN ATOMIC, or 0
 }
 
 // statement reads the tokens up to the next semicolon into l.toks. The last one is of kind eof.
 func (l *lexer) statement() {
-	l.toks, l.open = l.toks[:0], l.open[:0]
+	l.toks, l.open, l.atomicFrom = l.toks[:0], l.open[:0], 0
 	for {
 		l.space()
 		if len(l.toks) == cap(l.toks) {
@@ -59,7 +60,10 @@ func (l *lexer) statement() {
 		if l.src[l.at] == ';' {
 			t.text, t.end = ";", int32(l.at+1)
 			l.at++
-			l.toks = append(l.toks, t)
+			inner := l.inAtomicBody()
+			if l.toks = append(l.toks, t); inner {
+				continue
+			}
 			return
 		}
 		l.token(&t)

@@ -327,10 +327,7 @@ func (p *parser) call(pos tree.Pos, name []string) tree.Expr {
 func (p *parser) args(f *tree.Func) {
 	for {
 		f.Variadic = p.accept("variadic")
-		f.Args = append(f.Args, p.expr())
-		if p.isOp("=>") || p.isOp(":=") {
-			p.unsupported(p.pos(), "calling functions with named arguments")
-		}
+		f.Args = append(f.Args, p.argument())
 		if f.Variadic || !p.acceptOp(",") {
 			return
 		}

@@ -99,6 +99,16 @@ func TestPrint(t *testing.T) {
 }
 
 const printed = `
+CREATE OR REPLACE FUNCTION s.f(a INT8, OUT b STRING, VARIADIC INT8[] DEFAULT NULL, c t.c%TYPE) RETURNS SETOF record LANGUAGE sql STABLE STRICT COST 5 SET a.b = '1' SET timezone FROM CURRENT AS 'SELECT 1'
+create function f(double precision, x in out time with time zone = null) returns table (a int) return $1 => CREATE FUNCTION f(FLOAT8, INOUT x TIMETZ DEFAULT NULL) RETURNS TABLE (a INT8) RETURN $1
+CREATE PROCEDURE p() BEGIN ATOMIC SELECT CASE WHEN a THEN 1 END; RETURN 2; END
+ALTER ROUTINE f(INT8) SECURITY DEFINER RESET a
+ALTER FUNCTION f SET SCHEMA s
+DROP FUNCTION IF EXISTS f(), g CASCADE
+DO 'BEGIN END' LANGUAGE plpgsql
+CALL s.p(1, VARIADIC a)
+GRANT EXECUTE ON FUNCTION f(INT8), g TO u
+COMMENT ON PROCEDURE p() IS 'c'
 select a+b*c, (a+b)*c, -a^2, -(1)::int, - -1 => SELECT a + (b * c), (a + b) * c, (-a) ^ 2, -1::INT8, - -1
 SELECT NOT a = b AND c OR d, (NOT a) = b, a = (b = c), (a IS NULL) = b => SELECT ((NOT (a = b)) AND c) OR d, (NOT a) = b, a = (b = c), (a IS NULL) = b
 SELECT a AT TIME ZONE 'utc' AT TIME ZONE b COLLATE de

@@ -79,7 +79,7 @@ func (p *parser) privilegeList(s *tree.Grant) {
 }
 
 // otherGrantTargets are the kinds of objects that PostgreSQL has privileges on, and this database lacks.
-var otherGrantTargets = set(`function procedure routine domain language large tablespace parameter`)
+var otherGrantTargets = set(`domain language large tablespace parameter`)
 
 // grantTarget reads what the privileges are for.
 func (p *parser) grantTarget(s *tree.Grant) {
@@ -89,6 +89,12 @@ func (p *parser) grantTarget(s *tree.Grant) {
 		s.On = "ALL TABLES IN SCHEMA"
 	case p.accept("all", "sequences", "in", "schema"):
 		s.On = "ALL SEQUENCES IN SCHEMA"
+	case p.is("all", "functions", "in", "schema"), p.is("all", "procedures", "in", "schema"), p.is("all", "routines", "in", "schema"):
+		s.On = "ALL " + upper(p.peek(1).text) + " IN SCHEMA"
+		p.at += 4
+	case p.isRoutineKind() && p.peek(1).kind != op && !p.matches(p.at+1, []string{"to"}) && !p.matches(p.at+1, []string{"from"}):
+		s.On, s.Routines = p.routineKind(), p.routineRefs()
+		return
 	case p.is("all"):
 		p.unsupported(p.pos(), "a privilege on ALL "+upper(p.peek(1).text))
 	case p.is("foreign"), p.tok().kind == word && otherGrantTargets[p.tok().text] && p.peek(1).kind != op && !p.matches(p.at+1, []string{"to"}) && !p.matches(p.at+1, []string{"from"}):

@@ -70,7 +70,7 @@ func (p *parser) withStatement(pos tree.Pos) tree.Statement {
 }
 
 // unsupportedStatements are recognized by their first word, to be refused by name.
-var unsupportedStatements = set(`backup restore import export pause resume listen notify call do load merge cluster reindex
+var unsupportedStatements = set(`backup restore import export pause resume listen notify load merge cluster reindex
 	checkpoint security reassign`)
 
 // utility reads the statements that are neither queries, mutations, transactions nor schema changes.
@@ -94,6 +94,10 @@ func (p *parser) utility(first string, pos tree.Pos) tree.Statement {
 		}
 		s.Statement = p.statement()
 		return s
+	case "do":
+		return p.do(pos)
+	case "call":
+		return p.callProcedure(pos)
 	case "use":
 		return &tree.Set{Pos: pos, Name: "database", Values: []tree.Expr{p.settingValue()}}
 	case "execute":

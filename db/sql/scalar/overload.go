@@ -165,4 +165,5 @@ type SetFunc struct {
 	// Start begins; the function it returns gives the next row, or nil at the end.
 	Start    func(c *Context, args []types.Datum) (next func() ([]types.Datum, error), err error)
 	NullArgs bool // called with NULL arguments; else no rows
+	Volatile bool // it may have side effects, so it must be called exactly once for each input row
 }

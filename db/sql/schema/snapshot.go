@@ -30,11 +30,13 @@ type snapshot struct {
 	stats   map[catalog.ID]*catalog.Statistics
 	// settings are those of the cluster that do not have their defaults.
 	settings map[string]*ClusterSetting
+	// overloads has the IDs of the routines of each name, in ascending order.
+	overloads map[name][]catalog.ID
 }
 
 func newSnapshot() *snapshot {
 	s := &snapshot{changed: map[catalog.ID]int64{}, objects: map[catalog.ID]*object{}, names: map[name]catalog.ID{}, roles: map[string]*catalog.Role{}, stats: map[catalog.ID]*catalog.Statistics{},
-		settings: map[string]*ClusterSetting{}}
+		settings: map[string]*ClusterSetting{}, overloads: map[name][]catalog.ID{}}
 	for _, o := range initial() {
 		s.put(o)
 	}
@@ -46,7 +48,7 @@ func newSnapshot() *snapshot {
 
 func (s *snapshot) clone() *snapshot {
 	return &snapshot{version: s.version, at: s.at, changed: maps.Clone(s.changed), objects: maps.Clone(s.objects), names: maps.Clone(s.names), roles: maps.Clone(s.roles), stats: maps.Clone(s.stats),
-		settings: maps.Clone(s.settings)}
+		settings: maps.Clone(s.settings), overloads: maps.Clone(s.overloads)}
 }
 
 // put adds a descriptor, or replaces its earlier version.
@@ -55,6 +57,9 @@ func (s *snapshot) put(o *object) {
 	s.objects[o.header().ID] = o
 	if !o.header().Dropped {
 		s.names[o.name()] = o.header().ID
+	}
+	if o.Routine != nil && !o.Routine.Dropped {
+		s.indexRoutine(o.Routine, true)
 	}
 }
 
@@ -65,6 +70,9 @@ func (s *snapshot) remove(id catalog.ID) {
 	}
 	if s.names[old.name()] == id {
 		delete(s.names, old.name())
+	}
+	if old.Routine != nil {
+		s.indexRoutine(old.Routine, false)
 	}
 	delete(s.objects, id)
 }

@@ -77,6 +77,7 @@ type object struct {
 	Schema   *catalog.Schema
 	Table    *catalog.Table
 	Enum     *catalog.Enum
+	Routine  *catalog.Routine
 }
 
 func (o *object) header() *catalog.Header {
@@ -87,6 +88,8 @@ func (o *object) header() *catalog.Header {
 		return &o.Schema.Header
 	case o.Table != nil:
 		return &o.Table.Header
+	case o.Routine != nil:
+		return &o.Routine.Header
 	}
 	return &o.Enum.Header
 }
@@ -100,6 +103,8 @@ func (o *object) name() name {
 		return name{database: o.Schema.Database, name: o.Schema.Name}
 	case o.Table != nil:
 		return name{o.Table.Database, o.Table.Schema, o.Table.Name}
+	case o.Routine != nil:
+		return routineKey(o.Routine)
 	}
 	return name{o.Enum.Database, o.Enum.Schema, o.Enum.Name}
 }
@@ -118,7 +123,7 @@ func decodeObject(b []byte) (*object, error) {
 	if err := json.Unmarshal(b, o); err != nil {
 		return nil, errors.Join(sqlstate.New(sqlstate.Internal, "a descriptor cannot be read: %v", err), err)
 	}
-	if o.Database == nil && o.Schema == nil && o.Table == nil && o.Enum == nil {
+	if o.Database == nil && o.Schema == nil && o.Table == nil && o.Enum == nil && o.Routine == nil {
 		return nil, sqlstate.New(sqlstate.Internal, "a descriptor is of no known kind")
 	}
 	return o, nil

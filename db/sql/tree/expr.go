@@ -234,6 +234,7 @@ type TypeName struct {
 	Dims     int      // array dimensions
 	Collate  string
 	Sized    bool // INT, INTEGER or SERIAL was written: default_int_size says how wide it is
+	OfColumn bool // table.column%TYPE in the signature of a routine; Name is that of the column
 }
 
 // Order is one item of an ORDER BY.

@@ -95,7 +95,7 @@ func (p *printer) node(n Node) {
 	case *SelectCore, *SetOp, *Values:
 		p.body(n)
 	default:
-		if !p.expr(n) && !p.mutation(n) && !p.session(n) && !p.definition(n) && !p.change(n) {
+		if !p.expr(n) && !p.mutation(n) && !p.session(n) && !p.definition(n) && !p.change(n) && !p.routine(n) {
 			p.put(fmt.Sprintf("/* no text for %T */", n))
 		}
 	}
@@ -128,6 +128,11 @@ var typeNames = map[string]string{
 }
 
 func (p *printer) typeName(t *TypeName) {
+	if t.OfColumn {
+		joined(p, t.Name, ".")
+		p.put("%TYPE")
+		return
+	}
 	last := t.Name[len(t.Name)-1]
 	known, ok := typeNames[last]
 	switch {

@@ -395,6 +395,8 @@ func (p *printer) index(table TableName, index string) {
 func (p *printer) comment(s *CommentOn) {
 	p.put("COMMENT ON ", s.Kind, " ")
 	switch {
+	case s.Routine != nil:
+		p.put(s.Routine)
 	case s.Index != "":
 		joined(p, s.Name, ".")
 		p.put("@", name(s.Index))

@@ -309,6 +309,7 @@ func (p *printer) grant(s *Grant) {
 	} else {
 		p.put(strings.Join(s.Privileges, ", "), " ON ", s.On, " ")
 		list(p, s.Names)
+		list(p, s.Routines)
 	}
 	p.put(when(s.Revoke, " FROM "), when(!s.Revoke, " TO "), names(s.To))
 	p.put(when(s.Option && !s.Revoke, " WITH "+option))

@@ -441,6 +441,8 @@ type (
 		Name  []string
 		Index string // of INDEX table@index, where Name is the table
 		Text  *string
+		// Routine replaces Name for the kinds "FUNCTION", "PROCEDURE" and "ROUTINE".
+		Routine *RoutineRef
 	}
 	// ConfigureZone is ALTER ... CONFIGURE ZONE, whose parts are kept as text.
 	ConfigureZone struct {
@@ -463,6 +465,8 @@ type (
 		Names      []TableName // * as Table for all
 		To         []string
 		Option     bool // WITH GRANT OPTION, WITH ADMIN OPTION; of REVOKE: ... OPTION FOR
+		// Routines replaces Names if On is "FUNCTION", "PROCEDURE" or "ROUTINE".
+		Routines []*RoutineRef
 	}
 
 	// Begin is BEGIN or START TRANSACTION.
@@ -617,7 +621,7 @@ type (
 		Mode   string
 		NoWait bool
 	}
-	// Do is any statement that is recognized and not supported: the name is in the error.
+	// Unsupported is any statement that is recognized and not supported: the name is in the error.
 	Unsupported struct {
 		Pos
 		What string

@@ -111,5 +111,5 @@ func TupleOf(fields []*Type, labels []string) *Type {
 
 // EnumOf is the type of a user's enum. Its OID is beyond those of built-in types.
 func EnumOf(name string, id uint64, labels []string) *Type {
-	return &Type{Family: EnumFamily, OID: 100000 + uint32(id), Name: name, TypeID: id, Labels: labels}
+	return &Type{Family: EnumFamily, OID: userOIDs + uint32(id), Name: name, TypeID: id, Labels: labels}
 }

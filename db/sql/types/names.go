@@ -92,7 +92,7 @@ func (t *Type) name(style int) string {
 			return "any"
 		}
 		return t.Name
-	case t.Family == TupleFamily && style == 1:
+	case t.Family == TupleFamily && style == 1 && t.Name == "":
 		return t.tupleSQL()
 	case t.Name != "":
 		return t.Name
