@@ -256,6 +256,9 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 	if s.Text != nil {
 		text = *s.Text
 	}
+	if s.Routine != nil {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "COMMENT ON %s is not supported", s.Kind)
+	}
 	n := tree.TableName{Table: s.Name[len(s.Name)-1]}
 	switch s.Kind {
 	case "EXTENSION":
