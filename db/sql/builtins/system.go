@@ -135,7 +135,7 @@ func addSystem(b *tables) {
 	}
 	b.register(scalar.Stable, []def{
 		{"version() text", constant(types.String("PostgreSQL 15.0 (simulacrum)"))},
-		{"pg_backend_pid() int", constant(types.Int(-1))}, {"pg_is_in_recovery() bool", constant(types.Bool(false))}, {"pg_is_xlog_replay_paused() bool", constant(types.Bool(false))},
+		{"pg_backend_pid() int", backendPID}, {"pg_is_in_recovery() bool", constant(types.Bool(false))}, {"pg_is_xlog_replay_paused() bool", constant(types.Bool(false))},
 		{"pg_my_temp_schema() oid", constant(types.OID{})}, {"pg_client_encoding() text", constant(types.String("UTF8"))},
 		{"pg_encoding_to_char(int) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if integer(a[0]) != 6 { // the only encoding here, by PostgreSQL's number

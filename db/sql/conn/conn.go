@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/hlc"
+	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/settings"
@@ -32,6 +33,7 @@ type Conn struct {
 	portals   portal.Set
 	cache     portal.Cache
 	sequences sequenceValues
+	locks     *advisory.Session
 	// hasTemporary is set once a transaction that created temporary objects has committed.
 	hasTemporary bool
 
@@ -78,6 +80,7 @@ type activity struct {
 func newConn(s *Server, id uint64, o Options) *Conn {
 	c := &Conn{s: s, id: id, out: &resultBuffer{}}
 	c.state = txnstate.New((*txnHandler)(c))
+	c.locks = s.locks.NewSession(c.ProcessID(), (*lockClient)(c))
 	c.cache.Limit = int(s.cfg.Env.Knob(knobCachedStatements))
 	c.activity.connected = s.cfg.Env.Wall() / 1000
 	who := settings.Identity{User: o.User, Database: o.Database, TemporarySchema: temporarySchema(s.Node(), id), Defaults: [][2]string{
@@ -178,6 +181,7 @@ func (c *Conn) start(t env.Task, out Sink) {
 // finish delivers the buffered results, or reports err.
 func (c *Conn) finish(t env.Task, err error) error {
 	if err == nil {
+		c.locks.Flush(t)
 		err = c.out.flush()
 	}
 	if err != nil {
@@ -200,11 +204,15 @@ func (c *Conn) fail(t env.Task, err error) error {
 	if x != nil && x.lease.committing {
 		x.lease.ambiguous = mayHaveCommitted(err)
 	}
+	if x != nil && x.commitSent && mayHaveCommitted(err) {
+		c.locks.CommitUnknown()
+	}
 	from := c.state.State()
 	_ = c.state.Apply(t, txnstate.Error, "") // the client gets only the first error
 	if from == txnstate.Explicit {
 		c.aborted(t, err)
 	}
+	c.locks.Flush(t)
 	c.out.discardStatement()
 	_ = c.out.flush()
 	return out
@@ -257,6 +265,9 @@ func (c *Conn) ReportParameters(out Sink) { c.vars.Report(false, out.Parameter) 
 // IdleTimeout returns how long the client may now stay idle, and the error with which its session
 // must end afterwards. The duration is 0 if there is no limit.
 func (c *Conn) IdleTimeout() (time.Duration, error) {
+	if err := c.locks.Err(); err != nil && sqlstate.CodeOf(err) == sqlstate.AdminShutdown {
+		return time.Nanosecond, err
+	}
 	switch idle := c.Status() == Idle; {
 	case idle && c.vars.IdleTimeout > 0:
 		return c.vars.IdleTimeout, sqlstate.New("57P05", "terminating connection due to idle-session timeout")
@@ -295,6 +306,8 @@ func (c *Conn) Close(t env.Task) {
 	c.start(t, nil)
 	_ = c.state.Apply(t, txnstate.Disconnect, "") // there is no client to report to
 	c.portals.ClosePortals(func(*portal.Portal) bool { return true })
+	c.locks.UnlockAll()
+	c.locks.Flush(t)
 	c.dropTemporary(t)
 	c.s.conns = slices.DeleteFunc(c.s.conns, func(o *Conn) bool { return o == c })
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
@@ -23,6 +24,7 @@ type savepoint struct {
 	catMark schema.Mark
 	effects effects
 	portals portal.Mark
+	locks   advisory.Mark
 }
 
 // restartSavepoint is the savepoint of CockroachDB's client-side retry protocol. Releasing it commits,
@@ -108,7 +110,7 @@ func (c *Conn) savepoint(t env.Task, name string) error {
 	if err != nil {
 		return err
 	}
-	s := savepoint{name: name, kv: at, initial: x.steps == 0, cat: x.cat, effects: x.effects, portals: c.portals.Mark()}
+	s := savepoint{name: name, kv: at, initial: x.steps == 0, cat: x.cat, effects: x.effects, portals: c.portals.Mark(), locks: c.locks.Mark()}
 	if x.cat != nil {
 		s.catMark = x.cat.Mark()
 	}
@@ -171,6 +173,7 @@ func (c *Conn) rollbackTo(t env.Task, name string) error {
 		return err
 	}
 	c.portals.RollbackTo(s.portals)
+	c.locks.RollbackTo(s.locks)
 	c.vars.RollbackTo(i)
 	return c.state.Apply(t, txnstate.RollbackTo, "ROLLBACK TO SAVEPOINT")
 }

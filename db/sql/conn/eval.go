@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"strings"
 	"time"
 
 	"github.com/cockroachdb/apd/v3"
@@ -40,6 +41,7 @@ func (e *evalSession) Sleep(seconds float64) error {
 	if !(seconds > 0) { // also NaN
 		return nil
 	}
+	e.c.locks.Flush(e.exec.Task)
 	const century = 100 * 365 * 24 * 3600 // keeps the conversion from overflowing
 	return e.exec.Task.Sleep(time.Duration(min(seconds, century) * float64(time.Second)))
 }
@@ -56,6 +58,14 @@ func (e *evalSession) Setting(name string, value *string, local bool) (string, e
 
 // Catalog implements scalar.Session.
 func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum, error) {
+	switch {
+	case strings.Contains(function, "_advisory_"):
+		return e.c.advisoryFunction(e.exec.Task, function, args)
+	case function == "pg_blocking_pids":
+		return e.c.blockingPIDs(e.exec.Task, args[0].(types.Int))
+	case function == "pg_backend_pid":
+		return types.Int(e.c.ProcessID()), nil
+	}
 	if function == "cluster_logical_timestamp" { // once it is known, the transaction must commit at it
 		tx := e.c.txn.tx
 		if err := tx.FixTimestamp(e.exec.Task, hlc.Timestamp{}); err != nil {

@@ -22,6 +22,7 @@ type leaseState struct {
 	committing bool          // a commit that relies on the lease has started
 	ambiguous  bool          // the outcome of that commit is unknown
 	exclusive  bool          // this attempt changes the schema under its claim
+	bypass     bool          // the transaction must see the newest descriptors, so it takes no lease
 	// newest is the newest catalog, if the transaction has read it in addition to the leased one.
 	newest *schema.Catalog
 }
@@ -95,7 +96,7 @@ func (c *Conn) catalog(t env.Task) (*schema.Catalog, error) {
 // descriptors. It returns nil if that is not possible.
 func (c *Conn) leasedCatalog(t env.Task) *schema.Catalog {
 	x := c.txn
-	if x.cat == nil && !c.schema.stale && !c.vars.Modes().Historical {
+	if x.cat == nil && !c.schema.stale && !x.lease.bypass && !c.vars.Modes().Historical {
 		var cat *schema.Catalog
 		cat, x.lease.held = c.s.catalogs.Leased(t, x.tx, &c.vars.Schema, virtualTables())
 		x.setCatalog(cat)

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/jobs"
 	"simulacrum/db/sql/lease"
@@ -37,7 +38,7 @@ type Config struct {
 	TTL time.Duration
 	// Flows runs parts of queries on other nodes. If it is nil, everything runs on the gateway.
 	Flows *flow.Flows
-	// Epochs ties descriptor leases to node liveness. It may be nil.
+	// Epochs ties descriptor leases and advisory locks to node liveness. It may be nil.
 	Epochs lease.Epochs
 }
 
@@ -47,6 +48,7 @@ type Server struct {
 	catalogs schema.Cache
 	jobs     *jobs.Registry
 	stats    admin.Refresher
+	locks    *advisory.Manager
 	rand     *rand.Rand // see random
 
 	conns     []*Conn // open connections, oldest first
@@ -62,6 +64,7 @@ type Server struct {
 func NewServer(cfg Config) *Server {
 	s := &Server{cfg: cfg}
 	s.catalogs.ReadKnobs(cfg.Env)
+	s.locks = advisory.NewManager(advisory.Config{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, Epochs: cfg.Epochs})
 	s.jobs = jobs.NewRegistry(jobs.Config{
 		Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Holder: cfg.Name, Catalogs: &s.catalogs, Announce: s.announce,
 		NewSession: func() jobs.Session { return jobSession{newConn(s, 0, Options{})} },

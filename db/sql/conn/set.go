@@ -115,6 +115,7 @@ func (c *Conn) discard(t env.Task, s *tree.Discard) error {
 			c.portals.ClosePortals(func(*portal.Portal) bool { return true })
 			c.portals.CloseStatements()
 			c.vars.ResetAll()
+			c.locks.UnlockAll()
 			c.sequences = sequenceValues{}
 			c.cache.Clear()
 			return c.discardTemporary(t)

@@ -153,6 +153,10 @@ func (c *Conn) virtualRows(t env.Task, tab *catalog.Table) ([][]types.Datum, err
 	switch tab.Name {
 	case "pg_prepared_statements":
 		s.Prepared = c.portals.Statements()
+	case "pg_locks":
+		if s.Locks, err = c.listLocks(t); err != nil {
+			return nil, err
+		}
 	case "jobs":
 		if s.Jobs, err = schema.Jobs(t, c.txn.tx); err != nil {
 			return nil, err

@@ -39,6 +39,9 @@ func (c *Conn) run(t env.Task, s *portal.Statement, args []types.Datum, last boo
 	if err := c.admitStatement(t, s.Tree); err != nil {
 		return err
 	}
+	if err := c.checkLocks(t); err != nil {
+		return err
+	}
 	for _, notice := range s.Notices {
 		c.vars.Notice("%s", notice)
 	}

@@ -82,9 +82,7 @@ func (c *Conn) attach(tx *kv.TxnHandle) {
 	c.countRemoteRequests(true)
 	tx.BePatient() // statements wait for locks until their own timeout
 	tx.BeforeCommit((*txnHandler)(c))
-	if c.s.catalogs.Online() {
-		tx.OnCommit(c.checkLease)
-	}
+	tx.OnCommit(c.setCommitDeadline)
 	c.applyPriority()
 }
 
@@ -162,6 +160,7 @@ func (h *txnHandler) End(t env.Task, committed bool) error {
 	committed = committed || x != nil && x.committed
 	c.call.ended, c.activity.pipelined = true, false
 	c.portals.EndTransaction(committed)
+	c.locks.RollbackTo(0) // the next Flush releases them, after any job that the client waits for
 	c.vars.End(committed)
 	if x == nil {
 		return nil
@@ -240,6 +239,9 @@ func (c *Conn) aborted(t env.Task, cause error) {
 		x.abortCause = cause
 		if len(x.savepoints) == 0 { // nothing can revive it, so release its locks now
 			x.tx.Rollback(t)
+			c.locks.RollbackTo(0)
+		} else {
+			c.locks.RollbackTo(x.savepoints[len(x.savepoints)-1].locks)
 		}
 	}
 }

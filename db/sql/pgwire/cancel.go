@@ -15,8 +15,6 @@ import (
 // A process ID names the node and the connection, and the secret follows from both: a recorded cancel request fits the same
 // connection in another run. It keeps clients from cancelling each other by mistake, and is no protection from attackers.
 
-func processID(node uint32, id uint64) uint32 { return node<<18 | uint32(id)&(1<<18-1) }
-
 func secret(node uint32, id uint64) []byte {
 	var b [12]byte
 	binary.BigEndian.PutUint32(b[:], node)

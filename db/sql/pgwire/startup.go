@@ -95,7 +95,7 @@ func (x *session) login(version uint32, body string) error {
 		x.out.Parameter(GatewayParameter, x.srv.sql.Name())
 	}
 	node, id := x.c.Identity()
-	x.out.send(&pgproto3.BackendKeyData{ProcessID: processID(node, id), SecretKey: secret(node, id)})
+	x.out.send(&pgproto3.BackendKeyData{ProcessID: x.c.ProcessID(), SecretKey: secret(node, id)})
 	x.out.ready()
 	return nil
 }

@@ -86,7 +86,7 @@ var others = []*definition{
 	empty("pg_seclabels", "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text"),
 	empty("pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
 	empty("pg_db_role_setting", "setdatabase oid, setrole oid, setconfig text[]"),
-	empty("pg_locks", "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid int8, classid oid, objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool"),
+	{schema: pgCatalog, name: "pg_locks", rows: lockRows, columns: "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid int8, classid oid, objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, waitstart timestamptz"},
 	{schema: pgCatalog, name: "pg_prepared_statements", columns: "name text, statement text, prepare_time timestamptz, parameter_types regtype[], from_sql bool", rows: func(w *writer) {
 		for _, p := range w.Prepared {
 			params := make([]types.Datum, len(p.Params))

@@ -1,0 +1,142 @@
+package advisory
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/sim/env"
+)
+
+// deadlockInterval is the time between two searches for a deadlock. It is the default of
+// PostgreSQL's deadlock_timeout.
+const deadlockInterval = time.Second
+
+// edge means that one session waits for another.
+type edge struct {
+	from, to *request
+	queue    *queue // nil if from waits for a row lock
+}
+
+func (e edge) String() string {
+	what := "a row lock"
+	if e.queue != nil {
+		what = fmt.Sprintf("%s on advisory lock %s", e.from.Mode, e.queue.Key)
+	}
+	return fmt.Sprintf("Process %d waits for %s; blocked by process %d.", e.from.PID, what, e.to.PID)
+}
+
+// waitsFor returns the edges of the waits-for graph by session. It omits the waits that began after
+// that of newest, so that exactly one session in a cycle finds it.
+func waitsFor(all []*queue, newest *request, holdersOnly bool) map[owner][]edge {
+	byTxn := map[kv.TxnID]*request{}
+	for _, q := range all {
+		for _, r := range q.Requests {
+			if r.Txn != (kv.TxnID{}) {
+				byTxn[r.Txn] = r
+			}
+		}
+	}
+	graph := map[owner][]edge{}
+	for _, q := range all {
+		for _, r := range q.Requests {
+			if r.Granted || newest != nil && (newest.Created.Less(r.Created) || newest.Created == r.Created && newest.PID < r.PID) {
+				continue
+			}
+			for _, b := range q.blockers(r, holdersOnly) {
+				graph[r.Owner] = append(graph[r.Owner], edge{r, b, q})
+			}
+			for _, id := range r.Blocks {
+				if blocked := byTxn[id]; blocked != nil && blocked.Owner != r.Owner {
+					graph[blocked.Owner] = append(graph[blocked.Owner], edge{from: blocked, to: r})
+				}
+			}
+		}
+	}
+	return graph
+}
+
+// findCycle returns a path from a session back to itself, or nil.
+func findCycle(graph map[owner][]edge, start owner) []edge {
+	visited := map[owner]bool{}
+	var search func(owner) []edge
+	search = func(o owner) []edge {
+		visited[o] = true
+		for _, e := range graph[o] {
+			if e.to.Owner == start {
+				return []edge{e}
+			}
+			if !visited[e.to.Owner] {
+				if rest := search(e.to.Owner); rest != nil {
+					return append([]edge{e}, rest...)
+				}
+			}
+		}
+		return nil
+	}
+	return search(start)
+}
+
+// resolveDeadlock returns 40P01 if the waiting request of l is the newest in a cycle. If the cycle
+// exists only because the request is queued behind others, it is granted out of order instead.
+func (s *Session) resolveDeadlock(t env.Task, l *lock, r *request) error {
+	if blocks := s.blockedTxns(t); !slices.Equal(blocks, r.Blocks) {
+		if err := s.updateRequest(t, l, func(_ *queue, r *request) { r.Blocks = blocks }); err != nil {
+			return err
+		}
+	}
+	all, err := s.m.readAll(t)
+	if err != nil {
+		return err
+	}
+	if cycle := findCycle(waitsFor(all, r, true), s.owner); cycle != nil {
+		var lines []string
+		for _, e := range cycle {
+			lines = append(lines, e.String())
+		}
+		return sqlstate.New(sqlstate.DeadlockDetected, "deadlock detected").WithDetail("%s", strings.Join(lines, "\n"))
+	}
+	if findCycle(waitsFor(all, nil, false), s.owner) == nil {
+		return nil
+	}
+	return s.updateRequest(t, l, func(q *queue, r *request) { r.Granted = r.Granted || len(q.blockers(r, true)) == 0 })
+}
+
+// blockedTxns returns the transactions that wait, directly or not, for row locks of the session.
+func (s *Session) blockedTxns(t env.Task) []kv.TxnID {
+	txn := s.client.RunningTxn()
+	if txn == nil || !txn.IsLocking() {
+		return nil
+	}
+	br, err := s.m.cfg.DB.Batch(t, kv.Header{}, &kv.QueryTxnRequest{Key: txn.Key, Txn: txn.TxnMeta})
+	if err != nil {
+		return nil // the next search asks again
+	}
+	return br.Responses[0].(*kv.QueryTxnResponse).Waiting
+}
+
+// watchStatements runs while the session has locks. If it finds the same transaction running twice
+// in a row, that may be waiting for a row lock, so it stores the ID for other sessions' searches.
+func (s *Session) watchStatements(t env.Task) {
+	defer func() { s.watching = false }()
+	var previous kv.TxnID
+	for t.Sleep(deadlockInterval/2) == nil && len(s.locks) > 0 {
+		txn := s.client.RunningTxn()
+		if txn == nil {
+			previous = kv.TxnID{}
+			continue
+		}
+		id := txn.ID
+		i := slices.IndexFunc(s.locks, func(l *lock) bool { return l.granted })
+		if id == previous && i >= 0 && s.locks[i].published != id {
+			l := s.locks[i]
+			if s.updateRequest(t, l, func(_ *queue, r *request) { r.Txn = id }) == nil {
+				l.published = id
+			}
+		}
+		previous = id
+	}
+}

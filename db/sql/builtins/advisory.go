@@ -1,0 +1,32 @@
+package builtins
+
+import (
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
+)
+
+// addAdvisoryLocks registers the functions for advisory locks, which the session implements.
+func addAdvisoryLocks(b *tables) {
+	add := func(signature string) {
+		b.register(scalar.Volatile, []def{{signature, fromCatalog(parseSignature(signature).name)}})
+	}
+	for _, mode := range []string{"", "_shared"} {
+		for _, key := range []string{"(int)", "(int, int)"} {
+			add("pg_advisory_lock" + mode + key + " void")
+			add("pg_advisory_xact_lock" + mode + key + " void")
+			add("pg_try_advisory_lock" + mode + key + " bool")
+			add("pg_try_advisory_xact_lock" + mode + key + " bool")
+			add("pg_advisory_unlock" + mode + key + " bool")
+		}
+	}
+	add("pg_advisory_unlock_all() void")
+	add("pg_blocking_pids(int) int4[]")
+}
+
+// backendPID returns the process ID of the connection, or -1 if there is none.
+func backendPID(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
+	if c == nil || c.Session == nil {
+		return types.Int(-1), nil
+	}
+	return c.Session.Catalog("pg_backend_pid", nil)
+}
