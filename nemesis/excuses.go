@@ -12,6 +12,9 @@ import (
 type Voters struct {
 	Nodes    []string
 	From, To time.Duration
+	// Liveness marks the range of the liveness records in a system with epoch leases. A node
+	// that cannot reach it cannot hold the lease of any other range.
+	Liveness bool
 }
 
 // Excuses say when requests may have gone unserved through no fault of the system, by where
@@ -61,10 +64,10 @@ func (p *Plan) Excuses(m Model, voters []Voters) Excuses {
 				in = append(in, x)
 			}
 		}
-		var groups [][]string
+		var groups []Voters
 		for _, v := range voters {
 			if v.From < s.To && s.From < v.To {
-				groups = append(groups, v.Nodes)
+				groups = append(groups, v)
 			}
 		}
 		var cut []string
@@ -102,7 +105,7 @@ func flapping(in []*force, voters []string) *force {
 
 // lapse says why some range could not be served under these faults, "" if all could; then it
 // lists the clients that could not get at them.
-func (m Model) lapse(in []*force, groups [][]string) (why string, cut []string) {
+func (m Model) lapse(in []*force, groups []Voters) (why string, cut []string) {
 	if skew := m.skew(in); skew > m.MaxOffset {
 		return fmt.Sprintf("clocks were %v apart", skew.Round(time.Millisecond)), nil
 	}
@@ -115,18 +118,34 @@ func (m Model) lapse(in []*force, groups [][]string) (why string, cut []string) 
 	out, _ := m.out(in)
 	serving := without(nodes, out)
 	dead := deadOf(in)
-	for _, g := range groups {
+	leadersOf := func(g []string) []string {
+		gone := slices.Concat(out, without(g, nodes))
+		return slices.DeleteFunc(slices.Clone(g), func(n string) bool { return !leads(n, g, gone, dead) })
+	}
+	notInTouch := func(leaders []string) func(string) bool {
+		return func(n string) bool {
+			return !slices.ContainsFunc(leaders, func(l string) bool { return inTouch(dead, n, l) })
+		}
+	}
+	for _, v := range groups {
+		g := v.Nodes
 		if x := flapping(in, without(g, out)); x != nil {
 			return fmt.Sprintf("%s every %v", x.Kind, x.Every), nil
 		}
-		gone := slices.Concat(out, without(g, nodes))
-		leaders := slices.DeleteFunc(slices.Clone(g), func(n string) bool { return !leads(n, g, gone, dead) })
+		leaders := leadersOf(g)
 		if len(leaders) == 0 {
 			return fmt.Sprintf("no quorum of %s", strings.Join(g, ",")), nil
 		}
-		serving = slices.DeleteFunc(serving, func(n string) bool {
-			return !slices.ContainsFunc(leaders, func(l string) bool { return inTouch(dead, n, l) })
-		})
+		for _, records := range groups {
+			if !records.Liveness || len(dead) == 0 {
+				continue
+			}
+			// Without a quorum of its own, the liveness range is reported as any other.
+			if keepers := leadersOf(records.Nodes); len(keepers) > 0 && len(slices.DeleteFunc(slices.Clone(leaders), notInTouch(keepers))) == 0 {
+				return fmt.Sprintf("the quorum of %s was cut off from the liveness range", strings.Join(g, ",")), nil
+			}
+		}
+		serving = slices.DeleteFunc(serving, notInTouch(leaders))
 	}
 	if len(dead) == 0 {
 		return "", nil

@@ -51,6 +51,11 @@ func TestExcuses(t *testing.T) {
 		{"at T+10s reset all times=20 every=700ms\nat T+12s crash n2 for 5s", all, "", ""}, // writes are answered
 		{"at T+10s lease-transfer all times=50 every=100ms", all, "", ""},
 		{"at T+10s leader-transfer all times=50 every=100ms", all, "leader-transfer every 100ms 10s-15s", ""},
+		// n3 reaches both ranges, but n2 cannot renew an epoch lease.
+		{"at T+10s partition halves n1|n2 for 5s", []Voters{{Nodes: []string{"n1"}, To: time.Minute, Liveness: true}, {Nodes: []string{"n2"}, To: time.Minute}},
+			"the quorum of n2 was cut off from the liveness range 10s-15s", ""},
+		{"at T+10s partition halves n1|n2 for 5s", []Voters{{Nodes: []string{"n1"}, To: time.Minute}, {Nodes: []string{"n2"}, To: time.Minute}}, "", ""},
+		{"at T+10s partition halves n1|n2 for 5s", []Voters{{Nodes: []string{"n1"}, To: time.Minute, Liveness: true}, all[0]}, "", ""},
 		{"at T+10s clock-offset n1 for 5s by=1s", all, "clocks were 1s apart 10s-15s", ""},
 	} {
 		p, err := ParsePlan(test.plan)

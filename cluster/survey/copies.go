@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -60,11 +61,16 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 
 // Voters lists who decided about ranges, and when. A change that was seen between two looks
 // counts as made at either: both halves of a joint configuration decide.
-func (s *Survey) Voters() []nemesis.Voters {
+func (s *Survey) Voters() []nemesis.Voters { return s.voters(false) }
+
+// EpochVoters is Voters for a cluster with epoch leases: it marks the liveness range.
+func (s *Survey) EpochVoters() []nemesis.Voters { return s.voters(true) }
+
+func (s *Survey) voters(epochLeases bool) []nemesis.Voters {
 	var all []nemesis.Voters
 	add := func(v nemesis.Voters) {
 		for i := range all {
-			if o := &all[i]; slices.Equal(o.Nodes, v.Nodes) && v.From <= o.To && o.From <= v.To {
+			if o := &all[i]; slices.Equal(o.Nodes, v.Nodes) && o.Liveness == v.Liveness && v.From <= o.To && o.From <= v.To {
 				o.From, o.To = min(o.From, v.From), max(o.To, v.To)
 				return
 			}
@@ -75,6 +81,7 @@ func (s *Survey) Voters() []nemesis.Voters {
 		for _, st := range c.stands {
 			for half := range 2 {
 				v := nemesis.Voters{From: time.Duration(st.after), To: time.Duration(st.until)}
+				v.Liveness = epochLeases && st.desc.StartKey.Less(keys.NodeLivenessSpan().EndKey) && keys.NodeLivenessSpan().Key.Less(st.desc.EndKey)
 				for i, rd := range st.desc.Replicas {
 					if rd.Type.VotesIn(half) {
 						v.Nodes = append(v.Nodes, st.on[i])

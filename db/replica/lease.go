@@ -51,6 +51,8 @@ type leaseKeeper struct {
 	// barred counts the ticks for which the leader's node had no epoch, and unheard those for
 	// which the leader has not heard of who holds the lease.
 	barred, unheard int
+	// followed is the leaseholder to which followLease last began to transfer leadership.
+	followed kv.ReplicaID
 }
 
 // LeaseStatus judges the applied lease at time now.
@@ -232,6 +234,7 @@ func (r *Replica) followLease() {
 		return
 	}
 	if r.LeaseStatus(r.cfg.Clock.Present()) != LeaseOther {
+		r.abortFollowLease()
 		return
 	}
 	l := &r.state.Lease
@@ -246,8 +249,20 @@ func (r *Replica) followLease() {
 		return
 	}
 	r.cfg.Env.Probe(probeLeadershipFollows)
+	r.lease.followed = l.Replica.ReplicaID
 	r.rn.TransferLeader(uint64(l.Replica.ReplicaID))
 	r.cfg.Host.Ready(r)
+}
+
+// abortFollowLease aborts the transfer of leadership to a replica whose lease has ended. If
+// that replica has stopped, Raft would drop all proposals for an election timeout, including
+// the request for the next lease.
+func (r *Replica) abortFollowLease() {
+	to := r.lease.followed
+	r.lease.followed = 0
+	if to != 0 && r.rn.BasicStatus().LeadTransferee == uint64(to) {
+		r.rn.TransferLeader(uint64(r.self.ReplicaID)) // a transfer to the leader only aborts the pending one
+	}
 }
 
 // progress is what the leader knows of another replica.

@@ -40,16 +40,22 @@ func (p *Conditions) Evaluate(t env.Task, c *Client, all []Condition) error {
 	return o.Err
 }
 
-// EvaluateAtEnd asks for them until there is an answer, when the first slot is read back.
+// EvaluateAtEnd evaluates the conditions when the first slot is read back, and retries until
+// each has a result. After a failure it uses a transaction for each condition: from a distant
+// region, one transaction for all of them can exceed the client's timeout every time.
 func (p *Conditions) EvaluateAtEnd(t env.Task, c *Client, slot int, all []Condition) error {
 	if slot > 0 {
 		return nil
 	}
-	for {
-		err := p.Evaluate(t, c, all)
-		p.ended = p.ended || err == nil
-		if err == nil || t.Sleep(p.Backoff(c)) != nil || c.Done() {
-			return err
+	for n := len(all); ; {
+		if err := p.Evaluate(t, c, all[:n]); err != nil {
+			if t.Sleep(p.Backoff(c)) != nil || c.Done() {
+				return err
+			}
+			n = min(n, 1)
+		} else if all = all[n:]; len(all) == 0 {
+			p.ended = true
+			return nil
 		}
 	}
 }

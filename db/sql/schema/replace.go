@@ -143,7 +143,8 @@ func (e *Editor) replace(t *catalog.Table, j *Job) error {
 			continue
 		}
 		to := slices.IndexFunc(t.Indexes, func(o catalog.Index) bool { return o.ID == x.Old })
-		if to < 0 {
+		// The copy of an index that another job is dropping would bring it back.
+		if to < 0 || t.Indexes[to].State != catalog.Public {
 			return changedMeanwhile(t)
 		}
 		in.Name = t.Indexes[to].Name

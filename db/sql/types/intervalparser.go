@@ -150,7 +150,7 @@ func (p *intervalParser) words(s string, t *Type, f *Format) error {
 			}
 		case strings.Contains(text, ":"):
 			set, unit, unitUsed = timeFields, findUnit("day"), true
-			err = p.clock(text, text[0] == '-' || allNegative, t.fields() == "MINUTE TO SECOND")
+			err = p.clock(text, text[0] == '-' || allNegative, t.fields() == "MINUTE TO SECOND", f.strict())
 		default:
 			if unit == nil && strings.LastIndexByte(text, '-') <= 0 {
 				return errDateSyntax
@@ -183,20 +183,22 @@ func (p *intervalParser) words(s string, t *Type, f *Format) error {
 	return nil
 }
 
-func (p *intervalParser) clock(s string, negative, minutesFirst bool) error {
+func (p *intervalParser) clock(s string, negative, minutesFirst, strict bool) error {
 	unsigned := strings.TrimLeft(s, "+-")
 	c, err := parseClock(unsigned, minutesFirst)
 	var sum intervalParser
-	sum.accumulate(&sum.micros, c.hour, 3600e6, 64)
-	sum.accumulate(&sum.micros, (c.minute*60+c.second)*1e6+c.micros, 1, 64)
-	if err == nil && sum.overflow {
+	sign := int64(1)
+	if negative {
+		sign = -1
+	}
+	sum.accumulate(&sum.micros, sign*c.hour, 3600e6, 64)
+	sum.accumulate(&sum.micros, sign*((c.minute*60+c.second)*1e6+c.micros), 1, 64)
+	// PostgreSQL prints the smallest interval, but refuses to read it.
+	if err == nil && (sum.overflow || strict && sum.micros == math.MinInt64) {
 		err = errFieldRange
 	}
 	if err != nil && unsigned != s {
 		return errDateSyntax // PostgreSQL then reads a signed token as a number
-	}
-	if negative {
-		sum.micros = -sum.micros
 	}
 	if err == nil {
 		p.accumulate(&p.micros, sum.micros, 1, 64)
