@@ -227,6 +227,8 @@ func (g *Generator) assignable(t Type) string {
 		return g.Literal(t)
 	case t.family() == numberFamily:
 		return g.oneOf("1", "2.5", "1.005", "3.5::FLOAT8", "-0.5", "7::INT2", "(1 + 2)", "12.345678")
+	case t.Modifier != "" && t.element().family() == numberFamily: // an element of the base type can overflow
+		return g.Literal(t)
 	case t.is("text", "varchar"):
 		from = pick(g, []Type{intType, numericType, boolType, {Name: "date"}})
 	case t.family() == timestampFamily:

@@ -97,13 +97,14 @@ const maxTimeouts = 6
 
 // hangs repeats the statement on a healed and idle cluster, and reports whether it times out
 // twice more. Between regions a correct plan can need more round trips than the client waits for,
-// so there the statement only has to obey statement_timeout.
+// and so can a plan that was deliberately made without the optimizer. Such a statement only has to
+// obey statement_timeout.
 func (x timeout) hangs(t env.Task, c *driver.Client, b *driver.Base) bool {
 	for range 2 {
 		expired := false
 		b.Transact(t, c, driver.TxnOptions{Name: "repeat"}, func(txn *driver.Transaction) error {
 			settings := x.settings
-			if c.Regions > 1 {
+			if c.Regions > 1 || slices.ContainsFunc(settings, func(s string) bool { return strings.HasPrefix(s, "SET optimizer_") }) {
 				settings = append(slices.Clone(settings), "SET statement_timeout = '500ms'")
 			}
 			for _, set := range settings {
