@@ -1,8 +1,13 @@
 package plpgsql
 
-import (
-	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/types"
+import "simulacrum/db/sql/types"
+
+// Limits. Exceeding one is error 54001.
+const (
+	// MaxCallDepth is the number of PL/pgSQL calls that can be active in a session.
+	MaxCallDepth = 100
+	// MaxNesting is how deep blocks, loops and conditionals can nest in one routine.
+	MaxNesting = 200
 )
 
 // Kind is the way in which a routine is invoked.
@@ -47,7 +52,17 @@ type Definition struct {
 // belongs to one session and should be compiled again after a schema change. It can be run
 // recursively, and a trigger function can be run for different tables.
 type Function struct {
-	def Definition
+	def         Definition
+	body        []statement
+	variables   []*variable // indexed by slot
+	in, out     []*variable
+	found       *variable
+	trigger     []*variable // in the order of triggerVariables
+	returns     *types.Type
+	conflict    string // the value of #variable_conflict
+	printParams bool   // #print_strict_params
+	// movesBackward is set if a FETCH or MOVE has a direction other than forward.
+	movesBackward bool
 }
 
 // Call is the input of one execution.
@@ -86,17 +101,4 @@ type Result struct {
 	// Values has one element for each row of a set, and otherwise exactly one. A row is a
 	// *types.Tuple. NULL and void are nil. A trigger function returns nil or a row of Trigger.RowType.
 	Values []types.Datum
-}
-
-// Session is the interpreter's state for one SQL session. The zero value is ready to use.
-type Session struct{}
-
-// Compile parses a routine, resolves its declarations and checks the syntax of its SQL statements.
-func Compile(cat Catalog, def Definition) (*Function, error) {
-	return nil, sqlstate.New(sqlstate.FeatureNotSupported, "PL/pgSQL is not supported")
-}
-
-// Run executes the routine. It fails with 54001 if calls nest deeper than MaxCallDepth.
-func (f *Function) Run(h Host, call Call) (Result, error) {
-	return Result{}, sqlstate.New(sqlstate.FeatureNotSupported, "PL/pgSQL function %s is not supported", f.def.Signature)
 }

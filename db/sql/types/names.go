@@ -37,6 +37,7 @@ var typeNames = map[uint32][3]string{
 	OIDBit:          {"bit", "BIT", "bit"},
 	OIDVarBit:       {"bit varying", "VARBIT", "varbit"},
 	OIDNumeric:      {"numeric", "DECIMAL", "numeric"},
+	OIDRefCursor:    {"refcursor", "REFCURSOR", "refcursor"},
 	OIDRegProcedure: {"regprocedure", "REGPROCEDURE", "regprocedure"},
 	OIDRegClass:     {"regclass", "REGCLASS", "regclass"},
 	OIDRegType:      {"regtype", "REGTYPE", "regtype"},
@@ -168,7 +169,7 @@ func Named(name string) *Type { return builtinTypes[name] }
 // unsupportedTypes lists PostgreSQL's built-in types that do not exist here.
 var unsupportedTypes = strings.Fields(`aclitem box cid cidr circle datemultirange daterange int4multirange
 	int4range int8multirange int8range jsonpath line lseg macaddr macaddr8 money nummultirange numrange
-	path pg_lsn pg_node_tree pg_snapshot point polygon refcursor regcollation regconfig regdictionary
+	path pg_lsn pg_node_tree pg_snapshot point polygon regcollation regconfig regdictionary
 	regoper regoperator tid tsmultirange tsquery tsrange tstzmultirange tstzrange tsvector txid_snapshot
 	xid xid8 xml`)
 
@@ -206,7 +207,7 @@ var builtinTypes = map[string]*Type{
 	"jsonb": JSONType, "json": JSONType, "bit": BitType, "varbit": VarBitType, "oid": OIDType, "regclass": RegClassType,
 	"regtype": RegTypeType, "regproc": RegProcType, "regprocedure": RegProcedureType, "regnamespace": RegNamespaceType, "regrole": RegRoleType,
 	"unknown": UnknownType, "void": VoidType, "record": RecordType, "anyelement": AnyElementType, "anyarray": AnyArrayType,
-	"int2vector": Int2VectorType, "oidvector": OIDVectorType,
+	"int2vector": Int2VectorType, "oidvector": OIDVectorType, "refcursor": RefCursorType,
 }
 
 // Equal tells whether a and b are the same type with the same modifiers.

@@ -16,6 +16,12 @@ const (
 // TriggerType is the result type of trigger functions.
 var TriggerType = &Type{Family: VoidFamily, OID: OIDTrigger, Name: "trigger"}
 
+// OIDRefCursor is PostgreSQL's OID of refcursor.
+const OIDRefCursor = 1790
+
+// RefCursorType is the type of the cursor variables of PL/pgSQL. A value is the name of a cursor.
+var RefCursorType = &Type{Family: StringFamily, OID: OIDRefCursor}
+
 var polymorphicOIDs = map[string]uint32{
 	"anyelement": OIDAnyElement, "anyarray": OIDAnyArray, "anynonarray": OIDAnyNonArray, "anyenum": OIDAnyEnum,
 	"anycompatible": OIDAnyCompatible, "anycompatiblearray": OIDAnyCompatibleArray, "anycompatiblenonarray": OIDAnyCompatibleNonArray,
