@@ -40,6 +40,10 @@ func ChangeOf(p *plan.Plan, rows int64) (c Change, ok bool) {
 		if m, ok := n.(*plan.Mutate); ok {
 			return Change{m.Table.ID, rows}, !m.Table.Temporary
 		}
+		if loop, ok := n.(*plan.RowLoop); ok {
+			t := loop.Mutation.Table
+			return Change{t.ID, rows}, t.Kind == catalog.TableKind && !t.Temporary
+		}
 		if len(n.Inputs()) != 1 {
 			break
 		}

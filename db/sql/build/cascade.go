@@ -26,11 +26,9 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 	if c.deleted && c.action == catalog.Cascade {
 		op = plan.DeleteOp
 	}
-	m := &mutator{b: b, t: c.child, alias: c.child.Name, spec: &plan.Mutate{Op: op, Table: c.child}}
-	for i := range c.child.Columns {
-		if col := &c.child.Columns[i]; col.Writable() || col.Virtual && col.State >= catalog.WriteOnly && indexed(c.child, col.ID) {
-			m.cols, m.spec.Columns = append(m.cols, col), append(m.spec.Columns, col.ID)
-		}
+	m := b.newMutator(c.child, c.child.Name, op, b.enabledTriggers(c.child, op))
+	if m.spec.Triggers != nil {
+		m.spec.Triggers.Cause = c.cause()
 	}
 	b.use(&c.child.Header)
 	table := m.read(false)
@@ -55,6 +53,7 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 		m.spec.Old = append(m.spec.Old, m.oldCol(col.ID))
 	}
 	if op == plan.DeleteOp {
+		m.beforeDelete()
 		m.conditions(nil, m.spec.Old)
 	} else {
 		m.spec.New = c.values(m, now)
@@ -91,6 +90,7 @@ func (c *cascade) values(m *mutator, now []scalar.Col) []scalar.Col {
 		row[slices.Index(m.spec.Columns, id)] = v
 	}
 	m.project(items)
+	m.beforeUpdate(row)
 	m.compute(row)
 	return row
 }

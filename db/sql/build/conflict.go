@@ -16,18 +16,29 @@ import (
 type arbiter struct {
 	cols []catalog.ColumnID
 	pred string
+	// deferrable is set for a deferrable constraint, which ON CONFLICT cannot use.
+	deferrable bool
 }
 
 func arbiterOf(ix *catalog.Index) arbiter {
-	a := arbiter{pred: ix.Predicate}
+	a := arbiter{pred: ix.Predicate, deferrable: ix.Deferrable != nil}
 	for _, c := range ix.Named() {
 		a.cols = append(a.cols, c.Column)
 	}
 	return a
 }
 
-// arbiters finds the unique indexes that ON CONFLICT means; without a target all of them.
+// arbiters returns the unique indexes that ON CONFLICT uses, and fails if one is deferrable.
 func (m *mutator) arbiters(oc *tree.OnConflict) []arbiter {
+	found := m.findArbiters(oc)
+	if slices.ContainsFunc(found, func(a arbiter) bool { return a.deferrable }) {
+		m.b.failf(oc.Position(), sqlstate.ObjectNotInPrerequisiteState, "ON CONFLICT does not support deferrable unique constraints as arbiters")
+	}
+	return found
+}
+
+// findArbiters finds the unique indexes that ON CONFLICT means; without a target all of them.
+func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 	b := m.b
 	var all []arbiter
 	var names []string
@@ -37,13 +48,13 @@ func (m *mutator) arbiters(oc *tree.OnConflict) []arbiter {
 		least = catalog.WriteOnly
 	}
 	for i := range m.t.Indexes {
-		if ix := &m.t.Indexes[i]; (ix.Unique || i == 0) && ix.State >= least {
+		if ix := &m.t.Indexes[i]; (ix.Unique || i == 0 || ix.Deferrable != nil) && ix.State >= least {
 			all, names = append(all, arbiterOf(ix)), append(names, ix.Name)
 		}
 	}
 	for i := range m.t.Uniques {
 		if u := &m.t.Uniques[i]; u.State >= least {
-			all, names = append(all, arbiter{u.Columns, u.Predicate}), append(names, u.Name)
+			all, names = append(all, arbiter{cols: u.Columns, pred: u.Predicate}), append(names, u.Name)
 		}
 	}
 	if oc.Constraint != "" {

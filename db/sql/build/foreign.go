@@ -17,7 +17,7 @@ import (
 func (m *mutator) constraints() {
 	if m.spec.Op != plan.DeleteOp {
 		for i := range m.t.ForeignKeys {
-			if f := &m.t.ForeignKeys[i]; f.State >= catalog.WriteOnly && m.changes(f.Columns) {
+			if f := &m.t.ForeignKeys[i]; f.State >= catalog.WriteOnly && m.changes(f.Columns) && !m.b.replica() && !slices.Contains(m.t.DisabledKeys, f.ID) {
 				m.hasParent(f)
 			}
 		}
@@ -26,12 +26,16 @@ func (m *mutator) constraints() {
 				m.isUnique(u)
 			}
 		}
+		m.deferrableUniques()
 		m.acrossRegions()
 	}
-	if m.spec.Op == plan.InsertOp {
+	if m.spec.Op == plan.InsertOp || m.b.replica() {
 		return
 	}
 	for _, r := range m.t.References {
+		if slices.Contains(m.t.DisabledReferences, r) {
+			continue
+		}
 		child, err := m.b.cat.TableByID(r.Table)
 		if err != nil {
 			m.b.fail(err)
@@ -166,7 +170,12 @@ func (m *mutator) hasParent(f *catalog.ForeignKey) {
 		return e
 	}
 	s, cols := m.kept(f.Columns, false)
-	rows := b.f.Select(b.f.Add(s), b.f.Conds(b.notNull(cols)...))
+	conds := b.notNull(cols)
+	if m.spec.InLoop && m.spec.Op == plan.UpdateOp { // a trigger may have assigned the key, but most do not
+		m.keep(s, f.Columns, true)
+		conds = append(conds, differs(b, s.Cols[len(cols):], cols))
+	}
+	rows := b.f.Select(b.f.Add(s), b.f.Conds(conds...))
 	if m.cascadesToItself(f) { // the cascade gives such rows other values, and checks those
 		changed, old := m.changedKeys(f)
 		rows = b.f.Join(plan.Anti, rows, changed, b.f.Conds(b.equal(cols, old)...))
@@ -249,6 +258,20 @@ func (m *mutator) isUnique(u *catalog.Unique) {
 			return e
 		},
 	})
+}
+
+// deferrableUniques adds the checks of the deferrable UNIQUE and PRIMARY KEY constraints.
+func (m *mutator) deferrableUniques() {
+	for i := range m.t.Indexes {
+		x := &m.t.Indexes[i]
+		if x.Deferrable == nil || x.State < catalog.WriteOnly {
+			continue
+		}
+		if cols := arbiterOf(x).cols; m.changes(cols) {
+			m.isUnique(&catalog.Unique{Name: x.Name, Columns: cols})
+			m.b.checks[m.b.uniqueChecks-1].Deferrable = &plan.DeferrableKey{Table: m.t.ID, Constraint: x.Deferrable.ID, Deferred: x.Deferrable.Deferred}
+		}
+	}
 }
 
 // keepChildren looks after the rows that refer to changed or deleted ones.

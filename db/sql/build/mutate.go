@@ -23,6 +23,10 @@ type mutator struct {
 	given []*catalog.Column // of INSERT: those that the statement has values for
 	// old are the columns of the row as it is, by their names in scope; those that only writers see have no name.
 	old []column
+
+	triggers []*catalog.TriggerDef // that the operation may fire
+	assigned []catalog.ColumnID    // for UPDATE OF; set only if there are triggers
+	loops    []*memo.RowLoop       // that beginRowLoop has begun, outermost first
 }
 
 // mutation builds INSERT, UPSERT, UPDATE or DELETE. The query has columns only with RETURNING.
@@ -70,6 +74,9 @@ func (b *Builder) target(name tree.TableName, alias string, op plan.MutateOp, ne
 	verb := [...]string{"insert into", "update", "insert into", "delete from"}[op]
 	switch t.Kind {
 	case catalog.ViewKind:
+		if hasInsteadOf(t, op) {
+			break
+		}
 		b.failf(pos, sqlstate.ObjectNotInPrerequisiteState, "cannot %s view %q", verb, t.Name)
 		return nil
 	case catalog.TableKind:
@@ -80,15 +87,7 @@ func (b *Builder) target(name tree.TableName, alias string, op plan.MutateOp, ne
 	if alias == "" {
 		alias = t.Name
 	}
-	m := &mutator{b: b, t: t, alias: alias, spec: &plan.Mutate{Op: op, Table: t}}
-	for i := range t.Columns {
-		c := &t.Columns[i]
-		if c.Writable() || c.Virtual && c.State >= catalog.WriteOnly && indexed(t, c.ID) {
-			m.cols = append(m.cols, c)
-			m.spec.Columns = append(m.spec.Columns, c.ID)
-		}
-	}
-	return m
+	return b.newMutator(t, alias, op, b.enabledTriggers(t, op))
 }
 
 // indexed tells whether an index has a column as part of its key: expressions in indexes are virtual columns.
@@ -98,6 +97,9 @@ func indexed(t *catalog.Table, id catalog.ColumnID) bool {
 
 // read makes the scan of the rows as they are, with the columns that only writers see.
 func (m *mutator) read(lock bool) memo.Rel {
+	if m.t.Kind == catalog.ViewKind {
+		return m.readView()
+	}
 	b := m.b
 	s := &memo.Scan{Table: m.t, Name: m.alias}
 	s.Lock = lock
@@ -239,6 +241,7 @@ func (m *mutator) finish(returning []tree.SelectItem, passed []column) *query {
 	if b.err != nil {
 		return b.nothing()
 	}
+	m.compileTriggers()
 	m.constraints()
 	q := &query{}
 	out := &projection{b: b, local: func(scalar.Col) bool { return true }}
@@ -248,7 +251,7 @@ func (m *mutator) finish(returning []tree.SelectItem, passed []column) *query {
 	if b.err != nil {
 		return b.nothing()
 	}
-	q.rel = b.f.Add(&memo.Mutate{Input: m.rel, Spec: m.spec, Name: m.alias})
+	q.rel = m.write()
 	if returning != nil {
 		q.rel = b.f.Project(q.rel, out.pass, out.items)
 	}

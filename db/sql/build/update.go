@@ -17,6 +17,9 @@ func (b *Builder) update(s *tree.Update, outer *scope) *query {
 	if m == nil {
 		return b.nothing()
 	}
+	if s.Backfill {
+		m = b.newMutator(m.t, m.alias, plan.UpdateOp, nil)
+	}
 	passed := m.find(&s.Table, s.From, s.Where, s.OrderBy, s.Limit, outer)
 	if b.err != nil {
 		return b.nothing()
@@ -28,6 +31,7 @@ func (b *Builder) update(s *tree.Update, outer *scope) *query {
 	for _, c := range m.cols {
 		m.spec.Old = append(m.spec.Old, m.oldCol(c.ID))
 	}
+	m.beforeUpdate(now)
 	m.compute(now)
 	m.spec.New = now
 	m.conditions(now, m.spec.Old)
@@ -46,6 +50,7 @@ func (b *Builder) delete(s *tree.Delete, outer *scope) *query {
 	for _, c := range m.cols {
 		m.spec.Old = append(m.spec.Old, m.oldCol(c.ID))
 	}
+	m.beforeDelete()
 	m.conditions(nil, m.spec.Old)
 	return m.finish(s.Returning, passed)
 }
@@ -53,7 +58,9 @@ func (b *Builder) delete(s *tree.Delete, outer *scope) *query {
 // find builds the query for the rows that are to be changed, and returns the columns of the other tables in it.
 func (m *mutator) find(ref *tree.TableRef, others []tree.TableExpr, where tree.Expr, by []*tree.Order, limit tree.Expr, outer *scope) []column {
 	b := m.b
-	m.rel = m.read(true)
+	if m.rel = m.read(true); b.err != nil {
+		return nil
+	}
 	if ref.Index != "" || ref.IndexID != 0 || len(ref.Hints) > 0 || ref.NoJoin {
 		if s, ok := m.rel.(*memo.Scan); ok {
 			n := *s
@@ -81,7 +88,7 @@ func (m *mutator) find(ref *tree.TableRef, others []tree.TableExpr, where tree.E
 	if where != nil {
 		m.rel = b.f.Select(m.rel, b.f.Conds(b.boolean(&place{s: s, clause: "WHERE"}, where, "WHERE")))
 	}
-	if len(others) > 0 && b.err == nil { // a row that joins several others is changed once, by any of them
+	if len(others) > 0 && b.err == nil && m.t.Kind != catalog.ViewKind { // a row that joins several others is changed once, by any of them
 		m.rel = b.f.Add(&memo.DistinctOn{Input: m.rel, Keys: m.primary()})
 	}
 	if len(by) > 0 || limit != nil {

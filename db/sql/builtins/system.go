@@ -207,7 +207,7 @@ func addCatalog(b *tables) {
 		"pg_relation_is_updatable(oid, bool) int", "pg_column_is_updatable(oid, int, bool) bool",
 		"pg_table_size(oid) int", "pg_relation_size(oid) int", "pg_total_relation_size(oid) int", "pg_database_size(text) int", "pg_tablespace_location(oid) text",
 		"to_regclass(text) regclass", "to_regtype(text) regtype", "to_regproc(text) regproc", "to_regprocedure(text) regprocedure", "to_regnamespace(text) regnamespace", "to_regrole(text) regrole",
-		"pg_get_ruledef(oid) text", "pg_get_ruledef(oid, bool) text", "pg_get_triggerdef(oid) text", "pg_get_triggerdef(oid, bool) text",
+		"pg_get_ruledef(oid) text", "pg_get_ruledef(oid, bool) text", "pg_get_triggerdef(oid) text", "pg_get_triggerdef(oid, bool) text", "pg_trigger_depth() int",
 		"pg_relation_is_publishable(regclass) bool", "pg_partition_ancestors(regclass) regclass", "pg_size_pretty(int) text",
 		"acldefault(text, oid) text[]", "shown_table(oid) oid", "is_admin() bool", "pg_has_role(any, text) bool", "pg_has_role(any, any, text) bool", "cluster_logical_timestamp() decimal", "txid_current() int", "pg_column_size(any) int",
 	} {

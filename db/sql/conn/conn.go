@@ -42,6 +42,7 @@ type Conn struct {
 	activity activity
 	schema   schemaAttempt
 	observed observation
+	triggers triggerState
 }
 
 // call is the state of one call of an exported method.

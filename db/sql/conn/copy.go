@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/copydata"
+	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
@@ -176,22 +177,40 @@ func (c *Conn) copyFrom(t env.Task, s *tree.Copy, f *copydata.Format, client Cop
 	}
 	c.vars.Eval.Now = c.txn.start
 	r := copydata.NewReaderSize(f, in, wire, c.Format(), int(c.s.cfg.Env.Knob(knobCopyBytes)))
-	for {
+	return c.insertCopied(t, r, insert, wire)
+}
+
+// insertCopied runs the INSERT of a COPY for each batch of rows, and returns how many were inserted.
+// The batches count as one statement for triggers.
+func (c *Conn) insertCopied(t env.Task, r *copydata.Reader, insert *portal.Statement, wire []*types.Type) (inserted int64, err error) {
+	name := insert.Tree.(*tree.Insert).Table
+	table, err := c.txn.cat.Table(name)
+	if err != nil {
+		return 0, err
+	}
+	var queue exec.TriggerQueue
+	for read := int64(0); ; {
 		args, n, readErr := c.readCopyBatch(r, insert, wire)
-		if n > 0 { // an error in these rows comes before readErr
+		// An error in these rows comes before readErr. Statement-level triggers fire even without rows.
+		if n > 0 || read == 0 && len(table.Triggers) > 0 {
 			p, err := c.planInTxn(t, insert, args, false)
+			var rows int64
 			if err == nil {
-				_, err = c.execute(t, p, args, discardRows, false)
+				ctx := c.execContext(t, args)
+				ctx.SharedQueue = &queue
+				rows, err = c.executeIn(ctx, p, discardRows, false)
 			}
 			if err != nil {
-				return 0, withCopyLines(err, s.Table.Table, total+1, total+n)
+				return 0, withCopyLines(err, name.Table, read+1, read+n)
 			}
+			inserted += rows
 		}
-		if total += n; errors.Is(readErr, io.EOF) {
-			return total, nil
+		if read += n; errors.Is(readErr, io.EOF) {
+			ctx := c.execContext(t, nil)
+			return inserted, queue.Fire(ctx.Triggers, ctx.Deferred)
 		}
 		if readErr != nil {
-			return 0, withCopyLines(readErr, s.Table.Table, r.Line(), r.Line())
+			return 0, withCopyLines(readErr, name.Table, r.Line(), r.Line())
 		}
 	}
 }

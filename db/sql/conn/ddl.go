@@ -5,10 +5,12 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/txnstate"
 	"simulacrum/sim/env"
 )
@@ -58,6 +60,7 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 		job = &schema.Job{ID: c.s.rowID(), Kind: "SCHEMA CHANGE", Text: n.Text, User: c.vars.Schema.User}
 	}
 	c.schema.atomic = false
+	var truncated []*catalog.Table
 	err := c.editSchema(t, func(e *schema.Editor) error {
 		e.Begin(job)
 		if err := c.prepareTemporary(e, s); err != nil {
@@ -66,8 +69,21 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 		if err := e.CheckPending(s, c.deferredChecks()); err != nil {
 			return err
 		}
+		tables := e.Restructured(s)
+		if err := c.checkNotInUse(schema.Tag(s), tables); err != nil {
+			return err
+		}
+		if _, ok := s.(*tree.Truncate); ok {
+			truncated = tables
+		}
+		if err := c.fireTruncateTriggers(t, truncated, catalog.Before); err != nil {
+			return err
+		}
 		return e.Run(s)
 	})
+	if err == nil {
+		err = c.fireTruncateTriggers(t, truncated, catalog.After)
+	}
 	if err == nil && job != nil && slices.Contains(c.txn.jobs, job.ID) {
 		c.txn.awaitedJob = job.ID
 	}

@@ -9,15 +9,19 @@ import (
 	"simulacrum/sim/env"
 )
 
-// deferredChecks returns the postponed foreign key checks of the transaction, with the modes
+// deferredChecks returns the postponed constraint checks of the transaction, with the modes
 // that are in force after any rollback to a savepoint.
 func (c *Conn) deferredChecks() *exec.DeferredChecks {
 	c.txn.deferred.Modes = slices.Clip(c.txn.constraintModes)
 	return &c.txn.deferred
 }
 
-// checkDeferred fails if a foreign key whose check was postponed is still violated.
+// checkDeferred fires the deferred triggers, and then fails if a constraint whose check was postponed
+// is still violated.
 func (c *Conn) checkDeferred(t env.Task) error {
+	if err := c.fireDeferredTriggers(t, true); err != nil {
+		return err
+	}
 	if !c.txn.deferred.Pending() {
 		return nil
 	}
@@ -45,5 +49,5 @@ func (c *Conn) setConstraints(t env.Task, s *tree.SetConstraints) error {
 		return err
 	}
 	c.txn.constraintModes = d.Modes
-	return nil
+	return c.fireDeferredTriggers(t, false)
 }

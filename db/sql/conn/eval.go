@@ -74,6 +74,9 @@ func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum,
 		d, _, err := apd.NewFromString(formatHLC(tx.ReadTimestamp()))
 		return types.Decimal{Decimal: d}, err
 	}
+	if function == "pg_trigger_depth" {
+		return types.Int(e.c.triggers.depth), nil
+	}
 	s, err := e.c.virtualSource(e.exec.Task)
 	if err != nil {
 		return nil, err

@@ -38,6 +38,11 @@ func (r *runner) parse(sql string) (*portal.Statement, error) {
 	if err != nil {
 		return nil, errors.Join(sqlstate.New(sqlstate.Internal, "internal statement %q: %v", sql, err), err)
 	}
+	if update, ok := all[0].Tree.(*tree.Update); ok {
+		backfill := *update
+		backfill.Backfill = true
+		return r.statement(&backfill), nil
+	}
 	return r.statement(all[0].Tree), nil
 }
 

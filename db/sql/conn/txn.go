@@ -52,6 +52,7 @@ type effects struct {
 	createdTemporary bool
 	dropOnCommit     []tree.TableName
 	constraintModes  []exec.ConstraintMode
+	triggers         deferredTriggers
 }
 
 // begin starts the KV transaction, unless it has started.

@@ -31,6 +31,11 @@ type Context struct {
 	Measure map[plan.Node]*Measured
 	// Deferred collects the violations of deferred constraints; nil: all are checked at once.
 	Deferred *DeferredChecks
+	// Triggers runs trigger functions. It may be nil if no table has triggers.
+	Triggers TriggerHost
+	// SharedQueue is set if the plan is one of several that make up a statement, as in COPY. The
+	// caller then fires the AFTER triggers.
+	SharedQueue *TriggerQueue
 	// Sizes overrides the knobs of Env unless it is zero.
 	Sizes Sizes
 	// Caller is the statement that has called the routine to which this one belongs, or nil.
@@ -49,6 +54,11 @@ type Context struct {
 	repeated   int // parts of the plan are being built again and again: keep what is compiled
 	programs   map[program]*scalar.Program
 	commitWith *plan.Mutate // its last write commits the transaction
+
+	uses     []plan.Version  // of the plans that have started
+	writing  bool            // a plan that writes rows is running
+	modified map[rowKey]bool // see checkUnmodified
+	ownQueue TriggerQueue
 }
 
 // Within is a part of the primary index of a table.

@@ -8,7 +8,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// DeferredChecks holds the foreign key checks that a transaction has postponed. The zero value is
+// DeferredChecks holds the foreign key and uniqueness checks that a transaction has postponed. The zero value is
 // ready for use.
 //
 // A deferred check still runs with its statement, and the keys that violate it are recorded and
@@ -29,7 +29,7 @@ type ConstraintMode struct {
 	Deferred   bool
 }
 
-// Violations are the values of one foreign key that lacked a referenced row at some time.
+// Violations are the key values that violated one constraint at some time.
 type Violations struct {
 	Key  plan.DeferrableKey
 	Rows [][]types.Datum
@@ -40,7 +40,7 @@ type Violations struct {
 
 const maxViolationBytes = 1 << 20
 
-// IsDeferred reports whether the check of a foreign key is currently postponed.
+// IsDeferred reports whether the check of a constraint is currently postponed.
 func (d *DeferredChecks) IsDeferred(key plan.DeferrableKey) bool {
 	for _, m := range slices.Backward(d.Modes) {
 		if m.Table == 0 || m.Table == key.Table && m.Constraint == key.Constraint {

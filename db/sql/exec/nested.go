@@ -3,6 +3,8 @@ package exec
 import (
 	"slices"
 
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -21,50 +23,101 @@ func (c *Context) BeginNested() error {
 	return nil
 }
 
-// checkNested is called with the old row of each update and delete. It fails if a nested statement
-// has changed the row since this statement's snapshot: writing from the stale values would lose
-// that change and corrupt secondary indexes. It also records the row for the enclosing statements.
-func (m *mutate) checkNested(before []types.Datum) error {
-	if before == nil || m.c.Caller == nil && m.modified == nil {
+// drainPlan runs the root of a plan, which reads from the transaction's latest step.
+func (c *Context) drainPlan(p *plan.Plan, out func(*types.Batch) error) (int64, error) {
+	if c.writing = p.Mutation; c.uses == nil {
+		c.uses = p.Versions
+	} else {
+		c.uses = slices.Concat(c.uses, p.Versions)
+	}
+	defer func() { c.writing, c.modified = false, nil }()
+	return c.drain(p.Root, out)
+}
+
+// Uses reports whether the statement, or one that has called it, uses a table. c may be nil.
+func (c *Context) Uses(table catalog.ID) bool {
+	return c != nil && (c.usesDirectly(table) || c.Caller.Uses(table))
+}
+
+func (c *Context) usesDirectly(table catalog.ID) bool {
+	return slices.ContainsFunc(c.uses, func(v plan.Version) bool { return v.ID == table })
+}
+
+// rowKey identifies a row by its table and its encoded primary key.
+type rowKey struct {
+	table catalog.ID
+	key   string
+}
+
+// keyOf returns the key of a row that has the values of m.Columns.
+func keyOf(m *plan.Mutate, values []types.Datum) (rowKey, error) {
+	var key []byte
+	for _, part := range m.Table.Primary().Columns {
+		i := slices.Index(m.Columns, part.Column)
+		if i < 0 {
+			return rowKey{}, sqlstate.New(sqlstate.Internal, "a mutation of %q lacks key column %d", m.Table.Name, part.Column)
+		}
+		var err error
+		if key, err = row.EncodeKey(key, m.Table.Column(part.Column).Type, values[i], false); err != nil {
+			return rowKey{}, err
+		}
+	}
+	return rowKey{m.Table.ID, string(key)}, nil
+}
+
+// checkUnmodified fails if a nested statement has changed a row since this statement's snapshot.
+// Writing from the stale values would lose that change and corrupt secondary indexes. It also fails
+// if an upsert that runs row by row has written the row before.
+func (c *Context) checkUnmodified(m *plan.Mutate, old []types.Datum) error {
+	if old == nil || c.modified == nil {
 		return nil
 	}
-	key, err := m.primaryKey(before)
-	if err != nil {
+	key, err := keyOf(m, old)
+	if err != nil || !c.modified[key] {
 		return err
 	}
-	if m.modified[key] {
-		verb := "updated"
-		if m.n.New == nil {
-			verb = "deleted"
-		}
-		return sqlstate.New("27000", "tuple to be %s was already modified by an operation triggered by the current command", verb).
-			WithHint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")
+	verb := "updated"
+	switch m.Op {
+	case plan.UpsertOp:
+		return sqlstate.New(sqlstate.CardinalityViolation, "ON CONFLICT DO UPDATE command cannot affect row a second time").
+			WithHint("Ensure that no rows proposed for insertion within the same command have duplicate constrained values.")
+	case plan.DeleteOp:
+		verb = "deleted"
 	}
-	for c := m.c.Caller; c != nil; c = c.Caller {
-		for _, outer := range c.mutations {
-			if outer.done || outer.n.Table.ID != m.n.Table.ID {
-				continue
-			}
-			if outer.modified == nil {
-				outer.modified = map[string]bool{}
-			}
-			outer.modified[key] = true
+	return sqlstate.New("27000", "tuple to be %s was already modified by an operation triggered by the current command", verb).
+		WithHint("Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.")
+}
+
+// noteWrite is called before a row is written. It checks the old row, and records the change for
+// the checks of the enclosing statements.
+func (c *Context) noteWrite(m *plan.Mutate, before, after []types.Datum) error {
+	if err := c.checkUnmodified(m, before); err != nil {
+		return err
+	}
+	if m.InLoop && m.Op == plan.UpsertOp {
+		if err := c.markModified(m, after); err != nil {
+			return err
+		}
+	}
+	for outer := c.Caller; outer != nil && before != nil; outer = outer.Caller {
+		if !outer.writing || !outer.usesDirectly(m.Table.ID) {
+			continue
+		}
+		if err := outer.markModified(m, before); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-func (m *mutate) primaryKey(values []types.Datum) (string, error) {
-	var key []byte
-	for _, part := range m.n.Table.Primary().Columns {
-		i := slices.Index(m.n.Columns, part.Column)
-		if i < 0 {
-			return "", sqlstate.New(sqlstate.Internal, "a mutation of %q lacks key column %d", m.n.Table.Name, part.Column)
-		}
-		var err error
-		if key, err = row.EncodeKey(key, m.cols[i].Type, values[i], false); err != nil {
-			return "", err
-		}
+func (c *Context) markModified(m *plan.Mutate, values []types.Datum) error {
+	key, err := keyOf(m, values)
+	if err != nil {
+		return err
 	}
-	return string(key), nil
+	if c.modified == nil {
+		c.modified = map[rowKey]bool{}
+	}
+	c.modified[key] = true
+	return nil
 }

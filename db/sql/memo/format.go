@@ -159,6 +159,8 @@ func (m *Memo) line(e Rel) plan.Line {
 		l.Text = "with-scan " + e.Name + " (" + m.list(e.Cols) + ")"
 	case *Recursive:
 		l.Text = "recursive " + e.Name
+	case *RowLoop:
+		l.Text = "row-triggers " + e.Spec.Mutation.Table.Name
 	case *Mutate:
 		l.Text = e.Spec.Op.String() + " " + e.Spec.Table.Name
 	}

@@ -229,3 +229,11 @@ func (m *Memo) deriveMutate(e *Mutate, p *Props) {
 		p.Min = in.Min
 	}
 }
+
+func deriveRowLoop(e *RowLoop, p *Props) {
+	in := e.Input.Props()
+	p.above(in)
+	p.above(e.Body.Props())
+	p.Volatile, p.Mutates = true, true
+	p.Out, p.Max, p.Rows = e.Body.Props().Out, in.Max, in.Rows
+}

@@ -36,6 +36,8 @@ func Inputs(e Rel) []Rel {
 		return []Rel{e.Value, e.Input}
 	case *Recursive:
 		return []Rel{e.Initial, e.Step}
+	case *RowLoop:
+		return []Rel{e.Input, e.Body}
 	case *Mutate:
 		return []Rel{e.Input}
 	}
@@ -112,6 +114,8 @@ func Rebuild(e Rel, rel func(Rel) Rel, x func(scalar.Expr) scalar.Expr) Rel {
 		n.Node = Node{}
 		n.Initial, n.Step = rel(e.Initial), rel(e.Step)
 		return &n
+	case *RowLoop:
+		return &RowLoop{Input: rel(e.Input), Body: rel(e.Body), InputCols: e.InputCols, Spec: e.Spec}
 	case *Mutate:
 		return &Mutate{Input: rel(e.Input), Spec: e.Spec, Name: e.Name}
 	}

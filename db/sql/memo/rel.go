@@ -90,6 +90,7 @@ const (
 	WithScanOp
 	RecursiveOp
 	MutateOp
+	RowLoopOp
 	NumOps
 )
 
@@ -237,6 +238,13 @@ type (
 		Spec  *plan.Mutate
 		Name  string // alias
 	}
+	// RowLoop runs Body for each row of Input. Spec has everything but its Base and inputs.
+	RowLoop struct {
+		Node
+		Input, Body Rel
+		InputCols   []scalar.Col // in the order of the buffer
+		Spec        *plan.RowLoop
+	}
 )
 
 // Op implements Rel.
@@ -257,3 +265,4 @@ func (*With) Op() Op       { return WithOp }
 func (*WithScan) Op() Op   { return WithScanOp }
 func (*Recursive) Op() Op  { return RecursiveOp }
 func (*Mutate) Op() Op     { return MutateOp }
+func (*RowLoop) Op() Op    { return RowLoopOp }

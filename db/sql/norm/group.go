@@ -332,7 +332,7 @@ func countScans(e memo.Rel, id plan.BufferID) int {
 	n := 0
 	memo.Rebuild(e, func(r memo.Rel) memo.Rel {
 		c := countScans(r, id)
-		if _, ok := e.(*memo.Recursive); ok {
+		if loop, ok := e.(*memo.RowLoop); ok && r == loop.Body || e.Op() == memo.RecursiveOp {
 			c *= 2
 		}
 		n += c

@@ -29,6 +29,8 @@ func (p *parser) alter(pos tree.Pos) tree.Statement {
 			s.Owner = p.roleName()
 		}
 		return s
+	case p.accept("trigger"):
+		return p.alterTrigger(pos)
 	case p.accept("type"):
 		return p.alterType(pos)
 	case p.isRoutineKind():
@@ -139,6 +141,8 @@ func (p *parser) command(s *tree.AlterTable) tree.AlterCommand {
 		return p.alterColumn(pos)
 	case p.accept("rename"):
 		return p.rename(pos)
+	case p.is("enable"), p.is("disable"):
+		return p.enable(pos)
 	case p.accept("validate"):
 		p.expect("constraint")
 		return &tree.ValidateConstraint{Pos: pos, Name: p.name()}
@@ -202,7 +206,7 @@ func (p *parser) keyValues() []tree.Expr {
 }
 
 // alterable begin commands of ALTER TABLE that are refused by name.
-var alterable = set(`partition experimental_audit enable disable inherit cluster attach detach replica force`)
+var alterable = set(`partition experimental_audit inherit cluster attach detach replica force`)
 
 func (p *parser) add(pos tree.Pos) tree.AlterCommand {
 	switch {

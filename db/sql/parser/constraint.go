@@ -170,8 +170,8 @@ func (p *parser) constraintState(d *tree.ConstraintDef) {
 	case d.Deferrable == "":
 	case immediate:
 		p.failAt(d.Pos, sqlstate.SyntaxError, "a constraint declared %s cannot be NOT DEFERRABLE", d.Deferrable)
-	case d.Kind != "FOREIGN KEY":
-		p.ignore(d.Deferrable+" of a "+d.Kind+" constraint", "only foreign keys can be deferred")
+	case d.Kind == "CHECK":
+		p.ignore(d.Deferrable+" of a CHECK constraint", "it is checked when a row is written")
 	}
 }
 

@@ -27,6 +27,8 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 		return p.createView(pos, replace, temporary)
 	case !temporary && (p.is("function") || p.is("procedure")):
 		return p.createRoutine(pos, replace)
+	case !temporary && (p.is("trigger") || p.is("constraint", "trigger")):
+		return p.createTrigger(pos, replace)
 	case replace:
 		return p.unsupportedCreate(pos)
 	case p.accept("table"):
@@ -56,7 +58,7 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 }
 
 // creatable are the things that CREATE makes elsewhere; they are refused by name.
-var creatable = set(`function procedure trigger aggregate extension domain rule policy publication subscription foreign server cast
+var creatable = set(`function procedure aggregate extension domain rule policy publication subscription foreign server cast
 	collation conversion operator language event access tablespace transform text external changefeed schedule`)
 
 func (p *parser) unsupportedCreate(pos tree.Pos) tree.Statement {
@@ -265,6 +267,9 @@ func (p *parser) drop(pos tree.Pos) tree.Statement {
 	if p.at++; p.isRoutineKind() {
 		return p.dropRoutine(pos)
 	}
+	if p.accept("trigger") {
+		return p.dropTrigger(pos)
+	}
 	s := &tree.Drop{Pos: pos}
 	for _, d := range droppable {
 		if p.accept(d.words...) {
@@ -395,7 +400,7 @@ var roleOptions = set(`login nologin superuser nosuperuser createdb nocreatedb c
 func (p *parser) comment(pos tree.Pos) tree.Statement {
 	p.at++
 	p.expect("on")
-	s := &tree.CommentOn{Pos: pos, Kind: p.oneOf("table", "column", "database", "index", "schema", "constraint", "view", "sequence", "extension")}
+	s := &tree.CommentOn{Pos: pos, Kind: p.oneOf("table", "column", "database", "index", "schema", "constraint", "trigger", "view", "sequence", "extension")}
 	if s.Kind == "" && p.accept("materialized", "view") {
 		s.Kind = "MATERIALIZED VIEW"
 	}
@@ -410,7 +415,7 @@ func (p *parser) comment(pos tree.Pos) tree.Statement {
 	case "INDEX":
 		n, index := p.indexName()
 		s.Name, s.Index = slices.DeleteFunc([]string{n.Catalog, n.Schema, n.Table}, func(part string) bool { return part == "" }), index
-	case "CONSTRAINT":
+	case "CONSTRAINT", "TRIGGER":
 		s.Name = []string{p.name()}
 		p.expect("on")
 		s.Name = append(s.Name, p.dotted(3)...)

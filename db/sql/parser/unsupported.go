@@ -33,7 +33,6 @@ var unsupportedSyntax = []struct{ statement, phrase, feature string }{
 	{"create", "_ check option", "WITH CHECK OPTION"},
 	{"create", "with _ check option", "WITH CHECK OPTION"},
 	{"create", "as execute", "CREATE TABLE AS EXECUTE"},
-	{"create", "constraint trigger", "CREATE CONSTRAINT TRIGGER"},
 	{"create", "default conversion", "CREATE CONVERSION"},
 	{"create trusted", "trusted", "CREATE LANGUAGE"},
 	{"create procedural", "procedural", "CREATE LANGUAGE"},

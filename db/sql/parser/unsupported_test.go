@@ -34,7 +34,7 @@ func TestUnsupportedSyntax(t *testing.T) {
 		{"EXPLAIN CREATE TABLE t AS EXECUTE q", "AS EXECUTE"},
 		{"CREATE VIEW v WITH (security_barrier) AS SELECT 1", "view option"},
 		{"CREATE VIEW v AS SELECT * FROM t WITH LOCAL CHECK OPTION", "CHECK OPTION"},
-		{"CREATE CONSTRAINT TRIGGER g AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()", "TRIGGER"},
+		{"CREATE OR REPLACE CONSTRAINT TRIGGER g AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION f()", "TRIGGER"},
 		{"CREATE SCHEMA s CREATE TABLE t (a INT)", "inside CREATE SCHEMA"},
 		{"CREATE STATISTICS s (ndistinct) ON a, b FROM t", "extended statistics"},
 		{"CREATE TYPE shell", "CREATE TYPE"},
@@ -66,7 +66,7 @@ func TestUnsupportedSyntax(t *testing.T) {
 
 func TestIgnoredClausesGiveNotices(t *testing.T) {
 	for _, c := range [][2]string{
-		{"CREATE TABLE t (a INT UNIQUE DEFERRABLE)", "DEFERRABLE of a UNIQUE constraint"},
+		{"CREATE TABLE t (a INT CHECK (a > 0) DEFERRABLE)", "DEFERRABLE of a CHECK constraint"},
 		{"CREATE UNLOGGED TABLE t (a INT)", "UNLOGGED"},
 		{"CREATE TABLE t (a INT) WITH (fillfactor = 70)", "storage parameter fillfactor"},
 		{"CREATE TABLE t (a INT) TABLESPACE fast", "TABLESPACE"},

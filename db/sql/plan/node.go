@@ -74,13 +74,13 @@ type PostCheck struct {
 	Title string // for people; "": the name
 	// Err makes the error from the first row that Input gives.
 	Err func(row []types.Datum) error
-	// Deferrable is set if the check can be postponed. Input then gives values of the foreign key.
+	// Deferrable is set if the check can be postponed. Input then gives values of the constraint's columns.
 	Deferrable *DeferrableKey
 }
 
-// DeferrableKey is a foreign key whose check can be postponed until commit.
+// DeferrableKey is a constraint whose check can be postponed until commit.
 type DeferrableKey struct {
-	Table      catalog.ID // the referencing table
+	Table      catalog.ID // that has the constraint
 	Constraint catalog.ConstraintID
 	Deferred   bool // INITIALLY DEFERRED
 }
@@ -336,6 +336,10 @@ type (
 		Follows []catalog.ColumnID
 		// Path is the full name of the table where Follows is set.
 		Path string
+		// Triggers is nil if the mutation fires none.
+		Triggers *Triggers
+		// InLoop is set if the mutation is in the Body of a RowLoop, and so runs once for each row.
+		InLoop bool
 	}
 	// CheckCol is a CHECK constraint and the column that says whether it holds; NULL holds.
 	CheckCol struct {

@@ -27,15 +27,6 @@ type TriggerCall struct {
 	Args  []string
 	// Old and New have the fields of Table.RowType. They are nil where the event has no such row.
 	Old, New *types.Tuple
-	// Relations are the transition tables that the function's statements can read.
-	Relations []Relation
-}
-
-// Relation is a named list of rows that statements can read like a table.
-type Relation struct {
-	Name string
-	Type *types.Type // a tuple type with labels
-	Rows [][]types.Datum
 }
 
 // RoutineRunner runs routines inside the statement that calls them. A scalar.Session may implement it.

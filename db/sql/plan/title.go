@@ -123,6 +123,8 @@ func (e *explainer) title(n Node) string {
 		return "with-scan &" + strconv.Itoa(int(n.ID)) + " (" + n.Name + ")"
 	case *Recursive:
 		return "recursive &" + strconv.Itoa(int(n.Buffer)) + " (" + n.Name + ")"
+	case *RowLoop:
+		return "row-triggers &" + strconv.Itoa(int(n.Buffer)) + " (" + n.Event.Names()[0] + " ON " + n.Mutation.Table.Name + ")"
 	case *Mutate:
 		s := n.Op.String() + " " + n.Table.Name
 		if n.Blind {

@@ -84,6 +84,7 @@ type Settings struct {
 	Database        string
 	SearchPath      []string
 	Region          string // where the gateway is; "" if it does not say
+	Replica         bool   // session_replication_role is replica: foreign keys and ordinary triggers are off
 }
 
 // DefaultSettings returns the settings of a new session.

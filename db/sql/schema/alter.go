@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -103,6 +104,11 @@ func (e *Editor) alter(t *catalog.Table, c tree.AlterCommand) error {
 		return e.dropConstraint(t, c)
 	case *tree.AlterConstraint:
 		return e.alterConstraint(t, c)
+	case *tree.EnableTrigger:
+		return e.enableTrigger(t, c)
+	case *tree.EnableRowSecurity:
+		t.RowSecurity = c.Enable
+		return e.own(&t.Header, "table")
 	case *tree.ValidateConstraint:
 		return e.validate(t, c)
 	case *tree.Rename:
@@ -147,7 +153,7 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 		return err
 	}
 	for _, d := range c.Column.Constraints {
-		if d.Kind == "PRIMARY KEY" && !hasHiddenKey(t) {
+		if d.Kind == "PRIMARY KEY" && hasPrimaryKey(t) {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "multiple primary keys for table %q are not allowed", t.Name)
 		}
 	}
@@ -193,6 +199,8 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 // alterAddConstraint adds a constraint of any kind to a table that may have rows.
 func (e *Editor) alterAddConstraint(t *catalog.Table, d *tree.ConstraintDef) error {
 	switch {
+	case isDeferrableUnique(d):
+		return e.addConstraint(t, d, true)
 	case d.UsingIndex != "":
 		return e.constraintUsingIndex(t, d)
 	case d.Kind == "PRIMARY KEY":
@@ -233,7 +241,7 @@ func (e *Editor) dropColumn(t *catalog.Table, c *tree.DropColumn) error {
 		return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop column %s of table %s because other objects depend on it", c.Name, t.Name).
 			WithDetail("%s depends on it.", user).WithHint("Use DROP ... CASCADE to drop the dependent objects too.")
 	}
-	if err := e.dropViews(t, c.Behavior == "CASCADE", "drop", c.Name); err != nil {
+	if err := cmp.Or(dropTriggersOfColumn(t, col, c.Behavior == "CASCADE"), e.dropViews(t, c.Behavior == "CASCADE", "drop", c.Name)); err != nil {
 		return err
 	}
 	if err := e.dropDependents(t, c.Name); err != nil {
@@ -333,7 +341,7 @@ func (e *Editor) alterColumn(t *catalog.Table, c *tree.AlterColumn) error {
 		}
 		col.NotNull = true
 	case "DROP NOT NULL":
-		if inKey(t.Primary(), col.ID) {
+		if inKey(cmp.Or(t.DeferrablePrimaryKey(), t.Primary()), col.ID) {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q is in a primary key", c.Name)
 		}
 		col.NotNull = false
@@ -359,7 +367,7 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	if err != nil {
 		return err
 	}
-	if err := e.dropViews(t, false, "alter type of", col.Name); err != nil {
+	if err := cmp.Or(checkTypeOfTriggerColumn(t, col), e.dropViews(t, false, "alter type of", col.Name)); err != nil {
 		return err
 	}
 	for i := range t.Indexes {
@@ -385,8 +393,8 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 		return nil
 	}
 	if e.job != nil {
-		if c.Using != nil && col.NotNull {
-			return ErrWhole // it may give NULL
+		if c.Using != nil && col.NotNull || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Deferrable != nil }) {
+			return ErrWhole // it may give NULL, or duplicates that no index rejects
 		}
 		in := *col
 		in.Type = typ
@@ -394,6 +402,9 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 	}
 	col.Type, col.Missing = typ, nil
 	if err := e.rewrite(t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
+		return err
+	}
+	if err := e.revalidateDeferrableUniques(t); err != nil {
 		return err
 	}
 	for _, dependent := range dependents(t, col.Name) {
@@ -423,7 +434,7 @@ func wider(from, to *types.Type) bool {
 }
 
 func (e *Editor) dropConstraint(t *catalog.Table, c *tree.DropConstraint) error {
-	if i := slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name && x.Unique }); i == 0 && !hasHiddenKey(t) {
+	if i := slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name && x.IsUnique() }); i == 0 && !hasHiddenKey(t) {
 		return e.dropPrimaryKey(t, c.Behavior == "CASCADE")
 	} else if i > 0 && t.Indexes[i].State == catalog.Public {
 		return e.removeIndex(t, i, c.Behavior == "CASCADE")
@@ -437,6 +448,8 @@ func (e *Editor) dropConstraint(t *catalog.Table, c *tree.DropConstraint) error 
 		t.Uniques = slices.DeleteFunc(t.Uniques, func(o catalog.Unique) bool { return o.ID == id })
 	case *catalog.ForeignKey:
 		return e.dropForeignKey(t, k.ID)
+	case *catalog.TriggerDef:
+		removeTrigger(t, k.ID)
 	default:
 		if c.IfExists {
 			e.run.Notice("constraint %q of relation %q does not exist, skipping", c.Name, t.Name)

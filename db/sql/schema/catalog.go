@@ -20,6 +20,8 @@ type Session struct {
 	NarrowInt  bool     // columns of type INT get 32 bits
 	NeedsKeys  bool     // CREATE TABLE must state a primary key
 	Postgres   bool     // the PostgreSQL dialect: names of indexes and constraints follow its rules
+	// Transition returns the transition table of the running trigger that has a name, or nil. It may be nil.
+	Transition func(name string) *catalog.Table
 }
 
 // Virtual has the tables that are computed. Package virtual implements it.
@@ -189,6 +191,11 @@ func written(n tree.TableName) string {
 func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 	if n.ID != 0 {
 		return c.TableByID(catalog.ID(n.ID))
+	}
+	if find := c.session.Transition; find != nil && n.Schema == "" {
+		if t := find(n.Table); t != nil {
+			return t, nil
+		}
 	}
 	o, _ := c.find(n)
 	if v, ok := c.virtual.(interface {

@@ -19,7 +19,7 @@ func (e *Editor) primaryKey(t *catalog.Table, all []*tree.ConstraintDef) error {
 		if d.UsingIndex != "" {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "cannot use an existing index in CREATE TABLE").At(d.Position())
 		}
-		if d.Kind != "PRIMARY KEY" {
+		if d.Kind != "PRIMARY KEY" || isDeferrableUnique(d) {
 			continue
 		}
 		if key != nil {
@@ -69,7 +69,8 @@ func free(t *catalog.Table, name string) string {
 	return name
 }
 
-// constraint finds a constraint that is no index by its name: a *catalog.Check, *catalog.Unique or *catalog.ForeignKey.
+// constraint finds a constraint that is no index by its name: a *catalog.Check, *catalog.Unique,
+// *catalog.ForeignKey or *catalog.TriggerDef.
 func constraint(t *catalog.Table, name string) any {
 	for i := range t.Checks {
 		if t.Checks[i].Name == name {
@@ -84,6 +85,11 @@ func constraint(t *catalog.Table, name string) any {
 	for i := range t.ForeignKeys {
 		if t.ForeignKeys[i].Name == name {
 			return &t.ForeignKeys[i]
+		}
+	}
+	for i := range t.Triggers {
+		if name != "" && t.Triggers[i].Constraint == name {
+			return &t.Triggers[i]
 		}
 	}
 	return nil
@@ -251,6 +257,9 @@ func (e *Editor) addConstraint(t *catalog.Table, d *tree.ConstraintDef, rows boo
 	}
 	if d.Name != "" && free(t, d.Name) != d.Name {
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", d.Name).At(d.Position())
+	}
+	if isDeferrableUnique(d) {
+		return e.addDeferrableUnique(t, d, rows)
 	}
 	switch d.Kind {
 	case "UNIQUE":

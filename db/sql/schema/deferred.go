@@ -15,7 +15,7 @@ import (
 // keysPerCheck is how many recorded violations one query checks again.
 const keysPerCheck = 100
 
-// CheckDeferred fails if a foreign key whose check was postponed is still violated. It must
+// CheckDeferred fails if a constraint whose check was postponed is still violated. It must
 // succeed before the transaction commits.
 func (c *Catalog) CheckDeferred(task env.Task, run Runner, d *exec.DeferredChecks) error {
 	c.t = task
@@ -68,8 +68,8 @@ func (e *Editor) constraintModes(n tree.TableName, deferred bool) ([]exec.Constr
 			continue
 		}
 		exists = true
-		if f, ok := constraint(t, n.Table).(*catalog.ForeignKey); ok && f.Deferrable {
-			modes = append(modes, exec.ConstraintMode{Table: t.ID, Constraint: f.ID, Deferred: deferred})
+		if id := deferrableID(t, n.Table); id != 0 {
+			modes = append(modes, exec.ConstraintMode{Table: t.ID, Constraint: id, Deferred: deferred})
 		} else if deferred {
 			return nil, sqlstate.New(sqlstate.WrongObjectType, "constraint %q is not deferrable", n.Table).At(n.Position())
 		}
@@ -80,7 +80,25 @@ func (e *Editor) constraintModes(n tree.TableName, deferred bool) ([]exec.Constr
 	return modes, nil
 }
 
-// recheck fails if a row has one of the recorded values and still lacks its referenced row.
+// deferrableID returns the ID of the deferrable constraint with the given name, or 0.
+func deferrableID(t *catalog.Table, name string) catalog.ConstraintID {
+	if x := t.IndexNamed(name); x != nil && x.Deferrable != nil {
+		return x.Deferrable.ID
+	}
+	switch k := constraint(t, name).(type) {
+	case *catalog.ForeignKey:
+		if k.Deferrable {
+			return k.ID
+		}
+	case *catalog.TriggerDef:
+		if k.Deferrable {
+			return k.ID
+		}
+	}
+	return 0
+}
+
+// recheck fails if a row has one of the recorded values and still violates the constraint.
 func (e *Editor) recheck(v *exec.Violations) error {
 	t, err := e.TableByID(v.Key.Table)
 	if err != nil && sqlstate.CodeOf(err) != sqlstate.UndefinedTable {
@@ -88,6 +106,11 @@ func (e *Editor) recheck(v *exec.Violations) error {
 	}
 	if err != nil || t.Dropped {
 		return nil
+	}
+	for i := range t.Indexes {
+		if x := &t.Indexes[i]; x.Deferrable != nil && x.Deferrable.ID == v.Key.Constraint {
+			return e.recheckUnique(t, x, v)
+		}
 	}
 	i := slices.IndexFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return f.ID == v.Key.Constraint })
 	if i < 0 { // the transaction has dropped it
@@ -98,21 +121,21 @@ func (e *Editor) recheck(v *exec.Violations) error {
 		return e.validateForeignKey(t, f)
 	}
 	for rows := range slices.Chunk(v.Rows, keysPerCheck) {
-		if err := e.validateForeignKeyWhere(t, f, keyFilter(t, f, rows)); err != nil {
+		if err := e.validateForeignKeyWhere(t, f, keyFilter(t, f.Columns, rows)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// keyFilter returns a condition that holds for the rows of c whose foreign key is one of rows.
-func keyFilter(t *catalog.Table, f *catalog.ForeignKey, rows [][]types.Datum) string {
+// keyFilter returns a condition that holds for the rows of c whose values in cols are one of rows.
+func keyFilter(t *catalog.Table, cols []catalog.ColumnID, rows [][]types.Datum) string {
 	format := types.DefaultFormat()
 	format.Postgres, format.ExtraFloat = true, 3 // floats must read back exactly
 	var keys []string
 	for _, row := range rows {
 		var parts []string
-		for i, id := range f.Columns {
+		for i, id := range cols {
 			value := &tree.StrLit{Value: types.FormatText(row[i], nil, &format)}
 			parts = append(parts, "c."+tree.Quote(t.Column(id).Name)+" = "+tree.String(value))
 		}

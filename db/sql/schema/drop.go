@@ -124,6 +124,9 @@ func (e *Editor) dropTable(t *catalog.Table, cascade bool, with []*catalog.Table
 			}
 		}
 	}
+	if err := e.dropTriggersFrom(t); err != nil {
+		return err
+	}
 	t.References, t.Dropped = nil, true
 	k := keys.TablePrefix(uint64(t.ID))
 	e.Garbage = append(e.Garbage, keys.Span{Key: k, EndKey: k.PrefixEnd()})
@@ -332,8 +335,9 @@ func dropExpressionColumns(t *catalog.Table, removed *catalog.Index) {
 	})
 }
 
-// truncate empties tables, and with cascade those that refer to them.
-func (e *Editor) truncate(s *tree.Truncate) error {
+// TruncatedTables returns the tables that a TRUNCATE empties: the named ones and, with CASCADE, those
+// that refer to them.
+func (e *Editor) TruncatedTables(s *tree.Truncate) ([]*catalog.Table, error) {
 	var all []*catalog.Table
 	add := func(t *catalog.Table) error {
 		if err := e.Check(t, catalog.Drop); err != nil && e.Check(t, catalog.Truncate) != nil {
@@ -353,22 +357,30 @@ func (e *Editor) truncate(s *tree.Truncate) error {
 			err = add(t)
 		}
 		if err != nil {
-			return err
+			return nil, err
 		}
 	}
 	for i := 0; i < len(all); i++ {
 		for _, r := range all[i].References {
 			child, err := e.TableByID(r.Table)
 			if err != nil {
-				return err
+				return nil, err
 			}
 			if !s.Cascade && !slices.ContainsFunc(all, func(o *catalog.Table) bool { return o.ID == child.ID }) {
-				return sqlstate.New(sqlstate.FeatureNotSupported, "%q is referenced by foreign key from table %q", all[i].Name, child.Name).WithHint("Use TRUNCATE ... CASCADE.")
+				return nil, sqlstate.New(sqlstate.FeatureNotSupported, "%q is referenced by foreign key from table %q", all[i].Name, child.Name).WithHint("Use TRUNCATE ... CASCADE.")
 			}
 			if err := add(child); err != nil {
-				return err
+				return nil, err
 			}
 		}
+	}
+	return all, nil
+}
+
+func (e *Editor) truncate(s *tree.Truncate) error {
+	all, err := e.TruncatedTables(s)
+	if err != nil {
+		return err
 	}
 	for _, old := range all {
 		t, err := e.modifyTable(old)

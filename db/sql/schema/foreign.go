@@ -35,6 +35,9 @@ func (e *Editor) addForeignKey(t *catalog.Table, d *tree.ConstraintDef, rows boo
 		f.RefColumns = append(f.RefColumns, col.ID)
 	}
 	if len(f.RefColumns) == 0 {
+		if parent.DeferrablePrimaryKey() != nil {
+			return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "cannot use a deferrable primary key for referenced table %q", parent.Name)
+		}
 		if hasHiddenKey(parent) {
 			return sqlstate.New(sqlstate.UndefinedObject, "there is no primary key for referenced table %q", parent.Name)
 		}
@@ -46,6 +49,9 @@ func (e *Editor) addForeignKey(t *catalog.Table, d *tree.ConstraintDef, rows boo
 		f.Name = e.constraintName(t, names, "fkey")
 	} else if f.Name == "" {
 		f.Name = free(t, "fk_"+names[0]+"_ref_"+parent.Name)
+	}
+	if err := checkNotDeferrable(parent, f.RefColumns); err != nil {
+		return err
 	}
 	if err := e.fits(t, parent, &f); err != nil {
 		return err

@@ -135,7 +135,7 @@ func (e *Editor) nameCopiedIndexes(t *catalog.Table) {
 		}
 		switch {
 		case x.Automatic, i == 0 && hasHiddenKey(t):
-		case i == 0:
+		case i == 0, x == t.DeferrablePrimaryKey():
 			x.Name = e.indexName(t, nil, nil, "pkey")
 		case x.Constraint:
 			x.Name = e.indexName(t, elems, nil, "key")

@@ -43,7 +43,7 @@ func (c *Catalog) CheckFreeze(n tree.TableName, since Mark) error {
 	return nil
 }
 
-// CheckPending fails if a statement drops a foreign key whose deferred check is still pending.
+// CheckPending fails if a statement drops a constraint whose deferred check is still pending.
 func (c *Catalog) CheckPending(s tree.Statement, d *exec.DeferredChecks) error {
 	alter, ok := s.(*tree.AlterTable)
 	if !ok || !d.Pending() {
@@ -55,13 +55,44 @@ func (c *Catalog) CheckPending(s tree.Statement, d *exec.DeferredChecks) error {
 		if !ok || t == nil {
 			continue
 		}
-		f, ok := constraint(t, drop.Name).(*catalog.ForeignKey)
+		id := deferrableID(t, drop.Name)
 		for _, v := range d.Violations {
-			if ok && v.Key.Table == t.ID && v.Key.Constraint == f.ID && d.IsDeferred(v.Key) {
+			if v.Key.Table == t.ID && v.Key.Constraint == id && d.IsDeferred(v.Key) {
 				return sqlstate.New(sqlstate.ObjectInUse, "cannot ALTER TABLE %q because it has pending trigger events", t.Name).
-					WithHint("Run SET CONSTRAINTS %s IMMEDIATE first.", tree.Quote(f.Name))
+					WithHint("Run SET CONSTRAINTS %s IMMEDIATE first.", tree.Quote(drop.Name))
 			}
 		}
 	}
 	return nil
+}
+
+// Restructured returns the tables whose columns, indexes or rows a statement may replace. A statement
+// that is running, or a trigger that is pending, must not have its table changed in that way.
+func (e *Editor) Restructured(s tree.Statement) (tables []*catalog.Table) {
+	var names []tree.TableName
+	switch s := s.(type) {
+	case *tree.AlterTable:
+		names = append(names, s.Name)
+	case *tree.CreateIndex:
+		names = append(names, s.Table)
+	case *tree.Refresh:
+		names = append(names, s.Name)
+	case *tree.Truncate:
+		tables, _ = e.TruncatedTables(s) // the statement reports the error
+	case *tree.Drop:
+		if _, ok := kinds[s.Kind]; ok {
+			names = s.Names
+		}
+		for i, index := range s.Indexes {
+			if t, _, err := e.findIndex(s.Names[i], index); err == nil {
+				tables = append(tables, t)
+			}
+		}
+	}
+	for _, n := range names {
+		if t, err := e.Table(n); err == nil {
+			tables = append(tables, t)
+		}
+	}
+	return tables
 }

@@ -86,6 +86,9 @@ func (e *Editor) renameColumn(t *catalog.Table, r *tree.Rename) error {
 	for i := range t.Indexes {
 		t.Indexes[i].Predicate = renamed(t.Indexes[i].Predicate, r.From, r.To)
 	}
+	for i := range t.Triggers {
+		t.Triggers[i].When = renamed(t.Triggers[i].When, r.From, r.To)
+	}
 	for i := range t.Uniques {
 		t.Uniques[i].Predicate = renamed(t.Uniques[i].Predicate, r.From, r.To)
 	}
@@ -97,7 +100,7 @@ func (e *Editor) renameConstraint(t *catalog.Table, from, to string) error {
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", to)
 	}
 	for i := range t.Indexes {
-		if x := &t.Indexes[i]; x.Name == from && x.Unique && x.State == catalog.Public {
+		if x := &t.Indexes[i]; x.Name == from && x.IsUnique() && x.State == catalog.Public {
 			x.Name = to
 			return e.checkIndexName(t, to)
 		}
@@ -109,6 +112,8 @@ func (e *Editor) renameConstraint(t *catalog.Table, from, to string) error {
 		c.Name = to
 	case *catalog.ForeignKey:
 		c.Name = to
+	case *catalog.TriggerDef:
+		c.Constraint = to
 	default:
 		return sqlstate.New(sqlstate.UndefinedObject, "constraint %q does not exist", from)
 	}

@@ -152,5 +152,6 @@ type dependent struct {
 
 // routineDependents returns the objects that use a routine.
 func (e *Editor) routineDependents(r *catalog.Routine) (all []dependent) {
+	all = append(all, e.triggersUsing(r)...)
 	return all
 }

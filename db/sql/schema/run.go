@@ -37,6 +37,12 @@ func Tag(s tree.Statement) string {
 		return "CREATE TYPE"
 	case *tree.CreateExtension:
 		return "CREATE EXTENSION"
+	case *tree.CreateTrigger:
+		return "CREATE TRIGGER"
+	case *tree.DropTrigger:
+		return "DROP TRIGGER"
+	case *tree.RenameTrigger:
+		return "ALTER TRIGGER"
 	case *tree.CreateRole:
 		if s.Alter {
 			return "ALTER ROLE"
@@ -91,6 +97,12 @@ func (e *Editor) Run(s tree.Statement) error {
 		return e.createType(s)
 	case *tree.CreateExtension:
 		return e.createExtension(s)
+	case *tree.CreateTrigger:
+		return e.createTrigger(s)
+	case *tree.DropTrigger:
+		return e.dropTrigger(s)
+	case *tree.RenameTrigger:
+		return e.renameTrigger(s)
 	case *tree.CreateRole:
 		return e.createRole(s)
 	case *tree.Drop:
@@ -261,6 +273,8 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 	}
 	n := tree.TableName{Table: s.Name[len(s.Name)-1]}
 	switch s.Kind {
+	case "TRIGGER":
+		return e.commentOnTrigger(s.Name[0], s.Name[1:], text)
 	case "EXTENSION":
 		return e.commentOnExtension(n.Table, text)
 	case "DATABASE", "SCHEMA":

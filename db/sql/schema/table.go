@@ -109,7 +109,7 @@ func (e *Editor) createTable(s *tree.CreateTable) (*catalog.Table, error) {
 		return nil, err
 	}
 	for _, d := range constraints {
-		if d.Kind != "PRIMARY KEY" {
+		if d.Kind != "PRIMARY KEY" || isDeferrableUnique(d) {
 			if err := e.addConstraint(t, d, false); err != nil {
 				return nil, err
 			}
@@ -338,6 +338,10 @@ func (e *Editor) like(t *catalog.Table, l *tree.LikeDef) error {
 		for _, x := range from.Indexes {
 			x.ID = t.NextIndex
 			t.NextIndex++
+			if d := x.Deferrable; d != nil {
+				x.Deferrable = &catalog.DeferrableUnique{ID: t.NextConstraint, Deferred: d.Deferred, Primary: d.Primary}
+				t.NextConstraint++
+			}
 			x.Columns, x.Implicit = x.Named(), 0
 			x.Columns, x.Suffix, x.Storing = slices.Clone(x.Columns), slices.Clone(x.Suffix), slices.Clone(x.Storing)
 			for i := range x.Columns {

@@ -76,6 +76,8 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 		s.offer(&cand{n, first.start, first.total + 10*step.total})
 	case *memo.Mutate:
 		o.mutate(e, s)
+	case *memo.RowLoop:
+		o.rowLoop(e, s)
 	}
 }
 
@@ -338,6 +340,14 @@ func (o *optimizer) mutate(e *memo.Mutate, s *slot) {
 		}
 	}
 	s.offer(&cand{&n, in.total, in.total + o.trip(n.Table) + in.node.Base().Rows*writes*rowLocked})
+}
+
+func (o *optimizer) rowLoop(e *memo.RowLoop, s *slot) {
+	in, body := o.arrange(o.optimize(e.Input, all(nil)), e.InputCols), o.optimize(e.Body, all(nil))
+	n := *e.Spec
+	n.Input, n.Body = in.node, body.node
+	n.B = plan.Base{Cols: body.node.Base().Cols, Rows: e.Props().Rows}
+	s.offer(&cand{&n, in.total, in.total + n.B.Rows*body.total})
 }
 
 // trip is the time of a round trip to the nearest replica that may answer for a table.

@@ -154,7 +154,7 @@ var variables = []variable{
 	constant("server_version_num", "130000"),
 	constant("session_authorization", "root"),
 	constant("session_id", ""),
-	only("session_replication_role", "origin"),
+	{name: "session_replication_role", initial: "origin", unlisted: true, apply: oneOf(func(s *Session, v string) { s.Eval.Replica = v == "replica" }, "origin", "replica", "local")},
 	constant("session_user", "root"),
 	{name: "sql_safe_updates", initial: "off", apply: boolean(func(s *Session, on bool) { s.SafeUpdates = on })},
 	{name: "ssl_renegotiation_limit", initial: "0", apply: oneOf(nil, "0")},

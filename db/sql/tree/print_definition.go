@@ -400,7 +400,7 @@ func (p *printer) comment(s *CommentOn) {
 	case s.Index != "":
 		joined(p, s.Name, ".")
 		p.put("@", name(s.Index))
-	case s.Kind == "CONSTRAINT":
+	case s.Kind == "CONSTRAINT", s.Kind == "TRIGGER":
 		p.put(name(s.Name[0]), " ON ")
 		joined(p, s.Name[1:], ".")
 	default:

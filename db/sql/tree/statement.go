@@ -39,6 +39,7 @@ type (
 		Pos
 		With      *With
 		Table     TableRef
+		Backfill  bool // a schema change runs the statement, so it fires no triggers
 		Set       []*Assignment
 		From      []TableExpr
 		Where     Expr

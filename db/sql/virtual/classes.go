@@ -82,7 +82,8 @@ var classes = []*definition{
 	{schema: pgCatalog, name: "pg_tables", columns: `schemaname name, tablename name, tableowner name, tablespace name, hasindexes bool=f, hasrules bool=f, hastriggers bool=f, rowsecurity bool=f`, rows: func(w *writer) {
 		for _, t := range w.relations() {
 			if t.Kind == catalog.TableKind || t.Kind == catalog.VirtualKind {
-				w.add("schemaname", t.schema, "tablename", t.Name, "tableowner", t.Owner, "hasindexes", len(w.indexesOf(t.Table)) > 0)
+				w.add("schemaname", t.schema, "tablename", t.Name, "tableowner", t.Owner, "hasindexes", len(w.indexesOf(t.Table)) > 0,
+					"hastriggers", len(t.ForeignKeys)+len(t.References)+len(t.Triggers) > 0, "rowsecurity", t.RowSecurity)
 			}
 		}
 	}},
@@ -120,6 +121,7 @@ var classes = []*definition{
 		conkey int2[], confkey int2[], conpfeqop oid[], conppeqop oid[], conffeqop oid[], conexclop oid[], conbin text, consrc text, condef text`, rows: pgConstraint},
 	{schema: pgCatalog, name: "pg_description", columns: `objoid oid, classoid oid, objsubid int4=0, description text`, rows: func(w *writer) {
 		extensionComments(w)
+		triggerComments(w)
 		class := Tables{}.Table(pgCatalog, "pg_class").ID
 		for _, t := range w.stored() {
 			if t.Comment != "" {
@@ -181,7 +183,7 @@ func pgClass(w *writer) {
 		}
 		w.add("oid", t.ID, "relname", t.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relhasindex", len(w.indexesOf(t.Table)) > 0, "relpersistence", persistence,
 			"relacl", w.relationACL(t.Table), "relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(w.columnsOf(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
-			"relhastriggers", len(t.ForeignKeys)+len(t.References) > 0) // PostgreSQL keeps them by triggers, and psql looks for them only then
+			"relhastriggers", len(t.ForeignKeys)+len(t.References)+len(t.Triggers) > 0, "relrowsecurity", t.RowSecurity) // PostgreSQL keeps them by triggers, and psql looks for them only then
 		for _, x := range w.indexesOf(t.Table) {
 			if am = prefix; x.Inverted {
 				am = accessMethod("inverted")
@@ -307,8 +309,8 @@ func pgIndex(w *writer) {
 				collations, ops = append(collations, int(collationOf(t.Column(k.Column).Type))), append(ops, 0)
 				options = append(options, w.indexOption(k))
 			}
-			w.add("indexrelid", indexOID(t.Table, x), "indrelid", t.ID, "indnatts", len(keys), "indnkeyatts", len(options), "indisunique", x.Unique,
-				"indisprimary", x == t.Primary(), "indimmediate", x.Unique || w.postgres(), "indkey", keys, "indcollation", collations, "indclass", ops, "indoption", options,
+			w.add("indexrelid", indexOID(t.Table, x), "indrelid", t.ID, "indnatts", len(keys), "indnkeyatts", len(options), "indisunique", x.IsUnique(),
+				"indisprimary", x == cmp.Or(t.DeferrablePrimaryKey(), t.Primary()), "indimmediate", x.Unique || w.postgres() && x.Deferrable == nil, "indkey", keys, "indcollation", collations, "indclass", ops, "indoption", options,
 				"indexprs", some(strings.Join(expressions, ", ")), "indpred", some(w.expression(t.Table, x.Predicate)))
 		}
 	}
@@ -330,6 +332,7 @@ func pgDepend(w *writer) {
 	id := func(name string) catalog.ID { return Tables{}.Table(pgCatalog, name).ID }
 	class := id("pg_class")
 	for _, t := range w.stored() {
+		triggerDependencies(w, t.Table)
 		if s := t.Sequence; s != nil && s.OwnerTable != 0 {
 			kind := "a"
 			if owner, err := w.Catalog.TableByID(s.OwnerTable); err == nil {
@@ -380,7 +383,7 @@ func pgConstraint(w *writer) {
 	for _, t := range w.stored() {
 		for _, c := range w.constraints(t.Table) {
 			row := []any{"oid", constraintOID(t.Table, c.name), "conname", c.name, "connamespace", t.schemaID, "contype", c.letter, "convalidated", c.valid, "conrelid", t.ID,
-				"conkey", numbers(c.columns), "condef", c.details}
+				"conkey", numbers(c.columns), "condef", c.details, "condeferrable", c.deferrable, "condeferred", c.deferred}
 			if c.index != nil {
 				row = append(row, "conindid", indexOID(t.Table, c.index))
 			}
@@ -392,8 +395,7 @@ func pgConstraint(w *writer) {
 				if f.Full {
 					match = "f"
 				}
-				row = append(row, "confrelid", f.RefTable, "confupdtype", actionLetters[f.OnUpdate], "confdeltype", actionLetters[f.OnDelete], "confmatchtype", match, "confkey", numbers(f.RefColumns),
-					"condeferrable", f.Deferrable, "condeferred", f.Deferred)
+				row = append(row, "confrelid", f.RefTable, "confupdtype", actionLetters[f.OnUpdate], "confdeltype", actionLetters[f.OnDelete], "confmatchtype", match, "confkey", numbers(f.RefColumns))
 				if to, err := w.Catalog.TableByID(f.RefTable); err == nil {
 					if x := referenced(to, f); x != nil {
 						row = append(row, "conindid", indexOID(to, x))
@@ -401,6 +403,12 @@ func pgConstraint(w *writer) {
 				}
 			}
 			w.add(row...)
+		}
+		for _, g := range t.Triggers {
+			if g.Constraint != "" {
+				w.add("oid", constraintOID(t.Table, g.Constraint), "conname", g.Constraint, "connamespace", t.schemaID, "contype", "t", "convalidated", true, "conrelid", t.ID,
+					"condef", "TRIGGER"+deferrability(g.Deferrable, g.Deferred), "condeferrable", g.Deferrable, "condeferred", g.Deferred)
+			}
 		}
 	}
 }

@@ -24,18 +24,19 @@ type constraint struct {
 	check   string              // of c
 	valid   bool
 
-	noInherit bool // of c
+	noInherit            bool // of c
+	deferrable, deferred bool
 }
 
 // constraints are those of a table, by name.
 func (s *Source) constraints(t *catalog.Table) []constraint {
 	var all []constraint
 	for i, x := range public(t) {
-		if t.Kind != catalog.TableKind || i > 0 && !x.Unique || i == 0 && hiddenKey(t) || i > 0 && s.postgres() && !x.Constraint {
+		if t.Kind != catalog.TableKind || i > 0 && !x.IsUnique() || i == 0 && hiddenKey(t) || i > 0 && s.postgres() && !x.Constraint {
 			continue
 		}
 		c := constraint{name: x.Name, letter: "u", kind: "UNIQUE", index: x, valid: true}
-		if i == 0 {
+		if i == 0 || x == t.DeferrablePrimaryKey() {
 			c.letter, c.kind = "p", "PRIMARY KEY"
 		}
 		for _, k := range x.Named() {
@@ -44,6 +45,8 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 		if c.details = c.kind + " (" + s.keyColumns(t, x) + ")"; s.postgres() {
 			c.details = c.kind + " " + s.postgresKey(t, x)
 		}
+		c.deferrable, c.deferred = x.Deferrable != nil, x.Deferrable != nil && x.Deferrable.Deferred
+		c.details += deferrability(c.deferrable, c.deferred)
 		all = append(all, c)
 	}
 	for i := range t.Uniques {
@@ -64,7 +67,8 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 	}
 	for i := range t.ForeignKeys {
 		f := &t.ForeignKeys[i]
-		all = append(all, constraint{name: f.Name, letter: "f", kind: "FOREIGN KEY", columns: f.Columns, valid: f.Valid, foreign: f, details: s.foreignKey(t, f)})
+		all = append(all, constraint{name: f.Name, letter: "f", kind: "FOREIGN KEY", columns: f.Columns, valid: f.Valid, foreign: f, details: s.foreignKey(t, f),
+			deferrable: f.Deferrable, deferred: f.Deferred})
 	}
 	for i := range all {
 		if !all[i].valid && s.postgres() {
@@ -114,14 +118,7 @@ func (s *Source) foreignKey(t *catalog.Table, f *catalog.ForeignKey) string {
 	if s.postgres() {
 		slices.Reverse(actions)
 	}
-	text += strings.Join(actions, "")
-	if f.Deferrable {
-		text += " DEFERRABLE"
-	}
-	if f.Deferred {
-		text += " INITIALLY DEFERRED"
-	}
-	return text
+	return text + strings.Join(actions, "") + deferrability(f.Deferrable, f.Deferred)
 }
 
 // nameFor is the name of a table to which another one refers, with as much before it as is needed there.
@@ -142,7 +139,7 @@ func (s *Source) nameFor(from, t *catalog.Table) string {
 // indexDefinition is CREATE INDEX for an index.
 func (s *Source) indexDefinition(t *catalog.Table, x *catalog.Index) string {
 	text := "CREATE "
-	if x.Unique {
+	if x.IsUnique() {
 		text += "UNIQUE "
 	}
 	text += "INDEX " + tree.Quote(x.Name) + " ON "
@@ -230,6 +227,11 @@ func (s *Source) createTable(t *catalog.Table) string {
 		lines = append(lines, "CONSTRAINT "+tree.Quote(t.ForeignKeys[i].Name)+" "+s.foreignKey(t, &t.ForeignKeys[i]))
 	}
 	for i, x := range public(t) {
+		if d := x.Deferrable; d != nil {
+			kind := map[bool]string{true: " PRIMARY KEY (", false: " UNIQUE ("}[d.Primary]
+			lines = append(lines, "CONSTRAINT "+tree.Quote(x.Name)+kind+s.keyColumns(t, x)+")"+indexTail(t, x)+deferrability(true, d.Deferred))
+			continue
+		}
 		unique := ""
 		if x.Unique {
 			unique = "UNIQUE "

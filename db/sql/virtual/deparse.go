@@ -42,8 +42,13 @@ func (d *deparser) expr(x tree.Expr) deparsed {
 		return deparsed{text: "NULL", typ: types.UnknownType}
 	case *tree.ColumnRef:
 		if c := d.table.ColumnNamed(x.Parts[len(x.Parts)-1]); c != nil {
-			return deparsed{text: tree.Quote(c.Name), typ: c.Type}
+			return deparsed{text: rowQualifier(x.Parts) + tree.Quote(c.Name), typ: c.Type}
 		}
+		if len(x.Parts) == 1 && (x.Parts[0] == "old" || x.Parts[0] == "new") {
+			return deparsed{text: x.Parts[0] + ".*"}
+		}
+	case *tree.Star:
+		return deparsed{text: tree.String(x)}
 	case *tree.Cast:
 		if t := d.typ(x.Type); t != nil {
 			return d.cast(x.X, t)

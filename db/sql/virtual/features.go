@@ -104,6 +104,6 @@ const missingInformation = `
 	foreign_table_options foreign_tables information_schema_catalog_name role_column_grants
 	role_routine_grants role_udt_grants role_usage_grants routine_column_usage routine_privileges
 	routine_routine_usage routine_sequence_usage routine_table_usage sql_features
-	sql_implementation_info sql_parts sql_sizing transforms triggered_update_columns udt_privileges
+	sql_implementation_info sql_parts sql_sizing transforms udt_privileges
 	usage_privileges user_defined_types user_mapping_options user_mappings view_column_usage
 	view_routine_usage view_table_usage`

@@ -67,7 +67,7 @@ func lookups() map[string]function {
 		"pg_get_serial_sequence": serialSequence, "obj_description": objectComment, "col_description": columnComment, "shobj_description": always(nil),
 		"pg_table_is_visible": visible, "pg_char_to_encoding": always(types.Int(utf8)),
 		"pg_relation_is_updatable": always(types.Int(28)), "pg_column_is_updatable": always(types.Bool(true)), "pg_get_partkeydef": always(nil),
-		"pg_get_ruledef": always(nil), "pg_get_triggerdef": always(nil), "pg_relation_is_publishable": always(types.Bool(true)), "pg_partition_ancestors": always(nil),
+		"pg_get_ruledef": always(nil), "pg_get_triggerdef": triggerDefinition, "pg_relation_is_publishable": always(types.Bool(true)), "pg_partition_ancestors": always(nil),
 		"pg_size_pretty": func(_ *Source, a []types.Datum) (types.Datum, error) {
 			return types.String(pretty(int64(a[0].(types.Int)))), nil
 		},
@@ -206,7 +206,7 @@ func constraintDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 			}
 		}
 	}
-	return nil, nil
+	return s.triggerConstraintDefinition(oidOf(a[0])), nil
 }
 
 func viewDefinition(s *Source, a []types.Datum) (types.Datum, error) {
@@ -257,6 +257,9 @@ func objectComment(s *Source, a []types.Datum) (types.Datum, error) {
 		return types.String(x.Comment), nil
 	case x == nil && t != nil && t.Comment != "":
 		return types.String(t.Comment), nil
+	}
+	if _, g := s.findTrigger(oidOf(a[0])); g != nil && g.Comment != "" {
+		return types.String(g.Comment), nil
 	}
 	return nil, nil
 }

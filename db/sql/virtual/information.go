@@ -57,7 +57,9 @@ var informationTables = []*definition{
 		is_trigger_updatable text=NO, is_trigger_deletable text=NO, is_trigger_insertable_into text=NO`, rows: func(w *writer) {
 		for _, t := range w.stored() {
 			if t.Kind == catalog.ViewKind {
-				w.add("table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "view_definition", t.View.Query)
+				w.add("table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "view_definition", t.View.Query,
+					"is_trigger_updatable", yes(hasInsteadOf(t.Table, catalog.OnUpdate)), "is_trigger_deletable", yes(hasInsteadOf(t.Table, catalog.OnDelete)),
+					"is_trigger_insertable_into", yes(hasInsteadOf(t.Table, catalog.OnInsert)))
 			}
 		}
 	}},
@@ -76,7 +78,7 @@ var informationTables = []*definition{
 		for _, t := range w.stored() {
 			for _, c := range w.constraints(t.Table) {
 				w.add("constraint_catalog", w.Database, "constraint_schema", t.schema, "constraint_name", c.name, "table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "constraint_type", c.kind,
-					"is_deferrable", yes(c.foreign != nil && c.foreign.Deferrable), "initially_deferred", yes(c.foreign != nil && c.foreign.Deferred))
+					"is_deferrable", yes(c.deferrable), "initially_deferred", yes(c.deferred))
 			}
 		}
 	}},
@@ -116,7 +118,7 @@ var informationTables = []*definition{
 		for _, t := range w.stored() {
 			for _, x := range public(t.Table) {
 				for i, p := range parts(t.Table, x) {
-					w.add("table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "non_unique", yes(!x.Unique), "index_schema", t.schema, "index_name", x.Name, "seq_in_index", i+1,
+					w.add("table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "non_unique", yes(!x.IsUnique()), "index_schema", t.schema, "index_name", x.Name, "seq_in_index", i+1,
 						"column_name", p.column, "direction", p.direction, "storing", yes(p.storing), "implicit", yes(p.implicit))
 				}
 			}
@@ -149,7 +151,9 @@ var informationTables = []*definition{
 	}},
 	{schema: information, name: "routines", columns: "specific_catalog text, specific_schema text, specific_name text, routine_catalog text, routine_schema text, routine_name text, routine_type text, data_type text, routine_definition text", rows: nothing},
 	{schema: information, name: "parameters", columns: "specific_catalog text, specific_schema text, specific_name text, ordinal_position int8, parameter_mode text, parameter_name text, data_type text", rows: nothing},
-	{schema: information, name: "triggers", columns: "trigger_catalog text, trigger_schema text, trigger_name text, event_manipulation text, event_object_schema text, event_object_table text, action_statement text, action_timing text", rows: nothing},
+	{schema: information, name: "triggers", columns: `trigger_catalog text, trigger_schema text, trigger_name text, event_manipulation text, event_object_catalog text,
+		event_object_schema text, event_object_table text, action_order int4, action_condition text, action_statement text, action_orientation text, action_timing text,
+		action_reference_old_table text, action_reference_new_table text, action_reference_old_row text, action_reference_new_row text, created timestamptz`, rows: informationTriggers},
 }
 
 const privilegeColumns = "grantor text, grantee text!, table_catalog text!, table_schema text!, table_name text!, privilege_type text!, is_grantable text, with_hierarchy text"

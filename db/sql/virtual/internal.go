@@ -110,7 +110,7 @@ var internalTables = []*definition{
 		w.each(func(_ string, t relation) {
 			for _, x := range public(t.Table) {
 				for i, p := range parts(t.Table, x) {
-					w.add("table_id", t.ID, "table_name", t.Name, "index_name", x.Name, "non_unique", !x.Unique, "seq_in_index", i+1, "column_name", p.column, "direction", p.direction, "storing", p.storing,
+					w.add("table_id", t.ID, "table_name", t.Name, "index_name", x.Name, "non_unique", !x.IsUnique(), "seq_in_index", i+1, "column_name", p.column, "direction", p.direction, "storing", p.storing,
 						"implicit", p.implicit, "comment", some(x.Comment))
 				}
 			}
