@@ -184,6 +184,7 @@ var libraries = []string{
 	"golang.org/x/text/encoding/unicode",
 	"github.com/chromedp/chromedp",
 	"github.com/jackc/pgx/v5",
+	"github.com/go-crypt/x",         // password hashes of pgcrypto
 	"github.com/peterh/liner",       // line editing at the SQL prompt
 	"github.com/mattn/go-runewidth", // how wide a terminal shows a text
 	"github.com/nats-io",

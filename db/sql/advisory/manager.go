@@ -19,7 +19,7 @@ import (
 
 // Probes of the package.
 const (
-	// ProbeGranted marks that a session has been granted a lock and has not yet told its client.
+	// ProbeGranted marks that a session has been granted a lock, before the response to its client.
 	ProbeGranted env.Probe = "sql: advisory lock granted"
 	// ProbeOrphan marks that a node has found a request whose gateway has lost its liveness epoch.
 	ProbeOrphan env.Probe = "sql: advisory lock of a dead gateway"

@@ -12,7 +12,7 @@ import (
 // MaxLocks is how many different locks one session can hold.
 const MaxLocks = 10000
 
-// Scope says how long a lock is held.
+// Scope is the duration of a lock.
 type Scope uint8
 
 // The scopes.

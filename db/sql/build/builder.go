@@ -22,6 +22,8 @@ type Config struct {
 	Settings  *scalar.Settings
 	NullsLast bool
 	Params    []*types.Type // known beforehand; nil: inferred
+	// CursorRow returns a cursor's current row in a table, for WHERE CURRENT OF.
+	CursorRow func(cursor string, table *catalog.Table) (CursorRow, error)
 	// Show runs the statement of FROM [SHOW ...].
 	Show func(stmt any) (names []string, cols []*types.Type, rows [][]types.Datum, err error)
 }
@@ -63,23 +65,24 @@ type Cascade struct {
 
 // Builder builds one statement.
 type Builder struct {
-	f        *norm.Factory
-	m        *memo.Memo
-	cat      catalog.Reader
-	cfg      *Config
-	err      *sqlstate.Error
-	params   []*types.Type
-	asked    map[int]bool // placeholders by number that the statement has
-	versions []plan.Version
-	names    map[scalar.Col]int // where a column was first named, for errors
-	ctes     []*cte
-	depth    int
-	asOf     tree.Expr          // AS OF SYSTEM TIME of the statement; nil: it has none
-	owners   map[*tree.Func]int // of aggregates in subqueries: see owner
-	views    []*catalog.View    // that are being built, the innermost last
-	ownEnums []*types.Type      // see noteEnums
-	checks   []Check
-	cascades []Cascade
+	f         *norm.Factory
+	m         *memo.Memo
+	cat       catalog.Reader
+	cfg       *Config
+	err       *sqlstate.Error
+	params    []*types.Type
+	asked     map[int]bool // placeholders by number that the statement has
+	versions  []plan.Version
+	names     map[scalar.Col]int // where a column was first named, for errors
+	ctes      []*cte
+	depth     int
+	asOf      tree.Expr          // AS OF SYSTEM TIME of the statement; nil: it has none
+	owners    map[*tree.Func]int // of aggregates in subqueries: see owner
+	views     []*catalog.View    // that are being built, the innermost last
+	ownEnums  []*types.Type      // see noteEnums
+	ownCIText bool               // see noteEnums
+	checks    []Check
+	cascades  []Cascade
 	// uniqueChecks counts the checks of unique constraints, which come first.
 	uniqueChecks int
 	mutates      bool // the statement or one of its CTEs writes rows

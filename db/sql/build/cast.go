@@ -82,7 +82,7 @@ func (b *Builder) checkCollation(name string, t *types.Type, pos int) {
 	switch {
 	case !tree.OrdersByBytes(name):
 		b.failf(pos, sqlstate.FeatureNotSupported, "collation %q is not supported: text is ordered by its bytes", name)
-	case t.Family != types.StringFamily && !b.cockroach():
+	case t.Family != types.StringFamily && t.Family != types.CITextFamily && !b.cockroach():
 		b.failf(pos, sqlstate.DatatypeMismatch, "collations are not supported by type %s", t)
 	}
 }

@@ -14,6 +14,8 @@ import (
 
 // mutator builds one statement that writes rows of a table.
 type mutator struct {
+	newRowID types.Datum // see CursorRow
+
 	b     *Builder
 	t     *catalog.Table
 	alias string

@@ -41,6 +41,9 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 			return withMods(t, n)
 		}
 	}
+	if x, ok := cat.(extensionReader); name == "citext" && (cat == nil || ok && x.HasExtension(schema, name)) {
+		return withMods(types.CITextType, n)
+	}
 	if cat == nil {
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "type %q does not exist", strings.Join(n.Name, "."))
 	}
@@ -64,6 +67,11 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 	return EnumType(e), nil
 }
 
+// extensionReader is a catalog.Reader that knows which extensions are installed.
+type extensionReader interface {
+	HasExtension(schema, name string) bool
+}
+
 // typesByID is the schema in which an enum has its ID as its name.
 const typesByID = "crdb_internal"
 
@@ -81,12 +89,14 @@ func EnumReference(t *types.Type) *tree.TypeName {
 	return n
 }
 
-// noteEnums makes the enums of a table's columns known by their names alone. The expressions in its
+// noteEnums makes the enums and citext of a table's columns known by their names alone. The expressions in its
 // descriptor must mean the same to every session, and to jobs, which have no search path.
 func (b *Builder) noteEnums(list ...*types.Type) {
 	for _, t := range list {
 		if enum := cmp.Or(t.Elem, t); enum.Family == types.EnumFamily {
 			b.ownEnums = append(b.ownEnums, enum)
+		} else if enum.Family == types.CITextFamily {
+			b.ownCIText = true
 		}
 	}
 }
@@ -154,7 +164,11 @@ func (b *Builder) typeName(n *tree.TypeName) *types.Type {
 			n = &tree.TypeName{Pos: n.Pos, Name: EnumReference(enum).Name, Dims: n.Dims}
 		}
 	}
-	t, err := ResolveType(b.cat, n)
+	cat := b.cat
+	if b.ownCIText && n.Name[len(n.Name)-1] == "citext" {
+		cat = nil // resolves it without the search path
+	}
+	t, err := ResolveType(cat, n)
 	if err != nil {
 		b.fail(err)
 		return types.UnknownType

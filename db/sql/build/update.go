@@ -32,6 +32,7 @@ func (b *Builder) update(s *tree.Update, outer *scope) *query {
 		m.spec.Old = append(m.spec.Old, m.oldCol(c.ID))
 	}
 	m.beforeUpdate(now)
+	m.assignRowID(now)
 	m.compute(now)
 	m.spec.New = now
 	m.conditions(now, m.spec.Old)
@@ -85,7 +86,9 @@ func (m *mutator) find(ref *tree.TableRef, others []tree.TableExpr, where tree.E
 		m.rel = b.f.Join(plan.Inner, m.rel, q.rel, nil)
 	}
 	s := &scope{parent: outer, cols: slices.Concat(m.old, passed)}
-	if where != nil {
+	if cursor, ok := where.(*tree.CurrentOf); ok {
+		m.currentOf(cursor)
+	} else if where != nil {
 		m.rel = b.f.Select(m.rel, b.f.Conds(b.boolean(&place{s: s, clause: "WHERE"}, where, "WHERE")))
 	}
 	if len(others) > 0 && b.err == nil && m.t.Kind != catalog.ViewKind { // a row that joins several others is changed once, by any of them

@@ -25,10 +25,10 @@ func CastAllowed(from, to *types.Type, kind types.CastKind) bool {
 	if kind == types.Implicit || kind == types.Comparison {
 		return false
 	}
-	if to.Family == types.StringFamily || assignmentCast(from, to) {
+	if category(to) == 'S' || assignmentCast(from, to) {
 		return true
 	}
-	return kind == types.Explicit && (from.Family == types.StringFamily || types.CountsTime(from, to) || explicitCasts[[2]types.Family{from.Family, to.Family}])
+	return kind == types.Explicit && (category(from) == 'S' || types.CountsTime(from, to) || explicitCasts[[2]types.Family{from.Family, to.Family}])
 }
 
 func tupleCast(from, to *types.Type, kind types.CastKind) bool {
@@ -72,6 +72,8 @@ func implicitCast(from, to *types.Type) bool {
 	switch from.Family {
 	case types.StringFamily:
 		return to.Family == types.StringFamily && to.OID != types.OIDChar
+	case types.CITextFamily:
+		return to.OID == types.OIDText || to.OID == types.OIDVarchar
 	case types.IntFamily, types.OIDFamily:
 		return to.Family == types.OIDFamily
 	case types.BytesFamily:

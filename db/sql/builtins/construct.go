@@ -20,7 +20,7 @@ func NewSessionCall(s *scalar.Settings, name string, args ...scalar.Expr) (scala
 		return nil, functionError(errAmbiguous, name, typesOf(args))
 	}
 	o, params, result, err := ResolveFunction(name, typesOf(args))
-	if list := all.postgres[name]; list != nil && s != nil && s.Postgres {
+	if list := all.postgres[name]; list != nil && s != nil && s.Postgres && tablesFor(name, typesOf(args)) == all {
 		if po, pp, pr, perr := resolveAmong(list, name, typesOf(args)); perr == nil {
 			o, params, result, err = po, pp, pr, nil
 		}
@@ -141,6 +141,8 @@ func comparable(l, r *types.Type) *types.Type {
 			return bare(r)
 		}
 		return bare(l)
+	case category(l) == 'S' && category(r) == 'S': // citext and another string type
+		return types.StringType
 	case numberRank(l) > 0 && numberRank(r) > 0:
 		if l.Family == types.FloatFamily || r.Family == types.FloatFamily {
 			return types.FloatType
@@ -227,7 +229,7 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		if from.Family == types.UnknownFamily {
 			cast.X = &scalar.Const{Value: e.Value, Typ: types.StringType}
 		}
-		if scalar.VolatilityOf(cast) != scalar.Immutable || t.Family == types.StringFamily && printsBySession(from) {
+		if scalar.VolatilityOf(cast) != scalar.Immutable || category(t) == 'S' && printsBySession(from) {
 			if from.Family == types.UnknownFamily && category(t) == 'D' { // the session decides what it means, not whether it is a time at all
 				if err := checkDateSyntax(e.Value, t); err != nil {
 					return nil, err

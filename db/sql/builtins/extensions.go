@@ -39,6 +39,7 @@ func addRandomExtensions(b *tables) {
 	b.register(scalar.Volatile, []def{
 		{"uuid_generate_v1() uuid", timeBasedUUID}, {"uuid_generate_v1mc() uuid", timeBasedUUID},
 		{"gen_random_bytes(int) bytea", randomBytes},
+		{"gen_salt(text) text", generateSalt}, {"gen_salt(text, int) text", generateSalt},
 	})
 }
 
@@ -74,7 +75,7 @@ func timeBasedUUID(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
 func randomBytes(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	n := integer(a[0])
 	if n < 1 || n > 1024 {
-		return nil, sqlstate.New("39000", "Length not in range").WithHint("The length must be between 1 and 1024.")
+		return nil, sqlstate.New(errExternalRoutine, "Length not in range").WithHint("The length must be between 1 and 1024.")
 	}
 	s, err := session(c)
 	if err != nil {

@@ -51,7 +51,7 @@ func build() *tables {
 		addBytes, addStrftime, addInternal,
 		addStrings, addPatterns, addRegexps, addRegexpSearches, addEncodings, addConversions,
 		addBasicAggregates, addStatistics, addCollecting, addWindows, addSets,
-		addExtensions, addRandomExtensions, addAdvisoryLocks,
+		addExtensions, addRandomExtensions, addCiphers, addAdvisoryLocks,
 		addPostgresOverloads,
 	} {
 		part(b)
@@ -127,6 +127,8 @@ func typeNamed(name string) *types.Type {
 		return anyEnum
 	case "astext":
 		return asText
+	case "citext":
+		return types.CITextType
 	case "regclass":
 		return types.RegClassType
 	}

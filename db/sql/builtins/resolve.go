@@ -16,7 +16,7 @@ const noOperatorHint = "No operator matches the given name and argument types. Y
 // ResolveFunction finds the function that a call means, as PostgreSQL does. params are the types that the arguments must be
 // converted to, result is what it returns. Errors: 42883 if there is none, 42725 if several fit equally well.
 func ResolveFunction(name string, args []*types.Type) (o *scalar.Overload, params []*types.Type, result *types.Type, err error) {
-	return resolveAmong(all.functions[name], name, args)
+	return resolveAmong(tablesFor(name, args).functions[name], name, args)
 }
 
 func resolveAmong(list []*scalar.Overload, name string, args []*types.Type) (*scalar.Overload, []*types.Type, *types.Type, error) {
@@ -29,7 +29,7 @@ func resolveAmong(list []*scalar.Overload, name string, args []*types.Type) (*sc
 
 // ResolveAggregate is ResolveFunction for aggregates.
 func ResolveAggregate(name string, args []*types.Type) (a *scalar.Aggregate, params []*types.Type, result *types.Type, err error) {
-	list := all.aggregates[name]
+	list := tablesFor(name, args).aggregates[name]
 	i, params, err := choose(len(list), func(i int) ([]*types.Type, bool) { return list[i].Params, false }, args, false)
 	if err != nil {
 		return nil, nil, nil, functionError(err, name, args)
@@ -49,7 +49,7 @@ func ResolveWindow(name string, args []*types.Type) (w *scalar.WindowFunc, param
 
 // ResolveSet is ResolveFunction for functions that return rows. SetFunc.Columns tells their columns, given params.
 func ResolveSet(name string, args []*types.Type) (f *scalar.SetFunc, params []*types.Type, err error) {
-	list := all.sets[name]
+	list := tablesFor(name, args).sets[name]
 	i, params, err := choose(len(list), func(i int) ([]*types.Type, bool) { return list[i].Params, list[i].Variadic }, args, false)
 	if err == errAmbiguous && !slices.ContainsFunc(args, func(t *types.Type) bool { return t.Family != types.UnknownFamily }) {
 		i, params, err = 0, list[0].Params, nil // generate_series(NULL, NULL) is of integers, as in CockroachDB
@@ -62,7 +62,7 @@ func ResolveSet(name string, args []*types.Type) (f *scalar.SetFunc, params []*t
 
 // ResolveOperator finds the operator that a sign means for one or two arguments. "/" of integers depends on the settings.
 func ResolveOperator(s *scalar.Settings, op string, args ...*types.Type) (o *scalar.Overload, params []*types.Type, result *types.Type, err error) {
-	list := all.operators[op]
+	list := tablesFor(op, args).operators[op]
 	if op == "/" && s != nil && s.IntegerDivision {
 		list = all.integerDivision
 	}
@@ -402,7 +402,7 @@ func category(t *types.Type) byte {
 		return 'B'
 	case types.IntFamily, types.FloatFamily, types.DecimalFamily, types.OIDFamily:
 		return 'N'
-	case types.StringFamily:
+	case types.StringFamily, types.CITextFamily:
 		return 'S'
 	case types.DateFamily, types.TimeFamily, types.TimeTZFamily, types.TimestampFamily, types.TimestampTZFamily:
 		return 'D'

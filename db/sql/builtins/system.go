@@ -26,6 +26,14 @@ func schemaExists(c *scalar.Context, name string) bool {
 	return d != nil || err != nil
 }
 
+func sessionUser(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
+	if c == nil || c.Session == nil {
+		return types.String(settings(c).User), nil
+	}
+	name, err := c.Session.Setting("session_user", nil, false)
+	return types.String(name), err
+}
+
 func newUUID(c *scalar.Context) (types.UUID, error) {
 	s, err := session(c)
 	if err != nil {
@@ -106,7 +114,7 @@ func addSystem(b *tables) {
 		return types.String(r), err
 	}
 	b.register(scalar.Stable, []def{
-		{"current_user() text", user}, {"session_user() text", user}, {"user() text", user}, {"current_role() text", user},
+		{"current_user() text", user}, {"session_user() text", sessionUser}, {"user() text", user}, {"current_role() text", user},
 		{"current_database() text", database}, {"current_catalog() text", database},
 		{"current_schema() text", func(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
 			for _, s := range settings(c).SearchPath {

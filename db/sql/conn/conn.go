@@ -59,7 +59,9 @@ type call struct {
 	task     env.Task // for callbacks of the optimizer
 	// ranNested is set when planning has run a statement, as for FROM [SHOW ...].
 	ranNested bool
-	depth     int // of nested EXECUTE statements
+	planning  bool   // a statement is being planned in order to run, not only to be described
+	text      string // the query string of the simple protocol
+	depth     int    // of nested EXECUTE statements
 }
 
 // activity is what the connection is doing, for cancellation and SHOW SESSIONS.
@@ -97,6 +99,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	c.vars = settings.New(who, func(n *sqlstate.Error) { c.out.notice(n) })
 	c.vars.Eval.Region = s.region()
 	c.vars.Planner.Trip, c.vars.Planner.TripTo = c.tripTo, c.tripToRegion
+	c.vars.Authorize, c.vars.Planner.CursorRow = c.authorize, c.cursorRow
 	c.vars.Planner.Show = func(s any) ([]string, []*types.Type, [][]types.Datum, error) {
 		return c.runNested(c.call.task, s.(tree.Statement))
 	}
@@ -111,6 +114,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 // blocks form one implicit transaction, as in PostgreSQL.
 func (c *Conn) Query(t env.Task, sql string, out Sink) error {
 	c.start(t, out)
+	c.call.text = sql
 	defer c.ReportParameters(out)
 	idle := c.state.State() == txnstate.None
 	if idle {

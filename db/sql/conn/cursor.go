@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -17,7 +18,8 @@ func (c *Conn) openPortal(t env.Task, p *portal.Portal) error {
 	p.Status = portal.Failed // until it has started
 	run := func() error { return c.run(t, s, p.Args, false) }
 	if s.IsQuery() {
-		plan, err := c.planInTxn(t, s, p.Args, false)
+		planned := cmp.Or(p.KeyQuery, s)
+		plan, err := c.planInTxn(t, planned, p.Args, false)
 		if err != nil {
 			return err
 		}
@@ -30,7 +32,7 @@ func (c *Conn) openPortal(t env.Task, p *portal.Portal) error {
 			}
 			source, err := ctx.Open(plan)
 			if err == nil {
-				p.Start(s.Columns, rowsTag(s.Tree, 0), source)
+				p.Start(planned.Columns[:len(planned.Columns)-len(p.KeyTables)], rowsTag(s.Tree, 0), source)
 			}
 			return err
 		}
@@ -92,6 +94,9 @@ func (c *Conn) declareCursor(t env.Task, s *tree.DeclareCursor, query *portal.St
 	if s.Binary {
 		return sqlstate.New(sqlstate.FeatureNotSupported, "DECLARE BINARY CURSOR is not supported").WithHint("Ask for the binary format when you bind FETCH.")
 	}
+	if s.Scroll && s.NoScroll {
+		return sqlstate.New("42P11", "cannot specify both SCROLL and NO SCROLL")
+	}
 	plan, err := c.planInTxn(t, query, args, false)
 	switch {
 	case err != nil:
@@ -101,7 +106,11 @@ func (c *Conn) declareCursor(t env.Task, s *tree.DeclareCursor, query *portal.St
 	case !s.Hold && !c.inBlock():
 		return txnstate.NeedsBlock("DECLARE CURSOR")
 	}
-	p := &portal.Portal{Statement: query, Args: args, Scroll: s.Scroll, Hold: s.Hold}
+	p := &portal.Portal{Statement: query, Args: args, Scroll: s.Scroll, Hold: s.Hold, Definition: cmp.Or(c.call.text, tree.String(s)), Created: c.activity.started}
+	if core, ok := s.Query.Body.(*tree.SelectCore); !s.Scroll && !s.NoScroll && len(s.Query.Locking) == 0 && (!ok || len(core.From) > 0) {
+		p.Scroll, p.ScrollLimit = true, portal.DefaultScrollLimit
+	}
+	c.selectCursorKeys(t, p)
 	if err := c.portals.AddPortal(s.Name, p); err != nil {
 		return err
 	}

@@ -196,7 +196,7 @@ func (c *Conn) BindWith(t env.Task, portalName, name string, formats []int16, de
 		if refused := c.admitStatement(t, s.Tree); refused != nil {
 			return refused
 		}
-		p := &portal.Portal{Statement: s, Args: args, Formats: formats}
+		p := &portal.Portal{Statement: s, Args: args, Formats: formats, Created: c.s.cfg.Env.Wall() / 1000}
 		if exists := c.portals.AddPortal(portalName, p); exists != nil {
 			return exists
 		}

@@ -125,7 +125,7 @@ func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	if err := c.vars.SetDefaults(c.observed.withDefaults(o.Settings)); err != nil {
 		return nil, err
 	}
-	if o.User != "" || o.Database != "" { // the default user and database always exist
+	if o.User != "" || o.Database != "" || c.vars.Schema.User != schema.Root { // the default user and database always exist
 		if err := c.login(t); err != nil {
 			return nil, err
 		}
@@ -159,7 +159,7 @@ func (c *Conn) checkLogin(t env.Task, tx *kv.TxnHandle) error {
 		return err
 	}
 	c.vars.FollowCluster(cat)
-	return cat.Admit()
+	return c.admitUser(cat)
 }
 
 // checkLoginBefore reads at a time before the holders of the locks started.

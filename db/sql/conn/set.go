@@ -114,6 +114,7 @@ func (c *Conn) discard(t env.Task, s *tree.Discard) error {
 		return c.standalone(t, "DISCARD ALL", func() error {
 			c.portals.ClosePortals(func(*portal.Portal) bool { return true })
 			c.portals.CloseStatements()
+			c.vars.ResetUser()
 			c.vars.ResetAll()
 			c.locks.UnlockAll()
 			c.sequences = sequenceValues{}

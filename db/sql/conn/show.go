@@ -153,6 +153,8 @@ func (c *Conn) virtualRows(t env.Task, tab *catalog.Table) ([][]types.Datum, err
 	switch tab.Name {
 	case "pg_prepared_statements":
 		s.Prepared = c.portals.Statements()
+	case "pg_cursors":
+		s.Cursors = c.portals.Cursors()
 	case "pg_locks":
 		if s.Locks, err = c.listLocks(t); err != nil {
 			return nil, err

@@ -180,8 +180,8 @@ func (p *parser) delete(pos tree.Pos, with *tree.With) tree.Statement {
 // rows reads which rows an UPDATE or DELETE is for.
 func (p *parser) rows() (where tree.Expr, order []*tree.Order, limit tree.Expr) {
 	if p.accept("where") {
-		if p.is("current", "of") {
-			p.unsupported(p.pos(), "WHERE CURRENT OF")
+		if pos := p.pos(); p.accept("current", "of") {
+			return &tree.CurrentOf{Pos: pos, Cursor: p.name()}, nil, nil
 		}
 		where = p.expr()
 	}

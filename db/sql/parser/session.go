@@ -143,7 +143,7 @@ func (p *parser) setting(s *tree.Set) *tree.Set {
 		} else {
 			s.Name = "timezone"
 		}
-	} else if !p.acceptOp("=") && !p.accept("to") && s.Name != "session_authorization" {
+	} else if !p.acceptOp("=") && !p.accept("to") && s.Name != "session_authorization" && s.Name != "role" {
 		p.expect("to")
 	}
 	if p.accept("default") {

@@ -181,7 +181,9 @@ func (p *parser) declare(pos tree.Pos) tree.Statement {
 			s.Binary = true
 		case p.accept("scroll"):
 			s.Scroll = true
-		case p.accept("no", "scroll"), p.accept("insensitive"), p.accept("asensitive"):
+		case p.accept("no", "scroll"):
+			s.NoScroll = true
+		case p.accept("insensitive"), p.accept("asensitive"):
 		default:
 			p.unexpected()
 		}

@@ -89,7 +89,6 @@ var unsupportedSyntax = []struct{ statement, phrase, feature string }{
 	{"rollback prepared", "_", "ROLLBACK PREPARED"},
 	{"set", "transaction snapshot", "SET TRANSACTION SNAPSHOT"},
 	{"set", "local transaction _", "SET LOCAL TRANSACTION"},
-	{"set", "role _", "SET ROLE"},
 	{"set", "xml option", "SET XML OPTION"},
 	{"set", "set catalog _", "SET CATALOG"},
 	{"", "from current", "SET ... FROM CURRENT"},

@@ -3,6 +3,7 @@ package portal
 import (
 	"math"
 
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -11,6 +12,9 @@ import (
 
 // MaxBuffered is how many bytes of rows one portal may keep in memory.
 const MaxBuffered = 256 << 20
+
+// DefaultScrollLimit is the ScrollLimit of a cursor that is declared with neither SCROLL nor NO SCROLL.
+const DefaultScrollLimit = 8 << 20
 
 // All is the row count that means "until the end".
 const All = math.MaxInt64
@@ -46,17 +50,27 @@ type Portal struct {
 	Described []Column // the columns that Describe sent, or nil
 	// Scroll allows backward fetches. Hold lets the portal outlive its transaction.
 	Scroll, Hold bool
+	// ScrollLimit, unless 0, is how many bytes of fetched rows the portal keeps before it clears Scroll.
+	ScrollLimit int64
+	Definition  string // the DECLARE statement of a cursor
+	Created     int64  // in microseconds since 1970
+	// KeyQuery, unless nil, runs in place of Statement. Its rows end with primary key columns for
+	// WHERE CURRENT OF, which clients do not see. KeyTables has the table of each such column.
+	KeyQuery  *Statement
+	KeyTables []catalog.ID
 
 	Status  Status
 	Columns []Column // nil if the statement returns no rows
 	Tag     string   // command tag of an Open portal
 
-	source Source      // rows that have not been read yet; nil if there are none
-	buffer types.Batch // rows that have been read and may still be fetched
-	offset int64       // number of rows before the buffer
-	bytes  int64       // size of the buffer
-	pos    int64       // number of the current row, from 1; the last row if atEnd
-	atEnd  bool        // the position is after the last row
+	source Source                    // rows that have not been read yet; nil if there are none
+	buffer types.Batch               // rows that have been read and may still be fetched
+	offset int64                     // number of rows before the buffer
+	bytes  int64                     // size of the buffer
+	pos    int64                     // number of the current row, from 1; the last row if atEnd
+	atEnd  bool                      // the position is after the last row
+	key    []types.Datum             // key columns of the current row
+	rowIDs map[types.Int][]types.Int // see AddRowID
 
 	sequence uint64 // order of creation within the Set
 	held     bool   // the portal has outlived its transaction
@@ -144,7 +158,7 @@ func (p *Portal) Forward(t env.Task, limit int64, emit Emit) (n int64, err error
 		}
 		p.pos += int64(b.N)
 		n += int64(b.N)
-		if err := emit(b); err != nil {
+		if err := p.deliver(b, emit); err != nil {
 			return n, err
 		}
 	}
@@ -166,6 +180,8 @@ func (p *Portal) next(t env.Task, limit int64) (*types.Batch, error) {
 	case b == nil:
 		p.closeSource()
 		return nil, nil
+	case p.Scroll && p.ScrollLimit > 0 && p.bytes > p.ScrollLimit:
+		p.Scroll, p.offset, p.buffer, p.bytes = false, p.offset+int64(p.buffer.N), types.Batch{}, 0
 	case p.Scroll:
 		return b, p.Append(b)
 	}
@@ -205,7 +221,7 @@ func (p *Portal) backward(limit int64, emit Emit) (n int64, err error) {
 	for n < total {
 		b := p.copyRows(from-2-n, min(total-n, types.MaxBatch), -1)
 		n += int64(b.N)
-		if err := emit(b); err != nil {
+		if err := p.deliver(b, emit); err != nil {
 			return n, err
 		}
 	}

@@ -47,7 +47,7 @@ func Keyable(t *types.Type) bool {
 	switch t.Family {
 	case types.BoolFamily, types.IntFamily, types.FloatFamily, types.DecimalFamily, types.StringFamily, types.BytesFamily,
 		types.DateFamily, types.TimeFamily, types.TimeTZFamily, types.TimestampFamily, types.TimestampTZFamily, types.IntervalFamily,
-		types.BitFamily, types.INetFamily, types.UUIDFamily, types.EnumFamily, types.OIDFamily, types.JSONFamily:
+		types.BitFamily, types.INetFamily, types.UUIDFamily, types.EnumFamily, types.OIDFamily, types.JSONFamily, types.CITextFamily:
 		return true
 	case types.ArrayFamily:
 		return t.Elem != nil && Keyable(t.Elem)
@@ -77,6 +77,8 @@ func appendElement(b []byte, t *types.Type, d types.Datum) ([]byte, error) {
 		return append(b, tagNull), nil
 	case types.String:
 		return appendText(append(b, tagText), string(d)), nil
+	case types.CIText:
+		return appendText(append(b, tagText), d.Folded()), nil
 	case types.Bytes:
 		return appendText(append(b, tagBytes), string(d)), nil
 	case types.Float:

@@ -101,6 +101,8 @@ func keyLoses(d types.Datum) bool {
 		return d == 0 && math.Signbit(float64(d))
 	case types.Decimal:
 		return decimalLoses(d)
+	case types.CIText:
+		return d.Folded() != string(d)
 	case types.Interval:
 		return true
 	case *types.Array:

@@ -244,7 +244,7 @@ func castVolatility(from, to *types.Type) Volatility {
 	dated := func(t *types.Type) bool {
 		return t.Family == types.TimestampFamily || t.Family == types.DateFamily || t.Family == types.IntervalFamily || t.Family == types.TimeFamily
 	}
-	text := func(t *types.Type) bool { return t.Family == types.StringFamily }
+	text := func(t *types.Type) bool { return t.Family == types.StringFamily || t.Family == types.CITextFamily }
 	if from.Family != to.Family && (zoned(from) || zoned(to)) || text(from) && dated(to) || text(to) && (dated(from) || from.Family == types.BytesFamily) {
 		return Stable
 	}

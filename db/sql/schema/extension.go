@@ -1,11 +1,13 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
 )
 
 // AvailableExtension describes an extension that CREATE EXTENSION accepts. Its functions are built
@@ -18,6 +20,7 @@ const DefaultExtension = "plpgsql"
 // AvailableExtensions returns the extensions that exist, with PostgreSQL 15's versions.
 func AvailableExtensions() []AvailableExtension {
 	return []AvailableExtension{
+		{"citext", "1.6", "data type for case-insensitive character strings"},
 		{"pgcrypto", "1.3", "cryptographic functions"},
 		{DefaultExtension, "1.0", "PL/pgSQL procedural language"},
 		{"uuid-ossp", "1.1", "generate universally unique identifiers (UUIDs)"},
@@ -37,6 +40,33 @@ func (c *Catalog) Extension(name string) (*catalog.Extension, *catalog.Schema) {
 		}
 	}
 	return nil, nil
+}
+
+// HasExtension reports whether an extension is installed in the given schema or, if that is "", in a
+// schema of the search path.
+func (c *Catalog) HasExtension(schema, name string) bool {
+	_, in := c.Extension(name)
+	if in == nil || schema != "" {
+		return in != nil && in.Name == schema
+	}
+	return slices.ContainsFunc(c.session.SearchPath, func(s string) bool { return s == in.Name || s == "$user" && c.session.User == in.Name })
+}
+
+// checkCITextUnused returns an error if a column in the database has the type citext.
+func (e *Editor) checkCITextUnused(db catalog.ID, cascade bool) error {
+	for _, t := range e.Tables(db) {
+		for _, col := range t.Columns {
+			if cmp.Or(col.Type.Elem, col.Type).Family != types.CITextFamily {
+				continue
+			}
+			err := sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop extension citext because other objects depend on it")
+			if cascade {
+				err = sqlstate.New(sqlstate.FeatureNotSupported, "DROP EXTENSION ... CASCADE is not supported while columns use its type")
+			}
+			return err.WithDetail("column %s of table %s depends on type citext", col.Name, t.Name).WithHint("Drop the column or change its type first.")
+		}
+	}
+	return nil
 }
 
 func (e *Editor) createExtension(s *tree.CreateExtension) error {
@@ -75,6 +105,11 @@ func (e *Editor) dropExtensions(s *tree.Drop) error {
 		}
 		if x == nil {
 			return noExtension(n.Table)
+		}
+		if n.Table == "citext" {
+			if err := e.checkCITextUnused(in.Database, s.Behavior == "CASCADE"); err != nil {
+				return err
+			}
 		}
 		err := e.editExtensions(in, func(list []catalog.Extension) []catalog.Extension {
 			return slices.DeleteFunc(list, func(o catalog.Extension) bool { return o.Name == n.Table })

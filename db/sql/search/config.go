@@ -26,6 +26,8 @@ type Config struct {
 	TripTo func(t *catalog.Table, region string) float64
 	// Budget limits how many groups of expressions a statement may make before exploration ends; 0: the default.
 	Budget int
+	// CursorRow is build.Config.CursorRow.
+	CursorRow func(cursor string, table *catalog.Table) (build.CursorRow, error)
 	// Show plans FROM [SHOW ...]: it returns the rows of the statement. nil: 0A000.
 	Show func(stmt any) (names []string, cols []*types.Type, rows [][]types.Datum, err error)
 	// Shuffle permutes the normalization rules before they are tried; nil: they are tried as listed. The result is the same.

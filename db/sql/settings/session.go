@@ -30,6 +30,12 @@ type Session struct {
 	// WorkMem is the memory budget of a statement, and ResultBuffer the size of the result buffer, in bytes.
 	WorkMem, ResultBuffer int64
 
+	// Authorize returns an error if the session may not select a role with SET ROLE or, if asSessionUser
+	// is set, with SET SESSION AUTHORIZATION. If it is nil, all are allowed.
+	Authorize func(role string, asSessionUser bool) error
+
+	loginUser, sessionUser, role string
+
 	notify       func(*sqlstate.Error)
 	minSeverity  int
 	defaultModes Modes
@@ -82,8 +88,8 @@ func New(id Identity, notify func(*sqlstate.Error)) *Session {
 	s := &Session{Eval: scalar.DefaultSettings(), notify: notify, defaults: map[string]value{}}
 	s.Planner = &search.Config{Settings: s.Eval}
 	s.Schema = schema.Session{User: id.User, Temporary: id.TemporarySchema}
-	s.Eval.User = id.User
-	own := [][2]string{{"database", id.Database}, {"session_user", id.User}, {"session_authorization", id.User}, {"is_superuser", onOff(id.User == schema.Root)}}
+	s.loginUser = id.User
+	own := [][2]string{{"database", id.Database}, {authorizationVariable, id.User}}
 	for _, d := range append(own, id.Defaults...) {
 		s.defaults[d[0]] = value{input: d[1], shown: d[1], isSet: true}
 	}
@@ -190,22 +196,25 @@ func (s *Session) Set(name string, text *string, local bool) error {
 	case v.setMode != nil:
 		return v.setMode(s, text)
 	case v.readOnly:
-		// Drivers and pg_dump set the session's user to the one that it already has.
-		if strings.HasPrefix(v.name, "session_") && (text == nil || *text == s.effective(v).shown) {
+		// Drivers set the session's user to the one that it already has.
+		if shown, _ := s.Get(v.name); strings.HasPrefix(v.name, "session_") && (text == nil || *text == shown) {
 			return nil
-		}
-		if v.name == "session_authorization" {
-			return sqlstate.New(sqlstate.FeatureNotSupported, "SET SESSION AUTHORIZATION to another user is not supported").WithHint("Connect as that user.")
 		}
 		return sqlstate.New("55P02", "parameter %q cannot be changed", v.name)
 	}
 	var next value
 	if text != nil {
+		if err := s.authorize(v, *text); err != nil {
+			return err
+		}
 		if next, err = s.parse(v, *text); err != nil {
 			return err
 		}
 	}
 	s.store(v, next, local)
+	if v.name == authorizationVariable {
+		s.store(lookup(roleVariable), value{}, local)
+	}
 	if v.name == "dialect" {
 		s.setDialectVariables(text == nil, local)
 	}
@@ -258,9 +267,13 @@ func (s *Session) setDialectVariables(reset, local bool) {
 	}
 }
 
-// ResetAll resets every variable that has been set.
+// ResetAll resets every variable that has been set, except those of ResetUser.
 func (s *Session) ResetAll() {
-	s.restore(snapshot{modes: s.current.modes})
+	to := snapshot{modes: s.current.modes}
+	if kept := s.userEntries(); len(kept) > 0 {
+		to.entries, to.id = kept, s.generation+1
+	}
+	s.restore(to)
 }
 
 // SetDefaults applies the settings of a startup message. RESET returns to them.

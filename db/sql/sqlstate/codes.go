@@ -41,6 +41,7 @@ const (
 	NoActiveTransaction          Code = "25P01"
 	InFailedTransaction          Code = "25P02"
 	InvalidSQLStatementName      Code = "26000"
+	InvalidCursorState           Code = "24000"
 	InvalidAuthorization         Code = "28000"
 	DependentObjectsStillExist   Code = "2BP01"
 	InvalidSavepoint             Code = "3B001"

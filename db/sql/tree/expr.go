@@ -44,6 +44,11 @@ type (
 	NullLit struct{ Pos }
 	// DefaultLit is DEFAULT, which stands only in VALUES of an INSERT and in SET of an UPDATE.
 	DefaultLit struct{ Pos }
+	// CurrentOf is CURRENT OF cursor, which can only be the whole WHERE clause of UPDATE or DELETE.
+	CurrentOf struct {
+		Pos
+		Cursor string
+	}
 	// Param is $N.
 	Param struct {
 		Pos

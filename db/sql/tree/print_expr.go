@@ -198,6 +198,8 @@ func (p *printer) operand(n Node) bool {
 		p.put(strings.ToUpper(formatBool(x.Value)))
 	case *NullLit:
 		p.put("NULL")
+	case *CurrentOf:
+		p.put("CURRENT OF ", name(x.Cursor))
 	case *DefaultLit:
 		p.put("DEFAULT")
 	case *Param:

@@ -202,7 +202,7 @@ func (p *printer) session(n Node) bool {
 			p.put(name(s.Channel))
 		}
 	case *DeclareCursor:
-		p.put("DECLARE ", name(s.Name), when(s.Binary, " BINARY"), when(s.Scroll, " SCROLL"), " CURSOR", when(s.Hold, " WITH HOLD"), " FOR ", s.Query)
+		p.put("DECLARE ", name(s.Name), when(s.Binary, " BINARY"), when(s.NoScroll, " NO SCROLL"), when(s.Scroll, " SCROLL"), " CURSOR", when(s.Hold, " WITH HOLD"), " FOR ", s.Query)
 	case *Fetch:
 		p.fetch(s)
 	case *CloseCursor:

@@ -584,6 +584,8 @@ type (
 		Scroll bool
 		Binary bool
 		Query  *Select
+		// NoScroll is NO SCROLL. Without either option a cursor scrolls if that is cheap.
+		NoScroll bool
 	}
 	// Fetch is FETCH or MOVE.
 	Fetch struct {

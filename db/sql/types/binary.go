@@ -364,7 +364,7 @@ func (r *binaryReader) element(t *Type, depth int) (Datum, error) {
 func (r *binaryReader) array(t *Type, depth int) (Datum, error) {
 	n := int(r.int32())
 	r.take(4)
-	if oid := uint32(r.int32()); n < 0 || n > maxDims || depth > maxDims || t.Elem == nil || oid != t.Elem.OID && t.Elem.Family != StringFamily {
+	if oid := uint32(r.int32()); n < 0 || n > maxDims || depth > maxDims || t.Elem == nil || oid != t.Elem.OID && t.Elem.Family != StringFamily && t.Elem.Family != CITextFamily {
 		return nil, nil
 	}
 	a, total := &Array{Elem: t.Elem}, int64(1)

@@ -16,6 +16,13 @@ func Cast(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	if d == nil {
 		return nil, nil
 	}
+	if x, ok := d.(CIText); ok && to.Family != AnyFamily && to.Family != UnknownFamily {
+		d, from = String(x), StringType
+	}
+	if to.Family == CITextFamily {
+		s, err := castString(d, from, f)
+		return CIText(TextOf(s)), err
+	}
 	if x, ok := d.(Date); ok && kind == Comparison && x > lastTimestampDay && x != MaxDate && to.Family != DateFamily {
 		return FromWord(to.Family, int64(x.Timestamp())), nil
 	}

@@ -49,6 +49,8 @@ func compareSame(a, b Datum) int {
 		return cmp.Compare(btoi(bool(x)), btoi(bool(b.(Bool))))
 	case Bytes:
 		return strings.Compare(string(x), string(b.(Bytes)))
+	case CIText:
+		return strings.Compare(x.Folded(), b.(CIText).Folded())
 	case Date:
 		return cmp.Compare(x, b.(Date))
 	case Time:
@@ -194,7 +196,7 @@ func btoi(b bool) int {
 // and differ.
 func Exact(t *Type) bool {
 	switch t.Family {
-	case DecimalFamily, FloatFamily, IntervalFamily, TimeTZFamily, JSONFamily, ArrayFamily, TupleFamily, AnyFamily:
+	case DecimalFamily, FloatFamily, IntervalFamily, TimeTZFamily, JSONFamily, ArrayFamily, TupleFamily, AnyFamily, CITextFamily:
 		return false
 	case StringFamily:
 		return t.OID != OIDBPChar

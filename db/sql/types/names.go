@@ -46,6 +46,7 @@ var typeNames = map[uint32][3]string{
 	OIDUUID:         {"uuid", "UUID", "uuid"},
 	OIDJSONB:        {"jsonb", "JSONB", "jsonb"},
 	OIDRegNamespace: {"regnamespace", "REGNAMESPACE", "regnamespace"},
+	OIDCIText:       {"citext", "CITEXT", "citext"},
 	OIDRegRole:      {"regrole", "REGROLE", "regrole"},
 }
 
@@ -179,7 +180,7 @@ func IsUnsupported(name string) bool { return slices.Contains(unsupportedTypes, 
 // ByOID returns the built-in type with an OID, arrays included, or nil.
 func ByOID(oid uint32) *Type { return typesByOID[oid] }
 
-var typesByOID = map[uint32]*Type{}
+var typesByOID = map[uint32]*Type{OIDCIText: CITextType, OIDCITextArray: ArrayOf(CITextType)}
 
 func init() {
 	names := make([]string, 0, len(builtinTypes))

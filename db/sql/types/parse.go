@@ -35,6 +35,8 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 		return parseDecimal(s)
 	case StringFamily, UnknownFamily, AnyFamily:
 		return String(s), checkText(s, f)
+	case CITextFamily:
+		return CIText(s), checkText(s, f)
 	case BytesFamily:
 		return parseBytes(s)
 	case DateFamily, TimeFamily, TimeTZFamily, TimestampFamily, TimestampTZFamily:

@@ -255,7 +255,7 @@ func modifier(t *types.Type) int {
 
 // collationOf is the OID of the only collation, for types that have one.
 func collationOf(t *types.Type) uint32 {
-	if t.Family == types.StringFamily && t.OID != types.OIDChar {
+	if t.Family == types.StringFamily && t.OID != types.OIDChar || isCIText(t) {
 		return defaultCollation
 	}
 	return 0
@@ -331,6 +331,7 @@ func (s *Source) indexOption(k catalog.IndexColumn) (flags int) {
 func pgDepend(w *writer) {
 	id := func(name string) catalog.ID { return Tables{}.Table(pgCatalog, name).ID }
 	class := id("pg_class")
+	citextDependencies(w)
 	for _, t := range w.stored() {
 		triggerDependencies(w, t.Table)
 		if s := t.Sequence; s != nil && s.OwnerTable != 0 {

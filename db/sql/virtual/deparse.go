@@ -309,6 +309,9 @@ func (d *deparser) call(x *tree.Func) deparsed {
 
 // typeName returns the name of a type. That of an enum has its schema unless the search path finds it.
 func (s *Source) typeName(t *types.Type) string {
+	if isCIText(t) {
+		return s.citextName(t)
+	}
 	if t.Family == types.ArrayFamily && t.Elem != nil && t.Elem.Family == types.EnumFamily {
 		return s.typeName(t.Elem) + "[]"
 	}

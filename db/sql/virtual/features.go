@@ -81,7 +81,7 @@ func (Tables) Missing(schema, name string) bool {
 }
 
 const missingCatalogs = `
-	pg_available_extension_versions pg_backend_memory_contexts pg_config pg_cursors pg_file_settings
+	pg_available_extension_versions pg_backend_memory_contexts pg_config pg_file_settings
 	pg_group pg_hba_file_rules pg_ident_file_mappings pg_replication_origin
 	pg_replication_origin_status pg_replication_slots pg_shadow pg_shmem_allocations
 	pg_stat_all_indexes pg_stat_all_tables pg_stat_archiver pg_stat_bgwriter pg_stat_database

@@ -137,6 +137,9 @@ func formatType(s *Source, a []types.Datum) (types.Datum, error) {
 		}
 		return types.String("???"), nil
 	}
+	if isCIText(t) {
+		return types.String(s.citextName(t)), nil
+	}
 	if len(a) > 1 && a[1] != nil {
 		t = withModifier(t, int32(a[1].(types.Int)))
 	}
@@ -375,6 +378,9 @@ func (s *Source) castType(text string, isText bool, oid uint32) (types.Datum, er
 	}
 	name := n.Name[len(n.Name)-1]
 	t := types.Named(name)
+	if name == citextExtension && s.citextSchema() != nil {
+		t = types.CITextType
+	}
 	for _, e := range s.enums() {
 		if t == nil && e.Name == name {
 			t = types.EnumOf(e.Name, uint64(e.ID), nil)

@@ -71,7 +71,7 @@ func category(t *types.Type) string {
 		return "B"
 	case types.IntFamily, types.FloatFamily, types.DecimalFamily, types.OIDFamily:
 		return "N"
-	case types.StringFamily:
+	case types.StringFamily, types.CITextFamily:
 		return "S"
 	case types.DateFamily, types.TimeFamily, types.TimeTZFamily, types.TimestampFamily, types.TimestampTZFamily:
 		return "D"
@@ -117,6 +117,10 @@ func pgType(w *writer) {
 		default:
 			one(oid, t.Internal(), t, "typarray", types.ArrayOf(t).OID)
 		}
+	}
+	if in := w.citextSchema(); in != nil {
+		one(types.OIDCIText, "citext", types.CITextType, "typnamespace", in.ID, "typarray", types.OIDCITextArray, "typowner", roleOID(in.Owner))
+		one(types.OIDCITextArray, "_citext", types.ArrayOf(types.CITextType), "typnamespace", in.ID, "typelem", types.OIDCIText, "typowner", roleOID(in.Owner))
 	}
 	for _, oid := range slices.Sorted(maps.Keys(pseudoTypeNames)) {
 		one(oid, pseudoTypeNames[oid], types.AnyType, "typtype", "p")

@@ -1,6 +1,9 @@
 package virtual
 
-import "simulacrum/db/sql/catalog"
+import (
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/types"
+)
 
 // AdvisoryLock is a granted or waiting request for an advisory lock.
 type AdvisoryLock struct {
@@ -25,5 +28,18 @@ func lockRows(w *writer) {
 		}
 		w.add("locktype", "advisory", "database", databases[l.Database], "classid", uint32(l.Key>>32), "objid", uint32(l.Key), "objsubid", form,
 			"pid", l.PID, "mode", l.Mode, "granted", l.Granted, "fastpath", false)
+	}
+}
+
+// Cursor is an open cursor or named portal of the session.
+type Cursor struct {
+	Name, Statement      string
+	Holdable, Scrollable bool
+	Created              types.TimestampTZ
+}
+
+func cursorRows(w *writer) {
+	for _, c := range w.Cursors {
+		w.add("name", c.Name, "statement", c.Statement, "is_holdable", c.Holdable, "is_binary", false, "is_scrollable", c.Scrollable, "creation_time", c.Created)
 	}
 }

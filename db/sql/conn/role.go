@@ -1,0 +1,48 @@
+package conn
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/sqlstate"
+)
+
+// authorize implements settings.Session.Authorize.
+func (c *Conn) authorize(role string, asSessionUser bool) error {
+	if c.call.task == nil { // a startup setting, which admitUser checks
+		return nil
+	}
+	cat, err := c.newestCatalog(c.call.task)
+	if err != nil {
+		return err
+	}
+	return c.checkRole(cat, role, asSessionUser)
+}
+
+func (c *Conn) checkRole(cat *schema.Catalog, role string, asSessionUser bool) error {
+	switch user := c.vars.SessionUser(); {
+	case !slices.ContainsFunc(cat.Roles(), func(r *catalog.Role) bool { return r.Name == role }):
+		return sqlstate.New(sqlstate.InvalidParameterValue, "role %q does not exist", role)
+	case asSessionUser && !cat.IsAdmin(c.vars.LoginUser()):
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied to set session authorization")
+	case !asSessionUser && !cat.IsAdmin(user) && !cat.IsMember(user, role):
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied to set role %q", role)
+	}
+	return nil
+}
+
+// admitUser checks that the client may log in, and may have the role that its startup settings select.
+func (c *Conn) admitUser(cat *schema.Catalog) error {
+	current := c.vars.Schema.User
+	c.vars.Schema.User = c.vars.LoginUser()
+	err := cat.Admit()
+	c.vars.Schema.User = current
+	if user := c.vars.SessionUser(); err == nil && user != c.vars.LoginUser() {
+		err = c.checkRole(cat, user, true)
+	}
+	if role := c.vars.Role(); err == nil && role != "" {
+		err = c.checkRole(cat, role, false)
+	}
+	return err
+}
