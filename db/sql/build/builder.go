@@ -26,6 +26,8 @@ type Config struct {
 	CursorRow func(cursor string, table *catalog.Table) (CursorRow, error)
 	// Show runs the statement of FROM [SHOW ...].
 	Show func(stmt any) (names []string, cols []*types.Type, rows [][]types.Datum, err error)
+	// Variables resolves the variables of the routine that the statement belongs to; nil outside of one.
+	Variables VariableResolver
 }
 
 // Root is a whole statement.
@@ -41,6 +43,7 @@ type Root struct {
 	Versions []plan.Version
 	Mutation bool
 	Count    bool
+	Call     *ProcedureCall // set for CALL
 }
 
 // Check is a query that finds rows which break a constraint.
@@ -89,6 +92,10 @@ type Builder struct {
 	// nonlinear names the enclosing constructs that must not contain a recursive reference.
 	nonlinear []string
 	top       []*cte // mutations in FROM, which run before everything else
+
+	overloads map[catalog.ID][]*scalar.Overload // see routineOverload
+	lastTable *catalog.Table                    // see noteTable
+	internal  bool                              // the statement names a table by its ID, as those of schema changes do
 }
 
 // maxDepth limits how deep expressions, subqueries and views may be nested.
@@ -147,6 +154,8 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 		for _, c := range q.cols {
 			r.Cols, r.Names = append(r.Cols, c.id), append(r.Names, c.name)
 		}
+	case *tree.Call:
+		b.procedureCall(s, r)
 	default:
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "%T is not planned as a query", s)
 	}

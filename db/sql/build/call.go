@@ -68,9 +68,16 @@ func typesOf(args []scalar.Expr) []*types.Type {
 
 // call builds a call of whatever the name is: a construct with rules of its own, an aggregate, a window function, or a function.
 func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
+	if x := b.userFunction(p, e); x != nil {
+		return x
+	}
 	name := e.Name[len(e.Name)-1]
 	aggregate := len(builtins.Aggregates(name)) > 0
 	switch {
+	case name == "make_interval" && hasNamedArgument(e):
+		return b.makeInterval(p, e)
+	case !IsBuiltin(name) && hasNamedArgument(e):
+		return b.function(e.Position(), name, b.callSite(p, e).args...) // reports the unknown name
 	case e.Over != nil:
 		return b.window(p, e, name)
 	case aggregate && !(e.Star && name != "count"), len(e.Within) > 0 && isHypothetical(name):

@@ -69,7 +69,12 @@ func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
 			b.failf(e.Position(), sqlstate.FeatureNotSupported, "cannot use column reference in DEFAULT expression")
 			break
 		}
+		if x := b.variable(p, e); x != nil {
+			return x
+		}
 		return b.column(p.s, e)
+	case *tree.NamedArg:
+		b.failf(e.Position(), sqlstate.FeatureNotSupported, "calling built-in functions with named arguments is not supported")
 	case *tree.Unary:
 		if x := b.ordinalColumn(p, e); x != nil {
 			return x

@@ -158,6 +158,7 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 		return b.nothing()
 	}
 	b.use(&t.Header)
+	b.noteTable(t, e.Name)
 	want, lock := catalog.Select, combined(clauses)
 	if lock.Strength > 0 {
 		want |= catalog.Update
@@ -328,11 +329,20 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	p := &place{s: left, clause: inFromFunction}
 	set := &memo.ProjectSet{Input: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}})}
 	var cols []column
-	name := ""
+	name, named := "", false
 	for _, x := range e.Funcs {
 		fn, ok := x.(*tree.Func)
 		if ok && name == "" {
 			name = fn.Name[len(fn.Name)-1]
+		}
+		if ok {
+			if call, isRoutine := b.resolveRoutine(p, fn, false); call != nil {
+				s, c, own := b.routineTable(call, e.Alias, e.Position())
+				set.Funcs, cols, named = append(set.Funcs, s), append(cols, c...), own
+				continue
+			} else if isRoutine {
+				return b.nothing()
+			}
 		}
 		if form, isRecord := recordFormOf(figureName(x)); ok && isRecord {
 			return f.alias(b.jsonRecordTable(p, e, fn, form), e.Alias, name, e.Ordinality, e.Position())
@@ -350,10 +360,10 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 		id := b.m.NewCol(n, v.Type())
 		set.Funcs, cols = append(set.Funcs, plan.SetFunc{Args: []scalar.Expr{v}, Cols: []scalar.Col{id}}), append(cols, column{id: id, name: n})
 	}
-	if len(cols) == 1 && e.Alias.Name != "" {
+	if len(cols) == 1 && e.Alias.Name != "" && !named {
 		cols[0].name = e.Alias.Name // AS x names the column as well
 	}
-	if e.Alias.Types != nil && !b.cockroach() && !slices.ContainsFunc(cols, func(c column) bool { return b.typeOf(c.id).Family == types.TupleFamily }) {
+	if e.Alias.Types != nil && !named && !b.cockroach() && !slices.ContainsFunc(cols, func(c column) bool { return b.typeOf(c.id).Family == types.TupleFamily }) {
 		b.failf(e.Position(), sqlstate.SyntaxError, `a column definition list is only allowed for functions returning "record"`)
 	}
 	for _, t := range e.Alias.Types {

@@ -73,6 +73,7 @@ func (b *Builder) target(name tree.TableName, alias string, op plan.MutateOp, ne
 		return nil
 	}
 	b.use(&t.Header)
+	b.noteTable(t, name)
 	verb := [...]string{"insert into", "update", "insert into", "delete from"}[op]
 	switch t.Kind {
 	case catalog.ViewKind:

@@ -59,8 +59,8 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "type %s is not supported", name)
 	}
 	if err != nil {
-		if _, tableErr := cat.Table(tree.TableName{Schema: schema, Table: name}); tableErr == nil {
-			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "the row type of table %q is not supported", name)
+		if t, tableErr := cat.Table(tree.TableName{Schema: schema, Table: name}); tableErr == nil && t.Sequence == nil {
+			return t.RowType(), nil
 		}
 		return nil, err
 	}
@@ -176,6 +176,11 @@ func (b *Builder) typeName(n *tree.TypeName) *types.Type {
 	if t.Family == types.EnumFamily {
 		if e, err := b.cat.TypeByID(catalog.ID(t.TypeID)); err == nil {
 			b.use(&e.Header)
+		}
+	}
+	if id := cmp.Or(t.Elem, t).CompositeID(); id != 0 {
+		if table, err := b.cat.TableByID(catalog.ID(id)); err == nil {
+			b.use(&table.Header)
 		}
 	}
 	return t

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
@@ -121,4 +122,20 @@ func (t *Table) RowType() *types.Type {
 		}
 	}
 	return types.CompositeOf(t.Name, uint64(t.ID), fields, labels)
+}
+
+// IsPolymorphic reports whether a parameter has a type such as anyelement.
+func (r *Routine) IsPolymorphic() bool {
+	return slices.ContainsFunc(r.Params, func(p Param) bool { return p.Type.Family == types.AnyFamily })
+}
+
+// CheckLanguage returns an error unless routines can be written in a language.
+func CheckLanguage(name string) error {
+	switch name {
+	case "sql", "plpgsql":
+		return nil
+	case "c", "internal", "plperl", "plperlu", "plpython3u", "pltcl", "pltclu", "plv8":
+		return sqlstate.New(sqlstate.FeatureNotSupported, "LANGUAGE %s is not supported", name).WithHint("Use sql or plpgsql.")
+	}
+	return sqlstate.New(sqlstate.UndefinedObject, "language %q does not exist", name)
 }

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/settings"
@@ -43,6 +44,7 @@ type Conn struct {
 	schema   schemaAttempt
 	observed observation
 	triggers triggerState
+	routines routineState
 }
 
 // call is the state of one call of an exported method.
@@ -54,9 +56,10 @@ type call struct {
 	// retrying keeps the deadline of the first attempt in force.
 	retrying bool
 	// args and argTypes are the parameters of a statement that the optimizer does not plan.
-	args     []types.Datum
-	argTypes []*types.Type
-	task     env.Task // for callbacks of the optimizer
+	args      []types.Datum
+	argTypes  []*types.Type
+	variables build.VariableResolver // for the query of CREATE TABLE AS in a routine
+	task      env.Task               // for callbacks of the optimizer
 	// ranNested is set when planning has run a statement, as for FROM [SHOW ...].
 	ranNested bool
 	planning  bool   // a statement is being planned in order to run, not only to be described

@@ -33,6 +33,9 @@ const restartSavepoint = "cockroach_restart"
 
 // control runs a transaction control statement and returns its command tag.
 func (c *Conn) control(t env.Task, s tree.Statement) (tag string, err error) {
+	if c.routines.depth > 0 { // through a prepared statement
+		return "", errControlInRoutine()
+	}
 	switch s := s.(type) {
 	case *tree.Begin:
 		if err := c.state.Apply(t, txnstate.Begin, "BEGIN"); err != nil {
@@ -105,6 +108,10 @@ func (c *Conn) savepoint(t env.Task, name string) error {
 	if err := c.state.Apply(t, txnstate.Savepoint, "SAVEPOINT"); err != nil {
 		return err
 	}
+	return c.pushSavepoint(t, name)
+}
+
+func (c *Conn) pushSavepoint(t env.Task, name string) error {
 	x := c.txn
 	at, err := x.tx.Savepoint(t)
 	if err != nil {
@@ -147,9 +154,14 @@ func (c *Conn) release(t env.Task, name string) error {
 	if err := c.state.Apply(t, event, "RELEASE SAVEPOINT"); err != nil {
 		return err
 	}
-	x.savepoints = x.savepoints[:i]
-	c.vars.Release(i)
+	c.popSavepoints(i)
 	return nil
+}
+
+// popSavepoints removes savepoint i and later ones, and keeps their effects.
+func (c *Conn) popSavepoints(i int) {
+	c.txn.savepoints = c.txn.savepoints[:i]
+	c.vars.Release(i)
 }
 
 // rollbackTo undoes everything after a savepoint, which stays defined.
@@ -172,10 +184,15 @@ func (c *Conn) rollbackTo(t env.Task, name string) error {
 	if err != nil {
 		return err
 	}
+	c.restoreSession(i, s)
+	return c.state.Apply(t, txnstate.RollbackTo, "ROLLBACK TO SAVEPOINT")
+}
+
+// restoreSession returns the state outside the KV transaction to savepoint s, whose index is i.
+func (c *Conn) restoreSession(i int, s savepoint) {
 	c.portals.RollbackTo(s.portals)
 	c.locks.RollbackTo(s.locks)
 	c.vars.RollbackTo(i)
-	return c.state.Apply(t, txnstate.RollbackTo, "ROLLBACK TO SAVEPOINT")
 }
 
 // rollbackTo undoes the writes and schema changes after savepoint i.

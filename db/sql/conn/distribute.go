@@ -23,6 +23,9 @@ func (c *Conn) distributedPlan(t env.Task, p *plan.Plan, args []types.Datum) (*p
 	if mode == distribute.Off || where == nil || c.s.cfg.Flows == nil || c.schema.within.Table != 0 {
 		return p, nil
 	}
+	if c.txn.cat.HasRoutines(p.Versions) {
+		return p, nil // routines run in the session
+	}
 	if portal.ReadsOneKey(p) {
 		return p, nil // its one read may also end the transaction, which a remote part cannot do
 	}

@@ -83,6 +83,8 @@ func (c *Conn) describe(t env.Task, s *portal.Statement) error {
 		if s.Columns = nil; !n.Move && c.portals.Portal(n.Name) != nil {
 			s.Columns = c.portals.Portal(n.Name).Columns
 		}
+	case *tree.Call:
+		return c.describePlanned(t, s)
 	case *tree.Execute:
 		c.describeExecute(s, n)
 	case *tree.Show:

@@ -154,6 +154,9 @@ func (c *Conn) catalogForChange(t env.Task) (*schema.Catalog, error) {
 		return nil, err
 	}
 	if x.steps > 0 && cat.Version() != x.cat.Version() {
+		if c.routines.depth > 0 { // lets the gateway retry a DO block
+			return nil, schema.ErrStale
+		}
 		return nil, restartError("the schema has changed")
 	}
 	x.lease.release()

@@ -30,7 +30,7 @@ type runner struct {
 
 // statement returns an internal statement, which can refer to the parameters of the client's statement.
 func (r *runner) statement(s tree.Statement) *portal.Statement {
-	return &portal.Statement{Tree: s, Declared: r.c.call.argTypes}
+	return &portal.Statement{Tree: s, Declared: r.c.call.argTypes, Variables: r.c.call.variables}
 }
 
 func (r *runner) parse(sql string) (*portal.Statement, error) {

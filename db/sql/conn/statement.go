@@ -112,6 +112,10 @@ func (c *Conn) dispatch(t env.Task, s *portal.Statement, args []types.Datum, las
 			return err
 		}
 		return c.out.result(r, "SHOW")
+	case *tree.Do:
+		return c.complete("DO", c.runDo(t, n))
+	case *tree.Call:
+		return c.runCall(t, s, args)
 	case *tree.Prepare:
 		return c.complete("PREPARE", c.prepareSQL(t, n))
 	case *tree.Execute:
@@ -187,7 +191,7 @@ func (c *Conn) checkWritable(command string) error {
 // runNested runs the statement of FROM [SHOW ...] or FROM [EXPLAIN ...] while the enclosing one is planned.
 func (c *Conn) runNested(t env.Task, stmt tree.Statement) (names []string, typs []*types.Type, rows [][]types.Datum, err error) {
 	switch stmt.(type) {
-	case *tree.Begin, *tree.Commit, *tree.Rollback, *tree.Savepoint, *tree.Release, *tree.Discard, *tree.Vacuum:
+	case *tree.Begin, *tree.Commit, *tree.Rollback, *tree.Savepoint, *tree.Release, *tree.Discard, *tree.Vacuum, *tree.Do, *tree.Call:
 		return nil, nil, nil, sqlstate.New(sqlstate.FeatureNotSupported, "a statement that can end the transaction cannot be used in FROM").At(stmt.Position())
 	}
 	defer func() { c.call.ranNested = true }() // deferred, because planning the nested statement clears it

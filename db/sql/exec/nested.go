@@ -121,3 +121,19 @@ func (c *Context) markModified(m *plan.Mutate, values []types.Datum) error {
 	c.modified[key] = true
 	return nil
 }
+
+// RetainResult charges the rows of a set-returning routine until the statement ends. An operator
+// holds one such result at a time, so only the largest counts.
+func (c *Context) RetainResult(bytes int64) {
+	if more := bytes - c.resultBytes; more > 0 && c.Env != nil {
+		c.resultBytes = bytes
+		c.Env.Memory(more)
+	}
+}
+
+func (c *Context) releaseResults() {
+	if c.resultBytes > 0 {
+		c.Env.Memory(-c.resultBytes)
+		c.resultBytes = 0
+	}
+}

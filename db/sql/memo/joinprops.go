@@ -204,7 +204,7 @@ func (m *Memo) deriveProjectSet(e *ProjectSet, p *Props) {
 		}
 		p.usesExpr(in.Out, f.Args...)
 		if f.Func != nil {
-			rows = 10
+			rows, p.Volatile = 10, p.Volatile || f.Func.Volatile
 		}
 	}
 	for _, k := range in.Keys {

@@ -385,3 +385,18 @@ func (p *parser) argument() tree.Expr {
 	arg.X = p.expr()
 	return arg
 }
+
+// ParseStandardBody reads RETURN x as a *tree.Return, or BEGIN ATOMIC ... END as a *tree.AtomicBody.
+func ParseStandardBody(text string) (tree.Statement, error) {
+	s, err := one("CREATE FUNCTION f() "+text, (*parser).statement)
+	if err != nil {
+		return nil, err
+	}
+	switch r := s.(*tree.CreateRoutine); {
+	case r.Atomic != nil:
+		return r.Atomic, nil
+	case r.Return != nil:
+		return &tree.Return{X: r.Return}, nil
+	}
+	return nil, sqlstate.New(sqlstate.SyntaxError, "no function body specified")
+}

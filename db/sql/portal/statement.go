@@ -36,6 +36,8 @@ type Statement struct {
 	Definition string
 	// Notices report clauses that have no effect. They are sent with each execution.
 	Notices []string
+	// Variables is set for a statement of a routine.
+	Variables build.VariableResolver
 
 	Prepared *search.Prepared // nil until names and types are resolved
 	Columns  []Column         // nil if the statement returns no rows
@@ -83,7 +85,7 @@ func (s *Statement) Inner() *Statement {
 	default:
 		return nil
 	}
-	s.inner = &Statement{Tree: inner, NumParams: s.NumParams, Declared: s.Declared}
+	s.inner = &Statement{Tree: inner, NumParams: s.NumParams, Declared: s.Declared, Variables: s.Variables}
 	return s.inner
 }
 

@@ -171,7 +171,7 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 	case col.Virtual:
 	case col.Computed != "":
 		err = e.rewrite(t, map[catalog.ColumnID]string{col.ID: col.Computed})
-	case col.Default != "" && calls(col.Default, volatile...):
+	case col.Default != "" && e.isVolatileDefault(t, col.Default):
 		err = e.rewrite(t, map[catalog.ColumnID]string{col.ID: col.Default})
 	case col.Default != "":
 		col.Missing, err = e.constant(col)

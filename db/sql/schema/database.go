@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -105,7 +106,7 @@ func (e *Editor) remove(o *object) error {
 // emptySchema drops a schema with all that is in it; without cascade there must be nothing.
 func (e *Editor) emptySchema(s *catalog.Schema, cascade bool, what string) error {
 	all := e.snap.sorted(func(o *object) bool {
-		return o.Table != nil && o.Table.Schema == s.ID || o.Enum != nil && o.Enum.Schema == s.ID
+		return o.Table != nil && o.Table.Schema == s.ID || o.Enum != nil && o.Enum.Schema == s.ID || o.Routine != nil && o.Routine.Schema == s.ID
 	})
 	if len(all)+len(s.Extensions) > 0 && !cascade {
 		return sqlstate.New(sqlstate.DependentObjectsStillExist, "%s is not empty and RESTRICT was specified", what)
@@ -122,10 +123,14 @@ func (e *Editor) emptySchema(s *catalog.Schema, cascade bool, what string) error
 		}
 	}
 	for _, o := range all {
-		if o.Enum != nil {
-			if err := e.remove(o); err != nil {
-				return err
-			}
+		var err error
+		if o.Routine != nil {
+			err = e.dropRoutine(o.Routine.ID, true)
+		} else if o.Enum != nil {
+			err = cmp.Or(e.dropDependentsOf("type "+o.Enum.Name, e.routinesUsing(o.Enum.ID), true), e.remove(o))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return e.remove(e.snap.objects[s.ID])
@@ -264,6 +269,9 @@ func (e *Editor) alterSchema(s *tree.AlterSchema) error {
 	}
 	if e.object(name{database: db.ID, name: s.Rename}) != nil {
 		return sqlstate.New(sqlstate.DuplicateSchema, "schema %q already exists", s.Rename)
+	}
+	if err := e.followSchemaRename(old, s.Rename); err != nil {
+		return err
 	}
 	o.Schema.Name = s.Rename
 	return e.save(o)

@@ -69,6 +69,9 @@ func (e *Editor) dropTable(t *catalog.Table, cascade bool, with []*catalog.Table
 	if o := e.snap.objects[t.ID]; o == nil || o.Table.Dropped {
 		return nil // by a cascade
 	}
+	if err := e.dropDependentsOf(kindNames[t.Kind]+" "+t.Name, e.routinesUsing(t.ID), cascade); err != nil {
+		return err
+	}
 	goes := func(id catalog.ID) bool {
 		return slices.ContainsFunc(with, func(o *catalog.Table) bool { return o.ID == id })
 	}
@@ -146,6 +149,9 @@ func (e *Editor) viewsOf(t *catalog.Table) []*catalog.Table {
 
 // dropViews fails if views depend on a column, or drops them with cascade. A view that names no column depends on all.
 func (e *Editor) dropViews(t *catalog.Table, cascade bool, verb, column string) error {
+	if err := e.checkNoStandardBody(t, verb, column); err != nil {
+		return err
+	}
 	for _, v := range e.viewsOf(t) {
 		if known, c := v.View.Known[t.ID], t.ColumnNamed(column); known != 0 && c != nil && c.ID >= known {
 			continue

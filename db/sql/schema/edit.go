@@ -54,6 +54,8 @@ type Editor struct {
 	alone bool // no node has a lease
 	turn  bool // no other transaction changes the schema
 
+	dropping []catalog.ID // routines whose dependents are being dropped
+
 	published int64
 	swaps     bool // the job's step changes what nodes with older descriptors use
 }
@@ -271,7 +273,12 @@ func (e *Editor) save(o *object) error {
 	return nil
 }
 
-func (e *Editor) saveTable(t *catalog.Table) error { return e.save(&object{Table: t}) }
+func (e *Editor) saveTable(t *catalog.Table) error {
+	if err := e.bindRoutines(t); err != nil {
+		return err
+	}
+	return e.save(&object{Table: t})
+}
 
 // preview has the rest of the statement see a table that is not finished.
 func (e *Editor) preview(t *catalog.Table) error {

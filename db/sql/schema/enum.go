@@ -169,6 +169,9 @@ func (e *Editor) dropTypes(s *tree.Drop) error {
 		if users := e.usersOf(d.ID); len(users) > 0 {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop type %q because other objects ([%s]) still depend on it", d.Name, users[0].Name)
 		}
+		if err := e.dropDependentsOf("type "+d.Name, e.routinesUsing(d.ID), s.Behavior == "CASCADE"); err != nil {
+			return err
+		}
 		if err := e.remove(e.snap.objects[d.ID]); err != nil {
 			return err
 		}

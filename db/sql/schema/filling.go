@@ -161,7 +161,7 @@ func (e *Editor) fillColumns(t *catalog.Table, j *Job) error {
 		c.State, c.NotNull = catalog.Public, false
 		if name := tree.Quote(c.Name); c.Computed != "" {
 			set, c.Computed = append(set, name+" = "+c.Computed), ""
-		} else if calls(c.Default, volatile...) {
+		} else if e.isVolatileDefault(t, c.Default) {
 			set, where = append(set, name+" = "+c.Default), " WHERE "+name+" IS NULL"
 		}
 	}
@@ -181,7 +181,7 @@ func (e *Editor) fillColumns(t *catalog.Table, j *Job) error {
 // addColumnLater has a job give the column its values. Writers keep those that it has from here on, but no client sees them. NOT NULL holds
 // if no row can be without a value; otherwise the rows are to be looked at in one transaction.
 func (e *Editor) addColumnLater(t *catalog.Table, c *catalog.Column) error {
-	fills := c.Default != "" && calls(c.Default, volatile...)
+	fills := c.Default != "" && e.isVolatileDefault(t, c.Default)
 	if c.Virtual || len(c.Owns) > 0 || c.OnUpdate != "" || c.Computed != "" && c.NotNull {
 		return ErrWhole
 	}

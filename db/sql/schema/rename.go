@@ -28,6 +28,9 @@ func (e *Editor) move(t *catalog.Table, database, schema, to string) error {
 		return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot rename relation %q because view %q depends on it", t.Name, views[0].Name).
 			WithHint("you can drop %s instead.", views[0].Name)
 	}
+	if err := e.checkNoStandardBody(t, "rename", ""); err != nil {
+		return err
+	}
 	if database != "" || schema != "" {
 		if schema == "" {
 			schema = "public"

@@ -131,6 +131,9 @@ func (e *Editor) grant(s *tree.Grant) error {
 	if s.On == "" {
 		return e.grantRoles(s)
 	}
+	if grantsOnRoutines(s) {
+		return e.grantOnRoutines(s)
+	}
 	p, err := PrivilegesOf(s.Privileges)
 	if err != nil {
 		return err

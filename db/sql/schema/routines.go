@@ -153,5 +153,10 @@ type dependent struct {
 // routineDependents returns the objects that use a routine.
 func (e *Editor) routineDependents(r *catalog.Routine) (all []dependent) {
 	all = append(all, e.triggersUsing(r)...)
+	all = append(all, e.expressionDependents(r)...)
 	return all
 }
+
+// Assumed reports whether the transaction has taken its descriptors from a lease or from the node's
+// cache, without reading their version.
+func (c *Catalog) Assumed() bool { return c.opened == nil }

@@ -43,6 +43,15 @@ func Tag(s tree.Statement) string {
 		return "DROP TRIGGER"
 	case *tree.RenameTrigger:
 		return "ALTER TRIGGER"
+	case *tree.CreateRoutine:
+		if s.Procedure {
+			return "CREATE PROCEDURE"
+		}
+		return "CREATE FUNCTION"
+	case *tree.AlterRoutine:
+		return "ALTER " + s.Kind
+	case *tree.DropRoutine:
+		return "DROP " + s.Kind
 	case *tree.CreateRole:
 		if s.Alter {
 			return "ALTER ROLE"
@@ -103,6 +112,12 @@ func (e *Editor) Run(s tree.Statement) error {
 		return e.dropTrigger(s)
 	case *tree.RenameTrigger:
 		return e.renameTrigger(s)
+	case *tree.CreateRoutine:
+		return e.createRoutine(s)
+	case *tree.AlterRoutine:
+		return e.alterRoutine(s)
+	case *tree.DropRoutine:
+		return e.dropRoutines(s)
 	case *tree.CreateRole:
 		return e.createRole(s)
 	case *tree.Drop:
@@ -269,7 +284,7 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 		text = *s.Text
 	}
 	if s.Routine != nil {
-		return sqlstate.New(sqlstate.FeatureNotSupported, "COMMENT ON %s is not supported", s.Kind)
+		return e.commentOnRoutine(s, text)
 	}
 	n := tree.TableName{Table: s.Name[len(s.Name)-1]}
 	switch s.Kind {

@@ -38,7 +38,9 @@ func Stepwise(s tree.Statement) bool {
 
 // Alters reports whether a statement most likely changes descriptors that others use.
 func Alters(s tree.Statement) bool {
-	switch s.(type) {
+	switch s := s.(type) {
+	case *tree.CreateRoutine:
+		return s.Replace
 	case *tree.CreateDatabase, *tree.CreateSchema, *tree.CreateTable, *tree.CreateView, *tree.CreateSequence, *tree.CreateType, *tree.CreateRole:
 		return false
 	}

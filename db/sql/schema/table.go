@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -163,6 +164,9 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 	}
 	if d.Type.Sized && d.Type.Dims == 0 && e.session.NarrowInt {
 		c.Type = types.Int4Type
+	}
+	if cmp.Or(c.Type.Elem, c.Type).CompositeID() != 0 {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "a column of composite type %s is not supported", c.Type)
 	}
 	if c.Type.Family == types.VoidFamily || c.Type.Family == types.AnyFamily || c.Type.Family == types.TupleFamily {
 		return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", d.Name, c.Type)

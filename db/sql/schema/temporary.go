@@ -16,6 +16,8 @@ func MakesTemporary(s tree.Statement) bool {
 		return s.Temporary
 	case *tree.CreateSequence:
 		return s.Temporary
+	case *tree.CreateRoutine:
+		return s.Name.Schema == "pg_temp"
 	case *tree.CreateView:
 		return s.Temporary
 	}

@@ -30,6 +30,8 @@ type Config struct {
 	CursorRow func(cursor string, table *catalog.Table) (build.CursorRow, error)
 	// Show plans FROM [SHOW ...]: it returns the rows of the statement. nil: 0A000.
 	Show func(stmt any) (names []string, cols []*types.Type, rows [][]types.Datum, err error)
+	// Variables resolves the variables of the routine that the statement belongs to; nil outside of one.
+	Variables build.VariableResolver
 	// Shuffle permutes the normalization rules before they are tried; nil: they are tried as listed. The result is the same.
 	Shuffle func(n int, swap func(i, j int))
 }

@@ -1,0 +1,444 @@
+package schema
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"simulacrum/db/sql/build"
+	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// RoutineChecker is a Runner with the parts of the session that CREATE FUNCTION needs.
+type RoutineChecker interface {
+	// Setting returns the value of a session variable.
+	Setting(name string) (string, error)
+	// CheckRoutine validates the SET clauses and the body of a routine that the editor has saved. It
+	// returns the descriptors that a SQL body uses.
+	CheckRoutine(r *catalog.Routine) (uses []catalog.ID, err error)
+}
+
+// maxParams is PostgreSQL's limit on the input parameters of a routine.
+const maxParams = 100
+
+// invalidDefinition returns an error with the code invalid_function_definition.
+func invalidDefinition(format string, args ...any) *sqlstate.Error {
+	return sqlstate.New("42P13", format, args...)
+}
+
+func (e *Editor) routineChecker() (RoutineChecker, error) {
+	checker, ok := e.run.(RoutineChecker)
+	if !ok {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "functions cannot be defined without a session")
+	}
+	return checker, nil
+}
+
+func (e *Editor) createRoutine(s *tree.CreateRoutine) error {
+	checker, err := e.routineChecker()
+	if err != nil {
+		return err
+	}
+	r, err := e.newRoutine(s)
+	if err != nil {
+		return err
+	}
+	old := e.sameSignature(r)
+	switch {
+	case old == nil:
+		r.ID, err = e.newID()
+	case !s.Replace:
+		err = sqlstate.New("42723", "function %q already exists with same argument types", r.Name)
+	default:
+		err = e.replaceRoutine(old, r)
+	}
+	if err != nil {
+		return err
+	}
+	if err := e.saveRoutine(r); err != nil { // first, because the body may call the routine
+		return err
+	}
+	uses, err := checker.CheckRoutine(r)
+	if err != nil || !r.Standard {
+		return err
+	}
+	bound := *r
+	bound.DependsOn = union(r.DependsOn, uses)
+	if bound.Body, err = e.qualifyBody(r.Body, r.Database); err != nil {
+		return err
+	}
+	return e.save(&object{Routine: &bound})
+}
+
+// saveRoutine saves a routine that is new under its name, or has replaced another. It gives the other
+// overloads a new version too: a node must not go on choosing one of them where this one fits better.
+func (e *Editor) saveRoutine(r *catalog.Routine) error {
+	for _, other := range e.overloads(r.Database, r.Schema, r.Name) {
+		if other.ID == r.ID || e.Own(other.ID) {
+			continue
+		}
+		o, err := e.modify(other.ID)
+		if err != nil {
+			return err
+		}
+		if err := e.save(o); err != nil {
+			return err
+		}
+		break // changing one descriptor is enough to revoke all leases
+	}
+	return e.save(&object{Routine: r})
+}
+
+// sameSignature returns another routine of the same schema, name and input types, or nil.
+func (c *Catalog) sameSignature(r *catalog.Routine) *catalog.Routine {
+	for _, other := range c.overloads(r.Database, r.Schema, r.Name) {
+		if other.ID != r.ID && sameParamTypes(other.Inputs(), r.Inputs()) {
+			return other
+		}
+	}
+	return nil
+}
+
+// newRoutine returns the descriptor that a statement describes, without an ID.
+func (e *Editor) newRoutine(s *tree.CreateRoutine) (*catalog.Routine, error) {
+	n := s.Name
+	if n.Schema == "pg_temp" {
+		var err error
+		if n, err = e.temporaryName(n); err != nil {
+			return nil, err
+		}
+	}
+	db, in, _, err := e.place(tree.TableName{Catalog: n.Catalog, Schema: n.Schema}, false, "function")
+	if err != nil {
+		return nil, err
+	}
+	r := &catalog.Routine{
+		Header:   catalog.Header{Version: 1, Name: n.Table, Owner: e.session.User, Grants: []catalog.Grant{{Role: "public", Privileges: catalog.Execute}}},
+		Database: db.ID, Schema: in.ID, Procedure: s.Procedure, Set: s.SetOf, Volatility: scalar.Volatile, Parallel: "UNSAFE", Cost: 100,
+	}
+	if r.Set {
+		r.Rows = 1000
+	}
+	for _, step := range []func(*catalog.Routine, *tree.CreateRoutine) error{setBody, e.setParams, e.setResult} {
+		if err := step(r, s); err != nil {
+			return nil, err
+		}
+	}
+	return r, e.setRoutineOptions(r, &s.Options)
+}
+
+func setBody(r *catalog.Routine, s *tree.CreateRoutine) error {
+	r.Standard = s.Return != nil || s.Atomic != nil
+	switch r.Language = s.Options.Language; {
+	case r.Language == "" && r.Standard:
+		r.Language = "sql"
+	case r.Language == "":
+		return invalidDefinition("no language specified")
+	}
+	if err := catalog.CheckLanguage(r.Language); err != nil {
+		return err
+	}
+	switch {
+	case s.Body == nil && !r.Standard:
+		return invalidDefinition("no function body specified")
+	case s.Body != nil && r.Standard:
+		return invalidDefinition("duplicate function body specified")
+	case r.Standard && r.Language != "sql":
+		return invalidDefinition("inline SQL function body only valid for language SQL")
+	case s.Body != nil:
+		r.Body = s.Body.Value
+	case s.Atomic != nil:
+		r.Body = tree.String(s.Atomic)
+	default:
+		r.Body = tree.String(&tree.Return{X: s.Return})
+	}
+	return nil
+}
+
+func paramMode(mode string) catalog.ParamMode {
+	return cmp.Or(map[string]catalog.ParamMode{
+		"OUT": catalog.ParamOut, "INOUT": catalog.ParamInOut, "VARIADIC": catalog.ParamVariadic, "TABLE": catalog.ParamTable,
+	}[mode], catalog.ParamIn)
+}
+
+func (e *Editor) setParams(r *catalog.Routine, s *tree.CreateRoutine) error {
+	for _, def := range s.Params {
+		t, err := e.signatureType(r, def.Type)
+		if err != nil {
+			return err
+		}
+		p := catalog.Param{Name: def.Name, Mode: paramMode(def.Mode), Type: t}
+		if def.Default != nil {
+			if p.Default, err = e.paramDefault(r, p, def.Default); err != nil {
+				return err
+			}
+		}
+		if err := checkParam(r, p); err != nil {
+			return err
+		}
+		r.Params = append(r.Params, p)
+	}
+	if len(r.Inputs()) > maxParams {
+		return sqlstate.New("54023", "functions cannot have more than %d arguments", maxParams)
+	}
+	if r.Standard && r.IsPolymorphic() {
+		return invalidDefinition("SQL function with unquoted function body cannot have polymorphic arguments")
+	}
+	return nil
+}
+
+// checkParam returns an error if a parameter cannot follow those that r has so far.
+func checkParam(r *catalog.Routine, p catalog.Param) error {
+	switch t := p.Type; {
+	case p.Mode == catalog.ParamVariadic && t.Family != types.ArrayFamily && t.OID != types.OIDAnyArray && t.OID != types.OIDAnyCompatibleArray:
+		return invalidDefinition("VARIADIC parameter must be an array")
+	case r.Language == "sql" && (t.Family == types.VoidFamily || t.IsRecord() && p.IsInput()):
+		return invalidDefinition("SQL functions cannot have arguments of type %s", t)
+	case t.Family == types.VoidFamily:
+		return sqlstate.New(sqlstate.FeatureNotSupported, "PL/pgSQL functions cannot accept type %s", t)
+	}
+	for _, before := range r.Params {
+		switch {
+		case p.Mode == catalog.ParamTable && before.IsOutput() && before.Mode != catalog.ParamTable:
+			return sqlstate.New(sqlstate.SyntaxError, "OUT and INOUT arguments aren't allowed in TABLE functions")
+		case before.Mode == catalog.ParamVariadic && p.IsInput():
+			return invalidDefinition("VARIADIC parameter must be the last input parameter")
+		case before.Mode == catalog.ParamVariadic && r.Procedure:
+			return invalidDefinition("VARIADIC parameter must be the last parameter")
+		case p.Name != "" && p.Name == before.Name && (p.IsInput() && before.IsInput() || p.IsOutput() && before.IsOutput()):
+			return invalidDefinition("parameter name %q used more than once", p.Name)
+		case before.Default != "" && p.Default == "" && p.IsInput():
+			return invalidDefinition("input parameters after one with a default value must also have defaults")
+		case before.Default != "" && p.Default == "" && r.Procedure:
+			return invalidDefinition("procedure OUT parameters cannot appear after one with a default value")
+		}
+	}
+	return nil
+}
+
+// paramDefault checks the default of a parameter and returns its stored text.
+func (e *Editor) paramDefault(r *catalog.Routine, p catalog.Param, x tree.Expr) (string, error) {
+	if !p.IsInput() {
+		return "", invalidDefinition("only input parameters can have default values")
+	}
+	if err := storable(x, "DEFAULT", false); err != nil {
+		return "", err
+	}
+	describe := func(x tree.Expr) (*types.Type, error) {
+		_, cols, uses, err := e.run.Describe(&tree.Select{Body: &tree.SelectCore{Items: []tree.SelectItem{{X: x}}}})
+		if err != nil {
+			return nil, err
+		}
+		r.DependsOn = union(r.DependsOn, uses)
+		return cols[0], nil
+	}
+	t, err := describe(x)
+	if err != nil {
+		return "", err
+	}
+	switch x.(type) {
+	case *tree.StrLit, *tree.NullLit: // of unknown type
+		if p.Type.Family != types.AnyFamily {
+			_, err = describe(&tree.Func{Name: []string{"coalesce"}, Args: []tree.Expr{&tree.Value{Type: p.Type}, x}})
+		}
+	default:
+		if !builtins.CastAllowed(t, p.Type, types.Assignment) {
+			err = sqlstate.New(sqlstate.DatatypeMismatch, "argument of DEFAULT must be type %s, not type %s", p.Type, t).At(x.Position())
+		}
+	}
+	return e.qualifyRoutines(tree.String(x)), err
+}
+
+func (e *Editor) setResult(r *catalog.Routine, s *tree.CreateRoutine) (err error) {
+	var implied *types.Type
+	switch outputs := r.Outputs(); {
+	case len(outputs) > 1 || len(outputs) == 1 && r.Procedure:
+		implied = types.RecordType
+	case len(outputs) == 1:
+		implied = outputs[0].Type
+	case r.Procedure:
+		implied = types.VoidType
+	}
+	if r.Returns = implied; s.Returns != nil {
+		if r.Returns, err = e.signatureType(r, s.Returns); err != nil {
+			return err
+		}
+	}
+	switch {
+	case r.Returns == nil:
+		return invalidDefinition("function result type must be specified")
+	case implied != nil && !sameType(implied, r.Returns):
+		return invalidDefinition("function result type must be %s because of OUT parameters", implied)
+	case r.IsTrigger() && r.Language == "sql":
+		return invalidDefinition("SQL functions cannot return type trigger")
+	case r.IsTrigger() && len(r.Params) > 0:
+		return invalidDefinition("trigger functions cannot have declared arguments").
+			WithHint("The arguments of the trigger can be accessed through TG_NARGS and TG_ARGV instead.")
+	}
+	for _, out := range append(r.Outputs(), catalog.Param{Type: r.Returns}) {
+		determines := func(in catalog.Param) bool {
+			return in.Type.Family == types.AnyFamily && strings.Contains(in.Type.Name, "compatible") == strings.Contains(out.Type.Name, "compatible")
+		}
+		if out.Type.Family == types.AnyFamily && !slices.ContainsFunc(r.Inputs(), determines) {
+			return invalidDefinition("cannot determine result data type").
+				WithDetail("A result of type %s requires at least one input of the same polymorphic family.", out.Type)
+		}
+	}
+	return nil
+}
+
+// signatureType resolves the type of a parameter or result, and records r's dependency on it.
+func (c *Catalog) signatureType(r *catalog.Routine, n *tree.TypeName) (*types.Type, error) {
+	if t := types.Pseudo(n.Name[0]); t != nil && len(n.Name) == 1 && n.Dims == 0 {
+		return t, nil
+	}
+	t, err := c.VariableType(n)
+	if err != nil {
+		return nil, err
+	}
+	if elem := cmp.Or(t.Elem, t); elem.TypeID+elem.CompositeID() != 0 {
+		r.DependsOn = union(r.DependsOn, []catalog.ID{catalog.ID(elem.TypeID + elem.CompositeID())})
+	}
+	return builtins.BareType(t), nil // as in PostgreSQL, modifiers are not part of a signature
+}
+
+// VariableType resolves the type of a routine's parameter or variable.
+func (c *Catalog) VariableType(n *tree.TypeName) (*types.Type, error) {
+	switch last := n.Name[len(n.Name)-1]; {
+	case n.OfColumn:
+		table := tree.TableName{Pos: n.Pos}
+		for _, part := range n.Name[:len(n.Name)-1] {
+			table.Catalog, table.Schema, table.Table = table.Schema, table.Table, part
+		}
+		t, err := c.Table(table)
+		if err != nil {
+			return nil, err
+		}
+		if col := t.ColumnNamed(last); col != nil {
+			return col.Type, nil
+		}
+		return nil, sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", last, t.Name).At(n.Position())
+	case len(n.Name) == 1 && slices.Contains([]string{"event_trigger", "anyrange", "anymultirange", "anycompatiblerange", "anycompatiblemultirange", "cstring", "internal"}, last):
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "type %s is not supported", last).At(n.Position())
+	}
+	return build.ResolveType(c, n)
+}
+
+// RowType returns the row type of a table or view.
+func (c *Catalog) RowType(n tree.TableName) (*types.Type, error) {
+	t, err := c.Table(n)
+	if err != nil {
+		return nil, err
+	}
+	return t.RowType(), nil
+}
+
+// setRoutineOptions applies the attributes that CREATE or ALTER has given.
+func (e *Editor) setRoutineOptions(r *catalog.Routine, o *tree.RoutineOptions) error {
+	if r.Procedure && (o.Volatility+o.Parallel+o.Cost+o.Rows != "" || o.Strict != nil || o.Leakproof != nil) {
+		return invalidDefinition("invalid attribute in procedure definition")
+	}
+	if o.Volatility != "" {
+		r.Volatility = scalar.Volatility(slices.Index([]string{"IMMUTABLE", "STABLE", "VOLATILE"}, o.Volatility))
+	}
+	r.Strict, r.Definer, r.Leakproof = *cmp.Or(o.Strict, &r.Strict), *cmp.Or(o.Definer, &r.Definer), *cmp.Or(o.Leakproof, &r.Leakproof)
+	r.Parallel = cmp.Or(o.Parallel, r.Parallel)
+	if o.Leakproof != nil && r.Leakproof && !e.IsAdmin(e.session.User) {
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "only superuser can define a leakproof function")
+	}
+	if err := cmp.Or(setPositive(&r.Cost, "COST", o.Cost), setPositive(&r.Rows, "ROWS", o.Rows)); err != nil {
+		return err
+	}
+	if o.Rows != "" && !r.Set {
+		return sqlstate.New(sqlstate.InvalidParameterValue, "ROWS is not applicable when function does not return a set")
+	}
+	for _, s := range o.Config {
+		if err := e.setRoutineConfig(r, s); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func setPositive(field *float64, option, text string) error {
+	if text == "" {
+		return nil
+	}
+	n, err := strconv.ParseFloat(text, 32)
+	if err != nil || n <= 0 {
+		return sqlstate.New(sqlstate.InvalidParameterValue, "%s must be positive", option)
+	}
+	*field = n
+	return nil
+}
+
+func (e *Editor) setRoutineConfig(r *catalog.Routine, s *tree.Set) error {
+	r.Config = slices.DeleteFunc(r.Config, func(f catalog.Field) bool { return s.Reset && (f.Name == s.Name || s.Name == "all") })
+	if s.Reset {
+		return nil
+	}
+	var parts []string
+	for _, x := range s.Values {
+		text := x.(*tree.StrLit).Value
+		if s.Name == "search_path" {
+			text = tree.Quote(text)
+		}
+		parts = append(parts, text)
+	}
+	f := catalog.Field{Name: s.Name, Value: strings.Join(parts, ", ")}
+	if s.Values == nil { // FROM CURRENT
+		checker, err := e.routineChecker()
+		if err != nil {
+			return err
+		}
+		if f.Value, err = checker.Setting(s.Name); err != nil {
+			return err
+		}
+	}
+	if i := slices.IndexFunc(r.Config, func(o catalog.Field) bool { return o.Name == f.Name }); i >= 0 {
+		r.Config[i] = f
+	} else {
+		r.Config = append(r.Config, f)
+	}
+	return nil
+}
+
+// replaceRoutine gives r the identity of old. It fails if calls that were valid for old could break.
+func (e *Editor) replaceRoutine(old, r *catalog.Routine) error {
+	if err := e.own(&old.Header, old.Kind()); err != nil {
+		return err
+	}
+	refuse := func(format string, args ...any) error {
+		return invalidDefinition(format, args...).WithHint("Use DROP %s %s first.", strings.ToUpper(old.Kind()), old.Signature())
+	}
+	sameOutput := func(a, b catalog.Param) bool { return a.Name == b.Name && sameType(a.Type, b.Type) }
+	switch {
+	case old.Procedure != r.Procedure:
+		return sqlstate.New(sqlstate.WrongObjectType, "cannot change routine kind").WithDetail("%q is a %s.", old.Name, old.Kind())
+	case r.Procedure && !sameType(old.Returns, r.Returns):
+		return refuse("cannot change whether a procedure has output parameters")
+	case !sameType(old.Returns, r.Returns) || old.Set != r.Set, r.Returns.IsRecord() && !slices.EqualFunc(old.Outputs(), r.Outputs(), sameOutput):
+		return refuse("cannot change return type of existing function")
+	}
+	inputs := r.Inputs()
+	for i, p := range old.Inputs() {
+		if p.Name != "" && p.Name != inputs[i].Name {
+			return refuse("cannot change name of input parameter %q", p.Name)
+		}
+		if p.Default != "" && inputs[i].Default == "" {
+			return refuse("cannot remove parameter defaults from existing function")
+		}
+	}
+	o, err := e.modify(old.ID)
+	if err != nil {
+		return err
+	}
+	r.Header = o.Routine.Header
+	return e.checkStaysImmutable(r)
+}
