@@ -438,3 +438,29 @@ func (b *Builder) makeInterval(p *place, e *tree.Func) scalar.Expr {
 func hasNamedArgument(e *tree.Func) bool {
 	return slices.ContainsFunc(e.Args, func(x tree.Expr) bool { _, named := x.(*tree.NamedArg); return named })
 }
+
+// expandRows returns VALUES with each (x).* replaced by the fields of x, as in VALUES (NEW.*).
+func (b *Builder) expandRows(v *tree.Values, outer *scope) *tree.Values {
+	isStar := func(x tree.Expr) bool { s, ok := x.(*tree.Star); return ok && s.X != nil }
+	if !slices.ContainsFunc(v.Rows, func(row []tree.Expr) bool { return slices.ContainsFunc(row, isStar) }) {
+		return v
+	}
+	out := &tree.Values{Pos: v.Pos}
+	for _, row := range v.Rows {
+		var items []tree.Expr
+		for _, x := range row {
+			var fields []*types.Type
+			if isStar(x) {
+				fields = b.expr(&place{s: &scope{parent: outer}, clause: "VALUES"}, x).Type().Fields
+			}
+			for i := range fields {
+				items = append(items, &tree.Field{Pos: tree.Pos(x.Position()), X: x.(*tree.Star).X, Index: i + 1})
+			}
+			if len(fields) == 0 {
+				items = append(items, x)
+			}
+		}
+		out.Rows = append(out.Rows, items)
+	}
+	return out
+}

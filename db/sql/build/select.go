@@ -99,6 +99,7 @@ func (b *Builder) orderResult(q *query, by []*tree.Order) {
 
 // values builds VALUES.
 func (b *Builder) values(v *tree.Values, outer *scope) *query {
+	v = b.expandRows(v, outer)
 	p := &place{s: &scope{parent: outer}, clause: "VALUES"}
 	rows := make([][]scalar.Expr, len(v.Rows))
 	for i, r := range v.Rows {

@@ -41,15 +41,16 @@ type Context struct {
 	// Caller is the statement that has called the routine to which this one belongs, or nil.
 	Caller *Context
 
-	mutations  []*mutate // that have started and not finished
-	buffers    map[plan.BufferID]*spool
-	subs       map[*plan.Subplan]*kept
-	subBytes   int64
-	dependents map[plan.BufferID][]*kept // subquery results by the buffers that they read
-	filling    []*kept                   // subquery results that are being computed, the innermost last
-	lasting    []*spool                  // buffers that checks read after the statement's own operators
-	files      int                       // names of spill files are numbered
-	charged    int                       // rows since other tasks were let in
+	resultBytes int64     // see RetainResult
+	mutations   []*mutate // that have started and not finished
+	buffers     map[plan.BufferID]*spool
+	subs        map[*plan.Subplan]*kept
+	subBytes    int64
+	dependents  map[plan.BufferID][]*kept // subquery results by the buffers that they read
+	filling     []*kept                   // subquery results that are being computed, the innermost last
+	lasting     []*spool                  // buffers that checks read after the statement's own operators
+	files       int                       // names of spill files are numbered
+	charged     int                       // rows since other tasks were let in
 
 	repeated   int // parts of the plan are being built again and again: keep what is compiled
 	programs   map[program]*scalar.Program

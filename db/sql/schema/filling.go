@@ -191,7 +191,7 @@ func (e *Editor) addColumnLater(t *catalog.Table, c *catalog.Column) error {
 			return err
 		}
 	}
-	if c.NotNull && c.Missing == nil && !(fills && isCall(c.Default)) {
+	if c.NotNull && c.Missing == nil && !(fills && isCall(c.Default) && e.routinesCalled(t, c.Default) == nil) {
 		return ErrWhole
 	}
 	if err := e.validateStored(t); err != nil {

@@ -1,0 +1,196 @@
+package sqltest_test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
+	"simulacrum/internal/postgres"
+	"simulacrum/sim/env"
+)
+
+var updateRoutines = flag.Bool("update-routines", false, "write PostgreSQL's answers into testdata/routines")
+
+// A script in testdata/routines has one statement on each line. The next line may give its answer
+// after one of these prefixes. Without such a line the statement must succeed and return no rows.
+const (
+	sharedAnswer = "  => " // of both databases
+	ownAnswer    = "  != " // of this database only; PostgreSQL skips the statement
+)
+
+type scriptStep struct {
+	line      int
+	sql, want string
+	own       bool
+}
+
+func readScript(t *testing.T, path string) (steps []scriptStep) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, line := range strings.Split(strings.TrimRight(string(text), "\n"), "\n") {
+		if strings.HasPrefix(line, sharedAnswer) || strings.HasPrefix(line, ownAnswer) {
+			steps[len(steps)-1].want, steps[len(steps)-1].own = line[len(sharedAnswer):], strings.HasPrefix(line, ownAnswer)
+		} else {
+			steps = append(steps, scriptStep{line: i + 1, sql: line})
+		}
+	}
+	return steps
+}
+
+func (s scriptStep) isStatement() bool { return s.sql != "" && !strings.HasPrefix(s.sql, "--") }
+
+// formatAnswer returns the SQLSTATE of an error, or the column names and the rows, on one line.
+func formatAnswer(columns []string, rows [][]string, err error) string {
+	if err != nil {
+		return "error " + string(sqlstate.CodeOf(err))
+	}
+	if len(columns) == 0 {
+		return ""
+	}
+	lines := make([]string, len(rows))
+	for i, row := range rows {
+		lines[i] = strings.ReplaceAll(strings.Join(row, "|"), "\n", `\n`)
+	}
+	return strings.TrimSpace(strings.Join(columns, "|") + ": " + strings.Join(lines, "; "))
+}
+
+// lastResult is a conn.Sink that keeps the result of the last statement as text.
+type lastResult struct {
+	format  *types.Format
+	columns []string
+	rows    [][]string
+	done    bool
+	notices []string
+}
+
+func (r *lastResult) Columns(cols []conn.Column) error {
+	r.columns, r.rows, r.done = nil, nil, false
+	for _, c := range cols {
+		r.columns = append(r.columns, c.Name)
+	}
+	return nil
+}
+
+func (r *lastResult) Rows(b *types.Batch) error {
+	for i := range b.N {
+		row := make([]string, len(b.Cols))
+		for j, v := range b.Cols {
+			if row[j] = "NULL"; !v.IsNull(i) {
+				row[j] = types.FormatText(v.Get(i), v.Type, r.format)
+			}
+		}
+		r.rows = append(r.rows, row)
+	}
+	return nil
+}
+
+func (r *lastResult) Done(string) error {
+	if r.done {
+		r.columns, r.rows = nil, nil
+	}
+	r.done = true
+	return nil
+}
+
+func (r *lastResult) Notice(n *sqlstate.Error) { r.notices = append(r.notices, n.Message) }
+func (r *lastResult) Parameter(string, string) {}
+
+// gateway is a session in the PostgreSQL dialect on one node.
+type gateway struct {
+	w    *sqltest.World
+	node int
+	conn *conn.Conn
+}
+
+func openGateway(t *testing.T, w *sqltest.World, node int, user string) *gateway {
+	g := &gateway{w: w, node: node}
+	w.DoAt(node, func(task env.Task, _ env.Env, _ *kv.DB) (err error) {
+		g.conn, err = w.Cluster.Nodes()[node].Server().SQL().Open(task, conn.Options{User: user})
+		return err
+	})
+	g.expect(t, "SET dialect = postgresql", "")
+	return g
+}
+
+func (g *gateway) run(sql string) (r *lastResult, err error) {
+	r = &lastResult{format: g.conn.Format()}
+	g.w.DoAt(g.node, func(task env.Task, _ env.Env, _ *kv.DB) error {
+		err = g.conn.Query(task, sql, r)
+		return nil
+	})
+	return r, err
+}
+
+func (g *gateway) expect(t *testing.T, sql, want string) {
+	t.Helper()
+	r, err := g.run(sql)
+	if got := formatAnswer(r.columns, r.rows, err); got != want {
+		t.Errorf("%s\n got %s (%v)\nwant %s", sql, got, err, want)
+	}
+}
+
+func eachScript(t *testing.T, fn func(t *testing.T, path string, steps []scriptStep)) {
+	paths, err := filepath.Glob("testdata/routines/*.sql")
+	if err != nil || len(paths) == 0 {
+		t.Fatalf("no scripts: %v", err)
+	}
+	for _, path := range paths {
+		t.Run(filepath.Base(path), func(t *testing.T) { fn(t, path, readScript(t, path)) })
+	}
+}
+
+// TestRoutineScripts checks that functions and procedures give the answers in the scripts.
+func TestRoutineScripts(t *testing.T) {
+	eachScript(t, func(t *testing.T, _ string, steps []scriptStep) {
+		g := openGateway(t, sqltest.New(t, 1), 0, "")
+		for _, s := range steps {
+			if s.isStatement() {
+				g.expect(t, s.sql, s.want)
+			}
+		}
+	})
+}
+
+// TestRoutineScriptsOnPostgres checks that the answers in the scripts are PostgreSQL's.
+func TestRoutineScriptsOnPostgres(t *testing.T) {
+	server := postgres.Start(t)
+	eachScript(t, func(t *testing.T, path string, steps []scriptStep) {
+		database, err := server.Database()
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := server.Connect(database, "root")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		var updated strings.Builder
+		for _, s := range steps {
+			prefix, got := ownAnswer, s.want
+			if s.isStatement() && !s.own {
+				r, err := c.Exec(s.sql)
+				prefix, got = sharedAnswer, formatAnswer(r.Columns, r.Text(), err)
+			}
+			if got != s.want && !*updateRoutines {
+				t.Errorf("line %d: %s\nPostgreSQL %s\n    script %s", s.line, s.sql, got, s.want)
+			}
+			if updated.WriteString(s.sql + "\n"); got != "" {
+				updated.WriteString(prefix + got + "\n")
+			}
+		}
+		if *updateRoutines {
+			if err := os.WriteFile(path, []byte(updated.String()), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+	})
+}
