@@ -28,10 +28,10 @@ var recordTriggers = flag.Bool("record-triggers", false, "write PostgreSQL's ans
 // notices, its rows, and the command tag of a write or the SQLSTATE of an error.
 const answerPrefix = "--> "
 
-type scriptStep struct{ sql, answer string }
+type triggerStep struct{ sql, answer string }
 
-// readScript splits a script into statements, which end with a semicolon at the end of a line.
-func readScript(t *testing.T, path string) (steps []scriptStep) {
+// readTriggerScript splits a script into statements, which end with a semicolon at the end of a line.
+func readTriggerScript(t *testing.T, path string) (steps []triggerStep) {
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func readScript(t *testing.T, path string) (steps []scriptStep) {
 			continue
 		}
 		if sql += line; strings.HasSuffix(line, ";\n") && strings.Count(sql, "$$")%2 == 0 {
-			steps, sql = append(steps, scriptStep{sql: sql}), ""
+			steps, sql = append(steps, triggerStep{sql: sql}), ""
 		}
 	}
 	return steps
@@ -106,20 +106,20 @@ func (a *scriptAnswer) String() (text string) {
 	return text
 }
 
-func triggerScripts(t *testing.T, run func(t *testing.T, path string, steps []scriptStep)) {
+func triggerScripts(t *testing.T, run func(t *testing.T, path string, steps []triggerStep)) {
 	paths, _ := filepath.Glob("testdata/triggers/*.sql")
 	if len(paths) == 0 {
 		t.Fatal("no scripts")
 	}
 	for _, path := range paths {
-		t.Run(filepath.Base(path), func(t *testing.T) { run(t, path, readScript(t, path)) })
+		t.Run(filepath.Base(path), func(t *testing.T) { run(t, path, readTriggerScript(t, path)) })
 	}
 }
 
 // TestTriggerScripts runs the scripts about triggers and deferrable constraints. COPY uses batches of
 // two rows, so that a statement has several.
 func TestTriggerScripts(t *testing.T) {
-	triggerScripts(t, func(t *testing.T, _ string, steps []scriptStep) {
+	triggerScripts(t, func(t *testing.T, _ string, steps []triggerStep) {
 		w := sqltest.With(t, 1, map[string]int64{"sql.copy.rows": 2})
 		var c *conn.Conn
 		w.Do(func(task env.Task, _ env.Env, _ *kv.DB) (err error) {
@@ -148,7 +148,7 @@ func TestTriggerScripts(t *testing.T) {
 // TestTriggerScriptsOnPostgreSQL confirms the answers in the scripts.
 func TestTriggerScriptsOnPostgreSQL(t *testing.T) {
 	server := postgres.Start(t)
-	triggerScripts(t, func(t *testing.T, path string, steps []scriptStep) {
+	triggerScripts(t, func(t *testing.T, path string, steps []triggerStep) {
 		var a *scriptAnswer
 		c := connectForNotices(t, server, func(message string) { a.Notice(&sqlstate.Error{Message: message}) })
 		var recorded strings.Builder
