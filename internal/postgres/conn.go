@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"io"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
@@ -10,7 +11,10 @@ import (
 )
 
 // Conn is a connection.
-type Conn struct{ c *pgconn.PgConn }
+type Conn struct {
+	c       *pgconn.PgConn
+	notices []string // of the running statement
+}
 
 // Result is the answer to a statement: values as text, NULL as nil.
 type Result struct {
@@ -18,6 +22,8 @@ type Result struct {
 	Types   []uint32
 	Rows    [][]*string
 	Changed int
+	Tag     string
+	Notices []string // the messages of all statements of the text
 }
 
 // Exec runs the statements of a text by the simple protocol and returns the result of the last one.
@@ -43,10 +49,21 @@ func (c *Conn) Exec(sql string) (Result, error) {
 			r.Rows = append(r.Rows, row)
 		}
 		if tag, err := one.Close(); err == nil {
-			r.Changed = int(tag.RowsAffected())
+			r.Changed, r.Tag = int(tag.RowsAffected()), tag.String()
 		}
 	}
-	err := all.Close()
+	return c.finish(r, all.Close())
+}
+
+// CopyFrom runs a COPY FROM STDIN with the given data.
+func (c *Conn) CopyFrom(sql string, data io.Reader) (Result, error) {
+	tag, err := c.c.CopyFrom(context.Background(), data, sql)
+	return c.finish(Result{Changed: int(tag.RowsAffected()), Tag: tag.String()}, err)
+}
+
+// finish adds the notices to a result and converts the server's error.
+func (c *Conn) finish(r Result, err error) (Result, error) {
+	r.Notices, c.notices = c.notices, nil
 	var e *pgconn.PgError
 	if errors.As(err, &e) {
 		return r, &sqlstate.Error{Code: sqlstate.Code(e.Code), Message: e.Message, Detail: e.Detail, Hint: e.Hint, Position: int(e.Position), Constraint: e.ConstraintName}

@@ -124,11 +124,16 @@ func (s *Server) Connect(database, name string) (*Conn, error) {
 }
 
 func (s *Server) connect(database, name string) (*Conn, error) {
-	c, err := pgconn.Connect(context.Background(), fmt.Sprintf("host=%s dbname=%s user=%s sslmode=disable", s.dir, database, name))
+	config, err := pgconn.ParseConfig(fmt.Sprintf("host=%s dbname=%s user=%s sslmode=disable", s.dir, database, name))
 	if err != nil {
 		return nil, err
 	}
-	return &Conn{c}, nil
+	c := &Conn{}
+	config.OnNotice = func(_ *pgconn.PgConn, n *pgconn.Notice) { c.notices = append(c.notices, n.Message) }
+	if c.c, err = pgconn.ConnectConfig(context.Background(), config); err != nil {
+		return nil, err
+	}
+	return c, nil
 }
 
 // Dir is the folder with the server's socket: the host for psql and other clients.
