@@ -277,7 +277,10 @@ func (e *Editor) dropTrigger(s *tree.DropTrigger) error {
 		removeTrigger(t, g.ID)
 		return nil
 	})
-	if code := sqlstate.CodeOf(err); err != nil && s.IfExists && (code == sqlstate.UndefinedObject || code == sqlstate.UndefinedTable) {
+	if err == nil || !s.IfExists {
+		return err
+	}
+	if code := sqlstate.CodeOf(err); code == sqlstate.UndefinedObject || code == sqlstate.UndefinedTable {
 		e.run.Notice("trigger %q for relation %q does not exist, skipping", s.Name, written(s.Table))
 		return nil
 	}
