@@ -93,7 +93,7 @@ func (x *run) always(h *history.History) checker.Verdict {
 	}
 	var all []always.Invariant
 	for _, q := range x.Scenario.invariants() {
-		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Scenario.sessionDefaults()})
+		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Scenario.SessionDefaults()})
 	}
 	commits, evaluated := 0, 0
 	for _, r := range x.record.Check(all) {

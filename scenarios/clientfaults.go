@@ -194,7 +194,7 @@ type injector struct{ *follower }
 var _ conn.Injector = injector{}
 
 // Defaults implements conn.Injector.
-func (i injector) Defaults() [][2]string { return i.all.x.Scenario.sessionDefaults() }
+func (i injector) Defaults() [][2]string { return i.all.x.Scenario.SessionDefaults() }
 
 // BeforeStatement implements conn.Injector.
 func (i injector) BeforeStatement(s conn.Statement) error {

@@ -25,8 +25,8 @@ func (s *Scenario) validateDialect() (toml.Key, error) {
 	return nil, nil
 }
 
-// sessionDefaults returns the session variables for the SQL that the scenario's user has written.
-func (s *Scenario) sessionDefaults() [][2]string {
+// SessionDefaults returns the session variables for the SQL that the scenario's user has written.
+func (s *Scenario) SessionDefaults() [][2]string {
 	if s.Dialect == DialectPostgres || s.Dialect == "" && s.Workload.Name == pgbench.Name {
 		return [][2]string{{"dialect", DialectPostgres}}
 	}

@@ -21,10 +21,10 @@ func (x *run) attachPgbench() {
 		return
 	}
 	format := types.DefaultFormat()
-	format.ExtraFloat, format.Postgres = 1, x.Scenario.sessionDefaults() != nil
+	format.ExtraFloat, format.Postgres = 1, x.Scenario.SessionDefaults() != nil
 	connect := func(t env.Task, c *driver.Client) (pgbench.Conn, error) {
 		s := x.sessions[c.Name()]
-		sqlConn, err := s.SQL(t, conn.Options{Settings: x.Scenario.sessionDefaults()})
+		sqlConn, err := s.SQL(t, conn.Options{Settings: x.Scenario.SessionDefaults()})
 		if err != nil {
 			return nil, err
 		}

@@ -16,7 +16,7 @@ import (
 	"simulacrum/simtest/watchdog"
 )
 
-const usage = `usage: simulate sql [-scenario calm] [-nodes N] [-seed N] [-e SQL] [FILE]
+const usage = `usage: simulate sql [-scenario calm] [-nodes N] [-seed N] [-dialect NAME] [-e SQL] [FILE]
        simulate sql -at TIME [-e SQL] RUN [FILE]
        simulate sql -test [-splits] FILE...
 
@@ -41,6 +41,7 @@ func Main(c *output.Console, args []string) int {
 	f.SetOutput(io.Discard)
 	scenario := f.String("scenario", "calm", "the `scenario` whose cluster it is: a name or a file")
 	seed := f.Uint64("seed", 1, "the `seed` of the simulation")
+	dialect := f.String("dialect", "", "the SQL `dialect` of the session: postgresql or cockroachdb (default: the scenario's)")
 	text := f.String("e", "", "run this `SQL` and end")
 	test := f.Bool("test", false, "the files are SQL tests: sqllogictest's, or CockroachDB's logic tests")
 	splits := f.Bool("splits", false, "with -test: ranges of tables divide, and are served by other nodes, while the records run")
@@ -68,6 +69,14 @@ func Main(c *output.Console, args []string) int {
 	r, err := resolve(*scenario, *nodes, *seed)
 	if err != nil {
 		return c.End(0, err)
+	}
+	switch {
+	case *dialect != "" && *dialect != scenarios.DialectPostgres && *dialect != scenarios.DialectCockroach:
+		return c.End(0, &run.UsageError{What: fmt.Sprintf("unknown dialect %q", *dialect), Remedy: "use postgresql or cockroachdb"})
+	case *dialect != "" && *test:
+		return c.End(0, &run.UsageError{What: "-test chooses the dialect by the format of each file", Remedy: "drop -dialect"})
+	case *dialect != "":
+		r.Scenario.Dialect = *dialect
 	}
 	switch {
 	case *test && f.NArg() == 0:

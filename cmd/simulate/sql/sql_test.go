@@ -40,7 +40,7 @@ func TestExitCodes(t *testing.T) {
 		t.Fatal(err)
 	}
 	logic := filepath.Join(t.TempDir(), "a.test")
-	if err := os.WriteFile(logic, []byte("# LogicTest: local\n\nquery I\nSELECT 1\n----\n1\n\nquery I\nSELECT 1\n----\n2\n\nstatement ok\nCREATE TRIGGER a\n"), 0o600); err != nil {
+	if err := os.WriteFile(logic, []byte("# LogicTest: local\n\nquery I\nSELECT 1\n----\n1\n\nquery I\nSELECT 1\n----\n2\n\nstatement ok\nCREATE RULE a\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, c := range []struct {
@@ -49,6 +49,8 @@ func TestExitCodes(t *testing.T) {
 		want string
 	}{
 		{"-e SELECT+1", 0, "(1 row)"},
+		{"-dialect postgresql -e SELECT+pg_typeof(1::int)", 0, "integer"},
+		{"-dialect mysql", 2, "unknown dialect"},
 		{"-e SELECT+x", 3, `column "x" does not exist`},
 		{script, 0, "done\n"},
 		{"-help", 0, "usage: simulate sql"},

@@ -138,8 +138,8 @@ func (s *tested) Connect(user string, node int) (sqltest.Client, error) {
 	return &testClient{w, s.divider}, nil
 }
 
-// postgresDialect are the settings under which the dialects agree.
-var postgresDialect = [][2]string{{"dialect", "postgresql"}}
+// postgresDialect are the settings under which the dialects agree. SQLite's integers have 64 bits.
+var postgresDialect = [][2]string{{"dialect", "postgresql"}, {"default_int_size", "8"}}
 
 // cockroachDefaults are what sessions of CockroachDB began with when the files were written, where sessions here begin otherwise.
 var cockroachDefaults = [][2]string{{"experimental_serial_normalization", "rowid"}, {"enable_implicit_transaction_for_batch_statements", "off"}}

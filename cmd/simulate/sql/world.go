@@ -45,6 +45,7 @@ var errLost = errors.New("the server closed the connection unexpectedly")
 // if a task never yields.
 func newWorld(r *scenarios.Resolved, dog *watchdog.Watchdog) (*world, error) {
 	w := &world{stage: scenarios.NewStage(r, scenarios.Options{}), interrupted: func() bool { return false }}
+	w.options.Defaults = r.Scenario.SessionDefaults()
 	stopWatchdog := dog.Watch(w.stage.Sim)
 	w.gateway, w.close = w.stage.Cluster.Nodes()[0], func() {
 		w.stage.Close()

@@ -8,6 +8,20 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// The release of PostgreSQL that its dialect follows, and reports to clients.
+const (
+	PostgresVersion       = "15.18"
+	PostgresVersionNumber = "150018"
+)
+
+// version implements version().
+func version(c *scalar.Context, _ []types.Datum) (types.Datum, error) {
+	if postgresDialect(c) {
+		return types.String("PostgreSQL " + PostgresVersion + " (simulacrum)"), nil
+	}
+	return types.String("PostgreSQL 15.0 (simulacrum)"), nil
+}
+
 // postgresDialect reports whether the session follows PostgreSQL where CockroachDB differs.
 func postgresDialect(c *scalar.Context) bool {
 	return c != nil && c.Settings != nil && c.Settings.Postgres

@@ -142,7 +142,7 @@ func addSystem(b *tables) {
 		return func(*scalar.Context, []types.Datum) (types.Datum, error) { return d, nil }
 	}
 	b.register(scalar.Stable, []def{
-		{"version() text", constant(types.String("PostgreSQL 15.0 (simulacrum)"))},
+		{"version() text", version},
 		{"pg_backend_pid() int", backendPID}, {"pg_is_in_recovery() bool", constant(types.Bool(false))}, {"pg_is_xlog_replay_paused() bool", constant(types.Bool(false))},
 		{"pg_my_temp_schema() oid", constant(types.OID{})}, {"pg_client_encoding() text", constant(types.String("UTF8"))},
 		{"pg_encoding_to_char(int) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {

@@ -27,6 +27,8 @@ type Routine struct {
 
 	Language string // "sql" or "plpgsql"
 	Body     string
+	// NarrowInt is set if INT in Body has 32 bits, as it had in the session that created the routine.
+	NarrowInt bool `json:",omitempty"`
 	// Standard is set if Body is RETURN x or BEGIN ATOMIC ... END, whose names were resolved at creation.
 	Standard bool
 	// DependsOn lists the tables, types and routines that the signature, the defaults and a standard

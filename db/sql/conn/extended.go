@@ -58,7 +58,7 @@ func (c *Conn) prepareCopy(t env.Task, parsed *portal.Statement, params []*types
 			return s, nil
 		}
 	}
-	s := &portal.Statement{Tree: parsed.Tree, Text: parsed.Text, NumParams: parsed.NumParams, Declared: params}
+	s := &portal.Statement{Tree: parsed.Tree, Text: parsed.Text, NumParams: parsed.NumParams, Declared: params, Ints: parsed.Ints}
 	if err := c.describe(t, s); err != nil {
 		return nil, err
 	}
@@ -68,6 +68,7 @@ func (c *Conn) prepareCopy(t env.Task, parsed *portal.Statement, params []*types
 
 // describe determines the result columns and the placeholder types of a statement.
 func (c *Conn) describe(t env.Task, s *portal.Statement) error {
+	s.Ints.SetWidth(c.vars.Schema.IntIs32Bits())
 	if s.HasPlan() {
 		return c.describePlanned(t, s)
 	}

@@ -3,6 +3,7 @@ package conn
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -113,6 +114,8 @@ type Options struct {
 	Database string // "" is defaultdb
 	// Settings are session variables by name, which RESET goes back to.
 	Settings [][2]string
+	// Defaults are like Settings, but the defaults stored for the database and the role override them.
+	Defaults [][2]string
 	// Client names the connection at the client's end, for an Observer.
 	Client string
 }
@@ -122,11 +125,15 @@ type Options struct {
 func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	s.opened++
 	c := newConn(s, s.opened, o)
-	if err := c.vars.SetDefaults(c.observed.withDefaults(o.Settings)); err != nil {
+	if err := c.vars.SetDefaults(c.observed.withDefaults(slices.Concat(o.Defaults, o.Settings))); err != nil {
 		return nil, err
 	}
 	if o.User != "" || o.Database != "" || c.vars.Schema.User != schema.Root { // the default user and database always exist
-		if err := c.login(t); err != nil {
+		cat, err := c.login(t)
+		if err == nil {
+			err = c.applyStoredDefaults(cat, o.Settings)
+		}
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -135,35 +142,33 @@ func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	return c, nil
 }
 
-// login checks the user and the database. It does not wait for an open transaction that has changed the
-// schema, but reads just below that transaction's timestamp.
-func (c *Conn) login(t env.Task) error {
-	err := c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
+// login checks the user and the database, and returns the catalog that it has read. It does not wait for
+// an open transaction that has changed the schema, but reads just below that transaction's timestamp.
+func (c *Conn) login(t env.Task) (cat *schema.Catalog, err error) {
+	check := func(tx *kv.TxnHandle) (err error) {
+		if cat, err = c.s.catalogs.Open(t, tx, &c.vars.Schema, nil); err != nil {
+			return err
+		}
+		c.vars.FollowCluster(cat)
+		return c.admitUser(cat)
+	}
+	err = c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
 		tx.SetWaitPolicy(kv.WaitError)
-		return c.checkLogin(t, tx)
+		return check(tx)
 	})
 	if e := kv.AsError(err); e != nil && e.Kind == kv.LockConflict {
-		if err = c.checkLoginBefore(t, e.Detail.Locks); err != nil { // the user or database may be newer
-			err = c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error { return c.checkLogin(t, tx) })
+		if err = c.checkLoginBefore(t, e.Detail.Locks, check); err != nil { // the user or database may be newer
+			err = c.s.cfg.DB.Txn(t, check)
 		}
 	}
 	if err != nil {
-		return translate(err, false)
+		return nil, translate(err, false)
 	}
-	return nil
-}
-
-func (c *Conn) checkLogin(t env.Task, tx *kv.TxnHandle) error {
-	cat, err := c.s.catalogs.Open(t, tx, &c.vars.Schema, nil)
-	if err != nil {
-		return err
-	}
-	c.vars.FollowCluster(cat)
-	return c.admitUser(cat)
+	return cat, nil
 }
 
 // checkLoginBefore reads at a time before the holders of the locks started.
-func (c *Conn) checkLoginBefore(t env.Task, locks []kv.Lock) error {
+func (c *Conn) checkLoginBefore(t env.Task, locks []kv.Lock, check func(*kv.TxnHandle) error) error {
 	return c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
 		ts := tx.ReadTimestamp()
 		for _, l := range locks {
@@ -173,7 +178,7 @@ func (c *Conn) checkLoginBefore(t env.Task, locks []kv.Lock) error {
 			return err
 		}
 		tx.SetWaitPolicy(kv.WaitError)
-		return c.checkLogin(t, tx)
+		return check(tx)
 	})
 }
 

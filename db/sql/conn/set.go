@@ -31,16 +31,12 @@ func (c *Conn) set(t env.Task, s *tree.Set) (tag string, err error) {
 	if s.Local && !c.inBlock() {
 		c.vars.Send(txnstate.NeedsBlock("SET LOCAL"))
 	}
-	var value *string
-	if tag = "RESET"; !s.Reset {
-		parts := make([]string, len(s.Values))
-		for i, x := range s.Values {
-			if parts[i], err = c.settingValue(t, s.Name, x); err != nil {
-				return "", err
-			}
-		}
-		text := strings.Join(parts, ", ")
-		tag, value = "SET", &text
+	value, err := c.setValue(t, s)
+	if err != nil {
+		return "", err
+	}
+	if tag = "SET"; s.Reset {
+		tag = "RESET"
 	}
 	if s.Cluster {
 		return "SET CLUSTER SETTING", c.setCluster(t, s.Name, value)
@@ -51,6 +47,21 @@ func (c *Conn) set(t env.Task, s *tree.Set) (tag string, err error) {
 		}
 	}
 	return tag, c.vars.Set(s.Name, value, s.Local)
+}
+
+// setValue returns the value that SET assigns, or nil for RESET.
+func (c *Conn) setValue(t env.Task, s *tree.Set) (_ *string, err error) {
+	if s.Reset {
+		return nil, nil
+	}
+	parts := make([]string, len(s.Values))
+	for i, x := range s.Values {
+		if parts[i], err = c.settingValue(t, s.Name, x); err != nil {
+			return nil, err
+		}
+	}
+	text := strings.Join(parts, ", ")
+	return &text, nil
 }
 
 // checkDatabase returns an error if a database does not exist.

@@ -348,14 +348,7 @@ func (p *parser) alterDatabase(pos tree.Pos) tree.Statement {
 		p.zone(z)
 		return z
 	case p.is("set"), p.is("reset"):
-		setPos := p.pos()
-		reset := p.accept("reset")
-		if reset {
-			s.Set = &tree.Set{Pos: setPos, Reset: true, Name: p.variable()}
-			return s
-		}
-		p.at++
-		s.Set = p.setting(&tree.Set{Pos: setPos})
+		s.Set = p.storedSetting()
 	default:
 		p.unexpected()
 	}

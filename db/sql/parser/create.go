@@ -353,6 +353,13 @@ func (p *parser) role(pos tree.Pos, alter bool) tree.Statement {
 		s.IfNotExists = p.ifNotExists()
 	}
 	s.Name = p.roleName()
+	if alter && p.accept("in", "database") {
+		s.Database = p.name()
+	}
+	if alter && (s.Database != "" || p.is("set") || p.is("reset")) {
+		s.Set = p.storedSetting()
+		return s
+	}
 	p.accept("with")
 	for p.err == nil && p.tok().kind != eof {
 		o := tree.Option{Name: p.label()}

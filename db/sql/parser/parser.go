@@ -17,6 +17,8 @@ type Statement struct {
 	Refs []*tree.StatementRef
 	// Notices report clauses that were accepted and have no effect.
 	Notices []string
+	// Ints are the types in Tree whose width depends on the session.
+	Ints Ints
 }
 
 // Parse reads all statements of a text; empty ones are left out. Positions, of trees and of errors, count characters
@@ -50,7 +52,7 @@ func Parse(sql string) ([]Statement, error) {
 			return nil, p.err
 		}
 		text := strings.TrimSpace(sql[first.start:last.start])
-		all = append(all, Statement{Tree: s, Text: text, Params: p.params, Refs: p.refs, Notices: p.notices})
+		all = append(all, Statement{Tree: s, Text: text, Params: p.params, Refs: p.refs, Notices: p.notices, Ints: p.ints})
 	}
 	return all, nil
 }
@@ -110,6 +112,7 @@ type parser struct {
 	params  int
 	refs    []*tree.StatementRef
 	notices []string
+	ints    Ints
 	into    *intoClause
 	depth   int // of rules that call themselves
 	height  int // of the expression read last
@@ -131,7 +134,7 @@ func start(sql string) (*parser, error) {
 func (p *parser) advanceStatement() {
 	p.lex.statement()
 	p.toks, p.at, p.params, p.refs, p.depth, p.height = p.lex.toks, 0, 0, nil, 0, 0
-	p.notices, p.into = nil, nil
+	p.notices, p.ints, p.into = nil, nil, nil
 	if p.lex.err != nil {
 		p.fail(p.lex.err)
 	}

@@ -129,6 +129,17 @@ func (p *parser) set(pos tree.Pos) tree.Statement {
 	return p.setting(s)
 }
 
+// storedSetting reads the SET or RESET clause of ALTER DATABASE and ALTER ROLE.
+func (p *parser) storedSetting() *tree.Set {
+	s := &tree.Set{Pos: p.pos()}
+	if s.Reset = p.accept("reset"); s.Reset {
+		s.Name = p.variable()
+		return s
+	}
+	p.expect("set")
+	return p.setting(s)
+}
+
 // setting reads name = values.
 func (p *parser) setting(s *tree.Set) *tree.Set {
 	if next := p.peek(1); p.is("schema") && next.text != "=" && (next.kind != word || next.text != "to") {

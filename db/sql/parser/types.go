@@ -1,6 +1,8 @@
 package parser
 
 import (
+	"strings"
+
 	"simulacrum/db/sql/tree"
 )
 
@@ -11,6 +13,29 @@ var synonyms = map[string]string{
 	"dec": "numeric", "decimal": "numeric", "real": "float4",
 	"character": "char", "nchar": "char",
 	"serial8": "serial8", "bigserial": "serial8", "smallserial": "serial2",
+}
+
+// Ints lists the types of a tree that were written as INT, INTEGER or SERIAL.
+type Ints []*tree.TypeName
+
+// SetWidth gives the types 32 bits if narrow is set, and otherwise 64. It changes the tree, so that
+// expressions that are printed and stored keep their width in every later session.
+func (l Ints) SetWidth(narrow bool) {
+	for _, n := range l {
+		if !n.Sized {
+			continue
+		}
+		switch serial := strings.HasPrefix(n.Name[0], "serial"); {
+		case serial && narrow:
+			n.Name[0] = "serial4"
+		case serial:
+			n.Name[0] = "serial"
+		case narrow:
+			n.Name[0] = "int4"
+		default:
+			n.Name[0] = "int8"
+		}
+	}
 }
 
 // builtinWords are the keywords that begin a type which has more than one word, or modifiers, before a literal.
@@ -80,7 +105,9 @@ func (p *parser) simpleType() *tree.TypeName {
 		p.expect("precision")
 		name = "float8"
 	}
-	n.Sized = name == "int" || name == "integer" || name == "serial"
+	if n.Sized = name == "int" || name == "integer" || name == "serial"; n.Sized {
+		p.ints = append(p.ints, n)
+	}
 	if to, ok := synonyms[name]; ok {
 		name = to
 	}

@@ -129,7 +129,7 @@ func options(params map[string]string) (conn.Options, error) {
 	add := func(name, value string) {
 		o.Settings = append(o.Settings, [2]string{strings.ToLower(name), value})
 	}
-	add("extra_float_digits", "1") // PostgreSQL's default, with which floats round-trip
+	o.Defaults = [][2]string{{"extra_float_digits", "1"}} // PostgreSQL's default, with which floats round-trip
 	for _, name := range sortedKeys(params) {
 		switch name {
 		case "user", "database":

@@ -119,6 +119,7 @@ func (c *compiler) namedType(text string) *types.Type {
 	if c.fail(err); c.err != nil {
 		return types.StringType
 	}
+	parser.Ints{name}.SetWidth(c.fn.def.NarrowInt)
 	return c.resolved(c.cat.Type(name))
 }
 

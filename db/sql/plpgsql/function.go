@@ -45,7 +45,9 @@ type Definition struct {
 	Polymorphic bool
 	// Validate is true for CREATE FUNCTION, which reports the warnings of plpgsql.extra_warnings.
 	Validate bool
-	Body     string
+	// NarrowInt is true if INT in Body has 32 bits.
+	NarrowInt bool
+	Body      string
 }
 
 // Function is a compiled routine. It holds resolved types and the host's prepared statements, so it

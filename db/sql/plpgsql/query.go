@@ -127,6 +127,7 @@ func (c *compiler) parseSQL(text string) *query {
 	case len(all) != 1:
 		c.unexpected()
 	default:
+		all[0].Ints.SetWidth(c.fn.def.NarrowInt)
 		q.parsed = all[0]
 		if takesVariables(q.parsed.Tree) {
 			c.findVariables(q)

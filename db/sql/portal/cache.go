@@ -44,7 +44,7 @@ func (c *Cache) Parse(sql string) ([]*Statement, error) {
 	all := make([]*Statement, len(parsed))
 	for i := range parsed {
 		virtual.Expand(&parsed[i])
-		all[i] = &Statement{Tree: parsed[i].Tree, Text: parsed[i].Text, NumParams: parsed[i].Params, Notices: parsed[i].Notices}
+		all[i] = &Statement{Tree: parsed[i].Tree, Text: parsed[i].Text, NumParams: parsed[i].Params, Notices: parsed[i].Notices, Ints: parsed[i].Ints}
 	}
 	if len(all) == 1 && all[0].HasPlan() && len(sql) <= maxCachedText {
 		c.put(&c.statements, sql, all[0])
@@ -91,7 +91,7 @@ func (c *Cache) AddTemplate(sql string, now Stamp, planner func(*Statement, []ty
 		return // an earlier attempt found that the text has no template
 	}
 	s := &Statement{}
-	if all, err := parser.Parse(string(text)); err == nil && len(all) == 1 {
+	if all, err := parser.Parse(string(text)); err == nil && len(all) == 1 && all[0].Ints == nil {
 		s.Tree, s.Text, s.NumParams = all[0].Tree, all[0].Text, all[0].Params
 		for range args {
 			s.Declared = append(s.Declared, types.IntType)

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -36,6 +37,8 @@ type Statement struct {
 	Definition string
 	// Notices report clauses that have no effect. They are sent with each execution.
 	Notices []string
+	// Ints are the types in Tree whose width depends on the session.
+	Ints parser.Ints
 	// Variables is set for a statement of a routine.
 	Variables build.VariableResolver
 

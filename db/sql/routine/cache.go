@@ -68,7 +68,7 @@ func compile(cat plpgsql.Catalog, r *plan.Routine, validate bool) (e *compiled, 
 		e.sql, err = compileSQL(r)
 		return e, err
 	}
-	def := plpgsql.Definition{Name: d.Name, Signature: d.Signature(), Returns: d.Returns, Set: d.Set, Validate: validate, Body: d.Body}
+	def := plpgsql.Definition{Name: d.Name, Signature: d.Signature(), Returns: d.Returns, Set: d.Set, Validate: validate, NarrowInt: d.NarrowInt, Body: d.Body}
 	switch {
 	case d.Procedure:
 		def.Kind = plpgsql.KindProcedure
@@ -134,7 +134,8 @@ func Do(h plpgsql.Host, s *tree.Do) error {
 		return catalog.CheckLanguage(s.Language)
 	}
 	const name = "inline_code_block"
-	f, err := plpgsql.Compile(h, plpgsql.Definition{Kind: plpgsql.KindInline, Name: name, Signature: name, Returns: types.VoidType, Body: s.Body.Value})
+	narrow := h.Format().Postgres && h.Setting("default_int_size") == "4"
+	f, err := plpgsql.Compile(h, plpgsql.Definition{Kind: plpgsql.KindInline, Name: name, Signature: name, Returns: types.VoidType, NarrowInt: narrow, Body: s.Body.Value})
 	if err == nil {
 		_, err = f.Run(h, plpgsql.Call{})
 	}

@@ -32,6 +32,7 @@ func compileSQL(r *plan.Routine) (*sqlBody, error) {
 	}
 	body := &sqlBody{}
 	for _, s := range parsed {
+		s.Ints.SetWidth(r.Desc.NarrowInt)
 		body.statements = append(body.statements, &plpgsql.Statement{Tree: s.Tree, Text: s.Text, Refs: s.Refs, Params: params, Resolve: paramResolver(r.Desc)})
 	}
 	return body, nil

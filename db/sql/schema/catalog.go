@@ -24,6 +24,13 @@ type Session struct {
 	Transition func(name string) *catalog.Table
 }
 
+// IntIs32Bits reports whether INT has 32 bits everywhere: also in casts, arrays and routines. In the
+// default dialect, NarrowInt applies only to columns and sequences.
+func (s *Session) IntIs32Bits() bool { return s.Postgres && s.NarrowInt }
+
+// IntIs32Bits calls the method of the session.
+func (c *Catalog) IntIs32Bits() bool { return c.session.IntIs32Bits() }
+
 // Virtual has the tables that are computed. Package virtual implements it.
 type Virtual interface {
 	// Table finds one by schema and name, or returns nil.

@@ -226,6 +226,10 @@ func (e *Editor) alterDatabase(s *tree.AlterDatabase) error {
 		if err := e.setOwner(&d.Header, s.Owner); err != nil {
 			return err
 		}
+	case s.Set != nil:
+		if d.Settings, err = e.withDefault(d.Settings, s.Set); err != nil {
+			return err
+		}
 	default:
 		if err := e.alterRegions(d, s); err != nil {
 			return err

@@ -47,6 +47,9 @@ func validRole(name string) error {
 }
 
 func (e *Editor) createRole(s *tree.CreateRole) error {
+	if s.Set != nil {
+		return e.alterRoleDefault(s)
+	}
 	if err := validRole(s.Name); err != nil {
 		return err
 	}

@@ -121,6 +121,7 @@ func (e *Editor) newRoutine(s *tree.CreateRoutine) (*catalog.Routine, error) {
 	r := &catalog.Routine{
 		Header:   catalog.Header{Version: 1, Name: n.Table, Owner: e.session.User, Grants: []catalog.Grant{{Role: "public", Privileges: catalog.Execute}}},
 		Database: db.ID, Schema: in.ID, Procedure: s.Procedure, Set: s.SetOf, Volatility: scalar.Volatile, Parallel: "UNSAFE", Cost: 100,
+		NarrowInt: e.IntIs32Bits(),
 	}
 	if r.Set {
 		r.Rows = 1000

@@ -257,12 +257,12 @@ func (s *Session) store(v *variable, next value, local bool) {
 
 // setDialectVariables assigns the variables that the dialect implies.
 func (s *Session) setDialectVariables(reset, local bool) {
-	digits := "0"
+	digits, intSize := "0", "8"
 	if s.Eval.Postgres {
-		digits = "1"
+		digits, intSize = "1", "4"
 	}
 	on := onOff(s.Eval.Postgres)
-	for _, d := range [][2]string{{"integer_division", on}, {"null_ordered_last", on}, {"extra_float_digits", digits}} {
+	for _, d := range [][2]string{{"integer_division", on}, {"null_ordered_last", on}, {"extra_float_digits", digits}, {"default_int_size", intSize}} {
 		s.store(lookup(d[0]), value{input: d[1], shown: d[1], isSet: !reset}, local)
 	}
 }
@@ -276,14 +276,23 @@ func (s *Session) ResetAll() {
 	s.restore(to)
 }
 
-// SetDefaults applies the settings of a startup message. RESET returns to them.
+// SetDefaults applies the settings of a startup message. RESET returns to them. They override those
+// of earlier calls.
 func (s *Session) SetDefaults(list [][2]string) error {
-	for _, p := range list {
-		if err := s.Set(p[0], &p[1], false); err != nil {
-			return err
+	// The dialect comes first, because the others may override the variables that it implies.
+	for _, first := range []bool{true, false} {
+		for _, p := range list {
+			if (p[0] == "dialect") != first {
+				continue
+			}
+			if err := s.Set(p[0], &p[1], false); err != nil {
+				return err
+			}
 		}
 	}
-	s.clientDefaults = map[string]bool{}
+	if s.clientDefaults == nil {
+		s.clientDefaults = map[string]bool{}
+	}
 	for _, name := range slices.Sorted(maps.Keys(s.current.entries)) {
 		s.defaults[name], s.clientDefaults[name] = s.current.entries[name].current, true
 	}
@@ -389,7 +398,8 @@ func (s *Session) Report(all bool, send func(name, value string)) {
 	}
 	s.reportedGeneration = s.generation
 	for i, name := range reportedNames {
-		if text, _ := s.Get(name); all || text != s.reported[i] {
+		// The protocol does not let server_version change after startup, although the dialect does.
+		if text, _ := s.Get(name); all || text != s.reported[i] && name != "server_version" {
 			s.reported[i] = text
 			send(name, text)
 		}
@@ -413,4 +423,18 @@ func (s *Session) Send(n *sqlstate.Error) {
 	if slices.Index(severities, severity) >= s.minSeverity {
 		s.notify(n)
 	}
+}
+
+// CheckDefault returns the canonical name of a variable, or an error if the value cannot be its
+// default in new sessions. A nil text checks only the name.
+func CheckDefault(name string, text *string) (string, error) {
+	scratch := New(Identity{}, func(*sqlstate.Error) {})
+	v, err := scratch.find(name, true)
+	if err != nil {
+		return "", err
+	}
+	if v.setMode != nil || v.name == "database" || strings.HasPrefix(v.name, "session_") && v.name != "session_replication_role" {
+		return "", sqlstate.New("55P02", "parameter %q cannot have a stored default", v.name)
+	}
+	return v.name, scratch.Set(name, text, false)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/sqlstate"
 )
@@ -30,6 +31,18 @@ type variable struct {
 }
 
 func constant(name, text string) variable { return variable{name: name, initial: text, readOnly: true} }
+
+// byDialect describes a constant that has another value in the PostgreSQL dialect.
+func byDialect(name, text, postgres string) variable {
+	v := constant(name, text)
+	v.show = func(s *Session) string {
+		if s.Eval.Postgres {
+			return postgres
+		}
+		return text
+	}
+	return v
+}
 
 func ignored(name, initial string, check applyFunc) variable {
 	return variable{name: name, initial: initial, apply: check, noEffect: true}
@@ -125,7 +138,7 @@ var variables = []variable{
 	constant("locality", ""),
 	timeout("lock_timeout", func(s *Session) *time.Duration { return &s.LockTimeout }),
 	unlisted("maintenance_work_mem", "64MB", size(1<<10, 1<<20, nil)),
-	constant("max_identifier_length", "128"),
+	byDialect("max_identifier_length", "128", "63"),
 	constant("max_index_keys", "32"),
 	unlisted("max_parallel_workers_per_gather", "2", checkInteger(0, 1024)),
 	unlisted("max_stack_depth", "2MB", size(1<<10, 100<<10, nil)),
@@ -150,8 +163,8 @@ var variables = []variable{
 	{name: "search_path", initial: `"$user", public`, apply: applySearchPath},
 	unlisted("seq_page_cost", "1", checkNumber),
 	constant("server_encoding", "UTF8"),
-	constant("server_version", "13.0.0"),
-	constant("server_version_num", "130000"),
+	byDialect("server_version", "13.0.0", builtins.PostgresVersion),
+	byDialect("server_version_num", "130000", builtins.PostgresVersionNumber),
 	{name: authorizationVariable, initial: "root", apply: applySessionUser},
 	constant("session_id", ""),
 	{name: "session_replication_role", initial: "origin", unlisted: true, apply: oneOf(func(s *Session, v string) { s.Eval.Replica = v == "replica" }, "origin", "replica", "local")},

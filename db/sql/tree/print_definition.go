@@ -328,6 +328,12 @@ func (p *printer) createDatabase(s *CreateDatabase) {
 func (p *printer) role(s *CreateRole) {
 	p.put(when(s.Alter, "ALTER "), when(!s.Alter, "CREATE "), when(s.User, "USER "), when(!s.User, "ROLE "))
 	p.put(exists(s.IfExists, false), exists(s.IfNotExists, true), name(s.Name), when(s.Options != nil, " WITH"))
+	if s.Database != "" {
+		p.put(" IN DATABASE ", name(s.Database))
+	}
+	if s.Set != nil {
+		p.put(" ", s.Set)
+	}
 	for _, o := range s.Options {
 		switch o.Name {
 		case "password", "valid until":

@@ -273,6 +273,8 @@ type (
 		User        bool // written as USER
 		Name        string
 		Options     []Option // LOGIN, NOLOGIN, PASSWORD, CREATEDB, ...
+		Set         *Set     // ALTER ROLE ... SET or RESET
+		Database    string   // IN DATABASE, before Set
 	}
 	// CreateStats is CREATE STATISTICS name [ON columns] FROM table, and ANALYZE table.
 	CreateStats struct {

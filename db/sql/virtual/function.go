@@ -376,6 +376,7 @@ func (s *Source) castType(text string, isText bool, oid uint32) (types.Datum, er
 	if err != nil {
 		return nil, err
 	}
+	parser.Ints{n}.SetWidth(s.Catalog.IntIs32Bits())
 	name := n.Name[len(n.Name)-1]
 	t := types.Named(name)
 	if name == citextExtension && s.citextSchema() != nil {

@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/types"
 )
 
@@ -85,7 +86,7 @@ var others = []*definition{
 	empty("pg_seclabel", "objoid oid, classoid oid, objsubid int4, provider text, label text"),
 	empty("pg_seclabels", "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text"),
 	empty("pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),
-	empty("pg_db_role_setting", "setdatabase oid, setrole oid, setconfig text[]"),
+	{schema: pgCatalog, name: "pg_db_role_setting", columns: "setdatabase oid, setrole oid, setconfig text[]", rows: pgRoleSettings},
 	{schema: pgCatalog, name: "pg_locks", rows: lockRows, columns: "locktype text, database oid, relation oid, page int4, tuple int2, virtualxid text, transactionid int8, classid oid, objid oid, objsubid int2, virtualtransaction text, pid int4, mode text, granted bool, fastpath bool, waitstart timestamptz"},
 	{schema: pgCatalog, name: "pg_prepared_statements", columns: "name text, statement text, prepare_time timestamptz, parameter_types regtype[], from_sql bool", rows: func(w *writer) {
 		for _, p := range w.Prepared {
@@ -114,6 +115,36 @@ const roleColumns = `oid oid, rolname name, rolsuper bool, rolinherit bool=t, ro
 
 func pgRoles(w *writer) {
 	for _, r := range w.Catalog.Roles() {
-		w.add("oid", roleOID(r.Name), "rolname", r.Name, "rolsuper", w.Catalog.IsAdmin(r.Name), "rolcreaterole", r.CreateRole, "rolcreatedb", r.CreateDB, "rolcanlogin", r.Login)
+		w.add("oid", roleOID(r.Name), "rolname", r.Name, "rolsuper", w.Catalog.IsAdmin(r.Name), "rolcreaterole", r.CreateRole, "rolcreatedb", r.CreateDB, "rolcanlogin", r.Login,
+			"rolconfig", configArray(r.Settings[0]))
 	}
+}
+
+func pgRoleSettings(w *writer) {
+	add := func(database catalog.ID, role uint32, list []catalog.Field) {
+		if len(list) > 0 {
+			w.add("setdatabase", database, "setrole", role, "setconfig", configArray(list))
+		}
+	}
+	for _, r := range w.Catalog.Roles() {
+		add(0, roleOID(r.Name), r.Settings[0])
+	}
+	for _, d := range w.Catalog.Databases() {
+		add(d.ID, 0, d.Settings)
+		for _, r := range w.Catalog.Roles() {
+			add(d.ID, roleOID(r.Name), r.Settings[d.ID])
+		}
+	}
+}
+
+// configArray returns settings as an array of name=value, or NULL if there are none.
+func configArray(list []catalog.Field) types.Datum {
+	if len(list) == 0 {
+		return nil
+	}
+	items := make([]types.Datum, len(list))
+	for i, f := range list {
+		items[i] = types.String(f.Name + "=" + f.Value)
+	}
+	return types.NewArray(types.StringType, items)
 }
