@@ -57,7 +57,7 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	}
 	var job *schema.Job
 	if stepwise {
-		job = &schema.Job{ID: c.s.rowID(), Kind: "SCHEMA CHANGE", Text: n.Text, User: c.vars.Schema.User}
+		job = &schema.Job{ID: c.s.rowID(), Kind: "SCHEMA CHANGE", Text: n.Text, User: c.vars.Schema.User, Settings: c.vars.ExpressionSettings()}
 	}
 	c.schema.atomic = false
 	var truncated []*catalog.Table

@@ -7,7 +7,17 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// CheckDefault implements schema.DefaultChecker.
+// ApplySettings implements schema.SettingsRunner.
+func (r *runner) ApplySettings(list [][2]string) error {
+	for _, s := range list {
+		if err := r.c.vars.Set(s[0], &s[1], true); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckDefault implements schema.SettingsRunner.
 func (r *runner) CheckDefault(s *tree.Set) (f catalog.Field, err error) {
 	value, err := r.c.setValue(r.t, s)
 	if err != nil {

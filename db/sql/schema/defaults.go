@@ -9,8 +9,10 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// DefaultChecker is a Runner that knows the session variables, for ALTER DATABASE and ALTER ROLE.
-type DefaultChecker interface {
+// SettingsRunner is a Runner with session variables.
+type SettingsRunner interface {
+	// ApplySettings sets variables until the transaction ends.
+	ApplySettings(list [][2]string) error
 	// CheckDefault returns the canonical name of the variable that s sets or resets, and the value,
 	// if a new session can apply it.
 	CheckDefault(s *tree.Set) (catalog.Field, error)
@@ -21,7 +23,7 @@ func (e *Editor) withDefault(list []catalog.Field, s *tree.Set) ([]catalog.Field
 	if s.Reset && s.Name == "all" {
 		return nil, nil
 	}
-	checker, ok := e.run.(DefaultChecker)
+	checker, ok := e.run.(SettingsRunner)
 	if !ok {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "defaults of variables cannot be stored without a session")
 	}

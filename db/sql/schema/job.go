@@ -19,14 +19,16 @@ import (
 // Job is a change of the schema that takes several transactions. Each moves the record with what it does, so any node can go on
 // from there.
 type Job struct {
-	ID      int64
-	Kind    string // as SHOW JOBS names it
-	Text    string // the statement
-	User    string
-	Tables  []catalog.ID
-	Status  JobStatus
-	Created int64 // microseconds since 1970 UTC
-	Ended   int64 // 0: not yet
+	ID   int64
+	Kind string // as SHOW JOBS names it
+	Text string // the statement
+	User string
+	// Settings are the session variables on which the meaning of the statement's expressions depends.
+	Settings [][2]string `json:",omitempty"`
+	Tables   []catalog.ID
+	Status   JobStatus
+	Created  int64 // microseconds since 1970 UTC
+	Ended    int64 // 0: not yet
 
 	// Holder is the incarnation of the node that works on it. No other may change the record, except to take over or to ask for something.
 	Holder string

@@ -148,6 +148,11 @@ func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 	if j.Kind == garbageJob {
 		return j, e.clean(j)
 	}
+	if s, ok := e.run.(SettingsRunner); ok {
+		if err := s.ApplySettings(j.Settings); err != nil {
+			return j, err
+		}
+	}
 	t, err := e.TableByID(j.Tables[0])
 	if err != nil || len(elements(t, id)) == 0 { // another statement has dropped what the job is about
 		if j.Failure == nil && !j.Back {

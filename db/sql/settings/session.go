@@ -438,3 +438,15 @@ func CheckDefault(name string, text *string) (string, error) {
 	}
 	return v.name, scratch.Set(name, text, false)
 }
+
+// ExpressionSettings returns those variables that change the value of an expression and differ from
+// their initial values. A job that evaluates the expressions of a statement needs them.
+func (s *Session) ExpressionSettings() (list [][2]string) {
+	for _, name := range []string{"dialect", "integer_division", "timezone", "datestyle", "intervalstyle", "bytea_output"} {
+		v := lookup(name)
+		if now := s.effective(v); now.shown != v.initial || name == "integer_division" && s.Eval.Postgres {
+			list = append(list, [2]string{name, now.input})
+		}
+	}
+	return list
+}
