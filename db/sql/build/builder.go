@@ -56,6 +56,7 @@ type Check struct {
 	Err   func(row []types.Datum) error
 	// Deferrable is set if the check can be postponed until commit.
 	Deferrable *plan.DeferrableKey
+	Recheck    *plan.DeferrableKey // see plan.PostCheck
 }
 
 // Cascade is what a foreign key does to the rows that referred to changed ones.

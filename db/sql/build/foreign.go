@@ -181,7 +181,8 @@ func (m *mutator) hasParent(f *catalog.ForeignKey) {
 		rows = b.f.Join(plan.Anti, rows, changed, b.f.Conds(b.equal(cols, old)...))
 	}
 	parents, refs := b.tableFor(parent, f.RefColumns)
-	b.checks = append(b.checks, Check{Rel: b.f.Project(b.f.Join(plan.Anti, rows, parents, b.f.Conds(b.equal(cols, refs)...)), memo.SetOf(cols...), nil), Cols: cols, Name: f.Name, Err: orphan, Deferrable: deferrable(m.t, f)})
+	b.checks = append(b.checks, Check{Rel: b.f.Project(b.f.Join(plan.Anti, rows, parents, b.f.Conds(b.equal(cols, refs)...)), memo.SetOf(cols...), nil), Cols: cols, Name: f.Name, Err: orphan, Deferrable: deferrable(m.t, f),
+		Recheck: &plan.DeferrableKey{Table: m.t.ID, Constraint: f.ID}})
 	if !f.Full || len(cols) < 2 {
 		return
 	}

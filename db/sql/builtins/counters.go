@@ -20,4 +20,9 @@ func addCounters(b *tables) {
 		}})
 	}
 	b.register(scalar.Volatile, defs)
+	for _, name := range []string{"nextval", "currval", "setval", "lastval"} {
+		for _, o := range b.functions[name] {
+			o.SharesState = true
+		}
+	}
 }

@@ -102,7 +102,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	c.vars = settings.New(who, func(n *sqlstate.Error) { c.out.notice(n) })
 	c.vars.Eval.Region = s.region()
 	c.vars.Planner.Trip, c.vars.Planner.TripTo = c.tripTo, c.tripToRegion
-	c.vars.Authorize, c.vars.Planner.CursorRow = c.authorize, c.cursorRow
+	c.vars.Authorize, c.vars.AuthorizeAdmin, c.vars.Planner.CursorRow = c.authorize, c.authorizeAdmin, c.cursorRow
 	c.vars.Planner.Show = func(s any) ([]string, []*types.Type, [][]types.Datum, error) {
 		return c.runNested(c.call.task, s.(tree.Statement))
 	}

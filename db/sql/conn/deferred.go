@@ -22,14 +22,22 @@ func (c *Conn) checkDeferred(t env.Task) error {
 	if err := c.fireDeferredTriggers(t, true); err != nil {
 		return err
 	}
-	if !c.txn.deferred.Pending() {
+	return c.recheck(t, c.deferredChecks())
+}
+
+// Recheck implements exec.TriggerHost.
+func (e *evalSession) Recheck(d *exec.DeferredChecks) error { return e.c.recheck(e.exec.Task, d) }
+
+// recheck fails if one of the recorded violations still exists.
+func (c *Conn) recheck(t env.Task, d *exec.DeferredChecks) error {
+	if !d.Pending() {
 		return nil
 	}
 	cat, err := c.catalog(t)
 	if err != nil {
 		return err
 	}
-	return cat.CheckDeferred(t, &runner{c: c, t: t, cat: cat}, c.deferredChecks())
+	return cat.CheckDeferred(t, &runner{c: c, t: t, cat: cat}, d)
 }
 
 func (c *Conn) setConstraints(t env.Task, s *tree.SetConstraints) error {
@@ -45,9 +53,12 @@ func (c *Conn) setConstraints(t env.Task, s *tree.SetConstraints) error {
 		return err
 	}
 	d := c.deferredChecks()
-	if err := cat.SetConstraints(t, &runner{c: c, t: t, cat: cat}, d, s); err != nil {
+	if err := cat.SetConstraints(t, d, s); err != nil {
 		return err
 	}
 	c.txn.constraintModes = d.Modes
-	return c.fireDeferredTriggers(t, false)
+	if err := c.fireDeferredTriggers(t, false); err != nil { // as at commit, they may repair a violation
+		return err
+	}
+	return c.recheck(t, c.deferredChecks().Immediate())
 }

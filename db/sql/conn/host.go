@@ -369,8 +369,9 @@ func (h *host) runUtility(s *portal.Statement, args []types.Datum, limit int) (*
 
 // subtransaction is the savepoint of an exception block. It implements plpgsql.Savepoint.
 type subtransaction struct {
-	h     *host
-	index int // in txn.savepoints
+	h               *host
+	index           int // in txn.savepoints
+	restoreModified func()
 }
 
 // subtransactionName is the name of those savepoints. A client cannot write it.
@@ -388,7 +389,7 @@ func (h *host) Savepoint() (plpgsql.Savepoint, error) {
 		return nil, err
 	}
 	h.savepoints++
-	return subtransaction{h, len(h.c.txn.savepoints) - 1}, nil
+	return subtransaction{h, len(h.c.txn.savepoints) - 1, h.c.routines.caller.SaveModified()}, nil
 }
 
 // Release implements plpgsql.Savepoint.
@@ -406,6 +407,7 @@ func (s subtransaction) Rollback() error {
 		return err
 	}
 	c.restoreSession(s.index, c.txn.savepoints[s.index])
+	s.restoreModified()
 	return s.Release()
 }
 

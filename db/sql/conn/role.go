@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/sqlstate"
 )
 
@@ -18,6 +19,18 @@ func (c *Conn) authorize(role string, asSessionUser bool) error {
 		return err
 	}
 	return c.checkRole(cat, role, asSessionUser)
+}
+
+// authorizeAdmin implements settings.Session.AuthorizeAdmin.
+func (c *Conn) authorizeAdmin(variable string) error {
+	if c.call.task == nil { // a startup setting, which admitUser checks
+		return nil
+	}
+	cat, err := c.newestCatalog(c.call.task)
+	if err != nil {
+		return err
+	}
+	return c.checkAdmin(cat, "set "+variable)
 }
 
 func (c *Conn) checkRole(cat *schema.Catalog, role string, asSessionUser bool) error {
@@ -37,6 +50,9 @@ func (c *Conn) admitUser(cat *schema.Catalog) error {
 	current := c.vars.Schema.User
 	c.vars.Schema.User = c.vars.LoginUser()
 	err := cat.Admit()
+	if err == nil && c.vars.Eval.Replica {
+		err = c.checkAdmin(cat, "set "+settings.ReplicationRoleVariable)
+	}
 	c.vars.Schema.User = current
 	if user := c.vars.SessionUser(); err == nil && user != c.vars.LoginUser() {
 		err = c.checkRole(cat, user, true)

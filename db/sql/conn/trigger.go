@@ -15,8 +15,10 @@ import (
 
 // triggerState describes the innermost trigger that a session is running.
 type triggerState struct {
-	depth  int          // pg_trigger_depth()
-	firing *exec.Firing // nil if none is running
+	depth        int              // pg_trigger_depth()
+	firing       *exec.Firing     // nil if none is running
+	routineDepth int              // of the trigger's function, which alone sees the transition tables
+	truncating   []*catalog.Table // by the enclosing statements
 }
 
 // deferredTriggers are the constraint triggers that wait for the commit. Savepoints keep earlier
@@ -42,7 +44,7 @@ func (e *evalSession) FireTrigger(f *exec.Firing) ([]types.Datum, error) {
 		call.Level = "ROW"
 	}
 	outer := c.triggers
-	c.triggers, c.vars.Schema.Transition = triggerState{depth: outer.depth + 1, firing: f}, c.transitionTable
+	c.triggers, c.vars.Schema.Transition = triggerState{outer.depth + 1, f, c.routines.depth + 1, outer.truncating}, c.transitionTable
 	defer func() { c.triggers = outer }()
 	result, err := runner.CallTrigger(g.Function, call)
 	switch {
@@ -136,6 +138,9 @@ func (c *Conn) fireDeferredTrigger(t env.Task, f *exec.Firing) error {
 
 // fireTruncateTriggers fires the BEFORE or AFTER TRUNCATE triggers of tables.
 func (c *Conn) fireTruncateTriggers(t env.Task, tables []*catalog.Table, timing catalog.TriggerTiming) error {
+	outer := c.triggers.truncating
+	c.triggers.truncating = slices.Concat(outer, tables)
+	defer func() { c.triggers.truncating = outer }()
 	for _, table := range tables {
 		for i := range table.Triggers {
 			g := &table.Triggers[i]
@@ -171,7 +176,8 @@ func (c *Conn) statementCondition(t env.Task, when string) (bool, error) {
 // trigger relies on.
 func (c *Conn) checkNotInUse(command string, tables []*catalog.Table) error {
 	for _, table := range tables {
-		if c.triggers.firing != nil && c.triggers.firing.Table.ID == table.ID { // CALLER
+		isTable := func(o *catalog.Table) bool { return o.ID == table.ID }
+		if f := c.triggers.firing; f != nil && isTable(f.Table) || c.routines.caller.Uses(table.ID) || slices.ContainsFunc(c.triggers.truncating, isTable) {
 			return sqlstate.New(sqlstate.ObjectInUse, "cannot %s %q because it is being used by active queries in this session", command, table.Name)
 		}
 		if slices.ContainsFunc(c.txn.triggers.firings, func(f *exec.Firing) bool { return f.Table.ID == table.ID }) {
@@ -191,7 +197,7 @@ const (
 // transitionTable implements schema.Session.Transition.
 func (c *Conn) transitionTable(name string) *catalog.Table {
 	f := c.triggers.firing
-	if f == nil || f.Transition == nil || name != f.Trigger.OldTable && name != f.Trigger.NewTable {
+	if f == nil || f.Transition == nil || c.routines.depth != c.triggers.routineDepth || name != f.Trigger.OldTable && name != f.Trigger.NewTable {
 		return nil
 	}
 	c.call.ranNested = true // the plan is valid only inside this trigger

@@ -56,10 +56,12 @@ type Context struct {
 	programs   map[program]*scalar.Program
 	commitWith *plan.Mutate // its last write commits the transaction
 
-	uses     []plan.Version  // of the plans that have started
-	writing  bool            // a plan that writes rows is running
-	modified map[rowKey]bool // see checkUnmodified
-	ownQueue TriggerQueue
+	uses        []plan.Version  // of the plans that have started
+	writing     bool            // a plan that writes rows is running
+	modified    map[rowKey]bool // see checkUnmodified
+	modifiedLog []rowKey        // the keys of modified, oldest first
+	ranNested   bool            // a routine may have changed the rows that the statement wrote
+	ownQueue    TriggerQueue
 }
 
 // Within is a part of the primary index of a table.

@@ -14,7 +14,7 @@ import (
 // sends the buffered writes, which they must see. It also keeps the statement from committing with
 // its last write, because they can leave work for the commit.
 func (c *Context) BeginNested() error {
-	c.commitWith = nil
+	c.commitWith, c.ranNested = nil, true
 	for _, m := range c.mutations {
 		if err := m.w.Finish(c.Task, false); err != nil {
 			return err
@@ -30,7 +30,7 @@ func (c *Context) drainPlan(p *plan.Plan, out func(*types.Batch) error) (int64, 
 	} else {
 		c.uses = slices.Concat(c.uses, p.Versions)
 	}
-	defer func() { c.writing, c.modified = false, nil }()
+	defer func() { c.writing, c.modified, c.modifiedLog = false, nil, nil }()
 	return c.drain(p.Root, out)
 }
 
@@ -118,8 +118,26 @@ func (c *Context) markModified(m *plan.Mutate, values []types.Datum) error {
 	if c.modified == nil {
 		c.modified = map[rowKey]bool{}
 	}
-	c.modified[key] = true
+	if !c.modified[key] {
+		c.modified[key], c.modifiedLog = true, append(c.modifiedLog, key)
+	}
 	return nil
+}
+
+// SaveModified returns a function that makes the statement and its callers forget the nested writes
+// since this call. A rollback to a savepoint calls it. c may be nil.
+func (c *Context) SaveModified() (restore func()) {
+	if c == nil {
+		return func() {}
+	}
+	n, restoreCaller := len(c.modifiedLog), c.Caller.SaveModified()
+	return func() {
+		for _, key := range c.modifiedLog[n:] {
+			delete(c.modified, key)
+		}
+		c.modifiedLog = c.modifiedLog[:n]
+		restoreCaller()
+	}
 }
 
 // RetainResult charges the rows of a set-returning routine until the statement ends. An operator

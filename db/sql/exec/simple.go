@@ -146,6 +146,9 @@ func newProject(c *Context, n *plan.Project) (Operator, error) {
 		p.progs[i] = c.compile(e, cols)
 	}
 	p.out.Cols = make([]*types.Vec, len(n.Exprs))
+	if needsRowOrder(n.Exprs) {
+		p.in = &singleRows{in: in}
+	}
 	return p, nil
 }
 

@@ -16,6 +16,8 @@ type TriggerHost interface {
 	FireTrigger(f *Firing) ([]types.Datum, error)
 	// DeferTrigger postpones a constraint trigger until commit.
 	DeferTrigger(f *Firing) error
+	// Recheck fails if one of the recorded violations still exists.
+	Recheck(d *DeferredChecks) error
 }
 
 // Firing is one invocation of a trigger.
@@ -62,9 +64,10 @@ func CheckQueuedBytes(n int64) error {
 // TriggerQueue holds the AFTER triggers that fire when a statement ends, including those of its
 // CTEs and cascades. The zero value is empty.
 type TriggerQueue struct {
-	firings []*Firing
-	begun   []*tableEvent
-	bytes   int64
+	firings  []*Firing
+	begun    []*tableEvent
+	bytes    int64
+	rechecks DeferredChecks // see plan.PostCheck.Recheck
 }
 
 // tableEvent is a kind of event on one table. Its statement-level triggers fire once, however many
@@ -89,8 +92,14 @@ func (q *TriggerQueue) reserve(bytes int64) error {
 	return CheckQueuedBytes(q.bytes)
 }
 
-// Fire fires the queued triggers in order, except for the deferred ones, which it passes to the host.
+// Fire completes the checks of foreign keys. It then fires the queued triggers in order, except for
+// the deferred ones, which it passes to the host.
 func (q *TriggerQueue) Fire(host TriggerHost, d *DeferredChecks) error {
+	if q.rechecks.Pending() {
+		if err := host.Recheck(&q.rechecks); err != nil {
+			return err
+		}
+	}
 	var immediate []*Firing
 	for _, f := range q.firings {
 		if !f.Trigger.Deferrable || !d.IsDeferred(f.Key()) {

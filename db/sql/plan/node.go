@@ -76,6 +76,9 @@ type PostCheck struct {
 	Err func(row []types.Datum) error
 	// Deferrable is set if the check can be postponed. Input then gives values of the constraint's columns.
 	Deferrable *DeferrableKey
+	// Recheck is set for the check of a foreign key's new values. If a trigger or a later batch of COPY
+	// may have repaired a violation, the table is checked for those values when the statement ends.
+	Recheck *DeferrableKey
 }
 
 // DeferrableKey is a constraint whose check can be postponed until commit.

@@ -23,6 +23,8 @@ type Overload struct {
 	// PrintsArgs is set if the function is Stable only because its result contains the text of its
 	// arguments. A call is Immutable if casting each argument to text is.
 	PrintsArgs bool
+	// SharesState is set if one call can observe the effects of another, as with nextval and currval.
+	SharesState bool
 	// Eval computes the result. Arguments are not NULL unless NullArgs is set.
 	Eval func(c *Context, args []types.Datum) (types.Datum, error)
 	// Kernel computes the rows that sel names of a whole vector, if there is such a form of it: for arithmetic on INT and

@@ -28,10 +28,11 @@ func (c *Catalog) CheckDeferred(task env.Task, run Runner, d *exec.DeferredCheck
 	return nil
 }
 
-// SetConstraints runs SET CONSTRAINTS. Constraints that become immediate are checked now.
-func (c *Catalog) SetConstraints(task env.Task, run Runner, d *exec.DeferredChecks, s *tree.SetConstraints) error {
+// SetConstraints adds the modes of SET CONSTRAINTS to d. The caller checks the constraints that
+// become immediate.
+func (c *Catalog) SetConstraints(task env.Task, d *exec.DeferredChecks, s *tree.SetConstraints) error {
 	c.t = task
-	e := &Editor{Catalog: c, run: run}
+	e := &Editor{Catalog: c}
 	var modes []exec.ConstraintMode
 	if s.Names == nil {
 		modes = []exec.ConstraintMode{{Deferred: s.Deferred}}
@@ -44,14 +45,6 @@ func (c *Catalog) SetConstraints(task env.Task, run Runner, d *exec.DeferredChec
 		modes = append(modes, found...)
 	}
 	d.Modes = append(d.Modes, modes...)
-	for _, v := range d.Violations {
-		if d.IsDeferred(v.Key) {
-			continue
-		}
-		if err := e.recheck(v); err != nil {
-			return err
-		}
-	}
 	return nil
 }
 

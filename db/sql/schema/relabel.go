@@ -35,6 +35,9 @@ func storedTexts(t *catalog.Table) []storedText {
 	for i := range t.Uniques {
 		all = append(all, storedText{&t.Uniques[i].Predicate, "SELECT ", from})
 	}
+	for i := range t.Triggers {
+		all = append(all, storedText{&t.Triggers[i].When, conditionQuery(t), ""})
+	}
 	if t.View != nil {
 		all = append(all, storedText{text: &t.View.Query})
 	}

@@ -202,6 +202,12 @@ func (e *Editor) expressionUses(t *catalog.Table) (all []expressionUse) {
 			return nil
 		})
 	}
+	for _, g := range t.Triggers {
+		add(g.When, false, fmt.Sprintf("trigger %s on %s %s", g.Name, kindNames[t.Kind], t.Name), func(t *catalog.Table) error {
+			removeTrigger(t, g.ID)
+			return nil
+		})
+	}
 	return all
 }
 

@@ -187,12 +187,17 @@ func (e *Editor) triggerCondition(t *catalog.Table, g *catalog.TriggerDef, when 
 		return "", err
 	}
 	text = tree.String(when)
-	err = e.run.Prepare(fmt.Sprintf("SELECT 1 FROM [%d AS old], [%[1]d AS new] WHERE %s", t.ID, text))
+	err = e.run.Prepare(conditionQuery(t) + text)
 	if err != nil {
 		located := *sqlstate.As(err)
 		return "", located.At(when.Position())
 	}
 	return text, nil
+}
+
+// conditionQuery returns the start of a query in which a WHEN condition can be compiled.
+func conditionQuery(t *catalog.Table) string {
+	return fmt.Sprintf("SELECT 1 FROM [%d AS old], [%[1]d AS new] WHERE ", t.ID)
 }
 
 // checkRowReference fails if a WHEN condition refers to a row or column that the trigger lacks.
@@ -395,7 +400,7 @@ func (e *Editor) triggersWhere(matches func(*catalog.TriggerDef) bool) (all []de
 	return all
 }
 
-// triggersUsing returns the triggers that execute a routine or call it in their condition.
+// triggersUsing returns the triggers that execute a routine. expressionUses covers their conditions.
 func (e *Editor) triggersUsing(r *catalog.Routine) []dependent {
 	return e.triggersWhere(func(g *catalog.TriggerDef) bool { return g.Function == r.ID })
 }

@@ -12,6 +12,9 @@ const (
 	authorizationVariable = "session_authorization"
 )
 
+// ReplicationRoleVariable turns off foreign keys and triggers, so only administrators may set it.
+const ReplicationRoleVariable = "session_replication_role"
+
 // LoginUser returns the user that the client connected as.
 func (s *Session) LoginUser() string { return s.loginUser }
 
@@ -42,9 +45,12 @@ func (s *Session) updateCurrentUser() {
 
 func showSuperuser(s *Session) string { return onOff(s.Schema.User == schema.Root) }
 
-// authorize returns an error if the session may not become the user that a variable selects.
+// authorize returns an error if the session may not become the user that a variable selects,
+// or may not set the variable.
 func (s *Session) authorize(v *variable, text string) error {
 	switch {
+	case v.name == ReplicationRoleVariable && s.AuthorizeAdmin != nil:
+		return s.AuthorizeAdmin(v.name)
 	case s.Authorize == nil:
 	case v.name == roleVariable && text != "none":
 		return s.Authorize(text, false)

@@ -33,6 +33,9 @@ type Session struct {
 	// Authorize returns an error if the session may not select a role with SET ROLE or, if asSessionUser
 	// is set, with SET SESSION AUTHORIZATION. If it is nil, all are allowed.
 	Authorize func(role string, asSessionUser bool) error
+	// AuthorizeAdmin returns an error unless the current user may set a variable that is reserved for
+	// administrators. It may be nil.
+	AuthorizeAdmin func(variable string) error
 
 	loginUser, sessionUser, role string
 

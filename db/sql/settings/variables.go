@@ -167,7 +167,7 @@ var variables = []variable{
 	byDialect("server_version_num", "130000", builtins.PostgresVersionNumber),
 	{name: authorizationVariable, initial: "root", apply: applySessionUser},
 	constant("session_id", ""),
-	{name: "session_replication_role", initial: "origin", unlisted: true, apply: oneOf(func(s *Session, v string) { s.Eval.Replica = v == "replica" }, "origin", "replica", "local")},
+	{name: ReplicationRoleVariable, initial: "origin", unlisted: true, apply: oneOf(func(s *Session, v string) { s.Eval.Replica = v == "replica" }, "origin", "replica", "local")},
 	{name: "session_user", readOnly: true, show: (*Session).SessionUser},
 	{name: "sql_safe_updates", initial: "off", apply: boolean(func(s *Session, on bool) { s.SafeUpdates = on })},
 	{name: "ssl_renegotiation_limit", initial: "0", apply: oneOf(nil, "0")},

@@ -1,0 +1,176 @@
+-- A BEFORE trigger sees the rows before its own, and an AFTER trigger sees all of them.
+CREATE TABLE t (k int PRIMARY KEY, n int)
+CREATE FUNCTION seen() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE '@%:%', TG_NAME, (SELECT count(*) FROM t); RETURN NEW; END $$
+CREATE TRIGGER b BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION seen()
+CREATE TRIGGER a AFTER INSERT ON t FOR EACH ROW EXECUTE FUNCTION seen()
+INSERT INTO t VALUES (1, 0), (2, 0)
+  => @b:0 @b:1 @a:2 @a:2
+INSERT INTO t SELECT k + 2, n FROM t
+  => @b:2 @b:3 @a:4 @a:4
+DROP FUNCTION seen CASCADE
+
+-- A statement fails if its trigger has changed a row that it is about to write.
+CREATE FUNCTION touch_next() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF pg_trigger_depth() = 1 THEN UPDATE t SET n = n + 1 WHERE k = OLD.k + TG_ARGV[0]::int; END IF; RETURN coalesce(NEW, OLD); END $$
+CREATE TRIGGER b BEFORE UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION touch_next(1)
+UPDATE t SET n = 5
+  => error 27000
+DELETE FROM t
+  => error 27000
+UPDATE t SET n = 5 WHERE k = 1
+CREATE OR REPLACE TRIGGER b BEFORE UPDATE OR DELETE ON t FOR EACH ROW EXECUTE FUNCTION touch_next(0)
+UPDATE t SET n = 5 WHERE k = 1
+  => error 27000
+CREATE OR REPLACE TRIGGER b AFTER UPDATE ON t FOR EACH ROW EXECUTE FUNCTION touch_next(0)
+UPDATE t SET n = 10 RETURNING n
+  => n: 10; 10; 10; 10
+SELECT * FROM t ORDER BY k
+  => k|n: 1|11; 2|11; 3|11; 4|11
+DROP TRIGGER b ON t
+
+-- A change that an exception block has undone does not count.
+CREATE FUNCTION undone() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF pg_trigger_depth() = 1 THEN BEGIN UPDATE t SET n = -1; RAISE division_by_zero; EXCEPTION WHEN division_by_zero THEN END; END IF; RETURN NEW; END $$
+CREATE TRIGGER b BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION undone()
+UPDATE t SET n = k
+SELECT * FROM t ORDER BY k
+  => k|n: 1|1; 2|2; 3|3; 4|4
+DROP TRIGGER b ON t
+
+-- A foreign key is not checked for a row that a trigger has since deleted or changed.
+CREATE TABLE p (k int PRIMARY KEY)
+CREATE TABLE c (k int PRIMARY KEY, p int REFERENCES p)
+CREATE FUNCTION add_parent() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO p VALUES (NEW.p) ON CONFLICT DO NOTHING; RETURN NEW; END $$
+CREATE TRIGGER b BEFORE INSERT ON c FOR EACH ROW EXECUTE FUNCTION add_parent()
+INSERT INTO c VALUES (1, 1), (2, 1), (3, 2)
+CREATE FUNCTION evict() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN DELETE FROM c WHERE k = NEW.k - 1; RETURN NEW; END $$
+CREATE OR REPLACE TRIGGER b BEFORE INSERT ON c FOR EACH ROW EXECUTE FUNCTION evict()
+INSERT INTO c VALUES (10, 99), (11, 1)
+INSERT INTO c VALUES (20, 1), (21, 99)
+  => error 23503
+SELECT * FROM c ORDER BY k
+  => k|p: 1|1; 2|1; 3|2; 11|1
+
+-- Endless recursion is an error.
+CREATE FUNCTION recurse() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO p VALUES (NEW.k + 1); RETURN NULL; END $$
+CREATE TRIGGER a AFTER INSERT ON p FOR EACH ROW EXECUTE FUNCTION recurse()
+INSERT INTO p VALUES (100)
+  => error 54001
+DROP TRIGGER a ON p
+
+-- A trigger cannot restructure a table that an enclosing statement uses.
+CREATE FUNCTION run() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN EXECUTE TG_ARGV[0]; RETURN NEW; END $$
+CREATE TRIGGER b BEFORE INSERT ON p FOR EACH ROW EXECUTE FUNCTION run('ALTER TABLE p ADD x int')
+INSERT INTO p VALUES (100)
+  => error 55006
+CREATE OR REPLACE TRIGGER b BEFORE INSERT ON p FOR EACH ROW EXECUTE FUNCTION run('TRUNCATE t')
+INSERT INTO p SELECT k + 100 FROM t
+  => error 55006
+CREATE OR REPLACE TRIGGER b BEFORE INSERT ON p FOR EACH ROW EXECUTE FUNCTION run('COMMIT')
+INSERT INTO p VALUES (100)
+  => error 0A000
+CREATE OR REPLACE TRIGGER b BEFORE TRUNCATE ON p EXECUTE FUNCTION run('CREATE TABLE saved AS SELECT * FROM p')
+TRUNCATE p, c
+SELECT (SELECT count(*) FROM saved) AS saved, (SELECT count(*) FROM p) AS left
+  => saved|left: 2|0
+CREATE OR REPLACE TRIGGER b BEFORE TRUNCATE ON p EXECUTE FUNCTION run('DROP TABLE c')
+TRUNCATE p, c
+  => error 55006
+CREATE OR REPLACE TRIGGER b AFTER TRUNCATE ON p EXECUTE FUNCTION run('INSERT INTO p VALUES (1)')
+TRUNCATE p, c
+SELECT * FROM p
+  => k: 1
+
+-- Deferred triggers fire at commit, or when they become immediate. Savepoints discard and restore them.
+CREATE TABLE d (k int PRIMARY KEY)
+CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE '@%', NEW.k; IF NEW.k < 0 THEN RAISE check_violation; ELSIF NEW.k = 50 THEN INSERT INTO d VALUES (51); END IF; RETURN NULL; END $$
+CREATE CONSTRAINT TRIGGER late AFTER INSERT ON d INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()
+INSERT INTO d VALUES (1)
+  => @1
+INSERT INTO d VALUES (-1)
+  => @-1 error 23514
+COPY d FROM STDIN /* -1 */
+  => @-1 error 23514
+BEGIN
+INSERT INTO d VALUES (2)
+SAVEPOINT s
+INSERT INTO d VALUES (-3)
+ROLLBACK TO s
+SET CONSTRAINTS late IMMEDIATE
+  => @2
+INSERT INTO d VALUES (4)
+  => @4
+ROLLBACK TO s
+INSERT INTO d VALUES (50)
+COMMIT
+  => @2 @50 @51
+BEGIN
+INSERT INTO d VALUES (5)
+ALTER TABLE d ADD x int
+  => error 55006
+ROLLBACK
+BEGIN
+INSERT INTO d VALUES (-5)
+COMMIT
+  => @-5 error 23514
+DO $$ BEGIN INSERT INTO d VALUES (6); BEGIN INSERT INTO d VALUES (-7); RAISE division_by_zero; EXCEPTION WHEN division_by_zero THEN END; COMMIT; RAISE NOTICE '@committed'; INSERT INTO d VALUES (8); END $$
+  => @6 @committed @8
+DO $$ BEGIN INSERT INTO d VALUES (-9); SET CONSTRAINTS ALL IMMEDIATE; EXCEPTION WHEN check_violation THEN RAISE NOTICE '@caught'; END $$
+  => @-9 @caught
+INSERT INTO d VALUES (10); INSERT INTO t VALUES (10, 10)
+  => @10
+INSERT INTO d VALUES (-10); INSERT INTO t VALUES (11, 11)
+  => @-10 error 23514
+SELECT array_agg(k ORDER BY k), (SELECT max(k) FROM t) FROM d
+  => array_agg|max: {1,2,6,8,10,50,51}|10
+
+-- A deferred trigger can repair or break a deferred foreign key.
+CREATE TABLE dc (p int REFERENCES p INITIALLY DEFERRED)
+CREATE CONSTRAINT TRIGGER "A" AFTER INSERT ON dc INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION add_parent()
+INSERT INTO dc VALUES (7)
+CREATE CONSTRAINT TRIGGER orphan AFTER INSERT ON t INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION run('DELETE FROM p WHERE k = 7')
+INSERT INTO t VALUES (12, 12)
+  => error 23503
+BEGIN
+INSERT INTO dc VALUES (8)
+SET CONSTRAINTS ALL IMMEDIATE
+COMMIT
+
+-- A violation that SET CONSTRAINTS has seen repaired returns with a rollback to a savepoint.
+DROP TRIGGER "A" ON dc
+BEGIN
+INSERT INTO dc VALUES (9)
+SAVEPOINT s
+INSERT INTO p VALUES (9)
+SET CONSTRAINTS ALL IMMEDIATE
+ROLLBACK TO s
+COMMIT
+  => error 23503
+
+-- A trigger function runs with the privileges of the user who writes, or of its owner.
+CREATE TABLE audit (who text)
+CREATE TABLE open (k int)
+CREATE ROLE trigger_user
+GRANT INSERT ON open TO trigger_user
+CREATE TRIGGER a AFTER INSERT ON open EXECUTE FUNCTION run('INSERT INTO audit VALUES (current_user)')
+SET ROLE trigger_user
+INSERT INTO open VALUES (1)
+  => error 42501
+CREATE TRIGGER b AFTER INSERT ON open EXECUTE FUNCTION run()
+  => error 42501
+ALTER TABLE open DISABLE TRIGGER a
+  => error 42501
+SET session_replication_role = replica
+  => error 42501
+RESET ROLE
+RESET session_replication_role
+ALTER FUNCTION run SECURITY DEFINER
+SET ROLE trigger_user
+INSERT INTO open VALUES (1)
+RESET ROLE
+SELECT * FROM audit
+  => who: root
+
+-- Defaults are computed row by row, so currval refers to the same row.
+CREATE SEQUENCE s
+CREATE TABLE pair (x int DEFAULT nextval('s'), y text, z int DEFAULT -currval('s'))
+INSERT INTO pair (y) SELECT 'a' FROM generate_series(1, 3) RETURNING x, z
+  => x|z: 1|-1; 2|-2; 3|-3

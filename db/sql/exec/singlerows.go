@@ -1,0 +1,42 @@
+package exec
+
+import (
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
+)
+
+// needsRowOrder reports whether several expressions can observe each other's effects. Computing one
+// for a whole batch and then the next would make currval return the last row's nextval.
+func needsRowOrder(exprs []scalar.Expr) bool {
+	calls := 0
+	for _, e := range exprs {
+		scalar.Walk(e, func(e scalar.Expr) bool {
+			if call, ok := e.(*scalar.Call); ok && call.Overload.SharesState {
+				calls++
+			}
+			return true
+		})
+	}
+	return calls > 1
+}
+
+// singleRows returns its input in batches of one row.
+type singleRows struct {
+	in    Operator
+	batch *types.Batch
+	next  int
+}
+
+func (s *singleRows) Next() (*types.Batch, error) {
+	for s.batch == nil || s.next == s.batch.N {
+		var err error
+		if s.batch, err = s.in.Next(); err != nil || s.batch == nil {
+			return nil, err
+		}
+		s.next = 0
+	}
+	s.next++
+	return rowsOf(s.batch, s.next-1, s.next), nil
+}
+
+func (s *singleRows) Close() { s.in.Close() }
