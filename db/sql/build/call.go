@@ -204,6 +204,9 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 				name := &scalar.Const{Value: types.String(x.Type().Short()), Typ: types.StringType}
 				return &scalar.Case{Whens: []scalar.When{{Cond: &scalar.IsNull{X: x}, Then: &scalar.Const{Value: types.String("unknown"), Typ: types.StringType}}}, Else: name, Typ: types.StringType}
 			}
+			if t := x.Type().WithoutDomain(); t.UserID() != 0 { // the search path may not find its name
+				return &scalar.Cast{X: &scalar.Const{Value: types.OID{ID: t.OID}, Typ: types.OIDType}, Typ: types.RegTypeType}
+			}
 			return b.explicit(&scalar.Const{Value: types.String(x.Type().String()), Typ: types.StringType}, types.RegTypeType, e.Position())
 		}
 	}

@@ -61,7 +61,7 @@ func (site *callSite) match(r *catalog.Routine) *candidate {
 			if name != "" {
 				return nil
 			}
-			c.packed, t = true, variadicElement(t)
+			c.packed, t = true, r.Params[at].Element()
 		}
 		c.positions, c.params = append(c.positions, at), append(c.params, t)
 	}
@@ -74,16 +74,6 @@ func (site *callSite) match(r *catalog.Routine) *candidate {
 		return nil
 	}
 	return c
-}
-
-func variadicElement(array *types.Type) *types.Type {
-	switch array.OID {
-	case types.OIDAnyArray:
-		return types.Pseudo("anyelement")
-	case types.OIDAnyCompatibleArray:
-		return types.Pseudo("anycompatible")
-	}
-	return array.Elem
 }
 
 // choose returns the routine that a call means, by the rules of PostgreSQL's manual, section 10.3.

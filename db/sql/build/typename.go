@@ -102,15 +102,7 @@ func (b *Builder) noteEnums(list ...*types.Type) {
 }
 
 // EnumType is the type that an enum's descriptor describes.
-func EnumType(e *catalog.Enum) *types.Type {
-	labels, ids := make([]string, len(e.Labels)), make([]uint32, len(e.Labels))
-	for i, l := range e.Labels {
-		labels[i], ids[i] = l.Label, l.ID
-	}
-	t := types.EnumOf(e.Name, uint64(e.ID), labels)
-	t.LabelIDs = ids
-	return t
-}
+func EnumType(e *catalog.Enum) *types.Type { return e.Type() }
 
 // withMods applies (n) or (p, s).
 func withMods(t *types.Type, n *tree.TypeName) (*types.Type, error) {

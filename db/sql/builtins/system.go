@@ -207,7 +207,7 @@ func addCatalog(b *tables) {
 		"?format_type(oid, int) text", "pg_get_expr(text, oid) text", "pg_get_expr(text, oid, bool) text", "pg_get_indexdef(oid) text", "pg_get_indexdef(oid, int, bool) text",
 		"pg_get_constraintdef(oid) text", "pg_get_constraintdef(oid, bool) text", "pg_get_viewdef(oid) text", "pg_get_viewdef(oid, bool) text", "pg_get_userbyid(oid) text",
 		"pg_sequence_parameters(oid) record", "pg_get_serial_sequence(text, text) text", "pg_get_functiondef(oid) text", "pg_get_function_result(oid) text", "pg_get_function_arguments(oid) text",
-		"pg_get_function_identity_arguments(oid) text", "pg_get_partkeydef(oid) text", "pg_get_statisticsobjdef_columns(oid) text",
+		"pg_get_function_identity_arguments(oid) text", "pg_get_function_sqlbody(oid) text", "pg_get_function_arg_default(oid, int) text", "pg_get_partkeydef(oid) text", "pg_get_statisticsobjdef_columns(oid) text",
 		"obj_description(oid) text", "obj_description(oid, text) text", "col_description(oid, int) text", "shobj_description(oid, text) text",
 		"pg_table_is_visible(oid) bool", "pg_type_is_visible(oid) bool", "pg_function_is_visible(oid) bool", "pg_operator_is_visible(oid) bool", "pg_collation_is_visible(oid) bool",
 		"pg_opclass_is_visible(oid) bool", "pg_opfamily_is_visible(oid) bool", "pg_statistics_obj_is_visible(oid) bool", "pg_ts_config_is_visible(oid) bool", "pg_ts_dict_is_visible(oid) bool",

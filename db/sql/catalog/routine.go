@@ -70,6 +70,17 @@ func (p Param) IsInput() bool { return p.Mode != ParamOut && p.Mode != ParamTabl
 // IsOutput reports whether the parameter is part of the result.
 func (p Param) IsOutput() bool { return p.Mode != ParamIn && p.Mode != ParamVariadic }
 
+// Element returns the type of the separate arguments of a VARIADIC parameter.
+func (p Param) Element() *types.Type {
+	switch p.Type.OID {
+	case types.OIDAnyArray:
+		return types.Pseudo("anyelement")
+	case types.OIDAnyCompatibleArray:
+		return types.Pseudo("anycompatible")
+	}
+	return p.Type.Elem
+}
+
 // Inputs returns the input parameters, whose types identify the routine among those of its name.
 func (r *Routine) Inputs() []Param {
 	return slices.DeleteFunc(slices.Clone(r.Params), func(p Param) bool { return !p.IsInput() })

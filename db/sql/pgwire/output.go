@@ -223,7 +223,7 @@ func response(e *sqlstate.Error) *pgproto3.ErrorResponse {
 	return &pgproto3.ErrorResponse{
 		Code: string(e.Code), Message: e.Message, Detail: e.Detail, Hint: e.Hint, Position: int32(e.Position),
 		SchemaName: e.Schema, TableName: e.Table, ColumnName: e.Column, DataTypeName: e.DataType, ConstraintName: e.Constraint,
-		Where: e.Context,
+		Where: e.Context, Routine: e.Routine,
 	}
 }
 

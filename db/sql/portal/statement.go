@@ -173,5 +173,7 @@ func CheckColumns(described, cols []Column) error {
 }
 
 func errResultChanged() error {
-	return sqlstate.New(sqlstate.FeatureNotSupported, "cached plan must not change result type").WithHint("The schema has changed: prepare the statement again.")
+	err := sqlstate.New(sqlstate.FeatureNotSupported, "cached plan must not change result type").WithHint("The schema has changed: prepare the statement again.")
+	err.Routine = "RevalidateCachedQuery" // asyncpg and postgres.js prepare again only if they see this
+	return err
 }

@@ -321,12 +321,16 @@ func Apply(c *Context, o *Overload, args []types.Datum) (types.Datum, error) {
 // castDatum converts one value. Names of tables and functions as regclass and the like are the catalog's to know.
 func castDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 	if e.Typ.OID == types.OIDRegType {
-		if r, err := types.Cast(d, e.X.Type(), e.Typ, nil, e.Kind); err == nil {
-			return r, nil // a built-in type
+		r, err := types.Cast(d, e.X.Type(), e.Typ, nil, e.Kind)
+		if oid, ok := r.(types.OID); ok && err == nil {
+			if oid.Name != "" || c == nil || c.Session == nil {
+				return r, nil // a built-in type
+			}
+			d = r
 		}
 	}
 	if e.Typ.Family == types.OIDFamily && e.Typ.OID != types.OIDOID && c != nil && c.Session != nil {
-		if s, ok := d.(types.String); ok && !numeric(string(s)) || !ok && d.Family() != types.StringFamily && e.Typ.OID != types.OIDRegType {
+		if s, ok := d.(types.String); ok && !numeric(string(s)) || !ok && d.Family() != types.StringFamily {
 			return c.Session.Catalog("cast_"+e.Typ.Internal(), []types.Datum{d})
 		}
 	}

@@ -245,6 +245,12 @@ func castVolatility(from, to *types.Type) Volatility {
 		return t.Family == types.TimestampFamily || t.Family == types.DateFamily || t.Family == types.IntervalFamily || t.Family == types.TimeFamily
 	}
 	text := func(t *types.Type) bool { return t.Family == types.StringFamily || t.Family == types.CITextFamily }
+	if text(from) && slices.ContainsFunc(to.Fields, func(field *types.Type) bool { return castVolatility(from, field) == Stable }) {
+		return Stable
+	}
+	if to.Family == types.OIDFamily && to.OID != types.OIDOID && to.OID != from.OID { // the catalog has the name
+		return Stable
+	}
 	if from.Family != to.Family && (zoned(from) || zoned(to)) || text(from) && dated(to) || text(to) && (dated(from) || from.Family == types.BytesFamily) {
 		return Stable
 	}

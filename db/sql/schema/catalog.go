@@ -252,13 +252,13 @@ func (c *Catalog) Type(schema, typ string) (*catalog.Enum, error) {
 	if o == nil || o.Enum == nil {
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "type %q does not exist", written(tree.TableName{Schema: schema, Table: typ}))
 	}
-	return o.Enum, nil
+	return c.snap.linkedType(o.Enum), nil
 }
 
 // TypeByID implements catalog.Reader.
 func (c *Catalog) TypeByID(id catalog.ID) (*catalog.Enum, error) {
 	if o := c.snap.objects[id]; o != nil && o.Enum != nil && !o.Enum.Dropped {
-		return o.Enum, nil
+		return c.snap.linkedType(o.Enum), nil
 	}
 	return nil, sqlstate.New(sqlstate.UndefinedObject, "type with ID %d does not exist", id)
 }
@@ -318,11 +318,7 @@ func (c *Catalog) Tables(db catalog.ID) []*catalog.Table {
 
 // Enums are the enums of a database (0: of all), by ID.
 func (c *Catalog) Enums(db catalog.ID) []*catalog.Enum {
-	var all []*catalog.Enum
-	for _, o := range c.snap.sorted(func(o *object) bool { return o.Enum != nil && (db == 0 || o.Enum.Database == db) }) {
-		all = append(all, o.Enum)
-	}
-	return all
+	return slices.DeleteFunc(c.Types(db), func(u *catalog.UserType) bool { return !u.IsEnum() })
 }
 
 // Roles are all users and roles, by name.

@@ -112,10 +112,10 @@ func (s *snapshot) linkedRoutine(r *catalog.Routine) *catalog.Routine {
 }
 
 func (s *snapshot) currentType(t *types.Type) *types.Type {
-	if t.Elem != nil && t.Elem.CompositeID() != 0 {
-		return types.ArrayOf(s.currentType(t.Elem))
-	}
-	if o := s.objects[catalog.ID(t.CompositeID())]; o != nil && o.Table != nil {
+	if o := s.objects[catalog.ID(t.UserID())]; o != nil && o.Table != nil {
+		if t.IsUserArray() {
+			return types.ArrayOf(o.Table.RowType())
+		}
 		return o.Table.RowType()
 	}
 	return s.linked(t)

@@ -10,11 +10,9 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
 
@@ -318,8 +316,8 @@ func get(t env.Task, tx *kv.TxnHandle, k keys.Key, v any) (found bool, err error
 	return true, json.Unmarshal(got.Bytes, v)
 }
 
-// link gives the columns of new tables the types of enums as their descriptors have them. Who changes an enum lists
-// the tables that use it as changed.
+// link gives the columns of new tables the current definitions of their user-defined types. A statement
+// that changes a type also saves the tables that use it.
 func (s *snapshot) link(ids []catalog.ID) {
 	for _, id := range ids {
 		if o := s.objects[id]; o != nil && o.Table != nil {
@@ -328,16 +326,4 @@ func (s *snapshot) link(ids []catalog.ID) {
 			}
 		}
 	}
-}
-
-func (s *snapshot) linked(t *types.Type) *types.Type {
-	switch {
-	case t != nil && t.Family == types.EnumFamily:
-		if o := s.objects[catalog.ID(t.TypeID)]; o != nil && o.Enum != nil {
-			return build.EnumType(o.Enum)
-		}
-	case t != nil && t.Family == types.ArrayFamily && t.Elem != nil && t.Elem.Family == types.EnumFamily:
-		return types.ArrayOf(s.linked(t.Elem))
-	}
-	return t
 }

@@ -76,7 +76,7 @@ type object struct {
 	Database *catalog.Database
 	Schema   *catalog.Schema
 	Table    *catalog.Table
-	Enum     *catalog.Enum
+	Enum     *catalog.UserType // of any kind; the name of the field is stored
 	Routine  *catalog.Routine
 }
 

@@ -24,6 +24,7 @@ type Error struct {
 	DataType   string
 	Constraint string
 	Context    string // the calls of routines that were active, one a line, the innermost first
+	Routine    string // PostgreSQL's function that reports this error, where drivers act on its name
 	Severity   string // of a notice, such as INFO; empty: NOTICE if Code is Successful, else WARNING
 	Cause      error  // what failed below SQL, for people who look into the database; not sent to clients
 }

@@ -101,6 +101,9 @@ func ArrayOf(elem *Type) *Type {
 	if elem.Family == ArrayFamily {
 		return elem
 	}
+	if id, _ := SplitUserOID(elem.OID); id != 0 {
+		return &Type{Family: ArrayFamily, OID: UserArrayOID(id), Elem: elem}
+	}
 	return &Type{Family: ArrayFamily, OID: arrayOIDs[elem.OID], Elem: elem}
 }
 

@@ -39,9 +39,6 @@ func Pseudo(name string) *Type {
 	return nil
 }
 
-// userOIDs is added to the ID of a descriptor to make the OID of its type.
-const userOIDs = 100000
-
 // CompositeOf returns the named row type of a table or composite type. It is equivalent to every
 // tuple type with equivalent fields.
 func CompositeOf(name string, id uint64, fields []*Type, labels []string) *Type {

@@ -46,5 +46,9 @@ type Type struct {
 	TypeID    uint64   // of enums: the descriptor
 	LabelIDs  []uint32 // of enums: what is stored of each label, ascending
 
+	// DomainID is the descriptor of the domain that a declaration has named; all other fields are those
+	// of its base type. Equal ignores it: a domain only matters where a value is converted to it.
+	DomainID uint64
+
 	PrecisionSet bool // a precision of 0 was asked for: TIMESTAMP(0)
 }

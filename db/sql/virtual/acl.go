@@ -21,7 +21,7 @@ var defaultPrivileges = map[string][2]string{
 
 var privilegeLetters = map[rune]catalog.Privileges{
 	'a': catalog.Insert, 'r': catalog.Select, 'w': catalog.Update, 'd': catalog.Delete, 'D': catalog.Truncate,
-	'x': catalog.References, 't': catalog.Trigger, 'U': catalog.Usage, 'C': catalog.Create,
+	'x': catalog.References, 't': catalog.Trigger, 'U': catalog.Usage, 'C': catalog.Create, 'X': catalog.Execute,
 }
 
 func aclItem(grantee, privileges, grantor string) string {
@@ -50,10 +50,7 @@ func aclDefault(s *Source, a []types.Datum) (types.Datum, error) {
 // acl returns the access control list of an object of a type of acldefault. It is NULL if only the
 // owner has privileges, and without the PostgreSQL dialect.
 func (s *Source) acl(h *catalog.Header, kind string) types.Datum {
-	owner := h.Owner
-	if owner == schema.Admin { // as in fillOwners
-		owner = schema.Root
-	}
+	owner := aclOwner(h)
 	all := defaultPrivileges[kind][0]
 	items := []types.Datum{types.String(aclItem(owner, all, owner))}
 	for _, g := range h.Grants {
@@ -74,6 +71,28 @@ func (s *Source) acl(h *catalog.Header, kind string) types.Datum {
 		return nil
 	}
 	return types.NewArray(types.StringType, items)
+}
+
+// publicACL is acl for routines and types, on which PUBLIC has the only privilege by default.
+func (s *Source) publicACL(h *catalog.Header, kind string) types.Datum {
+	list, ok := s.acl(h, kind).(*types.Array)
+	switch owner := tree.Quote(aclOwner(h)); {
+	case !s.postgres():
+		return nil
+	case !ok:
+		return types.NewArray(types.StringType, []types.Datum{types.String(owner + "=" + defaultPrivileges[kind][0] + "/" + owner)})
+	case len(list.Items) == 2 && list.Items[1] == types.String(aclItem("public", defaultPrivileges[kind][1], aclOwner(h))):
+		return nil
+	}
+	return list
+}
+
+// aclOwner returns the owner of an object as fillOwners shows it.
+func aclOwner(h *catalog.Header) string {
+	if h.Owner == schema.Admin {
+		return schema.Root
+	}
+	return h.Owner
 }
 
 func (s *Source) relationACL(t *catalog.Table) types.Datum {

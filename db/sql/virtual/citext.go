@@ -26,14 +26,6 @@ func (s *Source) citextName(t *types.Type) string {
 	return t.String()
 }
 
-// typeSchema returns udt_schema of information_schema.columns.
-func (s *Source) typeSchema(t *types.Type) string {
-	if in := s.citextSchema(); in != nil && isCIText(t) {
-		return in.Name
-	}
-	return pgCatalog
-}
-
 // citextDependencies adds the rows of pg_depend that make the types members of their extension, so
 // that pg_dump does not try to define them.
 func citextDependencies(w *writer) {

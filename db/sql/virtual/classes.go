@@ -122,6 +122,8 @@ var classes = []*definition{
 	{schema: pgCatalog, name: "pg_description", columns: `objoid oid, classoid oid, objsubid int4=0, description text`, rows: func(w *writer) {
 		extensionComments(w)
 		triggerComments(w)
+		routineComments(w)
+		typeComments(w)
 		class := Tables{}.Table(pgCatalog, "pg_class").ID
 		for _, t := range w.stored() {
 			if t.Comment != "" {
@@ -171,6 +173,7 @@ func referenced(to *catalog.Table, f *catalog.ForeignKey) *catalog.Index {
 }
 
 func pgClass(w *writer) {
+	compositeClasses(w)
 	prefix := accessMethod("prefix")
 	for _, t := range w.relations() {
 		am := uint32(0)
@@ -181,7 +184,7 @@ func pgClass(w *writer) {
 		if t.Temporary {
 			persistence = "t"
 		}
-		w.add("oid", t.ID, "relname", t.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "relam", am, "relhasindex", len(w.indexesOf(t.Table)) > 0, "relpersistence", persistence,
+		w.add("oid", t.ID, "relname", t.Name, "relnamespace", t.schemaID, "relowner", roleOID(t.Owner), "reltype", w.rowTypeOID(t.Table), "relam", am, "relhasindex", len(w.indexesOf(t.Table)) > 0, "relpersistence", persistence,
 			"relacl", w.relationACL(t.Table), "relistemp", t.Temporary, "relkind", kindLetter(t.Table), "relnatts", len(w.columnsOf(t.Table)), "relchecks", len(t.Checks), "relhaspkey", len(t.Indexes) > 0 && t.Kind == catalog.TableKind,
 			"relhastriggers", len(t.ForeignKeys)+len(t.References)+len(t.Triggers) > 0, "relrowsecurity", t.RowSecurity) // PostgreSQL keeps them by triggers, and psql looks for them only then
 		for _, x := range w.indexesOf(t.Table) {
@@ -232,6 +235,9 @@ func alignment(t *types.Type) string {
 
 // modifier is the atttypmod of a type.
 func modifier(t *types.Type) int {
+	if t.DomainID != 0 { // the modifiers are part of the domain
+		return -1
+	}
 	switch t.OID {
 	case types.OIDVarchar, types.OIDBPChar:
 		if t.Width > 0 {
@@ -269,6 +275,11 @@ func pgAttribute(w *writer) {
 		}
 		w.add("attrelid", relation, "attname", c.Name, "atttypid", w.typeOID(c.Type), "attlen", size(c.Type), "attstorage", storage(c.Type), "attalign", alignment(c.Type), "attstattarget", -1, "attnum", number, "attnotnull", c.NotNull,
 			"atthasdef", c.Default != "" && (c.Identity == "" || !w.postgres()) || c.Computed != "", "attidentity", identity, "attgenerated", generated, "atttypmod", modifier(c.Type), "attcollation", collationOf(c.Type))
+	}
+	for _, u := range w.userTypes() {
+		for i, a := range u.Attributes {
+			column(u.ID, catalog.ColumnID(i+1), &catalog.Column{Name: a.Name, Type: a.Type})
+		}
 	}
 	for _, t := range w.relations() {
 		columns := w.columnsOf(t.Table)
@@ -332,8 +343,11 @@ func pgDepend(w *writer) {
 	id := func(name string) catalog.ID { return Tables{}.Table(pgCatalog, name).ID }
 	class := id("pg_class")
 	citextDependencies(w)
+	routineDependencies(w)
+	typeDependencies(w)
 	for _, t := range w.stored() {
 		triggerDependencies(w, t.Table)
+		expressionDependencies(w, t.Table)
 		if s := t.Sequence; s != nil && s.OwnerTable != 0 {
 			kind := "a"
 			if owner, err := w.Catalog.TableByID(s.OwnerTable); err == nil {
@@ -357,13 +371,11 @@ func pgDepend(w *writer) {
 					w.add("classid", id("pg_attrdef"), "objid", constraintOID(t.Table, "default "+c.Name), "refclassid", class, "refobjid", seq, "deptype", "n")
 				}
 			}
-			if elem := cmp.Or(c.Type.Elem, c.Type); elem.Family == types.EnumFamily {
-				w.add("classid", class, "objid", t.ID, "objsubid", c.ID, "refclassid", id("pg_type"), "refobjid", elem.OID, "deptype", "n")
-			}
+			w.dependOnType(address{"pg_class", uint32(t.ID), c.ID}, c.Type)
 		}
 		if t.View != nil && w.postgres() {
 			for _, used := range t.View.DependsOn {
-				w.add("classid", class, "objid", t.ID, "refclassid", class, "refobjid", used, "deptype", "n")
+				w.depend(address{class: "pg_class", oid: uint32(t.ID)}, w.addressOf(used), "n")
 			}
 		}
 	}
@@ -381,6 +393,7 @@ func numbers(columns []catalog.ColumnID) []int {
 var actionLetters = map[catalog.Action]string{catalog.NoAction: "a", catalog.Restrict: "r", catalog.Cascade: "c", catalog.SetNull: "n", catalog.SetDefault: "d"}
 
 func pgConstraint(w *writer) {
+	domainConstraints(w)
 	for _, t := range w.stored() {
 		for _, c := range w.constraints(t.Table) {
 			row := []any{"oid", constraintOID(t.Table, c.name), "conname", c.name, "connamespace", t.schemaID, "contype", c.letter, "convalidated", c.valid, "conrelid", t.ID,

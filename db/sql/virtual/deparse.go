@@ -20,6 +20,24 @@ import (
 type deparser struct {
 	source *Source
 	table  *catalog.Table
+	domain bool // the only column of table is the VALUE of a domain
+}
+
+// stored returns a stored expression whose result is converted to a type, which may be nil. Only the
+// PostgreSQL dialect rewrites it.
+func (d *deparser) stored(text string, result *types.Type) string {
+	if !d.source.postgres() || text == "" {
+		return text
+	}
+	x, err := parser.ParseExpr(text)
+	if err != nil {
+		return text
+	}
+	out := d.expr(x)
+	if out.literal == nil {
+		return out.text
+	}
+	return d.coerce(out, result)
 }
 
 // deparsed is the text of an expression.
@@ -41,6 +59,9 @@ func (d *deparser) expr(x tree.Expr) deparsed {
 	case *tree.NullLit:
 		return deparsed{text: "NULL", typ: types.UnknownType}
 	case *tree.ColumnRef:
+		if d.domain {
+			return deparsed{text: "VALUE", typ: d.table.Columns[0].Type}
+		}
 		if c := d.table.ColumnNamed(x.Parts[len(x.Parts)-1]); c != nil {
 			return deparsed{text: rowQualifier(x.Parts) + tree.Quote(c.Name), typ: c.Type}
 		}
@@ -187,7 +208,7 @@ func (d *deparser) cast(x tree.Expr, t *types.Type) deparsed {
 	switch {
 	case in.literal != nil && t.OID == types.OIDRegClass:
 		return deparsed{text: d.coerce(in, t), typ: t}
-	case in.typ != nil && types.Equal(in.typ, t):
+	case in.typ != nil && types.Equal(in.typ, t) && !t.HasDomain():
 		return in
 	case in.literal != nil, isA[*tree.NullLit](x), isA[*tree.ArrayLit](x):
 		return deparsed{text: in.text + "::" + d.source.typeName(t), typ: t}
@@ -305,22 +326,4 @@ func (d *deparser) call(x *tree.Func) deparsed {
 		texts[i] = d.coerce(a, params[i])
 	}
 	return deparsed{text: name + "(" + strings.Join(texts, ", ") + ")", typ: result}
-}
-
-// typeName returns the name of a type. That of an enum has its schema unless the search path finds it.
-func (s *Source) typeName(t *types.Type) string {
-	if isCIText(t) {
-		return s.citextName(t)
-	}
-	if t.Family == types.ArrayFamily && t.Elem != nil && t.Elem.Family == types.EnumFamily {
-		return s.typeName(t.Elem) + "[]"
-	}
-	e, err := s.Catalog.TypeByID(catalog.ID(t.TypeID))
-	if t.Family != types.EnumFamily || err != nil {
-		return t.String()
-	}
-	if found, err := s.Catalog.Type("", e.Name); err == nil && found.ID == e.ID {
-		return tree.Quote(e.Name)
-	}
-	return tree.Quote(s.Catalog.FullName(&catalog.Table{Schema: e.Schema}).Schema) + "." + tree.Quote(e.Name)
 }

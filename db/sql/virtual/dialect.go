@@ -52,19 +52,7 @@ func (s *Source) expression(t *catalog.Table, text string) string {
 
 // columnExpression is expression for the default or the generation expression of c.
 func (s *Source) columnExpression(t *catalog.Table, c *catalog.Column, text string) string {
-	if !s.postgres() || text == "" {
-		return text
-	}
-	x, err := parser.ParseExpr(text)
-	if err != nil {
-		return text
-	}
-	d := deparser{source: s, table: t}
-	out := d.expr(x)
-	if out.literal == nil {
-		return out.text
-	}
-	return d.coerce(out, c.Type)
+	return (&deparser{source: s, table: t}).stored(text, c.Type)
 }
 
 // defaultOf returns the default of a column. PostgreSQL's identity columns have none.
@@ -149,16 +137,6 @@ func (w *writer) fillOwners() {
 		}
 	}
 }
-
-// typeOID returns the OID of a type in the catalogs. An array of an enum has one only there.
-func (s *Source) typeOID(t *types.Type) uint32 {
-	if s.postgres() && t.Elem != nil && t.Elem.Family == types.EnumFamily {
-		return enumArrayOID(t.Elem)
-	}
-	return t.OID
-}
-
-func enumArrayOID(enum *types.Type) uint32 { return 1<<28 | enum.OID }
 
 // viewQuery returns the query of a view as pg_dump needs it: with the view's column names and a semicolon.
 func (s *Source) viewQuery(t *catalog.Table) string {

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
@@ -55,7 +54,7 @@ var functions map[string]function
 
 func init() {
 	functions = lookups()
-	for _, what := range []string{"type", "function", "operator", "collation", "opclass", "opfamily", "statistics_obj", "ts_config", "ts_dict", "ts_parser", "ts_template", "conversion"} {
+	for _, what := range []string{"operator", "collation", "opclass", "opfamily", "statistics_obj", "ts_config", "ts_dict", "ts_parser", "ts_template", "conversion"} {
 		functions["pg_"+what+"_is_visible"] = always(types.Bool(true))
 	}
 }
@@ -71,8 +70,10 @@ func lookups() map[string]function {
 		"pg_size_pretty": func(_ *Source, a []types.Datum) (types.Datum, error) {
 			return types.String(pretty(int64(a[0].(types.Int)))), nil
 		},
-		"pg_get_function_result": ofProcedure(resultOf), "pg_get_function_arguments": ofProcedure((*procedure).arguments),
-		"pg_get_function_identity_arguments": ofProcedure((*procedure).arguments), "pg_get_functiondef": always(nil),
+		"pg_get_function_result": ofRoutine(routineResult, ofProcedure(resultOf)), "pg_get_function_arguments": ofRoutine(routineArguments, ofProcedure((*procedure).arguments)),
+		"pg_get_function_identity_arguments": ofRoutine(routineIdentity, ofProcedure((*procedure).arguments)), "pg_get_functiondef": ofRoutine(routineDefinition, nil),
+		"pg_get_function_sqlbody": ofRoutine(standardBody, nil), "pg_get_function_arg_default": argumentDefault,
+		"pg_function_is_visible": ofRoutine(routineVisible, always(types.Bool(true))), "pg_type_is_visible": typeVisible,
 		"pg_get_statisticsobjdef_columns": always(nil), "pg_table_size": always(types.Int(0)), "pg_relation_size": always(types.Int(0)), "pg_total_relation_size": always(types.Int(0)),
 		"pg_database_size": always(types.Int(0)), "pg_tablespace_location": always(types.String("")),
 		"pg_sequence_parameters": func(s *Source, a []types.Datum) (types.Datum, error) {
@@ -127,13 +128,8 @@ func formatType(s *Source, a []types.Datum) (types.Datum, error) {
 		if name := pseudoTypeNames[oidOf(a[0])]; name != "" {
 			return types.String(name), nil
 		}
-		for _, e := range s.enums() {
-			switch t := build.EnumType(e); oidOf(a[0]) {
-			case t.OID:
-				return types.String(s.typeName(t)), nil
-			case enumArrayOID(t):
-				return types.String(s.typeName(t) + "[]"), nil
-			}
+		if t := s.typeWithOID(oidOf(a[0])); t != nil {
+			return types.String(s.typeName(t)), nil
 		}
 		return types.String("???"), nil
 	}
@@ -209,6 +205,9 @@ func constraintDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 			}
 		}
 	}
+	if d := s.domainConstraintDefinition(oidOf(a[0])); d != nil {
+		return d, nil
+	}
 	return s.triggerConstraintDefinition(oidOf(a[0])), nil
 }
 
@@ -261,6 +260,14 @@ func objectComment(s *Source, a []types.Datum) (types.Datum, error) {
 	case x == nil && t != nil && t.Comment != "":
 		return types.String(t.Comment), nil
 	}
+	if r := s.routine(oidOf(a[0])); r != nil && r.Comment != "" {
+		return types.String(r.Comment), nil
+	}
+	if id, array := types.SplitUserOID(oidOf(a[0])); id != 0 && !array {
+		if u, err := s.Catalog.TypeByID(catalog.ID(id)); err == nil && u.Comment != "" {
+			return types.String(u.Comment), nil
+		}
+	}
 	if _, g := s.findTrigger(oidOf(a[0])); g != nil && g.Comment != "" {
 		return types.String(g.Comment), nil
 	}
@@ -278,6 +285,9 @@ func columnComment(s *Source, a []types.Datum) (types.Datum, error) {
 
 // visible reports whether a table is found by its name alone.
 func visible(s *Source, a []types.Datum) (types.Datum, error) {
+	if u, err := s.Catalog.TypeByID(catalog.ID(oidOf(a[0]))); err == nil && u.Attributes != nil {
+		return typeVisible(s, []types.Datum{types.OID{ID: types.UserOID(uint64(u.ID))}})
+	}
 	t, _ := s.find(oidOf(a[0]))
 	if t == nil {
 		return nil, nil
@@ -330,7 +340,7 @@ func (s *Source) cast(to string, d types.Datum) (types.Datum, error) {
 			return nil, sqlstate.New(sqlstate.UndefinedObject, "role %q does not exist", string(text))
 		}
 	case "regproc", "regprocedure":
-		return s.castFunction(string(text), isText, oid)
+		return s.castRoutine(to, string(text), isText, oid)
 	}
 	return types.OID{ID: oid}, nil
 }
@@ -363,56 +373,6 @@ func (s *Source) castClass(text string, isText bool, oid uint32) (types.Datum, e
 		return types.OID{ID: oid, Name: s.relationName(t)}, nil
 	}
 	return types.OID{ID: oid, Name: t.Name}, nil
-}
-
-func (s *Source) castType(text string, isText bool, oid uint32) (types.Datum, error) {
-	if !isText {
-		if t := types.ByOID(oid); t != nil {
-			return types.OID{ID: oid, Name: t.String()}, nil
-		}
-		return types.OID{ID: oid, Name: pseudoTypeNames[oid]}, nil
-	}
-	n, err := parser.ParseType(text)
-	if err != nil {
-		return nil, err
-	}
-	parser.Ints{n}.SetWidth(s.Catalog.IntIs32Bits())
-	name := n.Name[len(n.Name)-1]
-	t := types.Named(name)
-	if name == citextExtension && s.citextSchema() != nil {
-		t = types.CITextType
-	}
-	for _, e := range s.enums() {
-		if t == nil && e.Name == name {
-			t = types.EnumOf(e.Name, uint64(e.ID), nil)
-		}
-	}
-	if t == nil {
-		return nil, sqlstate.New(sqlstate.UndefinedObject, "type %q does not exist", text)
-	}
-	if n.Dims > 0 {
-		t = types.ArrayOf(t)
-	}
-	return types.OID{ID: t.OID, Name: t.String()}, nil
-}
-
-// castFunction finds a function by name. Its OID is made of the name.
-func (s *Source) castFunction(text string, isText bool, oid uint32) (types.Datum, error) {
-	if !isText {
-		out := types.OID{ID: oid}
-		procedures(s.postgres(), func(at uint32, p *procedure) {
-			if at == oid {
-				out.Name = p.name
-			}
-		})
-		return out, nil
-	}
-	name, _, _ := strings.Cut(strings.ToLower(text), "(")
-	name = strings.TrimPrefix(strings.TrimSpace(name), "pg_catalog.")
-	if !slices.Contains(procedureNames(), name) && !slices.Contains([]string{"array_in", "array_out", "array_recv", "array_send"}, name) {
-		return nil, sqlstate.New(sqlstate.UndefinedFunction, "unknown function: %s()", name)
-	}
-	return types.OID{ID: functionOID(name), Name: name}, nil
 }
 
 func functionOID(name string) uint32 { return roleOID("function " + name) }

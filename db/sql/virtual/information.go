@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 
@@ -149,8 +150,8 @@ var informationTables = []*definition{
 	{schema: information, name: "character_sets", columns: "character_set_catalog text, character_set_schema text, character_set_name text!, character_repertoire text!, form_of_use text!, default_collate_name text", rows: func(w *writer) {
 		w.add("character_set_name", "UTF8", "character_repertoire", "UCS", "form_of_use", "UTF8", "default_collate_name", "default")
 	}},
-	{schema: information, name: "routines", columns: "specific_catalog text, specific_schema text, specific_name text, routine_catalog text, routine_schema text, routine_name text, routine_type text, data_type text, routine_definition text", rows: nothing},
-	{schema: information, name: "parameters", columns: "specific_catalog text, specific_schema text, specific_name text, ordinal_position int8, parameter_mode text, parameter_name text, data_type text", rows: nothing},
+	{schema: information, name: "routines", columns: routineColumns, rows: informationRoutines},
+	{schema: information, name: "parameters", columns: parameterColumns, rows: informationParameters},
 	{schema: information, name: "triggers", columns: `trigger_catalog text, trigger_schema text, trigger_name text, event_manipulation text, event_object_catalog text,
 		event_object_schema text, event_object_table text, action_order int4, action_condition text, action_statement text, action_orientation text, action_timing text,
 		action_reference_old_table text, action_reference_new_table text, action_reference_old_row text, action_reference_new_row text, created timestamptz`, rows: informationTriggers},
@@ -198,7 +199,7 @@ func columns(w *writer) {
 						"identity_minimum", text(s.Min), "identity_cycle", yes(s.Cycle))
 				}
 			}
-			w.add(append(row, sizes(c.Type)...)...)
+			w.add(slices.Concat(row, sizes(c.Type), w.domainColumns(c.Type))...)
 		}
 	}
 }
@@ -208,7 +209,7 @@ func dataType(t *types.Type) string {
 	switch {
 	case t.Family == types.ArrayFamily:
 		return "ARRAY"
-	case t.Family == types.EnumFamily, t.Family == types.CITextFamily:
+	case t.Family == types.EnumFamily, t.Family == types.CITextFamily, t.CompositeID() != 0:
 		return "USER-DEFINED"
 	}
 	if plain := types.ByOID(t.OID); plain != nil {

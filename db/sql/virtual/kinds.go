@@ -44,7 +44,8 @@ var kinds = []*definition{
 	}},
 	{schema: pgCatalog, name: "pg_proc", columns: `oid oid, proname name, pronamespace oid, proowner oid, prolang oid=12, procost float4, prorows float4, provariadic oid=0, protransform text, prokind "char"=f,
 		proisagg bool=f, proiswindow bool=f, prosecdef bool=f, proleakproof bool=f, proisstrict bool=f, proretset bool=f, provolatile "char", proparallel "char", pronargs int2, pronargdefaults int2=0,
-		prorettype oid, proargtypes oidvector, proallargtypes oid[], proargmodes text[], proargnames text[], proargdefaults text, protrftypes oid[], prosrc text, probin text, proconfig text[], proacl text[]`, rows: pgProc},
+		prorettype oid, proargtypes oidvector, proallargtypes oid[], proargmodes text[], proargnames text[], proargdefaults text, protrftypes oid[], prosrc text, probin text, proconfig text[], proacl text[],
+		prosupport regproc=0, prosqlbody text`, rows: pgProc},
 	{schema: pgCatalog, name: "pg_operator", columns: `oid oid, oprname name, oprnamespace oid, oprowner oid, oprkind "char", oprcanmerge bool, oprcanhash bool, oprleft oid, oprright oid, oprresult oid, oprcom oid, oprnegate oid,
 		oprcode regproc, oprrest regproc, oprjoin regproc`, rows: pgOperator},
 	{schema: pgCatalog, name: "pg_range", columns: `rngtypid oid, rngsubtype oid, rngmultitypid oid?, rngcollation oid, rngsubopc oid, rngcanonical regproc, rngsubdiff regproc`, rows: nothing},
@@ -125,11 +126,5 @@ func pgType(w *writer) {
 	for _, oid := range slices.Sorted(maps.Keys(pseudoTypeNames)) {
 		one(oid, pseudoTypeNames[oid], types.AnyType, "typtype", "p")
 	}
-	for _, e := range w.enums() {
-		t := types.EnumOf(e.Name, uint64(e.ID), nil)
-		one(t.OID, e.Name, t, "typnamespace", e.Schema, "typtype", "e", "typcategory", "E", "typarray", w.typeOID(types.ArrayOf(t)), "typowner", roleOID(e.Owner))
-		if array := types.ArrayOf(t); w.postgres() {
-			one(w.typeOID(array), "_"+e.Name, array, "typnamespace", e.Schema, "typelem", t.OID, "typowner", roleOID(e.Owner))
-		}
-	}
+	userTypeRows(w, one)
 }

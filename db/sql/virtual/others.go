@@ -69,7 +69,7 @@ var others = []*definition{
 	{schema: pgCatalog, name: "pg_extension", columns: "oid oid, extname name, extowner oid, extnamespace oid, extrelocatable bool, extversion text, extconfig oid[], extcondition text[]", rows: pgExtension},
 	{schema: pgCatalog, name: "pg_available_extensions", columns: "name name, default_version text, installed_version text, comment text", rows: pgAvailableExtensions},
 	empty("pg_conversion", "oid oid, conname name, connamespace oid, conowner oid, conforencoding int4, contoencoding int4, conproc oid, condefault bool"),
-	empty("pg_language", "oid oid, lanname name, lanowner oid, lanispl bool, lanpltrusted bool, lanplcallfoid oid, laninline oid, lanvalidator oid, lanacl text[]"),
+	{schema: pgCatalog, name: "pg_language", columns: "oid oid, lanname name, lanowner oid, lanispl bool, lanpltrusted bool, lanplcallfoid oid, laninline oid, lanvalidator oid, lanacl text[]", rows: pgLanguage},
 	empty("pg_event_trigger", `oid oid, evtname name, evtevent name, evtowner oid, evtfoid oid, evtenabled "char", evttags text[]`),
 	empty("pg_subscription", "oid oid, subdbid oid, subname name, subowner oid, subenabled bool, subbinary bool, substream bool, subtwophasestate text, subdisableonerr bool, subskiplsn text, subconninfo text, subslotname name, subsynccommit text, subpublications text[]"),
 	empty("pg_amop", `oid oid, amopfamily oid, amoplefttype oid, amoprighttype oid, amopstrategy int2, amoppurpose "char", amopopr oid, amopmethod oid, amopsortfamily oid`),

@@ -73,9 +73,12 @@ func (s *Source) privilege(what string, args []types.Datum) (types.Datum, error)
 			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized privilege type: %q", strings.TrimSpace(word))
 		}
 		p, err := schema.PrivilegesOf([]string{name})
+		if name == "EXECUTE" {
+			p, err = catalog.Execute, nil
+		}
 		switch {
 		case h == nil:
-		case err != nil: // EXECUTE
+		case err != nil:
 			found = true
 		case h == builtIn:
 			found = found || p&(catalog.Select|catalog.References|catalog.Usage) != 0 || what == "tablespace"
@@ -122,10 +125,10 @@ func (s *Source) thing(what string, args []types.Datum) (*catalog.Header, error)
 		}
 		code = sqlstate.InvalidSchemaName
 	case "function", "type":
-		if !named {
-			return builtIn, nil
+		d, err := s.cast(map[string]string{"function": "regprocedure", "type": "regtype"}[what], args[0])
+		if r := s.routine(oidOf(d)); r != nil && what == "function" {
+			return &r.Header, nil
 		}
-		_, err := s.cast(map[string]string{"function": "regprocedure", "type": "regtype"}[what], text)
 		return builtIn, err
 	case "tablespace":
 		if !named || text == "pg_default" {

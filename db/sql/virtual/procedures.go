@@ -47,11 +47,10 @@ func (p *procedure) arguments() string {
 
 // procedures calls fn for every built-in function.
 func procedures(postgres bool, fn func(oid uint32, p *procedure)) {
-	volatility := map[scalar.Volatility]string{scalar.Immutable: "i", scalar.Stable: "s", scalar.Volatile: "v"}
 	for _, n := range procedureNames() {
 		var all []procedure
 		for _, o := range slices.Concat(builtins.DialectFunctions(n, postgres), builtins.SpecialForms(n)) {
-			all = append(all, procedure{name: n, kind: "f", params: o.Params, result: o.Returns(o.Params), variadic: o.Variadic, strict: !o.NullArgs, volatile: volatility[o.Volatility]})
+			all = append(all, procedure{name: n, kind: "f", params: o.Params, result: o.Returns(o.Params), variadic: o.Variadic, strict: !o.NullArgs, volatile: volatilityLetters[o.Volatility]})
 		}
 		for _, a := range builtins.Aggregates(n) {
 			all = append(all, procedure{name: n, kind: "a", params: a.Params, result: a.Returns(a.Params), volatile: "i"})
@@ -95,6 +94,8 @@ const (
 
 var pseudoTypeNames = map[uint32]string{
 	oidAny: "any", oidAnyArray: "anyarray", oidAnyElement: "anyelement", oidAnyNonArray: "anynonarray", oidAnyEnum: "anyenum",
+	types.OIDTrigger: "trigger", types.OIDAnyCompatible: "anycompatible", types.OIDAnyCompatibleArray: "anycompatiblearray",
+	types.OIDAnyCompatibleNonArray: "anycompatiblenonarray",
 }
 
 // pseudo returns the OID of a type in a signature, which may be a pseudo-type.
@@ -102,6 +103,8 @@ func pseudo(t *types.Type) uint32 {
 	switch {
 	case t == nil || t == types.AnyElementType:
 		return oidAnyElement
+	case t.Family == types.AnyFamily && t.OID != 0:
+		return t.OID
 	case t.Family == types.ArrayFamily && t.Elem != nil && (t.Elem.Family == types.AnyFamily || t.Elem.Family == types.EnumFamily):
 		return oidAnyArray
 	case t.Family == types.AnyFamily && t.Name == "anynonarray":
@@ -141,6 +144,7 @@ func pgProc(w *writer) {
 		}
 		w.add(row...)
 	})
+	userProcedures(w)
 }
 
 // ofProcedure answers pg_get_function_result and its like; NULL if there is no such function.

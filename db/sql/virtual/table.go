@@ -84,7 +84,7 @@ var (
 
 // The functions that make rows refer to the tables: so these are filled in when all of them are there.
 func init() {
-	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables, privilegeTables, featureTables, triggerTables)
+	definitions, byName = define(classes, kinds, others, informationTables, internalTables, systemTables, privilegeTables, featureTables, triggerTables, typeTables)
 	byID = map[catalog.ID]*definition{}
 	for _, d := range definitions {
 		byID[d.table.ID] = d
