@@ -52,7 +52,7 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 		}
 	}
 	if r.Scenario.Outside == "" {
-		return nil, nil
+		return []harness.File{r.scriptFile()}, nil
 	}
 	recording, err := os.ReadFile(r.Scenario.Outside)
 	spec.SectionOf[*section](pinned).Outside = sessionFile

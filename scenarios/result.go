@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/checker/report"
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/sql/flow"
@@ -14,6 +15,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/workloads"
+	"simulacrum/workloads/repro"
 )
 
 // Result is all that a run gave.
@@ -42,9 +44,11 @@ type Result struct {
 	Skewed      bool            // clocks were out of bounds, where the database promises less
 	registers   checker.Options // under which the registers were judged
 	outcome     *harness.Outcome
-	replay      *Replay // nil unless a recorded session was replayed
-	costs       []*cost // of the operations, by id
-	differ      uint64  // the event in which replicas were found to differ; 0: they were not
+	replay      *Replay        // nil unless a recorded session was replayed
+	cases       []repro.Case   // wrong SQL results
+	script      *report.Script // set by Diagnose
+	costs       []*cost        // of the operations, by id
+	differ      uint64         // the event in which replicas were found to differ; 0: they were not
 }
 
 // LivenessChecks are the names of verdicts that concern progress, not safety.
@@ -68,6 +72,7 @@ func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
 	o.Deaths, o.Reporter = r.Deaths, reporter{r}
 	all := []checker.Verdict{x.unprovoked(r)}
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
+	defer func() { r.cases = x.sqlCases() }() // the workload's checks find them
 	if o.Cut {
 		return append(all, x.judgePrefix(r)...)
 	}

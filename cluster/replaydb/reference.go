@@ -1,6 +1,7 @@
 package replaydb
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -43,12 +44,12 @@ func optimizedPlans() []string {
 	return plans
 }
 
-// node is a session on a single-node cluster in a simulation of its own.
+// node is a session on a cluster in a simulation of its own.
 type node struct {
 	sim    *sim.Sim
 	env    env.Env
 	conn   *conn.Conn
-	format *types.Format
+	format *types.Format // nil: that of the session
 }
 
 func openNode(settings [][2]string) (serial.Session, error) {
@@ -99,7 +100,7 @@ func (n *node) Exec(sql string) (serial.Result, error) {
 	}
 	var results []serial.Result
 	task := n.env.Go("reference", func(t env.Task) {
-		out := &resultSink{format: n.format}
+		out := &resultSink{format: cmp.Or(n.format, n.conn.Format())}
 		results = out.finish(n.conn.Query(t, sql, out))
 	})
 	if err := n.runUntil(task.Done); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
+	"simulacrum/workloads/repro"
 )
 
 // Step is one operation of a batch: what to ask, what to record, and how to read
@@ -46,7 +47,13 @@ type Base struct {
 	rolledBack int      // transactions that their clients did not want
 
 	StatementsByCommit map[history.Timestamp][]string // SQL statements of committed transactions; looked up only
+
+	// WrongResults are the failures that -explain can try to reduce to a script. Check sets them.
+	WrongResults []repro.Case
 }
+
+// Cases returns WrongResults.
+func (b *Base) Cases() []repro.Case { return b.WrongResults }
 
 // Retries returns how often transactions have been restarted so far.
 func (b *Base) Retries() int { return b.retries }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/repro"
 )
 
 // bulkTable is a table with many rows, and a model of its contents.
@@ -123,7 +125,7 @@ func (b *bulkTable) read() {
 func (b *bulkTable) valid(sql string) Answer {
 	a := b.try(sql)
 	if a.Code != "" && a.Code != "53200" && !strings.HasPrefix(a.Code, "54") {
-		b.fail("a valid statement failed: %s %s", a.Code, a.Message)
+		b.fail(succeeds(a), "a valid statement failed: %s %s", a.Code, a.Message)
 	}
 	return a
 }
@@ -135,6 +137,6 @@ func (b *bulkTable) expect(sql string, numbers ...int) {
 		want = append(want, strconv.Itoa(n))
 	}
 	if got := b.valid(sql); !b.inconclusive {
-		b.same(got, Answer{Rows: [][]string{want}}, true, "the database against the model")
+		b.same(got, Answer{Rows: [][]string{want}, name: repro.Literal([]string{strings.Join(want, " | ")})}, true, "the database against the model")
 	}
 }

@@ -3,6 +3,8 @@ package queries
 import (
 	"fmt"
 	"strings"
+
+	"simulacrum/workloads/repro"
 )
 
 // Answer is the result of a statement: rows as text with NULL for a NULL, or an error.
@@ -10,6 +12,9 @@ type Answer struct {
 	Rows    [][]string
 	Code    string // the SQLSTATE; "" without an error
 	Message string
+
+	// name is how assertions refer to the answer.
+	name string
 }
 
 // Client runs statements one at a time. After an Answer with an error it must accept further
@@ -24,6 +29,12 @@ type Finding struct {
 	Schema []string // the statements that create and fill the tables
 	Asked  []string // the statements whose results disagree
 	Why    string
+
+	// failure restates the finding as an assertion, and comparison is the one that failed.
+	failure    repro.Failure
+	comparison Comparison
+	// unreduced is the finding before Generated reduced it, or nil.
+	unreduced *Finding
 }
 
 // String returns the finding as a script that starts with a comment.

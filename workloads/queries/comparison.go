@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
 
@@ -16,6 +17,8 @@ type Comparison struct {
 	Writes bool
 	// keeps is set if the first part is a write that is not rolled back.
 	keeps bool
+	// independent is set if the parts are statements that are judged one by one.
+	independent bool
 
 	// settings apply to all statements, so that every oracle sees unusual plans.
 	settings []setting
@@ -42,7 +45,7 @@ func (x Comparison) Run(c Client) (Result, error) {
 		return Result{}, r.err
 	}
 	if r.finding != nil {
-		r.finding.Oracle = x.Oracle
+		r.finding.Oracle, r.finding.comparison = x.Oracle, x
 	}
 	return Result{Finding: r.finding, Judged: !r.inconclusive, Written: r.written}, r.err
 }
@@ -53,29 +56,58 @@ func (x Comparison) Reduce(best *Finding, budget int, try func(Comparison) *Find
 	if x.keeps { // another run would start from other rows
 		return x, best
 	}
-	fails := func(smaller Comparison) bool {
-		budget--
+	x = x.simplify(func(smaller Comparison) (accepted, more bool) {
 		f := try(smaller)
-		if f == nil || f.kind() != best.kind() {
-			return false
+		if accepted = f != nil && f.kind() == best.kind(); accepted {
+			best = f
 		}
-		x, best = smaller, f
-		return true
+		budget--
+		return accepted, budget > 0
+	})
+	return x, best
+}
+
+// simplify calls accept with comparisons that have fewer settings or shorter statements, until more
+// is false. It returns the last one that was accepted.
+func (x Comparison) simplify(accept func(Comparison) (accepted, more bool)) Comparison {
+	more := true
+	try := func(smaller Comparison) (accepted bool) {
+		if accepted, more = accept(smaller); accepted {
+			x = smaller
+		}
+		return accepted
 	}
-	for i := len(x.settings) - 1; i >= 0; i-- {
+	for i := len(x.settings) - 1; i >= 0 && more; i-- {
 		smaller := x
 		smaller.settings = slices.Delete(slices.Clone(x.settings), i, i+1)
-		fails(smaller)
+		try(smaller)
 	}
-	for i := 0; i < len(x.parts) && budget > 0; i++ {
+	for i := 0; x.independent && len(x.parts) > 1 && i < len(x.parts) && more; i++ {
+		smaller := x
+		smaller.parts = x.parts[i : i+1]
+		try(smaller)
+	}
+	for i := 0; i < len(x.parts) && more; i++ {
 		smith.ReduceText(x.parts[i], func(sql string) (bool, bool) {
+			if x.keeps && returningClause(sql) != returningClause(x.parts[i]) { // it is compared with the table
+				return false, true
+			}
 			smaller := x
 			smaller.parts = slices.Clone(x.parts)
 			smaller.parts[i] = sql
-			return fails(smaller), budget > 0
+			accepted := try(smaller)
+			return accepted, more
 		})
 	}
-	return x, best
+	return x
+}
+
+// returningClause returns the text from the last RETURNING of a statement to its end, or "".
+func returningClause(sql string) string {
+	if i := strings.LastIndex(sql, " RETURNING "); i >= 0 {
+		return sql[i:]
+	}
+	return ""
 }
 
 // setting is a session variable with the value to test and the value to restore.
@@ -84,10 +116,13 @@ type setting struct{ name, value, normal string }
 // run is the state of a running comparison.
 type run struct {
 	client  Client
-	asked   []string
+	asked   []repro.Step
+	codes   []string // of the statements that failed
 	finding *Finding
 	err     error
 	written string
+	// depends is what the current check assumes about the schema.
+	depends repro.Dependency
 	// inconclusive is set once a generated statement has raised an error.
 	inconclusive bool
 }
@@ -97,13 +132,16 @@ func (r *run) exec(sql string) Answer {
 	if r.err != nil {
 		return Answer{Code: "08000"}
 	}
-	r.asked = append(r.asked, sql)
+	name := "step" + strconv.Itoa(len(r.asked))
+	r.asked = append(r.asked, repro.Step{SQL: sql, Name: name})
 	var a Answer
 	if a, r.err = r.client.Exec(sql); r.err != nil {
 		return Answer{Code: "08000"}
 	}
-	if strings.HasPrefix(a.Code, "XX") {
-		r.fail("%s %s", a.Code, a.Message)
+	if a.name = name; repro.IsInternal(a.Code) {
+		r.fail("", "%s %s", a.Code, a.Message)
+	} else if a.Code != "" {
+		r.codes = append(r.codes, a.Code)
 	}
 	return a
 }
@@ -139,18 +177,39 @@ func (r *run) rolledBack(f func()) {
 	r.try("ROLLBACK")
 }
 
-// fail records the first finding. The text before the first colon names its kind.
-func (r *run) fail(format string, args ...any) {
-	if r.finding == nil && r.err == nil {
-		r.finding = &Finding{Why: fmt.Sprintf(format, args...), Asked: slices.Clone(r.asked)}
+// fail records the first finding. assertion is the condition that was violated, in the syntax of
+// repro.Assert. The text before the first colon of the message names the finding's kind.
+func (r *run) fail(assertion, format string, args ...any) {
+	if r.finding != nil || r.err != nil {
+		return
 	}
+	f := &Finding{Why: fmt.Sprintf(format, args...)}
+	f.failure = repro.Failure{Kind: f.kind(), Why: f.Why, Steps: slices.Clone(r.asked), Assertion: assertion, Codes: slices.Clone(r.codes), Depends: r.depends}
+	if f.Internal() { // clients word the message differently
+		f.failure.Kind, f.failure.Depends = f.Why[:len(repro.Success)], repro.OnNothing
+	}
+	for _, step := range r.asked {
+		f.Asked = append(f.Asked, step.SQL)
+	}
+	r.finding = f
+}
+
+// succeeds returns the assertion that a statement does not fail.
+func succeeds(a Answer) string { return "code(" + a.name + ") = " + strconv.Quote(repro.Success) }
+
+// equality returns the assertion that two operands have the same rows.
+func equality(a, b string, ordered bool) string {
+	if ordered {
+		return a + " = " + b + " ordered"
+	}
+	return a + " = " + b
 }
 
 // agree compares the answers of two plans. Only errors that the data causes may depend on the plan.
 func (r *run) agree(a, b Answer, ordered bool, what string) {
 	violations := smith.ConstraintError(a.Code) && smith.ConstraintError(b.Code)
 	if a.Code != b.Code && !violations && !causedByData(a) && !causedByData(b) {
-		r.fail("SQLSTATE %q against %q: %s%s", a.Code, b.Code, a.Message, b.Message)
+		r.fail("code("+a.name+") = code("+b.name+")", "SQLSTATE %q against %q: %s%s", a.Code, b.Code, a.Message, b.Message)
 	}
 	r.same(a, b, ordered, what)
 }
@@ -163,11 +222,11 @@ func causedByData(a Answer) bool {
 // same compares the rows of two answers, unless one of them is an error.
 func (r *run) same(a, b Answer, ordered bool, what string) {
 	if a.Code == "" && b.Code == "" {
-		r.sameLines(lines(a.Rows, ordered), lines(b.Rows, ordered), what)
+		r.sameLines(equality(a.name, b.name, ordered), lines(a.Rows, ordered), lines(b.Rows, ordered), what)
 	}
 }
 
-func (r *run) sameLines(x, y []string, what string) {
+func (r *run) sameLines(assertion string, x, y []string, what string) {
 	if slices.Equal(x, y) {
 		return
 	}
@@ -181,30 +240,14 @@ func (r *run) sameLines(x, y []string, what string) {
 		}
 		return "missing"
 	}
-	r.fail("%s: %d and %d rows; row %d is %s and %s", what, len(x), len(y), i+1, at(x), at(y))
+	r.fail(assertion, "%s: %d and %d rows; row %d is %s and %s", what, len(x), len(y), i+1, at(x), at(y))
 }
 
 // lines returns each row as one string. The strings are sorted unless ordered is set.
 func lines(rows [][]string, ordered bool) []string {
-	out := make([]string, len(rows))
-	for i, r := range rows {
-		out[i] = strings.Join(r, " | ")
-	}
+	out := repro.Result{Rows: rows}.Lines()
 	if !ordered {
 		slices.Sort(out)
 	}
 	return out
-}
-
-// subtract returns the sorted multiset all without part, and the elements of part that all lacks.
-func subtract(all, part []string) (rest, missing []string) {
-	for _, line := range part {
-		i, found := slices.BinarySearch(all, line)
-		if rest, all = append(rest, all[:i]...), all[i:]; found {
-			all = all[1:]
-		} else {
-			missing = append(missing, line)
-		}
-	}
-	return append(rest, all...), missing
 }

@@ -75,7 +75,9 @@ func (g Generated) load(script []string) (Client, *Finding, error) {
 			return nil, nil, err
 		}
 		if a.Code != "" && !RowsRejected(sql, a.Code) {
-			return nil, &Finding{Oracle: "schema", Schema: script[:i], Asked: []string{sql}, Why: a.Code + " " + a.Message}, nil
+			f := SchemaFinding(sql, a.Code, a.Code+" "+a.Message)
+			f.Schema = script[:i]
+			return nil, f, nil
 		}
 	}
 	return c, nil, nil
@@ -97,6 +99,8 @@ func (g Generated) reduce(c Client, script []string, x Comparison, best *Finding
 		res, _ := x.Run(c) // an error is not the failure being reduced
 		return res.Finding
 	}
+	unreduced := *best
+	unreduced.Schema = script
 	x, best = x.Reduce(best, reduceBudget, func(x Comparison) *Finding { return try(c, x) })
 	script = smith.Reduce(script, reduceBudget, func(script []string) bool {
 		c, _, _ := g.load(script) // a script that does not load is not a reduction
@@ -110,6 +114,6 @@ func (g Generated) reduce(c Client, script []string, x Comparison, best *Finding
 		best = f
 		return true
 	})
-	best.Schema = script
+	best.Schema, best.unreduced = script, &unreduced
 	return best
 }

@@ -1,11 +1,13 @@
 package queries
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
 
@@ -51,7 +53,8 @@ func (s *Suite) partition() Comparison {
 		whole := r.try(query)
 		var union Answer
 		for _, where := range []string{p, "NOT " + p, p + " IS NULL"} {
-			union.Rows = append(union.Rows, r.try(query+" WHERE "+where).Rows...)
+			part := r.try(query + " WHERE " + where)
+			union.Rows, union.name = append(union.Rows, part.Rows...), strings.TrimPrefix(union.name+" + "+part.name, " + ")
 		}
 		if !r.inconclusive {
 			r.same(whole, union, false, "all rows against the parts")
@@ -126,10 +129,15 @@ func (s *Suite) limits() Comparison {
 				return
 			}
 			want := all.Rows[min(w.offset, len(all.Rows)):min(w.offset+w.count, len(all.Rows))]
+			slice := fmt.Sprintf("%s[%d:%d]", all.name, w.offset, w.offset+w.count)
 			if stillOrdered(q, parts[0]) {
-				r.sameLines(lines(want, true), lines(got.Rows, true), "a slice of all rows against LIMIT")
-			} else if _, foreign := subtract(lines(all.Rows, false), lines(got.Rows, false)); len(got.Rows) != len(want) || len(foreign) > 0 {
-				r.fail("LIMIT without an order: %d rows, want %d; not in the full result: %q", len(got.Rows), len(want), foreign)
+				r.sameLines(equality(slice, got.name, true), lines(want, true), lines(got.Rows, true), "a slice of all rows against LIMIT")
+			} else if _, foreign := repro.Subtract(lines(all.Rows, false), lines(got.Rows, false)); len(got.Rows) != len(want) || len(foreign) > 0 {
+				assertion := got.name + " in " + all.name
+				if len(got.Rows) != len(want) {
+					assertion = "count(" + got.name + ") = count(" + slice + ")"
+				}
+				r.fail(assertion, "LIMIT without an order: %d rows, want %d; not in the full result: %q", len(got.Rows), len(want), foreign)
 			}
 		}
 	}}
@@ -226,35 +234,21 @@ func (s *Suite) estimates() Comparison {
 	return Comparison{parts: []string{s.gen.Selection(t, 0), s.gen.Selection(t, 0)}, check: func(r *run, parts []string) {
 		query := "EXPLAIN (VERBOSE) SELECT * FROM " + t.FullName() + " AS x WHERE (" + parts[0] + ")"
 		for range 2 { // new statistics may arrive between two statements
-			loose, okLoose := estimated(r.try(query))
-			strict, okStrict := estimated(r.try(query + " AND (" + parts[1] + ")"))
+			loosePlan, strictPlan := r.try(query), r.try(query+" AND ("+parts[1]+")")
+			loose, okLoose := estimated(loosePlan)
+			strict, okStrict := estimated(strictPlan)
 			if !okLoose || !okStrict || strict <= float64(loose*1.01)+1 {
 				return
 			}
 			if again, _ := estimated(r.try(query)); again == loose {
-				r.fail("an additional condition raises the estimate: from %g to %g rows", loose, strict)
+				r.fail("estimate("+strictPlan.name+") <= estimate("+loosePlan.name+")", "an additional condition raises the estimate: from %g to %g rows", loose, strict)
 				return
 			}
 		}
 	}}
 }
 
-// estimated returns the first "rows N" in the output of EXPLAIN, which is the estimate of the root.
-func estimated(a Answer) (float64, bool) {
-	for _, row := range a.Rows {
-		_, rest, ok := strings.Cut(row[0], "rows ")
-		if !ok {
-			continue
-		}
-		n := strings.IndexFunc(rest, func(c rune) bool { return !strings.ContainsRune("0123456789.e+", c) })
-		if n < 0 {
-			n = len(rest)
-		}
-		f, err := strconv.ParseFloat(rest[:n], 64)
-		return f, err == nil
-	}
-	return 0, false
-}
+func estimated(plan Answer) (float64, bool) { return repro.EstimatedRows(lines(plan.Rows, true)) }
 
 // batchSize is the number of cheap statements in one comparison.
 const batchSize = 30
@@ -270,7 +264,7 @@ func (s *Suite) expressions() Comparison {
 	if !s.inMemory { // functions behave differently under these
 		session = [][]setting{nil, {{"dialect", "postgresql", "DEFAULT"}}, {{"timezone", "'America/New_York'", "DEFAULT"}}}[s.intN(3)]
 	}
-	return Comparison{settings: session, parts: batch, check: func(r *run, parts []string) {
+	return Comparison{settings: session, parts: batch, independent: true, check: func(r *run, parts []string) {
 		folded := make([]Answer, len(parts))
 		for i, sql := range parts {
 			folded[i] = r.exec(sql)
@@ -292,7 +286,7 @@ func (s *Suite) statements() Comparison {
 	for !s.inMemory && len(batch) < 6 {
 		batch = append(batch, g.Inspect().SQL)
 	}
-	return Comparison{Writes: true, parts: batch, check: func(r *run, parts []string) {
+	return Comparison{Writes: true, parts: batch, independent: true, check: func(r *run, parts []string) {
 		for _, sql := range parts {
 			r.exec(sql)
 		}

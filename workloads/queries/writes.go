@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
 
@@ -18,7 +19,7 @@ func (s *Suite) predicate() Comparison {
 		r.rolledBack(func() {
 			updated := r.try("UPDATE " + target + " SET " + set + where + " RETURNING " + list)
 			if smith.ConstraintError(updated.Code) {
-				r.fail("an UPDATE that changes no value violates a constraint: %s", updated.Message)
+				r.fail(succeeds(updated), "an UPDATE that changes no value violates a constraint: %s", updated.Message)
 			}
 			r.same(selected, updated, false, "SELECT against UPDATE")
 		})
@@ -70,30 +71,40 @@ func (s *Suite) effects() Comparison {
 		}
 		r.written = parts[0]
 		if after := r.try(dump); !r.inconclusive && !cascades {
-			r.checkEffect(parts[0], lines(before.Rows, false), lines(returned.Rows, false), lines(after.Rows, false))
+			r.checkEffect(parts[0], before, returned, after)
 		}
 		r.assert(audit)
 	}}
 }
 
 // checkEffect checks that a write changed the rows that it returned, and no others.
-func (r *run) checkEffect(sql string, before, returned, after []string) {
+func (r *run) checkEffect(sql string, old, result, current Answer) {
+	before, returned, after := lines(old.Rows, false), lines(result.Rows, false), lines(current.Rows, false)
 	verb, _, _ := strings.Cut(sql, " ")
 	if verb == "DELETE" {
-		r.sameLines(before, slices.Sorted(slices.Values(slices.Concat(returned, after))), "the rows before a DELETE against the deleted and remaining ones")
+		r.sameLines(old.name+" = "+result.name+" + "+current.name, before, slices.Sorted(slices.Values(slices.Concat(returned, after))), "the rows before a DELETE against the deleted and remaining ones")
 		return
 	}
-	untouched, lost := subtract(after, returned)
-	replaced, changed := subtract(before, untouched)
+	untouched, lost := repro.Subtract(after, returned)
+	replaced, changed := repro.Subtract(before, untouched)
 	switch {
 	case len(lost) > 0:
-		r.fail("the table lacks rows that a write returned: %q", lost)
+		r.fail(result.name+" in "+current.name, "the table lacks rows that a write returned: %q", lost)
 	case len(changed) > 0:
-		r.fail("a write stored rows that it did not return: %q", changed)
-	case verb == "UPDATE" && len(replaced) != len(returned), len(replaced) > len(returned),
-		verb == "INSERT" && !strings.Contains(sql, " DO UPDATE ") && len(replaced) > 0:
-		r.fail("a write replaced the wrong number of rows: it returned %d and removed %q", len(returned), replaced)
+		r.fail(current.name+" - "+result.name+" in "+old.name, "a write stored rows that it did not return: %q", changed)
 	}
+	var assertion string
+	switch {
+	case verb == "UPDATE" && len(replaced) != len(returned):
+		assertion = "count(" + old.name + ") = count(" + current.name + ")"
+	case len(replaced) > len(returned):
+		assertion = "count(" + old.name + ") <= count(" + current.name + ")"
+	case verb == "INSERT" && !strings.Contains(sql, " DO UPDATE ") && len(replaced) > 0:
+		assertion = old.name + " + " + result.name + " = " + current.name
+	default:
+		return
+	}
+	r.fail(assertion, "a write replaced the wrong number of rows: it returned %d and removed %q", len(returned), replaced)
 }
 
 // audit returns the assertions about t. Tables in memory have no index entries to compare.
@@ -116,13 +127,16 @@ func (r *run) assert(assertions []smith.Assertion) {
 		mark := len(r.asked)
 		got := r.try(a.SQL)
 		rows := lines(got.Rows, false)
+		if r.depends = repro.OnConstraints; a.Reference != "" {
+			r.depends = repro.OnNothing
+		}
 		switch {
 		case a.Reference != "":
 			r.same(got, r.try(a.Reference), false, a.Subject+" against the primary index")
 		case a.Distinct:
-			r.sameLines(rows, slices.Compact(slices.Clone(rows)), "duplicates in the "+a.Subject)
+			r.sameLines(got.name+" = distinct("+got.name+")", rows, slices.Compact(slices.Clone(rows)), "duplicates in the "+a.Subject)
 		case len(rows) > 0:
-			r.fail("a row violates a %s: %s", a.Subject, rows[0])
+			r.fail(got.name+" = empty", "a row violates a %s: %s", a.Subject, rows[0])
 		}
 		r.asked = r.asked[:mark] // a finding lists only the assertion that failed
 	}

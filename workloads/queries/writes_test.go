@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
 
@@ -24,11 +25,28 @@ func TestCheckEffect(t *testing.T) {
 		{"DELETE x", "a a b", "a", "a b", true},
 		{"DELETE x", "a a b", "a", "b", false},
 	} {
-		r := &run{}
-		r.checkEffect(c.sql, strings.Fields(c.before), strings.Fields(c.returned), strings.Fields(c.after))
+		r := &run{client: echo{}}
+		r.checkEffect(c.sql, r.try(c.before), r.try(c.returned), r.try(c.after))
 		if (r.finding == nil) != c.ok {
 			t.Errorf("%+v: got %v", c, r.finding)
 		}
+		checkAssertionFails(t, r.finding)
+	}
+}
+
+// checkAssertionFails checks that a finding's assertion is violated by the answers of echo.
+func checkAssertionFails(t *testing.T, f *Finding) {
+	t.Helper()
+	if f == nil {
+		return
+	}
+	results := map[string]repro.Result{}
+	for _, step := range f.failure.Steps {
+		a, _ := echo{}.Exec(step.SQL)
+		results[step.Name] = repro.Result{Rows: a.Rows}
+	}
+	if outcome, err := repro.Assert(f.failure.Assertion, results); err != nil || outcome.Failure == "" {
+		t.Errorf("%s: the assertion %q yields %+v, %v; want a failure", f.Why, f.failure.Assertion, outcome, err)
 	}
 }
 
@@ -58,6 +76,7 @@ func TestAssertions(t *testing.T) {
 		if r.assert([]smith.Assertion{c.Assertion}); (r.finding == nil) != c.ok {
 			t.Errorf("%+v: got %v", c, r.finding)
 		}
+		checkAssertionFails(t, r.finding)
 	}
 }
 

@@ -16,6 +16,7 @@ const visibilityMargin = 5 * time.Second
 
 // Check implements driver.Workload.
 func (w *Workload) Check(h *history.History, ctx driver.Context) []checker.Verdict {
+	w.WrongResults = nil
 	resolved, wrong := w.resolveOutcomes()
 	statements := checker.Verdict{Check: "statements", Valid: checker.OK, Summary: "no statement returned an internal error or a wrong outcome",
 		Counts: []checker.Count{{Name: "transactions", N: int64(len(w.attempts))}, {Name: "commits with a lost answer", N: int64(resolved)}}}
@@ -128,4 +129,8 @@ func (w *Workload) report(v *checker.Verdict, m *serial.Mismatch) {
 		v.Details = append(v.Details, "Reference: "+m.Want.String())
 	}
 	v.Details = append(v.Details, w.log.Script(m, w.reference, w.builtIn))
+	if c, ok := w.log.Case(m, w.reference); ok {
+		c.Check = v.Check
+		w.WrongResults = append(w.WrongResults, c)
+	}
 }

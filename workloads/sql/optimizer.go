@@ -1,12 +1,15 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
+	"strconv"
 	"time"
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/queries"
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
 
@@ -20,7 +23,9 @@ type memoryDatabases interface {
 // only to read the catalog.
 func newOptimizer() job {
 	var l *language
-	return job{steps: 12, noun: "schema", step: func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
+	var region string
+	var batchRows int
+	return job{steps: 12, noun: "schema", cluster: func() *repro.Cluster { return clusterLike(region, batchRows) }, step: func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
 		databases, ok := c.KV.(memoryDatabases)
 		if !ok {
 			return nil, 0, errors.New("the workload needs clients with databases in memory")
@@ -31,14 +36,31 @@ func newOptimizer() job {
 			}
 		}
 		g := queries.Generated{Catalog: l.catalog, Rules: l.rules, Comparisons: 70, Generator: smith.Options{Seed: c.Rand.Uint64()}}
-		region, batchRows := "", []int{0, 1, 2, 3, 5, 16}[c.Rand.IntN(6)]
+		region, batchRows = "", []int{0, 1, 2, 3, 5, 16}[c.Rand.IntN(6)]
 		if c.Rand.IntN(3) == 0 {
-			g.Generator.Regions = []string{"east", "west", "north"}
+			g.Generator.Regions = memoryRegions
 			region = g.Generator.Regions[c.Rand.IntN(3)]
 		}
 		g.Open = func() (queries.Client, error) { return yielding{t, databases.OpenInMemory(region, batchRows)}, nil }
 		return g.Run()
 	}}
+}
+
+// memoryRegions are those of a multi-region database in memory.
+var memoryRegions = []string{"east", "west", "north"}
+
+// clusterLike returns a cluster with the regions and the batches of a database in memory.
+func clusterLike(region string, batchRows int) *repro.Cluster {
+	c := &repro.Cluster{Regions: []repro.Region{{Name: cmp.Or(region, "us-east"), Zones: 1}}}
+	for _, other := range memoryRegions {
+		if region != "" && other != region {
+			c.Regions = append(c.Regions, repro.Region{Name: other, Zones: 1})
+		}
+	}
+	if batchRows > 0 {
+		c.Knobs = []repro.Knob{{Name: "sql.batch.rows", Value: strconv.Itoa(batchRows)}}
+	}
+	return c
 }
 
 // yielding sleeps before each statement, so that the simulator's watchdog for tasks that never

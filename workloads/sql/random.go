@@ -34,10 +34,18 @@ type random struct {
 	audited     int // the tables of the last schema that the final audit has checked
 	auditor     claim
 
-	findings []string
-	firstOp  []int // the operation of the first finding
+	findings []finding
 	hangs    []string
 	failed   bool // a comparison has failed, so the tables must stay as they are
+}
+
+// finding is a failed comparison, and where it ran.
+type finding struct {
+	*queries.Finding
+	schema *generatedSchema
+	op     *history.Op
+	// reduced has shorter statements, or is the same.
+	reduced *queries.Finding
 }
 
 // Kinds of work besides the comparisons.
@@ -95,24 +103,24 @@ func (w *random) Once(t env.Task, c *driver.Client) driver.Outcome {
 	case chooseAnyOracle:
 		return w.compare(t, c, s, s.ChooseOracle(c.Rand))
 	case chooseChange:
-		return w.change(t, c, s)
+		sql := s.DML(c.Rand)
+		return w.CountIfOK(kindChange, w.change(t, c, s, []history.Action{w.tableWrite()}, sql))
 	case chooseSplit:
-		return w.CountIfOK(kindSplit, w.ExecImplicit(t, c, nil, nil, s.Split(c.Rand)))
+		return w.CountIfOK(kindSplit, w.change(t, c, s, nil, s.Split(c.Rand)))
 	case chooseStatistics:
-		return w.ExecImplicit(t, c, nil, nil, s.Statistics(c.Rand))
+		return w.change(t, c, s, nil, s.Statistics(c.Rand))
 	default:
 		return w.compare(t, c, s, queries.Oracles()[choice-firstOracle])
 	}
 }
 
-// change runs a write that commits by itself, which the comparisons never do.
-func (w *random) change(t env.Task, c *driver.Client, s *generatedSchema) driver.Outcome {
-	sql := s.DML(c.Rand)
-	out := w.ExecImplicit(t, c, []history.Action{w.tableWrite()}, nil, sql)
+// change runs a statement that commits by itself, which the comparisons never do.
+func (w *random) change(t env.Task, c *driver.Client, s *generatedSchema, writes []history.Action, sql string) driver.Outcome {
+	out := w.ExecImplicit(t, c, writes, nil, sql)
 	if out.OK() {
-		s.writes = append(s.writes, sql)
+		s.changes = append(s.changes, change{sql, out.Op})
 	}
-	return w.CountIfOK(kindChange, out)
+	return out
 }
 
 // tablesKey stands for all generated tables in the history.
@@ -148,23 +156,15 @@ func (w *random) compare(t env.Task, c *driver.Client, s *generatedSchema, oracl
 			}
 			return f
 		})
-		w.findings[first] = describe(s, out, found)
+		w.findings[first].reduced = found
 	}
 	return out
 }
 
 // report records a finding and returns its index.
 func (w *random) report(s *generatedSchema, out driver.Outcome, f *queries.Finding) int {
-	if len(w.findings) == 0 {
-		w.firstOp = []int{out.Op.ID}
-	}
-	w.failed, w.findings = true, append(w.findings, describe(s, out, f))
+	w.failed, w.findings = true, append(w.findings, finding{f, s, out.Op, f})
 	return len(w.findings) - 1
-}
-
-func describe(s *generatedSchema, out driver.Outcome, f *queries.Finding) string {
-	f.Schema = slices.Concat(s.script, s.writes)
-	return fmt.Sprintf("op %d of %s at %s: %s", out.Op.ID, out.Op.Client, out.Op.TS, f)
 }
 
 // transact runs a comparison in a transaction, and returns its finding if that is certain.
@@ -185,7 +185,7 @@ func (w *random) transact(t env.Task, c *driver.Client, s *generatedSchema, x qu
 		return err
 	})
 	if out.OK() && res.Written != "" && res.Finding == nil {
-		s.writes = append(s.writes, res.Written)
+		s.changes = append(s.changes, change{res.Written, out.Op})
 	}
 	if client != nil && client.timedOut != nil && len(w.timedOut) < maxTimeouts {
 		w.timedOut = append(w.timedOut, *client.timedOut)
@@ -234,7 +234,23 @@ func (w *random) Sweep(int) []driver.Step { return nil }
 func (w *random) Wants() []string { return driver.KindsOf(w.duties()) }
 
 func (w *random) Check(*history.History, driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "queries", Valid: checker.OK, Ops: w.firstOp, Details: slices.Concat(w.findings, w.hangs)}
+	v := checker.Verdict{Check: "queries", Valid: checker.OK}
+	w.WrongResults = nil
+	for i, f := range w.findings {
+		f.Schema = f.schema.stateBefore(f.op)
+		f.reduced.Schema = f.Schema
+		v.Details = append(v.Details, fmt.Sprintf("op %d of %s at %s: %s", f.op.ID, f.op.Client, f.op.TS, f.reduced))
+		if i == 0 {
+			v.Ops = []int{f.op.ID}
+		}
+		// The reduced statements may fail only with the rows and ranges of that moment.
+		for _, version := range slices.Compact([]*queries.Finding{f.reduced, f.Finding}) {
+			c := version.Case(v.Check)
+			c.Gateway = f.op.Gateway
+			w.WrongResults = append(w.WrongResults, c)
+		}
+	}
+	v.Details = append(v.Details, w.hangs...)
 	total := 0
 	for _, name := range queries.Oracles() {
 		total += w.Succeeded[name]

@@ -125,5 +125,5 @@ func (x timeout) hangs(t env.Task, c *driver.Client, b *driver.Base) bool {
 
 func describeHang(s *generatedSchema, x timeout) string {
 	return fmt.Sprint(&queries.Finding{Oracle: "hang", Why: "no answer within the client's time-out, also after the faults had healed",
-		Schema: slices.Concat(s.script, s.writes), Asked: append(slices.Clone(x.settings), x.sql)})
+		Schema: s.stateBefore(nil), Asked: append(slices.Clone(x.settings), x.sql)})
 }

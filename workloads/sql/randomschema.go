@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/queries"
@@ -58,8 +59,42 @@ type generatedSchema struct {
 	uncertain bool
 	ready     driver.Timestamp // the last commit of the set-up
 
-	script, writes []string // for reports
-	comparisons    int
+	// script and changes are the statements of the set-up and the later ones, for reports.
+	script      []string
+	changes     []change
+	comparisons int
+}
+
+// change is a committed statement that changed rows, ranges or statistics.
+type change struct {
+	sql string
+	op  *history.Op
+}
+
+// stateBefore returns the statements that lead to the state that an operation saw, or to the final
+// state if it is nil. Statements whose outcome the client never learned are missing.
+func (s *generatedSchema) stateBefore(op *history.Op) []string {
+	changes := slices.DeleteFunc(slices.Clone(s.changes), func(c change) bool {
+		if op == nil || c.op == op {
+			return op != nil
+		}
+		if op.TS.IsZero() || c.op.TS.IsZero() {
+			return c.op.Return > op.Return
+		}
+		return c.op.TS.Compare(op.TS) > 0
+	})
+	// Splits and statistics may have no timestamp. They go last, where they see all rows.
+	slices.SortStableFunc(changes, func(a, b change) int {
+		if a.op.TS.IsZero() != b.op.TS.IsZero() {
+			return b.op.TS.Compare(a.op.TS)
+		}
+		return a.op.TS.Compare(b.op.TS)
+	})
+	script := slices.Clone(s.script)
+	for _, c := range changes {
+		script = append(script, c.sql)
+	}
+	return script
 }
 
 // Setup creates the first schema. It resumes where an earlier attempt failed.
@@ -113,7 +148,7 @@ func (w *random) generateSchema(c *driver.Client) *generatedSchema {
 	for _, sql := range s.Spread() {
 		s.pending = append(s.pending, []string{sql})
 	}
-	s.script = slices.Concat(w.regionScript(), s.Schema())
+	s.script = w.regionScript()
 	return s
 }
 
@@ -149,6 +184,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 	creates := strings.HasPrefix(step[0], "CREATE") && !strings.HasPrefix(step[0], "CREATE STATISTICS")
 	switch {
 	case err == nil:
+		s.script = append(s.script, step...)
 		if s.ready.Less(res.Commit) {
 			s.ready = res.Commit
 		}
@@ -156,6 +192,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 		// An earlier attempt has committed, and it included all statements of this step. Its timestamp
 		// may still be in the future, where only writers see it, and a failed transaction does not wait
 		// for that time. A schema change that commits after it does.
+		s.script = append(s.script, step...)
 		barrier := fmt.Sprintf("CREATE TABLE IF NOT EXISTS barrier_%d (k INT PRIMARY KEY)", op.ID)
 		s.pending = slices.Insert(s.pending, 1, []string{barrier})
 	case len(step) > 1:
@@ -168,7 +205,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 		}
 	case queries.RowsRejected(step[0], code), strings.Contains(step[0], " SPLIT AT ") && smith.DataError(code):
 	default:
-		w.report(s, driver.Outcome{Op: op}, &queries.Finding{Oracle: "schema", Asked: step, Why: strings.ReplaceAll(err.Error(), "\n", ": ")})
+		w.report(s, driver.Outcome{Op: op}, queries.SchemaFinding(step[0], code, strings.ReplaceAll(err.Error(), "\n", ": ")))
 		return nil
 	}
 	if s.pending, s.failures = s.pending[1:], 0; len(s.pending) == 0 {

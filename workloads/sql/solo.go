@@ -10,6 +10,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/queries"
+	"simulacrum/workloads/repro"
 )
 
 // job is a fixed amount of work that needs only one client at a time.
@@ -19,6 +20,9 @@ type job struct {
 	// step returns a finding or nil, and the number of comparisons that it judged.
 	step func(t env.Task, c *driver.Client) (*queries.Finding, int, error)
 	noun string // names a step
+	// cluster returns a cluster that resembles the database of the last step. It is nil if steps
+	// use the cluster of the run.
+	cluster func() *repro.Cluster
 }
 
 // soloScript runs a job. The other clients only probe whether the cluster is available.
@@ -27,6 +31,7 @@ type soloScript struct {
 	worker       claim
 	done, judged int
 	finding      *queries.Finding
+	foundAt      int64 // the time of the finding
 }
 
 // solo is the workload of a soloScript. Its clients never conflict, so it has its own vacuity check.
@@ -48,6 +53,13 @@ func (w *solo) BelowQuota(*history.History) bool { return w.script.unfinished() 
 // Check implements driver.Workload.
 func (w *solo) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	all := w.Transactional.Check(h, ctx)
+	if s := w.script; s.finding != nil {
+		c := s.finding.Case("queries")
+		if s.cluster != nil {
+			c.Cluster = s.cluster()
+		}
+		w.WrongResults = []repro.Case{c}
+	}
 	v := checker.Vacuity(h, nil)
 	if s := w.script; s.finding == nil && (s.unfinished() || s.judged == 0) {
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d of %s finished", s.done, checker.Plural(s.steps, s.noun))
@@ -66,7 +78,7 @@ func (s *soloScript) Once(t env.Task, c *driver.Client) driver.Outcome {
 	}
 	found, judged, err := s.step(t, c)
 	if s.judged += judged; found != nil {
-		s.finding = found
+		s.finding, s.foundAt = found, c.Now()
 	} else if err == nil {
 		s.done++
 	}
@@ -81,7 +93,7 @@ func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
 	v := checker.Verdict{Check: "queries", Valid: checker.OK, Counts: []checker.Count{{Name: "comparisons", N: int64(s.judged)}},
 		Summary: fmt.Sprintf("%s on %s agreed", checker.Plural(s.judged, "comparison"), checker.Plural(s.done, s.noun))}
 	if s.finding != nil {
-		v.Details = []string{s.finding.String()}
+		v.Details, v.Since = []string{s.finding.String()}, s.foundAt
 		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(v.Details[0])
 	}
 	return []checker.Verdict{v}

@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/repro"
 )
 
 // spread has queries run in parts on all nodes that have rows. The answers of some are known: amounts move between accounts of a group, so that
@@ -17,6 +18,7 @@ type spread struct {
 	*random
 	wrong       []string
 	wrongOps    []int
+	wrongCases  []repro.Case
 	hasAccounts bool // a repeated Setup need not create them again
 }
 
@@ -26,6 +28,9 @@ const (
 	spreadGroups   = 8
 	spreadAmount   = 100
 )
+
+// knownAnswers is the name of the check.
+const knownAnswers = "known-answers"
 
 // Kinds of what is done to accounts.
 const (
@@ -40,17 +45,21 @@ func newDistributed(b *driver.Base) *spread {
 	return w
 }
 
-func (w *spread) Setup(t env.Task, c *driver.Client) error {
-	if w.hasAccounts {
-		return w.random.Setup(t, c)
-	}
-	err := w.ExecSetup(t, c, []string{
+func accountsSetup() []string {
+	return []string{
 		"SET CLUSTER SETTING sql.defaults.distsql = 'always'",
 		"DROP TABLE IF EXISTS accounts",
 		"CREATE TABLE accounts (id INT PRIMARY KEY, grp INT NOT NULL, amount INT NOT NULL, INDEX by_group (grp) STORING (amount))",
 		fmt.Sprintf("INSERT INTO accounts SELECT i, i %% %d, %d FROM generate_series(0, %d) AS g(i)", spreadGroups, spreadAmount, spreadAccounts-1),
 		"ALTER TABLE accounts SPLIT AT VALUES (80), (160)",
-	})
+	}
+}
+
+func (w *spread) Setup(t env.Task, c *driver.Client) error {
+	if w.hasAccounts {
+		return w.random.Setup(t, c)
+	}
+	err := w.ExecSetup(t, c, accountsSetup())
 	if err != nil {
 		return err
 	}
@@ -120,6 +129,9 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if what != 0 && out.OK() && got != q.rows {
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s at %s: %s gave %s, and must give %s", out.Op.ID, c.Name(), out.Op.TS, q.sql, got, q.rows))
 		w.wrongOps = append(w.wrongOps, out.Op.ID)
+		w.wrongCases = append(w.wrongCases, repro.Case{Check: knownAnswers, Gateway: out.Op.Gateway, Kind: repro.KindKnownAnswer,
+			Setups: [][]string{append(accountsSetup(), "ALTER TABLE accounts SCATTER", "SET distsql = always")},
+			Probe:  repro.KnownAnswer{SQL: q.sql, Lines: strings.Split(strings.ReplaceAll(q.rows, " ", " | "), ";")}})
 	}
 	return out
 }
@@ -135,12 +147,14 @@ func (w *spread) own() []driver.Requirement {
 func (w *spread) Wants() []string { return driver.KindsOf(w.own()) }
 
 func (w *spread) Check(h *history.History, x driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "known-answers", Valid: checker.OK, Details: w.wrong,
+	v := checker.Verdict{Check: knownAnswers, Valid: checker.OK, Details: w.wrong,
 		Counts: []checker.Count{{Name: kindKnown, N: int64(w.Succeeded[kindKnown])}, {Name: kindKnownOwn, N: int64(w.Succeeded[kindKnownOwn])}}}
 	v.Summary = fmt.Sprintf("%d queries returned their known result", w.Succeeded[kindKnown]+w.Succeeded[kindKnownOwn])
 	if len(w.wrong) > 0 {
 		v.Valid, v.Summary = checker.Violation, "a query returned a wrong result: "+w.wrong[0]
 		v.Ops = w.wrongOps[:1]
 	}
-	return slices.Concat([]checker.Verdict{v}, w.random.Check(h, x))
+	all := slices.Concat([]checker.Verdict{v}, w.random.Check(h, x))
+	w.WrongResults = append(w.WrongResults, w.wrongCases...)
+	return all
 }

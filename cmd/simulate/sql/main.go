@@ -14,6 +14,7 @@ import (
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/watchdog"
+	"simulacrum/workloads/repro"
 )
 
 const usage = `usage: simulate sql [-scenario calm] [-nodes N] [-seed N] [-dialect NAME] [-e SQL] [FILE]
@@ -31,7 +32,7 @@ the same each time. With -at, the cluster is that of a stored run, replayed to t
   simulate sql -at T+12.3s simulate-out/default-1
   simulate sql -test ../shared/data/sql/logictest/*
 
-exit codes: 0 ok, 1 internal error, 2 usage, 3 a statement or a test failed
+exit codes: 0 ok, 1 internal error, 2 usage, 3 a statement, an assertion or a test failed
 
 `
 
@@ -88,7 +89,12 @@ func Main(c *output.Console, args []string) int {
 	case f.NArg() > 1 || f.NArg() == 1 && *text != "":
 		return c.End(0, &run.UsageError{What: "there is one script too many", Remedy: `in a script, \i FILE runs another one`})
 	}
-	return c.End(session(c, func(dog *watchdog.Watchdog) (*world, error) { return newWorld(r, dog) }, *text, f.Arg(0)))
+	return c.End(session(c, func(dog *watchdog.Watchdog, declared *repro.Cluster) (*world, error) {
+		if declared == nil {
+			return newWorld(r, dog)
+		}
+		return declaredWorld(f, *declared, *seed, dog)
+	}, *text, f.Arg(0)))
 }
 
 // replaySession checks the arguments of -at, and runs a session on the replayed run.
@@ -105,7 +111,12 @@ func replaySession(c *output.Console, f *flag.FlagSet, at sim.Time, text string)
 	if f.NArg() == 0 || f.NArg() > 2 || f.NArg() == 2 && text != "" {
 		return 0, &run.UsageError{What: "-at needs one run, and at most one script", Remedy: "write simulate sql -at T+12.3s [-e SQL] RUN [FILE], with the flags first"}
 	}
-	return session(c, func(dog *watchdog.Watchdog) (*world, error) { return replayWorld(f.Arg(0), at, dog) }, text, f.Arg(1))
+	return session(c, func(dog *watchdog.Watchdog, declared *repro.Cluster) (*world, error) {
+		if declared != nil {
+			return nil, &run.UsageError{What: "-at takes the cluster from the run", Remedy: "remove .cluster from the script"}
+		}
+		return replayWorld(f.Arg(0), at, dog)
+	}, text, f.Arg(1))
 }
 
 // maxNodes is how many nodes -nodes can ask for.
@@ -134,39 +145,39 @@ func resolve(name string, nodes int, seed uint64) (*scenarios.Resolved, error) {
 }
 
 // session runs a text, a file, standard input or a terminal.
-func session(c *output.Console, start func(*watchdog.Watchdog) (*world, error), text, file string) (int, error) {
+func session(c *output.Console, start func(*watchdog.Watchdog, *repro.Cluster) (*world, error), text, file string) (int, error) {
+	interactive := text == "" && file == "" && isTerminal(c.In)
 	if file != "" {
-		if _, err := os.Stat(file); err != nil {
+		all, err := os.ReadFile(file)
+		if err != nil {
 			return 0, &run.UsageError{What: err.Error()}
 		}
+		text = string(all)
+	} else if text == "" && !interactive {
+		all, err := io.ReadAll(c.In)
+		if err != nil {
+			return 0, err
+		}
+		text = string(all)
+	}
+	declared, text, err := repro.CutCluster(text)
+	if err != nil {
+		return 0, &run.UsageError{File: file, What: err.Error()}
 	}
 	var term tty
-	w, err := start(&watchdog.Watchdog{Stuck: term.exit})
+	w, err := start(&watchdog.Watchdog{Stuck: term.exit}, declared)
 	if err != nil {
 		return 0, err
 	}
 	defer w.close()
 	s := &shell{world: w, out: c.Out, said: map[hlc.Timestamp]string{}}
-	switch {
-	case text != "":
-		s.text(text)
-	case file != "":
-		if err := s.file(file); err != nil {
-			return 0, err
-		}
-	case isTerminal(c.In):
-		if err := s.interactive(c, &term); err != nil {
-			return 0, err
-		}
-		return run.ExitOK, nil
-	default:
-		all, err := io.ReadAll(c.In)
-		if err != nil {
-			return 0, err
-		}
-		s.text(string(all))
+	if interactive {
+		return run.ExitOK, s.interactive(c, &term)
 	}
-	if s.failed {
+	if file != "" {
+		s.depth = 1 // so that the files that it includes do not check invariants at their ends
+	}
+	if s.text(text); s.failed {
 		return run.ExitSafety, nil
 	}
 	return run.ExitOK, nil

@@ -30,6 +30,7 @@ type shell struct {
 	nextLine func() (line string, ok bool)
 	failed   bool // a statement has failed
 	quit     bool
+	checks   checks
 	depth    int // of files that include files
 	watched  []always.Invariant
 	said     map[hlc.Timestamp]string // statements of the session's commits; looked up only
@@ -114,6 +115,7 @@ func (s *shell) runWith(sql string, out *copySink) {
 		return
 	}
 	out.conn = s.world.conn
+	s.checks.observe(out)
 	err := s.world.query(sql, out)
 	if err != nil {
 		s.fail(sql, err)
@@ -143,7 +145,7 @@ func (s *shell) notice(n *sqlstate.Error) {
 
 // fail prints an error as psql does. If the node is gone, another one takes the next statement.
 func (s *shell) fail(sql string, err error) {
-	s.failed = true
+	s.failed = !s.checks.noteError(err) || s.failed
 	if errors.Is(err, errLost) {
 		fmt.Fprintf(s.out, "%s: %v\nWhat the last statement did is not known.\n", s.world.where(), err)
 		s.reconnect()

@@ -44,10 +44,15 @@ var errLost = errors.New("the server closed the connection unexpectedly")
 // newWorld starts the cluster of a scenario and waits until it serves. A nil watchdog ends the process
 // if a task never yields.
 func newWorld(r *scenarios.Resolved, dog *watchdog.Watchdog) (*world, error) {
+	return newWorldAt(r, 0, dog)
+}
+
+// newWorldAt is like newWorld, with the index of the first gateway.
+func newWorldAt(r *scenarios.Resolved, gateway int, dog *watchdog.Watchdog) (*world, error) {
 	w := &world{stage: scenarios.NewStage(r, scenarios.Options{}), interrupted: func() bool { return false }}
 	w.options.Defaults = r.Scenario.SessionDefaults()
 	stopWatchdog := dog.Watch(w.stage.Sim)
-	w.gateway, w.close = w.stage.Cluster.Nodes()[0], func() {
+	w.gateway, w.close = w.stage.Cluster.Nodes()[gateway], func() {
 		w.stage.Close()
 		stopWatchdog()
 	}

@@ -1,0 +1,72 @@
+package repro
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Result is the outcome of one statement.
+type Result struct {
+	// Rows holds the values as text, with NULL for a NULL.
+	Rows [][]string
+	// Affected is the number at the end of the command tag.
+	Affected int64
+	// Code is the SQLSTATE, or "" on success.
+	Code, Message string
+}
+
+// Lines returns each row as one string, in the form of an assertion's literals.
+func (r Result) Lines() []string {
+	lines := make([]string, len(r.Rows))
+	for i, row := range r.Rows {
+		lines[i] = strings.Join(row, " | ")
+	}
+	return lines
+}
+
+// Session is a connection to a new cluster. A panic or a hang is returned as an internal error.
+type Session interface {
+	Exec(sql string) Result
+	// Close discards the cluster.
+	Close()
+}
+
+// IsInternal reports whether a SQLSTATE is an internal error, which no script can tolerate.
+func IsInternal(code string) bool { return strings.HasPrefix(code, "XX") }
+
+// Tolerates reports whether a SQLSTATE starts with one of the prefixes and is no internal error.
+func Tolerates(prefixes []string, code string) bool {
+	return !IsInternal(code) && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
+}
+
+// Subtract returns the sorted multiset all without part, and the elements of part that all lacks.
+// Both arguments must be sorted.
+func Subtract(all, part []string) (rest, missing []string) {
+	for _, line := range part {
+		i, found := slices.BinarySearch(all, line)
+		if rest, all = append(rest, all[:i]...), all[i:]; found {
+			all = all[1:]
+		} else {
+			missing = append(missing, line)
+		}
+	}
+	return append(rest, all...), missing
+}
+
+// EstimatedRows returns the first "rows N" in the output of EXPLAIN, which is the root's estimate.
+func EstimatedRows(plan []string) (float64, bool) {
+	for _, line := range plan {
+		_, rest, ok := strings.Cut(line, "rows ")
+		if !ok {
+			continue
+		}
+		n := strings.IndexFunc(rest, func(c rune) bool { return !strings.ContainsRune("0123456789.e+", c) })
+		if n < 0 {
+			n = len(rest)
+		}
+		f, err := strconv.ParseFloat(rest[:n], 64)
+		return f, err == nil
+	}
+	return 0, false
+}

@@ -1,0 +1,118 @@
+package repro
+
+import (
+	"slices"
+	"strings"
+)
+
+// Plan is the output of EXPLAIN for a step of a script.
+type Plan struct {
+	// Step is the name of the step, or "" for the one that returns an internal error.
+	Step string
+	// Without is the rule that was turned off, if any.
+	Without string
+	Text    string
+}
+
+// setRulesOff starts the statement that turns optimizer rules off.
+const setRulesOff = "SET optimizer_rules_off = "
+
+func rulesOffStatement(rules []string) string {
+	return setRulesOff + "'" + strings.Join(rules, ",") + "'"
+}
+
+// disabledRules returns the rules that a statement turns off, and whether it sets that variable.
+func disabledRules(sql string) ([]string, bool) {
+	list, ok := strings.CutPrefix(sql, setRulesOff)
+	if !ok {
+		return nil, false
+	}
+	return strings.FieldsFunc(list, func(c rune) bool { return c == '\'' || c == ',' }), true
+}
+
+// withoutRules returns the script with further rules turned off in all its statements.
+func (s *Script) withoutRules(rules []string) *Script {
+	changed := *s
+	changed.Setup, changed.Steps = slices.Concat([]string{rulesOffStatement(rules)}, s.Setup), slices.Clone(s.Steps)
+	for i, step := range s.Steps {
+		if off, ok := disabledRules(step.SQL); ok {
+			changed.Steps[i].SQL = rulesOffStatement(append(off, rules...))
+		}
+	}
+	return &changed
+}
+
+// shortenRuleLists keeps only those rules turned off that the failure needs.
+func (r *reduction) shortenRuleLists(s *Script) {
+	for i := range s.Steps {
+		off, _ := disabledRules(s.Steps[i].SQL)
+		removeChunks(func() []string { return off }, func(fewer []string) bool {
+			changed := *s
+			changed.Steps = slices.Clone(s.Steps)
+			changed.Steps[i].SQL = rulesOffStatement(fewer)
+			if r.runScript(&changed).Failure == "" {
+				return false
+			}
+			off, s.Steps = fewer, changed.Steps
+			return true
+		})
+	}
+}
+
+// explain adds the rules and the plans to a reduction.
+func (r *reduction) explain(out *Reduction) {
+	s := out.Script
+	passesWithout := func(rules ...string) bool { return r.err == nil && r.runScript(s.withoutRules(rules)) == Outcome{} }
+	out.PassesUnoptimized = passesWithout(r.Rules...)
+	// Bisection would be faster, but misses a rule if the plan without a whole group is wrong too.
+	for _, rule := range r.Rules {
+		if r.expired = r.expired || !r.HasTime(); r.expired {
+			out.Rules, out.Complete = r.bisectRules(r.Rules, passesWithout), false
+			break
+		}
+		if passesWithout(rule) {
+			out.Rules = append(out.Rules, rule)
+		}
+	}
+	out.Plans = r.plans(s, "")
+	if len(out.Rules) > 0 && !slices.ContainsFunc(out.Plans, func(p Plan) bool { return p.Text != out.Plans[0].Text }) {
+		// There is only one plan so far, so the other one is that of the correct result.
+		if plans := r.plans(s.withoutRules(out.Rules[:1]), out.Rules[0]); len(plans) > 0 {
+			out.Plans = append(out.Plans, plans[len(plans)-1])
+		}
+	}
+}
+
+// bisectRules returns one rule without which the script passes, or nothing.
+func (r *reduction) bisectRules(rules []string, passesWithout func(...string) bool) []string {
+	switch half := len(rules) / 2; {
+	case len(rules) == 0 || !passesWithout(rules...):
+		return nil
+	case half == 0:
+		return rules
+	default:
+		if found := r.bisectRules(rules[:half], passesWithout); found != nil {
+			return found
+		}
+		return r.bisectRules(rules[half:], passesWithout)
+	}
+}
+
+// plans returns the plans of the steps that the assertion compares, each under its own settings.
+func (r *reduction) plans(s *Script, without string) (plans []Plan) {
+	r.withSession(s.Cluster, func(session Session) {
+		for _, sql := range s.Setup {
+			session.Exec(sql)
+		}
+		for i, step := range s.Steps {
+			compared := mentions(s.Assertion, step.Name) || s.Assertion == "" && i == len(s.Steps)-1
+			if compared && hasAnyPrefix(step.SQL, "SELECT", "WITH", "(", "VALUES", "TABLE", "INSERT", "UPSERT", "UPDATE", "DELETE", "EXECUTE") {
+				if plan := session.Exec("EXPLAIN " + step.SQL); plan.Code == "" && len(plan.Rows) > 0 {
+					plans = append(plans, Plan{step.Name, without, strings.Join(plan.Lines(), "\n")})
+				}
+			}
+			session.Exec(step.SQL)
+		}
+	})
+	return plans
+}
