@@ -20,8 +20,8 @@ type Scenario struct {
 
 	Duration Duration `toml:"duration"` // how long clients work
 	Settle   Duration `toml:"settle"`   // how long the final writes and reads may take after that
-	// Outside is the record of a live session, which is replayed: a file beside the scenario's. Without names connections (c4) and
-	// faults (#31007) of it that are left out.
+	// Outside is the record of a live session, which is replayed: a file beside the scenario's. Without names connections (c4),
+	// transactions (c4/7-19) and faults (#31007) of it that are left out.
 	Outside string   `toml:"outside,omitempty"`
 	Without []string `toml:"without,omitempty"`
 	// Always are SQL queries that hold at every commit of the run: all values that they give are true. See package always.

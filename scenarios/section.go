@@ -126,8 +126,8 @@ func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 // InitialRanges implements spec.RangeCounter. The first range holds the index of the others.
 func (c *section) InitialRanges() int { return 1 + c.Topology.Ranges }
 
-// Shrink implements shrink.Section. It leaves out connections and faults of a recorded session,
-// and runs of pgbench scripts.
+// Shrink implements shrink.Section. It leaves out runs of pgbench scripts, and of a recorded
+// session first connections and faults, then transactions.
 func (c *section) Shrink(try func(change func(*spec.Scenario)) bool) {
 	if c.Workload.Pgbench != nil {
 		shrinkScripts(try)
@@ -142,8 +142,18 @@ func (c *section) Shrink(try func(change func(*spec.Scenario)) bool) {
 	except := func(names []string) []string {
 		return slices.DeleteFunc(outside.Names(inputs), func(n string) bool { return slices.Contains(names, n) })
 	}
-	nemesis.Thin(except(c.Without), func(rest []string) bool {
-		return try(func(s *spec.Scenario) { spec.SectionOf[*section](s).Without = except(rest) })
+	without := c.Without
+	leaveOut := func(names []string) bool {
+		fails := try(func(s *spec.Scenario) { spec.SectionOf[*section](s).Without = nilIfEmpty(names) })
+		if fails {
+			without = names
+		}
+		return fails
+	}
+	transactions := slices.DeleteFunc(slices.Clone(without), func(name string) bool { return !outside.IsTransactionName(name) })
+	nemesis.Thin(except(without), func(rest []string) bool { return leaveOut(append(except(rest), transactions...)) })
+	nemesis.Thin(outside.Transactions(inputs, without), func(rest []outside.Transaction) bool {
+		return leaveOut(outside.WithOnly(inputs, without, rest))
 	})
 }
 
