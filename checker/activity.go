@@ -124,6 +124,10 @@ type FirstSuccess struct {
 	InVain int64
 	// At is virtual ns; history.Never when it never did.
 	At int64
+
+	// stalled is one more than the ID of the slowest operation before At, or 0 if the wait was
+	// within the bound.
+	stalled int
 }
 
 // Liveness asks whether, once all faults had healed at the virtual time healed,
@@ -141,7 +145,9 @@ func Liveness(healed, bound int64, firsts []FirstSuccess) Verdict {
 		if f.At != history.Never && f.InVain <= bound {
 			continue
 		}
-		late++
+		if late++; v.WrongOps == nil && f.stalled > 0 {
+			v.WrongOps = []int{f.stalled - 1}
+		}
 		if f.At == history.Never {
 			never++
 		}
@@ -185,6 +191,11 @@ func FirstSuccessByKey(h *history.History, healed, bound int64, keys []string) [
 		}
 		for _, s := range d.inVain(k, Window{healed, f.At}, bound/4) {
 			f.InVain = max(f.InVain, s.To-s.From)
+		}
+		if f.At == history.Never || f.InVain > bound {
+			if ops := d.slowest(k, Window{healed, f.At}); len(ops) > 0 {
+				f.stalled = ops[0] + 1
+			}
 		}
 		out = append(out, f)
 	}

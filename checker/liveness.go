@@ -62,7 +62,7 @@ func LivenessByKind(h *history.History, healed, bound, end int64) Verdict {
 	limit := fmt.Sprintf("%.1f s after healing at %s", float64(bound)/1e9, history.Clock(healed))
 	switch {
 	case len(l.failures) > 0:
-		v.Valid, v.Since = Violation, l.since
+		v.Valid, v.Since, v.WrongOps = Violation, l.since, l.stalled
 		v.Summary = fmt.Sprintf("no progress within %s: %s", limit, l.failures[0])
 		for _, f := range l.failures[:min(len(l.failures), maxDetails)] {
 			v.Details = append(v.Details, f+".")
@@ -81,6 +81,7 @@ func LivenessByKind(h *history.History, healed, bound, end int64) Verdict {
 // also grouped by kind and key together, so that reads of a key do not hide that its writes hang.
 func demandAfter(h *history.History, healed, end int64) (kinds, keys *Demand) {
 	kinds, keys = newDemand(), newDemand()
+	kinds.ops, keys.ops = h.Ops, h.Ops
 	lastCall := map[string]int64{}
 	for i := range h.Ops {
 		lastCall[h.Ops[i].Client] = max(lastCall[h.Ops[i].Client], h.Ops[i].Call)
@@ -124,6 +125,7 @@ type livenessCheck struct {
 
 	failures          []string
 	since             int64 // the start of the first failure
+	stalled           []int // its slowest operation
 	inconclusive      string
 	served            int // kinds
 	never, notRetried int64
@@ -188,7 +190,7 @@ func (l *livenessCheck) neverSucceeded(d *Demand, name string) {
 
 func (l *livenessCheck) fail(d *Demand, name string, since int64, text string) {
 	if len(l.failures) == 0 {
-		l.since = since
+		l.since, l.stalled = since, d.slowest(name, Window{since, since + l.bound + 1})
 	}
 	if len(d.served[name]) == 0 {
 		l.never++

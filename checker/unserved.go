@@ -28,7 +28,7 @@ func Unserved(d *Demand, x Excuses, bound int64) Verdict {
 			if s.To-s.From > bound && !told {
 				told = true
 				if late++; late == 1 {
-					v.Since = s.From
+					v.Since, v.WrongOps = s.From, d.slowest(key, s)
 				}
 				if len(v.Details) < maxDetails {
 					v.Details = append(v.Details, fmt.Sprintf("No request for key %s succeeded from %s to %s.", key, history.Clock(s.From), history.Clock(s.To)))

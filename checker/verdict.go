@@ -128,6 +128,8 @@ type Verdict struct {
 	// WrongOps are those of the first example whose results are wrong, if the check distinguishes
 	// them from the operations that are only context.
 	WrongOps []int `json:"-"`
+	// Waits describes, for a liveness violation, what the tasks involved wait for and who holds it.
+	Waits string `json:"waits,omitempty"`
 	// Figures are examples of a violation, the one to begin with first.
 	Figures []Figure `json:"figures,omitempty"`
 	// Confirmed says which evidence somebody other than the check has confirmed;

@@ -16,20 +16,21 @@ import (
 // Node is one database node: a machine, its disk, and the server that runs there
 // when one does.
 type Node struct {
-	cluster *Cluster
-	place   nemesis.Place
-	id      kv.NodeID // of the present disk
-	disks   int       // that were lost before it
-	joined  bool      // it is, or was, part of the cluster
-	began   kv.NodeID // who was started last
-	leaves  kv.NodeID // who was asked to leave: see Leaves
-	left    bool      // it was decommissioned permanently
-	rotten  kv.NodeID // whose disk has rotted: see Rotten
-	machine *world.Machine
-	server  *server.Server // nil while down or starting
-	kept    []held         // what it had when it went down
-	flows   flow.Total     // of incarnations that are gone
-	deaths  []string       // why each incarnation ended
+	cluster     *Cluster
+	place       nemesis.Place
+	id          kv.NodeID // of the present disk
+	disks       int       // that were lost before it
+	joined      bool      // it is, or was, part of the cluster
+	began       kv.NodeID // who was started last
+	leaves      kv.NodeID // who was asked to leave: see Leaves
+	left        bool      // it was decommissioned permanently
+	rotten      kv.NodeID // whose disk has rotted: see Rotten
+	machine     *world.Machine
+	server      *server.Server // nil while down or starting
+	kept        []held         // what it had when it went down
+	flows       flow.Total     // of incarnations that are gone
+	deaths      []string       // why each incarnation ended
+	deathEvents []uint64       // and in which event
 
 	encrypted bool // the node is started with store keys
 }
@@ -52,6 +53,9 @@ func (n *Node) Paused() bool { return n.machine.Paused() }
 // Deaths lists why each incarnation so far ended.
 func (n *Node) Deaths() []string { return n.deaths }
 
+// DeathEvents returns the event in which each of Deaths happened.
+func (n *Node) DeathEvents() []uint64 { return n.deathEvents }
+
 // start boots an incarnation on what is left of the disk.
 func (n *Node) start() {
 	n.began = n.id
@@ -66,7 +70,7 @@ func (n *Node) start() {
 		if n.Rotten() && FoundRot(why) {
 			why += BecauseOfRot
 		}
-		n.deaths = append(n.deaths, why)
+		n.deaths, n.deathEvents = append(n.deaths, why), append(n.deathEvents, n.cluster.sim.Events())
 	})
 	e.Go("boot", func(t env.Task) {
 		n.encrypted = storage.EncryptionRequired(e)

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,16 @@ func (x *run) deaths() []string {
 	return all
 }
 
+// deathEvent returns the event in which a node first exited for a reason.
+func (x *run) deathEvent(node, why string) uint64 {
+	for _, n := range x.cluster.Nodes() {
+		if i := slices.Index(n.Deaths(), why); i >= 0 && n.Name() == node {
+			return n.DeathEvents()[i]
+		}
+	}
+	return 0
+}
+
 // unprovoked asks whether nodes ended themselves although nothing was done to them that calls
 // for it. The nemesis starts them again, so that nobody else may notice.
 func (x *run) unprovoked(r *Result) checker.Verdict {
@@ -37,7 +48,7 @@ func (x *run) unprovoked(r *Result) checker.Verdict {
 			continue
 		}
 		if died++; !x.provoked(node, why, happened) {
-			v.Details = append(v.Details, d)
+			v.Details, v.Event = append(v.Details, d), cmp.Or(v.Event, x.deathEvent(node, why))
 		}
 	}
 	v.Counts = []checker.Count{{Name: "nodes that ended themselves", N: int64(died)}}

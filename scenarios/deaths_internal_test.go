@@ -44,6 +44,7 @@ func TestDeathsHaveCauses(t *testing.T) {
 	} {
 		x, r := happened(t, "calm", nil)
 		clear(x.Offsets)
+		x.cluster = &cluster.Cluster{}
 		x.Scenario.Faults.To = Duration(10 * time.Second)
 		plan, err := nemesis.ParsePlan(c.plan)
 		if err != nil {

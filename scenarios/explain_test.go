@@ -26,7 +26,7 @@ func TestExplain(t *testing.T) {
 	first := res.History.Ops[40].Call
 	res.Verdicts = []checker.Verdict{
 		{Check: "example", Valid: checker.Violation, Figures: []checker.Figure{{Ops: ops}}},
-		{Check: "unserved", Valid: checker.Violation, Since: first},
+		{Check: "since", Valid: checker.Violation, Since: first},
 		{Check: "known", Valid: checker.Violation, Event: 7},
 		{Check: "fine", Valid: checker.OK, Ops: ops},
 		{Check: "of the end", Valid: checker.Violation},

@@ -191,7 +191,7 @@ func (x *run) liveness(h *history.History) checker.Verdict {
 			continue
 		}
 		if v.Valid == checker.OK {
-			v.Valid, v.Summary = checker.Violation, what
+			v.Valid, v.Summary, v.WrongOps = checker.Violation, what, lastFailure(h, f.client)
 		}
 		v.Details = append(v.Details, what)
 	}
@@ -200,6 +200,22 @@ func (x *run) liveness(h *history.History) checker.Verdict {
 	}
 	v.Counts = append(v.Counts, checker.Count{Name: "slowest part at the end (ms)", N: slowest.Milliseconds()})
 	return v
+}
+
+// lastFailure returns the ID of a client's last operation that did not succeed, as a list of at
+// most one. It prefers one that has ended, since the run may have ended just after a call.
+func lastFailure(h *history.History, client string) (ids []int) {
+	for _, op := range slices.Backward(h.Ops) {
+		if op.Client != client || op.Outcome == history.OK {
+			continue
+		}
+		if op.Return != history.Never {
+			return []int{op.ID}
+		} else if ids == nil {
+			ids = []int{op.ID}
+		}
+	}
+	return ids
 }
 
 // unfinished says what was wrong with a client's final reads; "" if nothing was. That each

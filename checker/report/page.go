@@ -310,7 +310,7 @@ func (p *page) groupChecks() {
 // Unillustrated returns the checks that did not pass and have no example. The page shows their
 // details at the top, in place of an example.
 func (p *page) Unillustrated() []checkRow {
-	return slices.DeleteFunc(slices.Clone(p.Checks), func(c checkRow) bool { return len(c.Names) > 0 || len(c.Parts) == 0 })
+	return slices.DeleteFunc(slices.Clone(p.Checks), func(c checkRow) bool { return len(c.Names) > 0 || len(c.Parts) == 0 && c.Waits == "" })
 }
 
 func (p *page) facts(r *Report) {

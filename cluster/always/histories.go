@@ -11,6 +11,7 @@ import (
 type Version struct {
 	Timestamp hlc.Timestamp
 	Value     []byte
+	Event     uint64 // in which a replica first applied the write
 }
 
 // Histories returns the committed values of each key in a span, oldest first. It omits deletions,
@@ -24,7 +25,7 @@ func (r *Record) Histories(span keys.Span) [][]Version {
 		var values []Version
 		for _, v := range x.versions {
 			if (!v.open || r.decided(x, &v)) && v.exists {
-				values = append(values, Version{v.ts, v.value})
+				values = append(values, Version{v.ts, v.value, v.event})
 			}
 		}
 		if len(values) > 0 {

@@ -16,6 +16,9 @@ type Schema struct {
 	made   map[catalog.ID][]published
 	uses   []use
 	tables map[plan.Version]*catalog.Table // looked up only
+
+	// Events, if set, returns the number of the event that is being executed.
+	Events func() uint64
 }
 
 var _ conn.SchemaObserver = (*Schema)(nil)
@@ -27,9 +30,10 @@ type published struct {
 }
 
 type use struct {
-	node string
-	at   hlc.Timestamp
-	of   plan.Version
+	node  string
+	at    hlc.Timestamp
+	of    plan.Version
+	event uint64
 }
 
 // NewSchema returns a Schema that has seen nothing.
@@ -42,9 +46,13 @@ func (s *Schema) Committed(node string, at hlc.Timestamp, used, made []plan.Vers
 	for _, v := range made {
 		s.made[v.ID] = append(s.made[v.ID], published{v.Version, at})
 	}
+	var event uint64
+	if s.Events != nil {
+		event = s.Events()
+	}
 	for _, v := range used {
 		if v.Version > 0 { // others are computed
-			s.uses = append(s.uses, use{node, at, v})
+			s.uses = append(s.uses, use{node, at, v, event})
 		}
 	}
 }
@@ -69,6 +77,9 @@ func (s *Schema) Verdict() checker.Verdict {
 			}
 		default:
 			v.Details = append(v.Details, fmt.Sprintf("%s committed at %s with version %d of descriptor %d, when version %d existed", u.node, u.at, u.of.Version, u.of.ID, newest))
+		}
+		if len(v.Details) > 0 && v.Event == 0 {
+			v.Event = u.event
 		}
 	}
 	v.Summary = fmt.Sprintf("all %d uses of descriptors were of the newest version or its predecessor; %d used the predecessor", len(s.uses), older)

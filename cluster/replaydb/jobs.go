@@ -1,6 +1,7 @@
 package replaydb
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -16,7 +17,8 @@ import (
 // jobStep is one committed version of a job's record.
 type jobStep struct {
 	*schema.Job
-	at hlc.Timestamp
+	at    hlc.Timestamp
+	event uint64
 }
 
 // jobSteps returns the steps of each schema change job, oldest first.
@@ -28,7 +30,7 @@ func (d *Database) jobSteps() [][]jobStep {
 		}
 		steps := make([]jobStep, len(versions))
 		for i, v := range versions {
-			steps[i] = jobStep{d.decodeJob(v), v.Timestamp}
+			steps[i] = jobStep{d.decodeJob(v), v.Timestamp, v.Event}
 		}
 		all = append(all, steps)
 	}
@@ -83,6 +85,7 @@ func (d *Database) AuditJobs() replay.Audit {
 		for i, s := range steps[1:] {
 			if problem := invalidTransition(steps[i].Job, s.Job); problem != "" {
 				a.Problems = append(a.Problems, fmt.Sprintf("job %d (%s) %s, at %s", s.ID, s.Text, problem, s.at))
+				a.Event = cmp.Or(a.Event, s.event)
 				break
 			}
 		}

@@ -33,7 +33,7 @@ func (d *Database) AuditStoredData() replay.Audit {
 	var history schema.History
 	current := map[catalog.ID]*catalog.Table{}
 	for len(versions) > 0 && len(a.Problems) == 0 {
-		at := versions[0].Timestamp
+		at, event := versions[0].Timestamp, versions[0].Event
 		var values [][]byte
 		for ; len(versions) > 0 && versions[0].Timestamp == at; versions = versions[1:] {
 			values = append(values, versions[0].Value)
@@ -45,6 +45,9 @@ func (d *Database) AuditStoredData() replay.Audit {
 		for _, t := range tables {
 			a.transition(current[t.ID], t, at)
 			current[t.ID] = t
+		}
+		if len(a.Problems) > 0 {
+			a.Event = event
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(current)) {

@@ -3,6 +3,7 @@ package concurrency
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -272,6 +273,43 @@ func (m *Manager) recycle(g *Guard) {
 
 // String lists the guards in order of arrival, for people.
 func (m *Manager) String() string {
+	var b strings.Builder
+	for _, g := range m.allGuards() {
+		b.WriteString(g.describe())
+		if g.waitingFor > 0 {
+			fmt.Fprintf(&b, " waits for %d", g.waitingFor)
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
+// Contention returns a line for each guard that holds latches which others wait for.
+func (m *Manager) Contention() (lines []string) {
+	for _, g := range m.allGuards() {
+		var waiters []string
+		for _, b := range slices.Compact(slices.Clone(g.blocked)) {
+			if !b.released {
+				waiters = append(waiters, fmt.Sprint("#", b.seq))
+			}
+		}
+		if len(waiters) > 0 && g.waitingFor == 0 {
+			lines = append(lines, fmt.Sprintf("held by %s, awaited by %s", g.describe(), strings.Join(waiters, " ")))
+		}
+	}
+	return lines
+}
+
+func (g *Guard) describe() string {
+	text := fmt.Sprint("#", g.seq)
+	for i := range g.latches {
+		text += fmt.Sprintf(" %s%s", g.latches[i].access, g.latches[i].span)
+	}
+	return text
+}
+
+// allGuards returns the guards that hold or wait, in order of arrival.
+func (m *Manager) allGuards() []*Guard {
 	var all []*Guard
 	seen := func(c *claim) {
 		at := len(all)
@@ -298,16 +336,5 @@ func (m *Manager) String() string {
 			return true
 		})
 	}
-	var b strings.Builder
-	for _, g := range all {
-		fmt.Fprintf(&b, "#%d", g.seq)
-		for i := range g.latches {
-			fmt.Fprintf(&b, " %s%s", g.latches[i].access, g.latches[i].span)
-		}
-		if g.waitingFor > 0 {
-			fmt.Fprintf(&b, " waits for %d", g.waitingFor)
-		}
-		b.WriteByte('\n')
-	}
-	return b.String()
+	return all
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"simulacrum/checker"
 	"simulacrum/sim"
@@ -17,12 +18,24 @@ func (o *Outcome) Explain() error {
 	}
 	for i := range o.Verdicts {
 		if v := &o.Verdicts[i]; v.Valid == checker.Violation && v.Event == 0 {
+			if slices.Contains(o.livenessChecks(), v.Check) && len(v.Ops) == 0 {
+				if op := o.stalledOperation(v); op != nil {
+					v.WrongOps = []int{op.ID}
+				}
+			}
 			if v.Event = o.EventOf(v); v.Event == 0 {
 				v.Event, o.unlocated = cmp.Or(o.StoppedAt, o.Events), append(o.unlocated, v.Check)
 			}
 		}
 	}
 	return err
+}
+
+func (o *Outcome) livenessChecks() []string {
+	if o.Setup == nil { // the caller has built the outcome
+		return nil
+	}
+	return o.Setup.LivenessChecks
 }
 
 // ExampleOps returns the ids of the operations in a violation's first example.

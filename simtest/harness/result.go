@@ -20,6 +20,9 @@ import (
 // It writes the run's folder if the request asks for that.
 func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
 	diverged := o.Explain()
+	if q.Out != "" && diverged == nil { // the trials of a shrinker have no folder, and need no description
+		diverged = o.describeHang()
+	}
 	out := Summarize(q, o)
 	if diverged != nil {
 		out.Difference = diverged.Error()
@@ -84,6 +87,7 @@ func (o *Outcome) addVerdicts(out *run.Result) {
 			Confirmed: v.Confirmed, Liveness: v.Check == sloCheck || slices.Contains(o.Setup.LivenessChecks, v.Check),
 		}
 		if v.Valid != checker.OK {
+			shown.Waits = v.Waits
 			shown.Details, shown.Event, shown.Unlocated = v.Details, v.Event, slices.Contains(o.unlocated, v.Check)
 		}
 		out.Verdicts = append(out.Verdicts, shown)

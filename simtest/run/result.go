@@ -111,6 +111,8 @@ type Verdict struct {
 	Confirmed string   `json:"confirmed,omitempty"` // the evidence that other code confirmed
 	Details   []string `json:"details,omitempty"`   // of a violation, the first example explained
 	Event     uint64   `json:"event,omitempty"`     // of a violation: in which the state first became wrong
+	// Waits describes, for a liveness violation, what the tasks involved wait for and who holds it.
+	Waits string `json:"waits,omitempty"`
 	// Unlocated is set if the check knows no operation or time, so that Event is only the end of
 	// the clients' work.
 	Unlocated bool `json:"unlocated,omitempty"`

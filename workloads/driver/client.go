@@ -39,6 +39,8 @@ type Base struct {
 	Malformed    []string       // answers that are wrong in themselves, in order of time
 	Succeeded    map[string]int // what succeeded, by kind
 
+	malformedOps []int // that of the first malformed answer, if it is known
+
 	// Of transactions.
 	values     int64    // the last value that was given out
 	wanted     []string // kinds that committed transactions must do in a run
@@ -76,6 +78,9 @@ func (b *Base) CountIfOK(kind string, o Outcome) Outcome {
 // values that nobody can have written.
 func (b *Base) reportMalformed(op *history.Op, format string, args ...any) {
 	const enough = 20
+	if len(b.Malformed) == 0 {
+		b.malformedOps = []int{op.ID}
+	}
 	if len(b.Malformed) < enough {
 		b.Malformed = append(b.Malformed, fmt.Sprintf("op %d of %s: ", op.ID, op.Client)+fmt.Sprintf(format, args...))
 	}

@@ -14,9 +14,10 @@ type Condition struct{ Description, Query string }
 // Conditions are asked for by clients, all at one timestamp.
 type Conditions struct {
 	*Base
-	asked  int
-	ended  bool     // asked for at the end
-	broken []string // with rows that break them
+	asked    int
+	ended    bool     // asked for at the end
+	broken   []string // with rows that break them
+	brokenAt uint64   // the event in which the first was found
 }
 
 func (p *Conditions) Evaluate(t env.Task, c *Client, all []Condition) error {
@@ -36,6 +37,9 @@ func (p *Conditions) Evaluate(t env.Task, c *Client, all []Condition) error {
 	})
 	if o.OK() {
 		p.asked, p.broken = p.asked+len(all), append(p.broken, broken...)
+		if len(broken) > 0 {
+			c.NoteEvent(&p.brokenAt)
+		}
 	}
 	return o.Err
 }
@@ -65,7 +69,7 @@ func (p *Conditions) Verdict(check string) checker.Verdict {
 		Counts: []checker.Count{{Name: "promises asked for", N: int64(p.asked)}}}
 	switch {
 	case len(p.broken) > 0:
-		v.Valid, v.Summary = checker.Violation, p.broken[0]
+		v.Valid, v.Summary, v.Event = checker.Violation, p.broken[0], p.brokenAt
 	case !p.ended:
 		v.Valid, v.Summary = checker.Unknown, "no client could read the tables at the end"
 	}

@@ -115,7 +115,7 @@ func (b *Base) WellFormed(h *history.History) checker.Verdict {
 		Summary: "all responses were well-formed",
 		Counts:  []checker.Count{{Name: "operations", N: int64(len(h.Ops))}}}
 	if len(b.Malformed) > 0 {
-		v.Valid = checker.Violation
+		v.Valid, v.WrongOps = checker.Violation, b.malformedOps
 		v.Summary = fmt.Sprintf("%d responses were malformed; the first: %s", len(b.Malformed), b.Malformed[0])
 	}
 	return v

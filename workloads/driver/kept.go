@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -10,9 +11,10 @@ import (
 
 // whole is all that was found in a slot, as of one moment.
 type whole struct {
-	slot int
-	at   history.Timestamp
-	rows []Row
+	slot  int
+	at    history.Timestamp
+	rows  []Row
+	event uint64 // in which the rows arrived
 }
 
 // kept holds what was there at the end against what was committed: the newest version
@@ -34,6 +36,7 @@ func (w *Transactional) kept(ctx Context) checker.Verdict {
 		want := newest(slots[Part(SlotPrefix(f.slot))], f.at)
 		compared += int64(len(want))
 		for _, text := range f.differences(want) {
+			v.Event = cmp.Or(v.Event, f.event)
 			if wrong++; wrong <= 10 {
 				v.Details = append(v.Details, text)
 			}

@@ -135,7 +135,9 @@ func (w *Transactional) settle(t env.Task, c *Client, slot int) error {
 			return err
 		})
 		if err == nil && len(found) == 1 && !found[0].More {
-			w.found = append(w.found, whole{slot, history.Timestamp(res.Commit), found[0].Rows})
+			read := whole{slot: slot, at: history.Timestamp(res.Commit), rows: found[0].Rows}
+			c.NoteEvent(&read.event)
+			w.found = append(w.found, read)
 		}
 		if err == nil || t.Sleep(w.Backoff(c)) != nil || c.Done() {
 			return err

@@ -45,12 +45,22 @@ type Client struct {
 	// Now is true virtual time since the run began, in nanoseconds: the clock of
 	// histories, which no process can read.
 	Now func() int64
+	// Events returns the number of the event that is being executed. It may be nil.
+	Events func() uint64
 	// Done says that the client should stop after its present operation.
 	Done func() bool
 	// Region is the number of the client's region among Regions, from 0. Without Regions it is not known.
 	Region, Regions int
 
 	PastTimestamps []history.Timestamp // of its last operations, the newest last
+}
+
+// NoteEvent stores the number of the present event, unless one is stored already. A check that
+// names no operation uses it to say where it first saw a violation.
+func (c *Client) NoteEvent(first *uint64) {
+	if *first == 0 && c.Events != nil {
+		*first = c.Events()
+	}
 }
 
 // txns is the endpoint as workloads of transactions need it: one without is a

@@ -51,6 +51,7 @@ type trial struct {
 
 	checked  int
 	mismatch string
+	lastOps  []int // the operation in which the trial ended, once it has
 	fault    error
 }
 

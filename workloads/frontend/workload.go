@@ -96,7 +96,8 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 		}
 		return !c.Done() && t.Sleep(driver.Exponential(c.Rand, w.Think)) == nil
 	}
-	if x.run(e); x.fault != nil {
+	x.run(e)
+	if x.lastOps = []int{op.ID}; x.fault != nil {
 		c.Recorder.Complete(op, c.Now(), history.Info, e.name+": "+x.fault.Error(), history.Timestamp{})
 	} else {
 		c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
@@ -131,6 +132,9 @@ func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict
 	v := checker.Verdict{Check: "frontend", Valid: checker.OK, Summary: fmt.Sprintf("%d checks of %d trials passed", w.checked(), len(w.trials))}
 	for _, x := range w.trials {
 		if x.mismatch != "" {
+			if len(v.Details) == 0 {
+				v.WrongOps = x.lastOps
+			}
 			v.Details = append(v.Details, x.exercise+": "+x.mismatch)
 		}
 	}

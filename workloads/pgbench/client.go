@@ -234,6 +234,9 @@ func (c *client) execute(start driver.ScriptStart) bool {
 		w.rejected++
 		err = nil // the database has served the request
 	case !c.isTransient(err) && len(w.failures) < maxFailures:
+		if len(w.failures) == 0 {
+			w.failedOps = []int{x.op.ID}
+		}
 		w.failures = append(w.failures, fmt.Sprintf("%v\n%s", err, x))
 	}
 	x.op.Text = strings.Join(x.log, "; ")

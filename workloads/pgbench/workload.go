@@ -72,6 +72,7 @@ type Workload struct {
 	retries    int
 	rejected   int
 	failures   []string
+	failedOps  []int // that of the first failure
 }
 
 var (
@@ -202,7 +203,7 @@ func (w *Workload) Check(h *history.History, _ driver.Context) []checker.Verdict
 	case w.setupInvalid:
 		scripts.Valid, scripts.Summary = checker.Violation, "the schema failed: "+w.setupErr.Error()
 	case len(w.failures) > 0:
-		scripts.Valid = checker.Violation
+		scripts.Valid, scripts.WrongOps = checker.Violation, w.failedOps
 		scripts.Summary, _, _ = strings.Cut(w.failures[0], "\n")
 	case !w.ready:
 		vacuity.Valid, vacuity.Summary = checker.Vacuous, "the schema was never loaded: let the run last longer, or the faults begin later"

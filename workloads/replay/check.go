@@ -36,7 +36,7 @@ func (w *Workload) Check(h *history.History, ctx driver.Context) []checker.Verdi
 // verdict returns the verdict of a check. format describes a success, given the number of objects.
 func (a Audit) verdict(check, format string) checker.Verdict {
 	if len(a.Problems) > 0 {
-		return checker.Verdict{Check: check, Valid: checker.Violation, Summary: a.Problems[0], Details: a.Problems}
+		return checker.Verdict{Check: check, Valid: checker.Violation, Summary: a.Problems[0], Details: a.Problems, Event: a.Event}
 	}
 	return checker.Verdict{Check: check, Valid: checker.OK, Unjudged: a.Checked == 0, Summary: fmt.Sprintf(format, a.Checked)}
 }

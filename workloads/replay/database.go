@@ -38,6 +38,8 @@ type Database interface {
 type Audit struct {
 	Checked  int
 	Problems []string
+	// Event is the write that shows the first problem, or 0 if only the final state does.
+	Event uint64
 }
 
 // Conn is a SQL connection.

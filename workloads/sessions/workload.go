@@ -41,6 +41,9 @@ type workload struct {
 	ready    bool // the table exists
 	verified bool
 	wrong    []string
+	// wrongAt is the event in which those rows were read.
+	wrongAt uint64
+	ops     []int // the operation of each session
 }
 
 // simulated is the cluster as a Server.
@@ -90,6 +93,7 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 		s.Before = func() bool { return !c.Done() && t.Sleep(driver.Exponential(c.Rand, w.Think)) == nil }
 		w.sessions = append(w.sessions, s)
 		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+		w.ops = append(w.ops, op.ID)
 		if s.Run(simulated{t, c}, c.Rand); s.Fault != nil {
 			c.Recorder.Complete(op, c.Now(), history.Info, s.Fault.Error(), history.Timestamp{})
 		} else {
@@ -105,6 +109,7 @@ func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 		if err == nil {
 			if w.verified = true; len(wrong) > 0 {
 				w.wrong = wrong
+				c.NoteEvent(&w.wrongAt)
 			}
 			return driver.Final{Slots: 1, Served: 1}
 		}
@@ -128,8 +133,11 @@ func (w *workload) BelowQuota(*history.History) bool { return w.checked() < minC
 func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
 	responses := checker.Verdict{Check: "session-responses", Valid: checker.OK,
 		Summary: fmt.Sprintf("%d requests of %d sessions got the predicted response", w.checked(), len(w.sessions))}
-	for _, s := range w.sessions {
+	for i, s := range w.sessions {
 		if s.Mismatch != "" {
+			if len(responses.Details) == 0 {
+				responses.WrongOps = w.ops[i : i+1]
+			}
 			responses.Details = append(responses.Details, s.Mismatch)
 		}
 	}
@@ -140,7 +148,7 @@ func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict
 	}
 	rows := checker.Verdict{Check: "session-rows", Valid: checker.OK, Details: w.wrong, Summary: "each session left the rows of its last commit"}
 	if len(w.wrong) > 0 {
-		rows.Valid, rows.Summary = checker.Violation, w.wrong[0]
+		rows.Valid, rows.Summary, rows.Event = checker.Violation, w.wrong[0], w.wrongAt
 	} else if !w.verified {
 		rows.Valid, rows.Summary = checker.Vacuous, "the final rows could not be read"
 	}

@@ -26,6 +26,7 @@ type changes struct {
 	wrong    []string
 	wrongOps []int
 	broken   []string // what tables were found to be at the end
+	brokenAt uint64   // the event in which they were read
 	checked  int
 }
 
@@ -194,6 +195,9 @@ func (w *changes) Final(t env.Task, c *driver.Client) driver.Final {
 	f := driver.Final{Slots: 1, Missing: "the schema"}
 	for {
 		err := w.compare(t, c.KV.(driver.SQL))
+		if len(w.broken) > 0 {
+			c.NoteEvent(&w.brokenAt)
+		}
 		if err == nil {
 			f.Served = 1
 			return f
@@ -285,7 +289,7 @@ func (w *changes) Check(h *history.History, _ driver.Context) []checker.Verdict 
 		Summary: fmt.Sprintf("%d tables match their model after %d changes", w.checked, w.changed)}
 	switch {
 	case len(w.broken) > 0:
-		tables.Valid, tables.Summary = checker.Violation, w.broken[0]
+		tables.Valid, tables.Summary, tables.Event = checker.Violation, w.broken[0], w.brokenAt
 	case w.BelowQuota(h):
 		tables.Valid, tables.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d changes of tables", w.changed)
 	case w.checked == 0:

@@ -23,10 +23,11 @@ import (
 // judged what clients are told: who is refused finds the reason in the same transaction, and a child that is to stay stays.
 type foreign struct {
 	*driver.Base
-	known [3][]int64     // children whose insertion was acknowledged, by table, the newest last
-	stay  map[int64]bool // children of nulls that no client has tried to delete
-	lost  []string       // those of them that were gone at the end
-	seen  int            // and those that were there
+	known  [3][]int64     // children whose insertion was acknowledged, by table, the newest last
+	stay   map[int64]bool // children of nulls that no client has tried to delete
+	lost   []string       // those of them that were gone at the end
+	lostAt uint64         // the event in which the first was missed
+	seen   int            // and those that were there
 }
 
 var childTables = [3]string{"cascades", "restricts", "nulls"}
@@ -218,6 +219,7 @@ func (w *foreign) ReadBack(t env.Task, c *driver.Client, slot int) error {
 			w.seen++
 		default:
 			w.lost = append(w.lost, text)
+			c.NoteEvent(&w.lostAt)
 		}
 	}
 	slices.Sort(w.lost)
@@ -236,7 +238,7 @@ func (w *foreign) Check(*history.History, driver.Context) []checker.Verdict {
 	v := checker.Verdict{Check: "set-null", Valid: checker.OK, Summary: fmt.Sprintf("%s still exist, as ON DELETE SET NULL requires", checker.Plural(w.seen, "row")),
 		Counts: []checker.Count{{Name: "rows that had to stay", N: int64(w.seen + len(w.lost))}}}
 	if len(w.lost) > 0 {
-		v.Valid = checker.Violation
+		v.Valid, v.Event = checker.Violation, w.lostAt
 		v.Summary = fmt.Sprintf("ON DELETE SET NULL deleted %d rows of the table nulls, the first %s", len(w.lost), w.lost[0])
 	}
 	return []checker.Verdict{v}

@@ -21,6 +21,7 @@ type relocating struct {
 	changed int             // jobs that had succeeded at the end
 	started bool            // some SET LOCALITY has succeeded
 	wrong   []string
+	wrongAt uint64 // the event of the first
 }
 
 const localities = "localities"
@@ -59,6 +60,7 @@ func (w *relocating) relocate(t env.Task, c *driver.Client) {
 		return
 	case !ofFaults(code):
 		w.wrong = append(w.wrong, fmt.Sprintf("%s: %v", sql, err))
+		c.NoteEvent(&w.wrongAt)
 	}
 	w.byRow[table] = !w.byRow[table]
 }
@@ -79,6 +81,7 @@ func (w *relocating) ReadBack(t env.Task, c *driver.Client, slot int) error {
 		}
 		if at := slices.IndexFunc(rows, func(job []string) bool { return job[0] == "failed" }); at >= 0 {
 			w.wrong = append(w.wrong, "the job of "+rows[at][1]+" has failed")
+			c.NoteEvent(&w.wrongAt)
 			return nil
 		}
 		if err := t.Sleep(time.Second); err != nil {
@@ -99,7 +102,7 @@ func (w *relocating) Check(h *history.History, ctx driver.Context) []checker.Ver
 	v := checker.Verdict{Check: localities, Valid: checker.OK, Details: w.wrong, Summary: fmt.Sprintf("tables changed their locality %d times", w.changed)}
 	switch {
 	case len(w.wrong) > 0:
-		v.Valid, v.Summary = checker.Violation, w.wrong[0]
+		v.Valid, v.Summary, v.Event = checker.Violation, w.wrong[0], w.wrongAt
 	case w.changed == 0:
 		v.Valid, v.Summary = checker.Vacuous, "too little happened: no table changed its locality"
 	}

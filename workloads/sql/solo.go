@@ -31,7 +31,7 @@ type soloScript struct {
 	worker       claim
 	done, judged int
 	finding      *queries.Finding
-	foundAt      int64 // the time of the finding
+	foundAt      uint64 // the event of the finding
 }
 
 // solo is the workload of a soloScript. Its clients never conflict, so it has its own vacuity check.
@@ -78,7 +78,8 @@ func (s *soloScript) Once(t env.Task, c *driver.Client) driver.Outcome {
 	}
 	found, judged, err := s.step(t, c)
 	if s.judged += judged; found != nil {
-		s.finding, s.foundAt = found, c.Now()
+		s.finding = found
+		c.NoteEvent(&s.foundAt)
 	} else if err == nil {
 		s.done++
 	}
@@ -93,7 +94,7 @@ func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
 	v := checker.Verdict{Check: "queries", Valid: checker.OK, Counts: []checker.Count{{Name: "comparisons", N: int64(s.judged)}},
 		Summary: fmt.Sprintf("%s on %s agreed", checker.Plural(s.judged, "comparison"), checker.Plural(s.done, s.noun))}
 	if s.finding != nil {
-		v.Details, v.Since = []string{s.finding.String()}, s.foundAt
+		v.Details, v.Event = []string{s.finding.String()}, s.foundAt
 		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(v.Details[0])
 	}
 	return []checker.Verdict{v}

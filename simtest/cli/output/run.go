@@ -72,6 +72,9 @@ func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verd
 			fmt.Fprintf(w, "    confirmed: %s\n", v.Confirmed)
 		}
 		Details(w, v.Summary, v.Details)
+		for line := range strings.Lines(v.Waits) {
+			fmt.Fprintf(w, "    %s\n", Cut(strings.TrimSuffix(line, "\n")))
+		}
 		if v.Event > 0 && !v.Unlocated {
 			fmt.Fprintf(w, "    where it went wrong: %s -why %d\n", q.Again(), v.Event)
 		}
