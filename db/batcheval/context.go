@@ -89,6 +89,8 @@ type Input struct {
 	Waited bool
 	// Ticket is the batch's place among the requests of the range; nil for a follower.
 	Ticket *concurrency.Ticket
+	// Counters is nil if the replica keeps no counters in memory.
+	Counters Counters
 	// Follower: the replica reads what is closed, without the lease.
 	Follower bool
 	// MaxCommandBytes is the size above which the replica refuses the batch's writes; 0: no limit.

@@ -23,6 +23,8 @@ type Effects struct {
 	Tombstones []Tombstone
 	// Finished has a final record, and locks in other ranges.
 	Finished *kv.Txn
+	// Counter is the state that a kv.CounterRequest leaves.
+	Counter *Counter
 }
 
 // Tombstone is a transaction that is over. By is itself if it has ended itself.

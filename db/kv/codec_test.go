@@ -48,6 +48,7 @@ var oneOfEach = []struct {
 	{&ResolveIntentRangeRequest{}, &ResolveIntentRangeResponse{}},
 	{&GCRequest{}, &GCResponse{}},
 	{&ClearRangeRequest{}, &ClearRangeResponse{}},
+	{&CounterRequest{}, &CounterResponse{}},
 }
 
 // fill draws a value for everything that v holds. It knows the types of this

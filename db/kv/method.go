@@ -35,6 +35,7 @@ const (
 	RangeStats // to the leaseholder: how large the range is, and how busy
 	Subsume    // to the leaseholder of a right side: serve nothing more until the merge is known
 	ClearRange // remove what no request may read
+	Counter    // add to a counter that the leaseholder caches
 	numMethods
 )
 
@@ -84,6 +85,7 @@ var methods = [numMethods]struct {
 	RangeStats:          {"RangeStats", flagAdmin | flagRepeat},
 	Subsume:             {"Subsume", flagAdmin | flagRepeat},
 	ClearRange:          {"ClearRange", flagWrite | flagSpan | flagRepeat},
+	Counter:             {"Counter", flagRead | flagWrite | flagIntent},
 }
 
 func (m Method) has(f methodFlags) bool { return m < numMethods && methods[m].flags&f != 0 }

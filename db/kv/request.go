@@ -284,6 +284,8 @@ func decodeBody(m Method, h RequestHeader, lock Locking, r *codec.Reader) Reques
 		return &AdminMergeRequest{RequestHeader: h, Key: r.Bytes()}
 	case RangeStats:
 		return &RangeStatsRequest{RequestHeader: h, Key: r.Bytes()}
+	case Counter:
+		return &CounterRequest{RequestHeader: h, Key: r.Bytes(), By: r.Varint(), Reserve: r.Varint(), Conditional: r.Bool(), Expected: r.Varint()}
 	case ClearRange:
 		return &ClearRangeRequest{RequestHeader: h, Key: r.Bytes(), EndKey: r.Bytes()}
 	case Subsume:
@@ -335,6 +337,8 @@ func FormatRequest(r Request) string {
 		return fmt.Sprintf("ConditionalPut(%s, %q, if %q)", r.Key, r.Value, r.Expected)
 	case *IncrementRequest:
 		return fmt.Sprintf("Increment(%s, %+d)", r.Key, r.By)
+	case *CounterRequest:
+		return r.format()
 	case *TransferLeaseRequest:
 		return fmt.Sprintf("TransferLease(%s, s%d)", r.Key, r.Target)
 	case *AdminSplitRequest:

@@ -186,6 +186,8 @@ func decodeResponse(m Method, r *codec.Reader) Response {
 		return &AdminMergeResponse{Desc: *DecodeRangeDescriptor(r)}
 	case RangeStats:
 		return &RangeStatsResponse{Desc: *DecodeRangeDescriptor(r), Bytes: r.Varint(), Requests: r.Varint(), Live: r.Varint()}
+	case Counter:
+		return &CounterResponse{Value: r.Varint()}
 	case ClearRange:
 		return &ClearRangeResponse{Count: r.Varint()}
 	case Subsume:
@@ -204,6 +206,8 @@ func FormatResponse(r Response) string {
 		return fmt.Sprintf("Get = %q", r.Value)
 	case *IncrementResponse:
 		return fmt.Sprintf("Increment = %d", r.Value)
+	case *CounterResponse:
+		return fmt.Sprintf("Counter = %d", r.Value)
 	case *ScanResponse:
 		return fmt.Sprintf("Scan = %d rows", len(r.Rows))
 	case *ReverseScanResponse:

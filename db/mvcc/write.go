@@ -3,6 +3,7 @@ package mvcc
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 
@@ -109,6 +110,32 @@ func (w *Writer) Increment(k keys.Key, ts hlc.Timestamp, by int64) (int64, error
 		return Value{Bytes: EncodeInt(n), Exists: true}, nil
 	})
 	return n, err
+}
+
+// errUnchanged ends a write that would store the value that it found.
+var errUnchanged = errors.New("mvcc: value unchanged")
+
+// UpdateInt replaces the integer at k by the result of f, unless they are equal. f receives the
+// integer and the timestamp of its version, which are zero if there is none. The writer must not
+// have a transaction.
+func (w *Writer) UpdateInt(k keys.Key, ts hlc.Timestamp, f func(stored int64, version hlc.Timestamp) (int64, error)) error {
+	_, err := w.apply(k, ts, true, func(prior Value) (_ Value, err error) {
+		var stored int64
+		if prior.Exists {
+			if stored, err = DecodeInt(prior.Bytes); err != nil {
+				return Value{}, fmt.Errorf("%w: %v has %d bytes", err, k, len(prior.Bytes))
+			}
+		}
+		n, err := f(stored, prior.Timestamp)
+		if err == nil && n == stored {
+			err = errUnchanged
+		}
+		return Value{Bytes: EncodeInt(n), Exists: true}, err
+	})
+	if errors.Is(err, errUnchanged) {
+		return nil
+	}
+	return err
 }
 
 // DeleteRange deletes what the span holds as of ts, in ascending order, at most limit

@@ -31,6 +31,9 @@ func (r *Replica) runEffects(fx *batcheval.Effects) {
 		}
 		r.requests.OnTxnUpdated(txn)
 	}
+	if fx.Counter != nil {
+		r.updateCounter(*fx.Counter)
+	}
 	if fx.Finished != nil {
 		r.cfg.Host.TxnFinished(r, fx.Finished)
 	}

@@ -118,6 +118,7 @@ func (r *Replica) Subsume(t env.Task, q *kv.SubsumeRequest) (*kv.SubsumeResponse
 	if err := r.awaitLease(t, hlc.Timestamp{}); err != nil {
 		return nil, err
 	}
+	defer r.DrainCounters(t)()
 	// What is under way ends: writes are applied, reads are noted. What comes later waits
 	// for the latches, and finds the range frozen.
 	guard, werr := r.requests.Latches().Acquire(t, r.allKeys())

@@ -195,7 +195,7 @@ func (r *Replica) leaseApplied(prev, next kv.Lease, reads concurrency.ReadSummar
 // under earlier ones.
 func (r *Replica) noteReadsBefore(next kv.Lease, reads concurrency.ReadSummary) {
 	if next.Replica.ReplicaID != r.self.ReplicaID {
-		r.reads = nil
+		r.reads, r.counters.all = nil, nil
 		return
 	}
 	if r.reads == nil {
@@ -333,6 +333,7 @@ func (r *Replica) TransferLease(t env.Task, target kv.StoreID) (kv.Lease, *kv.Er
 	if to.ReplicaID == r.self.ReplicaID {
 		return r.state.Lease, nil
 	}
+	defer r.DrainCounters(t)()
 	committed := r.hard.Commit
 	if err := r.awaitTarget(t, to, committed); err != nil {
 		return kv.Lease{}, r.errorf(kv.NodeUnavailable, "%s", err)

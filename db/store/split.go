@@ -27,6 +27,7 @@ func (s *Store) divide(t env.Task, r *replica.Replica, at keys.Key, why *reshapi
 	if s.cfg.DB == nil {
 		return nil, kv.Errorf(kv.BadRequest, "s%d makes no transactions of its own", s.cfg.StoreID)
 	}
+	defer r.DrainCounters(t)()
 	if len(at) == 0 {
 		k, err := SplitKey(s.cfg.Engine, r.Desc())
 		if err != nil {

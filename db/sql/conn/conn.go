@@ -34,6 +34,7 @@ type Conn struct {
 	portals   portal.Set
 	cache     portal.Cache
 	sequences sequenceValues
+	drawn     drawnValues
 	locks     *advisory.Session
 	// hasTemporary is set once a transaction that created temporary objects has committed.
 	hasTemporary bool

@@ -23,6 +23,7 @@ type leaseState struct {
 	ambiguous  bool          // the outcome of that commit is unknown
 	exclusive  bool          // this attempt changes the schema under its claim
 	bypass     bool          // the transaction must see the newest descriptors, so it takes no lease
+	assumed    bool          // the descriptors are the node's cached ones, which the first read verifies
 	// newest is the newest catalog, if the transaction has read it in addition to the leased one.
 	newest *schema.Catalog
 }

@@ -26,7 +26,7 @@ func (s *sequenceValues) set(id catalog.ID, v int64) {
 	s.values[id], s.last = v, id
 }
 
-// reservation is one statement's use of a sequence. Each increment is a round of consensus, so a
+// reservation is one statement's use of a sequence. Each increment is a round trip, so a
 // statement that keeps calling nextval reserves blocks of growing size and returns what it did not use.
 type reservation struct {
 	table  *catalog.Table
@@ -38,6 +38,10 @@ type reservation struct {
 const (
 	singleIncrements = 4       // calls of nextval before a statement reserves blocks
 	maxReserved      = 1 << 12 // size of the largest block
+	// minCached is how many values the leaseholder of a counter hands out for one round of consensus.
+	// Its failure skips at most these, like a crash of PostgreSQL. CACHE raises it up to maxCached.
+	minCached = 32
+	maxCached = 1 << 20
 )
 
 // findSequence returns the sequence that a text or regclass argument names.
@@ -95,6 +99,12 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 	if err := c.checkWritable(function + "()"); err != nil {
 		return nil, err
 	}
+	// A retry does not undo the change of a counter, so stale descriptors must be noticed before it.
+	if l := &c.txn.lease; l.assumed {
+		if l.assumed = false; !c.catalogIsCurrent(e.exec.Task) {
+			return nil, schema.ErrStale
+		}
+	}
 	if function == "setval" {
 		return args[1], e.setval(t, int64(args[1].(types.Int)), len(args) < 3 || args[2] != types.Bool(false))
 	}
@@ -103,6 +113,9 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 		return nil, err
 	}
 	c.sequences.set(t.ID, v)
+	if !t.Sequence.Virtual && !e.countsInTxn() {
+		c.drawn.add(t, v, c.txn.cat.Version())
+	}
 	return types.Int(v), nil
 }
 
@@ -112,6 +125,7 @@ func (e *evalSession) setval(t *catalog.Table, v int64, called bool) error {
 		return sqlstate.New(sqlstate.NumericValueOutOfRange, "value %d is out of bounds for sequence %q (%d..%d)", v, t.Name, s.Min, s.Max)
 	}
 	e.reservations = slices.DeleteFunc(e.reservations, func(r reservation) bool { return r.table.ID == t.ID })
+	e.c.drawn.take(t.ID)
 	if !called {
 		v -= s.Increment
 	} else if e.c.vars.Eval.Postgres { // CockroachDB's currval reflects only nextval
@@ -128,6 +142,10 @@ func (e *evalSession) nextval(t *catalog.Table) (v int64, err error) {
 	i := slices.IndexFunc(e.reservations, func(r reservation) bool { return r.table.ID == t.ID })
 	if i < 0 {
 		i, e.reservations = len(e.reservations), append(e.reservations, reservation{table: t})
+		e.c.returnDrawn(e.exec.Task, t)
+		if e.countsInTxn() {
+			e.c.storeExactCounter(e.exec.Task, t)
+		}
 	}
 	r := &e.reservations[i]
 	if n := min(r.used*2, maxReserved); r.unused == 0 && r.used >= singleIncrements && e.mayReserve && farFromBound(s, r.last) {
@@ -190,10 +208,16 @@ func (e *evalSession) returnReserved() {
 			_ = e.putCounter(r.table, r.last)
 			continue
 		}
-		end := r.last + r.unused*r.table.Sequence.Increment
-		_, _ = e.c.s.cfg.DB.CPut(e.exec.Task, schema.SequenceKey(r.table.ID), schema.Counter(r.last), schema.Counter(end))
+		e.c.rewindCounter(e.exec.Task, r.table, r.last+r.unused*r.table.Sequence.Increment, r.last)
 	}
 	e.reservations = nil
+}
+
+// rewindCounter sets the counter of a sequence back to an earlier value, if it still equals from.
+func (c *Conn) rewindCounter(t env.Task, seq *catalog.Table, from, to int64) {
+	q := counterRequest(seq, to-from)
+	q.Conditional, q.Expected = true, from
+	_, _ = c.s.cfg.DB.Batch(t, kv.Header{}, q) // a failure only leaves a gap
 }
 
 // countsInTxn reports whether counters are written in the transaction. Normally they are not, so that a
@@ -209,33 +233,59 @@ func (e *evalSession) putCounter(t *catalog.Table, v int64) error {
 }
 
 func (e *evalSession) addToCounter(t *catalog.Table, delta int64) (int64, error) {
-	key := schema.SequenceKey(t.ID)
-	if e.countsInTxn() {
-		return e.c.txn.tx.Inc(e.exec.Task, key, delta)
+	return e.c.addToCounter(e.exec.Task, t, delta)
+}
+
+// addToCounter adds delta to the counter of a sequence and returns the sum.
+func (c *Conn) addToCounter(t env.Task, seq *catalog.Table, delta int64) (int64, error) {
+	if c.txn.cat.Changed() {
+		return c.txn.tx.Inc(t, schema.SequenceKey(seq.ID), delta)
 	}
 	for {
+		br, err := c.s.cfg.DB.Batch(t, kv.Header{}, counterRequest(seq, delta))
+		if err == nil {
+			return br.Responses[0].(*kv.CounterResponse).Value, nil
+		}
 		// Repeating an ambiguous increment can only leave a gap.
-		if v, err := e.c.s.cfg.DB.Inc(e.exec.Task, key, delta); err == nil || !kv.AsError(err).Ambiguous() || e.exec.Task.Err() != nil {
-			return v, err
+		if !kv.AsError(err).Ambiguous() || t.Err() != nil {
+			return 0, err
 		}
 	}
+}
+
+// counterRequest returns the request that adds delta to the counter of a sequence. A short sequence
+// has no reserve, because a failure would skip a noticeable part of its values.
+func counterRequest(seq *catalog.Table, delta int64) *kv.CounterRequest {
+	const minReserves = 512 // that fit into a sequence
+	s, q := seq.Sequence, &kv.CounterRequest{Key: schema.SequenceKey(seq.ID), By: delta}
+	cached, step := min(max(s.Cache, minCached), maxCached), uint64(max(s.Increment, -s.Increment))
+	if step < 1<<32 && uint64(s.Max-s.Min)/step >= minReserves*minCached {
+		q.Reserve = min(cached, int64(uint64(s.Max-s.Min)/step/minReserves)) * s.Increment
+	}
+	return q
+}
+
+// storeExactCounter makes the leaseholder give up its reserve, before a transaction uses the stored
+// counter. It fails if the transaction has written the counter already, and otherwise a failure
+// only leaves a gap.
+func (c *Conn) storeExactCounter(t env.Task, seq *catalog.Table) {
+	_, _ = c.s.cfg.DB.Batch(t, kv.Header{WaitPolicy: kv.WaitError}, &kv.CounterRequest{Key: schema.SequenceKey(seq.ID)})
 }
 
 // sequenceRow returns what SELECT reads from a sequence. An unused sequence shows its first value in
 // PostgreSQL, and the value before that in CockroachDB.
 func (c *Conn) sequenceRow(t env.Task, seq *catalog.Table) ([][]types.Datum, error) {
-	get := c.s.cfg.DB.Get
 	if c.txn.cat.Changed() {
-		get = c.txn.tx.Get
+		c.storeExactCounter(t, seq)
 	}
-	v, err := get(t, schema.SequenceKey(seq.ID))
+	v, err := c.addToCounter(t, seq, 0)
 	if err != nil {
 		return nil, err
 	}
 	s := seq.Sequence
-	last, called := min(schema.Count(v.Bytes), s.Max), true
+	last, called := min(v, s.Max), true
 	if s.Increment < 0 {
-		last = max(schema.Count(v.Bytes), s.Min)
+		last = max(v, s.Min)
 	}
 	if c.vars.Eval.Postgres && last == s.Start-s.Increment {
 		last, called = s.Start, false
