@@ -88,7 +88,7 @@ var importRules = []importRule{
 		use: "kv.DB, which it is handed",
 	},
 	{
-		room: "db/sql", except: []string{"db/sql/fetch", "db/sql/exec", "db/sql/flow", "db/sql/lease", "db/sql/schema", "db/sql/virtual", "db/sql/jobs", "db/sql/admin", "db/sql/conn", "db/sql/pgwire", "db/sql/client"},
+		room: "db/sql", except: []string{"db/sql/fetch", "db/sql/exec", "db/sql/flow", "db/sql/lease", "db/sql/advisory", "db/sql/schema", "db/sql/virtual", "db/sql/jobs", "db/sql/admin", "db/sql/conn", "db/sql/pgwire", "db/sql/client"},
 		ban: []string{"./db/kv", "./db/rpc"},
 		why: "the optimizer is a function of catalog, statistics and statement, tested without a cluster",
 		use: "catalog.Reader, which db/sql/conn implements",

@@ -144,18 +144,12 @@ func (c *client) cancel(server Server) error {
 
 // Exec runs a query string in a new connection and returns the first column of its rows.
 func Exec(server Server, database, sql string) (rows []string, err error) {
-	c, err := connect(server, database)
+	c, err := Connect(server, database)
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	lines, err := c.call(&pgproto3.Query{String: sql})
-	for _, line := range lines {
-		if row, ok := strings.CutPrefix(line, "row "); ok {
-			rows = append(rows, row)
-		}
-	}
-	return rows, err
+	return c.Query(sql)
 }
 
 // Run runs the session. The requests depend only on r and the options.

@@ -105,6 +105,7 @@ func TestModesAndCounts(t *testing.T) {
 	c.run("SELECT classid, objid, objsubid, mode FROM pg_locks ORDER BY 1, 2", "0 1 1 ExclusiveLock 0 2 1 ShareLock 0 2 1 ShareLock 4294967295 4294967294 2 ExclusiveLock")
 	a.run("SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid()", "3")
 	c.run("SET database = postgres; SELECT pg_try_advisory_lock(1)", "t")
+	c.run("SELECT pg_advisory_xact_lock(7)::TEXT = ''", "t")
 	b.run("SELECT pg_advisory_unlock(1)", "01000 f")
 	b.block("SELECT pg_advisory_lock(1)")
 	a.run("SELECT pg_blocking_pids(pid) = ARRAY[pg_backend_pid()::INT4] FROM pg_locks WHERE NOT granted", "t")
@@ -216,4 +217,25 @@ func TestRestartReleases(t *testing.T) {
 	c.w.Cluster.Stop("n3")
 	c.w.Cluster.Start("n3")
 	a.run("SELECT pg_advisory_lock(1)", "")
+}
+
+// The request of a restarted gateway stays until its expiration, and all waiters poll it meanwhile.
+func TestWaitersDoNotWakeEachOther(t *testing.T) {
+	a, _, c := connect(t)
+	c.run("SELECT pg_advisory_lock(1)", "")
+	second := &session{t: t, w: a.w, env: a.env}
+	a.w.Do(func(task env.Task, _ env.Env, _ *kv.DB) (err error) {
+		second.conn, err = a.w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
+		return err
+	})
+	a.block("SELECT pg_advisory_xact_lock(1)")
+	second.block("SELECT pg_advisory_xact_lock(1)")
+	c.w.Cluster.Stop("n3")
+	c.w.Cluster.Start("n3")
+	before := a.w.Sim.Events()
+	a.await("")
+	second.await("")
+	if n := a.w.Sim.Events() - before; n > 2000 {
+		t.Errorf("the wait took %d events", n)
+	}
 }

@@ -25,6 +25,9 @@ const (
 	ProbeOrphan env.Probe = "sql: advisory lock of a dead gateway"
 )
 
+// Probes lists the probes of the package.
+func Probes() []env.Probe { return []env.Probe{ProbeGranted, ProbeOrphan} }
+
 // Config is what a Manager needs.
 type Config struct {
 	Env   env.Process
@@ -106,7 +109,7 @@ func (m *Manager) readAll(t env.Task) (all []*queue, err error) {
 // A conditional put would save a round trip, but one that was delayed in the network could recreate
 // a request after its release. A transaction cannot, because the release has read the key.
 func (m *Manager) update(t env.Task, key Key, change func(*queue)) (q *queue, err error) {
-	at := key.encode()
+	at, changed := key.encode(), false
 	attempt := func(tx *kv.TxnHandle) error {
 		old, err := tx.Get(t, at)
 		if q = (&queue{Key: key}); err == nil && old.Exists {
@@ -123,8 +126,10 @@ func (m *Manager) update(t env.Task, key Key, change func(*queue)) (q *queue, er
 		switch {
 		case err != nil:
 		case len(q.Requests) == 0 && old.Exists:
+			changed = true
 			_, err = tx.CommitWith(t, kv.Header{}, &kv.DeleteRequest{Key: at})
 		case len(q.Requests) > 0 && !bytes.Equal(value, old.Bytes):
+			changed = true
 			_, err = tx.CommitWith(t, kv.Header{}, &kv.PutRequest{Key: at, Value: value})
 		}
 		return err
@@ -138,8 +143,10 @@ func (m *Manager) update(t env.Task, key Key, change func(*queue)) (q *queue, er
 			return nil, err
 		}
 	}
+	// Waiters call update while a request is about to expire. If that woke the others, they would
+	// wake each other without a pause.
 	for _, w := range m.waiters {
-		if w.key == key && w.task != t {
+		if changed && w.key == key && w.task != t {
 			w.task.Wake()
 		}
 	}

@@ -8,6 +8,9 @@ func CastAllowed(from, to *types.Type, kind types.CastKind) bool {
 	if to.Family == types.AnyFamily || from.Family == types.UnknownFamily || sameType(from, to) {
 		return true
 	}
+	if from.OID == types.OIDVoid && category(to) == 'S' { // for drivers that cannot decode void
+		return kind == types.Explicit
+	}
 	if to.Family == types.UnknownFamily || from.Family == types.VoidFamily || to.Family == types.VoidFamily {
 		return false
 	}

@@ -52,10 +52,10 @@ func ignoringCase(a []types.Datum, flags int) []types.Datum {
 
 func buildCIText() *tables {
 	b := newTables()
-	for op, folding := range map[string]string{
-		"LIKE": "ILIKE", "NOT LIKE": "NOT ILIKE", "~~": "~~*", "!~~": "!~~*", "~": "~*", "!~": "!~*",
+	for _, op := range []struct{ name, folding string }{
+		{"LIKE", "ILIKE"}, {"NOT LIKE", "NOT ILIKE"}, {"~~", "~~*"}, {"!~~", "!~~*"}, {"~", "~*"}, {"!~", "!~*"},
 	} {
-		b.registerOperators([]def{{op + "(citext, text) bool", withText(all.operators[folding][0].Eval)}})
+		b.registerOperators([]def{{op.name + "(citext, text) bool", withText(all.operators[op.folding][0].Eval)}})
 	}
 	b.registerAggregates([]agg{
 		{signature: "min(citext) citext", new: func(*scalar.Context) scalar.State { return &extreme{want: -1} }},

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/admin"
+	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/jobs"
 	"simulacrum/db/sql/portal"
@@ -38,7 +39,7 @@ const (
 // Probes lists the probes of the SQL layer.
 func Probes() []env.Probe {
 	own := []env.Probe{ProbeCommitted, ProbeCommitting, ProbeLeaseOver, ProbeJobStep}
-	return slices.Concat(own, jobs.Probes(), []env.Probe{ProbeAlone}, admin.Probes(), flow.Probes(), schema.Probes())
+	return slices.Concat(own, jobs.Probes(), []env.Probe{ProbeAlone}, admin.Probes(), flow.Probes(), schema.Probes(), advisory.Probes())
 }
 
 // Observer is told of the connections of one node's clients. It is called in the middle of events: it does not wait, and changes

@@ -1,0 +1,46 @@
+package locks
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/workloads/driver"
+)
+
+func TestCheck(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		change func(w *workload)
+		want   string // in the summary of the first violation
+	}{
+		{"serial holds", func(*workload) {}, ""},
+		{"overlap", func(w *workload) { w.holds[3].confirmed += time.Second }, "hold 4 (pg_advisory_lock(1)"},
+		{"overlap of shared holds", func(w *workload) {
+			w.holds[3].confirmed, w.holds[3].shared, w.holds[4].shared = 4500*time.Millisecond, true, true
+		}, ""},
+		{"overlap on another lock", func(w *workload) { w.holds[3].confirmed, w.holds[3].lock = time.Minute, 2 }, ""},
+		{"change under a shared lock", func(w *workload) { w.holds[3].changed = "from 1 to 2" }, "the counter changed"},
+		{"lost update", func(w *workload) { w.writes[4].n-- }, "wrote number 3"},
+		{"repeated value", func(w *workload) { w.writes[4].ticket-- }, "nextval returned 3 twice"},
+		{"decreasing value", func(w *workload) { w.writes[4].ticket = -1 }, "nextval returned -1 after 3"},
+	} {
+		w := &workload{verified: true, conflicts: 1}
+		for i := range int64(minConfirmed) {
+			start := time.Duration(i) * time.Second
+			w.holds = append(w.holds, &hold{id: i, lock: 1, granted: start, confirmed: start + time.Second/2})
+			w.writes = append(w.writes, write{lock: 1, n: i, hold: i, ticket: i})
+		}
+		c.change(w)
+		got := ""
+		for _, v := range w.Check(nil, driver.Context{}) {
+			if v.Valid != checker.OK && got == "" {
+				got = v.Summary
+			}
+		}
+		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}

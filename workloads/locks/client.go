@@ -1,0 +1,229 @@
+package locks
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"time"
+
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/sessions"
+)
+
+// lockTimeout is long enough for a deadlock to be detected, and shorter than a client's time-out.
+const lockTimeout = 3 * time.Second
+
+var (
+	// conflictCodes end a wait for another session.
+	conflictCodes = []string{"55P03", "40P01"}
+	// faultCodes are the errors that faults can cause.
+	faultCodes = []string{"40001", "40003", "57014", "57P01", "57P03", "58C00"}
+)
+
+// hold is one successful acquisition of a lock.
+type hold struct {
+	id              int64
+	lock            int
+	shared, forTxn  bool
+	client, gateway string
+	// granted is when the client learned that it has the lock. confirmed is when it sent the last
+	// query that found the lock in pg_locks, or 0. Both are true times.
+	granted, confirmed time.Duration
+	// changed describes how the counter changed under a shared lock, if it did.
+	changed string
+}
+
+func (h *hold) String() string {
+	return fmt.Sprintf("hold %d (%s by %s at %s, granted at T+%v)", h.id, h.function("pg_advisory_", "lock"), h.client, h.gateway, h.granted)
+}
+
+// function returns a call of the SQL function for the hold's scope and mode.
+func (h *hold) function(prefix, verb string) string {
+	if h.forTxn {
+		prefix += "xact_"
+	}
+	if h.shared {
+		verb += "_shared"
+	}
+	return fmt.Sprintf("%s%s(%d)", prefix, verb, h.lock)
+}
+
+// client is one incarnation of a client, with its connection.
+type client struct {
+	*driver.Client
+	w    *workload
+	task env.Task
+	conn *sessions.Conn // nil if it is not connected
+}
+
+func (c *client) disconnect() {
+	if c.conn != nil {
+		_ = c.conn.Close() // the server releases the locks either way
+		c.conn = nil
+	}
+}
+
+func (c *client) chance(percent int) bool { return c.Rand.IntN(100) < percent }
+
+// query runs a query string and returns its last row, or "".
+func (c *client) query(format string, args ...any) (string, error) {
+	sql := fmt.Sprintf(format, args...)
+	rows, err := c.conn.Query(sql)
+	if code := codeOf(err); code != "" && !slices.Contains(conflictCodes, code) && !slices.Contains(faultCodes, code) {
+		c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("%s failed with %v", sql, err))
+	}
+	if err != nil || len(rows) == 0 {
+		return "", err
+	}
+	return rows[len(rows)-1], nil
+}
+
+func codeOf(err error) string {
+	if e := (*driver.SQLError)(nil); errors.As(err, &e) {
+		return e.Code
+	}
+	return ""
+}
+
+// turn takes one or two locks, uses them and releases them. It returns an error if a fault interfered.
+func (c *client) turn() (err error) {
+	if c.conn == nil {
+		if c.conn, err = sessions.Connect(sessions.Simulated(c.task, c.Client), database); err != nil {
+			return err
+		}
+		_, err = c.query("SET lock_timeout = '%v'", lockTimeout)
+		if err != nil {
+			c.disconnect()
+			return err
+		}
+	}
+	if err = c.useLocks(); err == nil {
+		return nil
+	}
+	// After an error response the session goes on, so that releases follow commits with unknown outcomes.
+	if codeOf(err) == "" {
+		c.disconnect()
+	} else if _, failed := c.query("ROLLBACK; SELECT pg_advisory_unlock_all()"); failed != nil {
+		c.disconnect()
+	}
+	if slices.Contains(conflictCodes, codeOf(err)) {
+		c.w.conflicts++
+		return nil
+	}
+	return err
+}
+
+func (c *client) useLocks() error {
+	forTxn, locks := c.chance(30), c.Rand.Perm(c.w.Keys)
+	if locks = locks[:min(2, len(locks))]; !c.chance(15) { // two locks in any order can deadlock
+		locks = locks[:1]
+	}
+	if forTxn {
+		if _, err := c.query("BEGIN"); err != nil {
+			return err
+		}
+	}
+	var held []*hold
+	for _, k := range locks {
+		h := &hold{lock: k + 1, shared: c.chance(25), forTxn: forTxn}
+		if granted, err := c.acquire(h); err != nil {
+			return err
+		} else if granted {
+			held = append(held, h)
+		}
+	}
+	for _, h := range held {
+		if err := c.work(h); err != nil {
+			return err
+		}
+		if err := c.confirm(h); err != nil {
+			return err
+		}
+	}
+	return c.release(held, forTxn)
+}
+
+func (c *client) acquire(h *hold) (granted bool, err error) {
+	prefix := "pg_advisory_"
+	if c.chance(25) {
+		prefix = "pg_try_advisory_"
+	}
+	result, err := c.query("SELECT %s", h.function(prefix, "lock"))
+	if result == "f" {
+		c.w.conflicts++
+	}
+	if err != nil || result == "f" {
+		return false, err
+	}
+	h.id, h.client, h.gateway, h.granted = int64(len(c.w.holds)), c.Name(), c.Gateway(), time.Duration(c.Now())
+	c.w.holds = append(c.w.holds, h)
+	return true, nil
+}
+
+// work reads the counter and pauses. It then writes the next numbers or, under a shared lock, reads
+// the counter again.
+func (c *client) work(h *hold) error {
+	const read = "SELECT coalesce(max(n), 0) FROM guarded WHERE lock = %d"
+	before, err := c.query(read, h.lock)
+	if err != nil {
+		return err
+	}
+	n, err := strconv.Atoi(before)
+	if err != nil {
+		c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("the counter of lock %d is %q", h.lock, before))
+		return err
+	}
+	for range 1 + c.Rand.IntN(3) {
+		if err := c.task.Sleep(driver.Exponential(c.Rand, c.w.Think/4)); err != nil {
+			return err
+		}
+		if h.shared {
+			after, err := c.query(read, h.lock)
+			if err == nil && after != before {
+				h.changed = fmt.Sprintf("from %s to %s", before, after)
+			}
+			return err
+		}
+		n++
+		if _, err := c.query("INSERT INTO guarded (lock, n, hold) VALUES (%d, %d, %d)", h.lock, n, h.id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// confirm asks whether the session still has a lock. A lost lock never comes back, so the session
+// then has had it without interruption.
+func (c *client) confirm(h *hold) error {
+	sent := time.Duration(c.Now())
+	n, err := c.query("SELECT count(*) FROM pg_locks WHERE pid = pg_backend_pid() AND objid = %d AND granted", h.lock)
+	if err == nil && n != "0" {
+		h.confirmed = sent
+	}
+	return err
+}
+
+func (c *client) release(held []*hold, forTxn bool) (err error) {
+	switch {
+	case c.chance(5):
+		c.disconnect()
+	case forTxn && c.chance(85):
+		_, err = c.query("COMMIT")
+	case forTxn:
+		_, err = c.query("ROLLBACK")
+	default:
+		for _, h := range held {
+			unlock := h.function("pg_advisory_", "unlock")
+			result, err := c.query("SELECT %s", unlock)
+			if err != nil {
+				return err
+			}
+			if result != "t" {
+				c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("%s returned %q for %s", unlock, result, h))
+			}
+		}
+	}
+	return err
+}

@@ -1,0 +1,11 @@
+// Package locks is the workload "advisory-locks". Clients on all gateways compete for a few advisory
+// locks: for the session or the transaction, shared or exclusive, waiting or not.
+//
+// Each lock guards a counter. An exclusive holder reads it and writes the next number in a separate
+// transaction, so only the lock prevents two holders from writing the same number. Before it
+// releases a lock, a client confirms in pg_locks that it still has it; confirmed holds that conflict
+// must not overlap in true time. Each write also takes a value of a sequence.
+//
+// Fault model: any statement may fail with a transient error or lose its connection, and a holder
+// may lose its lock without being told. After the faults every lock must become free.
+package locks

@@ -1,0 +1,96 @@
+package locks
+
+import (
+	"fmt"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/sessions"
+)
+
+// Definition returns the workload "advisory-locks".
+func Definition() driver.Definition {
+	return driver.Definition{
+		Name: "advisory-locks", SQL: true, New: func(b *driver.Base) (driver.Workload, error) { return &workload{Base: b}, nil },
+		Doc: "SQL: clients compete for advisory locks that guard counters; conflicting holders never overlap",
+	}
+}
+
+const (
+	database = "defaultdb"
+	schema   = `CREATE SEQUENCE IF NOT EXISTS tickets;
+		CREATE TABLE IF NOT EXISTS guarded (lock INT8, n INT8, hold INT8, ticket INT8 DEFAULT nextval('tickets'), PRIMARY KEY (lock, n, hold))`
+	// historyKey stands for all locks in the history, which has one operation for each turn.
+	historyKey = "advisory-locks"
+)
+
+type workload struct {
+	*driver.Base
+	ready bool // the table exists
+
+	holds      []*hold
+	conflicts  int      // attempts that were refused, timed out or deadlocked
+	unexpected []string // responses that no fault explains
+	writes     []write  // the rows at the end
+	verified   bool     // writes has been read
+}
+
+func (w *workload) Name() string                             { return w.WorkloadName }
+func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
+func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
+func (w *workload) Universe() []string                       { return []string{historyKey} }
+
+// Setup implements driver.Workload. It retries, because a lost response must not leave the run without a table.
+func (w *workload) Setup(t env.Task, c *driver.Client) error {
+	err := driver.AwaitNodes(t, c)
+	for err == nil && !w.ready {
+		_, failed := sessions.Exec(sessions.Simulated(t, c), database, schema)
+		if w.ready = failed == nil; !w.ready {
+			err = t.Sleep(w.Backoff(c))
+		}
+	}
+	return err
+}
+
+// Run implements driver.Workload.
+func (w *workload) Run(t env.Task, c *driver.Client) {
+	s := &client{Client: c, w: w, task: t}
+	defer s.disconnect()
+	for !c.Done() && t.Sleep(w.Backoff(c)+driver.Exponential(c.Rand, w.Think)) == nil {
+		if !w.ready {
+			continue
+		}
+		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+		if err := s.turn(); err != nil {
+			c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+		} else {
+			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+		}
+	}
+}
+
+// Final implements driver.Workload. It takes every lock, which fails if one was never released, and
+// then reads all writes.
+func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
+	sql := fmt.Sprintf(`SET lock_timeout = '%v'; SELECT pg_advisory_xact_lock(k) FROM generate_series(1, %d) AS k;
+		SELECT concat_ws(' ', lock, n, hold, ticket) FROM guarded ORDER BY lock, n, hold`, lockTimeout, w.Keys)
+	for {
+		rows, err := sessions.Exec(sessions.Simulated(t, c), database, sql)
+		if err == nil {
+			rows = rows[min(w.Keys, len(rows)):] // the first are those of the locks
+			w.writes, w.verified = make([]write, len(rows)), true
+			for i, row := range rows {
+				if w.writes[i], err = parseWrite(row); err != nil {
+					w.unexpected = append(w.unexpected, fmt.Sprintf("the row %q: %v", row, err))
+				}
+			}
+			return driver.Final{Slots: 1, Served: 1}
+		}
+		if t.Sleep(500*time.Millisecond) != nil {
+			return driver.Final{Slots: 1, Missing: "the advisory locks", LastError: err.Error()}
+		}
+	}
+}
