@@ -13,6 +13,9 @@ type Explanation struct {
 	Blocks []TextBlock      `json:"blocks,omitempty"`
 	Faults []ExplainedFault `json:"faults,omitempty"`
 	Curve  *FailureCurve    `json:"curve,omitempty"`
+	// Suspects are functions, the most suspicious first. They need a build with coverage counters.
+	// The field is for tools: a block shows the same to people.
+	Suspects []Suspect `json:"suspects,omitempty"`
 	// Script is for tools. The blocks show the same to people.
 	Script *Script `json:"script,omitempty"`
 }
@@ -37,12 +40,30 @@ type ExplainedFault struct {
 	Note string `json:"note,omitempty"`
 }
 
+// Suspect is a function that ran shortly before the violation, and rarely at other times.
+type Suspect struct {
+	Package  string `json:"package"`
+	Function string `json:"function"` // "Type.Method" for a method
+	// File and Line locate the function's most suspicious block.
+	File string `json:"file"`
+	Line int    `json:"line"`
+	// Windows counts the failing runs that executed the block in their window. Elsewhere counts its
+	// executions outside those windows.
+	Windows   int    `json:"windows"`
+	Elsewhere uint64 `json:"elsewhere"`
+}
+
 // FailureCurve is the probability of the violation over the time at which the run was forked.
 type FailureCurve struct {
 	Points []CurvePoint `json:"points"`
 	// From and To bound the decisive window, in virtual ns. To is 0 if no window was found.
 	From int64 `json:"from_ns,omitempty"`
 	To   int64 `json:"to_ns,omitempty"`
+	// FromEvent and ToEvent are the first and the last event of the window.
+	FromEvent uint64 `json:"from_event,omitempty"`
+	ToEvent   uint64 `json:"to_event,omitempty"`
+	// Until is the virtual time at which the futures stopped; 0 if they ran to their end.
+	Until int64 `json:"until_ns,omitempty"`
 	// Events are those of the decisive window. MoreEvents counts the ones that are not listed.
 	Events     []Event `json:"events,omitempty"`
 	MoreEvents int     `json:"events_not_listed,omitempty"`
@@ -57,6 +78,9 @@ type CurvePoint struct {
 	Event  uint64 `json:"event,omitempty"`
 	Failed int    `json:"failed"`
 	Total  int    `json:"total"`
+	// Other counts the futures in which the same check found another violation. They are not
+	// included in Failed.
+	Other int `json:"other,omitempty"`
 }
 
 // Margins and size of the curve's plot, in the units of its viewBox.

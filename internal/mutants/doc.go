@@ -20,6 +20,10 @@
 // -shard I/N, and the same command without a shard measures what is missing and prints the
 // table. A score is kept by the hashes of the unpatched command and of the patch.
 //
+// With -explain, the command measures simulate -explain instead: it finds a failing seed for each
+// mutant, explains it, and compares the window and the suspects with the mutated code. For that it
+// builds one copy of the module with coverage counters and all the mutants (switched.go).
+//
 // A patch file is a header of "key: value" lines, a blank line and a unified diff:
 //
 //	id: M11

@@ -21,7 +21,7 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 func run(args []string, stdout, stderr io.Writer) int {
 	c := Config{}
 	var dir, only string
-	var verbose bool
+	var verbose, explain bool
 	f := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&dir, "dir", "", "folder of patch `files` (required)")
@@ -38,6 +38,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&c.Package, "pkg", "./cmd/simulate", "the command to build")
 	f.StringVar(&c.Out, "out", "", "where results are kept (default simulate-out/mutants in the module)")
 	f.BoolVar(&c.CheckOnly, "check", false, "only see whether every patch applies and builds")
+	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
 	f.StringVar(&c.Table, "table", "", "write the rows of what was measured into this `document`, such as docs/mutants.md")
 	f.BoolVar(&verbose, "v", false, "tell each block's end on stderr")
 	if err := f.Parse(args); err != nil {
@@ -54,7 +55,17 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "mutants:", err)
 		return 2
 	}
-	code, err := measureAll(c, mutants, stdout)
+	var code int
+	switch {
+	case !explain:
+		code, err = measureAll(c, mutants, stdout)
+	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0:
+		err = errors.New("-explain cannot be combined with -check, -table, -shard, -blocks or -jobs 0")
+	case only == "":
+		code, err = measureExplain(c, dir, nil, stdout)
+	default:
+		code, err = measureExplain(c, dir, mutants, stdout)
+	}
 	if err != nil {
 		fmt.Fprintln(stderr, "mutants:", err)
 		return 2

@@ -2,124 +2,136 @@ package explain
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
 	"simulacrum/checker/report"
 )
 
-const (
-	// maxPoints limits the events at which futures are forked.
-	maxPoints = 20
-	// minGap is the number of events between two points below which the search does not go.
-	minGap = 48
-	// minRise is by how many futures the last point must exceed the first to count as a rise.
-	minRise = 2
-	// smallRise is the rise below which sampling noise is as large as half of it.
-	smallRise = 0.4
-	// decisiveShare is the part of the whole rise that the decisive window must contain.
-	decisiveShare = 0.5
-)
+// minGap is the number of events between two points below which the search does not go.
+const minGap = 8
 
-// curve is the share of failing futures by the event at which they were forked, in event order.
-type curve []report.CurvePoint
+// window is a range of events, including both ends.
+type window struct{ from, to uint64 }
 
-// searchCurve measures the share at the first and the last event, and then bisects towards the
-// steepest rise. If nearEnd is set, the rise is expected shortly before the last event. measure
-// returns a point without futures when the time is up; complete is then false.
-func searchCurve(last uint64, nearEnd bool, measure func(event uint64) report.CurvePoint) (c curve, complete bool) {
-	add := func(event uint64) bool {
-		p := measure(event)
-		if p.Total > 0 {
-			c = append(c, p)
-			slices.SortFunc(c, func(a, b report.CurvePoint) int { return cmp.Compare(a.Event, b.Event) })
-		}
-		return p.Total > 0
-	}
-	if !add(1) || !add(last) {
-		return c, false
-	}
-	for len(c) < maxPoints {
-		event, ok := c.nextEvent(nearEnd)
-		if !ok {
-			break
-		}
-		if !add(event) {
-			return c, false
-		}
-	}
-	return c, true
+func (w window) contains(event uint64) bool { return w.from <= event && event <= w.to }
+
+// windowSearch chooses the events at which futures are forked, to find the decisive window.
+//
+// The window starts at the last point at which the violation was still unlikely. It ends when the
+// violation exists, and not where the share of failing futures reaches certainty: a fork changes
+// random choices, and the faulty code can run long after the choice that made it inevitable.
+type windowSearch struct {
+	// wrongAt is the event that the check blames; 0 if it names none. If exact is set, the state is
+	// known to be wrong after that event. last is the last event that can matter.
+	wrongAt, last uint64
+	exact         bool
+	// firstCall is the event in which the first of the violation's operations is called; 0 if it
+	// has none.
+	firstCall uint64
+	// measure runs futures from an event. It returns a point without futures when the time is up.
+	measure func(event uint64) report.CurvePoint
+
+	points     map[uint64]report.CurvePoint
+	incomplete bool // the time was up
 }
 
-// nextEvent returns an event in the widest gap of the decisive window, or false if the window is
-// known well enough.
-func (c curve) nextEvent(nearEnd bool) (event uint64, ok bool) {
-	from, to, ok := c.window()
+// run returns the decisive window. It returns false if the time ran out before the window had a
+// start, or if the violation is predetermined.
+func (s *windowSearch) run() (w window, found bool) {
+	s.points = map[uint64]report.CurvePoint{}
+	if s.at(1).Total == 0 || s.predetermined() {
+		return window{}, false
+	}
+	w.to = s.findEnd()
+	w.from = s.findStart(w.to)
+	return w, w.from > 1 || !s.incomplete
+}
+
+// predetermined reports whether most futures have the violation even when they are forked at the
+// first event. The scenario then decides it, and a search would follow sampling noise.
+func (s *windowSearch) predetermined() bool {
+	base := s.points[1]
+	return base.Total > 0 && 2*base.Failed > base.Total
+}
+
+func (s *windowSearch) at(event uint64) report.CurvePoint {
+	p, ok := s.points[event]
 	if !ok {
-		return 0, false
-	}
-	var lo, hi uint64
-	for i := from; i < to; i++ {
-		if c[i+1].Event-c[i].Event > hi-lo {
-			lo, hi = c[i].Event, c[i+1].Event
+		if p = s.measure(event); p.Total > 0 {
+			s.points[event] = p
+		} else {
+			s.incomplete = true
 		}
 	}
-	if hi-lo <= max(minGap, (c[to].Event-c[from].Event)/4) {
-		return 0, false
-	}
-	// Bisecting the logarithm of the distance from the end finds the scale in a few steps.
-	end := c[len(c)-1].Event
-	if far, near := end-lo, max(end-hi, minGap); nearEnd && far > 4*near {
-		return end - uint64(math.Sqrt(float64(far)*float64(near))), true
-	}
-	return lo + (hi-lo)/2, true
+	return p
 }
 
-// window returns the indexes of the two closest points between which half of the rise happens, or
-// false if the curve does not rise. Of a small rise it returns the last step.
-func (c curve) window() (from, to int, ok bool) {
-	if len(c) < 2 {
-		return 0, 0, false
-	}
-	shares := c.monotoneShares()
-	rise := shares[len(c)-1] - shares[0]
-	if math.Round(rise*float64(c[0].Total)) < minRise {
-		return 0, 0, false
-	}
-	if rise < smallRise {
-		to = slices.Index(shares, shares[len(c)-1])
-		return to - 1, to, true
-	}
-	to = len(c) - 1
-	for i := range c {
-		for j := i + 1; j < len(c); j++ {
-			if shares[j]-shares[i] >= decisiveShare*rise && c[j].Event-c[i].Event < c[to].Event-c[from].Event {
-				from, to = i, j
-			}
-		}
-	}
-	return from, to, true
+// curve returns the measured points in event order.
+func (s *windowSearch) curve() []report.CurvePoint {
+	return slices.SortedFunc(maps.Values(s.points), func(a, b report.CurvePoint) int { return cmp.Compare(a.Event, b.Event) })
 }
 
-// monotoneShares returns the nondecreasing shares that fit the points best, by pooling adjacent
-// points that are out of order. With few futures per point, a dip is more likely noise than real.
-func (c curve) monotoneShares() []float64 {
-	type pool struct{ failed, total, points int }
-	var pools []pool
-	for _, p := range c {
-		next := pool{p.Failed, p.Total, 1}
-		for len(pools) > 0 {
-			prev := pools[len(pools)-1]
-			if prev.failed*next.total <= next.failed*prev.total {
-				break
-			}
-			next, pools = pool{prev.failed + next.failed, prev.total + next.total, prev.points + next.points}, pools[:len(pools)-1]
+// findEnd returns the blamed event if all futures after it fail. Otherwise it returns the first
+// point from which they do: a check can blame a write that is lost later, or no event at all.
+func (s *windowSearch) findEnd() uint64 {
+	if s.wrongAt > 0 && (certain(s.at(s.wrongAt+1)) || s.exact) {
+		return s.wrongAt
+	}
+	const steps = 6
+	lo, hi := s.wrongAt+1, s.last
+	for i := 0; i < steps && hi > lo+minGap && !s.incomplete; i++ {
+		if mid := lo + (hi-lo)/2; certain(s.at(mid)) {
+			hi = mid
+		} else {
+			lo = mid
 		}
-		pools = append(pools, next)
 	}
-	var shares []float64
-	for _, p := range pools {
-		shares = append(shares, slices.Repeat([]float64{float64(p.failed) / float64(p.total)}, p.points)...)
-	}
-	return shares
+	return max(hi, s.wrongAt)
 }
+
+// findStart returns the last point before end at which the violation is unlikely, or 1. It bisects
+// the logarithm of the distance from end, since that distance can be a few events or most of the
+// run, and stops when it is known within a factor of 1.5.
+func (s *windowSearch) findStart(end uint64) uint64 {
+	near, far := uint64(minGap/2), end-1
+	try := func(distance uint64) {
+		if p := s.at(end - distance); s.likely(p) {
+			near = distance
+		} else if p.Total > 0 {
+			far = distance
+		}
+	}
+	if s.firstCall > 1 && s.firstCall < end {
+		try(end - s.firstCall)
+	}
+	for far > minGap && 2*far > 3*near && !s.incomplete {
+		try(uint64(math.Sqrt(float64(near) * float64(far))))
+	}
+	return end - far
+}
+
+// likely reports whether the futures of a point show that the cause may already be in their past.
+// The threshold is low, since a wrong state often remains unnoticed in most futures.
+func (s *windowSearch) likely(p report.CurvePoint) bool {
+	if p.Total == 0 {
+		return false
+	}
+	base := s.at(1)
+	// The state can be wrong before the violation's operations begin. Other operations then expose it.
+	if share(p.Failed+p.Other, p.Total) >= share(base.Failed+base.Other, base.Total)+0.5 {
+		return true
+	}
+	// No future fails by chance in an operation of this violation, but some do in the same range.
+	rise := 1.0 / 4
+	if s.firstCall > 0 {
+		rise = 1.0 / 8
+	}
+	chance := share(base.Failed, base.Total)
+	return share(p.Failed, p.Total)-chance >= float64(rise*(1-chance))
+}
+
+func certain(p report.CurvePoint) bool { return p.Total > 0 && p.Failed == p.Total }
+
+func share(n, total int) float64 { return float64(n) / float64(total) }

@@ -8,43 +8,59 @@ import (
 	"simulacrum/checker/report"
 )
 
-// Wherever the share of failing futures jumps, the search brackets the jump closely.
-func TestSearchFindsStep(t *testing.T) {
+// Wherever the cause is, the window contains it and is not much longer than necessary, even if few
+// futures expose the wrong state.
+func TestWindowContainsCause(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		last := rapid.Uint64Range(2, 500_000).Draw(t, "last")
-		step, base := rapid.Uint64Range(2, last).Draw(t, "step"), rapid.IntRange(0, 6).Draw(t, "base")
-		c, complete := searchCurve(last, rapid.Bool().Draw(t, "nearEnd"), func(event uint64) report.CurvePoint {
-			if event >= step {
-				return report.CurvePoint{Event: event, Failed: 8, Total: 8}
+		wrongAt := rapid.Uint64Range(2, 500_000).Draw(t, "wrongAt")
+		cause, exposed := rapid.Uint64Range(1, wrongAt).Draw(t, "cause"), rapid.IntRange(2, 8).Draw(t, "exposed")
+		s := &windowSearch{wrongAt: wrongAt, last: wrongAt + 1000, measure: func(event uint64) report.CurvePoint {
+			p := report.CurvePoint{Event: event, Total: 8}
+			if event > wrongAt {
+				p.Failed = 8
+			} else if event > cause {
+				p.Failed = exposed
 			}
-			return report.CurvePoint{Event: event, Failed: base, Total: 8}
-		})
-		from, to, ok := c.window()
-		if !ok || !complete || c[from].Event >= step || c[to].Event < step || c[to].Event-c[from].Event > minGap {
-			t.Fatalf("window %d-%d (%t, complete %t) of %v", from, to, ok, complete, c)
+			return p
+		}}
+		w, found := s.run()
+		if !found || w.from > cause || w.to != wrongAt || w.to-w.from > max(minGap, (wrongAt-cause)*3/2) || len(s.points) > 10 {
+			t.Fatalf("window %v (%t) of %v", w, found, s.curve())
 		}
 	})
 }
 
-func TestWindow(t *testing.T) {
-	for _, tc := range []struct {
-		name     string
-		failed   []int // of 8, at the events 100, 200, ...
-		from, to int
-		ok       bool
-	}{
-		{"flat", []int{7, 8, 7, 8}, 0, 0, false},
-		{"a dip is noise", []int{4, 0, 4, 3, 8}, 3, 4, true},
-		{"the larger of two steps", []int{0, 2, 2, 8}, 2, 3, true},
-		{"a small rise ends at certainty", []int{5, 7, 7, 8, 8}, 2, 3, true},
-		{"gradual", []int{0, 2, 4, 6, 8}, 0, 2, true},
-	} {
-		var c curve
-		for i, failed := range tc.failed {
-			c = append(c, report.CurvePoint{Event: uint64(100 * (i + 1)), Failed: failed, Total: 8})
+func TestWindowSearch(t *testing.T) {
+	// step returns a curve on which all futures fail after an event, and some do before.
+	step := func(event uint64, before report.CurvePoint) func(uint64) report.CurvePoint {
+		return func(at uint64) report.CurvePoint {
+			if before.Total = 8; at > event {
+				return report.CurvePoint{Failed: 8, Total: 8}
+			}
+			return before
 		}
-		if from, to, ok := c.window(); from != tc.from || to != tc.to || ok != tc.ok {
-			t.Errorf("%s: got %d-%d %t, want %d-%d %t", tc.name, from, to, ok, tc.from, tc.to, tc.ok)
+	}
+	for _, tc := range []struct {
+		name           string
+		search         windowSearch
+		inside, within window // both zero: no window
+	}{
+		{"a blamed write is lost later", windowSearch{wrongAt: 5000, measure: step(7000, report.CurvePoint{})}, window{7000, 7000}, window{6800, 7200}},
+		{"no event is blamed", windowSearch{measure: step(3000, report.CurvePoint{Failed: 2})}, window{3000, 3000}, window{2500, 3200}},
+		{"other violations are frequent", windowSearch{wrongAt: 5000, firstCall: 4000, measure: step(4000, report.CurvePoint{Other: 8})}, window{4000, 5000}, window{4000, 5000}},
+		{"the state is wrong before the operations", windowSearch{wrongAt: 5000, firstCall: 4900, measure: func(at uint64) report.CurvePoint {
+			if at > 4000 && at <= 4900 {
+				return report.CurvePoint{Other: 6, Total: 8}
+			}
+			return step(4900, report.CurvePoint{})(at)
+		}}, window{4000, 5000}, window{3500, 5000}},
+		{"predetermined", windowSearch{wrongAt: 5000, measure: step(4000, report.CurvePoint{Failed: 7})}, window{}, window{}},
+		{"no time", windowSearch{wrongAt: 5000, measure: func(uint64) report.CurvePoint { return report.CurvePoint{} }}, window{}, window{}},
+	} {
+		tc.search.last = 10_000
+		w, found := tc.search.run()
+		if found != (tc.inside.to > 0) || !w.contains(tc.inside.from) || !w.contains(tc.inside.to) || !tc.within.contains(w.from) || !tc.within.contains(w.to) {
+			t.Errorf("%s: got %v (%t), want a window that contains %v and lies within %v", tc.name, w, found, tc.inside, tc.within)
 		}
 	}
 }

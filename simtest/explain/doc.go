@@ -1,10 +1,12 @@
 // Package explain implements -explain, which leads from a failing run to its cause. It works for
 // every system on the harness, and learns everything by making more runs:
 //
-//	reduce.go  shrinks the scenario, and leaves out each remaining fault
-//	futures.go forks other futures of the reduced run at an event
-//	curve.go   chooses those events, to find where the failure became inevitable
-//	events.go  lists the events of the decisive window, and what power losses discarded
+//	reduce.go   shrinks the scenario, and leaves out each remaining fault
+//	futures.go  forks other futures of the reduced run at an event
+//	curve.go    chooses those events, to find where the violation became inevitable
+//	events.go   lists the events of the decisive window, and what power losses discarded
+//	profile.go  counts the probes and blocks that runs execute inside and outside their windows
+//	suspects.go ranks them
 //
 // A step that runs out of time reports what it has, and says so. Otherwise the explanation is a
 // function of the scenario, the seed and the build.

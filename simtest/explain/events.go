@@ -10,7 +10,6 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/simtest/cli/output"
-	"simulacrum/simtest/harness"
 )
 
 const (
@@ -22,42 +21,58 @@ const (
 	maxLosses, maxLostFiles = 3, 6
 )
 
-// record repeats the reduced run and returns its events from first to last, or the final
-// maxRecorded of them.
-func (f *forker) record(first, last uint64) ([]sim.Event, error) {
-	opt := harness.Options{Until: f.subject.log.timeOf(last) + 1, Record: true, RecordFrom: max(first, last-min(last, maxRecorded)), RecordTo: last + 1}
-	r, err := f.subject.outcome.Repeat(opt, nil)
+// record repeats a run and returns the events of a window, or the final maxRecorded of them.
+func (t trial) record(w window) ([]sim.Event, error) {
+	opt := t.outcome.Options
+	opt.Until, opt.Record, opt.RecordFrom, opt.RecordTo = t.log.timeOf(w.to)+1, true, max(w.from, w.to-min(w.to, maxRecorded)), w.to+1
+	r, err := t.outcome.Repeat(opt, nil)
 	if err != nil {
 		return nil, err
 	}
 	return r.Sim.Recorded(), nil
 }
 
-// decisiveEvents returns the last events of the window that worked for the anomaly's operations,
-// and those of faults. If there are none, it returns all but timers and pings. more counts the rest.
-func (f *forker) decisiveEvents(first, last uint64) (events []report.Event, more int, err error) {
-	recorded, err := f.record(first, last)
+// workFor returns the events of a window that worked for an anomaly's operations, in order.
+func (t trial) workFor(a anomaly, w window) (events []uint64) {
+	for i := range a.ops {
+		if id := a.ops[i].ID; id < len(t.log.errands) {
+			events = append(events, t.log.errands[id].events...)
+		}
+	}
+	slices.Sort(events)
+	return slices.DeleteFunc(slices.Compact(events), func(event uint64) bool { return !w.contains(event) })
+}
+
+// causesOfLast returns the last of consecutive events and its chain of causes among them, in order.
+func causesOfLast(recorded []sim.Event) (events []uint64) {
+	for i := len(recorded) - 1; i >= 0; i = int(recorded[i].Cause) - int(recorded[0].Number) {
+		events = append(events, recorded[i].Number)
+	}
+	slices.Reverse(events)
+	return events
+}
+
+// decisiveEvents returns the last events of the window that belong to a fault or to the violation:
+// the work for its operations, or else its chain of causes. If the violation has neither, it
+// returns all but timers and pings. more counts the rest.
+func (f *forker) decisiveEvents(w window) (events []report.Event, more int, err error) {
+	recorded, err := f.subject.record(w)
 	if err != nil {
 		return nil, 0, err
 	}
-	forAnomaly := map[uint64]bool{}
-	for i := range f.anomaly.ops {
-		if id := f.anomaly.ops[i].ID; id < len(f.subject.log.errands) {
-			for _, event := range f.subject.log.errands[id].events {
-				forAnomaly[event] = true
-			}
-		}
+	related := f.subject.workFor(f.anomaly, w)
+	if len(related) == 0 && f.anomaly.located {
+		related = causesOfLast(recorded)
 	}
-	hasWork := slices.ContainsFunc(recorded, func(e sim.Event) bool { return forAnomaly[e.Number] })
 	for i := range recorded {
 		e := &recorded[i]
-		relevant := forAnomaly[e.Number] || strings.HasPrefix(e.Label, "nemesis") || !hasWork
-		if relevant && !output.IsRoutine(e.Notes) {
+		_, relevant := slices.BinarySearch(related, e.Number)
+		if (relevant || len(related) == 0 || strings.HasPrefix(e.Label, "nemesis")) && !output.IsRoutine(e.Notes) {
 			events = append(events, report.Event{Number: e.Number, At: int64(e.At), Machine: e.Machine, Text: e.Doing(), Notes: e.Notes})
 		}
 	}
 	events = events[max(0, len(events)-maxListedEvents):]
-	return events, int(last-first+1) - len(events), nil
+	return events, int(w.to-w.from+1) - len(events), nil
 }
 
 // explainPowerLosses adds what the last power losses that can matter discarded.
@@ -71,7 +86,7 @@ func (f *forker) explainPowerLosses(x *report.Explanation) error {
 				first = min(first, file.WriteEvent)
 			}
 		}
-		recorded, err := f.record(first, loss.Event)
+		recorded, err := f.subject.record(window{first, loss.Event})
 		if err != nil {
 			return err
 		}

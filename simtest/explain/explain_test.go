@@ -137,6 +137,12 @@ func TestRareBug(t *testing.T) {
 	if !slices.ContainsFunc(x.Curve.Events, drops) {
 		t.Errorf("the decisive window does not contain the dropped write: %+v", x.Curve)
 	}
+	if width := time.Duration(x.Curve.To - x.Curve.From); width > 250*time.Millisecond {
+		t.Errorf("the window of %v spans more than two operations: %v", width, x.Curve.Points)
+	}
+	if suspects := strings.Split(x.Blocks[len(x.Blocks)-1].Code, "\n"); len(suspects) < 2 || !strings.Contains(suspects[1], string(probeDropped)) {
+		t.Errorf("the dropped write is not the first suspect: %q", suspects)
+	}
 	if page, err := os.ReadFile(r.Files[0]); err != nil || !bytes.Contains(page, []byte("When it became inevitable")) {
 		t.Errorf("the report lacks the explanation (%v)", err)
 	}
@@ -145,6 +151,32 @@ func TestRareBug(t *testing.T) {
 	again := resultOf(t, s, "-scenario", r.Scenario, "-why", fmt.Sprint(event))
 	if again.Trace != r.Trace || !strings.Contains(again.Why[len(again.Why)-1], "ok r x") {
 		t.Errorf("trace %s, want %s; causes %q", again.Trace, r.Trace, again.Why)
+	}
+}
+
+// If every future has some violation, the window is that of the reported one.
+func TestFrequentBug(t *testing.T) {
+	s := register(1, true)
+	x := resultOf(t, s, "-explain", "-jobs", "1").Explanation
+	first := x.Curve.Points[0]
+	if first.Failed > 0 || first.Other != first.Total || x.Curve.ToEvent == 0 {
+		t.Errorf("%+v", x.Curve)
+	}
+}
+
+// A node that always panics when it restarts has a window from the fault to the panic.
+func TestPredeterminedBug(t *testing.T) {
+	s := register(0, true)
+	serve := s.Node
+	s.Node = func(task env.Task, e env.Env) error {
+		if value, _ := simtest.ReadFile(e.FS(), "value"); len(value) > 0 {
+			panic("cannot recover")
+		}
+		return serve(task, e)
+	}
+	x := resultOf(t, s, append(failingRun(t, s, "at T+2s crash n1 for 100ms\n"), "-explain", "-jobs", "1")...).Explanation
+	if from, to := time.Duration(x.Curve.From), time.Duration(x.Curve.To); from != 2*time.Second || to < 2100*time.Millisecond || to > 2200*time.Millisecond {
+		t.Errorf("the window is %v to %v: %+v", from, to, x.Blocks)
 	}
 }
 

@@ -1,9 +1,10 @@
 package explain
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"simulacrum/checker/report"
@@ -19,19 +20,30 @@ const (
 	maxFutureSlack = 3 * time.Second
 )
 
+// minTimer is the least delay between an event and its cause that counts as a timer, and not as
+// the time that a disk or a processor takes.
+const minTimer = 50 * time.Millisecond
+
 // forker runs other futures of the reduced run.
 type forker struct {
 	*explainer
 	request run.Request
 	subject trial
 	anomaly anomaly
-	horizon sim.Time                     // at which futures stop; 0: they run to their end
-	points  map[uint64]report.CurvePoint // measured so far, by event
-	forks   uint64                       // started so far; each has its own seed
+	// origin is the event in which the state became wrong, if the system knows an earlier one than
+	// the anomaly's; otherwise 0.
+	origin  uint64
+	horizon sim.Time // at which futures stop; 0: they run to their end
+	forks   uint64   // started so far; each has its own seed
+	// failing holds the failing futures that were forked earliest, and passing one passing future
+	// of each point. The ranking of suspects repeats them.
+	failing []trial
+	passing map[uint64]harness.Options
 }
 
 func (e *explainer) newForker(q run.Request, subject trial) *forker {
-	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject), points: map[uint64]report.CurvePoint{}}
+	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject), passing: map[uint64]harness.Options{}}
+	f.origin = originOf(subject, f.anomaly)
 	if f.anomaly.located && e.original.Exit == run.ExitSafety {
 		// A check on a prefix may need to see the end of operations that were in flight.
 		for _, slack := range []time.Duration{min(max(f.anomaly.span(), minFutureSlack), maxFutureSlack), 3 * maxFutureSlack} {
@@ -57,81 +69,147 @@ func (f *forker) lastEvent() uint64 {
 // futuresPerPoint returns more futures for short runs. It depends on events and not on wall time,
 // so that the explanation is the same on every machine.
 func (f *forker) futuresPerPoint() int {
-	const shortRun = 20_000 // events
-	if f.horizon > 0 && f.anomaly.event < shortRun || f.subject.outcome.Events < shortRun {
+	switch events := f.lastEvent(); {
+	case events < 4_000:
 		return 24
+	case events < 20_000:
+		return 12
 	}
 	return 8
 }
 
-// measure returns how many of the futures forked at an event fail. It runs them on the first call.
+// measure runs futures from an event, and counts those that fail.
 func (f *forker) measure(event uint64, deadline time.Time) report.CurvePoint {
-	if p, ok := f.points[event]; ok {
-		return p
-	}
+	n, firstSeed := f.futuresPerPoint(), f.forks+1
+	f.forks += uint64(n)
+	futures, same := make([]trial, n), make([]bool, n)
+	f.inParallel(n, deadline, func(i int) {
+		t, err := f.runRequest(f.request, harness.Options{Until: f.horizon, ForkAt: event, ForkSeed: firstSeed + uint64(i)})
+		if err == nil {
+			futures[i], same[i] = t, f.failsAlike(t) && f.hasSameViolation(t)
+		}
+	})
 	p := report.CurvePoint{At: int64(f.subject.log.timeOf(event)), Event: event}
-	f.addFutures(&p, deadline)
-	// If most futures fail from the start, all of one batch may fail by chance.
-	if start := f.points[1]; p.Failed == p.Total && event <= f.anomaly.event && 2*start.Failed > start.Total {
-		f.addFutures(&p, deadline)
+	for i, t := range futures {
+		if t.outcome == nil {
+			continue
+		}
+		switch p.Total++; {
+		case !f.failsAlike(t):
+			f.passing[event] = t.outcome.Options
+			continue
+		case same[i]:
+			p.Failed++
+		default:
+			p.Other++
+		}
+		f.failing = append(f.failing, t)
 	}
-	f.points[event] = p
+	slices.SortStableFunc(f.failing, func(a, b trial) int { return cmp.Compare(a.outcome.Options.ForkAt, b.outcome.Options.ForkAt) })
+	f.failing = slices.Delete(f.failing, min(len(f.failing), maxFailingFutures), len(f.failing))
 	return p
 }
 
-// addFutures runs one batch of futures from a point, and adds them to its counts.
-func (f *forker) addFutures(p *report.CurvePoint, deadline time.Time) {
-	n, firstSeed := f.futuresPerPoint(), f.forks+1
-	f.forks += uint64(n)
-	var failed, total atomic.Int64
-	f.inParallel(n, deadline, func(i int) {
-		t, err := f.runRequest(f.request, harness.Options{Until: f.horizon, ForkAt: p.Event, ForkSeed: firstSeed + uint64(i)})
-		if err != nil || t.outcome == nil {
-			return
-		}
-		if total.Add(1); f.failsAlike(t) {
-			failed.Add(1)
-		}
-	})
-	p.Failed, p.Total = p.Failed+int(failed.Load()), p.Total+int(total.Load())
+// hasSameViolation reports whether a failing future has the reduced run's violation, and not
+// another instance of the bug. Counting those would flatten the curve of a frequent bug.
+func (f *forker) hasSameViolation(future trial) bool {
+	if !f.anomaly.recursIn(future.outcome, f.subject.outcome) {
+		return false
+	}
+	if f.origin == 0 {
+		return true
+	}
+	// The check notices a wrong state so late that the future may have an instance of its own.
+	a := f.anomalyOf(future)
+	return future.log.timeOf(cmp.Or(originOf(future, a), a.event)) <= f.subject.log.timeOf(f.origin).Add(minFutureSlack)
 }
 
-// explain adds the curve and the decisive window.
-func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) {
+// explain adds the curve and the decisive window, and returns the window if it found one.
+func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, found bool, err error) {
+	search := &windowSearch{
+		last: f.lastEvent(), exact: f.origin > 0, firstCall: f.anomaly.firstCall(f.subject.outcome),
+		measure: func(event uint64) report.CurvePoint { return f.measure(event, deadline) },
+	}
 	var text []string
 	if f.anomaly.located {
-		text = append(text, fmt.Sprintf("The check points to %s (event %d).", f.anomaly.at, f.anomaly.event))
+		search.wrongAt = cmp.Or(f.origin, f.anomaly.event)
+		text = append(text, fmt.Sprintf("The check points to %s (event %d).", f.subject.log.timeOf(search.wrongAt), search.wrongAt))
 	}
-	f.measure(1, deadline) // first, since it is the most useful point if time is short
-	last, nearEnd := f.anomaly.event+1, f.anomaly.located
-	if p := f.measure(last, deadline); p.Failed < p.Total && f.lastEvent() > last {
-		last, nearEnd = f.lastEvent(), false
+	w, found = search.run()
+	if points := search.curve(); len(points) > 0 {
+		x.Curve = &report.FailureCurve{Points: points, Until: int64(f.horizon), Note: f.curveNote(!search.incomplete)}
 	}
-	c, complete := searchCurve(last, nearEnd, func(event uint64) report.CurvePoint { return f.measure(event, deadline) })
-	if len(c) > 0 {
-		x.Curve = &report.FailureCurve{Points: c, Note: f.curveNote(complete)}
-	}
-	switch from, to, rises := c.window(); {
-	case rises:
-		first, last := c[from], c[to]
-		text = append(text, fmt.Sprintf("Between %s (event %d) and %s (event %d), the share of failing futures rises from %d of %d to %d of %d.",
-			sim.Time(first.At), first.Event, sim.Time(last.At), last.Event, first.Failed, first.Total, last.Failed, last.Total))
-		x.Curve.From, x.Curve.To = first.At, last.At
-		x.Curve.Events, x.Curve.MoreEvents, err = f.decisiveEvents(first.Event, last.Event)
-	case complete:
-		text = append(text, fmt.Sprintf("No moment is decisive: %d of %d futures fail even when forked at the first event.", c[0].Failed, c[0].Total))
+	switch first := search.points[max(w.from, 1)]; {
+	case found:
+		text = append(text, fmt.Sprintf("The decisive window is %s. At its start, %d of %d futures have this violation; at its end, it is certain.",
+			f.describeWindow(w), first.Failed, first.Total))
+	case search.predetermined():
+		text = append(text, fmt.Sprintf("No random choice is decisive: %d of %d futures have this violation even when forked at the first event.", first.Failed, first.Total))
+		if found = f.anomaly.located; found {
+			var trigger string
+			if w, trigger, err = f.windowFromTrigger(search.wrongAt); err != nil {
+				return w, false, err
+			}
+			text = append(text, fmt.Sprintf("The window therefore starts with %s, and is %s. The faulty code may have run earlier.", trigger, f.describeWindow(w)))
+		}
 	default:
 		text = append(text, "Too few futures ran to find the decisive moment; raise -budget.")
 	}
 	x.Blocks = append(x.Blocks, report.TextBlock{Title: "When it became inevitable", Text: strings.Join(text, " ")})
-	return err
+	if found {
+		c, log := x.Curve, f.subject.log
+		c.From, c.To, c.FromEvent, c.ToEvent = int64(log.timeOf(w.from)), int64(log.timeOf(w.to)), w.from, w.to
+		c.Events, c.MoreEvents, err = f.decisiveEvents(w)
+	}
+	return w, found, err
+}
+
+func (f *forker) describeWindow(w window) string {
+	from, to := f.subject.log.timeOf(w.from), f.subject.log.timeOf(w.to)
+	return fmt.Sprintf("the %v from %s (event %d) to %s (event %d)", to.Sub(from).Round(time.Microsecond), from, w.from, to, w.to)
+}
+
+// windowFromTrigger returns the window of a violation that no random choice decides, and what it
+// starts with: the last fault that began before the violation, since the reduced run needs its
+// faults. Without one, it follows the violation's causes back to a timer.
+func (f *forker) windowFromTrigger(end uint64) (w window, trigger string, err error) {
+	log := f.subject.log
+	for _, fault := range f.subject.outcome.Faults {
+		// The first event at that time, or the one with the probe that the fault waited for.
+		start := log.lastEventBy(sim.Time(fault.Start)-1) + 1
+		if fault.Done > 0 && start <= end && start > w.from {
+			w = window{start, end}
+		}
+	}
+	if w.from > 0 {
+		return w, "the last fault", nil
+	}
+	recorded, err := f.subject.record(window{1, end})
+	if err != nil {
+		return w, "", err
+	}
+	w = window{end, end}
+	for _, cause := range slices.Backward(causesOfLast(recorded)) {
+		e := &recorded[cause-recorded[0].Number]
+		if w.from = cause; !strings.HasPrefix(e.Label, "net.") && e.At.Sub(log.timeOf(e.Cause)) >= minTimer {
+			break
+		}
+	}
+	return w, "the last timer among the violation's causes", nil
 }
 
 func (f *forker) curveNote(complete bool) string {
 	note := "A future repeats the reduced run up to an event, and continues with other random choices."
-	if f.horizon > 0 {
-		note += fmt.Sprintf(" It counts as failing if the same check fails by %s.", f.horizon)
+	note += " It counts as failing if the same check fails"
+	if len(f.anomaly.ops) > 0 {
+		note += " for one of the same operations"
+	} else if f.anomaly.place != "" {
+		note += " at " + f.anomaly.place
 	}
+	if f.horizon > 0 {
+		note += fmt.Sprintf(" by %s", f.horizon)
+	}
+	note += "."
 	if !complete {
 		note += " The search stopped early; a larger -budget narrows the window."
 	}

@@ -1,14 +1,10 @@
 package explain
 
 import (
-	"cmp"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"simulacrum/checker"
-	"simulacrum/checker/history"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -102,47 +98,4 @@ func (e *explainer) inParallel(n int, deadline time.Time, fn func(i int)) {
 		})
 	}
 	workers.Wait()
-}
-
-// anomaly is where a failing trial's violation became visible.
-type anomaly struct {
-	event uint64
-	at    sim.Time
-	// ops are the operations of the violation's first example, if it has any.
-	ops []history.Op
-	// located is false if the violation is only known to exist at the end of the run.
-	located bool
-}
-
-// anomalyOf returns the earliest violation of a failing trial among the checks that failed in the
-// original run.
-func (e *explainer) anomalyOf(t trial) anomaly {
-	o := t.outcome
-	earliest := anomaly{event: o.Events, at: o.End}
-	for i := range o.Verdicts {
-		v := &o.Verdicts[i]
-		if v.Valid != checker.Violation || !slices.Contains(shrink.FailedChecks(e.original), v.Check) {
-			continue
-		}
-		event := cmp.Or(v.Event, o.EventOf(v))
-		if event == 0 || earliest.located && event >= earliest.event {
-			continue
-		}
-		earliest = anomaly{event: event, at: t.log.timeOf(event), located: true}
-		for _, id := range harness.ExampleOps(v) {
-			if id >= 0 && id < len(o.History.Ops) {
-				earliest.ops = append(earliest.ops, o.History.Ops[id])
-			}
-		}
-	}
-	return earliest
-}
-
-// span returns the time from the first call among the anomaly's operations to the violation.
-func (a anomaly) span() time.Duration {
-	first := a.at
-	for i := range a.ops {
-		first = min(first, sim.Time(a.ops[i].Call))
-	}
-	return a.at.Sub(first)
 }

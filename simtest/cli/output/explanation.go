@@ -65,7 +65,11 @@ func reportCurve(w io.Writer, c *report.FailureCurve) {
 	for _, p := range c.Points {
 		filled := barWidth * p.Failed / max(p.Total, 1)
 		bar := strings.Repeat("#", filled) + strings.Repeat(".", barWidth-filled)
-		fmt.Fprintf(t, "  T+%.4fs\t%d\t%s %d of %d\n", sim.Time(p.At).Seconds(), p.Event, bar, p.Failed, p.Total)
+		other := ""
+		if p.Other > 0 {
+			other = fmt.Sprintf(", and %d with another violation", p.Other)
+		}
+		fmt.Fprintf(t, "  T+%.4fs\t%d\t%s %d of %d%s\n", sim.Time(p.At).Seconds(), p.Event, bar, p.Failed, p.Total, other)
 	}
 	t.Flush()
 	printParagraph(w, c.Note)

@@ -1,0 +1,320 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"go/ast"
+	goparser "go/parser"
+	"go/token"
+	"io/fs"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// A switched build contains several mutants, of which the environment selects one. Each mutated
+// function has the mutated body in front of its own. The coverage tool ignores overlays, and a
+// build with counters takes minutes, so the measurement of -explain builds one such copy.
+const (
+	switchPackage = "internal/mutantswitch"
+	switchImport  = `; import "simulacrum/` + switchPackage + `"`
+	// runFile contains the function in which the switch learns of the current simulation.
+	runFile, runFunction = "simtest/harness/run.go", "Run.Work"
+)
+
+// switchSource is the package that a switched build adds. MUTANT selects the mutant. From the event
+// MUTANT_REPAIR on, the original code runs. MUTANT_LOG receives one line for each execution of a
+// mutated line in the first run: the event, and the functions on the stack.
+const switchSource = `package mutantswitch
+
+import (
+	"fmt"
+	"os"
+	"runtime"
+	"strconv"
+)
+
+var (
+	selected  = os.Getenv("MUTANT")
+	repair, _ = strconv.ParseUint(os.Getenv("MUTANT_REPAIR"), 10, 64)
+	log, _    = os.Create(os.Getenv("MUTANT_LOG"))
+	event     func() uint64
+)
+
+func Watch(events func() uint64) {
+	if log == nil && repair == 0 {
+		return // several runs may execute at once
+	}
+	if event != nil {
+		log = nil
+	}
+	event = events
+}
+
+func On(id string) bool { return id == selected && (repair == 0 || event == nil || event() < repair) }
+
+func Executed() {
+	if log == nil || event == nil {
+		return
+	}
+	var pcs [6]uintptr
+	line := fmt.Sprint(event())
+	for frames, more := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs[:])]), true; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		line += " " + f.Function
+	}
+	fmt.Fprintln(log, line)
+}
+`
+
+// switchedBuild is a command with coverage counters in the database, and with several mutants.
+type switchedBuild struct {
+	path      string
+	functions map[string][]string // that each mutant changes, as in "simulacrum/db/kv.Txn.Commit"
+}
+
+// insertion adds text to a file at a byte offset.
+type insertion struct {
+	offset int
+	text   string
+}
+
+// buildSwitched copies the module at root to dir, adds the mutants, and builds pkg into binary.
+func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) (switchedBuild, error) {
+	b := switchedBuild{path: binary, functions: map[string][]string{}}
+	if err := copyModule(root, dir); err != nil {
+		return b, err
+	}
+	texts, insertions := map[string]string{}, map[string][]insertion{}
+	read := func(name string) (string, error) {
+		text, err := os.ReadFile(filepath.Join(root, name))
+		texts[name] = string(text)
+		return texts[name], err
+	}
+	for _, m := range mutants {
+		for _, d := range m.Files {
+			original, err := read(d.Name)
+			if err != nil {
+				return b, err
+			}
+			mutated, _, err := d.Apply(m.File, original)
+			if err != nil {
+				return b, err
+			}
+			more, functions, err := switchMutant(m.ID, original, mutated)
+			if err != nil {
+				return b, fmt.Errorf("%s: %s: %w", m.File, d.Name, err)
+			}
+			insertions[d.Name] = append(insertions[d.Name], more...)
+			for _, name := range functions {
+				b.functions[m.ID] = append(b.functions[m.ID], "simulacrum/"+path.Dir(d.Name)+"."+name)
+			}
+		}
+	}
+	text, err := read(runFile)
+	if err != nil {
+		return b, err
+	}
+	run, err := parseSource(text)
+	if err != nil || run.functions[runFunction] == nil {
+		return b, fmt.Errorf("%s has no function %s (%v)", runFile, runFunction, err)
+	}
+	insertions[runFile] = append(insertions[runFile], insertion{run.bodyStart(runFunction), "mutantswitch.Watch(r.Sim.Events);"})
+
+	files := map[string]string{switchPackage + "/switch.go": switchSource}
+	for name, list := range insertions {
+		s, err := parseSource(texts[name])
+		if err != nil {
+			return b, err
+		}
+		files[name] = insert(s.text, append(list, insertion{s.offset(s.file.Name.End()), switchImport}))
+	}
+	for name, text := range files {
+		if err := writeFile(filepath.Join(dir, name), []byte(text)); err != nil {
+			return b, err
+		}
+	}
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-trimpath", "-covermode=atomic", "-coverpkg=./db/...,"+pkg, "-o", binary, pkg)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return b, fmt.Errorf("the command with all mutants does not build (%v):\n%s", err, bytes.TrimSpace(out))
+	}
+	return b, nil
+}
+
+// copyModule copies the files that a build can need.
+func copyModule(root, dir string) error {
+	return fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && (d.Name() == ".git" || d.Name() == "simulate-out" || filepath.Join(root, name) == dir):
+			return fs.SkipDir
+		case !d.Type().IsRegular() || strings.HasSuffix(name, "_test.go"):
+			return nil
+		}
+		content, err := os.ReadFile(filepath.Join(root, name))
+		if err != nil {
+			return err
+		}
+		return writeFile(filepath.Join(dir, name), content)
+	})
+}
+
+func writeFile(name string, content []byte) error {
+	if err := os.MkdirAll(filepath.Dir(name), 0o777); err != nil {
+		return err
+	}
+	return os.WriteFile(name, content, 0o666)
+}
+
+// switchMutant returns the insertions that add a mutant to the original text of a file, and the
+// names of the functions that it changes.
+func switchMutant(id, original, mutated string) (insertions []insertion, functions []string, err error) {
+	before, err := parseSource(original)
+	if err != nil {
+		return nil, nil, err
+	}
+	after, err := parseSource(mutated)
+	if err != nil {
+		return nil, nil, err
+	}
+	if before.withoutBodies() != after.withoutBodies() {
+		return nil, nil, fmt.Errorf("a mutant that changes more than the bodies of functions cannot be switched")
+	}
+	for _, name := range after.names {
+		f, old, body := after.functions[name], before.body(name), after.body(name)
+		if old == body {
+			continue
+		}
+		var marks []insertion
+		for _, offset := range changedOffsets(old, body) {
+			start := after.bodyStart(name)
+			mark := insertion{after.statementAt(f.Body, start+offset) - start, ";mutantswitch.Executed();"}
+			if !slices.Contains(marks, mark) {
+				marks = append(marks, mark)
+			}
+		}
+		call := fmt.Sprintf("func() {%s}(); return", insert(body, marks))
+		if results := f.Type.Results; results != nil {
+			call = fmt.Sprintf("return func() %s {%s}()", mutated[after.offset(results.Pos()):after.offset(results.End())], insert(body, marks))
+		}
+		insertions = append(insertions, insertion{before.bodyStart(name), fmt.Sprintf("if mutantswitch.On(%q) { %s };", id, call)})
+		functions = append(functions, name)
+	}
+	return insertions, functions, nil
+}
+
+// changedOffsets returns where the first and the last changed line of a text begin, after their
+// indentation. A removed line is represented by the one that follows it.
+func changedOffsets(old, changed string) (offsets []int) {
+	a, b := strings.SplitAfter(old, "\n"), strings.SplitAfter(changed, "\n")
+	first, common := 0, 0
+	for first < min(len(a), len(b))-1 && a[first] == b[first] {
+		first++
+	}
+	for common < min(len(a), len(b))-first && a[len(a)-1-common] == b[len(b)-1-common] {
+		common++
+	}
+	for _, line := range []int{first, max(first, len(b)-1-common)} {
+		indent := len(b[line]) - len(strings.TrimLeft(b[line], " \t"))
+		offsets = append(offsets, len(strings.Join(b[:line], ""))+indent)
+	}
+	return offsets
+}
+
+// insert returns the text with the insertions.
+func insert(text string, insertions []insertion) string {
+	slices.SortStableFunc(insertions, func(a, b insertion) int { return cmp.Compare(b.offset, a.offset) })
+	for _, i := range insertions {
+		text = text[:i.offset] + i.text + text[i.offset:]
+	}
+	return text
+}
+
+// goSource is a parsed file.
+type goSource struct {
+	text      string
+	file      *ast.File
+	names     []string // of its functions, in order; "Type.Method" for a method
+	functions map[string]*ast.FuncDecl
+}
+
+func parseSource(text string) (*goSource, error) {
+	file, err := goparser.ParseFile(token.NewFileSet(), "", text, goparser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	s := &goSource{text: text, file: file, functions: map[string]*ast.FuncDecl{}}
+	for _, decl := range file.Decls {
+		f, ok := decl.(*ast.FuncDecl)
+		if !ok || f.Body == nil {
+			continue
+		}
+		name := f.Name.Name
+		if f.Recv != nil {
+			receiver := f.Recv.List[0].Type
+			name = plainFunctionName(text[s.offset(receiver.Pos()):s.offset(receiver.End())]) + "." + name
+		}
+		s.names, s.functions[name] = append(s.names, name), f
+	}
+	return s, nil
+}
+
+func (s *goSource) offset(p token.Pos) int { return int(p - s.file.FileStart) }
+
+// bodyStart returns the offset after the opening brace of a function.
+func (s *goSource) bodyStart(name string) int { return s.offset(s.functions[name].Body.Lbrace) + 1 }
+
+// body returns the text between the braces of a function.
+func (s *goSource) body(name string) string {
+	return s.text[s.bodyStart(name):s.offset(s.functions[name].Body.Rbrace)]
+}
+
+func (s *goSource) withoutBodies() string {
+	var b strings.Builder
+	done := 0
+	for _, decl := range s.file.Decls {
+		if f, ok := decl.(*ast.FuncDecl); ok && f.Body != nil {
+			b.WriteString(s.text[done:s.offset(f.Body.Lbrace)])
+			done = s.offset(f.Body.Rbrace)
+		}
+	}
+	return b.String() + s.text[done:]
+}
+
+// statementAt returns the start of the innermost statement of a function that contains an offset or
+// follows it in the same block, or else the end of that block. The conditions of a switch belong to
+// the switch statement.
+func (s *goSource) statementAt(body *ast.BlockStmt, offset int) (start int) {
+	at := s.file.FileStart + token.Pos(offset)
+	ast.Inspect(body, func(n ast.Node) bool {
+		var list []ast.Stmt
+		var from, to token.Pos
+		switch n := n.(type) {
+		case *ast.BlockStmt:
+			list, from, to = n.List, n.Lbrace, n.Rbrace
+		case *ast.CaseClause:
+			list, from, to = n.Body, n.Colon, n.End()
+		}
+		if at <= from || at > to {
+			return true
+		}
+		if len(list) > 0 {
+			if _, isSwitch := list[0].(*ast.CaseClause); isSwitch {
+				return true
+			}
+		}
+		if i := slices.IndexFunc(list, func(stmt ast.Stmt) bool { return at < stmt.End() }); i >= 0 {
+			to = list[i].Pos()
+		}
+		start = s.offset(to)
+		return true
+	})
+	return start
+}

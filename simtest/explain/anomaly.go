@@ -1,0 +1,129 @@
+package explain
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/shrink"
+)
+
+// anomaly is where a failing trial's violation became visible.
+type anomaly struct {
+	check string
+	event uint64
+	at    sim.Time
+	// ops are the operations of the violation's first example, if it has any.
+	ops []history.Op
+	// place is the first name in the violation's message, such as a range or a node; "" if none.
+	place string
+	// located is false if the violation is only known to exist at the end of the run.
+	located bool
+}
+
+// anomalyOf returns the earliest violation of a failing trial among the checks that failed in the
+// original run.
+func (e *explainer) anomalyOf(t trial) anomaly {
+	o := t.outcome
+	earliest := anomaly{event: o.Events, at: o.End}
+	for i := range o.Verdicts {
+		v := &o.Verdicts[i]
+		if v.Valid != checker.Violation || !slices.Contains(shrink.FailedChecks(e.original), v.Check) {
+			continue
+		}
+		event := cmp.Or(v.Event, o.EventOf(v))
+		if earliest.check == "" {
+			earliest.check, earliest.place = v.Check, placesOf(v)[0]
+		}
+		if event == 0 || earliest.located && event >= earliest.event {
+			continue
+		}
+		earliest = anomaly{check: v.Check, event: event, at: t.log.timeOf(event), place: placesOf(v)[0], located: true}
+		for _, id := range harness.ExampleOps(v) {
+			if id >= 0 && id < len(o.History.Ops) {
+				earliest.ops = append(earliest.ops, o.History.Ops[id])
+			}
+		}
+	}
+	return earliest
+}
+
+// placeName matches the names of ranges, nodes and clients.
+var placeName = regexp.MustCompile(`\b[a-z][0-9]+\b`)
+
+// placesOf returns the first name in each of a violation's details, or else in its summary.
+func placesOf(v *checker.Verdict) (places []string) {
+	for _, detail := range v.Details {
+		places = append(places, placeName.FindString(detail))
+	}
+	if len(places) == 0 {
+		places = append(places, placeName.FindString(v.Summary))
+	}
+	return places
+}
+
+// recursIn reports whether a future of the anomaly's run has a violation of the same check that
+// involves one of the same operations. If the anomaly has none, the place must be the same.
+func (a anomaly) recursIn(future, run *harness.Outcome) bool {
+	// After the fork, the same id names another operation.
+	shared := func(id int) bool {
+		return slices.ContainsFunc(a.ops, func(op history.Op) bool { return op.ID == id }) && callOf(run, id) < future.Options.ForkAt
+	}
+	for i := range future.Verdicts {
+		switch v := &future.Verdicts[i]; {
+		case v.Valid != checker.Violation || v.Check != a.check:
+		case len(a.ops) == 0:
+			return slices.Contains(placesOf(v), a.place)
+		case slices.ContainsFunc(v.Ops, shared), slices.ContainsFunc(v.Figures, func(f checker.Figure) bool { return slices.ContainsFunc(f.Ops, shared) }):
+			return true
+		}
+	}
+	return a.check == "" // the run failed without a violation of any check
+}
+
+// callOf returns the event in which an operation was called, or 0 if that is not known.
+func callOf(o *harness.Outcome, id int) uint64 {
+	if id >= len(o.Moments) {
+		return 0
+	}
+	return o.Moments[id].Call
+}
+
+// firstCall returns the event in which the first of the anomaly's operations was called, or 0.
+func (a anomaly) firstCall(o *harness.Outcome) uint64 {
+	if len(a.ops) == 0 {
+		return 0
+	}
+	return callOf(o, slices.MinFunc(a.ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) }).ID)
+}
+
+// span returns the time from the first call among the anomaly's operations to the violation.
+func (a anomaly) span() time.Duration {
+	first := a.at
+	for i := range a.ops {
+		first = min(first, sim.Time(a.ops[i].Call))
+	}
+	return a.at.Sub(first)
+}
+
+// originOf asks the system in which event the state became wrong, which may repeat the run. It
+// returns 0 unless that event is earlier than the anomaly's.
+func originOf(t trial, a anomaly) uint64 {
+	if t.outcome.Reporter == nil || !a.located {
+		return 0
+	}
+	o := *t.outcome // Explain changes the verdicts, and the report calls it again
+	o.Verdicts = slices.DeleteFunc(slices.Clone(o.Verdicts), func(v checker.Verdict) bool { return v.Check != a.check })
+	for i := range o.Verdicts {
+		o.Verdicts[i].Details = slices.Clone(o.Verdicts[i].Details)
+	}
+	if err := o.Reporter.Explain(&o); err != nil || o.Verdicts[0].Event >= a.event {
+		return 0
+	}
+	return o.Verdicts[0].Event
+}
