@@ -98,7 +98,7 @@ func (b *Builder) outerAggregate(s *scope, e *tree.Func, name string) scalar.Exp
 
 // resolveAggregate takes NULL for an integer where nothing else decides between aggregates, in CockroachDB's dialect.
 func (b *Builder) resolveAggregate(name string, args []scalar.Expr) (*scalar.Aggregate, []*types.Type, *types.Type, error) {
-	f, params, result, err := builtins.ResolveAggregate(name, typesOf(args))
+	f, params, result, err := builtins.ResolveSessionAggregate(b.cfg.Settings, name, typesOf(args))
 	if b.nullDecides(err, args) {
 		if f, params, result, err := builtins.ResolveAggregate(name, slices.Repeat([]*types.Type{types.IntType}, len(args))); err == nil {
 			return f, params, result, nil

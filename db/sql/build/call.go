@@ -262,6 +262,9 @@ func (b *Builder) newAggregate(p *place, c *core, e *tree.Func, name string) sca
 	}
 	a := plan.Agg{Func: f, Distinct: e.Distinct}
 	for i := range args {
+		if err := builtins.CheckComparable(params[i], "equality"); err != nil && e.Distinct {
+			b.fail(sqlstate.As(err).At(e.Position()))
+		}
 		a.Args = append(a.Args, b.f.Expr(b.implicit(args[i], params[i], e.Position())))
 	}
 	if e.Filter != nil {
@@ -328,7 +331,7 @@ func (b *Builder) setFunc(p *place, e *tree.Func, name string) (*plan.SetFunc, [
 	if name == "generate_subscripts" && len(args) == 2 && (args[0].Type().OID == types.OIDInt2Vector || args[0].Type().OID == types.OIDOIDVector) {
 		function = builtins.VectorSubscripts
 	}
-	f, params, err := builtins.ResolveSet(function, typesOf(args))
+	f, params, err := builtins.ResolveSessionSet(b.cfg.Settings, function, typesOf(args))
 	if err != nil || b.err != nil {
 		if err != nil {
 			b.fail(sqlstate.As(err).At(e.Position()))

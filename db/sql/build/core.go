@@ -194,6 +194,7 @@ func (c *core) keyOf(e tree.Expr, items []tree.SelectItem) []int {
 	})
 	if i < 0 {
 		col := c.before(x)
+		b.checkComparable("equality", col)
 		if !repeats && slices.ContainsFunc(c.keys, func(k groupKey) bool { return k.col == col && !k.repeats }) {
 			col = b.copies([]scalar.Col{col})[0]
 			c.pre = append(c.pre, memo.Item{Col: col, X: x})

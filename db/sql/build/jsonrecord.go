@@ -50,7 +50,11 @@ func (b *Builder) recordCall(p *place, e *tree.Func, form recordForm, columns tr
 		fields = b.baseFields(p, e.Args[0])
 	}
 	json := b.expr(p, e.Args[len(e.Args)-1])
-	if !builtins.CastAllowed(json.Type(), types.JSONType, types.Implicit) {
+	want := types.JSONType
+	if f := json.Type().Family; strings.HasPrefix(form.name, "json_") && (f == types.RawJSONFamily || f == types.UnknownFamily && !b.cockroach()) {
+		want = types.RawJSONType
+	}
+	if !builtins.CastAllowed(json.Type(), want, types.Implicit) {
 		b.failf(pos, sqlstate.UndefinedFunction, "function %s(%s) does not exist", form.name, json.Type())
 	}
 	switch {
@@ -61,7 +65,7 @@ func (b *Builder) recordCall(p *place, e *tree.Func, form recordForm, columns tr
 	case fields == nil:
 		b.failf(pos, sqlstate.FeatureNotSupported, "could not determine row type for result of %s", form.name)
 	}
-	return b.implicit(json, types.JSONType, pos), fields
+	return b.implicit(json, want, pos), fields
 }
 
 // baseFields returns the fields of the first argument of jsonb_populate_record. NULL::t stands for
@@ -129,14 +133,22 @@ func (b *Builder) declaredFields(base []recordField, columns tree.Alias, pos int
 
 // recordObjects returns a set-returning function that yields the JSON object of each result row.
 func (b *Builder) recordObjects(json scalar.Expr, form recordForm) plan.SetFunc {
-	return plan.SetFunc{Func: builtins.JSONObjects(form.name, form.set), Args: []scalar.Expr{b.f.Expr(json)},
-		Cols: []scalar.Col{b.m.NewCol("object", types.JSONType)}}
+	objects := builtins.JSONObjects
+	if json.Type().Family == types.RawJSONFamily {
+		objects = builtins.RawJSONObjects
+	}
+	return plan.SetFunc{Func: objects(form.name, form.set), Args: []scalar.Expr{b.f.Expr(json)},
+		Cols: []scalar.Col{b.m.NewCol("object", json.Type())}}
 }
 
 func (f recordField) value(object scalar.Expr) scalar.Expr {
 	t := f.base.Type()
 	key := &scalar.Const{Value: types.String(f.name), Typ: types.StringType}
-	return &scalar.Call{Overload: builtins.JSONField(t), Args: []scalar.Expr{object, key, f.base}, Typ: t}
+	field := builtins.JSONField
+	if object.Type().Family == types.RawJSONFamily {
+		field = builtins.RawJSONField
+	}
+	return &scalar.Call{Overload: field(t), Args: []scalar.Expr{object, key, f.base}, Typ: t}
 }
 
 // jsonRecordTable builds a call in FROM.

@@ -180,6 +180,9 @@ func (b *Builder) combine(s *tree.SetOp, l, r *query) *query {
 		id := b.m.NewCol(lc[i].name, t)
 		n.Cols, q.cols = append(n.Cols, id), append(q.cols, column{id: id, name: lc[i].name, unknown: lc[i].unknown && rc[i].unknown, null: lc[i].null && rc[i].null})
 	}
+	if n.Kind != plan.Union || !s.All {
+		b.checkComparable("equality", n.Cols...)
+	}
 	if b.err != nil {
 		return b.nothing()
 	}
@@ -276,6 +279,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 	shown := len(out.cols)
 	for i, k := range order {
 		q.order = append(q.order, plan.Order{Col: out.key(k.x, orderItems[i]), Desc: k.desc, NullsLast: k.nullsLast})
+		b.checkComparable("ordering", q.order[len(q.order)-1].Col)
 	}
 	var keys memo.ColSet
 	for i, x := range on {
@@ -301,6 +305,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 func (b *Builder) distinct(q *query, e *tree.SelectCore, s *tree.Select, keys memo.ColSet, shown []scalar.Col) {
 	switch {
 	case len(e.DistinctOn) > 0:
+		b.checkComparable("equality", keys.List()...)
 		// Keys come first in the order, so that the first row of each is the one that the rest of the order names.
 		seen := 0
 		for _, o := range q.order {
@@ -315,6 +320,7 @@ func (b *Builder) distinct(q *query, e *tree.SelectCore, s *tree.Select, keys me
 		}
 		q.rel = b.f.Add(&memo.DistinctOn{Input: q.rel, Keys: keys, Order: q.order})
 	case e.Distinct:
+		b.checkComparable("equality", shown...)
 		list := memo.SetOf(shown...)
 		if len(s.OrderBy) == 0 {
 			q.order = nil // what a subquery was ordered by

@@ -32,7 +32,8 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		schema = n.Name[len(n.Name)-2]
 	}
 	if schema == "" || schema == "pg_catalog" {
-		if t := types.Named(name); t != nil {
+		dialect, ok := cat.(dialectReader)
+		if t := types.NamedIn(name, schema != "" || ok && dialect.PostgresDialect()); t != nil {
 			if n.Interval != "" {
 				if t = t.WithFields(n.Interval); t == nil {
 					return nil, sqlstate.New(sqlstate.SyntaxError, "syntax error: an INTERVAL has no fields %s", n.Interval)
@@ -65,6 +66,11 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		return nil, err
 	}
 	return EnumType(e), nil
+}
+
+// dialectReader is a catalog.Reader that knows the dialect of its session.
+type dialectReader interface {
+	PostgresDialect() bool
 }
 
 // extensionReader is a catalog.Reader that knows which extensions are installed.

@@ -80,7 +80,7 @@ func (b *Builder) windowFunc(in *place, e *tree.Func, name string) (plan.WindowF
 	if len(builtins.WindowFuncs(name)) > 0 {
 		f.Func, params, t, err = builtins.ResolveWindow(name, typesOf(args))
 	} else {
-		f.Agg, params, t, err = builtins.ResolveAggregate(name, typesOf(args))
+		f.Agg, params, t, err = builtins.ResolveSessionAggregate(b.cfg.Settings, name, typesOf(args))
 		if err != nil && len(builtins.Functions(name)) > 0 {
 			err = sqlstate.New(sqlstate.WrongObjectType, "OVER specified, but %s is not a window function nor an aggregate function", name)
 		}
@@ -249,6 +249,7 @@ func (b *Builder) sortKey(o *tree.Order, x scalar.Expr) sortKey {
 
 func (b *Builder) orderBy(o *tree.Order, c scalar.Col) plan.Order {
 	k := b.sortKey(o, nil)
+	b.checkComparable("ordering", c)
 	return plan.Order{Col: c, Desc: k.desc, NullsLast: k.nullsLast}
 }
 
@@ -368,8 +369,10 @@ func (c *core) overWindows(in memo.Rel) memo.Rel {
 		for _, x := range g.partition {
 			w.Partition = append(w.Partition, m.col(x))
 		}
+		c.b.checkComparable("equality", w.Partition...)
 		for _, k := range g.order {
 			w.Order = append(w.Order, plan.Order{Col: m.col(k.x), Desc: k.desc, NullsLast: k.nullsLast})
+			c.b.checkComparable("ordering", w.Order[len(w.Order)-1].Col)
 		}
 		inherits := c.inheritsOrder(g)
 		if inherits {

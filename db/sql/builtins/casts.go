@@ -98,6 +98,8 @@ func assignmentCast(from, to *types.Type) bool {
 		return true
 	}
 	switch from.Family {
+	case types.JSONFamily, types.RawJSONFamily:
+		return isJSON(to)
 	case types.OIDFamily:
 		return to.Family == types.IntFamily
 	case types.TimestampFamily:

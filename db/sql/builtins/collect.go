@@ -197,6 +197,9 @@ func (s *jsonList) Add(a []types.Datum) error {
 		s.memory += int64(len(key))
 	}
 	last := len(a) - 1
+	if err := checkFitsJSONB(a[last]); err != nil {
+		return err
+	}
 	item := ToJSON(a[last], s.types.at(last), s.c.Format())
 	s.items = append(s.items, item)
 	s.memory += 80 + types.Memory(a[last])

@@ -1,6 +1,8 @@
 package builtins
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
@@ -19,8 +21,14 @@ func NewSessionCall(s *scalar.Settings, name string, args ...scalar.Expr) (scala
 	if (name == "quote_literal" || name == "quote_nullable") && hasAmbiguousChar(s, args) {
 		return nil, functionError(errAmbiguous, name, typesOf(args))
 	}
-	o, params, result, err := ResolveFunction(name, typesOf(args))
-	if list := all.postgres[name]; list != nil && s != nil && s.Postgres && tablesFor(name, typesOf(args)) == all {
+	from := sessionTables(s, name, typesOf(args))
+	o, params, result, err := resolveAmong(from.functions[name], name, typesOf(args))
+	if err == nil && slices.Contains(comparingFunctions, name) {
+		if err := CheckComparable(params[0], "equality"); err != nil {
+			return nil, err
+		}
+	}
+	if list := all.postgres[name]; list != nil && s != nil && s.Postgres && from == all {
 		if po, pp, pr, perr := resolveAmong(list, name, typesOf(args)); perr == nil {
 			o, params, result, err = po, pp, pr, nil
 		}
@@ -43,6 +51,11 @@ func NewOperator(s *scalar.Settings, op string, args ...scalar.Expr) (scalar.Exp
 	o, params, result, err := ResolveOperator(s, op, typesOf(args)...)
 	if err != nil {
 		return nil, err
+	}
+	if op == "@>" || op == "<@" || op == "&&" {
+		if err := CheckComparable(params[0], "equality"); err != nil {
+			return nil, err
+		}
 	}
 	if op == "||" && result.Family == types.StringFamily && hasAmbiguousChar(s, args) {
 		return nil, operatorError(errAmbiguous, op, typesOf(args))
@@ -71,6 +84,9 @@ var comparisons = map[string]scalar.CompareOp{
 
 // NewComparison compares two expressions after converting them to one type. Rows are compared field by field.
 func NewComparison(op scalar.CompareOp, left, right scalar.Expr) (scalar.Expr, error) {
+	if c, ok := right.(*scalar.Const); ok && c.Value == nil && containsRawJSON(left.Type()) && (op == scalar.IsDistinctFrom || op == scalar.IsNotDistinctFrom) {
+		return &scalar.Compare{Op: op, Left: left, Right: &scalar.Const{Typ: left.Type()}}, nil // needs no equality
+	}
 	l, r, err := ComparisonTypes(op, left.Type(), right.Type())
 	if err != nil {
 		return nil, err
@@ -106,6 +122,9 @@ func ComparisonTypes(op scalar.CompareOp, l, r *types.Type) (*types.Type, *types
 			}
 		}
 		return types.TupleOf(lf, l.Labels), types.TupleOf(rf, r.Labels), nil
+	}
+	if containsRawJSON(l) || containsRawJSON(r) {
+		return nil, nil, operatorError(errNone, op.String(), []*types.Type{l, r})
 	}
 	if l.Family == r.Family && l.Family != types.UnknownFamily && l.Family != types.ArrayFamily && l.Family != types.TupleFamily && types.Equivalent(l, r) {
 		return l, r, nil // INT2 and INT8 compare as they are, so that an index on the column serves
@@ -185,6 +204,8 @@ func CommonType(what string, list ...*types.Type) (*types.Type, error) {
 				}
 			}
 			t = types.TupleOf(fields, t.Labels)
+		case t.Family != n.Family && isJSON(t) && isJSON(n):
+			return nil, sqlstate.New(sqlstate.CannotCoerce, "%s could not convert type %s to %s", what, n, t)
 		case category(t) != category(n):
 			return nil, sqlstate.New(sqlstate.DatatypeMismatch, "%s types %s and %s cannot be matched", what, bare(t), bare(n))
 		case !isPreferred(t) && CastAllowed(t, n, types.Implicit) && !CastAllowed(n, t, types.Implicit), t.Family == types.StringFamily && n.OID == types.OIDText:

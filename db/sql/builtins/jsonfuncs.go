@@ -18,6 +18,10 @@ func ToJSON(d types.Datum, t *types.Type, f *types.Format) *types.JSON {
 		return types.NullJSON
 	case *types.JSON:
 		return x
+	case types.RawJSON:
+		if j, err := types.ParseJSON(string(x)); err == nil { // callers use checkFitsJSONB
+			return j
+		}
 	case types.Bool:
 		return types.BoolJSON(bool(x))
 	case types.Int:
@@ -76,15 +80,8 @@ func nestedJSON(items []types.Datum, dims []types.Dim, elem *types.Type, f *type
 func tupleJSON(x *types.Tuple, t *types.Type, f *types.Format) *types.JSON {
 	keys, values := make([]string, len(x.Items)), make([]*types.JSON, len(x.Items))
 	for i, it := range x.Items {
-		keys[i] = "f" + types.FormatText(types.Int(i+1), nil, nil)
-		var ft *types.Type
-		if t != nil && i < len(t.Fields) {
-			ft = t.Fields[i]
-		}
-		if t != nil && i < len(t.Labels) && t.Labels[i] != "" {
-			keys[i] = t.Labels[i]
-		}
-		values[i] = ToJSON(it, ft, f)
+		name, typ := fieldOf(t, i)
+		keys[i], values[i] = name, ToJSON(it, typ, f)
 	}
 	return types.ObjectJSON(keys, values)
 }
@@ -96,7 +93,7 @@ func addJSONFunctions(b *tables) {
 		b.registerPrinting("?"+p+"_build_object(any...) jsonb", buildObject)
 		b.register(scalar.Immutable, []def{
 			{p + "_typeof(jsonb) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return types.String([...]string{"null", "string", "number", "boolean", "boolean", "array", "object"}[json(a[0]).Kind]), nil
+				return jsonKindName(json(a[0]).Kind), nil
 			}},
 			{p + "_array_length(jsonb) int", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 				switch j := json(a[0]); j.Kind {
@@ -142,11 +139,20 @@ func addJSONFunctions(b *tables) {
 	})
 }
 
+func jsonKindName(kind types.JSONKind) types.String {
+	return [...]types.String{"null", "string", "number", "boolean", "boolean", "array", "object"}[kind]
+}
+
+func errOddArguments(function string) error {
+	return sqlstate.New(sqlstate.InvalidParameterValue, "argument list must have even number of elements").
+		WithHint("The arguments of %s() must consist of alternating keys and values.", function)
+}
+
 func toJSON(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
 	if len(a) == 2 && a[1] == types.Bool(true) {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "pretty printing is not supported")
 	}
-	return checkedJSON(ToJSON(a[0], t.at(0), c.Format()), nil)
+	return checkedJSON(ToJSON(a[0], t.at(0), c.Format()), checkFitsJSONB(a[0]))
 }
 
 func buildArray(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
@@ -157,13 +163,13 @@ func buildArray(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, er
 	for i, d := range a {
 		items[i] = ToJSON(d, t.at(i), c.Format())
 	}
-	return checkedJSON(types.ArrayJSON(items), nil)
+	return checkedJSON(types.ArrayJSON(items), checkFitsJSONB(a...))
 }
 
 // jsonKey returns the text of a value as the key of an object.
 func jsonKey(c *scalar.Context, d types.Datum, t *types.Type) (string, error) {
 	switch d.Family() {
-	case types.JSONFamily, types.ArrayFamily, types.TupleFamily:
+	case types.JSONFamily, types.RawJSONFamily, types.ArrayFamily, types.TupleFamily:
 		return "", sqlstate.New(sqlstate.InvalidParameterValue, "key value must be scalar, not array, composite, or json")
 	case types.TimestampFamily, types.TimestampTZFamily, types.INetFamily:
 		if postgresDialect(c) {
@@ -176,8 +182,7 @@ func jsonKey(c *scalar.Context, d types.Datum, t *types.Type) (string, error) {
 
 func buildObject(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, error) {
 	if len(a)%2 != 0 {
-		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "argument list must have even number of elements").
-			WithHint("The arguments of jsonb_build_object() must consist of alternating keys and values.")
+		return nil, errOddArguments("jsonb_build_object")
 	}
 	if err := types.CheckSize(a...); err != nil {
 		return nil, err
@@ -194,23 +199,22 @@ func buildObject(c *scalar.Context, a []types.Datum, t argTypes) (types.Datum, e
 		}
 		keys, values = append(keys, key), append(values, ToJSON(a[i+1], t.at(i+1), c.Format()))
 	}
-	return checkedJSON(types.ObjectJSON(keys, values), nil)
+	return checkedJSON(types.ObjectJSON(keys, values), checkFitsJSONB(a...))
 }
 
-// jsonObject makes an object of keys and values in one array, or in two.
-func jsonObject(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+// objectMembers returns the keys and values that the arguments of jsonb_object hold in one array, or in two.
+func objectMembers(a []types.Datum) (keys, values []types.Datum, err error) {
 	x := array(a[0])
-	var keys, values []types.Datum
 	switch dims := x.Dimensions(); {
 	case len(a) == 2:
 		keys, values = x.Items, array(a[1]).Items
 		if len(keys) != len(values) || len(dims) > 1 || len(array(a[1]).Dims) > 1 {
-			return nil, sqlstate.New(sqlstate.ArraySubscriptError, "mismatched array dimensions")
+			return nil, nil, sqlstate.New(sqlstate.ArraySubscriptError, "mismatched array dimensions")
 		}
 	case len(dims) > 2 || len(dims) == 2 && dims[1].Length != 2:
-		return nil, sqlstate.New(sqlstate.ArraySubscriptError, "array must have two columns")
+		return nil, nil, sqlstate.New(sqlstate.ArraySubscriptError, "array must have two columns")
 	case len(x.Items)%2 != 0:
-		return nil, sqlstate.New(sqlstate.ArraySubscriptError, "array must have even number of elements")
+		return nil, nil, sqlstate.New(sqlstate.ArraySubscriptError, "array must have even number of elements")
 	default:
 		for i, it := range x.Items {
 			if i%2 == 0 {
@@ -220,11 +224,19 @@ func jsonObject(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			}
 		}
 	}
+	if slices.Contains(keys, nil) {
+		return nil, nil, sqlstate.New(sqlstate.NullValueNotAllowed, "null value not allowed for object key")
+	}
+	return keys, values, nil
+}
+
+func jsonObject(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+	keys, values, err := objectMembers(a)
+	if err != nil {
+		return nil, err
+	}
 	names, items := make([]string, len(keys)), make([]*types.JSON, len(keys))
 	for i, k := range keys {
-		if k == nil {
-			return nil, sqlstate.New(sqlstate.NullValueNotAllowed, "null value not allowed for object key")
-		}
 		names[i], items[i] = text(k), ToJSON(values[i], nil, nil)
 	}
 	return checkedJSON(types.ObjectJSON(names, items), nil)

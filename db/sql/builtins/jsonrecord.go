@@ -36,7 +36,8 @@ func JSONObjects(name string, many bool) *scalar.SetFunc {
 }
 
 func checkObject(d types.Datum) error {
-	if d != nil && json(d).Kind != types.JSONObject {
+	j, isRaw := d.(types.RawJSON)
+	if isRaw && j.Kind() != types.JSONObject || !isRaw && d != nil && json(d).Kind != types.JSONObject {
 		return sqlstate.New(sqlstate.InvalidParameterValue, "cannot populate a row from a JSON value that is not an object")
 	}
 	return nil
@@ -66,6 +67,8 @@ func fromJSON(j *types.JSON, t *types.Type, f *types.Format) (types.Datum, error
 		return nil, nil
 	case t.Family == types.JSONFamily:
 		return j, nil
+	case t.Family == types.RawJSONFamily:
+		return types.RawJSON(j.String()), nil
 	case j.Kind == types.JSONString:
 		return types.ParseText(j.Str, t, f)
 	case t.Family == types.ArrayFamily:
@@ -130,4 +133,58 @@ func tupleFromJSON(j *types.JSON, t *types.Type, f *types.Format) (types.Datum, 
 		}
 	}
 	return types.NewTuple(fields...), nil
+}
+
+// RawJSONObjects is JSONObjects for the type json.
+func RawJSONObjects(name string, many bool) *scalar.SetFunc {
+	return &scalar.SetFunc{Name: name, Params: []*types.Type{types.RawJSONType}, NullArgs: !many,
+		Columns: func([]*types.Type) ([]string, []*types.Type) {
+			return []string{"object"}, []*types.Type{types.RawJSONType}
+		},
+		Start: func(_ *scalar.Context, a []types.Datum) (rows, error) {
+			if !many {
+				return items([]types.Datum{a[0]}), checkObject(a[0])
+			}
+			list, err := rawItems(name, a[0], types.JSONArray)
+			for _, item := range list {
+				if item.Kind() != types.JSONObject {
+					return nil, sqlstate.New(sqlstate.InvalidParameterValue, "argument of %s must be an array of objects", name)
+				}
+			}
+			return each(len(list), func(i int) []types.Datum { return []types.Datum{list[i]} }), err
+		}}
+}
+
+// RawJSONField is JSONField for an object of the type json.
+func RawJSONField(t *types.Type) *scalar.Overload {
+	o := JSONField(t)
+	o.Params[0] = types.RawJSONType
+	o.Eval = func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		if err := checkObject(a[0]); err != nil || a[0] == nil {
+			return a[2], err
+		}
+		value, err := raw(a[0]).Field(text(a[1]))
+		if err != nil || value == "" {
+			return a[2], err
+		}
+		return fromRawJSON(value, t, c.Format())
+	}
+	return o
+}
+
+// fromRawJSON is fromJSON for the type json. A result of type json or text keeps the original text.
+func fromRawJSON(j types.RawJSON, t *types.Type, f *types.Format) (types.Datum, error) {
+	switch kind := j.Kind(); {
+	case kind == types.JSONNull:
+		return nil, nil
+	case t.Family == types.RawJSONFamily:
+		return j, nil
+	case kind != types.JSONString && t.Family != types.ArrayFamily && t.Family != types.TupleFamily:
+		return types.ParseText(string(j), t, f)
+	}
+	parsed, err := types.ParseJSON(string(j))
+	if err != nil {
+		return nil, err
+	}
+	return fromJSON(parsed, t, f)
 }

@@ -127,6 +127,8 @@ func typeNamed(name string) *types.Type {
 		return anyEnum
 	case "astext":
 		return asText
+	case "json":
+		return types.RawJSONType
 	case "citext":
 		return types.CITextType
 	case "regclass":

@@ -29,10 +29,20 @@ func resolveAmong(list []*scalar.Overload, name string, args []*types.Type) (*sc
 
 // ResolveAggregate is ResolveFunction for aggregates.
 func ResolveAggregate(name string, args []*types.Type) (a *scalar.Aggregate, params []*types.Type, result *types.Type, err error) {
-	list := tablesFor(name, args).aggregates[name]
+	return ResolveSessionAggregate(nil, name, args)
+}
+
+// ResolveSessionAggregate is ResolveAggregate for the dialect of a session. s may be nil.
+func ResolveSessionAggregate(s *scalar.Settings, name string, args []*types.Type) (*scalar.Aggregate, []*types.Type, *types.Type, error) {
+	list := sessionTables(s, name, args).aggregates[name]
 	i, params, err := choose(len(list), func(i int) ([]*types.Type, bool) { return list[i].Params, false }, args, false)
 	if err != nil {
 		return nil, nil, nil, functionError(err, name, args)
+	}
+	if slices.Contains(comparingFunctions, name) {
+		if err := CheckComparable(params[0], "ordering"); err != nil {
+			return nil, nil, nil, err
+		}
 	}
 	return bindAggregateTypes(list[i], params), params, list[i].Returns(params), nil
 }
@@ -49,7 +59,12 @@ func ResolveWindow(name string, args []*types.Type) (w *scalar.WindowFunc, param
 
 // ResolveSet is ResolveFunction for functions that return rows. SetFunc.Columns tells their columns, given params.
 func ResolveSet(name string, args []*types.Type) (f *scalar.SetFunc, params []*types.Type, err error) {
-	list := tablesFor(name, args).sets[name]
+	return ResolveSessionSet(nil, name, args)
+}
+
+// ResolveSessionSet is ResolveSet for the dialect of a session. s may be nil.
+func ResolveSessionSet(s *scalar.Settings, name string, args []*types.Type) (*scalar.SetFunc, []*types.Type, error) {
+	list := sessionTables(s, name, args).sets[name]
 	i, params, err := choose(len(list), func(i int) ([]*types.Type, bool) { return list[i].Params, list[i].Variadic }, args, false)
 	if err == errAmbiguous && !slices.ContainsFunc(args, func(t *types.Type) bool { return t.Family != types.UnknownFamily }) {
 		i, params, err = 0, list[0].Params, nil // generate_series(NULL, NULL) is of integers, as in CockroachDB

@@ -58,6 +58,9 @@ func needsTypes(list ...*types.Type) bool {
 // Identity, so it is evaluated on the gateway.
 func bindTypes(o *scalar.Overload, params []*types.Type) *scalar.Overload {
 	f := all.typed[o]
+	if f == nil {
+		f = rawJSON.typed[o]
+	}
 	if f == nil || !needsTypes(params...) {
 		return o
 	}

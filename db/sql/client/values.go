@@ -20,7 +20,7 @@ func decodedType(oid uint32) *types.Type {
 		elem = typ.Elem
 	}
 	switch elem.Family {
-	case types.UnknownFamily, types.StringFamily, types.BitFamily, types.TupleFamily, types.EnumFamily, types.OIDFamily, types.VoidFamily, types.AnyFamily, types.CITextFamily:
+	case types.UnknownFamily, types.StringFamily, types.BitFamily, types.TupleFamily, types.EnumFamily, types.OIDFamily, types.VoidFamily, types.AnyFamily, types.CITextFamily, types.RawJSONFamily:
 		return types.StringType
 	}
 	return typ

@@ -39,7 +39,7 @@ func (c *Conn) prepareSQL(t env.Task, n *tree.Prepare) error {
 }
 
 func (c *Conn) resolveType(t env.Task, n *tree.TypeName) (*types.Type, error) {
-	if typ, err := build.ResolveType(nil, n); err == nil {
+	if typ, err := build.ResolveType(nil, n); err == nil && n.Name[len(n.Name)-1] != "json" { // json depends on the dialect
 		return typ, nil
 	}
 	cat, err := c.catalog(t)

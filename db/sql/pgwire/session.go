@@ -174,7 +174,7 @@ func (x *session) parse(m *pgproto3.Parse) error {
 	}
 	var params []*types.Type
 	for _, oid := range m.ParameterOIDs {
-		params = append(params, parameterType(oid))
+		params = append(params, parameterType(oid, x.c.Format().Postgres))
 	}
 	return x.acknowledge(&pgproto3.ParseComplete{}, x.c.Prepare(x.t, m.Name, m.Query, params))
 }
@@ -189,7 +189,10 @@ func (x *session) acknowledge(m pgproto3.BackendMessage, err error) error {
 
 // parameterType returns the type that a client declares for a placeholder, or nil if it is to be inferred.
 // sysbench declares "char" for whole strings, and bit values carry their own length.
-func parameterType(oid uint32) *types.Type {
+func parameterType(oid uint32, postgres bool) *types.Type {
+	if !postgres && (oid == types.OIDJSON || oid == types.ArrayOf(types.RawJSONType).OID) {
+		return nil // json means JSONB, but the client sends the binary format of json
+	}
 	switch oid {
 	case 0, types.OIDUnknown:
 		return nil

@@ -96,7 +96,7 @@ func typeOfDatum(d types.Datum) *types.Type {
 	}
 	for _, t := range []*types.Type{types.BoolType, types.IntType, types.FloatType, types.DecimalType, types.BytesType,
 		types.DateType, types.TimeType, types.TimeTZType, types.TimestampType, types.TimestampTZType, types.IntervalType,
-		types.VarBitType, types.INetType, types.UUIDType, types.JSONType, types.OIDType} {
+		types.VarBitType, types.INetType, types.UUIDType, types.JSONType, types.RawJSONType, types.OIDType} {
 		if t.Family == d.Family() {
 			return t
 		}

@@ -321,7 +321,7 @@ func Apply(c *Context, o *Overload, args []types.Datum) (types.Datum, error) {
 // castDatum converts one value. Names of tables and functions as regclass and the like are the catalog's to know.
 func castDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 	if e.Typ.OID == types.OIDRegType {
-		r, err := types.Cast(d, e.X.Type(), e.Typ, nil, e.Kind)
+		r, err := types.Cast(d, e.X.Type(), e.Typ, c.Format(), e.Kind)
 		if oid, ok := r.(types.OID); ok && err == nil {
 			if oid.Name != "" || c == nil || c.Session == nil {
 				return r, nil // a built-in type

@@ -31,6 +31,9 @@ func (s *Session) IntIs32Bits() bool { return s.Postgres && s.NarrowInt }
 // IntIs32Bits calls the method of the session.
 func (c *Catalog) IntIs32Bits() bool { return c.session.IntIs32Bits() }
 
+// PostgresDialect reports whether the session uses the PostgreSQL dialect.
+func (c *Catalog) PostgresDialect() bool { return c.session.Postgres }
+
 // Virtual has the tables that are computed. Package virtual implements it.
 type Virtual interface {
 	// Table finds one by schema and name, or returns nil.

@@ -107,6 +107,9 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 		if err != nil {
 			return nil, err
 		}
+		if col.Type.Family == types.RawJSONFamily {
+			return nil, sqlstate.New(sqlstate.UndefinedObject, "data type json has no default operator class for an index").WithHint("Use jsonb.")
+		}
 		if !row.Keyable(col.Type) {
 			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "column %s is of type %s and thus is not indexable", col.Name, strings.ToLower(col.Type.String()))
 		}

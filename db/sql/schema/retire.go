@@ -55,6 +55,8 @@ func placeholder(t *types.Type) string {
 		return "0"
 	case types.StringFamily, types.BytesFamily, types.CITextFamily:
 		return "''"
+	case types.JSONFamily, types.RawJSONFamily:
+		return "'null'"
 	case types.BoolFamily:
 		return "false"
 	case types.UUIDFamily:

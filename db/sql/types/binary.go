@@ -71,6 +71,8 @@ func AppendBinary(b []byte, d Datum, t *Type) []byte {
 		}
 		n := x.Size() / 8
 		return append(append(b, family, x.Prefix, 0, byte(n)), x.Addr[:n]...)
+	case RawJSON:
+		return append(b, x...)
 	case *JSON:
 		if t.OID == OIDJSONB {
 			b = append(b, 1) // the format's version
@@ -283,6 +285,8 @@ func (r *binaryReader) value(t *Type, depth int) (Datum, error) {
 		return Bits{N: n, Data: string(r.take(len(r.b)))}.Resize(n), nil
 	case INetFamily:
 		return r.inet(), nil
+	case RawJSONFamily:
+		return parseText(string(r.take(len(r.b))), t, nil)
 	case JSONFamily:
 		if t.OID == OIDJSONB && r.take(1)[0] != 1 {
 			return nil, nil

@@ -19,6 +19,15 @@ func Cast(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	if x, ok := d.(CIText); ok && to.Family != AnyFamily && to.Family != UnknownFamily {
 		d, from = String(x), StringType
 	}
+	if x, ok := d.(RawJSON); ok && to.Family != AnyFamily && to.Family != UnknownFamily {
+		if to.Family == RawJSONFamily {
+			return d, nil
+		}
+		d, from = String(x), StringType
+	}
+	if x, ok := d.(*JSON); ok && to.Family == RawJSONFamily {
+		return RawJSON(x.String()), nil
+	}
 	if to.Family == CITextFamily {
 		s, err := castString(d, from, f)
 		return CIText(TextOf(s)), err

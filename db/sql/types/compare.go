@@ -49,6 +49,8 @@ func compareSame(a, b Datum) int {
 		return cmp.Compare(btoi(bool(x)), btoi(bool(b.(Bool))))
 	case Bytes:
 		return strings.Compare(string(x), string(b.(Bytes)))
+	case RawJSON:
+		return strings.Compare(string(x), string(b.(RawJSON)))
 	case CIText:
 		return strings.Compare(x.Folded(), b.(CIText).Folded())
 	case Date:

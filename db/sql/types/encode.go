@@ -27,6 +27,8 @@ func AppendDatum(b []byte, d Datum) []byte {
 		return appendDecimal(b, x.Decimal)
 	case String:
 		return codec.AppendString(b, string(x))
+	case RawJSON:
+		return codec.AppendString(b, string(x))
 	case CIText:
 		return codec.AppendString(b, string(x))
 	case Bytes:
@@ -108,6 +110,8 @@ func readDatum(r *codec.Reader, t *Type, depth int) Datum {
 		return Decimal{readDecimal(r)}
 	case StringFamily:
 		return String(r.String())
+	case RawJSONFamily:
+		return RawJSON(r.String())
 	case CITextFamily:
 		return CIText(r.String())
 	case BytesFamily:

@@ -70,11 +70,12 @@ func AppendJSONString(b []byte, s string) []byte {
 }
 
 // ParseJSON reads JSON text; the error is 22P02 with the reason as its detail.
-func ParseJSON(s string) (*JSON, error) {
-	p := &jsonParser{s: s}
+func ParseJSON(s string) (*JSON, error) { return (&jsonParser{s: s}).parse() }
+
+func (p *jsonParser) parse() (*JSON, error) {
 	j := p.value(0)
 	p.space()
-	if p.err == "" && p.at < len(s) {
+	if p.err == "" && p.at < len(p.s) {
 		p.fail("Expected end of input, but found \"%s\".", p.token())
 	}
 	if p.cause != nil {
@@ -94,6 +95,8 @@ type jsonParser struct {
 	// cause is set if the text is valid JSON that cannot be stored.
 	cause error
 	size  int64 // of the values so far, as CheckSize counts it
+	// syntaxOnly is set if the result is not needed, so numbers and escapes need not be representable.
+	syntaxOnly bool
 }
 
 // refuse stops parsing with an error other than a syntax error.
@@ -146,7 +149,7 @@ func (p *jsonParser) value(depth int) *JSON {
 	if depth > maxDepth {
 		return p.refuse(errTooDeep())
 	}
-	if p.size += jsonNodeSize; p.size > MaxValueSize {
+	if p.size += jsonNodeSize; p.size > MaxValueSize && !p.syntaxOnly {
 		return p.refuse(ErrValueTooLarge())
 	}
 	switch {
@@ -196,7 +199,9 @@ func (p *jsonParser) object(depth int) *JSON {
 		p.at++
 		values = append(values, p.value(depth+1))
 	}
-	p.at++
+	if p.at++; p.syntaxOnly {
+		return NullJSON
+	}
 	return ObjectJSON(keys, values)
 }
 
@@ -216,7 +221,9 @@ func (p *jsonParser) array(depth int) *JSON {
 			return NullJSON
 		}
 	}
-	p.at++
+	if p.at++; p.syntaxOnly {
+		return NullJSON
+	}
 	return ArrayJSON(items)
 }
 
@@ -249,6 +256,9 @@ func (p *jsonParser) number() *JSON {
 		text := p.s[start:p.at] + p.token()
 		p.at = start
 		p.fail(`Token "%s" is invalid.`, text)
+		return NullJSON
+	}
+	if p.syntaxOnly {
 		return NullJSON
 	}
 	d, err := parseDecimal(p.s[start:p.at])
@@ -313,6 +323,9 @@ func (p *jsonParser) escape(b []byte) []byte {
 		return append(b, '\t')
 	case 'u':
 		r := p.hex4()
+		if p.syntaxOnly {
+			return b
+		}
 		paired := utf16.IsSurrogate(r) && strings.HasPrefix(p.s[p.at:], `\u`)
 		if paired {
 			p.at += 2

@@ -23,6 +23,8 @@ func AppendKey(b []byte, d Datum) []byte {
 		return appendWordKey(b, uint64(ToWord(d)))
 	case String:
 		return codec.AppendString(append(b, 1), string(x))
+	case RawJSON:
+		return codec.AppendString(append(b, 1), string(x))
 	case CIText:
 		return codec.AppendString(append(b, 1), x.Folded())
 	case Bytes:

@@ -21,7 +21,7 @@ var typeNames = map[uint32][3]string{
 	OIDText:         {"text", "STRING", "text"},
 	OIDOID:          {"oid", "OID", "oid"},
 	OIDOIDVector:    {"oidvector", "OIDVECTOR", "oidvector"},
-	OIDJSON:         {"json", "JSON", "json"},
+	OIDJSON:         {"json", "pg_catalog.json", "json"}, // the qualified name means this type in both dialects
 	OIDFloat4:       {"real", "FLOAT4", "float4"},
 	OIDFloat8:       {"double precision", "FLOAT8", "float8"},
 	OIDUnknown:      {"unknown", "unknown", "unknown"},
@@ -167,6 +167,14 @@ func itoa(n int32) string { return strconv.Itoa(int(n)) }
 // and "char" are both CHAR.
 func Named(name string) *Type { return builtinTypes[name] }
 
+// NamedIn is Named for a dialect: PostgreSQL's has a type json of its own.
+func NamedIn(name string, postgres bool) *Type {
+	if name == "json" && postgres {
+		return RawJSONType
+	}
+	return Named(name)
+}
+
 // unsupportedTypes lists PostgreSQL's built-in types that do not exist here.
 var unsupportedTypes = strings.Fields(`aclitem box cid cidr circle datemultirange daterange int4multirange
 	int4range int8multirange int8range jsonpath line lseg macaddr macaddr8 money nummultirange numrange
@@ -180,7 +188,7 @@ func IsUnsupported(name string) bool { return slices.Contains(unsupportedTypes, 
 // ByOID returns the built-in type with an OID, arrays included, or nil.
 func ByOID(oid uint32) *Type { return typesByOID[oid] }
 
-var typesByOID = map[uint32]*Type{OIDCIText: CITextType, OIDCITextArray: ArrayOf(CITextType)}
+var typesByOID = map[uint32]*Type{OIDJSON: RawJSONType, arrayOIDs[OIDJSON]: ArrayOf(RawJSONType), OIDCIText: CITextType, OIDCITextArray: ArrayOf(CITextType)}
 
 func init() {
 	names := make([]string, 0, len(builtinTypes))

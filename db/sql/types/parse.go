@@ -35,6 +35,11 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 		return parseDecimal(s)
 	case StringFamily, UnknownFamily, AnyFamily:
 		return String(s), checkText(s, f)
+	case RawJSONFamily:
+		if err := checkText(s, f); err != nil {
+			return nil, err
+		}
+		return ParseRawJSON(s)
 	case CITextFamily:
 		return CIText(s), checkText(s, f)
 	case BytesFamily:
@@ -70,7 +75,7 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 		}
 		return nil, sqlstate.New(sqlstate.InvalidTextRepresentation, "invalid input value for enum %s: \"%s\"", t.Name, s)
 	case OIDFamily:
-		return parseOID(s, t)
+		return parseOID(s, t, f)
 	}
 	return nil, sqlstate.New(sqlstate.FeatureNotSupported, "cannot accept a value of type %s", t)
 }
@@ -350,7 +355,7 @@ func parseBits(s string) (Datum, error) {
 	return Bits{Data: string(data), N: len(s)}, nil
 }
 
-func parseOID(s string, t *Type) (Datum, error) {
+func parseOID(s string, t *Type, f *Format) (Datum, error) {
 	in := strings.TrimSpace(s)
 	if in == "-" && t.OID != OIDOID {
 		return OID{}, nil
@@ -358,7 +363,7 @@ func parseOID(s string, t *Type) (Datum, error) {
 	n, err := strconv.ParseInt(in, 10, 64)
 	switch {
 	case err != nil && !isRange(err) && t.OID == OIDRegType:
-		if b := Named(strings.ToLower(in)); b != nil {
+		if b := NamedIn(strings.ToLower(in), f != nil && f.Postgres); b != nil {
 			return OID{ID: b.OID, Name: b.String()}, nil
 		}
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "type \"%s\" does not exist", in)

@@ -37,6 +37,8 @@ func AppendText(b []byte, d Datum, t *Type, f *Format) []byte {
 		return AppendDecimal(b, x.Decimal)
 	case String:
 		return append(b, x...)
+	case RawJSON:
+		return append(b, x...)
 	case CIText:
 		return append(b, x...)
 	case Bytes:

@@ -262,6 +262,8 @@ func Memory(d Datum) int64 {
 		return 0
 	case String:
 		return 16 + int64(len(x))
+	case RawJSON:
+		return 16 + int64(len(x))
 	case CIText:
 		return 16 + int64(len(x))
 	case Bytes:
@@ -332,6 +334,8 @@ func FromWord(f Family, w int64) Datum {
 func TextOf(d Datum) string {
 	switch x := d.(type) {
 	case String:
+		return string(x)
+	case RawJSON:
 		return string(x)
 	case CIText:
 		return string(x)
