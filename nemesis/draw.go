@@ -419,7 +419,7 @@ func (g *swarm) at(f *Fault, p env.Probe, at string) {
 func (g *swarm) crossroads(on []Family) {
 	var kinds []Kind
 	for _, k := range []Kind{Crash, Pause, PowerLoss, Partition, Reset, StallDisk} {
-		if slices.Contains(on, k.Family()) {
+		if slices.Contains(on, k.Family()) && !g.excluded(k) {
 			kinds = append(kinds, k)
 		}
 	}

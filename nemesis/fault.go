@@ -328,6 +328,9 @@ func (f Fault) implied() bool {
 
 // String is the trigger as a line has it after "at".
 func (t Trigger) String() string {
+	if kind, pattern, ok := patternOf(t.Probe); ok {
+		return fmt.Sprintf("%s %s %s #%d", kind, strconv.Quote(pattern), t.Node, t.Nth)
+	}
 	if t.Probe != "" {
 		return fmt.Sprintf("probe %s %s #%d", strconv.Quote(string(t.Probe)), t.Node, t.Nth)
 	}

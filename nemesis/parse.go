@@ -74,9 +74,12 @@ func (p *parser) trigger() error {
 	if w == "probe" {
 		return p.probe()
 	}
+	if w == logPattern || w == syncPattern {
+		return p.pattern(w)
+	}
 	s, ok := strings.CutPrefix(w, "T+")
 	if !ok {
-		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1", w)
+		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1, or log \"text\", or sync \"*.wal\"", w)
 	}
 	t, err := time.ParseDuration(s)
 	if err != nil || t < 0 || t > maxDuration {
@@ -92,17 +95,22 @@ func (p *parser) probe() error {
 	if err != nil || name == "" || w[0] != '"' {
 		return fmt.Errorf("%q is not a probe name: put it in double quotes", w)
 	}
+	return p.visit(env.Probe(name))
+}
+
+// visit reads the node and the count that follow a probe.
+func (p *parser) visit(probe env.Probe) error {
 	node := p.next()
 	if !isName(node) {
 		return fmt.Errorf("%q is not an endpoint: after the probe, name the node that reaches it, such as n3, or any", node)
 	}
-	w = p.next()
+	w := p.next()
 	digits, ok := strings.CutPrefix(w, "#")
 	nth, err := strconv.ParseInt(digits, 10, 64)
 	if !ok || err != nil || nth < 1 {
 		return fmt.Errorf("%q is not a count: name the visit to the probe, from #1", w)
 	}
-	p.f.At = Trigger{Probe: env.Probe(name), Node: node, Nth: nth}
+	p.f.At = Trigger{Probe: probe, Node: node, Nth: nth}
 	return nil
 }
 

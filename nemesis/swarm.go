@@ -12,6 +12,7 @@ import (
 type Bounds struct {
 	From, To time.Duration // the fault window: none begins or lasts outside of it
 	Families []Family      // those that may be on
+	Kinds    []Kind        // of those families, the only kinds that are drawn; nil: all
 	Strength int           // how many and how hard, from 1 (few) to 5 (many)
 
 	// MaxDown is how many nodes process, power and disk faults may take out at one
@@ -55,7 +56,9 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
 		return g.plan
 	}
-	on := subset(g.Rand, b.Families, 2)
+	on := subset(g.Rand, slices.DeleteFunc(slices.Clone(b.Families), func(family Family) bool {
+		return b.Kinds != nil && !slices.ContainsFunc(b.Kinds, func(k Kind) bool { return k.DrawnIn(family) })
+	}), 2)
 	g.atProbes = len(b.Probes) > 0 && g.one(2)
 	if g.one(2) {
 		g.prey = g.node()
@@ -130,7 +133,10 @@ func (g *swarm) family(family Family) {
 	case family == Clients:
 		all = []Kind{Crash, Pause}
 	}
-	on := subset(g.Rand, all, 2)
+	on := subset(g.Rand, slices.DeleteFunc(all, g.excluded), 2)
+	if len(on) == 0 {
+		return
+	}
 	// From one fault in a whole window to one every second or two.
 	gap := (g.To - g.From) / time.Duration(1+g.IntN(4*g.Strength))
 	for at := g.From + g.below(gap); at < g.To; at += gap/4 + g.below(gap*3/2) {
@@ -143,6 +149,14 @@ func (g *swarm) family(family Family) {
 			}
 		}
 	}
+}
+
+// excluded reports whether Bounds.Kinds rules a kind out.
+func (g *swarm) excluded(k Kind) bool { return g.Kinds != nil && !slices.Contains(g.Kinds, k) }
+
+// DrawnIn reports whether a family draws faults of the kind. Clients crash and pause.
+func (k Kind) DrawnIn(family Family) bool {
+	return k.Family() == family || family == Clients && (k == Crash || k == Pause)
 }
 
 // below draws a time in [0, d), in whole milliseconds.
@@ -188,7 +202,7 @@ func (g *swarm) accept(f Fault) bool {
 			return false
 		}
 	}
-	if f.Validate() != nil {
+	if g.excluded(f.Kind) || f.Validate() != nil {
 		return false
 	}
 	plan := &Plan{Faults: append(slices.Clone(g.plan.Faults), f)}

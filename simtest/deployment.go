@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -34,9 +35,15 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	if err != nil {
 		return nil, err
 	}
+	if s.Monitor == nil && !r.Plan.Patterns().Empty() {
+		return nil, &run.UsageError{File: s.File, What: "faults at log and at sync are for scenarios with [program]", Remedy: "use at probe"}
+	}
 	setup := &harness.Setup{
 		Resolved: r, Build: s.build, Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
 		LivenessChecks: []string{"liveness", "watch-delivery", "lease-expiry"},
+	}
+	if s.Client == nil {
+		setup.Notes = []string{"the scenario has no clients, so no history was checked"}
 	}
 	if s.Inputs != nil {
 		setup.Inputs, err = s.Inputs()
@@ -67,6 +74,7 @@ type deployment struct {
 	run     *harness.Run
 	world   *world.World
 	clients map[string]*Client // the latest incarnation of each; looked up only
+	monitor Monitor            // nil: the system has none
 }
 
 func (s *System) build(r *harness.Run) (harness.Deployment, error) {
@@ -74,15 +82,21 @@ func (s *System) build(r *harness.Run) (harness.Deployment, error) {
 	d.world = world.New(r.Sim, world.Config{
 		Topology: r.Topology, Network: r.NetworkConfig(s.Network), Offsets: r.Offsets, Memory: s.Memory,
 		Disk: r.Scenario.DiskConfig(s.Disk), DiskSizes: r.Scenario.DiskSizes(),
-		Node: s.Node, Stop: s.Stop, Client: d.runClient,
+		Node: s.Node, Stop: s.Stop, Client: d.runClient, Patterns: r.Plan.Patterns(),
 		FaultInjected: func() bool {
 			return slices.ContainsFunc(r.Nemesis.Reports(), func(f nemesis.Report) bool { return f.Done > 0 })
 		},
 	})
+	if s.Monitor != nil {
+		d.monitor = s.Monitor(d.world)
+	}
 	return d, nil
 }
 
 func (d *deployment) runClient(t env.Task, e env.Env) error {
+	if d.system.Client == nil {
+		return nil
+	}
 	boot := e.Mono() - time.Duration(d.run.Sim.Now())
 	c := &Client{Env: e, run: d.run, start: boot + time.Duration(d.run.Scenario.Faults.From)}
 	for _, n := range d.run.Topology.Nodes {
@@ -98,9 +112,45 @@ func (d *deployment) Target() nemesis.Target { return d.world }
 // Start implements harness.Deployment.
 func (d *deployment) Start() { d.world.Boot() }
 
+// Work implements harness.Driver.
+func (d *deployment) Work() {
+	if end := sim.Time(d.run.Duration); d.system.Finished == nil {
+		d.run.Advance(end)
+	} else {
+		d.run.While(end, func() bool { return !d.system.Finished(d.world) })
+	}
+}
+
+// Drive implements harness.Driver.
+func (d *deployment) Drive(to sim.Time) { d.run.Step(to) }
+
 // Judge implements harness.Deployment.
 func (d *deployment) Judge(o *harness.Outcome) []checker.Verdict {
 	o.Deaths, o.Reporter = slices.DeleteFunc(d.world.Deaths(), world.ByNemesis), d
+	verdicts := d.judgeHistory(o)
+	if d.monitor == nil {
+		return verdicts
+	}
+	for i := range verdicts {
+		if v := &verdicts[i]; v.Valid == checker.Violation && slices.Contains(o.Setup.LivenessChecks, v.Check) {
+			v.Details = append(v.Details, "what the goroutines wait for at the end of the run:\n"+d.monitor.Stacks())
+		}
+	}
+	return append(verdicts, d.monitor.Verdicts()...)
+}
+
+// Stacks implements harness.StackLister.
+func (d *deployment) Stacks() (string, bool) {
+	if d.monitor == nil {
+		return "", false
+	}
+	return d.monitor.Stacks(), true
+}
+
+func (d *deployment) judgeHistory(o *harness.Outcome) []checker.Verdict {
+	if d.system.Client == nil {
+		return nil
+	}
 	check := d.system.Check
 	if check == nil {
 		check = checkRegisters
@@ -140,7 +190,11 @@ func checkActivity(h *history.History) checker.Verdict {
 func (d *deployment) Explain(*harness.Outcome) error { return nil }
 
 // Summarize implements harness.Reporter.
-func (d *deployment) Summarize(*run.Result) {}
+func (d *deployment) Summarize(out *run.Result) {
+	if d.monitor != nil {
+		out.Goals = d.monitor.Goals()
+	}
+}
 
 // Report implements harness.Reporter. It returns the output of each machine's programs.
 func (d *deployment) Report(*report.Report, *spec.Scenario) ([]harness.File, error) {

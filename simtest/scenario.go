@@ -34,6 +34,11 @@ func (c *section) Complete(s *spec.Scenario, given spec.Given) {
 	s.DefaultWindow(from, to, given)
 }
 
+// NeedsNoClients implements spec.Clientless.
+func (c *section) NeedsNoClients() bool {
+	return c.system != nil && c.system.Client == nil && c.system.Monitor != nil
+}
+
 // defaultWindow returns the fault window of a run whose scenario sets none.
 func defaultWindow(d spec.Duration) (from, to spec.Duration) { return d / 10, d * 3 / 4 }
 

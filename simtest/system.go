@@ -11,7 +11,9 @@ import (
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
+	"simulacrum/simtest/world"
 )
 
 // System is a distributed system under test, and the clients that use it. Name, Node and Client are needed; the zero values
@@ -44,6 +46,13 @@ type System struct {
 	Probe func(t env.Task, c *Client, key string) error
 	// Check judges the history; nil: each key is a linearizable register (checker.Registers).
 	Check func(h *history.History) []checker.Verdict
+
+	// Monitor returns what observes the programs of one run from the inside; nil: nothing does. A
+	// system with a monitor needs no Client.
+	Monitor func(*world.World) Monitor
+	// Finished reports whether the nodes have done their work, which ends the run before its
+	// duration; nil: they are servers, and never finish.
+	Finished func(*world.World) bool
 
 	// Duration is for how long clients work, in virtual time; 0: 30 s. Faults begin after a tenth of it, and heal after three
 	// quarters.
@@ -79,6 +88,17 @@ type System struct {
 	base *spec.Scenario // of SetScenario
 }
 
+// Monitor observes the programs of one run beyond what their clients see.
+type Monitor interface {
+	// Verdicts returns the results of its checks so far.
+	Verdicts() []checker.Verdict
+	// Goals returns the conditions that some run of a sweep must meet, each with the count 1 if this
+	// run has met it.
+	Goals() []run.EventCount
+	// Stacks lists the goroutines of the programs that are running.
+	Stacks() string
+}
+
 // Region is a place with some zones.
 type Region struct {
 	Name    string
@@ -94,7 +114,7 @@ func (s *System) validScenario() (*spec.Scenario, error) {
 	switch {
 	case !nameForm.MatchString(s.Name):
 		return nil, fmt.Errorf("simtest: invalid system name %q: use lower-case letters, digits and dashes, and start with a letter", s.Name)
-	case s.Node == nil || s.Client == nil:
+	case s.Node == nil || s.Client == nil && s.Monitor == nil:
 		return nil, fmt.Errorf("simtest: %s needs both a Node and a Client", s.Name)
 	}
 	sc := s.Scenario()

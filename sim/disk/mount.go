@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"syscall"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
@@ -115,6 +116,17 @@ func (m *mount) find(name string) (*inode, error) {
 		return nil, err
 	}
 	return m.disk.volume.find(name)
+}
+
+// SetModTime sets the modification time of a file or directory. Like the time of a write, it needs
+// no sync to survive a power loss.
+func (m *mount) SetModTime(name string, t time.Time) error {
+	n, err := m.find(name)
+	if err != nil {
+		return pathError("chtimes", name, err)
+	}
+	n.file.modified = t.UnixNano()
+	return nil
 }
 
 // OpenReadWrite implements vfs.FS: creates if need be, never truncates.

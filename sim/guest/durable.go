@@ -2,11 +2,16 @@ package guest
 
 import (
 	"encoding/binary"
+	"time"
 
 	"github.com/tetratelabs/wazero/api"
 
 	"simulacrum/sim/env"
 )
+
+// syncDelay is the time before a sync reaches the disk. The other goroutines run meanwhile, so a
+// fault at probeSyncing finds the answers sent that did not wait for the sync.
+const syncDelay = 50 * time.Microsecond
 
 // syncCall is a sync that was begun for one goroutine, while others go on.
 type syncCall struct {
@@ -33,8 +38,13 @@ func syncStart(g *guest, m api.Memory, a []uint64) errno {
 		return eBADF
 	}
 	s := &syncCall{}
-	handle := f.handle
-	g.env.Go("guest sync", func(env.Task) {
+	handle, name, notify := f.handle, f.path, g.cfg.Syncing
+	g.env.Go("guest sync", func(t env.Task) {
+		_ = t.Sleep(syncDelay)
+		g.env.Probe(probeSyncing)
+		if notify != nil {
+			notify(name)
+		}
 		err := handle.Sync()
 		g.env.Probe(probeSynced)
 		s.done, s.result = true, g.failed(err)

@@ -10,26 +10,27 @@ import (
 type errno uint32
 
 const (
-	eACCES       errno = 2
-	eADDRINUSE   errno = 3
-	eAGAIN       errno = 6
-	eBADF        errno = 8
-	eCONNREFUSED errno = 14
-	eCONNRESET   errno = 15
-	eEXIST       errno = 20
-	eHOSTUNREACH errno = 23
-	eINVAL       errno = 28
-	eIO          errno = 29
-	eISDIR       errno = 31
-	eMFILE       errno = 33
-	eMSGSIZE     errno = 35
-	eNOENT       errno = 44
-	eNOSPC       errno = 51
-	eNOTDIR      errno = 54
-	eNOTEMPTY    errno = 55
-	eNOTSUP      errno = 58
-	ePIPE        errno = 64
-	eTIMEDOUT    errno = 73
+	eACCES        errno = 2
+	eADDRINUSE    errno = 3
+	eADDRNOTAVAIL errno = 4
+	eAGAIN        errno = 6
+	eBADF         errno = 8
+	eCONNREFUSED  errno = 14
+	eCONNRESET    errno = 15
+	eEXIST        errno = 20
+	eHOSTUNREACH  errno = 23
+	eINVAL        errno = 28
+	eIO           errno = 29
+	eISDIR        errno = 31
+	eMFILE        errno = 33
+	eMSGSIZE      errno = 35
+	eNOENT        errno = 44
+	eNOSPC        errno = 51
+	eNOTDIR       errno = 54
+	eNOTEMPTY     errno = 55
+	eNOTSUP       errno = 58
+	ePIPE         errno = 64
+	eTIMEDOUT     errno = 73
 )
 
 // failed is the number of a file system's error.

@@ -37,7 +37,10 @@ type file struct {
 	others *int // how many more descriptors and mappings have the handle; nil: none
 	pos    int64
 	append bool
-	synced bool // by each write: O_SYNC
+	denied access
+	tap    func(text []byte) // of Config.Taps
+	stdio  int               // the number of a standard stream
+	synced bool              // by each write: O_SYNC
 	locked lock
 	names  []string // of a directory that is being listed
 	device *content
@@ -46,6 +49,14 @@ type file struct {
 	socket *socket
 	sync   *syncCall
 }
+
+// access is a set of operations on an open file.
+type access uint8
+
+const (
+	readAccess access = 1 << iota
+	writeAccess
+)
 
 // content is that of a device.
 type content struct {
@@ -163,7 +174,7 @@ func (f *file) readAt(p []byte, at int64) (int, error) {
 // fdReadAt(fd, *buffers, n, position, *read)
 func fdReadAt(g *guest, m api.Memory, a []uint64) errno {
 	f := g.file(a[0])
-	if f == nil || f.kind != regular && f.kind != device {
+	if f == nil || f.kind != regular && f.kind != device || f.denied&readAccess != 0 {
 		return eBADF
 	}
 	at := int64(a[3])
@@ -186,7 +197,7 @@ func (g *guest) writeAt(m api.Memory, f *file, p []byte, at int64) (int, error) 
 // fdWriteAt(fd, *buffers, n, position, *written)
 func fdWriteAt(g *guest, m api.Memory, a []uint64) errno {
 	f := g.regular(a[0])
-	if f == nil {
+	if f == nil || f.denied&writeAccess != 0 {
 		return eBADF
 	}
 	at := int64(a[3])
@@ -212,7 +223,7 @@ func (g *guest) written(f *file, err error) errno {
 // fdRead(fd, *buffers, n, *read)
 func fdRead(g *guest, m api.Memory, a []uint64) errno {
 	f := g.file(a[0])
-	if f == nil {
+	if f == nil || f.denied&readAccess != 0 {
 		return eBADF
 	}
 	n, e := 0, errno(0)
@@ -256,15 +267,21 @@ func fdRead(g *guest, m api.Memory, a []uint64) errno {
 // fdWrite(fd, *buffers, n, *written)
 func fdWrite(g *guest, m api.Memory, a []uint64) errno {
 	f := g.file(a[0])
-	if f == nil {
+	if f == nil || f.denied&writeAccess != 0 {
 		return eBADF
+	}
+	if f.tap != nil {
+		_, _ = each(m, a[1], a[2], func(p []byte) (int, error) {
+			f.tap(p)
+			return len(p), nil
+		})
 	}
 	n, e := 0, errno(0)
 	switch f.kind {
 	case stdio:
 		n, _ = each(m, a[1], a[2], func(p []byte) (int, error) {
 			if g.cfg.Output != nil {
-				g.cfg.Output(int(a[0]), p)
+				g.cfg.Output(f.stdio, p)
 			}
 			return len(p), nil
 		})
@@ -374,6 +391,9 @@ func fdTruncate(g *guest, m api.Memory, a []uint64) errno {
 	f := g.regular(a[0])
 	if f == nil {
 		return eBADF
+	}
+	if f.denied&writeAccess != 0 {
+		return eINVAL
 	}
 	return g.failed(g.truncate(m, f, int64(a[1])))
 }

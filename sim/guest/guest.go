@@ -24,6 +24,19 @@ type Config struct {
 	Progress *Progress
 	// Tracer, if not nil, receives the stack of each file write in a recorded event.
 	Tracer Tracer
+
+	// Schedule says how the program's goroutines are scheduled. The zero value has the seed draw it.
+	Schedule Schedule
+	// Control, if not nil, gives other tasks access to the running program.
+	Control *Control
+	// Census, if not nil, receives all goroutines whenever their number has grown by half. Only then
+	// does the program find out which of them are leaked.
+	Census func([]Goroutine)
+	// Syncing, if not nil, is called with the name of a file whose sync has begun and is not durable yet.
+	Syncing func(name string)
+	// Taps receive what the program writes to the files with these absolute names. A name below /dev
+	// exists without being created, and keeps nothing.
+	Taps map[string]func(text []byte)
 }
 
 // Progress is how far a program has come.
@@ -37,10 +50,13 @@ func (p *Progress) Now() (calls uint64, computing bool) { return p.calls.Load(),
 
 // Probes are the rare points that any program reaches. A fault that comes there finds the file synced and the
 // program not yet told.
-func Probes() []env.Probe { return []env.Probe{probeSynced, probeRenamed, probeAccepted, probeDialed} }
+func Probes() []env.Probe {
+	return []env.Probe{probeSynced, probeRenamed, probeAccepted, probeDialed, probeSyncing}
+}
 
 const (
 	probeSynced   env.Probe = "guest: file synced, before the call returns"
+	probeSyncing  env.Probe = "guest: sync begun, before the file is durable"
 	probeRenamed  env.Probe = "guest: file renamed, before the call returns"
 	probeAccepted env.Probe = "guest: connection accepted"
 	probeDialed   env.Probe = "guest: connection dialled"
@@ -73,6 +89,9 @@ type guest struct {
 	memory     int64 // accounted, in bytes
 	diskFailed bool
 
+	control controlBlock
+	signal  uint32 // that has not been delivered; 0: none
+
 	lineTableAt int // address of the program's pclntab; 0: not searched yet; -1: not found
 }
 
@@ -86,7 +105,7 @@ func (p *Program) Run(t env.Task, e env.Env, cfg Config) error {
 	g.cfg.Progress.computing.Store(true)
 	defer g.cfg.Progress.computing.Store(false)
 	g.net = ports{env: e, hosts: cfg.Hosts, wake: t.Wake}
-	g.files = []*file{{kind: stdio}, {kind: stdio}, {kind: stdio}, {kind: directory, path: "/", root: true}}
+	g.files = []*file{{kind: stdio}, {kind: stdio, stdio: 1}, {kind: stdio, stdio: 2}, {kind: directory, path: "/", root: true}}
 	for _, dir := range []string{"/tmp", path.Join("/", workingDir(cfg.Env))} {
 		if err := e.FS().MkdirAll(dir, 0o755); err != nil && dir != "/" {
 			return err
@@ -94,7 +113,11 @@ func (p *Program) Run(t env.Task, e env.Env, cfg Config) error {
 	}
 	e.Listen(g.net.accept)
 	// A peer that keeps its end of a connection keeps g reachable, for as long as the peer runs.
-	defer func() { g.cfg.Output, g.files, g.maps = nil, nil, nil }()
+	defer func() { g.cfg, g.files, g.maps, g.control = Config{}, nil, nil, controlBlock{} }()
+	if c := cfg.Control; c != nil {
+		c.guest = g
+		defer func() { c.guest = nil }()
+	}
 	code, err := p.engine.run(g)
 	if err == nil && code != 0 {
 		return &Exit{Code: code, DiskFailed: g.diskFailed}

@@ -53,7 +53,7 @@ func wasi() []hostCall {
 		{"fd_write", "iiii", fdWrite},
 		{"path_create_directory", "iii", makeDir},
 		{"path_filestat_get", "iiiii", pathStat},
-		{"path_filestat_set_times", "iiiiIIi", ok},
+		{"path_filestat_set_times", "iiiiIIi", setTimes},
 		{"path_link", "iiiiiii", link},
 		{"path_open", "iiiiiIIii", open},
 		{"path_readlink", "iiiiii", func(*guest, api.Memory, []uint64) errno { return eINVAL }},
@@ -69,7 +69,11 @@ func wasi() []hostCall {
 // own are the functions of ownModule.
 func own() []hostCall {
 	return []hostCall{
+		{"attach", "i", attach},
+		{"census", "", census},
 		{"listen", "ii", sockListen},
+		{"listen_at", "iii", sockListenAt},
+		{"reset_on_close", "ii", sockResetOnClose},
 		{"dial", "iii", sockDial},
 		{"dialed", "i", sockDialed},
 		{"name", "iii", sockName},

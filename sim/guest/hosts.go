@@ -7,6 +7,10 @@ type Address [4]byte
 
 func (a Address) String() string { return fmt.Sprintf("%d.%d.%d.%d", a[0], a[1], a[2], a[3]) }
 
+func localhost() Address { return Address{127, 0, 0, 1} }
+
+func (a Address) isLoopback() bool { return a[0] == 127 }
+
 // Hosts are the names of a simulation's machines and their addresses. They never change.
 type Hosts struct {
 	addresses map[string]Address

@@ -3,6 +3,9 @@ package guest
 import (
 	"encoding/binary"
 	"path"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 	"github.com/tetratelabs/wazero/api"
@@ -21,6 +24,9 @@ func (g *guest) devices(name string) *content {
 		}}
 	case "/etc/hosts":
 		return &content{data: g.cfg.Hosts.text}
+	}
+	if g.cfg.Taps[name] != nil && path.Dir(name) == "/dev" {
+		return &content{}
 	}
 	return nil
 }
@@ -111,11 +117,33 @@ func removeDir(g *guest, m api.Memory, a []uint64) errno {
 
 // rename(dir, *name, length, new dir, *new name, length)
 func rename(g *guest, m api.Memory, a []uint64) errno {
-	err := g.fs.Rename(g.path(m, a[0], a[1], a[2]), g.path(m, a[3], a[4], a[5]))
-	if err == nil {
-		g.env.Probe(probeRenamed)
+	from, to := g.path(m, a[0], a[1], a[2]), g.path(m, a[3], a[4], a[5])
+	if err := g.fs.Rename(from, to); err != nil {
+		return g.failed(err)
 	}
-	return g.failed(err)
+	// An open directory is listed and searched by its path.
+	for _, f := range g.files {
+		if f != nil && (f.path == from || strings.HasPrefix(f.path, from+"/")) {
+			f.path = to + f.path[len(from):]
+		}
+	}
+	g.env.Probe(probeRenamed)
+	return 0
+}
+
+// modTimeSetter is what the file system of a disk has beyond vfs.FS.
+type modTimeSetter interface {
+	SetModTime(name string, t time.Time) error
+}
+
+// setTimes(dir, lookup flags, *name, length, access time, modification time, flags). A file has only
+// a modification time.
+func setTimes(g *guest, m api.Memory, a []uint64) errno {
+	fs, ok := g.fs.(modTimeSetter)
+	if !ok {
+		return eNOTSUP // a client has no disk
+	}
+	return g.failed(fs.SetModTime(g.path(m, a[0], a[2], a[3]), time.Unix(0, int64(a[5]))))
 }
 
 // link(dir, flags, *name, length, new dir, *new name, length)
@@ -123,7 +151,7 @@ func link(g *guest, m api.Memory, a []uint64) errno {
 	return g.failed(g.fs.Link(g.path(m, a[0], a[2], a[3]), g.path(m, a[4], a[5], a[6])))
 }
 
-// Flags of open, and the right to write.
+// Flags and rights of open.
 const (
 	openCreate    = 1
 	openDirectory = 2
@@ -131,14 +159,19 @@ const (
 	openTruncate  = 8
 	openAppend    = 1 // among the other flags
 	openSynced    = 2 | 16
+	rightRead     = 1 << 1
 	rightWrite    = 1 << 6
 )
 
 // open(dir, lookup flags, *name, length, flags, rights, inherited rights, other flags, *fd)
 func open(g *guest, m api.Memory, a []uint64) errno {
 	name, flags, write := g.path(m, a[0], a[2], a[3]), a[4], a[5]&rightWrite != 0
+	tap := g.cfg.Taps[name]
+	if n := slices.Index([]string{"/dev/stdin", "/dev/stdout", "/dev/stderr"}, name); n >= 0 {
+		return g.add(m, a[8], &file{kind: stdio, stdio: n, tap: tap})
+	}
 	if d := g.devices(name); d != nil {
-		return g.add(m, a[8], &file{kind: device, path: name, device: d})
+		return g.add(m, a[8], &file{kind: device, path: name, device: d, tap: tap})
 	}
 	info, err := g.fs.Stat(name)
 	exists := err == nil || name == "/"
@@ -148,7 +181,12 @@ func open(g *guest, m api.Memory, a []uint64) errno {
 	case exists && flags&openCreate != 0 && flags&openExclusive != 0:
 		return eEXIST
 	}
-	f := &file{kind: regular, path: name, append: a[7]&openAppend != 0, synced: a[7]&openSynced != 0}
+	f := &file{kind: regular, path: name, append: a[7]&openAppend != 0, synced: a[7]&openSynced != 0, tap: tap}
+	if !write {
+		f.denied = writeAccess
+	} else if a[5]&rightRead == 0 {
+		f.denied = readAccess
+	}
 	switch {
 	case exists && (name == "/" || info.IsDir()):
 		if write {

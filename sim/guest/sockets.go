@@ -20,13 +20,14 @@ type segment struct {
 }
 
 const (
-	segOpen    = iota // a: the port that is wanted, b: the dialler's own
+	segOpen    = iota // a: the port that is wanted, b: the dialler's own; data: the address, if it is a loopback address
 	segOpened         // the peer listens on the port
 	segRefused        // no process listens there
 	segData
 	segEnd      // no more data follows
 	segCredit   // a<<16|b bytes were read
 	segDatagram // of UDP, to port a from port b
+	segReset    // the sender has closed with data unread
 )
 
 const segmentHeader = 5
@@ -45,6 +46,8 @@ func (s *segment) String() string {
 		return "refused"
 	case segEnd:
 		return "end of stream"
+	case segReset:
+		return "reset"
 	case segCredit:
 		return "window update"
 	case segDatagram:
@@ -63,7 +66,7 @@ func (s *segment) Encode(b []byte) []byte {
 }
 
 func decode(b []byte) (env.Message, error) {
-	if len(b) < segmentHeader || b[0] > segDatagram {
+	if len(b) < segmentHeader || b[0] > segReset {
 		return nil, errors.New("guest: this is no segment of a stream")
 	}
 	return &segment{kind: b[0], a: binary.LittleEndian.Uint16(b[1:]), b: binary.LittleEndian.Uint16(b[3:]), data: slices.Clone(b[segmentHeader:])}, nil
@@ -96,13 +99,14 @@ type ports struct {
 }
 
 type port struct {
-	number uint16
-	queue  []*conn
+	place // the zero address stands for all of the machine's
+	queue []*conn
 }
 
-func (n *ports) find(number uint16) *port {
+// find returns a listener that overlaps with a place, or nil.
+func (n *ports) find(at place) *port {
 	for _, p := range n.open {
-		if p.number == number {
+		if p.port == at.port && (p.address == at.address || p.address == Address{} || at.address == Address{}) {
 			return p
 		}
 	}
@@ -111,7 +115,7 @@ func (n *ports) find(number uint16) *port {
 
 func (n *ports) free() uint16 {
 	for {
-		if n.last = max(n.last+1, firstOwnPort); n.find(n.last) == nil && n.socket(n.last) == nil {
+		if n.last = max(n.last+1, firstOwnPort); n.find(place{port: n.last}) == nil && n.socket(n.last) == nil {
 			return n.last
 		}
 	}
@@ -130,7 +134,7 @@ func (n *ports) accept(c env.Conn) env.Handler { return &conn{net: n, link: c} }
 
 // resolve takes the zero address and 127.x.x.x for the machine itself.
 func (n *ports) resolve(to place) place {
-	if to.address[0] == 127 || to.address == (Address{}) {
+	if to.address.isLoopback() || to.address == (Address{}) {
 		to.address = n.own()
 	}
 	return to
@@ -138,14 +142,20 @@ func (n *ports) resolve(to place) place {
 
 // dial begins a connection.
 func (n *ports) dial(to place) (*conn, errno) {
-	to = n.resolve(to)
-	peer, ok := n.hosts.names[to.address]
+	peer, ok := n.hosts.names[n.resolve(to).address]
 	if !ok {
 		return nil, eHOSTUNREACH
 	}
+	if to.address == (Address{}) {
+		to.address = localhost()
+	}
 	c := &conn{net: n, local: place{n.own(), n.free()}, peer: to}
+	open := &segment{kind: segOpen, a: to.port, b: c.local.port}
+	if to.address.isLoopback() {
+		c.local.address, open.data = localhost(), to.address[:]
+	}
 	c.link = n.env.Dial(peer, c)
-	_ = c.link.Send(&segment{kind: segOpen, a: to.port, b: c.local.port})
+	_ = c.link.Send(open)
 	return c, 0
 }
 
@@ -158,6 +168,9 @@ type conn struct {
 	in          []byte
 	ended       bool // the peer sends no more
 	shut        bool // this end sends no more
+	readShut    bool // reads do not wait for data
+	abortive    bool // closing resets the connection
+	discarded   bool // a write has followed the peer's close
 	err         errno
 	unread      int // bytes sent that the peer has not read
 	credit      int // bytes read of which the peer does not know
@@ -173,13 +186,16 @@ func (c *conn) Receive(_ env.Conn, m env.Message) {
 	case segDatagram:
 		c.net.deliver(c.link.Peer(), s)
 	case segOpen:
-		p := c.net.find(s.a)
+		c.local, c.peer = place{c.net.own(), s.a}, place{c.net.hosts.Address(c.link.Peer()), s.b}
+		if len(s.data) == len(Address{}) {
+			c.local.address, c.peer.address = Address(s.data), localhost()
+		}
+		p := c.net.find(c.local)
 		if p == nil || len(p.queue) >= backlog {
 			_ = c.link.Send(&segment{kind: segRefused})
 			return
 		}
 		c.open = true
-		c.local, c.peer = place{c.net.own(), s.a}, place{c.net.hosts.Address(c.link.Peer()), s.b}
 		p.queue = append(p.queue, c)
 		_ = c.link.Send(&segment{kind: segOpened})
 	case segOpened:
@@ -191,6 +207,10 @@ func (c *conn) Receive(_ env.Conn, m env.Message) {
 		c.in = append(c.in, s.data...)
 	case segEnd:
 		c.ended = true
+	case segReset:
+		if c.err, c.discarded = eCONNRESET, true; c.ended {
+			c.err = ePIPE
+		}
 	case segCredit:
 		c.unread -= int(s.a)<<16 | int(s.b)
 	}
@@ -215,7 +235,7 @@ func (c *conn) Closed(_ env.Conn, err error) {
 	c.net.wake()
 }
 
-func (c *conn) readable() bool { return len(c.in) > 0 || c.ended || c.err != 0 }
+func (c *conn) readable() bool { return len(c.in) > 0 || c.ended || c.readShut || c.err != 0 }
 func (c *conn) writable() bool { return c.err != 0 || c.open && c.unread < window }
 
 func (c *conn) read(p []byte) (int, errno) {
@@ -230,7 +250,7 @@ func (c *conn) read(p []byte) (int, errno) {
 			c.credit = 0
 		}
 		return n, 0
-	case c.ended:
+	case c.ended, c.readShut:
 		return 0, 0
 	case c.err != 0:
 		return 0, c.err
@@ -240,6 +260,10 @@ func (c *conn) read(p []byte) (int, errno) {
 
 func (c *conn) write(p []byte) (int, errno) {
 	switch {
+	case c.err == ePIPE && !c.shut && !c.discarded:
+		// TCP learns that the peer has closed only from the reset that answers this write.
+		c.discarded = true
+		return min(len(p), window), 0
 	case c.err != 0:
 		return 0, c.err
 	case c.shut:
@@ -264,7 +288,11 @@ func (c *conn) shutdown() {
 }
 
 func (c *conn) close() {
-	c.shutdown()
+	if len(c.in) > 0 || c.abortive {
+		_ = c.link.Send(&segment{kind: segReset})
+	} else {
+		c.shutdown()
+	}
 	c.link.Close()
 }
 
@@ -289,23 +317,49 @@ func sockShutdown(g *guest, _ api.Memory, a []uint64) errno {
 	if f == nil || f.kind != stream {
 		return eBADF
 	}
+	if a[1]&1 != 0 {
+		f.conn.readShut = true
+	}
 	if a[1]&2 != 0 {
 		f.conn.shutdown()
 	}
 	return 0
 }
 
-// sockListen(port, *fd); 0: any port
-func sockListen(g *guest, m api.Memory, a []uint64) errno {
-	p := &port{number: uint16(a[0])}
-	if p.number == 0 {
-		p.number = g.net.free()
+// sockResetOnClose(fd, reset?)
+func sockResetOnClose(g *guest, _ api.Memory, a []uint64) errno {
+	f := g.file(a[0])
+	if f == nil || f.kind != stream {
+		return eBADF
 	}
-	if g.net.find(p.number) != nil {
+	f.conn.abortive = a[1] != 0
+	return 0
+}
+
+// sockListen(port, *fd) listens on all addresses. Modules of earlier releases call it.
+func sockListen(g *guest, m api.Memory, a []uint64) errno {
+	return g.listen(m, place{port: uint16(a[0])}, a[1])
+}
+
+// sockListenAt(*address, port, *fd)
+func sockListenAt(g *guest, m api.Memory, a []uint64) errno {
+	return g.listen(m, place{Address(view(m, a[0], 4)), uint16(a[1])}, a[2])
+}
+
+// listen opens a listener and writes its descriptor to out. Port 0 asks for any free port.
+func (g *guest) listen(m api.Memory, at place, out uint64) errno {
+	if g.net.resolve(at).address != g.net.own() {
+		return eADDRNOTAVAIL
+	}
+	if at.port == 0 {
+		at.port = g.net.free()
+	}
+	if g.net.find(at) != nil {
 		return eADDRINUSE
 	}
+	p := &port{place: at}
 	g.net.open = append(g.net.open, p)
-	return g.add(m, a[1], &file{kind: listener, port: p})
+	return g.add(m, out, &file{kind: listener, port: p})
 }
 
 // sockDial(*address, port, *fd) begins a connection, which is writable when it stands or has failed.
@@ -339,7 +393,9 @@ func sockName(g *guest, m api.Memory, a []uint64) errno {
 	var at place
 	switch {
 	case f.kind == listener:
-		at = place{g.net.own(), f.port.number}
+		if at = f.port.place; at.address == (Address{}) {
+			at.address = g.net.own()
+		}
 	case f.kind == datagrams:
 		at = place{g.net.own(), f.socket.port}
 	case f.kind != stream:

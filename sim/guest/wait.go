@@ -73,7 +73,7 @@ func poll(g *guest, m api.Memory, a []uint64) errno {
 		if p.n == 0 && p.clock != nil && left <= 0 {
 			p.add(p.clock, 0)
 		}
-		if p.n > 0 {
+		if signaled := g.deliverSignal(m); signaled || p.n > 0 {
 			break
 		}
 		g.account(m)

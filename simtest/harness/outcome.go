@@ -46,6 +46,7 @@ type Outcome struct {
 	Why         func(event uint64) []sim.Event
 
 	Inspection string // see Options.Inspect
+	Stacks     string // see Options.Stacks
 
 	// Explanation, if set before WriteReport or Conclude, is shown in the report after the verdict.
 	Explanation *report.Explanation

@@ -47,7 +47,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Operations: countOperations(o.History, o.kindNamer()), Latency: checker.LatencyOf(o.History), Notes: o.notes(q),
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
-		Inspection: o.Inspection, Explanation: o.Explanation, Measurements: o.Measurements,
+		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
 	}
 	for _, t := range o.Scenario.RoundTrips(o.Setup.Network) {
 		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})

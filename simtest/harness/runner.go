@@ -98,7 +98,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 }
 
 func optionsOf(q run.Request) Options {
-	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, BreakAt: q.Break, Measure: q.Measure}
+	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, Stacks: q.Stacks, BreakAt: q.Break, Measure: q.Measure}
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

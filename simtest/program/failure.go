@@ -17,6 +17,7 @@ import (
 type allowedFailures struct {
 	statuses []int
 	panics   *regexp.Regexp // nil: none
+	leaks    *regexp.Regexp // nil: none
 }
 
 func parseAllowedFailures(spec *Program) (a allowedFailures, err error) {
@@ -29,6 +30,11 @@ func parseAllowedFailures(spec *Program) (a allowedFailures, err error) {
 	if spec.AllowPanic != "" {
 		if a.panics, err = regexp.Compile(spec.AllowPanic); err != nil {
 			return a, fmt.Errorf("allow-panic: %w", err)
+		}
+	}
+	if spec.AllowLeak != "" {
+		if a.leaks, err = regexp.Compile(spec.AllowLeak); err != nil {
+			return a, fmt.Errorf("allow-leak: %w", err)
 		}
 	}
 	return a, nil
@@ -51,6 +57,7 @@ type failureDetector struct {
 	tail    []byte
 	// A broken handler panics on every request, so only the first panic is reported.
 	handlerPanicked bool
+	crashing        bool // the runtime has begun to print a panic or a fatal error
 }
 
 // observe takes one write of the program to standard output or standard error.
@@ -59,6 +66,8 @@ func (d *failureDetector) observe(text []byte) {
 	if len(d.tail) > 2*tailSize {
 		d.tail = append(d.tail[:0], d.tail[len(d.tail)-tailSize:]...)
 	}
+	// The runtime writes these prefixes by themselves.
+	d.crashing = d.crashing || string(text) == "panic: " || string(text) == "fatal error: "
 	if d.handlerPanicked || !bytes.Contains(text, []byte(": panic serving ")) {
 		return
 	}

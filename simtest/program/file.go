@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -78,6 +79,14 @@ type Program struct {
 	AllowExit []int `toml:"allow-exit,omitempty"`
 	// AllowPanic is a regular expression for the messages of panics that are not violations.
 	AllowPanic string `toml:"allow-panic,omitempty"`
+	// AllowLeak is a regular expression for the stacks of goroutines that may be blocked for ever.
+	AllowLeak string `toml:"allow-leak,omitempty"`
+	// Grace is how long the program may take to exit after SIGTERM before it is killed; "": 5s.
+	Grace string `toml:"grace,omitempty"`
+	// Scheduler is the strategy for its goroutines: uniform, priority or starve; "": drawn.
+	Scheduler string `toml:"scheduler,omitempty"`
+	// NoPauses keeps the scheduler from stopping a goroutine for some virtual time.
+	NoPauses bool `toml:"no-pauses,omitempty"`
 	// Engine is "wazero" to have that run the program even where a faster engine can: see guest.CompilePortable. A run is the same in both.
 	Engine string `toml:"engine,omitempty"`
 }
@@ -102,6 +111,11 @@ func (c *section) Complete(s *spec.Scenario, given spec.Given) {
 	if given("recovery") && !given("checks", "liveness") {
 		s.Checks.Liveness, c.Recovery = c.Recovery, 0
 	}
+	if c.NeedsNoClients() && !given("client") && !given("topology") {
+		for i := range s.Topology.Regions {
+			s.Topology.Regions[i].Clients = 0
+		}
+	}
 }
 
 // Validate implements spec.Section.
@@ -116,6 +130,11 @@ func (c *section) Validate(*spec.Scenario) (toml.Key, error) {
 		return toml.Key{"checks"}, fmt.Errorf("[checks]: %w", err)
 	}
 	return nil, nil
+}
+
+// NeedsNoClients implements spec.Clientless.
+func (c *section) NeedsNoClients() bool {
+	return reflect.ValueOf(c.Client).IsZero() && c.Checks == Checks{}
 }
 
 // defaults returns the scenario whose values apply to the keys that a file omits.
@@ -164,12 +183,17 @@ func systemOf(sc *spec.Scenario, folder string) (*simtest.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &simtest.System{Node: p.run, Prepare: p.prepare, Inputs: c.modules, Disk: disk.Config{Ordered: true}, Probes: probes()}
+	s := &simtest.System{
+		Node: p.run, Stop: p.stop, Monitor: monitorIn,
+		Prepare: p.prepare, Inputs: c.modules, Disk: disk.Config{Ordered: true}, Probes: probes(),
+	}
 	if s.Check, err = c.Checks.judge(); err != nil {
 		return nil, fmt.Errorf("[checks]: %w", err)
 	}
-	if s.Client, err = c.Client.client(p, folder, s); err != nil {
-		return nil, fmt.Errorf("[client]: %w", err)
+	if len(sc.Places().Clients) > 0 || !c.NeedsNoClients() {
+		if s.Client, err = c.Client.client(p, folder, s); err != nil {
+			return nil, fmt.Errorf("[client]: %w", err)
+		}
 	}
 	s.SetScenario(sc)
 	s.Text = s.Scenario().String()

@@ -15,7 +15,7 @@ func TestMistakes(t *testing.T) {
 		{"[program]\nmodule = \"a\"\npackage = \"b\"\n" + client, `module = "server.wasm"`},
 		{"[program]\nmodule = \"a\"\n" + client, "ports = [8080]"},
 		{"[program]\nmodule = \"a\"\nport = 1\n" + client, "scenario.toml:3: unknown key program.port"},
-		{"[program]\nmodule = \"a\"\nports = [80]\n", `read = "GET /{key}"`},
+		{"[program]\nmodule = \"a\"\nports = [80]\n[client]\n", `read = "GET /{key}"`},
 		{"[program]\nmodule = \"a\"\nports = [80]\nenv = [\"A\"]\n" + client, "NAME=VALUE"},
 		{"[program]\nmodule = \"a\"\nports = [80]\npatience = \"no\"\n" + client, "such as 30m"},
 		{"[program]\nmodule = \"a\"\nports = [80]\n" + client + "value = \"x\"\n", "in parentheses"},

@@ -18,14 +18,20 @@ import (
 // them. A package is built once, so that all runs of a process have the same program, whatever is edited meanwhile.
 var loaded = struct {
 	sync.Mutex
-	programs map[string]*guest.Program
-}{programs: map[string]*guest.Program{}}
+	programs map[string]*compiled
+}{programs: map[string]*compiled{}}
+
+// compiled is a program that is ready to run.
+type compiled struct {
+	*guest.Program
+	assertions []build.Assertion // that its source contains
+}
 
 // portableEngine is the one name that Program.Engine takes.
 const portableEngine = "wazero"
 
 // load builds a program if need be, and translates it to machine code.
-func load(spec *Program) (*guest.Program, error) {
+func load(spec *Program) (*compiled, error) {
 	loaded.Lock()
 	defer loaded.Unlock()
 	file, asked := spec.Module, spec.Package+"\n"+spec.Tags+"\n"+spec.Engine
@@ -50,7 +56,8 @@ func load(spec *Program) (*guest.Program, error) {
 		if spec.Engine == portableEngine {
 			compile = guest.CompilePortable
 		}
-		if p, err = compile(module, filepath.Join(cache(), "code")); err != nil {
+		p = &compiled{assertions: build.Assertions(module)}
+		if p.Program, err = compile(module, filepath.Join(cache(), "code")); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		loaded.programs[key] = p

@@ -20,15 +20,21 @@ import (
 	"simulacrum/simtest/world"
 )
 
-func probes() []env.Probe { return guest.Probes() }
+func probes() []env.Probe { return append(guest.Probes(), probeRareLine) }
+
+// defaultGrace is the time that a program has to exit after SIGTERM.
+const defaultGrace = 5 * time.Second
 
 // process runs a program on the machines of a system, in any number of simulations at once.
 type process struct {
 	spec    *Program
 	prepare func() error
-	program *guest.Program // once prepared
+	program *compiled // once prepared
 
 	patience time.Duration // of the guard
+	grace    time.Duration // between SIGTERM and the kill
+	schedule guest.Schedule
+	client   bool
 	allowed  allowedFailures
 }
 
@@ -45,10 +51,20 @@ func newProcess(spec *Program, folder string) (*process, error) {
 			return nil, err
 		}
 	}
-	p := &process{spec: spec, patience: patience}
+	p := &process{spec: spec, patience: patience, grace: defaultGrace, schedule: guest.Schedule{NoPauses: spec.NoPauses}}
 	if spec.Patience != "" {
 		if p.patience, err = time.ParseDuration(spec.Patience); err != nil || p.patience < time.Second {
 			return nil, fmt.Errorf("patience = %q: use a time of a second or more, such as 30m", spec.Patience)
+		}
+	}
+	if spec.Grace != "" {
+		if p.grace, err = time.ParseDuration(spec.Grace); err != nil || p.grace < 0 {
+			return nil, fmt.Errorf("grace = %q: use a time with its unit, such as 10s", spec.Grace)
+		}
+	}
+	if spec.Scheduler != "" {
+		if p.schedule.Strategy, err = guest.ParseStrategy(spec.Scheduler); err != nil {
+			return nil, err
 		}
 	}
 	if p.allowed, err = parseAllowedFailures(spec); err != nil {
@@ -88,28 +104,61 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 			return err
 		}
 	}
-	c := guest.Config{Args: []string{"program"}, Env: []string{"HOME=/", "PWD=/", "HOSTNAME=" + e.Name()}, Hosts: hosts(e)}
+	c := guest.Config{Args: []string{"program"}, Env: []string{"HOME=/", "PWD=/", "HOSTNAME=" + e.Name()}}
 	for _, a := range p.spec.Args {
 		c.Args = append(c.Args, fill(a))
 	}
 	for _, v := range p.spec.Env {
 		c.Env = append(c.Env, fill(v))
 	}
-	c.Progress, c.Tracer = &guest.Progress{}, world.Simulation(e)
-	defer watch(c.Progress, e.Name(), p.patience)()
 	failures := &failureDetector{env: e, allowed: p.allowed}
+	triggers := newTriggers(e)
+	c.Syncing = triggers.syncing
 	c.Output = func(fd int, text []byte) {
 		output(fd, text)
 		failures.observe(text)
+		// A client's standard output is its history, and a fault must not cut the report of a panic short.
+		if !p.client && !failures.crashing {
+			triggers.output(text)
+		}
 	}
-	err := p.program.Run(t, e, c)
-	if exit := (*guest.Exit)(nil); errors.As(err, &exit) {
+	in, err := p.execute(t, e, c)
+	if exit := (*guest.Exit)(nil); errors.As(err, &exit) && !(in.stopping && exit.Code == guest.TerminatedStatus) {
 		failures.exited(exit)
+	}
+	if in.stopping { // stop ends the process, which then stays down for as long as the fault says
+		in.exited.Resolve(struct{}{}, nil)
+		return nil
 	}
 	if err == nil {
 		err = errors.New("the program exited with status 0")
 	}
 	return err
+}
+
+// execute runs the program under the run's monitor until it exits. c has its arguments, environment
+// and output.
+func (p *process) execute(t env.Task, e env.Env, c guest.Config) (*incarnation, error) {
+	m := monitorOf(e)
+	in := m.started(e.Name())
+	c.Hosts, c.Schedule, c.Control = hosts(e), p.schedule, &in.control
+	c.Progress, c.Tracer = &guest.Progress{}, world.Simulation(e)
+	c.Census = (&leakDetector{env: e, allowed: p.allowed.leaks, report: &m.goroutines}).census
+	m.assertions.attach(e, &c, p.program.assertions)
+	defer watch(c.Progress, e.Name(), p.patience)()
+	return in, p.program.Run(t, e, c)
+}
+
+// stop sends SIGTERM and waits for the program to exit. The process is killed when it returns.
+func (p *process) stop(t env.Task, e env.Env) {
+	in := monitorOf(e).incarnations[e.Name()]
+	if in == nil || !in.control.Terminate() {
+		return
+	}
+	in.stopping = true
+	if _, err := in.exited.Wait(t, "exit after SIGTERM", p.grace); errors.Is(err, env.ErrTimeout) {
+		e.Log("the program has not exited %v after SIGTERM, and is killed", p.grace)
+	}
 }
 
 // provide writes a file that is not there yet, and makes it durable with its folders.

@@ -61,7 +61,7 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 	u := &user{Requests: r, program: of}
 	switch {
 	case r.Read == "" || r.Write == "":
-		return nil, errors.New(`set read = "GET /{key}" and write = "PUT /{key} {value}", or name a client program`)
+		return nil, errors.New(`set read = "GET /{key}" and write = "PUT /{key} {value}", or name a client program; for a run without clients, remove [client] and the clients of [topology]`)
 	case !strings.Contains(r.Write, "{value}"):
 		return nil, fmt.Errorf("write = %q has no {value}", r.Write)
 	case r.Swap != "" && !(strings.Contains(r.Swap, "{value}") && strings.Contains(r.Swap, "{expect}")):
@@ -322,7 +322,7 @@ func programClient(r *Requests, folder string, s *simtest.System) (func(env.Task
 	if err != nil {
 		return nil, err
 	}
-	r.Module, r.Package = spec.Module, spec.Package
+	r.Module, r.Package, p.client = spec.Module, spec.Package, true
 	node := s.Prepare
 	s.Prepare = func() error { return errors.Join(node(), p.prepare()) }
 	return func(t env.Task, c *simtest.Client) error {

@@ -33,6 +33,8 @@ type Request struct {
 	Reference string
 	// Inspect is the node whose storage is described when the run ends or stops; "": none.
 	Inspect string
+	// Stacks asks for the stacks of all goroutines of guest programs at Until.
+	Stacks bool
 	// Break is the event at which an attached debugger stops; 0: none.
 	Break uint64
 	// Sample asks for the diagram of one operation in the report of a passing run, which executes the
@@ -60,7 +62,9 @@ func (q Request) Command(program string) string {
 	if q.Duration > 0 {
 		fmt.Fprintf(&b, " -duration %v", q.Duration)
 	}
-	if q.Until > 0 {
+	if q.Stacks {
+		fmt.Fprintf(&b, " -stacks %v", q.Until)
+	} else if q.Until > 0 {
 		fmt.Fprintf(&b, " -until %v", q.Until)
 	}
 	if q.Plan != "" {

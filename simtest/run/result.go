@@ -41,6 +41,10 @@ type Result struct {
 	Unwritten  string           `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well
 	Difference string           `json:"difference,omitempty"` // between two runs of the seed
 
+	// Stacks is what -stacks asked for.
+	Stacks string `json:"stacks,omitempty"`
+	// Goals are the assertions that some run of a sweep must satisfy. The count is 1 if this run did.
+	Goals []EventCount `json:"goals,omitempty"`
 	// Explanation is what -explain found.
 	Explanation *report.Explanation `json:"explanation,omitempty"`
 	// Measurements are set if the request asked for them and the run reached its end.

@@ -46,15 +46,20 @@ type NameError struct{ Name, What string }
 // Error implements error.
 func (e *NameError) Error() string { return fmt.Sprintf("%q: %s", e.Name, e.What) }
 
-// Resolve returns the run of a valid scenario before any draw. A system completes it by calling
+// Resolve returns the run of a valid scenario, with the mode of its disks drawn. A system completes it by calling
 // DrawKnobs, DrawOffsets and DrawPlan in this order, and may widen the time bounds in between.
 func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
-	return &Resolved{
+	r := &Resolved{
 		Scenario: s, Seed: seed, Namespace: namespace, Topology: s.Places(), Plan: s.Plan(),
 		MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), Decode: s.Network.Decode,
 		Duration: time.Duration(s.Duration), Healed: time.Duration(s.Faults.To),
 		Settle: time.Duration(s.Settle), Liveness: time.Duration(s.Checks.Liveness),
 	}
+	if s.Disk.Names == NamesDrawn {
+		r.Scenario = s.Clone()
+		r.Scenario.Disk.Names = []string{NamesStrict, NamesOrdered}[r.Stream("disk names").IntN(2)]
+	}
+	return r
 }
 
 func (s *Scenario) offsets() (all []time.Duration) {
@@ -109,6 +114,7 @@ func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 		b.Probes = nil // their faults come at unknown times, and can take any quorum away
 	}
 	b.Families = f.ParsedFamilies()
+	b.Kinds, _ = f.parsedKinds()
 	r.Plan = nemesis.Swarm(r.Stream("faults"), b)
 }
 
@@ -121,6 +127,22 @@ func (f *Faults) ParsedFamilies() []nemesis.Family {
 		}
 	}
 	return families
+}
+
+// parsedKinds returns the kinds that may be drawn, or nil for all.
+func (f *Faults) parsedKinds() (kinds []nemesis.Kind, err error) {
+	for _, name := range f.Kinds {
+		i := slices.IndexFunc(nemesis.Kinds(), func(k nemesis.Kind) bool { return k.String() == name })
+		if i < 0 {
+			return nil, fmt.Errorf("unknown kind of fault %q: use the first word of a fault that -list shows, such as pause", name)
+		}
+		k := nemesis.Kinds()[i]
+		if !slices.ContainsFunc(f.ParsedFamilies(), k.DrawnIn) {
+			return nil, fmt.Errorf("%s would never be drawn: add %q to families", name, k.Family())
+		}
+		kinds = append(kinds, k)
+	}
+	return kinds, nil
 }
 
 // SimConfig returns the configuration of the run's simulation. Half of the seeds let other tasks
@@ -141,7 +163,7 @@ func (r *Resolved) SimConfig() sim.Config {
 func (r *Resolved) Pin(base network.Config) *Scenario {
 	s := r.Scenario.Clone()
 	s.Seed = r.Seed
-	s.Faults.Families, s.Faults.Plan = []string{}, PlanLines(r.Plan)
+	s.Faults.Families, s.Faults.Kinds, s.Faults.Plan = []string{}, nil, PlanLines(r.Plan)
 	s.Clocks.Offsets = nil
 	for _, d := range r.Offsets {
 		s.Clocks.Offsets = append(s.Clocks.Offsets, Duration(d))

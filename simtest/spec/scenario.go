@@ -87,6 +87,8 @@ type Faults struct {
 	// Expect is "available" if every seed must leave a quorum at all times, or "safe" if faults may
 	// take it away.
 	Expect string `toml:"expect"`
+	// Kinds restricts what a seed draws from its families to these kinds of faults; empty: all.
+	Kinds []string `toml:"kinds,omitempty"`
 }
 
 // The values of Faults.Expect.
@@ -113,7 +115,19 @@ type Checks struct {
 // Disk names a latency profile: nvme, ssd or spinning.
 type Disk struct {
 	Profile string `toml:"profile,omitempty"` // "": the system's own
+	// Names says whether the sync of a file makes its name durable; "": as the system has it.
+	Names string `toml:"names,omitempty"`
 }
+
+// The values of Disk.Names.
+const (
+	// NamesStrict requires a sync of the directory, which is all that POSIX promises.
+	NamesStrict = "strict"
+	// NamesOrdered makes a name durable with its file, as ext4 usually does.
+	NamesOrdered = "ordered"
+	// NamesDrawn has each seed choose one of the two.
+	NamesDrawn = "drawn"
+)
 
 // Network says how messages travel while no fault is active.
 type Network struct {

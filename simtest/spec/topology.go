@@ -15,6 +15,17 @@ type RangeCounter interface {
 	InitialRanges() int
 }
 
+// Clientless is implemented by the Section of a system that can be judged without clients.
+type Clientless interface {
+	// NeedsNoClients reports whether the scenario may have none.
+	NeedsNoClients() bool
+}
+
+func needsNoClients(s Section) bool {
+	c, ok := s.(Clientless)
+	return ok && c.NeedsNoClients()
+}
+
 // Places assigns nodes n1, n2, … and clients c1, c2, … to the zones. Spares are numbered after
 // all nodes. The nodes of a zone, and then its spares, fill its racks round-robin.
 func (s *Scenario) Places() nemesis.Topology {
@@ -86,6 +97,9 @@ func (s *Scenario) DiskSizes() []int64 {
 func (s *Scenario) DiskConfig(base disk.Config) disk.Config {
 	if profile, ok := diskProfile(s.Disk.Profile); ok {
 		base.Profile = profile
+	}
+	if s.Disk.Names != "" {
+		base.Ordered = s.Disk.Names == NamesOrdered
 	}
 	return base
 }

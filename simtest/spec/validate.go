@@ -74,7 +74,7 @@ func (s *Scenario) validateTopology() (toml.Key, error) {
 	switch {
 	case nodes == 0 || nodes+spares > maxNodes:
 		return toml.Key{"topology"}, fmt.Errorf("there are %d nodes and %d spares: use 1 to %d in all", nodes, spares, maxNodes)
-	case clients == 0:
+	case clients == 0 && !slices.ContainsFunc(s.Sections, needsNoClients):
 		return toml.Key{"topology"}, errors.New("there are no clients: set clients in some region")
 	}
 	return nil, nil
@@ -112,6 +112,8 @@ func (s *Scenario) validateMachines() (toml.Key, error) {
 		return toml.Key{"clocks", "offsets"}, fmt.Errorf("%d offsets for %d nodes: give one for each node, or none to have them drawn", len(c.Offsets), nodes)
 	case !known && s.Disk.Profile != "":
 		return toml.Key{"disk", "profile"}, fmt.Errorf("unknown disk profile %q: use nvme, ssd or spinning", s.Disk.Profile)
+	case !slices.Contains([]string{"", NamesStrict, NamesOrdered, NamesDrawn}, s.Disk.Names):
+		return toml.Key{"disk", "names"}, fmt.Errorf("names = %q: use strict, ordered or drawn", s.Disk.Names)
 	}
 	return nil, nil
 }
@@ -122,6 +124,9 @@ func (s *Scenario) validateFaults() (toml.Key, error) {
 		if _, err := nemesis.ParseFamily(name); err != nil {
 			return toml.Key{"faults", "families"}, err
 		}
+	}
+	if _, err := f.parsedKinds(); err != nil {
+		return toml.Key{"faults", "kinds"}, err
 	}
 	switch {
 	case f.Strength < 1 || f.Strength > 5:

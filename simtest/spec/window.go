@@ -112,7 +112,7 @@ func (s *Scenario) SetPlan(text string) error {
 	if s.Faults.To == 0 && atProbe { // a probe can trigger a fault only inside the window
 		s.Faults.To = s.Duration / 2
 	}
-	s.Faults.Families = []string{}
+	s.Faults.Families, s.Faults.Kinds = []string{}, nil
 	s.replacePlan(plan)
 	return nil
 }

@@ -25,7 +25,7 @@ func (s *sweeping) tellGitHub(sum *summary) {
 	}
 	for _, t := range sum.Scenarios {
 		if len(t.Missing) > 0 {
-			g.Error(s.console.Err, t.Scenario+": vacuous", fmt.Sprintf("never in %d runs: %s", t.Counted, strings.Join(t.Missing, ", ")))
+			g.Error(s.console.Err, t.Scenario+": vacuous", fmt.Sprintf("never in %d runs: %s", t.Runs, strings.Join(t.Missing, ", ")))
 		}
 	}
 	if err := g.Summarize(s.markdown(sum)); err != nil {

@@ -75,7 +75,7 @@ func (s *sweeping) writeJUnit(sum *summary) error {
 			}
 		}
 		if len(t.Missing) > 0 {
-			what := fmt.Sprintf("never in %d runs: %s", t.Counted, strings.Join(t.Missing, ", "))
+			what := fmt.Sprintf("never in %d runs: %s", t.Runs, strings.Join(t.Missing, ", "))
 			suite.Cases = append(suite.Cases, junitCase{Name: "events that the scenario is there to have", Class: t.Scenario, Time: "0", Failure: &junitEnd{Type: run.Outcomes[run.ExitVacuous], Message: what, Text: s.command()}})
 		}
 		for _, c := range suite.Cases {

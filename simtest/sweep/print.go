@@ -42,6 +42,7 @@ func (s *sweeping) print(sum *summary) error {
 	printTallies(w, sum.Scenarios)
 	printIdleFaults(w, sum.Scenarios)
 	printRangeEvents(w, sum.Scenarios)
+	printGoals(w, sum.Scenarios)
 	s.printFailures(w, sum.failures)
 	for _, d := range sum.Differing {
 		fmt.Fprintf(w, "\n%s: %s\n", s.console.Paint(run.ExitNotDeterministic, run.Outcomes[run.ExitNotDeterministic]), d)
@@ -181,7 +182,7 @@ func printRangeEvents(w io.Writer, tallies []tally) {
 				never = append(never, e.Kind)
 			}
 		}
-		if len(happened)+len(c.Missing) == 0 {
+		if len(c.Ranges) == 0 || len(happened)+len(c.Missing) == 0 {
 			continue
 		}
 		fmt.Fprintf(w, "\n%s: ranges: %s\n", c.Scenario, cmp.Or(strings.Join(happened, ", "), "no events"))
@@ -190,6 +191,23 @@ func printRangeEvents(w io.Writer, tallies []tally) {
 		}
 		if len(never) > 0 {
 			fmt.Fprintf(w, "  never in %d runs: %s\n", c.Counted, strings.Join(never, ", "))
+		}
+	}
+}
+
+// printGoals lists the Sometimes and Reachable assertions that no run satisfied.
+func printGoals(w io.Writer, tallies []tally) {
+	for _, c := range tallies {
+		if len(c.Goals) == 0 {
+			continue
+		}
+		unmet := slices.DeleteFunc(slices.Clone(c.Goals), func(e run.EventCount) bool { return e.Count > 0 })
+		fmt.Fprintf(w, "\n%s: %d of %d Sometimes and Reachable assertions held in some run\n", c.Scenario, len(c.Goals)-len(unmet), len(c.Goals))
+		for _, e := range unmet {
+			fmt.Fprintf(w, "  never in %d runs: %s\n", c.Runs, e.Kind)
+		}
+		if len(c.Missing) > 0 {
+			fmt.Fprintln(w, "  the program requires these to hold, so the sweep is vacuous")
 		}
 	}
 }

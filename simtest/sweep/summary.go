@@ -41,12 +41,13 @@ type tally struct {
 	Faults   map[string]kindCount    `json:"faults,omitempty"`
 	Ranges   []run.EventCount        `json:"range_events,omitempty"`      // over all runs, every kind
 	Counted  int                     `json:"range_events_runs,omitempty"` // runs that reported range events
+	Goals    []run.EventCount        `json:"goals,omitempty"`             // with the number of runs that satisfied each
 	Missing  []string                `json:"missing_events,omitempty"`    // required events that never occurred
 }
 
-// enoughRuns is how many runs of a scenario must have had each kind of event that it is there
+// EnoughRuns is how many runs of a scenario must have had each kind of event that it is there
 // for. Fewer may well have none.
-const enoughRuns = 20
+const EnoughRuns = 20
 
 // blameCount tells how often a check objected, and where first.
 type blameCount struct {
@@ -128,9 +129,7 @@ func (sum *summary) add(r *run.Result) {
 		}
 		t.Faults[f.Kind] = c
 	}
-	for _, e := range r.Ranges {
-		t.count(e)
-	}
+	t.Ranges, t.Goals = addCounts(t.Ranges, r.Ranges), addGoals(t.Goals, r.Goals)
 	if len(r.Ranges) > 0 {
 		t.Counted++
 	}
@@ -161,9 +160,7 @@ func (sum *summary) merge(other *summary) {
 			c := t.Faults[kind]
 			t.Faults[kind] = kindCount{c.Planned + n.Planned, c.Effective + n.Effective}
 		}
-		for _, e := range o.Ranges {
-			t.count(e)
-		}
+		t.Ranges, t.Goals = addCounts(t.Ranges, o.Ranges), addGoals(t.Goals, o.Goals)
 		for signature, g := range o.Groups {
 			t.group(signature, g)
 		}
@@ -187,13 +184,23 @@ func (sum *summary) miss(probes int, unreached []string) {
 	}
 }
 
-func (t *tally) count(e run.EventCount) {
-	i := slices.IndexFunc(t.Ranges, func(o run.EventCount) bool { return o.Kind == e.Kind })
-	if i < 0 {
-		t.Ranges = append(t.Ranges, e)
-		return
+func addCounts(sum, more []run.EventCount) []run.EventCount {
+	for _, e := range more {
+		if i := slices.IndexFunc(sum, func(o run.EventCount) bool { return o.Kind == e.Kind }); i >= 0 {
+			sum[i].Count += e.Count
+		} else {
+			sum = append(sum, e)
+		}
 	}
-	t.Ranges[i].Count += e.Count
+	return sum
+}
+
+// addGoals is addCounts with the result sorted: runs know different goals, and the order must not
+// depend on which of them was counted first.
+func addGoals(sum, more []run.EventCount) []run.EventCount {
+	sum = addCounts(sum, more)
+	slices.SortFunc(sum, func(a, b run.EventCount) int { return cmp.Compare(a.Kind, b.Kind) })
+	return sum
 }
 
 func (t *tally) blame(check string, b blameCount) {
@@ -208,7 +215,12 @@ func (t *tally) blame(check string, b blameCount) {
 func (t *tally) missing() []string {
 	var kinds []string
 	for _, e := range t.Ranges {
-		if e.Wanted && e.Count == 0 && t.Counted >= enoughRuns {
+		if e.Wanted && e.Count == 0 && t.Counted >= EnoughRuns {
+			kinds = append(kinds, e.Kind)
+		}
+	}
+	for _, e := range t.Goals {
+		if e.Count == 0 && t.Runs >= EnoughRuns {
 			kinds = append(kinds, e.Kind)
 		}
 	}

@@ -70,8 +70,10 @@ func of(e env.Env) *procEnv {
 func Topology(e env.Env) nemesis.Topology { return of(e).world.cfg.Topology }
 
 // Shared is a value that all programs of one world have in common. It is made when the first asks for it.
-func Shared[T any](e env.Env, name string, make func() T) T {
-	w := of(e).world
+func Shared[T any](e env.Env, name string, make func() T) T { return SharedIn(of(e).world, name, make) }
+
+// SharedIn is Shared for callers outside of the world's programs.
+func SharedIn[T any](w *World, name string, make func() T) T {
 	v, ok := w.shared[name].(T)
 	if !ok {
 		v = make()
@@ -91,3 +93,6 @@ func ReportGuestFailure(e env.Env, summary, stack string) { of(e).ReportGuestFai
 
 // Simulation returns the simulation in which a program runs.
 func Simulation(e env.Env) *sim.Sim { return of(e).world.sim }
+
+// Patterns returns the log lines and syncs that the plan of a program's world waits for.
+func Patterns(e env.Env) nemesis.Patterns { return of(e).world.cfg.Patterns }

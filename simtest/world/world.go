@@ -30,6 +30,8 @@ type Config struct {
 	Stop func(t env.Task, e env.Env)
 	// FaultInjected reports whether any fault of the plan has begun; nil: there is no plan.
 	FaultInjected func() bool
+	// Patterns are the log lines and syncs that the plan waits for.
+	Patterns nemesis.Patterns
 }
 
 // World runs one program on each machine of a simulation. It implements nemesis.Target.

@@ -1,5 +1,5 @@
 // Package overlay changes Go's standard library, and a few others, so that an ordinary program can run as a guest: its
-// connections go through the simulated network, the next goroutine to run is drawn, a mutex lets others in between, and a
+// connections go through the simulated network, the seed schedules its goroutines, it receives signals, and a
 // sync has one goroutine wait.
 //
 //	std    files that are added to packages of the standard library
@@ -31,7 +31,7 @@ const WrittenFor = "go1.26"
 type edit struct{ file, old, new string }
 
 func edits() []edit {
-	return append(systemEdits(), []edit{
+	return slices.Concat(systemEdits(), schedulerEdits(), signalEdits(), []edit{
 		{"net/net_fake.go", "\tif raddr != nil && ctrlCtxFn != nil {\n\t\treturn nil, os.NewSyscallError(\"socket\", syscall.ENOTSUP)\n\t}\n",
 			"\tif fd, err, ours := simSocket(ctx, net, family, sotype, laddr, raddr); ours {\n\t\treturn fd, err\n\t}\n"},
 		{"net/fd_fake.go", "\t\tnetfd.Close()\n\t\treturn nil, err\n\t}\n", "\t\tnetfd.Close()\n\t\treturn nil, err\n\t}\n\tsimNames(netfd)\n"},
@@ -42,20 +42,14 @@ func edits() []edit {
 		// The simulator learns of a handler's panic from standard error, wherever the server logs it.
 		{"net/http/server.go", "\t\t\tc.server.logf(\"http: panic serving", "\t\t\tsimHandlerPanic(c.server, c.remoteAddr, err, buf)\n\t\t\tc.server.logf(\"http: panic serving"},
 		{"net/http/h2_bundle.go", "\t\t\t\tsc.logf(\"http2: panic serving", "\t\t\t\tsimHandlerPanic(sc.hs, sc.remoteAddrStr, e, buf)\n\t\t\t\tsc.logf(\"http2: panic serving"},
-		// signal.Notify waits by this for signals, which never come, and would keep the program awake.
-		{"runtime/lock_wasip1.go", "\t\tGosched()\n", "\t\tif ns < 0 {\n\t\t\ttimeSleep(3600_000_000_000)\n\t\t} else {\n\t\t\tGosched()\n\t\t}\n"},
-		// Which goroutine runs next is drawn; the queue is first-in first-out.
-		{"runtime/proc.go", "\t\tgp := pp.runq[h%uint32(len(pp.runq))].ptr()\n\t\tif atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume\n\t\t\treturn gp, false",
-			"\t\tif n := t - h; n > 1 {\n\t\t\ta, b := h%uint32(len(pp.runq)), (h+cheaprandn(n))%uint32(len(pp.runq))\n\t\t\tpp.runq[a], pp.runq[b] = pp.runq[b], pp.runq[a]\n\t\t}\n" +
-				"\t\tgp := pp.runq[h%uint32(len(pp.runq))].ptr()\n\t\tif atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume\n\t\t\treturn gp, false"},
 		{"internal/poll/fd_fsync_posix.go", "\treturn ignoringEINTR(func() error {\n\t\treturn syscall.Fsync(fd.Sysfd)\n\t})\n", "\t_ = syscall.Fsync\n\treturn simSync(fd.Sysfd)\n"},
 		// A mutex knows the goroutine that holds it, so that a deadlock is noticed.
 		{"internal/sync/mutex.go", "type Mutex struct {\n", "type Mutex struct {\n\towner uint32\n"},
-		{"internal/sync/mutex.go", "func (m *Mutex) Lock() {\n", "func (m *Mutex) Lock() {\n\tg := simLock()\n\tm.lock()\n\tm.owner = g\n}\n\nfunc (m *Mutex) lock() {\n"},
-		{"internal/sync/mutex.go", "func (m *Mutex) TryLock() bool {\n", "func (m *Mutex) TryLock() bool {\n\tg := simLock()\n\tif !m.tryLock() {\n\t\treturn false\n\t}\n\tm.owner = g\n\treturn true\n}\n\nfunc (m *Mutex) tryLock() bool {\n"},
+		{"internal/sync/mutex.go", "func (m *Mutex) Lock() {\n", "func (m *Mutex) Lock() {\n\tm.lock()\n\tm.owner = simGoroutine()\n}\n\nfunc (m *Mutex) lock() {\n"},
+		{"internal/sync/mutex.go", "func (m *Mutex) TryLock() bool {\n", "func (m *Mutex) TryLock() bool {\n\tif !m.tryLock() {\n\t\treturn false\n\t}\n\tm.owner = simGoroutine()\n\treturn true\n}\n\nfunc (m *Mutex) tryLock() bool {\n"},
 		{"internal/sync/mutex.go", "func (m *Mutex) Unlock() {\n", "func (m *Mutex) Unlock() {\n\tm.owner = 0\n"},
 		{"internal/sync/mutex.go", "\t\t\truntime_SemacquireMutex(&m.sema, queueLifo, 2)\n", "\t\t\tsimWait(m)\n\t\t\truntime_SemacquireMutex(&m.sema, queueLifo, 2)\n\t\t\tsimWaited(m)\n"},
-	}...)
+	})
 }
 
 // Standard is what to compile instead of files of the standard library, or beside them, by their names below GOROOT/src. The version is
@@ -72,11 +66,11 @@ func Standard(version string, read func(name string) ([]byte, error)) (map[strin
 				return nil, misfit(version, e.file, err.Error())
 			}
 		}
-		if n := strings.Count(string(text), e.old); n != 1 {
+		if n := strings.Count(string(text), e.old); n == 0 || n > 1 && e.old != mapWrite {
 			first, _, _ := strings.Cut(strings.TrimSpace(e.old), "\n")
 			return nil, misfit(version, e.file, fmt.Sprintf("what begins with %q stands there %d times, not once", first, n))
 		}
-		files[e.file] = []byte(strings.Replace(string(text), e.old, e.new, 1))
+		files[e.file] = []byte(strings.ReplaceAll(string(text), e.old, e.new))
 	}
 	return files, nil
 }

@@ -24,8 +24,9 @@ func systemEdits() []edit {
 		{"runtime/proc.go", "\t// Check the global runnable queue once in a while", "\tsimBusy()\n\t// Check the global runnable queue once in a while"},
 		{"runtime/netpoll_wasip1.go", "func netpoll(delay int64) (gList, int32) {\n", "func netpoll(delay int64) (gList, int32) {\n\tsimRounds = 0\n"},
 	}
-	// The simulated network has its own buffers, and a closed connection delivers what was written.
-	for _, call := range []string{"setReadBuffer(bytes)", "setWriteBuffer(bytes)", "setLinger(sec)"} {
+	all = append(all, returns("net/sockopt_fake.go", "fd.fakeNetFD.setLinger(sec)\n\t}\n\treturn ", "syscall.ENOPROTOOPT", "simLinger(fd, sec)"))
+	// The simulated network has its own buffers.
+	for _, call := range []string{"setReadBuffer(bytes)", "setWriteBuffer(bytes)"} {
 		all = append(all, returns("net/sockopt_fake.go", "fd.fakeNetFD."+call+"\n\t}\n\treturn ", "syscall.ENOPROTOOPT", "nil"))
 	}
 	return append(all, returns("net/tcpsockopt_stub.go", "func setKeepAliveCount(fd *netFD, n int) error {\n\treturn ", "syscall.ENOPROTOOPT", "nil"),

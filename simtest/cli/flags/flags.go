@@ -55,7 +55,7 @@ func PrintUsage(w io.Writer) {
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "explain", "break"}
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "explain", "break", "stacks"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
 )
 
@@ -89,6 +89,10 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("scenario", "`name` or file of the scenario; a sweep takes a comma list, or all", o.parseScenarios)
 	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; the fault window is scaled with it", Time(&o.Duration))
 	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
+	f.Func("stacks", "stop at this virtual `time` and print the goroutines of all guest programs", func(s string) error {
+		o.Stacks = true
+		return Time(&o.Until)(s)
+	})
 	f.StringVar(&o.Inspect, "inspect", "", "print the storage of this `node` when the run ends, or stops at -until: levels, files, sizes, amplification")
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
@@ -136,6 +140,8 @@ func (o *Options) validate(given map[string]bool) error {
 		}
 	}
 	switch {
+	case o.Stacks && (given["until"] || o.Until == 0):
+		return &run.UsageError{What: "-stacks takes the time at which the run stops", Remedy: "write -stacks 12.5s, without -until"}
 	case o.Jobs < 0:
 		return &run.UsageError{What: "-jobs must be at least 1, or 0 to see what is missing"}
 	case o.Sweep && o.Shrink && (o.Shuffle != nil || o.JUnit != ""):

@@ -104,8 +104,11 @@ func Details(w io.Writer, summary string, details []string) {
 	}
 }
 
-// reportInspection prints what -inspect asked for.
+// reportInspection prints what -inspect and -stacks asked for.
 func reportInspection(w io.Writer, q run.Request, r *run.Result) {
+	if r.Stacks != "" {
+		fmt.Fprintf(w, "\n%s\n", r.Stacks)
+	}
 	if r.Inspection != "" {
 		fmt.Fprintf(w, "\nstorage of %s\n%s\n", q.Inspect, Indent(r.Inspection))
 	}

@@ -27,7 +27,18 @@ type Program struct {
 }
 
 // Build compiles the program. Its errors say which package, or which version of Go, is in the way, and what to do.
-func (p Program) Build() error {
+func (p Program) Build() error { return p.build(&compilation{}) }
+
+// BuildTests compiles the tests of the package, as go test -c does, and returns the package's folder.
+func (p Program) BuildTests() (dir string, err error) {
+	c := &compilation{tests: true}
+	if err := p.build(c); err != nil {
+		return "", err
+	}
+	return c.packages[len(c.packages)-1].Dir, nil // go list prints dependencies first
+}
+
+func (p Program) build(c *compilation) error {
 	out, err := filepath.Abs(p.Output)
 	if err != nil {
 		return err
@@ -40,7 +51,7 @@ func (p Program) Build() error {
 	g := &gocmd{dir: p.Dir}
 	target := p.Package
 	if name, version, ok := strings.Cut(p.Package, "@"); ok {
-		if g.dir, err = fetch(scratch, name, version); err != nil {
+		if g.dir, err = fetch(scratch, name, version, c.tests); err != nil {
 			return err
 		}
 		target = name
@@ -52,21 +63,35 @@ func (p Program) Build() error {
 	if err != nil {
 		return err
 	}
-	c := &compilation{gocmd: g, scratch: scratch, target: target, tags: p.Tags, standard: replaced, linux: map[string]bool{}}
+	c.gocmd, c.scratch, c.target, c.tags, c.standard, c.linux = g, scratch, target, p.Tags, replaced, map[string]bool{}
 	if err := c.compile(out); err != nil {
 		return err
 	}
 	if p.Log != nil && len(c.linux) > 0 {
 		fmt.Fprintf(p.Log, "compiled from their files for Linux: %s\n", strings.Join(slices.Sorted(maps.Keys(c.linux)), ", "))
 	}
-	return checkProgram(target, out)
+	if err := checkProgram(target, out); err != nil {
+		return err
+	}
+	return c.appendAssertions(out)
+}
+
+// ErrNoTests is the error of BuildTests for a package without test files.
+var ErrNoTests = errors.New("no test files")
+
+// Packages returns the import paths that a pattern such as ./... matches in the current folder's module.
+func Packages(pattern, tags string) ([]string, error) {
+	out, err := (&gocmd{host: true}).run("list", "-tags="+tags, "-find", "--", pattern)
+	return strings.Fields(out), err
 }
 
 // checkProgram finds out that a package was no program: go build writes an archive then.
 func checkProgram(name, file string) error {
 	b := make([]byte, 4)
 	f, err := os.Open(file)
-	if err != nil {
+	if errors.Is(err, os.ErrNotExist) { // go test -c has written nothing
+		return ErrNoTests
+	} else if err != nil {
 		return err
 	}
 	defer f.Close()
@@ -78,7 +103,7 @@ func checkProgram(name, file string) error {
 }
 
 // fetch makes a module that has a package of another.
-func fetch(scratch, name, version string) (dir string, err error) {
+func fetch(scratch, name, version string, tests bool) (dir string, err error) {
 	dir = filepath.Join(scratch, "module")
 	if err := os.Mkdir(dir, 0o777); err != nil {
 		return "", err
@@ -87,7 +112,7 @@ func fetch(scratch, name, version string) (dir string, err error) {
 	if _, err := g.run("mod", "init", "example.test/scratch"); err != nil {
 		return "", err
 	}
-	if _, err := g.run("get", name+"@"+version); err != nil {
+	if _, err := g.run("get", fmt.Sprint("-t=", tests), name+"@"+version); err != nil {
 		return "", fmt.Errorf("cannot download %s@%s: %w", name, version, err)
 	}
 	return dir, g.adoptReplacements(name)

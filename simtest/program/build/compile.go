@@ -18,6 +18,7 @@ import (
 type compilation struct {
 	*gocmd
 	scratch, target, tags string
+	tests                 bool              // compile the target's tests
 	standard              map[string]string // the overlay of the standard library
 
 	args     []string          // that go list and go build share
@@ -30,6 +31,7 @@ type compilation struct {
 type listed struct {
 	ImportPath, Dir string
 	Imports         []string
+	GoFiles         []string
 	Module          *module // nil: of the standard library, or not found
 }
 
@@ -51,7 +53,11 @@ func (c *compilation) compile(out string) error {
 		if err := c.settle(known); err != nil {
 			return err
 		}
-		_, failure := c.run(slices.Concat([]string{"build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", out}, c.args, []string{c.target})...)
+		command := []string{"build"}
+		if c.tests {
+			command = []string{"test", "-c", "-vet=off"}
+		}
+		_, failure := c.run(slices.Concat(command, []string{"-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", out}, c.args, []string{c.target})...)
 		if failure == nil {
 			return nil
 		}
@@ -100,7 +106,7 @@ func (c *compilation) list() error {
 	if err := os.WriteFile(filepath.Join(c.scratch, "overlay.json"), text, 0o666); err != nil {
 		return err
 	}
-	out, err := c.run(slices.Concat([]string{"list", "-e", "-deps", "-json=ImportPath,Dir,Imports,Module"}, c.args, []string{c.target})...)
+	out, err := c.run(slices.Concat([]string{"list", "-e", "-deps", fmt.Sprint("-test=", c.tests), "-json=ImportPath,Dir,Imports,GoFiles,Module"}, c.args, []string{c.target})...)
 	if err != nil {
 		return c.explain(nil, err)
 	}

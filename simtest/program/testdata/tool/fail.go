@@ -5,6 +5,7 @@ import (
 	"log"
 	"os"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -23,8 +24,14 @@ func fail(flags *flag.FlagSet, args []string) {
 			log.Fatal(*message)
 		})
 	}
+	var mu sync.Mutex
 	values, count := map[string]string{}, 0
 	serve(func(method, path, body string) (int, string) {
+		if method != "GET" && *writes == "hang" {
+			time.Sleep(time.Hour)
+		}
+		mu.Lock()
+		defer mu.Unlock()
 		key := strings.TrimPrefix(path, "/")
 		if method == "GET" {
 			return 200, values[key]
@@ -37,9 +44,6 @@ func fail(flags *flag.FlagSet, args []string) {
 		}
 		if *writes == "corrupt" && count%20 == 0 {
 			body = "\x00\x00"
-		}
-		if *writes == "hang" {
-			time.Sleep(time.Hour)
 		}
 		values[key] = body
 		return 200, ""

@@ -6,13 +6,14 @@ import (
 	"io"
 	"log"
 	"net"
+	"os"
 	"strconv"
 	"strings"
 )
 
 // serve speaks as much HTTP as the tests need: most of what is compiled would be net/http otherwise.
 func serve(answer func(method, path, body string) (status int, text string)) {
-	l, err := net.Listen("tcp", ":8080")
+	l, err := net.Listen("tcp", os.Getenv("LISTEN")+":8080")
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -1,0 +1,47 @@
+package gotest
+
+import (
+	"bytes"
+	"regexp"
+	"strings"
+	"testing"
+
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+func simulateTest(t *testing.T, args string, exit int, pattern string) string {
+	t.Helper()
+	var out bytes.Buffer
+	code := Main(&output.Console{Out: &out, Err: &out}, strings.Fields(args))
+	if code != exit || !regexp.MustCompile(pattern).Match(out.Bytes()) {
+		t.Fatalf("simulate test %s: exit code %d, want %d and output that matches %s:\n%s", args, code, exit, pattern, &out)
+	}
+	return out.String()
+}
+
+func TestPassingPackage(t *testing.T) {
+	simulateTest(t, "./testdata/counter ./testdata/untested -run Passes -seeds 1-2", run.ExitOK,
+		`^ok  \t\S+/counter\t120\.\d+s\tseeds 1-2\n\?   \t\S+/untested\t\[no test files\]\n$`)
+}
+
+func TestFailureIsRepeatedExactly(t *testing.T) {
+	first := simulateTest(t, "-run Loses -seeds 1-50 -jobs 2 ./testdata/counter", run.ExitSafety,
+		`(?s)^--- FAIL: TestLosesIncrements .*the counter is \d\n.*seed \d+, trace \w{16}\nFAIL\nsimulate test -seed \d+ -run=Loses \S+/counter\n$`)
+	_, command, _ := strings.Cut(first, "\nsimulate test ")
+	simulateTest(t, command, run.ExitSafety, "^"+regexp.QuoteMeta(first)+"$")
+}
+
+func TestTimeout(t *testing.T) {
+	simulateTest(t, "-run Hangs -timeout 1h ./testdata/counter", run.ExitLiveness, `panic: test timed out after 1h0m0s`)
+}
+
+func TestNothingToRun(t *testing.T) {
+	simulateTest(t, "-run NoSuchTest -seed 1 ./testdata/counter", run.ExitVacuous, `\[no tests to run\]\nno test ran\n$`)
+}
+
+func TestUsage(t *testing.T) {
+	for _, args := range []string{"-run (", "-jobs 0", "-timeout 0s", "-seeds 3-1", "-count 1", "./testdata/none", "example.test/x/...@v1.0.0"} {
+		simulateTest(t, args, run.ExitUsage, "^simulate: ")
+	}
+}

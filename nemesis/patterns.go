@@ -1,0 +1,107 @@
+package nemesis
+
+import (
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"simulacrum/sim/env"
+)
+
+// A trigger such as `log "became leader"` is a probe that the plan itself defines. Its name is the
+// kind, patternMark and the pattern. Whoever runs a program reaches it when Patterns says so.
+const (
+	logPattern  = "log"  // a regular expression for a line of output
+	syncPattern = "sync" // a shell pattern for the name of a file
+	patternMark = " matching "
+)
+
+// patternOf returns the kind and the pattern of a probe that a plan defines.
+func patternOf(p env.Probe) (kind, pattern string, ok bool) {
+	kind, pattern, _ = strings.Cut(string(p), patternMark)
+	return kind, pattern, (kind == logPattern || kind == syncPattern) && checkPattern(kind, pattern) == nil
+}
+
+func checkPattern(kind, pattern string) (err error) {
+	switch {
+	case pattern == "":
+		err = fmt.Errorf("the pattern is empty")
+	case kind == logPattern:
+		_, err = regexp.Compile(pattern)
+	default:
+		_, err = path.Match(pattern, "")
+	}
+	return err
+}
+
+// pattern reads the rest of a trigger at a log line or a sync. The node and the count may be left out.
+func (p *parser) pattern(kind string) error {
+	w := p.next()
+	pattern, err := strconv.Unquote(w)
+	if err != nil || w[0] != '"' {
+		return fmt.Errorf("%q is not a pattern: put it in double quotes", w)
+	}
+	if err := checkPattern(kind, pattern); err != nil {
+		return fmt.Errorf("%s %s: %w", kind, w, err)
+	}
+	probe := env.Probe(kind + patternMark + pattern)
+	if len(p.words) > 1 && strings.HasPrefix(p.words[1], "#") {
+		return p.visit(probe)
+	}
+	p.f.At = Trigger{Probe: probe, Node: Any, Nth: 1}
+	return nil
+}
+
+// Patterns are the log lines and syncs that a plan waits for.
+type Patterns struct {
+	lines []*regexp.Regexp
+	files []string
+}
+
+// Patterns returns the patterns of the plan's triggers.
+func (p *Plan) Patterns() (all Patterns) {
+	var seen []env.Probe
+	for _, f := range p.Faults {
+		kind, pattern, ok := patternOf(f.At.Probe)
+		if !ok || slices.Contains(seen, f.At.Probe) {
+			continue
+		}
+		if seen = append(seen, f.At.Probe); kind == logPattern {
+			all.lines = append(all.lines, regexp.MustCompile(pattern))
+		} else {
+			all.files = append(all.files, pattern)
+		}
+	}
+	return all
+}
+
+// Empty reports whether there are no patterns.
+func (p Patterns) Empty() bool { return len(p.lines)+len(p.files) == 0 }
+
+// Line returns the probes that a line of output reaches.
+func (p Patterns) Line(line []byte) (probes []env.Probe) {
+	for _, pattern := range p.lines {
+		if pattern.Match(line) {
+			probes = append(probes, env.Probe(logPattern+patternMark+pattern.String()))
+		}
+	}
+	return probes
+}
+
+// Sync returns the probes that the sync of a file reaches. A pattern without a slash is matched
+// against the last element of the absolute name.
+func (p Patterns) Sync(name string) (probes []env.Probe) {
+	for _, pattern := range p.files {
+		subject := name
+		if !strings.Contains(pattern, "/") {
+			subject = path.Base(name)
+		}
+		if matches, _ := path.Match(pattern, subject); matches {
+			probes = append(probes, env.Probe(syncPattern+patternMark+pattern))
+		}
+	}
+	return probes
+}

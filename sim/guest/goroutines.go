@@ -1,0 +1,77 @@
+package guest
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// Goroutine describes a goroutine of a program. Frames have the form "function file:line".
+type Goroutine struct {
+	ID uint64
+	// State is what it waits for, in the words of Go's tracebacks, such as "chan send".
+	State string
+	// Leaked is set if the last census found that nothing can wake it.
+	Leaked bool
+	// Frames is its stack, innermost first and without the runtime's own frames. It is empty for a
+	// goroutine that is in a system call.
+	Frames []string
+	// Creator is the go statement that started it; "" for the main goroutine.
+	Creator string
+}
+
+// Values of runtime.g.atomicstatus.
+const (
+	statusRunnable  = 1
+	statusRunning   = 2
+	statusWaiting   = 4
+	statusPreempted = 9
+	statusLeaked    = 10
+	statusScanned   = 0x1000
+)
+
+// maxGoroutines bounds the listing, since the program may have overwritten anything.
+const maxGoroutines = 1 << 22
+
+// goroutines lists the goroutines of a program that has attached, by ID and without the runtime's.
+func (g *guest) goroutines() []Goroutine {
+	t, ok := g.lineTable(g.control.memory)
+	if !ok {
+		return nil
+	}
+	field := func(offset uint64) uint64 { return t.uint32(g.control.at + offset) }
+	slice := field(controlGoroutines)
+	var all []Goroutine
+	for i := range min(t.uint64(slice+8), maxGoroutines) {
+		at := t.uint64(t.uint64(slice) + 8*i)
+		r := Goroutine{ID: t.uint64(at + field(controlID))}
+		status := t.uint32(at+field(controlStatus)) &^ statusScanned
+		switch status {
+		case statusRunning:
+			r.State = "running"
+		case statusRunnable, statusPreempted:
+			r.State = "runnable"
+		case statusWaiting, statusLeaked:
+			reason := field(controlWaitReasons) + 16*(t.uint32(at+field(controlWaitReason))&0xff)
+			text := t.from(t.uint64(reason))
+			r.State, r.Leaked = string(text[:min(t.uint64(reason+8), uint64(len(text)), 100)]), status == statusLeaked
+		default:
+			continue
+		}
+		if r.ID != 1 {
+			if r.Creator, _, _ = t.frame(t.uint64(at + field(controlCreator))); strings.HasPrefix(r.Creator, "runtime.") {
+				continue
+			}
+		}
+		if status != statusRunning {
+			r.Frames, _ = t.unwind(t.uint64(at+field(controlPC)), t.uint64(at+field(controlSP)))
+			if i := slices.IndexFunc(r.Frames, func(f string) bool { return strings.HasPrefix(f, "runtime.simPause ") }); i >= 0 {
+				r.State, r.Frames = "paused by the scheduler", r.Frames[i+1:]
+			}
+			r.Frames = slices.DeleteFunc(r.Frames, func(f string) bool { return strings.HasPrefix(f, "runtime.") })
+		}
+		all = append(all, r)
+	}
+	slices.SortFunc(all, func(a, b Goroutine) int { return cmp.Compare(a.ID, b.ID) })
+	return all
+}

@@ -1,0 +1,95 @@
+package overlay
+
+import (
+	"fmt"
+	"strings"
+)
+
+// after returns an edit that inserts code after a text.
+func after(file, text, code string) edit { return edit{file: file, old: text, new: text + code} }
+
+// before returns an edit that inserts code before a text.
+func before(file, text, code string) edit { return edit{file: file, old: text, new: code + text} }
+
+// mapWrite begins each write of a map. It is the one text that is edited wherever it occurs.
+const mapWrite = "\tm.writing ^= 1 // toggle, see comment on writing\n"
+
+// schedulerEdits let the seed decide which goroutine runs, and where goroutines switch. The code
+// that they call is in std/runtime.
+func schedulerEdits() []edit {
+	const point = "\tsimPoint()\n"
+	all := []edit{
+		after("runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "\tsimPriority uint32\n"),
+		after("runtime/proc.go", "\tgcenable()\n", "\tsimAttach()\n"),
+		after("runtime/proc.go", "func newproc(fn *funcval) {\n", "\tsimSpawning()\n"),
+		after("runtime/proc.go", "\tnewg.startpc = fn.fn\n", "\tsimCreated(newg)\n"),
+		after("runtime/proc.go", "func runqput(pp *p, gp *g, next bool) {\n", "\tsimReadied(gp)\n"),
+		before("runtime/proc.go", "\t\tgp := pp.runq[h%uint32(len(pp.runq))].ptr()\n\t\tif atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume\n\t\t\treturn gp, false", "\t\tsimPick(pp, h, t)\n"),
+		after("runtime/malloc.go", "func mallocgc(size uintptr, typ *_type, needzero bool) unsafe.Pointer {\n", "\tsimAllocating()\n"),
+
+		after("runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {\n", point),
+		after("runtime/chan.go", "func chanrecv(c *hchan, ep unsafe.Pointer, block bool) (selected, received bool) {\n", point),
+		after("runtime/chan.go", "func closechan(c *hchan) {\n", point),
+		after("runtime/select.go", "nsends, nrecvs int, block bool) (int, bool) {\n", point),
+
+		after("sync/atomic/value.go", "func (v *Value) Store(val any) {\n", point),
+		after("sync/atomic/value.go", "func (v *Value) Swap(new any) (old any) {\n", point),
+		after("sync/atomic/value.go", "func (v *Value) CompareAndSwap(old, new any) (swapped bool) {\n", point),
+		after("sync/atomic/type.go", "func (x *Pointer[T]) Store(val *T) {", " simPoint();"),
+		after("sync/atomic/type.go", "func (x *Pointer[T]) Swap(new *T) (old *T) {", " simPoint();"),
+		after("sync/atomic/type.go", "func (x *Pointer[T]) CompareAndSwap(old, new *T) (swapped bool) {\n", point),
+	}
+	// A switch in the middle of a map write lets the runtime's own check find concurrent use.
+	for _, name := range []string{"map", "runtime", "runtime_fast32", "runtime_fast64", "runtime_faststr"} {
+		all = append(all, after("internal/runtime/maps/"+name+".go", mapWrite, point))
+	}
+	return append(all, atomicEdits()...)
+}
+
+// atomicEdits put a scheduling point before each atomic operation, and so before those of mutexes,
+// wait groups and contexts. The operations on uintptr have none: the runtime calls them between a
+// write barrier and the store of the pointer.
+func atomicEdits() []edit {
+	all := wrapAtomic("doc.go", "LoadPointer", "(addr *unsafe.Pointer) (val unsafe.Pointer)", "addr")
+	for _, name := range []string{"Int32", "Uint32", "Int64", "Uint64"} {
+		file := "doc.go"
+		if strings.HasSuffix(name, "64") {
+			file = "doc_64.go"
+		}
+		for _, op := range []struct{ name, signature, args string }{
+			{"Load", "(addr *T) (val T)", "addr"},
+			{"Store", "(addr *T, val T)", "addr, val"},
+			{"Swap", "(addr *T, new T) (old T)", "addr, new"},
+			{"CompareAndSwap", "(addr *T, old, new T) (swapped bool)", "addr, old, new"},
+			{"Add", "(addr *T, delta T) (new T)", "addr, delta"},
+			{"And", "(addr *T, mask T) (old T)", "addr, mask"},
+			{"Or", "(addr *T, mask T) (old T)", "addr, mask"},
+		} {
+			all = append(all, wrapAtomic(file, op.name+name, strings.ReplaceAll(op.signature, "T", strings.ToLower(name)), op.args)...)
+		}
+	}
+	return all
+}
+
+// wrapAtomic renames an assembly function of sync/atomic, and gives its name to a wrapper.
+func wrapAtomic(file, name, signature, args string) []edit {
+	call := fmt.Sprintf("sim%s(%s)", name, args)
+	if strings.Contains(signature, ") (") {
+		call = "return " + call
+	}
+	return []edit{
+		{file: "sync/atomic/asm.s", old: "TEXT ·" + name + "(SB)", new: "TEXT ·sim" + name + "(SB)"},
+		{file: "sync/atomic/" + file, old: "func " + name + signature + "\n",
+			new: fmt.Sprintf("func sim%[1]s%[2]s\n\nfunc %[1]s%[2]s { simPoint(); %[3]s }\n", name, signature, call)},
+	}
+}
+
+// signalEdits deliver the signals that the host sends.
+func signalEdits() []edit {
+	return []edit{
+		{file: "runtime/os_wasm.go", old: "const _NSIG = 0\n", new: "const _NSIG = 65\n"},
+		{file: "runtime/lock_wasip1.go", old: "\t\tGosched()\n", new: "\t\tif ns < 0 {\n\t\t\tsimAwaitSignal()\n\t\t} else {\n\t\t\tGosched()\n\t\t}\n"},
+		// Before the scheduler looks at the timers, one of which this may reset.
+		before("runtime/proc.go", "\t// now and pollUntil are saved for work stealing later,", "\tsimDeliverSignal()\n"),
+	}
+}

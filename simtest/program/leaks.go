@@ -1,0 +1,95 @@
+package program
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/sim/env"
+	"simulacrum/sim/guest"
+	"simulacrum/simtest/world"
+)
+
+const (
+	// minLeaked is how many goroutines of one go statement must be blocked for ever to be a violation.
+	// Many programs block a few on purpose, as in select {}.
+	minLeaked = 16
+	// A go statement's goroutines keep growing if their number has risen at minRises censuses in a
+	// row, over at least minGrowthTime and to at least minGrown, while the oldest has not ended.
+	minRises      = 3
+	minGrowthTime = 2 * time.Second
+	minGrown      = 128
+)
+
+// goroutineReport collects what the leak detectors of a run find: for each go statement, the first
+// leak and the first growth.
+type goroutineReport struct{ leaks, growths []goroutineFinding }
+
+type goroutineFinding struct {
+	creator, summary, stack string
+	event                   uint64
+}
+
+func addFinding(to *[]goroutineFinding, f goroutineFinding) {
+	if !slices.ContainsFunc(*to, func(o goroutineFinding) bool { return o.creator == f.creator }) {
+		*to = append(*to, f)
+	}
+}
+
+// verdict returns the result of the check "goroutines". Growth alone is no violation: a run is too
+// short to tell it from goroutines that end after a long time-out.
+func (r *goroutineReport) verdict() checker.Verdict {
+	v := checker.Verdict{Check: "goroutines", Valid: checker.OK, Summary: "no leak of goroutines was found"}
+	if len(r.leaks) > 0 {
+		v.Valid, v.Summary, v.Event = checker.Violation, r.leaks[0].summary, r.leaks[0].event
+	} else if len(r.growths) > 0 {
+		v.Summary = r.growths[0].summary
+	}
+	for _, f := range slices.Concat(r.leaks, r.growths) {
+		v.Details = append(v.Details, f.summary+"\n"+f.stack)
+	}
+	return v
+}
+
+// leakDetector looks at the censuses of one process.
+type leakDetector struct {
+	env     env.Env
+	allowed *regexp.Regexp // nil: no leak is
+	report  *goroutineReport
+	trends  map[string]trend // by go statement; looked up only
+}
+
+// trend is the growth of one go statement's goroutines.
+type trend struct {
+	oldest              uint64
+	since               time.Duration
+	first, count, rises int
+}
+
+func (d *leakDetector) census(all []guest.Goroutine) {
+	sim, trends := world.Simulation(d.env), map[string]trend{}
+	for _, group := range groupBy(all, func(g guest.Goroutine) string { return g.Creator }) {
+		creator := group[0].Creator
+		found := func(to *[]goroutineFinding, example guest.Goroutine, what string) {
+			if stack := stackOf(example); d.allowed == nil || !d.allowed.MatchString(stack) {
+				summary := fmt.Sprintf("%s %s: %s", sim.Now(), d.env.Name(), what)
+				addFinding(to, goroutineFinding{creator, summary, fmt.Sprintf("goroutine %d %s", example.ID, stack), sim.Events()})
+			}
+		}
+		t := d.trends[creator]
+		if t.oldest != group[0].ID || len(group) <= t.count {
+			t = trend{oldest: group[0].ID, since: d.env.Mono(), first: len(group), rises: -1}
+		}
+		t.count, t.rises = len(group), t.rises+1
+		trends[creator] = t
+		if leaked := slices.DeleteFunc(slices.Clone(group), func(g guest.Goroutine) bool { return !g.Leaked }); len(leaked) >= minLeaked {
+			found(&d.report.leaks, leaked[0], fmt.Sprintf("%d goroutines created by %s are blocked for ever (if that is expected, set allow-leak)", len(leaked), creator))
+		} else if t.rises >= minRises && t.count >= minGrown && d.env.Mono()-t.since >= minGrowthTime {
+			found(&d.report.growths, group[0], fmt.Sprintf("the goroutines created by %s keep growing, from %d to %d; -stacks %v shows them",
+				creator, t.first, t.count, time.Duration(sim.Now()).Truncate(time.Millisecond)))
+		}
+	}
+	d.trends = trends
+}
