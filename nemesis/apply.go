@@ -12,7 +12,7 @@ import (
 // what it counts.
 func (r *Runner) apply(x *running, o *occurrence) {
 	switch x.Kind {
-	case Crash, CleanStop, PowerLoss, DrainNode:
+	case Crash, CleanStop, PowerLoss, DrainNode, Upgrade:
 		r.takeDown(x, o)
 	case Pause:
 		r.pause(x, o)
@@ -104,13 +104,16 @@ func (r *Runner) takeDown(x *running, o *occurrence) {
 			count += int64(r.t.PowerLoss(names))
 		} else {
 			for _, n := range names {
-				if x.Kind == Crash && r.t.Crash(n) || x.Kind == CleanStop && r.t.Stop(n) || x.Kind == DrainNode && r.t.Drain(n) {
+				if x.Kind == Crash && r.t.Crash(n) || x.Kind == CleanStop && r.t.Stop(n) || x.Kind == DrainNode && r.t.Drain(n) || x.Kind == Upgrade && r.upgrade(n, x.Version) {
 					count++
 				}
 			}
 		}
 		if count == before {
 			x.reason = fmt.Sprintf("%s already down", strings.Join(names, ","))
+			if x.Kind == Upgrade {
+				x.reason = fmt.Sprintf("%s had no other version to run", strings.Join(names, ","))
+			}
 		}
 		if x.Stagger > 0 {
 			r.turn(x, o, names[0], count-before)

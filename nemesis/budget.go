@@ -324,7 +324,7 @@ func (m Model) out(in []*force) (names []string, some int) {
 			if x.Factor < hopelessDisk {
 				continue
 			}
-		case Crash, CleanStop, Pause, PowerLoss, DrainNode, LoseDisk, ReplaceNode, StallDisk, FullDisk, WriteError, SyncError, ReadError, BitRot:
+		case Crash, CleanStop, Upgrade, Pause, PowerLoss, DrainNode, LoseDisk, ReplaceNode, StallDisk, FullDisk, WriteError, SyncError, ReadError, BitRot:
 		case Partition, Degrade, NeedSnapshot: // of a node that is not known every link counts as dead
 			if !x.one || x.Kind == Degrade && !x.Link.hopeless() {
 				continue

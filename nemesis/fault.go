@@ -32,7 +32,7 @@ type Fault struct {
 	// Shape is set for Partition alone.
 	Shape Shape
 	// Who is one or more groups of endpoints; what a group means is up to the kind
-	// and shape. An entry is a name, "region:R", "zone:R/Z", "rack:R/Z/K" or "all". In network
+	// and shape. An entry is a name, "region:R", "zone:R/Z", "rack:R/Z/K", "program:P" or "all". In network
 	// faults a place takes in the clients that stand there. In faults of ranges an
 	// entry may be a range, such as "r3"; a node or place stands for the ranges of
 	// which it holds the lease at that moment. In AddNode an entry names a spare, or the
@@ -59,6 +59,7 @@ type Fault struct {
 	Copies  int64         // Configure: of each range, wherever they are; 0: as many as there are
 	Survive string        // Configure: zone or region, whichever may be lost; "": nobody says
 	To      string        // LeaseTransfer, LeaderTransfer, ForcedElection, MoveReplica: the node that takes over; "": the next in turn
+	Version int64         // Upgrade: from 1; 0: the next one
 }
 
 // Trigger says when a fault begins: at a time, or when an endpoint reaches a
@@ -129,6 +130,7 @@ const (
 	Configure
 	ReadError
 	BitRot
+	Upgrade
 	numKinds
 )
 
@@ -223,6 +225,8 @@ var kinds = [numKinds]kindInfo{
 	ReadError:   {name: "disk-read-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of file reads fails"},
 	BitRot:      {name: "bit-rot", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends"},
 
+	Upgrade: {name: "upgrade", family: Process, min: 1, max: 1, params: "stagger version", lasting: true, nodes: true, doc: "programs shut down cleanly, and restart as their next version or the given one"},
+
 	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases are transferred to the named node, or to the next in turn"},
 	LeaderTransfer: {name: "leader-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "Raft leadership is transferred to another node, once it has caught up"},
 	ForcedElection: {name: "campaign", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "another node starts an election at once, and may lose it"},
@@ -279,9 +283,9 @@ func (k Kind) Example() string {
 	return line
 }
 
-// Kinds lists all kinds, in order.
+// Kinds lists all kinds in order, except Upgrade, which needs a program with several versions.
 func Kinds() []Kind {
-	all := make([]Kind, numKinds)
+	all := make([]Kind, Upgrade)
 	for i := range all {
 		all[i] = Kind(i)
 	}

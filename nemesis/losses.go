@@ -21,7 +21,7 @@ type Loss struct {
 func (l *Loss) InOrder() bool { return len(l.Nodes) == 1 && l.Kind == DrainNode }
 
 // takesAway lists the kinds of faults after which a node does not answer.
-var takesAway = [...]Kind{Crash, CleanStop, PowerLoss, DrainNode, LoseDisk, ReplaceNode}
+var takesAway = [...]Kind{Crash, CleanStop, PowerLoss, DrainNode, LoseDisk, ReplaceNode, Upgrade}
 
 // Losses are the moments at which the plan takes nodes away, each repetition and each node of
 // a stagger by itself, in the order of time. Others are the times at which it does anything else

@@ -357,6 +357,9 @@ func isSelector(s string) bool {
 	if r, ok := strings.CutPrefix(s, "region:"); ok {
 		return isName(r)
 	}
+	if p, ok := strings.CutPrefix(s, "program:"); ok {
+		return isName(p)
+	}
 	if z, ok := strings.CutPrefix(s, "zone:"); ok {
 		r, z, ok := strings.Cut(z, "/")
 		return ok && isName(r) && isName(z)

@@ -108,6 +108,9 @@ func (p *Plan) Check(topo Topology) (int, error) {
 				}
 			}
 		}
+		if err := f.checkUpgrade(topo); err != nil {
+			return i, err
+		}
 		if kinds[f.Kind].asks {
 			if err := f.checkRanges(topo); err != nil {
 				return i, err
@@ -157,6 +160,9 @@ func (topo Topology) resolve(selector string, clients bool) []string {
 	region, zone, _ := strings.Cut(place, "/")
 	zone, rack, _ := strings.Cut(zone, "/")
 	in := func(p Place) bool {
+		if kind == "program" {
+			return place == p.Program
+		}
 		return region == p.Region && (kind == "region" || zone == p.Zone && (kind == "zone" || rack == p.Rack))
 	}
 	match := func(places []Place, whole bool) {

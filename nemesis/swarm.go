@@ -56,6 +56,7 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
 		return g.plan
 	}
+	g.upgrades()
 	on := subset(g.Rand, slices.DeleteFunc(slices.Clone(b.Families), func(family Family) bool {
 		return b.Kinds != nil && !slices.ContainsFunc(b.Kinds, func(k Kind) bool { return k.DrawnIn(family) })
 	}), 2)

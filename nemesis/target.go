@@ -117,6 +117,10 @@ type Effect interface {
 type Place struct {
 	Name, Region, Zone string
 	Rack               string // of the zone; "": it has none, as clients never have
+	// Program is the name of what the node runs, if a system has several programs.
+	Program string
+	// Versions is the number of versions of what it runs, if there are several.
+	Versions int
 }
 
 // Topology is who is there. The order is fixed by whoever made it.

@@ -55,14 +55,18 @@ func (c *section) Validate(s *spec.Scenario) (toml.Key, error) {
 	return s.ValidateExpect(func() nemesis.Model { return c.system.model(s) })
 }
 
-// model returns the nemesis's model of the system, in which all nodes replicate all data.
+// model returns the nemesis's model of the system, in which the nodes of each program replicate all of its data.
 func (s *System) model(sc *spec.Scenario) nemesis.Model {
 	m := sc.Model(s.Network)
-	var nodes []string
+	var programs []string
 	for _, n := range m.Topology.Nodes {
-		nodes = append(nodes, n.Name)
+		if !slices.Contains(programs, n.Program) {
+			programs, m.Groups = append(programs, n.Program), append(m.Groups, nil)
+		}
+		i := slices.Index(programs, n.Program)
+		m.Groups[i] = append(m.Groups[i], n.Name)
 	}
-	m.Groups, m.Grace = [][]string{nodes}, time.Duration(sc.Checks.Liveness)
+	m.Grace = time.Duration(sc.Checks.Liveness)
 	return m
 }
 

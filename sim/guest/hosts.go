@@ -32,5 +32,11 @@ func NewHosts(nodes, clients []string) *Hosts {
 	return h
 }
 
+// AddAlias gives a machine a further name, which others may share. It must be called before any
+// program runs.
+func (h *Hosts) AddAlias(alias, machine string) {
+	h.text = fmt.Appendf(h.text, "%s %s\n", h.addresses[machine], alias)
+}
+
 // Address is that of a machine; the zero Address if there is none of that name.
 func (h *Hosts) Address(name string) Address { return h.addresses[name] }

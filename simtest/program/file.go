@@ -1,17 +1,15 @@
 package program
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
-	"reflect"
 	"slices"
 	"strings"
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/sim/disk"
+	"simulacrum/nemesis"
 	"simulacrum/simtest"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -55,14 +53,21 @@ type Faults struct {
 
 // Program is what a machine runs.
 type Program struct {
+	// Name, Count and In are for [[program]] only. Count nodes run the program; 0: one. They are
+	// spread over the regions and zones that In lists, such as "east" and "west/a"; empty: all.
+	Name  string   `toml:"name,omitempty"`
+	Count int      `toml:"count,omitzero"`
+	In    []string `toml:"in,omitempty"`
 	// Module is a file that simulate build made. Package, instead, is what to build before the first run: ./cmd/server, or
 	// go.etcd.io/etcd/v3/contrib/raftexample@v3.7.3.
 	Module  string `toml:"module,omitempty"`
 	Package string `toml:"package,omitempty"`
 	Tags    string `toml:"tags,omitempty"`
+	// Upgrades are its later versions, oldest first: packages, or modules if they end in .wasm.
+	Upgrades []string `toml:"upgrades,omitempty"`
 	// Args are its arguments, without its name, and Env its environment, as NAME=VALUE. In both {name}, {address} and {number} are the
 	// node's own, and {nodes TEXT} is TEXT for each node, with commas between, where NAME, ADDRESS and NUMBER stand for that node;
-	// {peers TEXT} leaves the node itself out.
+	// {peers TEXT} leaves the node itself out. Both list the nodes of the same program, and {nodes:P TEXT} those of P.
 	Args []string `toml:"args,omitempty"`
 	Env  []string `toml:"env,omitempty"`
 	// Files are there when it starts for the first time, by absolute name; {name} and the others may stand in them as well.
@@ -96,59 +101,18 @@ const (
 	maxFiles    = 1_000
 	maxFileSize = 8 << 20
 	maxArgs     = 10_000
+	maxUpgrades = 20
 )
-
-// section is what guest programs add to a scenario file.
-type section struct {
-	Recovery spec.Duration `toml:"recovery,omitzero"` // another name for liveness in [checks]
-	Program  Program       `toml:"program"`
-	Client   Requests      `toml:"client,omitempty"`
-	Checks   Checks        `toml:"checks"`
-}
-
-// Complete implements spec.Section.
-func (c *section) Complete(s *spec.Scenario, given spec.Given) {
-	if given("recovery") && !given("checks", "liveness") {
-		s.Checks.Liveness, c.Recovery = c.Recovery, 0
-	}
-	if c.NeedsNoClients() && !given("client") && !given("topology") {
-		for i := range s.Topology.Regions {
-			s.Topology.Regions[i].Clients = 0
-		}
-	}
-}
-
-// Validate implements spec.Section.
-func (c *section) Validate(*spec.Scenario) (toml.Key, error) {
-	if c.Recovery != 0 {
-		return toml.Key{"recovery"}, errors.New("recovery is another name for liveness in [checks]: keep one of the two")
-	}
-	if err := c.Program.check(); err != nil {
-		return toml.Key{"program"}, fmt.Errorf("[program]: %w", err)
-	}
-	if _, err := c.Checks.judge(); err != nil {
-		return toml.Key{"checks"}, fmt.Errorf("[checks]: %w", err)
-	}
-	return nil, nil
-}
-
-// NeedsNoClients implements spec.Clientless.
-func (c *section) NeedsNoClients() bool {
-	return reflect.ValueOf(c.Client).IsZero() && c.Checks == Checks{}
-}
-
-// defaults returns the scenario whose values apply to the keys that a file omits.
-func defaults(name string) *spec.Scenario {
-	s := (&simtest.System{Name: name}).Scenario()
-	s.Sections = append(s.Sections, &section{})
-	return s
-}
 
 // Load reads a scenario file with [program], which may be one that a run has written.
 func Load(name string) (*simtest.System, error) {
-	sc, err := spec.Load(name, defaults(run.Stem(name)))
+	text, err := nemesis.ReadText(name)
 	if err != nil {
 		return nil, harness.UsageError(err)
+	}
+	sc, err := spec.Parse(text, defaults(run.Stem(name), text))
+	if err != nil {
+		return nil, harness.UsageError(spec.InFile(name, err))
 	}
 	s, err := systemOf(sc, filepath.Dir(name))
 	if err != nil {
@@ -164,7 +128,7 @@ func (f *File) System() (*simtest.System, error) {
 	if err != nil {
 		return nil, err
 	}
-	sc, err := spec.Parse(string(text), defaults("program"))
+	sc, err := spec.Parse(string(text), defaults("program", string(text)))
 	if err != nil {
 		return nil, errors.Unwrap(err) // the line is in no file
 	}
@@ -174,55 +138,14 @@ func (f *File) System() (*simtest.System, error) {
 	return systemOf(sc, "")
 }
 
-// systemOf returns the system of a valid scenario, whose file names are relative to folder. It makes
-// them absolute, so that the scenarios that runs write work from anywhere.
-func systemOf(sc *spec.Scenario, folder string) (*simtest.System, error) {
-	c := spec.SectionOf[*section](sc)
-	sc.Doc = cmp.Or(sc.Doc, "the program "+cmp.Or(c.Program.Package, c.Program.Module))
-	p, err := newProcess(&c.Program, folder)
-	if err != nil {
-		return nil, err
-	}
-	s := &simtest.System{
-		Node: p.run, Stop: p.stop, Monitor: monitorIn,
-		Prepare: p.prepare, Inputs: c.modules, Disk: disk.Config{Ordered: true}, Probes: probes(),
-	}
-	if s.Check, err = c.Checks.judge(); err != nil {
-		return nil, fmt.Errorf("[checks]: %w", err)
-	}
-	if len(sc.Places().Clients) > 0 || !c.NeedsNoClients() {
-		if s.Client, err = c.Client.client(p, folder, s); err != nil {
-			return nil, fmt.Errorf("[client]: %w", err)
-		}
-	}
-	s.SetScenario(sc)
-	s.Text = s.Scenario().String()
-	return s, nil
-}
-
-// modules returns the files of the compiled programs of nodes and clients.
-func (c *section) modules() ([]string, error) {
-	var files []string
-	for _, p := range []Program{c.Program, {Module: c.Client.Module, Package: c.Client.Package, Tags: c.Client.Tags}} {
-		if p.Package != "" {
-			var err error
-			if p.Module, err = place(&p); err != nil {
-				return nil, err
-			}
-		}
-		if p.Module != "" {
-			files = append(files, p.Module)
-		}
-	}
-	return files, nil
-}
-
 func (p *Program) check() error {
 	switch {
 	case (p.Module == "") == (p.Package == ""):
 		return fmt.Errorf(`set module = "server.wasm", which simulate build makes, or package = "./cmd/server"`)
 	case len(p.Args)+len(p.Env) > maxArgs:
 		return fmt.Errorf("%d arguments and variables: use at most %d", len(p.Args)+len(p.Env), maxArgs)
+	case len(p.Upgrades) > maxUpgrades || slices.Contains(p.Upgrades, ""):
+		return fmt.Errorf("upgrades: list at most %d packages or modules", maxUpgrades)
 	case len(p.Files) > maxFiles:
 		return fmt.Errorf("%d files: use at most %d", len(p.Files), maxFiles)
 	case p.Engine != "" && p.Engine != portableEngine:

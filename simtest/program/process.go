@@ -13,7 +13,6 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
-	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
 	"simulacrum/simtest"
@@ -75,21 +74,6 @@ func newProcess(spec *Program, folder string) (*process, error) {
 		return err
 	})
 	return p, nil
-}
-
-func hosts(e env.Env) *guest.Hosts {
-	return world.Shared(e, "hosts", func() *guest.Hosts {
-		t := world.Topology(e)
-		return guest.NewHosts(names(t.All()), names(t.Clients))
-	})
-}
-
-func names(places []nemesis.Place) []string {
-	var all []string
-	for _, p := range places {
-		all = append(all, p.Name)
-	}
-	return all
 }
 
 // run is one incarnation.
@@ -183,37 +167,4 @@ func provide(fs vfs.FS, name, text string) error {
 		}
 	}
 	return nil
-}
-
-// filler puts names and addresses into a text for the machine of e.
-func filler(e env.Env) func(string) string {
-	nodes, h := names(world.Topology(e).Nodes), hosts(e)
-	number := slices.Index(nodes, e.Name()) + 1
-	if number == 0 { // a client
-		number = slices.Index(names(world.Topology(e).Clients), e.Name()) + 1
-	}
-	list := func(text string, peers bool) string {
-		var all []string
-		for i, n := range nodes {
-			if !peers || n != e.Name() {
-				all = append(all, strings.NewReplacer("NAME", n, "ADDRESS", h.Address(n).String(), "NUMBER", fmt.Sprint(i+1)).Replace(text))
-			}
-		}
-		return strings.Join(all, ",")
-	}
-	own := strings.NewReplacer("{name}", e.Name(), "{address}", h.Address(e.Name()).String(), "{number}", fmt.Sprint(number))
-	return func(text string) string {
-		text = own.Replace(text)
-		for _, kind := range []string{"{nodes ", "{peers "} {
-			for {
-				before, rest, found := strings.Cut(text, kind)
-				inner, after, closed := strings.Cut(rest, "}")
-				if !found || !closed {
-					break
-				}
-				text = before + list(inner, kind == "{peers ") + after
-			}
-		}
-		return text
-	}
 }

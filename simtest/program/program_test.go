@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
@@ -128,20 +127,7 @@ func TestMapped(t *testing.T) {
 }
 
 // output is what the program on n1 wrote.
-func output(t *testing.T, r *run.Result) string {
-	t.Helper()
-	for _, name := range r.Files {
-		if filepath.Base(name) == "n1.log" {
-			text, err := os.ReadFile(name)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return string(text)
-		}
-	}
-	t.Fatalf("there is no n1.log in %v", r.Files)
-	return ""
-}
+func output(t *testing.T, r *run.Result) string { return logOf(t, r, "n1") }
 
 // The report has what each program wrote, with virtual times. A node's clock may be slightly behind.
 func TestOutput(t *testing.T) {

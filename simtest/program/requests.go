@@ -29,6 +29,8 @@ type Requests struct {
 	// NoEffect is a regular expression for the responses that guarantee that a request has not
 	// taken effect and never will. It is matched against "STATUS BODY" for HTTP, else the line.
 	NoEffect string `toml:"no-effect,omitempty"`
+	// Program is the name of the [[program]] that gets the requests; "": the first that has ports.
+	Program string `toml:"program,omitempty"`
 	// Protocol is http or line; "": http. Port is where they go; 0: the first of the program's.
 	Protocol string `toml:"protocol,omitempty"`
 	Port     uint16 `toml:"port,omitzero"`
@@ -51,14 +53,18 @@ type Requests struct {
 const maxKeys = 1_000_000
 
 // client is what clients of the system run.
-func (r *Requests) client(of *process, folder string, s *simtest.System) (func(env.Task, *simtest.Client) error, error) {
+func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env.Task, *simtest.Client) error, error) {
 	if r.Module != "" || r.Package != "" {
-		if r.Read != "" || r.Write != "" || r.NoEffect != "" {
-			return nil, errors.New("a client program makes its own requests: remove read, write and no-effect")
+		if r.Read != "" || r.Write != "" || r.NoEffect != "" || r.Program != "" {
+			return nil, errors.New("a client program makes its own requests: remove read, write, no-effect and program")
 		}
 		return programClient(r, folder, s)
 	}
-	u := &user{Requests: r, program: of}
+	of, err := all.target(r.Program)
+	if err != nil {
+		return nil, err
+	}
+	u := &user{Requests: r, program: of, parts: all}
 	switch {
 	case r.Read == "" || r.Write == "":
 		return nil, errors.New(`set read = "GET /{key}" and write = "PUT /{key} {value}", or name a client program; for a run without clients, remove [client] and the clients of [topology]`)
@@ -83,7 +89,6 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 	if u.keys = r.Keys; u.keys == 0 {
 		u.keys = 3
 	}
-	var err error
 	if u.value, err = regexp.Compile(r.Value); err != nil {
 		return nil, fmt.Errorf("value: %w", err)
 	}
@@ -115,6 +120,7 @@ func (r *Requests) client(of *process, folder string, s *simtest.System) (func(e
 type user struct {
 	*Requests
 	program        *process
+	parts          parts
 	port           uint16
 	keys           int
 	value, swapped *regexp.Regexp
@@ -124,10 +130,11 @@ type user struct {
 
 func (u *user) run(t env.Task, c *simtest.Client) error {
 	rng, conns := c.Rand("client"), NewConns(t, c, u.timeout)
-	u.program.awaitReady(t, c)
+	u.parts.awaitReady(t, c)
+	nodes := nodesOf(c.Env, u.program.spec.Name)
 	known := map[string]history.Value{} // the last values that this client saw, for its swaps
 	for !c.Done() {
-		node, do := c.Nodes[rng.IntN(len(c.Nodes))], history.Action{F: history.Read, Key: fmt.Sprintf("k%d", rng.IntN(u.keys))}
+		node, do := nodes[rng.IntN(len(nodes))], history.Action{F: history.Read, Key: fmt.Sprintf("k%d", rng.IntN(u.keys))}
 		if rng.IntN(2) == 0 {
 			do.F, do.Arg = history.Write, uniqueValue(c)
 			if _, is := known[do.Key].Int(); is && u.Swap != "" && rng.IntN(2) == 0 {
@@ -151,7 +158,8 @@ func (u *user) probe(t env.Task, c *simtest.Client, key string) error {
 		next  int // the node to ask; it changes after a failure
 	}
 	p := world.Shared(c.Env, "prober "+c.Name(), func() *prober { return &prober{conns: NewConns(t, c, u.timeout)} })
-	node := c.Nodes[p.next%len(c.Nodes)]
+	nodes := nodesOf(c.Env, u.program.spec.Name)
+	node := nodes[p.next%len(nodes)]
 	_, err := u.perform(c, p.conns, node, history.Action{F: history.Read, Key: key})
 	if err == nil {
 		_, err = u.perform(c, p.conns, node, history.Action{F: history.Write, Key: key, Arg: uniqueValue(c)})
@@ -286,10 +294,10 @@ func firstLine(text string) string {
 const readyStep = 100 * time.Millisecond
 
 // awaitReady waits until all nodes have started, or the clients have to begin anyhow: a tenth of the run is for that.
-func (p *process) awaitReady(t env.Task, c *simtest.Client) {
+func (all parts) awaitReady(t env.Task, c *simtest.Client) {
 	conns := NewConns(t, c, time.Second)
-	for _, node := range c.Nodes {
-		for !p.isReady(conns, node) && c.Mono() < c.Start() {
+	for _, node := range world.Topology(c.Env).Nodes {
+		for !all.named(node.Program)[0].isReady(conns, node.Name) && c.Mono() < c.Start() {
 			if t.Sleep(readyStep) != nil {
 				return
 			}

@@ -111,6 +111,13 @@ func HasKey(text string, key ...string) bool {
 	return checkNesting(text) == nil && outlineOf(text).has(key...)
 }
 
+// IsList reports whether a top-level key of a scenario's text is a list, such as [[program]].
+func IsList(text, key string) bool {
+	return checkNesting(text) == nil && slices.ContainsFunc(outlineOf(text).spots, func(s spot) bool {
+		return len(s.path) > 1 && s.path[0] == key && s.path[1] == Element(0)
+	})
+}
+
 // SystemName returns the value of the key "system", or "" if the text has none or is not TOML.
 func SystemName(text string) string {
 	var head struct{ System string }

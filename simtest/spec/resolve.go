@@ -132,11 +132,12 @@ func (f *Faults) ParsedFamilies() []nemesis.Family {
 // parsedKinds returns the kinds that may be drawn, or nil for all.
 func (f *Faults) parsedKinds() (kinds []nemesis.Kind, err error) {
 	for _, name := range f.Kinds {
-		i := slices.IndexFunc(nemesis.Kinds(), func(k nemesis.Kind) bool { return k.String() == name })
+		all := append(nemesis.Kinds(), nemesis.Upgrade)
+		i := slices.IndexFunc(all, func(k nemesis.Kind) bool { return k.String() == name })
 		if i < 0 {
 			return nil, fmt.Errorf("unknown kind of fault %q: use the first word of a fault that -list shows, such as pause", name)
 		}
-		k := nemesis.Kinds()[i]
+		k := all[i]
 		if !slices.ContainsFunc(f.ParsedFamilies(), k.DrawnIn) {
 			return nil, fmt.Errorf("%s would never be drawn: add %q to families", name, k.Family())
 		}

@@ -15,6 +15,12 @@ type RangeCounter interface {
 	InitialRanges() int
 }
 
+// NodeAssigner is implemented by the Section of a system whose nodes run different programs or versions.
+type NodeAssigner interface {
+	// AssignNodes sets Program and Versions of the nodes.
+	AssignNodes(t *nemesis.Topology)
+}
+
 // Clientless is implemented by the Section of a system that can be judged without clients.
 type Clientless interface {
 	// NeedsNoClients reports whether the scenario may have none.
@@ -48,6 +54,9 @@ func (s *Scenario) Places() nemesis.Topology {
 			name := fmt.Sprint("n", len(t.Nodes)+len(t.Spares)+1)
 			t.Spares = append(t.Spares, nemesis.Place{Name: name, Region: r.Name, Zone: r.Zones[i/r.Spares], Rack: r.rack(r.Nodes + i%r.Spares)})
 		}
+	}
+	if assigner := SectionOf[NodeAssigner](s); assigner != nil {
+		assigner.AssignNodes(&t)
 	}
 	return t
 }

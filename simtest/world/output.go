@@ -96,3 +96,8 @@ func Simulation(e env.Env) *sim.Sim { return of(e).world.sim }
 
 // Patterns returns the log lines and syncs that the plan of a program's world waits for.
 func Patterns(e env.Env) nemesis.Patterns { return of(e).world.cfg.Patterns }
+
+// Role returns where a process runs, and the index of the version that it is to run.
+func Role(e env.Env) (place nemesis.Place, version int) {
+	return of(e).endpoint.machine.Place, of(e).version
+}

@@ -39,6 +39,20 @@ func (w *World) Stop(name string) bool {
 // Drain implements nemesis.Target: what a node has to hand over is for its program's Stop.
 func (w *World) Drain(name string) bool { return w.Stop(name) }
 
+// SetVersion implements nemesis.Upgrader.
+func (w *World) SetVersion(name string, version int) bool {
+	e := w.endpoint(name)
+	next := version - 1
+	if version == 0 {
+		next = e.version + 1
+	}
+	if next == e.version || next >= e.machine.Place.Versions {
+		return false
+	}
+	e.version = next
+	return true
+}
+
 // Start implements nemesis.Target.
 func (w *World) Start(name string) bool {
 	e := w.endpoint(name)

@@ -51,6 +51,7 @@ type endpoint struct {
 	program Program
 	joined  bool // it is part of the system: a spare is not until it joins
 	left    bool // it was decommissioned
+	version int  // of its next incarnation, from 0
 	env     *procEnv
 	deaths  []string
 	output  output
@@ -61,6 +62,7 @@ type procEnv struct {
 	*Env
 	world    *World
 	endpoint *endpoint
+	version  int
 }
 
 // New creates a world in which nothing runs yet.
@@ -98,7 +100,7 @@ func (w *World) start(e *endpoint) {
 	if e.program == nil {
 		return
 	}
-	x := &procEnv{Env: e.machine.StartProcess("process"), world: w, endpoint: e}
+	x := &procEnv{Env: e.machine.StartProcess("process"), world: w, endpoint: e, version: e.version}
 	e.env = x
 	x.OnDeath(func() { e.deaths = append(e.deaths, x.Reason()) })
 	x.Go("main", func(t env.Task) {

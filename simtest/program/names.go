@@ -1,0 +1,90 @@
+package program
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim/env"
+	"simulacrum/sim/guest"
+	"simulacrum/simtest/world"
+)
+
+// hosts returns the names of a run's machines. The nodes of a program "api" are also called api-1,
+// api-2 and so on, and api resolves to all of them.
+func hosts(e env.Env) *guest.Hosts {
+	return world.Shared(e, "hosts", func() *guest.Hosts {
+		t := world.Topology(e)
+		h, count := guest.NewHosts(names(t.All()), names(t.Clients)), map[string]int{}
+		for _, n := range t.Nodes {
+			if n.Program != "" {
+				count[n.Program]++
+				h.AddAlias(n.Program, n.Name)
+				h.AddAlias(fmt.Sprint(n.Program, "-", count[n.Program]), n.Name)
+			}
+		}
+		return h
+	})
+}
+
+func names(places []nemesis.Place) []string {
+	var all []string
+	for _, p := range places {
+		all = append(all, p.Name)
+	}
+	return all
+}
+
+// nodesOf returns the names of the nodes that run a program, or of all nodes for "".
+func nodesOf(e env.Env, program string) []string {
+	return names(slices.DeleteFunc(slices.Clone(world.Topology(e).Nodes), func(n nemesis.Place) bool { return program != "" && n.Program != program }))
+}
+
+// nodeList matches {nodes TEXT}, {peers TEXT}, and both with the name of a program, as in {nodes:db TEXT}.
+var nodeList = regexp.MustCompile(`\{(nodes|peers)(?::([^ }]+))? ([^}]*)\}`)
+
+// filler returns a function that puts names and addresses into a text for the machine of e.
+func filler(e env.Env) func(string) string {
+	place, _ := world.Role(e)
+	h := hosts(e)
+	number := slices.Index(nodesOf(e, place.Program), e.Name()) + 1
+	if number == 0 { // a client
+		number = slices.Index(names(world.Topology(e).Clients), e.Name()) + 1
+	}
+	list := func(placeholder string) string {
+		m := nodeList.FindStringSubmatch(placeholder)
+		program, text := m[2], m[3]
+		if program == "" {
+			program = place.Program
+		}
+		var all []string
+		for i, n := range nodesOf(e, program) {
+			if m[1] == "nodes" || n != e.Name() {
+				all = append(all, strings.NewReplacer("NAME", n, "ADDRESS", h.Address(n).String(), "NUMBER", fmt.Sprint(i+1)).Replace(text))
+			}
+		}
+		return strings.Join(all, ",")
+	}
+	own := strings.NewReplacer("{name}", e.Name(), "{address}", h.Address(e.Name()).String(), "{number}", fmt.Sprint(number))
+	return func(text string) string { return nodeList.ReplaceAllStringFunc(own.Replace(text), list) }
+}
+
+// checkPlaceholders reports a list of the nodes of a program that does not exist.
+func (all parts) checkPlaceholders(client Requests) error {
+	texts := slices.Concat(client.Args, client.Env)
+	for _, versions := range all {
+		p := versions[0].spec
+		texts = slices.Concat(texts, p.Args, p.Env, slices.Sorted(maps.Values(p.Files)))
+	}
+	for _, text := range texts {
+		for _, m := range nodeList.FindAllStringSubmatch(text, -1) {
+			if m[2] != "" && all.named(m[2]) == nil {
+				return fmt.Errorf("%s: there is no [[program]] named %q", m[0], m[2])
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,178 @@
+package program
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"reflect"
+	"regexp"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim/disk"
+	"simulacrum/simtest"
+	"simulacrum/simtest/spec"
+)
+
+// section is what guest programs add to a scenario file, with [program] or with [[program]].
+type section[P Program | []Program] struct {
+	Recovery spec.Duration `toml:"recovery,omitzero"` // another name for liveness in [checks]
+	Program  P             `toml:"program"`
+	Client   Requests      `toml:"client,omitempty"`
+	Checks   Checks        `toml:"checks"`
+}
+
+// programSection is either kind of section.
+type programSection interface {
+	system(sc *spec.Scenario, folder string) (*simtest.System, error)
+}
+
+// defaults returns the scenario whose values apply to the keys that the text of a file omits.
+func defaults(name, text string) *spec.Scenario {
+	s := (&simtest.System{Name: name}).Scenario()
+	if spec.IsList(text, "program") {
+		s.Sections = append(s.Sections, &section[[]Program]{})
+	} else {
+		s.Sections = append(s.Sections, &section[Program]{})
+	}
+	return s
+}
+
+// programs returns the section's programs, and reports whether they are a list.
+func (c *section[P]) programs() (all []*Program, isList bool) {
+	if one, ok := any(&c.Program).(*Program); ok {
+		return []*Program{one}, false
+	}
+	list := any(c.Program).([]Program)
+	for i := range list {
+		all = append(all, &list[i])
+	}
+	return all, true
+}
+
+// Complete implements spec.Section.
+func (c *section[P]) Complete(s *spec.Scenario, given spec.Given) {
+	if given("recovery") && !given("checks", "liveness") {
+		s.Checks.Liveness, c.Recovery = c.Recovery, 0
+	}
+	if given("topology") {
+		return
+	}
+	region := &s.Topology.Regions[0]
+	if c.NeedsNoClients() && !given("client") {
+		region.Clients = 0
+	}
+	if all, isList := c.programs(); isList {
+		fitRegion(region, nodeCount(all))
+	}
+}
+
+// NeedsNoClients implements spec.Clientless.
+func (c *section[P]) NeedsNoClients() bool {
+	return reflect.ValueOf(c.Client).IsZero() && c.Checks == Checks{}
+}
+
+// AssignNodes implements spec.NodeAssigner. Validate reports programs that do not fit.
+func (c *section[P]) AssignNodes(t *nemesis.Topology) {
+	all, isList := c.programs()
+	if isList {
+		_ = assign(all, t.Nodes)
+		return
+	}
+	for _, nodes := range [][]nemesis.Place{t.Nodes, t.Spares} {
+		for i := range nodes {
+			nodes[i].Versions = all[0].versionCount()
+		}
+	}
+}
+
+var (
+	programName = regexp.MustCompile(`^[a-z][a-z0-9-]*$`)
+	// reservedName matches the names that machines and the instances of programs have.
+	reservedName = regexp.MustCompile(`^([nc][0-9]+|localhost|.*-[0-9]+)$`)
+)
+
+// Validate implements spec.Section.
+func (c *section[P]) Validate(s *spec.Scenario) (toml.Key, error) {
+	if c.Recovery != 0 {
+		return toml.Key{"recovery"}, errors.New("recovery is another name for liveness in [checks]: keep one of the two")
+	}
+	if _, err := c.Checks.judge(); err != nil {
+		return toml.Key{"checks"}, fmt.Errorf("[checks]: %w", err)
+	}
+	all, isList := c.programs()
+	if isList {
+		return validateList(all, s.Places())
+	}
+	err := all[0].check()
+	if p := all[0]; err == nil && (p.Name != "" || p.Count != 0 || len(p.In) > 0) {
+		err = errors.New("name, count and in are for several programs: write [[program]]")
+	}
+	if err != nil {
+		return toml.Key{"program"}, fmt.Errorf("[program]: %w", err)
+	}
+	return nil, nil
+}
+
+func validateList(all []*Program, t nemesis.Topology) (toml.Key, error) {
+	for i, p := range all {
+		err := p.check()
+		switch {
+		case !programName.MatchString(p.Name) || reservedName.MatchString(p.Name):
+			err = errors.New(`set a name such as "api", of lower-case letters, digits and dashes; it must not look like n1, c1 or api-1`)
+		case slices.ContainsFunc(all[:i], func(o *Program) bool { return o.Name == p.Name }):
+			err = errors.New("two programs have this name: rename one")
+		case p.Count < 0:
+			err = fmt.Errorf("count = %d: use 1 or more", p.Count)
+		}
+		if err != nil {
+			return toml.Key{"program", spec.Element(i)}, fmt.Errorf("[[program]] %q: %w", p.Name, err)
+		}
+	}
+	if len(t.Spares) > 0 {
+		return toml.Key{"topology"}, errors.New("no [[program]] would run on a spare: remove spares")
+	}
+	if err := assign(all, t.Nodes); err != nil {
+		return toml.Key{"topology"}, err
+	}
+	return nil, nil
+}
+
+// systemOf returns the system of a valid scenario, whose file names are relative to folder. It makes
+// them absolute, so that the scenarios that runs write work from anywhere.
+func systemOf(sc *spec.Scenario, folder string) (*simtest.System, error) {
+	return spec.SectionOf[programSection](sc).system(sc, folder)
+}
+
+func (c *section[P]) system(sc *spec.Scenario, folder string) (*simtest.System, error) {
+	programs, isList := c.programs()
+	if isList {
+		sc.Doc = cmp.Or(sc.Doc, fmt.Sprintf("a system of %d programs", len(programs)))
+	} else {
+		sc.Doc = cmp.Or(sc.Doc, "the program "+cmp.Or(programs[0].Package, programs[0].Module))
+	}
+	all, err := newParts(programs, folder)
+	if err != nil {
+		return nil, err
+	}
+	if err := all.checkPlaceholders(c.Client); err != nil {
+		return nil, err
+	}
+	s := &simtest.System{
+		Node: all.run, Stop: all.stop, Monitor: monitorIn, Prepare: all.prepare, Disk: disk.Config{Ordered: true}, Probes: probes(),
+		Inputs: func() ([]string, error) { return all.modules(&c.Client) },
+	}
+	if s.Check, err = c.Checks.judge(); err != nil {
+		return nil, fmt.Errorf("[checks]: %w", err)
+	}
+	if len(sc.Places().Clients) > 0 || !c.NeedsNoClients() {
+		if s.Client, err = c.Client.client(all, folder, s); err != nil {
+			return nil, fmt.Errorf("[client]: %w", err)
+		}
+	}
+	s.SetScenario(sc)
+	s.Text = s.Scenario().String()
+	return s, nil
+}
