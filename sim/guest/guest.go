@@ -25,7 +25,7 @@ type Config struct {
 	// Tracer, if not nil, receives the stack of each file write in a recorded event.
 	Tracer Tracer
 
-	// Schedule says how the program's goroutines are scheduled. The zero value has the seed draw it.
+	// Schedule configures the scheduler of the program's goroutines. With the zero value, the seed draws it.
 	Schedule Schedule
 	// Control, if not nil, gives other tasks access to the running program.
 	Control *Control

@@ -32,7 +32,7 @@ func NewHosts(nodes, clients []string) *Hosts {
 	return h
 }
 
-// AddAlias gives a machine a further name, which others may share. It must be called before any
+// AddAlias adds a name for a machine, which others may share. It must be called before any
 // program runs.
 func (h *Hosts) AddAlias(alias, machine string) {
 	h.text = fmt.Appendf(h.text, "%s %s\n", h.addresses[machine], alias)

@@ -26,7 +26,7 @@ func (p *Program) versionCount() int {
 	return 1 + len(p.Upgrades)
 }
 
-// fitRegion gives the default region n nodes. Zones have equal sizes, so there is one for each node
+// fitRegion resizes the default region to n nodes. Zones have equal sizes, so there is one for each node
 // unless n divides evenly among the default zones.
 func fitRegion(r *spec.Region, n int) {
 	if n%len(r.Zones) == 0 {
@@ -39,7 +39,7 @@ func fitRegion(r *spec.Region, n int) {
 	}
 }
 
-// assign gives each node its program. Programs with a placement choose first. Each takes a node of
+// assign sets the program of each node. Programs with a placement choose first. Each takes a node of
 // the region, and then of the zone, in which it has the fewest.
 func assign(all []*Program, nodes []nemesis.Place) error {
 	for i := range nodes {
