@@ -277,6 +277,9 @@ func (e *Editor) alterSchema(s *tree.AlterSchema) error {
 	if err := e.followSchemaRename(old, s.Rename); err != nil {
 		return err
 	}
+	if err := e.renameSchemaInQueries(db.Name, old, s.Rename); err != nil {
+		return err
+	}
 	o.Schema.Name = s.Rename
 	return e.save(o)
 }

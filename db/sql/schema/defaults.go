@@ -43,12 +43,17 @@ func (e *Editor) withDefault(list []catalog.Field, s *tree.Set) ([]catalog.Field
 	return list, nil
 }
 
+// resolveRole returns the session's user for CURRENT_USER and its synonyms, and any other name unchanged.
+func (e *Editor) resolveRole(name string) string {
+	if name == "current_user" || name == "current_role" || name == "session_user" {
+		return e.session.User
+	}
+	return name
+}
+
 // alterRoleDefault runs ALTER ROLE ... SET and RESET. Every role may change its own defaults.
 func (e *Editor) alterRoleDefault(s *tree.CreateRole) error {
-	roleName := s.Name
-	if roleName == "current_user" || roleName == "current_role" || roleName == "session_user" {
-		roleName = e.session.User
-	}
+	roleName := e.resolveRole(s.Name)
 	old := e.snap.roles[roleName]
 	switch {
 	case old == nil && s.IfExists:

@@ -124,7 +124,7 @@ func (e *Editor) renameConstraint(t *catalog.Table, from, to string) error {
 }
 
 func (e *Editor) setOwner(h *catalog.Header, owner string) error {
-	if e.snap.roles[owner] == nil {
+	if owner = e.resolveRole(owner); e.snap.roles[owner] == nil {
 		return sqlstate.New(sqlstate.UndefinedObject, "role/user %q does not exist", owner)
 	}
 	if !e.IsAdmin(e.session.User) && !e.IsMember(e.session.User, owner) {

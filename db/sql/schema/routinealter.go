@@ -111,7 +111,7 @@ func (e *Editor) moveRoutine(r *catalog.Routine, schema, name string) error {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "renaming %s is not supported while an object calls both it and %s", r.Signature(), other.Signature())
 		}
 	}
-	if r.Schema, r.Name = in.ID, name; e.sameSignature(r) != nil {
+	if r.Schema, r.Name = in.ID, name; e.sameSignature(r) != nil || schema == "" && name == from.Table {
 		return sqlstate.New("42723", "function %s already exists in schema %q", r.Signature(), in.Name)
 	}
 	if err := e.saveRoutine(r); err != nil {

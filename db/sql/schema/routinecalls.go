@@ -70,22 +70,12 @@ func (c *Catalog) qualifyBody(text string, db catalog.ID) (string, error) {
 		return "", err
 	}
 	var ctes []string
-	var names []*tree.TableName
 	tree.Walk(body, func(n tree.Node) {
-		switch n := n.(type) {
-		case *tree.CTE:
-			ctes = append(ctes, n.Name)
-		case *tree.TableRef:
-			names = append(names, &n.Name)
-		case *tree.Insert:
-			names = append(names, &n.Table)
-		case *tree.Update:
-			names = append(names, &n.Table.Name)
-		case *tree.Delete:
-			names = append(names, &n.Table.Name)
+		if cte, ok := n.(*tree.CTE); ok {
+			ctes = append(ctes, cte.Name)
 		}
 	})
-	for _, n := range names {
+	for _, n := range tableNamesIn(body) {
 		if t, err := c.Table(*n); err == nil && t.Database == db && n.Schema == "" && !slices.Contains(ctes, n.Table) {
 			n.Schema = c.FullName(t).Schema
 		}
