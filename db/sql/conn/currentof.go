@@ -46,7 +46,7 @@ func (c *Conn) selectCursorKeys(t env.Task, p *portal.Portal) {
 			keys = append(keys, table.ID)
 		}
 	}
-	s := &portal.Statement{Tree: &extended, NumParams: p.Statement.NumParams, Declared: p.Statement.Params()}
+	s := &portal.Statement{Tree: &extended, NumParams: p.Statement.NumParams, Declared: p.Statement.Params(), Variables: p.Statement.Variables}
 	if len(keys) > 0 && c.resolve(cat, s) == nil { // it fails for a query with aggregates
 		p.KeyQuery, p.KeyTables = s, keys
 	}

@@ -157,10 +157,16 @@ func (c *Conn) closeCursor(s *tree.CloseCursor) (tag string, err error) {
 		}
 		tag = "CLOSE CURSOR"
 	}
+	held := false
 	c.portals.ClosePortals(func(p *portal.Portal) bool {
 		// The portal that is running this statement stays.
-		return p.Name == s.Name && s.Name != "" || s.Name == "" && p.Statement.Tree != s
+		closes := p.Name == s.Name && s.Name != "" || s.Name == "" && p.Statement.Tree != s
+		held = held || closes && p.Held()
+		return closes
 	})
+	if c.routines.depth > 0 && !held { // a retry runs the routine again, which opens its cursors again
+		return tag, nil
+	}
 	return tag, c.out.stream() // a retry could not reopen them
 }
 

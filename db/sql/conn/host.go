@@ -149,6 +149,8 @@ func nestedOf(s *plpgsql.Statement) *nestedStatement {
 // Describe implements routine.Describer.
 func (h *host) Describe(s *plpgsql.Statement) (*search.Prepared, error) {
 	n := nestedOf(s)
+	defer func(outer bool) { h.c.call.planning = outer }(h.c.call.planning)
+	h.c.call.planning = false
 	err := h.prepare(n)
 	return n.Prepared, err
 }
@@ -192,6 +194,7 @@ func (h *host) Run(s *plpgsql.Statement, args []types.Datum, limit int) (*plpgsq
 	if !n.HasPlan() {
 		return h.runUtility(&n.Statement, args, limit)
 	}
+	h.c.call.planning = true // WHERE CURRENT OF needs the cursor's row; inRoutine restores the field
 	if err := h.prepare(n); err != nil {
 		return nil, err
 	}

@@ -159,11 +159,8 @@ func (s *open) exec(f *frame) jump {
 		session.unnamedCursors++
 		name = types.String(fmt.Sprintf("<unnamed portal %d>", session.unnamedCursors))
 	}
-	// PostgreSQL lets most cursors move backward by default. That costs a buffer here, so it is the
-	// default only in a routine that does so.
-	scroll := s.scroll.scroll || !s.scroll.noScroll && f.fn.movesBackward && ok && query.Locking == nil
 	declare := *statement
-	declare.Tree, declare.Prepared = &tree.DeclareCursor{Name: string(name), Scroll: scroll, Query: query}, nil
+	declare.Tree, declare.Prepared = &tree.DeclareCursor{Name: string(name), Scroll: s.scroll.scroll, NoScroll: s.scroll.noScroll, Query: query}, nil
 	f.run(&declare, args, 0)
 	f.store(s.cursor, value{name, types.RefCursorType})
 	return jump{}
@@ -181,9 +178,6 @@ func (c *compiler) fetch(move bool) *fetch {
 	s := &fetch{command: tree.Fetch{Move: move, Direction: "NEXT", Count: 1}}
 	if v, _ := c.scope.lookup(c.peekName()); v == nil || !isCursor(v.typ) && !matches(c.peek(1), "into", ";") {
 		c.direction(s)
-	}
-	if d := s.command.Direction; d != "NEXT" && d != "FORWARD" {
-		c.fn.movesBackward = true
 	}
 	s.cursor = c.cursorVariable()
 	if move {
@@ -268,7 +262,7 @@ func (c *compiler) cursorLoop(label, name string) *cursorLoop {
 	scope, commits := c.openScope(label, true), c.commits
 	s.record = c.declare(name, types.RecordType)
 	s.loop = c.loopBody(scope)
-	s.readAhead = c.commits > commits
+	s.readAhead = c.commits > commits && (c.fn.def.Kind == KindProcedure || c.fn.def.Kind == KindInline)
 	return s
 }
 

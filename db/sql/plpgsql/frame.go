@@ -47,19 +47,17 @@ type frame struct {
 	location        location
 	sql             string // the text of the SQL statement that is running
 
+	statementTrigger bool
+
 	resultType *types.Type
 	returned   value
 	set        []types.Datum
 	setSize    types.Sizer
 }
 
-// Run executes the routine. It fails with 54001 if calls nest deeper than MaxCallDepth.
+// Run executes the routine. The host must limit how deep calls nest.
 func (f *Function) Run(h Host, call Call) (Result, error) {
 	session := h.Session()
-	if len(session.stack) >= MaxCallDepth {
-		return Result{}, sqlstate.New(sqlstate.StatementTooComplex, "stack depth limit exceeded").
-			WithHint("PL/pgSQL calls can nest %d levels deep. Look for unbounded recursion.", MaxCallDepth)
-	}
 	fr := &frame{fn: f, host: h, values: make([]value, len(f.variables)), resultType: f.returns}
 	session.stack = append(session.stack, fr)
 	defer func() { session.stack = slices.Delete(session.stack, len(session.stack)-1, len(session.stack)) }()

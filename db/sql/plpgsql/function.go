@@ -2,13 +2,8 @@ package plpgsql
 
 import "simulacrum/db/sql/types"
 
-// Limits. Exceeding one is error 54001.
-const (
-	// MaxCallDepth is the number of PL/pgSQL calls that can be active in a session.
-	MaxCallDepth = 100
-	// MaxNesting is how deep blocks, loops and conditionals can nest in one routine.
-	MaxNesting = 200
-)
+// MaxNesting is how deep blocks, loops and conditionals can nest in one routine. More is error 54001.
+const MaxNesting = 200
 
 // Kind is the way in which a routine is invoked.
 type Kind uint8
@@ -63,8 +58,6 @@ type Function struct {
 	returns     *types.Type
 	conflict    string // the value of #variable_conflict
 	printParams bool   // #print_strict_params
-	// movesBackward is set if a FETCH or MOVE has a direction other than forward.
-	movesBackward bool
 }
 
 // Call is the input of one execution.

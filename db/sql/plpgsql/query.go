@@ -23,6 +23,10 @@ type query struct {
 	paramOf map[string]int
 	// isVariable is set if the statement is just SELECT params[0].
 	isVariable bool
+	// currentOf is a WHERE CURRENT OF clause that names the variable cursor. Its Cursor is set before
+	// each execution, which is safe because the host never reuses the plan of such a statement.
+	currentOf *tree.CurrentOf
+	cursor    *variable
 	// cached is the statement of the last execution.
 	cached *Statement
 }
@@ -156,6 +160,10 @@ func (c *compiler) findVariables(q *query) {
 			if r, ok := c.scope.resolve(append(slices.Clip(n.Parts), "*")); ok && r.field == "*" {
 				n.X, n.Parts = &tree.ColumnRef{Pos: n.Pos, Parts: n.Parts}, nil
 			}
+		case *tree.CurrentOf:
+			if v, _ := c.scope.lookup([]string{n.Cursor}); v != nil && isCursor(v.typ) {
+				q.currentOf, q.cursor = n, v
+			}
 		case *tree.ColumnRef:
 			if r, ok := c.scope.resolve(n.Parts); ok {
 				if !slices.Contains(q.params, r) {
@@ -187,6 +195,9 @@ func selectsOneName(s tree.Statement) bool {
 func (q *query) bind(f *frame) (*Statement, []types.Datum) {
 	if !f.check(q.unsupported) {
 		return nil, nil
+	}
+	if q.currentOf != nil {
+		q.currentOf.Cursor = f.cursorName(q.cursor)
 	}
 	args := make([]types.Datum, len(q.params))
 	reusable := q.cached != nil
@@ -303,6 +314,9 @@ func returnsRows(s tree.Statement) bool {
 }
 
 func notAQuery(s *Statement) error {
+	if _, into := s.Tree.(*tree.CreateTable); into && firstWord(s.Text) != "CREATE" {
+		return sqlstate.New(sqlstate.SyntaxError, "SELECT INTO query does not return tuples")
+	}
 	return sqlstate.New(codeInvalidCursor, "cannot open %s query as cursor", firstWord(s.Text))
 }
 

@@ -138,6 +138,7 @@ func (f *frame) finish(returned bool) Result {
 		f.failf(codeNoReturnStatement, "control reached end of trigger procedure without RETURN")
 	case !returned:
 		f.failf(codeNoReturnStatement, "control reached end of function without RETURN")
+	case f.statementTrigger && isComposite(f.returned.typ): // the row is ignored, whatever its fields
 	case f.fn.def.Kind == KindTrigger:
 		f.location.activity = "during function exit"
 		d = f.convertResult(f.returned, "returned row structure does not match the structure of the triggering table")

@@ -56,7 +56,7 @@ func (c *compiler) declareTriggerVariables() {
 }
 
 func (f *frame) enterTrigger(t *Trigger) {
-	f.resultType = t.RowType
+	f.resultType, f.statementTrigger = t.RowType, t.Level == "STATEMENT"
 	for i, v := range triggerVariables(t) {
 		f.values[f.fn.trigger[i].slot] = value{v.datum, v.typ}
 	}
