@@ -19,6 +19,7 @@ type SerialReplay struct {
 	Changers    int  `toml:"changers,omitzero"`    // clients that change the schema; left out: 3, and -1 for none
 	Distributed int  `toml:"distributed,omitzero"` // percent of the sessions that distribute queries; 30, and -1 for none
 	Postgres    bool `toml:"postgres,omitempty"`   // only the dialect that PostgreSQL shares; -reference turns it on
+	Routines    bool `toml:"routines,omitempty"`   // functions, procedures, triggers and deferred constraints on a fixed schema
 }
 
 // referenceFor returns the reference on which a run is replayed, or nil if its workload has no

@@ -13,7 +13,13 @@ import (
 func TestReplayOnPostgres(t *testing.T) {
 	t.Parallel()
 	pg := postgres.Start(t)
-	s, err := Load("serial-replay-distributed")
+	for _, name := range []string{"serial-replay-distributed", "sql-routines"} {
+		t.Run(name, func(t *testing.T) { replayOnPostgres(t, name, pg) })
+	}
+}
+
+func replayOnPostgres(t *testing.T, scenario string, pg *postgres.Server) {
+	s, err := Load(scenario)
 	if err != nil {
 		t.Fatal(err)
 	}

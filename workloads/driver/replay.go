@@ -13,6 +13,8 @@ type Replay struct {
 	Distributed int
 	// Postgres restricts all statements to the dialect that PostgreSQL shares.
 	Postgres bool
+	// Routines selects functions, procedures, triggers and deferred constraints on a fixed schema.
+	Routines bool
 }
 
 func (r *Replay) fill() {

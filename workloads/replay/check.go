@@ -98,6 +98,9 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the reference (%s) failed: %v", w.reference.Name, err)
 		return v
 	}
+	if w.routines != nil {
+		r.Changes = w.schemaChanges // its statements are not marked as changes
+	}
 	for _, c := range []struct {
 		name string
 		n    int
@@ -111,6 +114,8 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 		w.report(&v, r.Mismatch)
 	case w.BelowQuota(h) || r.Replayed < minCommitted:
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d transactions and %d schema changes were replayed", r.Replayed, r.Changes)
+	case w.routines != nil && 2*r.Errors > r.Matched:
+		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("%d of %d statements failed on both databases", r.Errors, r.Matched)
 	case r.Abandoned != "":
 		v.Valid = checker.Unknown
 		v.Summary += fmt.Sprintf("; the other %d could not be judged: %s", r.Committed-r.Replayed, r.Abandoned)

@@ -34,10 +34,7 @@ func (w *Workload) Final(t env.Task, dc *driver.Client) driver.Final {
 		for _, h := range w.timedOut[max(0, len(w.timedOut)-maxHangs):] {
 			steps = append(steps, func() error { return c.repeat(h) })
 		}
-		steps = append(steps, c.auditTables())
-		for i := 0; i < openChanges && w.db.Online(dc); i++ {
-			steps = append(steps, c.passOpenChange)
-		}
+		steps = append(steps, c.audits()...)
 	}
 	for _, step := range steps {
 		for err := step(); err != nil; err = step() {
@@ -48,6 +45,18 @@ func (w *Workload) Final(t env.Task, dc *driver.Client) driver.Final {
 	}
 	f.Served = 1
 	return f
+}
+
+// audits returns the last steps of Final.
+func (c *client) audits() []func() error {
+	if c.routines != nil {
+		return []func() error{c.auditRoutineTables}
+	}
+	steps := []func() error{c.auditTables()}
+	for i := 0; i < openChanges && c.db.Online(c.Client); i++ {
+		steps = append(steps, c.passOpenChange)
+	}
+	return steps
 }
 
 // inspect runs a statement that is not replayed and returns its rows.

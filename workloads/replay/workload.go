@@ -11,6 +11,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/workloads/alter"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/procedural"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -32,9 +33,10 @@ type Workload struct {
 	reference *serial.Reference
 	builtIn   *serial.Reference
 
-	gen   *alter.Generator
-	setup []*alter.Change // not yet done
-	ready bool
+	gen      *alter.Generator
+	routines *procedural.Generator // used instead of gen if Replay.Routines is set
+	setup    []*alter.Change       // not yet done
+	ready    bool
 
 	log      serial.Log
 	attempts []*attempt // parallel to log.Txns
@@ -63,6 +65,9 @@ var _ driver.Quota = (*Workload)(nil)
 // same code as the database on a single node, and is used to reduce a failure to a script.
 func (w *Workload) Attach(db Database, reference, builtIn *serial.Reference) {
 	w.db, w.reference, w.builtIn = db, reference, builtIn
+	if w.Replay.Routines {
+		w.routines = procedural.New(w.Replay.Postgres)
+	}
 }
 
 // historyKey stands for all tables in the history.
@@ -112,6 +117,9 @@ const setupBatch = 4
 var errSetupInterrupted = errors.New("a fault interrupted the set-up")
 
 func (c *client) setupStep() error {
+	if c.routines != nil {
+		return c.setupRoutines()
+	}
 	if c.gen == nil {
 		return c.createGenerator()
 	}
@@ -181,9 +189,12 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	}
 	c := &client{Workload: w, Client: dc, task: t}
 	defer c.disconnect()
-	step, think := c.useTables, w.Think
+	step, change, think := c.useTables, c.changeSchema, w.Think
+	if w.routines != nil {
+		step, change = c.useRoutines, c.changeRoutines
+	}
 	if slices.Contains(w.changers, dc.Name()) {
-		step, think = c.changeSchema, w.Think/changerPace
+		step, think = change, w.Think/changerPace
 	}
 	for !dc.Done() && t.Sleep(max(driver.Exponential(dc.Rand, think), time.Millisecond)) == nil {
 		if !step() && t.Sleep(w.Backoff(dc)) != nil {

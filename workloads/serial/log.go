@@ -28,6 +28,8 @@ type Statement struct {
 	OneRow bool
 	// Robust is set if the effect of a write is well defined under any set of constraints.
 	Robust bool
+	// Defers is set if the statement may violate a constraint that is only checked at commit.
+	Defers bool
 	// Tolerated lists SQLSTATEs, or their prefixes, for conditions that the reference lacks.
 	Tolerated []string
 	// Generated is the time at which the statement was generated from the clients' model.
@@ -119,6 +121,9 @@ type Txn struct {
 	Steps             []Step
 	// Implicit is set for a single statement outside BEGIN and COMMIT.
 	Implicit bool
+	// Atomic is set if the reference must run the steps in one transaction too, because they defer
+	// constraints or share cursors and settings.
+	Atomic bool
 	// Historical is set for AS OF SYSTEM TIME.
 	Historical bool
 	// Commit is the commit timestamp, or zero if the transaction did not commit.

@@ -64,6 +64,7 @@ type replayer struct {
 	changes []issuedChange
 	renames []issuedChange // applied so far
 	applied []string       // statements that changed the reference
+	inTxn   bool           // the reference is inside an Atomic transaction
 	// undefined names the first applied write whose effect may depend on the plan. The states of
 	// the two databases may differ from then on, so no later difference proves a bug.
 	undefined string
@@ -122,7 +123,7 @@ func (r *replayer) decide(f *rejection, n int, changed bool) bool {
 	}
 	if f.want == nil || changed {
 		first := f.want == nil
-		f.want = r.exec(s.referenceSQL(), s.Writes)
+		f.want = r.try(s)
 		if difference(s, f.got, f.want) == "" {
 			r.count(s, f.got)
 			return true
@@ -138,6 +139,22 @@ func (r *replayer) decide(f *rejection, n int, changed bool) bool {
 	return n >= f.last
 }
 
+// try returns the result that a statement would have if it committed by itself, and undoes it.
+func (r *replayer) try(s *Statement) *Result {
+	if !s.Defers {
+		return r.exec(s.referenceSQL(), s.Writes)
+	}
+	r.control("BEGIN")
+	defer r.control("ROLLBACK")
+	res := r.send(s.referenceSQL())
+	if !res.Failed() {
+		if checked := r.send("SET CONSTRAINTS ALL IMMEDIATE"); checked.Failed() {
+			return checked
+		}
+	}
+	return res
+}
+
 // checkPhysical fails the replay if moving or rebuilding rows found a violated constraint that
 // every row satisfies.
 func (r *replayer) checkPhysical(x *Txn, s *Statement, got *Result) {
@@ -147,10 +164,22 @@ func (r *replayer) checkPhysical(x *Txn, s *Statement, got *Result) {
 }
 
 func (r *replayer) replayTxn(x *Txn) {
+	if x.Atomic {
+		r.control("BEGIN")
+		r.inTxn, r.applied = true, append(r.applied, "BEGIN")
+	}
 	for i := range x.Steps {
 		if r.replayStep(x, &x.Steps[i]); r.stopped() {
 			return
 		}
+	}
+	if x.Atomic {
+		r.inTxn = false
+		if want := r.exec("COMMIT", false); want.Failed() {
+			r.judge(x, &Statement{SQL: "COMMIT", Writes: true, ExactErrors: true}, &Result{}, want, true)
+			return
+		}
+		r.applied = append(r.applied, "COMMIT")
 	}
 	if r.Replayed++; x.Job != nil {
 		r.Jobs++
@@ -257,13 +286,25 @@ func (r *replayer) mismatch(x *Txn, s *Statement, got, want *Result, problem str
 	r.Mismatch = &Mismatch{Txn: x, Statement: s, Problem: problem, Got: got, Want: want, Prefix: r.applied}
 }
 
-// exec runs a statement on the reference. Each statement commits by itself, which is equivalent
-// in a serial order and keeps the reference independent of the savepoint code under test.
+// exec runs a statement on the reference. Outside an Atomic transaction it commits by itself, which is
+// equivalent in a serial order and keeps the reference independent of the savepoint code under test.
 func (r *replayer) exec(sql string, rollBack bool) *Result {
+	if r.inTxn {
+		r.control("SAVEPOINT replay")
+		res := r.send(sql)
+		if rollBack || res.Failed() {
+			r.control("ROLLBACK TO SAVEPOINT replay")
+		}
+		return res
+	}
 	if rollBack {
 		r.control("BEGIN")
 		defer r.control("ROLLBACK")
 	}
+	return r.send(sql)
+}
+
+func (r *replayer) send(sql string) *Result {
 	if r.err != nil {
 		return &Result{}
 	}
@@ -277,7 +318,7 @@ func (r *replayer) control(sql string) {
 	if sql == "" {
 		return
 	}
-	if res := r.exec(sql, false); res.Failed() && r.err == nil {
+	if res := r.send(sql); res.Failed() && r.err == nil {
 		r.err = fmt.Errorf("%.60s: %s", sql, res)
 	}
 }

@@ -1,0 +1,111 @@
+package sqltest_test
+
+import (
+	"flag"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"simulacrum/cluster/replaydb"
+	"simulacrum/internal/postgres"
+	"simulacrum/workloads/procedural"
+	"simulacrum/workloads/serial"
+)
+
+var routineSeeds = flag.Int("routine-seeds", 2, "compare generated routines with PostgreSQL for this many seeds, from -seed on")
+
+// sessionPair runs each statement on this database and on PostgreSQL.
+type sessionPair struct {
+	t                *testing.T
+	ours, theirs     serial.Session
+	compared, failed int
+	script           []string // the statements that have succeeded
+	inTxn            bool
+}
+
+// exec reports whether a statement succeeded on both. A difference ends the test, unless the caller
+// can roll the statement back.
+func (p *sessionPair) exec(sql string) bool {
+	got, err := p.ours.Exec(sql)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	want, err := p.theirs.Exec(sql)
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	// A statement may meet several violated constraints in any order.
+	violations := strings.HasPrefix(got.Code, "23") && strings.HasPrefix(want.Code, "23")
+	if got.Code != want.Code && !violations || !got.Failed() && (got.Count != want.Count || !slices.EqualFunc(got.Rows, want.Rows, slices.Equal)) {
+		p.t.Errorf("after:\n%s;\nstatement: %s\ngot: %s %q\nPostgreSQL: %s %q", strings.Join(p.script, ";\n"), sql, got.Code+" "+got.Message, got.Rows, want.Code+" "+want.Message, want.Rows)
+		if !p.inTxn {
+			p.t.FailNow()
+		}
+		return false
+	}
+	return !got.Failed()
+}
+
+func (p *sessionPair) statement(sql string) bool {
+	p.compared++
+	if !p.exec(sql) {
+		p.failed++
+		return false
+	}
+	p.script = append(p.script, sql)
+	return true
+}
+
+// transaction runs statements in a transaction that continues after their errors.
+func (p *sessionPair) transaction(statements []string) {
+	before := len(p.script)
+	p.inTxn = p.statement("BEGIN")
+	for _, sql := range statements {
+		if p.exec("SAVEPOINT s"); !p.statement(sql) {
+			p.exec("ROLLBACK TO s")
+		}
+	}
+	if p.inTxn = false; !p.statement("COMMIT") {
+		p.script = p.script[:before]
+	}
+}
+
+// TestGeneratedRoutinesAsPostgreSQL compares the statements of package procedural with PostgreSQL.
+func TestGeneratedRoutinesAsPostgreSQL(t *testing.T) {
+	pg, err := replaydb.Postgres(postgres.Start(t).ConnString())
+	if err != nil {
+		t.Fatal(err)
+	}
+	open := func(t *testing.T, ref *serial.Reference) serial.Session {
+		s, err := ref.Open()
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(func() { s.Close() })
+		return s
+	}
+	g := procedural.New(true)
+	for i := range uint64(*routineSeeds) {
+		seed := *firstSeed + i
+		t.Run("seed "+strconv.FormatUint(seed, 10), func(t *testing.T) {
+			r := rand.New(rand.NewPCG(seed, 0))
+			p := &sessionPair{t: t, ours: open(t, replaydb.Reference(true)), theirs: open(t, pg)}
+			if p.transaction(g.Setup(r)); p.failed > 0 {
+				t.Fatalf("%d statements of the set-up failed", p.failed)
+			}
+			for range 12 {
+				for range 3 {
+					p.statement(g.Autocommit(r))
+					p.transaction(g.Transaction(r))
+				}
+				p.transaction(g.Audit(r))
+				p.transaction(g.SchemaChange(r))
+			}
+			if t.Logf("%d statements agree, of which %d fail", p.compared, p.failed); 2*p.failed > p.compared {
+				t.Error("most statements failed")
+			}
+		})
+	}
+}
