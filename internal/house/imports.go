@@ -182,6 +182,7 @@ var libraries = []string{
 	"github.com/BurntSushi/toml",
 	"github.com/pelletier/go-toml/v2",
 	"golang.org/x/text/encoding/unicode",
+	"golang.org/x/text/unicode/norm",
 	"github.com/chromedp/chromedp",
 	"github.com/jackc/pgx/v5",
 	"github.com/go-crypt/x",         // password hashes of pgcrypto

@@ -94,7 +94,8 @@ type Builder struct {
 	nonlinear []string
 	top       []*cte // mutations in FROM, which run before everything else
 
-	overloads map[catalog.ID][]*scalar.Overload // see routineOverload
+	overloads map[catalog.ID][]*scalar.Overload // see routineOverload and checkDomains
+	inStored  bool                              // an expression of a descriptor is being built
 	lastTable *catalog.Table                    // see noteTable
 	internal  bool                              // the statement names a table by its ID, as those of schema changes do
 }

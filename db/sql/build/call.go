@@ -192,9 +192,9 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 		}
 		x, t := b.expr(p, e.Args[0]), b.expr(p, e.Args[1]).Type()
 		if !builtins.CastAllowed(x.Type(), t, types.Assignment) {
-			return b.explicit(x, t, e.Position())
+			return b.checkDomains(b.explicit(x, t, e.Position()), t)
 		}
-		return b.coerce(x, t, types.Assignment, e.Position())
+		return b.checkDomains(b.coerce(x, t, types.Assignment, e.Position()), t)
 	case "grouping":
 		return b.groupingOf(p, e)
 	case "pg_typeof":

@@ -83,7 +83,7 @@ func (c *cascade) values(m *mutator, now []scalar.Col) []scalar.Col {
 		case catalog.SetDefault:
 			x = m.defaultOf(col)
 		default:
-			x = memo.Null(col.Type)
+			x = b.checkDomains(memo.Null(col.Type), col.Type)
 		}
 		v := b.m.NewCol(col.Name, col.Type)
 		items = append(items, memo.Item{Col: v, X: x})

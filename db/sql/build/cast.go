@@ -13,6 +13,11 @@ import (
 
 func (b *Builder) cast(p *place, e *tree.Cast) scalar.Expr {
 	t := b.typeName(e.Type)
+	return b.checkDomains(b.convert(p, e, t), t)
+}
+
+// convert builds a cast to t, without the constraints of domains.
+func (b *Builder) convert(p *place, e *tree.Cast, t *types.Type) scalar.Expr {
 	if a, ok := e.X.(*tree.ArrayLit); ok && len(a.Items) == 0 {
 		return b.explicit(&scalar.Array{Typ: t}, t, e.Position())
 	}

@@ -397,7 +397,7 @@ func (b *Builder) quantified(p *place, e *tree.Quantified) scalar.Expr {
 		b.failf(e.Position(), sqlstate.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean")
 	}
 	q := &scalar.Quantified{Op: op, All: e.All}
-	switch r := r.(type) {
+	switch r := builtins.CompositeComparison(r).(type) {
 	case *scalar.Compare:
 		q.X, q.Array = r.Left, b.implicit(a, types.ArrayOf(r.Right.Type()), e.Position())
 	case *scalar.Call:

@@ -248,14 +248,14 @@ func (b *Builder) stored(where string, text string, cols []column, want *types.T
 		b.failf(0, sqlstate.Internal, "the stored expression %q cannot be read: %v", text, err)
 		return memo.Null(want)
 	}
-	had, outer := b.err, b.ownEnums
-	b.ownEnums = nil
+	had, outer, wasStored := b.err, b.ownEnums, b.inStored
+	b.ownEnums, b.inStored = nil, true
 	b.noteEnums(want)
 	for _, c := range cols {
 		b.noteEnums(b.typeOf(c.id))
 	}
 	x := b.expr(&place{s: &scope{cols: cols}, clause: where, stored: true}, e)
-	b.ownEnums = outer
+	b.ownEnums, b.inStored = outer, wasStored
 	switch from := x.Type(); {
 	case had != nil || b.err != nil:
 	case where != inDefault && where != inComputed:
@@ -265,7 +265,7 @@ func (b *Builder) stored(where string, text string, cols []column, want *types.T
 	case !builtins.CastAllowed(from, want, types.Assignment) && nullArray(x, want) == nil:
 		b.failf(0, sqlstate.DatatypeMismatch, "a column is of type %s but its %s is of type %s", want, strings.TrimSuffix(where, "s"), from)
 	}
-	x = b.coerce(x, want, types.Assignment, 0)
+	x = b.checkDomains(b.coerce(x, want, types.Assignment, 0), want)
 	if had == nil && b.err != nil {
 		b.err.Position = 0 // it would be one in the stored text
 	}
@@ -330,6 +330,7 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	set := &memo.ProjectSet{Input: b.f.Add(&memo.Values{Rows: [][]scalar.Expr{{}}})}
 	var cols []column
 	name, named := "", false
+	var expanded memo.ColSet // the results of routines, which have their own rules for rows
 	for _, x := range e.Funcs {
 		fn, ok := x.(*tree.Func)
 		if ok && name == "" {
@@ -339,6 +340,7 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 			if call, isRoutine := b.resolveRoutine(p, fn, false); call != nil {
 				s, c, own := b.routineTable(call, e.Alias, e.Position())
 				set.Funcs, cols, named = append(set.Funcs, s), append(cols, c...), own
+				expanded = expanded.Union(memo.SetOf(s.Cols...))
 				continue
 			} else if isRoutine {
 				return b.nothing()
@@ -369,7 +371,8 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 	for _, t := range e.Alias.Types {
 		b.typeName(t)
 	}
-	return f.alias(&query{rel: b.f.Add(set), cols: cols}, e.Alias, name, e.Ordinality, e.Position())
+	isComposite := func(c column) bool { return !expanded.Has(c.id) && b.typeOf(c.id).CompositeID() != 0 }
+	return f.alias(b.expandComposites(&query{rel: b.f.Add(set), cols: cols}, isComposite), e.Alias, name, e.Ordinality, e.Position())
 }
 
 // statementRef builds [SHOW ...] and [INSERT ... RETURNING ...].

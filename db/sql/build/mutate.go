@@ -167,7 +167,7 @@ func (m *mutator) project(items []memo.Item) {
 // defaultOf is the expression that a column gets if a statement gives it no value.
 func (m *mutator) defaultOf(c *catalog.Column) scalar.Expr {
 	if c.Default == "" {
-		return memo.Null(c.Type)
+		return m.b.typeDefault(c)
 	}
 	if x := m.home(c); x != nil {
 		return x
@@ -339,5 +339,5 @@ func (b *Builder) assign(x scalar.Expr, c *catalog.Column, pos int) scalar.Expr 
 		b.err = sqlstate.New(sqlstate.DatatypeMismatch, "column %q is of type %s but expression is of type %s", c.Name, c.Type, from).
 			WithHint("You will need to rewrite or cast the expression.").At(pos)
 	}
-	return b.f.Expr(y)
+	return b.f.Expr(b.checkDomains(y, c.Type))
 }

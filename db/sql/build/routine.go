@@ -234,12 +234,12 @@ func (b *Builder) bindArguments(site *callSite, c *candidate, pos int) *routineC
 			for _, item := range given[i] {
 				array.Items = append(array.Items, b.coerce(item, t.Elem, types.Assignment, pos))
 			}
-			call.args = append(call.args, array)
+			call.args = append(call.args, b.checkDomains(array, t))
 		default:
 			if t.IsRecord() && given[i][0].Type().Family == types.TupleFamily {
 				t = given[i][0].Type()
 			}
-			call.args = append(call.args, b.coerce(given[i][0], t, types.Assignment, pos))
+			call.args = append(call.args, b.checkDomains(b.coerce(given[i][0], t, types.Assignment, pos), t))
 		}
 		call.Params = append(call.Params, t)
 	}
@@ -299,10 +299,7 @@ func (b *Builder) routineOverload(r *plan.Routine) *scalar.Overload {
 			}
 			return values[0], nil
 		}}
-	if b.overloads == nil {
-		b.overloads = map[catalog.ID][]*scalar.Overload{}
-	}
-	b.overloads[r.Desc.ID] = append(b.overloads[r.Desc.ID], o)
+	b.rememberOverload(r.Desc.ID, o)
 	return o
 }
 

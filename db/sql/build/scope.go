@@ -166,7 +166,13 @@ func (b *Builder) wholeRow(s *scope, e *tree.ColumnRef) scalar.Expr {
 // outer join found no match. Without a witness, a row of NULLs is taken for such a row.
 func (b *Builder) rowOf(cols []column) scalar.Expr {
 	row := b.tupleOf(cols)
-	if b.cockroach() || len(cols) == 0 || !cols[0].padded {
+	if b.cockroach() || len(cols) == 0 {
+		return row
+	}
+	if t := b.rowTypeOf(cols); t != nil {
+		row = b.implicit(row, t, 0)
+	}
+	if !cols[0].padded {
 		return row
 	}
 	missing := &scalar.IsNull{X: row}

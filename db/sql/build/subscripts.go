@@ -11,6 +11,9 @@ import (
 
 // assignPart returns the value of a column after the assignment a[...] = x. old is its value before.
 func (b *Builder) assignPart(p *place, old scalar.Expr, a *tree.Assignment) scalar.Expr {
+	if a.Fields != nil {
+		return b.assignField(p, old, a)
+	}
 	t := old.Type()
 	if _, ok := a.X.(*tree.DefaultLit); ok {
 		b.failf(a.X.Position(), sqlstate.FeatureNotSupported, "cannot set an array element to DEFAULT")

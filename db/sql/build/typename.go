@@ -17,6 +17,9 @@ func ResolveType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 	if err != nil {
 		return nil, sqlstate.As(err).At(n.Position())
 	}
+	if n.Dims > 0 && t.DomainID != 0 && t.Family == types.ArrayFamily {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "an array of a domain over an array is not supported").At(n.Position())
+	}
 	for range n.Dims {
 		if t.Family != types.ArrayFamily { // several dimensions are one type, as in PostgreSQL
 			t = types.ArrayOf(t)
@@ -49,11 +52,7 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "type %q does not exist", strings.Join(n.Name, "."))
 	}
 	if id, err := strconv.ParseUint(name, 10, 64); err == nil && schema == typesByID {
-		e, err := cat.TypeByID(catalog.ID(id))
-		if err != nil {
-			return nil, err
-		}
-		return EnumType(e), nil
+		return catalog.TypeWithID(cat, catalog.ID(id))
 	}
 	e, err := cat.Type(schema, name)
 	if err != nil && (schema == "" || schema == "pg_catalog") && types.IsUnsupported(name) {
@@ -65,7 +64,10 @@ func namedType(cat catalog.Reader, n *tree.TypeName) (*types.Type, error) {
 		}
 		return nil, err
 	}
-	return EnumType(e), nil
+	if len(n.Mods) > 0 {
+		return nil, sqlstate.New(sqlstate.SyntaxError, "type modifier is not allowed for type %q", name)
+	}
+	return e.Type(), nil
 }
 
 // dialectReader is a catalog.Reader that knows the dialect of its session.
@@ -78,18 +80,17 @@ type extensionReader interface {
 	HasExtension(schema, name string) bool
 }
 
-// typesByID is the schema in which an enum has its ID as its name.
+// typesByID is the schema in which a user-defined type has its ID as its name.
 const typesByID = "crdb_internal"
 
-// EnumReference returns a name for an enum, or an array of one, that depends neither on the search
-// path nor on the session's database. For other types it returns nil.
-func EnumReference(t *types.Type) *tree.TypeName {
-	enum := cmp.Or(t.Elem, t)
-	if enum.Family != types.EnumFamily {
+// TypeReference returns a name for a user-defined type, or an array of one, that depends neither on the
+// search path nor on the session's database. For other types it returns nil.
+func TypeReference(t *types.Type) *tree.TypeName {
+	if t.UserID() == 0 {
 		return nil
 	}
-	n := &tree.TypeName{Name: []string{typesByID, strconv.FormatUint(enum.TypeID, 10)}}
-	if enum != t {
+	n := &tree.TypeName{Name: []string{typesByID, strconv.FormatUint(t.UserID(), 10)}}
+	if t.IsUserArray() {
 		n.Dims = 1
 	}
 	return n
@@ -159,27 +160,35 @@ func withMods(t *types.Type, n *tree.TypeName) (*types.Type, error) {
 func (b *Builder) typeName(n *tree.TypeName) *types.Type {
 	for _, enum := range b.ownEnums {
 		if len(n.Name) == 1 && n.Name[0] == enum.Name && types.Named(enum.Name) == nil {
-			n = &tree.TypeName{Pos: n.Pos, Name: EnumReference(enum).Name, Dims: n.Dims}
+			n = &tree.TypeName{Pos: n.Pos, Name: TypeReference(enum.WithoutDomain()).Name, Dims: n.Dims}
 		}
 	}
 	cat := b.cat
 	if b.ownCIText && n.Name[len(n.Name)-1] == "citext" {
 		cat = nil // resolves it without the search path
 	}
+	if in, ok := cat.(databaseReader); ok && len(n.Name) == 2 && b.lastTable != nil && (b.internal || b.inStored || len(b.views) > 0) {
+		if u := in.TypeIn(cat.FullName(b.lastTable).Catalog, n.Name[0], n.Name[1]); u != nil {
+			n = &tree.TypeName{Pos: n.Pos, Name: TypeReference(u.Type()).Name, Dims: n.Dims}
+		}
+	}
 	t, err := ResolveType(cat, n)
 	if err != nil {
 		b.fail(err)
 		return types.UnknownType
 	}
-	if t.Family == types.EnumFamily {
-		if e, err := b.cat.TypeByID(catalog.ID(t.TypeID)); err == nil {
-			b.use(&e.Header)
-		}
-	}
-	if id := cmp.Or(t.Elem, t).CompositeID(); id != 0 {
-		if table, err := b.cat.TableByID(catalog.ID(id)); err == nil {
+	if id := catalog.ID(t.UserID()); id != 0 {
+		if u, err := b.cat.TypeByID(id); err == nil {
+			b.use(&u.Header)
+		} else if table, err := b.cat.TableByID(id); err == nil {
 			b.use(&table.Header)
 		}
 	}
 	return t
+}
+
+// databaseReader is a catalog.Reader that can find a type in another database than the session's. An
+// expression in a descriptor names the types of its own database.
+type databaseReader interface {
+	TypeIn(database, schema, name string) *catalog.UserType
 }

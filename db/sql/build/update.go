@@ -134,7 +134,7 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 	p := &place{s: s, clause: "UPDATE"}
 	for i, a := range list {
 		switch {
-		case a.Subscripts == nil:
+		case !assignsPartOf(a, a.Columns[0]):
 			m.assignment(p, a, assign)
 		case !slices.ContainsFunc(list[:i], func(o *tree.Assignment) bool { return assignsPartOf(o, a.Columns[0]) }):
 			m.assignParts(p, list[i:], assign)
@@ -153,10 +153,10 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 }
 
 func assignsPartOf(a *tree.Assignment, column string) bool {
-	return a.Subscripts != nil && a.Columns[0] == column
+	return (a.Subscripts != nil || a.Fields != nil) && a.Columns[0] == column
 }
 
-// assignParts applies, in order, the assignments with subscripts to the column of list[0].
+// assignParts applies, in order, the assignments with subscripts or fields to the column of list[0].
 func (m *mutator) assignParts(p *place, list []*tree.Assignment, assign func(string, scalar.Expr, int)) {
 	name, pos := list[0].Columns[0], list[0].Position()
 	c := m.settable(name, pos)
@@ -200,7 +200,8 @@ func (m *mutator) assignment(p *place, a *tree.Assignment, assign func(string, s
 		return b.expr(p, e)
 	}
 	if len(a.Columns) == 1 {
-		if _, ok := a.X.(*tree.Row); !ok {
+		c := m.t.ColumnNamed(a.Columns[0])
+		if _, ok := a.X.(*tree.Row); !ok || c != nil && c.Type.Family == types.TupleFamily {
 			assign(a.Columns[0], value(a.X), a.X.Position())
 			return
 		}

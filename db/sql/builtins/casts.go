@@ -38,7 +38,7 @@ func tupleCast(from, to *types.Type, kind types.CastKind) bool {
 	if len(to.Fields) == 0 {
 		return true
 	}
-	if len(from.Fields) != len(to.Fields) {
+	if len(from.Fields) != len(to.Fields) || from.CompositeID() != 0 && to.CompositeID() != 0 { // two named types never convert
 		return false
 	}
 	for i, f := range from.Fields {

@@ -87,6 +87,7 @@ func NewComparison(op scalar.CompareOp, left, right scalar.Expr) (scalar.Expr, e
 	if c, ok := right.(*scalar.Const); ok && c.Value == nil && containsRawJSON(left.Type()) && (op == scalar.IsDistinctFrom || op == scalar.IsNotDistinctFrom) {
 		return &scalar.Compare{Op: op, Left: left, Right: &scalar.Const{Typ: left.Type()}}, nil // needs no equality
 	}
+	composite := left.Type().CompositeID()+right.Type().CompositeID() != 0
 	l, r, err := ComparisonTypes(op, left.Type(), right.Type())
 	if err != nil {
 		return nil, err
@@ -96,6 +97,9 @@ func NewComparison(op scalar.CompareOp, left, right scalar.Expr) (scalar.Expr, e
 	}
 	if right, err = coerceOperand(right, r); err != nil {
 		return nil, err
+	}
+	if composite && op != scalar.IsDistinctFrom && op != scalar.IsNotDistinctFrom {
+		left, right = asCompositeKey(left), asCompositeKey(right)
 	}
 	return &scalar.Compare{Op: op, Left: left, Right: right}, nil
 }
@@ -270,6 +274,9 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 		return &scalar.Const{Value: d, Typ: t}, nil
 	case *scalar.Tuple:
 		if t.Family == types.TupleFamily && len(t.Fields) == len(e.Items) {
+			if t.CompositeID() != 0 {
+				return coerceFields(e, t, kind)
+			}
 			items, err := CoerceAll(e.Items, t.Fields)
 			return &scalar.Tuple{Items: items, Typ: t}, err
 		}
@@ -309,6 +316,17 @@ func untyped(a *scalar.Array) *scalar.Array {
 		items[i] = &scalar.Const{Value: c.Value, Typ: types.UnknownType}
 	}
 	return &scalar.Array{Items: items, Typ: types.ArrayOf(types.UnknownType)}
+}
+
+func coerceFields(e *scalar.Tuple, t *types.Type, kind types.CastKind) (scalar.Expr, error) {
+	items := make([]scalar.Expr, len(e.Items))
+	for i, it := range e.Items {
+		var err error
+		if items[i], err = Coerce(it, t.Fields[i], kind); err != nil {
+			return nil, err
+		}
+	}
+	return &scalar.Tuple{Items: items, Typ: t}, nil
 }
 
 func coerceItems(e *scalar.Array, t *types.Type, kind types.CastKind) (scalar.Expr, error) {

@@ -51,7 +51,7 @@ func build() *tables {
 		addBytes, addStrftime, addInternal,
 		addStrings, addPatterns, addRegexps, addRegexpSearches, addEncodings, addConversions,
 		addBasicAggregates, addStatistics, addCollecting, addWindows, addSets,
-		addExtensions, addRandomExtensions, addCiphers, addAdvisoryLocks,
+		addExtensions, addRandomExtensions, addCiphers, addAdvisoryLocks, addNormalize,
 		addPostgresOverloads,
 	} {
 		part(b)

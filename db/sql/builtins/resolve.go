@@ -101,7 +101,7 @@ func bare(t *types.Type) *types.Type {
 	if b := types.ByOID(t.OID); b != nil && t.Family != types.TupleFamily {
 		return b
 	}
-	return t
+	return t.WithoutDomain()
 }
 
 func functionError(err error, name string, args []*types.Type) error {
@@ -298,7 +298,7 @@ func concrete(params, args []*types.Type) []*types.Type {
 			}
 		default:
 			out[i] = p
-			if !polymorphic(p) && sameType(p, args[i]) {
+			if sameType(p, args[i]) || p.IsRecord() && args[i].Family == types.TupleFamily {
 				out[i] = args[i]
 			}
 		}

@@ -217,10 +217,11 @@ func addCatalog(b *tables) {
 		"to_regclass(text) regclass", "to_regtype(text) regtype", "to_regproc(text) regproc", "to_regprocedure(text) regprocedure", "to_regnamespace(text) regnamespace", "to_regrole(text) regrole",
 		"pg_get_ruledef(oid) text", "pg_get_ruledef(oid, bool) text", "pg_get_triggerdef(oid) text", "pg_get_triggerdef(oid, bool) text", "pg_trigger_depth() int",
 		"pg_relation_is_publishable(regclass) bool", "pg_partition_ancestors(regclass) regclass", "pg_size_pretty(int) text",
-		"acldefault(text, oid) text[]", "shown_table(oid) oid", "is_admin() bool", "pg_has_role(any, text) bool", "pg_has_role(any, any, text) bool", "cluster_logical_timestamp() decimal", "txid_current() int", "pg_column_size(any) int",
+		"acldefault(text, oid) text[]", "shown_table(oid) oid", "is_admin() bool", "pg_has_role(any, text) bool", "pg_has_role(any, any, text) bool", "cluster_logical_timestamp() decimal", "pg_column_size(any) int",
 	} {
 		b.register(scalar.Stable, []def{{sig, fromCatalog(parseSignature(sig).name)}})
 	}
+	b.register(scalar.Volatile, []def{{"txid_current() int", fromCatalog("txid_current")}, {"txid_status(int) text", fromCatalog("txid_status")}})
 	for _, what := range []string{"table", "any_column", "database", "schema", "sequence", "type", "function", "foreign_data_wrapper", "language", "server", "tablespace"} {
 		name := "has_" + what + "_privilege"
 		b.register(scalar.Stable, []def{{name + "(any, text) bool", fromCatalog(name)}, {name + "(any, any, text) bool", fromCatalog(name)}})

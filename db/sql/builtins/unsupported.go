@@ -25,7 +25,7 @@ var missingFunctions = strings.Fields(`
 	jsonb_to_tsvector like line lo_close lo_creat lo_create
 	lo_export lo_from_bytea lo_get lo_import lo_lseek lo_lseek64 lo_open lo_put lo_tell lo_tell64
 	lo_truncate lo_truncate64 lo_unlink loread lower_inc lower_inf lowrite lseg macaddr macaddr8
-	macaddr8_set7bit makeaclitem money multirange mxid_age nameconcatoid network normalize notlike
+	macaddr8_set7bit makeaclitem money multirange mxid_age nameconcatoid network notlike
 	npoints numeric_div_trunc numeric_exp numeric_inc numeric_ln numeric_log numeric_sqrt
 	nummultirange numnode numrange oidvectortypes parse_ident path pclose
 	pg_available_extension_versions
@@ -82,7 +82,7 @@ var missingFunctions = strings.Fields(`
 	ts_delete ts_filter ts_headline ts_lexize ts_parse ts_rank ts_rank_cd ts_rewrite ts_stat
 	ts_token_type tsmultirange tsquery_phrase tsrange tstzmultirange tstzrange tsvector_to_array
 	txid_current_if_assigned txid_current_snapshot txid_snapshot_xip txid_snapshot_xmax
-	txid_snapshot_xmin txid_status txid_visible_in_snapshot upper_inc upper_inf websearch_to_tsquery
+	txid_snapshot_xmin txid_visible_in_snapshot upper_inc upper_inf websearch_to_tsquery
 	width xid xml xml_is_well_formed xml_is_well_formed_content xml_is_well_formed_document xmlagg
 	xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists`)
 

@@ -210,5 +210,5 @@ func (x *txn) rollbackTo(t env.Task, i int) error {
 	default:
 		x.cat.Reset(x.catStart)
 	}
-	return nil
+	return x.writeTxid(t) // the rollback may have undone that write
 }

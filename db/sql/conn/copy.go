@@ -157,7 +157,7 @@ func (c *Conn) copyFrom(t env.Task, s *tree.Copy, f *copydata.Format, client Cop
 	for i, x := range cols {
 		names[i], wire[i] = x.Name, copyType(x.Type)
 		element := wire[i]
-		if element.Family == types.ArrayFamily { // an array of arrays would be flattened
+		if needsWrapping(element) {
 			element = types.TupleOf([]*types.Type{element}, nil)
 		}
 		insert.Declared = append(insert.Declared, types.ArrayOf(element))
@@ -227,7 +227,7 @@ func (c *Conn) readCopyBatch(r *copydata.Reader, insert *portal.Statement, wire 
 			return args, n, err
 		}
 		for i, d := range row {
-			if d != nil && wire[i].Family == types.ArrayFamily {
+			if d != nil && needsWrapping(wire[i]) {
 				d = types.NewTuple(d)
 			}
 			column := args[i].(*types.Array)
@@ -252,13 +252,19 @@ func withCopyLines(err error, table string, from, to int64) error {
 	return &own
 }
 
+// needsWrapping reports whether a column's values are passed in rows of one field. An array of arrays
+// would be flattened, and unnest would expand a composite type.
+func needsWrapping(t *types.Type) bool {
+	return t.Family == types.ArrayFamily || t.Family == types.TupleFamily
+}
+
 // copyType returns the type with which a column's values are parsed. Length and precision are enforced
 // by the INSERT.
 func copyType(column *types.Type) *types.Type {
 	switch column.Family {
 	case types.ArrayFamily:
 		return types.ArrayOf(copyType(column.Elem))
-	case types.EnumFamily, types.BitFamily: // BIT without its length would have one bit
+	case types.EnumFamily, types.TupleFamily, types.BitFamily: // BIT without its length would have one bit
 		return column
 	}
 	return types.ByOID(column.OID)
@@ -275,7 +281,7 @@ func copyInsert(table tree.TableName, cols []*catalog.Column) *tree.Insert {
 		from.Funcs = append(from.Funcs, &tree.Func{Name: []string{"unnest"}, Args: []tree.Expr{&tree.Param{N: i + 1}}})
 		from.Alias.Columns = append(from.Alias.Columns, name)
 		var value tree.Expr = &tree.ColumnRef{Parts: []string{name}}
-		if x.Type.Family == types.ArrayFamily {
+		if needsWrapping(x.Type) {
 			value = &tree.Field{X: value, Index: 1}
 		}
 		core.Items = append(core.Items, tree.SelectItem{X: value})

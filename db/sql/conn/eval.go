@@ -63,6 +63,10 @@ func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum,
 		return e.c.advisoryFunction(e.exec.Task, function, args)
 	case function == "pg_blocking_pids":
 		return e.c.blockingPIDs(e.exec.Task, args[0].(types.Int))
+	case function == "txid_current":
+		return e.c.currentTxid(e.exec.Task)
+	case function == "txid_status":
+		return e.c.txidStatus(e.exec.Task, int64(args[0].(types.Int)))
 	case function == "pg_backend_pid":
 		return types.Int(e.c.ProcessID()), nil
 	}

@@ -52,9 +52,10 @@ type Server struct {
 	locks    *advisory.Manager
 	rand     *rand.Rand // see random
 
-	conns     []*Conn // open connections, oldest first
-	opened    uint64  // number of connections so far
-	lastRowID int64
+	conns        []*Conn // open connections, oldest first
+	opened       uint64  // number of connections so far
+	lastRowID    int64
+	txidsDeleted int64 // wall time; see deleteOldTxids
 
 	claims           int           // number of claims so far
 	announced        time.Duration // time of the last announcement by the monotonic clock, or 0

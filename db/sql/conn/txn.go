@@ -20,6 +20,7 @@ type txn struct {
 	tx    *kv.TxnHandle
 	id    kv.TxnID // under which the topology counts the requests of this attempt
 	start int64    // value of now(), in microseconds since 1970
+	txid  int64    // value of txid_current(), or 0 until that is called
 	// steps counts the statements of this attempt that depend on data.
 	steps      int
 	commitSent bool // a commit that writes was sent, so an ambiguous error may hide a success

@@ -24,9 +24,9 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	var items []string
 	for i, x := range list {
 		item := "(" + tree.String(x) + ")"
-		if isEnum(want[i]) { // its name need not be on the search path
-			item += "::TEXT"
-		} else if want[i].Family != types.TupleFamily { // a row type has no name to cast to
+		if n := build.TypeReference(want[i]); n != nil {
+			item += "::" + tree.String(n)
+		} else if want[i].Family != types.TupleFamily { // an anonymous row type has no name to cast to
 			item += "::" + castName(want[i])
 		}
 		items = append(items, item)
@@ -49,12 +49,6 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	_, err = c.execute(t, p, args, func(b *types.Batch) error {
 		for i, v := range b.Cols {
 			out[i] = v.Get(0)
-			if text, ok := out[i].(types.String); ok && isEnum(want[i]) {
-				var err error
-				if out[i], err = types.ParseText(string(text), want[i], c.Format()); err != nil {
-					return err
-				}
-			}
 			if t := want[i]; t.Family == types.TupleFamily && out[i] != nil && len(t.Fields) > 0 && len(v.Type.Fields) != len(t.Fields) {
 				return sqlstate.New(sqlstate.DatatypeMismatch, "parameter $%d must be a row of %d values", i+1, len(t.Fields))
 			}
@@ -63,11 +57,6 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	}, false)
 	c.txn.steps = steps
 	return out, err
-}
-
-// isEnum reports whether t is an enum or an array of one.
-func isEnum(t *types.Type) bool {
-	return t.Family == types.EnumFamily || t.Family == types.ArrayFamily && t.Elem.Family == types.EnumFamily
 }
 
 // isLiteral reports whether SET and AS OF SYSTEM TIME take an expression as its own text.

@@ -33,6 +33,8 @@ func (p *parser) alter(pos tree.Pos) tree.Statement {
 		return p.alterTrigger(pos)
 	case p.accept("type"):
 		return p.alterType(pos)
+	case p.accept("domain"):
+		return p.alterDomain(pos)
 	case p.isRoutineKind():
 		return p.alterRoutine(pos)
 	case p.is("role"), p.is("user"), p.is("group"):
@@ -358,6 +360,8 @@ func (p *parser) alterDatabase(pos tree.Pos) tree.Statement {
 func (p *parser) alterType(pos tree.Pos) tree.Statement {
 	s := &tree.AlterType{Pos: pos, Name: p.tableName()}
 	switch {
+	case p.matches(p.at, []string{"_", "attribute"}):
+		return p.alterComposite(&tree.AlterComposite{Pos: pos, Name: s.Name})
 	case p.accept("add", "value"):
 		s.Action = "ADD VALUE"
 		s.IfNotExists = p.ifNotExists()

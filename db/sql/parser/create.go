@@ -47,6 +47,8 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 		return p.createSchema(pos)
 	case p.accept("type"):
 		return p.createType(pos)
+	case p.accept("domain"):
+		return p.createDomain(pos)
 	case p.is("role"), p.is("user"), p.is("group"):
 		return p.role(pos, false)
 	case p.accept("statistics"):
@@ -58,7 +60,7 @@ func (p *parser) create(pos tree.Pos) tree.Statement {
 }
 
 // creatable are the things that CREATE makes elsewhere; they are refused by name.
-var creatable = set(`function procedure aggregate extension domain rule policy publication subscription foreign server cast
+var creatable = set(`function procedure aggregate extension rule policy publication subscription foreign server cast
 	collation conversion operator language event access tablespace transform text external changefeed schedule`)
 
 func (p *parser) unsupportedCreate(pos tree.Pos) tree.Statement {
@@ -192,8 +194,12 @@ func (p *parser) createSchema(pos tree.Pos) tree.Statement {
 
 func (p *parser) createType(pos tree.Pos) tree.Statement {
 	s := &tree.CreateType{Pos: pos, IfNotExists: p.ifNotExists(), Name: p.tableName()}
+	if p.matches(p.at, []string{"as", "("}) {
+		p.at++
+		return p.createComposite(&tree.CreateComposite{Pos: pos, IfNotExists: s.IfNotExists, Name: s.Name})
+	}
 	if !p.accept("as", "enum") {
-		p.unsupported(p.pos(), "CREATE TYPE other than AS ENUM")
+		p.unsupported(p.pos(), "CREATE TYPE of a range or base type")
 	}
 	p.expectOp("(")
 	s.Labels = []string{}
@@ -260,7 +266,7 @@ var droppable = []struct {
 	{[]string{"materialized", "view"}, "MATERIALIZED VIEW"}, {[]string{"table"}, "TABLE"}, {[]string{"view"}, "VIEW"},
 	{[]string{"sequence"}, "SEQUENCE"}, {[]string{"index"}, "INDEX"}, {[]string{"schema"}, "SCHEMA"}, {[]string{"database"}, "DATABASE"},
 	{[]string{"type"}, "TYPE"}, {[]string{"role"}, "ROLE"}, {[]string{"user"}, "USER"}, {[]string{"group"}, "ROLE"},
-	{[]string{"extension"}, "EXTENSION"},
+	{[]string{"extension"}, "EXTENSION"}, {[]string{"domain"}, "DOMAIN"},
 }
 
 func (p *parser) drop(pos tree.Pos) tree.Statement {
@@ -407,7 +413,7 @@ var roleOptions = set(`login nologin superuser nosuperuser createdb nocreatedb c
 func (p *parser) comment(pos tree.Pos) tree.Statement {
 	p.at++
 	p.expect("on")
-	s := &tree.CommentOn{Pos: pos, Kind: p.oneOf("table", "column", "database", "index", "schema", "constraint", "trigger", "view", "sequence", "extension")}
+	s := &tree.CommentOn{Pos: pos, Kind: p.oneOf("table", "column", "database", "index", "schema", "constraint", "trigger", "view", "sequence", "extension", "type", "domain")}
 	if s.Kind == "" && p.accept("materialized", "view") {
 		s.Kind = "MATERIALIZED VIEW"
 	}

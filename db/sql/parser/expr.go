@@ -402,7 +402,7 @@ func (p *parser) postfix() tree.Expr {
 		case "[":
 			s := p.subscript(x, pos)
 			_, nested := x.(*tree.Subscript)
-			s.Separate, x = nested && x == inner, s
+			s.Separate, x, field = nested && x == inner, s, true
 			p.grow()
 			continue
 		case ".":

@@ -115,8 +115,11 @@ func (p *parser) assignments() []*tree.Assignment {
 				a.Subscripts = append(a.Subscripts, p.subscript(nil, p.pos()))
 				p.grow()
 			}
-			if p.isOp(".") {
-				p.unsupported(p.pos(), "a field of a column as the target of an assignment")
+			for a.Subscripts == nil && p.acceptOp(".") {
+				a.Fields = append(a.Fields, p.label())
+			}
+			if p.isOp(".") || p.isOp("[") {
+				p.unsupported(p.pos(), "both a field and a subscript in the target of an assignment")
 			}
 			p.expectOp("=")
 			a.X = p.expr()

@@ -79,7 +79,7 @@ func (p *parser) privilegeList(s *tree.Grant) {
 }
 
 // otherGrantTargets are the kinds of objects that PostgreSQL has privileges on, and this database lacks.
-var otherGrantTargets = set(`domain language large tablespace parameter`)
+var otherGrantTargets = set(`language large tablespace parameter`)
 
 // grantTarget reads what the privileges are for.
 func (p *parser) grantTarget(s *tree.Grant) {
@@ -100,10 +100,10 @@ func (p *parser) grantTarget(s *tree.Grant) {
 	case p.is("foreign"), p.tok().kind == word && otherGrantTargets[p.tok().text] && p.peek(1).kind != op && !p.matches(p.at+1, []string{"to"}) && !p.matches(p.at+1, []string{"from"}):
 		p.unsupported(p.pos(), "a privilege on a "+upper(p.tok().text))
 	default:
-		for _, k := range []string{"table", "database", "schema", "sequence", "type"} {
-			if p.is(k) && p.peek(1).kind != eof && p.peek(1).text != "," {
+		for _, k := range []string{"table", "database", "schema", "sequence", "type", "domain"} {
+			if p.is(k) && p.peek(1).kind != eof && p.peek(1).text != "," && (k != "domain" || p.peek(1).text != "to" && p.peek(1).text != "from") {
 				p.at++
-				s.On = upper(k)
+				s.On = upper(strings.Replace(k, "domain", "type", 1))
 				break
 			}
 		}

@@ -69,7 +69,6 @@ var unsupportedSyntax = []struct{ statement, phrase, feature string }{
 	{"alter table", "set (", "a column option"},
 	{"alter table", "reset (", "a column option"},
 	{"alter index", "_ set statistics", "ALTER INDEX ... SET STATISTICS"},
-	{"alter type", "_ attribute", "an attribute of a composite type"},
 	{"alter type", "set (", "ALTER TYPE ... SET"},
 	{"alter database", "connection limit", "ALTER DATABASE ... CONNECTION LIMIT"},
 	{"alter database", "allow_connections", "ALTER DATABASE ... ALLOW_CONNECTIONS"},

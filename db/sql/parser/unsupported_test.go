@@ -45,7 +45,6 @@ func TestUnsupportedSyntax(t *testing.T) {
 		{"ALTER TABLE t ALTER a SET (n_distinct = 1)", "column option"},
 		{"ALTER TABLE ALL IN TABLESPACE a SET TABLESPACE b", "TABLESPACE"},
 		{"ALTER INDEX i ALTER COLUMN 2 SET STATISTICS 10", "SET STATISTICS"},
-		{"ALTER TYPE c ADD ATTRIBUTE a INT", "composite type"},
 		{"DROP DATABASE d WITH (FORCE)", "FORCE"},
 		{"GRANT USAGE ON LANGUAGE sql TO u", "LANGUAGE"},
 		{"GRANT SELECT ON t TO u GRANTED BY v", "GRANTED BY"},

@@ -14,9 +14,8 @@ func sameType(a, b *types.Type) bool {
 	return a == b || types.Equal(a, b) && slices.Equal(a.Labels, b.Labels) && slices.EqualFunc(a.Fields, b.Fields, sameType)
 }
 
-// cast converts a value as an assignment does: with an assignment cast if there is one, and else
-// through its text.
-func (f *frame) cast(v value, to *types.Type) types.Datum {
+// convert converts a value with an assignment cast if there is one, and else through its text.
+func (f *frame) convert(v value, to *types.Type) types.Datum {
 	if v.datum == nil || f.err != nil {
 		return nil
 	}

@@ -169,5 +169,7 @@ func (f *frame) initialize(v *variable) {
 		f.values[v.slot].datum = types.String(v.name)
 	} else if v.initial != nil {
 		f.store(v, f.eval(v.initial))
+	} else if v.typ.DomainID != 0 {
+		f.store(v, nullValue())
 	}
 }

@@ -13,6 +13,7 @@ import (
 type Session struct {
 	stack          []*frame
 	unnamedCursors int
+	domainChecks   map[*types.Type]*Statement // see CheckDomains
 }
 
 // value is a datum with its type, which is never nil.

@@ -93,33 +93,22 @@ func (s *Statement) Inner() *Statement {
 }
 
 // KnownParams returns the placeholder types to plan with. Inferred types are kept, as in PostgreSQL,
-// because the client may already have sent values. Enums are resolved again: they may have new labels.
+// because the client may already have sent values. User-defined types are resolved again: they may have changed.
 func (s *Statement) KnownParams(cat catalog.Reader) []*types.Type {
 	if s.Prepared == nil {
 		return s.Declared
 	}
 	known := slices.Clone(s.Prepared.Params)
 	for i, t := range known {
-		switch {
-		case t == nil:
-		case t.Family == types.EnumFamily:
-			known[i] = currentEnum(cat, t)
-		case t.Elem != nil && t.Elem.Family == types.EnumFamily:
-			if known[i] = currentEnum(cat, t.Elem); known[i] != nil {
-				known[i] = types.ArrayOf(known[i])
-			}
+		if t == nil || t.UserID() == 0 {
+			continue
+		}
+		// If the type has been dropped, the placeholder gets the type that its context asks for.
+		if known[i], _ = catalog.TypeWithID(cat, catalog.ID(t.UserID())); known[i] != nil && t.IsUserArray() {
+			known[i] = types.ArrayOf(known[i])
 		}
 	}
 	return known
-}
-
-// currentEnum returns the catalog's version of an enum type, or nil if it has been dropped.
-func currentEnum(cat catalog.Reader, t *types.Type) *types.Type {
-	e, err := cat.TypeByID(catalog.ID(t.TypeID))
-	if err != nil {
-		return nil
-	}
-	return build.EnumType(e)
 }
 
 // Params returns the types of the values that Bind must supply. A placeholder that is neither

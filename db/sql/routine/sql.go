@@ -103,6 +103,9 @@ func (b *sqlBody) run(h plpgsql.Host, r *plan.Routine, args []types.Datum) ([]ty
 		}
 	}
 	values, err := resultValues(h.Format(), r, rows)
+	for i := 0; i < len(values) && err == nil; i++ {
+		err = plpgsql.CheckDomains(h, values[i], r.Result)
+	}
 	if err != nil {
 		return nil, withContext(err, "SQL function %q", r.Desc.Name)
 	}

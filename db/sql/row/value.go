@@ -3,6 +3,7 @@ package row
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 	"unsafe"
 
 	"simulacrum/db/codec"
@@ -78,19 +79,27 @@ func loadedEnums(t *types.Type, d types.Datum) types.Datum {
 }
 
 func mapEnums(t *types.Type, d types.Datum, fn func(*types.Type, types.Enum) types.Enum) types.Datum {
-	a, ok := d.(*types.Array)
-	if !ok || t == nil || t.Elem == nil || t.Elem.Family != types.EnumFamily {
+	if t == nil || t.UserID() == 0 {
 		return d
 	}
-	c := *a
-	c.Items = make([]types.Datum, len(a.Items))
-	for i, it := range a.Items {
-		if e, ok := it.(types.Enum); ok {
-			it = fn(t.Elem, e)
+	switch d := d.(type) {
+	case types.Enum:
+		return fn(t, d)
+	case *types.Array:
+		c := *d
+		c.Items = make([]types.Datum, len(d.Items))
+		for i, it := range d.Items {
+			c.Items[i] = mapEnums(t.Elem, it, fn)
 		}
-		c.Items[i] = it
+		return &c
+	case *types.Tuple:
+		c := &types.Tuple{Items: slices.Clone(d.Items)}
+		for i := range min(len(d.Items), len(t.Fields)) {
+			c.Items[i] = mapEnums(t.Fields[i], d.Items[i], fn)
+		}
+		return c
 	}
-	return &c
+	return d
 }
 
 // labelOrder is the place of the label with the given ID.

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/sqlstate"
@@ -161,6 +160,9 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 		return err
 	}
 	col := &t.Columns[len(t.Columns)-1]
+	if e.job != nil && col.Type.DomainID != 0 {
+		return ErrWhole
+	}
 	if e.job != nil {
 		return e.addColumnLater(t, col)
 	}
@@ -171,6 +173,8 @@ func (e *Editor) alterAddColumn(t *catalog.Table, c *tree.AddColumn) error {
 	case col.Virtual:
 	case col.Computed != "":
 		err = e.rewrite(t, map[catalog.ColumnID]string{col.ID: col.Computed})
+	case col.Type.DomainID != 0: // even NULL has to be checked, if there are rows
+		err = e.rewrite(t, map[catalog.ColumnID]string{col.ID: cmp.Or(col.Default, e.domainDefault(col.Type), "NULL")})
 	case col.Default != "" && e.isVolatileDefault(t, col.Default):
 		err = e.rewrite(t, map[catalog.ColumnID]string{col.ID: col.Default})
 	case col.Default != "":
@@ -210,7 +214,7 @@ func (e *Editor) alterAddConstraint(t *catalog.Table, d *tree.ConstraintDef) err
 }
 
 func (e *Editor) validateNotNull(t *catalog.Table, c *catalog.Column) error {
-	return e.none(fmt.Sprintf("SELECT 1 FROM [%d AS t] WHERE %s IS NULL LIMIT 1", t.ID, tree.Quote(c.Name)), func(string) error {
+	return e.none(fmt.Sprintf("SELECT 1 FROM [%d AS t] WHERE %s IS NOT DISTINCT FROM NULL LIMIT 1", t.ID, tree.Quote(c.Name)), func(string) error {
 		err := sqlstate.New(sqlstate.NotNullViolation, "column %q of relation %q contains null values", c.Name, t.Name)
 		err.Table, err.Column = t.Name, c.Name
 		return err
@@ -323,7 +327,7 @@ func (e *Editor) alterColumn(t *catalog.Table, c *tree.AlterColumn) error {
 		if err := storable(c.Value, "DEFAULT", false); err != nil {
 			return err
 		}
-		if col.Default = tree.String(c.Value); col.Default == "NULL" {
+		if col.Default = tree.String(c.Value); col.Default == "NULL" && col.Type.DomainID == 0 {
 			col.Default = ""
 		}
 		e.useSequences(t, col, c.Value)
@@ -363,7 +367,7 @@ func (e *Editor) alterColumn(t *catalog.Table, c *tree.AlterColumn) error {
 
 // alterType changes a column's type: the rows are written anew, unless every value is stored as it was.
 func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterColumn) error {
-	typ, err := build.ResolveType(e, c.Type)
+	typ, err := e.columnType(col.Name, c.Type)
 	if err != nil {
 		return err
 	}
@@ -393,7 +397,7 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 		return nil
 	}
 	if e.job != nil {
-		if c.Using != nil && col.NotNull || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Deferrable != nil }) {
+		if c.Using != nil && col.NotNull || typ.HasDomain() || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Deferrable != nil }) {
 			return ErrWhole // it may give NULL, or duplicates that no index rejects
 		}
 		in := *col
@@ -417,7 +421,7 @@ func (e *Editor) alterType(t *catalog.Table, col *catalog.Column, c *tree.AlterC
 
 // wider reports that each value of a type is one of the other, and stored in the same way.
 func wider(from, to *types.Type) bool {
-	if from.Family != to.Family {
+	if from.Family != to.Family || to.HasDomain() {
 		return false
 	}
 	switch from.Family {

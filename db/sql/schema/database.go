@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -122,12 +121,12 @@ func (e *Editor) emptySchema(s *catalog.Schema, cascade bool, what string) error
 			return err
 		}
 	}
-	for _, o := range all {
+	for _, o := range slices.Backward(all) { // most types are younger than those that they are made from
 		var err error
 		if o.Routine != nil {
 			err = e.dropRoutine(o.Routine.ID, true)
 		} else if o.Enum != nil {
-			err = cmp.Or(e.dropDependentsOf("type "+o.Enum.Name, e.routinesUsing(o.Enum.ID), true), e.remove(o))
+			err = e.dropType(o.Enum.ID, true)
 		}
 		if err != nil {
 			return err

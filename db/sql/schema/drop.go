@@ -27,7 +27,7 @@ func (e *Editor) drop(s *tree.Drop) error {
 		return e.dropSchemas(s)
 	case "DATABASE":
 		return e.dropDatabase(s)
-	case "TYPE":
+	case "TYPE", "DOMAIN":
 		return e.dropTypes(s)
 	case "ROLE", "USER":
 		return e.dropRoles(s)

@@ -54,7 +54,7 @@ type Editor struct {
 	alone bool // no node has a lease
 	turn  bool // no other transaction changes the schema
 
-	dropping []catalog.ID // routines whose dependents are being dropped
+	dropping []catalog.ID // routines and types whose dependents are being dropped
 
 	published int64
 	swaps     bool // the job's step changes what nodes with older descriptors use
@@ -274,6 +274,9 @@ func (e *Editor) save(o *object) error {
 }
 
 func (e *Editor) saveTable(t *catalog.Table) error {
+	for _, s := range storedTexts(t) {
+		*s.text = e.qualifyTypes(*s.text, false)
+	}
 	if err := e.bindRoutines(t); err != nil {
 		return err
 	}

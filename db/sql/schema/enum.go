@@ -3,27 +3,18 @@ package schema
 import (
 	"math"
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/types"
 )
 
 func (e *Editor) createType(s *tree.CreateType) error {
-	if types.Named(s.Name.Table) != nil && s.Name.Schema == "" {
-		return sqlstate.New(sqlstate.DuplicateObject, "type %q already exists", s.Name.Table)
-	}
-	db, sc, taken, err := e.place(s.Name, s.IfNotExists, "type")
-	if err != nil || taken {
+	d, err := e.newType(s.Name, s.IfNotExists)
+	if err != nil || d == nil {
 		return err
 	}
-	id, err := e.newID()
-	if err != nil {
-		return err
-	}
-	d := &catalog.Enum{Header: catalog.Header{ID: id, Version: 1, Name: s.Name.Table, Owner: e.session.User,
-		Grants: []catalog.Grant{{Role: "public", Privileges: catalog.Usage}}}, Database: db.ID, Schema: sc.ID}
 	for i, l := range s.Labels {
 		if slices.Contains(s.Labels[:i], l) {
 			return sqlstate.New(sqlstate.InvalidObjectDefinition, "enum definition contains duplicate value %q", l)
@@ -44,23 +35,15 @@ func between(low, high uint32) uint32 {
 	return 0
 }
 
-func (e *Editor) alterEnum(s *tree.AlterType) error {
-	old, err := e.Type(s.Name.Schema, s.Name.Table)
+// alterUserType runs the forms of ALTER TYPE that do not concern attributes.
+func (e *Editor) alterUserType(s *tree.AlterType) error {
+	d, err := e.modifyType(s.Name)
 	if err != nil {
 		return err
 	}
-	if err := e.own(&old.Header, "type"); err != nil {
-		return err
+	if strings.HasSuffix(s.Action, "VALUE") && !d.IsEnum() {
+		return sqlstate.New(sqlstate.WrongObjectType, "%s is not an enum", d.Name)
 	}
-	if old.Name == catalog.RegionType {
-		return sqlstate.New(sqlstate.WrongObjectType, "%q is a multi-region enum and cannot be modified using the alter type command", old.Name).
-			WithHint("try adding/removing the region using ALTER DATABASE")
-	}
-	o, err := e.modify(old.ID)
-	if err != nil {
-		return err
-	}
-	d := o.Enum
 	switch s.Action {
 	case "ADD VALUE":
 		err = e.addLabel(d, s)
@@ -74,33 +57,22 @@ func (e *Editor) alterEnum(s *tree.AlterType) error {
 		}
 		d.Labels[i].Label = s.New
 	case "RENAME TO":
-		if e.object(name{d.Database, d.Schema, s.New}) != nil {
-			return sqlstate.New(sqlstate.DuplicateObject, "type %q already exists", s.New)
-		}
-		d.Name = s.New
+		return e.moveType(d, "", s.New)
+	case "SET SCHEMA":
+		return e.moveType(d, s.New, d.Name)
 	case "OWNER TO":
 		err = e.setOwner(&d.Header, s.New)
-	default:
-		return sqlstate.New(sqlstate.FeatureNotSupported, "ALTER TYPE ... %s is not supported yet", s.Action)
 	}
-	if err != nil {
+	if err == nil {
+		err = e.saveType(d)
+	}
+	if err != nil || s.Action != "RENAME VALUE" {
 		return err
 	}
-	if err := e.save(o); err != nil {
+	if err := e.relabel(d.Database, s.Value, s.New); err != nil {
 		return err
 	}
-	for _, t := range e.usersOf(d.ID) { // whose columns have the type as it was
-		if t, err = e.modifyTable(t); err != nil {
-			return err
-		}
-		if err := e.saveTable(t); err != nil {
-			return err
-		}
-	}
-	if s.Action == "RENAME VALUE" {
-		return e.relabel(d.Database, s.Value, s.New)
-	}
-	return nil
+	return e.checkUsersCompile(d)
 }
 
 func labelAt(d *catalog.Enum, label string) int {
@@ -136,45 +108,5 @@ func (e *Editor) addLabel(d *catalog.Enum, s *tree.AlterType) error {
 		return sqlstate.New(sqlstate.ProgramLimitExceeded, "there is no room for another label at this place of enum %q", d.Name)
 	}
 	d.Labels = slices.Insert(d.Labels, at, catalog.EnumLabel{ID: id, Label: s.Value, State: catalog.Public})
-	return nil
-}
-
-// usersOf are the tables with columns of an enum, or of arrays of it.
-func (e *Editor) usersOf(id catalog.ID) []*catalog.Table {
-	of := func(t *types.Type) bool {
-		return t != nil && (t.Family == types.EnumFamily && t.TypeID == uint64(id) || t.Elem != nil && t.Elem.TypeID == uint64(id))
-	}
-	var all []*catalog.Table
-	for _, o := range e.snap.sorted(func(o *object) bool {
-		return o.Table != nil && slices.ContainsFunc(o.Table.Columns, func(c catalog.Column) bool { return of(c.Type) })
-	}) {
-		all = append(all, o.Table)
-	}
-	return all
-}
-
-func (e *Editor) dropTypes(s *tree.Drop) error {
-	for _, n := range s.Names {
-		d, err := e.Type(n.Schema, n.Table)
-		if err != nil {
-			if s.IfExists {
-				e.run.Notice("type %q does not exist, skipping", n.Table)
-				continue
-			}
-			return err
-		}
-		if err := e.own(&d.Header, "type"); err != nil {
-			return err
-		}
-		if users := e.usersOf(d.ID); len(users) > 0 {
-			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop type %q because other objects ([%s]) still depend on it", d.Name, users[0].Name)
-		}
-		if err := e.dropDependentsOf("type "+d.Name, e.routinesUsing(d.ID), s.Behavior == "CASCADE"); err != nil {
-			return err
-		}
-		if err := e.remove(e.snap.objects[d.ID]); err != nil {
-			return err
-		}
-	}
 	return nil
 }

@@ -22,7 +22,7 @@ func storedTexts(t *catalog.Table) []storedText {
 	var all []storedText
 	for i := range t.Columns {
 		if c := &t.Columns[i]; c.Default+c.Computed+c.OnUpdate != "" {
-			after := ") AS " + c.Type.SQL() + ")" + from
+			after := ") AS " + typeText(c.Type) + ")" + from
 			all = append(all, storedText{&c.Default, "SELECT CAST((", after}, storedText{&c.Computed, "SELECT CAST((", after}, storedText{&c.OnUpdate, "SELECT CAST((", after})
 		}
 	}

@@ -125,8 +125,16 @@ func (e *Editor) moveRoutine(r *catalog.Routine, schema, name string) error {
 	})
 }
 
-// followSchemaRename makes the stored calls of a schema's routines use its new name.
+// followSchemaRename makes the stored names of a schema's types and routines use its new name.
 func (e *Editor) followSchemaRename(s *catalog.Schema, to string) error {
+	for _, u := range e.Types(s.Database) {
+		if u.Schema != s.ID {
+			continue
+		}
+		if err := e.followTypeRename(u, to, u.Name); err != nil {
+			return err
+		}
+	}
 	var users []catalog.ID
 	for _, r := range e.Routines(s.Database) {
 		if r.Schema == s.ID {

@@ -65,7 +65,7 @@ func (c *Catalog) qualifyRoutines(text string) string {
 
 // qualifyBody adds schemas to the names of the tables and functions in a standard body.
 func (c *Catalog) qualifyBody(text string, db catalog.ID) (string, error) {
-	body, err := parser.ParseStandardBody(c.qualifyRoutines(text))
+	body, err := parser.ParseStandardBody(c.qualifyTypes(c.qualifyRoutines(text), true))
 	if err != nil {
 		return "", err
 	}
@@ -257,7 +257,7 @@ func routineTexts(r *catalog.Routine) (all []*string) {
 	return all
 }
 
-// callersOf returns the IDs of the tables, views and routines whose stored texts may call a routine.
+// callersOf returns the IDs of the tables, views, routines and domains whose stored texts may call a routine.
 func (e *Editor) callersOf(r *catalog.Routine) (ids []catalog.ID) {
 	for _, t := range e.Tables(r.Database) {
 		if len(e.usesOf(t, r)) > 0 || t.View != nil && slices.Contains(t.View.DependsOn, r.ID) {
@@ -269,25 +269,22 @@ func (e *Editor) callersOf(r *catalog.Routine) (ids []catalog.ID) {
 			ids = append(ids, other.ID)
 		}
 	}
+	for _, u := range e.Types(r.Database) {
+		if slices.ContainsFunc(domainTexts(u), func(text *string) bool { return e.domainCalls(*text, r) }) {
+			ids = append(ids, u.ID)
+		}
+	}
 	return ids
 }
 
-// renameCalls applies RewriteCalls to the stored texts of tables, views and routines.
+// renameCalls applies RewriteCalls to the stored texts of descriptors.
 func (e *Editor) renameCalls(ids []catalog.ID, rename func([]string) []string) error {
 	for _, id := range ids {
 		o, err := e.modify(id)
 		if err != nil {
 			return err
 		}
-		var texts []*string
-		if o.Routine != nil {
-			texts = routineTexts(o.Routine)
-		} else {
-			for _, s := range storedTexts(o.Table) {
-				texts = append(texts, s.text)
-			}
-		}
-		for _, text := range texts {
+		for _, text := range textsOf(o) {
 			*text = RewriteCalls(*text, rename)
 		}
 		if err := e.save(o); err != nil {

@@ -231,29 +231,37 @@ func (e *Editor) paramDefault(r *catalog.Routine, p catalog.Param, x tree.Expr) 
 	if err := storable(x, "DEFAULT", false); err != nil {
 		return "", err
 	}
-	describe := func(x tree.Expr) (*types.Type, error) {
-		_, cols, uses, err := e.run.Describe(&tree.Select{Body: &tree.SelectCore{Items: []tree.SelectItem{{X: x}}}})
-		if err != nil {
-			return nil, err
-		}
-		r.DependsOn = union(r.DependsOn, uses)
-		return cols[0], nil
-	}
-	t, err := describe(x)
+	_, uses, err := e.describeExpr(x)
 	if err != nil {
 		return "", err
 	}
+	r.DependsOn = union(r.DependsOn, uses)
+	return e.qualifyTypes(e.qualifyRoutines(tree.String(x)), true), e.checkDefaultType(x, p.Type)
+}
+
+// describeExpr returns the type of an expression and the descriptors that it uses.
+func (e *Editor) describeExpr(x tree.Expr) (*types.Type, []catalog.ID, error) {
+	_, cols, uses, err := e.run.Describe(&tree.Select{Body: &tree.SelectCore{Items: []tree.SelectItem{{X: x}}}})
+	if err != nil {
+		return nil, nil, err
+	}
+	return cols[0], uses, nil
+}
+
+// checkDefaultType fails if the default of a parameter or domain cannot be assigned to its type.
+func (e *Editor) checkDefaultType(x tree.Expr, want *types.Type) error {
 	switch x.(type) {
 	case *tree.StrLit, *tree.NullLit: // of unknown type
-		if p.Type.Family != types.AnyFamily {
-			_, err = describe(&tree.Func{Name: []string{"coalesce"}, Args: []tree.Expr{&tree.Value{Type: p.Type}, x}})
+		if want.Family == types.AnyFamily {
+			return nil
 		}
-	default:
-		if !builtins.CastAllowed(t, p.Type, types.Assignment) {
-			err = sqlstate.New(sqlstate.DatatypeMismatch, "argument of DEFAULT must be type %s, not type %s", p.Type, t).At(x.Position())
-		}
+		x = &tree.Func{Name: []string{"coalesce"}, Args: []tree.Expr{&tree.Value{Type: want}, x}}
 	}
-	return e.qualifyRoutines(tree.String(x)), err
+	t, _, err := e.describeExpr(x)
+	if err == nil && !builtins.CastAllowed(t, want, types.Assignment) {
+		err = sqlstate.New(sqlstate.DatatypeMismatch, "argument of DEFAULT must be type %s, not type %s", want, t).At(x.Position())
+	}
+	return err
 }
 
 func (e *Editor) setResult(r *catalog.Routine, s *tree.CreateRoutine) (err error) {
@@ -303,8 +311,9 @@ func (c *Catalog) signatureType(r *catalog.Routine, n *tree.TypeName) (*types.Ty
 	if err != nil {
 		return nil, err
 	}
-	if elem := cmp.Or(t.Elem, t); elem.TypeID+elem.CompositeID() != 0 {
-		r.DependsOn = union(r.DependsOn, []catalog.ID{catalog.ID(elem.TypeID + elem.CompositeID())})
+	if id := t.UserID(); id != 0 {
+		r.DependsOn = union(r.DependsOn, []catalog.ID{catalog.ID(id)})
+		return t, nil
 	}
 	return builtins.BareType(t), nil // as in PostgreSQL, modifiers are not part of a signature
 }
@@ -331,8 +340,11 @@ func (c *Catalog) VariableType(n *tree.TypeName) (*types.Type, error) {
 	return build.ResolveType(c, n)
 }
 
-// RowType returns the row type of a table or view.
+// RowType returns the row type of a table or view, or a composite type.
 func (c *Catalog) RowType(n tree.TableName) (*types.Type, error) {
+	if u, err := c.Type(n.Schema, n.Table); err == nil && u.Attributes != nil {
+		return u.Type(), nil
+	}
 	t, err := c.Table(n)
 	if err != nil {
 		return nil, err

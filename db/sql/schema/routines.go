@@ -86,7 +86,7 @@ func sameParamTypes(a, b []catalog.Param) bool {
 
 // sameType reports whether two types are the same apart from their modifiers.
 func sameType(a, b *types.Type) bool {
-	return a.OID == b.OID && a.Family == b.Family && (a.Elem == nil || b.Elem != nil && sameType(a.Elem, b.Elem))
+	return a.OID == b.OID && a.Family == b.Family && a.DomainID == b.DomainID && (a.Elem == nil || b.Elem != nil && sameType(a.Elem, b.Elem))
 }
 
 // RoutineByID implements catalog.RoutineReader.
@@ -154,6 +154,7 @@ type dependent struct {
 func (e *Editor) routineDependents(r *catalog.Routine) (all []dependent) {
 	all = append(all, e.triggersUsing(r)...)
 	all = append(all, e.expressionDependents(r)...)
+	all = append(all, e.domainsUsing(r.Database, func(_ *catalog.UserType, text string) bool { return e.domainCalls(text, r) })...)
 	return all
 }
 

@@ -33,8 +33,12 @@ func Tag(s tree.Statement) string {
 		return "REFRESH MATERIALIZED VIEW"
 	case *tree.CreateSequence:
 		return "CREATE SEQUENCE"
-	case *tree.CreateType:
+	case *tree.CreateType, *tree.CreateComposite:
 		return "CREATE TYPE"
+	case *tree.CreateDomain:
+		return "CREATE DOMAIN"
+	case *tree.AlterDomain:
+		return "ALTER DOMAIN"
 	case *tree.CreateExtension:
 		return "CREATE EXTENSION"
 	case *tree.CreateTrigger:
@@ -65,7 +69,7 @@ func Tag(s tree.Statement) string {
 		return "ALTER DATABASE"
 	case *tree.AlterSchema:
 		return "ALTER SCHEMA"
-	case *tree.AlterType:
+	case *tree.AlterType, *tree.AlterComposite:
 		return "ALTER TYPE"
 	case *tree.CommentOn:
 		return "COMMENT ON " + s.Kind
@@ -129,7 +133,15 @@ func (e *Editor) Run(s tree.Statement) error {
 	case *tree.AlterSchema:
 		return e.alterSchema(s)
 	case *tree.AlterType:
-		return e.alterEnum(s)
+		return e.alterUserType(s)
+	case *tree.CreateComposite:
+		return e.createComposite(s)
+	case *tree.AlterComposite:
+		return e.alterComposite(s)
+	case *tree.CreateDomain:
+		return e.createDomain(s)
+	case *tree.AlterDomain:
+		return e.alterDomain(s)
 	case *tree.CommentOn:
 		return e.comment(s)
 	case *tree.Grant:
@@ -290,6 +302,8 @@ func (e *Editor) comment(s *tree.CommentOn) error {
 	switch s.Kind {
 	case "TRIGGER":
 		return e.commentOnTrigger(s.Name[0], s.Name[1:], text)
+	case "TYPE", "DOMAIN":
+		return e.commentOnType(s, text)
 	case "EXTENSION":
 		return e.commentOnExtension(n.Table, text)
 	case "DATABASE", "SCHEMA":

@@ -316,8 +316,8 @@ func get(t env.Task, tx *kv.TxnHandle, k keys.Key, v any) (found bool, err error
 	return true, json.Unmarshal(got.Bytes, v)
 }
 
-// link gives the columns of new tables the current definitions of their user-defined types. A statement
-// that changes a type also saves the tables that use it.
+// link replaces the user-defined types in the columns of new tables by their current definitions. A
+// statement that changes a type also saves the tables that use it.
 func (s *snapshot) link(ids []catalog.ID) {
 	for _, id := range ids {
 		if o := s.objects[id]; o != nil && o.Table != nil {

@@ -41,7 +41,8 @@ func Alters(s tree.Statement) bool {
 	switch s := s.(type) {
 	case *tree.CreateRoutine:
 		return s.Replace
-	case *tree.CreateDatabase, *tree.CreateSchema, *tree.CreateTable, *tree.CreateView, *tree.CreateSequence, *tree.CreateType, *tree.CreateRole:
+	case *tree.CreateDatabase, *tree.CreateSchema, *tree.CreateTable, *tree.CreateView, *tree.CreateSequence, *tree.CreateType, *tree.CreateComposite, *tree.CreateDomain,
+		*tree.CreateRole:
 		return false
 	}
 	return true

@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -165,11 +164,11 @@ func (e *Editor) addColumn(t *catalog.Table, d *tree.ColumnDef) error {
 	if d.Type.Sized && d.Type.Dims == 0 && e.session.NarrowInt {
 		c.Type = types.Int4Type
 	}
-	if cmp.Or(c.Type.Elem, c.Type).CompositeID() != 0 {
-		return sqlstate.New(sqlstate.FeatureNotSupported, "a column of composite type %s is not supported", c.Type)
+	if err := e.checkColumnType(d.Name, c.Type); err != nil {
+		return err
 	}
-	if c.Type.Family == types.VoidFamily || c.Type.Family == types.AnyFamily || c.Type.Family == types.TupleFamily {
-		return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", d.Name, c.Type)
+	if c.Virtual && c.Type.HasDomain() { // no write would check it
+		return sqlstate.New(sqlstate.FeatureNotSupported, "a virtual computed column of a domain is not supported")
 	}
 	if err := e.expressions(t, &c, d); err != nil {
 		return err
@@ -224,7 +223,7 @@ func (e *Editor) expressions(t *catalog.Table, c *catalog.Column, d *tree.Column
 		if err := storable(d.Default, "DEFAULT", false); err != nil {
 			return err
 		}
-		if c.Default = tree.String(d.Default); c.Default == "NULL" {
+		if c.Default = tree.String(d.Default); c.Default == "NULL" && c.Type.DomainID == 0 { // otherwise it overrides the default of the domain
 			c.Default = ""
 		}
 	}
@@ -402,8 +401,8 @@ func (e *Editor) createAs(t *catalog.Table, s *tree.CreateTable) error {
 		if typ.Family == types.UnknownFamily {
 			typ = types.StringType
 		}
-		if typ.Family == types.TupleFamily || typ.Family == types.VoidFamily {
-			return sqlstate.New(sqlstate.InvalidTableDefinition, "column %q has pseudo-type %s", n, typ)
+		if err := e.checkColumnType(n, typ); err != nil {
+			return err
 		}
 		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: n, Type: typ, State: catalog.Public})
 		t.NextColumn++

@@ -59,7 +59,7 @@ func (p *printer) definition(n Node) bool {
 	case *CommentOn:
 		p.comment(s)
 	default:
-		return false
+		return p.userType(s)
 	}
 	return true
 }

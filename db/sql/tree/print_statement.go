@@ -84,6 +84,9 @@ func (p *printer) assignments(list []*Assignment) {
 			for _, s := range a.Subscripts {
 				p.brackets(s)
 			}
+			for _, f := range a.Fields {
+				p.put(".", name(f))
+			}
 			p.put(" = ", a.X)
 			return
 		}

@@ -33,6 +33,8 @@ type (
 		X       Expr // for several columns: a *Row or *Subquery
 		// Subscripts select the part of a single column that is assigned, as in a[1][2] = x. Their X is nil.
 		Subscripts []*Subscript
+		// Fields select the field that is assigned, as in a.b.c = x. They are not combined with Subscripts.
+		Fields []string
 	}
 	// Update is UPDATE ... SET ... [FROM ...].
 	Update struct {

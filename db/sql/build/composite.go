@@ -1,0 +1,76 @@
+package build
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/memo"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// assignField returns the value of a column after the assignment c.f = x. old is its value before.
+func (b *Builder) assignField(p *place, old scalar.Expr, a *tree.Assignment) scalar.Expr {
+	if _, ok := a.X.(*tree.DefaultLit); ok {
+		b.failf(a.X.Position(), sqlstate.FeatureNotSupported, "cannot set a subfield to DEFAULT")
+		return old
+	}
+	t := old.Type()
+	var path []int
+	for _, name := range a.Fields {
+		i := slices.Index(t.Labels, name)
+		switch {
+		case t.Family != types.TupleFamily:
+			b.failf(a.Position(), sqlstate.DatatypeMismatch, "cannot assign to field %q of column %q because its type %s is not a composite type", name, a.Columns[0], t)
+			return old
+		case i < 0:
+			b.failf(a.Position(), sqlstate.UndefinedColumn, "cannot assign to field %q of column %q because there is no such column in data type %s", name, a.Columns[0], t)
+			return old
+		}
+		t, path = t.Fields[i], append(path, i)
+	}
+	x := b.coerce(b.expr(p, a.X), t, types.Assignment, a.X.Position())
+	return &scalar.Call{Overload: builtins.AssignField(old.Type(), path), Args: []scalar.Expr{old, x}, Typ: old.Type()}
+}
+
+// expandComposites replaces each column of a composite type by its fields, as for unnest in FROM.
+// expand reports for each column whether that applies to it.
+func (b *Builder) expandComposites(q *query, expand func(column) bool) *query {
+	out := &query{rel: q.rel}
+	var items []memo.Item
+	for _, c := range q.cols {
+		if !expand(c) {
+			out.cols = append(out.cols, c)
+			continue
+		}
+		row := b.m.Var(c.id)
+		for i, name := range row.Typ.Labels {
+			id := b.m.NewCol(name, row.Typ.Fields[i])
+			out.cols, items = append(out.cols, column{id: id, name: name}), append(items, memo.Item{Col: id, X: b.fieldAt(row, i, 0)})
+		}
+	}
+	if items != nil {
+		out.rel = b.f.Project(q.rel, q.rel.Props().Out, items)
+	}
+	return out
+}
+
+// rowTypeOf returns the row type of the table that has exactly these columns, or nil.
+func (b *Builder) rowTypeOf(cols []column) *types.Type {
+	table := b.m.Col(cols[0].id).Table
+	if table == nil || table.Kind != catalog.TableKind {
+		return nil
+	}
+	t := table.RowType()
+	same := slices.EqualFunc(cols, t.Labels, func(c column, name string) bool {
+		source := b.m.Col(c.id)
+		return c.name == name && source.Table == table && table.Column(source.Column).Name == name
+	})
+	if !same {
+		return nil
+	}
+	return t
+}

@@ -1,0 +1,60 @@
+package builtins
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
+)
+
+// compositeKey wraps a row in an array, and keeps NULL. Values of a composite type compare as array
+// elements do: a NULL field equals another one, whereas it makes a comparison of row constructors NULL.
+var compositeKey = &scalar.Overload{Name: "composite_key", Params: []*types.Type{types.AnyElementType}, Volatility: scalar.Immutable,
+	Returns: func(params []*types.Type) *types.Type { return types.ArrayOf(params[0]) },
+	Eval: func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		return types.NewArray(types.RecordType, slices.Clone(a)), nil
+	}}
+
+func asCompositeKey(row scalar.Expr) scalar.Expr {
+	return &scalar.Call{Overload: compositeKey, Args: []scalar.Expr{row}, Typ: types.ArrayOf(row.Type())}
+}
+
+// CompositeComparison undoes what NewComparison has done for values of a composite type: it returns the
+// comparison as a call with the two rows as its arguments. It returns other expressions unchanged.
+func CompositeComparison(e scalar.Expr) scalar.Expr {
+	c, ok := e.(*scalar.Compare)
+	if !ok {
+		return e
+	}
+	left, _ := c.Left.(*scalar.Call)
+	right, _ := c.Right.(*scalar.Call)
+	if left == nil || right == nil || left.Overload != compositeKey {
+		return e
+	}
+	o := &scalar.Overload{Name: "composite" + c.Op.String(), Params: []*types.Type{types.AnyType, types.AnyType}, Volatility: scalar.Immutable,
+		Returns: func([]*types.Type) *types.Type { return types.BoolType },
+		Eval: func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return scalar.CompareDatums(c.Op, types.NewArray(types.RecordType, a[:1]), types.NewArray(types.RecordType, a[1:])), nil
+		}}
+	return &scalar.Call{Overload: o, Args: []scalar.Expr{left.Args[0], right.Args[0]}, Typ: types.BoolType}
+}
+
+// AssignField returns the function that implements UPDATE ... SET c.f = x for a column of type t. path
+// has the position of the field at each level. The arguments are the old value and x.
+func AssignField(t *types.Type, path []int) *scalar.Overload {
+	return assignment("assign_field", t, func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		return replaceField(t, a[0], path, a[1]), nil
+	})
+}
+
+func replaceField(t *types.Type, old types.Datum, path []int, x types.Datum) types.Datum {
+	if len(path) == 0 {
+		return x
+	}
+	items := make([]types.Datum, len(t.Fields))
+	if row, ok := old.(*types.Tuple); ok {
+		copy(items, row.Items)
+	}
+	items[path[0]] = replaceField(t.Fields[path[0]], items[path[0]], path[1:], x)
+	return &types.Tuple{Items: items}
+}
