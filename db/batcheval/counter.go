@@ -20,7 +20,7 @@ type Counter struct {
 	Version hlc.Timestamp
 }
 
-// Counters gives an evaluation the leaseholder's counters. Effects.Counter updates them.
+// Counters holds the leaseholder's counters. Effects.Counter updates them.
 type Counters interface {
 	// Lookup returns the counter of a key, or the zero Counter.
 	Lookup(keys.Key) Counter

@@ -21,6 +21,7 @@ func exercises() []exercise {
 		{"syntax", (*trial).syntax}, {"statements", (*trial).statements}, {"copy", (*trial).copyData}, {"formats", (*trial).formats},
 		{"protocol", (*trial).protocol}, {"variables", (*trial).variables}, {"cluster-settings", (*trial).clusterSettings},
 		{"catalogs", (*trial).catalogs}, {"privileges", (*trial).privileges}, {"administration", (*trial).administration},
+		{"extensions", (*trial).extensions}, {"cursors", (*trial).cursors}, {"roles", (*trial).roles},
 		{"session-objects", (*trial).sessionObjects}, {"prepared-lookups", (*trial).preparedLookups},
 	}
 }

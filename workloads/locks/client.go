@@ -47,7 +47,15 @@ func (h *hold) function(prefix, verb string) string {
 	if h.shared {
 		verb += "_shared"
 	}
-	return fmt.Sprintf("%s%s(%d)", prefix, verb, h.lock)
+	return fmt.Sprintf("%s%s(%s)", prefix, verb, lockArguments(h.lock))
+}
+
+// lockArguments returns the key of a lock. Even locks have two keys.
+func lockArguments(lock int) string {
+	if lock%2 == 0 {
+		return fmt.Sprint("-1, ", lock)
+	}
+	return fmt.Sprint(lock)
 }
 
 // client is one incarnation of a client, with its connection.
@@ -102,7 +110,7 @@ func (c *client) turn() (err error) {
 	if err = c.useLocks(); err == nil {
 		return nil
 	}
-	// After an error response the session goes on, so that releases follow commits with unknown outcomes.
+	// After an error response the session continues, so that releases follow commits with unknown outcomes.
 	if codeOf(err) == "" {
 		c.disconnect()
 	} else if _, failed := c.query("ROLLBACK; SELECT pg_advisory_unlock_all()"); failed != nil {
@@ -115,7 +123,22 @@ func (c *client) turn() (err error) {
 	return err
 }
 
+// mixWithRowLock takes an advisory lock and a row lock in either order, which can deadlock. It does
+// not use the counter, because a transaction that has used a table keeps its snapshot.
+func (c *client) mixWithRowLock() error {
+	steps := []string{"UPSERT INTO contended VALUES (1)", "SAVEPOINT s; SELECT pg_advisory_xact_lock(0)"}
+	c.Rand.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+	_, err := c.query("BEGIN; %s; SELECT pg_sleep(0.3)", steps[0])
+	if err == nil {
+		_, err = c.query("%s; SELECT pg_blocking_pids(pid) FROM pg_locks WHERE NOT granted; ROLLBACK TO s; COMMIT", steps[1])
+	}
+	return err
+}
+
 func (c *client) useLocks() error {
+	if c.chance(8) {
+		return c.mixWithRowLock()
+	}
 	forTxn, locks := c.chance(30), c.Rand.Perm(c.w.Keys)
 	if locks = locks[:min(2, len(locks))]; !c.chance(15) { // two locks in any order can deadlock
 		locks = locks[:1]

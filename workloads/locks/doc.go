@@ -7,5 +7,5 @@
 // must not overlap in true time. Each write also takes a value of a sequence.
 //
 // Fault model: any statement may fail with a transient error or lose its connection, and a holder
-// may lose its lock without being told. After the faults every lock must become free.
+// may lose its lock without noticing. After the faults every lock must become free.
 package locks

@@ -21,7 +21,7 @@ func Definition() driver.Definition {
 
 const (
 	database = "defaultdb"
-	schema   = `CREATE SEQUENCE IF NOT EXISTS tickets;
+	schema   = `CREATE SEQUENCE IF NOT EXISTS tickets; CREATE TABLE IF NOT EXISTS contended (k INT8 PRIMARY KEY);
 		CREATE TABLE IF NOT EXISTS guarded (lock INT8, n INT8, hold INT8, ticket INT8 DEFAULT nextval('tickets'), PRIMARY KEY (lock, n, hold))`
 	// historyKey stands for all locks in the history, which has one operation for each turn.
 	historyKey = "advisory-locks"
@@ -75,12 +75,15 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 // Final implements driver.Workload. It takes every lock, which fails if one was never released, and
 // then reads all writes.
 func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
-	sql := fmt.Sprintf(`SET lock_timeout = '%v'; SELECT pg_advisory_xact_lock(k) FROM generate_series(1, %d) AS k;
-		SELECT concat_ws(' ', lock, n, hold, ticket) FROM guarded ORDER BY lock, n, hold`, lockTimeout, w.Keys)
+	sql := fmt.Sprintf("SET lock_timeout = '%v'; SELECT pg_advisory_xact_lock(0)", lockTimeout)
+	for k := range w.Keys {
+		sql += fmt.Sprintf(", pg_advisory_xact_lock(%s)", lockArguments(k+1))
+	}
+	sql += "; SELECT concat_ws(' ', lock, n, hold, ticket) FROM guarded ORDER BY lock, n, hold"
 	for {
 		rows, err := sessions.Exec(sessions.Simulated(t, c), database, sql)
 		if err == nil {
-			rows = rows[min(w.Keys, len(rows)):] // the first are those of the locks
+			rows = rows[min(1, len(rows)):] // the first is that of the locks
 			w.writes, w.verified = make([]write, len(rows)), true
 			for i, row := range rows {
 				if w.writes[i], err = parseWrite(row); err != nil {

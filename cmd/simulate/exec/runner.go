@@ -122,6 +122,9 @@ func (r *suiteRunner) Explain(res *run.Result) string {
 	}
 	if r.failed == nil {
 		fmt.Fprintf(&b, "to run the command under the same faults again, use -seeds %d-%[1]d\n", res.Seed)
+		if r.filter.Match == nil && r.filter.Except == nil {
+			b.WriteString("if the fault hit a fixture that need not survive it, exclude its statements with -skip REGEXP\n")
+		}
 	}
 	b.WriteString("to replay the database's side exactly, without the command:\n")
 	return b.String()

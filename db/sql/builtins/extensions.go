@@ -36,6 +36,7 @@ func addExtensions(b *tables) {
 
 // addRandomExtensions registers the functions of the extensions that need the session.
 func addRandomExtensions(b *tables) {
+	addRandomPGP(b)
 	b.register(scalar.Volatile, []def{
 		{"uuid_generate_v1() uuid", timeBasedUUID}, {"uuid_generate_v1mc() uuid", timeBasedUUID},
 		{"gen_random_bytes(int) bytea", randomBytes},

@@ -74,7 +74,7 @@ func AggregateByIdentity(id Identity) *scalar.Aggregate {
 }
 
 // outside are functions that ask the session, the catalog or the connection, which only the gateway has.
-var outside = []func(*tables){addSystem, addCatalog, addCounters, addRandomExtensions}
+var outside = []func(*tables){addSystem, addCatalog, addCounters, addRandomExtensions, addAdvisoryLocks}
 
 var gatewayOnly = findGatewayOnly()
 

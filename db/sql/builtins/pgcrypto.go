@@ -19,8 +19,9 @@ import (
 // errExternalRoutine is the code of most errors of pgcrypto.
 const errExternalRoutine sqlstate.Code = "39000"
 
-// addCiphers registers the password hashes and the raw encryption of pgcrypto.
+// addCiphers registers the password hashes and the encryption of pgcrypto.
 func addCiphers(b *tables) {
+	addPGP(b)
 	b.register(scalar.Immutable, []def{
 		{"crypt(text, text) text", cryptPassword},
 		{"encrypt(bytea, bytea, text) bytea", rawCipher(true)}, {"encrypt_iv(bytea, bytea, bytea, text) bytea", rawCipher(true)},

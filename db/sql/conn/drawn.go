@@ -52,7 +52,7 @@ func (d *drawnValues) retry(cause error) {
 	}
 }
 
-// returnDrawn gives back the values that a failed attempt has drawn from a sequence, unless another
+// returnDrawn releases the values that a failed attempt has drawn from a sequence, unless another
 // session has drawn later ones. After a schema change the sequence may have restarted, and the same
 // values may belong to another session.
 func (c *Conn) returnDrawn(t env.Task, seq *catalog.Table) {

@@ -1,0 +1,96 @@
+package frontend
+
+import (
+	"fmt"
+)
+
+// cursors compares scrollable cursors with a position in a list, before and after the commit, and
+// changes rows through them.
+func (t *trial) cursors() {
+	c, n := t.root, 3+t.IntN(8)
+	c.exec("SET dialect = " + t.oneOf("postgresql", "cockroachdb"))
+	c.exec(fmt.Sprintf("CREATE TABLE t (k INT %s, v INT); INSERT INTO t SELECT i, 0 FROM generate_series(1, %d) AS i", t.oneOf("PRIMARY KEY", "NOT NULL"), n))
+	c.exec("BEGIN; DECLARE cur " + t.oneOf("SCROLL", "") + " CURSOR WITH HOLD FOR SELECT k FROM t ORDER BY k")
+	c.rows("SELECT name, is_holdable::TEXT FROM pg_cursors", "cur true")
+	m := &cursorModel{rows: n}
+	t.repeat(8, func() { t.fetch(m) })
+	c.exec("UPDATE t SET k = -k; COMMIT") // the cursor does not see it
+	t.repeat(8, func() { t.fetch(m) })
+	c.exec("CLOSE cur; UPDATE t SET k = -k")
+	c.expect("34000", "FETCH cur")
+	t.checkCurrentOf(n)
+}
+
+// cursorModel is a cursor over the numbers from 1 to rows.
+type cursorModel struct {
+	rows     int
+	position int // 0 before the first row, and rows+1 after the last
+}
+
+// moveTo moves the cursor and returns the row there, if there is one.
+func (m *cursorModel) moveTo(position int) []string {
+	if m.position = min(max(position, 0), m.rows+1); m.position < 1 || m.position > m.rows {
+		return nil
+	}
+	return []string{fmt.Sprint(m.position)}
+}
+
+// scan returns up to count rows in the direction of step.
+func (m *cursorModel) scan(step, count int) (rows []string) {
+	for range count {
+		rows = append(rows, m.moveTo(m.position+step)...)
+	}
+	return rows
+}
+
+func (t *trial) fetch(m *cursorModel) {
+	var direction string
+	var want []string
+	switch n := 1 + t.IntN(m.rows+1); t.IntN(8) {
+	case 0:
+		direction, want = fmt.Sprint("ABSOLUTE ", n), m.moveTo(n)
+	case 1:
+		direction, want = fmt.Sprint("ABSOLUTE ", -n), m.moveTo(m.rows+1-n)
+	case 2:
+		n = t.IntN(7) - 3
+		direction, want = fmt.Sprint("RELATIVE ", n), m.moveTo(m.position+n)
+	case 3:
+		direction, want = fmt.Sprint("FORWARD ", n), m.scan(1, n)
+	case 4:
+		direction, want = fmt.Sprint("BACKWARD ", n), m.scan(-1, n)
+	case 5:
+		direction, want = "BACKWARD ALL", m.scan(-1, m.rows+1)
+	case 6:
+		direction, want = "LAST", m.moveTo(m.rows)
+	default:
+		direction, want = "NEXT", m.scan(1, 1)
+	}
+	if t.chance(25) {
+		t.equal("the tag", []string{t.root.exec("MOVE " + direction + " IN cur").tag}, []string{fmt.Sprint("MOVE ", len(want))})
+	} else {
+		t.root.rows("FETCH "+direction+" FROM cur", want...)
+	}
+}
+
+// checkCurrentOf updates, deletes or skips each of the n rows of t.
+func (t *trial) checkCurrentOf(n int) {
+	c := t.root
+	declare := "BEGIN; DECLARE cur CURSOR FOR SELECT v FROM t" + t.oneOf("", " AS x") + " ORDER BY k" + t.oneOf("", " FOR UPDATE")
+	c.expect("24000", t.oneOf(declare, "BEGIN; DECLARE cur CURSOR FOR SELECT count(*) FROM t; MOVE cur")+"; DELETE FROM t WHERE CURRENT OF cur")
+	c.expect("34000", "ROLLBACK; DELETE FROM t WHERE CURRENT OF cur")
+	c.exec(declare)
+	var want []string
+	for k := 1; k <= n; k++ {
+		switch c.rows("FETCH cur", "0"); t.IntN(3) {
+		case 0:
+			c.rows("DELETE FROM t WHERE CURRENT OF cur RETURNING k", fmt.Sprint(k))
+		case 1:
+			times := 1 + t.IntN(2)
+			t.repeat(times, func() { c.exec("UPDATE t SET v = v + 1 WHERE CURRENT OF cur") })
+			want = append(want, fmt.Sprint(k, " ", times))
+		default:
+			want = append(want, fmt.Sprint(k, " 0"))
+		}
+	}
+	c.rows("COMMIT; SELECT k, v FROM t ORDER BY k", want...)
+}

@@ -1,0 +1,35 @@
+package frontend
+
+import "fmt"
+
+// roles checks which roles a session can assume, and that a rollback undoes the change.
+func (t *trial) roles() {
+	user, group, stranger := t.database+"_user", t.database+"_group", t.database+"_stranger"
+	t.root.exec(fmt.Sprintf("CREATE USER %s; CREATE ROLE %s; CREATE ROLE %s; GRANT %[2]s TO %[1]s; CREATE TABLE t (k INT); GRANT SELECT ON t TO %[1]s", user, group, stranger))
+	c := t.connect("root", t.database)
+	c.exec("SET SESSION AUTHORIZATION " + user)
+	current := user
+	t.repeat(8, func() {
+		next := t.oneOf(user, group)
+		set := "SET ROLE " + next
+		if next == user {
+			set = t.oneOf(set, "RESET ROLE", "SET ROLE NONE")
+		}
+		switch t.IntN(4) {
+		case 0:
+			c.rows("BEGIN; "+set+"; SELECT current_user; ROLLBACK", next)
+		case 1:
+			c.expect("42501", "SET ROLE "+stranger)
+			c.expect("22023", "SET ROLE "+stranger+"_missing")
+		default:
+			c.exec(set + t.oneOf("", "; RESET ALL"))
+			current = next
+		}
+		c.rows("SELECT session_user, current_user", user+" "+current)
+		c.expect(map[string]string{group: "42501"}[current], "TABLE t")
+	})
+	c.exec(t.oneOf("RESET SESSION AUTHORIZATION", "DISCARD ALL"))
+	c.rows("SELECT session_user, current_user", "root root")
+	c.close()
+	t.root.exec(fmt.Sprintf("DROP TABLE t; DROP ROLE %s, %s, %s", user, group, stranger))
+}
