@@ -174,3 +174,16 @@ CREATE SEQUENCE s
 CREATE TABLE pair (x int DEFAULT nextval('s'), y text, z int DEFAULT -currval('s'))
 INSERT INTO pair (y) SELECT 'a' FROM generate_series(1, 3) RETURNING x, z
   => x|z: 1|-1; 2|-2; 3|-3
+
+-- Deferred checks need no privileges.
+CREATE TABLE inbox (p int REFERENCES p INITIALLY DEFERRED, u int UNIQUE INITIALLY DEFERRED)
+GRANT INSERT ON inbox, p TO trigger_user
+SET ROLE trigger_user
+INSERT INTO inbox VALUES (77, 1); INSERT INTO p VALUES (77)
+INSERT INTO inbox VALUES (78, 2)
+  => error 23503
+INSERT INTO inbox VALUES (77, 1)
+  => error 23505
+COPY inbox FROM STDIN /* 77 3|77 4|78 5 */
+  => error 23503
+RESET ROLE
