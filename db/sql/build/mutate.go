@@ -80,6 +80,11 @@ func (b *Builder) target(name tree.TableName, alias string, op plan.MutateOp, ne
 		if hasInsteadOf(t, op) {
 			break
 		}
+		if !b.cockroach() && isSimpleView(t) {
+			b.fail(sqlstate.New(sqlstate.FeatureNotSupported, "cannot %s view %q: automatically updatable views are not supported", verb, t.Name).
+				WithHint("Create an INSTEAD OF trigger on the view.").At(pos))
+			return nil
+		}
 		b.failf(pos, sqlstate.ObjectNotInPrerequisiteState, "cannot %s view %q", verb, t.Name)
 		return nil
 	case catalog.TableKind:

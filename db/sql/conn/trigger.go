@@ -129,10 +129,16 @@ func (c *Conn) fireDeferredTrigger(t env.Task, f *exec.Firing) error {
 		return err
 	}
 	table, _ := cat.TableByID(f.Table.ID)
-	if table == nil || !slices.ContainsFunc(table.Triggers, func(g catalog.TriggerDef) bool { return g.ID == f.Trigger.ID }) {
+	if table == nil {
 		return nil
 	}
-	_, err = c.execContext(t, nil).Triggers.FireTrigger(f)
+	i := slices.IndexFunc(table.Triggers, func(g catalog.TriggerDef) bool { return g.ID == f.Trigger.ID })
+	if i < 0 {
+		return nil
+	}
+	current := *f
+	current.Table, current.Trigger = table, &table.Triggers[i] // they may have been renamed
+	_, err = c.execContext(t, nil).Triggers.FireTrigger(&current)
 	return err
 }
 

@@ -1,6 +1,8 @@
 package schema
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
 	"simulacrum/db/sql/sqlstate"
@@ -72,7 +74,9 @@ func (e *Editor) Restructured(s tree.Statement) (tables []*catalog.Table) {
 	var names []tree.TableName
 	switch s := s.(type) {
 	case *tree.AlterTable:
-		names = append(names, s.Name)
+		if slices.ContainsFunc(s.Commands, restructures) {
+			names = append(names, s.Name)
+		}
 	case *tree.CreateIndex:
 		names = append(names, s.Table)
 	case *tree.Refresh:
@@ -95,4 +99,13 @@ func (e *Editor) Restructured(s tree.Statement) (tables []*catalog.Table) {
 		}
 	}
 	return tables
+}
+
+// restructures reports whether a command of ALTER TABLE changes more than a name.
+func restructures(command tree.AlterCommand) bool {
+	switch command.(type) {
+	case *tree.Rename, *tree.SetSchema:
+		return false
+	}
+	return true
 }

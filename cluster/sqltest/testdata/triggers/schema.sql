@@ -94,3 +94,22 @@ INSERT INTO s.v (y) VALUES ('b')
 DROP SCHEMA s CASCADE
 DROP TABLE copied, u, scratch
 DROP FUNCTION log()
+
+-- A pending trigger sees the names as they are when it fires.
+CREATE FUNCTION show() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE '@%:%:%', TG_NAME, TG_TABLE_NAME, to_json(NEW); RETURN NULL; END $$
+CREATE CONSTRAINT TRIGGER late AFTER INSERT ON p INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION show()
+BEGIN
+INSERT INTO p VALUES (5)
+ALTER TABLE p RENAME k TO id
+ALTER TABLE p RENAME TO q
+ALTER TRIGGER late ON q RENAME TO later
+COMMIT
+  => @later:q:{"id":5}
+
+-- Views are not automatically updatable.
+CREATE VIEW simple AS SELECT id FROM q
+INSERT INTO simple VALUES (1)
+  != error 0A000
+CREATE VIEW grouped AS SELECT id FROM q GROUP BY id
+DELETE FROM grouped
+  => error 55000
