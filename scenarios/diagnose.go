@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/report"
 	"simulacrum/db/sql/search"
+	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/workloads/repro"
 )
@@ -17,18 +18,32 @@ import (
 const (
 	// scriptName is the file in a run's folder that holds the reduced script.
 	scriptName = "reproduce.sql"
-	// maxCases limits the wrong results of a run that are tried, since they usually have one cause.
-	maxCases = 4
+	// maxCases limits the failures of a run that are tried, since they usually have one cause.
+	maxCases = 6
 )
 
 var _ harness.Diagnoser = reporter{}
 
-// sqlCases returns the wrong results that the workload's checks have found.
-func (x *run) sqlCases() []repro.Case {
-	if w, ok := x.workload.(interface{ Cases() []repro.Case }); ok {
-		return w.Cases()
+// sqlWorkload is a workload whose failures may be reduced to scripts.
+type sqlWorkload interface {
+	Cases() []repro.Case
+	CasesInterruptedAt(at int64) []repro.Case
+}
+
+// sqlCases returns the statements that were running at the first panic, and the wrong results that
+// the workload's checks have found.
+func (x *run) sqlCases(panics []sim.Finding) (cases []repro.Case) {
+	w, ok := x.workload.(sqlWorkload)
+	if !ok {
+		return nil
 	}
-	return nil
+	if len(panics) > 0 {
+		cases = w.CasesInterruptedAt(int64(panics[0].At))
+		for i := range cases {
+			cases[i].Check = "panics"
+		}
+	}
+	return append(cases, w.Cases()...)
 }
 
 // Diagnose implements harness.Diagnoser. It reduces a wrong SQL result to a script.
@@ -51,7 +66,7 @@ func (r reporter) Diagnose(o *harness.Outcome, folder string, hasTime func() boo
 		dropUnreducedScript(o, c.Check)
 		return harness.Diagnosis{Script: r.script, Blocks: describeReduction(reduction, r.script)}
 	}
-	return noScript("The wrong result needs faults, concurrency or a particular placement of ranges. It does not occur when one " +
+	return noScript("The failure needs faults, concurrency or a particular placement of ranges. It does not occur when one " +
 		"session runs the committed statements, with their splits and statistics, on a healthy cluster with the same regions and knobs.")
 }
 
@@ -82,7 +97,7 @@ func (r *Result) scriptFile() harness.File {
 }
 
 func describeReduction(x *repro.Reduction, script *report.Script) []report.TextBlock {
-	text := fmt.Sprintf("The wrong result needs no fault and no concurrency. This script reproduces it on %s, with %d of %s before it. "+
+	text := fmt.Sprintf("The failure needs no fault and no concurrency. This script reproduces it on %s, with %d of %s before it. "+
 		"It exits with status 3 as long as the bug exists.", checker.Plural(x.Script.Cluster.Nodes(), "node"), len(x.Script.Setup), checker.Plural(x.Original, "statement"))
 	if !x.Complete {
 		text += " The reduction stopped early; a larger -budget may remove more."
@@ -107,13 +122,14 @@ func describeReduction(x *repro.Reduction, script *report.Script) []report.TextB
 
 func describeRules(x *repro.Reduction) string {
 	switch {
+	case x.Together:
+		return fmt.Sprintf("No single rule is responsible, but the script passes with SET optimizer_rules_off = '%s'. "+
+			"The bug is probably in code that these rules share.", strings.Join(x.Rules, ","))
 	case len(x.Rules) == 1:
 		return fmt.Sprintf("The script passes with SET optimizer_rules_off = '%s'. The bug is in that rule, or in code that only its plan uses.", x.Rules[0])
 	case len(x.Rules) > 1:
 		return fmt.Sprintf("The script passes if optimizer_rules_off names any one of these rules: %s. The bug is in one of them, "+
 			"or in code that only their plan uses.", strings.Join(x.Rules, ", "))
-	case x.PassesUnoptimized:
-		return "The script passes with all rules off, but fails with any single one off. Several rules lead to the faulty plan."
 	}
 	return "The script also fails with each rule off, and with all of them off. Look at execution, functions and storage first."
 }

@@ -72,7 +72,7 @@ func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
 	o.Deaths, o.Reporter = r.Deaths, reporter{r}
 	all := []checker.Verdict{x.unprovoked(r)}
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
-	defer func() { r.cases = x.sqlCases() }() // the workload's checks find them
+	defer func() { r.cases = x.sqlCases(o.Findings) }() // the workload's checks find them
 	if o.Cut {
 		return append(all, x.judgePrefix(r)...)
 	}
@@ -191,7 +191,7 @@ func (x *run) liveness(h *history.History) checker.Verdict {
 			continue
 		}
 		if v.Valid == checker.OK {
-			v.Valid, v.Summary, v.WrongOps = checker.Violation, what, lastFailure(h, f.client)
+			v.Valid, v.Summary, v.WrongOps = checker.Violation, what, slowestSince(h, f.client, int64(x.Duration))
 		}
 		v.Details = append(v.Details, what)
 	}
@@ -202,17 +202,17 @@ func (x *run) liveness(h *history.History) checker.Verdict {
 	return v
 }
 
-// lastFailure returns the ID of a client's last operation that did not succeed, as a list of at
-// most one. It prefers one that has ended, since the run may have ended just after a call.
-func lastFailure(h *history.History, client string) (ids []int) {
-	for _, op := range slices.Backward(h.Ops) {
-		if op.Client != client || op.Outcome == history.OK {
-			continue
+// slowestSince returns the ID of a client's slowest operation from a time on, as a list of at most
+// one. It prefers one that has ended, since the run may have ended just after a call.
+func slowestSince(h *history.History, client string, since int64) (ids []int) {
+	longest := int64(-1)
+	for _, op := range h.Ops {
+		took := op.Return - op.Call
+		if op.Return == history.Never {
+			took = 0
 		}
-		if op.Return != history.Never {
-			return []int{op.ID}
-		} else if ids == nil {
-			ids = []int{op.ID}
+		if op.Client == client && op.Call >= since && took > longest {
+			longest, ids = took, []int{op.ID}
 		}
 	}
 	return ids

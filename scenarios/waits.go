@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/db/keys"
@@ -36,9 +37,16 @@ type nodeReplica struct {
 // DescribeWaits implements harness.WaitDescriber. It describes the ranges that are most likely to
 // block the operation: their quorum, leader and lease, and who holds contended latches and locks.
 func (x *run) DescribeWaits(op *history.Op) (lines []string) {
+	if x.Scenario.speaksSQL() { // the keys of its history are not stored keys
+		op = nil
+	}
 	ranges := slices.DeleteFunc(x.rangeStates(), func(r *rangeState) bool { return r.relevance(op) == 0 })
 	slices.SortStableFunc(ranges, func(a, b *rangeState) int { return cmp.Compare(b.relevance(op), a.relevance(op)) })
-	for _, r := range ranges[:min(len(ranges), maxWaitingRanges)] {
+	shown := min(len(ranges), maxWaitingRanges)
+	if shown > 1 && ranges[0].contains(op) && ranges[0].relevance(nil) > 0 && !ranges[1].contains(op) {
+		shown = 1 // it explains the wait
+	}
+	for _, r := range ranges[:shown] {
 		title := fmt.Sprintf("Range r%d %s", r.desc.RangeID, r.desc.Span())
 		if r.contains(op) {
 			title += ", which the operation uses"
@@ -51,8 +59,8 @@ func (x *run) DescribeWaits(op *history.Op) (lines []string) {
 			}
 		}
 	}
-	if more := len(ranges) - maxWaitingRanges; more > 0 {
-		lines = append(lines, fmt.Sprintf("... and %d more ranges with waiting requests or without a leader: simulate sql -at shows all", more))
+	if more := len(ranges) - shown; more > 0 {
+		lines = append(lines, fmt.Sprintf("... and %s with waiting requests or no leader: simulate sql -at shows all", checker.Plural(more, "other range")))
 	}
 	return lines
 }

@@ -2,6 +2,7 @@ package driver
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -52,6 +53,30 @@ type Base struct {
 
 	// WrongResults are the failures that -explain can try to reduce to a script. Check sets them.
 	WrongResults []repro.Case
+	// Interruptions are the statements that got no answer, and so may have caused a panic.
+	Interruptions []Interruption
+}
+
+// Interruption is a statement that was sent and not answered between two virtual times.
+type Interruption struct {
+	From, To int64
+	// Case is called after the run, and only if there was a panic.
+	Case func() repro.Case
+}
+
+// CasesInterruptedAt returns the cases of the interruptions that include a time, latest first.
+func (b *Base) CasesInterruptedAt(at int64) (cases []repro.Case) {
+	var all []Interruption
+	for _, x := range b.Interruptions {
+		if x.From <= at && at <= x.To {
+			all = append(all, x)
+		}
+	}
+	slices.SortStableFunc(all, func(a, b Interruption) int { return cmp.Compare(b.From, a.From) })
+	for _, x := range all {
+		cases = append(cases, x.Case())
+	}
+	return cases
 }
 
 // Cases returns WrongResults.

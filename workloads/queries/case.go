@@ -16,6 +16,19 @@ func (f *Finding) Case(check string) repro.Case {
 	return repro.Case{Check: check, Setups: setups, Probe: probe{f.comparison}, Kind: f.failure.Kind}
 }
 
+// PanicCase returns the case that the comparison causes a panic after the setup.
+func (x Comparison) PanicCase(setup []string) repro.Case {
+	return (&Finding{Schema: setup, comparison: x, failure: repro.Failure{Kind: internalError}}).Case("")
+}
+
+// internalError is the SQLSTATE as which a repro.Session returns a panic.
+const internalError = "XX000"
+
+// Statement returns a comparison that runs one statement, and fails only on an internal error.
+func Statement(sql string) Comparison {
+	return Comparison{Oracle: "statements", Writes: true, parts: []string{sql}, check: func(r *run, parts []string) { r.exec(parts[0]) }}
+}
+
 // SchemaFinding returns the finding that a statement of a generated schema failed with a SQLSTATE.
 func SchemaFinding(sql, code, why string) *Finding {
 	kind := "a valid statement failed with " + code

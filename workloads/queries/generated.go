@@ -25,6 +25,8 @@ type Generated struct {
 	Rules []string
 	// Comparisons is the number of comparisons to run.
 	Comparisons int
+	// OnStart, if set, is called before each comparison with the statements that have led to it.
+	OnStart func(x Comparison, setup []string)
 }
 
 // Run creates the schema and runs comparisons until one fails. It returns that failure or nil, and
@@ -46,6 +48,9 @@ func (g Generated) Run() (*Finding, int, error) {
 		x, err := s.Comparison(rng, s.ChooseOracle(rng))
 		if err != nil {
 			return nil, judged, err
+		}
+		if g.OnStart != nil {
+			g.OnStart(x, script)
 		}
 		res, err := x.Run(c)
 		switch {

@@ -8,6 +8,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/serial"
 )
 
@@ -118,7 +119,15 @@ func (a *attempt) interrupted() bool { return a.err != nil && causedByFault(a.er
 
 // exec runs a text and returns its results. It reports internal errors.
 func (a *attempt) exec(sql string) []serial.Result {
+	from := a.client.Now()
 	results := a.client.conn.Exec(a.client.task, sql)
+	if causedByFault(&results[len(results)-1]) {
+		a.client.Interruptions = append(a.client.Interruptions, driver.Interruption{From: from, To: a.client.Now(), Case: func() repro.Case {
+			panicked := &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: &serial.Result{Code: serial.CodeInternal}}
+			c, _ := a.client.log.Case(panicked, a.client.builtIn) // an internal error always has a case
+			return c
+		}})
+	}
 	if last := &results[len(results)-1]; last.Code == serial.CodeInternal {
 		a.client.internal = append(a.client.internal, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: last, Problem: "returned an internal error"})
 	}

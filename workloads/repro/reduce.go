@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"simulacrum/workloads/smith"
@@ -32,9 +33,9 @@ type Reduction struct {
 	Complete bool
 	// Rules are the optimizer rules without any one of which the script passes.
 	Rules []string
-	// PassesUnoptimized reports whether the script passes without all rules.
-	PassesUnoptimized bool
-	Plans             []Plan
+	// Together is set if there is no such rule, but the script passes without all of Rules.
+	Together bool
+	Plans    []Plan
 }
 
 // candidate is one way to run a case.
@@ -81,6 +82,7 @@ func (rd Reducer) Reduce(c Case, cluster Cluster) (*Reduction, error) {
 		r.removeStatements()
 		r.removeColumns()
 		r.simplifyStatements()
+		r.shortenSeries()
 		r.removeKnobs()
 		r.removeNodes()
 		r.simplifyProbe()
@@ -265,6 +267,29 @@ func (r *reduction) simplifyStatements() {
 			accepted = primaryKeys(setup) == primaryKeys(r.best.setup) && r.trySetup(setup)
 			return accepted, !r.stopped() && len(r.best.setup) == length // otherwise i is another statement
 		})
+	}
+}
+
+// series matches a call that generates rows, and its last number.
+var series = regexp.MustCompile(`generate_series\(\d+, (\d+)\)`)
+
+// shortenSeries lowers the number of rows that statements generate, by bisection.
+func (r *reduction) shortenSeries() {
+	for i := 0; i < len(r.best.setup); i++ {
+		sql, length := r.best.setup[i], len(r.best.setup)
+		at := series.FindStringSubmatchIndex(sql)
+		if at == nil {
+			continue
+		}
+		high, _ := strconv.Atoi(sql[at[2]:at[3]]) // 0 if it is out of range
+		for low := 0; low < high && len(r.best.setup) == length; {
+			setup, middle := slices.Clone(r.best.setup), (low+high)/2
+			if setup[i] = sql[:at[2]] + strconv.Itoa(middle) + sql[at[3]:]; r.trySetup(setup) {
+				high = middle
+			} else {
+				low = middle + 1
+			}
+		}
 	}
 }
 

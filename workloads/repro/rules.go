@@ -9,7 +9,7 @@ import (
 type Plan struct {
 	// Step is the name of the step, or "" for the one that returns an internal error.
 	Step string
-	// Without is the rule that was turned off, if any.
+	// Without names the rules that were turned off, if any.
 	Without string
 	Text    string
 }
@@ -63,38 +63,33 @@ func (r *reduction) shortenRuleLists(s *Script) {
 func (r *reduction) explain(out *Reduction) {
 	s := out.Script
 	passesWithout := func(rules ...string) bool { return r.err == nil && r.runScript(s.withoutRules(rules)) == Outcome{} }
-	out.PassesUnoptimized = passesWithout(r.Rules...)
-	// Bisection would be faster, but misses a rule if the plan without a whole group is wrong too.
+	var enough []string // a minimal set of rules without which the script passes
+	if passesWithout(r.Rules...) {
+		enough = r.Rules
+		removeChunks(func() []string { return enough }, func(fewer []string) bool {
+			passes := passesWithout(fewer...)
+			if passes {
+				enough = fewer
+			}
+			return passes
+		})
+	}
 	for _, rule := range r.Rules {
-		if r.expired = r.expired || !r.HasTime(); r.expired {
-			out.Rules, out.Complete = r.bisectRules(r.Rules, passesWithout), false
-			break
-		}
-		if passesWithout(rule) {
+		r.expired = r.expired || !r.HasTime()
+		if slices.Equal(enough, []string{rule}) || !r.expired && passesWithout(rule) {
 			out.Rules = append(out.Rules, rule)
 		}
+	}
+	without := out.Rules[:min(1, len(out.Rules))]
+	if len(out.Rules) == 0 && len(enough) > 0 {
+		out.Rules, out.Together, without = enough, true, enough
 	}
 	out.Plans = r.plans(s, "")
 	if len(out.Rules) > 0 && !slices.ContainsFunc(out.Plans, func(p Plan) bool { return p.Text != out.Plans[0].Text }) {
 		// There is only one plan so far, so the other one is that of the correct result.
-		if plans := r.plans(s.withoutRules(out.Rules[:1]), out.Rules[0]); len(plans) > 0 {
+		if plans := r.plans(s.withoutRules(without), strings.Join(without, " and ")); len(plans) > 0 {
 			out.Plans = append(out.Plans, plans[len(plans)-1])
 		}
-	}
-}
-
-// bisectRules returns one rule without which the script passes, or nothing.
-func (r *reduction) bisectRules(rules []string, passesWithout func(...string) bool) []string {
-	switch half := len(rules) / 2; {
-	case len(rules) == 0 || !passesWithout(rules...):
-		return nil
-	case half == 0:
-		return rules
-	default:
-		if found := r.bisectRules(rules[:half], passesWithout); found != nil {
-			return found
-		}
-		return r.bisectRules(rules[half:], passesWithout)
 	}
 }
 

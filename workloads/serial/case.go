@@ -78,7 +78,7 @@ type probe struct {
 func (p *probe) record(x *Txn, end *Statement) (script []string) {
 	for i := range x.Steps {
 		s := &x.Steps[i]
-		if &s.Statement == end || end != nil && s.Result != nil && s.Result.Code == CodeInternal {
+		if &s.Statement == end || end != nil && x.Job == nil && (s.Result == nil || s.Result.Code == CodeInternal) {
 			break
 		}
 		failed := s.Result != nil && s.Result.Failed() && x.Job == nil
@@ -125,6 +125,8 @@ func (p *probe) Run(s repro.Session, setup []string) *repro.Failure {
 		f.Codes = slices.DeleteFunc([]string{got.Code, want.Code}, func(code string) bool { return code == "" })
 	case p.statement.Writes && got.Count != want.Count:
 		f.Assertion = fmt.Sprint("affected(got) = ", want.Count)
+	case len(want.Rows) > maxPrintedRows && len(got.Rows) != len(want.Rows):
+		f.Assertion = fmt.Sprint("count(got) = ", len(want.Rows))
 	default:
 		f.Assertion = "got = " + repro.Literal(repro.Result{Rows: want.Rows}.Lines())
 		if unordered := (Statement{}); difference(&unordered, got, want) == "" {

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/queries"
@@ -25,7 +26,11 @@ func newOptimizer() job {
 	var l *language
 	var region string
 	var batchRows int
-	return job{steps: 12, noun: "schema", cluster: func() *repro.Cluster { return clusterLike(region, batchRows) }, step: func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
+	var unfinished []driver.Interruption // the last comparison of each step that did not return
+	j := job{steps: 12, noun: "schema"}
+	j.cluster = func() *repro.Cluster { return clusterLike(region, batchRows) }
+	j.interruptions = func() []driver.Interruption { return unfinished }
+	j.step = func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
 		databases, ok := c.KV.(memoryDatabases)
 		if !ok {
 			return nil, 0, errors.New("the workload needs clients with databases in memory")
@@ -42,8 +47,19 @@ func newOptimizer() job {
 			region = g.Generator.Regions[c.Rand.IntN(3)]
 		}
 		g.Open = func() (queries.Client, error) { return yielding{t, databases.OpenInMemory(region, batchRows)}, nil }
-		return g.Run()
-	}}
+		cluster, n := j.cluster(), len(unfinished)
+		g.OnStart = func(x queries.Comparison, setup []string) {
+			unfinished = append(unfinished[:n], driver.Interruption{From: c.Now(), To: history.Never, Case: func() repro.Case {
+				panics := x.PanicCase(setup)
+				panics.Cluster = cluster
+				return panics
+			}})
+		}
+		found, judged, err := g.Run()
+		unfinished = unfinished[:n]
+		return found, judged, err
+	}
+	return j
 }
 
 // memoryRegions are those of a multi-region database in memory.

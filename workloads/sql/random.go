@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/queries"
+	"simulacrum/workloads/repro"
 )
 
 // random runs the oracles of package queries on a cluster, while clients change the rows and split
@@ -120,7 +122,20 @@ func (w *random) change(t env.Task, c *driver.Client, s *generatedSchema, writes
 	if out.OK() {
 		s.changes = append(s.changes, change{sql, out.Op})
 	}
+	w.noteInterruption(s, queries.Statement(sql), out.Op.Call, out)
 	return out
+}
+
+// noteInterruption remembers statements that got no answer of their own, in case a node panicked.
+func (w *random) noteInterruption(s *generatedSchema, x queries.Comparison, from int64, out driver.Outcome) {
+	if out.OK() || statementCode(out.Err) != "" || errors.Is(out.Err, driver.ErrRollback) || out.Op == nil {
+		return
+	}
+	w.Interruptions = append(w.Interruptions, driver.Interruption{From: from, To: out.Op.Return, Case: func() repro.Case {
+		c := x.PanicCase(s.stateBefore(out.Op))
+		c.Gateway = out.Op.Gateway
+		return c
+	}})
 }
 
 // tablesKey stands for all generated tables in the history.
@@ -171,6 +186,7 @@ func (w *random) report(s *generatedSchema, out driver.Outcome, f *queries.Findi
 func (w *random) transact(t env.Task, c *driver.Client, s *generatedSchema, x queries.Comparison, o driver.TxnOptions) (driver.Outcome, *queries.Finding) {
 	var res queries.Result
 	var client *txnClient
+	from := c.Now()
 	out := w.Transact(t, c, o, func(txn *driver.Transaction) (err error) {
 		client = &txnClient{task: t, txn: txn}
 		if res, err = x.Run(client); res.Judged {
@@ -187,6 +203,7 @@ func (w *random) transact(t env.Task, c *driver.Client, s *generatedSchema, x qu
 	if out.OK() && res.Written != "" && res.Finding == nil {
 		s.changes = append(s.changes, change{res.Written, out.Op})
 	}
+	w.noteInterruption(s, x, from, out)
 	if client != nil && client.timedOut != nil && len(w.timedOut) < maxTimeouts {
 		w.timedOut = append(w.timedOut, *client.timedOut)
 	}

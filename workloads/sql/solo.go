@@ -23,6 +23,8 @@ type job struct {
 	// cluster returns a cluster that resembles the database of the last step. It is nil if steps
 	// use the cluster of the run.
 	cluster func() *repro.Cluster
+	// interruptions, if set, returns the statements during which a client died.
+	interruptions func() []driver.Interruption
 }
 
 // soloScript runs a job. The other clients only probe whether the cluster is available.
@@ -59,6 +61,9 @@ func (w *solo) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 			c.Cluster = s.cluster()
 		}
 		w.WrongResults = []repro.Case{c}
+	}
+	if w.script.interruptions != nil {
+		w.Interruptions = w.script.interruptions()
 	}
 	v := checker.Vacuity(h, nil)
 	if s := w.script; s.finding == nil && (s.unfinished() || s.judged == 0) {
