@@ -74,7 +74,7 @@ func (r reporter) Diagnose(o *harness.Outcome, folder string, hasTime func() boo
 func dropUnreducedScript(o *harness.Outcome, check string) {
 	for _, v := range o.Verdicts {
 		if v.Check == check && len(v.Details) > 0 {
-			v.Details[0] = firstLine(v.Details[0])
+			v.Details[0] = strings.TrimPrefix(firstLine(v.Details[0]), "-- ")
 		}
 	}
 }
@@ -105,6 +105,7 @@ func describeReduction(x *repro.Reduction, script *report.Script) []report.TextB
 	blocks := []report.TextBlock{
 		{Title: "Reduced SQL script", Text: text, Code: script.Command + "\n\n" + script.Text},
 		{Title: "How the script fails", Code: x.Output},
+		{Title: "Optimizer rules", Text: describeRules(x)},
 	}
 	for i, p := range x.Plans {
 		title := "Plan of " + cmp.Or(p.Step, "the last statement")
@@ -117,7 +118,7 @@ func describeReduction(x *repro.Reduction, script *report.Script) []report.TextB
 			blocks = append(blocks, report.TextBlock{Title: title, Code: p.Text})
 		}
 	}
-	return append(blocks, report.TextBlock{Title: "Optimizer rules", Text: describeRules(x)})
+	return blocks
 }
 
 func describeRules(x *repro.Reduction) string {

@@ -30,7 +30,7 @@ func TestDiagnose(t *testing.T) {
 	if d.Script == nil || !strings.HasSuffix(d.Script.Text, want) || string(result.scriptFile().Data) != d.Script.Text {
 		t.Fatalf("got %+v, want a script that ends with\n%s", d, want)
 	}
-	if plan := d.Blocks[2]; plan.Title != "Plan of r1" || !strings.Contains(plan.Code, "scan t@") {
+	if plan := d.Blocks[3]; plan.Title != "Plan of r1" || !strings.Contains(plan.Code, "scan t@") {
 		t.Errorf("got %+v, want the plan", plan)
 	}
 	if d, _ := diagnose("2"); d.Script != nil || !strings.Contains(d.Blocks[0].Text, "needs faults, concurrency") {

@@ -172,8 +172,11 @@ func Default() *Scenario {
 
 // OneRegion is the scenario with as many nodes in one region and zone instead of its own topology, and without its plan of faults, which names that.
 func (s *Scenario) OneRegion(nodes int) *Scenario {
-	one := *s
-	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: min(3, nodes), Regions: []Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
+	one, replicas := *s, 3
+	if nodes < 3 { // two voters are no valid placement
+		replicas = 1
+	}
+	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: replicas, Regions: []Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
 	one.Faults.Plan, one.Clocks.Offsets = []string{}, nil
 	return &one
 }

@@ -37,6 +37,9 @@ func ResolveCluster(c repro.Cluster, seed uint64) (r *Resolved, gateway int, err
 		}
 		s.Knobs.Set[k.Name] = value
 	}
+	if _, err := s.Spec().Validate(); err != nil {
+		return nil, 0, err
+	}
 	if r, err = s.Resolve(seed, server.Knobs(), server.Probes()); err != nil {
 		return nil, 0, err
 	}

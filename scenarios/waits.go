@@ -43,9 +43,6 @@ func (x *run) DescribeWaits(op *history.Op) (lines []string) {
 	ranges := slices.DeleteFunc(x.rangeStates(), func(r *rangeState) bool { return r.relevance(op) == 0 })
 	slices.SortStableFunc(ranges, func(a, b *rangeState) int { return cmp.Compare(b.relevance(op), a.relevance(op)) })
 	shown := min(len(ranges), maxWaitingRanges)
-	if shown > 1 && ranges[0].contains(op) && ranges[0].relevance(nil) > 0 && !ranges[1].contains(op) {
-		shown = 1 // it explains the wait
-	}
 	for _, r := range ranges[:shown] {
 		title := fmt.Sprintf("Range r%d %s", r.desc.RangeID, r.desc.Span())
 		if r.contains(op) {

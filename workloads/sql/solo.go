@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"strings"
 	"fmt"
 	"slices"
 	"time"
@@ -100,7 +101,7 @@ func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
 		Summary: fmt.Sprintf("%s on %s agreed", checker.Plural(s.judged, "comparison"), checker.Plural(s.done, s.noun))}
 	if s.finding != nil {
 		v.Details, v.Event = []string{s.finding.String()}, s.foundAt
-		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(v.Details[0])
+		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+strings.TrimPrefix(firstLine(v.Details[0]), "-- ")
 	}
 	return []checker.Verdict{v}
 }
