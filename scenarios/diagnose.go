@@ -127,10 +127,10 @@ func describeRules(x *repro.Reduction) string {
 		return fmt.Sprintf("No single rule is responsible, but the script passes with SET optimizer_rules_off = '%s'. "+
 			"The bug is probably in code that these rules share.", strings.Join(x.Rules, ","))
 	case len(x.Rules) == 1:
-		return fmt.Sprintf("The script passes with SET optimizer_rules_off = '%s'. The bug is in that rule, or in code that only its plan uses.", x.Rules[0])
+		return fmt.Sprintf("The script passes with SET optimizer_rules_off = '%s'. The bug is in that rule, or only its plan exposes it.", x.Rules[0])
 	case len(x.Rules) > 1:
 		return fmt.Sprintf("The script passes if optimizer_rules_off names any one of these rules: %s. The bug is in one of them, "+
-			"or in code that only their plan uses.", strings.Join(x.Rules, ", "))
+			"or only their plan exposes it.", strings.Join(x.Rules, ", "))
 	}
 	return "The script also fails with each rule off, and with all of them off. Look at execution, functions and storage first."
 }

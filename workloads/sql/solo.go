@@ -1,9 +1,9 @@
 package sql
 
 import (
-	"strings"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"simulacrum/checker"
