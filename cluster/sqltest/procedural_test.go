@@ -36,6 +36,9 @@ func (p *sessionPair) exec(sql string) bool {
 	if err != nil {
 		p.t.Fatal(err)
 	}
+	if want.Code == serial.CodeInternal && got.Code != serial.CodeInternal && p.inTxn {
+		return false // PostgreSQL has no answer to compare with
+	}
 	// A statement may meet several violated constraints in any order.
 	violations := strings.HasPrefix(got.Code, "23") && strings.HasPrefix(want.Code, "23")
 	if got.Code != want.Code && !violations || !got.Failed() && (got.Count != want.Count || !slices.EqualFunc(got.Rows, want.Rows, slices.Equal)) {
