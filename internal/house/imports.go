@@ -161,7 +161,7 @@ var layers = map[string]int{
 
 // sqlLayers orders the packages of db/sql in the same way. What is not named may be imported by none of them.
 var sqlLayers = map[string]int{
-	"sqlstate": 0, "types": 1, "tree": 2, "parser": 3, "scalar": 4, "builtins": 5, "catalog": 6, "copydata": 7, "plpgsql": 7, "row": 7, "stats": 8,
+	"sqlstate": -1, "jsonpath": 0, "tsearch": 0, "types": 1, "tree": 2, "parser": 3, "scalar": 4, "builtins": 5, "catalog": 6, "copydata": 7, "plpgsql": 7, "row": 7, "stats": 8,
 	"plan": 9, "distribute": 10, "memo": 10, "norm": 11, "build": 12, "search": 13, "fetch": 14, "exec": 15, "flow": 16, "lease": 17,
 	"advisory": 18, "schema": 18, "virtual": 19, "txnstate": 20, "settings": 20, "portal": 20, "jobs": 20, "routine": 20, "admin": 21, "conn": 22, "pgwire": 23, "client": 24,
 }

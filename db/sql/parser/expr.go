@@ -36,7 +36,7 @@ func precedence(op string) int {
 	case "^":
 		return precPower
 	case "||", "&", "|", "#", "<<", ">>", "@>", "<@", "?", "?|", "?&", "->", "->>", "#>", "#>>", "#-", "&&",
-		"~", "~*", "!~", "!~*", "~~", "~~*", "!~~", "!~~*", "<<=", ">>=", "@@", "^@":
+		"~", "~*", "!~", "!~*", "~~", "~~*", "!~~", "!~~*", "<<=", ">>=", "@@", "@?", "<->", "^@":
 		return precOther
 	}
 	return 0
@@ -374,7 +374,7 @@ func (p *parser) prefix(b bool) tree.Expr {
 		case "-", "+":
 			p.at++
 			return &tree.Unary{Pos: pos, Op: t.text, X: p.climb(precUnary, b)}
-		case "~", "|/", "||/", "@":
+		case "~", "|/", "||/", "@", "!!":
 			p.at++
 			return &tree.Unary{Pos: pos, Op: t.text, X: p.climb(precOther+1, b)}
 		}

@@ -233,6 +233,8 @@ func readDatum(e []byte, t *types.Type) (types.Datum, bool) {
 	s, ok := readText(e[1:n], 0)
 	switch {
 	case !ok:
+	case t.Family.IsCanonical() && e[0] == tagText:
+		return types.Canonical{Of: t.Family, Text: s}, true
 	case t.Family == types.CITextFamily && e[0] == tagText:
 		return types.CIText(s), true
 	case t.Family == types.UUIDFamily && e[0] == tagUUID && len(s) == 16:

@@ -4,12 +4,13 @@ import (
 	"slices"
 
 	"simulacrum/db/keys"
+	"simulacrum/db/sql/tsearch"
 	"simulacrum/db/sql/types"
 )
 
 // Invertible reports whether an inverted index can be made of a column of the type.
 func Invertible(t *types.Type) bool {
-	return (t.Family == types.ArrayFamily || t.Family == types.JSONFamily) && Keyable(t)
+	return (t.Family == types.ArrayFamily || t.Family == types.JSONFamily || t.Family == types.TSVectorFamily) && Keyable(t)
 }
 
 // Terms are what an inverted index has entries for, each a value of d's own type. A value that contains another (@>) has all terms of
@@ -26,6 +27,11 @@ func Terms(d types.Datum) []types.Datum {
 			if item != nil {
 				terms = append(terms, types.NewArray(d.Elem, []types.Datum{item}))
 			}
+		}
+	case types.Canonical: // a tsvector, whose terms are its lexemes
+		v, _ := tsearch.ParseVector(d.Text) // canonical text is valid
+		for _, l := range v {
+			terms = append(terms, types.Canonical{Of: d.Of, Text: tsearch.Vector{{Word: l.Word}}.String()})
 		}
 	case *types.JSON:
 		for _, path := range paths(d) {

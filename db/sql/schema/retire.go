@@ -53,7 +53,7 @@ func placeholder(t *types.Type) string {
 	switch t.Family {
 	case types.IntFamily, types.FloatFamily, types.DecimalFamily:
 		return "0"
-	case types.StringFamily, types.BytesFamily, types.CITextFamily:
+	case types.StringFamily, types.BytesFamily, types.CITextFamily, types.TSVectorFamily, types.TSQueryFamily:
 		return "''"
 	case types.JSONFamily, types.RawJSONFamily:
 		return "'null'"

@@ -84,6 +84,7 @@ var variables = []variable{
 	{name: "default_int_size", initial: "8", apply: oneOf(func(s *Session, v string) { s.Schema.NarrowInt = v == "4" }, "8", "4")},
 	unlisted("default_table_access_method", "heap", oneOf(nil, "heap")),
 	{name: "default_tablespace", apply: oneOf(nil, "", "pg_default")},
+	only("default_text_search_config", "pg_catalog.english"),
 	unlisted("default_toast_compression", "pglz", oneOf(nil, "pglz", "lz4")),
 	unlisted("default_transaction_deferrable", "off", boolean(nil)),
 	{name: "default_transaction_isolation", initial: "serializable", apply: applyIsolation},

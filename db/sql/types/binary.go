@@ -58,6 +58,8 @@ func AppendBinary(b []byte, d Datum, t *Type) []byte {
 		return be.AppendUint64(b, uint64(n))
 	case Interval:
 		return be.AppendUint32(be.AppendUint32(be.AppendUint64(b, uint64(x.Micros)), uint32(x.Days)), uint32(x.Months))
+	case Canonical:
+		return x.appendBinary(b)
 	case UUID:
 		return append(b, x[:]...)
 	case OID:
@@ -234,6 +236,8 @@ func (r *binaryReader) value(t *Type, depth int) (Datum, error) {
 			return Float(math.Float32frombits(uint32(r.int32()))), nil
 		}
 		return Float(math.Float64frombits(uint64(r.int64()))), nil
+	case TSVectorFamily, TSQueryFamily, RegConfigFamily, JSONPathFamily:
+		return r.canonical(t)
 	case DecimalFamily:
 		return r.numeric(), nil
 	case BytesFamily:

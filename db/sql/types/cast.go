@@ -28,6 +28,9 @@ func Cast(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 	if x, ok := d.(*JSON); ok && to.Family == RawJSONFamily {
 		return RawJSON(x.String()), nil
 	}
+	if x, ok := d.(Canonical); ok && x.Of == to.Family {
+		return d, nil
+	}
 	if to.Family == CITextFamily {
 		s, err := castString(d, from, f)
 		return CIText(TextOf(s)), err

@@ -51,6 +51,8 @@ func compareSame(a, b Datum) int {
 		return strings.Compare(string(x), string(b.(Bytes)))
 	case RawJSON:
 		return strings.Compare(string(x), string(b.(RawJSON)))
+	case Canonical:
+		return strings.Compare(x.Text, b.(Canonical).Text)
 	case CIText:
 		return strings.Compare(x.Folded(), b.(CIText).Folded())
 	case Date:

@@ -29,6 +29,8 @@ func AppendDatum(b []byte, d Datum) []byte {
 		return codec.AppendString(b, string(x))
 	case RawJSON:
 		return codec.AppendString(b, string(x))
+	case Canonical:
+		return codec.AppendString(b, x.Text)
 	case CIText:
 		return codec.AppendString(b, string(x))
 	case Bytes:
@@ -112,6 +114,8 @@ func readDatum(r *codec.Reader, t *Type, depth int) Datum {
 		return String(r.String())
 	case RawJSONFamily:
 		return RawJSON(r.String())
+	case TSVectorFamily, TSQueryFamily, RegConfigFamily, JSONPathFamily:
+		return Canonical{t.Family, r.String()}
 	case CITextFamily:
 		return CIText(r.String())
 	case BytesFamily:

@@ -47,6 +47,10 @@ var typeNames = map[uint32][3]string{
 	OIDJSONB:        {"jsonb", "JSONB", "jsonb"},
 	OIDRegNamespace: {"regnamespace", "REGNAMESPACE", "regnamespace"},
 	OIDCIText:       {"citext", "CITEXT", "citext"},
+	OIDTSVector:     {"tsvector", "TSVECTOR", "tsvector"},
+	OIDTSQuery:      {"tsquery", "TSQUERY", "tsquery"},
+	OIDRegConfig:    {"regconfig", "REGCONFIG", "regconfig"},
+	OIDJSONPath:     {"jsonpath", "JSONPATH", "jsonpath"},
 	OIDRegRole:      {"regrole", "REGROLE", "regrole"},
 }
 
@@ -177,9 +181,9 @@ func NamedIn(name string, postgres bool) *Type {
 
 // unsupportedTypes lists PostgreSQL's built-in types that do not exist here.
 var unsupportedTypes = strings.Fields(`aclitem box cid cidr circle datemultirange daterange int4multirange
-	int4range int8multirange int8range jsonpath line lseg macaddr macaddr8 money nummultirange numrange
-	path pg_lsn pg_node_tree pg_snapshot point polygon regcollation regconfig regdictionary
-	regoper regoperator tid tsmultirange tsquery tsrange tstzmultirange tstzrange tsvector txid_snapshot
+	int4range int8multirange int8range line lseg macaddr macaddr8 money nummultirange numrange
+	path pg_lsn pg_node_tree pg_snapshot point polygon regcollation regdictionary
+	regoper regoperator tid tsmultirange tsrange tstzmultirange tstzrange txid_snapshot
 	xid xid8 xml`)
 
 // IsUnsupported reports whether name is a built-in type of PostgreSQL that does not exist here.
@@ -216,6 +220,7 @@ var builtinTypes = map[string]*Type{
 	"jsonb": JSONType, "json": JSONType, "bit": BitType, "varbit": VarBitType, "oid": OIDType, "regclass": RegClassType,
 	"regtype": RegTypeType, "regproc": RegProcType, "regprocedure": RegProcedureType, "regnamespace": RegNamespaceType, "regrole": RegRoleType,
 	"unknown": UnknownType, "void": VoidType, "record": RecordType, "anyelement": AnyElementType, "anyarray": AnyArrayType,
+	"tsvector": TSVectorType, "tsquery": TSQueryType, "regconfig": RegConfigType, "jsonpath": JSONPathType,
 	"int2vector": Int2VectorType, "oidvector": OIDVectorType, "refcursor": RefCursorType,
 }
 

@@ -40,6 +40,11 @@ func parseText(s string, t *Type, f *Format) (Datum, error) {
 			return nil, err
 		}
 		return ParseRawJSON(s)
+	case TSVectorFamily, TSQueryFamily, RegConfigFamily, JSONPathFamily:
+		if err := checkText(s, f); err != nil {
+			return nil, err
+		}
+		return parseCanonical(s, t.Family)
 	case CITextFamily:
 		return CIText(s), checkText(s, f)
 	case BytesFamily:

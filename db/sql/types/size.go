@@ -80,6 +80,8 @@ func (s *Sizer) walk(d Datum, depth int, escapes int64) {
 	switch d.(type) {
 	case CIText, RawJSON:
 		d = String(TextOf(d))
+	case Canonical:
+		d = String(d.(Canonical).Text)
 	}
 	s.size += elementSize + 2*escapes
 	var elements []Datum

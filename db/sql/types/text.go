@@ -39,6 +39,8 @@ func AppendText(b []byte, d Datum, t *Type, f *Format) []byte {
 		return append(b, x...)
 	case RawJSON:
 		return append(b, x...)
+	case Canonical:
+		return append(b, x.Text...)
 	case CIText:
 		return append(b, x...)
 	case Bytes:
