@@ -220,7 +220,11 @@ func (c *comparison) theirs(name string, args []string, operator bool) (string, 
 			call = name + " " + args[0]
 		}
 	}
-	for _, q := range []string{call, strings.ReplaceAll(call, "::bigint", "::integer")} {
+	narrowed := strings.ReplaceAll(call, "::bigint", "::integer")
+	if name == "<<" || name == ">>" { // the result of a shift depends on the width of its left side
+		narrowed = args[0] + " " + name + " " + strings.ReplaceAll(args[1], "::bigint", "::integer")
+	}
+	for _, q := range []string{call, narrowed} {
 		var s *string
 		err := c.conn.QueryRow(context.Background(), "SELECT format('%s', x) FROM (SELECT "+q+" AS x) t WHERE x IS NOT NULL", pgx.QueryExecModeSimpleProtocol).Scan(&s)
 		var e *pgconn.PgError

@@ -53,6 +53,7 @@ func build() *tables {
 		addBasicAggregates, addStatistics, addCollecting, addWindows, addSets,
 		addExtensions, addRandomExtensions, addCiphers, addAdvisoryLocks, addNormalize,
 		addTextSearch, addJSONPaths,
+		addNotifications,
 		addPostgresOverloads,
 	} {
 		part(b)

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/build"
+	"simulacrum/db/sql/notify"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/settings"
@@ -36,6 +37,7 @@ type Conn struct {
 	sequences sequenceValues
 	drawn     drawnValues
 	locks     *advisory.Session
+	listener  notify.Listener
 	// hasTemporary is set once a transaction that created temporary objects has committed.
 	hasTemporary bool
 
@@ -88,6 +90,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	c := &Conn{s: s, id: id, out: &resultBuffer{}}
 	c.state = txnstate.New((*txnHandler)(c))
 	c.locks = s.locks.NewSession(c.ProcessID(), (*lockClient)(c))
+	c.listener = notify.Listener{Env: s.cfg.Env, DB: s.cfg.DB}
 	c.cache.Limit = int(s.cfg.Env.Knob(knobCachedStatements))
 	c.activity.connected = s.cfg.Env.Wall() / 1000
 	who := settings.Identity{User: o.User, Database: o.Database, TemporarySchema: temporarySchema(s.Node(), id), Defaults: [][2]string{
@@ -315,6 +318,7 @@ func (c *Conn) Close(t env.Task) {
 	c.start(t, nil)
 	_ = c.state.Apply(t, txnstate.Disconnect, "") // there is no client to report to
 	c.portals.ClosePortals(func(*portal.Portal) bool { return true })
+	c.listener.Unlisten("")
 	c.locks.UnlockAll()
 	c.locks.Flush(t)
 	c.dropTemporary(t)

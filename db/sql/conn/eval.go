@@ -67,6 +67,10 @@ func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum,
 		return e.c.currentTxid(e.exec.Task)
 	case function == "txid_status":
 		return e.c.txidStatus(e.exec.Task, int64(args[0].(types.Int)))
+	case function == "pg_notify":
+		return e.notifyFunction(args)
+	case function == "pg_listening_channels":
+		return e.c.listeningChannels(), nil
 	case function == "pg_backend_pid":
 		return types.Int(e.c.ProcessID()), nil
 	}

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/jobs"
 	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/notify"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/types"
@@ -50,6 +51,7 @@ type Server struct {
 	jobs     *jobs.Registry
 	stats    admin.Refresher
 	locks    *advisory.Manager
+	notifier notify.Sender
 	rand     *rand.Rand // see random
 
 	conns        []*Conn // open connections, oldest first
@@ -64,7 +66,7 @@ type Server struct {
 
 // NewServer returns the SQL server of a node. It does nothing until a client connects.
 func NewServer(cfg Config) *Server {
-	s := &Server{cfg: cfg}
+	s := &Server{cfg: cfg, notifier: notify.Sender{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock}}
 	s.catalogs.ReadKnobs(cfg.Env)
 	s.locks = advisory.NewManager(advisory.Config{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Name: cfg.Name, Epochs: cfg.Epochs})
 	s.jobs = jobs.NewRegistry(jobs.Config{

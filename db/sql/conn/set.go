@@ -127,6 +127,7 @@ func (c *Conn) discard(t env.Task, s *tree.Discard) error {
 			c.portals.CloseStatements()
 			c.vars.ResetUser()
 			c.vars.ResetAll()
+			c.listener.Unlisten("")
 			c.locks.UnlockAll()
 			c.sequences = sequenceValues{}
 			c.cache.Clear()

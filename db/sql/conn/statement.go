@@ -125,8 +125,12 @@ func (c *Conn) dispatch(t env.Task, s *portal.Statement, args []types.Datum, las
 		return c.complete(c.deallocate(n))
 	case *tree.Discard:
 		return c.complete("DISCARD "+n.What, c.discard(t, n))
-	case *tree.Unlisten: // LISTEN is refused, so there is nothing to undo
-		return c.complete("UNLISTEN", nil)
+	case *tree.Listen:
+		return c.complete("LISTEN", c.changeSubscription(t, subscriptionChange{listen: true, channel: n.Channel}))
+	case *tree.Unlisten:
+		return c.complete("UNLISTEN", c.changeSubscription(t, subscriptionChange{channel: n.Channel}))
+	case *tree.Notify:
+		return c.complete("NOTIFY", c.notify(t, n.Channel, n.Payload))
 	case *tree.Explain:
 		return c.explain(t, n, s.Inner(), args)
 	case *tree.DeclareCursor:

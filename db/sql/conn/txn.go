@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/admin"
@@ -37,6 +38,8 @@ type txn struct {
 
 	deferred exec.DeferredChecks // use Conn.deferredChecks
 
+	listenSince hlc.Timestamp // see prepareNotifications
+
 	savepoints []savepoint
 	effects
 }
@@ -54,6 +57,7 @@ type effects struct {
 	dropOnCommit     []tree.TableName
 	constraintModes  []exec.ConstraintMode
 	triggers         deferredTriggers
+	notify           notifyEffects
 }
 
 // begin starts the KV transaction, unless it has started.
@@ -136,7 +140,11 @@ func (h *txnHandler) Commit(t env.Task) error {
 	if err := c.publishSchema(t); err != nil {
 		return err
 	}
-	err := x.tx.Commit(t)
+	var err error
+	if x.listenSince, err = c.prepareNotifications(t); err != nil {
+		return err
+	}
+	err = x.tx.Commit(t)
 	x.committed = err == nil
 	return err
 }
@@ -174,6 +182,7 @@ func (h *txnHandler) End(t env.Task, committed bool) error {
 	c.lastCommit, c.schema.conflicts = x.tx.CommitTimestamp(), 0
 	c.hasTemporary = c.hasTemporary || x.createdTemporary
 	c.reportVersions(x)
+	c.applySubscriptions(x)
 	var cut error
 	if x.tx.Txn().IsLocking() {
 		c.s.cfg.Env.Probe(ProbeCommitted)

@@ -10,6 +10,9 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// SeparateCommit keeps the running statement from committing with its last write.
+func (c *Context) SeparateCommit() { c.commitWith = nil }
+
 // BeginNested prepares a running statement for others that a volatile routine runs inside it. It
 // sends the buffered writes, which they must see. It also keeps the statement from committing with
 // its last write, because they can leave work for the commit.

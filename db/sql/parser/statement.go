@@ -70,7 +70,7 @@ func (p *parser) withStatement(pos tree.Pos) tree.Statement {
 }
 
 // unsupportedStatements are recognized by their first word, to be refused by name.
-var unsupportedStatements = set(`backup restore import export pause resume listen notify load merge cluster reindex
+var unsupportedStatements = set(`backup restore import export pause resume load merge cluster reindex
 	checkpoint security reassign`)
 
 // utility reads the statements that are neither queries, mutations, transactions nor schema changes.
@@ -127,6 +127,14 @@ func (p *parser) utility(first string, pos tree.Pos) tree.Statement {
 		return &tree.Discard{Pos: pos, What: what}
 	case "refresh":
 		return p.refresh(pos)
+	case "listen":
+		return &tree.Listen{Pos: pos, Channel: p.name()}
+	case "notify":
+		s := &tree.Notify{Pos: pos, Channel: p.name()}
+		if p.acceptOp(",") {
+			s.Payload = p.stringLit()
+		}
+		return s
 	case "unlisten":
 		if p.acceptOp("*") {
 			return &tree.Unlisten{Pos: pos}

@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/notify"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
@@ -74,15 +76,40 @@ func (srv *server) serve(t env.Task, _ string, s *rpc.Stream, first env.Message)
 func (x *session) receive() (pgproto3.FrontendMessage, error) {
 	limit, timeout := x.c.IdleTimeout()
 	idle := x.out.idle
-	if x.out.idle = false; !idle || limit == 0 {
+	if x.out.idle = false; !idle {
 		return x.in.next()
 	}
-	defer x.t.SetDeadline(x.t.SetDeadline(x.srv.env.Mono() + limit))
-	m, err := x.in.next()
-	if errors.Is(err, env.ErrDeadline) {
+	if limit != 0 {
+		defer x.t.SetDeadline(x.t.SetDeadline(x.srv.env.Mono() + limit))
+	}
+	var m pgproto3.FrontendMessage
+	err := x.forwardNotifications()
+	if err == nil {
+		m, err = x.in.next()
+	}
+	if limit != 0 && errors.Is(err, env.ErrDeadline) {
 		return nil, timeout
 	}
 	return m, err
+}
+
+// forwardNotifications sends notifications to a client that listens, until its next message begins to arrive.
+func (x *session) forwardNotifications() error {
+	for x.c.Listening() {
+		list, err := x.c.Notifications()
+		for _, n := range list {
+			x.out.send(&pgproto3.NotificationResponse{PID: n.PID, Channel: n.Channel, Payload: n.Payload})
+		}
+		if err = cmp.Or(err, x.out.flush(), x.t.Err()); err != nil {
+			return err
+		}
+		before := x.t.SetDeadline(env.DeadlineBy(x.t, x.srv.env.Mono()+notify.PollInterval/2))
+		err = x.in.fill(1)
+		if x.t.SetDeadline(before); !errors.Is(err, env.ErrDeadline) || before != 0 && before <= x.srv.env.Mono() {
+			return err
+		}
+	}
+	return nil
 }
 
 // disconnect reports to the client why its connection ends, if the reason is a SQL error.

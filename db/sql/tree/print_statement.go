@@ -198,6 +198,12 @@ func (p *printer) session(n Node) bool {
 		p.nameOrAll(s.Name)
 	case *Discard:
 		p.put("DISCARD ", s.What)
+	case *Listen:
+		p.put("LISTEN ", name(s.Channel))
+	case *Notify:
+		if p.put("NOTIFY ", name(s.Channel)); s.Payload != "" {
+			p.put(", ", text(s.Payload))
+		}
 	case *Unlisten:
 		if p.put("UNLISTEN "); s.Channel == "" {
 			p.put("*")

@@ -575,6 +575,16 @@ type (
 		Pos
 		What string
 	}
+	// Listen is LISTEN.
+	Listen struct {
+		Pos
+		Channel string
+	}
+	// Notify is NOTIFY.
+	Notify struct {
+		Pos
+		Channel, Payload string
+	}
 	// Unlisten is UNLISTEN; Channel is "" for *.
 	Unlisten struct {
 		Pos

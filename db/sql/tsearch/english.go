@@ -96,7 +96,9 @@ func cutLongest(w string, table map[string]string) (base, suffix string) {
 	return w, ""
 }
 
-func endsWithAny(w, letters string) bool { return w != "" && strings.IndexByte(letters, w[len(w)-1]) >= 0 }
+func endsWithAny(w, letters string) bool {
+	return w != "" && strings.IndexByte(letters, w[len(w)-1]) >= 0
+}
 
 func endsWithShortSyllable(w string) bool {
 	_, size := utf8.DecodeLastRuneInString(w)

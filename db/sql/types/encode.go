@@ -115,7 +115,7 @@ func readDatum(r *codec.Reader, t *Type, depth int) Datum {
 	case RawJSONFamily:
 		return RawJSON(r.String())
 	case TSVectorFamily, TSQueryFamily, RegConfigFamily, JSONPathFamily:
-		return Canonical{t.Family, r.String()}
+		return Canonical{f, r.String()}
 	case CITextFamily:
 		return CIText(r.String())
 	case BytesFamily:
