@@ -189,12 +189,13 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	}
 	c := &client{Workload: w, Client: dc, task: t}
 	defer c.disconnect()
-	step, change, think := c.useTables, c.changeSchema, w.Think
+	step, think := c.useTables, w.Think
+	change, changeThink := c.changeSchema, w.Think/changerPace
 	if w.routines != nil {
-		step, change = c.useRoutines, c.changeRoutines
+		step, change, changeThink = c.useRoutines, c.changeRoutines, w.Think // these changes wait for no job
 	}
 	if slices.Contains(w.changers, dc.Name()) {
-		step, think = change, w.Think/changerPace
+		step, think = change, changeThink
 	}
 	for !dc.Done() && t.Sleep(max(driver.Exponential(dc.Rand, think), time.Millisecond)) == nil {
 		if !step() && t.Sleep(w.Backoff(dc)) != nil {

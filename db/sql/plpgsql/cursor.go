@@ -140,6 +140,10 @@ func (s *open) exec(f *frame) jump {
 	for i, q := range s.args {
 		f.store(s.cursor.cursor.params[i], f.eval(q))
 	}
+	if len(s.args) > 0 { // PostgreSQL assigns the arguments with SELECT INTO
+		f.rowCount = 1
+		f.setFound(true)
+	}
 	statement, args := s.source.bind(f)
 	name, named := f.values[s.cursor.slot].datum.(types.String)
 	if !named && s.cursor.constant {
