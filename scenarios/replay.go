@@ -7,6 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
+	"simulacrum/simtest/harness"
 )
 
 // Replay is the record of a session as the source of a run's inputs. As long as the run is the recorded one, event for event, each input enters at
@@ -162,8 +163,12 @@ func (r *Replay) nextLoose(now, limit sim.Time) (sim.Time, []outside.Input) {
 	if in.Kind == outside.Open {
 		c := r.conn(in.Conn)
 		c.last = time.Duration(now)
-		r.v.Deliver(0, []outside.Input{in})
-		r.follow(c)
+		// Events of one instant run in a drawn order, so the first bytes must not be scheduled before
+		// the connection is open.
+		r.v.x.sim.Schedule(0, harness.OutsideInput, func() {
+			r.v.take(&in)
+			r.follow(c)
+		})
 		return now, nil
 	}
 	return now, []outside.Input{in}

@@ -6,7 +6,7 @@ import "slices"
 type Case struct {
 	// Check is the name of the verdict that reports it.
 	Check string
-	// Gateway is the node that ran the statements.
+	// Gateway is the node that ran the statements, as a history names it: n2 or n2/1.
 	Gateway string
 	// Cluster, if set, replaces the cluster of the run.
 	Cluster *Cluster

@@ -64,7 +64,10 @@ func (rd Reducer) Reduce(c Case, cluster Cluster) (*Reduction, error) {
 	if c.Cluster != nil {
 		cluster = *c.Cluster
 	} else {
-		cluster.Gateway = c.Gateway
+		cluster.Gateway, _, _ = strings.Cut(c.Gateway, "/")
+	}
+	if n, _ := strconv.Atoi(strings.TrimPrefix(cluster.Gateway, "n")); n < 1 || n > cluster.Nodes() { // such as a spare
+		cluster.Gateway = ""
 	}
 	if !r.reproduce(c, cluster) {
 		if r.err == nil && r.expired {

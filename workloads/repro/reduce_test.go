@@ -52,12 +52,17 @@ func (p distinctKeys) Run(s Session, _ []string) *Failure {
 
 func reduceFaulty(t *testing.T, p Probe, knobs ...Knob) *Reduction {
 	t.Helper()
-	rd := Reducer{Open: func(c Cluster) (Session, error) { return &faultyDB{cluster: c}, nil }, Rules: []string{"Sound", "Faulty"}, HasTime: func() bool { return true }}
+	rd := Reducer{Open: func(c Cluster) (Session, error) {
+		if strings.Contains(c.Gateway, "/") {
+			t.Errorf("there is no node %s", c.Gateway)
+		}
+		return &faultyDB{cluster: c}, nil
+	}, Rules: []string{"Sound", "Faulty"}, HasTime: func() bool { return true }}
 	setup := []string{
 		"CREATE TABLE other (k INT)", "CREATE TABLE t (k INT, v INT, UNIQUE (v))", "INSERT INTO other (k) VALUES (1)",
 		"ALTER TABLE t ADD UNIQUE (k)", "INSERT INTO missing (k) VALUES (2)", "INSERT INTO t (k, v) VALUES (6, 1), (7, 2), (8, 3)",
 	}
-	r, err := rd.Reduce(Case{Kind: "duplicate", Setups: [][]string{setup}, Probe: p}, Cluster{Regions: []Region{{"east", 3}}, Knobs: knobs})
+	r, err := rd.Reduce(Case{Kind: "duplicate", Gateway: "n2/1", Setups: [][]string{setup}, Probe: p}, Cluster{Regions: []Region{{"east", 3}}, Knobs: knobs})
 	if err != nil {
 		t.Fatal(err)
 	}
