@@ -192,6 +192,7 @@ func TestHolderSeesPreviousHolder(t *testing.T) {
 	a.run("BEGIN; SELECT pg_advisory_xact_lock(1)", "")
 	b.run("BEGIN", "")
 	b.run("SELECT pg_advisory_xact_lock(2)", "")
+	b.run("SELECT pg_try_advisory_xact_lock(1)", "f")
 	b.block("SELECT pg_advisory_xact_lock(1)")
 	a.run("CREATE TABLE u (k INT); UPDATE t SET v = 7; COMMIT", "")
 	b.await("")

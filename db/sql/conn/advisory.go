@@ -7,7 +7,6 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/advisory"
-	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/sql/virtual"
@@ -96,9 +95,9 @@ func (c *Conn) listLocks(t env.Task) (out []virtual.AdvisoryLock, err error) {
 // renewSnapshot runs after a statement that has acquired advisory locks. If the transaction has used
 // no table yet, it moves to a new timestamp, so that it sees what the previous holders committed.
 // Otherwise "lock, read, write" would fail with 40001 whenever it had to wait for the lock.
-func (c *Conn) renewSnapshot(t env.Task, p *plan.Plan) error {
+func (c *Conn) renewSnapshot(t env.Task) error {
 	x := c.txn
-	if n := x.tx.Txn(); x.committed || x.steps != 1 || len(p.Versions) > 0 || n.IsLocking() || n.ReadTSFixed {
+	if n := x.tx.Txn(); x.committed || x.steps != x.tableless || x.txid != 0 || n.IsLocking() || n.ReadTSFixed {
 		return nil
 	}
 	start, effects, savepoints := x.start, x.effects, x.savepoints

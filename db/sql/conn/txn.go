@@ -24,6 +24,7 @@ type txn struct {
 	txid  int64    // value of txid_current(), or 0 until that is called
 	// steps counts the statements of this attempt that depend on data.
 	steps      int
+	tableless  int  // how many of those used no table, such as a failed pg_try_advisory_lock
 	commitSent bool // a commit that writes was sent, so an ambiguous error may hide a success
 	committed  bool
 	abortCause error // the error that led to state Aborted
