@@ -17,11 +17,12 @@ type arbiter struct {
 	cols []catalog.ColumnID
 	pred string
 	// deferrable is set for a deferrable constraint, which ON CONFLICT cannot use.
-	deferrable bool
+	deferrable       bool
+	nullsNotDistinct bool
 }
 
 func arbiterOf(ix *catalog.Index) arbiter {
-	a := arbiter{pred: ix.Predicate, deferrable: ix.Deferrable != nil}
+	a := arbiter{pred: ix.Predicate, deferrable: ix.Deferrable != nil, nullsNotDistinct: ix.NullsNotDistinct}
 	for _, c := range ix.Named() {
 		a.cols = append(a.cols, c.Column)
 	}
@@ -196,7 +197,7 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 			return
 		}
 		table := m.read(false)
-		on := m.matching(a.cols)
+		on := m.matching(a)
 		if a.pred != "" {
 			on = append(on, b.stored(inPredicate, a.pred, m.old, types.BoolType), b.stored(inPredicate, a.pred, m.row(m.spec.Insert), types.BoolType))
 		}
@@ -232,7 +233,7 @@ func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	if a.pred != "" {
 		pred = func(cols []column) scalar.Expr { return b.stored(inPredicate, a.pred, cols, types.BoolType) }
 	}
-	m.findRow(a.cols, pred)
+	m.findRow(a, pred)
 	s := &scope{cols: slices.Clone(m.old)}
 	for _, c := range m.row(m.spec.Insert) {
 		c.table = "excluded"

@@ -23,6 +23,7 @@ func (p *parser) columnConstraint(column, name string, pos tree.Pos) *tree.Const
 	case p.accept("unique"):
 		d.Kind = "UNIQUE"
 		d.NoIndex = p.accept("without", "index")
+		d.NullsNotDistinct = p.accept("nulls", "not", "distinct")
 		p.constraintIndex(d)
 	case p.accept("check"):
 		d.Kind = "CHECK"
@@ -51,6 +52,7 @@ func (p *parser) constraint() *tree.ConstraintDef {
 	case p.accept("unique"):
 		d.Kind = "UNIQUE"
 		d.NoIndex = p.accept("without", "index")
+		d.NullsNotDistinct = p.accept("nulls", "not", "distinct")
 		p.keyColumns(d)
 	case p.accept("check"):
 		d.Kind = "CHECK"
@@ -167,6 +169,8 @@ func (p *parser) constraintState(d *tree.ConstraintDef) {
 		}
 	}
 	switch {
+	case d.NullsNotDistinct && (d.Deferrable != "" || d.NoIndex || d.UsingIndex != ""):
+		p.unsupported(d.Pos, "NULLS NOT DISTINCT with DEFERRABLE, WITHOUT INDEX or USING INDEX")
 	case d.Deferrable == "":
 	case immediate:
 		p.failAt(d.Pos, sqlstate.SyntaxError, "a constraint declared %s cannot be NOT DEFERRABLE", d.Deferrable)

@@ -133,6 +133,8 @@ func (p *parser) indexBody(d *tree.IndexDef) {
 		case p.accept("tablespace"):
 			p.tablespace()
 		case p.accept("nulls", "distinct"):
+		case p.accept("nulls", "not", "distinct"):
+			d.NullsNotDistinct = true
 		case p.accept("where"):
 			d.Predicate = p.expr()
 		default:

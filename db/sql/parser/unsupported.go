@@ -23,7 +23,6 @@ var unsupportedSyntax = []struct{ statement, phrase, feature string }{
 	{"", "normalized", "IS NORMALIZED"},
 	{"", "_ normalized", "IS NORMALIZED"},
 	{"", ") as (", "a column definition list inside ROWS FROM"},
-	{"", "nulls not distinct", "NULLS NOT DISTINCT"},
 	{"", "on delete set _ (", "a column list for ON DELETE SET NULL or SET DEFAULT"},
 	{"", "on update set _ (", "a column list for ON UPDATE SET NULL or SET DEFAULT"},
 	{"", "set ( _ [", "a subscript in a list of assigned columns"},

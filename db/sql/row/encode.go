@@ -60,7 +60,7 @@ func (e *Encoder) Entry(row []types.Datum) (key keys.Key, value []byte, err erro
 			return nil, nil, err
 		}
 	}
-	if null && x.Desc.Unique && !x.primary {
+	if null && x.Desc.Unique && !x.primary && !x.Desc.NullsNotDistinct {
 		for i, k := range x.suffix {
 			if b, err = EncodeKey(b, k.col.Type, row[e.suffix[i]], false); err != nil {
 				return nil, nil, err

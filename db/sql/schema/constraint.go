@@ -100,7 +100,8 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 	if d.Raw != nil {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "%s is not supported yet", d.Raw.What).At(d.Raw.Position())
 	}
-	x := catalog.Index{ID: t.NextIndex, Name: d.Name, Unique: d.Unique, State: catalog.Public, Backfilled: true, Inverted: d.Inverted}
+	x := catalog.Index{ID: t.NextIndex, Name: d.Name, Unique: d.Unique, State: catalog.Public, Backfilled: true, Inverted: d.Inverted,
+		NullsNotDistinct: d.Unique && d.NullsNotDistinct}
 	var names []string
 	for _, c := range d.Columns {
 		col, err := e.indexed(t, &c)
@@ -118,6 +119,10 @@ func (e *Editor) addIndex(t *catalog.Table, d *tree.IndexDef) (*catalog.Index, e
 		}
 		x.Columns = append(x.Columns, catalog.IndexColumn{Column: col.ID, Desc: c.Desc})
 		names = append(names, col.Name)
+	}
+	if d.Inverted && len(x.Columns) > 1 && e.session.Postgres && !slices.ContainsFunc(d.Columns[1:], func(c tree.IndexElem) bool { return c.X != nil }) {
+		e.run.Notice("the columns after %q are ignored: a GIN index has one column", names[0])
+		x.Columns = x.Columns[:1]
 	}
 	if err := invertible(t, &x, d); err != nil {
 		return nil, err
@@ -315,7 +320,7 @@ func (e *Editor) addUnique(t *catalog.Table, d *tree.ConstraintDef, rows bool) e
 		t.Uniques = append(t.Uniques, u)
 		return nil
 	}
-	def := &tree.IndexDef{Name: d.Name, Unique: true, Columns: d.Columns, Storing: d.Storing, Predicate: d.Predicate}
+	def := &tree.IndexDef{Name: d.Name, Unique: true, Columns: d.Columns, Storing: d.Storing, Predicate: d.Predicate, NullsNotDistinct: d.NullsNotDistinct}
 	if def.Name == "" && e.session.Postgres {
 		def.Name = e.indexName(t, d.Columns, d.Storing, "key")
 	}

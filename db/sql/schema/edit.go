@@ -274,6 +274,10 @@ func (e *Editor) save(o *object) error {
 }
 
 func (e *Editor) saveTable(t *catalog.Table) error {
+	// The check for duplicates in other regions takes NULLs for distinct.
+	if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.NullsNotDistinct && x.Implicit > 0 }) {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "NULLS NOT DISTINCT is not supported in a table that is REGIONAL BY ROW")
+	}
 	for _, s := range storedTexts(t) {
 		*s.text = e.qualifyTypes(*s.text, false)
 	}

@@ -202,6 +202,7 @@ func (p *printer) constraint(d *ConstraintDef, column bool) {
 		p.put(") ")
 	default:
 		p.put(d.Kind, when(d.NoIndex, " WITHOUT INDEX"))
+		p.put(when(d.NullsNotDistinct, " NULLS NOT DISTINCT"))
 		switch {
 		case d.UsingIndex != "":
 			p.put(" USING INDEX ", name(d.UsingIndex))
@@ -247,6 +248,7 @@ func (p *printer) indexBody(d *IndexDef) {
 	if d.Storing != nil {
 		p.put(" STORING ", paren(d.Storing))
 	}
+	p.put(when(d.NullsNotDistinct, " NULLS NOT DISTINCT"))
 	if d.Raw != nil {
 		p.put(when(d.Raw.What == "USING HASH", " USING HASH"), word(d.Raw.Text))
 	}

@@ -178,6 +178,8 @@ type (
 		NoInherit  bool   // of CHECK
 		Deferrable string // "", "DEFERRABLE", "INITIALLY DEFERRED"
 		UsingIndex string // ALTER TABLE ... ADD CONSTRAINT ... USING INDEX
+
+		NullsNotDistinct bool // of UNIQUE
 	}
 	// Reference is REFERENCES table (columns) ...
 	Reference struct {
@@ -198,6 +200,8 @@ type (
 		Predicate Expr
 		Options   []Option
 		Raw       *Raw
+
+		NullsNotDistinct bool
 	}
 	// IndexElem is a column or expression of an index.
 	IndexElem struct {

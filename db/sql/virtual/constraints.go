@@ -42,8 +42,8 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 		for _, k := range x.Named() {
 			c.columns = append(c.columns, k.Column)
 		}
-		if c.details = c.kind + " (" + s.keyColumns(t, x) + ")"; s.postgres() {
-			c.details = c.kind + " " + s.postgresKey(t, x)
+		if c.details = c.kind + nullsClause(x) + " (" + s.keyColumns(t, x) + ")"; s.postgres() {
+			c.details = c.kind + nullsClause(x) + " " + s.postgresKey(t, x)
 		}
 		c.deferrable, c.deferred = x.Deferrable != nil, x.Deferrable != nil && x.Deferrable.Deferred
 		c.details += deferrability(c.deferrable, c.deferred)
@@ -146,7 +146,7 @@ func (s *Source) indexDefinition(t *catalog.Table, x *catalog.Index) string {
 	if !s.postgres() {
 		return text + tree.String(s.Catalog.FullName(t)) + " USING " + method(x) + " (" + s.keyColumns(t, x) + ")" + indexTail(t, x)
 	}
-	text += s.qualifiedName(t) + " USING " + method(x) + " " + s.postgresKey(t, x)
+	text += s.qualifiedName(t) + " USING " + method(x) + " " + s.postgresKey(t, x) + nullsClause(x)
 	if x.Predicate != "" {
 		text += " WHERE " + s.expression(t, x.Predicate)
 	}
@@ -167,10 +167,17 @@ func indexTail(t *catalog.Table, x *catalog.Index) string {
 	if len(x.Storing) > 0 {
 		text += " STORING (" + columnNames(t, x.Storing) + ")"
 	}
-	if x.Predicate != "" {
+	if text += nullsClause(x); x.Predicate != "" {
 		text += " WHERE " + x.Predicate
 	}
 	return text
+}
+
+func nullsClause(x *catalog.Index) string {
+	if x.NullsNotDistinct {
+		return " NULLS NOT DISTINCT"
+	}
+	return ""
 }
 
 // create is the statement that makes a table, view or sequence as it is.

@@ -1,0 +1,145 @@
+//go:build unix
+
+package serve
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/simtest/cli/output"
+)
+
+// otherAnswers replace PostgreSQL's answer for the inputs that concern CockroachDB's features, or the
+// wording of an error. Each entry is the start of a line.
+var otherAnswers = map[string][]string{
+	"01": {"0"},
+	"02": {"0", "ERROR:  restart transaction", "usable"},
+	"17": {"integer"},
+	"30": {"ERROR:  0A000: cached plan must not change result type", "LOCATION:  RevalidateCachedQuery"},
+	"31": {`ERROR:  unrecognized configuration parameter "inject_retry_errors_enabled"`, "in progress"},
+}
+
+var (
+	// refusal matches the errors for features that docs/sql.md lists as missing.
+	refusal = regexp.MustCompile(`^ERROR:  (LISTEN|PARTITION BY|function (to_tsvector|jsonb_path_\w+)) is not supported`)
+	// remark matches the lines of psql that the answers leave out.
+	remark   = regexp.MustCompile(`^((NOTICE|HINT|DETAIL|LINE \d+):| *\^?$)`)
+	location = regexp.MustCompile(`^psql:\S+ `)
+)
+
+// postgresAnswer returns the lines that the comment of an input gives for PostgreSQL.
+func postgresAnswer(text string) (lines []string) {
+	_, text, _ = strings.Cut(text, "-- PostgreSQL 15:")
+	text, _, _ = strings.Cut(text, "-- The simulator")
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(strings.TrimPrefix(line, "--")); line != "" {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// agrees reports whether the lines are the wanted ones. A refusal may stand for one of them.
+func agrees(got, want []string, same func(got, want string) bool) bool {
+	switch {
+	case len(got) == 0:
+		return len(want) == 0
+	case refusal.MatchString(got[0]) && agrees(got[1:], want, same):
+		return true
+	}
+	return len(want) > 0 && (refusal.MatchString(got[0]) || same(got[0], want[0])) && agrees(got[1:], want[1:], same)
+}
+
+// addressWriter passes on the first address that serve prints.
+type addressWriter chan string
+
+func (w addressWriter) Write(p []byte) (int, error) {
+	if address := regexp.MustCompile(`127\.0\.0\.1:\d+`).Find(p); address != nil {
+		select {
+		case w <- string(address):
+		default:
+		}
+	}
+	return len(p), nil
+}
+
+// startServer runs serve until the test ends, and returns its address.
+func startServer(t *testing.T) string {
+	out, dir, done := make(addressWriter, 1), t.TempDir(), make(chan int, 1)
+	go func() {
+		done <- Main(&output.Console{Out: out, Err: out, Now: time.Now}, []string{"-listen", "127.0.0.1:0", "-pace", "fast", "-out", dir})
+	}()
+	select {
+	case code := <-done:
+		t.Fatalf("serve has ended with code %d", code)
+		return ""
+	case address := <-out:
+		t.Cleanup(func() {
+			if err := syscall.Kill(os.Getpid(), syscall.SIGTERM); err != nil {
+				t.Fatal(err)
+			}
+			<-done
+		})
+		return address
+	}
+}
+
+// runPsql returns the output of psql without remarks.
+func runPsql(t *testing.T, url string, args ...string) (lines []string) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "psql", slices.Concat([]string{"-XAtq"}, args, []string{url})...)
+	cmd.Env = append(os.Environ(), "URL="+url)
+	out, err := cmd.CombinedOutput()
+	if err != nil {
+		t.Fatalf("psql: %v\n%s", err, out)
+	}
+	for _, line := range strings.Split(string(out), "\n") {
+		if line = location.ReplaceAllString(line, ""); !remark.MatchString(line) {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// TestKnownApplicationFaults runs the statements on which applications failed with earlier versions.
+func TestKnownApplicationFaults(t *testing.T) {
+	files, _ := filepath.Glob(filepath.Join(history.SharedDir(), "data", "faults", "applications", "*.sql"))
+	if len(files) == 0 {
+		t.Skip("../shared/data/faults/applications is absent")
+	}
+	if _, err := exec.LookPath("psql"); err != nil {
+		t.Skip("psql is not installed")
+	}
+	server := "postgres://root@" + startServer(t) + "/"
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			text, err := os.ReadFile(file)
+			if err != nil {
+				t.Fatal(err)
+			}
+			number, _, _ := strings.Cut(filepath.Base(file), "-")
+			setup := "CREATE DATABASE d" + number
+			if number != "17" { // it tests the width of INT in the default dialect
+				setup += "; ALTER DATABASE d" + number + " SET dialect = postgresql"
+			}
+			runPsql(t, server+"defaultdb", "-c", setup)
+			want, same := otherAnswers[number], strings.HasPrefix
+			if want == nil {
+				want, same = postgresAnswer(string(text)), func(got, want string) bool { return got == want }
+			}
+			if got := runPsql(t, server+"d"+number, "-f", file); !agrees(got, want, same) {
+				t.Errorf("got:\n%s\nwant:\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
+			}
+		})
+	}
+}
