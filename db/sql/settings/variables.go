@@ -72,7 +72,7 @@ var variables = []variable{
 	ignored("allow_prepare_as_opt_plan", "off", boolean(nil)),
 	{name: "application_name"},
 	{name: "bytea_output", initial: "hex", apply: oneOf(func(s *Session, v string) { s.Eval.ByteaEscape = v == "escape" }, "hex", "escape")},
-	unlisted("check_function_bodies", "on", boolean(nil)),
+	{name: "check_function_bodies", initial: "on", apply: boolean(nil), unlisted: true},
 	{name: "client_encoding", initial: "UTF8", apply: applyEncoding},
 	{name: "client_min_messages", initial: "notice", apply: applySeverity},
 	unlisted("constraint_exclusion", "partition", oneOf(nil, "partition", "on", "off")),

@@ -222,9 +222,9 @@ func (s *Source) createTable(t *catalog.Table) string {
 	var lines []string
 	for _, c := range shown(t) {
 		if !c.Hidden {
-			lines = append(lines, columnDefinition(t, c))
+			lines = append(lines, s.columnDefinition(c))
 		} else if !implicitColumn(t, c) {
-			lines = append(lines, columnDefinition(t, c)+" NOT VISIBLE")
+			lines = append(lines, s.columnDefinition(c)+" NOT VISIBLE")
 		}
 	}
 	if t.Kind == catalog.TableKind && !hiddenKey(t) {
@@ -331,8 +331,8 @@ func hiddenKey(t *catalog.Table) bool {
 // sequenceDefault is the default of a SERIAL column, whose sequence stands in the same schema.
 var sequenceDefault = regexp.MustCompile(`^nextval\('public\.([^']*)'::regclass\)$`)
 
-func columnDefinition(_ *catalog.Table, c *catalog.Column) string {
-	text := tree.Quote(c.Name) + " " + c.Type.SQL()
+func (s *Source) columnDefinition(c *catalog.Column) string {
+	text := tree.Quote(c.Name) + " " + s.typeSQL(c.Type)
 	if c.NotNull {
 		text += " NOT NULL"
 	} else {

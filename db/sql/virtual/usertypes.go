@@ -75,6 +75,14 @@ func (s *Source) typeName(t *types.Type) string {
 	return name
 }
 
+// typeSQL returns the name of a type as SHOW CREATE has it.
+func (s *Source) typeSQL(t *types.Type) string {
+	if t.HasDomain() || cmp.Or(t.Elem, t).CompositeID() != 0 {
+		return s.typeName(t)
+	}
+	return t.SQL()
+}
+
 // typeSchema returns udt_schema of information_schema.
 func (s *Source) typeSchema(t *types.Type) string {
 	if n, ok := s.userTypeName(t.WithoutDomain()); ok {
