@@ -167,7 +167,7 @@ func (b *Builder) jsonRecordTable(p *place, ref *tree.FuncRef, e *tree.Func, for
 	for _, f := range fields {
 		id := b.m.NewCol(f.name, f.base.Type())
 		cols = append(cols, column{id: id, name: f.name})
-		items = append(items, memo.Item{Col: id, X: b.f.Expr(f.value(b.m.Var(objects.Cols[0])))})
+		items = append(items, memo.Item{Col: id, X: b.f.Expr(b.checkDomains(f.value(b.m.Var(objects.Cols[0])), f.base.Type()))})
 	}
 	return &query{rel: b.f.Project(rel, memo.ColSet{}, items), cols: cols}
 }
@@ -186,7 +186,7 @@ func (b *Builder) jsonRecordValue(p *place, e *tree.Func, form recordForm) scala
 	row := &scalar.Tuple{}
 	var labels []string
 	for _, f := range fields {
-		row.Items, labels = append(row.Items, f.value(object)), append(labels, f.name)
+		row.Items, labels = append(row.Items, b.checkDomains(f.value(object), f.base.Type())), append(labels, f.name)
 	}
 	row.Typ = types.TupleOf(typesOf(row.Items), labels)
 	return row

@@ -27,7 +27,7 @@ func (e *Editor) makeIdentity(t *catalog.Table, c *catalog.Column, kind string, 
 }
 
 func checkIdentityType(t *types.Type) error {
-	if t.Family != types.IntFamily {
+	if t.Family != types.IntFamily || t.DomainID != 0 {
 		return sqlstate.New(sqlstate.InvalidParameterValue, "identity column type must be smallint, integer, or bigint")
 	}
 	return nil

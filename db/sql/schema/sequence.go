@@ -73,7 +73,7 @@ func (e *Editor) options(t *catalog.Table, o *tree.SequenceOptions, create bool)
 		if err != nil {
 			return err
 		}
-		if typ.Family != types.IntFamily {
+		if typ.Family != types.IntFamily || typ.DomainID != 0 {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "sequence type must be smallint, integer, or bigint")
 		}
 		if o.As.Sized && e.session.NarrowInt { // as for a column

@@ -42,6 +42,12 @@ SELECT CASE WHEN x > 0 THEN x::pos END FROM generate_series(0, 1) x
   => case: NULL; 1
 SELECT x::pos FROM generate_series(1, 2) x GROUP BY x::pos ORDER BY 1
   => x: 1; 2
+SELECT * FROM jsonb_to_record('{"a": 0}') AS x (a pos)
+  => error 23514
+SELECT jsonb_populate_record(NULL::box2, '{"w": 0, "h": 1}')
+  => error 23514
+CREATE TABLE bad (a pos GENERATED ALWAYS AS IDENTITY)
+  => error 22023
 SELECT 1::pos(3)
   => error 42601
 
