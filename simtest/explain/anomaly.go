@@ -24,6 +24,8 @@ type anomaly struct {
 	place string
 	// located is false if the violation is only known to exist at the end of the run.
 	located bool
+	// exact is set if the check saw a wrong state in the event, and did not merely blame an operation.
+	exact bool
 }
 
 // anomalyOf returns the earliest violation of a failing trial among the checks that failed in the
@@ -40,10 +42,13 @@ func (e *explainer) anomalyOf(t trial) anomaly {
 		if earliest.check == "" {
 			earliest.check, earliest.place = v.Check, placesOf(v)[0]
 		}
+		if !o.Cut && event == o.Events {
+			event = 0 // a check of the final state does not know when it became wrong
+		}
 		if event == 0 || earliest.located && event >= earliest.event {
 			continue
 		}
-		earliest = anomaly{check: v.Check, event: event, at: t.log.timeOf(event), place: placesOf(v)[0], located: true}
+		earliest = anomaly{check: v.Check, event: event, at: t.log.timeOf(event), place: placesOf(v)[0], located: true, exact: v.Event > 0}
 		for _, id := range harness.ExampleOps(v) {
 			if id >= 0 && id < len(o.History.Ops) {
 				earliest.ops = append(earliest.ops, o.History.Ops[id])
@@ -100,6 +105,38 @@ func (a anomaly) firstCall(o *harness.Outcome) uint64 {
 		return 0
 	}
 	return callOf(o, slices.MinFunc(a.ops, func(a, b history.Op) int { return cmp.Compare(a.Call, b.Call) }).ID)
+}
+
+// withEarlierWrites returns the anomaly with more operations if it consists of reads alone: for each
+// of their keys, the last successful read before them, and the writes since. Such reads only expose
+// a state that became wrong after it was last seen. It returns false if there is nothing to add.
+func (a anomaly) withEarlierWrites(h *history.History) (_ anomaly, extended bool) {
+	unseen := map[string]bool{}
+	first := len(h.Ops)
+	for _, op := range a.ops {
+		first = min(first, op.ID)
+		for _, action := range op.Actions {
+			if action.F.Writes() {
+				return a, false
+			}
+			unseen[action.Key] = true
+		}
+	}
+	a.ops = slices.Clone(a.ops)
+	for i := first - 1; i >= 0 && len(unseen) > 0; i-- {
+		op, related := h.Ops[i], false
+		for _, action := range op.Actions {
+			sawKey := !action.F.Writes() && op.Outcome == history.OK && op.Return < h.Ops[first].Call
+			related = related || unseen[action.Key] && (sawKey || action.F.Writes())
+			if sawKey {
+				delete(unseen, action.Key)
+			}
+		}
+		if related {
+			a.ops, extended = append(a.ops, op), true
+		}
+	}
+	return a, extended
 }
 
 // span returns the time from the first call among the anomaly's operations to the violation.

@@ -30,11 +30,14 @@ type windowSearch struct {
 	// firstCall is the event in which the first of the violation's operations is called; 0 if it
 	// has none.
 	firstCall uint64
+	// lastSeen is the call of the last earlier read of their keys, if the operations only read; else 0.
+	lastSeen uint64
 	// measure runs futures from an event. It returns a point without futures when the time is up.
 	measure func(event uint64) report.CurvePoint
 
 	points     map[uint64]report.CurvePoint
 	incomplete bool // the time was up
+	latent     bool // the state was wrong before the first call, and the window starts at lastSeen
 }
 
 // run returns the decisive window. It returns false if the time ran out before the window had a
@@ -45,6 +48,10 @@ func (s *windowSearch) run() (w window, found bool) {
 		return window{}, false
 	}
 	w.to = s.findEnd()
+	// If a read is certain to fail once it is called, forks would only find the choice of its key.
+	if s.latent = s.lastSeen > 0 && certain(s.at(s.firstCall+1)); s.latent {
+		return window{s.lastSeen, w.to}, true
+	}
 	w.from = s.findStart(w.to)
 	return w, w.from > 1 || !s.incomplete
 }
@@ -76,7 +83,7 @@ func (s *windowSearch) curve() []report.CurvePoint {
 // findEnd returns the blamed event if all futures after it fail. Otherwise it returns the first
 // point from which they do: a check can blame a write that is lost later, or no event at all.
 func (s *windowSearch) findEnd() uint64 {
-	if s.wrongAt > 0 && (certain(s.at(s.wrongAt+1)) || s.exact) {
+	if s.wrongAt > 0 && (s.exact || certain(s.at(s.wrongAt+1)) || s.incomplete) {
 		return s.wrongAt
 	}
 	const steps = 6

@@ -54,6 +54,8 @@ func TestWindowSearch(t *testing.T) {
 			}
 			return step(4900, report.CurvePoint{})(at)
 		}}, window{4000, 5000}, window{3500, 5000}},
+		{"a read exposes an older state", windowSearch{wrongAt: 5000, firstCall: 4900, lastSeen: 2000, measure: step(4900, report.CurvePoint{})}, window{2000, 5000}, window{2000, 5000}},
+		{"a read goes wrong itself", windowSearch{wrongAt: 5000, firstCall: 4900, lastSeen: 2000, measure: step(4950, report.CurvePoint{})}, window{4950, 5000}, window{4900, 5000}},
 		{"predetermined", windowSearch{wrongAt: 5000, measure: step(4000, report.CurvePoint{Failed: 7})}, window{}, window{}},
 		{"no time", windowSearch{wrongAt: 5000, measure: func(uint64) report.CurvePoint { return report.CurvePoint{} }}, window{}, window{}},
 	} {

@@ -20,7 +20,7 @@ const (
 	defaultBudget = 3 * time.Minute
 	// These are the parts of the budget after which each step ends. A step also gets the time that
 	// the earlier ones did not need.
-	shrinkPercent, faultsPercent, futuresPercent = 30, 50, 90
+	shrinkPercent, faultsPercent, futuresPercent = 30, 45, 85
 	// reportRuns is about how many repetitions of the reduced run its report costs.
 	reportRuns = 4
 )
@@ -31,7 +31,7 @@ type explainer struct {
 	system        harness.System
 	request       run.Request
 	original      *run.Result // of the request
-	originalSetup *harness.Setup
+	originalTrial trial
 	jobs          int
 	console       *output.Console
 	progress      *progress
@@ -89,7 +89,7 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 		return e.conclude(q, whole, firstWall)
 	}
 
-	e.originalSetup = whole.outcome.Setup
+	e.originalTrial = whole
 	x := &report.Explanation{}
 	e.progress.begin("shrinking (step 1 of 4)")
 	r := e.newReducer(whole)

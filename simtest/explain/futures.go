@@ -35,6 +35,8 @@ type forker struct {
 	origin  uint64
 	horizon sim.Time // at which futures stop; 0: they run to their end
 	forks   uint64   // started so far; each has its own seed
+	// latent is set once the anomaly has been extended by the earlier writes to its keys.
+	latent bool
 	// failing holds the failing futures that were forked earliest, and passing one passing future
 	// of each point. The ranking of suspects repeats them.
 	failing []trial
@@ -83,12 +85,17 @@ func (f *forker) measure(event uint64, deadline time.Time) report.CurvePoint {
 	n, firstSeed := f.futuresPerPoint(), f.forks+1
 	f.forks += uint64(n)
 	futures, same := make([]trial, n), make([]bool, n)
-	f.inParallel(n, deadline, func(i int) {
+	runFuture := func(i int) {
 		t, err := f.runRequest(f.request, harness.Options{Until: f.horizon, ForkAt: event, ForkSeed: firstSeed + uint64(i)})
 		if err == nil {
 			futures[i], same[i] = t, f.failsAlike(t) && f.hasSameViolation(t)
 		}
-	})
+	}
+	// If the first half all have the violation, the others would not change the search.
+	f.inParallel(n/2, deadline, runFuture)
+	if slices.Contains(same[:n/2], false) {
+		f.inParallel(n-n/2, deadline, func(i int) { runFuture(n/2 + i) })
+	}
 	p := report.CurvePoint{At: int64(f.subject.log.timeOf(event)), Event: event}
 	for i, t := range futures {
 		if t.outcome == nil {
@@ -127,7 +134,7 @@ func (f *forker) hasSameViolation(future trial) bool {
 // explain adds the curve and the decisive window, and returns the window if it found one.
 func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, found bool, err error) {
 	search := &windowSearch{
-		last: f.lastEvent(), exact: f.origin > 0, firstCall: f.anomaly.firstCall(f.subject.outcome),
+		last: f.lastEvent(), exact: f.anomaly.exact, firstCall: f.anomaly.firstCall(f.subject.outcome),
 		measure: func(event uint64) report.CurvePoint { return f.measure(event, deadline) },
 	}
 	var text []string
@@ -135,25 +142,34 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, f
 		search.wrongAt = cmp.Or(f.origin, f.anomaly.event)
 		text = append(text, fmt.Sprintf("The check points to %s (event %d).", f.subject.log.timeOf(search.wrongAt), search.wrongAt))
 	}
+	withWrites, extended := f.anomaly.withEarlierWrites(f.subject.outcome.History)
+	if extended {
+		search.lastSeen = withWrites.firstCall(f.subject.outcome)
+	}
 	w, found = search.run()
 	if points := search.curve(); len(points) > 0 {
 		x.Curve = &report.FailureCurve{Points: points, Until: int64(f.horizon), Note: f.curveNote(!search.incomplete)}
 	}
 	switch first := search.points[max(w.from, 1)]; {
+	case search.latent:
+		f.anomaly, f.latent = withWrites, true
+		text = append(text, fmt.Sprintf("Every future fails once that read is called, so the state was probably wrong before. The window starts when its keys were last read or first written, and is %s.",
+			f.describeWindow(w)))
 	case found:
 		text = append(text, fmt.Sprintf("The decisive window is %s. At its start, %d of %d futures have this violation; at its end, it is certain.",
 			f.describeWindow(w), first.Failed, first.Total))
 	case search.predetermined():
 		text = append(text, fmt.Sprintf("No random choice is decisive: %d of %d futures have this violation even when forked at the first event.", first.Failed, first.Total))
-		if found = f.anomaly.located; found {
-			var trigger string
-			if w, trigger, err = f.windowFromTrigger(search.wrongAt); err != nil {
-				return w, false, err
-			}
-			text = append(text, fmt.Sprintf("The window therefore starts with %s, and is %s. The faulty code may have run earlier.", trigger, f.describeWindow(w)))
-		}
 	default:
 		text = append(text, "Too few futures ran to find the decisive moment; raise -budget.")
+	}
+	if !found && f.anomaly.located && x.Curve != nil {
+		var trigger string
+		if w, trigger, err = f.windowFromTrigger(search.wrongAt); err != nil {
+			return w, false, err
+		}
+		found = true
+		text = append(text, fmt.Sprintf("The window therefore starts with %s, and is %s. The faulty code may have run earlier.", trigger, f.describeWindow(w)))
 	}
 	x.Blocks = append(x.Blocks, report.TextBlock{Title: "When it became inevitable", Text: strings.Join(text, " ")})
 	if found {
@@ -169,9 +185,9 @@ func (f *forker) describeWindow(w window) string {
 	return fmt.Sprintf("the %v from %s (event %d) to %s (event %d)", to.Sub(from).Round(time.Microsecond), from, w.from, to, w.to)
 }
 
-// windowFromTrigger returns the window of a violation that no random choice decides, and what it
-// starts with: the last fault that began before the violation, since the reduced run needs its
-// faults. Without one, it follows the violation's causes back to a timer.
+// windowFromTrigger returns the window of a violation for which forks found none, and names its
+// trigger. That is the last fault that began before the violation, since the reduced run needs
+// its faults. Without one, it follows the violation's causes back to a timer.
 func (f *forker) windowFromTrigger(end uint64) (w window, trigger string, err error) {
 	log := f.subject.log
 	for _, fault := range f.subject.outcome.Faults {
@@ -184,18 +200,21 @@ func (f *forker) windowFromTrigger(end uint64) (w window, trigger string, err er
 	if w.from > 0 {
 		return w, "the last fault", nil
 	}
-	recorded, err := f.subject.record(window{1, end})
-	if err != nil {
-		return w, "", err
-	}
-	w = window{end, end}
+	w, err = f.subject.sinceLastTimer(end)
+	return w, "the last timer among the violation's causes", err
+}
+
+// sinceLastTimer returns the window from the last timer in an event's chain of causes to the event.
+func (t trial) sinceLastTimer(end uint64) (window, error) {
+	w := window{end, end}
+	recorded, err := t.record(window{1, end})
 	for _, cause := range slices.Backward(causesOfLast(recorded)) {
 		e := &recorded[cause-recorded[0].Number]
-		if w.from = cause; !strings.HasPrefix(e.Label, "net.") && e.At.Sub(log.timeOf(e.Cause)) >= minTimer {
+		if w.from = cause; !strings.HasPrefix(e.Label, "net.") && e.At.Sub(t.log.timeOf(e.Cause)) >= minTimer {
 			break
 		}
 	}
-	return w, "the last timer among the violation's causes", nil
+	return w, err
 }
 
 func (f *forker) curveNote(complete bool) string {

@@ -20,9 +20,9 @@ const (
 	ignored                // after the window
 )
 
-// maxRelatedEvents limits the events that a profile tells apart, since each costs two readings of
-// all counters. Earlier ones count as unrelated.
-const maxRelatedEvents = 500
+// maxRelatedEvents limits the events that a profile counts as related, since each costs two readings
+// of all counters. Earlier ones count as unrelated.
+const maxRelatedEvents = 1500
 
 // profile counts what one run executed, by phase.
 type profile struct {
@@ -31,9 +31,7 @@ type profile struct {
 	probes [ignored]map[env.Probe]uint64
 }
 
-// profileFailure repeats a failing run up to the end of its window. The event in which the check
-// noticed the violation is ignored: it runs the code that prints the message, which would be the
-// rarest of all.
+// profileFailure repeats a failing run up to the end of its window.
 func profileFailure(t trial, a anomaly, w window, cover *counters.Reader) (*profile, error) {
 	events := t.workFor(a, w)
 	if len(events) == 0 && a.located {
@@ -50,7 +48,7 @@ func profileFailure(t trial, a anomaly, w window, cover *counters.Reader) (*prof
 		switch _, isRelated := slices.BinarySearch(events, event); {
 		case event < w.from:
 			return outside
-		case event > w.to || event == a.event:
+		case event > w.to:
 			return ignored
 		case isRelated:
 			return related

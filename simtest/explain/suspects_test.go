@@ -18,6 +18,7 @@ func TestRankFunctions(t *testing.T) {
 		{"app", "rareInWindow", [ignored]uint64{1, 1, 0}, [ignored]uint64{1, 1, 0}},
 		{"app", "rareForOperations", [ignored]uint64{1, 0, 1}, [ignored]uint64{1, 0, 1}},
 		{"app", "onlyInFuture", [ignored]uint64{}, [ignored]uint64{0, 0, 1}},
+		{"app", "key.String", [ignored]uint64{0, 0, 1}, [ignored]uint64{0, 0, 1}},
 		{"simulacrum/checker", "simulator", [ignored]uint64{0, 0, 1}, [ignored]uint64{0, 0, 1}},
 	}
 	events := [ignored]uint64{10_000, 100, 10}
@@ -30,7 +31,7 @@ func TestRankFunctions(t *testing.T) {
 		}
 	}
 	var got []string
-	for _, s := range rankFunctions([]*profile{reduced, future}, blocks) {
+	for _, s := range rankFunctions([]*profile{reduced, future}, true, blocks) {
 		got = append(got, s.Function)
 	}
 	if want := []string{"rareForOperations", "rareInWindow", "coincidence", "hot"}; !slices.Equal(got, want) {
