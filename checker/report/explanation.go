@@ -13,9 +13,6 @@ type Explanation struct {
 	Blocks []TextBlock      `json:"blocks,omitempty"`
 	Faults []ExplainedFault `json:"faults,omitempty"`
 	Curve  *FailureCurve    `json:"curve,omitempty"`
-	// Suspects are functions, the most suspicious first. They need a build with coverage counters.
-	// The field is for tools: a block shows the same to people.
-	Suspects []Suspect `json:"suspects,omitempty"`
 	// Script is for tools. The blocks show the same to people.
 	Script *Script `json:"script,omitempty"`
 }
@@ -38,19 +35,6 @@ type ExplainedFault struct {
 	Untested bool `json:"untested,omitempty"`
 	// Note is the evidence: "0 of 8 runs fail without it".
 	Note string `json:"note,omitempty"`
-}
-
-// Suspect is a function that ran shortly before the violation, and rarely at other times.
-type Suspect struct {
-	Package  string `json:"package"`
-	Function string `json:"function"` // "Type.Method" for a method
-	// File and Line locate the function's most suspicious block.
-	File string `json:"file"`
-	Line int    `json:"line"`
-	// Windows counts the failing runs that executed the block in their window. Elsewhere counts its
-	// executions outside those windows.
-	Windows   int    `json:"windows"`
-	Elsewhere uint64 `json:"elsewhere"`
 }
 
 // FailureCurve is the probability of the violation over the time at which the run was forked.

@@ -21,8 +21,8 @@
 // table. A score is kept by the hashes of the unpatched command and of the patch.
 //
 // With -explain, the command measures simulate -explain instead: it finds a failing seed for each
-// mutant, explains it, and compares the window and the suspects with the mutated code. For that it
-// builds one copy of the module with coverage counters and all the mutants (switched.go).
+// mutant, explains it, and compares the window with the executions of the mutated code. For that it
+// builds one copy of the module with all the mutants (switched.go).
 //
 // A patch file is a header of "key: value" lines, a blank line and a unified diff:
 //

@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,11 +39,8 @@ var explainCases = []explainCase{
 	{"Q06", "SQL", "sql"},
 }
 
-// The goals that the summary counts.
-const (
-	maxFaultsLeft = 3
-	topSuspects   = 10
-)
+// maxFaultsLeft is the number of faults that a well reduced run has at most.
+const maxFaultsLeft = 3
 
 // explainScore is how well -explain led to one mutant.
 type explainScore struct {
@@ -60,7 +56,6 @@ type explainScore struct {
 	// causal is set if the violation disappears when the mutant is repaired at the start of the
 	// window, and remains when it is repaired at the end.
 	causal bool
-	rank   int // of the mutated function or a direct caller among the suspects; 0: not listed
 }
 
 // runResult is the part of a run's -json output that the measurement reads.
@@ -78,8 +73,8 @@ type runResult struct {
 // explainLab measures -explain with a switched build.
 type explainLab struct {
 	Config
-	build switchedBuild
-	dir   string // for the runs' folders, which are kept
+	binary string
+	dir    string // for the runs' folders, which are kept
 }
 
 // measureExplain prints how well -explain leads to each mutant: the standard set, or those that
@@ -102,7 +97,8 @@ func measureExplain(c Config, dir string, named []Mutant, stdout io.Writer) (cod
 		return 0, err
 	}
 	defer os.RemoveAll(source)
-	if l.build, err = buildSwitched(c.Root, c.Package, source, filepath.Join(l.dir, "simulate"), mutants); err != nil {
+	l.binary = filepath.Join(l.dir, "simulate")
+	if err := buildSwitched(c.Root, c.Package, source, l.binary, mutants); err != nil {
 		return 0, err
 	}
 	var scores []explainScore
@@ -154,7 +150,7 @@ func chooseExplainCases(all, named []Mutant) (cases []explainCase, built []Mutan
 
 // run executes the switched build with a mutant, or with none if id is empty.
 func (l *explainLab) run(id string, env []string, folder string, args ...string) (runResult, error) {
-	cmd := exec.Command(l.build.path, append(args, "-json", "-out", filepath.Join(l.dir, folder))...)
+	cmd := exec.Command(l.binary, append(args, "-json", "-out", filepath.Join(l.dir, folder))...)
 	cmd.Env = slices.Concat(os.Environ(), []string{"MUTANT=" + id}, env)
 	var stderr bytes.Buffer
 	cmd.Stderr = &stderr
@@ -234,63 +230,42 @@ func (l *explainLab) measure(x explainCase) (explainScore, error) {
 		return s, err
 	}
 	s.causal = !failsIfRepairedBefore && failsIfRepairedAfter
-	s.judge(reduced.Explanation, string(log), l.build.functions[x.id])
+	s.countExecutions(curve, string(log))
 	return s, nil
 }
 
-// judge compares an explanation with the log of the mutated lines' executions.
-func (s *explainScore) judge(x *report.Explanation, log string, mutated []string) {
-	accepted := slices.Clone(mutated)
-	var previous uint64
-	for line := range strings.Lines(log) {
-		number, stack, _ := strings.Cut(line, " ")
-		event, _ := strconv.ParseUint(number, 10, 64)
-		if event != previous && event <= x.Curve.ToEvent {
-			if s.inRun++; event >= x.Curve.FromEvent {
+// countExecutions counts the logged events in the window, and all those up to its end.
+func (s *explainScore) countExecutions(curve *report.FailureCurve, log string) {
+	for _, number := range slices.Compact(strings.Fields(log)) {
+		if event, _ := strconv.ParseUint(number, 10, 64); event <= curve.ToEvent {
+			if s.inRun++; event >= curve.FromEvent {
 				s.inWindow++
 			}
 		}
-		previous = event
-		// The mutated body is a function literal, whose name is arbitrary if it was inlined.
-		frames := strings.Fields(plainFunctionName(stack))
-		if i := slices.IndexFunc(frames, func(f string) bool { return slices.Contains(mutated, f) }); i >= 0 {
-			if callers := slices.DeleteFunc(frames[i:], func(f string) bool { return slices.Contains(mutated, f) }); len(callers) > 0 && !slices.Contains(accepted, callers[0]) {
-				accepted = append(accepted, callers[0])
-			}
-		}
 	}
-	s.rank = 1 + slices.IndexFunc(x.Suspects, func(f report.Suspect) bool { return slices.Contains(accepted, f.Package+"."+f.Function) })
 }
-
-var functionDecoration = regexp.MustCompile(`\[[^]]*\]|[(*)]|\.func\d+(\.\d+)*|-range\d+|-fm`)
-
-// plainFunctionName removes pointers, type parameters and function literals from a name.
-func plainFunctionName(name string) string { return functionDecoration.ReplaceAllString(name, "") }
 
 // row returns the score's cells, separated by tabs.
 func (s explainScore) row() string {
 	head := fmt.Sprintf("%s\t%s\t%s", s.id, s.area, s.scenario)
 	if s.seed == 0 {
-		return head + "\tnot caught\t\t\t\t\t\t\t\t"
+		return head + "\tnot caught\t\t\t\t\t\t\t"
 	}
 	head += fmt.Sprintf("\t%d\t%.0fs\t%d\t%.0fs", s.seed, s.cpu.Seconds(), s.faults, s.original.Seconds())
 	if s.untilEnd == 0 {
-		return head + "\t-\tnone\t-\t-\t-"
+		return head + "\t-\tnone\t-\t-"
 	}
-	causal, rank := "no", "-"
+	causal := "no"
 	if s.causal {
 		causal = "yes"
 	}
-	if s.rank > 0 {
-		rank = fmt.Sprint(s.rank)
-	}
-	return head + fmt.Sprintf("\t%.1fs\t%.3fs\t%d of %d\t%s\t%s", s.untilEnd.Seconds(), s.window.Seconds(), s.inWindow, s.inRun, causal, rank)
+	return head + fmt.Sprintf("\t%.1fs\t%.3fs\t%d of %d\t%s", s.untilEnd.Seconds(), s.window.Seconds(), s.inWindow, s.inRun, causal)
 }
 
 func printExplainScores(w io.Writer, scores []explainScore) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(t, "mutant\tarea\tscenario\tseed\tprocessor\tfaults\trun\twindow ends\twidth\texecutions\tcausal\trank")
-	var fewFaults, contained, causal, ranked int
+	fmt.Fprintln(t, "mutant\tarea\tscenario\tseed\tprocessor\tfaults\trun\twindow ends\twidth\texecutions\tcausal")
+	var fewFaults, contained, causal int
 	var slowest time.Duration
 	count := func(n *int, holds bool) {
 		if holds {
@@ -303,7 +278,6 @@ func printExplainScores(w io.Writer, scores []explainScore) error {
 		count(&fewFaults, s.seed > 0 && s.faults <= maxFaultsLeft)
 		count(&contained, s.inWindow > 0)
 		count(&causal, s.causal)
-		count(&ranked, s.rank > 0 && s.rank <= topSuspects)
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -313,8 +287,7 @@ Of %d mutants:
   %d have at most %d faults left
   %d execute a mutated line in the window
   %d are causal: a repair at the window's start prevents the violation, and one at its end does not
-  %d have the mutated function or a direct caller among the first %d suspects
 The slowest explanation took %.0f processor seconds.
-`, len(scores), fewFaults, maxFaultsLeft, contained, causal, ranked, topSuspects, slowest.Seconds())
+`, len(scores), fewFaults, maxFaultsLeft, contained, causal, slowest.Seconds())
 	return err
 }

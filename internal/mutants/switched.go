@@ -10,15 +10,14 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
 // A switched build contains several mutants, of which the environment selects one. Each mutated
-// function has the mutated body in front of its own. The coverage tool ignores overlays, and a
-// build with counters takes minutes, so the measurement of -explain builds one such copy.
+// function has the mutated body in front of its own, so that a run can change from one to the other
+// at any event.
 const (
 	switchPackage = "internal/mutantswitch"
 	switchImport  = `; import "simulacrum/` + switchPackage + `"`
@@ -27,14 +26,13 @@ const (
 )
 
 // switchSource is the package that a switched build adds. MUTANT selects the mutant. From the event
-// MUTANT_REPAIR on, the original code runs. MUTANT_LOG receives one line for each execution of a
-// mutated line in the first run: the event, and the functions on the stack.
+// MUTANT_REPAIR on, the original code runs. MUTANT_LOG receives the event of each execution of a
+// mutated line in the first run.
 const switchSource = `package mutantswitch
 
 import (
 	"fmt"
 	"os"
-	"runtime"
 	"strconv"
 )
 
@@ -61,22 +59,9 @@ func Executed() {
 	if log == nil || event == nil {
 		return
 	}
-	var pcs [6]uintptr
-	line := fmt.Sprint(event())
-	for frames, more := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs[:])]), true; more; {
-		var f runtime.Frame
-		f, more = frames.Next()
-		line += " " + f.Function
-	}
-	fmt.Fprintln(log, line)
+	fmt.Fprintln(log, event())
 }
 `
-
-// switchedBuild is a command with coverage counters in the database, and with several mutants.
-type switchedBuild struct {
-	path      string
-	functions map[string][]string // that each mutant changes, as in "simulacrum/db/kv.Txn.Commit"
-}
 
 // insertion adds text to a file at a byte offset.
 type insertion struct {
@@ -85,10 +70,9 @@ type insertion struct {
 }
 
 // buildSwitched copies the module at root to dir, adds the mutants, and builds pkg into binary.
-func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) (switchedBuild, error) {
-	b := switchedBuild{path: binary, functions: map[string][]string{}}
+func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) error {
 	if err := copyModule(root, dir); err != nil {
-		return b, err
+		return err
 	}
 	texts, insertions := map[string]string{}, map[string][]insertion{}
 	read := func(name string) (string, error) {
@@ -100,29 +84,26 @@ func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) (switchedBui
 		for _, d := range m.Files {
 			original, err := read(d.Name)
 			if err != nil {
-				return b, err
+				return err
 			}
 			mutated, _, err := d.Apply(m.File, original)
 			if err != nil {
-				return b, err
+				return err
 			}
-			more, functions, err := switchMutant(m.ID, original, mutated)
+			more, err := switchMutant(m.ID, original, mutated)
 			if err != nil {
-				return b, fmt.Errorf("%s: %s: %w", m.File, d.Name, err)
+				return fmt.Errorf("%s: %s: %w", m.File, d.Name, err)
 			}
 			insertions[d.Name] = append(insertions[d.Name], more...)
-			for _, name := range functions {
-				b.functions[m.ID] = append(b.functions[m.ID], "simulacrum/"+path.Dir(d.Name)+"."+name)
-			}
 		}
 	}
 	text, err := read(runFile)
 	if err != nil {
-		return b, err
+		return err
 	}
 	run, err := parseSource(text)
 	if err != nil || run.functions[runFunction] == nil {
-		return b, fmt.Errorf("%s has no function %s (%v)", runFile, runFunction, err)
+		return fmt.Errorf("%s has no function %s (%v)", runFile, runFunction, err)
 	}
 	insertions[runFile] = append(insertions[runFile], insertion{run.bodyStart(runFunction), "mutantswitch.Watch(r.Sim.Events);"})
 
@@ -130,21 +111,21 @@ func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) (switchedBui
 	for name, list := range insertions {
 		s, err := parseSource(texts[name])
 		if err != nil {
-			return b, err
+			return err
 		}
 		files[name] = insert(s.text, append(list, insertion{s.offset(s.file.Name.End()), switchImport}))
 	}
 	for name, text := range files {
 		if err := writeFile(filepath.Join(dir, name), []byte(text)); err != nil {
-			return b, err
+			return err
 		}
 	}
-	cmd := exec.Command("go", "build", "-buildvcs=false", "-trimpath", "-covermode=atomic", "-coverpkg=./db/...,"+pkg, "-o", binary, pkg)
+	cmd := exec.Command("go", "build", "-buildvcs=false", "-trimpath", "-o", binary, pkg)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {
-		return b, fmt.Errorf("the command with all mutants does not build (%v):\n%s", err, bytes.TrimSpace(out))
+		return fmt.Errorf("the command with all mutants does not build (%v):\n%s", err, bytes.TrimSpace(out))
 	}
-	return b, nil
+	return nil
 }
 
 // copyModule copies the files that a build can need.
@@ -173,19 +154,18 @@ func writeFile(name string, content []byte) error {
 	return os.WriteFile(name, content, 0o666)
 }
 
-// switchMutant returns the insertions that add a mutant to the original text of a file, and the
-// names of the functions that it changes.
-func switchMutant(id, original, mutated string) (insertions []insertion, functions []string, err error) {
+// switchMutant returns the insertions that add a mutant to the original text of a file.
+func switchMutant(id, original, mutated string) (insertions []insertion, err error) {
 	before, err := parseSource(original)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	after, err := parseSource(mutated)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	if before.withoutBodies() != after.withoutBodies() {
-		return nil, nil, fmt.Errorf("a mutant that changes more than the bodies of functions cannot be switched")
+		return nil, fmt.Errorf("a mutant that changes more than the bodies of functions cannot be switched")
 	}
 	for _, name := range after.names {
 		f, old, body := after.functions[name], before.body(name), after.body(name)
@@ -205,9 +185,8 @@ func switchMutant(id, original, mutated string) (insertions []insertion, functio
 			call = fmt.Sprintf("return func() %s {%s}()", mutated[after.offset(results.Pos()):after.offset(results.End())], insert(body, marks))
 		}
 		insertions = append(insertions, insertion{before.bodyStart(name), fmt.Sprintf("if mutantswitch.On(%q) { %s };", id, call)})
-		functions = append(functions, name)
 	}
-	return insertions, functions, nil
+	return insertions, nil
 }
 
 // changedOffsets returns where the first and the last changed line of a text begin, after their
@@ -259,7 +238,7 @@ func parseSource(text string) (*goSource, error) {
 		name := f.Name.Name
 		if f.Recv != nil {
 			receiver := f.Recv.List[0].Type
-			name = plainFunctionName(text[s.offset(receiver.Pos()):s.offset(receiver.End())]) + "." + name
+			name = strings.TrimPrefix(text[s.offset(receiver.Pos()):s.offset(receiver.End())], "*") + "." + name
 		}
 		s.names, s.functions[name] = append(s.names, name), f
 	}

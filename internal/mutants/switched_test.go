@@ -1,7 +1,6 @@
 package main
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -28,9 +27,9 @@ func other() {}
 		{"\t\ts.grow()\n", ";mutantswitch.Executed();s.mark()"},
 		{"\tcase n < 0:\n\t\treturn false\n", ";mutantswitch.Executed();switch {"},
 	} {
-		insertions, functions, err := switchMutant("M1", original, strings.Replace(original, tc.removed, "", 1))
-		if err != nil || !slices.Equal(functions, []string{"set.add"}) {
-			t.Fatalf("functions %v, error %v", functions, err)
+		insertions, err := switchMutant("M1", original, strings.Replace(original, tc.removed, "", 1))
+		if err != nil {
+			t.Fatal(err)
 		}
 		text := insert(original, insertions)
 		_, err = parseSource(text)
@@ -38,20 +37,15 @@ func other() {}
 			t.Errorf("without %q (%v):\n%s", tc.removed, err, text)
 		}
 	}
-	if _, _, err := switchMutant("M1", original, original+"var x int\n"); err == nil {
+	if _, err := switchMutant("M1", original, original+"var x int\n"); err == nil {
 		t.Error("a new variable was accepted")
 	}
 }
 
-func TestJudgeExplanation(t *testing.T) {
-	const stack = " db/p.(*T).f.func1 db/p.(*T).f db/p.caller.func2 db/p.outer\n"
-	x := &report.Explanation{
-		Curve:    &report.FailureCurve{FromEvent: 10, ToEvent: 20},
-		Suspects: []report.Suspect{{Package: "db/p", Function: "outer"}, {Package: "db/p", Function: "caller"}, {Package: "db/p", Function: "T.f"}},
-	}
+func TestCountExecutions(t *testing.T) {
 	var s explainScore
-	s.judge(x, "9"+stack+"10"+stack+"10"+stack+"20"+stack+"21"+stack, []string{"db/p.T.f"})
-	if s.inWindow != 2 || s.inRun != 3 || s.rank != 2 {
+	s.countExecutions(&report.FailureCurve{FromEvent: 10, ToEvent: 20}, "9\n10\n10\n20\n21\n")
+	if s.inWindow != 2 || s.inRun != 3 {
 		t.Errorf("%+v", s)
 	}
 }

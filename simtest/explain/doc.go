@@ -5,8 +5,6 @@
 //	futures.go  forks other futures of the reduced run at an event
 //	curve.go    chooses those events, to find where the violation became inevitable
 //	events.go   lists the events of the decisive window, and what power losses discarded
-//	profile.go  counts the probes and blocks that runs execute inside and outside their windows
-//	suspects.go ranks them
 //
 // A step that runs out of time reports what it has, and says so. Otherwise the explanation is a
 // function of the scenario, the seed and the build.

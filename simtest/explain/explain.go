@@ -18,24 +18,23 @@ import (
 
 const (
 	defaultBudget = 3 * time.Minute
-	// These are the parts of the budget after which each step ends. A step also gets the time that
-	// the earlier ones did not need.
-	shrinkPercent, faultsPercent, futuresPercent = 30, 45, 85
+	// shrinkPercent and faultsPercent are the parts of the budget after which those steps end. The
+	// futures get the rest, including what the earlier steps did not need.
+	shrinkPercent, faultsPercent = 30, 50
 	// reportRuns is about how many repetitions of the reduced run its report costs.
 	reportRuns = 4
 )
 
 // explainer holds what all steps share.
 type explainer struct {
-	preparer      harness.Preparer
-	system        harness.System
-	request       run.Request
-	original      *run.Result // of the request
-	originalTrial trial
-	jobs          int
-	console       *output.Console
-	progress      *progress
-	interrupted   <-chan struct{}
+	preparer    harness.Preparer
+	system      harness.System
+	request     run.Request
+	original    *run.Result // of the request
+	jobs        int
+	console     *output.Console
+	progress    *progress
+	interrupted <-chan struct{}
 }
 
 // Run makes the run that the options name. If it has a violation, Run reduces and explains it, and
@@ -89,13 +88,12 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 		return e.conclude(q, whole, firstWall)
 	}
 
-	e.originalTrial = whole
 	x := &report.Explanation{}
-	e.progress.begin("shrinking (step 1 of 4)")
+	e.progress.begin("shrinking (step 1 of 3)")
 	r := e.newReducer(whole)
 	pinned := r.least
 	complete := r.shrink(e.deadline(shrinkPercent))
-	e.progress.begin("leaving out faults (step 2 of 4)")
+	e.progress.begin("leaving out faults (step 2 of 3)")
 	x.Faults = r.testFaults(e.deadline(faultsPercent))
 
 	started := e.console.Now()
@@ -113,18 +111,13 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 	x.Blocks = append(x.Blocks, e.describeReduction(q, pinned, r.least, complete))
 	x.Blocks = append(x.Blocks, diagnosis.Blocks...)
 
-	e.progress.begin("forking futures (step 3 of 4)")
+	e.progress.begin("forking futures (step 3 of 3)")
 	f := e.newForker(q, subject)
 	if f.horizon > 0 {
 		clearLateFaults(x.Faults, f.horizon)
 	}
-	if err := f.explainPowerLosses(x); err != nil {
-		return q, nil, err
-	}
-	w, found, err := f.explain(x, e.deadline(futuresPercent).Add(-reportRuns*wall))
-	if found && err == nil {
-		e.progress.begin("ranking suspects (step 4 of 4)")
-		err = f.explainSuspects(x, w, e.deadline(100).Add(-reportRuns*wall))
+	if err = f.explainPowerLosses(x); err == nil {
+		err = f.explain(x, e.deadline(100).Add(-reportRuns*wall))
 	}
 	if err != nil {
 		return q, nil, err

@@ -140,9 +140,6 @@ func TestRareBug(t *testing.T) {
 	if width := time.Duration(x.Curve.To - x.Curve.From); width > 250*time.Millisecond {
 		t.Errorf("the window of %v spans more than two operations: %v", width, x.Curve.Points)
 	}
-	if suspects := strings.Split(x.Blocks[len(x.Blocks)-1].Code, "\n"); len(suspects) < 2 || !strings.Contains(suspects[1], string(probeDropped)) {
-		t.Errorf("the dropped write is not the first suspect: %q", suspects)
-	}
 	if page, err := os.ReadFile(r.Files[0]); err != nil || !bytes.Contains(page, []byte("When it became inevitable")) {
 		t.Errorf("the report lacks the explanation (%v)", err)
 	}

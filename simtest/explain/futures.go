@@ -35,16 +35,10 @@ type forker struct {
 	origin  uint64
 	horizon sim.Time // at which futures stop; 0: they run to their end
 	forks   uint64   // started so far; each has its own seed
-	// latent is set once the anomaly has been extended by the earlier writes to its keys.
-	latent bool
-	// failing holds the failing futures that were forked earliest, and passing one passing future
-	// of each point. The ranking of suspects repeats them.
-	failing []trial
-	passing map[uint64]harness.Options
 }
 
 func (e *explainer) newForker(q run.Request, subject trial) *forker {
-	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject), passing: map[uint64]harness.Options{}}
+	f := &forker{explainer: e, request: q, subject: subject, anomaly: e.anomalyOf(subject)}
 	f.origin = originOf(subject, f.anomaly)
 	if f.anomaly.located && e.original.Exit == run.ExitSafety {
 		// A check on a prefix may need to see the end of operations that were in flight.
@@ -101,19 +95,12 @@ func (f *forker) measure(event uint64, deadline time.Time) report.CurvePoint {
 		if t.outcome == nil {
 			continue
 		}
-		switch p.Total++; {
-		case !f.failsAlike(t):
-			f.passing[event] = t.outcome.Options
-			continue
-		case same[i]:
+		if p.Total++; same[i] {
 			p.Failed++
-		default:
+		} else if f.failsAlike(t) {
 			p.Other++
 		}
-		f.failing = append(f.failing, t)
 	}
-	slices.SortStableFunc(f.failing, func(a, b trial) int { return cmp.Compare(a.outcome.Options.ForkAt, b.outcome.Options.ForkAt) })
-	f.failing = slices.Delete(f.failing, min(len(f.failing), maxFailingFutures), len(f.failing))
 	return p
 }
 
@@ -131,8 +118,8 @@ func (f *forker) hasSameViolation(future trial) bool {
 	return future.log.timeOf(cmp.Or(originOf(future, a), a.event)) <= f.subject.log.timeOf(f.origin).Add(minFutureSlack)
 }
 
-// explain adds the curve and the decisive window, and returns the window if it found one.
-func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, found bool, err error) {
+// explain adds the curve and the decisive window.
+func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) {
 	search := &windowSearch{
 		last: f.lastEvent(), exact: f.anomaly.exact, firstCall: f.anomaly.firstCall(f.subject.outcome),
 		measure: func(event uint64) report.CurvePoint { return f.measure(event, deadline) },
@@ -146,13 +133,13 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, f
 	if extended {
 		search.lastSeen = withWrites.firstCall(f.subject.outcome)
 	}
-	w, found = search.run()
+	w, found := search.run()
 	if points := search.curve(); len(points) > 0 {
 		x.Curve = &report.FailureCurve{Points: points, Until: int64(f.horizon), Note: f.curveNote(!search.incomplete)}
 	}
 	switch first := search.points[max(w.from, 1)]; {
 	case search.latent:
-		f.anomaly, f.latent = withWrites, true
+		f.anomaly = withWrites
 		text = append(text, fmt.Sprintf("Every future fails once that read is called, so the state was probably wrong before. The window starts when its keys were last read or first written, and is %s.",
 			f.describeWindow(w)))
 	case found:
@@ -166,7 +153,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, f
 	if !found && f.anomaly.located && x.Curve != nil {
 		var trigger string
 		if w, trigger, err = f.windowFromTrigger(search.wrongAt); err != nil {
-			return w, false, err
+			return err
 		}
 		found = true
 		text = append(text, fmt.Sprintf("The window therefore starts with %s, and is %s. The faulty code may have run earlier.", trigger, f.describeWindow(w)))
@@ -177,7 +164,7 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (w window, f
 		c.From, c.To, c.FromEvent, c.ToEvent = int64(log.timeOf(w.from)), int64(log.timeOf(w.to)), w.from, w.to
 		c.Events, c.MoreEvents, err = f.decisiveEvents(w)
 	}
-	return w, found, err
+	return err
 }
 
 func (f *forker) describeWindow(w window) string {
