@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"simulacrum/cluster/replaydb"
+	"simulacrum/cluster/sqltest"
 	"simulacrum/internal/postgres"
 	"simulacrum/workloads/procedural"
 	"simulacrum/workloads/serial"
@@ -110,5 +111,19 @@ func TestGeneratedRoutinesAsPostgreSQL(t *testing.T) {
 				t.Error("most statements failed")
 			}
 		})
+	}
+}
+
+// TestRetryKeepsConstraintModes checks that SET CONSTRAINTS stays in force when the gateway restarts
+// a transaction that has not read any data yet.
+func TestRetryKeepsConstraintModes(t *testing.T) {
+	g := openGateway(t, sqltest.New(t, 1), 0, "")
+	g.expect(t, "CREATE TABLE t (k int UNIQUE DEFERRABLE)", "")
+	const retried = "DO $$ BEGIN PERFORM crdb_internal.force_retry('5ms'); END $$"
+	for _, between := range []string{retried, retried + "; ROLLBACK TO s"} {
+		g.expect(t, "BEGIN; SET CONSTRAINTS ALL DEFERRED; SAVEPOINT s", "")
+		g.expect(t, between, "")
+		g.expect(t, "INSERT INTO t VALUES (1), (1)", "")
+		g.expect(t, "COMMIT", "error 23505")
 	}
 }
