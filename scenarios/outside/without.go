@@ -3,7 +3,9 @@ package outside
 import (
 	"cmp"
 	"fmt"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -86,12 +88,15 @@ type span struct {
 
 type spans []span
 
+var spanName = regexp.MustCompile(`^c(\d{1,9})/(\d{1,9})(?:-(\d{1,9}))?$`)
+
 func parseSpans(names []string) (all spans) {
 	for _, name := range names {
-		var s span
-		if n, _ := fmt.Sscanf(name, "c%d/%d-%d", &s.conn, &s.first, &s.last); n >= 2 {
-			s.last = max(s.first, s.last)
-			all = append(all, s)
+		if m := spanName.FindStringSubmatch(name); m != nil {
+			conn, _ := strconv.ParseUint(m[1], 10, 64) // the pattern admits only small numbers
+			first, _ := strconv.Atoi(m[2])
+			last, _ := strconv.Atoi(cmp.Or(m[3], m[2]))
+			all = append(all, span{conn, first, last})
 		}
 	}
 	return all
