@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/smith"
 )
 
 // SQLSTATEs with a meaning for the replay.
@@ -24,7 +26,7 @@ func hasPrefix(code string, prefixes ...string) bool {
 
 // dataError reports whether a code comes from evaluating an expression on particular values.
 // A plan that does not evaluate the expression, or not on those values, does not raise it.
-func dataError(code string) bool { return hasPrefix(code, "21", "22", "54", codeMemory) }
+func dataError(code string) bool { return smith.DataError(code) }
 
 // rowError reports whether a code is caused by a particular row.
 func rowError(code string) bool { return dataError(code) || hasPrefix(code, "23") }

@@ -84,9 +84,9 @@ type Statement struct {
 }
 
 // DataError reports whether a SQLSTATE is caused by the values that a valid statement computes,
-// such as a division by zero or a value that exceeds a limit.
+// such as a division by zero, a value that exceeds a limit, or a text that pgcrypto cannot decrypt.
 func DataError(code string) bool {
-	return strings.HasPrefix(code, "21") || strings.HasPrefix(code, "22") || strings.HasPrefix(code, "54") || code == "53200"
+	return strings.HasPrefix(code, "21") || strings.HasPrefix(code, "22") || strings.HasPrefix(code, "54") || code == "53200" || code == "39000"
 }
 
 // unsupportedValues are parts of the messages of 0A000 errors that a function raises when it is
