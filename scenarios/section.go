@@ -18,6 +18,7 @@ type section struct {
 	Without  []string `toml:"without,omitempty"`
 	Always   []string `toml:"always,omitempty"`
 	Dialect  string   `toml:"dialect,omitempty"`
+	Epoch    int64    `toml:"epoch,omitzero"`
 	Topology struct {
 		Ranges           int         `toml:"ranges"`
 		Replicas         int         `toml:"replicas"`
@@ -44,7 +45,7 @@ var (
 
 // Spec returns the scenario in the form that all systems share. The two share their slices and maps.
 func (s *Scenario) Spec() *spec.Scenario {
-	own := &section{Outside: s.Outside, Without: s.Without, Always: s.Always, Dialect: s.Dialect, Workload: s.Workload}
+	own := &section{Outside: s.Outside, Without: s.Without, Always: s.Always, Dialect: s.Dialect, Epoch: s.Epoch, Workload: s.Workload}
 	t, c := &own.Topology, &own.Checks
 	t.Ranges, t.Replicas, t.Placements = s.Topology.Ranges, s.Topology.Replicas, s.Topology.Placements
 	t.Constraints, t.LeasePreferences = s.Topology.Constraints, s.Topology.LeasePreferences
@@ -65,7 +66,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 	t, c := &own.Topology, &own.Checks
 	return &Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
-		Outside: own.Outside, Without: own.Without, Always: own.Always, Dialect: own.Dialect, Workload: own.Workload,
+		Outside: own.Outside, Without: own.Without, Always: own.Always, Dialect: own.Dialect, Epoch: own.Epoch, Workload: own.Workload,
 		Topology: Topology{
 			Ranges: t.Ranges, Replicas: t.Replicas, Constraints: t.Constraints, LeasePreferences: t.LeasePreferences,
 			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
@@ -115,7 +116,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload} {
+	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload} {
 		if key, err := check(); err != nil {
 			return key, err
 		}

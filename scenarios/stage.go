@@ -24,6 +24,7 @@ const endless = 100 * 365 * 24 * time.Hour
 // NewStage lays out the cluster, in which nothing happens until the caller steps the simulation. Options are as for Run.
 func NewStage(r *Resolved, opt Options) *Stage {
 	simulation, cfg := r.common().SimConfig(), r.clusterConfig(nil)
+	simulation.Epoch = r.Scenario.Epoch * 1e9
 	simulation.OnLog = opt.OnLog
 	s := &Stage{Sim: sim.New(simulation)}
 	s.Record = always.NewRecord(s.Sim)

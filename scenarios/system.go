@@ -43,6 +43,7 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
 		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
 		Inputs:       r.Scenario.Workload.Pgbench.inputs(),
+		Epoch:        r.Scenario.Epoch * int64(time.Second),
 		Unrepeatable: opt.Outside != nil && !isReplay,
 		Build: func(life *harness.Run) (harness.Deployment, error) {
 			own := opt

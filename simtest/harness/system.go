@@ -28,6 +28,8 @@ type Setup struct {
 
 	// Network is the system's own configuration, to which the scenario's [network] is applied.
 	Network network.Config
+	// Epoch is the wall time at T+0, in nanoseconds since 1970. Zero selects the kernel's default.
+	Epoch int64
 	// Probes and KnownKnobs are all that the system has, for the report.
 	Probes     []env.Probe
 	KnownKnobs []*env.Knob

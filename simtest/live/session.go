@@ -24,6 +24,9 @@ type Config struct {
 	Pace     Pace
 	// Dialect is the SQL dialect of new connections, "postgresql" or "cockroachdb"; "": the scenario's.
 	Dialect string
+	// Epoch is the wall time at which the cluster starts, unless the scenario has one. Programs that
+	// compare their clock with now() need the current time. Zero selects 2026-01-01.
+	Epoch time.Time
 	// Port is that of the balancer of the first region; its nodes have the ports behind it, and each further region has its own hundred.
 	// 0: any free ports.
 	Port int
@@ -90,6 +93,9 @@ func Start(cfg Config) (*Session, error) {
 	}
 	if sc.Seed != 0 {
 		cfg.Seed = sc.Seed
+	}
+	if sc.Epoch == 0 && !cfg.Epoch.IsZero() {
+		sc.Epoch = cfg.Epoch.Unix()
 	}
 	if cfg.Dialect != "" {
 		sc.Dialect = cfg.Dialect

@@ -61,8 +61,8 @@ func wallet(mode string) error {
 	if _, err := retry(deposit + "; SELECT 0"); err != nil {
 		return err
 	}
-	// The division is 0 only in the PostgreSQL dialect.
-	balance, err := retry("SELECT sum(amount) + 1 / 2 FROM deposits")
+	// The division is 0 only in the PostgreSQL dialect, and the cluster must agree with the host about the time.
+	balance, err := retry(fmt.Sprintf("SELECT sum(amount) + 1 / 2 FROM deposits WHERE abs(extract(epoch FROM now()) - %d) < 3600", time.Now().Unix()))
 	if err == nil && balance != "15" {
 		err = fmt.Errorf("the balance is %s", balance)
 	}

@@ -53,8 +53,8 @@ func (r *suiteRunner) folder(seed uint64) string {
 func (r *suiteRunner) runTrial(command []string, seed uint64, faults []outside.FaultSpec) (*session, error) {
 	t := trial{cluster: r.cluster, command: command, seed: seed, faults: faults, filter: r.filter, timeout: r.timeout}
 	t.cluster.Dir, t.cluster.Past = r.folder(seed), r.past
-	if r.setup == "" { // the recording of -setup replays exactly only with its own seed
-		t.cluster.Seed = seed
+	if r.setup == "" { // the recording of -setup replays exactly only with its own seed and epoch
+		t.cluster.Seed, t.cluster.Epoch = seed, time.Now()
 	}
 	return t.run(r.ctx)
 }

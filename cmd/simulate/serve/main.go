@@ -3,6 +3,7 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"flag"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/flags"
@@ -140,6 +142,9 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 	interrupted, restore := output.Interrupted()
 	defer restore()
 	began := time.Now()
+	if cfg.Past == nil && cmp.Or(cfg.Dialect, r.Scenario.Dialect) == scenarios.DialectPostgres {
+		cfg.Epoch = began
+	}
 	s, err := live.Start(cfg)
 	if err != nil {
 		os.Remove(cfg.Dir) // only if nothing was recorded
