@@ -8,6 +8,7 @@ import (
 	"crypto/sha512"
 	"encoding/binary"
 	"hash"
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/scalar"
@@ -111,3 +112,17 @@ func namedDigest(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 	h.Write(bytesOf(a[0]))
 	return types.Bytes(h.Sum(nil)), nil
 }
+
+// ExtensionOf returns the extension that has a built-in function in PostgreSQL, or "".
+func ExtensionOf(function string) string {
+	switch {
+	case len(all.functions[function]) == 0:
+	case strings.HasPrefix(function, "uuid_generate_"), strings.HasPrefix(function, "uuid_ns_"), function == "uuid_nil":
+		return "uuid-ossp"
+	case strings.HasPrefix(function, "pgp_"), slices.Contains(pgcryptoFunctions, function):
+		return "pgcrypto"
+	}
+	return ""
+}
+
+var pgcryptoFunctions = strings.Fields("armor crypt dearmor decrypt decrypt_iv digest encrypt encrypt_iv gen_random_bytes gen_salt hmac")

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/txnstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/db/sql/virtual"
 	"simulacrum/sim/env"
 )
 
@@ -199,6 +200,9 @@ func (c *Conn) BindWith(t env.Task, portalName, name string, formats []int16, de
 		if refused := c.admitStatement(t, s.Tree); refused != nil {
 			return refused
 		}
+		if err == nil {
+			err = c.lookUpNames(t, params, args)
+		}
 		p := &portal.Portal{Statement: s, Args: args, Formats: formats, Created: c.s.cfg.Env.Wall() / 1000}
 		if exists := c.portals.AddPortal(portalName, p); exists != nil {
 			return exists
@@ -214,6 +218,27 @@ func (c *Conn) BindWith(t env.Task, portalName, name string, formats []int16, de
 		}
 		return err
 	})
+}
+
+// lookUpNames replaces the names that are bound to parameters of regclass and its relatives.
+func (c *Conn) lookUpNames(t env.Task, params []*types.Type, args []types.Datum) error {
+	for i, d := range args {
+		if _, isName := d.(types.String); !isName || params[i] == nil || params[i].Family != types.OIDFamily {
+			continue
+		}
+		_, err := c.catalog(t)
+		if err != nil {
+			return err
+		}
+		source, err := c.virtualSource(t)
+		if err == nil {
+			args[i], err = virtual.Function("cast_"+params[i].Internal(), []types.Datum{d}, source)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // Formats returns the result format codes with which a portal was bound.

@@ -263,7 +263,9 @@ func decodeParameters(m *pgproto3.Bind, params []*types.Type, f *types.Format) (
 		default:
 			text := string(p)
 			if err = checkEncoding(text); err == nil {
-				args[i], err = types.ParseText(text, params[i], f)
+				if args[i], err = types.ParseText(text, params[i], f); err != nil && params[i].Family == types.OIDFamily && params[i].OID != types.OIDOID {
+					args[i], err = types.String(text), nil // a name, which BindWith looks up
+				}
 			}
 		}
 		if err != nil {

@@ -171,7 +171,7 @@ func (c *Catalog) in(database, schema, table string) (*object, error) {
 			at = System
 		}
 		if t := c.virtual.Table(at, table); t != nil {
-			return &object{Table: t}, nil
+			return &object{Table: c.inDialect(t)}, nil
 		}
 	}
 	db, err := c.database(database)
@@ -228,6 +228,16 @@ func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) {
 	return o.Table, nil
 }
 
+// inDialect returns a virtual table with the columns that it has in the session's dialect.
+func (c *Catalog) inDialect(t *catalog.Table) *catalog.Table {
+	if v, ok := c.virtual.(interface {
+		ForPostgres(*catalog.Table) *catalog.Table
+	}); ok && c.session.Postgres {
+		return v.ForPostgres(t)
+	}
+	return t
+}
+
 // DatabaseOf is the name of a table's database. Of a virtual table it is "", unless its name had another database than the session's.
 func (c *Catalog) DatabaseOf(t *catalog.Table) string {
 	if o := c.snap.objects[t.Database]; o != nil {
@@ -243,7 +253,7 @@ func (c *Catalog) TableByID(id catalog.ID) (*catalog.Table, error) {
 	}
 	if c.virtual != nil {
 		if t := c.virtual.TableByID(id); t != nil {
-			return t, nil
+			return c.inDialect(t), nil
 		}
 	}
 	return nil, sqlstate.New(sqlstate.UndefinedTable, "relation [%d] does not exist", id)

@@ -342,7 +342,7 @@ func (e *Editor) commentWithin(s *tree.CommentOn, text string) error {
 	case "COLUMN":
 		parts = parts[:len(parts)-1]
 	case "CONSTRAINT":
-		return sqlstate.New(sqlstate.FeatureNotSupported, "COMMENT ON CONSTRAINT is not supported")
+		parts = parts[1:]
 	}
 	if len(parts) == 0 {
 		return sqlstate.New(sqlstate.SyntaxError, "column name must be qualified")
@@ -377,6 +377,10 @@ func (e *Editor) commentWithin(s *tree.CommentOn, text string) error {
 		t.Comment = text
 	case "INDEX":
 		t.Indexes[index].Comment = text
+	case "CONSTRAINT":
+		if err := commentOnConstraint(t, s.Name[0], text); err != nil {
+			return err
+		}
 	case "COLUMN":
 		c := t.ColumnNamed(n.Table)
 		if c == nil {
@@ -387,4 +391,32 @@ func (e *Editor) commentWithin(s *tree.CommentOn, text string) error {
 		return sqlstate.New(sqlstate.FeatureNotSupported, "COMMENT ON %s is not supported yet", s.Kind)
 	}
 	return e.saveTable(t)
+}
+
+func commentOnConstraint(t *catalog.Table, name, text string) error {
+	var id catalog.ConstraintID
+	switch c := constraint(t, name).(type) {
+	case *catalog.Check:
+		id = c.ID
+	case *catalog.Unique:
+		id = c.ID
+	case *catalog.ForeignKey:
+		id = c.ID
+	case *catalog.TriggerDef:
+		return sqlstate.New(sqlstate.FeatureNotSupported, "COMMENT ON CONSTRAINT of a trigger is not supported").WithHint("Use COMMENT ON TRIGGER.")
+	default:
+		x := t.IndexNamed(name)
+		if x == nil || !x.IsUnique() {
+			return sqlstate.New(sqlstate.UndefinedObject, "constraint %q for table %q does not exist", name, t.Name)
+		}
+		x.ConstraintComment = text
+		return nil
+	}
+	if t.ConstraintComments == nil {
+		t.ConstraintComments = map[catalog.ConstraintID]string{}
+	}
+	if t.ConstraintComments[id] = text; text == "" {
+		delete(t.ConstraintComments, id)
+	}
+	return nil
 }

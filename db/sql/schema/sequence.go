@@ -330,6 +330,19 @@ func (e *Editor) followSequence(seq *catalog.Table) error {
 	return nil
 }
 
+// callsSequence reports whether the default of a column uses a sequence. Column.Sequences also has
+// the sequences that the column only owns.
+func (e *Editor) callsSequence(t *catalog.Table, c *catalog.Column, seq *catalog.Table) bool {
+	if uses := slices.Contains(c.Sequences, seq.ID); !uses || !slices.Contains(c.Owns, seq.ID) {
+		return uses
+	}
+	x, err := parser.ParseExpr(c.Default)
+	return err == nil && slices.ContainsFunc(sequenceLiterals(x), func(literal *tree.StrLit) bool {
+		named := e.sequenceNamed(literal.Value, t)
+		return named == nil || named.ID == seq.ID // the search path may hide it
+	})
+}
+
 // sequenceNamed returns the sequence that a default of t names, or nil.
 func (e *Editor) sequenceNamed(literal string, t *catalog.Table) *catalog.Table {
 	n, err := parser.ParseTableName(literal)
@@ -372,7 +385,8 @@ func (e *Editor) unusedSequence(seq *catalog.Table, cascade bool, goes func(cata
 		if goes(o.Table.ID) {
 			continue
 		}
-		if !cascade {
+		calls := func(c catalog.Column) bool { return e.callsSequence(o.Table, &c, seq) }
+		if !cascade && slices.ContainsFunc(o.Table.Columns, calls) {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop sequence %s because other objects depend on it", seq.Name).
 				WithHint("Use DROP ... CASCADE to drop the dependent objects too.")
 		}
@@ -381,9 +395,11 @@ func (e *Editor) unusedSequence(seq *catalog.Table, cascade bool, goes func(cata
 			return err
 		}
 		for i := range t.Columns {
-			if c := &t.Columns[i]; slices.Contains(c.Sequences, seq.ID) {
-				c.Default, c.Sequences, c.Owns = "", nil, slices.DeleteFunc(c.Owns, func(id catalog.ID) bool { return id == seq.ID })
+			c, dropped := &t.Columns[i], func(id catalog.ID) bool { return id == seq.ID }
+			if calls(*c) {
+				c.Default, c.Sequences = "", nil
 			}
+			c.Sequences, c.Owns = slices.DeleteFunc(c.Sequences, dropped), slices.DeleteFunc(c.Owns, dropped)
 		}
 		if err := e.saveTable(t); err != nil {
 			return err

@@ -90,14 +90,14 @@ var classes = []*definition{
 	{schema: pgCatalog, name: "pg_views", columns: `schemaname name, viewname name, viewowner name, definition text`, rows: func(w *writer) {
 		for _, t := range w.stored() {
 			if t.Kind == catalog.ViewKind {
-				w.add("schemaname", t.schema, "viewname", t.Name, "viewowner", t.Owner, "definition", t.View.Query)
+				w.add("schemaname", t.schema, "viewname", t.Name, "viewowner", t.Owner, "definition", w.viewQuery(t.Table))
 			}
 		}
 	}},
 	{schema: pgCatalog, name: "pg_matviews", columns: `schemaname name, matviewname name, matviewowner name, tablespace name, hasindexes bool, ispopulated bool=t, definition text`, rows: func(w *writer) {
 		for _, t := range w.stored() {
 			if t.Kind == catalog.MaterializedViewKind {
-				w.add("schemaname", t.schema, "matviewname", t.Name, "matviewowner", t.Owner, "hasindexes", len(t.Indexes) > 1, "definition", t.View.Query)
+				w.add("schemaname", t.schema, "matviewname", t.Name, "matviewowner", t.Owner, "hasindexes", len(t.Indexes) > 1, "definition", w.viewQuery(t.Table))
 			}
 		}
 	}},
@@ -122,6 +122,8 @@ var classes = []*definition{
 	{schema: pgCatalog, name: "pg_description", columns: `objoid oid, classoid oid, objsubid int4=0, description text`, rows: func(w *writer) {
 		extensionComments(w)
 		triggerComments(w)
+		schemaComments(w)
+		constraintComments(w)
 		routineComments(w)
 		typeComments(w)
 		class := Tables{}.Table(pgCatalog, "pg_class").ID

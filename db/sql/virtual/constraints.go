@@ -23,6 +23,7 @@ type constraint struct {
 	foreign *catalog.ForeignKey // of f
 	check   string              // of c
 	valid   bool
+	comment string
 
 	noInherit            bool // of c
 	deferrable, deferred bool
@@ -35,7 +36,7 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 		if t.Kind != catalog.TableKind || i > 0 && !x.IsUnique() || i == 0 && hiddenKey(t) || i > 0 && s.postgres() && !x.Constraint {
 			continue
 		}
-		c := constraint{name: x.Name, letter: "u", kind: "UNIQUE", index: x, valid: true}
+		c := constraint{name: x.Name, letter: "u", kind: "UNIQUE", index: x, valid: true, comment: x.ConstraintComment}
 		if i == 0 || x == t.DeferrablePrimaryKey() {
 			c.letter, c.kind = "p", "PRIMARY KEY"
 		}
@@ -51,7 +52,7 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 	}
 	for i := range t.Uniques {
 		u := &t.Uniques[i]
-		all = append(all, constraint{name: u.Name, letter: "u", kind: "UNIQUE", columns: u.Columns, valid: u.Valid, details: withoutIndex(t, u)})
+		all = append(all, constraint{name: u.Name, letter: "u", kind: "UNIQUE", columns: u.Columns, valid: u.Valid, comment: t.ConstraintComments[u.ID], details: withoutIndex(t, u)})
 	}
 	for i := range t.Checks {
 		c := &t.Checks[i]
@@ -63,12 +64,13 @@ func (s *Source) constraints(t *catalog.Table) []constraint {
 		if c.NoInherit {
 			details += " NO INHERIT"
 		}
-		all = append(all, constraint{name: c.Name, noInherit: c.NoInherit, letter: "c", kind: "CHECK", columns: c.Columns, valid: c.Valid, check: check, details: details})
+		all = append(all, constraint{name: c.Name, noInherit: c.NoInherit, letter: "c", kind: "CHECK", columns: c.Columns, valid: c.Valid,
+			comment: t.ConstraintComments[c.ID], check: check, details: details})
 	}
 	for i := range t.ForeignKeys {
 		f := &t.ForeignKeys[i]
 		all = append(all, constraint{name: f.Name, letter: "f", kind: "FOREIGN KEY", columns: f.Columns, valid: f.Valid, foreign: f, details: s.foreignKey(t, f),
-			deferrable: f.Deferrable, deferred: f.Deferred})
+			deferrable: f.Deferrable, deferred: f.Deferred, comment: t.ConstraintComments[f.ID]})
 	}
 	for i := range all {
 		if !all[i].valid && s.postgres() {

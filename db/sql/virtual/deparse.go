@@ -33,6 +33,7 @@ func (d *deparser) stored(text string, result *types.Type) string {
 	if err != nil {
 		return text
 	}
+	d.requalify(x)
 	out := d.expr(x)
 	if out.literal == nil {
 		return out.text
@@ -115,7 +116,13 @@ func (d *deparser) expr(x tree.Expr) deparsed {
 	case *tree.Func:
 		return d.call(x)
 	case *tree.ArrayLit:
-		return deparsed{text: tree.String(x)}
+		return d.array(x, nil)
+	case *tree.Quantified:
+		if out, ok := d.quantified(x); ok {
+			return out
+		}
+	case *tree.Case:
+		return d.caseOf(x)
 	}
 	return deparsed{text: "(" + tree.String(x) + ")"}
 }
@@ -204,6 +211,9 @@ func (d *deparser) chain(op string, left, right tree.Expr, flatten bool) deparse
 }
 
 func (d *deparser) cast(x tree.Expr, t *types.Type) deparsed {
+	if list, ok := x.(*tree.ArrayLit); ok && t.Elem != nil {
+		return d.array(list, t)
+	}
 	in := d.expr(x)
 	switch {
 	case in.literal != nil && t.OID == types.OIDRegClass:
@@ -303,8 +313,18 @@ func (d *deparser) call(x *tree.Func) deparsed {
 		return deparsed{text: strings.TrimSuffix(strings.ToUpper(stored), "()")}
 	case "extract", "overlay", "substring":
 		return deparsed{text: stored}
+	case "coalesce", "greatest", "least", "nullif":
+		texts, typ := d.unify(x.Args)
+		return deparsed{text: strings.ToUpper(name) + "(" + strings.Join(texts, ", ") + ")", typ: typ}
 	}
-	if x.Variadic || !strings.HasPrefix(stored, name+"(") {
+	written := tree.Quote(name)
+	if len(x.Name) == 2 {
+		written = tree.Quote(x.Name[0]) + "." + written
+	}
+	if name == "timezone" && len(x.Args) == 2 {
+		return deparsed{text: "(" + d.expr(x.Args[1]).text + " AT TIME ZONE " + d.coerce(d.expr(x.Args[0]), types.StringType) + ")"}
+	}
+	if x.Variadic || !strings.HasPrefix(stored, written+"(") {
 		return deparsed{text: stored}
 	}
 	args := make([]deparsed, len(x.Args))
@@ -315,7 +335,7 @@ func (d *deparser) call(x *tree.Func) deparsed {
 		}
 	}
 	_, params, result, err := builtins.ResolveFunction(name, argTypes)
-	if err != nil || len(params) != len(args) {
+	if err != nil || len(params) != len(args) || len(x.Name) == 2 && builtins.ExtensionOf(name) == "" {
 		params, result = make([]*types.Type, len(args)), nil
 	}
 	if name == "nextval" && len(args) == 1 {
@@ -325,5 +345,5 @@ func (d *deparser) call(x *tree.Func) deparsed {
 	for i, a := range args {
 		texts[i] = d.coerce(a, params[i])
 	}
-	return deparsed{text: name + "(" + strings.Join(texts, ", ") + ")", typ: result}
+	return deparsed{text: written + "(" + strings.Join(texts, ", ") + ")", typ: result}
 }

@@ -93,7 +93,9 @@ func (s *Source) keyElement(t *catalog.Table, c *catalog.Column) string {
 	if collate, ok := outerCollate(x).(*tree.Collate); ok {
 		x, collation = collate.X, " COLLATE "+tree.Quote(collate.Locale)
 	}
-	text := (&deparser{source: s, table: t}).expr(x).text
+	d := deparser{source: s, table: t}
+	d.requalify(x)
+	text := d.expr(x).text
 	if isA[*tree.Func](x) || isA[*tree.ColumnRef](x) {
 		return text + collation
 	}
@@ -138,15 +140,58 @@ func (w *writer) fillOwners() {
 	}
 }
 
-// viewQuery returns the query of a view as pg_dump needs it: with the view's column names and a semicolon.
+// viewQuery returns the query of a view. In the PostgreSQL dialect it is as pg_dump needs it: with
+// exactly the view's columns, with the names that the search path requires, and with a semicolon.
 func (s *Source) viewQuery(t *catalog.Table) string {
+	if !s.postgres() {
+		return t.View.Query
+	}
 	query := schema.WithoutDatabase(t.View.Query, s.Database)
-	if t.View.NamesColumns {
-		var names []string
-		for _, c := range s.columnsOf(t) {
-			names = append(names, tree.Quote(c.Name))
-		}
-		query = "SELECT * FROM (" + query + ") AS " + tree.Quote(t.Name) + " (" + strings.Join(names, ", ") + ")"
+	hasStar := false
+	if all, err := parser.Parse(query); err == nil && len(all) == 1 {
+		(&deparser{source: s, table: t}).requalify(all[0].Tree)
+		tree.Walk(all[0].Tree, func(n tree.Node) {
+			_, star := n.(*tree.Star)
+			hasStar = hasStar || star
+		})
+		query = tree.String(all[0].Tree)
+	}
+	var names []string
+	for _, c := range s.columnsOf(t) {
+		names = append(names, tree.Quote(c.Name))
+	}
+	grown := slices.ContainsFunc(t.View.DependsOn, func(id catalog.ID) bool {
+		used, err := s.Catalog.TableByID(id)
+		return err == nil && used.NextColumn > t.View.Known[id]
+	})
+	switch list := strings.Join(names, ", "); {
+	case t.View.NamesColumns:
+		query = "SELECT " + list + " FROM (" + query + ") AS " + tree.Quote(t.Name) + " (" + list + ")"
+	case hasStar && grown: // * would now stand for more columns
+		query = "SELECT " + list + " FROM (" + query + ") AS " + tree.Quote(t.Name)
 	}
 	return query + ";"
 }
+
+// cockroachColumns are the columns of information_schema that PostgreSQL lacks.
+var cockroachColumns = []string{"column_comment", "crdb_sql_type", "is_hidden", "referenced_table_name", "version"}
+
+// postgresTable returns the descriptor for the PostgreSQL dialect, in which the numbers of
+// information_schema have 32 bits: drivers for JavaScript return larger ones as strings.
+func (d *definition) postgresTable() *catalog.Table {
+	if d.schema != information {
+		return d.table
+	}
+	t := *d.table
+	t.Columns = slices.Clone(t.Columns)
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		if c.Hidden = c.Hidden || slices.Contains(cockroachColumns, c.Name); c.Type.OID == types.OIDInt8 && !c.Hidden {
+			c.Type = types.Int4Type
+		}
+	}
+	return &t
+}
+
+// ForPostgres returns a virtual table as the PostgreSQL dialect has it.
+func (Tables) ForPostgres(t *catalog.Table) *catalog.Table { return byID[t.ID].postgres }

@@ -63,7 +63,7 @@ func lookups() map[string]function {
 	return map[string]function{
 		"acldefault": aclDefault, "format_type": formatType, "pg_get_expr": func(_ *Source, a []types.Datum) (types.Datum, error) { return a[0], nil },
 		"pg_get_indexdef": indexDefinition, "pg_get_constraintdef": constraintDefinition, "pg_get_viewdef": viewDefinition, "pg_get_userbyid": userByID,
-		"pg_get_serial_sequence": serialSequence, "obj_description": objectComment, "col_description": columnComment, "shobj_description": always(nil),
+		"pg_get_serial_sequence": serialSequence, "obj_description": objectComment, "col_description": columnComment, "shobj_description": databaseComment,
 		"pg_table_is_visible": visible, "pg_char_to_encoding": always(types.Int(utf8)),
 		"pg_relation_is_updatable": always(types.Int(28)), "pg_column_is_updatable": always(types.Bool(true)), "pg_get_partkeydef": always(nil),
 		"pg_get_ruledef": always(nil), "pg_get_triggerdef": triggerDefinition, "pg_relation_is_publishable": always(types.Bool(true)), "pg_partition_ancestors": always(nil),
@@ -216,9 +216,6 @@ func viewDefinition(s *Source, a []types.Datum) (types.Datum, error) {
 	if t == nil || t.View == nil {
 		return nil, nil
 	}
-	if !s.postgres() {
-		return types.String(t.View.Query), nil
-	}
 	return types.String(s.viewQuery(t)), nil
 }
 
@@ -248,28 +245,6 @@ func serialSequence(s *Source, a []types.Datum) (types.Datum, error) {
 		if q, err := s.Catalog.TableByID(id); err == nil {
 			return types.String(s.qualifiedName(q)), nil
 		}
-	}
-	return nil, nil
-}
-
-func objectComment(s *Source, a []types.Datum) (types.Datum, error) {
-	t, x := s.find(oidOf(a[0]))
-	switch {
-	case x != nil && x.Comment != "":
-		return types.String(x.Comment), nil
-	case x == nil && t != nil && t.Comment != "":
-		return types.String(t.Comment), nil
-	}
-	if r := s.routine(oidOf(a[0])); r != nil && r.Comment != "" {
-		return types.String(r.Comment), nil
-	}
-	if id, array := types.SplitUserOID(oidOf(a[0])); id != 0 && !array {
-		if u, err := s.Catalog.TypeByID(catalog.ID(id)); err == nil && u.Comment != "" {
-			return types.String(u.Comment), nil
-		}
-	}
-	if _, g := s.findTrigger(oidOf(a[0])); g != nil && g.Comment != "" {
-		return types.String(g.Comment), nil
 	}
 	return nil, nil
 }

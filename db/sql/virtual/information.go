@@ -53,12 +53,13 @@ var informationTables = []*definition{
 		interval_precision int8, character_set_catalog text, character_set_schema text, character_set_name text, collation_catalog text, collation_schema text, collation_name text,
 		domain_catalog text, domain_schema text, domain_name text, udt_catalog text, udt_schema text, udt_name text, scope_catalog text, scope_schema text, scope_name text, maximum_cardinality int8,
 		dtd_identifier text, is_self_referencing text, is_identity text=NO, identity_generation text, identity_start text, identity_increment text, identity_maximum text, identity_minimum text,
-		identity_cycle text, is_generated text=NEVER, generation_expression text=, is_updatable text, is_hidden text!, crdb_sql_type text!`, rows: columns},
+		identity_cycle text, is_generated text=NEVER, generation_expression text=, is_updatable text, is_hidden text!, crdb_sql_type text!,
+		column_comment text?`, rows: columns},
 	{schema: information, name: "views", columns: `table_catalog text!, table_schema text!, table_name text!, view_definition text!, check_option text, is_updatable text=NO, is_insertable_into text=NO,
 		is_trigger_updatable text=NO, is_trigger_deletable text=NO, is_trigger_insertable_into text=NO`, rows: func(w *writer) {
 		for _, t := range w.stored() {
 			if t.Kind == catalog.ViewKind {
-				w.add("table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "view_definition", t.View.Query,
+				w.add("table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "view_definition", w.viewQuery(t.Table),
 					"is_trigger_updatable", yes(hasInsteadOf(t.Table, catalog.OnUpdate)), "is_trigger_deletable", yes(hasInsteadOf(t.Table, catalog.OnDelete)),
 					"is_trigger_insertable_into", yes(hasInsteadOf(t.Table, catalog.OnInsert)))
 			}
@@ -189,8 +190,11 @@ func columns(w *writer) {
 			row := []any{"table_catalog", w.Database, "table_schema", t.schema, "table_name", t.Name, "column_name", c.Name, "ordinal_position", i + 1, "column_default", some(w.defaultOf(t.Table, c)),
 				"is_nullable", yes(!c.NotNull), "data_type", dataType(c.Type), "udt_catalog", w.Database, "udt_schema", w.typeSchema(c.Type), "udt_name", c.Type.Internal(), "is_updatable", yes(c.Computed == "" && t.Kind == catalog.TableKind),
 				"is_hidden", yes(c.Hidden), "crdb_sql_type", w.typeSQL(c.Type), "generation_expression", c.Computed, "is_identity", yes(c.Identity != ""), "identity_generation", some(c.Identity)}
-			if c.Computed != "" {
+			if row = append(row, "column_comment", some(c.Comment)); c.Computed != "" {
 				row = append(row, "is_generated", "ALWAYS")
+			}
+			if w.postgres() { // tools pass the position to col_description, so it is attnum
+				row = append(row, "ordinal_position", c.ID, "generation_expression", some(w.columnExpression(t.Table, c, c.Computed)))
 			}
 			if c.Identity != "" && len(c.Sequences) > 0 {
 				if seq, err := w.Catalog.TableByID(c.Sequences[0]); err == nil {

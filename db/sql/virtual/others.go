@@ -82,7 +82,7 @@ var others = []*definition{
 	{schema: pgCatalog, name: "pg_aggregate", columns: `aggfnoid regproc, aggkind "char", aggnumdirectargs int2, aggtransfn regproc, aggfinalfn regproc, aggsortop oid, aggtranstype oid`, rows: pgAggregate},
 	empty("pg_default_acl", `oid oid, defaclrole oid, defaclnamespace oid, defaclobjtype "char", defaclacl text[]`),
 	empty("pg_shdepend", `dbid oid, classid oid, objid oid, objsubid int4, refclassid oid, refobjid oid, deptype "char"`),
-	empty("pg_shdescription", "objoid oid, classoid oid, description text"),
+	{schema: pgCatalog, name: "pg_shdescription", columns: "objoid oid, classoid oid, description text", rows: databaseComments},
 	empty("pg_seclabel", "objoid oid, classoid oid, objsubid int4, provider text, label text"),
 	empty("pg_seclabels", "objoid oid, classoid oid, objsubid int4, objtype text, objnamespace oid, objname text, provider text, label text"),
 	empty("pg_shseclabel", "objoid oid, classoid oid, provider text, label text"),

@@ -45,6 +45,7 @@ type definition struct {
 	rows    func(w *writer)
 
 	table    *catalog.Table
+	postgres *catalog.Table // table as the PostgreSQL dialect has it
 	at       map[string]int
 	defaults []types.Datum
 }
@@ -128,6 +129,7 @@ func (d *definition) build(id catalog.ID) {
 		d.defaults = append(d.defaults, types.OID{ID: uint32(id)})
 	}
 	d.table.NextColumn = catalog.ColumnID(len(d.table.Columns) + 1)
+	d.postgres = d.postgresTable()
 }
 
 func typeOf(name string) *types.Type {
