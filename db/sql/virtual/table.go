@@ -305,6 +305,8 @@ func (s *Source) relations() []relation {
 	for _, d := range definitions {
 		switch {
 		case d.schema == internal && s.postgres():
+		case d.schema == information && s.postgres():
+			all = append(all, relation{d.postgres, d.schema, d.table.Schema})
 		case d.schema != schema.System:
 			all = append(all, relation{d.table, d.schema, d.table.Schema})
 		case s.Database == schema.System:
