@@ -19,7 +19,7 @@ var citext = buildCIText()
 // As in PostgreSQL, an operator ignores case if its left side is citext, and a function only if its
 // second argument is not text.
 func tablesFor(name string, args []*types.Type) *tables {
-	if len(args) > 0 && args[0].Family == types.RawJSONFamily && rawJSON.has(name) {
+	if len(args) > 0 && args[0].Family == types.RawJSONFamily && hasRawJSONForm(name) {
 		return rawJSON
 	}
 	if len(args) == 0 || args[0].Family != types.CITextFamily {

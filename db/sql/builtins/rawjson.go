@@ -20,7 +20,9 @@ func buildRawJSON() *tables {
 	return b
 }
 
-func (b *tables) has(name string) bool {
+// hasRawJSONForm reports whether a function or operator has an overload for json.
+func hasRawJSONForm(name string) bool {
+	b := rawJSON
 	return len(b.functions[name])+len(b.operators[name])+len(b.aggregates[name])+len(b.sets[name]) > 0
 }
 
@@ -33,7 +35,7 @@ var rawJSONConstructors = []string{"to_json", "row_to_json", "array_to_json", "j
 // created without the dialect contain such calls.
 func sessionTables(s *scalar.Settings, name string, args []*types.Type) *tables {
 	takesJSONB := len(args) > 0 && args[0].Family == types.JSONFamily && !slices.Contains(rawJSONConstructors, name)
-	if s != nil && s.Postgres && rawJSON.has(name) && !takesJSONB {
+	if s != nil && s.Postgres && hasRawJSONForm(name) && !takesJSONB {
 		return rawJSON
 	}
 	return tablesFor(name, args)
