@@ -166,6 +166,9 @@ func planDependent(a, b answer) bool {
 }
 
 func (a answer) dataError() bool {
+	if a.code() == "0A000" && strings.HasSuffix(a.err.Message, " multidimensional arrays is not supported") {
+		return true // PostgreSQL's wording of an error that smith.UnsupportedValue knows in ours
+	}
 	return smith.DataError(a.code()) || a.err != nil && smith.UnsupportedValue(a.code(), a.err.Message)
 }
 
@@ -408,3 +411,8 @@ func TestSkippedRowDisplacesNoOther(t *testing.T) {
 		return err
 	})
 }
+
+// The scripts in testdata/generated hold reduced statements on which the databases once differed.
+func TestGeneratedScripts(t *testing.T) { runScripts(t, "generated", nil) }
+
+func TestGeneratedScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "generated") }

@@ -85,7 +85,8 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 		return "an offset from UTC of a week or more, or of 16 hours in a TIMETZ, is an error"
 	case ours.code() == "0A000" && strings.Contains(ours.err.Message, "back references and lookaround") && theirs.err == nil:
 		return "back references and lookaround"
-	case ours.code() == "54000" && ours.err.Message == "requested length too large" && theirs.err == nil:
+	case ours.code() == "54000" && ours.err.Message == "requested length too large" && (theirs.err == nil || theirs.dataError()):
+		// PostgreSQL builds the large value, and can then fail on the rest of the input.
 		return "the limit on the size of a value"
 	case ours.err == nil && theirs.code() == "22P02" && spacedLiteral.MatchString(theirs.err.Message):
 		return "spaces around a literal of INET or UUID"

@@ -138,7 +138,13 @@ func (p *templateParser) field(it formatItem, fixedWidth bool) error {
 	case "MONTH", "MON":
 		return p.name(it, &p.month, 1, monthNames)
 	case "DAY", "DY":
-		return p.name(it, &p.weekday, 1, dayNames)
+		if !p.strict {
+			return p.name(it, &p.weekday, 1, dayNames)
+		}
+		// PostgreSQL compares with an earlier field before it converts to Sunday = 1.
+		err := p.name(it, &p.weekday, 0, dayNames)
+		p.weekday++
+		return err
 	case "RM":
 		return p.name(it, &p.month, 1, roman)
 	case "TZ", "OF":
@@ -292,10 +298,16 @@ func (p *templateParser) setNumber(it formatItem, n int64, digits int) error {
 		unit := power10(6 - int32(it.pattern[2]-'0')).Int64()
 		return p.set(it, &p.micros, (fraction(6)+unit/2)/unit*unit)
 	case "ID":
-		if n++; n > 7 {
-			n = 1
+		day := n + 1
+		if day > 7 {
+			day = 1
 		}
-		return p.set(it, &p.weekday, n)
+		if !p.strict {
+			n = day // see DAY for the order in which PostgreSQL compares and converts
+		}
+		err := p.set(it, &p.weekday, n)
+		p.weekday = day
+		return err
 	case "TZM":
 		if p.zoneSign == 0 {
 			p.zoneSign = 1

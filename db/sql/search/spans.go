@@ -302,6 +302,8 @@ func (s *spanner) tuples(at int) int {
 		for _, x := range in.List {
 			r := tupleItems(x)
 			if len(r) != len(t.Items) {
+				// A row that is not constant can match outside the spans of the others.
+				rows = nil
 				break
 			}
 			if !slices.ContainsFunc(r, memo.IsNullConst) {

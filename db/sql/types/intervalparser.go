@@ -254,6 +254,10 @@ func (p *intervalParser) iso8601(s string) error {
 // into a number of a fixed width.
 func (p *intervalParser) isoPart(s, separator string, packedWidth int, units []string) error {
 	for position := 0; s != ""; position++ {
+		if rest, ok := strings.CutPrefix(s, "T"); ok { // PostgreSQL lets the time start again
+			s, position = rest, -1
+			continue
+		}
 		width := skip(strings.TrimPrefix(s, "-"), 0, digitChars)
 		whole, fraction, rest, err := isoNumber(s)
 		if err != nil {
