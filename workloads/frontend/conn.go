@@ -25,6 +25,8 @@ type conn struct {
 	copyData [][]byte
 	// cancelable is set while 57014 is an answer rather than a fault.
 	cancelable bool
+	// notifications holds those that have arrived, oldest first.
+	notifications []notification
 }
 
 // response is what the server sends up to ReadyForQuery.
@@ -196,6 +198,8 @@ func (c *conn) handle(m pgproto3.BackendMessage, r *response) bool {
 		}
 		c.copyData = nil
 		_, c.t.fault = c.stream.Write(append(data, encode(&pgproto3.CopyDone{})...))
+	case *pgproto3.NotificationResponse:
+		c.notifications = append(c.notifications, notification{m.Channel, m.Payload})
 	case *pgproto3.NoticeResponse:
 		r.notices = append(r.notices, m.Message)
 	case *pgproto3.ErrorResponse:

@@ -28,7 +28,28 @@ func (t *trial) formats() {
 			}
 			t.checkFormats(typ, g.Literal(typ))
 		})
+		t.checkFormats(t.searchLiteral())
 	})
+}
+
+// searchLiteral returns a value of text search or a JSON path. Package smith has none of these types.
+func (t *trial) searchLiteral() (smith.Type, string) {
+	word := func() string { return quote("w" + strings.ReplaceAll(t.awkwardText(), `\`, `\\`)) }
+	name, text := t.oneOf("tsvector", "tsquery", "jsonpath"), ""
+	switch name {
+	case "tsvector":
+		for range t.IntN(4) {
+			text += word() + t.oneOf(" ", ":1 ", ":2A,7,16383C ")
+		}
+	case "tsquery":
+		text = word()
+		for range t.IntN(4) {
+			text = t.oneOf("(", "!(") + text + t.oneOf(") & ", ") | ", ") <-> ", ") <3> ") + word() + t.oneOf("", ":*", ":AC")
+		}
+	default:
+		text = t.oneOf("$", "strict $") + t.oneOf(".a", "[0 to last]", ".**{2}") + t.oneOf("", " ? (@ > 1.50)", ".size() + $x")
+	}
+	return smith.Type{Name: name}, quote(text) + "::" + name
 }
 
 // bothFormats runs a query for one value and returns it in the text and the binary format.

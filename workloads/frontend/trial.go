@@ -22,7 +22,7 @@ func exercises() []exercise {
 		{"protocol", (*trial).protocol}, {"variables", (*trial).variables}, {"cluster-settings", (*trial).clusterSettings},
 		{"catalogs", (*trial).catalogs}, {"privileges", (*trial).privileges}, {"administration", (*trial).administration},
 		{"extensions", (*trial).extensions}, {"cursors", (*trial).cursors}, {"roles", (*trial).roles},
-		{"session-objects", (*trial).sessionObjects}, {"prepared-lookups", (*trial).preparedLookups},
+		{"session-objects", (*trial).sessionObjects}, {"prepared-lookups", (*trial).preparedLookups}, {"notifications", (*trial).notifications},
 	}
 }
 

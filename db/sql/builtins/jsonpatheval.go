@@ -50,13 +50,22 @@ type pathEvaluator struct {
 
 type itemFunc func(*types.JSON) error
 
-// collect returns the items of an expression, or only the first. After an error it returns those before it.
+// collect returns the items of an expression. After an error it returns those before it. With
+// onlyFirst it returns at most one item, which only shows that there is a result.
 func (e pathEvaluator) collect(n *jsonpath.Node, onlyFirst bool) (found []*types.JSON, err error) {
 	emit := func(j *types.JSON) error {
 		if found = append(found, j); onlyFirst {
 			return errPathDone
 		}
 		return nil
+	}
+	if onlyFirst && n.Kind == jsonpath.Sign && n.Accessors == nil {
+		// As in PostgreSQL, a test for existence skips the operands that are not numbers.
+		list, err := e.operands(n.Left)
+		if i := slices.IndexFunc(list, func(j *types.JSON) bool { return j.Kind == types.JSONNumber }); i >= 0 && err == nil {
+			found = list[i : i+1]
+		}
+		return found, err
 	}
 	if err = e.head(n, func(j *types.JSON) error { return e.access(j, n.Accessors, emit) }); err == errPathDone {
 		err = nil
@@ -151,12 +160,16 @@ func (e pathEvaluator) signed(n *jsonpath.Node, emit itemFunc) error {
 }
 
 func (e pathEvaluator) arithmetic(n *jsonpath.Node, emit itemFunc) error {
+	left, err := e.operands(n.Left)
+	if err != nil {
+		return err
+	}
+	right, err := e.operands(n.Right)
+	if err != nil {
+		return err
+	}
 	var sides [2]*apd.Decimal
-	for i, side := range []*jsonpath.Node{n.Left, n.Right} {
-		list, err := e.operands(side)
-		if err != nil {
-			return err
-		}
+	for i, list := range [][]*types.JSON{left, right} {
 		if len(list) != 1 || list[0].Kind != types.JSONNumber {
 			return sqlstate.New(singletonRequired, "%s operand of jsonpath operator %s is not a single numeric value", []string{"left", "right"}[i], n.Text)
 		}

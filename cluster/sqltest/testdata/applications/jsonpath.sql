@@ -36,3 +36,8 @@ SELECT jsonb_path_query(j, '$v') FROM d
   => error 42704
 SELECT jsonb_path_match(j, '$.n') FROM d
   => error 22038
+-- A test for existence skips what a sign does not apply to. Both operands are evaluated before either is checked.
+SELECT '["a", 1]'::jsonb @? '-$[*]' a, '["a"]'::jsonb @? '-$[*]' b, '["a", 1]'::jsonb @? 'strict -$[*]' IS NULL c
+  => a|b|c: t|f|t
+SELECT jsonb_path_query('{}', 'strict $ + $.size()')
+  => error 22039
