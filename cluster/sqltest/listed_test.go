@@ -110,6 +110,8 @@ func (c *comparison) listedDifference(s smith.Statement, ours, theirs answer) st
 		return "collations of NAME and of the fields of anonymous rows do not conflict"
 	case ours.err == nil && theirs.code() == "23503" && ours.equal(c.runWithLateCheck(s, theirs.err.Message)):
 		return "foreign keys are checked after all cascades"
+	case bothSucceed && buildsJSONObject.MatchString(s.SQL) && c.equalButForKeyOrder(ours, c.runAdjusted(s)):
+		return "order of the keys of a JSONB object, together with another listed difference"
 	case !ours.equal(c.runAdjusted(s)):
 		if groupingSets.MatchString(s.SQL) && ours.equal(c.runWithoutPullUp(s)) {
 			return "grouping keys that are the same column stay separate"
@@ -219,6 +221,11 @@ func adjacentFloats(a, b string) bool {
 	y, errY := strconv.ParseFloat(b, 64)
 	shortest := a == types.FormatText(types.Float(x), nil, nil) && b == types.FormatText(types.Float(y), nil, nil)
 	return errX == nil && errY == nil && shortest && x != y && math.Nextafter(math.Nextafter(x, y), y) == y
+}
+
+// equalButForKeyOrder reports whether two results differ, and only in the order of JSONB keys.
+func (c *comparison) equalButForKeyOrder(ours, theirs answer) bool {
+	return theirs.err == nil && !ours.equal(theirs) && equalCells(ours, theirs, c.equalJSON)
 }
 
 // equalJSON reports whether PostgreSQL prints our JSONB, or array of JSONB, as it printed its own.

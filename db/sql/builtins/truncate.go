@@ -51,7 +51,7 @@ func addTruncation(b *tables) {
 			if err != nil {
 				return nil, err
 			}
-			return truncateInZone(c, unitName(text(a[0])), a[1].(types.TimestampTZ), z)
+			return truncateInZone(c, unitName(text(a[0])), a[1].(types.TimestampTZ), z.Unabbreviated())
 		}},
 	})
 }

@@ -46,6 +46,9 @@ func (e *evalSession) FireTrigger(f *exec.Firing) ([]types.Datum, error) {
 	outer := c.triggers
 	c.triggers, c.vars.Schema.Transition = triggerState{outer.depth + 1, f, c.routines.depth + 1, outer.truncating}, c.transitionTable
 	defer func() { c.triggers = outer }()
+	if f.InCascade {
+		c.triggers.depth++ // in PostgreSQL the action of a foreign key is itself a trigger
+	}
 	result, err := runner.CallTrigger(g.Function, call)
 	switch {
 	case err != nil || result == nil:

@@ -29,6 +29,8 @@ type Firing struct {
 	Old, New []types.Datum
 	// Transition is nil unless the trigger has transition tables.
 	Transition *Transition
+	// InCascade is set for a BEFORE trigger that the action of a foreign key fires.
+	InCascade bool
 }
 
 // Transition holds the rows that a statement has changed in one table, with one kind of event.
@@ -205,7 +207,7 @@ func (c *Context) fireBefore(m *plan.Mutate, event catalog.TriggerEvents, old, n
 		if !fires {
 			continue
 		}
-		result, err := c.Triggers.FireTrigger(&Firing{Table: m.Table, Trigger: g.Def, Event: event, Old: old, New: now})
+		result, err := c.Triggers.FireTrigger(&Firing{Table: m.Table, Trigger: g.Def, Event: event, Old: old, New: now, InCascade: m.Triggers.Cause != nil})
 		if err != nil || result == nil && g.Def.ForEachRow {
 			return nil, false, err
 		}

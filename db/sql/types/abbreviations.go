@@ -67,6 +67,15 @@ func abbreviatedZone(name string) *Zone {
 	return nil
 }
 
+// Unabbreviated returns the zone that defines an abbreviation such as MSK, with all its offsets.
+// It returns any other zone unchanged.
+func (z *Zone) Unabbreviated() *Zone {
+	if z == nil || !z.abbreviated {
+		return z
+	}
+	return namedZone(strings.ToLower(historicalAbbreviations[strings.ToLower(z.Name)]))
+}
+
 // abbreviationOffset returns the offset that the abbreviation z.Name had most recently at t, or
 // else the first one that it had afterwards. MSK is Moscow's standard time even in summer.
 func (z *Zone) abbreviationOffset(t time.Time) int {

@@ -168,6 +168,9 @@ var floatPrefix = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?`)
 
 func parseFloat(s string, t *Type) (Datum, error) {
 	in := strings.TrimSpace(s)
+	if strings.EqualFold(in, "-nan") || strings.EqualFold(in, "+nan") { // strconv refuses the sign
+		in = in[1:]
+	}
 	x, err := strconv.ParseFloat(in, int(max(t.Width, 32)))
 	if err != nil && !isRange(err) || strings.ContainsAny(in, "_xXpP") {
 		if prefix := floatPrefix.FindString(in); prefix != "" && prefix != in {

@@ -16,3 +16,16 @@ SELECT to_date('2020 3 Tue', 'YYYY D Dy')
   => error 22007
 SELECT to_date('2020 2 Tue', 'YYYY D Dy') a, to_date('2020 10 Tue 3', 'IYYY IW Dy ID') b
   => a|b: 2020-01-01|2020-03-04
+-- A NaN may have a sign.
+SELECT '-NaN'::float4 a, ' +nan'::float8 b
+  => a|b: NaN|NaN
+-- date_trunc takes an abbreviation whose offset has changed as the name of its zone.
+SELECT date_trunc('day', '1995-07-28 12:00+00'::timestamptz, 'MSK') AT TIME ZONE 'UTC' a
+  => a: 1995-07-27 20:00:00
+-- The action of a foreign key adds to the depth of BEFORE triggers, but not of AFTER triggers.
+CREATE TABLE child (k int4 REFERENCES t ON DELETE SET NULL); CREATE TABLE depths (timing text, depth int4)
+CREATE FUNCTION log_depth() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO depths VALUES (TG_WHEN, pg_trigger_depth()); RETURN NEW; END'
+CREATE TRIGGER a AFTER UPDATE ON child FOR EACH ROW EXECUTE FUNCTION log_depth(); CREATE TRIGGER b BEFORE UPDATE ON child FOR EACH ROW EXECUTE FUNCTION log_depth()
+INSERT INTO child VALUES (3); DELETE FROM t WHERE k = 3
+SELECT * FROM depths ORDER BY 1
+  => timing|depth: AFTER|1; BEFORE|2
