@@ -30,7 +30,7 @@ var otherAnswers = map[string][]string{
 
 var (
 	// refusal matches the errors for features that docs/sql.md lists as missing.
-	refusal = regexp.MustCompile(`^ERROR:  (LISTEN|PARTITION BY|function (to_tsvector|jsonb_path_\w+)) is not supported`)
+	refusal = regexp.MustCompile(`^ERROR:  PARTITION BY is not supported`)
 	// remark matches the lines of psql that the answers leave out.
 	remark   = regexp.MustCompile(`^((NOTICE|HINT|DETAIL|LINE \d+):| *\^?$)`)
 	location = regexp.MustCompile(`^psql:\S+ `)

@@ -31,7 +31,7 @@ type client struct{ *postgres.Conn }
 
 func (c client) Exec(sql string) (Result, error) {
 	r, err := c.Conn.Exec(sql)
-	return Result(r), err
+	return Result{Columns: r.Columns, Types: r.Types, Rows: r.Rows, Changed: r.Changed}, err
 }
 
 // InTransaction implements Client. Only CockroachDB's files ask.

@@ -290,8 +290,8 @@ func (b *Builder) routineOverload(r *plan.Routine) *scalar.Overload {
 		}
 	}
 	o := &scalar.Overload{Name: b.overloadName(r.Desc), Params: r.Params, Volatility: r.Desc.Volatility, NullArgs: !r.Desc.Strict,
-		SharesState: r.Desc.Volatility == scalar.Volatile,
-		Returns:     func([]*types.Type) *types.Type { return r.Result },
+		SharesState: r.Desc.Volatility == scalar.Volatile, SeesWrites: r.Desc.Volatility == scalar.Volatile,
+		Returns: func([]*types.Type) *types.Type { return r.Result },
 		Eval: func(c *scalar.Context, args []types.Datum) (types.Datum, error) {
 			values, err := callRoutine(c, r, args)
 			if err != nil {

@@ -203,6 +203,9 @@ func (c *Conn) insertCopied(t env.Task, r *copydata.Reader, insert *portal.State
 			if err != nil {
 				return 0, withCopyLines(err, name.Table, read+1, read+n)
 			}
+			if table.Kind == catalog.ViewKind { // PostgreSQL counts a row whatever its INSTEAD OF trigger returns
+				rows = n
+			}
 			inserted += rows
 		}
 		if read += n; errors.Is(readErr, io.EOF) {

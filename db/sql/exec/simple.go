@@ -146,7 +146,7 @@ func newProject(c *Context, n *plan.Project) (Operator, error) {
 		p.progs[i] = c.compile(e, cols)
 	}
 	p.out.Cols = make([]*types.Vec, len(n.Exprs))
-	if needsRowOrder(n.Exprs) {
+	if needsRowOrder(n.Exprs, c.writing) {
 		p.in = &singleRows{in: in}
 	}
 	return p, nil

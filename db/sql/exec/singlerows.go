@@ -6,18 +6,19 @@ import (
 )
 
 // needsRowOrder reports whether several expressions can observe each other's effects. Computing one
-// for a whole batch and then the next would make currval return the last row's nextval.
-func needsRowOrder(exprs []scalar.Expr) bool {
-	calls := 0
+// for a whole batch and then the next would make currval return the last row's nextval. In a statement
+// that writes, one call of a volatile routine is enough: it must see the rows before its own.
+func needsRowOrder(exprs []scalar.Expr, writing bool) bool {
+	calls, seesWrites := 0, false
 	for _, e := range exprs {
 		scalar.Walk(e, func(e scalar.Expr) bool {
 			if call, ok := e.(*scalar.Call); ok && call.Overload.SharesState {
-				calls++
+				calls, seesWrites = calls+1, seesWrites || call.Overload.SeesWrites
 			}
 			return true
 		})
 	}
-	return calls > 1
+	return calls > 1 || writing && seesWrites
 }
 
 // singleRows returns its input in batches of one row.

@@ -25,6 +25,8 @@ type Overload struct {
 	PrintsArgs bool
 	// SharesState is set if one call can observe the effects of another, as with nextval and currval.
 	SharesState bool
+	// SeesWrites is set if a call can read the rows that its statement has written so far.
+	SeesWrites bool
 	// Eval computes the result. Arguments are not NULL unless NullArgs is set.
 	Eval func(c *Context, args []types.Datum) (types.Datum, error)
 	// Kernel computes the rows that sel names of a whole vector, if there is such a form of it: for arithmetic on INT and

@@ -13,6 +13,8 @@ type Modes struct {
 	Priority string // "low", "normal" or "high"
 	// Historical is set by AS OF SYSTEM TIME. Such a transaction cannot become read-write.
 	Historical bool
+	// Deferrable is only reported. In PostgreSQL it affects read-only transactions alone.
+	Deferrable bool
 }
 
 // Modes returns the modes of the open transaction, or of the next one.
@@ -103,6 +105,7 @@ func (s *Session) setDeferrable(deferrable bool) error {
 	case deferrable:
 		s.Notice("DEFERRABLE is accepted without effect: the transaction can still fail with a serialization error")
 	}
+	s.current.modes.Deferrable = deferrable
 	return nil
 }
 

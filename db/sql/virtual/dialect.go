@@ -186,7 +186,9 @@ func (d *definition) postgresTable() *catalog.Table {
 	t.Columns = slices.Clone(t.Columns)
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if c.Hidden = c.Hidden || slices.Contains(cockroachColumns, c.Name); c.Type.OID == types.OIDInt8 && !c.Hidden {
+		if slices.Contains(cockroachColumns, c.Name) { // the rows have a value for it, so it keeps its place
+			c.Name, c.Hidden = "crdb_internal_"+c.Name, true
+		} else if c.Type.OID == types.OIDInt8 && !c.Hidden {
 			c.Type = types.Int4Type
 		}
 	}

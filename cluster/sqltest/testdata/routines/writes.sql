@@ -136,3 +136,22 @@ SELECT commits()
 DO $$ BEGIN CREATE TABLE kept (a int); COMMIT; ALTER TABLE kept ADD b int; COMMIT AND CHAIN; DROP TABLE kept; ROLLBACK; END $$
 SELECT * FROM kept
   => a|b:
+-- A volatile function sees the rows that its statement has written so far.
+CREATE TABLE ranks (k int PRIMARY KEY, n int)
+CREATE FUNCTION next_rank() RETURNS int LANGUAGE sql AS 'SELECT coalesce(max(n), 0) + 1 FROM ranks'
+INSERT INTO ranks SELECT k, next_rank() FROM generate_series(1, 3) k
+UPDATE ranks SET n = next_rank()
+SELECT array_agg(n ORDER BY n) FROM ranks
+  => array_agg: {4,5,6}
+CREATE VIEW ranked AS SELECT k FROM ranks
+CREATE FUNCTION discard() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END'
+CREATE TRIGGER discard INSTEAD OF INSERT ON ranked FOR EACH ROW EXECUTE FUNCTION discard()
+COPY ranked FROM STDIN /* 7|8 */ -- tag
+  => COPY 2
+BEGIN DEFERRABLE
+COMMIT AND CHAIN
+SHOW transaction_deferrable
+  => transaction_deferrable: on
+COMMIT
+SHOW transaction_deferrable
+  => transaction_deferrable: off
