@@ -170,9 +170,15 @@ func (c *comparison) runWithoutFieldSelections(s smith.Statement) answer {
 	return c.runAdjusted(s)
 }
 
-// runWithoutPullUp keeps PostgreSQL from simplifying the subqueries and keys of a query with grouping
-// sets, which makes it confuse two keys that are the same column.
+// runWithoutPullUp keeps PostgreSQL from simplifying the subqueries, views and keys of a query with
+// grouping sets, which makes it confuse two keys that are the same column.
 func (c *comparison) runWithoutPullUp(s smith.Statement) answer {
+	for _, t := range c.generator.Schema.Tables {
+		if t.View != "" {
+			s.SQL = strings.NewReplacer(" "+t.FullName()+" AS ", " (SELECT * FROM "+t.FullName()+") AS ",
+				"("+t.FullName()+" AS ", "((SELECT * FROM "+t.FullName()+") AS ").Replace(s.SQL)
+		}
+	}
 	s.SQL = rewriteGroups(s.SQL, func(group string) string {
 		if strings.HasPrefix(group, "(SELECT ") || strings.HasPrefix(group, "(VALUES ") {
 			return "(SELECT * FROM " + group + " AS kept OFFSET 0)"

@@ -86,13 +86,26 @@ func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 		}
 		want = append(want, c.ID)
 	}
+	found := withoutCovered(slices.DeleteFunc(all, func(a arbiter) bool {
+		return !sameIDs(a.cols, want) || a.pred != "" && (oc.Predicate == nil || !m.implied(oc.Predicate, a.pred))
+	}))
+	if len(found) == 0 {
+		b.failf(oc.Position(), sqlstate.InvalidColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
+	}
+	return found
+}
+
+// withoutCovered removes the arbiters whose conflicts another one also finds. All have the same columns.
+func withoutCovered(all []arbiter) (kept []arbiter) {
+	covers := func(a, b arbiter) bool {
+		return (a.pred == "" || a.pred == b.pred) && (a.nullsNotDistinct || !b.nullsNotDistinct) && a.deferrable == b.deferrable
+	}
 	for _, a := range all {
-		if sameIDs(a.cols, want) && (a.pred == "" || oc.Predicate != nil && m.implied(oc.Predicate, a.pred)) {
-			return []arbiter{a}
+		if !slices.ContainsFunc(kept, func(k arbiter) bool { return covers(k, a) }) {
+			kept = append(slices.DeleteFunc(kept, func(k arbiter) bool { return covers(a, k) }), a)
 		}
 	}
-	b.failf(oc.Position(), sqlstate.InvalidColumnReference, "there is no unique or exclusion constraint matching the ON CONFLICT specification")
-	return nil
+	return kept
 }
 
 // computed finds the column that computes an expression for an index; 0: none does.
