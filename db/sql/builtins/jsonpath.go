@@ -48,7 +48,7 @@ func queryPath(c *scalar.Context, a []types.Datum, existence bool) (found []*typ
 		return nil, false, err
 	}
 	path := parsed.(*jsonpath.Path)
-	e := pathEvaluator{c: c, root: json(a[0]), lax: !path.Strict, lenient: !path.Strict, steps: new(int)}
+	e := pathEvaluator{c: c, root: json(a[0]), lax: !path.Strict, lenient: !path.Strict, silent: isSilent(a), steps: new(int)}
 	if len(a) == 2 {
 		e.vars = types.ObjectJSON(nil, nil)
 	} else if a[2] != nil {

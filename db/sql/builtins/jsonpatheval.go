@@ -44,6 +44,7 @@ type pathEvaluator struct {
 	root, current, vars *types.JSON
 	lax                 bool // arrays are unwrapped, and other values act as arrays of one
 	lenient             bool // an accessor that does not fit a value yields nothing
+	silent              bool // the caller suppresses errors that the data causes
 	last                int
 	steps               *int
 }
@@ -212,7 +213,7 @@ func (e pathEvaluator) access(j *types.JSON, chain []*jsonpath.Node, emit itemFu
 	switch {
 	case n.Kind == jsonpath.Descendants:
 		rest.lenient = true
-		return descend(j, n, 0, next)
+		return e.descend(j, n, 0, next)
 	case n.Kind == jsonpath.AllElements || n.Kind == jsonpath.Elements:
 		return e.elements(j, n, next)
 	case n.Kind == jsonpath.Method && n.Text == "type":
@@ -266,17 +267,18 @@ func (e pathEvaluator) accessItem(j *types.JSON, n *jsonpath.Node, next itemFunc
 	return next(types.NumberJSON(result))
 }
 
-func descend(j *types.JSON, n *jsonpath.Node, level int, next itemFunc) error {
+func (e pathEvaluator) descend(j *types.JSON, n *jsonpath.Node, level int, next itemFunc) error {
 	onlyLeaves := n.From == jsonpath.LastLevel && n.To == jsonpath.LastLevel
 	if level >= n.From || onlyLeaves && level > 0 && scalarJSON(j) {
-		if err := next(j); err != nil {
+		// As in PostgreSQL, a suppressed error on the starting container does not end the descent.
+		if err := next(j); err != nil && !(level == 0 && e.silent && !scalarJSON(j) && isPathError(err)) {
 			return err
 		}
 	}
 	if level >= n.To {
 		return nil
 	}
-	return eachItem(j.Items, func(item *types.JSON) error { return descend(item, n, level+1, next) })
+	return eachItem(j.Items, func(item *types.JSON) error { return e.descend(item, n, level+1, next) })
 }
 
 func (e pathEvaluator) elements(j *types.JSON, n *jsonpath.Node, next itemFunc) error {
@@ -374,6 +376,7 @@ func numericMethod(j *types.JSON, name string) (*apd.Decimal, error) {
 
 // test evaluates a predicate to types.TrueJSON, types.FalseJSON or, for unknown, types.NullJSON.
 func (e pathEvaluator) test(n *jsonpath.Node) (*types.JSON, error) {
+	e.silent = true
 	switch n.Kind {
 	case jsonpath.Comparison, jsonpath.LikeRegex:
 		result, err := e.compare(n)

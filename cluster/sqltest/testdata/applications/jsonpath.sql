@@ -41,3 +41,8 @@ SELECT '["a", 1]'::jsonb @? '-$[*]' a, '["a"]'::jsonb @? '-$[*]' b, '["a", 1]'::
   => a|b|c: t|f|t
 SELECT jsonb_path_query('{}', 'strict $ + $.size()')
   => error 22039
+-- A suppressed error on the first level does not end a descent.
+SELECT jsonb_path_query_array('{"a": -1}', '$.**.abs()', '{}', true) a, '{"a": -1}'::jsonb @@ '$.**.abs() == 1' b
+  => a|b: [1]|t
+SELECT jsonb_path_query_array('{"a": -1}', '$.**.abs()')
+  => error 22036
