@@ -12,7 +12,7 @@ import (
 )
 
 // A trigger such as `log "became leader"` is a probe that the plan itself defines. Its name is the
-// kind, patternMark and the pattern. Whoever runs a program reaches it when Patterns says so.
+// kind, patternMark and the pattern. The host of a program reaches it when Patterns returns it.
 const (
 	logPattern  = "log"  // a regular expression for a line of output
 	syncPattern = "sync" // a shell pattern for the name of a file

@@ -38,7 +38,7 @@ func ParseStrategy(name string) (Strategy, error) {
 	return Strategy(i), nil
 }
 
-// Schedule says how a program's goroutines are scheduled.
+// Schedule configures the scheduler of a program's goroutines.
 type Schedule struct {
 	Strategy Strategy
 	// NoPauses forbids stopping a goroutine for some virtual time. Goroutines still switch.
@@ -125,7 +125,7 @@ func (g *guest) deliverSignal(m api.Memory) bool {
 	return true
 }
 
-// Control gives access to a running program. Its zero value is ready for Config.Control.
+// Control provides access to a running program. Its zero value is ready for Config.Control.
 type Control struct{ guest *guest }
 
 func (c *Control) attached() bool { return c.guest != nil && c.guest.control.memory != nil }

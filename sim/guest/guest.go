@@ -27,7 +27,7 @@ type Config struct {
 
 	// Schedule configures the scheduler of the program's goroutines. With the zero value, the seed draws it.
 	Schedule Schedule
-	// Control, if not nil, gives other tasks access to the running program.
+	// Control, if not nil, lets other tasks access the running program.
 	Control *Control
 	// Census, if not nil, receives all goroutines whenever their number has grown by half. Only then
 	// does the program find out which of them are leaked.

@@ -24,7 +24,7 @@ func (e TriggerEvents) Names() []string {
 	return names
 }
 
-// TriggerTiming says when a trigger fires, relative to the operation.
+// TriggerTiming specifies when a trigger fires, relative to the operation.
 type TriggerTiming string
 
 // The timings.
@@ -34,7 +34,7 @@ const (
 	InsteadOf TriggerTiming = "INSTEAD OF"
 )
 
-// TriggerMode says for which session_replication_role a trigger fires. The values are those of
+// TriggerMode specifies for which session_replication_role a trigger fires. The values are those of
 // pg_trigger.tgenabled.
 type TriggerMode string
 

@@ -18,7 +18,7 @@ var synonyms = map[string]string{
 // Ints lists the types of a tree that were written as INT, INTEGER or SERIAL.
 type Ints []*tree.TypeName
 
-// SetWidth gives the types 32 bits if narrow is set, and otherwise 64. It changes the tree, so that
+// SetWidth sets the types to 32 bits if narrow is set, and otherwise to 64. It changes the tree, so that
 // expressions that are printed and stored keep their width in every later session.
 func (l Ints) SetWidth(narrow bool) {
 	for _, n := range l {

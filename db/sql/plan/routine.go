@@ -32,7 +32,7 @@ type TriggerCall struct {
 // RoutineRunner runs routines inside the statement that calls them. A scalar.Session may implement it.
 //
 // A volatile routine sees all earlier writes of the transaction, including those of the calling
-// statement. Afterwards that statement goes on reading from its own snapshot.
+// statement. Afterwards that statement continues reading from its own snapshot.
 type RoutineRunner interface {
 	// CallRoutine returns the rows of a set-returning function, and otherwise exactly one value.
 	// args has a value for each input parameter.

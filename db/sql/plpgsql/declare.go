@@ -161,7 +161,7 @@ func (c *compiler) typeOf(parts []string) *types.Type {
 	return types.StringType
 }
 
-// initialize gives a variable its initial value. This happens each time its block is entered.
+// initialize sets a variable to its initial value. This happens each time its block is entered.
 func (f *frame) initialize(v *variable) {
 	f.location = location{v.line, "during statement block local variable initialization"}
 	f.values[v.slot] = value{typ: v.typ}

@@ -97,7 +97,7 @@ func (e *Editor) checkConfig(r *catalog.Routine) error {
 	return err
 }
 
-// moveRoutine gives a routine another name or schema, and makes the stored expressions follow it.
+// moveRoutine changes the name or schema of a routine, and makes the stored expressions follow it.
 func (e *Editor) moveRoutine(r *catalog.Routine, schema, name string) error {
 	from := e.RoutineName(r)
 	to := tree.TableName{Catalog: from.Catalog, Schema: cmp.Or(schema, from.Schema)}

@@ -77,7 +77,7 @@ func (e *Editor) createRoutine(s *tree.CreateRoutine) error {
 }
 
 // saveRoutine saves a routine that is new under its name, or has replaced another. It gives the other
-// overloads a new version too: a node must not go on choosing one of them where this one fits better.
+// overloads a new version too: a node must not keep choosing one of them where this one fits better.
 func (e *Editor) saveRoutine(r *catalog.Routine) error {
 	for _, other := range e.overloads(r.Database, r.Schema, r.Name) {
 		if other.ID == r.ID || e.Own(other.ID) {
@@ -422,7 +422,7 @@ func (e *Editor) setRoutineConfig(r *catalog.Routine, s *tree.Set) error {
 	return nil
 }
 
-// replaceRoutine gives r the identity of old. It fails if calls that were valid for old could break.
+// replaceRoutine copies the identity of old to r. It fails if calls that were valid for old could break.
 func (e *Editor) replaceRoutine(old, r *catalog.Routine) error {
 	if err := e.own(&old.Header, old.Kind()); err != nil {
 		return err

@@ -77,11 +77,11 @@ func (s *Sizer) AddCopies(d Datum, n int64) error {
 // The text of a nested row or array is quoted again at every level, which doubles each quote and
 // backslash. escapes is the number of extra bytes that one such character takes at this depth.
 func (s *Sizer) walk(d Datum, depth int, escapes int64) {
-	switch d.(type) {
+	switch x := d.(type) {
 	case CIText, RawJSON:
-		d = String(TextOf(d))
+		d = String(TextOf(x))
 	case Canonical:
-		d = String(d.(Canonical).Text)
+		d = String(x.Text)
 	}
 	s.size += elementSize + 2*escapes
 	var elements []Datum
