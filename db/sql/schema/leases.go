@@ -49,7 +49,9 @@ func (c *Cache) Await(t env.Task, version int64, ask func() error) error {
 		}
 	}
 	at, err := c.leases.Wait(t, version, 0, ask)
-	if err == nil && c.settled.version <= version {
+	// The first time for a version stays. A later one would be newer than the transactions of other
+	// jobs that wait for their turn, and they would make each other retry for ever.
+	if err == nil && c.settled.version < version {
 		c.settled = settled{version, at}
 	}
 	return err
