@@ -27,7 +27,7 @@ type Node struct {
 	rotten      kv.NodeID // whose disk has rotted: see Rotten
 	machine     *world.Machine
 	server      *server.Server // nil while down or starting
-	kept        []held         // what it had when it went down
+	kept        []held         // its state at the time of its last crash or stop
 	flows       flow.Total     // of incarnations that are gone
 	deaths      []string       // why each incarnation ended
 	deathEvents []uint64       // and in which event

@@ -119,7 +119,7 @@ type Place struct {
 	Rack               string // of the zone; "": it has none, as clients never have
 	// Program is the name of what the node runs, if a system has several programs.
 	Program string
-	// Versions is the number of versions of what it runs, if there are several.
+	// Versions is the number of versions of its program, if there are several.
 	Versions int
 }
 

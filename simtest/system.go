@@ -16,7 +16,7 @@ import (
 	"simulacrum/simtest/world"
 )
 
-// System is a distributed system under test, and the clients that use it. Name, Node and Client are needed; the zero values
+// System is a distributed system under test, and the clients that use it. It needs Name, Node, and Client or Monitor; the zero values
 // of all others are sensible.
 type System struct {
 	// Name is what commands call it: lower-case letters, digits and dashes.

@@ -119,7 +119,7 @@ func Without(inputs []Input, names []string) []Input {
 	})
 }
 
-// withoutTransactions removes requests. The later inputs of their connections no longer wait for
+// withoutTransactions removes requests. The later inputs of their connections do not wait for
 // the answers to them, but for as long as those took, so that the rest keeps its interleaving.
 func withoutTransactions(inputs []Input, omitted spans) (kept []Input) {
 	type gap struct {

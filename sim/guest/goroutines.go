@@ -9,7 +9,7 @@ import (
 // Goroutine describes a goroutine of a program. Frames have the form "function file:line".
 type Goroutine struct {
 	ID uint64
-	// State is what it waits for, in the words of Go's tracebacks, such as "chan send".
+	// State is its wait reason as Go's tracebacks print it, such as "chan send".
 	State string
 	// Leaked is set if the last census found that nothing can wake it.
 	Leaked bool

@@ -39,7 +39,7 @@ func addFinding(to *[]goroutineFinding, f goroutineFinding) {
 }
 
 // verdict returns the result of the check "goroutines". Growth alone is no violation: a run is too
-// short to tell it from goroutines that end after a long time-out.
+// short to distinguish it from goroutines that end after a long time-out.
 func (r *goroutineReport) verdict() checker.Verdict {
 	v := checker.Verdict{Check: "goroutines", Valid: checker.OK, Summary: "no leak of goroutines was found"}
 	if len(r.leaks) > 0 {

@@ -50,7 +50,7 @@ type TestRun struct {
 	// Exited reports whether the tests ended within the limit, and Status is their exit status.
 	Exited bool
 	Status int
-	// Output is what they wrote to standard output and standard error.
+	// Output holds their standard output and standard error.
 	Output []byte
 }
 

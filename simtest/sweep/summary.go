@@ -45,8 +45,8 @@ type tally struct {
 	Missing  []string                `json:"missing_events,omitempty"`    // required events that never occurred
 }
 
-// EnoughRuns is how many runs of a scenario must have had each kind of event that it is there
-// for. Fewer may well have none.
+// EnoughRuns is the number of runs from which a required event or goal that never occurred makes a
+// sweep vacuous. Fewer runs can miss it by chance.
 const EnoughRuns = 20
 
 // blameCount tells how often a check objected, and where first.

@@ -27,7 +27,7 @@ type foreign struct {
 	stay   map[int64]bool // children of nulls that no client has tried to delete
 	lost   []string       // those of them that were gone at the end
 	lostAt uint64         // the event in which the first was missed
-	seen   int            // and those that were there
+	seen   int            // and those that existed
 }
 
 var childTables = [3]string{"cascades", "restricts", "nulls"}

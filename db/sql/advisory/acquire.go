@@ -144,7 +144,7 @@ func (s *Session) updateRequest(t env.Task, l *lock, change func(*queue, *reques
 // releaseWait is how long Flush waits for one release.
 const releaseWait = 5 * time.Second
 
-// Flush releases the locks that the session no longer counts. It waits so that other sessions can
+// Flush releases the session's locks whose count is zero. It waits so that other sessions can
 // take them as soon as the client has its response, but it cannot fail: if it gives up or the task is
 // canceled, the release continues in the background.
 func (s *Session) Flush(t env.Task) {

@@ -72,7 +72,7 @@ func (d *DeferredChecks) record(key plan.DeferrableKey, b *types.Batch) {
 // Pending reports whether any check must run before commit. d may be nil.
 func (d *DeferredChecks) Pending() bool { return d != nil && len(d.Violations) > 0 }
 
-// Immediate returns the violations of the constraints that are no longer deferred.
+// Immediate returns the violations of the constraints whose mode is IMMEDIATE.
 func (d *DeferredChecks) Immediate() *DeferredChecks {
 	deferred := func(v *Violations) bool { return d.IsDeferred(v.Key) }
 	return &DeferredChecks{Violations: slices.DeleteFunc(slices.Clone(d.Violations), deferred)}

@@ -67,7 +67,7 @@ func (s *whileLoop) exec(f *frame) jump {
 	return j
 }
 
-// forLoop parses any form of FOR. Only the text after IN tells whether the loop declares its
+// forLoop parses any form of FOR. Only the text after IN determines whether the loop declares its
 // variable or assigns to existing ones.
 func (c *compiler) forLoop(label string) (string, action) {
 	var names [][]string

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrRaised is the Cause of every error that RAISE or ASSERT produces. Whatever its code, such an
-// error says nothing about the state of the transaction.
+// error does not mean that the transaction has failed.
 var ErrRaised = errors.New("raised by a PL/pgSQL statement")
 
 // raise is RAISE with at least one clause.

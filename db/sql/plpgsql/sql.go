@@ -189,7 +189,7 @@ func (d *dynamicQuery) parse(f *frame) (list []*Statement, args []types.Datum) {
 	f.check(err)
 	for _, s := range all {
 		s.Ints.SetWidth(f.fn.def.NarrowInt)
-		if _, into := s.Tree.(*tree.CreateTable); into && firstWord(s.Text) != "CREATE" {
+		if _, into := s.Tree.(*tree.CreateTable); into && firstWord(s.Text) != "CREATE" { // PostgreSQL refuses it in these words
 			f.check(sqlstate.New(sqlstate.FeatureNotSupported, "EXECUTE of SELECT ... INTO is not implemented").
 				WithHint("You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS instead."))
 		}

@@ -101,7 +101,7 @@ func (e *Editor) routinesCalled(t *catalog.Table, text string) (all []*catalog.R
 	if !overloaded {
 		return all
 	}
-	// Only the types of the arguments tell overloads apart. If they are not known, all may be called.
+	// Overloads differ only in their argument types. If they are not known, all may be called.
 	if columnsOf(text) != nil {
 		text += fmt.Sprintf(" FROM [%d AS t]", t.ID)
 	}

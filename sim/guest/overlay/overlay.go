@@ -27,7 +27,7 @@ var added embed.FS
 // WrittenFor is the version of Go in which all edits were looked at.
 const WrittenFor = "go1.26"
 
-// edit replaces a text that stands once in a file of the standard library.
+// edit replaces a text in a file of the standard library. Except for mapWrite, it must occur once.
 type edit struct{ file, old, new string }
 
 func edits() []edit {
