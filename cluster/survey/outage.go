@@ -62,6 +62,9 @@ func (s *Survey) noQuorum(d *kv.RangeDescriptor) string {
 			if m := s.missing(d, half, rd); len(m) < len(missing) {
 				centre, missing = rd, m
 			}
+			if len(missing) == 0 {
+				break
+			}
 		}
 		if len(half)-len(missing) > len(half)/2 {
 			continue

@@ -3,6 +3,7 @@ package survey
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -33,7 +34,6 @@ func (s *Survey) judge(d *kv.RangeDescriptor, holder kv.NodeID, m *Moment) {
 			alive++
 		}
 	}
-	wrong := s.misplaced(d, holder)
 	if alive < min(s.c.Placement().For(d.StartKey).NumVoters(), s.members()) {
 		m.Lacking++
 	}
@@ -43,6 +43,7 @@ func (s *Survey) judge(d *kv.RangeDescriptor, holder kv.NodeID, m *Moment) {
 	if m.At < s.healed {
 		return
 	}
+	wrong := s.misplaced(d, holder)
 	i := slices.IndexFunc(s.placed, func(p placed) bool { return p.id == d.RangeID })
 	if i < 0 {
 		i = len(s.placed)
@@ -76,6 +77,12 @@ func (s *Survey) Unsettled(bound time.Duration) bool {
 	return slices.ContainsFunc(s.placed, func(p placed) bool {
 		return p.wrong != "" && time.Duration(now-p.since) < bound && slices.ContainsFunc(s.Tree, func(l Leaf) bool { return l.Desc.RangeID == p.id })
 	})
+}
+
+// Settled reports whether every range is placed correctly and every node that could have replicas
+// has some.
+func (s *Survey) Settled() bool {
+	return !s.Unsettled(math.MaxInt64) && s.unused(1) == ""
 }
 
 // Placement judges where copies are once everything has healed: no range that there is at the

@@ -2,6 +2,7 @@ package kv
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/db/codec"
@@ -186,8 +187,9 @@ func (c *ChangeTrigger) Validate() error {
 
 // Voters are the replicas that vote in one half of the configuration (VotesIn).
 func (d *RangeDescriptor) Voters(half int) (all []ReplicaDescriptor) {
-	for _, r := range d.Replicas {
+	for i, r := range d.Replicas {
 		if r.Type.VotesIn(half) {
+			all = slices.Grow(all, len(d.Replicas)-i)
 			all = append(all, r)
 		}
 	}

@@ -1,6 +1,7 @@
 package kvclient
 
 import (
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -169,18 +170,20 @@ func (p *parts) scan(request kv.Request) (kv.Response, *kv.Error) {
 	return withResume(request, all, rest), nil
 }
 
-// joined is the response to a request that was divided, of those to two parts of it
-// that follow each other in its direction. a may be nil.
+// joined combines the responses to two consecutive parts of a request. a is nil or a result of
+// joined, whose spare capacity belongs to this node, so a scan of many ranges takes linear time.
 func joined(a, b kv.Response) kv.Response {
 	switch b := b.(type) {
 	case *kv.ScanResponse:
 		if a, ok := a.(*kv.ScanResponse); ok {
-			return &kv.ScanResponse{Rows: append(a.Rows[:len(a.Rows):len(a.Rows)], b.Rows...)}
+			return &kv.ScanResponse{Rows: append(a.Rows, b.Rows...)}
 		}
+		return &kv.ScanResponse{Rows: slices.Clip(b.Rows), Resume: b.Resume}
 	case *kv.ReverseScanResponse:
 		if a, ok := a.(*kv.ReverseScanResponse); ok {
-			return &kv.ReverseScanResponse{Rows: append(a.Rows[:len(a.Rows):len(a.Rows)], b.Rows...)}
+			return &kv.ReverseScanResponse{Rows: append(a.Rows, b.Rows...)}
 		}
+		return &kv.ReverseScanResponse{Rows: slices.Clip(b.Rows), Resume: b.Resume}
 	case *kv.DeleteRangeResponse:
 		if a, ok := a.(*kv.DeleteRangeResponse); ok {
 			return &kv.DeleteRangeResponse{Count: a.Count + b.Count}

@@ -54,16 +54,13 @@ func NewCluster(settings Settings, stores []Store, trips []RoundTrip) *Cluster {
 // place numbers the different localities and compares each pair of them once, since
 // decisions compare stores in pairs, and there are fewer places than stores.
 func (c *Cluster) place() {
-	byText := map[string]int{}
 	var all []Locality
 	c.places = make([]place, len(c.stores))
 	for i := range c.stores {
 		l := c.stores[i].Locality
-		text := l.String()
-		n, ok := byText[text]
-		if !ok {
+		n := slices.IndexFunc(all, func(other Locality) bool { return slices.Equal(l, other) })
+		if n < 0 {
 			n = len(all)
-			byText[text] = n
 			all = append(all, l)
 		}
 		c.places[i] = place{n, len(l)}

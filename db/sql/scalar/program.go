@@ -2,6 +2,7 @@ package scalar
 
 import (
 	"simulacrum/db/sql/types"
+	"slices"
 )
 
 // Program is an expression made ready for batches. Comparison, logic, arithmetic and casts between numbers
@@ -29,10 +30,7 @@ type node interface {
 
 // Compile prepares e for batches whose columns are cols, in order. Other columns are those of an outer query: Context.Outer has them.
 func Compile(e Expr, cols []Col) *Program {
-	p := &Program{expr: e, typ: e.Type(), input: cols, all: make([]int32, types.MaxBatch)}
-	for i := range p.all {
-		p.all[i] = int32(i)
-	}
+	p := &Program{expr: e, typ: e.Type(), input: cols}
 	p.root = p.compile(e)
 	return p
 }
@@ -57,6 +55,7 @@ func (p *Program) RunRows(c *Context, b *types.Batch, sel []int32) (*types.Vec, 
 
 // rows returns 0 to n-1.
 func (p *Program) rows(n int) []int32 {
+	p.all = slices.Grow(p.all, max(0, n-len(p.all)))
 	for len(p.all) < n {
 		p.all = append(p.all, int32(len(p.all)))
 	}
@@ -180,8 +179,8 @@ type constNode struct {
 }
 
 func newConst(d types.Datum, t *types.Type) *constNode {
-	n := &constNode{value: d, vec: types.NewVec(t, 0)}
-	n.fill(types.MaxBatch)
+	n := &constNode{value: d, vec: types.NewVec(t, 1)}
+	n.fill(1) // run fills more on demand; most statements see one row
 	return n
 }
 
