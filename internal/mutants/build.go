@@ -16,6 +16,7 @@ import (
 // patched and built.
 type Binary struct {
 	Path, Hash string
+	Mutant     string // selected in a switched build
 }
 
 // Build compiles the command of the module at root with the files of replace in
@@ -25,13 +26,13 @@ func Build(root, pkg, dir, name string, replace map[string]string) (Binary, erro
 	if err := compile(root, dir, name, replace, "-o", b.Path, pkg); err != nil {
 		return b, err
 	}
-	content, err := os.ReadFile(b.Path)
-	if err != nil {
-		return b, err
-	}
+	return hashBinary(b.Path)
+}
+
+func hashBinary(path string) (Binary, error) {
+	content, err := os.ReadFile(path)
 	sum := sha256.Sum256(content)
-	b.Hash = hex.EncodeToString(sum[:6])
-	return b, nil
+	return Binary{Path: path, Hash: hex.EncodeToString(sum[:6])}, err
 }
 
 // Compile compiles the packages of the replaced files alone, which must be among the given folders. Those that import them are not built again:

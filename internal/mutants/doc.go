@@ -13,6 +13,9 @@
 // error that names file, hunk and line; it must be cut again, never skipped. Comments
 // around a change may be reworded: the patch applies, with a note.
 //
+// Four or more mutants that change only the bodies of functions share one build, of a copy of the
+// module in which the environment selects the mutant (switched.go).
+//
 // A catch counts only if the same seed, or test, passes without the patch. A control removes
 // no safety rule, and must not be flagged by any safety check.
 //
@@ -21,8 +24,7 @@
 // table. A score is kept by the hashes of the unpatched command and of the patch.
 //
 // With -explain, the command measures simulate -explain instead: it finds a failing seed for each
-// mutant, explains it, and compares the window with the executions of the mutated code. For that it
-// builds one copy of the module with all the mutants (switched.go).
+// mutant, explains it, and compares the window with the executions of the mutated code.
 //
 // A patch file is a header of "key: value" lines, a blank line and a unified diff:
 //

@@ -98,7 +98,7 @@ func measureExplain(c Config, dir string, named []Mutant, stdout io.Writer) (cod
 	}
 	defer os.RemoveAll(source)
 	l.binary = filepath.Join(l.dir, "simulate")
-	if err := buildSwitched(c.Root, c.Package, source, l.binary, mutants); err != nil {
+	if err := buildSwitched(c.Root, c.Package, source, l.binary, mutants, true); err != nil {
 		return 0, err
 	}
 	var scores []explainScore

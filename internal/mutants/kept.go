@@ -42,6 +42,9 @@ func (l *Lab) scoreFile(m Mutant) (string, error) {
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%d seeds, %d blocks\n%s", l.Seeds, l.Blocks, text)
+	if l.Budget > 0 {
+		fmt.Fprintln(h, "budget", l.Budget)
+	}
 	if len(m.Tests) > 0 {
 		if err := hashSource(h, l.Root); err != nil {
 			return "", err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path"
 	"path/filepath"
 	"runtime"
 	"slices"
@@ -21,11 +22,13 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 func run(args []string, stdout, stderr io.Writer) int {
 	c := Config{}
 	var dir, only string
-	var verbose, explain bool
+	var verbose, explain, sweepsOnly bool
 	f := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	f.SetOutput(stderr)
 	f.StringVar(&dir, "dir", "", "folder of patch `files` (required)")
-	f.StringVar(&only, "only", "", "measure only these `ids`, separated by commas")
+	f.StringVar(&only, "only", "", "measure only these `ids`, separated by commas; M* is all that begin with M")
+	f.BoolVar(&sweepsOnly, "sweeps-only", false, "leave out the tests that patches name, and the patches without scenarios")
+	f.DurationVar(&c.Budget, "budget", 0, "processor `time` after which a block ends without a catch (default: no limit)")
 	f.IntVar(&c.Seeds, "seeds", 200, "seeds in a block: a mutant that survives them all is not caught")
 	f.IntVar(&c.Blocks, "blocks", 1, "disjoint blocks of seeds, for a median")
 	f.IntVar(&c.Jobs, "jobs", runtime.GOMAXPROCS(0), "runs at the same time; 0 makes none and tells which mutants have no score")
@@ -55,12 +58,15 @@ func run(args []string, stdout, stderr io.Writer) int {
 		fmt.Fprintln(stderr, "mutants:", err)
 		return 2
 	}
+	if sweepsOnly {
+		mutants = withoutTests(mutants)
+	}
 	var code int
 	switch {
 	case !explain:
 		code, err = measureAll(c, mutants, stdout)
-	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0:
-		err = errors.New("-explain cannot be combined with -check, -table, -shard, -blocks or -jobs 0")
+	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0 || c.Budget > 0:
+		err = errors.New("-explain cannot be combined with -check, -table, -shard, -blocks, -budget or -jobs 0")
 	case only == "":
 		code, err = measureExplain(c, dir, nil, stdout)
 	default:
@@ -82,8 +88,8 @@ func prepare(c *Config, dir, only string, rest []string) ([]Mutant, error) {
 		return nil, errors.New("-dir is missing: name a folder of patches, such as -dir internal/mutants/patches")
 	case c.CheckOnly && c.Table != "":
 		return nil, errors.New("-check measures nothing for -table: leave one of them out")
-	case c.Seeds < 1 || c.Blocks < 1 || c.Jobs < 0:
-		return nil, errors.New("-seeds and -blocks are at least 1, and -jobs is not negative")
+	case c.Seeds < 1 || c.Blocks < 1 || c.Jobs < 0 || c.Budget < 0:
+		return nil, errors.New("-seeds and -blocks are at least 1, and -jobs and -budget are not negative")
 	}
 	var err error
 	if c.Root, err = filepath.Abs(c.Root); err != nil {
@@ -98,13 +104,26 @@ func prepare(c *Config, dir, only string, rest []string) ([]Mutant, error) {
 	}
 	var chosen []Mutant
 	for _, id := range fields(only) {
-		i := slices.IndexFunc(mutants, func(m Mutant) bool { return strings.EqualFold(m.ID, id) })
-		if i < 0 {
+		matching := slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
+			matches, _ := path.Match(strings.ToUpper(id), strings.ToUpper(m.ID))
+			return !matches
+		})
+		if len(matching) == 0 {
 			return nil, fmt.Errorf("-only %s: no patch in %s has this id", id, dir)
 		}
-		chosen = append(chosen, mutants[i])
+		chosen = append(chosen, matching...)
 	}
 	return chosen, nil
+}
+
+// withoutTests returns the mutants that name scenarios, without their tests.
+func withoutTests(mutants []Mutant) (swept []Mutant) {
+	for _, m := range mutants {
+		if m.Tests = nil; len(m.Scenarios) > 0 {
+			swept = append(swept, m)
+		}
+	}
+	return swept
 }
 
 func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
@@ -119,6 +138,9 @@ func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
 	}
 	if c.Jobs == 0 && !c.CheckOnly {
 		return 0, lab.printMissing(stdout, mutants)
+	}
+	if !c.CheckOnly {
+		lab.shareBuild(mutants)
 	}
 	code := 0
 	var scores []Score
@@ -135,7 +157,7 @@ func measureAll(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
 			code = max(code, 1)
 		}
 	}
-	if err := PrintTable(stdout, scores, c.Seeds); err != nil || c.Table == "" {
+	if err := PrintTable(stdout, scores); err != nil || c.Table == "" {
 		return code, err
 	}
 	return code, UpdateTable(c.Table, scores)

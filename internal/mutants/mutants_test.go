@@ -187,3 +187,31 @@ func TestUsage(t *testing.T) {
 		}
 	}
 }
+
+// Mutants that share a build do not affect each other.
+func TestSharedBuild(t *testing.T) {
+	var patches []string
+	for seed := 1; seed <= minShared; seed++ {
+		patches = append(patches, change(fmt.Sprint("A", seed), swept, "Safe", fmt.Sprintf("if seed == %d { return false }", seed)))
+	}
+	l := newLab(t, append(patches, change("B", swept, "Safe", "return false"))...)
+	code, out, errs := l.run("-only", "a*", "-v")
+	if shared, _ := filepath.Glob(filepath.Join(l.out, "*-A?.jsonl")); code != 0 || len(shared) != minShared || strings.Contains(out, "\nB ") {
+		t.Fatalf("exit code %d, results of a shared build: %q\n%s%s", code, shared, out, errs)
+	}
+	for seed := 1; seed <= minShared; seed++ {
+		if row := fmt.Sprintf(`(?m)^A%d .* caught +linearizable +%d `, seed, seed); !regexp.MustCompile(row).MatchString(out) {
+			t.Errorf("no row matches %q in\n%s", row, out)
+		}
+	}
+}
+
+func TestBudgetEndsABlock(t *testing.T) {
+	l := newLab(t, change("A", swept, "Safe", "if seed == 20 { return false }"))
+	if code, out, _ := l.run("-budget", "1ns", "-jobs", "1"); code != 1 || !regexp.MustCompile(`NOT CAUGHT +- +- +>1 +1 `).MatchString(out) {
+		t.Errorf("exit code %d\n%s", code, out)
+	}
+	if code, out, _ := l.run(); code != 0 {
+		t.Errorf("the score under a budget was reused without one:\n%s", out)
+	}
+}

@@ -151,6 +151,7 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 	cmd := exec.CommandContext(ctx, r.bin.Path, "-scenario", t.Scenario, "-seed", fmt.Sprint(t.Seed), "-json", "-out", out)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
+	cmd.Env = append(os.Environ(), "MUTANT="+r.bin.Mutant)
 	start := time.Now()
 	err = cmd.Run()
 	o := Outcome{Trial: t, Millis: time.Since(start).Milliseconds()}

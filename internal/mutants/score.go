@@ -19,6 +19,7 @@ type Config struct {
 	Blocks        int    // disjoint blocks, each swept to its first catch
 	Jobs          int
 	Timeout       time.Duration // of one run, in wall time
+	Budget        time.Duration // of processor time for a block; 0: none
 	CheckOnly     bool          // build, and run nothing
 	Table         string        // document whose table is brought up to date; empty: none
 	Progress      io.Writer     // nil: none
@@ -47,6 +48,7 @@ type Lab struct {
 	folders  []string // of the command's packages, for CheckOnly
 	// unpatched are the tests that fail without a patch, of those that were asked for.
 	unpatched map[TestRun][]string
+	switched  map[string]Binary // by the IDs of the mutants that share one build
 }
 
 // NewLab builds the command without any patch. That it builds is the condition for
@@ -124,9 +126,12 @@ func (l *Lab) measure(s *Score) error {
 
 // sweep builds the patched command and runs the patch's scenarios.
 func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
-	bin, err := Build(l.Root, l.Package, dir, "patched", replace)
-	if err != nil {
-		return fmt.Errorf("%s: %w", s.File, err)
+	bin, shared := l.switched[s.ID]
+	if !shared {
+		var err error
+		if bin, err = Build(l.Root, l.Package, dir, "patched", replace); err != nil {
+			return fmt.Errorf("%s: %w", s.File, err)
+		}
 	}
 	if bin.Hash == l.baseline.bin.Hash {
 		return fmt.Errorf("%s: the patched build is the same as the unpatched: the change is not in %s", s.File, l.Package)
@@ -141,7 +146,7 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 		return err
 	}
 	for i := range l.Blocks {
-		b, err := SweepBlock(runs, scenarios, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.counts(s.Control))
+		b, err := SweepBlock(runs, scenarios, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, l.counts(s.Control))
 		if err != nil {
 			return err
 		}
@@ -271,7 +276,7 @@ func (s Score) checks(say func(string) string) (names []string) {
 
 // PrintTable writes one line a score, and below it what a person must know about
 // those that are not as expected.
-func PrintTable(w io.Writer, scores []Score, seeds int) error {
+func PrintTable(w io.Writer, scores []Score) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "id\trule\tresult\tby\tfirst seed\tmedian\truns\tcpu\twall")
 	for _, s := range scores {
@@ -279,7 +284,7 @@ func PrintTable(w io.Writer, scores []Score, seeds int) error {
 		if b := slices.IndexFunc(s.Blocks, func(b Block) bool { return b.First != nil }); b >= 0 {
 			first, median = fmt.Sprint(s.Blocks[b].First.Seed), fmt.Sprint(s.median())
 		} else if len(s.Blocks) > 0 && !s.Control {
-			median = fmt.Sprintf(">%d", seeds)
+			median = fmt.Sprintf(">%d", s.Blocks[0].Depth)
 		}
 		tried := 0
 		for _, b := range s.Blocks {

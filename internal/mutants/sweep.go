@@ -8,7 +8,7 @@ import (
 // Block is the sweep of one block of seeds, up to the first catch.
 type Block struct {
 	First  *Outcome      // the catching outcome with the lowest seed, or nil
-	Depth  uint64        // seeds from the block's start to First, itself included
+	Depth  uint64        // seeds from the block's start to First, itself included; without First, those completed
 	Tried  int           // runs that were needed, in the order of seeds
 	CPU    time.Duration // processor time of those runs
 	Errors []Outcome
@@ -20,9 +20,10 @@ type confirm func(Outcome) (bool, error)
 
 // SweepBlock runs seeds start .. start+n-1, each in every scenario, with jobs
 // workers. It stops at the first catch that counts. Which one that is does not
-// depend on the number of workers: runs with lower seeds are waited for.
-func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, counts confirm) (Block, error) {
-	s := &sweep{runs: r, counts: counts, outcomes: map[int]Outcome{}, doubtful: map[int]bool{}}
+// depend on the number of workers: runs with lower seeds are waited for. A budget other than 0 ends
+// the block when its runs have taken that much processor time.
+func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, budget time.Duration, counts confirm) (Block, error) {
+	s := &sweep{runs: r, budget: budget, counts: counts, outcomes: map[int]Outcome{}, doubtful: map[int]bool{}}
 	for i := range n {
 		for _, name := range scenarios {
 			s.trials = append(s.trials, Trial{name, start + uint64(i)})
@@ -37,7 +38,11 @@ func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, counts c
 	if s.err != nil {
 		return Block{}, s.err
 	}
-	return s.block(start), nil
+	b := s.block(start)
+	if b.First == nil {
+		b.Depth = uint64(b.Tried / len(scenarios))
+	}
+	return b, nil
 }
 
 // sweep is the state that the workers of one block share.
@@ -45,11 +50,13 @@ type sweep struct {
 	runs   *Runs
 	trials []Trial
 	counts confirm
+	budget time.Duration
 
 	mu       sync.Mutex
 	next     int // first trial not handed out
 	stop     int // no trial from here on matters; the catch is the one before
 	caught   bool
+	spent    time.Duration
 	outcomes map[int]Outcome
 	doubtful map[int]bool
 	err      error
@@ -58,6 +65,9 @@ type sweep struct {
 func (s *sweep) take() (int, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.budget > 0 && s.spent >= s.budget {
+		s.stop = min(s.stop, s.next)
+	}
 	if s.err != nil || s.next >= s.stop {
 		return 0, false
 	}
@@ -78,6 +88,7 @@ func (s *sweep) work() {
 		}
 		s.mu.Lock()
 		s.outcomes[i] = o
+		s.spent += o.CPU
 		s.doubtful[i] = o.Caught() && !counts
 		if counts && i < s.stop {
 			s.stop, s.caught = i+1, true

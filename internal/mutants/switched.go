@@ -20,7 +20,6 @@ import (
 // at any event.
 const (
 	switchPackage = "internal/mutantswitch"
-	switchImport  = `; import "simulacrum/` + switchPackage + `"`
 	// runFile contains the function in which the switch learns of the current simulation.
 	runFile, runFunction = "simtest/harness/run.go", "Run.Work"
 )
@@ -69,8 +68,51 @@ type insertion struct {
 	text   string
 }
 
+// minShared is the least number of mutants for which one switched build is cheaper than one each.
+const minShared = 4
+
+// shareBuild makes one build for the mutants that still need a sweep and can be switched. The
+// others, or all if that build fails, get their own, which reports what is wrong with a patch.
+func (l *Lab) shareBuild(mutants []Mutant) {
+	mutants = slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
+		name, _ := l.scoreFile(m)
+		_, scored := keptScore(name, m)
+		return scored || len(m.Scenarios) == 0 || !switchable(l.Root, m)
+	})
+	if len(mutants) < minShared {
+		return
+	}
+	path := filepath.Join(l.scratch, "switched")
+	if err := buildSwitched(l.Root, l.Package, path+"-source", path, mutants, false); err != nil {
+		l.say("each mutant is built separately: %v", err)
+		return
+	}
+	if bin, err := hashBinary(path); err == nil {
+		l.switched = map[string]Binary{}
+		for _, m := range mutants {
+			l.switched[m.ID] = Binary{Path: path, Hash: bin.Hash + "-" + m.ID, Mutant: m.ID}
+		}
+	}
+}
+
+// switchable reports whether a patch applies, and changes only the bodies of functions.
+func switchable(root string, m Mutant) bool {
+	return !slices.ContainsFunc(m.Files, func(d FileDiff) bool {
+		original, err := os.ReadFile(filepath.Join(root, d.Name))
+		if err != nil {
+			return true
+		}
+		mutated, _, err := d.Apply(m.File, string(original))
+		if err == nil {
+			_, err = switchMutant(m.ID, string(original), mutated)
+		}
+		return err != nil
+	})
+}
+
 // buildSwitched copies the module at root to dir, adds the mutants, and builds pkg into binary.
-func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) error {
+// MUTANT_REPAIR and MUTANT_LOG work only with watch.
+func buildSwitched(root, pkg, dir, binary string, mutants []Mutant, watch bool) error {
 	if err := copyModule(root, dir); err != nil {
 		return err
 	}
@@ -97,16 +139,25 @@ func buildSwitched(root, pkg, dir, binary string, mutants []Mutant) error {
 			insertions[d.Name] = append(insertions[d.Name], more...)
 		}
 	}
-	text, err := read(runFile)
-	if err != nil {
-		return err
+	if watch {
+		text, err := read(runFile)
+		if err != nil {
+			return err
+		}
+		run, err := parseSource(text)
+		if err != nil || run.functions[runFunction] == nil {
+			return fmt.Errorf("%s has no function %s (%v)", runFile, runFunction, err)
+		}
+		insertions[runFile] = append(insertions[runFile], insertion{run.bodyStart(runFunction), "mutantswitch.Watch(r.Sim.Events);"})
 	}
-	run, err := parseSource(text)
-	if err != nil || run.functions[runFunction] == nil {
-		return fmt.Errorf("%s has no function %s (%v)", runFile, runFunction, err)
-	}
-	insertions[runFile] = append(insertions[runFile], insertion{run.bodyStart(runFunction), "mutantswitch.Watch(r.Sim.Events);"})
 
+	list := exec.Command("go", "list", "-m")
+	list.Dir = root
+	module, err := list.Output()
+	if err != nil {
+		return fmt.Errorf("go list -m: %w", err)
+	}
+	switchImport := fmt.Sprintf("; import %q", string(bytes.TrimSpace(module))+"/"+switchPackage)
 	files := map[string]string{switchPackage + "/switch.go": switchSource}
 	for name, list := range insertions {
 		s, err := parseSource(texts[name])
@@ -182,7 +233,8 @@ func switchMutant(id, original, mutated string) (insertions []insertion, err err
 		}
 		call := fmt.Sprintf("func() {%s}(); return", insert(body, marks))
 		if results := f.Type.Results; results != nil {
-			call = fmt.Sprintf("return func() %s {%s}()", mutated[after.offset(results.Pos()):after.offset(results.End())], insert(body, marks))
+			// A mark may follow the last return, and the function must still end in a terminating statement.
+			call = fmt.Sprintf("return func() %s {%s; panic(0)}()", mutated[after.offset(results.Pos()):after.offset(results.End())], insert(body, marks))
 		}
 		insertions = append(insertions, insertion{before.bodyStart(name), fmt.Sprintf("if mutantswitch.On(%q) { %s };", id, call)})
 	}
