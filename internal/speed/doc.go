@@ -1,9 +1,8 @@
-// Speed compares the cost of sweeps between the working tree and an earlier commit:
+// Speed measures the working tree against the targets in docs/performance.md:
 //
-//	go run ./internal/speed [-base COMMIT] [-scenario NAME,...|all] [-seeds A-B]
+//	go run ./internal/speed [-only sweeps,mutants,...] [-base COMMIT] [-scenario NAME,...] [-seeds A-B]
 //
-// It builds simulate from both, sweeps each scenario with one and then the other, and prints
-// checked client operations per processor second, events and allocated bytes per operation, and
-// peak memory. An operation is checked if it succeeded or definitely failed. Run it in the root of
-// a git checkout, on a Unix system.
+// It compares sweeps, the detection of mutants and the tests with an earlier commit, writes with
+// the bare Raft library, and bulk loads with PostgreSQL. An operation counts as checked if it
+// succeeded or definitely failed. Run it in the root of a git checkout, on a Unix system.
 package main
