@@ -92,6 +92,7 @@ func (s *Scenario) model() nemesis.Model {
 // *NameError: an unknown knob or probe, or a knob's value out of bounds.
 func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
 	c := s.Spec().Resolve(seed, namespace)
+	s = FromSpec(c.Scenario)
 	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
 		return nil, err
 	}
@@ -109,6 +110,9 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	m := r.Model()
 	c.DrawPlan(r.bounds(m, probes))
 	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
+	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
+		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
+	}
 	return r, nil
 }
 
@@ -134,6 +138,9 @@ func drawRound(rng *rand.Rand, k *env.Knob) int64 {
 	return round
 }
 
+// minDrawnBackoffLimit is the lowest limit of an exponential backoff that a seed draws.
+const minDrawnBackoffLimit = 100 * time.Millisecond
+
 // drawKnob draws the value of a knob that the scenario does not set.
 func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 	switch k.Name {
@@ -146,6 +153,10 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		// With tiny ranges a full scan visits hundreds of them in turn, and clients time out.
 		// Scenarios about small ranges set these knobs, and client time-outs to match.
 		return k.Default
+	case "kvclient.backoff_max", "rpc.backoff_max":
+		// The first retries may be quick, but polling through a whole outage would take most of a
+		// run's processor time and reach nothing new.
+		return max(spec.DrawKnob(rng, k), int64(minDrawnBackoffLimit))
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
 		return drawRound(rng, k)
 	}

@@ -41,6 +41,9 @@ type Scenario struct {
 	Network  Network  `toml:"network"`
 	Knobs    Knobs    `toml:"knobs"`
 
+	Pace Pace      `toml:"-"`
+	Vary Variation `toml:"-"`
+
 	SLO *spec.SLO `toml:"slo,omitempty"` // nil: there are no objectives
 }
 
@@ -179,7 +182,7 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 		replicas = 1
 	}
 	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: replicas, Regions: []Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
-	one.Faults.Plan, one.Clocks.Offsets = []string{}, nil
+	one.Faults.Plan, one.Clocks.Offsets, one.Vary.Variation = []string{}, nil, spec.Variation{}
 	return &one
 }
 

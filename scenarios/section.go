@@ -36,6 +36,11 @@ type section struct {
 		Events     []string `toml:"events,omitempty"`
 		Always     []string `toml:"always,omitempty"`
 	} `toml:"checks"`
+	Pace  *Pace `toml:"pace,omitempty"` // nil if it has no keys, so that it is not printed
+	Draws struct {
+		Pace bool `toml:"pace,omitempty"`
+		Tail bool `toml:"tail,omitempty"`
+	} `toml:"vary,omitempty"`
 }
 
 var (
@@ -52,11 +57,12 @@ func (s *Scenario) Spec() *spec.Scenario {
 	t.Survive, t.Home = s.Topology.Survive, s.Topology.Home
 	c.Placement, c.Invariants, c.Programs, c.Events = s.Checks.Placement, s.Checks.Invariants, s.Checks.Programs, s.Checks.Events
 	c.Always = s.Checks.Always
+	own.Pace, own.Draws.Pace, own.Draws.Tail = s.Pace.orNil(), s.Vary.Pace, s.Vary.Tail
 	return &spec.Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
 		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
-		Sections: []spec.Section{own},
+		Vary: s.Vary.Variation, Sections: []spec.Section{own},
 	}
 }
 
@@ -73,6 +79,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 		},
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
+		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail},
 	}
 }
 
@@ -116,7 +123,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload} {
+	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validatePace} {
 		if key, err := check(); err != nil {
 			return key, err
 		}
@@ -127,9 +134,12 @@ func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 // InitialRanges implements spec.RangeCounter. The first range holds the index of the others.
 func (c *section) InitialRanges() int { return 1 + c.Topology.Ranges }
 
-// Shrink implements shrink.Section. It leaves out runs of pgbench scripts, and of a recorded
-// session first connections and faults, then transactions.
+// Shrink implements shrink.Section. It leaves out the bursts and runs of pgbench scripts, and of a
+// recorded session first connections and faults, then transactions.
 func (c *section) Shrink(try func(change func(*spec.Scenario)) bool) {
+	if p := c.pace(); p.BurstSize > 0 {
+		try(func(s *spec.Scenario) { spec.SectionOf[*section](s).Pace = Pace{StopEarly: p.StopEarly}.orNil() })
+	}
 	if c.Workload.Pgbench != nil {
 		shrinkScripts(try)
 	}

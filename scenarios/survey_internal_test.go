@@ -21,7 +21,7 @@ func happened(t *testing.T, scenario string, knobs map[string]int64) (*run, *Res
 	for name, v := range knobs {
 		s.Knobs.Set[name] = Setting{N: v}
 	}
-	r, err := s.Resolve(1, testKnobs(), nil)
+	r, err := FromSpec(s.Spec().AsWritten()).Resolve(1, testKnobs(), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

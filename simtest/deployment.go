@@ -54,6 +54,7 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 // resolve makes the draws of a seed.
 func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error) {
 	r := sc.Resolve(seed, "simtest")
+	sc = r.Scenario
 	if err := r.DrawKnobs(s.Knobs, spec.DrawKnob); err != nil {
 		return nil, err
 	}

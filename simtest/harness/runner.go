@@ -76,6 +76,7 @@ func (r Runner) Inputs(q run.Request) ([]string, error) {
 
 // Describe implements run.Describer.
 func (r Runner) Describe(q run.Request) (run.Description, error) {
+	q.AsWritten = true
 	setup, _, err := r.Prepare(q)
 	if err != nil {
 		return run.Description{}, err
@@ -138,6 +139,9 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	s, system, err := r.Load(q.Scenario)
 	if err != nil {
 		return nil, nil, UsageError(err)
+	}
+	if !q.Varies() {
+		s = s.AsWritten()
 	}
 	notes, err := applyFlags(s, q)
 	if err != nil {

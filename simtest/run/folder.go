@@ -34,7 +34,7 @@ func Stem(scenario string) string {
 // empty if nothing does. borrowed says that the name alone tells another scenario.
 func variant(q Request, borrowed bool) string {
 	plain := Request{Scenario: q.Scenario, Seed: q.Seed}
-	q = Request{Scenario: q.Scenario, Seed: q.Seed, Duration: q.Duration, Until: q.Until, Plan: q.Plan, Fork: q.Fork}
+	q = Request{Scenario: q.Scenario, Seed: q.Seed, Duration: q.Duration, Until: q.Until, Plan: q.Plan, Fork: q.Fork, AsWritten: !q.Varies()}
 	line := q.Command("")
 	if line == plain.Command("") && !borrowed {
 		return ""

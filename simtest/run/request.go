@@ -28,6 +28,8 @@ type Request struct {
 	Failures bool          // write files only when the run fails
 	Log      io.Writer     // told what happens as it happens; nil: nothing is told
 
+	// AsWritten ignores the scenario's [vary].
+	AsWritten bool
 	// Reference is the URL of a PostgreSQL server that the run's SQL results are compared with;
 	// "": none.
 	Reference string
@@ -52,6 +54,10 @@ type Fork struct{ Event, Seed uint64 }
 // Window is a range of events, From <= number < To.
 type Window struct{ From, To uint64 }
 
+// Varies reports whether the scenario's [vary] applies. It does not to a measured run, whose figures
+// are meant for the topology in the file.
+func (q Request) Varies() bool { return !q.AsWritten && q.Measure == nil }
+
 // Again is the line that makes the request's run again, where it was made.
 func (q Request) Again() string { return q.Command(cmp.Or(q.Program, "simulate")) }
 
@@ -61,6 +67,9 @@ func (q Request) Command(program string) string {
 	fmt.Fprintf(&b, "%s -scenario %s -seed %d", program, Quote(q.Scenario), q.Seed)
 	if q.Duration > 0 {
 		fmt.Fprintf(&b, " -duration %v", q.Duration)
+	}
+	if !q.Varies() {
+		b.WriteString(" -as-written")
 	}
 	if q.Stacks {
 		fmt.Fprintf(&b, " -stacks %v", q.Until)

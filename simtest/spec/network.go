@@ -66,6 +66,31 @@ func (s *Scenario) distances(base network.Config) network.Config {
 	return cfg
 }
 
+// KeepRegions removes all but the first n regions, and the round trips to them.
+func (s *Scenario) KeepRegions(n int) {
+	s.Topology.Regions = s.Topology.Regions[:n]
+	if s.Network.RoundTrips == nil {
+		return
+	}
+	places := s.Topology.locations()
+	maps.DeleteFunc(*s.Network.RoundTrips, func(pair string, _ Duration) bool {
+		a, b, _ := strings.Cut(pair, "|")
+		return !slices.Contains(places, strings.TrimSpace(a)) || !slices.Contains(places, strings.TrimSpace(b))
+	})
+	if len(*s.Network.RoundTrips) == 0 {
+		s.Network.RoundTrips = nil
+	}
+}
+
+// lists reports whether [network.round-trips] has an entry for two locations.
+func (n Network) lists(a, b string) bool {
+	return n.RoundTrips != nil && slices.ContainsFunc(slices.Sorted(maps.Keys(*n.RoundTrips)), func(pair string) bool {
+		x, y, _ := strings.Cut(pair, "|")
+		x, y = strings.TrimSpace(x), strings.TrimSpace(y)
+		return x == a && y == b || x == b && y == a
+	})
+}
+
 // isPinned reports whether the scenario is a recorded run.
 func (s *Scenario) isPinned() bool { return s.Seed != 0 && len(s.Clocks.Offsets) > 0 }
 

@@ -46,9 +46,11 @@ type NameError struct{ Name, What string }
 // Error implements error.
 func (e *NameError) Error() string { return fmt.Sprintf("%q: %s", e.Name, e.What) }
 
-// Resolve returns the run of a valid scenario, with the mode of its disks drawn. A system completes it by calling
-// DrawKnobs, DrawOffsets and DrawPlan in this order, and may widen the time bounds in between.
+// Resolve returns the run of a valid scenario, with [vary] and the mode of its disks drawn into
+// Resolved.Scenario. A system completes it by calling DrawKnobs, DrawOffsets and DrawPlan in this
+// order, and may widen the time bounds in between.
 func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
+	s = s.varied(stream(seed, namespace, "vary"))
 	r := &Resolved{
 		Scenario: s, Seed: seed, Namespace: namespace, Topology: s.Places(), Plan: s.Plan(),
 		MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), Decode: s.Network.Decode,
@@ -56,8 +58,7 @@ func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
 		Settle: time.Duration(s.Settle), Liveness: time.Duration(s.Checks.Liveness),
 	}
 	if s.Disk.Names == NamesDrawn {
-		r.Scenario = s.Clone()
-		r.Scenario.Disk.Names = []string{NamesStrict, NamesOrdered}[r.Stream("disk names").IntN(2)]
+		s.Disk.Names = []string{NamesStrict, NamesOrdered}[r.Stream("disk names").IntN(2)]
 	}
 	return r
 }
@@ -71,10 +72,12 @@ func (s *Scenario) offsets() (all []time.Duration) {
 
 // Stream returns a named random stream of the seed. Streams are independent, so a draw added to one
 // does not shift another.
-func (r *Resolved) Stream(name string) *rand.Rand {
+func (r *Resolved) Stream(name string) *rand.Rand { return stream(r.Seed, r.Namespace, name) }
+
+func stream(seed uint64, namespace, name string) *rand.Rand {
 	h := fnv.New64a()
-	h.Write([]byte(r.Namespace + "/" + name))
-	return rand.New(rand.NewPCG(r.Seed, h.Sum64()))
+	h.Write([]byte(namespace + "/" + name))
+	return rand.New(rand.NewPCG(seed, h.Sum64()))
 }
 
 // CheckProbes returns a *NameError if the plan waits for a probe that is not known.

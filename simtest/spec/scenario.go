@@ -18,14 +18,15 @@ type Scenario struct {
 	Duration Duration `toml:"duration"` // how long clients work
 	Settle   Duration `toml:"settle"`   // how long the final operations may take after that
 
-	Topology Topology `toml:"topology"`
-	Faults   Faults   `toml:"faults"`
-	Clocks   Clocks   `toml:"clocks"`
-	Checks   Checks   `toml:"checks"`
-	Disk     Disk     `toml:"disk"`
-	Network  Network  `toml:"network"`
-	Knobs    Knobs    `toml:"knobs"`
-	SLO      *SLO     `toml:"slo,omitempty"` // nil: there are no objectives
+	Topology Topology  `toml:"topology"`
+	Faults   Faults    `toml:"faults"`
+	Clocks   Clocks    `toml:"clocks"`
+	Checks   Checks    `toml:"checks"`
+	Disk     Disk      `toml:"disk"`
+	Network  Network   `toml:"network"`
+	Knobs    Knobs     `toml:"knobs"`
+	Vary     Variation `toml:"vary,omitempty"`
+	SLO      *SLO      `toml:"slo,omitempty"` // nil: there are no objectives
 
 	// Sections hold the keys that the system under test adds.
 	Sections []Section `toml:"-"`

@@ -47,6 +47,9 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	if q.Duration > 0 {
 		key = fmt.Appendf(key, "duration %v\n", q.Duration)
 	}
+	if q.AsWritten {
+		key = fmt.Appendln(key, "as written")
+	}
 	if f.twice {
 		key = fmt.Appendln(key, "twice")
 	}

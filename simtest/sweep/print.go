@@ -113,6 +113,9 @@ func (s *sweeping) command() string {
 	if o.Duration > 0 {
 		line += fmt.Sprintf(" -duration %v", o.Duration)
 	}
+	if o.AsWritten {
+		line += " -as-written"
+	}
 	if o.Twice {
 		line += " -check-determinism"
 	}

@@ -10,7 +10,7 @@ import (
 func (b *Base) Loop(t env.Task, c *Client, step func() Outcome) {
 	for !c.Done() && t.Err() == nil {
 		o := step()
-		pause := Exponential(c.Rand, b.Think)
+		pause := c.Pause(b.Think)
 		if !o.OK() { // a refusal may cost no time: never ask again at the same instant
 			pause = max(pause, b.Backoff(c))
 		}

@@ -52,7 +52,11 @@ type Client struct {
 	// Region is the number of the client's region among Regions, from 0. Without Regions it is not known.
 	Region, Regions int
 
+	// Bursts shape the client's pauses: see Pause.
+	Bursts Bursts
+
 	PastTimestamps []history.Timestamp // of its last operations, the newest last
+	pacer          pacer
 }
 
 // NoteEvent stores the number of the present event, unless one is stored already. A check that

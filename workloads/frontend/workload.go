@@ -94,7 +94,7 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
 			op = invoke()
 		}
-		return !c.Done() && t.Sleep(driver.Exponential(c.Rand, w.Think)) == nil
+		return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil
 	}
 	x.run(e)
 	if x.lastOps = []int{op.ID}; x.fault != nil {

@@ -59,7 +59,7 @@ func (w *workload) Setup(t env.Task, c *driver.Client) error {
 func (w *workload) Run(t env.Task, c *driver.Client) {
 	s := &client{Client: c, w: w, task: t}
 	defer s.disconnect()
-	for !c.Done() && t.Sleep(w.Backoff(c)+driver.Exponential(c.Rand, w.Think)) == nil {
+	for !c.Done() && t.Sleep(w.Backoff(c)+c.Pause(w.Think)) == nil {
 		if !w.ready {
 			continue
 		}

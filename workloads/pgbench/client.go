@@ -176,7 +176,7 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 			return
 		}
 		w.started[dc.Name()]++
-		if pause = driver.Exponential(dc.Rand, w.Think); !c.execute(start) || time.Duration(dc.Now()) <= start.At {
+		if pause = dc.Pause(w.Think); !c.execute(start) || time.Duration(dc.Now()) <= start.At {
 			pause = max(pause, w.Backoff(dc)) // otherwise virtual time might never advance
 		}
 	}

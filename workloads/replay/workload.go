@@ -197,7 +197,7 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	if slices.Contains(w.changers, dc.Name()) {
 		step, think = change, changeThink
 	}
-	for !dc.Done() && t.Sleep(max(driver.Exponential(dc.Rand, think), time.Millisecond)) == nil {
+	for !dc.Done() && t.Sleep(max(dc.Pause(think), time.Millisecond)) == nil {
 		if !step() && t.Sleep(w.Backoff(dc)) != nil {
 			return
 		}

@@ -90,7 +90,7 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 			continue
 		}
 		s := &Session{Options: Options{Database: database, Owner: w.NextValue(), Requests: 5 + c.Rand.IntN(60), Faults: true}}
-		s.Before = func() bool { return !c.Done() && t.Sleep(driver.Exponential(c.Rand, w.Think)) == nil }
+		s.Before = func() bool { return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil }
 		w.sessions = append(w.sessions, s)
 		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
 		w.ops = append(w.ops, op.ID)

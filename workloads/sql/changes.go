@@ -61,7 +61,7 @@ func (w *changes) Run(t env.Task, c *driver.Client) {
 		} else {
 			w.use(t, c)
 		}
-		if w.Think > 0 && t.Sleep(time.Duration(c.Rand.ExpFloat64()*float64(w.Think))) != nil {
+		if w.Think > 0 && t.Sleep(c.Pause(w.Think)) != nil {
 			return
 		}
 	}

@@ -88,6 +88,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("seeds", "sweep the seeds from `A-B`, both included; 200@COMMIT are 200 seeds that follow from a commit's hash", o.parseRange)
 	f.Func("scenario", "`name` or file of the scenario; a sweep takes a comma list, or all", o.parseScenarios)
 	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; the fault window is scaled with it", Time(&o.Duration))
+	f.BoolVar(&o.AsWritten, "as-written", false, "use the scenario's topology, distances and pace for every seed, ignoring its [vary]")
 	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
 	f.Func("stacks", "stop at this virtual `time` and print the goroutines of all guest programs", func(s string) error {
 		o.Stacks = true

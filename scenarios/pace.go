@@ -1,0 +1,136 @@
+package scenarios
+
+import (
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/simtest/spec"
+	"simulacrum/workloads/driver"
+)
+
+// Variation is the [vary] section: what a seed may draw instead of the values in the file.
+type Variation struct {
+	spec.Variation
+	// Pace lets a seed draw Pace.Bursts and Pace.BurstSize.
+	Pace bool
+	// Tail lets a seed set Pace.StopEarly.
+	Tail bool
+}
+
+// Pace is the [pace] section: the bursts of the clients, and when they stop.
+type Pace struct {
+	// Bursts are the times at which all clients send BurstSize requests without pauses. If BurstSize
+	// is set and Bursts is empty, each seed draws the times.
+	Bursts    []Duration `toml:"bursts,omitempty"`
+	BurstSize int        `toml:"burst-size,omitzero"`
+	// StopEarly stops the clients before the scenario's duration once recovery is proven.
+	StopEarly bool `toml:"stop-early,omitempty"`
+}
+
+const (
+	maxBurstSize = 10_000
+	// meanBurstGap is the mean time between the bursts that are not tied to a fault.
+	meanBurstGap = 1500 * time.Millisecond
+)
+
+var _ spec.Varier = (*section)(nil)
+
+// Vary implements spec.Varier.
+func (c *section) Vary(rng *rand.Rand) {
+	v, p := c.Draws, c.pace()
+	c.Draws.Pace, c.Draws.Tail = false, false
+	if rng == nil {
+		return
+	}
+	if size := 8 << rng.IntN(3); v.Pace && p.BurstSize == 0 {
+		p.BurstSize = size
+		c.Workload.Think *= Duration(1 + rng.IntN(3))
+	}
+	p.StopEarly = p.StopEarly || v.Tail
+	c.Pace = p.orNil()
+}
+
+func (c *section) pace() (p Pace) {
+	if c.Pace != nil {
+		p = *c.Pace
+		p.Bursts = nilIfEmpty(p.Bursts)
+	}
+	return p
+}
+
+func (p Pace) orNil() *Pace {
+	if len(p.Bursts) == 0 && p.BurstSize == 0 && !p.StopEarly {
+		return nil
+	}
+	return &p
+}
+
+func (s *Scenario) validatePace() (toml.Key, error) {
+	switch p := s.Pace; {
+	case p.BurstSize < 0 || p.BurstSize > maxBurstSize || p.BurstSize == 0 && len(p.Bursts) > 0:
+		return toml.Key{"pace", "burst-size"}, fmt.Errorf("burst-size = %d: use 1 to %d requests of each client", p.BurstSize, maxBurstSize)
+	case !slices.IsSorted(p.Bursts) || len(p.Bursts) > 0 && p.Bursts[0] < 0:
+		return toml.Key{"pace", "bursts"}, errors.New("the times of the bursts must ascend from 0s")
+	case p.BurstSize > 0:
+		return toml.Key{"pace", "burst-size"}, s.Workload.allowsBursts()
+	case s.Vary.Pace:
+		return toml.Key{"vary", "pace"}, s.Workload.allowsBursts()
+	}
+	return nil, nil
+}
+
+// allowsBursts returns an error if bursts would have no effect on the workload.
+func (w Workload) allowsBursts() error {
+	switch {
+	case w.Name == "tpcc" || w.Name == "idle":
+		return fmt.Errorf("the workload %s has no bursts: remove this key", w.Name)
+	case w.Think == 0:
+		return errors.New(`with think = "0s" clients never pause: remove this key, or set think`)
+	}
+	return nil
+}
+
+// drawBursts returns times throughout the fault window, and just before the start and the end of
+// each fault, so that requests are in flight when it strikes.
+func (r *Resolved) drawBursts(rng *rand.Rand) []Duration {
+	var at []Duration
+	add := func(t time.Duration) {
+		if 0 <= t && t <= r.Duration {
+			at = append(at, Duration(t.Truncate(100*time.Microsecond)))
+		}
+	}
+	end := r.Healed
+	if end == 0 {
+		end = r.Duration
+	}
+	for t := time.Duration(r.Scenario.Faults.From); t < end; t += time.Duration(rng.Int64N(int64(2 * meanBurstGap))) {
+		add(t)
+	}
+	lead := func() time.Duration { return time.Duration(rng.Int64N(int64(2*time.Millisecond) << rng.IntN(6))) }
+	for _, f := range r.Plan.Faults {
+		if f.At.Probe != "" {
+			continue // it fires where the work is
+		}
+		add(f.At.T - lead())
+		if f.For > 0 && rng.IntN(2) == 0 {
+			add(f.At.T + f.For - lead())
+		}
+	}
+	add(end - lead())
+	slices.Sort(at)
+	return at
+}
+
+// bursts returns the bursts in the form that workloads take.
+func (p Pace) bursts() driver.Bursts {
+	b := driver.Bursts{Size: p.BurstSize}
+	for _, t := range p.Bursts {
+		b.At = append(b.At, time.Duration(t))
+	}
+	return b
+}

@@ -1,0 +1,87 @@
+package scenarios
+
+import (
+	"slices"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim"
+	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
+)
+
+const (
+	// recoveryStep is how long clients work between two attempts to prove recovery.
+	recoveryStep = time.Second
+	// maxOpenAge is the age at which an open operation may be stuck, and so prevents an early stop.
+	maxOpenAge = time.Second
+)
+
+// workUntilRecovered lets the clients work until recovery is proven, at most for the duration. It
+// waits at least one lease duration after healing, since leases from before may still hide damage.
+// A run that has not recovered lasts as long as without Pace.StopEarly, and is judged the same way.
+func (x *run) workUntilRecovered() {
+	end := sim.Time(x.Duration)
+	for next := sim.Time(x.Healed + x.Lease); next < end; next = next.Add(recoveryStep) {
+		if x.life.Advance(next); x.life.Cut {
+			return
+		}
+		if x.placed() && recovered(x.life.Recorder.History(), x.workload.Universe(), int64(x.Healed), int64(next)) {
+			x.setTimes(x.Healed, time.Duration(next))
+			return
+		}
+	}
+	x.life.Advance(end)
+}
+
+// placed reports whether the placement check, if there is one, needs no more time.
+func (x *run) placed() bool {
+	return x.survey == nil || x.Placement == 0 || x.survey.Settled()
+}
+
+// recovered reports whether a history shows that nothing is left of the faults: the last operation
+// of each client is young or was answered, each key's last request since healing was answered, and
+// so was a request for each part of the universe.
+func recovered(h *history.History, universe []string, healed, now int64) bool {
+	last := map[string]*history.Op{}
+	failing, served := map[string]bool{}, map[string]bool{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		last[op.Client] = op
+		if op.Call < healed || op.Return == history.Never || op.Err == history.Undone {
+			continue
+		}
+		for _, a := range op.Actions {
+			if checker.Answered(op) {
+				served[workloads.Part(a.Key)] = true
+				delete(failing, a.Key)
+			} else {
+				failing[a.Key] = true
+			}
+		}
+	}
+	for _, op := range last {
+		if op.Return == history.Never && now-op.Call > int64(maxOpenAge) {
+			return false
+		}
+	}
+	return len(failing) == 0 && len(served) > 0 && !slices.ContainsFunc(universe, func(key string) bool { return !served[workloads.Part(key)] })
+}
+
+// overtimeStep is how long clients work between two looks at the workload's quota.
+const overtimeStep = 2 * time.Second
+
+// overtime lets the clients work beyond the scenario's duration while the checks would be vacuous,
+// for at most the settling time. All faults have healed by then, so a run that is still vacuous
+// afterwards points to a database or a scenario that makes no progress.
+func (x *run) overtime() {
+	q, ok := x.workload.(driver.Quota)
+	if !ok {
+		return
+	}
+	limit := x.sim.Now().Add(x.Settle)
+	for x.sim.Now() < limit && !x.sim.Halted() && !x.life.Cut && q.BelowQuota(x.life.Recorder.History()) {
+		x.life.Advance(x.sim.Now().Add(overtimeStep))
+	}
+}

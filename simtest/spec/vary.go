@@ -1,0 +1,157 @@
+package spec
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"time"
+
+	"github.com/BurntSushi/toml"
+)
+
+// Variation lets each seed draw a smaller and closer cluster than the scenario describes. Most bugs
+// need only a few nodes and clients, and such runs complete more operations per processor second.
+type Variation struct {
+	// MinNodes is the fewest nodes that a seed may draw. Nodes and zones are left out, regions never.
+	// 0: all seeds have all nodes.
+	MinNodes int `toml:"min-nodes,omitzero"`
+	// MinClients is the fewest clients that a seed may draw. 0: all seeds have all clients.
+	MinClients int `toml:"min-clients,omitzero"`
+	// Distances lets a seed put the regions a few milliseconds apart.
+	Distances bool `toml:"distances,omitempty"`
+}
+
+// Varier is implemented by a Section that adds keys to [vary].
+type Varier interface {
+	// Vary applies those keys with the given stream, and clears them. A nil stream only clears them.
+	Vary(rng *rand.Rand)
+}
+
+// One seed in asWrittenEvery runs the scenario as it is written, so that sweeps also cover large
+// clusters and long distances.
+const asWrittenEvery = 8
+
+// The round trips between regions that a seed has moved close together.
+const (
+	minNearRTT = 2 * time.Millisecond
+	maxNearRTT = 12 * time.Millisecond
+)
+
+func (s *Scenario) validateVariation() (toml.Key, error) {
+	switch v, nodes, clients := s.Vary, s.Topology.nodes(), s.Topology.Clients(); {
+	case v.MinNodes < 0 || v.MinNodes > maxNodes:
+		return toml.Key{"vary", "min-nodes"}, fmt.Errorf("min-nodes = %d with %d nodes: use 1 to %d, or omit it", v.MinNodes, nodes, nodes)
+	case v.MinClients < 0 || v.MinClients > maxClients:
+		return toml.Key{"vary", "min-clients"}, fmt.Errorf("min-clients = %d with %d clients: use 1 to %d, or omit it", v.MinClients, clients, clients)
+	}
+	return nil, nil
+}
+
+// AsWritten returns a copy of the scenario without [vary].
+func (s *Scenario) AsWritten() *Scenario { return s.varied(nil) }
+
+// varied returns a copy of a valid scenario in which the draws of [vary] are made, or none if rng
+// is nil. The copy has no [vary]. Its draws are ordinary keys, so it can be recorded and shrunk.
+func (s *Scenario) varied(rng *rand.Rand) *Scenario {
+	s, v := s.Clone(), s.Vary
+	s.Vary = Variation{}
+	if rng != nil && rng.IntN(asWrittenEvery) == 0 {
+		rng = nil
+	}
+	for _, section := range s.Sections {
+		if varier, ok := section.(Varier); ok {
+			varier.Vary(rng)
+		}
+	}
+	if rng == nil {
+		return s
+	}
+	// A draw is skipped if the plan or the placement needs what it would leave out.
+	try := func(change func(*Scenario)) {
+		smaller := s.Clone()
+		change(smaller)
+		if _, err := smaller.Validate(); err == nil {
+			s = smaller
+		}
+	}
+	if nodes := drawSize(rng, v.MinNodes, s.Topology.nodes()); v.MinNodes > 0 {
+		try(func(s *Scenario) { s.Topology.reduceNodes(nodes) })
+	}
+	if clients := drawSize(rng, v.MinClients, s.Topology.Clients()); v.MinClients > 0 {
+		try(func(s *Scenario) { s.Topology.reduceClients(clients) })
+	}
+	if v.Distances {
+		s.moveRegionsClose(rng)
+	}
+	return s
+}
+
+// drawSize returns least in half of the draws, and otherwise up to three more, but at most most.
+func drawSize(rng *rand.Rand, least, most int) int {
+	return min(most, least+max(0, rng.IntN(6)-2))
+}
+
+func (t *Topology) nodes() (n int) {
+	for _, r := range t.Regions {
+		n += r.nodes()
+	}
+	return n
+}
+
+func (r *Region) nodes() int { return r.Nodes * len(r.Zones) }
+
+// largest returns the last of the regions with the greatest size.
+func (t *Topology) largest(size func(*Region) int) *Region {
+	largest := &t.Regions[0]
+	for i := range t.Regions {
+		if r := &t.Regions[i]; size(r) >= size(largest) {
+			largest = r
+		}
+	}
+	return largest
+}
+
+// reduceNodes takes nodes and zones from the largest region for as long as n nodes remain.
+func (t *Topology) reduceNodes(n int) {
+	for {
+		r, excess := t.largest((*Region).nodes), t.nodes()-n
+		switch {
+		case r.Nodes > 1 && len(r.Zones) <= excess:
+			r.Nodes--
+		case len(r.Zones) > 1 && r.Nodes > 0 && r.Nodes <= excess:
+			r.Zones = r.Zones[:len(r.Zones)-1]
+		default:
+			return
+		}
+	}
+}
+
+// reduceClients leaves n clients, or one in each region that has any if that is more.
+func (t *Topology) reduceClients(n int) {
+	for t.Clients() > n {
+		r := t.largest(func(r *Region) int { return r.Clients })
+		if r.Clients <= 1 {
+			return
+		}
+		r.Clients--
+	}
+}
+
+// moveRegionsClose draws the round trips between regions, except those that the scenario lists.
+func (s *Scenario) moveRegionsClose(rng *rand.Rand) {
+	trips := map[string]Duration{}
+	if s.Network.RoundTrips != nil {
+		maps.Copy(trips, *s.Network.RoundTrips)
+	}
+	for i, a := range s.Topology.Regions {
+		for _, b := range s.Topology.Regions[i+1:] {
+			rtt := minNearRTT + time.Duration(rng.Int64N(int64(maxNearRTT-minNearRTT)))
+			if !s.Network.lists(a.Name, b.Name) {
+				trips[a.Name+"|"+b.Name] = Duration(rtt.Truncate(100 * time.Microsecond))
+			}
+		}
+	}
+	if len(trips) > 0 {
+		s.Network.RoundTrips = &trips
+	}
+}

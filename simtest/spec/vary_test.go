@@ -1,0 +1,74 @@
+package spec
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+)
+
+func variedScenario() *Scenario {
+	s := &Scenario{
+		Name: "varied", Duration: Duration(time.Minute), Settle: Duration(time.Minute), Checks: Checks{Liveness: Duration(time.Second)},
+		Clocks: Clocks{MaxOffset: Duration(time.Second)}, Faults: Faults{Strength: 1, To: Duration(time.Minute), Expect: ExpectSafe},
+		Vary:    Variation{MinNodes: 3, MinClients: 2, Distances: true},
+		Network: Network{RoundTrips: &map[string]Duration{"west | east": Duration(time.Second)}},
+	}
+	for _, name := range []string{"east", "west", "north"} {
+		s.Topology.Regions = append(s.Topology.Regions, Region{Name: name, Zones: []string{"a", "b"}, Nodes: 2, Clients: 5})
+	}
+	return s
+}
+
+func TestVariationDrawsMostlySmallClusters(t *testing.T) {
+	s := variedScenario()
+	written, sizes := s.String(), map[int]int{}
+	for seed := range uint64(400) {
+		r := s.Resolve(seed, "test")
+		drawn, nodes := r.Scenario, len(r.Topology.Nodes)
+		sizes[nodes]++
+		if _, err := drawn.Validate(); err != nil || drawn.Vary != (Variation{}) {
+			t.Fatalf("seed %d: %v\n%s", seed, err, drawn)
+		}
+		if slices.ContainsFunc(drawn.Topology.Regions, func(r Region) bool { return r.nodes() == 0 || r.Clients == 0 }) {
+			t.Fatalf("seed %d has an empty region:\n%s", seed, drawn)
+		}
+		if nodes == 12 {
+			if drawn.String() != s.AsWritten().String() {
+				t.Fatalf("seed %d has all nodes, but other keys were drawn:\n%s", seed, drawn)
+			}
+			continue
+		}
+		trips := *drawn.Network.RoundTrips
+		if len(trips) != 3 || trips["west | east"] != Duration(time.Second) || trips["east|north"] > Duration(maxNearRTT) || len(r.Topology.Clients) > 5 {
+			t.Fatalf("seed %d:\n%s", seed, drawn)
+		}
+	}
+	if got := slices.Sorted(maps.Keys(sizes)); !slices.Equal(got, []int{3, 4, 5, 6, 12}) || sizes[3] < 150 || sizes[12] < 30 {
+		t.Errorf("runs by number of nodes: %v", sizes)
+	}
+	if s.String() != written {
+		t.Errorf("Resolve changed its scenario:\n%s", s)
+	}
+}
+
+func TestVariationKeepsWhatThePlanNames(t *testing.T) {
+	s := variedScenario()
+	s.Faults.Plan = []string{"at T+1s crash n12,c15 for 1s"}
+	if _, err := s.Validate(); err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(20) {
+		if got := s.Resolve(seed, "test").Topology; len(got.Nodes) != 12 || len(got.Clients) != 15 {
+			t.Fatalf("seed %d has %d nodes and %d clients", seed, len(got.Nodes), len(got.Clients))
+		}
+	}
+}
+
+func TestKeepRegionsDropsTheirRoundTrips(t *testing.T) {
+	s := variedScenario()
+	s.KeepRegions(1)
+	if _, err := s.Validate(); err != nil {
+		t.Error(err)
+	}
+}
