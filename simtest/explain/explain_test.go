@@ -21,6 +21,7 @@ import (
 	"simulacrum/simtest/cli"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/world"
 )
 
 const (
@@ -211,5 +212,24 @@ func TestLateFault(t *testing.T) {
 	faults := resultOf(t, s, append(args, "-explain", "-jobs", "1", "-budget", "1ms")...).Explanation.Faults
 	if len(faults) != 2 || !faults[0].Untested || faults[1].Untested || faults[1].Needed {
 		t.Errorf("%+v", faults)
+	}
+}
+
+// A scenario with fewer clients is not a reduction if its run has many more events.
+func TestReductionDoesNotGrowTheRun(t *testing.T) {
+	s := register(1, true)
+	s.Regions[0].Clients = 2
+	serve := s.Node
+	s.Node = func(task env.Task, e env.Env) error {
+		if len(world.Topology(e).Clients) == 1 {
+			e.Go("poll", func(task env.Task) {
+				for task.Sleep(10*time.Microsecond) == nil {
+				}
+			})
+		}
+		return serve(task, e)
+	}
+	if r := resultOf(t, s, "-explain", "-jobs", "1"); r.Explanation == nil || r.Clients != 2 {
+		t.Errorf("the reduced run has %d clients and %d events", r.Clients, r.Events)
 	}
 }

@@ -21,6 +21,11 @@ const (
 	seedsPerFault = 6
 	// minNodes is the smallest cluster in which a majority survives the loss of a node.
 	minNodes = 3
+	// maxGrowth limits the events of a trial to a multiple of those of the original run. With closer
+	// nodes or fewer faults, clients can do many times the work, and such a run is not a smaller one.
+	maxGrowth = 2
+	// minEventLimit leaves room for that growth in runs that are short anyway.
+	minEventLimit = 100_000
 )
 
 // reducer makes a failing scenario smaller.
@@ -30,13 +35,15 @@ type reducer struct {
 	// horizon is the time at which trials stop, since a safety violation in a prefix of a run is
 	// final. It is 0 if the violation only shows in whole runs.
 	horizon sim.Time
+	// maxEvents is the number of events at which trials are abandoned.
+	maxEvents uint64
 }
 
 func (e *explainer) newReducer(whole trial) *reducer {
-	r := &reducer{explainer: e, least: whole.outcome.Setup.Pinned()}
+	r := &reducer{explainer: e, least: whole.outcome.Setup.Pinned(), maxEvents: max(maxGrowth*whole.outcome.Events, minEventLimit)}
 	r.least.Seed = e.request.Seed
 	if a := e.anomalyOf(whole); a.located && e.original.Exit == run.ExitSafety {
-		if horizon := shrinkHorizon(a); e.failsAlike(e.runScenario(r.least, horizon)) {
+		if horizon := shrinkHorizon(a); e.failsAlike(e.runScenario(r.least, horizon, 0)) {
 			r.horizon = horizon
 		}
 	}
@@ -64,7 +71,7 @@ func (r *reducer) shrink(deadline time.Time) (complete bool) {
 			complete = false
 			return false
 		}
-		t := r.runScenario(s, r.horizon)
+		t := r.runScenario(s, r.horizon, r.maxEvents)
 		if !r.failsAlike(t) {
 			return false
 		}
@@ -102,7 +109,7 @@ func truncated(s *spec.Scenario, horizon sim.Time) *spec.Scenario {
 func withRegions(s *spec.Scenario, keep int) *spec.Scenario {
 	plan := s.Plan()
 	s = s.Clone()
-	s.Topology.Regions = s.Topology.Regions[:keep]
+	s.KeepRegions(keep)
 	places := s.Places()
 	if len(places.Nodes) < minNodes {
 		return nil
@@ -125,7 +132,7 @@ func (r *reducer) trySeeds(s *spec.Scenario, deadline time.Time) (failed, total 
 			candidates[i].Seed = s.Seed%maxSeedBase + uint64(i)
 		}
 	}
-	r.inParallel(seedsPerFault, deadline, func(i int) { trials[i] = r.runScenario(candidates[i], r.horizon) })
+	r.inParallel(seedsPerFault, deadline, func(i int) { trials[i] = r.runScenario(candidates[i], r.horizon, r.maxEvents) })
 	for i, t := range trials {
 		if t.outcome == nil {
 			continue

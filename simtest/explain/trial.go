@@ -29,7 +29,8 @@ type runnerFunc struct {
 func (r runnerFunc) Run(q run.Request) (*run.Result, error) { return r.run(q) }
 
 // execute makes one observed run. The error is a mistake in the scenario.
-func (e *explainer) execute(q run.Request, opt harness.Options, prepare func() (*harness.Setup, error)) (trial, error) {
+// A run that reaches maxEvents, unless that is 0, is abandoned and gives no outcome.
+func (e *explainer) execute(q run.Request, opt harness.Options, maxEvents uint64, prepare func() (*harness.Setup, error)) (trial, error) {
 	var observed atomic.Pointer[trial] // an abandoned run may still be executing
 	result, err := run.Once(runnerFunc{run: func(q run.Request) (*run.Result, error) {
 		setup, err := prepare()
@@ -43,8 +44,11 @@ func (e *explainer) execute(q run.Request, opt harness.Options, prepare func() (
 		}
 		defer r.Close()
 		log := observe(r)
+		exceeded := limitEvents(r, maxEvents)
 		r.Work()
-		r.Finish()
+		if r.Finish(); exceeded() {
+			return &run.Result{}, nil
+		}
 		t := &trial{outcome: r.Judge(), log: log}
 		log.sim = nil
 		observed.Store(t)
@@ -57,9 +61,17 @@ func (e *explainer) execute(q run.Request, opt harness.Options, prepare func() (
 	return trial{result: result}, err
 }
 
+// limitEvents halts a run at an event, unless that is 0. The returned function reports whether it did.
+func limitEvents(r *harness.Run, limit uint64) (exceeded func() bool) {
+	exceeded = func() bool { return limit > 0 && r.Sim.Events() >= limit }
+	observer := r.AfterEvent
+	r.AfterEvent = func() bool { return observer != nil && observer() || exceeded() }
+	return exceeded
+}
+
 // runRequest executes the run of a request.
 func (e *explainer) runRequest(q run.Request, opt harness.Options) (trial, error) {
-	return e.execute(q, opt, func() (*harness.Setup, error) {
+	return e.execute(q, opt, 0, func() (*harness.Setup, error) {
 		setup, _, err := e.preparer.Prepare(q)
 		return setup, err
 	})
@@ -67,9 +79,9 @@ func (e *explainer) runRequest(q run.Request, opt harness.Options) (trial, error
 
 // runScenario executes a pinned scenario with its own seed, up to the horizon unless that is 0. A
 // scenario that the system rejects gives the zero trial.
-func (e *explainer) runScenario(s *spec.Scenario, horizon sim.Time) trial {
+func (e *explainer) runScenario(s *spec.Scenario, horizon sim.Time, maxEvents uint64) trial {
 	q := run.Request{Scenario: e.request.Scenario, Seed: s.Seed, Reference: e.request.Reference}
-	t, err := e.execute(q, harness.Options{Until: horizon}, func() (*harness.Setup, error) {
+	t, err := e.execute(q, harness.Options{Until: horizon}, maxEvents, func() (*harness.Setup, error) {
 		if _, err := s.Validate(); err != nil {
 			return nil, err
 		}
