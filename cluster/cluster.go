@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"simulacrum/cluster/fixture"
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
@@ -22,6 +23,9 @@ type Config struct {
 	// Splits are the clients' keys at which the key space is cut at the start. Range 1,
 	// which holds the index of all others, comes on top.
 	Splits [][]byte
+	// Fixture, if not nil, is the SQL data that the cluster starts with; see ItemsSchema. Its further
+	// ranges are numbered after those of Splits.
+	Fixture *fixture.Fixture
 	// Placement is what is wanted of all ranges at the start. The zero Layout is three copies
 	// of each, as far apart as can be.
 	Placement placement.Layout
@@ -98,7 +102,8 @@ func New(s *sim.Sim, cfg Config) *Cluster {
 		c.clients = append(c.clients, cl)
 		c.byName[p.Name] = cl
 	}
-	c.ranges = layout(c.topo.Nodes, cfg.Splits, &c.cfg.Placement)
+	c.ranges = layout(c.topo.Nodes, cfg.Splits, &c.cfg.Placement, c.fixtureSplits()...)
+	c.items.ready = cfg.Fixture != nil
 	c.topo.Ranges, c.wanted = len(c.ranges), &c.cfg.Placement
 	return c
 }

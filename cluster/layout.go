@@ -11,20 +11,22 @@ import (
 
 // layout cuts the key space at the given keys, which are the clients', and places
 // replicas as is wanted: range 1 holds the local, meta and system keys, the others the
-// clients'.
-func layout(nodes []nemesis.Place, splits [][]byte, wanted *placement.Layout) []*kv.RangeDescriptor {
-	bounds := boundsOf(splits)
+// clients'. tableSplits cut further ranges off range 1, which get the highest IDs.
+func layout(nodes []nemesis.Place, splits [][]byte, wanted *placement.Layout, tableSplits ...keys.Key) []*kv.RangeDescriptor {
+	bounds := slices.Insert(boundsOf(splits), 1, tableSplits...)
+	turns := all(len(bounds) - 1)
+	turns = slices.Concat(turns[:1], turns[len(turns)-len(tableSplits):], turns[1:len(turns)-len(tableSplits)])
 	var out []*kv.RangeDescriptor
-	for i := 0; i+1 < len(bounds); i++ {
+	for i, turn := range turns {
 		replicas := wanted.For(bounds[i]).NumVoters()
 		d := &kv.RangeDescriptor{
-			RangeID:       kv.RangeID(i + 1),
+			RangeID:       kv.RangeID(turn + 1),
 			StartKey:      bounds[i],
 			EndKey:        bounds[i+1],
 			NextReplicaID: kv.ReplicaID(replicas + 1),
 			Generation:    1,
 		}
-		for j, n := range spread(nodes, i, replicas) {
+		for j, n := range spread(nodes, turn, replicas) {
 			d.Replicas = append(d.Replicas, kv.ReplicaDescriptor{NodeID: kv.NodeID(n + 1), StoreID: kv.StoreID(n + 1), ReplicaID: kv.ReplicaID(j + 1)})
 		}
 		out = append(out, d)

@@ -94,6 +94,7 @@ func (n *Node) serverConfig() server.Config {
 		NodeID:         n.id,
 		MaxOffset:      n.cluster.cfg.MaxOffset,
 		Ranges:         ranges,
+		Initial:        n.cluster.initialData(),
 		Cluster:        1,
 		Join:           n.cluster.join(),
 		Locality:       Locality(n.place),

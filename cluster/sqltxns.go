@@ -71,7 +71,7 @@ func (s *SQLSession) connect(t env.Task) error {
 // items is how far the clients' SQL table is. One client makes it, and the others wait.
 type items struct {
 	by    *Session
-	split int // of the session's splits, how many are dealt with
+	done  int // statements of ItemsSchema that have succeeded
 	ready bool
 }
 
@@ -87,13 +87,8 @@ func (s *SQLSession) makeTable(t env.Task) error {
 		return nil
 	}
 	made.by = s.Session
-	if err := s.conn.Query(t, sqlTable, nil); err != nil {
-		return sqlError(err)
-	}
-	for ; made.split < len(s.splits); made.split += 3 { // a split takes its time, and the clients wait
-		name := hex.EncodeToString(s.splits[made.split])
-		sql := fmt.Sprintf("ALTER TABLE items SPLIT AT VALUES (x'%[1]s'); ALTER INDEX items@by_name SPLIT AT VALUES ('%[1]s')", name)
-		if err := s.conn.Query(t, sql, nil); err != nil {
+	for all := ItemsSchema(s.splits); made.done < len(all); made.done++ {
+		if err := s.conn.Query(t, all[made.done], nil); err != nil {
 			return sqlError(err)
 		}
 	}

@@ -12,7 +12,9 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/cluster/always"
 	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/store"
 	"simulacrum/sim"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads/pgbench"
@@ -52,6 +54,9 @@ func (x *run) keep(cfg *cluster.Config) {
 		return
 	}
 	x.record = always.NewRecord(x.sim)
+	if x.fixture != nil {
+		x.record.Preload(store.InitialTimestamp(), x.fixture.Rows.In(keys.Span{EndKey: keys.Max}))
+	}
 	if x.watch != nil {
 		x.watch.OnCommand = x.record.Command
 	} else {

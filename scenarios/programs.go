@@ -3,6 +3,7 @@ package scenarios
 import (
 	"cmp"
 	"slices"
+	"sort"
 	"strings"
 
 	"simulacrum/checker"
@@ -162,7 +163,7 @@ type program struct {
 	call, answer uint64 // events
 	sent         *kv.BatchRequest
 	seqs         []int32         // of Writes
-	own          map[string]bool // keys that it has written
+	own          map[string]bool // keys that it has written; nil while Writes ascend, as in a bulk load
 	committing   bool
 }
 
@@ -214,6 +215,7 @@ func (x *program) Answered(ba *kv.BatchRequest, br *kv.BatchResponse, txn *kv.Tx
 			last--
 		}
 	}
+	var absent []observed.Row
 	for i, r := range ba.Requests {
 		if r == kv.Request(end) {
 			continue
@@ -221,8 +223,19 @@ func (x *program) Answered(ba *kv.BatchRequest, br *kv.BatchResponse, txn *kv.Tx
 		if r.Method().Intents() {
 			last++
 		}
+		if put, ok := r.(*kv.ConditionalPutRequest); ok && !put.ExpectedExists && !put.Key.Less(firstKey) {
+			// The key is new, so interning it would save nothing.
+			if name := string(put.Key); x.wrote(observed.Write{Key: name}, last) {
+				absent = append(slices.Grow(absent, len(ba.Requests)-i), observed.Row{Key: name, Absent: true})
+			}
+			continue
+		}
 		x.read(ba, r, br.Responses[i])
 		x.write(r, last)
+	}
+	if len(absent) > 0 { // one read for all inserts of the batch
+		x.Reads = append(x.Reads, observed.Read{Key: absent[0].Key, Rows: absent, After: int32(len(x.Writes))})
+		x.all.size += int64(len(absent)) + 1
 	}
 	if end == nil || !end.Commit {
 		return
@@ -250,7 +263,7 @@ func (x *program) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 	}
 	out := observed.Read{After: int32(len(x.Writes)), Some: ba.WaitPolicy == kv.WaitSkip}
 	row := func(k keys.Key, absent bool, wall int64, logical int32) {
-		if !x.own[string(k)] {
+		if !x.hasWritten(k) {
 			out.Rows = append(out.Rows, observed.Row{Key: x.all.name(k), Absent: absent, TS: history.Timestamp{Wall: wall, Logical: logical}})
 		}
 	}
@@ -258,10 +271,6 @@ func (x *program) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 	case *kv.GetResponse:
 		if r.Exists || !out.Some {
 			row(q.Span().Key, !r.Exists, r.Timestamp.Wall, r.Timestamp.Logical)
-		}
-	case *kv.ConditionalPutResponse:
-		if !q.(*kv.ConditionalPutRequest).ExpectedExists {
-			row(q.Span().Key, true, 0, 0)
 		}
 	case *kv.ScanResponse, *kv.ReverseScanResponse:
 		span := kv.Covered(q, r)
@@ -292,13 +301,37 @@ func (x *program) write(q kv.Request, seq int32) {
 	if !q.Method().Intents() || q.Method().Ranged() || k.Less(firstKey) {
 		return
 	}
-	if x.own == nil {
-		x.own = map[string]bool{}
+	x.wrote(observed.Write{Key: x.all.name(k), Delete: q.Method() == kv.Delete}, seq)
+}
+
+// wrote records a write, and reports whether it is the transaction's first of that key.
+func (x *program) wrote(w observed.Write, seq int32) (first bool) {
+	n := len(x.Writes)
+	if first = x.own == nil && (n == 0 || x.Writes[n-1].Key < w.Key); !first {
+		if x.own == nil {
+			x.own = make(map[string]bool, n)
+			for _, earlier := range x.Writes {
+				x.own[earlier.Key] = true
+			}
+		}
+		first = !x.own[w.Key]
+		x.own[w.Key] = true
 	}
-	name := x.all.name(k)
-	x.own[name] = true
-	x.Writes, x.seqs = append(x.Writes, observed.Write{Key: name, Delete: q.Method() == kv.Delete}), append(x.seqs, seq)
+	if n == cap(x.Writes) {
+		x.Writes = slices.Grow(x.Writes, n/2)
+	}
+	x.Writes, x.seqs = append(x.Writes, w), append(x.seqs, seq)
 	x.all.size++
+	return first
+}
+
+// hasWritten reports whether the transaction has written a key.
+func (x *program) hasWritten(k keys.Key) bool {
+	if x.own != nil || len(x.Writes) == 0 {
+		return x.own[string(k)]
+	}
+	i := sort.Search(len(x.Writes), func(i int) bool { return x.Writes[i].Key >= string(k) })
+	return i < len(x.Writes) && x.Writes[i].Key == string(k)
 }
 
 // writes notes all writes of a batch whose outcome is unknown.
@@ -356,8 +389,12 @@ func (p *programs) finish() {
 func (p *programs) judge(skewed bool) (checker.Verdict, *history.History, []harness.Moment) {
 	p.finish()
 	slices.SortStableFunc(p.ended, func(a, b *program) int { return cmp.Compare(a.Begin, b.Begin) })
-	txns, moments := make([]observed.Txn, len(p.ended)), make([]harness.Moment, len(p.ended))
-	for i, x := range p.ended {
+	all := p.ended
+	if p.x.fixture != nil {
+		all = slices.Concat([]*program{p.fixtureTxn()}, all)
+	}
+	txns, moments := make([]observed.Txn, len(all)), make([]harness.Moment, len(all))
+	for i, x := range all {
 		txns[i], moments[i] = x.Txn, harness.Moment{Call: x.call, Answer: x.answer}
 	}
 	v, h := observed.Judge(txns, observed.Options{SkewExceeded: skewed, Name: p.print})

@@ -86,6 +86,7 @@ type Workload struct {
 	Txn        Txn          `toml:"txn"`                // what transactions consist of, in workloads that have them
 	SQL        bool         `toml:"sql"`                // transactions are SQL statements on a table with two indexes, read by either
 	Timeout    Duration     `toml:"client-timeout"`     // of a client for one request
+	Fixture    bool         `toml:"fixture,omitempty"`  // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
 	TPCC       TPCC         `toml:"tpcc,omitempty"`     // size and pace of "tpcc"
 	YCSB       YCSB         `toml:"ycsb,omitempty"`     // size and mixture of "ycsb"
 	Sysbench   Sysbench     `toml:"sysbench,omitempty"` // size and scripts of "sysbench"
@@ -199,7 +200,7 @@ func (s *Scenario) Params() workloads.Params {
 		w.Think = -1
 	}
 	return workloads.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
-		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(),
+		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture,
 		Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
 }
 

@@ -3,6 +3,7 @@ package always
 import (
 	"cmp"
 	"fmt"
+	"iter"
 	"slices"
 
 	"simulacrum/db/batcheval"
@@ -49,6 +50,14 @@ type version struct {
 // NewRecord returns an empty record of what happens in s.
 func NewRecord(s *sim.Sim) *Record {
 	return &Record{sim: s, applied: map[kv.RangeID]uint64{}, rows: map[string]*row{}, txns: map[keys.TxnID]*kv.Txn{}}
+}
+
+// Preload records rows that the cluster starts with, as one commit. It does not copy them.
+func (r *Record) Preload(ts hlc.Timestamp, rows iter.Seq2[keys.Key, []byte]) {
+	for k, v := range rows {
+		x := &row{key: k, versions: []version{{ts: ts, value: v, exists: true}}}
+		r.rows[string(k)], r.all = x, append(r.all, x)
+	}
 }
 
 // Command takes in a command that a replica has applied. Each may come once for each replica.

@@ -31,6 +31,8 @@ type Config struct {
 	// Ranges are those that a new cluster begins with, the first of which holds the
 	// index of all. A node whose disk is empty writes its part of them.
 	Ranges []*kv.RangeDescriptor
+	// Initial holds the data that some of Ranges begin with. It may be nil.
+	Initial map[kv.RangeID]store.InitialData
 	// Cluster tells this cluster from others that it could reach by mistake.
 	Cluster gossip.ClusterID
 	// Join are the endpoints of some nodes, the own one among them or not. One that is up
@@ -147,8 +149,11 @@ func (s *Server) bootstrap(t env.Task) error {
 	if err != nil || done {
 		return err
 	}
+	if err := store.ImportInitial(t, s.engine, kv.StoreID(s.cfg.NodeID), s.cfg.Ranges, s.cfg.Initial); err != nil {
+		return err
+	}
 	b := s.engine.NewBatch()
-	store.Bootstrap(b, kv.StoreID(s.cfg.NodeID), s.cfg.Ranges)
+	store.BootstrapWith(b, kv.StoreID(s.cfg.NodeID), s.cfg.Ranges, s.cfg.Initial)
 	b.Put(bootstrapKey, []byte{1})
 	return s.engine.CommitDurably(t, b, "server: bootstrap")
 }

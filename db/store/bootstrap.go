@@ -22,12 +22,17 @@ var bootstrapTime = hlc.Timestamp{Wall: 1}
 // all replicas, and the descriptor; and, where it has the ranges that hold them,
 // the records by which ranges are found, and the count of ranges.
 func Bootstrap(b *storage.Batch, store kv.StoreID, descs []*kv.RangeDescriptor) {
+	BootstrapWith(b, store, descs, nil)
+}
+
+// BootstrapWith is Bootstrap for ranges that start with data, which ImportInitial has written.
+func BootstrapWith(b *storage.Batch, store kv.StoreID, descs []*kv.RangeDescriptor, initial map[kv.RangeID]InitialData) {
 	for _, d := range descs {
 		rd, ok := d.Replica(store)
 		if !ok {
 			continue
 		}
-		w := mvcc.Writer{Batch: b}
+		w := mvcc.Writer{Batch: b, Stats: initial[d.RangeID].Stats}
 		w.PutNew(keys.RangeDescriptorKey(d.StartKey), bootstrapTime, d.Encode(nil))
 		for _, of := range descs {
 			if !d.StartKey.Less(keys.Meta2End) {

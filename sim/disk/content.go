@@ -35,6 +35,7 @@ type content struct {
 
 	modified int64 // wall time of the last write, ns since 1970
 	images   *imagePool
+	sharing  bool // WriteShared is running
 }
 
 // page is PageSize bytes of cache. slot[i] is 0 when sector i is clean, and
@@ -43,6 +44,7 @@ type page struct {
 	data   *[PageSize]byte // nil: a hole, reads as zeros
 	slot   [sectorsPerPage]int32
 	loaded int64 // pageCache.clock when the page last entered a limited cache
+	shared bool  // data belongs to the caller of WriteShared: see own
 }
 
 // dirtySector describes a sector whose durable image is not (known to be) what
@@ -96,6 +98,7 @@ type mark struct {
 
 // sectorBytes is the cached content of a sector of an allocated page.
 func (pg *page) sectorBytes(index int64) []byte {
+	pg.own() // callers may change it
 	at := index % sectorsPerPage * SectorSize
 	return pg.data[at : at+SectorSize : at+SectorSize]
 }
@@ -128,16 +131,22 @@ func (c *content) write(p []byte, off int64) (allocated int64) {
 	}
 	for len(p) > 0 {
 		pg := &c.pages[off/PageSize]
-		if pg.data == nil {
-			pg.data = new([PageSize]byte)
-			allocated++
-		}
 		at := int(off % PageSize)
 		n := min(len(p), PageSize-at)
+		if pg.own(); pg.data == nil {
+			if pg.shared = c.sharing && n == PageSize; pg.shared {
+				pg.data = (*[PageSize]byte)(p)
+			} else {
+				pg.data = new([PageSize]byte)
+			}
+			allocated++
+		}
 		for s := off / SectorSize; s <= (off+int64(n)-1)/SectorSize; s++ {
 			c.touch(pg, s)
 		}
-		copy(pg.data[at:], p[:n])
+		if !pg.shared {
+			copy(pg.data[at:], p[:n])
+		}
 		p, off = p[n:], off+int64(n)
 	}
 	c.size = max(c.size, end)
@@ -208,6 +217,10 @@ func (c *content) begin() mark {
 	return m
 }
 
+// maxIdleDirty bounds the capacity of content.dirty in a clean file. A table is written once, and
+// would keep a tenth of its size there.
+const maxIdleDirty = 1024
+
 // complete makes durable what m covers. Syncs may complete in any order: a later
 // mark covers all that an earlier one does. It returns how many pages are free now.
 func (c *content) complete(m mark) (freed int64) {
@@ -226,7 +239,9 @@ func (c *content) complete(m mark) (freed int64) {
 		*c.slot(e.index) = int32(len(keep))
 	}
 	clear(c.dirty[len(keep):])
-	c.dirty = keep
+	if c.dirty = keep; len(keep) == 0 && cap(keep) > maxIdleDirty {
+		c.dirty = nil
+	}
 	if m.gen+1 >= c.sized {
 		c.durableSize, c.sized = m.size, m.gen+1
 	}

@@ -194,8 +194,9 @@ func (c *content) truncate(size int64) {
 		c.pages = c.pages[:whole]
 	}
 	if in := size % PageSize; in != 0 && whole <= len(c.pages) {
-		if data := c.pages[whole-1].data; data != nil {
-			clear(data[in:])
+		if pg := &c.pages[whole-1]; pg.data != nil {
+			pg.own()
+			clear(pg.data[in:])
 		}
 	}
 }

@@ -26,7 +26,7 @@ func newSysbench(b *driver.Base) *rows {
 }
 
 func (w *rows) Setup(t env.Task, c *driver.Client) error {
-	if err := driver.AwaitNodes(t, c); err != nil {
+	if err := driver.AwaitNodes(t, c); err != nil || w.Preloaded {
 		return err
 	}
 	for n := range w.Tables {

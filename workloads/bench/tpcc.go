@@ -47,6 +47,10 @@ func (w *orders) Setup(t env.Task, c *driver.Client) error {
 	if err := driver.AwaitNodes(t, c); err != nil {
 		return err
 	}
+	if w.Preloaded {
+		w.began = c.Now()
+		return nil
+	}
 	if err := w.ExecSetup(t, c, w.Schema()); err != nil {
 		return err
 	}

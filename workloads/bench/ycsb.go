@@ -54,7 +54,7 @@ func (w *records) register(record, field int) string {
 func text(n int64) string { return fmt.Sprintf("%0100d", n) }
 
 func (w *records) Setup(t env.Task, c *driver.Client) error {
-	if err := driver.AwaitNodes(t, c); err != nil {
+	if err := driver.AwaitNodes(t, c); err != nil || w.Preloaded {
 		return err
 	}
 	if w.Locality != "" {
@@ -248,5 +248,9 @@ func (w *records) Check(h *history.History, ctx driver.Context) []checker.Verdic
 			keys = append(keys, w.register(i, k))
 		}
 	}
-	return checker.Registers(driver.Restrict(h, "ycsb"), checker.Options{Keys: keys, Universe: keys, SkewExceeded: ctx.Skewed}).Verdicts
+	o := checker.Options{Keys: keys, Universe: keys, SkewExceeded: ctx.Skewed}
+	if w.Preloaded {
+		o.Initial = w.initialRegisters()
+	}
+	return checker.Registers(driver.Restrict(h, "ycsb"), o).Verdicts
 }

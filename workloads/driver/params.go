@@ -37,6 +37,8 @@ type Params struct {
 	YCSB ycsb.Options
 	// Sysbench are the size and the scripts of "sysbench".
 	Sysbench sysbench.Options
+	// Preloaded is set if the cluster starts with the Fixture of the workload.
+	Preloaded bool
 	// Replay is the mixture of "replay".
 	Replay Replay
 	// Pgbench holds the scripts of "pgbench". It is a pointer so that Params stay comparable.

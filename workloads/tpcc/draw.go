@@ -30,9 +30,14 @@ func lastName(n int64) string { return syllables[n/100%10] + syllables[n/10%10] 
 
 // letters draws a text of lo to hi letters.
 func letters(r *rand.Rand, lo, hi int) string {
-	b := make([]byte, between(r, lo, hi))
-	for i := range b {
-		b[i] = byte('a' + r.IntN(26))
+	const perDraw = 12 // 26^12 is far below 2^64
+	var buf [64]byte
+	b, n := buf[:0], uint64(0)
+	for i := range between(r, lo, hi) {
+		if i%perDraw == 0 {
+			n = r.Uint64()
+		}
+		b, n = append(b, byte('a'+n%26)), n/26
 	}
 	return string(b)
 }

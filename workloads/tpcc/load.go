@@ -92,9 +92,7 @@ func fill(txn Txn, table, count string, n int, row func(i int) string) error {
 }
 
 func (o Options) loadItems(r *rand.Rand, txn Txn) error {
-	return fill(txn, "item", "SELECT count(*) FROM item", o.Items, func(i int) string {
-		return fmt.Sprintf("(%d, %d, '%s', %s, '%s')", i, between(r, 1, 10_000), letters(r, 14, 24), Money(between(r, 100, 10_000)), data(r))
-	})
+	return fill(txn, "item", "SELECT count(*) FROM item", o.Items, func(i int) string { return itemRow(r, i) })
 }
 
 // loadWarehouse loads a warehouse with its stock, and districts without customers.
@@ -104,63 +102,34 @@ func (o Options) loadWarehouse(r *rand.Rand, txn Txn, w int) error {
 		if err != nil || have > 0 {
 			return err
 		}
-		if err := insert(x, "warehouse", []string{fmt.Sprintf("(%d, '%s', %s, 0.%04d, 0)", w, letters(r, 6, 10), address(r), between(r, 0, 2000))}); err != nil {
+		if err := insert(x, "warehouse", []string{warehouseRow(r, w, 0)}); err != nil {
 			return err
 		}
 		var rows []string
 		for d := 1; d <= o.Districts; d++ {
-			rows = append(rows, fmt.Sprintf("(%d, %d, '%s', %s, 0.%04d, 0, 1)", d, w, letters(r, 6, 10), address(r), between(r, 0, 2000)))
+			rows = append(rows, districtRow(r, w, d, 0, 1))
 		}
 		return insert(x, "district", rows)
 	})
 	if err != nil {
 		return err
 	}
-	return fill(txn, "stock", fmt.Sprintf("SELECT count(*) FROM stock WHERE s_w_id = %d", w), o.Items, func(i int) string {
-		var info []string
-		for range 10 {
-			info = append(info, "'"+letters(r, 24, 24)+"'")
-		}
-		return fmt.Sprintf("(%d, %d, %d, %s, 0, 0, 0, '%s')", i, w, between(r, 10, 100), strings.Join(info, ", "), data(r))
-	})
+	return fill(txn, "stock", fmt.Sprintf("SELECT count(*) FROM stock WHERE s_w_id = %d", w), o.Items, func(i int) string { return stockRow(r, w, i) })
 }
 
 // loadCustomers loads the next customers of a district, each with a payment, an order and its lines, and reports whether the district is full.
-// The last three of ten orders are not delivered yet.
 func (o Options) loadCustomers(r *rand.Rand, x Exec, w, d int) (done bool, err error) {
 	next, err := missing(x, fmt.Sprintf("SELECT d_next_o_id FROM district WHERE d_w_id = %d AND d_id = %d", w, d))
 	if err != nil || next > o.Customers {
 		return true, err
 	}
 	last := min(o.Customers, next+loadOrders-1)
-	var customers, payments, orders, lines, open []string
-	for i := next; i <= last; i++ {
-		customers = append(customers, o.customer(r, w, d, i))
-		payments = append(payments, fmt.Sprintf("(%d, %d, %d, %d, %d, now(), 10.00, '%s')", i, d, w, d, w, letters(r, 12, 24)))
-		n, carrier, delivered := int(between(r, minLines, maxLines)), fmt.Sprint(between(r, 1, 10)), "now()"
-		if i > o.Customers-o.Undelivered() {
-			carrier, delivered = "NULL", "NULL"
-			open = append(open, fmt.Sprintf("(%d, %d, %d)", i, d, w))
-		}
-		// Customers have their first orders in another order than that of their numbers.
-		orders = append(orders, fmt.Sprintf("(%d, %d, %d, %d, now(), %s, %d, 1)", i, d, w, o.shuffled(i), carrier, n))
-		for line := 1; line <= n; line++ {
-			amount := Money(0)
-			if delivered == "NULL" {
-				amount = Money(between(r, 1, 999_999))
-			}
-			lines = append(lines, fmt.Sprintf("(%d, %d, %d, %d, %d, %d, %s, 5, %s, '%s')", i, d, w, line, between(r, 1, o.Items), w, delivered, amount, letters(r, 24, 24)))
-		}
-	}
-	for _, t := range []struct {
-		name string
-		rows []string
-	}{{"customer", customers}, {"history", payments}, {"orders", orders}, {"order_line", lines}, {"new_order", open}} {
+	for _, t := range o.customerRows(r, w, d, next, last) {
 		if err := insert(x, t.name, t.rows); err != nil {
 			return false, err
 		}
 	}
-	paid := Money(1000 * (last - next + 1))
+	paid := firstPayment * Money(last-next+1)
 	_, err = x(fmt.Sprintf("UPDATE district SET d_next_o_id = %d, d_ytd = d_ytd + %s WHERE d_w_id = %d AND d_id = %d", last+1, paid, w, d))
 	if err == nil {
 		_, err = x(fmt.Sprintf("UPDATE warehouse SET w_ytd = w_ytd + %s WHERE w_id = %d", paid, w))

@@ -15,7 +15,7 @@ func (m Money) String() string {
 	if m < 0 {
 		sign, m = "-", -m
 	}
-	return fmt.Sprintf("%s%d.%02d", sign, m/100, m%100)
+	return sign + strconv.FormatInt(int64(m/100), 10) + "." + string([]byte{'0' + byte(m/10%10), '0' + byte(m%10)})
 }
 
 // parseMoney reads an amount with at most two digits after the point.

@@ -200,7 +200,7 @@ func (s *sample) add(rng *rand.Rand, b *types.Batch, cols []*catalog.Column) err
 			at = -1
 		}
 		for j, v := range b.Cols {
-			k, err := row.EncodeKey(s.buf[:0], cols[j].Type, v.Get(i), false)
+			k, err := row.AppendVecKey(s.buf[:0], cols[j].Type, v, i)
 			if err != nil {
 				return err
 			}

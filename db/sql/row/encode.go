@@ -50,8 +50,13 @@ func (c *Index) Encoder(cols []catalog.ColumnID) (*Encoder, error) {
 
 // Entry is the key and value that the index has of the row.
 func (e *Encoder) Entry(row []types.Datum) (key keys.Key, value []byte, err error) {
+	return e.EntryIn(make([]byte, 0, e.size), row)
+}
+
+// EntryIn is like Entry, but overwrites buf if the entry fits into it.
+func (e *Encoder) EntryIn(buf []byte, row []types.Datum) (key keys.Key, value []byte, err error) {
 	x := e.x
-	b := append(make([]byte, 0, e.size), x.prefix...)
+	b := append(buf[:0], x.prefix...)
 	null := false
 	for i, k := range x.key {
 		d := row[e.key[i]]

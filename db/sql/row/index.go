@@ -186,23 +186,27 @@ func (c *Index) AppendVecPrefix(b []byte, vals []*types.Vec, i int) ([]byte, err
 	var err error
 	for k, v := range vals {
 		from := len(b)
-		switch {
-		case v.IsNull(i):
-			b = append(b, tagNull)
-		case v.Form == types.Words && v.Type.Family != types.FloatFamily:
-			b = appendInt(b, v.Words[i])
-		case v.Form == types.Text && v.Type.Family == types.StringFamily:
-			b = appendText(append(b, tagText), v.Text[i])
-		default:
-			if b, err = appendElement(b, c.key[k].col.Type, v.Get(i)); err != nil {
-				return b, err
-			}
+		if b, err = AppendVecKey(b, c.key[k].col.Type, v, i); err != nil {
+			return b, err
 		}
 		if c.key[k].desc {
 			invert(b[from:])
 		}
 	}
 	return b, nil
+}
+
+// AppendVecKey is EncodeKey of row i of a vector of type t, in ascending order. Common types need no Datum.
+func AppendVecKey(b []byte, t *types.Type, v *types.Vec, i int) ([]byte, error) {
+	switch {
+	case v.IsNull(i):
+		return append(b, tagNull), nil
+	case v.Form == types.Words && v.Type.Family != types.FloatFamily:
+		return appendInt(b, v.Words[i]), nil
+	case v.Form == types.Text && v.Type.Family == types.StringFamily:
+		return appendText(append(b, tagText), v.Text[i]), nil
+	}
+	return appendElement(b, t, v.Get(i))
 }
 
 // Unique reports that a key whose first n columns are stated, none of them NULL, names one row at most.

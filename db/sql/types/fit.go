@@ -47,7 +47,9 @@ func Fit(d Datum, t *Type, kind CastKind) (Datum, error) {
 			return fitDecimal(x, t)
 		}
 	case String:
-		return fitString(x, t, kind)
+		if mayChange(x, t) { // otherwise keep d, which saves an allocation
+			return fitString(x, t, kind)
+		}
 	case Bits:
 		return fitBits(x, t, kind)
 	case *Array:
@@ -101,7 +103,6 @@ func fitItems(a *Array, t *Type, kind CastKind) (Datum, error) {
 }
 
 func fitDecimal(x Decimal, t *Type) (Datum, error) {
-	overflow := sqlstate.New(sqlstate.NumericValueOutOfRange, "numeric field overflow")
 	if x.Form != apd.Finite {
 		return x, nil
 	}
@@ -111,7 +112,8 @@ func fitDecimal(x Decimal, t *Type) (Datum, error) {
 		if t.Precision == t.Scale {
 			limit = "1"
 		}
-		return nil, overflow.WithDetail("A field with precision %d, scale %d must round to an absolute value less than %s.", t.Precision, t.Scale, limit)
+		return nil, sqlstate.New(sqlstate.NumericValueOutOfRange, "numeric field overflow").
+			WithDetail("A field with precision %d, scale %d must round to an absolute value less than %s.", t.Precision, t.Scale, limit)
 	}
 	return Decimal{r}, nil
 }
@@ -177,6 +179,11 @@ func fitString(x String, t *Type, kind CastKind) (Datum, error) {
 		return String(strings.TrimRight(string(x), " ")), nil
 	}
 	return x, nil
+}
+
+// mayChange reports whether fitString could change or refuse x.
+func mayChange(x String, t *Type) bool {
+	return t.OID == OIDChar || t.OID == OIDName || t.Width > 0 && len(x) > int(t.Width) || t.OID == OIDBPChar && strings.HasSuffix(string(x), " ")
 }
 
 // charOfCode returns the "char" with a code. Codes beyond ASCII are kept as their text, \ooo.

@@ -1,0 +1,58 @@
+package scenarios
+
+import (
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/checker/history"
+	"simulacrum/checker/observed"
+	"simulacrum/cluster"
+	"simulacrum/cluster/fixture"
+	"simulacrum/db/keys"
+	"simulacrum/db/server"
+	"simulacrum/db/storage"
+	"simulacrum/db/store"
+	"simulacrum/sim/env"
+	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
+)
+
+// validateFixture refuses fixture = true for a workload that has none.
+func (s *Scenario) validateFixture() (toml.Key, error) {
+	if !s.Workload.Fixture {
+		return nil, nil
+	}
+	w, err := workloads.New(s.Workload.Name, s.Params())
+	if err == nil {
+		_, err = driver.FixtureOf(w)
+	}
+	return toml.Key{"workload", "fixture"}, err
+}
+
+// loadFixture returns the initial data of the run, or nil if the scenario does not ask for a fixture.
+func (x *run) loadFixture() (*fixture.Fixture, error) {
+	if !x.Scenario.Workload.Fixture {
+		return nil, nil
+	}
+	f, err := driver.FixtureOf(x.workload)
+	if err != nil {
+		return nil, err
+	}
+	f.Schema = slices.Concat(cluster.ItemsSchema(x.workload.Splits()), f.Schema)
+	return fixture.Load(f, fixture.Layout{
+		Format:     storage.TableFormatOf(func(k *env.Knob) int64 { return x.Knob(k.Name, k.Default) }),
+		RangeBytes: x.inForce(server.Knobs(), "range.max.bytes", 0),
+	})
+}
+
+// fixtureTxn returns the rows of the fixture as a transaction that committed before the run. Without
+// it, their writer would be unknown, and a read that misses one of them would not be a violation.
+func (p *programs) fixtureTxn() *program {
+	ts := store.InitialTimestamp()
+	x := &program{all: p, Txn: observed.Txn{Client: "fixture", TS: history.Timestamp{Wall: ts.Wall, Logical: ts.Logical}}}
+	for k := range p.x.fixture.Rows.In(keys.Span{Key: firstKey, EndKey: keys.Max}) {
+		x.Writes = append(x.Writes, observed.Write{Key: p.name(k)})
+	}
+	return x
+}
