@@ -2,7 +2,9 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"os/user"
@@ -16,11 +18,13 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Server is a PostgreSQL that runs until the end of a test.
+// Server is a PostgreSQL in a temporary folder.
 type Server struct {
-	dir       string
-	databases int
-	admin     *Conn
+	dir        string
+	databases  int
+	admin      *Conn
+	supervisor *exec.Cmd
+	input      io.Closer // of the supervisor
 }
 
 // supervisor is a shell script that runs the server with 2 GiB of address space per process. When
@@ -33,74 +37,97 @@ var settings = []string{
 	"max_locks_per_transaction=1024", "statement_timeout=2min", "temp_file_limit=256MB", "jit=off",
 }
 
-// Start starts a server, or skips the test if PostgreSQL is not installed.
+// ErrUnavailable is returned by Launch if PostgreSQL cannot run on this machine.
+var ErrUnavailable = errors.New("PostgreSQL is not available")
+
+// Start starts a server for the rest of a test, or skips the test if PostgreSQL is not installed.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
-	if len(found) == 0 {
-		t.Skip("PostgreSQL is not installed: apt-get install postgresql")
-	}
-	bin := filepath.Dir(slices.Max(found))
-	dir, err := os.MkdirTemp("", "postgres")
-	if err != nil {
+	s, err := Launch()
+	if errors.Is(err, ErrUnavailable) {
+		t.Skip(err)
+	} else if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() {
-		if err := os.RemoveAll(dir); err != nil {
-			t.Log(err)
-		}
-	})
+	t.Cleanup(s.Stop)
+	return s
+}
+
+// Launch starts a server that runs until Stop, or until the process exits.
+func Launch() (*Server, error) {
+	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
+	if len(found) == 0 {
+		return nil, fmt.Errorf("%w: apt-get install postgresql", ErrUnavailable)
+	}
+	dir, err := os.MkdirTemp("", "postgres")
+	if err != nil {
+		return nil, err
+	}
+	s := &Server{dir: dir}
+	if err := s.launch(filepath.Dir(slices.Max(found))); err != nil {
+		s.Stop()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *Server) launch(bin string) (err error) {
 	who := &syscall.SysProcAttr{}
 	if os.Geteuid() == 0 { // the server refuses to run as root
-		who.Credential = account(t, dir)
+		if who.Credential, err = account(s.dir); err != nil {
+			return err
+		}
 	}
-	data := filepath.Join(dir, "data")
+	data := filepath.Join(s.dir, "data")
 	initdb := exec.Command(filepath.Join(bin, "initdb"), "-D", data, "-U", "root", "-A", "trust", "-E", "UTF8", "--locale=C.UTF-8", "--no-sync")
-	initdb.SysProcAttr, initdb.Dir = who, dir
+	initdb.SysProcAttr, initdb.Dir = who, s.dir
 	if out, err := initdb.CombinedOutput(); err != nil {
-		t.Fatalf("initdb: %v\n%s", err, out)
+		return fmt.Errorf("initdb: %w\n%s", err, out)
 	}
-	args := []string{"-c", supervisor, "supervisor", dir, filepath.Join(bin, "postgres"), "-D", data, "-k", dir}
+	args := []string{"-c", supervisor, "supervisor", s.dir, filepath.Join(bin, "postgres"), "-D", data, "-k", s.dir}
 	for _, setting := range settings {
 		args = append(args, "-c", setting)
 	}
 	server := exec.Command("/bin/sh", args...)
 	// The supervisor must outlive a signal to the process group of the test.
-	server.SysProcAttr, server.Dir = &syscall.SysProcAttr{Credential: who.Credential, Setpgid: true}, dir
-	input, err := server.StdinPipe()
-	if err == nil {
-		err = server.Start()
+	server.SysProcAttr, server.Dir = &syscall.SysProcAttr{Credential: who.Credential, Setpgid: true}, s.dir
+	if s.input, err = server.StdinPipe(); err != nil {
+		return err
 	}
-	if err != nil {
-		t.Fatal(err)
+	if err := server.Start(); err != nil {
+		return err
 	}
-	t.Cleanup(func() {
-		_ = input.Close()
-		_ = server.Wait()
-	})
-	s := &Server{dir: dir}
+	s.supervisor = server
 	for range 1000 {
 		if s.admin, err = s.connect("postgres", "root"); err == nil {
-			return s
+			return nil
 		}
 		time.Sleep(30 * time.Millisecond)
 	}
-	t.Fatalf("PostgreSQL does not answer: %v", err)
-	return nil
+	return fmt.Errorf("PostgreSQL does not answer: %w", err)
 }
 
-// account is the account that the package made for the server; the folder becomes its own.
-func account(t testing.TB, dir string) *syscall.Credential {
+// Stop ends the server and removes its files.
+func (s *Server) Stop() {
+	if s.supervisor != nil {
+		_ = s.input.Close()
+		_ = s.supervisor.Wait()
+	}
+	_ = os.RemoveAll(s.dir)
+}
+
+// PID returns the process of which all the server's processes are descendants.
+func (s *Server) PID() int { return s.supervisor.Process.Pid }
+
+// account returns the account that Debian's package made for the server, and gives it the folder.
+func account(dir string) (*syscall.Credential, error) {
 	u, err := user.Lookup("postgres")
 	if err != nil {
-		t.Skipf("PostgreSQL cannot run as root, and has no account: %v", err)
+		return nil, fmt.Errorf("%w: it cannot run as root, and has no account: %w", ErrUnavailable, err)
 	}
 	uid, _ := strconv.Atoi(u.Uid)
 	gid, _ := strconv.Atoi(u.Gid)
-	if err := os.Chown(dir, uid, gid); err != nil {
-		t.Fatal(err)
-	}
-	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}
+	return &syscall.Credential{Uid: uint32(uid), Gid: uint32(gid)}, os.Chown(dir, uid, gid)
 }
 
 // Database makes an empty database and returns its name.
