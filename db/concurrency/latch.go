@@ -79,7 +79,8 @@ type Manager struct {
 
 	freeGuards []*Guard
 	freePoints []*point
-	probe      point // scratch for lookups
+	probe      point          // scratch for lookups
+	hint       btree.PathHint // the keys of a batch are often adjacent
 }
 
 // Len is the number of guards that hold or wait.
@@ -109,8 +110,16 @@ func (m *Manager) Release(g *Guard) {
 	}
 	g.released = true
 	m.guards--
+	spans := false
 	for i := range g.latches {
-		m.remove(&g.latches[i])
+		if c := &g.latches[i]; c.point != nil {
+			m.removePoint(c)
+		} else {
+			spans = true
+		}
+	}
+	if spans {
+		m.ranges = slices.DeleteFunc(m.ranges, func(c *claim) bool { return c.guard == g })
 	}
 	for i, b := range g.blocked {
 		g.blocked[i] = nil
@@ -135,14 +144,44 @@ func (m *Manager) enter(latches []Latch) *Guard {
 	for i := range latches {
 		g.latches = append(g.latches, claim{guard: g, span: latches[i].Span, access: latches[i].Access})
 	}
+	near := m.rangesNear(latches)
 	for i := range g.latches { // after the last append: claims are linked by address
-		m.insert(&g.latches[i])
+		m.insert(&g.latches[i], near)
 	}
 	return g
 }
 
-func (m *Manager) insert(c *claim) {
+// manyLatches is the size of a request from which it pays to filter the claims of spans first.
+const manyLatches = 16
+
+// rangesNear returns the claims of spans that may overlap one of the latches. Without the filter,
+// batches that resolve hundreds of spans each would compare all pairs.
+func (m *Manager) rangesNear(latches []Latch) (near []*claim) {
+	if len(latches) < manyLatches || len(m.ranges) == 0 {
+		return m.ranges
+	}
+	first, last := latches[0].Span.Key, keys.Key(nil) // inclusive bounds
+	for _, l := range latches {
+		if l.Span.Key.Less(first) {
+			first = l.Span.Key
+		}
+		for _, k := range [...]keys.Key{l.Span.Key, l.Span.EndKey} {
+			if last.Less(k) {
+				last = k
+			}
+		}
+	}
 	for _, o := range m.ranges {
+		if first.Less(o.span.EndKey) && !last.Less(o.span.Key) {
+			near = append(near, o)
+		}
+	}
+	return near
+}
+
+// insert adds a claim. ranges includes all claims of spans by others that it overlaps.
+func (m *Manager) insert(c *claim, ranges []*claim) {
+	for _, o := range ranges {
 		if o.span.Overlaps(c.span) {
 			wait(c, o)
 		}
@@ -191,16 +230,7 @@ func wait(c, o *claim) {
 	c.guard.waitingFor++
 }
 
-func (m *Manager) remove(c *claim) {
-	if c.point == nil {
-		for i, o := range m.ranges {
-			if o == c {
-				m.ranges = append(m.ranges[:i], m.ranges[i+1:]...)
-				return
-			}
-		}
-		panic("concurrency: claim is not in the list of spans")
-	}
+func (m *Manager) removePoint(c *claim) {
 	p := c.point
 	if c.prev != nil {
 		c.prev.next = c.next
@@ -213,7 +243,7 @@ func (m *Manager) remove(c *claim) {
 		p.tail = c.prev
 	}
 	if p.head == nil {
-		m.points.Delete(p)
+		m.points.DeleteHint(p, &m.hint)
 		p.key = nil
 		m.freePoints = append(m.freePoints, p)
 	}
@@ -227,7 +257,7 @@ func (m *Manager) point(k keys.Key) *point {
 		}, btree.Options{NoLocks: true})
 	}
 	m.probe.key = k
-	p, ok := m.points.Get(&m.probe)
+	p, ok := m.points.GetHint(&m.probe, &m.hint)
 	m.probe.key = nil
 	if ok {
 		return p
@@ -239,7 +269,7 @@ func (m *Manager) point(k keys.Key) *point {
 		p = new(point)
 	}
 	p.key = k
-	m.points.Set(p)
+	m.points.SetHint(p, &m.hint)
 	return p
 }
 

@@ -88,6 +88,7 @@ func (r *Request) add(q kv.Request) {
 			r.ReadTS = r.Txn.ReadTS
 		}
 		r.Locks = append(r.Locks, LockSpan{s, kv.LockNone})
+	case *kv.BackfillRequest: // it skips locked keys instead of waiting
 	case *kv.QueryTxnRequest:
 		record(q.Txn.ID, Read)
 		return

@@ -48,6 +48,7 @@ var oneOfEach = []struct {
 	{&ResolveIntentRangeRequest{}, &ResolveIntentRangeResponse{}},
 	{&GCRequest{}, &GCResponse{}},
 	{&ClearRangeRequest{}, &ClearRangeResponse{}},
+	{&BackfillRequest{}, &BackfillResponse{}},
 	{&CounterRequest{}, &CounterResponse{}},
 }
 

@@ -36,6 +36,7 @@ const (
 	Subsume    // to the leaseholder of a right side: serve nothing more until the merge is known
 	ClearRange // remove what no request may read
 	Counter    // add to a counter that the leaseholder caches
+	Backfill   // write index entries to keys that have never been written
 	numMethods
 )
 
@@ -86,6 +87,7 @@ var methods = [numMethods]struct {
 	Subsume:             {"Subsume", flagAdmin | flagRepeat},
 	ClearRange:          {"ClearRange", flagWrite | flagSpan | flagRepeat},
 	Counter:             {"Counter", flagRead | flagWrite | flagIntent},
+	Backfill:            {"Backfill", flagWrite | flagIntent | flagSpan | flagRepeat},
 }
 
 func (m Method) has(f methodFlags) bool { return m < numMethods && methods[m].flags&f != 0 }

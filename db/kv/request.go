@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"simulacrum/db/codec"
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 )
 
@@ -288,6 +289,8 @@ func decodeBody(m Method, h RequestHeader, lock Locking, r *codec.Reader) Reques
 		return &CounterRequest{RequestHeader: h, Key: r.Bytes(), By: r.Varint(), Reserve: r.Varint(), Conditional: r.Bool(), Expected: r.Varint()}
 	case ClearRange:
 		return &ClearRangeRequest{RequestHeader: h, Key: r.Bytes(), EndKey: r.Bytes()}
+	case Backfill:
+		return &BackfillRequest{RequestHeader: h, Key: r.Bytes(), EndKey: r.Bytes(), Entries: decodeRows(r), ReadAt: hlc.Decode(r)}
 	case Subsume:
 		return &SubsumeRequest{RequestHeader: h, Right: *DecodeRangeDescriptor(r), Txn: DecodeTxnMeta(r)}
 	}
@@ -313,6 +316,8 @@ func WithSpan(r Request, s keys.Span) Request {
 		c := *r
 		c.Key, c.EndKey = s.Key, s.EndKey
 		return &c
+	case *BackfillRequest:
+		return r.within(s)
 	case *ClearRangeRequest:
 		c := *r
 		c.Key, c.EndKey = s.Key, s.EndKey

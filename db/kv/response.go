@@ -188,6 +188,8 @@ func decodeResponse(m Method, r *codec.Reader) Response {
 		return &RangeStatsResponse{Desc: *DecodeRangeDescriptor(r), Bytes: r.Varint(), Requests: r.Varint(), Live: r.Varint()}
 	case Counter:
 		return &CounterResponse{Value: r.Varint()}
+	case Backfill:
+		return decodeBackfillResponse(r)
 	case ClearRange:
 		return &ClearRangeResponse{Count: r.Varint()}
 	case Subsume:

@@ -1,6 +1,9 @@
 package mvcc
 
 import (
+	"cmp"
+	"slices"
+
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -29,6 +32,11 @@ func (w *Writer) ResolveIntent(k keys.Key, u kv.LockUpdate) (changed bool, err e
 	if err != nil || st.rec == nil {
 		return false, err
 	}
+	return w.resolve(k, st, u)
+}
+
+// resolve is ResolveIntent for a key with a record, of which lookFront would return st.
+func (w *Writer) resolve(k keys.Key, st standing, u kv.LockUpdate) (changed bool, err error) {
 	rest := &Record{Intent: st.rec.Intent}
 	for _, h := range st.rec.Locks {
 		if h.Txn.ID != u.Txn.ID || !u.Status.Finalized() && h.Txn.Epoch >= u.Txn.Epoch {
@@ -77,13 +85,13 @@ func (w *Writer) ResolveIntentRange(s keys.Span, u kv.LockUpdate, limit int64) (
 		most = limit + 1 // those found are not looked at again for the rest
 	}
 	for {
-		held, rest, err := HeldBy(w.Reader, s, u.Txn.ID, most)
+		held, rest, err := heldKeys(w.Reader, s, u.Txn.ID, most)
 		for i := 0; i < len(held) && err == nil; i++ {
 			if limit > 0 && changed >= limit {
-				return changed, keys.Span{Key: held[i], EndKey: s.End()}, nil
+				return changed, keys.Span{Key: held[i].key, EndKey: s.End()}, nil
 			}
 			var ok bool
-			if ok, err = w.ResolveIntent(held[i], u); ok {
+			if ok, err = w.resolve(held[i].key, held[i].standing, u); ok {
 				changed++
 			}
 		}
@@ -97,25 +105,61 @@ func (w *Writer) ResolveIntentRange(s keys.Span, u kv.LockUpdate, limit int64) (
 // HeldBy lists the keys of the span at which the transaction has an intent or a
 // replicated lock; if limit is not 0, the first so many. resume is the rest.
 func HeldBy(r storage.Reader, s keys.Span, id kv.TxnID, limit int64) (held []keys.Key, resume keys.Span, err error) {
+	all, resume, err := heldKeys(r, s, id, limit)
+	for i := range all {
+		held = append(held, all[i].key)
+	}
+	return held, resume, err
+}
+
+// heldKey is a key with a record, and what lookFront would return for it.
+type heldKey struct {
+	key keys.Key
+	standing
+}
+
+// heldKeys is HeldBy with the state of each key. The scan passes the provisional values anyway, so
+// resolving a span needs no further lookups.
+func heldKeys(r storage.Reader, s keys.Span, id kv.TxnID, limit int64) (held []heldKey, resume keys.Span, err error) {
+	var readErr error
 	err = visitRecords(r, s, func(w *walk, rec *Record) (more bool) {
 		mine := rec.intentOf(id) != nil
 		for _, h := range rec.Locks {
 			mine = mine || h.Txn.ID == id
 		}
-		if mine {
-			k := unescape(w.key).Clone()
-			if limit > 0 && int64(len(held)) >= limit {
-				resume = keys.Span{Key: k, EndKey: w.end}
-				return false
-			}
-			held = append(held, k)
+		if !mine {
+			return true
 		}
-		return true
+		h := heldKey{unescape(w.key).Clone(), standing{rec: rec, recSize: len(w.v)}}
+		if limit > 0 && int64(len(held)) >= limit {
+			resume = keys.Span{Key: h.key, EndKey: w.end}
+			return false
+		}
+		if rec.Intent != nil {
+			readErr = h.readProvisional(w)
+		}
+		if len(held) == cap(held) {
+			held = slices.Grow(held, max(3*len(held), 2))
+		}
+		held = append(held, h)
+		return readErr == nil
 	})
-	if err != nil {
+	if err = cmp.Or(err, readErr); err != nil {
 		return nil, keys.Span{}, err
 	}
 	return held, resume, nil
+}
+
+// readProvisional steps from the record of an intent to its value.
+func (h *heldKey) readProvisional(w *walk) error {
+	at, ok, err := w.step()
+	if ok {
+		h.prov, err = w.value(at)
+	}
+	if err != nil {
+		return err
+	}
+	return h.checkIntent(h.key)
 }
 
 // visitRecords calls f at each key of the span that has a record, in ascending order,

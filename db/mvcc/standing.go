@@ -65,15 +65,21 @@ func lookFront(r storage.Reader, k keys.Key) (st standing, err error) {
 	if st.rec, err = DecodeRecord(first, val); err != nil {
 		return st, err
 	}
-	if in := st.rec.Intent; in != nil {
+	if st.rec.Intent != nil {
 		if st.prov, err = newestFrom(r, versionKey(lo, hlc.Max, 0), hi); err != nil {
 			return st, err
 		}
-		if st.prov.Timestamp != in.Txn.WriteTS {
-			return st, &CorruptionError{lo, fmt.Sprintf("an intent at %v, where the newest version is %v", in.Txn.WriteTS, st.prov)}
-		}
+		return st, st.checkIntent(k)
 	}
 	return st, nil
+}
+
+// checkIntent returns a *CorruptionError unless the provisional value is at the intent's timestamp.
+func (st *standing) checkIntent(k keys.Key) error {
+	if at := st.rec.Intent.Txn.WriteTS; st.prov.Timestamp != at {
+		return &CorruptionError{EncodeKey(nil, k, hlc.Timestamp{}), fmt.Sprintf("an intent at %v, where the newest version is %v", at, st.prov)}
+	}
+	return nil
 }
 
 // lookBelow adds the newest committed version of k, which has a record.
@@ -115,7 +121,7 @@ func (w *Writer) replace(k keys.Key, st *standing, rec *Record, prov Value) {
 	if had {
 		w.Stats.provisional(st.prov, -1)
 		if !has || prov.Timestamp != st.prov.Timestamp {
-			w.Batch.Delete(versionKey(bare, st.prov.Timestamp, 0))
+			w.deleteVersion(bare, st.prov.Timestamp)
 		}
 	}
 	if has {
@@ -134,7 +140,7 @@ func (w *Writer) commit(k keys.Key, st *standing, v Value) {
 	defer w.Stats.attribute(k, w.Stats.bytes())
 	bare := EncodeKey(nil, k, hlc.Timestamp{})
 	if v.Timestamp != st.prov.Timestamp {
-		w.Batch.Delete(versionKey(bare, st.prov.Timestamp, 0))
+		w.deleteVersion(bare, st.prov.Timestamp)
 	}
 	if !v.same(&st.prov) {
 		w.putVersion(bare, v)
@@ -146,8 +152,12 @@ func (w *Writer) commit(k keys.Key, st *standing, v Value) {
 }
 
 func (w *Writer) putVersion(bare []byte, v Value) {
-	key := versionKey(bare, v.Timestamp, valueHeader+v.Local.Size()+len(v.Bytes))
+	key := appendVersion(append(w.scratch(len(bare)+versionSize(v)), bare...), v.Timestamp)
 	w.Batch.Put(key, encodeValue(key[len(key):], key, v))
+}
+
+func (w *Writer) deleteVersion(bare []byte, ts hlc.Timestamp) {
+	w.Batch.Delete(appendVersion(append(w.scratch(len(bare)+versionLen), bare...), ts))
 }
 
 // usualRecordLen is enough for a record with one intent and a short anchor key.
@@ -159,7 +169,7 @@ func (w *Writer) putRecord(bare []byte, st *standing, rec *Record) {
 		w.Stats.record(len(bare), st.rec, st.recSize, -1)
 	}
 	if rec != nil && !rec.empty() {
-		val := encodeRecord(make([]byte, 0, usualRecordLen), bare, rec)
+		val := encodeRecord(w.scratch(usualRecordLen), bare, rec)
 		w.Batch.Put(bare, val)
 		w.Stats.record(len(bare), rec, len(val), 1)
 	} else if st.rec != nil {

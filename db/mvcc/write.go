@@ -35,6 +35,16 @@ type Writer struct {
 	// intent that was pushed stays where it is, so that this may be above Txn.WriteTS,
 	// which the transaction must then be told.
 	Written hlc.Timestamp
+
+	buf []byte // see scratch
+}
+
+// scratch returns an empty buffer of at least n bytes, which is valid until the next call.
+func (w *Writer) scratch(n int) []byte {
+	if cap(w.buf) < n {
+		w.buf = make([]byte, 0, n+n/2)
+	}
+	return w.buf
 }
 
 // change makes, of the value that a write finds, the one that it leaves: Bytes and
@@ -56,6 +66,20 @@ func (w *Writer) PutNew(k keys.Key, ts hlc.Timestamp, value []byte) {
 		panic("mvcc: PutNew of a transaction")
 	}
 	w.write(k, Value{}, Value{Bytes: value, Exists: true, Timestamp: ts})
+}
+
+// PutIfUnwritten writes a committed version of k if k has no version, no tombstone and no lock. It
+// reports whether k has the value afterwards, which it also does if it had that value before.
+func (w *Writer) PutIfUnwritten(k keys.Key, ts hlc.Timestamp, value []byte) (bool, error) {
+	st, err := lookFront(w.Reader, k)
+	switch {
+	case err != nil || st.rec != nil:
+		return false, err
+	case !st.last.Timestamp.IsEmpty():
+		return st.last.Exists && bytes.Equal(st.last.Bytes, value), nil
+	}
+	w.PutNew(k, ts, value)
+	return true, nil
 }
 
 // Delete writes a tombstone at ts, whether there is a value or not: a deletion
@@ -206,10 +230,8 @@ func (w *Writer) write(k keys.Key, prev, v Value) {
 	if v.Local = w.Local; v.Local.IsEmpty() {
 		v.Local = v.Timestamp
 	}
-	var kbuf [128]byte
-	key := EncodeKey(kbuf[:0], k, v.Timestamp)
-	var vbuf [128]byte
-	w.Batch.Put(key, encodeValue(vbuf[:0], key, v))
+	key := EncodeKey(w.scratch(bareLen(k)+versionSize(v)), k, v.Timestamp)
+	w.Batch.Put(key, encodeValue(key[len(key):], key, v))
 	w.Stats.committed(v, 1)
 	w.Stats.live(len(key)-versionLen, prev, -1)
 	w.Stats.live(len(key)-versionLen, v, 1)

@@ -12,40 +12,52 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
+	"simulacrum/sim/env"
 )
 
 // fillSome gives the next rows values in the columns, and entries in the indexes, that a job adds. All nodes maintain these for what they
 // write, once no lease is left that is older than the table's descriptor; what was written before that is read here.
 func (e *Editor) fillSome(t *catalog.Table, j *Job) (err error) {
+	if rows := e.bulkRows(t, j); rows > 0 {
+		return e.fillBulk(t, j, rows)
+	}
 	j.Filled, err = e.some(t, j, func() error {
 		if err := e.fillColumns(t, j); err != nil {
 			return err
 		}
-		return e.fillIndexes(t, j)
+		return e.fillIndexes(t, j, e.enter)
 	})
 	return err
 }
 
-// some has do concern the next rows of a table, and reports whether they were the last.
-func (e *Editor) some(t *catalog.Table, j *Job, do func() error) (done bool, err error) {
+// unfilled returns the part of the primary index that a job has not been through yet.
+func (e *Editor) unfilled(t *catalog.Table, j *Job) (keys.Span, error) {
 	all := indexSpan(t, t.Primary())
 	from := j.Resume
 	if !all.ContainsKey(from) { // at the beginning, or the table has been written anew meanwhile
 		from = all.Key
 		if err := e.noneBelow(e.snap.changed[t.ID]); err != nil {
-			return false, err
+			return keys.Span{}, err
 		}
+	}
+	return keys.Span{Key: from, EndKey: all.EndKey}, nil
+}
+
+// some has do concern the next rows of a table, and reports whether they were the last.
+func (e *Editor) some(t *catalog.Table, j *Job, do func() error) (done bool, err error) {
+	part, err := e.unfilled(t, j)
+	if err != nil {
+		return false, err
 	}
 	var lock kv.Locking
 	if e.Retried { // writers have changed the rows under an earlier attempt, and would again
 		lock.Lock = kv.LockExclusive
 	}
 	fillRows := e.chunkRows(j)
-	rows, err := e.tx.ScanLocked(e.t, from, all.EndKey, int64(fillRows)+1, lock)
+	rows, err := e.tx.ScanLocked(e.t, part.Key, part.EndKey, int64(fillRows)+1, lock)
 	if err != nil {
 		return false, err
 	}
-	part := keys.Span{Key: from, EndKey: all.EndKey}
 	if done = len(rows) <= fillRows; !done {
 		part.EndKey = rows[fillRows].Key
 		rows = rows[:fillRows]
@@ -121,7 +133,7 @@ func backfillView(t *catalog.Table) catalog.Table {
 }
 
 // fillIndexes gives rows entries in the indexes that a job adds. If it adds a column as well, these may have it.
-func (e *Editor) fillIndexes(t *catalog.Table, j *Job) error {
+func (e *Editor) fillIndexes(t *catalog.Table, j *Job, enter func(*catalog.Table, *catalog.Index) error) error {
 	view := t
 	if j.Replace != nil {
 		c := *t
@@ -138,7 +150,7 @@ func (e *Editor) fillIndexes(t *catalog.Table, j *Job) error {
 	}
 	for i := range t.Indexes {
 		if t.Indexes[i].Job == j.ID {
-			if err := e.enter(view, &t.Indexes[i]); err != nil {
+			if err := enter(view, &t.Indexes[i]); err != nil {
 				return err
 			}
 		}
@@ -211,37 +223,50 @@ func isCall(text string) bool {
 
 // enter adds the entries of rows to an index, which may have some of them: writers maintain it.
 func (e *Editor) enter(t *catalog.Table, x *catalog.Index) error {
-	var names []string
-	spec := fetch.WriteSpec{Table: t, Only: x.ID, Fill: true, Sizes: e.cache.sizes.write}
-	for i := range t.Columns {
-		if c := &t.Columns[i]; c.State == catalog.Public && (!c.Virtual || slices.ContainsFunc(x.Columns, func(k catalog.IndexColumn) bool { return k.Column == c.ID })) {
-			names, spec.Columns = append(names, tree.Quote(c.Name)), append(spec.Columns, c.ID)
-		}
-	}
+	spec, sql := e.entrySource(t, x)
 	w, err := fetch.NewWriter(e.tx, spec)
 	if err != nil {
 		return err
 	}
-	sql := fmt.Sprintf("SELECT %s FROM [%d AS %s]@%s", strings.Join(names, ", "), t.ID, tree.Quote(t.Name), tree.Quote(t.Primary().Name))
+	if err := e.forEachRow(sql, w.Write); err != nil {
+		return err
+	}
+	return w.Finish(e.t, false)
+}
+
+// entrySource returns how to write the entries of an index, and the query for their rows.
+func (e *Editor) entrySource(t *catalog.Table, x *catalog.Index) (spec fetch.WriteSpec, sql string) {
+	var names []string
+	spec = fetch.WriteSpec{Table: t, Only: x.ID, Fill: true, Sizes: e.cache.sizes.write}
+	for i := range t.Columns {
+		c := &t.Columns[i]
+		indexed := slices.ContainsFunc(x.Columns, func(k catalog.IndexColumn) bool { return k.Column == c.ID })
+		if c.State == catalog.Public && (indexed || !c.Virtual && (slices.Contains(x.Suffix, c.ID) || slices.Contains(x.Storing, c.ID))) {
+			names, spec.Columns = append(names, tree.Quote(c.Name)), append(spec.Columns, c.ID)
+		}
+	}
+	sql = fmt.Sprintf("SELECT %s FROM [%d AS %s]@%s", strings.Join(names, ", "), t.ID, tree.Quote(t.Name), tree.Quote(t.Primary().Name))
 	if x.Predicate != "" {
 		sql += " WHERE " + x.Predicate
 	}
-	row := make([]types.Datum, len(names))
-	err = e.run.Run(sql, func(b *types.Batch) error {
+	return spec, sql
+}
+
+// forEachRow runs a query, and passes each row to write as an inserted one.
+func (e *Editor) forEachRow(sql string, write func(env.Task, *fetch.Change) error) error {
+	var change fetch.Change
+	return e.run.Run(sql, func(b *types.Batch) error {
 		for i := range b.N {
-			for j, v := range b.Cols {
-				row[j] = v.Get(i)
+			change.New = change.New[:0]
+			for _, v := range b.Cols {
+				change.New = append(change.New, v.Get(i))
 			}
-			if err := w.Write(e.t, &fetch.Change{New: row}); err != nil {
+			if err := write(e.t, &change); err != nil {
 				return err
 			}
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	return w.Finish(e.t, false)
 }
 
 // validateAll checks the constraints that a job adds against the rows that were there before them. Every writer has obeyed them since no
