@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/db/storage"
 	"simulacrum/db/storage/crypt"
+	"simulacrum/sim/disk"
 )
 
 // storeKeys returns the keys that the operator starts the node with, newest first, or nil without
@@ -35,11 +36,19 @@ type File struct {
 	Content []byte
 }
 
-// Files returns all files on the node's disk, whether the node is up or not. If some cannot be
+// Files returns all files on the node's disks, whether the node is up or not. If some cannot be
 // decrypted, it returns an error and their Content is nil.
-func (n *Node) Files() ([]File, error) {
+func (n *Node) Files() (files []File, err error) {
+	for _, d := range n.Disks() {
+		more, diskErr := n.filesOn(d)
+		files, err = append(files, more...), errors.Join(err, diskErr)
+	}
+	return files, err
+}
+
+func (n *Node) filesOn(d *disk.Disk) ([]File, error) {
 	var files []File
-	for v := range n.Disk().Walk() {
+	for v := range d.Walk() {
 		if !v.Dir {
 			b := v.Bytes()
 			files = append(files, File{Path: v.Path, Stored: b, Content: b, Encrypted: n.encrypted})

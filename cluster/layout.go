@@ -37,7 +37,21 @@ func layout(nodes []nemesis.Place, splits [][]byte, wanted *placement.Layout, ta
 	}) {
 		arrange(nodes, out, wanted)
 	}
+	assignDisks(nodes, out)
 	return out
+}
+
+// assignDisks spreads the replicas of each node over its stores, round-robin.
+func assignDisks(nodes []nemesis.Place, ranges []*kv.RangeDescriptor) {
+	assigned := make([]int, len(nodes))
+	for _, d := range ranges {
+		for i := range d.Replicas {
+			r := &d.Replicas[i]
+			disks := max(nodes[r.NodeID-1].Disks, 1)
+			r.StoreID = kv.StoreOnDisk(r.NodeID, assigned[r.NodeID-1]%disks, disks)
+			assigned[r.NodeID-1]++
+		}
+	}
 }
 
 // boundsOf are the keys at which ranges begin, and where the last ends.

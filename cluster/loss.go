@@ -113,9 +113,11 @@ func (n *Node) copies() []held {
 		return n.kept
 	}
 	var all []held
-	n.server.Store().VisitReplicas(func(r *replica.Replica) bool {
-		all = append(all, held{r.Self().ReplicaID, r.Desc()})
-		return true
-	})
+	for _, s := range n.server.Stores() { // also those that are offline
+		s.Store.VisitReplicas(func(r *replica.Replica) bool {
+			all = append(all, held{r.Self().ReplicaID, r.Desc()})
+			return true
+		})
+	}
 	return all
 }

@@ -44,8 +44,20 @@ func (n *Node) Place() nemesis.Place { return n.place }
 // Server is the running server, or nil.
 func (n *Node) Server() *server.Server { return n.server }
 
-// Disk is the node's disk.
+// Disk returns the node's first disk.
 func (n *Node) Disk() *disk.Disk { return n.machine.Disk }
+
+// Disks returns all disks of the node, in order.
+func (n *Node) Disks() []*disk.Disk { return n.machine.Disks() }
+
+// storeFor returns the node's store that has a replica of the range, or else the store to which
+// faults move one.
+func (n *Node) storeFor(d *kv.RangeDescriptor) kv.StoreID {
+	if rd, ok := d.ReplicaOnNode(n.id); ok {
+		return rd.StoreID
+	}
+	return kv.StoreOnDisk(n.id, int(d.Generation)%max(n.place.Disks, 1), n.place.Disks)
+}
 
 // Paused reports whether the node's machine stands still, on account of a fault.
 func (n *Node) Paused() bool { return n.machine.Paused() }
@@ -74,7 +86,9 @@ func (n *Node) start() {
 	})
 	e.Go("boot", func(t env.Task) {
 		n.encrypted = storage.EncryptionRequired(e)
-		s, err := server.Start(t, e, n.serverConfig())
+		cfg := n.serverConfig()
+		cfg.MoreDisks = e.MoreDisks
+		s, err := server.Start(t, e, cfg)
 		if err != nil {
 			e.Fatal(err)
 		}

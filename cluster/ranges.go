@@ -45,7 +45,7 @@ func (c *Cluster) Leases(name string) []string {
 func (c *Cluster) rangesOn(name string, such func(*replica.Replica) bool) []string {
 	var all []string
 	if n, ok := c.byName[name].(*Node); ok && n.server != nil {
-		n.server.Store().VisitReplicas(func(r *replica.Replica) bool {
+		n.server.VisitReplicas(func(r *replica.Replica) bool {
 			if such(r) {
 				all = append(all, fmt.Sprintf("r%d", r.RangeID()))
 			}
@@ -69,7 +69,7 @@ func (c *Cluster) Range(name string, f nemesis.RangeFault) nemesis.Effect {
 	if node == nil {
 		return e
 	}
-	p := node.machine.Proc()
+	p, srv := node.machine.Proc(), node.server
 	if by := c.asked[ask]; by != nil && by.Alive() {
 		return e
 	}
@@ -80,9 +80,11 @@ func (c *Cluster) Range(name string, f nemesis.RangeFault) nemesis.Effect {
 			limit = moveLimit
 		}
 		t.SetDeadline(p.Mono() + limit)
-		if do(t) {
-			e.done++
-		}
+		srv.Guard(func() {
+			if do(t) {
+				e.done++
+			}
+		})
 		delete(c.asked, ask)
 	})
 	return e
@@ -99,13 +101,13 @@ func (c *Cluster) carryOut(ask asked, to string) (*Node, func(t env.Task) bool) 
 		if holder == nil {
 			return nil, nil
 		}
-		r := holder.server.Store().Replica(ask.id)
+		r := holder.server.Replica(ask.id)
 		others := c.others(r.Desc(), to, holder)
 		return holder, func(t env.Task) bool {
 			// A replica that is far away is mostly a little behind.
 			for tries := 0; tries < askTries; tries++ {
 				for _, n := range others {
-					if _, err := r.TransferLease(t, kv.StoreID(n.id)); err == nil {
+					if _, err := r.TransferLease(t, n.storeFor(r.Desc())); err == nil {
 						return true
 					}
 				}
@@ -119,11 +121,12 @@ func (c *Cluster) carryOut(ask asked, to string) (*Node, func(t env.Task) bool) 
 	if holder == nil {
 		return nil, nil
 	}
-	r := holder.server.Store().Replica(ask.id)
+	r := holder.server.Replica(ask.id)
 	switch ask.kind {
 	case nemesis.Divide:
+		st := holder.server.StoreOf(ask.id)
 		return holder, func(t env.Task) bool {
-			_, err := holder.server.Store().Split(t, r, nil)
+			_, err := st.Split(t, r, nil)
 			return err == nil
 		}
 	case nemesis.CutLog:
@@ -142,12 +145,12 @@ func (c *Cluster) election(ask asked, to string, leader, holder *Node) (*Node, f
 	if leader == nil {
 		return nil, nil
 	}
-	r := leader.server.Store().Replica(ask.id)
+	r := leader.server.Replica(ask.id)
 	for _, n := range c.others(r.Desc(), to, leader) {
 		if n == holder && to == "" || n.server == nil {
 			continue
 		}
-		next := n.server.Store().Replica(ask.id)
+		next := n.server.Replica(ask.id)
 		if next == nil {
 			continue // it has not applied the split
 		}
@@ -170,7 +173,7 @@ func (c *Cluster) find(id kv.RangeID, is func(*replica.Replica) bool) *Node {
 		if n.server == nil {
 			continue
 		}
-		if r := n.server.Store().Replica(id); r != nil && is(r) {
+		if r := n.server.Replica(id); r != nil && is(r) {
 			return n
 		}
 	}

@@ -11,7 +11,7 @@ import (
 // database's own queues use, and may be refused as those are. Who comes has the role of who
 // leaves.
 func (c *Cluster) rearrange(ask asked, to string, holder *Node) func(t env.Task) bool {
-	d := holder.server.Store().Replica(ask.id).Desc()
+	d := holder.server.Replica(ask.id).Desc()
 	if ask.kind == nemesis.Unite {
 		return holder.request(ask.id, &kv.AdminMergeRequest{Key: d.StartKey})
 	}
@@ -27,7 +27,7 @@ func (c *Cluster) rearrange(ask asked, to string, holder *Node) func(t env.Task)
 		// The one that leaves is the first in turn that does not serve the range.
 		for _, rd := range d.Replicas {
 			if rd.NodeID != holder.id {
-				q.Changes = append(change(next[0], kv.RoleOf(rd.Type)), kv.ReplicaChange{NodeID: rd.NodeID, StoreID: rd.StoreID})
+				q.Changes = append(change(d, next[0], kv.RoleOf(rd.Type)), kv.ReplicaChange{NodeID: rd.NodeID, StoreID: rd.StoreID})
 				break
 			}
 		}
@@ -41,11 +41,11 @@ func (c *Cluster) rearrange(ask asked, to string, holder *Node) func(t env.Task)
 		leave := append(c.others(d, "", holder), holder)
 		for i, n := range next[:min(len(next), len(leave))] {
 			from := leave[len(leave)-1-i]
-			rd, _ := d.Replica(kv.StoreID(from.id))
-			q.Changes = append(q.Changes, change(n, kv.RoleOf(rd.Type))...)
-			q.Changes = append(q.Changes, change(from, kv.RoleNone)...)
+			rd, _ := d.ReplicaOnNode(from.id)
+			q.Changes = append(q.Changes, change(d, n, kv.RoleOf(rd.Type))...)
+			q.Changes = append(q.Changes, change(d, from, kv.RoleNone)...)
 		}
-		q.LeaseTo = kv.StoreID(next[0].id)
+		q.LeaseTo = next[0].storeFor(d)
 	}
 	if len(q.Changes) == 0 {
 		return nil
@@ -54,8 +54,8 @@ func (c *Cluster) rearrange(ask asked, to string, holder *Node) func(t env.Task)
 }
 
 // change is one replica change, as a list.
-func change(n *Node, to kv.ReplicaRole) []kv.ReplicaChange {
-	return []kv.ReplicaChange{{NodeID: n.id, StoreID: kv.StoreID(n.id), To: to}}
+func change(d *kv.RangeDescriptor, n *Node, to kv.ReplicaRole) []kv.ReplicaChange {
+	return []kv.ReplicaChange{{NodeID: n.id, StoreID: n.storeFor(d), To: to}}
 }
 
 // elsewhere lists up to so many living nodes without a copy of the range, the named one
@@ -71,7 +71,7 @@ func (c *Cluster) elsewhere(d *kv.RangeDescriptor, name string, count int) []*No
 	var all []*Node
 	for i := range c.nodes {
 		n := c.nodes[(first+i)%len(c.nodes)]
-		if _, has := d.Replica(kv.StoreID(n.id)); has || !n.Joined() || n.server == nil || name != "" && n.Name() != name || len(all) == count {
+		if _, has := d.ReplicaOnNode(n.id); has || !n.Joined() || n.server == nil || name != "" && n.Name() != name || len(all) == count {
 			continue
 		}
 		all = append(all, n)
@@ -84,7 +84,7 @@ func (c *Cluster) elsewhere(d *kv.RangeDescriptor, name string, count int) []*No
 func (n *Node) request(id kv.RangeID, q kv.Request) func(t env.Task) bool {
 	s := n.server
 	return func(t env.Task) bool {
-		res := s.Store().Send(t, &kv.BatchRequest{Header: kv.Header{RangeID: id, Gateway: n.id}, Requests: []kv.Request{q}})
+		res := s.StoreOf(id).Send(t, &kv.BatchRequest{Header: kv.Header{RangeID: id, Gateway: n.id}, Requests: []kv.Request{q}})
 		if res.Err != nil {
 			n.machine.Proc().Log("nemesis: %v: %v", q, res.Err)
 		}

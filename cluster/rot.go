@@ -25,31 +25,38 @@ func EndedByRot(death string) bool { return strings.HasSuffix(death, BecauseOfRo
 type rot struct {
 	cluster *Cluster
 	node    *Node
-	id      kv.NodeID // that goes with the disk
-	flipped int64
+	id      kv.NodeID      // that goes with the disk
+	damage  nemesis.Effect // nil if the disk was spared
 	healed  bool
 }
 
-// rotDisk flips bits of a disk, if all ranges can do without it.
-func (c *Cluster) rotDisk(n *Node, sectors int64) nemesis.Effect {
+// rotDisk lets a disk corrupt or lose data, if all ranges can do without its node.
+func (c *Cluster) rotDisk(n *Node, f nemesis.DiskFault) nemesis.Effect {
 	r := &rot{cluster: c, node: n, id: n.id}
-	if n.Joined() && c.complete() && c.bereaves(n) == "" {
-		r.flipped = n.Disk().BitRot("", int(sectors)).Count()
+	if !n.Joined() || !c.complete() || c.bereaves(n) != "" {
+		return r
 	}
-	if r.flipped > 0 {
-		n.rotten = n.id
+	// Bit rot happens at once, or not at all. The other faults hit later operations.
+	if damage := c.Machines.Disk(n.Name(), f); f.Kind != nemesis.DiskRot || damage.Count() > 0 {
+		r.damage, n.rotten = damage, n.id
 	}
 	return r
 }
 
-// Count implements nemesis.Effect: the sectors that are damaged.
-func (r *rot) Count() int64 { return r.flipped }
+// Count implements nemesis.Effect: the sectors or operations that were hit.
+func (r *rot) Count() int64 {
+	if r.damage == nil {
+		return 0
+	}
+	return r.damage.Count()
+}
 
 // Heal implements nemesis.Effect: an operator who knows that a disk has gone bad replaces it,
 // whether its node has noticed or not.
 func (r *rot) Heal() {
-	if !r.healed && r.flipped > 0 {
+	if !r.healed && r.damage != nil {
 		r.healed = true
+		r.damage.Heal()
 		r.replace()
 	}
 }

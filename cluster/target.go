@@ -23,8 +23,8 @@ func (c *Cluster) Start(name string) bool {
 
 // Disk implements nemesis.Target. A disk rots only if every range can do without it.
 func (c *Cluster) Disk(node string, f nemesis.DiskFault) nemesis.Effect {
-	if f.Kind == nemesis.DiskRot {
-		return c.rotDisk(c.node(node), f.Sectors)
+	if f.Kind.Corrupts() {
+		return c.rotDisk(c.node(node), f)
 	}
 	return c.Machines.Disk(node, f)
 }

@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -53,13 +52,12 @@ func (r *Runner) apply(x *running, o *occurrence) {
 		x.reason = "no node acted on the request before the run ended"
 		x.later(r.t.Configure(x.wish(r.topo)))
 	default:
-		kind := map[Kind]DiskKind{SlowDisk: DiskSlow, StallDisk: DiskStall, FullDisk: DiskFull, WriteError: DiskWriteError, SyncError: DiskSyncError, ReadError: DiskReadError, BitRot: DiskRot}[x.Kind]
-		if x.Kind == BitRot {
-			x.reason = "the disks were empty, or were spared because a range was under-replicated or would have lost its quorum, or another disk was corrupt"
+		if x.Kind.Corrupts() {
+			x.reason = "no operation was hit, or the disks were empty, or were spared because a range was under-replicated or would have lost its quorum, or another disk was corrupt"
 		}
 		var effects []Effect
 		for _, n := range r.victims(x) {
-			effects = append(effects, r.t.Disk(n, DiskFault{Kind: kind, Factor: x.Factor, Rate: x.Rate, Sectors: cmp.Or(x.Sectors, usualRot)}))
+			effects = append(effects, r.t.Disk(n, x.diskFault()))
 		}
 		o.hold(effects)
 	}

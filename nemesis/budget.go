@@ -207,7 +207,7 @@ func (m Model) forces(f Fault) []force {
 		return m.restless(whole)
 	}
 	switch f.Kind {
-	case AddNode, Decommission, LoseDisk, ReplaceNode, BitRot, Configure:
+	case AddNode, Decommission, LoseDisk, ReplaceNode, Configure, BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
 		return m.memberships(whole)
 	}
 	if whole.anyTime {
@@ -324,7 +324,8 @@ func (m Model) out(in []*force) (names []string, some int) {
 			if x.Factor < hopelessDisk {
 				continue
 			}
-		case Crash, CleanStop, Upgrade, Pause, PowerLoss, DrainNode, LoseDisk, ReplaceNode, StallDisk, FullDisk, WriteError, SyncError, ReadError, BitRot:
+		case Crash, CleanStop, Upgrade, Pause, PowerLoss, DrainNode, LoseDisk, ReplaceNode, StallDisk, FullDisk, WriteError, SyncError, ReadError,
+			BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
 		case Partition, Degrade, NeedSnapshot: // of a node that is not known every link counts as dead
 			if !x.one || x.Kind == Degrade && !x.Link.hopeless() {
 				continue

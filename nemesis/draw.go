@@ -35,6 +35,7 @@ func (g *swarm) fault(k Kind, family Family) Fault {
 	default:
 		f.Who = [][]string{g.some()}
 		g.hardness(&f)
+		g.pickDisk(&f)
 		if k == CleanStop && g.one(3) {
 			g.rolling(&f)
 		}
@@ -471,6 +472,6 @@ func (g *swarm) brief(k Kind) Fault {
 	if f.For > 0 && !g.one(4) {
 		f.For = g.between(10*time.Millisecond, pick(g.Rand, []time.Duration{time.Second, 2 * time.Second}))
 	}
-	f.Who, f.Stagger = [][]string{{Any}}, 0
+	f.Who, f.Stagger, f.Disk = [][]string{{Any}}, 0, 0
 	return f
 }

@@ -51,15 +51,16 @@ type Fault struct {
 	Mode    CutMode       // Partition
 	Link    LinkFault     // Degrade
 	Factor  int64         // SlowCPU, SlowDisk: how many times slower
-	Rate    int64         // WriteError, SyncError, ReadError: share of operations that fail, ppm
+	Rate    int64         // errors of disks, lost and misdirected operations: share of operations, ppm
 	By      time.Duration // ClockStep, ClockOffset, ClockStrobe
 	PPM     int64         // ClockDrift: millionths that the clocks gain
 	Period  time.Duration // ClockStrobe: from one jump to the next
-	Sectors int64         // BitRot: in how many a bit flips; 0: usualRot
+	Sectors int64         // BitRot, UnreadableSectors: how many are damaged; 0: the default
 	Copies  int64         // Configure: of each range, wherever they are; 0: as many as there are
 	Survive string        // Configure: zone or region, whichever may be lost; "": nobody says
 	To      string        // LeaseTransfer, LeaderTransfer, ForcedElection, MoveReplica: the node that takes over; "": the next in turn
 	Version int64         // Upgrade: from 1; 0: the next one
+	Disk    int64         // faults of disks: which disk of each node, from 1; 0: all
 }
 
 // Trigger says when a fault begins: at a time, or when an endpoint reaches a
@@ -131,6 +132,10 @@ const (
 	ReadError
 	BitRot
 	Upgrade
+	LostWrite
+	MisdirectedWrite
+	MisdirectedRead
+	UnreadableSectors
 	numKinds
 )
 
@@ -225,6 +230,11 @@ var kinds = [numKinds]kindInfo{
 	ReadError:   {name: "disk-read-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of file reads fails"},
 	BitRot:      {name: "bit-rot", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends"},
 
+	LostWrite:         {name: "disk-lost-write", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of syncs succeeds without storing its data; the disk is replaced as after bit-rot; drawn only if kinds names it"},
+	MisdirectedWrite:  {name: "disk-misdirected-write", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of syncs stores one sector over another; the disk is replaced as after bit-rot; drawn only if kinds names it"},
+	MisdirectedRead:   {name: "disk-misdirected-read", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it"},
+	UnreadableSectors: {name: "disk-unreadable", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it"},
+
 	Upgrade: {name: "upgrade", family: Process, min: 1, max: 1, params: "stagger version", lasting: true, nodes: true, doc: "programs shut down cleanly, and restart as their next version or the given one"},
 
 	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases are transferred to the named node, or to the next in turn"},
@@ -283,7 +293,7 @@ func (k Kind) Example() string {
 	return line
 }
 
-// Kinds lists all kinds in order, except Upgrade, which needs a program with several versions.
+// Kinds lists the kinds that their families draw, in order. See also AllKinds.
 func Kinds() []Kind {
 	all := make([]Kind, Upgrade)
 	for i := range all {

@@ -65,7 +65,7 @@ func (m Model) hindrances(f Fault) []force {
 	case SplitRange, MergeRanges, MoveReplica, ScatterRange, TruncateLog, AddNode, Decommission:
 		return nil
 	}
-	if f.Kind == BitRot {
+	if f.Kind.Corrupts() {
 		m.Repair = 1 // others serve as soon as the node has gone
 	}
 	return slices.DeleteFunc(m.forces(f), func(x force) bool { return !m.hinders(&x) })

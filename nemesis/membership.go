@@ -177,7 +177,7 @@ func (p *Plan) leaves(m Model) string {
 	}
 	for _, f := range p.inOrder() {
 		switch f.Kind {
-		case LoseDisk, ReplaceNode, BitRot:
+		case LoseDisk, ReplaceNode, BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
 			for _, n := range m.Topology.group(f.Who[0], false) {
 				if !slices.Contains(lost, n) {
 					lost = append(lost, n)
@@ -247,7 +247,7 @@ func (m Model) memberships(whole force) []force {
 			x.from = 0
 		}
 		switch x.Kind {
-		case LoseDisk, ReplaceNode, BitRot:
+		case LoseDisk, ReplaceNode, BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
 			out := x
 			if m.Repair > 0 && !whole.anyTime {
 				out.to = min(m.End, max(s[1], s[0])+m.Repair)

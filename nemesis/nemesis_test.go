@@ -54,7 +54,7 @@ func drawFault(t *rapid.T) Fault {
 	for range groups {
 		f.Who = append(f.Who, rapid.SliceOfN(name, least, 4).Draw(t, "who"))
 	}
-	if leaves := f.Kind == AddNode || f.Kind == Decommission || f.Kind == ReplaceNode || f.Kind == LoseDisk || f.Kind == BitRot; f.At.Node == Any && groups == 1 &&
+	if leaves := f.Kind == AddNode || f.Kind == Decommission || f.Kind == ReplaceNode || f.Kind == LoseDisk || f.Kind.Corrupts(); f.At.Node == Any && groups == 1 &&
 		(f.Shape == NoShape || f.Shape == Isolate) && !leaves && rapid.Bool().Draw(t, "hits any") {
 		f.Who = [][]string{{Any}}
 	}

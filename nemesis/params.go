@@ -51,6 +51,7 @@ var params = []param{
 		return err
 	}},
 	countParam("sectors", "100", func(f *Fault) *int64 { return &f.Sectors }, 1, 1_000_000),
+	countParam("disk", "2", func(f *Fault) *int64 { return &f.Disk }, 1, MaxDisks),
 	countParam("version", "2", func(f *Fault) *int64 { return &f.Version }, 1, 1000),
 	countParam("copies", "5", func(f *Fault) *int64 { return &f.Copies }, 3, 7),
 	{"survive", "region", func(f *Fault) string { return f.Survive }, func(f *Fault, s string) error {

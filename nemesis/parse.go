@@ -194,11 +194,15 @@ func (p *parser) params() error {
 
 // allows reports whether the kind takes a parameter of that name.
 func (k Kind) allows(name string) bool {
-	return name == "times" || name == "every" || slices.Contains(strings.Fields(kinds[k].params), name)
+	return name == "times" || name == "every" || name == "disk" && k.Family() == Disk || slices.Contains(strings.Fields(kinds[k].params), name)
 }
 
 func (k Kind) takes() string {
-	return strings.Join(append(strings.Fields(kinds[k].params), "times", "every"), ", ")
+	names := strings.Fields(kinds[k].params)
+	if k.allows("disk") {
+		names = append(names, "disk")
+	}
+	return strings.Join(append(names, "times", "every"), ", ")
 }
 
 // Validate says what is wrong with a fault, and what would be right. Every fault
@@ -276,8 +280,7 @@ func (f Fault) validateAny() error {
 	case !f.hitsAny():
 		return fmt.Errorf("any cannot be combined with other targets")
 	}
-	switch f.Kind {
-	case AddNode, Decommission, ReplaceNode, LoseDisk, BitRot:
+	if f.Kind.Corrupts() || slices.Contains([]Kind{AddNode, Decommission, ReplaceNode, LoseDisk}, f.Kind) {
 		return fmt.Errorf("%s needs named nodes: a change of membership cannot target any", f.Kind)
 	}
 	return nil

@@ -111,6 +111,9 @@ func (p *Plan) Check(topo Topology) (int, error) {
 		if err := f.checkUpgrade(topo); err != nil {
 			return i, err
 		}
+		if err := f.checkDisk(topo); err != nil {
+			return i, err
+		}
 		if kinds[f.Kind].asks {
 			if err := f.checkRanges(topo); err != nil {
 				return i, err

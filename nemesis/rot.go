@@ -19,6 +19,7 @@ func (g *swarm) rots(on []Family) {
 		if g.one(3) {
 			f.Sectors = pick(g.Rand, []int64{1, 4, 100, 1000})
 		}
+		g.pickDisk(&f)
 		g.accept(f)
 	}
 }

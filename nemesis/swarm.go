@@ -57,6 +57,7 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 		return g.plan
 	}
 	g.upgrades()
+	g.sectorFaults() // first, because few disks can be lost
 	on := subset(g.Rand, slices.DeleteFunc(slices.Clone(b.Families), func(family Family) bool {
 		return b.Kinds != nil && !slices.ContainsFunc(b.Kinds, func(k Kind) bool { return k.DrawnIn(family) })
 	}), 2)

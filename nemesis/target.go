@@ -121,6 +121,8 @@ type Place struct {
 	Program string
 	// Versions is the number of versions of its program, if there are several.
 	Versions int
+	// Disks is the number of the node's disks, if there are several.
+	Disks int
 }
 
 // Topology is who is there. The order is fixed by whoever made it.
@@ -164,6 +166,11 @@ const (
 	// started again with the disk. Healing gives the machine an empty one, as if LoseDisk
 	// had taken this one, and as soon as no range needs it. The disk is spared as LoseDisk would.
 	DiskRot
+	// The following kinds also destroy data, and their disks are spared and replaced in the same way.
+	DiskLostWrite        // a sync succeeds without storing its data, at Rate
+	DiskMisdirectedWrite // a sync stores one sector over another, at Rate
+	DiskMisdirectedRead  // a read returns bytes from another place, at Rate
+	DiskUnreadable       // reads of Sectors fail
 )
 
 // DiskFault is a DiskKind with its parameters.
@@ -172,7 +179,8 @@ type DiskFault struct {
 	Factor int64 // of DiskSlow, at least 2
 	Rate   int64 // of the errors, ppm
 
-	Sectors int64 // of DiskRot
+	Sectors int64 // of DiskRot and DiskUnreadable
+	Disk    int   // which disk of the node, from 1; 0: all
 }
 
 // RangeKind is what can be asked of a range.

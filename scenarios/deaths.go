@@ -74,7 +74,7 @@ func (x *run) provoked(node, why string, happened *nemesis.Plan) bool {
 	case cluster.FoundRot(why):
 		return cluster.EndedByRot(why)
 	case strings.Contains(why, syscall.EIO.Error()):
-		return hit(nemesis.WriteError, nemesis.SyncError, nemesis.ReadError)
+		return hit(nemesis.WriteError, nemesis.SyncError, nemesis.ReadError, nemesis.UnreadableSectors)
 	case strings.Contains(why, syscall.ENOSPC.Error()):
 		i := slices.IndexFunc(x.Topology.All(), func(p nemesis.Place) bool { return p.Name == node })
 		return hit(nemesis.FullDisk) || x.Scenario.Spec().DiskSizes()[i] > 0

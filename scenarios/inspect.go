@@ -1,14 +1,39 @@
 package scenarios
 
-import "simulacrum/simtest/harness"
+import (
+	"fmt"
+	"strings"
+
+	"simulacrum/db/server"
+	"simulacrum/simtest/harness"
+)
 
 var _ harness.Inspector = (*run)(nil)
 
 // Inspect implements harness.Inspector. A node that is down has only its files to show.
 func (x *run) Inspect(node int) string {
 	n := x.cluster.Nodes()[node]
-	if s := n.Server(); s != nil && !s.Engine().Closed() {
-		return s.Engine().Inspect() + "disk " + n.Disk().String()
+	var b strings.Builder
+	for i, d := range n.Disks() {
+		b.WriteString(inspectStore(n.Server(), i) + "disk " + d.String())
 	}
-	return "the node is not running\ndisk " + n.Disk().String()
+	return b.String()
+}
+
+// inspectStore describes the store on one disk of a node.
+func inspectStore(s *server.Server, disk int) string {
+	if s == nil {
+		return "the node is not running\n"
+	}
+	stores := s.Stores()
+	switch st := stores[disk]; {
+	case st.Failure != nil:
+		return fmt.Sprintf("store s%d is offline: %v\n", st.Store.ID(), st.Failure)
+	case st.Store.Engine().Closed():
+		return "the node is not running\n"
+	case len(stores) > 1:
+		return fmt.Sprintf("store s%d: %s", st.Store.ID(), st.Store.Engine().Inspect())
+	default:
+		return st.Store.Engine().Inspect()
+	}
 }

@@ -96,6 +96,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
 		return nil, err
 	}
+	s.requireSyncMarker(c)
 	if err := c.CheckProbes(probes); err != nil {
 		return nil, err
 	}
@@ -225,6 +226,7 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	if !r.Scenario.Workload.SQL { // then these are never reached
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
+	probes = r.withoutUnreachableDiskProbes(probes)
 	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes}
 }
 

@@ -2,9 +2,16 @@ package scenarios
 
 import (
 	"math/rand/v2"
+	"slices"
+	"strings"
 	"time"
 
+	"simulacrum/db/server"
+	"simulacrum/db/storage"
+	"simulacrum/db/store"
+	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/simtest/spec"
 )
 
 // drawStorageKnob draws the knobs of the storage engine that cost processor time, or whose extremes
@@ -12,8 +19,10 @@ import (
 // for all other knobs.
 func drawStorageKnob(rng *rand.Rand, k *env.Knob) (v int64, ok bool) {
 	switch k.Name {
-	case "storage.compression", "storage.encryption":
+	case "storage.compression", "storage.encryption", "storage.log.marker":
 		v = 1
+	case "storage.scrub.interval":
+		v = int64(time.Second) << rng.IntN(4)
 	case "storage.compaction.rate":
 		v = 16 << 10 << rng.IntN(12)
 	case "storage.pagecache":
@@ -31,4 +40,30 @@ func drawStorageKnob(rng *rand.Rand, k *env.Knob) (v int64, ok bool) {
 		v = k.Default
 	}
 	return v, true
+}
+
+// requireSyncMarker turns the sync marker on if the scenario's faults can lose writes, unless the
+// scenario sets that knob. During recovery a misdirected read of a log looks like a lost write.
+func (s *Scenario) requireSyncMarker(r *spec.Resolved) {
+	const marker = "storage.log.marker"
+	losesWrites := slices.ContainsFunc([]nemesis.Kind{nemesis.LostWrite, nemesis.MisdirectedWrite, nemesis.MisdirectedRead}, func(k nemesis.Kind) bool {
+		return slices.Contains(s.Faults.Kinds, k.String()) || slices.ContainsFunc(r.Plan.Faults, func(f nemesis.Fault) bool { return f.Kind == k })
+	})
+	at, drawn := slices.BinarySearchFunc(r.Knobs, marker, func(k spec.KnobValue, name string) int { return strings.Compare(k.Name, name) })
+	if losesWrites && !drawn {
+		r.Knobs = slices.Insert(r.Knobs, at, spec.KnobValue{Name: marker, Value: spec.Setting{N: 1}})
+	}
+}
+
+// withoutUnreachableDiskProbes removes the probes that need several disks or the scrubber, unless
+// the scenario asks for those. A fault that waits for one of them would almost never happen.
+func (r *Resolved) withoutUnreachableDiskProbes(probes []env.Probe) []env.Probe {
+	var unreachable []env.Probe
+	if !slices.ContainsFunc(r.Topology.All(), func(p nemesis.Place) bool { return p.Disks > 1 }) {
+		unreachable = append(unreachable, server.ProbeStoreFailed, server.ProbeStoreReopened)
+	}
+	if r.Scenario.Knobs.Set["storage.scrub.interval"].N == 0 {
+		unreachable = append(unreachable, storage.ProbeDamageFound, storage.ProbeDamageDiscarded, store.ProbeDamagedReplica)
+	}
+	return slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(unreachable, p) })
 }

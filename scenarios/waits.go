@@ -68,7 +68,7 @@ func (x *run) rangeStates() (all []*rangeState) {
 		if n.Server() == nil {
 			continue
 		}
-		n.Server().Store().VisitReplicas(func(r *replica.Replica) bool {
+		n.Server().VisitReplicas(func(r *replica.Replica) bool {
 			i, found := slices.BinarySearchFunc(all, r.RangeID(), func(s *rangeState, id kv.RangeID) int { return cmp.Compare(s.desc.RangeID, id) })
 			if !found {
 				all = slices.Insert(all, i, &rangeState{desc: r.Desc()})

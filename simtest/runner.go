@@ -61,8 +61,8 @@ func (all Systems) Catalog() []run.Section {
 		systems.Entries = append(systems.Entries, run.Entry{Name: s.Name, Doc: s.Doc})
 	}
 	faults := run.Section{Title: "faults"}
-	for _, k := range nemesis.Kinds() {
-		if f := k.Family(); f != nemesis.Ranges && f != nemesis.Membership {
+	for _, k := range nemesis.AllKinds() {
+		if f := k.Family(); k != nemesis.Upgrade && f != nemesis.Ranges && f != nemesis.Membership {
 			faults.Entries = append(faults.Entries, run.Entry{Name: k.Example(), Doc: k.Doc()})
 		}
 	}

@@ -12,7 +12,6 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
-	"simulacrum/db/server"
 )
 
 // CompareReplicas compares, range by range, all living replicas that have applied
@@ -40,11 +39,11 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 		if s == nil {
 			continue
 		}
-		r := s.Store().Replica(desc.RangeID)
+		r := s.ReplicaOn(d.StoreID, desc.RangeID)
 		if r == nil {
 			continue
 		}
-		sum, n, err := checksum(s, r)
+		sum, n, err := checksum(r)
 		entries += n
 		if err != nil {
 			w.unread(err, d.NodeID, fmt.Sprintf("r%d: contents of %s", desc.RangeID, d))
@@ -72,9 +71,9 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 func (w *Watcher) difference(id kv.RangeID, a, b kv.ReplicaDescriptor) string {
 	var sides [2][]byte
 	for i, d := range []kv.ReplicaDescriptor{a, b} {
-		s := w.cluster.ServerOf(d.NodeID)
+		r := w.cluster.ServerOf(d.NodeID).ReplicaOn(d.StoreID, id)
 		var err error
-		if sides[i], err = appendContents(nil, s.Engine(), s.Store().Replica(id).Desc()); err != nil {
+		if sides[i], err = appendContents(nil, r.Engine(), r.Desc()); err != nil {
 			return err.Error()
 		}
 	}
@@ -93,9 +92,9 @@ func (w *Watcher) unread(err error, id kv.NodeID, what string) {
 }
 
 // checksum hashes everything that the replicas of a range have in common, and counts it.
-func checksum(s *server.Server, r *replica.Replica) (sum uint64, entries int64, err error) {
+func checksum(r *replica.Replica) (sum uint64, entries int64, err error) {
 	for _, span := range replica.ReplicatedSpans(r.Desc()) {
-		it := s.Engine().NewIter(span.Key, span.EndKey)
+		it := r.Engine().NewIter(span.Key, span.EndKey)
 		for it.First(); it.Valid(); it.Next() {
 			// Each step is a bijection of sum, so one differing key or value changes the result.
 			// Hashing short slices whole is several times faster than streaming them.
@@ -160,7 +159,7 @@ func (w *Watcher) visitStaying(desc *kv.RangeDescriptor, fn func(*replica.Replic
 		}
 		var r *replica.Replica
 		if s := w.cluster.ServerOf(d.NodeID); s != nil {
-			r = s.Store().Replica(desc.RangeID)
+			r = s.ReplicaOn(d.StoreID, desc.RangeID)
 		}
 		if !fn(r) {
 			return false
@@ -198,7 +197,7 @@ func (w *Watcher) LeftOver() string {
 		if n.Server() == nil || n.Left() {
 			continue
 		}
-		n.Server().Store().VisitReplicas(func(r *replica.Replica) bool {
+		n.Server().VisitReplicas(func(r *replica.Replica) bool {
 			if r.IsLeader() && r.Quiesced() {
 				return true
 			}

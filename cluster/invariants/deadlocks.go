@@ -62,7 +62,7 @@ func (w *Watcher) waits() (edges []waitEdge) {
 		if s == nil {
 			continue
 		}
-		s.Store().VisitReplicas(func(r *replica.Replica) bool {
+		s.VisitReplicas(func(r *replica.Replica) bool {
 			note := func(pusher, pushee kv.TxnID) { edges = append(edges, waitEdge{pusher, pushee}) }
 			r.Requests().Waits().Visit(note)
 			r.VisitFrozen(note)

@@ -21,7 +21,7 @@ func (w *Watcher) CheckTiling() {
 		if n.Server() == nil {
 			continue
 		}
-		n.Server().Store().VisitReplicas(func(r *replica.Replica) bool {
+		n.Server().VisitReplicas(func(r *replica.Replica) bool {
 			if wrong := w.space.knows(r.Desc()); wrong != "" {
 				w.problem("%s: %s", n.Name(), wrong)
 			}

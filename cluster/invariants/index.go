@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
-	"simulacrum/db/server"
+	"simulacrum/db/storage"
 )
 
 // CheckIndex compares the index with the descriptors of the ranges, both ways: each range has
@@ -39,8 +39,8 @@ func (w *Watcher) CheckIndex() int64 {
 		if !part.Key.Less(part.EndKey) {
 			continue // it holds nothing of the index
 		}
-		for _, id := range w.foremost(holder) {
-			w.checkPart(id, part, due)
+		for _, r := range w.foremost(holder) {
+			w.checkPart(r, part, due)
 		}
 	}
 	return w.indexed - before
@@ -52,9 +52,9 @@ type entry struct {
 	is  string
 }
 
-// foremost are the nodes whose replica of a range has applied as much as any.
-func (w *Watcher) foremost(d *kv.RangeDescriptor) []kv.NodeID {
-	var all []kv.NodeID
+// foremost returns the replicas of a range that have applied as much as any.
+func (w *Watcher) foremost(d *kv.RangeDescriptor) []*replica.Replica {
+	var all []*replica.Replica
 	var index uint64
 	w.visitStaying(d, func(r *replica.Replica) bool {
 		if r == nil || r.State().AppliedIndex < index {
@@ -63,7 +63,7 @@ func (w *Watcher) foremost(d *kv.RangeDescriptor) []kv.NodeID {
 		if r.State().AppliedIndex > index {
 			index, all = r.State().AppliedIndex, nil
 		}
-		all = append(all, r.Self().NodeID)
+		all = append(all, r)
 		return true
 	})
 	return all
@@ -71,8 +71,8 @@ func (w *Watcher) foremost(d *kv.RangeDescriptor) []kv.NodeID {
 
 // checkPart looks at a part of the index on one node: at the entries that are due there, and
 // at whatever else stands.
-func (w *Watcher) checkPart(id kv.NodeID, part keys.Span, due []entry) {
-	s := w.cluster.ServerOf(id)
+func (w *Watcher) checkPart(r *replica.Replica, part keys.Span, due []entry) {
+	id, s := r.Self().NodeID, r.Engine()
 	stand, err := standing(s, part)
 	if err != nil {
 		w.unread(err, id, fmt.Sprintf("n%d: the index", id))
@@ -99,10 +99,10 @@ func (w *Watcher) checkPart(id kv.NodeID, part keys.Span, due []entry) {
 }
 
 // standing are the keys of a span that have any version, deleted ones included.
-func standing(s *server.Server, span keys.Span) ([]keys.Key, error) {
+func standing(s *storage.Engine, span keys.Span) ([]keys.Key, error) {
 	var all []keys.Key
 	lo, hi := mvcc.EncodeSpan(span)
-	it := s.Engine().NewIter(lo, hi)
+	it := s.NewIter(lo, hi)
 	defer it.Close()
 	for ok := it.First(); ok; ok = it.Next() {
 		k, _, _, err := mvcc.DecodeVersion(it.Key(), it.Value())
@@ -118,7 +118,7 @@ func standing(s *server.Server, span keys.Span) ([]keys.Key, error) {
 
 // saidAt is what the index says at a key: what is committed, and what an intent would
 // make of it; "" where that is nothing.
-func saidAt(s *server.Server, k keys.Key) ([]string, error) {
+func saidAt(s *storage.Engine, k keys.Key) ([]string, error) {
 	var all []string
 	add := func(v mvcc.Value) error {
 		if !v.Exists {
@@ -131,7 +131,7 @@ func saidAt(s *server.Server, k keys.Key) ([]string, error) {
 		}
 		return err
 	}
-	v, err := mvcc.GetWith(s.Engine(), k, hlc.Max, mvcc.ReadOptions{Committed: true})
+	v, err := mvcc.GetWith(s, k, hlc.Max, mvcc.ReadOptions{Committed: true})
 	if err == nil {
 		err = add(v)
 	}
@@ -139,7 +139,7 @@ func saidAt(s *server.Server, k keys.Key) ([]string, error) {
 		return nil, err
 	}
 	lo, hi := mvcc.EncodeSpan(keys.Span{Key: k})
-	it := s.Engine().NewIter(lo, hi)
+	it := s.NewIter(lo, hi)
 	defer it.Close()
 	for ok := it.First(); ok; ok = it.Next() {
 		_, v, bare, err := mvcc.DecodeVersion(it.Key(), it.Value())

@@ -92,6 +92,9 @@ func (s *keyspace) change(d *kv.RangeDescriptor) string {
 		return fmt.Sprintf("%s becomes %s: a replica ID could be reused", old, d)
 	}
 	for _, r := range d.Replicas {
+		if first, _ := d.ReplicaOnNode(r.NodeID); first != r {
+			return fmt.Sprintf("%s becomes %s: %s and %s are on one node", old, d, first, r)
+		}
 		was, known := old.ReplicaByID(r.ReplicaID)
 		if !known && r.ReplicaID < old.NextReplicaID || known && was.StoreID != r.StoreID {
 			return fmt.Sprintf("%s becomes %s: replica ID %d is reused", old, d, r.ReplicaID)

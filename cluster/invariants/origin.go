@@ -109,7 +109,7 @@ func (w *Watcher) Look() bool {
 
 func (w *Watcher) look(t *tracer, r *replica.Replica) {
 	s := w.cluster.ServerOf(r.Self().NodeID)
-	if s == nil || s.Store().Replica(r.RangeID()) != r {
+	if s == nil || s.ReplicaOn(r.Self().StoreID, r.RangeID()) != r {
 		return // it was removed, or its node has died, in the same event
 	}
 	states := t.states[r.RangeID()]
@@ -121,7 +121,7 @@ func (w *Watcher) look(t *tracer, r *replica.Replica) {
 	}
 	var err error
 	w.cluster.Sim().Aside(func() {
-		s.Engine().Aside(func() { now.contents, err = appendContents(now.contents, s.Engine(), r.Desc()) })
+		r.Engine().Aside(func() { now.contents, err = appendContents(now.contents, r.Engine(), r.Desc()) })
 	})
 	if err != nil {
 		return // a disk that cannot be read says nothing

@@ -82,7 +82,7 @@ func (s *Survey) Look() {
 	for _, n := range s.c.Nodes() {
 		l := Load{Here: n.Joined(), Up: n.Server() != nil}
 		if l.Up {
-			n.Server().Store().VisitReplicas(func(*replica.Replica) bool {
+			n.Server().VisitReplicas(func(*replica.Replica) bool {
 				l.Replicas++
 				return true
 			})
@@ -129,5 +129,5 @@ func (s *Survey) replica(d *kv.RangeDescriptor, rd kv.ReplicaDescriptor) *replic
 	if server == nil {
 		return nil
 	}
-	return server.Store().Replica(d.RangeID)
+	return server.ReplicaOn(rd.StoreID, d.RangeID)
 }

@@ -5,11 +5,12 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
+	"simulacrum/db/storage"
 )
 
 // failed is the client's error for why a request could not be evaluated, nil if err is.
 // When the engine cannot read, its content is damaged, and an answer made without it
-// would be wrong: then the process ends.
+// would be wrong: then the process ends, unless the scrubber has the replica replaced.
 func (ev *evaluation) failed(q kv.Request, err error) *kv.Error {
 	if err == nil {
 		return nil // before the variables below, whose addresses are taken, are allocated
@@ -60,6 +61,8 @@ func (ev *evaluation) clientError(q kv.Request, err error) *kv.Error {
 		return kv.Errorf(kv.TransactionStatus, "%s", err)
 	case errors.Is(err, mvcc.ErrNotInteger), errors.Is(err, mvcc.ErrOverflow):
 		return kv.Errorf(kv.BadRequest, "%s", err)
+	case storage.IsDamage(err):
+		return kv.Errorf(kv.NodeUnavailable, "this replica is being replaced: %s", err)
 	}
 	ev.ec.Env().Fatal(err)
 	return nil

@@ -18,6 +18,34 @@ type (
 	ReplicaID int32
 )
 
+// storeIDStride separates the IDs of the stores of one node. All node IDs are below it.
+const storeIDStride = 1_000_000
+
+// StoreOnDisk returns the ID of the store on a node's disk with the given index, from 0. The only
+// store of a node has the node's number. With several disks, those of n3 are s1000003, s2000003, …
+func StoreOnDisk(node NodeID, index, disks int) StoreID {
+	if disks <= 1 {
+		return StoreID(node)
+	}
+	return StoreID(node) + StoreID(index+1)*storeIDStride
+}
+
+// Node returns the node of a store whose ID comes from StoreOnDisk.
+func (s StoreID) Node() NodeID { return NodeID(s % storeIDStride) }
+
+// HasSiblings reports whether a store whose ID comes from StoreOnDisk shares its node with others.
+func (s StoreID) HasSiblings() bool { return s > storeIDStride }
+
+// ReplicaOnNode returns the replica on any store of a node. A range has at most one there.
+func (d *RangeDescriptor) ReplicaOnNode(node NodeID) (ReplicaDescriptor, bool) {
+	for _, r := range d.Replicas {
+		if r.NodeID == node {
+			return r, true
+		}
+	}
+	return ReplicaDescriptor{}, false
+}
+
 // ReplicaType is a replica's part in its consensus group.
 type ReplicaType uint8
 

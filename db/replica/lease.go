@@ -129,7 +129,7 @@ func (r *Replica) requestLease() *proposal {
 // or above what was served under an epoch that is over. The error says why there is none.
 func (r *Replica) leaseFor(to kv.ReplicaDescriptor, now hlc.Timestamp) (kv.Lease, error) {
 	next := kv.Lease{Sequence: r.state.Lease.Sequence + 1, Replica: asHolder(to), ProposedTS: now, Start: r.startAfterEpoch(now)}
-	if !r.usesEpochs() {
+	if !r.usesEpochs() || to.StoreID.HasSiblings() {
 		next.Expiration = now.Add(r.cfg.Tunables.LeaseDuration)
 		return next, nil
 	}

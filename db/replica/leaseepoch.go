@@ -48,8 +48,12 @@ type Epochs interface {
 
 var _ Epochs = (*liveness.Liveness)(nil)
 
-// usesEpochs reports that the next lease of the range is one of an epoch.
+// usesEpochs reports that the next lease of the range is one of an epoch. A store that can
+// fail without its node needs leases that expire.
 func (r *Replica) usesEpochs() bool {
+	if r.cfg.StoreID.HasSiblings() {
+		return false
+	}
 	return r.cfg.Tunables.EpochLeases && r.cfg.Epochs != nil && !r.state.Desc.StartKey.Less(keys.NodeLivenessSpan().EndKey)
 }
 

@@ -36,3 +36,20 @@ func (r *Replica) endRemoval() {
 	r.cfg.Host.Removed(r)
 	r.leave()
 }
+
+// Abandon ends a replica whose store has failed. It writes nothing, so the replica is loaded again
+// when the store is reopened. The outcome of its open proposals is unknown.
+func (r *Replica) Abandon() {
+	if !r.gone {
+		r.removed = true
+		r.leave()
+	}
+}
+
+// SuspectLeader wakes a quiesced follower whose leader is on a store that has failed. The leader's
+// node is still live, so nothing else would start an election.
+func (r *Replica) SuspectLeader(failed kv.StoreID) {
+	if d, ok := r.peer(r.leader); ok && d.StoreID == failed {
+		r.wake(false)
+	}
+}

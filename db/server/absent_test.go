@@ -25,8 +25,8 @@ func splitWithout(t *testing.T) (*world, network.Effect) {
 		_, _ = n.db.Batch(t, kv.Header{}, &kv.AdminSplitRequest{Key: dialogueKey("c"), SplitKey: dialogueKey("c")})
 	})
 	w.until(time.Minute, "r4 does not begin", func() bool {
-		r := w.node(1).server.store.Replica(4)
-		return r != nil && r.IsLeader() && w.node(2).server.store.Replica(4) != nil
+		r := w.node(1).server.Store().Replica(4)
+		return r != nil && r.IsLeader() && w.node(2).server.Store().Replica(4) != nil
 	})
 	return w, cut
 }
@@ -44,20 +44,20 @@ func askVote(kind raftpb.MessageType, id kv.RangeID, from, to kv.ReplicaID, term
 // has made the replica there. Two of three nodes are up, and there is a leader.
 func TestAbsentVotes(t *testing.T) {
 	w, cut := splitWithout(t)
-	s := w.node(3).server.store
+	s := w.node(3).server.Store()
 	if reply := s.HandleSnapshot(nil, snapshotOf(t, w.node(1), 2, 3)); !reply.Accepted || s.Replica(4) != nil {
 		t.Fatalf("n3 answers %+v, and has %v", reply, s.Replica(4))
 	}
 	w.node(1).kill()
 	cut.Heal()
-	w.until(time.Minute, "r4 has no leader", w.node(2).server.store.Replica(4).IsLeader)
+	w.until(time.Minute, "r4 has no leader", w.node(2).server.Store().Replica(4).IsLeader)
 	w.until(time.Minute, "n3 gets no replica", func() bool { return s.Replica(4) != nil })
 }
 
 // A replica that has voted before the split that begins it begins in that term.
 func TestBornWithItsVote(t *testing.T) {
 	w, cut := splitWithout(t)
-	s := w.node(3).server.store
+	s := w.node(3).server.Store()
 	s.HandleRaft(&store.RaftBatch{From: 1, Messages: []replica.Message{askVote(raftpb.MsgVote, 4, 1, 3, 50)}})
 	cut.Heal()
 	w.until(time.Minute, "n3 does not apply the split", func() bool { return s.Replica(4) != nil })
@@ -74,7 +74,7 @@ func TestBornWithItsVote(t *testing.T) {
 // others the term.
 func TestAbsentKeepsItsWord(t *testing.T) {
 	w := newWorld(t, nil, nil)
-	w.node(5).server.store.HandleRaft(&store.RaftBatch{From: 1, Messages: []replica.Message{askVote(raftpb.MsgVote, 9, 1, 5, 8)}})
+	w.node(5).server.Store().HandleRaft(&store.RaftBatch{From: 1, Messages: []replica.Message{askVote(raftpb.MsgVote, 9, 1, 5, 8)}})
 	w.run(time.Second)
 	w.node(5).kill()
 	w.node(5).boot()
@@ -94,7 +94,7 @@ func TestAbsentKeepsItsWord(t *testing.T) {
 	} {
 		var b storage.Batch
 		m := askVote(c.kind, 9, c.from, 5, c.term)
-		answer, err := replica.VoteAbsent(&b, w.node(5).server.engine, &m)
+		answer, err := replica.VoteAbsent(&b, w.node(5).server.Engine(), &m)
 		if err != nil || answer.String() != c.answer || b.Empty() == c.promises {
 			t.Errorf("%s is answered with %s, %v, promising %t", &m, &answer, err, !b.Empty())
 		}

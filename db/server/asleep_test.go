@@ -29,7 +29,7 @@ func testLargeRange(t *testing.T, epochs int64) {
 		}
 	})
 	look := func() (ranges int, asleep bool) {
-		s.store.VisitReplicas(func(r *replica.Replica) bool {
+		s.Store().VisitReplicas(func(r *replica.Replica) bool {
 			if ranges++; r.RangeID() == kv.RangeID(2) {
 				asleep = r.Quiesced()
 			}
@@ -40,7 +40,7 @@ func testLargeRange(t *testing.T, epochs int64) {
 	before, _ := look()
 	w.run(12 * time.Second)
 	if now, asleep := look(); now != before || !asleep {
-		t.Fatalf("%d ranges in place of %d, r2 asleep: %v\n%s", now, before, asleep, s.store)
+		t.Fatalf("%d ranges in place of %d, r2 asleep: %v\n%s", now, before, asleep, s.Store())
 	}
 	w.run(time.Minute)
 	if now, _ := look(); now == before {

@@ -49,7 +49,7 @@ func (w *leaseMoves) held(ba *kv.BatchRequest) bool {
 
 func (w *leaseMoves) answered(_, _ kv.NodeID, _ *kv.BatchRequest, _ *kv.BatchResponse, _ error) {}
 
-func (w *leaseMoves) at(n kv.NodeID) *replica.Replica { return w.node(n).server.store.Replica(2) }
+func (w *leaseMoves) at(n kv.NodeID) *replica.Replica { return w.node(n).server.Store().Replica(2) }
 
 // change begins a change of r2.
 func (w *leaseMoves) change(leaseTo kv.StoreID, changes ...kv.ReplicaChange) {
@@ -168,7 +168,7 @@ func TestLearnerOfTheRightSide(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.until(30*time.Second, "r4 keeps the learner", func() bool {
-		r := w.node(1).server.store.Replica(4)
+		r := w.node(1).server.Store().Replica(4)
 		return r != nil && len(r.Desc().Replicas) == 3
 	})
 }

@@ -29,7 +29,7 @@ func TestNothingServedBeyondBound(t *testing.T) {
 	w := newWorld(t, nil, nil)
 	w.ask("a")
 	n := w.node(1)
-	r := n.server.store.Replica(2)
+	r := n.server.Store().Replica(2)
 	n.machine.Clock().Step(1500 * time.Millisecond)
 	if !r.HoldsLease() || n.server.clock.Bounded(n.server.clock.Present()) {
 		t.Fatal("n1 has no lease, or the bound is further ahead than it says")

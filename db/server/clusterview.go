@@ -2,6 +2,7 @@ package server
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/db/gossip"
 	"simulacrum/db/hlc"
@@ -20,19 +21,22 @@ type stores struct {
 // statement is what a store said, and when.
 type statement struct {
 	*gossip.StoreDescriptor
-	at hlc.Timestamp
+	at           hlc.Timestamp
+	offlineSince time.Duration // Mono, when this node first heard that the store is offline
 }
 
 // learn takes in what a store says of itself.
-func (st *stores) learn(d *gossip.StoreDescriptor, at hlc.Timestamp) {
+func (st *stores) learn(d *gossip.StoreDescriptor, at hlc.Timestamp, now time.Duration) {
 	if st.known == nil {
 		st.known = map[kv.StoreID]statement{}
 	}
-	if _, ok := st.known[d.StoreID]; !ok {
+	if old, ok := st.known[d.StoreID]; ok && isOffline(old.StoreDescriptor) {
+		now = old.offlineSince
+	} else if !ok {
 		i, _ := slices.BinarySearch(st.ids, d.StoreID)
 		st.ids = slices.Insert(st.ids, i, d.StoreID)
 	}
-	st.known[d.StoreID], st.trips = statement{d, at}, nil
+	st.known[d.StoreID], st.trips = statement{d, at, now}, nil
 }
 
 // clusterView is a Server as the store.ClusterView of its store.
@@ -56,6 +60,11 @@ func (v *clusterView) Stores(now hlc.Timestamp) []placement.Store {
 		}
 		if node.Draining && status == placement.Live {
 			status = placement.Draining // its record may not say so yet
+		}
+		if isOffline(d.StoreDescriptor) {
+			// The store is silent although its node is not.
+			settings := placement.ReadSettings(v.env)
+			status = max(status, settings.Status(placement.Liveness{Silent: max(v.env.Mono()-d.offlineSince, 1)}))
 		}
 		c := &d.Capacity
 		all = append(all, placement.Store{ID: id, Node: d.NodeID, Locality: node.Locality, Attributes: slices.Concat(node.Attributes, d.Attributes),

@@ -63,7 +63,7 @@ func copied(w *world, limit time.Duration, during func()) time.Duration {
 	}
 	took := w.sim.Now().Sub(began)
 	w.run(time.Second) // the last step applies there as well
-	if got, want := w.node(4).server.store.Replica(2).State().Stats, w.node(1).server.store.Replica(2).State().Stats; got != want {
+	if got, want := w.node(4).server.Store().Replica(2).State().Stats, w.node(1).server.Store().Replica(2).State().Stats; got != want {
 		w.tb.Errorf("n4 has %+v of %+v", got, want)
 	}
 	return took

@@ -28,7 +28,7 @@ func TestDecommissionDuringMove(t *testing.T) {
 			over++
 		})
 		w.until(time.Minute, "no end", func() bool { return over == 2 })
-		_, has := w.node(1).server.store.Replica(2).Desc().Replica(5)
+		_, has := w.node(1).server.Store().Replica(2).Desc().Replica(5)
 		if left && has {
 			t.Errorf("after %s: n5 is decommissioned, and has a replica", delay)
 		}

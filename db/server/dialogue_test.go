@@ -310,7 +310,7 @@ func (d *dialogue) command(f []string) {
 	case "ahead":
 		w.ahead = rangeID(f[1])
 		for _, n := range w.nodes {
-			if r := n.server.store.Replica(w.ahead); r != nil {
+			if r := n.server.Store().Replica(w.ahead); r != nil {
 				r.CloseAhead(true)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
+	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
 
@@ -48,17 +49,17 @@ func (s *Server) Drain(t env.Task) {
 // All ranges are seen to at once: one whose next replica is slow must not keep the others.
 func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 	var given []*env.Promise[struct{}]
-	s.store.VisitReplicas(func(r *replica.Replica) bool {
+	s.VisitReplicas(func(r *replica.Replica) bool {
 		if s.mustGive(r) {
 			p := new(env.Promise[struct{}])
 			given = append(given, p)
 			s.env.Go("server: gives a lease away", func(t env.Task) {
 				t.SetDeadline(until)
-				s.giveLease(t, r)
+				s.Guard(func() { s.giveLease(t, r) })
 				p.Resolve(struct{}{}, nil)
 			})
 		} else if r.IsLeader() && r.LeaseStatus(s.clock.Now()) != replica.LeaseOther { // else leadership follows the lease
-			s.others(r, r.TransferLeadership)
+			s.Guard(func() { s.others(r, r.TransferLeadership) })
 		}
 		return true
 	})
@@ -67,7 +68,7 @@ func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 			break
 		}
 	}
-	s.store.VisitReplicas(func(r *replica.Replica) bool {
+	s.VisitReplicas(func(r *replica.Replica) bool {
 		if leader, _ := r.Leader(); s.mustGive(r) || leader == 0 || leader == r.Self().ReplicaID {
 			left++
 		}
@@ -88,7 +89,7 @@ func (s *Server) giveLease(t env.Task, r *replica.Replica) {
 		_, err := r.TransferLease(t, to)
 		return err == nil || t.Err() != nil
 	}
-	if to := s.store.Successor(r.RangeID()); to == 0 || !give(to) {
+	if to := s.StoreOf(r.RangeID()).Successor(r.RangeID()); to == 0 || !give(to) {
 		s.others(r, func(d kv.ReplicaDescriptor) bool { return give(d.StoreID) })
 	}
 }
@@ -115,10 +116,12 @@ func (s *Server) Stop(t env.Task) {
 	s.liveness.Stop()
 	s.gossip.Stop()
 	s.rpc.Stop()
-	s.store.Stop()
+	s.eachStore((*store.Store).Stop)
 	s.closing = true
-	if err := s.engine.Close(t); err != nil {
-		s.env.Log("closing the engine: %v", err)
-	}
+	s.eachStore(func(st *store.Store) {
+		if err := st.Engine().Close(t); err != nil {
+			s.env.Log("closing the engine: %v", err)
+		}
+	})
 	s.ended.Resolve(struct{}{}, nil)
 }

@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/gossip"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
 
@@ -14,7 +15,7 @@ import (
 func (s *Server) startGossip() {
 	s.gossip = gossip.New(gossip.Config{
 		Env: s.env, RPC: s.rpc, Clock: s.clock, Cluster: s.cfg.Cluster,
-		Self: gossip.NodeDescriptor{NodeID: s.cfg.NodeID, Address: s.env.Name(), Incarnation: s.store.Incarnation(),
+		Self: gossip.NodeDescriptor{NodeID: s.cfg.NodeID, Address: s.env.Name(), Incarnation: s.incarnation,
 			Locality: s.cfg.Locality},
 		Bootstrap: append(slices.Clone(s.cfg.Join), s.peers.addresses()...),
 	})
@@ -32,7 +33,10 @@ func (s *Server) startGossip() {
 			s.env.Log("server: %s: %v", x.Key, err)
 			return
 		}
-		s.stores.learn(d, x.Version)
+		s.stores.learn(d, x.Version, s.env.Mono())
+		if isOffline(d) {
+			s.eachStore(func(st *store.Store) { st.PeerFailed(d.StoreID) })
+		}
 	})
 	s.gossip.OnChange(gossip.SentinelKey, s.learnFirst)
 	s.gossip.OnChange(gossip.PlacementKey, s.learnPlacement)
@@ -41,7 +45,9 @@ func (s *Server) startGossip() {
 		s.followSchema()
 	})
 	s.gossip.Start()
-	s.env.Go("server: statements", s.publish)
+	for _, d := range s.disks {
+		s.env.Go("server: statements", func(t env.Task) { s.publish(t, d) })
+	}
 	s.env.Go("server: sentinel", s.publishSentinel)
 }
 
@@ -75,19 +81,16 @@ const seldom = 6
 // the node is down: those who replace its replicas ask how large the store was. What has
 // changed is said twice: a store that moved something takes the first statement after it
 // for one from before it if their clocks may say so.
-func (s *Server) publish(t env.Task) {
+func (s *Server) publish(t env.Task, d *localStore) {
 	every := env.Duration(s.env, knobPublish)
 	var said gossip.StoreCapacity
 	for same := 0; t.Err() == nil && !s.stopping; same++ {
-		now := s.store.Capacity()
+		now := d.capacity()
 		if now.Differs(&said) {
 			said, same = now, 0
 		}
 		if same <= 1 || same%seldom == 0 {
-			d := &gossip.StoreDescriptor{StoreID: kv.StoreID(s.cfg.NodeID), NodeID: s.cfg.NodeID, Capacity: now, Trips: s.trips()}
-			if err := s.gossip.PublishStore(d, 0); err != nil {
-				s.env.Log("server: %v", err)
-			}
+			s.publishStore(d, now)
 		}
 		t.Sleep(every)
 	}
@@ -126,10 +129,10 @@ func (s *Server) trips() []gossip.Trip {
 func (s *Server) publishSentinel(t env.Task) {
 	first := s.cfg.Ranges[0].RangeID
 	for t.Sleep(s.gossip.SentinelEvery()) == nil {
-		r := s.store.Replica(first)
+		r := s.Replica(first)
 		if r != nil && !r.HoldsLease() && r.Tends() {
 			t.SetDeadline(s.env.Mono() + s.gossip.SentinelEvery())
-			s.store.Send(t, &kv.BatchRequest{Header: kv.Header{RangeID: first, Gateway: s.cfg.NodeID},
+			s.sendToStore(t, &kv.BatchRequest{Header: kv.Header{RangeID: first, Gateway: s.cfg.NodeID},
 				Requests: []kv.Request{&kv.RequestLeaseRequest{Key: r.Desc().StartKey}}})
 			t.SetDeadline(0)
 		}

@@ -49,7 +49,7 @@ func Knobs() []*env.Knob {
 
 // Probes lists the rare points of all rooms of a node.
 func Probes() []env.Probe {
-	all := []env.Probe{probeClockStrayed, probeDecommissioned}
+	all := []env.Probe{probeClockStrayed, probeDecommissioned, ProbeStoreFailed, ProbeStoreReopened}
 	for _, room := range [][]env.Probe{storage.Probes(), rpc.Probes(), concurrency.Probes(), replica.Probes(), store.Probes(), kvclient.Probes(), session.Probes(),
 		gossip.Probes(), liveness.Probes(), conn.Probes(), lease.Probes()} {
 		all = append(all, room...)

@@ -24,7 +24,7 @@ func newLagging(t *testing.T, holder kv.NodeID, epochs int64) *world {
 	if err := asked(w, &kv.PutRequest{Key: dialogueKey("a"), Value: []byte("1")}); err != nil {
 		t.Fatal(err)
 	}
-	r := w.node(1).server.store.Replica(2)
+	r := w.node(1).server.Store().Replica(2)
 	lacks := r.State().AppliedIndex
 	w.node(1).proc.Go("truncate", func(t env.Task) { _ = r.TruncateLog(t) })
 	w.until(time.Minute, "the log is not truncated", func() bool {
@@ -35,7 +35,7 @@ func newLagging(t *testing.T, holder kv.NodeID, epochs int64) *world {
 	w.until(time.Minute, "n3 does not start", func() bool { return n.server != nil })
 	half := snapshotOf(t, w.node(2), 1, 3) // takes the only place, and is never continued
 	half.Last = false
-	if reply := n.server.store.HandleSnapshot(nil, half); !reply.Accepted {
+	if reply := n.server.Store().HandleSnapshot(nil, half); !reply.Accepted {
 		t.Fatal(reply.Reason)
 	}
 	w.lease(3, holder)
@@ -76,12 +76,12 @@ func TestMergedAndDividedWhileAway(t *testing.T) {
 				}
 				w.run(time.Second) // all who can have applied it
 			}
-			s := w.node(3).server.store
+			s := w.node(3).server.Store()
 			if s.Replica(3) == nil || !s.Replica(2).Desc().EndKey.Equal(dialogueKey("m")) {
 				t.Fatalf("n3 does not lag\n%s", s)
 			}
 			w.until(3*time.Minute, "n3 keeps what was merged", func() bool { return s.Replica(3) == nil })
-			it := w.node(3).server.engine.NewIter(dialogueKey("t"), keys.Max) // r4 has not come yet
+			it := w.node(3).server.Engine().NewIter(dialogueKey("t"), keys.Max) // r4 has not come yet
 			if it.First() {
 				t.Errorf("n3 has %s, which is in no range there", keys.Key(it.Key()))
 			}
@@ -102,9 +102,9 @@ func TestMergeWaitsForTheLeftSide(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := asked(w, &kv.AdminMergeRequest{Key: at}); err == nil {
-		t.Errorf("r4 takes in r3, though n3 has no replica of it\n%s", w.node(3).server.store)
+		t.Errorf("r4 takes in r3, though n3 has no replica of it\n%s", w.node(3).server.Store())
 	}
-	w.until(3*time.Minute, "n3 does not get r4", func() bool { return w.node(3).server.store.Replica(4) != nil })
+	w.until(3*time.Minute, "n3 does not get r4", func() bool { return w.node(3).server.Store().Replica(4) != nil })
 	if err := asked(w, &kv.AdminMergeRequest{Key: at}); err != nil {
 		t.Error(err)
 	}
@@ -118,7 +118,7 @@ func TestReadsOfTheFutureMoveNoClock(t *testing.T) {
 		t.Fatal(err)
 	}
 	n := w.node(3)
-	s := n.server.store
+	s := n.server.Store()
 	rest := snapshotOf(t, w.node(2), 1, 3)
 	rest.Number = 1
 	s.HandleSnapshot(nil, rest) // there is room again
@@ -196,8 +196,8 @@ func TestUncertainAfterASnapshot(t *testing.T) {
 	w.node(5).proc.Go("merge", func(task env.Task) {
 		_, _ = w.node(5).db.Batch(task, kv.Header{}, &kv.AdminMergeRequest{Key: dialogueKey("a")})
 	})
-	w.until(time.Minute, "n2 does not commit the merge", func() bool { return w.node(2).server.store.Replica(3) == nil })
-	s := w.node(1).server.store
+	w.until(time.Minute, "n2 does not commit the merge", func() bool { return w.node(2).server.Store().Replica(3) == nil })
+	s := w.node(1).server.Store()
 	if s.Replica(3) == nil {
 		t.Fatal("n1 needs no snapshot")
 	}

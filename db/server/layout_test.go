@@ -22,7 +22,7 @@ func parted(t *testing.T, minBytes int64) (*world, func() string) {
 	begin := func() string {
 		var all []string
 		for k := keys.Min; !k.Equal(keys.Max); {
-			w.node(1).server.store.VisitReplicas(func(r *replica.Replica) bool {
+			w.node(1).server.Store().VisitReplicas(func(r *replica.Replica) bool {
 				if !r.Desc().StartKey.Equal(k) {
 					return true
 				}
@@ -32,7 +32,7 @@ func parted(t *testing.T, minBytes int64) (*world, func() string) {
 		}
 		return strings.Join(all, " ")
 	}
-	if r := w.node(1).server.store.Replica(2); minBytes == 0 && !r.Quiesced() {
+	if r := w.node(1).server.Store().Replica(2); minBytes == 0 && !r.Quiesced() {
 		t.Fatalf("%s is awake: nothing is shown", r)
 	}
 	done := false

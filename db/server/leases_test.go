@@ -28,7 +28,7 @@ func (w *world) ask(key string) {
 func TestIdleEpochLeaseCostsNothing(t *testing.T) {
 	w := newWorld(t, map[string]int64{"lease.epoch": 1, "raft.quiesce.ticks": 6}, nil)
 	w.run(10 * time.Second)
-	index := func(id kv.RangeID) uint64 { return w.node(1).server.store.Replica(id).State().AppliedIndex }
+	index := func(id kv.RangeID) uint64 { return w.node(1).server.Store().Replica(id).State().AppliedIndex }
 	before := []uint64{index(1), index(2), index(3)}
 	w.run(2 * time.Minute)
 	for id := kv.RangeID(2); id <= 3; id++ {
@@ -37,7 +37,7 @@ func TestIdleEpochLeaseCostsNothing(t *testing.T) {
 			t.Errorf("r%d has gone from index %d to %d: %v", id, before[id-1], index(id), r)
 		}
 	}
-	if l := w.node(1).server.store.Replica(1).State().Lease; l.Epoch != 0 || index(1) == before[0] {
+	if l := w.node(1).server.Store().Replica(1).State().Lease; l.Epoch != 0 || index(1) == before[0] {
 		t.Errorf("r1 holds the records, and has %s", l)
 	}
 }
@@ -46,7 +46,7 @@ func TestIdleEpochLeaseCostsNothing(t *testing.T) {
 // node was ended.
 func TestEpochEndsBeforeTakeover(t *testing.T) {
 	w := newWorld(t, loud, nil)
-	old := w.node(1).server.store.Replica(2).State().Lease
+	old := w.node(1).server.Store().Replica(2).State().Lease
 	w.node(1).kill()
 	w.ask("a")
 	n, r := w.replica(2)
@@ -61,7 +61,7 @@ func TestEpochEndsBeforeTakeover(t *testing.T) {
 // be later by the maximum offset. A request has it try again at once.
 func TestStasisOfEpochs(t *testing.T) {
 	w := newWorld(t, loud, map[kv.NodeID]time.Duration{1: -200 * time.Millisecond, 2: 200 * time.Millisecond})
-	own, other := w.node(1).server.store.Replica(2), w.node(2).server.store.Replica(2)
+	own, other := w.node(1).server.Store().Replica(2), w.node(2).server.Store().Replica(2)
 	w.node(1).server.liveness.Stop()
 	stasis := time.Duration(0)
 	status := func(n *node, r *replica.Replica) replica.LeaseStatus { return r.LeaseStatus(n.server.clock.Present()) }
@@ -94,11 +94,11 @@ func TestStasisOfEpochs(t *testing.T) {
 func TestRestartEndsEpoch(t *testing.T) {
 	w := newWorld(t, loud, nil)
 	n := w.node(1)
-	old := n.server.store.Replica(2).State().Lease
+	old := n.server.Store().Replica(2).State().Lease
 	n.kill()
 	n.boot()
 	w.until(20*time.Second, "n1 does not start", func() bool { return n.server != nil })
-	r := n.server.store.Replica(2)
+	r := n.server.Store().Replica(2)
 	w.until(20*time.Second, "the lease is not over", func() bool {
 		if r.HoldsLease() && r.State().Lease.Sequence == old.Sequence {
 			t.Fatalf("n1 takes %s for its own again", old)
@@ -120,7 +120,7 @@ func TestLeaseCoversWhatIsServed(t *testing.T) {
 	_, end := n.server.liveness.Self()
 	ahead := end.Add(-maxOffset - 100*time.Millisecond)
 	w.until(20*time.Second, "the end does not come", func() bool { return ahead.Less(n.server.clock.Present()) })
-	r := n.server.store.Replica(2)
+	r := n.server.Store().Replica(2)
 	if !r.HoldsLease() {
 		t.Fatal("it is too late")
 	}

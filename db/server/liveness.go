@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
+	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
 
@@ -13,8 +14,8 @@ func (s *Server) startLiveness() {
 	s.liveness = liveness.New(liveness.Config{
 		Env: s.env, Clock: s.clock, DB: s.db, NodeID: s.cfg.NodeID, Gossip: s.gossip, Decommissioned: s.decommissioned,
 	})
-	s.store.SetEpochs(s.liveness)
-	s.liveness.OnLive(s.store.WakeFor)
+	s.eachStore(func(st *store.Store) { st.SetEpochs(s.liveness) })
+	s.liveness.OnLive(func(n kv.NodeID) { s.eachStore(func(st *store.Store) { st.WakeFor(n) }) })
 	s.liveness.Start()
 }
 

@@ -70,7 +70,7 @@ func (m *moves) tiled() string {
 	var first []*kv.RangeDescriptor
 	for _, n := range m.w.nodes[:replicas] {
 		var descs []*kv.RangeDescriptor
-		n.server.store.VisitReplicas(func(r *replica.Replica) bool {
+		n.server.Store().VisitReplicas(func(r *replica.Replica) bool {
 			descs = append(descs, r.Desc())
 			return true
 		})
@@ -140,7 +140,7 @@ func TestMerges(t *testing.T) {
 // what was written before is there.
 func TestCrashAtEveryStepOfAMerge(t *testing.T) {
 	crashAtEveryStep(t, &kv.AdminMergeRequest{Key: dialogueKey("a")}, 260*time.Millisecond, 5*time.Second, func(w *world) bool {
-		return w.node(1).server.store.Replica(3) == nil
+		return w.node(1).server.Store().Replica(3) == nil
 	})
 }
 
@@ -149,7 +149,7 @@ func TestCrashAtEveryStepOfAMerge(t *testing.T) {
 func TestCrashAtEveryStepOfASplit(t *testing.T) {
 	at := dialogueKey("c")
 	crashAtEveryStep(t, &kv.AdminSplitRequest{Key: at, SplitKey: at}, 180*time.Millisecond, 180*time.Millisecond, func(w *world) bool {
-		return w.node(1).server.store.Replica(2).Desc().EndKey.Equal(at)
+		return w.node(1).server.Store().Replica(2).Desc().EndKey.Equal(at)
 	})
 }
 

@@ -164,8 +164,8 @@ func (m *moves) String() string {
 	s := ""
 	for _, n := range m.w.nodes {
 		if n.server != nil {
-			s += n.server.store.String()
-			n.server.store.VisitReplicas(func(r *replica.Replica) bool {
+			s += n.server.Store().String()
+			n.server.Store().VisitReplicas(func(r *replica.Replica) bool {
 				s += fmt.Sprintf("    %s\n", r.Desc())
 				if r.IsLeader() {
 					s += r.ProgressString()
@@ -246,7 +246,7 @@ func (m *moves) finish(k keys.Key) {
 func (m *moves) placed() string {
 	newest := map[kv.RangeID]*kv.RangeDescriptor{}
 	for _, n := range m.w.nodes {
-		n.server.store.VisitReplicas(func(r *replica.Replica) bool {
+		n.server.Store().VisitReplicas(func(r *replica.Replica) bool {
 			if d := newest[r.RangeID()]; d == nil || d.Generation < r.Desc().Generation {
 				newest[r.RangeID()] = r.Desc()
 			}
@@ -255,7 +255,7 @@ func (m *moves) placed() string {
 	}
 	for id := kv.RangeID(1); id <= 3; id++ {
 		for _, n := range m.w.nodes {
-			r := n.server.store.Replica(id)
+			r := n.server.Store().Replica(id)
 			d, there := newest[id].Replica(kv.StoreID(n.id))
 			switch {
 			case there != (r != nil), there && (r.Self() != d || r.Desc().Generation != newest[id].Generation):
@@ -271,7 +271,7 @@ func (m *moves) placed() string {
 // holds reports that a node without a replica of a range has data of it.
 func (m *moves) holds(n *node, d *kv.RangeDescriptor) bool {
 	for _, s := range replica.ReplicatedSpans(d) {
-		it := n.server.engine.NewIter(s.Key, s.EndKey)
+		it := n.server.Engine().NewIter(s.Key, s.EndKey)
 		found := it.First()
 		it.Close()
 		if found {
@@ -287,13 +287,13 @@ func (m *moves) same() {
 		sums := map[uint64]uint64{}
 		compared := 0
 		for _, n := range m.w.nodes {
-			r := n.server.store.Replica(id)
+			r := n.server.Store().Replica(id)
 			if r == nil {
 				continue
 			}
 			h := xxhash.New()
 			for _, s := range replica.ReplicatedSpans(r.Desc()) {
-				it := n.server.engine.NewIter(s.Key, s.EndKey)
+				it := n.server.Engine().NewIter(s.Key, s.EndKey)
 				for ok := it.First(); ok; ok = it.Next() {
 					fmt.Fprintf(h, "%x %x\n", it.Key(), it.Value())
 				}

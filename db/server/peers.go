@@ -15,8 +15,8 @@ import (
 // addresses are kept on disk: a node that comes back while those it once joined by are
 // down must still find its way to the others.
 type peers struct {
-	engine *storage.Engine
-	ids    []kv.NodeID // ascending
+	commit func(b *storage.Batch, done func()) // to all stores
+	ids    []kv.NodeID                         // ascending
 	known  map[kv.NodeID]peer
 }
 
@@ -31,10 +31,13 @@ type peer struct {
 // addressPrefix begins the keys under which addresses are kept. A node's ID follows.
 const addressPrefix = "address/"
 
-// load reads the addresses that earlier incarnations kept.
-func (p *peers) load(engine *storage.Engine, self kv.NodeID, address string) error {
-	p.engine, p.known = engine, map[kv.NodeID]peer{}
+func (p *peers) init(self kv.NodeID, address string, commit func(*storage.Batch, func())) {
+	p.commit, p.known = commit, map[kv.NodeID]peer{}
 	p.note(self, peer{address: address})
+}
+
+// load reads the addresses that earlier incarnations kept on one disk.
+func (p *peers) load(engine *storage.Engine, self kv.NodeID) error {
 	prefix := keys.StoreKey(addressPrefix)
 	it := engine.NewIter(prefix, prefix.PrefixEnd())
 	defer it.Close()
@@ -79,7 +82,7 @@ func (p *peers) learn(d *gossip.NodeDescriptor, at hlc.Timestamp) {
 	if it.address != "" && p.address(d.NodeID) != it.address {
 		var b storage.Batch
 		b.Put(keys.StoreKey(addressPrefix+strconv.Itoa(int(d.NodeID))), []byte(d.Address))
-		p.engine.Commit(&b, true, nil)
+		p.commit(&b, nil)
 	}
 	p.note(d.NodeID, it)
 }

@@ -88,7 +88,7 @@ func TestAddressOfALostDisk(t *testing.T) {
 		return &gossip.NodeDescriptor{NodeID: n, Address: "n9"}, hlc.Timestamp{Wall: second * 1e9}
 	}
 	for _, order := range [][]kv.NodeID{{9, 1009}, {1009, 9}} {
-		p := &peers{engine: w.node(1).server.engine, known: map[kv.NodeID]peer{}}
+		p := &peers{commit: w.node(1).server.commitToAll, known: map[kv.NodeID]peer{}}
 		for _, n := range order {
 			p.learn(say(n, int64(n)))
 		}
@@ -165,7 +165,7 @@ func TestIdleFirstRangeIsTold(t *testing.T) {
 	for range 20 {
 		w.run(s.gossip.SentinelEvery())
 		for _, n := range w.nodes {
-			if r := n.server.store.Replica(1); r != nil && r.HoldsLease() {
+			if r := n.server.Store().Replica(1); r != nil && r.HoldsLease() {
 				held++
 			}
 		}

@@ -27,7 +27,7 @@ func (d *dialogue) ranges() {
 			d.say("  n%d is down", n.id)
 			continue
 		}
-		n.server.store.VisitReplicas(func(r *replica.Replica) bool {
+		n.server.Store().VisitReplicas(func(r *replica.Replica) bool {
 			what := ""
 			if r.IsLeader() {
 				what += ", leads"
@@ -73,7 +73,7 @@ func (d *dialogue) leases(names []string) {
 				d.say("  n%d is down", n.id)
 				continue
 			}
-			r := n.server.store.Replica(rangeID(name))
+			r := n.server.Store().Replica(rangeID(name))
 			l := r.State().Lease
 			s := "an expiration"
 			if l.Epoch > 0 {
@@ -101,11 +101,11 @@ func (d *dialogue) count(n *node, r *replica.Replica) mvcc.Stats {
 	if s.Key.Less(keys.LocalEnd) {
 		s.Key = keys.LocalEnd
 	}
-	all, err := mvcc.ComputeStats(n.server.engine, s)
+	all, err := mvcc.ComputeStats(n.server.Engine(), s)
 	if err != nil {
 		d.t.Fatal(err)
 	}
-	it := n.server.engine.NewIter(mvcc.EncodeSpan(keys.RangeLocalSpan(r.Desc().Span())))
+	it := n.server.Engine().NewIter(mvcc.EncodeSpan(keys.RangeLocalSpan(r.Desc().Span())))
 	defer it.Close()
 	for ok := it.First(); ok; {
 		k, _, err := mvcc.DecodeKey(it.Key())
@@ -113,7 +113,7 @@ func (d *dialogue) count(n *node, r *replica.Replica) mvcc.Stats {
 			d.t.Fatal(err)
 		}
 		if _, _, record := keys.DecodeTxnRecordKey(k); !record {
-			one, err := mvcc.ComputeStats(n.server.engine, keys.Span{Key: k})
+			one, err := mvcc.ComputeStats(n.server.Engine(), keys.Span{Key: k})
 			if err != nil {
 				d.t.Fatal(err)
 			}

@@ -38,7 +38,7 @@ func on(n kv.NodeID, to kv.ReplicaRole) kv.ReplicaChange {
 
 // snapshotOf is the state of a range as one message, for a replica that is in it.
 func snapshotOf(t *testing.T, n *node, id kv.RangeID, to kv.StoreID) *store.SnapshotChunk {
-	r := n.server.store.Replica(id)
+	r := n.server.Store().Replica(id)
 	d, ok := r.Desc().Replica(to)
 	if !ok {
 		t.Fatalf("s%d is not in %s", to, r.Desc())
@@ -59,10 +59,10 @@ func TestRemovedStaysRemoved(t *testing.T) {
 	w := newWorld(t, map[string]int64{"replicagc.interval": int64(time.Second)}, nil)
 	late := snapshotOf(t, w.node(1), 2, 3)
 	changed(w, "a", on(4, kv.RoleVoter), on(3, kv.RoleNone))
-	s := w.node(3).server.store
+	s := w.node(3).server.Store()
 	w.until(time.Minute, "n3 keeps its replica", func() bool { return s.Replica(2) == nil })
 	for _, sp := range []keys.Span{keys.RangeIDReplicatedSpan(2), keys.RangeIDUnreplicatedSpan(2), replica.ReplicatedSpans(late.Header.Desc)[2]} {
-		it := w.node(3).server.engine.NewIter(sp.Key, sp.EndKey)
+		it := w.node(3).server.Engine().NewIter(sp.Key, sp.EndKey)
 		for ok := it.First(); ok; ok = it.Next() {
 			if !keys.Key(it.Key()).Equal(keys.TombstoneKey(2)) {
 				t.Errorf("n3 still has %s", keys.Key(it.Key()))
@@ -101,10 +101,10 @@ func TestSuccessorMayCome(t *testing.T) {
 		back = err == nil
 	})
 	w.until(time.Minute, "n3 is not to come back", func() bool {
-		_, ok := w.node(1).server.store.Replica(2).Desc().Replica(3)
+		_, ok := w.node(1).server.Store().Replica(2).Desc().Replica(3)
 		return ok
 	})
-	s := w.node(3).server.store
+	s := w.node(3).server.Store()
 	s.Suspect(s.Replica(2))
 	w.until(time.Minute, "n3 keeps its replica", func() bool { return s.Replica(2) == nil })
 	cut.Heal()
@@ -115,7 +115,7 @@ func TestSuccessorMayCome(t *testing.T) {
 // as it knows. It goes when its place is needed.
 func TestRemovedInItsSleep(t *testing.T) {
 	w := newWorld(t, map[string]int64{"replicagc.interval": int64(time.Second), "raft.quiesce.ticks": 6, "lease.duration": int64(5 * time.Second)}, nil)
-	old := w.node(1).server.store.Replica(2)
+	old := w.node(1).server.Store().Replica(2)
 	w.until(time.Minute, "r2 does not go to sleep", func() bool { return old.Quiesced() && old.Unleased() })
 	others := []string{endpoint(2), endpoint(3), endpoint(4), endpoint(5)}
 	cuts := []network.Effect{w.net.Cut([]string{endpoint(1)}, others, network.Drop), w.net.Cut(others, []string{endpoint(1)}, network.Drop)}
@@ -144,7 +144,7 @@ func TestRemovedInItsSleep(t *testing.T) {
 func TestRemovedAnswers(t *testing.T) {
 	w := newWorld(t, nil, nil)
 	n := w.node(3)
-	r := n.server.store.Replica(2)
+	r := n.server.Store().Replica(2)
 	changed(w, "a", on(3, kv.RoleNone))
 	if !r.Gone() {
 		r.Remove(9)
@@ -160,7 +160,7 @@ func TestRemovedAnswers(t *testing.T) {
 		}
 		return br.Err.Kind
 	}
-	if kind := ask(n.server.store.Send); kind != kv.RangeNotFound {
+	if kind := ask(n.server.Store().Send); kind != kv.RangeNotFound {
 		t.Errorf("the store answers %s", kind)
 	}
 	if kind := ask(r.Send); kind != kv.RangeNotFound {
@@ -173,11 +173,11 @@ func TestRemovedAnswers(t *testing.T) {
 func TestConfChangeWithCommit(t *testing.T) {
 	w := newWorld(t, nil, nil)
 	changed(w, "a", on(4, kv.RoleNonVoter))
-	first := w.node(1).server.store.Replica(2).State().AppliedIndex
+	first := w.node(1).server.Store().Replica(2).State().AppliedIndex
 	changed(w, "a", on(5, kv.RoleNonVoter))
 	w.run(time.Second)
 	for _, id := range []kv.NodeID{1, 2, 3} {
-		v, _, err := w.node(id).server.engine.Get(keys.HardStateKey(2))
+		v, _, err := w.node(id).server.Engine().Get(keys.HardStateKey(2))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -201,13 +201,13 @@ func TestNonVoterWaitsForTheNext(t *testing.T) {
 		failed = err
 	})
 	w.until(time.Minute, "no answer", func() bool { return failed != nil })
-	if d := w.node(1).server.store.Replica(2).Desc(); len(d.Replicas) != 4 || d.Replicas[3].NodeID != 4 {
+	if d := w.node(1).server.Store().Replica(2).Desc(); len(d.Replicas) != 4 || d.Replicas[3].NodeID != 4 {
 		t.Errorf("%s after %v", d, failed)
 	}
 	w.node(5).boot()
 	w.until(time.Minute, "n5 does not start", func() bool { return w.node(5).server != nil })
 	changed(w, "a", on(5, kv.RoleNonVoter), on(4, kv.RoleNone))
-	if d := w.node(1).server.store.Replica(2).Desc(); len(d.Replicas) != 4 || d.Replicas[3].NodeID != 5 {
+	if d := w.node(1).server.Store().Replica(2).Desc(); len(d.Replicas) != 4 || d.Replicas[3].NodeID != 5 {
 		t.Errorf("%s in the end", d)
 	}
 }
@@ -225,23 +225,23 @@ func TestStillborn(t *testing.T) {
 		split = err == nil
 	})
 	w.until(time.Minute, "no split", func() bool { return split })
-	right := w.node(1).server.store.Replica(4)
+	right := w.node(1).server.Store().Replica(4)
 	if right == nil {
 		t.Fatal("r4 has not begun")
 	}
 	changed(w, "c", on(3, kv.RoleNone))
 	to := kv.ReplicaDescriptor{NodeID: 3, StoreID: 3, ReplicaID: right.Desc().NextReplicaID, Type: kv.Learner}
-	w.node(3).server.store.HandleRaft(&store.RaftBatch{From: 1, Messages: []replica.Message{{RangeID: 4, From: right.Self(), To: to,
+	w.node(3).server.Store().HandleRaft(&store.RaftBatch{From: 1, Messages: []replica.Message{{RangeID: 4, From: right.Self(), To: to,
 		Raft: raftpb.Message{Type: raftpb.MsgHeartbeat, From: 1, To: uint64(to.ReplicaID), Term: 99}}}})
 	cut.Heal()
 	w.until(time.Minute, "n3 does not apply the split", func() bool {
-		return w.node(3).server.store.Replica(2).Desc().EndKey.Equal(dialogueKey("c"))
+		return w.node(3).server.Store().Replica(2).Desc().EndKey.Equal(dialogueKey("c"))
 	})
-	if r := w.node(3).server.store.Replica(4); r != nil {
+	if r := w.node(3).server.Store().Replica(4); r != nil {
 		t.Errorf("the split has begun %s", r)
 	}
 	changed(w, "c", on(3, kv.RoleVoter))
-	if r := w.node(3).server.store.Replica(4); r == nil || r.Self().ReplicaID < to.ReplicaID {
+	if r := w.node(3).server.Store().Replica(4); r == nil || r.Self().ReplicaID < to.ReplicaID {
 		t.Errorf("n3 has %v of the right side", r)
 	}
 }
@@ -262,7 +262,7 @@ func TestFirstRangeIsFound(t *testing.T) {
 	})
 	w.until(time.Minute, "the first range does not move", func() bool { return done })
 	for _, n := range w.nodes[:replicas] {
-		w.until(time.Minute, "a node keeps its replica", func() bool { return n.server.store.Replica(1) == nil })
+		w.until(time.Minute, "a node keeps its replica", func() bool { return n.server.Store().Replica(1) == nil })
 	}
 	changed(w, "a", on(4, kv.RoleVoter)) // syncs what n3 has done, too
 	w.run(time.Second)
@@ -290,13 +290,13 @@ func TestRemovedThoughTheIndexIsLocked(t *testing.T) {
 		_, _ = n.db.Batch(t, kv.Header{}, &kv.AdminChangeReplicasRequest{Key: dialogueKey("a"), Changes: []kv.ReplicaChange{on(3, kv.RoleNone)}})
 	})
 	w.until(time.Minute, "n3 is not removed", func() bool {
-		_, ok := w.node(1).server.store.Replica(2).Desc().Replica(3)
+		_, ok := w.node(1).server.Store().Replica(2).Desc().Replica(3)
 		return !ok
 	})
 	w.node(1).kill()
 	cut.Heal()
 	w.node(1).boot()
-	w.until(time.Minute, "n3 keeps its replica", func() bool { return w.node(3).server.store.Replica(2) == nil })
+	w.until(time.Minute, "n3 keeps its replica", func() bool { return w.node(3).server.Store().Replica(2) == nil })
 }
 
 // What a change has left behind in the index is resolved before the range there changes again,

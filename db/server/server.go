@@ -10,7 +10,6 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/kvclient"
 	"simulacrum/db/liveness"
-	"simulacrum/db/mvcc"
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
@@ -22,6 +21,8 @@ import (
 	"simulacrum/db/storage/crypt"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 )
 
 // Config is what a node needs to know before it can ask anybody.
@@ -51,6 +52,8 @@ type Config struct {
 	// StoreKeys turn on encryption at rest. The first is the current store key, and the others are
 	// earlier ones that the disk may still use.
 	StoreKeys []crypt.Key
+	// MoreDisks are the node's disks after that of its environment. Each disk holds one store.
+	MoreDisks []vfs.FS
 }
 
 // Server is one incarnation of a node.
@@ -58,9 +61,8 @@ type Server struct {
 	env      env.Env
 	cfg      Config
 	clock    *hlc.Clock
-	engine   *storage.Engine
+	disks    []*localStore
 	rpc      *rpc.Node
-	store    *store.Store
 	router   *kvclient.Router
 	db       *kv.DB // for what the node does by itself
 	sessions *session.Gateway
@@ -79,31 +81,32 @@ type Server struct {
 	stopping bool
 	closing  bool                   // nothing is served any more, and nothing written
 	ended    *env.Promise[struct{}] // resolved when Stop has returned; nil: nobody has called it
-}
 
-// bootstrapKey marks a disk whose part of the first ranges is written.
-var bootstrapKey = keys.StoreKey("bootstrapped")
+	started         bool          // Start has returned
+	unwinding       bool          // a store has failed, and its caller has not reached Guard yet
+	incarnation     int64         // of the process
+	lastIncarnation uint32        // of any store on a node with several disks
+	clockBound      hlc.Timestamp // the latest that is durable
+}
 
 // Start boots the node on its disk and returns when it serves. An error says that
 // the disk cannot be used.
 func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
-	e, err := storage.Encrypt(e, cfg.StoreKeys)
+	s := &Server{cfg: cfg, first: cfg.Ranges[0], clock: hlc.NewClock(e, cfg.MaxOffset)}
+	err := s.openDisks(t, e)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{env: e, cfg: cfg, first: cfg.Ranges[0], clock: hlc.NewClock(e, cfg.MaxOffset)}
-	if s.engine, err = storage.Open(t, e, "data", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
-		return nil, err
-	}
-	if err := s.bootstrap(t); err != nil {
-		return nil, err
-	}
+	e = s.env
 	if err := s.waitForClock(t); err != nil {
 		return nil, err
 	}
 	s.rpc = rpc.New(e, s.clock)
-	if err := s.peers.load(s.engine, cfg.NodeID, e.Name()); err != nil {
-		return nil, err
+	s.peers.init(cfg.NodeID, e.Name(), s.commitToAll)
+	for _, d := range s.disks {
+		if err := s.peers.load(d.engine, cfg.NodeID); err != nil {
+			return nil, err
+		}
 	}
 	// The router is younger than the store, because it delivers to the store as well.
 	anywhere := (*anywhere)(s)
@@ -111,12 +114,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	room := replica.ReadTunables(e).MaxCommandBytes
 	txns.Fit(room)
 	s.db = kv.NewDB(anywhere, 1).WithTxns(txns).WithRoom(room)
-	s.store, err = store.Open(t, store.Config{
-		Env: e, Engine: s.engine, Clock: s.clock, NodeID: cfg.NodeID, StoreID: kv.StoreID(cfg.NodeID),
-		Transport: (*transport)(s), Cluster: (*clusterView)(s), Observer: cfg.Observer, Sender: anywhere,
-		DB: s.db,
-	})
-	if err != nil {
+	if err := s.openStores(t); err != nil {
 		return nil, err
 	}
 	local := kv.SenderFunc(s.send)
@@ -126,10 +124,10 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	})
 	kvclient.ServeStore(e, s.rpc, local)
 	kvclient.ServeGateway(e, s.rpc, kv.SenderFunc(s.sendViaGateway))
-	s.sessions = session.Serve(e, s.rpc, txns, cfg.NodeID, s.store.Incarnation())
+	s.sessions = session.Serve(e, s.rpc, txns, cfg.NodeID, s.incarnation)
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})
 	s.sql = conn.NewServer(conn.Config{Env: e, DB: s.db, Node: cfg.NodeID, Clock: s.clock, Observer: cfg.Clients, Schema: cfg.Schema,
-		Name: fmt.Sprintf("%s/%d", e.Name(), s.store.Incarnation()), Announce: s.announceSchema, Topology: (*topology)(s),
+		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s),
 		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s)})
 	s.sql.Serve(s.rpc)
 	pgwire.Serve(e, s.rpc, s.sql, func(n kv.NodeID) string { return s.peers.address(n) })
@@ -139,36 +137,21 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s.rpc.Listen()
 	e.Go("server: clock check", s.watchClock)
 	e.Go("server: clock bound", s.keepClockBound)
+	s.started = true
 	return s, nil
-}
-
-// bootstrap writes the node's part of the first ranges, once in the life of its
-// disk. The mark is in the same batch: half a bootstrap is none.
-func (s *Server) bootstrap(t env.Task) error {
-	_, done, err := s.engine.Get(bootstrapKey)
-	if err != nil || done {
-		return err
-	}
-	if err := store.ImportInitial(t, s.engine, kv.StoreID(s.cfg.NodeID), s.cfg.Ranges, s.cfg.Initial); err != nil {
-		return err
-	}
-	b := s.engine.NewBatch()
-	store.BootstrapWith(b, kv.StoreID(s.cfg.NodeID), s.cfg.Ranges, s.cfg.Initial)
-	b.Put(bootstrapKey, []byte{1})
-	return s.engine.CommitDurably(t, b, "server: bootstrap")
 }
 
 // firstRange is the newest descriptor that is known here of the range that holds the index.
 // One's own replica of it may be left over from before it went elsewhere.
 func (s *Server) firstRange() *kv.RangeDescriptor {
-	if r := s.store.Replica(s.first.RangeID); r != nil && r.Desc().Generation >= s.first.Generation {
+	if r := s.Replica(s.first.RangeID); r != nil && r.Desc().Generation >= s.first.Generation {
 		return r.Desc()
 	}
 	return s.first
 }
 
 func (s *Server) send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
-	br := s.store.Send(t, ba)
+	br := s.sendToStore(t, ba)
 	s.liveness.Served(ba, br)
 	return br
 }
@@ -208,11 +191,11 @@ func (s *Server) watchClock(t env.Task) {
 	}
 }
 
-// Store is the node's store.
-func (s *Server) Store() *store.Store { return s.store }
+// Store returns the node's first store that is online. See also Stores and StoreOf.
+func (s *Server) Store() *store.Store { return s.anyOnline().store }
 
-// Engine is the node's storage engine.
-func (s *Server) Engine() *storage.Engine { return s.engine }
+// Engine returns the engine of Store.
+func (s *Server) Engine() *storage.Engine { return s.anyOnline().engine }
 
 // Env is what the node's process runs on.
 func (s *Server) Env() env.Env { return s.env }
@@ -231,5 +214,13 @@ func (s *Server) Clock() *hlc.Clock { return s.clock }
 
 // String describes the node for people.
 func (s *Server) String() string {
-	return fmt.Sprintf("n%d at %s\n%s\n%s", s.cfg.NodeID, s.clock.Last(), s.engine, s.store)
+	text := fmt.Sprintf("n%d at %s\n", s.cfg.NodeID, s.clock.Last())
+	for _, d := range s.disks {
+		if d.failure != nil {
+			text += fmt.Sprintf("s%d is offline: %v\n", d.id, d.failure)
+		} else {
+			text += fmt.Sprintf("%s\n%s", d.engine, d.store)
+		}
+	}
+	return text
 }

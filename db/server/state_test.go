@@ -26,7 +26,7 @@ func (d *dialogue) state() {
 		var lines, records []string
 		spans := replica.ReplicatedSpans(r.Desc())
 		for _, s := range []keys.Span{spans[2], spans[1], keys.AbortSpan(id)} {
-			it := n.server.engine.NewIter(s.Key, s.EndKey)
+			it := n.server.Engine().NewIter(s.Key, s.EndKey)
 			for ok := it.First(); ok; ok = it.Next() {
 				switch line := d.stored(it.Key(), it.Value()); {
 				case line == "":

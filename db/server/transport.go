@@ -100,17 +100,28 @@ func (tr *transport) Live(n kv.NodeID) bool {
 func (s *Server) serveTransport() {
 	s.rpc.OnReconnected(func(peer string, class rpc.Class) {
 		if n := s.peers.at(peer); class == rpc.Raft && n != 0 {
-			s.store.Reconnected(n)
+			s.eachStore(func(st *store.Store) { st.Reconnected(n) })
 		}
 	})
-	s.rpc.HandleOneway(raftKind, func(_ string, m env.Message) { s.store.HandleRaft(m.(*store.RaftBatch)) })
+	s.rpc.HandleOneway(raftKind, func(_ string, m env.Message) {
+		s.eachStore(func(st *store.Store) { st.HandleRaft(m.(*store.RaftBatch)) })
+	})
+	// Each handler starts with the reply for a store that is offline, or fails during the call.
 	s.rpc.Handle(snapshotKind, func(t env.Task, _ string, m env.Message) env.Message {
-		return s.store.HandleSnapshot(t, m.(*store.SnapshotChunk))
+		c, reply := m.(*store.SnapshotChunk), &store.SnapshotReply{Reason: "the store is offline, or not on this node"}
+		if st := s.onlineStore(c.Header.To.StoreID); st != nil {
+			s.Guard(func() { reply = st.HandleSnapshot(t, c) })
+		}
+		return reply
 	})
 	s.rpc.Handle(appliedKind, func(t env.Task, _ string, m env.Message) env.Message {
-		return s.store.HandleApplied(t, m.(*store.AppliedRequest))
+		q, reply := m.(*store.AppliedRequest), &store.AppliedReply{}
+		s.Guard(func() { reply = s.StoreOf(q.RangeID).HandleApplied(t, q) })
+		return reply
 	})
 	s.rpc.Handle(checksumKind, func(t env.Task, _ string, m env.Message) env.Message {
-		return s.store.HandleChecksum(t, m.(*store.ChecksumRequest))
+		q, reply := m.(*store.ChecksumRequest), &store.ChecksumReply{}
+		s.Guard(func() { reply = s.StoreOf(q.RangeID).HandleChecksum(t, q) })
+		return reply
 	})
 }

@@ -256,7 +256,7 @@ func (w *world) replica(id kv.RangeID) (*node, *replica.Replica) {
 		if n.server == nil {
 			continue
 		}
-		if r := n.server.store.Replica(id); r != nil && r.HoldsLease() {
+		if r := n.server.Store().Replica(id); r != nil && r.HoldsLease() {
 			return n, r
 		}
 	}
@@ -277,7 +277,7 @@ func (w *world) lease(id kv.RangeID, to kv.NodeID) {
 		for _, n := range w.nodes[:replicas] {
 			done := false
 			n.proc.Go("lease", func(t env.Task) {
-				n.server.store.Send(t, &kv.BatchRequest{Header: kv.Header{RangeID: id}, Requests: []kv.Request{&kv.TransferLeaseRequest{Key: key, Target: kv.StoreID(to)}}})
+				n.server.Store().Send(t, &kv.BatchRequest{Header: kv.Header{RangeID: id}, Requests: []kv.Request{&kv.TransferLeaseRequest{Key: key, Target: kv.StoreID(to)}}})
 				done = true
 			})
 			w.until(20*time.Second, "a lease is not transferred", func() bool { return done })

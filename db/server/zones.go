@@ -25,7 +25,7 @@ type follow struct {
 // followSchema has the layout follow the schema, if this node holds the lease of the first range.
 func (s *Server) followSchema() {
 	s.again = true // also for when it takes that lease
-	r := s.store.Replica(s.cfg.Ranges[0].RangeID)
+	r := s.Replica(s.cfg.Ranges[0].RangeID)
 	if r == nil || !r.HoldsLease() || s.stopping || s.following {
 		return
 	}

@@ -52,6 +52,9 @@ func (e *Engine) flushOldest(t env.Task) error {
 	if err != nil {
 		return err
 	}
+	if err := e.advanceMarker(m.lastSeq); err != nil {
+		return err
+	}
 	e.removeOldLogs()
 	e.wal.setDurable(m.lastSeq)
 	return nil
@@ -134,7 +137,7 @@ func (e *Engine) runCompaction(t env.Task) {
 			continue
 		}
 		e.compacting = true
-		if err := e.compact(t, job); err != nil {
+		if err := e.compact(t, job); err != nil && !IsDamage(err) {
 			e.env.Fatal(err)
 		}
 		e.endStall()
@@ -209,6 +212,14 @@ func (e *Engine) moveTable(t env.Task, in placedInput, level int) error {
 // pick chooses the next compaction.
 func (e *Engine) pick() (mergeJob, bool) {
 	s := e.state
+	if e.limits.scrub > 0 {
+		if len(e.Damaged()) > 0 {
+			return mergeJob{}, false // Discard wakes the task
+		}
+		if job, ok := e.pickRewrite(); ok {
+			return job, true
+		}
+	}
 	if e.wantAll {
 		var job mergeJob
 		for n, tables := range s.levels {

@@ -3,6 +3,7 @@ package storage
 import (
 	"flag"
 	"math/rand/v2"
+	"slices"
 	"testing"
 
 	"simulacrum/sim"
@@ -49,7 +50,7 @@ func crashes(t *testing.T, w *world, seed uint64, rounds, maxSteps int) {
 		}
 	})
 	l := &commitLog{}
-	probes := Probes()
+	probes := crashProbes()
 	for round := 0; round < rounds; round++ {
 		armed, countdown = "", 0
 		if rng.IntN(2) == 0 {
@@ -132,7 +133,7 @@ func TestProbesAreReached(t *testing.T) {
 			l = &commitLog{}
 		}
 	}
-	for _, p := range Probes() {
+	for _, p := range crashProbes() {
 		if !seen[p] {
 			t.Errorf("never reached: %s", p)
 		}
@@ -161,4 +162,9 @@ func TestSameBytes(t *testing.T) {
 	if c, d := run(8); a == c || b == d {
 		t.Error("another seed, and the same bytes")
 	}
+}
+
+// crashProbes returns the probes that are reached without damage to the disk.
+func crashProbes() []env.Probe {
+	return slices.DeleteFunc(Probes(), func(p env.Probe) bool { return p == ProbeDamageFound || p == ProbeDamageDiscarded })
 }

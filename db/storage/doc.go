@@ -37,7 +37,8 @@
 //   - Rotten bytes are an error that names file and offset, at Open or at the read
 //     that meets them; never a wrong answer, never a panic. One thing cannot be
 //     told from a torn tail: rot in one of the last records of the newest log, if
-//     some sector of it was written with nothing but zeros.
+//     some sector of it was written with nothing but zeros, or a lost write of those
+//     records. The sync marker (knob storage.log.marker) detects both.
 //   - The same operations on the same environment write the same bytes.
 //
 // # How recovery stays simple

@@ -59,6 +59,9 @@ type Engine struct {
 	manifest     manifest
 	manifestTurn env.Semaphore
 	nextFile     uint64
+	marker       syncMarker
+	damage       []*Damage // in the order of discovery
+	prefetches   bool
 
 	flusher    env.Task
 	compactor  env.Task
@@ -87,7 +90,7 @@ func Open(t env.Task, e env.Env, dir string, o Options) (*Engine, error) {
 	s.snapshots.prev, s.snapshots.next = &s.snapshots, &s.snapshots
 	s.cache = newBlockCache(s.limits.cache, e.Memory)
 	s.wal.e = s
-	limitPageCache(s.fs, s.limits.pageCache)
+	s.prefetches = !limitPageCache(s.fs, s.limits.pageCache) || s.limits.pageCache > 0
 	if err := s.recover(t); err != nil {
 		s.abandon()
 		return nil, err
@@ -95,18 +98,24 @@ func Open(t env.Task, e env.Env, dir string, o Options) (*Engine, error) {
 	s.wal.task = e.Go("storage: log", s.wal.run)
 	s.flusher = e.Go("storage: flush", s.runFlush)
 	s.compactor = e.Go("storage: compaction", s.runCompaction)
+	if s.limits.scrub > 0 {
+		e.Go("storage: scrubber", s.runScrubber)
+	}
 	return s, nil
 }
 
 // limitPageCache passes the limit to the file system below all wrappers, if that models a page
-// cache. The simulated disk does, and charges device time for reads that miss it.
-func limitPageCache(fs vfs.FS, bytes int64) {
-	for ; fs != nil && bytes > 0; fs = fs.Unwrap() {
+// cache, and reports whether it does. The simulated disk charges device time for reads that miss it.
+func limitPageCache(fs vfs.FS, bytes int64) bool {
+	for ; fs != nil; fs = fs.Unwrap() {
 		if c, ok := fs.(interface{ LimitPageCache(bytes int64) }); ok {
-			c.LimitPageCache(bytes)
-			return
+			if bytes > 0 {
+				c.LimitPageCache(bytes)
+			}
+			return true
 		}
 	}
+	return false
 }
 
 func (e *Engine) path(name string) string { return e.fs.PathJoin(e.dir, name) }

@@ -105,15 +105,20 @@ type filterProbe struct {
 
 // mayContain reports whether the table may have a put or a point deletion of the probe's key.
 func (t *table) mayContain(p *filterProbe) bool {
+	if t.filterAdmits(p) {
+		return true
+	}
+	t.e.readStats().FilterSkips++
+	return false
+}
+
+// filterAdmits is mayContain without the counter.
+func (t *table) filterAdmits(p *filterProbe) bool {
 	if t.filter.probes == 0 {
 		return true
 	}
 	if !p.hashed {
 		p.hash, p.hashed = t.e.filterHash(p.key), true
 	}
-	if t.filter.mayContain(p.hash) {
-		return true
-	}
-	t.e.readStats().FilterSkips++
-	return false
+	return t.filter.mayContain(p.hash)
 }

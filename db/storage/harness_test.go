@@ -149,6 +149,7 @@ func variants() []variant {
 	add(variant{name: "encrypted", knobs: map[string]int64{"storage.encryption": 1, "storage.encryption.rotation": int64(3 * time.Millisecond)}})
 	add(variant{name: "slow", knobs: map[string]int64{"storage.compaction.rate": 1 << 20, "storage.stall.tables": 1,
 		"storage.stall.max": int64(time.Millisecond), "storage.pagecache": 16 << 10}})
+	add(variant{name: "checked", knobs: map[string]int64{"storage.log.marker": 1, "storage.scrub.interval": int64(5 * time.Millisecond)}})
 	return all
 }
 

@@ -26,6 +26,8 @@ var (
 	knobStallTables = env.Knob{Name: "storage.stall.tables", Default: 20, Min: 1, Max: 100, Doc: "tables in level 0, beyond those that start a compaction, at which writes stall"}
 	knobStallMax    = env.Knob{Name: "storage.stall.max", Default: int64(10 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "longest time that a write stall delays one sync of the log"}
 	knobPageCache   = env.Knob{Name: "storage.pagecache", Default: 0, Min: 0, Max: 1 << 30, Doc: "bytes of the simulated machine's page cache; reads that miss it cost device time; 0: all reads hit"}
+	knobMarker      = env.Knob{Name: "storage.log.marker", Default: 0, Min: 0, Max: 1, Doc: "1: a second sync records each synced sequence number, so that recovery detects lost writes at the end of the log"}
+	knobScrub       = env.Knob{Name: "storage.scrub.interval", Default: 0, Min: 0, Max: int64(24 * time.Hour), Time: true, Doc: "pause between the scrubber's passes over all tables; replicas with damaged blocks are replaced; 0: no scrubber, and damage is fatal"}
 	knobEncryption  = env.Knob{Name: "storage.encryption", Default: 0, Min: 0, Max: 1, Doc: "1: a node needs a store key, and encrypts all its files"}
 	knobKeyRotation = env.Knob{Name: "storage.encryption.rotation", Default: int64(20 * time.Second), Min: int64(time.Second), Max: int64(24 * time.Hour), Time: true, Doc: "time between two rotations of the data key"}
 )
@@ -35,7 +37,7 @@ func Knobs() []*env.Knob {
 	return []*env.Knob{&knobMemtable, &knobLogFile, &knobLogBuffer, &knobBlock, &knobTable,
 		&knobLevelBase, &knobLevelGrow, &knobLevel0, &knobCache, &knobManifest,
 		&knobFilterBits, &knobCompression, &knobTiered, &knobRate, &knobStallTables, &knobStallMax,
-		&knobPageCache, &knobEncryption, &knobKeyRotation}
+		&knobPageCache, &knobEncryption, &knobKeyRotation, &knobMarker, &knobScrub}
 }
 
 // limits are the values in force, read once: Commit is too hot to ask each time.
@@ -46,9 +48,9 @@ type limits struct {
 	level0                      int
 	cache, manifest             int64
 	filterBits, stallTables     int
-	compression, tiered         bool
+	compression, tiered, marker bool
 	rate, pageCache             int64
-	stallMax                    time.Duration
+	stallMax, scrub             time.Duration
 }
 
 func readLimits(p env.Process) limits {
@@ -61,6 +63,7 @@ func readLimits(p env.Process) limits {
 		filterBits: int(p.Knob(&knobFilterBits)), stallTables: int(p.Knob(&knobStallTables)),
 		compression: p.Knob(&knobCompression) != 0, tiered: p.Knob(&knobTiered) != 0,
 		rate: p.Knob(&knobRate), pageCache: p.Knob(&knobPageCache), stallMax: env.Duration(p, &knobStallMax),
+		marker: p.Knob(&knobMarker) != 0, scrub: env.Duration(p, &knobScrub),
 	}
 }
 
@@ -86,5 +89,5 @@ const (
 func Probes() []env.Probe {
 	return []env.Probe{ProbeLogWrite, ProbeLogCreated, ProbeBeforeSync, ProbeAfterSync, ProbeTableWritten,
 		ProbeManifestSynced, ProbeManifestNew, ProbeCurrentRenamed, ProbeFileRemoved, ProbeCompacted,
-		ProbeReplayed, ProbeTornTail, ProbeStaged, ProbeElided}
+		ProbeReplayed, ProbeTornTail, ProbeStaged, ProbeElided, ProbeDamageFound, ProbeDamageDiscarded}
 }

@@ -240,6 +240,9 @@ func (w *wal) sync() {
 		w.synced = written
 		w.e.env.Probe(ProbeAfterSync)
 	}
+	if err := w.e.advanceMarker(seq); err != nil {
+		w.e.env.Fatal(err)
+	}
 	w.setDurable(seq)
 }
 

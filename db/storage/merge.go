@@ -76,6 +76,7 @@ func (e *Engine) writeTables(t env.Task, job mergeJob) ([]tableMeta, error) {
 	for {
 		least, err := m.least()
 		if err != nil {
+			m.removeOutput()
 			return nil, err
 		}
 		if least < 0 {
@@ -92,6 +93,21 @@ func (e *Engine) writeTables(t env.Task, job mergeJob) ([]tableMeta, error) {
 		e.throttle(t, m.bytes-m.paced)
 	}
 	return m.metas, err
+}
+
+// removeOutput removes the tables of a merge that could not read its inputs. With the scrubber the
+// process continues after that, so the files must not wait for the next recovery.
+func (m *merger) removeOutput() {
+	if m.e.limits.scrub == 0 {
+		return
+	}
+	if m.w != nil {
+		m.w.f.Close()
+		m.metas = append(m.metas, m.w.meta)
+	}
+	for _, meta := range m.metas {
+		m.e.remove(tableName(meta.num))
+	}
 }
 
 // tableSources returns a source for each sorted run of the inputs, newest first. One source for

@@ -25,6 +25,7 @@ func (e *Engine) recover(t env.Task) error {
 		return fmt.Errorf("storage: list %s: %w", e.dir, err)
 	}
 	slices.Sort(names)
+	e.loadMarker(names)
 	l, _, found, err := readManifest(e.fs, e.dir, names)
 	if err != nil {
 		return err
@@ -141,6 +142,9 @@ func (e *Engine) replayLogs(t env.Task, l layout, logs []uint64, names []string)
 			panic(fmt.Sprintf("storage: replayed to %d, but the commits end at %d", seq, e.seq))
 		}
 	}
+	if err := e.checkMarker(); err != nil {
+		return err
+	}
 	e.env.Probe(ProbeReplayed)
 	if err := e.flushReplayed(t, ed); err != nil {
 		return err
@@ -162,7 +166,8 @@ func (e *Engine) replayLogs(t env.Task, l layout, logs []uint64, names []string)
 	e.env.Probe(ProbeManifestSynced)
 	e.wal.durable, e.wal.writtenSeq = e.seq, e.seq
 	e.removeUnknown(names)
-	return nil
+	e.removeOldMarkers(names)
+	return e.advanceMarker(e.seq) // the caller treats all that it reads as acknowledged
 }
 
 // flushReplayed writes the memtable to level 0 and starts a new one.

@@ -20,6 +20,8 @@ type Stats struct {
 	FilterSkips   int64 // tables that point reads skipped because of a filter
 	BlockReads    int64 // data blocks that point reads and iterators needed
 	BlockMisses   int64 // of these, the blocks that were not in the block cache
+	Prefetches    int64 // blocks whose reads Prefetch started
+	ScrubbedBytes int64 // of data blocks that the scrubber read
 
 	Stalls    int64 // writes of the log that waited for compaction
 	StallTime time.Duration
@@ -95,7 +97,10 @@ func (e *Engine) Inspect() string {
 	fmt.Fprintf(&b, "bytes since start: %d committed, %d staged, %d logged, %d flushed, %d by %d compactions\n",
 		s.CommittedBytes, s.StagedBytes, s.LogBytes, s.FlushedBytes, s.CompactedBytes, s.Compactions)
 	fmt.Fprintf(&b, "point reads: %d, which searched %d tables and skipped %d by filters\n", s.PointReads, s.TableSearches, s.FilterSkips)
-	fmt.Fprintf(&b, "block reads: %d, of which %d missed the cache\n", s.BlockReads, s.BlockMisses)
+	fmt.Fprintf(&b, "block reads: %d, of which %d missed the cache; %d prefetched\n", s.BlockReads, s.BlockMisses, s.Prefetches)
+	if e.limits.scrub > 0 {
+		fmt.Fprintf(&b, "scrubber: %d bytes read, %d damaged blocks\n", s.ScrubbedBytes, len(e.Damaged()))
+	}
 	fmt.Fprintf(&b, "write stalls: %d, %v in all\n", s.Stalls, s.StallTime)
 	if a, err := e.Amplification(); err != nil {
 		fmt.Fprintf(&b, "amplification: unknown: %v\n", err)

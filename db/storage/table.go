@@ -3,7 +3,9 @@ package storage
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"simulacrum/sim/env"
@@ -54,11 +56,16 @@ type table struct {
 	refs   int   // states that list it
 	held   int64 // memory accounted for index, filter and deletions
 	gone   bool  // removed from the manifest
+
+	rewrite bool // compaction must replace it: see scrub.go
 }
 
 func (e *Engine) openTable(meta tableMeta) (*table, error) {
 	name := e.path(tableName(meta.num))
 	f, err := e.fs.Open(name)
+	if errors.Is(err, fs.ErrNotExist) { // the manifest edit that removed it was lost
+		return nil, &CorruptionError{name, 0, "the table is missing"}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("storage: open table: %w", err)
 	}
@@ -205,7 +212,10 @@ func (t *table) block(i int) (*block, error) {
 		err = t.readBlock(h, k)
 	}
 	if err != nil {
-		return nil, err
+		k = &block{}
+		if err := t.retryBlock(i, h, k, err); err != nil {
+			return nil, err
+		}
 	}
 	t.e.cache.put(s, k)
 	return k, nil

@@ -24,6 +24,9 @@ func (i *tableIter) cover(key []byte, seq uint64) uint64 {
 // enter loads block n; false past either end or on an error.
 func (i *tableIter) enter(n int) bool {
 	i.ok = false
+	for i.once && i.t.rewrite && i.t.isDiscarded(n) { // merges only move forward
+		n++
+	}
 	if i.e != nil || i.t.index == nil || n < 0 || n >= i.t.index.count {
 		return false
 	}
@@ -48,7 +51,10 @@ func (i *tableIter) read(n int) (*block, error) {
 	if i.own == nil {
 		i.own = &block{}
 	}
-	return i.own, i.t.readBlock(h, i.own)
+	if err := i.t.readBlock(h, i.own); err != nil {
+		return i.own, i.t.retryBlock(n, h, i.own, err)
+	}
+	return i.own, nil
 }
 
 func (i *tableIter) load(j int) {

@@ -149,6 +149,9 @@ func (c *change) run(t env.Task) error {
 	if err := c.tidy(t); err != nil || c.done {
 		return err
 	}
+	if err := c.moveWithinNodes(t); err != nil || c.done {
+		return err
+	}
 	added, err := c.addLearners(t)
 	if err == nil {
 		err = c.awaitLearners(t)
@@ -207,6 +210,9 @@ func (c *change) addLearners(t env.Task) (added []kv.ReplicaID, err error) {
 	for _, ch := range c.q.Changes {
 		if _, there := c.desc.Replica(ch.StoreID); there || ch.To == kv.RoleNone {
 			continue
+		}
+		if other, taken := c.desc.ReplicaOnNode(ch.NodeID); taken {
+			return added, kv.Errorf(kv.BadRequest, "s%d gets no replica of r%d: its node already has %s", ch.StoreID, c.desc.RangeID, other)
 		}
 		next := c.next()
 		d := kv.ReplicaDescriptor{NodeID: ch.NodeID, StoreID: ch.StoreID, ReplicaID: next.NextReplicaID, Type: kv.Learner}

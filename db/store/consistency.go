@@ -250,7 +250,9 @@ func (s *Store) ComputeChecksum(r *replica.Replica, id replica.CommandID) {
 		for last := false; !last; {
 			data, end, err := state.NextInto(&s.checks.chunk, checksumChunk)
 			if err != nil {
-				s.cfg.Env.Fatal(err)
+				s.cfg.Env.Log("checksum of r%d: %v", r.RangeID(), s.readFailed(err))
+				into.done.Resolve(ChecksumReply{}, nil)
+				return
 			}
 			_, _ = h.Write(data)
 			s.cfg.Env.Charge(env.ClassByte, int64(len(data)))

@@ -109,8 +109,7 @@ type collection struct {
 func (c *collection) run() *kv.Error {
 	local, err := c.records()
 	if err != nil {
-		c.damaged(err)
-		return nil
+		return c.q.s.readFailed(err)
 	}
 	if err := c.notes(); err != nil {
 		return err
@@ -130,9 +129,6 @@ func (c *collection) run() *kv.Error {
 	}
 	return c.versions(user)
 }
-
-// damaged ends the process: what cannot be read would be missed by whoever reads.
-func (c *collection) damaged(err error) { c.q.s.cfg.Env.Fatal(err) }
 
 // request concerns the range as it was when it was looked at.
 func (c *collection) request() *kv.GCRequest {

@@ -54,7 +54,7 @@ func (c *collection) notes() *kv.Error {
 	for {
 		old, err := c.oldNotes()
 		if err != nil {
-			c.damaged(err)
+			return c.q.s.readFailed(err)
 		}
 		if len(old) == 0 {
 			return nil
@@ -91,7 +91,7 @@ func (c *collection) versions(s keys.Span) *kv.Error {
 	for {
 		found, rest, err := mvcc.FindGarbage(c.reader, s, c.threshold, c.q.batch)
 		if err != nil {
-			c.damaged(err)
+			return c.q.s.readFailed(err)
 		}
 		if len(found) > 0 {
 			if err := c.raise(); err != nil {

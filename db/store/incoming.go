@@ -194,6 +194,9 @@ func (p *snapshots) refuses(r *replica.Replica, h *replica.SnapshotHeader) strin
 	if d, ok := h.Desc.ReplicaByID(h.To.ReplicaID); !ok || d.StoreID != p.s.cfg.StoreID {
 		return "no such replica"
 	}
+	if r == nil && p.s.overlapsDamage(h.Desc) {
+		return "overlaps a damaged block, which must be discarded first"
+	}
 	for _, d := range p.creating { // one of them may be from before a split, and the other its right side
 		if d.Span().Overlaps(h.Desc.Span()) || d.RangeID == h.RangeID {
 			return fmt.Sprintf("overlaps r%d, which is being made", d.RangeID)

@@ -163,5 +163,5 @@ func Probes() []env.Probe {
 		ProbeReplicaGC, probeSuspect, probeSucceeded, probeBuried, probeLearnerThere, probeChangeTakenBack, probeChangeJoint, probeChangeHanded, probeChangeLease, probeChangeLost, probeChangeUnwelcome, probeChangeMade,
 		probeReplicas, probeDeadReplaced, probeDecommissioned, probeTidied, probeRebalanced, probeLeaseMoved,
 		probeMergeAligned, probeMergeBySize, ProbeSplitByLoad, ProbeSplitByLayout,
-		probeChecksum, probeCompared, probeDiverged}
+		probeChecksum, probeCompared, probeDiverged, ProbeDamagedReplica}
 }

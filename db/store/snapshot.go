@@ -126,7 +126,7 @@ func (p *snapshots) stream(t env.Task, rd *replica.SnapshotReader, to kv.NodeID)
 	for size := p.s.rcfg.Tunables.SnapshotChunkBytes; ; size = max(size, min(2*size, largestChunk)) {
 		data, last, err := rd.Next(min(size, p.rate)) // no more than a second's worth: the receiver's patience ends
 		if err != nil {
-			p.s.cfg.Env.Fatal(err)
+			return p.s.readFailed(err)
 		}
 		if err := f.send(t, &SnapshotChunk{ID: id, Number: number, Header: rd.SnapshotHeader, Data: data, Last: last}); err != nil {
 			return err

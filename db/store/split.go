@@ -31,7 +31,7 @@ func (s *Store) divide(t env.Task, r *replica.Replica, at keys.Key, why *reshapi
 	if len(at) == 0 {
 		k, err := SplitKey(s.cfg.Engine, r.Desc())
 		if err != nil {
-			s.cfg.Env.Fatal(err)
+			return nil, s.readFailed(err)
 		}
 		if k == nil {
 			return nil, kv.Errorf(kv.BadRequest, "r%d has too few keys to be divided", r.RangeID())

@@ -95,7 +95,8 @@ func (q *splitQueue) where(r *replica.Replica) (keys.Key, *placement.Reason) {
 	}
 	k, err := SplitKey(q.s.cfg.Engine, r.Desc())
 	if err != nil {
-		q.s.cfg.Env.Fatal(err)
+		q.s.cfg.Env.Log("split of r%d: %v", r.RangeID(), q.s.readFailed(err))
+		return nil, nil
 	}
 	size := r.State().Stats.Total()
 	if k == nil {

@@ -1,7 +1,6 @@
 package store
 
 import (
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,9 +45,12 @@ type Config struct {
 	DB *kv.DB
 	// Cluster is what the node knows of others. Nil: nothing, and nothing is moved.
 	Cluster ClusterView
+	// Incarnation, if not 0, was passed to ReserveIncarnation, and Open does not wait. The stores of
+	// one node need different numbers, because command IDs contain only the node and the incarnation.
+	Incarnation uint32
 }
 
-// Store is the replicas of one node, for one incarnation of its process.
+// Store is the replicas on one disk of a node, for one incarnation of its process.
 type Store struct {
 	cfg      Config
 	replicas []*replica.Replica // in order of RangeID
@@ -81,6 +83,7 @@ type Store struct {
 	followed   followed
 	tickTimer  env.Timer
 	stopped    bool
+	repairing  bool // a task is replacing damaged replicas
 	incarnated uint32
 }
 
@@ -145,17 +148,15 @@ func Open(t env.Task, cfg Config) (*Store, error) {
 func (s *Store) SetEpochs(e replica.Epochs) { s.rcfg.Epochs = e }
 
 func (s *Store) incarnate(t env.Task) error {
-	v, _, err := s.cfg.Engine.Get(incarnationKey)
+	if s.incarnated = s.cfg.Incarnation; s.incarnated != 0 {
+		return nil
+	}
+	last, err := LastIncarnation(s.cfg.Engine)
 	if err != nil {
 		return err
 	}
-	if len(v) == 4 {
-		s.incarnated = binary.BigEndian.Uint32(v)
-	}
-	s.incarnated++
-	var b storage.Batch
-	b.Put(incarnationKey, binary.BigEndian.AppendUint32(nil, s.incarnated))
-	return s.cfg.Engine.CommitDurably(t, &b, "store: incarnation")
+	s.incarnated = last + 1
+	return ReserveIncarnation(t, s.cfg.Engine, s.incarnated)
 }
 
 // Send serves a batch at the replica that it names.
@@ -170,7 +171,7 @@ func (s *Store) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 	if r == nil {
 		err := kv.Errorf(kv.RangeNotFound, "s%d has no replica", s.cfg.StoreID)
 		err.RangeID = ba.RangeID
-		s.addNeighbours(ba, err) // it may have been taken in by one of them
+		s.AddNeighbours(ba, err) // it may have been taken in by one of them
 		return kv.ErrorResponse(err)
 	}
 	var br *kv.BatchResponse
@@ -180,15 +181,14 @@ func (s *Store) Send(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 		br = r.Send(t, ba)
 	}
 	if br.Err != nil && br.Err.Kind == kv.RangeKeyMismatch {
-		s.addNeighbours(ba, br.Err)
+		s.AddNeighbours(ba, br.Err)
 	}
 	return br
 }
 
-// addNeighbours tells whoever came to the wrong range of those that hold what it looked
-// for, as far as they are here. After a split or a merge that is where they are, and the
-// index may not say so for some time.
-func (s *Store) addNeighbours(ba *kv.BatchRequest, err *kv.Error) {
+// AddNeighbours adds to a routing error the descriptors of the local replicas that hold the keys
+// of the batch. After a split or a merge, the meta ranges may not show them for some time.
+func (s *Store) AddNeighbours(ba *kv.BatchRequest, err *kv.Error) {
 	for _, r := range s.replicas {
 		here := func(q kv.Request) bool {
 			k, ok := keys.Addr(q.Span().Key)
@@ -433,6 +433,7 @@ func (s *Store) tick() {
 	s.merges.tick()
 	s.checks.tick()
 	s.followed.tick()
+	s.startRepair()
 }
 
 // wakeForReturned wakes the ranges that may have left a node behind when they went

@@ -65,7 +65,7 @@ func workloadEntries() []run.Entry {
 
 func faultEntries() []run.Entry {
 	var list []run.Entry
-	for _, k := range append(nemesis.Kinds(), nemesis.Upgrade) {
+	for _, k := range nemesis.AllKinds() {
 		list = append(list, run.Entry{Name: k.String(), Doc: fmt.Sprintf("%s: %s; such as %q", k.Family(), k.Doc(), k.Example())})
 	}
 	return list

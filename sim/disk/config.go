@@ -39,7 +39,7 @@ type Profile struct {
 	Sync           time.Duration // median of one sync, without its bytes
 	SyncP99        time.Duration // 99th percentile; the slowest takes four times as long
 	BytesPerSecond int64         // of writing; 0: without limit
-	Channels       int           // syncs served side by side; 0 means 1
+	Channels       int           // syncs, and prefetches, served side by side; 0 means 1
 	Read           time.Duration // of one read that misses the page cache, without its bytes
 }
 

@@ -63,7 +63,8 @@
 //
 // Writes go to the cache and take none. Reads are charged by the byte
 // (env.ClassDiskRead). If the process has limited the page cache, a read that misses it
-// also keeps the machine busy for Profile.Read and the transfer. Sync waits for the device, which
+// also keeps the machine busy for Profile.Read and the transfer. Prefetch starts such reads in the
+// background, Profile.Channels at a time. Sync waits for the device, which
 // takes Profile.Channels syncs at a time from one line; a task parks for it, and a
 // callback makes its machine busy instead. The device works on while the process is
 // paused, busy or dead.

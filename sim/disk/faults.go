@@ -108,6 +108,7 @@ type faults struct {
 	gone                        effects
 	lostWrite, misdirectedWrite effects
 	misdirectedRead, unreadable effects
+	reads                       []pastRead
 	frozen                      []*sim.Machine // paused, because a callback synced during a stall
 }
 

@@ -180,8 +180,14 @@ func (f *file) SyncTo(int64) (fullSync bool, err error) {
 // Preallocate implements vfs.File and does nothing.
 func (f *file) Preallocate(_, _ int64) error { return f.fail("preallocate", f.check()) }
 
-// Prefetch implements vfs.File and does nothing.
-func (f *file) Prefetch(_, _ int64) error { return f.fail("prefetch", f.check()) }
+// Prefetch implements vfs.File. It starts reading the pages that are not cached, and does not wait.
+func (f *file) Prefetch(off, n int64) error {
+	err := f.check()
+	if err == nil && f.inode.dir == nil && off >= 0 && n > 0 && !f.mount.disk.sim.IsAside() {
+		f.startRead(off, int(min(n, maxSize)))
+	}
+	return f.fail("prefetch", err)
+}
 
 // Fd implements vfs.File.
 func (f *file) Fd() uintptr { return vfs.InvalidFd }

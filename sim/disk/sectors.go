@@ -68,7 +68,8 @@ func (d *Disk) MisdirectedWrite(t Trigger) *Effect {
 	return d.faults.add(&d.faults.misdirectedWrite, &Effect{trigger: t})
 }
 
-// MisdirectedRead makes reads succeed with the bytes from another durable sector on, of any file.
+// MisdirectedRead makes reads succeed with the bytes of another place: those that an earlier read
+// of the same length asked for, or those from a random durable sector on, of any file.
 // Nothing on the disk changes. Count is the number of such reads.
 func (d *Disk) MisdirectedRead(t Trigger) *Effect {
 	return d.faults.add(&d.faults.misdirectedRead, &Effect{trigger: t})
@@ -139,14 +140,43 @@ func (d *Disk) dropWrites(r *request) bool {
 
 // misdirectRead applies MisdirectedRead to the bytes p, which were read from f at off.
 func (d *Disk) misdirectRead(f *file, p []byte, off int64) {
-	if len(p) == 0 || !d.faults.misdirectedRead.hits(f.name) {
+	if len(p) == 0 || len(d.faults.misdirectedRead) == 0 {
 		return
 	}
+	this := pastRead{&f.inode.file, off, len(p)}
+	defer d.faults.remember(this)
+	if !d.faults.misdirectedRead.hits(f.name) {
+		return
+	}
+	d.volume.rotted = true
 	clear(p) // what lies beyond the other file's end, or in free space
+	// The data of another request is a whole valid block, which only a checksum of its place rejects.
+	alike := slices.DeleteFunc(slices.Clone(d.faults.reads), func(o pastRead) bool { return o.length != len(p) || o == this })
+	if len(alike) > 0 && d.faults.r.IntN(4) > 0 {
+		o := alike[d.faults.r.IntN(len(alike))]
+		o.file.readAt(p, o.off)
+		return
+	}
 	right := sectorRef{&f.inode.file, off / SectorSize}
 	if others := slices.DeleteFunc(d.durableSectors(""), func(s sectorRef) bool { return s == right }); len(others) > 0 {
 		s := takeSector(d.faults.r, &others)
 		s.file.readAt(p, s.index*SectorSize+off%SectorSize)
 	}
-	d.volume.rotted = true
+}
+
+// pastRead is a read that was made under MisdirectedRead.
+type pastRead struct {
+	file   *content
+	off    int64
+	length int
+}
+
+// maxPastReads is the number of reads that MisdirectedRead remembers.
+const maxPastReads = 256
+
+func (f *faults) remember(r pastRead) {
+	if len(f.reads) == maxPastReads {
+		f.reads = slices.Delete(f.reads, 0, maxPastReads/2)
+	}
+	f.reads = append(f.reads, r)
 }

@@ -148,3 +148,21 @@ func TestReadsThatMissThePageCache(t *testing.T) {
 		t.Errorf("after a power loss: %d misses, want 1", got)
 	}
 }
+
+func TestMisdirectedReadRepeatsAnEarlierOne(t *testing.T) {
+	d, fsys := untimed(t, 1)
+	synced(t, fsys, "f", "0123456789")
+	f, err := fsys.Open("f")
+	must(t, err)
+	d.MisdirectedRead(disk.Trigger{})
+	got := map[string]bool{}
+	for i := range int64(20) {
+		b := make([]byte, 3)
+		_, err := f.ReadAt(b, 1+i%2*4)
+		must(t, err)
+		got[string(b)] = got[string(b)] || i%2 == 1
+	}
+	if !got["123"] || got["567"] {
+		t.Errorf("reads at offset 5 returned %v", got)
+	}
+}

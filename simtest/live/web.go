@@ -108,7 +108,7 @@ func (s *Session) look(st *State) {
 			x.State = "paused"
 		default:
 			x.Leases = len(s.v.Cluster().Leases(n.Name()))
-			n.Server().Store().VisitReplicas(func(*replica.Replica) bool { x.Replicas++; return true })
+			n.Server().VisitReplicas(func(*replica.Replica) bool { x.Replicas++; return true })
 		}
 		r := &st.Regions[len(st.Regions)-1]
 		r.Nodes = append(r.Nodes, x)

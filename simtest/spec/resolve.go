@@ -135,7 +135,7 @@ func (f *Faults) ParsedFamilies() []nemesis.Family {
 // parsedKinds returns the kinds that may be drawn, or nil for all.
 func (f *Faults) parsedKinds() (kinds []nemesis.Kind, err error) {
 	for _, name := range f.Kinds {
-		all := append(nemesis.Kinds(), nemesis.Upgrade)
+		all := nemesis.AllKinds()
 		i := slices.IndexFunc(all, func(k nemesis.Kind) bool { return k.String() == name })
 		if i < 0 {
 			return nil, fmt.Errorf("unknown kind of fault %q: use the first word of a fault that -list shows, such as pause", name)

@@ -71,6 +71,7 @@ type Region struct {
 	Spares  int      `toml:"spares,omitzero"` // per zone; they join by the fault add-node
 	Clients int      `toml:"clients"`         // per region, spread over its zones round-robin
 	Disk    Bytes    `toml:"disk,omitzero"`   // size of each node's disk; omitted: 1 TiB
+	Disks   int      `toml:"disks,omitzero"`  // per node, each with its own store; omitted: 1
 }
 
 // Faults say which faults are injected.

@@ -42,7 +42,7 @@ func (s *Scenario) Places() nemesis.Topology {
 	for _, r := range s.Topology.Regions {
 		for _, z := range r.Zones {
 			for i := range r.Nodes {
-				t.Nodes = append(t.Nodes, nemesis.Place{Name: fmt.Sprint("n", len(t.Nodes)+1), Region: r.Name, Zone: z, Rack: r.rack(i)})
+				t.Nodes = append(t.Nodes, nemesis.Place{Name: fmt.Sprint("n", len(t.Nodes)+1), Region: r.Name, Zone: z, Rack: r.rack(i), Disks: r.Disks})
 			}
 		}
 		for i := range r.Clients {
@@ -52,7 +52,7 @@ func (s *Scenario) Places() nemesis.Topology {
 	for _, r := range s.Topology.Regions {
 		for i := range r.Spares * len(r.Zones) {
 			name := fmt.Sprint("n", len(t.Nodes)+len(t.Spares)+1)
-			t.Spares = append(t.Spares, nemesis.Place{Name: name, Region: r.Name, Zone: r.Zones[i/r.Spares], Rack: r.rack(r.Nodes + i%r.Spares)})
+			t.Spares = append(t.Spares, nemesis.Place{Name: name, Region: r.Name, Zone: r.Zones[i/r.Spares], Rack: r.rack(r.Nodes + i%r.Spares), Disks: r.Disks})
 		}
 	}
 	if assigner := SectionOf[NodeAssigner](s); assigner != nil {

@@ -65,6 +65,9 @@ func (s *Scenario) validateTopology() (toml.Key, error) {
 		if err == nil && slices.Contains(names, r.Name) {
 			key, err = "name", fmt.Errorf("two regions are named %q: rename one", r.Name)
 		}
+		if err == nil && r.Disks > 1 && SectionOf[RangeCounter](s) == nil {
+			key, err = "disks", errors.New("only the built-in database can use several disks per node: omit disks")
+		}
 		if err != nil {
 			return toml.Key{"topology", "region", Element(i), key}, err
 		}
@@ -92,6 +95,8 @@ func (r *Region) validate() (key string, err error) {
 		return "racks", fmt.Errorf("region %s has %d racks per zone for %d nodes: use at most as many racks as nodes, or omit racks", r.Name, r.Racks, r.Nodes)
 	case r.Disk != 0 && r.Disk < minDisk:
 		return "disk", fmt.Errorf("the disks of region %s have %s: use at least %s, or omit disk for 1TiB", r.Name, r.Disk, minDisk)
+	case r.Disks < 0 || r.Disks > nemesis.MaxDisks:
+		return "disks", fmt.Errorf("region %s has %d disks per node: use 1 to %d", r.Name, r.Disks, nemesis.MaxDisks)
 	case r.Spares < 0 || r.Spares > maxNodes:
 		return "spares", fmt.Errorf("region %s has %d spare nodes per zone: use 0 to %d", r.Name, r.Spares, maxNodes)
 	}

@@ -33,9 +33,9 @@ func (ms *Machines) PowerLoss(nodes []string) int {
 			alive++
 			m.Kill(noPower)
 		}
-		if m.Disk != nil {
-			m.Disk.PowerLoss()
-			if loss := m.Disk.LastLoss(); len(loss.Files) > 0 {
+		for _, d := range m.Disks() {
+			d.PowerLoss()
+			if loss := d.LastLoss(); len(loss.Files) > 0 {
 				ms.losses = append(ms.losses, loss)
 			}
 		}
@@ -115,27 +115,6 @@ func (ms *Machines) Degrade(from, to []string, f nemesis.LinkFault) nemesis.Effe
 
 // Reset implements nemesis.Target.
 func (ms *Machines) Reset(a, b []string) int64 { return ms.net.Reset(a, b) }
-
-// Disk implements nemesis.Target.
-func (ms *Machines) Disk(node string, f nemesis.DiskFault) nemesis.Effect {
-	d := ms.Machine(node).Disk
-	switch f.Kind {
-	case nemesis.DiskSlow:
-		return d.Slow(f.Factor)
-	case nemesis.DiskStall:
-		return d.Stall()
-	case nemesis.DiskFull:
-		return d.Full(0)
-	case nemesis.DiskRot:
-		return d.BitRot("*", int(f.Sectors))
-	case nemesis.DiskWriteError:
-		return d.WriteError(disk.Trigger{PerMillion: f.Rate})
-	case nemesis.DiskReadError:
-		return d.ReadError(disk.Trigger{PerMillion: f.Rate})
-	default:
-		return d.SyncError(disk.Trigger{PerMillion: f.Rate})
-	}
-}
 
 // OnProbe implements nemesis.Target.
 func (ms *Machines) OnProbe(fn func(name string, p env.Probe)) { ms.onProbe = fn }

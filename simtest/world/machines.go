@@ -43,8 +43,9 @@ type Machines struct {
 type Machine struct {
 	*sim.Machine
 	Place nemesis.Place
-	Disk  *disk.Disk // nil for a client
+	Disk  *disk.Disk // the first one; nil for a client
 
+	moreDisks     []*disk.Disk
 	owner         *Machines
 	diskConfig    disk.Config
 	pausedByFault bool      // a stalled disk pauses the machine too, independently
@@ -56,6 +57,8 @@ type Env struct {
 	*sim.Proc
 	*network.Endpoint
 	fs vfs.FS
+	// MoreDisks are the file systems of the machine's disks after the first.
+	MoreDisks []vfs.FS
 }
 
 var _ env.Env = (*Env)(nil)
@@ -108,9 +111,6 @@ func (ms *Machines) Machine(name string) *Machine {
 // Network returns the network between the machines.
 func (ms *Machines) Network() *network.Network { return ms.net }
 
-// ReplaceDisk gives the machine an empty disk. The name selects the disk's random stream.
-func (m *Machine) ReplaceDisk(name string) { m.Disk = disk.New(m.owner.sim, name, m.diskConfig) }
-
 // StartProcess starts an incarnation, attaches it to the network and mounts the disk. A client has
 // no disk, and gets a file system in memory that is lost when it dies.
 func (m *Machine) StartProcess(label string) *Env {
@@ -119,6 +119,9 @@ func (m *Machine) StartProcess(label string) *Env {
 	e := &Env{Proc: p, Endpoint: m.owner.net.Attach(p, at)}
 	if m.Disk != nil {
 		e.fs = m.Disk.Mount(p)
+		for _, d := range m.moreDisks {
+			e.MoreDisks = append(e.MoreDisks, d.Mount(p))
+		}
 	} else {
 		e.fs = vfs.NewMem()
 	}

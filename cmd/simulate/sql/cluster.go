@@ -60,7 +60,7 @@ func (w *world) newest() []held {
 		if n.Server() == nil {
 			continue
 		}
-		n.Server().Store().VisitReplicas(func(r *replica.Replica) bool {
+		n.Server().VisitReplicas(func(r *replica.Replica) bool {
 			d := r.Desc()
 			i := slices.IndexFunc(all, func(h held) bool { return h.desc.RangeID == d.RangeID })
 			if i < 0 {

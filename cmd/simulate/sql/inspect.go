@@ -81,7 +81,7 @@ func (w *world) replicas(id kv.RangeID, onePerRange bool) []placedReplica {
 		if n.Server() == nil {
 			continue
 		}
-		n.Server().Store().VisitReplicas(func(r *replica.Replica) bool {
+		n.Server().VisitReplicas(func(r *replica.Replica) bool {
 			if id == 0 || r.RangeID() == id {
 				all = append(all, placedReplica{r, n, w.stage.Sim})
 			}
@@ -162,7 +162,7 @@ func txnRows(r placedReplica) (rows [][]string, err error) {
 
 // scanUnversioned calls fn for the stored keys of a span that have no timestamp.
 func (r placedReplica) scanUnversioned(span keys.Span, fn func(k keys.Key, engineKey, value []byte) error) (err error) {
-	engine := r.node.Server().Engine()
+	engine := r.node.Server().StoreOf(r.RangeID()).Engine()
 	if engine.Closed() {
 		return errors.New("the node is shutting down")
 	}

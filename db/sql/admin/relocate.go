@@ -91,8 +91,8 @@ func (c *Context) moveOf(x *row.Index, s *tree.Relocate, b *types.Batch, at int)
 	}
 	for _, d := range stores {
 		id, ok := d.(types.Int)
-		if !ok || id < 1 || id > math.MaxInt32 || c.KnowsNode != nil && !c.KnowsNode(kv.NodeID(id)) {
-			return m, sqlstate.New(sqlstate.InvalidParameterValue, "%s names a store that is not in the cluster", name).WithHint("A store has the number of its node.")
+		if !ok || id < 1 || id > math.MaxInt32 || c.KnowsNode != nil && !c.KnowsNode(kv.StoreID(id).Node()) {
+			return m, sqlstate.New(sqlstate.InvalidParameterValue, "%s names a store that is not in the cluster", name).WithHint("The only store of a node has the number of the node.")
 		}
 		if slices.Contains(m.stores, kv.StoreID(id)) {
 			return m, sqlstate.New(sqlstate.InvalidParameterValue, "%s names store %d twice", name, id)
@@ -142,7 +142,7 @@ func (c *Context) moveRange(m move, leaseOnly bool) error {
 func changesTo(d *kv.RangeDescriptor, stores []kv.StoreID) (changes []kv.ReplicaChange) {
 	for _, id := range stores {
 		if r, ok := d.Replica(id); !ok || r.Type != kv.VoterFull {
-			changes = append(changes, kv.ReplicaChange{NodeID: kv.NodeID(id), StoreID: id, To: kv.RoleVoter})
+			changes = append(changes, kv.ReplicaChange{NodeID: id.Node(), StoreID: id, To: kv.RoleVoter})
 		}
 	}
 	for _, r := range d.Replicas {
