@@ -221,7 +221,7 @@ func (m *merger) key(from int, key []byte) error {
 				if err != nil {
 					return err
 				}
-				m.w = w
+				m.w, w.growing = w, true
 			}
 			if err := m.w.add(key, c.val, c.trailer); err != nil {
 				return err

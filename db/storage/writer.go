@@ -17,6 +17,7 @@ type tableWriter struct {
 	meta    tableMeta
 	buf     []byte // what the file system has not been handed yet
 	off     int64  // where the next part goes
+	growing bool   // its writes grow
 	data    blockBuilder
 	index   blockBuilder
 	filter  filterBuilder
@@ -28,8 +29,14 @@ type tableWriter struct {
 	}
 }
 
-// writeChunk is how much a tableWriter gathers before it writes.
-const writeChunk = 128 << 10
+// A tableWriter buffers writeChunk bytes before its first write. The writes of flushes and
+// compactions then grow by writeGrowth, up to maxWriteChunk, because a file system may have to move
+// the file each time it is extended.
+const (
+	writeChunk    = 128 << 10
+	writeGrowth   = 7
+	maxWriteChunk = 4 << 20
+)
 
 func (e *Engine) newTable() (*tableWriter, error) {
 	num := e.newFile()
@@ -41,7 +48,7 @@ func (e *Engine) newTable() (*tableWriter, error) {
 	if e.writer != nil {
 		w, e.writer = e.writer, nil
 	}
-	w.f, w.meta, w.off = f, tableMeta{num: num, minSeq: maxSeq}, 0
+	w.f, w.meta, w.off, w.growing = f, tableMeta{num: num, minSeq: maxSeq}, 0, false
 	return w, nil
 }
 
@@ -99,10 +106,10 @@ func (w *tableWriter) endBlock() error {
 // part appends b and its checksum.
 func (w *tableWriter) part(b []byte) (handle, error) {
 	h := handle{off: uint64(w.off), size: uint64(len(b))}
-	w.buf = append(w.buf, b...)
+	w.buf = append(room(w.buf, len(b)+blockSuffix), b...)
 	w.buf = binary.LittleEndian.AppendUint32(w.buf, checksum(b, w.meta.num, w.off))
 	w.off += int64(len(b)) + blockSuffix
-	if len(w.buf) < writeChunk {
+	if n := int64(len(w.buf)); n < writeChunk || w.growing && n < min(writeGrowth*(w.off-n), maxWriteChunk) {
 		return h, nil
 	}
 	return h, w.write()

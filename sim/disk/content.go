@@ -1,5 +1,7 @@
 package disk
 
+import "slices"
+
 // SectorSize is the unit, in bytes, that the medium writes atomically: after a
 // power loss a sector is wholly old or wholly new.
 const SectorSize = 512
@@ -70,7 +72,10 @@ type image struct {
 
 // imagePool recycles images, because a log rewrites its last sector at every
 // append. One pool serves one volume: simulations share nothing.
-type imagePool struct{ free *image }
+type imagePool struct {
+	free  *image
+	pages []*[PageSize]byte // of removed files: see recycle.go
+}
 
 func (l *imagePool) get() *image {
 	if m := l.free; m != nil {
@@ -129,6 +134,9 @@ func (c *content) write(p []byte, off int64) (allocated int64) {
 	if need := int((end+PageSize-1)/PageSize) - len(c.pages); need > 0 {
 		c.pages = append(c.pages, make([]page, need)...)
 	}
+	if len(p) > PageSize {
+		c.dirty = slices.Grow(c.dirty, len(p)/SectorSize+2)
+	}
 	for len(p) > 0 {
 		pg := &c.pages[off/PageSize]
 		at := int(off % PageSize)
@@ -137,7 +145,7 @@ func (c *content) write(p []byte, off int64) (allocated int64) {
 			if pg.shared = c.sharing && n == PageSize; pg.shared {
 				pg.data = (*[PageSize]byte)(p)
 			} else {
-				pg.data = new([PageSize]byte)
+				pg.data = c.images.newPage(off%PageSize == 0 && len(p) >= PageSize && off >= c.size)
 			}
 			allocated++
 		}

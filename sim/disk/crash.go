@@ -47,6 +47,7 @@ func (r randomChooser) size(durable, newest, survived int64) int64 {
 // first the directories, then the content of every file that still has a name.
 // It reports how many sectors and directory operations were lost.
 func (v *volume) powerLoss(r chooser) (sectors, operations int) {
+	v.removed = nil // some come back
 	operations = v.journal.powerLoss(r)
 	for _, n := range v.restart() {
 		if n.dir == nil && (len(n.file.dirty) > 0 || n.file.size != n.file.durableSize) {

@@ -165,6 +165,7 @@ func (v *device) apply(r *request) {
 	switch {
 	case n.dir != nil && r.err == nil:
 		v.disk.volume.journal.commit(n, r.upTo)
+		v.disk.recycle()
 	case n.dir == nil && r.err == nil:
 		dropped := v.disk.dropWrites(r)
 		if freed := n.file.complete(r.data); n.links > 0 || n.opens > 0 {

@@ -17,6 +17,7 @@ type volume struct {
 	lastID  uint64
 	pages   int64    // allocated to inodes that have a name or a handle
 	orphans []*inode // no name, but a handle
+	removed []*inode // neither name nor handle, but a power loss may bring them back
 	images  imagePool
 	rotted  bool // data was corrupted silently
 }
@@ -251,7 +252,7 @@ func (v *volume) dropLink(n *inode) {
 		v.orphans = append(v.orphans, n)
 		return
 	}
-	v.pages -= n.file.allocated
+	v.free(n)
 }
 
 // dropOpen notes that a handle of n is closed.
@@ -266,7 +267,7 @@ func (v *volume) dropOpen(n *inode) {
 			break
 		}
 	}
-	v.pages -= n.file.allocated
+	v.free(n)
 }
 
 // dropAllOpens closes every handle, because the process is gone.
