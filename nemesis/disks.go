@@ -91,7 +91,7 @@ func (g *swarm) sectorFaults() {
 		case UnreadableSectors:
 			f.Sectors = pick(g.Rand, []int64{1, 4, 30})
 		case MisdirectedRead: // reads of files are much rarer than syncs
-			f.Rate = pick(g.Rand, []int64{50_000, 200_000, 500_000, 1_000_000})
+			f.Rate = pick(g.Rand, []int64{20_000, 100_000, 300_000, 1_000_000})
 		default:
 			f.Rate = pick(g.Rand, []int64{5_000, 30_000, 200_000, 1_000_000})
 		}

@@ -142,6 +142,16 @@ func (t *table) retryBlock(i int, h handle, k *block, err error) error {
 	return d
 }
 
+// loadWithRetries reads the metadata of a table. With the scrubber, it repeats a read that fails.
+func (t *table) loadWithRetries() error {
+	err := t.load()
+	for n := 0; err != nil && t.e.limits.scrub > 0 && n < rereads; n++ {
+		t.held = 0
+		err = t.load()
+	}
+	return err
+}
+
 // pickRewrite returns the job that replaces a table with discarded blocks or damaged metadata.
 func (e *Engine) pickRewrite() (mergeJob, bool) {
 	s := e.state
@@ -179,7 +189,7 @@ func (e *Engine) scrubTable(t env.Task, tb *table) error {
 		return nil
 	}
 	// The index, filter and range deletions are in memory, so a rewrite repairs them without loss.
-	if err := (&table{tableMeta: tb.tableMeta, name: tb.name, f: tb.f, e: e}).load(); err != nil && !tb.rewrite {
+	if err := (&table{tableMeta: tb.tableMeta, name: tb.name, f: tb.f, e: e}).loadWithRetries(); err != nil && !tb.rewrite {
 		e.env.Log("%v; the table will be rewritten", err)
 		tb.rewrite = true
 		e.lookForCompactions()

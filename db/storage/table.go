@@ -70,7 +70,7 @@ func (e *Engine) openTable(meta tableMeta) (*table, error) {
 		return nil, fmt.Errorf("storage: open table: %w", err)
 	}
 	t := &table{tableMeta: meta, name: name, f: f, e: e}
-	if err := t.load(); err != nil {
+	if err := t.loadWithRetries(); err != nil {
 		f.Close()
 		return nil, err
 	}

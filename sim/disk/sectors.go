@@ -69,7 +69,7 @@ func (d *Disk) MisdirectedWrite(t Trigger) *Effect {
 }
 
 // MisdirectedRead makes reads succeed with the bytes of another place: those that an earlier read
-// of the same length asked for, or those from a random durable sector on, of any file.
+// of the same file and length asked for, or those from a random durable sector on, of any file.
 // Nothing on the disk changes. Count is the number of such reads.
 func (d *Disk) MisdirectedRead(t Trigger) *Effect {
 	return d.faults.add(&d.faults.misdirectedRead, &Effect{trigger: t})
@@ -151,7 +151,9 @@ func (d *Disk) misdirectRead(f *file, p []byte, off int64) {
 	d.volume.rotted = true
 	clear(p) // what lies beyond the other file's end, or in free space
 	// The data of another request is a whole valid block, which only a checksum of its place rejects.
-	alike := slices.DeleteFunc(slices.Clone(d.faults.reads), func(o pastRead) bool { return o.length != len(p) || o == this })
+	alike := slices.DeleteFunc(slices.Clone(d.faults.reads), func(o pastRead) bool {
+		return o.file != this.file || o.length != len(p) || o == this
+	})
 	if len(alike) > 0 && d.faults.r.IntN(4) > 0 {
 		o := alike[d.faults.r.IntN(len(alike))]
 		o.file.readAt(p, o.off)
