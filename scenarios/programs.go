@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"sort"
 	"strings"
@@ -27,8 +28,9 @@ type programs struct {
 	names map[string]string // one copy of each key
 	size  int64             // rows, writes and transactions that are kept
 	// until is when there was no room for more; 0: there is.
-	until sim.Time
-	over  bool // the session is: what follows are the run's own questions
+	until  sim.Time
+	window historyWindow
+	over   bool // the session is: what follows are the run's own questions
 }
 
 // mostObserved bounds what is kept: some gigabytes.
@@ -38,7 +40,7 @@ const mostObserved = 30_000_000
 var firstKey = keys.TablePrefix(uint64(schema.FirstID))
 
 func newPrograms(x *run) *programs {
-	return &programs{x: x, open: map[*program]bool{}, names: map[string]string{}}
+	return &programs{x: x, open: map[*program]bool{}, names: map[string]string{}, window: historyWindow{limit: historyBytes}}
 }
 
 // Connected implements conn.Observer.
@@ -297,11 +299,18 @@ func (x *program) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 
 // write notes what a request has written there.
 func (x *program) write(q kv.Request, seq int32) {
+	if w, ok := x.all.writeOf(q); ok {
+		x.wrote(w, seq)
+	}
+}
+
+// writeOf returns the write of a request, if it writes a key of a user's table.
+func (p *programs) writeOf(q kv.Request) (w observed.Write, ok bool) {
 	k := q.Span().Key
 	if !q.Method().Intents() || q.Method().Ranged() || k.Less(firstKey) {
-		return
+		return w, false
 	}
-	x.wrote(observed.Write{Key: x.all.name(k), Delete: q.Method() == kv.Delete}, seq)
+	return observed.Write{Key: p.name(k), Delete: q.Method() == kv.Delete}, true
 }
 
 // wrote records a write, and reports whether it is the transaction's first of that key.
@@ -361,6 +370,7 @@ func (p *programs) end(x *program) {
 	if x.TS.IsZero() && !x.committing {
 		x.Failed, x.Reads, x.Writes = true, nil, nil
 	}
+	p.window.add(x)
 	p.ended = append(p.ended, x)
 	if p.size++; p.size > mostObserved && p.until == 0 {
 		p.until = p.x.sim.Now()
@@ -368,38 +378,56 @@ func (p *programs) end(x *program) {
 	}
 }
 
-// finish ends what is open: gateways died, or the run is over.
-func (p *programs) finish() {
-	var left []*program
+// committing returns the open transactions that may have committed, or that have committed but have
+// not said so yet, in the order in which they began.
+func (p *programs) committing() []*program {
+	var all []*program
 	for x := range p.open {
-		left = append(left, x)
+		all = append(all, x)
 	}
-	slices.SortFunc(left, func(a, b *program) int {
+	slices.SortFunc(all, func(a, b *program) int {
 		return cmp.Or(cmp.Compare(a.Begin, b.Begin), strings.Compare(a.Client, b.Client))
 	})
+	return slices.DeleteFunc(all, func(x *program) bool { return !x.committing && x.TS.IsZero() })
+}
+
+// finish ends what is open: gateways died, or the run is over.
+func (p *programs) finish() {
+	left := p.committing()
+	clear(p.open)
 	for _, x := range left {
-		if x.committing || !x.TS.IsZero() { // it may have committed; or it has, and its gateway died before it could say so
-			p.end(x)
-		}
-		delete(p.open, x)
+		p.end(x)
 	}
+}
+
+// check judges transactions together with the fixture. It also returns them in the order of the history.
+func (p *programs) check(all []*program, skewed bool) (checker.Verdict, *history.History, []*program) {
+	slices.SortStableFunc(all, func(a, b *program) int { return cmp.Compare(a.Begin, b.Begin) })
+	if p.x.fixture != nil {
+		all = slices.Concat([]*program{p.fixtureTxn()}, all)
+	}
+	txns := make([]observed.Txn, len(all))
+	for i, x := range all {
+		txns[i] = x.Txn
+	}
+	v, h := observed.Judge(txns, observed.Options{SkewExceeded: skewed, Name: p.print})
+	return v, h, all
 }
 
 // judge decides, and gives the transactions as a history with the events of its operations.
 func (p *programs) judge(skewed bool) (checker.Verdict, *history.History, []harness.Moment) {
 	p.finish()
-	slices.SortStableFunc(p.ended, func(a, b *program) int { return cmp.Compare(a.Begin, b.Begin) })
-	all := p.ended
-	if p.x.fixture != nil {
-		all = slices.Concat([]*program{p.fixtureTxn()}, all)
-	}
-	txns, moments := make([]observed.Txn, len(all)), make([]harness.Moment, len(all))
+	v, h, all := p.check(p.ended, skewed)
+	moments := make([]harness.Moment, len(all))
 	for i, x := range all {
-		txns[i], moments[i] = x.Txn, harness.Moment{Call: x.call, Answer: x.answer}
+		moments[i] = harness.Moment{Call: x.call, Answer: x.answer}
 	}
-	v, h := observed.Judge(txns, observed.Options{SkewExceeded: skewed, Name: p.print})
-	if p.until > 0 {
+	switch w := &p.window; {
+	case v.Valid == checker.Violation:
+	case p.until > 0:
 		v.Summary += ", up to " + p.until.String() + ", when the limit on recorded reads and writes was reached"
+	case w.at > 0:
+		v.Summary += fmt.Sprintf("; %d earlier ones passed and were discarded, and the reads of %d were too old to check", w.discarded, w.unchecked)
 	}
 	return v, h, moments
 }

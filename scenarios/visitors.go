@@ -283,6 +283,7 @@ func (x *run) to(t sim.Time) {
 func (x *run) host() {
 	for !x.visitors.ended && !x.life.Cut && !x.sim.Halted() {
 		x.life.Advance(x.sim.Now().Add(lookEvery))
+		x.programs.truncateIfFull()
 	}
 	x.programs.over = true
 	x.life.Nemesis.HealAll()
