@@ -166,6 +166,7 @@ func (e *Engine) compact(t env.Task, job mergeJob) error {
 		return e.moveTable(t, job.inputs[0], job.output)
 	}
 	e.stats.Compactions++
+	e.skipUntouched(&job)
 	metas, err := e.writeTables(t, job)
 	if err != nil {
 		return err

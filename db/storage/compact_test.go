@@ -147,7 +147,7 @@ func TestWriteStall(t *testing.T) {
 			for n := range 300 {
 				var b Batch
 				for k := range 10 {
-					b.Put(numberedKey(k*1000+n), numberedValue(n))
+					b.Put(numberedKey(k*1000+n*37%300), numberedValue(n)) // scattered, so that compactions skip no table
 				}
 				must(t, e.CommitDurably(task, &b, "test"))
 				highest[i] = max(highest[i], len(e.state.levels[0]))

@@ -16,6 +16,8 @@ type mergeJob struct {
 	inputs []placedInput
 	output int  // level; 0 for a flush
 	move   bool // the only input goes to the output level as it is
+	// gaps are the lower bounds of the tables that skipUntouched left in the output level, ascending.
+	gaps [][]byte
 }
 
 type placedInput struct {
@@ -88,7 +90,10 @@ func (e *Engine) writeTables(t env.Task, job mergeJob) ([]tableMeta, error) {
 		}
 		m.pace()
 	}
-	err := m.endTable(nil)
+	err := m.cutAtGaps(nil)
+	if err == nil {
+		err = m.endTable(nil)
+	}
 	if job.output > 0 {
 		e.throttle(t, m.bytes-m.paced)
 	}
@@ -195,6 +200,11 @@ func (m *merger) thinRangeDels() {
 
 // key merges all entries of one user key.
 func (m *merger) key(from int, key []byte) error {
+	if len(m.job.gaps) > 0 && len(key) > 0 {
+		if err := m.cutAtGaps(key); err != nil {
+			return err
+		}
+	}
 	if m.w != nil && m.job.output > 0 && m.w.size() >= m.e.limits.table {
 		if err := m.endTable(key); err != nil {
 			return err

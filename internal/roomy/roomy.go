@@ -3,7 +3,7 @@
 //
 // A simulation holds some tens of megabytes and allocates hundreds a second. With GOGC=100 the
 // collector would take a third of the processor time, so a small heap may grow by 400 percent
-// between collections. A large heap grows by less, down to 100 percent, so that peak memory
+// between collections. A large heap grows by less, down to 50 percent, so that peak memory
 // follows the live data. Setting GOGC turns this policy off.
 //
 // On Linux the heap also asks for transparent huge pages: see hugepages_linux.go.
@@ -17,11 +17,14 @@ import (
 )
 
 const (
-	minPercent = 100
+	minPercent = 50
 	maxPercent = 400
 	// garbagePerProc is how much garbage may accumulate for each processor, as far as the
 	// percentages allow. A sweep runs one simulation on each. At least two processors are counted.
 	garbagePerProc = 96 << 20
+	// largeHeap is the size up to which a heap may double. Larger ones are mostly disk pages, which
+	// have no pointers and cost a collection little.
+	largeHeap = 384 << 20
 )
 
 func init() {
@@ -33,7 +36,7 @@ func init() {
 
 // gcPercent returns the collector's setting for a heap with the given number of live bytes.
 func gcPercent(live uint64, procs int) int {
-	garbage := uint64(max(procs, 2)) * garbagePerProc
+	garbage := max(uint64(max(procs, 2))*garbagePerProc, min(live, largeHeap))
 	return int(min(max(100*garbage/max(live, 1), minPercent), maxPercent))
 }
 
