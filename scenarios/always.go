@@ -12,7 +12,6 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/cluster/always"
 	"simulacrum/db/hlc"
-	"simulacrum/db/keys"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/store"
 	"simulacrum/sim"
@@ -55,7 +54,7 @@ func (x *run) keep(cfg *cluster.Config) {
 	}
 	x.record = always.NewRecord(x.sim)
 	if x.fixture != nil {
-		x.record.Preload(store.InitialTimestamp(), x.fixture.Rows.In(keys.Span{EndKey: keys.Max}))
+		x.record.Preload(store.InitialTimestamp(), x.fixture.All())
 	}
 	if x.watch != nil {
 		x.watch.OnCommand = x.record.Command

@@ -9,7 +9,6 @@ import (
 	"simulacrum/checker/observed"
 	"simulacrum/cluster"
 	"simulacrum/cluster/fixture"
-	"simulacrum/db/keys"
 	"simulacrum/db/server"
 	"simulacrum/db/storage"
 	"simulacrum/db/store"
@@ -51,8 +50,10 @@ func (x *run) loadFixture() (*fixture.Fixture, error) {
 func (p *programs) fixtureTxn() *program {
 	ts := store.InitialTimestamp()
 	x := &program{all: p, Txn: observed.Txn{Client: "fixture", TS: history.Timestamp{Wall: ts.Wall, Logical: ts.Logical}}}
-	for k := range p.x.fixture.Rows.In(keys.Span{Key: firstKey, EndKey: keys.Max}) {
-		x.Writes = append(x.Writes, observed.Write{Key: p.name(k)})
+	for k := range p.x.fixture.All() {
+		if !k.Less(firstKey) {
+			x.Writes = append(x.Writes, observed.Write{Key: p.name(k)})
+		}
 	}
 	return x
 }

@@ -87,7 +87,7 @@ func (p *programs) checkSoFar(skewed bool) bool {
 	v, h, all := p.check(all, skewed)
 	for i, x := range all {
 		if x.TS.IsZero() && !h.Ops[i].TS.IsZero() {
-			x.TS, x.End = h.Ops[i].TS, history.Never // its client was not told of a commit
+			x.TS, x.End = h.Ops[i].TS, history.Never // its client never learned of the commit
 		}
 	}
 	return v.Valid != checker.Violation

@@ -6,12 +6,13 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/checker/observed"
+	"simulacrum/cluster"
 )
 
 // A truncated history stays small, raises no false alarm, and still finds a read that misses a
 // version from before the horizon.
 func TestTruncatedHistory(t *testing.T) {
-	p := newPrograms(&run{})
+	p := newPrograms(&run{cluster: new(cluster.Cluster)})
 	p.window.limit = 20 << 10
 	var now int64
 	at := func(n int64) history.Timestamp { return history.Timestamp{Wall: n} }

@@ -2,7 +2,9 @@ package storage
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
+	"iter"
 
 	"simulacrum/sim/env"
 
@@ -18,6 +20,39 @@ type Image struct {
 
 // Size returns the length of the table's file.
 func (m *Image) Size() int64 { return m.meta.size }
+
+// All iterates over the keys and values of the table, which stay valid and must not be changed.
+func (m *Image) All() iter.Seq2[[]byte, []byte] {
+	return func(yield func(key, value []byte) bool) {
+		var c codec
+		footer := m.data[len(m.data)-footerSize:]
+		index := m.block(&c, handle{off: binary.LittleEndian.Uint64(footer), size: binary.LittleEndian.Uint64(footer[8:])})
+		for i := range index.count {
+			h, _ := parseHandle(index.at(i).val)
+			k := m.block(&c, h)
+			for j := range k.count {
+				if e := k.at(j); !yield(e.key, e.val) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// block parses a block of the image. No disk has had these bytes, so an error is a bug.
+func (m *Image) block(c *codec, h handle) (k *block) {
+	b, err := m.data[h.off:h.off+h.size], error(nil)
+	if h.expanded > 0 {
+		b, err = c.decompress(nil, b, h.expanded)
+	}
+	if err == nil {
+		k, err = parseBlock(b)
+	}
+	if err != nil {
+		panic(fmt.Sprintf("storage: image %d: %v", m.meta.num, err))
+	}
+	return k
+}
 
 // TableFormat holds the knobs that decide the bytes of a table.
 type TableFormat struct {
