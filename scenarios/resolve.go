@@ -96,7 +96,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
 		return nil, err
 	}
-	s.requireSyncMarker(c)
+	s.requireSyncMarker(c, knobs)
 	if err := c.CheckProbes(probes); err != nil {
 		return nil, err
 	}

@@ -44,13 +44,13 @@ func drawStorageKnob(rng *rand.Rand, k *env.Knob) (v int64, ok bool) {
 
 // requireSyncMarker turns the sync marker on if the scenario's faults can lose writes, unless the
 // scenario sets that knob. During recovery a misdirected read of a log looks like a lost write.
-func (s *Scenario) requireSyncMarker(r *spec.Resolved) {
+func (s *Scenario) requireSyncMarker(r *spec.Resolved, known []*env.Knob) {
 	const marker = "storage.log.marker"
 	losesWrites := slices.ContainsFunc([]nemesis.Kind{nemesis.LostWrite, nemesis.MisdirectedWrite, nemesis.MisdirectedRead}, func(k nemesis.Kind) bool {
 		return slices.Contains(s.Faults.Kinds, k.String()) || slices.ContainsFunc(r.Plan.Faults, func(f nemesis.Fault) bool { return f.Kind == k })
 	})
 	at, drawn := slices.BinarySearchFunc(r.Knobs, marker, func(k spec.KnobValue, name string) int { return strings.Compare(k.Name, name) })
-	if losesWrites && !drawn {
+	if losesWrites && !drawn && slices.ContainsFunc(known, func(k *env.Knob) bool { return k.Name == marker }) {
 		r.Knobs = slices.Insert(r.Knobs, at, spec.KnobValue{Name: marker, Value: spec.Setting{N: 1}})
 	}
 }
