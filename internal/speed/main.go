@@ -27,6 +27,8 @@ var measurements = []measurement{
 	{"sweeps", (*comparison).measureSweeps},
 	{"mutants", (*comparison).measureMutants},
 	{"pump", (*comparison).measurePump},
+	{"bulk", func(c *comparison) ([]target, error) { return measureBulk(c.binary) }},
+	{"fixture", func(c *comparison) ([]target, error) { return measureFixture(c.binary) }},
 	{"memory", (*comparison).measureMemory},
 	{"tests", (*comparison).measureTests},
 }
