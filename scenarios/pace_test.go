@@ -16,8 +16,9 @@ func TestVariedRunIsPinned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	const seed = 1
 	run := func(s *Scenario) *Result {
-		r, err := s.Resolve(1, server.Knobs(), server.Probes())
+		r, err := s.Resolve(seed, server.Knobs(), server.Probes())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -76,11 +76,15 @@ func (library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
 // Resolve returns the scenario of a request with every draw made. A mistake in the scenario or the
 // plan is a *run.UsageError.
 func Resolve(q run.Request) (*scenarios.Resolved, error) {
-	setup, _, err := Scenarios{}.runner().Prepare(q)
+	r := Scenarios{}.runner()
+	if err := r.Check(q); err != nil {
+		return nil, err
+	}
+	s, _, _, err := r.Requested(q)
 	if err != nil {
 		return nil, err
 	}
-	return scenarios.FromSpec(setup.Scenario).Resolve(q.Seed, server.Knobs(), server.Probes())
+	return scenarios.FromSpec(s).Resolve(q.Seed, server.Knobs(), server.Probes())
 }
 
 // Finish returns the result of a run that took the given wall time, and writes its files if the

@@ -136,14 +136,7 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 // Prepare loads the request's scenario, applies -duration and -plan to it, and makes the draws of
 // the seed. The error is a *run.UsageError.
 func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
-	s, system, err := r.Load(q.Scenario)
-	if err != nil {
-		return nil, nil, UsageError(err)
-	}
-	if !q.Varies() {
-		s = s.AsWritten()
-	}
-	notes, err := applyFlags(s, q)
+	s, system, notes, err := r.Requested(q)
 	if err != nil {
 		return nil, nil, UsageError(err)
 	}
@@ -153,6 +146,18 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	}
 	setup.Notes = append(notes, setup.Notes...)
 	return setup, system, nil
+}
+
+// Requested returns the request's scenario with its flags applied, before the draws of the seed.
+func (r Runner) Requested(q run.Request) (s *spec.Scenario, system System, notes []string, err error) {
+	if s, system, err = r.Load(q.Scenario); err != nil {
+		return nil, nil, nil, err
+	}
+	if !q.Varies() {
+		s = s.AsWritten()
+	}
+	notes, err = applyFlags(s, q)
+	return s, system, notes, err
 }
 
 // applyFlags applies -duration and -plan, and returns notes on what they changed besides.

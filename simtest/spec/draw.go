@@ -37,7 +37,7 @@ func (r *Resolved) DrawKnobs(known []*env.Knob, draw func(*rand.Rand, *env.Knob)
 		if _, fixed := set[k.Name]; fixed || !r.Scenario.Knobs.Perturb || !chosen {
 			continue
 		}
-		if v := draw(r.Stream("knob/"+k.Name), k); v != k.Default {
+		if v := draw(r.Stream(r.salt+"knob/"+k.Name), k); v != k.Default {
 			r.Knobs = append(r.Knobs, KnobValue{k.Name, SettingOf(k, v)})
 		}
 	}
@@ -82,7 +82,7 @@ func (r *Resolved) DrawOffsets(limit Percent) {
 		return
 	}
 	half := int64(r.MaxOffset) / 1000 * int64(min(r.Scenario.Clocks.Spread, limit)) / 1000 / 2
-	rng := r.Stream("offsets")
+	rng := r.Stream(r.salt + "offsets")
 	for range r.Topology.All() {
 		offset := half
 		switch rng.IntN(4) {

@@ -20,6 +20,9 @@ type Resolved struct {
 	// Namespace is the prefix of the names of the seed's random streams. Each kind of system has its
 	// own, and changing it changes every run.
 	Namespace string
+	// salt separates the knobs, clocks and faults that scenarios with [vary] draw for the same seed.
+	// Without it, a sweep of all scenarios would try only one combination per seed.
+	salt string
 
 	Topology  nemesis.Topology
 	MaxOffset time.Duration
@@ -50,9 +53,13 @@ func (e *NameError) Error() string { return fmt.Sprintf("%q: %s", e.Name, e.What
 // Resolved.Scenario. A system completes it by calling DrawKnobs, DrawOffsets and DrawPlan in this
 // order, and may widen the time bounds in between.
 func (s *Scenario) Resolve(seed uint64, namespace string) *Resolved {
-	s = s.varied(stream(seed, namespace, "vary"))
+	salt := ""
+	if s.Vary != (Variation{}) {
+		salt = s.Name + "/"
+	}
+	s = s.varied(stream(seed, namespace, salt+"vary"))
 	r := &Resolved{
-		Scenario: s, Seed: seed, Namespace: namespace, Topology: s.Places(), Plan: s.Plan(),
+		Scenario: s, Seed: seed, Namespace: namespace, salt: salt, Topology: s.Places(), Plan: s.Plan(),
 		MaxOffset: time.Duration(s.Clocks.MaxOffset), Offsets: s.offsets(), Decode: s.Network.Decode,
 		Duration: time.Duration(s.Duration), Healed: time.Duration(s.Faults.To),
 		Settle: time.Duration(s.Settle), Liveness: time.Duration(s.Checks.Liveness),
@@ -118,7 +125,7 @@ func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 	}
 	b.Families = f.ParsedFamilies()
 	b.Kinds, _ = f.parsedKinds()
-	r.Plan = nemesis.Swarm(r.Stream("faults"), b)
+	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), b)
 }
 
 // ParsedFamilies returns the families of a valid scenario.

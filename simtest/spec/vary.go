@@ -31,6 +31,10 @@ type Varier interface {
 // clusters and long distances.
 const asWrittenEvery = 8
 
+// maxExtraClients is how many clients a seed may draw beyond the minimum. Races need several, but
+// with many most of the work is retries.
+const maxExtraClients = 6
+
 // The round trips between regions that a seed has moved close together.
 const (
 	minNearRTT = 2 * time.Millisecond
@@ -74,21 +78,17 @@ func (s *Scenario) varied(rng *rand.Rand) *Scenario {
 			s = smaller
 		}
 	}
-	if nodes := drawSize(rng, v.MinNodes, s.Topology.nodes()); v.MinNodes > 0 {
+	// Half of the draws have the fewest nodes, and the others up to three more.
+	if nodes := v.MinNodes + max(0, rng.IntN(6)-2); v.MinNodes > 0 {
 		try(func(s *Scenario) { s.Topology.reduceNodes(nodes) })
 	}
-	if clients := drawSize(rng, v.MinClients, s.Topology.Clients()); v.MinClients > 0 {
+	if clients := v.MinClients + rng.IntN(maxExtraClients+1); v.MinClients > 0 {
 		try(func(s *Scenario) { s.Topology.reduceClients(clients) })
 	}
 	if v.Distances {
 		s.moveRegionsClose(rng)
 	}
 	return s
-}
-
-// drawSize returns least in half of the draws, and otherwise up to three more, but at most most.
-func drawSize(rng *rand.Rand, least, most int) int {
-	return min(most, least+max(0, rng.IntN(6)-2))
 }
 
 func (t *Topology) nodes() (n int) {

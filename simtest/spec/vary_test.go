@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"simulacrum/sim/env"
 )
 
 func variedScenario() *Scenario {
@@ -40,7 +42,7 @@ func TestVariationDrawsMostlySmallClusters(t *testing.T) {
 			continue
 		}
 		trips := *drawn.Network.RoundTrips
-		if len(trips) != 3 || trips["west | east"] != Duration(time.Second) || trips["east|north"] > Duration(maxNearRTT) || len(r.Topology.Clients) > 5 {
+		if len(trips) != 3 || trips["west | east"] != Duration(time.Second) || trips["east|north"] > Duration(maxNearRTT) || len(r.Topology.Clients) > 2+maxExtraClients {
 			t.Fatalf("seed %d:\n%s", seed, drawn)
 		}
 	}
@@ -70,5 +72,27 @@ func TestKeepRegionsDropsTheirRoundTrips(t *testing.T) {
 	s.KeepRegions(1)
 	if _, err := s.Validate(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestVariedScenariosDrawIndependently(t *testing.T) {
+	knob := &env.Knob{Name: "k", Default: 500, Min: 1, Max: 1000}
+	differing := func(a *Scenario) (n int) {
+		b := a.Clone()
+		a.Knobs.Perturb, b.Knobs.Perturb, b.Name = true, true, "other"
+		for seed := range uint64(20) {
+			x, y := a.Resolve(seed, "test"), b.Resolve(seed, "test")
+			if x.DrawKnobs([]*env.Knob{knob}, DrawKnob) != nil || y.DrawKnobs([]*env.Knob{knob}, DrawKnob) != nil {
+				t.Fatal("a valid knob was refused")
+			}
+			if !slices.Equal(x.Knobs, y.Knobs) {
+				n++
+			}
+		}
+		return n
+	}
+	// simulate compare relies on equal draws for scenarios as they are written.
+	if varied, written := differing(variedScenario()), differing(variedScenario().AsWritten()); varied < 10 || written > 0 {
+		t.Errorf("of 20 seeds, %d draw another knob under another name with [vary], and %d without", varied, written)
 	}
 }
