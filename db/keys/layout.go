@@ -358,3 +358,6 @@ func IndexOf(k Key) Key {
 	}
 	return k[:len(k)-len(rest)]
 }
+
+// FirstUserTable is the lowest ID of a table that is not part of the SQL catalog.
+const FirstUserTable = 52

@@ -381,3 +381,17 @@ func TestIndexesAreJoinedLast(t *testing.T) {
 		t.Errorf("%d bytes of %d: %v", c.bytes, budget, c.list())
 	}
 }
+
+func TestSmallSetKeepsCatalogKeysApart(t *testing.T) {
+	key := func(table uint64, name string) keys.Key {
+		return append(append(keys.TablePrefix(table), 0x11, 1), name...)
+	}
+	for table, joined := range map[uint64]bool{1: false, keys.FirstUserTable: true} {
+		var c spanSet
+		c.add(keys.Span{Key: key(table, "a")}, 1)
+		c.add(keys.Span{Key: key(table, "c")}, 1)
+		if got := c.list()[0].ContainsKey(key(table, "b")); got != joined {
+			t.Errorf("table %d: %v", table, c.list())
+		}
+	}
+}

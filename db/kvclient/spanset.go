@@ -20,7 +20,12 @@ const tidyFrom = 16
 // different indexes. One span from the catalog to a user's table covers the writes of all tables
 // in between, so a transaction that had read both could never refresh
 // (scenarios/found/condensed-across-tables.toml).
+// Such a set also keeps its keys of the catalog apart: between them lies the key by which schema
+// changes take turns, so concurrent jobs would keep restarting each other.
 const minSpans = 32
+
+// catalogEnd is the key above the tables of the SQL catalog.
+var catalogEnd = keys.TablePrefix(keys.FirstUserTable)
 
 func spanBytes(s keys.Span) int { return len(s.Key) + len(s.EndKey) }
 
@@ -78,9 +83,13 @@ func (c *spanSet) tidy() {
 // nothing else helps: between them may lie tables that others write, or that are dropped and being cleared.
 func (c *spanSet) halve(across bool) {
 	out := make([]keys.Span, 0, len(c.spans)/2+1)
+	first := keys.SystemEnd // that may be joined
+	if len(c.spans) <= minSpans {
+		first = catalogEnd
+	}
 	for i := 0; i < len(c.spans); i++ {
 		s := c.spans[i]
-		if i+1 < len(c.spans) && !s.Key.Less(keys.SystemEnd) && (across || keys.IndexOf(s.Key).Equal(keys.IndexOf(c.spans[i+1].Key))) {
+		if i+1 < len(c.spans) && !s.Key.Less(first) && (across || keys.IndexOf(s.Key).Equal(keys.IndexOf(c.spans[i+1].Key))) {
 			i++
 			s = join(s, c.spans[i])
 		}

@@ -28,7 +28,7 @@ const (
 
 	DefaultDB  catalog.ID = 50
 	postgresDB catalog.ID = 51
-	FirstID    catalog.ID = 52
+	FirstID    catalog.ID = keys.FirstUserTable
 
 	// The schema "public" of a database has the database's ID and this number.
 	publicSchemas catalog.ID = 1 << 31
