@@ -14,6 +14,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/sim/env"
@@ -231,5 +232,22 @@ func TestReductionDoesNotGrowTheRun(t *testing.T) {
 	}
 	if r := resultOf(t, s, "-explain", "-jobs", "1"); r.Explanation == nil || r.Clients != 2 {
 		t.Errorf("the reduced run has %d clients and %d events", r.Clients, r.Events)
+	}
+}
+
+// A check of the final state names no event, so the window comes from stopping the clients earlier.
+func TestFinalStateViolation(t *testing.T) {
+	const damagedAt = 3 * time.Second
+	s := register(0, true)
+	s.Check = func(h *history.History) []checker.Verdict {
+		v := checker.Verdict{Check: "final-state", Valid: checker.OK}
+		if slices.ContainsFunc(h.Ops, func(op history.Op) bool { return op.Call > int64(damagedAt) }) {
+			v.Valid, v.Summary = checker.Violation, "damaged"
+		}
+		return []checker.Verdict{v}
+	}
+	x := resultOf(t, s, "-explain", "-jobs", "1").Explanation
+	if from, to := time.Duration(x.Curve.From), time.Duration(x.Curve.To); to < damagedAt || to-from > time.Second || from > damagedAt+200*time.Millisecond {
+		t.Errorf("the window is %v to %v: %+v", from, to, x.Blocks)
 	}
 }

@@ -158,6 +158,13 @@ func (f *forker) explain(x *report.Explanation, deadline time.Time) (err error) 
 		found = true
 		text = append(text, fmt.Sprintf("The window therefore starts with %s, and is %s. The faulty code may have run earlier.", trigger, f.describeWindow(w)))
 	}
+	if !found && !f.anomaly.located && x.Curve != nil && f.original.Exit == run.ExitSafety {
+		if stop, ok := f.bisectStop(deadline); ok {
+			w, found = stop.window(f.subject.log), true
+			text = append(text, fmt.Sprintf("The check sees only the final state. It passes if the clients stop at %s, and fails by %s if they stop at %s. The window is %s.",
+				stop.passes, stop.end, stop.fails, f.describeWindow(w)))
+		}
+	}
 	x.Blocks = append(x.Blocks, report.TextBlock{Title: "When it became inevitable", Text: strings.Join(text, " ")})
 	if found {
 		c, log := x.Curve, f.subject.log
