@@ -172,7 +172,7 @@ func pairs(later []pair, left, right *divided, level int, rightAlone bool) []pai
 // open opens the two sides of a part.
 func (p pair) open() (left, right Operator, err error) {
 	if left, err = p.left.source(p.p); err != nil {
-		return nil, nil, err
+		return left, empty{}, err
 	}
 	right, err = p.right.source(p.p)
 	return left, right, err
