@@ -211,6 +211,18 @@ func FuzzCompressedBlock(f *testing.F) {
 	})
 }
 
+// Each sequence number has one marker name, so no other file can pass for the marker.
+func FuzzMarkerName(f *testing.F) {
+	for _, name := range []string{markerName(7), "SYNCED-07", "SYNCED-+7", "SYNCED-", "7"} {
+		f.Add(name)
+	}
+	f.Fuzz(func(t *testing.T, name string) {
+		if seq, ok := parseMarker(name); ok && name != markerName(seq) {
+			t.Fatalf("%q was accepted as the marker of %d", name, seq)
+		}
+	})
+}
+
 func FuzzStagedName(f *testing.F) {
 	b := Batch{stage: &Stage{t: &table{tableMeta: tableMeta{num: 3, size: 99, entries: 1, lo: []byte("a"), hi: []byte("b")}}}}
 	b.sealStage()
