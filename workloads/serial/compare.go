@@ -28,6 +28,12 @@ func hasPrefix(code string, prefixes ...string) bool {
 // A plan that does not evaluate the expression, or not on those values, does not raise it.
 func dataError(code string) bool { return smith.DataError(code) }
 
+// valueError reports whether a statement failed on a value that another plan may never compute.
+// A malformed tsquery is such a value, although PostgreSQL reports it as a syntax error.
+func valueError(r *Result) bool {
+	return dataError(r.Code) || r.Code == "42601" && strings.HasPrefix(r.Message, "syntax error in tsquery")
+}
+
 // rowError reports whether a code is caused by a particular row.
 func rowError(code string) bool { return dataError(code) || hasPrefix(code, "23") }
 

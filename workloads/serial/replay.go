@@ -128,7 +128,7 @@ func (r *replayer) decide(f *rejection, n int, changed bool) bool {
 			r.count(s, f.got)
 			return true
 		}
-		if first && (r.excusesFailure(f.txn, s, f.got) || r.outdated(f.txn, s) || !s.ExactErrors && dataError(f.want.Code)) {
+		if first && (r.excusesFailure(f.txn, s, f.got) || r.outdated(f.txn, s) || !s.ExactErrors && valueError(f.want)) {
 			r.Inconclusive++
 			return true
 		}

@@ -99,9 +99,6 @@ var unsupportedValues = []string{
 // UnsupportedValue reports whether an error refuses a value and not a statement. As with a DataError,
 // a plan that does not evaluate the expression for that value succeeds.
 func UnsupportedValue(code, message string) bool {
-	if code == "42601" { // PostgreSQL uses this code also for malformed values of full-text search
-		return strings.Contains(message, " in tsquery") || strings.Contains(message, " in tsvector")
-	}
 	return code == "0A000" && slices.ContainsFunc(unsupportedValues, func(part string) bool { return strings.Contains(message, part) })
 }
 
