@@ -54,7 +54,11 @@ func (g *Generator) valueText(t Type) string {
 	// Extreme numbers do not fit a declared precision.
 	if len(s.edge) > 0 && g.chance(percent) && (t.Name != "numeric" || t.Modifier == "") {
 		// docs/sql.md lists the sort order of NaN as a difference from PostgreSQL.
-		if text := pick(g, s.edge); text != "NaN" || !g.options.Postgres || g.stmt.probing {
+		text, avoidNaN := pick(g, s.edge), g.options.Postgres && !g.stmt.probing
+		if avoidNaN && t.Name == "numeric" && strings.HasSuffix(text, "Infinity") {
+			return strings.Replace(text, "Infinity", "1e20", 1) // lcm, gcd and mod of an infinity are NaN
+		}
+		if text != "NaN" || !avoidNaN {
 			return text
 		}
 	}
