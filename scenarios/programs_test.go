@@ -19,6 +19,7 @@ func TestObservingChangesNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		s = scenarios.FromSpec(s.Spec().AsWritten()) // a seed may draw automatic distribution, which observation turns off
 		s.Checks.Programs = programs
 		s.Duration, s.Faults.To = scenarios.Duration(15*time.Second), scenarios.Duration(12*time.Second)
 		r, err := s.Resolve(3, server.Knobs(), server.Probes())

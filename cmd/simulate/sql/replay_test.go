@@ -14,7 +14,7 @@ import (
 // -at stops at the event at which -until does, and the commands show that state without changing it.
 func TestReplayAt(t *testing.T) {
 	dir := t.TempDir()
-	stopped, err := runner.Scenarios{}.Run(run.Request{Scenario: "contention", Seed: 1, Until: 8 * time.Second, Out: dir})
+	stopped, err := runner.Scenarios{}.Run(run.Request{Scenario: "contention", Seed: 1, AsWritten: true, Until: 8 * time.Second, Out: dir})
 	if err != nil {
 		t.Fatal(err)
 	}
