@@ -233,7 +233,7 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 
 // planDependent reports whether another plan might not have raised the error.
 func planDependent(s *Statement, res *Result) bool {
-	return res.Code == CodeCanceled || res.Code == codeMemory || !s.ExactErrors && dataError(res.Code)
+	return res.Code == CodeCanceled || res.Code == codeMemory || !s.ExactErrors && valueError(res)
 }
 
 func (r *replayer) judge(x *Txn, s *Statement, got, want *Result, applies bool) {
