@@ -36,15 +36,16 @@ type Writer struct {
 	// which the transaction must then be told.
 	Written hlc.Timestamp
 
-	buf []byte // see scratch
+	buf *[]byte // see scratch; a pointer keeps Writer comparable
 }
 
 // scratch returns an empty buffer of at least n bytes, which is valid until the next call.
 func (w *Writer) scratch(n int) []byte {
-	if cap(w.buf) < n {
-		w.buf = make([]byte, 0, n+n/2)
+	if w.buf == nil || cap(*w.buf) < n {
+		buf := make([]byte, 0, n+n/2)
+		w.buf = &buf
 	}
-	return w.buf
+	return *w.buf
 }
 
 // change makes, of the value that a write finds, the one that it leaves: Bytes and
