@@ -57,7 +57,7 @@ func (sl *slot) doing() string {
 	case kindStart:
 		return fmt.Sprintf("task %q begins", sl.label)
 	case kindWake:
-		return fmt.Sprintf("task %q goes on from %q", sl.task.label, sl.label)
+		return fmt.Sprintf("task %q resumes from %q", sl.task.label, sl.label)
 	case kindTimeout:
 		return fmt.Sprintf("task %q: time of %q is over", sl.task.label, sl.label)
 	}

@@ -16,9 +16,9 @@ import (
 // with which storeEnv.Fatal panics.
 var errStoreFailed = errors.New("the store is offline")
 
-// storeEnv is the environment of one incarnation of a store on a node with several disks. It makes
-// Fatal end the store instead of the process: timers no longer fire, tasks are cancelled, files are
-// closed, and the caller is unwound to the nearest Server.Guard.
+// storeEnv is the environment of one incarnation of a store on a node with several disks. Its
+// Fatal stops only that store: it disables the store's timers, cancels its tasks, closes its files,
+// and unwinds the caller to the nearest Server.Guard.
 type storeEnv struct {
 	env.Env
 	server    *Server
