@@ -272,7 +272,7 @@ func (g *swarm) with(nodes []Place) []string {
 	if g.one(2) {
 		return all
 	}
-	for _, c := range g.Model.Topology.Clients {
+	for _, c := range slices.Concat(g.Model.Topology.Applications, g.Model.Topology.Clients) {
 		for _, n := range nodes {
 			if n.Region == c.Region && n.Zone == c.Zone {
 				all = append(all, c.Name)

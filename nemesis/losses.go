@@ -27,7 +27,7 @@ var takesAway = [...]Kind{Crash, CleanStop, PowerLoss, DrainNode, LoseDisk, Repl
 // a stagger by itself, in the order of time. Others are the times at which it does anything else
 // to nodes or links that may keep requests waiting.
 func (p *Plan) Losses(m Model) (all []Loss, others []Span) {
-	clients := names(m.Topology.Clients)
+	clients := names(slices.Concat(m.Topology.Applications, m.Topology.Clients))
 	for _, f := range p.Faults {
 		nodes := without(f.Targets(m.Topology), clients)
 		isolates := f.Kind == Partition && f.Shape == Isolate

@@ -57,19 +57,19 @@ func (p *parser) pattern(kind string) error {
 
 // Patterns are the log lines and syncs that a plan waits for.
 type Patterns struct {
-	lines []*regexp.Regexp
-	files []string
+	lines  []*regexp.Regexp
+	files  []string
+	probes []env.Probe
 }
 
 // Patterns returns the patterns of the plan's triggers.
 func (p *Plan) Patterns() (all Patterns) {
-	var seen []env.Probe
 	for _, f := range p.Faults {
 		kind, pattern, ok := patternOf(f.At.Probe)
-		if !ok || slices.Contains(seen, f.At.Probe) {
+		if !ok || slices.Contains(all.probes, f.At.Probe) {
 			continue
 		}
-		if seen = append(seen, f.At.Probe); kind == logPattern {
+		if all.probes = append(all.probes, f.At.Probe); kind == logPattern {
 			all.lines = append(all.lines, regexp.MustCompile(pattern))
 		} else {
 			all.files = append(all.files, pattern)
@@ -79,7 +79,10 @@ func (p *Plan) Patterns() (all Patterns) {
 }
 
 // Empty reports whether there are no patterns.
-func (p Patterns) Empty() bool { return len(p.lines)+len(p.files) == 0 }
+func (p Patterns) Empty() bool { return len(p.probes) == 0 }
+
+// Probes returns the probes that the patterns define.
+func (p Patterns) Probes() []env.Probe { return p.probes }
 
 // Line returns the probes that a line of output reaches.
 func (p Patterns) Line(line []byte) (probes []env.Probe) {

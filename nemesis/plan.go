@@ -92,7 +92,7 @@ func (p *Plan) Sort() {
 // Check says what a plan names, or wants, that the topology does not have. The index is that
 // of the fault, or -1.
 func (p *Plan) Check(topo Topology) (int, error) {
-	nodes := Topology{Nodes: topo.Nodes, Spares: topo.Spares}
+	nodes := Topology{Nodes: topo.Nodes, Spares: topo.Spares, Applications: topo.Applications}
 	for i, f := range p.Faults {
 		for _, g := range f.Who {
 			for _, s := range g {
@@ -177,6 +177,7 @@ func (topo Topology) resolve(selector string, clients bool) []string {
 	}
 	match(topo.Nodes, true)
 	match(topo.Spares, true)
+	match(topo.Applications, true)
 	if clients || len(names) == 0 {
 		match(topo.Clients, false)
 	}
@@ -209,7 +210,7 @@ func (topo Topology) everyone() []string {
 	for _, p := range topo.All() {
 		names = append(names, p.Name)
 	}
-	for _, p := range topo.Clients {
+	for _, p := range slices.Concat(topo.Applications, topo.Clients) {
 		names = append(names, p.Name)
 	}
 	return names

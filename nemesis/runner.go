@@ -122,7 +122,7 @@ func Run(world env.Process, t Target, plan *Plan, opt Options) *Runner {
 		opt.Restart = time.Second
 	}
 	r := &Runner{world: world, t: t, topo: t.Topology(), opt: opt, start: world.Mono()}
-	r.nodes = names(r.topo.All())
+	r.nodes = names(slices.Concat(r.topo.All(), r.topo.Applications))
 	for _, name := range r.topo.everyone() {
 		r.endpoints = append(r.endpoints, &endpoint{name: name, home: t.ClockOffset(name)})
 	}

@@ -32,6 +32,9 @@ type Bounds struct {
 	Lease, Election time.Duration
 	// Probes are the rare points at which faults may be asked for.
 	Probes []env.Probe
+	// ApplicationProbes are those of the machines in Topology.Applications. They are used only if
+	// Probes is not empty.
+	ApplicationProbes []env.Probe
 	// Given, if not nil, are faults that happen in any case, and may break bounds:
 	// the plan holds them, and whatever is drawn keeps the bounds beside them.
 	Given *Plan
@@ -74,6 +77,7 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	g.absences()
 	g.reboots(on)
 	g.rots(on)
+	g.applications()
 	g.plan.Sort()
 	return g.plan
 }

@@ -130,6 +130,9 @@ type Topology struct {
 	Nodes, Clients []Place
 	// Spares are nodes that are not there at the beginning, and may join.
 	Spares []Place
+	// Applications are machines whose programs use the system. Faults select them like nodes, and they
+	// have disks, but they are in no quorum of the system.
+	Applications []Place
 	// Ranges is how many ranges there are at the beginning: r1, r2 and so on.
 	Ranges int
 }

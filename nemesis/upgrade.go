@@ -30,7 +30,7 @@ func (f Fault) checkUpgrade(topo Topology) error {
 		return nil
 	}
 	names, needed := topo.group(f.Who[0], false), max(int(f.Version), 2)
-	if !slices.ContainsFunc(topo.All(), func(p Place) bool { return p.Versions >= needed && slices.Contains(names, p.Name) }) {
+	if !slices.ContainsFunc(slices.Concat(topo.All(), topo.Applications), func(p Place) bool { return p.Versions >= needed && slices.Contains(names, p.Name) }) {
 		return fmt.Errorf("%s: none of these nodes runs a program with %d versions: list later versions as upgrades in [program]", f, needed)
 	}
 	return nil

@@ -46,6 +46,9 @@ func newPrograms(x *run) *programs {
 // Connected implements conn.Observer.
 func (p *programs) Connected(node, client string) conn.Follower {
 	f := &follower{all: p, gateway: node, client: client}
+	if p.x.app.owns(client) {
+		return applicationFollower{f}
+	}
 	if v := p.x.visitors; v != nil {
 		if f.visitor = v.streams[client]; f.visitor != nil {
 			f.client = f.visitor.name()

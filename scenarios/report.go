@@ -20,6 +20,9 @@ type reporter struct{ *Result }
 
 // Summarize implements harness.Reporter.
 func (r reporter) Summarize(out *runs.Result) {
+	if r.app != nil {
+		r.app.Summarize(out)
+	}
 	for _, c := range r.Costs() {
 		out.Messages = append(out.Messages, report.Cost(c))
 	}
@@ -50,6 +53,9 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 		if err := checker.Picture(&b, r.History, o, regs.PictureKey); err == nil {
 			page.Porcupine, page.PorcupineKey = b.Bytes(), regs.PictureKey
 		}
+	}
+	if r.app != nil {
+		return r.app.Report(page, pinned)
 	}
 	if r.Scenario.Outside == "" {
 		return []harness.File{r.scriptFile()}, nil

@@ -97,7 +97,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 		return nil, err
 	}
 	s.requireSyncMarker(c, knobs)
-	if err := c.CheckProbes(probes); err != nil {
+	if err := c.CheckProbes(s.awaitableProbes(probes, c.Plan)); err != nil {
 		return nil, err
 	}
 	r := &Resolved{
@@ -223,11 +223,11 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	// The full grace period would leave room for hardly one fault that takes a quorum. For drawing,
 	// half a lease between two such faults is enough.
 	m.Grace = r.Election + r.Lease/2
-	if !r.Scenario.Workload.SQL { // then these are never reached
+	if !r.Scenario.Workload.SQL && r.Scenario.Application == nil { // then these are never reached
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
 	probes = r.withoutUnreachableDiskProbes(probes)
-	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes}
+	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, ApplicationProbes: r.Scenario.applicationProbes()}
 }
 
 // Model is what the plan's budget, and that of what really happened, is reckoned

@@ -44,6 +44,7 @@ type Result struct {
 	Skewed      bool            // clocks were out of bounds, where the database promises less
 	registers   checker.Options // under which the registers were judged
 	outcome     *harness.Outcome
+	app         *application   // nil without Scenario.Application
 	replay      *Replay        // nil unless a recorded session was replayed
 	cases       []repro.Case   // wrong SQL results
 	script      *report.Script // set by Diagnose
@@ -56,11 +57,25 @@ var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence"
 
 // Judge implements harness.Deployment.
 func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
+	if x.app == nil {
+		return x.judgeDatabase(o, o.History)
+	}
+	// The recorded operations went to the programs, so the database's checks must not see them.
+	recorded := *o
+	database := x.judgeDatabase(o, &history.History{})
+	o.Reporter.(reporter).History = o.History
+	verdicts := x.app.Judge(&recorded)
+	o.Deaths = slices.Concat(o.Deaths, recorded.Deaths)
+	return append(database, verdicts...)
+}
+
+// judgeDatabase returns the database's verdicts. h is the history of its own clients.
+func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Verdict {
 	r := &Result{
-		Resolved: x.Resolved, History: o.History, Faults: o.Faults, Probes: o.Probes, Unknown: o.UnreadKnobs, Findings: o.Findings,
+		Resolved: x.Resolved, History: h, Faults: o.Faults, Probes: o.Probes, Unknown: o.UnreadKnobs, Findings: o.Findings,
 		Events: o.Events, Hash: o.Hash, Checkpoints: o.Checkpoints, Recorded: o.Recorded, Why: o.Why, End: o.End, Cut: o.Cut,
 		Deaths: x.deaths(), Survey: x.survey, RangeEvents: x.rangeEvents(), Movements: x.movements(), Flows: x.cluster.Flows(),
-		outcome: o, costs: x.costs,
+		outcome: o, costs: x.costs, app: x.app,
 	}
 	r.replay, _ = x.opt.Outside.(*Replay)
 	if x.visitors != nil {
@@ -111,7 +126,7 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 // these transactions become the run's history.
 func (x *run) judgePrograms(r *Result) checker.Verdict {
 	v, h, moments := x.programs.judge(r.Skewed)
-	if len(r.History.Ops) == 0 {
+	if len(r.outcome.History.Ops) == 0 {
 		r.History, r.outcome.History, r.outcome.Moments = h, h, moments
 	} else {
 		v.Ops, v.Figures = nil, nil // they name operations of another history

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
@@ -45,6 +46,9 @@ type Scenario struct {
 	Vary Variation `toml:"-"`
 
 	SLO *spec.SLO `toml:"slo,omitempty"` // nil: there are no objectives
+
+	// Application holds the programs that use the database; nil: there are none.
+	Application harness.Application `toml:"-"`
 }
 
 // Topology is who stands where, and how the data is cut and copied.

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/shrink"
 	"simulacrum/simtest/spec"
 )
@@ -58,11 +59,15 @@ func (s *Scenario) Spec() *spec.Scenario {
 	c.Placement, c.Invariants, c.Programs, c.Events = s.Checks.Placement, s.Checks.Invariants, s.Checks.Programs, s.Checks.Events
 	c.Always = s.Checks.Always
 	own.Pace, own.Draws.Pace, own.Draws.Tail = s.Pace.orNil(), s.Vary.Pace, s.Vary.Tail
+	sections := []spec.Section{own}
+	if s.Application != nil {
+		sections = append(sections, s.Application)
+	}
 	return &spec.Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
 		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
-		Vary: s.Vary.Variation, Sections: []spec.Section{own},
+		Vary: s.Vary.Variation, Sections: sections,
 	}
 }
 
@@ -80,6 +85,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
 		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail},
+		Application: spec.SectionOf[harness.Application](s),
 	}
 }
 
@@ -123,7 +129,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateFixture, s.validatePace} {
+	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateFixture, s.validatePace} {
 		if key, err := check(); err != nil {
 			return key, err
 		}

@@ -21,6 +21,11 @@ func (Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, error
 		return nil, err
 	}
 	opt, record := Options{Reference: q.Reference}, r.Scenario.Outside
+	if app := r.Scenario.Application; app != nil {
+		setup := r.setup(opt)
+		setup.Probes = server.Probes() // an application does not aim to use every optimizer rule
+		return setup, app.Prepare(setup)
+	}
 	if record == "" {
 		return r.setup(opt), nil
 	}

@@ -26,10 +26,8 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	if q.Reference != "" {
 		return nil, &run.UsageError{What: fmt.Sprintf("-reference compares SQL results, and %s has none", s.Name), Remedy: "remove the flag"}
 	}
-	if s.System.Prepare != nil {
-		if err := s.System.Prepare(); err != nil {
-			return nil, &run.UsageError{File: s.File, What: err.Error()}
-		}
+	if err := s.prepare(); err != nil {
+		return nil, err
 	}
 	r, err := s.resolve(sc, q.Seed)
 	if err != nil {
@@ -40,7 +38,7 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	}
 	setup := &harness.Setup{
 		Resolved: r, Build: s.build, Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
-		LivenessChecks: []string{"liveness", "watch-delivery", "lease-expiry"},
+		LivenessChecks: livenessChecks(),
 	}
 	if s.Client == nil {
 		setup.Notes = []string{"the scenario has no clients, so no history was checked"}
@@ -50,6 +48,18 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	}
 	return setup, err
 }
+
+func (s *System) prepare() error {
+	if s.Prepare != nil {
+		if err := s.Prepare(); err != nil {
+			return &run.UsageError{File: s.File, What: err.Error()}
+		}
+	}
+	return nil
+}
+
+// livenessChecks returns the names of the checks that are about progress.
+func livenessChecks() []string { return []string{"liveness", "watch-delivery", "lease-expiry"} }
 
 // resolve makes the draws of a seed.
 func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error) {
@@ -79,8 +89,12 @@ type deployment struct {
 }
 
 func (s *System) build(r *harness.Run) (harness.Deployment, error) {
+	return s.deploy(r, func(cfg world.Config) *world.World { return world.New(r.Sim, cfg) }), nil
+}
+
+func (s *System) deploy(r *harness.Run, newWorld func(world.Config) *world.World) *deployment {
 	d := &deployment{system: s, run: r, clients: map[string]*Client{}}
-	d.world = world.New(r.Sim, world.Config{
+	d.world = newWorld(world.Config{
 		Topology: r.Topology, Network: r.NetworkConfig(s.Network), Offsets: r.Offsets, Memory: s.Memory,
 		Disk: r.Scenario.DiskConfig(s.Disk), DiskSizes: r.Scenario.DiskSizes(),
 		Node: s.Node, Stop: s.Stop, Client: d.runClient, Patterns: r.Plan.Patterns(),
@@ -91,7 +105,7 @@ func (s *System) build(r *harness.Run) (harness.Deployment, error) {
 	if s.Monitor != nil {
 		d.monitor = s.Monitor(d.world)
 	}
-	return d, nil
+	return d
 }
 
 func (d *deployment) runClient(t env.Task, e env.Env) error {
@@ -100,7 +114,7 @@ func (d *deployment) runClient(t env.Task, e env.Env) error {
 	}
 	boot := e.Mono() - time.Duration(d.run.Sim.Now())
 	c := &Client{Env: e, run: d.run, start: boot + time.Duration(d.run.Scenario.Faults.From)}
-	for _, n := range d.run.Topology.Nodes {
+	for _, n := range d.world.Topology().Nodes {
 		c.Nodes = append(c.Nodes, n.Name)
 	}
 	d.clients[e.Name()] = c
@@ -108,7 +122,7 @@ func (d *deployment) runClient(t env.Task, e env.Env) error {
 }
 
 // Target implements harness.Deployment.
-func (d *deployment) Target() nemesis.Target { return d.world }
+func (d *deployment) Target() nemesis.Target { return d.world.Target() }
 
 // Start implements harness.Deployment.
 func (d *deployment) Start() { d.world.Boot() }
@@ -200,7 +214,7 @@ func (d *deployment) Summarize(out *run.Result) {
 // Report implements harness.Reporter. It returns the output of each machine's programs.
 func (d *deployment) Report(*report.Report, *spec.Scenario) ([]harness.File, error) {
 	var files []harness.File
-	for _, p := range slices.Concat(d.run.Topology.All(), d.run.Topology.Clients) {
+	for _, p := range slices.Concat(d.world.Topology().All(), d.run.Topology.Clients) {
 		doc := "the output of the programs on " + p.Name + ", with virtual times"
 		files = append(files, harness.File{Name: p.Name + ".log", Doc: doc, Data: d.world.Output(p.Name)})
 	}

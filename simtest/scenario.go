@@ -58,15 +58,7 @@ func (c *section) Validate(s *spec.Scenario) (toml.Key, error) {
 // model returns the nemesis's model of the system, in which the nodes of each program replicate all of its data.
 func (s *System) model(sc *spec.Scenario) nemesis.Model {
 	m := sc.Model(s.Network)
-	var programs []string
-	for _, n := range m.Topology.Nodes {
-		if !slices.Contains(programs, n.Program) {
-			programs, m.Groups = append(programs, n.Program), append(m.Groups, nil)
-		}
-		i := slices.Index(programs, n.Program)
-		m.Groups[i] = append(m.Groups[i], n.Name)
-	}
-	m.Grace = time.Duration(sc.Checks.Liveness)
+	m.Groups, m.Grace = m.Topology.ProgramGroups(), time.Duration(sc.Checks.Liveness)
 	return m
 }
 

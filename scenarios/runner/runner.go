@@ -52,6 +52,15 @@ func (s Scenarios) Shrink(q run.Request, goesOn func() bool, same func(*run.Resu
 	return s.runner().Shrink(q, goesOn, same)
 }
 
+// LoadBackend implements harness.BackendLoader.
+func (Scenarios) LoadBackend(file string, empty harness.Application) (*spec.Scenario, harness.System, error) {
+	s, err := scenarios.LoadWithApplication(file, empty)
+	if err != nil {
+		return nil, nil, err
+	}
+	return s.Spec(), scenarios.Database{}, nil
+}
+
 // library implements harness.Library.
 type library struct{}
 

@@ -66,6 +66,9 @@ func (n *ports) send(from *socket, to place, p []byte) errno {
 	if len(p) > maxDatagram {
 		return eMSGSIZE
 	}
+	if n.hosts.services[peer] != nil { // it has no UDP ports
+		return 0
+	}
 	r := n.routes[peer]
 	if r == nil || r.broken {
 		if n.routes == nil {

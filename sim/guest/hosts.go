@@ -15,12 +15,13 @@ func (a Address) isLoopback() bool { return a[0] == 127 }
 type Hosts struct {
 	addresses map[string]Address
 	names     map[Address]string
-	text      []byte // as in /etc/hosts
+	services  map[string]*Service // by machine; looked up only
+	text      []byte              // as in /etc/hosts
 }
 
 // NewHosts numbers nodes from 10.0.0.1 and clients from 10.1.0.1.
 func NewHosts(nodes, clients []string) *Hosts {
-	h := &Hosts{addresses: map[string]Address{}, names: map[Address]string{}, text: []byte("127.0.0.1 localhost\n")}
+	h := &Hosts{addresses: map[string]Address{}, names: map[Address]string{}, services: map[string]*Service{}, text: []byte("127.0.0.1 localhost\n")}
 	for net, names := range [][]string{nodes, clients} {
 		for i, name := range names {
 			i++

@@ -123,6 +123,9 @@ func addTopology(page *report.Report, t nemesis.Topology, trips []run.RoundTrip)
 		}
 		page.Topology = append(page.Topology, node)
 	}
+	for _, a := range t.Applications {
+		page.Topology = append(page.Topology, report.Node{Name: a.Name, Region: a.Region, Zone: a.Zone, Note: a.Program})
+	}
 	for _, c := range t.Clients {
 		page.Clients = append(page.Clients, c.Name)
 	}

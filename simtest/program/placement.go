@@ -51,31 +51,59 @@ func assign(all []*Program, nodes []nemesis.Place) error {
 	placed := slices.DeleteFunc(slices.Clone(all), func(p *Program) bool { return len(p.In) == 0 })
 	free := slices.DeleteFunc(slices.Clone(all), func(p *Program) bool { return len(p.In) > 0 })
 	for _, p := range slices.Concat(placed, free) {
-		for _, where := range p.In {
-			if !slices.ContainsFunc(nodes, func(n nemesis.Place) bool { return isIn(n, where) }) {
-				return fmt.Errorf(`[[program]] %q: there is no node in %q: name a region, or a zone as "region/zone"`, p.Name, where)
-			}
+		if err := p.checkPlaces(nodes); err != nil {
+			return err
 		}
-		inRegion, inZone := map[string]int{}, map[[2]string]int{} // looked up only
-		crowding := func(n *nemesis.Place) int { return inRegion[n.Region]*len(nodes) + inZone[[2]string{n.Region, n.Zone}] }
+		spread := newSpreader(p)
 		for range max(p.Count, 1) {
-			var best *nemesis.Place
-			for i := range nodes {
-				n := &nodes[i]
-				allowed := len(p.In) == 0 || slices.ContainsFunc(p.In, func(where string) bool { return isIn(*n, where) })
-				if n.Program == "" && allowed && (best == nil || crowding(n) < crowding(best)) {
-					best = n
-				}
-			}
+			best := spread.next(nodes, func(n *nemesis.Place) bool { return n.Program == "" })
 			if best == nil {
 				return fmt.Errorf("[[program]] %q: too few nodes are left in %q: add nodes there, or list this program earlier", p.Name, p.In)
 			}
 			best.Program, best.Versions = p.Name, p.versionCount()
-			inRegion[best.Region]++
-			inZone[[2]string{best.Region, best.Zone}]++
 		}
 	}
 	return nil
+}
+
+// checkPlaces returns an error if the program's placement names a region or zone without any of the nodes.
+func (p *Program) checkPlaces(nodes []nemesis.Place) error {
+	for _, where := range p.In {
+		if !slices.ContainsFunc(nodes, func(n nemesis.Place) bool { return isIn(n, where) }) {
+			return fmt.Errorf(`[[program]] %q: there is no node in %q: name a region, or a zone as "region/zone"`, p.Name, where)
+		}
+	}
+	return nil
+}
+
+// spreader distributes the instances of one program over regions and zones.
+type spreader struct {
+	in       []string
+	inRegion map[string]int    // looked up only
+	inZone   map[[2]string]int // looked up only
+}
+
+func newSpreader(p *Program) *spreader {
+	return &spreader{in: p.In, inRegion: map[string]int{}, inZone: map[[2]string]int{}}
+}
+
+// next returns the place of the next instance, or nil if no available place is allowed.
+func (s *spreader) next(places []nemesis.Place, available func(*nemesis.Place) bool) (best *nemesis.Place) {
+	crowding := func(n *nemesis.Place) int {
+		return s.inRegion[n.Region]*maxCountedNodes + s.inZone[[2]string{n.Region, n.Zone}]
+	}
+	for i := range places {
+		n := &places[i]
+		allowed := len(s.in) == 0 || slices.ContainsFunc(s.in, func(where string) bool { return isIn(*n, where) })
+		if allowed && available(n) && (best == nil || crowding(n) < crowding(best)) {
+			best = n
+		}
+	}
+	if best != nil {
+		s.inRegion[best.Region]++
+		s.inZone[[2]string{best.Region, best.Zone}]++
+	}
+	return best
 }
 
 func isIn(n nemesis.Place, where string) bool {

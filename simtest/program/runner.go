@@ -23,20 +23,30 @@ func With(r run.Runner) Runner { return Runner{r, &sync.Map{}} }
 // runnerOf returns the runner of a scenario: that of its own system if it has [program].
 func (r Runner) runnerOf(scenario string) (run.Runner, error) {
 	if known, ok := r.systems.Load(scenario); ok {
-		return known.(simtest.Systems), nil
+		return known.(run.Runner), nil
 	}
 	if !strings.HasSuffix(scenario, ".toml") {
 		return r.Runner, nil
 	}
-	if text, err := nemesis.ReadText(scenario); err != nil || !spec.HasKey(text, "program") {
+	text, err := nemesis.ReadText(scenario)
+	if err != nil || !spec.HasKey(text, "program") {
 		return r.Runner, nil // which also reports a file that cannot be read
 	}
-	one, err := Load(scenario)
+	own, err := r.load(scenario, text)
 	if err != nil {
 		return nil, err
 	}
-	known, _ := r.systems.LoadOrStore(scenario, simtest.Systems{one})
-	return known.(simtest.Systems), nil
+	known, _ := r.systems.LoadOrStore(scenario, own)
+	return known.(run.Runner), nil
+}
+
+// load returns the runner of a file with [program].
+func (r Runner) load(file, text string) (run.Runner, error) {
+	if spec.HasKey(text, databaseName) {
+		return loadWithDatabase(r.Runner, file, text)
+	}
+	one, err := Load(file)
+	return simtest.Systems{one}, err
 }
 
 // Recorded implements run.Runner.

@@ -45,11 +45,14 @@ func (c *section[P]) programs() (all []*Program, isList bool) {
 	if one, ok := any(&c.Program).(*Program); ok {
 		return []*Program{one}, false
 	}
-	list := any(c.Program).([]Program)
+	return pointersTo(any(c.Program).([]Program)), true
+}
+
+func pointersTo(list []Program) (all []*Program) {
 	for i := range list {
 		all = append(all, &list[i])
 	}
-	return all, true
+	return all
 }
 
 // Complete implements spec.Section.
@@ -70,8 +73,11 @@ func (c *section[P]) Complete(s *spec.Scenario, given spec.Given) {
 }
 
 // NeedsNoClients implements spec.Clientless.
-func (c *section[P]) NeedsNoClients() bool {
-	return reflect.ValueOf(c.Client).IsZero() && c.Checks == Checks{}
+func (c *section[P]) NeedsNoClients() bool { return isZero(c.Client, c.Checks) }
+
+// isZero reports whether a scenario says nothing about clients and their history.
+func isZero(client Requests, checks Checks) bool {
+	return reflect.ValueOf(client).IsZero() && checks == Checks{}
 }
 
 // AssignNodes implements spec.NodeAssigner. Validate reports programs that do not fit.
@@ -116,7 +122,8 @@ func (c *section[P]) Validate(s *spec.Scenario) (toml.Key, error) {
 	return nil, nil
 }
 
-func validateList(all []*Program, t nemesis.Topology) (toml.Key, error) {
+// validatePrograms checks each [[program]] and its name.
+func validatePrograms(all []*Program) (toml.Key, error) {
 	for i, p := range all {
 		err := p.check()
 		switch {
@@ -130,6 +137,13 @@ func validateList(all []*Program, t nemesis.Topology) (toml.Key, error) {
 		if err != nil {
 			return toml.Key{"program", spec.Element(i)}, fmt.Errorf("[[program]] %q: %w", p.Name, err)
 		}
+	}
+	return nil, nil
+}
+
+func validateList(all []*Program, t nemesis.Topology) (toml.Key, error) {
+	if key, err := validatePrograms(all); err != nil {
+		return key, err
 	}
 	if len(t.Spares) > 0 {
 		return toml.Key{"topology"}, errors.New("no [[program]] would run on a spare: remove spares")
@@ -153,26 +167,36 @@ func (c *section[P]) system(sc *spec.Scenario, folder string) (*simtest.System, 
 	} else {
 		sc.Doc = cmp.Or(sc.Doc, "the program "+cmp.Or(programs[0].Package, programs[0].Module))
 	}
+	hasClients := len(sc.Places().Clients) > 0 || !c.NeedsNoClients()
+	s, err := newSystem(programs, &c.Client, c.Checks, folder, hasClients, false)
+	if err != nil {
+		return nil, err
+	}
+	s.SetScenario(sc)
+	s.Text = s.Scenario().String()
+	return s, nil
+}
+
+// newSystem returns the system that runs the programs, without a scenario.
+func newSystem(programs []*Program, client *Requests, checks Checks, folder string, hasClients, hasDatabase bool) (*simtest.System, error) {
 	all, err := newParts(programs, folder)
 	if err != nil {
 		return nil, err
 	}
-	if err := all.checkPlaceholders(c.Client); err != nil {
+	if err := all.checkPlaceholders(*client, hasDatabase); err != nil {
 		return nil, err
 	}
 	s := &simtest.System{
 		Node: all.run, Stop: all.stop, Monitor: monitorIn, Prepare: all.prepare, Disk: disk.Config{Ordered: true}, Probes: probes(),
-		Inputs: func() ([]string, error) { return all.modules(&c.Client) },
+		Inputs: func() ([]string, error) { return all.modules(client) },
 	}
-	if s.Check, err = c.Checks.judge(); err != nil {
+	if s.Check, err = checks.judge(); err != nil {
 		return nil, fmt.Errorf("[checks]: %w", err)
 	}
-	if len(sc.Places().Clients) > 0 || !c.NeedsNoClients() {
-		if s.Client, err = c.Client.client(all, folder, s); err != nil {
+	if hasClients {
+		if s.Client, err = client.client(all, folder, s); err != nil {
 			return nil, fmt.Errorf("[client]: %w", err)
 		}
 	}
-	s.SetScenario(sc)
-	s.Text = s.Scenario().String()
 	return s, nil
 }

@@ -17,7 +17,7 @@ type RangeCounter interface {
 
 // NodeAssigner is implemented by the Section of a system whose nodes run different programs or versions.
 type NodeAssigner interface {
-	// AssignNodes sets Program and Versions of the nodes.
+	// AssignNodes sets Program and Versions of the nodes, and adds the machines of an application.
 	AssignNodes(t *nemesis.Topology)
 }
 

@@ -16,7 +16,7 @@ func Describe(t nemesis.Topology) string {
 	}
 	var order []string
 	names := map[string]string{}
-	for _, p := range slices.Concat(t.Nodes, spares, t.Clients) {
+	for _, p := range slices.Concat(t.Nodes, spares, t.Applications, t.Clients) {
 		at := p.Region + "-" + p.Zone
 		if p.Rack != "" {
 			at += "-" + p.Rack

@@ -37,10 +37,12 @@ type Config struct {
 // World runs one program on each machine of a simulation. It implements nemesis.Target.
 type World struct {
 	*Machines
-	cfg       Config
-	all       []*endpoint
-	endpoints map[string]*endpoint // looked up only
-	shared    map[string]any       // by Shared; looked up only
+	cfg            Config
+	backend        *Backend // nil unless NewApplication made the world
+	backendStarted bool     // programs no longer wait for it
+	all            []*endpoint
+	endpoints      map[string]*endpoint // looked up only
+	shared         map[string]any       // by Shared; looked up only
 }
 
 var _ nemesis.Target = (*World)(nil)
@@ -97,13 +99,20 @@ func (w *World) Boot() {
 
 // start boots an incarnation on what is left of the disk.
 func (w *World) start(e *endpoint) {
-	if e.program == nil {
-		return
+	if e.program != nil {
+		w.run(e, e.machine.StartProcess("process"))
 	}
-	x := &procEnv{Env: e.machine.StartProcess("process"), world: w, endpoint: e, version: e.version}
+}
+
+// run starts the endpoint's program in a new process.
+func (w *World) run(e *endpoint, process *Env) {
+	x := &procEnv{Env: process, world: w, endpoint: e, version: e.version}
 	e.env = x
 	x.OnDeath(func() { e.deaths = append(e.deaths, x.Reason()) })
 	x.Go("main", func(t env.Task) {
+		if w.awaitBackend(t) != nil {
+			return
+		}
 		if err := e.program(t, x); err != nil {
 			x.Fatal(err)
 		}
