@@ -152,6 +152,10 @@ func (b *Batch) All() iter.Seq[Op] {
 	}
 }
 
+// ReadOps returns the operations of the batch whose Repr is r, without a copy: they share r's
+// memory. It returns an error if r is not the Repr of any batch.
+func ReadOps(r []byte) (iter.Seq[Op], error) { return (&Batch{data: r}).All(), checkRepr(r) }
+
 // String lists the operations, a line each.
 func (b *Batch) String() string {
 	var s bytes.Buffer

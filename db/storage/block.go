@@ -31,10 +31,15 @@ type blockBuilder struct {
 
 func (w *blockBuilder) add(key, val []byte, t trailer) {
 	w.offsets = append(w.offsets, uint32(len(w.b)))
-	w.b = binary.LittleEndian.AppendUint64(w.b, uint64(t))
-	w.b = binary.AppendUvarint(w.b, uint64(len(key)))
-	w.b = append(w.b, key...)
-	w.b = append(w.b, val...)
+	b := binary.LittleEndian.AppendUint64(w.b, uint64(t))
+	b = binary.AppendUvarint(b, uint64(len(key)))
+	w.b = append(append(b, key...), val...)
+}
+
+// last returns the key and the trailer of the last entry. The key is valid until reset.
+func (w *blockBuilder) last() ([]byte, trailer) {
+	e := w.b[w.offsets[len(w.offsets)-1]:]
+	return entryKey(e), trailer(binary.LittleEndian.Uint64(e))
 }
 
 func (w *blockBuilder) size() int   { return len(w.b) + 4*len(w.offsets) + 4 }
@@ -98,14 +103,24 @@ func (k *block) parse(b []byte) error {
 
 // at decodes entry i.
 func (k *block) at(i int) entry {
+	key, val, t := k.fields(i)
+	return entry{key: key, val: val, trailer: t, ok: true}
+}
+
+// fields is at for iterators: its results fit into registers, and an entry does not.
+func (k *block) fields(i int) (key, val []byte, t trailer) {
 	off := binary.LittleEndian.Uint32(k.b[k.table+4*i:])
 	end := uint32(k.table)
 	if i+1 < k.count {
 		end = binary.LittleEndian.Uint32(k.b[k.table+4*i+4:])
 	}
 	b := k.b[off:end:end]
-	key, val, _ := cutBytes(b[8:])
-	return entry{key: key, val: val, trailer: trailer(binary.LittleEndian.Uint64(b)), ok: true}
+	t = trailer(binary.LittleEndian.Uint64(b))
+	if n := int(b[8]); n < 0x80 {
+		return b[9 : 9+n : 9+n], b[9+n:], t
+	}
+	key, val, _ = cutBytes(b[8:])
+	return key, val, t
 }
 
 // seekGE is the index of the first entry at or after (key, seq), count if none.

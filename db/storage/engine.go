@@ -45,10 +45,11 @@ type Engine struct {
 	cache      *blockCache
 	codec      codec
 	stats      Stats
-	unrecorded Stats        // takes the counts of reads under Aside
-	writer     *tableWriter // one that has finished, to be used again
+	unrecorded Stats // takes the counts of reads under Aside
 
-	spareSources []*sourceSet // of closed iterators
+	spareWriters []*tableWriter // that have finished
+	spareSources []*sourceSet   // of closed iterators
+	noSources    sourceSet      // stays empty
 
 	// Where front stands. It keeps them here to allocate nothing.
 	frontMem   memIter

@@ -33,4 +33,6 @@ type source interface {
 	// cover is the newest range deletion of this source, at or below seq, that
 	// covers key; 0 if none does.
 	cover(key []byte, seq uint64) uint64
+	// hasDeletions reports whether a range deletion overlaps [lo, hi). A nil hi is no bound.
+	hasDeletions(lo, hi []byte) bool
 }

@@ -162,7 +162,7 @@ func (f *front) isGone(key []byte) bool {
 	return false
 }
 
-// touch reports that something in [lo, hi) was deleted as part of a range.
+// touch reports whether a range deletion overlaps [lo, hi).
 func (r *rangeDels) touch(lo, hi []byte) bool {
 	if r.endsBefore(lo) {
 		return false

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"bytes"
+	"slices"
 
 	"simulacrum/sim/env"
 )
@@ -33,15 +34,23 @@ type Iter struct {
 	s      *state
 	seq    uint64
 	lo, hi []byte
-	set    *sourceSet
-	srcs   []source // of set; nil once closed
-	curs   []*entry
+	set    *sourceSet // an empty one once closed
 
 	valid    bool
 	backward bool
+	dels     deletions
 	key, val []byte
 	e1       error
 }
+
+// deletions records whether any range deletion lies within an iterator's bounds. Mostly none does.
+type deletions uint8
+
+const (
+	deletionsUnknown deletions = iota
+	deletionsAbsent
+	deletionsPresent
+)
 
 // newIter makes an iterator over the state s at seq; extra, if not nil, is a
 // memtable newer than all of s.
@@ -60,7 +69,6 @@ func (i *Iter) open(e *Engine, s *state, extra *memtable, seq uint64, lo, hi []b
 	i.s.refs++
 	e.openIters++
 	i.set = e.openSources(s, extra, lo, i.hi)
-	i.srcs, i.curs = i.set.srcs, i.set.curs
 }
 
 // Close releases what the iterator holds. It may be called again.
@@ -71,7 +79,7 @@ func (i *Iter) Close() {
 	i.e.openIters--
 	i.e.release(i.s)
 	i.e.closeSources(i.set)
-	i.s, i.set, i.srcs, i.curs, i.valid = nil, nil, nil, nil, false
+	i.s, i.set, i.valid = nil, &i.e.noSources, false
 }
 
 // Valid reports whether the iterator stands at a key.
@@ -94,7 +102,7 @@ func (i *Iter) Last() bool {
 	if i.hi != nil {
 		return i.SeekLT(i.hi)
 	}
-	for _, s := range i.srcs {
+	for _, s := range i.set.srcs {
 		s.last()
 	}
 	return i.findBackward()
@@ -105,9 +113,10 @@ func (i *Iter) SeekGE(k []byte) bool {
 	if bytes.Compare(k, i.lo) < 0 {
 		k = i.lo
 	}
-	for _, s := range i.srcs {
+	for _, s := range i.set.srcs {
 		s.seekGE(k, maxSeq)
 	}
+	i.set.sortAll()
 	return i.findForward()
 }
 
@@ -116,7 +125,7 @@ func (i *Iter) SeekLT(k []byte) bool {
 	if i.hi != nil && bytes.Compare(k, i.hi) > 0 {
 		k = i.hi
 	}
-	for _, s := range i.srcs {
+	for _, s := range i.set.srcs {
 		s.seekLT(k)
 	}
 	return i.findBackward()
@@ -128,8 +137,12 @@ func (i *Iter) Next() bool {
 		return false
 	}
 	if i.backward {
-		for _, s := range i.srcs {
+		for _, s := range i.set.srcs {
 			s.seekGE(i.key, maxSeq)
+		}
+		i.set.sortAll()
+		if key, _ := i.set.least(); !bytes.Equal(key, i.key) {
+			return i.findForward() // a source has failed
 		}
 	}
 	i.skip(i.key)
@@ -142,18 +155,20 @@ func (i *Iter) Prev() bool {
 		return false
 	}
 	if !i.backward {
-		for _, s := range i.srcs {
+		for _, s := range i.set.srcs {
 			s.seekLT(i.key)
 		}
 	}
 	return i.findBackward()
 }
 
-// skip moves all sources that stand at key past it.
+// skip moves the sources past key, which is the least one.
 func (i *Iter) skip(key []byte) {
-	for n, c := range i.curs {
-		pass(i.srcs[n], c, key)
+	o := i.set
+	for _, n := range o.sorted[:o.tied] {
+		pass(o.srcs[n], o.curs[n], key)
 	}
+	o.sortTied()
 }
 
 // pass moves a source, which stands at c, past key. After a few steps it seeks: a key
@@ -170,16 +185,11 @@ func pass(s source, c *entry, key []byte) {
 
 // failed notes the first error of a source.
 func (i *Iter) failed() bool {
-	for n, c := range i.curs {
-		if c.ok {
-			continue
-		}
-		if err := i.srcs[n].err(); err != nil {
-			i.e1 = err
-			return true
-		}
+	err := i.set.err()
+	if err != nil {
+		i.e1 = err
 	}
-	return false
+	return err != nil
 }
 
 func (i *Iter) stop() bool {
@@ -193,22 +203,21 @@ func (i *Iter) findForward() bool {
 	i.backward = false
 	for {
 		i.e.env.Charge(env.ClassKey, 1)
-		least := -1
-		for n, c := range i.curs {
-			if c.ok && (least < 0 || bytes.Compare(c.key, i.curs[least].key) < 0) {
-				least = n
-			}
-		}
-		if least < 0 || i.hi != nil && bytes.Compare(i.curs[least].key, i.hi) >= 0 {
+		key, tied := i.set.least()
+		if len(tied) == 0 {
 			return i.stop()
 		}
-		key := i.curs[least].key
-		at, ok := i.resolve(least, key)
-		if i.failed() { // a later source may have what is older
+		at, ok := tied[0], true
+		mayHaveFailed := i.set.broken
+		if i.set.curs[at].trailer.seq() > i.seq {
+			at, ok = i.resolve(tied, key)
+			mayHaveFailed = true
+		}
+		if mayHaveFailed && i.failed() { // a later source may have what is older
 			return i.stop()
 		}
 		if ok {
-			c := i.curs[at]
+			c := i.set.curs[at]
 			if c.trailer.kind() == kindPut && i.cover(at, key) < c.trailer.seq() {
 				i.valid, i.key, i.val = true, key, c.val
 				return true
@@ -218,20 +227,14 @@ func (i *Iter) findForward() bool {
 	}
 }
 
-// resolve moves the sources from index from on that stand at key to the first
-// version at or below the iterator's sequence number, and stops at the first source
-// that has one: no later source has a newer one.
-func (i *Iter) resolve(from int, key []byte) (at int, ok bool) {
-	if i.curs[from].trailer.seq() <= i.seq {
-		return from, true
-	}
-	for n := from; n < len(i.srcs); n++ {
-		c := i.curs[n]
-		if !c.ok || !bytes.Equal(c.key, key) {
-			continue
-		}
+// resolve moves the given sources, which are at key, to the first version at or below the
+// iterator's sequence number. It stops at the first source that has one, because no later source
+// has a newer one.
+func (i *Iter) resolve(sources []int, key []byte) (at int, ok bool) {
+	for _, n := range sources {
+		c := i.set.curs[n]
 		if c.trailer.seq() > i.seq {
-			i.srcs[n].seekGE(key, i.seq)
+			i.set.srcs[n].seekGE(key, i.seq)
 		}
 		if c.ok && bytes.Equal(c.key, key) {
 			return n, true
@@ -240,11 +243,20 @@ func (i *Iter) resolve(from int, key []byte) (at int, ok bool) {
 	return 0, false
 }
 
-// cover is the newest range deletion of the sources up to index at that covers key.
+// cover returns the newest range deletion of the sources up to index at that covers key.
 func (i *Iter) cover(at int, key []byte) uint64 {
+	if i.dels == deletionsUnknown {
+		i.dels = deletionsAbsent
+		if slices.ContainsFunc(i.set.srcs, func(s source) bool { return s.hasDeletions(i.lo, i.hi) }) {
+			i.dels = deletionsPresent
+		}
+	}
+	if i.dels == deletionsAbsent {
+		return 0
+	}
 	var newest uint64
-	for n := 0; n <= at; n++ {
-		newest = max(newest, i.srcs[n].cover(key, i.seq))
+	for _, s := range i.set.srcs[:at+1] {
+		newest = max(newest, s.cover(key, i.seq))
 	}
 	return newest
 }
@@ -256,24 +268,24 @@ func (i *Iter) findBackward() bool {
 	for {
 		i.e.env.Charge(env.ClassKey, 1)
 		most := -1
-		for n, c := range i.curs {
-			if c.ok && (most < 0 || bytes.Compare(c.key, i.curs[most].key) > 0) {
+		for n, c := range i.set.curs {
+			if c.ok && (most < 0 || bytes.Compare(c.key, i.set.curs[most].key) > 0) {
 				most = n
 			}
 		}
-		if most < 0 || bytes.Compare(i.curs[most].key, i.lo) < 0 || i.failed() {
+		if most < 0 || bytes.Compare(i.set.curs[most].key, i.lo) < 0 || i.failed() {
 			return i.stop()
 		}
-		key := i.curs[most].key
+		key := i.set.curs[most].key
 		at, best := -1, entry{}
-		for n := most; n < len(i.srcs); n++ {
-			c := i.curs[n]
+		for n := most; n < len(i.set.srcs); n++ {
+			c := i.set.curs[n]
 			for c.ok && bytes.Equal(c.key, key) {
 				// Backwards the oldest comes first.
 				if c.trailer.seq() <= i.seq && (at < 0 || at == n) {
 					at, best = n, *c
 				}
-				i.srcs[n].prev()
+				i.set.srcs[n].prev()
 			}
 		}
 		if at >= 0 && best.trailer.kind() == kindPut && i.cover(at, key) < best.trailer.seq() && !i.failed() {

@@ -20,6 +20,9 @@ func logHeader(file, prevSeq uint64) []byte {
 	return binary.LittleEndian.AppendUint64(b, prevSeq)
 }
 
+// maxSpareLog bounds the buffer that the log reuses. Bulk loads queue a few megabytes at a time.
+const maxSpareLog = 4 << 20
+
 // chunk is a run of records that go to one log file.
 type chunk struct {
 	file    uint64
@@ -204,7 +207,7 @@ func (w *wal) write(t env.Task) {
 		w.written += int64(len(c.buf))
 		w.e.stats.LogBytes += int64(len(c.buf))
 		w.writtenSeq = c.lastSeq
-		if cap(c.buf) <= 1<<20 {
+		if cap(c.buf) <= maxSpareLog {
 			w.spare = c.buf
 		}
 		w.account()

@@ -343,3 +343,4 @@ func (i *memIter) err() error                    { return nil }
 func (i *memIter) cover(key []byte, seq uint64) uint64 {
 	return i.m.dels.cover(key, seq)
 }
+func (i *memIter) hasDeletions(lo, hi []byte) bool { return i.m.dels.overlaps(lo, hi) }

@@ -178,3 +178,11 @@ func (r *rangeDels) clip(lo, hi []byte) []fragment {
 	}
 	return out
 }
+
+// overlaps is touch for the bounds of an iterator, where a nil hi is no bound.
+func (r *rangeDels) overlaps(lo, hi []byte) bool {
+	if hi == nil {
+		return !r.endsBefore(lo)
+	}
+	return r.touch(lo, hi)
+}

@@ -5,8 +5,7 @@ import "bytes"
 // sourceSet is the memory behind the sources of one iterator. The engine reuses it when the
 // iterator is closed. The Iter itself is not reused, because it may be closed twice.
 type sourceSet struct {
-	srcs   []source // newest first
-	curs   []*entry // srcs[i].cur()
+	sourceOrder
 	mems   []memIter
 	tables []tableIter
 	levels [numLevels - 1]levelIter
@@ -28,6 +27,7 @@ func (e *Engine) openSources(s *state, extra *memtable, lo, hi []byte) *sourceSe
 	if n := len(s.mems) + len(s.levels[0]); cap(set.tables) < n {
 		set.tables = make([]tableIter, 0, n)
 	}
+	set.end = hi
 	if extra != nil {
 		set.addMem(extra)
 	}
@@ -57,10 +57,6 @@ func (e *Engine) openSources(s *state, extra *memtable, lo, hi []byte) *sourceSe
 	return set
 }
 
-func (set *sourceSet) add(s source) {
-	set.srcs, set.curs = append(set.srcs, s), append(set.curs, s.cur())
-}
-
 func (set *sourceSet) addMem(m *memtable) {
 	if !m.empty() {
 		set.mems = append(set.mems, memIter{m: m})
@@ -82,6 +78,7 @@ func (e *Engine) closeSources(set *sourceSet) {
 			*l = levelIter{}
 		}
 	}
+	set.end = nil
 	clear(set.mems)
 	clear(set.tables)
 	set.srcs, set.curs, set.mems, set.tables = set.srcs[:0], set.curs[:0], set.mems[:0], set.tables[:0]

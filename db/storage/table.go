@@ -294,7 +294,8 @@ func (t *table) get(key []byte, seq uint64) (val []byte, tr trailer, ok bool, er
 	if j == k.count {
 		return nil, 0, false, t.corrupt(0, "block %d ends before its index entry", i)
 	}
-	e := t.dated(k.at(j))
+	e := k.at(j)
+	e.trailer = t.dated(e.trailer)
 	if !bytes.Equal(e.key, key) || e.trailer.seq() > seq {
 		return nil, 0, false, nil
 	}
@@ -302,9 +303,9 @@ func (t *table) get(key []byte, seq uint64) (val []byte, tr trailer, ok bool, er
 }
 
 // dated gives an entry of a table that was staged the sequence number of its commit.
-func (t *table) dated(e entry) entry {
-	if e.trailer.seq() == 0 {
-		e.trailer = makeTrailer(t.maxSeq, e.trailer.kind())
+func (t *table) dated(tr trailer) trailer {
+	if tr.seq() == 0 {
+		return makeTrailer(t.maxSeq, tr.kind())
 	}
-	return e
+	return tr
 }

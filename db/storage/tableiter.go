@@ -21,6 +21,8 @@ func (i *tableIter) cover(key []byte, seq uint64) uint64 {
 	return i.t.dels.cover(key, seq)
 }
 
+func (i *tableIter) hasDeletions(lo, hi []byte) bool { return i.t.dels.overlaps(lo, hi) }
+
 // enter loads block n; false past either end or on an error.
 func (i *tableIter) enter(n int) bool {
 	i.ok = false
@@ -59,7 +61,8 @@ func (i *tableIter) read(n int) (*block, error) {
 
 func (i *tableIter) load(j int) {
 	i.j = j
-	i.entry = i.t.dated(i.k.at(j))
+	i.key, i.val, i.trailer = i.k.fields(j)
+	i.trailer, i.ok = i.t.dated(i.trailer), true
 }
 
 func (i *tableIter) first() {
@@ -204,7 +207,12 @@ func (l *levelIter) seekLT(key []byte) {
 	}
 }
 
-func (l *levelIter) next()       { l.it.next(); l.settle(1) }
+func (l *levelIter) next() {
+	if l.it.next(); !l.it.ok {
+		l.settle(1)
+	}
+}
+
 func (l *levelIter) prev()       { l.it.prev(); l.settle(-1) }
 func (l *levelIter) cur() *entry { return &l.it.entry }
 func (l *levelIter) err() error  { return l.it.e }
@@ -214,4 +222,13 @@ func (l *levelIter) cover(key []byte, seq uint64) uint64 {
 		return l.tables[n].dels.cover(key, seq)
 	}
 	return 0
+}
+
+func (l *levelIter) hasDeletions(lo, hi []byte) bool {
+	for _, t := range l.tables[findTable(l.tables, lo):] {
+		if t.dels.overlaps(lo, hi) {
+			return true
+		}
+	}
+	return false
 }

@@ -260,6 +260,34 @@ func (s *state) overlaps(first int, lo, hi []byte) bool {
 	return false
 }
 
+// coverage records whether the keys from some start up to end lie within the bounds of any table.
+type coverage struct {
+	state   *state
+	covered bool
+	end     []byte // exclusive; nil if there is no bound
+}
+
+// coverageAt returns the coverage that starts at key, by the tables of the levels from first on.
+func (s *state) coverageAt(first int, key []byte) coverage {
+	c := coverage{state: s}
+	for n := first; n < numLevels; n++ {
+		tables := s.levels[n]
+		if n > 0 {
+			i := findTable(tables, key)
+			tables = tables[i:min(i+1, len(tables))]
+		}
+		for _, t := range tables {
+			switch {
+			case t.contains(key):
+				return coverage{state: s, covered: true, end: t.hi}
+			case bytes.Compare(key, t.lo) < 0 && (c.end == nil || bytes.Compare(t.lo, c.end) < 0):
+				c.end = t.lo
+			}
+		}
+	}
+	return c
+}
+
 // overlapping lists the tables of one level that may hold something in [lo, hi).
 func overlapping(level int, tables []*table, lo, hi []byte) []*table {
 	if level > 0 {

@@ -23,10 +23,6 @@ type tableWriter struct {
 	filter  filterBuilder
 	place   []byte // scratch: an encoded handle
 	scratch []byte // a compressed block, or the filter
-	last    struct {
-		key     []byte
-		trailer trailer
-	}
 }
 
 // A tableWriter buffers writeChunk bytes before its first write. The writes of flushes and
@@ -45,12 +41,15 @@ func (e *Engine) newTable() (*tableWriter, error) {
 		return nil, fmt.Errorf("storage: create %s: %w", tableName(num), err)
 	}
 	w := &tableWriter{e: e}
-	if e.writer != nil {
-		w, e.writer = e.writer, nil
+	if n := len(e.spareWriters); n > 0 {
+		w, e.spareWriters = e.spareWriters[n-1], e.spareWriters[:n-1]
 	}
 	w.f, w.meta, w.off, w.growing = f, tableMeta{num: num, minSeq: maxSeq}, 0, false
 	return w, nil
 }
+
+// maxSpareWriters allows one writer for flushes and one for compactions.
+const maxSpareWriters = 2
 
 // retire keeps the buffers of a writer that has finished for the next one: they
 // are larger than most tables.
@@ -58,7 +57,9 @@ func (w *tableWriter) retire() {
 	w.index.reset()
 	w.filter.reset()
 	w.f, w.meta = nil, tableMeta{}
-	w.e.writer = w
+	if len(w.e.spareWriters) < maxSpareWriters {
+		w.e.spareWriters = append(w.e.spareWriters, w)
+	}
 }
 
 // size is roughly what the table would hold if it were finished now.
@@ -77,7 +78,6 @@ func (w *tableWriter) add(key, val []byte, t trailer) error {
 		w.filter.add(w.e.filterHash(key))
 	}
 	w.data.add(key, val, t)
-	w.last.key, w.last.trailer = append(w.last.key[:0], key...), t
 	w.meta.entries++
 	if t.kind() == kindDelete {
 		w.meta.deletes++
@@ -97,9 +97,10 @@ func (w *tableWriter) endBlock() error {
 	}
 	h, err := w.part(b)
 	h.expanded = uint64(expanded)
-	w.data.reset()
 	w.place = h.append(w.place[:0])
-	w.index.add(w.last.key, w.place, w.last.trailer)
+	key, t := w.data.last()
+	w.index.add(key, w.place, t)
+	w.data.reset()
 	return err
 }
 
@@ -133,7 +134,8 @@ func (w *tableWriter) finish(frags []fragment) (tableMeta, error) {
 		}
 	}
 	if w.meta.entries > 0 {
-		w.meta.hi = append(bytes.Clone(w.last.key), 0)
+		last, _ := w.index.last()
+		w.meta.hi = append(bytes.Clone(last), 0)
 	}
 	w.bound(frags)
 	var parts [4]uint64
