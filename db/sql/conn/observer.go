@@ -99,7 +99,14 @@ func (s Statement) IsDML() bool { return s.dml }
 
 // String prints the statement on one line, with the values behind it: UPDATE t SET a = $1 -- $1 = 5.
 func (s Statement) String() string {
-	text := strings.Join(strings.Fields(s.Text), " ")
+	var b strings.Builder
+	b.Grow(len(s.Text))
+	for word := range strings.FieldsSeq(s.Text) {
+		if b.Len() > 0 {
+			b.WriteByte(' ')
+		}
+		b.WriteString(word)
+	}
 	f := types.DefaultFormat()
 	for i, d := range s.args {
 		sep, value := ", ", "NULL"
@@ -109,9 +116,9 @@ func (s Statement) String() string {
 		if d != nil {
 			value = types.FormatText(d, s.types[i], &f)
 		}
-		text += fmt.Sprintf("%s$%d = %s", sep, i+1, value)
+		fmt.Fprintf(&b, "%s$%d = %s", sep, i+1, value)
 	}
-	return text
+	return b.String()
 }
 
 // errCut ends the call in which a Follower cuts the connection. The client never receives it.

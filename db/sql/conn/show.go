@@ -153,6 +153,8 @@ func (c *Conn) virtualRows(t env.Task, tab *catalog.Table) ([][]types.Datum, err
 	switch tab.Name {
 	case "pg_prepared_statements":
 		s.Prepared = c.portals.Statements()
+	case "pg_settings", "session_variables":
+		s.Settings = c.vars.All()
 	case "pg_cursors":
 		s.Cursors = c.portals.Cursors()
 	case "pg_locks":
@@ -173,5 +175,5 @@ func (c *Conn) virtualSource(t env.Task) (*virtual.Source, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &virtual.Source{Catalog: cat, Database: c.vars.Schema.Database, User: c.vars.Schema.User, Format: c.Format(), Settings: c.vars.All()}, nil
+	return &virtual.Source{Catalog: cat, Database: c.vars.Schema.Database, User: c.vars.Schema.User, Format: c.Format()}, nil
 }

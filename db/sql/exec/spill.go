@@ -16,6 +16,9 @@ import (
 // spillDir holds the files of statements under way. A node empties it when it starts.
 const spillDir = "sql-temp"
 
+// spillBuffer is the size of reads and writes. Most files are much smaller, and so are their buffers.
+const spillBuffer = 64 << 10
+
 // SpillDir is where statements keep what does not fit into memory; a node removes it when it starts.
 func SpillDir() string { return spillDir }
 
@@ -25,8 +28,7 @@ type file struct {
 	c     *Context
 	name  string
 	f     vfs.File
-	w     *bufio.Writer
-	buf   []byte
+	buf   []byte // not written yet
 	rows  int
 	bytes int64
 }
@@ -46,7 +48,7 @@ func (c *Context) newFile() (*file, error) {
 	if err != nil {
 		return nil, diskError(err)
 	}
-	return &file{c: c, name: name, f: f, w: bufio.NewWriterSize(f, 64<<10)}, nil
+	return &file{c: c, name: name, f: f}, nil
 }
 
 func diskError(err error) error {
@@ -56,31 +58,34 @@ func diskError(err error) error {
 }
 
 func (f *file) write(b *types.Batch) error {
-	f.buf = EncodeBatch(f.buf[:0], b)
-	var head [4]byte
-	binary.LittleEndian.PutUint32(head[:], uint32(len(f.buf)))
-	if _, err := f.w.Write(head[:]); err != nil {
-		return diskError(err)
-	}
-	if _, err := f.w.Write(f.buf); err != nil {
-		return diskError(err)
-	}
+	at := len(f.buf)
+	f.buf = EncodeBatch(append(f.buf, 0, 0, 0, 0), b)
+	binary.LittleEndian.PutUint32(f.buf[at:], uint32(len(f.buf)-at-4))
 	f.rows += b.N
-	f.bytes += int64(len(f.buf)) + 4
+	f.bytes += int64(len(f.buf) - at)
+	if len(f.buf) < spillBuffer {
+		return nil
+	}
+	return f.flush()
+}
+
+func (f *file) flush() error {
+	if len(f.buf) == 0 {
+		return nil
+	}
+	_, err := f.f.Write(f.buf)
+	f.buf = f.buf[:0]
+	if err != nil {
+		return diskError(err)
+	}
 	return nil
 }
 
 // done ends the writing.
 func (f *file) done() error {
-	if f.w == nil {
-		return nil
-	}
-	err := f.w.Flush()
-	f.w = nil
-	if err != nil {
-		return diskError(err)
-	}
-	return nil
+	err := f.flush()
+	f.buf = nil
+	return err
 }
 
 func (f *file) remove() {
@@ -118,7 +123,7 @@ func (s *sectionReader) Read(p []byte) (int, error) {
 }
 
 func (f *file) source(cols []plan.Col, drop bool) *fileSource {
-	return &fileSource{f: f, cols: cols, drop: drop, r: bufio.NewReaderSize(&sectionReader{f: f.f}, 64<<10)}
+	return &fileSource{f: f, cols: cols, drop: drop, r: bufio.NewReaderSize(&sectionReader{f: f.f}, int(min(f.bytes, spillBuffer)))}
 }
 
 func (s *fileSource) Next() (*types.Batch, error) {

@@ -213,16 +213,14 @@ func (s *Source) each(fn func(db string, t relation)) {
 
 func showColumns(w *writer) {
 	one := func(t *catalog.Table) {
-		for _, c := range shown(t) {
-			indices := []string{}
-			for _, x := range public(t) {
-				for _, p := range parts(t, x) {
-					if p.column == c.Name {
-						indices = append(indices, x.Name)
-					}
-				}
+		indices := map[string][]string{} // by column
+		for _, x := range public(t) {
+			for _, p := range parts(t, x) {
+				indices[p.column] = append(indices[p.column], x.Name)
 			}
-			w.add("table_id", t.ID, "column_name", c.Name, "data_type", c.Type.SQL(), "is_nullable", !c.NotNull, "column_default", some(c.Default), "generation_expression", c.Computed, "indices", indices,
+		}
+		for _, c := range shown(t) {
+			w.add("table_id", t.ID, "column_name", c.Name, "data_type", c.Type.SQL(), "is_nullable", !c.NotNull, "column_default", some(c.Default), "generation_expression", c.Computed, "indices", indices[c.Name],
 				"is_hidden", c.Hidden, "comment", some(c.Comment))
 		}
 	}

@@ -15,7 +15,7 @@ type Source struct {
 	Catalog  *schema.Catalog
 	Database string // the session's
 	User     string
-	Settings [][2]string // session variables with their values, by name
+	Settings [][2]string // for pg_settings and session_variables: names and values
 	Format   *types.Format
 	// Deprecated: Features is ignored.
 	Features map[string]int64

@@ -47,6 +47,9 @@ func (s *Source) typeWithOID(oid uint32) *types.Type {
 // built-in types.
 func (s *Source) userTypeName(t *types.Type) (n tree.TableName, ok bool) {
 	id := catalog.ID(t.UserID())
+	if id == 0 {
+		return n, false
+	}
 	if u, err := s.Catalog.TypeByID(id); err == nil {
 		return s.Catalog.TypeName(u), true
 	}
