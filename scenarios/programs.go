@@ -267,9 +267,10 @@ func (x *program) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 		return
 	}
 	out := observed.Read{After: int32(len(x.Writes)), Some: ba.WaitPolicy == kv.WaitSkip}
+	name := x.all.name
 	row := func(k keys.Key, absent bool, wall int64, logical int32) {
 		if !x.hasWritten(k) {
-			out.Rows = append(out.Rows, observed.Row{Key: x.all.name(k), Absent: absent, TS: history.Timestamp{Wall: wall, Logical: logical}})
+			out.Rows = append(out.Rows, observed.Row{Key: name(k), Absent: absent, TS: history.Timestamp{Wall: wall, Logical: logical}})
 		}
 	}
 	switch r := r.(type) {
@@ -285,6 +286,9 @@ func (x *program) read(ba *kv.BatchRequest, q kv.Request, r kv.Response) {
 		rows, _ := kv.ScanResult(r)
 		out.End = x.all.name(span.End())
 		out.Rows = make([]observed.Row, 0, len(rows))
+		if len(rows) > maxInternedRows {
+			name = func(k keys.Key) string { return string(k) }
+		}
 		for i := range rows {
 			row(rows[i].Key, false, rows[i].Timestamp.Wall, rows[i].Timestamp.Logical)
 		}
@@ -352,6 +356,10 @@ func (x *program) writes(ba *kv.BatchRequest, seq int32) {
 		x.write(r, seq)
 	}
 }
+
+// maxInternedRows is the largest scan whose keys are interned. The keys of a large table would cost
+// more in the map, in memory and in cache misses, than a few copies do.
+const maxInternedRows = 1000
 
 // name is the one copy of a key.
 func (p *programs) name(k keys.Key) string {

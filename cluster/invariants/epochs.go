@@ -34,12 +34,12 @@ func newEpochs() epochs { return epochs{nodes: map[kv.NodeID]*nodeEpochs{}} }
 // apply takes in the liveness records that a batch writes. Nobody writes them by a
 // transaction: what is written is committed.
 func (e *epochs) apply(repr []byte) error {
-	var b storage.Batch
-	if err := b.SetRepr(repr); err != nil {
+	ops, err := storage.ReadOps(repr)
+	if err != nil {
 		return err
 	}
 	records := keys.NodeLivenessSpan()
-	for op := range b.All() {
+	for op := range ops {
 		if op.Kind != "put" || keys.Key(op.Key).Less(keys.LocalEnd) {
 			continue
 		}

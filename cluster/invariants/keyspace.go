@@ -186,7 +186,7 @@ func (s *keyspace) knows(d *kv.RangeDescriptor) string {
 	switch {
 	case newest == nil:
 		return fmt.Sprintf("%s exists, but was never created", d)
-	case d.Generation > newest.Generation || d.Generation == newest.Generation && d.String() != newest.String():
+	case d.Generation > newest.Generation || d.Generation == newest.Generation && !sameDescriptor(d, newest):
 		return fmt.Sprintf("%s exists, but the newest descriptor in any log is %s", d, newest)
 	}
 	return ""
@@ -214,3 +214,9 @@ func (w *Watcher) Moved(by kv.StoreID, m store.Movement) {
 
 // Movements are all decisions of all stores, in the order of their outcomes.
 func (w *Watcher) Movements() []Movement { return w.movements }
+
+// sameDescriptor reports whether two descriptors are equal in all fields.
+func sameDescriptor(a, b *kv.RangeDescriptor) bool {
+	return a.RangeID == b.RangeID && a.StartKey.Equal(b.StartKey) && a.EndKey.Equal(b.EndKey) &&
+		slices.Equal(a.Replicas, b.Replicas) && a.NextReplicaID == b.NextReplicaID && a.Generation == b.Generation
+}

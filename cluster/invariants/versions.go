@@ -67,14 +67,14 @@ func newLedger() *ledger {
 
 // apply appends the versions that a batch commits to out.
 func (l *ledger) apply(repr []byte, out []checker.Version) ([]checker.Version, error) {
-	var b storage.Batch
-	if err := b.SetRepr(repr); err != nil {
+	ops, err := storage.ReadOps(repr)
+	if err != nil {
 		return out, err
 	}
 	l.touched, l.local = l.touched[:0], hlc.Timestamp{}
 	l.stands, l.taken, l.notes = l.stands[:0], l.taken[:0], l.notes[:0]
 	clear(l.index)
-	for op := range b.All() {
+	for op := range ops {
 		if err := l.operation(op); err != nil {
 			return out, err
 		}

@@ -37,9 +37,11 @@ func (s *Survey) remember(d *kv.RangeDescriptor, at sim.Time) {
 		now.after = s.Moments[n-1].At
 	}
 	for _, rd := range d.Replicas {
-		name := fmt.Sprintf("lost disk of node %d", rd.NodeID)
+		var name string
 		if n := s.c.NodeOf(rd.NodeID); n != nil {
 			name = n.Name()
+		} else {
+			name = fmt.Sprintf("lost disk of node %d", rd.NodeID)
 		}
 		now.on, now.up = append(now.on, name), append(now.up, s.replica(d, rd) != nil)
 	}

@@ -101,11 +101,17 @@ func keyOf(f reflect.StructField) string {
 	return name
 }
 
+// isKey reports whether a field is a TOML key.
+func isKey(f reflect.StructField) bool {
+	key := keyOf(f)
+	return f.IsExported() && key != "" && key != "-"
+}
+
 // keyFields returns the fields of a struct that are TOML keys.
 func keyFields(t reflect.Type) []reflect.StructField {
 	var fields []reflect.StructField
 	for i := range t.NumField() {
-		if f := t.Field(i); f.IsExported() && keyOf(f) != "" && keyOf(f) != "-" {
+		if f := t.Field(i); isKey(f) {
 			fields = append(fields, f)
 		}
 	}
@@ -113,8 +119,8 @@ func keyFields(t reflect.Type) []reflect.StructField {
 }
 
 func fieldOf(t reflect.Type, key string) (reflect.StructField, bool) {
-	for _, f := range keyFields(t) {
-		if strings.EqualFold(keyOf(f), key) {
+	for i := range t.NumField() {
+		if f := t.Field(i); isKey(f) && strings.EqualFold(keyOf(f), key) {
 			return f, true
 		}
 	}
