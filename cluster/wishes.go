@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/db/placement"
+	"simulacrum/db/rules"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -76,6 +77,9 @@ func (c *Cluster) press(w *wishing) {
 			w.by = p
 			p.Go("nemesis: configures", func(t env.Task) {
 				err := s.Configure(t, func(now *placement.Layout) (err error) {
+					if len(now.Parts) > 0 {
+						p.Probe(rules.SpanConfigsKept)
+					}
 					now.Default, err = c.fulfil(now.Default, w.wish)
 					return err
 				})

@@ -2,6 +2,7 @@ package batcheval
 
 import (
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 )
 
 // backfill writes the entries whose keys have never been written. checkThreshold has made sure that
@@ -22,6 +23,9 @@ func (ev *evaluation) backfill(q *kv.BackfillRequest) (kv.Response, error) {
 		if !ok {
 			out.Skipped = append(out.Skipped, e.Key)
 		}
+	}
+	if len(out.Skipped) > 0 {
+		ev.ec.Env().Probe(rules.BackfillSkippedKey)
 	}
 	return out, nil
 }

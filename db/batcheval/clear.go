@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
+	"simulacrum/db/rules"
 )
 
 // clearRange removes all that a span holds. The GC threshold has been raised by an earlier
@@ -23,8 +24,10 @@ func (ev *evaluation) clearRange(q *kv.ClearRangeRequest) (kv.Response, error) {
 		case err != nil:
 			return nil, err
 		case ts.IsEmpty():
+			ev.ec.Env().Probe(rules.ClearRefused)
 			return nil, kv.Errorf(kv.BadRequest, "%s is locked, and cannot be cleared", k)
 		case gc.Less(ts):
+			ev.ec.Env().Probe(rules.ClearRefused)
 			return nil, kv.Errorf(kv.BadRequest, "%s has a value of %s, above the GC threshold %s, and cannot be cleared", k, ts, gc)
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
+	"simulacrum/db/rules"
 	"simulacrum/db/storage"
 )
 
@@ -41,6 +42,7 @@ func (ev *evaluation) clientError(q kv.Request, err error) *kv.Error {
 		if ev.now.Less(old.Existing) {
 			ev.ec.Env().Probe(ProbeClockBehindWrites)
 		}
+		ev.ec.Env().Probe(rules.WriteTooOld)
 		e = kv.Errorf(kv.WriteTooOld, "")
 		e.Detail = &kv.ErrorDetail{Key: old.Key, ActualTS: old.Existing.Next()}
 		return e
@@ -64,6 +66,7 @@ func (ev *evaluation) clientError(q kv.Request, err error) *kv.Error {
 	case storage.IsDamage(err):
 		return kv.Errorf(kv.NodeUnavailable, "this replica is being replaced: %s", err)
 	}
+	ev.ec.Env().Probe(rules.DiskReadFailed)
 	ev.ec.Env().Fatal(err)
 	return nil
 }

@@ -1,6 +1,9 @@
 package batcheval
 
-import "simulacrum/sim/env"
+import (
+	"simulacrum/db/rules"
+	"simulacrum/sim/env"
+)
 
 // The rare points of an evaluation. Their names are those under which plans know them.
 const (
@@ -21,4 +24,17 @@ const (
 func Probes() []env.Probe {
 	return []env.Probe{ProbeClockBehindWrites, ProbeWriteForwarded, ProbeForwarded, ProbeUncertain, ProbeAbortSpan,
 		ProbeRecordRefused, ProbeStagingVoid, ProbeRollbackStaging, ProbeRecovered, ProbeOnePhase}
+}
+
+// probeWriteForwarded fires the probes for a transaction's write that is about to be moved to a
+// later timestamp.
+func (ev *evaluation) probeWriteForwarded() {
+	p, ts := ev.ec.Env(), ev.Txn.WriteTS
+	p.Probe(ProbeWriteForwarded)
+	if ts.LessEq(ev.ec.Lease().Start) {
+		p.Probe(rules.WriteBelowLeaseStart)
+	}
+	if ts.LessEq(ev.ec.PromisedClosed()) {
+		p.Probe(rules.WriteBelowClosed)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
+	"simulacrum/db/rules"
 )
 
 // chosen is the timestamp for a batch that states none: the present. But a read that has met
@@ -46,7 +47,7 @@ func (ev *evaluation) forwardPastReads() {
 		if ev.Txn == nil {
 			ev.Timestamp = m.Allows(ev.Timestamp, keys.TxnID{})
 		} else if to := m.Allows(ev.Txn.WriteTS, ev.Txn.ID); ev.Txn.WriteTS.Less(to) {
-			ev.ec.Env().Probe(ProbeWriteForwarded)
+			ev.probeWriteForwarded()
 			ev.Txn.WriteTS = to
 		}
 	}
@@ -121,6 +122,9 @@ func (ev *evaluation) interval() mvcc.Uncertainty {
 	}
 	if ev.in.Follower {
 		return mvcc.Uncertainty{GlobalLimit: limit} // whose clock was in charge is not known here
+	}
+	if merged := ev.ec.Observable(); local.Less(merged) && ev.ec.Lease().Start.Less(merged) {
+		ev.ec.Env().Probe(rules.UncertaintyWidenedByMerge)
 	}
 	return mvcc.Uncertainty{GlobalLimit: limit, LocalLimit: local.Forward(ev.ec.Lease().Start).Forward(ev.ec.Observable()).Backward(limit)}
 }

@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 )
 
 func (ev *evaluation) heartbeatTxn(q *kv.HeartbeatTxnRequest) (kv.Response, error) {
@@ -100,6 +101,7 @@ func (ev *evaluation) rollback(q *kv.EndTxnRequest, rec *kv.Txn) (kv.Response, e
 func (ev *evaluation) mayEnd(q *kv.EndTxnRequest, rec *kv.Txn) *kv.Error {
 	txn := ev.Txn
 	status := func(format string, args ...any) *kv.Error {
+		ev.ec.Env().Probe(rules.EndTxnRefused)
 		e := kv.Errorf(kv.TransactionStatus, format, args...)
 		e.Detail = &kv.ErrorDetail{Pushee: rec}
 		return e
@@ -118,6 +120,7 @@ func (ev *evaluation) mayEnd(q *kv.EndTxnRequest, rec *kv.Txn) *kv.Error {
 	case rec.Status == kv.Committed:
 		return status("it is committed already")
 	case rec.Status == kv.Aborted && q.Commit:
+		ev.ec.Env().Probe(rules.EndTxnRefused)
 		txn.Status = kv.Aborted
 		return kv.AbortedError(kv.AbortRecordFound, "")
 	case rec.Status == kv.Aborted: // its locks may still be there

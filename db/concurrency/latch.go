@@ -38,6 +38,7 @@ type Latch struct {
 
 // Guard is what a request was given for its claims.
 type Guard struct {
+	waited  bool // Acquire had to wait
 	latches []claim
 	// blocked lists the guards that count this one in waitingFor, once for each
 	// pair of conflicting claims.
@@ -90,6 +91,7 @@ func (m *Manager) Len() int { return m.guards }
 // wait ends with an error nothing is claimed.
 func (m *Manager) Acquire(t env.Task, latches []Latch) (*Guard, error) {
 	g := m.enter(latches)
+	g.waited = g.waitingFor > 0
 	for g.waitingFor > 0 {
 		g.task = t
 		err := t.Park("latch", -1)

@@ -4,6 +4,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -99,6 +100,9 @@ func (s *Sequencer) Sequence(t env.Task, tk *Ticket, req *Request) (*Ticket, *kv
 			return nil, nil, kv.Errorf(kv.Timeout, "waiting for latches: %s", err)
 		}
 		tk.latch = latch
+		if latch.waited {
+			s.cfg.Env.Probe(rules.LatchWait)
+		}
 		wait := s.locks.Scan(&tk.lock)
 		s.wake()
 		if !wait && len(tk.lock.resolve) == 0 {

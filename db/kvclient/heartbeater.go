@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -50,6 +51,9 @@ func (l *heartbeater) begin(id kv.TxnID) {
 func (l *heartbeater) anchor(ba *kv.BatchRequest) {
 	txn := l.c.txn
 	i := slices.IndexFunc(ba.Requests, func(r kv.Request) bool { return kv.LockOf(r).Lock != kv.LockNone })
+	if l.c.s.clock.PhysicalNow()-txn.MinTS.Wall > int64(l.c.s.set.heartbeat) {
+		l.c.s.p.Probe(rules.LateFirstWrite)
+	}
 	txn.Key, txn.MinTS = ba.Requests[i].Span().Key, l.c.s.clock.Now()
 	ba.Txn.Key, ba.Txn.MinTS = txn.Key, txn.MinTS
 }
@@ -63,6 +67,9 @@ func (l *heartbeater) restarted(newID bool) {
 	case newID:
 		l.ended()
 	case l.c.txn.IsLocking():
+		if l.beat != l.c.txn.ID {
+			l.c.s.p.Probe(rules.HeartbeatResumed)
+		}
 		l.begin(l.c.txn.ID)
 	}
 }

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -61,6 +62,7 @@ func (o *op) cached() *entry {
 	if e != nil && len(e.desc.StartKey) == 0 {
 		// A replica that was left behind may have said where the first range was once.
 		if first := r.firstRange().desc; first.Generation > e.desc.Generation && r.cache.insert(first) {
+			r.p.Probe(rules.FirstRangeCorrected)
 			return o.cached()
 		}
 	}
@@ -197,6 +199,7 @@ func (o *op) readMeta(s keys.Span) *kv.Error {
 			if i == 0 && !o.wants(d) && o.cached() == nil {
 				r.p.Probe(ProbeMissing)
 				if o.behind = o.provisional(keys.Span{Key: s.Key, EndKey: row.Key}); o.behind == nil {
+					r.p.Probe(rules.NextRangeAsked)
 					o.behind = &entry{desc: r.cache.below(d, o.span, o.below)}
 				}
 			}
@@ -223,6 +226,7 @@ func (o *op) provisional(s keys.Span) *entry {
 	if err != nil || best == nil {
 		return nil
 	}
+	o.r.p.Probe(rules.RangeFoundByIntent)
 	return &entry{desc: o.r.cache.gap(best, o.span, o.below)}
 }
 

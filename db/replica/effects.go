@@ -3,6 +3,7 @@ package replica
 import (
 	"simulacrum/db/batcheval"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 )
 
 // runEffects does in memory what a command means that r evaluated, once it has applied.
@@ -13,6 +14,9 @@ func (r *Replica) runEffects(fx *batcheval.Effects) {
 	}
 	for i := range fx.Updated {
 		r.requests.OnLockUpdated(&fx.Updated[i])
+	}
+	if len(fx.Seen) > 0 {
+		r.cfg.Env.Probe(rules.RolledBackWriteNoted)
 	}
 	for i := range fx.Seen {
 		u := &fx.Seen[i]

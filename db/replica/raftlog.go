@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/keys"
+	"simulacrum/db/rules"
 	"simulacrum/db/storage"
 )
 
@@ -277,6 +278,7 @@ func (l *raftLog) read(lo, hi, maxSize uint64) ([]raftpb.Entry, error) {
 		ents = append(ents, e)
 	}
 	if err := it.Err(); err != nil {
+		l.r.cfg.Env.Probe(rules.DiskReadFailed)
 		l.r.cfg.Env.Fatal(err)
 	}
 	if len(ents) == 0 {

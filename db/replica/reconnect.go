@@ -6,6 +6,7 @@ import (
 	"go.etcd.io/raft/v3/tracker"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 )
 
 // Reconnected asks the replicas on a node again for what r waits for: the connection to
@@ -52,6 +53,9 @@ func (r *Replica) appendAgain(to kv.ReplicaID) {
 			return
 		}
 	}
+	if len(entries) > 0 {
+		r.cfg.Env.Probe(rules.ResentAfterReconnect)
+	}
 	r.rn.ReportUnreachable(uint64(to))
 	st := r.rn.BasicStatus()
 	r.address(&raftpb.Message{Type: raftpb.MsgApp, From: st.ID, To: uint64(to), Term: st.Term,
@@ -65,6 +69,7 @@ func (r *Replica) askAgain(to kv.ReplicaID, kind raftpb.MessageType, ahead uint6
 		return
 	}
 	st := r.rn.BasicStatus()
+	r.cfg.Env.Probe(rules.ResentAfterReconnect)
 	r.address(&raftpb.Message{Type: kind, From: st.ID, To: uint64(to), Term: st.Term + ahead,
 		Index: r.log.last.index, LogTerm: r.log.last.term})
 }

@@ -3,6 +3,7 @@ package rpc
 import (
 	"time"
 
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -112,6 +113,7 @@ func (l *link) redial() {
 	n := l.node
 	now := n.e.Mono()
 	if l.conn == nil && !n.stopped && now-l.wantedAt < redialFor*n.pingInterval {
+		n.e.Probe(rules.Redialed)
 		c := l.dial(now)
 		c.usedAt, c.unasked = l.wantedAt, true
 	}

@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
+	"simulacrum/db/rules"
 	"simulacrum/db/storage"
 	"simulacrum/sim/env"
 )
@@ -30,6 +31,9 @@ func (s *Server) waitForClock(t env.Task) error {
 				return fmt.Errorf("server: the bound of the clock: %w", r.Done())
 			}
 		}
+	}
+	if s.clock.PhysicalNow() <= bound.Wall {
+		s.env.Probe(rules.WaitedForClockBound)
 	}
 	if err := s.clock.RestartWait(t, bound); err != nil {
 		return err

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
+	"simulacrum/db/rules"
 	"simulacrum/db/storage"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
@@ -232,6 +233,9 @@ func (d *localStore) capacity() gossip.StoreCapacity {
 // publishStore gossips the descriptor of a store.
 func (s *Server) publishStore(d *localStore, c gossip.StoreCapacity) {
 	desc := &gossip.StoreDescriptor{StoreID: d.id, NodeID: s.cfg.NodeID, Capacity: c, Trips: s.trips()}
+	if len(desc.Trips) > 0 {
+		s.env.Probe(rules.RoundTripsGossiped)
+	}
 	if d.failure != nil {
 		desc.Attributes = []string{offlineAttribute}
 	}

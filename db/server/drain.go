@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
+	"simulacrum/db/rules"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
@@ -87,6 +88,9 @@ func (s *Server) mustGive(r *replica.Replica) bool {
 func (s *Server) giveLease(t env.Task, r *replica.Replica) {
 	give := func(to kv.StoreID) bool {
 		_, err := r.TransferLease(t, to)
+		if err == nil {
+			s.env.Probe(rules.DrainTransferredLease)
+		}
 		return err == nil || t.Err() != nil
 	}
 	if to := s.StoreOf(r.RangeID()).Successor(r.RangeID()); to == 0 || !give(to) {

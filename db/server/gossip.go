@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/gossip"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/db/rules"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
@@ -25,7 +26,9 @@ func (s *Server) startGossip() {
 			s.env.Log("server: %s: %v", x.Key, err)
 			return
 		}
-		s.peers.learn(d, x.Version)
+		if s.peers.learn(d, x.Version) {
+			s.env.Probe(rules.AddressClaimedTwice)
+		}
 	})
 	s.gossip.OnChange(gossip.StorePrefix, func(x gossip.Info) {
 		d, err := gossip.DecodeStoreDescriptor(x.Value)
@@ -131,6 +134,7 @@ func (s *Server) publishSentinel(t env.Task) {
 	for t.Sleep(s.gossip.SentinelEvery()) == nil {
 		r := s.Replica(first)
 		if r != nil && !r.HoldsLease() && r.Tends() {
+			s.env.Probe(rules.FirstRangeWoken)
 			t.SetDeadline(s.env.Mono() + s.gossip.SentinelEvery())
 			s.sendToStore(t, &kv.BatchRequest{Header: kv.Header{RangeID: first, Gateway: s.cfg.NodeID},
 				Requests: []kv.Request{&kv.RequestLeaseRequest{Key: r.Desc().StartKey}}})

@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
+	"simulacrum/db/rules"
 	"simulacrum/db/session"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
@@ -57,6 +58,8 @@ func Probes() []env.Probe {
 	return all
 }
 
-// CoverageProbes lists the probes that count optimizer rules and SQL operators. Unlike those of
-// Probes they are not rare, so faults are not drawn for them.
-func CoverageProbes() []env.Probe { return append(search.Probes(), exec.Probes()...) }
+// CoverageProbes lists the probes that count optimizer rules, SQL operators and the rules of
+// docs/rules.md. Unlike those of Probes they are not rare, so faults are not drawn for them.
+func CoverageProbes() []env.Probe {
+	return append(append(search.Probes(), exec.Probes()...), rules.Probes()...)
+}

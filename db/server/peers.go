@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/db/storage"
 )
 
@@ -62,21 +63,22 @@ func (p *peers) note(n kv.NodeID, what peer) {
 // learn takes in what a node said of itself, and when. A new address is kept. One that two
 // nodes give for their own belongs to whoever said so last: a machine that lost its disk has
 // become another node, and whoever answers there is not the one that is lost.
-func (p *peers) learn(d *gossip.NodeDescriptor, at hlc.Timestamp) {
+// It reports whether another node had claimed the address.
+func (p *peers) learn(d *gossip.NodeDescriptor, at hlc.Timestamp) (contested bool) {
 	it := peer{d.Address, d, at}
 	if was := p.known[d.NodeID]; was.desc != nil && was.address == d.Address {
 		p.note(d.NodeID, it) // nobody has claimed it since
-		return
+		return false
 	}
 	for _, n := range p.ids {
 		other := p.known[n]
 		switch {
 		case n == d.NodeID || other.address != d.Address:
 		case other.at.Less(at):
-			other.address = ""
+			other.address, contested = "", true
 			p.known[n] = other
 		default:
-			it.address = ""
+			it.address, contested = "", true
 		}
 	}
 	if it.address != "" && p.address(d.NodeID) != it.address {
@@ -85,6 +87,7 @@ func (p *peers) learn(d *gossip.NodeDescriptor, at hlc.Timestamp) {
 		p.commit(&b, nil)
 	}
 	p.note(d.NodeID, it)
+	return contested
 }
 
 // address is the endpoint of a node, "" if none is known.
@@ -128,6 +131,9 @@ func (s *Server) connect() {
 		address := p.address(p.ids[(self+i)%len(p.ids)])
 		if address == "" {
 			continue
+		}
+		if _, measured := s.rpc.RTT(address); !measured {
+			s.env.Probe(rules.PeerDialedForClock)
 		}
 		s.rpc.Connect(address)
 		if !s.rpc.Failing(address) {

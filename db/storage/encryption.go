@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"simulacrum/db/rules"
 	"simulacrum/db/storage/crypt"
 	"simulacrum/sim/env"
 
@@ -31,12 +32,15 @@ func Encrypt(e env.Env, storeKeys []crypt.Key) (env.Env, error) {
 	if err != nil {
 		return nil, err
 	}
+	e.Probe(rules.EncryptedDiskOpened)
 	period := env.Duration(e, &knobKeyRotation)
 	e.Go("storage: key rotation", func(t env.Task) {
 		for t.Sleep(period) == nil {
 			// A failed rotation leaves the previous data key in use, so the node can continue.
 			if err := fs.Rotate(); err != nil {
 				e.Log("%v", err)
+			} else {
+				e.Probe(rules.KeyRotated)
 			}
 		}
 	})

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -295,7 +296,11 @@ func getTable(tb *table, p *filterProbe, seq uint64) (v []byte, found, ok bool, 
 		return nil, false, false, nil
 	}
 	if !tb.mayContain(p) {
-		return nil, tb.dels.cover(k, seq) > 0, false, nil // filters do not cover range deletions
+		deleted := tb.dels.cover(k, seq) > 0 // filters do not cover range deletions
+		if deleted {
+			tb.e.env.Probe(rules.DeletionDespiteFilter)
+		}
+		return nil, deleted, false, nil
 	}
 	tb.e.readStats().TableSearches++
 	v, t, hit, err := tb.get(k, seq)

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -254,6 +255,7 @@ func (w *wal) sync() {
 // proves nothing about the first one's bytes.
 func (w *wal) must(what string, err error) {
 	if err != nil {
+		w.e.env.Probe(rules.LogWriteFailed)
 		w.e.env.Fatal(fmt.Errorf("storage: %s log %s: %w", what, logName(w.open), err))
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"simulacrum/db/rules"
 )
 
 // A lost or misdirected write of the last records of a log or manifest leaves zeros, exactly like a
@@ -45,6 +47,7 @@ func (e *Engine) checkMarker() error {
 	if e.seq >= e.marker.seq {
 		return nil
 	}
+	e.env.Probe(rules.LogEndsBeforeMarker)
 	return &CorruptionError{e.path(markerName(e.marker.seq)), 0,
 		fmt.Sprintf("commits up to %d were synced, but the logs and tables end at %d", e.marker.seq, e.seq)}
 }

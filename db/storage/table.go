@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"slices"
 
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -174,6 +175,7 @@ func (t *table) readRaw(h handle, buf []byte) ([]byte, error) {
 func (t *table) verify(h handle, raw []byte) ([]byte, error) {
 	b, sum := raw[:h.size], raw[h.size:]
 	if checksum(b, t.num, int64(h.off)) != binary.LittleEndian.Uint32(sum) {
+		t.e.env.Probe(rules.ChecksumMismatch)
 		return nil, t.corrupt(int64(h.off), "checksum mismatch in %d bytes", h.size)
 	}
 	return b, nil

@@ -3,6 +3,7 @@ package storage
 import (
 	"time"
 
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -37,6 +38,7 @@ func (e *Engine) stallWrites(t env.Task) {
 	start := e.env.Mono()
 	e.stalled = true
 	e.stats.Stalls++
+	e.env.Probe(rules.WriteStall)
 	for e.behind() && !e.closing {
 		left := start + e.limits.stallMax - e.env.Mono()
 		if left <= 0 || t.Park("storage: write stall", left) != nil {

@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -127,6 +128,9 @@ func (a *allocator) wanted() *placement.Layout {
 		return nil
 	}
 	if told := a.world.Wanted(); told != a.wish {
+		if a.wish != nil {
+			a.p.Probe(rules.PlacementConfigReplaced)
+		}
 		a.wish, a.layout, a.seen = told, told.Clone(), nil
 		for _, c := range a.layout.Configs() {
 			a.sizes(c)
@@ -218,6 +222,9 @@ func (s *Store) Successor(id kv.RangeID) kv.StoreID {
 		return 0
 	}
 	d := c.Lease(&r, nil)
+	if d.LeaseTo != 0 && len(r.Config.LeasePreferences) > 0 {
+		s.cfg.Env.Probe(rules.DrainUsedPreferences)
+	}
 	c.Apply(&r, d) // for the next ranges, which are asked about at the same moment
 	return d.LeaseTo
 }
@@ -251,7 +258,11 @@ func (a *allocator) hesitates(d placement.Decision) bool {
 	if gap := d.Reason.Source - d.Reason.Target; gap > 0 {
 		n = max(n, 8*d.Reason.Source/gap) // half of the gap is too much
 	}
-	return a.rand.Int64N(n) > 0
+	if a.rand.Int64N(n) == 0 {
+		return false
+	}
+	a.p.Probe(rules.MoveSkipped)
+	return true
 }
 
 // take reserves a range for one of the queues. It fails if the other has it.
@@ -276,6 +287,7 @@ func (a *allocator) carryOut(t env.Task, r *placement.Range, d placement.Decisio
 	m.Took = a.p.Mono() - began
 	if err == nil {
 		move.done = a.clock.Now()
+		a.probeMove(r, d)
 	} else {
 		m.Outcome = err.Error()
 		a.forget(move)

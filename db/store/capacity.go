@@ -1,6 +1,9 @@
 package store
 
-import "simulacrum/db/gossip"
+import (
+	"simulacrum/db/gossip"
+	"simulacrum/db/rules"
+)
 
 // Capacity is what the store tells others of itself: how much it holds and, if it counts
 // that, what it has done of late. It looks at every replica.
@@ -31,6 +34,7 @@ func (s *Store) Capacity() gossip.StoreCapacity {
 func (s *Store) reclaim() {
 	capacity, available, err := s.cfg.Engine.Disk()
 	if err == nil && !s.stopped && capacity-available > capacity/1000*s.allocator.set.FullEven {
+		s.cfg.Env.Probe(rules.SpaceReclaimed)
 		s.cfg.Engine.Reclaim()
 	}
 }

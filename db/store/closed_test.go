@@ -27,7 +27,7 @@ func (n *node) ask(h kv.Header, q kv.Request) *env.Promise[*kv.BatchResponse] {
 }
 
 // answer is what ask got, which must be no error.
-func (r *rules) answer(p *env.Promise[*kv.BatchResponse]) *kv.BatchResponse {
+func (r *ruleCluster) answer(p *env.Promise[*kv.BatchResponse]) *kv.BatchResponse {
 	r.t.Helper()
 	r.until(time.Second, p.Ready)
 	br, _ := p.Value()
@@ -38,12 +38,12 @@ func (r *rules) answer(p *env.Promise[*kv.BatchResponse]) *kv.BatchResponse {
 }
 
 // follower is a node that has not the lease.
-func (r *rules) follower() *node { return r.node(r.at.id%kv.NodeID(len(r.nodes)) + 1) }
+func (r *ruleCluster) follower() *node { return r.node(r.at.id%kv.NodeID(len(r.nodes)) + 1) }
 
 // While a command is between its evaluation and its place in the log, another that is proposed
 // closes nothing where the first one writes.
 func TestWritesOfThePastOverlap(t *testing.T) {
-	r := &rules{cluster: newCluster(t, 1, sim.Config{Seed: 1, Knobs: shortLag, Seams: map[string]int{"evaluated, before proposing": 1024}}), t: t}
+	r := &ruleCluster{cluster: newCluster(t, 1, sim.Config{Seed: 1, Knobs: shortLag, Seams: map[string]int{"evaluated, before proposing": 1024}}), t: t}
 	r.do(put("first", "0"))
 	r.at = r.holder()
 	r.run(500 * time.Millisecond)
@@ -81,7 +81,7 @@ func TestBothSidesOfASplitStayClosed(t *testing.T) {
 }
 
 // divide splits the range, as Store.divide does, but for the index.
-func (r *rules) divide(at string, id kv.RangeID) {
+func (r *ruleCluster) divide(at string, id kv.RangeID) {
 	r.t.Helper()
 	left := *r.at.store.Replica(1).Desc()
 	left.Generation++

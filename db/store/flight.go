@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -79,6 +80,9 @@ func (f *flight) await(t env.Task, most int64) error {
 			f.least = w.took
 		}
 		if w.took <= 2*f.least+flightSlow {
+			if f.room < flightMost {
+				f.p.s.cfg.Env.Probe(rules.SnapshotWindowGrown)
+			}
 			f.room = min(f.room+w.size, flightMost)
 		} else {
 			f.room = max(f.room/2, w.size)

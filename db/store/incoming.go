@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -94,6 +95,7 @@ func (p *snapshots) turn(t env.Task, of source, c *SnapshotChunk) (*incoming, st
 			p.drop(p.incoming[at]) // the sender began anew, or another did
 		}
 		if len(p.incoming) >= p.limit {
+			p.s.cfg.Env.Probe(rules.TooManySnapshots)
 			return nil, "too many snapshots at once"
 		}
 		at = len(p.incoming)
@@ -199,6 +201,7 @@ func (p *snapshots) refuses(r *replica.Replica, h *replica.SnapshotHeader) strin
 	}
 	for _, d := range p.creating { // one of them may be from before a split, and the other its right side
 		if d.Span().Overlaps(h.Desc.Span()) || d.RangeID == h.RangeID {
+			p.s.cfg.Env.Probe(rules.OverlappingSnapshotRefused)
 			return fmt.Sprintf("overlaps r%d, which is being made", d.RangeID)
 		}
 	}

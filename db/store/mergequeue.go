@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -58,6 +59,7 @@ func (q *mergeQueue) need(id kv.RangeID) int {
 	if right := q.s.beginningAt(r.Desc().EndKey); right != nil {
 		if kv.HoldsRecords(right.Desc()) || size+right.State().Stats.Total() > q.maxBytes/4*3 || !q.aligns && kv.CheckMerge(r.Desc(), right.Desc()) != nil ||
 			q.s.allLive(right.Desc()) != nil {
+			q.probeRefusal(right.Desc(), size+right.State().Stats.Total())
 			return 0
 		}
 	} else if !q.aligns {
@@ -84,8 +86,10 @@ func (q *mergeQueue) process(t env.Task, id kv.RangeID) (verdict, error) {
 		size, requests := r.State().Stats.Total()+right.Bytes, r.Load().Requests+right.Requests
 		switch {
 		case kv.HoldsRecords(&right.Desc): // its copies are not moved for it either
+			q.s.cfg.Env.Probe(rules.LivenessMergeRefused)
 			return stuck, nil
 		case size > q.maxBytes/4*3 || requests > q.s.allocator.set.SplitRequests/2:
+			q.s.cfg.Env.Probe(rules.LargeMergeRefused)
 			return stuck, nil
 		case kv.CheckMerge(r.Desc(), &right.Desc) == nil:
 			return q.merge(t, r, moved)
@@ -132,6 +136,9 @@ func (q *mergeQueue) towards(r *replica.Replica, right *kv.RangeStatsResponse) (
 	config := wanted.For(r.Desc().StartKey) // of both: see onePart
 	next := placement.Range{Desc: &right.Desc, Config: config, Size: right.Bytes, Load: placement.Load{Requests: right.Requests}}
 	d := q.s.allocator.cluster().Merge(&placement.Range{Desc: r.Desc(), Config: config, Size: r.State().Stats.Total(), Load: r.Load()}, &next)
+	if d.Reason.Cause == placement.Unmergeable {
+		q.s.cfg.Env.Probe(rules.ColocationPostponed)
+	}
 	if d.Action != placement.Rebalance {
 		return nil, nil
 	}

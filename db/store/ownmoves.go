@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/db/rules"
 )
 
 // ownMove is a move that this store made, or is making. Until the stores concerned have
@@ -64,6 +65,9 @@ func (a *allocator) addOwn(s *placement.Store) {
 	told := a.world.Told(s.ID).Add(-a.clock.MaxOffset())
 	for _, m := range a.own {
 		missing := m.missing(told, a.window)
+		if missing > 0 && s.ID == a.store {
+			a.p.Probe(rules.OwnMoveCounted)
+		}
 		for _, ch := range m.decision.Changes {
 			sign := int64(0)
 			switch {

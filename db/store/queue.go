@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -217,6 +218,9 @@ func (q *queue) run(t env.Task) {
 		it := q.waiting[0]
 		q.waiting = slices.Delete(q.waiting, 0, 1)
 		if it.urgency >= q.urgent {
+			if q.running > 1 {
+				q.p.Probe(rules.RepairsRunConcurrently)
+			}
 			q.one(t, it)
 			continue
 		}

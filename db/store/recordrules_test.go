@@ -11,7 +11,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-func (r *rules) heartbeat() *kv.HeartbeatTxnRequest {
+func (r *ruleCluster) heartbeat() *kv.HeartbeatTxnRequest {
 	return &kv.HeartbeatTxnRequest{Key: key("a"), Now: r.now()}
 }
 
@@ -25,13 +25,13 @@ func pushAway(txn *kv.Txn) *kv.PushTxnRequest {
 }
 
 // pushee is what a push has made of its pushee.
-func (r *rules) pushee(q *kv.PushTxnRequest) kv.Txn {
+func (r *ruleCluster) pushee(q *kv.PushTxnRequest) kv.Txn {
 	r.t.Helper()
 	return r.ok(nil, q).Responses[0].(*kv.PushTxnResponse).Pushee
 }
 
 // record is what a query tells, and whether there is a record.
-func (r *rules) record(txn *kv.Txn) (kv.Txn, bool) {
+func (r *ruleCluster) record(txn *kv.Txn) (kv.Txn, bool) {
 	r.t.Helper()
 	q := r.ok(nil, &kv.QueryTxnRequest{Key: key("a"), Txn: txn.TxnMeta}).Responses[0].(*kv.QueryTxnResponse)
 	return q.Txn, q.Exists
@@ -39,7 +39,7 @@ func (r *rules) record(txn *kv.Txn) (kv.Txn, bool) {
 
 // stage writes the record of a transaction whose only write in flight, and only lock, is
 // at k.
-func (r *rules) stage(txn *kv.Txn, k string) {
+func (r *ruleCluster) stage(txn *kv.Txn, k string) {
 	r.t.Helper()
 	q := end(9, k)
 	q.InFlight = []kv.SequencedWrite{{Key: key(k), Sequence: 1}}

@@ -96,6 +96,7 @@ func (w *replicateWork) process(t env.Task, id kv.RangeID) (verdict, error) {
 	}
 	switch {
 	case blocked(d):
+		w.probeBlocked(d)
 		w.note(Movement{At: w.clock.Now(), Range: id, Action: d.Action, Decision: d.String(), Outcome: "impossible for now"})
 		if d.Reason.Cause == placement.QuorumAtRisk {
 			return failed, nil // it passes without the cluster changing: those who are behind catch up

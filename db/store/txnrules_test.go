@@ -19,27 +19,27 @@ import (
 // it names is taken out of db/replica. Batches are sent to the leaseholder as they are,
 // without a coordinator that would mend what it is told.
 
-// rules is a cluster with somebody who sends batches to where the lease is.
-type rules struct {
+// ruleCluster is a cluster with a client that sends batches to the leaseholder.
+type ruleCluster struct {
 	*cluster
 	t    *testing.T
 	at   *node
 	made int
 }
 
-func newRules(t *testing.T, nodes int, knobs map[string]int64) *rules {
-	r := &rules{cluster: newCluster(t, nodes, sim.Config{Seed: 1, Knobs: knobs}), t: t}
+func newRules(t *testing.T, nodes int, knobs map[string]int64) *ruleCluster {
+	r := &ruleCluster{cluster: newCluster(t, nodes, sim.Config{Seed: 1, Knobs: knobs}), t: t}
 	r.do(put("first", "0"))
 	r.at = r.holder()
 	return r
 }
 
 // now is a fresh reading of the leaseholder's clock; later is one so much above.
-func (r *rules) now() hlc.Timestamp                  { return r.at.clock.Now() }
-func (r *rules) later(d time.Duration) hlc.Timestamp { return r.now().Add(d) }
+func (r *ruleCluster) now() hlc.Timestamp                  { return r.at.clock.Now() }
+func (r *ruleCluster) later(d time.Duration) hlc.Timestamp { return r.now().Add(d) }
 
 // begin is a transaction at ts, anchored at a.
-func (r *rules) begin(ts hlc.Timestamp) *kv.Txn {
+func (r *ruleCluster) begin(ts hlc.Timestamp) *kv.Txn {
 	r.made++
 	var id kv.TxnID
 	binary.BigEndian.PutUint32(id[:], uint32(r.made))
@@ -49,7 +49,7 @@ func (r *rules) begin(ts hlc.Timestamp) *kv.Txn {
 }
 
 // send sends a batch, of txn unless that is nil, and takes in what becomes of txn.
-func (r *rules) send(h kv.Header, txn *kv.Txn, reqs ...kv.Request) *kv.BatchResponse {
+func (r *ruleCluster) send(h kv.Header, txn *kv.Txn, reqs ...kv.Request) *kv.BatchResponse {
 	r.t.Helper()
 	h.RangeID = 1
 	if txn != nil {
@@ -70,7 +70,7 @@ func (r *rules) send(h kv.Header, txn *kv.Txn, reqs ...kv.Request) *kv.BatchResp
 }
 
 // ok is send of what must succeed.
-func (r *rules) ok(txn *kv.Txn, reqs ...kv.Request) *kv.BatchResponse {
+func (r *ruleCluster) ok(txn *kv.Txn, reqs ...kv.Request) *kv.BatchResponse {
 	r.t.Helper()
 	br := r.send(kv.Header{}, txn, reqs...)
 	if br.Err != nil {
@@ -80,7 +80,7 @@ func (r *rules) ok(txn *kv.Txn, reqs ...kv.Request) *kv.BatchResponse {
 }
 
 // refused is send of what must fail with an error of the kind.
-func (r *rules) refused(kind kv.ErrorKind, txn *kv.Txn, reqs ...kv.Request) *kv.Error {
+func (r *ruleCluster) refused(kind kv.ErrorKind, txn *kv.Txn, reqs ...kv.Request) *kv.Error {
 	r.t.Helper()
 	br := r.send(kv.Header{}, txn, reqs...)
 	if br.Err == nil || br.Err.Kind != kind {
@@ -99,7 +99,7 @@ func write(seq int32, k, v string) *kv.PutRequest {
 func span(from, to string) keys.Span { return keys.Span{Key: key(from), EndKey: key(to)} }
 
 // committed writes a version at ts, as a transaction in one phase.
-func (r *rules) committed(ts hlc.Timestamp, k, v string) {
+func (r *ruleCluster) committed(ts hlc.Timestamp, k, v string) {
 	r.t.Helper()
 	r.ok(r.begin(ts), write(1, k, v), end(2, k))
 }
@@ -113,7 +113,7 @@ func end(seq int32, wrote ...string) *kv.EndTxnRequest {
 	return q
 }
 
-func (r *rules) want(what string, got, want any) {
+func (r *ruleCluster) want(what string, got, want any) {
 	r.t.Helper()
 	if fmt.Sprint(got) != fmt.Sprint(want) {
 		r.t.Fatalf("%s: %v, want %v", what, got, want)
@@ -121,7 +121,7 @@ func (r *rules) want(what string, got, want any) {
 }
 
 // read is what txn, or nobody, reads.
-func (r *rules) read(txn *kv.Txn, k string) string {
+func (r *ruleCluster) read(txn *kv.Txn, k string) string {
 	r.t.Helper()
 	return string(r.ok(txn, get(k)).Responses[0].(*kv.GetResponse).Value)
 }
@@ -156,7 +156,7 @@ func TestUncertainBeforeTheLease(t *testing.T) {
 }
 
 // transfer hands the lease over.
-func (r *rules) transfer(to *node) {
+func (r *ruleCluster) transfer(to *node) {
 	r.t.Helper()
 	r.run(100 * time.Millisecond) // it has to have caught up
 	r.ok(nil, &kv.TransferLeaseRequest{Key: key("a"), Target: kv.StoreID(to.id)})

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"simulacrum/db/rules"
 	"simulacrum/db/server"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios"
@@ -22,13 +23,24 @@ func (h Scenarios) Catalog() []run.Section {
 		harness.ProbeSection(server.Probes()),
 		harness.KnobSection(server.Knobs()),
 		coverageSection(),
+		ruleSection(),
 	}
 }
 
 func coverageSection() run.Section {
 	s := run.Section{Title: "optimizer rules and SQL operators", Doc: "A sweep that runs SQL lists those that it never used.", Coverage: true}
 	for _, p := range server.CoverageProbes() {
-		s.Entries = append(s.Entries, run.Entry{Name: string(p)})
+		if !strings.HasPrefix(string(p), rules.Prefix) {
+			s.Entries = append(s.Entries, run.Entry{Name: string(p)})
+		}
+	}
+	return s
+}
+
+func ruleSection() run.Section {
+	s := run.Section{Title: "database rules", Doc: "A rule's probe fires when the rule decides something. A sweep lists the rules that never did.", Coverage: true}
+	for _, r := range rules.All() {
+		s.Entries = append(s.Entries, run.Entry{Name: string(r.Probe), Doc: r.Text})
 	}
 	return s
 }

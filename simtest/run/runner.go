@@ -29,6 +29,7 @@ type Section struct {
 	Doc     string  `json:"doc,omitempty"` // of all of them
 	Entries []Entry `json:"entries"`
 	// Coverage is set if the entries are probes, of which a sweep lists those that it missed.
+	// An entry's Doc, if it has one, says what the probe stands for.
 	Coverage bool `json:"coverage,omitempty"`
 }
 

@@ -230,14 +230,17 @@ func (s *sweeping) linkReport(g *pageGroup, r *run.Result) {
 func unreachedSections(catalog []run.Section, sum *summary) []pageSection {
 	rest := pageSection{Title: "probes", Total: sum.Probes, Names: slices.Clone(sum.Unreached)}
 	var sections []pageSection
+	covered := map[string]bool{}
 	for _, c := range catalog {
 		if !c.Coverage {
 			continue
 		}
-		names := unreachedIn(c, sum.Unreached)
-		sections = append(sections, pageSection{c.Title, len(c.Entries), names})
-		rest.Total -= len(c.Entries)
-		rest.Names = slices.DeleteFunc(rest.Names, func(name string) bool { return slices.Contains(names, name) })
+		sections = append(sections, pageSection{c.Title, len(c.Entries), unusedIn(c, sum.Unreached).labels()})
+		for _, e := range c.Entries {
+			covered[e.Name] = true
+		}
 	}
+	rest.Total -= len(covered)
+	rest.Names = slices.DeleteFunc(rest.Names, func(name string) bool { return covered[name] })
 	return slices.DeleteFunc(append([]pageSection{rest}, sections...), func(s pageSection) bool { return len(s.Names) == 0 })
 }

@@ -25,6 +25,7 @@ func (s *sweeping) printLines(sum *summary) error {
 			return err
 		}
 	}
+	sum.Unused = unusedSections(s.runner.Catalog(), sum.Unreached)
 	return output.JSON(s.console.Out, sum, "")
 }
 
@@ -81,26 +82,6 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	_, err := io.WriteString(s.console.Out, w.String())
 	return err
-}
-
-// printUnused lists the unreached probes of each coverage section. It omits a section of which no
-// probe was reached, since the sweep's scenarios are then about something else.
-func printUnused(w io.Writer, catalog []run.Section, unreached []string) {
-	for _, section := range catalog {
-		if unused := unreachedIn(section, unreached); section.Coverage && len(unused) > 0 && len(unused) < len(section.Entries) {
-			fmt.Fprintf(w, "\n%s never used: %d of %d\n%s\n", section.Title, len(unused), len(section.Entries), output.Indent(output.Flow(unused, 100)))
-		}
-	}
-}
-
-// unreachedIn returns the names of a section's entries that are among the unreached probes.
-func unreachedIn(section run.Section, unreached []string) (names []string) {
-	for _, e := range section.Entries {
-		if slices.Contains(unreached, e.Name) {
-			names = append(names, e.Name)
-		}
-	}
-	return names
 }
 
 // command is the line that makes the sweep again.

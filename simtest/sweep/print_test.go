@@ -1,6 +1,7 @@
 package sweep
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -15,5 +16,23 @@ func TestPrintUnused(t *testing.T) {
 		if printUnused(&out, catalog, strings.Fields(unreached)); out.String() != want {
 			t.Errorf("unreached %s: %q", unreached, out.String())
 		}
+	}
+}
+
+func TestUnusedRules(t *testing.T) {
+	catalog := []run.Section{{Title: "rules", Coverage: true, Entries: []run.Entry{
+		{Name: "a", Doc: "First rule"}, {Name: "b", Doc: "Second rule"}, {Name: "a", Doc: "Third rule"},
+	}}}
+	sum := &summary{Probes: 3, Unreached: []string{"a", "c"}}
+	var out strings.Builder
+	printUnused(&out, catalog, sum.Unreached)
+	if want := "\nrules never used: 2 of 3\n  First rule\n  Third rule\n"; out.String() != want {
+		t.Errorf("text: got %q, want %q", out.String(), want)
+	}
+	if got, want := fmt.Sprint(unreachedSections(catalog, sum)), "[{probes 1 [c]} {rules 3 [First rule Third rule]}]"; got != want {
+		t.Errorf("page: got %s, want %s", got, want)
+	}
+	if got, want := fmt.Sprint(unusedSections(catalog, sum.Unreached)), "[{rules 3 [{a First rule} {a Third rule}]}]"; got != want {
+		t.Errorf("JSON: got %s, want %s", got, want)
 	}
 }

@@ -13,19 +13,20 @@ import (
 // summary is what runs gave. Its JSON form is the last line of a sweep's -json output, and
 // what is kept of a block. Summaries merge in any order.
 type summary struct {
-	Exit      int           `json:"exit"`
-	Outcome   string        `json:"outcome"`
-	Runs      int           `json:"runs"`
-	Reused    int           `json:"reused"`  // results that were kept, of this build
-	NotRun    int           `json:"not_run"` // the budget ended before
-	Scenarios []tally       `json:"scenarios"`
-	Traces    string        `json:"traces"` // over all runs, whatever their order
-	Differing []string      `json:"differing_traces,omitempty"`
-	Unreached []string      `json:"probes_never_reached,omitempty"` // sorted
-	Probes    int           `json:"probes,omitempty"`               // there are; 0: no run told
-	Wall      int64         `json:"wall_ns"`
-	failures  []*run.Result // in order of scenario and seed; of blocks, the first of each kind
-	runs      []*run.Result // the same; nil if only blocks are kept
+	Exit      int             `json:"exit"`
+	Outcome   string          `json:"outcome"`
+	Runs      int             `json:"runs"`
+	Reused    int             `json:"reused"`  // results that were kept, of this build
+	NotRun    int             `json:"not_run"` // the budget ended before
+	Scenarios []tally         `json:"scenarios"`
+	Traces    string          `json:"traces"` // over all runs, whatever their order
+	Differing []string        `json:"differing_traces,omitempty"`
+	Unreached []string        `json:"probes_never_reached,omitempty"` // sorted
+	Probes    int             `json:"probes,omitempty"`               // there are; 0: no run told
+	Unused    []unusedSection `json:"never_used,omitempty"`           // set only for the final output
+	Wall      int64           `json:"wall_ns"`
+	failures  []*run.Result   // in order of scenario and seed; of blocks, the first of each kind
+	runs      []*run.Result   // the same; nil if only blocks are kept
 }
 
 // tally counts the outcomes of one scenario.

@@ -2,6 +2,7 @@ package conn
 
 import (
 	"cmp"
+	"simulacrum/db/rules"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -27,6 +28,7 @@ func (c *Conn) openPortal(t env.Task, p *portal.Portal) error {
 		if !plan.Mutation && len(plan.Checks)+len(plan.Cascades) == 0 {
 			c.txn.steps++
 			ctx := c.execContext(t, p.Args)
+			c.s.cfg.Env.Probe(rules.CursorSnapshot)
 			if ctx.Txn, err = c.txn.tx.Snapshot(); err != nil {
 				return err
 			}

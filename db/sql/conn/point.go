@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
@@ -31,6 +32,7 @@ func (c *Conn) runPoint(t env.Task, s *portal.Statement, args []types.Datum) (ok
 	case err != nil:
 		return true, err
 	case !schema.IsVersion(br.Responses[0], s.Stamp.Schema):
+		c.s.cfg.Env.Probe(rules.PointQuerySawSchemaChange)
 		c.schema.stale = true
 		return false, nil
 	case c.activity.canceled:

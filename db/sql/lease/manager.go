@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/sim/env"
 )
 
@@ -210,7 +211,11 @@ func (m *Manager[S]) forget() {
 	now := m.cfg.Clock.Now()
 	m.held = slices.DeleteFunc(m.held, func(l *Lease[S]) bool {
 		gone := !now.Less(l.expires)
-		l.over = l.over || gone || l.deadline().IsEmpty() || l.replaced != 0 && m.cfg.Env.Mono()-l.replaced >= grace
+		l.over = l.over || gone || l.deadline().IsEmpty()
+		if !l.over && l.replaced != 0 && m.cfg.Env.Mono()-l.replaced >= grace {
+			l.over = true
+			m.cfg.Env.Probe(rules.LeaseGraceEnded)
+		}
 		return gone
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/parser"
@@ -37,6 +38,7 @@ func (e *Editor) unfilled(t *catalog.Table, j *Job) (keys.Span, error) {
 	if !all.ContainsKey(from) { // at the beginning, or the table has been written anew meanwhile
 		from = all.Key
 		if err := e.noneBelow(e.snap.changed[t.ID]); err != nil {
+			e.probe(rules.BackfillWaits)
 			return keys.Span{}, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/sim/env"
 )
@@ -24,6 +25,7 @@ func (e *Editor) Keep() error {
 	if err := e.await(); err != nil {
 		return err
 	}
+	e.probe(rules.SchemaChangeDeferred)
 	e.kept = &kept{e.log, e.writes, e.Garbage}
 	e.changed = true
 	return e.flush(&e.values)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/db/rules"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -88,6 +89,7 @@ func (e *Editor) uniqueAcross(t *catalog.Table, x *catalog.Index) error {
 	for _, c := range x.Named() {
 		names = append(names, t.Column(c.Column).Name)
 	}
+	e.probe(rules.UniqueValidatedAcrossRegions)
 	return e.validateUnique(t, &catalog.Unique{Name: x.Name, Predicate: x.Predicate}, names)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/rules"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -91,6 +92,7 @@ func (e *Editor) noneBelow(version int64) error {
 	if s := e.cache.settled; version == 0 || e.alone || version <= s.version && s.at.LessEq(e.tx.ReadTimestamp()) {
 		return nil
 	}
+	e.probe(rules.SchemaStepWaits)
 	return &InUse{version}
 }
 
