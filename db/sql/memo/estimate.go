@@ -284,9 +284,18 @@ func (m *Memo) JoinPart(on Conds, l, r *Props) float64 {
 		if r.Out.Has(a) {
 			a, b = b, a
 		}
-		part /= max(min(m.ColStats(a).Distinct, l.Rows), min(m.ColStats(b).Distinct, r.Rows), 1)
+		part /= max(m.distinctValues(a, l), m.distinctValues(b, r), 1)
 	}
 	return part * m.Selectivity(others)
+}
+
+// distinctValues estimates the number of distinct values of a column in a join's input. A key has
+// one for each row, even if stale statistics say otherwise.
+func (m *Memo) distinctValues(c scalar.Col, in *Props) float64 {
+	if in.IsKey(SetOf(c)) {
+		return in.Rows
+	}
+	return min(m.ColStats(c).Distinct, in.Rows)
 }
 
 // distinctRows estimates how many different values the columns have.
