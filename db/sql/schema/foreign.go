@@ -140,6 +140,9 @@ func (e *Editor) fits(t, parent *catalog.Table, f *catalog.ForeignKey) error {
 		if c.Computed != "" {
 			return sqlstate.New(sqlstate.InvalidForeignKey, "computed column %q cannot be a foreign key reference", c.Name)
 		}
+		if e.session.Postgres {
+			continue // PostgreSQL accepts such actions, and reports the NULL when one is carried out
+		}
 		null := c.NotNull && (f.OnDelete == catalog.SetNull || f.OnUpdate == catalog.SetNull)
 		if null {
 			return sqlstate.New(sqlstate.InvalidForeignKey, "cannot add a SET NULL cascading action on column %q which has a NOT NULL constraint", tree.String(e.FullName(t))+"."+c.Name)
