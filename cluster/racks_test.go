@@ -53,7 +53,7 @@ func TestLaidOutOverRacks(t *testing.T) {
 // as nobody moves them, and the allocator puts one of each range there.
 func TestCopiesSpreadOverRacks(t *testing.T) {
 	for _, allocates := range []bool{true, false} {
-		knobs := map[string]int64{"server.publish": int64(time.Second)}
+		knobs := map[string]int64{"server.publish": int64(time.Second), "allocator.interval": 0}
 		if allocates {
 			knobs["allocator.interval"], knobs["replicagc.interval"] = int64(time.Second), int64(time.Second)
 		}

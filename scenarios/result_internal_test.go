@@ -63,6 +63,7 @@ func TestMisplacedTowardsTheEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Checks.Placement = Duration(25 * time.Second)
+	s.Knobs.Set = map[string]Setting{"allocator.interval": {Time: true}} // or it would undo the move
 	x := laidOut(t, s, Options{})
 	x.sim.Schedule(25*time.Second, "a copy moves", func() {
 		// Whoever leaves, it is not the last.

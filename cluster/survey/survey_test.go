@@ -20,7 +20,7 @@ import (
 // is looked at every half second while a plan is carried out.
 func watched(t *testing.T, plan string, wanted string, healed sim.Time, splits ...string) (*survey.Survey, *cluster.Cluster) {
 	t.Helper()
-	s := sim.New(sim.Config{Seed: 1})
+	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": 0}})
 	t.Cleanup(s.Close)
 	w := invariants.New()
 	topo := cluster.Uniform([]string{"us-east", "us-west", "europe-west"}, 1, 1, 1)

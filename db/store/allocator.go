@@ -37,6 +37,7 @@ type allocator struct {
 	window   time.Duration // over which stores count their load
 
 	replicas, leases queue
+	events           placementEvents
 
 	wish    *placement.Layout  // as it was told
 	layout  *placement.Layout  // the same with the sizes of ranges; nil if there is no wish
@@ -112,11 +113,13 @@ func (a *allocator) begin(host queueHost, interval time.Duration) {
 		a.rand = a.p.Rand("allocator")
 	}
 	a.replicas.init(a.p, host, "store: replicate queue", interval, replicatePatience, &replicateWork{allocator: a, halfDone: map[kv.RangeID]sighting{}})
-	a.replicas.width, a.replicas.urgent = replicateWidth, urgency(placement.Rebalance)+1
+	a.replicas.width, a.replicas.urgent = int(a.p.Knob(&knobRepairs)), urgency(placement.Rebalance)+1
 	a.leases.init(a.p, host, "store: lease queue", interval, leasePatience, &leaseWork{a})
+	a.events = placementEvents{a: a, host: host}
 }
 
 func (a *allocator) tick() {
+	a.events.tick()
 	a.replicas.tick()
 	a.leases.tick()
 }
@@ -288,6 +291,7 @@ func (a *allocator) carryOut(t env.Task, r *placement.Range, d placement.Decisio
 	if err == nil {
 		move.done = a.clock.Now()
 		a.probeMove(r, d)
+		a.events.watch(d.Range) // it may need another step
 	} else {
 		m.Outcome = err.Error()
 		a.forget(move)

@@ -16,7 +16,7 @@ import (
 // ten seconds old and allocators that know of one another by these alone:
 //
 //   - no change takes a live voter from a quorum, none puts a second replica on a node, and
-//     no store changes more than replicateWidth ranges at once (allocWorld looks);
+//     no store changes more than allocator.repairs ranges at once (allocWorld looks);
 //   - who declined is not asked again for a while;
 //   - when the world stands still, all ranges come to where nothing needs to be done
 //     any more, within a bounded number of movements, and then nothing moves.

@@ -330,7 +330,7 @@ func (s *allocStore) send(t env.Task, id kv.RangeID, req kv.Request) *kv.Error {
 		r.lease = q.Target
 		return nil
 	case *kv.AdminChangeReplicasRequest:
-		if s.changing++; s.changing > replicateWidth {
+		if s.changing++; s.changing > s.a.replicas.width {
 			w.problem("s%d changes %d ranges at once", s.id(), s.changing)
 		}
 		err := s.change(t, r, q)

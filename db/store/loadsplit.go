@@ -51,6 +51,11 @@ func (q *loadSplitQueue) process(t env.Task, id kv.RangeID) (verdict, error) {
 		return failed, err
 	}
 	r.SampleKeys(false) // what was seen was of the whole
+	// The split relieves the store only if one side moves away.
+	q.s.allocator.events.watchFor(id, balanceWindow)
+	if right := q.s.beginningAt(k); right != nil {
+		q.s.allocator.events.watchFor(right.RangeID(), balanceWindow)
+	}
 	q.s.cfg.Env.Probe(ProbeSplitByLoad)
 	return settled, nil
 }

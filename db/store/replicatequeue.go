@@ -32,11 +32,6 @@ const leftAfter = 5 * time.Second
 // of it (copyTime).
 const replicatePatience = 2 * time.Minute
 
-// replicateWidth is how many ranges are repaired, or have their copies moved apart, at once. A
-// change waits for other nodes most of its time, and a store may have to repair all ranges that
-// it leads. Moves that only even things out are made one after another.
-const replicateWidth = 4
-
 // need implements queueWork.
 func (w *replicateWork) need(id kv.RangeID) int {
 	r, d, ok := w.decide(id, nil)

@@ -117,4 +117,7 @@ func (s *Store) splitAt(t env.Task, seen *kv.RangeDescriptor, at keys.Key) (kv.R
 }
 
 // SplitApplied implements replica.Host.
-func (s *Store) SplitApplied(_, right *replica.Replica) { s.add(right) }
+func (s *Store) SplitApplied(left, right *replica.Replica) {
+	s.add(right)
+	s.allocator.events.split(left.Desc(), right.Desc())
+}

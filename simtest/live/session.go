@@ -185,8 +185,9 @@ func (s *Session) Join(v *scenarios.Visitors) {
 	}
 }
 
-// settled is how long the cluster runs before the ports open: until every range has a leaseholder.
-const settled = 5 * time.Second
+// settled is how long the cluster runs before the ports open: until the first leases have moved to
+// their preferred regions. A lease transfer can abort open transactions.
+const settled = 10 * time.Second
 
 // Next implements scenarios.Outside. It is where the simulation waits for the wall clock and takes what came in meanwhile.
 func (s *Session) Next(limit sim.Time) (sim.Time, []outside.Input) {

@@ -1,0 +1,64 @@
+package sql
+
+import (
+	"os"
+	"strings"
+	"testing"
+)
+
+// TestRegionsPage runs the statements of docs/regions.md with default knobs. The plans must be those
+// on the page, and the ranges must be placed as it says.
+func TestRegionsPage(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/regions.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var script string
+	var planLines []string
+	for i, block := range strings.Split(string(page), "```") {
+		if i%2 == 0 {
+			continue
+		}
+		for line := range strings.Lines(block) {
+			if line = strings.TrimRight(line, "\n"); strings.HasSuffix(line, ";") {
+				script += line + "\n"
+			} else if line != "" && !strings.HasSuffix(line, "...") {
+				planLines = append(planLines, line)
+			}
+		}
+	}
+	if len(planLines) < 10 {
+		t.Fatalf("the page has only %d lines of plans", len(planLines))
+	}
+	for _, seed := range []string{"1", "2", "3"} {
+		out, code := simulate(script, "-seed", seed)
+		if code != 0 {
+			t.Fatalf("seed %s: exit code %d:\n%s", seed, code, out)
+		}
+		rest, found := out, false
+		for _, line := range planLines {
+			if _, rest, found = strings.Cut(rest, line+"\n"); !found {
+				t.Fatalf("seed %s: the output lacks %q:\n%s", seed, line, out)
+			}
+		}
+		homes := []string{"europe-west", "us-east", "us-west"}
+		for line := range strings.Lines(out) {
+			columns := strings.Split(line, "|")
+			if len(columns) < 8 || !strings.Contains(line, "region=") {
+				continue
+			}
+			if len(homes) == 0 {
+				t.Fatalf("seed %s: more than three ranges:\n%s", seed, out)
+			}
+			home, lease, replicas := "region="+homes[0]+",", columns[5], columns[7]
+			extra, atHome := strings.Count(replicas, "region=")-5, strings.Count(replicas, home)
+			if !strings.Contains(lease, home) || extra < 0 || extra > 1 || atHome < 2 || atHome > 2+extra {
+				t.Errorf("seed %s: want five replicas, with two and the lease in %s:\n%s", seed, homes[0], line)
+			}
+			homes = homes[1:]
+		}
+		if len(homes) > 0 {
+			t.Errorf("seed %s: no ranges for %v:\n%s", seed, homes, out)
+		}
+	}
+}
