@@ -1,6 +1,8 @@
 package always
 
 import (
+	"slices"
+
 	"github.com/tidwall/btree"
 
 	"simulacrum/db/hlc"
@@ -16,6 +18,8 @@ type store struct {
 	txns uint64
 	read map[uint64]bool // tables that were read since the last query began
 	old  []kv.KeyValue   // what the last commit replaced, write by write; without a key where there was nothing
+
+	found []kv.KeyValue // scan's buffer, so that each result is allocated once
 }
 
 var _ kv.TxnStarter = (*store)(nil)
@@ -110,16 +114,17 @@ func (s *store) scan(span keys.Span, reverse bool, left *limits) (rows []kv.KeyV
 			resume = keys.Span{Key: row.Key, EndKey: span.EndKey}
 			return false
 		}
-		rows = append(rows, row)
+		s.found = append(s.found, row)
 		left.take(row)
 		return true
 	}
+	s.found = s.found[:0]
 	if reverse {
 		s.rows.Descend(kv.KeyValue{Key: span.EndKey}, more)
 	} else {
 		s.rows.Ascend(kv.KeyValue{Key: span.Key}, more)
 	}
-	return rows, resume
+	return slices.Clone(s.found), resume
 }
 
 // reader is a transaction, which sees one commit and those before it.

@@ -8,6 +8,9 @@ import (
 // wrote notes the lock that a write of a transaction leaves.
 func (ev *evaluation) wrote(q kv.Request, err error) error {
 	if err == nil && ev.writer.Txn != nil {
+		if ev.Effects.Acquired == nil { // a batch that writes at all mostly consists of writes
+			ev.Effects.Acquired = make([]kv.Lock, 0, len(ev.in.Batch.Requests)-len(ev.Responses))
+		}
 		ev.Effects.acquire(q.Span().Key, ev.Txn.TxnMeta, kv.LockIntent, kv.Replicated)
 	}
 	return err

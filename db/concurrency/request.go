@@ -1,6 +1,7 @@
 package concurrency
 
 import (
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -50,6 +51,7 @@ func (r *Request) Set(ba *kv.BatchRequest, now hlc.Timestamp) {
 	case !ba.Timestamp.IsEmpty():
 		r.ReadTS = ba.Timestamp
 	}
+	r.Latches, r.Locks = slices.Grow(r.Latches, len(ba.Requests)), slices.Grow(r.Locks, len(ba.Requests))
 	for _, q := range ba.Requests {
 		r.add(q)
 	}

@@ -202,6 +202,9 @@ func (rd *reader) scan(s keys.Span, l Limit) (rows []kv.KeyValue, resume keys.Sp
 		case stopped != nil:
 			return nil, keys.Span{}, stopped
 		default:
+			if len(rows) == cap(rows) {
+				rows = growRows(rows, l)
+			}
 			rows = append(rows, kv.KeyValue{Key: k, Value: v.Bytes, Timestamp: v.Timestamp})
 			size += int64(len(k) + len(v.Bytes))
 		}
@@ -363,4 +366,14 @@ func (v Value) String() string {
 		return fmt.Sprintf("deleted@%v", v.Timestamp)
 	}
 	return fmt.Sprintf("%q@%v", v.Bytes, v.Timestamp)
+}
+
+// growRows doubles the capacity of a scan's result, up to its limit. append would copy a large
+// result five times over.
+func growRows(rows []kv.KeyValue, l Limit) []kv.KeyValue {
+	n := max(2*len(rows), 1)
+	if l.Keys > 0 {
+		n = int(min(int64(n), l.Keys))
+	}
+	return append(make([]kv.KeyValue, 0, n), rows...)
 }
