@@ -74,12 +74,12 @@ func (p *parser) trigger() error {
 	if w == "probe" {
 		return p.probe()
 	}
-	if w == logPattern || w == syncPattern {
+	if isPatternKind(w) {
 		return p.pattern(w)
 	}
 	s, ok := strings.CutPrefix(w, "T+")
 	if !ok {
-		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1, or log \"text\", or sync \"*.wal\"", w)
+		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1, or log \"text\", or sync \"*.wal\", or func \"main.f\"", w)
 	}
 	t, err := time.ParseDuration(s)
 	if err != nil || t < 0 || t > maxDuration {

@@ -16,13 +16,18 @@ import (
 const (
 	logPattern  = "log"  // a regular expression for a line of output
 	syncPattern = "sync" // a shell pattern for the name of a file
+	funcPattern = "func" // the name of a function
 	patternMark = " matching "
 )
+
+func isPatternKind(word string) bool {
+	return word == logPattern || word == syncPattern || word == funcPattern
+}
 
 // patternOf returns the kind and the pattern of a probe that a plan defines.
 func patternOf(p env.Probe) (kind, pattern string, ok bool) {
 	kind, pattern, _ = strings.Cut(string(p), patternMark)
-	return kind, pattern, (kind == logPattern || kind == syncPattern) && checkPattern(kind, pattern) == nil
+	return kind, pattern, isPatternKind(kind) && checkPattern(kind, pattern) == nil
 }
 
 func checkPattern(kind, pattern string) (err error) {
@@ -31,13 +36,13 @@ func checkPattern(kind, pattern string) (err error) {
 		err = fmt.Errorf("the pattern is empty")
 	case kind == logPattern:
 		_, err = regexp.Compile(pattern)
-	default:
+	case kind == syncPattern:
 		_, err = path.Match(pattern, "")
 	}
 	return err
 }
 
-// pattern reads the rest of a trigger at a log line or a sync. The node and the count may be left out.
+// pattern reads the rest of a trigger at a log line, a sync or a function. The node and the count may be left out.
 func (p *parser) pattern(kind string) error {
 	w := p.next()
 	pattern, err := strconv.Unquote(w)
@@ -55,11 +60,12 @@ func (p *parser) pattern(kind string) error {
 	return nil
 }
 
-// Patterns are the log lines and syncs that a plan waits for.
+// Patterns are the log lines, syncs and functions that a plan waits for.
 type Patterns struct {
-	lines  []*regexp.Regexp
-	files  []string
-	probes []env.Probe
+	lines     []*regexp.Regexp
+	files     []string
+	functions []string
+	probes    []env.Probe
 }
 
 // Patterns returns the patterns of the plan's triggers.
@@ -69,10 +75,13 @@ func (p *Plan) Patterns() (all Patterns) {
 		if !ok || slices.Contains(all.probes, f.At.Probe) {
 			continue
 		}
-		if all.probes = append(all.probes, f.At.Probe); kind == logPattern {
+		switch all.probes = append(all.probes, f.At.Probe); kind {
+		case logPattern:
 			all.lines = append(all.lines, regexp.MustCompile(pattern))
-		} else {
+		case syncPattern:
 			all.files = append(all.files, pattern)
+		case funcPattern:
+			all.functions = append(all.functions, pattern)
 		}
 	}
 	return all
@@ -83,6 +92,14 @@ func (p Patterns) Empty() bool { return len(p.probes) == 0 }
 
 // Probes returns the probes that the patterns define.
 func (p Patterns) Probes() []env.Probe { return p.probes }
+
+// Functions returns the names of the functions.
+func (p Patterns) Functions() []string { return p.functions }
+
+// Function returns the probe that a call of the i-th of Functions reaches.
+func (p Patterns) Function(i int) env.Probe {
+	return env.Probe(funcPattern + patternMark + p.functions[i])
+}
 
 // Line returns the probes that a line of output reaches.
 func (p Patterns) Line(line []byte) (probes []env.Probe) {

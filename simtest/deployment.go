@@ -26,15 +26,15 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	if q.Reference != "" {
 		return nil, &run.UsageError{What: fmt.Sprintf("-reference compares SQL results, and %s has none", s.Name), Remedy: "remove the flag"}
 	}
-	if err := s.prepare(); err != nil {
-		return nil, err
-	}
 	r, err := s.resolve(sc, q.Seed)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.prepare(r.Plan); err != nil {
+		return nil, err
+	}
 	if s.Monitor == nil && !r.Plan.Patterns().Empty() {
-		return nil, &run.UsageError{File: s.File, What: "faults at log and at sync are for scenarios with [program]", Remedy: "use at probe"}
+		return nil, &run.UsageError{File: s.File, What: "faults at log, at sync and at func are for scenarios with [program]", Remedy: "use at probe"}
 	}
 	setup := &harness.Setup{
 		Resolved: r, Build: s.build, Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
@@ -49,11 +49,15 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	return setup, err
 }
 
-func (s *System) prepare() error {
+func (s *System) prepare(plan *nemesis.Plan) (err error) {
 	if s.Prepare != nil {
-		if err := s.Prepare(); err != nil {
-			return &run.UsageError{File: s.File, What: err.Error()}
-		}
+		err = s.Prepare()
+	}
+	if err == nil && s.PreparePatterns != nil {
+		err = s.PreparePatterns(plan.Patterns())
+	}
+	if err != nil {
+		return &run.UsageError{File: s.File, What: err.Error()}
 	}
 	return nil
 }
@@ -207,13 +211,21 @@ func (d *deployment) Explain(*harness.Outcome) error { return nil }
 // Summarize implements harness.Reporter.
 func (d *deployment) Summarize(out *run.Result) {
 	if d.monitor != nil {
-		out.Goals = d.monitor.Goals()
+		out.Goals, out.Coverage = d.monitor.Goals(), d.coverage()
 	}
+}
+
+func (d *deployment) coverage() run.Coverage {
+	if m, ok := d.monitor.(CoverageMonitor); ok {
+		return m.Coverage()
+	}
+	return nil
 }
 
 // Report implements harness.Reporter. It returns the output of each machine's programs.
 func (d *deployment) Report(*report.Report, *spec.Scenario) ([]harness.File, error) {
-	var files []harness.File
+	profile, _, _ := d.coverage().Profile()
+	files := []harness.File{{Name: run.CoverageFile, Doc: "the code that the programs executed, for go tool cover", Data: profile}}
 	for _, p := range slices.Concat(d.world.Topology().All(), d.run.Topology.Clients) {
 		doc := "the output of the programs on " + p.Name + ", with virtual times"
 		files = append(files, harness.File{Name: p.Name + ".log", Doc: doc, Data: d.world.Output(p.Name)})

@@ -78,6 +78,9 @@ type System struct {
 
 	// Prepare is called before the first run, once for each; an error ends it as a mistake of the user's.
 	Prepare func() error
+	// PreparePatterns is called after Prepare, for each run, with the log lines, syncs and functions that
+	// its plan waits for. An error is a mistake in the plan. nil: there is nothing to prepare.
+	PreparePatterns func(nemesis.Patterns) error
 	// Inputs returns the files that runs depend on, such as programs that Prepare has built. Sweeps
 	// discard stored results when one of them changes. nil: there are none.
 	Inputs func() ([]string, error)
@@ -97,6 +100,12 @@ type Monitor interface {
 	Goals() []run.EventCount
 	// Stacks lists the goroutines of the programs that are running.
 	Stacks() string
+}
+
+// CoverageMonitor is a Monitor that knows which code the programs have executed.
+type CoverageMonitor interface {
+	Monitor
+	Coverage() run.Coverage
 }
 
 // Region is a place with some zones.

@@ -71,6 +71,8 @@ func own() []hostCall {
 	return []hostCall{
 		{"attach", "i", attach},
 		{"census", "", census},
+		{"cover", "iiii", cover},
+		{enterCall, "ii", enter},
 		{"listen", "ii", sockListen},
 		{"listen_at", "iii", sockListenAt},
 		{"reset_on_close", "ii", sockResetOnClose},

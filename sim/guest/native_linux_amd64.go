@@ -60,6 +60,7 @@ func (e *nativeEngine) run(g *guest) (code int, err error) {
 	}
 	defer instance.Close()
 	defer g.endMaps()
+	defer g.endCoverage()
 	if e.start.show(instance.Memory()) != nil {
 		e.start.fill(instance.Memory())
 	}

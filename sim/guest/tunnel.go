@@ -135,7 +135,7 @@ func (u *tunnel) receive(t env.Task, stream Stream) {
 	}
 }
 
-// end tells the program that the stream is over.
+// end notifies the program that the stream is over.
 func (u *tunnel) end(err error) {
 	if u.closed {
 		return

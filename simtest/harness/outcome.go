@@ -55,6 +55,7 @@ type Outcome struct {
 
 	Reporter Reporter // nil if the system adds nothing
 
+	copied    []string // notes on what Options.Copy has written
 	unlocated []string // the checks for whose violations Explain found no event
 }
 

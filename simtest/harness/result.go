@@ -120,7 +120,7 @@ const maxDeathNotes = 6
 
 // notes returns what a reader would otherwise miss or misread.
 func (o *Outcome) notes(q run.Request) []string {
-	notes := slices.Clone(o.Setup.Notes)
+	notes := slices.Concat(o.Setup.Notes, o.copied)
 	if q.Fork != nil && o.Events < q.Fork.Event {
 		notes = append(notes, fmt.Sprintf("not forked: the run ended after %d events", o.Events))
 	}

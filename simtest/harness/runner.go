@@ -100,6 +100,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 
 func optionsOf(q run.Request) Options {
 	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, Stacks: q.Stacks, BreakAt: q.Break, Measure: q.Measure}
+	opt.Copy, opt.CopyTo = q.Copy, q.Out
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

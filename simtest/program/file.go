@@ -63,6 +63,8 @@ type Program struct {
 	Module  string `toml:"module,omitempty"`
 	Package string `toml:"package,omitempty"`
 	Tags    string `toml:"tags,omitempty"`
+	// Cover builds Package with coverage counters for the packages of its own module.
+	Cover bool `toml:"cover,omitempty"`
 	// Upgrades are its later versions, oldest first: packages, or modules if they end in .wasm.
 	Upgrades []string `toml:"upgrades,omitempty"`
 	// Args are its arguments, without its name, and Env its environment, as NAME=VALUE. In both {name}, {address} and {number} are the
@@ -142,6 +144,8 @@ func (p *Program) check() error {
 	switch {
 	case (p.Module == "") == (p.Package == ""):
 		return fmt.Errorf(`set module = "server.wasm", which simulate build makes, or package = "./cmd/server"`)
+	case p.Cover && p.Package == "":
+		return errors.New("cover applies to a package: remove it, and make the module with simulate build -cover")
 	case len(p.Args)+len(p.Env) > maxArgs:
 		return fmt.Errorf("%d arguments and variables: use at most %d", len(p.Args)+len(p.Env), maxArgs)
 	case len(p.Upgrades) > maxUpgrades || slices.Contains(p.Upgrades, ""):

@@ -25,6 +25,10 @@ var loaded = struct {
 type compiled struct {
 	*guest.Program
 	assertions []build.Assertion // that its source contains
+
+	module   []byte
+	compile  func(module []byte) (*guest.Program, error)
+	variants map[string]variant // by their functions; guarded by loaded
 }
 
 // portableEngine is the one name that Program.Engine takes.
@@ -34,7 +38,7 @@ const portableEngine = "wazero"
 func load(spec *Program) (*compiled, error) {
 	loaded.Lock()
 	defer loaded.Unlock()
-	file, asked := spec.Module, spec.Package+"\n"+spec.Tags+"\n"+spec.Engine
+	file, asked := spec.Module, spec.buildKey()+"\n"+spec.Engine
 	if file == "" {
 		if p := loaded.programs[asked]; p != nil {
 			return p, nil
@@ -56,8 +60,9 @@ func load(spec *Program) (*compiled, error) {
 		if spec.Engine == portableEngine {
 			compile = guest.CompilePortable
 		}
-		p = &compiled{assertions: build.Assertions(module)}
-		if p.Program, err = compile(module, filepath.Join(cache(), "code")); err != nil {
+		p = &compiled{assertions: build.Assertions(module), module: module, variants: map[string]variant{}}
+		p.compile = func(module []byte) (*guest.Program, error) { return compile(module, filepath.Join(cache(), "code")) }
+		if p.Program, err = p.compile(module); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
 		loaded.programs[key] = p
@@ -67,6 +72,9 @@ func load(spec *Program) (*compiled, error) {
 	}
 	return p, nil
 }
+
+// buildKey returns a text that differs between programs that are built differently.
+func (p *Program) buildKey() string { return fmt.Sprintln(p.Package, p.Cover, p.Tags) }
 
 // cache is the folder of what is made once.
 func cache() string {
@@ -80,7 +88,7 @@ func cache() string {
 // place is the file of a package's module.
 func place(spec *Program) (string, error) {
 	patches, err := overlay.Digest()
-	sum := sha256.Sum256([]byte(spec.Package + "\n" + spec.Tags + "\n" + patches))
+	sum := sha256.Sum256([]byte(spec.buildKey() + "\n" + patches))
 	return filepath.Join(cache(), "programs", hex.EncodeToString(sum[:8])+".wasm"), err
 }
 
@@ -98,7 +106,7 @@ func built(spec *Program) (string, error) {
 	if err := os.MkdirAll(filepath.Dir(file), 0o777); err != nil {
 		return "", err
 	}
-	p := build.Program{Package: spec.Package, Tags: spec.Tags, Output: file + fmt.Sprintf(".%d", os.Getpid())}
+	p := build.Program{Package: spec.Package, Tags: spec.Tags, Cover: spec.Cover, Output: file + fmt.Sprintf(".%d", os.Getpid())}
 	if filepath.IsAbs(spec.Package) {
 		p.Dir, p.Package = spec.Package, "."
 	}

@@ -23,6 +23,7 @@ type monitor struct {
 	incarnations map[string]*incarnation // the latest of each machine
 	assertions   assertions
 	goroutines   goroutineReport
+	coverage     guest.Coverage
 }
 
 // incarnation is one process of a program.
@@ -53,6 +54,14 @@ func (m *monitor) Verdicts() []checker.Verdict {
 
 // Goals implements simtest.Monitor.
 func (m *monitor) Goals() []run.EventCount { return m.assertions.goals() }
+
+// Coverage implements simtest.CoverageMonitor.
+func (m *monitor) Coverage() (all run.Coverage) {
+	for _, p := range m.coverage.Packages() {
+		all = append(all, run.PackageCoverage{Hash: p.Hash, Executed: slices.Clone(p.Executed), Blocks: p.Blocks})
+	}
+	return all
+}
 
 // Stacks implements simtest.Monitor. Goroutines with the same state and stack are listed together.
 func (m *monitor) Stacks() string {

@@ -22,6 +22,7 @@ func newParts(programs []*Program, folder string) (all parts, err error) {
 		versions := []*process{first}
 		for i, upgrade := range p.Upgrades {
 			later := *p
+			later.Cover = false // a profile can describe only one version of a file
 			if later.Module, later.Package = "", upgrade; strings.HasSuffix(upgrade, ".wasm") {
 				later.Module, later.Package = upgrade, ""
 			}

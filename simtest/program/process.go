@@ -97,7 +97,7 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 	}
 	failures := &failureDetector{env: e, allowed: p.allowed}
 	triggers := newTriggers(e)
-	c.Syncing = triggers.syncing
+	c.Syncing, c.Entering = triggers.syncing, triggers.entering
 	c.Output = func(fd int, text []byte) {
 		output(fd, text)
 		failures.observe(text)
@@ -126,11 +126,19 @@ func (p *process) execute(t env.Task, e env.Env, c guest.Config) (*incarnation, 
 	m := monitorOf(e)
 	in := m.started(e.Name())
 	c.Hosts, c.Schedule, c.Control = hosts(e), p.schedule, &in.control
-	c.Progress, c.Tracer = &guest.Progress{}, world.Simulation(e)
+	c.Progress, c.Tracer, c.Coverage = &guest.Progress{}, world.Simulation(e), &m.coverage
 	c.Census = (&leakDetector{env: e, allowed: p.allowed.leaks, report: &m.goroutines}).census
 	m.assertions.attach(e, &c, p.program.assertions)
+	var functions []string
+	if !p.client {
+		functions = world.Patterns(e).Functions()
+	}
+	v, err := p.program.withBreakpoints(functions)
+	if err != nil {
+		return in, err
+	}
 	defer watch(c.Progress, e.Name(), p.patience)()
-	return in, p.program.Run(t, e, c)
+	return in, v.program.Run(t, e, c)
 }
 
 // stop sends SIGTERM and waits for the program to exit. The process is killed when it returns.

@@ -187,7 +187,8 @@ func newSystem(programs []*Program, client *Requests, checks Checks, folder stri
 		return nil, err
 	}
 	s := &simtest.System{
-		Node: all.run, Stop: all.stop, Monitor: monitorIn, Prepare: all.prepare, Disk: disk.Config{Ordered: true}, Probes: probes(),
+		Node: all.run, Stop: all.stop, Monitor: monitorIn, Prepare: all.prepare, PreparePatterns: all.preparePatterns,
+		Disk: disk.Config{Ordered: true}, Probes: probes(),
 		Inputs: func() ([]string, error) { return all.modules(client) },
 	}
 	if s.Check, err = checks.judge(); err != nil {

@@ -20,7 +20,7 @@ const (
 	maxMatchedLine = 64 << 10
 )
 
-// triggers reaches the probes for the output and the syncs of one process.
+// triggers reaches the probes for the output, the syncs and the functions of one process.
 type triggers struct {
 	env      env.Env
 	patterns nemesis.Patterns
@@ -51,6 +51,8 @@ func (t *triggers) output(text []byte) {
 }
 
 func (t *triggers) syncing(name string) { t.reach(t.patterns.Sync(name)) }
+
+func (t *triggers) entering(function int) { t.env.Probe(t.patterns.Function(function)) }
 
 func (t *triggers) reach(probes []env.Probe) {
 	for _, p := range probes {

@@ -35,6 +35,8 @@ type Request struct {
 	Reference string
 	// Inspect is the node whose storage is described when the run ends or stops; "": none.
 	Inspect string
+	// Copy is NODE or NODE:PATH, whose files are copied into Out when the run ends or stops; "": none.
+	Copy string
 	// Stacks asks for the stacks of all goroutines of guest programs at Until.
 	Stacks bool
 	// Break is the event at which an attached debugger stops; 0: none.

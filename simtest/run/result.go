@@ -45,6 +45,8 @@ type Result struct {
 	Stacks string `json:"stacks,omitempty"`
 	// Goals are the assertions that some run of a sweep must satisfy. The count is 1 if this run did.
 	Goals []EventCount `json:"goals,omitempty"`
+	// Coverage is that of the guest programs that were built with coverage counters.
+	Coverage Coverage `json:"coverage,omitempty"`
 	// Explanation is what -explain found.
 	Explanation *report.Explanation `json:"explanation,omitempty"`
 	// Measurements are set if the request asked for them and the run reached its end.

@@ -2,9 +2,7 @@ package sweep
 
 import (
 	"bytes"
-	"cmp"
 	_ "embed"
-	"errors"
 	"fmt"
 	"html/template"
 	"maps"
@@ -103,9 +101,8 @@ func (s *sweeping) writePage(sum *summary) error {
 	if err := t.Execute(&text, s.pageOf(sum)); err != nil {
 		return err
 	}
-	temporary := fmt.Sprintf("%s.%d.tmp", name, os.Getpid())
-	if err := cmp.Or(os.WriteFile(temporary, text.Bytes(), 0o666), os.Rename(temporary, name)); err != nil {
-		return errors.Join(fmt.Errorf("writing the sweep's page: %w", err), os.RemoveAll(temporary))
+	if err := replaceFile(name, text.Bytes()); err != nil {
+		return fmt.Errorf("writing the sweep's page: %w", err)
 	}
 	return nil
 }

@@ -44,6 +44,7 @@ func (s *sweeping) print(sum *summary) error {
 	printIdleFaults(w, sum.Scenarios)
 	printRangeEvents(w, sum.Scenarios)
 	printGoals(w, sum.Scenarios)
+	printCoverage(w, sum.Coverage)
 	s.printFailures(w, sum.failures)
 	for _, d := range sum.Differing {
 		fmt.Fprintf(w, "\n%s: %s\n", s.console.Paint(run.ExitNotDeterministic, run.Outcomes[run.ExitNotDeterministic]), d)

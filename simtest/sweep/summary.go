@@ -27,6 +27,8 @@ type summary struct {
 	Wall      int64           `json:"wall_ns"`
 	failures  []*run.Result   // in order of scenario and seed; of blocks, the first of each kind
 	runs      []*run.Result   // the same; nil if only blocks are kept
+
+	Coverage *coverageSummary `json:"coverage,omitempty"` // nil: no program has coverage counters
 }
 
 // tally counts the outcomes of one scenario.
@@ -43,6 +45,7 @@ type tally struct {
 	Ranges   []run.EventCount        `json:"range_events,omitempty"`      // over all runs, every kind
 	Counted  int                     `json:"range_events_runs,omitempty"` // runs that reported range events
 	Goals    []run.EventCount        `json:"goals,omitempty"`             // with the number of runs that satisfied each
+	Coverage run.Coverage            `json:"coverage,omitempty"`          // of guest programs, over all runs
 	Missing  []string                `json:"missing_events,omitempty"`    // required events that never occurred
 }
 
@@ -131,6 +134,7 @@ func (sum *summary) add(r *run.Result) {
 		t.Faults[f.Kind] = c
 	}
 	t.Ranges, t.Goals = addCounts(t.Ranges, r.Ranges), addGoals(t.Goals, r.Goals)
+	t.Coverage = t.Coverage.Union(r.Coverage)
 	if len(r.Ranges) > 0 {
 		t.Counted++
 	}
@@ -162,6 +166,7 @@ func (sum *summary) merge(other *summary) {
 			t.Faults[kind] = kindCount{c.Planned + n.Planned, c.Effective + n.Effective}
 		}
 		t.Ranges, t.Goals = addCounts(t.Ranges, o.Ranges), addGoals(t.Goals, o.Goals)
+		t.Coverage = t.Coverage.Union(o.Coverage)
 		for signature, g := range o.Groups {
 			t.group(signature, g)
 		}

@@ -67,7 +67,7 @@ func (s *sweeping) run() (int, error) {
 	if o.JSON {
 		tell = s.printLines
 	}
-	err := errors.Join(s.writePage(sum), tell(sum))
+	err := errors.Join(s.writeCoverage(sum), s.writePage(sum), tell(sum))
 	s.tellGitHub(sum)
 	if err = errors.Join(err, s.writeJUnit(sum)); s.stopped && s.trials.sharded {
 		return run.ExitStopped, err
@@ -219,6 +219,9 @@ func (s *sweeping) make(t trial, bare bool) (*run.Result, error) {
 		q.Out = ""
 	}
 	r, err := run.Once(s.runner, q, s.opts.Twice)
+	if err == nil {
+		err = s.storeBlocks(r)
+	}
 	if err != nil || r.Unwritten != "" {
 		return r, err
 	}

@@ -119,6 +119,9 @@ func (c *combined) SetVersion(name string, version int) bool {
 	return c.isApplication(name) && c.application.SetVersion(name, version)
 }
 
+// Machine returns the machine with the given name.
+func (c *combined) Machine(name string) *Machine { return c.application.Machine(name) }
+
 // Network returns the network between all machines.
 func (c *combined) Network() *network.Network { return c.application.Network() }
 

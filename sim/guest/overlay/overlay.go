@@ -43,6 +43,9 @@ func edits() []edit {
 		{"net/http/server.go", "\t\t\tc.server.logf(\"http: panic serving", "\t\t\tsimHandlerPanic(c.server, c.remoteAddr, err, buf)\n\t\t\tc.server.logf(\"http: panic serving"},
 		{"net/http/h2_bundle.go", "\t\t\t\tsc.logf(\"http2: panic serving", "\t\t\t\tsimHandlerPanic(sc.hs, sc.remoteAddrStr, e, buf)\n\t\t\t\tsc.logf(\"http2: panic serving"},
 		{"internal/poll/fd_fsync_posix.go", "\treturn ignoringEINTR(func() error {\n\t\treturn syscall.Fsync(fd.Sysfd)\n\t})\n", "\t_ = syscall.Fsync\n\treturn simSync(fd.Sysfd)\n"},
+		// The host reads the coverage counters, so the program writes no files and no warning about them.
+		after("runtime/covermeta.go", "\tid := rtcov.AddMeta(p, dlen, hash, pkgpath, pkgid, cmode, cgran)\n", "\tsimCover(p, dlen)\n"),
+		after("internal/coverage/cfile/hooks.go", "func InitHook(istest bool) {\n", "\tif !istest {\n\t\treturn\n\t}\n"),
 		// A mutex knows the goroutine that holds it, so that a deadlock is noticed.
 		{"internal/sync/mutex.go", "type Mutex struct {\n", "type Mutex struct {\n\towner uint32\n"},
 		{"internal/sync/mutex.go", "func (m *Mutex) Lock() {\n", "func (m *Mutex) Lock() {\n\tm.lock()\n\tm.owner = simGoroutine()\n}\n\nfunc (m *Mutex) lock() {\n"},

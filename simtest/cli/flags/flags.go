@@ -55,7 +55,7 @@ func PrintUsage(w io.Writer) {
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "explain", "break", "stacks"}
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "copy", "explain", "break", "stacks"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
 )
 
@@ -95,6 +95,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 		return Time(&o.Until)(s)
 	})
 	f.StringVar(&o.Inspect, "inspect", "", "print the storage of this `node` when the run ends, or stops at -until: levels, files, sizes, amplification")
+	f.StringVar(&o.Copy, "copy", "", "copy the files of `NODE[:PATH]` into the run's folder when the run ends, or stops at -until")
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
 	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
@@ -153,6 +154,8 @@ func (o *Options) validate(given map[string]bool) error {
 		return &run.UsageError{What: "-explain needs at least one job", Remedy: "drop -jobs 0"}
 	case o.Explain && (o.Shrink || o.Twice || o.Verbose || given["why"] || o.Until > 0 || o.Fork != nil || o.Inspect != "" || o.Break > 0):
 		return &run.UsageError{What: "-explain shrinks the run and makes many others", Remedy: "drop -shrink, -v, -why, -until, -fork, -inspect, -break and -check-determinism"}
+	case o.Copy != "" && (o.Shrink || o.Explain):
+		return &run.UsageError{What: "-copy is for one run", Remedy: "drop -shrink and -explain"}
 	case o.Break > 0 && (o.Shrink || o.Twice):
 		return &run.UsageError{What: "-break is for one run", Remedy: "drop -shrink and -check-determinism"}
 	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):

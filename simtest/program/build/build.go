@@ -22,6 +22,10 @@ type Program struct {
 	Package string // as for go build, or with @VERSION as for go install
 	Output  string // the file
 	Tags    string // build tags
+	// Cover adds coverage counters to the packages that CoverPackages matches, as -coverpkg of go build
+	// does; "": those of the program's own module.
+	Cover         bool
+	CoverPackages string
 
 	Log io.Writer // if not nil, is told which packages were compiled from their files for Linux
 }
@@ -64,6 +68,7 @@ func (p Program) build(c *compilation) error {
 		return err
 	}
 	c.gocmd, c.scratch, c.target, c.tags, c.standard, c.linux = g, scratch, target, p.Tags, replaced, map[string]bool{}
+	c.cover, c.coverPackages = p.Cover, p.CoverPackages
 	if err := c.compile(out); err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -18,7 +19,9 @@ import (
 type compilation struct {
 	*gocmd
 	scratch, target, tags string
-	tests                 bool              // compile the target's tests
+	tests                 bool // compile the target's tests
+	cover                 bool
+	coverPackages         string
 	standard              map[string]string // the overlay of the standard library
 
 	args     []string          // that go list and go build share
@@ -56,6 +59,10 @@ func (c *compilation) compile(out string) error {
 		command := []string{"build"}
 		if c.tests {
 			command = []string{"test", "-c", "-vet=off"}
+		}
+		if c.cover && len(c.packages) > 0 {
+			own := c.packages[len(c.packages)-1].Module.Path + "/..." // go list prints dependencies first
+			command = append(command, "-covermode=set", "-coverpkg="+cmp.Or(c.coverPackages, own))
 		}
 		_, failure := c.run(slices.Concat(command, []string{"-trimpath", "-buildvcs=false", "-ldflags=-s -w", "-o", out}, c.args, []string{c.target})...)
 		if failure == nil {
