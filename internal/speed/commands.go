@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os/exec"
@@ -91,15 +92,20 @@ func (c *comparison) measureTests() ([]target, error) {
 		if err != nil {
 			return "", 0, fmt.Errorf("%s in %s: %w\n%s", cmd, root, err, out)
 		}
-		name, seconds = slowestPackage(string(out))
+		if name, seconds = slowestPackage(string(out)); name == "" {
+			return "", 0, fmt.Errorf("%s in %s ran no tests", cmd, root)
+		}
 		return name, seconds, nil
 	}
-	_, base, err := slowest(c.baseTree, "./scenarios")
+	_, base, err := slowest(c.baseTree, cmp.Or(c.packages, "./scenarios"))
 	if err != nil {
 		return nil, err
 	}
-	name, now, err := slowest(".", "./...")
-	return []target{atMostAThird("seconds of the slowest test package, "+name, base, now)}, err
+	name, now, err := slowest(".", cmp.Or(c.packages, "./..."))
+	if err != nil {
+		return nil, err
+	}
+	return []target{atMostAThird("seconds of the slowest test package, "+name, base, now)}, nil
 }
 
 func slowestPackage(output string) (name string, seconds float64) {

@@ -1,6 +1,6 @@
 // Speed measures the working tree against the targets in docs/performance.md:
 //
-//	go run ./internal/speed [-only sweeps,mutants,...] [-base COMMIT] [-scenario NAME,...] [-seeds A-B]
+//	go run ./internal/speed [-only sweeps,mutants,...] [-base COMMIT] [-scenario NAME,...] [-seeds A-B] [-packages PATTERN]
 //
 // It compares sweeps, the detection of mutants and the tests with an earlier commit, writes with
 // the bare Raft library, and bulk loads with PostgreSQL. An operation counts as checked if it

@@ -11,7 +11,7 @@ import (
 
 // comparison is the working tree beside an earlier commit.
 type comparison struct {
-	commit, scenarios, seeds string
+	commit, scenarios, seeds, packages string
 
 	baseTree string // the commit's files
 	binary   string // simulate, built from the working tree
@@ -42,6 +42,7 @@ func main() {
 	flag.StringVar(&c.commit, "base", "1b4a5a4", "`commit` to compare the working tree with")
 	flag.StringVar(&c.scenarios, "scenario", "all", "comma-separated `names`, or all for the scenarios of the base commit")
 	flag.StringVar(&c.seeds, "seeds", "1-3", "the seeds `A-B` of each scenario")
+	flag.StringVar(&c.packages, "packages", "", "`pattern` of the packages whose tests are timed (default: scenarios at the base commit, and all now)")
 	only := flag.String("only", strings.Join(names, ","), "comma-separated `measurements` to make")
 	flag.Parse()
 	chosen := strings.Split(*only, ",")
@@ -77,7 +78,9 @@ func (c *comparison) run(chosen []string) error {
 			continue
 		}
 		fmt.Fprintln(os.Stderr, "speed: measuring", m.name)
+		before := childrenTime()
 		more, err := m.run(c)
+		fmt.Fprintf(os.Stderr, "speed: %s took %.1f processor minutes\n", m.name, (childrenTime() - before).Minutes())
 		if err != nil {
 			return fmt.Errorf("%s: %w", m.name, err)
 		}

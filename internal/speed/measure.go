@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"runtime"
 	"strings"
 	"syscall"
 	"time"
@@ -41,11 +40,15 @@ func measure(binary, scenario, seeds string) (cost, error) {
 		return c, fmt.Errorf("%s: %w", cmd, err)
 	}
 	c.cpu = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-	c.peak = int64(cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss)
-	if runtime.GOOS != "darwin" {
-		c.peak <<= 10 // from KiB
-	}
+	c.peak = peakMemory(cmd.ProcessState)
 	return c, nil
+}
+
+// childrenTime returns the processor time of the child processes that have ended.
+func childrenTime() time.Duration {
+	var u syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_CHILDREN, &u) // it fails only for invalid arguments
+	return time.Duration(u.Utime.Nano() + u.Stime.Nano())
 }
 
 // parseSweep adds up the runs in the output of a sweep with -json.
