@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/sim/env"
 )
 
 // A seed that draws a small cluster, bursts and an early stop records all that in its scenario.
@@ -64,5 +66,24 @@ func TestPaceErrors(t *testing.T) {
 		if _, err := Parse("name = \"x\"\n" + c.text + topology); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%q: got %v, want an error with %q", c.text, err, c.want)
 		}
+	}
+}
+
+// Short periods of idle messages are rare, but every order of magnitude is still drawn.
+func TestDrawIdlePeriod(t *testing.T) {
+	k := &env.Knob{Default: 1000, Min: 100, Max: 5000}
+	rng := rand.New(rand.NewPCG(1, 1))
+	short, minimal := 0, 0
+	for range 2000 {
+		v := drawIdlePeriod(rng, k)
+		if v < k.Default/2 {
+			short++
+		}
+		if v == k.Min {
+			minimal++
+		}
+	}
+	if short > 160 || minimal == 0 {
+		t.Errorf("of 2000 periods %d are short and %d minimal; want about 110 and some", short, minimal)
 	}
 }

@@ -139,6 +139,16 @@ func drawRound(rng *rand.Rand, k *env.Knob) int64 {
 	return round
 }
 
+// drawIdlePeriod draws the period of messages that carry no news. DrawKnob puts a fifth of its
+// values near the minimum, where such messages are a third of a run's events, so three of four
+// values below half of the default are replaced by it.
+func drawIdlePeriod(rng *rand.Rand, k *env.Knob) int64 {
+	if v := spec.DrawKnob(rng, k); v >= k.Default/2 || rng.IntN(4) == 0 {
+		return v
+	}
+	return k.Default
+}
+
 // minDrawnBackoffLimit is the lowest limit of an exponential backoff that a seed draws.
 const minDrawnBackoffLimit = 100 * time.Millisecond
 
@@ -158,6 +168,8 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		// The first retries may be quick, but polling through a whole outage would take most of a
 		// run's processor time and reach nothing new.
 		return max(spec.DrawKnob(rng, k), int64(minDrawnBackoffLimit))
+	case "rpc.ping_interval", "gossip.interval":
+		return drawIdlePeriod(rng, k)
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
 		return drawRound(rng, k)
 	}
