@@ -8,12 +8,14 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strings"
 	"time"
 )
 
 type options struct {
 	budget        time.Duration
 	scenario, dir string
+	code          string // a key of scopes
 	seed          uint64
 	jobs          int
 	reuse, blocks bool
@@ -22,6 +24,7 @@ type options struct {
 func main() {
 	var o options
 	flag.DurationVar(&o.budget, "budget", 15*time.Minute, "processor `time` after which no more runs start")
+	flag.StringVar(&o.code, "code", "sql", "the `code` to measure: sql for db/sql, or kv for the rest of db")
 	flag.StringVar(&o.scenario, "scenario", "all", "the `scenarios` to sweep, as for simulate")
 	flag.Uint64Var(&o.seed, "seed", 1, "the first `seed`")
 	flag.IntVar(&o.jobs, "jobs", 1, "`runs` at the same time")
@@ -43,6 +46,8 @@ func (o options) validate(args []string) error {
 	switch {
 	case len(args) > 0:
 		return fmt.Errorf("unexpected argument %q: choose scenarios with -scenario", args[0])
+	case scopes[o.code].root == "":
+		return fmt.Errorf("-code %s: use sql or kv", o.code)
 	case o.jobs < 1 || o.seed < 1:
 		return errors.New("-jobs and -seed must be at least 1")
 	case o.reuse && o.dir == "":
@@ -55,6 +60,7 @@ func (o options) validate(args []string) error {
 
 func (o options) binary() string   { return filepath.Join(o.dir, "simulate") }
 func (o options) counters() string { return filepath.Join(o.dir, "counters") }
+func (o options) probes() string   { return filepath.Join(o.dir, "probes.json") }
 
 func measure(out io.Writer, o options) (err error) {
 	if o.dir == "" {
@@ -83,11 +89,22 @@ func measure(out io.Writer, o options) (err error) {
 
 // build compiles the instrumented binary and discards the counters of an earlier one.
 func build(o options) error {
-	if err := errors.Join(os.RemoveAll(o.counters()), os.MkdirAll(o.counters(), 0o777)); err != nil {
+	if err := errors.Join(os.RemoveAll(o.counters()), os.RemoveAll(o.probes()), os.MkdirAll(o.counters(), 0o777)); err != nil {
+		return err
+	}
+	s := scopes[o.code]
+	listed, err := goTool("list", "./"+s.root+"/...")
+	if err != nil {
 		return err
 	}
 	// The main package must be instrumented too, or the binary writes no counters.
-	_, err := goTool("build", "-cover", "-coverpkg=./db/sql/...,./cmd/simulate", "-o", o.binary(), "./cmd/simulate")
+	packages := []string{"./cmd/simulate"}
+	for p := range strings.FieldsSeq(listed) {
+		if _, ok := s.measuredFile(p + "/"); ok {
+			packages = append(packages, p)
+		}
+	}
+	_, err = goTool("build", "-cover", "-coverpkg="+strings.Join(packages, ","), "-o", o.binary(), "./cmd/simulate")
 	return err
 }
 
@@ -99,16 +116,25 @@ func sweep(o options) (used time.Duration, err error) {
 	if err != nil {
 		return 0, err
 	}
+	probes, err := loadProbes(o.probes())
+	if err != nil {
+		return 0, err
+	}
 	for seed := o.seed; used < o.budget; seed++ {
 		left := max((o.budget-used)/time.Duration(o.jobs), time.Second).Round(time.Second)
 		cmd := exec.Command(o.binary(), "-scenario", o.scenario, "-seeds", fmt.Sprintf("%d-%d", seed, seed), "-shuffle", fmt.Sprint(seed),
-			"-budget", left.String(), "-jobs", fmt.Sprint(o.jobs), "-out", filepath.Join(runs, fmt.Sprint(seed)))
+			"-json", "-budget", left.String(), "-jobs", fmt.Sprint(o.jobs), "-out", filepath.Join(runs, fmt.Sprint(seed)))
 		cmd.Env = append(os.Environ(), "GOCOVERDIR="+o.counters())
-		output, err := cmd.CombinedOutput()
+		var stderr strings.Builder
+		cmd.Stderr = &stderr
+		output, err := cmd.Output()
 		// Exit codes from 3 on are verdicts. Runs that found a bug count like any other.
 		var exit *exec.ExitError
 		if err != nil && !(errors.As(err, &exit) && exit.ExitCode() >= 3) {
-			return used, fmt.Errorf("seed %d: %w\n%s", seed, err, output)
+			return used, fmt.Errorf("seed %d: %w\n%s", seed, err, &stderr)
+		}
+		if err := errors.Join(probes.add(output), probes.save(o.probes())); err != nil {
+			return used, fmt.Errorf("seed %d: %w", seed, err)
 		}
 		used += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 		fmt.Fprintf(os.Stderr, "seed %d: exit code %d, %v of %v used\n", seed, cmd.ProcessState.ExitCode(), used.Round(time.Second), o.budget)
@@ -125,7 +151,8 @@ func report(out io.Writer, o options) error {
 	if err != nil {
 		return err
 	}
-	blocks, err := parseProfile(string(profile))
+	s := scopes[o.code]
+	blocks, err := s.parseProfile(string(profile))
 	if err != nil {
 		return err
 	}
@@ -133,11 +160,16 @@ func report(out io.Writer, o options) error {
 	if err != nil {
 		return err
 	}
+	probes, err := loadProbes(o.probes())
+	if err != nil {
+		return err
+	}
 	if o.blocks {
 		printBlocks(out, blocks)
 	}
-	printUnexecuted(out, functions)
-	printPackages(out, blocks)
+	s.printUnexecuted(out, functions)
+	probes.print(out)
+	s.printPackages(out, blocks)
 	return nil
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -11,28 +10,40 @@ import (
 	"strings"
 )
 
-// measuredFile returns the path of a source file below db/sql, and whether it counts.
-func measuredFile(location string) (string, bool) {
-	file, _, _ := strings.Cut(location, ":")
-	file, inSQL := strings.CutPrefix(file, "simulacrum/db/sql/")
+// scope is the code that one measurement is about.
+type scope struct {
+	title    string
+	root     string   // folder in the module
+	excluded []string // prefixes of paths below root
+}
+
+// scopes are the values of -code.
+var scopes = map[string]scope{
 	// The memo's printer is for debugging, and the two packages are for tests.
-	excluded := []string{"memo/format.go", "memdb/", "build/testcat/"}
-	return file, inSQL && !slices.ContainsFunc(excluded, func(prefix string) bool { return strings.HasPrefix(file, prefix) })
+	"sql": {"db/sql", "db/sql", []string{"memo/format.go", "memdb/", "build/testcat/"}},
+	"kv":  {"db without sql", "db", []string{"sql/"}},
+}
+
+// measuredFile returns the path of a source file below the scope's root, and whether it counts.
+func (s scope) measuredFile(location string) (string, bool) {
+	file, _, _ := strings.Cut(location, ":")
+	file, inside := strings.CutPrefix(file, "simulacrum/"+s.root+"/")
+	return file, inside && !slices.ContainsFunc(s.excluded, func(prefix string) bool { return strings.HasPrefix(file, prefix) })
 }
 
 // block is a sequence of statements without a branch.
 type block struct {
-	file        string // below db/sql
+	file        string // below the scope's root
 	first, last int    // lines
 	statements  int
 	executed    bool
 }
 
 // parseProfile returns the measured blocks of a profile in Go's text format.
-func parseProfile(profile string) ([]block, error) {
+func (s scope) parseProfile(profile string) ([]block, error) {
 	var blocks []block
 	for line := range strings.Lines(profile) {
-		file, ok := measuredFile(line)
+		file, ok := s.measuredFile(line)
 		if !ok {
 			continue
 		}
@@ -45,7 +56,7 @@ func parseProfile(profile string) ([]block, error) {
 		blocks = append(blocks, b)
 	}
 	if len(blocks) == 0 {
-		return nil, errors.New("there are no counters for db/sql")
+		return nil, fmt.Errorf("there are no counters for %s: with -reuse, give the -code of the earlier measurement", s.title)
 	}
 	return blocks, nil
 }
@@ -60,19 +71,19 @@ func (t tally) add(b block) tally {
 }
 
 // printPackages prints the share of executed statements in each package and in all of them.
-func printPackages(out io.Writer, blocks []block) {
+func (s scope) printPackages(out io.Writer, blocks []block) {
 	packages, all := map[string]tally{}, tally{}
 	for _, b := range blocks {
 		packages[path.Dir(b.file)], all = packages[path.Dir(b.file)].add(b), all.add(b)
 	}
 	row := func(name string, t tally) {
-		fmt.Fprintf(out, "%-12s %5.1f %%  %6d of %6d\n", name, 100*float64(t.executed)/float64(max(t.total, 1)), t.executed, t.total)
+		fmt.Fprintf(out, "%-14s %5.1f %%  %6d of %6d\n", name, 100*float64(t.executed)/float64(max(t.total, 1)), t.executed, t.total)
 	}
 	fmt.Fprintln(out, "\nstatements executed")
 	for _, name := range slices.Sorted(maps.Keys(packages)) {
 		row(name, packages[name])
 	}
-	row("db/sql", all)
+	row(s.title, all)
 }
 
 // printBlocks prints the lines that never ran, file by file. Adjacent blocks are merged.
@@ -100,10 +111,10 @@ func printBlocks(out io.Writer, blocks []block) {
 }
 
 // printUnexecuted prints the functions without coverage from the output of "go tool covdata func".
-func printUnexecuted(out io.Writer, functions string) {
+func (s scope) printUnexecuted(out io.Writer, functions string) {
 	fmt.Fprintln(out, "functions never executed")
 	for line := range strings.Lines(functions) {
-		if file, ok := measuredFile(line); ok {
+		if file, ok := s.measuredFile(line); ok {
 			if fields := strings.Fields(line); len(fields) == 3 && fields[2] == "0.0%" {
 				fmt.Fprintf(out, "  %s: %s\n", file, fields[1])
 			}

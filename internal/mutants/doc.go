@@ -26,6 +26,12 @@
 // With -explain, the command measures simulate -explain instead: it finds a failing seed for each
 // mutant, explains it, and compares the window with the executions of the mutated code.
 //
+// With -auto, the command generates a sample of mutants instead of reading patches (mutations.go,
+// sample.go). It gives each to its package's tests (suite.go) and then to sweeps, and prints the
+// kill rate and the survivors:
+//
+//	go run ./internal/mutants -auto -package db/mvcc,db/replica -sample 20 [-seed 1] [-scenario all] [-budget 5m]
+//
 // A patch file is a header of "key: value" lines, a blank line and a unified diff:
 //
 //	id: M11

@@ -45,12 +45,35 @@ func (l *Lab) scoreFile(m Mutant) (string, error) {
 	if l.Budget > 0 {
 		fmt.Fprintln(h, "budget", l.Budget)
 	}
-	if len(m.Tests) > 0 {
-		if err := hashSource(h, l.Root); err != nil {
+	if len(m.Tests) > 0 || m.generated != nil {
+		sum, err := l.sourceHash()
+		if err != nil {
 			return "", err
 		}
+		fmt.Fprintln(h, sum, m.generated != nil)
 	}
 	return filepath.Join(l.Out, fmt.Sprintf("score-%s-%s.json", l.baseline.bin.Hash, hex.EncodeToString(h.Sum(nil)[:6]))), nil
+}
+
+// sourceHash returns the hash of hashSource, which it computes only once.
+func (l *Lab) sourceHash() ([]byte, error) {
+	if l.sourceSum == nil {
+		h := sha256.New()
+		if err := hashSource(h, l.Root); err != nil {
+			return nil, err
+		}
+		l.sourceSum = h.Sum(nil)
+	}
+	return l.sourceSum, nil
+}
+
+// unscored returns the mutants that have no stored score.
+func (l *Lab) unscored(mutants []Mutant) []Mutant {
+	return slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
+		name, _ := l.scoreFile(m) // Score reports the error
+		_, scored := keptScore(name, m)
+		return scored
+	})
 }
 
 // hashSource hashes the Go files of the module and their test data: what a test finds depends
@@ -89,7 +112,10 @@ func keptScore(name string, m Mutant) (Score, bool) {
 // final tells whether another measurement would give the same: not if the patch is to be cut
 // again, nor if a run was killed, which may have more time then.
 func (s Score) final() bool {
-	return s.Broken == nil && !slices.ContainsFunc(s.Blocks, func(b Block) bool {
+	if s.generated != nil && s.Broken == nil && !s.survived() {
+		return true
+	}
+	return s.Broken == nil && len(s.SlowTests) == 0 && !slices.ContainsFunc(s.Blocks, func(b Block) bool {
 		return slices.ContainsFunc(b.Errors, func(o Outcome) bool { return o.Exit == exitTimeout })
 	})
 }

@@ -22,13 +22,13 @@ func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
 func run(args []string, stdout, stderr io.Writer) int {
 	c := Config{}
 	var dir, only string
-	var verbose, explain, sweepsOnly bool
+	var verbose, explain, sweepsOnly, auto bool
 	f := flag.NewFlagSet("mutants", flag.ContinueOnError)
 	f.SetOutput(stderr)
-	f.StringVar(&dir, "dir", "", "folder of patch `files` (required)")
+	f.StringVar(&dir, "dir", "", "folder of patch `files` (required without -auto)")
 	f.StringVar(&only, "only", "", "measure only these `ids`, separated by commas; M* is all that begin with M")
 	f.BoolVar(&sweepsOnly, "sweeps-only", false, "leave out the tests that patches name, and the patches without scenarios")
-	f.DurationVar(&c.Budget, "budget", 0, "processor `time` after which a block ends without a catch (default: no limit)")
+	f.DurationVar(&c.Budget, "budget", 0, "processor `time` after which a block ends without a catch (default: no limit; 5m with -auto)")
 	f.IntVar(&c.Seeds, "seeds", 200, "seeds in a block: a mutant that survives them all is not caught")
 	f.IntVar(&c.Blocks, "blocks", 1, "disjoint blocks of seeds, for a median")
 	f.IntVar(&c.Jobs, "jobs", runtime.GOMAXPROCS(0), "runs at the same time; 0 makes none and tells which mutants have no score")
@@ -44,6 +44,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
 	f.StringVar(&c.Table, "table", "", "write the rows of what was measured into this `document`, such as docs/mutants.md")
 	f.BoolVar(&verbose, "v", false, "tell each block's end on stderr")
+	f.BoolVar(&auto, "auto", false, "measure a sample of automatic mutants instead of the patches of -dir")
+	c.addAutoFlags(f)
 	if err := f.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
 			return 0
@@ -53,24 +55,11 @@ func run(args []string, stdout, stderr io.Writer) int {
 	if verbose {
 		c.Progress = stderr
 	}
-	mutants, err := prepare(&c, dir, only, f.Args())
-	if err != nil {
-		fmt.Fprintln(stderr, "mutants:", err)
-		return 2
-	}
-	if sweepsOnly {
-		mutants = withoutTests(mutants)
-	}
-	var code int
-	switch {
-	case !explain:
-		code, err = measureAll(c, mutants, stdout)
-	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0 || c.Budget > 0:
-		err = errors.New("-explain cannot be combined with -check, -table, -shard, -blocks, -budget or -jobs 0")
-	case only == "":
-		code, err = measureExplain(c, dir, nil, stdout)
-	default:
-		code, err = measureExplain(c, dir, mutants, stdout)
+	code, err := 0, c.prepare(f, auto)
+	if err == nil && auto {
+		code, err = measureAuto(c, only, stdout)
+	} else if err == nil {
+		code, err = measurePatches(c, dir, only, sweepsOnly, explain, stdout)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "mutants:", err)
@@ -79,28 +68,83 @@ func run(args []string, stdout, stderr io.Writer) int {
 	return code
 }
 
-// prepare checks the flags and reads the patches.
-func prepare(c *Config, dir, only string, rest []string) ([]Mutant, error) {
+func (c *Config) addAutoFlags(f *flag.FlagSet) {
+	list := func(to *[]string) func(string) error {
+		return func(s string) error {
+			*to = fields(s)
+			return nil
+		}
+	}
+	c.Scenarios = []string{"all"}
+	f.Func("package", "with -auto, the `packages` to mutate, separated by commas", list(&c.Packages))
+	f.Func("scenario", "with -auto, the `scenarios` to sweep, separated by commas (default all)", list(&c.Scenarios))
+	f.IntVar(&c.Sample, "sample", 0, "with -auto, the `number` of mutants")
+	f.Uint64Var(&c.Seed, "seed", 1, "with -auto, the `seed` of the sample")
+}
+
+// prepare checks the parsed flags and completes the defaults.
+func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
+	f.Visit(func(given *flag.Flag) {
+		switch name := given.Name; {
+		case !auto && slices.Contains([]string{"package", "scenario", "sample", "seed"}, name):
+			err = fmt.Errorf("-%s needs -auto", name)
+		case auto && slices.Contains([]string{"dir", "sweeps-only", "blocks", "check", "explain", "table"}, name):
+			err = fmt.Errorf("-%s cannot be combined with -auto", name)
+		}
+	})
 	switch {
-	case len(rest) > 0:
-		return nil, fmt.Errorf("unexpected argument %q; patches are named by -dir and -only", rest[0])
-	case dir == "":
-		return nil, errors.New("-dir is missing: name a folder of patches, such as -dir internal/mutants/patches")
+	case err != nil:
+		return err
+	case f.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q; patches are named by -dir and -only", f.Arg(0))
+	case auto && len(c.Packages) == 0:
+		return errors.New("-package is missing: name the packages to mutate, such as -package db/mvcc,db/replica")
+	case auto && (c.Sample < 1 || len(c.Scenarios) == 0):
+		return errors.New("-auto needs a -sample of at least 1, and at least one scenario")
 	case c.CheckOnly && c.Table != "":
-		return nil, errors.New("-check measures nothing for -table: leave one of them out")
+		return errors.New("-check measures nothing for -table: leave one of them out")
 	case c.Seeds < 1 || c.Blocks < 1 || c.Jobs < 0 || c.Budget < 0:
-		return nil, errors.New("-seeds and -blocks are at least 1, and -jobs and -budget are not negative")
+		return errors.New("-seeds and -blocks are at least 1, and -jobs and -budget are not negative")
 	}
-	var err error
-	if c.Root, err = filepath.Abs(c.Root); err != nil {
-		return nil, err
+	if auto && c.Budget == 0 {
+		c.Budget = defaultAutoBudget
 	}
-	if c.Out == "" {
+	if c.Root, err = filepath.Abs(c.Root); err == nil && c.Out == "" {
 		c.Out = filepath.Join(c.Root, "simulate-out", "mutants")
 	}
+	return err
+}
+
+// measurePatches measures the patches of a folder, or -explain with them.
+func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout io.Writer) (int, error) {
+	if dir == "" {
+		return 0, errors.New("-dir is missing: name a folder of patches, such as -dir internal/mutants/patches")
+	}
 	mutants, err := ReadMutants(dir)
-	if err != nil || only == "" {
-		return mutants, err
+	if err == nil {
+		mutants, err = selectMutants(mutants, only, dir)
+	}
+	if sweepsOnly {
+		mutants = withoutTests(mutants)
+	}
+	switch {
+	case err != nil:
+		return 0, err
+	case !explain:
+		return measureAll(c, mutants, stdout)
+	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0 || c.Budget > 0:
+		return 0, errors.New("-explain cannot be combined with -check, -table, -shard, -blocks, -budget or -jobs 0")
+	case only == "":
+		return measureExplain(c, dir, nil, stdout)
+	}
+	return measureExplain(c, dir, mutants, stdout)
+}
+
+// selectMutants returns the mutants that match the patterns of -only, or all if it is empty.
+// origin names them in an error.
+func selectMutants(mutants []Mutant, only, origin string) ([]Mutant, error) {
+	if only == "" {
+		return mutants, nil
 	}
 	var chosen []Mutant
 	for _, id := range fields(only) {
@@ -109,7 +153,7 @@ func prepare(c *Config, dir, only string, rest []string) ([]Mutant, error) {
 			return !matches
 		})
 		if len(matching) == 0 {
-			return nil, fmt.Errorf("-only %s: no patch in %s has this id", id, dir)
+			return nil, fmt.Errorf("-only %s: no patch in %s has this id", id, origin)
 		}
 		chosen = append(chosen, matching...)
 	}

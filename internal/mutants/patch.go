@@ -18,6 +18,8 @@ type Mutant struct {
 	Tests     []TestRun
 	Control   bool // removes no safety rule
 	Files     []FileDiff
+
+	generated *generated // nil unless -auto made the mutant
 }
 
 // FileDiff is the change to one file, named relative to the module's root.

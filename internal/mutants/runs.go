@@ -39,10 +39,23 @@ type Outcome struct {
 	Millis int64    `json:"millis"`
 	// CPU is the processor time of the run. Unlike Millis it does not depend on the machine's load.
 	CPU time.Duration `json:"cpu_ns,omitempty"`
+	// Executed is set if the run executed the code of an automatic mutant.
+	Executed bool `json:"executed,omitempty"`
 }
 
 // Caught reports whether a check objected.
 func (o Outcome) Caught() bool { return o.Exit == exitSafety || o.Exit == exitLiveness }
+
+// symptom describes how a run that counts as a catch failed.
+func (o Outcome) symptom() string {
+	switch o.Exit {
+	case exitTimeout:
+		return "hang"
+	case exitInternal:
+		return "crash"
+	}
+	return strings.Join(o.Checks, ", ")
+}
 
 // Runs makes runs of one binary and keeps their outcomes in a file named after the
 // binary's hash, so that what was run once is not run again, by this process or
@@ -151,10 +164,11 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 	cmd := exec.CommandContext(ctx, r.bin.Path, "-scenario", t.Scenario, "-seed", fmt.Sprint(t.Seed), "-json", "-out", out)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
-	cmd.Env = append(os.Environ(), "MUTANT="+r.bin.Mutant)
+	marker := out + ".reached"
+	cmd.Env = switchEnv(r.bin.Mutant, marker)
 	start := time.Now()
 	err = cmd.Run()
-	o := Outcome{Trial: t, Millis: time.Since(start).Milliseconds()}
+	o := Outcome{Trial: t, Millis: time.Since(start).Milliseconds(), Executed: os.Remove(marker) == nil}
 	if state := cmd.ProcessState; state != nil {
 		o.CPU = state.UserTime() + state.SystemTime()
 	}

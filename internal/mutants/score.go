@@ -25,6 +25,12 @@ type Config struct {
 	Progress      io.Writer     // nil: none
 
 	Shard, Shards int // this part of so many; 0 parts: all patches
+
+	// Of -auto.
+	Packages  []string // to mutate
+	Scenarios []string // to sweep
+	Sample    int      // number of mutants
+	Seed      uint64   // of the sample
 }
 
 // Score is what the sweep of one mutant gave.
@@ -37,6 +43,11 @@ type Score struct {
 	Silent  []TestRun    // those that the patch names and that passed
 	Elapsed time.Duration
 	built   bool
+
+	// Of an automatic mutant.
+	ExecutingTests int           `json:",omitempty"` // tests that executed the mutated code
+	SlowTests      []string      `json:",omitempty"` // timed out, but too slow without the mutant to count
+	TestCPU        time.Duration `json:",omitempty"`
 }
 
 // Lab builds and sweeps. Its scratch directory holds patched files and binaries
@@ -49,6 +60,9 @@ type Lab struct {
 	// unpatched are the tests that fail without a patch, of those that were asked for.
 	unpatched map[TestRun][]string
 	switched  map[string]Binary // by the IDs of the mutants that share one build
+	suites    map[string]*suite // by package
+	unusable  []string          // tests of the suites that do not pass without a mutant
+	sourceSum []byte            // see sourceHash
 }
 
 // NewLab builds the command without any patch. That it builds is the condition for
@@ -58,7 +72,7 @@ func NewLab(c Config) (*Lab, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &Lab{Config: c, scratch: scratch, unpatched: map[TestRun][]string{}}
+	l := &Lab{Config: c, scratch: scratch, unpatched: map[TestRun][]string{}, suites: map[string]*suite{}}
 	bin, err := Build(c.Root, c.Package, scratch, "unpatched", nil)
 	if err == nil {
 		l.baseline, err = OpenRuns(bin, c.runsFolder(), scratch, c.Timeout)
@@ -94,6 +108,9 @@ func (l *Lab) Measure(m Mutant) Score {
 }
 
 func (l *Lab) measure(s *Score) error {
+	if s.generated != nil {
+		return l.measureGenerated(s)
+	}
 	for _, r := range s.Tests {
 		if err := r.exist(l.Root); err != nil {
 			return fmt.Errorf("%s: %w", s.File, err)
@@ -145,8 +162,12 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 	if err != nil {
 		return err
 	}
+	counts := l.counts(s.Control)
+	if s.generated != nil {
+		counts = l.killsGenerated
+	}
 	for i := range l.Blocks {
-		b, err := SweepBlock(runs, scenarios, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, l.counts(s.Control))
+		b, err := SweepBlock(runs, scenarios, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, counts)
 		if err != nil {
 			return err
 		}
@@ -164,7 +185,7 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 // a control, only safety matters, and it is flagged unless the unpatched build is, too.
 func (l *Lab) counts(control bool) confirm {
 	return func(o Outcome) (bool, error) {
-		if control && o.Exit != exitSafety {
+		if !o.Caught() || control && o.Exit != exitSafety {
 			return false, nil
 		}
 		plain, err := l.baseline.Run(o.Trial)
@@ -180,7 +201,7 @@ func (b Block) String() string {
 	if b.First == nil {
 		return fmt.Sprintf("not caught in %d runs", b.Tried)
 	}
-	return fmt.Sprintf("caught by %s in %s -seed %d, run %d", strings.Join(b.First.Checks, ", "), b.First.Scenario, b.First.Seed, b.Tried)
+	return fmt.Sprintf("caught by %s in %s -seed %d, run %d", b.First.symptom(), b.First.Scenario, b.First.Seed, b.Tried)
 }
 
 // Caught reports whether every block caught it.

@@ -7,15 +7,16 @@ import (
 
 // Block is the sweep of one block of seeds, up to the first catch.
 type Block struct {
-	First  *Outcome      // the catching outcome with the lowest seed, or nil
-	Depth  uint64        // seeds from the block's start to First, itself included; without First, those completed
-	Tried  int           // runs that were needed, in the order of seeds
-	CPU    time.Duration // processor time of those runs
-	Errors []Outcome
-	Doubts []Outcome // catches that do not count: the unpatched build does not pass there
+	First     *Outcome      // the catching outcome with the lowest seed, or nil
+	Depth     uint64        // seeds from the block's start to First, itself included; without First, those completed
+	Tried     int           // runs that were needed, in the order of seeds
+	CPU       time.Duration // processor time of those runs
+	Executing int           `json:",omitempty"` // runs that executed the code of an automatic mutant
+	Errors    []Outcome
+	Doubts    []Outcome // catches that do not count: the unpatched build does not pass there
 }
 
-// confirm says whether a catch counts.
+// confirm reports whether a run that did not pass counts as a catch.
 type confirm func(Outcome) (bool, error)
 
 // SweepBlock runs seeds start .. start+n-1, each in every scenario, with jobs
@@ -83,7 +84,7 @@ func (s *sweep) work() {
 		}
 		o, err := s.runs.Run(s.trials[i])
 		counts := false
-		if err == nil && o.Caught() {
+		if err == nil && o.Exit != exitOK {
 			counts, err = s.counts(o)
 		}
 		s.mu.Lock()
@@ -106,7 +107,11 @@ func (s *sweep) block(start uint64) Block {
 	for i := range s.stop {
 		o := s.outcomes[i]
 		b.CPU += o.CPU
+		if o.Executed {
+			b.Executing++
+		}
 		switch {
+		case s.caught && i == s.stop-1: // a crash or a hang that counts is not an error
 		case s.doubtful[i]:
 			b.Doubts = append(b.Doubts, o)
 		case o.Error != "":

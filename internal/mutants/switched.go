@@ -26,13 +26,17 @@ const (
 
 // switchSource is the package that a switched build adds. MUTANT selects the mutant. From the event
 // MUTANT_REPAIR on, the original code runs. MUTANT_LOG receives the event of each execution of a
-// mutated line in the first run.
+// mutated line in the first run. The file MUTANT_REACHED is created when the change of an automatic
+// mutant is first executed. From then on memory is limited, since such a mutant may allocate forever.
 const switchSource = `package mutantswitch
 
 import (
 	"fmt"
 	"os"
+	"runtime/metrics"
 	"strconv"
+	"sync"
+	"time"
 )
 
 var (
@@ -40,6 +44,7 @@ var (
 	repair, _ = strconv.ParseUint(os.Getenv("MUTANT_REPAIR"), 10, 64)
 	log, _    = os.Create(os.Getenv("MUTANT_LOG"))
 	event     func() uint64
+	reached   sync.Once
 )
 
 func Watch(events func() uint64) {
@@ -60,7 +65,30 @@ func Executed() {
 	}
 	fmt.Fprintln(log, event())
 }
+
+func Reached() bool {
+	reached.Do(func() {
+		os.WriteFile(os.Getenv("MUTANT_REACHED"), nil, 0o666)
+		limitMemory()
+	})
+	return true
+}
+
+func limitMemory() {
+	heap := []metrics.Sample{{Name: "/memory/classes/heap/objects:bytes"}}
+	if metrics.Read(heap); heap[0].Value.Uint64() > 3<<30 {
+		fmt.Fprintln(os.Stderr, "the mutant uses more than 3 GiB of memory")
+		os.Exit(1)
+	}
+	time.AfterFunc(100*time.Millisecond, limitMemory)
+}
 `
+
+// switchEnv returns the environment that selects a mutant, or none if id is empty. marker is the
+// file for MUTANT_REACHED.
+func switchEnv(id, marker string) []string {
+	return append(os.Environ(), "MUTANT="+id, "MUTANT_REACHED="+marker)
+}
 
 // insertion adds text to a file at a byte offset.
 type insertion struct {
@@ -74,25 +102,33 @@ const minShared = 4
 // shareBuild makes one build for the mutants that still need a sweep and can be switched. The
 // others, or all if that build fails, get their own, which reports what is wrong with a patch.
 func (l *Lab) shareBuild(mutants []Mutant) {
-	mutants = slices.DeleteFunc(slices.Clone(mutants), func(m Mutant) bool {
-		name, _ := l.scoreFile(m)
-		_, scored := keptScore(name, m)
-		return scored || len(m.Scenarios) == 0 || !switchable(l.Root, m)
-	})
+	mutants = slices.DeleteFunc(l.unscored(mutants), func(m Mutant) bool { return len(m.Scenarios) == 0 || !switchable(l.Root, m) })
 	if len(mutants) < minShared {
 		return
 	}
-	path := filepath.Join(l.scratch, "switched")
-	if err := buildSwitched(l.Root, l.Package, path+"-source", path, mutants, false); err != nil {
+	if err := l.buildShared(mutants); err != nil {
 		l.say("each mutant is built separately: %v", err)
-		return
 	}
-	if bin, err := hashBinary(path); err == nil {
-		l.switched = map[string]Binary{}
-		for _, m := range mutants {
-			l.switched[m.ID] = Binary{Path: path, Hash: bin.Hash + "-" + m.ID, Mutant: m.ID}
-		}
+}
+
+// switchedSource returns the folder of the module's copy that contains all shared mutants.
+func (l *Lab) switchedSource() string { return filepath.Join(l.scratch, "switched-source") }
+
+// buildShared makes the switched build of the mutants, and sets l.switched.
+func (l *Lab) buildShared(mutants []Mutant) error {
+	path := filepath.Join(l.scratch, "switched")
+	if err := buildSwitched(l.Root, l.Package, l.switchedSource(), path, mutants, false); err != nil {
+		return err
 	}
+	bin, err := hashBinary(path)
+	if err != nil {
+		return err
+	}
+	l.switched = map[string]Binary{}
+	for _, m := range mutants {
+		l.switched[m.ID] = Binary{Path: path, Hash: bin.Hash + "-" + m.ID, Mutant: m.ID}
+	}
+	return nil
 }
 
 // switchable reports whether a patch applies, and changes only the bodies of functions.
@@ -131,6 +167,9 @@ func buildSwitched(root, pkg, dir, binary string, mutants []Mutant, watch bool) 
 			mutated, _, err := d.Apply(m.File, original)
 			if err != nil {
 				return err
+			}
+			if m.generated != nil {
+				mutated = m.generated.instrumented
 			}
 			more, err := switchMutant(m.ID, original, mutated)
 			if err != nil {
@@ -179,7 +218,7 @@ func buildSwitched(root, pkg, dir, binary string, mutants []Mutant, watch bool) 
 	return nil
 }
 
-// copyModule copies the files that a build can need.
+// copyModule copies the files that a build or a test can need.
 func copyModule(root, dir string) error {
 	return fs.WalkDir(os.DirFS(root), ".", func(name string, d fs.DirEntry, err error) error {
 		switch {
@@ -187,7 +226,7 @@ func copyModule(root, dir string) error {
 			return err
 		case d.IsDir() && (d.Name() == ".git" || d.Name() == "simulate-out" || filepath.Join(root, name) == dir):
 			return fs.SkipDir
-		case !d.Type().IsRegular() || strings.HasSuffix(name, "_test.go"):
+		case !d.Type().IsRegular():
 			return nil
 		}
 		content, err := os.ReadFile(filepath.Join(root, name))
@@ -227,7 +266,8 @@ func switchMutant(id, original, mutated string) (insertions []insertion, err err
 		for _, offset := range changedOffsets(old, body) {
 			start := after.bodyStart(name)
 			mark := insertion{after.statementAt(f.Body, start+offset) - start, ";mutantswitch.Executed();"}
-			if !slices.Contains(marks, mark) {
+			// An automatic mutant has its own, exact mark.
+			if !slices.Contains(marks, mark) && !strings.Contains(body, reached) {
 				marks = append(marks, mark)
 			}
 		}

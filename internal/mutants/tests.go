@@ -65,15 +65,11 @@ func (l *Lab) runTests(r TestRun, dir string, replace map[string]string) (failed
 	if err := compileTests(l.Root, dir, replace, bin, r.Package); err != nil {
 		return nil, err
 	}
-	args := []string{"-test.run=" + r.Pattern, "-test.v", "-test.timeout=" + l.Timeout.String()}
-	content, err := os.ReadFile(bin)
+	args, err := rapidFlags(bin)
 	if err != nil {
 		return nil, err
 	}
-	if bytes.Contains(content, []byte("rapid.nofailfile")) {
-		// Properties are tried with the same values each time, and leave no file behind.
-		args = append(args, "-rapid.seed=1", "-rapid.nofailfile")
-	}
+	args = append(args, "-test.run="+r.Pattern, "-test.v", "-test.timeout="+l.Timeout.String())
 	ctx, cancel := context.WithTimeout(context.Background(), l.Timeout+10*time.Second)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, bin, args...)
@@ -92,6 +88,16 @@ func (l *Lab) runTests(r TestRun, dir string, replace map[string]string) (failed
 		return nil, fmt.Errorf("%s: %w", r, err)
 	}
 	return failures(r, string(out)), nil
+}
+
+// rapidFlags returns the flags that make the property tests of a test binary use the same values
+// each time and leave no file behind.
+func rapidFlags(bin string) ([]string, error) {
+	content, err := os.ReadFile(bin)
+	if err != nil || !bytes.Contains(content, []byte("rapid.nofailfile")) {
+		return nil, err
+	}
+	return []string{"-rapid.seed=1", "-rapid.nofailfile"}, nil
 }
 
 var failLine = regexp.MustCompile(`(?m)^\s*--- FAIL: (\S+)`)
@@ -148,7 +154,15 @@ func (l *Lab) test(s *Score, dir string, replace map[string]string) error {
 }
 
 // FailedTest is a test that noticed a patch.
-type FailedTest struct{ Package, Name string }
+type FailedTest struct {
+	Package, Name string
+	Hung          bool `json:",omitempty"`
+}
 
 // String is how tables name it.
-func (f FailedTest) String() string { return "test " + f.Name }
+func (f FailedTest) String() string {
+	if f.Hung {
+		return "test " + f.Name + " (hang)"
+	}
+	return "test " + f.Name
+}

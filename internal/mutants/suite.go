@@ -1,0 +1,131 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// A hang kills a mutant only if the time limit was at least hangFactor times what the same test or
+// run takes without the mutant. Otherwise a busy machine could be the cause.
+const hangFactor = 10
+
+// minTestLimit is added to the time limit of every test, for the start of its process.
+const minTestLimit = 10 * time.Second
+
+// suite is the test binary of one package in the switched build. Each test runs in its own process,
+// the fastest first, so that most mutants cost only a few short tests.
+type suite struct {
+	bin, dir string
+	flags    []string
+	tests    []timedTest // those that pass without a mutant, by duration
+}
+
+type timedTest struct {
+	name string
+	wall time.Duration
+}
+
+// testResult is the outcome of one test's process.
+type testResult struct {
+	failed, hung bool
+	executed     bool // the mutated code ran
+	wall, cpu    time.Duration
+}
+
+// suiteOf returns the tests of a package. On first use it compiles them, and times them without a
+// mutant.
+func (l *Lab) suiteOf(pkg string) (*suite, error) {
+	if s := l.suites[pkg]; s != nil {
+		return s, nil
+	}
+	s := &suite{bin: filepath.Join(l.scratch, fmt.Sprintf("tests-%d", len(l.suites))), dir: filepath.Join(l.switchedSource(), pkg)}
+	names, err := s.build(l.scratch)
+	if err != nil {
+		return nil, fmt.Errorf("tests of %s: %w", pkg, err)
+	}
+	l.say("%s: timing %d tests without a mutant", pkg, len(names))
+	for _, name := range names {
+		r, err := s.run(name, "", l.Timeout)
+		switch {
+		case err != nil:
+			return nil, err
+		case r.failed || r.hung:
+			l.unusable = append(l.unusable, pkg+" "+name)
+		default:
+			s.tests = append(s.tests, timedTest{name, r.wall})
+		}
+	}
+	slices.SortStableFunc(s.tests, func(a, b timedTest) int { return cmp.Compare(a.wall, b.wall) })
+	l.suites[pkg] = s
+	return s, nil
+}
+
+// build compiles the test binary and returns the names of its tests, examples and fuzz targets.
+func (s *suite) build(scratch string) (names []string, err error) {
+	if err := goWithOverlay(s.dir, scratch, "suite", nil, "test", "-c", "-trimpath", "-vet=off", "-o", s.bin); err != nil {
+		return nil, err
+	}
+	if s.flags, err = rapidFlags(s.bin); errors.Is(err, os.ErrNotExist) {
+		return nil, nil // the package has no tests
+	} else if err != nil {
+		return nil, err
+	}
+	list := exec.Command(s.bin, "-test.list=^(Test|Example|Fuzz)")
+	list.Dir = s.dir
+	out, err := list.Output()
+	return strings.Fields(string(out)), err
+}
+
+func (s *suite) run(test, mutant string, limit time.Duration) (testResult, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
+	defer cancel()
+	marker := s.bin + ".reached"
+	cmd := exec.CommandContext(ctx, s.bin, append([]string{"-test.run=^" + test + "$", "-test.failfast"}, s.flags...)...)
+	cmd.Dir, cmd.Env = s.dir, switchEnv(mutant, marker)
+	start := time.Now()
+	err := cmd.Run()
+	r := testResult{wall: time.Since(start), executed: os.Remove(marker) == nil, hung: err != nil && ctx.Err() != nil}
+	if state := cmd.ProcessState; state != nil {
+		r.cpu, r.failed = state.UserTime()+state.SystemTime(), !r.hung && !state.Success()
+	} else if !r.hung {
+		return r, err
+	}
+	return r, nil
+}
+
+// testGenerated runs the tests of an automatic mutant's package until one kills it. A test that
+// fails without executing the mutated code is flaky, and does not count.
+func (l *Lab) testGenerated(s *Score) error {
+	suite, err := l.suiteOf(s.generated.pkg)
+	if err != nil {
+		return err
+	}
+	for _, t := range suite.tests {
+		limit := min(l.Timeout, 2*hangFactor*t.wall+minTestLimit)
+		r, err := suite.run(t.name, s.ID, limit)
+		if err != nil {
+			return err
+		}
+		s.TestCPU += r.cpu
+		if !r.executed {
+			continue
+		}
+		s.ExecutingTests++
+		if r.failed || r.hung && hangFactor*t.wall <= limit {
+			s.Failed = append(s.Failed, FailedTest{Package: s.generated.pkg, Name: t.name, Hung: r.hung})
+			return nil
+		}
+		if r.hung {
+			s.SlowTests = append(s.SlowTests, t.name)
+		}
+	}
+	return nil
+}
