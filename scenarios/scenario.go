@@ -47,6 +47,9 @@ type Scenario struct {
 
 	SLO *spec.SLO `toml:"slo,omitempty"` // nil: there are no objectives
 
+	// Require maps probes and range events to how often each run must see them.
+	Require map[string]int64 `toml:"require,omitempty"`
+
 	// Application holds the programs that use the database; nil: there are none.
 	Application harness.Application `toml:"-"`
 }

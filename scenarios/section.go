@@ -66,7 +66,7 @@ func (s *Scenario) Spec() *spec.Scenario {
 	return &spec.Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
 		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
-		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
+		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require,
 		Vary: s.Vary.Variation, Sections: sections,
 	}
 }
@@ -83,7 +83,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
 		},
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
-		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO,
+		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require,
 		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail},
 		Application: spec.SectionOf[harness.Application](s),
 	}

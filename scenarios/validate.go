@@ -44,9 +44,11 @@ func (s *Scenario) validateChecks() (toml.Key, error) {
 	case bound > 0 && (every == 0 || every > bound):
 		return key, errors.New(`the allocator does not run often enough to place replicas by then: set "allocator.interval" = "1s" in [knobs.set], or omit placement`)
 	}
-	var known []string
-	for _, c := range invariants.New().RangeEvents() {
-		known = append(known, c.Name)
+	known := rangeEventNames()
+	for _, name := range known {
+		if _, required := s.Require[name]; required && !s.Checks.Invariants {
+			return toml.Key{"require", name}, fmt.Errorf("%q is not counted with invariants = false: remove one of the two", name)
+		}
 	}
 	for _, name := range s.Checks.Events {
 		switch {
@@ -57,6 +59,14 @@ func (s *Scenario) validateChecks() (toml.Key, error) {
 		}
 	}
 	return nil, nil
+}
+
+// rangeEventNames returns the names of the range events that the invariants count.
+func rangeEventNames() (names []string) {
+	for _, c := range invariants.New().RangeEvents() {
+		names = append(names, c.Name)
+	}
+	return names
 }
 
 func (s *Scenario) validateWorkload() (toml.Key, error) {

@@ -93,6 +93,9 @@ func (r *Run) Judge() *Outcome {
 	if slo := r.Scenario.SLO; slo != nil && !o.Cut {
 		o.Verdicts = append(o.Verdicts, judgeSLO(slo, o.requests(), r.windowEnd()))
 	}
+	if len(r.Scenario.Require) > 0 && !o.Cut {
+		o.Verdicts = append(o.Verdicts, r.judgeRequired())
+	}
 	if len(recorded.Ops) > 0 {
 		o.Verdicts = append(o.Verdicts, checker.AvailabilityByRegion(recorded, r.Topology.ClientRegions()))
 	}

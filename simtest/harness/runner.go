@@ -142,6 +142,9 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 		return nil, nil, UsageError(err)
 	}
 	setup, err := system.Prepare(s, q)
+	if err == nil {
+		err = setup.checkRequired()
+	}
 	if err != nil {
 		return nil, nil, UsageError(locate(err, q))
 	}
@@ -193,6 +196,10 @@ func applyFlags(s *spec.Scenario, q run.Request) (notes []string, err error) {
 
 // locate adds the file and the line to an error about the name of a knob or a probe.
 func locate(err error, q run.Request) error {
+	if key := (*spec.KeyError)(nil); errors.As(err, &key) {
+		text, _ := nemesis.ReadText(q.Scenario) // it may be a name and not a file
+		return &spec.Error{File: q.Scenario, Line: key.Line(text), Err: err}
+	}
 	var wrong *spec.NameError
 	if !errors.As(err, &wrong) {
 		return err

@@ -33,6 +33,8 @@ type Setup struct {
 	// Probes and KnownKnobs are all that the system has, for the report.
 	Probes     []env.Probe
 	KnownKnobs []*env.Knob
+	// Events name what the deployment counts besides probes: see EventCounter.
+	Events []string
 	// Drain is how long operations in flight may take once the clients stop.
 	Drain time.Duration
 	// LivenessChecks name the verdicts that are about progress and not about safety.

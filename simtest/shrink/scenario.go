@@ -27,6 +27,8 @@ type Section interface {
 // than the original if fails cannot tell the two apart.
 func Scenario(s *spec.Scenario, fails func(*spec.Scenario) bool) *spec.Scenario {
 	x := &shrinker{least: s, fails: fails, tried: map[string]bool{s.String(): true}}
+	// A smaller run has fewer events, and would be vacuous once its bug is fixed.
+	x.try(func(s *spec.Scenario) { s.Require = nil })
 	for before := ""; before != x.least.String(); {
 		before = x.least.String()
 		for i := range x.least.Sections {

@@ -85,6 +85,9 @@ func (s *Scenario) decode(text string, lines *outline, defaultRegions []Region) 
 	if len(s.Clocks.Offsets) == 0 {
 		s.Clocks.Offsets = nil // an empty list is not printed
 	}
+	if len(s.Require) == 0 {
+		s.Require = nil
+	}
 	for _, section := range s.Sections {
 		section.Complete(s, lines.has)
 	}

@@ -28,6 +28,10 @@ type Scenario struct {
 	Vary     Variation `toml:"vary,omitempty"`
 	SLO      *SLO      `toml:"slo,omitempty"` // nil: there are no objectives
 
+	// Require maps probes and other counted events to how often each run must see them. A run with
+	// fewer is vacuous.
+	Require map[string]int64 `toml:"require,omitempty"`
+
 	// Sections hold the keys that the system under test adds.
 	Sections []Section `toml:"-"`
 	// Comment is printed at the end of the file. Parse does not read it back.
