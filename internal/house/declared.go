@@ -7,6 +7,7 @@ import (
 	"go/types"
 	"slices"
 	"sort"
+	"strings"
 
 	"simulacrum/internal/source"
 )
@@ -24,6 +25,10 @@ type names struct {
 // generatedProbes is the package that derives its probes from the plan that it runs: one for each
 // operator and optimizer rule. Its own test checks that they are listed.
 const generatedProbes = "db/sql/exec"
+
+// ruleProbePrefix begins the probes that db/rules lists for all packages. TestRuleProbesAreUsed
+// checks those.
+const ruleProbePrefix = "rule: "
 
 // declaredProblems checks that each probe and knob that the room uses stands in
 // its function Probes or Knobs, and that nothing stands there unused.
@@ -127,7 +132,9 @@ func (d *declarations) call(call *ast.CallExpr) {
 		d.probes.forwards = append(d.probes.forwards, d.set.Position(call.Pos()).String())
 		return
 	}
-	d.use(&d.probes, constant.StringVal(tv.Value), call)
+	if name := constant.StringVal(tv.Value); !strings.HasPrefix(name, ruleProbePrefix) {
+		d.use(&d.probes, name, call)
+	}
 }
 
 func (d *declarations) use(n *names, name string, at ast.Node) {

@@ -83,7 +83,7 @@ func (l *Lab) buildGenerated(mutants []Mutant) error {
 	return l.buildShared(mutants)
 }
 
-// measureGenerated gives a mutant to its package's tests, and to sweeps if it survives them.
+// measureGenerated runs the tests of a mutant's package, and sweeps if the mutant survives them.
 func (l *Lab) measureGenerated(s *Score) error {
 	if err := l.testGenerated(s); err != nil || len(s.Failed) > 0 {
 		return err

@@ -38,7 +38,9 @@ func (e *Editor) unfilled(t *catalog.Table, j *Job) (keys.Span, error) {
 	if !all.ContainsKey(from) { // at the beginning, or the table has been written anew meanwhile
 		from = all.Key
 		if err := e.noneBelow(e.snap.changed[t.ID]); err != nil {
-			e.probe(rules.BackfillWaits)
+			if e.cache.Online() {
+				e.cache.online.Env.Probe(rules.BackfillWaits)
+			}
 			return keys.Span{}, err
 		}
 	}

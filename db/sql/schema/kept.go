@@ -25,7 +25,9 @@ func (e *Editor) Keep() error {
 	if err := e.await(); err != nil {
 		return err
 	}
-	e.probe(rules.SchemaChangeDeferred)
+	if e.cache.Online() {
+		e.cache.online.Env.Probe(rules.SchemaChangeDeferred)
+	}
 	e.kept = &kept{e.log, e.writes, e.Garbage}
 	e.changed = true
 	return e.flush(&e.values)

@@ -77,13 +77,6 @@ func InTurn(t env.Task, tx *kv.TxnHandle) error { return tx.Put(t, turnKey, []by
 // Online reports that Use was called.
 func (c *Cache) Online() bool { return c.online != nil }
 
-// probe reports a probe to the node. An editor without a node, as in tests, ignores it.
-func (e *Editor) probe(p env.Probe) {
-	if e.cache.Online() {
-		e.cache.online.Env.Probe(p)
-	}
-}
-
 // News has the node look for a newer version of the catalog, if it has a lease on an older one.
 func (c *Cache) News() {
 	if c.leases != nil {

@@ -89,7 +89,9 @@ func (e *Editor) uniqueAcross(t *catalog.Table, x *catalog.Index) error {
 	for _, c := range x.Named() {
 		names = append(names, t.Column(c.Column).Name)
 	}
-	e.probe(rules.UniqueValidatedAcrossRegions)
+	if e.cache.Online() {
+		e.cache.online.Env.Probe(rules.UniqueValidatedAcrossRegions)
+	}
 	return e.validateUnique(t, &catalog.Unique{Name: x.Name, Predicate: x.Predicate}, names)
 }
 

@@ -92,7 +92,9 @@ func (e *Editor) noneBelow(version int64) error {
 	if s := e.cache.settled; version == 0 || e.alone || version <= s.version && s.at.LessEq(e.tx.ReadTimestamp()) {
 		return nil
 	}
-	e.probe(rules.SchemaStepWaits)
+	if e.cache.Online() {
+		e.cache.online.Env.Probe(rules.SchemaStepWaits)
+	}
 	return &InUse{version}
 }
 
