@@ -67,8 +67,10 @@ type follower struct {
 	txn             *program // the open one
 	told            []*program
 	answers         []answer
-	commitErr       error // forced on the commit that was reported last
-	retries         int   // automatic retries by the gateway
+	commitErr       error    // forced on the commit that was reported last
+	retries         int      // automatic retries by the gateway
+	readAt          sim.Time // when the last read without a transaction began
+	readEvent       uint64
 }
 
 // answer is a message on its way to the client, and what it tells of.
@@ -78,24 +80,30 @@ type answer struct {
 }
 
 // Begin implements conn.Follower.
-func (f *follower) Begin() kv.TxnObserver {
+func (f *follower) Begin() kv.TxnObserver { return f.beginAt(f.all.x.sim.Now(), f.all.x.sim.Events()) }
+
+// beginAt opens a transaction that its gateway began at the given time and event.
+func (f *follower) beginAt(begin sim.Time, event uint64) kv.TxnObserver {
 	p := f.all
 	if p.until > 0 || p.over {
 		return nil
 	}
-	begin := p.x.sim.Now()
 	if f.visitor != nil {
 		begin = f.visitor.asked()
 	}
-	f.txn = &program{all: p, call: p.x.sim.Events()}
+	f.txn = &program{all: p, call: event}
 	f.txn.Txn = observed.Txn{Client: f.client, Gateway: f.gateway, Begin: int64(begin), End: history.Never}
 	p.open[f.txn] = true
 	return f.txn
 }
 
-// Read implements conn.Follower: a transaction that is over at once.
+// BeforeRead implements conn.ReadTimer. A read may return any value that was current after this
+// moment, so the time of its response must not count as its beginning.
+func (f *follower) BeforeRead() { f.readAt, f.readEvent = f.all.x.sim.Now(), f.all.x.sim.Events() }
+
+// Read implements conn.Follower. It records a whole transaction.
 func (f *follower) Read(key keys.Key, r *kv.GetResponse, at hlc.Timestamp, statements []conn.Statement) {
-	if f.Begin() == nil {
+	if f.beginAt(f.readAt, f.readEvent) == nil {
 		return
 	}
 	f.txn.TS = history.Timestamp{Wall: at.Wall, Logical: at.Logical}

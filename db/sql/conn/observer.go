@@ -67,6 +67,13 @@ type Follower interface {
 	Answer(n int64)
 }
 
+// ReadTimer is a Follower that needs to know when the queries that Read reports have begun.
+type ReadTimer interface {
+	// BeforeRead is called before such a query sends its request. Read follows unless the query fails
+	// or is run again in a transaction.
+	BeforeRead()
+}
+
 // Injector is a Follower that also changes what its connection does, in order to test the client.
 type Injector interface {
 	Follower

@@ -23,6 +23,9 @@ func (c *Conn) runPoint(t env.Task, s *portal.Statement, args []types.Datum) (ok
 	if !ok {
 		return false, nil
 	}
+	if f, ok := c.observed.follower.(ReadTimer); ok {
+		f.BeforeRead()
+	}
 	h := kv.Header{LockTimeout: c.vars.LockTimeout, Patient: true}
 	br, ok, err := c.s.cfg.DB.ReadWithin(t, h, c.s.catalogs.VersionRequest(), &kv.GetRequest{Key: key})
 	var e *kv.Error
