@@ -47,6 +47,16 @@ func BenchmarkDefaultRun(b *testing.B) {
 	b.ReportMetric(float64(checks.Milliseconds())/float64(b.N), "check-ms/op")
 }
 
+// BenchmarkSweep runs one seed of each scenario that has a speed target. It exists for profiles.
+func BenchmarkSweep(b *testing.B) {
+	b.ReportAllocs()
+	for i := range b.N {
+		for _, name := range []string{"default", "append", "splits-and-merges", "sql-bank", "schema-changes", "tpcc"} {
+			wholeRun(b, prepared(b, name, uint64(i)+1, nil))
+		}
+	}
+}
+
 // BenchmarkClosedLoop is thirty clients without think time in one region of three
 // nodes, for ten simulated seconds, with all checks: checked operations a
 // second of processor time.
