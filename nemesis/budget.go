@@ -191,7 +191,7 @@ type force struct {
 	Fault
 	from, to time.Duration
 	anyTime  bool     // it may, or may not, be in force in the stretch
-	one      bool     // it hits one of who, and it is not known which
+	one      bool     // it hits some of who, and it is not known which
 	who      []string // the endpoints of its first group, as its kind reads it
 	dead     []cut    // directions in which it lets nothing useful through
 	gone     []string // nodes that have left for good
@@ -200,7 +200,7 @@ type force struct {
 
 // forces lists the stretches of time in which f is in force.
 func (m Model) forces(f Fault) []force {
-	whole := force{Fault: f, to: m.End, anyTime: f.At.Probe != "", one: f.hitsAny()}
+	whole := force{Fault: f, to: m.End, anyTime: f.At.Probe != "", one: f.hitsAny() || f.hasRoles()}
 	whole.who = m.Topology.group(f.Who[0], f.Kind.Family() == Network)
 	whole.dead = m.deadLinks(whole)
 	if kinds[f.Kind].asks {
@@ -298,6 +298,9 @@ func (m Model) missing(in []*force) string {
 		if kinds[x.Kind].asks {
 			return fmt.Sprintf("%s every %v", x.Kind, x.Every)
 		}
+		if x.stalls() {
+			return x.Kind.String()
+		}
 	}
 	dead := deadOf(in)
 	if len(out) == 0 && some == 0 && len(dead) == 0 {
@@ -334,7 +337,7 @@ func (m Model) out(in []*force) (names []string, some int) {
 			continue
 		}
 		if x.one {
-			some++
+			some += x.unknownVictims(m.Topology)
 			continue
 		}
 		for _, n := range x.who {
@@ -449,6 +452,9 @@ func (m Model) skew(in []*force) time.Duration {
 				continue
 			}
 			a, b := x.moves()
+			if x.one {
+				a, b = min(a, 0), max(b, 0)
+			}
 			lo, hi = lo+a, hi+b
 		}
 		if i == 0 {

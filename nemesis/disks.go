@@ -17,7 +17,9 @@ const usualUnreadable = 8
 var sectorKinds = [...]Kind{LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors}
 
 // AllKinds returns Kinds, followed by the kinds that are drawn only on request.
-func AllKinds() []Kind { return slices.Concat(Kinds(), []Kind{Upgrade}, sectorKinds[:]) }
+func AllKinds() []Kind {
+	return slices.Concat(Kinds(), []Kind{Upgrade}, sectorKinds[:], schedulerKinds[:])
+}
 
 // Corrupts reports whether a fault of this kind can destroy data that a disk has acknowledged.
 // The budget counts such a disk as lost.

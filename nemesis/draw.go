@@ -395,13 +395,20 @@ func (g *swarm) trigger(f *Fault, family Family) {
 			at = Any
 		}
 	}
-	g.at(f, pick(g.Rand, g.Probes), at)
+	p := pick(g.Rand, g.Probes)
+	if g.Hooks && !g.one(4) {
+		p = anyProbe
+	}
+	g.at(f, p, at)
 }
 
 // at has the fault wait for a probe, which a node reaches, or any.
 func (g *swarm) at(f *Fault, p env.Probe, at string) {
 	f.Times, f.Every = 1, 0
 	f.At = Trigger{Probe: p, Node: at, Nth: 1 + g.Int64N(1<<g.IntN(8))}
+	if isWildcard(p) {
+		f.At.Nth, f.At.After = 1+f.At.Nth%8, g.From+g.below(g.To-g.From)
+	}
 	if who := f.Who[0]; f.Kind == PowerLoss && (len(who) > 1 || who[0] == "all") {
 		return // these lose power together when one of them is there
 	}
@@ -433,7 +440,12 @@ func (g *swarm) crossroads(on []Family) {
 			halfway = append(halfway, p)
 		}
 	}
+	// A wildcard always finds a point. Some points are named all the same: a wildcard seldom chooses
+	// one that is reached only once or twice in a run.
 	point := func() env.Probe {
+		if g.Hooks && g.one(2) {
+			return g.probeWildcard()
+		}
 		if len(halfway) == 0 || g.one(4) {
 			return pick(g.Rand, g.Probes)
 		}
@@ -452,7 +464,11 @@ func (g *swarm) crossroads(on []Family) {
 		}
 		return
 	}
-	for range 2 + g.IntN(2+2*g.Strength) { // of these points a run reaches about one in three
+	points := 2 + g.IntN(2+2*g.Strength) // a run reaches about one in three of the named ones
+	if g.Hooks {
+		points = 1 + points/2
+	}
+	for range points {
 		p := point()
 		for range 1 + g.IntN(2) {
 			f := g.brief(pick(g.Rand, kinds))

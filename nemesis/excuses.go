@@ -113,6 +113,9 @@ func (m Model) lapse(in []*force, groups []Voters) (why string, cut []string) {
 		if kinds[x.Kind].asks {
 			return fmt.Sprintf("%s every %v", x.Kind, x.Every), nil
 		}
+		if x.stalls() {
+			return x.Kind.String(), nil
+		}
 	}
 	nodes := names(m.Topology.All())
 	out, _ := m.out(in)

@@ -26,6 +26,10 @@ import (
 //	at T+20.000s lose-disk n4
 //	at T+30.000s add-node n10,n11 stagger=2s
 //	at T+30.000s configure region:us-west copies=5
+//	at wait "latch" any #3 on r2 hold for 2s until probe "split applied"
+//	at probe "*" any #2 after T+9.000s partition halves role:leader|role:others for 3s
+//	at T+5.000s buggify all for 20s path=lose-answer
+//	at T+5.000s intercept n2 for 3s mode=hold messages=snapshot
 type Fault struct {
 	At   Trigger
 	Kind Kind
@@ -38,7 +42,7 @@ type Fault struct {
 	// which it holds the lease at that moment. In AddNode an entry names a spare, or the
 	// place where some stand. In Configure the group stands for the region of its first node,
 	// and all for none. At a probe that any node may reach, Who is Any for whoever
-	// reached it.
+	// reached it. An entry such as "role:leader" is whoever has that role when the fault begins.
 	Who [][]string
 	// For is how long it lasts. 0: until the fault window ends.
 	For time.Duration
@@ -61,6 +65,10 @@ type Fault struct {
 	To      string        // LeaseTransfer, LeaderTransfer, ForcedElection, MoveReplica: the node that takes over; "": the next in turn
 	Version int64         // Upgrade: from 1; 0: the next one
 	Disk    int64         // faults of disks: which disk of each node, from 1; 0: all
+
+	Until    env.Probe // HoldTask: it ends early when this probe is reached on the same range
+	Path     string    // Buggify: the path's probe, without env.BuggifyPrefix
+	Messages string    // Intercept: the kind's probe, without env.MessagePrefix
 }
 
 // Trigger says when a fault begins: at a time, or when an endpoint reaches a
@@ -70,7 +78,10 @@ type Trigger struct {
 
 	Probe env.Probe // if not empty, T is 0
 	Node  string    // who reaches it, or Any
-	Nth   int64     // at which of its visits since the run began, from 1
+	Nth   int64     // at which of its visits, from 1
+
+	After time.Duration // visits count from this time on
+	Range string        // only visits on this range count, such as "r3", or on Any; "": all
 }
 
 // Any stands for whichever node reaches a probe: as the trigger's node it counts the visits
@@ -83,10 +94,13 @@ func (f Fault) hitsAny() bool {
 	return f.At.Node == Any && len(f.Who) == 1 && slices.Equal(f.Who[0], []string{Any})
 }
 
-// reachedBy is the fault as it is done when a node has reached the probe.
-func (f Fault) reachedBy(node string) Fault {
-	if f.hitsAny() {
-		f.Who = [][]string{{node}}
+// as returns the fault as it was done in one repetition.
+func (f Fault) as(h Hit) Fault {
+	switch {
+	case h.Who != nil:
+		f.Who = h.Who
+	case f.hitsAny():
+		f.Who = [][]string{{h.Node}}
 	}
 	return f
 }
@@ -136,6 +150,9 @@ const (
 	MisdirectedWrite
 	MisdirectedRead
 	UnreadableSectors
+	HoldTask
+	Buggify
+	Intercept
 	numKinds
 )
 
@@ -237,6 +254,10 @@ var kinds = [numKinds]kindInfo{
 
 	Upgrade: {name: "upgrade", family: Process, min: 1, max: 1, params: "stagger version", lasting: true, nodes: true, doc: "programs shut down cleanly, and restart as their next version or the given one"},
 
+	HoldTask:  {name: "hold", family: Process, min: 1, max: 1, lasting: true, doc: "the task that reaches a probe or a wait is delayed while its process runs; until probe \"name\" ends that early"},
+	Buggify:   {name: "buggify", family: Process, min: 1, max: 1, params: "rate path", needs: "path", lasting: true, doc: "a rare but legal path is forced; the probes that start with buggify: name the paths"},
+	Intercept: {name: "intercept", family: Network, min: 1, max: 1, params: "mode messages", needs: "messages", lasting: true, doc: "messages of one kind are dropped, or held until the fault ends; the probes that start with message: name the kinds"},
+
 	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases are transferred to the named node, or to the next in turn"},
 	LeaderTransfer: {name: "leader-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "Raft leadership is transferred to another node, once it has caught up"},
 	ForcedElection: {name: "campaign", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "another node starts an election at once, and may lose it"},
@@ -270,6 +291,8 @@ func (k Kind) Example() string {
 	switch {
 	case k == Partition:
 		who = "halves n1,n2|n3,c1"
+	case k == HoldTask:
+		return "hold for 4s"
 	case k == AddNode:
 		who = "n10,n11"
 	case k == Configure:
@@ -325,6 +348,9 @@ func (f Fault) String() string {
 	if f.For > 0 {
 		b.WriteString(" for " + f.For.String())
 	}
+	if f.Until != "" {
+		b.WriteString(" until probe " + strconv.Quote(string(f.Until)))
+	}
 	for i := range params {
 		if s := params[i].get(&f); s != "" {
 			b.WriteString(" " + params[i].name + "=" + s)
@@ -342,13 +368,21 @@ func (f Fault) implied() bool {
 
 // String is the trigger as a line has it after "at".
 func (t Trigger) String() string {
-	if kind, pattern, ok := patternOf(t.Probe); ok {
-		return fmt.Sprintf("%s %s %s #%d", kind, strconv.Quote(pattern), t.Node, t.Nth)
+	if t.Probe == "" {
+		return formatTime(t.T)
 	}
-	if t.Probe != "" {
-		return fmt.Sprintf("probe %s %s #%d", strconv.Quote(string(t.Probe)), t.Node, t.Nth)
+	kind, name, isPattern := patternOf(t.Probe)
+	if !isPattern {
+		kind, name = "probe", string(t.Probe)
 	}
-	return formatTime(t.T)
+	text := fmt.Sprintf("%s %s %s #%d", kind, strconv.Quote(name), t.Node, t.Nth)
+	if t.Range != "" {
+		text += " on " + t.Range
+	}
+	if t.After > 0 {
+		text += " after " + formatTime(t.After)
+	}
+	return text
 }
 
 // formatTime prints a time of the run, to the millisecond where that is exact.

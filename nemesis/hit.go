@@ -11,6 +11,7 @@ type Hit struct {
 	Node    string        // who reached the probe that was waited for, or whose turn it is; "": all that the fault names
 	Count   int64         // how often it made a difference
 	Turns   []Hit         // of a fault with a stagger
+	Who     [][]string    // the targets of a fault with roles
 }
 
 // Each is a report for each time that a fault was done, and where it took its endpoints one
@@ -18,7 +19,7 @@ type Hit struct {
 func (r Report) Each() []Report {
 	var all []Report
 	for i, h := range r.Hits {
-		f := r.Fault.reachedBy(h.Node)
+		f := r.Fault.as(h)
 		if len(h.Turns) == 0 {
 			all = append(all, Report{Fault: f, Done: 1, Start: h.At, End: h.End, Count: h.Count, Hits: r.Hits[i : i+1]})
 		}

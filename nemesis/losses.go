@@ -80,7 +80,7 @@ func (m Model) hinders(x *force) bool {
 		}
 	}
 	out, _ := m.out([]*force{x})
-	return x.Kind.Family() == Clock || kinds[x.Kind].asks || slices.ContainsFunc(out, func(n string) bool { return slices.Contains(nodes, n) }) ||
+	return x.Kind.Family() == Clock || kinds[x.Kind].asks || slices.Contains(schedulerKinds[:], x.Kind) || slices.ContainsFunc(out, func(n string) bool { return slices.Contains(nodes, n) }) ||
 		slices.ContainsFunc(nodes, func(a string) bool {
 			return slices.ContainsFunc(nodes, func(b string) bool { return !inTouch(x.dead, a, b) })
 		})

@@ -36,8 +36,11 @@ func drawFault(t *rapid.T) Fault {
 	f := Fault{Kind: Kind(rapid.IntRange(0, int(numKinds)-1).Draw(t, "kind")), Times: 1}
 	k := kinds[f.Kind]
 	f.At.T = duration.Draw(t, "at") - 1
-	if rapid.Bool().Draw(t, "probe") {
+	if f.Kind == HoldTask || rapid.Bool().Draw(t, "probe") {
 		f.At = Trigger{Probe: env.Probe(rapid.StringN(1, 20, -1).Draw(t, "name")), Node: rapid.SampledFrom([]string{"n1", Any}).Draw(t, "node"), Nth: rapid.Int64Range(1, 1<<40).Draw(t, "nth")}
+		f.At.Probe = rapid.SampledFrom([]env.Probe{"", waitPrefix}).Draw(t, "wait") + f.At.Probe
+		f.At.Range = rapid.SampledFrom([]string{"", "r2", Any}).Draw(t, "on")
+		f.At.After = rapid.OneOf(rapid.Just(time.Duration(0)), duration).Draw(t, "after")
 	}
 	if k.asks {
 		name = rapid.SampledFrom([]string{"r1", "r12", "n2", "region:us-east", "zone:us-east/a", "rack:us-east/a/1", "all"})
@@ -58,13 +61,16 @@ func drawFault(t *rapid.T) Fault {
 		(f.Shape == NoShape || f.Shape == Isolate) && !leaves && rapid.Bool().Draw(t, "hits any") {
 		f.Who = [][]string{{Any}}
 	}
+	if f.Kind == HoldTask {
+		f.Who, f.Until = [][]string{{f.At.Node}}, env.Probe(rapid.StringN(0, 20, -1).Draw(t, "until"))
+	}
 	if k.lasting && rapid.Bool().Draw(t, "lasts") {
 		f.For = duration.Draw(t, "for")
 		if rapid.Bool().Draw(t, "repeats") {
 			f.Times, f.Every = rapid.IntRange(2, 100).Draw(t, "times"), f.For+duration.Draw(t, "gap")
 		}
 	}
-	values := map[string][]string{"mode": {"hold", "drop"}, "stagger": {"1ms"}, "factor": {"7"}, "rate": {"0.0001%", "100%", "12.5%"},
+	values := map[string][]string{"path": {"lose-answer"}, "messages": {"vote"}, "mode": {"hold", "drop"}, "stagger": {"1ms"}, "factor": {"7"}, "rate": {"0.0001%", "100%", "12.5%"},
 		"by": {"-3.000001s", "450ms"}, "ppm": {"-900000", "12"}, "to": {"n5", "n-x"}, "copies": {"3", "7"}, "sectors": {"1", "4096"}, "version": {"1", "3"}, "survive": {"zone", "region"}, "period": {"1ns"}, "loss": {"3%"}, "dup": {"99.99%"}, "reorder": {"1%"},
 		"corrupt": {"0.01%"}, "delay": {"20ms"}, "jitter": {"1h0m0s"}, "bandwidth": {"64kB/s", "3MB/s", "17B/s"}}
 	for i, name := range strings.Fields(k.params) {

@@ -68,6 +68,8 @@ var params = []param{
 		f.To = s
 		return nil
 	}},
+	nameParam("path", "lose-answer", func(f *Fault) *string { return &f.Path }),
+	nameParam("messages", "snapshot", func(f *Fault) *string { return &f.Messages }),
 	{"times", "6", func(f *Fault) string {
 		if f.Times == 1 {
 			return ""
@@ -94,6 +96,16 @@ func durationParam(name, sample string, at func(*Fault) *time.Duration, signed b
 		d, err := parseDuration(s, signed)
 		*at(f) = d
 		return err
+	}}
+}
+
+func nameParam(name, sample string, at func(*Fault) *string) param {
+	return param{name, sample, func(f *Fault) string { return *at(f) }, func(f *Fault, s string) error {
+		if !isName(s) {
+			return fmt.Errorf("use a name such as %s: -list shows them among the probes", sample)
+		}
+		*at(f) = s
+		return nil
 	}}
 }
 

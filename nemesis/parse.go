@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -17,7 +18,7 @@ func Parse(line string) (Fault, error) {
 		return Fault{}, err
 	}
 	p := parser{words: words, f: Fault{Times: 1}}
-	for _, step := range []func() error{p.trigger, p.kind, p.who, p.duration, p.params} {
+	for _, step := range []func() error{p.trigger, p.conditions, p.kind, p.who, p.duration, p.until, p.params} {
 		if err := step(); err != nil {
 			return Fault{}, err
 		}
@@ -77,25 +78,71 @@ func (p *parser) trigger() error {
 	if isPatternKind(w) {
 		return p.pattern(w)
 	}
+	if !strings.HasPrefix(w, "T+") {
+		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1, or wait \"label\", or log \"text\", or sync \"*.wal\", or func \"main.f\"", w)
+	}
+	var err error
+	p.f.At.T, err = parseTime(w)
+	return err
+}
+
+func parseTime(w string) (time.Duration, error) {
 	s, ok := strings.CutPrefix(w, "T+")
-	if !ok {
-		return fmt.Errorf("%q is not a trigger: use T+12.500s, or probe \"name\" n3 #1, or log \"text\", or sync \"*.wal\", or func \"main.f\"", w)
-	}
 	t, err := time.ParseDuration(s)
-	if err != nil || t < 0 || t > maxDuration {
-		return fmt.Errorf("%q is not a time: use the time since the start of the run, such as T+12.500s", w)
+	if !ok || err != nil || t < 0 || t > maxDuration {
+		return 0, fmt.Errorf("%q is not a time: use the time since the start of the run, such as T+12.500s", w)
 	}
-	p.f.At.T = t
-	return nil
+	return t, nil
+}
+
+// accept takes the next word if it is the given one.
+func (p *parser) accept(word string) bool {
+	if len(p.words) == 0 || p.words[0] != word {
+		return false
+	}
+	p.next()
+	return true
 }
 
 func (p *parser) probe() error {
+	name, err := p.probeName()
+	if err != nil {
+		return err
+	}
+	return p.visit(name)
+}
+
+func (p *parser) probeName() (env.Probe, error) {
 	w := p.next()
 	name, err := strconv.Unquote(w)
 	if err != nil || name == "" || w[0] != '"' {
-		return fmt.Errorf("%q is not a probe name: put it in double quotes", w)
+		return "", fmt.Errorf("%q is not a probe name: put it in double quotes", w)
 	}
-	return p.visit(env.Probe(name))
+	return env.Probe(name), nil
+}
+
+// conditions reads the range and the time that may follow a trigger's count.
+func (p *parser) conditions() (err error) {
+	if p.accept("on") {
+		if p.f.At.Range = p.next(); p.f.At.Range != Any && !isRange(p.f.At.Range) {
+			return fmt.Errorf("%q is not a range: write on r3, or on any", p.f.At.Range)
+		}
+	}
+	if p.accept("after") {
+		p.f.At.After, err = parseTime(p.next())
+	}
+	return err
+}
+
+func (p *parser) until() (err error) {
+	if !p.accept("until") {
+		return nil
+	}
+	if !p.accept("probe") {
+		return fmt.Errorf("until takes a probe: write until probe \"name\"")
+	}
+	p.f.Until, err = p.probeName()
+	return err
 }
 
 // visit reads the node and the count that follow a probe.
@@ -139,7 +186,7 @@ func (p *parser) kind() error {
 }
 
 func (p *parser) who() error {
-	if len(p.words) > 0 && p.words[0] != "for" && !strings.Contains(p.words[0], "=") {
+	if len(p.words) > 0 && p.words[0] != "for" && p.words[0] != "until" && !strings.Contains(p.words[0], "=") {
 		for _, g := range strings.Split(p.next(), "|") {
 			p.f.Who = append(p.f.Who, strings.Split(g, ","))
 		}
@@ -148,6 +195,9 @@ func (p *parser) who() error {
 	if p.f.At.Probe != "" && p.f.Shape == NoShape {
 		p.f.Who = [][]string{{p.f.At.Node}}
 		return nil
+	}
+	if p.f.Kind == HoldTask {
+		return p.f.validateHold()
 	}
 	if kinds[p.f.Kind].asks {
 		return fmt.Errorf("%s has no target: name ranges, such as r3,r4 or all, or their leaseholders, such as n3 or region:us-east", p.f.Kind)
@@ -225,7 +275,7 @@ func (f Fault) Validate() error {
 	if err := f.At.validate(); err != nil {
 		return err
 	}
-	if err := f.validateAny(); err != nil {
+	if err := cmp.Or(f.validateAny(), f.validateRoles(), f.validateHold()); err != nil {
 		return err
 	}
 	if f.For < 0 || f.For > maxDuration {
@@ -262,6 +312,10 @@ func (t Trigger) validate() error {
 	switch {
 	case t.Probe == "" && (t.Node != "" || t.Nth != 0 || t.T < 0 || t.T > maxDuration):
 		return fmt.Errorf("a fault without a probe needs a time from T+0s, and takes no endpoint or count")
+	case t.Probe == "" && (t.Range != "" || t.After != 0):
+		return fmt.Errorf("on and after are for faults at a probe or a wait")
+	case t.After < 0 || t.After > maxDuration || t.Range != "" && t.Range != Any && !isRange(t.Range):
+		return fmt.Errorf("a fault at a probe takes a range such as r3 or any, and a time from T+0s")
 	case t.Probe != "" && (!isName(t.Node) || t.Nth < 1 || t.T != 0):
 		return fmt.Errorf("a fault at a probe needs a node and a visit, from #1, and takes no time")
 	}
@@ -271,17 +325,16 @@ func (t Trigger) validate() error {
 // validateAny has Any be the one that is at a probe, and no more than hit for a while: who
 // leaves for good, or comes, is named beforehand, so that what is left is known.
 func (f Fault) validateAny() error {
-	if !slices.ContainsFunc(f.Who, func(g []string) bool { return slices.Contains(g, Any) }) {
+	switch hasAny := slices.Contains(slices.Concat(f.Who...), Any); {
+	case !hasAny && !f.hasRoles():
 		return nil
-	}
-	switch {
-	case f.At.Node != Any:
+	case hasAny && f.At.Node != Any:
 		return fmt.Errorf("any means the node that reaches a probe: use at probe \"name\" any #1, or name endpoints, or all")
-	case !f.hitsAny():
-		return fmt.Errorf("any cannot be combined with other targets")
+	case !f.hitsAny() && !f.hasRoles():
+		return fmt.Errorf("any cannot be combined with other targets, unless one is a role such as role:others")
 	}
 	if f.Kind.Corrupts() || slices.Contains([]Kind{AddNode, Decommission, ReplaceNode, LoseDisk}, f.Kind) {
-		return fmt.Errorf("%s needs named nodes: a change of membership cannot target any", f.Kind)
+		return fmt.Errorf("%s needs named nodes: a change of membership cannot target any, or a role", f.Kind)
 	}
 	return nil
 }
@@ -357,6 +410,10 @@ func isName(s string) bool {
 
 // isSelector reports whether s can stand in a group.
 func isSelector(s string) bool {
+	if isRole(s) {
+		_, _, ok := roleOf(s)
+		return ok
+	}
 	if r, ok := strings.CutPrefix(s, "region:"); ok {
 		return isName(r)
 	}

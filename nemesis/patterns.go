@@ -17,11 +17,12 @@ const (
 	logPattern  = "log"  // a regular expression for a line of output
 	syncPattern = "sync" // a shell pattern for the name of a file
 	funcPattern = "func" // the name of a function
+	waitPattern = "wait" // the label of a wait: see triggers.go
 	patternMark = " matching "
 )
 
 func isPatternKind(word string) bool {
-	return word == logPattern || word == syncPattern || word == funcPattern
+	return word == waitPattern || word == logPattern || word == syncPattern || word == funcPattern
 }
 
 // patternOf returns the kind and the pattern of a probe that a plan defines.
@@ -34,6 +35,7 @@ func checkPattern(kind, pattern string) (err error) {
 	switch {
 	case pattern == "":
 		err = fmt.Errorf("the pattern is empty")
+	case kind == waitPattern:
 	case kind == logPattern:
 		_, err = regexp.Compile(pattern)
 	case kind == syncPattern:
@@ -72,7 +74,7 @@ type Patterns struct {
 func (p *Plan) Patterns() (all Patterns) {
 	for _, f := range p.Faults {
 		kind, pattern, ok := patternOf(f.At.Probe)
-		if !ok || slices.Contains(all.probes, f.At.Probe) {
+		if !ok || kind == waitPattern || slices.Contains(all.probes, f.At.Probe) {
 			continue
 		}
 		switch all.probes = append(all.probes, f.At.Probe); kind {

@@ -170,7 +170,7 @@ func (topo Topology) resolve(selector string, clients bool) []string {
 	}
 	match := func(places []Place, whole bool) {
 		for _, p := range places {
-			if selector == p.Name || isPlace && in(p) || whole && (selector == "all" || selector == Any) {
+			if selector == p.Name || isPlace && in(p) || whole && (selector == "all" || selector == Any || isRole(selector)) {
 				names = append(names, p.Name)
 			}
 		}

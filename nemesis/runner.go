@@ -20,6 +20,8 @@ type Options struct {
 // Report is what one fault of a plan did.
 type Report struct {
 	Fault Fault
+	// Bound is Fault with the probes that its wildcards have chosen.
+	Bound Fault
 	// Done is how many of its repetitions began. 0: it never did.
 	Done int
 	// Start is when the first began, End when the last ended, in time of the run.
@@ -61,10 +63,14 @@ type Runner struct {
 	faults    []*running
 	endpoints []*endpoint
 	timers    []env.Timer
-	watched   []*visits
 	revived   int64
 	over      bool // the window has ended: nothing begins any more
 	closed    bool
+
+	scheduler Scheduler            // nil if the target is none
+	points    map[env.Probe]*point // looked up only
+	roles     map[roleKey]string   // looked up only
+	choosable []env.Probe          // see LimitWildcards
 }
 
 // running is one fault of the plan and what it did.
@@ -74,6 +80,9 @@ type running struct {
 	active []*occurrence // those repetitions that are in force
 	late   []lateEffect  // of repetitions that are over, but whose outcome comes later
 	reason string        // why the last attempt changed nothing
+
+	wildcard bool  // its trigger is one
+	reached  int64 // visits, or candidates of a wildcard, that have counted for its trigger
 }
 
 // occurrence is one repetition of a fault, in force.
@@ -83,6 +92,8 @@ type occurrence struct {
 	heal  func()
 	count func() int64
 	timer env.Timer
+
+	rangeID int64 // of a held task
 }
 
 // endpoint is what the runner holds against one process. Faults overlap: it is
@@ -104,13 +115,6 @@ type endpoint struct {
 	starts  []time.Duration // when the runner started it
 }
 
-// visits counts an endpoint's visits, or those of Any, to a probe that some fault waits for.
-type visits struct {
-	node  string
-	probe env.Probe
-	n     int64
-}
-
 // superviseEvery is how often the runner looks for processes that died of
 // themselves.
 const superviseEvery = 250 * time.Millisecond
@@ -123,21 +127,19 @@ func Run(world env.Process, t Target, plan *Plan, opt Options) *Runner {
 	}
 	r := &Runner{world: world, t: t, topo: t.Topology(), opt: opt, start: world.Mono()}
 	r.nodes = names(slices.Concat(r.topo.All(), r.topo.Applications))
+	r.scheduler, _ = t.(Scheduler)
+	r.points, r.roles = map[env.Probe]*point{}, map[roleKey]string{}
 	for _, name := range r.topo.everyone() {
 		r.endpoints = append(r.endpoints, &endpoint{name: name, home: t.ClockOffset(name)})
 	}
 	for _, f := range plan.Faults {
-		x := &running{Fault: f, report: Report{Fault: f}}
+		x := &running{Fault: f, report: Report{Fault: f, Bound: f}, wildcard: isWildcard(f.At.Probe)}
 		r.faults = append(r.faults, x)
-		if f.At.Probe != "" {
-			r.watch(f.At)
-		} else if f.At.T < opt.End {
+		if f.At.Probe == "" && f.At.T < opt.End {
 			r.after(f.At.T, func() { r.begin(x) })
 		}
 	}
-	if len(r.watched) > 0 {
-		t.OnProbe(r.onProbe)
-	}
+	r.listen()
 	r.after(opt.End, r.HealAll)
 	r.after(superviseEvery, r.supervise)
 	return r
@@ -147,7 +149,7 @@ func Run(world env.Process, t Target, plan *Plan, opt Options) *Runner {
 // It is called from a world callback or between events.
 func (r *Runner) Begin(f Fault) {
 	f.At = Trigger{T: r.now()}
-	x := &running{Fault: f, report: Report{Fault: f}}
+	x := &running{Fault: f, report: Report{Fault: f, Bound: f}}
 	r.faults = append(r.faults, x)
 	r.begin(x)
 }
@@ -164,24 +166,33 @@ func (r *Runner) after(d time.Duration, fn func()) env.Timer {
 // begin starts a fault's first repetition and schedules the others.
 func (r *Runner) begin(x *running) {
 	for i := 1; i < x.Times; i++ {
-		r.after(time.Duration(i)*x.Every, func() { r.once(x, "") })
+		r.after(time.Duration(i)*x.Every, func() { r.once(x, "", 0) })
 	}
-	r.once(x, "")
+	r.once(x, "", 0)
 }
 
 // once starts one repetition of a fault, for which some node may have reached a probe.
-func (r *Runner) once(x *running, reached string) {
+func (r *Runner) once(x *running, reached string, rangeID int64) {
 	if r.over {
 		return
+	}
+	hit := Hit{At: r.now(), Node: reached}
+	if f := x.report.Fault; f.hasRoles() {
+		var ok bool
+		if hit.Who, ok = r.cast(f, reached, rangeID); !ok {
+			x.reason = vacantRole
+			return
+		}
 	}
 	if x.report.Done == 0 {
 		x.report.Start = r.now()
 	}
 	x.report.Done++
-	x.report.Hits = append(x.report.Hits, Hit{At: r.now(), Node: reached})
-	x.Fault = x.report.Fault.reachedBy(reached)
-	r.world.Log("nemesis: %s", x.Fault)
-	o := &occurrence{fault: x.Fault, hit: len(x.report.Hits) - 1, heal: func() {}, count: func() int64 { return 0 }}
+	x.report.Hits = append(x.report.Hits, hit)
+	x.Fault = x.report.Fault.as(hit)
+	shown := x.report.Bound.as(hit)
+	r.world.Log("nemesis: %s", shown)
+	o := &occurrence{fault: shown, hit: len(x.report.Hits) - 1, heal: func() {}, count: func() int64 { return 0 }}
 	x.active = append(x.active, o)
 	r.apply(x, o)
 	if !kinds[x.Kind].lasting {
@@ -262,11 +273,9 @@ func (r *Runner) Reports() []Report {
 		}
 		switch {
 		case rep.Done == 0 && x.At.Probe != "":
-			who := x.At.Node
-			if who == Any {
-				who = "the nodes"
-			}
-			rep.Nothing = fmt.Sprintf("%s reached the probe %d times", who, r.visitsOf(x.At).n)
+			rep.Nothing = x.whyNotTriggered()
+		case rep.Done == 0 && x.reason == vacantRole:
+			rep.Nothing = vacantRole
 		case rep.Done == 0:
 			rep.Nothing = "the run ended before its start time"
 		case rep.Count == 0:
@@ -292,71 +301,23 @@ func Happened(reports []Report) *Plan {
 		if rep.Done == 0 || rep.spared() {
 			continue
 		}
-		if rep.Fault.At.Probe == "" {
+		if rep.Fault.At.Probe == "" && !rep.Fault.hasRoles() {
 			p.Faults = append(p.Faults, rep.Fault)
 			continue
 		}
 		for _, h := range rep.Hits {
-			f := rep.Fault.reachedBy(h.Node)
+			f := rep.Fault.as(h)
 			f.At, f.Times, f.Every = Trigger{T: h.At}, 1, 0
+			if f.stalls() && h.Count == 0 {
+				continue // it excuses nothing
+			} else if f.Kind == HoldTask {
+				f.For = max(h.End-h.At, 1)
+			}
 			p.Faults = append(p.Faults, f)
 		}
 	}
 	p.Sort()
 	return p
-}
-
-// watch has the visits counted that a trigger waits for.
-func (r *Runner) watch(at Trigger) {
-	if r.visitsOf(at) == nil {
-		r.watched = append(r.watched, &visits{node: at.Node, probe: at.Probe})
-	}
-}
-
-func (r *Runner) visitsOf(at Trigger) *visits {
-	for _, v := range r.watched {
-		if v.node == at.Node && v.probe == at.Probe {
-			return v
-		}
-	}
-	return nil
-}
-
-// onProbe runs inside the event that reached the probe.
-func (r *Runner) onProbe(name string, p env.Probe) {
-	if r.over {
-		return
-	}
-	awaited := false
-	for _, v := range r.watched {
-		if v.probe == p && r.isAt(name, v.node) {
-			v.n++
-			awaited = true
-		}
-	}
-	if !awaited {
-		return
-	}
-	for _, x := range r.faults {
-		if x.At.Probe == p && r.isAt(name, x.At.Node) && r.due(x) {
-			r.once(x, name)
-		}
-	}
-}
-
-// isAt reports whether an endpoint that reaches a probe is the one that a trigger names.
-func (r *Runner) isAt(name, node string) bool {
-	return name == node || node == Any && slices.Contains(r.nodes, name)
-}
-
-// due reports whether this visit is one at which a fault is done: the one that it names, or
-// a later one, long enough after the last, if it is done more than once.
-func (r *Runner) due(x *running) bool {
-	done := len(x.report.Hits)
-	if done == 0 {
-		return r.visitsOf(x.At).n >= x.At.Nth
-	}
-	return done < x.Times && r.now() >= x.report.Hits[done-1].At+x.Every
 }
 
 // supervise starts processes again that died though no fault holds them down.

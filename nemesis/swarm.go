@@ -32,6 +32,9 @@ type Bounds struct {
 	Lease, Election time.Duration
 	// Probes are the rare points at which faults may be asked for.
 	Probes []env.Probe
+	// Hooks allows wildcards, and the faults that need a Scheduler. Each of Probes must then be
+	// reached whether or not the plan names it.
+	Hooks bool
 	// ApplicationProbes are those of the machines in Topology.Applications. They are used only if
 	// Probes is not empty.
 	ApplicationProbes []env.Probe
@@ -46,16 +49,7 @@ type Bounds struct {
 // kinds of each, and each at a rate of its own: a run with everything on finds
 // less than many runs with a few things each.
 func Swarm(rng *rand.Rand, b Bounds) *Plan {
-	b.Strength = min(max(b.Strength, 1), 5)
-	b.Model.spreads, b.Model.End = map[string][][]string{}, b.To
-	g := &swarm{Rand: rng, Bounds: b, plan: &Plan{}}
-	g.load.skewed = !b.Model.budget(nil).ClocksWithin
-	if b.Given != nil {
-		g.plan.Faults = slices.Clone(b.Given.Faults)
-		for _, f := range g.plan.Faults {
-			g.load = g.load.with(f, b)
-		}
-	}
+	g := newSwarm(rng, b)
 	if b.To <= b.From || len(b.Model.Topology.Nodes) == 0 {
 		return g.plan
 	}
@@ -77,9 +71,25 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	g.absences()
 	g.reboots(on)
 	g.rots(on)
+	g.precise()
 	g.applications()
 	g.plan.Sort()
 	return g.plan
+}
+
+// newSwarm returns a swarm whose plan has the given faults.
+func newSwarm(rng *rand.Rand, b Bounds) *swarm {
+	b.Strength = min(max(b.Strength, 1), 5)
+	b.Model.spreads, b.Model.End = map[string][][]string{}, b.To
+	g := &swarm{Rand: rng, Bounds: b, plan: &Plan{}}
+	g.load.skewed = !b.Model.budget(nil).ClocksWithin
+	if b.Given != nil {
+		g.plan.Faults = slices.Clone(b.Given.Faults)
+		for _, f := range g.plan.Faults {
+			g.load = g.load.with(f, b)
+		}
+	}
+	return g
 }
 
 // swarm is a plan being drawn.
@@ -305,9 +315,9 @@ func (m Model) down(in []*force) int {
 			continue
 		}
 		switch {
-		case x.Kind == SlowCPU, x.Kind == SlowDisk, kinds[x.Kind].asks:
+		case x.Kind == SlowCPU, x.Kind == SlowDisk, kinds[x.Kind].asks, x.Kind == HoldTask, x.Kind == Buggify:
 		case x.one:
-			some++
+			some += x.unknownVictims(m.Topology)
 		default:
 			for _, n := range m.Topology.Nodes {
 				if slices.Contains(x.who, n.Name) && !slices.Contains(names, n.Name) {

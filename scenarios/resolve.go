@@ -48,6 +48,8 @@ type Resolved struct {
 	DeadlockBound time.Duration
 	// Lease and Election are the durations in force.
 	Lease, Election time.Duration
+
+	drawnWithin nemesis.Bounds
 }
 
 // namespace is the prefix of the database's random streams.
@@ -57,7 +59,7 @@ const namespace = "scenario"
 func (r *Resolved) common() *spec.Resolved {
 	return &spec.Resolved{
 		Scenario: r.Scenario.Spec(), Seed: r.Seed, Namespace: namespace, Topology: r.Topology,
-		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan,
+		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan, Bounds: r.drawnWithin,
 		Duration: r.Duration, Healed: r.Healed, Settle: r.Settle, Liveness: r.Liveness,
 	}
 }
@@ -110,7 +112,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	r.Offsets = c.Offsets
 	m := r.Model()
 	c.DrawPlan(r.bounds(m, probes))
-	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
+	r.Plan, r.Budget, r.drawnWithin = c.Plan, c.Plan.Budget(m), c.Bounds
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}
@@ -239,7 +241,7 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
 	probes = r.withoutUnreachableDiskProbes(probes)
-	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, ApplicationProbes: r.Scenario.applicationProbes()}
+	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, Hooks: true, ApplicationProbes: r.Scenario.applicationProbes()}
 }
 
 // Model is what the plan's budget, and that of what really happened, is reckoned

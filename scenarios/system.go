@@ -46,8 +46,8 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 	replay, isReplay := opt.Outside.(*Replay)
 	return &harness.Setup{
 		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
-		Events: rangeEventNames(),
-		Drain:  time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
+		FaultProbes: server.Probes(), Events: rangeEventNames(),
+		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
 		Inputs:       r.Scenario.Workload.Pgbench.inputs(),
 		Epoch:        r.Scenario.Epoch * int64(time.Second),
 		Unrepeatable: opt.Outside != nil && !isReplay,

@@ -10,7 +10,8 @@ type Clock struct {
 	wall line
 	mono line
 
-	epoch int64 // wall reading of a perfect clock at T+0, ns since 1970
+	epoch   int64 // wall reading of a perfect clock at T+0, ns since 1970
+	highest int64 // the highest wall reading before any step
 }
 
 // line is one linear piece of a clock.
@@ -38,6 +39,9 @@ func scale(d, ppm int64) int64 { return d/1e6*ppm + d%1e6*ppm/1e6 }
 // Wall reads the wall clock, in ns since the Unix epoch.
 func (c *Clock) Wall() int64 { return c.wall.at(c.sim.now) }
 
+// Highest returns the highest reading that the wall clock has had.
+func (c *Clock) Highest() int64 { return max(c.highest, c.Wall()) }
+
 // Mono reads the monotonic clock.
 func (c *Clock) Mono() time.Duration { return time.Duration(c.mono.at(c.sim.now)) }
 
@@ -54,6 +58,7 @@ func (c *Clock) SetOffset(d time.Duration) {
 
 // Step moves the wall clock by d, either way.
 func (c *Clock) Step(d time.Duration) {
+	c.highest = c.Highest()
 	c.wall.rebase(c.sim.now)
 	c.wall.base += int64(d)
 }

@@ -56,6 +56,9 @@ type Machine struct {
 	lineHead  int
 	ready     EventID // the kindReady event, when line is not empty and not paused
 	busyTotal time.Duration
+
+	buggified   []*Buggification
+	intercepted []*Interception
 }
 
 // Machine adds a machine.

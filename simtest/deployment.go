@@ -75,7 +75,7 @@ func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error)
 	r.DrawOffsets(sc.Clocks.Spread)
 	m, timeout := s.model(sc), cmp.Or(s.Timeout, time.Second)
 	m.RoundTrip = nil // it bounds repeated resets by the time that the database needs to redial
-	r.DrawPlan(nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes})
+	r.DrawPlan(nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes, Hooks: s.Monitor == nil})
 	if _, usual := defaultWindow(sc.Duration); r.Healed > time.Duration(usual)+time.Millisecond {
 		r.Duration = max(r.Duration, r.Healed+r.Liveness) // a late window leaves no time to recover
 	}

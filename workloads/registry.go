@@ -23,8 +23,18 @@ func definitions() []driver.Definition {
 	}})
 }
 
-// lookup returns the named definition, or the zero Definition.
+// lookup returns the named definition, or the zero Definition. Distinct names joined by + stand
+// for those workloads together.
 func lookup(name string) driver.Definition {
+	if names := strings.Split(name, "+"); len(names) > 1 {
+		parts := make([]driver.Definition, len(names))
+		for i, part := range names {
+			if parts[i] = lookup(part); parts[i].New == nil || slices.Contains(names[:i], part) {
+				return driver.Definition{}
+			}
+		}
+		return driver.Together(parts)
+	}
 	for _, d := range definitions() {
 		if d.Name == name {
 			return d

@@ -45,6 +45,7 @@ func watched(t *testing.T) (*cluster.Cluster, *invariants.Watcher) {
 	if v := w.Verdicts()[0]; v.Valid != checker.OK {
 		t.Fatalf("before anything was broken: %s", v)
 	}
+	w.ForgetClosed()
 	return c, w
 }
 

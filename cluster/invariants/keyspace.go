@@ -3,6 +3,7 @@ package invariants
 import (
 	"fmt"
 	"slices"
+	"sort"
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -34,6 +35,14 @@ func newKeyspace(begin []*kv.RangeDescriptor) keyspace {
 // find is the place of a range, -1 if it has not begun or is gone.
 func (s *keyspace) find(id kv.RangeID) int {
 	return slices.IndexFunc(s.ranges, func(d *kv.RangeDescriptor) bool { return d.RangeID == id })
+}
+
+// owner returns the range that contains a key, or nil if there are no ranges.
+func (s *keyspace) owner(k keys.Key) *kv.RangeDescriptor {
+	if i := sort.Search(len(s.ranges), func(i int) bool { return k.Less(s.ranges[i].EndKey) }); i < len(s.ranges) {
+		return s.ranges[i]
+	}
+	return nil
 }
 
 // split divides a range. It says what is wrong with that.

@@ -20,17 +20,19 @@ import (
 // logged applies commands of its own to the clients' range of a watched cluster.
 type logged struct {
 	*testing.T
-	w     *invariants.Watcher
-	r     *replica.Replica
-	eng   *storage.Engine
-	index uint64
-	whole kv.RangeDescriptor
+	cluster *cluster.Cluster
+	w       *invariants.Watcher
+	r       *replica.Replica
+	eng     *storage.Engine
+	index   uint64
+	whole   kv.RangeDescriptor
 }
 
 func newLogged(t *testing.T) *logged {
 	var c *cluster.Cluster
 	l := &logged{T: t}
 	c, l.w = watched(t)
+	l.cluster = c
 	var n *cluster.Node
 	n, l.r = holder(t, c)
 	l.eng, l.index, l.whole = n.Server().Engine(), l.r.State().AppliedIndex, *l.r.Desc()

@@ -99,6 +99,14 @@ func (r *reads) above(k keys.Key, ts hlc.Timestamp, by keys.TxnID) (m readMark, 
 // untold says what was read in a span above everything that a summary tells of that place; ""
 // if nothing was.
 func (r *reads) untold(s keys.Span, told *concurrency.ReadSummary) string {
+	if at, m, missing := r.missingFrom(s, told); missing {
+		return fmt.Sprintf("%s was read at %s (event %d)", at, m.ts, m.event)
+	}
+	return ""
+}
+
+// missingFrom returns the first mark in a span that is above all that a summary has for its keys.
+func (r *reads) missingFrom(s keys.Span, told *concurrency.ReadSummary) (keys.Span, readMark, bool) {
 	for i, _ := r.find(s.Key); i < len(r.pieces) && r.pieces[i].start.Less(s.End()); i++ {
 		p := &r.pieces[i]
 		if p.top.ts.LessEq(told.Low) {
@@ -111,10 +119,10 @@ func (r *reads) untold(s keys.Span, told *concurrency.ReadSummary) string {
 		at, _ = at.Intersect(s)
 		tells := func(m concurrency.SpanRead) bool { return p.top.ts.LessEq(m.TS) && m.Span.Overlaps(at) }
 		if !slices.ContainsFunc(told.Marks, tells) {
-			return fmt.Sprintf("%s was read at %s (event %d)", at, p.top.ts, p.top.event)
+			return at, p.top, true
 		}
 	}
-	return ""
+	return keys.Span{}, readMark{}, false
 }
 
 var clientKeys = keys.Span{Key: keys.ClientStart, EndKey: keys.Max}
@@ -132,10 +140,11 @@ func (w *Watcher) Read(r *replica.Replica, s keys.Span, ts hlc.Timestamp, txn *k
 		}
 	}
 	w.read++
-	event := uint64(0)
 	if w.cluster != nil {
-		event = w.cluster.Sim().Events()
+		w.checkOwner(r, s, ts)
+		w.checkFollowerRead(r, s, ts, txn)
 	}
+	event := w.presentEvent()
 	if txn == nil {
 		w.reads.add(s, readMark{ts, keys.TxnID{}, event})
 		return
@@ -182,6 +191,8 @@ func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) {
 		w.problem("r%d: the read summary before its merge: %v", right.id, err)
 	} else if read := w.reads.untold(m.Right.Span(), &told); read != "" {
 		w.problem("r%d: %s, which is missing from the read summary of its freeze for a merge at %s", right.id, read, m.Subsumed.FreezeStart)
+	} else {
+		w.checkClosedTold(&m.Right, &told)
 	}
 	if right.lastWrite > m.Subsumed.LeaseIndex {
 		w.problem("r%d: a write with lease index %d applied after the range was frozen for a merge at index %d", right.id, right.lastWrite, m.Subsumed.LeaseIndex)

@@ -8,6 +8,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
+	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
 	"simulacrum/workloads"
@@ -29,12 +30,13 @@ type ledger struct {
 	items *cluster.Items
 
 	// Of the batch at hand:
-	touched []touch        // in order
-	local   hlc.Timestamp  // when the latest of the versions was written, by the leaseholder's clock
-	index   map[string]int // of a key in touched
-	stands  []stand        // values that have come to stand where they are
-	taken   []stand        // provisional ones that came to nothing
-	notes   []note         // that came or went
+	bounds  *kv.RangeDescriptor // that must contain its keys; nil: any
+	touched []touch             // in order
+	local   hlc.Timestamp       // when the latest of the versions was written, by the leaseholder's clock
+	index   map[string]int      // of a key in touched
+	stands  []stand             // values that have come to stand where they are
+	taken   []stand             // provisional ones that came to nothing
+	notes   []note              // that came or went
 }
 
 // provisional is the value of an intent, and whose it is.
@@ -48,6 +50,8 @@ type stand struct {
 	key keys.Key
 	ts  hlc.Timestamp
 	by  keys.TxnID
+	// fresh is set if the key had no intent before.
+	fresh bool
 }
 
 // touch is what a batch does to one key.
@@ -105,6 +109,9 @@ func (l *ledger) operation(op storage.Op) error {
 	k, at, err := mvcc.DecodeKey(op.Key)
 	if err != nil {
 		return err
+	}
+	if l.bounds != nil && !l.bounds.ContainsKey(k) {
+		return fmt.Errorf("it changes %s, which is outside of %s", k, l.bounds)
 	}
 	user := cluster.UserKey(k)
 	if l.items != nil {
@@ -189,7 +196,7 @@ func (l *ledger) settle(t *touch, out []checker.Version) ([]checker.Version, err
 		} else {
 			out, committed = append(out, v), true
 		}
-		l.stands = append(l.stands, stand{t.at, hlc.Timestamp{Wall: v.TS.Wall, Logical: v.TS.Logical}, whose})
+		l.stands = append(l.stands, stand{t.at, hlc.Timestamp{Wall: v.TS.Wall, Logical: v.TS.Logical}, whose, !had})
 	}
 	if had && !committed && by != before.by {
 		l.taken = append(l.taken, stand{key: t.at, by: before.by})

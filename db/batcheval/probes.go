@@ -38,3 +38,9 @@ func (ev *evaluation) probeWriteForwarded() {
 		p.Probe(rules.WriteBelowClosed)
 	}
 }
+
+// buggifyShortPage ends a scan with a limit on bytes after its first row.
+const buggifyShortPage env.Probe = env.BuggifyPrefix + "short-page"
+
+// HookProbes returns the probes of this package's forced paths.
+func HookProbes() []env.Probe { return []env.Probe{buggifyShortPage} }

@@ -13,7 +13,7 @@ import (
 // has a replica, GatewayKind from a client to a gateway.
 var (
 	StoreKind = &rpc.Kind{ID: 10, Name: "batch", Class: rpc.Default,
-		Request: decodeRequest, Response: decodeResponse, Unblocks: unblocksWaiters}
+		Request: decodeRequest, Response: decodeResponse, Unblocks: unblocksWaiters, Classify: classifyBatch}
 	GatewayKind = &rpc.Kind{ID: 11, Name: "batch via gateway", Class: rpc.Default,
 		Request: decodeRequest, Response: decodeResponse}
 )

@@ -37,6 +37,9 @@ type Kind struct {
 	// Unblocks, if not nil, reports whether admitted requests may be waiting for this one. Such a
 	// request is exempt from the limit on calls, or the waiters could keep it out for ever.
 	Unblocks func(env.Message) bool
+	// Classify, if not nil, returns the probes by which faults can intercept a request and its answer:
+	// see env.Intercepts. An empty one cannot be intercepted.
+	Classify func(request env.Message) (requestKind, answerKind env.Probe)
 }
 
 type frameType uint8

@@ -60,7 +60,7 @@ func (s *server) Receive(c env.Conn, m env.Message) {
 	case framePing:
 		n.transmit(c, &frame{typ: framePong, id: f.id, wall: n.e.Wall()})
 	case frameRequest:
-		n.admit(c, f)
+		n.receiveRequest(c, f)
 	case frameOneway:
 		if h := n.oneways[f.kind]; h != nil {
 			h(c.Peer(), f.payload)
@@ -123,7 +123,7 @@ func (n *Node) serve(t env.Task, c env.Conn, f *frame, deadline time.Duration) {
 	case c == nil:
 		n.finish(nil, f.id, answer, nil)
 	default:
-		n.transmit(c, reply)
+		n.answer(c, f, reply)
 	}
 }
 

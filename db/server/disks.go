@@ -59,6 +59,9 @@ type nodeEnv struct {
 	server *Server
 }
 
+// Unwrap gives access to env.Hooks.
+func (e nodeEnv) Unwrap() env.Env { return e.Env }
+
 // FS implements env.Env. Temporary files go to the first disk that works.
 func (e nodeEnv) FS() vfs.FS { return e.server.anyOnline().env.FS() }
 

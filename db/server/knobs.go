@@ -3,6 +3,7 @@ package server
 import (
 	"time"
 
+	"simulacrum/db/batcheval"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/gossip"
 	"simulacrum/db/kvclient"
@@ -52,7 +53,8 @@ func Knobs() []*env.Knob {
 func Probes() []env.Probe {
 	all := []env.Probe{probeClockStrayed, probeDecommissioned, ProbeStoreFailed, ProbeStoreReopened}
 	for _, room := range [][]env.Probe{storage.Probes(), rpc.Probes(), concurrency.Probes(), replica.Probes(), store.Probes(), kvclient.Probes(), session.Probes(),
-		gossip.Probes(), liveness.Probes(), conn.Probes(), lease.Probes()} {
+		gossip.Probes(), liveness.Probes(), conn.Probes(), lease.Probes(),
+		storage.HookProbes(), batcheval.HookProbes(), replica.HookProbes(), store.HookProbes(), kvclient.HookProbes(), {messageSnapshot}} {
 		all = append(all, room...)
 	}
 	return all

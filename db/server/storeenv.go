@@ -30,6 +30,9 @@ type storeEnv struct {
 
 func (e *storeEnv) failed() bool { return e.fs.fenced }
 
+// Unwrap gives access to env.Hooks.
+func (e *storeEnv) Unwrap() env.Env { return e.Env }
+
 // FS implements env.Env.
 func (e *storeEnv) FS() vfs.FS { return e.fs }
 

@@ -16,6 +16,7 @@ var (
 	raftKind = &rpc.Kind{ID: 20, Name: "raft", Class: rpc.Raft,
 		Request: func(r *codec.Reader) env.Message { return store.DecodeRaftBatch(r) }}
 	snapshotKind = &rpc.Kind{ID: 21, Name: "snapshot", Class: rpc.Default,
+		Classify: func(env.Message) (request, answer env.Probe) { return messageSnapshot, "" },
 		Request:  func(r *codec.Reader) env.Message { return store.DecodeSnapshotChunk(r) },
 		Response: func(r *codec.Reader) env.Message { return store.DecodeSnapshotReply(r) }}
 	appliedKind = &rpc.Kind{ID: 25, Name: "applied", Class: rpc.Default,
@@ -25,6 +26,9 @@ var (
 		Request:  func(r *codec.Reader) env.Message { return store.DecodeChecksumRequest(r) },
 		Response: func(r *codec.Reader) env.Message { return store.DecodeChecksumReply(r) }}
 )
+
+// messageSnapshot is how faults know the chunks of snapshots.
+const messageSnapshot env.Probe = env.MessagePrefix + "snapshot"
 
 // snapshotTimeout is how long a chunk of a snapshot may take.
 const snapshotTimeout = 5 * time.Second

@@ -52,4 +52,7 @@ type encryptedEnv struct {
 	fs *crypt.FS
 }
 
+// Unwrap gives access to env.Hooks.
+func (e encryptedEnv) Unwrap() env.Env { return e.Env }
+
 func (e encryptedEnv) FS() vfs.FS { return e.fs }

@@ -175,6 +175,8 @@ func (e *Engine) Commit(b *Batch, sync bool, done func()) {
 			e.rotate()
 		} else if e.wal.off >= e.limits.logFile {
 			e.nextLog()
+		} else {
+			e.buggifyCommit()
 		}
 	}
 	if sync {

@@ -203,7 +203,7 @@ func (w *wal) write(t env.Task) {
 			w.nextFile(c.file)
 		}
 		w.e.env.Probe(ProbeLogWrite)
-		_, err := w.f.Write(c.buf)
+		_, err := w.f.Write(w.buggifyWrite(c.buf))
 		w.must("write", err)
 		w.written += int64(len(c.buf))
 		w.e.stats.LogBytes += int64(len(c.buf))

@@ -10,6 +10,7 @@ import (
 // its lease are. No such request is evaluated. Most become transactions of the store, or
 // commands that a replica proposes. It implements replica.Host.
 func (s *Store) SendAdmin(t env.Task, r *replica.Replica, ba *kv.BatchRequest) *kv.BatchResponse {
+	defer env.SetRange(s.cfg.Env, env.SetRange(s.cfg.Env, int64(r.RangeID())))
 	s.cfg.Env.Charge(env.ClassRequest, 1)
 	err := r.Check(ba)
 	var response kv.Response

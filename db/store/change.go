@@ -68,6 +68,7 @@ func copyTime(p env.Process, size int64) time.Duration {
 // not stop half way when nobody waits for it any more. Of two changes of one range at a
 // time the second is refused: it would take the first one's learners for left over.
 func (s *Store) ChangeReplicas(t env.Task, r *replica.Replica, q *kv.AdminChangeReplicasRequest) (*kv.RangeDescriptor, *kv.Error) {
+	defer env.SetRange(s.cfg.Env, env.SetRange(s.cfg.Env, int64(r.RangeID())))
 	if s.cfg.DB == nil {
 		return nil, kv.Errorf(kv.BadRequest, "s%d makes no transactions of its own", s.cfg.StoreID)
 	}
@@ -155,6 +156,9 @@ func (c *change) run(t env.Task) error {
 	added, err := c.addLearners(t)
 	if err == nil {
 		err = c.awaitLearners(t)
+	}
+	if err == nil && env.Buggify(c.s.cfg.Env, buggifyAbortChange) {
+		err = kv.Errorf(kv.NodeUnavailable, "the change was aborted by a fault")
 	}
 	if err != nil {
 		c.takeBack(t, added)

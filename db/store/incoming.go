@@ -38,6 +38,7 @@ const maxComplete = 16
 // HandleSnapshot takes in a chunk. It waits for those before it, and for the disk if the snapshot
 // is larger than what is held in memory.
 func (s *Store) HandleSnapshot(t env.Task, c *SnapshotChunk) *SnapshotReply {
+	defer env.SetRange(s.cfg.Env, env.SetRange(s.cfg.Env, int64(c.Header.RangeID)))
 	reason := s.snapshots.receive(t, c)
 	if reason != "" {
 		s.cfg.Env.Probe(probeSnapRefused)

@@ -24,6 +24,7 @@ func (s *Store) Split(t env.Task, r *replica.Replica, at keys.Key) (keys.Key, *k
 // Whoever splits the range at the same time changes the same descriptor: one of them finds it
 // changed, and looks again.
 func (s *Store) divide(t env.Task, r *replica.Replica, at keys.Key, why *reshaping) (keys.Key, *kv.Error) {
+	defer env.SetRange(s.cfg.Env, env.SetRange(s.cfg.Env, int64(r.RangeID())))
 	if s.cfg.DB == nil {
 		return nil, kv.Errorf(kv.BadRequest, "s%d makes no transactions of its own", s.cfg.StoreID)
 	}

@@ -40,7 +40,7 @@ type reducer struct {
 }
 
 func (e *explainer) newReducer(whole trial) *reducer {
-	r := &reducer{explainer: e, least: whole.outcome.Setup.Pinned(), maxEvents: max(maxGrowth*whole.outcome.Events, minEventLimit)}
+	r := &reducer{explainer: e, least: whole.outcome.Pin(whole.outcome.Setup.Network), maxEvents: max(maxGrowth*whole.outcome.Events, minEventLimit)}
 	r.least.Seed = e.request.Seed
 	if a := e.anomalyOf(whole); a.located && e.original.Exit == run.ExitSafety {
 		if horizon := shrinkHorizon(a); e.failsAlike(e.runScenario(r.least, horizon, 0)) {

@@ -12,6 +12,7 @@ import (
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/measure"
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
 
@@ -53,6 +54,8 @@ type Outcome struct {
 
 	Measurements *measure.Set // see Options.Measure; nil if the run was cut
 
+	Features []run.Feature // see Options.Features
+
 	Reporter Reporter // nil if the system adds nothing
 
 	copied    []string // notes on what Options.Copy has written
@@ -71,6 +74,14 @@ func (r *Run) Judge() *Outcome {
 		Resolved: r.Resolved, Setup: r.setup, Options: r.opt, History: r.Recorder.History(), Moments: r.moments,
 		Faults: r.Nemesis.Reports(), Findings: r.Sim.Findings(), End: r.Sim.Now(), Cut: r.Cut, StoppedAt: r.stoppedAt,
 		Events: r.Sim.Events(), Hash: r.Sim.Hash(), Checkpoints: r.Sim.Checkpoints(), Recorded: r.Sim.Recorded(), Why: r.Sim.Why,
+	}
+	// From here on the plan and the reports name the probes that wildcards have chosen.
+	o.Plan = nemesis.Bound(o.Faults[:len(o.Plan.Faults)])
+	for i := range o.Faults {
+		o.Faults[i].Fault = o.Faults[i].Bound
+	}
+	if r.features != nil {
+		o.Features = r.features.finish(o.Faults)
 	}
 	if machines, ok := r.Deployment.Target().(interface{ PowerLosses() []disk.Loss }); ok {
 		o.PowerLosses = machines.PowerLosses()

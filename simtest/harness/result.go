@@ -48,6 +48,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
+		Features: o.Features,
 	}
 	for _, t := range o.Scenario.RoundTrips(o.Setup.Network) {
 		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})
@@ -68,6 +69,9 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 	o.addEvents(q, out)
 	if o.Reporter != nil {
 		o.Reporter.Summarize(out)
+	}
+	if q.Features {
+		out.Features = append(out.Features, o.coverageFeatures(out.Coverage.Features())...)
 	}
 	out.Judge()
 	return out

@@ -99,7 +99,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 }
 
 func optionsOf(q run.Request) Options {
-	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, Stacks: q.Stacks, BreakAt: q.Break, Measure: q.Measure}
+	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, Stacks: q.Stacks, BreakAt: q.Break, Measure: q.Measure, Features: q.Features}
 	opt.Copy, opt.CopyTo = q.Copy, q.Out
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
@@ -120,6 +120,13 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 		return run.Shrunk{}, err
 	}
 	whole := setup.Pinned()
+	if setup.Plan.HasWildcards() { // they would choose other probes in each candidate
+		o, err := Execute(setup, Options{Watchdog: q.Watchdog})
+		if err != nil {
+			return run.Shrunk{}, err
+		}
+		whole = o.Pin(setup.Network)
+	}
 	least := shrink.Scenario(whole, func(s *spec.Scenario) bool {
 		if !goesOn() {
 			return false
@@ -141,7 +148,13 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	if err != nil {
 		return nil, nil, UsageError(err)
 	}
+	if q.Lineage != nil {
+		q.Seed = q.Lineage.Seed
+	}
 	setup, err := system.Prepare(s, q)
+	if err == nil && q.Lineage != nil {
+		setup, err = system.Prepare(setup.mutated(q.Lineage.Mutations), q)
+	}
 	if err == nil {
 		err = setup.checkRequired()
 	}

@@ -35,6 +35,8 @@ type Setup struct {
 	KnownKnobs []*env.Knob
 	// Events name what the deployment counts besides probes: see EventCounter.
 	Events []string
+	// FaultProbes are those of Probes that a wildcard can choose; nil: all.
+	FaultProbes []env.Probe
 	// Drain is how long operations in flight may take once the clients stop.
 	Drain time.Duration
 	// LivenessChecks name the verdicts that are about progress and not about safety.

@@ -33,6 +33,10 @@ func Stem(scenario string) string {
 // variant is a short hash of what makes a run another than that of its scenario's name and seed,
 // empty if nothing does. borrowed says that the name alone tells another scenario.
 func variant(q Request, borrowed bool) string {
+	if q.Lineage != nil {
+		sum := sha256.Sum256(fmt.Append(nil, *q.Lineage))
+		return hex.EncodeToString(sum[:3])
+	}
 	plain := Request{Scenario: q.Scenario, Seed: q.Seed}
 	q = Request{Scenario: q.Scenario, Seed: q.Seed, Duration: q.Duration, Until: q.Until, Plan: q.Plan, Fork: q.Fork, AsWritten: !q.Varies()}
 	line := q.Command("")

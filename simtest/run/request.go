@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -46,6 +47,10 @@ type Request struct {
 	Sample bool
 	// Measure asks for Result.Measurements; nil: the run is not measured.
 	Measure *measure.Options
+	// Features asks for Result.Features.
+	Features bool
+	// Lineage, if not nil, replaces the run of Seed by one that a search has derived.
+	Lineage *Lineage
 	// Watchdog is given the run's simulation to watch. Once sets it.
 	Watchdog *watchdog.Watchdog
 }
@@ -65,6 +70,9 @@ func (q Request) Again() string { return q.Command(cmp.Or(q.Program, "simulate")
 
 // Command is the same for a program of another name.
 func (q Request) Command(program string) string {
+	if l := q.Lineage; l != nil { // only its stored scenario describes the run
+		q = Request{Scenario: filepath.Join(q.Out, PinnedFile), Seed: l.Seed, Reference: q.Reference, Into: q.Into}
+	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s -scenario %s -seed %d", program, Quote(q.Scenario), q.Seed)
 	if q.Duration > 0 {

@@ -52,6 +52,11 @@ type Result struct {
 	// Measurements are set if the request asked for them and the run reached its end.
 	Measurements *measure.Set `json:"measurements,omitempty"`
 
+	// Lineage is set if a search has derived the run from that of another seed.
+	Lineage *Lineage `json:"lineage,omitempty"`
+	// Features are set if the request asked for them.
+	Features []Feature `json:"-"`
+
 	Spacing     uint64   `json:"-"` // events between two checkpoints
 	Checkpoints []uint64 `json:"-"` // trace hashes
 	Recorded    []Event  `json:"-"`

@@ -36,6 +36,7 @@ func Scenario(s *spec.Scenario, fails func(*spec.Scenario) bool) *spec.Scenario 
 				section.Shrink(x.try)
 			}
 		}
+		x.try(func(s *spec.Scenario) { s.Faults.Forks = nil })
 		x.faults()
 		x.knobs()
 		x.clients()

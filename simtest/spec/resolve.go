@@ -30,6 +30,7 @@ type Resolved struct {
 	Knobs     []KnobValue     // those that are set or differ from their defaults, sorted by name
 	Decode    bool            // messages are delivered as decoded copies
 	Plan      *nemesis.Plan
+	Bounds    nemesis.Bounds // within which Plan was drawn
 
 	Duration time.Duration // clients work this long
 	Healed   time.Duration // all faults heal at this time
@@ -89,10 +90,8 @@ func stream(seed uint64, namespace, name string) *rand.Rand {
 
 // CheckProbes returns a *NameError if the plan waits for a probe that is not known.
 func (r *Resolved) CheckProbes(known []env.Probe) error {
-	for _, f := range r.Plan.Faults {
-		if p := f.At.Probe; p != "" && !slices.Contains(known, p) {
-			return &NameError{string(p), "unknown probe: -list shows all probes"}
-		}
+	if name, what := r.Plan.CheckProbes(known); name != "" {
+		return &NameError{name, "unknown " + what + ": -list shows all probes"}
 	}
 	return nil
 }
@@ -121,10 +120,11 @@ func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 		b.MinAvailable = int64(Whole)
 	}
 	if f.Expect == ExpectAvailable || !f.Probes {
-		b.Probes = nil // their faults come at unknown times, and can take any quorum away
+		b.Probes, b.Hooks = nil, false // their faults come at unknown times, and can take any quorum away
 	}
 	b.Families = f.ParsedFamilies()
 	b.Kinds, _ = f.parsedKinds()
+	r.Bounds = b
 	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), b)
 }
 
@@ -159,7 +159,7 @@ func (f *Faults) parsedKinds() (kinds []nemesis.Kind, err error) {
 // SimConfig returns the configuration of the run's simulation. Half of the seeds let other tasks
 // run at yield seams, with a probability of 8 to 256 in 1,024.
 func (r *Resolved) SimConfig() sim.Config {
-	cfg := sim.Config{Seed: r.Seed, Knobs: map[string]int64{}}
+	cfg := sim.Config{Seed: r.Seed, Knobs: map[string]int64{}, Forks: r.Scenario.Faults.simForks()}
 	for _, k := range r.Knobs {
 		cfg.Knobs[k.Name] = k.Value.N
 	}

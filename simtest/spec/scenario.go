@@ -95,6 +95,8 @@ type Faults struct {
 	Expect string `toml:"expect"`
 	// Kinds restricts what a seed draws from its families to these kinds of faults; empty: all.
 	Kinds []string `toml:"kinds,omitempty"`
+	// Forks, in order of time, change the random choices of the run. A search adds them.
+	Forks []Fork `toml:"forks,omitempty"`
 }
 
 // The values of Faults.Expect.

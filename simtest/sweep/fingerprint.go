@@ -16,6 +16,7 @@ import (
 type fingerprinter struct {
 	runner run.Runner
 	twice  bool
+	search string // the options of a search
 
 	mu    sync.Mutex
 	files map[string]hashedFile
@@ -53,6 +54,7 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	if f.twice {
 		key = fmt.Appendln(key, "twice")
 	}
+	key = append(key, f.search...)
 	if q.Reference != "" {
 		key = fmt.Appendln(key, "reference", q.Reference)
 	}

@@ -214,9 +214,7 @@ func (s *sweeping) linkReport(g *pageGroup, r *run.Result) {
 	if !s.results.reported(s.trialOf(r)) {
 		return
 	}
-	q := s.opts.Request
-	q.Scenario, q.Seed = r.Scenario, r.Seed
-	folder := run.Folder(s.runner, q)
+	folder := s.request(s.trialOf(r), r.Lineage).Out
 	if _, err := os.Stat(filepath.Join(folder, "index.html")); err == nil {
 		g.Report, g.ReportOf = "./"+url.PathEscape(filepath.Base(folder))+"/index.html", fmt.Sprintf("%s, seed %d", r.Scenario, r.Seed)
 	}

@@ -65,7 +65,10 @@ func (s *sweeping) print(sum *summary) error {
 	if sum.Reused > 0 {
 		fmt.Fprintf(w, "%d results were reused from an earlier sweep with the same build and inputs\n", sum.Reused)
 	}
-	if sum.NotRun > 0 && !s.stopped {
+	if sum.Search != nil {
+		s.printSearch(w, sum)
+	}
+	if sum.NotRun > 0 && !s.stopped && s.opts.Budget > 0 {
 		fmt.Fprintf(w, "%d runs were skipped: the budget of %v was used up\n", sum.NotRun, s.opts.Budget)
 	}
 	fmt.Fprintf(w, "traces %s\n", sum.Traces)
@@ -97,6 +100,9 @@ func (s *sweeping) command() string {
 	}
 	if o.AsWritten {
 		line += " -as-written"
+	}
+	if o.Search {
+		line += fmt.Sprintf(" -search -round %d", o.Round)
 	}
 	if o.Twice {
 		line += " -check-determinism"
@@ -233,9 +239,7 @@ func (s *sweeping) reproduce(r *run.Result) string {
 	if live, ok := s.runner.(LiveRunner); ok {
 		return live.ReplayCommand(r.Seed)
 	}
-	q := s.opts.Request
-	q.Scenario, q.Seed = r.Scenario, r.Seed
-	line := q.Again()
+	line := s.request(s.trialOf(r), r.Lineage).Again()
 	if r.Exit == run.ExitNotDeterministic {
 		line += " -check-determinism"
 	}

@@ -45,6 +45,7 @@ func (s *singly) read(l *line, _ string) {
 		return
 	}
 	t, r := *l.Trial, l.Result
+	r.Features = l.Novel
 	if was := s.results[t]; was != nil {
 		if differ(was, r) {
 			s.differs = append(s.differs, differing(span{t.Scenario, t.Seed, t.Seed, t.Options}, was.Trace, r.Trace))
@@ -77,7 +78,7 @@ func (s *singly) put(t trial, r *run.Result, keep bool) error {
 	if !keep {
 		return nil
 	}
-	return s.out.write(&line{Trial: &t, Result: r, Bare: s.trials.sharded})
+	return s.out.write(&line{Trial: &t, Result: r, Bare: s.trials.sharded, Novel: r.Features})
 }
 
 func (s *singly) reported(t trial) bool { return !s.bare[t] }

@@ -32,6 +32,7 @@ type line struct {
 	Result   *run.Result   `json:"result,omitempty"`
 	Bare     bool          `json:"bare,omitempty"`   // the run wrote no report
 	Shrunk   bool          `json:"shrunk,omitempty"` // the result is that of the trial's smallest form
+	Novel    []run.Feature `json:"novel,omitempty"`  // of a search: what earlier rounds had not shown
 	Block    *span         `json:"block,omitempty"`
 	Summary  *summary      `json:"summary,omitempty"`
 	Failures []*run.Result `json:"failures,omitempty"`
@@ -88,7 +89,7 @@ func openFolder(o *flags.Options, build string) (*folder, error) {
 			f.shards = true
 		}
 		rest, ours := strings.CutPrefix(name, "sweep-"+build+".")
-		if ours && strings.HasSuffix(name, ".jsonl") && (f.part == "" || strings.HasPrefix(rest, f.part+".")) {
+		if ours && strings.HasSuffix(name, ".jsonl") && (f.part == "" || o.Search || strings.HasPrefix(rest, f.part+".")) {
 			f.files = append(f.files, name)
 		}
 	}

@@ -25,6 +25,7 @@ type summary struct {
 	Probes    int             `json:"probes,omitempty"`               // there are; 0: no run told
 	Unused    []unusedSection `json:"never_used,omitempty"`           // set only for the final output
 	Wall      int64           `json:"wall_ns"`
+	Search    *searchSummary  `json:"search,omitempty"`
 	failures  []*run.Result   // in order of scenario and seed; of blocks, the first of each kind
 	runs      []*run.Result   // the same; nil if only blocks are kept
 

@@ -21,12 +21,14 @@ type sweeping struct {
 	keys     *fingerprinter
 	deadline time.Time
 	progress *progress
+	search   *search // nil without -search
 
 	mu      sync.Mutex
 	results results
 	reused  int
 	shrunk  map[trial]*run.Result // what is left of failures
 	next    int
+	limit   int           // the turn at which workers stop
 	again   []*run.Result // failures to make again
 	stopped bool          // by Ctrl-C: what still runs counts no more
 	err     error
@@ -81,9 +83,14 @@ func (s *sweeping) makeMissing() {
 		s.deadline = s.console.Now().Add(s.opts.Budget)
 	}
 	s.progress = newProgress(s.console, s.trials.size(), s.reused)
-	s.workAll(s.work)
+	if s.search != nil {
+		s.searchRounds()
+	} else {
+		s.limit = s.trials.turns()
+		s.workAll(s.work)
+	}
 	s.progress.end()
-	if !s.trials.sharded && !s.stopped && s.err == nil {
+	if s.search == nil && !s.trials.sharded && !s.stopped && s.err == nil {
 		s.again = s.unreported()
 		s.workAll(s.report)
 	}
@@ -96,12 +103,18 @@ func (s *sweeping) judged() *summary {
 		sum.Exit, sum.Outcome = run.ExitOK, run.Outcomes[run.ExitOK]
 	}
 	sum.Reused, sum.NotRun = s.reused, s.trials.size()-s.results.made()
+	if s.search != nil {
+		sum.Search = &s.search.searchSummary
+	}
 	return sum
 }
 
 // open reads what is kept of the sweep, and makes ready to keep more of it.
 func open(c *output.Console, runner run.Runner, o *flags.Options, build string) (*sweeping, error) {
 	s := &sweeping{console: c, runner: runner, opts: o, keys: &fingerprinter{runner: runner, twice: o.Twice}, shrunk: map[trial]*run.Result{}}
+	if o.Search {
+		s.search, s.keys.search = newSearch(o.Scenarios), fmt.Sprintf("search from %d in rounds of %d\n", o.First, o.Round)
+	}
 	var err error
 	if s.trials, err = trialsOf(o); err != nil {
 		return nil, err
@@ -179,9 +192,9 @@ func (s *sweeping) take() (trial, bool) {
 	if s.err != nil || s.stopped || s.results.made() == s.trials.size() || !s.deadline.IsZero() && !s.console.Now().Before(s.deadline) {
 		return trial{}, false
 	}
-	for s.next < s.trials.turns() {
+	for s.next < s.limit {
 		s.next++
-		if t, ok := s.trials.at(s.next - 1); ok && !s.results.has(t) {
+		if t, ok := s.trials.at(s.next - 1); ok && !s.results.has(t) && !s.isOthers(s.next-1) {
 			return t, true
 		}
 	}
@@ -194,7 +207,7 @@ func (s *sweeping) work() {
 		if !ok {
 			return
 		}
-		r, err := s.make(t, s.trials.sharded || s.trials.blocked)
+		r, err := s.makeFirst(t)
 		s.mu.Lock()
 		if s.stopped {
 			s.mu.Unlock()
@@ -211,15 +224,29 @@ func (s *sweeping) work() {
 	}
 }
 
+// makeFirst makes the run of a trial that has no result. A search reports every failure, since
+// only its stored scenario can repeat it.
+func (s *sweeping) makeFirst(t trial) (*run.Result, error) {
+	if s.search == nil {
+		return s.make(t, nil, s.trials.sharded || s.trials.blocked)
+	}
+	c := s.search.corpora[t.Scenario]
+	r, err := s.make(t, c.lineage(t), false)
+	if err == nil {
+		r.Features = c.unseen(r.Features)
+	}
+	return r, err
+}
+
 // make makes one run, which writes a report if it fails unless it is to be bare.
-func (s *sweeping) make(t trial, bare bool) (*run.Result, error) {
-	q := s.opts.Request
-	q.Scenario, q.Seed, q.Failures = t.Scenario, t.Seed, true
-	if q.Out = run.Folder(s.runner, q); bare {
+func (s *sweeping) make(t trial, lineage *run.Lineage, bare bool) (*run.Result, error) {
+	q := s.request(t, lineage)
+	if q.Failures, q.Features = true, s.search != nil; bare {
 		q.Out = ""
 	}
 	r, err := run.Once(s.runner, q, s.opts.Twice)
 	if err == nil {
+		r.Lineage, q.Lineage = lineage, nil
 		err = s.storeBlocks(r)
 	}
 	if err != nil || r.Unwritten != "" {
@@ -260,7 +287,7 @@ func (s *sweeping) report() {
 		s.again = s.again[1:]
 		t := s.trialOf(was)
 		s.mu.Unlock()
-		r, err := s.make(t, false)
+		r, err := s.make(t, nil, false)
 		s.mu.Lock()
 		if s.stopped {
 			return

@@ -41,6 +41,12 @@ func trialsOf(o *flags.Options) (*trials, error) {
 	t.prints = make([]string, len(t.scenarios))
 	t.blocked = t.total >= manyRuns
 	t.to = t.total
+	if o.Search { // it needs the results of all runs, also those of other shards
+		if t.blocked = false; t.total > maxSearched {
+			return nil, &run.UsageError{What: fmt.Sprintf("%d runs are too many for -search", t.total), Remedy: fmt.Sprintf("give fewer seeds, for at most %d runs", maxSearched)}
+		}
+		return t, nil
+	}
 	if t.blocked {
 		t.to = int(wave(t.last)-wave(t.first)+1) * len(t.scenarios)
 	}

@@ -36,6 +36,8 @@ type Options struct {
 	Shrink    bool
 	Explain   bool
 	List      bool
+	Search    bool
+	Round     int // seeds in a round of a search
 }
 
 const exitCodes = `
@@ -53,10 +55,13 @@ func PrintUsage(w io.Writer) {
 	f.PrintDefaults()
 }
 
+// maxRound is the most seeds in a round of a search.
+const maxRound = 100_000
+
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
 	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "copy", "explain", "break", "stacks"}
-	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit"}
+	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit", "search", "round"}
 )
 
 // Parse reads the command line. flag.ErrHelp means that help was asked for.
@@ -113,6 +118,8 @@ func flagsInto(o *Options) *flag.FlagSet {
 		o.Shard, o.Shards, err = shard.Parse(s)
 		return err
 	})
+	f.BoolVar(&o.Search, "search", false, "steer the sweep: most seeds mutate an earlier run shortly before it showed something new")
+	f.IntVar(&o.Round, "round", 16, "`seeds` in a round of -search; its runs can be made in parallel, and learn only from earlier rounds")
 	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
 	f.Func("shuffle", "sweep in an order drawn from this `seed`", o.parseShuffle)
 	f.Func("budget", "wall `time` after which a sweep, -shrink or -explain starts no more runs but for reports of failures", Time(&o.Budget))
@@ -144,6 +151,10 @@ func (o *Options) validate(given map[string]bool) error {
 	switch {
 	case o.Stacks && (given["until"] || o.Until == 0):
 		return &run.UsageError{What: "-stacks takes the time at which the run stops", Remedy: "write -stacks 12.5s, without -until"}
+	case given["round"] && !o.Search || o.Round < 1 || o.Round > maxRound:
+		return &run.UsageError{What: fmt.Sprintf("-round is for -search, and takes 1 to %d seeds", maxRound), Remedy: "write -search -round 16"}
+	case o.Search && (o.Shrink || o.Shuffle != nil):
+		return &run.UsageError{What: "-search makes its runs in order, and stores each failure as a scenario", Remedy: "drop -shuffle, and give -shrink the stored scenario"}
 	case o.Jobs < 0:
 		return &run.UsageError{What: "-jobs must be at least 1, or 0 to see what is missing"}
 	case o.Sweep && o.Shrink && (o.Shuffle != nil || o.JUnit != ""):

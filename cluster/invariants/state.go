@@ -1,0 +1,138 @@
+package invariants
+
+import (
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
+)
+
+var _ replica.StateObserver = (*Watcher)(nil)
+
+// pendingChecks are checks that wait until a replica has finished the batch that it is applying.
+type pendingChecks struct {
+	replica        *replica.Replica
+	voters, floors bool
+}
+
+func (w *Watcher) presentEvent() uint64 {
+	if w.cluster == nil {
+		return 0
+	}
+	return w.cluster.Sim().Events()
+}
+
+func (w *Watcher) noteMargin(name string, low, high hlc.Timestamp) {
+	if w.OnMargin != nil {
+		w.OnMargin(name, time.Duration(high.Wall-low.Wall))
+	}
+}
+
+// checkApplied makes the checks that concern each replica's own application of a command.
+func (w *Watcher) checkApplied(r *replica.Replica, c *replica.Command, why replica.Rejection) {
+	switch {
+	case c.Kind == replica.KindChange:
+		w.checksOf(r).voters = true
+	case why != replica.Applied:
+	case c.Kind == replica.KindSplit:
+		w.checkStored(r, r.RangeID(), c.Split.Right.RangeID)
+	case c.Kind == replica.KindMerge:
+		w.checkStored(r, r.RangeID(), c.Merge.Right.RangeID)
+		w.checksOf(r).floors = true
+	}
+}
+
+func (w *Watcher) checksOf(r *replica.Replica) *pendingChecks {
+	if w.pending.replica != r {
+		w.pending = pendingChecks{replica: r}
+	}
+	return &w.pending
+}
+
+// SnapshotApplied implements replica.Observer.
+func (w *Watcher) SnapshotApplied(r *replica.Replica, _ uint64) {
+	w.snapshots++
+	w.checkStored(r, r.RangeID())
+	w.pending = pendingChecks{replica: r, voters: true, floors: true}
+}
+
+// Settled implements replica.StateObserver.
+func (w *Watcher) Settled(r *replica.Replica) {
+	pending := *w.checksOf(r)
+	w.pending = pendingChecks{}
+	if pending.voters {
+		w.checkVoters(r)
+	}
+	if pending.floors && w.ClocksAlwaysWithin {
+		w.checkWriteFloor(r)
+	}
+}
+
+// checkStored checks that the store could restart from what its engine holds. A power loss can end
+// the log after any batch, but seldom hits the one that matters.
+func (w *Watcher) checkStored(r *replica.Replica, ids ...kv.RangeID) {
+	if w.cluster == nil {
+		return
+	}
+	w.cluster.Sim().Aside(func() {
+		for _, id := range ids {
+			if err := replica.CheckStored(r.Engine(), id); err != nil {
+				w.problem("r%d: store s%d could not restart after a power loss at this point: %v", id, r.Self().StoreID, err)
+			}
+		}
+	})
+}
+
+// checkWriteFloor checks that a leaseholder would not write below any read of its keys.
+func (w *Watcher) checkWriteFloor(r *replica.Replica) {
+	if floor, ok := r.WriteFloor(); ok {
+		if read := w.reads.untold(r.Desc().Span(), &floor); read != "" {
+			w.problem("r%d: %s, which is missing from the timestamp cache of leaseholder %s", r.RangeID(), read, r.Self())
+		}
+	}
+}
+
+// MergeApplied implements replica.Observer. A replica may only be absorbed if its range was merged.
+func (w *Watcher) MergeApplied(left, right *replica.Replica) {
+	if w.cluster != nil && w.space.gone[right.RangeID()] == nil {
+		w.problem("r%d: %s absorbed the replica of %s, which was never merged", left.RangeID(), left.Self(), right.Desc())
+	}
+}
+
+// checkOwner checks that a replica that serves a read still owns its keys. If they have been split
+// off without its knowledge, no later lease of the new range may have begun below the read.
+func (w *Watcher) checkOwner(r *replica.Replica, s keys.Span, ts hlc.Timestamp) {
+	if r.Gone() || !r.Desc().ContainsSpan(s) {
+		w.problem("r%d: %s served a read of %s, which it does not own: it has %s", r.RangeID(), r.Self(), s, r.Desc())
+		return
+	}
+	owner := w.space.owner(s.Key)
+	if owner == nil || owner.RangeID == r.RangeID() || w.space.gone[r.RangeID()] != nil {
+		return // Served and KnowsClosed check reads after a merge
+	}
+	leases := w.rangeLog(owner.RangeID).leases
+	if n := len(leases); n > 0 && leases[n-1].Sequence > r.State().Lease.Sequence && !ts.Less(leases[n-1].Start) && !ts.LessEq(w.rangeLog(r.RangeID()).closed.known) {
+		w.problem("r%d: %s served a read of %s at %s, which belongs to %s under lease %s", r.RangeID(), r.Self(), s, ts, owner, leases[n-1].Lease)
+	}
+}
+
+// Acknowledged checks an operation whose client has just been told that it succeeded. Some clock must
+// have reached its timestamp. Otherwise a transaction that begins afterwards, on a slow clock, would
+// not even be uncertain about what this one wrote or saw.
+func (w *Watcher) Acknowledged(op *history.Op) {
+	if op.Outcome != history.OK || op.Stale || op.TS.Wall <= w.highestClock || !w.ClocksAlwaysWithin {
+		return
+	}
+	for _, n := range w.cluster.Nodes() {
+		w.highestClock = max(w.highestClock, w.cluster.Machine(n.Name()).Clock().Highest())
+		if s := n.Server(); s != nil {
+			w.highestClock = max(w.highestClock, s.Clock().Last().Wall)
+		}
+	}
+	if op.TS.Wall > w.highestClock {
+		w.problem("operation %d of %s was acknowledged with the timestamp %s, which no clock has reached: the fastest reads %s", op.ID, op.Client, op.TS, hlc.Timestamp{Wall: w.highestClock})
+	}
+}

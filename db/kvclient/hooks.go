@@ -1,0 +1,95 @@
+package kvclient
+
+import (
+	"errors"
+	"time"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/rpc"
+	"simulacrum/sim/env"
+)
+
+// Rare but legal paths that faults can force.
+const (
+	buggifyLoseAnswer  env.Probe = env.BuggifyPrefix + "lose-answer"
+	buggifyLateRequest env.Probe = env.BuggifyPrefix + "late-request"
+	buggifyStaleRange  env.Probe = env.BuggifyPrefix + "stale-range-cache"
+	buggifyRetry       env.Probe = env.BuggifyPrefix + "retry-error"
+	buggifyFailRefresh env.Probe = env.BuggifyPrefix + "fail-refresh"
+)
+
+// Kinds of messages that faults can hold or drop at the node that serves the request.
+const (
+	messageCommit       env.Probe = env.MessagePrefix + "commit"
+	messageCommitAnswer env.Probe = env.MessagePrefix + "commit-answer"
+	messageResolve      env.Probe = env.MessagePrefix + "resolve-intent"
+	messagePush         env.Probe = env.MessagePrefix + "push"
+	messageTxnHeartbeat env.Probe = env.MessagePrefix + "txn-heartbeat"
+)
+
+// roleGateway is the node that last began a parallel commit.
+const roleGateway env.Probe = env.RolePrefix + "gateway"
+
+// HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
+func HookProbes() []env.Probe {
+	return []env.Probe{
+		buggifyLoseAnswer, buggifyLateRequest, buggifyStaleRange, buggifyRetry, buggifyFailRefresh,
+		messageCommit, messageCommitAnswer, messageResolve, messagePush, messageTxnHeartbeat, roleGateway,
+	}
+}
+
+// classifyBatch implements rpc.Kind.Classify by the last request of a batch.
+func classifyBatch(m env.Message) (request, answer env.Probe) {
+	requests := m.(*kv.BatchRequest).Requests
+	if len(requests) == 0 {
+		return "", ""
+	}
+	switch requests[len(requests)-1].Method() {
+	case kv.EndTxn:
+		return messageCommit, messageCommitAnswer
+	case kv.ResolveIntent, kv.ResolveIntentRange:
+		return messageResolve, ""
+	case kv.PushTxn:
+		return messagePush, ""
+	case kv.HeartbeatTxn:
+		return messageTxnHeartbeat, ""
+	}
+	return "", ""
+}
+
+var errLostByFault = errors.New("lost by a fault")
+
+// maxLateness bounds the delay of buggifyLateRequest.
+const maxLateness = 2 * time.Second
+
+// transmit sends one attempt. Faults can make it end as it does when a connection breaks: without an
+// answer, either after the request was served or before it arrives.
+func (r *Router) transmit(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
+	if env.Buggify(r.p, buggifyLateRequest) {
+		delay := time.Duration(r.rand.Int64N(int64(maxLateness) >> r.rand.IntN(10)))
+		r.p.Go("late request", func(t env.Task) {
+			if t.Sleep(delay) == nil {
+				_, _ = r.tr.Send(t, to, ba, timeout) // nobody waits for the answer
+			}
+		})
+		return nil, &rpc.Error{Peer: "a replica", Sent: true, Cause: errLostByFault}
+	}
+	br, err := r.tr.Send(t, to, ba, timeout)
+	if err == nil && env.Buggify(r.p, buggifyLoseAnswer) {
+		return nil, &rpc.Error{Peer: "a replica", Sent: true, Cause: errLostByFault}
+	}
+	return br, err
+}
+
+// buggifyCache lets a fault make a cache entry stale: it names another leaseholder, or is evicted
+// and has to be read again from the meta ranges, which may lag.
+func (r *Router) buggifyCache(e *entry) {
+	if !env.Buggify(r.p, buggifyStaleRange) {
+		return
+	}
+	if i := r.rand.IntN(len(e.desc.Replicas) + 1); i < len(e.desc.Replicas) {
+		e.holder = e.desc.Replicas[i].ReplicaID
+	} else {
+		r.evict(e)
+	}
+}

@@ -1,0 +1,105 @@
+package replica
+
+import (
+	"go.etcd.io/raft/v3/raftpb"
+
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
+)
+
+// Rare but legal paths that faults can force.
+const (
+	buggifyDropProposal   env.Probe = env.BuggifyPrefix + "drop-proposal"
+	buggifyRepeatProposal env.Probe = env.BuggifyPrefix + "repeat-proposal"
+	buggifyExtraSnapshot  env.Probe = env.BuggifyPrefix + "extra-snapshot"
+	buggifyForgetReads    env.Probe = env.BuggifyPrefix + "forget-reads"
+	buggifyForgetLocks    env.Probe = env.BuggifyPrefix + "forget-locks"
+	buggifyRefuse         env.Probe = env.BuggifyPrefix + "refuse-request"
+)
+
+// Kinds of messages that faults can hold or drop at their receiver.
+const (
+	messageVote         env.Probe = env.MessagePrefix + "vote"
+	messageAppend       env.Probe = env.MessagePrefix + "append"
+	messageAppendAnswer env.Probe = env.MessagePrefix + "append-answer"
+	messageHeartbeat    env.Probe = env.MessagePrefix + "heartbeat"
+	messageClosed       env.Probe = env.MessagePrefix + "closed-timestamp"
+)
+
+// Roles at which faults can aim.
+const (
+	roleLeader      env.Probe = env.RolePrefix + "leader"
+	roleLeaseholder env.Probe = env.RolePrefix + "leaseholder"
+	roleLearner     env.Probe = env.RolePrefix + "learner" // the newest one
+)
+
+// HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
+func HookProbes() []env.Probe {
+	return []env.Probe{
+		buggifyDropProposal, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyForgetReads, buggifyForgetLocks, buggifyRefuse,
+		messageVote, messageAppend, messageAppendAnswer, messageHeartbeat, messageClosed,
+		roleLeader, roleLeaseholder, roleLearner,
+	}
+}
+
+// Kind returns the probe by which faults know the message, or "" if they do not.
+func (m *Message) Kind() env.Probe {
+	if !m.Closed.TS.IsEmpty() {
+		return messageClosed
+	}
+	switch m.Raft.Type {
+	case raftpb.MsgVote, raftpb.MsgVoteResp, raftpb.MsgPreVote, raftpb.MsgPreVoteResp:
+		return messageVote
+	case raftpb.MsgApp:
+		return messageAppend
+	case raftpb.MsgAppResp:
+		return messageAppendAnswer
+	case raftpb.MsgHeartbeat, raftpb.MsgHeartbeatResp:
+		return messageHeartbeat
+	}
+	return ""
+}
+
+// enter attributes the probes and waits of the running code to r's range. It returns the argument
+// for exit.
+func (r *Replica) enter() (previous int64) { return env.SetRange(r.cfg.Env, int64(r.rangeID)) }
+
+func (r *Replica) exit(previous int64) { env.SetRange(r.cfg.Env, previous) }
+
+// announceRoles reaches the probes of the roles that a new replica has.
+func (r *Replica) announceRoles() {
+	defer r.exit(r.enter())
+	if r.self.Type == kv.Learner {
+		r.cfg.Env.Probe(roleLearner)
+	}
+	if r.reads != nil {
+		r.cfg.Env.Probe(roleLeaseholder)
+	}
+}
+
+// buggifyRequest lets faults act before a request is served. The leaseholder may evict its whole
+// timestamp cache or lock table at any time, and any replica may refuse.
+func (r *Replica) buggifyRequest() *kv.Error {
+	switch p := r.cfg.Env; {
+	case r.reads != nil && env.Buggify(p, buggifyForgetReads):
+		r.reads.RaiseLowWater(r.cfg.Clock.Now())
+	case r.reads != nil && env.Buggify(p, buggifyForgetLocks):
+		r.requests.Clear()
+	case env.Buggify(p, buggifyRefuse):
+		return r.errorf(kv.NodeUnavailable, "refused by a fault")
+	}
+	return nil
+}
+
+// buggifySnapshot lets a fault send a snapshot that nobody needs. That happens by itself when a
+// snapshot waits for its turn while the follower catches up.
+func (r *Replica) buggifySnapshot() {
+	if !r.IsLeader() || !env.Buggify(r.cfg.Env, buggifyExtraSnapshot) {
+		return
+	}
+	for _, d := range r.state.Desc.Replicas {
+		if d.ReplicaID != r.self.ReplicaID {
+			r.cfg.Host.SendSnapshot(r, d)
+		}
+	}
+}

@@ -1,0 +1,46 @@
+package storage
+
+import "simulacrum/sim/env"
+
+// Rare but legal paths that faults can force.
+const (
+	buggifyFlush    env.Probe = env.BuggifyPrefix + "flush"
+	buggifyCompact  env.Probe = env.BuggifyPrefix + "compact"
+	buggifyNewLog   env.Probe = env.BuggifyPrefix + "new-log-file"
+	buggifySplitLog env.Probe = env.BuggifyPrefix + "split-log-write"
+)
+
+// probeLogPrefix is where a power loss leaves any prefix of one write to the log, to the byte.
+const probeLogPrefix env.Probe = "storage: part of a log write is durable, before the rest is written"
+
+// HookProbes returns the probes of this package's forced paths.
+func HookProbes() []env.Probe {
+	return []env.Probe{buggifyFlush, buggifyCompact, buggifyNewLog, buggifySplitLog, probeLogPrefix}
+}
+
+// buggifyCommit lets faults end the memtable or the log file after a commit, or compact everything.
+func (e *Engine) buggifyCommit() {
+	switch {
+	case len(e.state.mems) == 1 && !e.mem.empty() && env.Buggify(e.env, buggifyFlush):
+		e.rotate()
+	case env.Buggify(e.env, buggifyNewLog):
+		e.nextLog()
+	case len(e.state.levels[0]) > 0 && !e.compacting && env.Buggify(e.env, buggifyCompact):
+		e.wantAll = true
+		e.lookForCompactions()
+	}
+}
+
+// buggifyWrite lets a fault make a prefix of a log write durable by itself, as the operating system
+// may at any time. It returns the part that is still to be written.
+func (w *wal) buggifyWrite(buf []byte) []byte {
+	if !env.Buggify(w.e.env, buggifySplitLog) {
+		return buf
+	}
+	n := w.e.env.Rand(string(buggifySplitLog)).IntN(len(buf))
+	_, err := w.f.Write(buf[:n])
+	w.must("write", err)
+	w.must("sync", w.f.Sync())
+	w.e.env.Probe(probeLogPrefix)
+	return buf[n:]
+}

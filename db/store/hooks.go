@@ -1,0 +1,31 @@
+package store
+
+import (
+	"simulacrum/db/replica"
+	"simulacrum/sim/env"
+)
+
+// Rare but legal paths that faults can force.
+const (
+	buggifySkipCleanup env.Probe = env.BuggifyPrefix + "skip-cleanup"
+	buggifyAbortMerge  env.Probe = env.BuggifyPrefix + "abort-merge"
+	buggifyAbortChange env.Probe = env.BuggifyPrefix + "abort-replica-change"
+)
+
+// HookProbes returns the probes of this package's forced paths.
+func HookProbes() []env.Probe {
+	return []env.Probe{buggifySkipCleanup, buggifyAbortMerge, buggifyAbortChange}
+}
+
+// intercept reports whether a fault has taken a Raft message away.
+func (s *Store) intercept(b *RaftBatch, m *replica.Message) bool {
+	kind := m.Kind()
+	if !env.Intercepts(s.cfg.Env, kind) {
+		return false
+	}
+	alone := newRaftBatch(b.From, []replica.Message{*m})
+	env.Postpone(s.cfg.Env, kind, func() {
+		s.cfg.Env.After(0, "store: held message", func() { s.HandleRaft(alone) }) // so that a store that has failed gets none
+	})
+	return true
+}

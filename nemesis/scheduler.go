@@ -1,0 +1,110 @@
+package nemesis
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/sim/env"
+)
+
+// Scheduler is a Target that can act on single tasks, code paths and kinds of messages. On other
+// targets the faults hold, buggify and intercept have no effect, and no wait is ever reached.
+type Scheduler interface {
+	// OnWait has fn called whenever a task of an endpoint is about to continue after a wait. The point
+	// is named "TASK/WAIT". It is called at most once per run.
+	OnWait(fn func(name, point string))
+	// Running describes the code that has reached a probe or a wait: the range that it works on, or
+	// 0, and whether it runs in a task.
+	Running() (rangeID int64, inTask bool)
+	// HoldTask delays the task that has reached a probe or a wait.
+	HoldTask() Effect
+	// Buggify forces a rare path for a share of its visits, in ppm; 0 selects a falling share.
+	Buggify(name string, path env.Probe, rate int64) Effect
+	// Intercept holds or drops the endpoint's messages of one kind.
+	Intercept(name string, kind env.Probe, mode CutMode) Effect
+}
+
+// schedulerKinds are the kinds that need a Scheduler.
+var schedulerKinds = [...]Kind{HoldTask, Buggify, Intercept}
+
+// hopelessBuggify is the share of visits, in ppm, from which a forced path may prevent all progress.
+const hopelessBuggify = 100_000
+
+// stalls reports whether the fault may keep requests waiting although every node is healthy.
+func (f Fault) stalls() bool {
+	return f.Kind == HoldTask || f.Kind == Intercept || f.Kind == Buggify && f.Rate >= hopelessBuggify
+}
+
+// schedule applies a fault of one of the schedulerKinds.
+func (r *Runner) schedule(x *running, o *occurrence) {
+	if r.scheduler == nil {
+		x.reason = "the system under test does not support this fault"
+		return
+	}
+	var effects []Effect
+	switch x.Kind {
+	case HoldTask:
+		x.reason = "the task ended, or the fault did, before the task waited again"
+		o.rangeID, _ = r.scheduler.Running()
+		effects = append(effects, r.scheduler.HoldTask())
+	case Buggify:
+		x.reason = "the path was not reached, or not chosen"
+		for _, n := range r.victims(x) {
+			effects = append(effects, r.scheduler.Buggify(n, env.Probe(env.BuggifyPrefix+x.Path), x.Rate))
+		}
+	default:
+		for _, n := range r.victims(x) {
+			effects = append(effects, r.scheduler.Intercept(n, env.Probe(env.MessagePrefix+x.Messages), x.Mode))
+		}
+	}
+	o.hold(effects)
+}
+
+func (f Fault) validateHold() error {
+	switch {
+	case f.Kind != HoldTask && f.Until != "":
+		return fmt.Errorf("%s cannot last until a probe: only hold can", f.Kind)
+	case f.Kind == HoldTask && f.At.Probe == "":
+		return fmt.Errorf("hold delays the task that reaches a probe or a wait: write at probe \"name\" any #1 hold, or at wait \"label\" any #1 hold")
+	case f.Kind == HoldTask && !f.implied():
+		return fmt.Errorf("hold takes no target: it delays the task that reaches the probe")
+	}
+	return nil
+}
+
+// CheckProbes returns the first probe, path, kind of message or role in the plan that the system
+// does not have, as the plan spells it. It returns "" if there is none. Waits are not known in advance.
+func (p *Plan) CheckProbes(known []env.Probe) (name, what string) {
+	has := func(pattern env.Probe) bool {
+		return pattern == "" || slices.ContainsFunc(known, func(k env.Probe) bool { return matches(pattern, k) })
+	}
+	for _, f := range p.Faults {
+		switch {
+		case !f.At.isWait() && !has(f.At.Probe):
+			return string(f.At.Probe), "probe"
+		case !has(f.Until):
+			return string(f.Until), "probe"
+		case f.Path != "" && !has(env.Probe(env.BuggifyPrefix+f.Path)):
+			return f.Path, "path"
+		case f.Messages != "" && !has(env.Probe(env.MessagePrefix+f.Messages)):
+			return f.Messages, "kind of message"
+		}
+		for _, selector := range slices.Concat(f.Who...) {
+			if role, _, ok := roleOf(selector); ok && role != othersRole && role != rangeRole && !has(env.Probe(env.RolePrefix+role)) {
+				return role, "role"
+			}
+		}
+	}
+	return "", ""
+}
+
+// withPrefix returns the rest of the names of the probes that have a prefix.
+func withPrefix(probes []env.Probe, prefix string) (names []string) {
+	for _, p := range probes {
+		if name, ok := strings.CutPrefix(string(p), prefix); ok {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -1,0 +1,241 @@
+package nemesis
+
+import (
+	"fmt"
+	"hash/fnv"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/sim/env"
+)
+
+// A trigger whose name contains * is a wildcard. It chooses one of the matching probes or waits among
+// those that the run reaches, so that it does not wait in vain. The nth visit of a point is a
+// candidate with a chance of 1 in n. Every point that is visited steadily then yields candidates at
+// the same rate, however hot it is, and a first visit always is one. The trigger's count says which
+// candidate is chosen. Repetitions stay at the chosen point.
+
+// waitPrefix starts the name that a wait has as a probe.
+const waitPrefix = waitPattern + patternMark
+
+// rareVisits is the number of visits up to which a probe can end a hold that lasts until a wildcard.
+const rareVisits = 64
+
+func isWildcard(p env.Probe) bool {
+	kind, _, isPattern := patternOf(p)
+	return (!isPattern || kind == waitPattern) && strings.Contains(string(p), "*")
+}
+
+func (t Trigger) isWait() bool { return strings.HasPrefix(string(t.Probe), waitPrefix) }
+
+// matches reports whether a trigger's probe stands for a point. A wait matches with or without the
+// name of its task.
+func matches(pattern, point env.Probe) bool {
+	label, wantsWait := strings.CutPrefix(string(pattern), waitPrefix)
+	name, isWait := strings.CutPrefix(string(point), waitPrefix)
+	switch {
+	case wantsWait != isWait:
+		return false
+	case !isWildcard(pattern):
+		return name == label || isWait && strings.HasSuffix(name, "/"+label)
+	}
+	parts := strings.Split(label, "*")
+	rest, ok := strings.CutPrefix(name, parts[0])
+	for _, part := range parts[1 : len(parts)-1] {
+		if ok {
+			_, rest, ok = strings.Cut(rest, part)
+		}
+	}
+	return ok && strings.HasSuffix(rest, parts[len(parts)-1])
+}
+
+// point is a probe or a wait that the run has reached.
+type point struct {
+	name     env.Probe
+	hash     uint64
+	visits   int64
+	isRole   bool
+	triggers []pointTrigger
+	ends     []*running // the holds that it may end
+}
+
+// pointTrigger counts the visits of one point that count for one fault.
+type pointTrigger struct {
+	*running
+	visits int64
+}
+
+// chosen reports whether a pseudo-random number that depends on the point, n and salt is a multiple
+// of m. Unlike a random stream, it does not depend on what other faults have drawn.
+func (p *point) chosen(n int64, salt time.Duration, m int64) bool {
+	z := p.hash + uint64(n)*0x9e3779b97f4a7c15 + uint64(salt)*0xbf58476d1ce4e5b9
+	z = (z ^ z>>31) * 0x94d049bb133111eb
+	return (z^z>>29)%uint64(m) == 0
+}
+
+// LimitWildcards restricts the probes that wildcards can choose. It must be called before the first
+// event. By default they can choose any.
+func (r *Runner) LimitWildcards(probes []env.Probe) { r.choosable = probes }
+
+// listen subscribes to the probes and waits that the plan needs.
+func (r *Runner) listen() {
+	if slices.ContainsFunc(r.faults, func(x *running) bool { return x.At.Probe != "" || x.hasRoles() }) {
+		r.t.OnProbe(r.onProbe)
+	}
+	if r.scheduler != nil && slices.ContainsFunc(r.faults, func(x *running) bool { return x.At.isWait() }) {
+		waits := map[string]*point{} // looked up only
+		r.scheduler.OnWait(func(name, wait string) {
+			if r.over {
+				return
+			}
+			p := waits[wait]
+			if p == nil {
+				p = r.newPoint(env.Probe(waitPrefix + wait))
+				waits[wait] = p
+			}
+			r.visit(name, p)
+		})
+	}
+}
+
+// onProbe runs inside the event that reached the probe.
+func (r *Runner) onProbe(name string, probe env.Probe) {
+	if r.over {
+		return
+	}
+	p := r.points[probe]
+	if p == nil {
+		p = r.newPoint(probe)
+		r.points[probe] = p
+	}
+	r.visit(name, p)
+}
+
+func (r *Runner) newPoint(name env.Probe) *point {
+	h := fnv.New64a()
+	h.Write([]byte(name))
+	p := &point{name: name, hash: h.Sum64(), isRole: strings.HasPrefix(string(name), env.RolePrefix)}
+	choosable := r.choosable == nil || strings.HasPrefix(string(name), waitPrefix) || slices.Contains(r.choosable, name)
+	stands := func(pattern env.Probe) bool {
+		return pattern != "" && matches(pattern, name) && (choosable || !isWildcard(pattern))
+	}
+	for _, x := range r.faults {
+		if stands(x.report.Fault.At.Probe) {
+			p.triggers = append(p.triggers, pointTrigger{running: x})
+		}
+		if stands(x.report.Fault.Until) {
+			p.ends = append(p.ends, x)
+		}
+	}
+	return p
+}
+
+// visit ends the holds that last until this point, and begins the faults that are due.
+func (r *Runner) visit(name string, p *point) {
+	p.visits++
+	if len(p.triggers) == 0 && len(p.ends) == 0 && !p.isRole {
+		return
+	}
+	var rangeID int64
+	var inTask bool
+	if r.scheduler != nil {
+		rangeID, inTask = r.scheduler.Running()
+	}
+	if p.isRole {
+		r.roles[roleKey{p.name, rangeID}], r.roles[roleKey{p.name, anyRange}] = name, name
+	}
+	for _, x := range p.ends {
+		r.release(x, p, rangeID)
+	}
+	now := r.now()
+	for i := range p.triggers {
+		t := &p.triggers[i]
+		if len(t.report.Hits) == t.Times || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
+			continue
+		}
+		if t.count(p) && t.isDue(now) && (inTask || t.Kind != HoldTask) {
+			r.once(t.running, name, rangeID)
+		}
+	}
+}
+
+// count counts a visit, and reports whether the trigger's count has been reached.
+func (t *pointTrigger) count(p *point) bool {
+	t.visits++
+	at := &t.report.Bound.At
+	switch {
+	case !t.wildcard:
+		t.reached++
+	case t.reached >= t.At.Nth:
+		return at.Probe == p.name
+	case p.chosen(p.visits, at.After, p.visits):
+		if t.reached++; t.reached == at.Nth {
+			at.Probe, at.Nth = p.name, t.visits
+		}
+	}
+	return t.reached >= t.At.Nth
+}
+
+// isDue reports whether the previous repetition began long enough ago.
+func (x *running) isDue(now time.Duration) bool {
+	hits := x.report.Hits
+	return len(hits) == 0 || now >= hits[len(hits)-1].At+x.Every
+}
+
+// release ends a fault's holds on a range. A wildcard chooses one in four of the rare probes, and
+// keeps the first that ends a hold.
+func (r *Runner) release(x *running, p *point, rangeID int64) {
+	i := slices.IndexFunc(x.active, func(o *occurrence) bool { return o.rangeID == 0 || o.rangeID == rangeID })
+	if i < 0 {
+		return
+	}
+	until := &x.report.Bound.Until
+	if *until == p.name || isWildcard(*until) && p.visits <= rareVisits && p.chosen(0, x.At.After, 4) {
+		*until = p.name
+		r.heal(x, x.active[i])
+	}
+}
+
+func (t Trigger) isOn(rangeID int64) bool {
+	return t.Range == "" || rangeID != 0 && (t.Range == Any || rangeNumber(t.Range) == rangeID)
+}
+
+// isAt reports whether an endpoint that reaches a probe is the one that a trigger names.
+func (r *Runner) isAt(name, node string) bool {
+	return name == node || node == Any && slices.Contains(r.nodes, name)
+}
+
+// whyNotTriggered explains why a fault that waits for a probe never began.
+func (x *running) whyNotTriggered() string {
+	who := x.At.Node
+	if who == Any {
+		who = "the nodes"
+	}
+	switch {
+	case x.reached < x.At.Nth && x.wildcard:
+		return fmt.Sprintf("the wildcard found %d candidates", x.reached)
+	case x.reached < x.At.Nth:
+		return fmt.Sprintf("%s reached the probe %d times", who, x.reached)
+	case x.Kind == HoldTask:
+		return "the probe was reached only by callbacks, which cannot be held"
+	}
+	return vacantRole
+}
+
+const vacantRole = "no node had one of its roles, or one node had several"
+
+// Bound returns the plan of a run with the choices that its wildcards have made. It gives the same
+// run, and is more stable when it is edited or shrunk.
+func Bound(reports []Report) *Plan {
+	p := &Plan{}
+	for _, rep := range reports {
+		p.Faults = append(p.Faults, rep.Bound)
+	}
+	return p
+}
+
+// HasWildcards reports whether some fault of the plan leaves the choice of a probe to the run.
+func (p *Plan) HasWildcards() bool {
+	return slices.ContainsFunc(p.Faults, func(f Fault) bool { return isWildcard(f.At.Probe) || isWildcard(f.Until) })
+}

@@ -1,0 +1,36 @@
+package harness
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// maxForkLead is the longest that a fork comes before the moment that it is meant to vary.
+const maxForkLead = 4 * time.Second
+
+// mutated returns the run as a pinned scenario with the mutations of a search. Each leaves the run
+// unchanged until shortly before its moment. Three in four add faults there, and the others fork.
+func (s *Setup) mutated(mutations []run.Mutation) *spec.Scenario {
+	pinned, plan := s.Pinned(), s.Plan
+	for _, m := range mutations {
+		rng, before := rand.New(rand.NewPCG(m.Seed, 0)), len(plan.Faults)
+		if rng.IntN(4) != 0 {
+			plan = nemesis.Mutate(rng, s.Bounds, plan, nemesis.Moment{At: m.At, Probe: env.Probe(m.Probe), OnRange: m.OnRange})
+		}
+		if len(plan.Faults) > before {
+			continue
+		}
+		lead := time.Duration(rng.Int64N(int64(maxForkLead) >> rng.IntN(10)))
+		fork := spec.Fork{At: max(0, m.At-lead).Truncate(time.Microsecond), Seed: 1 + rng.Uint64N(1_000_000)}
+		earlier := slices.DeleteFunc(pinned.Faults.Forks, func(f spec.Fork) bool { return f.At >= fork.At })
+		pinned.Faults.Forks = append(earlier, fork)
+	}
+	pinned.Faults.Plan = spec.PlanLines(plan)
+	return pinned
+}

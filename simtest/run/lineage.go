@@ -1,0 +1,29 @@
+package run
+
+import "time"
+
+// Feature is something that a run has shown, such as a probe count of a certain magnitude. A search
+// keeps the runs that show a feature first.
+type Feature struct {
+	Hash uint64 `json:"hash"`
+	Moment
+}
+
+// Moment is a point in a run.
+type Moment struct {
+	At      time.Duration `json:"at_ns"`
+	Probe   string        `json:"probe,omitempty"`    // that was reached then
+	OnRange bool          `json:"on_range,omitempty"` // by code that worked on a range
+}
+
+// Lineage describes a run that a search has derived from the run of a seed.
+type Lineage struct {
+	Seed      uint64     `json:"seed"`
+	Mutations []Mutation `json:"mutations"` // oldest first
+}
+
+// Mutation changes a run from shortly before a moment on. Its seed draws further faults, or a fork.
+type Mutation struct {
+	Seed uint64 `json:"seed"`
+	Moment
+}

@@ -1,0 +1,161 @@
+package simtest
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/cli"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/run"
+)
+
+// searchable is a short run of counter with probes, so that runs differ in their features.
+func searchable(syncs bool) Systems {
+	s := counter(syncs)
+	node := s.Node
+	s.Duration, s.Recovery, s.Probes = 3*time.Second, 2*time.Second, []env.Probe{"started", "tick"}
+	s.Node = func(t env.Task, e env.Env) error {
+		e.Probe("started")
+		e.Go("ticker", func(t env.Task) {
+			for t.Sleep(300*time.Millisecond) == nil {
+				e.Probe("tick")
+			}
+		})
+		return node(t, e)
+	}
+	return Systems{s}
+}
+
+type searchResult struct {
+	runs    []run.Result
+	summary struct {
+		Runs, Reused int
+		Traces       string
+		Search       struct{ Rounds, Of, Corpus int }
+	}
+}
+
+func runCommand(all Systems, args ...string) (stdout string, exit int) {
+	var out strings.Builder
+	c := &output.Console{Out: &out, Err: &out, Now: time.Now}
+	exit = (&cli.Runs{Console: c, Runner: all, Build: func() (string, error) { return "test", nil }}).Main(args)
+	return out.String(), exit
+}
+
+func search(t *testing.T, all Systems, dir string, args ...string) (r searchResult) {
+	t.Helper()
+	text, _ := runCommand(all, append([]string{"-search", "-round", "4", "-json", "-out", dir}, args...)...)
+	lines := strings.Split(strings.TrimSpace(text), "\n")
+	r.runs = make([]run.Result, len(lines)-1)
+	for i := range r.runs {
+		if err := json.Unmarshal([]byte(lines[i]), &r.runs[i]); err != nil {
+			t.Fatal(err, text)
+		}
+	}
+	if err := json.Unmarshal([]byte(lines[len(lines)-1]), &r.summary); err != nil {
+		t.Fatal(err, text)
+	}
+	return r
+}
+
+func TestSearchIsTheSameHoweverItIsDivided(t *testing.T) {
+	all := searchable(true)
+	want := search(t, all, t.TempDir(), "-seeds", "1-14", "-jobs", "1")
+	mutated := slices.DeleteFunc(slices.Clone(want.runs), func(r run.Result) bool { return r.Lineage == nil })
+	if len(mutated) < 3 || mutated[0].Seed <= 4 || want.summary.Search.Rounds != 4 {
+		t.Fatalf("%d of 14 runs are mutations: %+v", len(mutated), want.summary)
+	}
+	if got := search(t, all, t.TempDir(), "-seeds", "1-14", "-jobs", "3"); got.summary != want.summary {
+		t.Errorf("with 3 jobs: %+v, want %+v", got.summary, want.summary)
+	}
+
+	dir := t.TempDir()
+	search(t, all, dir, "-seeds", "1-6")
+	if got := search(t, all, dir, "-seeds", "1-14").summary; got.Reused != 6 || got.Traces != want.summary.Traces || got.Search != want.summary.Search {
+		t.Errorf("resumed: %+v, want %+v", got, want.summary)
+	}
+
+	dir = t.TempDir()
+	if got := search(t, all, dir, "-seeds", "1-14", "-shard", "0/2").summary; got.Runs != 2 || got.Search.Rounds != 0 {
+		t.Errorf("the first shard did not stop in the first round: %+v", got)
+	}
+	for i := range 7 {
+		search(t, all, dir, "-seeds", "1-14", "-shard", fmt.Sprintf("%d/2", 1-i%2))
+	}
+	if got := search(t, all, dir, "-seeds", "1-14").summary; got.Reused != 14 || got.Traces != want.summary.Traces {
+		t.Errorf("in shards: %+v, want %+v", got, want.summary)
+	}
+}
+
+func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
+	all, dir := searchable(false), t.TempDir()
+	found := search(t, all, dir, "-seeds", "1-24")
+	text, _ := runCommand(all, "-search", "-round", "4", "-seeds", "1-24", "-out", dir)
+	replayed := 0
+	for _, r := range found.runs {
+		if r.Lineage == nil || r.Exit == run.ExitOK {
+			continue
+		}
+		file := r.Files[slices.IndexFunc(r.Files, func(name string) bool { return strings.HasSuffix(name, run.PinnedFile) })]
+		if out, exit := runCommand(all, "-scenario", file, "-out", dir); exit != r.Exit || !strings.Contains(out, r.Trace) {
+			t.Errorf("seed %d has trace %s and exit code %d, but its scenario gives:\n%s", r.Seed, r.Trace, r.Exit, out)
+		}
+		if command := fmt.Sprintf("-scenario %s -seed %d", file, r.Lineage.Seed); !strings.Contains(text, command) {
+			t.Errorf("the sweep does not print %s:\n%s", command, text)
+		}
+		replayed++
+	}
+	if replayed == 0 {
+		t.Error("no mutation failed")
+	}
+}
+
+func TestMutationsKeepThePast(t *testing.T) {
+	const moment = 2 * time.Second
+	all := searchable(true)
+	events := func(l *run.Lineage) (*harness.Setup, []sim.Event) {
+		setup, _, err := all.Prepare(run.Request{Scenario: "counter", Seed: 1, Lineage: l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		o, err := harness.Execute(setup, harness.Options{Record: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return setup, o.Recorded
+	}
+	_, parent := events(nil)
+	forks, faults := 0, 0
+	for seed := range uint64(12) {
+		setup, child := events(&run.Lineage{Seed: 1, Mutations: []run.Mutation{{Seed: seed, Moment: run.Moment{At: moment, Probe: "tick"}}}})
+		from, count := moment, &faults
+		for _, f := range setup.Scenario.Faults.Forks {
+			from, count = f.At, &forks
+		}
+		for _, f := range setup.Plan.Faults[len(setup.Plan.Faults)-2:] {
+			if f.At.Probe != "" {
+				from = min(from, f.At.After)
+			}
+		}
+		same := 0
+		for same < min(len(parent), len(child)) && parent[same].Hash == child[same].Hash {
+			same++
+		}
+		if same == len(parent) {
+			continue // its trigger did not fire
+		}
+		if *count++; time.Duration(parent[same].At) < from {
+			t.Errorf("mutation %d changes the run at %s, before T+%v", seed, parent[same].At, from)
+		}
+	}
+	if forks == 0 || faults == 0 {
+		t.Errorf("%d forks and %d added faults changed the run", forks, faults)
+	}
+}
