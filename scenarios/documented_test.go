@@ -21,7 +21,7 @@ func TestDocumentedScenarios(t *testing.T) {
 	for _, b := range blocks {
 		text := b[1]
 		switch {
-		case strings.Contains(text, "name = "):
+		case strings.Contains("\n"+text, "\nname = "):
 			whole = text
 		case !strings.HasPrefix(text, "["): // keys of no table stand before all tables
 			text += whole

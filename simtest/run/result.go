@@ -26,20 +26,22 @@ type Result struct {
 	Flows      *Flows           `json:"distributed_queries,omitempty"` // nil: there were none
 	Verdicts   []Verdict        `json:"verdicts,omitempty"`
 	Unreached  []string         `json:"probes_never_reached,omitempty"`
-	Probes     int              `json:"probes,omitempty"` // in total; 0: the run broke down and reported none
-	Cut        bool             `json:"cut,omitempty"`    // stopped before its end
-	Notes      []string         `json:"notes,omitempty"`  // what a reader must know to read the rest
-	Events     uint64           `json:"events"`
-	Virtual    int64            `json:"virtual_ns"`
-	Wall       int64            `json:"wall_ns"`
-	Trace      string           `json:"trace,omitempty"` // 16 hexadecimal digits
-	Files      []string         `json:"files,omitempty"`
-	Why        []string         `json:"why,omitempty"`
-	Inspection string           `json:"inspection,omitempty"` // of the node that -inspect names
-	Leads      []Lead           `json:"leads,omitempty"`      // of the first example of each violation
-	Internal   string           `json:"internal,omitempty"`   // internal error, with its stack
-	Unwritten  string           `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well
-	Difference string           `json:"difference,omitempty"` // between two runs of the seed
+	// NoCoverage is set if Unreached leaves out probes of the catalog's coverage sections.
+	NoCoverage bool     `json:"no_coverage,omitempty"`
+	Probes     int      `json:"probes,omitempty"` // in total; 0: the run broke down and reported none
+	Cut        bool     `json:"cut,omitempty"`    // stopped before its end
+	Notes      []string `json:"notes,omitempty"`  // what a reader must know to read the rest
+	Events     uint64   `json:"events"`
+	Virtual    int64    `json:"virtual_ns"`
+	Wall       int64    `json:"wall_ns"`
+	Trace      string   `json:"trace,omitempty"` // 16 hexadecimal digits
+	Files      []string `json:"files,omitempty"`
+	Why        []string `json:"why,omitempty"`
+	Inspection string   `json:"inspection,omitempty"` // of the node that -inspect names
+	Leads      []Lead   `json:"leads,omitempty"`      // of the first example of each violation
+	Internal   string   `json:"internal,omitempty"`   // internal error, with its stack
+	Unwritten  string   `json:"unwritten,omitempty"`  // why the run's files are missing: an internal error as well
+	Difference string   `json:"difference,omitempty"` // between two runs of the seed
 
 	// Stacks is what -stacks asked for.
 	Stacks string `json:"stacks,omitempty"`

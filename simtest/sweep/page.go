@@ -134,7 +134,7 @@ func (s *sweeping) pageOf(sum *summary) *page {
 	for _, kind := range slices.Sorted(maps.Keys(faults)) {
 		p.Faults = append(p.Faults, pageFault{kind, faults[kind]})
 	}
-	p.Unreached = unreachedSections(s.runner.Catalog(), sum)
+	p.Unreached = unreachedSections(s.coverageCatalog(sum), sum)
 	return p
 }
 

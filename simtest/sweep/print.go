@@ -25,7 +25,7 @@ func (s *sweeping) printLines(sum *summary) error {
 			return err
 		}
 	}
-	sum.Unused = unusedSections(s.runner.Catalog(), sum.Unreached)
+	sum.Unused = unusedSections(s.coverageCatalog(sum), sum.Unreached)
 	return output.JSON(s.console.Out, sum, "")
 }
 
@@ -51,7 +51,7 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	if len(sum.Unreached) > 0 {
 		fmt.Fprintf(w, "\nprobes never reached in any run: %d of %d; -json lists them\n", len(sum.Unreached), sum.Probes)
-		printUnused(w, s.runner.Catalog(), sum.Unreached)
+		printUnused(w, s.coverageCatalog(sum), sum.Unreached)
 	}
 	var events uint64
 	var virtual int64

@@ -36,3 +36,11 @@ func TestUnusedRules(t *testing.T) {
 		t.Errorf("JSON: got %s, want %s", got, want)
 	}
 }
+
+func TestNoCoverageHidesUnusedRules(t *testing.T) {
+	var sum summary
+	sum.merge(summarize([]*run.Result{{Seed: 1, NoCoverage: true}, {Seed: 2}}, nil))
+	if catalog := new(sweeping).coverageCatalog(&sum); catalog != nil {
+		t.Errorf("got %v", catalog)
+	}
+}

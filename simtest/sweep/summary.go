@@ -13,21 +13,22 @@ import (
 // summary is what runs gave. Its JSON form is the last line of a sweep's -json output, and
 // what is kept of a block. Summaries merge in any order.
 type summary struct {
-	Exit      int             `json:"exit"`
-	Outcome   string          `json:"outcome"`
-	Runs      int             `json:"runs"`
-	Reused    int             `json:"reused"`  // results that were kept, of this build
-	NotRun    int             `json:"not_run"` // the budget ended before
-	Scenarios []tally         `json:"scenarios"`
-	Traces    string          `json:"traces"` // over all runs, whatever their order
-	Differing []string        `json:"differing_traces,omitempty"`
-	Unreached []string        `json:"probes_never_reached,omitempty"` // sorted
-	Probes    int             `json:"probes,omitempty"`               // there are; 0: no run told
-	Unused    []unusedSection `json:"never_used,omitempty"`           // set only for the final output
-	Wall      int64           `json:"wall_ns"`
-	Search    *searchSummary  `json:"search,omitempty"`
-	failures  []*run.Result   // in order of scenario and seed; of blocks, the first of each kind
-	runs      []*run.Result   // the same; nil if only blocks are kept
+	Exit       int             `json:"exit"`
+	Outcome    string          `json:"outcome"`
+	Runs       int             `json:"runs"`
+	Reused     int             `json:"reused"`  // results that were kept, of this build
+	NotRun     int             `json:"not_run"` // the budget ended before
+	Scenarios  []tally         `json:"scenarios"`
+	Traces     string          `json:"traces"` // over all runs, whatever their order
+	Differing  []string        `json:"differing_traces,omitempty"`
+	Unreached  []string        `json:"probes_never_reached,omitempty"` // sorted
+	Probes     int             `json:"probes,omitempty"`               // there are; 0: no run told
+	Unused     []unusedSection `json:"never_used,omitempty"`           // set only for the final output
+	NoCoverage bool            `json:"no_coverage,omitempty"`          // of any run
+	Wall       int64           `json:"wall_ns"`
+	Search     *searchSummary  `json:"search,omitempty"`
+	failures   []*run.Result   // in order of scenario and seed; of blocks, the first of each kind
+	runs       []*run.Result   // the same; nil if only blocks are kept
 
 	Coverage *coverageSummary `json:"coverage,omitempty"` // nil: no program has coverage counters
 }
@@ -117,6 +118,7 @@ func (sum *summary) add(r *run.Result) {
 	sum.Runs++
 	sum.Exit = run.Gravest(sum.Exit, r.Exit)
 	sum.miss(r.Probes, slices.Sorted(slices.Values(r.Unreached)))
+	sum.NoCoverage = sum.NoCoverage || r.NoCoverage
 	t := sum.of(r.Scenario)
 	t.Runs++
 	t.Outcomes[run.Outcomes[r.Exit]]++
@@ -151,6 +153,7 @@ func (sum *summary) merge(other *summary) {
 	sum.Runs += other.Runs
 	sum.Exit = run.Gravest(sum.Exit, other.Exit)
 	sum.miss(other.Probes, other.Unreached)
+	sum.NoCoverage = sum.NoCoverage || other.NoCoverage
 	for i := range other.Scenarios {
 		o := &other.Scenarios[i]
 		t := sum.of(o.Scenario)

@@ -17,6 +17,15 @@ type unusedSection struct {
 	Entries []run.Entry `json:"entries"`
 }
 
+// coverageCatalog returns the runner's catalog, or nil if a run did not count all of its probes.
+// Those would otherwise seem to have been reached.
+func (s *sweeping) coverageCatalog(sum *summary) []run.Section {
+	if sum.NoCoverage {
+		return nil
+	}
+	return s.runner.Catalog()
+}
+
 func unusedIn(section run.Section, unreached []string) unusedSection {
 	u := unusedSection{Title: section.Title, Total: len(section.Entries)}
 	for _, e := range section.Entries {
