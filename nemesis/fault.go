@@ -42,7 +42,7 @@ type Fault struct {
 	// which it holds the lease at that moment. In AddNode an entry names a spare, or the
 	// place where some stand. In Configure the group stands for the region of its first node,
 	// and all for none. At a probe that any node may reach, Who is Any for whoever
-	// reached it. An entry such as "role:leader" is whoever has that role when the fault begins.
+	// reached it. An entry such as "role:leader" is the node that has that role when the fault begins.
 	Who [][]string
 	// For is how long it lasts. 0: until the fault window ends.
 	For time.Duration

@@ -119,7 +119,7 @@ func (w *Watcher) checkOwner(r *replica.Replica, s keys.Span, ts hlc.Timestamp) 
 	}
 }
 
-// Acknowledged checks an operation whose client has just been told that it succeeded. Some clock must
+// Acknowledged checks an operation that has just succeeded at its client. Some clock must
 // have reached its timestamp. Otherwise a transaction that begins afterwards, on a slow clock, would
 // not even be uncertain about what this one wrote or saw.
 func (w *Watcher) Acknowledged(op *history.Op) {

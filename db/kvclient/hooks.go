@@ -69,7 +69,7 @@ func (r *Router) transmit(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout
 		delay := time.Duration(r.rand.Int64N(int64(maxLateness) >> r.rand.IntN(10)))
 		r.p.Go("late request", func(t env.Task) {
 			if t.Sleep(delay) == nil {
-				_, _ = r.tr.Send(t, to, ba, timeout) // nobody waits for the answer
+				_, _ = r.tr.Send(t, to, ba, timeout) // the sender has given up on the answer
 			}
 		})
 		return nil, &rpc.Error{Peer: "a replica", Sent: true, Cause: errLostByFault}

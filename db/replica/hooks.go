@@ -91,7 +91,7 @@ func (r *Replica) buggifyRequest() *kv.Error {
 	return nil
 }
 
-// buggifySnapshot lets a fault send a snapshot that nobody needs. That happens by itself when a
+// buggifySnapshot lets a fault send a snapshot that no follower needs. That happens by itself when a
 // snapshot waits for its turn while the follower catches up.
 func (r *Replica) buggifySnapshot() {
 	if !r.IsLeader() || !env.Buggify(r.cfg.Env, buggifyExtraSnapshot) {

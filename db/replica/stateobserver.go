@@ -13,15 +13,15 @@ import (
 
 // StateObserver is an Observer that also follows durability, commits and closed timestamps.
 type StateObserver interface {
-	// Synced is told that r's log is durable up to an index.
+	// Synced reports that r's log is durable up to an index.
 	Synced(r *Replica, index uint64)
-	// Committed is told when the commit index of a leader advances.
+	// Committed is called when the commit index of a leader advances.
 	Committed(r *Replica, index uint64)
-	// Closes is told when a leaseholder promises to write nothing more at or below ts.
+	// Closes is called when a leaseholder promises to write nothing more at or below ts.
 	Closes(r *Replica, ts hlc.Timestamp)
-	// KnowsClosed is told that r would serve reads up to ts without the lease.
+	// KnowsClosed reports that r would serve reads up to ts without the lease.
 	KnowsClosed(r *Replica, ts hlc.Timestamp)
-	// Settled is told when r has applied a batch of entries or a snapshot, and has done all that
+	// Settled is called when r has applied a batch of entries or a snapshot, and has done all that
 	// follows from it in memory.
 	Settled(r *Replica)
 }

@@ -59,7 +59,7 @@ type nodeEnv struct {
 	server *Server
 }
 
-// Unwrap gives access to env.Hooks.
+// Unwrap returns the environment that implements env.Hooks.
 func (e nodeEnv) Unwrap() env.Env { return e.Env }
 
 // FS implements env.Env. Temporary files go to the first disk that works.

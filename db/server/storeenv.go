@@ -30,7 +30,7 @@ type storeEnv struct {
 
 func (e *storeEnv) failed() bool { return e.fs.fenced }
 
-// Unwrap gives access to env.Hooks.
+// Unwrap returns the environment that implements env.Hooks.
 func (e *storeEnv) Unwrap() env.Env { return e.Env }
 
 // FS implements env.Env.

@@ -52,7 +52,7 @@ type encryptedEnv struct {
 	fs *crypt.FS
 }
 
-// Unwrap gives access to env.Hooks.
+// Unwrap returns the environment that implements env.Hooks.
 func (e encryptedEnv) Unwrap() env.Env { return e.Env }
 
 func (e encryptedEnv) FS() vfs.FS { return e.fs }

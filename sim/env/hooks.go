@@ -1,6 +1,6 @@
 package env
 
-// A probe whose name has one of these prefixes tells the nemesis about more than a rare point. A
+// A probe whose name has one of these prefixes marks more than a rare point. A
 // system lists such probes with all others, and seeds then draw faults for them.
 const (
 	// BuggifyPrefix marks a rare but legal path that a fault can force: see Buggify.
