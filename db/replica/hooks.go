@@ -10,6 +10,7 @@ import (
 // Rare but legal paths that faults can force.
 const (
 	buggifyDropProposal   env.Probe = env.BuggifyPrefix + "drop-proposal"
+	buggifyDropChange     env.Probe = env.BuggifyPrefix + "drop-range-change"
 	buggifyRepeatProposal env.Probe = env.BuggifyPrefix + "repeat-proposal"
 	buggifyExtraSnapshot  env.Probe = env.BuggifyPrefix + "extra-snapshot"
 	buggifyForgetReads    env.Probe = env.BuggifyPrefix + "forget-reads"
@@ -36,7 +37,7 @@ const (
 // HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
 func HookProbes() []env.Probe {
 	return []env.Probe{
-		buggifyDropProposal, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyForgetReads, buggifyForgetLocks, buggifyRefuse,
+		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyForgetReads, buggifyForgetLocks, buggifyRefuse,
 		messageVote, messageAppend, messageAppendAnswer, messageHeartbeat, messageClosed,
 		roleLeader, roleLeaseholder, roleLearner,
 	}
@@ -89,6 +90,15 @@ func (r *Replica) buggifyRequest() *kv.Error {
 		return r.errorf(kv.NodeUnavailable, "refused by a fault")
 	}
 	return nil
+}
+
+// buggifyDrop reports whether a fault drops a proposal, as Raft may. Commands that change the range
+// or its lease are so few that they need a path of their own.
+func (r *Replica) buggifyDrop(p *proposal) bool {
+	if p.kind == KindWrite || p.kind == KindTruncate {
+		return env.Buggify(r.cfg.Env, buggifyDropProposal)
+	}
+	return env.Buggify(r.cfg.Env, buggifyDropChange)
 }
 
 // buggifySnapshot lets a fault send a snapshot that no follower needs. That happens by itself when a

@@ -21,6 +21,7 @@ func system(name string, stale bool) *simtest.System {
 		Doc:    "a key-value store on three nodes, by go.etcd.io/raft",
 		Node:   func(t env.Task, e env.Env) error { return serve(t, e, stale) },
 		Client: client,
+		Probes: probes,
 	}
 }
 

@@ -26,6 +26,19 @@ const (
 	patience     = 5 * time.Second       // with commands whose entry may be lost
 )
 
+// Probes are where faults can strike, and what simulate -search steers by.
+const (
+	probeLeader    env.Probe = env.RolePrefix + "leader"
+	probeCampaign  env.Probe = "campaign"
+	probeVoted     env.Probe = "vote stored, before it is sent"
+	probeAppended  env.Probe = "entries stored, before they are acknowledged"
+	probeSnapshot  env.Probe = "snapshot installed"
+	probeReadWaits env.Probe = "read waits for its index"
+	probeShorten   env.Probe = env.BuggifyPrefix + "shorten-log"
+)
+
+var probes = []env.Probe{probeLeader, probeCampaign, probeVoted, probeAppended, probeSnapshot, probeReadWaits, probeShorten}
+
 var voters = []uint64{1, 2, 3} // n1, n2, n3
 
 // node is one incarnation. Its tasks share it: one runs at a time, until it waits.
@@ -120,6 +133,7 @@ func (n *node) tick() {
 	status := n.raft.BasicStatus()
 	if n.quiet++; status.RaftState != raft.StateLeader && n.quiet >= n.limit {
 		n.quiet, n.limit = 0, silence+n.rng.IntN(silence)
+		n.e.Probe(probeCampaign)
 		if err := n.raft.Campaign(); err != nil {
 			n.e.Log("campaign: %v", err)
 		}
@@ -133,6 +147,7 @@ func (n *node) work(t env.Task) error {
 		if err := n.keep(rd); err != nil {
 			return err
 		}
+		n.reachProbes(rd)
 		for _, m := range rd.Messages {
 			n.send(m)
 		}
@@ -148,13 +163,28 @@ func (n *node) work(t env.Task) error {
 		}
 		n.raft.Advance(rd)
 		n.release()
-		if n.applied-n.compact >= compactAfter {
+		if n.applied-n.compact >= compactAfter || n.applied > n.compact && env.Buggify(n.e, probeShorten) {
 			if err := n.shorten(); err != nil {
 				return err
 			}
 		}
 	}
 	return t.Err()
+}
+
+func (n *node) reachProbes(rd raft.Ready) {
+	if rd.SoftState != nil && rd.RaftState == raft.StateLeader {
+		n.e.Probe(probeLeader)
+	}
+	if slices.ContainsFunc(rd.Messages, func(m raftpb.Message) bool { return m.Type == raftpb.MsgVoteResp && !m.Reject }) {
+		n.e.Probe(probeVoted)
+	}
+	if len(rd.Entries) > 0 {
+		n.e.Probe(probeAppended)
+	}
+	if !raft.IsEmptySnap(rd.Snapshot) {
+		n.e.Probe(probeSnapshot)
+	}
 }
 
 // keep writes to the disk, and to the storage that Raft reads.
@@ -315,6 +345,7 @@ func (n *node) catchUp(t env.Task, id uint64) error {
 	if err != nil || index <= n.applied {
 		return err
 	}
+	n.e.Probe(probeReadWaits)
 	w := &waiter{index: index}
 	n.waiting = append(n.waiting, w)
 	_, err = w.done.Wait(t, "applied", patience)

@@ -44,6 +44,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
 	f.StringVar(&c.Table, "table", "", "write the rows of what was measured into this `document`, such as docs/mutants.md")
 	f.BoolVar(&verbose, "v", false, "tell each block's end on stderr")
+	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks trials of at most -budget each")
 	f.BoolVar(&auto, "auto", false, "measure a sample of automatic mutants instead of the patches of -dir")
 	c.addAutoFlags(f)
 	if err := f.Parse(args); err != nil {
@@ -88,7 +89,7 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		switch name := given.Name; {
 		case !auto && slices.Contains([]string{"package", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
-		case auto && slices.Contains([]string{"dir", "sweeps-only", "blocks", "check", "explain", "table"}, name):
+		case auto && slices.Contains([]string{"dir", "sweeps-only", "blocks", "check", "explain", "table", "search"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -auto", name)
 		}
 	})
@@ -130,6 +131,10 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	switch {
 	case err != nil:
 		return 0, err
+	case c.Search && (explain || c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Jobs == 0 || c.Budget == 0):
+		return 0, errors.New("-search needs a -budget, and cannot be combined with -explain, -check, -table, -shard or -jobs 0")
+	case c.Search:
+		return measureSearch(c, withoutTests(mutants), stdout)
 	case !explain:
 		return measureAll(c, mutants, stdout)
 	case c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Blocks > 1 || c.Jobs == 0 || c.Budget > 0:

@@ -21,6 +21,7 @@ type Config struct {
 	Timeout       time.Duration // of one run, in wall time
 	Budget        time.Duration // of processor time for a block; 0: none
 	CheckOnly     bool          // build, and run nothing
+	Search        bool          // compare -search with fresh seeds
 	Table         string        // document whose table is brought up to date; empty: none
 	Progress      io.Writer     // nil: none
 
