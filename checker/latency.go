@@ -19,7 +19,7 @@ func LatencyOf(h *history.History) *Latency {
 	var took []int64
 	for i := range h.Ops {
 		if op := &h.Ops[i]; op.Outcome == history.OK {
-			took = append(took, op.Return-op.Call)
+			took = append(took, op.Latency())
 		}
 	}
 	if len(took) == 0 {

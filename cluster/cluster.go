@@ -36,6 +36,8 @@ type Config struct {
 	DiskSizes []int64
 	Memory    int64 // bytes that a node's process may hold; 0: no limit
 	Cores     int
+	// Hardware describes the nodes by region, in place of Cores and Memory. It may be nil.
+	Hardware map[string]world.NodeHardware
 	// MaxOffset is how far apart clocks are assumed to be at most.
 	MaxOffset time.Duration
 	// Offsets are the nodes' wall clocks less true time, at the start, in the order
@@ -87,7 +89,7 @@ func New(s *sim.Sim, cfg Config) *Cluster {
 	c := &Cluster{sim: s, cfg: cfg, topo: cfg.Topology, byName: map[string]endpoint{}, asked: map[asked]*sim.Proc{}}
 	c.Machines = world.NewMachines(s, world.Hardware{
 		Topology: cfg.Topology, Network: cfg.Network, Disk: cfg.Disk, DiskSizes: cfg.DiskSizes,
-		Offsets: cfg.Offsets, Cores: cfg.Cores, Memory: cfg.Memory,
+		Offsets: cfg.Offsets, Cores: cfg.Cores, Memory: cfg.Memory, Regions: cfg.Hardware,
 	})
 	for i, p := range c.topo.All() {
 		n := &Node{cluster: c, place: p, id: kv.NodeID(i + 1), machine: c.Machine(p.Name)}

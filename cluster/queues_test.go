@@ -151,6 +151,25 @@ func TestMergeAligns(t *testing.T) {
 	}
 }
 
+// The parts of a range that was split for load move apart without waiting for the periodic scan.
+func TestHotRangeSpreads(t *testing.T) {
+	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"range.split.requests": 50, "allocator.interval": int64(time.Hour),
+		"allocator.load.window": int64(3 * time.Second), "server.publish": int64(time.Second), "placement.band.requests.min": 5}})
+	defer s.Close()
+	c, w := bootOn(t, s, cluster.Uniform(regions[:1], 3, 1, 1))
+	use(c.Clients()[0], 3*time.Millisecond, always, "a", "b", "c", "d", "e", "f", "g", "h")
+	s.RunUntil(sim.Time(40 * time.Second))
+	holders := map[*cluster.Node]bool{}
+	for _, d := range clientRanges(w) {
+		if n, _ := holder(c, d); n != nil {
+			holders[n] = true
+		}
+	}
+	if len(holders) < 2 {
+		t.Errorf("%d nodes hold the leases of %d ranges", len(holders), len(clientRanges(w)))
+	}
+}
+
 // Leases are where requests come from, and follow them.
 func TestLeasesFollowRequests(t *testing.T) {
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": int64(2 * time.Second), "allocator.load.window": int64(5 * time.Second), "placement.follow.min": 1}})

@@ -29,14 +29,15 @@ func (r reporter) BatchName() string {
 func (x *run) Counters() []measure.Value {
 	w, ok := x.workload.(interface{ Retries() int })
 	if !ok {
-		return nil
+		return x.cpuCounters()
 	}
-	return []measure.Value{{Key: measure.Key{Metric: measure.Retries}, Value: float64(w.Retries())}}
+	return append(x.cpuCounters(), measure.Value{Key: measure.Key{Metric: measure.Retries}, Value: float64(w.Retries())})
 }
 
 // Measure implements harness.Measurer.
 func (x *run) Measure(s *measure.Set) {
 	x.measureStorage(s)
+	x.measureCapacity(s)
 	if x.survey != nil {
 		measureReplicas(s, x.survey.Moments)
 	}

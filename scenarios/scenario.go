@@ -45,7 +45,8 @@ type Scenario struct {
 	Pace Pace      `toml:"-"`
 	Vary Variation `toml:"-"`
 
-	SLO *spec.SLO `toml:"slo,omitempty"` // nil: there are no objectives
+	SLO      *spec.SLO      `toml:"slo,omitempty"`      // nil: there are no objectives
+	Hardware *spec.Hardware `toml:"hardware,omitempty"` // nil: four cores with sim.DefaultPrices
 
 	// Require maps probes and range events to how often each run must see them.
 	Require map[string]int64 `toml:"require,omitempty"`
@@ -80,25 +81,26 @@ type Placement struct {
 
 // Workload is what clients do.
 type Workload struct {
-	Name       string       `toml:"name"`               // of package workloads
-	Keys       int          `toml:"keys"`               // registers
-	Counters   int          `toml:"counters"`           // counters
-	Hot        int          `toml:"hot"`                // of each, how many are hot
-	HotPercent int          `toml:"hot-percent"`        // of the operations go to hot keys
-	Think      Duration     `toml:"think"`              // mean pause after an answer; "0s": none, a closed loop
-	Mix        Mix          `toml:"mix"`                // weights of operations on registers
-	Registers  int          `toml:"registers"`          // weights of the parts of "mixed"
-	Increments int          `toml:"increments"`         //
-	Sets       int          `toml:"sets"`               //
-	Txn        Txn          `toml:"txn"`                // what transactions consist of, in workloads that have them
-	SQL        bool         `toml:"sql"`                // transactions are SQL statements on a table with two indexes, read by either
-	Timeout    Duration     `toml:"client-timeout"`     // of a client for one request
-	Fixture    bool         `toml:"fixture,omitempty"`  // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
-	TPCC       TPCC         `toml:"tpcc,omitempty"`     // size and pace of "tpcc"
-	YCSB       YCSB         `toml:"ycsb,omitempty"`     // size and mixture of "ycsb"
-	Sysbench   Sysbench     `toml:"sysbench,omitempty"` // size and scripts of "sysbench"
-	Replay     SerialReplay `toml:"replay,omitempty"`   // mixture of "replay"
-	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`  // schema and scripts of "pgbench"
+	Name       string       `toml:"name"`                // of package workloads
+	Keys       int          `toml:"keys"`                // registers
+	Counters   int          `toml:"counters"`            // counters
+	Hot        int          `toml:"hot"`                 // of each, how many are hot
+	HotPercent int          `toml:"hot-percent"`         // of the operations go to hot keys
+	Think      Duration     `toml:"think"`               // mean pause after an answer; "0s": none, a closed loop
+	Mix        Mix          `toml:"mix"`                 // weights of operations on registers
+	Registers  int          `toml:"registers"`           // weights of the parts of "mixed"
+	Increments int          `toml:"increments"`          //
+	Sets       int          `toml:"sets"`                //
+	Txn        Txn          `toml:"txn"`                 // what transactions consist of, in workloads that have them
+	SQL        bool         `toml:"sql"`                 // transactions are SQL statements on a table with two indexes, read by either
+	Timeout    Duration     `toml:"client-timeout"`      // of a client for one request
+	Fixture    bool         `toml:"fixture,omitempty"`   // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
+	TPCC       TPCC         `toml:"tpcc,omitempty"`      // size and pace of "tpcc"
+	YCSB       YCSB         `toml:"ycsb,omitempty"`      // size and mixture of "ycsb"
+	Sysbench   Sysbench     `toml:"sysbench,omitempty"`  // size and scripts of "sysbench"
+	Replay     SerialReplay `toml:"replay,omitempty"`    // mixture of "replay"
+	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`   // schema and scripts of "pgbench"
+	OpenLoop   OpenLoop     `toml:"open-loop,omitempty"` // a rate of requests, in place of think
 }
 
 // Mix weighs operations on registers against each other.
@@ -207,7 +209,7 @@ func (s *Scenario) Params() workloads.Params {
 		w.Think = -1
 	}
 	return workloads.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
-		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture,
+		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture, OpenLoop: w.openLoop(), Benchmark: s.isBenchmark(),
 		Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
 }
 

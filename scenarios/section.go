@@ -66,7 +66,7 @@ func (s *Scenario) Spec() *spec.Scenario {
 	return &spec.Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
 		Topology: spec.Topology{Regions: s.Topology.Regions}, Checks: spec.Checks{Liveness: s.Checks.Liveness},
-		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require,
+		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
 		Vary: s.Vary.Variation, Sections: sections,
 	}
 }
@@ -83,7 +83,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
 		},
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
-		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require,
+		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
 		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail},
 		Application: spec.SectionOf[harness.Application](s),
 	}
@@ -129,7 +129,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateFixture, s.validatePace} {
+	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateFixture, s.validateOpenLoop, s.validatePace} {
 		if key, err := check(); err != nil {
 			return key, err
 		}

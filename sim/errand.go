@@ -29,7 +29,7 @@ func (s *Sim) Begin(e Errand) {
 // take makes the errand of an event the present one.
 func (s *Sim) take(sl *slot) {
 	s.errand = sl.errand
-	if sl.task != nil && sl.task.errand != nil {
+	if sl.task != nil && sl.task.errand != nil && (s.spans == nil || !s.spans.Finished(sl.task.errand)) {
 		s.errand = sl.task.errand
 	}
 }

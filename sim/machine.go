@@ -19,7 +19,8 @@ type MachineConfig struct {
 // Prices is the CPU time of one unit of each class of work, in picoseconds.
 type Prices [env.NumClasses]int64
 
-// DefaultPrices are of the order of what a tuned server spends on one core.
+// DefaultPrices are of the order of what a tuned server spends on one core. The classes of
+// the gateway are free, so that stored runs keep their timing: see MeasuredPrices.
 func DefaultPrices() Prices {
 	return Prices{
 		env.ClassRequest:  20_000_000, // 20 µs
@@ -29,7 +30,6 @@ func DefaultPrices() Prices {
 		env.ClassRaft:     5_000_000,
 		env.ClassDiskRead: 200,
 		env.ClassRow:      100_000,
-		env.ClassPlan:     300_000,
 	}
 }
 
@@ -56,6 +56,7 @@ type Machine struct {
 	lineHead  int
 	ready     EventID // the kindReady event, when line is not empty and not paused
 	busyTotal time.Duration
+	work      [env.NumClasses]int64 // units charged so far
 
 	buggified   []*Buggification
 	intercepted []*Interception
@@ -180,6 +181,7 @@ func (m *Machine) charge(c env.Class, n int64) {
 	if m.free {
 		return
 	}
+	m.work[c] += n
 	ps := m.prices[c] * n
 	if by := m.slowDen * int64(m.cfg.Cores); m.slowNum != 1 || by&(by-1) != 0 {
 		ps = ps * m.slowNum / by

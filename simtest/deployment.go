@@ -100,7 +100,7 @@ func (s *System) deploy(r *harness.Run, newWorld func(world.Config) *world.World
 	d := &deployment{system: s, run: r, clients: map[string]*Client{}}
 	d.world = newWorld(world.Config{
 		Topology: r.Topology, Network: r.NetworkConfig(s.Network), Offsets: r.Offsets, Memory: s.Memory,
-		Disk: r.Scenario.DiskConfig(s.Disk), DiskSizes: r.Scenario.DiskSizes(),
+		Disk: r.Scenario.DiskConfig(s.Disk), DiskSizes: r.Scenario.DiskSizes(), Hardware: r.Scenario.NodeHardware(),
 		Node: s.Node, Stop: s.Stop, Client: d.runClient, Patterns: r.Plan.Patterns(),
 		FaultInjected: func() bool {
 			return slices.ContainsFunc(r.Nemesis.Reports(), func(f nemesis.Report) bool { return f.Done > 0 })

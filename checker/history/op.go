@@ -189,7 +189,10 @@ type Op struct {
 	// Never without an answer. An Info operation may have a Return (the moment
 	// at which the client gave up), which bounds nothing.
 	Call, Return int64
-	Outcome      Outcome
+	// Queued is how long before Call an open-loop client meant to send the operation. It counts
+	// towards latency. Consistency checks ignore it, and history files do not store it.
+	Queued  int64
+	Outcome Outcome
 	// Stale: the client asked for the past, at TS. Such an operation only reads,
 	// and owes nothing to real time.
 	Stale bool
@@ -203,6 +206,15 @@ type Op struct {
 	// Text is how the client put it, such as the statements of a transaction; empty where the actions say it all.
 	Text string
 }
+
+// NotSent is the error of an open-loop request for which no client became free in time.
+const NotSent = "not sent: all clients were busy"
+
+// Intended returns the time at which the operation was meant to be sent.
+func (o *Op) Intended() int64 { return o.Call - o.Queued }
+
+// Latency returns the time from the intended start to the answer.
+func (o *Op) Latency() int64 { return o.Return - o.Intended() }
 
 // End is the moment after which the operation certainly has happened: Return
 // when OK, Never when Info. It means nothing for a Fail.

@@ -25,7 +25,7 @@ func (r *Report) figures(measured []checkRow) []figure {
 	first, last := int64(history.Never), int64(0)
 	for i := range r.History.Ops {
 		if op := &r.History.Ops[i]; op.Outcome == history.OK && op.Return != history.Never {
-			latencies = append(latencies, op.Return-op.Call)
+			latencies = append(latencies, op.Latency())
 			first, last = min(first, op.Call), max(last, op.Return)
 		}
 	}

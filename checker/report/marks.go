@@ -34,7 +34,7 @@ func (r *Report) marks() []mark {
 		}
 		for _, op := range r.witnesses(v) {
 			if op.Return != history.Never && len(m.Points) < maxMarks {
-				m.Points = append(m.Points, [2]num{seconds(op.Call), num(max(float64(op.Return-op.Call)/1e6, 0.001))})
+				m.Points = append(m.Points, [2]num{seconds(op.Call), num(max(float64(op.Latency())/1e6, 0.001))})
 			}
 		}
 		if len(list) < maxMarks && !slices.ContainsFunc(list, func(other mark) bool { return other.At == m.At }) {

@@ -77,7 +77,7 @@ func (r *Report) series() series {
 	if r.History != nil {
 		for i := range r.History.Ops {
 			if op := &r.History.Ops[i]; op.Return != history.Never && op.Err != history.Undone {
-				points = append(points, point{op.Call, op.Return - op.Call, op.Outcome})
+				points = append(points, point{op.Call, op.Latency(), op.Outcome})
 			}
 		}
 	}
@@ -239,7 +239,7 @@ func (r *Report) operations() (rows []kindRow, errs []errorRow) {
 		}
 		a.n[column(op.Outcome)]++
 		if op.Outcome == history.OK {
-			a.took = append(a.took, op.Return-op.Call)
+			a.took = append(a.took, op.Latency())
 		}
 		if op.Err != "" {
 			k := [2]string{op.Outcome.String(), op.Err}

@@ -3,6 +3,7 @@ package server
 import (
 	"time"
 
+	"simulacrum/db/admission"
 	"simulacrum/db/batcheval"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/gossip"
@@ -43,7 +44,7 @@ func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
 		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(),
-		conn.Knobs(), pgwire.Knobs(), client.Knobs(), {knobPublish, knobClockBound}} {
+		conn.Knobs(), pgwire.Knobs(), client.Knobs(), admission.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}
 	return all

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"simulacrum/db/admission"
 	"simulacrum/db/gossip"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -58,24 +59,26 @@ type Config struct {
 
 // Server is one incarnation of a node.
 type Server struct {
-	env      env.Env
-	cfg      Config
-	clock    *hlc.Clock
-	disks    []*localStore
-	rpc      *rpc.Node
-	router   *kvclient.Router
-	db       *kv.DB // for what the node does by itself
-	sessions *session.Gateway
-	sql      *conn.Server
-	flows    *flow.Flows
-	first    *kv.RangeDescriptor // the range that holds the index, as gossip says
-	gossip   *gossip.Gossip
-	liveness *liveness.Liveness
-	peers    peers
-	stores   stores
-	wanted   *placement.Layout // of all ranges, as gossip says; nil: it has not said so yet
-	wantedAt hlc.Timestamp     // the version of that
-	asking   bool              // it reads that, since gossip has not said so
+	env       env.Env
+	cfg       Config
+	clock     *hlc.Clock
+	disks     []*localStore
+	rpc       *rpc.Node
+	router    *kvclient.Router
+	txns      *kvclient.Txns
+	admission *admission.Queue // nil if admission control is off
+	db        *kv.DB           // for what the node does by itself
+	sessions  *session.Gateway
+	sql       *conn.Server
+	flows     *flow.Flows
+	first     *kv.RangeDescriptor // the range that holds the index, as gossip says
+	gossip    *gossip.Gossip
+	liveness  *liveness.Liveness
+	peers     peers
+	stores    stores
+	wanted    *placement.Layout // of all ranges, as gossip says; nil: it has not said so yet
+	wantedAt  hlc.Timestamp     // the version of that
+	asking    bool              // it reads that, since gossip has not said so
 	follow
 	far      map[kv.TxnID]int // requests to other regions, by transactions of SQL clients; looked up only
 	stopping bool
@@ -92,7 +95,7 @@ type Server struct {
 // Start boots the node on its disk and returns when it serves. An error says that
 // the disk cannot be used.
 func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
-	s := &Server{cfg: cfg, first: cfg.Ranges[0], clock: hlc.NewClock(e, cfg.MaxOffset)}
+	s := &Server{cfg: cfg, first: cfg.Ranges[0], clock: hlc.NewClock(e, cfg.MaxOffset), admission: admission.New(e)}
 	err := s.openDisks(t, e)
 	if err != nil {
 		return nil, err
@@ -113,6 +116,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	txns := kvclient.NewTxns(e, s.clock, anywhere, cfg.NodeID)
 	room := replica.ReadTunables(e).MaxCommandBytes
 	txns.Fit(room)
+	s.txns = txns
 	s.db = kv.NewDB(anywhere, 1).WithTxns(txns).WithRoom(room)
 	if err := s.openStores(t); err != nil {
 		return nil, err
@@ -122,13 +126,13 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock,
 		Ahead: func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
 	})
-	kvclient.ServeStore(e, s.rpc, local)
+	kvclient.ServeStore(e, s.rpc, kv.SenderFunc(s.admitAndSend))
 	kvclient.ServeGateway(e, s.rpc, kv.SenderFunc(s.sendViaGateway))
 	s.sessions = session.Serve(e, s.rpc, txns, cfg.NodeID, s.incarnation)
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})
 	s.sql = conn.NewServer(conn.Config{Env: e, DB: s.db, Node: cfg.NodeID, Clock: s.clock, Observer: cfg.Clients, Schema: cfg.Schema,
 		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s),
-		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s)})
+		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission})
 	s.sql.Serve(s.rpc)
 	pgwire.Serve(e, s.rpc, s.sql, func(n kv.NodeID) string { return s.peers.address(n) })
 	s.serveTransport()

@@ -154,7 +154,7 @@ var importRules = []importRule{
 // layers orders the rooms of the database: each may import only rooms with a
 // smaller number. A room that is not named may be imported by db/server alone.
 var layers = map[string]int{
-	"db/codec": 0, "db/rules": 0, "db/hlc": 1, "db/keys": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
+	"db/codec": 0, "db/rules": 0, "db/admission": 0, "db/hlc": 1, "db/keys": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
 	"db/concurrency": 7, "db/placement": 8, "db/gossip": 9, "db/liveness": 10, "db/batcheval": 11, "db/replica": 12, "db/store": 13,
 	"db/kvclient": 14, "db/session": 15, "db/sql": 15, "db/server": 20,
 }
@@ -175,6 +175,9 @@ var libraries = []string{
 	"pgregory.net/rapid",
 	"github.com/cockroachdb/datadriven",
 	"github.com/tidwall/btree",
+	"github.com/HdrHistogram/hdrhistogram-go",
+	"github.com/prometheus/client_golang",
+	"github.com/google/pprof/profile",
 	"github.com/klauspost/compress",
 	"github.com/cespare/xxhash/v2",
 	"github.com/cockroachdb/apd/v3",

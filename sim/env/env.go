@@ -76,6 +76,12 @@ type Process interface {
 	Fatal(reason error)
 }
 
+// Scheduler is an optional interface of a Process.
+type Scheduler interface {
+	// Runnable returns the number of callbacks and tasks that are waiting for the processor.
+	Runnable() int
+}
+
 // Timer identifies a pending callback of one incarnation. The zero Timer is none.
 type Timer uint64
 
@@ -84,14 +90,18 @@ type Class uint8
 
 // The classes of work.
 const (
-	ClassRequest  Class = iota // one request evaluated, whatever its size
-	ClassKey                   // one key or version looked at or written
-	ClassByte                  // one byte moved through evaluation, encoding or checksums
-	ClassMessage               // one message sent or received
-	ClassRaft                  // one step of a consensus group
-	ClassDiskRead              // one byte read from a file
-	ClassRow                   // one row passed through an operator of a query
-	ClassPlan                  // one expression added to the memo of the query optimizer
+	ClassRequest   Class = iota // one request evaluated, whatever its size
+	ClassKey                    // one key or version looked at or written
+	ClassByte                   // one byte moved through evaluation, encoding or checksums
+	ClassMessage                // one message sent or received
+	ClassRaft                   // one step of a consensus group
+	ClassDiskRead               // one byte read from a file
+	ClassRow                    // one row passed through an operator of a query
+	ClassPlan                   // one expression added to the memo of the query optimizer
+	ClassParse                  // one byte of SQL text parsed
+	ClassStatement              // one SQL statement dispatched by a session
+	ClassWire                   // one byte of the PostgreSQL protocol decoded or encoded
+	ClassBatch                  // one batch coordinated and routed by a gateway
 	NumClasses
 )
 

@@ -31,6 +31,9 @@ type Config struct {
 	// Bandwidth is of each directed link within a region, WideBandwidth between
 	// regions, in bytes a second. Defaults: 1.25 GB/s and 125 MB/s.
 	Bandwidth, WideBandwidth int64
+	// RegionBandwidth replaces Bandwidth within the regions that it names. It also limits their
+	// links to other regions.
+	RegionBandwidth map[string]int64
 	// RTO is the shortest retransmission time-out. Default: 200 ms.
 	RTO time.Duration
 	// SynRTO is the time until a lost dial is tried again; it doubles. Default: 1 s.

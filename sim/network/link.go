@@ -74,6 +74,11 @@ func (l *link) place() {
 	if d.wide {
 		l.speed = n.cfg.WideBandwidth
 	}
+	for _, end := range places {
+		if limit := n.cfg.RegionBandwidth[end.Region]; limit > 0 && (!d.wide || limit < l.speed) {
+			l.speed = limit
+		}
+	}
 	l.traffic = n.pair(l.from.loc.Region, l.to.loc.Region)
 	l.base = d.min + draw(l.rand, d.max-d.min)
 	if l.from == l.to {

@@ -110,7 +110,10 @@ func (r *report) labels() (labels []string) {
 // addComparedRows adds every measured key, with the change from the first variant. It omits the
 // breakdown by operation or by region if there is only one.
 func (r *report) addComparedRows() {
-	keys := r.measuredKeys()
+	keys := slices.DeleteFunc(r.measuredKeys(), func(key measure.Key) bool {
+		m, _ := measure.Lookup(key.Metric)
+		return m.Detail
+	})
 	oneOperation, oneRegion := len(distinct(keys, operationOf)) == 1, len(distinct(keys, regionOf)) == 1
 	for _, key := range keys {
 		if oneOperation && key.Operation != "" || oneRegion && key.Region != "" {

@@ -58,7 +58,7 @@ type Outcome struct {
 
 	Reporter Reporter // nil if the system adds nothing
 
-	copied    []string // notes on what Options.Copy has written
+	copied    []string // notes on what Options.Copy and Options.Spans have written
 	unlocated []string // the checks for whose violations Explain found no event
 }
 

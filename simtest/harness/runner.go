@@ -100,7 +100,7 @@ func (r Runner) Run(q run.Request) (*run.Result, error) {
 
 func optionsOf(q run.Request) Options {
 	opt := Options{Until: sim.Time(q.Until), Watchdog: q.Watchdog, Inspect: q.Inspect, Stacks: q.Stacks, BreakAt: q.Break, Measure: q.Measure, Features: q.Features}
-	opt.Copy, opt.CopyTo = q.Copy, q.Out
+	opt.Copy, opt.CopyTo, opt.Spans = q.Copy, q.Out, q.Spans
 	if q.Fork != nil {
 		opt.ForkAt, opt.ForkSeed = q.Fork.Event, q.Fork.Seed
 	}

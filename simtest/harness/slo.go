@@ -69,11 +69,11 @@ func judgeUptime(slo *spec.SLO, requests measure.Requests, window measure.Period
 func judgeLatency(want spec.LatencyObjective, requests measure.Requests, window measure.Period) objectiveResult {
 	var total, fast int64
 	for _, op := range requests.Select(want.Operation, want.Region) {
-		if !window.Contains(op.Call) {
+		if !window.Contains(op.Intended()) {
 			continue
 		}
 		total++
-		if checker.Answered(op) && op.Return-op.Call <= int64(want.Within) {
+		if checker.Answered(op) && op.Latency() <= int64(want.Within) {
 			fast++
 		}
 	}

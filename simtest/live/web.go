@@ -145,6 +145,7 @@ func withoutTime(f nemesis.Fault) string {
 //	GET  /state    State as JSON
 //	GET  /events   the same, again and again, as server-sent events
 //	GET  /activity the page's charts, ranges and statements as JSON
+//	GET /metrics   the metrics of all nodes, in Prometheus's format
 //	POST /fault    the body is a fault: crash region:us-east for 20s
 //	POST /heal     all faults end
 func (s *Session) Serve(port int) (url string, err error) {
@@ -164,6 +165,7 @@ func (s *Session) Serve(port int) (url string, err error) {
 		w.Header().Set("Content-Type", "application/json")
 		json.NewEncoder(w).Encode(st)
 	})
+	mux.HandleFunc("GET /metrics", s.serveMetrics)
 	mux.HandleFunc("GET /events", s.events)
 	mux.HandleFunc("POST /fault", func(w http.ResponseWriter, r *http.Request) {
 		b, err := io.ReadAll(http.MaxBytesReader(w, r.Body, 64<<10))

@@ -1,5 +1,10 @@
 package measure
 
+import "time"
+
+// goodputLimit is the latency up to which an answer counts as goodput.
+const goodputLimit = time.Second
+
 // The names of the metrics.
 const (
 	Throughput         = "throughput"
@@ -16,6 +21,12 @@ const (
 	SpaceAmplification = "space-amplification"
 	ReplicaSpread      = "replica-spread"
 	UnderReplicated    = "under-replicated"
+	Goodput            = "goodput"
+	CPU                = "cpu" // followed by a dash and the name of a layer, it is that layer's part
+	Utilization        = "utilization"
+	ThroughputPerCore  = "throughput-per-core"
+	TpmC               = "tpmc"
+	Efficiency         = "efficiency"
 )
 
 // Metric describes a quantity that runs measure.
@@ -26,6 +37,8 @@ type Metric struct {
 	ByOperation, ByClient bool
 	// Additive is set if the metric counts operations, so that a run without any has the value 0.
 	Additive bool
+	// Detail is set if comparisons leave the metric out. Experiments can ask for it.
+	Detail bool
 	// SeriesUnit is the unit of the metric's time series, or "" if it has none.
 	SeriesUnit string
 }
@@ -50,6 +63,17 @@ func Metrics() []Metric {
 		{Name: ReplicaSpread, Unit: "replicas", SeriesUnit: "replicas",
 			Doc: "replicas on the fullest running node minus those on the emptiest, at the end of the window"},
 		{Name: UnderReplicated, Unit: "s", SeriesUnit: "ranges", Doc: "time during which some range had too few live voters"},
+		{Name: Goodput, Unit: "op/s", ByOperation: true, ByClient: true, Additive: true, Detail: true, Doc: "operations answered within 1 s, per second"},
+		{Name: ThroughputPerCore, Unit: "op/s", Detail: true, Doc: "throughput divided by the cores of all nodes"},
+		{Name: Utilization, Unit: "%", Detail: true, Doc: "share of the nodes' processor time that was used"},
+		{Name: CPU, Unit: "µs", Detail: true, Doc: "processor time of all nodes per answered operation, including background work"},
+		{Name: CPU + "-storage", Unit: "µs", Detail: true, Doc: "the part of that time for the storage engine, copying and checksums"},
+		{Name: CPU + "-raft", Unit: "µs", Detail: true, Doc: "the part for replication"},
+		{Name: CPU + "-network", Unit: "µs", Detail: true, Doc: "the part for sending and receiving messages"},
+		{Name: CPU + "-transactions", Unit: "µs", Detail: true, Doc: "the part for coordination, routing, concurrency control and MVCC"},
+		{Name: CPU + "-sql", Unit: "µs", Detail: true, Doc: "the part for sessions, parsing, planning, execution and the wire protocol"},
+		{Name: TpmC, Unit: "/min", Detail: true, Doc: "new orders per minute, in the workload tpcc"},
+		{Name: Efficiency, Unit: "%", Detail: true, Doc: "tpmC relative to what the terminals could enter if answers took no time"},
 	}
 }
 

@@ -20,12 +20,13 @@ type Requests struct {
 	Regions map[string]string // by client
 }
 
-// Select returns the requests of one kind from one region; "" selects all.
+// Select returns the requests of one kind from one region; "" selects all. A request that was
+// never sent could have been of any kind, so it matches all of them.
 func (r Requests) Select(kind, region string) []*history.Op {
 	var ops []*history.Op
 	for i := range r.History.Ops {
 		op := &r.History.Ops[i]
-		if isRequest(op) && (region == "" || r.Regions[op.Client] == region) && (kind == "" || r.KindOf(op) == kind) {
+		if isRequest(op) && (region == "" || r.Regions[op.Client] == region) && (kind == "" || op.Err == history.NotSent || r.KindOf(op) == kind) {
 			ops = append(ops, op)
 		}
 	}
@@ -38,7 +39,7 @@ func isRequest(op *history.Op) bool { return op.Err != history.Undone && op.Err 
 func (r Requests) Kinds(p Period) []string {
 	kinds := map[string]bool{}
 	for _, op := range r.Select("", "") {
-		if p.Contains(op.Call) {
+		if p.Contains(op.Intended()) {
 			kinds[r.KindOf(op)] = true
 		}
 	}
@@ -91,21 +92,25 @@ func (s *Set) add(metric string, key Key, value float64) {
 // the period, so that a slow operation is not dropped because it ended after the period.
 func (s *Set) addOperations(key Key, ops []*history.Op, p Period) {
 	var latencies []int64
-	completed, failed := 0, 0
+	completed, timely, failed := 0, 0, 0
 	for _, op := range ops {
 		answered := checker.Answered(op)
 		if answered && p.Contains(op.Return) {
 			completed++
+			if op.Latency() <= int64(goodputLimit) {
+				timely++
+			}
 		}
 		switch {
-		case !p.Contains(op.Call):
+		case !p.Contains(op.Intended()):
 		case answered:
-			latencies = append(latencies, op.Return-op.Call)
+			latencies = append(latencies, op.Latency())
 		default:
 			failed++
 		}
 	}
 	s.add(Throughput, key, float64(completed)/(p.To-p.From).Seconds())
+	s.add(Goodput, key, float64(timely)/(p.To-p.From).Seconds())
 	s.add(Errors, key, float64(failed))
 	if len(latencies) > 0 {
 		slices.Sort(latencies)
@@ -132,7 +137,7 @@ func (s *Set) addSeries(ops []*history.Op) {
 			s.FirstAnswer = at
 		}
 		if i := op.Return / int64(step); i < int64(len(buckets)) {
-			buckets[i] = append(buckets[i], op.Return-op.Call)
+			buckets[i] = append(buckets[i], op.Latency())
 		}
 	}
 	throughput, latency := Series{Metric: Throughput}, Series{Metric: P90}

@@ -38,6 +38,8 @@ type Request struct {
 	Inspect string
 	// Copy is NODE or NODE:PATH, whose files are copied into Out when the run ends or stops; "": none.
 	Copy string
+	// Spans lists the operations whose spans are written into Out, such as "7,20-25"; "": none.
+	Spans string
 	// Stacks asks for the stacks of all goroutines of guest programs at Until.
 	Stacks bool
 	// Break is the event at which an attached debugger stops; 0: none.

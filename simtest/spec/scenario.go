@@ -26,7 +26,8 @@ type Scenario struct {
 	Network  Network   `toml:"network"`
 	Knobs    Knobs     `toml:"knobs"`
 	Vary     Variation `toml:"vary,omitempty"`
-	SLO      *SLO      `toml:"slo,omitempty"` // nil: there are no objectives
+	SLO      *SLO      `toml:"slo,omitempty"`      // nil: there are no objectives
+	Hardware *Hardware `toml:"hardware,omitempty"` // nil: four cores with sim.DefaultPrices
 
 	// Require maps probes and other counted events to how often each run must see them. A run with
 	// fewer is vacuous.
@@ -76,6 +77,8 @@ type Region struct {
 	Clients int      `toml:"clients"`         // per region, spread over its zones round-robin
 	Disk    Bytes    `toml:"disk,omitzero"`   // size of each node's disk; omitted: 1 TiB
 	Disks   int      `toml:"disks,omitzero"`  // per node, each with its own store; omitted: 1
+
+	Hardware *Hardware `toml:"hardware,omitempty"` // replaces keys of the scenario's
 }
 
 // Faults say which faults are injected.

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -39,7 +40,7 @@ func NewApplication(b *Backend, cfg Config) *World {
 	cfg.Topology = nemesis.Topology{Nodes: cfg.Topology.Applications, Clients: cfg.Topology.Clients}
 	w := &World{Machines: b.Machines, backend: b, cfg: cfg, endpoints: map[string]*endpoint{}, shared: map[string]any{}}
 	for _, p := range cfg.Topology.Nodes {
-		m := w.add(p, cfg.Cores, cfg.Memory)
+		m := w.add(p, sim.MachineConfig{Cores: cfg.Cores, Memory: cfg.Memory})
 		m.diskConfig = cfg.Disk
 		m.ReplaceDisk(p.Name)
 		w.addEndpoint(p.Name, cfg.Node, true)

@@ -26,6 +26,17 @@ type Hardware struct {
 	Offsets            []time.Duration
 	Cores, ClientCores int   // 0: 4
 	Memory             int64 // that a node's process may hold, in bytes; 0: no limit
+	// Regions replaces Cores, Memory and the bandwidth for the nodes of the regions that it names.
+	Regions map[string]NodeHardware
+}
+
+// NodeHardware describes the machines of the nodes in one region.
+type NodeHardware struct {
+	Cores     int
+	Memory    int64 // bytes
+	Bandwidth int64 // bytes per second, of each link
+	Prices    sim.Prices
+	Disk      *disk.Profile // nil: that of Hardware.Disk
 }
 
 // Machines is the machines, disks, clocks and links of one simulation. It implements the part of
@@ -68,10 +79,23 @@ func (e *Env) FS() vfs.FS { return e.fs }
 
 // NewMachines creates the machines. Nothing runs on them yet.
 func NewMachines(s *sim.Sim, hw Hardware) *Machines {
+	if hw.Regions != nil {
+		hw.Network.RegionBandwidth = map[string]int64{}
+		for _, p := range hw.Topology.All() {
+			hw.Network.RegionBandwidth[p.Region] = hw.Regions[p.Region].Bandwidth
+		}
+	}
 	ms := &Machines{sim: s, net: network.New(s, hw.Network), byName: map[string]*Machine{}}
 	for i, p := range hw.Topology.All() {
-		m := ms.add(p, hw.Cores, hw.Memory)
-		m.diskConfig = hw.Disk
+		cfg := sim.MachineConfig{Cores: hw.Cores, Memory: hw.Memory}
+		node, ok := hw.Regions[p.Region]
+		if ok {
+			cfg = sim.MachineConfig{Cores: node.Cores, Memory: node.Memory, Prices: &node.Prices}
+		}
+		m := ms.add(p, cfg)
+		if m.diskConfig = hw.Disk; node.Disk != nil {
+			m.diskConfig.Profile = *node.Disk
+		}
 		if i < len(hw.DiskSizes) && hw.DiskSizes[i] > 0 {
 			m.diskConfig.Capacity = hw.DiskSizes[i]
 		}
@@ -81,7 +105,7 @@ func NewMachines(s *sim.Sim, hw Hardware) *Machines {
 		}
 	}
 	for _, p := range hw.Topology.Clients {
-		ms.add(p, hw.ClientCores, 0)
+		ms.add(p, sim.MachineConfig{Cores: hw.ClientCores})
 	}
 	s.OnProbe(func(p *sim.Proc, probe env.Probe, _ int64) {
 		if ms.onProbe != nil {
@@ -91,8 +115,8 @@ func NewMachines(s *sim.Sim, hw Hardware) *Machines {
 	return ms
 }
 
-func (ms *Machines) add(p nemesis.Place, cores int, memory int64) *Machine {
-	cfg := sim.MachineConfig{Region: p.Region, Zone: p.Zone, Cores: cores, Memory: memory}
+func (ms *Machines) add(p nemesis.Place, cfg sim.MachineConfig) *Machine {
+	cfg.Region, cfg.Zone = p.Region, p.Zone
 	m := &Machine{Machine: ms.sim.Machine(p.Name, cfg), Place: p, owner: ms}
 	ms.byName[p.Name] = m
 	return m

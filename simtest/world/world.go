@@ -20,6 +20,8 @@ type Config struct {
 	Disk     disk.Config // of each node
 	Cores    int         // of each machine; 0: 4
 	Memory   int64       // that a node's process may account as held, in bytes; 0: no limit
+	// Hardware describes the nodes by region, in place of Cores and Memory. It may be nil.
+	Hardware map[string]NodeHardware
 	// Offsets are the nodes' wall clocks at the beginning less true time, in the order of Topology.All. Missing ones are 0.
 	Offsets []time.Duration
 	// DiskSizes are the capacities of the nodes' disks, in the same order; missing or 0: that of Disk.
@@ -72,7 +74,7 @@ func New(s *sim.Sim, cfg Config) *World {
 	w := &World{cfg: cfg, endpoints: map[string]*endpoint{}, shared: map[string]any{}}
 	w.Machines = NewMachines(s, Hardware{
 		Topology: cfg.Topology, Network: cfg.Network, Disk: cfg.Disk, DiskSizes: cfg.DiskSizes,
-		Offsets: cfg.Offsets, Cores: cfg.Cores, ClientCores: cfg.Cores, Memory: cfg.Memory,
+		Offsets: cfg.Offsets, Cores: cfg.Cores, ClientCores: cfg.Cores, Memory: cfg.Memory, Regions: cfg.Hardware,
 	})
 	for i, p := range cfg.Topology.All() {
 		w.addEndpoint(p.Name, cfg.Node, i < len(cfg.Topology.Nodes))

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
@@ -41,6 +42,10 @@ type Base struct {
 	Succeeded    map[string]int // what succeeded, by kind
 
 	malformedOps []int // that of the first malformed answer, if it is known
+
+	// Of an open loop.
+	arrivals    []time.Duration // the time of the next request, by region
+	arrivalsEnd time.Duration   // when the first client was done; 0 until then
 
 	// Of transactions.
 	values     int64    // the last value that was given out

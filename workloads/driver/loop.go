@@ -8,6 +8,10 @@ import (
 
 // Loop does step after step, until the client is done.
 func (b *Base) Loop(t env.Task, c *Client, step func() Outcome) {
+	if b.OpenLoop.Rate > 0 {
+		b.runOpenLoop(t, c, step)
+		return
+	}
 	for !c.Done() && t.Err() == nil {
 		o := step()
 		pause := c.Pause(b.Think)

@@ -25,6 +25,11 @@ type Params struct {
 	// Think is the mean time from an answer to the next request, exponentially
 	// spread. Negative: none, a closed loop.
 	Think time.Duration
+	// OpenLoop replaces Think if its rate is not 0.
+	OpenLoop OpenLoop
+	// Benchmark is set if the run measures capacity. Liveness probes are then rate-limited, and the
+	// run is not vacuous without conflicts, which a read-only benchmark has only among those probes.
+	Benchmark bool
 	// Mix weighs the operations on registers.
 	Mix Mix
 	// Registers, Increments and Sets weigh the parts of the mixed workload.

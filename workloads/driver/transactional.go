@@ -38,7 +38,8 @@ type Transactional struct {
 	ready bool // set up: before, clients wait
 	found []whole
 
-	setupErr error // of the last attempt to set up
+	setupErr  error   // of the last attempt to set up
+	nextProbe []int64 // by slot; see takeProbe
 }
 
 // Name implements Workload.
@@ -83,7 +84,11 @@ func (w *Transactional) Step(t env.Task, c *Client) Outcome {
 	if c.Rand.IntN(touchEvery) > 0 {
 		return w.Once(t, c)
 	}
-	fn := w.touching(t, c.Rand.IntN(w.Slots))
+	slot := c.Rand.IntN(w.Slots)
+	if w.Benchmark && !w.takeProbe(c, slot) {
+		return w.Once(t, c)
+	}
+	fn := w.touching(t, slot)
 	o := w.Transact(t, c, TxnOptions{Name: "touch"}, fn)
 	// Who gave up would leave it to chance when the slot is asked for again, and liveness
 	// would measure that.
@@ -91,6 +96,22 @@ func (w *Transactional) Step(t env.Task, c *Client) Outcome {
 		o = w.Transact(t, c, TxnOptions{Name: "touch"}, fn)
 	}
 	return o
+}
+
+// probeInterval is the least time between two probes of one slot in a benchmark. At a high rate of
+// requests, more frequent probes would queue for the slot's lock and dominate the load.
+const probeInterval = 2 * time.Second
+
+// takeProbe reports whether a slot is due for a probe, and if so starts its next interval.
+func (w *Transactional) takeProbe(c *Client, slot int) bool {
+	if w.nextProbe == nil {
+		w.nextProbe = make([]int64, w.Slots)
+	}
+	if c.Now() < w.nextProbe[slot] {
+		return false
+	}
+	w.nextProbe[slot] = c.Now() + int64(probeInterval)
+	return true
 }
 
 // Final implements Workload.
@@ -204,7 +225,7 @@ func (w *Transactional) vacuity(h *history.History) checker.Verdict {
 		}
 	}
 	v.Counts = append(v.Counts, checker.Count{Name: "attempts", N: int64(w.attempts)}, checker.Count{Name: "rolled back by clients", N: int64(w.rolledBack)})
-	if v.Valid == checker.OK && v.Count("conflicts") == 0 {
+	if v.Valid == checker.OK && v.Count("conflicts") == 0 && !w.Benchmark {
 		missing = append(missing, "conflict")
 	}
 	if len(missing) > 0 {

@@ -105,6 +105,8 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	}
 	c.vars = settings.New(who, func(n *sqlstate.Error) { c.out.notice(n) })
 	c.vars.Eval.Region = s.region()
+	c.cache.Parsed = func(bytes int) { s.cfg.Env.Charge(env.ClassParse, int64(bytes)) }
+	c.vars.Planner.Charge = func(groups int) { s.cfg.Env.Charge(env.ClassPlan, int64(groups)) }
 	c.vars.Planner.Trip, c.vars.Planner.TripTo = c.tripTo, c.tripToRegion
 	c.vars.Authorize, c.vars.AuthorizeAdmin, c.vars.Planner.CursorRow = c.authorize, c.authorizeAdmin, c.cursorRow
 	c.vars.Planner.Show = func(s any) ([]string, []*types.Type, [][]types.Datum, error) {

@@ -6,6 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"simulacrum/db/admission"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -42,6 +45,8 @@ type Config struct {
 	Flows *flow.Flows
 	// Epochs ties descriptor leases and advisory locks to node liveness. It may be nil.
 	Epochs lease.Epochs
+	// Admission admits new transactions. It may be nil.
+	Admission *admission.Queue
 }
 
 // Server creates the connections of a node and holds what they share.
@@ -52,7 +57,8 @@ type Server struct {
 	stats    admin.Refresher
 	locks    *advisory.Manager
 	notifier notify.Sender
-	rand     *rand.Rand // see random
+	rand     *rand.Rand              // see random
+	latency  *hdrhistogram.Histogram // see Latency
 
 	conns        []*Conn // open connections, oldest first
 	opened       uint64  // number of connections so far

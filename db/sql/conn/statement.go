@@ -17,6 +17,9 @@ func (c *Conn) run(t env.Task, s *portal.Statement, args []types.Datum, last boo
 		a.statement, a.started = s, c.s.cfg.Env.Wall()/1000
 		a.statements++
 	}
+	if !s.HasPlan() { // runPlanned charges after admission
+		c.s.cfg.Env.Charge(env.ClassStatement, 1)
+	}
 	defer c.limitTime(t)()
 	c.out.beginStatement()
 	if s.Tree == nil {

@@ -19,6 +19,7 @@ import (
 //
 // Violations of the protocol are errors of type *sqlstate.Error. All other errors are the stream's.
 type input struct {
+	p   env.Process
 	t   env.Task
 	s   *rpc.Stream
 	buf []byte // received and not yet consumed; shared with the sender, so never modified
@@ -94,6 +95,7 @@ func (in *input) next() (pgproto3.FrontendMessage, error) {
 	if err != nil {
 		return nil, err
 	}
+	in.p.Charge(env.ClassWire, int64(len(b)))
 	if err := m.Decode(b[5:]); err != nil {
 		return nil, violation("%v", err)
 	}

@@ -23,6 +23,7 @@ func Knobs() []*env.Knob { return []*env.Knob{knobFlushBytes} }
 
 // output collects messages for the client. It is the conn.Sink of every statement.
 type output struct {
+	p          env.Process
 	t          env.Task
 	s          *rpc.Stream
 	c          *conn.Conn
@@ -52,6 +53,7 @@ func (o *output) flush() error {
 		o.err = env.ErrReset
 	}
 	if o.err == nil && len(o.buf) > 0 {
+		o.p.Charge(env.ClassWire, int64(len(o.buf)))
 		o.err = o.s.Send(o.t, &Bytes{Data: o.buf})
 		o.sent++
 		o.buf = nil

@@ -55,8 +55,8 @@ type session struct {
 }
 
 func (srv *server) serve(t env.Task, _ string, s *rpc.Stream, first env.Message) {
-	x := &session{srv: srv, t: t, in: &input{t: t, s: s, buf: slices.Clip(first.(*Bytes).Data)}}
-	x.out = &output{t: t, s: s, flushBytes: int(srv.env.Knob(knobFlushBytes))}
+	x := &session{srv: srv, t: t, in: &input{p: srv.env, t: t, s: s, buf: slices.Clip(first.(*Bytes).Data)}}
+	x.out = &output{p: srv.env, t: t, s: s, flushBytes: int(srv.env.Knob(knobFlushBytes))}
 	before := t.SetDeadline(srv.env.Mono() + LoginTime)
 	if !x.start() {
 		return

@@ -23,6 +23,8 @@ const (
 type Cache struct {
 	// Limit is how many statements, and how many templates, the cache holds before it is emptied.
 	Limit int
+	// Parsed, if not nil, is called with the length of each text that is not found in the cache.
+	Parsed func(bytes int)
 
 	statements map[string]*Statement
 	templates  map[string]*Statement
@@ -36,6 +38,9 @@ func (c *Cache) Clear() { c.statements, c.templates = nil, nil }
 func (c *Cache) Parse(sql string) ([]*Statement, error) {
 	if s := c.statements[sql]; s != nil {
 		return []*Statement{s}, nil
+	}
+	if c.Parsed != nil {
+		c.Parsed(len(sql))
 	}
 	parsed, err := parser.Parse(sql)
 	if err != nil {

@@ -32,6 +32,8 @@ type Config struct {
 	Show func(stmt any) (names []string, cols []*types.Type, rows [][]types.Datum, err error)
 	// Variables resolves the variables of the routine that the statement belongs to; nil outside of one.
 	Variables build.VariableResolver
+	// Charge, if not nil, is called with the size of the memo after it has been built or searched.
+	Charge func(groups int)
 	// Shuffle permutes the normalization rules before they are tried; nil: they are tried as listed. The result is the same.
 	Shuffle func(n int, swap func(i, j int))
 }

@@ -60,7 +60,7 @@ const maxRound = 100_000
 
 // forRuns and forSweeps are the flags that make sense for one kind only.
 var (
-	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "copy", "explain", "break", "stacks"}
+	forRuns   = [...]string{"seed", "until", "why", "fork", "plan", "v", "details", "inspect", "copy", "spans", "explain", "break", "stacks"}
 	forSweeps = [...]string{"jobs", "shuffle", "budget", "shard", "junit", "search", "round"}
 )
 
@@ -101,6 +101,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	})
 	f.StringVar(&o.Inspect, "inspect", "", "print the storage of this `node` when the run ends, or stops at -until: levels, files, sizes, amplification")
 	f.StringVar(&o.Copy, "copy", "", "copy the files of `NODE[:PATH]` into the run's folder when the run ends, or stops at -until")
+	f.StringVar(&o.Spans, "spans", "", "write what these `operations` waited for to spans.json, which Perfetto opens: 7,20-25")
 	f.StringVar(&o.Plan, "plan", "", "inject the faults of this plan `file`, extending the fault window if necessary")
 	f.StringVar(&o.Reference, "reference", "", "compare SQL results with the PostgreSQL server at this `URL`")
 	f.Func("why", "print the chain of causes that led to this `event`", o.parseWhy)
@@ -167,6 +168,8 @@ func (o *Options) validate(given map[string]bool) error {
 		return &run.UsageError{What: "-explain shrinks the run and makes many others", Remedy: "drop -shrink, -v, -why, -until, -fork, -inspect, -break and -check-determinism"}
 	case o.Copy != "" && (o.Shrink || o.Explain):
 		return &run.UsageError{What: "-copy is for one run", Remedy: "drop -shrink and -explain"}
+	case o.Spans != "" && (o.Shrink || o.Explain):
+		return &run.UsageError{What: "-spans is for one run", Remedy: "drop -shrink and -explain"}
 	case o.Break > 0 && (o.Shrink || o.Twice):
 		return &run.UsageError{What: "-break is for one run", Remedy: "drop -shrink and -check-determinism"}
 	case o.Shrink && (o.Twice || o.Verbose || o.Why > 0 || o.Until > 0 || o.Fork != nil):

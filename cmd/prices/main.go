@@ -1,0 +1,179 @@
+// Prices measures the processor time of each class of work from the database's own code, and prints
+// the result in the form of sim.MeasuredPrices.
+//
+//	go run ./cmd/prices
+//
+// It runs TPC-C, YCSB and sysbench under the CPU profiler. Each sample belongs to the innermost
+// function on its stack whose package is assigned to a class. The price of a class is its time
+// divided by the units that the runs were charged. Time in the garbage collector's own goroutines
+// is shared in proportion. The simulator, the workloads and the checkers are not counted.
+package main
+
+import (
+	"bytes"
+	"fmt"
+	"hash/crc32"
+	"os"
+	"runtime/pprof"
+	"strings"
+	"time"
+
+	"github.com/google/pprof/profile"
+
+	"simulacrum/cluster"
+	"simulacrum/internal/cputime"
+	_ "simulacrum/internal/roomy"
+	"simulacrum/scenarios"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/run"
+)
+
+// scenario is completed with a workload. Clients use the PostgreSQL protocol, and messages are
+// encoded as they would be on a real network.
+const scenario = `name = "prices"
+duration = "%s"
+faults = { from = "0s", to = "0s" }
+checks = { invariants = false }
+network = { decode = true }
+knobs.set = { "sql.client.protocol" = 2 }
+workload = { fixture = true, think = "5ms", %s }
+topology = { ranges = 3, region = [{ name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 12 }] }
+`
+
+var workloads = []struct{ duration, keys string }{
+	{"12s", `name = "tpcc", tpcc = { warehouses = 6, districts = 10, customers = 30, items = 200, pace = -1 }`},
+	{"20s", `name = "ycsb", ycsb = { records = 2000 }`},
+	{"16s", `name = "sysbench", sysbench = { rows = 1000, scripts = "oltp_read_write, oltp_point_select, oltp_insert" }`},
+}
+
+// classes names each class and lists the packages that do its work.
+// Packages that all layers use, such as db/keys and db/sql/types, count for their callers.
+var classes = [env.NumClasses]struct{ name, packages string }{
+	env.ClassRequest:   {"ClassRequest", "db/batcheval db/concurrency db/mvcc db/store db/replica.(*call) db/replica.(*Replica).Send"},
+	env.ClassKey:       {"ClassKey", "db/storage"},
+	env.ClassByte:      {"ClassByte", ""},
+	env.ClassMessage:   {"ClassMessage", "db/rpc sim/network"},
+	env.ClassRaft:      {"ClassRaft", "db/replica.(*Replica).Drain db/replica.(*Replica).Step db/replica.(*Replica).Tick db/replica.(*Replica).apply go.etcd.io/raft"},
+	env.ClassDiskRead:  {"ClassDiskRead", ""},
+	env.ClassRow:       {"ClassRow", "db/sql/exec db/sql/fetch db/sql/flow"},
+	env.ClassPlan:      {"ClassPlan", "db/sql/search db/sql/build db/sql/norm db/sql/memo"},
+	env.ClassParse:     {"ClassParse", "db/sql/parser"},
+	env.ClassStatement: {"ClassStatement", "db/sql/conn db/sql/portal db/sql/schema db/sql/lease"},
+	env.ClassWire:      {"ClassWire", "db/sql/pgwire"},
+	env.ClassBatch:     {"ClassBatch", "db/kvclient"},
+}
+
+// notCounted are the packages whose time belongs to no class.
+const notCounted = "sim. sim/disk workloads checker scenarios simtest cluster db/sql/client"
+
+// totals holds what has been measured so far.
+type totals struct {
+	units     [env.NumClasses]int64
+	time      [env.NumClasses]time.Duration
+	uncounted time.Duration
+	collector time.Duration // samples without a function of this module
+}
+
+func main() {
+	var t totals
+	for _, w := range workloads {
+		if err := t.measure(fmt.Sprintf(scenario, w.duration, w.keys)); err != nil {
+			fmt.Fprintln(os.Stderr, "prices:", err)
+			os.Exit(1)
+		}
+	}
+	t.print()
+}
+
+// measure runs a scenario under the profiler.
+func (t *totals) measure(text string) error {
+	s, err := scenarios.Parse(text)
+	if err != nil {
+		return err
+	}
+	setup, err := scenarios.Database{}.Prepare(s.Spec(), run.Request{Seed: 1})
+	if err != nil {
+		return err
+	}
+	r, err := harness.Start(setup, harness.Options{})
+	if err != nil {
+		return err
+	}
+	defer r.Close()
+	var samples bytes.Buffer
+	if err := pprof.StartCPUProfile(&samples); err != nil {
+		return err
+	}
+	r.Work()
+	pprof.StopCPUProfile()
+	c := r.Deployment.Target().(*cluster.Cluster)
+	for _, place := range append(c.Topology().All(), c.Topology().Clients...) { // clients run db/rpc too
+		for class, n := range c.Machine(place.Name).Work() {
+			t.units[class] += n
+		}
+	}
+	p, err := profile.Parse(&samples)
+	if err != nil {
+		return err
+	}
+	for _, sample := range p.Sample {
+		*t.account(sample) += time.Duration(sample.Value[1])
+	}
+	return nil
+}
+
+// account returns the sum to which a sample belongs.
+func (t *totals) account(sample *profile.Sample) *time.Duration {
+	for _, location := range sample.Location {
+		for _, line := range location.Line {
+			name := strings.TrimPrefix(line.Function.Name, "simulacrum/")
+			if hasPrefixIn(name, notCounted) {
+				return &t.uncounted
+			}
+			for class, c := range classes {
+				if hasPrefixIn(name, c.packages) {
+					return &t.time[class]
+				}
+			}
+		}
+	}
+	return &t.collector
+}
+
+func hasPrefixIn(function, prefixes string) bool {
+	for prefix := range strings.FieldsSeq(prefixes) {
+		if strings.HasPrefix(function, prefix) {
+			return true
+		}
+	}
+	return false
+}
+
+// bytePrice returns the picoseconds that it takes to copy a byte and add it to a checksum.
+func bytePrice() int64 {
+	const size, rounds = 32 << 20, 50
+	from, to, table := bytes.Repeat([]byte{1}, size), make([]byte, size), crc32.MakeTable(crc32.Castagnoli)
+	began := cputime.Used()
+	for range rounds {
+		copy(to, from)
+		from[0] = byte(crc32.Checksum(to, table))
+	}
+	return int64(cputime.Used()-began) * 1000 / (size * rounds)
+}
+
+func (t *totals) print() {
+	all := t.uncounted
+	for _, d := range t.time {
+		all += d
+	}
+	perByte := bytePrice()
+	for class, c := range classes {
+		price := perByte
+		if c.packages != "" {
+			price = int64(1000 * float64(t.time[class]) * float64(all+t.collector) / float64(all) / float64(max(t.units[class], 1)))
+		}
+		fmt.Printf("env.%s: %d, // %d units in %v\n", c.name, price, t.units[class], t.time[class])
+	}
+	fmt.Printf("// not counted: %v; garbage collector: %v\n", t.uncounted, t.collector)
+}

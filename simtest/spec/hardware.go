@@ -1,0 +1,126 @@
+package spec
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/sim"
+	"simulacrum/simtest/world"
+)
+
+// Hardware describes the machines of nodes. A key that is omitted comes from the machine type.
+// The hardware of a region replaces that of the scenario key by key.
+type Hardware struct {
+	Machine   string  `toml:"machine,omitempty"` // see machineTypes; omitted: "medium"
+	Cores     int     `toml:"cores,omitzero"`
+	Memory    Bytes   `toml:"memory,omitzero"`
+	Disk      string  `toml:"disk,omitempty"`     // latency profile; omitted: that of [disk]
+	Bandwidth Bytes   `toml:"bandwidth,omitzero"` // per second, of each link
+	Speed     Percent `toml:"speed,omitzero"`     // of a core, relative to sim.MeasuredPrices
+}
+
+// machineTypes returns the named machine types.
+func machineTypes() []Hardware {
+	return []Hardware{
+		{Machine: "small", Cores: 2, Memory: 8 << 30, Bandwidth: 128 << 20},
+		{Machine: "medium", Cores: 4, Memory: 16 << 30, Bandwidth: 1 << 30},
+		{Machine: "large", Cores: 16, Memory: 64 << 30, Bandwidth: 2 << 30},
+		{Machine: "xlarge", Cores: 64, Memory: 256 << 30, Bandwidth: 4 << 30},
+	}
+}
+
+func machineType(name string) (Hardware, bool) {
+	all := machineTypes()
+	i := slices.IndexFunc(all, func(h Hardware) bool { return h.Machine == name })
+	if i < 0 {
+		return Hardware{}, false
+	}
+	return all[i], true
+}
+
+// Limits of [hardware].
+const (
+	maxCores     = 256
+	minMemory    = Bytes(1 << 20)
+	minBandwidth = Bytes(64 << 10)
+	minSpeed     = Whole / 1000
+	maxSpeed     = 100 * Whole
+)
+
+// overlay returns h with the keys that top sets. A machine type in top sets all keys of that type.
+func (h Hardware) overlay(top *Hardware) Hardware {
+	if top == nil {
+		return h
+	}
+	named, _ := machineType(top.Machine)
+	return Hardware{
+		Cores: cmp.Or(top.Cores, named.Cores, h.Cores), Memory: cmp.Or(top.Memory, named.Memory, h.Memory),
+		Bandwidth: cmp.Or(top.Bandwidth, named.Bandwidth, h.Bandwidth),
+		Disk:      cmp.Or(top.Disk, h.Disk), Speed: cmp.Or(top.Speed, h.Speed),
+	}
+}
+
+// NodeHardware returns the hardware of the nodes by region, or nil if the scenario does not
+// describe any.
+func (s *Scenario) NodeHardware() map[string]world.NodeHardware {
+	if s.Hardware == nil && !slices.ContainsFunc(s.Topology.Regions, func(r Region) bool { return r.Hardware != nil }) {
+		return nil
+	}
+	common := Hardware{Speed: Whole}.overlay(&Hardware{Machine: "medium"}).overlay(s.Hardware)
+	all := map[string]world.NodeHardware{}
+	for _, r := range s.Topology.Regions {
+		h := common.overlay(r.Hardware)
+		node := world.NodeHardware{Cores: h.Cores, Memory: int64(h.Memory), Bandwidth: int64(h.Bandwidth), Prices: sim.MeasuredPrices()}
+		for class, price := range node.Prices {
+			node.Prices[class] = price * int64(Whole) / int64(h.Speed)
+		}
+		if profile, ok := diskProfile(h.Disk); ok {
+			node.Disk = &profile
+		}
+		all[r.Name] = node
+	}
+	return all
+}
+
+func (s *Scenario) validateHardware() (toml.Key, error) {
+	if key, err := s.Hardware.validate(); err != nil {
+		return toml.Key{"hardware", key}, err
+	}
+	for i, r := range s.Topology.Regions {
+		if key, err := r.Hardware.validate(); err != nil {
+			return toml.Key{"topology", "region", Element(i), "hardware", key}, err
+		}
+	}
+	return nil, nil
+}
+
+func (h *Hardware) validate() (key string, err error) {
+	if h == nil {
+		return "", nil
+	}
+	_, knownMachine := machineType(h.Machine)
+	_, knownDisk := diskProfile(h.Disk)
+	switch {
+	case h.Machine != "" && !knownMachine:
+		var names []string
+		for _, t := range machineTypes() {
+			names = append(names, t.Machine)
+		}
+		return "machine", fmt.Errorf("unknown machine type %q: use one of %s", h.Machine, strings.Join(names, ", "))
+	case h.Cores < 0 || h.Cores > maxCores:
+		return "cores", fmt.Errorf("cores = %d: use 1 to %d", h.Cores, maxCores)
+	case h.Memory != 0 && h.Memory < minMemory:
+		return "memory", fmt.Errorf("memory = %q: use at least %q", h.Memory, minMemory)
+	case h.Disk != "" && !knownDisk:
+		return "disk", fmt.Errorf("unknown disk profile %q: use nvme, ssd or spinning", h.Disk)
+	case h.Bandwidth != 0 && h.Bandwidth < minBandwidth:
+		return "bandwidth", fmt.Errorf("bandwidth = %q: use at least %q per second", h.Bandwidth, minBandwidth)
+	case h.Speed != 0 && (h.Speed < minSpeed || h.Speed > maxSpeed):
+		return "speed", fmt.Errorf("speed = %q: use %q to %q", h.Speed, minSpeed, maxSpeed)
+	}
+	return "", nil
+}

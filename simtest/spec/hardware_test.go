@@ -1,0 +1,30 @@
+package spec
+
+import (
+	"testing"
+
+	"simulacrum/sim"
+	"simulacrum/sim/disk"
+	"simulacrum/sim/env"
+)
+
+func TestRegionReplacesHardwareKeyByKey(t *testing.T) {
+	s := &Scenario{Topology: Topology{Regions: []Region{{Name: "a"}, {Name: "b"}}}}
+	if s.NodeHardware() != nil {
+		t.Error("a scenario without [hardware] has some")
+	}
+	s.Hardware = &Hardware{Machine: "small", Cores: 3, Speed: Whole / 2}
+	s.Topology.Regions[1].Hardware = &Hardware{Machine: "large", Memory: 1 << 30, Disk: "ssd"}
+	a, b := s.NodeHardware()["a"], s.NodeHardware()["b"]
+	if a.Cores != 3 || a.Memory != 8<<30 || a.Disk != nil {
+		t.Errorf("region a: %+v", a)
+	}
+	if b.Cores != 16 || b.Memory != 1<<30 || b.Bandwidth != 2<<30 || *b.Disk != disk.SSD() {
+		t.Errorf("region b: %+v", b)
+	}
+	for c := range env.NumClasses {
+		if want := 2 * sim.MeasuredPrices()[c]; want == 0 || b.Prices[c] != want {
+			t.Errorf("class %d costs %d at half speed, want %d", c, b.Prices[c], want)
+		}
+	}
+}
