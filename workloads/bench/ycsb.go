@@ -54,8 +54,14 @@ func (w *records) register(record, field int) string {
 func text(n int64) string { return fmt.Sprintf("%0100d", n) }
 
 func (w *records) Setup(t env.Task, c *driver.Client) error {
-	if err := driver.AwaitNodes(t, c); err != nil || w.Preloaded {
+	if err := driver.AwaitNodes(t, c); err != nil {
 		return err
+	}
+	if w.Preloaded {
+		if w.Workload == "c" { // it only reads, and the check of registers needs a write
+			return w.modify(t, c, 0, 0).Err
+		}
+		return nil
 	}
 	if w.Locality != "" {
 		if err := w.addRegions(t, c); err != nil {
