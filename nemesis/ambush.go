@@ -3,6 +3,7 @@ package nemesis
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"simulacrum/sim/env"
@@ -30,7 +31,22 @@ func (g *swarm) precise() {
 	}
 	if paths := withPrefix(g.Probes, env.BuggifyPrefix); len(paths) > 0 && !g.one(3) {
 		for range 1 + g.IntN(6) {
-			g.allow(Fault{At: Trigger{T: g.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: g.To - g.From, Times: 1, Path: pick(g.Rand, paths)})
+			g.force(pick(g.Rand, paths))
+		}
+	}
+}
+
+// force forces a path for the whole window. A probe that has the path in its name can be reached only
+// then, so it often gets a crash or a power loss of its own.
+func (g *swarm) force(path string) {
+	if !g.allow(Fault{At: Trigger{T: g.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: g.To - g.From, Times: 1, Path: path}) {
+		return
+	}
+	for _, p := range g.Probes {
+		if strings.Contains(string(p), " "+path+" ") && !g.one(4) {
+			f := Fault{At: Trigger{Probe: p, Node: Any, Nth: 1 + g.Int64N(64)}, Kind: pick(g.Rand, []Kind{Crash, PowerLoss}), Who: [][]string{{Any}}, For: g.short()}
+			g.recur(&f)
+			g.allow(f)
 		}
 	}
 }

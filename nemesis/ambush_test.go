@@ -17,7 +17,7 @@ func hookBounds() Bounds {
 	}
 	b := bounds(topo)
 	b.Hooks, b.To, b.Strength = true, 20*time.Second, 2
-	b.Probes = append(b.Probes, env.BuggifyPrefix+"shortcut", env.MessagePrefix+"news", env.RolePrefix+"leader")
+	b.Probes = append(b.Probes, env.BuggifyPrefix+"shortcut", env.MessagePrefix+"news", env.RolePrefix+"leader", "the shortcut is half taken")
 	return b
 }
 
@@ -36,7 +36,7 @@ func TestSwarmDrawsPreciseFaults(t *testing.T) {
 		all.WriteString(plan.String())
 	}
 	for _, want := range []string{
-		`wait "*"`, `probe "*, before *"`, " hold for ", `until probe "*"`, "path=shortcut", "mode=hold messages=news", "split role:range", "merge role:range",
+		`wait "*"`, `probe "*, before *"`, " hold for ", `until probe "*"`, "path=shortcut", `"the shortcut is half taken" any #6`, "mode=hold messages=news", "split role:range", "merge role:range",
 		"crash role:leader", "isolate role:leader", "halves role:leader|role:others", "one-way role:others|", "bridge role:leader|",
 	} {
 		if !strings.Contains(all.String(), want) {

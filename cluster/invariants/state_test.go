@@ -2,6 +2,7 @@ package invariants_test
 
 import (
 	"testing"
+	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/db/concurrency"
@@ -80,6 +81,11 @@ func TestStateInvariants(t *testing.T) {
 			l.w.Settled(l.r)
 		}, "missing from the timestamp cache"},
 		{"absorbed without a merge", func(l *logged) { l.w.MergeApplied(l.follower(), l.r) }, "never merged"},
+		{"read in stasis", func(l *logged) {
+			lease := l.r.State().Lease
+			l.cluster.StepClock(l.cluster.NodeOf(l.r.Self().NodeID).Name(), 1800*time.Millisecond)
+			l.w.Served(l.r, k, l.at(1), lease.Sequence)
+		}, "within the maximum offset"},
 		{"acknowledged past", func(l *logged) { l.acknowledge(l.at(15_000)) }, ""},
 		{"acknowledged future", func(l *logged) { l.acknowledge(l.at(18_000)) }, "no clock has reached"},
 	} {

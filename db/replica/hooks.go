@@ -15,6 +15,7 @@ const (
 	buggifyExtraSnapshot  env.Probe = env.BuggifyPrefix + "extra-snapshot"
 	buggifyForgetReads    env.Probe = env.BuggifyPrefix + "forget-reads"
 	buggifyForgetLocks    env.Probe = env.BuggifyPrefix + "forget-locks"
+	buggifyAbandonLease   env.Probe = env.BuggifyPrefix + "abandon-lease"
 	buggifyRefuse         env.Probe = env.BuggifyPrefix + "refuse-request"
 )
 
@@ -37,7 +38,7 @@ const (
 // HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
 func HookProbes() []env.Probe {
 	return []env.Probe{
-		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyForgetReads, buggifyForgetLocks, buggifyRefuse,
+		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyForgetReads, buggifyForgetLocks, buggifyAbandonLease, buggifyRefuse,
 		messageVote, messageAppend, messageAppendAnswer, messageHeartbeat, messageClosed,
 		roleLeader, roleLeaseholder, roleLearner,
 	}
@@ -79,13 +80,16 @@ func (r *Replica) announceRoles() {
 }
 
 // buggifyRequest lets faults act before a request is served. The leaseholder may evict its whole
-// timestamp cache or lock table at any time, and any replica may refuse.
+// timestamp cache or lock table at any time, and any replica may refuse. A leaseholder may also need a
+// new lease while writes are in flight, as it does when its epoch ends.
 func (r *Replica) buggifyRequest() *kv.Error {
 	switch p := r.cfg.Env; {
 	case r.reads != nil && env.Buggify(p, buggifyForgetReads):
 		r.reads.RaiseLowWater(r.cfg.Clock.Now())
 	case r.reads != nil && env.Buggify(p, buggifyForgetLocks):
 		r.requests.Clear()
+	case r.reads != nil && r.IsLeader() && env.Buggify(p, buggifyAbandonLease):
+		r.lease.revoked = r.state.Lease.Sequence
 	case env.Buggify(p, buggifyRefuse):
 		return r.errorf(kv.NodeUnavailable, "refused by a fault")
 	}

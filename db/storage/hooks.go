@@ -11,7 +11,7 @@ const (
 )
 
 // probeLogPrefix is where a power loss leaves any prefix of one write to the log, to the byte.
-const probeLogPrefix env.Probe = "storage: part of a log write is durable, before the rest is written"
+const probeLogPrefix env.Probe = "storage: split-log-write has made a prefix durable, before the rest is written"
 
 // HookProbes returns the probes of this package's forced paths.
 func HookProbes() []env.Probe {
