@@ -23,6 +23,7 @@ import (
 var simulated = []sharing.Allowed{
 	sharing.Allow[env.Env]("the simulator's side of a process"),
 	sharing.Allow[env.Process]("the same"),
+	sharing.Allow[env.Scheduler]("the same"),
 	sharing.Allow[env.Conn]("a connection has two ends"),
 	sharing.Allow[env.Task]("tasks belong to the kernel"),
 	sharing.Allow[vfs.FS]("the disk, which knows the kernel"),

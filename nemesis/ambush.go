@@ -29,6 +29,11 @@ func (g *swarm) precise() {
 			draw(g.wildcard(g.From + g.below(g.To-g.From)))
 		}
 	}
+	if g.one(3) {
+		for range 2 + g.IntN(4*g.Strength) {
+			g.lagAt(g.wildcard(g.From + g.below((g.To-g.From)/2)))
+		}
+	}
 	if paths := withPrefix(g.Probes, env.BuggifyPrefix); len(paths) > 0 && !g.one(3) {
 		for range 1 + g.IntN(6) {
 			g.force(pick(g.Rand, paths))
@@ -102,6 +107,15 @@ func (g *swarm) drawHold(at Trigger) Fault {
 }
 
 func (g *swarm) holdAt(at Trigger) { g.allow(g.drawHold(at)) }
+
+// lagAt holds one task after another at a wait. A background task has few chances to race with a rare
+// event such as a split, unless it spends much of its time there.
+func (g *swarm) lagAt(at Trigger) {
+	f := g.drawHold(at)
+	f.For = g.between(50*time.Millisecond, time.Second)
+	f.Until, f.Times, f.Every = "", 10+g.IntN(30), f.For+g.between(time.Millisecond, 200*time.Millisecond)
+	g.allow(f)
+}
 
 // ambush draws a fault that strikes the range on which a trigger fires, or a node by its role. Often
 // the task at the trigger is held meanwhile, so that it continues in a changed world.

@@ -48,8 +48,6 @@ type Resolved struct {
 	DeadlockBound time.Duration
 	// Lease and Election are the durations in force.
 	Lease, Election time.Duration
-
-	drawnWithin nemesis.Bounds
 }
 
 // namespace is the prefix of the database's random streams.
@@ -59,7 +57,7 @@ const namespace = "scenario"
 func (r *Resolved) common() *spec.Resolved {
 	return &spec.Resolved{
 		Scenario: r.Scenario.Spec(), Seed: r.Seed, Namespace: namespace, Topology: r.Topology,
-		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan, Bounds: r.drawnWithin,
+		MaxOffset: r.MaxOffset, Offsets: r.Offsets, Knobs: r.Knobs, Decode: r.Decode, Plan: r.Plan,
 		Duration: r.Duration, Healed: r.Healed, Settle: r.Settle, Liveness: r.Liveness,
 	}
 }
@@ -112,7 +110,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	r.Offsets = c.Offsets
 	m := r.Model()
 	c.DrawPlan(r.bounds(m, probes))
-	r.Plan, r.Budget, r.drawnWithin = c.Plan, c.Plan.Budget(m), c.Bounds
+	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"simulacrum/db/server"
+	"simulacrum/nemesis"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -46,6 +47,7 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 	replay, isReplay := opt.Outside.(*Replay)
 	return &harness.Setup{
 		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
+		Bounds:      func() nemesis.Bounds { return r.bounds(r.Model(), server.Probes()) },
 		FaultProbes: server.Probes(), Events: rangeEventNames(),
 		Drain: time.Duration(r.Scenario.Workload.Timeout) + clientsEnd, LivenessChecks: LivenessChecks,
 		Inputs:       r.Scenario.Workload.Pgbench.inputs(),

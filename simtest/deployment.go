@@ -38,6 +38,7 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 	}
 	setup := &harness.Setup{
 		Resolved: r, Build: s.build, Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
+		Bounds:         func() nemesis.Bounds { return s.bounds(r.Scenario) },
 		LivenessChecks: livenessChecks(),
 	}
 	if s.Client == nil {
@@ -73,13 +74,18 @@ func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error)
 		return nil, err
 	}
 	r.DrawOffsets(sc.Clocks.Spread)
-	m, timeout := s.model(sc), cmp.Or(s.Timeout, time.Second)
-	m.RoundTrip = nil // it bounds repeated resets by the time that the database needs to redial
-	r.DrawPlan(nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes, Hooks: s.Monitor == nil})
+	r.DrawPlan(s.bounds(sc))
 	if _, usual := defaultWindow(sc.Duration); r.Healed > time.Duration(usual)+time.Millisecond {
 		r.Duration = max(r.Duration, r.Healed+r.Liveness) // a late window leaves no time to recover
 	}
 	return r, nil
+}
+
+// bounds returns the system's part of the bounds within which faults are drawn.
+func (s *System) bounds(sc *spec.Scenario) nemesis.Bounds {
+	m, timeout := s.model(sc), cmp.Or(s.Timeout, time.Second)
+	m.RoundTrip = nil // it bounds repeated resets by the time that the database needs to redial
+	return nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes, Hooks: s.Monitor == nil}
 }
 
 // deployment is a System on the machines of one simulation. It implements harness.Deployment and

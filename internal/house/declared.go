@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"simulacrum/internal/source"
+	"simulacrum/sim/env"
 )
 
 const envPath = source.Module + "/sim/env"
@@ -75,7 +76,7 @@ type declarations struct {
 
 func (d *declarations) decl(decl ast.Decl) {
 	fn, ok := decl.(*ast.FuncDecl)
-	if ok && fn.Recv == nil && (fn.Name.Name == "Probes" || fn.Name.Name == "Knobs") {
+	if ok && fn.Recv == nil && (fn.Name.Name == "Probes" || fn.Name.Name == "HookProbes" || fn.Name.Name == "Knobs") {
 		d.list(fn)
 		return
 	}
@@ -86,6 +87,12 @@ func (d *declarations) decl(decl ast.Decl) {
 		case *ast.Ident: // a knob may be read through a helper: any mention is a use
 			if v, ok := d.p.Info.Uses[n].(*types.Var); ok && d.isKnob(v) {
 				d.use(&d.knobs, v.Name(), n)
+			}
+			// The simulator reaches the probes of forced paths and of messages, so the same goes for them.
+			if c, ok := d.p.Info.Uses[n].(*types.Const); ok && isEnv(c.Type(), "Probe") {
+				if name := constant.StringVal(c.Val()); strings.HasPrefix(name, env.BuggifyPrefix) || strings.HasPrefix(name, env.MessagePrefix) {
+					d.use(&d.probes, name, n)
+				}
 			}
 		}
 		return true

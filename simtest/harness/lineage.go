@@ -20,8 +20,8 @@ func (s *Setup) mutated(mutations []run.Mutation) *spec.Scenario {
 	pinned, plan := s.Pinned(), s.Plan
 	for _, m := range mutations {
 		rng, before := rand.New(rand.NewPCG(m.Seed, 0)), len(plan.Faults)
-		if rng.IntN(4) != 0 {
-			plan = nemesis.Mutate(rng, s.Bounds, plan, nemesis.Moment{At: m.At, Probe: env.Probe(m.Probe), OnRange: m.OnRange})
+		if rng.IntN(4) != 0 && s.Bounds != nil {
+			plan = nemesis.Mutate(rng, s.CompleteBounds(s.Bounds()), plan, nemesis.Moment{At: m.At, Probe: env.Probe(m.Probe), OnRange: m.OnRange})
 		}
 		if len(plan.Faults) > before {
 			continue

@@ -35,6 +35,8 @@ type Setup struct {
 	KnownKnobs []*env.Knob
 	// Events name what the deployment counts besides probes: see EventCounter.
 	Events []string
+	// Bounds returns the system's part of the bounds within which a search adds faults; nil: it only forks.
+	Bounds func() nemesis.Bounds
 	// FaultProbes are those of Probes that a wildcard can choose; nil: all.
 	FaultProbes []env.Probe
 	// Drain is how long operations in flight may take once the clients stop.

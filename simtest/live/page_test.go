@@ -23,7 +23,7 @@ func TestPageInBrowser(t *testing.T) {
 	}
 	defer c.Close(ctx)
 	const markup = `<img src=x>`
-	for _, sql := range []string{"CREATE TABLE t (a TEXT PRIMARY KEY)", "INSERT INTO t VALUES ('" + markup + "')", "SELECT crdb_internal.force_retry('5ms')"} {
+	for _, sql := range []string{"CREATE TABLE t (a TEXT PRIMARY KEY)", "INSERT INTO t VALUES ('" + markup + "')", "SELECT crdb_internal.force_retry('300ms')"} {
 		if _, err := c.Exec(ctx, sql); err != nil {
 			t.Fatal(err)
 		}

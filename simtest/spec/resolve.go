@@ -30,7 +30,6 @@ type Resolved struct {
 	Knobs     []KnobValue     // those that are set or differ from their defaults, sorted by name
 	Decode    bool            // messages are delivered as decoded copies
 	Plan      *nemesis.Plan
-	Bounds    nemesis.Bounds // within which Plan was drawn
 
 	Duration time.Duration // clients work this long
 	Healed   time.Duration // all faults heal at this time
@@ -112,6 +111,11 @@ func (s *Scenario) Model(base network.Config) nemesis.Model {
 // DrawPlan adds the faults that the seed draws to the scenario's own. The system supplies Model,
 // Lease, Election and Probes of the bounds, and [faults] the rest.
 func (r *Resolved) DrawPlan(b nemesis.Bounds) {
+	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), r.CompleteBounds(b))
+}
+
+// CompleteBounds adds the keys of [faults] to the system's part of the bounds.
+func (r *Resolved) CompleteBounds(b nemesis.Bounds) nemesis.Bounds {
 	f := r.Scenario.Faults
 	b.From, b.To, b.Given = time.Duration(f.From), time.Duration(f.To), r.Plan
 	b.Strength, b.MaxDown, b.MaxActive = f.Strength, f.MaxDown, f.MaxActive
@@ -124,8 +128,7 @@ func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 	}
 	b.Families = f.ParsedFamilies()
 	b.Kinds, _ = f.parsedKinds()
-	r.Bounds = b
-	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), b)
+	return b
 }
 
 // ParsedFamilies returns the families of a valid scenario.
