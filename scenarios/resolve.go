@@ -152,6 +152,9 @@ func drawIdlePeriod(rng *rand.Rand, k *env.Knob) int64 {
 // minDrawnBackoffLimit is the lowest limit of an exponential backoff that a seed draws.
 const minDrawnBackoffLimit = 100 * time.Millisecond
 
+// minGlobalStepTimeout covers the longest commit wait of a range with global reads.
+const minGlobalStepTimeout = 4 * time.Second
+
 // drawKnob draws the value of a knob that the scenario does not set.
 func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 	switch k.Name {
@@ -168,6 +171,12 @@ func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 		// The first retries may be quick, but polling through a whole outage would take most of a
 		// run's processor time and reach nothing new.
 		return max(spec.DrawKnob(rng, k), int64(minDrawnBackoffLimit))
+	case "session.timeout":
+		// A write to a range with global reads waits for closed.lead and up to two clock offsets. A
+		// client that gives up sooner can never commit.
+		if _, parts := s.wanted(); slices.ContainsFunc(parts, func(p part) bool { return p.config.GlobalReads }) {
+			return max(spec.DrawKnob(rng, k), int64(minGlobalStepTimeout))
+		}
 	case "rpc.ping_interval", "gossip.interval":
 		return drawIdlePeriod(rng, k)
 	case "allocator.interval", "consistency.interval", "replicagc.interval":
