@@ -26,6 +26,8 @@ type ledger struct {
 	// provisional has the value of each intent. Keys are those of clients, whichever
 	// range they are in. Looked up only.
 	provisional map[string]provisional
+	// newest has the timestamp of each key's newest committed version. Looked up only.
+	newest map[string]history.Timestamp
 	// items, if not nil, has clients' keys and values out of the rows of a table.
 	items *cluster.Items
 
@@ -66,7 +68,7 @@ type touch struct {
 }
 
 func newLedger() *ledger {
-	return &ledger{provisional: map[string]provisional{}, index: map[string]int{}}
+	return &ledger{provisional: map[string]provisional{}, newest: map[string]history.Timestamp{}, index: map[string]int{}}
 }
 
 // apply appends the versions that a batch commits to out.
@@ -186,6 +188,7 @@ func (l *ledger) settle(t *touch, out []checker.Version) ([]checker.Version, err
 		stands = append(stands, before.Version)
 	}
 	found, committed := false, false
+	var latest history.Timestamp
 	for i, v := range stands {
 		whose := before.by
 		if v.TS == intent {
@@ -194,9 +197,19 @@ func (l *ledger) settle(t *touch, out []checker.Version) ([]checker.Version, err
 				continue // where it stood
 			}
 		} else {
+			// Clients seldom notice such a version, because the newer one hides it.
+			if newest, ok := l.newest[t.key]; ok && v.TS.Compare(newest) <= 0 {
+				return out, fmt.Errorf("the key %q gets a version at %v, which is not above its version at %v", t.key, v.TS, newest)
+			}
 			out, committed = append(out, v), true
+			if latest.Compare(v.TS) < 0 {
+				latest = v.TS
+			}
 		}
 		l.stands = append(l.stands, stand{t.at, hlc.Timestamp{Wall: v.TS.Wall, Logical: v.TS.Logical}, whose, !had})
+	}
+	if committed {
+		l.newest[t.key] = latest
 	}
 	if had && !committed && by != before.by {
 		l.taken = append(l.taken, stand{key: t.at, by: before.by})

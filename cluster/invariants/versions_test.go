@@ -289,3 +289,24 @@ func TestLedgerRefuses(t *testing.T) {
 		}
 	})
 }
+
+func TestLedgerRefusesVersionBelowNewest(t *testing.T) {
+	key := append(keys.ClientStart.Clone(), "a"...)
+	withEngine(t, func(eng *storage.Engine) {
+		l := newLedger()
+		for _, step := range []struct {
+			wall int64
+			ok   bool
+		}{{20, true}, {30, true}, {30, false}, {25, false}, {31, true}} {
+			// The batch is not committed, so the writer does not see the earlier versions.
+			var b storage.Batch
+			w := mvcc.Writer{Reader: eng, Batch: &b}
+			if err := w.Put(key, hlc.Timestamp{Wall: step.wall}, []byte("1")); err != nil {
+				t.Error(err)
+			}
+			if _, err := l.apply(b.Repr(), nil); (err == nil) != step.ok {
+				t.Errorf("a version at %d: error %v, want accepted = %t", step.wall, err, step.ok)
+			}
+		}
+	})
+}
