@@ -10,7 +10,7 @@ const (
 	buggifySplitLog env.Probe = env.BuggifyPrefix + "split-log-write"
 )
 
-// probeLogPrefix is where a power loss leaves any prefix of one write to the log, to the byte.
+// probeLogPrefix is where a power loss leaves a prefix of one write to the log.
 const probeLogPrefix env.Probe = "storage: split-log-write has made a prefix durable, before the rest is written"
 
 // HookProbes returns the probes of this package's forced paths.
@@ -33,11 +33,15 @@ func (e *Engine) buggifyCommit() {
 
 // buggifyWrite lets a fault make a prefix of a log write durable by itself, as the operating system
 // may at any time. It returns the part that is still to be written.
+//
+// The prefix ends with a sector. A sector that is durable with half of a record, in a file that
+// later grows, cannot result from one write, and recovery rightly reports it as corruption.
 func (w *wal) buggifyWrite(buf []byte) []byte {
 	if !env.Buggify(w.e.env, buggifySplitLog) {
 		return buf
 	}
 	n := w.e.env.Rand(string(buggifySplitLog)).IntN(len(buf))
+	n = max(0, n-int((w.written+int64(n))%sectorSize))
 	_, err := w.f.Write(buf[:n])
 	w.must("write", err)
 	w.must("sync", w.f.Sync())
