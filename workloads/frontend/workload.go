@@ -85,22 +85,22 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	x := &trial{Rand: c.Rand, environment: &w.shared, database: fmt.Sprint("d", w.NextValue())}
 	invoke := func() *history.Op {
-		return c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+		return c.BeginOpaque(historyKey)
 	}
 	op, requests := invoke(), 0
 	w.trials = append(w.trials, x)
 	w.shared.pause = func() bool {
 		if requests++; requests%requestsPerOp == 0 {
-			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 			op = invoke()
 		}
 		return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil
 	}
 	x.run(e)
 	if x.lastOps = []int{op.ID}; x.fault != nil {
-		c.Recorder.Complete(op, c.Now(), history.Info, e.name+": "+x.fault.Error(), history.Timestamp{})
+		c.EndOpaque(op, history.Info, e.name+": "+x.fault.Error(), history.Timestamp{})
 	} else {
-		c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+		c.EndOpaque(op, history.OK, "", history.Timestamp{})
 	}
 }
 

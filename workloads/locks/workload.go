@@ -63,11 +63,11 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 		if !w.ready {
 			continue
 		}
-		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+		op := c.BeginOpaque(historyKey)
 		if err := s.turn(); err != nil {
-			c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+			c.EndOpaque(op, history.Info, err.Error(), history.Timestamp{})
 		} else {
-			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 		}
 	}
 }

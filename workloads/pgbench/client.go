@@ -245,7 +245,7 @@ func (c *client) execute(start driver.ScriptStart) bool {
 }
 
 func (c *client) invoke(kind string) *history.Op {
-	op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+	op := c.BeginOpaque(historyKey)
 	op.Kind = kind
 	return op
 }
@@ -253,11 +253,11 @@ func (c *client) invoke(kind string) *history.Op {
 func (c *client) complete(op *history.Op, err error) {
 	switch {
 	case err == nil:
-		c.Recorder.Complete(op, c.Now(), history.OK, "", c.current.commit)
+		c.EndOpaque(op, history.OK, "", c.current.commit)
 	case errors.Is(err, driver.ErrAmbiguous):
-		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+		c.EndOpaque(op, history.Info, err.Error(), history.Timestamp{})
 	default:
-		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
+		c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 	}
 }
 

@@ -75,12 +75,12 @@ const reconnectPercent = 4
 
 // transact records a transaction whose statements body runs.
 func (c *client) transact(body func(a *attempt)) *attempt {
-	op := c.Recorder.Invoke(c.Client.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+	op := c.BeginOpaque(historyKey)
 	a := &attempt{Txn: &serial.Txn{ID: op.ID, Client: op.Client, Invoked: c.Now(), Returned: history.Never}, client: c, op: op}
 	if c.conn == nil || c.conn.Broken() || c.chance(reconnectPercent) && c.auditor == "" {
 		if err := c.connect(c.drawSettings()); err != nil {
 			a.err = &serial.Result{Code: "08001", Message: err.Error()}
-			c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
+			c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 			return a
 		}
 	}
@@ -104,12 +104,12 @@ func (a *attempt) complete() {
 	switch {
 	case a.ambiguous:
 		c.disconnect() // the next label must not be attributed to this transaction's commit
-		c.Recorder.Complete(a.op, c.Now(), history.Info, a.err.String(), history.Timestamp{})
+		c.EndOpaque(a.op, history.Info, a.err.String(), history.Timestamp{})
 		return
 	case a.err != nil && causedByFault(a.err):
-		c.Recorder.Complete(a.op, c.Now(), history.Fail, a.err.String(), history.Timestamp{})
+		c.EndOpaque(a.op, history.Fail, a.err.String(), history.Timestamp{})
 	default:
-		c.Recorder.Complete(a.op, c.Now(), history.OK, "", a.Commit)
+		c.EndOpaque(a.op, history.OK, "", a.Commit)
 	}
 	a.Returned = c.Now()
 }

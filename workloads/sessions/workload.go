@@ -92,12 +92,12 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 		s := &Session{Options: Options{Database: database, Owner: w.NextValue(), Requests: 5 + c.Rand.IntN(60), Faults: true}}
 		s.Before = func() bool { return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil }
 		w.sessions = append(w.sessions, s)
-		op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: historyKey, Result: history.NoKey()})
+		op := c.BeginOpaque(historyKey)
 		w.ops = append(w.ops, op.ID)
 		if s.Run(simulated{t, c}, c.Rand); s.Fault != nil {
-			c.Recorder.Complete(op, c.Now(), history.Info, s.Fault.Error(), history.Timestamp{})
+			c.EndOpaque(op, history.Info, s.Fault.Error(), history.Timestamp{})
 		} else {
-			c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 		}
 	}
 }

@@ -143,7 +143,7 @@ func (w *changes) use(t env.Task, c *driver.Client) {
 
 // ask runs a text that may end as want says when it has ended. ok is false if its outcome is unknown.
 func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []string) (code string, ok bool) {
-	op := c.Recorder.Invoke(c.Name(), c.Gateway(), c.Now(), history.Action{F: history.Read, Key: allKey, Result: history.NoKey()})
+	op := c.BeginOpaque(allKey)
 	_, code, err := askSQL(t, c.KV.(driver.SQL), sql)
 	text := ""
 	if err != nil {
@@ -153,16 +153,16 @@ func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []st
 	switch {
 	case expected:
 		w.told[code]++
-		c.Recorder.Complete(op, c.Now(), history.OK, "", history.Timestamp{})
+		c.EndOpaque(op, history.OK, "", history.Timestamp{})
 		return code, true
 	case without(code):
-		c.Recorder.Complete(op, c.Now(), history.Fail, text, history.Timestamp{})
+		c.EndOpaque(op, history.Fail, text, history.Timestamp{})
 		return code, true
 	case !ofFaults(code):
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s: %s\n%s\nwant one of %v", op.ID, op.Client, sql, text, want()))
 		w.wrongOps = append(w.wrongOps, op.ID)
 	}
-	c.Recorder.Complete(op, c.Now(), history.Info, text, history.Timestamp{})
+	c.EndOpaque(op, history.Info, text, history.Timestamp{})
 	return code, false
 }
 
