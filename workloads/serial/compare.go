@@ -34,6 +34,12 @@ func valueError(r *Result) bool {
 	return dataError(r.Code) || r.Code == "42601" && strings.HasPrefix(r.Message, "syntax error in tsquery")
 }
 
+// lacksCollation reports whether PostgreSQL refused to compare a field of an anonymous row, which
+// this database accepts (docs/sql.md lists the difference).
+func lacksCollation(s *Statement, r *Result) bool {
+	return (r.Code == "42P21" || r.Code == "42P22") && strings.Contains(s.SQL, ")).f1)")
+}
+
 // rowError reports whether a code is caused by a particular row.
 func rowError(code string) bool { return dataError(code) || hasPrefix(code, "23") }
 

@@ -43,7 +43,7 @@ type Report struct {
 	Matched, Errors, Writes int
 	// Changes counts the schema changes that succeeded, physical ones included.
 	Changes int
-	// Inconclusive counts differences that the plan or a concurrent schema change can explain.
+	// Inconclusive counts differences that the plan, a concurrent schema change or a missing collation can explain.
 	Inconclusive int
 	// Jobs counts the replayed schema changes that ran online.
 	Jobs int
@@ -245,9 +245,9 @@ func (r *replayer) judge(x *Txn, s *Statement, got, want *Result, applies bool) 
 		r.mismatch(x, s, got, want, "causes an internal error on the reference")
 	case problem == "":
 		r.count(s, got)
-	case applies && planDependent(s, want):
+	case applies && (planDependent(s, want) || lacksCollation(s, want)):
 		r.Abandoned = fmt.Sprintf("op %d committed, but its plan on the reference fails with %s", x.ID, want.Code)
-	case !applies && (planDependent(s, want) || r.outdated(x, s)), got.Failed() && r.excusesFailure(x, s, got):
+	case !applies && (planDependent(s, want) || lacksCollation(s, want) || r.outdated(x, s)), got.Failed() && r.excusesFailure(x, s, got):
 		r.Inconclusive++
 	default:
 		r.mismatch(x, s, got, want, problem)
