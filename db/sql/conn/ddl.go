@@ -97,13 +97,15 @@ func (c *Conn) editSchema(t env.Task, fn func(e *schema.Editor) error) error {
 	}
 	x, online := c.txn, c.s.catalogs.Online()
 	queue := (c.schema.conflicts > 0 || online) && !c.schema.backfill && x.steps == 0 && x.cat == nil
-	if x.claim != nil { // before the transaction reads anything
-		if err := c.excludeLeases(t); err != nil {
+	// The turn comes before the claim: an intent on the claim blocks the lease requests of all
+	// nodes, and the holder of the turn may be waiting for one of them.
+	if queue {
+		if err := schema.InTurn(t, x.tx); err != nil {
 			return err
 		}
 	}
-	if queue {
-		if err := schema.InTurn(t, x.tx); err != nil {
+	if x.claim != nil { // before the transaction reads anything
+		if err := c.excludeLeases(t); err != nil {
 			return err
 		}
 	}
