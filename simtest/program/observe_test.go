@@ -19,7 +19,7 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// callsSystem runs testdata/tool/calls.go on one machine.
+// callsSystem returns a one-machine system that runs the "calls" command of testdata/tool.
 func callsSystem(t *testing.T, cover bool, plan ...string) *simtest.System {
 	t.Helper()
 	f := &File{

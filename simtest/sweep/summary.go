@@ -22,7 +22,7 @@ type summary struct {
 	Traces     string          `json:"traces"` // over all runs, whatever their order
 	Differing  []string        `json:"differing_traces,omitempty"`
 	Unreached  []string        `json:"probes_never_reached,omitempty"` // sorted
-	Probes     int             `json:"probes,omitempty"`               // there are; 0: no run told
+	Probes     int             `json:"probes,omitempty"`               // the number of probes; 0 if no run reported any
 	Unused     []unusedSection `json:"never_used,omitempty"`           // set only for the final output
 	NoCoverage bool            `json:"no_coverage,omitempty"`          // of any run
 	Wall       int64           `json:"wall_ns"`

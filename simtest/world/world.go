@@ -41,7 +41,7 @@ type World struct {
 	*Machines
 	cfg            Config
 	backend        *Backend // nil unless NewApplication made the world
-	backendStarted bool     // programs no longer wait for it
+	backendStarted bool     // set once the backend has started
 	all            []*endpoint
 	endpoints      map[string]*endpoint // looked up only
 	shared         map[string]any       // by Shared; looked up only
