@@ -48,6 +48,29 @@ func (e *Editor) validateColumn(t *catalog.Table, col *catalog.Column) error {
 	})
 }
 
+// revalidateAcrossRegions checks the unique indexes of a REGIONAL BY ROW table after its rows were
+// rewritten. Writing the entries finds only duplicates within one region. The caller must preview t afterwards.
+func (e *Editor) revalidateAcrossRegions(t *catalog.Table) error {
+	indexes := t.Across()
+	if len(indexes) == 0 {
+		return nil
+	}
+	perRegion := *t // the optimizer would conclude from the indexes that there is no duplicate
+	perRegion.Indexes = slices.Clone(t.Indexes)
+	for i := range perRegion.Indexes {
+		perRegion.Indexes[i].Implicit = 0
+	}
+	if err := e.preview(&perRegion); err != nil {
+		return err
+	}
+	for _, x := range indexes {
+		if err := e.uniqueAcross(t, x); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // constraintUsingIndex runs ADD CONSTRAINT ... USING INDEX, which turns a unique index into a constraint.
 func (e *Editor) constraintUsingIndex(t *catalog.Table, d *tree.ConstraintDef) error {
 	x := t.IndexNamed(d.UsingIndex)
