@@ -92,6 +92,7 @@ const (
 	Unmergeable                  // too small, but the merge is impossible for now
 	ReplicaSilent                // so nothing is moved without need
 	Parted                       // a part of the layout begins or ends within the range
+	NewRange                     // it still shares its stores with the range from which it was split
 )
 
 // String is the cause in words.
@@ -100,7 +101,7 @@ func (c Cause) String() string {
 		"a joint configuration is in force", "a learner was left behind", "the store is gone", "the store is being decommissioned",
 		"too few replicas", "too many replicas", "violated constraints", "diversity", "load or space", "the node drains",
 		"lease preference", "nearer to the requests", "too large", "too many requests", "too small",
-		"replicas elsewhere than the left neighbour's", "cannot merge for now", "a replica is silent", "placed by parts"}[c]
+		"replicas elsewhere than the left neighbour's", "cannot merge for now", "a replica is silent", "placed by parts", "new range"}[c]
 }
 
 // Exclusion says why a store could not be a target.
@@ -191,7 +192,7 @@ func (r *Reason) text(a Action) string {
 		add("%d of %d voters are up to date, a quorum is %d", r.Current, r.Voters, r.Quorum)
 	case TooFew, TooMany:
 		add("%d wanted", r.Wanted)
-	case Uneven:
+	case Uneven, NewRange:
 		if r.Dimension == Bytes {
 			add("%s %d on a disk nearly full against %d", r.Dimension, r.Source, r.Target)
 			break

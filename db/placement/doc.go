@@ -11,6 +11,8 @@
 //	      Rebalance  constraints, then diversity, then load and space
 //	      Lease      preferences, then nearness to the requests, then load
 //
+// Spread gives a new range its first placement.
+//
 // Which config a range has is said by a Layout: one for all keys, and others for parts of them.
 //
 // Placements are compared by a Score: violated constraints of the voters, violated

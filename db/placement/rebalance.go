@@ -3,11 +3,16 @@ package placement
 import (
 	"math/rand/v2"
 	"slices"
+
+	"simulacrum/db/kv"
 )
 
 // Rebalance says which replica should be elsewhere, though none is missing: to violate
 // fewer constraints, to be farther from the others, or to relieve a store.
-func (c *Cluster) Rebalance(r *Range, rng *rand.Rand) Decision {
+func (c *Cluster) Rebalance(r *Range, rng *rand.Rand) Decision { return c.rebalance(r, rng, 0) }
+
+// rebalance is like Rebalance, but does not move the replica on the store pinned.
+func (c *Cluster) rebalance(r *Range, rng *rand.Rand, pinned kv.StoreID) Decision {
 	v := c.view(r)
 	if d, ok := v.unsettled(); ok {
 		d.Action, d.Changes = NoAction, nil // Repair's affair
@@ -20,7 +25,7 @@ func (c *Cluster) Rebalance(r *Range, rng *rand.Rand) Decision {
 			return v.nothing(ReplicaSilent)
 		}
 	}
-	s := &search{view: v, set: v.staying()}
+	s := &search{view: v, set: v.staying(), pinned: pinned}
 	s.prepare()
 	for i := range c.stores {
 		if c.stores[i].Status == Live {
@@ -41,6 +46,7 @@ func (c *Cluster) Rebalance(r *Range, rng *rand.Rand) Decision {
 type search struct {
 	*view
 	set     []replica
+	pinned  kv.StoreID // its replica is not moved
 	before  Score
 	voterOf []int64 // diversity of each replica to the voters
 	nearOf  []int   // voters in the region of each replica, itself included if it votes
@@ -83,7 +89,7 @@ func (s *search) consider(target int) {
 	}
 	for k := range s.set {
 		r := &s.set[k]
-		if s.asTarget(target, r.role, r, s.c.Settings.FullRebalance) != NotExcluded {
+		if r.id == s.pinned || s.asTarget(target, r.role, r, s.c.Settings.FullRebalance) != NotExcluded {
 			continue
 		}
 		after := s.before

@@ -80,10 +80,11 @@ type Server struct {
 	wantedAt  hlc.Timestamp     // the version of that
 	asking    bool              // it reads that, since gossip has not said so
 	follow
-	far      map[kv.TxnID]int // requests to other regions, by transactions of SQL clients; looked up only
-	stopping bool
-	closing  bool                   // nothing is served any more, and nothing written
-	ended    *env.Promise[struct{}] // resolved when Stop has returned; nil: nobody has called it
+	tableSplits tableSplits
+	far         map[kv.TxnID]int // requests to other regions, by transactions of SQL clients; looked up only
+	stopping    bool
+	closing     bool                   // nothing is served any more, and nothing written
+	ended       *env.Promise[struct{}] // resolved when Stop has returned; nil: nobody has called it
 
 	started         bool          // Start has returned
 	unwinding       bool          // a store has failed, and its caller has not reached Guard yet

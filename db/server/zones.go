@@ -40,6 +40,7 @@ func (s *Server) followSchema() {
 				s.again = true // with the next sentinel
 				return
 			}
+			s.splitTablesSoon()
 		}
 	})
 }

@@ -38,6 +38,9 @@ func (s *Store) admin(t env.Task, r *replica.Replica, q kv.Request) (kv.Response
 	switch q := q.(type) { // those that see to the lease themselves
 	case *kv.TransferLeaseRequest:
 		l, err := r.TransferLease(t, q.Target)
+		if err == nil {
+			s.allocator.events.stopSpreading(r.RangeID())
+		}
 		return &kv.TransferLeaseResponse{Lease: l}, err
 	case *kv.SubsumeRequest:
 		response, err := r.Subsume(t, q)

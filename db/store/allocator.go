@@ -189,7 +189,13 @@ func (a *allocator) decide(id kv.RangeID, chance *rand.Rand) (r placement.Range,
 	if c == nil {
 		return r, d, false
 	}
-	return r, c.Decide(&r, chance), true
+	d = c.Decide(&r, chance)
+	if (d.Reason.Cause == placement.InPlace || d.Reason.Cause == placement.Uneven) && a.events.spreading(id) {
+		if move := c.Spread(&r, chance); move.Action != placement.NoAction {
+			d = move
+		}
+	}
+	return r, d, true
 }
 
 // look is what placement has to know of a range, and of the cluster. That is nil if the range is

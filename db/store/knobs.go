@@ -42,8 +42,9 @@ var (
 	knobAllocator = env.Knob{Name: "allocator.interval", Default: int64(10 * time.Minute), Min: 0, Max: int64(time.Hour), Time: true, Doc: "time in which a store checks the placement of all its replicas and leases once, apart from checks after events; 0 turns the allocator off"}
 	// A repair is four transactions and mostly waits for other nodes. The knobs snapshot.senders and
 	// snapshot.receivers limit the data in flight. Moves for balance run one at a time.
-	knobRepairs    = env.Knob{Name: "allocator.repairs", Default: 16, Min: 8, Max: 64, Doc: "ranges that a store repairs at the same time"}
-	knobLoadWindow = env.Knob{Name: "allocator.load.window", Default: int64(30 * time.Second), Min: int64(time.Second), Max: int64(time.Hour), Time: true, Doc: "time over which the load of a range is counted"}
+	knobRepairs     = env.Knob{Name: "allocator.repairs", Default: 16, Min: 8, Max: 64, Doc: "ranges that a store repairs at the same time"}
+	knobTableRanges = env.Knob{Name: "range.split.tables", Default: 100, Min: 0, Max: 10_000, Doc: "replicas on a store up to which each new SQL table gets a range of its own; 0: tables share ranges"}
+	knobLoadWindow  = env.Knob{Name: "allocator.load.window", Default: int64(30 * time.Second), Min: int64(time.Second), Max: int64(time.Hour), Time: true, Doc: "time over which the load of a range is counted"}
 )
 
 // The tunables of changes of replicas.
@@ -64,7 +65,7 @@ func Knobs() []*env.Knob {
 	return []*env.Knob{&knobClosedInterval, &knobSnapRate, &knobSnapSenders, &knobSnapReceivers, &knobSnapMemory, &knobSnapIdle,
 		&knobRecoveryBatch, &knobResolveBatch, &knobCleanupTasks, &knobCleanupQueue, &knobCleanupTries, &knobCleanupDelay, &knobTxnPause,
 		&knobGCTTL, &knobGCInterval, &knobGCBatch, &knobGCNotes, &knobRangeMax, &knobSplitInterval, &knobAllocator, &knobLoadWindow, &knobReplicaGC,
-		&knobRangeMin, &knobConsistency, &knobChecksumRate, &knobResolveSpan, &knobRepairs}
+		&knobRangeMin, &knobConsistency, &knobChecksumRate, &knobResolveSpan, &knobRepairs, &knobTableRanges}
 }
 
 // txnSettings are the knobs of transactions in force.

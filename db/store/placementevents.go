@@ -17,8 +17,9 @@ import (
 // first check often comes too early: Raft leadership has not followed the lease yet, or the
 // followers' progress is unknown.
 //
-// Events trigger moves for balance only for ranges that were just created for a table or split for
-// load. Otherwise every lease that an operator relocates would move back at once.
+// Events trigger moves for balance only for ranges that were just split for load, and for new
+// ranges of tables (see spread.go). Otherwise every lease that an operator relocates would move back
+// at once.
 type placementEvents struct {
 	a    *allocator
 	host queueHost
@@ -38,6 +39,8 @@ type watchedRange struct {
 	id           kv.RangeID
 	until        time.Duration // Mono
 	balanceUntil time.Duration // Mono; until then, the range may also move for balance
+	// Between these times (Mono), the range is spread: see spread.go.
+	spreadFrom, spreadUntil time.Duration
 }
 
 const (
@@ -45,8 +48,8 @@ const (
 	eventCheckInterval = time.Second
 	// eventWindow is how long a range is checked after an event.
 	eventWindow = 10 * time.Second
-	// balanceWindow is how long a new range may move for balance. It covers several rounds of
-	// gossip, because the stores' published figures do not include the range at first.
+	// balanceWindow is how long a range that was split for load may move for balance. It covers several
+	// rounds of gossip, because the stores' published figures do not include the range at first.
 	balanceWindow = time.Minute
 	// rangesPerCheck limits the work of one check on a store with many ranges.
 	rangesPerCheck = 1000
@@ -63,14 +66,19 @@ func (e *placementEvents) watchFor(id kv.RangeID, balance time.Duration) {
 	if !e.enabled() {
 		return
 	}
-	i, found := slices.BinarySearchFunc(e.watched, id, func(w watchedRange, id kv.RangeID) int { return int(w.id - id) })
+	i, found := e.find(id)
 	if !found {
 		e.watched = slices.Insert(e.watched, i, watchedRange{id: id})
 	}
 	now, w := e.a.p.Mono(), &e.watched[i]
 	w.balanceUntil = max(w.balanceUntil, now+balance)
-	w.until = max(w.balanceUntil, now+eventWindow)
+	w.until = max(w.balanceUntil, w.spreadUntil, now+eventWindow)
 	e.next = now
+}
+
+// find returns the index of a range in watched, or where it would be inserted.
+func (e *placementEvents) find(id kv.RangeID) (int, bool) {
+	return slices.BinarySearchFunc(e.watched, id, func(w watchedRange, id kv.RangeID) int { return int(w.id - id) })
 }
 
 // tick detects cluster-wide events and checks the affected ranges.
@@ -121,17 +129,6 @@ func (e *placementEvents) check(id kv.RangeID, balance bool) {
 		e.a.replicas.consider(id)
 		e.a.leases.consider(id)
 	}
-}
-
-// split watches both sides of a split. A range that begins a part of the layout holds a new table,
-// index or partition. It starts on the stores of its neighbour, so it is spread out.
-func (e *placementEvents) split(left, right *kv.RangeDescriptor) {
-	var balance time.Duration
-	if l := e.a.wanted(); l != nil && l.For(left.StartKey) != l.For(right.StartKey) {
-		balance = balanceWindow
-	}
-	e.watchFor(left.RangeID, balance)
-	e.watchFor(right.RangeID, balance)
 }
 
 // LeaseAcquired implements replica.LeaseListener.

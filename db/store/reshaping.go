@@ -15,14 +15,20 @@ type reshaping struct {
 	a     *allocator
 	m     Movement
 	began time.Duration // Mono
+	// spread is set if a split was requested or separates two parts of the layout. Ranges that are
+	// split for size or load are too large to be moved merely because they are new.
+	spread bool
 }
 
 // reshape begins to tell of a split or merge of r; without a reason somebody has asked for it.
 func (s *Store) reshape(r *replica.Replica, what placement.Action, why *placement.Reason) *reshaping {
-	if why == nil {
-		return s.allocator.reshape(r.RangeID(), what, fmt.Sprintf("r%d: %s (on request)", r.RangeID(), what))
+	decision := fmt.Sprintf("r%d: %s (on request)", r.RangeID(), what)
+	if why != nil {
+		decision = placement.Decision{Range: r.RangeID(), Action: what, Reason: *why}.String()
 	}
-	return s.allocator.reshape(r.RangeID(), what, placement.Decision{Range: r.RangeID(), Action: what, Reason: *why}.String())
+	x := s.allocator.reshape(r.RangeID(), what, decision)
+	x.spread = why == nil || why.Cause == placement.Parted
+	return x
 }
 
 // reshape takes no reading from the clock: to be told of must not change what happens.

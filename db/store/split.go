@@ -63,6 +63,9 @@ func (s *Store) divide(t env.Task, r *replica.Replica, at keys.Key, why *reshapi
 			}
 		}
 		why.end(right, err)
+		if err == nil && why.spread && isUserTableKey(at) {
+			s.allocator.spreadAfterSplit(seen, right)
+		}
 		return at, err
 	}
 }
@@ -120,5 +123,6 @@ func (s *Store) splitAt(t env.Task, seen *kv.RangeDescriptor, at keys.Key) (kv.R
 // SplitApplied implements replica.Host.
 func (s *Store) SplitApplied(left, right *replica.Replica) {
 	s.add(right)
-	s.allocator.events.split(left.Desc(), right.Desc())
+	s.allocator.events.watch(left.RangeID())
+	s.allocator.events.watch(right.RangeID())
 }

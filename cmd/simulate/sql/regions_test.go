@@ -51,8 +51,7 @@ func TestRegionsPage(t *testing.T) {
 				t.Fatalf("seed %s: more than three ranges:\n%s", seed, out)
 			}
 			home, lease, replicas := "region="+homes[0]+",", columns[5], columns[7]
-			extra, atHome := strings.Count(replicas, "region=")-5, strings.Count(replicas, home)
-			if !strings.Contains(lease, home) || extra < 0 || extra > 1 || atHome < 2 || atHome > 2+extra {
+			if !strings.Contains(lease, home) || strings.Count(replicas, "region=") != 5 || strings.Count(replicas, home) != 2 {
 				t.Errorf("seed %s: want five replicas, with two and the lease in %s:\n%s", seed, homes[0], line)
 			}
 			homes = homes[1:]

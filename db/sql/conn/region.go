@@ -75,6 +75,15 @@ func (s *Server) Layout(t env.Task, tx *kv.TxnHandle, base placement.Config) (pa
 	return parts, cat.Version(), err
 }
 
+// TableStarts returns the first key of each table in the newest schema, as read in tx.
+func (s *Server) TableStarts(t env.Task, tx *kv.TxnHandle) ([]keys.Key, error) {
+	cat, err := s.catalogs.Open(t, tx, &schema.Session{User: schema.Root}, nil)
+	if err != nil {
+		return nil, err
+	}
+	return cat.TableStarts(), nil
+}
+
 // farTrip is assumed for other regions until a round trip has been measured, in nanoseconds.
 const farTrip = 60_000_000
 

@@ -46,6 +46,17 @@ func (c *Catalog) Layout(base placement.Config, places []string) ([]placement.Pa
 	return l.parts, nil
 }
 
+// TableStarts returns the first key of each table that stores rows and is not temporary, in
+// ascending order.
+func (c *Catalog) TableStarts() (starts []keys.Key) {
+	for _, t := range c.Tables(0) {
+		if len(t.Indexes) > 0 && t.Sequence == nil && !t.Temporary {
+			starts = append(starts, keys.TablePrefix(uint64(t.ID)))
+		}
+	}
+	return starts
+}
+
 type layout struct {
 	base  placement.Config
 	parts []placement.Part
