@@ -56,6 +56,12 @@ type Queue struct {
 	waiters   [numPriorities][]*waiter // each in order of arrival
 	scheduled bool                     // a call of dispatch is pending; true while there are waiters
 	stats     Stats
+
+	// window is the length of the run queue up to which work is admitted: at most limit. It shrinks
+	// while a round of the run queue is slow, because a few expensive requests delay heartbeats as
+	// much as many cheap ones.
+	window     int
+	roundStart time.Duration // Mono, when dispatch was scheduled
 }
 
 type waiter struct {
@@ -71,7 +77,7 @@ func New(p env.Process) *Queue {
 	if p.Knob(knobEnabled) == 0 || !ok {
 		return nil
 	}
-	return &Queue{p: p, scheduler: scheduler, limit: limit, maxWait: maxWait}
+	return &Queue{p: p, scheduler: scheduler, limit: limit, window: limit, maxWait: maxWait}
 }
 
 // Stats returns the counters of the queue.
@@ -87,7 +93,7 @@ func (q *Queue) Admit(t env.Task, priority Priority) error {
 	if q == nil {
 		return nil
 	}
-	if !q.scheduled && q.scheduler.Runnable() < q.limit {
+	if !q.scheduled && q.scheduler.Runnable() < q.window {
 		q.stats.Admitted++
 		return nil
 	}
@@ -105,7 +111,7 @@ func (q *Queue) Admit(t env.Task, priority Priority) error {
 // schedule appends dispatch to the run queue, so that it runs once in each round of that queue.
 func (q *Queue) schedule() {
 	if !q.scheduled {
-		q.scheduled = true
+		q.scheduled, q.roundStart = true, q.p.Mono()
 		q.p.After(0, "admission: dispatch", q.dispatch)
 	}
 }
@@ -114,8 +120,13 @@ func (q *Queue) schedule() {
 // waited too long.
 func (q *Queue) dispatch() {
 	q.scheduled = false
+	if q.p.Mono()-q.roundStart > q.maxWait/2 {
+		q.window = max(q.window/2, 1)
+	} else {
+		q.window = min(q.window+1, q.limit)
+	}
 	// Arrivals alone can keep the run queue long. Admitting one waiter in each round ensures progress.
-	free := max(q.limit-q.scheduler.Runnable(), 1)
+	free := max(q.window-q.scheduler.Runnable(), 1)
 	for p := int(Started); p >= 0; p-- {
 		for ; free > 0 && len(q.waiters[p]) > 0; free-- {
 			q.stats.Admitted++

@@ -59,6 +59,31 @@ func TestOverload(t *testing.T) {
 	}
 }
 
+// 32 requests of 30 ms would make each round of the run queue last a second.
+func TestExpensiveRequestsDoNotDelayHeartbeats(t *testing.T) {
+	s := sim.New(sim.Config{Seed: 1})
+	defer s.Close()
+	p := s.Machine("n1", sim.MachineConfig{Cores: 1}).Start("node")
+	q, done := New(p), 0
+	for range 400 {
+		p.Go("request", func(task env.Task) {
+			if q.Admit(task, Started) == nil && task.Sleep(0) == nil {
+				p.Busy(30 * time.Millisecond)
+				done++
+			}
+		})
+		p.Busy(time.Microsecond)
+	}
+	var longest time.Duration
+	for due := 3 * time.Second; due < 10*time.Second; due += 100 * time.Millisecond {
+		p.Schedule(due, "heartbeat", func() { longest = max(longest, time.Duration(s.Now())-due) })
+	}
+	s.RunUntil(sim.Time(13 * time.Second))
+	if done != 400 || longest > 300*time.Millisecond {
+		t.Errorf("%d requests were served, and a heartbeat was %v late", done, longest)
+	}
+}
+
 // A few requests wait out a long stall, and one whose deadline passes leaves the queue.
 func TestStallRejectsNothing(t *testing.T) {
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{knobRunnable.Name: 4}})

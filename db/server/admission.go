@@ -20,7 +20,8 @@ func (s *Server) admitAndSend(t env.Task, ba *kv.BatchRequest) *kv.BatchResponse
 }
 
 // needsAdmission reports whether a batch reads or writes user data and blocks no other request.
-// Liveness records, range lookups, pushes and transactions that hold locks are exempt.
+// Range lookups for user data count too: a cluster with cold caches sends them all to the node that
+// serves liveness. Liveness records, pushes and transactions that hold locks are exempt.
 func needsAdmission(ba *kv.BatchRequest) bool {
 	if ba.Txn != nil && ba.Txn.Key != nil && !ba.IsCompleteTxn() {
 		return false
@@ -28,7 +29,11 @@ func needsAdmission(ba *kv.BatchRequest) bool {
 	switch q := ba.Requests[0]; q.(type) {
 	case *kv.GetRequest, *kv.ScanRequest, *kv.ReverseScanRequest, *kv.PutRequest, *kv.ConditionalPutRequest,
 		*kv.InitPutRequest, *kv.IncrementRequest, *kv.DeleteRequest, *kv.DeleteRangeRequest:
-		return !q.Span().Key.Less(keys.SystemEnd)
+		key := q.Span().Key
+		if key.HasPrefix(keys.Meta2) {
+			key = key[len(keys.Meta2):]
+		}
+		return !key.Less(keys.SystemEnd)
 	}
 	return false
 }

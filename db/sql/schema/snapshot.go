@@ -93,6 +93,10 @@ type Cache struct {
 	online *Online // nil: each transaction reads the version
 	leases *lease.Manager[*snapshot]
 	settled
+
+	// firstRead is resolved when the first read of the descriptors has ended. It is nil before that
+	// has started, and after it has failed.
+	firstRead *env.Promise[struct{}]
 }
 
 // Find is the newest descriptor that is known here of the table that a key belongs to; nil if there is none.
@@ -121,7 +125,32 @@ func changesKey(version int64) keys.Key {
 }
 
 // read returns the descriptors that the transaction sees.
+//
+// The first read on a node fetches all descriptors, and other transactions wait for it. If each
+// connection fetched them, a cluster that starts under load would saturate the leaseholder of the
+// first range, which also serves liveness. The waiters hold no locks, because they have not run a
+// statement yet. The lease manager does not wait: it pushes the intents that can block the first read.
 func (c *Cache) read(t env.Task, tx *kv.TxnHandle) (*snapshot, error) {
+	for c.firstRead != nil && !c.firstRead.Ready() && tx.Txn().Priority != kv.MaxPriority {
+		if _, err := c.firstRead.Wait(t, "sql: first read of the descriptors", -1); err != nil {
+			break // the task must end, which refresh reports like any failed read
+		}
+	}
+	if c.firstRead != nil {
+		return c.refresh(t, tx)
+	}
+	first := new(env.Promise[struct{}])
+	c.firstRead = first
+	defer first.Resolve(struct{}{}, nil)
+	snap, err := c.refresh(t, tx)
+	if err != nil {
+		c.firstRead = nil
+	}
+	return snap, err
+}
+
+// refresh reads the schema version, and the descriptors that have changed since the cached ones.
+func (c *Cache) refresh(t env.Task, tx *kv.TxnHandle) (*snapshot, error) {
 	if c.newest == nil {
 		c.newest = newSnapshot()
 	}
