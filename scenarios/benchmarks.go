@@ -1,6 +1,13 @@
 package scenarios
 
-import "slices"
+import (
+	"errors"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/workloads/tpcc"
+)
 
 // TPCC are the size and the pace of TPC-C: see package tpcc. What is left out has its default there.
 type TPCC struct {
@@ -10,6 +17,16 @@ type TPCC struct {
 	Items      int `toml:"items,omitzero"`      // 40
 	Remote     int `toml:"remote,omitzero"`     // of 100 new orders take an item from another warehouse; 10, and -1 for none
 	Pace       int `toml:"pace,omitzero"`       // percent of the specified keying and thinking times; 5, and -1 for none
+
+	Partition string `toml:"partition,omitempty"` // what of a warehouse stays near its terminals: leases or replicas; nothing
+}
+
+// validatePartition refuses partitioned replicas while the allocator runs, which would move them apart.
+func (s *Scenario) validatePartition() (toml.Key, error) {
+	if interval, ok := s.Knobs.Set["allocator.interval"]; s.Workload.TPCC.Partition == tpcc.PartitionReplicas && (!ok || interval.N != 0) {
+		return toml.Key{"workload", "tpcc", "partition"}, errors.New(`the allocator would move the replicas apart again: add "allocator.interval" = "0s" to [knobs.set]`)
+	}
+	return nil, nil
 }
 
 // YCSB are the size and the mixture of YCSB: see package ycsb. What is left out has its default there.
@@ -28,6 +45,7 @@ type Sysbench struct {
 	Tables  int    `toml:"tables,omitzero"`   // 2
 	Rows    int    `toml:"rows,omitzero"`     // of a table, to begin with; 100
 	Range   int    `toml:"range,omitzero"`    // how many rows a range has; 10
+	Shards  int    `toml:"shards,omitzero"`   // ranges for each of the initial rows, the inserted rows and the index; two for the table and two for the index
 }
 
 // regionOf is the number of a client's region, and how many regions have clients.

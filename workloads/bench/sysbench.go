@@ -26,9 +26,21 @@ func newSysbench(b *driver.Base) *rows {
 }
 
 func (w *rows) Setup(t env.Task, c *driver.Client) error {
-	if err := driver.AwaitNodes(t, c); err != nil || w.Preloaded {
-		return err
+	err := driver.AwaitNodes(t, c)
+	if err == nil && !w.Preloaded {
+		err = w.load(t, c)
 	}
+	// The first leases go to random replicas. In a closed loop, the node with the most would limit all.
+	for n := 1; n <= w.Tables && w.Shards > 0 && err == nil; n++ {
+		if err = w.ExecSetup(t, c, []string{fmt.Sprintf("ALTER TABLE sbtest%d SCATTER", n)}); err == nil {
+			err = w.ExecSetup(t, c, []string{fmt.Sprintf("ALTER INDEX sbtest%d@k_%d SCATTER", n, n)})
+		}
+	}
+	return err
+}
+
+// load creates and fills the tables.
+func (w *rows) load(t env.Task, c *driver.Client) error {
 	for n := range w.Tables {
 		if err := w.ExecSetup(t, c, w.Schema(n+1)); err != nil {
 			return err
@@ -54,7 +66,7 @@ func (w *rows) Once(t env.Task, c *driver.Client) driver.Outcome {
 		w.clients[c.Name()] = len(w.clients)
 	}
 	script := w.scripts[w.clients[c.Name()]%len(w.scripts)]
-	table, id := 1+c.Rand.IntN(w.Tables), int64(w.Options.Rows)+w.NextValue()
+	table, id := 1+c.Rand.IntN(w.Tables), w.NewID(w.NextValue())
 	all := w.Draw(c.Rand, script, table, id)
 	o := w.Transact(t, c, driver.TxnOptions{Name: script, Priority: w.DrawPriority(c)}, func(x *driver.Transaction) error {
 		x.Count(script)

@@ -20,7 +20,9 @@ type orders struct {
 	began  int64          // when the tables were full, and terminals began
 	remote int            // committed transactions that concerned two warehouses
 	homes  map[string]int // warehouses of clients; looked up only
-	dealt  map[int]int    // clients by region, to deal warehouses to them
+	dealt  map[int]int    // clients by region, or by node if partitioned, to deal warehouses to them
+
+	partitions *partitions // nil unless Options.Partition is set
 }
 
 const kindUnused = "new order rolled back for an invalid item"
@@ -49,7 +51,7 @@ func (w *orders) Setup(t env.Task, c *driver.Client) error {
 	}
 	if w.Preloaded {
 		w.began = c.Now()
-		return nil
+		return w.planPartitions(t, c)
 	}
 	if err := w.ExecSetup(t, c, w.Schema()); err != nil {
 		return err
@@ -59,6 +61,9 @@ func (w *orders) Setup(t env.Task, c *driver.Client) error {
 	})
 	if err == nil {
 		err = w.Evaluate(t, c, w.conditions(func(int) bool { return true }))
+	}
+	if err == nil {
+		err = w.planPartitions(t, c)
 	}
 	w.began = c.Now()
 	return err
@@ -76,7 +81,9 @@ func (w *orders) conditions(which func(n int) bool) (all []driver.Condition) {
 
 // home is the warehouse of a client: one of its region, in turn.
 func (w *orders) home(c *driver.Client) int {
-	if _, ok := w.homes[c.Name()]; !ok {
+	if _, ok := w.homes[c.Name()]; !ok && w.partitions != nil {
+		w.homes[c.Name()] = w.dealLocalWarehouse(c)
+	} else if !ok {
 		regions := min(max(1, c.Regions), w.Warehouses)
 		region := c.Region % regions
 		here := (w.Warehouses - region + regions - 1) / regions
@@ -90,7 +97,7 @@ func (w *orders) home(c *driver.Client) int {
 func (w *orders) Once(t env.Task, c *driver.Client) driver.Outcome {
 	term := &tpcc.Terminal{Options: w.Options, Home: w.home(c), Rand: c.Rand}
 	j := term.Next(term.Deal())
-	if !w.Wait(t, c, w.Keying(j.Kind)) {
+	if !w.awaitPartition(t, c, term.Home) || !w.Wait(t, c, w.Keying(j.Kind)) {
 		return driver.Outcome{}
 	}
 	o := w.Transact(t, c, driver.TxnOptions{Name: j.Kind.String(), Priority: w.DrawPriority(c)}, func(x *driver.Transaction) error {

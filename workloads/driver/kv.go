@@ -22,6 +22,14 @@ type KV interface {
 	Do(t env.Task, ops []Op, opt Options) (Result, error)
 }
 
+// Located is a KV that knows where the nodes are.
+type Located interface {
+	// NodeRegions returns the region of each node that the cluster starts with, in order.
+	NodeRegions() []string
+	// NearestNode returns the number, from 1, of the node that the client prefers as its gateway.
+	NearestNode() int
+}
+
 // Kind is what an Op does.
 type Kind uint8
 

@@ -13,6 +13,23 @@ type Options struct {
 	Tables  int
 	Rows    int // of a table, to begin with
 	Range   int // how many rows a range has
+	// Shards is the number of ranges for each of a table's initial rows, its inserted rows and its
+	// index. If it is set, new rows get scattered IDs, so that one table can load many nodes.
+	Shards int
+}
+
+// maxShards limits Options.Shards.
+const maxShards = 200
+
+// newIDs is the size of the interval above Rows over which Shards scatters new rows. It fits in an INTEGER.
+const newIDs = 1 << 30
+
+// NewID returns the ID of the n-th inserted row, from 1. IDs are distinct while n is below 2^30.
+func (o Options) NewID(n int64) int64 {
+	if o.Shards > 0 {
+		n = n * 663608943 % newIDs // odd, and near the golden ratio of newIDs
+	}
+	return int64(o.Rows) + n
 }
 
 var scripts = []string{"oltp_read_write", "oltp_point_select", "oltp_insert", "oltp_read_only", "oltp_write_only", "oltp_update_index", "oltp_update_non_index"}
@@ -56,6 +73,8 @@ func (o Options) Validate() error {
 		return fmt.Errorf("sysbench.rows = %d: use 1 to 100000", o.Rows)
 	case o.Range < 1 || o.Range > o.Rows:
 		return fmt.Errorf("sysbench.range = %d: use 1 to %d, the rows that there are", o.Range, o.Rows)
+	case o.Shards < 0 || o.Shards > min(o.Rows, maxShards):
+		return fmt.Errorf("sysbench.shards = %d: use 1 to %d, and no more than there are rows", o.Shards, maxShards)
 	}
 	return nil
 }
@@ -64,6 +83,15 @@ func (o Options) Validate() error {
 func (o Options) Schema(n int) []string {
 	all := []string{fmt.Sprintf("CREATE TABLE IF NOT EXISTS sbtest%d (id INTEGER NOT NULL, k INTEGER DEFAULT '0' NOT NULL, c CHAR(120) DEFAULT '' NOT NULL, "+
 		"pad CHAR(60) DEFAULT '' NOT NULL, PRIMARY KEY (id), INDEX k_%d (k))", n, n)}
+	if o.Shards > 0 {
+		var initial, inserted []string
+		for i := range o.Shards {
+			initial = append(initial, fmt.Sprintf("(%d)", 1+i*o.Rows/o.Shards))
+			inserted = append(inserted, fmt.Sprintf("(%d)", int64(o.Rows)+1+int64(i)*newIDs/int64(o.Shards)))
+		}
+		return append(all, fmt.Sprintf("ALTER TABLE sbtest%d SPLIT AT VALUES %s", n, strings.Join(slices.Concat(initial, inserted), ", ")),
+			fmt.Sprintf("ALTER INDEX sbtest%d@k_%d SPLIT AT VALUES %s", n, n, strings.Join(initial, ", ")))
+	}
 	if half := o.Rows / 2; half > 0 {
 		all = append(all, fmt.Sprintf("ALTER TABLE sbtest%d SPLIT AT VALUES (%d)", n, half), fmt.Sprintf("ALTER INDEX sbtest%d@k_%d SPLIT AT VALUES (%d)", n, n, half))
 	}

@@ -13,6 +13,9 @@ type Options struct {
 	Remote int
 	// Pace is how many percent of the specified keying and thinking times terminals take. Below 0: none.
 	Pace int
+	// Partition assigns each warehouse to a node, with its terminals: PartitionLeases or PartitionReplicas.
+	// If it is empty, the allocator places the ranges.
+	Partition string
 }
 
 // Default is small enough to be loaded in a few seconds of virtual time.
@@ -50,6 +53,10 @@ func (o Options) Validate() error {
 		return fmt.Errorf("tpcc.remote = %d: use the percentage of remote orders, -1 for none", o.Remote)
 	case o.Pace > 100:
 		return fmt.Errorf("tpcc.pace = %d: use at most 100 percent of the specified times, -1 for none", o.Pace)
+	case o.Partition != "" && o.Partition != PartitionLeases && o.Partition != PartitionReplicas:
+		return fmt.Errorf("tpcc.partition = %q: use %q or %q, or remove the key", o.Partition, PartitionLeases, PartitionReplicas)
+	case o.Partition != "" && o.Warehouses > maxPartitions:
+		return fmt.Errorf("tpcc.warehouses = %d: use at most %d with tpcc.partition", o.Warehouses, maxPartitions)
 	}
 	return nil
 }

@@ -35,6 +35,9 @@ const maxSplits = 8
 
 // Schema are the statements that make the tables. They can be run again.
 func (o Options) Schema() []string {
+	if o.Partition != "" {
+		return o.partitionedSchema()
+	}
 	var all []string
 	for _, t := range tables {
 		all = append(all, "CREATE TABLE IF NOT EXISTS "+t)
