@@ -30,6 +30,7 @@ type definition struct {
 	Notes    string        `toml:"notes"`
 	Seeds    int           `toml:"seeds"`
 	Warmup   spec.Duration `toml:"warmup"`
+	Last     spec.Duration `toml:"last"`     // measure only this much before the end of each variant
 	Base     string        `toml:"base"`     // name or file of a scenario
 	Scenario table         `toml:"scenario"` // keys that replace those of the base
 
@@ -37,6 +38,7 @@ type definition struct {
 	Phases    []phase       `toml:"phase"`
 	Measures  []measureDef  `toml:"measure"`
 	Timelines []string      `toml:"timelines"`
+	Chart     []string      `toml:"chart"` // the measures and timelines of chart.svg
 	Expect    []expectation `toml:"expect"`
 	Published []published   `toml:"published"`
 	Quick     quickForm     `toml:"quick"`
@@ -102,6 +104,8 @@ func (d *definition) validate() (toml.Key, error) {
 		return toml.Key{"quick", "seeds"}, errors.New("seeds must be at least 1")
 	case d.Warmup < 0:
 		return toml.Key{"warmup"}, errors.New("warmup must not be negative")
+	case d.Last < 0:
+		return toml.Key{"last"}, errors.New("last must not be negative")
 	case d.Base == "" && len(d.Scenario) == 0:
 		return nil, errors.New(`there is no scenario: set base = "NAME" or "FILE.toml", or add [scenario]`)
 	case len(d.Axes) == 0 || len(d.Axes) > maxAxes:
@@ -111,7 +115,7 @@ func (d *definition) validate() (toml.Key, error) {
 	case len(d.Phases) > maxPhases:
 		return toml.Key{"phase"}, fmt.Errorf("there are %d phases: the limit is %d", len(d.Phases), maxPhases)
 	}
-	for _, check := range []func() (toml.Key, error){d.validateAxes, d.validatePhases, d.validateMeasures, d.validateClaims} {
+	for _, check := range []func() (toml.Key, error){d.validateAxes, d.validatePhases, d.validateMeasures, d.validateChart, d.validateClaims} {
 		if key, err := check(); err != nil {
 			return key, err
 		}
@@ -258,7 +262,7 @@ func metricNames(include func(measure.Metric) bool) string {
 }
 
 func (d *definition) measureOptions() *measure.Options {
-	o := &measure.Options{Warmup: time.Duration(d.Warmup)}
+	o := &measure.Options{Warmup: time.Duration(d.Warmup), Last: time.Duration(d.Last)}
 	for _, p := range d.Phases {
 		o.Phases = append(o.Phases, measure.Period{Name: p.Name, From: time.Duration(p.From), To: time.Duration(p.To)})
 	}

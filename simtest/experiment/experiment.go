@@ -23,7 +23,8 @@ const experimentHelp = `usage: simulate experiment NAME|FILE [flags]
        simulate experiment -list
 
 Runs every variant of an experiment's scenario with the same seeds, prints the measures with 95 %
-confidence intervals, and checks the expectations. Writes the results as CSV, JSON and a page.
+confidence intervals, and checks the expectations. Writes the results as CSV, JSON, a page
+and a picture.
 
 Every run is checked, and the exit code is that of a sweep. If all runs pass, it is 8 when an
 expectation fails and 7 when one cannot be judged.
@@ -108,7 +109,7 @@ func (c *Commands) experiment(a *arguments, quick bool) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	r := &report{Name: d.Name, Doc: oneLine(d.Doc), Notes: strings.TrimSpace(d.Notes), Command: a.commandLine(c.Console), Axes: d.axisNames(), timelines: d.Timelines}
+	r := &report{Name: d.Name, Doc: oneLine(d.Doc), Notes: strings.TrimSpace(d.Notes), Command: a.commandLine(c.Console), Axes: d.axisNames(), timelines: d.Timelines, chart: d.Chart}
 	seeds := d.Seeds
 	if quick {
 		r.Name, seeds, d.Scenario = d.Name+" (quick)", d.Quick.Seeds, merge(d.Scenario, d.Quick.Scenario)

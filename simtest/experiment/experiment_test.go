@@ -1,6 +1,7 @@
 package experiment
 
 import (
+	"encoding/xml"
 	"os"
 	"strings"
 	"testing"
@@ -58,6 +59,34 @@ func TestExperiment(t *testing.T) {
 	contains(t, out, "speed Throughput by latency.", "write-amplification")
 }
 
+func TestPicture(t *testing.T) {
+	t.Chdir(t.TempDir())
+	text := strings.Replace(toyExperiment, "seeds = 2", `chart = ["west", "throughput over time"]`, 1)
+	write(t, "e.toml", strings.Replace(text, `label = "fast"`, `label = "<fast>"`, 1))
+	simulate(t, run.ExitOK, "experiment e.toml")
+	svg := read(t, "simulate-out/experiment-speed/chart.svg")
+	if err := xml.Unmarshal([]byte(svg), new(struct{})); err != nil {
+		t.Fatal(err)
+	}
+	contains(t, svg, "west, by speed", "40.0 ± 0.0 op/s", "throughput over time", "2, &lt;fast&gt;")
+	if n := strings.Count(svg, `class="line"`); n != 4 {
+		t.Errorf("%d lines for four variants", n)
+	}
+}
+
+// Both variants stall from T+4s to T+6s, but only the shorter one is measured then.
+func TestLastSeconds(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "base.toml", toyScenario+"stall = 2\n")
+	write(t, "e.toml", `name = "e"
+base = "base.toml"
+last = "4s"
+vary = [{ key = "duration", values = ["8s", "12s"] }]
+measure = [{ metric = "longest-outage" }]`)
+	out, _ := simulate(t, run.ExitOK, "experiment e.toml -quick")
+	contains(t, out, "8s 2.00 s 12s 0 s", "over the last 4 s of each scenario")
+}
+
 func TestExpectations(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, c := range []struct {
@@ -104,6 +133,8 @@ func TestBadExperiments(t *testing.T) {
 		{"seeds = 2", "sedes = 2", "e.toml:3: unknown key sedes: use one of name, doc"},
 		{"seeds = 2", `seeds = "2"`, "e.toml:3: seeds must be an integer"},
 		{`["throughput"]`, `["p50"]`, `e.toml:5: "p50" has no timeline`},
+		{"seeds = 2", `chart = ["east"]`, `e.toml:3: unknown chart "east": use some of ["throughput" "west" "throughput over time"]`},
+		{"seeds = 2", `last = "-1s"`, "e.toml:3: "},
 		{"[1, 2]", "[1, 1]", "e.toml:11: label"},
 		{"[1, 2]", "[]", "e.toml:11: [[vary]] needs"},
 		{"[1, 2]", "[1, -2]", `variant "-2, slow"`},

@@ -3,8 +3,10 @@ package experiment
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 const noValue = "-"
@@ -185,6 +187,13 @@ func (r *report) legend() string {
 		}
 	}
 	text := fmt.Sprintf("Measured from T+%gs to %s", window.From.Seconds(), end)
+	if slices.ContainsFunc(r.Variants, func(v *variant) bool { return v.Window.From != window.From }) {
+		var longest time.Duration
+		for _, v := range r.Variants {
+			longest = max(longest, v.Window.To-v.Window.From)
+		}
+		text = fmt.Sprintf("Measured over the last %g s of each scenario", longest.Seconds())
+	}
 	if len(r.Seeds) == 1 {
 		return text + " with one seed, so there are no confidence intervals."
 	}

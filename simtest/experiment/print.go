@@ -36,7 +36,11 @@ func (r *report) writeFiles(folder string) error {
 		return err
 	}
 	r.Files = []string{filepath.Join(folder, "index.html"), filepath.Join(folder, "results.csv"), filepath.Join(folder, "results.json")}
-	for i, write := range []func(io.Writer) error{r.writePage, r.writeCSV, func(w io.Writer) error { return output.JSON(w, r, "  ") }} {
+	writers := []func(io.Writer) error{r.writePage, r.writeCSV, func(w io.Writer) error { return output.JSON(w, r, "  ") }}
+	if len(r.chart) > 0 && len(r.Seeds) > 0 {
+		r.Files, writers = append(r.Files, filepath.Join(folder, "chart.svg")), append(writers, r.writePicture)
+	}
+	for i, write := range writers {
 		var data bytes.Buffer
 		if err := write(&data); err != nil {
 			return err
@@ -121,7 +125,12 @@ func (r *report) text(c *output.Console) string {
 		fmt.Fprintf(w, "%d of %d runs are missing; the same command resumes them\n", r.NotRun, r.NotRun+r.Runs)
 	}
 	if len(r.Files) > 0 {
-		fmt.Fprintf(w, "page %s, with results.csv and results.json beside it\n", r.Files[0])
+		var others []string
+		for _, file := range r.Files[1:] {
+			others = append(others, filepath.Base(file))
+		}
+		last := len(others) - 1
+		fmt.Fprintf(w, "page %s, with %s and %s beside it\n", r.Files[0], strings.Join(others[:last], ", "), others[last])
 	}
 	if r.Exit != run.ExitOK {
 		fmt.Fprint(w, headline)

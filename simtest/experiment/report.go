@@ -46,6 +46,7 @@ type report struct {
 	Files    []string        `json:"files,omitempty"`
 
 	timelines []string // the metrics whose series the page shows
+	chart     []string // the measures and timelines of chart.svg; none in a comparison
 }
 
 // variant is one of the scenarios that are run.

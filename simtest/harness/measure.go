@@ -48,7 +48,7 @@ func (r *Run) readCounters() []measure.Value {
 // readCountersUntil stops at each end of the measured window that is due by the given time, and
 // reads the counters there. Stopping between events does not change the trace.
 func (r *Run) readCountersUntil(to sim.Time) {
-	for _, at := range []time.Duration{r.opt.Measure.Warmup, r.windowEnd()}[len(r.counters):] {
+	for _, at := range []time.Duration{r.opt.Measure.Start(r.windowEnd()), r.windowEnd()}[len(r.counters):] {
 		if sim.Time(at) > to {
 			return
 		}
@@ -63,7 +63,7 @@ func (r *Run) measureSystem() *measure.Set {
 	if r.opt.Measure == nil || r.Cut || len(r.counters) < 2 || r.opt.Measure.Warmup >= r.windowEnd() {
 		return nil
 	}
-	s := &measure.Set{Window: measure.Period{From: r.opt.Measure.Warmup, To: r.windowEnd()}}
+	s := &measure.Set{Window: measure.Period{From: r.opt.Measure.Start(r.windowEnd()), To: r.windowEnd()}}
 	for i, last := range r.counters[1] {
 		s.Add(last.Metric, last.Value-r.counters[0][i].Value)
 	}

@@ -6,8 +6,18 @@ import "time"
 type Options struct {
 	// Warmup is the time from T+0 that is not measured.
 	Warmup time.Duration
+	// Last, if positive, limits the measured window to so much time before its end.
+	Last time.Duration
 	// Phases are further windows for the metrics that come from the history.
 	Phases []Period
+}
+
+// Start returns the start of the measured window that has the given end.
+func (o *Options) Start(end time.Duration) time.Duration {
+	if o.Last > 0 {
+		return max(o.Warmup, end-o.Last)
+	}
+	return o.Warmup
 }
 
 // Period is a named interval of virtual time. From is included and To is not.
