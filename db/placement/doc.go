@@ -11,7 +11,7 @@
 //	      Rebalance  constraints, then diversity, then load and space
 //	      Lease      preferences, then nearness to the requests, then load
 //
-// Spread gives a new range its first placement.
+// Spread returns the moves that take a new range off the stores of its parent.
 //
 // Which config a range has is said by a Layout: one for all keys, and others for parts of them.
 //
