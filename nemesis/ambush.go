@@ -35,10 +35,22 @@ func (g *swarm) precise() {
 		}
 	}
 	if paths := withPrefix(g.Probes, env.BuggifyPrefix); len(paths) > 0 && !g.one(3) {
-		for range 1 + g.IntN(6) {
-			g.force(pick(g.Rand, paths))
+		for _, path := range g.drawPaths(paths) {
+			g.force(path)
 		}
 	}
+}
+
+// drawPaths draws the paths that a run forces. Most runs get a few. Some get half of all, because a
+// bug may need two or three particular paths, and because each path is otherwise forced in few runs.
+func (g *swarm) drawPaths(paths []string) (drawn []string) {
+	if g.one(4) {
+		return slices.DeleteFunc(slices.Clone(paths), func(string) bool { return g.one(2) })
+	}
+	for range 1 + g.IntN(6) {
+		drawn = append(drawn, pick(g.Rand, paths))
+	}
+	return drawn
 }
 
 // force forces a path for the whole window. A probe that has the path in its name can be reached only

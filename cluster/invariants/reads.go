@@ -193,6 +193,7 @@ func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) {
 		w.problem("r%d: %s, which is missing from the read summary of its freeze for a merge at %s", right.id, read, m.Subsumed.FreezeStart)
 	} else {
 		w.checkClosedTold(&m.Right, &told)
+		right.inherited = inheritedReads{span: m.Right.Span(), highest: told.Highest()}
 	}
 	if right.lastWrite > m.Subsumed.LeaseIndex {
 		w.problem("r%d: a write with lease index %d applied after the range was frozen for a merge at index %d", right.id, right.lastWrite, m.Subsumed.LeaseIndex)

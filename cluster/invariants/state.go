@@ -16,6 +16,14 @@ var _ replica.StateObserver = (*Watcher)(nil)
 type pendingChecks struct {
 	replica        *replica.Replica
 	voters, floors bool
+	absorbed       []kv.RangeID // the right sides of merges
+}
+
+// inheritedReads is what the right side of a merge reported of its reads.
+type inheritedReads struct {
+	span    keys.Span
+	highest hlc.Timestamp
+	lease   int64 // the sequence of the left side's lease at the merge
 }
 
 func (w *Watcher) presentEvent() uint64 {
@@ -56,7 +64,8 @@ func (w *Watcher) checksOf(r *replica.Replica) *pendingChecks {
 func (w *Watcher) SnapshotApplied(r *replica.Replica, _ uint64) {
 	w.snapshots++
 	w.checkStored(r, r.RangeID())
-	w.pending = pendingChecks{replica: r, voters: true, floors: true}
+	pending := w.checksOf(r)
+	pending.voters, pending.floors = true, true
 }
 
 // Settled implements replica.StateObserver.
@@ -68,6 +77,9 @@ func (w *Watcher) Settled(r *replica.Replica) {
 	}
 	if pending.floors && w.ClocksAlwaysWithin {
 		w.checkWriteFloor(r)
+	}
+	for _, right := range pending.absorbed {
+		w.checkInheritedReads(r, right)
 	}
 }
 
@@ -95,11 +107,27 @@ func (w *Watcher) checkWriteFloor(r *replica.Replica) {
 	}
 }
 
+// checkInheritedReads checks that the leaseholder's timestamp cache took in the read summary of a range
+// that was merged under its lease. checkWriteFloor seldom notices a loss, since the closed timestamp
+// of the left side usually covers those reads as well.
+func (w *Watcher) checkInheritedReads(r *replica.Replica, right kv.RangeID) {
+	l := w.rangeLog(right)
+	if l.into != r.RangeID() || l.inherited.lease != r.State().Lease.Sequence || !r.Desc().ContainsSpan(l.inherited.span) {
+		return
+	}
+	if highest, ok := r.HighestCachedRead(); ok && highest.Less(l.inherited.highest) {
+		w.problem("r%d: r%d was read at up to %s before its merge, but the timestamp cache of leaseholder %s ends at %s",
+			r.RangeID(), right, l.inherited.highest, r.Self(), highest)
+	}
+}
+
 // MergeApplied implements replica.Observer. A replica may only be absorbed if its range was merged.
 func (w *Watcher) MergeApplied(left, right *replica.Replica) {
 	if w.cluster != nil && w.space.gone[right.RangeID()] == nil {
 		w.problem("r%d: %s absorbed the replica of %s, which was never merged", left.RangeID(), left.Self(), right.Desc())
 	}
+	pending := w.checksOf(left)
+	pending.absorbed = append(pending.absorbed, right.RangeID())
 }
 
 // checkOwner checks that a replica that serves a read still owns its keys. If they have been split

@@ -13,6 +13,7 @@ const (
 	buggifyDropChange     env.Probe = env.BuggifyPrefix + "drop-range-change"
 	buggifyRepeatProposal env.Probe = env.BuggifyPrefix + "repeat-proposal"
 	buggifyExtraSnapshot  env.Probe = env.BuggifyPrefix + "extra-snapshot"
+	buggifyMissChange     env.Probe = env.BuggifyPrefix + "miss-range-change"
 	buggifyForgetReads    env.Probe = env.BuggifyPrefix + "forget-reads"
 	buggifyForgetLocks    env.Probe = env.BuggifyPrefix + "forget-locks"
 	buggifyAbandonLease   env.Probe = env.BuggifyPrefix + "abandon-lease"
@@ -38,7 +39,8 @@ const (
 // HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
 func HookProbes() []env.Probe {
 	return []env.Probe{
-		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyForgetReads, buggifyForgetLocks, buggifyAbandonLease, buggifyRefuse,
+		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyMissChange,
+		buggifyForgetReads, buggifyForgetLocks, buggifyAbandonLease, buggifyRefuse,
 		messageVote, messageAppend, messageAppendAnswer, messageHeartbeat, messageClosed,
 		roleLeader, roleLeaseholder, roleLearner,
 	}

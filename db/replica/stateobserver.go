@@ -70,6 +70,15 @@ func (r *Replica) WriteFloor() (concurrency.ReadSummary, bool) {
 	return r.readSummary(r.closing.promised), true
 }
 
+// HighestCachedRead returns the highest timestamp in r's timestamp cache. It reports false if r has none.
+func (r *Replica) HighestCachedRead() (hlc.Timestamp, bool) {
+	if r.reads == nil {
+		return hlc.Timestamp{}, false
+	}
+	s := r.readSummary(hlc.Timestamp{})
+	return s.Highest(), true
+}
+
 // CheckStored returns an error if the engine has a replica of the range without all the state that a
 // restart needs. Read errors are ignored.
 func CheckStored(rd storage.Reader, id kv.RangeID) error {

@@ -9,12 +9,13 @@ import (
 const (
 	buggifySkipCleanup env.Probe = env.BuggifyPrefix + "skip-cleanup"
 	buggifyAbortMerge  env.Probe = env.BuggifyPrefix + "abort-merge"
+	buggifyMergeLarge  env.Probe = env.BuggifyPrefix + "merge-large-ranges"
 	buggifyAbortChange env.Probe = env.BuggifyPrefix + "abort-replica-change"
 )
 
 // HookProbes returns the probes of this package's forced paths.
 func HookProbes() []env.Probe {
-	return []env.Probe{buggifySkipCleanup, buggifyAbortMerge, buggifyAbortChange}
+	return []env.Probe{buggifySkipCleanup, buggifyAbortMerge, buggifyMergeLarge, buggifyAbortChange}
 }
 
 // intercept reports whether a fault has taken a Raft message away.

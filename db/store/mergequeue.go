@@ -27,6 +27,8 @@ type mergeQueue struct {
 	minBytes int64
 	maxBytes int64 // above which a range is divided
 	aligns   bool  // it may move replicas
+	// forced is the range that a fault wants merged, whatever its size. 0: none.
+	forced kv.RangeID
 }
 
 func (q *mergeQueue) init(s *Store) {
@@ -52,6 +54,9 @@ func (q *mergeQueue) need(id kv.RangeID) int {
 	if r == nil || !r.Tends() || r.Desc().EndKey.Equal(keys.Max) {
 		return 0
 	}
+	if q.buggifyMerge(r) {
+		return 1
+	}
 	size := r.State().Stats.Total()
 	if size >= q.minBytes || q.s.onePart(r.Desc()) != nil {
 		return 0
@@ -68,12 +73,25 @@ func (q *mergeQueue) need(id kv.RangeID) int {
 	return 1 + int((q.minBytes-size)*100/q.minBytes)
 }
 
+// buggifyMerge reports whether a fault wants r merged with its neighbour. Ranges seldom shrink while
+// faults are active, so without it most merges happen after they have healed.
+func (q *mergeQueue) buggifyMerge(r *replica.Replica) bool {
+	if q.forced != r.RangeID() && env.Buggify(q.s.cfg.Env, buggifyMergeLarge) && q.s.onePart(r.Desc()) == nil {
+		q.forced = r.RangeID()
+	}
+	return q.forced == r.RangeID()
+}
+
 // process implements queueWork.
 func (q *mergeQueue) process(t env.Task, id kv.RangeID) (verdict, error) {
 	if !q.s.allocator.take(id) {
 		return failed, nil
 	}
 	defer q.s.allocator.giveBack(id)
+	forced := q.forced == id
+	if forced {
+		q.forced = 0
+	}
 	for moved := false; ; moved = true {
 		r := q.s.Replica(id)
 		if r == nil || !r.Tends() {
@@ -88,7 +106,7 @@ func (q *mergeQueue) process(t env.Task, id kv.RangeID) (verdict, error) {
 		case kv.HoldsRecords(&right.Desc): // its copies are not moved for it either
 			q.s.cfg.Env.Probe(rules.LivenessMergeRefused)
 			return stuck, nil
-		case size > q.maxBytes/4*3 || requests > q.s.allocator.set.SplitRequests/2:
+		case !forced && (size > q.maxBytes/4*3 || requests > q.s.allocator.set.SplitRequests/2):
 			q.s.cfg.Env.Probe(rules.LargeMergeRefused)
 			return stuck, nil
 		case kv.CheckMerge(r.Desc(), &right.Desc) == nil:
