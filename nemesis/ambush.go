@@ -136,8 +136,7 @@ func (g *swarm) ambush(at Trigger) {
 	if at.Range != "" {
 		all = append(all, SplitRange, SplitRange, LeaseTransfer, LeaseTransfer, LeaderTransfer, ForcedElection, TruncateLog, MergeRanges, MergeRanges, MoveReplica, MoveReplica)
 	}
-	all = slices.DeleteFunc(all, func(k Kind) bool { return g.excluded(k) || !slices.Contains(g.Families, k.Family()) })
-	if len(all) == 0 {
+	if all = g.allowedKinds(all...); len(all) == 0 {
 		return
 	}
 	f := Fault{At: at, Kind: pick(g.Rand, all), Who: [][]string{{g.role()}}}
@@ -236,6 +235,9 @@ type Moment struct {
 func Mutate(rng *rand.Rand, b Bounds, plan *Plan, m Moment) *Plan {
 	b.Given = plan
 	g := newSwarm(rng, b)
+	if g.drawsPatterns() && m.At < g.To {
+		g.faultAtPattern(g.patternWildcard(max(g.From, m.At-g.short())))
+	}
 	if !g.Hooks || m.At >= g.To {
 		return g.plan
 	}

@@ -15,7 +15,7 @@ func (g *swarm) applications() {
 	}
 	topo := Topology{Nodes: whole.Applications, Clients: whole.Clients}
 	b := g.Bounds
-	b.Hooks = false // guests have no labelled waits
+	b.Hooks, b.Guests = false, true // guests have no labelled waits
 	b.Model = Model{Topology: topo, Groups: topo.ProgramGroups(), MaxOffset: b.Model.MaxOffset, Grace: b.Model.Grace}
 	b.Families = slices.DeleteFunc(slices.Clone(b.Families), func(f Family) bool { return !slices.Contains(applicationFamilies[:], f) })
 	if len(b.Probes) > 0 {

@@ -82,6 +82,7 @@ type Trigger struct {
 
 	After time.Duration // visits count from this time on
 	Range string        // only visits on this range count, such as "r3", or on Any; "": all
+	Delay time.Duration // from the visit to the beginning of the fault
 }
 
 // Any stands for whichever node reaches a probe: as the trigger's node it counts the visits
@@ -381,6 +382,9 @@ func (t Trigger) String() string {
 	}
 	if t.After > 0 {
 		text += " after " + formatTime(t.After)
+	}
+	if t.Delay > 0 {
+		text += " delay " + t.Delay.String()
 	}
 	return text
 }

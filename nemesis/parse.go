@@ -121,7 +121,7 @@ func (p *parser) probeName() (env.Probe, error) {
 	return env.Probe(name), nil
 }
 
-// conditions reads the range and the time that may follow a trigger's count.
+// conditions reads the range, the time and the delay that may follow a trigger's count.
 func (p *parser) conditions() (err error) {
 	if p.accept("on") {
 		if p.f.At.Range = p.next(); p.f.At.Range != Any && !isRange(p.f.At.Range) {
@@ -130,6 +130,12 @@ func (p *parser) conditions() (err error) {
 	}
 	if p.accept("after") {
 		p.f.At.After, err = parseTime(p.next())
+	}
+	if err == nil && p.accept("delay") {
+		w := p.next()
+		if p.f.At.Delay, err = parseDuration(w, false); err != nil {
+			return fmt.Errorf("delay %q: %w", w, err)
+		}
 	}
 	return err
 }
@@ -314,6 +320,8 @@ func (t Trigger) validate() error {
 		return fmt.Errorf("a fault without a probe needs a time from T+0s, and takes no endpoint or count")
 	case t.Probe == "" && (t.Range != "" || t.After != 0):
 		return fmt.Errorf("on and after are for faults at a probe or a wait")
+	case t.Delay < 0 || t.Delay > maxDuration || t.Delay > 0 && t.Probe == "":
+		return fmt.Errorf("delay takes a duration above 0, and is for faults at a probe or a wait")
 	case t.After < 0 || t.After > maxDuration || t.Range != "" && t.Range != Any && !isRange(t.Range):
 		return fmt.Errorf("a fault at a probe takes a range such as r3 or any, and a time from T+0s")
 	case t.Probe != "" && (!isName(t.Node) || t.Nth < 1 || t.T != 0):

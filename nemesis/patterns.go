@@ -21,6 +21,16 @@ const (
 	patternMark = " matching "
 )
 
+// The wildcards of the patterns. Each function, each template of a log line and each template of a
+// file name is a point that they can choose.
+const (
+	anyFunction env.Probe = funcPattern + patternMark + "*"
+	anyLine     env.Probe = logPattern + patternMark + "*"
+	anySync     env.Probe = syncPattern + patternMark + "*"
+)
+
+func isPatternWildcard(p env.Probe) bool { return p == anyFunction || p == anyLine || p == anySync }
+
 func isPatternKind(word string) bool {
 	return word == waitPattern || word == logPattern || word == syncPattern || word == funcPattern
 }
@@ -35,7 +45,7 @@ func checkPattern(kind, pattern string) (err error) {
 	switch {
 	case pattern == "":
 		err = fmt.Errorf("the pattern is empty")
-	case kind == waitPattern:
+	case kind == waitPattern, pattern == "*":
 	case kind == logPattern:
 		_, err = regexp.Compile(pattern)
 	case kind == syncPattern:
@@ -77,7 +87,10 @@ func (p *Plan) Patterns() (all Patterns) {
 		if !ok || kind == waitPattern || slices.Contains(all.probes, f.At.Probe) {
 			continue
 		}
-		switch all.probes = append(all.probes, f.At.Probe); kind {
+		if all.probes = append(all.probes, f.At.Probe); isPatternWildcard(f.At.Probe) {
+			continue
+		}
+		switch kind {
 		case logPattern:
 			all.lines = append(all.lines, regexp.MustCompile(pattern))
 		case syncPattern:
@@ -98,32 +111,87 @@ func (p Patterns) Probes() []env.Probe { return p.probes }
 // Functions returns the names of the functions.
 func (p Patterns) Functions() []string { return p.functions }
 
-// Function returns the probe that a call of the i-th of Functions reaches.
-func (p Patterns) Function(i int) env.Probe {
-	return env.Probe(funcPattern + patternMark + p.functions[i])
-}
+// ChoosesFunction reports whether a wildcard waits for any function.
+func (p Patterns) ChoosesFunction() bool { return slices.Contains(p.probes, anyFunction) }
 
-// Line returns the probes that a line of output reaches.
+// FunctionProbe returns the probe that a call of the function with this name reaches.
+func FunctionProbe(name string) env.Probe { return env.Probe(funcPattern + patternMark + name) }
+
+// Line returns the probes that a line of output reaches. A pattern may match the line or its template.
 func (p Patterns) Line(line []byte) (probes []env.Probe) {
+	chooses := slices.Contains(p.probes, anyLine)
+	if !chooses && len(p.lines) == 0 {
+		return nil
+	}
+	template := templateOf(string(line))
 	for _, pattern := range p.lines {
-		if pattern.Match(line) {
+		if pattern.Match(line) || pattern.MatchString(template) {
 			probes = append(probes, env.Probe(logPattern+patternMark+pattern.String()))
 		}
 	}
+	if chooses {
+		probes = appendMissing(probes, env.Probe(logPattern+patternMark+linePattern(template)))
+	}
 	return probes
 }
 
-// Sync returns the probes that the sync of a file reaches. A pattern without a slash is matched
-// against the last element of the absolute name.
+// Sync returns the probes that the sync of a file reaches. A pattern may match the absolute name or
+// its template. A pattern without a slash is matched against the last element.
 func (p Patterns) Sync(name string) (probes []env.Probe) {
+	chooses := slices.Contains(p.probes, anySync)
+	if !chooses && len(p.files) == 0 {
+		return nil
+	}
+	template := templateOf(name)
 	for _, pattern := range p.files {
-		subject := name
-		if !strings.Contains(pattern, "/") {
-			subject = path.Base(name)
-		}
-		if matches, _ := path.Match(pattern, subject); matches {
+		if matchesFile(pattern, name) || matchesFile(pattern, template) {
 			probes = append(probes, env.Probe(syncPattern+patternMark+pattern))
 		}
 	}
+	if chooses {
+		probes = appendMissing(probes, env.Probe(syncPattern+patternMark+globQuoter.Replace(template)))
+	}
 	return probes
+}
+
+func matchesFile(pattern, name string) bool {
+	if !strings.Contains(pattern, "/") {
+		name = path.Base(name)
+	}
+	matches, _ := path.Match(pattern, name)
+	return matches
+}
+
+func appendMissing(probes []env.Probe, p env.Probe) []env.Probe {
+	if slices.Contains(probes, p) {
+		return probes
+	}
+	return append(probes, p)
+}
+
+var (
+	// numbers matches words that contain a digit, with the punctuation of times and addresses between them.
+	numbers    = regexp.MustCompile(`\w*\d\w*(?:[-:.]\w*\d\w*)*`)
+	globQuoter = strings.NewReplacer(`\`, `\\`, `*`, `\*`, `?`, `\?`, `[`, `\[`)
+)
+
+// templateOf returns a text with "<n>" in place of its times, IDs and counts.
+func templateOf(text string) string {
+	return numbers.ReplaceAllLiteralString(text, "<n>")
+}
+
+// maxTemplate is the length in bytes after which the templates of log lines are not distinguished.
+const maxTemplate = 160
+
+// linePattern returns a regular expression for the lines that have a template.
+func linePattern(template string) string {
+	end := "$"
+	if len(template) > maxTemplate {
+		// The prefix ends with a separator, or it would match a longer word.
+		if i := strings.IndexAny(template[maxTemplate:], " \t,\""); i >= 0 {
+			template, end = template[:maxTemplate+i+1], ""
+		}
+	}
+	// The conversion replaces each invalid byte by U+FFFD, which is how package regexp reads it.
+	return "^" + regexp.QuoteMeta(string([]rune(template))) + end
 }

@@ -30,7 +30,8 @@ at sync "/data/*/db" any #1 pause for 1s`)
 			t.Errorf("case %d: got %q, want %q", i, c.got, c.want)
 		}
 	}
-	for _, line := range []string{`at log "(" crash`, `at sync "[" crash`, `at log "" crash`, `at log leader crash`, `at log`, `at log "x" n1 #0 crash`} {
+	for _, line := range []string{`at log "(" crash`, `at sync "[" crash`, `at log "" crash`, `at log leader crash`, `at log`, `at log "x" n1 #0 crash`,
+		`at T+1s delay 1s crash n1`, `at log "x" delay 0s crash`, `at log "x" delay 1s hold for 1s`} {
 		if _, err := Parse(line); err == nil {
 			t.Errorf("%s is accepted", line)
 		}

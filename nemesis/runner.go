@@ -81,6 +81,7 @@ type running struct {
 	late   []lateEffect  // of repetitions that are over, but whose outcome comes later
 	reason string        // why the last attempt changed nothing
 
+	delayed  bool  // its trigger has fired, and the delay has not passed
 	wildcard bool  // its trigger is one
 	reached  int64 // visits, or candidates of a wildcard, that have counted for its trigger
 }

@@ -67,6 +67,8 @@ func (f Fault) validateHold() error {
 		return fmt.Errorf("%s cannot last until a probe: only hold can", f.Kind)
 	case f.Kind == HoldTask && f.At.Probe == "":
 		return fmt.Errorf("hold delays the task that reaches a probe or a wait: write at probe \"name\" any #1 hold, or at wait \"label\" any #1 hold")
+	case f.Kind == HoldTask && f.At.Delay > 0:
+		return fmt.Errorf("hold takes no delay: it stops the task that reaches the probe")
 	case f.Kind == HoldTask && !f.implied():
 		return fmt.Errorf("hold takes no target: it delays the task that reaches the probe")
 	}

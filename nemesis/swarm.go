@@ -35,6 +35,11 @@ type Bounds struct {
 	// Hooks allows wildcards, and the faults that need a Scheduler. Each of Probes must then be
 	// reached whether or not the plan names it.
 	Hooks bool
+	// Guests is set if the nodes run guest programs. Faults may then wait for their functions, log
+	// lines and syncs, unless Probes is empty.
+	Guests bool
+	// StrictFrom makes faults at probes ignore the visits before From.
+	StrictFrom bool
 	// ApplicationProbes are those of the machines in Topology.Applications. They are used only if
 	// Probes is not empty.
 	ApplicationProbes []env.Probe
@@ -54,6 +59,7 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 		return g.plan
 	}
 	g.upgrades()
+	initial := *g
 	g.sectorFaults() // first, because few disks can be lost
 	on := subset(g.Rand, slices.DeleteFunc(slices.Clone(b.Families), func(family Family) bool {
 		return b.Kinds != nil && !slices.ContainsFunc(b.Kinds, func(k Kind) bool { return k.DrawnIn(family) })
@@ -72,6 +78,7 @@ func Swarm(rng *rand.Rand, b Bounds) *Plan {
 	g.reboots(on)
 	g.rots(on)
 	g.precise()
+	g.guestFaults(initial)
 	g.applications()
 	g.plan.Sort()
 	return g.plan
@@ -217,6 +224,8 @@ func (g *swarm) accept(f Fault) bool {
 		if kinds[f.Kind].lasting && f.For < time.Millisecond {
 			return false
 		}
+	} else if g.StrictFrom {
+		f.At.After = max(f.At.After, g.From)
 	}
 	if g.excluded(f.Kind) || f.Validate() != nil {
 		return false

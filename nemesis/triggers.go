@@ -23,8 +23,10 @@ const waitPrefix = waitPattern + patternMark
 const rareVisits = 64
 
 func isWildcard(p env.Probe) bool {
-	kind, _, isPattern := patternOf(p)
-	return (!isPattern || kind == waitPattern) && strings.Contains(string(p), "*")
+	if kind, pattern, _ := strings.Cut(string(p), patternMark); kind != waitPattern && isPatternKind(kind) {
+		return pattern == "*"
+	}
+	return strings.Contains(string(p), "*")
 }
 
 func (t Trigger) isWait() bool { return strings.HasPrefix(string(t.Probe), waitPrefix) }
@@ -118,7 +120,7 @@ func (r *Runner) newPoint(name env.Probe) *point {
 	p := &point{name: name, hash: h.Sum64(), isRole: strings.HasPrefix(string(name), env.RolePrefix)}
 	choosable := r.choosable == nil || strings.HasPrefix(string(name), waitPrefix) || slices.Contains(r.choosable, name)
 	stands := func(pattern env.Probe) bool {
-		return pattern != "" && matches(pattern, name) && (choosable || !isWildcard(pattern))
+		return pattern != "" && matches(pattern, name) && (choosable || !isWildcard(pattern) || isPatternWildcard(pattern))
 	}
 	for _, x := range r.faults {
 		if stands(x.report.Fault.At.Probe) {
@@ -155,9 +157,23 @@ func (r *Runner) visit(name string, p *point) {
 			continue
 		}
 		if t.count(p) && t.isDue(now) && (inTask || t.Kind != HoldTask) {
-			r.once(t.running, name, rangeID)
+			r.fire(t.running, name, rangeID)
 		}
 	}
+}
+
+// fire begins a fault whose trigger a node has reached, at once or after its delay.
+func (r *Runner) fire(x *running, name string, rangeID int64) {
+	if x.At.Delay == 0 {
+		r.once(x, name, rangeID)
+		return
+	}
+	x.delayed = true
+	r.after(x.At.Delay, func() {
+		if x.delayed = r.over; !r.over {
+			r.once(x, name, rangeID)
+		}
+	})
 }
 
 // count counts a visit, and reports whether the trigger's count has been reached.
@@ -180,7 +196,7 @@ func (t *pointTrigger) count(p *point) bool {
 // isDue reports whether the previous repetition began long enough ago.
 func (x *running) isDue(now time.Duration) bool {
 	hits := x.report.Hits
-	return len(hits) == 0 || now >= hits[len(hits)-1].At+x.Every
+	return !x.delayed && (len(hits) == 0 || now+x.At.Delay >= hits[len(hits)-1].At+x.Every)
 }
 
 // release ends a fault's holds on a range. A wildcard chooses one in four of the rare probes, and
@@ -217,6 +233,8 @@ func (x *running) whyNotTriggered() string {
 		return fmt.Sprintf("the wildcard found %d candidates", x.reached)
 	case x.reached < x.At.Nth:
 		return fmt.Sprintf("%s reached the probe %d times", who, x.reached)
+	case x.delayed:
+		return "the fault window ended during the delay"
 	case x.Kind == HoldTask:
 		return "the probe was reached only by callbacks, which cannot be held"
 	}

@@ -175,6 +175,17 @@ func (p *Proc) Probe(probe env.Probe) {
 	}
 }
 
+// Observe calls fn, which may kill the process like an observer of a probe. Observe then does not
+// return. Unlike Probe, it neither counts nor records anything.
+func (p *Proc) Observe(fn func()) {
+	if !p.alive {
+		return
+	}
+	if fn(); !p.alive {
+		p.exit()
+	}
+}
+
 // Knob implements env.Process.
 func (p *Proc) Knob(k *env.Knob) int64 {
 	p.sim.knobs[k.Name] = true

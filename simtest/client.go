@@ -32,7 +32,7 @@ func (c *Client) Begin(node string, actions ...history.Action) (op *history.Op) 
 	return c.run.Recorder.Invoke(c.Name(), node, int64(c.run.Sim.Now()), actions...)
 }
 
-// OK records that the operation took effect.
+// OK records that the operation took effect, at op.TS if the caller has set it.
 func (c *Client) OK(op *history.Op) { c.complete(op, history.OK, nil) }
 
 // Failed records that the operation took no effect, for sure, and never will.
@@ -46,5 +46,5 @@ func (c *Client) complete(op *history.Op, outcome history.Outcome, why error) {
 	if why != nil {
 		text = why.Error()
 	}
-	c.run.Recorder.Complete(op, int64(c.run.Sim.Now()), outcome, text, history.Timestamp{})
+	c.run.Recorder.Complete(op, int64(c.run.Sim.Now()), outcome, text, op.TS)
 }

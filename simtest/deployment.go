@@ -85,7 +85,7 @@ func (s *System) resolve(sc *spec.Scenario, seed uint64) (*spec.Resolved, error)
 func (s *System) bounds(sc *spec.Scenario) nemesis.Bounds {
 	m, timeout := s.model(sc), cmp.Or(s.Timeout, time.Second)
 	m.RoundTrip = nil // it bounds repeated resets by the time that the database needs to redial
-	return nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes, Hooks: s.Monitor == nil}
+	return nemesis.Bounds{Model: m, Lease: 3 * timeout, Election: timeout, Probes: s.Probes, Hooks: s.Monitor == nil, Guests: s.Monitor != nil && s.PreparePatterns != nil}
 }
 
 // deployment is a System on the machines of one simulation. It implements harness.Deployment and

@@ -5,8 +5,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -17,14 +15,14 @@ import (
 const (
 	sectionImport, sectionCode = 2, 10
 
-	opCall, opDrop, opLocalGet, opI32Const = 0x10, 0x1a, 0x20, 0x41
+	opCall, opDrop, opLocalGet, opI32Const, opI32Add = 0x10, 0x1a, 0x20, 0x41, 0x6a
 )
 
 // firstFunctionPC is the upper part of the program counter of a module's first function.
 const firstFunctionPC = 0x1000
 
-// maxBreakpoints is the largest number of names that WithBreakpoints takes.
-const maxBreakpoints = 1 << 13
+// maxBreakpoints is the largest number of functions in a module with breakpoints.
+const maxBreakpoints = 1 << 20
 
 // enterCall is the host call that breakpoints make.
 const enterCall = "enter"
@@ -40,30 +38,48 @@ func enter(g *guest, _ api.Memory, a []uint64) errno {
 	return 0
 }
 
-// stackCheck matches the test with which a Go function begins, up to its branch to morestack:
-// SP <= g.stackguard0, with a constant added for a large frame. The bytes are read as Latin-1.
-var stackCheck = regexp.MustCompile(`\x20\x01\x23\x02\xa7\x28\x02\x10(?:\x41[\x80-\xff]*[\x00-\x7f]\x6a)?\x4d\x04\x40`)
-
-// WithBreakpoints returns a copy of a module that calls Config.Entering with the index of a name
-// whenever the function of that name is called. found reports which functions the module has.
-//
-// A name is as in a stack trace, such as "example.com/kv.(*Log).Append", and may omit the import path
-// up to its last slash. Calls that the compiler has inlined are not reported.
-func WithBreakpoints(module []byte, names []string) (patched []byte, found []bool, err error) {
-	if len(names) > maxBreakpoints {
-		return nil, nil, fmt.Errorf("%d functions: name at most %d", len(names), maxBreakpoints)
-	}
+// Functions returns the names of a module's functions, in the order of their bodies. A name is as in
+// a stack trace, such as "example.com/kv.(*Log).Append". The instances of a generic function have
+// the same name.
+func Functions(module []byte) ([]string, error) {
 	_, data, err := split(module)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	breakpoints, found := findFunctions(data, names)
-	if len(breakpoints) == 0 {
-		return module, found, nil
+	header := bytes.Index(data, []byte(lineTableMagic))
+	if header < 0 {
+		return nil, errors.New("the module has no table of Go functions")
 	}
-	patched = slices.Clone(module[:moduleHeader])
+	t := lineTable{data, uint64(header)}
+	funcs := t.section(headerFuncs)
+	var names []string
+	for i := range min(t.uint32(t.header+headerFuncCount), maxBreakpoints) {
+		name := t.text(t.section(headerNames) + t.uint32(funcs+t.uint32(funcs+8*i+4)+funcName))
+		if open, end := strings.IndexByte(name, '['), strings.LastIndexByte(name, ']'); 0 <= open && open < end {
+			name = name[:open] + "[...]" + name[end+1:]
+		}
+		body := t.uint32(funcs+8*i) - firstFunctionPC
+		if body >= maxBreakpoints {
+			return nil, fmt.Errorf("the module has more than %d functions", maxBreakpoints)
+		}
+		for uint64(len(names)) <= body {
+			names = append(names, "")
+		}
+		names[body] = name
+	}
+	return names, nil
+}
+
+// WithBreakpoints returns a copy of a module that calls Config.Entering with i whenever the i-th of
+// its Functions is called, if selected[i] is set. Calls that the compiler has inlined are not
+// reported. A module of an earlier release cannot report calls: the error is then ErrNoBreakpoints.
+func WithBreakpoints(module []byte, selected []bool) ([]byte, error) {
+	if len(module) < moduleHeader {
+		return nil, errNoImage
+	}
+	patched := slices.Clone(module[:moduleHeader])
 	enter := -1
-	for in := module[moduleHeader:]; len(in) > 0; { // split has checked the sizes
+	for in := module[moduleHeader:]; len(in) > 0; {
 		id := in[0]
 		var section []byte
 		section, in = cutSized(in[1:])
@@ -71,38 +87,17 @@ func WithBreakpoints(module []byte, names []string) (patched []byte, found []boo
 		case id == sectionImport:
 			enter = importIndex(section, ownModule, enterCall)
 		case id == sectionCode && enter < 0:
-			return nil, nil, errors.New("an earlier release has built the module: build it again")
+			return nil, ErrNoBreakpoints
 		case id == sectionCode:
-			section = patchCode(section, breakpoints, enter)
+			section = patchCode(section, selected, enter)
 		}
 		patched = appendSized(append(patched, id), section)
 	}
-	return patched, found, nil
+	return patched, nil
 }
 
-// findFunctions returns the indexes of the matching names by the number of each function's body.
-func findFunctions(data []byte, names []string) (breakpoints map[uint64][]int, found []bool) {
-	breakpoints, found = map[uint64][]int{}, make([]bool, len(names))
-	header := bytes.Index(data, []byte(lineTableMagic))
-	if header < 0 {
-		return nil, found
-	}
-	t := lineTable{data, uint64(header)}
-	funcs := t.section(headerFuncs)
-	for i := range t.uint32(t.header + headerFuncCount) {
-		full := t.text(t.section(headerNames) + t.uint32(funcs+t.uint32(funcs+8*i+4)+funcName))
-		if open, end := strings.IndexByte(full, '['), strings.LastIndexByte(full, ']'); 0 <= open && open < end {
-			full = full[:open] + "[...]" + full[end+1:]
-		}
-		for n, name := range names {
-			if full == name || full[strings.LastIndexByte(full, '/')+1:] == name {
-				body := t.uint32(funcs+8*i) - firstFunctionPC
-				breakpoints[body], found[n] = append(breakpoints[body], n), true
-			}
-		}
-	}
-	return breakpoints, found
-}
+// ErrNoBreakpoints reports a module that cannot have breakpoints.
+var ErrNoBreakpoints = errors.New("an earlier release has built the module: build it again")
 
 // importIndex returns the index of an imported function, or -1. Go imports nothing but functions.
 func importIndex(section []byte, module, name string) int {
@@ -120,51 +115,51 @@ func importIndex(section []byte, module, name string) int {
 	return -1
 }
 
-func patchCode(section []byte, breakpoints map[uint64][]int, enter int) []byte {
+func patchCode(section []byte, selected []bool, enter int) []byte {
 	count, in := cutNumber(section)
-	out := binary.AppendUvarint(make([]byte, 0, len(section)), count)
-	for i := uint64(0); i < count && len(in) > 0; i++ {
+	out := binary.AppendUvarint(make([]byte, 0, len(section)+len(section)/16), count)
+	for i := 0; uint64(i) < count && len(in) > 0; i++ {
 		var body []byte
-		if body, in = cutSized(in); len(breakpoints[i]) > 0 {
-			body = patchBody(body, breakpoints[i], enter)
+		if body, in = cutSized(in); i < min(len(selected), maxBreakpoints) && selected[i] {
+			body = patchBody(body, i, enter)
 		}
 		out = appendSized(out, body)
 	}
 	return out
 }
 
-// patchBody inserts the calls of the host into a function.
+// patchBody inserts the call of the host into a function.
 //
 // Go enters a function again after it has grown the stack or switched goroutines at the stack check.
-// The calls therefore take the result of that check, and only the entry that passes it is reported.
+// The call therefore takes the result of that check, and only the entry that passes it is reported.
 // A function without a check passes its parameter, which is not 0 when a goroutine resumes in it.
-func patchBody(body []byte, breakpoints []int, enter int) []byte {
-	var calls []byte
-	for _, n := range breakpoints {
-		// Two bytes of signed LEB128 hold any index below maxBreakpoints.
-		calls = binary.AppendUvarint(append(calls, opI32Const, byte(n)|0x80, byte(n>>7), opCall), uint64(enter))
-	}
-	if at := stackCheck.FindReaderIndex(&latin1Reader{body}); at != nil {
-		const branch = 2 // the size of the instruction "if"
-		return slices.Concat(body[:at[1]-branch], calls, body[at[1]-branch:])
+func patchBody(body []byte, breakpoint, enter int) []byte {
+	// Three bytes of signed LEB128 hold any index below maxBreakpoints.
+	call := binary.AppendUvarint([]byte{opI32Const, byte(breakpoint) | 0x80, byte(breakpoint>>7) | 0x80, byte(breakpoint >> 14), opCall}, uint64(enter))
+	if at := stackCheckBranch(body); at >= 0 {
+		return slices.Concat(body[:at], call, body[at:])
 	}
 	groups, code := cutNumber(body)
 	for ; groups > 0 && len(code) > 0; groups-- { // of local variables: a count and a type
 		_, code = cutNumber(code)
 		_, code = cutNumber(code)
 	}
-	return slices.Concat(body[:len(body)-len(code)], []byte{opLocalGet, 0}, calls, []byte{opDrop}, code)
+	return slices.Concat(body[:len(body)-len(code)], []byte{opLocalGet, 0}, call, []byte{opDrop}, code)
 }
 
-// latin1Reader implements io.RuneReader with one rune for each byte.
-type latin1Reader struct{ rest []byte }
-
-func (r *latin1Reader) ReadRune() (c rune, size int, err error) {
-	if len(r.rest) == 0 {
-		return 0, 0, io.EOF
+// stackCheckBranch returns the offset of the branch to morestack with which a Go function begins, or
+// -1. The test is SP <= g.stackguard0, with a constant added for a large frame.
+func stackCheckBranch(body []byte) int {
+	const operands, compare, branch = "\x20\x01\x23\x02\xa7\x28\x02\x10", "\x4d", "\x04\x40"
+	_, rest, _ := bytes.Cut(body, []byte(operands))
+	if constant, ok := bytes.CutPrefix(rest, []byte{opI32Const}); ok {
+		_, rest = cutNumber(constant)
+		rest = bytes.TrimPrefix(rest, []byte{opI32Add})
 	}
-	c, r.rest = rune(r.rest[0]), r.rest[1:]
-	return c, 1, nil
+	if !bytes.HasPrefix(rest, []byte(compare+branch)) {
+		return -1
+	}
+	return len(body) - len(rest) + len(compare)
 }
 
 // cutNumber returns the unsigned LEB128 number at the start of in, and the rest. Damaged input ends

@@ -82,6 +82,9 @@ const (
 	controlPC
 	controlCreator
 	controlWaitReason
+	controlRunning
+	controlHold
+	controlReleased
 )
 
 // controlBlock is the memory that the program's runtime shares with the host.

@@ -39,7 +39,7 @@ func (g *guest) goroutines() []Goroutine {
 	if !ok {
 		return nil
 	}
-	field := func(offset uint64) uint64 { return t.uint32(g.control.at + offset) }
+	field := g.control.field
 	slice := field(controlGoroutines)
 	var all []Goroutine
 	for i := range min(t.uint64(slice+8), maxGoroutines) {
@@ -67,6 +67,9 @@ func (g *guest) goroutines() []Goroutine {
 			r.Frames, _ = t.unwind(t.uint64(at+field(controlPC)), t.uint64(at+field(controlSP)))
 			if i := slices.IndexFunc(r.Frames, func(f string) bool { return strings.HasPrefix(f, "runtime.simPause ") }); i >= 0 {
 				r.State, r.Frames = "paused by the scheduler", r.Frames[i+1:]
+			}
+			if i := slices.IndexFunc(r.Frames, func(f string) bool { return strings.HasPrefix(f, "runtime.simStayHeld ") }); i >= 0 {
+				r.State, r.Frames = "held by a fault", r.Frames[i+1:]
 			}
 			r.Frames = slices.DeleteFunc(r.Frames, func(f string) bool { return strings.HasPrefix(f, "runtime.") })
 		}

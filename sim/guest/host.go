@@ -73,6 +73,7 @@ func own() []hostCall {
 		{"census", "", census},
 		{"cover", "iiii", cover},
 		{enterCall, "ii", enter},
+		{"held", "", held},
 		{"listen", "ii", sockListen},
 		{"listen_at", "iii", sockListenAt},
 		{"reset_on_close", "ii", sockResetOnClose},
@@ -119,8 +120,10 @@ func (c *hostCall) call(g *guest, m api.Memory, a []uint64) {
 			a[i] = uint64(uint32(a[i]))
 		}
 	}
-	g.calls++
-	g.cfg.Progress.calls.Add(1)
+	if c.name != enterCall { // breakpoints must not change the run, or hide an endless loop
+		g.calls++
+		g.cfg.Progress.calls.Add(1)
+	}
 	g.inHost = true
 	a[0] = uint64(c.fn(g, m, a))
 	g.inHost = false

@@ -73,7 +73,8 @@ func poll(g *guest, m api.Memory, a []uint64) errno {
 		if p.n == 0 && p.clock != nil && left <= 0 {
 			p.add(p.clock, 0)
 		}
-		if signaled := g.deliverSignal(m); signaled || p.n > 0 {
+		if signaled := g.deliverSignal(m); signaled || g.interrupted || p.n > 0 {
+			g.interrupted = false
 			break
 		}
 		g.account(m)

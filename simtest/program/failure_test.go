@@ -108,3 +108,22 @@ func TestResponsesAreClassified(t *testing.T) {
 		t.Errorf("redirected writes: %+v", r.Verdicts)
 	}
 }
+
+// With revisions, a store is caught whose values are right and whose order of writes is not.
+func TestRevisions(t *testing.T) {
+	for _, c := range []struct {
+		writes, revision string
+		exit             int
+	}{
+		{"", `revision (\d+)`, run.ExitOK},
+		{"renumber", "", run.ExitOK},
+		{"renumber", `revision (\d+)`, run.ExitSafety},
+		{"", `version=(\d+)`, run.ExitLiveness},
+	} {
+		f := failingFile(tool("fail", "-writes="+c.writes))
+		f.Client.Revision = c.revision
+		if r := runFile(t, f); r.Exit != c.exit {
+			t.Errorf("%+v: exit code %d: %+v", c, r.Exit, r.Verdicts)
+		}
+	}
+}

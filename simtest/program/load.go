@@ -26,9 +26,11 @@ type compiled struct {
 	*guest.Program
 	assertions []build.Assertion // that its source contains
 
-	module   []byte
-	compile  func(module []byte) (*guest.Program, error)
-	variants map[string]variant // by their functions; guarded by loaded
+	module  []byte
+	compile func(module []byte) (*guest.Program, error)
+	// Guarded by loaded.
+	functions []function          // nil until a plan waits for one
+	variants  map[string]*variant // by their functions of the standard library
 }
 
 // portableEngine is the one name that Program.Engine takes.
@@ -60,7 +62,7 @@ func load(spec *Program) (*compiled, error) {
 		if spec.Engine == portableEngine {
 			compile = guest.CompilePortable
 		}
-		p = &compiled{assertions: build.Assertions(module), module: module, variants: map[string]variant{}}
+		p = &compiled{assertions: build.Assertions(module), module: module, variants: map[string]*variant{}}
 		p.compile = func(module []byte) (*guest.Program, error) { return compile(module, filepath.Join(cache(), "code")) }
 		if p.Program, err = p.compile(module); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)

@@ -96,17 +96,11 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 		c.Env = append(c.Env, fill(v))
 	}
 	failures := &failureDetector{env: e, allowed: p.allowed}
-	triggers := newTriggers(e)
-	c.Syncing, c.Entering = triggers.syncing, triggers.entering
 	c.Output = func(fd int, text []byte) {
 		output(fd, text)
 		failures.observe(text)
-		// A client's standard output is its history, and a fault must not cut the report of a panic short.
-		if !p.client && !failures.crashing {
-			triggers.output(text)
-		}
 	}
-	in, err := p.execute(t, e, c)
+	in, err := p.execute(t, e, c, func() bool { return failures.crashing })
 	if exit := (*guest.Exit)(nil); errors.As(err, &exit) && !(in.stopping && exit.Code == guest.TerminatedStatus) {
 		failures.exited(exit)
 	}
@@ -121,24 +115,30 @@ func (p *process) start(t env.Task, e env.Env, output func(fd int, text []byte))
 }
 
 // execute runs the program under the run's monitor until it exits. c has its arguments, environment
-// and output.
-func (p *process) execute(t env.Task, e env.Env, c guest.Config) (*incarnation, error) {
+// and output. panicking reports whether the program is printing a panic.
+func (p *process) execute(t env.Task, e env.Env, c guest.Config, panicking func() bool) (*incarnation, error) {
 	m := monitorOf(e)
 	in := m.started(e.Name())
 	c.Hosts, c.Schedule, c.Control = hosts(e), p.schedule, &in.control
 	c.Progress, c.Tracer, c.Coverage = &guest.Progress{}, world.Simulation(e), &m.coverage
 	c.Census = (&leakDetector{env: e, allowed: p.allowed.leaks, report: &m.goroutines}).census
 	m.assertions.attach(e, &c, p.program.assertions)
-	var functions []string
-	if !p.client {
-		functions = world.Patterns(e).Functions()
+	defer watch(c.Progress, e.Name(), p.patience)()
+	if p.client { // its standard output is its history
+		return in, p.program.Run(t, e, c)
 	}
-	v, err := p.program.withBreakpoints(functions)
+	b, err := p.program.breakpointsIn(e)
 	if err != nil {
 		return in, err
 	}
-	defer watch(c.Progress, e.Name(), p.patience)()
-	return in, v.program.Run(t, e, c)
+	triggers, output := newTriggers(e, c.Control, b), c.Output
+	c.Syncing, c.Entering = triggers.syncing, triggers.entering
+	c.Output = func(fd int, text []byte) {
+		if output(fd, text); !panicking() { // a fault must not cut the report of a panic short
+			triggers.output(text)
+		}
+	}
+	return in, b.program.Run(t, e, c)
 }
 
 // stop sends SIGTERM and waits for the program to exit. The process is killed when it returns.

@@ -37,6 +37,10 @@ type Requests struct {
 	// Value is a regular expression that finds the value in the answer to a read, as its first group; "": the whole answer. An answer in
 	// which it finds nothing, and HTTP status 404, say that the key is absent.
 	Value string `toml:"value,omitempty"`
+	// Revision is a regular expression whose group finds a positive number in a response: the
+	// position of a write in the store's order, or that of the last write which a read could see.
+	// Checkers use it as the timestamp. The responses to reads need not have one.
+	Revision string `toml:"revision,omitempty"`
 	// Encoding is base64 if keys and values are written so; "": as they are.
 	Encoding string `toml:"encoding,omitempty"`
 	Keys     int    `toml:"keys,omitzero"`     // 0: 3
@@ -55,8 +59,8 @@ const maxKeys = 1_000_000
 // client is what clients of the system run.
 func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env.Task, *simtest.Client) error, error) {
 	if r.Module != "" || r.Package != "" {
-		if r.Read != "" || r.Write != "" || r.NoEffect != "" || r.Program != "" {
-			return nil, errors.New("a client program makes its own requests: remove read, write, no-effect and program")
+		if r.Read != "" || r.Write != "" || r.NoEffect != "" || r.Revision != "" || r.Program != "" {
+			return nil, errors.New("a client program makes its own requests: remove read, write, no-effect, revision and program")
 		}
 		return programClient(r, folder, s)
 	}
@@ -101,6 +105,12 @@ func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env
 	if r.Value != "" && u.value.NumSubexp() != 1 {
 		return nil, fmt.Errorf("value = %q: put the part that is the value in parentheses, and nothing else", r.Value)
 	}
+	if u.revision, err = regexp.Compile(r.Revision); err != nil {
+		return nil, fmt.Errorf("revision: %w", err)
+	}
+	if r.Revision != "" && u.revision.NumSubexp() != 1 {
+		return nil, fmt.Errorf("revision = %q: put the part that is the number in parentheses, and nothing else", r.Revision)
+	}
 	for _, t := range []struct {
 		text, otherwise string
 		to              *time.Duration
@@ -119,13 +129,13 @@ func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env
 // user reads and writes registers.
 type user struct {
 	*Requests
-	program        *process
-	parts          parts
-	port           uint16
-	keys           int
-	value, swapped *regexp.Regexp
-	noEffect       *regexp.Regexp
-	think, timeout time.Duration
+	program            *process
+	parts              parts
+	port               uint16
+	keys               int
+	value, swapped     *regexp.Regexp
+	noEffect, revision *regexp.Regexp
+	think, timeout     time.Duration
 }
 
 func (u *user) run(t env.Task, c *simtest.Client) error {
@@ -180,7 +190,7 @@ func uniqueValue(c *simtest.Client) history.Value {
 // perform sends one operation and records it. It returns the value that was read or written.
 func (u *user) perform(c *simtest.Client, conns *Conns, node string, do history.Action) (history.Value, error) {
 	op := c.Begin(node, do)
-	result, err := u.ask(conns, node, do)
+	result, err := u.ask(conns, node, do, &op.TS)
 	var corrupt *corruptValueError
 	switch {
 	case errors.As(err, &corrupt):
@@ -216,8 +226,8 @@ var errNoEffect = errors.New("rejected")
 // errNotSwapped is the answer to a swap that found another value.
 var errNotSwapped = errors.New(history.ConditionFailed)
 
-// ask sends a request, and returns what a read found.
-func (u *user) ask(conns *Conns, node string, do history.Action) (history.Value, error) {
+// ask sends a request, and returns what a read found. It stores the revision of the response in ts.
+func (u *user) ask(conns *Conns, node string, do history.Action, ts *history.Timestamp) (history.Value, error) {
 	request := map[history.F]string{history.Read: u.Read, history.Write: u.Write, history.CAS: u.Swap}[do.F]
 	var fields []string
 	for _, f := range [][2]string{{"{key}", do.Key}, {"{value}", number(do.Arg)}, {"{expect}", number(do.Expect)}} {
@@ -249,9 +259,22 @@ func (u *user) ask(conns *Conns, node string, do history.Action) (history.Value,
 	case do.F == history.CAS && !u.swapped.MatchString(answer):
 		return history.Value{}, errNotSwapped
 	case do.F == history.Read:
+		ts.Wall, _ = u.revisionIn(answer)
 		return u.result(answer, status != 404)
+	case u.Revision != "":
+		ts.Wall, err = u.revisionIn(answer)
 	}
-	return history.Value{}, nil
+	return history.Value{}, err
+}
+
+// revisionIn returns the revision in a response.
+func (u *user) revisionIn(answer string) (int64, error) {
+	if m := u.revision.FindStringSubmatch(answer); len(m) == 2 {
+		if n, err := strconv.ParseInt(m[1], 10, 64); err == nil && n > 0 {
+			return n, nil
+		}
+	}
+	return 0, fmt.Errorf("revision in [client] finds no positive number in the response %q", firstLine(answer))
 }
 
 func number(v history.Value) string {

@@ -129,7 +129,7 @@ func (ts *Tests) node(t env.Task, e env.Env, r *TestRun) error {
 				r.Output = append([]byte("... earlier output is left out\n"), end...)
 			}
 		},
-	})
+	}, func() bool { return false })
 	if exit := (*guest.Exit)(nil); errors.As(err, &exit) {
 		r.Status, err = exit.Code, nil
 	}

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
+	"simulacrum/sim/guest"
 	"simulacrum/simtest/world"
 )
 
@@ -20,20 +21,26 @@ const (
 	maxMatchedLine = 64 << 10
 )
 
-// triggers reaches the probes for the output, the syncs and the functions of one process.
+// triggers reaches the probes for the output, the syncs and the functions of one process. Its
+// methods do not return if a fault kills the process.
 type triggers struct {
-	env      env.Env
-	patterns nemesis.Patterns
-	line     []byte         // that has no end yet
-	repeats  map[uint32]int // by kind of line, over all processes of the machine; looked up only
+	env         env.Env
+	patterns    nemesis.Patterns
+	reach       func(p env.Probe, hold func() nemesis.Effect)
+	hold        func() nemesis.Effect // of the goroutine that is in a host call
+	breakpoints breakpoints
+	initialized bool           // main.main has been called
+	line        []byte         // that has no end yet
+	repeats     map[uint32]int // by kind of line, over all processes of the machine; looked up only
 }
 
-func newTriggers(e env.Env) *triggers {
+func newTriggers(e env.Env, control *guest.Control, b breakpoints) *triggers {
+	hold := func() nemesis.Effect { return control.HoldGoroutine() }
 	repeats := world.Shared(e, "lines of "+e.Name(), func() map[uint32]int { return map[uint32]int{} })
-	return &triggers{env: e, patterns: world.Patterns(e), repeats: repeats}
+	return &triggers{env: e, repeats: repeats, patterns: world.Patterns(e), reach: world.PatternReporter(e), hold: hold, breakpoints: b}
 }
 
-// output takes one write. It does not return if a fault kills the process.
+// output takes one write.
 func (t *triggers) output(text []byte) {
 	for part := range bytes.Lines(text) {
 		t.line = append(t.line, part[:min(len(part), maxMatchedLine-len(t.line))]...)
@@ -42,7 +49,9 @@ func (t *triggers) output(text []byte) {
 		}
 		line := bytes.TrimRight(t.line, "\r\n")
 		t.line = t.line[:0]
-		t.reach(t.patterns.Line(line))
+		for _, p := range t.patterns.Line(line) {
+			t.reach(p, t.hold)
+		}
 		if kind := kindOfLine(line); t.repeats[kind] < maxRareRepeats {
 			t.repeats[kind]++
 			t.env.Probe(probeRareLine)
@@ -50,13 +59,21 @@ func (t *triggers) output(text []byte) {
 	}
 }
 
-func (t *triggers) syncing(name string) { t.reach(t.patterns.Sync(name)) }
+// syncing runs in the task of the sync, which a hold delays like any other task.
+func (t *triggers) syncing(name string) {
+	for _, p := range t.patterns.Sync(name) {
+		t.reach(p, nil)
+	}
+}
 
-func (t *triggers) entering(function int) { t.env.Probe(t.patterns.Function(function)) }
-
-func (t *triggers) reach(probes []env.Probe) {
-	for _, p := range probes {
-		t.env.Probe(p)
+// entering ignores the initialization of packages. It calls thousands of functions after each
+// restart, which would attract most wildcards, and seldom has state to lose.
+func (t *triggers) entering(breakpoint int) {
+	if t.initialized = t.initialized || breakpoint == t.breakpoints.main; !t.initialized {
+		return
+	}
+	for _, p := range t.breakpoints.probes[breakpoint] {
+		t.reach(p, t.hold)
 	}
 }
 

@@ -126,6 +126,7 @@ func (r *Resolved) CompleteBounds(b nemesis.Bounds) nemesis.Bounds {
 	if f.Expect == ExpectAvailable || !f.Probes {
 		b.Probes, b.Hooks = nil, false // their faults come at unknown times, and can take any quorum away
 	}
+	b.StrictFrom = f.StrictFrom
 	b.Families = f.ParsedFamilies()
 	b.Kinds, _ = f.parsedKinds()
 	return b

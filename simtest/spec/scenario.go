@@ -98,6 +98,8 @@ type Faults struct {
 	Expect string `toml:"expect"`
 	// Kinds restricts what a seed draws from its families to these kinds of faults; empty: all.
 	Kinds []string `toml:"kinds,omitempty"`
+	// StrictFrom makes drawn faults at probes wait for From too. They then spare the first start.
+	StrictFrom bool `toml:"strict-from,omitempty"`
 	// Forks, in order of time, change the random choices of the run. A search adds them.
 	Forks []Fork `toml:"forks,omitempty"`
 }

@@ -48,6 +48,8 @@ type Machines struct {
 	byName  map[string]*Machine // looked up only
 	onProbe func(name string, p env.Probe)
 	losses  []disk.Loss
+	// holdGoroutine is set while a guest's goroutine reports a pattern.
+	holdGoroutine func() nemesis.Effect
 }
 
 // Machine is the host of a node or of a client.

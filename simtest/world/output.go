@@ -97,6 +97,24 @@ func Simulation(e env.Env) *sim.Sim { return of(e).world.sim }
 // Patterns returns the log lines and syncs that the plan of a program's world waits for.
 func Patterns(e env.Env) nemesis.Patterns { return of(e).world.cfg.Patterns }
 
+// PatternReporter returns a function that notifies the nemesis of a log line, a sync or a function call.
+// A run may have millions, so they bypass the simulation's probes. A hold at the probe calls hold,
+// or delays the running task if that is nil. The function does not return if a fault kills the process.
+func PatternReporter(e env.Env) func(p env.Probe, hold func() nemesis.Effect) {
+	x := of(e)
+	ms, name := x.world.Machines, x.Name()
+	return func(p env.Probe, hold func() nemesis.Effect) {
+		x.Observe(func() {
+			if ms.onProbe == nil {
+				return
+			}
+			ms.holdGoroutine = hold
+			defer func() { ms.holdGoroutine = nil }()
+			ms.onProbe(name, p)
+		})
+	}
+}
+
 // Role returns where a process runs, and the index of the version that it is to run.
 func Role(e env.Env) (place nemesis.Place, version int) {
 	return of(e).endpoint.machine.Place, of(e).version

@@ -18,6 +18,9 @@ func (ms *Machines) Running() (rangeID int64, inTask bool) { return ms.sim.Range
 
 // HoldTask implements nemesis.Scheduler.
 func (ms *Machines) HoldTask() nemesis.Effect {
+	if ms.holdGoroutine != nil {
+		return ms.holdGoroutine()
+	}
 	if h := ms.sim.HoldTask(); h != nil {
 		return h
 	}

@@ -172,3 +172,16 @@ func TestWildcards(t *testing.T) {
 		t.Errorf("of 60 wildcards: %v", chosen)
 	}
 }
+
+func TestDelayedTrigger(t *testing.T) {
+	o := runPlan(t, `at probe "tick" n1 #100 delay 700ms pause for 100ms times=2 every=1s
+at probe "tick" n2 #100 delay 1h pause for 100ms`)
+	direct := runPlan(t, `at probe "tick" n1 #100 pause for 100ms`).reports[0].Start
+	hits := o.reports[0].Hits
+	if len(hits) != 2 || hits[0].At != direct+700*time.Millisecond || (hits[1].At-hits[0].At).Truncate(50*time.Millisecond) != time.Second {
+		t.Errorf("the trigger fires at %v, and the fault begins at %+v", direct, hits)
+	}
+	if late := o.reports[1]; late.Done != 0 || !strings.Contains(late.Nothing, "during the delay") {
+		t.Errorf("a delay beyond the window: %s", late)
+	}
+}

@@ -19,12 +19,13 @@ const mapWrite = "\tm.writing ^= 1 // toggle, see comment on writing\n"
 func schedulerEdits() []edit {
 	const point = "\tsimPoint()\n"
 	all := []edit{
-		after("runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "\tsimPriority uint32\n"),
+		after("runtime/runtime2.go", "\tvalgrindStackID uintptr\n", "\tsimPriority, simHold uint32\n"),
 		after("runtime/proc.go", "\tgcenable()\n", "\tsimAttach()\n"),
 		after("runtime/proc.go", "func newproc(fn *funcval) {\n", "\tsimSpawning()\n"),
 		after("runtime/proc.go", "\tnewg.startpc = fn.fn\n", "\tsimCreated(newg)\n"),
 		after("runtime/proc.go", "func runqput(pp *p, gp *g, next bool) {\n", "\tsimReadied(gp)\n"),
 		before("runtime/proc.go", "\t\tgp := pp.runq[h%uint32(len(pp.runq))].ptr()\n\t\tif atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume\n\t\t\treturn gp, false", "\t\tsimPick(pp, h, t)\n"),
+		before("runtime/proc.go", "\t// now and pollUntil are saved for work stealing later,", "\tsimWakeReleased()\n"),
 		after("runtime/malloc.go", "func mallocgc(size uintptr, typ *_type, needzero bool) unsafe.Pointer {\n", "\tsimAllocating()\n"),
 
 		after("runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {\n", point),

@@ -2,6 +2,7 @@ package main
 
 import (
 	"flag"
+	"fmt"
 	"log"
 	"os"
 	"strings"
@@ -13,7 +14,7 @@ import (
 func fail(flags *flag.FlagSet, args []string) {
 	message := flags.String("fatal", "", "exit with status 1 and this message after two seconds")
 	crash := flags.Bool("panic", false, "panic after two seconds")
-	writes := flags.String("writes", "", "hang: never respond to writes; reject or redirect: do that to every second write; corrupt: store garbage for every 20th")
+	writes := flags.String("writes", "", "hang: never respond to writes; reject or redirect: do that to every second write; corrupt: store garbage for every 20th; renumber: repeat revisions")
 	flags.Parse(args)
 	if _, err := os.Stat("failed"); err != nil && (*crash || *message != "") {
 		time.AfterFunc(2*time.Second, func() {
@@ -46,7 +47,10 @@ func fail(flags *flag.FlagSet, args []string) {
 			body = "\x00\x00"
 		}
 		values[key] = body
-		return 200, ""
+		if *writes == "renumber" {
+			return 200, fmt.Sprint("revision ", 1+count/2)
+		}
+		return 200, fmt.Sprint("revision ", count)
 	})
 }
 
