@@ -23,6 +23,7 @@ type orders struct {
 	dealt  map[int]int    // clients by region, or by node if partitioned, to deal warehouses to them
 
 	partitions *partitions // nil unless Options.Partition is set
+	deck       tpcc.Deck
 }
 
 const kindUnused = "new order rolled back for an invalid item"
@@ -93,10 +94,18 @@ func (w *orders) home(c *driver.Client) int {
 	return w.homes[c.Name()]
 }
 
+// deal returns the kind of a terminal's next transaction. The terminals of a benchmark share a deck.
+func (w *orders) deal(term *tpcc.Terminal) tpcc.Kind {
+	if w.Benchmark {
+		return w.deck.Deal(term.Rand)
+	}
+	return term.Deal()
+}
+
 // Once enters a transaction, and looks at the answer.
 func (w *orders) Once(t env.Task, c *driver.Client) driver.Outcome {
 	term := &tpcc.Terminal{Options: w.Options, Home: w.home(c), Rand: c.Rand}
-	j := term.Next(term.Deal())
+	j := term.Next(w.deal(term))
 	if !w.awaitPartition(t, c, term.Home) || !w.Wait(t, c, w.Keying(j.Kind)) {
 		return driver.Outcome{}
 	}

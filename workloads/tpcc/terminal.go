@@ -2,6 +2,7 @@ package tpcc
 
 import (
 	"math/rand/v2"
+	"slices"
 	"time"
 )
 
@@ -72,6 +73,23 @@ func (t *Terminal) Deal() Kind {
 		}
 	}
 	return NewOrder
+}
+
+// Deck deals kinds from shuffled sets of 100 cards with the specified shares. Unlike Terminal.Deal it
+// keeps the mix of a short run exact, so that tpmC varies less. The zero Deck is ready to use.
+type Deck struct{ cards []Kind }
+
+// Deal returns the kind of the next transaction.
+func (d *Deck) Deal(r *rand.Rand) Kind {
+	if len(d.cards) == 0 {
+		for k := range Kinds {
+			d.cards = append(d.cards, slices.Repeat([]Kind{k}, kinds[k].share)...)
+		}
+	}
+	i := r.IntN(len(d.cards))
+	k := d.cards[i]
+	d.cards = slices.Delete(d.cards, i, i+1)
+	return k
 }
 
 // Job is a transaction that is drawn. Run is one attempt: its error is the database's, or ErrUnused. Wrong says what the attempt saw that cannot be.
