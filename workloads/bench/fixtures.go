@@ -11,10 +11,20 @@ import (
 	"simulacrum/workloads/driver"
 )
 
+// fixedStatistics returns the statement that turns automatic statistics off in a benchmark. Its small
+// tables grow by a fifth within seconds, and each refresh makes all nodes plan all statements again.
+// At full size that happens once in hours.
+func fixedStatistics(b *driver.Base) []string {
+	if !b.Benchmark {
+		return nil
+	}
+	return []string{"SET CLUSTER SETTING sql.stats.automatic_collection.enabled = false"}
+}
+
 // Fixture implements driver.FixtureScript.
 func (w *orders) Fixture() (driver.Fixture, error) {
 	name := fmt.Sprintf("tpcc with %d warehouses, %d districts, %d customers and %d items", w.Warehouses, w.Districts, w.Customers, w.Items)
-	return driver.Fixture{Name: name, Schema: w.Schema(), Rows: w.Options.Rows}, nil
+	return driver.Fixture{Name: name, Schema: append(w.Schema(), fixedStatistics(w.Base)...), Rows: w.Options.Rows}, nil
 }
 
 // Fixture implements driver.FixtureScript.
@@ -23,6 +33,7 @@ func (w *rows) Fixture() (driver.Fixture, error) {
 	for n := range w.Tables {
 		f.Schema = append(f.Schema, w.Schema(n+1)...)
 	}
+	f.Schema = append(f.Schema, fixedStatistics(w.Base)...)
 	f.Rows = func(r *rand.Rand) iter.Seq2[string, string] {
 		return func(yield func(table, row string) bool) {
 			for n := range w.Tables {
