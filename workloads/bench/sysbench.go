@@ -3,6 +3,7 @@ package bench
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -19,10 +20,14 @@ type rows struct {
 	clients  map[string]int // as they came, to deal scripts to them; looked up only
 	inserted map[int64]int  // tables of rows that were added and acknowledged; looked up only
 	added    []int64        // their numbers
+
+	prewarmed  map[string]bool // the gateways whose prewarming has started; looked up only
+	prewarming int             // how many have not finished
 }
 
 func newSysbench(b *driver.Base) *rows {
-	return &rows{Conditions: &driver.Conditions{Base: b}, Options: b.Sysbench.Fill(), scripts: b.Sysbench.Names(), clients: map[string]int{}, inserted: map[int64]int{}}
+	return &rows{Conditions: &driver.Conditions{Base: b}, Options: b.Sysbench.Fill(), scripts: b.Sysbench.Names(), clients: map[string]int{}, inserted: map[int64]int{},
+		prewarmed: map[string]bool{}}
 }
 
 func (w *rows) Setup(t env.Task, c *driver.Client) error {
@@ -64,23 +69,61 @@ func (w *rows) load(t env.Task, c *driver.Client) error {
 func (w *rows) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if _, ok := w.clients[c.Name()]; !ok {
 		w.clients[c.Name()] = len(w.clients)
+		if w.Shards > 0 && !w.prewarm(t, c) {
+			return driver.Outcome{}
+		}
 	}
 	script := w.scripts[w.clients[c.Name()]%len(w.scripts)]
 	table, id := 1+c.Rand.IntN(w.Tables), w.NewID(w.NextValue())
 	all := w.Draw(c.Rand, script, table, id)
-	o := w.Transact(t, c, driver.TxnOptions{Name: script, Priority: w.DrawPriority(c)}, func(x *driver.Transaction) error {
+	var o driver.Outcome
+	if w.Benchmark && len(all) == 1 {
+		o = w.runImplicit(t, c, script, table, all[0])
+	} else {
+		o = w.runInTransaction(t, c, script, table, all)
+	}
+	if o.Op.Kind = script; o.OK() && script == "oltp_insert" {
+		w.inserted[id], w.added = table, append(w.added, id)
+	}
+	return o
+}
+
+// prewarm has one client of each gateway scan the tables, which fills its range cache in key order.
+// Random requests would need several times as many lookups, all on the node of the first range. It
+// waits for all gateways, and reports whether the client should continue.
+func (w *rows) prewarm(t env.Task, c *driver.Client) bool {
+	if !w.prewarmed[c.Gateway()] {
+		w.prewarmed[c.Gateway()] = true
+		w.scanTables(t, c)
+	}
+	for w.Wait(t, c, 100*time.Millisecond) {
+		if w.prewarming == 0 {
+			return true
+		}
+	}
+	return false
+}
+
+func (w *rows) scanTables(t env.Task, c *driver.Client) {
+	w.prewarming++
+	defer func() { w.prewarming-- }()
+	for n := 1; n <= w.Tables; n++ {
+		// A failure only leaves the cache cold.
+		_ = w.ExecSetup(t, c, []string{"SET LOCAL distsql = off", fmt.Sprintf("SELECT count(*) FROM sbtest%d@primary", n),
+			fmt.Sprintf("SELECT count(*) FROM sbtest%d@k_%d", n, n)})
+	}
+}
+
+func (w *rows) runInTransaction(t env.Task, c *driver.Client, script string, table int, all []sysbench.Statement) driver.Outcome {
+	return w.Transact(t, c, driver.TxnOptions{Name: script, Priority: w.DrawPriority(c)}, func(x *driver.Transaction) error {
 		x.Count(script)
 		for _, s := range all {
 			res, err := x.Exec(t, s.SQL, s.Args...)
 			if err != nil {
 				return err
 			}
-			n := int(res.Changed)
-			if s.Writes == 0 {
-				n = len(res.Rows)
-			}
-			if s.Rows >= 0 && n != s.Rows {
-				x.Contradictions = append(x.Contradictions, fmt.Sprintf("%s: %d rows instead of %d", driver.FormatStatement(s.SQL, s.Args), n, s.Rows))
+			if wrong := checkRowCount(s, res); wrong != "" {
+				x.Contradictions = append(x.Contradictions, wrong)
 			}
 			if s.Writes != 0 {
 				x.RecordWrite(history.Write, fmt.Sprintf("sbtest%d", table), s.Writes)
@@ -88,10 +131,34 @@ func (w *rows) Once(t env.Task, c *driver.Client) driver.Outcome {
 		}
 		return nil
 	})
-	if o.Op.Kind = script; o.OK() && script == "oltp_insert" {
-		w.inserted[id], w.added = table, append(w.added, id)
+}
+
+// runImplicit runs a script of one statement without BEGIN and COMMIT, as sysbench itself does.
+func (w *rows) runImplicit(t env.Task, c *driver.Client, script string, table int, s sysbench.Statement) driver.Outcome {
+	var writes []history.Action
+	if s.Writes != 0 {
+		key := fmt.Sprintf("%ssbtest%d/%d", driver.SlotPrefix(int(s.Writes)%w.Slots), table, s.Writes)
+		writes = []history.Action{{F: history.Write, Key: key, Arg: history.Int(w.NextValue())}}
 	}
-	return o
+	return w.ExecImplicit(t, c, writes, func(res driver.SQLResult) []history.Action {
+		w.Count(script)
+		if wrong := checkRowCount(s, res); wrong != "" {
+			w.Malformed = append(w.Malformed, wrong)
+		}
+		return nil
+	}, s.SQL, s.Args...)
+}
+
+// checkRowCount returns a message if a statement has read or changed the wrong number of rows.
+func checkRowCount(s sysbench.Statement, res driver.SQLResult) string {
+	n := int(res.Changed)
+	if s.Writes == 0 {
+		n = len(res.Rows)
+	}
+	if s.Rows < 0 || n == s.Rows {
+		return ""
+	}
+	return fmt.Sprintf("%s: %d rows instead of %d", driver.FormatStatement(s.SQL, s.Args), n, s.Rows)
 }
 
 func (w *rows) Sweep(int) []driver.Step { return nil }
