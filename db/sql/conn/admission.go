@@ -11,8 +11,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// admitTransaction waits for admission before the first query or mutation of a client's transaction.
-// Later statements do not wait, because the transaction may hold locks.
+// admitTransaction waits for admission at BEGIN, or before the first query or mutation of an implicit
+// transaction. Later statements do not wait, because the transaction may hold locks.
 func (c *Conn) admitTransaction(t env.Task) error {
 	if c.txn != nil || c.id == 0 {
 		return nil

@@ -94,6 +94,9 @@ func (c *Conn) setModes(t env.Task, m *tree.Modes) error {
 	if err := c.vars.SetModes(m); err != nil {
 		return err
 	}
+	if err := c.admitTransaction(t); err != nil {
+		return err
+	}
 	if err := c.begin(t); err != nil {
 		return err
 	}
