@@ -25,7 +25,6 @@ func schedulerEdits() []edit {
 		after("runtime/proc.go", "\tnewg.startpc = fn.fn\n", "\tsimCreated(newg)\n"),
 		after("runtime/proc.go", "func runqput(pp *p, gp *g, next bool) {\n", "\tsimReadied(gp)\n"),
 		before("runtime/proc.go", "\t\tgp := pp.runq[h%uint32(len(pp.runq))].ptr()\n\t\tif atomic.CasRel(&pp.runqhead, h, h+1) { // cas-release, commits consume\n\t\t\treturn gp, false", "\t\tsimPick(pp, h, t)\n"),
-		before("runtime/proc.go", "\t// now and pollUntil are saved for work stealing later,", "\tsimWakeReleased()\n"),
 		after("runtime/malloc.go", "func mallocgc(size uintptr, typ *_type, needzero bool) unsafe.Pointer {\n", "\tsimAllocating()\n"),
 
 		after("runtime/chan.go", "func chansend(c *hchan, ep unsafe.Pointer, block bool, callerpc uintptr) bool {\n", point),
@@ -90,7 +89,7 @@ func signalEdits() []edit {
 	return []edit{
 		{file: "runtime/os_wasm.go", old: "const _NSIG = 0\n", new: "const _NSIG = 65\n"},
 		{file: "runtime/lock_wasip1.go", old: "\t\tGosched()\n", new: "\t\tif ns < 0 {\n\t\t\tsimAwaitSignal()\n\t\t} else {\n\t\t\tGosched()\n\t\t}\n"},
-		// Before the scheduler looks at the timers, one of which this may reset.
-		before("runtime/proc.go", "\t// now and pollUntil are saved for work stealing later,", "\tsimDeliverSignal()\n"),
+		// Before the scheduler looks at the timers, one of which a signal may reset. Held goroutines wake here too.
+		before("runtime/proc.go", "\t// now and pollUntil are saved for work stealing later,", "\tsimWakeReleased()\n\tsimDeliverSignal()\n"),
 	}
 }
