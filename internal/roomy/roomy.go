@@ -22,9 +22,6 @@ const (
 	// garbagePerProc is how much garbage may accumulate for each processor, as far as the
 	// percentages allow. A sweep runs one simulation on each. At least two processors are counted.
 	garbagePerProc = 96 << 20
-	// largeHeap is the size up to which a heap may double. Larger ones are mostly disk pages, which
-	// have no pointers and cost a collection little.
-	largeHeap = 384 << 20
 )
 
 func init() {
@@ -36,7 +33,7 @@ func init() {
 
 // gcPercent returns the collector's setting for a heap with the given number of live bytes.
 func gcPercent(live uint64, procs int) int {
-	garbage := max(uint64(max(procs, 2))*garbagePerProc, min(live, largeHeap))
+	garbage := uint64(max(procs, 2)) * garbagePerProc
 	return int(min(max(100*garbage/max(live, 1), minPercent), maxPercent))
 }
 

@@ -12,7 +12,7 @@ func TestGCPercent(t *testing.T) {
 	for _, c := range []struct {
 		live        uint64
 		procs, want int
-	}{{0, 1, 400}, {20 << 20, 2, 400}, {96 << 20, 1, 200}, {96 << 20, 4, 400}, {300 << 20, 2, 100}, {4 << 30, 8, 50}} {
+	}{{0, 1, 400}, {20 << 20, 2, 400}, {96 << 20, 1, 200}, {96 << 20, 4, 400}, {300 << 20, 2, 64}, {4 << 30, 8, 50}} {
 		if got := gcPercent(c.live, c.procs); got != c.want {
 			t.Errorf("%d bytes, %d processors: %d percent, want %d", c.live, c.procs, got, c.want)
 		}
@@ -36,8 +36,8 @@ func TestPercentFollowsTheLiveHeap(t *testing.T) {
 		}
 		t.Fatalf("%d percent, want %d", percent[0].Value.Uint64(), want)
 	}
-	large := make([]byte, 2*garbagePerProc)
-	await(100)
+	large := make([]byte, 4*garbagePerProc)
+	await(minPercent)
 	runtime.KeepAlive(large)
 	await(maxPercent)
 }
