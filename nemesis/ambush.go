@@ -92,6 +92,11 @@ func (g *swarm) allow(f Fault) bool {
 	return slices.Contains(g.Families, f.Kind.Family()) && g.accept(f)
 }
 
+// allowedKinds returns those of the kinds that the scenario allows.
+func (g *swarm) allowedKinds(all ...Kind) []Kind {
+	return slices.DeleteFunc(all, func(k Kind) bool { return g.excluded(k) || !slices.Contains(g.Families, k.Family()) })
+}
+
 // short draws a duration of up to a few round trips, an election, or a lease.
 func (g *swarm) short() time.Duration {
 	return g.between(time.Millisecond, pick(g.Rand, []time.Duration{50 * time.Millisecond, 500 * time.Millisecond, g.Election, g.Lease}))

@@ -45,6 +45,19 @@ func TestSwarmDrawsPreciseFaults(t *testing.T) {
 	}
 }
 
+func TestSomeSeedsForceManyPaths(t *testing.T) {
+	paths := strings.Split("abcdefghijklmnopqrstuvwx", "")
+	many := 0
+	for seed := range uint64(200) {
+		if len(newSwarm(rand.New(rand.NewPCG(seed, 0)), hookBounds()).drawPaths(paths)) > 6 {
+			many++
+		}
+	}
+	if many < 25 || many > 75 {
+		t.Errorf("%d of 200 seeds force more than six paths, want about a quarter", many)
+	}
+}
+
 func TestPreciseFaultsKeepToFamilies(t *testing.T) {
 	b := hookBounds()
 	b.Families = []Family{Network}

@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"slices"
 	"time"
 
 	"simulacrum/sim/env"
@@ -39,11 +38,6 @@ func (g *swarm) faultsAtPatterns() {
 
 // drawsPatterns reports whether faults may wait for functions, log lines and syncs.
 func (g *swarm) drawsPatterns() bool { return g.Guests && len(g.Probes) > 0 }
-
-// allowedKinds returns those of the kinds that the scenario allows.
-func (g *swarm) allowedKinds(all ...Kind) []Kind {
-	return slices.DeleteFunc(all, func(k Kind) bool { return g.excluded(k) || !slices.Contains(g.Families, k.Family()) })
-}
 
 // triggerNode returns Any, or a single node if MaxDown leaves no room for an unknown victim.
 func (g *swarm) triggerNode() string {

@@ -18,7 +18,7 @@ type TPCC struct {
 	Remote     int `toml:"remote,omitzero"`     // of 100 new orders take an item from another warehouse; 10, and -1 for none
 	Pace       int `toml:"pace,omitzero"`       // percent of the specified keying and thinking times; 5, and -1 for none
 
-	Partition string `toml:"partition,omitempty"` // what of a warehouse stays near its terminals: leases or replicas; nothing
+	Partition string `toml:"partition,omitempty"` // "leases" or "replicas" keeps those near a warehouse's terminals; default: neither
 }
 
 // validatePartition refuses partitioned replicas while the allocator runs, which would move them apart.

@@ -183,8 +183,9 @@ func (w *Watcher) handedOver(l *rangeLog, c *replica.Command) {
 }
 
 // stopped holds what the right side of a merge has said when it was asked to stop against
-// what was served there: the left side knows of nothing else.
-func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) {
+// what was served there: the left side knows of nothing else. It returns the highest timestamp
+// in the read summary.
+func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) hlc.Timestamp {
 	in := codec.MakeReader(m.Subsumed.Reads)
 	told := concurrency.DecodeReadSummary(&in)
 	if err := in.Done(); err != nil {
@@ -193,9 +194,9 @@ func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) {
 		w.problem("r%d: %s, which is missing from the read summary of its freeze for a merge at %s", right.id, read, m.Subsumed.FreezeStart)
 	} else {
 		w.checkClosedTold(&m.Right, &told)
-		right.inherited = inheritedReads{span: m.Right.Span(), highest: told.Highest()}
 	}
 	if right.lastWrite > m.Subsumed.LeaseIndex {
 		w.problem("r%d: a write with lease index %d applied after the range was frozen for a merge at index %d", right.id, right.lastWrite, m.Subsumed.LeaseIndex)
 	}
+	return told.Highest()
 }

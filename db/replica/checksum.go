@@ -46,8 +46,7 @@ func (r *Replica) RequestChecksum(t env.Task) (CommandID, *kv.Error) {
 // state between two entries, which must be in the engine when it is fixed.
 func untilChecksum(entries []raftpb.Entry) int {
 	for i := range entries {
-		e := &entries[i]
-		if e.Type == raftpb.EntryNormal && len(e.Data) > offKind && Kind(e.Data[offKind]) == KindChecksum {
+		if entryKind(&entries[i]) == KindChecksum {
 			return max(i, 1)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 
+	"go.etcd.io/raft/v3/raftpb"
+
 	"simulacrum/db/codec"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/hlc"
@@ -155,6 +157,15 @@ func (c *Command) Encode(b []byte) []byte {
 		b = append(b, c.Batch...)
 	}
 	return b
+}
+
+// entryKind returns the kind of the command in a normal entry without decoding it. It returns 0 for
+// empty entries and configuration changes.
+func entryKind(e *raftpb.Entry) Kind {
+	if e.Type != raftpb.EntryNormal || len(e.Data) <= offKind {
+		return 0
+	}
+	return Kind(e.Data[offKind])
 }
 
 // withLeaseIndex is a copy of an encoded command with another lease index. The

@@ -78,7 +78,7 @@ func (r *Replica) TransferLease(t env.Task, target kv.StoreID) (kv.Lease, *kv.Er
 		return kv.Lease{}, r.errorf(kv.Timeout, "waiting for requests to drain: %s", werr)
 	}
 	for p := r.lease.request; p != nil && werr == nil; p = r.lease.request {
-		_, werr = p.wait(t, "lease request") // who asks for a transfer may have had it prolonged first
+		_, werr = p.wait(t, "lease request") // the transfer request may have started a lease extension
 	}
 	prev := r.state.Lease
 	start := r.cfg.Clock.Now()

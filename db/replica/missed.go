@@ -12,7 +12,7 @@ import (
 // that it learns of a split, a merge or a change of replicas from a snapshot, and not from the log.
 // Without the path this takes a partition and a log truncation around that one entry.
 type missedChange struct {
-	index uint64 // of the entry; 0: the replica misses nothing
+	index uint64 // the log index of the missed entry, or 0
 	until int    // the tick at which the replica stops waiting for a snapshot
 	// request asks the leader for a snapshot. It is sent again until one contains the entry.
 	request *Message
@@ -23,10 +23,8 @@ const snapshotRequestsPerTick = 10
 
 // changesRange reports whether an entry holds a split, a merge or a change of replicas.
 func changesRange(e raftpb.Entry) bool {
-	if e.Type != raftpb.EntryNormal {
-		return true
-	}
-	return len(e.Data) > offKind && (Kind(e.Data[offKind]) == KindSplit || Kind(e.Data[offKind]) == KindMerge)
+	kind := entryKind(&e)
+	return changesConf(e) || kind == KindSplit || kind == KindMerge
 }
 
 // buggifyMiss lets a fault make r miss the first of the entries that changes the range.

@@ -84,7 +84,7 @@ type Server struct {
 	far         map[kv.TxnID]int // requests to other regions, by transactions of SQL clients; looked up only
 	stopping    bool
 	closing     bool                   // nothing is served any more, and nothing written
-	ended       *env.Promise[struct{}] // resolved when Stop has returned; nil: nobody has called it
+	ended       *env.Promise[struct{}] // resolved when Stop returns; nil until the first call of Stop
 
 	started         bool          // Start has returned
 	unwinding       bool          // a store has failed, and its caller has not reached Guard yet

@@ -17,7 +17,7 @@ const (
 // Hold delays one goroutine while the others run.
 type Hold struct {
 	guest   *guest // nil once the hold has ended
-	address uint64 // of the runtime.g, which the runtime reuses
+	address uint64 // the address of the runtime.g, which the runtime may reuse
 	id      uint64
 	stopped bool
 }
@@ -40,7 +40,7 @@ func (c *Control) HoldGoroutine() *Hold {
 	return h
 }
 
-// held() is called by a goroutine that stops because of a hold.
+// held is the host call that a goroutine makes when a hold stops it.
 func held(g *guest, _ api.Memory, _ []uint64) errno {
 	_, id := g.control.running()
 	for _, h := range g.holds {

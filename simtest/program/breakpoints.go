@@ -112,7 +112,7 @@ func (c *compiled) withBreakpoints(patterns nemesis.Patterns) (*variant, error) 
 // breakpoints is a program as one run executes it.
 type breakpoints struct {
 	program *guest.Program
-	probes  [][]env.Probe // that a call reaches, by breakpoint
+	probes  [][]env.Probe // the probes that a call reaches, indexed by breakpoint
 	main    int           // the breakpoint of main.main
 }
 

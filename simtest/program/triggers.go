@@ -27,10 +27,10 @@ type triggers struct {
 	env         env.Env
 	patterns    nemesis.Patterns
 	reach       func(p env.Probe, hold func() nemesis.Effect)
-	hold        func() nemesis.Effect // of the goroutine that is in a host call
+	hold        func() nemesis.Effect // holds the goroutine that is in a host call
 	breakpoints breakpoints
 	initialized bool           // main.main has been called
-	line        []byte         // that has no end yet
+	line        []byte         // the unfinished line of output
 	repeats     map[uint32]int // by kind of line, over all processes of the machine; looked up only
 }
 

@@ -137,8 +137,7 @@ func (w *rows) runInTransaction(t env.Task, c *driver.Client, script string, tab
 func (w *rows) runImplicit(t env.Task, c *driver.Client, script string, table int, s sysbench.Statement) driver.Outcome {
 	var writes []history.Action
 	if s.Writes != 0 {
-		key := fmt.Sprintf("%ssbtest%d/%d", driver.SlotPrefix(int(s.Writes)%w.Slots), table, s.Writes)
-		writes = []history.Action{{F: history.Write, Key: key, Arg: history.Int(w.NextValue())}}
+		writes = []history.Action{w.RowWrite(history.Write, fmt.Sprintf("sbtest%d", table), s.Writes)}
 	}
 	return w.ExecImplicit(t, c, writes, func(res driver.SQLResult) []history.Action {
 		w.Count(script)

@@ -203,11 +203,16 @@ func (x *Transaction) ParseNumber(text string) history.Value {
 
 // RecordWrite notes a write to a row, for readers of the history.
 func (x *Transaction) RecordWrite(f history.F, table string, id int64) {
-	a := history.Action{F: f, Key: fmt.Sprintf("%s%s/%d", SlotPrefix(int(id)%x.Slots), table, id)}
+	x.Op.Actions = append(x.Op.Actions, x.RowWrite(f, table, id))
+}
+
+// RowWrite returns the history's action for a write to a row.
+func (b *Base) RowWrite(f history.F, table string, id int64) history.Action {
+	a := history.Action{F: f, Key: fmt.Sprintf("%s%s/%d", SlotPrefix(int(id)%b.Slots), table, id)}
 	if f != history.Delete {
-		a.Arg = history.Int(x.NextValue())
+		a.Arg = history.Int(b.NextValue())
 	}
-	x.Op.Actions = append(x.Op.Actions, a)
+	return a
 }
 
 // AwaitNodes lets nodes begin to listen. A client that is refused by the nearest goes to one far away, and stays there: it would load tables

@@ -55,7 +55,7 @@ func (e *Editor) revalidateAcrossRegions(t *catalog.Table) error {
 	if len(indexes) == 0 {
 		return nil
 	}
-	perRegion := *t // the optimizer would conclude from the indexes that there is no duplicate
+	perRegion := *t // the optimizer treats such an index as a key, and must not assume what the query checks
 	perRegion.Indexes = slices.Clone(t.Indexes)
 	for i := range perRegion.Indexes {
 		perRegion.Indexes[i].Implicit = 0
