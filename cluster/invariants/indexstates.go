@@ -3,6 +3,7 @@ package invariants
 import (
 	"fmt"
 
+	"simulacrum/db/hlc"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/plan"
@@ -13,6 +14,23 @@ var _ conn.TableObserver = (*Schema)(nil)
 // Published implements conn.TableObserver.
 func (s *Schema) Published(t *catalog.Table) {
 	s.tables[plan.Version{ID: t.ID, Version: t.Version}] = t
+}
+
+// BackfillBegan implements conn.TableObserver.
+func (s *Schema) BackfillBegan(at hlc.Timestamp, table plan.Version) {
+	if first, ok := s.backfills[table]; !ok || at.Less(first) {
+		s.backfills[table] = at
+	}
+}
+
+// backfillBefore describes a backfill that began under the next version of a table before a transaction
+// committed, and so misses the rows that this transaction writes. It returns "" if there is none.
+func (s *Schema) backfillBefore(u use) string {
+	next := plan.Version{ID: u.of.ID, Version: u.of.Version + 1}
+	if at, ok := s.backfills[next]; ok && at.Less(u.at) {
+		return fmt.Sprintf("a backfill began under version %d at %s", next.Version, at)
+	}
+	return ""
 }
 
 // unmaintainedIndex describes an index that queries read under one of two consecutive versions of a

@@ -37,3 +37,17 @@ func TestIndexStates(t *testing.T) {
 		}
 	}
 }
+
+func TestOlderVersionAfterBackfill(t *testing.T) {
+	older, newer := plan.Version{ID: 105, Version: 1}, plan.Version{ID: 105, Version: 2}
+	for commit, want := range map[int64]checker.Valid{15: checker.OK, 25: checker.Violation} {
+		s := NewSchema()
+		s.Committed("n1/1", hlc.Timestamp{Wall: 10}, nil, []plan.Version{newer})
+		s.BackfillBegan(hlc.Timestamp{Wall: 30}, newer)
+		s.BackfillBegan(hlc.Timestamp{Wall: 20}, newer)
+		s.Committed("n2/1", hlc.Timestamp{Wall: commit}, []plan.Version{older}, nil)
+		if v := s.Verdict(); v.Valid != want {
+			t.Errorf("commit at %d, backfill from 20: got %v, want %v", commit, v, want)
+		}
+	}
+}

@@ -182,10 +182,9 @@ func (w *Watcher) handedOver(l *rangeLog, c *replica.Command) {
 	}
 }
 
-// stopped holds what the right side of a merge has said when it was asked to stop against
-// what was served there: the left side knows of nothing else. It returns the highest timestamp
-// in the read summary.
-func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) hlc.Timestamp {
+// checkFreeze checks that the read summary of a merge's right side covers all reads that it served, and
+// that no write followed its freeze. It returns the summary.
+func (w *Watcher) checkFreeze(right *rangeLog, m *replica.Merge) concurrency.ReadSummary {
 	in := codec.MakeReader(m.Subsumed.Reads)
 	told := concurrency.DecodeReadSummary(&in)
 	if err := in.Done(); err != nil {
@@ -198,5 +197,5 @@ func (w *Watcher) stopped(right *rangeLog, m *replica.Merge) hlc.Timestamp {
 	if right.lastWrite > m.Subsumed.LeaseIndex {
 		w.problem("r%d: a write with lease index %d applied after the range was frozen for a merge at index %d", right.id, right.lastWrite, m.Subsumed.LeaseIndex)
 	}
-	return told.Highest()
+	return told
 }

@@ -84,7 +84,7 @@ func TestWritesAfterTheStopAreFound(t *testing.T) {
 	for last, want := range map[uint64]int{7: 0, 8: 1} {
 		w := New()
 		m := replica.Merge{MergeTrigger: kv.MergeTrigger{Subsumed: kv.SubsumeResponse{LeaseIndex: 7, Reads: reads.Encode(nil)}}}
-		if w.stopped(&rangeLog{id: 9, lastWrite: last}, &m); len(w.problems) != want {
+		if w.checkFreeze(&rangeLog{id: 9, lastWrite: last}, &m); len(w.problems) != want {
 			t.Errorf("stopped at 7, last write at %d: %v", last, w.problems)
 		}
 	}

@@ -1,6 +1,7 @@
 package invariants
 
 import (
+	"cmp"
 	"fmt"
 
 	"simulacrum/checker"
@@ -16,6 +17,8 @@ type Schema struct {
 	made   map[catalog.ID][]published
 	uses   []use
 	tables map[plan.Version]*catalog.Table // looked up only
+	// backfills has the commit timestamp of the earliest backfill under each version of a table; looked up only.
+	backfills map[plan.Version]hlc.Timestamp
 
 	// Events, if set, returns the number of the event that is being executed.
 	Events func() uint64
@@ -38,7 +41,7 @@ type use struct {
 
 // NewSchema returns a Schema that has seen nothing.
 func NewSchema() *Schema {
-	return &Schema{made: map[catalog.ID][]published{}, tables: map[plan.Version]*catalog.Table{}}
+	return &Schema{made: map[catalog.ID][]published{}, tables: map[plan.Version]*catalog.Table{}, backfills: map[plan.Version]hlc.Timestamp{}}
 }
 
 // Committed implements conn.SchemaObserver.
@@ -72,7 +75,7 @@ func (s *Schema) Verdict() checker.Verdict {
 		case newest == u.of.Version:
 		case newest == u.of.Version+1:
 			older++
-			if problem := s.unmaintainedIndex(u.of); problem != "" {
+			if problem := cmp.Or(s.unmaintainedIndex(u.of), s.backfillBefore(u)); problem != "" {
 				v.Details = append(v.Details, fmt.Sprintf("%s committed at %s with version %d of descriptor %d, but %s", u.node, u.at, u.of.Version, u.of.ID, problem))
 			}
 		default:

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/db/concurrency"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -22,7 +23,7 @@ type pendingChecks struct {
 // inheritedReads is what the right side of a merge reported of its reads.
 type inheritedReads struct {
 	span    keys.Span
-	highest hlc.Timestamp
+	summary concurrency.ReadSummary
 	lease   int64 // the sequence of the left side's lease at the merge
 }
 
@@ -108,16 +109,24 @@ func (w *Watcher) checkWriteFloor(r *replica.Replica) {
 }
 
 // checkInheritedReads checks that the leaseholder's timestamp cache took in the read summary of a range
-// that was merged under its lease. checkWriteFloor seldom notices a loss, since the closed timestamp
-// of the left side usually covers those reads as well.
+// that was merged under its lease. checkWriteFloor notices a loss only if clients have read the right
+// side above the closed timestamp of the left side.
 func (w *Watcher) checkInheritedReads(r *replica.Replica, right kv.RangeID) {
 	l := w.rangeLog(right)
 	if l.into != r.RangeID() || l.inherited.lease != r.State().Lease.Sequence || !r.Desc().ContainsSpan(l.inherited.span) {
 		return
 	}
-	if highest, ok := r.HighestCachedRead(); ok && highest.Less(l.inherited.highest) {
-		w.problem("r%d: r%d was read at up to %s before its merge, but the timestamp cache of leaseholder %s ends at %s",
-			r.RangeID(), right, l.inherited.highest, r.Self(), highest)
+	check := func(s keys.Span, read hlc.Timestamp) {
+		if cached, ok := r.CachedRead(s); ok && cached.Less(read) {
+			w.problem("r%d: r%d reported %s as read at %s before its merge, but the timestamp cache of leaseholder %s has only %s",
+				r.RangeID(), right, s, read, r.Self(), cached)
+		}
+	}
+	check(l.inherited.span, l.inherited.summary.Low)
+	for _, m := range l.inherited.summary.Marks {
+		if l.inherited.span.Contains(m.Span) {
+			check(m.Span, m.TS)
+		}
 	}
 }
 

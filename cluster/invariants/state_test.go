@@ -45,6 +45,20 @@ func TestStateInvariants(t *testing.T) {
 		{"write above closed", func(l *logged) { l.close(l.at(15_000)); l.put("x", l.at(15_001), nil) }, ""},
 		{"write at closed", func(l *logged) { l.close(l.at(15_000)); l.put("x", l.at(15_000), nil) }, "was closed up to"},
 		{"closed without a promise", func(l *logged) { l.w.KnowsClosed(l.r, l.at(15_000)) }, "have closed only up to"},
+		{"closed before the writes are applied", func(l *logged) {
+			l.w.Closes(l.r, l.at(15_000))
+			l.follower().State().LeaseAppliedIndex = l.r.State().LeaseAppliedIndex
+			l.r.State().LeaseAppliedIndex++
+			l.w.Closes(l.r, l.at(15_001))
+			l.w.KnowsClosed(l.follower(), l.at(15_001))
+		}, "but it was closed at lease index"},
+		{"closed after the writes are applied", func(l *logged) {
+			l.w.Closes(l.r, l.at(15_000))
+			l.follower().State().LeaseAppliedIndex = l.r.State().LeaseAppliedIndex
+			l.r.State().LeaseAppliedIndex++
+			l.w.Closes(l.r, l.at(15_001))
+			l.w.KnowsClosed(l.follower(), l.at(15_000))
+		}, ""},
 		{"closed beyond the lease", func(l *logged) { l.close(l.at(30_000)) }, "past the end of"},
 		{"merge forgets closed", func(l *logged) {
 			l.split(nil)

@@ -70,13 +70,13 @@ func (r *Replica) WriteFloor() (concurrency.ReadSummary, bool) {
 	return r.readSummary(r.closing.promised), true
 }
 
-// HighestCachedRead returns the highest timestamp in r's timestamp cache. It reports false if r has none.
-func (r *Replica) HighestCachedRead() (hlc.Timestamp, bool) {
+// CachedRead returns the highest timestamp that r's timestamp cache has for a span. It reports false if
+// r has no cache.
+func (r *Replica) CachedRead(s keys.Span) (hlc.Timestamp, bool) {
 	if r.reads == nil {
 		return hlc.Timestamp{}, false
 	}
-	s := r.readSummary(hlc.Timestamp{})
-	return s.Highest(), true
+	return r.reads.Max(s).TS, true
 }
 
 // CheckStored returns an error if the engine has a replica of the range without all the state that a

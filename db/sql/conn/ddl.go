@@ -165,6 +165,7 @@ func (c *Conn) writeSchema(t env.Task, e *schema.Editor) error {
 	x := c.txn
 	if c.s.cfg.Schema != nil {
 		x.madeVersions, x.madeTables = append(x.madeVersions, e.Made()...), append(x.madeTables, e.MadeTables()...)
+		x.backfills = append(x.backfills, e.Backfills...)
 	}
 	x.garbage, x.splits, x.jobs = append(x.garbage, e.Garbage...), append(x.splits, e.Splits...), append(x.jobs, e.Jobs...)
 	return nil

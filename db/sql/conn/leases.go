@@ -51,18 +51,23 @@ type SchemaObserver interface {
 type TableObserver interface {
 	SchemaObserver
 	Published(t *catalog.Table)
+	// BackfillBegan reports the commit of the first step of a backfill under a version of a table.
+	BackfillBegan(at hlc.Timestamp, table plan.Version)
 }
 
 // reportVersions notifies the observer, if any, of a transaction that has committed.
 func (c *Conn) reportVersions(x *txn) {
 	o := c.s.cfg.Schema
-	if o == nil || len(x.usedVersions)+len(x.madeVersions) == 0 {
+	if o == nil || len(x.usedVersions)+len(x.madeVersions)+len(x.backfills) == 0 {
 		return
 	}
 	o.Committed(c.s.cfg.Name, c.lastCommit, x.usedVersions, x.madeVersions)
 	if o, ok := o.(TableObserver); ok {
 		for _, t := range x.madeTables {
 			o.Published(t)
+		}
+		for _, table := range x.backfills {
+			o.BackfillBegan(c.lastCommit, table)
 		}
 	}
 }

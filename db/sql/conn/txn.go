@@ -53,6 +53,7 @@ type effects struct {
 	awaitedJob   int64   // the job that the client waits for, or 0
 	changes      []admin.Change
 	madeVersions []plan.Version // for a SchemaObserver
+	backfills    []plan.Version // for a TableObserver
 	// createdTemporary is set if the transaction created the session's first temporary object.
 	createdTemporary bool
 	dropOnCommit     []tree.TableName

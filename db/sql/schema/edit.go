@@ -42,6 +42,8 @@ type Editor struct {
 	Splits []keys.Key
 	// Jobs are to be worked on once the transaction has committed.
 	Jobs []int64
+	// Backfills are the committed versions of the tables whose rows the statement began to fill or empty.
+	Backfills []plan.Version
 
 	// Places are the regions in which the cluster has nodes, in order.
 	Places []string

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
@@ -42,6 +43,9 @@ func (e *Editor) unfilled(t *catalog.Table, j *Job) (keys.Span, error) {
 				e.cache.online.Env.Probe(rules.BackfillWaits)
 			}
 			return keys.Span{}, err
+		}
+		if o := e.opened.objects[t.ID]; o != nil {
+			e.Backfills = append(e.Backfills, plan.Version{ID: t.ID, Version: o.header().Version})
 		}
 	}
 	return keys.Span{Key: from, EndKey: all.EndKey}, nil
