@@ -19,6 +19,10 @@ const defaultAutoBudget = 5 * time.Minute
 // measureAuto draws a sample of mutants, measures them and prints the result. only selects some of
 // the sample by their IDs.
 func measureAuto(c Config, only string, stdout io.Writer) (int, error) {
+	var err error
+	if c.TestPackages, err = packagePatterns(c.Root, "-tests", c.TestPackages); err != nil {
+		return 0, err
+	}
 	mutants, total, err := sampleMutants(c)
 	if err != nil {
 		return 0, err
@@ -83,7 +87,7 @@ func (l *Lab) buildGenerated(mutants []Mutant) error {
 	return l.buildShared(mutants)
 }
 
-// measureGenerated runs the tests of a mutant's package, and sweeps if the mutant survives them.
+// measureGenerated runs the tests, and sweeps if the mutant survives them.
 func (l *Lab) measureGenerated(s *Score) error {
 	if err := l.testGenerated(s); err != nil || len(s.Failed) > 0 {
 		return err

@@ -111,6 +111,8 @@ func index(seed int) (i int) {
 func Tested(n int) bool { return n > 0 }
 func Unused(n int) bool { return n >= 0 }
 
+func Indirect(n int) bool { return n <= 0 }
+
 func Spin(n int) {
 	for n != 0 {
 	}
@@ -132,9 +134,26 @@ func TestZero(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	const caller = `package caller
+
+import (
+	"testing"
+
+	"fake/rules"
+)
+
+func TestCaller(t *testing.T) {
+	if !rules.Indirect(0) {
+		t.Fail()
+	}
+}
+`
+	if err := writeFile(filepath.Join(l.module, "caller", "caller_test.go"), []byte(caller)); err != nil {
+		t.Fatal(err)
+	}
 	measure := func() string {
 		var out, errs bytes.Buffer
-		args := []string{"-auto", "-package", "rules", "-sample", "8", "-scenario", "busy", "-seeds", "3", "-jobs", "1", "-timeout", "2s", "-C", l.module, "-out", l.out}
+		args := []string{"-auto", "-package", "rules", "-tests", "caller", "-sample", "9", "-scenario", "busy", "-seeds", "3", "-jobs", "1", "-timeout", "2s", "-C", l.module, "-out", l.out}
 		if code := run(args, &out, &errs); code != 1 {
 			t.Fatalf("exit code %d\n%s%s", code, &out, &errs)
 		}
@@ -146,12 +165,13 @@ func TestZero(t *testing.T) {
 		`rules.go:4 +change < to <= in Live +SURVIVED +\d`,
 		`rules.go:12 +delete a statement in index +killed by busy -seed 1 \(crash\)`,
 		`change > to >= in Tested +killed by test TestZero `,
+		`in Indirect +killed by test TestCaller `,
 		`in Spin +killed by test TestSpin \(hang\)`,
 		`in Unused +SURVIVED, never executed`,
 		`executed by 0 tests and in 3 of 3 runs\n.*\.patch\n--- a/rules/rules.go`,
 		`\+func Live\(seed int\) bool \{ return seed <= 99 \}`,
 		`without a mutant: ./rules TestBroken`,
-		`killed 4 of 8 \(50 %\): 2 by tests, 2 by sweeps; 4 survived, of which 1 were never executed`,
+		`killed 5 of 9 \(56 %\): 3 by tests, 2 by sweeps; 4 survived, of which 1 were never executed`,
 	} {
 		if !regexp.MustCompile(want).MatchString(out) {
 			t.Errorf("nothing matches %q", want)
@@ -168,11 +188,12 @@ func TestZero(t *testing.T) {
 
 func TestAutoUsage(t *testing.T) {
 	for args, want := range map[string]string{
-		"-auto -sample 1":                       "-package",
-		"-auto -package rules":                  "-sample",
-		"-auto -package rules -sample 1 -dir d": "-dir",
-		"-auto -package ../x -sample 1":         "folder of the module",
-		"-dir d -sample 1":                      "-auto",
+		"-auto -sample 1":                            "-package",
+		"-auto -package rules":                       "-sample",
+		"-auto -package rules -sample 1 -dir d":      "-dir",
+		"-auto -package ../x -sample 1":              "folder of the module",
+		"-auto -package rules -sample 1 -tests ../x": "folder of the module",
+		"-dir d -sample 1":                           "-auto",
 	} {
 		var out, errs bytes.Buffer
 		if code := run(strings.Fields(args), &out, &errs); code != 2 || !strings.Contains(errs.String(), want) {

@@ -50,7 +50,7 @@ func (l *Lab) scoreFile(m Mutant) (string, error) {
 		if err != nil {
 			return "", err
 		}
-		fmt.Fprintln(h, sum, m.generated != nil)
+		fmt.Fprintln(h, sum, m.generated != nil, l.TestPackages)
 	}
 	return filepath.Join(l.Out, fmt.Sprintf("score-%s-%s.json", l.baseline.bin.Hash, hex.EncodeToString(h.Sum(nil)[:6]))), nil
 }

@@ -78,6 +78,7 @@ func (c *Config) addAutoFlags(f *flag.FlagSet) {
 	}
 	c.Scenarios = []string{"all"}
 	f.Func("package", "with -auto, the `packages` to mutate, separated by commas", list(&c.Packages))
+	f.Func("tests", "with -auto, further `packages` whose tests may kill a mutant, separated by commas", list(&c.TestPackages))
 	f.Func("scenario", "with -auto, the `scenarios` to sweep, separated by commas (default all)", list(&c.Scenarios))
 	f.IntVar(&c.Sample, "sample", 0, "with -auto, the `number` of mutants")
 	f.Uint64Var(&c.Seed, "seed", 1, "with -auto, the `seed` of the sample")
@@ -87,7 +88,7 @@ func (c *Config) addAutoFlags(f *flag.FlagSet) {
 func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 	f.Visit(func(given *flag.Flag) {
 		switch name := given.Name; {
-		case !auto && slices.Contains([]string{"package", "scenario", "sample", "seed"}, name):
+		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
 		case auto && slices.Contains([]string{"dir", "sweeps-only", "blocks", "check", "explain", "table", "search"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -auto", name)

@@ -38,12 +38,9 @@ type candidate struct {
 // candidates by a hash of the seed and their IDs. So a larger sample extends a smaller one, and a
 // change to one function does not affect which mutants of the others are chosen.
 func sampleMutants(c Config) (mutants []Mutant, total int, err error) {
-	var patterns []string
-	for _, p := range c.Packages {
-		if !filepath.IsLocal(p) {
-			return nil, 0, fmt.Errorf("-package %s: name a folder of the module, such as db/mvcc", p)
-		}
-		patterns = append(patterns, "./"+filepath.ToSlash(filepath.Clean(p)))
+	patterns, err := packagePatterns(c.Root, "-package", c.Packages)
+	if err != nil {
+		return nil, 0, err
 	}
 	set, err := source.Load(c.Root, patterns...)
 	if err != nil {
@@ -68,6 +65,17 @@ func sampleMutants(c Config) (mutants []Mutant, total int, err error) {
 		}
 	}
 	return nil, 0, fmt.Errorf("-sample %d: the packages have only %d mutants", c.Sample, len(mutants))
+}
+
+// packagePatterns returns the folders that a flag names in the form that the go command takes.
+func packagePatterns(root, flag string, folders []string) (patterns []string, err error) {
+	for _, p := range folders {
+		if info, err := os.Stat(filepath.Join(root, p)); !filepath.IsLocal(p) || err != nil || !info.IsDir() {
+			return nil, fmt.Errorf("%s %s: name a folder of the module, such as db/mvcc", flag, p)
+		}
+		patterns = append(patterns, "./"+filepath.ToSlash(filepath.Clean(p)))
+	}
+	return patterns, nil
 }
 
 func candidatesOf(set *source.Set, root string, seed uint64) (all []candidate, err error) {

@@ -28,10 +28,11 @@ type Config struct {
 	Shard, Shards int // this part of so many; 0 parts: all patches
 
 	// Of -auto.
-	Packages  []string // to mutate
-	Scenarios []string // to sweep
-	Sample    int      // number of mutants
-	Seed      uint64   // of the sample
+	Packages     []string // to mutate
+	TestPackages []string // whose tests run after those of the mutated package
+	Scenarios    []string // to sweep
+	Sample       int      // number of mutants
+	Seed         uint64   // of the sample
 }
 
 // Score is what the sweep of one mutant gave.

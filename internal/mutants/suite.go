@@ -29,8 +29,9 @@ type suite struct {
 }
 
 type timedTest struct {
-	name string
-	wall time.Duration
+	name    string
+	wall    time.Duration
+	entered []string // the mutants whose functions it calls; it cannot kill others
 }
 
 // testResult is the outcome of one test's process.
@@ -38,6 +39,7 @@ type testResult struct {
 	failed, hung bool
 	executed     bool // the mutated code ran
 	wall, cpu    time.Duration
+	entered      []string // of a run without a mutant
 }
 
 // suiteOf returns the tests of a package. On first use it compiles them, and times them without a
@@ -60,7 +62,7 @@ func (l *Lab) suiteOf(pkg string) (*suite, error) {
 		case r.failed || r.hung:
 			l.unusable = append(l.unusable, pkg+" "+name)
 		default:
-			s.tests = append(s.tests, timedTest{name, r.wall})
+			s.tests = append(s.tests, timedTest{name, r.wall, r.entered})
 		}
 	}
 	slices.SortStableFunc(s.tests, func(a, b timedTest) int { return cmp.Compare(a.wall, b.wall) })
@@ -87,12 +89,21 @@ func (s *suite) build(scratch string) (names []string, err error) {
 func (s *suite) run(test, mutant string, limit time.Duration) (testResult, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
-	marker := s.bin + ".reached"
+	marker, entered := s.bin+".reached", s.bin+".entered"
 	cmd := exec.CommandContext(ctx, s.bin, append([]string{"-test.run=^" + test + "$", "-test.failfast"}, s.flags...)...)
 	cmd.Dir, cmd.Env = s.dir, switchEnv(mutant, marker)
+	if mutant == "" {
+		cmd.Env = append(cmd.Env, "MUTANT_ENTERED="+entered)
+	}
 	start := time.Now()
 	err := cmd.Run()
 	r := testResult{wall: time.Since(start), executed: os.Remove(marker) == nil, hung: err != nil && ctx.Err() != nil}
+	if ids, err := os.ReadFile(entered); err == nil {
+		r.entered = strings.Fields(string(ids))
+		if err := os.Remove(entered); err != nil {
+			return r, err
+		}
+	}
 	if state := cmd.ProcessState; state != nil {
 		r.cpu, r.failed = state.UserTime()+state.SystemTime(), !r.hung && !state.Success()
 	} else if !r.hung {
@@ -101,14 +112,29 @@ func (s *suite) run(test, mutant string, limit time.Duration) (testResult, error
 	return r, nil
 }
 
-// testGenerated runs the tests of an automatic mutant's package until one kills it. A test that
-// fails without executing the mutated code is flaky, and does not count.
+// testGenerated runs the tests of an automatic mutant's package, and then those of -tests, until one
+// kills it.
 func (l *Lab) testGenerated(s *Score) error {
-	suite, err := l.suiteOf(s.generated.pkg)
+	others := slices.DeleteFunc(slices.Clone(l.TestPackages), func(pkg string) bool { return pkg == s.generated.pkg })
+	for _, pkg := range append([]string{s.generated.pkg}, others...) {
+		if err := l.runSuite(s, pkg); err != nil || len(s.Failed) > 0 {
+			return err
+		}
+	}
+	return nil
+}
+
+// runSuite runs the tests of a package that call the mutated function, until one fails. A test that
+// fails without executing the mutated code is flaky, and does not count.
+func (l *Lab) runSuite(s *Score, pkg string) error {
+	suite, err := l.suiteOf(pkg)
 	if err != nil {
 		return err
 	}
 	for _, t := range suite.tests {
+		if !slices.Contains(t.entered, s.ID) {
+			continue
+		}
 		limit := min(l.Timeout, 2*hangFactor*t.wall+minTestLimit)
 		r, err := suite.run(t.name, s.ID, limit)
 		if err != nil {
@@ -120,7 +146,7 @@ func (l *Lab) testGenerated(s *Score) error {
 		}
 		s.ExecutingTests++
 		if r.failed || r.hung && hangFactor*t.wall <= limit {
-			s.Failed = append(s.Failed, FailedTest{Package: s.generated.pkg, Name: t.name, Hung: r.hung})
+			s.Failed = append(s.Failed, FailedTest{Package: pkg, Name: t.name, Hung: r.hung})
 			return nil
 		}
 		if r.hung {

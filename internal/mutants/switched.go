@@ -28,6 +28,7 @@ const (
 // MUTANT_REPAIR on, the original code runs. MUTANT_LOG receives the event of each execution of a
 // mutated line in the first run. The file MUTANT_REACHED is created when the change of an automatic
 // mutant is first executed. From then on memory is limited, since such a mutant may allocate forever.
+// MUTANT_ENTERED receives the ID of each mutant whose function is called.
 const switchSource = `package mutantswitch
 
 import (
@@ -45,6 +46,10 @@ var (
 	log, _    = os.Create(os.Getenv("MUTANT_LOG"))
 	event     func() uint64
 	reached   sync.Once
+
+	enteredLog, _ = os.OpenFile(os.Getenv("MUTANT_ENTERED"), os.O_WRONLY|os.O_APPEND|os.O_CREATE, 0o666)
+	enteredMu     sync.Mutex
+	entered       = map[string]bool{}
 )
 
 func Watch(events func() uint64) {
@@ -57,7 +62,21 @@ func Watch(events func() uint64) {
 	event = events
 }
 
-func On(id string) bool { return id == selected && (repair == 0 || event == nil || event() < repair) }
+func On(id string) bool {
+	if enteredLog != nil {
+		enter(id)
+	}
+	return id == selected && (repair == 0 || event == nil || event() < repair)
+}
+
+func enter(id string) {
+	enteredMu.Lock()
+	defer enteredMu.Unlock()
+	if !entered[id] {
+		entered[id] = true
+		fmt.Fprintln(enteredLog, id)
+	}
+}
 
 func Executed() {
 	if log == nil || event == nil {
