@@ -187,3 +187,27 @@ func TestLearnersDoNotVote(t *testing.T) {
 		t.Errorf("configuration is %s", cs.String())
 	}
 }
+
+// The leaseholder refuses to evaluate an illegal step, and a step that takes its own vote: it must
+// transfer the lease first, or the range would have a leaseholder that cannot become the leader.
+func TestLeaseholderKeepsItsVote(t *testing.T) {
+	for _, c := range []struct{ from, to, why string }{
+		{"1 2 3", "1 2 3 4learner", ""},
+		{"1 2 3 4learner", "1demoting 2 3 4incoming", ""},
+		{"1 2 3demoting 4incoming", "1 2 3learner 4", ""},
+		{"1incoming 2 3demoting", "1 2 3learner", ""},
+		{"1demoting 2 3 4incoming", "1learner 2 3 4", "has no vote"},
+		{"1demoting 2 3", "1learner 2 3", "has no vote"},
+		{"1 2 3", "1 2", "a learner before it is removed"},
+	} {
+		r := &Replica{}
+		r.state.Desc = descOf(c.from, 5)
+		r.self = r.state.Desc.Replicas[0]
+		switch err := (*evalContext)(r).CheckChange(descOf(c.to, 6)); {
+		case c.why == "" && err != nil:
+			t.Errorf("%s -> %s: %s", c.from, c.to, err)
+		case c.why != "" && (err == nil || kv.AsError(err).Kind != kv.BadRequest || !strings.Contains(err.Error(), c.why)):
+			t.Errorf("%s -> %s: %v, want a bad request with %q", c.from, c.to, err, c.why)
+		}
+	}
+}

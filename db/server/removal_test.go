@@ -343,3 +343,22 @@ func TestIndexIsClearedBeforeAChange(t *testing.T) {
 		t.Error("what was left behind is still there after a split")
 	}
 }
+
+// A removed replica is deleted long before the periodic scan reaches it. The leader notifies it of
+// the removal; if it is down then, its former peers do so when it asks for their votes.
+func TestRemovedReplicaIsNotified(t *testing.T) {
+	for _, down := range []bool{false, true} {
+		w := newWorld(t, map[string]int64{"replicagc.interval": int64(24 * time.Hour)}, nil)
+		w.lease(1, 1) // the index stays available without n3
+		n := w.node(3)
+		if down {
+			n.kill()
+		}
+		changed(w, "a", on(3, kv.RoleNone))
+		if down {
+			w.run(10 * time.Second) // until the leader's notification is dropped
+			n.boot()
+		}
+		w.until(20*time.Second, "n3 does not delete its replica", func() bool { return n.server != nil && n.server.Store().Replica(2) == nil })
+	}
+}

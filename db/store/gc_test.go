@@ -374,3 +374,31 @@ func TestWriteBehindTheThreshold(t *testing.T) {
 	// Nor has it the locks that it would have taken.
 	r.want("locks", r.at.store.Replica(1).Requests().Locks(), "no locks\n")
 }
+
+// A pass proposes each key of its range once, also if the range keeps the candidates. The span of
+// the first range includes the local keys of all ranges, but the pass must skip those of others.
+func TestGCProposesOwnKeysOnce(t *testing.T) {
+	g := newGCWorld(t, map[string]int64{"gc.batch": 2})
+	defer g.w.s.Close()
+	own := []keys.Key{keys.RangeDescriptorKey(g.desc.StartKey), keys.Key("a"), keys.Key("b"), keys.Key("c"), keys.Key("d"), keys.Key("e")}
+	g.write(func(w *mvcc.Writer) {
+		for _, k := range append(own, keys.RangeDescriptorKey(g.desc.EndKey), g.desc.EndKey) {
+			w.PutNew(k, txnSecond(50), []byte("old"))
+			w.PutNew(k, txnSecond(60), []byte("new"))
+		}
+	})
+	var proposed []keys.Key
+	c := collection{q: &g.s.gc, reader: g.s.cfg.Engine, desc: g.desc, now: txnSecond(100), threshold: txnSecond(90), mayHide: true,
+		send: func(req *kv.GCRequest) *kv.Error {
+			for _, k := range req.Keys {
+				proposed = append(proposed, k.Key)
+			}
+			if len(proposed) > 2*len(own) {
+				return kv.Errorf(kv.Timeout, "the pass does not end")
+			}
+			return nil
+		}}
+	if err := c.run(); err != nil || !slices.EqualFunc(proposed, own, keys.Key.Equal) {
+		t.Errorf("proposed %s, error %v; want %s", proposed, err, own)
+	}
+}

@@ -146,3 +146,29 @@ func TestSnapshotFillsNoDisk(t *testing.T) {
 		t.Errorf("%+v", reply)
 	}
 }
+
+// A sender gives up at the first chunk that fails. It does not read the rest of the range while
+// other snapshots wait for its slot.
+func TestFailedSnapshotEndsEarly(t *testing.T) {
+	for name, fail := range map[string]func(c *cluster, to *node){
+		"refused":     func(c *cluster, to *node) { c.begin(2, to.id) }, // takes the receiver's only slot
+		"unreachable": func(_ *cluster, to *node) { to.kill(false) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			c := newClusterOf(t, 3, sim.Config{Seed: 1, Knobs: map[string]int64{"snapshot.receivers": 1, "snapshot.rate": 64 << 10}}, disk.Config{}, "m")
+			for _, k := range "abcdefghij" { // ten seconds at that rate
+				c.do(put(string(k), strings.Repeat("x", 64<<10)))
+			}
+			from := c.leader()
+			r, to := from.store.Replica(1), c.node(from.id%3+1)
+			fail(c, to)
+			target, _ := r.Desc().Replica(kv.StoreID(to.id))
+			var done env.Promise[struct{}]
+			from.proc.Go("snapshot", func(t env.Task) { done.Resolve(struct{}{}, from.store.snapshots.transfer(t, r, target)) })
+			c.until(4*time.Second, done.Ready)
+			if _, err := done.Value(); err == nil {
+				t.Error("the snapshot succeeded")
+			}
+		})
+	}
+}
