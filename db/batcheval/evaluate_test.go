@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
@@ -61,12 +62,18 @@ func wall(ns int64) hlc.Timestamp { return hlc.Timestamp{Wall: ns} }
 // withFake runs fn with a leaseholder whose engine is empty.
 func withFake(t *testing.T, fn func(env.Task, *fake)) {
 	t.Helper()
-	s := sim.New(sim.Config{Seed: 1})
+	withFakeKnobs(t, nil, fn)
+}
+
+// withFakeKnobs is like withFake, but overrides the given knobs.
+func withFakeKnobs(t *testing.T, knobs map[string]int64, fn func(env.Task, *fake)) {
+	t.Helper()
+	s := sim.New(sim.Config{Seed: 1, Knobs: knobs})
 	defer s.Close()
 	p := s.Machine("n1", sim.MachineConfig{}).Start("test")
 	e := testEnv{Proc: p, fs: disk.New(s, "n1", disk.Config{}).Mount(p)}
 	task := e.Go("test", func(task env.Task) {
-		eng, err := storage.Open(task, e, "store", storage.Options{})
+		eng, err := storage.Open(task, e, "store", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix})
 		if err != nil {
 			t.Error(err)
 			return
@@ -86,6 +93,20 @@ func withFake(t *testing.T, fn func(env.Task, *fake)) {
 	if !task.Done() {
 		t.Fatal("the test waits for ever")
 	}
+}
+
+// apply evaluates a batch and, if that succeeds, commits its writes to the engine.
+func (f *fake) apply(in Input) (*Result, *kv.Error) {
+	res, err := Evaluate(f, in)
+	if err == nil && !res.Batch.Empty() {
+		f.engine.Commit(&res.Batch, false, nil)
+	}
+	return res, err
+}
+
+// batchOf returns a non-transactional batch.
+func batchOf(requests ...kv.Request) Input {
+	return Input{Batch: &kv.BatchRequest{Requests: requests}}
 }
 
 var key = keys.ClientStart

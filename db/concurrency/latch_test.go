@@ -142,6 +142,29 @@ func TestString(t *testing.T) {
 	}
 }
 
+// Every request acquires latches, so the manager reuses guards and queues instead of allocating.
+// After a burst it keeps only a few guards.
+func TestGuardsAreReused(t *testing.T) {
+	var m Manager
+	// A latch that stays keeps the B-tree from dropping its root.
+	m.enter([]Latch{{Span: keys.Span{Key: letter(0)}, Access: Write}})
+	latches := []Latch{{Span: keys.Span{Key: letter(1)}, Access: Write}, {Span: keys.Span{Key: letter(2)}}}
+	if n := testing.AllocsPerRun(100, func() { m.Release(m.enter(latches)) }); n != 0 {
+		t.Errorf("%v allocations per request, want 0", n)
+	}
+
+	var burst []*Guard
+	for range 4 * keepFree {
+		burst = append(burst, m.enter(latches))
+	}
+	for _, g := range burst {
+		m.Release(g)
+	}
+	if n := len(m.freeGuards); n > keepFree {
+		t.Errorf("%d guards kept after a burst, want at most %d", n, keepFree)
+	}
+}
+
 func BenchmarkPoint(b *testing.B) {
 	var m Manager
 	ls := []Latch{{Span: keys.Span{Key: keys.Key("key")}, Access: Write}}

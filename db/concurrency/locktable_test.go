@@ -315,6 +315,41 @@ func TestLockOfFinishedIsSkipped(t *testing.T) {
 	}
 }
 
+// A request resolves an intent without another push if the holder is known to be finalized. A
+// reader also does so if that epoch of the holder was pushed strictly above the read.
+func TestScanUsesEarlierPush(t *testing.T) {
+	const readTS = 10
+	holder := kv.TxnMeta{ID: txnID(1), Epoch: 1, WriteTS: at(5)}
+	pushed := func(ts int) kv.TxnMeta { return kv.TxnMeta{ID: holder.ID, Epoch: holder.Epoch, WriteTS: at(ts)} }
+	for _, c := range []struct {
+		name                     string
+		known                    kv.LockUpdate
+		readerWaits, writerWaits bool
+	}{
+		{"committed", kv.LockUpdate{Txn: holder, Status: kv.Committed}, false, false},
+		{"aborted", kv.LockUpdate{Txn: holder, Status: kv.Aborted}, false, false},
+		{"pushed above the read", kv.LockUpdate{Txn: pushed(readTS + 1)}, false, true},
+		{"pushed to the read", kv.LockUpdate{Txn: pushed(readTS)}, true, true},
+		{"pushed below the read", kv.LockUpdate{Txn: pushed(readTS - 1)}, true, true},
+		{"pushed in an earlier epoch", kv.LockUpdate{Txn: kv.TxnMeta{ID: holder.ID, WriteTS: at(readTS + 1)}}, true, true},
+		{"another transaction", kv.LockUpdate{Txn: kv.TxnMeta{ID: txnID(2)}, Status: kv.Aborted}, true, true},
+	} {
+		for _, strength := range []kv.LockStrength{kv.LockNone, kv.LockIntent} {
+			var lt LockTable
+			g := &LockGuard{req: &Request{ReadTS: at(readTS), Locks: []LockSpan{{keys.Span{Key: letter(1)}, strength}}}}
+			lt.AddDiscovered(g, []kv.Lock{{Key: letter(1), Txn: holder, Strength: kv.LockIntent, Durability: kv.Replicated}})
+			lt.TxnUpdated(c.known)
+			want := c.writerWaits
+			if strength == kv.LockNone {
+				want = c.readerWaits
+			}
+			if waits := lt.Scan(g); waits != want || (len(g.resolve) == 0) != want {
+				t.Errorf("%s, strength %s: waits %t and resolves %v, want waits %t", c.name, strength, waits, g.resolve, want)
+			}
+		}
+	}
+}
+
 // A lock that was taken twice stays when only the second time is rolled back.
 func TestEarlierAcquisitionStays(t *testing.T) {
 	var lt LockTable

@@ -1,0 +1,80 @@
+package concurrency
+
+import (
+	"testing"
+	"time"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+)
+
+// blockedPushes is a Transactions whose pushees never yield.
+type blockedPushes struct {
+	Transactions
+	started, canceled int
+}
+
+func (b *blockedPushes) PushTxn(t env.Task, _ *kv.PushTxnRequest, policy kv.WaitPolicy) (*kv.Txn, *kv.Error) {
+	if policy == kv.WaitError {
+		return nil, kv.Errorf(kv.TransactionPush, "")
+	}
+	b.started++
+	if err := t.Sleep(time.Hour); err == env.ErrCanceled {
+		b.canceled++
+	}
+	return nil, kv.Errorf(kv.Timeout, "push ended")
+}
+
+// A request that stops waiting for a lock cancels its push. The push must not wake the request's
+// task afterwards, because that task has moved on to other work.
+func TestPushEndsWithLockWait(t *testing.T) {
+	const wait = time.Second // longer than the delay before a push
+	holder := waitTxn(1, 5)
+	for _, c := range []struct {
+		name                  string
+		release               bool
+		lockTimeout, deadline time.Duration
+		want                  *kv.Error
+	}{
+		{name: "lock released", release: true},
+		{name: "lock timeout", lockTimeout: wait, want: &kv.Error{Kind: kv.LockConflict}},
+		{name: "deadline", deadline: wait, want: &kv.Error{Kind: kv.Timeout}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			w := newWorld(1, nil)
+			defer w.s.Close()
+			span, pushes := keys.Span{Key: holder.Key}, &blockedPushes{}
+			seq := w.of(span.Key).seq
+			seq.cfg.Transactions = pushes
+			seq.OnLockAcquired(span.Key, holder.TxnMeta, kv.LockExclusive, kv.Unreplicated)
+
+			var err *kv.Error
+			var parked error
+			w.s.Go("request", func(task env.Task) {
+				if c.deadline > 0 {
+					task.SetDeadline(seq.cfg.Env.Mono() + c.deadline)
+				}
+				err = w.serve(task, &op{span: span, strength: kv.LockIntent, timeout: c.lockTimeout})
+				task.SetDeadline(0)
+				parked = task.Park("other work", wait)
+			})
+			w.s.RunUntil(w.s.Now() + sim.Time(wait))
+			if c.release {
+				seq.OnLockUpdated(&kv.LockUpdate{Span: span, Txn: holder.TxnMeta, Status: kv.Committed})
+			}
+			w.s.RunUntil(w.s.Now() + sim.Time(3*wait))
+
+			if (err == nil) != (c.want == nil) || err != nil && err.Kind != c.want.Kind {
+				t.Errorf("got %v, want %v", err, c.want)
+			}
+			if pushes.started != 1 || pushes.canceled != 1 {
+				t.Errorf("%d pushes started and %d canceled, want 1 and 1", pushes.started, pushes.canceled)
+			}
+			if parked != env.ErrTimeout {
+				t.Errorf("the task was woken after its request ended: Park returned %v", parked)
+			}
+		})
+	}
+}
