@@ -13,10 +13,16 @@ import (
 
 var _ replica.StateObserver = (*Watcher)(nil)
 
+// stateCheckInterval is the number of applied writes between two calls of checkStateStored. A state that
+// was not stored stays wrong until it changes again, so a sample finds it. The number is prime so that
+// the replicas of a range take turns.
+const stateCheckInterval = 61
+
 // pendingChecks are checks that wait until a replica has finished the batch that it is applying.
 type pendingChecks struct {
 	replica        *replica.Replica
 	voters, floors bool
+	state          bool
 	absorbed       []kv.RangeID // the right sides of merges
 }
 
@@ -42,6 +48,9 @@ func (w *Watcher) noteMargin(name string, low, high hlc.Timestamp) {
 
 // checkApplied makes the checks that concern each replica's own application of a command.
 func (w *Watcher) checkApplied(r *replica.Replica, c *replica.Command, why replica.Rejection) {
+	if c.Kind != replica.KindWrite || (w.commands+w.replays)%stateCheckInterval == 0 {
+		w.checksOf(r).state = true
+	}
 	switch {
 	case c.Kind == replica.KindChange:
 		w.checksOf(r).voters = true
@@ -73,6 +82,9 @@ func (w *Watcher) SnapshotApplied(r *replica.Replica, _ uint64) {
 func (w *Watcher) Settled(r *replica.Replica) {
 	pending := *w.checksOf(r)
 	w.pending = pendingChecks{}
+	if pending.state {
+		w.checkStateStored(r)
+	}
 	if pending.voters {
 		w.checkVoters(r)
 	}
@@ -95,6 +107,20 @@ func (w *Watcher) checkStored(r *replica.Replica, ids ...kv.RangeID) {
 			if err := replica.CheckStored(r.Engine(), id); err != nil {
 				w.problem("r%d: store s%d could not restart after a power loss at this point: %v", id, r.Self().StoreID, err)
 			}
+		}
+	})
+}
+
+// checkStateStored checks that a restart would not change a replica's state. Clients notice a difference
+// only if the node restarts before the state changes again, and then depends on it.
+func (w *Watcher) checkStateStored(r *replica.Replica) {
+	if w.cluster == nil {
+		return
+	}
+	w.cluster.Sim().Aside(func() {
+		// The store handles read errors when it meets them itself.
+		if stored, err := r.StoredState(); err == nil && stored != *r.State() {
+			w.problem("r%d: %s has the state %+v in memory, but %+v in its engine", r.RangeID(), r.Self(), *r.State(), stored)
 		}
 	})
 }

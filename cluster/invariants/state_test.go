@@ -88,6 +88,11 @@ func TestStateInvariants(t *testing.T) {
 			l.eng.Commit(&b, false, nil)
 			l.split(nil)
 		}, "could not restart"},
+		{"state only in memory", func(l *logged) {
+			l.r.State().GCThreshold = l.at(1)
+			l.split(nil)
+			l.w.Settled(l.r)
+		}, "in its engine"},
 		{"timestamp cache misses a read", func(l *logged) {
 			l.w.ClocksAlwaysWithin = true
 			l.w.Read(l.r, k, l.at(17_500), nil)

@@ -79,6 +79,14 @@ func (r *Replica) CachedRead(s keys.Span) (hlc.Timestamp, bool) {
 	return r.reads.Max(s).TS, true
 }
 
+// StoredState returns the state that r would load after a restart, with r's present descriptor. It does
+// not change the engine's block cache.
+func (r *Replica) StoredState() (s State, err error) {
+	s.Desc = r.state.Desc
+	r.engine.Aside(func() { err = s.load(r.engine, r.rangeID) })
+	return s, err
+}
+
 // CheckStored returns an error if the engine has a replica of the range without all the state that a
 // restart needs. Read errors are ignored.
 func CheckStored(rd storage.Reader, id kv.RangeID) error {
