@@ -3,6 +3,8 @@ package simtest
 import (
 	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -114,6 +116,32 @@ func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
 	}
 	if replayed == 0 {
 		t.Error("no mutation failed")
+	}
+}
+
+func TestShapeKeepsTheVariationAndDrawsTheRest(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "varied.toml")
+	const text = `name = "varied"
+system = "counter"
+[vary.choices]
+duration = ['duration = "4s"', 'duration = "5s"', 'duration = "6s"', 'duration = "7s"']
+`
+	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	prepare := func(seed uint64, l *run.Lineage) *harness.Setup {
+		setup, _, err := searchable(true).Prepare(run.Request{Scenario: file, Seed: seed, Lineage: l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return setup
+	}
+	parent := prepare(1, nil)
+	for seed := uint64(2); seed < 10; seed++ {
+		child := prepare(seed, &run.Lineage{Seed: seed, Shape: new(uint64(1))})
+		if child.Duration != parent.Duration || child.Plan.String() == parent.Plan.String() {
+			t.Errorf("seed %d has the duration %v, want %v, and the plan\n%s", seed, child.Duration, parent.Duration, child.Plan)
+		}
 	}
 }
 

@@ -14,6 +14,28 @@ import (
 // maxForkLead is the longest that a fork comes before the moment that it is meant to vary.
 const maxForkLead = 4 * time.Second
 
+// prepareLineage prepares the run of the request's lineage, or of its seed if it has none.
+func prepareLineage(system System, s *spec.Scenario, q run.Request) (*Setup, error) {
+	l := q.Lineage
+	if l == nil {
+		return system.Prepare(s, q)
+	}
+	if l.Shape != nil {
+		q.Seed = *l.Shape
+		shaped, err := system.Prepare(s, q)
+		if err != nil {
+			return nil, err
+		}
+		s = shaped.Scenario
+	}
+	q.Seed = l.Seed
+	setup, err := system.Prepare(s, q)
+	if err != nil {
+		return nil, err
+	}
+	return system.Prepare(setup.mutated(l.Mutations), q)
+}
+
 // mutated returns the run as a pinned scenario with the mutations of a search. Each leaves the run
 // unchanged until shortly before its moment. Three in four add faults there, and the others fork.
 func (s *Setup) mutated(mutations []run.Mutation) *spec.Scenario {

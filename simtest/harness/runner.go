@@ -148,13 +148,7 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	if err != nil {
 		return nil, nil, UsageError(err)
 	}
-	if q.Lineage != nil {
-		q.Seed = q.Lineage.Seed
-	}
-	setup, err := system.Prepare(s, q)
-	if err == nil && q.Lineage != nil {
-		setup, err = system.Prepare(setup.mutated(q.Lineage.Mutations), q)
-	}
+	setup, err := prepareLineage(system, s, q)
 	if err == nil {
 		err = setup.checkRequired()
 	}

@@ -34,7 +34,7 @@ func Stem(scenario string) string {
 // empty if nothing does. borrowed says that the name alone tells another scenario.
 func variant(q Request, borrowed bool) string {
 	if q.Lineage != nil {
-		sum := sha256.Sum256(fmt.Append(nil, *q.Lineage))
+		sum := sha256.Sum256(q.Lineage.key())
 		return hex.EncodeToString(sum[:3])
 	}
 	plain := Request{Scenario: q.Scenario, Seed: q.Seed}

@@ -1,6 +1,9 @@
 package run
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Feature is something that a run has shown, such as a probe count of a certain magnitude. A search
 // keeps the runs that show a feature first.
@@ -18,7 +21,10 @@ type Moment struct {
 
 // Lineage describes a run that a search has derived from the run of a seed.
 type Lineage struct {
-	Seed      uint64     `json:"seed"`
+	Seed uint64 `json:"seed"`
+	// Shape, if not nil, is the seed that draws the scenario's [vary] instead of Seed: the topology, the
+	// workloads and the pace.
+	Shape     *uint64    `json:"shape,omitempty"`
 	Mutations []Mutation `json:"mutations"` // oldest first
 }
 
@@ -26,4 +32,13 @@ type Lineage struct {
 type Mutation struct {
 	Seed uint64 `json:"seed"`
 	Moment
+}
+
+// key returns a text that differs between lineages.
+func (l *Lineage) key() []byte {
+	key := fmt.Append(nil, l.Seed, l.Mutations)
+	if l.Shape != nil {
+		key = fmt.Append(key, *l.Shape)
+	}
+	return key
 }

@@ -11,22 +11,21 @@ import (
 )
 
 // A search is a sweep in rounds. A run that shows a feature which no earlier run of its scenario has
-// shown enters the corpus, and most seeds of later rounds mutate a run of the corpus instead of
-// starting afresh. What a seed runs depends only on the rounds before its own, so the number of jobs
-// and of shards makes no difference. The corpus is rebuilt from the sweep's results on resumption.
+// shown enters the corpus. Most seeds of later rounds mutate a run of the corpus, or draw new knobs
+// and faults for the shape of an earlier run. Both prefer cheap runs. What a seed runs depends only on
+// the rounds before its own, so the number of jobs and of shards makes no difference. The corpus is
+// rebuilt from the sweep's results on resumption.
 
 const (
 	// maxSearched is the most runs in a search, which keeps the result of each.
 	maxSearched = 200_000
-	// freshEvery is the share of seeds, one in so many, that draw a new run. Mutations keep the
-	// topology and the knobs.
-	freshEvery = 3
+	// Of the seeds, freshPercent draw a new run and mutatedPercent mutate one. The others reuse a shape.
+	freshPercent, mutatedPercent = 20, 20
 	// maxMutations limits a lineage, since each mutation adds faults.
 	maxMutations = 6
 	// maxMoments is how many of its new features an entry remembers.
 	maxMoments = 32
-	// tournament is the number of entries of which the newest is mutated. The later a feature first
-	// appears, the rarer it is.
+	// tournament is the number of entries of which the cheapest is chosen.
 	tournament = 3
 )
 
@@ -34,12 +33,27 @@ const (
 type corpus struct {
 	seen    map[uint64]bool
 	entries []corpusEntry // oldest first
+	// shapes are the fresh runs that passed, with or without a new feature: large runs show more. If
+	// derived runs counted too, the cheapest shape would displace all others.
+	shapes []corpusEntry
 }
 
 // corpusEntry is a run, and the moments at which it showed something new.
 type corpusEntry struct {
 	run.Lineage
 	moments []run.Moment
+	events  uint64 // a measure of its cost that does not depend on the machine
+}
+
+// drawCheap draws an entry, preferably a cheap one.
+func drawCheap(rng *rand.Rand, entries []corpusEntry) corpusEntry {
+	cheapest := entries[rng.IntN(len(entries))]
+	for range tournament - 1 {
+		if e := entries[rng.IntN(len(entries))]; e.events < cheapest.events {
+			cheapest = e
+		}
+	}
+	return cheapest
 }
 
 // searchSummary is the part of a summary that only a search has.
@@ -69,16 +83,15 @@ func (c *corpus) lineage(t trial) *run.Lineage {
 	h := fnv.New64a()
 	h.Write([]byte(run.Stem(t.Scenario))) // paths differ between machines
 	rng := rand.New(rand.NewPCG(t.Seed, h.Sum64()))
-	if len(c.entries) == 0 || rng.IntN(freshEvery) == 0 {
+	switch n := rng.IntN(100); {
+	case len(c.entries) == 0 || n < freshPercent:
 		return nil
+	case n < freshPercent+mutatedPercent:
+		parent := drawCheap(rng, c.entries)
+		m := run.Mutation{Seed: rng.Uint64(), Moment: parent.moments[rng.IntN(len(parent.moments))]}
+		return &run.Lineage{Seed: parent.Seed, Shape: parent.Shape, Mutations: append(slices.Clone(parent.Mutations), m)}
 	}
-	newest := 0
-	for range tournament {
-		newest = max(newest, rng.IntN(len(c.entries)))
-	}
-	parent := c.entries[newest]
-	m := run.Mutation{Seed: rng.Uint64(), Moment: parent.moments[rng.IntN(len(parent.moments))]}
-	return &run.Lineage{Seed: parent.Seed, Mutations: append(slices.Clone(parent.Mutations), m)}
+	return &run.Lineage{Seed: t.Seed, Shape: new(drawCheap(rng, c.shapes).Seed)}
 }
 
 // unseen removes the features that the corpus has.
@@ -92,9 +105,12 @@ func (s *search) add(r *run.Result) {
 	c := s.corpora[r.Scenario]
 	novel := c.unseen(r.Features)
 	r.Features = nil
-	entry := corpusEntry{Lineage: run.Lineage{Seed: r.Seed}}
+	entry := corpusEntry{Lineage: run.Lineage{Seed: r.Seed}, events: r.Events}
 	if r.Lineage != nil {
 		entry.Lineage = *r.Lineage
+	}
+	if r.Lineage == nil && r.Exit == run.ExitOK {
+		c.shapes = append(c.shapes, entry)
 	}
 	for i, f := range novel {
 		if c.seen[f.Hash] = true; i%(1+len(novel)/maxMoments) == 0 {
