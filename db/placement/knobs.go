@@ -13,7 +13,7 @@ var (
 	knobSuspectFor    = env.Knob{Name: "store.suspect.for", Default: int64(30 * time.Second), Min: 0, Max: int64(5 * time.Minute), Time: true, Doc: "how long a store receives no replicas or leases after it was unavailable"}
 	knobFullRepair    = env.Knob{Name: "placement.full.repair", Default: 950, Min: 500, Max: 990, Doc: "fullness above which a store gets no replica at all, thousandths"}
 	knobFullRebalance = env.Knob{Name: "placement.full.rebalance", Default: 925, Min: 400, Max: 980, Doc: "fullness above which a store sheds replicas, thousandths"}
-	knobFullEven      = env.Knob{Name: "placement.full.even", Default: 850, Min: 300, Max: 980, Doc: "fullness above which a store gets no replicas for balance alone, thousandths; at most placement.full.rebalance"}
+	knobFullEven      = env.Knob{Name: "placement.full.even", Default: 850, Min: 300, Max: 980, Doc: "fullness above which a store gets no replicas for balance or diversity alone, thousandths; at most placement.full.rebalance"}
 	knobRangeBand     = env.Knob{Name: "placement.band.ranges", Default: 50, Min: 10, Max: 500, Doc: "how far a store's replicas may be from the mean, thousandths"}
 	knobRangeMin      = env.Knob{Name: "placement.band.ranges.min", Default: 2, Min: 1, Max: 50, Doc: "minimum width of that band, in replicas"}
 	knobLeaseBand     = env.Knob{Name: "placement.band.leases", Default: 50, Min: 10, Max: 500, Doc: "how far a store's leases may be from the mean, thousandths"}

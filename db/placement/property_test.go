@@ -241,7 +241,8 @@ func judgeDescent(t *rapid.T, d Decision, was, is level) {
 	if was.need != is.need {
 		t.Fatalf("%s: from %+v to %+v", d, was, is)
 	}
-	order := is.score.Compare(was.score)
+	order := cmp.Or(cmp.Compare(is.score.VoterViolations, was.score.VoterViolations), cmp.Compare(is.score.Violations, was.score.Violations),
+		cmp.Compare(is.imbalance[Bytes], was.imbalance[Bytes]), is.score.Compare(was.score))
 	if order == 0 && was.drained != is.drained {
 		order = -1
 		if is.drained {
@@ -249,9 +250,6 @@ func judgeDescent(t *rapid.T, d Decision, was, is level) {
 		}
 	} else if order == 0 {
 		order = is.standing.compare(was.standing)
-	}
-	if order == 0 {
-		order = cmp.Compare(is.imbalance[Bytes], was.imbalance[Bytes]) // space comes before the rest
 	}
 	if order == 0 {
 		less := false
@@ -362,7 +360,7 @@ func judgeRest(t *rapid.T, w *world, r *Range) {
 			swap := has && held.StoreID == s.ID && held.Type == kv.NonVoter && rep.Type == kv.VoterFull
 			lateral := has && held.StoreID == rep.StoreID && s.ID != rep.StoreID
 			figures, _ := w.c.Store(s.ID)
-			full := s.Capacity > 0 && (figures.Used+r.Size)*1000/s.Capacity > w.settings.FullRebalance
+			full := s.Capacity > 0 && (figures.Used+r.Size)*1000/s.Capacity > w.settings.FullEven
 			if s.Status != Live || has && !swap && !lateral || !swap && (s.Throttled || full) || !admitted(r.Config, s, rep.Type) {
 				continue
 			}

@@ -53,7 +53,7 @@ type search struct {
 	allOf   []int64 // and to all
 
 	better  []option // by score
-	lighter []option // of the same score, that relieve a store
+	lighter []option // that relieve a store; only relief of a nearly full disk may cost diversity
 }
 
 func (s *search) prepare() {
@@ -110,14 +110,26 @@ func (s *search) consider(target int) {
 		if r.id == s.r.Leaseholder {
 			o.trouble = 2
 		}
+		sameViolations := after.VoterViolations == s.before.VoterViolations && after.Violations == s.before.Violations
 		switch way := after.Compare(s.before); {
-		case way < 0 && s.safeMove(k, target):
+		case way < 0:
+			// The lower limit keeps a store that has just shed a replica from getting it back.
+			if sameViolations && s.asTarget(target, r.role, r, s.c.Settings.FullEven) != NotExcluded || !s.safeMove(k, target) {
+				continue
+			}
 			o.fill, o.relief, o.dim = s.fill(target), s.relief(target), numDimensions
 			s.better = append(s.better, o)
-		case way == 0 && !held && len(s.better) == 0 && s.relieves(&o) && s.safeMove(k, target):
+		case held || len(s.better) > 0:
+		case way == 0 && s.relieves(&o) && s.safeMove(k, target),
+			way > 0 && sameViolations && s.nearlyFull(r) && s.relieves(&o) && o.dim == Bytes && s.safeMove(k, target):
 			s.lighter = append(s.lighter, o)
 		}
 	}
+}
+
+// nearlyFull reports whether the replica's store must shed replicas for lack of disk space.
+func (s *search) nearlyFull(r *replica) bool {
+	return r.store >= 0 && s.c.balance.penalties[r.store][Bytes] > 0
 }
 
 // moved is the set after a move. Where the target has a non-voter it changes roles with
@@ -150,6 +162,7 @@ func (s *search) whole(set []replica) []replica {
 
 // relieves judges a move for load. The lease moves along with its replica, and must not
 // stand worse for it; neither may the arrival of a better voter make it stand worse.
+// Relief of a nearly full disk is exempt: a node whose disk fills up serves no lease at all.
 func (s *search) relieves(o *option) bool {
 	r := &s.set[o.source]
 	if !r.status.balanced() {
@@ -166,7 +179,7 @@ func (s *search) relieves(o *option) bool {
 		return false
 	}
 	o.dim, o.relief = dim, relief
-	if r.role != Voter || len(s.r.Origins)+len(s.r.Config.LeasePreferences) == 0 {
+	if dim == Bytes || r.role != Voter || len(s.r.Origins)+len(s.r.Config.LeasePreferences) == 0 {
 		return true
 	}
 	holder := s.r.Leaseholder

@@ -148,7 +148,7 @@ var table = []Rule{
 	{"No placement decision is undone by the next one", "allocator: replica moved for balance"},
 	{"Repairs and moves for diversity run concurrently, and rebalancing moves one at a time", RepairsRunConcurrently},
 	{"Replicas move to a neighbour for a merge only if that neighbour stays in place", ColocationPostponed},
-	{"A nearly full disk sheds replicas regardless of balance, and gets none until it has space", MovedForDiskSpace},
+	{"A nearly full disk sheds replicas regardless of balance and diversity, and gets none until it has space", MovedForDiskSpace},
 	{"The space of a removed replica on such a disk is reclaimed at once", SpaceReclaimed},
 	{"All stores use the latest placement configuration, and move nothing before they receive it", PlacementConfigReplaced},
 	{"A range is placed by the span configuration of its start key", MovedBySpanConfig},
