@@ -108,8 +108,12 @@ func build(o options) error {
 	return err
 }
 
-// sweep runs one seed after the other and returns the processor time that they used. The budget of
-// simulate itself is wall time, which would make the result depend on the machine's load.
+// seedsPerSweep is the number of seeds whose runs are shuffled together. All scenarios draw the same
+// knobs from one seed, so a sweep in seed order would try only a few combinations within the budget.
+const seedsPerSweep = 100
+
+// sweep runs blocks of seeds and returns the processor time that they used. The budget of simulate
+// itself is wall time, which would make the result depend on the machine's load.
 func sweep(o options) (used time.Duration, err error) {
 	// A sweep skips the runs that its output folder already has, so each measurement needs its own.
 	runs, err := os.MkdirTemp(o.dir, "runs")
@@ -120,9 +124,10 @@ func sweep(o options) (used time.Duration, err error) {
 	if err != nil {
 		return 0, err
 	}
-	for seed := o.seed; used < o.budget; seed++ {
+	for seed := o.seed; used < o.budget; seed += seedsPerSweep {
+		seeds := fmt.Sprintf("%d-%d", seed, seed+seedsPerSweep-1)
 		left := max((o.budget-used)/time.Duration(o.jobs), time.Second).Round(time.Second)
-		cmd := exec.Command(o.binary(), "-scenario", o.scenario, "-seeds", fmt.Sprintf("%d-%d", seed, seed), "-shuffle", fmt.Sprint(seed),
+		cmd := exec.Command(o.binary(), "-scenario", o.scenario, "-seeds", seeds, "-shuffle", fmt.Sprint(seed),
 			"-json", "-budget", left.String(), "-jobs", fmt.Sprint(o.jobs), "-out", filepath.Join(runs, fmt.Sprint(seed)))
 		cmd.Env = append(os.Environ(), "GOCOVERDIR="+o.counters())
 		var stderr strings.Builder
@@ -131,13 +136,13 @@ func sweep(o options) (used time.Duration, err error) {
 		// Exit codes from 3 on are verdicts. Runs that found a bug count like any other.
 		var exit *exec.ExitError
 		if err != nil && !(errors.As(err, &exit) && exit.ExitCode() >= 3) {
-			return used, fmt.Errorf("seed %d: %w\n%s", seed, err, &stderr)
+			return used, fmt.Errorf("seeds %s: %w\n%s", seeds, err, &stderr)
 		}
 		if err := errors.Join(probes.add(output), probes.save(o.probes())); err != nil {
-			return used, fmt.Errorf("seed %d: %w", seed, err)
+			return used, fmt.Errorf("seeds %s: %w", seeds, err)
 		}
 		used += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-		fmt.Fprintf(os.Stderr, "seed %d: exit code %d, %v of %v used\n", seed, cmd.ProcessState.ExitCode(), used.Round(time.Second), o.budget)
+		fmt.Fprintf(os.Stderr, "seeds %s: exit code %d, %v of %v used\n", seeds, cmd.ProcessState.ExitCode(), used.Round(time.Second), o.budget)
 	}
 	return used, nil
 }
