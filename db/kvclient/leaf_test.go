@@ -189,3 +189,26 @@ func TestLeafLeavesTroubleToItsRoot(t *testing.T) {
 		return tx.Commit(task)
 	})
 }
+
+// A leaf of an earlier epoch must not count as the return of a current one, or the transaction could
+// move its read timestamp while that leaf still reads.
+func TestLeafOfEarlierEpochIsIgnored(t *testing.T) {
+	rooted(t, func(task env.Task, tx *kv.TxnHandle, _, third *kv.DB) error {
+		current, err := tx.Leaf(task)
+		if err != nil {
+			return err
+		}
+		earlier := &kv.Leaf{Txn: current.Txn.Clone()}
+		earlier.Txn.Epoch--
+		tx.Join(earlier, &kv.LeafReads{})
+		if _, err := third.Put(task, leafKey("a"), []byte("x")); err != nil {
+			return err
+		}
+		// Without a leaf, the transaction would refresh past this uncertain value.
+		if v, err := tx.Get(task, leafKey("a")); err == nil {
+			t.Errorf("read %q at %s while a leaf reads at %s", v.Bytes, tx.ReadTimestamp(), current.Txn.ReadTS)
+		}
+		tx.Rollback(task)
+		return nil
+	})
+}

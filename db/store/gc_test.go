@@ -402,3 +402,14 @@ func TestGCProposesOwnKeysOnce(t *testing.T) {
 		t.Errorf("proposed %s, error %v; want %s", proposed, err, own)
 	}
 }
+
+// An abort span entry that cannot be decoded has no known age, and must not be collected.
+func TestGCKeepsCorruptAbortSpanEntry(t *testing.T) {
+	g := newGCWorld(t, nil)
+	defer g.w.s.Close()
+	g.write(func(w *mvcc.Writer) { w.Batch.Put(keys.AbortSpanKey(g.desc.RangeID, kv.TxnID{1}), []byte{0x80}) })
+	c := collection{q: &g.s.gc, reader: g.s.cfg.Engine, desc: g.desc, now: txnSecond(100)}
+	if old, err := c.oldNotes(); err == nil || len(old) > 0 {
+		t.Errorf("collects %v with error %v, want only an error", old, err)
+	}
+}

@@ -3,7 +3,7 @@
 //
 //	go run ./internal/coverage [-code sql|kv] [-budget 15m] [-scenario all] [-jobs 1] [-dir DIR [-reuse]] [-blocks]
 //
-// It builds cmd/simulate with coverage counters and runs the scenarios, seed by seed, until the runs
+// It builds cmd/simulate with coverage counters and runs the scenarios in shuffled order until the runs
 // have used the budget of processor time. It prints the functions that never ran, the probes that
 // no run reached, and the share of executed statements in each package. Code of db/sql that only
 // tests and debugging use is left out. Run it in the module's root.
