@@ -6,6 +6,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/rules"
+	"simulacrum/db/storage"
 	"simulacrum/db/store"
 	"simulacrum/sim/env"
 )
@@ -122,10 +123,14 @@ func (s *Server) Stop(t env.Task) {
 	s.rpc.Stop()
 	s.eachStore((*store.Store).Stop)
 	s.closing = true
-	s.eachStore(func(st *store.Store) {
-		if err := st.Engine().Close(t); err != nil {
-			s.env.Log("closing the engine: %v", err)
-		}
-	})
+	// Other tasks run while an engine stops, and may read any engine. So none is closed until all
+	// have stopped.
+	for _, step := range []func(*storage.Engine, env.Task) error{(*storage.Engine).Stop, (*storage.Engine).Close} {
+		s.eachStore(func(st *store.Store) {
+			if err := step(st.Engine(), t); err != nil {
+				s.env.Log("closing the engine: %v", err)
+			}
+		})
+	}
 	s.ended.Resolve(struct{}{}, nil)
 }

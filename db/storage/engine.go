@@ -70,6 +70,7 @@ type Engine struct {
 	cursors    [numLevels][]byte // where the next compaction of a level begins
 	waiting    []env.Task        // for a flush or compaction to end
 	closing    bool
+	stopped    bool // its tasks have ended
 	closed     bool
 	wantAll    bool // Compact is waiting
 	reclaims   bool // Reclaim was called, and deletions may remain in level 0
@@ -326,6 +327,19 @@ func decide(v []byte, t trailer, hit bool, cover uint64) ([]byte, bool, bool) {
 // Close flushes, ends the engine's tasks and closes its files. Iterators must have
 // been closed before. The error is that of the wait, if the task was cancelled.
 func (e *Engine) Close(t env.Task) error {
+	if !e.stopped || e.closed {
+		if err := e.Stop(t); err != nil {
+			return err
+		}
+	}
+	e.closed = true
+	e.abandon()
+	return nil
+}
+
+// Stop does the part of Close that waits: it flushes and ends the engine's tasks. The engine can
+// still be read, and Close then returns without waiting.
+func (e *Engine) Stop(t env.Task) error {
 	if e.closing || e.closed {
 		return errors.New("storage: closed twice")
 	}
@@ -343,8 +357,7 @@ func (e *Engine) Close(t env.Task) error {
 	if err := e.await(t, func() bool { return e.flusher == nil && e.compactor == nil && e.wal.task == nil }); err != nil {
 		return err
 	}
-	e.closed = true
-	e.abandon()
+	e.stopped = true
 	return nil
 }
 
