@@ -26,6 +26,9 @@ func (c *Cluster) bereaves(n *Node) string {
 		}
 	}
 	for _, d := range c.newest() {
+		if c.endangersChange(d, n) {
+			return fmt.Sprintf("r%d is changing its voters, and has lost a disk already", d.RangeID)
+		}
 		for _, rd := range d.Replicas {
 			if !rd.Type.Votes() {
 				continue
@@ -36,6 +39,19 @@ func (c *Cluster) bereaves(n *Node) string {
 		}
 	}
 	return ""
+}
+
+// endangersChange reports whether n's disk would be the second that a range with a learner loses.
+// The learner's promotion may be in the log already, and which voters remain then is not known.
+func (c *Cluster) endangersChange(d *kv.RangeDescriptor, n *Node) bool {
+	var changing, holds, lost bool
+	for _, rd := range d.Replicas {
+		if rd.Type != kv.NonVoter {
+			holder := c.NodeOf(rd.NodeID)
+			changing, holds, lost = changing || rd.Type == kv.Learner, holds || holder == n, lost || holder == nil
+		}
+	}
+	return changing && holds && lost
 }
 
 // complete reports that all voters of all ranges have their disks.

@@ -29,6 +29,7 @@ func TestSparedDisks(t *testing.T) {
 	plain := desc(1, "a", "z", 1, 1, 2, 3)
 	joint := typed(desc(1, "a", "z", 2, 1, 2, 3, 4), full, full, out, in)
 	move := typed(desc(1, "a", "z", 2, 1, 2, 3, 4, 5), full, out, out, in, in)
+	learning := typed(desc(1, "a", "z", 2, 1, 2, 3, 4), full, full, full, kv.Learner)
 	again := desc(1, "a", "z", 9, 1, 2, 3)
 	again.Replicas[2].ReplicaID = 7
 	for _, c := range []struct {
@@ -48,6 +49,7 @@ func TestSparedDisks(t *testing.T) {
 		{"one does not know that it is replaced", []int{3}, map[int][]*kv.RangeDescriptor{1: {desc(1, "a", "z", 3, 1, 2, 4)}, 2: {joint},
 			4: {desc(1, "a", "z", 3, 1, 2, 4)}}, []int{1}},
 		{"a learner has no vote", nil, map[int][]*kv.RangeDescriptor{1: {typed(desc(1, "a", "z", 1, 1, 2), full, kv.Learner)}, 2: {plain}}, []int{1}},
+		{"one is lost, and a learner may get its vote", []int{3}, map[int][]*kv.RangeDescriptor{1: {learning}, 2: {learning}, 4: {learning}}, []int{1, 2, 4}},
 		{"a left range knows of no split, a right one of no merge", nil, map[int][]*kv.RangeDescriptor{
 			1: {desc(1, "a", "m", 2, 1, 2, 3)}, 2: {desc(1, "a", "m", 2, 1, 2, 3), desc(2, "m", "z", 1, 2, 4, 5)}, 3: {desc(1, "a", "z", 3, 1, 2, 3)}}, nil},
 		{"one has rotted, and is replaced first", []int{-3}, map[int][]*kv.RangeDescriptor{1: {plain}, 2: {plain}, 3: {plain}}, []int{1, 2, 4, 5}},

@@ -104,14 +104,10 @@ func (r *rangeState) contains(op *history.Op) bool {
 	})
 }
 
-func (x *run) describeQuorum(r *rangeState) string {
+// describeVoters says how many of one configuration's voters are running.
+func (x *run) describeVoters(r *rangeState, voters []kv.ReplicaDescriptor) string {
 	var missing []string
-	voters := 0
-	for _, rd := range r.desc.Replicas {
-		if !rd.Type.Votes() {
-			continue
-		}
-		voters++
+	for _, rd := range voters {
 		i := slices.IndexFunc(r.replicas, func(rep nodeReplica) bool { return rep.Self().ReplicaID == rd.ReplicaID })
 		switch n := x.cluster.MachineOf(rd.NodeID); {
 		case n == nil:
@@ -124,9 +120,17 @@ func (x *run) describeQuorum(r *rangeState) string {
 			missing = append(missing, n.Name()+" has no replica")
 		}
 	}
-	text := fmt.Sprintf("%d of %d voters are running, %d are needed", voters-len(missing), voters, voters/2+1)
+	text := fmt.Sprintf("%d of %d voters are running, %d are needed", len(voters)-len(missing), len(voters), len(voters)/2+1)
 	if len(missing) > 0 {
 		text += " (" + strings.Join(missing, ", ") + ")"
+	}
+	return text
+}
+
+func (x *run) describeQuorum(r *rangeState) string {
+	text := x.describeVoters(r, r.desc.Voters(0))
+	if r.desc.Joint() { // it needs both majorities
+		text = "in the old configuration " + text + "; in the new one " + x.describeVoters(r, r.desc.Voters(1))
 	}
 	if !slices.ContainsFunc(r.replicas, nodeReplica.IsLeader) {
 		return text + "; there is no leader"
