@@ -362,3 +362,23 @@ func TestRemovedReplicaIsNotified(t *testing.T) {
 		w.until(20*time.Second, "n3 does not delete its replica", func() bool { return n.server != nil && n.server.Store().Replica(2) == nil })
 	}
 }
+
+// A voter is not removed if the remaining ones have no quorum, even if one of them has only just
+// stopped answering and still counts as live.
+func TestRemovalKeepsQuorum(t *testing.T) {
+	w := newWorld(t, nil, nil)
+	w.lease(1, 1)
+	w.lease(2, 1)
+	w.run(time.Second)
+	w.node(3).kill()
+	var err error
+	n, done := w.node(1), false
+	n.proc.Go("change", func(task env.Task) {
+		_, err = n.db.Batch(task, kv.Header{}, &kv.AdminChangeReplicasRequest{Key: dialogueKey("a"), Changes: []kv.ReplicaChange{on(2, kv.RoleNone)}})
+		done = true
+	})
+	w.until(time.Minute, "the change does not end", func() bool { return done })
+	if desc := n.server.Store().Replica(2).Desc(); err == nil || desc.Generation != 1 {
+		t.Errorf("the range is %s after error %v", desc, err)
+	}
+}

@@ -457,6 +457,7 @@ func (c *change) retyped(to func(kv.ReplicaDescriptor) kv.ReplicaType) *kv.Range
 // step replaces the descriptor by the next one, everywhere at once.
 func (c *change) step(t env.Task, next *kv.RangeDescriptor) error {
 	c.last = next
+	applied, quorate := c.r.State().AppliedIndex, false
 	err := c.s.cfg.DB.TxnWith(t, kv.TxnOptions{Name: "change"}, func(tx *kv.TxnHandle) error {
 		if err := c.admits(t, tx, next); err != nil {
 			return err
@@ -472,6 +473,12 @@ func (c *change) step(t env.Task, next *kv.RangeDescriptor) error {
 		}
 		if err := enter(t, tx, next); err != nil {
 			return err
+		}
+		if !quorate { // only once: at a retry, another replica may be the leader and know the followers
+			if err := c.awaitQuorum(t, next, applied); err != nil {
+				return err
+			}
+			quorate = true
 		}
 		return tx.CommitTrigger(t, &kv.CommitTrigger{Change: &kv.ChangeTrigger{Desc: *next}})
 	})
