@@ -104,7 +104,7 @@ func (r *rangeState) contains(op *history.Op) bool {
 	})
 }
 
-// describeVoters says how many of one configuration's voters are running.
+// describeVoters returns how many of one configuration's voters are running.
 func (x *run) describeVoters(r *rangeState, voters []kv.ReplicaDescriptor) string {
 	var missing []string
 	for _, rd := range voters {
