@@ -46,10 +46,13 @@ func (c *Cluster) bereaves(n *Node) string {
 func (c *Cluster) endangersChange(d *kv.RangeDescriptor, n *Node) bool {
 	var changing, holds, lost bool
 	for _, rd := range d.Replicas {
-		if rd.Type != kv.NonVoter {
-			holder := c.NodeOf(rd.NodeID)
-			changing, holds, lost = changing || rd.Type == kv.Learner, holds || holder == n, lost || holder == nil
+		if rd.Type == kv.NonVoter {
+			continue
 		}
+		holder := c.NodeOf(rd.NodeID)
+		changing = changing || rd.Type == kv.Learner
+		holds = holds || holder == n
+		lost = lost || holder == nil
 	}
 	return changing && holds && lost
 }

@@ -327,7 +327,10 @@ func decide(v []byte, t trailer, hit bool, cover uint64) ([]byte, bool, bool) {
 // Close flushes, ends the engine's tasks and closes its files. Iterators must have
 // been closed before. The error is that of the wait, if the task was cancelled.
 func (e *Engine) Close(t env.Task) error {
-	if !e.stopped || e.closed {
+	if e.closed {
+		return errors.New("storage: closed twice")
+	}
+	if !e.stopped {
 		if err := e.Stop(t); err != nil {
 			return err
 		}
@@ -340,7 +343,7 @@ func (e *Engine) Close(t env.Task) error {
 // Stop does the part of Close that waits: it flushes and ends the engine's tasks. The engine can
 // still be read, and Close then returns without waiting.
 func (e *Engine) Stop(t env.Task) error {
-	if e.closing || e.closed {
+	if e.closing {
 		return errors.New("storage: closed twice")
 	}
 	if err := e.Flush(t); err != nil {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/sim/env"
@@ -452,54 +451,4 @@ func (c *change) retyped(to func(kv.ReplicaDescriptor) kv.ReplicaType) *kv.Range
 		next.Replicas[i].Type = to(d)
 	}
 	return next
-}
-
-// step replaces the descriptor by the next one, everywhere at once.
-func (c *change) step(t env.Task, next *kv.RangeDescriptor) error {
-	c.last = next
-	applied, quorate := c.r.State().AppliedIndex, false
-	err := c.s.cfg.DB.TxnWith(t, kv.TxnOptions{Name: "change"}, func(tx *kv.TxnHandle) error {
-		if err := c.admits(t, tx, next); err != nil {
-			return err
-		}
-		// The first write is the anchor: the record is in the range that the trigger changes.
-		if err := tx.CPut(t, keys.RangeDescriptorKey(next.StartKey), next.Encode(nil), c.desc.Encode(nil)); err != nil {
-			return err
-		}
-		if c.steps == 0 {
-			if err := clearIndex(t, tx, next); err != nil {
-				return err
-			}
-		}
-		if err := enter(t, tx, next); err != nil {
-			return err
-		}
-		if !quorate { // only once: at a retry, another replica may be the leader and know the followers
-			if err := c.awaitQuorum(t, next, applied); err != nil {
-				return err
-			}
-			quorate = true
-		}
-		return tx.CommitTrigger(t, &kv.CommitTrigger{Change: &kv.ChangeTrigger{Desc: *next}})
-	})
-	if err != nil && !(kv.AsError(err).Ambiguous() && c.made(t, next)) {
-		if kv.AsError(err).Kind == kv.ConditionFailed {
-			c.s.cfg.Env.Probe(probeChangeLost)
-		}
-		return err
-	}
-	c.desc = next
-	c.steps++
-	return nil
-}
-
-// made reports that a step of which nobody knows the outcome was made after all. What comes
-// after it must be done then: nobody else would leave a joint configuration for it.
-func (c *change) made(t env.Task, next *kv.RangeDescriptor) bool {
-	v, err := c.s.cfg.DB.Get(t, keys.RangeDescriptorKey(next.StartKey))
-	if err != nil || !bytes.Equal(v.Bytes, next.Encode(nil)) {
-		return false
-	}
-	c.s.cfg.Env.Probe(probeChangeMade)
-	return true
 }
