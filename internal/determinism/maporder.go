@@ -43,6 +43,8 @@ func runMaporder(pass *analysis.Pass) (any, error) {
 					checkRange(pass, d, n)
 				case *ast.CallExpr:
 					checkMapsIter(pass, f, n)
+				case *ast.CompositeLit:
+					checkLibraryLiteral(pass, n)
 				}
 				return true
 			})

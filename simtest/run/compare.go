@@ -5,9 +5,12 @@ import (
 	"slices"
 )
 
-// compare makes q's run again and says how it differs from first, "" if it does
-// not. Where checkpoints tell the stretch in which the traces part, two more runs
-// record it, to name the event.
+// maxRecordedRuns limits the runs that look for the first differing event. Go iterates over a map
+// of two entries in the same order seven times out of eight, so two runs would usually agree.
+const maxRecordedRuns = 24
+
+// compare repeats q's run and describes how it differs from first, or returns "" if it does not.
+// If the traces differ, further runs record the events around the first differing checkpoint.
 func compare(runner Runner, q Request, first *Result) (string, error) {
 	q.Out, q.Log = "", nil // the first run has written the files
 	second, err := watched(runner, q)
@@ -25,13 +28,26 @@ func compare(runner Runner, q Request, first *Result) (string, error) {
 		return head + "; the traces agree and the verdicts do not: a check is not a function of the history", nil
 	}
 	q.Record = parting(first, second)
-	var sides [2]*Result
-	for i := range sides {
-		if sides[i], err = watched(runner, q); err != nil {
+	difference, err := locateDifference(runner, q)
+	return head + "\n" + difference, err
+}
+
+// locateDifference repeats a run until two repetitions differ in the events that q records.
+func locateDifference(runner Runner, q Request) (string, error) {
+	var reference []Event
+	for i := range maxRecordedRuns {
+		r, err := watched(runner, q)
+		if err != nil {
 			return "", err
 		}
+		if i == 0 {
+			reference = r.Recorded
+		} else if difference := firstDifference(reference, r.Recorded); difference != "" {
+			return difference, nil
+		}
 	}
-	return head + "\n" + firstDifference(sides[0].Recorded, sides[1].Recorded, *q.Record), nil
+	return fmt.Sprintf("%d more runs, recorded between events %d and %d, agreed there: the difference does not come every time",
+		maxRecordedRuns, q.Record.From, q.Record.To), nil
 }
 
 func sameVerdicts(a, b *Result) bool {
@@ -52,8 +68,8 @@ func parting(a, b *Result) *Window {
 	return w
 }
 
-// firstDifference names the first event that differs, and both sides.
-func firstDifference(a, b []Event, w Window) string {
+// firstDifference describes the first event that differs, or returns "" if none does.
+func firstDifference(a, b []Event) string {
 	for i := range max(len(a), len(b)) {
 		left, right := eventAt(a, i), eventAt(b, i)
 		if left != right {
@@ -64,7 +80,7 @@ func firstDifference(a, b []Event, w Window) string {
 			return fmt.Sprintf("first difference:%s\n  one:    %s\n  other:  %s", before, describe(left), describe(right))
 		}
 	}
-	return fmt.Sprintf("two more runs, recorded between events %d and %d, agreed there: the difference does not come every time", w.From, w.To)
+	return ""
 }
 
 func eventAt(list []Event, i int) Event {

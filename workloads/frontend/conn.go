@@ -3,7 +3,6 @@ package frontend
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"simulacrum/workloads/sessions"
 )
 
 // conn is a connection of a trial.
@@ -94,12 +95,6 @@ func (t *trial) dial() *conn {
 	return c
 }
 
-// startupMessage encodes names and values in the given order, which pgproto3 does not do.
-func startupMessage(version uint32, parameters ...string) []byte {
-	body := strings.Join(append(slices.Clip(parameters), "\x00"), "\x00")
-	return append(binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(8+len(body))), version), body...)
-}
-
 // connect logs in. The settings override cluster settings that an interrupted trial may have left behind.
 func (t *trial) connect(user, database string) *conn {
 	c := t.dial()
@@ -109,7 +104,7 @@ func (t *trial) connect(user, database string) *conn {
 }
 
 func (c *conn) login(version uint32, parameters ...string) *response {
-	c.send(fmt.Sprintf("-- startup %#x %q", version, parameters), startupMessage(version, parameters...))
+	c.send(fmt.Sprintf("-- startup %#x %q", version, parameters), sessions.StartupMessage(version, parameters...))
 	return c.receive()
 }
 

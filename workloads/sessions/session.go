@@ -1,6 +1,7 @@
 package sessions
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -55,25 +56,41 @@ type client struct {
 	name string // application_name, as last reported
 }
 
+// StartupMessage encodes a startup message from alternating names and values, in the given order.
+// pgproto3 would write them in map order, which differs from run to run.
+func StartupMessage(version uint32, parameters ...string) []byte {
+	body := strings.Join(append(slices.Clip(parameters), "\x00"), "\x00")
+	header := binary.BigEndian.AppendUint32(nil, uint32(8+len(body)))
+	return append(binary.BigEndian.AppendUint32(header, version), body...)
+}
+
 func connect(server Server, database string) (*client, error) {
 	conn, err := server.Dial()
 	if err != nil {
 		return nil, err
 	}
 	c := &client{Closer: conn, wire: pgproto3.NewFrontend(conn, conn)}
-	if _, err := c.call(&pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": "root", "database": database}}); err != nil {
+	if _, err = conn.Write(StartupMessage(pgproto3.ProtocolVersion30, "user", "root", "database", database)); err == nil {
+		_, err = c.response()
+	}
+	if err != nil {
 		conn.Close()
 		return nil, err
 	}
 	return c, nil
 }
 
-// call sends one message and returns its response. An error response is an error.
+// call sends one message and returns its response.
 func (c *client) call(m pgproto3.FrontendMessage) ([]string, error) {
 	c.wire.Send(m)
 	if err := c.wire.Flush(); err != nil {
 		return nil, err
 	}
+	return c.response()
+}
+
+// response reads up to ReadyForQuery. An error response is an error.
+func (c *client) response() ([]string, error) {
 	lines, detail, err := c.receive()
 	if detail != "" {
 		err = errors.New(detail)
