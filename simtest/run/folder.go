@@ -55,12 +55,13 @@ func variant(q Request, borrowed bool) string {
 
 // SameFolder finds two files with one folder: their reports would overwrite each other.
 func SameFolder(files []string, folder func(string) string) (first, second string) {
-	for i, f := range files {
-		for _, g := range files[:i] {
-			if folder(f) == folder(g) {
-				return g, f
-			}
+	fileIn := map[string]string{}
+	for _, f := range files {
+		name := folder(f) // may parse the file
+		if earlier, taken := fileIn[name]; taken {
+			return earlier, f
 		}
+		fileIn[name] = f
 	}
 	return "", ""
 }

@@ -47,6 +47,16 @@ func TestFoldersOfVariants(t *testing.T) {
 	}
 }
 
+// Finding a scenario's folder parses its file, so a sweep of many files asks only once for each.
+func TestSameFolderAsksOnce(t *testing.T) {
+	asked := 0
+	folder := func(file string) string { asked++; return filepath.Base(file) }
+	files := []string{"a/1", "a/2", "a/3", "a/4", "b/2"}
+	if first, second := SameFolder(files, folder); first != "a/2" || second != "b/2" || asked != len(files) {
+		t.Errorf("found %q and %q with %d calls, want a/2 and b/2 with %d", first, second, asked, len(files))
+	}
+}
+
 // calm is a runner of which only the names count.
 type calm struct{ Runner }
 
