@@ -51,7 +51,9 @@ func Compile(root, dir string, replace map[string]string, folders []string) erro
 		pkgs = append(pkgs, "./"+filepath.ToSlash(rel))
 	}
 	slices.Sort(pkgs)
-	return compile(root, dir, "compiled", replace, append([]string{"-o", os.DevNull}, slices.Compact(pkgs)...)...)
+	// The code is not run, so optimization and debug information would only cost time.
+	args := []string{"-gcflags=-N -l -dwarf=false", "-o", os.DevNull}
+	return compile(root, dir, "compiled", replace, append(args, slices.Compact(pkgs)...)...)
 }
 
 func compile(root, dir, name string, replace map[string]string, args ...string) error {
