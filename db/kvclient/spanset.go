@@ -35,6 +35,9 @@ func (c *spanSet) add(s keys.Span, budget int) (condensed bool) {
 	if n := len(c.spans); n > 0 && c.spans[n-1].Contains(s) {
 		return false
 	}
+	if n := len(c.spans); n == cap(c.spans) {
+		c.spans = slices.Grow(c.spans, n) // append would grow a long list by only a quarter
+	}
 	c.spans = append(c.spans, s)
 	c.bytes += spanBytes(s)
 	if c.bytes <= budget && len(c.spans) < max(c.tidyAt, tidyFrom) {
@@ -63,7 +66,10 @@ func (c *spanSet) tidy() {
 		return
 	}
 	sorted := append([]keys.Span(nil), c.spans...)
-	slices.SortStableFunc(sorted, func(a, b keys.Span) int { return a.Key.Compare(b.Key) })
+	byKey := func(a, b keys.Span) int { return a.Key.Compare(b.Key) }
+	if !slices.IsSortedFunc(sorted, byKey) { // a bulk load adds its keys in order
+		slices.SortStableFunc(sorted, byKey)
+	}
 	out := sorted[:0]
 	for _, s := range sorted {
 		if n := len(out); n > 0 && touches(out[n-1], s) {

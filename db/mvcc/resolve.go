@@ -2,7 +2,6 @@ package mvcc
 
 import (
 	"cmp"
-	"slices"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -139,7 +138,11 @@ func heldKeys(r storage.Reader, s keys.Span, id kv.TxnID, limit int64) (held []h
 			readErr = h.readProvisional(w)
 		}
 		if len(held) == cap(held) {
-			held = slices.Grow(held, max(3*len(held), 2))
+			extra := max(3*len(held), 2)
+			if limit > 0 {
+				extra = int(min(int64(extra), limit-int64(len(held))))
+			}
+			held = append(make([]heldKey, 0, len(held)+extra), held...)
 		}
 		held = append(held, h)
 		return readErr == nil

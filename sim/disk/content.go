@@ -1,7 +1,5 @@
 package disk
 
-import "slices"
-
 // SectorSize is the unit, in bytes, that the medium writes atomically: after a
 // power loss a sector is wholly old or wholly new.
 const SectorSize = 512
@@ -75,6 +73,7 @@ type image struct {
 type imagePool struct {
 	free  *image
 	pages []*[PageSize]byte // of removed files: see recycle.go
+	dirty []dirtySector     // an empty list that a clean file gave up, for the next large write
 }
 
 func (l *imagePool) get() *image {
@@ -135,7 +134,7 @@ func (c *content) write(p []byte, off int64) (allocated int64) {
 		c.pages = append(c.pages, make([]page, need)...)
 	}
 	if len(p) > PageSize {
-		c.dirty = slices.Grow(c.dirty, len(p)/SectorSize+2)
+		c.dirty = c.images.growDirty(c.dirty, len(p)/SectorSize+2)
 	}
 	for len(p) > 0 {
 		pg := &c.pages[off/PageSize]
@@ -249,6 +248,7 @@ func (c *content) complete(m mark) (freed int64) {
 	clear(c.dirty[len(keep):])
 	if c.dirty = keep; len(keep) == 0 && cap(keep) > maxIdleDirty {
 		c.dirty = nil
+		c.images.keepDirty(keep)
 	}
 	if m.gen+1 >= c.sized {
 		c.durableSize, c.sized = m.size, m.gen+1

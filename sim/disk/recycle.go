@@ -1,11 +1,14 @@
 package disk
 
+import "slices"
+
 // A log-structured engine removes files as fast as it writes new ones. The pages of removed files
 // are therefore reused, once no power loss can bring those files back.
 
 const (
-	maxFreePages    = 2048 // of one volume
-	maxRemovedFiles = 64   // that wait for their removal to become durable
+	maxFreePages    = 8192    // of one volume; about what one compaction removes
+	maxRemovedFiles = 64      // that wait for their removal to become durable
+	maxSpareDirty   = 1 << 15 // capacity of imagePool.dirty
 )
 
 // newPage returns a page of unspecified content if the caller overwrites all of it, else of zeros.
@@ -20,6 +23,21 @@ func (l *imagePool) newPage(overwritten bool) *[PageSize]byte {
 		clear(data[:])
 	}
 	return data
+}
+
+// growDirty returns list with room for n more entries, in the spare list if that is large enough.
+func (l *imagePool) growDirty(list []dirtySector, n int) []dirtySector {
+	if need := len(list) + n; need > cap(list) && need <= cap(l.dirty) {
+		list, l.dirty = append(l.dirty, list...), nil
+	}
+	return slices.Grow(list, n)
+}
+
+// keepDirty makes an empty list the spare one, unless that is larger.
+func (l *imagePool) keepDirty(list []dirtySector) {
+	if cap(l.dirty) < cap(list) && cap(list) <= maxSpareDirty {
+		l.dirty = list
+	}
 }
 
 // free releases the space of an inode that has lost its last name and its last handle.

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"simulacrum/sim/disk"
 )
 
@@ -42,5 +44,33 @@ func TestRecycledPages(t *testing.T) {
 	}
 	if returned == 0 {
 		t.Error("no power loss brought the file back")
+	}
+}
+
+// Large files pass their list of dirty sectors on. Two that are written in turn must not share it.
+func TestRecycledDirtyList(t *testing.T) {
+	d, fsys := untimed(t, 1)
+	const size = 1 << 20
+	synced(t, fsys, "first", strings.Repeat("1", 2*size))
+	var files []vfs.File
+	for _, name := range []string{"a", "b"} {
+		f, err := fsys.Create(name, "")
+		must(t, err)
+		_, err = f.WriteAt([]byte(strings.Repeat(name, size)), int64(len(files))*size) // different sectors
+		must(t, err)
+		files = append(files, f)
+	}
+	for _, f := range files {
+		must(t, f.Sync())
+	}
+	syncDir(t, fsys, "/")
+	d.PowerLoss()
+	fsys = d.Mount(nil)
+	for _, name := range []string{"a", "b"} {
+		f, err := fsys.Open(name)
+		must(t, err)
+		if b, _ := io.ReadAll(f); strings.Count(string(b), name) != size {
+			t.Errorf("%s kept %d of %d synced bytes", name, strings.Count(string(b), name), size)
+		}
 	}
 }

@@ -157,6 +157,9 @@ func (r *Reader) readRecord() error {
 	r.raw = r.raw[:0]
 	quoted, escaped := false, false
 	for {
+		if !escaped {
+			r.readPlain()
+		}
 		c, err := r.in.ReadByte()
 		switch {
 		case errors.Is(err, io.EOF) && len(r.raw) > 0:
@@ -180,6 +183,20 @@ func (r *Reader) readRecord() error {
 		}
 		r.raw = append(r.raw, c)
 	}
+}
+
+// readPlain moves buffered bytes to the record, up to the first that may have a special meaning.
+func (r *Reader) readPlain() {
+	buffered, _ := r.in.Peek(min(r.in.Buffered(), MaxRow-len(r.raw))) // does not read, and cannot fail
+	n, quote, escape := 0, r.f.Quote, r.f.Escape
+	for _, c := range buffered {
+		if c == '\n' || c == '\r' || c == '\\' || c == quote || c == escape {
+			break
+		}
+		n++
+	}
+	r.raw = append(r.raw, buffered[:n]...)
+	_, _ = r.in.Discard(n)
 }
 
 // endLine consumes the line ending that starts with c. As in PostgreSQL, the first line decides
