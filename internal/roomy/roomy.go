@@ -21,7 +21,7 @@ const (
 	maxPercent = 400
 	// garbagePerProc is how much garbage may accumulate for each processor, as far as the
 	// percentages allow. A sweep runs one simulation on each. At least two processors are counted.
-	garbagePerProc = 96 << 20
+	garbagePerProc = 80 << 20
 )
 
 func init() {

@@ -12,7 +12,7 @@ func TestGCPercent(t *testing.T) {
 	for _, c := range []struct {
 		live        uint64
 		procs, want int
-	}{{0, 1, 400}, {20 << 20, 2, 400}, {96 << 20, 1, 200}, {96 << 20, 4, 400}, {300 << 20, 2, 64}, {4 << 30, 8, 50}} {
+	}{{0, 1, 400}, {20 << 20, 2, 400}, {80 << 20, 1, 200}, {80 << 20, 4, 400}, {250 << 20, 2, 64}, {4 << 30, 8, 50}} {
 		if got := gcPercent(c.live, c.procs); got != c.want {
 			t.Errorf("%d bytes, %d processors: %d percent, want %d", c.live, c.procs, got, c.want)
 		}
