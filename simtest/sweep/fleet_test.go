@@ -16,10 +16,13 @@ import (
 // for a verdict, so that there are failures to report.
 const short = `name = "short"
 duration = "500ms"
+[topology]
+ranges = 1
+replicas = 1
 [[topology.region]]
 name = "a"
 zones = ["a"]
-nodes = 3
+nodes = 1
 clients = 1
 [faults]
 to = "0s"
