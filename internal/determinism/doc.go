@@ -6,7 +6,7 @@
 //	concurrency  go, select, channels, sync, recover, iter.Pull outside the kernel
 //	clock        wall time, host entropy, host facts, %p and printed addresses
 //	maporder     loops over maps whose outcome can depend on the order, and
-//	             library types that encode a map in that order
+//	             literals that set a field which a library encodes in map order
 //	globals      package-level state that changes, which two simulations would share
 //
 // They are sound only for what they look at: the packages that InScope names,

@@ -16,13 +16,10 @@ import (
 // for a verdict, so that there are failures to report.
 const short = `name = "short"
 duration = "500ms"
-[topology]
-ranges = 1
-replicas = 1
 [[topology.region]]
 name = "a"
 zones = ["a"]
-nodes = 1
+nodes = 3
 clients = 1
 [faults]
 to = "0s"
