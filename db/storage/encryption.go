@@ -28,7 +28,7 @@ func Encrypt(e env.Env, storeKeys []crypt.Key) (env.Env, error) {
 		}
 		return e, nil
 	}
-	fs, err := crypt.Open(e.FS(), ".", crypt.Options{StoreKey: storeKeys[0], OldStoreKeys: storeKeys[1:], Rand: e.Rand("encryption")})
+	fs, err := crypt.Open(e.FS(), ".", crypt.Options{StoreKey: storeKeys[0], OldStoreKeys: storeKeys[1:], Rand: env.Secrets(e, "encryption")})
 	if err != nil {
 		return nil, err
 	}
