@@ -1,22 +1,15 @@
-// Package realenv is env.Env over the real world: the wall clock, TCP on loopback
-// and the operating system's files. It shows that code written against the seam is
-// not tied to the simulator, and it keeps the conformance suite honest.
+// Package realenv implements env.Env on the wall clock, TCP and the operating system's files.
+// simulate node runs the database on it.
 //
-//	World ── Start ──> Proc (one incarnation, an env.Env)
-//	                    │  one big lock: whoever runs holds it
-//	   dispatcher ──────┤  runs callbacks: timers when due, what sockets reported
-//	   task goroutines ─┤  hold the lock but for Park, Sleep and Sync
-//	   socket readers ──┘  never hold it: they post callbacks
-//	   and writers
+//	socket readers, syncs, Post --> inbox --+
+//	timers ---------------------------------+--> run queue --> callbacks, and tasks as coroutines
+//	After(0), Go, Wake ---------------------+                      |
+//	socket writers <-------- flushed when the run queue is empty --+
 //
-// Fault model: the machine's own. Processes of a World are goroutines of one
-// operating-system process; Kill ends one as abruptly as that allows: its tasks are
-// unwound at their next wait, and until then hold no means of doing harm, since each
-// call of a dead incarnation is without effect. A kill resets its connections.
-// There is no power loss here, no skew and no partition; that is what the simulator
-// is for.
+// One goroutine runs all code of a process, as in the simulator. Other goroutines only wait for
+// sockets and syncs. A goroutine for each task under one lock would cost a thread switch for most
+// wake-ups, and could not combine the messages of many events in one write.
 //
-// Rejected: one event-loop goroutine that hands control to tasks by channels, as
-// the simulator does. It would order wake-ups in the same way, and so hide what
-// code assumes about that order; here the Go scheduler decides.
+// Fault model: the machine's own. The processes of a World share one operating-system process. Kill
+// ends one between two events, unwinds its tasks and resets its connections.
 package realenv

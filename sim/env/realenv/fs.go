@@ -37,7 +37,7 @@ func (f *procFS) path(name string) (string, error) {
 	if f.proc.dead {
 		return "", errDead
 	}
-	if err := os.MkdirAll(f.dir, 0o755); err != nil {
+	if err := os.MkdirAll(f.dir, 0o700); err != nil {
 		return "", err
 	}
 	return filepath.Join(f.dir, filepath.Join("/", name)), nil
@@ -233,7 +233,7 @@ func (f *procFile) waiting(sync func() error) (err error) {
 	if !ok {
 		return sync() // in a callback: nobody may run in between
 	}
-	t.release(func() { err = sync() })
+	t.block(func() { err = sync() })
 	return err
 }
 

@@ -1,7 +1,7 @@
 package realenv
 
 import (
-	"container/heap"
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -13,6 +13,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/internal/socket"
 	"simulacrum/sim/env"
 )
 
@@ -25,45 +26,53 @@ var (
 // the goroutines of this package recover it.
 type unwinding struct{}
 
-// Proc is one incarnation of a process. Its methods as an env.Env are for the
-// process's own code, which holds the big lock; Kill, Alive and Reason are for
-// others.
-type Proc struct {
-	world *World
-	name  string
-	fs    *procFS
-	died  chan struct{} // closed at death
-	own   sync.WaitGroup
-
-	// mu is the big lock. Everything below is under it.
-	mu       sync.Mutex
-	dead     bool
-	reason   error
-	current  *task
-	tasks    map[*task]struct{}
-	posted   []func() // callbacks that are due
-	timers   timerHeap
-	pending  map[env.Timer]*timer
-	sequence uint64
-	signal   chan struct{} // wakes the dispatcher
-	streams  map[string]*rand.Rand
-	memory   int64
-	listener net.Listener
-	accept   func(env.Conn) env.Handler
-	conns    map[*conn]struct{}
+// recoverUnwinding must be deferred. It passes other panics on.
+func recoverUnwinding() {
+	if r := recover(); r != nil && r != any(unwinding{}) {
+		panic(r)
+	}
 }
 
-var _ env.Env = (*Proc)(nil)
+// Proc is one incarnation of a process. Only its own callbacks and tasks may call the methods of
+// env.Env. Any goroutine may call Post, Kill, Alive, Reason and Done.
+type Proc struct {
+	world  *World
+	name   string
+	fs     *procFS
+	signal chan struct{} // wakes the loop
+	done   chan struct{} // closed when the loop has ended
+
+	mu      sync.Mutex
+	inbox   []event
+	reason  error // nil while it lives
+	writers map[*socket.Writer]struct{}
+
+	// The remaining fields belong to the loop.
+	dead         bool
+	round, queue []event // the rest of this round, and the next one
+	current      *task
+	coroutines   map[*coroutine]struct{}
+	idle         []*coroutine
+	timers       timerHeap
+	slots        []*timer
+	freeSlots    []*timer
+	unflushed    []*output
+	streams      map[string]*rand.Rand
+	memory       int64
+	listener     net.Listener
+	accept       func(env.Conn) env.Handler
+}
+
+var (
+	_ env.Env          = (*Proc)(nil)
+	_ env.Scheduler    = (*Proc)(nil)
+	_ env.SecretSource = (*Proc)(nil)
+)
 
 func newProc(w *World, name, dir string) *Proc {
 	p := &Proc{
-		world: w, name: name,
-		died:    make(chan struct{}),
-		signal:  make(chan struct{}, 1),
-		tasks:   map[*task]struct{}{},
-		pending: map[env.Timer]*timer{},
-		streams: map[string]*rand.Rand{},
-		conns:   map[*conn]struct{}{},
+		world: w, name: name, signal: make(chan struct{}, 1), done: make(chan struct{}),
+		writers: map[*socket.Writer]struct{}{}, coroutines: map[*coroutine]struct{}{}, streams: map[string]*rand.Rand{},
 	}
 	p.fs = newProcFS(p, dir)
 	return p
@@ -79,104 +88,24 @@ func (p *Proc) spawn(fn func()) {
 }
 
 func (p *Proc) begin(main func(env.Env)) {
-	p.posted = append(p.posted, func() { main(p) })
-	p.own.Add(1)
+	p.queue = append(p.queue, event{fn: func() { main(p) }})
 	p.spawn(func() {
-		defer p.own.Done()
-		p.dispatch()
+		p.loop()
+		close(p.done)
 	})
-}
-
-// dispatch runs callbacks until the process dies.
-func (p *Proc) dispatch() {
-	clock := time.NewTimer(time.Hour)
-	defer clock.Stop()
-	for {
-		p.mu.Lock()
-		if p.dead {
-			p.mu.Unlock()
-			return
-		}
-		fn, wait := p.next()
-		if fn == nil {
-			p.mu.Unlock()
-			clock.Reset(wait)
-			select {
-			case <-p.signal:
-			case <-clock.C:
-			case <-p.died:
-			}
-			continue
-		}
-		p.run(fn)
-		p.mu.Unlock()
-	}
-}
-
-// next takes the callback that is due, or says how long none will be.
-func (p *Proc) next() (fn func(), wait time.Duration) {
-	wait = time.Hour
-	if len(p.timers) > 0 {
-		t := p.timers[0]
-		wait = t.at - p.Mono()
-		if wait <= 0 {
-			heap.Pop(&p.timers)
-			delete(p.pending, t.id)
-			return t.fn, 0
-		}
-	}
-	if len(p.posted) > 0 {
-		fn, p.posted = p.posted[0], p.posted[1:]
-	}
-	return fn, wait
-}
-
-// run calls a callback and survives the death of the process under it.
-func (p *Proc) run(fn func()) {
-	defer func() {
-		if r := recover(); r != nil && r != any(unwinding{}) {
-			panic(r)
-		}
-	}()
-	fn()
-}
-
-// post has fn called as a callback. It is for goroutines that do not hold the lock.
-func (p *Proc) post(fn func()) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.postLocked(fn)
-}
-
-func (p *Proc) postLocked(fn func()) {
-	if p.dead {
-		return
-	}
-	p.posted = append(p.posted, fn)
-	p.nudge()
-}
-
-func (p *Proc) nudge() {
-	select {
-	case p.signal <- struct{}{}:
-	default:
-	}
 }
 
 // Kill ends the incarnation and waits for its tasks. See World.Kill.
 func (p *Proc) Kill(reason error) {
-	p.mu.Lock()
-	p.die(reason)
-	p.mu.Unlock()
-	p.own.Wait()
+	p.Post(func() { p.die(reason) })
+	<-p.done
 }
 
+// Done returns a channel that is closed when the incarnation has died and its tasks have ended.
+func (p *Proc) Done() <-chan struct{} { return p.done }
+
 // Alive reports whether the incarnation lives.
-func (p *Proc) Alive() bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return !p.dead
-}
+func (p *Proc) Alive() bool { return p.Reason() == nil }
 
 // Reason is why the incarnation died, or nil.
 func (p *Proc) Reason() error {
@@ -185,23 +114,22 @@ func (p *Proc) Reason() error {
 	return p.reason
 }
 
-// die makes every later effect impossible and lets the tasks find out.
+// die closes the sockets and files of the process, so that its remaining code has no effect.
 func (p *Proc) die(reason error) {
 	if p.dead {
 		return
 	}
-	p.dead, p.reason = true, reason
-	p.world.died(p)
-	close(p.died)
-	if p.listener != nil {
+	if p.dead = true; p.listener != nil {
 		p.listener.Close()
 	}
-	for c := range p.conns {
-		c.abort()
-	}
 	p.fs.release()
-	for t := range p.tasks {
-		t.signal()
+	p.mu.Lock()
+	writers := p.writers
+	p.reason, p.writers, p.inbox = cmp.Or(reason, errKilled), nil, nil
+	p.world.died(p)
+	p.mu.Unlock()
+	for w := range writers {
+		w.Abort()
 	}
 }
 
@@ -212,7 +140,7 @@ func (p *Proc) exit() { panic(unwinding{}) }
 func (p *Proc) Name() string { return p.name }
 
 // Wall implements env.Process.
-func (p *Proc) Wall() int64 { return time.Now().UnixNano() }
+func (p *Proc) Wall() int64 { return time.Now().UnixNano() + p.world.clockOffset.Load() }
 
 // Mono implements env.Process. It starts above zero, which SetDeadline reads as
 // "none".

@@ -1,56 +1,46 @@
 package realenv
 
 import (
+	"fmt"
+	"iter"
+	"runtime/debug"
 	"time"
 
 	"simulacrum/sim/env"
 )
 
-// task is a goroutine that holds its process's lock while it runs.
+// task implements env.Task.
 type task struct {
-	proc     *Proc
-	wake     chan struct{} // of capacity one: wakes the goroutine, whatever for
-	permit   bool          // a Wake is still to be used
-	err      error
-	deadline time.Duration
-	done     bool
+	proc      *Proc
+	fn        func(env.Task)
+	co        *coroutine // nil before it starts and after it ends
+	timeout   timer
+	err       error
+	deadline  time.Duration
+	permit    bool // a Wake has not been consumed
+	scheduled bool // it is in the run queue
+	done      bool
 }
 
 var _ env.Task = (*task)(nil)
 
-// Go implements env.Process.
-func (p *Proc) Go(label string, fn func(env.Task)) env.Task {
-	t := &task{proc: p, wake: make(chan struct{}, 1)}
-	if p.dead {
-		t.done = true
-		return t
-	}
-	p.tasks[t] = struct{}{}
-	p.own.Add(1)
-	p.spawn(func() {
-		defer p.own.Done()
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		t.run(fn)
-		t.done = true
-		delete(p.tasks, t)
-	})
-	return t
+// coroutine is a stack that is reused for many tasks, since growing a new one is expensive.
+type coroutine struct {
+	next  func() (struct{}, bool)
+	stop  func()
+	yield func(struct{}) bool
+	task  *task
 }
 
-func (t *task) run(fn func(env.Task)) {
-	p := t.proc
-	if p.dead {
-		return
-	}
-	p.current = t
-	defer func() {
-		p.current = nil
-		if r := recover(); r != nil && r != any(unwinding{}) {
-			panic(r)
-		}
-	}()
-	fn(t)
+// maxIdleCoroutines bounds the stacks that remain after a burst of tasks.
+const maxIdleCoroutines = 1024
+
+// Go implements env.Process.
+func (p *Proc) Go(label string, fn func(env.Task)) env.Task {
+	t := &task{proc: p, fn: fn, done: p.dead}
+	t.timeout = timer{task: t, index: unqueued}
+	t.schedule()
+	return t
 }
 
 // Current implements env.Process.
@@ -61,100 +51,152 @@ func (p *Proc) Current() env.Task {
 	return p.current
 }
 
-// release lets others run while fn waits for something outside.
-func (t *task) release(fn func()) {
+// schedule makes a waiting task check its condition again.
+func (t *task) schedule() {
+	if p := t.proc; !t.scheduled && !t.done && p.current != t {
+		t.scheduled = true
+		p.queue = append(p.queue, event{task: t})
+	}
+}
+
+// resume runs the task until it waits or ends.
+func (t *task) resume() {
 	p := t.proc
-	if p.dead {
-		p.exit()
+	if t.scheduled = false; t.co == nil {
+		t.co = p.idleCoroutine()
+		t.co.task = t
 	}
-	p.current = nil
-	p.mu.Unlock()
-	fn()
-	p.mu.Lock()
 	p.current = t
-	if p.dead {
-		p.exit()
+	t.co.next()
+	p.current = nil
+	if !t.done {
+		return
 	}
+	if t.co.task = nil; len(p.idle) < maxIdleCoroutines {
+		p.idle = append(p.idle, t.co)
+	} else {
+		t.co.stop()
+		delete(p.coroutines, t.co)
+	}
+	t.co, t.fn = nil, nil
 }
 
-func (t *task) signal() {
-	select {
-	case t.wake <- struct{}{}:
-	default:
+func (p *Proc) idleCoroutine() *coroutine {
+	if n := len(p.idle); n > 0 {
+		c := p.idle[n-1]
+		p.idle = p.idle[:n-1]
+		return c
 	}
-}
-
-// wait lets others run until signalled, or until Mono reaches at (< 0: never).
-func (t *task) wait(at time.Duration) {
-	t.release(func() {
-		if at < 0 {
-			<-t.wake
-			return
-		}
-		clock := time.NewTimer(at - t.proc.Mono())
-		defer clock.Stop()
-		select {
-		case <-t.wake:
-		case <-clock.C:
+	c := &coroutine{}
+	c.next, c.stop = iter.Pull(func(yield func(struct{}) bool) {
+		c.yield = yield
+		for c.task.run(); yield(struct{}{}); {
+			c.task.run()
 		}
 	})
+	p.coroutines[c] = struct{}{}
+	return c
 }
 
-// until is when a wait that began now and is limited by d ends, -1 if never.
-func (t *task) until(d time.Duration) time.Duration {
-	at := time.Duration(-1)
-	if d >= 0 {
-		at = t.proc.Mono() + d
-	}
-	return at
+func (t *task) run() {
+	defer func() {
+		t.done = true
+		if r := recover(); r != nil && r != any(unwinding{}) {
+			panic(fmt.Sprintf("%v\n\n%s", r, debug.Stack())) // iter.Pull would drop this stack
+		}
+	}()
+	t.fn(t)
 }
 
-// limit is the earlier of at (-1: never) and the task's deadline.
-func (t *task) limit(at time.Duration) time.Duration {
-	if t.deadline != 0 && (at < 0 || t.deadline < at) {
-		return t.deadline
+// unwindTasks runs the deferred calls of a dead process's tasks.
+func (p *Proc) unwindTasks() {
+	if !p.dead { // a panic is ending the program
+		return
 	}
-	return at
+	for c := range p.coroutines {
+		p.current = c.task
+		c.stop()
+	}
+}
+
+// suspend lets other events run until the task is scheduled.
+func (t *task) suspend() {
+	if t.proc.dead || !t.co.yield(struct{}{}) {
+		t.proc.exit()
+	}
+}
+
+// wait suspends the task, at most until its deadline or until Mono reaches at.
+func (t *task) wait(at time.Duration) {
+	if t.deadline != 0 {
+		at = min(at, t.deadline)
+	}
+	if at != never {
+		t.proc.timers.add(&t.timeout, at)
+	}
+	t.suspend()
+	t.proc.timers.remove(&t.timeout)
+}
+
+// block calls fn, which may block, in another goroutine. Neither Cancel nor a deadline ends the wait.
+func (t *task) block(fn func()) {
+	p, finished := t.proc, false
+	p.spawn(func() {
+		fn()
+		p.Post(func() {
+			finished = true
+			t.schedule()
+		})
+	})
+	for !finished {
+		t.suspend()
+	}
 }
 
 // Park implements env.Task.
 func (t *task) Park(label string, d time.Duration) error {
-	for at := t.until(d); ; t.wait(t.limit(at)) {
-		if t.proc.dead {
-			t.proc.exit()
-		}
-		if err := t.Err(); err != nil {
+	at := never
+	if d >= 0 {
+		at = t.proc.later(d)
+	}
+	for waited := false; ; waited = true {
+		switch err := t.checkAlive(); {
+		case err != nil:
 			return err
-		}
-		if t.permit {
+		case t.permit:
 			t.permit = false
 			return nil
-		}
-		if at >= 0 && t.proc.Mono() >= at {
+		case waited && t.proc.Mono() >= at:
 			return env.ErrTimeout
 		}
+		t.wait(at)
 	}
 }
 
-// Sleep implements env.Task. A Wake meanwhile is kept for the next Park.
+// Sleep implements env.Task. It lets other events run even if d is 0, which is how long computations
+// yield. A Wake meanwhile is kept for the next Park.
 func (t *task) Sleep(d time.Duration) error {
-	for at := t.until(max(d, 0)); ; t.wait(t.limit(at)) {
-		if t.proc.dead {
-			t.proc.exit()
-		}
-		if err := t.Err(); err != nil {
+	at := t.proc.later(max(d, 0))
+	for waited := false; ; waited = true {
+		if err := t.checkAlive(); err != nil || waited && t.proc.Mono() >= at {
 			return err
 		}
-		if t.proc.Mono() >= at {
-			return nil
-		}
+		t.wait(at)
 	}
+}
+
+// checkAlive unwinds the task if its process is dead, and otherwise returns Err.
+func (t *task) checkAlive() error {
+	if t.proc.dead {
+		t.proc.exit()
+	}
+	return t.Err()
 }
 
 // Wake implements env.Task.
 func (t *task) Wake() {
 	t.permit = true
-	t.signal()
+	t.schedule()
 }
 
 // Cancel implements env.Task.
@@ -162,7 +204,7 @@ func (t *task) Cancel(err error) {
 	if t.err == nil || err == nil {
 		t.err = err
 	}
-	t.signal()
+	t.schedule()
 }
 
 // Err implements env.Task.

@@ -2,8 +2,10 @@ package realenv
 
 import (
 	"fmt"
+	"net"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"simulacrum/sim/env"
@@ -23,12 +25,17 @@ type Config struct {
 	// Log is given each line that processes log; nil drops them. Calls may be
 	// concurrent.
 	Log func(process, line string)
+	// Dial, if set, connects to processes outside of the World. The processes then open no ports: the
+	// caller listens, and passes connections to Proc.Accept. Calls may be concurrent.
+	Dial func(peer string) (net.Conn, error)
 }
 
 // World is where real processes live, find each other by name and die.
 type World struct {
 	cfg   Config
 	start time.Time
+
+	clockOffset atomic.Int64
 
 	mu        sync.Mutex
 	living    map[string]*Proc
@@ -41,10 +48,18 @@ func NewWorld(cfg Config) *World {
 	return &World{cfg: cfg, start: time.Now(), living: map[string]*Proc{}, addresses: map[string]string{}}
 }
 
-// Start begins an incarnation of the named process. main is its first callback. It
-// panics if an incarnation lives.
+// SetClockOffset makes the wall clocks of all processes differ from the host's by d.
+func (w *World) SetClockOffset(d time.Duration) { w.clockOffset.Store(int64(d)) }
+
+// Start is StartIn with the folder of that name below Config.Dir.
 func (w *World) Start(name string, main func(env.Env)) *Proc {
-	p := newProc(w, name, filepath.Join(w.cfg.Dir, name))
+	return w.StartIn(filepath.Join(w.cfg.Dir, name), name, main)
+}
+
+// StartIn starts an incarnation of the named process with its files in dir. main is its first
+// callback. StartIn panics if an incarnation of that name is alive.
+func (w *World) StartIn(dir, name string, main func(env.Env)) *Proc {
+	p := newProc(w, name, dir)
 	w.mu.Lock()
 	if w.living[name] != nil {
 		w.mu.Unlock()
