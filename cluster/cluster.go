@@ -55,6 +55,8 @@ type Config struct {
 	Isolation kv.IsolationPolicy
 	// ClientClock is the time that SQL shows to clients. It may be nil.
 	ClientClock conn.ClientClock
+	// Host, if not nil, runs the nodes as real processes. It needs Network.Decode, and has no observers.
+	Host Host
 }
 
 // Cluster is the nodes and clients of one simulation. It implements nemesis.Target.

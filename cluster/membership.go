@@ -115,12 +115,7 @@ func (c *Cluster) LoseDisk(name string) (spared string) {
 }
 
 // Drain implements nemesis.Target.
-func (c *Cluster) Drain(name string) bool {
-	return c.node(name).end("drain", func(t env.Task, s *server.Server) {
-		s.Drain(t)
-		s.Stop(t)
-	})
-}
+func (c *Cluster) Drain(name string) bool { return c.node(name).stop(true) }
 
 // leaving is a node that is being emptied.
 type leaving struct {

@@ -84,6 +84,11 @@ func (n *Node) start() {
 		}
 		n.deaths, n.deathEvents = append(n.deaths, why), append(n.deathEvents, n.cluster.sim.Events())
 	})
+	if host := n.cluster.cfg.Host; host != nil {
+		n.encrypted = storage.EncryptionRequired(e)
+		host.Start(e, n.serverConfig())
+		return
+	}
 	e.Go("boot", func(t env.Task) {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
@@ -123,17 +128,22 @@ func (n *Node) serverConfig() server.Config {
 	}
 }
 
-// stop asks the server to close its disk in order, and ends the process when it has.
-func (n *Node) stop() bool {
-	return n.end("stop", func(t env.Task, s *server.Server) { s.Stop(t) })
-}
-
-// end shuts the server down with the given function, and then kills the process.
-func (n *Node) end(label string, shutdown func(t env.Task, s *server.Server)) bool {
+// stop shuts the server down cleanly, and then ends the process. With drain, it first hands over its
+// leases. It reports whether the node was running.
+func (n *Node) stop(drain bool) bool {
+	if host := n.cluster.cfg.Host; host != nil {
+		return host.Stop(n.Name(), drain)
+	}
 	s := n.server
 	if s == nil && !n.machine.Stopping() {
 		n.machine.Kill("stopped while starting")
 		return true
 	}
-	return n.machine.StopProcess(label, func(t env.Task) { shutdown(t, s) })
+	if !drain {
+		return n.machine.StopProcess("stop", s.Stop)
+	}
+	return n.machine.StopProcess("drain", func(t env.Task) {
+		s.Drain(t)
+		s.Stop(t)
+	})
 }

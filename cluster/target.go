@@ -8,7 +8,7 @@ func (c *Cluster) Stop(name string) bool {
 	if !ok {
 		return c.Crash(name)
 	}
-	return n.stop()
+	return n.stop(false)
 }
 
 // Start implements nemesis.Target.

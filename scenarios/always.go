@@ -48,8 +48,11 @@ func (s *Scenario) validateAlways() (toml.Key, error) {
 // invariants returns the queries of always, at the top of the file and in [checks].
 func (s *Scenario) invariants() []string { return slices.Concat(s.Always, s.Checks.Always) }
 
-// invariants returns those of the scenario and of its workload.
+// invariants returns those of the scenario and of its workload, or none on real nodes.
 func (x *run) invariants() []string {
+	if x.real != nil {
+		return nil
+	}
 	if w, ok := x.workload.(driver.Isolated); ok {
 		return append(x.Scenario.invariants(), w.Invariants()...)
 	}

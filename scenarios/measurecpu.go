@@ -15,7 +15,11 @@ import (
 func cpuMetric(l cluster.Layer) string { return measure.CPU + "-" + l.Name }
 
 // cpuCounters returns the microseconds of processor time that each layer has used on all nodes.
+// Of real nodes only the total is known.
 func (x *run) cpuCounters() (counters []measure.Value) {
+	if x.real != nil {
+		return []measure.Value{{Key: measure.Key{Metric: measure.CPU}, Value: float64(x.real.CPUTime().Microseconds())}}
+	}
 	for _, l := range cluster.Layers() {
 		var used time.Duration
 		for _, n := range x.cluster.Nodes() {
@@ -43,19 +47,24 @@ func (x *run) measureCapacity(s *measure.Set) {
 			cores += float64(x.cluster.Machine(n.Name()).Config().Cores)
 		}
 	}
-	for _, l := range cluster.Layers() {
-		i := slices.IndexFunc(s.Values, func(v measure.Value) bool { return v.Metric == cpuMetric(l) })
+	for _, counter := range x.cpuCounters() {
+		i := slices.IndexFunc(s.Values, func(v measure.Value) bool { return v.Metric == counter.Metric })
 		total += s.Values[i].Value
-		if answered == 0 {
+		if answered == 0 || x.real != nil {
 			s.Values = slices.Delete(s.Values, i, i+1)
 		} else {
 			s.Values[i].Value /= answered
 		}
 	}
-	length := s.Window.To - s.Window.From
-	s.Add(measure.Utilization, 100*total/cores/float64(length.Microseconds()))
-	s.Add(measure.ThroughputPerCore, answered/cores/length.Seconds())
-	if answered > 0 {
+	length, shared := s.Window.To-s.Window.From, x.Scenario.Hardware.IsShared()
+	if shared {
+		cores = 1
+	}
+	if x.real == nil || shared { // otherwise the number of cores is unknown
+		s.Add(measure.Utilization, 100*total/cores/float64(length.Microseconds()))
+		s.Add(measure.ThroughputPerCore, answered/cores/length.Seconds())
+	}
+	if answered > 0 && total > 0 {
 		s.Add(measure.CPU, total/answered)
 	}
 	if x.Scenario.Workload.Name != "tpcc" {

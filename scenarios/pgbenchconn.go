@@ -28,8 +28,12 @@ func (x *run) attachPgbench() {
 		if err != nil {
 			return nil, err
 		}
-		defer delete(x.programs.scripts, sqlConn.Name())
-		return &scriptConn{Conn: sqlConn, env: s.Env(), format: &format, follower: x.programs.scripts[sqlConn.Name()]}, nil
+		script := &scriptConn{Conn: sqlConn, env: s.Env(), format: &format}
+		if x.programs != nil {
+			script.follower = x.programs.scripts[sqlConn.Name()]
+			delete(x.programs.scripts, sqlConn.Name())
+		}
+		return script, nil
 	}
 	w.Attach(pgbench.Cluster{Connect: connect, Clients: clientNames(x.Topology), Seed: x.Seed, Timeout: time.Duration(x.Scenario.Workload.Timeout),
 		OpenReference: func() (pgbench.Reference, error) { return x.openScriptReference(&format) }})

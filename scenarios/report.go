@@ -20,7 +20,7 @@ type reporter struct{ *Result }
 
 // Summarize implements harness.Reporter.
 func (r reporter) Summarize(out *runs.Result) {
-	out.NoCoverage = r.Scenario.Application != nil // see Database.Prepare
+	out.NoCoverage = r.Scenario.Application != nil || r.outcome != nil && r.outcome.Setup.Real // see Database.Prepare
 	if r.app != nil {
 		r.app.Summarize(out)
 	}

@@ -104,9 +104,9 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
 	defer func() { r.cases = x.sqlCases(o.Findings) }() // the workload's checks find them
 	if o.Cut {
-		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r))
+		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.leftOutVerdicts())
 	}
-	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r))
+	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.leftOutVerdicts())
 	if r.replay != nil {
 		all = append(all, r.replay.verdict())
 	}

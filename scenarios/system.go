@@ -3,6 +3,7 @@ package scenarios
 import (
 	"time"
 
+	"simulacrum/cluster"
 	"simulacrum/db/server"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/outside"
@@ -13,15 +14,21 @@ import (
 
 // Database is the database as a system under test. It implements harness.System for the scenarios
 // that Scenario.Spec returns.
-type Database struct{}
+type Database struct {
+	// Hosts starts the nodes for Request.Real. If it is nil, such requests are refused.
+	Hosts cluster.HostFactory
+}
 
 // Prepare implements harness.System.
-func (Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, error) {
+func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, error) {
 	r, err := FromSpec(s).Resolve(q.Seed, server.Knobs(), server.Probes())
 	if err != nil {
 		return nil, err
 	}
 	opt, record := Options{Reference: q.Reference}, r.Scenario.Outside
+	if q.Real {
+		return r.realSetup(d.Hosts, opt)
+	}
 	if app := r.Scenario.Application; app != nil {
 		setup := r.setup(opt)
 		setup.Probes = server.Probes() // an application does not aim to use every optimizer rule

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"simulacrum/cmd/simulate/internal/realrun"
 	"simulacrum/scenarios/experiments"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
@@ -10,7 +11,7 @@ import (
 )
 
 func experimentCommands(c *output.Console) *experiment.Commands {
-	return &experiment.Commands{Console: c, Runner: program.With(runner.Scenarios{}), Build: sweep.BuildHash, BuiltIn: experiments.Files()}
+	return &experiment.Commands{Console: c, Runner: program.With(runner.Scenarios{Hosts: realrun.Hosts{}}), Build: sweep.BuildHash, BuiltIn: experiments.Files()}
 }
 
 func compare(c *output.Console, args []string) int { return experimentCommands(c).Compare(args) }

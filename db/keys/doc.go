@@ -7,6 +7,7 @@
 //	0x03 meta2     <end key>                     where everything else is
 //	0x04 system    l <node>                      liveness of a node
 //	               range-ids                     the highest range id that was ever given out
+//	               node-ids                      how many nodes have joined
 //	               placement                     how ranges are to be placed
 //	0x05 table     <table> <index> ...           rows
 //	  ...          ...                           keys of clients that know no tables

@@ -335,6 +335,9 @@ func DecodeNodeLivenessKey(k Key) (n NodeID, ok bool) {
 // RangeIDCounterKey counts the ranges that were ever made: it holds the highest RangeID.
 var RangeIDCounterKey = append(System.Clone(), "range-ids"...)
 
+// NodeIDCounterKey counts the nodes that have asked the cluster for an ID.
+var NodeIDCounterKey = append(System.Clone(), "node-ids"...)
+
 // PlacementKey says how ranges are to be placed, if an operator has changed that.
 var PlacementKey = append(System.Clone(), "placement"...)
 

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
 	"simulacrum/sim/env"
@@ -52,30 +51,15 @@ func (s *Server) Recommission(t env.Task, n kv.NodeID) error {
 	return err
 }
 
-// replicasOf counts the replicas that a node has, by the index of all ranges. One that
-// holds a part of the index may be counted twice. The index is read as it was at one moment: part
-// of a range that is divided meanwhile could be missed otherwise.
+// replicasOf counts the replicas of a node.
 func (s *Server) replicasOf(t env.Task, n kv.NodeID) (count int, err error) {
-	var rows []kv.KeyValue
-	err = s.db.Txn(t, func(tx *kv.TxnHandle) (err error) {
-		rows, err = tx.Scan(t, keys.Meta1, keys.Meta2End, 0)
-		return err
-	})
-	if err != nil {
-		return 0, err
-	}
-	for _, row := range rows {
-		d, err := kv.ParseDescriptor(row.Value)
-		if err != nil {
-			return 0, fmt.Errorf("server: %s: %w", row.Key, err)
-		}
-		for _, r := range d.Replicas {
-			if r.NodeID == n {
-				count++
-			}
+	ranges, err := s.Ranges(t)
+	for _, d := range ranges {
+		if _, ok := d.ReplicaOnNode(n); ok {
+			count++
 		}
 	}
-	return count, nil
+	return count, err
 }
 
 // decommissioned ends a node that is no member of the cluster any more: nobody counts on

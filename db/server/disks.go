@@ -65,6 +65,21 @@ func (e nodeEnv) Unwrap() env.Env { return e.Env }
 // FS implements env.Env. Temporary files go to the first disk that works.
 func (e nodeEnv) FS() vfs.FS { return e.server.anyOnline().env.FS() }
 
+// Bootstrap writes a new node's part of Config.Ranges and Config.Initial to its disks, and closes
+// them. Start does the same on empty disks, so this is needed only if another process has the data.
+func Bootstrap(t env.Task, e env.Env, cfg Config) error {
+	s := &Server{cfg: cfg}
+	if err := s.openDisks(t, e); err != nil {
+		return err
+	}
+	for _, d := range s.disks {
+		if err := d.engine.Close(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // openDisks opens and bootstraps the engines of all disks.
 func (s *Server) openDisks(t env.Task, e env.Env) (err error) {
 	all := append([]vfs.FS{e.FS()}, s.cfg.MoreDisks...)

@@ -71,6 +71,9 @@ func (s *Server) handOver(t env.Task, until time.Duration) (left int) {
 		}
 	}
 	s.VisitReplicas(func(r *replica.Replica) bool {
+		if len(r.Desc().Replicas) == 1 { // no other node can take over
+			return true
+		}
 		if leader, _ := r.Leader(); s.mustGive(r) || leader == 0 || leader == r.Self().ReplicaID {
 			left++
 		}

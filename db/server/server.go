@@ -55,10 +55,15 @@ type Config struct {
 	StoreKeys []crypt.Key
 	// MoreDisks are the node's disks after that of its environment. Each disk holds one store.
 	MoreDisks []vfs.FS
+	// RequirePasswords makes all users of the PostgreSQL protocol authenticate, including root. The
+	// internal SQL protocol is always trusted, so only nodes and operators may reach the RPC port.
+	RequirePasswords bool
 	// Isolation selects the levels of SQL transactions.
 	Isolation kv.IsolationPolicy
 	// ClientClock is the time that SQL shows to clients. It may be nil.
 	ClientClock conn.ClientClock
+	// SessionDefaults are the session variables of SQL clients, unless they or their roles set others.
+	SessionDefaults [][2]string
 }
 
 // Server is one incarnation of a node.
@@ -139,7 +144,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s.sessions = session.Serve(e, s.rpc, txns, cfg.NodeID, s.incarnation)
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})
 	s.sql = conn.NewServer(conn.Config{Env: e, DB: s.db, Node: cfg.NodeID, Clock: s.clock, Observer: cfg.Clients, Schema: cfg.Schema, Isolation: cfg.Isolation, ClientClock: cfg.ClientClock,
-		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s),
+		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s), Defaults: cfg.SessionDefaults,
 		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission})
 	s.sql.Serve(s.rpc)
 	pgwire.Serve(e, s.rpc, s.sql, func(n kv.NodeID) string { return s.peers.address(n) })
@@ -220,6 +225,9 @@ func (s *Server) Flows() *flow.Flows { return s.flows }
 
 // DB is a handle whose transactions this node coordinates.
 func (s *Server) DB() *kv.DB { return s.db }
+
+// RPC returns the node's endpoint. A stream that it opens to Env().Name() stays in the process.
+func (s *Server) RPC() *rpc.Node { return s.rpc }
 
 // Clock is the node's hybrid clock.
 func (s *Server) Clock() *hlc.Clock { return s.clock }

@@ -20,7 +20,7 @@ import (
 
 // Server is a PostgreSQL in a temporary folder.
 type Server struct {
-	dir        string
+	dir, port  string
 	databases  int
 	admin      *Conn
 	supervisor *exec.Cmd
@@ -54,7 +54,14 @@ func Start(t testing.TB) *Server {
 }
 
 // Launch starts a server that runs until Stop, or until the process exits.
-func Launch() (*Server, error) {
+func Launch() (*Server, error) { return launchWith("5432") }
+
+// LaunchDurable is Launch for benchmarks: the server syncs each commit, and also listens on TCP.
+func LaunchDurable(host, port string) (*Server, error) {
+	return launchWith(port, "listen_addresses="+host, "fsync=on", "full_page_writes=on", "synchronous_commit=on", "statement_timeout=0", "shared_buffers=256MB")
+}
+
+func launchWith(port string, overrides ...string) (*Server, error) {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if len(found) == 0 {
 		return nil, fmt.Errorf("%w: apt-get install postgresql", ErrUnavailable)
@@ -63,15 +70,15 @@ func Launch() (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{dir: dir}
-	if err := s.launch(filepath.Dir(slices.Max(found))); err != nil {
+	s := &Server{dir: dir, port: port}
+	if err := s.launch(filepath.Dir(slices.Max(found)), overrides); err != nil {
 		s.Stop()
 		return nil, err
 	}
 	return s, nil
 }
 
-func (s *Server) launch(bin string) (err error) {
+func (s *Server) launch(bin string, overrides []string) (err error) {
 	who := &syscall.SysProcAttr{}
 	if os.Geteuid() == 0 { // the server refuses to run as root
 		if who.Credential, err = account(s.dir); err != nil {
@@ -82,8 +89,8 @@ func (s *Server) launch(bin string) (err error) {
 	if err := createData(bin, data, who.Credential); err != nil {
 		return err
 	}
-	args := []string{"-c", supervisor, "supervisor", s.dir, filepath.Join(bin, "postgres"), "-D", data, "-k", s.dir}
-	for _, setting := range settings {
+	args := []string{"-c", supervisor, "supervisor", s.dir, filepath.Join(bin, "postgres"), "-D", data, "-k", s.dir, "-p", s.port}
+	for _, setting := range slices.Concat(settings, overrides) {
 		args = append(args, "-c", setting)
 	}
 	server := exec.Command("/bin/sh", args...)
@@ -149,7 +156,7 @@ func (s *Server) Connect(database, name string) (*Conn, error) {
 }
 
 func (s *Server) connect(database, name string) (*Conn, error) {
-	config, err := pgconn.ParseConfig(fmt.Sprintf("host=%s dbname=%s user=%s sslmode=disable", s.dir, database, name))
+	config, err := pgconn.ParseConfig(fmt.Sprintf("host=%s port=%s dbname=%s user=%s sslmode=disable", s.dir, s.port, database, name))
 	if err != nil {
 		return nil, err
 	}
@@ -165,4 +172,6 @@ func (s *Server) connect(database, name string) (*Conn, error) {
 func (s *Server) Dir() string { return s.dir }
 
 // ConnString is what drivers take to connect to the server's first database.
-func (s *Server) ConnString() string { return "host=" + s.dir + " user=root dbname=postgres" }
+func (s *Server) ConnString() string {
+	return "host=" + s.dir + " port=" + s.port + " user=root dbname=postgres"
+}

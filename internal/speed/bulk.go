@@ -15,6 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/internal/cputime"
 	"simulacrum/internal/postgres"
 )
 
@@ -138,7 +139,7 @@ func loadAndIndex(url string, pid, rows int, settle string) (c bulkCost, err err
 	defer conn.Close(ctx)
 	run := func(sql string) error { return conn.Exec(ctx, sql).Close() }
 	timed := func(step func() error, check string) (time.Duration, error) {
-		before, err := processorTime(pid)
+		before, err := cputime.Of(pid)
 		if err = errors.Join(err, step(), run(settle)); err != nil {
 			return 0, err
 		}
@@ -149,7 +150,7 @@ func loadAndIndex(url string, pid, rows int, settle string) (c bulkCost, err err
 		if n := string(got[0].Rows[0][0]); n != strconv.Itoa(rows) {
 			return 0, fmt.Errorf("%s returned %s instead of %d", check, n, rows)
 		}
-		after, err := processorTime(pid)
+		after, err := cputime.Of(pid)
 		return after - before, err
 	}
 	var data bytes.Buffer
@@ -167,29 +168,4 @@ func loadAndIndex(url string, pid, rows int, settle string) (c bulkCost, err err
 		c.index, err = timed(func() error { return run("CREATE INDEX ON accounts (k)") }, "SELECT count(*) FROM accounts WHERE k >= 0")
 	}
 	return c, err
-}
-
-// processorTime returns the time of a running process and of its descendants, from Linux's /proc.
-func processorTime(pid int) (time.Duration, error) {
-	const tick = 10 * time.Millisecond
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-	if err != nil {
-		return 0, err
-	}
-	var total time.Duration
-	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
-	for _, f := range fields[11:15] { // utime, stime, and both for children that have ended
-		n, err := strconv.ParseInt(f, 10, 64)
-		if err != nil {
-			return 0, err
-		}
-		total += time.Duration(n) * tick
-	}
-	children, err := os.ReadFile(fmt.Sprintf("/proc/%[1]d/task/%[1]d/children", pid))
-	for _, f := range strings.Fields(string(children)) {
-		child, _ := strconv.Atoi(f)
-		t, _ := processorTime(child) // it may have ended just now
-		total += t
-	}
-	return total, err
 }

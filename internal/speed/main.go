@@ -30,6 +30,9 @@ var measurements = []measurement{
 	{"bulk", func(c *comparison) ([]target, error) { return measureBulk(c.binary) }},
 	{"schema", func(c *comparison) ([]target, error) { return measureSchema(c.binary) }},
 	{"fixture", func(c *comparison) ([]target, error) { return measureFixture(c.binary) }},
+	{"etcd", func(c *comparison) ([]target, error) { return measureEtcd(c.binary) }},
+	{"pgbench", func(c *comparison) ([]target, error) { return measurePgbench(c.binary) }},
+	{"load", func(c *comparison) ([]target, error) { return measureLoad(c.binary) }},
 	{"memory", (*comparison).measureMemory},
 	{"tests", (*comparison).measureTests},
 }

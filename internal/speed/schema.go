@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/internal/cputime"
 	"simulacrum/internal/postgres"
 )
 
@@ -109,7 +110,7 @@ func loadSchema(url string, pid int) (time.Duration, error) {
 			}
 		}
 	}
-	return processorTime(pid)
+	return cputime.Of(pid)
 }
 
 // loadAndInspect measures a server whose processes descend from pid. The statement afterLoad is not measured.
@@ -147,7 +148,7 @@ func measureQuery(ctx context.Context, conn *pgconn.PgConn, pid int, text string
 		if err := conn.Exec(ctx, "COMMENT ON TABLE t0 IS 'changed'").Close(); err != nil {
 			return q, err
 		}
-		before, err := processorTime(pid)
+		before, err := cputime.Of(pid)
 		if err != nil {
 			return q, err
 		}
@@ -158,7 +159,7 @@ func measureQuery(ctx context.Context, conn *pgconn.PgConn, pid int, text string
 			}
 			q.rows = len(results[0].Rows)
 		}
-		after, err := processorTime(pid)
+		after, err := cputime.Of(pid)
 		if err != nil {
 			return q, err
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/cluster"
 	"simulacrum/db/server"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
@@ -13,11 +14,14 @@ import (
 )
 
 // Scenarios runs the built-in scenarios and scenario files of the database.
-type Scenarios struct{}
+type Scenarios struct {
+	// Hosts is that of scenarios.Database.
+	Hosts cluster.HostFactory
+}
 
 var _ run.Runner = Scenarios{}
 
-func (Scenarios) runner() harness.Runner { return harness.Runner{Library: library{}} }
+func (s Scenarios) runner() harness.Runner { return harness.Runner{Library: library(s)} }
 
 // Scenarios implements run.Runner. The default scenario comes first.
 func (Scenarios) Scenarios() []string {
@@ -53,16 +57,16 @@ func (s Scenarios) Shrink(q run.Request, goesOn func() bool, same func(*run.Resu
 }
 
 // LoadBackend implements harness.BackendLoader.
-func (Scenarios) LoadBackend(file string, empty harness.Application) (*spec.Scenario, harness.System, error) {
-	s, err := scenarios.LoadWithApplication(file, empty)
+func (s Scenarios) LoadBackend(file string, empty harness.Application) (*spec.Scenario, harness.System, error) {
+	loaded, err := scenarios.LoadWithApplication(file, empty)
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.Spec(), scenarios.Database{}, nil
+	return loaded.Spec(), scenarios.Database{Hosts: s.Hosts}, nil
 }
 
 // library implements harness.Library.
-type library struct{}
+type library Scenarios
 
 // Scenarios implements harness.Library.
 func (library) Scenarios() []string { return Scenarios{}.Scenarios() }
@@ -71,7 +75,7 @@ func (library) Scenarios() []string { return Scenarios{}.Scenarios() }
 func (library) Catalog() []run.Section { return Scenarios{}.Catalog() }
 
 // Load implements harness.Library.
-func (library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
+func (l library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
 	s, err := scenarios.Load(nameOrFile)
 	if err == nil && s.Outside != "" { // a shrunk scenario is written to another folder
 		s.Outside, err = filepath.Abs(s.Outside)
@@ -79,7 +83,7 @@ func (library) Load(nameOrFile string) (*spec.Scenario, harness.System, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.Spec(), scenarios.Database{}, nil
+	return s.Spec(), scenarios.Database{Hosts: l.Hosts}, nil
 }
 
 // Resolve returns the scenario of a request with every draw made. A mistake in the scenario or the

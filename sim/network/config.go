@@ -28,6 +28,8 @@ type Config struct {
 	// of a zone. Default: 1 to 1.4 ms and 0.1 ms; nodes that share a rack, or a zone
 	// without racks, are 0.1 ms apart.
 	ZoneRTT, RackRTT time.Duration
+	// LocalRTT replaces the 0.1 ms within a rack, or within a zone without racks.
+	LocalRTT time.Duration
 	// Bandwidth is of each directed link within a region, WideBandwidth between
 	// regions, in bytes a second. Defaults: 1.25 GB/s and 125 MB/s.
 	Bandwidth, WideBandwidth int64
@@ -167,6 +169,8 @@ func (c *Config) tripBetween(a, b Location) (rtt time.Duration, ok bool) {
 		return c.ZoneRTT, c.ZoneRTT > 0
 	case a.Rack != b.Rack:
 		return c.RackRTT, c.RackRTT > 0
+	default:
+		return c.LocalRTT, c.LocalRTT > 0
 	}
 	return rtt, ok
 }

@@ -92,10 +92,12 @@ func (r *Run) Judge() *Outcome {
 		o.PowerLosses = machines.PowerLosses()
 	}
 	for _, p := range r.setup.Probes {
-		o.Probes = append(o.Probes, ProbeCount{p, r.Sim.ProbeCount(p)})
+		if !r.setup.Real {
+			o.Probes = append(o.Probes, ProbeCount{p, r.Sim.ProbeCount(p)})
+		}
 	}
 	for _, k := range r.Knobs {
-		if !r.Sim.KnobsRead(k.Name) {
+		if !r.Sim.KnobsRead(k.Name) && !r.setup.Real {
 			o.UnreadKnobs = append(o.UnreadKnobs, k.Name)
 		}
 	}
@@ -110,7 +112,7 @@ func (r *Run) Judge() *Outcome {
 		o.Verdicts = append(o.Verdicts, judgeSLO(slo, o.requests(), r.windowEnd()))
 	}
 	o.reached, o.Spaces = r.countReached(), r.Sim.Spaces().Counts()
-	if len(r.Scenario.Require) > 0 && !o.Cut {
+	if len(r.Scenario.Require) > 0 && !o.Cut && !r.setup.Real {
 		o.Verdicts = append(o.Verdicts, judgeRequired(r.Scenario.Require, o.reached))
 	}
 	if len(recorded.Ops) > 0 {

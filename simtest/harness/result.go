@@ -21,6 +21,11 @@ import (
 // It writes the run's folder if the request asks for that.
 func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
 	diverged := o.Explain()
+	if o.Setup.Real { // no other run has the same events
+		for i := range o.Verdicts {
+			o.Verdicts[i].Event = 0
+		}
+	}
 	if q.Out != "" && diverged == nil { // the trials of a shrinker have no folder, and need no description
 		diverged = o.describeHang()
 		if a, ok := o.Reporter.(Annotator); ok {
@@ -53,6 +58,9 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
 		Features: o.Features, Spaces: o.Spaces, Warnings: o.warnings(),
+	}
+	if o.Setup.Real {
+		out.Trace, out.Checkpoints = run.NoTrace, nil
 	}
 	if first, ok := o.requests().FirstAnswer(); ok {
 		started := o.requests().AfterStartup(measure.Period{To: time.Duration(o.End)})

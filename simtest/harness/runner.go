@@ -124,6 +124,9 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	if err == nil {
 		err = setup.checkRequired()
 	}
+	if err == nil && q.Real && !setup.Real {
+		err = &run.UsageError{What: "-real is for scenarios of the database", Remedy: "drop -real"}
+	}
 	if err != nil {
 		return nil, nil, UsageError(locate(err, q))
 	}
@@ -187,7 +190,7 @@ func seedsPlan(s *spec.Scenario, system System, q run.Request) []string {
 	if len(s.Faults.Families) == 0 {
 		return s.Faults.Plan
 	}
-	q.Plan = ""
+	q.Plan, q.Real = "", false
 	setup, err := system.Prepare(s, q)
 	if err != nil { // if it matters with -plan, the run reports it
 		return s.Faults.Plan

@@ -56,6 +56,8 @@ type Setup struct {
 	// Unrepeatable is set if the run takes live input, so that it cannot be executed again to
 	// explain a violation.
 	Unrepeatable bool
+	// Real is set by a system that has honored Request.Real.
+	Real bool
 }
 
 // Pinned returns the run as a scenario with every draw made.
@@ -83,6 +85,9 @@ type Driver interface {
 	// Drive takes the simulation to the given time by calls of Run.Step.
 	Drive(to sim.Time)
 }
+
+// Closer is a Deployment that holds resources outside of the simulation.
+type Closer interface{ CloseDeployment() }
 
 // Reporter adds what only one system knows to the result and the report of a run.
 type Reporter interface {

@@ -31,6 +31,8 @@ type Request struct {
 
 	// AsWritten ignores the scenario's [vary].
 	AsWritten bool
+	// Real runs the nodes as processes of the operating system, in real time.
+	Real bool
 	// Reference is the URL of a PostgreSQL server that the run's SQL results are compared with;
 	// "": none.
 	Reference string
@@ -86,6 +88,9 @@ func (q Request) Command(program string) string {
 	if !q.Varies() {
 		b.WriteString(" -as-written")
 	}
+	if q.Real {
+		b.WriteString(" -real")
+	}
 	if q.Stacks {
 		fmt.Fprintf(&b, " -stacks %v", q.Until)
 	} else if q.Until > 0 {
@@ -107,8 +112,11 @@ func (q Request) Command(program string) string {
 }
 
 // View returns the command that opens the run's folder in the browser. It repeats the flags that a
-// folder does not record.
+// folder does not record. It returns "" for a real run, which cannot be played again.
 func (q Request) View() string {
+	if q.Real {
+		return ""
+	}
 	line := cmp.Or(q.Program, "simulate") + " view"
 	if q.Fork != nil {
 		line += fmt.Sprintf(" -fork %d:%d", q.Fork.Event, q.Fork.Seed)

@@ -35,7 +35,7 @@ type Result struct {
 	Events     uint64   `json:"events"`
 	Virtual    int64    `json:"virtual_ns"`
 	Wall       int64    `json:"wall_ns"`
-	Trace      string   `json:"trace,omitempty"` // 16 hexadecimal digits
+	Trace      string   `json:"trace,omitempty"` // 16 hexadecimal digits, or NoTrace
 	Files      []string `json:"files,omitempty"`
 	Why        []string `json:"why,omitempty"`
 	Inspection string   `json:"inspection,omitempty"` // of the node that -inspect names
@@ -166,3 +166,6 @@ type Event struct {
 	Hash   uint64
 	Text   string // on one line: time, cause, machine, label, notes
 }
+
+// NoTrace is the Trace of a run on real nodes.
+const NoTrace = "none: a run on real nodes cannot be repeated exactly"

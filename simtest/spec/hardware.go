@@ -23,7 +23,14 @@ type Hardware struct {
 	Disk      string  `toml:"disk,omitempty"`     // latency profile; omitted: that of [disk]
 	Bandwidth Bytes   `toml:"bandwidth,omitzero"` // per second, of each link
 	Speed     Percent `toml:"speed,omitzero"`     // of a core, relative to sim.MeasuredPriceTable
+	// Sync replaces the median time of a sync in the disk's profile.
+	Sync Duration `toml:"sync,omitzero"`
+	// Shared puts all nodes on one core, as processes of one machine. -real does the same.
+	Shared bool `toml:"shared,omitempty"`
 }
+
+// IsShared reports whether h is not nil and has Shared set.
+func (h *Hardware) IsShared() bool { return h != nil && h.Shared }
 
 // machineTypes returns the named machine types.
 func machineTypes() []Hardware {

@@ -1,8 +1,11 @@
 package spec
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"simulacrum/sim/env"
@@ -51,6 +54,24 @@ func (s *Setting) UnmarshalTOML(value any) error {
 		return fmt.Errorf("%q is not a knob value: write an integer without quotes, or a time such as \"500ms\"", v)
 	}
 	return fmt.Errorf("%v is not a knob value: write an integer, or a time such as \"500ms\"", value)
+}
+
+// ParseKnob parses NAME=VALUE, and checks the value against the knob of that name.
+func ParseKnob(text string, known []*env.Knob) (KnobValue, error) {
+	name, value, _ := strings.Cut(text, "=")
+	i := slices.IndexFunc(known, func(k *env.Knob) bool { return k.Name == name })
+	if i < 0 {
+		return KnobValue{}, errors.New("unknown knob: simulate -list knobs shows all")
+	}
+	n, err := strconv.ParseInt(value, 10, 64)
+	s := Setting{N: n}
+	if err != nil && s.UnmarshalTOML(value) != nil {
+		return KnobValue{}, errors.New("write NAME=VALUE, with an integer or a time such as 500ms")
+	}
+	if problem := s.check(known[i], false); problem != "" {
+		return KnobValue{}, errors.New(problem)
+	}
+	return KnobValue{name, s}, nil
 }
 
 // leastBare is the least time, in ns, that a person may give a knob without a unit: people

@@ -51,6 +51,9 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	if q.AsWritten {
 		key = fmt.Appendln(key, "as written")
 	}
+	if q.Real {
+		key = fmt.Appendln(key, "real")
+	}
 	if f.twice {
 		key = fmt.Appendln(key, "twice")
 	}

@@ -104,6 +104,9 @@ func (s *sweeping) command() string {
 	if o.AsWritten {
 		line += " -as-written"
 	}
+	if o.Real {
+		line += " -real"
+	}
 	if o.Search {
 		line += fmt.Sprintf(" -search -round %d", o.Round)
 	}

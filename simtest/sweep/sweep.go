@@ -108,7 +108,7 @@ func (s *sweeping) makeMissing() {
 		s.workAll(s.work)
 	}
 	s.progress.end()
-	if s.search == nil && !s.trials.sharded && !s.stopped && s.err == nil {
+	if s.search == nil && !s.opts.Real && !s.trials.sharded && !s.stopped && s.err == nil {
 		s.again = s.unreported()
 		s.workAll(s.report)
 	}
@@ -119,6 +119,9 @@ func (s *sweeping) judged() *summary {
 	sum := s.results.summary()
 	if sum.judge(!s.trials.sharded); s.trials.size() == 0 { // more shards than runs
 		sum.Exit, sum.Outcome = run.ExitOK, run.Outcomes[run.ExitOK]
+	}
+	if s.opts.Real {
+		sum.Traces = run.NoTrace
 	}
 	sum.Reused, sum.NotRun = s.reused, s.trials.size()-s.results.made()
 	if s.search != nil {
@@ -246,10 +249,10 @@ func (s *sweeping) work() {
 }
 
 // makeFirst makes the run of a trial that has no result. A search reports every failure, since
-// only its stored scenario can repeat it.
+// only its stored scenario can repeat it, and so does -real, whose runs cannot be repeated.
 func (s *sweeping) makeFirst(t trial) (*run.Result, error) {
 	if s.search == nil {
-		return s.make(t, nil, s.trials.sharded || s.trials.blocked)
+		return s.make(t, nil, (s.trials.sharded || s.trials.blocked) && !s.opts.Real)
 	}
 	c := s.search.corpora[t.Scenario]
 	r, err := s.make(t, c.lineage(t), false)

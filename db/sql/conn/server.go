@@ -53,6 +53,8 @@ type Config struct {
 	Isolation kv.IsolationPolicy
 	// ClientClock is the source of now() and its relatives. If it is nil, they use the node's clocks.
 	ClientClock ClientClock
+	// Defaults precede Options.Defaults in every connection.
+	Defaults [][2]string
 }
 
 // Server creates the connections of a node and holds what they share.
@@ -156,7 +158,7 @@ type Options struct {
 func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	s.opened++
 	c := newConn(s, s.opened, o)
-	if err := c.vars.SetDefaults(c.observed.withDefaults(slices.Concat(o.Defaults, o.Settings))); err != nil {
+	if err := c.vars.SetDefaults(c.observed.withDefaults(slices.Concat(s.cfg.Defaults, o.Defaults, o.Settings))); err != nil {
 		return nil, err
 	}
 	if o.User != "" || o.Database != "" || c.vars.Schema.User != schema.Root { // the default user and database always exist

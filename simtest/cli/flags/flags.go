@@ -85,7 +85,7 @@ func Parse(args []string) (*Options, error) {
 	}
 	given := map[string]bool{}
 	f.Visit(func(fl *flag.Flag) { given[fl.Name] = true })
-	return o, o.validate(given)
+	return o, cmp.Or(o.validateReal(given), o.validate(given))
 }
 
 // flagsInto are the flags, which put what they are given into o.
@@ -101,6 +101,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("scenario", "`name` or file of the scenario; a sweep takes a comma list, or all", o.parseScenarios)
 	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; the fault window is scaled with it", Time(&o.Duration))
 	f.BoolVar(&o.AsWritten, "as-written", false, "use the scenario's topology, distances and pace for every seed, ignoring its [vary]")
+	f.BoolVar(&o.Real, "real", false, "run the database's nodes as real processes on loopback, in real time; a sweep makes one run at a time")
 	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
 	f.Func("stacks", "stop at this virtual `time` and print the goroutines of all guest programs", func(s string) error {
 		o.Stacks = true
@@ -137,6 +138,23 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.BoolVar(&o.Twice, "check-determinism", false, "execute each run twice and compare the traces")
 	f.BoolVar(&o.List, "list", false, "list scenarios, workloads, faults, checks, probes and knobs; -list TOPIC prints one of these")
 	return f
+}
+
+// validateReal refuses the flags that repeat a run or look into a node. Real runs that share the
+// machine would disturb each other, so -jobs defaults to 1.
+func (o *Options) validateReal(given map[string]bool) error {
+	if !o.Real {
+		return nil
+	}
+	for _, name := range []string{"check-determinism", "shrink", "explain", "why", "fork", "break", "stacks", "inspect", "copy", "spans", "search"} {
+		if given[name] {
+			return &run.UsageError{What: fmt.Sprintf("-%s needs simulated nodes", name), Remedy: "drop it or -real"}
+		}
+	}
+	if !given["jobs"] {
+		o.Jobs = 1
+	}
+	return nil
 }
 
 // validate finds flags that contradict each other or make no sense.

@@ -119,6 +119,10 @@ func (c *Console) reportHint(w io.Writer, q run.Request, r *run.Result) {
 	if r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Trace == "" || q.Log != nil {
 		return
 	}
+	if q.Real {
+		fmt.Fprintln(w, "\nnext: add -v for the logs of the nodes, or sweep the run's scenario.toml without -real for a failure that repeats")
+		return
+	}
 	advice := "add -shrink for a smaller failing run, -explain for its cause, "
 	if r.Explanation != nil {
 		advice = "add "

@@ -1,0 +1,199 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"time"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/liveness"
+	"simulacrum/db/server"
+	"simulacrum/internal/socket"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
+)
+
+// Op is an administrative operation.
+type Op string
+
+// The operations.
+const (
+	OpStatus        Op = "status"
+	OpDecommission  Op = "decommission"
+	OpRecommission  Op = "recommission"
+	OpResetPassword Op = "reset-password"
+	opJoin          Op = "join"
+)
+
+// Request is an administrative request. It needs the same certificate as a node.
+type Request struct {
+	Op     Op
+	Node   kv.NodeID `json:",omitempty"` // to decommission or recommission
+	Format int       `json:",omitempty"` // of the build that joins
+}
+
+// Response has the fields that the operation of its Request sets.
+type Response struct {
+	Error    string          `json:"error,omitempty"`
+	Mistake  *run.UsageError `json:"mistake,omitempty"`
+	Node     kv.NodeID       `json:"node,omitempty"`
+	Cluster  Cluster         `json:"cluster,omitzero"`
+	Password string          `json:"password,omitempty"`
+	Nodes    []Status        `json:"nodes,omitempty"`
+	Ranges   int             `json:"ranges,omitempty"`
+	// MinVoters is the number of voters of the range that has the fewest.
+	MinVoters int `json:"min_voters,omitempty"`
+}
+
+// Status describes one node.
+type Status struct {
+	Node       kv.NodeID `json:"node"`
+	Address    string    `json:"address"`
+	Locality   string    `json:"locality"`
+	Live       bool      `json:"live"`
+	Membership string    `json:"membership"`
+	Replicas   int       `json:"replicas"`
+}
+
+// Ask sends a request to the node at an address. certs is a folder of WriteCertificates, or "".
+func Ask(ctx context.Context, address, certs string, q Request) (Response, error) {
+	s, err := loadSecurity(certs)
+	if err != nil {
+		return Response{}, err
+	}
+	r, err := s.ask(ctx, address, q)
+	if op := (*net.OpError)(nil); isRefusal(err) {
+		err = &run.UsageError{What: fmt.Sprintf("%s: %v", address, err), Remedy: certificateRemedy}
+	} else if errors.As(err, &op) && op.Op == "dial" {
+		err = &run.UsageError{What: err.Error(), Remedy: "name a running node with -host"}
+	}
+	return r, err
+}
+
+func (s *security) ask(ctx context.Context, address string, q Request) (Response, error) {
+	c, err := s.dial(address, socket.Hello{Admin: true})
+	if err != nil {
+		return Response{}, err
+	}
+	defer c.Close()
+	defer context.AfterFunc(ctx, func() { c.Close() })()
+	if err := socket.WriteJSON(c, q); err != nil {
+		return Response{}, err
+	}
+	switch r, err := socket.ReadJSON[Response](c); {
+	case err != nil:
+		return r, fmt.Errorf("%s did not answer: %w", address, cmp.Or(ctx.Err(), err))
+	case r.Mistake != nil:
+		return r, r.Mistake
+	case r.Error != "":
+		return r, errors.New(r.Error)
+	default:
+		return r, nil
+	}
+}
+
+// serveAdmin serves one request. Closing the connection cancels it.
+func (n *Node) serveAdmin(c net.Conn) {
+	_ = c.SetDeadline(time.Now().Add(socket.GreetingTime))
+	_ = socket.WriteJSON(c, socket.Reply{})
+	q, err := socket.ReadJSON[Request](c)
+	if err != nil {
+		return
+	}
+	_ = c.SetDeadline(time.Time{})
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		_, _ = c.Read(make([]byte, 1))
+		cancel()
+	}()
+	var r Response
+	err = n.call(ctx, func(t env.Task) (err error) {
+		r, err = n.administer(t, q)
+		return err
+	})
+	if err != nil && !errors.As(err, &r.Mistake) {
+		r.Error = err.Error()
+	}
+	_ = socket.WriteJSON(c, r)
+}
+
+func (n *Node) administer(t env.Task, q Request) (r Response, err error) {
+	switch q.Op {
+	case opJoin:
+		if q.Format != Format {
+			return r, fmt.Errorf("the cluster has format %d, and the joining build format %d", Format, q.Format)
+		}
+		count, err := n.server.DB().Inc(t, keys.NodeIDCounterKey, 1)
+		return Response{Node: n.store.Cluster.Founders + kv.NodeID(count), Cluster: n.store.Cluster}, err
+	case OpResetPassword:
+		r.Password, err = n.resetPassword(t)
+		return r, err
+	case OpDecommission, OpRecommission:
+		if err := n.changeMembership(t, q); err != nil {
+			return r, err
+		}
+		return n.status(t)
+	case OpStatus:
+		return n.status(t)
+	}
+	return r, fmt.Errorf("unknown operation %q", q.Op)
+}
+
+func (n *Node) status(t env.Task) (r Response, err error) {
+	members, err := n.server.Members(t)
+	if err != nil {
+		return r, err
+	}
+	ranges, err := n.server.Ranges(t)
+	replicas := map[kv.NodeID]int{}
+	for i, d := range ranges {
+		if voters := min(len(d.Voters(0)), len(d.Voters(1))); i == 0 || voters < r.MinVoters {
+			r.MinVoters = voters
+		}
+		for _, replica := range d.Replicas {
+			replicas[replica.NodeID]++
+		}
+	}
+	for _, m := range members {
+		r.Nodes = append(r.Nodes, Status{m.NodeID, m.Address, m.Locality, m.Live, m.Membership.String(), replicas[m.NodeID]})
+	}
+	r.Ranges = len(ranges)
+	return r, err
+}
+
+// changeMembership decommissions or recommissions a node. It refuses a decommissioning that could not end.
+func (n *Node) changeMembership(t env.Task, q Request) error {
+	refuse := func(what, remedy string) error {
+		return &run.UsageError{What: fmt.Sprintf("cannot %s n%d: %s", q.Op, q.Node, what), Remedy: remedy}
+	}
+	members, err := n.server.Members(t)
+	i := slices.IndexFunc(members, func(m server.Member) bool { return m.NodeID == q.Node })
+	switch {
+	case err != nil:
+		return err
+	case i < 0:
+		return refuse("there is no such node", "simulate node status lists the nodes")
+	case q.Op == OpRecommission && members[i].Membership == liveness.Decommissioned:
+		return refuse("it has left the cluster", "start a new node on an empty -store")
+	case q.Op == OpRecommission:
+		return n.server.Recommission(t, q.Node)
+	case q.Node == n.ID():
+		return refuse("it is the node that was asked", "name another one with -host")
+	}
+	ranges, err := n.server.Ranges(t)
+	if err != nil {
+		return err
+	}
+	others := slices.DeleteFunc(members, func(m server.Member) bool { return m.NodeID == q.Node || m.Membership != liveness.Active })
+	for _, d := range ranges {
+		if _, has := d.ReplicaOnNode(q.Node); has && len(d.Voters(0)) > len(others) {
+			return refuse(fmt.Sprintf("r%d has %d voters, and only %d nodes would remain", d.RangeID, len(d.Voters(0)), len(others)), "add a node first")
+		}
+	}
+	return n.server.Decommission(t, q.Node)
+}

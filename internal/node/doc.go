@@ -1,0 +1,16 @@
+// Package node runs one node of the database in a real process: db/server on sim/env/realenv, with a
+// store folder and one port. docs/nodes.md is its manual.
+//
+//	            first bytes
+//	port --+-- PostgreSQL's --> TLS on request --> local stream --> db/sql/pgwire
+//	       +-- socket.Hello ----------------+--> db/rpc, or one administrative Request
+//	       +-- TLS --+-- with a certificate -+
+//	       |         `-- HTTPS --+
+//	       `-- HTTP -------------+--> /metrics
+//
+// With certificates, only a cancel request is accepted without TLS. Without them, the port must be
+// on loopback.
+//
+// Fault model: the process may be killed at any moment, also while it creates its store. Anyone who
+// reaches the port may send any bytes. The holder of a node certificate is trusted completely.
+package node

@@ -1,0 +1,70 @@
+package node
+
+import (
+	"fmt"
+	"net"
+	"net/http"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"simulacrum/db/placement"
+	"simulacrum/db/sql/pgwire"
+	"simulacrum/internal/metrics"
+	"simulacrum/sim/env"
+)
+
+// serveHTTP answers one request. Unless allowed is set, the answer asks for HTTPS.
+func (n *Node) serveHTTP(c net.Conn, allowed bool) error {
+	mux := http.NewServeMux()
+	if allowed {
+		mux.HandleFunc("GET /metrics", n.serveMetrics)
+	} else {
+		mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
+			http.Error(w, "the node accepts only HTTPS", http.StatusBadRequest)
+		})
+	}
+	l := &oneConnection{Listener: n.listener, conn: make(chan net.Conn, 1)}
+	l.conn <- c
+	s := &http.Server{
+		Handler: mux, ReadTimeout: pgwire.LoginTime, WriteTimeout: pgwire.LoginTime, MaxHeaderBytes: 16 << 10,
+		ConnState: func(_ net.Conn, state http.ConnState) {
+			if state == http.StateClosed {
+				close(l.conn)
+			}
+		},
+	}
+	s.SetKeepAlivesEnabled(false)
+	_ = s.Serve(l) // until the connection is closed
+	return nil
+}
+
+// oneConnection hands net/http a connection that has already been accepted.
+type oneConnection struct {
+	net.Listener // for Addr
+	conn         chan net.Conn
+}
+
+func (l *oneConnection) Accept() (net.Conn, error) {
+	if c, ok := <-l.conn; ok {
+		return c, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (l *oneConnection) Close() error { return nil }
+
+func (n *Node) serveMetrics(w http.ResponseWriter, r *http.Request) {
+	region, _ := n.cfg.Locality.Value(placement.RegionKey)
+	zone, _ := n.cfg.Locality.Value(placement.ZoneKey)
+	var set metrics.Set
+	err := n.call(r.Context(), func(env.Task) error {
+		set.AddServer(n.server, prometheus.Labels{"node": fmt.Sprintf("n%d", n.ID()), "region": region, "zone": zone})
+		return nil
+	})
+	if err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	set.Serve(w, r, collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), collectors.NewGoCollector())
+}

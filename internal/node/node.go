@@ -1,0 +1,253 @@
+package node
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"sync/atomic"
+
+	"simulacrum/db/gossip"
+	"simulacrum/db/kv"
+	"simulacrum/db/server"
+	"simulacrum/db/sql/client"
+	"simulacrum/db/sql/conn"
+	"simulacrum/internal/socket"
+	"simulacrum/sim/env"
+	"simulacrum/sim/env/realenv"
+	"simulacrum/simtest/run"
+)
+
+var (
+	errStopped = errors.New("the node has stopped")
+	// ErrDecommissioned is returned by Wait when the node has left its cluster.
+	ErrDecommissioned = errors.New("the node was decommissioned")
+)
+
+// Node is a node in this process.
+type Node struct {
+	cfg      Config
+	log      *logger
+	store    *store
+	security *security // nil without certificates
+	listener net.Listener
+	world    *realenv.World
+	proc     *realenv.Proc
+	routes   atomic.Pointer[map[string]string]
+
+	// These fields belong to the event loop.
+	server   *server.Server
+	draining bool
+}
+
+// New returns a node that has not started. If l is nil, it will listen on cfg.Listen.
+func New(cfg Config, l net.Listener, log func(line string)) *Node {
+	n := &Node{cfg: cfg, listener: l, log: &logger{print: log}}
+	n.world = realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: cfg.Knobs, Dial: n.dial, Log: func(_, line string) {
+		if line != "fatal: "+errStopped.Error() && line != "fatal: "+ErrDecommissioned.Error() {
+			log(line)
+		}
+	}})
+	n.world.SetClockOffset(cfg.ClockOffset)
+	n.routes.Store(&cfg.Routes)
+	return n
+}
+
+// Start opens the store, joins or creates a cluster if the store is empty, and returns when the node
+// serves. Mistakes of the user are a *run.UsageError.
+func (n *Node) Start(ctx context.Context) (err error) {
+	defer func() {
+		if err != nil {
+			n.Close()
+		}
+	}()
+	if n.security, err = loadSecurity(n.cfg.Certs); err != nil {
+		return err
+	}
+	address, err := n.cfg.listenAddress()
+	if err != nil {
+		return err
+	}
+	if n.store, err = openStore(n.cfg.Store); err != nil {
+		return err
+	}
+	if err := n.listen(address); err != nil {
+		return err
+	}
+	if err := n.identify(ctx); err != nil {
+		return err
+	}
+	cfg, err := n.serverConfig()
+	if err == nil && !n.store.Bootstrapped {
+		err = n.store.bootstrap(cfg, n.cfg.Knobs)
+	}
+	if err != nil {
+		return err
+	}
+	n.proc = n.world.StartIn(n.store.path(engineFolder), n.Address(), func(env.Env) {})
+	err = n.call(ctx, func(t env.Task) (err error) {
+		if n.server, err = server.Start(t, n.proc, cfg); err == nil && n.store.NeedsPassword {
+			_, err = n.resetPassword(t)
+		}
+		return err
+	})
+	if err == nil {
+		go n.serve()
+	}
+	return err
+}
+
+// listen opens the port, and settles the advertised address.
+func (n *Node) listen(address *net.TCPAddr) (err error) {
+	if n.listener == nil {
+		if n.listener, err = net.Listen("tcp", address.String()); err != nil {
+			return &run.UsageError{What: err.Error(), Remedy: "choose another address with -listen"}
+		}
+	}
+	host, _, _ := net.SplitHostPort(n.cfg.Listen)
+	_, port, _ := net.SplitHostPort(n.listener.Addr().String())
+	n.cfg.Advertise = cmp.Or(n.cfg.Advertise, net.JoinHostPort(host, port))
+	return n.security.checkAddress(n.cfg.Advertise)
+}
+
+// identify assigns a new store to a cluster, and checks that an old one is not pointed at another cluster.
+func (n *Node) identify(ctx context.Context) error {
+	s := n.store
+	peers := slices.DeleteFunc(slices.Clone(n.cfg.Join), func(a string) bool { return a == n.Address() })
+	switch {
+	case s.Node != 0:
+		return cmp.Or(n.cfg.checkAgainst(s), n.checkPeers(peers))
+	case len(n.cfg.Join) == 0:
+		s.identity = identity{Node: 1, Cluster: n.cfg.newCluster(), NeedsPassword: true}
+	case len(peers) == 0:
+		return s.refuse("the store is empty, and -join names only this node", "drop -join to create a cluster")
+	default:
+		joined, err := n.join(ctx, peers)
+		if err != nil {
+			return err
+		}
+		s.identity = identity{Node: joined.Node, Cluster: joined.Cluster}
+	}
+	s.Encrypted = len(n.cfg.StoreKeys) > 0
+	if err := n.cfg.checkAgainst(s); err != nil {
+		return err
+	}
+	return s.save()
+}
+
+func (n *Node) serverConfig() (server.Config, error) {
+	c := n.store.Cluster
+	cfg := server.Config{
+		NodeID: n.store.Node, Cluster: gossip.ClusterID(c.ID), MaxOffset: c.MaxOffset, Placement: c.Placement, Isolation: c.Isolation,
+		Join: n.cfg.Join, Locality: n.cfg.Locality, StoreKeys: n.cfg.StoreKeys, RequirePasswords: !n.cfg.Trust,
+		Decommissioned: func() {
+			n.store.Decommissioned = true
+			n.proc.Fatal(cmp.Or(n.store.save(), ErrDecommissioned))
+		},
+	}
+	if c.Dialect != "" {
+		cfg.SessionDefaults = [][2]string{{"dialect", c.Dialect}}
+	}
+	var err error
+	cfg.Ranges, err = c.initialRanges()
+	return cfg, err
+}
+
+// call runs fn in a task of the node and waits for it. The task is canceled with the context.
+func (n *Node) call(ctx context.Context, fn func(env.Task) error) error {
+	result := make(chan error, 1)
+	n.proc.Post(func() {
+		n.proc.Go("node: call", func(t env.Task) {
+			defer context.AfterFunc(ctx, func() { n.proc.Post(func() { t.Cancel(ctx.Err()) }) })()
+			result <- fn(t)
+		})
+	})
+	select {
+	case err := <-result:
+		return err
+	case <-n.proc.Done():
+		return n.proc.Reason()
+	}
+}
+
+// resetPassword sets a random password for root, and writes it to the store's PasswordFile.
+func (n *Node) resetPassword(t env.Task) (string, error) {
+	c, err := client.Open(t, n.server.RPC(), n.Address(), conn.Options{})
+	if err != nil {
+		return "", err
+	}
+	defer c.Close()
+	password := rand.Text() // letters and digits only
+	if _, err := c.Exec(t, "ALTER ROLE root LOGIN PASSWORD '"+password+"' VALID UNTIL 'infinity'"); err != nil {
+		return "", fmt.Errorf("setting the password of root: %w", err)
+	}
+	if err := writeDurably(n.store.path(PasswordFile), []byte(password+"\n")); err != nil {
+		return "", err
+	}
+	n.store.NeedsPassword = false
+	return password, n.store.save()
+}
+
+// dial connects to another node of the cluster.
+func (n *Node) dial(peer string) (net.Conn, error) {
+	address := peer
+	if routes := *n.routes.Load(); routes != nil {
+		if address = routes[peer]; address == "" {
+			return nil, env.ErrRefused
+		}
+	}
+	c, err := n.security.dial(address, socket.Hello{From: n.Address(), To: peer, Cluster: n.store.Cluster.ID})
+	if err != nil && isRefusal(err) {
+		n.log.limited("cannot connect to %s: %v", peer, err)
+	}
+	return c, err
+}
+
+// ID returns the node's ID.
+func (n *Node) ID() kv.NodeID { return n.store.Node }
+
+// Address returns the advertised address.
+func (n *Node) Address() string { return n.cfg.Advertise }
+
+// Stop starts to shut the node down. With drain, it first hands its leases to other nodes.
+func (n *Node) Stop(drain bool) {
+	n.proc.Post(func() {
+		if n.draining {
+			return
+		}
+		n.draining = true
+		n.proc.Go("node: stop", func(t env.Task) {
+			if drain {
+				n.server.Drain(t)
+			}
+			n.server.Stop(t)
+			n.proc.Fatal(errStopped)
+		})
+	})
+}
+
+// Wait returns when the node has ended, and calls Close. The error is nil after Stop.
+func (n *Node) Wait() error {
+	<-n.proc.Done()
+	n.Close()
+	if err := n.proc.Reason(); err != errStopped {
+		return err
+	}
+	return nil
+}
+
+// Close ends the node at once, as a crash would, and releases its port and its store.
+func (n *Node) Close() {
+	if n.listener != nil {
+		n.listener.Close()
+	}
+	if n.proc != nil {
+		n.proc.Kill(errStopped)
+	}
+	if n.store != nil {
+		n.store.unlock()
+	}
+}

@@ -1,0 +1,138 @@
+package node
+
+import (
+	"crypto/tls"
+	"errors"
+	"io"
+	"net"
+	"time"
+
+	"simulacrum/db/sql/pgwire"
+	"simulacrum/internal/socket"
+)
+
+const (
+	// maxConnections bounds the memory and the file descriptors that connections can take.
+	maxConnections = 4096
+	// tlsHandshake is the first byte of a TLS connection.
+	tlsHandshake = 0x16
+)
+
+// serve accepts connections until the listener is closed.
+func (n *Node) serve() {
+	slots := make(chan struct{}, maxConnections)
+	socket.Serve(n.listener, func(c net.Conn) {
+		defer c.Close()
+		select {
+		case slots <- struct{}{}:
+			defer func() { <-slots }()
+		default:
+			n.log.limited("refused %s: the node has %d connections", c.RemoteAddr(), maxConnections)
+			return
+		}
+		if err := n.route(c); err != nil && !errors.Is(err, io.EOF) {
+			n.log.limited("refused %s: %v", c.RemoteAddr(), err)
+		}
+	})
+}
+
+// route serves a connection with the protocol that its first byte shows.
+func (n *Node) route(raw net.Conn) error {
+	_ = raw.SetDeadline(time.Now().Add(pgwire.LoginTime))
+	c, first, err := peek(raw, 1)
+	switch secure := n.security != nil; {
+	case err != nil:
+		return err
+	case first[0] == 0: // the high byte of a startup message's length
+		return n.negotiatePostgres(c)
+	case first[0] == tlsHandshake && secure:
+		return n.routeTLS(tls.Server(c, n.security.server))
+	case first[0] == tlsHandshake:
+		return refuse(c, "the node has no certificates")
+	case first[0] == socket.Magic && secure:
+		return refuse(c, "the node requires a certificate")
+	case first[0] == socket.Magic:
+		return n.servePeer(c)
+	default:
+		return n.serveHTTP(c, !secure)
+	}
+}
+
+func (n *Node) routeTLS(c *tls.Conn) error {
+	if err := c.Handshake(); err != nil {
+		closeGracefully(c.NetConn())
+		return err
+	}
+	defer c.Close()
+	switch state := c.ConnectionState(); {
+	case state.NegotiatedProtocol == nodeProtocol && len(state.VerifiedChains) > 0:
+		return n.servePeer(c)
+	case state.NegotiatedProtocol == postgresProtocol:
+		return n.servePostgres(c)
+	default:
+		return n.serveHTTP(c, true)
+	}
+}
+
+// servePeer serves another node or an administrator.
+func (n *Node) servePeer(c net.Conn) error {
+	switch hello, err := socket.ReadHello(c); {
+	case err != nil:
+		return err
+	case hello.Admin:
+		n.serveAdmin(c)
+	case hello.Cluster != n.store.Cluster.ID:
+		return refuse(c, errOtherCluster)
+	default:
+		n.proc.Accept(hello.From, c)
+	}
+	return nil
+}
+
+// refuse sends a refusal to a peer, and returns it.
+func refuse(c net.Conn, reason socket.RefusedError) error {
+	_ = socket.WriteJSON(c, socket.Reply{Refusal: string(reason)})
+	closeGracefully(c)
+	return reason
+}
+
+// closeGracefully reads what the peer has sent. Closing a socket with unread bytes resets the
+// connection, and the peer could then miss the reason for a refusal.
+func closeGracefully(c net.Conn) {
+	_ = closeWrite(c)
+	_ = c.SetDeadline(time.Now().Add(time.Second))
+	_, _ = io.CopyN(io.Discard, c, 64<<10)
+}
+
+func closeWrite(c net.Conn) error {
+	if half, ok := c.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return c.Close()
+}
+
+// peeked is a connection whose first bytes are read a second time.
+type peeked struct {
+	net.Conn
+	unread []byte
+}
+
+// peek reads exactly size bytes, and returns a connection that still has them.
+func peek(c net.Conn, size int) (net.Conn, []byte, error) {
+	first := make([]byte, size)
+	_, err := io.ReadFull(c, first)
+	return &peeked{c, first}, first, err
+}
+
+func (c *peeked) Read(b []byte) (int, error) {
+	if len(c.unread) == 0 {
+		return c.Conn.Read(b)
+	}
+	n := copy(b, c.unread)
+	c.unread = c.unread[n:]
+	return n, nil
+}
+
+// NetConn and CloseWrite are used by socket.Writer.
+func (c *peeked) NetConn() net.Conn { return c.Conn }
+func (c *peeked) CloseWrite() error { return closeWrite(c.Conn) }

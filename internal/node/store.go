@@ -1,0 +1,264 @@
+package node
+
+import (
+	"crypto/rand"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/placement"
+	"simulacrum/db/server"
+	"simulacrum/sim/env"
+	"simulacrum/sim/env/realenv"
+	"simulacrum/simtest/run"
+)
+
+// Format is the version of the stores that this build writes and opens.
+const Format = 1
+
+// The entries of a store folder.
+const (
+	identityFile = "node.json"
+	lockFile     = "LOCK"
+	engineFolder = "files"
+	// PasswordFile holds the password that the node has generated for root.
+	PasswordFile = "root-password"
+)
+
+// Cluster is fixed when a cluster is created, and is copied to each node that joins.
+type Cluster struct {
+	ID        uint64             `json:"id,string"`
+	Founders  kv.NodeID          `json:"founders"` // the highest ID of the initial nodes
+	MaxOffset time.Duration      `json:"max_offset_ns"`
+	Ranges    [][]byte           `json:"ranges"` // the encoded descriptors of the initial ranges
+	Placement string             `json:"placement"`
+	Isolation kv.IsolationPolicy `json:"isolation"`
+	Dialect   string             `json:"dialect,omitempty"`
+}
+
+// identity is the content of identityFile.
+type identity struct {
+	Format  int       `json:"format"`
+	Node    kv.NodeID `json:"node"`
+	Cluster Cluster   `json:"cluster"`
+	// Bootstrapped is set before the node first talks to others. From then on it must not start on an
+	// empty engine, since it would have forgotten its votes.
+	Bootstrapped   bool `json:"bootstrapped"`
+	NeedsPassword  bool `json:"needs_password,omitempty"` // root has none yet
+	Encrypted      bool `json:"encrypted,omitempty"`
+	Decommissioned bool `json:"decommissioned,omitempty"`
+}
+
+// randomID returns an unpredictable number other than 0.
+func randomID() uint64 {
+	var b [8]byte
+	rand.Read(b[:]) // never returns an error
+	return binary.LittleEndian.Uint64(b[:]) | 1
+}
+
+// NewCluster returns a new cluster with the ranges and settings of cfg, whose initial nodes are
+// numbered from 1.
+func NewCluster(cfg server.Config, nodes int) Cluster {
+	c := Cluster{ID: randomID(), Founders: kv.NodeID(nodes), MaxOffset: cfg.MaxOffset, Placement: cfg.Placement, Isolation: cfg.Isolation}
+	for _, d := range cfg.Ranges {
+		c.Ranges = append(c.Ranges, d.Encode(nil))
+	}
+	return c
+}
+
+// singleNode returns the configuration of a cluster whose ranges all start on n1. They gain replicas
+// as nodes join.
+func singleNode() server.Config {
+	cfg := server.Config{Placement: (&placement.Layout{Default: placement.DefaultConfig()}).String()}
+	bounds := []keys.Key{keys.Min, keys.ClientStart, keys.Max}
+	for i, end := range bounds[1:] {
+		cfg.Ranges = append(cfg.Ranges, &kv.RangeDescriptor{
+			RangeID: kv.RangeID(i + 1), StartKey: bounds[i], EndKey: end, Generation: 1,
+			Replicas: []kv.ReplicaDescriptor{{NodeID: 1, StoreID: 1, ReplicaID: 1}}, NextReplicaID: 2,
+		})
+	}
+	return cfg
+}
+
+func (c Cluster) initialRanges() (ranges []*kv.RangeDescriptor, err error) {
+	for _, b := range c.Ranges {
+		d, err := kv.ParseDescriptor(b)
+		if err != nil {
+			return nil, err
+		}
+		ranges = append(ranges, d)
+	}
+	if len(ranges) == 0 {
+		return nil, errors.New("it lists no ranges")
+	}
+	return ranges, nil
+}
+
+// store is a store folder that this process has locked. Its identity is zero if it is new.
+type store struct {
+	dir    string
+	unlock func()
+	identity
+}
+
+// openStore locks a store folder, and creates it if necessary. It changes nothing in a folder that it refuses.
+func openStore(dir string) (*store, error) {
+	s := &store{dir: dir}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, s.refuse(err.Error(), "name a writable folder with -store")
+	}
+	if err := s.read(); err != nil {
+		return nil, err
+	}
+	lock, err := vfs.Default.Lock(s.path(lockFile))
+	if err != nil {
+		return nil, s.refuse("cannot lock the store: "+err.Error(), "stop the node that uses it, or name another -store")
+	}
+	s.unlock = sync.OnceFunc(func() { lock.Close() })
+	if err := s.read(); err != nil { // the previous holder of the lock may have changed it
+		s.unlock()
+		return nil, err
+	}
+	return s, nil
+}
+
+func (s *store) path(name string) string { return filepath.Join(s.dir, name) }
+
+func (s *store) refuse(what, remedy string) error {
+	return &run.UsageError{File: s.dir, What: what, Remedy: remedy}
+}
+
+const replaceNode = "start a new node on an empty -store with -join, and decommission this one"
+
+// read reads and checks the identity.
+func (s *store) read() error {
+	text, err := os.ReadFile(s.path(identityFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return s.claimEmpty()
+	} else if err != nil {
+		return s.refuse(err.Error(), "run the node as the owner of the store")
+	}
+	if err = json.Unmarshal(text, &s.identity); s.Format > Format { // whose other fields may have other types
+		return s.refuse(fmt.Sprintf("the store has format %d, and this build reads formats up to %d", s.Format, Format), "use a newer build")
+	}
+	if err == nil {
+		_, err = s.Cluster.initialRanges()
+	}
+	if err == nil && (s.Format < 1 || s.Node < 1 || s.Cluster.ID == 0) {
+		err = errors.New("it lacks the format, the node or the cluster")
+	}
+	switch files, _ := os.ReadDir(s.path(engineFolder + "/data")); {
+	case err != nil:
+		return s.refuse(identityFile+" is damaged: "+err.Error(), replaceNode)
+	case s.Decommissioned:
+		return s.refuse(fmt.Sprintf("n%d was decommissioned", s.Node), "start a new node on an empty -store")
+	case s.Bootstrapped && len(files) == 0:
+		return s.refuse(fmt.Sprintf("n%d has run before, but its data is missing", s.Node), replaceNode)
+	}
+	return checkPrivate(s.dir)
+}
+
+// claimEmpty makes a folder private, unless it has other entries than an interrupted start leaves.
+func (s *store) claimEmpty() error {
+	entries, err := os.ReadDir(s.dir)
+	if err != nil {
+		return err
+	}
+	for _, e := range entries {
+		if !slices.Contains([]string{lockFile, identityFile + temporarySuffix, "lost+found"}, e.Name()) {
+			return s.refuse(fmt.Sprintf("the folder contains %q, but no %s", e.Name(), identityFile), "name a store or an empty folder with -store")
+		}
+	}
+	return os.Chmod(s.dir, 0o700)
+}
+
+// checkPrivate returns an error if other users than the owner have access to a file or folder.
+func checkPrivate(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return &run.UsageError{What: err.Error()}
+	}
+	if info.Mode().Perm()&0o077 != 0 && runtime.GOOS != "windows" {
+		return &run.UsageError{File: path, What: "other users have access to it", Remedy: "run chmod go= " + run.Quote(path)}
+	}
+	return nil
+}
+
+// save writes the identity.
+func (s *store) save() error {
+	s.Format = Format
+	text, err := json.MarshalIndent(s.identity, "", "  ")
+	if err != nil {
+		return err
+	}
+	return errors.Join(writeDurably(s.path(identityFile), append(text, '\n')), syncFolder(s.path("..")))
+}
+
+const temporarySuffix = ".new"
+
+// writeDurably replaces a private file atomically.
+func writeDurably(path string, data []byte) error {
+	f, err := os.OpenFile(path+temporarySuffix, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		return err
+	}
+	return errors.Join(os.Rename(f.Name(), path), syncFolder(filepath.Dir(path)))
+}
+
+func syncFolder(dir string) error {
+	f, err := vfs.Default.OpenDir(dir)
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
+// bootstrap creates the engine with the node's part of the initial ranges.
+func (s *store) bootstrap(cfg server.Config, knobs map[string]int64) (err error) {
+	w := realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: knobs})
+	defer w.Close()
+	p := w.StartIn(s.path(engineFolder), "bootstrap", func(e env.Env) {
+		e.Go("bootstrap", func(t env.Task) {
+			err = server.Bootstrap(t, e, cfg)
+			e.Fatal(errStopped)
+		})
+	})
+	if <-p.Done(); p.Reason() != errStopped {
+		return p.Reason()
+	}
+	if err != nil {
+		return err
+	}
+	s.Bootstrapped = true
+	return s.save()
+}
+
+// CreateStore creates the store of one of a cluster's initial nodes, with the data of cfg.Initial.
+func CreateStore(dir string, c Cluster, cfg server.Config, knobs map[string]int64) error {
+	s, err := openStore(dir)
+	if err != nil {
+		return err
+	}
+	defer s.unlock()
+	if s.Node != 0 {
+		return s.refuse("the store exists", "name an empty folder")
+	}
+	s.identity = identity{Node: cfg.NodeID, Cluster: c, Encrypted: len(cfg.StoreKeys) > 0}
+	return s.bootstrap(cfg, knobs)
+}
