@@ -51,6 +51,8 @@ type Config struct {
 	Clients conn.Observer
 	// Schema, if not nil, is told which versions of descriptors SQL transactions use and make.
 	Schema conn.SchemaObserver
+	// RequirePasswords makes all users of the PostgreSQL protocol authenticate.
+	RequirePasswords bool
 	// Isolation selects the levels of SQL transactions. By default all are serializable.
 	Isolation kv.IsolationPolicy
 	// ClientClock is the time that SQL shows to clients. It may be nil.

@@ -120,6 +120,8 @@ func (n *Node) serverConfig() server.Config {
 		Schema:         n.cluster.cfg.Schema,
 		Decommissioned: func() { n.machine.Kill("decommissioned") },
 		StoreKeys:      n.storeKeys(),
+
+		RequirePasswords: n.cluster.cfg.RequirePasswords,
 	}
 }
 

@@ -55,6 +55,9 @@ type Config struct {
 	StoreKeys []crypt.Key
 	// MoreDisks are the node's disks after that of its environment. Each disk holds one store.
 	MoreDisks []vfs.FS
+	// RequirePasswords makes all users of the PostgreSQL protocol authenticate, including root. The
+	// internal SQL protocol is always trusted, so only nodes and operators may reach the RPC port.
+	RequirePasswords bool
 	// Isolation selects the levels of SQL transactions.
 	Isolation kv.IsolationPolicy
 	// ClientClock is the time that SQL shows to clients. It may be nil.
@@ -142,7 +145,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s),
 		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission})
 	s.sql.Serve(s.rpc)
-	pgwire.Serve(e, s.rpc, s.sql, func(n kv.NodeID) string { return s.peers.address(n) })
+	pgwire.Register(pgwire.Config{Env: e, RPC: s.rpc, SQL: s.sql, Address: s.peers.address, RequirePasswords: cfg.RequirePasswords})
 	s.serveTransport()
 	s.startGossip()
 	s.startLiveness()

@@ -164,7 +164,7 @@ var sqlLayers = map[string]int{
 	"sqlstate": -1, "jsonpath": 0, "tsearch": 0, "types": 1, "tree": 2, "parser": 3, "scalar": 4, "builtins": 5, "catalog": 6, "copydata": 7, "plpgsql": 7, "row": 7, "stats": 8,
 	"plan": 9, "distribute": 10, "memo": 10, "norm": 11, "build": 12, "search": 13, "fetch": 14, "exec": 15, "flow": 16, "lease": 17, "internal": 17,
 	"advisory": 18, "notify": 19, "schema": 19, "virtual": 20, "txnstate": 21, "settings": 21, "portal": 21, "jobs": 21, "routine": 21, "admin": 22, "conn": 23, "pgwire": 24, "client": 25,
-	"internal/ltree": 0, "internal/trigram": 0,
+	"internal/ltree": 0, "internal/trigram": 0, "internal/scram": 0,
 }
 
 // libraries are the modules outside the standard library that code other than
@@ -192,6 +192,7 @@ var libraries = []string{
 	"github.com/chromedp/chromedp",
 	"github.com/jackc/pgx/v5",
 	"github.com/go-crypt/x",         // password hashes of pgcrypto
+	"github.com/xdg-go/stringprep",  // the tables of SASLprep
 	"github.com/peterh/liner",       // line editing at the SQL prompt
 	"github.com/mattn/go-runewidth", // how wide a terminal shows a text
 	"github.com/nats-io",

@@ -11,7 +11,6 @@ import (
 	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/internal/gateways"
 	"simulacrum/db/sql/sqlstate"
-	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/sql/virtual"
 	"simulacrum/sim/env"
@@ -80,12 +79,8 @@ func (c *Conn) describeActivity() virtual.Activity {
 	a := virtual.Activity{PID: c.ProcessID(), Database: c.vars.Schema.Database, User: c.vars.Schema.User,
 		Connected: c.activity.connected, QueryStart: c.activity.started, StateChange: max(c.activity.connected, c.activity.started, c.activity.finished)}
 	a.Application, _ = c.vars.Get("application_name")
-	if s := c.activity.statement; s != nil && s.Tree != nil {
-		if a.Query = s.Text; a.Query == "" {
-			a.Query = tree.String(s.Tree)
-		}
-		a.Query = strings.ToValidUTF8(a.Query[:min(len(a.Query), maxShownQuery)], "")
-	}
+	query := c.shownStatement()
+	a.Query = strings.ToValidUTF8(query[:min(len(query), maxShownQuery)], "")
 	if c.txn != nil {
 		a.TxnStart, a.TxnID = c.txn.start, c.txn.txid
 	}

@@ -81,6 +81,8 @@ type activity struct {
 	statements uint64            // number of statements so far
 	// pipelined is set if an Execute message has completed in the open transaction.
 	pipelined bool
+	// setsPassword is set once the statement has tried to set a password, perhaps inside a routine.
+	setsPassword bool
 
 	task       env.Task      // task of the running statement, or nil
 	deadline   time.Duration // of the running or last statement, by the monotonic clock; 0 if none

@@ -36,7 +36,8 @@ func (a *schemaAttempt) takeClaim() *lease.Claim {
 // execDDL runs a statement that changes the schema. If it is alone in its transaction, it may start a
 // job that makes the change in steps.
 func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
-	s := withRoleNames(n.Tree, c.call.args)
+	s := bindRoleStatement(n.Tree, c.call.args, c.vars.SessionUser())
+	c.activity.setsPassword = c.activity.setsPassword || setsPassword(s)
 	if n.Inner() == nil { // other DDL stores its expressions, so they must not see parameters
 		c.call.args, c.call.argTypes = nil, nil
 	}

@@ -28,6 +28,8 @@ func (r *runner) CheckDefault(s *tree.Set) (f catalog.Field, err error) {
 	}
 	if f.Value = *value; f.Name == "role" && f.Value != "none" {
 		err = r.c.checkRole(r.cat, f.Value, false)
+	} else if f.Name == settings.ReplicationRoleVariable {
+		err = r.c.checkAdmin(r.cat, "set "+f.Name)
 	}
 	return f, err
 }

@@ -123,8 +123,9 @@ func (c *Conn) executeTarget(t env.Task, n *tree.Execute) (*portal.Statement, []
 	return s, args, err
 }
 
-// withRoleNames returns a statement in which role names of the form "$1" are replaced by arguments.
-func withRoleNames(s tree.Statement, args []types.Datum) tree.Statement {
+// bindRoleStatement returns s with values for the placeholders that stand for role names or a
+// password, and for SESSION_USER in ALTER ROLE.
+func bindRoleStatement(s tree.Statement, args []types.Datum, sessionUser string) tree.Statement {
 	fill := func(name string) string {
 		digits, ok := strings.CutPrefix(name, "$")
 		if n, err := strconv.Atoi(digits); ok && err == nil && n >= 1 && n <= len(args) && args[n-1] != nil {
@@ -135,7 +136,10 @@ func withRoleNames(s tree.Statement, args []types.Datum) tree.Statement {
 	switch s := s.(type) {
 	case *tree.CreateRole:
 		out := *s
-		out.Name = fill(s.Name)
+		if out.Name = fill(s.Name); s.Alter && s.Name == "session_user" {
+			out.Name = sessionUser
+		}
+		bindPassword(&out, args)
 		return &out
 	case *tree.Drop:
 		if s.Kind != "ROLE" && s.Kind != "USER" {

@@ -3,10 +3,12 @@ package conn
 import (
 	"slices"
 
+	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/sim/env"
 )
 
 // authorize implements settings.Session.Authorize.
@@ -14,7 +16,7 @@ func (c *Conn) authorize(role string, asSessionUser bool) error {
 	if c.call.task == nil { // a startup setting, which admitUser checks
 		return nil
 	}
-	cat, err := c.newestCatalog(c.call.task)
+	cat, err := c.currentRoles(c.call.task)
 	if err != nil {
 		return err
 	}
@@ -26,11 +28,24 @@ func (c *Conn) authorizeAdmin(variable string) error {
 	if c.call.task == nil { // a startup setting, which admitUser checks
 		return nil
 	}
-	cat, err := c.newestCatalog(c.call.task)
+	cat, err := c.currentRoles(c.call.task)
 	if err != nil {
 		return err
 	}
 	return c.checkAdmin(cat, "set "+variable)
+}
+
+// currentRoles returns a catalog with the present memberships. A historical transaction cannot use
+// its own, since a role that it sets outlasts it.
+func (c *Conn) currentRoles(t env.Task) (cat *schema.Catalog, err error) {
+	if !c.vars.Modes().Historical {
+		return c.newestCatalog(t)
+	}
+	err = c.s.cfg.DB.Txn(t, func(tx *kv.TxnHandle) (err error) {
+		cat, err = c.s.catalogs.Open(t, tx, &c.vars.Schema, nil)
+		return err
+	})
+	return cat, err
 }
 
 func (c *Conn) checkRole(cat *schema.Catalog, role string, asSessionUser bool) error {

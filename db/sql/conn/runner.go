@@ -26,7 +26,12 @@ type runner struct {
 	cat *schema.Catalog
 	// usedSharedTable is set once rows of a table that other transactions can see were read or written.
 	usedSharedTable bool
+	evaluator       string // see EvaluateAs; "" for the session's user
 }
+
+// EvaluateAs makes a user the current one while statements run. A job's session belongs to root,
+// but the functions in defaults and constraints must have only the privileges of the job's user.
+func (r *runner) EvaluateAs(user string) { r.evaluator = user }
 
 // statement returns an internal statement, which can refer to the parameters of the client's statement.
 func (r *runner) statement(s tree.Statement) *portal.Statement {
@@ -47,6 +52,9 @@ func (r *runner) parse(sql string) (*portal.Statement, error) {
 }
 
 func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.Batch) error) error {
+	if r.evaluator != "" {
+		defer r.c.vars.RunAs(r.evaluator)()
+	}
 	args := r.c.call.args
 	p, err := r.c.plan(cat, s, args)
 	if err != nil {

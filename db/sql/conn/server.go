@@ -68,6 +68,8 @@ type Server struct {
 	rand     *rand.Rand              // see random
 	latency  *hdrhistogram.Histogram // see Latency
 
+	loginSecret []byte // see schema.LoginSecret; nil before the first login with a password
+
 	conns        []*Conn // open connections, oldest first
 	opened       uint64  // number of connections so far
 	lastRowID    int64
@@ -149,6 +151,8 @@ type Options struct {
 	Defaults [][2]string
 	// Client names the connection at the client's end, for an Observer.
 	Client string
+
+	authenticated bool // User has proved its identity, so Open must not try a similar name
 }
 
 // Open creates a connection. It fails with 3D000 if the database does not exist, and with 28000 if the
@@ -161,7 +165,11 @@ func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	}
 	if o.User != "" || o.Database != "" || c.vars.Schema.User != schema.Root { // the default user and database always exist
 		cat, err := c.login(t)
-		if user, db := schema.TruncateName(o.User), schema.TruncateName(o.Database); err != nil && (user != o.User || db != o.Database) {
+		user, db := schema.TruncateName(o.User), schema.TruncateName(o.Database)
+		if o.authenticated {
+			user = o.User
+		}
+		if err != nil && (user != o.User || db != o.Database) {
 			o.User, o.Database = user, db // as the PostgreSQL dialect has created them
 			return s.Open(t, o)
 		}

@@ -1,7 +1,6 @@
 package conn
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 
@@ -46,10 +45,8 @@ func (c *Conn) showSessions(t env.Task, s *tree.Show) (*admin.Result, error) {
 		node, user, application := types.Int(c.s.cfg.Node), types.String(o.vars.Schema.User), types.String(name)
 		var active, last types.String
 		var began types.Datum
-		if o.activity.statement != nil && o.activity.statement.Tree != nil {
-			if last = types.String(cmp.Or(o.activity.statement.Text, tree.String(o.activity.statement.Tree))); o.activity.task != nil {
-				active, began = last, types.Timestamp(o.activity.started)
-			}
+		if last = types.String(o.shownStatement()); last != "" && o.activity.task != nil {
+			active, began = last, types.Timestamp(o.activity.started)
 		}
 		if s.What == "SESSIONS" {
 			rows = append(rows, []types.Datum{node, types.String(o.sessionID()), user, application, active, last, types.Timestamp(o.activity.connected), began})

@@ -14,7 +14,7 @@ import (
 // nothing follows in an implicit transaction, which can then commit together with its last write.
 func (c *Conn) run(t env.Task, s *portal.Statement, args []types.Datum, last bool) error {
 	if a := &c.activity; a.task == nil {
-		a.statement, a.started = s, c.s.now()
+		a.statement, a.started, a.setsPassword = s, c.s.now(), false
 		a.statements++
 	}
 	if !s.HasPlan() { // runPlanned charges after admission

@@ -409,20 +409,17 @@ func (p *parser) role(pos tree.Pos, alter bool) tree.Statement {
 		o := tree.Option{Name: p.label()}
 		switch o.Name {
 		case "password":
-			if p.accept("null") {
-				break
-			}
-			if o.Value = p.textOrName(); o.Value == "" && p.err == nil {
-				p.failAt(pos, sqlstate.InvalidPassword, "empty passwords are not permitted")
-			}
+			o = p.password(s)
 		case "encrypted":
 			p.expect("password")
-			o = tree.Option{Name: "password", Value: p.stringLit()}
+			o = p.password(s)
 		case "valid":
 			p.expect("until")
 			o.Name = "valid until"
 			if !p.accept("null") {
-				o.Value = p.stringLit()
+				if o.Value = p.stringLit(); o.Value == "" {
+					p.failAt(pos, sqlstate.InvalidDatetimeFormat, `invalid input syntax for type timestamp with time zone: ""`)
+				}
 			}
 		case "connection":
 			p.expect("limit")

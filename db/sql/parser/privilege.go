@@ -1,8 +1,11 @@
 package parser
 
 import (
+	"slices"
+	"strconv"
 	"strings"
 
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
 
@@ -137,4 +140,24 @@ func (p *parser) pattern() tree.TableName {
 		return n
 	}
 	return tableOf(n.Pos, parts)
+}
+
+// password parses the value of the option PASSWORD of s.
+func (p *parser) password(s *tree.CreateRole) tree.Option {
+	o := tree.Option{Name: "password"}
+	switch {
+	case slices.ContainsFunc(s.Options, func(earlier tree.Option) bool { return earlier.Name == o.Name }):
+		p.failAt(p.pos(), sqlstate.SyntaxError, "conflicting or redundant options")
+	case p.accept("null"):
+	case p.tok().kind == param:
+		if s.PasswordParam, _ = strconv.Atoi(p.tok().text); s.PasswordParam < 1 {
+			p.unexpected()
+			break
+		}
+		p.at++
+	default:
+		o.Value = p.textOrName()
+		s.EmptyPassword = o.Value == ""
+	}
+	return o
 }

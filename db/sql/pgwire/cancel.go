@@ -1,44 +1,61 @@
 package pgwire
 
 import (
-	"crypto/subtle"
 	"encoding/binary"
 	"maps"
 	"slices"
 
 	"github.com/cespare/xxhash/v2"
-	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/internal/scram"
+	"simulacrum/sim/env"
 )
 
-// A process ID names the node and the connection, and the secret follows from both: a recorded cancel request fits the same
-// connection in another run. It keeps clients from cancelling each other by mistake, and is no protection from attackers.
+// A process ID has the node in its high bits, and the connection's number in connectionBits.
+const (
+	connectionBits = 18
+	connectionMask = 1<<connectionBits - 1
+)
 
-func secret(node uint32, id uint64) []byte {
+// newCancelKey returns the secret key for a new connection.
+//
+// If all users are trusted, the key only prevents mistakes. It then depends on nothing but the
+// process ID, so that a recorded cancel request also works in a run with another seed.
+func (srv *server) newCancelKey(pid uint32) []byte {
+	if srv.RequirePasswords {
+		return scram.RandomBytes(env.Secrets(srv.Env, "sql/cancel keys"), 4)
+	}
 	var b [12]byte
-	binary.BigEndian.PutUint32(b[:], node)
-	binary.BigEndian.PutUint64(b[4:], id&(1<<18-1))
+	binary.BigEndian.PutUint32(b[:], pid>>connectionBits)
+	binary.BigEndian.PutUint64(b[4:], uint64(pid&connectionMask))
 	return binary.BigEndian.AppendUint32(nil, uint32(xxhash.Sum64(b[:])))
 }
 
-// cancel ends the statement of a connection, wherever that is.
-func (srv *server) cancel(m *pgproto3.CancelRequest) {
-	node, id := m.ProcessID>>18, uint64(m.ProcessID&(1<<18-1))
-	if subtle.ConstantTimeCompare(m.SecretKey, secret(node, id)) != 1 {
+// cancel handles the body of a CancelRequest. A client may send it to any node, which forwards it
+// to the connection's gateway. It is forwarded only once, so a stale address cannot cause a loop.
+func (srv *server) cancel(body []byte) {
+	if len(body) != 12 {
 		return
 	}
-	if srv.sql.Node() == node {
-		srv.sql.Cancel(id, 1<<18-1)
-		return
+	code, pid, key := binary.BigEndian.Uint32(body), binary.BigEndian.Uint32(body[4:]), body[8:]
+	switch node := pid >> connectionBits; {
+	case node == srv.SQL.Node():
+		if c := srv.cancelable[backendKey{pid, string(key)}]; c != nil {
+			c.Cancel()
+		}
+	case code == cancelRequestCode && srv.Address(kv.NodeID(node)) != "":
+		header := binary.BigEndian.AppendUint32([]byte{0, 0, 0, 16}, forwardedCancelCode)
+		if s, err := srv.RPC.Open(srv.Address(kv.NodeID(node)), StreamKind, &Bytes{Data: append(header, body[4:]...)}); err == nil {
+			s.Close()
+		}
 	}
-	b, err := m.Encode(nil)
-	if err != nil {
-		return
-	}
-	if s, err := srv.rpc.Open(srv.name(kv.NodeID(node)), StreamKind, &Bytes{Data: b}); err == nil {
-		s.Close()
-	}
+}
+
+// backendKey identifies a connection in a CancelRequest.
+type backendKey struct {
+	pid    uint32
+	secret string
 }
 
 func sortedKeys(m map[string]string) []string { return slices.Sorted(maps.Keys(m)) }

@@ -5,10 +5,10 @@
 //
 // It knows startup with settings, cancel requests, simple and extended queries, prepared statements
 // and portals, text and binary formats, COPY in both directions, notices, and errors with all
-// fields. TLS and passwords are the listener's affair: here every user is trusted, and a request for
-// encryption is declined.
+// fields. With Config.RequirePasswords, users authenticate with SCRAM-SHA-256; otherwise they are
+// trusted. TLS ends in the listener, so a request for encryption that arrives here is declined.
 //
 // Fault model: a client may send anything, stop in the middle of a message, or read nothing. Its own
-// connection ends or waits, and no other is touched. Messages are limited to MaxMessage bytes, and
-// a client has LoginTime to say who it is.
+// connection ends or waits, and no other is touched. Messages are limited to MaxMessage bytes. A
+// client must log in within LoginTime, and until then its messages are limited to 10,000 bytes.
 package pgwire

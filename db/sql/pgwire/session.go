@@ -24,21 +24,37 @@ import (
 // Limits of one client.
 const (
 	MaxMessage = 16 << 20         // bytes
-	LoginTime  = 10 * time.Second // for the first messages
+	LoginTime  = 10 * time.Second // from the first byte until the client has logged in
 )
+
+// Config configures the protocol on one node.
+type Config struct {
+	Env env.Env
+	RPC *rpc.Node
+	SQL *conn.Server
+	// Address returns the endpoint of a node, to which cancel requests are forwarded.
+	Address func(kv.NodeID) string
+	// RequirePasswords makes every user authenticate with SCRAM-SHA-256.
+	RequirePasswords bool
+}
 
 // server serves the clients of one node.
 type server struct {
-	env  env.Env
-	rpc  *rpc.Node
-	sql  *conn.Server
-	name func(kv.NodeID) string
+	Config
+	cancelable map[backendKey]*conn.Conn // the open connections; only looked up
 }
 
-// Serve has a node answer streams of StreamKind. name is how node n is reached, for cancel requests: they come by any node.
+// Register makes a node serve streams of StreamKind.
+func Register(cfg Config) {
+	srv := &server{Config: cfg, cancelable: map[backendKey]*conn.Conn{}}
+	cfg.RPC.HandleStreams(StreamKind, srv.serve)
+}
+
+// Serve is Register for a node that trusts all users.
+//
+// Deprecated: Use Register.
 func Serve(e env.Env, n *rpc.Node, s *conn.Server, name func(kv.NodeID) string) {
-	srv := &server{env: e, rpc: n, sql: s, name: name}
-	n.HandleStreams(StreamKind, srv.serve)
+	Register(Config{Env: e, RPC: n, SQL: s, Address: name})
 }
 
 // session is one client's connection.
@@ -48,6 +64,7 @@ type session struct {
 	in  *input
 	out *output
 	c   *conn.Conn
+	key backendKey
 	// skipping is set after an error in the extended protocol. Messages are ignored until Sync.
 	skipping bool
 	// fatal is an error after which the connection must close.
@@ -55,14 +72,15 @@ type session struct {
 }
 
 func (srv *server) serve(t env.Task, _ string, s *rpc.Stream, first env.Message) {
-	x := &session{srv: srv, t: t, in: &input{p: srv.env, t: t, s: s, buf: slices.Clip(first.(*Bytes).Data)}}
-	x.out = &output{p: srv.env, t: t, s: s, flushBytes: int(srv.env.Knob(knobFlushBytes))}
-	before := t.SetDeadline(srv.env.Mono() + LoginTime)
+	x := &session{srv: srv, t: t, in: &input{p: srv.Env, t: t, s: s, buf: slices.Clip(first.(*Bytes).Data)}}
+	x.out = &output{p: srv.Env, t: t, s: s, flushBytes: int(srv.Env.Knob(knobFlushBytes))}
+	before := t.SetDeadline(srv.Env.Mono() + LoginTime)
 	if !x.start() {
 		return
 	}
 	t.SetDeadline(before)
 	defer x.c.Close(t)
+	defer delete(srv.cancelable, x.key)
 	x.c.ServedBy(t)
 	for x.fatal == nil && x.out.err == nil {
 		var m pgproto3.FrontendMessage
@@ -83,7 +101,7 @@ func (x *session) receive() (pgproto3.FrontendMessage, error) {
 	}
 	if limit != 0 {
 		defer x.c.StartTimer(limit)()
-		defer x.t.SetDeadline(x.t.SetDeadline(x.srv.env.Mono() + limit))
+		defer x.t.SetDeadline(x.t.SetDeadline(x.srv.Env.Mono() + limit))
 	}
 	var m pgproto3.FrontendMessage
 	err := x.forwardNotifications()
@@ -102,9 +120,9 @@ func (x *session) forwardNotifications() error {
 		if err := cmp.Or(x.sendNotifications(), x.out.flush(), x.t.Err()); err != nil {
 			return err
 		}
-		before := x.t.SetDeadline(env.DeadlineBy(x.t, x.srv.env.Mono()+notify.PollInterval/2))
+		before := x.t.SetDeadline(env.DeadlineBy(x.t, x.srv.Env.Mono()+notify.PollInterval/2))
 		err := x.in.fill(1)
-		if x.t.SetDeadline(before); !errors.Is(err, env.ErrDeadline) || before != 0 && before <= x.srv.env.Mono() {
+		if x.t.SetDeadline(before); !errors.Is(err, env.ErrDeadline) || before != 0 && before <= x.srv.Env.Mono() {
 			return err
 		}
 	}

@@ -15,6 +15,8 @@ const (
 	cancelRequestCode = 80877102
 	sslRequestCode    = 80877103
 	gssRequestCode    = 80877104
+	// forwardedCancelCode marks a CancelRequest that another node has forwarded.
+	forwardedCancelCode = 80877200
 )
 
 // ReportCommits is a protocol option for simulated clients, which record histories. If the startup
@@ -41,11 +43,8 @@ func (x *session) start() bool {
 			if x.out.flush() != nil {
 				return false
 			}
-		case cancelRequestCode:
-			var m pgproto3.CancelRequest
-			if m.Decode(body) == nil {
-				x.srv.cancel(&m)
-			}
+		case cancelRequestCode, forwardedCancelCode:
+			x.srv.cancel(body)
 			return false
 		default:
 			if err := x.login(code, string(body[4:])); err != nil {
@@ -84,7 +83,12 @@ func (x *session) login(version uint32, body string) error {
 		return err
 	}
 	o.Client = x.in.s.Name()
-	if x.c, err = x.srv.sql.Open(x.t, o); err != nil {
+	if x.srv.RequirePasswords {
+		x.c, err = x.srv.SQL.OpenWithPassword(x.t, o, x.authenticate)
+	} else {
+		x.c, err = x.srv.SQL.Open(x.t, o)
+	}
+	if err != nil {
 		return err
 	}
 	x.out.c = x.c
@@ -92,10 +96,12 @@ func (x *session) login(version uint32, body string) error {
 	x.out.send(&pgproto3.AuthenticationOk{})
 	x.c.Greet(x.out)
 	if x.out.reportCommits {
-		x.out.Parameter(GatewayParameter, x.srv.sql.Name())
+		x.out.Parameter(GatewayParameter, x.srv.SQL.Name())
 	}
-	node, id := x.c.Identity()
-	x.out.send(&pgproto3.BackendKeyData{ProcessID: x.c.ProcessID(), SecretKey: secret(node, id)})
+	pid := x.c.ProcessID()
+	x.key = backendKey{pid, string(x.srv.newCancelKey(pid))}
+	x.srv.cancelable[x.key] = x.c
+	x.out.send(&pgproto3.BackendKeyData{ProcessID: pid, SecretKey: []byte(x.key.secret)})
 	x.out.ready()
 	return nil
 }

@@ -167,8 +167,8 @@ func (c *Catalog) Admit() error {
 	if c.snap.roles[c.session.User] == nil {
 		return sqlstate.New(sqlstate.InvalidAuthorization, "password authentication failed for user %s", c.session.User)
 	}
-	if !c.snap.roles[c.session.User].Login {
-		return sqlstate.New(sqlstate.InvalidAuthorization, "role %q is not permitted to log in", c.session.User).WithHint("Use ALTER ROLE ... LOGIN.")
+	if err := CheckLogin(c.snap.roles[c.session.User]); err != nil {
+		return err
 	}
 	if c.session.Database == "" {
 		return nil
@@ -178,4 +178,12 @@ func (c *Catalog) Admit() error {
 		return err
 	}
 	return c.check(&db.Header, catalog.Connect, "database")
+}
+
+// CheckLogin returns an error unless a role has the option LOGIN.
+func CheckLogin(r *catalog.Role) error {
+	if !r.Login {
+		return sqlstate.New(sqlstate.InvalidAuthorization, "role %q is not permitted to log in", r.Name).WithHint("Use ALTER ROLE ... LOGIN.")
+	}
+	return nil
 }

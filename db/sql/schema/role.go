@@ -46,6 +46,29 @@ func validRole(name string) error {
 	return nil
 }
 
+// checkRoleChange returns an error unless the user may run s on a role, which is nil if it is new.
+// Users may change their own password, but not its expiration. CREATEROLE does not extend to
+// admins, because it would then be enough to log in as one.
+func (e *Editor) checkRoleChange(s *tree.CreateRole, old *catalog.Role) error {
+	ownPassword := old != nil && old.Name == e.session.User && len(s.Options) == 1 && s.Options[0].Name == "password"
+	if ownPassword || e.IsAdmin(e.session.User) {
+		return nil
+	}
+	verb := "create"
+	if s.Alter {
+		verb = "alter"
+	}
+	if err := e.manage(verb); err != nil {
+		return err
+	}
+	grantsBypass := slices.ContainsFunc(s.Options, func(o tree.Option) bool { return o.Name == "superuser" || o.Name == "bypassrls" })
+	if grantsBypass || old != nil && (e.IsAdmin(old.Name) || old.BypassesRowSecurity()) {
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "only users with the admin role are allowed to %s an admin or a role with SUPERUSER or BYPASSRLS", verb)
+	}
+	return nil
+}
+
+// createRole runs CREATE ROLE and ALTER ROLE.
 func (e *Editor) createRole(s *tree.CreateRole) error {
 	if s.Set != nil {
 		return e.alterRoleDefault(s)
@@ -54,6 +77,9 @@ func (e *Editor) createRole(s *tree.CreateRole) error {
 		return err
 	}
 	old := e.snap.roles[s.Name]
+	if s.Alter {
+		old = e.snap.roles[e.resolveRole(s.Name)]
+	}
 	kind := "role/user"
 	switch {
 	case s.Alter && old == nil && s.IfExists, !s.Alter && old != nil && s.IfNotExists && old.Login == s.User:
@@ -63,7 +89,7 @@ func (e *Editor) createRole(s *tree.CreateRole) error {
 	case !s.Alter && (old != nil || s.Name == "public"):
 		return sqlstate.New(sqlstate.DuplicateObject, "a %s named %s already exists", kind, s.Name)
 	}
-	if err := e.manage("create"); err != nil {
+	if err := e.checkRoleChange(s, old); err != nil {
 		return err
 	}
 	r := catalog.Role{Name: s.Name, Login: s.User}
@@ -78,7 +104,10 @@ func (e *Editor) createRole(s *tree.CreateRole) error {
 			r.CreateDB = n == "CREATEDB"
 		case "CREATEROLE", "NOCREATEROLE":
 			r.CreateRole = n == "CREATEROLE"
-		case "PASSWORD", "ENCRYPTED PASSWORD": // connections are made inside the simulation, and no client is asked for one
+		case "PASSWORD", "VALID UNTIL":
+			if err := e.setCredential(&r, s, o); err != nil {
+				return err
+			}
 		default:
 			r.Options = append(slices.DeleteFunc(slices.Clone(r.Options), func(x string) bool { return x == n }), n)
 		}
@@ -105,6 +134,9 @@ func (e *Editor) dropRoles(s *tree.Drop) error {
 		}
 		if n.Table == Root || n.Table == Admin {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop role/user %s: grants still exist on every object", n.Table)
+		}
+		if e.IsAdmin(n.Table) && !e.IsAdmin(e.session.User) {
+			return sqlstate.New(sqlstate.InsufficientPrivilege, "only users with the admin role are allowed to drop an admin")
 		}
 		for _, o := range e.snap.sorted(func(*object) bool { return true }) {
 			h := o.header()
@@ -278,7 +310,8 @@ func (e *Editor) grantRoles(s *tree.Grant) error {
 		if e.snap.roles[role] == nil {
 			return sqlstate.New(sqlstate.UndefinedObject, "role/user %s does not exist", role)
 		}
-		may := e.IsAdmin(e.session.User) || slices.ContainsFunc(e.snap.roles[e.session.User].MemberOf, func(m catalog.Membership) bool { return m.Role == role && m.Admin })
+		user := e.snap.roles[e.session.User] // nil if it was dropped after the login
+		may := e.IsAdmin(e.session.User) || user != nil && slices.ContainsFunc(user.MemberOf, func(m catalog.Membership) bool { return m.Role == role && m.Admin })
 		if !may {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "%s is not a superuser or role admin for role %s", e.session.User, role)
 		}

@@ -158,6 +158,9 @@ func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 	if j.Kind == garbageJob {
 		return j, e.clean(j)
 	}
+	if r, ok := e.run.(interface{ EvaluateAs(user string) }); ok {
+		r.EvaluateAs(j.User)
+	}
 	if s, ok := e.run.(SettingsRunner); ok {
 		if err := s.ApplySettings(j.Settings); err != nil {
 			return j, err

@@ -33,7 +33,8 @@ func (s *Session) Override(config []catalog.Field) (restore func(), err error) {
 	return restore, nil
 }
 
-// RunAs makes a user the current one until restore is called, for SECURITY DEFINER.
+// RunAs makes a user the current one until restore is called, for SECURITY DEFINER and for jobs.
+// SET ROLE and its relatives fail meanwhile, since they would regain the session's privileges.
 func (s *Session) RunAs(user string) (restore func()) {
 	become := func(user string) {
 		if user != s.Schema.User {
@@ -41,7 +42,11 @@ func (s *Session) RunAs(user string) (restore func()) {
 			s.generation++ // privileges are checked when a statement is planned
 		}
 	}
-	before := s.Schema.User
+	before, wasFixed := s.Schema.User, s.userFixed
+	s.userFixed = true
 	become(user)
-	return func() { become(before) }
+	return func() {
+		become(before)
+		s.userFixed = wasFixed
+	}
 }

@@ -39,6 +39,9 @@ func applySessionUser(s *Session, text string) (string, error) {
 }
 
 func (s *Session) updateCurrentUser() {
+	if s.userFixed {
+		return
+	}
 	user := cmp.Or(s.role, s.sessionUser, s.loginUser)
 	s.Schema.User, s.Eval.User = user, user
 }

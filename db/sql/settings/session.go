@@ -40,6 +40,7 @@ type Session struct {
 	AuthorizeAdmin func(variable string) error
 
 	loginUser, sessionUser, role string
+	userFixed                    bool // RunAs is in effect
 
 	notify       func(*sqlstate.Error)
 	minSeverity  int
@@ -204,6 +205,8 @@ func (s *Session) Set(name string, text *string, local bool) error {
 	switch {
 	case err != nil:
 		return err
+	case s.userFixed && (v.name == roleVariable || v.name == authorizationVariable):
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "cannot set parameter %q within security-definer function", v.name)
 	case v.setMode != nil:
 		return v.setMode(s, text)
 	case v.readOnly:

@@ -169,6 +169,7 @@ var variables = []variable{
 	unlisted("parallel_leader_participation", "on", boolean(nil)),
 	unlisted("parallel_setup_cost", "1000", checkNumber),
 	unlisted("parallel_tuple_cost", "0.1", checkNumber),
+	constant("password_encryption", "scram-sha-256"),
 	{name: "pg_trgm.similarity_threshold", initial: "0.3", apply: checkFraction, unlisted: true},
 	{name: "pg_trgm.strict_word_similarity_threshold", initial: "0.5", apply: checkFraction, unlisted: true},
 	{name: "pg_trgm.word_similarity_threshold", initial: "0.6", apply: checkFraction, unlisted: true},

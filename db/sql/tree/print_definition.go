@@ -382,10 +382,13 @@ func (p *printer) role(s *CreateRole) {
 		switch o.Name {
 		case "password", "valid until":
 			p.put(" ", o.Name, " ")
-			if o.Value == "" {
-				p.put("NULL")
-			} else {
+			switch password := o.Name == "password"; {
+			case password && s.PasswordParam != 0:
+				p.put("$", strconv.Itoa(s.PasswordParam))
+			case o.Value != "" || password && s.EmptyPassword:
 				p.put(text(o.Value))
+			default:
+				p.put("NULL")
 			}
 		case "connection limit":
 			p.put(" ", o.Name, " ", o.Value)

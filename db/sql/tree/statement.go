@@ -297,6 +297,9 @@ type (
 		Set         *Set     // ALTER ROLE ... SET or RESET
 		Database    string   // IN DATABASE, before Set
 		InRoles     []string // IN ROLE
+		// The option "password" without a value is PASSWORD NULL, unless one of these is set.
+		EmptyPassword bool
+		PasswordParam int // n of PASSWORD $n
 	}
 	// CreateStats is CREATE STATISTICS name [ON columns] FROM table, and ANALYZE table.
 	CreateStats struct {

@@ -30,12 +30,12 @@ var others = []*definition{
 		}
 		w.add("oid", oid, "spcname", "pg_default")
 	}},
-	{schema: pgCatalog, name: "pg_roles", columns: roleColumns, rows: pgRoles},
-	{schema: pgCatalog, name: "pg_authid", columns: roleColumns, rows: pgRoles},
+	{schema: pgCatalog, name: "pg_roles", columns: roleColumns, rows: func(w *writer) { roleRows(w, false) }},
+	{schema: pgCatalog, name: "pg_authid", columns: roleColumns, rows: func(w *writer) { roleRows(w, w.Catalog.IsAdmin(w.User)) }},
 	{schema: pgCatalog, name: "pg_user", columns: `usename name, usesysid oid, usecreatedb bool, usesuper bool, userepl bool=f, usebypassrls bool=f, passwd text=********, valuntil timestamptz, useconfig text[]`, rows: func(w *writer) {
 		for _, r := range w.Catalog.Roles() {
 			if r.Login {
-				w.add("usename", r.Name, "usesysid", roleOID(r.Name), "usecreatedb", r.CreateDB, "usesuper", w.Catalog.IsAdmin(r.Name))
+				w.add("usename", r.Name, "usesysid", roleOID(r.Name), "usecreatedb", r.CreateDB, "usesuper", w.Catalog.IsAdmin(r.Name), "valuntil", validUntil(r))
 			}
 		}
 	}},
@@ -113,12 +113,26 @@ func empty(name, columns string) *definition {
 }
 
 const roleColumns = `oid oid, rolname name, rolsuper bool, rolinherit bool=t, rolcreaterole bool, rolcreatedb bool, rolcatupdate bool=f, rolcanlogin bool, rolreplication bool=f, rolconnlimit int4=-1,
-	rolpassword text=********, rolvaliduntil timestamptz, rolbypassrls bool=f, rolconfig text[]`
+	rolpassword text, rolvaliduntil timestamptz, rolbypassrls bool=f, rolconfig text[]`
 
-func pgRoles(w *writer) {
+func validUntil(r *catalog.Role) types.Datum {
+	if r.ValidUntil == nil {
+		return nil
+	}
+	return *r.ValidUntil
+}
+
+// roleRows writes pg_roles and pg_authid. Without showVerifiers it also hides who has a password.
+func roleRows(w *writer, showVerifiers bool) {
 	for _, r := range w.Catalog.Roles() {
+		var password types.Datum
+		if !showVerifiers {
+			password = types.String("********")
+		} else if r.Verifier != "" {
+			password = types.String(r.Verifier)
+		}
 		w.add("oid", roleOID(r.Name), "rolname", r.Name, "rolsuper", w.Catalog.IsAdmin(r.Name), "rolcreaterole", r.CreateRole, "rolcreatedb", r.CreateDB, "rolcanlogin", r.Login,
-			"rolbypassrls", r.BypassesRowSecurity(),
+			"rolbypassrls", r.BypassesRowSecurity(), "rolpassword", password, "rolvaliduntil", validUntil(r),
 			"rolconfig", configArray(r.Settings[0]))
 	}
 }
