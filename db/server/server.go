@@ -147,7 +147,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s), Defaults: cfg.SessionDefaults,
 		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission})
 	s.sql.Serve(s.rpc)
-	pgwire.Serve(e, s.rpc, s.sql, func(n kv.NodeID) string { return s.peers.address(n) })
+	pgwire.Register(pgwire.Config{Env: e, RPC: s.rpc, SQL: s.sql, Address: s.peers.address, RequirePasswords: cfg.RequirePasswords})
 	s.serveTransport()
 	s.startGossip()
 	s.startLiveness()
