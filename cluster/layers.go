@@ -11,9 +11,9 @@ type Layer struct {
 // Layers returns the layers, from the bottom up. Each class of work belongs to one of them.
 func Layers() []Layer {
 	return []Layer{
-		{"storage", []env.Class{env.ClassKey, env.ClassByte, env.ClassDiskRead}},
+		{"storage", []env.Class{env.ClassKey, env.ClassByte, env.ClassDiskRead, env.ClassSync}},
 		{"raft", []env.Class{env.ClassRaft}},
-		{"network", []env.Class{env.ClassMessage}},
+		{"network", []env.Class{env.ClassMessage, env.ClassSocket, env.ClassSwitch}},
 		{"transactions", []env.Class{env.ClassRequest, env.ClassBatch}},
 		{"sql", []env.Class{env.ClassStatement, env.ClassParse, env.ClassPlan, env.ClassRow, env.ClassWire}},
 	}

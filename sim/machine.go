@@ -19,6 +19,8 @@ type MachineConfig struct {
 	//
 	// Deprecated: Use PriceTable.
 	Prices *Prices
+	// Shared, if not nil, is a core on which the machine takes turns with others. Cores should be 1.
+	Shared *SharedCore
 }
 
 // Machine is what outlives a crash: clocks, a CPU that may be busy, slow or
@@ -35,6 +37,7 @@ type Machine struct {
 	proc *Proc // the living incarnation, or nil
 
 	// The CPU. Events that come while it is busy or paused wait in line, in order.
+	busySince Time
 	busyUntil Time
 	fraction  int64 // picoseconds of work not yet in busyUntil
 	slowNum   int64 // work takes slowNum/slowDen times as long
@@ -112,7 +115,7 @@ func (m *Machine) SetSpeed(num, den int64) { m.slowNum, m.slowDen = num, den }
 
 // mustWait reports whether an event of this machine cannot run now.
 func (m *Machine) mustWait() bool {
-	return m.busyUntil > m.sim.now || m.pauses > 0 || len(m.line) > m.lineHead
+	return m.freeAt() > m.sim.now || m.pauses > 0 || len(m.line) > m.lineHead
 }
 
 func (m *Machine) enqueue(slot int32) {
@@ -126,7 +129,7 @@ func (m *Machine) scheduleReady() {
 	if m.ready != 0 || m.pauses > 0 || len(m.line) == m.lineHead {
 		return
 	}
-	i, sl := m.sim.add(m.busyUntil.Sub(m.sim.now), kindReady, "cpu ready", nil)
+	i, sl := m.sim.add(m.freeAt().Sub(m.sim.now), kindReady, "cpu ready", nil)
 	sl.machine = m
 	m.ready = makeID(i, sl.gen)
 }
@@ -136,7 +139,7 @@ func (m *Machine) scheduleReady() {
 // died or panicked, recoverCallback arranges it.)
 func (m *Machine) serve() {
 	m.ready = 0
-	if m.busyUntil > m.sim.now {
+	if m.freeAt() > m.sim.now {
 		m.scheduleReady()
 		return
 	}
@@ -163,7 +166,7 @@ func (m *Machine) Busy(d time.Duration) {
 		return
 	}
 	if m.busyUntil < m.sim.now {
-		m.busyUntil = m.sim.now
+		m.busySince, m.busyUntil = m.sim.now, m.sim.now
 	}
 	m.busyUntil = m.busyUntil.Add(d)
 	m.busyTotal += d

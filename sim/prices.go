@@ -48,6 +48,9 @@ func MeasuredPriceTable() *PriceTable {
 		env.ClassStatement: 26_200_000,
 		env.ClassWire:      19_900,
 		env.ClassBatch:     21_200_000,
+		env.ClassSocket:    15_000_000,
+		env.ClassSync:      100_000_000,
+		env.ClassSwitch:    30_000_000,
 	}}
 }
 

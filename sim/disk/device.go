@@ -208,6 +208,7 @@ func (v *device) sync(m *mount, n *inode, name string) error {
 	var task env.Task
 	if m.proc != nil {
 		task = m.proc.Current()
+		m.proc.Charge(env.ClassSync, 1)
 	}
 	if task == nil { // a callback, or nobody: it cannot wait
 		if m.proc != nil {

@@ -103,6 +103,9 @@ const (
 	ClassStatement              // one SQL statement dispatched by a session
 	ClassWire                   // one byte of the PostgreSQL protocol decoded or encoded
 	ClassBatch                  // one batch coordinated and routed by a gateway
+	ClassSocket                 // one system call that reads or writes a socket, with any number of messages
+	ClassSync                   // the system calls that write to a file and sync it, without the wait for the device
+	ClassSwitch                 // one switch of a shared core to the process, including its cold caches
 	classCount
 )
 

@@ -160,6 +160,7 @@ func (c *Conn) Send(m env.Message) error {
 	st.link.traffic.sent(s.size)
 	c.ep.proc.Charge(env.ClassMessage, 1)
 	c.ep.proc.Charge(env.ClassByte, s.size)
+	s.startsWrite = c.chargeWrite()
 	if s.errand = n.sim.Errand(); s.errand != nil {
 		s.errand.Sent(c.ep.node.name, c.peerNode.name)
 	}
@@ -173,6 +174,20 @@ func (c *Conn) Send(m env.Message) error {
 	return nil
 }
 
+// flushInterval is how long a busy process collects messages for one write, as in realenv.
+const flushInterval = time.Millisecond
+
+// chargeWrite charges a system call and reports true, unless the message can join the previous write.
+func (c *Conn) chargeWrite() bool {
+	p, st := c.ep.proc, &c.out
+	if st.wroteAt > p.Machine().BusySince() && p.Ready().Sub(st.wroteAt) < flushInterval {
+		return false
+	}
+	p.Charge(env.ClassSocket, 1)
+	st.wroteAt = p.Ready()
+	return true
+}
+
 // receive takes a message out of its segment and hands it on.
 func (c *Conn) receive(s *segment) {
 	n := c.net
@@ -182,6 +197,9 @@ func (c *Conn) receive(s *segment) {
 	c.peer.out.link.traffic.delivered(s.size)
 	c.ep.proc.Charge(env.ClassMessage, 1)
 	c.ep.proc.Charge(env.ClassByte, s.size)
+	if s.startsWrite {
+		c.ep.proc.Charge(env.ClassSocket, 1)
+	}
 	m, err := c.unpack(s)
 	n.recycle(s)
 	c.ep.account()

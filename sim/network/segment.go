@@ -34,6 +34,8 @@ type segment struct {
 	corrupt bool
 	flip    uint64 // if corrupt: which bit, modulo their number
 	void    bool   // its stream has given it up; only the event is left
+
+	startsWrite bool // it is the first of a system call, so its receiver needs one too
 }
 
 // keepFrame is the largest frame buffer, in bytes, that a free segment keeps.

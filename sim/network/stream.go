@@ -30,6 +30,7 @@ type stream struct {
 	inflight   int64    // bytes that fly
 	last       sim.Time // the latest arrival so far
 	openAt     sim.Time // when the sender learnt that the window is open
+	wroteAt    sim.Time // see chargeWrite
 	sequence   uint64
 	motion     motion
 	hurt       bool // something was lost: it must be sent again

@@ -122,7 +122,7 @@ func (c *Commands) execute(a *arguments, args []string, help string, do func() (
 
 // collect makes the runs of the report's variants and adds their results to it.
 func (c *Commands) collect(r *report, o *flags.Options) error {
-	collection, err := c.sweep(o)
+	collection, err := c.sweepVariants(r, o)
 	if err != nil {
 		return err
 	}

@@ -57,6 +57,7 @@ type axis struct {
 type axisCase struct {
 	Label string `toml:"label"`
 	Set   table  `toml:"set"`
+	Real  bool   `toml:"real"` // run as with -real
 }
 
 type phase struct {

@@ -127,6 +127,11 @@ func (c *Commands) experiment(a *arguments, quick bool) (int, error) {
 	if err := run.CheckFolder(folder); err != nil {
 		return 0, err
 	}
+	if slices.ContainsFunc(d.combinations(quick), d.isReal) {
+		if err := d.adoptHost(r, o); err != nil {
+			return 0, err
+		}
+	}
 	if err := c.writeVariants(d, r, o, quick, folder); err != nil {
 		var usage *run.UsageError
 		if errors.As(err, &usage) {
@@ -189,7 +194,7 @@ func (c *Commands) writeVariants(d *definition, r *report, o *flags.Options, qui
 	}
 	base = merge(base, d.Scenario)
 	for _, cases := range d.combinations(quick) {
-		v := &variant{Label: strings.Join(cases, ", "), Cases: cases}
+		v := &variant{Label: strings.Join(cases, ", "), Cases: cases, Real: d.isReal(cases)}
 		name := slug(r.Name + " " + v.Label)
 		for slices.Contains(o.Scenarios, filepath.Join(folder, name+".toml")) { // labels may differ only in punctuation
 			name += fmt.Sprint("-", len(o.Scenarios)+1)

@@ -57,6 +57,7 @@ type variant struct {
 	Label    string          `json:"label"`
 	Scenario string          `json:"scenario"`        // name or file
 	Cases    []string        `json:"cases,omitempty"` // of an experiment, one label for each axis
+	Real     bool            `json:"real,omitempty"`  // it runs on real nodes
 	Outcomes map[string]int  `json:"outcomes"`        // of its runs
 	Window   *measure.Period `json:"window,omitempty"`
 	// Objectives is nil if the scenario has no [slo].

@@ -2,10 +2,12 @@ package spec
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/BurntSushi/toml"
 
@@ -58,6 +60,7 @@ const (
 	minBandwidth = Bytes(64 << 10)
 	minSpeed     = Whole / 1000
 	maxSpeed     = 100 * Whole
+	maxSync      = Duration(time.Second)
 )
 
 // overlay returns h with the keys that top sets. A machine type in top sets all keys of that type.
@@ -69,7 +72,7 @@ func (h Hardware) overlay(top *Hardware) Hardware {
 	return Hardware{
 		Cores: cmp.Or(top.Cores, named.Cores, h.Cores), Memory: cmp.Or(top.Memory, named.Memory, h.Memory),
 		Bandwidth: cmp.Or(top.Bandwidth, named.Bandwidth, h.Bandwidth),
-		Disk:      cmp.Or(top.Disk, h.Disk), Speed: cmp.Or(top.Speed, h.Speed),
+		Disk:      cmp.Or(top.Disk, h.Disk), Speed: cmp.Or(top.Speed, h.Speed), Sync: cmp.Or(top.Sync, h.Sync),
 	}
 }
 
@@ -103,21 +106,34 @@ func (s *Scenario) HardwareByRegion() map[string]world.NodeHardware {
 		for class := range env.Classes() {
 			prices.SetPrice(class, prices.Price(class)*int64(Whole)/int64(h.Speed))
 		}
-		node := world.NodeHardware{Cores: h.Cores, Memory: int64(h.Memory), Bandwidth: int64(h.Bandwidth), PriceTable: prices}
+		node := world.NodeHardware{Cores: h.Cores, Memory: int64(h.Memory), Bandwidth: int64(h.Bandwidth), PriceTable: prices, Shared: s.Hardware.IsShared()}
 		if profile, ok := diskProfile(h.Disk); ok {
 			node.Disk = &profile
+		}
+		if h.Sync > 0 {
+			p, _ := diskProfile(cmp.Or(h.Disk, s.Disk.Profile, "nvme"))
+			p.Sync, p.SyncP99 = time.Duration(h.Sync), time.Duration(h.Sync)*p.SyncP99/p.Sync
+			node.Disk = &p
 		}
 		all[r.Name] = node
 	}
 	return all
 }
 
+var errSharedCores = errors.New("with shared = true all nodes run on one core: remove cores")
+
 func (s *Scenario) validateHardware() (toml.Key, error) {
 	if key, err := s.Hardware.validate(); err != nil {
 		return toml.Key{"hardware", key}, err
 	}
 	for i, r := range s.Topology.Regions {
-		if key, err := r.Hardware.validate(); err != nil {
+		key, err := r.Hardware.validate()
+		if r.Hardware.IsShared() {
+			key, err = "shared", errors.New("shared concerns all nodes: move it to [hardware]")
+		} else if s.Hardware.IsShared() && r.Hardware != nil && r.Hardware.Cores > 1 {
+			key, err = "cores", errSharedCores
+		}
+		if err != nil {
 			return toml.Key{"topology", "region", Element(i), "hardware", key}, err
 		}
 	}
@@ -145,6 +161,10 @@ func (h *Hardware) validate() (key string, err error) {
 		return "disk", fmt.Errorf("unknown disk profile %q: use nvme, ssd or spinning", h.Disk)
 	case h.Bandwidth != 0 && h.Bandwidth < minBandwidth:
 		return "bandwidth", fmt.Errorf("bandwidth = %q: use at least %q per second", h.Bandwidth, minBandwidth)
+	case h.Shared && h.Cores > 1:
+		return "cores", errSharedCores
+	case h.Sync < 0 || h.Sync > maxSync:
+		return "sync", fmt.Errorf("sync = %q: use up to %q", h.Sync, maxSync)
 	case h.Speed != 0 && (h.Speed < minSpeed || h.Speed > maxSpeed):
 		return "speed", fmt.Errorf("speed = %q: use %q to %q", h.Speed, minSpeed, maxSpeed)
 	}

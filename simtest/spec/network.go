@@ -52,6 +52,7 @@ func (s *Scenario) distances(base network.Config) network.Config {
 	cfg.FarRTT = cmp.Or(time.Duration(n.Regions), base.FarRTT)
 	cfg.ZoneRTT = cmp.Or(time.Duration(n.Zones), base.ZoneRTT)
 	cfg.RackRTT = cmp.Or(time.Duration(n.Racks), base.RackRTT)
+	cfg.LocalRTT = cmp.Or(time.Duration(n.Local), base.LocalRTT)
 	if n.RoundTrips != nil {
 		cfg.Trips = nil
 		for _, pair := range slices.Sorted(maps.Keys(*n.RoundTrips)) {
@@ -138,7 +139,7 @@ func (s *Scenario) validateNetwork() (toml.Key, error) {
 	for _, d := range []struct {
 		key string
 		rtt Duration
-	}{{"between-regions", n.Regions}, {"between-zones", n.Zones}, {"between-racks", n.Racks}} {
+	}{{"between-regions", n.Regions}, {"between-zones", n.Zones}, {"between-racks", n.Racks}, {"within-zone", n.Local}} {
 		if d.rtt < 0 || d.rtt > maxRTT {
 			return toml.Key{"network", d.key}, fmt.Errorf("%s = %q: use a round-trip time of up to %s, or omit it", d.key, d.rtt, maxRTT)
 		}

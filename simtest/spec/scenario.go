@@ -157,6 +157,7 @@ type Network struct {
 	Regions Duration `toml:"between-regions,omitzero"`
 	Zones   Duration `toml:"between-zones,omitzero"` // within a region; omitted: 1 to 1.4 ms
 	Racks   Duration `toml:"between-racks,omitzero"` // within a zone; omitted: 0.1 ms
+	Local   Duration `toml:"within-zone,omitzero"`   // and within a rack, if there are racks; omitted: 0.1 ms
 	// RoundTrips are those between specific regions, zones or racks, keyed by "us-east|europe-west"
 	// or "us-east/a|us-east/b". It is a pointer so that Network stays comparable.
 	RoundTrips *map[string]Duration `toml:"round-trips,omitempty"`

@@ -44,6 +44,7 @@ func (s *Scenario) warnOfUnusedKeys(defaults *Scenario, given Given) {
 	s.WarnOfZero(given, int64(s.Network.Regions), "network", "between-regions")
 	s.WarnOfZero(given, int64(s.Network.Zones), "network", "between-zones")
 	s.WarnOfZero(given, int64(s.Network.Racks), "network", "between-racks")
+	s.WarnOfZero(given, int64(s.Network.Local), "network", "within-zone")
 	s.warnOfZeroHardware(given, s.Hardware, "hardware")
 	for i, r := range s.Topology.Regions {
 		s.WarnOfZero(given, int64(r.Disk), "topology", "region", Element(i), "disk")
@@ -102,4 +103,5 @@ func (s *Scenario) warnOfZeroHardware(given Given, h *Hardware, table ...string)
 	s.WarnOfZero(given, int64(h.Memory), key("memory")...)
 	s.WarnOfZero(given, int64(h.Bandwidth), key("bandwidth")...)
 	s.WarnOfZero(given, int64(h.Speed), key("speed")...)
+	s.WarnOfZero(given, int64(h.Sync), key("sync")...)
 }

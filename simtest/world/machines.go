@@ -43,6 +43,8 @@ type NodeHardware struct {
 	Disk   *disk.Profile // nil: that of Hardware.Disk
 	// PriceTable is the cost of each class of work.
 	PriceTable *sim.PriceTable
+	// Shared puts the nodes on one core with all others that have it set.
+	Shared bool
 }
 
 // Machines is the machines, disks, clocks and links of one simulation. It implements the part of
@@ -94,11 +96,15 @@ func NewMachines(s *sim.Sim, hw Hardware) *Machines {
 		}
 	}
 	ms := &Machines{sim: s, net: network.New(s, hw.Network), byName: map[string]*Machine{}}
+	var core sim.SharedCore
 	for i, p := range hw.Topology.All() {
 		cfg := sim.MachineConfig{Cores: hw.Cores, Memory: hw.Memory}
 		node, ok := hw.Regions[p.Region]
 		if ok {
 			cfg = sim.MachineConfig{Cores: node.Cores, Memory: node.Memory, PriceTable: cmp.Or(node.PriceTable, node.Prices.Table())}
+		}
+		if node.Shared {
+			cfg.Cores, cfg.Shared = 1, &core
 		}
 		m := ms.add(p, cfg)
 		if m.diskConfig = hw.Disk; node.Disk != nil {
