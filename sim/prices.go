@@ -36,20 +36,20 @@ func DefaultPriceTable() *PriceTable {
 // code, on a shared two-core amd64 machine. Unlike DefaultPriceTable, it covers every class.
 func MeasuredPriceTable() *PriceTable {
 	return &PriceTable{[maxClasses]int64{
-		env.ClassRequest:   28_800_000, // 28.8 µs
-		env.ClassKey:       1_640_000,
-		env.ClassByte:      273,
-		env.ClassMessage:   1_300_000,
-		env.ClassRaft:      3_660_000,
-		env.ClassDiskRead:  273,
-		env.ClassRow:       4_300_000,
-		env.ClassPlan:      23_300_000,
-		env.ClassParse:     336_000,
-		env.ClassStatement: 26_200_000,
-		env.ClassWire:      19_900,
-		env.ClassBatch:     21_200_000,
-		env.ClassSocket:    15_000_000,
-		env.ClassSync:      100_000_000,
+		env.ClassRequest:   33_100_000,
+		env.ClassKey:       2_280_000,
+		env.ClassByte:      637,
+		env.ClassMessage:   1_640_000,
+		env.ClassRaft:      4_980_000,
+		env.ClassDiskRead:  637,
+		env.ClassRow:       4_830_000,
+		env.ClassPlan:      33_600_000,
+		env.ClassParse:     574_000,
+		env.ClassStatement: 28_700_000,
+		env.ClassWire:      20_200,
+		env.ClassBatch:     27_900_000,
+		env.ClassSocket:    6_830_000,
+		env.ClassSync:      137_000_000,
 		env.ClassSwitch:    30_000_000,
 	}}
 }

@@ -3,10 +3,12 @@
 //
 //	go run ./cmd/prices
 //
-// It runs TPC-C, YCSB and sysbench under the CPU profiler. Each sample belongs to the innermost
+// It runs YCSB and sysbench under the CPU profiler. Each sample belongs to the innermost
 // function on its stack whose package is assigned to a class. The price of a class is its time
 // divided by the units that the runs were charged. Time in the garbage collector's own goroutines
 // is shared in proportion. The simulator, the workloads and the checkers are not counted.
+// System calls are measured directly. The price of a context switch is not printed: it is fitted
+// with "simulate experiment model -quick". TPC-C is left out, so that it can test the prices.
 package main
 
 import (
@@ -22,6 +24,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/internal/cputime"
+	"simulacrum/internal/hostspeed"
 	_ "simulacrum/internal/roomy"
 	"simulacrum/scenarios"
 	"simulacrum/sim/env"
@@ -42,7 +45,6 @@ topology = { ranges = 3, region = [{ name = "us-east", zones = ["a", "b", "c"], 
 `
 
 var workloads = []struct{ duration, keys string }{
-	{"12s", `name = "tpcc", tpcc = { warehouses = 6, districts = 10, customers = 30, items = 200, pace = -1 }`},
 	{"20s", `name = "ycsb", ycsb = { records = 2000 }`},
 	{"16s", `name = "sysbench", sysbench = { rows = 1000, scripts = "oltp_read_write, oltp_point_select, oltp_insert" }`},
 }
@@ -84,6 +86,13 @@ func main() {
 		}
 	}
 	t.print()
+	host, err := hostspeed.Measure()
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "prices:", err)
+		os.Exit(1)
+	}
+	fmt.Printf("env.ClassSocket: %d,\nenv.ClassSync: %d,\n", 1000*host.RoundTrip.CPU/4, 1000*host.Sync.CPU)
+	fmt.Printf("// hostspeed.ReferenceWork: %v\n", host.Work.CPU)
 }
 
 // measure runs a scenario under the profiler.
@@ -109,7 +118,7 @@ func (t *totals) measure(text string) error {
 	pprof.StopCPUProfile()
 	c := r.Deployment.Target().(*cluster.Cluster)
 	for _, place := range append(c.Topology().All(), c.Topology().Clients...) { // clients run db/rpc too
-		for class := range env.Classes() {
+		for class := range env.Class(len(classes)) {
 			t.units[class] += c.Machine(place.Name).Charged(class)
 		}
 	}

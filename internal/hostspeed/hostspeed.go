@@ -1,7 +1,6 @@
 package hostspeed
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -23,11 +22,11 @@ type Cost struct {
 type Host struct {
 	RoundTrip Cost // of a small message over TCP, which takes two writes and two reads
 	Sync      Cost // of a small append, in the temporary folder
-	Work      Cost // of a fixed computation that allocates, branches and hashes as the database does
+	Work      Cost // of sorting and hashing a fixed list of keys
 }
 
 // ReferenceWork is Host.Work.CPU on the machine of sim.MeasuredPriceTable. cmd/prices prints it.
-const ReferenceWork = 2000 * time.Microsecond
+const ReferenceWork = 2430 * time.Microsecond
 
 // sampleTime is how long each operation is repeated.
 const sampleTime = time.Second
@@ -95,14 +94,19 @@ func appendAndSync() (Cost, error) {
 	})
 }
 
+// compute allocates nothing, so that the state of the garbage collector does not matter.
 func compute() (Cost, error) {
-	rows := map[string][]string{}
-	for i := range 500 {
-		rows[fmt.Sprint("key ", i)] = []string{"a", fmt.Sprint(i), "a longer value of the row"}
+	keys, counts := make([]string, 20_000), map[string]int{}
+	for i := range keys {
+		keys[i] = fmt.Sprint("key ", i*7919%len(keys))
 	}
+	sorted := make([]string, len(keys))
 	return sample(func() error {
-		text, err := json.Marshal(rows)
-		rows = nil
-		return errors.Join(err, json.Unmarshal(text, &rows))
+		copy(sorted, keys)
+		slices.Sort(sorted)
+		for _, key := range sorted {
+			counts[key]++
+		}
+		return nil
 	})
 }

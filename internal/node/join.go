@@ -41,7 +41,7 @@ func (n *Node) join(ctx context.Context, peers []string) (Response, error) {
 
 // checkPeers returns an error if all peers belong to other clusters. They would refuse every
 // connection in any case; this only reports the mistake at once.
-func (n *Node) checkPeers(peers []string) error {
+func (n *Node) checkPeers(peers []string, limit time.Duration) error {
 	if len(peers) == 0 || n.cfg.Routes != nil {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (n *Node) checkPeers(peers []string) error {
 			foreign <- errors.Is(err, errOtherCluster)
 		}()
 	}
-	timeout := time.After(peerCheckTime)
+	timeout := time.After(limit)
 	for range peers {
 		select {
 		case isForeign := <-foreign:

@@ -15,6 +15,7 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/storage/crypt"
 	"simulacrum/internal/socket"
 	"simulacrum/sim/env"
 	"simulacrum/sim/env/realenv"
@@ -96,6 +97,8 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	})
 	if err == nil {
 		go n.serve()
+	} else if errors.Is(err, crypt.ErrWrongKey) {
+		err = n.store.refuse(err.Error(), "pass the store's key with -store-key")
 	}
 	return err
 }
@@ -119,7 +122,7 @@ func (n *Node) identify(ctx context.Context) error {
 	peers := slices.DeleteFunc(slices.Clone(n.cfg.Join), func(a string) bool { return a == n.Address() })
 	switch {
 	case s.Node != 0:
-		return cmp.Or(n.cfg.checkAgainst(s), n.checkPeers(peers))
+		return cmp.Or(n.cfg.checkAgainst(s), n.checkPeers(peers, peerCheckTime))
 	case len(n.cfg.Join) == 0:
 		s.identity = identity{Node: 1, Cluster: n.cfg.newCluster(), NeedsPassword: true}
 	case len(peers) == 0:

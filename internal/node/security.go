@@ -85,13 +85,9 @@ func (s *security) checkAddress(address string) error {
 // dial connects to a node and greets it.
 func (s *security) dial(address string, hello socket.Hello) (net.Conn, error) {
 	if s == nil {
-		return socket.Dial(address, hello)
+		return socket.Dial(address, nil, hello)
 	}
-	c, err := tls.DialWithDialer(&net.Dialer{Timeout: socket.GreetingTime}, "tcp", address, s.client)
-	if err != nil {
-		return nil, err
-	}
-	return c, socket.Greet(c, hello)
+	return socket.Dial(address, s.client, hello)
 }
 
 // isRefusal reports whether one side of a connection has rejected the other, so that a retry cannot help.

@@ -1,6 +1,7 @@
 package socket
 
 import (
+	"crypto/tls"
 	"encoding/binary"
 	"encoding/json"
 	"errors"
@@ -37,8 +38,8 @@ type RefusedError string
 
 func (e RefusedError) Error() string { return string(e) }
 
-// Greet sends a Hello and waits for the Reply. It closes c if it returns an error.
-func Greet(c net.Conn, h Hello) error {
+// greet sends a Hello and waits for the Reply. It closes c if it returns an error.
+func greet(c net.Conn, h Hello) error {
 	_ = c.SetDeadline(time.Now().Add(GreetingTime))
 	var reply Reply
 	err := WriteJSON(c, h)
@@ -55,13 +56,18 @@ func Greet(c net.Conn, h Hello) error {
 	return c.SetDeadline(time.Time{})
 }
 
-// Dial connects to an address without TLS, and greets the listener.
-func Dial(address string, h Hello) (net.Conn, error) {
+// Dial connects to an address and greets the listener. config is nil for a connection without TLS.
+func Dial(address string, config *tls.Config, h Hello) (net.Conn, error) {
 	c, err := net.DialTimeout("tcp", address, GreetingTime)
 	if err != nil {
 		return nil, err
 	}
-	return c, Greet(c, h)
+	if c = tune(c); config != nil {
+		config = config.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(address)
+		c = tls.Client(c, config)
+	}
+	return c, greet(c, h)
 }
 
 // ReadHello reads the greeting of an accepted connection. It closes c if it returns an error.
@@ -84,7 +90,7 @@ func Serve(l net.Listener, handle func(net.Conn)) {
 		case err != nil: // for example, the process is out of file descriptors
 			time.Sleep(50 * time.Millisecond)
 		default:
-			go handle(c)
+			go handle(tune(c))
 		}
 	}
 }

@@ -116,7 +116,7 @@ func (p *Proc) connect(peer string) (net.Conn, error) {
 	if address == "" {
 		return nil, env.ErrRefused
 	}
-	return socket.Dial(address, socket.Hello{From: p.name, To: peer})
+	return socket.Dial(address, nil, socket.Hello{From: p.name, To: peer})
 }
 
 // dialError tells the reasons of a failed dial apart.

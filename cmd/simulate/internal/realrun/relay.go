@@ -44,7 +44,7 @@ func (h *host) relayTo(m *member) {
 	m.standIn.Listen(func(c env.Conn) env.Handler {
 		l := &link{host: h, member: m, simulated: c, out: socket.NewWriter()}
 		go func(address string, hello socket.Hello) {
-			if tcp, err := socket.Dial(address, hello); err == nil {
+			if tcp, err := socket.Dial(address, nil, hello); err == nil {
 				l.copy(tcp)
 			}
 			h.within(m, c.Close)
