@@ -3,6 +3,8 @@ package cluster
 import (
 	"time"
 
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
 	"simulacrum/db/server"
 	"simulacrum/sim"
 	"simulacrum/simtest/world"
@@ -33,6 +35,9 @@ type HostConfig struct {
 	Direct bool
 	// OneCore confines all nodes to the same core.
 	OneCore bool
+	// Applied, if not nil, is called at the end of Drive for each command that a replica has applied
+	// or rejected meanwhile, in causal order.
+	Applied func(id kv.RangeID, index uint64, c *replica.Command, why replica.Rejection)
 }
 
 // HostFactory makes a Host for each run.

@@ -48,9 +48,10 @@ func (s *Scenario) validateAlways() (toml.Key, error) {
 // invariants returns the queries of always, at the top of the file and in [checks].
 func (s *Scenario) invariants() []string { return slices.Concat(s.Always, s.Checks.Always) }
 
-// invariants returns those of the scenario and of its workload, or none on real nodes.
+// invariants returns those of the scenario and of its workload. Those of pgbench scripts start when
+// the schema is loaded, which only simulated gateways report.
 func (x *run) invariants() []string {
-	if x.real != nil {
+	if x.opt.hosts != nil && x.Scenario.Workload.Pgbench != nil {
 		return nil
 	}
 	if w, ok := x.workload.(driver.Isolated); ok {

@@ -63,6 +63,7 @@ func CheckDocs() []CheckDoc {
 		{"restarts", "no READ COMMITTED transaction fails with 40001 before the first fault, other than lease transfers and splits"},
 		{"replay", "reports how much of a recorded session was replayed; vacuous if less than half"},
 		{"invariants", "replicas apply the same commands, hold the same bytes at the same index, and deny no commit in their log; leases do not overlap"},
+		{"commands", "with -real: replicas apply the same commands with the same results, and write versions in order"},
 		{"convergence", "after the last write all replicas reach the same index, and removed replicas are gone (liveness)"},
 		{"deadlocks", "after healing, no deadlock outlasts the time needed to detect it (liveness)"},
 		{"liveness", "after healing, every key is served within the bound (liveness)"},

@@ -9,6 +9,9 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/cluster"
+	"simulacrum/cluster/invariants"
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
@@ -74,7 +77,7 @@ func (r *Resolved) simulatedChecks() []string {
 		name   string
 		wanted bool
 	}{
-		{"schema", s.speaksSQL()}, {"placement", r.Placement > 0}, {"always", len(s.invariants()) > 0},
+		{"schema", s.speaksSQL()}, {"placement", r.Placement > 0}, {"always", len(s.invariants()) > 0 && s.Workload.Pgbench != nil},
 		{"programs", s.Checks.Programs || s.Workload.Pgbench != nil}, {"races", s.tracksRaces()},
 		{"require", len(s.Require)+len(s.Checks.Events) > 0},
 	} {
@@ -85,7 +88,7 @@ func (r *Resolved) simulatedChecks() []string {
 	return names
 }
 
-// buildReal creates a cluster of stand-ins, without observers.
+// buildReal creates a cluster of stand-ins. Of the real nodes it observes only the commands that they apply.
 func (x *run) buildReal() (err error) {
 	first := x.Topology.Nodes[0]
 	host := cluster.HostConfig{
@@ -98,10 +101,19 @@ func (x *run) buildReal() (err error) {
 	for _, k := range x.Knobs {
 		host.Knobs[k.Name] = k.Value.N
 	}
+	cfg := x.clusterConfig(x.workload.Splits())
+	x.keep(&cfg)
+	if x.Scenario.Checks.Invariants || x.record != nil {
+		x.commands = invariants.NewCommands(x.Scenario.speaksSQL())
+		host.Applied = func(id kv.RangeID, index uint64, c *replica.Command, why replica.Rejection) {
+			if x.commands.Applied(id, index, c, why); x.record != nil && why == replica.Applied {
+				x.record.Command(id, index, c)
+			}
+		}
+	}
 	if x.real, err = x.opt.hosts.NewHost(host); err != nil {
 		return err
 	}
-	cfg := x.clusterConfig(x.workload.Splits())
 	cfg.Host, cfg.Fixture, cfg.Hardware = x.real, x.fixture, map[string]world.NodeHardware{}
 	cfg.Network.Decode, cfg.Network.LocalRTT = true, time.Nanosecond // loopback adds its own
 	for _, p := range x.Topology.All() {
@@ -112,10 +124,13 @@ func (x *run) buildReal() (err error) {
 	return nil
 }
 
-// leftOutVerdicts returns a verdict for each check that a run on real nodes has not made.
-func (x *run) leftOutVerdicts() (all []checker.Verdict) {
+// realVerdicts returns the verdict on the commands of real nodes, and one for each check that is left out.
+func (x *run) realVerdicts() (all []checker.Verdict) {
 	if x.real == nil {
 		return nil
+	}
+	if x.commands != nil {
+		all = append(all, x.commands.Verdict())
 	}
 	for _, name := range x.simulatedChecks() {
 		all = append(all, checker.Verdict{Check: name, Valid: checker.OK, Unjudged: true, Summary: "left out: it needs simulated nodes"})

@@ -104,9 +104,9 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
 	defer func() { r.cases = x.sqlCases(o.Findings) }() // the workload's checks find them
 	if o.Cut {
-		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.leftOutVerdicts())
+		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.realVerdicts())
 	}
-	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.leftOutVerdicts())
+	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.realVerdicts())
 	if r.replay != nil {
 		all = append(all, r.replay.verdict())
 	}
@@ -179,6 +179,8 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	ctx := workloads.Context{Skewed: skewed}
 	if x.watch != nil {
 		ctx.Versions = x.watch.Versions()
+	} else if x.commands != nil {
+		ctx.Versions = x.commands.Versions()
 	}
 	r.registers = x.workload.Registers(ctx)
 	all := x.workload.Check(r.History, ctx)

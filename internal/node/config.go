@@ -35,6 +35,8 @@ type Config struct {
 
 	// Routes, if not nil, maps the advertised names of all peers to the addresses that are dialed.
 	Routes map[string]string
+	// Journal, if not empty, is an existing file to which the node appends the commands that it applies.
+	Journal string
 	// ClockOffset is added to the host's wall clock.
 	ClockOffset time.Duration
 }

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"sync/atomic"
 
@@ -153,6 +154,13 @@ func (n *Node) serverConfig() (server.Config, error) {
 	}
 	if c.Dialect != "" {
 		cfg.SessionDefaults = [][2]string{{"dialect", c.Dialect}}
+	}
+	if n.cfg.Journal != "" {
+		file, err := os.OpenFile(n.cfg.Journal, os.O_WRONLY|os.O_APPEND, 0)
+		if err != nil {
+			return cfg, err
+		}
+		cfg.Observer = journalWriter{file, func(err error) { n.proc.Fatal(err) }}
 	}
 	var err error
 	cfg.Ranges, err = c.initialRanges()

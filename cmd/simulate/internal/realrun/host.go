@@ -27,6 +27,8 @@ type host struct {
 	scratch *node.Scratch
 	proxy   net.Listener
 	cluster node.Cluster
+	journal *os.File
+	entries *node.JournalReader
 	cores   *cores // nil unless cfg.OneCore
 
 	inputs chan func()
@@ -63,12 +65,14 @@ func (Hosts) NewHost(cfg cluster.HostConfig) (_ cluster.Host, err error) {
 		h.scratch.Remove()
 		return nil, err
 	}
-	if cfg.OneCore {
-		if h.cores, err = reserveCore(); err != nil {
-			h.Close()
-			return nil, err
-		}
+	if h.journal, err = os.Create(filepath.Join(h.scratch.Dir, "journal")); err == nil && cfg.OneCore {
+		h.cores, err = reserveCore()
 	}
+	if err != nil {
+		h.Close()
+		return nil, err
+	}
+	h.entries = node.NewJournalReader(h.journal)
 	go socket.Serve(h.proxy, h.serveProxy)
 	return h, nil
 }
@@ -89,6 +93,9 @@ func (h *host) Start(standIn *world.Env, cfg server.Config) {
 		Store: filepath.Join(h.scratch.Dir, name), Advertise: name, Join: cfg.Join, Locality: cfg.Locality,
 		Trust: !cfg.RequirePasswords, StoreKeys: cfg.StoreKeys, Knobs: h.cfg.Knobs,
 	}}
+	if h.cfg.Applied != nil {
+		m.cfg.Journal = h.journal.Name()
+	}
 	if h.cluster.ID == 0 {
 		h.cluster = node.NewCluster(cfg, h.cfg.Nodes)
 	}
@@ -247,6 +254,8 @@ func (h *host) Drive(to sim.Time, step func(sim.Time)) {
 			h.flush()
 		}
 	}
+	h.flush()
+	must(h.entries.ReadNew(h.cfg.Applied))
 }
 
 // maxUnflushed is how many messages a busy run collects before it writes them.
@@ -303,6 +312,7 @@ func (h *host) CPUTime() time.Duration {
 func (h *host) Close() {
 	close(h.closed)
 	h.proxy.Close()
+	h.journal.Close()
 	for _, m := range h.members {
 		h.kill(m)
 	}
