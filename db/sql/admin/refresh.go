@@ -23,6 +23,10 @@ const (
 	staleFraction = 5
 	// refreshDelay postpones the refresh, because a burst of changes usually continues.
 	refreshDelay = time.Second
+	// A gateway refreshes a table refreshBurst times in a row, and then once in each refreshInterval.
+	// A small, busy table is always due, and each refresh discards the cached plans of all sessions.
+	refreshBurst    = 3
+	refreshInterval = time.Minute
 	// automatic is the name of statistics that the Refresher creates.
 	automatic = "__auto__"
 )
@@ -60,6 +64,8 @@ type Refresher struct {
 	counts  map[catalog.ID]*changeCount
 	queue   []catalog.ID
 	running bool
+	// refilled is when each table will have its whole burst again, by the monotonic clock.
+	refilled map[catalog.ID]time.Duration
 }
 
 type changeCount struct {
@@ -73,12 +79,13 @@ func (r *Refresher) Note(cat *schema.Catalog, changes []Change) {
 		return
 	}
 	if r.counts == nil {
-		r.counts = map[catalog.ID]*changeCount{}
+		r.counts, r.refilled = map[catalog.ID]*changeCount{}, map[catalog.ID]time.Duration{}
 	}
 	for _, c := range changes {
 		table, err := cat.TableByID(c.Table)
 		if err != nil {
 			delete(r.counts, c.Table)
+			delete(r.refilled, c.Table)
 			continue
 		}
 		var rows, at int64
@@ -107,12 +114,19 @@ func (r *Refresher) Note(cat *schema.Catalog, changes []Change) {
 	}
 }
 
-// drain refreshes the queued tables. A failed refresh is not retried until the table is due again.
+// drain refreshes the queued tables as their rate limits allow. A failed refresh is not retried
+// until the table is due again.
 func (r *Refresher) drain(t env.Task) {
 	defer func() { r.running = false }()
 	for len(r.queue) > 0 && t.Sleep(refreshDelay) == nil {
-		id := r.queue[0]
-		r.queue = r.queue[1:]
+		now := r.Env.Mono()
+		i := slices.IndexFunc(r.queue, func(id catalog.ID) bool { return r.refilled[id]-now <= (refreshBurst-1)*refreshInterval })
+		if i < 0 {
+			continue
+		}
+		id := r.queue[i]
+		r.queue = slices.Delete(r.queue, i, i+1)
+		r.refilled[id] = max(r.refilled[id], now) + refreshInterval
 		// A historical read does not delay writers.
 		if r.Run(t, fmt.Sprintf("CREATE STATISTICS %s FROM [%d AS t] AS OF SYSTEM TIME '-10ms'", automatic, id)) == nil {
 			r.Env.Probe(ProbeRefreshed)

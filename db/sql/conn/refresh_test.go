@@ -80,3 +80,28 @@ func TestHistoricalStatisticsBreakDeadlock(t *testing.T) {
 	writer.run("ROLLBACK")
 	waiting("CREATE STATISTICS")
 }
+
+// A busy table's refresh is postponed but not lost, and other tables do not wait for it.
+func TestStatisticsRefreshIsRateLimited(t *testing.T) {
+	w := sqltest.New(t, 1)
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE busy (k INT PRIMARY KEY); CREATE TABLE other (k INT PRIMARY KEY)")
+	change := func(table string) {
+		s.run("UPSERT INTO " + table + " SELECT generate_series(1, 500)")
+		w.Sleep(2 * time.Second)
+	}
+	expectRefreshes := func(want int) {
+		t.Helper()
+		if got := int(w.Sim.ProbeCount(conn.ProbeRefreshed)); got != want {
+			t.Errorf("%d refreshes, want %d", got, want)
+		}
+	}
+	for range 5 {
+		change("busy")
+	}
+	expectRefreshes(3)
+	change("other")
+	expectRefreshes(4)
+	w.Sleep(time.Minute)
+	expectRefreshes(5)
+}
