@@ -28,9 +28,10 @@ func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 }
 
 // attemptTimedOut returns the result of an attempt that the replica gave up before executing it.
+// Waiting for a lock must not use up the deadline of a patient batch.
 func (o *op) attemptTimedOut(br *kv.BatchResponse) (*kv.BatchResponse, error) {
 	switch {
-	case (o.ba.EndTxn() != nil || o.ba.LockTimeout > 0) && waitsOn(o.t, o.ba, br.Err):
+	case (o.ba.EndTxn() != nil || o.ba.LockTimeout > 0 || o.ba.Txn == nil) && waitsOn(o.t, o.ba, br.Err):
 		return br, nil // resumeWait sends it again
 	case o.ba.EndTxn() == nil:
 		return nil, br.Err
