@@ -51,6 +51,12 @@ func (s *Txns) publish(t env.Task, commit hlc.Timestamp) bool {
 	return ok
 }
 
+// Publish makes later weak snapshots include a commit that the caller has read without a transaction,
+// and reports whether that has succeeded. It sends nothing if all clocks have passed the commit.
+func (s *Txns) Publish(t env.Task, commit hlc.Timestamp) bool {
+	return commit.Add(s.clock.MaxOffset()).Wall < s.clock.PhysicalNow() || s.publish(t, commit)
+}
+
 // newSnapshot returns a timestamp that is at least floor, and above all published commits.
 func (s *Txns) newSnapshot(t env.Task, floor hlc.Timestamp) (hlc.Timestamp, *kv.Error) {
 	if err := s.awaitClock(t, floor); err != nil {

@@ -145,7 +145,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})
 	s.sql = conn.NewServer(conn.Config{Env: e, DB: s.db, Node: cfg.NodeID, Clock: s.clock, Observer: cfg.Clients, Schema: cfg.Schema, Isolation: cfg.Isolation, ClientClock: cfg.ClientClock,
 		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s), Defaults: cfg.SessionDefaults,
-		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission})
+		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission, Publish: txns.Publish})
 	s.sql.Serve(s.rpc)
 	pgwire.Register(pgwire.Config{Env: e, RPC: s.rpc, SQL: s.sql, Address: s.peers.address, RequirePasswords: cfg.RequirePasswords})
 	s.serveTransport()

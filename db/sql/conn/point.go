@@ -3,6 +3,7 @@ package conn
 import (
 	"errors"
 
+	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/plan"
@@ -12,9 +13,19 @@ import (
 	"simulacrum/sim/env"
 )
 
-// runPoint runs a point read without a transaction. If one range has both the row and the schema
-// version, a single batch reads a consistent snapshot of them, and the leaseholder guarantees that it
-// is fresh. ok is false if that is not possible; nothing has happened in that case.
+// allowsPointReads reports whether the session may read a row without a transaction. Such a read has no
+// priority and no fixed timestamp. It reports no isolation level either, which a Follower needs where
+// levels are mixed.
+func (c *Conn) allowsPointReads() bool {
+	if modes := c.vars.Modes(); modes.Historical || modes.Priority == "high" {
+		return false
+	}
+	return !c.s.cfg.Isolation.Honor || c.s.cfg.Publish != nil && c.observed.follower == nil
+}
+
+// runPoint runs a point read without a transaction. The leaseholder returns the newest committed
+// version of the row, which is correct at every isolation level. ok is false if the statement needs a
+// transaction after all; the client has been sent nothing in that case.
 func (c *Conn) runPoint(t env.Task, s *portal.Statement, args []types.Datum) (ok bool, err error) {
 	if s.Point == nil || c.schema.stale || s.Stamp != c.stamp() || len(args) < len(s.Prepared.Params) || !c.s.uncontended(s.Prepared) {
 		return false, nil
@@ -26,27 +37,67 @@ func (c *Conn) runPoint(t env.Task, s *portal.Statement, args []types.Datum) (ok
 	if f, ok := c.observed.follower.(ReadTimer); ok {
 		f.BeforeRead()
 	}
-	h := kv.Header{LockTimeout: c.vars.LockTimeout, Patient: true}
-	br, ok, err := c.s.cfg.DB.ReadWithin(t, h, c.s.catalogs.VersionRequest(), &kv.GetRequest{Key: key})
-	var e *kv.Error
+	get, at, err := c.readPoint(t, key, s.Stamp.Schema)
 	switch {
-	case !ok, errors.As(err, &e) && e.Retryable():
-		return false, nil
 	case err != nil:
 		return true, err
-	case !schema.IsVersion(br.Responses[0], s.Stamp.Schema):
-		c.s.cfg.Env.Probe(rules.PointQuerySawSchemaChange)
-		c.schema.stale = true
+	case get == nil || !c.publishPoint(t, get, at):
 		return false, nil
 	case c.activity.canceled:
 		return true, errCanceled
 	}
-	get := br.Responses[1].(*kv.GetResponse)
 	if f := c.observed.follower; f != nil {
-		f.Read(key, get, br.Timestamp, c.observed.statements)
+		f.Read(key, get, at, c.observed.statements)
 	}
-	c.lastCommit = br.Timestamp
+	c.lastCommit = at
 	return true, c.sendPoint(s, key, get)
+}
+
+// readPoint reads a key at a timestamp at which the given schema version is valid. The node's descriptor
+// lease proves that. Without one the batch also reads the version, which must be in the same range.
+// get is nil if the read needs a transaction.
+func (c *Conn) readPoint(t env.Task, key []byte, version int64) (get *kv.GetResponse, at hlc.Timestamp, err error) {
+	requests := make([]kv.Request, 0, 2)
+	_, held := c.s.catalogs.LeasedBase()
+	if held != nil {
+		defer held.End()
+	} else {
+		requests = append(requests, c.s.catalogs.VersionRequest())
+	}
+	requests = append(requests, &kv.GetRequest{Key: key})
+	h := kv.Header{LockTimeout: c.vars.LockTimeout, Patient: true}
+	if c.s.cfg.Isolation.Honor { // only a transaction can push a writer and read beneath its intent
+		h.WaitPolicy = kv.WaitError
+	}
+	br, within, err := c.s.cfg.DB.ReadWithin(t, h, requests...)
+	if err != nil {
+		var e *kv.Error
+		if errors.As(err, &e) && (e.Retryable() || e.Kind == kv.LockConflict && h.WaitPolicy == kv.WaitError) {
+			err = nil
+		}
+		return nil, at, err
+	}
+	switch {
+	case !within, held != nil && (held.Version != version || !held.Covers(br.Timestamp)):
+		return nil, at, nil
+	case held == nil && !schema.IsVersion(br.Responses[0], version):
+		c.s.cfg.Env.Probe(rules.PointQuerySawSchemaChange)
+		c.schema.stale = true
+		return nil, at, nil
+	}
+	return br.Responses[len(requests)-1].(*kv.GetResponse), br.Timestamp, nil
+}
+
+// publishPoint makes later weak snapshots include what a point read has seen, and reports whether that
+// has succeeded. The writer may have committed without having reached the timestamp oracle yet.
+func (c *Conn) publishPoint(t env.Task, get *kv.GetResponse, readAt hlc.Timestamp) bool {
+	switch {
+	case !c.s.cfg.Isolation.Honor:
+		return true
+	case get.Exists:
+		return c.s.cfg.Publish(t, get.Timestamp)
+	}
+	return c.s.cfg.Publish(t, readAt) // the row may just have been deleted
 }
 
 // sendPoint sends the result of a point read. No retry can follow, so it bypasses the buffer.

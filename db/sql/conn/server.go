@@ -51,6 +51,8 @@ type Config struct {
 	Admission *admission.Queue
 	// Isolation selects the levels of transactions.
 	Isolation kv.IsolationPolicy
+	// Publish is kvclient.Txns.Publish. If it is nil and levels are honored, each read uses a transaction.
+	Publish func(t env.Task, commit hlc.Timestamp) bool
 	// ClientClock is the source of now() and its relatives. If it is nil, they use the node's clocks.
 	ClientClock ClientClock
 	// Defaults precede Options.Defaults in every connection.

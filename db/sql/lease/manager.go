@@ -98,6 +98,11 @@ func (m *Manager[S]) Get(at hlc.Timestamp) *Lease[S] {
 // Valid reports whether Commit would succeed now.
 func (l *Lease[S]) Valid() bool { return !l.over && l.m.cfg.Clock.Present().Less(l.deadline()) }
 
+// Covers reports whether the lease's descriptors are valid for a read that has completed at ts.
+func (l *Lease[S]) Covers(ts hlc.Timestamp) bool {
+	return !l.over && l.at.LessEq(ts) && ts.Less(l.deadline())
+}
+
 // Commit begins a commit that rests on the lease, and returns the timestamp that it must stay below. ok is false if the lease is over: the
 // transaction may commit only if it reads that the version is still the newest.
 func (l *Lease[S]) Commit() (deadline hlc.Timestamp, ok bool) {

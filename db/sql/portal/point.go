@@ -68,6 +68,9 @@ func NewPointRead(p *plan.Plan) *PointRead {
 		projects, n = append(projects, project), project.Input
 	}
 	s := n.(*plan.Scan)
+	if l := s.Table.Locality; l != nil && l.Kind == catalog.Global {
+		return nil // the nearest replica serves a transaction, but not a read that refuses to wait for locks
+	}
 	x, err := row.IndexOf(s.Table, s.Index)
 	if err != nil || !x.Unique(len(s.Spans[0].Start)) {
 		return nil
