@@ -66,7 +66,7 @@ func (c *Conn) readPoint(t env.Task, key []byte, version int64) (get *kv.GetResp
 	}
 	requests = append(requests, &kv.GetRequest{Key: key})
 	h := kv.Header{LockTimeout: c.vars.LockTimeout, Patient: true}
-	if c.s.cfg.Isolation.Honor { // only a transaction can push a writer and read beneath its intent
+	if c.s.cfg.Isolation.Honor { // only a weak transaction can read beneath a serializable writer's intent
 		h.WaitPolicy = kv.WaitError
 	}
 	br, within, err := c.s.cfg.DB.ReadWithin(t, h, requests...)

@@ -71,7 +71,7 @@ func TestWeakPointReadWaitsOnlyForTableLocks(t *testing.T) {
 	reader, writer := pointSessions(t, w, true)
 	reader.expectPoint("SELECT v FROM t WHERE k = 2", "v\n  20\n")
 	reader.expect("SELECT v FROM t WHERE k = 4294967298", "v\nSELECT 0")
-	writer.run("BEGIN; UPDATE t SET v = 21 WHERE k = 2")
+	writer.run("BEGIN ISOLATION LEVEL SERIALIZABLE; UPDATE t SET v = 21 WHERE k = 2")
 	reader.expect("SELECT v FROM t WHERE k = 2", "v\n  20\n")
 	writer.run("LOCK TABLE t")
 	waiting := reader.start("SELECT v FROM t WHERE k = 1")
