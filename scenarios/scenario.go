@@ -108,6 +108,9 @@ type Workload struct {
 	Replay     SerialReplay `toml:"replay,omitempty"`    // mixture of "replay"
 	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`   // schema and scripts of "pgbench"
 	OpenLoop   OpenLoop     `toml:"open-loop,omitempty"` // a rate of requests, in place of think
+
+	// RootPassword makes the cluster require passwords from outside programs, and is that of root.
+	RootPassword string `toml:"root-password,omitempty"`
 }
 
 // Mix weighs operations on registers against each other.

@@ -9,6 +9,7 @@ import (
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/frontend"
 	"simulacrum/workloads/internal/levels"
+	"simulacrum/workloads/internal/logins"
 	"simulacrum/workloads/kv"
 	"simulacrum/workloads/locks"
 	"simulacrum/workloads/pgbench"
@@ -18,7 +19,7 @@ import (
 )
 
 func definitions() []driver.Definition {
-	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition(), locks.Definition(), locks.TableDefinition(), levels.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), pgbench.Definition(), {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition(), locks.Definition(), locks.TableDefinition(), levels.Definition(), logins.Definition()}, bench.Definitions(), []driver.Definition{replay.Definition(), pgbench.Definition(), {
 		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
 		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
 	}})

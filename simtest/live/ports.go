@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/url"
 	"strconv"
 	"sync"
 	"time"
@@ -121,7 +122,11 @@ func (s *Session) url(region, node string) string {
 	defer s.mu.Unlock()
 	for _, d := range s.doors {
 		if (region == "" || d.region == region) && d.node == node {
-			return fmt.Sprintf("postgres://root@127.0.0.1:%d/defaultdb?sslmode=disable", d.port)
+			user := url.User("root")
+			if password := s.resolved.Scenario.Workload.RootPassword; password != "" {
+				user = url.UserPassword("root", password)
+			}
+			return fmt.Sprintf("postgres://%s@127.0.0.1:%d/defaultdb?sslmode=disable", user, d.port)
 		}
 	}
 	return ""

@@ -28,6 +28,8 @@ type Config struct {
 	// Isolation is the default level of new connections, such as "read-committed", and lets transactions
 	// choose another. If neither it nor the scenario has one, all are upgraded to SERIALIZABLE.
 	Isolation string
+	// RootPassword makes all users log in with passwords, and is that of root. URLs and the recording contain it.
+	RootPassword string
 	// Races replaces the scenario's table [races], unless it is nil.
 	Races *scenarios.Races
 	// Always are invariants in SQL, in addition to those of the scenario.
@@ -94,6 +96,8 @@ type Session struct {
 	done   chan struct{}
 	result *scenarios.Result
 	err    error
+
+	passwordErr error // of Visitors.RootPasswordSet; final once ready is closed
 }
 
 // Start starts the cluster and returns when it serves.
@@ -112,6 +116,7 @@ func Start(cfg Config) (*Session, error) {
 		cfg.Seed = sc.Seed
 	}
 	sc.Dialect, sc.Isolation = cmp.Or(cfg.Dialect, sc.Dialect), cmp.Or(cfg.Isolation, sc.Isolation)
+	sc.Workload.RootPassword = cmp.Or(cfg.RootPassword, sc.Workload.RootPassword)
 	sc.Always = slices.Concat(sc.Always, cfg.Always)
 	readings := hostReadings{enabled: cfg.usesHostClock(sc)}
 	if sc.Epoch == 0 && !cfg.Epoch.IsZero() {
@@ -142,6 +147,10 @@ func Start(cfg Config) (*Session, error) {
 	}()
 	select {
 	case <-s.ready:
+		if err := s.passwordErr; err != nil {
+			s.Stop()
+			return nil, fmt.Errorf("the password of root: %w", err)
+		}
 		if cfg.Setup != nil {
 			if err := cfg.Setup(s); err != nil {
 				s.Stop()
@@ -258,7 +267,8 @@ func (s *Session) begin(now, limit sim.Time) (at sim.Time, inputs []outside.Inpu
 		}
 		return min(limit, s.pastEnd), nil, now < s.pastEnd // requests may still be in progress
 	}
-	if now < sim.Time(settled) || !s.v.Cluster().Ready() {
+	var set bool
+	if set, s.passwordErr = s.v.RootPasswordSet(); !set || now < sim.Time(settled) || !s.v.Cluster().Ready() {
 		return min(limit, now.Add(100*time.Millisecond)), nil, true
 	}
 	return 0, nil, false
@@ -333,9 +343,9 @@ func (s *Session) Out(conn uint64, data []byte) {
 	s.observeOutput(c, data)
 	c.answers++
 	c.last = time.Duration(s.v.Now())
-	if data == nil || settles(data) {
+	if challenged := endsWithChallenge(data); data == nil || challenged || settles(data) {
 		s.awaits(c, false)
-		s.thinks(c, holds(data))
+		s.thinks(c, challenged || holds(data)) // at a fast pace, the time to log in would pass at once
 	}
 	if cut := s.v.Cut(); data == nil && cut != nil && cut.Conn == conn {
 		c.reset()

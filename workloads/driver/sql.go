@@ -47,6 +47,14 @@ func (e *SQLError) Error() string { return e.Err.Error() + " (" + e.Code + ")" }
 // Unwrap returns the error as the client got it.
 func (e *SQLError) Unwrap() error { return e.Err }
 
+// SQLState returns the code of the SQLError in err's chain, or "" if there is none.
+func SQLState(err error) string {
+	if e, ok := errors.AsType[*SQLError](err); ok {
+		return e.Code
+	}
+	return ""
+}
+
 const (
 	CodeForeignKey = "23503" // a foreign key is violated
 	codeInternal   = "XX000"

@@ -38,6 +38,9 @@ type Workload interface {
 	Universe() []string
 }
 
+// Authenticating is a Workload for a cluster that requires passwords from PostgreSQL clients.
+type Authenticating interface{ RequiresPasswords() }
+
 // Client is one incarnation of a client and its means.
 type Client struct {
 	KV

@@ -14,7 +14,7 @@ func (t *trial) administration() {
 	c, rows := t.root, 20+t.IntN(200)
 	c.exec(fmt.Sprintf(`CREATE TABLE t (k INT PRIMARY KEY, a INT, b TEXT, INDEX i (a, b));
 		INSERT INTO t SELECT k, nullif(k %% %d, 1), (k / 3)::INT::TEXT FROM generate_series(1, %d) AS g (k)`, 2+t.IntN(9), rows))
-	before := c.exec("TABLE t ORDER BY k").lines()
+	before := c.exec("TABLE t ORDER BY k").Lines()
 	t.checkRanges(rows)
 	t.checkStatistics()
 	t.checkZones()
@@ -26,7 +26,7 @@ func (t *trial) administration() {
 func (t *trial) checkRanges(rows int) {
 	c, at := t.root, 2+t.IntN(rows-2)
 	c.exec(fmt.Sprintf("ALTER TABLE t SPLIT AT VALUES (%d)", at))
-	ranges := c.exec("SELECT start_key, end_key, replicas FROM [SHOW RANGES FROM TABLE t]").texts()
+	ranges := c.exec("SELECT start_key, end_key, replicas FROM [SHOW RANGES FROM TABLE t]").Texts()
 	end := "NULL"
 	for _, r := range ranges {
 		t.check(r[0] == end, "the ranges %q are not contiguous", ranges)
@@ -37,7 +37,7 @@ func (t *trial) checkRanges(rows int) {
 		return
 	}
 	key := 1 + t.IntN(rows)
-	for _, r := range c.exec(fmt.Sprintf("SHOW RANGE FROM TABLE t FOR ROW (%d%s)", key, t.oneOf("", ", 0, ''"))).texts() {
+	for _, r := range c.exec(fmt.Sprintf("SHOW RANGE FROM TABLE t FOR ROW (%d%s)", key, t.oneOf("", ", 0, ''"))).Texts() {
 		from, noStart := strconv.Atoi(strings.TrimPrefix(r[0], "/"))
 		to, noEnd := strconv.Atoi(strings.TrimPrefix(r[1], "/"))
 		t.check((noStart != nil || from <= key) && (noEnd != nil || key < to), "the range %q does not contain %d", r, key)
@@ -55,20 +55,20 @@ func (t *trial) checkStatistics() {
 	c, columns := t.root, t.oneOf("a", "b", "k")
 	// Within a transaction, the automatic statistics cannot replace these.
 	c.exec("BEGIN; CREATE STATISTICS s ON " + columns + " FROM t")
-	want := c.exec("SELECT count(*), true FROM t").lines()
+	want := c.exec("SELECT count(*), true FROM t").Lines()
 	// Only the row count is exact. The other figures come from a sample.
 	shown := "SELECT row_count, null_count <= " + map[bool]string{true: "row_count", false: "0"}[columns == "a"] + " FROM [SHOW STATISTICS FOR TABLE t] WHERE statistics_name = 's'"
 	c.rows(shown, want...)
-	if id := c.exec("SELECT histogram_id FROM [SHOW STATISTICS FOR TABLE t] WHERE statistics_name = 's'").value(); id != "NULL" {
+	if id := c.exec("SELECT histogram_id FROM [SHOW STATISTICS FOR TABLE t] WHERE statistics_name = 's'").Value(); id != "NULL" {
 		c.rows("SELECT max(upper_bound::INT) <= (SELECT max("+columns+"::INT) FROM t) FROM (SELECT trim('''' FROM upper_bound) AS upper_bound FROM [SHOW HISTOGRAM "+id+"]) AS h", "t")
 	}
-	json := c.exec("SHOW STATISTICS USING JSON FOR TABLE t").value()
+	json := c.exec("SHOW STATISTICS USING JSON FOR TABLE t").Value()
 	c.rows("ALTER TABLE t INJECT STATISTICS '[]'; " + shown)
 	c.exec("ALTER TABLE t INJECT STATISTICS " + quote(json))
 	c.rows("SHOW STATISTICS USING JSON FOR TABLE t", json)
 	c.exec("COMMIT")
 	c.exec(t.oneOf("ANALYZE", "VACUUM ANALYZE", "VACUUM ANALYZE t"))
-	c.rows("SELECT DISTINCT row_count FROM [SHOW STATISTICS FOR TABLE t]", c.exec("SELECT count(*) FROM t").lines()...)
+	c.rows("SELECT DISTINCT row_count FROM [SHOW STATISTICS FOR TABLE t]", c.exec("SELECT count(*) FROM t").Lines()...)
 }
 
 // checkZones checks that a zone setting is inherited downward, and that DISCARD removes it.
@@ -77,7 +77,7 @@ func (t *trial) checkZones() {
 	level, setting := t.IntN(len(levels)), fmt.Sprint("gc.ttlseconds = ", 100_000+t.IntN(1000))
 	check := func(from int) {
 		for i, target := range levels {
-			text := c.exec("SHOW ZONE CONFIGURATION FOR " + target).value()
+			text := c.exec("SHOW ZONE CONFIGURATION FOR " + target).Value()
 			t.check(strings.Contains(text, setting) == (i >= from), "the zone of %s is %q", target, text)
 		}
 	}
@@ -107,7 +107,7 @@ func (t *trial) checkRegions() {
 		c.rows("SHOW SURVIVAL GOAL FROM DATABASE "+name, sqlname.Stored(name)+" "+goal)
 	}
 	check()
-	c.exec("DROP DATABASE " + name + "; " + c.exec("SHOW CREATE DATABASE "+name).value())
+	c.exec("DROP DATABASE " + name + "; " + c.exec("SHOW CREATE DATABASE "+name).Value())
 	check()
 	c.exec("ROLLBACK")
 }

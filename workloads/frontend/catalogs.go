@@ -14,7 +14,7 @@ func (t *trial) catalogs() {
 	c, g := t.root, t.generator(smith.OtherDatabases|smith.Statistics|smith.Views)
 	c.exec("BEGIN")
 	for _, s := range g.CreateSchema() {
-		if strings.HasPrefix(s.SQL, "CREATE") && c.query(s.SQL).code != "" {
+		if strings.HasPrefix(s.SQL, "CREATE") && c.query(s.SQL).Code != "" {
 			return // the schema would not be that of the model
 		}
 	}
@@ -37,7 +37,7 @@ func (t *trial) catalogs() {
 		table := pick(t.Rand, g.Schema.Tables)
 		t.checkComments(table)
 		c.exec("CREATE VIEW counted AS SELECT count(*) AS n FROM " + table.FullName())
-		c.rows(c.exec("SELECT pg_get_viewdef('counted'::REGCLASS::OID)").value(), "0")
+		c.rows(c.exec("SELECT pg_get_viewdef('counted'::REGCLASS::OID)").Value(), "0")
 		t.checkVirtualTables()
 		c.exec("DROP VIEW counted")
 		t.checkRecreation(table.FullName())
@@ -58,10 +58,10 @@ func (t *trial) checkColumns(table *smith.Table) {
 	c.rows("SELECT column_name, is_nullable::TEXT FROM [SHOW COLUMNS FROM "+table.FullName()+"] WHERE NOT is_hidden", want...)
 	attributes := " FROM pg_attribute WHERE attrelid = " + regclass(table) + " AND attnum > 0 AND attname" + visible + " ORDER BY attnum"
 	c.rows("SELECT attname, (NOT attnotnull)::TEXT"+attributes, want...)
-	for _, name := range c.exec("SELECT format_type(atttypid, atttypmod)" + attributes).lines() {
+	for _, name := range c.exec("SELECT format_type(atttypid, atttypmod)" + attributes).Lines() {
 		casts = append(casts, "NULL::"+strings.Replace(name, "integer", "int4", 1)) // here INTEGER has 64 bits
 	}
-	got, oids := c.exec("SELECT "+strings.Join(casts, ", ")).oids, c.exec("SELECT "+strings.Join(declared, ", ")).oids
+	got, oids := c.exec("SELECT "+strings.Join(casts, ", ")).OIDs, c.exec("SELECT "+strings.Join(declared, ", ")).OIDs
 	t.check(slices.Equal(got, oids), "format_type names the types %d, want %d", got, oids)
 }
 
@@ -74,14 +74,14 @@ func (t *trial) checkIndexes(table *smith.Table, postgres bool) {
 		c.rows("SELECT indisunique::TEXT, (indpred IS NULL)::TEXT"+index, fmt.Sprint(x.Unique, x.Where.IsZero()))
 		if first := x.Columns[0].Column; first != nil {
 			// Not every keyword needs its quotes.
-			got := c.exec("SELECT pg_get_indexdef(indexrelid, 1, true)" + index).value()
-			t.check(got == first.Name || got == sqlname.Stored(first.Name) && c.query("SELECT "+got+" FROM "+table.FullName()).code == "", "the first column is %s, want %s", got, first.Name)
+			got := c.exec("SELECT pg_get_indexdef(indexrelid, 1, true)" + index).Value()
+			t.check(got == first.Name || got == sqlname.Stored(first.Name) && c.query("SELECT "+got+" FROM "+table.FullName()).Code == "", "the first column is %s, want %s", got, first.Name)
 		}
-		definition := c.exec("SELECT pg_get_indexdef(indexrelid)" + index).value()
+		definition := c.exec("SELECT pg_get_indexdef(indexrelid)" + index).Value()
 		c.exec("SAVEPOINT s")
 		c.exec("DROP INDEX " + table.FullName() + "@" + x.Name + " CASCADE")
 		c.exec(definition)
-		t.checkDefinition(c.exec("SELECT indexdef FROM pg_indexes WHERE indexname = "+sqlname.Literal(x.Name)).value(), definition, postgres)
+		t.checkDefinition(c.exec("SELECT indexdef FROM pg_indexes WHERE indexname = "+sqlname.Literal(x.Name)).Value(), definition, postgres)
 		c.exec("ROLLBACK TO s")
 	}
 }
@@ -106,8 +106,8 @@ func (t *trial) checkConstraints(table *smith.Table, postgres bool) {
 	for _, name := range names {
 		c.rows("SELECT table_name FROM information_schema.table_constraints WHERE constraint_name = "+sqlname.Literal(name), sqlname.Stored(table.Name))
 		query := "SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = " + sqlname.Literal(name)
-		definition, alter := c.exec(query).value(), "ALTER TABLE "+table.FullName()
-		t.checkDefinition(c.exec(alter+" DROP CONSTRAINT "+name+"; "+alter+" ADD CONSTRAINT "+name+" "+definition+"; "+query).value(), definition, postgres)
+		definition, alter := c.exec(query).Value(), "ALTER TABLE "+table.FullName()
+		t.checkDefinition(c.exec(alter+" DROP CONSTRAINT "+name+"; "+alter+" ADD CONSTRAINT "+name+" "+definition+"; "+query).Value(), definition, postgres)
 	}
 }
 
@@ -134,9 +134,9 @@ func (t *trial) checkComments(table *smith.Table) {
 func (t *trial) checkVirtualTables() {
 	c := t.root
 	tables := c.exec(`SELECT table_schema || '.' || table_name, count(*) FROM information_schema.columns
-		WHERE table_schema IN ('pg_catalog', 'information_schema', 'crdb_internal') GROUP BY 1 ORDER BY 1`).texts()
+		WHERE table_schema IN ('pg_catalog', 'information_schema', 'crdb_internal') GROUP BY 1 ORDER BY 1`).Texts()
 	for _, i := range t.Perm(len(tables))[:min(len(tables), 40)] {
 		r := c.exec("SELECT * FROM " + tables[i][0] + " LIMIT 2")
-		t.check(fmt.Sprint(len(r.columns)) == tables[i][1], "got the columns %q, but the catalog lists %s", r.columns, tables[i][1])
+		t.check(fmt.Sprint(len(r.Columns)) == tables[i][1], "got the columns %q, but the catalog lists %s", r.Columns, tables[i][1])
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/workloads/internal/wire"
 	"simulacrum/workloads/smith"
 )
 
@@ -51,15 +52,15 @@ func (f copyFormat) options(output bool) string {
 
 // encode returns rows as PostgreSQL's COPY TO writes them. Where vary returns true it chooses another
 // spelling that COPY FROM must accept.
-func (f copyFormat) encode(r *response, newline string, vary func() bool) []byte {
+func (f copyFormat) encode(r *wire.Response, newline string, vary func() bool) []byte {
 	if f.kind == "binary" {
-		return encodeBinary(r.rows)
+		return encodeBinary(r.Rows)
 	}
 	var out []byte
 	if f.header {
-		out = append(out, strings.Join(r.columns, f.delimiter)+newline...)
+		out = append(out, strings.Join(r.Columns, f.delimiter)+newline...)
 	}
-	for _, row := range r.rows {
+	for _, row := range r.Rows {
 		cells := make([]string, len(row))
 		for i, v := range row {
 			switch {
@@ -184,15 +185,15 @@ func (t *trial) copyRoundTrip(comparable string) {
 		comparable = "*"
 	}
 	rows := c.bound("SELECT * FROM source ORDER BY k", nil, bind)
-	got, want := c.exec("COPY (SELECT * FROM source ORDER BY k) TO STDOUT"+f.options(true)).copied, f.encode(rows, "\n", func() bool { return false })
+	got, want := c.exec("COPY (SELECT * FROM source ORDER BY k) TO STDOUT"+f.options(true)).Copied, f.encode(rows, "\n", func() bool { return false })
 	if !t.check(bytes.Equal(got, want), "COPY TO wrote %q, want %q", got, want) {
 		return
 	}
 	data := f.encode(rows, t.oneOf("\n", "\r\n", "\r"), func() bool { return t.chance(15) })
 	c.exec("SAVEPOINT empty")
 	r := t.copyIn(f, data)
-	t.check(r.tag == fmt.Sprint("COPY ", len(rows.rows)), "got %q %s %s for %d rows", r.tag, r.code, r.message, len(rows.rows))
-	c.rows("SELECT "+comparable+" FROM target ORDER BY k", c.exec("SELECT "+comparable+" FROM source ORDER BY k").lines()...)
+	t.check(r.Tag == fmt.Sprint("COPY ", len(rows.Rows)), "got %q %s %s for %d rows", r.Tag, r.Code, r.Message, len(rows.Rows))
+	c.rows("SELECT "+comparable+" FROM target ORDER BY k", c.exec("SELECT "+comparable+" FROM source ORDER BY k").Lines()...)
 	c.rows("TABLE source EXCEPT TABLE target")
 	c.exec("ROLLBACK TO empty")
 
@@ -204,13 +205,13 @@ func (t *trial) copyRoundTrip(comparable string) {
 		data[at] = t.oneOf("\n", "\r", "\x00", "\xff", `\`, f.quote, f.delimiter, "x")[0]
 	}
 	r = t.copyIn(f, data)
-	t.check(r.code == "" || smith.DataError(r.code) || smith.ConstraintError(r.code) || r.code == "08P01" || r.code == "0A000" || r.code == "42804",
-		"damaged data gave %s: %s", r.code, r.message)
+	t.check(r.Code == "" || smith.DataError(r.Code) || smith.ConstraintError(r.Code) || r.Code == "08P01" || r.Code == "0A000" || r.Code == "42804",
+		"damaged data gave %s: %s", r.Code, r.Message)
 	c.rows("ROLLBACK TO empty; SELECT count(*) FROM target", "0")
 }
 
 // copyIn sends data in pieces of a random size.
-func (t *trial) copyIn(f copyFormat, data []byte) *response {
+func (t *trial) copyIn(f copyFormat, data []byte) *wire.Response {
 	t.root.copyData = slices.Collect(slices.Chunk(data, 1+t.IntN(200)))
 	t.log = append(t.log, fmt.Sprintf("-- data: %q", data))
 	return t.root.query("COPY target FROM STDIN" + f.options(false))

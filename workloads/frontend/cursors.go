@@ -68,7 +68,7 @@ func (t *trial) fetch(m *cursorModel) {
 		direction, want = "NEXT", m.scan(1, 1)
 	}
 	if t.chance(25) {
-		t.equal("the tag", []string{t.root.exec("MOVE " + direction + " IN cur").tag}, []string{fmt.Sprint("MOVE ", len(want))})
+		t.equal("the tag", []string{t.root.exec("MOVE " + direction + " IN cur").Tag}, []string{fmt.Sprint("MOVE ", len(want))})
 	} else {
 		t.root.rows("FETCH "+direction+" FROM cur", want...)
 	}

@@ -69,7 +69,7 @@ func (t *trial) checkCIText() {
 
 func (t *trial) checkPasswords() {
 	c, password := t.root, t.awkwardText()
-	hash := c.exec(fmt.Sprintf("SELECT crypt(%s, gen_salt(%s))", quote(password), t.oneOf("'md5'", "'bf', 4"))).value()
+	hash := c.exec(fmt.Sprintf("SELECT crypt(%s, gen_salt(%s))", quote(password), t.oneOf("'md5'", "'bf', 4"))).Value()
 	c.rows(fmt.Sprintf("SELECT crypt(%s, '%s'), (crypt(%s, '%[2]s') = '%[2]s')::TEXT", quote(password), hash, quote(password+"x")), hash+" false")
 	mac := hmac.New(sha256.New, []byte(hash))
 	mac.Write([]byte(password))
@@ -81,7 +81,7 @@ func (t *trial) checkPasswords() {
 
 func (t *trial) checkCiphers() {
 	c := t.root
-	data := c.exec(fmt.Sprintf("SELECT gen_random_bytes(%d)", 1+t.IntN(40))).value()
+	data := c.exec(fmt.Sprintf("SELECT gen_random_bytes(%d)", 1+t.IntN(40))).Value()
 	suffix, key := t.oneOf("", "_iv"), fmt.Sprintf("'%s', ", strings.Repeat("k", t.IntN(40)))
 	if suffix != "" {
 		key += "'iv', "
@@ -101,7 +101,7 @@ func (t *trial) checkPGP() {
 		}
 	}
 	options := quote(strings.Join(list, ", "))
-	encrypted := fmt.Sprintf("dearmor('%s')", c.exec(fmt.Sprintf("SELECT armor(pgp_sym_encrypt(%s, 'key', %s))", quote(message), options)).value())
+	encrypted := fmt.Sprintf("dearmor('%s')", c.exec(fmt.Sprintf("SELECT armor(pgp_sym_encrypt(%s, 'key', %s))", quote(message), options)).Value())
 	c.rows(fmt.Sprintf("SELECT pgp_sym_decrypt(%s, 'key', %s)", encrypted, options), message)
 	c.rows(fmt.Sprintf(`SELECT pgp_sym_decrypt_bytea(pgp_sym_encrypt_bytea('\x00ff', 'key', %s), 'key')`, options), `\x00ff`)
 	c.expect("39000", t.oneOf("SELECT pgp_sym_decrypt("+encrypted+", 'wrong')", "SELECT pgp_sym_decrypt(substr("+encrypted+", 1, 40), 'key')",

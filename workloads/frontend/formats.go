@@ -10,6 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/workloads/internal/wire"
 	"simulacrum/workloads/smith"
 )
 
@@ -53,17 +54,17 @@ func (t *trial) searchLiteral() (smith.Type, string) {
 }
 
 // bothFormats runs a query for one value and returns it in the text and the binary format.
-func (t *trial) bothFormats(value string, oids []uint32, bind pgproto3.Bind) (r *response, text, bin []byte) {
+func (t *trial) bothFormats(value string, oids []uint32, bind pgproto3.Bind) (r *wire.Response, text, bin []byte) {
 	bind.ResultFormatCodes = []int16{pgproto3.TextFormat, pgproto3.BinaryFormat}
-	if r = t.root.bound("SELECT "+value+", "+value, oids, &bind); len(r.rows) == 1 {
-		text, bin = r.rows[0][0], r.rows[0][1]
+	if r = t.root.bound("SELECT "+value+", "+value, oids, &bind); len(r.Rows) == 1 {
+		text, bin = r.Rows[0][0], r.Rows[0][1]
 	}
 	return r, text, bin
 }
 
 func (t *trial) checkFormats(typ smith.Type, literal string) {
 	r, text, bin := t.bothFormats(literal, nil, pgproto3.Bind{})
-	if !t.check(r.code == "", "the literal gave %s: %s", r.code, r.message) || text == nil {
+	if !t.check(r.Code == "", "the literal gave %s: %s", r.Code, r.Message) || text == nil {
 		return
 	}
 	if want, known := binaryOf(typ, string(text)); known {
@@ -71,17 +72,17 @@ func (t *trial) checkFormats(typ smith.Type, literal string) {
 	}
 	var oids []uint32
 	if t.chance(50) {
-		oids = r.oids[:1]
+		oids = r.OIDs[:1]
 	}
 	parameter := "$1::" + typ.SQL()
 	for format, value := range [][]byte{pgproto3.TextFormat: text, pgproto3.BinaryFormat: bin} {
 		r, gotText, gotBin := t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{value}, ParameterFormatCodes: []int16{int16(format)}})
 		sameText := bytes.Equal(gotText, text) || typ.Name == "numeric" && format == pgproto3.BinaryFormat // 1E+3 becomes 1000
-		t.check(sameText && bytes.Equal(gotBin, bin), "got %q and %x (%s %s), want %q and %x", gotText, gotBin, r.code, r.message, text, bin)
+		t.check(sameText && bytes.Equal(gotBin, bin), "got %q and %x (%s %s), want %q and %x", gotText, gotBin, r.Code, r.Message, text, bin)
 	}
 	// A record is a count and, for each field, its type and its sized value.
 	_, _, record := t.bothFormats("ROW("+literal+")", nil, pgproto3.Bind{})
-	want := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 1}, r.oids[0]), uint32(len(bin)))
+	want := binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32([]byte{0, 0, 0, 1}, r.OIDs[0]), uint32(len(bin)))
 	t.check(bytes.Equal(record, append(want, bin...)), "the record is %x, and its field %x", record, bin)
 
 	damaged := append(bytes.Clone(bin), 0)
@@ -92,9 +93,9 @@ func (t *trial) checkFormats(typ smith.Type, literal string) {
 		damaged[at] ^= 1 << t.IntN(8)
 	}
 	r, text, _ = t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{damaged}, ParameterFormatCodes: []int16{pgproto3.BinaryFormat}})
-	if r.code == "" { // what the server accepts must be a value of the type, whose text it can read again
+	if r.Code == "" { // what the server accepts must be a value of the type, whose text it can read again
 		r, _, _ = t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{text}})
-		t.check(r.code == "", "a damaged value was accepted as %q, which gives %s: %s", text, r.code, r.message)
+		t.check(r.Code == "", "a damaged value was accepted as %q, which gives %s: %s", text, r.Code, r.Message)
 	}
 }
 

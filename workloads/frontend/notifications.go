@@ -32,7 +32,7 @@ func (t *trial) notifications() {
 	channels := []string{markerChannel}
 	t.repeat(4, func() {
 		t.repeat(3, func() { channels = t.changeSubscription(listener, channels) })
-		t.equal("channels", sorted(listener.exec("SELECT pg_listening_channels()").column(0)), sorted(channels))
+		t.equal("channels", sorted(listener.exec("SELECT pg_listening_channels()").Column(0)), sorted(channels))
 		inTransaction := listener != sender && t.chance(30)
 		if inTransaction {
 			listener.exec("BEGIN")

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"simulacrum/workloads/internal/wire"
+
 	"github.com/jackc/pgx/v5/pgproto3"
 )
 
@@ -97,17 +99,17 @@ func (t *trial) checkReplanning() {
 // checkCancel cancels a query by the ID that SHOW QUERIES lists. Sessions see only their own gateway.
 func (t *trial) checkCancel(other *conn) {
 	c := t.root
-	if c.exec("SHOW node_id").value() != other.exec("SHOW node_id").value() {
+	if c.exec("SHOW node_id").Value() != other.exec("SHOW node_id").Value() {
 		return
 	}
 	sql := "SELECT pg_sleep(3), '" + t.stem + "'"
-	other.send(sql+"; -- in another session", encode(&pgproto3.Query{String: sql}))
+	other.send(sql+"; -- in another session", wire.Encode(&pgproto3.Query{String: sql}))
 	t.server.Sleep(200 * time.Millisecond)
-	canceled := c.exec("CANCEL QUERIES IF EXISTS SELECT query_id FROM [SHOW QUERIES] WHERE query = "+quote(sql)).tag == "CANCEL QUERIES 1"
+	canceled := c.exec("CANCEL QUERIES IF EXISTS SELECT query_id FROM [SHOW QUERIES] WHERE query = "+quote(sql)).Tag == "CANCEL QUERIES 1"
 	other.cancelable = true
 	r := other.receive()
 	other.cancelable = false
-	t.check((r.code == "57014") == canceled, "the query ended with %q, but canceled is %t", r.code, canceled)
+	t.check((r.Code == "57014") == canceled, "the query ended with %q, but canceled is %t", r.Code, canceled)
 }
 
 // checkHistory updates one row, reads it by a prepared statement, and later reads its old versions.
@@ -115,14 +117,14 @@ func (t *trial) checkHistory(other *conn) {
 	c := t.root
 	other.sync("-- prepare p", &pgproto3.Parse{Name: "p", Query: "SELECT * FROM t WHERE k = $1"}, &pgproto3.Describe{ObjectType: 'S', Name: "p"})
 	other.rows("SELECT name FROM pg_prepared_statements", "p")
-	read := func() *response {
+	read := func() *wire.Response {
 		return other.sync("-- execute p", &pgproto3.Bind{PreparedStatement: "p", Parameters: [][]byte{[]byte("1")}}, &pgproto3.Execute{})
 	}
 	var times, values []string
 	for v := range 4 {
 		values = append(values, fmt.Sprint(v))
-		times = append(times, c.exec(fmt.Sprintf("BEGIN; UPSERT INTO t VALUES (1, %d); SELECT cluster_logical_timestamp(); COMMIT", v)).value())
-		t.equal("the prepared read", read().lines(), []string{fmt.Sprint("1 ", v)})
+		times = append(times, c.exec(fmt.Sprintf("BEGIN; UPSERT INTO t VALUES (1, %d); SELECT cluster_logical_timestamp(); COMMIT", v)).Value())
+		t.equal("the prepared read", read().Lines(), []string{fmt.Sprint("1 ", v)})
 		other.rows("SELECT a FROM t WHERE k = 1", values[v])
 	}
 	for _, v := range t.Perm(len(times)) {
@@ -131,9 +133,9 @@ func (t *trial) checkHistory(other *conn) {
 	}
 	other.expect("22023", "SELECT a FROM t AS OF SYSTEM TIME "+t.oneOf("'1h'", "0", "'0s'", "'soon'", "'2999-01-01'", "'584 years'", "'1900-01-01'", "'infinity'", "with_max_staleness('-1s')"))
 	t.server.Sleep(time.Second) // longer than the bounds and the clocks' offsets
-	stale := other.exec("SELECT a FROM t AS OF SYSTEM TIME " + t.oneOf("with_max_staleness('100ms')", "with_min_timestamp(now() - INTERVAL '100ms')", "'-100ms'") + " WHERE k = 1").value()
+	stale := other.exec("SELECT a FROM t AS OF SYSTEM TIME " + t.oneOf("with_max_staleness('100ms')", "with_min_timestamp(now() - INTERVAL '100ms')", "'-100ms'") + " WHERE k = 1").Value()
 	t.check(stale == values[len(values)-1], "a stale read gave %q", stale)
 	c.exec("ALTER TABLE t ADD COLUMN b INT")
 	r := read()
-	t.check(r.code == "0A000", "a described statement whose columns have changed gave %q %q", r.code, r.lines())
+	t.check(r.Code == "0A000", "a described statement whose columns have changed gave %q %q", r.Code, r.Lines())
 }

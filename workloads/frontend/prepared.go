@@ -30,9 +30,9 @@ func (t *trial) preparedLookups() {
 			first, second := strconv.Itoa(n), strconv.Itoa(n+t.IntN(3)/2)
 			got := c.sync(fmt.Sprintf("EXECUTE %s (%s, %s)", name, first, second),
 				&pgproto3.Bind{PreparedStatement: name, Parameters: [][]byte{[]byte(first), []byte(second)}}, &pgproto3.Execute{})
-			t.check(got.code == "", "got %s %s, want success", got.code, got.message)
+			t.check(got.Code == "", "got %s %s, want success", got.Code, got.Message)
 			want := c.exec(strings.NewReplacer("$1", first, "$2", second).Replace(sql))
-			t.equal("rows", sorted(got.lines()), sorted(want.lines()))
+			t.equal("rows", sorted(got.Lines()), sorted(want.Lines()))
 		})
 	}
 }

@@ -39,7 +39,7 @@ func (t *trial) privileges() {
 	c.exec(fmt.Sprintf("CREATE USER %s; CREATE ROLE %s; CREATE ROLE %s; GRANT CONNECT ON DATABASE %s TO public", m.roles[0], m.roles[1], m.roles[2], t.database))
 	c.exec("CREATE TABLE t (k INT PRIMARY KEY, a INT); CREATE VIEW v AS SELECT k FROM t; CREATE SEQUENCE s; GRANT SELECT ON v TO " + name)
 	refused := t.dial().login(pgproto3.ProtocolVersion30, "user", sqlname.Stored(m.roles[1]), "database", sqlname.Stored(t.database))
-	t.check(refused.code == "28000", "the login of a role without LOGIN gave %q, want 28000", refused.code)
+	t.check(refused.Code == "28000", "the login of a role without LOGIN gave %q, want 28000", refused.Code)
 	user := t.connect(name, t.database)
 	t.repeat(14, func() {
 		t.changePrivileges(m)
@@ -78,7 +78,7 @@ func (t *trial) privileges() {
 	roles := strings.Join(m.roles[:3], ", ")
 	c.exec("REVOKE ALL ON t, v, s FROM " + roles + "; DROP ROLE " + roles)
 	r := t.dial().login(version30, "user", sqlname.Stored(name), "database", sqlname.Stored(t.database))
-	t.check(r.code == "28000", "the login of a dropped user gave %q", r.code)
+	t.check(r.Code == "28000", "the login of a dropped user gave %q", r.Code)
 }
 
 // changePrivileges runs one GRANT or REVOKE. Some are rolled back.

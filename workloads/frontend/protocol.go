@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/wire"
 )
 
 // protocol checks the answers to unusual, invalid and damaged messages.
@@ -16,7 +17,7 @@ func (t *trial) protocol() {
 	t.repeat(12, t.invalidRequest)
 	c := t.connect("root", t.database)
 	t.repeat(20, func() {
-		if c.stream == nil {
+		if !c.open {
 			c = t.connect("root", t.database)
 		}
 		t.damagedRequest(c)
@@ -36,7 +37,7 @@ func (t *trial) startup() {
 		c.send("-- request for encryption", binary.BigEndian.AppendUint32([]byte{0, 0, 0, 8}, pick(t.Rand, []uint32{sslRequestCode, gssRequestCode})))
 		var answer [1]byte
 		if !t.over() {
-			_, t.fault = io.ReadFull(c.stream, answer[:])
+			_, t.fault = io.ReadFull(c, answer[:])
 		}
 		t.check(answer[0] == 'N', "the answer is %q", answer)
 	}
@@ -60,7 +61,7 @@ func (t *trial) startup() {
 		{version: pick(t.Rand, []uint32{2 << 16, 4 << 16}), code: "0A000"},
 	})
 	r := c.login(s.version, append([]string{"user", "root", "database", sqlname.Stored(t.database)}, s.parameters...)...)
-	t.check(r.code == s.code && r.fatal == (s.code != "") && r.negotiated == s.negotiated, "got %+v, want %+v", r, s)
+	t.check(r.Code == s.code && r.Fatal == (s.code != "") && r.Negotiated == s.negotiated, "got %+v, want %+v", r, s)
 	if s.code == "" {
 		c.rows("RESET application_name; SHOW application_name", s.name)
 	}
@@ -92,8 +93,8 @@ func (t *trial) invalidRequest() {
 	c := t.root
 	c.exec("BEGIN")
 	// The server must skip the messages between the error and Sync.
-	r := c.sync(fmt.Sprintf("-- %q", encode(request.messages...)), append(request.messages, &pgproto3.Parse{Query: "ROLLBACK"}, &pgproto3.Bind{}, &pgproto3.Execute{})...)
-	t.check(r.code == request.code && c.status == 'E', "got %s %s and status %c, want %s", r.code, r.message, c.status, request.code)
+	r := c.sync(fmt.Sprintf("-- %q", wire.Encode(request.messages...)), append(request.messages, &pgproto3.Parse{Query: "ROLLBACK"}, &pgproto3.Bind{}, &pgproto3.Execute{})...)
+	t.check(r.Code == request.code && c.Status == 'E', "got %s %s and status %c, want %s", r.Code, r.Message, c.Status, request.code)
 	c.exec("ROLLBACK")
 }
 
@@ -101,9 +102,9 @@ func (t *trial) invalidRequest() {
 // error, or answer the next query.
 func (t *trial) damagedRequest(c *conn) {
 	frames := [][]byte{
-		encode(&pgproto3.Parse{Query: "SELECT $1, $2", ParameterOIDs: []uint32{20, pick(t.Rand, []uint32{0, 18, 25, 705, 1560})}}),
-		encode(&pgproto3.Bind{Parameters: [][]byte{[]byte("12"), []byte("1")}, ParameterFormatCodes: []int16{0, 0}, ResultFormatCodes: []int16{1}}),
-		encode(&pgproto3.Describe{ObjectType: 'P'}), encode(&pgproto3.Execute{MaxRows: 1}), encode(&pgproto3.Close{ObjectType: 'S'}),
+		wire.Encode(&pgproto3.Parse{Query: "SELECT $1, $2", ParameterOIDs: []uint32{20, pick(t.Rand, []uint32{0, 18, 25, 705, 1560})}}),
+		wire.Encode(&pgproto3.Bind{Parameters: [][]byte{[]byte("12"), []byte("1")}, ParameterFormatCodes: []int16{0, 0}, ResultFormatCodes: []int16{1}}),
+		wire.Encode(&pgproto3.Describe{ObjectType: 'P'}), wire.Encode(&pgproto3.Execute{MaxRows: 1}), wire.Encode(&pgproto3.Close{ObjectType: 'S'}),
 	}
 	i := t.IntN(len(frames))
 	switch m := frames[i]; t.IntN(6) {
@@ -121,10 +122,10 @@ func (t *trial) damagedRequest(c *conn) {
 	for _, m := range frames {
 		data = append(data, m...)
 	}
-	data = append(data, encode(&pgproto3.Sync{}, &pgproto3.Query{String: "SELECT 'usable'"})...)
+	data = append(data, wire.Encode(&pgproto3.Sync{}, &pgproto3.Query{String: "SELECT 'usable'"})...)
 	c.send(fmt.Sprintf("-- %q", data), data)
 	for range 3 { // the damaged message may be a query of its own
-		if r := c.receive(); r.fatal || r.value() == "usable" {
+		if r := c.receive(); r.Fatal || r.Value() == "usable" {
 			return
 		}
 	}

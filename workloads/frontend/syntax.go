@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/wire"
 )
 
 // syntax checks that valid statements parse, that printing them is stable, and that all spellings of
@@ -47,10 +48,10 @@ func (t *trial) printed(batch []string) (out []string) {
 		return nil
 	}
 	var message string
-	t.root.send("-- SHOW SYNTAX", encode(&pgproto3.Query{String: strings.Join(queries, " UNION ALL ")}))
+	t.root.send("-- SHOW SYNTAX", wire.Encode(&pgproto3.Query{String: strings.Join(queries, " UNION ALL ")}))
 	r := t.root.receive()
-	t.check(r.code == "", "SHOW SYNTAX of %q gave %s: %s", batch, r.code, r.message)
-	for _, row := range r.texts() {
+	t.check(r.Code == "", "SHOW SYNTAX of %q gave %s: %s", batch, r.Code, r.Message)
+	for _, row := range r.Texts() {
 		switch row[1] {
 		case "sql":
 			out = append(out, row[2])
@@ -134,8 +135,8 @@ func (t *trial) statements() {
 		}
 		c.exec(preamble)
 		simple := c.query(sql)
-		t.check((c.status == 'E') == (simple.code != "") && c.status != 'I', "the status is %c after %s %s", c.status, simple.code, simple.message)
-		if simple.code == "" && (strings.HasPrefix(simple.tag, "CREATE") || strings.HasPrefix(simple.tag, "ALTER")) {
+		t.check((c.Status == 'E') == (simple.Code != "") && c.Status != 'I', "the status is %c after %s %s", c.Status, simple.Code, simple.Message)
+		if simple.Code == "" && (strings.HasPrefix(simple.Tag, "CREATE") || strings.HasPrefix(simple.Tag, "ALTER")) {
 			t.checkRecreation(t.oneOf("n", "t"))
 		}
 		if c.exec("ROLLBACK"); t.chance(25) && !postgres && !strings.HasPrefix(sql, "COPY") { // INT prints as INT8, which differs in that dialect
@@ -150,11 +151,11 @@ func (t *trial) statements() {
 // have the same value for each row.
 func (t *trial) checkExpressionText() {
 	c, condition := t.root, t.grammar.generate(t.Rand, "bool")
-	values := func(x string) *response { return c.query("SELECT " + x + " FROM t ORDER BY k") }
+	values := func(x string) *wire.Response { return c.query("SELECT " + x + " FROM t ORDER BY k") }
 	c.exec("BEGIN")
-	if want := values(condition); want.code == "" && c.query("ALTER TABLE t ADD CONSTRAINT y CHECK ("+condition+") NOT VALID").code == "" {
-		got := values(c.exec("SELECT pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE conname = 'y'").value())
-		t.check(got.code == "" && slices.Equal(got.lines(), want.lines()), "got %q %s, want %q", got.lines(), got.message, want.lines())
+	if want := values(condition); want.Code == "" && c.query("ALTER TABLE t ADD CONSTRAINT y CHECK ("+condition+") NOT VALID").Code == "" {
+		got := values(c.exec("SELECT pg_get_expr(conbin, conrelid) FROM pg_constraint WHERE conname = 'y'").Value())
+		t.check(got.Code == "" && slices.Equal(got.Lines(), want.Lines()), "got %q %s, want %q", got.Lines(), got.Message, want.Lines())
 	}
 	c.exec("ROLLBACK")
 }
@@ -162,31 +163,31 @@ func (t *trial) checkExpressionText() {
 // snapshot returns the fixture's definitions, privileges and rows.
 func (t *trial) snapshot() (lines []string) {
 	for _, sql := range []string{"SHOW CREATE ALL TABLES", "SHOW GRANTS", "SHOW ENUMS", "SHOW SCHEMAS", "SHOW GRANTS ON ROLE FOR r", "TABLE t", "TABLE u", "TABLE sc.w"} {
-		lines = append(lines, sorted(t.root.exec(sql).lines())...)
+		lines = append(lines, sorted(t.root.exec(sql).Lines())...)
 	}
 	return lines
 }
 
 // comparePrinted checks that a statement has the same outcome if it is printed and sent in the
 // extended protocol with a row limit. Its description must fit its rows.
-func (t *trial) comparePrinted(sql string, simple *response) {
+func (t *trial) comparePrinted(sql string, simple *wire.Response) {
 	printed := t.printed([]string{sql})
 	if len(printed) != 1 {
 		return
 	}
 	t.root.exec(preamble)
 	messages := []pgproto3.FrontendMessage{&pgproto3.Parse{Query: printed[0]}, &pgproto3.Describe{ObjectType: 'S'}, &pgproto3.Bind{}}
-	if len(simple.rows) > 1 && !strings.HasPrefix(sql, "SHOW") && !strings.HasPrefix(sql, "EXPLAIN") {
+	if len(simple.Rows) > 1 && !strings.HasPrefix(sql, "SHOW") && !strings.HasPrefix(sql, "EXPLAIN") {
 		messages = append(messages, &pgproto3.Execute{MaxRows: 1})
 	}
 	extended := t.root.sync(printed[0]+"; -- extended", append(messages, &pgproto3.Execute{})...)
-	t.check(extended.code == simple.code, "got %s %s, but the simple query gave %s %s", extended.code, extended.message, simple.code, simple.message)
-	if simple.code == "" {
-		t.equal("columns", extended.columns, simple.columns)
-		t.check(slices.Equal(extended.oids, simple.oids), "the types are %d, but the simple query gave %d", extended.oids, simple.oids)
+	t.check(extended.Code == simple.Code, "got %s %s, but the simple query gave %s %s", extended.Code, extended.Message, simple.Code, simple.Message)
+	if simple.Code == "" {
+		t.equal("columns", extended.Columns, simple.Columns)
+		t.check(slices.Equal(extended.OIDs, simple.OIDs), "the types are %d, but the simple query gave %d", extended.OIDs, simple.OIDs)
 		// These results change by themselves: times, plans, sessions, leases and sequences.
 		if !slices.ContainsFunc([]string{"SHOW", "EXPLAIN", "TABLE s"}, func(s string) bool { return strings.HasPrefix(sql, s) }) {
-			t.equal("rows", sorted(extended.lines()), sorted(simple.lines()))
+			t.equal("rows", sorted(extended.Lines()), sorted(simple.Lines()))
 		}
 	}
 	t.root.exec("ROLLBACK")
@@ -197,19 +198,19 @@ func (t *trial) comparePrinted(sql string, simple *response) {
 func (t *trial) checkRecreation(table string) {
 	c := t.root
 	shown := c.query("SET LOCAL dialect = cockroachdb; SHOW CREATE " + table) // in which each table has its own index names
-	if shown.code != "" || !strings.HasPrefix(shown.value(), "CREATE TABLE") {
+	if shown.Code != "" || !strings.HasPrefix(shown.Value(), "CREATE TABLE") {
 		return
 	}
 	describe := func() []string {
-		return slices.Concat(tableElements(c.exec("SHOW CREATE "+table).value()),
-			c.exec("SELECT column_name, data_type, is_nullable, split_part(column_default, 'nextval', 1), generation_expression FROM [SHOW COLUMNS FROM "+table+"] WHERE NOT is_hidden").lines(),
-			c.exec("SELECT constraint_name, constraint_type, details FROM [SHOW CONSTRAINTS FROM "+table+"]").lines())
+		return slices.Concat(tableElements(c.exec("SHOW CREATE "+table).Value()),
+			c.exec("SELECT column_name, data_type, is_nullable, split_part(column_default, 'nextval', 1), generation_expression FROM [SHOW COLUMNS FROM "+table+"] WHERE NOT is_hidden").Lines(),
+			c.exec("SELECT constraint_name, constraint_type, details FROM [SHOW CONSTRAINTS FROM "+table+"]").Lines())
 	}
 	want := describe()
 	c.exec("DROP VIEW IF EXISTS v")
 	// Views that depend on the table prevent this.
-	if c.query("ALTER TABLE "+table+" RENAME TO original").code == "" {
-		c.exec(shown.value())
+	if c.query("ALTER TABLE "+table+" RENAME TO original").Code == "" {
+		c.exec(shown.Value())
 		got := describe()
 		t.equal("the lines in which the recreated table differs", without(got, want), without(want, got))
 	}
@@ -246,7 +247,7 @@ func (t *trial) runDamaged(sql string) {
 	c := t.root
 	c.exec(preamble)
 	r := c.query(sql)
-	t.check(r.position <= utf8.RuneCountInString(sql)+1, "the position %d of %q is outside the text", r.position, r.message)
-	t.check(r.code == "" || c.status == 'E', "the status is %c after %s", c.status, r.code)
+	t.check(r.Position <= utf8.RuneCountInString(sql)+1, "the position %d of %q is outside the text", r.Position, r.Message)
+	t.check(r.Code == "" || c.Status == 'E', "the status is %c after %s", c.Status, r.Code)
 	c.rows("ROLLBACK; SELECT count(*) FROM t", "3")
 }

@@ -103,8 +103,8 @@ func (t *trial) describeCluster(c *conn) {
 	if t.catalog != nil {
 		return
 	}
-	regions := c.exec("SELECT region FROM [SHOW REGIONS FROM CLUSTER]").column(0)
-	catalog, err := smith.LoadCatalog(func(sql string) ([][]string, error) { return c.exec(sql).texts(), nil })
+	regions := c.exec("SELECT region FROM [SHOW REGIONS FROM CLUSTER]").Column(0)
+	catalog, err := smith.LoadCatalog(func(sql string) ([][]string, error) { return c.exec(sql).Texts(), nil })
 	if t.check(err == nil && len(regions) > 0, "regions %q, catalog: %v", regions, err) {
 		t.catalog, t.regions = catalog, regions
 	}

@@ -54,7 +54,7 @@ type variableModel struct {
 // variables have their effect.
 func (t *trial) variables() {
 	c, m := t.root, &variableModel{defaults: map[string]string{}}
-	for _, row := range c.exec("SHOW ALL").texts() {
+	for _, row := range c.exec("SHOW ALL").Texts() {
 		m.defaults[row[0]] = row[1]
 	}
 	m.variableState = variableState{m.defaults, m.defaults}.clone()
@@ -72,13 +72,13 @@ func (t *trial) variables() {
 		name := pick(t.Rand, chosen)[0]
 		for _, name := range []string{v[0], name} {
 			c.rows(fmt.Sprintf(t.oneOf("SHOW %s", "SELECT current_setting('%s')", "SELECT setting FROM pg_settings WHERE name = '%s'"), name), m.now[name])
-			reported, ok := c.parameters[name]
+			reported, ok := c.Parameters[name]
 			t.check(!ok || reported == m.now[name], "%s was reported as %q, want %q", name, reported, m.now[name])
 		}
 	})
 	c.exec("ROLLBACK")
 	c.exec("DISCARD ALL")
-	for _, row := range c.exec("SHOW ALL").texts() {
+	for _, row := range c.exec("SHOW ALL").Texts() {
 		t.check(row[1] == m.defaults[row[0]] || strings.Contains(row[0], "requests"), "%s is %q after DISCARD ALL, want %q", row[0], row[1], m.defaults[row[0]])
 	}
 	t.variableEffects()
@@ -100,7 +100,7 @@ func (t *trial) assign(m *variableModel, name, value string) {
 	}
 	if invalid {
 		r := t.root.query(sql)
-		t.check(r.code == "22023" || r.code == "0A000", "an invalid value gave %q %s", r.code, r.message)
+		t.check(r.Code == "22023" || r.Code == "0A000", "an invalid value gave %q %s", r.Code, r.Message)
 		if len(m.saved) > 0 {
 			t.rollBack(m, len(m.saved)-1)
 		}
@@ -177,7 +177,7 @@ func (t *trial) variableEffects() {
 		for i, setting := range []string{e[0], "RESET ALL"} {
 			c.exec(setting)
 			r := c.query("BEGIN; " + strings.ReplaceAll(e[1], "this_db", t.database))
-			t.check(r.code+r.value() == e[2+i], "got %q %s, want %q", r.code+r.value(), r.message, e[2+i])
+			t.check(r.Code+r.Value() == e[2+i], "got %q %s, want %q", r.Code+r.Value(), r.Message, e[2+i])
 			c.exec("ROLLBACK")
 		}
 	})
@@ -190,7 +190,7 @@ func (t *trial) variableEffects() {
 	code, sql, _ := strings.Cut(t.oneOf("57P05 SET idle_session_timeout = 100", "25P03 BEGIN; SET idle_in_transaction_session_timeout = 100"), " ")
 	idle.exec(sql)
 	r := idle.receive()
-	t.check(r.fatal && r.code == code, "the idle session got %q, want %s", r.code, code)
+	t.check(r.Fatal && r.Code == code, "the idle session got %q, want %s", r.Code, code)
 }
 
 // clusterValues lists an input and what SHOW prints for it, by the type or name of a setting. No value
@@ -215,7 +215,7 @@ func (t *trial) clusterSettings() {
 	t.settingsInDoubt = true // the client may be killed at any point
 	defer func() { t.settingsInDoubt = t.over() }()
 	c, other := t.root, t.connect("root", t.database)
-	all := c.exec("SHOW CLUSTER SETTINGS").texts()
+	all := c.exec("SHOW CLUSTER SETTINGS").Texts()
 	t.repeat(5, func() {
 		s := pick(t.Rand, all)
 		for t.chance(80) && clusterDefaults[s[0]][0] == "" {
@@ -235,7 +235,7 @@ func (t *trial) clusterSettings() {
 		other.rows("SHOW CLUSTER SETTING "+name, initial)
 		c.exec(set + quote(value[0]))
 		other.rows("SHOW CLUSTER SETTING "+name, value[1])
-		t.check(slices.Contains(c.exec("SELECT name FROM system.settings").lines(), name), "system.settings lacks %s", name)
+		t.check(slices.Contains(c.exec("SELECT name FROM system.settings").Lines(), name), "system.settings lacks %s", name)
 		if variable, ok := clusterDefaults[name]; ok {
 			fresh := t.dial()
 			fresh.login(version30, "user", "root")

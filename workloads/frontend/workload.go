@@ -1,10 +1,7 @@
 package frontend
 
 import (
-	"errors"
 	"fmt"
-	"io"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -19,7 +16,7 @@ func Definition() driver.Definition {
 		Name: "frontend", SQL: true,
 		Doc: "SQL: round trips and models for syntax, COPY, value formats, protocol errors, variables, catalogs, privileges and administration",
 		New: func(b *driver.Base) (driver.Workload, error) {
-			return &workload{Base: b, shared: environment{grammar: NewGrammar()}}, nil
+			return &workload{Opaque: driver.Opaque{Base: b, Key: historyKey}, shared: environment{grammar: NewGrammar()}}, nil
 		},
 	}
 }
@@ -34,32 +31,11 @@ const (
 )
 
 type workload struct {
-	*driver.Base
+	driver.Opaque
 	shared environment
 	worker string // name of the only client that works
 	trials []*trial
 }
-
-// simulated is the cluster as a sessions.Server.
-type simulated struct {
-	t env.Task
-	c *driver.Client
-}
-
-func (s simulated) Dial() (io.ReadWriteCloser, error) {
-	d, ok := s.c.KV.(sessions.Dialer)
-	if !ok {
-		return nil, errors.New("the workload needs clients that speak the PostgreSQL protocol")
-	}
-	return d.DialPostgres(s.t), nil
-}
-
-func (s simulated) Sleep(d time.Duration) { _ = s.t.Sleep(d) } // the next read returns the task's error
-
-func (w *workload) Name() string                             { return w.WorkloadName }
-func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
-func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
-func (w *workload) Universe() []string                       { return []string{historyKey} }
 
 // Setup implements driver.Workload. Each trial creates what it needs.
 func (w *workload) Setup(t env.Task, c *driver.Client) error { return driver.AwaitNodes(t, c) }
@@ -69,7 +45,7 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 	if w.worker != "" && w.worker != c.Name() {
 		return
 	}
-	w.worker, w.shared.server = c.Name(), simulated{t, c}
+	w.worker, w.shared.server = c.Name(), sessions.Simulated(t, c)
 	for all := exercises(); ; {
 		for _, i := range c.Rand.Perm(len(all)) {
 			if c.Done() || t.Sleep(w.Backoff(c)) != nil {
@@ -84,15 +60,12 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 // see its progress.
 func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	x := &trial{Rand: c.Rand, environment: &w.shared, stem: fmt.Sprint("d", w.NextValue())}
-	invoke := func() *history.Op {
-		return c.BeginOpaque(historyKey)
-	}
-	op, requests := invoke(), 0
+	op, requests := c.BeginOpaque(historyKey), 0
 	w.trials = append(w.trials, x)
 	w.shared.pause = func() bool {
 		if requests++; requests%requestsPerOp == 0 {
 			c.EndOpaque(op, history.OK, "", history.Timestamp{})
-			op = invoke()
+			op = c.BeginOpaque(historyKey)
 		}
 		return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil
 	}
@@ -106,15 +79,10 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 
 // Final implements driver.Workload. It reads the catalog, which all trials have changed.
 func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
-	for {
-		_, err := sessions.Exec(simulated{t, c}, "defaultdb", "SHOW DATABASES")
-		if err == nil {
-			return driver.Final{Slots: 1, Served: 1}
-		}
-		if t.Sleep(500*time.Millisecond) != nil {
-			return driver.Final{Slots: 1, Missing: "the catalog", LastError: err.Error()}
-		}
-	}
+	return driver.RetryFinal(t, "the catalog", func() error {
+		_, err := sessions.Exec(sessions.Simulated(t, c), "defaultdb", "SHOW DATABASES")
+		return err
+	})
 }
 
 func (w *workload) checked() (n int) {
@@ -129,19 +97,12 @@ func (w *workload) BelowQuota(*history.History) bool { return w.checked() < minC
 
 // Check implements driver.Workload.
 func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "frontend", Valid: checker.OK, Summary: fmt.Sprintf("%d checks of %d trials passed", w.checked(), len(w.trials))}
+	var wrong []checker.Finding
 	for _, x := range w.trials {
 		if x.mismatch != "" {
-			if len(v.Details) == 0 {
-				v.WrongOps = x.lastOps
-			}
-			v.Details = append(v.Details, x.exercise+": "+x.mismatch)
+			wrong = append(wrong, checker.Finding{Ops: x.lastOps, Text: x.exercise + ": " + x.mismatch})
 		}
 	}
-	if len(v.Details) > 0 {
-		v.Valid, v.Summary = checker.Violation, v.Details[0]
-	} else if w.BelowQuota(h) {
-		v.Valid = checker.Vacuous
-	}
-	return []checker.Verdict{v}
+	summary := fmt.Sprintf("%d checks of %d trials passed", w.checked(), len(w.trials))
+	return []checker.Verdict{driver.ModelVerdict("frontend", summary, wrong, w.BelowQuota(h))}
 }

@@ -1,7 +1,6 @@
 package locks
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -80,20 +79,13 @@ func (c *client) chance(percent int) bool { return c.Rand.IntN(100) < percent }
 func (c *client) query(format string, args ...any) (string, error) {
 	sql := fmt.Sprintf(format, args...)
 	rows, err := c.conn.Query(sql)
-	if code := codeOf(err); code != "" && !slices.Contains(conflictCodes, code) && !slices.Contains(faultCodes, code) {
+	if code := driver.SQLState(err); code != "" && !slices.Contains(conflictCodes, code) && !slices.Contains(faultCodes, code) {
 		c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("%s failed with %v", sql, err))
 	}
 	if err != nil || len(rows) == 0 {
 		return "", err
 	}
 	return rows[len(rows)-1], nil
-}
-
-func codeOf(err error) string {
-	if e := (*driver.SQLError)(nil); errors.As(err, &e) {
-		return e.Code
-	}
-	return ""
 }
 
 // turn takes one or two locks, uses them and releases them. It returns an error if a fault interfered.
@@ -112,12 +104,12 @@ func (c *client) turn() (err error) {
 		return nil
 	}
 	// After an error response the session continues, so that releases follow commits with unknown outcomes.
-	if codeOf(err) == "" {
+	if driver.SQLState(err) == "" {
 		c.disconnect()
 	} else if _, failed := c.query("ROLLBACK; SELECT pg_advisory_unlock_all()"); failed != nil {
 		c.disconnect()
 	}
-	if slices.Contains(conflictCodes, codeOf(err)) {
+	if slices.Contains(conflictCodes, driver.SQLState(err)) {
 		c.w.conflicts++
 		return nil
 	}

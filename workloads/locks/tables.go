@@ -18,7 +18,7 @@ func TableDefinition() driver.Definition {
 		Name: "table-locks", SQL: true,
 		New: func(b *driver.Base) (driver.Workload, error) {
 			w := &tableWorkload{}
-			w.workload = workload{Base: b, schema: ledgerSchema, use: w.act}
+			w.workload = workload{Opaque: driver.Opaque{Base: b, Key: historyKey}, schema: ledgerSchema, use: w.act}
 			return w, nil
 		},
 		Doc: "SQL: LOCK TABLE and schema changes against ordinary writers; a locked table does not change, and a new index misses no row",
@@ -49,7 +49,7 @@ func (w *tableWorkload) act(c *client) (err error) {
 	key, level := w.lastKey, []string{"READ COMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"}[c.Rand.IntN(4)]
 	begin, insert := "SET dialect = postgresql; BEGIN ISOLATION LEVEL "+level, fmt.Sprintf("INSERT INTO ledger VALUES (%d, %d)", key, key)
 	defer func() {
-		if level == "READ COMMITTED" && codeOf(err) == "40001" {
+		if level == "READ COMMITTED" && driver.SQLState(err) == "40001" {
 			w.restarts = append(w.restarts, checker.Finding{When: int64(c.Now()), Text: fmt.Sprintf("%s at %s: %v", c.Name(), c.Gateway(), err)})
 		}
 	}()
@@ -124,7 +124,7 @@ func (w *tableWorkload) checkIndex(missing string) {
 // Final implements driver.Workload. It locks the table, which fails if a lock was never released.
 func (w *tableWorkload) Final(t env.Task, c *driver.Client) driver.Final {
 	sql := fmt.Sprintf("SET lock_timeout = '%v'; LOCK ledger; %s; SELECT tablename FROM pg_tables", lockTimeout, missingEntries)
-	for {
+	return driver.RetryFinal(t, "the table lock", func() error {
 		rows, err := sessions.Exec(sessions.Simulated(t, c), database, sql)
 		if w.verified = err == nil; w.verified {
 			w.checkIndex(rows[0])
@@ -133,12 +133,9 @@ func (w *tableWorkload) Final(t env.Task, c *driver.Client) driver.Final {
 					w.unexpected = append(w.unexpected, "the committed table "+name+" does not exist")
 				}
 			}
-			return driver.Final{Slots: 1, Served: 1}
 		}
-		if t.Sleep(500*time.Millisecond) != nil {
-			return driver.Final{Slots: 1, Missing: "the table lock", LastError: err.Error()}
-		}
-	}
+		return err
+	})
 }
 
 // Invariants implements driver.Isolated.

@@ -2,10 +2,7 @@ package locks
 
 import (
 	"fmt"
-	"time"
 
-	"simulacrum/checker"
-	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/sessions"
@@ -16,7 +13,7 @@ func Definition() driver.Definition {
 	return driver.Definition{
 		Name: "advisory-locks", SQL: true,
 		New: func(b *driver.Base) (driver.Workload, error) {
-			return &workload{Base: b, schema: schema, use: (*client).useLocks}, nil
+			return &workload{Opaque: driver.Opaque{Base: b, Key: historyKey}, schema: schema, use: (*client).useLocks}, nil
 		},
 		Doc: "SQL: clients compete for advisory locks that guard counters; conflicting holders never overlap",
 	}
@@ -31,7 +28,7 @@ const (
 )
 
 type workload struct {
-	*driver.Base
+	driver.Opaque
 	schema string
 	use    func(*client) error // one turn of a connected client
 	ready  bool                // the table exists
@@ -43,11 +40,6 @@ type workload struct {
 	writes     []write  // the rows at the end
 	verified   bool     // writes has been read
 }
-
-func (w *workload) Name() string                             { return w.WorkloadName }
-func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
-func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
-func (w *workload) Universe() []string                       { return []string{historyKey} }
 
 // Setup implements driver.Workload. It retries, because a lost response must not leave the run without a table.
 func (w *workload) Setup(t env.Task, c *driver.Client) error {
@@ -70,11 +62,7 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 			continue
 		}
 		op := c.BeginOpaque(historyKey)
-		if err := s.turn(); err != nil {
-			c.EndOpaque(op, history.Info, err.Error(), history.Timestamp{})
-		} else {
-			c.EndOpaque(op, history.OK, "", history.Timestamp{})
-		}
+		c.FinishOpaque(op, s.turn())
 	}
 }
 
@@ -86,7 +74,7 @@ func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 		sql += fmt.Sprintf(", pg_advisory_xact_lock(%s)", lockArguments(k+1))
 	}
 	sql += "; SELECT concat_ws(' ', lock, n, hold, ticket) FROM guarded ORDER BY lock, n, hold"
-	for {
+	return driver.RetryFinal(t, "the advisory locks", func() error {
 		rows, err := sessions.Exec(sessions.Simulated(t, c), database, sql)
 		if err == nil {
 			rows = rows[min(1, len(rows)):] // the first is that of the locks
@@ -96,10 +84,7 @@ func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 					w.unexpected = append(w.unexpected, fmt.Sprintf("the row %q: %v", row, err))
 				}
 			}
-			return driver.Final{Slots: 1, Served: 1}
 		}
-		if t.Sleep(500*time.Millisecond) != nil {
-			return driver.Final{Slots: 1, Missing: "the advisory locks", LastError: err.Error()}
-		}
-	}
+		return err
+	})
 }

@@ -36,15 +36,7 @@ type failure struct {
 // sameError reports whether two errors have the same position, and the same SQLSTATE or none.
 func sameError(a, b error) bool {
 	var x, y *Error
-	return errors.As(a, &x) && errors.As(b, &y) && x.File == y.File && x.Line == y.Line && codeOf(a) == codeOf(b)
-}
-
-func codeOf(err error) string {
-	var e *driver.SQLError
-	if errors.As(err, &e) {
-		return e.Code
-	}
-	return ""
+	return errors.As(a, &x) && errors.As(b, &y) && x.File == y.File && x.Line == y.Line && driver.SQLState(a) == driver.SQLState(b)
 }
 
 // mayBeMistake reports whether the text of a script can be the cause of its error. An error that
@@ -53,7 +45,7 @@ func (f failure) mayBeMistake() bool {
 	if f.x == nil {
 		return !hasCode(f.err, internalErrorClass)
 	}
-	return codeOf(f.err) == "" || hasCode(f.err, "0A", "22007", "22P02", "25", "26", "2D", "34", "3B", "3D", "3F", "42")
+	return driver.SQLState(f.err) == "" || hasCode(f.err, "0A", "22007", "22P02", "25", "26", "2D", "34", "3B", "3D", "3F", "42")
 }
 
 // mistake returns the first failure if all failures are mistakes in the user's files, and

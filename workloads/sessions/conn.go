@@ -1,24 +1,46 @@
 package sessions
 
 import (
+	"errors"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/wire"
 )
 
 // Conn is a connection that runs query strings.
-type Conn struct{ client *client }
+type Conn struct{ wire *wire.Conn }
 
 // Connect opens a connection.
 func Connect(server Server, database string) (*Conn, error) {
-	c, err := connect(server, database)
+	stream, err := server.Dial()
 	if err != nil {
 		return nil, err
 	}
-	return &Conn{c}, nil
+	c := &Conn{wire.NewConn(stream)}
+	if _, err = c.call(wire.Startup(pgproto3.ProtocolVersion30, "user", "root", "database", database)); err == nil && c.wire.Status == 0 {
+		err = errors.New("the server requires a password")
+	}
+	if err != nil {
+		c.Close()
+		return nil, err
+	}
+	return c, nil
+}
+
+// call sends a request and returns the lines of receive. An error response is an error.
+func (c *Conn) call(request []byte) ([]string, error) {
+	if _, err := c.wire.Write(request); err != nil {
+		return nil, err
+	}
+	lines, detail, err := c.receive()
+	if detail != "" {
+		err = errors.New(detail)
+	}
+	return lines, err
 }
 
 // Simulated returns the cluster of a simulated client as a Server, whose calls wait in task t.
@@ -27,7 +49,7 @@ func Simulated(t env.Task, c *driver.Client) Server { return simulated{t, c} }
 // Query runs a query string and returns its rows, each with its values concatenated. An error
 // response is returned as a *driver.SQLError.
 func (c *Conn) Query(sql string) (rows []string, err error) {
-	lines, err := c.client.call(&pgproto3.Query{String: sql})
+	lines, err := c.call(wire.Encode(&pgproto3.Query{String: sql}))
 	for _, line := range lines {
 		if row, ok := strings.CutPrefix(line, "row "); ok {
 			rows = append(rows, row)
@@ -39,4 +61,4 @@ func (c *Conn) Query(sql string) (rows []string, err error) {
 }
 
 // Close closes the connection without a Terminate message.
-func (c *Conn) Close() error { return c.client.Close() }
+func (c *Conn) Close() error { return c.wire.Close() }

@@ -1,7 +1,6 @@
 package sessions
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"simulacrum/workloads/internal/wire"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 )
@@ -48,73 +49,18 @@ type Session struct {
 	log      []string
 }
 
-// client is an open connection.
-type client struct {
-	io.Closer
-	wire *pgproto3.Frontend
-	key  pgproto3.BackendKeyData
-	name string // application_name, as last reported
-}
-
 // StartupMessage encodes a startup message from alternating names and values, in the given order.
-// pgproto3 would write them in map order, which differs from run to run.
 func StartupMessage(version uint32, parameters ...string) []byte {
-	body := strings.Join(append(slices.Clip(parameters), "\x00"), "\x00")
-	header := binary.BigEndian.AppendUint32(nil, uint32(8+len(body)))
-	return append(binary.BigEndian.AppendUint32(header, version), body...)
-}
-
-func connect(server Server, database string) (*client, error) {
-	conn, err := server.Dial()
-	if err != nil {
-		return nil, err
-	}
-	c := &client{Closer: conn, wire: pgproto3.NewFrontend(conn, conn)}
-	if _, err = conn.Write(StartupMessage(pgproto3.ProtocolVersion30, "user", "root", "database", database)); err == nil {
-		_, err = c.response()
-	}
-	if err != nil {
-		conn.Close()
-		return nil, err
-	}
-	return c, nil
-}
-
-// call sends one message and returns its response.
-func (c *client) call(m pgproto3.FrontendMessage) ([]string, error) {
-	c.wire.Send(m)
-	if err := c.wire.Flush(); err != nil {
-		return nil, err
-	}
-	return c.response()
-}
-
-// response reads up to ReadyForQuery. An error response is an error.
-func (c *client) response() ([]string, error) {
-	lines, detail, err := c.receive()
-	if detail != "" {
-		err = errors.New(detail)
-	}
-	return lines, err
+	return wire.Startup(version, parameters...)
 }
 
 // receive reads up to ReadyForQuery and returns a line for each message that the model predicts, and
 // the text of the error response, if any. What a failing statement sends before its error depends
 // on when the server notices the error, so it is left out.
-func (c *client) receive() (lines []string, detail string, err error) {
+func (c *Conn) receive() (lines []string, detail string, err error) {
 	complete, parameters := 0, false
-	for {
-		m, err := c.wire.Receive()
-		if err != nil {
-			return lines[:complete], detail, err
-		}
+	visit := func(m pgproto3.BackendMessage) error {
 		switch m := m.(type) {
-		case *pgproto3.BackendKeyData:
-			c.key = pgproto3.BackendKeyData{ProcessID: m.ProcessID, SecretKey: slices.Clone(m.SecretKey)}
-		case *pgproto3.ParameterStatus:
-			if m.Name == "application_name" {
-				c.name = m.Value
-			}
 		case *pgproto3.ParameterDescription: // only the named portal's statement is described
 			parameters = true
 		case *pgproto3.BindComplete:
@@ -140,23 +86,28 @@ func (c *client) receive() (lines []string, detail string, err error) {
 		case *pgproto3.ErrorResponse:
 			lines, detail = append(lines[:complete], "error "+m.Code), m.Code+": "+m.Message
 			complete = len(lines)
-		case *pgproto3.ReadyForQuery:
-			return append(lines, fmt.Sprintf("ready %c %s", m.TxStatus, c.name)), detail, nil
 		}
+		return nil
 	}
+	r, err := c.wire.Receive(visit)
+	if r.Fatal { // the server must close the connection
+		_, err = c.wire.Receive(visit)
+	}
+	if err != nil {
+		return lines[:complete], detail, err
+	}
+	return append(lines, fmt.Sprintf("ready %c %s", c.wire.Status, c.wire.Parameters["application_name"])), detail, nil
 }
 
 // cancel sends a cancel request once the statement has had time to start.
-func (c *client) cancel(server Server) error {
+func (c *Conn) cancel(server Server) error {
 	server.Sleep(200 * time.Millisecond)
 	conn, err := server.Dial()
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	wire := pgproto3.NewFrontend(conn, conn)
-	wire.Send(&pgproto3.CancelRequest{ProcessID: c.key.ProcessID, SecretKey: c.key.SecretKey})
-	return wire.Flush()
+	return wire.NewConn(conn).Send(&c.wire.Cancel)
 }
 
 // Exec runs a query string in a new connection and returns the first column of its rows.
@@ -172,7 +123,7 @@ func Exec(server Server, database, sql string) (rows []string, err error) {
 // Run runs the session. The requests depend only on r and the options.
 func (s *Session) Run(server Server, r *rand.Rand) {
 	s.possible = [][]int{nil}
-	c, err := connect(server, s.Database)
+	c, err := Connect(server, s.Database)
 	if s.Fault = err; err != nil {
 		return
 	}
@@ -185,21 +136,17 @@ func (s *Session) Run(server Server, r *rand.Rand) {
 		s.Checked++
 	}
 	if r.IntN(2) == 0 {
-		c.wire.Send(&pgproto3.Terminate{})
-		_ = c.wire.Flush() // the connection is closed anyway
+		_ = c.wire.Send(&pgproto3.Terminate{}) // the connection is closed anyway
 	}
 }
 
 // exchange sends a request and reports whether its response was as predicted.
-func (s *Session) exchange(server Server, c *client, m *model, r *request) bool {
+func (s *Session) exchange(server Server, c *Conn, m *model, r *request) bool {
 	s.log = append(s.log, r.text...)
 	for _, commit := range m.commits {
 		s.possible = append(s.possible, commit.keys)
 	}
-	for _, message := range r.messages {
-		c.wire.Send(message)
-	}
-	err := c.wire.Flush()
+	err := c.wire.Send(r.messages...)
 	if err == nil && r.cancel {
 		err = c.cancel(server)
 	}
@@ -231,7 +178,7 @@ func (s *Session) exchange(server Server, c *client, m *model, r *request) bool 
 	case same == len(got), r.cancel && code != "XX000": // the connection or the cancel request was lost
 		s.Fault = fmt.Errorf("no response: %v", err)
 		return false
-	case isError && slices.Contains(transient, code) && (err != nil || got[len(got)-1][len("ready ")] == m.onError[same]):
+	case isError && wire.Transient(code) && (err != nil || got[len(got)-1][len("ready ")] == m.onError[same]):
 		if s.Fault = errors.New(detail); code == "40001" {
 			s.possible = s.possible[:1] // a serialization failure commits nothing
 		}
@@ -240,9 +187,6 @@ func (s *Session) exchange(server Server, c *client, m *model, r *request) bool 
 	s.Mismatch = fmt.Sprintf("session %d: got %q, want %q (%s, connection error: %v), after\n  %s", s.Owner, got, m.want, detail, err, strings.Join(s.log, "\n  "))
 	return false
 }
-
-// transient are the error codes that faults and concurrent sessions can cause.
-var transient = []string{"40001", "40003", "55P03", "57014", "57P03", "58C00"}
 
 // Verify reads the rows of all sessions, and describes each session whose rows are not those of a commit
 // that it may have made last.

@@ -22,7 +22,9 @@ type Dialer interface {
 // Definition returns the workload "sessions".
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: "sessions", SQL: true, New: func(b *driver.Base) (driver.Workload, error) { return &workload{Base: b}, nil },
+		Name: "sessions", SQL: true, New: func(b *driver.Base) (driver.Workload, error) {
+			return &workload{Opaque: driver.Opaque{Base: b, Key: historyKey}}, nil
+		},
 		Doc: "SQL: random sessions over the PostgreSQL wire protocol; a model predicts every response and the rows that survive",
 	}
 }
@@ -36,7 +38,7 @@ const (
 )
 
 type workload struct {
-	*driver.Base
+	driver.Opaque
 	sessions []*Session
 	ready    bool // the table exists
 	verified bool
@@ -61,11 +63,6 @@ func (s simulated) Dial() (io.ReadWriteCloser, error) {
 }
 
 func (s simulated) Sleep(d time.Duration) { _ = s.t.Sleep(d) } // the next read returns the task's error
-
-func (w *workload) Name() string                             { return w.WorkloadName }
-func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
-func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
-func (w *workload) Universe() []string                       { return []string{historyKey} }
 
 // Setup implements driver.Workload. It retries, because a lost answer must not leave the run without a table.
 func (w *workload) Setup(t env.Task, c *driver.Client) error {
@@ -94,29 +91,23 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 		w.sessions = append(w.sessions, s)
 		op := c.BeginOpaque(historyKey)
 		w.ops = append(w.ops, op.ID)
-		if s.Run(simulated{t, c}, c.Rand); s.Fault != nil {
-			c.EndOpaque(op, history.Info, s.Fault.Error(), history.Timestamp{})
-		} else {
-			c.EndOpaque(op, history.OK, "", history.Timestamp{})
-		}
+		s.Run(simulated{t, c}, c.Rand)
+		c.FinishOpaque(op, s.Fault)
 	}
 }
 
 // Final implements driver.Workload.
 func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
-	for {
+	return driver.RetryFinal(t, "the rows of the sessions", func() error {
 		wrong, err := Verify(simulated{t, c}, database, w.sessions)
 		if err == nil {
 			if w.verified = true; len(wrong) > 0 {
 				w.wrong = wrong
 				c.NoteEvent(&w.wrongAt)
 			}
-			return driver.Final{Slots: 1, Served: 1}
 		}
-		if t.Sleep(500*time.Millisecond) != nil {
-			return driver.Final{Slots: 1, Missing: "the rows of the sessions", LastError: err.Error()}
-		}
-	}
+		return err
+	})
 }
 
 func (w *workload) checked() (n int) {
@@ -131,21 +122,14 @@ func (w *workload) BelowQuota(*history.History) bool { return w.checked() < minC
 
 // Check implements driver.Workload.
 func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
-	responses := checker.Verdict{Check: "session-responses", Valid: checker.OK,
-		Summary: fmt.Sprintf("%d requests of %d sessions got the predicted response", w.checked(), len(w.sessions))}
+	var wrong []checker.Finding
 	for i, s := range w.sessions {
 		if s.Mismatch != "" {
-			if len(responses.Details) == 0 {
-				responses.WrongOps = w.ops[i : i+1]
-			}
-			responses.Details = append(responses.Details, s.Mismatch)
+			wrong = append(wrong, checker.Finding{Ops: w.ops[i : i+1], Text: s.Mismatch})
 		}
 	}
-	if len(responses.Details) > 0 {
-		responses.Valid, responses.Summary = checker.Violation, responses.Details[0]
-	} else if w.BelowQuota(h) {
-		responses.Valid = checker.Vacuous
-	}
+	summary := fmt.Sprintf("%d requests of %d sessions got the predicted response", w.checked(), len(w.sessions))
+	responses := driver.ModelVerdict("session-responses", summary, wrong, w.BelowQuota(h))
 	rows := checker.Verdict{Check: "session-rows", Valid: checker.OK, Details: w.wrong, Summary: "each session left the rows of its last commit"}
 	if len(w.wrong) > 0 {
 		rows.Valid, rows.Summary, rows.Event = checker.Violation, w.wrong[0], w.wrongAt

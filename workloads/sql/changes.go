@@ -20,7 +20,7 @@ import (
 // at most that it can be: the one without the change that is under way, or the one with it. If the outcome of a change stays unknown, the client goes on
 // with another table.
 type changes struct {
-	*driver.Base
+	driver.Opaque
 	tables   []*changing
 	told     map[string]int // statements by their SQLSTATE, as predicted
 	changed  int            // changes that succeeded
@@ -46,13 +46,11 @@ const allKey = "tables"
 
 var _ driver.Workload = (*changes)(nil)
 
-func newChanges(b *driver.Base) *changes { return &changes{Base: b, told: map[string]int{}} }
+func newChanges(b *driver.Base) *changes {
+	return &changes{Opaque: driver.Opaque{Base: b, Key: allKey}, told: map[string]int{}}
+}
 
-func (w *changes) Name() string                             { return "changes" }
-func (w *changes) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
-func (w *changes) Setup(env.Task, *driver.Client) error     { return nil }
-func (w *changes) Registers(driver.Context) checker.Options { return checker.Options{} }
-func (w *changes) Universe() []string                       { return []string{allKey} }
+func (w *changes) Setup(env.Task, *driver.Client) error { return nil }
 
 // Run implements Workload.
 func (w *changes) Run(t env.Task, c *driver.Client) {

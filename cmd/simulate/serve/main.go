@@ -26,7 +26,7 @@ import (
 )
 
 const usage = `usage: simulate serve [-seed N] [-scenario FILE] [-dialect NAME] [-isolation LEVEL]
-                      [-pace real|fast|N] [-listen ADDR] [-from T DIR]
+                      [-pace real|fast|N] [-listen ADDR] [-root-password TEXT] [-from T DIR]
 
 A simulated cluster that psql, drivers and applications connect to. Every input is
 recorded; afterwards the session replays without the programs, event for event.
@@ -52,6 +52,7 @@ func Main(c *output.Console, args []string) int {
 	f.Uint64Var(&cfg.Seed, "seed", 1, "the `seed` of the simulation")
 	f.StringVar(&cfg.Dialect, "dialect", "", "the SQL `dialect` of new connections: postgresql or cockroachdb (default: the scenario's)")
 	f.StringVar(&cfg.Isolation, "isolation", "", scenarios.IsolationUsage)
+	f.StringVar(&cfg.RootPassword, "root-password", "", "require passwords from all users, and give root this `password`; it is printed and recorded")
 	pace := f.String("pace", "real", "`pace` of virtual time: real, fast while an answer is awaited, or virtual seconds in a second")
 	listen := f.String("listen", fmt.Sprintf("127.0.0.1:%d", live.FirstPort), "the `address` of the first port, on this machine")
 	out := f.String("out", "simulate-out", "the `folder` for the session's files")
@@ -135,6 +136,9 @@ func serve(c *output.Console, cfg live.Config, out string) (int, error) {
 	}
 	if cfg.Past != nil && cfg.Isolation != "" && cfg.Isolation != r.Scenario.Isolation {
 		return 0, &run.UsageError{What: "-from replays a session at the isolation level of its recording", Remedy: "drop -isolation"}
+	}
+	if cfg.Past != nil && cfg.RootPassword != "" && cfg.RootPassword != r.Scenario.Workload.RootPassword {
+		return 0, &run.UsageError{What: "-from replays a session with the passwords of its recording", Remedy: "drop -root-password"}
 	}
 	cfg.Dir = filepath.Join(out, fmt.Sprintf("%s-%d", r.Scenario.Name, cfg.Seed))
 	if cfg.Past != nil {

@@ -104,10 +104,11 @@ func NewServer(cfg Config) *Server {
 	return s
 }
 
-// random returns the node's random stream for SQL, which is created on first use.
+// random returns the node's random stream for SQL, which is created on first use. It must be
+// unpredictable, because UUIDs and the salts and keys of pgcrypto come from it.
 func (s *Server) random() *rand.Rand {
 	if s.rand == nil {
-		s.rand = s.cfg.Env.Rand("sql")
+		s.rand = env.Secrets(s.cfg.Env, "sql")
 	}
 	return s.rand
 }

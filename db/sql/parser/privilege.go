@@ -2,7 +2,6 @@ package parser
 
 import (
 	"slices"
-	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/sqlstate"
@@ -150,11 +149,9 @@ func (p *parser) password(s *tree.CreateRole) tree.Option {
 		p.failAt(p.pos(), sqlstate.SyntaxError, "conflicting or redundant options")
 	case p.accept("null"):
 	case p.tok().kind == param:
-		if s.PasswordParam, _ = strconv.Atoi(p.tok().text); s.PasswordParam < 1 {
-			p.unexpected()
-			break
+		if placeholder, ok := p.param(*p.tok()).(*tree.Param); ok {
+			s.PasswordParam = placeholder.N
 		}
-		p.at++
 	default:
 		o.Value = p.textOrName()
 		s.EmptyPassword = o.Value == ""

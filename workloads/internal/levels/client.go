@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -165,7 +164,7 @@ func (x *txn) begin() {
 // finish commits a block, also after an error response: the gateway must then roll it back.
 func (x *txn) finish() history.Outcome {
 	failedInBlock := x.inBlock && x.err != nil
-	if failedInBlock && codeOf(x.err) != "" && x.conn != nil {
+	if failedInBlock && driver.SQLState(x.err) != "" && x.conn != nil {
 		if _, err := x.conn.Query("COMMIT"); err != nil {
 			x.disconnect()
 		}
@@ -175,7 +174,7 @@ func (x *txn) finish() history.Outcome {
 	if x.err == nil {
 		return history.OK
 	}
-	code := codeOf(x.err)
+	code := driver.SQLState(x.err)
 	if code == "" || strings.HasPrefix(code, "57P") {
 		x.disconnect()
 	}
@@ -183,13 +182,6 @@ func (x *txn) finish() history.Outcome {
 		return history.Info
 	}
 	return history.Fail
-}
-
-func codeOf(err error) string {
-	if e := (*driver.SQLError)(nil); errors.As(err, &e) {
-		return e.Code
-	}
-	return ""
 }
 
 func (x *txn) pause(mean time.Duration) {
@@ -211,7 +203,7 @@ func (x *txn) query(format string, args ...any) (rows []string) {
 	if rows, x.err = x.conn.Query(sql); x.err == nil {
 		return rows
 	}
-	switch code := codeOf(x.err); code {
+	switch code := driver.SQLState(x.err); code {
 	case "40001":
 		if x.level == readCommitted {
 			restart := finding(x.op, x.err.Error())
@@ -248,7 +240,7 @@ func (x *txn) try(sql string) {
 		return
 	}
 	x.query("%s", sql)
-	if code := codeOf(x.err); code == "55P03" || slices.Contains(x.refusals, code) || x.err == nil && x.chance(30) {
+	if code := driver.SQLState(x.err); code == "55P03" || slices.Contains(x.refusals, code) || x.err == nil && x.chance(30) {
 		x.err = nil
 		x.query("ROLLBACK TO s")
 	}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -24,13 +23,13 @@ func Definition() driver.Definition {
 		Name: Name, SQL: true, Transactional: true,
 		Doc: "SQL: transactions at all isolation levels, with row locks, foreign keys, unique constraints and a queue",
 		New: func(b *driver.Base) (driver.Workload, error) {
-			return &workload{Base: b, claims: map[string]int{}}, nil
+			return &workload{Opaque: driver.Opaque{Base: b, Key: Name}, claims: map[string]int{}}, nil
 		},
 	}
 }
 
 type workload struct {
-	*driver.Base
+	driver.Opaque
 	ready      bool // the tables exist
 	firstPhase int
 
@@ -48,11 +47,7 @@ type workload struct {
 
 var _ driver.Isolated = (*workload)(nil)
 
-func (w *workload) Name() string                             { return Name }
-func (w *workload) Splits() [][]byte                         { return driver.SplitsOf(w.Slots) }
-func (w *workload) Registers(driver.Context) checker.Options { return checker.Options{} }
-func (w *workload) Universe() []string                       { return []string{Name} }
-func (w *workload) Restarts() []checker.Finding              { return w.restarts }
+func (w *workload) Restarts() []checker.Finding { return w.restarts }
 
 // Setup implements driver.Workload.
 func (w *workload) Setup(t env.Task, c *driver.Client) error {
@@ -84,17 +79,14 @@ func (w *workload) Run(t env.Task, dc *driver.Client) {
 func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 	const sql = `SELECT 'lock' FROM accounts FOR UPDATE; SELECT 'lock' FROM parents FOR UPDATE; SELECT 'lock' FROM roster FOR UPDATE;
 		SELECT id FROM receipts FOR SHARE`
-	for {
+	return driver.RetryFinal(t, "the tables", func() error {
 		began := c.Now()
 		rows, err := queryOnce(t, c, sql)
 		if err == nil {
 			w.checkReceipts(rows, began)
-			return driver.Final{Slots: 1, Served: 1}
 		}
-		if t.Sleep(500*time.Millisecond) != nil {
-			return driver.Final{Slots: 1, Missing: "the tables", LastError: err.Error()}
-		}
-	}
+		return err
+	})
 }
 
 func (w *workload) checkReceipts(rows []string, readAt int64) {
