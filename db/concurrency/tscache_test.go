@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
+	"simulacrum/internal/fuzztest"
 )
 
 // The keys that the model knows: a few single letters, the keys right above them, and
@@ -257,13 +258,13 @@ func FuzzReadSummary(f *testing.F) {
 	c.Add(keys.Span{Key: letter(1), EndKey: letter(4)}, at(9), txnID(3))
 	s := c.Summary(wholeRange, 1<<10)
 	f.Add(s.Encode(nil))
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		r := codec.NewReader(b)
 		s := DecodeReadSummary(r)
 		if r.Done() == nil && !bytes.Equal(s.Encode(nil), b) {
 			t.Fatalf("%x is not canonical", b)
 		}
-	})
+	}))
 }
 
 func benchKeys(n int) []keys.Key {

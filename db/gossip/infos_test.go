@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/internal/fuzztest"
 )
 
 // anyInfo draws infos of few keys and versions, so that they often meet.
@@ -247,7 +248,7 @@ func FuzzDecode(f *testing.F) {
 	f.Add((&response{Verdict: full, batch: q.batch}).Encode(nil))
 	f.Add(d.Encode(nil))
 	f.Add(s.Encode(nil))
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		r := codec.NewReader(b)
 		if q := decodeRequest(r); r.Done() == nil && !bytes.Equal(q.Encode(nil), b) {
 			t.Fatalf("%x is not what %+v encodes to", b, q)
@@ -262,7 +263,7 @@ func FuzzDecode(f *testing.F) {
 		if d, err := DecodeStoreDescriptor(b); err == nil && !bytes.Equal(d.Encode(nil), b) {
 			t.Fatalf("%x is not what %s encodes to", b, d)
 		}
-	})
+	}))
 }
 
 // What makes no sense is refused where it is published, and where it is told.

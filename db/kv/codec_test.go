@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/codec"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
+	"simulacrum/internal/fuzztest"
 )
 
 // oneOfEach lists every concrete request and response, so that a method that is
@@ -269,7 +270,7 @@ func FuzzDecode(f *testing.F) {
 		&EndTxnRequest{Key: keys.Key("a"), Commit: true, InFlight: txn.InFlight, LockSpans: txn.LockSpans},
 		ResolveRequest(UpdateOf(txn, txn.LockSpans[0]), true)}}).Encode(nil))
 	f.Add((&BatchResponse{Txn: txn, Err: RetryError(RetryWriteTooOld, "x")}).Encode(nil))
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		for _, decode := range []func(*codec.Reader) encoder{
 			func(r *codec.Reader) encoder { return DecodeBatchRequest(r) },
 			func(r *codec.Reader) encoder { return DecodeBatchResponse(r) },
@@ -285,7 +286,7 @@ func FuzzDecode(f *testing.F) {
 			}
 			_ = fmt.Sprint(v)
 		}
-	})
+	}))
 }
 
 func TestErrors(t *testing.T) {

@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/internal/fuzztest"
 	"simulacrum/sim/env"
 )
 
@@ -347,11 +348,11 @@ func TestMembershipTransitions(t *testing.T) {
 func FuzzDecodeRecord(f *testing.F) {
 	r := Record{NodeID: 1, Revision: 2, Epoch: 3, Expiration: hlc.Timestamp{Wall: 4, Logical: 5}, Draining: true, Membership: Decommissioned}
 	f.Add(r.Encode(nil))
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		if r, err := DecodeRecord(b); err == nil && !bytes.Equal(r.Encode(nil), b) {
 			t.Fatalf("%x is not what %s encodes to", b, &r)
 		}
-	})
+	}))
 }
 
 // A node that went away in order is not suspect when it is back, and wants leases again.

@@ -102,12 +102,34 @@ func DecodeMessage(r *codec.Reader) Message {
 		}
 	}
 	body := r.View()
+	if err := checkRaftFields(body); err != nil {
+		r.Fail(err)
+	}
 	if r.Err() == nil {
 		if err := m.Raft.Unmarshal(body); err != nil {
 			r.Fail(err)
 		}
 	}
 	return m
+}
+
+// checkRaftFields returns an error if an encoded raftpb.Message has the field Responses or a later
+// one. Responses holds nested messages, which Raft only passes to local storage, and Unmarshal
+// would recurse through them until the stack overflows.
+func checkRaftFields(body []byte) error {
+	const responsesField, varint, lengthDelimited = 14, 0, 2
+	r := codec.MakeReader(body)
+	for r.Len() > 0 {
+		switch tag := r.Byte(); {
+		case tag>>3 < responsesField && tag&7 == varint:
+			r.Uvarint()
+		case tag>>3 < responsesField && tag&7 == lengthDelimited:
+			r.View()
+		default:
+			r.Failf("replica: unexpected tag %#x in a Raft message", tag)
+		}
+	}
+	return r.Err()
 }
 
 // String prints the message on one line, without data.

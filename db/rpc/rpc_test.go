@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/db/rules"
+	"simulacrum/internal/fuzztest"
 	"simulacrum/sim/env"
 )
 
@@ -410,7 +411,7 @@ func FuzzDecodeFrame(f *testing.F) {
 	for typ := frameRequest; typ <= frameClose; typ++ {
 		f.Add((&frame{typ: typ, kind: 1, code: 1, id: 5, timeout: 6, wall: 7, payload: text("x")}).Encode(nil))
 	}
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		m, err := n.decode(b)
 		if err != nil {
 			return
@@ -420,7 +421,7 @@ func FuzzDecodeFrame(f *testing.F) {
 		} else if got := fr.Encode(nil); string(got) != string(b) || fr.Size() != len(b) {
 			t.Fatalf("%x decodes and encodes as %x", b, got)
 		}
-	})
+	}))
 }
 
 // A connection that breaks while it is in use is replaced at once, so that the next message

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/internal/fuzztest"
 	"simulacrum/sim/env"
 )
 
@@ -104,20 +105,22 @@ func FuzzDecode(f *testing.F) {
 		if isRequest {
 			decode = Kind.Request
 		}
-		r := codec.NewReader(b)
-		m := decode(r)
-		if r.Done() != nil {
-			return
-		}
-		once := m.Encode(nil)
-		if len(once) != m.Size() {
-			t.Fatalf("%d bytes announced, %d written", m.Size(), len(once))
-		}
-		r = codec.NewReader(once)
-		again := decode(r)
-		if err := r.Done(); err != nil || !bytes.Equal(again.Encode(nil), once) {
-			t.Fatalf("%x decodes to what encodes as %x, which does not decode to the same: %v", b, once, err)
-		}
+		fuzztest.Bounded(t, b, func(b []byte) {
+			r := codec.NewReader(b)
+			m := decode(r)
+			if r.Done() != nil {
+				return
+			}
+			once := m.Encode(nil)
+			if len(once) != m.Size() {
+				t.Fatalf("%d bytes announced, %d written", m.Size(), len(once))
+			}
+			r = codec.NewReader(once)
+			again := decode(r)
+			if err := r.Done(); err != nil || !bytes.Equal(again.Encode(nil), once) {
+				t.Fatalf("%x decodes to what encodes as %x, which does not decode to the same: %v", b, once, err)
+			}
+		})
 	})
 }
 

@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"encoding/binary"
 	"testing"
+
+	"simulacrum/internal/fuzztest"
 )
 
 func FuzzBatch(f *testing.F) {
@@ -13,7 +15,7 @@ func FuzzBatch(f *testing.F) {
 	b.DeleteRange([]byte("c"), []byte("d"))
 	f.Add(b.Repr())
 	f.Add([]byte{1, 0, 0, 0, 9})
-	f.Fuzz(func(t *testing.T, repr []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, repr []byte) {
 		var b Batch
 		if b.SetRepr(repr) != nil {
 			if !b.Empty() {
@@ -38,7 +40,7 @@ func FuzzBatch(f *testing.F) {
 		if err := again.AppendRepr(repr); err != nil || again.Len() != 2*b.Len() || checkRepr(again.Repr()) != nil {
 			t.Fatalf("appended: %d operations, %v", again.Len(), err)
 		}
-	})
+	}))
 }
 
 func FuzzBlock(f *testing.F) {

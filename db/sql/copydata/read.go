@@ -369,8 +369,8 @@ func (r *Reader) binaryRow() ([]types.Datum, error) {
 		if total += int(l); l < 0 || total > MaxRow {
 			return nil, bad("invalid field size")
 		}
-		value := make([]byte, l)
-		if _, err := io.ReadFull(r.in, value); err != nil {
+		value, err := r.binaryField(int(l))
+		if err != nil {
 			return nil, cutOff(err)
 		}
 		d, err := types.ParseBinary(value, r.types[i])
@@ -384,6 +384,20 @@ func (r *Reader) binaryRow() ([]types.Datum, error) {
 	}
 	r.bytes += int64(total)
 	return r.row, nil
+}
+
+// binaryField reads n bytes. It allocates as they arrive, since the client may never send them.
+func (r *Reader) binaryField(n int) ([]byte, error) {
+	const step = 64 << 10
+	value := []byte{}
+	for len(value) < n {
+		from := len(value)
+		value = append(value, make([]byte, min(n-from, step))...)
+		if _, err := io.ReadFull(r.in, value[from:]); err != nil {
+			return nil, err
+		}
+	}
+	return value, nil
 }
 
 func cutOff(err error) error {

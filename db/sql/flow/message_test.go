@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/fuzztest"
 	"simulacrum/sim/env"
 )
 
@@ -58,11 +59,11 @@ func FuzzMessages(f *testing.F) {
 	for _, m := range messages() {
 		f.Add(m.Encode(nil))
 	}
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		for _, m := range []env.Message{&Request{}, &Response{}} {
 			if got, err := decode(m, b); err == nil {
 				got.Encode(nil)
 			}
 		}
-	})
+	}))
 }

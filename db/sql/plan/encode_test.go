@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/fuzztest"
 )
 
 func column(c scalar.Col, t *types.Type) scalar.Expr { return &scalar.Var{Col: c, Typ: t} }
@@ -135,7 +136,7 @@ func FuzzDecode(f *testing.F) {
 	}
 	f.Add(b)
 	f.Add(b[:len(b)/2])
-	f.Fuzz(func(t *testing.T, b []byte) {
+	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		part, scan, err := Decode(b)
 		if err != nil {
 			return
@@ -143,5 +144,5 @@ func FuzzDecode(f *testing.F) {
 		if _, err := Encode(part, scan, nil); err != nil && !errors.Is(err, ErrPart) {
 			t.Error(err)
 		}
-	})
+	}))
 }

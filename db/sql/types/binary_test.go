@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/postgres"
 
 	"github.com/jackc/pgx/v5"
@@ -107,4 +108,19 @@ func TestDecodersWithDamage(t *testing.T) {
 			return
 		}
 	}
+}
+
+// FuzzReadDatum covers the values and types in messages between nodes.
+func FuzzReadDatum(f *testing.F) {
+	json, err := types.ParseText(`{"a": [1.5, "b", null]}`, types.JSONType, nil)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(types.AppendDatum(nil, &types.Tuple{Items: []types.Datum{json, types.NewArray(types.IntType, []types.Datum{types.Int(1)})}}))
+	f.Add(types.AppendType(nil, types.TupleOf(decoded, nil)))
+	f.Add(bytes.Repeat([]byte{byte(types.TupleFamily), 0x80, 8}, 3000)) // each level announces 1,024 items
+	f.Fuzz(fuzztest.Target(func(_ *testing.T, b []byte) {
+		types.ReadDatum(codec.NewReader(b), nil)
+		types.ReadType(codec.NewReader(b))
+	}))
 }

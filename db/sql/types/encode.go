@@ -181,7 +181,7 @@ func readArray(r *codec.Reader, t *Type, depth int) Datum {
 
 func readItems(r *codec.Reader, depth int, typ func(i int) *Type) []Datum {
 	n := r.Count(math.MaxInt32, 1)
-	items := make([]Datum, 0, min(n, 1024))
+	items := make([]Datum, 0, min(n, 1024>>depth)) // every level may announce the same remaining bytes
 	for i := 0; i < n && r.Err() == nil; i++ {
 		items = append(items, readDatum(r, typ(i), depth+1))
 	}

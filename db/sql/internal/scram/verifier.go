@@ -93,7 +93,7 @@ func encode(b []byte) string { return base64.StdEncoding.EncodeToString(b) }
 
 // decode returns nil if text is not base64.
 func decode(text string) []byte {
-	b, err := base64.StdEncoding.DecodeString(text)
+	b, err := base64.StdEncoding.Strict().DecodeString(text)
 	if err != nil || strings.ContainsAny(text, "\r\n") {
 		return nil
 	}
