@@ -91,7 +91,7 @@ func (s scriptSession) Exec(sql string) repro.Result {
 	if err != nil {
 		return repro.Result{Code: serial.CodeInternal, Message: err.Error()}
 	}
-	return repro.Result{Rows: r.Rows, Affected: r.Count, Code: r.Code, Message: r.Message}
+	return r
 }
 
 // Close implements repro.Session.

@@ -25,7 +25,11 @@
 //	judge     serial      replays committed transactions on a reference
 //	          queries     runs one statement in several ways that must agree
 //	          repro       reduces a wrong result to a script
-//	all three sessions, frontend, locks  the wire protocol, SQL's front end, advisory locks
+//	all three sessions, frontend  the wire protocol and SQL's front end
+//	          locks, internal/levels, internal/logins  locks, isolation levels and passwords
+//	shared    internal/sqlclient  the result type and the session interface
+//	          internal/wire       the client of the PostgreSQL protocol
+//	          internal/grammar    the grammar engine (the module's internal/reduce shortens lists)
 //
 // Fault model: a client may get no response or an ambiguous one, or its process may crash
 // during a call. Its operation then stays open in the history and may have taken effect.

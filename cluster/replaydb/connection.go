@@ -3,7 +3,6 @@ package replaydb
 import (
 	"errors"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -77,8 +76,9 @@ func (s *resultSink) Rows(b *types.Batch) error {
 }
 
 func (s *resultSink) Done(tag string) error {
-	count, _ := strconv.ParseInt(tag[strings.LastIndexByte(tag, ' ')+1:], 10, 64) // 0 for tags without one
-	s.results, s.rows = append(s.results, serial.Result{Rows: s.rows, Count: count}), nil
+	r := serial.Result{Rows: s.rows}
+	r.SetTag(tag)
+	s.results, s.rows = append(s.results, r), nil
 	return nil
 }
 

@@ -98,7 +98,8 @@ func execPostgres(c *pgconn.PgConn, sql string) (serial.Result, error) {
 		return serial.Result{}, err
 	}
 	last := results[len(results)-1]
-	res := serial.Result{Count: last.CommandTag.RowsAffected()}
+	var res serial.Result
+	res.SetTag(last.CommandTag.String())
 	for _, values := range last.Rows {
 		row := make([]string, len(values))
 		for i, v := range values {

@@ -33,7 +33,7 @@ func newTPCC(b *driver.Base) *orders {
 	return &orders{Conditions: &driver.Conditions{Base: b}, Options: b.TPCC.Fill(), homes: map[string]int{}, dealt: map[int]int{}}
 }
 
-// statements has an attempt run statements as package tpcc has them.
+// statementsOf returns a tpcc.Exec for an attempt of a transaction.
 func statementsOf(t env.Task, x *driver.Transaction) tpcc.Exec {
 	return func(sql string, args ...any) (tpcc.Answer, error) {
 		for i, a := range args {
@@ -41,8 +41,7 @@ func statementsOf(t env.Task, x *driver.Transaction) tpcc.Exec {
 				args[i] = driver.Decimal(m.String())
 			}
 		}
-		res, err := x.Exec(t, sql, args...)
-		return tpcc.Answer{Rows: res.Rows, Changed: res.Changed}, err
+		return x.Exec(t, sql, args...)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"simulacrum/sim/env"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // KV is one client endpoint, as a workload needs it. Package cluster satisfies it.
@@ -83,15 +84,7 @@ type Options struct {
 }
 
 // Timestamp is a reading of the database's hybrid clock. Zero means none.
-type Timestamp struct {
-	Wall    int64
-	Logical int32
-}
-
-// Less orders timestamps.
-func (a Timestamp) Less(b Timestamp) bool {
-	return a.Wall < b.Wall || a.Wall == b.Wall && a.Logical < b.Logical
-}
+type Timestamp = sqlclient.Timestamp
 
 // Row is a key and its value.
 type Row struct {

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // SQL is a client endpoint that speaks SQL: its transactions are of type SQLTx. Package cluster satisfies it.
@@ -28,12 +29,8 @@ type SQLTx interface {
 // Decimal is an argument of type DECIMAL, such as "12.34".
 type Decimal string
 
-// SQLResult is what a statement gave.
-type SQLResult struct {
-	Rows    [][]string // as text, with NULL for a NULL
-	Changed int64      // rows written, or given
-	Commit  Timestamp  // of a statement that committed by itself
-}
+// SQLResult is the outcome of one statement.
+type SQLResult = sqlclient.Result
 
 // SQLError is an error that the database sent.
 type SQLError struct {

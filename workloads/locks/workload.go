@@ -41,15 +41,10 @@ type workload struct {
 	verified   bool     // writes has been read
 }
 
-// Setup implements driver.Workload. It retries, because a lost response must not leave the run without a table.
+// Setup implements driver.Workload.
 func (w *workload) Setup(t env.Task, c *driver.Client) error {
-	err := driver.AwaitNodes(t, c)
-	for err == nil && !w.ready {
-		_, failed := sessions.Exec(sessions.Simulated(t, c), database, w.schema)
-		if w.ready = failed == nil; !w.ready {
-			err = t.Sleep(w.Backoff(c))
-		}
-	}
+	err := sessions.Setup(t, w.Base, c, w.schema)
+	w.ready = err == nil
 	return err
 }
 

@@ -12,6 +12,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // client is one incarnation of a client. It implements host.
@@ -115,8 +116,8 @@ const internalErrorClass = "XX"
 
 // hasCode reports whether an error has a SQLSTATE that starts with one of the prefixes.
 func hasCode(err error, prefixes ...string) bool {
-	var e *driver.SQLError
-	return errors.As(err, &e) && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(e.Code, p) })
+	code := driver.SQLState(err)
+	return code != "" && sqlclient.HasClass(code, prefixes...)
 }
 
 // isRetryable reports whether an error is a serialization failure or a deadlock.

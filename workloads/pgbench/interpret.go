@@ -5,13 +5,12 @@ import (
 	"math"
 	"regexp"
 	"time"
+
+	"simulacrum/workloads/internal/sqlclient"
 )
 
-// Result is the result of one SQL statement.
-type Result struct {
-	Columns []string
-	Rows    [][]string // in PostgreSQL's text format; NULL is "", as in pgbench
-}
+// Result is the outcome of one statement. Here NULL is "", as in pgbench.
+type Result = sqlclient.Result
 
 // host carries out the commands of a script that have effects.
 type host interface {

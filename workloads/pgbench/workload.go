@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // Name is the workload's name in scenarios.
@@ -33,13 +34,7 @@ type Conn interface {
 	Exec(t env.Task, sql string, timeout time.Duration) ([]Result, error)
 	// Name identifies the connection to the observers of its gateway.
 	Name() string
-	// Commit returns the timestamp of the last transaction that committed.
-	Commit() history.Timestamp
-	// InTxn reports whether a transaction block is open.
-	InTxn() bool
-	// Broken reports whether the connection has ended.
-	Broken() bool
-	Close()
+	sqlclient.Conn
 }
 
 // ScriptObserver is a Conn that needs to know which statements belong together.

@@ -46,14 +46,14 @@ func (a *Alternatives) comparison(s *Suite) Comparison {
 	unoptimized := rulesOff(s.rules)
 	return Comparison{Oracle: "alternatives", Writes: q.Writes || locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
 		sql, ordered := parts[0], stillOrdered(q, parts[0])
-		execute := func(sql string) (result Answer) {
+		execute := func(sql string) (result namedAnswer) {
 			if !q.Writes {
 				return r.exec(sql)
 			}
 			r.rolledBack(func() { result = r.exec(sql) })
 			return result
 		}
-		var want Answer
+		var want namedAnswer
 		if r.with([]setting{unoptimized}, func() { want = execute(sql) }); want.Code != "" && !smith.ConstraintError(want.Code) {
 			r.inconclusive = true
 			return
@@ -67,12 +67,12 @@ func (a *Alternatives) comparison(s *Suite) Comparison {
 			defer r.try("DEALLOCATE " + name)
 			sql = executeSQL(name, arguments)
 		}
-		a.compareAll(r, want, ordered, func() Answer { return execute(sql) })
+		a.compareAll(r, want, ordered, func() namedAnswer { return execute(sql) })
 	}}
 }
 
 // compareAll compares the result of each alternative with want, until one differs.
-func (a *Alternatives) compareAll(r *run, want Answer, ordered bool, execute func() Answer) {
+func (a *Alternatives) compareAll(r *run, want namedAnswer, ordered bool, execute func() namedAnswer) {
 	steps, codes := len(r.asked), len(r.codes)
 	for n := 1; r.finding == nil && r.err == nil; n++ {
 		r.asked, r.codes = r.asked[:steps], r.codes[:codes] // a finding lists only the alternative that failed

@@ -122,7 +122,7 @@ func (b *bulkTable) read() {
 }
 
 // valid runs a statement that may fail only by exceeding a limit.
-func (b *bulkTable) valid(sql string) Answer {
+func (b *bulkTable) valid(sql string) namedAnswer {
 	a := b.try(sql)
 	if a.Code != "" && a.Code != "53200" && !strings.HasPrefix(a.Code, "54") {
 		b.fail(succeeds(a), "a valid statement failed: %s %s", a.Code, a.Message)
@@ -137,6 +137,6 @@ func (b *bulkTable) expect(sql string, numbers ...int) {
 		want = append(want, strconv.Itoa(n))
 	}
 	if got := b.valid(sql); !b.inconclusive {
-		b.same(got, Answer{Rows: [][]string{want}, name: repro.Literal([]string{strings.Join(want, " | ")})}, true, "the database against the model")
+		b.same(got, namedAnswer{Answer: Answer{Rows: [][]string{want}}, name: repro.Literal([]string{strings.Join(want, " | ")})}, true, "the database against the model")
 	}
 }

@@ -64,7 +64,4 @@ func (p probe) Simplify(accept func(repro.Probe) (accepted, more bool)) {
 type sessionClient struct{ repro.Session }
 
 // Exec implements Client.
-func (c sessionClient) Exec(sql string) (Answer, error) {
-	r := c.Session.Exec(sql)
-	return Answer{Rows: r.Rows, Code: r.Code, Message: r.Message}, nil
-}
+func (c sessionClient) Exec(sql string) (Answer, error) { return c.Session.Exec(sql), nil }

@@ -4,26 +4,21 @@ import (
 	"fmt"
 	"strings"
 
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/repro"
 )
 
-// Answer is the result of a statement: rows as text with NULL for a NULL, or an error.
-type Answer struct {
-	Rows    [][]string
-	Code    string // the SQLSTATE; "" without an error
-	Message string
-	// Accesses are the cells of Alternatives.Space that the plan has filled, if the client knows them.
-	Accesses [][]string
+// Answer is the outcome of one statement.
+type Answer = sqlclient.Result
 
-	// name is how assertions refer to the answer.
+// namedAnswer is an Answer with the name by which assertions refer to it.
+type namedAnswer struct {
+	Answer
 	name string
 }
 
-// Client runs statements one at a time. After an Answer with an error it must accept further
-// statements. It returns an error only if the database cannot be reached, which ends the comparison.
-type Client interface {
-	Exec(sql string) (Answer, error)
-}
+// Client runs statements one at a time. An error from it ends the comparison.
+type Client = sqlclient.Session
 
 // Finding is a failed comparison.
 type Finding struct {

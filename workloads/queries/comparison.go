@@ -128,15 +128,15 @@ type run struct {
 }
 
 // exec runs a statement. An internal error is a finding.
-func (r *run) exec(sql string) Answer {
+func (r *run) exec(sql string) namedAnswer {
 	if r.err != nil {
-		return Answer{Code: "08000"}
+		return namedAnswer{Answer: Answer{Code: "08000"}}
 	}
 	name := "step" + strconv.Itoa(len(r.asked))
 	r.asked = append(r.asked, repro.Step{SQL: sql, Name: name})
-	var a Answer
-	if a, r.err = r.client.Exec(sql); r.err != nil {
-		return Answer{Code: "08000"}
+	var a namedAnswer
+	if a.Answer, r.err = r.client.Exec(sql); r.err != nil {
+		return namedAnswer{Answer: Answer{Code: "08000"}}
 	}
 	if a.name = name; repro.IsInternal(a.Code) {
 		r.fail("", "%s %s", a.Code, a.Message)
@@ -147,7 +147,7 @@ func (r *run) exec(sql string) Answer {
 }
 
 // try is like exec, but an error makes the comparison inconclusive.
-func (r *run) try(sql string) Answer {
+func (r *run) try(sql string) namedAnswer {
 	a := r.exec(sql)
 	r.inconclusive = r.inconclusive || a.Code != ""
 	return a
@@ -165,7 +165,7 @@ func (r *run) with(settings []setting, f func()) {
 }
 
 // tryWith runs one statement under a setting.
-func (r *run) tryWith(s setting, sql string) (a Answer) {
+func (r *run) tryWith(s setting, sql string) (a namedAnswer) {
 	r.with([]setting{s}, func() { a = r.try(sql) })
 	return a
 }
@@ -195,7 +195,7 @@ func (r *run) fail(assertion, format string, args ...any) {
 }
 
 // succeeds returns the assertion that a statement does not fail.
-func succeeds(a Answer) string { return "code(" + a.name + ") = " + strconv.Quote(repro.Success) }
+func succeeds(a namedAnswer) string { return "code(" + a.name + ") = " + strconv.Quote(repro.Success) }
 
 // equality returns the assertion that two operands have the same rows.
 func equality(a, b string, ordered bool) string {
@@ -206,7 +206,7 @@ func equality(a, b string, ordered bool) string {
 }
 
 // agree compares the answers of two plans. Only errors that the data causes may depend on the plan.
-func (r *run) agree(a, b Answer, ordered bool, what string) {
+func (r *run) agree(a, b namedAnswer, ordered bool, what string) {
 	violations := smith.ConstraintError(a.Code) && smith.ConstraintError(b.Code)
 	if a.Code != b.Code && !violations && !causedByData(a) && !causedByData(b) {
 		r.fail("code("+a.name+") = code("+b.name+")", "SQLSTATE %q against %q: %s%s", a.Code, b.Code, a.Message, b.Message)
@@ -215,12 +215,12 @@ func (r *run) agree(a, b Answer, ordered bool, what string) {
 }
 
 // causedByData reports whether a value caused the error.
-func causedByData(a Answer) bool {
+func causedByData(a namedAnswer) bool {
 	return smith.DataError(a.Code) || smith.UnsupportedValue(a.Code, a.Message)
 }
 
 // same compares the rows of two answers, unless one of them is an error.
-func (r *run) same(a, b Answer, ordered bool, what string) {
+func (r *run) same(a, b namedAnswer, ordered bool, what string) {
 	if a.Code == "" && b.Code == "" {
 		r.sameLines(equality(a.name, b.name, ordered), lines(a.Rows, ordered), lines(b.Rows, ordered), what)
 	}

@@ -51,7 +51,7 @@ func (s *Suite) partition() Comparison {
 	return Comparison{parts: []string{f.Condition, f.List, f.From}, check: func(r *run, parts []string) {
 		query, p := "SELECT "+parts[1]+" FROM "+parts[2], "("+parts[0]+")"
 		whole := r.try(query)
-		var union Answer
+		var union namedAnswer
 		for _, where := range []string{p, "NOT " + p, p + " IS NULL"} {
 			part := r.try(query + " WHERE " + where)
 			union.Rows, union.name = append(union.Rows, part.Rows...), strings.TrimPrefix(union.name+" + "+part.name, " + ")
@@ -261,7 +261,7 @@ func (s *Suite) estimates() Comparison {
 	}}
 }
 
-func estimated(plan Answer) (float64, bool) { return repro.EstimatedRows(lines(plan.Rows, true)) }
+func estimated(plan namedAnswer) (float64, bool) { return repro.EstimatedRows(lines(plan.Rows, true)) }
 
 // batchSize is the number of cheap statements in one comparison.
 const batchSize = 30
@@ -278,7 +278,7 @@ func (s *Suite) expressions() Comparison {
 		session = [][]setting{nil, {{"dialect", "postgresql", "DEFAULT"}}, {{"timezone", "'America/New_York'", "DEFAULT"}}}[s.intN(3)]
 	}
 	return Comparison{settings: session, parts: batch, independent: true, check: func(r *run, parts []string) {
-		folded := make([]Answer, len(parts))
+		folded := make([]namedAnswer, len(parts))
 		for i, sql := range parts {
 			folded[i] = r.exec(sql)
 		}

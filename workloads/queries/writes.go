@@ -36,7 +36,7 @@ func (s *Suite) writes() Comparison {
 	write := s.gen.DMLOn(t)
 	t.Rows = rows // the write is rolled back
 	return Comparison{Writes: true, parts: []string{write.SQL}, check: func(r *run, parts []string) {
-		apply := func() (result, table Answer) {
+		apply := func() (result, table namedAnswer) {
 			r.rolledBack(func() {
 				if result = r.try(parts[0]); result.Code == "" {
 					table = r.try(dump)
@@ -45,7 +45,7 @@ func (s *Suite) writes() Comparison {
 			return result, table
 		}
 		a, tableA := apply()
-		var b, tableB Answer
+		var b, tableB namedAnswer
 		r.with(off, func() { b, tableB = apply() })
 		if r.agree(a, b, false, "RETURNING with all rules against some"); !r.inconclusive {
 			r.same(tableA, tableB, false, "the table after a write with all rules against some")
@@ -78,7 +78,7 @@ func (s *Suite) effects() Comparison {
 }
 
 // checkEffect checks that a write changed the rows that it returned, and no others.
-func (r *run) checkEffect(sql string, old, result, current Answer) {
+func (r *run) checkEffect(sql string, old, result, current namedAnswer) {
 	before, returned, after := lines(old.Rows, false), lines(result.Rows, false), lines(current.Rows, false)
 	verb, _, _ := strings.Cut(sql, " ")
 	if verb == "DELETE" {

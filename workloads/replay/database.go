@@ -1,13 +1,13 @@
 package replay
 
 import (
-	"slices"
 	"strings"
 	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/serial"
 )
 
@@ -48,13 +48,7 @@ type Conn interface {
 	Label(label int)
 	// Exec runs a text. It returns a result for each statement up to the first that failed.
 	Exec(t env.Task, sql string) []serial.Result
-	// Commit returns the timestamp of the last transaction that committed.
-	Commit() history.Timestamp
-	// InTxn reports whether an explicit transaction is open.
-	InTxn() bool
-	// Broken reports whether the connection has ended.
-	Broken() bool
-	Close()
+	sqlclient.Conn
 }
 
 // NoLabel is the label of statements that are not replayed.
@@ -81,8 +75,7 @@ const codeRetry = "40001"
 // causedByFault reports whether an error comes from faults or contention, and so says nothing
 // about the statement.
 func causedByFault(r *serial.Result) bool {
-	prefixes := []string{"08", "40", "57", "58", "55P03", "53100", "53300"}
-	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(r.Code, p) }) ||
+	return sqlclient.HasClass(r.Code, "08", "40", "57", "58", "55P03", "53100", "53300") ||
 		// The database reports a snapshot that it cannot serve as an invalid parameter.
 		belowGCThreshold(r) || r.Code == "22023" && strings.Contains(r.Message, "timestamp is in the future")
 }

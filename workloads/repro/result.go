@@ -4,26 +4,12 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // Result is the outcome of one statement.
-type Result struct {
-	// Rows holds the values as text, with NULL for a NULL.
-	Rows [][]string
-	// Affected is the number at the end of the command tag.
-	Affected int64
-	// Code is the SQLSTATE, or "" on success.
-	Code, Message string
-}
-
-// Lines returns each row as one string, in the form of an assertion's literals.
-func (r Result) Lines() []string {
-	lines := make([]string, len(r.Rows))
-	for i, row := range r.Rows {
-		lines[i] = strings.Join(row, " | ")
-	}
-	return lines
-}
+type Result = sqlclient.Result
 
 // Session is a connection to a new cluster. A panic or a hang is returned as an internal error.
 type Session interface {
@@ -37,7 +23,7 @@ func IsInternal(code string) bool { return strings.HasPrefix(code, "XX") }
 
 // Tolerates reports whether a SQLSTATE starts with one of the prefixes and is no internal error.
 func Tolerates(prefixes []string, code string) bool {
-	return !IsInternal(code) && slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
+	return !IsInternal(code) && sqlclient.HasClass(code, prefixes...)
 }
 
 // Subtract returns the sorted multiset all without part, and the elements of part that all lacks.

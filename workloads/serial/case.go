@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
@@ -105,8 +106,7 @@ func failureKind(got, want *Result) string {
 
 // Run implements repro.Probe.
 func (p *probe) Run(s repro.Session, setup []string) *repro.Failure {
-	r := s.Exec(p.statement.SQL)
-	got := &Result{Rows: r.Rows, Count: r.Affected, Code: r.Code, Message: r.Message}
+	got := new(s.Exec(p.statement.SQL))
 	f := &repro.Failure{Steps: []repro.Step{{SQL: p.statement.SQL, Name: "got"}}}
 	if got.Code == CodeInternal {
 		f.Kind, f.Why = CodeInternal, got.String()
@@ -123,12 +123,12 @@ func (p *probe) Run(s repro.Session, setup []string) *repro.Failure {
 	case got.Failed() || want.Failed():
 		f.Assertion = "code(got) = " + strconv.Quote(cmp.Or(want.Code, repro.Success))
 		f.Codes = slices.DeleteFunc([]string{got.Code, want.Code}, func(code string) bool { return code == "" })
-	case p.statement.Writes && got.Count != want.Count:
-		f.Assertion = fmt.Sprint("affected(got) = ", want.Count)
-	case len(want.Rows) > maxPrintedRows && len(got.Rows) != len(want.Rows):
+	case p.statement.Writes && got.RowsAffected() != want.RowsAffected():
+		f.Assertion = fmt.Sprint("affected(got) = ", want.RowsAffected())
+	case len(want.Rows) > sqlclient.MaxPrintedRows && len(got.Rows) != len(want.Rows):
 		f.Assertion = fmt.Sprint("count(got) = ", len(want.Rows))
 	default:
-		f.Assertion = "got = " + repro.Literal(repro.Result{Rows: want.Rows}.Lines())
+		f.Assertion = "got = " + repro.Literal(want.Lines())
 		if unordered := (Statement{}); difference(&unordered, got, want) == "" {
 			f.Assertion += " ordered"
 		}

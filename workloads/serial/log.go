@@ -2,10 +2,9 @@ package serial
 
 import (
 	"cmp"
-	"fmt"
-	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/smith"
 )
 
@@ -58,14 +57,7 @@ type Change struct {
 }
 
 // Result is the outcome of one statement.
-type Result struct {
-	Rows [][]string
-	// Count is the number at the end of the command tag.
-	Count int64
-	// Code is the SQLSTATE, or "" on success.
-	Code    string
-	Message string
-}
+type Result = sqlclient.Result
 
 // Failure returns the result for an error. A few values, such as NaN in a cast to an integer, are
 // refused as unsupported. They get the code of a data error, because a plan may avoid them.
@@ -74,29 +66,6 @@ func Failure(code, message string) Result {
 		code = "22000"
 	}
 	return Result{Code: code, Message: message}
-}
-
-// Failed reports whether the statement returned an error.
-func (r *Result) Failed() bool { return r.Code != "" }
-
-// maxPrintedRows limits the rows of a result in a report.
-const maxPrintedRows = 20
-
-// String formats the result for a report.
-func (r *Result) String() string {
-	if r.Failed() {
-		return fmt.Sprintf("error %s: %s", r.Code, r.Message)
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "%d rows", max(r.Count, int64(len(r.Rows))))
-	for i, row := range r.Rows {
-		if i == maxPrintedRows {
-			b.WriteString("\n  ...")
-			break
-		}
-		fmt.Fprintf(&b, "\n  %.300s", strings.Join(row, " | "))
-	}
-	return b.String()
 }
 
 // Step is one statement of a transaction.

@@ -3,12 +3,13 @@ package serial
 import (
 	"fmt"
 	"slices"
+
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // Session is a connection to an empty database of its own.
 type Session interface {
-	// Exec runs one statement. An error means that the database can no longer be reached.
-	Exec(sql string) (Result, error)
+	sqlclient.Session
 	// Close discards the database.
 	Close() error
 }
@@ -220,7 +221,7 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 		r.control(r.ref.Plain)
 	}
 	if got == nil {
-		got = &Result{Rows: want.Rows, Count: want.Count} // the client lost the answer
+		got = &Result{Rows: want.Rows, Changed: want.RowsAffected()} // the client lost the answer
 	}
 	r.judge(x, s, got, want, applies)
 	if applies && !r.stopped() {

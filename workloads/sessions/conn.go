@@ -46,6 +46,20 @@ func (c *Conn) call(request []byte) ([]string, error) {
 // Simulated returns the cluster of a simulated client as a Server, whose calls wait in task t.
 func Simulated(t env.Task, c *driver.Client) Server { return simulated{t, c} }
 
+// Setup runs each statement in a new connection until it succeeds, because a lost response must not
+// leave a run without its tables. It returns an error only if the task ends.
+func Setup(t env.Task, b *driver.Base, c *driver.Client, statements ...string) error {
+	err := driver.AwaitNodes(t, c)
+	for err == nil && len(statements) > 0 {
+		if _, failed := Exec(simulated{t, c}, database, statements[0]); failed != nil {
+			err = t.Sleep(b.Backoff(c))
+		} else {
+			statements = statements[1:]
+		}
+	}
+	return err
+}
+
 // Query runs a query string and returns its rows, each with its values concatenated. An error
 // response is returned as a *driver.SQLError.
 func (c *Conn) Query(sql string) (rows []string, err error) {

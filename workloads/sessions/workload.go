@@ -64,17 +64,10 @@ func (s simulated) Dial() (io.ReadWriteCloser, error) {
 
 func (s simulated) Sleep(d time.Duration) { _ = s.t.Sleep(d) } // the next read returns the task's error
 
-// Setup implements driver.Workload. It retries, because a lost answer must not leave the run without a table.
+// Setup implements driver.Workload.
 func (w *workload) Setup(t env.Task, c *driver.Client) error {
-	err := driver.AwaitNodes(t, c)
-	for err == nil && !w.ready {
-		if _, failed := Exec(simulated{t, c}, database, Schema); failed != nil {
-			err = t.Sleep(w.Backoff(c))
-		} else {
-			w.ready = true
-		}
-	}
-	if err == nil { // the sessions do not depend on the splits
+	err := Setup(t, w.Base, c, Schema)
+	if w.ready = err == nil; w.ready { // the sessions do not depend on the splits
 		_, _ = Exec(simulated{t, c}, database, "ALTER TABLE session_rows SPLIT AT VALUES (10, 12), (40, 1)")
 	}
 	return err

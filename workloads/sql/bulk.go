@@ -39,5 +39,5 @@ func (a autocommit) Exec(sql string) (queries.Answer, error) {
 	if code := statementCode(err); code != "" {
 		return queries.Answer{Code: code, Message: err.Error()}, nil
 	}
-	return queries.Answer{Rows: res.Rows}, err
+	return res, err
 }

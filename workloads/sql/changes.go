@@ -1,18 +1,19 @@
 package sql
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/ddl"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/sqlname"
 )
 
@@ -158,7 +159,7 @@ func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []st
 	case without(code):
 		c.EndOpaque(op, history.Fail, text, history.Timestamp{})
 		return code, true
-	case !ofFaults(code):
+	case !causedByFault(code):
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s: %s\n%s\nwant one of %v", op.ID, op.Client, sql, text, want()))
 		w.wrongOps = append(w.wrongOps, op.ID)
 	}
@@ -169,14 +170,10 @@ func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []st
 // askSQL runs a text and returns its rows and its SQLSTATE.
 func askSQL(t env.Task, db driver.SQL, sql string) (rows [][]string, code string, err error) {
 	res, err := db.Exec(t, sql)
-	var e *driver.SQLError
-	switch {
-	case err == nil:
-		return res.Rows, ddl.OK, nil
-	case errors.As(err, &e):
-		return nil, e.Code, err
+	if err != nil {
+		return nil, cmp.Or(driver.SQLState(err), noConnection), err
 	}
-	return nil, noConnection, err
+	return res.Rows, ddl.OK, nil
 }
 
 // noConnection is the code of clients that find no gateway.
@@ -185,16 +182,16 @@ const noConnection = "08001"
 // without tells codes of statements that had no effect, for reasons of their own.
 func without(code string) bool { return code == "40001" || code == noConnection || code == "08003" }
 
-// ofFaults tells codes that statements may end with where nodes fail: lost connections, unknown outcomes, time-outs, unavailable ranges.
-func ofFaults(code string) bool {
-	return strings.HasPrefix(code, "08") || strings.HasPrefix(code, "57") || slices.Contains([]string{"40003", "55P03", "58C00"}, code)
+// causedByFault reports whether node failures can end a statement with this SQLSTATE.
+func causedByFault(code string) bool {
+	return sqlclient.HasClass(code, "08", "57", "40003", "55P03", "58C00")
 }
 
 // Final implements Workload. It waits until all jobs have finished, and then compares the tables with
 // their models. Jobs take turns, so the time limit applies to each of them and not to their sum.
 func (w *changes) Final(t env.Task, c *driver.Client) driver.Final {
-	f := driver.Final{Slots: 1, Missing: "the schema"}
-	for fewest := 0; ; {
+	fewest := 0
+	return driver.RetryFinal(t, "the schema", func() error {
 		err := w.compare(t, c.KV.(driver.SQL))
 		var waiting unfinishedJobs
 		if errors.As(err, &waiting) && (fewest == 0 || len(waiting) < fewest) {
@@ -206,15 +203,8 @@ func (w *changes) Final(t env.Task, c *driver.Client) driver.Final {
 		if len(w.broken) > 0 {
 			c.NoteEvent(&w.brokenAt)
 		}
-		if err == nil {
-			f.Served = 1
-			return f
-		}
-		f.LastError = err.Error()
-		if t.Sleep(500*time.Millisecond) != nil {
-			return f
-		}
-	}
+		return err
+	})
 }
 
 // unfinishedJobs is the error that lists the jobs which are still running.

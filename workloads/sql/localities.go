@@ -58,7 +58,7 @@ func (w *relocating) relocate(t env.Task, c *driver.Client) {
 	case without(code), code == "55000": // the job of a client that got no answer is still under way
 		t.Sleep(time.Second)
 		return
-	case !ofFaults(code):
+	case !causedByFault(code):
 		w.wrong = append(w.wrong, fmt.Sprintf("%s: %v", sql, err))
 		c.NoteEvent(&w.wrongAt)
 	}

@@ -1,13 +1,13 @@
 package sql
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/queries"
 )
 
@@ -51,7 +51,7 @@ func (c *txnClient) Exec(sql string) (queries.Answer, error) {
 	case err != nil && c.task.Err() != nil && !strings.HasPrefix(sql, "EXECUTE"):
 		c.timedOut = &timeout{slices.Clone(c.settings), sql}
 	}
-	return queries.Answer{Rows: res.Rows}, err
+	return res, err
 }
 
 func (c *txnClient) savepoint() error {
@@ -72,18 +72,10 @@ func (c *txnClient) rollBack() error {
 // statementCode returns the SQLSTATE of an error that the statement itself caused. It returns ""
 // for success and for errors of connections, nodes, disks or other transactions.
 func statementCode(err error) string {
-	var e *driver.SQLError
-	if !errors.As(err, &e) {
-		return ""
+	if code := driver.SQLState(err); !sqlclient.HasClass(code, "08", "40", "57", "58", "72", "55P03", "53100", "53300") {
+		return code
 	}
-	switch e.Code[:2] {
-	case "08", "40", "57", "58", "72":
-		return ""
-	}
-	if e.Code == "55P03" || e.Code == "53100" || e.Code == "53300" {
-		return ""
-	}
-	return e.Code
+	return ""
 }
 
 // timeout is a statement that got no answer in time.

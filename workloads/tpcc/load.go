@@ -5,13 +5,12 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/sqlclient"
 )
 
-// Answer is what a statement gave: rows as text, with NULL for a NULL, and how many rows were written.
-type Answer struct {
-	Rows    [][]string
-	Changed int64
-}
+// Answer is the outcome of one statement.
+type Answer = sqlclient.Result
 
 // Exec runs a statement in a transaction. Args stand for $1, $2 and so on: int64, string or Money.
 type Exec func(sql string, args ...any) (Answer, error)

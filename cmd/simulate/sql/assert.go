@@ -5,7 +5,6 @@ import (
 	"flag"
 	"fmt"
 	"regexp"
-	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/sqlstate"
@@ -47,7 +46,7 @@ func (c *checks) last() (r repro.Result, ok bool) {
 	} else if c.rows == nil {
 		return r, false
 	}
-	r.Affected, _ = strconv.ParseInt(c.rows.tag[strings.LastIndexByte(c.rows.tag, ' ')+1:], 10, 64) // 0 for tags without a number
+	r.SetTag(c.rows.tag)
 	for _, row := range c.rows.rows {
 		texts := make([]string, len(row))
 		for i, value := range row {

@@ -37,20 +37,6 @@ type client struct {
 	settings     string // the SET statements of the session
 }
 
-func connect(t env.Task, c *driver.Client) (*sessions.Conn, error) {
-	return sessions.Connect(sessions.Simulated(t, c), database)
-}
-
-// queryOnce runs a query string in a session of its own.
-func queryOnce(t env.Task, c *driver.Client, sql string) ([]string, error) {
-	conn, err := connect(t, c)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return conn.Query(sql)
-}
-
 func (c *client) disconnect() {
 	if c.conn != nil {
 		_ = c.conn.Close() // the gateway rolls back either way
@@ -142,7 +128,7 @@ func (c *client) drawLevel() level { return level(driver.Weighted(c.Rand, 2, 1, 
 
 func (x *txn) configureSession() {
 	if x.conn == nil {
-		x.conn, x.err = connect(x.task, x.Client)
+		x.conn, x.err = sessions.Connect(sessions.Simulated(x.task, x.Client), database)
 	}
 	x.defaultLevel = x.drawLevel()
 	x.settings = fmt.Sprintf("SET default_transaction_isolation = '%s'; SET dialect = %s; SET lock_timeout = '%s'; SET distsql = %s", x.defaultLevel,

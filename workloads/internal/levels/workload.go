@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/recorded"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/sessions"
 )
 
 // Name is the workload's name in scenarios, and the only key in its history.
@@ -52,14 +53,8 @@ func (w *workload) Restarts() []checker.Finding { return w.restarts }
 // Setup implements driver.Workload.
 func (w *workload) Setup(t env.Task, c *driver.Client) error {
 	w.firstPhase = c.Rand.IntN(1 << 16)
-	err := driver.AwaitNodes(t, c)
-	for rest := schema(); err == nil && !w.ready; w.ready = len(rest) == 0 {
-		if _, failed := queryOnce(t, c, rest[0]); failed != nil {
-			err = t.Sleep(w.Backoff(c))
-		} else {
-			rest = rest[1:]
-		}
-	}
+	err := sessions.Setup(t, w.Base, c, schema()...)
+	w.ready = err == nil
 	return err
 }
 
@@ -81,7 +76,7 @@ func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
 		SELECT id FROM receipts FOR SHARE`
 	return driver.RetryFinal(t, "the tables", func() error {
 		began := c.Now()
-		rows, err := queryOnce(t, c, sql)
+		rows, err := sessions.Exec(sessions.Simulated(t, c), database, sql)
 		if err == nil {
 			w.checkReceipts(rows, began)
 		}

@@ -1,11 +1,13 @@
 package logins
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,30 +47,26 @@ func TestModelOnPostgres(t *testing.T) {
 			t.Fatal("PostgreSQL does not ask for passwords")
 		}
 	}
-	r, s, seen := rand.New(rand.NewPCG(1, 0)), state{}, map[string]bool{}
-	for i := 0; i < 100 && (i < len(flaws) || len(seen) < 5); i++ {
-		var sql string
-		sql, s = drawChange(r, "u", fmt.Sprint("secret", i), s.exists)
-		if i == 1 && s.exists { // rarely drawn
-			sql, s.canLogin = sql+"; ALTER ROLE u NOLOGIN", false
+	// A login takes PostgreSQL a while, so only one of each kind is tried.
+	r, exists, tried := rand.New(rand.NewPCG(1, 0)), false, map[string]bool{}
+	for i := range 1000 {
+		sql, s := drawChange(r, "u", fmt.Sprint("secret", i), exists)
+		l := drawLogin(r, "u", s.password)
+		want := l.outcomes([]state{s})
+		kind := cmp.Or(string(l.flaw), fmt.Sprint(want, s.exists, s.expired, s.password == "", want[0] == loggedIn && strings.Contains(sql, mechanism)))
+		if tried[kind] || slices.Contains(l.becomeRoot, "session_authorization") { // PostgreSQL ignores that parameter
+			continue
 		}
 		exec(sql)
-		logins := []*login{drawLogin(r, "u", s.password)}
-		if i < len(flaws) {
-			logins = append(logins, &login{user: "u", password: s.password, flaw: flaws[i]}, &login{user: "u", password: s.password, becomeRoot: []string{"role", "root"}})
-		}
-		for _, l := range logins {
-			if slices.Contains(l.becomeRoot, "session_authorization") {
-				continue // PostgreSQL ignores this startup parameter
-			}
-			got := try(l)
-			if seen[got] = true; !slices.Equal(l.outcomes([]state{s}), []string{got}) {
-				t.Errorf("after %s, %+v: got %s, want %v", sql, l, got, l.outcomes([]state{s}))
-			}
+		exists, tried[kind], tried[want[0]] = s.exists, true, true
+		if got := try(l); !slices.Equal(want, []string{got}) {
+			t.Errorf("after %s, %+v: got %s, want %v", sql, l, got, want)
 		}
 	}
-	if len(seen) != 5 {
-		t.Errorf("only these outcomes occurred: %v", seen)
+	for _, outcome := range []string{loggedIn, wrongPassword, noLogin, malformed, "42501"} {
+		if !tried[outcome] {
+			t.Errorf("no login had the outcome %s", outcome)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/wire"
 	"simulacrum/workloads/sessions"
 )
@@ -103,7 +104,7 @@ func (w *workload) change(t env.Task, c *driver.Client, u *user, sql string, nex
 	case code == "40001":
 		c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 		return err
-	case code != "" && code[:2] != "08" && !wire.Transient(code):
+	case code != "" && !sqlclient.HasClass(code, "08") && !wire.Transient(code):
 		w.errors = append(w.errors, checker.Finding{Ops: []int{op.ID}, Text: fmt.Sprintf("%s failed with %v", sql, err)})
 	}
 	c.FinishOpaque(op, err)

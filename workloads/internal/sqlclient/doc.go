@@ -1,0 +1,3 @@
+// Package sqlclient defines the result of a SQL statement and the session that returns it, for all
+// workloads. The public packages export them under their own names, such as driver.SQLResult.
+package sqlclient

@@ -1,0 +1,100 @@
+package sqlclient
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"simulacrum/checker/history"
+)
+
+// Session runs statements one at a time. A statement that fails has a Result with a Code, and the
+// session accepts further ones. Exec returns an error only if the database cannot be reached.
+type Session interface {
+	Exec(sql string) (Result, error)
+}
+
+// Conn is the state of a connection that faults can break.
+type Conn interface {
+	// Commit returns the timestamp of the last transaction that committed.
+	Commit() history.Timestamp
+	// InTxn reports whether a transaction block is open.
+	InTxn() bool
+	// Broken reports whether the connection has ended.
+	Broken() bool
+	Close()
+}
+
+// Timestamp is a reading of the database's hybrid clock. Zero means none.
+type Timestamp struct {
+	Wall    int64
+	Logical int32
+}
+
+// Less reports whether a is before b.
+func (a Timestamp) Less(b Timestamp) bool {
+	return a.Wall < b.Wall || a.Wall == b.Wall && a.Logical < b.Logical
+}
+
+// Result is the outcome of one statement. A session leaves out what its callers do not need.
+type Result struct {
+	Columns []string
+	Rows    [][]string // as text, with NULL for a NULL
+	Changed int64      // the number at the end of the command tag
+	Commit  Timestamp  // of a statement that committed by itself
+	// Code is the SQLSTATE, or "" on success.
+	Code, Message string
+	// Accesses are the cells of queries.Alternatives.Space that the plan has filled.
+	Accesses [][]string
+
+	// Deprecated: These are the names of Changed in packages serial and repro. Use RowsAffected.
+	Count, Affected int64
+}
+
+// RowsAffected returns Changed, under whichever name it was set.
+func (r Result) RowsAffected() int64 { return cmp.Or(r.Changed, r.Count, r.Affected) }
+
+// SetTag sets Changed and its older names from a command tag. A tag without a number gives 0.
+func (r *Result) SetTag(tag string) {
+	n, _ := strconv.ParseInt(tag[strings.LastIndexByte(tag, ' ')+1:], 10, 64)
+	r.Changed, r.Count, r.Affected = n, n, n
+}
+
+// Lines returns each row as one string, in the form of an assertion's literals.
+func (r Result) Lines() []string {
+	lines := make([]string, len(r.Rows))
+	for i, row := range r.Rows {
+		lines[i] = strings.Join(row, " | ")
+	}
+	return lines
+}
+
+// Failed reports whether the statement returned an error.
+func (r *Result) Failed() bool { return r.Code != "" }
+
+// MaxPrintedRows limits the rows of a result in a report.
+const MaxPrintedRows = 20
+
+// String formats the result for a report.
+func (r *Result) String() string {
+	if r.Failed() {
+		return fmt.Sprintf("error %s: %s", r.Code, r.Message)
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "%d rows", max(r.RowsAffected(), int64(len(r.Rows))))
+	for i, row := range r.Rows {
+		if i == MaxPrintedRows {
+			b.WriteString("\n  ...")
+			break
+		}
+		fmt.Fprintf(&b, "\n  %.300s", strings.Join(row, " | "))
+	}
+	return b.String()
+}
+
+// HasClass reports whether a SQLSTATE starts with one of the prefixes.
+func HasClass(code string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
+}
