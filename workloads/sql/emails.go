@@ -222,6 +222,11 @@ func (w *emails) find(t env.Task, x *driver.Transaction, i int, index bool) (fou
 	if err != nil {
 		return false, err
 	}
+	return w.recordOwner(x, i, res), nil
+}
+
+// recordOwner records the result of looking up an address, and reports whether a row has it.
+func (w *emails) recordOwner(x *driver.Transaction, i int, res driver.SQLResult) bool {
 	if len(res.Rows) > 1 {
 		x.Contradictions = append(x.Contradictions, fmt.Sprintf("%s belongs to %d rows: %v", w.addresses[i], len(res.Rows), res.Rows))
 	}
@@ -230,7 +235,7 @@ func (w *emails) find(t env.Task, x *driver.Transaction, i int, index bool) (fou
 		v = x.ParseNumber(res.Rows[0][0])
 	}
 	x.Record(history.Action{F: history.Read, Key: w.addresses[i], Result: v})
-	return len(res.Rows) > 0, nil
+	return len(res.Rows) > 0
 }
 
 // read reads a table, and notes what it says of some of its addresses.

@@ -126,15 +126,7 @@ func (w *regional) lookUp(t env.Task, x *driver.Transaction, i int) error {
 	if err != nil {
 		return err
 	}
-	if len(res.Rows) > 1 {
-		x.Contradictions = append(x.Contradictions, fmt.Sprintf("%s belongs to %d rows: %v", w.addresses[i], len(res.Rows), res.Rows))
-	}
-	v := history.NoKey()
-	if len(res.Rows) > 0 {
-		v = x.ParseNumber(res.Rows[0][0])
-	}
-	x.Record(history.Action{F: history.Read, Key: w.addresses[i], Result: v})
-	if w.mode != global && (len(res.Rows) == 0 || res.Rows[0][1] != "t" && res.Rows[0][1] != "true") {
+	if found := w.recordOwner(x, i, res); w.mode != global && (!found || res.Rows[0][1] != "t" && res.Rows[0][1] != "true") {
 		return nil
 	}
 	if far.Rows[0][0] != "0" {
