@@ -3,8 +3,8 @@ package fuzztest
 import (
 	"bytes"
 	"hash/crc32"
-	"runtime"
 	"runtime/debug"
+	"runtime/metrics"
 	"slices"
 	"testing"
 )
@@ -41,11 +41,16 @@ func Target(check func(*testing.T, []byte)) func(*testing.T, []byte) {
 
 func measure(t testing.TB, input []byte, decode func([]byte)) {
 	t.Helper()
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
+	before := allocated()
 	decode(input)
-	runtime.ReadMemStats(&after)
-	if used := after.TotalAlloc - before.TotalAlloc; used > baseBytes+bytesPerByte*uint64(len(input)) {
+	if used := allocated() - before; used > baseBytes+bytesPerByte*uint64(len(input)) {
 		t.Fatalf("decoding %d bytes allocated %d: %.100q", len(input), used, input)
 	}
+}
+
+// allocated returns the bytes allocated so far. Unlike runtime.ReadMemStats it does not stop the world.
+func allocated() uint64 {
+	sample := []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
+	metrics.Read(sample)
+	return sample[0].Value.Uint64()
 }
