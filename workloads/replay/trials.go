@@ -48,7 +48,7 @@ func (w *Workload) holdJob(t env.Task, step string) {
 		for _, write := range j.trial.Writes(j.change, step) {
 			last = c.transact(func(a *attempt) { a.implicit(write.Statement) })
 			last.checkValid(write)
-			if last.acknowledged && last.Steps[0].Result.RowsAffected() > 0 {
+			if last.acknowledged && last.Steps[0].Result.Count > 0 {
 				write.Wrote()
 			}
 		}

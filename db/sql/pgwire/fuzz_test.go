@@ -2,6 +2,7 @@ package pgwire
 
 import (
 	"bytes"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgproto3"
@@ -101,4 +102,24 @@ func FuzzCopyData(f *testing.F) {
 			}
 		}
 	}))
+}
+
+// TestDeeplyNestedParameters checks that no recursive text format can overflow the stack.
+func TestDeeplyNestedParameters(t *testing.T) {
+	format := types.DefaultFormat()
+	const json, jsonb, tsquery, jsonpath, textArray = 114, 3802, 3615, 4072, 1009
+	for oid, patterns := range map[uint32][][2]string{
+		json: {{"", "["}}, jsonb: {{"", "["}, {"", `{"a":`}}, textArray: {{"", "{"}},
+		tsquery:  {{"", "("}, {"", "!"}, {"", "a&"}},
+		jsonpath: {{"", "("}, {"", "-"}, {"", "!("}, {"", "$["}, {"", "1+"}, {"$", ".a"}, {"$", "?(@"}},
+	} {
+		for _, p := range patterns {
+			typ := parameterType(oid, true)
+			fuzztest.Bounded(t, []byte(p[0]+strings.Repeat(p[1], 100_000)+"1"), func(b []byte) {
+				if d, err := types.ParseText(string(b), typ, &format); err == nil {
+					types.AppendBinary(nil, d, typ)
+				}
+			})
+		}
+	}
 }

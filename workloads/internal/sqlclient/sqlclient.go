@@ -49,7 +49,7 @@ type Result struct {
 	// Accesses are the cells of queries.Alternatives.Space that the plan has filled.
 	Accesses [][]string
 
-	// Deprecated: These are the names of Changed in packages serial and repro. Use RowsAffected.
+	// Count and Affected are the released names of Changed in packages serial and repro.
 	Count, Affected int64
 }
 
