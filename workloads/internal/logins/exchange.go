@@ -6,8 +6,10 @@ import (
 	"crypto/sha256"
 	"crypto/subtle"
 	"encoding/base64"
+	"errors"
 	"fmt"
-	"strings"
+	"regexp"
+	"strconv"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -81,12 +83,16 @@ func (l *login) run(c *wire.Conn, database string) (outcome string, err error) {
 	return loggedIn, nil
 }
 
+var challengeFormat = regexp.MustCompile(`^r=client([^,]+),s=([^,]+),i=(\d{1,7})$`)
+
 // respond returns the client's final message for a challenge, and the signature that the server must send.
 func (l *login) respond(first, challenge string) (final pgproto3.FrontendMessage, signature string, err error) {
-	var iterations int
-	if _, err := fmt.Sscanf(strings.ReplaceAll(challenge, ",", " "), "r=client%s s=%s i=%d", &l.nonce, &l.salt, &iterations); err != nil {
-		return nil, "", err
+	parts := challengeFormat.FindStringSubmatch(challenge)
+	if parts == nil {
+		return nil, "", errors.New("it is malformed")
 	}
+	l.nonce, l.salt = parts[1], parts[2]
+	iterations, _ := strconv.Atoi(parts[3]) // at most seven digits
 	salt, err := base64.StdEncoding.DecodeString(l.salt)
 	if err != nil {
 		return nil, "", err
