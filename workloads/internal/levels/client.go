@@ -1,7 +1,6 @@
 package levels
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -36,20 +35,6 @@ type client struct {
 
 	defaultLevel level
 	settings     string // the SET statements of the session
-}
-
-func connect(t env.Task, c *driver.Client) (*sessions.Conn, error) {
-	return sessions.Connect(sessions.Simulated(t, c), database)
-}
-
-// queryOnce runs a query string in a session of its own.
-func queryOnce(t env.Task, c *driver.Client, sql string) ([]string, error) {
-	conn, err := connect(t, c)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	return conn.Query(sql)
 }
 
 func (c *client) disconnect() {
@@ -143,7 +128,7 @@ func (c *client) drawLevel() level { return level(driver.Weighted(c.Rand, 2, 1, 
 
 func (x *txn) configureSession() {
 	if x.conn == nil {
-		x.conn, x.err = connect(x.task, x.Client)
+		x.conn, x.err = sessions.Connect(sessions.Simulated(x.task, x.Client), database)
 	}
 	x.defaultLevel = x.drawLevel()
 	x.settings = fmt.Sprintf("SET default_transaction_isolation = '%s'; SET dialect = %s; SET lock_timeout = '%s'; SET distsql = %s", x.defaultLevel,
@@ -165,7 +150,7 @@ func (x *txn) begin() {
 // finish commits a block, also after an error response: the gateway must then roll it back.
 func (x *txn) finish() history.Outcome {
 	failedInBlock := x.inBlock && x.err != nil
-	if failedInBlock && codeOf(x.err) != "" && x.conn != nil {
+	if failedInBlock && driver.SQLState(x.err) != "" && x.conn != nil {
 		if _, err := x.conn.Query("COMMIT"); err != nil {
 			x.disconnect()
 		}
@@ -175,7 +160,7 @@ func (x *txn) finish() history.Outcome {
 	if x.err == nil {
 		return history.OK
 	}
-	code := codeOf(x.err)
+	code := driver.SQLState(x.err)
 	if code == "" || strings.HasPrefix(code, "57P") {
 		x.disconnect()
 	}
@@ -183,13 +168,6 @@ func (x *txn) finish() history.Outcome {
 		return history.Info
 	}
 	return history.Fail
-}
-
-func codeOf(err error) string {
-	if e := (*driver.SQLError)(nil); errors.As(err, &e) {
-		return e.Code
-	}
-	return ""
 }
 
 func (x *txn) pause(mean time.Duration) {
@@ -211,7 +189,7 @@ func (x *txn) query(format string, args ...any) (rows []string) {
 	if rows, x.err = x.conn.Query(sql); x.err == nil {
 		return rows
 	}
-	switch code := codeOf(x.err); code {
+	switch code := driver.SQLState(x.err); code {
 	case "40001":
 		if x.level == readCommitted {
 			restart := finding(x.op, x.err.Error())
@@ -248,7 +226,7 @@ func (x *txn) try(sql string) {
 		return
 	}
 	x.query("%s", sql)
-	if code := codeOf(x.err); code == "55P03" || slices.Contains(x.refusals, code) || x.err == nil && x.chance(30) {
+	if code := driver.SQLState(x.err); code == "55P03" || slices.Contains(x.refusals, code) || x.err == nil && x.chance(30) {
 		x.err = nil
 		x.query("ROLLBACK TO s")
 	}
