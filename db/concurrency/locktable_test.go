@@ -484,3 +484,20 @@ func BenchmarkLockTable(b *testing.B) {
 		}
 	})
 }
+
+// The request has reserved a and waits at b when the table overflows.
+func TestFullTableWakesWaiterAtSecondLock(t *testing.T) {
+	lt, holder := LockTable{limit: 2}, kv.TxnMeta{ID: txnID(1)}
+	g := &LockGuard{req: &Request{Locks: []LockSpan{{keys.Span{Key: letter(0), EndKey: letter(2)}, kv.LockIntent}}}}
+	for i := range 2 {
+		lt.AddDiscovered(g, []kv.Lock{{Key: letter(i), Txn: holder, Strength: kv.LockIntent, Durability: kv.Replicated}})
+		if !lt.Scan(g) {
+			t.Fatalf("the request does not wait at %s", letter(i))
+		}
+		lt.AcquireLock(letter(5+i), kv.TxnMeta{ID: txnID(2)}, kv.LockExclusive, kv.Unreplicated)
+		lt.UpdateLocks(&kv.LockUpdate{Span: keys.Span{Key: letter(i)}, Txn: holder, Status: kv.Committed})
+		if g.Waiting().Kind != WaitNone {
+			t.Fatalf("the request still waits for the released lock on %s", letter(i))
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/sim/env"
@@ -190,5 +191,64 @@ func TestParallelCommitRecoveredBeforeQueryIntent(t *testing.T) {
 	w.until(time.Minute, "the commit does not return", commit.Done)
 	if commitErr != nil {
 		t.Errorf("the transaction is committed, but its commit returned: %v", commitErr)
+	}
+}
+
+func TestSplitInheritsGCThreshold(t *testing.T) {
+	n, c := newWorld(t, nil, nil).node(4), dialogueKey("c")
+	first := n.mustSend(kv.Header{}, &kv.PutRequest{Key: c, Value: []byte("1")}).Timestamp
+	second := n.mustSend(kv.Header{}, &kv.PutRequest{Key: c, Value: []byte("2")}).Timestamp
+	n.mustSend(kv.Header{}, &kv.GCRequest{Key: c, Threshold: second})
+	n.mustSend(kv.Header{}, &kv.GCRequest{Key: c, Keys: []kv.GCKey{{Key: c, Timestamp: second}}})
+	n.mustSend(kv.Header{}, &kv.AdminSplitRequest{Key: c, SplitKey: c})
+	n.runClient(func(task env.Task) error {
+		if br, err := n.db.Batch(task, kv.Header{Timestamp: first}, &kv.GetRequest{Key: c}); err == nil {
+			t.Errorf("the read of a collected version returned %q", br.Responses[0].(*kv.GetResponse).Value)
+		}
+		return nil
+	})
+}
+
+// heldRetry is a watcher that delays the writes to a key from refreshed transactions.
+type heldRetry struct {
+	heldQueryIntents
+	key     keys.Key
+	readTS  hlc.Timestamp // before the refresh
+	holding bool
+}
+
+func (h *heldRetry) held(ba *kv.BatchRequest) bool {
+	q := ba.Requests[0]
+	retry := ba.Txn != nil && h.readTS.Less(ba.Txn.ReadTS) && q.Method().Intents() && q.Span().Key.Equal(h.key)
+	h.holding = h.holding || retry
+	return retry && !h.released
+}
+
+// The first attempt writes m and fails at a. If the retry staged the record, a reader could commit
+// the transaction, and the delayed write to m would then conflict with its own value.
+func TestRetriedCommitWaitsForItsWrites(t *testing.T) {
+	w := newWorld(t, nil, nil)
+	writer, reader, a, m := w.node(4), w.node(5), dialogueKey("a"), dialogueKey("m")
+	tx := writer.mustBegin()
+	reader.mustSend(kv.Header{}, &kv.PutRequest{Key: a, Value: []byte("0")})
+	watch := &heldRetry{key: m, readTS: tx.ReadTimestamp()}
+	w.watch = watch
+	var commitErr error
+	commit := writer.proc.Go("writer", func(task env.Task) {
+		_, commitErr = tx.Batch(task, kv.Header{}, &kv.PutRequest{Key: a, Value: []byte("1")},
+			&kv.ConditionalPutRequest{Key: m, Value: []byte("1")}, &kv.EndTxnRequest{Commit: true})
+	})
+	w.until(time.Second, "the write is not retried", func() bool { return watch.holding })
+	w.run(200 * time.Millisecond)
+	reader.runClient(func(task env.Task) error {
+		return reader.db.TxnWith(task, kv.TxnOptions{Priority: kv.MaxPriority}, func(tx *kv.TxnHandle) error {
+			_, err := tx.Get(task, m)
+			return err
+		})
+	})
+	watch.released = true
+	w.until(time.Minute, "the commit does not return", commit.Done)
+	if commitErr != nil {
+		t.Errorf("the commit returned %v, and m is %q", commitErr, reader.mustSend(kv.Header{}, &kv.GetRequest{Key: m}).Responses[0].(*kv.GetResponse).Value)
 	}
 }

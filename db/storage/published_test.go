@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -85,4 +86,49 @@ func TestCrashDuringRecoveryOfTornLog(t *testing.T) {
 	}
 	w.crash(false)
 	w.expectRecovered()
+}
+
+// Only the newest log may have a torn tail, so the old log must be synced before a new one exists.
+func TestPowerLossDuringLogRotation(t *testing.T) {
+	for seed := range uint64(10) {
+		w := newWorld(t, seed, nil)
+		var e *Engine
+		w.run(func(task env.Task) {
+			e = w.open(task)
+			putSynced(t, task, e)
+		})
+		syncs := w.s.ProbeCount(ProbeBeforeSync)
+		w.e.Go("writer", func(env.Task) {
+			var b Batch
+			b.Put([]byte("unsynced"), []byte(strings.Repeat("x", 4000)))
+			e.Commit(&b, false, nil)
+			e.nextLog()
+			e.Commit(&b, true, nil)
+		})
+		for w.s.ProbeCount(ProbeBeforeSync) == syncs {
+			if !w.s.Step() {
+				t.Fatal("the old log was not synced")
+			}
+		}
+		w.crash(true)
+		w.expectRecovered()
+	}
+}
+
+func TestSnapshotKeepsTableUnderRangeDeletion(t *testing.T) {
+	w := newWorld(t, 1, nil)
+	w.run(func(task env.Task) {
+		e := w.open(task)
+		putSynced(t, task, e)
+		must(t, e.Compact(task))
+		snapshot := e.NewSnapshot()
+		defer snapshot.Close()
+		var b Batch
+		b.DeleteRange([]byte("a"), []byte("z"))
+		e.Commit(&b, false, nil)
+		must(t, e.Compact(task))
+		if v, _, err := snapshot.Get([]byte("k")); string(v) != "v" {
+			t.Errorf("the snapshot lost a key that was deleted later: got %q, %v", v, err)
+		}
+	})
 }

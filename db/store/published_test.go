@@ -61,3 +61,75 @@ func TestNoFollowerReadAboveSubsumption(t *testing.T) {
 		}
 	}
 }
+
+func TestReverseScanIsUncertain(t *testing.T) {
+	r := newRules(t, 1, nil)
+	r.committed(r.now(), "k", "v")
+	lagging := r.begin(r.later(-100 * time.Millisecond))
+	r.refused(kv.Uncertainty, lagging, &kv.ReverseScanRequest{Key: key("j"), EndKey: key("l")})
+}
+
+// The coordinator restarts without having learned the timestamp of its last write.
+func TestReadBelowIntentOfEarlierEpoch(t *testing.T) {
+	r := newRules(t, 1, nil)
+	txn := r.begin(r.now())
+	r.run(2 * maxOffset)
+	r.committed(r.now(), "k", "later")
+	first := *txn
+	first.Refreshed(r.now())
+	r.ok(&first, write(1, "k", "own"))
+	txn.Epoch++
+	r.want("value at the read timestamp", r.read(txn, "k"), "")
+}
+
+// A pusher resolves the intent with a record from before the transaction's restart.
+func TestRollbackOfEarlierEpochKeepsWrite(t *testing.T) {
+	r := newRules(t, 1, nil)
+	txn := r.begin(r.now())
+	stale := &kv.ResolveIntentRequest{Key: key("k")}
+	stale.Txn, stale.Status, stale.IgnoredSeqs = txn.TxnMeta, kv.Pending, []kv.SeqRange{{Start: 2, End: 2}}
+	txn.Epoch++
+	r.ok(txn, write(1, "k", "first"))
+	r.ok(txn, write(2, "k", "second"))
+	r.ok(nil, stale)
+	r.ok(txn, end(3, "k"))
+	r.want("committed value", r.read(nil, "k"), "second")
+}
+
+// The scan returns b and resumes at d, so it has seen that c is absent.
+func TestLimitedScanProtectsGapBeforeResumeSpan(t *testing.T) {
+	r := newRules(t, 1, nil)
+	r.committed(r.now(), "b", "v")
+	r.committed(r.now(), "d", "v")
+	writer, reader := r.begin(r.now()), r.begin(r.now())
+	br := r.send(kv.Header{MaxKeys: 1}, reader, &kv.ScanRequest{Key: key("b"), EndKey: key("e")})
+	r.want("resume span", kv.ResumeOf(br.Responses[0]), span("d", "e"))
+	if r.ok(writer, write(1, "c", "v")); writer.WriteTS.LessEq(reader.ReadTS) {
+		t.Errorf("wrote at %s, below the scan at %s", writer.WriteTS, reader.ReadTS)
+	}
+}
+
+func TestForwardedOnePhaseCommitKeepsDeadline(t *testing.T) {
+	r := newRules(t, 1, nil)
+	txn, commit := r.begin(r.now()), end(2, "k")
+	commit.Deadline = r.now()
+	r.read(nil, "k") // pushes the write beyond the deadline
+	br := r.send(kv.Header{CanForwardReadTS: true}, txn, write(1, "k", "v"), commit)
+	if br.Err == nil || br.Err.RetryReason() != kv.RetryDeadline {
+		t.Errorf("the commit at %s with deadline %s returned %v", txn.WriteTS, commit.Deadline, br.Err)
+	}
+}
+
+func TestForwardedCommitRepeatsReadsOfItsBatch(t *testing.T) {
+	r := newRules(t, 1, nil)
+	txn := r.begin(r.now())
+	r.ok(txn, write(1, "a", "v"))
+	r.run(2 * maxOffset) // so that the next write is not uncertain
+	r.committed(r.now(), "k", "v")
+	r.pushee(pushTo(txn, r.now()))
+	br := r.send(kv.Header{CanForwardReadTS: true}, txn, get("k"), end(2, "a"))
+	if br.Err != nil {
+		t.Fatal(br.Err)
+	}
+	r.want("value at the commit timestamp", string(br.Responses[0].(*kv.GetResponse).Value), "v")
+}

@@ -94,3 +94,52 @@ func TestBulkBackfillKeepsConcurrentDeletes(t *testing.T) {
 	create("CREATE INDEX")
 	s.expect("SELECT k FROM t@i WHERE v = 20", "k\nSELECT 0\n")
 }
+
+func TestLikeWithEscapeOnIndex(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (k STRING PRIMARY KEY); INSERT INTO t VALUES ('a_b'), ('axb')")
+	s.expect(`SELECT count(*) FROM t WHERE k LIKE 'a\_b%'`, "count\n  1\n")
+}
+
+// An optimizer that expects a match computes x above the join, also for the NULL-extended row.
+func TestExceptOfDuplicatesCanBeEmpty(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY); INSERT INTO t VALUES (1)")
+	s.expect("SELECT count(x) FROM t LEFT JOIN LATERAL (SELECT k + 1 AS x FROM (VALUES (1), (1) EXCEPT VALUES (1)) AS e) AS r ON true", "count\n  0\n")
+}
+
+func TestShardedIndexWithPointOrRange(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, a INT, INDEX i (a) USING HASH); INSERT INTO t VALUES (1, -1), (2, 2), (3, 4)")
+	s.expect("SELECT count(*) FROM t@i WHERE a = 4 OR a < 0", "count\n  2\n")
+}
+
+func TestRangeFrameWithZeroOffset(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	for _, frame := range []string{"0 PRECEDING AND 0 PRECEDING", "0 FOLLOWING AND 0 FOLLOWING"} {
+		s.expect("SELECT count(*) OVER (ORDER BY a RANGE BETWEEN "+frame+") FROM (VALUES (1), (1)) AS v (a)", "count\n  2\n  2\n")
+	}
+}
+
+func TestCascadingUpdateMaintainsPartialIndex(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE parent (k INT PRIMARY KEY); INSERT INTO parent VALUES (1)")
+	s.run("CREATE TABLE child (k INT PRIMARY KEY, p INT REFERENCES parent ON UPDATE CASCADE, INDEX i (p) WHERE p > 0)")
+	s.run("INSERT INTO child VALUES (1, 1); UPDATE parent SET k = 2")
+	s.expect("SELECT p FROM child@i WHERE p > 0", "p\n  2\nSELECT 1\n")
+}
+
+func TestUniqueIndexSurvivesDropOfFormerKeyColumn(t *testing.T) {
+	s := openSession(t, sqltest.With(t, 1, leases), 0)
+	s.run("CREATE TABLE t (a INT, b INT, u INT NOT NULL UNIQUE, PRIMARY KEY (a, b)); INSERT INTO t VALUES (1, 1, 1)")
+	s.run("ALTER TABLE t ALTER PRIMARY KEY USING COLUMNS (a)")
+	s.run("ALTER TABLE t DROP COLUMN b")
+	s.expect("INSERT INTO t VALUES (2, 1)", "error 23505")
+}
+
+func TestAddMatchFullForeignKeyOfMixedTypes(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE parent (a INT, b DATE, PRIMARY KEY (a, b)); CREATE TABLE child (a INT, b DATE)")
+	s.run("INSERT INTO child VALUES (NULL, NULL)")
+	s.expect("ALTER TABLE child ADD FOREIGN KEY (a, b) REFERENCES parent MATCH FULL", "ALTER TABLE")
+}
