@@ -51,10 +51,14 @@ type Config struct {
 	Clients conn.Observer
 	// Schema, if not nil, is told which versions of descriptors SQL transactions use and make.
 	Schema conn.SchemaObserver
+	// RequirePasswords makes all users of the PostgreSQL protocol authenticate.
+	RequirePasswords bool
 	// Isolation selects the levels of SQL transactions. By default all are serializable.
 	Isolation kv.IsolationPolicy
 	// ClientClock is the time that SQL shows to clients. It may be nil.
 	ClientClock conn.ClientClock
+	// Host, if not nil, runs the nodes as real processes. It needs Network.Decode, and has no observers.
+	Host Host
 }
 
 // Cluster is the nodes and clients of one simulation. It implements nemesis.Target.

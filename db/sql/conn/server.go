@@ -53,6 +53,8 @@ type Config struct {
 	Isolation kv.IsolationPolicy
 	// ClientClock is the source of now() and its relatives. If it is nil, they use the node's clocks.
 	ClientClock ClientClock
+	// Defaults precede Options.Defaults in every connection.
+	Defaults [][2]string
 }
 
 // Server creates the connections of a node and holds what they share.
@@ -67,6 +69,8 @@ type Server struct {
 	notifier notify.Sender
 	rand     *rand.Rand              // see random
 	latency  *hdrhistogram.Histogram // see Latency
+
+	loginSecret []byte // see schema.LoginSecret; nil before the first login with a password
 
 	conns        []*Conn // open connections, oldest first
 	opened       uint64  // number of connections so far
@@ -149,6 +153,8 @@ type Options struct {
 	Defaults [][2]string
 	// Client names the connection at the client's end, for an Observer.
 	Client string
+
+	authenticated bool // User has proved its identity, so Open must not try a similar name
 }
 
 // Open creates a connection. It fails with 3D000 if the database does not exist, and with 28000 if the
@@ -156,12 +162,16 @@ type Options struct {
 func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	s.opened++
 	c := newConn(s, s.opened, o)
-	if err := c.vars.SetDefaults(c.observed.withDefaults(slices.Concat(o.Defaults, o.Settings))); err != nil {
+	if err := c.vars.SetDefaults(c.observed.withDefaults(slices.Concat(s.cfg.Defaults, o.Defaults, o.Settings))); err != nil {
 		return nil, err
 	}
 	if o.User != "" || o.Database != "" || c.vars.Schema.User != schema.Root { // the default user and database always exist
 		cat, err := c.login(t)
-		if user, db := schema.TruncateName(o.User), schema.TruncateName(o.Database); err != nil && (user != o.User || db != o.Database) {
+		user, db := schema.TruncateName(o.User), schema.TruncateName(o.Database)
+		if o.authenticated {
+			user = o.User
+		}
+		if err != nil && (user != o.User || db != o.Database) {
 			o.User, o.Database = user, db // as the PostgreSQL dialect has created them
 			return s.Open(t, o)
 		}
