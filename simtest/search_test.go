@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
+	"simulacrum/sim/space"
 	"simulacrum/simtest/cli"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
@@ -98,6 +100,7 @@ func TestSearchIsTheSameHoweverItIsDivided(t *testing.T) {
 
 func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
 	all, dir := searchable(false), t.TempDir()
+	all[0].Faults, all[0].Strength = []nemesis.Family{nemesis.Power}, 1 // so that mutations add power losses
 	found := search(t, all, dir, "-seeds", "1-24")
 	text, _ := runCommand(all, "-search", "-round", "4", "-seeds", "1-24", "-out", dir)
 	replayed := 0
@@ -116,6 +119,29 @@ func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
 	}
 	if replayed == 0 {
 		t.Error("no mutation failed")
+	}
+}
+
+func TestCellsAreFeatures(t *testing.T) {
+	cells := &space.Space{Name: "cells", Axes: []space.Axis{{Name: "axis", Values: []string{"a"}}}}
+	s := counter(true)
+	s.Duration, s.Faults = 3*time.Second, []nemesis.Family{}
+	s.Node = func(t env.Task, e env.Env) error {
+		for i := 0; i < 5 && e.Name() == "n1" && t.Sleep(100*time.Millisecond) == nil; i++ {
+			space.Of(e).Counter(cells).Fill("a")
+		}
+		return nil
+	}
+	r, err := Systems{s}.Run(run.Request{Scenario: s.Name, Seed: 1, Features: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var visits []int
+	for _, f := range r.Features {
+		visits = append(visits, int(f.At.Round(100*time.Millisecond)/(100*time.Millisecond)))
+	}
+	if !slices.Equal(visits, []int{1, 2, 4}) {
+		t.Errorf("the features are at the visits %v, want 1, 2 and 4", visits)
 	}
 }
 
@@ -159,17 +185,14 @@ func TestMutationsKeepThePast(t *testing.T) {
 		}
 		return setup, o.Recorded
 	}
-	_, parent := events(nil)
+	original, parent := events(nil)
 	forks, faults := 0, 0
 	for seed := range uint64(12) {
 		setup, child := events(&run.Lineage{Seed: 1, Mutations: []run.Mutation{{Seed: seed, Moment: run.Moment{At: moment, Probe: "tick"}}}})
-		from, count := moment, &faults
-		for _, f := range setup.Scenario.Faults.Forks {
-			from, count = f.At, &forks
-		}
-		for _, f := range setup.Plan.Faults[len(setup.Plan.Faults)-2:] {
-			if f.At.Probe != "" {
-				from = min(from, f.At.After)
+		from, count := setup.Scenario.Faults.Forks[0].At, &forks
+		for _, f := range setup.Plan.Faults {
+			if !strings.Contains(original.Plan.String(), f.String()) {
+				from, count = min(from, f.At.After), &faults
 			}
 		}
 		same := 0
@@ -177,7 +200,7 @@ func TestMutationsKeepThePast(t *testing.T) {
 			same++
 		}
 		if same == len(parent) {
-			continue // its trigger did not fire
+			t.Fatalf("mutation %d repeats its parent", seed)
 		}
 		if *count++; time.Duration(parent[same].At) < from {
 			t.Errorf("mutation %d changes the run at %s, before T+%v", seed, parent[same].At, from)

@@ -45,7 +45,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
 	f.StringVar(&c.Table, "table", "", "write the measured rows into this `document`, such as the README.md beside the patches")
 	f.BoolVar(&verbose, "v", false, "print the result of each block and the output of failing tests on stderr")
-	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks trials of at most -budget each")
+	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks searches of at most -seeds each and one sweep of at most -budget")
 	f.BoolVar(&auto, "auto", false, "measure a sample of automatic mutants instead of the patches of -dir")
 	c.addAutoFlags(f)
 	if err := f.Parse(args); err != nil {

@@ -113,7 +113,11 @@ exclusions:
 // Set holds the counters of one run. The zero Set is ready to use, and a nil *Set counts nothing.
 type Set struct {
 	counters []*Counter
+	onFill   func(space, cell string, visits int64)
 }
+
+// OnFill makes the set call fn after each visit of a cell, with the cell's count in this run.
+func (set *Set) OnFill(fn func(space, cell string, visits int64)) { set.onFill = fn }
 
 // Of returns the set of the run that a process belongs to, or nil outside of the simulator. An Env
 // that wraps another must have a method Unwrap() env.Env.
@@ -144,7 +148,7 @@ func (set *Set) Counter(s *Space) *Counter {
 	if err := s.Validate(); err != nil {
 		panic(err)
 	}
-	c := &Counter{space: s, visits: map[string]int64{}}
+	c := &Counter{set: set, space: s, visits: map[string]int64{}}
 	for _, a := range s.Axes {
 		values := map[string]bool{}
 		for _, v := range a.Values {
@@ -175,6 +179,7 @@ func (set *Set) Counts() (all []Counts) {
 
 // Counter counts the visits of one space's cells in one run. A nil *Counter counts nothing.
 type Counter struct {
+	set    *Set
 	space  *Space
 	values []map[string]bool // by axis
 	visits map[string]int64
@@ -192,7 +197,11 @@ func (c *Counter) Fill(cell ...string) {
 	for axis, value := range cell {
 		c.AddValue(axis, value)
 	}
-	c.visits[strings.Join(cell, Separator)]++
+	name := strings.Join(cell, Separator)
+	c.visits[name]++
+	if c.set.onFill != nil {
+		c.set.onFill(c.space.Name, name, c.visits[name])
+	}
 }
 
 // AddValue adds a value to the open axis with this index, without filling any of its cells.

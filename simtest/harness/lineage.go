@@ -10,8 +10,12 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// maxForkLead is the longest that a fork comes before the moment that it is meant to vary.
-const maxForkLead = 4 * time.Second
+const (
+	// maxForkLead is the longest that a fork comes before the moment that it is meant to vary.
+	maxForkLead = 4 * time.Second
+	// forkOnlyPercent of the mutations add no fault. The others draw up to maxFaultDraws times.
+	forkOnlyPercent, maxFaultDraws = 30, 4
+)
 
 // prepareLineage prepares the run of the request's lineage, or of its seed if it has none.
 func prepareLineage(system System, s *spec.Scenario, q run.Request) (*Setup, error) {
@@ -35,21 +39,23 @@ func prepareLineage(system System, s *spec.Scenario, q run.Request) (*Setup, err
 	return system.Prepare(setup.mutated(l.Mutations), q)
 }
 
-// mutated returns the run as a pinned scenario with the mutations of a search. Each leaves the run
-// unchanged until shortly before its moment. Three in four add faults there, and the others fork.
+// mutated returns the run as a pinned scenario with the mutations of a search. Each forks the run
+// before its moment, so that it differs from its parent even if no new fault fires. Most also add
+// faults, which prefer the moment's probe.
 func (s *Setup) mutated(mutations []run.Mutation) *spec.Scenario {
 	pinned, plan := s.Pinned(), s.Plan
 	for _, m := range mutations {
-		rng, before := rand.New(rand.NewPCG(m.Seed, 0)), len(plan.Faults)
-		if rng.IntN(4) != 0 && s.Bounds != nil {
-			plan = nemesis.Mutate(rng, s.CompleteBounds(s.Bounds()), plan, nemesis.Moment{At: m.At, Probe: env.Probe(m.Probe), OnRange: m.OnRange})
-		}
-		if len(plan.Faults) > before {
+		rng := rand.New(rand.NewPCG(m.Seed, 0))
+		lead := time.Duration(rng.Int64N(int64(maxForkLead) >> rng.IntN(3)))
+		at := max(0, m.At-lead).Truncate(time.Millisecond)
+		pinned.Faults.AddFork(spec.Fork{At: at, Seed: 1 + rng.Uint64N(1_000_000)})
+		if rng.IntN(100) < forkOnlyPercent || s.Bounds == nil {
 			continue
 		}
-		lead := time.Duration(rng.Int64N(int64(maxForkLead) >> rng.IntN(10)))
-		fork := spec.Fork{At: max(0, m.At-lead).Truncate(time.Microsecond), Seed: 1 + rng.Uint64N(1_000_000)}
-		pinned.Faults.AddFork(fork)
+		bounds := s.CompleteBounds(s.Bounds())
+		for range 1 + rng.IntN(maxFaultDraws) {
+			plan = nemesis.Mutate(rng, bounds, plan, nemesis.Moment{At: at, Probe: env.Probe(m.Probe), OnRange: m.OnRange})
+		}
 	}
 	pinned.Faults.Plan = spec.PlanLines(plan)
 	return pinned

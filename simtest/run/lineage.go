@@ -6,7 +6,7 @@ import (
 )
 
 // Feature is something that a run has shown, such as a probe count of a certain magnitude. A search
-// keeps the runs that show a feature first.
+// continues the runs that show rare features.
 type Feature struct {
 	Hash uint64 `json:"hash"`
 	Moment
@@ -23,12 +23,12 @@ type Moment struct {
 type Lineage struct {
 	Seed uint64 `json:"seed"`
 	// Shape, if not nil, is the seed that draws the scenario's [vary] instead of Seed: the topology, the
-	// workloads and the pace.
+	// workloads and the pace. Searches no longer set it.
 	Shape     *uint64    `json:"shape,omitempty"`
 	Mutations []Mutation `json:"mutations"` // oldest first
 }
 
-// Mutation changes a run from shortly before a moment on. Its seed draws further faults, or a fork.
+// Mutation changes a run from shortly before a moment on. Its seed draws a fork and further faults.
 type Mutation struct {
 	Seed uint64 `json:"seed"`
 	Moment

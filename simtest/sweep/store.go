@@ -32,7 +32,7 @@ type line struct {
 	Result   *run.Result   `json:"result,omitempty"`
 	Bare     bool          `json:"bare,omitempty"`   // the run wrote no report
 	Shrunk   bool          `json:"shrunk,omitempty"` // the result is that of the trial's smallest form
-	Novel    []run.Feature `json:"novel,omitempty"`  // of a search: what earlier rounds had not shown
+	Novel    []run.Feature `json:"novel,omitempty"`  // of a search: the features that earlier rounds had seldom shown
 	Block    *span         `json:"block,omitempty"`
 	Summary  *summary      `json:"summary,omitempty"`
 	Failures []*run.Result `json:"failures,omitempty"`

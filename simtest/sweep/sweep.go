@@ -257,7 +257,7 @@ func (s *sweeping) makeFirst(t trial) (*run.Result, error) {
 	c := s.search.corpora[t.Scenario]
 	r, err := s.make(t, c.lineage(t), false)
 	if err == nil {
-		r.Features = c.unseen(r.Features)
+		r.Features = c.rare(r.Features)
 	}
 	return r, err
 }

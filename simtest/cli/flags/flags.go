@@ -127,7 +127,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 		o.Shard, o.Shards, err = shard.Parse(s)
 		return err
 	})
-	f.BoolVar(&o.Search, "search", false, "steer the sweep: most seeds mutate an earlier run shortly before it showed something new")
+	f.BoolVar(&o.Search, "search", false, "steer the sweep: most seeds mutate an earlier run shortly before it reached a rare cell or probe")
 	f.IntVar(&o.Round, "round", 16, "`seeds` in a round of -search; its runs can be made in parallel, and learn only from earlier rounds")
 	f.BoolVar(&o.Spaces, "spaces", false, "after a sweep, list the empty cells of each space, and why others are impossible; stored results are reused")
 	f.StringVar(&o.JUnit, "junit", "", "write the results of a sweep to this `file` as JUnit XML")
