@@ -24,9 +24,10 @@ type fake struct {
 	mu   sync.Mutex
 	runs map[string]int // by scenario and seed
 	made int
-	full bool // the disk: no run can write its files
-	idle bool // no ranges are merged in "calm", which is there for that
-	wild bool // each run of a seed has another trace
+	full bool   // the disk: no run can write its files
+	idle bool   // no ranges are merged in "calm", which requires merges
+	slow string // the scenario whose runs take ten times as long
+	wild bool   // each run of a seed has another trace
 
 	before func(run.Request) // called before each run; nil: nothing is
 }
@@ -94,6 +95,9 @@ func (f *fake) Run(q run.Request) (*run.Result, error) {
 		Verdicts:   []run.Verdict{{Check: "linearizable", Verdict: run.WordOK, Summary: "16 keys"}, {Check: "progress", Verdict: run.WordOK, Liveness: true}},
 		Unreached:  []string{"lease expired under a request"}, Probes: 9,
 		Spacing: 4096, Checkpoints: []uint64{1, 2},
+	}
+	if q.Scenario == f.slow {
+		r.Wall *= 10
 	}
 	if f.wild {
 		r.Trace = fmt.Sprintf("%016x", again)
@@ -382,6 +386,16 @@ func TestBudget(t *testing.T) {
 	f.made = 0
 	if code := a.run([]string{"-seeds", "1-3", "-budget", "1ns", "-out", t.TempDir()}); code != run.ExitVacuous || f.made > 0 {
 		t.Errorf("exit code %d after %d runs without a budget", code, f.made)
+	}
+}
+
+func TestScenariosShareTheBudget(t *testing.T) {
+	a, f, _, _ := newApp(t)
+	var order []string
+	f.slow, f.before = "mixed", func(q run.Request) { order = append(order, q.Scenario[:1]) }
+	a.run([]string{"-scenario", "calm,mixed", "-seeds", "1-12", "-jobs", "1", "-budget", "1h", "-out", t.TempDir()})
+	if got := strings.Join(order, ""); !strings.HasPrefix(got, "cmcccccccccmccmm") || len(f.runs) != 24 {
+		t.Errorf("%d runs in the order %s", len(f.runs), got)
 	}
 }
 

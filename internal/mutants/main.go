@@ -30,7 +30,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.BoolVar(&sweepsOnly, "sweeps-only", false, "leave out the tests that patches name, and the patches without scenarios")
 	f.BoolVar(&c.TestsOnly, "tests-only", false, "run only the tests that patches name, and leave out the patches without tests")
 	f.DurationVar(&c.Budget, "budget", 0, "processor `time` after which a block ends without a catch (default: no limit; 5m with -auto)")
-	f.IntVar(&c.Seeds, "seeds", 200, "seeds in a block: a mutant that survives them all is not caught")
+	f.IntVar(&c.Seeds, "seeds", 200, "seeds in a block: a mutant that survives them all is not caught; with -budget the default is 10000")
 	f.IntVar(&c.Blocks, "blocks", 1, "disjoint blocks of seeds, for a median")
 	f.IntVar(&c.Jobs, "jobs", runtime.GOMAXPROCS(0), "runs at the same time; 0 makes none and tells which mutants have no score")
 	f.Func("shard", "measure only part `I/N` of the patches, whose others are measured elsewhere with the same -out", func(s string) (err error) {
@@ -85,9 +85,14 @@ func (c *Config) addAutoFlags(f *flag.FlagSet) {
 	f.Uint64Var(&c.Seed, "seed", 1, "with -auto, the `seed` of the sample")
 }
 
+// budgetedSeeds is large enough that a cheap scenario uses its whole share of a budget.
+const budgetedSeeds = 10_000
+
 // prepare checks the parsed flags and completes the defaults.
 func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
+	seedsGiven := false
 	f.Visit(func(given *flag.Flag) {
+		seedsGiven = seedsGiven || given.Name == "seeds"
 		switch name := given.Name; {
 		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
@@ -111,6 +116,9 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 	}
 	if auto && c.Budget == 0 {
 		c.Budget = defaultAutoBudget
+	}
+	if c.Budget > 0 && !seedsGiven && !c.Search {
+		c.Seeds = budgetedSeeds
 	}
 	if c.Root, err = filepath.Abs(c.Root); err == nil && c.Out == "" {
 		c.Out = filepath.Join(c.Root, "simulate-out", "mutants")

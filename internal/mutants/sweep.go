@@ -1,15 +1,18 @@
 package main
 
 import (
+	"slices"
 	"sync"
 	"time"
+
+	"simulacrum/internal/fairshare"
 )
 
 // Block is the sweep of one block of seeds, up to the first catch.
 type Block struct {
-	First     *Outcome      // the catching outcome with the lowest seed, or nil
-	Depth     uint64        // seeds from the block's start to First, itself included; without First, those completed
-	Tried     int           // runs that were needed, in the order of seeds
+	First     *Outcome      // the first catching outcome, or nil
+	Depth     uint64        // seeds from the block's start to First, itself included; without First, the mean per scenario
+	Tried     int           // runs that were needed
 	CPU       time.Duration // processor time of those runs
 	Executing int           `json:",omitempty"` // runs that executed the code of an automatic mutant
 	Errors    []Outcome
@@ -19,18 +22,15 @@ type Block struct {
 // confirm reports whether a run that did not pass counts as a catch.
 type confirm func(Outcome) (bool, error)
 
-// SweepBlock runs seeds start .. start+n-1, each in every scenario, with jobs
-// workers. It stops at the first catch that counts. Which one that is does not
-// depend on the number of workers: runs with lower seeds are waited for. A budget other than 0 ends
-// the block when its runs have taken that much processor time.
+// SweepBlock runs the seeds start to start+n-1 of every scenario on jobs workers, until a catch
+// counts. Without a budget it goes seed by seed, so the catch does not depend on the number of
+// workers. With one, the scenarios share that much processor time equally.
 func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, budget time.Duration, counts confirm) (Block, error) {
-	s := &sweep{runs: r, budget: budget, counts: counts, outcomes: map[int]Outcome{}, doubtful: map[int]bool{}}
-	for i := range n {
-		for _, name := range scenarios {
-			s.trials = append(s.trials, Trial{name, start + uint64(i)})
-		}
+	s := &sweep{runs: r, scenarios: scenarios, start: start, stop: n * len(scenarios), budget: budget, counts: counts,
+		outcomes: map[int]Outcome{}, doubtful: map[int]bool{}}
+	if budget > 0 {
+		s.shares = fairshare.New(len(scenarios), s.stop, func(scenario, turn int) bool { return turn%len(scenarios) == scenario })
 	}
-	s.stop = len(s.trials)
 	var wg sync.WaitGroup
 	for range jobs {
 		wg.Go(s.work)
@@ -48,14 +48,16 @@ func SweepBlock(r *Runs, scenarios []string, start uint64, n, jobs int, budget t
 
 // sweep is the state that the workers of one block share.
 type sweep struct {
-	runs   *Runs
-	trials []Trial
-	counts confirm
-	budget time.Duration
+	runs      *Runs
+	scenarios []string
+	start     uint64 // the first seed
+	counts    confirm
+	budget    time.Duration
 
 	mu       sync.Mutex
-	next     int // first trial not handed out
-	stop     int // no trial from here on matters; the catch is the one before
+	shares   *fairshare.Queue // nil without a budget
+	next     int              // the number of trials handed out
+	stop     int              // no trial from here on matters; the catch is the one before
 	caught   bool
 	spent    time.Duration
 	outcomes map[int]Outcome
@@ -63,26 +65,31 @@ type sweep struct {
 	err      error
 }
 
-func (s *sweep) take() (int, bool) {
+// take returns the next trial and its position in the sweep, or false if the worker should stop.
+func (s *sweep) take() (Trial, int, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.budget > 0 && s.spent >= s.budget {
 		s.stop = min(s.stop, s.next)
 	}
 	if s.err != nil || s.next >= s.stop {
-		return 0, false
+		return Trial{}, 0, false
+	}
+	turn, n := s.next, len(s.scenarios)
+	if s.shares != nil {
+		turn, _ = s.shares.Next() // one is left, since next < stop
 	}
 	s.next++
-	return s.next - 1, true
+	return Trial{s.scenarios[turn%n], s.start + uint64(turn/n)}, s.next - 1, true
 }
 
 func (s *sweep) work() {
 	for {
-		i, ok := s.take()
+		t, i, ok := s.take()
 		if !ok {
 			return
 		}
-		o, err := s.runs.Run(s.trials[i])
+		o, err := s.runs.Run(t)
 		counts := false
 		if err == nil && o.Exit != exitOK {
 			counts, err = s.counts(o)
@@ -90,6 +97,9 @@ func (s *sweep) work() {
 		s.mu.Lock()
 		s.outcomes[i] = o
 		s.spent += o.CPU
+		if s.shares != nil {
+			s.shares.Done(slices.Index(s.scenarios, t.Scenario), o.CPU)
+		}
 		s.doubtful[i] = o.Caught() && !counts
 		if counts && i < s.stop {
 			s.stop, s.caught = i+1, true

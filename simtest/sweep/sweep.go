@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"simulacrum/internal/fairshare"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -29,6 +30,7 @@ type sweeping struct {
 	reused   int
 	shrunk   map[trial]*run.Result // the results of shrunk failures
 	streamed streamedLines
+	shares   *fairshare.Queue // nil if trials run in their order
 	next     int
 	limit    int           // the turn at which workers stop
 	again    []*run.Result // failures to make again
@@ -104,7 +106,7 @@ func (s *sweeping) makeMissing() {
 	if s.search != nil {
 		s.searchRounds()
 	} else {
-		s.limit = s.trials.turns()
+		s.limit, s.shares = s.trials.turns(), s.shareBudget()
 		s.workAll(s.work)
 	}
 	s.progress.end()
@@ -206,11 +208,29 @@ func (s *sweeping) workAll(work func()) {
 	}
 }
 
-// take is the next trial that has no result.
+// shareBudget returns the queue that divides the budget among the scenarios. It returns nil without
+// a budget, and for a shard of blocks, which stores only the blocks that it completes.
+func (s *sweeping) shareBudget() *fairshare.Queue {
+	if s.opts.Budget == 0 || s.trials.blocked && s.trials.sharded {
+		return nil
+	}
+	return fairshare.New(len(s.trials.scenarios), s.trials.turns(), func(scenario, turn int) bool {
+		t, ok := s.trials.at(turn)
+		return ok && t.Scenario == s.trials.scenarios[scenario] && !s.results.has(t)
+	})
+}
+
+// take returns the next trial that has no result, or false if the worker should stop.
 func (s *sweeping) take() (trial, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.err != nil || s.stopped || s.results.made() == s.trials.size() || !s.deadline.IsZero() && !s.console.Now().Before(s.deadline) {
+		return trial{}, false
+	}
+	if s.shares != nil {
+		if turn, ok := s.shares.Next(); ok {
+			return s.trials.at(turn)
+		}
 		return trial{}, false
 	}
 	for s.next < s.limit {
@@ -233,6 +253,9 @@ func (s *sweeping) work() {
 		if s.stopped {
 			s.mu.Unlock()
 			return
+		}
+		if err == nil && s.shares != nil {
+			s.shares.Done(slices.Index(s.trials.scenarios, t.Scenario), time.Duration(r.Wall))
 		}
 		if err == nil {
 			err = s.results.put(t, r, r.Unwritten == "") // without its files: the next sweep may be able to write them
