@@ -223,8 +223,9 @@ func (m *mutator) newKeys(f *catalog.ForeignKey) (memo.Rel, []scalar.Col) {
 	b := m.b
 	s, cols := m.kept(f.Columns, false)
 	conds := b.notNull(cols)
-	// Most triggers leave the key alone, and an unchanged key must not lock its parent.
-	if m.spec.InLoop && m.spec.Op == plan.UpdateOp || m.spec.RowLocks && m.spec.Op != plan.InsertOp {
+	// Most triggers leave the key alone, and an unchanged key must not lock its parent. A row
+	// from before a NOT VALID constraint may keep its key at every isolation level, as in PostgreSQL.
+	if m.spec.InLoop && m.spec.Op == plan.UpdateOp || (m.spec.RowLocks || !f.Valid) && m.spec.Op != plan.InsertOp {
 		m.keep(s, f.Columns, true)
 		conds = append(conds, differs(b, s.Cols[len(cols):], cols))
 	}

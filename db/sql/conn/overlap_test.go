@@ -61,3 +61,38 @@ func TestPrimaryKeyRefusesColumnOfUnfinishedIndex(t *testing.T) {
 	create("succeeded")
 	s.run(alter)
 }
+
+// The job also builds an index for the key, which the drop leaves in place.
+func TestJobFailsIfItsForeignKeyIsDropped(t *testing.T) {
+	w := sqltest.With(t, 1, leases)
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE p (k INT PRIMARY KEY, u INT UNIQUE); CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 2)")
+	add := startPausedJob(t, w, "ALTER TABLE t ADD CONSTRAINT f FOREIGN KEY (v) REFERENCES p (u)")
+	s.run("ALTER TABLE p DROP COLUMN u CASCADE")
+	add("failed")
+	s.expect("SELECT count(*) FROM pg_indexes WHERE tablename = 't'", "count\n  1\n")
+}
+
+func TestRowKeepsKeyFromBeforeUnvalidatedConstraint(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE p (k INT PRIMARY KEY); CREATE TABLE t (k INT PRIMARY KEY, p INT, v INT); INSERT INTO t VALUES (1, 2, 3)")
+	s.run("ALTER TABLE t ADD FOREIGN KEY (p) REFERENCES p NOT VALID")
+	s.run("UPSERT INTO t VALUES (1, 2, 4); UPDATE t SET p = 2")
+	for _, sql := range []string{"UPSERT INTO t VALUES (1, 3, 4)", "UPSERT INTO t VALUES (2, 2, 4)", "UPDATE t SET p = 3"} {
+		s.expect(sql, "error 23503")
+	}
+}
+
+func TestRowMovedBehindBackfillGetsDefault(t *testing.T) {
+	w := sqltest.With(t, 1, map[string]int64{"sql.online": 1, "sql.backfill.rows": 2})
+	s, blocker := openSession(t, w, 0), openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t SELECT i, i FROM generate_series(1, 30) AS g (i)")
+	add := startPausedJob(t, w, "ALTER TABLE t ADD COLUMN u UUID DEFAULT gen_random_uuid()")
+	blocker.run("BEGIN PRIORITY HIGH; UPDATE t SET v = 0 WHERE k = 10")
+	add("running")
+	s.run("UPDATE t SET k = 0 WHERE k = 30")
+	s.run("INSERT INTO t VALUES (29) ON CONFLICT (k) DO UPDATE SET k = -1")
+	blocker.run("COMMIT")
+	w.Sleep(5 * time.Second)
+	s.expect("SELECT count(DISTINCT u) FROM t", "count\n  30\n")
+}

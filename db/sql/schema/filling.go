@@ -198,8 +198,8 @@ func (e *Editor) fillColumns(t *catalog.Table, j *Job) error {
 	return e.preview(t)
 }
 
-// addColumnLater has a job give the column its values. Writers keep those that it has from here on, but no client sees them. NOT NULL holds
-// if no row can be without a value; otherwise the rows are to be looked at in one transaction.
+// addColumnLater makes a new column write-only, so that a job can backfill it. It returns ErrWhole if
+// that is not possible, as for a NOT NULL column whose values may be NULL.
 func (e *Editor) addColumnLater(t *catalog.Table, c *catalog.Column) error {
 	fills := c.Default != "" && e.isVolatileDefault(t, c.Default)
 	if c.Virtual || len(c.Owns) > 0 || c.OnUpdate != "" || c.Computed != "" && c.NotNull {
@@ -217,6 +217,7 @@ func (e *Editor) addColumnLater(t *catalog.Table, c *catalog.Column) error {
 	if err := e.validateStored(t); err != nil {
 		return err
 	}
+	c.Backfilling = fills
 	c.State, c.Job = catalog.WriteOnly, e.job.ID
 	e.job.Tables, e.job.Filled = []catalog.ID{t.ID}, !fills && c.Computed == ""
 	return nil

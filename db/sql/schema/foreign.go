@@ -65,6 +65,9 @@ func (e *Editor) addForeignKey(t *catalog.Table, d *tree.ConstraintDef, rows boo
 	t.NextConstraint++
 	valid := f.Valid && !e.later(t, rows, &f.State, &f.Valid, &f.Job)
 	f.Valid = valid && !rows // plans rest on constraints that hold
+	if f.Job != 0 {
+		e.job.AddsForeignKey = true
+	}
 	t.ForeignKeys = append(t.ForeignKeys, f)
 	parent.References = append(parent.References, catalog.Reference{Table: t.ID, Constraint: f.ID})
 	if parent != t {

@@ -42,6 +42,8 @@ type Job struct {
 	// MaxRows limits the rows of a backfill step after conflicts, or is 0.
 	MaxRows int  `json:",omitempty"`
 	Valid   bool // its constraints hold for all rows
+	// AddsForeignKey is set if the job adds a foreign key, and perhaps an index for it.
+	AddsForeignKey bool `json:",omitempty"`
 	// Emptied says that no row has a value any more in the columns that go.
 	Emptied bool
 	Empties bool // that is under way

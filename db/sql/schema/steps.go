@@ -144,8 +144,8 @@ func changing(t *catalog.Table) []element {
 	return all
 }
 
-// Continue makes the next step of a job, whose record it reads. The error is *InUse if older descriptors have to go first; one of the data,
-// such as a duplicate, is for Fail. Finish ends the step.
+// Continue reads the record of a job and runs its next step, which Finish ends. It returns *InUse if
+// nodes still lease older descriptors. The caller passes errors in the data, such as a duplicate, to Fail.
 func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 	j, err := ReadJob(e.t, e.tx, id)
 	if err != nil {
@@ -176,6 +176,10 @@ func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 	}
 	if t, err = e.modifyTable(t); err != nil {
 		return j, err
+	}
+	if j.AddsForeignKey && !j.Back && !slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return f.Job == id }) {
+		// Only the key's index is left, and publishing that would report a constraint that was never validated.
+		j.Fail(sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "the foreign key was dropped while it was being added"))
 	}
 	if j.Back {
 		return j, e.retreat(t, j)
@@ -239,7 +243,7 @@ func (e *Editor) end(j *Job) {
 
 func (e *Editor) now() int64 { return e.tx.ReadTimestamp().Wall / 1000 }
 
-// advance brings what a job adds one state further, fills it, or checks it.
+// advance runs the next step of a job that adds elements: a state change, a backfill or a validation.
 func (e *Editor) advance(t *catalog.Table, j *Job) error {
 	all := elements(t, j.ID)
 	if slices.ContainsFunc(all, func(x element) bool { return *x.state == catalog.DeleteOnly }) {
@@ -250,6 +254,12 @@ func (e *Editor) advance(t *catalog.Table, j *Job) error {
 	}
 	if !j.Filled {
 		return e.fillSome(t, j)
+	}
+	if i := slices.IndexFunc(t.Columns, func(c catalog.Column) bool { return c.Job == j.ID && c.Backfilling }); i >= 0 {
+		// This takes a version of its own. Otherwise a node with the previous descriptor would replace
+		// a NULL that a client has written to the public column.
+		t.Columns[i].Backfilling = false
+		return e.saveTable(t)
 	}
 	if !j.Valid && slices.ContainsFunc(all, func(x element) bool { return x.checked }) {
 		return e.validateAll(t, j)
