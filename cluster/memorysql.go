@@ -47,6 +47,10 @@ func (c memoryClient) Exec(sql string) (a queries.Answer, err error) {
 		c.db.Config.Alternative, err = strconv.Atoi(n)
 		return a, err
 	}
+	if n, ok := strings.CutPrefix(sql, "SET spill_bytes = "); ok {
+		c.db.Sizes.SpillBytes, err = strconv.ParseInt(n, 10, 64)
+		return a, err
+	}
 	if strings.HasPrefix(sql, "SET database = ") { // there is only one
 		return a, nil
 	}
@@ -78,6 +82,7 @@ func AccessSpace() *space.Space {
 			{Where: where{"index": {"inverted"}, "operator": except(operators, "span scan", "index join")}, Reason: "an inverted index is only searched for one term, followed by an index join"},
 			{Where: where{"index": {"primary"}, "operator": {"index join"}}, Reason: "the primary index has all stored columns"},
 			{Where: where{"operator": {"home-first*"}, "locality": except(localities, "ROW")}, Reason: "only a REGIONAL BY ROW table has rows in several regions"},
+			{Where: where{"operator": {"home-first lookup"}, "index": {"secondary"}}, Reason: "a lookup can stop in its home region only if the index is unique"},
 			{Where: where{"condition": {"none"}, "index": {"partial", "inverted"}}, Reason: "the index needs a condition"},
 			{Where: where{"condition": {"none"}, "operator": {"span scan"}}, Reason: "spans come from conditions"},
 			{Where: where{"condition": {"none"}, "placeholder": {"open"}}, Reason: "the placeholder is part of a condition"},

@@ -108,7 +108,7 @@ func (a *Alternatives) aim(s *Suite) (smith.Statement, uint64) {
 	for fewest, i := int64(math.MaxInt64), 0; i < aimDraws && fewest > 0 || path.Table == nil; i++ {
 		p := paths[s.intN(len(paths))]
 		cell := [5]string{draw(0), p.Kind, draw(2), draw(3), p.Locality}
-		if n := a.Counter.Visits(cell[:]...) + a.attempts[cell]; n < fewest && a.Space.WhyImpossible(cell[:]...) == "" {
+		if n := a.Counter.Visits(cell[:]...) + a.attempts[cell]; n < fewest && p.Supports(cell[0]) && a.Space.WhyImpossible(cell[:]...) == "" {
 			fewest, best, path = n, cell, p
 		}
 	}

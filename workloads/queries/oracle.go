@@ -22,6 +22,8 @@ var oracles = []oracle{
 	{"partition", 6, (*Suite).partition},
 	{"unoptimized", 16, (*Suite).unoptimized},
 	{"plans", 10, (*Suite).plans},
+	{"spills", 8, (*Suite).spills},
+	{"filters", 4, (*Suite).filters},
 	{"distributed", 12, (*Suite).distributed},
 	{"predicate", 3, (*Suite).predicate},
 	{"constants", 3, (*Suite).constants},
@@ -68,6 +70,26 @@ func (s *Suite) unoptimized() Comparison {
 
 func (s *Suite) plans() Comparison {
 	return underSettings(s.gen.Query(), "the cheapest plan against another", s.costSeed(), s.costSeed())
+}
+
+// spills compares a query in memory with the same query whose operators spill after a few rows.
+func (s *Suite) spills() Comparison {
+	return underSettings(s.gen.Buffering(), "in memory against spilled", setting{"spill_bytes", strconv.Itoa(1 << s.intN(11)), "0"})
+}
+
+// filters evaluates conditions as filters and as values. The optimizer and the operators have
+// separate code for filters, which need not distinguish false from NULL.
+func (s *Suite) filters() Comparison {
+	t, conditions := s.table(), make([]string, batchSize/3)
+	for i := range conditions {
+		conditions[i] = s.gen.Selection(t, s.intN(2))
+	}
+	return Comparison{parts: conditions, independent: true, check: func(r *run, parts []string) {
+		from := " FROM " + t.FullName() + " AS x"
+		for _, p := range parts {
+			r.same(r.exec("SELECT count(*)"+from+" WHERE "+p), r.exec("SELECT count(nullif("+p+", false))"+from), false, "a filter against a value")
+		}
+	}}
 }
 
 func (s *Suite) distributed() Comparison {

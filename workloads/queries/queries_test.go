@@ -41,6 +41,8 @@ func TestOraclesNoticeLies(t *testing.T) {
 		{"predicate", &liar{always: true}},
 		{"unoptimized", &liar{}},
 		{"plans", &liar{}},
+		{"spills", &liar{}},
+		{"filters", &liar{counter: new(int)}},
 		{"distributed", &liar{}},
 		{"identities", &liar{counter: new(int)}},
 		{"limits", &liar{counter: new(int)}},

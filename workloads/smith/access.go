@@ -57,7 +57,7 @@ func (x *Index) kinds() []string {
 // that it is likely to have, and $4 is a boolean column if the table has one.
 var conditionForms = map[string][]string{
 	"none": {"true"}, "=": {"$1 = $2"}, "<>": {"$1 <> $2"}, "<": {"$1 < $2"}, "<=": {"$1 <= $2"}, ">": {"$1 > $2"}, ">=": {"$1 >= $2"},
-	"IS NOT DISTINCT FROM": {"$1 IS NOT DISTINCT FROM $2"},
+	"IS NOT DISTINCT FROM": {"$1 IS NOT DISTINCT FROM $2", "($1 >= $2) IS NOT DISTINCT FROM ($1 >= $3)"},
 	"IS DISTINCT FROM":     {"$1 IS DISTINCT FROM $2"},
 	"Var":                  {"$4"},
 	"Placeholder":          {"'true'::BOOL", "'true'::BOOL", "'false'::BOOL"},
@@ -82,6 +82,8 @@ type accessShape struct {
 	spans    bool   // restricts the first column
 	ordered  bool
 	reverse  bool
+	// skipsPrefix leaves the first column unrestricted, if its values can be listed.
+	skipsPrefix bool
 	// exact is set if the operator needs conditions that all become spans, or few columns.
 	exact bool
 }
@@ -94,7 +96,7 @@ var accessShapes = map[string]accessShape{
 	"inner lookup": {join: innerJoin}, "left lookup": {join: "$1 LEFT JOIN $2 ON $3", exact: true},
 	"semi lookup":        {join: "$1 WHERE EXISTS (SELECT 1 FROM $2 WHERE $3)", exact: true},
 	"anti lookup":        {join: "$1 WHERE NOT EXISTS (SELECT 1 FROM $2 WHERE $3)", exact: true},
-	"multi-value lookup": {join: innerJoin}, "home-first lookup": {join: innerJoin, wholeKey: true},
+	"multi-value lookup": {join: innerJoin, skipsPrefix: true}, "home-first lookup": {join: innerJoin, wholeKey: true},
 }
 
 // CanAccess reports whether Access knows an operator and a form of condition.
@@ -170,6 +172,9 @@ func (g *Generator) accessByJoin(p AccessPath, shape accessShape, conditions []s
 		outer = pick(g, g.baseTables())
 	}
 	left, key := g.tableScope(outer, "y", emptyScope()), p.Index.Columns
+	if shape.skipsPrefix && p.Locality != "ROW" && p.Index.hasEnumPrefix() {
+		key = key[1:]
+	}
 	if !shape.wholeKey {
 		key = key[:g.between(1, len(key))]
 	}
@@ -188,4 +193,50 @@ func (g *Generator) accessByJoin(p AccessPath, shape accessShape, conditions []s
 	}
 	return "SELECT " + namedList(items) + " FROM " +
 		substitute(join, []string{outer.FullName() + " AS y", p.Table.FullName() + " AS x", strings.Join(conditions, " AND ")})
+}
+
+// isEnumerable reports whether the optimizer can list the values of c, which may be nil.
+func (c *Column) isEnumerable() bool {
+	return c != nil && c.Computed.IsZero() && (c.Type == boolType || c.Type.Enum != nil && c.NotNull)
+}
+
+// addEnumerableColumns adds a boolean column to t, and an enum column if there is an enum type.
+func (g *Generator) addEnumerableColumns(t *Table) {
+	t.Columns = append(t.Columns, &Column{Name: g.columnName(len(t.Columns)), Type: boolType})
+	if len(g.Schema.Enums) > 0 && t.Database == "" {
+		t.Columns = append(t.Columns, &Column{Name: g.columnName(len(t.Columns)), Type: Type{Enum: pick(g, g.Schema.Enums)}, NotNull: true})
+	}
+}
+
+// enumerableFirst returns key, often after an enumerable column of t if Options.RareAccessPaths is set.
+func (g *Generator) enumerableFirst(t *Table, key []*Column) []*Column {
+	candidates := filter(t.Columns, func(c *Column) bool {
+		return c.isEnumerable() && c.Type.Enum != g.regionEnum && !slices.Contains(key, c)
+	})
+	if !g.options.RareAccessPaths || len(candidates) == 0 || g.chance(60) {
+		return key
+	}
+	return slices.Insert(key, 0, pick(g, candidates))
+}
+
+// hasEnumPrefix reports whether a lookup can try each value of the index's first column.
+func (x *Index) hasEnumPrefix() bool {
+	first := x.Columns[0].Column
+	return len(x.Columns) > 1 && first.isEnumerable() && first.Type.Enum != nil
+}
+
+// coversPredicate reports whether the index has the columns of its own predicate.
+func (p AccessPath) coversPredicate() bool {
+	return !slices.ContainsFunc(p.Index.Where.Columns, func(c *Column) bool {
+		return !p.Index.hasKey(c) && !slices.Contains(p.Index.Storing, c) && !(&Index{Columns: p.Table.PrimaryKey}).hasKey(c)
+	})
+}
+
+// Supports reports whether the definition of the index allows an operator.
+func (p AccessPath) Supports(operator string) bool {
+	shape := accessShapes[operator]
+	if shape.exact && shape.join != "" && !p.coversPredicate() { // such a lookup cannot filter after an index join
+		return false
+	}
+	return (!shape.skipsPrefix || p.Locality == "ROW" || p.Index.hasEnumPrefix()) && (!p.Index.Inverted || shape.spans)
 }

@@ -40,6 +40,9 @@ func (g *Generator) from(start *scope, depth int) (string, *scope) {
 	if g.Has(Joins) {
 		joins = pick(g, []int{0, 0, 0, 0, 1, 1, 1, 2, 2, 4})
 	}
+	if g.stmt.tinyInputs && g.Has(Joins) {
+		joins = g.between(1, 2)
+	}
 	if len(start.outer) > 0 {
 		joins /= 2
 	}
@@ -179,6 +182,8 @@ func (g *Generator) fromItem(start *scope, depth int) (string, *scope) {
 		return g.aliased(cte.sql, cte, start)
 	case n >= 97 || len(g.Schema.Tables) == 0:
 		return g.derived(g.values(nil, start), start)
+	case g.stmt.tinyInputs && g.chance(80):
+		return g.derived(g.tinyRelation(), start)
 	case n >= 93 && g.Has(SetFunctions):
 		return g.functionItem(start)
 	case n >= 90 && depth > 0 && g.Has(Joins):

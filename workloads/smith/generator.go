@@ -74,6 +74,9 @@ type Options struct {
 	// IndexKinds allows hash-sharded indexes or, with Postgres, other methods than btree. They restrict
 	// later changes of column types and localities.
 	IndexKinds bool
+	// RareAccessPaths favours the schemas that some plans need: tables with a boolean and an enum
+	// column, indexes that begin with those, and indexes that store all columns.
+	RareAccessPaths bool
 }
 
 // NameStyle is a way to name things. In every style, the names in a Schema are identifiers as a
@@ -156,6 +159,8 @@ type statementState struct {
 	probing bool // failures are cheap, so unusual and invalid arguments are welcome
 	// unlimited forbids LIMIT and locking clauses, so that the caller can append a LIMIT.
 	unlimited bool
+	// tinyInputs makes most FROM items relations from tinyRelation, and joins them.
+	tinyInputs bool
 }
 
 // New returns a generator with an empty schema.

@@ -13,6 +13,9 @@ func (g *Generator) NewIndex(t *Table) *Index {
 	containers := filter(columns, func(c *Column) bool {
 		return (c.Type.Array || c.Type == jsonType) && !(&Index{Columns: t.PrimaryKey}).hasKey(c) // the primary key cannot be inverted
 	})
+	if len(t.PrimaryKey) > 0 && g.chance(12) {
+		return g.variantOfPrimaryKey(t, x.Name)
+	}
 	switch {
 	case len(t.Indexes) > 0 && g.chance(25):
 		twin := pick(g, t.Indexes)
@@ -23,7 +26,7 @@ func (g *Generator) NewIndex(t *Table) *Index {
 	case len(containers) > 0 && g.use(InvertedIndexes, 50):
 		x.Columns, x.Inverted = []IndexColumn{{Column: pick(g, containers)}}, true
 	default:
-		for _, c := range sample(g, columns, pick(g, []int{1, 1, 2, 2, 3})) {
+		for _, c := range g.enumerableFirst(t, sample(g, columns, pick(g, []int{1, 1, 2, 2, 3}))) {
 			k := IndexColumn{Column: c, Desc: g.chance(30)}
 			if c.Computed.IsZero() && g.use(ExpressionIndexes, 20) {
 				// The database would use a computed column with that expression, which may be in the key already.
@@ -48,12 +51,29 @@ func (g *Generator) NewIndex(t *Table) *Index {
 			x.Columns = append(x.Columns, IndexColumn{Column: k})
 		}
 	}
-	if g.chance(30) {
+	if covering := g.options.RareAccessPaths && g.chance(35); covering || g.chance(30) {
 		primary := Index{Columns: t.PrimaryKey}
-		x.Storing = sample(g, filter(columns, func(c *Column) bool { return !x.hasKey(c) && !primary.hasKey(c) && !c.Virtual }), g.between(1, 3))
+		x.Storing = filter(columns, func(c *Column) bool { return !x.hasKey(c) && !primary.hasKey(c) && !c.Virtual })
+		if !covering {
+			x.Storing = sample(g, x.Storing, g.between(1, 3))
+		}
 	}
 	if g.options.IndexKinds && g.chance(30) {
 		g.chooseIndexKind(t, x)
+	}
+	return x
+}
+
+// variantOfPrimaryKey returns an index that differs from the primary key in one attribute.
+func (g *Generator) variantOfPrimaryKey(t *Table, name string) *Index {
+	x := &Index{Name: name, Columns: slices.Clone(t.PrimaryKey), Unique: true}
+	switch {
+	case x.unpredictable() || g.chance(25):
+		x.Unique = false
+	case g.use(PartialIndexes, 60):
+		x.Where = g.Predicate(t)
+	default:
+		x.Columns[0].Desc = !x.Columns[0].Desc
 	}
 	return x
 }

@@ -96,10 +96,13 @@ func (g *Generator) comparableRef(t Type, refs []ref) (ref, bool) {
 	return pick(g, same), true
 }
 
-// tupleCondition compares several values at once.
+// tupleCondition returns a condition on a row of several values.
 func (g *Generator) tupleCondition(refs []ref) string {
 	left := "(" + commas(each(refs, func(r ref) string { return r.sql })) + ")"
 	right := func() string { return "(" + commas(each(refs, g.likelyValue)) + ")" }
+	if g.chance(15) {
+		return left + " IS " + g.maybe(50, "NOT ") + "NULL"
+	}
 	if g.chance(30) {
 		return left + g.maybe(30, " NOT") + " IN (" + commas(repeat(g.between(1, 3), right)) + ")"
 	}

@@ -22,6 +22,9 @@ func (g *Generator) anyQuery(scanPercent int) Statement {
 		r = g.indexJoinQuery()
 	case len(tables) > 0 && g.use(Aggregates, 12):
 		r = g.aggregateScan(pick(g, tables))
+	case g.chance(25):
+		g.stmt.tinyInputs = true
+		r = g.tighten(g.query(nil, emptyScope(), g.between(0, 1)))
 	default:
 		r = g.tighten(g.query(nil, emptyScope(), pick(g, []int{0, 1, 1, 2, 2, 3})))
 	}

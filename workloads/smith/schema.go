@@ -116,6 +116,9 @@ func (g *Generator) NewTable() *Table {
 	for range g.between(2, 7) {
 		t.Columns = append(t.Columns, g.newColumn(t, g.columnName(len(t.Columns))))
 	}
+	if g.options.RareAccessPaths {
+		g.addEnumerableColumns(t)
+	}
 	g.addPrimaryKey(t, counter)
 	for g.use(ForeignKeys, 45) && len(t.ForeignKeys) < 2 {
 		g.addForeignKey(t)
@@ -135,6 +138,7 @@ func (g *Generator) NewTable() *Table {
 
 func (g *Generator) addPrimaryKey(t *Table, counter *Column) {
 	others := sample(g, filter(t.Columns, func(c *Column) bool { return c != counter && !c.Virtual }), g.between(1, 2))
+	others = g.enumerableFirst(t, others)
 	key := []*Column{counter}
 	switch n := g.Rand.IntN(20); {
 	case n < 2:

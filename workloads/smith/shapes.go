@@ -197,3 +197,43 @@ func (g *Generator) SplitAt(t *Table) (split, scatter string) {
 		return "(" + v + ")"
 	})), "ALTER " + target + " SCATTER"
 }
+
+// tinyRelation returns a query that the optimizer knows to have at most zero, one or two rows. Many
+// rules and derived properties have special cases for those.
+func (g *Generator) tinyRelation() relation {
+	t := pick(g, g.Schema.Tables)
+	sc := g.tableScope(t, g.alias("x"), emptyScope())
+	items, body := g.items(nil, sc, 0), " FROM "+t.FullName()+" AS "+sc.tables[0].alias
+	switch n := g.Rand.IntN(10); {
+	case n < 1:
+		body += " WHERE false"
+	case n < 3:
+		items, body = g.items(nil, emptyScope(), 0), ""
+	case n < 6 && g.Has(Aggregates):
+		items = []ref{{term: g.aggregate(sc)}}
+	default:
+		body += g.where(sc, 0) + " ORDER BY " + commas(g.totalOrder(sc)) + g.oneOf(" LIMIT 1", " LIMIT 1", " LIMIT 2")
+	}
+	return relation{sql: "SELECT " + namedList(items) + body, columns: outputs(items), rows: 2}
+}
+
+// Buffering returns a query whose operators keep many rows or groups in memory. Its inputs are often
+// unfiltered, since few rows survive generated conditions.
+func (g *Generator) Buffering() Statement {
+	if g.chance(40) {
+		return g.Query()
+	}
+	g.begin()
+	from, sc := g.from(emptyScope(), 0)
+	if len(sc.refs) > 0 && g.use(Aggregates, 55) {
+		items := repeat(4, func() string { return g.aggregate(sc).sql })
+		return g.finish("SELECT " + commas(items) + " FROM " + from + " GROUP BY " + selectList(g.groupingKeys(sc)))
+	}
+	if len(sc.refs) > 0 && g.use(Windows, 50) {
+		calls, clause := g.windowCalls(sc)
+		return g.finish("SELECT " + namedList(calls) + " FROM " + from + clause)
+	}
+	s := g.finish("SELECT " + namedList(g.items(nil, sc, 0)) + " FROM " + from + " ORDER BY " + commas(g.totalOrder(sc)))
+	s.Ordered = true
+	return s
+}

@@ -41,7 +41,8 @@ func newAlternatives() job {
 			oracle.Counter = c.Spaces.Counter(oracle.Space)
 		}
 		g.Alternatives, g.Comparisons, g.Generator.MaxRows = oracle, 50, 8+c.Rand.IntN(16)
-		g.Generator.Enable = smith.Joins | smith.PartialIndexes | smith.ExpressionIndexes | smith.InvertedIndexes
+		g.Generator.Enable = smith.Joins | smith.Enums | smith.PartialIndexes | smith.ExpressionIndexes | smith.InvertedIndexes
+		g.Generator.RareAccessPaths = c.Rand.IntN(3) > 0
 		if c.Rand.IntN(4) > 0 { // three of the four localities need regions
 			g.Generator.Regions = memoryRegions
 		}

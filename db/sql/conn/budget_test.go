@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/db/sql/exec"
 )
 
 // The grouping uses up the budget before it spills. The operators above it need little, and cannot spill.
@@ -18,5 +19,17 @@ func TestSmallOperatorsAboveSpillingInput(t *testing.T) {
 		"WITH RECURSIVE r AS (SELECT n FROM few UNION SELECT n FROM r) SELECT n FROM r WHERE n = 3",
 	} {
 		s.expect(query, "n\n  3\n")
+	}
+}
+
+func TestSpillBytesMakesSmallInputsSpill(t *testing.T) {
+	w := sqltest.With(t, 1, map[string]int64{"sql.batch.rows": 2})
+	s := openSession(t, w, 0)
+	for _, threshold := range []string{"0", "1"} {
+		s.run("SET spill_bytes = " + threshold)
+		s.run("SELECT i FROM generate_series(1, 9) AS g (i) ORDER BY -i")
+		if spilled := w.Sim.ProbeCount(exec.OperatorProbePrefix+"sort spills") > 0; spilled != (threshold == "1") {
+			t.Errorf("spill_bytes = %s: spilled is %t", threshold, spilled)
+		}
 	}
 }

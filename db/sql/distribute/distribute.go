@@ -59,7 +59,7 @@ func Plan(p *plan.Plan, c *Config) (*plan.Plan, error) {
 		return p, d.err
 	}
 	out := *p
-	out.Root = root
+	out.Root, out.Verifiers = root, nil // a node may now see only a part of its rows
 	return &out, nil
 }
 

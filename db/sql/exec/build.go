@@ -13,13 +13,16 @@ type Operator interface {
 	Close()
 }
 
-// Build makes the operators of a plan. Nothing is read before the first Next.
+// Build returns the operators of a plan. Nothing is read before the first Next.
 func (c *Context) Build(n plan.Node) (Operator, error) {
 	op, err := c.operator(n)
 	if err != nil {
 		return nil, err
 	}
 	c.probe(operatorProbe(n))
+	if verifier := c.verifiers[n]; verifier != nil {
+		op = &verified{op, verifier(n.Base().Cols)}
+	}
 	w := &worker{c: c, op: op}
 	if c.Measure != nil {
 		m := c.Measure[n]
@@ -30,6 +33,20 @@ func (c *Context) Build(n plan.Node) (Operator, error) {
 		w.m = m
 	}
 	return w, nil
+}
+
+// verified passes the rows of an operator to a plan.Verifier.
+type verified struct {
+	Operator
+	verify plan.Verifier
+}
+
+func (v *verified) Next() (*types.Batch, error) {
+	b, err := v.Operator.Next()
+	if err != nil {
+		return nil, err
+	}
+	return b, v.verify(b)
 }
 
 // worker stands above each operator: it charges rows, lets other tasks in, notices a cancellation, and measures.

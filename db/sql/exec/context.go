@@ -3,6 +3,8 @@ package exec
 import (
 	"time"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -41,6 +43,10 @@ type Context struct {
 	SharedQueue *TriggerQueue
 	// Sizes overrides the knobs of Env unless it is zero.
 	Sizes Sizes
+	// SpillBytes overrides Sizes.SpillBytes unless it is 0.
+	SpillBytes int64
+	// TempFS holds the spill files if there is no Env. Without either, operators cannot spill.
+	TempFS vfs.FS
 	// Caller is the statement that has called the routine to which this one belongs, or nil.
 	Caller *Context
 	// Demand is how many more rows the consumer is sure to read, or 0 if it reads all. No more than
@@ -56,6 +62,8 @@ type Context struct {
 	writtenInWith map[rowKey]bool // see lockRows.writtenByStatement
 
 	virtualScans map[*plan.VirtualScan]*virtualScan // the operator that was built last for each node
+
+	verifiers map[plan.Node]func([]plan.Col) plan.Verifier // of the running plan
 
 	resultBytes int64     // see RetainResult
 	mutations   []*mutate // that have started and not finished

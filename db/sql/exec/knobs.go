@@ -40,8 +40,8 @@ const maxEarlyFiles = 64
 // budget has room. The threshold rises with level, the number of times that the operator has
 // spilled these rows, so the knob never makes a statement fail for lack of memory.
 func (c *Context) spillsEarly(bytes int64, level int) bool {
-	limit := c.sizes().SpillBytes
-	if limit == 0 || limit >= defaultSpillBytes || c.Env == nil {
+	limit := cmp.Or(c.SpillBytes, c.sizes().SpillBytes)
+	if limit == 0 || limit >= defaultSpillBytes || c.Env == nil && c.TempFS == nil {
 		return false
 	}
 	return level < mostDivided/2 && c.files < maxEarlyFiles && bytes > limit<<(3*level)

@@ -25,7 +25,7 @@ func SpillDir() string { return spillDir }
 // file is batches on disk, written once and read any number of times from the start. A crash of the node
 // needs none of it, so it is never synced.
 type file struct {
-	c     *Context
+	fs    vfs.FS
 	name  string
 	f     vfs.File
 	buf   []byte // not written yet
@@ -33,22 +33,25 @@ type file struct {
 	bytes int64
 }
 
+// newFile creates an empty spill file.
 func (c *Context) newFile() (*file, error) {
-	if c.Env == nil {
+	fs, id := c.TempFS, uint64(0)
+	if c.Env != nil { // the statements of a node share its folder
+		fs, id = c.Env.FS(), c.Env.Rand("sql spill").Uint64()
+	}
+	if fs == nil {
 		return nil, errMemory("the query", c.Budget.Limit)
 	}
-	fs := c.Env.FS()
 	if err := fs.MkdirAll(spillDir, 0o755); err != nil {
 		return nil, diskError(err)
 	}
 	c.files++
-	// The address of a Context tells statements apart only within one run of a process; the stream of names does so for all.
-	name := fs.PathJoin(spillDir, fmt.Sprintf("%016x-%d", c.Env.Rand("sql spill").Uint64(), c.files))
+	name := fs.PathJoin(spillDir, fmt.Sprintf("%016x-%d", id, c.files))
 	f, err := fs.Create(name, vfs.WriteCategoryUnspecified)
 	if err != nil {
 		return nil, diskError(err)
 	}
-	return &file{c: c, name: name, f: f}, nil
+	return &file{fs: fs, name: name, f: f}, nil
 }
 
 func diskError(err error) error {
@@ -94,7 +97,7 @@ func (f *file) remove() {
 	}
 	// What is left of a temporary file does no harm: the node removes the folder when it starts.
 	_ = f.f.Close()
-	_ = f.c.Env.FS().Remove(f.name)
+	_ = f.fs.Remove(f.name)
 	f.f = nil
 }
 

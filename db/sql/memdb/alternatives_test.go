@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/db/sql/memdb"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
 )
 
 // expectAlternatives checks that every alternative of the last statement returns want, and that
@@ -70,4 +71,20 @@ func TestLimitOfSubqueryIsNotDividedByRegion(t *testing.T) {
 		INSERT INTO users (id, crdb_region) VALUES (1, 'east'), (2, 'east'), (3, 'west'), (4, 'west');`
 	expectAlternatives(t, users, "SELECT count(*) FROM (SELECT id FROM users LIMIT 9 OFFSET 1) AS rest", "[[3]]", "locality-optimized-search")
 	expectAlternatives(t, users, "SELECT id FROM (SELECT id FROM users ORDER BY crdb_region DESC, id DESC LIMIT 1) AS last LIMIT 9 OFFSET 1", "[]", "limit 1")
+}
+
+// The catalog claims that a column has no NULLs, which does not change the result of this query.
+func TestAlternativesVerifyProperties(t *testing.T) {
+	db := memdb.New()
+	if _, err := db.Exec("CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, NULL)"); err != nil {
+		t.Fatal(err)
+	}
+	table, err := db.Cat.Table(tree.TableName{Table: "t"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	table.ColumnNamed("v").NotNull, db.Config.Alternative = true, 1
+	if _, err := db.Exec("SELECT v FROM t"); err == nil || !strings.Contains(err.Error(), "wrong property") {
+		t.Errorf("got %v", err)
+	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/cockroachdb/pebble/v2/vfs"
+
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/build/testcat"
 	"simulacrum/db/sql/catalog"
@@ -200,6 +202,9 @@ func (db *DB) runQuery(q *query, cfg *search.Config) (r *Result, err error) {
 	}
 	r.Names = p.Names
 	c := &exec.Context{Txn: db.txn, Budget: &exec.Budget{Limit: 1 << 30}, Sizes: db.Sizes}
+	if db.Sizes.SpillBytes > 0 {
+		c.TempFS = vfs.NewMem()
+	}
 	c.Eval = &scalar.Context{Settings: cfg.Settings, Args: q.args, Session: &session{db: db, c: c}, TxnStart: 1e15, StatementStart: 1e15}
 	before := db.store.sequence()
 	db.store.Step()

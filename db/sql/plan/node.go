@@ -59,7 +59,13 @@ type Plan struct {
 	Count    bool
 	// Rules are the probes of the optimizer rules that produced the plan; running it counts them.
 	Rules []env.Probe
+	// Verifiers creates a check for each execution of some nodes. Only alternative plans have any.
+	Verifiers map[Node]func(cols []Col) Verifier
 }
+
+// Verifier is called with each batch of a node, and with nil after the last. It returns an error if
+// the rows contradict what the optimizer has derived about them.
+type Verifier func(*types.Batch) error
 
 // Version is a descriptor in a version.
 type Version struct {

@@ -82,6 +82,8 @@ func (a *Alternatives) add(cfg *Config, cat catalog.Reader, m *memo.Memo, f *nor
 			// its table accesses are reported.
 			if x.cand != o.best[x.key] || r.consumers[x.key] == nil || len(r.accesses(x, x.conditions)) > 0 {
 				a.list = append(a.list, alternative{r, x})
+			} else {
+				r.consumers[x.key].included = append(r.consumers[x.key].included, x)
 			}
 			reach(x.inputs, x)
 		}
@@ -92,6 +94,7 @@ func (a *Alternatives) add(cfg *Config, cat catalog.Reader, m *memo.Memo, f *nor
 func (a *Alternatives) Len() int { return len(a.list) }
 
 // Plan returns alternative n, counted from 1, and how the candidate that it stands for reads tables.
+// The plan of a query fails if the candidate's rows lack a property of its group.
 func (a *Alternatives) Plan(n int) (*plan.Plan, []Access, error) {
 	if n < 1 || n > len(a.list) {
 		return nil, nil, sqlstate.New(sqlstate.UndefinedObject, "alternative plan %d does not exist: the statement has %d", n, len(a.list)).
@@ -106,6 +109,10 @@ func (a *Alternatives) Plan(n int) (*plan.Plan, []Access, error) {
 			r.current = &recording{}
 			p := r.statement()
 			r.o.best[x.key] = cheapest
+			if !p.Mutation { // keys need not hold until the statement has checked them
+				p.Verifiers = map[plan.Node]func([]plan.Col) plan.Verifier{}
+				a.list[n-1].offer.addVerifiers(p)
+			}
 			return p, accesses, nil
 		}
 		above := r.replan(consumer, x.key)
@@ -136,8 +143,18 @@ type offer struct {
 	member  memo.Rel // the member of its group that the candidate implements
 	ordinal int      // among the offers of the member
 	inputs  []key
+	// included are the offers among its inputs that are no alternatives by themselves.
+	included []*offer
 	// conditions are those on the table that the candidate reads itself, if it reads one.
 	conditions memo.Conds
+}
+
+// addVerifiers makes p check the rows of x and of the offers that it includes.
+func (x *offer) addVerifiers(p *plan.Plan) {
+	p.Verifiers[x.node] = x.key.g.Props.Verifier
+	for _, input := range x.included {
+		input.addVerifiers(p)
+	}
 }
 
 // recording collects the offers of one member.

@@ -31,6 +31,8 @@ type Session struct {
 	DeadlockTimeout time.Duration
 	// WorkMem is the memory budget of a statement, and ResultBuffer the size of the result buffer, in bytes.
 	WorkMem, ResultBuffer int64
+	// SpillBytes replaces the knob sql.spill.bytes for this session, unless it is 0.
+	SpillBytes int64
 
 	// Authorize returns an error if the session may not select a role with SET ROLE or, if asSessionUser
 	// is set, with SET SESSION AUTHORIZATION. If it is nil, all are allowed.

@@ -191,6 +191,7 @@ var variables = []variable{
 	constant("session_id", ""),
 	{name: ReplicationRoleVariable, initial: "origin", unlisted: true, apply: oneOf(func(s *Session, v string) { s.Eval.Replica = v == "replica" }, "origin", "replica", "local")},
 	{name: "session_user", readOnly: true, show: (*Session).SessionUser},
+	{name: "spill_bytes", initial: "0", unlisted: true, apply: size(1, 0, func(s *Session, n int64) { s.SpillBytes = n })},
 	{name: "sql_safe_updates", initial: "off", apply: boolean(func(s *Session, on bool) { s.SafeUpdates = on })},
 	{name: "ssl_renegotiation_limit", initial: "0", apply: oneOf(nil, "0")},
 	{name: "standard_conforming_strings", initial: "on", apply: applyOnlyOn},

@@ -1,0 +1,106 @@
+package memo
+
+import (
+	"fmt"
+	"slices"
+
+	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
+)
+
+// maxPairedRows is the number of rows that a verifier compares with each other.
+const maxPairedRows = 24
+
+// verifier checks the rows of one execution of a plan node.
+type verifier struct {
+	props *Props
+	cols  []plan.Col
+	all   ColSet
+	count int
+	rows  [][]types.Datum // the first maxPairedRows
+	// allowed has the sets of columns on which two rows were found to agree without a violation.
+	allowed []ColSet
+}
+
+// Verifier returns a check that rows with the given columns have the properties p. A wrong property
+// changes a result only if a rule happens to use it, so comparisons of results seldom find it.
+func (p *Props) Verifier(cols []plan.Col) plan.Verifier {
+	v := &verifier{props: p, cols: cols}
+	for _, c := range cols {
+		v.all.Add(c.ID)
+	}
+	return func(b *types.Batch) error {
+		if violation := v.add(b); violation != "" {
+			return sqlstate.New(sqlstate.Internal, "the optimizer derived a wrong property: %s", violation)
+		}
+		return nil
+	}
+}
+
+// add returns the first violation in a batch, or "". b is nil after the last row.
+func (v *verifier) add(b *types.Batch) string {
+	if b == nil {
+		if float64(v.count) < v.props.Min {
+			return fmt.Sprintf("%d rows instead of at least %g", v.count, v.props.Min)
+		}
+		return ""
+	}
+	if v.count += b.N; float64(v.count) > v.props.Max {
+		return fmt.Sprintf("%d rows instead of at most %g", v.count, v.props.Max)
+	}
+	for i := 0; i < b.N && len(v.rows) < maxPairedRows; i++ {
+		row := make([]types.Datum, len(v.cols))
+		for j := range row {
+			row[j] = b.Cols[j].Get(i)
+		}
+		if violation := v.checkRow(row); violation != "" {
+			return violation
+		}
+		v.rows = append(v.rows, row)
+	}
+	return ""
+}
+
+// checkRow checks a row by itself and against the earlier ones.
+func (v *verifier) checkRow(row []types.Datum) string {
+	for i, c := range v.cols {
+		if row[i] == nil && v.props.NotNull.Has(c.ID) {
+			return fmt.Sprintf("column %q is NULL", c.Name)
+		}
+	}
+	position := func(id scalar.Col) int { return slices.IndexFunc(v.cols, func(c plan.Col) bool { return c.ID == id }) }
+	for _, pair := range v.props.Equal {
+		if a, b := position(pair[0]), position(pair[1]); a >= 0 && b >= 0 && types.Compare(row[a], row[b]) != 0 {
+			return fmt.Sprintf("columns %q and %q differ", v.cols[a].Name, v.cols[b].Name)
+		}
+	}
+	for _, earlier := range v.rows {
+		if violation := v.checkPair(earlier, row); violation != "" {
+			return violation
+		}
+	}
+	return ""
+}
+
+// checkPair checks keys, constants and functional dependencies.
+func (v *verifier) checkPair(a, b []types.Datum) string {
+	var agree ColSet
+	for i, c := range v.cols {
+		if types.Compare(a[i], b[i]) == 0 {
+			agree.Add(c.ID)
+		}
+	}
+	if slices.ContainsFunc(v.allowed, agree.Equal) {
+		return ""
+	}
+	if v.props.IsKey(agree) {
+		return fmt.Sprintf("two rows have the same key %s", agree)
+	}
+	if differ := v.props.Closure(agree).Intersect(v.all).Minus(agree); !differ.Empty() {
+		return fmt.Sprintf("two rows agree on %s but differ in %s", agree, differ)
+	}
+	v.allowed = append(v.allowed, agree)
+	return ""
+}

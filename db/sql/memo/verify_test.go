@@ -1,0 +1,42 @@
+package memo
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/types"
+)
+
+func TestVerifier(t *testing.T) {
+	b := &types.Batch{N: 2}
+	var cols []plan.Col
+	for i, values := range [][]types.Datum{{types.Int(1), types.Int(2)}, {types.Int(1), types.Int(1)}, {nil, nil}} {
+		v := types.NewVec(types.IntType, 0)
+		for _, d := range values {
+			v.Append(d)
+		}
+		b.Cols, cols = append(b.Cols, v), append(cols, plan.Col{ID: scalar.Col(i + 1)})
+	}
+	for i, c := range []struct {
+		props Props
+		want  string
+	}{
+		{Props{Min: 2, Max: 2, NotNull: SetOf(1, 2), Const: SetOf(2, 3), Keys: []ColSet{SetOf(1)}}, ""},
+		{Props{Max: 2, Keys: []ColSet{SetOf(2, 4)}}, ""}, // the node does not return column 4
+		{Props{Max: 1}, "at most 1"},
+		{Props{Min: 3, Max: 3}, "at least 3"},
+		{Props{Max: 2, NotNull: SetOf(3)}, "is NULL"},
+		{Props{Max: 2, Keys: []ColSet{SetOf(2, 3)}}, "same key"},
+		{Props{Max: 2, Const: SetOf(1)}, "but differ"},
+		{Props{Max: 2, deps: []dep{{SetOf(2), SetOf(1)}}}, "but differ"},
+		{Props{Max: 2, Equal: [][2]scalar.Col{{1, 2}}}, `" differ`},
+	} {
+		verify := c.props.Verifier(cols)
+		if err := cmp.Or(verify(b), verify(nil)); (err == nil) != (c.want == "") || err != nil && !strings.Contains(err.Error(), c.want) {
+			t.Errorf("case %d: got %v, want %q", i, err, c.want)
+		}
+	}
+}
