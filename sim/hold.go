@@ -8,11 +8,20 @@ const startWait = "start"
 // waitPoint is one labelled wait of one kind of task.
 type waitPoint struct{ task, wait string }
 
-// OnWait sets the function that is called when a task is about to continue after a wait, passes a
+// OnWait adds a function that is called when a task is about to continue after a wait, passes a
 // yield seam, or starts. The point is named "TASK/WAIT". The function may call HoldTask, or kill the
 // process.
 func (s *Sim) OnWait(fn func(p *Proc, point string)) {
-	s.onWait, s.waitNames = fn, map[waitPoint]string{}
+	earlier := s.onWait
+	if earlier == nil {
+		s.onWait, s.waitNames = fn, map[waitPoint]string{}
+		return
+	}
+	s.onWait = func(p *Proc, point string) {
+		if earlier(p, point); p.alive {
+			fn(p, point)
+		}
+	}
 }
 
 // Hold delays one task while the rest of its process runs.

@@ -36,6 +36,7 @@ type Database struct {
 	sequence   int64
 	final      *always.Archive               // built by the first audit
 	hold       func(t env.Task, step string) // see HoldJobs
+	backfill   env.Task                      // of the job whose present step rewrites rows, or nil
 }
 
 var (

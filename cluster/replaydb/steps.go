@@ -2,10 +2,12 @@ package replaydb
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/jobs"
 	"simulacrum/db/sql/schema"
+	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
 
@@ -19,7 +21,25 @@ func (d *Database) HoldsJobs() bool { return d.hold != nil }
 
 // BeforeStep implements jobs.Stepper.
 func (d *Database) BeforeStep(t env.Task, j *schema.Job, table *catalog.Table) {
-	d.hold(t, describeStep(j, table))
+	d.backfill = nil
+	if d.hold(t, describeStep(j, table)); j.Fills() {
+		d.backfill = t
+	}
+}
+
+// DelayBackfills calls delay at each wait within a step that rewrites rows, and holds the job there for
+// the time that it returns. It needs HoldJobs.
+func (d *Database) DelayBackfills(delay func() time.Duration) {
+	d.sim.OnWait(func(p *sim.Proc, _ string) {
+		if d.backfill == nil || p.Current() != d.backfill {
+			return
+		}
+		if length := delay(); length > 0 {
+			if hold := d.sim.HoldTask(); hold != nil {
+				d.sim.Schedule(length, "backfill continues", hold.Heal)
+			}
+		}
+	})
 }
 
 // describeStep returns the direction of a job, the lowest state of its columns and indexes, and the

@@ -147,3 +147,21 @@ func initialValueChecks(t *smith.Table, c *smith.Column) []serial.Statement {
 	}
 	return []serial.Statement{expressionCheck(t, c, cmp.Or(c.Default, c.Computed.String(), "NULL"))}
 }
+
+// definitionChecks returns queries for the columns, indexes and constraints of a table. The reference
+// changes its schema without jobs, so they show what a job has lost or left behind, although no write
+// may have depended on it yet. They leave out the names that the database chooses, and the automatic
+// index of a foreign key, which depends on the indexes that existed when the job began.
+func definitionChecks(t *smith.Table) []serial.Statement {
+	if t.Database != "" {
+		return nil
+	}
+	table := quote(t.FullName()) + "::REGCLASS"
+	return []serial.Statement{
+		query("SELECT attname::TEXT, format_type(atttypid, atttypmod), attnotnull, atthasdef FROM pg_attribute"+
+			" WHERE attrelid = %s AND attnum > 0 AND NOT attisdropped AND attname !~ '^(crdb|rowid)'", table),
+		query("SELECT DISTINCT indisunique, indisprimary, split_part(pg_get_indexdef(indexrelid), ' USING ', 2) FROM pg_index"+
+			" WHERE indrelid = %s AND pg_get_indexdef(indexrelid) !~ '_auto_index_'", table),
+		query("SELECT convalidated, pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = %s AND contype IN ('c', 'f')", table),
+	}
+}

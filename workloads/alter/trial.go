@@ -89,12 +89,16 @@ func leastVisited[T any](g *Generator, list []T, visits func(T) int64) []T {
 func (g *Generator) NewTrial(spaces *space.Set) *Trial {
 	g.Smith.Schema.Tables = nil
 	tr := &Trial{g: g, spaces: newTrialSpaces(spaces), timing: pick(g, timings()), change: pick(g, tableKinds())}
-	tr.planned = leastVisited(g, dependents(), func(d dependent) int64 {
+	if g.chance(20) { // such a trial fills one cell where the others fill up to three
+		tr.timing = duringChange
+	}
+	possible := filter(dependents(), func(d dependent) bool { return tr.timing != duringChange || !slices.Contains(withoutJob(), d.name) })
+	tr.planned = leastVisited(g, possible, func(d dependent) int64 {
 		return tr.spaces.changes.Visits(tr.change.name, d.name, tr.timing)
-	})[:1+g.intN(3)]
-	for tr.column == nil {
-		tr.table = g.Smith.NewTable()
-		if len(tr.table.Columns) > maxColumns/2 || len(tr.table.Indexes) > 1 { // the trial needs room for its own
+	})[:pick(g, []int{1, 2, 3, 4, 6})] // with few dependents, fewer changes are refused
+	for draws := 0; tr.column == nil || draws < maxDraws && !tr.allowsChange(); draws++ {
+		tr.table, tr.column = g.Smith.NewTable(), nil
+		if len(tr.table.Columns) > maxColumns/2 || len(tr.table.Indexes) > 2 { // the trial needs room for its own
 			continue
 		}
 		tr.columnKind = pick(g, columnKinds())
@@ -103,6 +107,15 @@ func (g *Generator) NewTrial(spaces *space.Set) *Trial {
 		})
 	}
 	return tr
+}
+
+// allowsChange reports whether the table has what the change needs, such as a constraint to drop.
+func (tr *Trial) allowsChange() bool {
+	t := *tr.table
+	t.Columns, tr.g.focus = append(slices.Clone(t.Columns), tr.column), tr.column
+	defer func() { tr.g.focus = nil }()
+	// Whether an unpredictable column can be changed is not known before Stages.
+	return tr.column.Unpredictable || tr.change.generate(tr.g, &t) != nil
 }
 
 // Stages returns the trial's schema changes, in order. Call it once.
@@ -141,7 +154,7 @@ func (tr *Trial) Stages() []Stage {
 }
 
 func (tr *Trial) createTable() *Step {
-	c := tr.g.createTableOf(tr.table, 4+tr.g.intN(8))
+	c := tr.g.createTableOf(tr.table, 6+tr.g.intN(10))
 	tr.nextKey = tr.table.Rows
 	return &Step{Change: c}
 }
@@ -195,13 +208,14 @@ func dropIfExists(kind, name string) serial.Statement {
 	return ddl(&serial.Change{}, "DROP %s IF EXISTS %s CASCADE", kind, name)
 }
 
-// Audit reads the table and its dependents, and compares computed columns with their expressions.
+// Audit reads the table, its definition and its dependents, and compares computed columns with their
+// expressions.
 func (tr *Trial) Audit(run QueryFunc) {
 	tr.g.auditRows(tr.table, run)
 	for _, c := range filter(visibleColumns(tr.table), func(c *smith.Column) bool { return !c.Computed.IsZero() }) {
 		run(expressionCheck(tr.table, c, c.Computed.String()))
 	}
-	for _, s := range tr.queries {
+	for _, s := range slices.Concat(tr.queries, definitionChecks(tr.table)) {
 		run(s)
 	}
 }

@@ -119,7 +119,7 @@ func (tr *Trial) keyOf(t *smith.Table) []*smith.Column {
 func (tr *Trial) addForeignKey(create serial.Statement, child, parent *smith.Table) *Change {
 	g, key := tr.g, tr.keyOf(parent)
 	f := &smith.ForeignKey{Name: g.Smith.Name("fk"), Columns: tr.keyOf(child), Parent: parent, ParentColumns: key}
-	if g.chance(60) {
+	if tr.timing != duringChange && g.chance(60) { // a key that cascades is added without a job
 		f.OnDelete, f.OnUpdate = "CASCADE", pick(g, []string{"", "CASCADE"})
 	}
 	c := g.addForeignKeyOf(child, f)

@@ -31,7 +31,7 @@ func newTrialSpaces(set *space.Set) trialSpaces {
 				{Name: "created", Values: timings()},
 			},
 			Impossible: []space.Exclusion{{
-				Where:  map[string][]string{"dependent": {"view", "policy", "function", "trigger"}, "created": {duringChange}},
+				Where:  map[string][]string{"dependent": withoutJob(), "created": {duringChange}},
 				Reason: "views, policies, functions and triggers are created without a job",
 			}},
 		}),
@@ -55,6 +55,9 @@ func newTrialSpaces(set *space.Set) trialSpaces {
 		}),
 	}
 }
+
+// withoutJob returns the dependents whose creation never needs a job.
+func withoutJob() []string { return []string{"view", "policy", "function", "trigger"} }
 
 func columnKinds() []string {
 	return []string{"plain", "default", "default NOT NULL", "volatile", "volatile NOT NULL", "identity", "stored", "virtual"}

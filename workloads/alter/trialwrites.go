@@ -44,6 +44,7 @@ func writeKinds() []writeKind {
 }
 
 // writesPerStep is small, because a later write to a row can repair what an earlier one got wrong.
+// The trial's own change meets all kinds of write, since its combination with the dependents is rare.
 const writesPerStep = 3
 
 // Writes returns writes to run while the job of c is at the named step, preferring the kinds that
@@ -68,7 +69,7 @@ func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 		}
 		return n
 	}) {
-		if len(all) == writesPerStep {
+		if len(all) == writesPerStep && (c == nil || c.Kind != tr.change.name) {
 			break
 		}
 		if sql := k.generate(w); sql != "" {
@@ -97,14 +98,14 @@ func (w rowWriter) newKey() string {
 	return fmt.Sprint(w.nextKey - 1)
 }
 
-// oneRow returns a condition for a single row. Only the form with a subquery is likely to find one,
+// oneRow returns a condition for a single row. Only the form with a subquery always finds one,
 // and only the other can become a point lookup.
 func (w rowWriter) oneRow() string {
 	n := w.g.intN(w.nextKey)
-	if w.g.chance(50) {
+	if w.g.chance(25) {
 		return fmt.Sprintf("%s = %d", w.key(), n)
 	}
-	return fmt.Sprintf("%s = (SELECT max(%[1]s) FROM %s WHERE %[1]s <= %[3]d)", w.key(), w.table.FullName(), n)
+	return fmt.Sprintf("%s = (SELECT %[1]s FROM %s ORDER BY %[1]s < %[3]d, %[1]s LIMIT 1)", w.key(), w.table.FullName(), n)
 }
 
 // valueColumn returns a column outside the key, or nil. Half of the time it is that of the trial.

@@ -18,6 +18,9 @@ type jobHolder interface {
 	// HoldJobs makes each schema change job call hold before each step, once all nodes use its
 	// latest descriptors. step describes how far the job has come.
 	HoldJobs(hold func(t env.Task, step string))
+	// DelayBackfills calls delay at each wait within a step that rewrites rows, and holds the job
+	// there for the time that it returns.
+	DelayBackfills(delay func() time.Duration)
 }
 
 // heldJob is the change of a trial whose job may be running.
@@ -27,40 +30,80 @@ type heldJob struct {
 	// interruption is the change to make between two steps, or nil.
 	interruption func() *alter.Step
 	steps        []string // that have had their writes
+	// cancelAt is the number of the step, from 1, before which the job is canceled, or 0.
+	cancelAt int
+	// delayAfter is the number of waits after which the job is delayed within its step, or 0.
+	delayAfter int
 	// failed is set if a fault has left the model uncertain.
 	failed bool
 }
 
-// cancelPercent is the chance that a job is canceled at a step, so that writes meet its rollback too.
-const cancelPercent = 3
+const (
+	// cancelPercent is the share of jobs that are canceled before one of their first cancelSteps steps,
+	// so that writes meet rollbacks too.
+	cancelPercent, cancelSteps = 30, 5
+	// stepWaits is about the number of waits in one step of a backfill.
+	stepWaits = 28
+	// stepDelay is long enough for a few writes. It has to end by itself, since the job may hold locks.
+	stepDelay, writesPerDelay = 15 * time.Millisecond, 4
+)
 
 // trialPoll is how often a held job and the client that serves it look at each other.
 const trialPoll = 2 * time.Millisecond
 
-// holdJob runs in the task of a job.
+// holdJob runs in the task of a job before each step, and waits for the other client.
 func (w *Workload) holdJob(t env.Task, step string) {
 	j := w.held
-	if j == nil || slices.Contains(j.steps, step) {
+	if j == nil {
 		return
 	}
-	j.steps = append(j.steps, step)
 	w.await(t, trialPoll, func(c *client) (last *attempt) {
-		for _, write := range j.trial.Writes(j.change, step) {
-			last = c.transact(func(a *attempt) { a.implicit(write.Statement) })
-			last.checkValid(write)
-			if last.acknowledged && last.Steps[0].Result.Count > 0 {
-				write.Wrote()
-			}
+		if j.delayAfter = 1 + c.Rand.IntN(stepWaits); slices.Contains(j.steps, step) {
+			return &attempt{}
 		}
+		j.steps = append(j.steps, step)
+		last = c.writeDuring(j, math.MaxInt)
 		if next := j.interruption; next != nil && c.chance(40) {
 			// No writes follow: the model of a table with two open changes is uncertain.
 			w.held, j.interruption = nil, nil
 			j.failed = !c.runStep(next(), true)
-		} else if c.chance(cancelPercent) {
+		} else if len(j.steps) == j.cancelAt {
 			last = c.transact(func(a *attempt) { a.implicit(alter.ControlJobs("CANCEL", "running")) })
 		}
 		return last
 	})
+}
+
+// delayJob has the other client write in the middle of a step, such as between the backfill's read
+// of a row and its write of the index entry.
+func (w *Workload) delayJob() time.Duration {
+	j := w.held
+	if j == nil || j.delayAfter == 0 {
+		return 0
+	}
+	if j.delayAfter--; j.delayAfter > 0 {
+		return 0
+	}
+	w.requests = append(w.requests, &request{run: func(c *client) *attempt {
+		if len(c.open) == 0 { // the job has ended, and the model has changed
+			return &attempt{}
+		}
+		return c.writeDuring(j, writesPerDelay)
+	}})
+	return stepDelay
+}
+
+// writeDuring runs at most limit writes at the job's latest step, and returns the last one.
+func (c *client) writeDuring(j *heldJob, limit int) (last *attempt) {
+	writes := j.trial.Writes(j.change, j.steps[len(j.steps)-1])
+	for _, write := range writes[:min(limit, len(writes))] {
+		last = c.transact(func(a *attempt) { a.implicit(write.Statement) })
+		last.checkValid(write)
+		if last.acknowledged && last.Steps[0].Result.Count > 0 {
+			write.Wrote()
+		}
+	}
+	return last
 }
 
 // serveTrials runs the request of a job, if there is one.
@@ -96,6 +139,9 @@ func (c *client) runStage(tr *alter.Trial, stage alter.Stage) bool {
 		return c.runTogether(tr, stage.Steps)
 	}
 	j := &heldJob{trial: tr, interruption: stage.During}
+	if stage.During == nil && c.chance(cancelPercent) {
+		j.cancelAt = 1 + c.Rand.IntN(cancelSteps)
+	}
 	if s := stage.Steps[0](); s != nil {
 		if len(s.Before) > 0 && !c.runChanges([]*alter.Change{{Statements: s.Before}}, true, false) {
 			return false
@@ -116,6 +162,10 @@ func (c *client) runStep(s *alter.Step, interrupts bool) bool {
 	}
 	if !c.runChanges([]*alter.Change{s.Change}, s.NeedsTxn || len(s.Statements) > 1, false) {
 		return false
+	}
+	if !interrupts && c.held != nil && len(c.held.steps) > 0 {
+		// Writes from the last step must not overlap the next statements, which may run at READ COMMITTED.
+		c.await(c.task, trialPoll, func(*client) *attempt { return &attempt{} })
 	}
 	s.Answered(interrupts)
 	// The replay takes a statement from the same instant to be older than the change.

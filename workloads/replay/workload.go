@@ -67,11 +67,12 @@ var _ driver.Quota = (*Workload)(nil)
 
 // Attach gives the workload its database. Transactions are replayed on reference. builtIn is the
 // same code as the database on a single node, and is used to reduce a failure to a script.
-// With Replay.Steps, db must also have the method HoldJobs of replaydb.Database.
+// With Replay.Steps, db must also have the methods HoldJobs and DelayBackfills of replaydb.Database.
 func (w *Workload) Attach(db Database, reference, builtIn *serial.Reference) {
 	w.db, w.reference, w.builtIn = db, reference, builtIn
 	if w.Replay.Steps {
 		db.(jobHolder).HoldJobs(w.holdJob)
+		db.(jobHolder).DelayBackfills(w.delayJob)
 	}
 	if w.Replay.Routines {
 		w.routines = procedural.New(w.Replay.Postgres)
