@@ -74,6 +74,7 @@ type lastWrite struct {
 
 // commitLog has the commits of all ranges. Its maps are looked up only.
 type commitLog struct {
+	keys   []keys.Key // of newest, sorted
 	txns   map[keys.TxnID]hlc.Timestamp
 	newest map[string]committedVersion
 	writes map[string]lastWrite
@@ -81,6 +82,13 @@ type commitLog struct {
 
 func newCommitLog() commitLog {
 	return commitLog{txns: map[keys.TxnID]hlc.Timestamp{}, newest: map[string]committedVersion{}, writes: map[string]lastWrite{}}
+}
+
+// keysIn returns the keys of a span that have had a committed version.
+func (c *commitLog) keysIn(s keys.Span) []keys.Key {
+	from, _ := slices.BinarySearchFunc(c.keys, s.Key, keys.Key.Compare)
+	n, _ := slices.BinarySearchFunc(c.keys[from:], s.End(), keys.Key.Compare)
+	return c.keys[from : from+n]
 }
 
 // versionsCommitted checks that a command resolves intents only at the timestamps at which their
@@ -99,14 +107,20 @@ func (w *Watcher) versionsCommitted(l *rangeLog, c *replica.Command, versions []
 			w.problem("r%d: the intent of %s on %s is committed at %s, but no log has that commit", l.id, kv.FormatTxnID(v.by), v.key, v.ts)
 		}
 		if n := len(l.leases); n > 0 {
+			if i, found := slices.BinarySearchFunc(w.committed.keys, v.key, keys.Key.Compare); !found {
+				w.committed.keys = slices.Insert(w.committed.keys, i, v.key.Clone())
+			}
 			w.committed.newest[string(v.key)] = committedVersion{v.ts, w.committed.writes[string(v.key)].local, l.leases[n-1].Replica.NodeID, w.presentEvent()}
 		}
 	}
 }
 
 // NotUncertain implements replica.ClaimObserver.
-func (w *Watcher) NotUncertain(r *replica.Replica, reader keys.TxnID, key keys.Key, ts, limit hlc.Timestamp) {
-	if w.ClocksAlwaysWithin {
+func (w *Watcher) NotUncertain(r *replica.Replica, reader keys.TxnID, s keys.Span, ts, limit hlc.Timestamp) {
+	if !w.ClocksAlwaysWithin {
+		return
+	}
+	for _, key := range w.committed.keysIn(s) {
 		w.checkCertain(r.Self().NodeID, reader, key, ts, limit)
 	}
 }
@@ -121,5 +135,29 @@ func (w *Watcher) checkCertain(node kv.NodeID, reader keys.TxnID, key keys.Key, 
 	if v, ok := w.committed.newest[string(key)]; ok && v.node != node && ts.Less(v.ts) && v.ts.LessEq(limit) && v.local.LessEq(limit) {
 		w.problem("n%d served a read of %s at %s that is uncertain up to %s, and ignored the version at %s that n%d committed (event %d)",
 			node, key, ts, limit, v.ts, v.node, v.event)
+	}
+}
+
+// Unchanged implements replica.ClaimObserver.
+func (w *Watcher) Unchanged(r *replica.Replica, s keys.Span, from, to hlc.Timestamp) {
+	w.checkRetained(r.RangeID(), s, from, r.State().GCThreshold)
+	w.checkUnchanged(r.RangeID(), s, from, to)
+}
+
+// checkUnchanged checks a refresh against the newest committed version of each key. Clients notice a
+// wrong refresh only if the transaction then commits.
+func (w *Watcher) checkUnchanged(id kv.RangeID, s keys.Span, from, to hlc.Timestamp) {
+	for _, key := range w.committed.keysIn(s) {
+		if v := w.committed.newest[string(key)]; from.Less(v.ts) && v.ts.LessEq(to) {
+			w.problem("r%d: a refresh from %s to %s missed the version of %s at %s (event %d)", id, from, to, key, v.ts, v.event)
+		}
+	}
+}
+
+// checkRetained checks that a response does not depend on history that may have been collected. The
+// response itself is wrong only if one of its keys had garbage.
+func (w *Watcher) checkRetained(id kv.RangeID, s keys.Span, since, threshold hlc.Timestamp) {
+	if since.Less(threshold) {
+		w.problem("r%d: a response depends on the versions of %s at %s, below the GC threshold %s", id, s, since, threshold)
 	}
 }

@@ -13,6 +13,7 @@ import (
 func TestClaims(t *testing.T) {
 	at := func(wall int64) hlc.Timestamp { return hlc.Timestamp{Wall: wall} }
 	key, txn := keys.Key("k"), keys.TxnID{1}
+	span := keys.Span{Key: keys.Key("a"), EndKey: keys.Key("z")}
 	for _, c := range []struct {
 		name  string
 		claim func(w *Watcher, l *rangeLog)
@@ -46,6 +47,11 @@ func TestClaims(t *testing.T) {
 			w.versionsCommitted(l, &replica.Command{}, []stand{{key: key, ts: at(25)}})
 			w.checkCertain(2, txn, key, at(19), at(30))
 		}, ""},
+		{"refresh over a version", func(w *Watcher, _ *rangeLog) { w.checkUnchanged(1, span, at(19), at(20)) }, "missed the version"},
+		{"refresh from a version", func(w *Watcher, _ *rangeLog) { w.checkUnchanged(1, span, at(20), at(30)) }, ""},
+		{"refresh of another key", func(w *Watcher, _ *rangeLog) { w.checkUnchanged(1, keys.Span{Key: span.Key}, at(19), at(20)) }, ""},
+		{"collected history", func(w *Watcher, _ *rangeLog) { w.checkRetained(1, span, at(19), at(20)) }, "below the GC threshold"},
+		{"retained history", func(w *Watcher, _ *rangeLog) { w.checkRetained(1, span, at(21), at(20)) }, ""},
 		{"own version", func(w *Watcher, _ *rangeLog) { w.checkCertain(1, txn, key, at(19), at(20)) }, ""},
 		{"version beyond the interval", func(w *Watcher, _ *rangeLog) { w.checkCertain(2, txn, key, at(10), at(19)) }, ""},
 		{"visible version", func(w *Watcher, _ *rangeLog) { w.checkCertain(2, txn, key, at(20), at(30)) }, ""},

@@ -142,6 +142,7 @@ func (w *Watcher) Read(r *replica.Replica, s keys.Span, ts hlc.Timestamp, txn *k
 	w.read++
 	if w.cluster != nil {
 		w.checkOwner(r, s, ts)
+		w.checkRetained(r.RangeID(), s, ts, r.State().GCThreshold)
 		w.checkFollowerRead(r, s, ts, txn)
 	}
 	event := w.presentEvent()

@@ -55,6 +55,8 @@ func (w *Watcher) checkApplied(r *replica.Replica, c *replica.Command, why repli
 	case c.Kind == replica.KindChange:
 		w.checksOf(r).voters = true
 	case why != replica.Applied:
+	case c.Kind == replica.KindLease && c.Lease.Next.Sequence != c.Lease.PrevSequence:
+		w.checksOf(r).floors = true
 	case c.Kind == replica.KindSplit:
 		w.checkStored(r, r.RangeID(), c.Split.Right.RangeID)
 	case c.Kind == replica.KindMerge:

@@ -12,9 +12,11 @@ import (
 type ClaimObserver interface {
 	// NeverApplies reports that r has failed a request because its command can never apply.
 	NeverApplies(r *Replica, id CommandID, leaseSequence int64, leaseIndex uint64)
-	// NotUncertain reports that r has served a read of key at ts, and found no reason for an
+	// NotUncertain reports that r has served a read of a span at ts, and found no reason for an
 	// uncertainty error up to limit. reader is zero outside of a transaction.
-	NotUncertain(r *Replica, reader keys.TxnID, key keys.Key, ts, limit hlc.Timestamp)
+	NotUncertain(r *Replica, reader keys.TxnID, s keys.Span, ts, limit hlc.Timestamp)
+	// Unchanged reports that r has refreshed a span: it found no version above from, up to to.
+	Unchanged(r *Replica, s keys.Span, from, to hlc.Timestamp)
 }
 
 func (r *Replica) noteRejected(p *proposal) {
@@ -23,16 +25,28 @@ func (r *Replica) noteRejected(p *proposal) {
 	}
 }
 
-func (r *Replica) noteCertain(ba *kv.BatchRequest, res *batcheval.Result, q *kv.GetRequest) {
+func (r *Replica) noteCertain(ba *kv.BatchRequest, res *batcheval.Result, s keys.Span, lock kv.LockStrength) {
 	o, ok := r.cfg.Observer.(ClaimObserver)
 	limit := res.Uncertainty.GlobalLimit
 	// A batch that writes may read its own value, which no log has yet.
-	if !ok || q.Lock != kv.LockNone || ba.WaitPolicy == kv.WaitSkip || !res.Timestamp.Less(limit) || ba.Writes() {
+	if !ok || !s.Valid() || lock != kv.LockNone || ba.WaitPolicy == kv.WaitSkip || !res.Timestamp.Less(limit) || ba.Writes() {
 		return
 	}
 	var reader keys.TxnID
 	if ba.Txn != nil {
 		reader = ba.Txn.ID
 	}
-	o.NotUncertain(r, reader, q.Key, res.Timestamp, limit)
+	o.NotUncertain(r, reader, s, res.Timestamp, limit)
+}
+
+func (r *Replica) noteRefreshed(ba *kv.BatchRequest, res *batcheval.Result, s keys.Span, from hlc.Timestamp) {
+	r.noteRead(ba, res, s)
+	if o, ok := r.cfg.Observer.(ClaimObserver); ok {
+		o.Unchanged(r, s, from, res.Timestamp)
+	}
+}
+
+func (r *Replica) noteScanned(ba *kv.BatchRequest, res *batcheval.Result, s keys.Span, lock kv.LockStrength) {
+	r.noteRead(ba, res, s)
+	r.noteCertain(ba, res, s, lock)
 }
