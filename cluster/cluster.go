@@ -76,6 +76,8 @@ type Cluster struct {
 	wishes  []*wishing          // of operators, taken or not
 	asked   map[asked]*sim.Proc // ranges that nemesis asked for something, and who is at it
 	items   items
+
+	isolations []*causing // the races that are isolating a node
 }
 
 var _ nemesis.Target = (*Cluster)(nil)

@@ -112,7 +112,7 @@ func (e *causing) expireLease() bool {
 	switch {
 	case holder == nil:
 		e.acquireLease(id)
-	case !e.isolated:
+	case e.cutOff == nil:
 		e.before.Lease = holder.server.Replica(id).State().Lease
 		e.isolate(holder)
 	default:
@@ -155,6 +155,10 @@ func (e *causing) applySnapshot() bool {
 	}
 	leader := e.find(id, func(r *replica.Replica) bool { return r != e.subject && r.IsLeader() && r.HoldsLease() })
 	switch {
+	case leader == nil && e.subject.HoldsLease() && e.abrupt:
+		if e.cutOff == nil {
+			e.isolate(e.node) // the snapshot then also brings a new term and a new lease
+		}
 	case leader == nil && e.subject.HoldsLease():
 		e.moveLease(false)
 	case leader == nil:

@@ -58,6 +58,8 @@ const (
 	causeRetry = 50 * time.Millisecond
 	// requestPatience is how long a request may take before the held task is assumed to block it.
 	requestPatience = 700 * time.Millisecond
+	// oneWayTime is how long a node may still send after it has stopped receiving.
+	oneWayTime = 300 * time.Millisecond
 )
 
 // causing is an event on its way. It implements nemesis.Effect.
@@ -69,6 +71,9 @@ type causing struct {
 	subject *replica.Replica
 	before  replica.State // of the subject, when the race began
 
+	// abrupt is set if the subject loses its lease by isolation rather than by a transfer.
+	abrupt bool
+
 	logStart uint64 // the subject's log started after this index
 	needed   uint64 // the subject's log lacks this entry, and the leader's does too; 0: not yet
 
@@ -76,8 +81,8 @@ type causing struct {
 	requestedAt, retryAt sim.Time
 	succeeded, refused   int // requests
 	faults               []nemesis.Effect
-	isolated             bool // a leaseholder has been isolated
-	deposing             bool // the subject is isolated until another replica has the lease
+	cutOff               *Node // the leaseholder that is or was isolated, or nil
+	deposing             bool  // the subject is isolated until another replica has the lease
 	happened             bool
 	healed               bool
 }
@@ -87,7 +92,7 @@ type causing struct {
 // happen on the node.
 func (c *Cluster) Cause(event, node string, rangeID int64) nemesis.Effect {
 	events := raceEvents()
-	e := &causing{Cluster: c, node: c.node(node)}
+	e := &causing{Cluster: c, node: c.node(node), abrupt: c.sim.Rand("races").IntN(2) == 0}
 	e.event = events[slices.IndexFunc(events, func(e raceEvent) bool { return e.name == event })] // plans are checked before
 	e.poll(kv.RangeID(rangeID))
 	return e
@@ -112,6 +117,7 @@ func (e *causing) healFaults() {
 		f.Heal()
 	}
 	e.faults = nil
+	e.isolations = slices.DeleteFunc(e.isolations, func(other *causing) bool { return other == e })
 }
 
 func (e *causing) poll(id kv.RangeID) {
@@ -134,10 +140,11 @@ func (e *causing) poll(id kv.RangeID) {
 // then happens under another replica's lease, and reaches the subject through Raft.
 func (e *causing) deposeIfBlocked() bool {
 	id := e.subject.RangeID()
-	if !e.isolated && !e.event.onStore && e.busy != nil && e.sim.Now() > e.requestedAt.Add(requestPatience) &&
+	if e.cutOff == nil && !e.event.onStore && e.busy != nil && e.sim.Now() > e.requestedAt.Add(requestPatience) &&
 		e.subject.State().Lease.Replica.ReplicaID == e.subject.Self().ReplicaID {
-		e.isolate(e.node)
-		e.deposing, e.busy = true, nil
+		if e.isolate(e.node); e.cutOff != nil {
+			e.deposing, e.busy = true, nil
+		}
 	}
 	if !e.deposing {
 		return false
@@ -259,8 +266,16 @@ func (e *causing) rangeDesc() *kv.RangeDescriptor {
 	return e.subject.Desc()
 }
 
-// isolate cuts a node off from the other nodes until the race ends. Clients still reach it.
+// isolate cuts a node off from the other nodes until the race ends. Clients still reach it. Half of
+// the time its own messages get through for a little longer, so that its last proposals commit
+// without its knowledge.
+//
+// It does nothing while a race isolates another node, since ranges would lose their quorum.
 func (e *causing) isolate(n *Node) {
+	if slices.ContainsFunc(e.isolations, func(other *causing) bool { return other.cutOff != n }) {
+		return
+	}
+	e.cutOff, e.isolations = n, append(e.isolations, e)
 	var others []string
 	for _, other := range e.nodes {
 		if other != n {
@@ -268,5 +283,10 @@ func (e *causing) isolate(n *Node) {
 		}
 	}
 	alone := []string{n.Name()}
-	e.faults, e.isolated = append(e.faults, e.Cut(alone, others, nemesis.Drop), e.Cut(others, alone, nemesis.Drop)), true
+	e.faults = append(e.faults, e.Cut(others, alone, nemesis.Drop))
+	e.sim.Schedule(time.Duration(e.sim.Rand("races").IntN(2))*oneWayTime, "cause an event", func() {
+		if slices.Contains(e.isolations, e) {
+			e.faults = append(e.faults, e.Cut(alone, others, nemesis.Drop))
+		}
+	})
 }

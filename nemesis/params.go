@@ -70,7 +70,7 @@ var params = []param{
 	}},
 	nameParam("path", "lose-answer", func(f *Fault) *string { return &f.Path }),
 	nameParam("messages", "snapshot", func(f *Fault) *string { return &f.Messages }),
-	nameParam("event", "crash", func(f *Fault) *string { return &f.Event }),
+	{"event", "crash", func(f *Fault) string { return f.Event }, parseRaceEvents},
 	durationParam("linger", "100ms", func(f *Fault) *time.Duration { return &f.Linger }, false),
 	{"times", "6", func(f *Fault) string {
 		if f.Times == 1 {

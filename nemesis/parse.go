@@ -367,7 +367,7 @@ func (f Fault) validateRepeats() error {
 		return fmt.Errorf("times without every: add every=2s, measured from start to start")
 	case f.Times > 1 && kinds[f.Kind].lasting && f.For == 0:
 		return fmt.Errorf("a repeated fault needs a duration: add for, such as for 1s")
-	case f.Times > 1 && f.For >= f.Every && f.For != 0:
+	case f.Times > 1 && f.For >= f.Every && f.For != 0 && f.Kind != Race: // a race usually ends early
 		return fmt.Errorf("each repetition lasts %v and they start every %v: make every longer than for", f.For, f.Every)
 	}
 	return nil

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"regexp"
@@ -82,35 +83,88 @@ func (p *Plan) HasRaces() bool {
 	return slices.ContainsFunc(p.Faults, func(f Fault) bool { return f.Kind == Race })
 }
 
-// CheckRaces returns an error if a race of the plan names none of these events.
+// eventSeparator joins the events that one race causes in turn.
+const eventSeparator = "+"
+
+func endsProcess(event string) bool { return event == EventCrash || event == EventPowerLoss }
+
+// parseRaceEvents sets the events of a race.
+func parseRaceEvents(f *Fault, text string) error {
+	events := strings.Split(text, eventSeparator)
+	for _, event := range events {
+		if !isName(event) {
+			return errors.New("use a name such as crash, or several such as split+snapshot")
+		}
+		if len(events) > 1 && endsProcess(event) {
+			return fmt.Errorf("%s ends the held task, which would never see the other events: give it a race of its own", event)
+		}
+	}
+	f.Event = text
+	return nil
+}
+
+// CheckRaces returns an error if a race of the plan names an event other than these.
 func (p *Plan) CheckRaces(events []RaceEvent) error {
+	names := eventNames(events)
 	for _, f := range p.Faults {
-		if names := eventNames(events); f.Kind == Race && !slices.Contains(names, f.Event) {
-			return fmt.Errorf("%s: unknown event %q: use one of %s", f, f.Event, strings.Join(names, ", "))
+		for event := range strings.SplitSeq(f.Event, eventSeparator) {
+			if f.Kind == Race && !slices.Contains(names, event) {
+				return fmt.Errorf("%s: unknown event %q: use one of %s", f, event, strings.Join(names, ", "))
+			}
 		}
 	}
 	return nil
 }
 
-// DrawRaces returns n races at wildcards, spread over the fault window. Points come in bursts, such as
-// those of one split. Races therefore skip some candidates, or none would reach the end of a burst. A run
-// has only some of the events: with all of them the system is seldom healthy enough for the slow ones.
+// DrawRaces returns n races at wildcards, spread over the fault window. A run has only some of the
+// events: with all of them the system is seldom healthy enough for the slow ones.
 func DrawRaces(rng *rand.Rand, n int, b Bounds) (races []Fault) {
-	lingers := []time.Duration{0, 0, 0, b.Election / 32, b.Election / 8, b.Election / 2, b.Election}
-	events := make([]RaceEvent, 1+rng.IntN(4))
-	for i := range events {
-		events[i] = pick(rng, b.RaceEvents)
-	}
+	events := drawEvents(rng, b, 1+max(rng.IntN(len(b.RaceEvents)), rng.IntN(len(b.RaceEvents))))
 	for i := range n {
-		event, linger := pick(rng, events), pick(rng, lingers)
-		at := Trigger{Probe: "*", Node: Any, Nth: 1 + rng.Int64N(4<<rng.IntN(4))}
-		at.After = (b.From + (b.To-b.From)/time.Duration(n)*time.Duration(i)).Truncate(time.Millisecond)
-		if len(b.Probes) == 0 || rng.IntN(2) == 0 {
-			at.Probe = waitPrefix + "*"
-		}
-		races = append(races, Fault{At: at, Kind: Race, Who: [][]string{{Any}}, Times: 1, For: event.Limit + linger, Event: event.Name, Linger: linger})
+		races = append(races, drawRace(rng, b, drawWildcard(rng, b, (b.To-b.From)/time.Duration(n)*time.Duration(i)), events))
 	}
 	return races
+}
+
+// drawEvents returns n different events, or all if there are fewer.
+func drawEvents(rng *rand.Rand, b Bounds, n int) []RaceEvent {
+	events := slices.Clone(b.RaceEvents)
+	rng.Shuffle(len(events), func(i, j int) { events[i], events[j] = events[j], events[i] })
+	return events[:min(n, len(events))]
+}
+
+// drawWildcard returns a trigger at any probe or wait, from an offset into the fault window. Points come
+// in bursts, such as those of one split. It skips some candidates, or none would reach the end of a burst.
+func drawWildcard(rng *rand.Rand, b Bounds, offset time.Duration) Trigger {
+	at := Trigger{Probe: "*", Node: Any, Nth: 1 + rng.Int64N(2<<rng.IntN(4)), After: (b.From + offset).Truncate(time.Millisecond)}
+	if len(b.Probes) == 0 || rng.IntN(2) == 0 {
+		at.Probe = waitPrefix + "*"
+	}
+	return at
+}
+
+// drawRace returns a race with some of the events.
+func drawRace(rng *rand.Rand, b Bounds, at Trigger, events []RaceEvent) Fault {
+	event := drawEventSequence(rng, events)
+	linger := pick(rng, []time.Duration{0, 0, 0, b.Election / 32, b.Election / 8, b.Election / 2, b.Election})
+	return Fault{At: at, Kind: Race, Who: [][]string{{Any}}, Times: 1, For: event.Limit + linger, Event: event.Name, Linger: linger}
+}
+
+// drawEventSequence returns one event, or several that follow each other. A rare point is held too
+// seldom to meet the events one at a time, and some bugs need two, such as a new lease and a snapshot.
+func drawEventSequence(rng *rand.Rand, events []RaceEvent) RaceEvent {
+	order := rng.Perm(len(events))
+	sequence := events[order[0]]
+	if endsProcess(sequence.Name) {
+		return sequence
+	}
+	for _, i := range order[1 : 1+max(rng.IntN(len(order)), rng.IntN(len(order)))] {
+		if next := events[i]; !endsProcess(next.Name) {
+			sequence.Name += eventSeparator + next.Name
+			sequence.Limit = max(sequence.Limit, next.Limit)
+		}
+	}
+	return sequence
 }
 
 const (
@@ -121,7 +175,9 @@ const (
 	raceLead = 20 * time.Millisecond
 	// maxPendingRaces is how many races may wait for their events at once. More would block one another;
 	// with one, no race could hold the tasks that carry out another's event.
-	maxPendingRaces = 2
+	maxPendingRaces = 4
+	// While a race is pending, wildcards consider one in overlapOdds of a point's first overlapVisits visits.
+	overlapVisits, overlapOdds = 2, 3
 	// trackedVisits is the number of a probe's visits after which the runner stops looking for a wait
 	// that follows it.
 	trackedVisits = 32
@@ -131,6 +187,7 @@ const (
 type raceMatrix struct {
 	scheduler RaceScheduler
 	cells     *space.Counter
+	held      []env.Task
 	pending   int // races that wait for their events
 	// passed has the probes that each task has reached since its last wait, and that are not on the axis
 	// yet. A probe is a point only if a wait follows it, since the code between two waits is atomic.
@@ -139,7 +196,17 @@ type raceMatrix struct {
 
 // canBegin reports whether a race could hold the code that is running on a node.
 func (m *raceMatrix) canBegin(node string) bool {
-	return m != nil && m.pending < maxPendingRaces && m.scheduler.RunningTask(node) != nil
+	if m == nil || m.pending >= maxPendingRaces {
+		return false
+	}
+	task := m.scheduler.RunningTask(node)
+	return task != nil && !slices.Contains(m.held, task)
+}
+
+// mayChoose reports whether the wildcard of a race may choose this visit of a point. An event seldom
+// happens if a second race holds one of its tasks. Only some visits of rare points are worth that.
+func (m *raceMatrix) mayChoose(p *point, now time.Duration) bool {
+	return m.pending == 0 || p.visits <= overlapVisits && p.chosen(p.visits, now, overlapOdds)
 }
 
 var digitRuns = regexp.MustCompile(`[0-9]+`)
@@ -194,10 +261,11 @@ type race struct {
 	task       env.Task
 	began      time.Duration
 
-	effect   Effect // that causes the event; nil until the first poll
+	events   []string // that have yet to happen
+	effect   Effect   // that causes the first of them; nil until its first poll
 	poll     env.Timer
-	happened bool
-	downed   bool // the race keeps the node down
+	happened int64 // events
+	downed   bool  // the race keeps the node down
 }
 
 // arrangeRace holds the task that has reached the fault's point. The event is caused by later events
@@ -206,20 +274,18 @@ func (r *Runner) arrangeRace(x *running, o *occurrence) {
 	node := x.report.Hits[o.hit].Node
 	c := &race{Runner: r, fault: x, occurrence: o, node: node, point: x.point, task: r.races.scheduler.RunningTask(node), began: r.now()}
 	o.rangeID, _ = r.scheduler.Running()
+	c.events = strings.Split(x.Event, eventSeparator)
 	r.races.pending++
+	r.races.held = append(r.races.held, c.task)
 	hold := r.scheduler.HoldTask()
 	x.reason = "the event did not happen while the task was held"
 	c.poll = r.world.After(0, "nemesis", c.step)
-	o.count = func() int64 {
-		if c.happened {
-			return 1
-		}
-		return 0
-	}
+	o.count = func() int64 { return c.happened }
 	o.heal = func() {
 		r.world.Stop(c.poll)
 		hold.Heal()
-		if !c.happened && !c.downed {
+		r.races.held = slices.DeleteFunc(r.races.held, func(t env.Task) bool { return t == c.task })
+		if len(c.events) > 0 && !c.downed {
 			r.races.pending--
 		}
 		if c.effect != nil {
@@ -233,7 +299,7 @@ func (r *Runner) arrangeRace(x *running, o *occurrence) {
 	}
 }
 
-// step causes the event, and ends the race if the event has happened or the task has ended.
+// step causes the next event, and ends the race if all have happened or the task has ended.
 func (c *race) step() {
 	if c.closed {
 		return
@@ -243,11 +309,16 @@ func (c *race) step() {
 		c.heal(c.fault, c.occurrence)
 		return
 	}
-	if c.happened = c.cause(); c.happened {
-		c.world.Log("nemesis: %s has happened to %s, held at %s", c.fault.Event, c.node, c.point.cellName())
-		c.races.cells.Fill(c.point.cellName(), c.fault.Event)
+	if event := c.events[0]; c.cause(event) {
+		c.world.Log("nemesis: %s has happened to %s, held at %s", event, c.node, c.point.cellName())
+		c.races.cells.Fill(c.point.cellName(), event)
+		c.happened++
+		if c.events = c.events[1:]; len(c.events) > 0 {
+			c.effect.Heal()
+			c.effect = nil
+		}
 	}
-	if c.happened || c.downed {
+	if len(c.events) == 0 || c.downed {
 		c.races.pending--
 		c.poll = c.world.After(c.fault.Linger, "nemesis", func() { c.heal(c.fault, c.occurrence) })
 	} else {
@@ -256,9 +327,8 @@ func (c *race) step() {
 }
 
 // cause advances the event, and reports whether it has happened.
-func (c *race) cause() bool {
-	event := c.fault.Event
-	if event == EventCrash || event == EventPowerLoss {
+func (c *race) cause(event string) bool {
+	if endsProcess(event) {
 		return c.endProcess(event)
 	}
 	if causer, ok := c.t.(EventCauser); ok && c.effect == nil {

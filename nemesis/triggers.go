@@ -159,17 +159,20 @@ func (r *Runner) visit(name string, p *point) {
 		r.release(x, p, rangeID)
 	}
 	now := r.now()
+	canRace := r.races.canBegin(name)
+	mayChoose := canRace && r.races.mayChoose(p, now)
 	for i := range p.triggers {
 		t := &p.triggers[i]
+		if t.Kind == Race && !canRace {
+			continue
+		}
 		if len(t.report.Hits) == t.Times || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
 			continue
 		}
-		if t.Kind == Race && !r.races.canBegin(name) {
-			continue
-		}
-		if t.count(p) && t.isDue(now) && (inTask || t.Kind != HoldTask) {
+		if t.count(p, mayChoose) && t.isDue(now) && (inTask || t.Kind != HoldTask) {
 			t.point = p
 			r.fire(t.running, name, rangeID)
+			canRace = canRace && r.races.canBegin(name)
 		}
 	}
 }
@@ -189,7 +192,7 @@ func (r *Runner) fire(x *running, name string, rangeID int64) {
 }
 
 // count counts a visit, and reports whether the trigger's count has been reached.
-func (t *pointTrigger) count(p *point) bool {
+func (t *pointTrigger) count(p *point, raceMayChoose bool) bool {
 	t.visits++
 	at := &t.report.Bound.At
 	switch {
@@ -197,7 +200,7 @@ func (t *pointTrigger) count(p *point) bool {
 		t.reached++
 	case t.reached >= t.At.Nth:
 		return at.Probe == p.name
-	case p.chosen(p.visits, at.After, p.visits):
+	case t.isCandidate(p, raceMayChoose):
 		if t.reached++; t.reached == at.Nth {
 			at.Probe, at.Nth = p.name, t.visits
 		}
@@ -205,8 +208,19 @@ func (t *pointTrigger) count(p *point) bool {
 	return t.reached >= t.At.Nth
 }
 
-// isDue reports whether the previous repetition began long enough ago.
+// isCandidate reports whether a wildcard counts this visit of a point.
+func (t *pointTrigger) isCandidate(p *point, raceMayChoose bool) bool {
+	if t.isStorm() {
+		return p.visits > hotVisits && p.chosen(p.visits, t.At.After, p.visits/hotVisits*4)
+	}
+	return (t.Kind != Race || raceMayChoose) && p.chosen(p.visits, t.report.Bound.At.After, p.visits)
+}
+
+// isDue reports whether the previous repetition began long enough ago and, for a race, has ended.
 func (x *running) isDue(now time.Duration) bool {
+	if x.Kind == Race && len(x.active) > 0 {
+		return false
+	}
 	hits := x.report.Hits
 	return !x.delayed && (len(hits) == 0 || now+x.At.Delay >= hits[len(hits)-1].At+x.Every)
 }

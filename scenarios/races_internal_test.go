@@ -57,7 +57,21 @@ func TestEveryRaceEventHappens(t *testing.T) {
 
 // The plan with the points that the wildcards have chosen gives the same run. Shrinking starts from it.
 func TestDrawnRacesArePinned(t *testing.T) {
-	r, opt := resolveRaces(t), Options{Until: sim.Time(6 * time.Second)}
+	expectPinned(t, resolveRaces(t))
+	s, err := Load("storms")
+	if err != nil {
+		t.Fatal(err)
+	}
+	storm, err := s.Resolve(1, server.Knobs(), server.Probes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectPinned(t, storm)
+}
+
+func expectPinned(t *testing.T, r *Resolved) {
+	t.Helper()
+	opt := Options{Until: sim.Time(6 * time.Second)}
 	drawn, err := Run(r, opt)
 	if err != nil {
 		t.Fatal(err)
@@ -76,8 +90,22 @@ func TestDrawnRacesArePinned(t *testing.T) {
 	}
 }
 
+// A race causes its events in turn, and repeats as soon as it has ended.
+func TestRaceRepeatsItsEvents(t *testing.T) {
+	r := resolveRaces(t, `at wait "lease held, before latches" any #1 on r3 after T+1s race for 6s event=gc+lease-transfer times=3 every=1ms`)
+	res, err := Run(r, Options{Until: sim.Time(5 * time.Second)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, event := range []string{"gc", "lease-transfer"} {
+		if visits := res.Outcome().Spaces[0].Visits; visits["wait lease held, before latches | "+event] != 3 {
+			t.Errorf("%s did not happen three times: %v", event, visits)
+		}
+	}
+}
+
 func TestUnknownRaceEvent(t *testing.T) {
-	_, err := Run(resolveRaces(t, `at wait "latch" any #1 race for 1s event=splat`), Options{})
+	_, err := Run(resolveRaces(t, `at wait "latch" any #1 race for 1s event=gc+splat`), Options{})
 	if err == nil || !strings.Contains(err.Error(), `unknown event "splat": use one of crash, power-loss, split`) {
 		t.Errorf("got %v", err)
 	}

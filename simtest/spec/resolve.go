@@ -115,7 +115,11 @@ func (r *Resolved) DrawPlan(b nemesis.Bounds) {
 	r.Plan = nemesis.Swarm(r.Stream(r.salt+"faults"), r.CompleteBounds(b))
 	if f := r.Scenario.Faults; f.Races > 0 && len(b.RaceEvents) > 0 {
 		b.From, b.To = time.Duration(f.From), time.Duration(f.To)
-		r.Plan.Faults = append(r.Plan.Faults, nemesis.DrawRaces(r.Stream(r.salt+"races"), f.Races, b)...)
+		draw := nemesis.DrawRaces
+		if f.Storm {
+			draw = nemesis.DrawStorm
+		}
+		r.Plan.Faults = append(r.Plan.Faults, draw(r.Stream(r.salt+"races"), f.Races, b)...)
 	}
 }
 
@@ -185,6 +189,7 @@ func (r *Resolved) Pin(base network.Config) *Scenario {
 	s.Seed = r.Seed
 	s.bindOriginal(r.Plan)
 	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Plan = []string{}, nil, 0, PlanLines(r.Plan)
+	s.Faults.Storm = false
 	s.Clocks.Offsets = nil
 	for _, d := range r.Offsets {
 		s.Clocks.Offsets = append(s.Clocks.Offsets, Duration(d))

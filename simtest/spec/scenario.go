@@ -104,6 +104,8 @@ type Faults struct {
 	StrictFrom bool `toml:"strict-from,omitempty"`
 	// Races is the number of races that each seed draws, in addition to the faults of its families.
 	Races int `toml:"races,omitzero"`
+	// Storm repeats those races throughout the fault window, among repeated holds and forced paths.
+	Storm bool `toml:"storm,omitempty"`
 	// Forks, in order of time, change the random choices of the run. A search adds them.
 	Forks []Fork `toml:"forks,omitempty"`
 	// Original, if not nil, is the plan from which Plan was derived: see nemesis.Options. It is a

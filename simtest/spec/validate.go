@@ -148,6 +148,8 @@ func (s *Scenario) validateFaults() (toml.Key, error) {
 		return toml.Key{"faults", "expect"}, fmt.Errorf("expect = %q: use available (a quorum at all times) or safe", f.Expect)
 	case f.Races < 0 || f.Races > maxRaces:
 		return toml.Key{"faults", "races"}, fmt.Errorf("races = %d: use 0 to %d", f.Races, maxRaces)
+	case f.Storm && f.Races == 0:
+		return toml.Key{"faults", "storm"}, fmt.Errorf("storm = true has no races to repeat: add races = 2")
 	case f.Races > 0 && (f.Expect == ExpectAvailable || f.To == f.From):
 		return toml.Key{"faults", "races"}, errors.New(`races need a fault window, and can take a quorum away: set from and to, and expect = "safe"`)
 	case f.MaxDown < 0 || f.MaxActive < 0:

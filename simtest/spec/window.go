@@ -130,7 +130,7 @@ func (s *Scenario) SetPlan(text string) error {
 	if s.Faults.To == 0 && atProbe { // a probe can trigger a fault only inside the window
 		s.Faults.To = s.Duration / 2
 	}
-	s.Faults.Families, s.Faults.Kinds, s.Faults.Races = []string{}, nil, 0
+	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Storm = []string{}, nil, 0, false
 	var mayBeCut []string
 	if own, err := s.parsePlan(); err == nil {
 		mayBeCut = PlanLines(own)

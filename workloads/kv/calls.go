@@ -135,6 +135,9 @@ func CallSpaces(sql bool) (byCall, byBatch *space.Space) {
 			{Where: where{"first request": {limitedScan}, "second request": requests}, Reason: "driver.Op allows a limit only for a single request"},
 			{Where: where{"second request": {limitedScan}}, Reason: "driver.Op allows a limit only for a single request"},
 		}}
+	definite := space.Exclusion{Where: where{last.Name: {string(driver.ErrorAmbiguous)}},
+		Reason: "only a commit can be ambiguous: other calls are sent again until they succeed, time out or abort the transaction"}
+	byCall.Impossible, byBatch.Impossible = append(byCall.Impossible, definite), append(byBatch.Impossible, definite)
 	if sql {
 		byCall.Name, byBatch.Name, byBatch.Axes[1].Values = "SQL calls", "SQL batches", []string{callBatch}
 		ended := []space.Exclusion{
