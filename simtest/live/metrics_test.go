@@ -33,7 +33,7 @@ func TestMetrics(t *testing.T) {
 		`admission_admitted_total\{node="n2",.*\} [1-9]`,
 		`sql_statement_duration_seconds_bucket\{node="n2",.*le="16.384"\} [2-9]`,
 	} {
-		if !regexp.MustCompile("(?m)^" + metricPrefix + want).MatchString(w.Body.String()) {
+		if !regexp.MustCompile("(?m)^simulacrum_" + want).MatchString(w.Body.String()) {
 			t.Fatalf("no line matches %s:\n%s", want, w.Body)
 		}
 	}
