@@ -246,8 +246,9 @@ func (m *Manager) removePoint(c *claim) {
 	}
 	if p.head == nil {
 		m.points.DeleteHint(p, &m.hint)
-		p.key = nil
-		m.freePoints = append(m.freePoints, p)
+		if p.key = nil; len(m.freePoints) < keepClaims {
+			m.freePoints = append(m.freePoints, p)
+		}
 	}
 }
 
@@ -291,11 +292,12 @@ func (m *Manager) newGuard(n int) *Guard {
 	return g
 }
 
-// keepFree bounds the guards kept for reuse, so that an idle range holds little.
-const keepFree = 16
+// A range keeps at most keepFree guards for reuse, each with room for at most keepClaims latches.
+// Otherwise a bulk load would leave megabytes in every range that it has passed through.
+const keepFree, keepClaims = 16, 128
 
 func (m *Manager) recycle(g *Guard) {
-	if len(m.freeGuards) >= keepFree {
+	if len(m.freeGuards) >= keepFree || cap(g.latches) > keepClaims || cap(g.blocked) > keepClaims {
 		return
 	}
 	clear(g.latches)

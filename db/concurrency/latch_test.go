@@ -177,3 +177,15 @@ func BenchmarkPoint(b *testing.B) {
 		m.Release(g)
 	}
 }
+
+func TestLargeBatchLeavesLittleMemory(t *testing.T) {
+	var m Manager
+	latches := make([]Latch, 10*keepClaims)
+	for i := range latches {
+		latches[i].Span.Key = fmt.Appendf(nil, "key %d", i)
+	}
+	m.Release(m.enter(latches))
+	if len(m.freeGuards) > 0 || len(m.freePoints) > keepClaims {
+		t.Errorf("the manager keeps %d guards and %d queues", len(m.freeGuards), len(m.freePoints))
+	}
+}

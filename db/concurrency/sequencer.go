@@ -190,7 +190,7 @@ func (s *Sequencer) Finish(tk *Ticket) {
 	s.dropLatches(tk)
 	s.wake()
 	*tk = Ticket{lock: LockGuard{locks: tk.lock.locks[:0], found: tk.lock.found[:0], resolve: tk.lock.resolve[:0]}}
-	if len(s.free) < keepFree {
+	if l := &tk.lock; len(s.free) < keepFree && max(cap(l.locks), cap(l.found), cap(l.resolve)) <= keepClaims {
 		s.free = append(s.free, tk)
 	}
 }

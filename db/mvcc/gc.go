@@ -51,24 +51,29 @@ func (w *Writer) collect(k keys.Key, threshold hlc.Timestamp) error {
 	return err
 }
 
-// FindGarbage lists the keys of the span at which GC would remove something; if limit
-// is not 0, the first so many. resume is the rest of the span.
+// FindGarbage returns the keys of the span at which GC would remove something, and the rest of the
+// span if there are more than limit. A limit of 0 means none.
 func FindGarbage(r storage.Reader, s keys.Span, threshold hlc.Timestamp, limit int64) (ks []keys.Key, resume keys.Span, err error) {
+	return FindGarbageUntil(r, s, threshold, limit, func(int) bool { return false })
+}
+
+// FindGarbageUntil is like FindGarbage, but also stops after a key for which done reports true. done
+// receives the size of the key's first entry.
+func FindGarbageUntil(r storage.Reader, s keys.Span, threshold hlc.Timestamp, limit int64, done func(size int) bool) (ks []keys.Key, resume keys.Span, err error) {
 	w := makeWalk(r, s)
 	defer w.it.Close()
 	g := garbage{w: &w, threshold: threshold}
-	for ok := w.first(); ok; ok = w.next() {
+	for ok, stop := w.first(), false; ok; ok = w.next() {
+		size := len(w.it.Key()) + len(w.it.Value())
 		if _, err := g.visit(func(hlc.Timestamp, Value) bool { return false }); err != nil {
 			return nil, keys.Span{}, err
 		}
-		if !g.found {
-			continue
+		if stop || g.found && limit > 0 && int64(len(ks)) >= limit {
+			return ks, keys.Span{Key: unescape(w.key).Clone(), EndKey: w.end}, nil
 		}
-		k := unescape(w.key).Clone()
-		if limit > 0 && int64(len(ks)) >= limit {
-			return ks, keys.Span{Key: k, EndKey: w.end}, nil
+		if stop = done(size); g.found {
+			ks = append(ks, unescape(w.key).Clone())
 		}
-		ks = append(ks, k)
 	}
 	return ks, keys.Span{}, w.it.Err()
 }

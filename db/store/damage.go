@@ -33,9 +33,12 @@ const (
 	maxSalvagedRanges = 100_000
 )
 
-// readFailed returns the error for an operation that has met a damaged block. Any other error of
-// the engine is fatal.
+// readFailed returns the error for an operation that has met a damaged block, or whose scan was
+// interrupted. Any other error of the engine is fatal.
 func (s *Store) readFailed(err error) *kv.Error {
+	if err == errScanEnded {
+		return kv.Errorf(kv.Timeout, "%v", err)
+	}
 	if !storage.IsDamage(err) {
 		s.cfg.Env.Fatal(err)
 	}

@@ -85,11 +85,14 @@ func (c *collection) oldNotes() (old []kv.GCKey, err error) {
 	return old, it.Err()
 }
 
-// versions removes the hidden versions of a point or span. The threshold is raised before
-// the first goes, and not at all if none does.
+// versions removes the obsolete versions of a key or span. It raises the threshold first, unless
+// there are none.
 func (c *collection) versions(s keys.Span) *kv.Error {
 	for {
-		found, rest, err := mvcc.FindGarbage(c.reader, s, c.threshold, c.q.batch)
+		if err := c.pacer.pause(); err != nil {
+			return c.q.s.readFailed(err)
+		}
+		found, rest, err := mvcc.FindGarbageUntil(c.reader, s, c.threshold, c.q.batch, c.pacer.spend)
 		if err != nil {
 			return c.q.s.readFailed(err)
 		}

@@ -30,7 +30,7 @@ func (s *Store) divide(t env.Task, r *replica.Replica, at keys.Key, why *reshapi
 	}
 	defer r.DrainCounters(t)()
 	if len(at) == 0 {
-		k, err := SplitKey(s.cfg.Engine, r.Desc())
+		k, err := findSplitKey(&scanPacer{s: s, t: t}, s.cfg.Engine, r.Desc())
 		if err != nil {
 			return nil, s.readFailed(err)
 		}

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -69,7 +70,7 @@ func (q *splitQueue) tick() {
 			if q.s.stopped || t.Err() != nil || !q.due(r) {
 				continue
 			}
-			k, why := q.where(r)
+			k, why := q.where(t, r)
 			if k == nil {
 				continue
 			}
@@ -88,12 +89,12 @@ func (q *splitQueue) tick() {
 	})
 }
 
-// where is the key at which a range is divided, and why; nil if it cannot be.
-func (q *splitQueue) where(r *replica.Replica) (keys.Key, *placement.Reason) {
+// where returns the key at which to split a range and the reason, or nil if it cannot be split.
+func (q *splitQueue) where(t env.Task, r *replica.Replica) (keys.Key, *placement.Reason) {
 	if k := q.boundary(r); k != nil {
 		return k, &placement.Reason{Cause: placement.Parted}
 	}
-	k, err := SplitKey(q.s.cfg.Engine, r.Desc())
+	k, err := findSplitKey(&scanPacer{s: q.s, t: t}, q.s.cfg.Engine, r.Desc())
 	if err != nil {
 		q.s.cfg.Env.Log("split of r%d: %v", r.RangeID(), q.s.readFailed(err))
 		return nil, nil
@@ -135,36 +136,39 @@ func (q *splitQueue) due(r *replica.Replica) bool {
 	})
 }
 
-// SplitKey is the key at which a range is divided most evenly, by bytes; nil if it cannot
-// be divided.
+// SplitKey returns the key that divides the bytes of a range most evenly, or nil if there is none.
 func SplitKey(rd storage.Reader, d *kv.RangeDescriptor) (keys.Key, error) {
+	return findSplitKey(nil, rd, d)
+}
+
+// findSplitKey is SplitKey with pauses. Writes during them only make the split less even.
+func findSplitKey(pacer *scanPacer, rd storage.Reader, d *kv.RangeDescriptor) (keys.Key, error) {
 	s := d.Span()
 	if s.Key.Less(keys.Meta2) {
 		s.Key = keys.Meta2
 	}
 	lo, hi := mvcc.EncodeSpan(s)
-	it := rd.NewIter(lo, hi)
-	defer it.Close()
-	var total int64
-	for ok := it.First(); ok; ok = it.Next() {
-		total += int64(len(it.Key()) + len(it.Value()))
+	var total, before int64 // before counts the bytes below the current entry
+	if err := pacer.scan(rd, lo, hi, func(_ []byte, size int) bool { total += int64(size); return true }); err != nil {
+		return nil, err
 	}
-	var before int64 // bytes below the key at hand
 	var last, best keys.Key
-	most := total // how far best is from the middle
-	for ok := it.First(); ok; ok = it.Next() {
-		k, _, err := mvcc.DecodeKey(it.Key())
-		if err != nil {
-			return nil, err
+	var bestImbalance int64
+	var decodeErr error
+	err := pacer.scan(rd, lo, hi, func(encoded []byte, size int) bool {
+		var k keys.Key
+		imbalance := max(total-2*before, 2*before-total)
+		if k, _, decodeErr = mvcc.DecodeKey(encoded); decodeErr != nil || best != nil && imbalance >= bestImbalance {
+			return false
 		}
-		if off := max(total-2*before, 2*before-total); last != nil && !k.Equal(last) && (best == nil || off < most) && kv.CheckSplitKey(k) == nil {
-			best, most = k.Clone(), off
+		if before > 0 && !k.Equal(last) && kv.CheckSplitKey(k) == nil {
+			best, bestImbalance = append(best[:0], k...), imbalance
 		}
-		last = k.Clone()
-		before += int64(len(it.Key()) + len(it.Value()))
+		last, before = append(last[:0], k...), before+int64(size)
+		return true
+	})
+	if err = cmp.Or(err, decodeErr); err != nil || best.Equal(d.StartKey) {
+		return nil, err
 	}
-	if best != nil && best.Equal(d.StartKey) {
-		best = nil
-	}
-	return best, it.Err()
+	return best, nil
 }

@@ -19,6 +19,8 @@ const (
 	flushInterval = time.Millisecond
 	// minSleep is the shortest wait that is left to Go's timers, which may be a millisecond late.
 	minSleep = 20 * time.Microsecond
+	// longRound is the duration from which a round is logged, because it can make heartbeats late.
+	longRound = 500 * time.Millisecond
 )
 
 // Post calls fn as a callback of the process, unless it has died. Any goroutine may call Post.
@@ -56,14 +58,18 @@ func (p *Proc) loop() {
 				alarm.set(now, next)
 				<-p.signal
 			}
-			flushed = p.Mono()
-			p.collect(flushed)
+			now = p.Mono()
+			flushed = now
+			p.collect(now)
 		}
 		events, p.queue = p.queue, events[:0]
 		for p.round = events; len(p.round) > 0 && !p.dead; {
 			e := p.round[0]
 			p.round[0], p.round = event{}, p.round[1:]
 			p.execute(e)
+		}
+		if took := p.Mono() - now; took > longRound {
+			p.Log("timers and input have waited %v for a computation or a file", took.Round(time.Millisecond))
 		}
 	}
 }
