@@ -33,24 +33,24 @@ func DefaultPriceTable() *PriceTable {
 }
 
 // MeasuredPriceTable returns the prices that "go run ./cmd/prices" measured from the database's own
-// code, on a shared two-core amd64 machine. Unlike DefaultPriceTable, it covers every class.
+// code, for one core of a shared amd64 machine. Unlike DefaultPriceTable, it covers every class.
 func MeasuredPriceTable() *PriceTable {
 	return &PriceTable{[maxClasses]int64{
-		env.ClassRequest:   33_100_000,
-		env.ClassKey:       2_280_000,
-		env.ClassByte:      637,
-		env.ClassMessage:   1_640_000,
-		env.ClassRaft:      4_980_000,
-		env.ClassDiskRead:  637,
-		env.ClassRow:       4_830_000,
-		env.ClassPlan:      33_600_000,
-		env.ClassParse:     574_000,
-		env.ClassStatement: 28_700_000,
-		env.ClassWire:      20_200,
-		env.ClassBatch:     27_900_000,
-		env.ClassSocket:    6_830_000,
-		env.ClassSync:      137_000_000,
-		env.ClassSwitch:    30_000_000,
+		env.ClassRequest:   29_200_000,
+		env.ClassKey:       1_760_000,
+		env.ClassByte:      477,
+		env.ClassMessage:   1_490_000,
+		env.ClassRaft:      4_880_000,
+		env.ClassDiskRead:  477,
+		env.ClassRow:       4_250_000,
+		env.ClassPlan:      24_200_000,
+		env.ClassParse:     902_000,
+		env.ClassStatement: 24_100_000,
+		env.ClassWire:      16_100,
+		env.ClassBatch:     21_300_000,
+		env.ClassSocket:    17_400_000,
+		env.ClassSync:      165_000_000,
+		env.ClassSwitch:    40_000_000,
 	}}
 }
 

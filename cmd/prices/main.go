@@ -7,8 +7,8 @@
 // function on its stack whose package is assigned to a class. The price of a class is its time
 // divided by the units that the runs were charged. Time in the garbage collector's own goroutines
 // is shared in proportion. The simulator, the workloads and the checkers are not counted.
-// System calls are measured directly. The price of a context switch is not printed: it is fitted
-// with "simulate experiment model -quick". TPC-C is left out, so that it can test the prices.
+// System calls are timed in a loop. coldFactor and the price of a context switch are fitted with
+// "simulate experiment model -quick". TPC-C is left out, so that it can test the prices.
 package main
 
 import (
@@ -69,6 +69,10 @@ var classes = [...]struct{ name, packages string }{
 // notCounted are the packages whose time belongs to no class.
 const notCounted = "sim. sim/disk workloads checker scenarios simtest cluster db/sql/client"
 
+// coldFactor is the cost of a system call in a node relative to one in a loop. In a node it finds the
+// caches cold, and wakes other threads.
+const coldFactor = 3
+
 // totals holds what has been measured so far.
 type totals struct {
 	units     [len(classes)]int64
@@ -85,14 +89,12 @@ func main() {
 			os.Exit(1)
 		}
 	}
-	t.print()
 	host, err := hostspeed.Measure()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "prices:", err)
 		os.Exit(1)
 	}
-	fmt.Printf("env.ClassSocket: %d,\nenv.ClassSync: %d,\n", 1000*host.RoundTrip.CPU/4, 1000*host.Sync.CPU)
-	fmt.Printf("// hostspeed.ReferenceWork: %v\n", host.Work.CPU)
+	t.print(host)
 }
 
 // measure runs a scenario under the profiler.
@@ -171,7 +173,9 @@ func bytePrice() int64 {
 	return int64(cputime.Used()-began) * 1000 / (size * rounds)
 }
 
-func (t *totals) print() {
+// print scales the prices to the reference core, so that all machines print about the same ones.
+func (t *totals) print(host hostspeed.Host) {
+	scaled := func(price int64) int64 { return int64(float64(price) * host.Speed()) }
 	all := t.uncounted
 	for _, d := range t.time {
 		all += d
@@ -182,7 +186,8 @@ func (t *totals) print() {
 		if c.packages != "" {
 			price = int64(1000 * float64(t.time[class]) * float64(all+t.collector) / float64(all) / float64(max(t.units[class], 1)))
 		}
-		fmt.Printf("env.%s: %d, // %d units in %v\n", c.name, price, t.units[class], t.time[class])
+		fmt.Printf("env.%s: %d, // %d units in %v\n", c.name, scaled(price), t.units[class], t.time[class])
 	}
+	fmt.Printf("env.ClassSocket: %d,\nenv.ClassSync: %d,\n", scaled(coldFactor*1000*int64(host.RoundTrip.CPU)/4), scaled(coldFactor*1000*int64(host.Sync.CPU)))
 	fmt.Printf("// not counted: %v; garbage collector: %v\n", t.uncounted, t.collector)
 }

@@ -25,8 +25,11 @@ type Host struct {
 	Work      Cost // of sorting and hashing a fixed list of keys
 }
 
-// ReferenceWork is Host.Work.CPU on the machine of sim.MeasuredPriceTable. cmd/prices prints it.
-const ReferenceWork = 2430 * time.Microsecond
+// referenceWork is Host.Work.CPU on the core for which sim.MeasuredPriceTable holds.
+const referenceWork = 8400 * time.Microsecond
+
+// Speed returns the speed of a core relative to that of sim.MeasuredPriceTable.
+func (h Host) Speed() float64 { return float64(referenceWork) / float64(max(h.Work.CPU, 1)) }
 
 // sampleTime is how long each operation is repeated.
 const sampleTime = time.Second

@@ -34,7 +34,7 @@ func (d *definition) adoptHost(r *report, o *flags.Options) error {
 	round := func(d time.Duration) string { return max(d.Round(time.Microsecond), time.Microsecond).String() }
 	// The processor time of a sync has a price of its own.
 	trip, wait := round(h.RoundTrip.Median), round(h.Sync.Median-h.Sync.CPU)
-	speed := fmt.Sprintf("%d%%", 100*hostspeed.ReferenceWork/max(h.Work.CPU, 1))
+	speed := fmt.Sprintf("%.0f%%", 100*h.Speed())
 	d.Scenario = merge(table{"network": table{"within-zone": trip}, "hardware": table{"sync": wait, "speed": speed}}, d.Scenario)
 	r.Doc += fmt.Sprintf(" On this machine a round trip takes %s, a sync waits %s for the disk, and a core has %s of the reference speed.", trip, wait, speed)
 	return nil
