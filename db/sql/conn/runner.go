@@ -81,13 +81,14 @@ func (r *runner) Run(sql string, emit func(b *types.Batch) error) error {
 	return r.run(r.cat.As(schema.Root), s, emit)
 }
 
-// RunAsUser is Run with the privileges and policies of the current user.
-func (r *runner) RunAsUser(sql string) error {
+// RunAs is Run with the privileges and policies of a user.
+func (r *runner) RunAs(user, sql string) error {
 	s, err := r.parse(sql)
 	if err != nil {
 		return err
 	}
-	return r.run(r.cat, s, nil)
+	defer r.c.vars.RunAs(user)()
+	return r.run(r.cat.As(user), s, nil)
 }
 
 // Prepare implements schema.Runner.

@@ -339,10 +339,20 @@ func (e *Editor) fill(t *catalog.Table, noData bool) error {
 	if err := e.preview(&view); err != nil {
 		return err
 	}
-	if err := e.run.Run(fmt.Sprintf("INSERT INTO [%d AS t] (%s) %s", t.ID, quoted(names), t.View.Query), nil); err != nil {
+	if err := e.insertAsOwner(t, quoted(names), t.View.Query); err != nil {
 		return err
 	}
 	return e.saveTable(t)
+}
+
+// insertAsOwner fills a table from a query that its owner wrote. Policies and functions see the owner
+// as the current user, whoever runs the statement.
+func (e *Editor) insertAsOwner(t *catalog.Table, columns, query string) error {
+	insert := fmt.Sprintf("INSERT INTO [%d AS t] (%s) %s", t.ID, columns, query)
+	if session, ok := e.run.(interface{ RunAs(user, sql string) error }); ok {
+		return session.RunAs(t.Owner, insert)
+	}
+	return e.run.Run(insert, nil)
 }
 
 func (e *Editor) comment(s *tree.CommentOn) error {
