@@ -123,6 +123,9 @@ func (g *Generator) Access(p AccessPath, operator, form string) Statement {
 	for form != "none" && !shape.exact && g.chance(35) { // conditions interact
 		parts = append(parts, g.condition(right.own(), 0))
 	}
+	if form != "none" && !x.Inverted && g.chance(30) {
+		parts = append(parts, g.spanConditions(key, row)...)
+	}
 	switch {
 	case x.Inverted || shape.spans && form != "none" && (subject != key[0] || g.chance(30)):
 		parts = append(parts, g.conditionFor(x, right.tables[0]))
@@ -148,6 +151,17 @@ func (g *Generator) Access(p AccessPath, operator, form string) Statement {
 	s := g.finish(r.sql)
 	s.Ordered = r.ordered
 	return s
+}
+
+// spanConditions returns a condition that can become a span for most columns of a key. What the
+// optimizer does with one column depends on the forms of the conditions on the others.
+func (g *Generator) spanConditions(key []ref, row int) (conditions []string) {
+	for _, column := range key {
+		if g.chance(80) {
+			conditions = append(conditions, g.conditionOfForm(g.oneOf("=", "In", g.oneOf("<", "<=", ">", ">="), g.oneOf("<>", "IsNull", "Or")), column, key, row))
+		}
+	}
+	return conditions
 }
 
 // conditionOfForm returns a condition on subject. It takes the first boolean among others as $4.
