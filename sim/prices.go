@@ -48,9 +48,9 @@ func MeasuredPriceTable() *PriceTable {
 		env.ClassStatement: 24_100_000,
 		env.ClassWire:      16_100,
 		env.ClassBatch:     21_300_000,
-		env.ClassSocket:    17_400_000,
-		env.ClassSync:      165_000_000,
-		env.ClassSwitch:    40_000_000,
+		env.ClassSocket:    11_600_000,
+		env.ClassSync:      110_000_000,
+		env.ClassSwitch:    20_000_000,
 	}}
 }
 

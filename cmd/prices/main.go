@@ -13,6 +13,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"os"
@@ -67,11 +68,11 @@ var classes = [...]struct{ name, packages string }{
 }
 
 // notCounted are the packages whose time belongs to no class.
-const notCounted = "sim. sim/disk workloads checker scenarios simtest cluster db/sql/client"
+const notCounted = "sim. sim/disk workloads checker scenarios simtest cluster db/sql/client internal/hostspeed"
 
 // coldFactor is the cost of a system call in a node relative to one in a loop. In a node it finds the
 // caches cold, and wakes other threads.
-const coldFactor = 3
+const coldFactor = 2
 
 // totals holds what has been measured so far.
 type totals struct {
@@ -83,18 +84,19 @@ type totals struct {
 
 func main() {
 	var t totals
-	for _, w := range workloads {
-		if err := t.measure(fmt.Sprintf(scenario, w.duration, w.keys)); err != nil {
-			fmt.Fprintln(os.Stderr, "prices:", err)
-			os.Exit(1)
+	var host hostspeed.Host
+	var err error
+	speed := hostspeed.CoreSpeed(func() {
+		host, err = hostspeed.Measure()
+		for _, w := range workloads {
+			err = errors.Join(err, t.measure(fmt.Sprintf(scenario, w.duration, w.keys)))
 		}
-	}
-	host, err := hostspeed.Measure()
+	})
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "prices:", err)
 		os.Exit(1)
 	}
-	t.print(host)
+	t.print(host, speed)
 }
 
 // measure runs a scenario under the profiler.
@@ -174,8 +176,8 @@ func bytePrice() int64 {
 }
 
 // print scales the prices to the reference core, so that all machines print about the same ones.
-func (t *totals) print(host hostspeed.Host) {
-	scaled := func(price int64) int64 { return int64(float64(price) * host.Speed()) }
+func (t *totals) print(host hostspeed.Host, speed float64) {
+	scaled := func(price int64) int64 { return int64(float64(price) * speed) }
 	all := t.uncounted
 	for _, d := range t.time {
 		all += d

@@ -2,7 +2,6 @@ package hostspeed
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -22,24 +21,16 @@ type Cost struct {
 type Host struct {
 	RoundTrip Cost // of a small message over TCP, which takes two writes and two reads
 	Sync      Cost // of a small append, in the temporary folder
-	Work      Cost // of sorting and hashing a fixed list of keys
 }
-
-// referenceWork is Host.Work.CPU on the core for which sim.MeasuredPriceTable holds.
-const referenceWork = 8400 * time.Microsecond
-
-// Speed returns the speed of a core relative to that of sim.MeasuredPriceTable.
-func (h Host) Speed() float64 { return float64(referenceWork) / float64(max(h.Work.CPU, 1)) }
 
 // sampleTime is how long each operation is repeated.
 const sampleTime = time.Second
 
-// Measure takes three seconds. The process should do nothing else meanwhile.
+// Measure takes two seconds. The process should do nothing else meanwhile.
 func Measure() (h Host, err error) {
-	var errs [3]error
+	var errs [2]error
 	h.RoundTrip, errs[0] = roundTrip()
 	h.Sync, errs[1] = appendAndSync()
-	h.Work, errs[2] = compute()
 	return h, errors.Join(errs[:]...)
 }
 
@@ -94,22 +85,5 @@ func appendAndSync() (Cost, error) {
 	return sample(func() error {
 		_, err := f.Write(record)
 		return errors.Join(err, f.Sync())
-	})
-}
-
-// compute allocates nothing, so that the state of the garbage collector does not matter.
-func compute() (Cost, error) {
-	keys, counts := make([]string, 20_000), map[string]int{}
-	for i := range keys {
-		keys[i] = fmt.Sprint("key ", i*7919%len(keys))
-	}
-	sorted := make([]string, len(keys))
-	return sample(func() error {
-		copy(sorted, keys)
-		slices.Sort(sorted)
-		for _, key := range sorted {
-			counts[key]++
-		}
-		return nil
 	})
 }

@@ -235,6 +235,10 @@ func (d *definition) variantText(scenario table, cases []string) ([]byte, error)
 			return nil, err
 		}
 	}
+	return encode(scenario)
+}
+
+func encode(scenario table) ([]byte, error) {
 	var text bytes.Buffer
 	e := toml.NewEncoder(&text)
 	e.Indent = ""

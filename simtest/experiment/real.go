@@ -1,9 +1,12 @@
 package experiment
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/BurntSushi/toml"
 
 	"simulacrum/internal/hostspeed"
 	"simulacrum/simtest/cli/flags"
@@ -21,8 +24,8 @@ func (d *definition) isReal(cases []string) bool {
 	return false
 }
 
-// adoptHost sets the simulated hardware to this machine's, where the experiment does not set it, and
-// adds the values to the report.
+// adoptHost sets the simulated round trip and sync time to this machine's, unless the experiment sets
+// them, and adds the values to the report.
 func (d *definition) adoptHost(r *report, o *flags.Options) error {
 	if o.Shards > 0 {
 		return &run.UsageError{What: "an experiment with real nodes measures one machine", Remedy: "drop -shard"}
@@ -34,39 +37,93 @@ func (d *definition) adoptHost(r *report, o *flags.Options) error {
 	round := func(d time.Duration) string { return max(d.Round(time.Microsecond), time.Microsecond).String() }
 	// The processor time of a sync has a price of its own.
 	trip, wait := round(h.RoundTrip.Median), round(h.Sync.Median-h.Sync.CPU)
-	speed := fmt.Sprintf("%.0f%%", 100*h.Speed())
-	d.Scenario = merge(table{"network": table{"within-zone": trip}, "hardware": table{"sync": wait, "speed": speed}}, d.Scenario)
-	r.Doc += fmt.Sprintf(" On this machine a round trip takes %s, a sync waits %s for the disk, and a core has %s of the reference speed.", trip, wait, speed)
+	d.Scenario = merge(table{"network": table{"within-zone": trip}, "hardware": table{"sync": wait}}, d.Scenario)
+	r.Doc += fmt.Sprintf(" On this machine a round trip takes %s, and a sync waits %s for the disk.", trip, wait)
 	return nil
 }
 
 // sweepVariants makes the real runs one at a time, and then the simulated ones, which would disturb them.
 func (c *Commands) sweepVariants(r *report, o *flags.Options) (*sweep.Collection, error) {
-	onNodes, simulated := *o, *o
-	onNodes.Real, onNodes.Jobs, onNodes.Scenarios, simulated.Scenarios = true, min(o.Jobs, 1), nil, nil
-	for _, v := range r.Variants {
-		if v.Real {
-			onNodes.Scenarios = append(onNodes.Scenarios, v.Scenario)
-		} else {
-			simulated.Scenarios = append(simulated.Scenarios, v.Scenario)
-		}
-	}
-	if len(onNodes.Scenarios) == 0 {
+	if !slices.ContainsFunc(r.Variants, func(v *variant) bool { return v.Real }) {
 		return c.sweep(o)
 	}
-	a, err := c.sweep(&onNodes)
-	if err != nil || len(simulated.Scenarios) == 0 {
-		return a, err
+	all := &partialSweeps{commands: c, options: *o, began: time.Now()}
+	var speeds []float64
+	for _, v := range r.Variants {
+		if v.Real {
+			v.Speed = hostspeed.CoreSpeed(func() { all.add([]string{v.Scenario}, true) })
+			speeds = append(speeds, 100*v.Speed)
+		}
 	}
-	if a.NotRun > 0 { // Ctrl-C or the budget has ended the sweep
-		simulated.Jobs = 0
+	r.Doc += fmt.Sprintf(" During the real runs a core had %.0f to %.0f %% of the reference speed.", slices.Min(speeds), slices.Max(speeds))
+	var simulated []string
+	for _, v := range r.Variants {
+		if !v.Real {
+			all.err = cmp.Or(all.err, setSpeed(v.Scenario, v.counterpart(r.Variants).Speed))
+			simulated = append(simulated, v.Scenario)
+		}
 	}
-	b, err := c.sweep(&simulated)
+	all.add(simulated, false)
+	return &all.Collection, all.err
+}
+
+// counterpart returns the real variant that has the most labels in common with v.
+func (v *variant) counterpart(variants []*variant) *variant {
+	likeness := func(other *variant) (n int) {
+		if !other.Real {
+			return -1
+		}
+		for i, label := range other.Cases {
+			if label == v.Cases[i] {
+				n++
+			}
+		}
+		return n
+	}
+	return slices.MaxFunc(variants, func(a, b *variant) int { return likeness(a) - likeness(b) })
+}
+
+// setSpeed adds the speed of a core to a scenario file, unless it has one.
+func setSpeed(file string, speed float64) error {
+	scenario := table{}
+	if _, err := toml.DecodeFile(file, &scenario); err != nil {
+		return err
+	}
+	text, err := encode(merge(table{"hardware": table{"speed": fmt.Sprintf("%.0f%%", 100*speed)}}, scenario))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	return &sweep.Collection{
-		Exit: run.Gravest(a.Exit, b.Exit), Results: append(a.Results, b.Results...), Reused: a.Reused + b.Reused, NotRun: a.NotRun + b.NotRun,
-		Failures: append(a.Failures, b.Failures...), Warnings: append(a.Warnings, b.Warnings...), InputWarnings: append(a.InputWarnings, b.InputWarnings...),
-	}, nil
+	return writeFile(file, text)
+}
+
+// partialSweeps collects the results of consecutive sweeps that share one budget.
+type partialSweeps struct {
+	sweep.Collection
+	commands *Commands
+	options  flags.Options
+	began    time.Time
+	err      error
+}
+
+func (p *partialSweeps) add(scenarios []string, onNodes bool) {
+	if p.err != nil || len(scenarios) == 0 {
+		return
+	}
+	o := p.options
+	if o.Scenarios, o.Real = scenarios, onNodes; onNodes {
+		o.Jobs = min(o.Jobs, 1)
+	}
+	if o.Budget > 0 {
+		o.Budget = max(o.Budget-time.Since(p.began), 1)
+	}
+	if p.NotRun > 0 { // Ctrl-C or the budget has ended an earlier sweep
+		o.Jobs = 0
+	}
+	part, err := p.commands.sweep(&o)
+	if p.err = err; err != nil {
+		return
+	}
+	p.Exit, p.Reused, p.NotRun = run.Gravest(p.Exit, part.Exit), p.Reused+part.Reused, p.NotRun+part.NotRun
+	p.Results, p.Failures = append(p.Results, part.Results...), append(p.Failures, part.Failures...)
+	p.Warnings, p.InputWarnings = append(p.Warnings, part.Warnings...), append(p.InputWarnings, part.InputWarnings...)
 }

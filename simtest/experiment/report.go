@@ -58,6 +58,7 @@ type variant struct {
 	Scenario string          `json:"scenario"`        // name or file
 	Cases    []string        `json:"cases,omitempty"` // of an experiment, one label for each axis
 	Real     bool            `json:"real,omitempty"`  // it runs on real nodes
+	Speed    float64         `json:"speed,omitempty"` // of a core during its real runs, relative to the prices
 	Outcomes map[string]int  `json:"outcomes"`        // of its runs
 	Window   *measure.Period `json:"window,omitempty"`
 	// Objectives is nil if the scenario has no [slo].

@@ -6,6 +6,8 @@ import (
 	"strconv"
 
 	"golang.org/x/sys/unix"
+
+	"simulacrum/internal/hostspeed"
 )
 
 // cores divides the machine into one core for the nodes, and the others for this process. A nil
@@ -17,13 +19,11 @@ func reserveCore() (*cores, error) {
 	if err := unix.SchedGetaffinity(0, &c.all); err != nil {
 		return nil, err
 	}
-	first := 0
-	for !c.all.IsSet(first) {
-		first++
-	}
-	c.reserved.Set(first)
-	if c.others = c.all; c.all.Count() > 1 {
-		c.others.Clear(first)
+	c.reserved, c.others = hostspeed.FirstCore(c.all), c.all
+	if c.all.Count() > 1 {
+		for i, word := range c.reserved {
+			c.others[i] &^= word
+		}
 	}
 	confineThreads(&c.others)
 	return c, nil
