@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/cluster/sqltest"
 	"simulacrum/nemesis"
 )
 
@@ -30,5 +31,14 @@ func TestSlowNodeIsStoppedOnce(t *testing.T) {
 	}
 	for _, f := range c.Sim().Findings() {
 		t.Error(f.String())
+	}
+}
+
+func TestOnlyNodeDrainsWithoutWaitingForAnother(t *testing.T) {
+	c := sqltest.New(t, 1).Cluster
+	n := c.Nodes()[0]
+	c.Drain(n.Name())
+	if c.Sim().RunUntil(c.Sim().Now().Add(time.Second)); len(n.Deaths()) != 1 {
+		t.Errorf("after a second the node has exited with %q", n.Deaths())
 	}
 }

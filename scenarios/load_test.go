@@ -104,6 +104,8 @@ workload = { name = "ycsb", fixture = true, think = "500ms" }`), harness.Options
 func TestLoadErrors(t *testing.T) {
 	for keys, want := range map[string]string{
 		`hardware = { machine = "huge" }`:                        "unknown machine type",
+		`hardware = { cores = 2, shared = true }`:                "remove cores",
+		`hardware = { sync = "2s" }`:                             "use up to",
 		`hardware = { cores = 1000 }`:                            "use 1 to 256",
 		`hardware = { speed = "0.01%" }`:                         "speed =",
 		`workload = { name = "tpcc", open-loop = { rate = 5 } }`: "has no open loop",

@@ -102,6 +102,7 @@ func (x *run) buildReal() (err error) {
 		host.Knobs[k.Name] = k.Value.N
 	}
 	cfg := x.clusterConfig(x.workload.Splits())
+	cfg.RequirePasswords = x.requiresPasswords()
 	x.keep(&cfg)
 	if x.Scenario.Checks.Invariants || x.record != nil {
 		x.commands = invariants.NewCommands(x.Scenario.speaksSQL())

@@ -88,6 +88,9 @@ func (e example) check(t *testing.T, dir string, lines []string) {
 	case strings.HasPrefix(script, "simulate serve"):
 		needPrograms(t, "psql")
 		script += serveScript
+	case strings.HasPrefix(script, "simulate node -demo"):
+		needPrograms(t, "psql")
+		script += demoScript
 	case strings.Contains(script, "live-1"):
 		needPrograms(t, "psql")
 	case strings.HasSuffix(script, "npm test"):
@@ -171,6 +174,13 @@ grep -q postgres://root@127.0.0.1:15430/defaultdb serve.txt &&
   simulate fault 'crash region:us-east for 20s'
 used=$?
 kill $server; wait $server && exit $used`
+
+// demoScript follows simulate node -demo. It uses the psql command that the demo prints.
+const demoScript = ` -listen 127.0.0.1:0 >demo.txt 2>&1 & demo=$!
+until grep -q '^psql ' demo.txt; do kill -0 $demo || { cat demo.txt; exit 1; }; sleep 0.1; done
+eval "$(grep '^psql ' demo.txt) -X -c 'CREATE TABLE t (k INT PRIMARY KEY); INSERT INTO t VALUES (1)'"
+used=$?
+kill $demo; wait $demo && exit $used`
 
 // newcomerFolder returns a folder with the examples, the command, and the user's own files that the
 // pages mention.

@@ -7,7 +7,7 @@
 //	       +----------------- env.Env -------------+
 //	      /                                        \
 //	sim + sim/network + sim/disk               sim/env/realenv
-//	(virtual time, one thread, faults)         (wall clock, TCP on loopback, vfs.Default)
+//	(virtual time, one thread, faults)         (wall clock, TCP, vfs.Default)
 //
 // Rules that bind every implementation, and that the suite in sim/env/envtest
 // checks against each:

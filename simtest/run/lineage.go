@@ -23,7 +23,7 @@ type Moment struct {
 type Lineage struct {
 	Seed uint64 `json:"seed"`
 	// Shape, if not nil, is the seed that draws the scenario's [vary] instead of Seed: the topology, the
-	// workloads and the pace. Searches no longer set it.
+	// workloads and the pace. Searches leave it nil.
 	Shape     *uint64    `json:"shape,omitempty"`
 	Mutations []Mutation `json:"mutations"` // oldest first
 }

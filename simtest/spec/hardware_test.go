@@ -31,3 +31,11 @@ func TestRegionReplacesHardwareKeyByKey(t *testing.T) {
 		t.Errorf("NodeHardware of region b: %+v", old)
 	}
 }
+
+func TestSyncScalesTheDiskProfile(t *testing.T) {
+	ssd := disk.SSD()
+	s := &Scenario{Topology: Topology{Regions: []Region{{Name: "a"}}}, Hardware: &Hardware{Disk: "ssd", Sync: Duration(2 * ssd.Sync), Shared: true}}
+	if h := s.HardwareByRegion()["a"]; !h.Shared || h.Disk.Sync != 2*ssd.Sync || h.Disk.SyncP99 != 2*ssd.SyncP99 {
+		t.Errorf("got %+v with the disk %+v", h, h.Disk)
+	}
+}
