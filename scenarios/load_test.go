@@ -95,7 +95,8 @@ workload = { name = "ycsb", fixture = true, think = "500ms" }`), harness.Options
 		}
 	}
 	for class := range env.Classes() {
-		if n1 := c.Machine("n1"); n1.CPUTime(class) == 0 || layersOf[class] != 1 || n1.Config().Cores != 2 {
+		free := class == env.ClassSwitch // only a shared core has context switches
+		if n1 := c.Machine("n1"); (n1.CPUTime(class) == 0) != free || layersOf[class] != 1 || n1.Config().Cores != 2 {
 			t.Errorf("class %d: %v on %d cores, in %d layers", class, n1.CPUTime(class), n1.Config().Cores, layersOf[class])
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -199,8 +200,14 @@ func TestLargeSweepResumes(t *testing.T) {
 	clock := a.Console.Now()
 	const flags = "-scenario all -seeds 1-5000 -jobs 2"
 	a.Console.Now = func() time.Time { clock = clock.Add(time.Second); return clock }
+	var calmRuns atomic.Int64
+	f.before = func(q run.Request) {
+		if q.Scenario == "calm" {
+			calmRuns.Add(1)
+		}
+	}
 	sweepFolder(t, a, dir, flags+" -budget 5000s")
-	before := f.made
+	before, calm := f.made, int(calmRuns.Load())
 	if before < 1000 || before > 5000 {
 		t.Fatalf("%d runs within the budget", before)
 	}
@@ -213,12 +220,12 @@ func TestLargeSweepResumes(t *testing.T) {
 	}
 	// Another sweep completes some of those blocks, and leaves the runs of the others alone.
 	sweepFolder(t, a, dir, "-scenario calm -seeds 1-10000")
-	if n := f.made - before; n < 10_000-before/2-5 || n > 10_000-before/2+5 {
-		t.Errorf("%d runs were made by a sweep that shares half of the %d", n, before)
+	if n := f.made - before; n < 10_000-calm-5 || n > 10_000-calm+5 {
+		t.Errorf("%d runs were made by a sweep that shares %d stored ones", n, calm)
 	}
 	f.made = 0
 	code, text := sweepFolder(t, a, dir, flags)
-	if want := 5000 - before/2; f.made < want-5 || f.made > want+20+5 || !strings.HasPrefix(text, "10000 runs: ") || runs() > 0 {
+	if want := 5000 - (before - calm); f.made < want-5 || f.made > want+20+5 || !strings.HasPrefix(text, "10000 runs: ") || runs() > 0 {
 		t.Errorf("exit code %d after %d runs, want %d and those that are made for reports, with %d files of single runs\n%.300s", code, f.made, want, runs(), text)
 	}
 }

@@ -131,7 +131,7 @@ func (l *kvLoad) close() {
 	}
 }
 
-// run has all clients do op on the keys that next returns, and counts the operations.
+// run makes all clients call op with the keys that next returns, and counts the operations.
 func (l kvLoad) run(op func(kvClient, string) error, next func() (key int, ok bool)) (int64, error) {
 	var wg sync.WaitGroup
 	var count atomic.Int64

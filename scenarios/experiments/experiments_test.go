@@ -11,6 +11,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"simulacrum/cluster"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/output"
@@ -20,9 +21,12 @@ import (
 	"simulacrum/workloads/driver"
 )
 
+// unusedHosts lets variants with real nodes be validated.
+type unusedHosts struct{ cluster.HostFactory }
+
 func simulate(t *testing.T, args ...string) (exit int, text string) {
 	var out bytes.Buffer
-	c := &experiment.Commands{Console: &output.Console{Out: &out, Err: &out, Now: time.Now}, Runner: runner.Scenarios{},
+	c := &experiment.Commands{Console: &output.Console{Out: &out, Err: &out, Now: time.Now}, Runner: runner.Scenarios{Hosts: unusedHosts{}},
 		Build: func() (string, error) { return "test", nil }, BuiltIn: Files()}
 	return c.Experiment(append(args, "-out", t.TempDir())), out.String()
 }

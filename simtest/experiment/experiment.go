@@ -127,7 +127,7 @@ func (c *Commands) experiment(a *arguments, quick bool) (int, error) {
 	if err := run.CheckFolder(folder); err != nil {
 		return 0, err
 	}
-	if slices.ContainsFunc(d.combinations(quick), d.isReal) {
+	if o.Jobs > 0 && slices.ContainsFunc(d.combinations(quick), d.isReal) {
 		if err := d.adoptHost(r, o); err != nil {
 			return 0, err
 		}

@@ -11,7 +11,7 @@ import (
 	"simulacrum/sim/env/realenv"
 )
 
-// A long query calls Sleep(0) so that heartbeats go on.
+// A long query calls Sleep(0) so that heartbeats continue.
 func TestSleepOfZeroLetsOthersRun(t *testing.T) {
 	w := realenv.NewWorld(realenv.Config{Dir: t.TempDir()})
 	defer w.Close()
