@@ -26,6 +26,7 @@ type Node struct {
 	left        bool      // it was decommissioned permanently
 	rotten      kv.NodeID // whose disk has rotted: see Rotten
 	machine     *world.Machine
+	env         *world.Env     // of the latest incarnation
 	server      *server.Server // nil while down or starting
 	kept        []held         // its state at the time of its last crash or stop
 	flows       flow.Total     // of incarnations that are gone
@@ -72,6 +73,7 @@ func (n *Node) DeathEvents() []uint64 { return n.deathEvents }
 func (n *Node) start() {
 	n.began = n.id
 	e := n.machine.StartProcess("server")
+	n.env = e
 	e.OnDeath(func() {
 		n.kept = n.copies()
 		if n.server != nil {

@@ -58,7 +58,7 @@ func (r *Resolved) needsSimulator(hosts cluster.HostFactory) string {
 		return "only the command simulate can start nodes"
 	case s.Application != nil || s.Outside != "":
 		return "its programs run in the simulator; use simulate node -demo 3 for real ones"
-	case slices.Contains([]string{replay.Name, "domiciling", "mixed-levels"}, s.Workload.Name):
+	case s.testsLayer(), slices.Contains([]string{replay.Name, "domiciling", "mixed-levels"}, s.Workload.Name):
 		return "the workload " + s.Workload.Name + " is judged by looking into nodes"
 	case s.Workload.Name == "optimizer" || s.Workload.Name == "alternatives":
 		return "the workload " + s.Workload.Name + " uses no nodes"

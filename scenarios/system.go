@@ -25,6 +25,9 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 	if err != nil {
 		return nil, err
 	}
+	if err := r.checkLayerFaults(); err != nil {
+		return nil, err
+	}
 	opt, record := Options{Reference: q.Reference}, r.Scenario.Outside
 	if q.Real {
 		return r.realSetup(d.Hosts, opt)

@@ -15,6 +15,8 @@ import (
 	"simulacrum/sim/env"
 )
 
+var machineSpan = keys.Span{Key: keys.Local, EndKey: keys.Key("z")}
+
 // TestGolden runs the histories in testdata, each of which opens with its claim. A
 // block "run" holds a command a line, as "put a x t=1 seq=2"; timestamps are seconds. A key
 // may be quoted.

@@ -11,7 +11,7 @@ import (
 const (
 	// scanStep is the cost that a background scan may have before it lets other tasks run. A node has
 	// one thread, so a longer scan would delay its heartbeats until transactions and leases expire.
-	scanStep = 1 << 20
+	scanStep = 128 << 10
 	// The cost of an entry is its size plus scanEntryCost.
 	scanEntryCost = 256
 )

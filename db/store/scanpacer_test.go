@@ -40,7 +40,7 @@ func TestBackgroundScansPause(t *testing.T) {
 			garbage += len(req.Keys)
 			return nil
 		}}
-	if err := c.run(); err != nil || garbage != steps*perStep || task.pauses != steps-1 {
+	if err := c.run(); err != nil || garbage != steps*perStep || task.pauses < steps-1 {
 		t.Errorf("GC found %d keys in %d pauses, error %v", garbage, task.pauses, err)
 	}
 

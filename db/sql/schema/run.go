@@ -346,7 +346,7 @@ func (e *Editor) fill(t *catalog.Table, noData bool) error {
 }
 
 // insertAsOwner fills a table from a query that its owner wrote. Policies and functions see the owner
-// as the current user, whoever runs the statement.
+// as the current user, even if another user runs the statement.
 func (e *Editor) insertAsOwner(t *catalog.Table, columns, query string) error {
 	insert := fmt.Sprintf("INSERT INTO [%d AS t] (%s) %s", t.ID, columns, query)
 	if session, ok := e.run.(interface{ RunAs(user, sql string) error }); ok {

@@ -1,81 +1,87 @@
-package mvcc
+package layertest
 
 import (
 	"bytes"
 	"cmp"
+	"maps"
 	"slices"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
+	"simulacrum/db/mvcc"
 )
 
-// txnModel is what the package says of intents, over maps: it keeps every write of an
-// intent's epoch, never encodes anything, and knows nothing of how mvcc works.
-type txnModel map[string]*mKey
+// txnModel implements the documented rules of package mvcc on plain structs. It keeps every write of
+// an intent's epoch, and encodes nothing.
+type txnModel map[string]*modelKey
 
-type mKey struct {
-	versions []Value // committed, newest first
-	intent   *mIntent
-	locks    []mLock
+type modelKey struct {
+	versions []mvcc.Value // committed, newest first
+	intent   *modelIntent
+	locks    []modelLock
 }
 
-type mIntent struct {
+type modelIntent struct {
 	id     byte
 	epoch  int32
 	ts     hlc.Timestamp
 	local  hlc.Timestamp
-	writes []mWrite // ascending by seq
+	writes []modelWrite // ascending by seq
 }
 
-type mWrite struct {
+type modelWrite struct {
 	seq    int32
 	exists bool
 	bytes  []byte
 }
 
-type mLock struct {
+type modelLock struct {
 	id         byte
 	epoch, seq int32
 	strength   kv.LockStrength
 }
 
-// outcome is how an operation ended, in words: "ok", or which error.
+// outcome is how an operation ended: "ok", or the kind of its error.
 type outcome struct {
 	what string
 	ts   hlc.Timestamp // tooOld: of the newest version; uncertain: of the value
 }
 
-func (m txnModel) key(k string) *mKey {
+func (m txnModel) key(k string) *modelKey {
 	if m[k] == nil {
-		m[k] = &mKey{}
+		m[k] = &modelKey{}
 	}
 	return m[k]
 }
 
-func (m txnModel) names() (all []string) {
-	for k := range m {
-		all = append(all, k)
+func (m txnModel) names() []string { return slices.Sorted(maps.Keys(m)) }
+
+// stored returns the versions that the engine must have, the provisional one first.
+func (k *modelKey) stored() []mvcc.Value {
+	in := k.intent
+	if in == nil {
+		return k.versions
 	}
-	slices.Sort(all)
-	return all
+	w := in.writes[len(in.writes)-1]
+	return append([]mvcc.Value{{Bytes: w.bytes, Exists: w.exists, Timestamp: in.ts, Local: in.local}}, k.versions...)
 }
 
-func (k *mKey) newest() Value {
+func (k *modelKey) newest() mvcc.Value {
 	if len(k.versions) > 0 {
 		return k.versions[0]
 	}
-	return Value{}
+	return mvcc.Value{}
 }
 
-// last is the last write at or below seq that was not rolled back.
-func (in *mIntent) last(seq int32, ignored []kv.SeqRange) (mWrite, bool) {
+// last returns the last write at or below seq that was not rolled back.
+func (in *modelIntent) last(seq int32, ignored []kv.SeqRange) (modelWrite, bool) {
 	for _, w := range slices.Backward(in.writes) {
 		rolledBack := slices.ContainsFunc(ignored, func(r kv.SeqRange) bool { return r.Start <= w.seq && w.seq <= r.End })
 		if w.seq <= seq && !rolledBack {
 			return w, true
 		}
 	}
-	return mWrite{}, false
+	return modelWrite{}, false
 }
 
 func idOf(t *kv.Txn) byte {
@@ -85,20 +91,20 @@ func idOf(t *kv.Txn) byte {
 	return t.ID[0]
 }
 
-// blocked tells whether others' locks stop somebody who wants the given strength, up
-// to the given timestamp.
-func (k *mKey) blocked(id byte, s kv.LockStrength, limit hlc.Timestamp) bool {
+// blocked reports whether the locks of other transactions conflict with an access of strength s that
+// reads up to limit.
+func (k *modelKey) blocked(id byte, s kv.LockStrength, limit hlc.Timestamp) bool {
 	if in := k.intent; in != nil && in.id != id && (s != kv.LockNone || !limit.Less(in.ts)) {
 		return true
 	}
-	return slices.ContainsFunc(k.locks, func(l mLock) bool {
+	return slices.ContainsFunc(k.locks, func(l modelLock) bool {
 		both := s == kv.LockShared && l.strength == kv.LockShared
 		return l.id != id && s != kv.LockNone && !both
 	})
 }
 
-// inTheWay counts the locks of others that keep somebody from the given strength.
-func (k *mKey) inTheWay(id byte, s kv.LockStrength) (n int) {
+// conflicts counts the locks of other transactions that conflict with strength s.
+func (k *modelKey) conflicts(id byte, s kv.LockStrength) (n int) {
 	if k.intent != nil && k.intent.id != id {
 		n++
 	}
@@ -110,20 +116,20 @@ func (k *mKey) inTheWay(id byte, s kv.LockStrength) (n int) {
 	return n
 }
 
-func (k *mKey) read(ts hlc.Timestamp, o ReadOptions) (Value, outcome) {
+func (k *modelKey) read(ts hlc.Timestamp, o mvcc.ReadOptions) (mvcc.Value, outcome) {
 	limit := ts.Forward(o.Uncertainty.GlobalLimit)
 	if o.FailOnMoreRecent {
 		limit = hlc.Max
 	}
 	if k.blocked(idOf(o.Txn), o.Lock, limit) {
-		return Value{}, outcome{what: "locked"}
+		return mvcc.Value{}, outcome{what: "locked"}
 	}
 	if in := k.intent; in != nil && in.id == idOf(o.Txn) {
 		if in.epoch > o.Txn.Epoch {
-			return Value{}, outcome{what: "stale"}
+			return mvcc.Value{}, outcome{what: "stale"}
 		}
 		if w, ok := in.last(o.Txn.Sequence, o.Txn.IgnoredSeqs); ok && in.epoch == o.Txn.Epoch {
-			return Value{Bytes: w.bytes, Exists: w.exists, Timestamp: in.ts, Local: in.local}, outcome{what: "ok"}
+			return mvcc.Value{Bytes: w.bytes, Exists: w.exists, Timestamp: in.ts, Local: in.local}, outcome{what: "ok"}
 		}
 	}
 	for _, v := range k.versions {
@@ -131,7 +137,7 @@ func (k *mKey) read(ts hlc.Timestamp, o ReadOptions) (Value, outcome) {
 			return v, outcome{what: "ok"}
 		}
 		if o.FailOnMoreRecent {
-			return Value{}, outcome{"too old", v.Timestamp}
+			return mvcc.Value{}, outcome{"too old", v.Timestamp}
 		}
 		u := o.Uncertainty
 		local := u.LocalLimit
@@ -139,13 +145,13 @@ func (k *mKey) read(ts hlc.Timestamp, o ReadOptions) (Value, outcome) {
 			local = hlc.Max
 		}
 		if v.Timestamp.LessEq(u.GlobalLimit) && v.Local.LessEq(local) {
-			return Value{}, outcome{"uncertain", v.Timestamp}
+			return mvcc.Value{}, outcome{"uncertain", v.Timestamp}
 		}
 	}
-	return Value{}, outcome{what: "ok"}
+	return mvcc.Value{}, outcome{what: "ok"}
 }
 
-// operation is a write: what it wants to do to the value that it finds.
+// operation is a write of any kind.
 type operation struct {
 	kind     string // put, delete, cput, initput, increment
 	key      string
@@ -160,8 +166,8 @@ type operation struct {
 
 func (op *operation) reads() bool { return op.kind != "put" }
 
-// after is the value that the operation leaves; ok is false if it fails.
-func (op *operation) after(prior Value) (exists bool, b []byte, ok bool) {
+// after returns the value that the operation leaves; ok is false if it fails.
+func (op *operation) after(prior mvcc.Value) (exists bool, b []byte, ok bool) {
 	switch op.kind {
 	case "delete":
 		return false, nil, true
@@ -180,13 +186,13 @@ func (op *operation) after(prior Value) (exists bool, b []byte, ok bool) {
 				n = n<<8 | int64(c)
 			}
 		}
-		return true, EncodeInt(n + op.by), true
+		return true, mvcc.EncodeInt(n + op.by), true
 	}
 	return true, op.value, true
 }
 
-// write does op for t, or for nobody, at ts. local is the leaseholder's clock.
-func (k *mKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outcome {
+// write applies op at ts. t is nil outside of a transaction, and local is the leaseholder's clock.
+func (k *modelKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outcome {
 	id := idOf(t)
 	if k.blocked(id, kv.LockExclusive, hlc.Max) {
 		return outcome{what: "locked"}
@@ -202,7 +208,7 @@ func (k *mKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outcome 
 		if !ok {
 			return outcome{what: "failed"}
 		}
-		k.versions = slices.Insert(k.versions, 0, Value{Bytes: b, Exists: exists, Timestamp: ts, Local: local})
+		k.versions = slices.Insert(k.versions, 0, mvcc.Value{Bytes: b, Exists: exists, Timestamp: ts, Local: local})
 		return outcome{what: "ok"}
 	}
 	if k.highest(id) > t.Epoch {
@@ -219,7 +225,7 @@ func (k *mKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outcome 
 	}
 	if in != nil {
 		if w, ok := in.last(t.Sequence-1, t.IgnoredSeqs); ok {
-			prior, own = Value{Bytes: w.bytes, Exists: w.exists, Timestamp: in.ts}, true
+			prior, own = mvcc.Value{Bytes: w.bytes, Exists: w.exists, Timestamp: in.ts}, true
 		}
 		if t.Sequence <= in.writes[len(in.writes)-1].seq {
 			w, ok := in.last(t.Sequence, t.IgnoredSeqs)
@@ -241,20 +247,19 @@ func (k *mKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outcome 
 		if local.IsEmpty() {
 			local = at
 		}
-		in = &mIntent{id: id, epoch: t.Epoch, local: local}
+		in = &modelIntent{id: id, epoch: t.Epoch, local: local}
 	}
 	in.ts = at
-	// What was rolled back is gone for good with the next write: a late copy of its
-	// request, which does not know of the rollback, must not bring it back.
-	in.writes = slices.DeleteFunc(in.writes, func(w mWrite) bool { return t.SeqIgnored(w.seq) })
-	in.writes = append(in.writes, mWrite{t.Sequence, exists, b})
+	// The next write discards those that were rolled back, so that a late copy of one cannot restore it.
+	in.writes = slices.DeleteFunc(in.writes, func(w modelWrite) bool { return t.SeqIgnored(w.seq) })
+	in.writes = append(in.writes, modelWrite{t.Sequence, exists, b})
 	k.intent = in
-	k.locks = slices.DeleteFunc(k.locks, func(l mLock) bool { return l.id == id && l.epoch < t.Epoch })
+	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool { return l.id == id && l.epoch < t.Epoch })
 	return outcome{what: "ok"}
 }
 
-// highest is the highest epoch in which the transaction has something here, -1: none.
-func (k *mKey) highest(id byte) int32 {
+// highest returns the highest epoch of the transaction's intent and locks, or -1.
+func (k *modelKey) highest(id byte) int32 {
 	epoch := int32(-1)
 	if k.intent != nil && k.intent.id == id {
 		epoch = k.intent.epoch
@@ -267,7 +272,7 @@ func (k *mKey) highest(id byte) int32 {
 	return epoch
 }
 
-func (k *mKey) lock(t *kv.Txn, s kv.LockStrength) outcome {
+func (k *modelKey) lock(t *kv.Txn, s kv.LockStrength) outcome {
 	id := idOf(t)
 	if k.blocked(id, s, hlc.Max) {
 		return outcome{what: "locked"}
@@ -280,26 +285,26 @@ func (k *mKey) lock(t *kv.Txn, s kv.LockStrength) outcome {
 			return outcome{what: "ok"}
 		}
 	}
-	k.locks = slices.DeleteFunc(k.locks, func(l mLock) bool { return l.id == id && (l.epoch < t.Epoch || l.strength == s) })
-	k.locks = append(k.locks, mLock{id, t.Epoch, t.Sequence, s})
+	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool { return l.id == id && (l.epoch < t.Epoch || l.strength == s) })
+	k.locks = append(k.locks, modelLock{id, t.Epoch, t.Sequence, s})
 	if k.intent != nil && k.intent.id == id && k.intent.epoch < t.Epoch {
-		k.intent = nil // void, and would stand in the way of others
+		k.intent = nil // it is obsolete, and would block others
 	}
-	slices.SortFunc(k.locks, func(a, b mLock) int {
+	slices.SortFunc(k.locks, func(a, b modelLock) int {
 		return cmp.Or(cmp.Compare(a.id, b.id), cmp.Compare(a.strength, b.strength))
 	})
 	return outcome{what: "ok"}
 }
 
-func (k *mKey) resolve(u kv.LockUpdate) {
+func (k *modelKey) resolve(u kv.LockUpdate) {
 	id, over := u.Txn.ID[0], u.Status == kv.Committed || u.Status == kv.Aborted
-	k.locks = slices.DeleteFunc(k.locks, func(l mLock) bool { return l.id == id && (over || l.epoch < u.Txn.Epoch) })
+	k.locks = slices.DeleteFunc(k.locks, func(l modelLock) bool { return l.id == id && (over || l.epoch < u.Txn.Epoch) })
 	in := k.intent
 	switch {
 	case in == nil || in.id != id:
 	case u.Status == kv.Committed && in.epoch == u.Txn.Epoch && !u.Txn.WriteTS.Less(in.ts):
 		if w, ok := in.last(1<<30, u.IgnoredSeqs); ok {
-			k.versions = slices.Insert(k.versions, 0, Value{Bytes: w.bytes, Exists: w.exists, Timestamp: u.Txn.WriteTS, Local: in.local})
+			k.versions = slices.Insert(k.versions, 0, mvcc.Value{Bytes: w.bytes, Exists: w.exists, Timestamp: u.Txn.WriteTS, Local: in.local})
 		}
 		k.intent = nil
 	case over, in.epoch < u.Txn.Epoch:
@@ -309,9 +314,9 @@ func (k *mKey) resolve(u kv.LockUpdate) {
 	}
 }
 
-// collect drops what no read above the threshold sees.
-func (k *mKey) collect(threshold hlc.Timestamp) {
-	var kept []Value
+// collect removes the versions that no read above the threshold sees.
+func (k *modelKey) collect(threshold hlc.Timestamp) {
+	var kept []mvcc.Value
 	below := false
 	for _, v := range k.versions {
 		if threshold.Less(v.Timestamp) {
@@ -326,8 +331,8 @@ func (k *mKey) collect(threshold hlc.Timestamp) {
 	k.versions = kept
 }
 
-func (k *mKey) refresh(from, to hlc.Timestamp, id byte) outcome {
-	if slices.ContainsFunc(k.versions, func(v Value) bool { return from.Less(v.Timestamp) && v.Timestamp.LessEq(to) }) {
+func (k *modelKey) refresh(from, to hlc.Timestamp, id byte) outcome {
+	if slices.ContainsFunc(k.versions, func(v mvcc.Value) bool { return from.Less(v.Timestamp) && v.Timestamp.LessEq(to) }) {
 		return outcome{what: "changed"}
 	}
 	if in := k.intent; in != nil && in.id != id && in.ts.LessEq(to) {

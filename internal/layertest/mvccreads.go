@@ -1,4 +1,4 @@
-package mvcc
+package layertest
 
 import (
 	"errors"
@@ -7,38 +7,39 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/mvcc"
 )
 
-func (m *machine) options() (ReadOptions, hlc.Timestamp) {
-	o, ts := ReadOptions{}, m.time("read")
-	if n := m.any(len(m.txns)+1, "reader"); n > 0 {
+func (m *machine) options() (mvcc.ReadOptions, hlc.Timestamp) {
+	o, ts := mvcc.ReadOptions{}, m.time("read")
+	if n := m.draw(len(m.txns)+1, "reader"); n > 0 {
 		o.Txn = m.txns[n-1].Clone()
-		o.Txn.Sequence = int32(m.any(int(m.seqs[n-1])+1, "sequence"))
-		if m.any(8, "old epoch") == 0 {
+		o.Txn.Sequence = int32(m.draw(int(m.seqs[n-1])+1, "sequence"))
+		if m.draw(8, "old epoch") == 0 {
 			o.Txn.Epoch = max(0, o.Txn.Epoch-1)
 		}
 	}
-	if m.any(2, "uncertain") == 0 {
+	if m.draw(2, "uncertain") == 0 {
 		o.Uncertainty.GlobalLimit = ts.Add(10)
-		if m.any(2, "leaseholder") == 0 {
+		if m.draw(2, "leaseholder") == 0 {
 			o.Uncertainty.LocalLimit = m.time("local limit")
 		}
 	}
-	if m.any(4, "locking") == 0 {
+	if m.draw(4, "locking") == 0 {
 		o.FailOnMoreRecent = true
-		o.Lock = kv.LockStrength(m.any(3, "strength"))
+		o.Lock = kv.LockStrength(m.draw(3, "strength"))
 	}
-	o.SkipLocked = m.any(5, "skip") == 0
+	o.SkipLocked = m.draw(5, "skip") == 0
 	return o, ts
 }
 
 func (m *machine) get() {
 	o, ts := m.options()
 	name := m.keyName()
-	v, err := GetWith(m.eng, keys.Key(name), ts, o)
-	want, out := m.m.key(name).read(ts, o)
+	v, err := mvcc.GetWith(m.eng, keys.Key(name), ts, o)
+	want, out := m.model.key(name).read(ts, o)
 	if out.what == "locked" && o.SkipLocked {
-		want, out = Value{}, outcome{what: "ok"}
+		want, out = mvcc.Value{}, outcome{what: "ok"}
 	}
 	got := outcomeOf(err)
 	if got != out || err == nil && (v.String() != want.String() || v.Timestamp != want.Timestamp || v.Exists && v.Local != want.Local) {
@@ -53,21 +54,21 @@ func (m *machine) scan() {
 		s.Key, s.EndKey = s.EndKey, s.Key
 	}
 	if s.Key.Equal(s.EndKey) {
-		s = machineSpan
+		s = allKeys()
 	}
-	l := Limit{Keys: int64(m.any(4, "max keys"))}
-	o.MaxLocks = m.any(3, "max locks")
-	names := slices.DeleteFunc(m.m.names(), func(name string) bool { return !s.ContainsKey(keys.Key(name)) })
-	scan := ScanWith
-	if m.any(2, "reverse") == 0 {
-		scan = ReverseScanWith
+	l := mvcc.Limit{Keys: int64(m.draw(4, "max keys"))}
+	o.MaxLocks = m.draw(3, "max locks")
+	names := slices.DeleteFunc(m.model.names(), func(name string) bool { return !s.ContainsKey(keys.Key(name)) })
+	scan := mvcc.ScanWith
+	if m.draw(2, "reverse") == 0 {
+		scan = mvcc.ReverseScanWith
 		slices.Reverse(names)
 	}
 	rows, resume, err := scan(m.eng, s, ts, l, o)
 	var want []kv.KeyValue
 	out, locked, next := outcome{what: "ok"}, 0, ""
 	for _, name := range names {
-		v, o1 := m.m[name].read(ts, o)
+		v, o1 := m.model[name].read(ts, o)
 		if o1.what == "locked" && o.SkipLocked || o1.what == "ok" && !v.Exists {
 			continue
 		}
@@ -81,7 +82,7 @@ func (m *machine) scan() {
 		}
 		if o1.what == "locked" {
 			out = o1
-			if locked += m.m[name].inTheWay(idOf(o.Txn), o.Lock); locked >= o.MaxLocks && o.MaxLocks > 0 {
+			if locked += m.model[name].conflicts(idOf(o.Txn), o.Lock); locked >= o.MaxLocks && o.MaxLocks > 0 {
 				break
 			}
 		} else if o1.what != "ok" {
@@ -94,27 +95,31 @@ func (m *machine) scan() {
 		}
 	}
 	got := outcomeOf(err)
-	if got != out || err == nil && (!sameRows(rows, want) || (next != "") != (resume.Key != nil)) {
+	if got != out || err == nil && (!slices.EqualFunc(rows, want, sameRow) || (next != "") != (resume.Key != nil)) {
 		m.fail("scan %v at %v limit %v with %+v: %v %v resume %v, want %v %v then %q", s, ts, l, o, rows, got, resume, want, out, next)
 	}
 	if err == nil && next != "" && (!resume.ContainsKey(keys.Key(next)) || len(want) > 0 && resume.ContainsKey(want[len(want)-1].Key)) {
-		m.fail("the rest after %v, from %q on, is said to be %v", want, next, resume)
+		m.fail("after the rows %v and before %q, the resume span is %v", want, next, resume)
 	}
+}
+
+func sameRow(a, b kv.KeyValue) bool {
+	return a.Key.Equal(b.Key) && slices.Equal(a.Value, b.Value) && a.Timestamp == b.Timestamp
 }
 
 func (m *machine) refresh() {
 	from, to := m.time("from"), m.time("to")
-	id := byte(m.any(4, "who"))
-	err := Refresh(m.eng, machineSpan, from, to, kv.TxnID{id})
+	id := byte(m.draw(4, "who"))
+	err := mvcc.Refresh(m.eng, allKeys(), from, to, kv.TxnID{id})
 	want := outcome{what: "ok"}
-	for _, name := range m.m.names() {
-		if o := m.m[name].refresh(from, to, id); want.what == "ok" || o.what == "changed" {
+	for _, name := range m.model.names() {
+		if o := m.model[name].refresh(from, to, id); want.what == "ok" || o.what == "changed" {
 			want = o
 		}
 	}
 	got := outcome{what: "ok"}
-	var failed *RefreshError
-	var locked *LockConflictError
+	var failed *mvcc.RefreshError
+	var locked *mvcc.LockConflictError
 	switch {
 	case errors.As(err, &failed):
 		got.what = "changed"
@@ -129,13 +134,13 @@ func (m *machine) refresh() {
 }
 
 func (m *machine) query() {
-	n, name := m.any(len(m.txns), "txn"), m.keyName()
+	n, name := m.draw(len(m.txns), "txn"), m.keyName()
 	meta := m.txns[n].TxnMeta
-	meta.Sequence = int32(m.any(int(m.seqs[n])+1, "sequence"))
-	got, err := QueryIntent(m.eng, keys.Key(name), &meta)
-	var want QueryIntentResult
-	if in := m.m.key(name).intent; in != nil && in.id == meta.ID[0] && in.epoch == meta.Epoch && in.writes[len(in.writes)-1].seq >= meta.Sequence {
-		want = QueryIntentResult{Found: true, At: in.ts, Proven: in.ts.LessEq(meta.WriteTS)}
+	meta.Sequence = int32(m.draw(int(m.seqs[n])+1, "sequence"))
+	got, err := mvcc.QueryIntent(m.eng, keys.Key(name), &meta)
+	var want mvcc.QueryIntentResult
+	if in := m.model.key(name).intent; in != nil && in.id == meta.ID[0] && in.epoch == meta.Epoch && in.writes[len(in.writes)-1].seq >= meta.Sequence {
+		want = mvcc.QueryIntentResult{Found: true, At: in.ts, Proven: in.ts.LessEq(meta.WriteTS)}
 	}
 	if err != nil || got != want {
 		m.fail("query of %v at %q: %+v %v, want %+v", meta, name, got, err, want)

@@ -1,0 +1,4 @@
+package mvcc
+
+// WithEngine is withEngine for the tests of package mvcc_test.
+var WithEngine = withEngine

@@ -1,0 +1,199 @@
+package layertest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"simulacrum/db/storage"
+	"simulacrum/sim/env"
+)
+
+const (
+	engineKeys    = 120
+	callsPerRound = 40
+	maxViews      = 6
+)
+
+// contents has the value of each key by its number, or nil.
+type contents [engineKeys][]byte
+
+func engineKey(n int) []byte { return fmt.Appendf(nil, "k%03d", n) }
+
+// Engine tests the storage engine against an array. The zero value is ready to use.
+type Engine struct {
+	callLog
+	// possible are the contents after each commit, from the last durable one on. dropped counts
+	// those before it.
+	possible []*contents
+	dropped  int
+	values   int // counts the values, so that they differ
+
+	task   env.Task
+	rng    *rand.Rand
+	env    env.Env // the incarnation that has opened engine
+	engine *storage.Engine
+	views  []view
+}
+
+// view is an open snapshot or iterator, which must keep showing the same contents.
+type view struct{ check, close func() }
+
+// Round implements Test.
+func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
+	if x.task, x.rng = t, rng; x.possible == nil {
+		x.possible = []*contents{{}}
+	}
+	if x.env != e {
+		x.env, x.views = e, nil
+		x.open()
+	}
+	mix := drawMix(rng.IntN, []action{
+		{40, x.commit}, {3, x.ingest}, {8, x.sync}, {12, x.pause}, {4, x.flush}, {2, x.compact}, {1, x.reclaim},
+		{4, x.openSnapshot}, {2, x.openIterator}, {4, x.closeView}, {16, x.read},
+	})
+	for ; calls < callsPerRound && x.err == nil; calls++ {
+		mix[rng.IntN(len(mix))]()
+	}
+	if x.err == nil && rng.IntN(30) == 0 {
+		x.reopen()
+	}
+	return calls, x.err
+}
+
+func (x *Engine) current() *contents { return x.possible[len(x.possible)-1] }
+
+// open checks that the store has the contents after some commit, and all that were durable.
+func (x *Engine) open() {
+	x.log("open")
+	var err error
+	if x.engine, err = storage.Open(x.task, x.env, "engine-test", storage.Options{}); !x.succeeded(err) {
+		return
+	}
+	got := x.scanAll(x.engine)
+	if !slices.ContainsFunc(x.possible, func(c *contents) bool { return got.difference(c) == "" }) {
+		x.fail("the store has recovered neither its last durable commit nor one of the %d later ones: %s", len(x.possible)-1, got.difference(x.possible[0]))
+	}
+	x.dropped, x.possible = x.dropped+len(x.possible), []*contents{got}
+}
+
+func (x *Engine) reopen() {
+	for len(x.views) > 0 {
+		x.closeView()
+	}
+	if x.makeDurable("close", x.engine.Close); x.err == nil {
+		x.open()
+	}
+}
+
+// acknowledgement returns a function that records the commits so far as durable.
+func (x *Engine) acknowledgement() func() {
+	position := x.dropped + len(x.possible) - 1
+	return func() {
+		if position > x.dropped {
+			x.possible, x.dropped = x.possible[position-x.dropped:], position
+		}
+	}
+}
+
+func (x *Engine) makeDurable(name string, call func(env.Task) error) {
+	if x.log("%s", name); x.succeeded(call(x.task)) {
+		x.acknowledgement()()
+	}
+}
+
+func (x *Engine) flush()   { x.makeDurable("flush", x.engine.Flush) }
+func (x *Engine) compact() { x.makeDurable("compact", x.engine.Compact) }
+
+func (x *Engine) reclaim() {
+	x.log("reclaim")
+	x.engine.Reclaim()
+}
+
+// sync requests a sync, and does not wait for it.
+func (x *Engine) sync() {
+	if x.log("sync"); x.rng.IntN(2) == 0 {
+		x.engine.Commit(&storage.Batch{}, true, x.acknowledgement())
+	} else {
+		x.engine.OnDurable(x.engine.Seq(), x.acknowledgement())
+	}
+}
+
+// pause lets the engine's own tasks run.
+func (x *Engine) pause() { x.succeeded(x.task.Sleep(time.Microsecond << x.rng.IntN(12))) }
+
+// drawSpan returns the numbers of the bounds of a span, whose width is drawn on a logarithmic scale.
+func (x *Engine) drawSpan() (lo, hi int) {
+	middle, reach := x.rng.IntN(engineKeys), x.rng.IntN(1<<x.rng.IntN(8))
+	return max(0, middle-reach), min(engineKeys, middle+reach+1)
+}
+
+// put adds a value to a batch and to its contents. Sizes range from empty to several blocks.
+func (x *Engine) put(b *storage.Batch, c *contents, key int) {
+	x.values++
+	c[key] = make([]byte, x.rng.IntN(8<<x.rng.IntN(9)))
+	copy(c[key], fmt.Sprint(x.values))
+	b.Put(engineKey(key), c[key])
+}
+
+// drawBatch returns a batch, and the contents after it.
+func (x *Engine) drawBatch() (*storage.Batch, *contents) {
+	b, next, text := x.engine.NewBatch(), *x.current(), "batch"
+	for range 1 + x.rng.IntN(6) {
+		switch key, kind := x.rng.IntN(engineKeys), x.rng.IntN(24); {
+		case kind == 0:
+			lo, hi := x.drawSpan()
+			b.DeleteRange(engineKey(lo), engineKey(hi))
+			clear(next[lo:hi])
+			text += fmt.Sprintf(", delete [%d, %d)", lo, hi)
+		case kind < 4:
+			b.Delete(engineKey(key))
+			next[key], text = nil, fmt.Sprint(text, ", delete ", key)
+		default:
+			x.put(b, &next, key)
+			text += fmt.Sprintf(", put %d = %d", key, x.values)
+		}
+	}
+	x.log("%s", text)
+	return b, &next
+}
+
+func (x *Engine) commit() {
+	b, next := x.drawBatch()
+	if x.rng.IntN(8) == 0 {
+		x.checkReader("an overlay", x.engine.NewOverlay(b), next)
+	}
+	x.apply(b, next)
+}
+
+func (x *Engine) apply(b *storage.Batch, next *contents) {
+	if x.possible = append(x.possible, next); x.rng.IntN(4) == 0 {
+		x.engine.Commit(b, true, x.acknowledgement())
+	} else {
+		x.engine.Commit(b, false, nil)
+	}
+}
+
+// ingest commits a batch with a staged table, as a Raft snapshot does, or abandons the table.
+func (x *Engine) ingest() {
+	b, next := x.drawBatch()
+	stage := x.engine.NewStage()
+	defer stage.Drop()
+	lo, hi := x.drawSpan()
+	x.log("stage keys of [%d, %d), with values from %d", lo, hi, x.values+1)
+	for key := lo; key < hi; {
+		var part storage.Batch
+		for end := min(hi, key+1+x.rng.IntN(30)); key < end; key += 1 + x.rng.IntN(2) {
+			x.put(&part, next, key)
+		}
+		x.succeeded(stage.Add(x.task, part.Repr()))
+	}
+	if x.rng.IntN(4) == 0 {
+		x.log("abandon the batch and the stage")
+		return
+	}
+	stage.Finish()
+	b.Attach(stage)
+	x.apply(b, next)
+}

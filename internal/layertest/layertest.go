@@ -1,0 +1,61 @@
+package layertest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+
+	"simulacrum/sim/env"
+)
+
+// Test is the model-based test of one layer.
+type Test interface {
+	// Round makes some calls in a task of e, and returns their number. The error describes the first
+	// result that differs from the model; the Test must not be used after one.
+	Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error)
+}
+
+// maxLogged is the number of calls that an error lists.
+const maxLogged = 100
+
+// callLog records recent calls, and the first mismatch.
+type callLog struct {
+	lines []string
+	err   error
+}
+
+func (l *callLog) log(format string, args ...any) {
+	l.lines = append(l.lines[max(0, len(l.lines)+1-maxLogged):], fmt.Sprintf(format, args...))
+}
+
+func (l *callLog) fail(format string, args ...any) {
+	if l.err == nil {
+		l.err = fmt.Errorf("%s\nafter these calls:\n  %s", fmt.Sprintf(format, args...), strings.Join(l.lines, "\n  "))
+	}
+}
+
+// succeeded records err as a mismatch, and reports whether it is nil.
+func (l *callLog) succeeded(err error) bool {
+	if err != nil {
+		l.fail("unexpected error: %v", err)
+	}
+	return err == nil
+}
+
+// action is a kind of call, with its usual frequency.
+type action struct {
+	weight int
+	do     func()
+}
+
+// drawMix returns a list from which to draw calls. It leaves out some actions and favours others,
+// because a deep state needs a few kinds of call many times, and no call that resets it.
+func drawMix(intN func(n int) int, actions []action) []func() {
+	mix := []func(){actions[0].do}
+	for _, a := range actions {
+		for range a.weight * []int{1, 1, 0, 4}[intN(4)] {
+			mix = append(mix, a.do)
+		}
+	}
+	return mix
+}

@@ -1,0 +1,143 @@
+package layertest
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/mvcc"
+	"simulacrum/db/storage"
+	"simulacrum/sim/env"
+)
+
+// MVCC runs CheckMVCC once in each round. The zero value is ready to use.
+type MVCC struct {
+	env    env.Env // the incarnation that has opened engine
+	engine *storage.Engine
+}
+
+// Round implements Test.
+func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
+	if x.env != e {
+		if x.engine, err = storage.Open(t, e, "mvcc-test", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
+			return 0, err
+		}
+		x.env = e
+	}
+	if err := x.engine.Compact(t); err != nil { // reads would have to skip the entries of earlier rounds
+		return 0, err
+	}
+	return CheckMVCC(t, x.engine, func(n int, _ string) int { return rng.IntN(n) })
+}
+
+// CheckMVCC empties the engine, and then lets a few serializable transactions read, write, lock, roll
+// back, restart and end in any order. It compares each result, all versions and the statistics with a
+// model. draw returns a number below n.
+func CheckMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string) int) (calls int, err error) {
+	var b storage.Batch
+	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
+	engine.Commit(&b, false, nil)
+	m := &machine{task: t, eng: engine, draw: draw, model: txnModel{}, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
+	m.keys = m.keys[:1+draw(len(m.keys), "keys")]
+	for n := range 1 + draw(3, "transactions") {
+		ts := m.time("begin")
+		m.txns, m.seqs = append(m.txns, kv.NewTxn(kv.TxnID{byte(n + 1)}, "", 1, ts, ts)), append(m.seqs, 0)
+	}
+	mix := drawMix(func(n int) int { return draw(n, "weight") }, []action{
+		{6, m.txnWrite}, {2, m.plainWrite}, {2, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
+		{2, m.move}, {5, m.resolve}, {2, m.resolveLate}, {1, m.collect}, {3, m.get}, {4, m.scan}, {2, m.refresh}, {2, m.query},
+	})
+	for n := 1 + draw(maxLogged, "calls"); calls < n && m.err == nil; calls++ {
+		mix[draw(len(mix), "action")]()
+		m.checkVersions()
+		m.checkStats()
+	}
+	return calls, m.err
+}
+
+// machine is the state of one CheckMVCC.
+type machine struct {
+	callLog
+	task      env.Task
+	eng       *storage.Engine
+	draw      func(n int, label string) int
+	model     txnModel
+	keys      []string
+	txns      []*kv.Txn
+	seqs      []int32         // the last sequence number of each transaction
+	done      []operation     // the successful writes of transactions
+	by        []int           // the transaction of each of done
+	records   []kv.LockUpdate // earlier states of the transactions, which a pusher may have read
+	stats     mvcc.Stats
+	threshold hlc.Timestamp
+}
+
+func allKeys() keys.Span { return keys.Span{Key: keys.Local, EndKey: keys.Key("z")} }
+
+func oneOf[T any](m *machine, label string, values ...T) T { return values[m.draw(len(values), label)] }
+
+func (m *machine) keyName() string { return oneOf(m, "key", m.keys...) }
+
+func (m *machine) time(label string) hlc.Timestamp {
+	return hlc.Timestamp{Wall: m.threshold.Wall + 1 + int64(m.draw(30, label))}
+}
+
+// checkVersions compares the engine's versions and intents with the model's.
+func (m *machine) checkVersions() {
+	it := m.eng.NewIter(mvcc.EncodeSpan(allKeys()))
+	defer it.Close()
+	versions, intents := map[string][]mvcc.Value{}, map[string]bool{}
+	for ok := it.First(); ok; ok = it.Next() {
+		k, v, bare, err := mvcc.DecodeVersion(it.Key(), slices.Clone(it.Value()))
+		if m.succeeded(err); bare {
+			record, err := mvcc.DecodeRecord(it.Key(), it.Value())
+			intents[string(k)] = m.succeeded(err) && record.Intent != nil
+		} else {
+			versions[string(k)] = append(versions[string(k)], v)
+		}
+	}
+	m.succeeded(it.Err())
+	for _, name := range m.keys {
+		k := m.model.key(name)
+		if want := k.stored(); intents[name] != (k.intent != nil) || !slices.EqualFunc(versions[name], want, sameVersion) {
+			m.fail("%q has %s (intent: %t), want %s (intent: %t)", name, describeVersions(versions[name]), intents[name], describeVersions(want), k.intent != nil)
+		}
+	}
+}
+
+func sameVersion(a, b mvcc.Value) bool {
+	return a.Exists == b.Exists && slices.Equal(a.Bytes, b.Bytes) && a.Timestamp == b.Timestamp && a.Local == b.Local
+}
+
+func describeVersions(versions []mvcc.Value) (texts []string) {
+	for _, v := range versions {
+		texts = append(texts, fmt.Sprintf("%v, local %v;", v, v.Local))
+	}
+	return texts
+}
+
+// checkStats compares the sum of the writers' statistics with a recount, and that with the model.
+func (m *machine) checkStats() {
+	counted, err := mvcc.ComputeStats(m.eng, allKeys())
+	if m.succeeded(err) && counted != m.stats {
+		m.fail("statistics: counted %+v, kept %+v", counted, m.stats)
+	}
+	want := counted
+	want.Keys, want.Live, want.Versions, want.Intents, want.Locks = 0, 0, 0, 0, 0
+	for _, name := range m.keys {
+		k := m.model.key(name)
+		stored := k.stored()
+		want.Versions += int64(len(stored))
+		want.Intents += int64(len(stored) - len(k.versions))
+		want.Locks += int64(len(k.locks))
+		if want.Keys += int64(min(len(stored), 1)); len(stored) > 0 && stored[0].Exists {
+			want.Live++
+		}
+	}
+	if counted != want {
+		m.fail("statistics: counted %+v, want %+v", counted, want)
+	}
+}

@@ -1,0 +1,340 @@
+package layertest
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/mvcc"
+	"simulacrum/db/storage"
+)
+
+// outcomeOf returns the outcome that stands for an error in the model.
+func outcomeOf(err error) outcome {
+	var (
+		locked    *mvcc.LockConflictError
+		tooOld    *mvcc.WriteTooOldError
+		uncertain *mvcc.UncertaintyError
+		stale     *mvcc.StaleEpochError
+		sequence  *mvcc.SequenceError
+		condition *mvcc.ConditionFailedError
+	)
+	switch {
+	case err == nil:
+		return outcome{what: "ok"}
+	case errors.As(err, &locked):
+		return outcome{what: "locked"}
+	case errors.As(err, &tooOld):
+		return outcome{"too old", tooOld.Existing}
+	case errors.As(err, &uncertain):
+		return outcome{"uncertain", uncertain.ValueTS}
+	case errors.As(err, &stale):
+		return outcome{what: "stale"}
+	case errors.As(err, &sequence):
+		return outcome{what: "sequence"}
+	case errors.As(err, &condition), errors.Is(err, mvcc.ErrNotInteger), errors.Is(err, mvcc.ErrOverflow):
+		return outcome{what: "failed"}
+	}
+	return outcome{what: err.Error()}
+}
+
+// commit runs f with a writer, and commits what it wrote unless it failed.
+func (m *machine) commit(w *mvcc.Writer, f func(w *mvcc.Writer) error) error {
+	var b storage.Batch
+	w.Reader, w.Batch = m.eng.NewOverlay(&b), &b
+	err := f(w)
+	if err == nil {
+		m.eng.Commit(&b, false, nil)
+		m.stats.Add(w.Stats)
+		if m.draw(30, "flush") == 0 {
+			m.succeeded(m.eng.Flush(m.task))
+		}
+	}
+	return err
+}
+
+func (m *machine) operation() operation {
+	return operation{
+		kind: oneOf(m, "kind", "put", "put", "delete", "cput", "initput", "increment"),
+		key:  m.keyName(), value: fmt.Appendf(nil, "v%d", m.draw(4, "value")), expected: fmt.Appendf(nil, "v%d", m.draw(4, "expected")),
+		exists: m.draw(2, "exists") == 0, by: int64(m.draw(5, "by")),
+	}
+}
+
+func do(w *mvcc.Writer, op *operation, ts hlc.Timestamp) (err error) {
+	k := keys.Key(op.key)
+	switch op.kind {
+	case "put":
+		return w.Put(k, ts, op.value)
+	case "delete":
+		_, err = w.Delete(k, ts)
+	case "cput":
+		err = w.ConditionalPut(k, ts, op.value, op.expected, op.exists)
+	case "initput":
+		err = w.InitPut(k, ts, op.value, false)
+	case "increment":
+		_, err = w.Increment(k, ts, op.by)
+	}
+	return err
+}
+
+func (m *machine) local() (ts hlc.Timestamp) {
+	if m.draw(2, "has local") == 0 {
+		ts = m.time("local")
+	}
+	return ts
+}
+
+func (m *machine) plainWrite() {
+	op, ts, local := m.operation(), m.time("ts"), m.local()
+	got := outcomeOf(m.commit(&mvcc.Writer{Local: local}, func(w *mvcc.Writer) error { return do(w, &op, ts) }))
+	want := m.model.key(op.key).write(nil, ts, local, &op)
+	m.log("%s %q %q at %v: %v", op.kind, op.key, op.value, ts, got)
+	if got != want {
+		m.fail("%v, want %v", got, want)
+	}
+}
+
+func (m *machine) txnWrite() {
+	n := m.draw(len(m.txns), "txn")
+	op := m.operation()
+	m.seqs[n]++
+	op.seq, op.epoch = m.seqs[n], m.txns[n].Epoch
+	if m.execute(n, op).what == "ok" {
+		m.done, m.by = append(m.done, op), append(m.by, n)
+	}
+}
+
+func (m *machine) execute(n int, op operation) outcome {
+	t := m.txns[n].Clone()
+	t.Sequence, t.Epoch = op.seq, op.epoch
+	if op.late {
+		t.IgnoredSeqs = nil
+	}
+	local := m.local()
+	w := &mvcc.Writer{Local: local, Txn: t}
+	got := outcomeOf(m.commit(w, func(w *mvcc.Writer) error { return do(w, &op, t.ReadTS) }))
+	k := m.model.key(op.key)
+	want := k.write(t, t.ReadTS, local, &op)
+	m.log("txn %d epoch %d seq %d reads at %v writes at %v: %s %q %q: %v", n+1, op.epoch, op.seq, t.ReadTS, t.WriteTS, op.kind, op.key, op.value, got)
+	if got != want {
+		m.fail("%v, want %v", got, want)
+	} else if got.what == "ok" && w.Written != k.intent.ts {
+		m.fail("written at %v, want %v", w.Written, k.intent.ts)
+	}
+	return got
+}
+
+// replay repeats a write of any epoch, sometimes with another value.
+func (m *machine) replay() {
+	if len(m.done) == 0 {
+		return
+	}
+	i := m.draw(len(m.done), "again")
+	op := m.done[i]
+	if m.draw(4, "other") == 0 {
+		op.value = []byte("other")
+	}
+	op.late = m.draw(3, "late") == 0
+	m.execute(m.by[i], op)
+}
+
+func (m *machine) deleteRange() {
+	n := m.draw(len(m.txns), "txn")
+	m.seqs[n]++
+	t := m.txns[n].Clone()
+	t.Sequence = m.seqs[n]
+	limit := int64(m.draw(3, "limit"))
+	local := m.local()
+	var deleted []keys.Key
+	err := m.commit(&mvcc.Writer{Local: local, Txn: t}, func(w *mvcc.Writer) (err error) {
+		deleted, _, err = w.DeleteRange(allKeys(), t.ReadTS, limit)
+		return err
+	})
+	// In the model it is a read that must find nothing newer, and then a deletion of each row.
+	want, found := outcome{what: "ok"}, 0
+	written := want
+	before := t.Clone()
+	before.Sequence--
+	copied := txnModel{}
+	for _, name := range m.model.names() {
+		k := m.model.copyOf(name)
+		v, out := k.read(t.ReadTS, mvcc.ReadOptions{Txn: before, FailOnMoreRecent: true, Lock: kv.LockExclusive})
+		if limit > 0 && int64(found) == limit && (out.what != "ok" || v.Exists) {
+			break
+		}
+		if out.what != "ok" && (want.what == "ok" || out.what == "stale") {
+			want = out
+		}
+		if want.what == "too old" || want.what == "stale" {
+			break
+		}
+		if v.Exists {
+			found++
+			if want.what == "ok" {
+				copied[name] = k
+				if out := k.write(t, t.ReadTS, local, &operation{kind: "delete", key: name}); written.what == "ok" {
+					written = out
+				}
+			}
+		}
+	}
+	got := outcomeOf(err)
+	m.log("txn %d seq %d deletes %d keys: %v, %v", n+1, t.Sequence, limit, deleted, got)
+	if want.what == "ok" {
+		want = written
+	}
+	if got != want || err == nil && len(deleted) != len(copied) {
+		m.fail("%v, want %v, %d keys", got, want, len(copied))
+	}
+	if err == nil {
+		maps.Copy(m.model, copied)
+	}
+}
+
+// copyOf returns a deep copy of a key.
+func (m txnModel) copyOf(name string) *modelKey {
+	k := *m[name]
+	k.versions, k.locks = slices.Clone(k.versions), slices.Clone(k.locks)
+	if k.intent != nil {
+		in := *k.intent
+		in.writes = slices.Clone(in.writes)
+		k.intent = &in
+	}
+	return &k
+}
+
+func (m *machine) acquire() {
+	n, name := m.draw(len(m.txns), "txn"), m.keyName()
+	m.seqs[n]++
+	t := m.txns[n].Clone()
+	t.Sequence = m.seqs[n]
+	s := kv.LockShared + kv.LockStrength(m.draw(2, "strength"))
+	got := outcomeOf(m.commit(&mvcc.Writer{Txn: t}, func(w *mvcc.Writer) error { return w.AcquireLock(keys.Key(name), s) }))
+	want := m.model.key(name).lock(t, s)
+	m.log("txn %d locks %q %v: %v", n+1, name, s, got)
+	if got != want {
+		m.fail("%v, want %v", got, want)
+	}
+}
+
+func (m *machine) rollback() {
+	n := m.draw(len(m.txns), "txn")
+	if m.seqs[n] == 0 {
+		return
+	}
+	from := int32(m.draw(int(m.seqs[n]), "savepoint")) + 1
+	m.txns[n].IgnoredSeqs = kv.AddIgnored(m.txns[n].IgnoredSeqs, kv.SeqRange{Start: from, End: m.seqs[n]})
+	m.seqs[n]++
+	m.log("txn %d rolls back %v", n+1, m.txns[n].IgnoredSeqs)
+}
+
+func (m *machine) restart() {
+	n := m.draw(len(m.txns), "txn")
+	m.records = append(m.records, kv.UpdateOf(m.txns[n].Clone(), allKeys()))
+	m.txns[n].Restart(1, m.time("restart"))
+	m.seqs[n] = 0
+	m.log("txn %d restarts at %v", n+1, m.txns[n].ReadTS)
+}
+
+// move pushes or refreshes a transaction at its coordinator.
+func (m *machine) move() {
+	t := m.txns[m.draw(len(m.txns), "txn")]
+	t.WriteTS = t.WriteTS.Forward(m.time("push"))
+	if m.draw(2, "refresh") == 0 {
+		t.Refreshed(t.WriteTS)
+	}
+	m.log("txn %d reads at %v writes at %v", t.ID[0], t.ReadTS, t.WriteTS)
+}
+
+// resolve resolves the locks of a transaction on one key or on all. If the transaction has ended, a
+// new one replaces it.
+func (m *machine) resolve() {
+	n := m.draw(len(m.txns), "txn")
+	t := m.txns[n]
+	u := kv.UpdateOf(t.Clone(), allKeys())
+	m.records = append(m.records, u)
+	u.Status = oneOf(m, "status", kv.Pending, kv.Pending, kv.Staging, kv.Committed, kv.Committed, kv.Aborted)
+	if u.Status == kv.Pending || m.draw(4, "other timestamp") == 0 {
+		u.Txn.WriteTS = m.time("resolve")
+	}
+	m.log("txn %d is %v at %v epoch %d without %v", n+1, u.Status, u.Txn.WriteTS, u.Txn.Epoch, u.IgnoredSeqs)
+	if !u.Status.Finalized() && m.draw(2, "point") == 0 {
+		m.resolveKey(u)
+		return
+	}
+	limit := int64(m.draw(3, "limit"))
+	for s := allKeys(); s.Key != nil && m.err == nil; {
+		err := m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) (err error) {
+			var changed int64
+			changed, s, err = w.ResolveIntentRange(s, u, limit)
+			if limit > 0 && (changed > limit || s.Key != nil && changed < limit) {
+				m.fail("%d of %d intents, and the rest is %v", changed, limit, s)
+			}
+			return err
+		})
+		m.succeeded(err)
+	}
+	for _, name := range m.model.names() {
+		m.model[name].resolve(u)
+	}
+	if u.Status.Finalized() {
+		ts := m.time("begin")
+		id := t.ID
+		// The ID is reused with a higher epoch, so that replays are not taken for new writes.
+		m.txns[n] = kv.NewTxn(id, "", 1, ts, ts)
+		m.txns[n].Epoch = t.Epoch + 1
+		m.seqs[n] = 0
+	}
+}
+
+func (m *machine) resolveKey(u kv.LockUpdate) {
+	name := m.keyName()
+	m.log("resolve %q", name)
+	m.succeeded(m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) error { _, err := w.ResolveIntent(keys.Key(name), u); return err }))
+	m.model.key(name).resolve(u)
+}
+
+// resolveLate pushes a transaction with an earlier state of its record. Like a write, a resolution
+// can arrive at any later time.
+func (m *machine) resolveLate() {
+	if len(m.records) > 0 {
+		u := oneOf(m, "record", m.records...)
+		u.Txn.WriteTS = u.Txn.WriteTS.Forward(m.time("push"))
+		m.log("txn %d was pushed to %v in epoch %d without %v", u.Txn.ID[0], u.Txn.WriteTS, u.Txn.Epoch, u.IgnoredSeqs)
+		m.resolveKey(u)
+	}
+}
+
+func (m *machine) collect() {
+	m.threshold = m.time("threshold")
+	var ks []keys.Key
+	garbage, _, err := mvcc.FindGarbage(m.eng, allKeys(), m.threshold, 0)
+	for _, name := range m.model.names() {
+		k, has := m.model[name], len(m.model[name].versions)
+		k.collect(m.threshold)
+		if len(k.versions) < has {
+			ks = append(ks, keys.Key(name))
+		}
+	}
+	m.log("collect to %v: %v", m.threshold, ks)
+	if err != nil || !slices.EqualFunc(ks, garbage, keys.Key.Equal) {
+		m.fail("garbage at %v (%v), want %v", garbage, err, ks)
+	}
+	if m.draw(2, "all") == 0 {
+		ks = ks[:0]
+		for _, name := range m.model.names() {
+			ks = append(ks, keys.Key(name))
+		}
+	}
+	m.succeeded(m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) error { return w.GC(m.threshold, ks) }))
+	for _, t := range m.txns {
+		if t.ReadTS.LessEq(m.threshold) { // replicas refuse reads below the threshold
+			t.Refreshed(m.threshold.Next())
+		}
+	}
+}

@@ -1,0 +1,82 @@
+package layers
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+)
+
+// minCalls is the number of calls below which a run is vacuous.
+const minCalls = 500
+
+// tester is implemented by cluster.Session.
+type tester interface {
+	LayerTest(layer string) func(env.Task) (calls int, mismatch, err error)
+}
+
+// Definitions returns the workloads "engine" and "mvcc".
+func Definitions() []driver.Definition {
+	define := func(layer, doc string) driver.Definition {
+		return driver.Definition{Name: layer, Doc: doc, New: func(b *driver.Base) (driver.Workload, error) {
+			return &workload{Opaque: driver.Opaque{Base: b, Key: layer}}, nil
+		}}
+	}
+	return []driver.Definition{
+		define("engine", "calls of the first node's storage engine, with snapshots, range deletions and compactions, against a model"),
+		define("mvcc", "calls of MVCC on the first node, with intents, savepoints, epochs and late requests, against a model"),
+	}
+}
+
+type workload struct {
+	driver.Opaque
+	test  func(env.Task) (calls int, mismatch, err error)
+	calls int
+	wrong []checker.Finding
+}
+
+// Setup implements driver.Workload.
+func (w *workload) Setup(env.Task, *driver.Client) error { return nil }
+
+// Run implements driver.Workload.
+func (w *workload) Run(t env.Task, c *driver.Client) {
+	for !c.Done() && t.Sleep(c.Pause(w.Think)) == nil {
+		_ = w.round(t, c) // the history has the error
+	}
+}
+
+func (w *workload) round(t env.Task, c *driver.Client) error {
+	if w.test == nil {
+		cluster, ok := c.KV.(tester)
+		if !ok {
+			return errors.New("the workload needs a client of a simulated cluster")
+		}
+		w.test = cluster.LayerTest(w.Key)
+	}
+	op := c.BeginOpaque(w.Key)
+	calls, mismatch, err := w.test(t)
+	if w.calls += calls; mismatch != nil && w.wrong == nil {
+		w.wrong = []checker.Finding{{Ops: []int{op.ID}, Text: mismatch.Error()}}
+	}
+	c.FinishOpaque(op, err)
+	return err
+}
+
+// Final implements driver.Workload.
+func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
+	return driver.RetryFinal(t, "the store of the test", func() error { return w.round(t, c) })
+}
+
+// BelowQuota implements driver.Quota.
+func (w *workload) BelowQuota(*history.History) bool { return w.calls < minCalls && w.wrong == nil }
+
+// Check implements driver.Workload.
+func (w *workload) Check(h *history.History, _ driver.Context) []checker.Verdict {
+	v := driver.ModelVerdict(w.Key, fmt.Sprintf("%d calls agree with the model", w.calls), w.wrong, w.BelowQuota(h))
+	v.Summary, _, _ = strings.Cut(v.Summary, "\n")
+	return []checker.Verdict{v}
+}
