@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/BurntSushi/toml"
@@ -42,9 +43,14 @@ func (d *definition) adoptHost(r *report, o *flags.Options) error {
 	return nil
 }
 
+// HasRealRuns reports whether a variant runs on real nodes.
+func (r *report) HasRealRuns() bool {
+	return slices.ContainsFunc(r.Variants, func(v *variant) bool { return v.Real })
+}
+
 // sweepVariants makes the real runs one at a time, and then the simulated ones, which would disturb them.
 func (c *Commands) sweepVariants(r *report, o *flags.Options) (*sweep.Collection, error) {
-	if !slices.ContainsFunc(r.Variants, func(v *variant) bool { return v.Real }) {
+	if !r.HasRealRuns() {
 		return c.sweep(o)
 	}
 	all := &partialSweeps{commands: c, options: *o, began: time.Now()}
@@ -125,5 +131,13 @@ func (p *partialSweeps) add(scenarios []string, onNodes bool) {
 	}
 	p.Exit, p.Reused, p.NotRun = run.Gravest(p.Exit, part.Exit), p.Reused+part.Reused, p.NotRun+part.NotRun
 	p.Results, p.Failures = append(p.Results, part.Results...), append(p.Failures, part.Failures...)
-	p.Warnings, p.InputWarnings = append(p.Warnings, part.Warnings...), append(p.InputWarnings, part.InputWarnings...)
+	p.Warnings = append(p.Warnings, part.Warnings...)
+	for _, w := range part.InputWarnings {
+		if text := strings.TrimPrefix(w, scenarios[0]+": "); strings.HasPrefix(text, "-real ") {
+			w = text // most real variants leave out the same checks
+		}
+		if !slices.Contains(p.InputWarnings, w) {
+			p.InputWarnings = append(p.InputWarnings, w)
+		}
+	}
 }
