@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"simulacrum/internal/layertest"
+	"simulacrum/cluster/internal/layertest"
 	"simulacrum/sim/env"
 )
 

@@ -9,7 +9,7 @@ import (
 	runs "simulacrum/simtest/run"
 )
 
-// testsLayer reports whether one of the workloads runs a test of internal/layertest.
+// testsLayer reports whether one of the workloads runs a test of cluster/internal/layertest.
 func (s *Scenario) testsLayer() bool {
 	return slices.ContainsFunc(strings.Split(s.Workload.Name, "+"), func(name string) bool { return name == "engine" || name == "mvcc" })
 }

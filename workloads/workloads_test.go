@@ -200,8 +200,8 @@ func run(t *testing.T, seed uint64, name, defect string) (*history.History, []ch
 // history. Idle clients ask the store for nothing, so nothing is served or judged.
 func TestHonestStore(t *testing.T) {
 	for _, name := range Names() {
-		if SpeaksSQL(name) || name == "calls" {
-			continue // the store has neither SQL nor transaction handles; package scenarios runs these
+		if SpeaksSQL(name) || name == "calls" || name == "engine" || name == "mvcc" {
+			continue // the store has no SQL, transaction handles or engine; package scenarios runs these
 		}
 		slots := 4
 		if name == "idle" {

@@ -40,7 +40,7 @@
 // it had replaced, or nothing of it, depending on sequence, rollbacks and epoch. A
 // record can hold replicated locks without a value beside it, or instead.
 //
-// testdata tells the rules one by one, and TestTransactions compares with a model of them.
+// testdata has an example of each rule, and cluster/internal/layertest has a model of them.
 // Not here, because they need more than one key's versions: that reads and failed
 // conditions are recorded against later writes, which locks to wait for, and which
 // timestamps a replica may serve (CheckReadable).

@@ -8,7 +8,7 @@ type SecretSource interface {
 	Secrets() *rand.Rand
 }
 
-// Secrets returns the generator for keys, nonces, salts and other values that nobody may predict. In
+// Secrets returns the generator for keys, nonces, salts and other values that must be unpredictable. In
 // the simulator it is the stream p.Rand(name), so that runs repeat. Package realenv ignores the name
 // and the seed, and reads from crypto/rand.
 func Secrets(p Process, name string) *rand.Rand {

@@ -13,7 +13,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// MVCC runs CheckMVCC once in each round. The zero value is ready to use.
+// MVCC runs checkMVCC once in each round. The zero value is ready to use.
 type MVCC struct {
 	env    env.Env // the incarnation that has opened engine
 	engine *storage.Engine
@@ -30,13 +30,13 @@ func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err erro
 	if err := x.engine.Compact(t); err != nil { // reads would have to skip the entries of earlier rounds
 		return 0, err
 	}
-	return CheckMVCC(t, x.engine, func(n int, _ string) int { return rng.IntN(n) })
+	return checkMVCC(t, x.engine, func(n int, _ string) int { return rng.IntN(n) })
 }
 
-// CheckMVCC empties the engine, and then lets a few serializable transactions read, write, lock, roll
+// checkMVCC empties the engine, and then lets a few serializable transactions read, write, lock, roll
 // back, restart and end in any order. It compares each result, all versions and the statistics with a
 // model. draw returns a number below n.
-func CheckMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string) int) (calls int, err error) {
+func checkMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string) int) (calls int, err error) {
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
 	engine.Commit(&b, false, nil)
@@ -58,7 +58,7 @@ func CheckMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string
 	return calls, m.err
 }
 
-// machine is the state of one CheckMVCC.
+// machine is the state of one checkMVCC.
 type machine struct {
 	callLog
 	task      env.Task

@@ -1,4 +1,0 @@
-package mvcc
-
-// WithEngine is withEngine for the tests of package mvcc_test.
-var WithEngine = withEngine
