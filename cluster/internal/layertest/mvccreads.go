@@ -2,6 +2,7 @@ package layertest
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"simulacrum/db/hlc"
@@ -33,6 +34,14 @@ func (m *machine) options() (mvcc.ReadOptions, hlc.Timestamp) {
 	return o, ts
 }
 
+func describeOptions(o mvcc.ReadOptions) string {
+	reader := "no transaction"
+	if t := o.Txn; t != nil {
+		reader = fmt.Sprintf("txn %d epoch %d seq %d", t.ID[0], t.Epoch, t.Sequence)
+	}
+	return fmt.Sprintf("%s, uncertainty %+v, lock %v, FailOnMoreRecent %t, SkipLocked %t", reader, o.Uncertainty, o.Lock, o.FailOnMoreRecent, o.SkipLocked)
+}
+
 func (m *machine) get() {
 	o, ts := m.options()
 	name := m.keyName()
@@ -43,7 +52,7 @@ func (m *machine) get() {
 	}
 	got := outcomeOf(err)
 	if got != out || err == nil && (v.String() != want.String() || v.Timestamp != want.Timestamp || v.Exists && v.Local != want.Local) {
-		m.fail("get %q at %v with %+v: %v %v, want %v %v", name, ts, o, v, got, want, out)
+		m.fail("get %q at %v with %s: %v %v, want %v %v", name, ts, describeOptions(o), v, got, want, out)
 	}
 }
 
@@ -96,7 +105,7 @@ func (m *machine) scan() {
 	}
 	got := outcomeOf(err)
 	if got != out || err == nil && (!slices.EqualFunc(rows, want, sameRow) || (next != "") != (resume.Key != nil)) {
-		m.fail("scan %v at %v limit %v with %+v: %v %v resume %v, want %v %v then %q", s, ts, l, o, rows, got, resume, want, out, next)
+		m.fail("scan %v at %v limit %v with %s: %v %v resume %v, want %v %v then %q", s, ts, l, describeOptions(o), rows, got, resume, want, out, next)
 	}
 	if err == nil && next != "" && (!resume.ContainsKey(keys.Key(next)) || len(want) > 0 && resume.ContainsKey(want[len(want)-1].Key)) {
 		m.fail("after the rows %v and before %q, the resume span is %v", want, next, resume)
