@@ -23,9 +23,10 @@ var updateManual = flag.Bool("update-manual", false, "write the current numbers 
 // manualToolchain compiled the guests of the samples. Another standard library gives other runs.
 const manualToolchain = "go1.26.8"
 
-// TestMain lets the test binary act as the command if it is started under the name simulate.
+// TestMain lets the test binary act as the command if it is started under the name simulate. A demo
+// starts its nodes under the binary's real name.
 func TestMain(m *testing.M) {
-	if filepath.Base(os.Args[0]) == "simulate" {
+	if filepath.Base(os.Args[0]) == "simulate" || len(os.Args) > 1 && os.Args[1] == "node" {
 		main()
 	}
 	os.Exit(m.Run())
