@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io"
 	"net"
-	"os"
 	osexec "os/exec"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
@@ -78,12 +78,9 @@ func TestPasswords(t *testing.T) {
 	run("CREATE USER " + long + " PASSWORD 'long'; CREATE USER " + short + " IN ROLE admin; REVOKE ALL ON DATABASE defaultdb FROM public")
 	login(long, "long", "42501")
 
-	// psql hashes the new password itself. Only without a terminal does it read standard input.
-	if tty, err := os.Open("/dev/tty"); err == nil {
-		tty.Close()
-		t.Skip("psql would prompt on the terminal")
-	}
+	// psql hashes the new password itself. In a new session it has no terminal, so it reads standard input.
 	psql := osexec.Command(postgres.Psql(t), "-X", s.NodeURL("n3"), "-c", `\password`)
+	psql.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	psql.Stdin = strings.NewReader("\ufb01ve\n\ufb01ve\n")
 	if out, err := psql.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
