@@ -59,6 +59,8 @@ type Config struct {
 	ClientClock conn.ClientClock
 	// Host, if not nil, runs the nodes as real processes. It needs Network.Decode, and has no observers.
 	Host Host
+	// Upgrade, if not nil, starts the nodes on an old build. It needs Network.Decode.
+	Upgrade *Upgrade
 }
 
 // Cluster is the nodes and clients of one simulation. It implements nemesis.Target.
@@ -78,6 +80,7 @@ type Cluster struct {
 	items   items
 
 	isolations []*causing // the races that are isolating a node
+	upgrade    *upgrade   // nil without Config.Upgrade
 }
 
 var _ nemesis.Target = (*Cluster)(nil)
@@ -117,6 +120,9 @@ func New(s *sim.Sim, cfg Config) *Cluster {
 	c.ranges = layout(c.topo.Nodes, cfg.Splits, &c.cfg.Placement, c.fixtureSplits()...)
 	c.items.ready = cfg.Fixture != nil
 	c.topo.Ranges, c.wanted = len(c.ranges), &c.cfg.Placement
+	if cfg.Upgrade != nil {
+		c.enableUpgrade(*cfg.Upgrade)
+	}
 	return c
 }
 
@@ -132,7 +138,7 @@ func (c *Cluster) Boot() {
 // Ready reports whether every node that is part of the cluster serves requests.
 func (c *Cluster) Ready() bool {
 	for _, n := range c.nodes {
-		if n.Joined() && n.server == nil {
+		if n.Joined() && !n.Running() {
 			return false
 		}
 	}

@@ -128,10 +128,16 @@ type held struct {
 
 // copies are the replicas on the node's disk. While it is down it has those that it had.
 func (n *Node) copies() []held {
-	if n.server == nil {
+	if !n.Running() {
 		return n.kept
 	}
 	var all []held
+	if n.server == nil {
+		for _, r := range n.oldReplicas(anyRange) {
+			all = append(all, held{r.Self().ReplicaID, r.Desc()})
+		}
+		return all
+	}
 	for _, s := range n.server.Stores() { // also those that are offline
 		s.Store.VisitReplicas(func(r *replica.Replica) bool {
 			all = append(all, held{r.Self().ReplicaID, r.Desc()})

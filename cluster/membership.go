@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/replica"
 	"simulacrum/db/server"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -161,10 +160,10 @@ func (c *Cluster) attend(l *leaving) {
 // ask has the first living node but the one that leaves begin, or go on.
 func (c *Cluster) ask(l *leaving) {
 	for _, n := range c.nodes {
-		if n == l.node || n.server == nil {
+		if n == l.node || !n.Running() {
 			continue
 		}
-		p, d := n.machine.Proc(), n.server
+		p, d := n.machine.Proc(), n.operated()
 		l.by = p
 		p.Go("nemesis: decommissions "+l.node.Name(), func(t env.Task) {
 			if err := d.Decommission(t, l.id); err != nil {
@@ -191,5 +190,5 @@ func (c *Cluster) left(l *leaving) {
 
 // Replicas implements nemesis.Target.
 func (c *Cluster) Replicas(name string) []string {
-	return c.rangesOn(name, func(*replica.Replica) bool { return true })
+	return c.rangesOn(name, func(Replica) bool { return true })
 }

@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"simulacrum/cluster/internal/oldbuild"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/db/sql/flow"
@@ -34,6 +35,9 @@ type Node struct {
 	deathEvents []uint64       // and in which event
 
 	encrypted bool // the node is started with store keys
+
+	build Build         // of the next start; 0 without Config.Upgrade
+	old   oldbuild.Node // replaces server while the code of another commit runs
 }
 
 // Name is the node's, such as "n3".
@@ -74,12 +78,19 @@ func (n *Node) start() {
 	n.began = n.id
 	e := n.machine.StartProcess("server")
 	n.env = e
+	var member *member
+	if u := n.cluster.upgrade; u != nil {
+		member = u.member(n)
+	}
 	e.OnDeath(func() {
 		n.kept = n.copies()
 		if n.server != nil {
 			n.flows = n.flows.Plus(n.server.Flows().Total())
 		}
-		n.server = nil
+		if member != nil && n.server != nil {
+			member.active = max(member.active, n.server.Version())
+		}
+		n.server, n.old = nil, nil
 		why := e.Reason()
 		if n.Rotten() && FoundRot(why) {
 			why += BecauseOfRot
@@ -95,11 +106,15 @@ func (n *Node) start() {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
 		cfg.MoreDisks = e.MoreDisks
-		s, err := server.Start(t, e, cfg)
+		var err error
+		if member != nil {
+			err = n.cluster.upgrade.boot(t, n, cfg)
+		} else {
+			n.server, err = server.Start(t, e, cfg)
+		}
 		if err != nil {
 			e.Fatal(err)
 		}
-		n.server = s
 	})
 }
 
@@ -138,13 +153,13 @@ func (n *Node) stop(drain bool) bool {
 	if host := n.cluster.cfg.Host; host != nil {
 		return host.Stop(n.Name(), drain)
 	}
-	s := n.server
+	s := n.operated()
 	if s == nil && !n.machine.Stopping() {
 		n.machine.Kill("stopped while starting")
 		return true
 	}
 	if !drain {
-		return n.machine.StopProcess("stop", s.Stop)
+		return n.machine.StopProcess("stop", func(t env.Task) { s.Stop(t) })
 	}
 	return n.machine.StopProcess("drain", func(t env.Task) {
 		s.Drain(t)

@@ -38,19 +38,23 @@ const (
 
 // Leases implements nemesis.Target.
 func (c *Cluster) Leases(name string) []string {
-	return c.rangesOn(name, (*replica.Replica).HoldsLease)
+	return c.rangesOn(name, func(r Replica) bool {
+		if own, ok := r.(*replica.Replica); ok {
+			return own.HoldsLease()
+		}
+		return c.HasValidLease(r)
+	})
 }
 
-// rangesOn are the ranges whose replicas on a node are such.
-func (c *Cluster) rangesOn(name string, such func(*replica.Replica) bool) []string {
+// rangesOn returns the names of the ranges whose replicas on a node match.
+func (c *Cluster) rangesOn(name string, matches func(Replica) bool) []string {
 	var all []string
-	if n, ok := c.byName[name].(*Node); ok && n.server != nil {
-		n.server.VisitReplicas(func(r *replica.Replica) bool {
-			if such(r) {
+	if n, ok := c.byName[name].(*Node); ok {
+		for _, r := range n.OnlineReplicas() {
+			if matches(r) {
 				all = append(all, fmt.Sprintf("r%d", r.RangeID()))
 			}
-			return true
-		})
+		}
 	}
 	return all
 }
@@ -69,7 +73,7 @@ func (c *Cluster) Range(name string, f nemesis.RangeFault) nemesis.Effect {
 	if node == nil {
 		return e
 	}
-	p, srv := node.machine.Proc(), node.server
+	p, srv := node.machine.Proc(), node.operated()
 	if by := c.asked[ask]; by != nil && by.Alive() {
 		return e
 	}
@@ -90,39 +94,23 @@ func (c *Cluster) Range(name string, f nemesis.RangeFault) nemesis.Effect {
 	return e
 }
 
-// carryOut finds the node that can do what is asked, and what it does; nil if nobody
-// can at this moment. The function reports whether it was done.
+// carryOut returns the node that can execute a fault on a range, or nil, and the function that does so.
+// That function reports whether it has succeeded.
 func (c *Cluster) carryOut(ask asked, to string) (*Node, func(t env.Task) bool) {
 	holder, leader := c.find(ask.id, (*replica.Replica).HoldsLease), c.find(ask.id, (*replica.Replica).IsLeader)
-	switch ask.kind {
-	case nemesis.MoveLeader, nemesis.Campaign:
+	if ask.kind == nemesis.MoveLeader || ask.kind == nemesis.Campaign {
 		return c.election(ask, to, leader, holder)
-	case nemesis.MoveLease:
-		if holder == nil {
-			return nil, nil
-		}
-		r := holder.server.Replica(ask.id)
-		others := c.others(r.Desc(), to, holder)
-		return holder, func(t env.Task) bool {
-			// A replica that is far away is mostly a little behind.
-			for tries := 0; tries < askTries; tries++ {
-				for _, n := range others {
-					if _, err := r.TransferLease(t, n.storeFor(r.Desc())); err == nil {
-						return true
-					}
-				}
-				if t.Sleep(askEvery) != nil {
-					break
-				}
-			}
-			return false
-		}
 	}
 	if holder == nil {
-		return nil, nil
+		return c.carryOutOnOld(ask, to)
 	}
 	r := holder.server.Replica(ask.id)
 	switch ask.kind {
+	case nemesis.MoveLease:
+		return holder, c.moveLease(r, to, holder, func(t env.Task, store kv.StoreID) bool {
+			_, err := r.TransferLease(t, store)
+			return err == nil
+		})
 	case nemesis.Divide:
 		st := holder.server.StoreOf(ask.id)
 		return holder, func(t env.Task) bool {
@@ -132,10 +120,29 @@ func (c *Cluster) carryOut(ask asked, to string) (*Node, func(t env.Task) bool) 
 	case nemesis.CutLog:
 		return holder, func(t env.Task) bool { return r.TruncateLog(t) == nil }
 	}
-	if do := c.rearrange(ask, to, holder); do != nil {
-		return holder, do
+	if q := c.rearrangement(ask, r.Desc(), to, holder); q != nil {
+		return holder, holder.request(ask.id, q)
 	}
 	return nil, nil
+}
+
+// moveLease returns a function that offers r's lease to the other replicas. It retries, since a distant
+// replica usually lags a little.
+func (c *Cluster) moveLease(r Replica, to string, holder *Node, transfer func(env.Task, kv.StoreID) bool) func(env.Task) bool {
+	others := c.others(r.Desc(), to, holder)
+	return func(t env.Task) bool {
+		for range askTries {
+			for _, n := range others {
+				if transfer(t, n.storeFor(r.Desc())) {
+					return true
+				}
+			}
+			if t.Sleep(askEvery) != nil {
+				break
+			}
+		}
+		return false
+	}
 }
 
 // election makes the named node lead, or stand for election, or else the next one

@@ -6,14 +6,11 @@ import (
 	"simulacrum/sim/env"
 )
 
-// rearrange is what is done to a range whose lease the holder has: merged with its
-// neighbour, or copies of it moved. All of it is asked for by the same requests as the
-// database's own queues use, and may be refused as those are. Who comes has the role of who
-// leaves.
-func (c *Cluster) rearrange(ask asked, to string, holder *Node) func(t env.Task) bool {
-	d := holder.server.Replica(ask.id).Desc()
+// rearrangement returns the request that merges a range or moves its replicas, or nil if there is none.
+// The database's own queues use the same requests. A new replica gets the role of the one it replaces.
+func (c *Cluster) rearrangement(ask asked, d *kv.RangeDescriptor, to string, holder *Node) kv.Request {
 	if ask.kind == nemesis.Unite {
-		return holder.request(ask.id, &kv.AdminMergeRequest{Key: d.StartKey})
+		return &kv.AdminMergeRequest{Key: d.StartKey}
 	}
 	q := &kv.AdminChangeReplicasRequest{Key: d.StartKey, Generation: d.Generation}
 	switch {
@@ -50,7 +47,7 @@ func (c *Cluster) rearrange(ask asked, to string, holder *Node) func(t env.Task)
 	if len(q.Changes) == 0 {
 		return nil
 	}
-	return holder.request(ask.id, q)
+	return q
 }
 
 // change is one replica change, as a list.
@@ -71,7 +68,7 @@ func (c *Cluster) elsewhere(d *kv.RangeDescriptor, name string, count int) []*No
 	var all []*Node
 	for i := range c.nodes {
 		n := c.nodes[(first+i)%len(c.nodes)]
-		if _, has := d.ReplicaOnNode(n.id); has || !n.Joined() || n.server == nil || name != "" && n.Name() != name || len(all) == count {
+		if _, has := d.ReplicaOnNode(n.id); has || !n.Joined() || !n.Running() || name != "" && n.Name() != name || len(all) == count {
 			continue
 		}
 		all = append(all, n)
@@ -84,10 +81,14 @@ func (c *Cluster) elsewhere(d *kv.RangeDescriptor, name string, count int) []*No
 func (n *Node) request(id kv.RangeID, q kv.Request) func(t env.Task) bool {
 	s := n.server
 	return func(t env.Task) bool {
-		res := s.StoreOf(id).Send(t, &kv.BatchRequest{Header: kv.Header{RangeID: id, Gateway: n.id}, Requests: []kv.Request{q}})
+		res := s.StoreOf(id).Send(t, n.batchOf(id, q))
 		if res.Err != nil {
 			n.machine.Proc().Log("nemesis: %v: %v", q, res.Err)
 		}
 		return res.Err == nil
 	}
+}
+
+func (n *Node) batchOf(id kv.RangeID, q kv.Request) *kv.BatchRequest {
+	return &kv.BatchRequest{Header: kv.Header{RangeID: id, Gateway: n.id}, Requests: []kv.Request{q}}
 }

@@ -15,10 +15,10 @@ import (
 // Placement is what is wanted of all ranges: the newest wish that any living node has heard of.
 func (c *Cluster) Placement() *placement.Layout {
 	for _, n := range c.nodes {
-		if n.server == nil {
+		if !n.Running() {
 			continue
 		}
-		if w, at := n.server.Wanted(); w != nil && c.since.Less(at) {
+		if w, at := n.operated().Wanted(); w != nil && c.since.Less(at) {
 			c.wanted, c.since = w, at
 		}
 	}
@@ -71,9 +71,9 @@ func (c *Cluster) press(w *wishing) {
 		return
 	}
 	if w.by == nil || !w.by.Alive() {
-		i := slices.IndexFunc(c.nodes, func(n *Node) bool { return n.server != nil && n.Joined() })
+		i := slices.IndexFunc(c.nodes, func(n *Node) bool { return n.Running() && n.Joined() })
 		if i >= 0 {
-			p, s := c.nodes[i].machine.Proc(), c.nodes[i].server
+			p, s := c.nodes[i].machine.Proc(), c.nodes[i].operated()
 			w.by = p
 			p.Go("nemesis: configures", func(t env.Task) {
 				err := s.Configure(t, func(now *placement.Layout) (err error) {

@@ -52,6 +52,8 @@ func (r *Runner) apply(x *running, o *occurrence) {
 		r.schedule(x, o)
 	case Race:
 		r.arrangeRace(x, o)
+	case Finalize:
+		r.finalize(x)
 	case Configure:
 		x.reason = "no node acted on the request before the run ended"
 		x.later(r.t.Configure(x.wish(r.topo)))

@@ -18,7 +18,7 @@ var sectorKinds = [...]Kind{LostWrite, MisdirectedWrite, MisdirectedRead, Unread
 
 // AllKinds returns Kinds, followed by the kinds that are drawn only on request.
 func AllKinds() []Kind {
-	return slices.Concat(Kinds(), []Kind{Upgrade}, sectorKinds[:], schedulerKinds[:])
+	return slices.Concat(Kinds(), []Kind{Upgrade}, sectorKinds[:], schedulerKinds[:], []Kind{Finalize})
 }
 
 // Corrupts reports whether a fault of this kind can destroy data that a disk has acknowledged.

@@ -159,6 +159,7 @@ const (
 	Buggify
 	Intercept
 	Race
+	Finalize
 	numKinds
 )
 
@@ -258,7 +259,8 @@ var kinds = [numKinds]kindInfo{
 	MisdirectedRead:   {name: "disk-misdirected-read", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it"},
 	UnreadableSectors: {name: "disk-unreadable", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it"},
 
-	Upgrade: {name: "upgrade", family: Process, min: 1, max: 1, params: "stagger version", lasting: true, nodes: true, doc: "programs shut down cleanly, and restart as their next version or the given one"},
+	Upgrade:  {name: "upgrade", family: Process, min: 1, max: 1, params: "stagger version", lasting: true, nodes: true, doc: "programs or database nodes shut down cleanly, and restart as their next version or the given one; version=1 rolls back"},
+	Finalize: {name: "finalize", family: Process, min: 1, max: 1, nodes: true, doc: "SET CLUSTER SETTING version runs on the node, and then on others until it succeeds or finds an old build; needs [upgrade]"},
 
 	HoldTask:  {name: "hold", family: Process, min: 1, max: 1, lasting: true, doc: "the task that reaches a probe or a wait is delayed while its process runs; until probe \"name\" ends that early"},
 	Buggify:   {name: "buggify", family: Process, min: 1, max: 1, params: "rate path", needs: "path", lasting: true, doc: "a rare but legal path is forced; the probes that start with buggify: name the paths"},

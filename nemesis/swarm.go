@@ -46,6 +46,8 @@ type Bounds struct {
 	// Committed is the probe that a node reaches between a commit and its response to an application.
 	// It is used only if it is among Probes.
 	Committed env.Probe
+	// FinalizationProbes are the rare points of a finalization. A Finalizer with Probes must have some.
+	FinalizationProbes []env.Probe
 	// RaceEvents are the events that DrawRaces can draw.
 	RaceEvents []RaceEvent
 	// Given, if not nil, are faults that happen in any case, and may break bounds:

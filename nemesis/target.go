@@ -121,6 +121,8 @@ type Place struct {
 	Program string
 	// Versions is the number of versions of its program, if there are several.
 	Versions int
+	// Finalizes is set for the nodes of a Finalizer.
+	Finalizes bool
 	// Disks is the number of the node's disks, if there are several.
 	Disks int
 }

@@ -24,17 +24,22 @@ func (r *Runner) upgrade(name string, version int64) bool {
 	return true
 }
 
-// checkUpgrade reports an upgrade to a version that none of its nodes has.
+// checkUpgrade reports an upgrade to a version that none of its nodes has, and a finalization without a Finalizer.
 func (f Fault) checkUpgrade(topo Topology) error {
+	if f.Kind == Finalize && !topo.finalizes() {
+		return fmt.Errorf("%s: only an upgrade of the database can be finalized: add the table [upgrade] to its scenario", f)
+	}
 	if f.Kind != Upgrade {
 		return nil
 	}
 	names, needed := topo.group(f.Who[0], false), max(int(f.Version), 2)
 	if !slices.ContainsFunc(slices.Concat(topo.All(), topo.Applications), func(p Place) bool { return p.Versions >= needed && slices.Contains(names, p.Name) }) {
-		return fmt.Errorf("%s: none of these nodes runs a program with %d versions: list later versions as upgrades in [program]", f, needed)
+		return fmt.Errorf("%s: none of these nodes runs a program with %d versions: list later versions as upgrades in [program], or add [upgrade] for the two builds of the database", f, needed)
 	}
 	return nil
 }
+
+func (topo Topology) finalizes() bool { return len(topo.Nodes) > 0 && topo.Nodes[0].Finalizes }
 
 // upgrades draws one rolling upgrade for each later version, unless the given plan has its own. A
 // quarter of the seeds leave some nodes out of the last one, so that the run ends with mixed versions.
@@ -45,6 +50,10 @@ func (g *swarm) upgrades() {
 	}
 	if steps == 0 || !slices.Contains(g.Families, Process) || g.excluded(Upgrade) ||
 		slices.ContainsFunc(g.plan.Faults, func(f Fault) bool { return f.Kind == Upgrade }) {
+		return
+	}
+	if g.Model.Topology.finalizes() {
+		g.finalizedUpgrade()
 		return
 	}
 	slot := (g.To - g.From) / time.Duration(steps)

@@ -60,9 +60,9 @@ func (x *run) invariants() []string {
 	return x.Scenario.invariants()
 }
 
-// keep records all versions of SQL tables, if invariants or the search for races need them.
+// keep records all versions of SQL tables, if invariants, the search for races or an upgrade need them.
 func (x *run) keep(cfg *cluster.Config) {
-	if len(x.invariants()) == 0 && x.races == nil {
+	if len(x.invariants()) == 0 && x.races == nil && x.Scenario.Upgrade == nil {
 		return
 	}
 	x.record = always.NewRecord(x.sim)

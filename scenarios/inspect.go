@@ -24,7 +24,11 @@ func (x *run) Inspect(node int) string {
 	n := x.cluster.Nodes()[node]
 	var b strings.Builder
 	for i, d := range n.Disks() {
-		b.WriteString(inspectStore(n.Server(), i) + "disk " + d.String())
+		store := "the node runs the old build\n"
+		if !runsOtherCommit(n) {
+			store = inspectStore(n.Server(), i)
+		}
+		b.WriteString(store + "disk " + d.String())
 	}
 	return b.String()
 }

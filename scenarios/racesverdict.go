@@ -212,9 +212,9 @@ func (r *Result) DescribeSerializableRerun() string {
 
 var _ harness.Annotator = reporter{}
 
-// Annotate implements harness.Annotator. It adds the suspected races to the first violation, and the
+// annotateRaces adds the suspected races to the first violation, and the
 // result of a rerun under SERIALIZABLE. A recording is not rerun, since it cannot react to 40001.
-func (r reporter) Annotate(o *harness.Outcome) {
+func (r reporter) annotateRaces(o *harness.Outcome) {
 	if r.races == nil || r.Scenario.Outside != "" || r.Cut || checker.Worst(o.Verdicts...) != checker.Violation {
 		return
 	}
@@ -234,13 +234,9 @@ func (r reporter) Annotate(o *harness.Outcome) {
 func (r *Result) rerunSerializable() string {
 	s := r.Pin()
 	s.Isolation, s.Races = "", s.races()
-	setup, err := Database{}.Prepare(s.Spec(), runs.Request{Seed: r.Seed})
-	var o *harness.Outcome
-	if err == nil {
-		o, err = harness.Execute(setup, harness.Options{})
-	}
+	again, err := rerun(s, r.Seed)
 	if err != nil {
 		return "The rerun under SERIALIZABLE could not be made: " + err.Error()
 	}
-	return resultOf(o).DescribeSerializableRerun()
+	return again.DescribeSerializableRerun()
 }

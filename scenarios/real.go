@@ -58,6 +58,8 @@ func (r *Resolved) needsSimulator(hosts cluster.HostFactory) string {
 		return "only the command simulate can start nodes"
 	case s.Application != nil || s.Outside != "":
 		return "its programs run in the simulator; use simulate node -demo 3 for real ones"
+	case s.Upgrade != nil:
+		return "its nodes change their builds; docs/upgrades.md describes how to upgrade real ones"
 	case s.testsLayer(), slices.Contains([]string{replay.Name, "domiciling", "mixed-levels"}, s.Workload.Name):
 		return "the workload " + s.Workload.Name + " is judged by looking into nodes"
 	case s.Workload.Name == "optimizer" || s.Workload.Name == "alternatives":

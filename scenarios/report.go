@@ -18,6 +18,12 @@ import (
 // harness.Reporter.
 type reporter struct{ *Result }
 
+// Annotate implements harness.Annotator.
+func (r reporter) Annotate(o *harness.Outcome) {
+	r.annotateRaces(o)
+	r.attributeToBuilds(o)
+}
+
 // Summarize implements harness.Reporter.
 func (r reporter) Summarize(out *runs.Result) {
 	out.NoCoverage = r.Scenario.Application != nil || r.outcome != nil && r.outcome.Setup.Real // see Database.Prepare
@@ -35,6 +41,9 @@ func (r reporter) Summarize(out *runs.Result) {
 	out.Faults = append(out.Faults, r.injectionCounts()...)
 	for _, c := range r.RangeEvents {
 		out.Ranges = append(out.Ranges, runs.EventCount{Kind: c.Name, Count: c.N, Wanted: slices.Contains(r.Scenario.Checks.Events, c.Name)})
+	}
+	if r.attribution != "" {
+		out.Notes = append(out.Notes, r.attribution)
 	}
 	if r.replay != nil && r.replay.loose && !r.Cut {
 		out.Notes = append(out.Notes, r.replay.verdict().Summary)

@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/server"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/version"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -167,6 +168,10 @@ const minGlobalStepTimeout = 4 * time.Second
 // drawKnob draws the value of a knob that the scenario does not set.
 func (s *Scenario) drawKnob(rng *rand.Rand, k *env.Knob) int64 {
 	switch k.Name {
+	case version.KnobName:
+		if s.Upgrade != nil || s.Workload.Fixture { // these determine the version
+			return k.Default
+		}
 	case client.ProtocolKnob:
 		if !s.speaksSQL() {
 			return k.Default
@@ -256,8 +261,9 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	if !r.Scenario.Workload.SQL && r.Scenario.Application == nil { // then these are never reached
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
-	probes = r.withoutUnreachableDiskProbes(probes)
-	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, Hooks: true, ApplicationProbes: r.Scenario.applicationProbes(), Committed: conn.ProbeCommitted, RaceEvents: r.raceEvents()}
+	probes = slices.DeleteFunc(r.withoutUnreachableDiskProbes(probes), func(p env.Probe) bool { return slices.Contains(server.UpgradeProbes(), p) })
+	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, Hooks: true, ApplicationProbes: r.Scenario.applicationProbes(), Committed: conn.ProbeCommitted,
+		FinalizationProbes: server.UpgradeProbes(), RaceEvents: r.raceEvents()}
 }
 
 // raceEvents returns the events that races can cause, or nil if an application runs beside the database.

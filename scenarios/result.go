@@ -57,13 +57,14 @@ type Result struct {
 	caveats       []string          // see Caveats
 	goals         []runs.EventCount // what some run of a sweep must have
 	weak          bool              // some transaction ran below SERIALIZABLE
+	attribution   string            // whether each build of a failed upgrade fails alone
 	namer         cluster.Namer
 	appViolations []string // the summaries of the application's failed checks
 	restarts      int      // transactions that ended with a serialization failure
 }
 
 // LivenessChecks are the names of verdicts that concern progress, not safety.
-var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery"}
+var LivenessChecks = []string{"liveness", "unserved", "placement", "convergence", "deadlocks", "recovery", "finalization"}
 
 // Judge implements harness.Deployment.
 func (x *run) Judge(o *harness.Outcome) []checker.Verdict {
@@ -100,7 +101,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 		r.differ = x.watch.Differ()
 	}
 	o.Deaths, o.Reporter = r.Deaths, reporter{r}
-	all := []checker.Verdict{x.unprovoked(r)}
+	all := append(x.upgradeVerdicts(r), x.unprovoked(r))
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
 	defer func() { r.cases = x.sqlCases(o.Findings) }() // the workload's checks find them
 	if o.Cut {
@@ -289,6 +290,8 @@ func (x *run) convergence() checker.Verdict {
 		Counts: []checker.Count{{Name: "entries of the index compared", N: x.indexed}}}
 	left := x.leftOver()
 	switch {
+	case x.settled && x.indexed == 0 && left == "" && slices.ContainsFunc(x.cluster.Nodes(), runsOtherCommit):
+		v.Summary += "; the meta ranges are on the old build, and were not compared with them"
 	case x.settled && x.indexed == 0:
 		v.Valid, v.Summary = checker.Violation, "no replica holds any entry of the meta ranges"
 	case x.settled && left != "":
@@ -302,7 +305,7 @@ func (x *run) convergence() checker.Verdict {
 		for _, n := range x.cluster.Nodes() {
 			if s := n.Server(); s != nil {
 				v.Details = append(v.Details, s.String())
-			} else {
+			} else if !n.Running() {
 				v.Details = append(v.Details, n.Name()+" is down")
 			}
 		}

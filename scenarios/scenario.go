@@ -48,6 +48,7 @@ type Scenario struct {
 	Pace Pace      `toml:"-"`
 	Vary Variation `toml:"-"`
 
+	Upgrade  *Upgrade       `toml:"upgrade,omitempty"`  // nil: all nodes run this build
 	Races    *Races         `toml:"races,omitempty"`    // nil: the defaults
 	SLO      *spec.SLO      `toml:"slo,omitempty"`      // nil: there are no objectives
 	Hardware *spec.Hardware `toml:"hardware,omitempty"` // nil: four cores with sim.DefaultPriceTable
@@ -208,6 +209,11 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 
 // speaksSQL reports whether clients speak SQL.
 func (s *Scenario) speaksSQL() bool { return s.Workload.SQL || workloads.SpeaksSQL(s.Workload.Name) }
+
+// judgesPrograms reports whether the scenario's own clients need the check programs.
+func (s *Scenario) judgesPrograms() bool {
+	return s.Checks.Programs || s.Workload.Pgbench != nil || s.Workload.Name == "mixed-levels"
+}
 
 // Params are the workload's, with a slot for each range.
 func (s *Scenario) Params() workloads.Params {

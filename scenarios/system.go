@@ -17,11 +17,17 @@ import (
 type Database struct {
 	// Hosts starts the nodes for Request.Real. If it is nil, such requests are refused.
 	Hosts cluster.HostFactory
+	// Linker provides the commit of Request.From. If it is nil, such requests are refused.
+	Linker Linker
 }
 
 // Prepare implements harness.System.
 func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, error) {
-	r, err := FromSpec(s).Resolve(q.Seed, server.Knobs(), server.Probes())
+	own := FromSpec(s)
+	if err := d.linkOldBuild(own, q.From); err != nil {
+		return nil, err
+	}
+	r, err := own.Resolve(q.Seed, server.Knobs(), server.Probes())
 	if err != nil {
 		return nil, err
 	}
@@ -63,6 +69,7 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 		Inputs:       r.Scenario.Workload.Pgbench.inputs(),
 		Epoch:        r.Scenario.Epoch * int64(time.Second),
 		OpenLoop:     r.Params.OpenLoop.Rate > 0,
+		TwoBuilds:    r.Scenario.Upgrade != nil,
 		Unrepeatable: opt.Outside != nil && !isReplay,
 		Build: func(life *harness.Run) (harness.Deployment, error) {
 			own := opt
@@ -77,6 +84,19 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 // Run makes a run and judges it. It is a function of its arguments; the caller measures wall time.
 func Run(r *Resolved, opt Options) (*Result, error) {
 	o, err := harness.Execute(r.setup(opt), opt.common())
+	if err != nil {
+		return nil, err
+	}
+	return resultOf(o), nil
+}
+
+// rerun makes the run of a changed copy of a pinned scenario.
+func rerun(s *Scenario, seed uint64) (*Result, error) {
+	setup, err := Database{}.Prepare(s.Spec(), runs.Request{Seed: seed})
+	if err != nil {
+		return nil, err
+	}
+	o, err := harness.Execute(setup, harness.Options{})
 	if err != nil {
 		return nil, err
 	}

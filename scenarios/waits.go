@@ -112,11 +112,11 @@ func (x *run) describeVoters(r *rangeState, voters []kv.ReplicaDescriptor) strin
 		switch n := x.cluster.MachineOf(rd.NodeID); {
 		case n == nil:
 			missing = append(missing, fmt.Sprintf("node %d is gone", rd.NodeID))
-		case n.Server() == nil:
+		case !n.Running():
 			missing = append(missing, n.Name()+" is down")
 		case n.Paused():
 			missing = append(missing, n.Name()+" is paused")
-		case i < 0:
+		case i < 0 && x.cluster.ReplicaAt(r.desc.RangeID, rd) == nil:
 			missing = append(missing, n.Name()+" has no replica")
 		}
 	}

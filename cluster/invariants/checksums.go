@@ -35,11 +35,7 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 	}
 	var all []seen
 	for _, d := range desc.Replicas {
-		s := w.cluster.ServerOf(d.NodeID)
-		if s == nil {
-			continue
-		}
-		r := s.ReplicaOn(d.StoreID, desc.RangeID)
+		r := w.cluster.ReplicaAt(desc.RangeID, d)
 		if r == nil {
 			continue
 		}
@@ -71,9 +67,8 @@ func (w *Watcher) compareRange(desc *kv.RangeDescriptor) (entries int64) {
 func (w *Watcher) difference(id kv.RangeID, a, b kv.ReplicaDescriptor) string {
 	var sides [2][]byte
 	for i, d := range []kv.ReplicaDescriptor{a, b} {
-		r := w.cluster.ServerOf(d.NodeID).ReplicaOn(d.StoreID, id)
 		var err error
-		if sides[i], err = appendContents(nil, r.Engine(), r.Desc()); err != nil {
+		if sides[i], err = appendContents(nil, w.cluster.ReplicaAt(id, d)); err != nil {
 			return err.Error()
 		}
 	}
@@ -92,19 +87,16 @@ func (w *Watcher) unread(err error, id kv.NodeID, what string) {
 }
 
 // checksum hashes everything that the replicas of a range have in common, and counts it.
-func checksum(r *replica.Replica) (sum uint64, entries int64, err error) {
+func checksum(r cluster.Replica) (sum uint64, entries int64, err error) {
 	for _, span := range replica.ReplicatedSpans(r.Desc()) {
-		it := r.Engine().NewIter(span.Key, span.EndKey)
-		for it.First(); it.Valid(); it.Next() {
+		err := cluster.ScanEngine(r, span, func(key, value []byte) {
 			// Each step is a bijection of sum, so one differing key or value changes the result.
 			// Hashing short slices whole is several times faster than streaming them.
 			const odd = 0x9e3779b97f4a7c15
-			sum = bits.RotateLeft64((sum^xxhash.Sum64(it.Key()))*odd, 29)
-			sum = bits.RotateLeft64((sum^xxhash.Sum64(it.Value()))*odd, 29)
+			sum = bits.RotateLeft64((sum^xxhash.Sum64(key))*odd, 29)
+			sum = bits.RotateLeft64((sum^xxhash.Sum64(value))*odd, 29)
 			entries++
-		}
-		err := it.Err()
-		it.Close()
+		})
 		if err != nil {
 			return 0, entries, err
 		}
@@ -123,7 +115,7 @@ func (w *Watcher) Goals() []Goal {
 	var all []Goal
 	for _, desc := range w.Ranges() {
 		g := Goal{Range: desc.RangeID}
-		w.visitStaying(desc, func(r *replica.Replica) bool {
+		w.visitStaying(desc, func(r cluster.Replica) bool {
 			if r != nil {
 				g.Index = max(g.Index, r.State().AppliedIndex)
 			}
@@ -141,7 +133,7 @@ func (w *Watcher) Goals() []Goal {
 func (w *Watcher) Reached(goals []Goal) bool {
 	for _, desc := range w.Ranges() {
 		i := slices.IndexFunc(goals, func(g Goal) bool { return g.Range == desc.RangeID })
-		if !w.visitStaying(desc, func(r *replica.Replica) bool {
+		if !w.visitStaying(desc, func(r cluster.Replica) bool {
 			return r != nil && (i < 0 || r.State().AppliedIndex >= goals[i].Index)
 		}) {
 			return false
@@ -152,16 +144,12 @@ func (w *Watcher) Reached(goals []Goal) bool {
 
 // visitStaying calls fn with each replica of a range whose node has not left for good,
 // nil if it is not there, until fn returns false, and reports whether it never did.
-func (w *Watcher) visitStaying(desc *kv.RangeDescriptor, fn func(*replica.Replica) bool) bool {
+func (w *Watcher) visitStaying(desc *kv.RangeDescriptor, fn func(cluster.Replica) bool) bool {
 	for _, d := range desc.Replicas {
 		if n := w.cluster.NodeOf(d.NodeID); n == nil || n.Left() {
 			continue
 		}
-		var r *replica.Replica
-		if s := w.cluster.ServerOf(d.NodeID); s != nil {
-			r = s.ReplicaOn(d.StoreID, desc.RangeID)
-		}
-		if !fn(r) {
+		if !fn(w.cluster.ReplicaAt(desc.RangeID, d)) {
 			return false
 		}
 	}
@@ -175,7 +163,7 @@ func (w *Watcher) CaughtUp() bool {
 	for _, desc := range w.Ranges() {
 		var index uint64
 		first := true
-		if !w.visitStaying(desc, func(r *replica.Replica) bool {
+		if !w.visitStaying(desc, func(r cluster.Replica) bool {
 			if r == nil || !first && r.State().AppliedIndex != index {
 				return false
 			}

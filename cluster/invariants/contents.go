@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/hex"
 	"fmt"
+	"simulacrum/cluster"
 	"simulacrum/db/codec"
 
 	"simulacrum/db/batcheval"
@@ -11,20 +12,14 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
-	"simulacrum/db/storage"
 )
 
 // appendContents appends all that the replicas of a range have in common, key by key: what
 // belongs to keys of clients first, then what is local to the range.
-func appendContents(b []byte, rd storage.Reader, d *kv.RangeDescriptor) ([]byte, error) {
-	spans := replica.ReplicatedSpans(d)
+func appendContents(b []byte, r cluster.Replica) ([]byte, error) {
+	spans := replica.ReplicatedSpans(r.Desc())
 	for i := len(spans) - 1; i >= 0; i-- {
-		it := rd.NewIter(spans[i].Key, spans[i].EndKey)
-		for ok := it.First(); ok; ok = it.Next() {
-			b = codec.AppendBytes(codec.AppendBytes(b, it.Key()), it.Value())
-		}
-		err := it.Err()
-		it.Close()
+		err := cluster.ScanEngine(r, spans[i], func(key, value []byte) { b = codec.AppendBytes(codec.AppendBytes(b, key), value) })
 		if err != nil {
 			return b, err
 		}

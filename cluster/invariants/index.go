@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"simulacrum/cluster"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -52,18 +53,20 @@ type entry struct {
 	is  string
 }
 
-// foremost returns the replicas of a range that have applied as much as any.
+// foremost returns the replicas of a range that have applied as much as any, except those of an old build.
 func (w *Watcher) foremost(d *kv.RangeDescriptor) []*replica.Replica {
 	var all []*replica.Replica
 	var index uint64
-	w.visitStaying(d, func(r *replica.Replica) bool {
+	w.visitStaying(d, func(r cluster.Replica) bool {
 		if r == nil || r.State().AppliedIndex < index {
 			return true
 		}
 		if r.State().AppliedIndex > index {
 			index, all = r.State().AppliedIndex, nil
 		}
-		all = append(all, r)
+		if own, ok := r.(*replica.Replica); ok {
+			all = append(all, own)
+		}
 		return true
 	})
 	return all

@@ -121,7 +121,7 @@ func (w *Watcher) look(t *tracer, r *replica.Replica) {
 	}
 	var err error
 	w.cluster.Sim().Aside(func() {
-		r.Engine().Aside(func() { now.contents, err = appendContents(now.contents, r.Engine(), r.Desc()) })
+		r.Engine().Aside(func() { now.contents, err = appendContents(now.contents, r) })
 	})
 	if err != nil {
 		return // a disk that cannot be read says nothing

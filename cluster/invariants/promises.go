@@ -3,6 +3,7 @@ package invariants
 import (
 	"fmt"
 
+	"simulacrum/cluster"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 )
@@ -85,7 +86,7 @@ func (w *Watcher) LeaderChanged(r *replica.Replica, term uint64, leader kv.Repli
 	w.broken(r, w.promises.follow(identity{r.RangeID(), r.Self().ReplicaID}, term, leader, w.presentEvent()))
 }
 
-func (w *Watcher) broken(r *replica.Replica, problem string) {
+func (w *Watcher) broken(r cluster.Replica, problem string) {
 	if problem != "" {
 		w.problem("r%d on n%d: %s", r.RangeID(), r.Self().NodeID, problem)
 	}

@@ -3,6 +3,7 @@ package invariants
 import (
 	"slices"
 
+	"simulacrum/cluster"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 )
@@ -37,7 +38,9 @@ func (d *durability) hasQuorum(desc *kv.RangeDescriptor, index uint64) bool {
 }
 
 // Synced implements replica.StateObserver.
-func (w *Watcher) Synced(r *replica.Replica, index uint64) {
+func (w *Watcher) Synced(r *replica.Replica, index uint64) { w.noteSynced(r, index) }
+
+func (w *Watcher) noteSynced(r cluster.Replica, index uint64) {
 	d, id := &w.rangeLog(r.RangeID()).durable, int(r.Self().ReplicaID)
 	for len(d.synced) <= id {
 		d.synced = append(d.synced, 0)

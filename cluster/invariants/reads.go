@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"simulacrum/cluster"
 	"simulacrum/db/codec"
 	"simulacrum/db/concurrency"
 	"simulacrum/db/hlc"
@@ -163,7 +164,7 @@ func (w *Watcher) Read(r *replica.Replica, s keys.Span, ts hlc.Timestamp, txn *k
 }
 
 // wrote holds what a command wrote, which the ledger has taken in, against what was read.
-func (w *Watcher) wrote(r *replica.Replica, c *replica.Command) {
+func (w *Watcher) wrote(r cluster.Replica, c *replica.Command) {
 	for _, s := range w.ledger.stands {
 		if m, ok := w.reads.above(s.key, s.ts, s.by); ok {
 			w.problem("r%d: %s has a value of %s at %s, and was read at %s (event %d)", r.RangeID(), s.key, kv.FormatTxnID(s.by), s.ts, m.ts, m.event)

@@ -207,10 +207,7 @@ func (w *Watcher) Acknowledged(op *history.Op) {
 		return
 	}
 	for _, n := range w.cluster.Nodes() {
-		w.highestClock = max(w.highestClock, w.cluster.Machine(n.Name()).Clock().Highest())
-		if s := n.Server(); s != nil {
-			w.highestClock = max(w.highestClock, s.Clock().Last().Wall)
-		}
+		w.highestClock = max(w.highestClock, w.cluster.Machine(n.Name()).Clock().Highest(), n.ClockWall())
 	}
 	if op.TS.Wall > w.highestClock {
 		w.problem("operation %d of %s was acknowledged with the timestamp %s, which no clock has reached: the fastest reads %s", op.ID, op.Client, op.TS, hlc.Timestamp{Wall: w.highestClock})

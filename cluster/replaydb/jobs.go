@@ -2,7 +2,6 @@ package replaydb
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"slices"
 
@@ -26,11 +25,13 @@ func (d *Database) jobSteps() [][]jobStep {
 	var all [][]jobStep
 	for _, versions := range d.record.Histories(schema.JobRecords()) {
 		if len(d.decodeJob(versions[0]).Tables) == 0 {
-			continue // garbage collection
+			continue // garbage collection or a migration
 		}
-		steps := make([]jobStep, len(versions))
+		var steps []jobStep
 		for i, v := range versions {
-			steps[i] = jobStep{d.decodeJob(v), v.Timestamp, v.Event}
+			if i == 0 || !always.Reencodes(versions[i-1], v) {
+				steps = append(steps, jobStep{d.decodeJob(v), v.Timestamp, v.Event})
+			}
 		}
 		all = append(all, steps)
 	}
@@ -40,8 +41,8 @@ func (d *Database) jobSteps() [][]jobStep {
 func (d *Database) decodeJob(v always.Version) *schema.Job {
 	j := d.jobRecords[string(v.Value)]
 	if j == nil {
-		j = new(schema.Job)
-		if err := json.Unmarshal(v.Value, j); err != nil {
+		var err error
+		if j, err = schema.DecodeJob(v.Value); err != nil {
 			panic("replaydb: unreadable job record: " + err.Error())
 		}
 		d.jobRecords[string(v.Value)] = j

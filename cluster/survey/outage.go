@@ -136,7 +136,7 @@ func (s *Survey) why(id kv.NodeID) string {
 		return " (disk lost)"
 	case n.Left():
 		return " (decommissioned)"
-	case n.Server() != nil:
+	case n.Running():
 		return " (no replica)"
 	case s.c.Alive(n.Name()):
 		return " (starting)"

@@ -6,7 +6,6 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/kv"
-	"simulacrum/db/replica"
 	"simulacrum/sim"
 )
 
@@ -80,14 +79,7 @@ func New(c *cluster.Cluster, w *invariants.Watcher, healed sim.Time) *Survey {
 func (s *Survey) Look() {
 	m := Moment{At: s.c.Sim().Now()}
 	for _, n := range s.c.Nodes() {
-		l := Load{Here: n.Joined(), Up: n.Server() != nil}
-		if l.Up {
-			n.Server().VisitReplicas(func(*replica.Replica) bool {
-				l.Replicas++
-				return true
-			})
-		}
-		m.Nodes = append(m.Nodes, l)
+		m.Nodes = append(m.Nodes, Load{Here: n.Joined(), Up: n.Running(), Replicas: len(n.OnlineReplicas())})
 	}
 	var tree []Leaf
 	for _, d := range s.w.Ranges() {
@@ -99,8 +91,7 @@ func (s *Survey) Look() {
 			if r == nil {
 				continue
 			}
-			server := s.c.ServerOf(rd.NodeID)
-			if r.LeaseStatus(server.Clock().Present()) == replica.LeaseValid {
+			if s.c.HasValidLease(r) {
 				leaf.Holder = rd.NodeID
 				m.Nodes[slices.Index(s.c.Nodes(), s.c.NodeOf(rd.NodeID))].Leases++
 			}
@@ -123,11 +114,7 @@ func (s *Survey) Look() {
 	s.keepTree()
 }
 
-// replica is a living replica, nil if there is none where the descriptor says.
-func (s *Survey) replica(d *kv.RangeDescriptor, rd kv.ReplicaDescriptor) *replica.Replica {
-	server := s.c.ServerOf(rd.NodeID)
-	if server == nil {
-		return nil
-	}
-	return server.ReplicaOn(rd.StoreID, d.RangeID)
+// replica returns the running replica at a place in a descriptor, or nil.
+func (s *Survey) replica(d *kv.RangeDescriptor, rd kv.ReplicaDescriptor) cluster.Replica {
+	return s.c.ReplicaAt(d.RangeID, rd)
 }

@@ -47,7 +47,7 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 	}
 	var living []*cluster.Node
 	for _, n := range s.c.Nodes() {
-		if n.Joined() && !n.Leaves() && n.Server() != nil {
+		if n.Joined() && !n.Leaves() && n.Running() {
 			living = append(living, n)
 		}
 	}

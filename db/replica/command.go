@@ -84,6 +84,8 @@ type Command struct {
 	Lease        LeaseChange
 	TruncateTo   uint64 // KindTruncate: the last index that may go
 	TruncateTerm uint64 // the term of that entry
+	// Compact selects the header of version 2.
+	Compact bool
 }
 
 // writes reports that the command has a batch.
@@ -104,10 +106,16 @@ type LeaseChange struct {
 	Reads concurrency.ReadSummary
 }
 
-// commandVersion opens each encoded command.
-const commandVersion = 1
+// The first byte of a command selects its header:
+//
+//	commandVersion | kind | u64 ID | u64 lease sequence    | u64 lease index
+//	compactCommand | kind | u64 ID | varint lease sequence | uvarint lease index
+const (
+	commandVersion = 1
+	compactCommand = 2
+)
 
-// The fixed-size header, so that a copy for a new lease index is a patch.
+// Offsets in the header. The last two apply only to that of version 1.
 const (
 	offKind       = 1
 	offID         = 2
@@ -118,16 +126,37 @@ const (
 
 var errCommand = errors.New("replica: malformed command")
 
+func (c *Command) appendHeader(b []byte) []byte {
+	fixed := binary.LittleEndian.AppendUint64
+	if c.Compact {
+		b = fixed(append(b, compactCommand, byte(c.Kind)), uint64(c.ID))
+		return codec.AppendUvarint(codec.AppendVarint(b, c.LeaseSequence), c.MaxLeaseIndex)
+	}
+	b = fixed(append(b, commandVersion, byte(c.Kind)), uint64(c.ID))
+	return fixed(fixed(b, uint64(c.LeaseSequence)), c.MaxLeaseIndex)
+}
+
+// decodeHeader resets c to the header of b. It returns a reader for the rest, which holds any error.
+func (c *Command) decodeHeader(b []byte) (r codec.Reader) {
+	fixed := binary.LittleEndian.Uint64
+	switch {
+	case len(b) >= offSequence && b[0] == compactCommand:
+		r = codec.MakeReader(b[offSequence:])
+		*c = Command{Compact: true, LeaseSequence: r.Varint(), MaxLeaseIndex: r.Uvarint()}
+	case len(b) >= commandHeader && b[0] == commandVersion:
+		r = codec.MakeReader(b[commandHeader:])
+		*c = Command{LeaseSequence: int64(fixed(b[offSequence:])), MaxLeaseIndex: fixed(b[offLeaseIndex:])}
+	default:
+		r.Fail(errCommand)
+		return r
+	}
+	c.Kind, c.ID = Kind(b[offKind]), CommandID(fixed(b[offID:]))
+	return r
+}
+
 // Encode appends the command.
 func (c *Command) Encode(b []byte) []byte {
-	start := len(b)
-	b = append(b, make([]byte, commandHeader)...)
-	h := b[start:]
-	h[0] = commandVersion
-	h[offKind] = byte(c.Kind)
-	binary.LittleEndian.PutUint64(h[offID:], uint64(c.ID))
-	binary.LittleEndian.PutUint64(h[offSequence:], uint64(c.LeaseSequence))
-	binary.LittleEndian.PutUint64(h[offLeaseIndex:], c.MaxLeaseIndex)
+	b = c.appendHeader(b)
 	b = c.Closed.Encode(b)
 	if c.writes() {
 		b = encodeCommits(c.Stats.Encode(c.GCThreshold.Encode(c.WriteTS.Encode(b))), c.Commits)
@@ -168,26 +197,21 @@ func entryKind(e *raftpb.Entry) Kind {
 	return Kind(e.Data[offKind])
 }
 
-// withLeaseIndex is a copy of an encoded command with another lease index. The
-// original is shared with logs and messages and stays as it is.
+// withLeaseIndex returns a copy of an encoded command with another lease index. The original is shared
+// with logs and messages, and must not change.
 func withLeaseIndex(data []byte, index uint64) []byte {
-	c := append([]byte(nil), data...)
-	binary.LittleEndian.PutUint64(c[offLeaseIndex:], index)
-	return c
+	var c Command
+	body := c.decodeHeader(data)
+	c.MaxLeaseIndex = index
+	return append(c.appendHeader(make([]byte, 0, commandHeader+body.Len())), body.Rest()...)
 }
 
 // Decode parses b into c. The batch shares b's memory.
 func (c *Command) Decode(b []byte) error {
-	if len(b) < commandHeader || b[0] != commandVersion {
+	r := c.decodeHeader(b)
+	if r.Err() != nil {
 		return errCommand
 	}
-	*c = Command{
-		Kind:          Kind(b[offKind]),
-		ID:            CommandID(binary.LittleEndian.Uint64(b[offID:])),
-		LeaseSequence: int64(binary.LittleEndian.Uint64(b[offSequence:])),
-		MaxLeaseIndex: binary.LittleEndian.Uint64(b[offLeaseIndex:]),
-	}
-	r := codec.MakeReader(b[commandHeader:])
 	c.Closed = hlc.Decode(&r)
 	if c.writes() {
 		c.WriteTS, c.GCThreshold = hlc.Decode(&r), hlc.Decode(&r)

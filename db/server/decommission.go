@@ -21,7 +21,7 @@ const replicaCheckEvery = time.Second
 // The node is marked before its replicas are counted, and whoever adds a replica reads the mark
 // in the same transaction (db/store/members.go): once there are none, none comes.
 func (s *Server) Decommission(t env.Task, n kv.NodeID) error {
-	seen, err := s.liveness.Read(t, n)
+	seen, err := s.memberRecord(t, n)
 	if err != nil || seen.Membership == liveness.Decommissioned {
 		return err
 	}

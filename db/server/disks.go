@@ -80,9 +80,13 @@ func Bootstrap(t env.Task, e env.Env, cfg Config) error {
 	return nil
 }
 
-// openDisks opens and bootstraps the engines of all disks.
-func (s *Server) openDisks(t env.Task, e env.Env) (err error) {
+// openDisks checks the version of all disks, and opens and bootstraps their engines.
+func (s *Server) openDisks(t env.Task, e env.Env) error {
 	all := append([]vfs.FS{e.FS()}, s.cfg.MoreDisks...)
+	stored, err := s.checkDisks(all)
+	if err != nil {
+		return err
+	}
 	s.env = nodeEnv{e, s}
 	for i, fs := range all {
 		d := &localStore{id: kv.StoreOnDisk(s.cfg.NodeID, i, len(all)), index: i, fs: fs}
@@ -94,6 +98,9 @@ func (s *Server) openDisks(t env.Task, e env.Env) (err error) {
 		if d.env, d.engine, err = s.openEngine(t, own); err != nil {
 			return err
 		}
+	}
+	if err := s.restoreVersion(stored); err != nil {
+		return err
 	}
 	if len(all) == 1 {
 		s.env = s.disks[0].env
@@ -175,7 +182,7 @@ func (s *Server) openStores(t env.Task) (err error) {
 
 func (s *Server) openStore(t env.Task, id kv.StoreID, incarnation uint32, e env.Env, engine *storage.Engine) (*store.Store, error) {
 	return store.Open(t, store.Config{
-		Env: e, Engine: engine, Clock: s.clock, NodeID: s.cfg.NodeID, StoreID: id, Incarnation: incarnation,
+		Env: e, Engine: engine, Clock: s.clock, NodeID: s.cfg.NodeID, StoreID: id, Incarnation: incarnation, Version: &s.gate,
 		Transport: (*transport)(s), Cluster: (*clusterView)(s), Observer: s.cfg.Observer, Sender: (*anywhere)(s), DB: s.db,
 	})
 }

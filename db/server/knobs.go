@@ -25,6 +25,7 @@ import (
 	"simulacrum/db/sql/search"
 	"simulacrum/db/storage"
 	"simulacrum/db/store"
+	"simulacrum/db/version"
 	"simulacrum/sim/env"
 )
 
@@ -44,7 +45,7 @@ func Knobs() []*env.Knob {
 	var all []*env.Knob
 	for _, room := range [][]*env.Knob{storage.Knobs(), rpc.Knobs(), concurrency.Knobs(), replica.Knobs(), store.Knobs(), kvclient.Knobs(), session.Knobs(),
 		gossip.Knobs(), liveness.Knobs(), placement.Knobs(), lease.Knobs(), exec.Knobs(), schema.Knobs(), flow.Knobs(), distribute.Knobs(),
-		conn.Knobs(), pgwire.Knobs(), client.Knobs(), admission.Knobs(), {knobPublish, knobClockBound}} {
+		conn.Knobs(), pgwire.Knobs(), client.Knobs(), admission.Knobs(), version.Knobs(), {knobPublish, knobClockBound}} {
 		all = append(all, room...)
 	}
 	return all
@@ -55,7 +56,7 @@ func Probes() []env.Probe {
 	all := []env.Probe{probeClockStrayed, probeDecommissioned, ProbeStoreFailed, ProbeStoreReopened}
 	for _, room := range [][]env.Probe{storage.Probes(), rpc.Probes(), concurrency.Probes(), replica.Probes(), store.Probes(), kvclient.Probes(), session.Probes(),
 		gossip.Probes(), liveness.Probes(), conn.Probes(), lease.Probes(),
-		storage.HookProbes(), batcheval.HookProbes(), replica.HookProbes(), store.HookProbes(), kvclient.HookProbes(), {messageSnapshot}} {
+		storage.HookProbes(), batcheval.HookProbes(), replica.HookProbes(), store.HookProbes(), kvclient.HookProbes(), {messageSnapshot}, UpgradeProbes()} {
 		all = append(all, room...)
 	}
 	return all

@@ -2,6 +2,7 @@ package server
 
 import (
 	"fmt"
+	"slices"
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -16,8 +17,13 @@ type Member struct {
 	Live              bool
 }
 
-// Members reads the liveness records of all nodes, including decommissioned ones.
+// Members reads the liveness records of all nodes, including decommissioned ones. An admitted node
+// that has never started has a record with only its ID.
 func (s *Server) Members(t env.Task) (members []Member, err error) {
+	admitted, err := s.admitted(t)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.liveness.ReadAll(t); err != nil {
 		return nil, err
 	}
@@ -25,7 +31,32 @@ func (s *Server) Members(t env.Task) (members []Member, err error) {
 		n := seen.NodeID
 		members = append(members, Member{seen.Record, s.peers.address(n), (*topology)(s).Locality(n), s.liveness.IsLive(n, s.clock.Present())})
 	}
+	for _, n := range admitted {
+		if !s.liveness.Record(n).Exists() {
+			members = append(members, Member{Record: liveness.Record{NodeID: n}})
+		}
+	}
 	return members, nil
+}
+
+func (s *Server) admitted(t env.Task) ([]kv.NodeID, error) {
+	if s.cfg.Admitted == nil {
+		return nil, nil
+	}
+	return s.cfg.Admitted(t)
+}
+
+// memberRecord reads a node's liveness record. It creates that of an admitted node that has none.
+func (s *Server) memberRecord(t env.Task, n kv.NodeID) (liveness.Seen, error) {
+	seen, err := s.liveness.Read(t, n)
+	if err != nil || seen.Exists() {
+		return seen, err
+	}
+	admitted, err := s.admitted(t)
+	if err != nil || !slices.Contains(admitted, n) {
+		return seen, err
+	}
+	return s.liveness.Register(t, n)
 }
 
 // Ranges reads the descriptors of all ranges from the meta ranges. It uses one transaction, because

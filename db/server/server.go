@@ -21,6 +21,7 @@ import (
 	"simulacrum/db/storage"
 	"simulacrum/db/storage/crypt"
 	"simulacrum/db/store"
+	"simulacrum/db/version"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -64,6 +65,17 @@ type Config struct {
 	ClientClock conn.ClientClock
 	// SessionDefaults are the session variables of SQL clients, unless they or their roles set others.
 	SessionDefaults [][2]string
+
+	// JoinVersion is the version of the member that admitted this node, read after the admission. It is
+	// 0 for the initial nodes, which use the knob cluster.version.
+	JoinVersion version.Version
+	// Admitted returns all node IDs that were issued. A finalization must know of nodes that have no
+	// liveness record yet. It may be nil in a cluster that is never upgraded.
+	Admitted func(env.Task) ([]kv.NodeID, error)
+	// NewestVersion, if not 0, makes the node support no later version, like an older build.
+	NewestVersion version.Version
+	// Activating is called before a version is stored, also at each start. It may be nil.
+	Activating func(version.Version) error
 }
 
 // Server is one incarnation of a node.
@@ -71,6 +83,7 @@ type Server struct {
 	env       env.Env
 	cfg       Config
 	clock     *hlc.Clock
+	gate      version.Gate
 	disks     []*localStore
 	rpc       *rpc.Node
 	router    *kvclient.Router
@@ -102,8 +115,8 @@ type Server struct {
 	clockBound      hlc.Timestamp // the latest that is durable
 }
 
-// Start boots the node on its disk and returns when it serves. An error says that
-// the disk cannot be used.
+// Start boots the node on its disk and returns when it serves. An error means that a disk cannot be
+// used. With a *version.UnsupportedError, no file has changed.
 func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s := &Server{cfg: cfg, first: cfg.Ranges[0], clock: hlc.NewClock(e, cfg.MaxOffset), admission: admission.New(e)}
 	err := s.openDisks(t, e)
@@ -145,10 +158,12 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	s.flows = flow.Serve(flow.Config{Env: e, RPC: s.rpc, DB: s.db, Node: cfg.NodeID, Address: s.peers.address, Holder: s.router.Holder, Forget: s.router.Forget})
 	s.sql = conn.NewServer(conn.Config{Env: e, DB: s.db, Node: cfg.NodeID, Clock: s.clock, Observer: cfg.Clients, Schema: cfg.Schema, Isolation: cfg.Isolation, ClientClock: cfg.ClientClock,
 		Name: fmt.Sprintf("%s/%d", e.Name(), s.incarnation), Announce: s.announceSchema, Topology: (*topology)(s), Defaults: cfg.SessionDefaults,
-		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission, Publish: txns.Publish})
+		Flows: s.flows, TTL: store.TTL(e), Epochs: (*epochs)(s), Admission: s.admission, Publish: txns.Publish,
+		Version: &s.gate, Members: (*allMembers)(s)})
 	s.sql.Serve(s.rpc)
 	pgwire.Register(pgwire.Config{Env: e, RPC: s.rpc, SQL: s.sql, Address: s.peers.address, RequirePasswords: cfg.RequirePasswords})
 	s.serveTransport()
+	s.rpc.Handle(versionKind, s.serveVersion)
 	s.startGossip()
 	s.startLiveness()
 	s.rpc.Listen()

@@ -154,7 +154,7 @@ var importRules = []importRule{
 // layers orders the rooms of the database: each may import only rooms with a
 // smaller number. A room that is not named may be imported by db/server alone.
 var layers = map[string]int{
-	"db/codec": 0, "db/rules": 0, "db/admission": 0, "db/hlc": 1, "db/keys": 2, "db/internal": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
+	"db/codec": 0, "db/rules": 0, "db/admission": 0, "db/version": 0, "db/hlc": 1, "db/keys": 2, "db/internal": 2, "db/kv": 3, "db/rpc": 4, "db/storage": 5, "db/mvcc": 6,
 	"db/concurrency": 7, "db/placement": 8, "db/gossip": 9, "db/liveness": 10, "db/batcheval": 11, "db/replica": 12, "db/store": 13,
 	"db/kvclient": 14, "db/session": 15, "db/sql": 15, "db/server": 20,
 }
@@ -164,7 +164,7 @@ var sqlLayers = map[string]int{
 	"sqlstate": -1, "jsonpath": 0, "tsearch": 0, "types": 1, "tree": 2, "parser": 3, "scalar": 4, "builtins": 5, "catalog": 6, "copydata": 7, "plpgsql": 7, "row": 7, "stats": 8,
 	"plan": 9, "distribute": 10, "memo": 10, "norm": 11, "build": 12, "search": 13, "fetch": 14, "exec": 15, "flow": 16, "lease": 17, "internal": 17,
 	"advisory": 18, "notify": 19, "schema": 19, "virtual": 20, "txnstate": 21, "settings": 21, "portal": 21, "jobs": 21, "routine": 21, "admin": 22, "conn": 23, "pgwire": 24, "client": 25,
-	"internal/ltree": 0, "internal/trigram": 0, "internal/scram": 0,
+	"internal/ltree": 0, "internal/trigram": 0, "internal/scram": 0, "internal/compact": 0,
 }
 
 // libraries are the modules outside the standard library that code other than

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/liveness"
 	"simulacrum/db/server"
+	"simulacrum/db/version"
 	"simulacrum/internal/socket"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
@@ -32,9 +32,11 @@ const (
 
 // Request is an administrative request. It needs the same certificate as a node.
 type Request struct {
-	Op     Op
-	Node   kv.NodeID `json:",omitempty"` // to decommission or recommission
-	Format int       `json:",omitempty"` // of the build that joins
+	Op   Op
+	Node kv.NodeID `json:",omitempty"` // to decommission or recommission
+	// Format and Newest are the oldest and newest releases of the build that joins. Version 1 omits Newest.
+	Format int `json:",omitempty"`
+	Newest int `json:",omitempty"`
 }
 
 // Response has the fields that the operation of its Request sets.
@@ -48,6 +50,8 @@ type Response struct {
 	Ranges   int             `json:"ranges,omitempty"`
 	// MinVoters is the number of voters of the range that has the fewest.
 	MinVoters int `json:"min_voters,omitempty"`
+	// Version is the version with which a joining node starts.
+	Version version.Version `json:"join_version,omitempty"`
 }
 
 // Status describes one node.
@@ -58,6 +62,10 @@ type Status struct {
 	Live       bool      `json:"live"`
 	Membership string    `json:"membership"`
 	Replicas   int       `json:"replicas"`
+	// Version is the active cluster version, and Build the newest that the node supports. Both are empty
+	// if it does not answer.
+	Version string `json:"version,omitempty"`
+	Build   string `json:"build,omitempty"`
 }
 
 // Ask sends a request to the node at an address. certs is a folder of WriteCertificates, or "".
@@ -125,11 +133,7 @@ func (n *Node) serveAdmin(c net.Conn) {
 func (n *Node) administer(t env.Task, q Request) (r Response, err error) {
 	switch q.Op {
 	case opJoin:
-		if q.Format != Format {
-			return r, fmt.Errorf("the cluster has format %d, and the joining build format %d", Format, q.Format)
-		}
-		count, err := n.server.DB().Inc(t, keys.NodeIDCounterKey, 1)
-		return Response{Node: n.store.Cluster.Founders + kv.NodeID(count), Cluster: n.store.Cluster}, err
+		return n.admit(t, q)
 	case OpResetPassword:
 		r.Password, err = n.resetPassword(t)
 		return r, err
@@ -160,7 +164,13 @@ func (n *Node) status(t env.Task) (r Response, err error) {
 		}
 	}
 	for _, m := range members {
-		r.Nodes = append(r.Nodes, Status{m.NodeID, m.Address, m.Locality, m.Live, m.Membership.String(), replicas[m.NodeID]})
+		s := Status{Node: m.NodeID, Address: m.Address, Locality: m.Locality, Live: m.Live, Membership: m.Membership.String(), Replicas: replicas[m.NodeID]}
+		if m.Live {
+			if v, err := n.server.VersionsOf(t, m.NodeID); err == nil {
+				s.Version, s.Build = v.Active.String(), v.Newest.String()
+			}
+		}
+		r.Nodes = append(r.Nodes, s)
 	}
 	r.Ranges = len(ranges)
 	return r, err

@@ -2,11 +2,16 @@ package node
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"time"
 
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/version"
 	"simulacrum/internal/socket"
+	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
 )
 
@@ -25,11 +30,13 @@ func (n *Node) join(ctx context.Context, peers []string) (Response, error) {
 	for i := 0; ctx.Err() == nil; i++ {
 		peer := peers[i%len(peers)]
 		attempt, cancel := context.WithTimeout(ctx, joinTimeout)
-		r, err := n.security.ask(attempt, peer, Request{Op: opJoin, Format: Format})
+		r, err := n.security.ask(attempt, peer, Request{Op: opJoin, Format: version.Oldest.Release(), Newest: version.Newest.Release()})
 		cancel()
 		switch {
 		case err == nil:
 			return r, nil
+		case r.Mistake != nil:
+			return r, r.Mistake
 		case isRefusal(err):
 			return r, &run.UsageError{What: fmt.Sprintf("cannot join %s: %v", peer, err), Remedy: certificateRemedy}
 		}
@@ -37,6 +44,41 @@ func (n *Node) join(ctx context.Context, peers []string) (Response, error) {
 		time.Sleep(joinPause)
 	}
 	return Response{}, ctx.Err()
+}
+
+// admit issues the ID of a joining node. It reads the version after counting the ID, so a concurrent
+// finalization either finds the ID or has already reached this node.
+func (n *Node) admit(t env.Task, q Request) (Response, error) {
+	if err := n.checkJoiner(q); err != nil { // so that its retries leave no unused IDs
+		return Response{}, err
+	}
+	count, err := n.server.DB().Inc(t, keys.NodeIDCounterKey, 1)
+	if err == nil {
+		err = n.checkJoiner(q)
+	}
+	return Response{Node: n.store.Cluster.Founders + kv.NodeID(count), Cluster: n.store.Cluster, Version: n.server.Version()}, err
+}
+
+// checkJoiner returns an error unless the build of a joining node supports the cluster's version.
+func (n *Node) checkJoiner(q Request) error {
+	active, newest := n.server.Version(), max(q.Format, q.Newest)
+	if active < version.OfRelease(q.Format) || active > version.OfRelease(newest) {
+		return &run.UsageError{What: fmt.Sprintf("the cluster has version %s, and the joining build supports %d to %d", active, q.Format, newest), Remedy: "use the build of the other nodes"}
+	}
+	return nil
+}
+
+// admitted implements server.Config.Admitted.
+func (n *Node) admitted(t env.Task) (ids []kv.NodeID, _ error) {
+	counter, err := n.server.DB().Get(t, keys.NodeIDCounterKey)
+	last := n.store.Cluster.Founders
+	if counter.Exists {
+		last += kv.NodeID(binary.BigEndian.Uint64(counter.Bytes))
+	}
+	for id := range last {
+		ids = append(ids, id+1)
+	}
+	return ids, err
 }
 
 // checkPeers returns an error if all peers belong to other clusters. They would refuse every

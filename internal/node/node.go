@@ -17,6 +17,7 @@ import (
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/storage/crypt"
+	"simulacrum/db/version"
 	"simulacrum/internal/socket"
 	"simulacrum/sim/env"
 	"simulacrum/sim/env/realenv"
@@ -133,7 +134,7 @@ func (n *Node) identify(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.identity = identity{Node: joined.Node, Cluster: joined.Cluster}
+		s.identity = identity{Node: joined.Node, Cluster: joined.Cluster, JoinVersion: joined.Version}
 	}
 	s.Encrypted = len(n.cfg.StoreKeys) > 0
 	if err := n.cfg.checkAgainst(s); err != nil {
@@ -147,10 +148,14 @@ func (n *Node) serverConfig() (server.Config, error) {
 	cfg := server.Config{
 		NodeID: n.store.Node, Cluster: gossip.ClusterID(c.ID), MaxOffset: c.MaxOffset, Placement: c.Placement, Isolation: c.Isolation,
 		Join: n.cfg.Join, Locality: n.cfg.Locality, StoreKeys: n.cfg.StoreKeys, RequirePasswords: !n.cfg.Trust,
+		Admitted: n.admitted, Activating: n.store.raiseFormat,
 		Decommissioned: func() {
 			n.store.Decommissioned = true
 			n.proc.Fatal(cmp.Or(n.store.save(), ErrDecommissioned))
 		},
+	}
+	if n.store.Node > c.Founders {
+		cfg.JoinVersion = cmp.Or(n.store.JoinVersion, version.V1)
 	}
 	if c.Dialect != "" {
 		cfg.SessionDefaults = [][2]string{{"dialect", c.Dialect}}

@@ -20,13 +20,11 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/db/server"
+	"simulacrum/db/version"
 	"simulacrum/sim/env"
 	"simulacrum/sim/env/realenv"
 	"simulacrum/simtest/run"
 )
-
-// Format is the version of the stores that this build writes and opens.
-const Format = 1
 
 // The entries of a store folder.
 const (
@@ -50,6 +48,8 @@ type Cluster struct {
 
 // identity is the content of identityFile.
 type identity struct {
+	// Format is the first release that can open the store. It makes version 1, which knows no cluster
+	// versions, refuse a finalized store.
 	Format  int       `json:"format"`
 	Node    kv.NodeID `json:"node"`
 	Cluster Cluster   `json:"cluster"`
@@ -59,6 +59,8 @@ type identity struct {
 	NeedsPassword  bool `json:"needs_password,omitempty"` // root has none yet
 	Encrypted      bool `json:"encrypted,omitempty"`
 	Decommissioned bool `json:"decommissioned,omitempty"`
+	// JoinVersion is server.Config.JoinVersion. Version 1 leaves it out.
+	JoinVersion version.Version `json:"join_version,omitempty"`
 }
 
 // randomID returns an unpredictable number other than 0.
@@ -150,8 +152,9 @@ func (s *store) read() error {
 	} else if err != nil {
 		return s.refuse(err.Error(), "run the node as the owner of the store")
 	}
-	if err = json.Unmarshal(text, &s.identity); s.Format > Format { // whose other fields may have other types
-		return s.refuse(fmt.Sprintf("the store has format %d, and this build reads formats up to %d", s.Format, Format), "use a newer build")
+	newest := version.Newest.Release()
+	if err = json.Unmarshal(text, &s.identity); s.Format > newest { // whose other fields may have other types
+		return s.refuse(fmt.Sprintf("the store has format %d, and this build reads formats up to %d", s.Format, newest), "use a newer build")
 	}
 	if err == nil {
 		_, err = s.Cluster.initialRanges()
@@ -198,12 +201,26 @@ func checkPrivate(path string) error {
 
 // save writes the identity.
 func (s *store) save() error {
-	s.Format = Format
+	s.Format = max(s.Format, s.JoinVersion.Release())
 	text, err := json.MarshalIndent(s.identity, "", "  ")
 	if err != nil {
 		return err
 	}
 	return errors.Join(writeDurably(s.path(identityFile), append(text, '\n')), syncFolder(s.path("..")))
+}
+
+// raiseFormat implements server.Config.Activating.
+func (s *store) raiseFormat(v version.Version) error {
+	previous := s.Format
+	if previous >= v.Release() {
+		return nil
+	}
+	s.Format = v.Release()
+	err := s.save()
+	if err != nil {
+		s.Format = previous
+	}
+	return err
 }
 
 const temporarySuffix = ".new"
@@ -231,6 +248,7 @@ func syncFolder(dir string) error {
 
 // bootstrap creates the engine with the node's part of the initial ranges.
 func (s *store) bootstrap(cfg server.Config, knobs map[string]int64) (err error) {
+	cfg.Activating = s.raiseFormat
 	w := realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: knobs})
 	defer w.Close()
 	p := w.StartIn(s.path(engineFolder), "bootstrap", func(e env.Env) {

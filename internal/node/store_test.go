@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"simulacrum/db/storage/crypt"
+	"simulacrum/db/version"
 )
 
 // snapshot returns the mode, time and content of everything in a folder.
@@ -36,7 +37,7 @@ func TestRefusedStoresAreNotChanged(t *testing.T) {
 		}
 	}
 	for text, damage := range map[string]func(dir string) error{
-		"use a newer build":       edit(fmt.Sprintf(`"format": %d`, Format), fmt.Sprintf(`"encrypted": [], "format": %d`, Format+1)),
+		"use a newer build":       edit(fmt.Sprintf(`"format": %d`, version.Newest.Release()), fmt.Sprintf(`"encrypted": [], "format": %d`, version.Newest.Release()+1)),
 		"node.json is damaged":    edit("}", ""),
 		"its data is missing":     func(dir string) error { return os.RemoveAll(filepath.Join(dir, engineFolder)) },
 		"but no node.json":        func(dir string) error { return os.Remove(filepath.Join(dir, identityFile)) },

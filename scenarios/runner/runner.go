@@ -15,8 +15,9 @@ import (
 
 // Scenarios runs the built-in scenarios and scenario files of the database.
 type Scenarios struct {
-	// Hosts is that of scenarios.Database.
-	Hosts cluster.HostFactory
+	// Hosts and Linker are those of scenarios.Database.
+	Hosts  cluster.HostFactory
+	Linker scenarios.Linker
 }
 
 var _ run.Runner = Scenarios{}
@@ -62,7 +63,7 @@ func (s Scenarios) LoadBackend(file string, empty harness.Application) (*spec.Sc
 	if err != nil {
 		return nil, nil, err
 	}
-	return loaded.Spec(), scenarios.Database{Hosts: s.Hosts}, nil
+	return loaded.Spec(), scenarios.Database(s), nil
 }
 
 // library implements harness.Library.
@@ -83,7 +84,7 @@ func (l library) Load(nameOrFile string) (*spec.Scenario, harness.System, error)
 	if err != nil {
 		return nil, nil, err
 	}
-	return s.Spec(), scenarios.Database{Hosts: l.Hosts}, nil
+	return s.Spec(), scenarios.Database(l), nil
 }
 
 // Resolve returns the scenario of a request with every draw made. A mistake in the scenario or the

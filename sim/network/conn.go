@@ -214,7 +214,11 @@ func (c *Conn) receive(s *segment) {
 	c.handler.Receive(c, m)
 }
 
-// unpack turns what arrived into a message.
+// OnUndecodable makes the network call fn when a receiver cannot decode an intact frame. The receiver
+// itself only sees its connection break, as in a network fault. It needs Config.Decode.
+func (n *Network) OnUndecodable(fn func(from, to string, err error)) { n.undecodable = fn }
+
+// unpack returns the message in a segment.
 func (c *Conn) unpack(s *segment) (env.Message, error) {
 	if s.corrupt {
 		c.net.stats.Corrupted++
@@ -238,7 +242,11 @@ func (c *Conn) unpack(s *segment) (env.Message, error) {
 	case s.corrupt:
 		panic("network: a flipped bit passed the checksum")
 	}
-	return c.handler.Decode(body)
+	m, err := c.handler.Decode(body)
+	if err != nil && c.net.undecodable != nil {
+		c.net.undecodable(c.peerNode.name, c.ep.node.name, err)
+	}
+	return m, err
 }
 
 // Close implements env.Conn. What was sent before it is still delivered, unless the

@@ -15,6 +15,8 @@ type Network struct {
 	names map[string]*node // looked up only
 	conns uint64           // numbers connections, for the trace
 
+	undecodable func(from, to string, err error) // see OnUndecodable
+
 	faults  []fault // in force, oldest first
 	epoch   uint64  // changes with faults, so that links look at them again
 	blocked []*link // links that keep something back

@@ -127,6 +127,9 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	if err == nil && q.Real && !setup.Real {
 		err = &run.UsageError{What: "-real is for scenarios of the database", Remedy: "drop -real"}
 	}
+	if err == nil && q.From != "" && !setup.TwoBuilds {
+		err = &run.UsageError{What: "-from is for scenarios of the database", Remedy: "drop it, and list the versions of a program as upgrades in [program]"}
+	}
 	if err != nil {
 		return nil, nil, UsageError(locate(err, q))
 	}

@@ -58,6 +58,8 @@ type Setup struct {
 	Unrepeatable bool
 	// Real is set by a system that has honored Request.Real.
 	Real bool
+	// TwoBuilds is set by a system that has honored Request.From.
+	TwoBuilds bool
 }
 
 // Pinned returns the run as a scenario with every draw made.

@@ -38,7 +38,7 @@ func variant(q Request, borrowed bool) string {
 		return hex.EncodeToString(sum[:3])
 	}
 	plain := Request{Scenario: q.Scenario, Seed: q.Seed}
-	q = Request{Scenario: q.Scenario, Seed: q.Seed, Duration: q.Duration, Until: q.Until, Plan: q.Plan, Fork: q.Fork, AsWritten: !q.Varies(), Real: q.Real}
+	q = Request{Scenario: q.Scenario, Seed: q.Seed, Duration: q.Duration, Until: q.Until, Plan: q.Plan, Fork: q.Fork, AsWritten: !q.Varies(), Real: q.Real, From: q.From}
 	line := q.Command("")
 	if line == plain.Command("") && !borrowed {
 		return ""

@@ -33,6 +33,8 @@ type Request struct {
 	AsWritten bool
 	// Real runs the nodes as processes of the operating system, in real time.
 	Real bool
+	// From is the commit whose database is the old build of an upgrade; "": the scenario's.
+	From string
 	// Reference is the URL of a PostgreSQL server that the run's SQL results are compared with;
 	// "": none.
 	Reference string
@@ -90,6 +92,9 @@ func (q Request) Command(program string) string {
 	}
 	if q.Real {
 		b.WriteString(" -real")
+	}
+	if q.From != "" {
+		fmt.Fprintf(&b, " -from %s", Quote(q.From))
 	}
 	if q.Stacks {
 		fmt.Fprintf(&b, " -stacks %v", q.Until)

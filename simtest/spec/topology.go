@@ -55,8 +55,10 @@ func (s *Scenario) Places() nemesis.Topology {
 			t.Spares = append(t.Spares, nemesis.Place{Name: name, Region: r.Name, Zone: r.Zones[i/r.Spares], Rack: r.rack(r.Nodes + i%r.Spares), Disks: r.Disks})
 		}
 	}
-	if assigner := SectionOf[NodeAssigner](s); assigner != nil {
-		assigner.AssignNodes(&t)
+	for _, section := range s.Sections {
+		if assigner, ok := section.(NodeAssigner); ok {
+			assigner.AssignNodes(&t)
+		}
 	}
 	return t
 }

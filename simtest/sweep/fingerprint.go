@@ -54,6 +54,9 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	if q.Real {
 		key = fmt.Appendln(key, "real")
 	}
+	if q.From != "" {
+		key = fmt.Appendln(key, "from", q.From)
+	}
 	if f.twice {
 		key = fmt.Appendln(key, "twice")
 	}

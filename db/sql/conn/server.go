@@ -23,6 +23,7 @@ import (
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/sql/virtual"
+	"simulacrum/db/version"
 	"simulacrum/sim/env"
 )
 
@@ -57,6 +58,9 @@ type Config struct {
 	ClientClock ClientClock
 	// Defaults precede Options.Defaults in every connection.
 	Defaults [][2]string
+	// Version is the node's gate, and Members finalizes upgrades. Without both, the newest version is active.
+	Version *version.Gate
+	Members jobs.Members
 }
 
 // Server creates the connections of a node and holds what they share.
@@ -91,6 +95,7 @@ func NewServer(cfg Config) *Server {
 	}
 	s := &Server{cfg: cfg, notifier: notify.Sender{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock}}
 	s.catalogs.ReadKnobs(cfg.Env)
+	s.catalogs.UseGate(cfg.Version)
 	s.peers = &gateways.Peers{Env: cfg.Env, Self: cfg.Node}
 	s.peers.Directory, _ = cfg.Topology.(GatewayDirectory)
 	listMethod.Handle(s.peers, s.serveList)
@@ -99,7 +104,7 @@ func NewServer(cfg Config) *Server {
 	stepper, _ := cfg.Observer.(jobs.Stepper)
 	s.jobs = jobs.NewRegistry(jobs.Config{
 		Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock, Holder: cfg.Name, Catalogs: &s.catalogs, Announce: s.announce,
-		NewSession: func() jobs.Session { return jobSession{newConn(s, 0, Options{})} }, Stepper: stepper,
+		NewSession: func() jobs.Session { return jobSession{newConn(s, 0, Options{})} }, Stepper: stepper, Members: cfg.Members,
 	})
 	s.stats = admin.Refresher{Env: cfg.Env, Run: func(t env.Task, sql string) error { return s.queryAsRoot(t, "", discardRows, sql) }}
 	if cfg.Clock != nil && lease.Online(cfg.Env) {

@@ -98,6 +98,9 @@ func (c *Conn) setCluster(t env.Task, name string, value *string) error {
 		return err
 	}
 	c.txn.steps++
+	if setting.Name == schema.VersionSetting {
+		return c.setVersion(cat, value)
+	}
 	e := cat.Edit(t, &runner{c: c, t: t, cat: cat})
 	if value == nil {
 		e.ResetClusterSetting(setting.Name)

@@ -55,8 +55,9 @@ type txn struct {
 type effects struct {
 	garbage      []keys.Span
 	splits       []keys.Key
-	jobs         []int64 // to start
-	awaitedJob   int64   // the job that the client waits for, or 0
+	jobs         []int64       // to start
+	finalization *finalization // or nil
+	awaitedJob   int64         // the job that the client waits for, or 0
 	changes      []admin.Change
 	madeVersions []plan.Version // for a SchemaObserver
 	backfills    []plan.Version // for a TableObserver
@@ -250,11 +251,14 @@ func (s *Server) startBackgroundWork(x *txn) {
 
 // awaitEffects does the work of a committed transaction that is part of its last statement.
 func (c *Conn) awaitEffects(t env.Task, x *txn) error {
-	if err := admin.Split(t, c.s.cfg.DB, x.splits); err != nil || x.awaitedJob == 0 {
+	if err := admin.Split(t, c.s.cfg.DB, x.splits); err != nil || x.awaitedJob == 0 && x.finalization == nil {
 		return err
 	}
 	if c.activity.deadline != 0 {
 		defer t.SetDeadline(t.SetDeadline(env.DeadlineBy(t, c.activity.deadline)))
+	}
+	if f := x.finalization; f != nil {
+		return c.s.jobs.Finalize(t, f.from, f.to, c.interrupted)
 	}
 	return c.awaitJob(t, x)
 }

@@ -41,6 +41,7 @@ type Config struct {
 	Announce   func()
 	NewSession func() Session
 	Stepper    Stepper // may be nil
+	Members    Members // is needed only below the newest cluster version
 }
 
 // Registry tracks the jobs that run on one node.
@@ -146,7 +147,9 @@ func (r *Registry) step(t env.Task, s Session, id int64) (more bool) {
 		return err
 	})
 	if err == nil {
-		s.SetBackfill(job.Fills())
+		if s.SetBackfill(job.Fills()); job.MigratesTo() != 0 {
+			err = r.afterMigrationStep(t, s, job)
+		}
 	}
 	var inUse *schema.InUse
 	switch {

@@ -105,11 +105,13 @@ func (e *Editor) Finish() error {
 	return nil
 }
 
-// raise writes all that there is to write, and the version. If another transaction has raised that since it was read, this one has to begin
-// anew.
+// raise writes all pending records and the catalog version. If another transaction has raised that since it was read, this one
+// must retry.
 func (e *Editor) raise(version int64) error {
-	all := append([]kv.Request{&kv.IncrementRequest{Key: versionKey, By: 1}}, e.values...)
-	all = append(all, lastWrites(e.writes)...)
+	all, err := e.inStoredForm(slices.Concat([]kv.Request{&kv.IncrementRequest{Key: versionKey, By: 1}}, e.values, lastWrites(e.writes)))
+	if err != nil {
+		return err
+	}
 	e.values, e.writes = nil, nil
 	for n := 0; len(all) > 0; all = all[n:] {
 		n = e.batchLen(all)
@@ -184,12 +186,12 @@ func (e *Editor) writeInitial() {
 	later := e.writes
 	e.writes = nil
 	for _, o := range initial() {
-		b, _ := encode(o)
+		b, _ := encodeRecord(o)
 		e.put(systemKey(descriptorTable, o.header().ID), b)
 		e.put(o.name().key(), idText(o.header().ID))
 	}
 	for _, r := range initialRoles() {
-		b, _ := encode(r)
+		b, _ := encodeRecord(r)
 		e.put(systemKey(roleTable, r.Name), b)
 	}
 	e.writes = append(e.writes, later...)
@@ -199,10 +201,15 @@ func (e *Editor) put(k keys.Key, v []byte) {
 	e.writes = append(e.writes, &kv.PutRequest{Key: k, Value: v})
 }
 
-// flush writes a list, and empties it.
+// flush sends a list of writes in batches, and empties it.
 func (e *Editor) flush(list *[]kv.Request) error {
-	for part := range slices.Chunk(*list, e.cache.sizes.catalogBatch()) {
-		if _, err := e.tx.Batch(e.t, kv.Header{}, part...); err != nil {
+	all, err := e.inStoredForm(*list)
+	if err != nil {
+		return err
+	}
+	for n := 0; len(all) > 0; all = all[n:] {
+		n = e.batchLen(all)
+		if _, err := e.tx.Batch(e.t, kv.Header{}, all[:n:n]...); err != nil {
 			return err
 		}
 	}
@@ -272,7 +279,7 @@ func (e *Editor) save(o *object) error {
 	if old := e.snap.objects[h.ID]; old != nil && !old.header().Dropped && (h.Dropped || old.name() != o.name()) {
 		e.writes = append(e.writes, &kv.DeleteRequest{Key: old.name().key()})
 	}
-	b, err := encode(o)
+	b, err := encodeRecord(o)
 	if err != nil {
 		return err
 	}

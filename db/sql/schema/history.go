@@ -6,10 +6,7 @@ import (
 )
 
 // DescriptorRecords returns the span that holds all descriptors.
-func DescriptorRecords() keys.Span {
-	prefix := keys.IndexPrefix(uint64(descriptorTable), 1)
-	return keys.Span{Key: prefix, EndKey: prefix.PrefixEnd()}
-}
+func DescriptorRecords() keys.Span { return recordSpan(descriptorTable) }
 
 // History decodes the descriptors of successive commits, for checks that read stored rows without a
 // running node. The zero value is ready to use.

@@ -55,6 +55,8 @@ type Job struct {
 	Name    string       // of the new primary key
 
 	Failure *JobFailure // why it goes back, or went
+
+	storedAsJSON bool // the record that was read has the form of version 1
 }
 
 // Fills reports that the next step will most likely read and write rows alone.
@@ -69,6 +71,8 @@ func (j *Job) Progress() string {
 		return ""
 	case j.Kind == garbageJob && j.Holder == "":
 		return "waits for the GC TTL"
+	case j.Kind == migrationJob && j.Filled:
+		return "waits for all nodes to activate the version"
 	case j.Rows > 0:
 		return fmt.Sprintf("has been through %d rows", j.Rows)
 	}
@@ -120,11 +124,8 @@ const jobTable catalog.ID = 8
 // beatsIndex of jobTable has a row for each job that has not ended.
 const beatsIndex = 2
 
-// JobRecords returns the span that holds the JSON records of all jobs.
-func JobRecords() keys.Span {
-	prefix := keys.IndexPrefix(uint64(jobTable), 1)
-	return keys.Span{Key: prefix, EndKey: prefix.PrefixEnd()}
-}
+// JobRecords returns the span that holds the records of all jobs. DecodeJob reads them.
+func JobRecords() keys.Span { return recordSpan(jobTable) }
 
 func jobKey(id int64) keys.Key { return systemKey(jobTable, catalog.ID(id)) }
 
@@ -178,13 +179,13 @@ func Unfinished(t env.Task, db *kv.DB, clock *hlc.Clock) (silent []int64, next t
 	return silent, next, nil
 }
 
-// ReadJob reads the record of a job; nil if there is none.
+// ReadJob returns the record of a job, or nil if there is none.
 func ReadJob(t env.Task, tx *kv.TxnHandle, id int64) (*Job, error) {
-	j := new(Job)
-	if found, err := get(t, tx, jobKey(id), j); err != nil || !found {
+	v, err := tx.Get(t, jobKey(id))
+	if err != nil || !v.Exists {
 		return nil, err
 	}
-	return j, nil
+	return DecodeJob(v.Bytes)
 }
 
 // Jobs reads the records of all jobs, by ID.
@@ -196,8 +197,8 @@ func Jobs(t env.Task, tx *kv.TxnHandle) ([]*Job, error) {
 	}
 	var all []*Job
 	for _, r := range rows {
-		j := new(Job)
-		if err := json.Unmarshal(r.Value, j); err != nil {
+		j, err := DecodeJob(r.Value)
+		if err != nil {
 			return nil, err
 		}
 		all = append(all, j)
@@ -205,9 +206,14 @@ func Jobs(t env.Task, tx *kv.TxnHandle) ([]*Job, error) {
 	return all, nil
 }
 
-// write is how the record is written. Of a job that has ended or is paused no node waits for a sign of life.
+// write returns the requests that store the record, and that remove the heartbeat of an ended or paused job. The record keeps
+// its form, because Take and Ask do not read the cluster version.
 func (j *Job) write() ([]kv.Request, error) {
-	b, err := encode(j)
+	form := encodeRecord
+	if j.storedAsJSON {
+		form = encode
+	}
+	b, err := form(j)
 	all := []kv.Request{&kv.PutRequest{Key: jobKey(j.ID), Value: b}}
 	if j.Status.Ended() || j.Status == JobPaused {
 		all = append(all, &kv.DeleteRequest{Key: beatKey(j.ID)})

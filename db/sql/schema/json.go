@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// encode writes a descriptor as JSON, with the names of Go's fields, and without those that are zero: so that later versions can
-// add fields, and small tables are small. encoding/json reads it.
+// encode returns a record as JSON, which is the form of version 1. It uses the names of Go's fields, and leaves out those that are
+// zero. encoding/json reads it.
 func encode(v any) ([]byte, error) { return appendValue(nil, reflect.ValueOf(v)) }
 
 func appendValue(b []byte, v reflect.Value) ([]byte, error) {

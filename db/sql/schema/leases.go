@@ -42,6 +42,9 @@ func (c *Cache) Use(o *Online) {
 
 // Await returns when no node has a lease on a version of the catalog below the given one. ask is as for lease.Wait.
 func (c *Cache) Await(t env.Task, version int64, ask func() error) error {
+	if !c.Online() {
+		return nil
+	}
 	// A version can be committed at a timestamp in the future. Until then nodes can still lease the one before.
 	if c.newest != nil && c.online.Clock.Now().Less(c.newest.at) {
 		if err := c.online.Clock.WaitUntil(t, c.newest.at); err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 func (e *Editor) saveRole(r *catalog.Role) error {
-	b, err := encode(r)
+	b, err := encodeRecord(r)
 	if err != nil {
 		return err
 	}

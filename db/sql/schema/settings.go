@@ -12,7 +12,7 @@ import (
 type ClusterSetting struct {
 	Name  string
 	Value string // as SHOW CLUSTER SETTING prints it
-	Type  string // "b", "i", "f", "d" (a time), "z" (a size) or "s"
+	Type  string // "b", "i", "f", "d" (a time), "z" (a size), "s" or versionType
 	At    int64  // when it was set: microseconds since 1970
 }
 
@@ -36,7 +36,7 @@ func (c *Catalog) ClusterSettings() []*ClusterSetting {
 
 // SetClusterSetting changes a setting for all nodes.
 func (e *Editor) SetClusterSetting(s *ClusterSetting) error {
-	b, err := encode(s)
+	b, err := encodeRecord(s)
 	if err != nil {
 		return err
 	}

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/version"
 	"simulacrum/sim/env"
 )
 
@@ -125,6 +126,7 @@ func (s *snapshot) sorted(f func(o *object) bool) []*object {
 // Cache keeps the newest descriptors that a node has seen. The zero Cache is ready to use.
 type Cache struct {
 	sizes  sizes
+	gate   *version.Gate
 	newest *snapshot
 	online *Online // nil: each transaction reads the version
 	leases *lease.Manager[*snapshot]
@@ -365,7 +367,7 @@ func entry[K comparable, V any](all map[K]*V, k K, r *kv.GetResponse) error {
 		return nil
 	}
 	v := new(V)
-	if err := json.Unmarshal(r.Value, v); err != nil {
+	if err := decodeRecord(r.Value, v); err != nil {
 		return err
 	}
 	all[k] = v

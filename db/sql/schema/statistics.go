@@ -8,7 +8,7 @@ import (
 
 // SetStatistics replaces what is known of a table's contents.
 func (e *Editor) SetStatistics(t *catalog.Table, s *catalog.Statistics) error {
-	b, err := encode(s)
+	b, err := encodeRecord(s)
 	if err != nil {
 		return err
 	}

@@ -155,8 +155,11 @@ func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 		return j, ErrNotHeld
 	}
 	e.job = j
-	if j.Kind == garbageJob {
+	switch j.Kind {
+	case garbageJob:
 		return j, e.clean(j)
+	case migrationJob:
+		return j, e.migrate(j)
 	}
 	if r, ok := e.run.(interface{ EvaluateAs(user string) }); ok {
 		r.EvaluateAs(j.User)
@@ -188,11 +191,9 @@ func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 }
 
 // writeJobs writes the records of the job that the statement has begun or continued, and of one that deletes its garbage.
+// Without leases, migrations are the only jobs.
 func (e *Editor) writeJobs() error {
 	o := e.cache.online
-	if o == nil {
-		return nil
-	}
 	write := func(all []kv.Request, err error) error {
 		e.values = append(e.values, all...)
 		return err
@@ -201,14 +202,14 @@ func (e *Editor) writeJobs() error {
 		if err := write(j.write()); err != nil {
 			return err
 		}
-	} else if j != nil && slices.ContainsFunc(j.Tables, func(id catalog.ID) bool { return len(elements(e.snap.objects[id].Table, j.ID)) > 0 }) {
+	} else if j != nil && o != nil && slices.ContainsFunc(j.Tables, func(id catalog.ID) bool { return len(elements(e.snap.objects[id].Table, j.ID)) > 0 }) {
 		j.Status, j.Created = JobRunning, e.now()
 		if err := write(j.begin(e.tx.ReadTimestamp().Add(beatsLast), o.Name)); err != nil {
 			return err
 		}
 		e.Jobs = append(e.Jobs, j.ID)
 	}
-	if len(e.Garbage) == 0 {
+	if len(e.Garbage) == 0 || o == nil {
 		return nil
 	}
 	return write(e.discard())

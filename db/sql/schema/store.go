@@ -1,7 +1,6 @@
 package schema
 
 import (
-	"encoding/json"
 	"errors"
 	"reflect"
 
@@ -121,7 +120,7 @@ func (o *object) clone() *object {
 
 func decodeObject(b []byte) (*object, error) {
 	o := new(object)
-	if err := json.Unmarshal(b, o); err != nil {
+	if err := decodeRecord(b, o); err != nil {
 		return nil, errors.Join(sqlstate.New(sqlstate.Internal, "a descriptor cannot be read: %v", err), err)
 	}
 	if o.Database == nil && o.Schema == nil && o.Table == nil && o.Enum == nil && o.Routine == nil {

@@ -60,7 +60,7 @@ var clusterSettings = []ClusterSetting{
 	{Name: "sql.stats.multi_column_collection.enabled", Kind: "b", initial: "true", Doc: "whether CREATE STATISTICS counts the values of the prefixes of indexes"},
 	{Name: "sql.trace.log_statement_execute", Kind: "b", initial: "false", Doc: noEffect},
 	{Name: "sql.trace.txn.enable_threshold", Kind: "d", initial: "0s", Doc: noEffect},
-	{Name: "version", Kind: "s", initial: "20.1", Doc: noEffect},
+	{Name: schema.VersionSetting, Kind: "s", Doc: "the cluster version; setting it finalizes an upgrade"},
 }
 
 // ClusterSettings returns all cluster settings, sorted by name.
@@ -83,6 +83,9 @@ func ClusterEnabled(cat *schema.Catalog, name string) bool {
 
 // Value returns the value of the setting in the given catalog.
 func (c ClusterSetting) Value(cat *schema.Catalog) string {
+	if c.Name == schema.VersionSetting {
+		return cat.ClusterVersion().String()
+	}
 	if text, ok := cat.ClusterSetting(c.Name); ok {
 		return text
 	}

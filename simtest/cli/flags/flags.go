@@ -102,6 +102,7 @@ func flagsInto(o *Options) *flag.FlagSet {
 	f.Func("duration", "virtual `time` that clients work, instead of the scenario's; the fault window is scaled with it", Time(&o.Duration))
 	f.BoolVar(&o.AsWritten, "as-written", false, "use the scenario's topology, distances and pace for every seed, ignoring its [vary]")
 	f.BoolVar(&o.Real, "real", false, "run the database's nodes as real processes on loopback, in real time; a sweep makes one run at a time")
+	f.StringVar(&o.From, "from", "", "in a scenario with [upgrade], start the nodes on the code of this `commit`; needs a git checkout and go")
 	f.Func("until", "stop at this virtual `time` and check the history so far; the run is vacuous at best", Time(&o.Until))
 	f.Func("stacks", "stop at this virtual `time` and print the goroutines of all guest programs", func(s string) error {
 		o.Stacks = true
@@ -146,7 +147,7 @@ func (o *Options) validateReal(given map[string]bool) error {
 	if !o.Real {
 		return nil
 	}
-	for _, name := range []string{"check-determinism", "shrink", "explain", "why", "fork", "break", "stacks", "inspect", "copy", "spans", "search"} {
+	for _, name := range []string{"check-determinism", "shrink", "explain", "why", "fork", "break", "stacks", "inspect", "copy", "spans", "search", "from"} {
 		if given[name] {
 			return &run.UsageError{What: fmt.Sprintf("-%s needs simulated nodes", name), Remedy: "drop it or -real"}
 		}
@@ -182,6 +183,8 @@ func (o *Options) validate(given map[string]bool) error {
 		return &run.UsageError{What: fmt.Sprintf("-round is for -search, and takes 1 to %d seeds", maxRound), Remedy: "write -search -round 16"}
 	case o.Search && (o.Shrink || o.Shuffle != nil):
 		return &run.UsageError{What: "-search makes its runs in order, and stores each failure as a scenario", Remedy: "drop -shuffle, and give -shrink the stored scenario"}
+	case given["from"] && o.From == "":
+		return &run.UsageError{What: "-from names no commit", Remedy: "write -from HEAD, or drop the flag"}
 	case o.Jobs < 0:
 		return &run.UsageError{What: "-jobs must be at least 1, or 0 to see what is missing"}
 	case o.Sweep && o.Shrink && (o.Shuffle != nil || o.JUnit != ""):

@@ -1,6 +1,7 @@
 package nodecmd
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -61,9 +62,9 @@ func administer(c *output.Console, op node.Op, args []string) error {
 
 func printStatus(c *output.Console, r node.Response) error {
 	t := tabwriter.NewWriter(c.Out, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(t, "node\taddress\tlocality\tlive\tmembership\treplicas")
+	fmt.Fprintln(t, "node\taddress\tlocality\tlive\tmembership\treplicas\tversion\tbuild")
 	for _, n := range r.Nodes {
-		fmt.Fprintf(t, "n%d\t%s\t%s\t%t\t%s\t%d\n", n.Node, n.Address, n.Locality, n.Live, n.Membership, n.Replicas)
+		fmt.Fprintf(t, "n%d\t%s\t%s\t%t\t%s\t%d\t%s\t%s\n", n.Node, n.Address, n.Locality, n.Live, n.Membership, n.Replicas, cmp.Or(n.Version, "?"), cmp.Or(n.Build, "?"))
 	}
 	fmt.Fprintf(t, "\n%s, each with at least %s\n", checker.Plural(r.Ranges, "range"), checker.Plural(r.MinVoters, "voter"))
 	return t.Flush()

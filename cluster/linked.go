@@ -1,0 +1,6 @@
+package cluster
+
+import "simulacrum/cluster/internal/oldbuild"
+
+// linkedBuild returns the second build in this executable. internal/twobuilds replaces this file.
+func linkedBuild() *oldbuild.Build { return nil }

@@ -1,0 +1,188 @@
+package twobuilds
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// Version1 is the commit of cluster version 1.
+const Version1 = "b116aa99f34bd4cf2796d1022306629946270952"
+
+// Paths relative to the module's root.
+const (
+	adapterDir = "cluster/internal/oldbuild/adapter"
+	copyDir    = "cluster/internal/oldbuild/copy"
+	linkFile   = "cluster/linked.go"
+)
+
+const linkSource = `package cluster
+
+import (
+	"simulacrum/cluster/internal/oldbuild"
+	"simulacrum/` + copyDir + `/adapter"
+)
+
+func linkedBuild() *oldbuild.Build { return adapter.Build(%q) }
+`
+
+// Commit is a commit in a checkout of this module.
+type Commit struct{ Root, Hash string }
+
+// Find resolves the name of a commit in the checkout that contains dir. Its errors include a remedy.
+func Find(dir, name string) (Commit, error) {
+	for _, tool := range []string{"git", "go"} {
+		if _, err := exec.LookPath(tool); err != nil {
+			return Commit{}, fmt.Errorf("building another commit needs the command %s: install it", tool)
+		}
+	}
+	out, err := git(dir, "rev-parse", "--show-toplevel")
+	c := Commit{Root: strings.TrimSpace(string(out))}
+	if _, missing := os.Stat(filepath.Join(c.Root, linkFile)); err != nil || missing != nil {
+		return c, errors.Join(errors.New("building another commit needs the sources and their history: run the command in a git checkout of simulacrum"), err)
+	}
+	if out, err = git(c.Root, "rev-parse", "--verify", "--end-of-options", name+"^{commit}"); err != nil {
+		return c, fmt.Errorf("%s has no commit %q: check the name, or run git fetch --unshallow in a shallow clone", c.Root, name)
+	}
+	if c.Hash = strings.TrimSpace(string(out)); !c.has("internal/node") {
+		return c, fmt.Errorf("commit %.8s is older than cluster version 1: use %.8s or a later one", c.Hash, Version1)
+	}
+	return c, nil
+}
+
+func git(dir string, args ...string) ([]byte, error) {
+	out, err := exec.Command("git", append([]string{"-C", dir}, args...)...).Output()
+	if exit := (*exec.ExitError)(nil); errors.As(err, &exit) {
+		err = fmt.Errorf("git %s: %s", args[0], bytes.TrimSpace(exit.Stderr))
+	}
+	return out, err
+}
+
+func (c Commit) has(name string) bool {
+	_, err := git(c.Root, "cat-file", "-e", c.Hash+":"+name)
+	return err == nil
+}
+
+// cache returns the commit's folder in the user's cache. Each checkout has its own.
+func (c Commit) cache() (string, error) {
+	dir, err := os.UserCacheDir()
+	root := sha256.Sum256([]byte(c.Root))
+	return filepath.Join(dir, "simulacrum", "commits", fmt.Sprintf("%.12s-%x", c.Hash, root[:4])), err
+}
+
+// Overlay returns the replacements of an overlay that adds the commit to the module at root, which is
+// the checkout or a copy of it.
+func (c Commit) Overlay(root string) (map[string]string, error) {
+	files := map[string][]byte{linkFile: fmt.Appendf(nil, linkSource, c.Hash)}
+	cache, err := c.cache()
+	if err := errors.Join(err, c.copyDatabase(files), c.copyAdapter(files)); err != nil {
+		return nil, err
+	}
+	replace := map[string]string{}
+	for name, content := range files {
+		stored := filepath.Join(cache, strings.TrimPrefix(name, copyDir))
+		if err := writeIfChanged(stored, content); err != nil {
+			return nil, err
+		}
+		replace[filepath.Join(root, name)] = stored
+	}
+	return replace, nil
+}
+
+// importOfDatabase matches an import of a package of db in a formatted file.
+var importOfDatabase = regexp.MustCompile(`(?m)^((?:\t|import )(?:[\w.]+ )?"simulacrum/)(db/[\w/]+"(?: +//.*)?\r?)$`)
+
+func rewriteImports(source []byte) []byte {
+	return importOfDatabase.ReplaceAll(source, []byte("${1}"+copyDir+"/${2}"))
+}
+
+// copyDatabase adds the commit's db to files, without its tests.
+func (c Commit) copyDatabase(files map[string][]byte) error {
+	archive, err := git(c.Root, "archive", c.Hash, "db", ":!*_test.go", ":!*/testdata/*")
+	if err != nil {
+		return err
+	}
+	for r := tar.NewReader(bytes.NewReader(archive)); ; {
+		header, err := r.Next()
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if header.Typeflag != tar.TypeReg || !filepath.IsLocal(header.Name) {
+			continue
+		}
+		content, err := io.ReadAll(r)
+		if err != nil {
+			return err
+		}
+		if path.Ext(header.Name) == ".go" {
+			content = rewriteImports(content)
+		}
+		files[path.Join(copyDir, header.Name)] = content
+	}
+}
+
+// copyAdapter adds those files of the adapter that fit the commit.
+func (c Commit) copyAdapter(files map[string][]byte) error {
+	fits := "//go:build version1"
+	if c.has("db/version") {
+		fits = "//go:build !version1"
+	}
+	entries, err := os.ReadDir(filepath.Join(c.Root, adapterDir))
+	for _, e := range entries {
+		content, err := os.ReadFile(filepath.Join(c.Root, adapterDir, e.Name()))
+		if err != nil {
+			return err
+		}
+		if content = bytes.TrimPrefix(content, []byte(fits)); !bytes.HasPrefix(content, []byte("//go:build")) {
+			files[path.Join(copyDir, "adapter", e.Name())] = rewriteImports(content)
+		}
+	}
+	return err
+}
+
+func writeIfChanged(name string, content []byte) error {
+	if stored, err := os.ReadFile(name); err == nil && bytes.Equal(stored, content) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
+		return err
+	}
+	temporary := fmt.Sprint(name, ".", os.Getpid())
+	if err := os.WriteFile(temporary, content, 0o600); err != nil {
+		return err
+	}
+	return os.Rename(temporary, name)
+}
+
+// BuildSimulate builds the working tree's simulate with the commit in it, and returns the path of the
+// executable. The go command does no work if that is up to date.
+func (c Commit) BuildSimulate() (string, error) {
+	replace, err := c.Overlay(c.Root)
+	if err != nil {
+		return "", err
+	}
+	cache, _ := c.cache() // Overlay has used it
+	overlay, executable := filepath.Join(cache, "overlay.json"), filepath.Join(cache, "simulate.exe")
+	text, _ := json.Marshal(struct{ Replace map[string]string }{replace}) // strings always encode
+	if err := writeIfChanged(overlay, text); err != nil {
+		return "", err
+	}
+	build := exec.Command("go", "build", "-buildvcs=false", "-overlay", overlay, "-o", executable, "./cmd/simulate")
+	build.Dir = c.Root
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("the working tree and commit %.8s do not compile together (%w):\n%s", c.Hash, err, bytes.TrimSpace(out))
+	}
+	return executable, nil
+}
