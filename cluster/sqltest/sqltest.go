@@ -42,11 +42,15 @@ func ReadCommittedWith(tb testing.TB, nodes int, knobs map[string]int64) *World 
 
 func start(tb testing.TB, nodes nemesis.Topology, knobs map[string]int64, isolation kv.IsolationPolicy) *World {
 	tb.Helper()
+	return startCluster(tb, cluster.Config{Topology: nodes, Isolation: isolation}, knobs)
+}
+
+func startCluster(tb testing.TB, cfg cluster.Config, knobs map[string]int64) *World {
+	tb.Helper()
 	w := &World{tb: tb, Sim: sim.New(sim.Config{Seed: 1, Epoch: 1_700_000_000e9, Knobs: knobs})}
 	tb.Cleanup(w.Sim.Close)
-	w.Cluster = cluster.New(w.Sim, cluster.Config{
-		Topology: nodes, MaxOffset: 500 * time.Millisecond, Network: network.Config{Decode: true}, Isolation: isolation,
-	})
+	cfg.MaxOffset, cfg.Network = 500*time.Millisecond, network.Config{Decode: true}
+	w.Cluster = cluster.New(w.Sim, cfg)
 	w.Cluster.Boot()
 	w.until(w.Cluster.Ready)
 	// The first request finds no lease, and a transaction that had begun before there is one must begin anew.

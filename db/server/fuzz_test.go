@@ -47,6 +47,7 @@ func FuzzMessages(f *testing.F) {
 		{conn.StreamKind.Response, &conn.Response{Columns: []conn.Column{{Name: "a", Type: arrays.Type}}}},
 		{conn.StreamKind.Response, &conn.Response{Rows: &types.Batch{N: 1, Cols: []*types.Vec{arrays, texts}}}},
 		{conn.StreamKind.Response, &conn.Response{Ready: &conn.Ready{Err: sqlstate.New(sqlstate.SyntaxError, "x")}}},
+		{versionKind.Request, &Versions{Node: 1, Active: 2, Newest: 3}},
 	}
 	for i, k := range kinds {
 		f.Add(byte(i), k.seed.Encode(nil))
@@ -71,7 +72,9 @@ func FuzzMessages(f *testing.F) {
 // FuzzCommand covers the data of Raft entries.
 func FuzzCommand(f *testing.F) {
 	for kind := replica.KindWrite; kind <= replica.KindChecksum; kind++ {
-		f.Add((&replica.Command{Kind: kind, Split: &replica.Split{}, Merge: &replica.Merge{}, Change: fuzzDescriptor()}).Encode(nil))
+		for _, compact := range []bool{false, true} {
+			f.Add((&replica.Command{Kind: kind, Compact: compact, Split: &replica.Split{}, Merge: &replica.Merge{}, Change: fuzzDescriptor()}).Encode(nil))
+		}
 	}
 	f.Fuzz(fuzztest.Target(func(t *testing.T, b []byte) {
 		if c := new(replica.Command); c.Decode(b) == nil && !bytes.Equal(c.Encode(nil), b) {

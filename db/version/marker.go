@@ -3,6 +3,7 @@ package version
 import (
 	"errors"
 	"fmt"
+	iofs "io/fs"
 	"strings"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -15,6 +16,9 @@ const markerPrefix = "VERSION-"
 // Stored returns the highest version that a disk records. Version 1 has no marker.
 func Stored(fs vfs.FS) (Version, error) {
 	names, err := fs.List(".")
+	if errors.Is(err, iofs.ErrNotExist) { // vfs.MemFS lists its root only by the empty name
+		names, err = fs.List("")
+	}
 	if err != nil {
 		return 0, fmt.Errorf("reading the cluster version: %w", err)
 	}

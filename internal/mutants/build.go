@@ -7,6 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,6 +15,7 @@ import (
 	"strings"
 
 	"simulacrum/internal/source"
+	"simulacrum/internal/twobuilds"
 )
 
 // noDebugInfo halves the time to link a command.
@@ -24,6 +26,7 @@ const noDebugInfo = "-ldflags=-s -w"
 type Binary struct {
 	Path, Hash string
 	Mutant     string // selected in a switched build
+	From       string // the commit that is linked in as the old build, or ""
 }
 
 // Build compiles the command of the module at root with the files of replace in
@@ -35,6 +38,25 @@ func Build(root, pkg, dir, name string, replace map[string]string) (Binary, erro
 		return b, err
 	}
 	return hashBinary(b.Path)
+}
+
+// build is Build for the lab's command, with the commit of -from.
+func (c *Config) build(root, dir, name string, replace map[string]string) (Binary, error) {
+	if c.From == "" {
+		return Build(root, c.Package, dir, name, replace)
+	}
+	commit, err := twobuilds.Find(c.Root, c.From)
+	if err != nil {
+		return Binary{}, err
+	}
+	both, err := commit.Overlay(root)
+	if err != nil {
+		return Binary{}, err
+	}
+	maps.Copy(both, replace)
+	b, err := Build(root, c.Package, dir, name, both)
+	b.From = commit.Hash
+	return b, err
 }
 
 func hashBinary(path string) (Binary, error) {

@@ -40,6 +40,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.DurationVar(&c.Timeout, "timeout", 3*time.Minute, "wall time after which one run is killed")
 	f.StringVar(&c.Root, "C", ".", "the module's root")
 	f.StringVar(&c.Package, "pkg", "./cmd/simulate", "the command to build")
+	f.StringVar(&c.From, "from", "", "sweep with simulate -from this `commit`; the patches apply only to the new build")
 	f.StringVar(&c.Out, "out", "", "where results are kept (default simulate-out/mutants in the module)")
 	f.BoolVar(&c.CheckOnly, "check", false, "only verify that every patch applies and type-checks, and that its tests exist")
 	f.BoolVar(&explain, "explain", false, "measure how well simulate -explain leads to twelve mutants, or to those of -only; -timeout is its budget")
@@ -96,6 +97,8 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		switch name := given.Name; {
 		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
+		case c.From != "" && (name == "explain" || name == "search"):
+			err = fmt.Errorf("-%s cannot be combined with -from", name)
 		case auto && slices.Contains([]string{"dir", "sweeps-only", "tests-only", "blocks", "check", "explain", "table", "search"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -auto", name)
 		}

@@ -162,6 +162,9 @@ func (r *Runs) execute(t Trial) (Outcome, error) {
 	}
 	defer os.RemoveAll(out)
 	cmd := exec.CommandContext(ctx, r.bin.Path, "-scenario", t.Scenario, "-seed", fmt.Sprint(t.Seed), "-json", "-out", out)
+	if r.bin.From != "" {
+		cmd.Args = append(cmd.Args, "-from", r.bin.From)
+	}
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr
 	marker := out + ".reached"

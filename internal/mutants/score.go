@@ -15,6 +15,7 @@ import (
 type Config struct {
 	Root, Package string // the module, and its command to build
 	Out           string // where results are kept
+	From          string // passed to the command's -from
 	Seeds         int    // seeds in a block
 	Blocks        int    // disjoint blocks, each swept to its first catch
 	Jobs          int
@@ -82,7 +83,7 @@ func NewLab(c Config) (*Lab, error) {
 		l.types, err = newTypeChecker(c.Root, c.Package)
 	case !c.TestsOnly:
 		var bin Binary
-		if bin, err = Build(c.Root, c.Package, scratch, "unpatched", nil); err == nil {
+		if bin, err = c.build(c.Root, scratch, "unpatched", nil); err == nil {
 			l.baseline, err = OpenRuns(bin, c.runsFolder(), scratch, c.Timeout)
 		}
 	}
@@ -155,7 +156,7 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 	bin, shared := l.switched[s.ID]
 	if !shared {
 		var err error
-		if bin, err = Build(l.Root, l.Package, dir, "patched", replace); err != nil {
+		if bin, err = l.build(l.Root, dir, "patched", replace); err != nil {
 			return fmt.Errorf("%s: %w", s.File, err)
 		}
 	}

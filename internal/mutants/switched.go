@@ -142,7 +142,6 @@ func (l *Lab) switchedSource() string { return filepath.Join(l.scratch, "switche
 // buildShared makes the switched build of the mutants, and sets l.switched. If only tests run, it
 // compiles the mutated packages and no command.
 func (l *Lab) buildShared(mutants []Mutant) error {
-	path := filepath.Join(l.scratch, "switched")
 	var bin Binary
 	err := writeSwitched(l.Root, l.switchedSource(), mutants, false)
 	switch {
@@ -150,16 +149,14 @@ func (l *Lab) buildShared(mutants []Mutant) error {
 	case l.TestsOnly:
 		err = compileSwitched(l.switchedSource(), os.DevNull, mutatedPackages(mutants)...)
 	default:
-		if err = compileSwitched(l.switchedSource(), path, l.Package); err == nil {
-			bin, err = hashBinary(path)
-		}
+		bin, err = l.build(l.switchedSource(), l.scratch, "switched", nil)
 	}
 	if err != nil {
 		return err
 	}
 	l.switched = map[string]Binary{}
 	for _, m := range mutants {
-		l.switched[m.ID] = Binary{Path: path, Hash: bin.Hash + "-" + m.ID, Mutant: m.ID}
+		l.switched[m.ID] = Binary{Path: bin.Path, From: bin.From, Hash: bin.Hash + "-" + m.ID, Mutant: m.ID}
 	}
 	return nil
 }

@@ -199,7 +199,9 @@ func (n *Node) changeMembership(t env.Task, q Request) error {
 	if err != nil {
 		return err
 	}
-	others := slices.DeleteFunc(members, func(m server.Member) bool { return m.NodeID == q.Node || m.Membership != liveness.Active })
+	others := slices.DeleteFunc(members, func(m server.Member) bool {
+		return m.NodeID == q.Node || m.Epoch == 0 || m.Membership != liveness.Active
+	})
 	for _, d := range ranges {
 		if _, has := d.ReplicaOnNode(q.Node); has && len(d.Voters(0)) > len(others) {
 			return refuse(fmt.Sprintf("r%d has %d voters, and only %d nodes would remain", d.RangeID, len(d.Voters(0)), len(others)), "add a node first")

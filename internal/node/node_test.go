@@ -161,7 +161,7 @@ func TestDecommission(t *testing.T) {
 	fourth := newConfig(t)
 	fourth.Join = c.Addresses[2:]
 	start(t, fourth)
-	for r, ctx := (Response{}), limited(t); len(r.Nodes) < 4; time.Sleep(50 * time.Millisecond) {
+	for r, ctx := (Response{}), limited(t); len(r.Nodes) < 4 || !r.Nodes[3].Live; time.Sleep(50 * time.Millisecond) {
 		r, _ = ask(Request{Op: OpStatus})
 		check(t, ctx.Err())
 	}

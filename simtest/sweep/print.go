@@ -107,6 +107,9 @@ func (s *sweeping) command() string {
 	if o.Real {
 		line += " -real"
 	}
+	if o.From != "" {
+		line += " -from " + run.Quote(o.From)
+	}
 	if o.Search {
 		line += fmt.Sprintf(" -search -round %d", o.Round)
 	}

@@ -1,0 +1,194 @@
+package node
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/version"
+	"simulacrum/internal/soak"
+	"simulacrum/internal/source"
+	"simulacrum/internal/twobuilds"
+)
+
+const finalizeSQL = "SET CLUSTER SETTING version = '2'"
+
+func TestJoinsAroundFinalization(t *testing.T) {
+	t.Parallel()
+	cfg := newConfig(t)
+	cfg.Knobs[version.KnobName] = 1
+	first := start(t, cfg)
+	url, ask := rootURL(t, first), func(q Request) (Response, error) { return Ask(limited(t), first.Address(), "", q) }
+	joinOfVersion1 := Request{Op: opJoin, Format: 1}
+	_, err := ask(joinOfVersion1)
+	check(t, err)
+	if _, err = query(t, url, finalizeSQL); err == nil || !strings.Contains(err.Error(), "n2 does not answer") {
+		t.Fatalf("with a node that was admitted and has not started: %v", err)
+	}
+	_, err = ask(Request{Op: OpDecommission, Node: 2})
+	check(t, err)
+	wantFormat(t, cfg.Store, 1)
+	mustQuery(t, url, finalizeSQL)
+	wantFormat(t, cfg.Store, 2)
+	_, err = ask(joinOfVersion1)
+	wantMistake(t, err, "the cluster has version 2")
+	cfg.Store, cfg.Join = newConfig(t).Store, []string{first.Address()}
+	if id := start(t, cfg).ID(); id != 3 {
+		t.Errorf("the new node is n%d", id)
+	}
+	wantFormat(t, cfg.Store, 2)
+}
+
+func wantFormat(t *testing.T, dir string, format int) {
+	t.Helper()
+	s := store{dir: dir}
+	if check(t, s.read()); s.Format != format {
+		t.Errorf("the store has format %d, want %d", s.Format, format)
+	}
+}
+
+// buildVersion1 returns the path of simulate as of version 1.
+func buildVersion1(t *testing.T) string {
+	commit, err := twobuilds.Find(".", twobuilds.Version1)
+	check(t, err)
+	dir := t.TempDir()
+	archive, program := filepath.Join(dir, "source.tar"), filepath.Join(dir, "version1")
+	check(t, exec.Command("git", "-C", commit.Root, "archive", "-o", archive, commit.Hash).Run())
+	check(t, exec.Command("tar", "-C", dir, "-xf", archive).Run())
+	check(t, source.BuildCommand(dir, "./cmd/simulate", program, "-trimpath"))
+	return program
+}
+
+// replaceBuild drains a node and starts a program on its store. It returns the error of the start.
+func replaceBuild(t *testing.T, c *Local, i int, program string) error {
+	c.Nodes[i].Stop(true)
+	<-c.Nodes[i].Done()
+	l, err := net.Listen("tcp", c.Addresses[i])
+	check(t, err)
+	defer l.Close()
+	p, err := StartProcess(program, c.config(i), l, func(line string) { t.Logf("n%d: %s", i+1, line) })
+	check(t, err)
+	c.Nodes[i] = p
+	select {
+	case <-p.Ready():
+		return nil
+	case <-p.Done():
+		return p.Err()
+	}
+}
+
+// pgbenchLoad runs TPC-B on each node, and starts pgbench again whenever it ends.
+type pgbenchLoad struct {
+	acknowledged [3]atomic.Int64
+	stopped      atomic.Bool
+	clients      sync.WaitGroup
+}
+
+func (l *pgbenchLoad) run(t *testing.T, node int, url string) {
+	for !l.stopped.Load() && t.Context().Err() == nil {
+		// It exits with an error if its node stops, but still reports its commits.
+		out, _ := exec.CommandContext(t.Context(), "pgbench", "-n", "-T", "1", "--max-tries", "0", url).Output()
+		var count int64
+		_, rest, _ := bytes.Cut(out, []byte("number of transactions actually processed: "))
+		if _, err := fmt.Sscan(string(rest), &count); err != nil {
+			time.Sleep(100 * time.Millisecond)
+		}
+		l.acknowledged[node].Add(count)
+	}
+}
+
+// awaitCommits returns when each node has reported further commits.
+func (l *pgbenchLoad) awaitCommits(t *testing.T) {
+	var before [3]int64
+	for i := range before {
+		before[i] = l.acknowledged[i].Load()
+	}
+	for i, ctx := 0, limited(t); i < len(before); time.Sleep(20 * time.Millisecond) {
+		if check(t, ctx.Err()); l.acknowledged[i].Load() > before[i] {
+			i++
+		}
+	}
+}
+
+func fileStates(t *testing.T, dir string) map[string]string {
+	states := map[string]string{}
+	check(t, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
+		if err == nil {
+			states[path] = fmt.Sprint(info.Size(), info.Mode(), info.ModTime())
+		}
+		return err
+	}))
+	return states
+}
+
+func TestRollingUpgradeUnderPgbench(t *testing.T) {
+	if _, err := exec.LookPath("pgbench"); err != nil {
+		t.Skip("pgbench is not installed")
+	}
+	if !soak.Enabled() {
+		t.Skip("it compiles version 1 from the git history: set " + soak.Variable + "=1")
+	}
+	cfg, current := newConfig(t), os.Args[0]
+	cfg.Dialect, cfg.Isolation = "postgresql", kv.IsolationPolicy{Honor: true, Default: kv.ReadCommitted}
+	maps.Copy(cfg.Knobs, RealSizes())
+	old := buildVersion1(t)
+	c, err := StartLocal(limited(t), old, 3, cfg, func(n int, line string) { t.Logf("n%d: %s", n, line) })
+	check(t, err)
+	t.Cleanup(c.Kill)
+	if out, err := exec.Command("pgbench", "-i", "-I", "dtpg", c.URL(0)).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	var load pgbenchLoad
+	t.Cleanup(load.clients.Wait)
+	for i := range c.Nodes {
+		load.clients.Go(func() { load.run(t, i, c.URL(i)) })
+	}
+	restarts := int64(0)
+	replace := func(node int, program string) {
+		load.awaitCommits(t)
+		check(t, replaceBuild(t, c, node, program))
+		load.awaitCommits(t)
+		restarts++
+	}
+	replace(0, current)
+	replace(1, current)
+	if _, err := query(t, c.URL(0), finalizeSQL); err == nil || !strings.Contains(err.Error(), "n3 supports only version 1") {
+		t.Fatalf("with an old node: %v", err)
+	}
+	replace(1, old)
+	replace(1, current)
+	replace(2, current)
+	mustQuery(t, c.URL(0), finalizeSQL)
+	load.awaitCommits(t)
+	load.stopped.Store(true)
+	load.clients.Wait()
+
+	c.Nodes[1].Kill()
+	before := fileStates(t, c.store(1))
+	if err := replaceBuild(t, c, 1, old); err == nil || !strings.Contains(err.Error(), "use a newer build") {
+		t.Errorf("version 1 on a finalized store: %v", err)
+	}
+	if after := fileStates(t, c.store(1)); !maps.Equal(before, after) {
+		t.Errorf("version 1 has changed the store:\n%v\n%v", before, after)
+	}
+	check(t, replaceBuild(t, c, 1, current))
+	commits := load.acknowledged[0].Load() + load.acknowledged[1].Load() + load.acknowledged[2].Load()
+	// A restart may hide the commit of each client from it.
+	got := mustQuery(t, c.URL(1), fmt.Sprintf(`SELECT count(*) BETWEEN %d AND %d, (SELECT count(*) FROM pgbench_accounts),
+		sum(delta) = ALL (SELECT sum(abalance) FROM pgbench_accounts UNION SELECT sum(tbalance) FROM pgbench_tellers UNION SELECT sum(bbalance) FROM pgbench_branches),
+		count(*) FROM pgbench_history`, commits, commits+3*restarts))
+	if t.Logf("%d commits were acknowledged: %s", commits, got); !strings.HasPrefix(got, "[[t 100000 t ") {
+		t.Error("rows are lost or inconsistent")
+	}
+}
