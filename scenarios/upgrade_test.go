@@ -47,7 +47,7 @@ func TestUpgradeVerdicts(t *testing.T) {
 	const rolling = "'at T+2s upgrade all for 100ms stagger=1s', 'at T+5s finalize n1'"
 	for _, c := range []struct {
 		plan, check string
-		want        checker.Validity
+		want        checker.Valid
 	}{
 		{"", "versions", checker.Vacuous},
 		{rolling, "finalization", checker.OK},
