@@ -1,12 +1,16 @@
 package server
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
 
 	"simulacrum/db/placement"
 	"simulacrum/db/sql/pgwire"
 	"simulacrum/db/store"
+	"simulacrum/db/version"
 	"simulacrum/internal/formats"
 )
 
@@ -20,6 +24,15 @@ func TestFormats(t *testing.T) {
 		formats.Message[store.AppliedReply](s, "applied reply", appliedKind.Response)
 		formats.Message[store.ChecksumRequest](s, "checksum request", checksumKind.Request)
 		formats.Message[store.ChecksumReply](s, "checksum reply", checksumKind.Response)
+		formats.Message[Versions](s, "versions", versionKind.Request)
+		fs := vfs.NewMem()
+		for v := version.V1; v <= s.Version; v++ {
+			if err := version.Store(fs, v); err != nil {
+				t.Fatal(err)
+			}
+		}
+		s.Pin("version markers", slices.Sorted(slices.Values(formats.Must(fs.List("/"))))...)
+
 		formats.Message[pgwire.Bytes](s, "postgres stream", pgwire.StreamKind.Request)
 
 		formats.Adjust(s, func(c *placement.Conjunction) { c.Replicas = 1 })

@@ -10,7 +10,8 @@
 // the position in that list, so after renaming a Go type, field or constant, rename it in the files.
 //
 // TestFormats in internal/house reads the source. It pins enum values, RPC kinds and key prefixes,
-// and requires every encoder to be listed with its sample in testdata/encoders.txt.
+// and requires every encoder to be listed with its sample in testdata/encoders.txt. If a refactoring
+// removes a constant or a call without changing any bytes, delete its line from source.txt.
 //
 // This command adds missing samples to the newest version, and never changes a recorded line:
 //

@@ -13,9 +13,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
-)
 
-const newestVersion = 1
+	"simulacrum/db/version"
+)
 
 const remedy = `Older builds exchange and store these formats, so recorded samples must keep passing.
 To change or add a format, add a gate in db/version and write the new form only behind it.
@@ -25,7 +25,7 @@ For a field that is never encoded, call Suite.Skip. See docs/upgrades.md and go 
 // Suite checks the samples of one package at one version.
 type Suite struct {
 	// Version is the active cluster version. Tests pass it to encoders that have a gate.
-	Version int
+	Version version.Version
 	// ExportedOnly leaves unexported fields out of the following samples, as JSON does.
 	ExportedOnly bool
 
@@ -44,7 +44,7 @@ type Suite struct {
 // Run calls samples once for each version, and checks the results against the files name.txt.
 func Run(t *testing.T, name string, samples func(*Suite)) {
 	t.Helper()
-	problems, err := run(Dir(t), name, newestVersion, os.Getenv("FORMATS") == "add", samples)
+	problems, err := run(Dir(t), name, version.Newest.Release(), os.Getenv("FORMATS") == "add", samples)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +61,7 @@ func Run(t *testing.T, name string, samples func(*Suite)) {
 func run(dir, name string, newest int, add bool, samples func(*Suite)) (problems []string, err error) {
 	inherited := map[string]string{}
 	for v := 1; ; v++ {
-		s := &Suite{Version: v, newest: v == newest, adding: add, inherited: inherited,
+		s := &Suite{Version: version.OfRelease(v), newest: v == newest, adding: add, inherited: inherited,
 			checked: map[string]bool{}, only: map[string][]string{}, adjusters: map[reflect.Type]func(any){}}
 		path := filepath.Join(dir, fmt.Sprint("v", v), name+".txt")
 		if s.own, err = ReadFile(path); err != nil {
@@ -131,7 +131,7 @@ func appendLines(path string, lines []string) error {
 }
 
 func (s *Suite) failf(name, format string, args ...any) {
-	problem := fmt.Sprintf("version %d: %q %s", s.Version, name, fmt.Sprintf(format, args...))
+	problem := fmt.Sprintf("version %s: %q %s", s.Version, name, fmt.Sprintf(format, args...))
 	if !slices.Contains(s.problems, problem) {
 		s.problems = append(s.problems, problem)
 	}

@@ -45,7 +45,7 @@ func TestChangesNeedGateAndSamples(t *testing.T) {
 	swappedNumbers := recordSamples(func(r *record) ([]*int64, []*bool) { return []*int64{&r.B, &r.A}, []*bool{&r.X, &r.Y, &r.Z} })
 	swappedFlags := recordSamples(func(r *record) ([]*int64, []*bool) { return []*int64{&r.A, &r.B}, []*bool{&r.Z, &r.Y, &r.X} })
 	extended := recordSamples(func(r *record) ([]*int64, []*bool) { return []*int64{&r.A, &r.B, &r.Later}, []*bool{&r.X, &r.Y, &r.Z} })
-	gated := func(s *Suite) { []func(*Suite){original, extended}[s.Version-1](s) }
+	gated := func(s *Suite) { []func(*Suite){original, extended}[s.Version.Release()-1](s) }
 	withoutField := func(samples func(*Suite)) func(*Suite) {
 		return func(s *Suite) { s.Skip("formats.record", "Later"); samples(s) }
 	}

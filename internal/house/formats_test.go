@@ -19,7 +19,7 @@ import (
 var (
 	// encodingPrimitive matches the functions and types whose users define a format.
 	encodingPrimitive = regexp.MustCompile(`^(codec\.Append.*|binary\.(Append|Put).*|json\.(Marshal.*|NewEncoder)|xxhash\..*|` +
-		`plan\.encoder|gateways\.Method|socket\.WriteJSON|schema\.encode.*)$`)
+		`plan\.encoder|gateways\.Method|socket\.WriteJSON|compact\.Append|schema\.encode.*)$`)
 	encoderName = regexp.MustCompile(`(^|\.)[eE]ncode([A-Z]\w*)?$`)
 	// keyConstructor matches the functions whose constant arguments name a stored record.
 	keyConstructor = regexp.MustCompile(`^(keys\.(StoreKey|IndexPrefix)|schema\.systemKey)$`)
@@ -27,7 +27,7 @@ var (
 	limitName = regexp.MustCompile(`^([nN]um|[mM]ax|[mM]in|most)[A-Z]|Flags$`)
 	// unpinnedConstants may differ between builds, although they look like part of a format.
 	unpinnedConstants = []string{"catalog.All", "conn.newTableID", "conn.oldTableID", "distribute.firstCol",
-		"notify.partSize", "storage.writeChunk", "storage.writeGrowth"}
+		"notify.partSize", "storage.writeChunk", "storage.writeGrowth", "version.Newest", "version.Oldest"}
 )
 
 // TestFormats checks what samples cannot show: that every encoder has one, and that no enum value,

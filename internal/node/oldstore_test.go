@@ -85,6 +85,9 @@ func TestStoreOfVersion1(t *testing.T) {
 	cfg := unpackStore(t, "testdata/store-v1.zip")
 	n := start(t, cfg)
 	checkOldData(t, n)
+	url := oldStoreURL(n, "root")
+	wantOldRows(t, url, "SHOW CLUSTER SETTING version", "[[1]]")
+	mustQuery(t, url, "SET CLUSTER SETTING version = '2'")
 
 	// The jobs that version 1 left unfinished continue, even years later.
 	n.Stop(false)
@@ -92,7 +95,8 @@ func TestStoreOfVersion1(t *testing.T) {
 	cfg.ClockOffset += 3 * 365 * 24 * time.Hour
 	n = start(t, cfg)
 	checkOldData(t, n)
-	url := oldStoreURL(n, "root")
+	url = oldStoreURL(n, "root")
+	wantOldRows(t, url, "SHOW CLUSTER SETTING version", "[[2]]")
 	mustQuery(t, url, "RESUME JOBS (SELECT job_id FROM [SHOW JOBS] WHERE status = 'paused')")
 	const unfinished = "SELECT description, status FROM [SHOW JOBS] WHERE status <> 'succeeded'"
 	for ctx := limited(t); mustQuery(t, url, unfinished) != "[]" && ctx.Err() == nil; {
