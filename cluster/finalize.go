@@ -21,7 +21,7 @@ const (
 )
 
 // finalization is an operator who repeats SET CLUSTER SETTING version on one node after another. The
-// operator gives up after an attempt that fails while some node has the old build.
+// operator stops after an attempt that fails while some node has the old build.
 type finalization struct {
 	*upgrade
 	next    int       // the index of the node for the next attempt

@@ -42,7 +42,7 @@ func (u *Upgrade) OldVersion() version.Version {
 	return version.OfRelease(version.Newest.Release() - 1)
 }
 
-// UpgradeLog is what has happened to the builds and versions of a cluster.
+// UpgradeLog records the changes of the builds and versions of a cluster.
 type UpgradeLog struct {
 	Upgrades, Rollbacks int64 // starts on the other build
 	Refusals            int64 // by the old build, of a store or of the cluster

@@ -221,7 +221,7 @@ func TestFinalizedDiskSurvivesPowerLossAndIsRefused(t *testing.T) {
 }
 
 // migrationStep is the probe after each step of a migration.
-func migrationStep() env.Probe { return jobs.MigrationProbes()[1] }
+func migrationStep() env.Probe { return jobs.UpgradeProbes()[1] }
 
 func TestMigrationOutlivesItsGateway(t *testing.T) {
 	u := startUpgraded(t)

@@ -26,7 +26,7 @@ const (
 
 // UpgradeProbes lists those of Probes that only a finalization reaches.
 func UpgradeProbes() []env.Probe {
-	return append([]env.Probe{ProbeVersionVerified, ProbeVersionActivated}, jobs.MigrationProbes()...)
+	return append([]env.Probe{ProbeVersionVerified, ProbeVersionActivated}, jobs.UpgradeProbes()...)
 }
 
 // versionTimeout is how long a member may take to answer, which includes a sync.

@@ -76,7 +76,7 @@ type declarations struct {
 
 func (d *declarations) decl(decl ast.Decl) {
 	fn, ok := decl.(*ast.FuncDecl)
-	if ok && fn.Recv == nil && (fn.Name.Name == "Probes" || fn.Name.Name == "HookProbes" || fn.Name.Name == "Knobs") {
+	if ok && fn.Recv == nil && (fn.Name.Name == "Probes" || fn.Name.Name == "HookProbes" || fn.Name.Name == "UpgradeProbes" || fn.Name.Name == "Knobs") {
 		d.list(fn)
 		return
 	}

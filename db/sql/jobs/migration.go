@@ -14,8 +14,8 @@ const (
 	probeActivated env.Probe = "sql: version active on all members, not yet in the setting"
 )
 
-// MigrationProbes lists the probes that only a finalization reaches.
-func MigrationProbes() []env.Probe { return []env.Probe{probeFenced, probeMigrating, probeActivated} }
+// UpgradeProbes lists the probes that only a finalization reaches.
+func UpgradeProbes() []env.Probe { return []env.Probe{probeFenced, probeMigrating, probeActivated} }
 
 // Members reaches all nodes that have not been decommissioned.
 type Members interface {

@@ -61,7 +61,7 @@ func (e *encoder) referent(v reflect.Value) {
 	case v.Kind() == reflect.Pointer:
 		e.value(v.Elem())
 	case v.Kind() == reflect.Map:
-		keys := v.MapKeys() //determinism:ok the keys are sorted
+		keys := v.MapKeys()
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return cmp.Compare(a.Uint(), b.Uint()) })
 		e.b = codec.AppendUvarint(e.b, uint64(len(keys)))
 		for _, k := range keys {
