@@ -20,7 +20,11 @@ func (r *Runner) upgrade(name string, version int64) bool {
 	if !ok || !u.SetVersion(name, int(version)) {
 		return false
 	}
-	r.t.Stop(name)
+	if r.topo.finalizes() {
+		r.t.Drain(name) // as SIGTERM does to a real node
+	} else {
+		r.t.Stop(name)
+	}
 	return true
 }
 

@@ -152,7 +152,8 @@ func (c *Conn) Send(m env.Message) error {
 		if int64(len(s.frame)) != s.size {
 			panic(fmt.Sprintf("network: %T says it has %d bytes and encodes to %d", m, size, len(s.frame)-env.FrameOverhead))
 		}
-	} else {
+	}
+	if !n.cfg.Decode || n.undecodable != nil {
 		s.message = m
 	}
 	s.count = st.traffic(m)
@@ -244,7 +245,7 @@ func (c *Conn) unpack(s *segment) (env.Message, error) {
 	}
 	m, err := c.handler.Decode(body)
 	if err != nil && c.net.undecodable != nil {
-		c.net.undecodable(c.peerNode.name, c.ep.node.name, err)
+		c.net.undecodable(c.peerNode.name, c.ep.node.name, fmt.Errorf("%w (%.200s)", err, describe(s.message)))
 	}
 	return m, err
 }
