@@ -23,11 +23,12 @@ type WaiterLister interface {
 	ListWaiters(t env.Task, spans []keys.Span) ([]kv.LockWaiter, *kv.Error)
 }
 
-// Waiters returns the transactions that wait for another at the keys of a span.
+// Waiters returns the transactions that wait for another at the keys of a span. With kv.WaitSkip, writes
+// and plain reads still wait.
 func (s *Sequencer) Waiters(span keys.Span) (all []kv.LockWaiter) {
 	for _, w := range s.waiting {
 		req, cur := w.tk.req, &w.tk.lock.wait
-		if req.Txn == nil || req.WaitPolicy != kv.WaitBlock || len(cur.Txn.Key) == 0 || cur.Txn.ID != w.at.Txn.ID ||
+		if req.Txn == nil || req.WaitPolicy == kv.WaitError || len(cur.Txn.Key) == 0 || cur.Txn.ID != w.at.Txn.ID ||
 			!span.ContainsKey(cur.Key) || w.readsPast() || w.deadlocked || w.behindRunningRequest() {
 			continue
 		}
@@ -55,7 +56,7 @@ func (w *lockWait) startDetector() {
 	w.stopDetector()
 	req := w.tk.req
 	lister, ok := w.s.cfg.Transactions.(WaiterLister)
-	if !ok || req.Txn == nil || req.Txn.DeadlockTimeout <= 0 || !req.Txn.IsLocking() || req.WaitPolicy != kv.WaitBlock || w.readsPast() {
+	if !ok || req.Txn == nil || req.Txn.DeadlockTimeout <= 0 || !req.Txn.IsLocking() || req.WaitPolicy == kv.WaitError || w.readsPast() {
 		return
 	}
 	self, timeout := req.Txn.TxnMeta, req.Txn.DeadlockTimeout

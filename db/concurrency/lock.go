@@ -165,8 +165,8 @@ func (l *lock) empty() bool {
 // contended reports that somebody waits for the key, or has reserved it.
 func (l *lock) contended() bool { return len(l.queue) > 0 || len(l.readers) > 0 }
 
-// blocker returns what g must wait for to get the key with the given strength: a holder that is not
-// finished, or one of the first ahead requests of the queue. Its Kind is WaitNone if there is neither.
+// blocker returns what g must wait for to get the key with the given strength: a holder, or one of the
+// first ahead requests of the queue, whose transaction is not finished. Its Kind is WaitNone if there is neither.
 func (l *lock) blocker(finished finishedTxns, g *LockGuard, strength kv.LockStrength, ahead int) Wait {
 	own := g.req.txnID()
 	var first Wait
@@ -204,6 +204,9 @@ func (l *lock) blocker(finished finishedTxns, g *LockGuard, strength kv.LockStre
 			// Nobody could find a deadlock with a request that has no transaction, and
 			// may wait elsewhere: it reserves nothing against those who have one.
 			continue
+		}
+		if finished.find(p.guard.req.meta(), g.req, strength) != nil {
+			continue // it may be waiting for g, and deadlock detection ignores finished transactions
 		}
 		if p.guard.at == l && g.req.meta().MixedLevels && (g.at != l || l.holder(own) != nil) {
 			// As in PostgreSQL, a request joins the queue only if a holder blocks it.

@@ -70,9 +70,14 @@ type LockGuard struct {
 // Waiting is what the guard waits for now.
 func (g *LockGuard) Waiting() Wait { return g.wait }
 
-// reads reports that the guard waits to read.
+// reads reports whether the guard waits to read. Without MixedLevels, a request whose lock would have
+// to wait for the same intent waits in the queue instead.
 func (g *LockGuard) reads() bool {
-	return g.at != nil && slices.Contains(g.at.readers, g) && (g.at.place(g) < 0 || g.req.meta().MixedLevels)
+	if g.at == nil || !slices.Contains(g.at.readers, g) {
+		return false
+	}
+	i := g.at.place(g)
+	return i < 0 || g.req.meta().MixedLevels || !g.at.queue[i].strength.Conflicts(kv.LockIntent)
 }
 
 // readsBeneath reports whether the guard's reads can ignore the intents of txn.

@@ -78,3 +78,35 @@ func TestPushEndsWithLockWait(t *testing.T) {
 		})
 	}
 }
+
+// A key share lock tolerates an intent, but its read waits for it, also without MixedLevels.
+func TestKeyShareReadIsWokenWhenIntentIsResolved(t *testing.T) {
+	var lt LockTable
+	holder, span := kv.TxnMeta{ID: txnID(1)}, keys.Span{Key: letter(0)}
+	g := &LockGuard{req: &Request{Txn: &kv.Txn{TxnMeta: kv.TxnMeta{ID: txnID(2)}}, Locks: []LockSpan{{span, kv.LockKeyShare}, {span, kv.LockNone}}}}
+	lt.AddDiscovered(g, []kv.Lock{{Key: span.Key, Txn: holder, Strength: kv.LockIntent, Durability: kv.Replicated}})
+	if !lt.Scan(g) {
+		t.Fatal("the read does not wait")
+	}
+	if lt.UpdateLocks(&kv.LockUpdate{Span: span, Txn: holder, Status: kv.Committed}); g.Waiting().Kind != WaitNone {
+		t.Errorf("the read still waits for %s", g.Waiting())
+	}
+}
+
+// A request that strengthens its lock overtakes others, so two requests can wait for each other's
+// reservations. If both transactions are aborted, no push waits, and deadlock detection never runs.
+func TestReservationOfAbortedTransactionIsPassed(t *testing.T) {
+	w := newWorld(1, nil)
+	defer w.s.Close()
+	r, span := w.ranges[0], keys.Span{Key: keys.Key("a")}
+	aborted := kv.NewTxn(txnID(1), "", 5, w.clock.Now(), w.clock.Now())
+	aborted.Key, aborted.Status = span.Key, kv.Aborted
+	r.records[aborted.ID] = aborted
+	r.seq.locks.make(span.Key).enter(&LockGuard{req: &Request{Txn: aborted}}, kv.LockIntent)
+
+	write := &op{name: "write", txn: kv.NewTxn(txnID(2), "", 5, w.clock.Now(), w.clock.Now()), span: span, strength: kv.LockIntent}
+	w.start(write, func() {})
+	if w.s.RunUntil(w.s.Now().Add(time.Second)); !write.done || write.err != nil || w.pushes != 1 {
+		t.Errorf("done: %t, error: %v, after %d pushes; want success after one\n%s", write.done, write.err, w.pushes, r.seq)
+	}
+}

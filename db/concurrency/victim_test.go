@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 )
 
@@ -21,5 +22,20 @@ func TestDeadlockVictim(t *testing.T) {
 		if got := victimOf(cycle); got != (kv.TxnID{2}) {
 			t.Errorf("%s: the victim is %d, want 2", name, got[0])
 		}
+	}
+}
+
+// Only locking reads skip locks. A write in the same batch waits, and can be part of a deadlock.
+func TestWriteWithSkipPolicyIsListedAsWaiter(t *testing.T) {
+	w := newWorld(1, nil)
+	defer w.s.Close()
+	span := keys.Span{Key: keys.Key("a")}
+	for n := 1; n <= 2; n++ {
+		txn := kv.NewTxn(txnID(n), "", 5, w.clock.Now(), w.clock.Now())
+		w.start(&op{name: "write", txn: txn, span: span, strength: kv.LockIntent, policy: kv.WaitSkip}, func() {})
+		w.s.RunUntil(w.s.Now().Add(time.Millisecond))
+	}
+	if got := w.ranges[0].seq.Waiters(span); len(got) != 1 {
+		t.Errorf("the waiters are %v, want the second write\n%s", got, w.ranges[0].seq)
 	}
 }
