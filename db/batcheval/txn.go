@@ -211,7 +211,7 @@ func (ev *evaluation) finalize(q *kv.EndTxnRequest, rec *kv.Txn) error {
 	return nil
 }
 
-// mayBeOnePhase reports that the batch is a whole transaction, within the range, so that
+// mayBeOnePhase reports whether the batch is a whole transaction within the range, so that
 // it needs neither intents nor a record.
 func (ev *evaluation) mayBeOnePhase() bool {
 	if ev.Txn == nil || ev.Txn.Epoch > 0 || ev.Txn.ReadTS != ev.Txn.WriteTS || !ev.in.Batch.IsCompleteTxn() {
@@ -222,7 +222,21 @@ func (ev *evaluation) mayBeOnePhase() bool {
 			return false
 		}
 	}
-	return true
+	return !hidesOwnWrite(ev.in.Batch.Requests)
+}
+
+// hidesOwnWrite reports whether a read must not see an earlier write of its batch, as after
+// kv.TxnHandle.Step. Only an intent has the sequence number by which a read can skip it.
+func hidesOwnWrite(requests []kv.Request) bool {
+	var written int32
+	for _, q := range requests {
+		if q.Method().Intents() {
+			written = q.Seq()
+		} else if q.Method().ReadsOnly() && q.Seq() < written {
+			return true
+		}
+	}
+	return false
 }
 
 // endOnePhase commits a transaction whose versions are in the same command. A copy of

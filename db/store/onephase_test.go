@@ -27,3 +27,12 @@ func TestOnePhaseCommitDoesNotLoseUpdate(t *testing.T) {
 	r.refused(kv.WriteTooOld, slow, write(1, "k", "slow"), end(2, "k"))
 	r.want("final value", r.read(nil, "k"), "fast")
 }
+
+// After a Step, a read has a lower sequence number than the writes before it in its batch.
+func TestReadInCommitBatchSkipsLaterSequence(t *testing.T) {
+	r := newRules(t, 1, nil)
+	r.ok(nil, put("k", "old"))
+	br := r.ok(r.begin(r.now()), write(1, "k", "new"), get("k"), end(2, "k"))
+	r.want("read at sequence 0", string(br.Responses[1].(*kv.GetResponse).Value), "old")
+	r.want("final value", r.read(nil, "k"), "new")
+}
