@@ -16,6 +16,8 @@ type promises struct {
 	given   map[identity]*promise // looked up only
 	leaders map[reign]choice
 	votes   map[ballot]choice
+	// lastVoted is the highest term of each replica in votes. Looked up only.
+	lastVoted map[identity]uint64
 }
 
 // identity is that of a replica. It is given once: who was removed comes back as another.
@@ -37,7 +39,7 @@ type reign struct {
 }
 
 func newPromises() promises {
-	return promises{given: map[identity]*promise{}, leaders: map[reign]choice{}, votes: map[ballot]choice{}}
+	return promises{given: map[identity]*promise{}, leaders: map[reign]choice{}, votes: map[ballot]choice{}, lastVoted: map[identity]uint64{}}
 }
 
 // give records the term and the vote that a replica has in an event. It returns the violation, or "".

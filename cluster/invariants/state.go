@@ -59,6 +59,7 @@ func (w *Watcher) checkApplied(r *replica.Replica, c *replica.Command, why repli
 		w.checksOf(r).floors = true
 	case c.Kind == replica.KindSplit:
 		w.checkStored(r, r.RangeID(), c.Split.Right.RangeID)
+		w.checkVoteStored(r, c.Split.Right.RangeID)
 	case c.Kind == replica.KindMerge:
 		w.checkStored(r, r.RangeID(), c.Merge.Right.RangeID)
 		w.checksOf(r).floors = true
@@ -76,6 +77,7 @@ func (w *Watcher) checksOf(r *replica.Replica) *pendingChecks {
 func (w *Watcher) SnapshotApplied(r *replica.Replica, _ uint64) {
 	w.snapshots++
 	w.checkStored(r, r.RangeID())
+	w.checkVoteStored(r, r.RangeID())
 	pending := w.checksOf(r)
 	pending.voters, pending.floors = true, true
 }

@@ -50,3 +50,15 @@ func (r *Replica) noteScanned(ba *kv.BatchRequest, res *batcheval.Result, s keys
 	r.noteRead(ba, res, s)
 	r.noteCertain(ba, res, s, lock)
 }
+
+// ResponseObserver is an Observer that derives what a leaseholder has promised from its responses.
+type ResponseObserver interface {
+	// Evaluated reports a successful evaluation, after its reads have entered the timestamp cache.
+	Evaluated(r *Replica, ba *kv.BatchRequest, res *batcheval.Result)
+}
+
+func (r *Replica) noteEvaluated(ba *kv.BatchRequest, res *batcheval.Result) {
+	if o, ok := r.cfg.Observer.(ResponseObserver); ok {
+		o.Evaluated(r, ba, res)
+	}
+}

@@ -100,3 +100,15 @@ func CheckStored(rd storage.Reader, id kv.RangeID) error {
 	}
 	return nil
 }
+
+// StoredVote returns the term and vote with which the engine's replica of a range would restart. It
+// reports false if there is no replica, or after a read error. It does not change the block cache.
+func StoredVote(engine *storage.Engine, id kv.RangeID) (term uint64, vote kv.ReplicaID, ok bool) {
+	engine.Aside(func() {
+		_, exists, _ := engine.Get(keys.ReplicaIDKey(id))
+		v, found, _ := engine.Get(keys.HardStateKey(id))
+		hs, err := decodeHardState(v)
+		term, vote, ok = hs.Term, kv.ReplicaID(hs.Vote), exists && found && err == nil
+	})
+	return term, vote, ok
+}
