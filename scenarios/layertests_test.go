@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -12,11 +13,11 @@ import (
 	"simulacrum/simtest/run"
 )
 
-func prepareEngine(t *testing.T, fault string) (*harness.Setup, error) {
+func prepareLayer(t *testing.T, workload, fault string) (*harness.Setup, error) {
 	s, err := scenarios.Parse(`name = "engine"
 duration = "2s"
-workload = { name = "engine", think = "200ms" }
-checks = { invariants = false, liveness = "8s" }
+workload = { name = "` + workload + `", think = "200ms" }
+checks = { invariants = ` + fmt.Sprint(workload == "adversary") + `, liveness = "8s" }
 faults = { from = "1s", to = "1500ms", plan = ["at T+1s ` + fault + ` n1 for 100ms"] }
 topology = { ranges = 1, replicas = 1, region = [{ name = "a", zones = ["a"], nodes = 1, clients = 1 }] }`)
 	if err != nil {
@@ -27,7 +28,7 @@ topology = { ranges = 1, replicas = 1, region = [{ name = "a", zones = ["a"], no
 
 func TestEngineWorkloadReportsMismatches(t *testing.T) {
 	for _, want := range []checker.Valid{checker.OK, checker.Violation} {
-		setup, err := prepareEngine(t, "power-loss")
+		setup, err := prepareLayer(t, "engine", "power-loss")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -53,7 +54,15 @@ func TestEngineWorkloadReportsMismatches(t *testing.T) {
 }
 
 func TestEngineWorkloadRefusesDiskFaults(t *testing.T) {
-	if _, err := prepareEngine(t, "disk-full"); err == nil || !strings.Contains(err.Error(), "assumes a sound disk") {
+	if _, err := prepareLayer(t, "engine", "disk-full"); err == nil || !strings.Contains(err.Error(), "assumes a sound disk") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestLayerWorkloadsRefusePlannedFaults(t *testing.T) {
+	for workload, want := range map[string]string{"adversary": "injects its own faults", "concurrency": "lost wake-up"} {
+		if _, err := prepareLayer(t, workload, "pause"); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v", workload, err)
+		}
 	}
 }

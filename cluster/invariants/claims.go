@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"simulacrum/checker/history"
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -78,6 +79,8 @@ type commitLog struct {
 	txns   map[keys.TxnID]hlc.Timestamp
 	newest map[string]committedVersion
 	writes map[string]lastWrite
+
+	observer func(keys.Key, hlc.Timestamp, kv.TxnID, history.Value) // see ObserveVersions; may be nil
 }
 
 func newCommitLog() commitLog {
@@ -97,6 +100,7 @@ func (w *Watcher) versionsCommitted(l *rangeLog, c *replica.Command, versions []
 	for _, commit := range c.Commits {
 		w.committed.txns[commit.ID] = commit.At
 	}
+	w.reportVersions(l, c)
 	for _, t := range w.ledger.touched {
 		// Resolving an intent in place writes no value, so the clock reading of the intent is kept.
 		local := w.committed.writes[string(t.at)].local.Forward(w.ledger.local)
@@ -113,6 +117,32 @@ func (w *Watcher) versionsCommitted(l *rangeLog, c *replica.Command, versions []
 			w.committed.newest[string(v.key)] = committedVersion{v.ts, w.committed.writes[string(v.key)].local, l.leases[n-1].Replica.NodeID, w.presentEvent()}
 		}
 	}
+}
+
+// ObserveVersions makes the watcher call fn for each version of a client's key that is committed from now
+// on. writer is zero for a write without a transaction.
+func (w *Watcher) ObserveVersions(fn func(key keys.Key, ts hlc.Timestamp, writer kv.TxnID, value history.Value)) {
+	w.committed.observer = fn
+}
+
+// reportVersions passes the versions that a command has just added to l to the observer.
+func (w *Watcher) reportVersions(l *rangeLog, c *replica.Command) {
+	if w.committed.observer == nil {
+		return
+	}
+	added := l.versions[len(l.versions)-len(w.ledger.committed):]
+	for i, v := range w.ledger.committed {
+		if v.by == (kv.TxnID{}) && len(c.Commits) > 0 { // written by the command that commits it
+			v.by = c.Commits[0].ID
+		}
+		w.committed.observer(v.key, v.ts, v.by, added[i].Value)
+	}
+}
+
+// CommitTimestamp returns the timestamp at which a log has explicitly committed a transaction.
+func (w *Watcher) CommitTimestamp(id kv.TxnID) (ts hlc.Timestamp, ok bool) {
+	ts, ok = w.committed.txns[id]
+	return ts, ok
 }
 
 // NotUncertain implements replica.ClaimObserver.

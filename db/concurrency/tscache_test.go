@@ -14,56 +14,11 @@ import (
 	"simulacrum/internal/fuzztest"
 )
 
-// The keys that the model knows: a few single letters, the keys right above them, and
-// the transaction record of one of them.
-func modelKeys() []keys.Key {
-	var all []keys.Key
-	for c := byte('a'); c <= 'j'; c++ {
-		all = append(all, keys.Key{0x10, c}, keys.Key{0x10, c, 0}, keys.TxnRecordKey(keys.Key{0x10, c}, txnID(1)))
-	}
-	return all
-}
-
 func letter(i int) keys.Key { return keys.Key{0x10, 'a' + byte(i)} }
 
 func txnID(n int) (id keys.TxnID) { id[0] = byte(n); return id }
 
 func at(n int) hlc.Timestamp { return hlc.Timestamp{Wall: int64(n)} }
-
-// naiveCache is an array: a list of who read, and when, for each key.
-type naiveCache map[string][]ReadMark
-
-func (n naiveCache) add(s keys.Span, m ReadMark) {
-	for _, k := range modelKeys() {
-		if s.ContainsKey(k) {
-			n[string(k)] = append(n[string(k)], m)
-		}
-	}
-}
-
-// max says the highest timestamp of s, and whose it is if it is of one owner alone.
-func (n naiveCache) max(s keys.Span) (m ReadMark) {
-	for _, k := range modelKeys() {
-		for _, o := range n[string(k)] {
-			if s.ContainsKey(k) && m.TS.Less(o.TS) {
-				m.TS = o.TS
-			}
-		}
-	}
-	owners := map[keys.TxnID]bool{}
-	for _, k := range modelKeys() {
-		for _, o := range n[string(k)] {
-			if s.ContainsKey(k) && o.TS == m.TS {
-				owners[o.Txn] = true
-			}
-		}
-	}
-	if len(owners) == 1 {
-		for m.Txn = range owners {
-		}
-	}
-	return m
-}
 
 func drawSpan(t *rapid.T) keys.Span {
 	lo := rapid.IntRange(0, 9).Draw(t, "lo")
@@ -84,95 +39,17 @@ func drawSpan(t *rapid.T) keys.Span {
 
 var wholeRange = keys.Span{Key: letter(0), EndKey: letter(11)}
 
-// Whatever is added, the cache knows exactly as much as the model as long as nothing
-// is forgotten, also after it went through a summary, a split or a merge.
-func TestTimestampCacheExact(t *testing.T) {
+// A page exceeds its size by at most one mark, which can cut a span into three.
+func TestTimestampCacheIsBounded(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		naive := naiveCache{}
-		c := NewTimestampCache(CacheLimits{PageBytes: rapid.Int64Range(1, 2000).Draw(t, "page"), Pages: 1000}, hlc.Timestamp{})
-		t.Repeat(map[string]func(*rapid.T){
-			"add": func(t *rapid.T) {
-				s := drawSpan(t)
-				m := ReadMark{at(rapid.IntRange(1, 12).Draw(t, "ts")), txnID(rapid.IntRange(0, 3).Draw(t, "txn"))}
-				c.Add(s, m.TS, m.Txn)
-				naive.add(s, m)
-			},
-			"summary": func(t *rapid.T) {
-				s := c.Summary(wholeRange, 1<<20)
-				b := s.Encode(nil)
-				if len(b) != s.Size() {
-					t.Fatalf("%d bytes, announced %d", len(b), s.Size())
-				}
-				r := codec.NewReader(b)
-				s = DecodeReadSummary(r)
-				if err := r.Done(); err != nil || !bytes.Equal(s.Encode(nil), b) {
-					t.Fatal("does not read back:", err)
-				}
-				next := NewTimestampCache(CacheLimits{PageBytes: 1 << 20, Pages: 4}, hlc.Timestamp{})
-				next.Apply(s)
-				c = next
-			},
-			"split and merge": func(t *rapid.T) {
-				i := rapid.IntRange(1, 10).Draw(t, "at")
-				right := keys.Span{Key: letter(i), EndKey: wholeRange.EndKey}
-				left := keys.Span{Key: wholeRange.Key, EndKey: letter(i)}
-				rc := c.Split(right)
-				lc := c.Split(left)
-				lc.Merge(right, rc.Summary(right, 1<<20))
-				c = lc
-			},
-			"": func(t *rapid.T) {
-				s := drawSpan(t)
-				if got, want := c.Max(s), naive.max(s); got != want {
-					t.Fatalf("%s: %s, must be %s\n%s", s, got, want, c)
-				}
-			},
-		})
-	})
-}
-
-// A cache of bounded memory never answers lower than the model, keeps its bound, and
-// its answers for a key never go down; nor does a summary of bounded size.
-func TestTimestampCacheForgetsUpwards(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		naive := naiveCache{}
 		page, pages := rapid.Int64Range(1, 400).Draw(t, "page"), rapid.IntRange(1, 3).Draw(t, "pages")
 		c := NewTimestampCache(CacheLimits{PageBytes: page, Pages: pages}, hlc.Timestamp{})
-		before := map[string]ReadMark{}
-		t.Repeat(map[string]func(*rapid.T){
-			"add": func(t *rapid.T) {
-				s := drawSpan(t)
-				m := ReadMark{at(rapid.IntRange(1, 30).Draw(t, "ts")), txnID(rapid.IntRange(0, 3).Draw(t, "txn"))}
-				c.Add(s, m.TS, m.Txn)
-				naive.add(s, m)
-			},
-			"low water": func(t *rapid.T) {
-				c.RaiseLowWater(at(rapid.IntRange(1, 30).Draw(t, "ts")))
-			},
-			"hand over": func(t *rapid.T) {
-				size := rapid.IntRange(1, 300).Draw(t, "size")
-				s := c.Summary(wholeRange, size)
-				if len(s.Marks) > 0 && s.Size() > size {
-					t.Fatalf("summary of %d bytes, at most %d", s.Size(), size)
-				}
-				c = NewTimestampCache(CacheLimits{PageBytes: page, Pages: pages}, hlc.Timestamp{})
-				c.Apply(s)
-			},
-			"": func(t *rapid.T) {
-				for _, k := range modelKeys() {
-					got, want := c.Max(keys.Span{Key: k}), naive.max(keys.Span{Key: k})
-					old := before[string(k)]
-					if got.Join(want) != got || got.Join(old) != got {
-						t.Fatalf("%s: %s; must be at least %s, and was %s\n%s", k, got, want, old, c)
-					}
-					before[string(k)] = got
-				}
-				// Each page is exceeded by one mark at most: by three pieces of a span, when cut.
-				if limit := int64(pages) * (page + 3*(spanMarkBytes+60)); c.Bytes() > limit {
-					t.Fatalf("%d bytes, at most %d", c.Bytes(), limit)
-				}
-			},
-		})
+		for range 50 {
+			c.Add(drawSpan(t), at(rapid.IntRange(1, 30).Draw(t, "ts")), txnID(rapid.IntRange(0, 3).Draw(t, "txn")))
+			if limit := int64(pages) * (page + 3*(spanMarkBytes+60)); c.Bytes() > limit {
+				t.Fatalf("%d bytes, want at most %d", c.Bytes(), limit)
+			}
+		}
 	})
 }
 

@@ -57,6 +57,9 @@ func classifyBatch(m env.Message) (request, answer env.Probe) {
 	return "", ""
 }
 
+// WrapTransport replaces the router's transport, so that a test can intercept each attempt.
+func (r *Router) WrapTransport(wrap func(Transport) Transport) { r.tr = wrap(r.tr) }
+
 var errLostByFault = errors.New("lost by a fault")
 
 // maxLateness bounds the delay of buggifyLateRequest.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -14,12 +15,16 @@ import (
 // minCalls is the number of calls below which a run is vacuous.
 const minCalls = 500
 
+// adversary is the workload whose test injects faults by itself.
+const adversary = "adversary"
+
 // tester is implemented by cluster.Session.
 type tester interface {
 	LayerTest(layer string) func(env.Task) (calls int, mismatch, err error)
+	AdversaryTest(withFaults func() bool) func(env.Task) (calls int, mismatch, err error)
 }
 
-// Definitions returns the workloads "engine" and "mvcc".
+// Definitions returns the workloads of the package.
 func Definitions() []driver.Definition {
 	define := func(layer, doc string) driver.Definition {
 		return driver.Definition{Name: layer, Doc: doc, New: func(b *driver.Base) (driver.Workload, error) {
@@ -29,12 +34,16 @@ func Definitions() []driver.Definition {
 	return []driver.Definition{
 		define("engine", "calls of the first node's storage engine, with snapshots, range deletions and compactions, against a model"),
 		define("mvcc", "calls of MVCC on the first node, with intents, savepoints, epochs and late requests, against a model"),
+		define("concurrency", "calls of latches, a lock table and a timestamp cache on the first node, with tiny limits, against models"),
+		define("raft-log", "calls of a Raft log and its entry cache on the first node, against the library's MemoryStorage"),
+		define(adversary, "a few transactions in the gateways, with conflicts, range changes and faults at their single steps, against a model"),
 	}
 }
 
 type workload struct {
 	driver.Opaque
 	test  func(env.Task) (calls int, mismatch, err error)
+	final bool // the last round has begun
 	calls int
 	wrong []checker.Finding
 }
@@ -46,6 +55,9 @@ func (w *workload) Setup(env.Task, *driver.Client) error { return nil }
 func (w *workload) Run(t env.Task, c *driver.Client) {
 	for !c.Done() && t.Sleep(c.Pause(w.Think)) == nil {
 		_ = w.round(t, c) // the history has the error
+		if w.wrong != nil {
+			_ = t.Sleep(time.Second) // the test makes no more calls
+		}
 	}
 }
 
@@ -55,7 +67,11 @@ func (w *workload) round(t env.Task, c *driver.Client) error {
 		if !ok {
 			return errors.New("the workload needs a client of a simulated cluster")
 		}
-		w.test = cluster.LayerTest(w.Key)
+		if w.Key == adversary {
+			w.test = cluster.AdversaryTest(func() bool { return !w.final })
+		} else {
+			w.test = cluster.LayerTest(w.Key)
+		}
 	}
 	op := c.BeginOpaque(w.Key)
 	calls, mismatch, err := w.test(t)
@@ -68,6 +84,7 @@ func (w *workload) round(t env.Task, c *driver.Client) error {
 
 // Final implements driver.Workload.
 func (w *workload) Final(t env.Task, c *driver.Client) driver.Final {
+	w.final = true
 	return driver.RetryFinal(t, "the store of the test", func() error { return w.round(t, c) })
 }
 

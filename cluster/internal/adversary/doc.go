@@ -1,0 +1,15 @@
+// Package adversary tests the key-value layers of a running cluster, from the transaction coordinator
+// down to Raft. Planned faults are too far apart to hit one step of one commit, so this package
+// interferes at the steps themselves, with a fault that concerns the keys and the range of that step.
+//
+//	client.go, requests.go   a few transactions on a few keys, in the gateways' processes
+//	points.go                holds a task before or after a batch, at a wait or at a probe
+//	moves.go                 what happens meanwhile: a conflict, a split, a lost message, a crash
+//	model.go                 replays each attempt on the versions that the Raft logs have committed
+//
+// A round draws its keys, calls and moves, and makes only a few moves. All faults then heal, and every
+// client must finish.
+//
+// Fault model: messages are delayed, lost and repeated, nodes crash and lose power, and clocks step
+// within the maximum offset. No other faults may be injected, because they could stall a round.
+package adversary

@@ -1,0 +1,307 @@
+package adversary
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
+	"simulacrum/db/server"
+	"simulacrum/nemesis"
+	"simulacrum/sim/env"
+)
+
+// move is something that the adversary does at a point. A held task continues when do returns.
+type move struct {
+	name string
+	do   func(x *Test, t env.Task, at target)
+}
+
+// The hooks of db/replica that moves name.
+const (
+	abandonLease  env.Probe = env.BuggifyPrefix + "abandon-lease"
+	appendMessage env.Probe = env.MessagePrefix + "append"
+)
+
+// requestLimit is how long a move waits for its requests, which the held task may block.
+const requestLimit = 150 * time.Millisecond
+
+// allMoves returns the moves that the cluster allows.
+func (x *Test) allMoves() (all []weighted[move]) {
+	add := func(weight int, name string, do func(*Test, env.Task, target)) {
+		all = append(all, weighted[move]{weight, move{name, do}})
+	}
+	add(4, "read", (*Test).read)
+	add(2, "write beneath a read", (*Test).writeBeneath)
+	add(6, "conflict", (*Test).conflict)
+	add(4, "abort or recover", (*Test).forcePush)
+	add(2, "delay", func(x *Test, t env.Task, _ target) { _ = t.Sleep(x.faultTime()) })
+	add(3, "split at a key", (*Test).split)
+	add(2, "gc of older versions", (*Test).collectGarbage)
+	add(3, "buggify", (*Test).buggify)
+	add(3, "renew the lease", (*Test).renewLease)
+	add(1, "restart", (*Test).restart)
+	events := []string{"merge", "merge", "gc"}
+	if len(x.Machines) > 1 {
+		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})
+		add(3, "intercept messages", (*Test).intercept)
+		add(3, "cut links", (*Test).cut)
+		add(2, "transfer leadership", (*Test).transferLeadership)
+		add(2, "change replicas", (*Test).changeReplicas)
+		add(1, "pause", (*Test).pause)
+		add(2, "step a clock", (*Test).stepClock)
+	}
+	for _, event := range events {
+		add(1, event, func(x *Test, t env.Task, at target) {
+			e := x.Cluster.Cause(event, x.machine(x.nodeNear(at)).Name(), int64(at.rangeID))
+			limit := requestLimit
+			if len(x.Machines) > 1 && x.mayStall() && (event == "lease-expiry" || event == "snapshot" || x.chance(20)) {
+				limit = maxHold // long enough for another replica to take over from a blocked leaseholder
+			}
+			x.await(t, limit, func() bool { return e.Count() > 0 })
+			e.Heal()
+		})
+	}
+	return all
+}
+
+// replica returns a node's replica of a range, or nil.
+func (x *Test) replica(node kv.NodeID, id kv.RangeID) *replica.Replica {
+	if node == 0 {
+		return nil
+	}
+	if s := x.Cluster.ServerOf(node); s != nil {
+		return s.Replica(id)
+	}
+	return nil
+}
+
+// nodeNear mostly returns the target's node.
+func (x *Test) nodeNear(at target) kv.NodeID {
+	if x.chance(60) {
+		return at.node
+	}
+	return x.drawNode()
+}
+
+// keyNear mostly returns a key of the target's batch, or the anchor of its transaction.
+func (x *Test) keyNear(at target) keys.Key {
+	near := []keys.Key{x.drawKey()}
+	if ba := at.batch; ba != nil {
+		span := oneOf(x, ba.Requests...).Span()
+		for _, k := range x.model.keys {
+			if span.ContainsKey(k) || ba.Txn != nil && ba.Txn.Key.Equal(k) {
+				near = append(near, k, k)
+			}
+		}
+	}
+	return oneOf(x, near...)
+}
+
+// read raises the timestamp cache, to the present or beyond.
+func (x *Test) read(t env.Task, at target) {
+	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+		h := x.drawLimits()
+		h.Timestamp = s.Clock().Now().Add(oneOf(x, 0, x.duration(x.MaxOffset), x.MaxOffset/2))
+		x.sendPlain(t, s, h, x.drawRead(x.keyNear(at)))
+	}))
+}
+
+// writeBeneath writes at the read timestamp of the target's transaction, or else in the recent past.
+func (x *Test) writeBeneath(t env.Task, at target) {
+	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+		ts := s.Clock().Now().Add(-x.duration(2 * time.Second))
+		if at.batch != nil && at.batch.Txn != nil {
+			ts = at.batch.Txn.ReadTS
+		}
+		x.writeInPast(t, s, x.keyNear(at), ts)
+	}))
+}
+
+// conflict runs a transaction that pushes, aborts or recovers those in its way without waiting.
+func (x *Test) conflict(t env.Task, at target) {
+	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+		c, k := x.begin(t, s, kv.TxnOptions{Priority: kv.MaxPriority, MixedLevels: len(x.levels) > 1}), x.keyNear(at)
+		_ = c.commit(oneOf(x, x.drawRead(k), oneOf(x, x.requests...)(x, k))) // the attempt has the outcome
+		c.tx.Rollback(t)
+	}))
+}
+
+// forcePush treats the batch's transaction as abandoned, even if it is that of a split or a merge.
+func (x *Test) forcePush(t env.Task, at target) {
+	if at.batch == nil || at.batch.Txn == nil || !at.batch.Txn.IsLocking() {
+		x.conflict(t, at)
+		return
+	}
+	pushee := at.batch.Txn.TxnMeta
+	// A pusher's epoch and timestamp are evidence of an intent, and this one has seen none.
+	pushee.Epoch, pushee.WriteTS = 0, hlc.Timestamp{Wall: 1}
+	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+		_ = t.Sleep(x.duration(20 * time.Millisecond)) // for the other parts of a divided batch
+		push := &kv.PushTxnRequest{Key: pushee.Key, Pushee: pushee, Type: kv.PushAbort, Force: true}
+		_, _ = s.Store().Transactions().PushTxn(t, push, kv.WaitError) // any outcome is allowed
+		_ = t.Sleep(x.duration(50 * time.Millisecond))                 // for the resolution of its intents
+	}))
+}
+
+func (x *Test) split(t env.Task, at target) {
+	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+		k := x.keyNear(at)
+		_, _ = s.DB().Batch(t, kv.Header{}, &kv.AdminSplitRequest{Key: k, SplitKey: k}) // any outcome is allowed
+	}))
+}
+
+// collectGarbage raises the GC threshold to a timestamp among those of the open transactions.
+func (x *Test) collectGarbage(t env.Task, at target) {
+	x.await(t, requestLimit, x.spawnOn(at.node, func(t env.Task, s *server.Server) {
+		if r := s.Replica(at.rangeID); r != nil && r.HoldsLease() {
+			t.SetDeadline(s.Env().Mono() + maxHold)
+			_ = s.StoreOf(at.rangeID).CollectGarbage(t, r, x.duration(300*time.Millisecond)) // any outcome is allowed
+		}
+	}))
+}
+
+func (x *Test) transferLeadership(t env.Task, at target) {
+	x.await(t, requestLimit, x.spawnOn(at.node, func(t env.Task, s *server.Server) {
+		if r := s.Replica(at.rangeID); r != nil && r.IsLeader() {
+			r.TransferLeadership(oneOf(x, r.Desc().Replicas...))
+			_ = t.Sleep(x.duration(20 * time.Millisecond))
+		}
+	}))
+}
+
+// renewLease makes the leaseholder give up its lease and acquire another. It has the effects of an expiry on
+// requests in flight and on the timestamp cache, but takes milliseconds.
+func (x *Test) renewLease(t env.Task, at target) {
+	for i, m := range x.Machines {
+		node := kv.NodeID(i + 1)
+		x.await(t, requestLimit, x.spawnOn(node, func(t env.Task, s *server.Server) {
+			if r := s.Replica(at.rangeID); r != nil && r.HoldsLease() {
+				x.healAfter(0, x.Cluster.Buggify(m.Name(), abandonLease, 1_000_000).Heal)
+				t.SetDeadline(s.Env().Mono() + requestLimit)
+				r.Send(t, &kv.BatchRequest{Requests: []kv.Request{&kv.QueryTxnRequest{Key: r.Desc().StartKey}}}) // any request
+			}
+		}))
+	}
+}
+
+// changeReplicas changes the roles of up to three stores in one request.
+func (x *Test) changeReplicas(t env.Task, at target) {
+	q := &kv.AdminChangeReplicasRequest{Key: x.keyNear(at)}
+	for _, i := range x.rng.Perm(len(x.Machines))[:1+x.rng.IntN(min(3, len(x.Machines)))] {
+		node := kv.NodeID(i + 1)
+		q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: node, StoreID: kv.StoreID(node), To: oneOf(x, kv.RoleVoter, kv.RoleVoter, kv.RoleNonVoter, kv.RoleNone)})
+	}
+	x.log("%s", q)
+	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+		_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, q) // any outcome is allowed
+	}))
+}
+
+func (x *Test) pause(_ env.Task, at target) {
+	m := x.machine(x.nodeNear(at))
+	m.Pause()
+	x.healAfter(x.faultTime(), m.Resume)
+}
+
+// healAfter ends a fault that outlasts its move.
+func (x *Test) healAfter(d time.Duration, heal func()) {
+	x.healedAt = max(x.healedAt, x.sim.Now().Add(d))
+	x.sim.Schedule(d, "adversary heals", heal)
+}
+
+// hooks returns the database's probes with a prefix.
+func hooks(prefix string) []env.Probe {
+	return slices.DeleteFunc(server.Probes(), func(p env.Probe) bool { return !strings.HasPrefix(string(p), prefix) })
+}
+
+func (x *Test) drawHook(prefix string) env.Probe {
+	hook := oneOf(x, hooks(prefix)...)
+	x.log("%s", hook)
+	return hook
+}
+
+func (x *Test) buggify(_ env.Task, at target) {
+	e := x.Cluster.Buggify(x.machine(x.nodeNear(at)).Name(), x.drawHook(env.BuggifyPrefix), 0)
+	x.healAfter(x.duration(maxHold), e.Heal)
+}
+
+// buggifyAll forces a quarter of the rare paths on all nodes for a short time, so that they also meet each other.
+func (x *Test) buggifyAll() {
+	d := x.duration(time.Second) + 20*time.Millisecond
+	for _, path := range hooks(env.BuggifyPrefix) {
+		if x.chance(25) {
+			x.log("%s for %s", path, d)
+			for _, m := range x.Machines {
+				x.healAfter(d, x.Cluster.Buggify(m.Name(), path, 0).Heal)
+			}
+		}
+	}
+}
+
+// faultTime returns either a short time, or one in which elections and leases may time out.
+func (x *Test) faultTime() time.Duration {
+	if x.chance(50) && x.mayStall() {
+		return time.Duration(x.rng.Int64N(int64(maxHold)))
+	}
+	return x.duration(requestLimit)
+}
+
+// mayStall reports whether a move may stop clients for seconds. Such moves would otherwise fill the run.
+func (x *Test) mayStall() bool {
+	return time.Duration(x.sim.Now()) < maxHold+time.Duration(x.earlierBatches)*maxTimePerBatch
+}
+
+func (x *Test) intercept(_ env.Task, at target) {
+	kind, mode := appendMessage, oneOf(x, nemesis.Drop, nemesis.Hold) // a lagging replica matters to most other moves
+	if x.chance(50) {
+		kind, mode = x.drawHook(env.MessagePrefix), nemesis.Hold // a call is lost only with its connection
+	}
+	e := x.Cluster.Intercept(x.machine(x.drawNode()).Name(), kind, mode)
+	x.healAfter(x.faultTime(), e.Heal)
+}
+
+// cut separates a node from one or all others, in one or both directions.
+func (x *Test) cut(_ env.Task, at target) {
+	alone := []string{x.machine(x.nodeNear(at)).Name()}
+	var others []string
+	for _, m := range x.Machines {
+		if m.Name() != alone[0] {
+			others = append(others, m.Name())
+		}
+	}
+	if x.chance(25) {
+		others = []string{oneOf(x, others...)}
+	}
+	d, mode, directions := x.faultTime(), oneOf(x, nemesis.Drop, nemesis.Hold), x.rng.IntN(3)
+	if directions != 0 {
+		x.healAfter(d, x.Cluster.Cut(alone, others, mode).Heal)
+	}
+	if directions != 1 {
+		x.healAfter(d, x.Cluster.Cut(others, alone, mode).Heal)
+	}
+}
+
+func (x *Test) restart(t env.Task, at target) {
+	if !x.mayStall() {
+		return
+	}
+	name := x.machine(x.nodeNear(at)).Name()
+	if x.chance(50) {
+		_ = t.Sleep(x.duration(20 * time.Millisecond))
+	}
+	if x.chance(50) {
+		x.Cluster.Crash(name)
+	} else {
+		x.Cluster.PowerLoss([]string{name})
+	}
+	x.healAfter(x.duration(maxHold/2), func() { x.Cluster.Start(name) })
+}
+
+// stepClock keeps clocks close enough that no node shuts itself down.
+func (x *Test) stepClock(_ env.Task, at target) {
+	x.machine(x.nodeNear(at)).Clock().SetOffset(x.MaxOffset * oneOf[time.Duration](x, -35, -10, 0, 35) / 100)
+}

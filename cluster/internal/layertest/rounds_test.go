@@ -1,0 +1,31 @@
+package layertest
+
+import (
+	"testing"
+
+	"simulacrum/sim"
+	"simulacrum/sim/disk"
+	"simulacrum/sim/env"
+)
+
+func runRounds(t *testing.T, x Test, rounds int) {
+	s := sim.New(sim.Config{Seed: 1})
+	defer s.Close()
+	p := s.Machine("n1", sim.MachineConfig{}).Start("test")
+	e := &diskEnv{Proc: p, fs: disk.New(s, "n1", disk.Config{}).Mount(p)}
+	var err error
+	task := p.Go("test", func(task env.Task) {
+		for ; rounds > 0 && err == nil; rounds-- {
+			_, err = x.Round(task, e, s.Rand("test"))
+		}
+	})
+	for !task.Done() && s.Step() {
+	}
+	if err != nil || rounds > 0 || len(s.Findings()) > 0 {
+		t.Fatalf("%d rounds are left: %v %v", rounds, err, s.Findings())
+	}
+}
+
+func TestConcurrency(t *testing.T) { runRounds(t, Concurrency{}, 150) }
+
+func TestRaftLog(t *testing.T) { runRounds(t, &RaftLog{}, 50) }
