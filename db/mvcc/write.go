@@ -222,6 +222,10 @@ func (w *Writer) apply(k keys.Key, ts hlc.Timestamp, reads bool, f change) (prio
 	}
 	v.Timestamp = ts
 	w.write(k, st.last, v)
+	if st.rec != nil {
+		// Reader.Front would stop at the new version, and miss a key share lock in an older table.
+		w.putRecord(EncodeKey(nil, k, hlc.Timestamp{}), &st, st.rec)
+	}
 	return st.last, nil
 }
 
