@@ -1,6 +1,7 @@
 package adversary
 
 import (
+	"slices"
 	"time"
 
 	"simulacrum/db/hlc"
@@ -116,7 +117,12 @@ func (c *client) runAttempt() error {
 }
 
 func (c *client) sendBatch() error {
-	return c.send(c.tx, &batch{header: c.drawHeader(), requests: c.drawRequests(), visible: c.visible})
+	b := &batch{header: c.drawHeader(), requests: c.drawRequests(), visible: c.visible}
+	if slices.ContainsFunc(b.requests, func(q kv.Request) bool { return q.Method() == kv.DeleteRange }) {
+		// A limited DeleteRange is not idempotent: another execution may delete keys of its resume span.
+		b.header.MaxKeys, b.header.MaxBytes = 0, 0
+	}
+	return c.send(c.tx, b)
 }
 
 // send sends and records a batch. It returns no error after which the transaction can continue.
