@@ -154,13 +154,23 @@ func (x *lockTest) finish(r *lockRequest) {
 	for _, p := range r.parts {
 		for _, k := range x.keys {
 			if r.txn.ID != (kv.TxnID{}) && p.Lock != kv.LockNone && p.Lock != kv.LockProbe && p.span.ContainsKey(k) && (p.span.IsPoint() || x.rng.IntN(2) == 0) {
-				x.held = append(x.held, kv.Lock{Key: k, Txn: r.txn, Strength: p.Lock, Durability: p.Durability})
-				x.seq.OnLockAcquired(k, r.txn, p.Lock, p.Durability)
+				x.acquire(kv.Lock{Key: k, Txn: r.txn, Strength: p.Lock, Durability: p.Durability})
 			}
 		}
 	}
 	x.log("request %d has finished", r.id)
 	x.remove(r)
+}
+
+// acquire adds a lock. As in MVCC, a write leaves an intent that was pushed at its higher timestamp.
+func (x *lockTest) acquire(l kv.Lock) {
+	for _, o := range x.held {
+		if o.Txn.ID == l.Txn.ID && o.Key.Equal(l.Key) && o.Strength == kv.LockIntent && l.Strength == kv.LockIntent {
+			l.Txn.WriteTS = l.Txn.WriteTS.Forward(o.Txn.WriteTS)
+		}
+	}
+	x.held = append(x.held, l)
+	x.seq.OnLockAcquired(l.Key, l.Txn, l.Strength, l.Durability)
 }
 
 func (x *lockTest) cancelOne() {
