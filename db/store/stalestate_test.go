@@ -1,0 +1,96 @@
+package store
+
+import (
+	"strconv"
+	"testing"
+	"time"
+
+	"go.etcd.io/raft/v3/raftpb"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
+	"simulacrum/sim/env"
+)
+
+// The target of a transfer misses the log entry, and learns of its lease from a snapshot.
+func TestLeaseFromSnapshotProtectsEarlierReads(t *testing.T) {
+	r := newRules(t, 3, nil)
+	r.run(100 * time.Millisecond)
+	next, writer, reader := r.follower(), r.begin(r.now()), r.begin(r.now())
+	r.ok(reader, get("k"))
+	r.hold = func(_, to kv.NodeID, m *replica.Message) bool { return to == next.id && m.Raft.Type == raftpb.MsgApp }
+	r.ok(nil, &kv.TransferLeaseRequest{Key: key("a"), Target: kv.StoreID(next.id)})
+	r.at.startSnapshot(next)
+	r.until(time.Second, next.store.Replica(1).HoldsLease)
+	r.hold, r.at = nil, next
+	if r.ok(writer, write(1, "k", "v")); writer.WriteTS.LessEq(reader.ReadTS) {
+		t.Errorf("wrote at %s, below the read at %s", writer.WriteTS, reader.ReadTS)
+	}
+}
+
+// The old leader has cached an uncommitted entry of its own term at the index of the snapshot.
+func TestSnapshotOverUncommittedTailAcceptsAppends(t *testing.T) {
+	r := newRules(t, 3, nil)
+	old := r.at
+	r.isolate(old, true)
+	for i := range 30 {
+		old.send(0, put(strconv.Itoa(i), "v"))
+	}
+	r.run(8 * time.Second) // until the lease has expired
+	r.want("error", r.onOthers(old, put("k", "v")).Err, nil)
+	r.at = r.holder()
+	leader, follower := r.at.store.Replica(1), old.store.Replica(1)
+	r.at.proc.Go("truncate", func(task env.Task) {
+		if err := leader.TruncateLog(task); err != nil {
+			t.Error(err)
+		}
+	})
+	r.run(time.Second)
+	r.isolate(old, false)
+	r.until(10*time.Second, func() bool { return r.sim.ProbeCount("replica: snapshot installed, before sync") > 0 })
+	r.ok(nil, put("k", "w"))
+	applied := leader.State().AppliedIndex
+	r.run(2 * time.Second)
+	if got := follower.State().AppliedIndex; got < applied {
+		t.Errorf("the follower is stuck at index %d of %d", got, applied)
+	}
+}
+
+// A pusher that is notified of a commit resolves the intent as committed.
+func TestRejectedCommitIsNotReportedToPushers(t *testing.T) {
+	r := newRules(t, 3, map[string]int64{"txn.expiration": int64(30 * time.Second)})
+	old, txn := r.at, r.begin(r.now())
+	r.ok(txn, write(1, "k", "v"))
+	r.ok(txn, r.heartbeat())
+	push := old.ask(kv.Header{RangeID: 1}, &kv.PushTxnRequest{Key: txn.Key, Pushee: txn.TxnMeta, Type: kv.PushAbort})
+	r.run(100 * time.Millisecond)
+	r.isolate(old, true)
+	commit := old.ask(kv.Header{RangeID: 1, Txn: txn}, end(2, "k"))
+	r.run(8 * time.Second) // until the lease has expired
+	r.want("error", r.onOthers(old, put("m", "v")).Err, nil)
+	r.isolate(old, false)
+	r.until(10*time.Second, func() bool { return commit.Ready() && push.Ready() })
+	if br, _ := commit.Value(); br.Err == nil || br.Err.Kind != kv.NotLeaseholder {
+		t.Fatalf("the commit returned %v, want a redirect", br.Err)
+	}
+	if br, _ := push.Value(); br.Err == nil {
+		t.Errorf("the push reported that the transaction is %s", br.Responses[0].(*kv.PushTxnResponse).Pushee.Status)
+	}
+}
+
+// The right side's timestamp cache would miss a read that the left side serves after the split.
+func TestReadQueuedBehindSplitIsRedirected(t *testing.T) {
+	r := newRules(t, 3, nil)
+	left := r.at.store.Replica(1)
+	var last *kv.BatchResponse
+	reader := r.at.proc.Go("reader", func(task env.Task) {
+		for task.Sleep(10*time.Microsecond) == nil && left.Desc().ContainsKey(key("x")) {
+			last = left.Send(task, &kv.BatchRequest{Header: kv.Header{RangeID: 1}, Requests: []kv.Request{get("x")}})
+		}
+	})
+	r.divide("m", 8)
+	r.until(time.Second, reader.Done)
+	if last.Err == nil || last.Err.Kind != kv.RangeKeyMismatch {
+		t.Errorf("the left side returned %v for a key of the right side, want RangeKeyMismatch", last.Err)
+	}
+}
