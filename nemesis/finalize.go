@@ -39,7 +39,7 @@ func (g *swarm) finalizedUpgrade() {
 		}
 		g.accept(f)
 	}
-	if len(g.Probes) == 0 {
+	if len(g.Probes) == 0 || len(g.FinalizationProbes) == 0 {
 		return
 	}
 	for range g.IntN(3) {

@@ -46,7 +46,7 @@ type Bounds struct {
 	// Committed is the probe that a node reaches between a commit and its response to an application.
 	// It is used only if it is among Probes.
 	Committed env.Probe
-	// FinalizationProbes are the rare points of a finalization. A Finalizer with Probes must have some.
+	// FinalizationProbes are the rare points of a finalization. They are used only if Probes is not empty.
 	FinalizationProbes []env.Probe
 	// RaceEvents are the events that DrawRaces can draw.
 	RaceEvents []RaceEvent

@@ -261,9 +261,10 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	if !r.Scenario.Workload.SQL && r.Scenario.Application == nil { // then these are never reached
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
-	probes = slices.DeleteFunc(r.withoutUnreachableDiskProbes(probes), func(p env.Probe) bool { return slices.Contains(server.UpgradeProbes(), p) })
+	finalization := slices.DeleteFunc(server.UpgradeProbes(), func(p env.Probe) bool { return !slices.Contains(probes, p) })
+	probes = slices.DeleteFunc(r.withoutUnreachableDiskProbes(probes), func(p env.Probe) bool { return slices.Contains(finalization, p) })
 	return nemesis.Bounds{Lease: r.Lease, Election: r.Election, Model: m, Probes: probes, Hooks: true, ApplicationProbes: r.Scenario.applicationProbes(), Committed: conn.ProbeCommitted,
-		FinalizationProbes: server.UpgradeProbes(), RaceEvents: r.raceEvents()}
+		FinalizationProbes: finalization, RaceEvents: r.raceEvents()}
 }
 
 // raceEvents returns the events that races can cause, or nil if an application runs beside the database.
