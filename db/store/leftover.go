@@ -2,6 +2,7 @@ package store
 
 import (
 	"slices"
+	"time"
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -16,12 +17,18 @@ import (
 
 // leftover is a range in the middle of a change that this store is not making.
 type leftover struct {
-	id kv.RangeID
-	sighting
+	desc  *kv.RangeDescriptor
+	since time.Duration // Mono
 }
 
-// finishChanges looks at the ranges that are awake, and finishes the changes that nobody has gone on
-// with for some time. Ranges do not sleep while they are in the middle of one.
+// continuesIn reports whether d has the same unfinished change. A split does not restart the wait, or a
+// range that splits every few seconds would keep its learner, and could never move.
+func (l leftover) continuesIn(d *kv.RangeDescriptor) bool {
+	return l.desc.ContainsKey(d.StartKey) && slices.Equal(l.desc.Replicas, d.Replicas)
+}
+
+// finishChanges finishes the replica changes that have made no progress for leftAfter. It checks only
+// the ranges that are awake, since a range does not quiesce during a change.
 func (s *Store) finishChanges() {
 	if s.cfg.DB == nil {
 		return
@@ -35,8 +42,8 @@ func (s *Store) finishChanges() {
 		if !replica.HalfChanged(d) || !mine || slices.Contains(s.changing, d.RangeID) {
 			continue
 		}
-		it := leftover{d.RangeID, sighting{d.Generation, now}}
-		if i := slices.IndexFunc(had, func(o leftover) bool { return o.id == it.id && o.generation == it.generation }); i >= 0 {
+		it := leftover{d, now}
+		if i := slices.IndexFunc(had, func(o leftover) bool { return o.continuesIn(d) }); i >= 0 {
 			it.since = had[i].since
 		}
 		if now-it.since >= leftAfter {
