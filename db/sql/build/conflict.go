@@ -238,7 +238,7 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 	}
 }
 
-// updateConflicts changes the row that is there already.
+// updateConflicts builds ON CONFLICT DO UPDATE.
 func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	b := m.b
 	if len(oc.Columns) == 0 && oc.Constraint == "" {
@@ -261,7 +261,7 @@ func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	}
 	m.findRow(a, pred)
 	m.lockConflicting(oc.Update)
-	old, excluded := m.show(m.old, m.alias), m.show(m.row(m.spec.Insert), "excluded")
+	old, excluded := m.show(m.old, m.alias), m.show(m.withVirtual(m.row(m.spec.Insert)), "excluded")
 	m.project(slices.Concat(old.computed, excluded.computed))
 	s := &scope{cols: slices.Clone(old.cols)}
 	for _, c := range excluded.cols {

@@ -177,11 +177,6 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 	if t.View != nil && t.Kind == catalog.ViewKind {
 		return b.setOrigins(access.guard(b.view(t, e, clauses)), t)
 	}
-	if e.Name.ID != 0 { // a schema change evaluates the table's expressions
-		for i := range t.Columns {
-			b.noteEnums(t.Columns[i].Type)
-		}
-	}
 	read := b.storedRef
 	if expands(t, e) {
 		read = b.treeRef

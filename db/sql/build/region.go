@@ -2,11 +2,13 @@ package build
 
 import (
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 )
 
@@ -126,14 +128,14 @@ func (m *mutator) changesEntry(key []catalog.ColumnID, predicate string) bool {
 }
 
 // predicateColumns returns the columns that a predicate may name, or nil if there is none. They
-// include a column that is being dropped, as long as writers maintain its index.
+// include virtual columns, and one that is being dropped, as long as writers maintain its index.
 func (m *mutator) predicateColumns(predicate string) []catalog.ColumnID {
 	if predicate == "" {
 		return nil
 	}
 	var out []catalog.ColumnID
 	for _, c := range m.cols {
-		if c.Writable() {
+		if c.Writable() || c.Virtual && strings.Contains(predicate, tree.Quote(c.Name)) {
 			out = append(out, c.ID)
 		}
 	}

@@ -78,10 +78,16 @@ func (b *Builder) routinesNamed(p *place, e *tree.Func) []*catalog.Routine {
 	return cat.RoutinesNamed(n)
 }
 
-// noteTable records a table that the statement names, for routinesNamed.
+// noteTable records a table that the statement names, so that its stored expressions can find their
+// routines and types.
 func (b *Builder) noteTable(t *catalog.Table, name tree.TableName) {
 	if t.Kind != catalog.VirtualKind {
 		b.lastTable, b.internal = t, b.internal || name.ID != 0
+	}
+	if name.ID != 0 { // a schema change evaluates the table's expressions
+		for i := range t.Columns {
+			b.noteEnums(t.Columns[i].Type)
+		}
 	}
 }
 

@@ -177,6 +177,8 @@ func withMods(t *types.Type, n *tree.TypeName) (*types.Type, error) {
 	return &c, nil
 }
 
+// typeName resolves the name of a type. The text of a descriptor refers to its own database, and
+// to its own schema if the session cannot find the type.
 func (b *Builder) typeName(n *tree.TypeName) *types.Type {
 	for _, enum := range b.ownEnums {
 		if len(n.Name) == 1 && n.Name[0] == enum.Name && types.Named(enum.Name) == nil {
@@ -184,8 +186,14 @@ func (b *Builder) typeName(n *tree.TypeName) *types.Type {
 		}
 	}
 	cat := b.cat
-	if in, ok := cat.(databaseReader); ok && len(n.Name) == 2 && b.lastTable != nil && b.inDescriptor() {
-		if u := in.TypeIn(cat.FullName(b.lastTable).Catalog, n.Name[0], n.Name[1]); u != nil {
+	if in, ok := cat.(databaseReader); ok && b.lastTable != nil && b.inDescriptor() {
+		var u *catalog.UserType
+		if table := cat.FullName(b.lastTable); len(n.Name) == 2 {
+			u = in.TypeIn(table.Catalog, n.Name[0], n.Name[1])
+		} else if _, err := ResolveType(cat, n); err != nil && len(n.Name) == 1 {
+			u = in.TypeIn(table.Catalog, table.Schema, n.Name[0])
+		}
+		if u != nil {
 			n = &tree.TypeName{Pos: n.Pos, Name: TypeReference(u.Type()).Name, Dims: n.Dims}
 		}
 	}

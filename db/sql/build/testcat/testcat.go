@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/catalog"
@@ -192,7 +193,7 @@ func (c *Catalog) constraint(t *catalog.Table, d *tree.ConstraintDef) error {
 		for _, c := range cols {
 			t.Column(c).NotNull = true
 		}
-		return c.addIndex(t, &tree.IndexDef{Name: name, Unique: true, Columns: d.Columns})
+		return c.addIndex(t, &tree.IndexDef{Name: name, Unique: true, Columns: d.Columns, Buckets: d.Buckets})
 	case "UNIQUE":
 		if d.NoIndex {
 			t.Uniques = append(t.Uniques, catalog.Unique{ID: id, Name: name, Columns: cols, State: catalog.Public, Valid: true})
@@ -203,7 +204,13 @@ func (c *Catalog) constraint(t *catalog.Table, d *tree.ConstraintDef) error {
 		}
 		return c.addIndex(t, &tree.IndexDef{Name: name, Unique: true, Columns: d.Columns, Predicate: d.Predicate, Storing: d.Storing})
 	case "CHECK":
-		t.Checks = append(t.Checks, catalog.Check{ID: id, Name: name, Expr: tree.String(d.Check), State: catalog.Public, Valid: true})
+		check := catalog.Check{ID: id, Name: name, Expr: tree.String(d.Check), State: catalog.Public, Valid: true}
+		for _, col := range t.Columns { // writers compute the virtual ones; too many do no harm
+			if strings.Contains(check.Expr, tree.Quote(col.Name)) {
+				check.Columns = append(check.Columns, col.ID)
+			}
+		}
+		t.Checks = append(t.Checks, check)
 	case "FOREIGN KEY":
 		return c.foreignKey(t, d, cols, name, id)
 	}
