@@ -96,3 +96,15 @@ func TestRowMovedBehindBackfillGetsDefault(t *testing.T) {
 	w.Sleep(5 * time.Second)
 	s.expect("SELECT count(DISTINCT u) FROM t", "count\n  30\n")
 }
+
+// The job may yet fail, and the child would then have lost its rows to a key that never existed.
+func TestTruncateDoesNotCascadeAlongUnfinishedForeignKey(t *testing.T) {
+	w := sqltest.With(t, 1, leases)
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE p (k INT PRIMARY KEY); CREATE TABLE t (k INT PRIMARY KEY); INSERT INTO t VALUES (1)")
+	add := startPausedJob(t, w, "ALTER TABLE t ADD CONSTRAINT f FOREIGN KEY (k) REFERENCES p (k)")
+	s.expect("TRUNCATE p CASCADE", `error 55000: a schema change is under way for a foreign key of table "t"`)
+	add("failed")
+	s.run("TRUNCATE p CASCADE")
+	s.expect("SELECT k FROM t", "k\n  1\n")
+}

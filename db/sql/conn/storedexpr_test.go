@@ -15,14 +15,14 @@ func TestBackfillFindsEnumsOfItsDatabase(t *testing.T) {
 	s.run("CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 1)")
 	s.run("ALTER TABLE t ALTER COLUMN v TYPE size USING 'big'::size")
 	s.run("ALTER TABLE t ADD COLUMN b BOOL AS (k > 0 AND 'sad'::mood IS NOT NULL) STORED")
-	s.expect("SELECT v FROM t WHERE b", "big")
+	s.expect("SELECT v FROM t WHERE b", "v\n  big\n")
 }
 
 func TestExcludedHasVirtualColumns(t *testing.T) {
 	s := openSession(t, sqltest.With(t, 1, leases), 0)
 	s.run("CREATE TABLE t (k INT PRIMARY KEY, twice INT AS (v * 2) VIRTUAL, v INT); INSERT INTO t (k, v) VALUES (1, 1)")
 	s.run("INSERT INTO t (k, v) VALUES (1, 5) ON CONFLICT (k) DO UPDATE SET v = excluded.twice WHERE ROW(excluded.*) = (1, 10, 5)")
-	s.expect("SELECT v FROM t", "10")
+	s.expect("SELECT v FROM t", "v\n  10\n")
 }
 
 // The same check enforces the unique indexes of a REGIONAL BY ROW table.
