@@ -178,6 +178,9 @@ func (g *Generator) alterType(t *smith.Table) *Change {
 	// Expressions were generated for the old type, and under another they may lose their defined
 	// result. A column that they use therefore gets other values of the same type.
 	candidates := filter(conversions(c.Type), func(conv conversion) bool { return conv.to == c.Type || !usedInExpression(t, c) })
+	if len(candidates) == 0 && c == g.focus {
+		candidates = []conversion{{c.Type, ""}, {c.Type, "%s"}}
+	}
 	if !c.Computed.IsZero() { // the new values must still be those of the expression
 		candidates = filter(candidates, func(conv conversion) bool { return conv.using == "" && c.Type.Modifier == "" })
 	}

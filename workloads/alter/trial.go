@@ -1,6 +1,7 @@
 package alter
 
 import (
+	"math/rand/v2"
 	"slices"
 
 	"simulacrum/sim/space"
@@ -22,6 +23,8 @@ type Trial struct {
 	table      *smith.Table
 	column     *smith.Column
 	columnKind string
+	// addsColumn is set if ADD COLUMN creates the column, and not CREATE TABLE.
+	addsColumn bool
 	// nextKey is above the counter of every row.
 	nextKey int
 	// queries read the dependents, and drops remove those that outlive the table.
@@ -84,18 +87,48 @@ func leastVisited[T any](g *Generator, list []T, visits func(T) int64) []T {
 	return list
 }
 
-// NewTrial draws a trial, preferring the cells that the run has not filled. Its table replaces all
-// others in the model. The generator's Smith must have all features of tables enabled.
-func (g *Generator) NewTrial(spaces *space.Set) *Trial {
-	g.Smith.Schema.Tables = nil
-	tr := &Trial{g: g, spaces: newTrialSpaces(spaces), timing: pick(g, timings()), change: pick(g, tableKinds())}
-	if g.chance(20) { // such a trial fills one cell where the others fill up to three
-		tr.timing = duringChange
+// trialPlan is a part of the space "schema changes" that one trial can fill.
+type trialPlan struct {
+	change     kind
+	timing     string
+	dependents []dependent
+}
+
+// trialPlans divides the space into plans. Each round groups the dependents differently, and all
+// rounds have the same number of plans.
+func trialPlans(round uint64) (plans []trialPlan) {
+	rng, all := rand.New(rand.NewPCG(round, 0)), dependents()
+	for _, change := range tableKinds() {
+		for _, timing := range timings() {
+			rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+			rest, sizes := slices.Clone(all), []int{1, 2, 3, 4, 4} // with few dependents, fewer changes are refused
+			if timing == duringChange {                            // a change interrupts only one job
+				rest = filter(rest, func(d dependent) bool { return !slices.Contains(withoutJob(), d.name) })
+				sizes = []int{1}
+			}
+			for i := 0; len(rest) > 0; i++ {
+				n := min(sizes[i%len(sizes)], len(rest))
+				plans, rest = append(plans, trialPlan{change, timing, rest[:n]}), rest[n:]
+			}
+		}
 	}
-	possible := filter(dependents(), func(d dependent) bool { return tr.timing != duringChange || !slices.Contains(withoutJob(), d.name) })
-	tr.planned = leastVisited(g, possible, func(d dependent) int64 {
-		return tr.spaces.changes.Visits(tr.change.name, d.name, tr.timing)
-	})[:pick(g, []int{1, 2, 3, 4, 6})] // with few dependents, fewer changes are refused
+	rng.Shuffle(len(plans), func(i, j int) { plans[i], plans[j] = plans[j], plans[i] })
+	return plans
+}
+
+// NewTrial is TrialNumber with a random number.
+func (g *Generator) NewTrial(spaces *space.Set) *Trial {
+	return g.TrialNumber(g.Smith.Rand.Uint64(), spaces)
+}
+
+// TrialNumber returns the nth trial of an endless sequence that visits all combinations of change,
+// dependent and timing before it repeats one. The trial's table is random, and replaces all others
+// in the model. The generator's Smith must have all features of tables enabled.
+func (g *Generator) TrialNumber(n uint64, spaces *space.Set) *Trial {
+	g.Smith.Schema.Tables = nil
+	perRound := uint64(len(trialPlans(0)))
+	plan := trialPlans(n / perRound)[n%perRound]
+	tr := &Trial{g: g, spaces: newTrialSpaces(spaces), timing: plan.timing, change: plan.change, planned: plan.dependents}
 	for draws := 0; tr.column == nil || draws < maxDraws && !tr.allowsChange(); draws++ {
 		tr.table, tr.column = g.Smith.NewTable(), nil
 		if len(tr.table.Columns) > maxColumns/2 || len(tr.table.Indexes) > 2 { // the trial needs room for its own
@@ -105,17 +138,29 @@ func (g *Generator) NewTrial(spaces *space.Set) *Trial {
 		tr.column = drawUntil(func() *smith.Column { return g.Smith.NewColumn(tr.table) }, func(c *smith.Column) bool {
 			return columnKind(c) == tr.columnKind && !slices.ContainsFunc(tr.planned, func(d dependent) bool { return d.accepts != nil && !d.accepts(c.Type) })
 		})
+		if tr.addsColumn = tr.timing == withColumn || g.chance(50); !tr.addsColumn && tr.column != nil {
+			tr.column.Unpredictable = false // all rows get their values from statements
+		}
 	}
 	return tr
 }
 
-// allowsChange reports whether the table has what the change needs, such as a constraint to drop.
+// allowsChange reports whether the table has what the change and the dependents need, such as a
+// constraint to drop.
 func (tr *Trial) allowsChange() bool {
 	t := *tr.table
 	t.Columns, tr.g.focus = append(slices.Clone(t.Columns), tr.column), tr.column
 	defer func() { tr.g.focus = nil }()
-	// Whether an unpredictable column can be changed is not known before Stages.
-	return tr.column.Unpredictable || tr.change.generate(tr.g, &t) != nil
+	if tr.column.Unpredictable && slices.ContainsFunc(tr.planned, func(d dependent) bool { return d.readsValues }) {
+		return false
+	}
+	// The database refuses to compute a column from a computed one, and rows without a key have no upserts.
+	refused := !tr.column.Computed.IsZero() && slices.ContainsFunc(tr.planned, func(d dependent) bool { return d.name == "computed column" })
+	if (refused || len(rowKey(&t)) == 0) && tr.g.chance(60) {
+		return false
+	}
+	c := tr.change.generate(tr.g, &t)
+	return c != nil && c.Kind == ""
 }
 
 // Stages returns the trial's schema changes, in order. Call it once.
@@ -132,10 +177,9 @@ func (tr *Trial) Stages() []Stage {
 		together(slices.Insert(dependents, 0, tr.addColumn)...)
 		together(tr.applyChange)
 		return stages
-	case tr.g.chance(50):
+	case tr.addsColumn:
 		together(tr.addColumn)
-	default: // all rows get their values from statements
-		tr.column.Unpredictable = false
+	default:
 		tr.table.Columns = append(tr.table.Columns, tr.column)
 	}
 	if tr.timing == withChange {
@@ -166,7 +210,7 @@ func (tr *Trial) addColumn() *Step {
 }
 
 func (tr *Trial) addDependent(d dependent) *Step {
-	if !slices.Contains(tr.table.Columns, tr.column) {
+	if !slices.Contains(tr.table.Columns, tr.column) || d.readsValues && tr.column.Unpredictable {
 		return nil
 	}
 	// Generators avoid computed columns in many places. Here the database decides what it accepts.

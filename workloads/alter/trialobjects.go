@@ -16,24 +16,17 @@ type dependent struct {
 	create func(tr *Trial) *Change
 	// accepts restricts the column's type. It may be nil.
 	accepts func(smith.Type) bool
+	// readsValues is set if the object needs a column that has the same values on the reference.
+	readsValues bool
 }
 
 func dependents() []dependent {
 	index := func(fits func(x *smith.Index, c *smith.Column) bool) func(*Trial) *Change {
 		return func(tr *Trial) *Change { return tr.addIndex(fits) }
 	}
-	// The values of other columns differ on the reference, and so would the object's effects.
-	predictable := func(create func(*Trial) *Change) func(*Trial) *Change {
-		return func(tr *Trial) *Change {
-			if tr.column.Unpredictable {
-				return nil
-			}
-			return create(tr)
-		}
-	}
 	return []dependent{
 		{name: "index key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && !x.Unique && !x.Inverted })},
-		{name: "unique key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && x.Unique })},
+		{name: "unique key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && x.Unique }), readsValues: true},
 		{name: "inverted key", create: index(func(x *smith.Index, c *smith.Column) bool { return inKey(x.Columns, c) && x.Inverted }),
 			accepts: func(t smith.Type) bool { return t.Array || t.Name == "jsonb" }},
 		{name: "index expression", create: index(func(x *smith.Index, c *smith.Column) bool {
@@ -42,13 +35,13 @@ func dependents() []dependent {
 		{name: "index value", create: index(func(x *smith.Index, c *smith.Column) bool { return slices.Contains(x.Storing, c) })},
 		{name: "index predicate", create: index(func(x *smith.Index, c *smith.Column) bool { return x.Where.Uses(c) })},
 		{name: "computed column", create: (*Trial).addComputed},
-		{name: "check constraint", create: predictable((*Trial).addCheck)},
-		{name: "reference to a parent", create: predictable((*Trial).addParent)},
-		{name: "reference from a child", create: predictable((*Trial).addChild)},
-		{name: "view", create: predictable((*Trial).addView)},
+		{name: "check constraint", create: (*Trial).addCheck, readsValues: true},
+		{name: "reference to a parent", create: (*Trial).addParent, readsValues: true},
+		{name: "reference from a child", create: (*Trial).addChild, readsValues: true},
+		{name: "view", create: (*Trial).addView, readsValues: true},
 		{name: "policy", create: (*Trial).addPolicy},
-		{name: "function", create: predictable((*Trial).addFunction)},
-		{name: "trigger", create: predictable((*Trial).addTrigger)},
+		{name: "function", create: (*Trial).addFunction, readsValues: true},
+		{name: "trigger", create: (*Trial).addTrigger, readsValues: true},
 	}
 }
 

@@ -1,6 +1,7 @@
 package alter
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -16,6 +17,8 @@ type TrialWrite struct {
 	Wrote func()
 	// Valid is set if only the values of rows can make the statement fail.
 	Valid bool
+	// Redraw returns another write of this kind, for use if this one affected no row.
+	Redraw func() serial.Statement
 }
 
 // writeKind is a way to change rows. generate returns "" if the table offers no opportunity.
@@ -35,7 +38,11 @@ func writeKinds() []writeKind {
 		{"update", func(w rowWriter) string { return w.update(w.oneRow()) }},
 		{"update of several rows", func(w rowWriter) string { return w.update(fmt.Sprintf("%s %% 3 = %d", w.key(), w.g.intN(3))) }},
 		{"update of the key", func(w rowWriter) string {
-			return fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s", w.table.FullName(), w.key(), w.newKey(), w.oneRow())
+			set := w.key() + " = " + w.newKey()
+			if w.prefersNull && slices.Contains(w.columns, w.column) {
+				set += ", " + w.column.Name + " = " + w.value(w.column)
+			}
+			return fmt.Sprintf("UPDATE %s SET %s WHERE %s", w.table.FullName(), set, w.oneRow())
 		}},
 		{"delete", func(w rowWriter) string {
 			return fmt.Sprintf("DELETE FROM %s WHERE %s", w.table.FullName(), w.oneRow())
@@ -45,23 +52,23 @@ func writeKinds() []writeKind {
 
 // writesPerStep is small, because a later write to a row can repair what an earlier one got wrong.
 // The trial's own change meets all kinds of write, since its combination with the dependents is rare.
+// So does a rollback.
 const writesPerStep = 3
 
 // Writes returns writes to run while the job of c is at the named step, preferring the kinds that
 // have not met this step. Without a job, c is nil.
 func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
-	w := rowWriter{Trial: tr, columns: assignable(tr.table)}
+	w := tr.writerDuring(c)
 	var steps []string
 	if c != nil {
 		steps = tr.stepNames(c, step)
-		effects := c.Statements[0].Change
-		w.keysChange = len(effects.Writes) > 0
-		w.columns = filter(w.columns, func(c *smith.Column) bool { return !slices.Contains(effects.AllWrites, c.Name) })
 	}
 	for _, name := range steps {
 		tr.spaces.steps.AddValue(0, name)
 	}
 	valid := !slices.Contains(tr.created, "trigger") // its function does not follow changes of the column
+	cautious := w
+	cautious.prefersNull = true
 	var all []TrialWrite
 	for _, k := range leastVisited(tr.g, writeKinds(), func(k writeKind) (n int64) {
 		for _, name := range steps {
@@ -69,7 +76,7 @@ func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 		}
 		return n
 	}) {
-		if len(all) == writesPerStep && (c == nil || c.Kind != tr.change.name) {
+		if len(all) == writesPerStep && (c == nil || c.Kind != tr.change.name && !strings.HasPrefix(step, "reverting")) {
 			break
 		}
 		if sql := k.generate(w); sql != "" {
@@ -77,10 +84,31 @@ func (tr *Trial) Writes(c *Change, step string) []TrialWrite {
 				for _, name := range steps {
 					tr.spaces.steps.Fill(name, k.name)
 				}
-			}, valid})
+			}, valid, func() serial.Statement { return write("%s", cmp.Or(k.generate(cautious), sql)) }})
 		}
 	}
 	return all
+}
+
+// WideWrite returns a write of about half of the rows, which is likely to meet those that a step of
+// the job of c has just read.
+func (tr *Trial) WideWrite(c *Change) serial.Statement {
+	w := tr.writerDuring(c)
+	half := fmt.Sprintf("%s & %d %s 0", w.key(), 1+tr.g.intN(2), pick(tr.g, []string{"=", "<>"}))
+	// No other row can have the new counter, because counters are never reused.
+	move := fmt.Sprintf("UPDATE %s SET %s = -1 - %[2]s WHERE %s", tr.table.FullName(), w.key(), half)
+	return write("%s", pick(tr.g, []string{move, cmp.Or(w.update(half), move)}))
+}
+
+// writerDuring returns a writer that avoids what the job of c is changing. c may be nil.
+func (tr *Trial) writerDuring(c *Change) rowWriter {
+	w := rowWriter{Trial: tr, columns: assignable(tr.table)}
+	if c != nil {
+		effects := c.Statements[0].Change
+		w.keysChange = len(effects.Writes) > 0
+		w.columns = filter(w.columns, func(c *smith.Column) bool { return !slices.Contains(effects.AllWrites, c.Name) })
+	}
+	return w
 }
 
 // rowWriter generates writes that keep the values of the table's counter distinct.
@@ -89,6 +117,15 @@ type rowWriter struct {
 	columns []*smith.Column // that statements may assign
 	// keysChange is set if a job may be adding or removing a unique key.
 	keysChange bool
+	// prefersNull makes writes pass most constraints.
+	prefersNull bool
+}
+
+func (w rowWriter) value(c *smith.Column) string {
+	if w.prefersNull && !c.NotNull {
+		return "NULL::" + c.Type.SQL()
+	}
+	return w.g.Smith.Value(c)
 }
 
 func (w rowWriter) key() string { return counter(w.table).Name }
@@ -126,7 +163,7 @@ func (w rowWriter) newRow(verb string, percent int) string {
 		if c.Counter {
 			return w.newKey()
 		}
-		return w.g.Smith.Value(c)
+		return w.value(c)
 	})
 	return fmt.Sprintf("%s INTO %s (%s) VALUES (%s)", verb, w.table.FullName(), strings.Join(columnNames(columns), ", "), strings.Join(values, ", "))
 }
@@ -139,7 +176,7 @@ func (w rowWriter) oldRow(verb string, changed *smith.Column) string {
 		return ""
 	}
 	values := columnNames(w.columns)
-	values[slices.Index(w.columns, changed)] = w.g.Smith.Value(changed)
+	values[slices.Index(w.columns, changed)] = w.value(changed)
 	return fmt.Sprintf("%s INTO %s (%s) SELECT %s FROM %[2]s WHERE %[5]s",
 		verb, w.table.FullName(), strings.Join(columnNames(w.columns), ", "), strings.Join(values, ", "), w.oneRow())
 }
@@ -170,5 +207,5 @@ func (w rowWriter) update(condition string) string {
 	if c == nil {
 		return ""
 	}
-	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s", w.table.FullName(), c.Name, w.g.Smith.Value(c), condition)
+	return fmt.Sprintf("UPDATE %s SET %s = %s WHERE %s", w.table.FullName(), c.Name, w.value(c), condition)
 }

@@ -61,6 +61,8 @@ type Client struct {
 
 	// Spaces counts the cells that the client fills. It may be nil.
 	Spaces *space.Set
+	// Seed is that of the run. It lets consecutive seeds take different parts of a space.
+	Seed uint64
 	// Progress, if not nil, restarts the time limit of Workload.Final. A workload calls it when a
 	// finite backlog that it waits for has shrunk.
 	Progress func()

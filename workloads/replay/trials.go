@@ -30,8 +30,9 @@ type heldJob struct {
 	// interruption is the change to make between two steps, or nil.
 	interruption func() *alter.Step
 	steps        []string // that have had their writes
-	// cancelAt is the number of the step, from 1, before which the job is canceled, or 0.
-	cancelAt int
+	// cancelAt is the number of the step, from 1, before which the job is canceled, or 0. Each part
+	// of a backfill counts, as it does in started.
+	cancelAt, started int
 	// delayAfter is the number of waits after which the job is delayed within its step, or 0.
 	delayAfter int
 	// failed is set if a fault has left the model uncertain.
@@ -41,12 +42,18 @@ type heldJob struct {
 const (
 	// cancelPercent is the share of jobs that are canceled before one of their first cancelSteps steps,
 	// so that writes meet rollbacks too.
-	cancelPercent, cancelSteps = 30, 5
+	cancelPercent, cancelSteps = 45, 8
+	// writeDraws is how often a kind of write is tried until it affects a row.
+	writeDraws = 3
 	// stepWaits is about the number of waits in one step of a backfill.
 	stepWaits = 28
 	// stepDelay is long enough for a few writes. It has to end by itself, since the job may hold locks.
-	stepDelay, writesPerDelay = 15 * time.Millisecond, 4
+	stepDelay, writesPerDelay = 15 * time.Millisecond, 2
 )
+
+// trialsPerSeed is about the number of trials in a run of the scenario schema-steps, so that each
+// seed continues the sequence of the previous one.
+const trialsPerSeed = 20
 
 // trialPoll is how often a held job and the client that serves it look at each other.
 const trialPoll = 2 * time.Millisecond
@@ -58,16 +65,17 @@ func (w *Workload) holdJob(t env.Task, step string) {
 		return
 	}
 	w.await(t, trialPoll, func(c *client) (last *attempt) {
-		if j.delayAfter = 1 + c.Rand.IntN(stepWaits); slices.Contains(j.steps, step) {
-			return &attempt{}
+		last, j.delayAfter, j.started = &attempt{}, 1+c.Rand.IntN(stepWaits), j.started+1
+		isNew := !slices.Contains(j.steps, step)
+		if isNew {
+			j.steps = append(j.steps, step)
+			last = c.writeDuring(j, math.MaxInt)
 		}
-		j.steps = append(j.steps, step)
-		last = c.writeDuring(j, math.MaxInt)
-		if next := j.interruption; next != nil && c.chance(40) {
+		if next := j.interruption; next != nil && isNew && c.chance(50) {
 			// No writes follow: the model of a table with two open changes is uncertain.
 			w.held, j.interruption = nil, nil
 			j.failed = !c.runStep(next(), true)
-		} else if len(j.steps) == j.cancelAt {
+		} else if j.started == j.cancelAt {
 			last = c.transact(func(a *attempt) { a.implicit(alter.ControlJobs("CANCEL", "running")) })
 		}
 		return last
@@ -88,6 +96,9 @@ func (w *Workload) delayJob() time.Duration {
 		if len(c.open) == 0 { // the job has ended, and the model has changed
 			return &attempt{}
 		}
+		if c.chance(50) {
+			return c.transact(func(a *attempt) { a.implicit(j.trial.WideWrite(j.change)) })
+		}
 		return c.writeDuring(j, writesPerDelay)
 	}})
 	return stepDelay
@@ -97,10 +108,16 @@ func (w *Workload) delayJob() time.Duration {
 func (c *client) writeDuring(j *heldJob, limit int) (last *attempt) {
 	writes := j.trial.Writes(j.change, j.steps[len(j.steps)-1])
 	for _, write := range writes[:min(limit, len(writes))] {
-		last = c.transact(func(a *attempt) { a.implicit(write.Statement) })
-		last.checkValid(write)
-		if last.acknowledged && last.Steps[0].Result.Count > 0 {
-			write.Wrote()
+		for range writeDraws {
+			last = c.transact(func(a *attempt) { a.implicit(write.Statement) })
+			if last.checkValid(write); last.acknowledged && last.Steps[0].Result.Count > 0 {
+				write.Wrote()
+				break
+			}
+			if len(c.open) == 0 { // the job has ended, and the model has changed
+				break
+			}
+			write.Statement = write.Redraw()
 		}
 	}
 	return last
@@ -116,8 +133,8 @@ func (c *client) runTrial() bool {
 	if c.trial != nil && !c.runChanges([]*alter.Change{{Statements: c.trial.Drop()}}, true, false) {
 		return false
 	}
-	tr := c.generator().NewTrial(c.Spaces)
-	c.trial = tr
+	tr := c.generator().TrialNumber(c.Seed*trialsPerSeed+c.trials, c.Spaces)
+	c.trial, c.trials = tr, c.trials+1
 	for _, stage := range tr.Stages() {
 		if !c.runStage(tr, stage) {
 			return false
@@ -147,9 +164,14 @@ func (c *client) runStage(tr *alter.Trial, stage alter.Stage) bool {
 			return false
 		}
 		s.Before, j.change, c.held = nil, s.Change, j
+		committed := len(c.committedChanges)
 		ok := c.runStep(s, false)
 		if c.held = nil; !ok || j.failed || len(c.open) > 0 {
 			return false
+		}
+		// Later stages need the change, and repeating it shows what the rollback has left behind.
+		if j.cancelAt > 0 && j.started >= j.cancelAt && len(c.committedChanges) == committed {
+			return c.runStage(tr, stage)
 		}
 	}
 	return j.interruption == nil || c.runStage(tr, alter.Stage{Steps: []func() *alter.Step{j.interruption}})

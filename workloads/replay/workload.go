@@ -40,6 +40,7 @@ type Workload struct {
 	// routinesNamed is set once the names are drawn. Every attempt of the set-up must use the same.
 	routinesNamed bool
 	trial         *alter.Trial // the latest one, if Replay.Steps is set
+	trials        uint64       // that have started
 	held          *heldJob
 
 	log      serial.Log
