@@ -1,6 +1,7 @@
 package smith
 
 import (
+	"maps"
 	"slices"
 	"strings"
 )
@@ -57,7 +58,7 @@ func (x *Index) kinds() []string {
 // that it is likely to have, and $4 is a boolean column if the table has one.
 var conditionForms = map[string][]string{
 	"none": {"true"}, "=": {"$1 = $2"}, "<>": {"$1 <> $2"}, "<": {"$1 < $2"}, "<=": {"$1 <= $2"}, ">": {"$1 > $2"}, ">=": {"$1 >= $2"},
-	"IS NOT DISTINCT FROM": {"$1 IS NOT DISTINCT FROM $2", "($1 >= $2) IS NOT DISTINCT FROM ($1 >= $3)"},
+	"IS NOT DISTINCT FROM": {"$1 IS NOT DISTINCT FROM $2", "($1 >= $2) IS NOT DISTINCT FROM ($1 >= $3)", "$4 IS NOT DISTINCT FROM ($1 >= $2)"},
 	"IS DISTINCT FROM":     {"$1 IS DISTINCT FROM $2"},
 	"Var":                  {"$4"},
 	"Placeholder":          {"'true'::BOOL", "'true'::BOOL", "'false'::BOOL"},
@@ -111,7 +112,7 @@ func (g *Generator) Access(p AccessPath, operator, form string) Statement {
 	g.begin()
 	shape, x, right := accessShapes[operator], p.Index, g.tableScope(p.Table, "x", emptyScope())
 	key := each(x.Columns, func(k IndexColumn) ref { return keyRef(k, "x") })
-	row, columns := g.Rand.IntN(1000), right.refs
+	row, columns := g.Rand.IntN(1000), sample(g, right.refs, g.between(1, 4))
 	if shape.exact && g.chance(80) || g.chance(30) { // the index covers the query
 		columns = key
 	}
@@ -120,10 +121,13 @@ func (g *Generator) Access(p AccessPath, operator, form string) Statement {
 		subject = key[0]
 	}
 	parts := []string{g.conditionOfForm(form, subject, slices.Concat(columns, right.refs), row)}
+	for form != "none" && (shape.join != "" || !shape.exact) && g.chance(45) {
+		parts = append(parts, g.conditionOfForm(pick(g, slices.Sorted(maps.Keys(conditionForms))), pick(g, columns), right.refs, row))
+	}
 	for form != "none" && !shape.exact && g.chance(35) { // conditions interact
 		parts = append(parts, g.condition(right.own(), 0))
 	}
-	if form != "none" && !x.Inverted && g.chance(30) {
+	if form != "none" && !x.Inverted && !(shape.exact && shape.ordered) && g.chance(30) {
 		parts = append(parts, g.spanConditions(key, row)...)
 	}
 	switch {
@@ -201,7 +205,7 @@ func (g *Generator) accessByJoin(p AccessPath, shape accessShape, conditions []s
 	if join == innerJoin && g.chance(40) { // the same lookups serve other kinds of join
 		join = accessShapes[g.oneOf("left lookup", "semi lookup", "anti lookup")].join
 	}
-	items := sample(g, left.refs, 3)
+	items := sample(g, left.refs, 2)
 	if !strings.Contains(join, "EXISTS") {
 		items = append(items, columns...)
 	}
@@ -230,7 +234,34 @@ func (g *Generator) enumerableFirst(t *Table, key []*Column) []*Column {
 	if !g.options.RareAccessPaths || len(candidates) == 0 || g.chance(60) {
 		return key
 	}
-	return slices.Insert(key, 0, pick(g, candidates))
+	// Lookups can only enumerate enums, which addEnumerableColumns adds last.
+	return slices.Insert(key, 0, pick(g, append(candidates, candidates[len(candidates)-1])))
+}
+
+// addCoveringIndexes adds indexes of several kinds on one column, so that one query can use each of
+// them. They have all columns, as most lookups need, and often start with one that is enumerable.
+func (g *Generator) addCoveringIndexes(t *Table) {
+	stored := filter(t.Columns, func(c *Column) bool { return !c.Hidden && !c.Virtual && c.Type.Enum != g.regionEnum })
+	first, where := pick(g, stored), g.Predicate(t)
+	if g.chance(50) { // spans can then make a filter unnecessary
+		where = Expr{Format: "($1 IS NOT NULL)", Columns: []*Column{first}, Type: boolType}
+	}
+	key := each(g.enumerableFirst(t, []*Column{first}), func(c *Column) IndexColumn { return IndexColumn{Column: c, Desc: g.chance(30)} })
+	for _, k := range t.PrimaryKey { // the index can then supply a total order
+		if k.Column != first && k.Column != key[0].Column && k.Column.Type.Enum != g.regionEnum {
+			key = append(key, IndexColumn{Column: k.Column})
+		}
+	}
+	// The expression keeps the values of the counter distinct.
+	distinct := IndexColumn{Expr: Expr{Format: "(~ $1)", Columns: []*Column{t.counter()}, Type: t.counter().Type}}
+	for _, x := range []*Index{{Columns: key}, {Columns: append(slices.Clip(key), distinct), Unique: true}} {
+		x.Name = g.Name("i")
+		x.Storing = filter(stored, func(c *Column) bool { return !x.hasKey(c) && !(&Index{Columns: t.PrimaryKey}).hasKey(c) })
+		if g.chance(50) {
+			x.Where = where
+		}
+		t.Indexes = append(t.Indexes, x)
+	}
 }
 
 // hasEnumPrefix reports whether a lookup can try each value of the index's first column.

@@ -133,6 +133,9 @@ func (g *Generator) NewTable() *Table {
 	for range g.between(0, 4) {
 		t.Indexes = append(t.Indexes, g.NewIndex(t))
 	}
+	if g.options.RareAccessPaths {
+		g.addCoveringIndexes(t)
+	}
 	return t
 }
 
@@ -143,7 +146,7 @@ func (g *Generator) addPrimaryKey(t *Table, counter *Column) {
 	switch n := g.Rand.IntN(20); {
 	case n < 2:
 		return
-	case n < 6:
+	case n < 6 || n >= 14 && g.options.RareAccessPaths:
 		key = append(others, counter)
 	case n < 7:
 		key = append(key, others...)
@@ -335,6 +338,9 @@ func foreignKeyOf(t *Table, c *Column) *ForeignKey {
 func (g *Generator) Locality(t *Table) string {
 	if len(g.options.Regions) == 0 || t.Database != "" {
 		return ""
+	}
+	if g.options.RareAccessPaths && g.chance(20) {
+		return "GLOBAL"
 	}
 	return g.oneOf("GLOBAL", "REGIONAL BY TABLE", `REGIONAL BY TABLE IN "`+pick(g, g.options.Regions)+`"`, "REGIONAL BY ROW", "REGIONAL BY ROW", "REGIONAL BY ROW")
 }
