@@ -60,7 +60,7 @@ func (r *Resolved) needsSimulator(hosts cluster.HostFactory) string {
 		return "its programs run in the simulator; use simulate node -demo 3 for real ones"
 	case s.testsLayer(), slices.Contains([]string{replay.Name, "domiciling", "mixed-levels"}, s.Workload.Name):
 		return "the workload " + s.Workload.Name + " is judged by looking into nodes"
-	case s.Workload.Name == "optimizer" || s.Workload.Name == "alternatives":
+	case slices.Contains([]string{"optimizer", "alternatives", "query-model"}, s.Workload.Name):
 		return "the workload " + s.Workload.Name + " uses no nodes"
 	case len(r.Topology.All()) > maxRealNodes:
 		return fmt.Sprintf("it has %d nodes, and the limit is %d", len(r.Topology.All()), maxRealNodes)

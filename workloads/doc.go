@@ -17,13 +17,14 @@
 //	          alter       schema changes on that model
 //	          procedural  routines and triggers on a fixed schema
 //	          ddl         changes of simple tables, whose SQLSTATEs it predicts without a reference
+//	          internal/sqlmodel  small statements of all kinds, with their results
 //	          tpcc, ycsb, sysbench  the benchmarks' requests
 //	drive     driver      the interfaces and loops that all workloads share
 //	          kv, sql, bench  key-value, SQL and benchmark workloads
 //	          replay      runs smith, alter and procedural on many clients
 //	          pgbench     runs a user's scripts
 //	judge     serial      replays committed transactions on a reference
-//	          queries     runs one statement in several ways that must agree
+//	          queries     runs one statement in several ways that must agree, or against sqlmodel
 //	          repro       reduces a wrong result to a script
 //	all three sessions, frontend  the wire protocol and SQL's front end
 //	          locks, internal/levels, internal/logins  locks, isolation levels and passwords

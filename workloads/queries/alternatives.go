@@ -73,8 +73,21 @@ func (a *Alternatives) comparison(s *Suite) Comparison {
 
 // compareAll compares the result of each alternative with want, until one differs.
 func (a *Alternatives) compareAll(r *run, want namedAnswer, ordered bool, execute func() namedAnswer) {
+	r.forAlternatives(func(n int) int { return n + 1 }, execute, func(got namedAnswer) {
+		if r.agree(want, got, ordered, "the unoptimized plan against an alternative"); got.Code == want.Code {
+			a.Executed++
+			for _, cell := range got.Accesses {
+				a.Counter.Fill(cell...)
+			}
+		}
+	})
+}
+
+// forAlternatives executes and judges alternative plans of a statement, until there is a finding.
+// It starts with the first, and next returns the number of the following one.
+func (r *run) forAlternatives(next func(int) int, execute func() namedAnswer, judge func(namedAnswer)) {
 	steps, codes := len(r.asked), len(r.codes)
-	for n := 1; r.finding == nil && r.err == nil; n++ {
+	for n := 1; r.finding == nil && r.err == nil; n = next(n) {
 		r.asked, r.codes = r.asked[:steps], r.codes[:codes] // a finding lists only the alternative that failed
 		if r.try("SET optimizer_alternative = "+strconv.Itoa(n)).Code != "" {
 			return
@@ -83,12 +96,7 @@ func (a *Alternatives) compareAll(r *run, want namedAnswer, ordered bool, execut
 		if strings.HasPrefix(got.Message, "alternative plan ") { // there are no more
 			break
 		}
-		if r.agree(want, got, ordered, "the unoptimized plan against an alternative"); got.Code == want.Code {
-			a.Executed++
-			for _, cell := range got.Accesses {
-				a.Counter.Fill(cell...)
-			}
-		}
+		judge(got)
 	}
 	r.try("SET optimizer_alternative = 0")
 }

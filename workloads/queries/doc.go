@@ -17,6 +17,8 @@
 //	statements   SHOW, EXPLAIN and volatile statements raise no internal error
 //	alternatives every candidate plan of every memo group gives the same result; see Alternatives
 //
+// Modeled instead runs small statements whose results an independent evaluator knows.
+//
 // An internal error fails every oracle. The seed determines all statements. A Client is a
 // connection to a cluster or to tables in memory.
 package queries

@@ -3,6 +3,7 @@ package sql
 import (
 	"errors"
 	"strconv"
+	"strings"
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
@@ -37,7 +38,7 @@ type autocommit struct {
 func (a autocommit) Exec(sql string) (queries.Answer, error) {
 	res, err := a.db.Exec(a.task, sql)
 	if code := statementCode(err); code != "" {
-		return queries.Answer{Code: code, Message: err.Error()}, nil
+		return queries.Answer{Code: code, Message: strings.TrimPrefix(err.Error(), driver.ErrFailed.Error()+"\n")}, nil
 	}
 	return res, err
 }

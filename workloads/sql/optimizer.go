@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"strconv"
+	"strings"
 	"time"
 
 	"simulacrum/checker"
@@ -25,7 +26,7 @@ type memoryDatabases interface {
 
 // newOptimizer returns a job that runs the oracles on many schemas in memory.
 func newOptimizer() job {
-	return inMemory(12, func(c *driver.Client, _ memoryDatabases, g *queries.Generated) {
+	return inMemory(12, queries.Generated.Run, func(c *driver.Client, _ memoryDatabases, g *queries.Generated) {
 		if g.Comparisons = 70; c.Rand.IntN(3) == 0 {
 			g.Generator.Regions = memoryRegions
 		}
@@ -35,12 +36,12 @@ func newOptimizer() job {
 // newAlternatives returns a job that executes all alternative plans of statements over small tables.
 func newAlternatives() job {
 	oracle := &queries.Alternatives{}
-	j := inMemory(12, func(c *driver.Client, databases memoryDatabases, g *queries.Generated) {
+	j := inMemory(12, queries.Generated.Run, func(c *driver.Client, databases memoryDatabases, g *queries.Generated) {
 		if oracle.Space == nil {
 			oracle.Space = databases.AccessSpace()
 			oracle.Counter = c.Spaces.Counter(oracle.Space)
 		}
-		g.Alternatives, g.Comparisons, g.Generator.MaxRows = oracle, 50, 8+c.Rand.IntN(16)
+		g.Alternatives, g.Comparisons, g.Generator.MaxRows = oracle, 50, 5+c.Rand.IntN(10)
 		g.Generator.Enable = smith.Joins | smith.Enums | smith.PartialIndexes | smith.ExpressionIndexes | smith.InvertedIndexes
 		g.Generator.RareAccessPaths = c.Rand.IntN(3) > 0
 		if c.Rand.IntN(4) > 0 { // three of the four localities need regions
@@ -51,9 +52,9 @@ func newAlternatives() job {
 	return j
 }
 
-// inMemory returns a job that generates schemas in memory and runs the comparisons that configure
-// selects. It uses the cluster only to read the catalog of functions and types.
-func inMemory(schemas int, configure func(*driver.Client, memoryDatabases, *queries.Generated)) job {
+// inMemory returns a job that calls configure and then run for each of several databases in memory.
+// It uses the cluster only to read the catalog of functions, types and optimizer rules.
+func inMemory(schemas int, run func(queries.Generated) (*queries.Finding, int, error), configure func(*driver.Client, memoryDatabases, *queries.Generated)) job {
 	var l *language
 	var region string
 	var batchRows int
@@ -85,7 +86,7 @@ func inMemory(schemas int, configure func(*driver.Client, memoryDatabases, *quer
 				return panics
 			}})
 		}
-		found, judged, err := g.Run()
+		found, judged, err := run(g)
 		unfinished = unfinished[:n]
 		return found, judged, err
 	}
@@ -118,6 +119,9 @@ type yielding struct {
 
 // Exec implements queries.Client.
 func (y yielding) Exec(sql string) (queries.Answer, error) {
+	if strings.HasPrefix(sql, "SET ") { // it takes no time, and precedes each alternative plan
+		return y.Client.Exec(sql)
+	}
 	if err := y.task.Sleep(time.Microsecond); err != nil {
 		return queries.Answer{}, err
 	}

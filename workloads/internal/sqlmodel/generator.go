@@ -1,0 +1,303 @@
+package sqlmodel
+
+import (
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"simulacrum/sim/space"
+)
+
+// Options configure a Generator.
+type Options struct {
+	// Postgres restricts the statements to those that mean the same in PostgreSQL.
+	Postgres bool
+	// SchemaChanges adds schema changes and transactions, which tables in memory do not support.
+	SchemaChanges bool
+	// Regions are those of the current database, if it has any.
+	Regions []string
+	// Spaces counts pairs of operators or of schema changes. It may be nil.
+	Spaces *space.Set
+}
+
+// Kind classifies statements.
+type Kind int
+
+// The kinds of statement.
+const (
+	Definition Kind = iota // also transaction control
+	Write
+	Query
+	Audit // a query that reads one table through one index
+)
+
+// Statement is a statement with its only correct outcome.
+type Statement struct {
+	SQL  string
+	Kind Kind
+	// Rows has values as text, with "NULL" for NULL.
+	Rows    [][]string
+	Ordered bool
+	// Codes, if not empty, are the SQLSTATEs with one of which the statement must fail.
+	Codes []string
+}
+
+// database is the state that a rollback restores.
+type database struct {
+	tables []*table
+	// renames has pairs of a name in the model and the name in the database, the newest first.
+	renames []string
+}
+
+func (d database) clone() database { return database{each(d.tables, (*table).clone), d.renames} }
+
+// draft is the state of the statement that is being generated.
+type draft struct {
+	aliases, work int
+	discard       bool
+	violated      []constraint
+	written       []string // tables
+	renaming      []string // a pair for database.renames
+	parent        string   // the operator whose input is being generated
+	pairs         [][2]string
+}
+
+// focus is what most statements of one database are about. A bug needs several things at once, which
+// a uniform mixture rarely brings together.
+type focus int
+
+const (
+	onOperators focus = iota
+	onIndexes         // short conditions on tables with many indexes
+	onConstants       // operators over VALUES, whose row counts and keys an optimizer knows
+	onWrites          // tables that are linked by foreign keys
+)
+
+// Generator generates the statements for one new database, and tracks their effects.
+type Generator struct {
+	Options
+	database
+	draft
+	rng *rand.Rand
+
+	// Each database has few types, values, operators and kinds of change that are common, so that
+	// they meet often.
+	focus               focus
+	notNullPercent      int
+	types               []*sqlType
+	common              map[*sqlType][]value
+	operators, favoured []operator
+	changes             []change
+	regionType          *sqlType // nil without regions
+	sharded             bool     // whether indexes may be hash-sharded
+
+	names      int
+	inTxn      bool
+	lastChange map[string]string // by table
+	pending    []Statement
+
+	operatorPairs, changePairs *space.Counter
+}
+
+// New returns a generator whose first statements create and fill the tables.
+func New(seed uint64, o Options) *Generator {
+	g := &Generator{Options: o, rng: rand.New(rand.NewPCG(seed, 0x5e1ec7)), common: map[*sqlType][]value{}, lastChange: map[string]string{}}
+	others := []*sqlType{intType, textType, textType, textType, decimalType, decimalType, floatType, boolType, arrayType, jsonType, enumType, pick(g, comparedTypes), pick(g, comparedTypes)}
+	if g.types = append(some(g, others, 2), intType); slices.Contains(g.types, enumType) {
+		g.add(Statement{SQL: "CREATE TYPE mood AS ENUM (" + commas(each(enumType.values, func(v value) string { return quote(v.s) })) + ")"})
+	}
+	if len(o.Regions) > 0 {
+		g.regionType = orderedType("crdb_internal_region", slices.Sorted(slices.Values(o.Regions))...)
+	}
+	g.sharded = !o.Postgres && g.regionType == nil && !slices.Contains(g.types, enumType) && g.chance(40)
+	g.focus, g.notNullPercent = oneOf(g, onOperators, onOperators, onIndexes, onIndexes, onConstants, onWrites), oneOf(g, 15, 35, 35, 90)
+	if o.SchemaChanges {
+		g.focus, g.notNullPercent = oneOf(g, onIndexes, onIndexes, onWrites), oneOf(g, 30, 90)
+	} else if g.focus != onOperators && g.chance(50) {
+		g.types = g.types[:1]
+	}
+	g.operators = g.newOperators()
+	g.favoured = some(g, g.operators, 3)
+	if g.chance(40) {
+		g.favoured = filter(g.operators, func(op operator) bool { return strings.HasSuffix(op.name, " join") })
+	}
+	for _, c := range g.newChanges() {
+		g.changes = append(g.changes, slices.Repeat([]change{c}, c.weight*oneOf(g, 1, 1, 6))...)
+	}
+	if o.SchemaChanges {
+		g.changePairs = pairCounter(o.Spaces, "change pairs", "change", "next change", each(g.newChanges(), func(c change) string { return c.name }))
+	} else {
+		g.operatorPairs = pairCounter(o.Spaces, "operator pairs", "operator", "input", each(g.operators, func(op operator) string { return op.name }))
+	}
+	for range map[focus]int{onOperators: g.between(1, 3), onIndexes: 1, onConstants: 1, onWrites: g.between(2, 3)}[g.focus] {
+		g.addTable()
+	}
+	return g
+}
+
+func pairCounter(set *space.Set, name, first, second string, values []string) *space.Counter {
+	return set.Counter(&space.Space{Name: name, Axes: []space.Axis{{Name: first, Values: values}, {Name: second, Values: values}}})
+}
+
+func (g *Generator) addTable() {
+	for !g.attempt(g.createTable) {
+	}
+	name := g.tables[len(g.tables)-1].name
+	indexes := g.between(0, 3)
+	if g.focus == onIndexes {
+		indexes = g.between(2, 4)
+	}
+	for range indexes {
+		g.attempt(func() Statement { return Statement{SQL: g.createIndex(g.table(name))} })
+	}
+	if g.SchemaChanges { // few rows allow more new keys and constraints
+		g.fill(name, g.between(1, 5))
+	} else {
+		g.fill(name, oneOf(g, 1, 3, 5, 6, 7, maxRows))
+	}
+}
+
+// fill inserts rows until the table has about the given number, if its constraints allow that.
+func (g *Generator) fill(name string, rows int) {
+	for i := 0; i < 4*rows && len(g.table(name).rows) < rows; i++ {
+		g.attempt(func() Statement {
+			s := g.insert(g.table(name), g.between(1, 2), 15)
+			g.discardIf(len(g.violated) > 0)
+			return s
+		})
+	}
+}
+
+// Next returns the next few statements. They leave no transaction open. It may be called up to 200
+// times, which is what the supply of names allows.
+func (g *Generator) Next() []Statement {
+	for len(g.pending) == 0 {
+		name := pick(g, g.tables).name
+		switch n := g.rng.IntN(100); {
+		case g.SchemaChanges && n < 8:
+			g.transaction(name)
+		case g.SchemaChanges && n < 62:
+			g.changeSchema(name)
+		case g.SchemaChanges && n < 70:
+			g.fill(name, 5)
+		case g.SchemaChanges && n < 74:
+			g.storeQuery()
+		case g.SchemaChanges && n < 92, g.focus == onWrites && n < 85, n < 4:
+			g.writeAndAudit(name)
+		case n == 99 && !g.SchemaChanges:
+			g.add(Statement{SQL: "ANALYZE " + name})
+		case g.focus == onIndexes && n < 90, g.focus == onConstants:
+			for range 2 { // these are cheap
+				g.attempt(g.queryStatement)
+			}
+		default:
+			g.attempt(g.queryStatement)
+		}
+	}
+	next := g.pending
+	g.pending = nil
+	return next
+}
+
+func (g *Generator) queryStatement() Statement {
+	q, ordered := g.query()
+	if g.discardIf(len(q.sql) > oneOf(g, 400, 600, 1200)); g.discard { // several short queries find more
+		return Statement{}
+	}
+	rows := q.rows()
+	g.discardIf(len(rows) == 0 && g.focus != onConstants && g.chance(60)) // an empty result shows fewer bugs
+	return Statement{SQL: q.sql, Kind: Query, Rows: texts(rows), Ordered: ordered}
+}
+
+func (g *Generator) writeAndAudit(name string) {
+	for !g.attempt(func() Statement {
+		s := g.write(g.table(name))
+		g.discardIf((len(g.violated) > 0 || len(g.written) == 0) && g.chance(60))
+		return s
+	}) {
+	}
+	for _, t := range g.tables {
+		if t.name == name || slices.Contains(g.written, t.name) {
+			g.audit(t)
+		}
+	}
+}
+
+// attempt adds the statement that generate returns, and reports false if it was discarded instead.
+// generate changes the tables as if the statement succeeded. Pointers to tables become invalid.
+func (g *Generator) attempt(generate func() Statement) bool {
+	before, names := g.database.clone(), g.names
+	g.draft = draft{}
+	s := generate()
+	if g.discard {
+		g.database, g.names = before, names
+		return false
+	}
+	for _, pair := range g.pairs {
+		g.operatorPairs.Fill(pair[:]...)
+	}
+	if len(g.violated) == 0 {
+		g.add(s)
+		g.renames = slices.Concat(g.renaming, g.renames)
+		return true
+	}
+	codes := each(g.violated, func(c constraint) string { return c.code })
+	slices.Sort(codes)
+	g.database, s.Rows, s.Codes = before, nil, slices.Compact(codes)
+	if g.inTxn {
+		g.add(Statement{SQL: "SAVEPOINT failure"})
+		defer g.add(Statement{SQL: "ROLLBACK TO failure"})
+	}
+	g.add(s)
+	return true
+}
+
+func (g *Generator) add(s Statement) {
+	for pair := range slices.Chunk(g.renames, 2) {
+		s.SQL = strings.ReplaceAll(s.SQL, pair[0], pair[1])
+	}
+	g.pending = append(g.pending, s)
+}
+
+func (g *Generator) discardIf(condition bool) { g.discard = g.discard || condition }
+
+// texts returns rows as clients receive them. Booleans are shorter there than in a cast to text.
+func texts(rows []row) [][]string {
+	return each(rows, func(r row) []string {
+		return each(r, func(v value) string {
+			if slices.Contains(boolType.values, v) {
+				return v.s[:1]
+			}
+			return v.String()
+		})
+	})
+}
+
+func (g *Generator) chance(percent int) bool               { return g.rng.IntN(100) < percent }
+func (g *Generator) between(low, high int) int             { return low + g.rng.IntN(high-low+1) }
+func (g *Generator) optional(percent int, s string) string { return when(g.chance(percent), s) }
+
+func when(condition bool, s string) string {
+	if condition {
+		return s
+	}
+	return ""
+}
+
+func pick[T any](g *Generator, list []T) T   { return list[g.rng.IntN(len(list))] }
+func oneOf[T any](g *Generator, list ...T) T { return pick(g, list) }
+
+func shuffled[T any](g *Generator, list []T) []T {
+	list = slices.Clone(list)
+	g.rng.Shuffle(len(list), func(i, j int) { list[i], list[j] = list[j], list[i] })
+	return list
+}
+
+// some returns at least one and at most limit different elements, in random order.
+func some[T any](g *Generator, list []T, limit int) []T {
+	return slices.Clip(shuffled(g, list)[:g.between(1, min(limit, len(list)))])
+}
+
+func repeat[T any](n int, f func() T) []T {
+	return each(make([]T, n), func(T) T { return f() })
+}

@@ -1,0 +1,375 @@
+package sqlmodel
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// relation is an item of a FROM clause. After where, its text may end with a WHERE clause.
+type relation struct {
+	scope
+	sql     string
+	columns []expr
+	rows    func() []row
+}
+
+// query is a SELECT statement. Of its items only the types and exactness matter.
+type query struct {
+	sql   string
+	items []expr
+	rows  func() []row
+}
+
+// operator builds a relation in a scope without terms. input generates each of its inputs.
+type operator struct {
+	name  string
+	build func(s scope, input source) relation
+}
+
+type source func(scope) relation
+
+func (g *Generator) newOperators() []operator {
+	unary := func(name string, wherePercent int, f func(relation) query) operator {
+		return operator{name, func(s scope, input source) relation { return g.derived(s, f(g.where(input(s), wherePercent))) }}
+	}
+	all := []operator{
+		unary("filter", 100, func(in relation) query { return g.selectFrom(in, some(g, in.columns, 4)) }),
+		unary("projection", 20, g.projection), unary("distinct", 20, g.selectDistinct), unary("distinct on", 20, g.distinctOn),
+		unary("limit", 40, g.limit), unary("window", 10, g.windows),
+		unary("scalar aggregate", 40, func(in relation) query { return g.aggregation(in, nil, "") }),
+		unary("group by", 20, func(in relation) query { return g.aggregation(in, some(g, in.columns, 2), "") }),
+		unary("grouping sets", 20, func(in relation) query { return g.aggregation(in, some(g, in.columns, 2), oneOf(g, "ROLLUP", "CUBE")) }),
+		{"subquery filter", g.subqueryFilter}, {"subquery value", g.subqueryValue}, {"set-returning function", g.setFunction},
+		{"with", g.with}, {"with recursive", g.withRecursive}, {"join using", g.joinUsing},
+		{"lateral join", func(s scope, input source) relation {
+			left := input(s)
+			inner := left.nested()
+			right := g.derived(s, g.projection(g.where(input(inner), 60)))
+			right.sql = "LATERAL " + right.sql
+			return g.join(oneOf(g, "INNER", "LEFT"), left, right, oneOf(g, g.literal(boolType, boolean(true)), g.joinCondition(left.terms, right.scope)))
+		}},
+	}
+	for _, kind := range joinKinds() {
+		all = append(all, operator{strings.ToLower(kind) + " join", func(s scope, input source) relation { return g.joinOn(kind, input(s), input(s)) }})
+	}
+	for _, kind := range []string{"UNION", "INTERSECT", "EXCEPT"} {
+		all = append(all, operator{strings.ToLower(kind), func(s scope, input source) relation {
+			return g.derived(s, g.setOperation(kind, input(s), input(s)))
+		}})
+	}
+	return all
+}
+
+func joinKinds() []string { return []string{"INNER", "LEFT", "RIGHT", "FULL"} }
+
+// relation returns a tree with the given number of levels of operators.
+func (g *Generator) relation(s scope, depth int) relation {
+	if depth == 0 {
+		return g.leaf(s)
+	}
+	op, parent := pick(g, g.operators), g.parent
+	if g.chance(30) { // many rules apply to chains of similar operators
+		op = pick(g, g.favoured)
+	}
+	if parent != "" {
+		g.pairs = append(g.pairs, [2]string{parent, op.name})
+	}
+	g.parent = op.name
+	defer func() { g.parent = parent }()
+	return op.build(s, func(s scope) relation { return g.relation(s, oneOf(g, 0, depth-1, depth-1)) })
+}
+
+func (g *Generator) leaf(s scope) relation {
+	if g.focus == onConstants && g.chance(15) || g.focus != onConstants && g.chance(88) {
+		return g.scan(s, pick(g, g.tables))
+	}
+	types := repeat(g.between(1, 2), func() *sqlType { return pick(g, g.types) })
+	return g.derived(s, values(repeat(oneOf(g, 1, 1, 2, 2, 3, 4), func() []expr {
+		return each(types, func(t *sqlType) expr { return g.exactOperand(s, t) })
+	})))
+}
+
+func (g *Generator) exactOperand(s scope, t *sqlType) expr {
+	if e := g.operand(s, t); !e.inexact {
+		return e
+	}
+	return g.constant(t)
+}
+
+func values(rows [][]expr) query {
+	return query{"VALUES (" + strings.Join(each(rows, sqlList), "), (") + ")", rows[0], func() []row { return each(rows, evalAll) }}
+}
+
+// maxWork limits the rows that the evaluation of one statement visits.
+const maxWork = 1500
+
+// bind makes r the current row of the columns.
+func (g *Generator) bind(columns []expr, r row) {
+	g.work++
+	g.discardIf(g.work > maxWork)
+	for i, c := range columns {
+		*c.cell = r[i]
+	}
+}
+
+// evaluator returns a function that evaluates list on a row of the columns.
+func (g *Generator) evaluator(columns []expr, list ...expr) func(row) row {
+	return func(r row) row {
+		g.bind(columns, r)
+		return evalAll(list)
+	}
+}
+
+func (g *Generator) holds(columns []expr, condition expr) func(row) bool {
+	return func(r row) bool {
+		g.bind(columns, r)
+		return !g.discard && condition.eval().isTrue()
+	}
+}
+
+func (g *Generator) alias() string {
+	g.aliases++
+	return "x" + strconv.Itoa(g.aliases)
+}
+
+// named returns the rows of q under a new alias. item is the text before the alias.
+func (g *Generator) named(s scope, item string, q query) relation {
+	r, alias := relation{scope: s, rows: q.rows}, g.alias()
+	var names []string
+	for i, e := range q.items {
+		names = append(names, "v"+strconv.Itoa(i+1))
+		c := newColumn(alias+"."+names[i], e.typ)
+		c.inexact = e.inexact
+		r.columns = append(r.columns, c)
+	}
+	r.sql, r.terms = item+" AS "+alias+" ("+commas(names)+")", r.columns
+	return r
+}
+
+func (g *Generator) derived(s scope, q query) relation { return g.named(s, "("+q.sql+")", q) }
+
+// where adds a condition with the given chance. In a subquery it is usually correlated.
+func (g *Generator) where(in relation, percent int) relation {
+	switch {
+	case len(in.outer) > 0 && g.chance(max(percent, 35)*4/5):
+		return g.filtered(in, g.joinCondition(in.outer, in.scope))
+	case g.chance(percent):
+		return g.filtered(in, g.condition(in.scope))
+	}
+	return in
+}
+
+func (g *Generator) filtered(in relation, condition expr) relation {
+	return relation{in.scope, in.sql + " WHERE " + condition.sql, in.columns, func() []row { return filter(in.rows(), g.holds(in.columns, condition)) }}
+}
+
+func (g *Generator) selectFrom(in relation, items []expr) query {
+	return query{"SELECT " + sqlList(items) + " FROM " + in.sql, items, func() []row { return each(in.rows(), g.evaluator(in.columns, items...)) }}
+}
+
+func (g *Generator) selectTypes(in relation, types []*sqlType) query {
+	return g.selectFrom(in, each(types, func(t *sqlType) expr { return g.scalar(in.scope, t) }))
+}
+
+func (g *Generator) projection(in relation) query {
+	e := oneOf(g, g.computation, g.computation, g.operand)(in.scope, oneOf(g, boolType, g.typeIn(in.scope), g.typeIn(in.scope)))
+	return g.selectFrom(in, append(some(g, in.terms, 2), e))
+}
+
+func (g *Generator) selectDistinct(in relation) query {
+	q := g.selectFrom(in, each(some(g, in.terms, 3), inexact))
+	return query{"SELECT DISTINCT" + q.sql[len("SELECT"):], q.items, func() []row { return distinct(q.rows()) }}
+}
+
+func (g *Generator) subqueryFilter(s scope, input source) relation {
+	in := input(s)
+	return g.derived(s, g.selectFrom(g.filtered(in, g.subqueryPredicate(in.scope, input(in.nested()))), some(g, in.columns, 3)))
+}
+
+func (g *Generator) subqueryValue(s scope, input source) relation {
+	in := input(s)
+	var e expr
+	if g.chance(50) {
+		e = g.scalarSubquery(in.scope, pick(g, g.types))
+	} else {
+		e = g.subqueryPredicate(in.scope, input(in.nested()))
+	}
+	return g.derived(s, g.selectFrom(in, append(some(g, in.columns, 2), e)))
+}
+
+func (g *Generator) joinOn(kind string, left, right relation) relation {
+	if g.chance(10) {
+		return g.join(kind, left, right, g.constant(boolType))
+	}
+	return g.join(kind, left, right, g.joinCondition(left.terms, right.scope))
+}
+
+func (g *Generator) join(kind string, left, right relation, on expr) relation {
+	columns, lateral := slices.Concat(left.columns, right.columns), strings.HasPrefix(right.sql, "LATERAL")
+	return relation{left.with(right.scope), fmt.Sprintf("(%s %s JOIN %s ON %s)", left.sql, kind, right.sql, on.sql), columns, func() (out []row) {
+		var rights []row
+		if !lateral {
+			rights = right.rows()
+		}
+		matched, matches := map[int]bool{}, g.holds(right.columns, on)
+		for _, l := range left.rows() {
+			if g.bind(left.columns, l); lateral {
+				rights = right.rows()
+			}
+			before := len(out)
+			for i, r := range rights {
+				if matches(r) {
+					out, matched[i] = append(out, slices.Concat(l, r)), true
+				}
+			}
+			if len(out) == before && (kind == "LEFT" || kind == "FULL") {
+				out = append(out, slices.Concat(l, make(row, len(right.columns))))
+			}
+		}
+		for i, r := range rights {
+			if !matched[i] && (kind == "RIGHT" || kind == "FULL") {
+				out = append(out, slices.Concat(make(row, len(left.columns)), r))
+			}
+		}
+		return out
+	}}
+}
+
+func (g *Generator) joinUsing(s scope, input source) relation {
+	in, kind := input(s), pick(g, joinKinds())
+	left := g.derived(s, g.selectFrom(in, some(g, in.columns, 2)))
+	right := g.derived(s, g.selectTypes(input(s), typesOf(left.columns)))
+	j, merged := g.join(kind, left, right, equal.scalars(left.columns[0], right.columns[0])), coalesce(left.columns[0], right.columns[0])
+	j.sql, merged.sql = fmt.Sprintf("%s %s JOIN %s USING (v1)", left.sql, kind, right.sql), "v1"
+	return g.derived(s, g.selectFrom(j, append(some(g, j.columns, 2), merged)))
+}
+
+func (g *Generator) setOperation(kind string, left, right relation) query {
+	all := g.chance(50)
+	a := g.selectFrom(g.where(left, 20), some(g, left.columns, 2))
+	b := g.selectTypes(g.where(right, 20), typesOf(a.items))
+	return query{fmt.Sprintf("(%s) %s%s (%s)", a.sql, kind, when(all, " ALL"), b.sql), each(a.items, inexact), func() []row {
+		rows, others := a.rows(), b.rows()
+		if kind == "UNION" {
+			rows, others = slices.Concat(rows, others), nil
+		}
+		if !all {
+			rows = distinct(rows)
+		}
+		return filter(rows, func(r row) bool {
+			i := indexOfRow(others, r)
+			if i >= 0 {
+				others = slices.Delete(others, i, i+1)
+			}
+			return i >= 0 == (kind == "INTERSECT")
+		})
+	}}
+}
+
+// setFunction joins its input with unnest or generate_series of the input's values.
+func (g *Generator) setFunction(s scope, input source) relation {
+	in := input(s)
+	x := g.term(scope{terms: in.columns}, oneOf(g, intType, arrayType))
+	sql, rows := "unnest("+x.sql+")", func() []row { return elements(x.eval()) }
+	if x.typ == intType {
+		sql, rows = "generate_series(greatest("+x.sql+", 0), 2)", func() (out []row) {
+			for n := max(x.eval().n, 0); n <= 2; n++ {
+				out = append(out, row{number(n)})
+			}
+			return out
+		}
+	}
+	always := g.literal(boolType, boolean(true))
+	if g.chance(50) {
+		j := g.join("INNER", in, g.named(s, "LATERAL "+sql, query{items: []expr{{typ: intType}}, rows: rows}), always)
+		item := j.columns[len(in.columns)]
+		j.sql, item.sql = in.sql, sql // in the select list, the function has the effect of this join
+		return g.derived(s, g.selectFrom(j, append(some(g, in.columns, 2), item)))
+	}
+	right := g.named(s, "LATERAL "+sql+" WITH ORDINALITY", query{items: []expr{{typ: intType}, {typ: intType}}, rows: func() []row {
+		out := rows()
+		for i := range out {
+			out[i] = append(out[i], integer(i+1))
+		}
+		return out
+	}})
+	return g.join(oneOf(g, "INNER", "LEFT"), in, right, oneOf(g, always, g.joinCondition(in.terms, right.scope)))
+}
+
+// with applies an operator to a common table expression, which is read once for each of its inputs.
+func (g *Generator) with(s scope, input source) relation {
+	in, name := g.where(input(s), 20), g.alias()
+	common := g.selectFrom(in, some(g, in.columns, 3))
+	body := pick(g, g.operators).build(s, func(s scope) relation { return g.named(s, name, common) })
+	q := g.selectFrom(g.where(body, 30), some(g, body.columns, 3))
+	q.sql = fmt.Sprintf("WITH %s AS %s(%s) %s", name, oneOf(g, "", "MATERIALIZED ", "NOT MATERIALIZED "), common.sql, q.sql)
+	return g.derived(s, q)
+}
+
+// withRecursive iterates a join or a filter. The first column counts the iterations.
+func (g *Generator) withRecursive(s scope, input source) relation {
+	in, name, all := input(s), g.alias(), g.chance(50)
+	widened := func(e expr) expr { return call(e.typ, "(%s)::"+e.typ.name, func(v row) value { return v[0] }, e) }
+	first := g.selectFrom(in, each([]expr{g.literal(intType, integer(0)), pick(g, in.columns)}, widened))
+	var working []row
+	step := g.named(s, name, query{items: first.items, rows: func() []row { return working }})
+	if g.chance(50) {
+		step = g.joinOn(oneOf(g, "INNER", "LEFT"), step, g.leaf(s))
+	}
+	depth := strict(intType, "%s + 1", func(v row) value { return number(v[0].n + 1) }, step.columns[0])
+	item := g.scalar(step.scope, first.items[1].typ)
+	if !all && g.chance(50) { // only the removal of duplicates ends this recursion
+		depth, item = step.columns[0], g.term(step.scope, item.typ)
+	}
+	next := g.selectFrom(g.filtered(step, comparison("<").scalars(step.columns[0], g.literal(intType, integer(2)))), []expr{depth, widened(item)})
+	sql := fmt.Sprintf("WITH RECURSIVE %s (a, b) AS (%s UNION%s %s) SELECT * FROM %[1]s", name, first.sql, when(all, " ALL"), next.sql)
+	return g.derived(s, query{sql, first.items, func() (out []row) {
+		for working = first.rows(); len(working) > 0; working = next.rows() {
+			if !all {
+				working = distinct(slices.Concat(out, working))[len(out):]
+			}
+			out = append(out, working...)
+		}
+		return out
+	}})
+}
+
+// printable returns e in a form whose text is the same for all equal values, if e is inexact.
+func printable(e expr) expr {
+	if !e.inexact {
+		return e
+	}
+	return strict(floatType, "((%s)::FLOAT8 + 0)", func(v row) value { return number(v[0].n) }, e)
+}
+
+// query returns a complete query, and whether its rows are ordered.
+func (g *Generator) query() (_ query, ordered bool) {
+	s := scope{subqueries: 2}
+	var in relation
+	switch depth := oneOf(g, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3); {
+	case g.focus == onIndexes && g.chance(75):
+		if in = g.scan(scope{}, pick(g, g.tables)); len(in.indexes) > 0 && g.chance(85) {
+			in = g.filtered(in, g.indexCondition(in.scope, pick(g, in.indexes)))
+		} else {
+			in = g.where(in, 100)
+		}
+	case depth > 0:
+		in = g.where(g.relation(s, depth), 35)
+	case g.chance(70): // no other operator has as many forms
+		in = g.derived(s, g.windows(g.scan(s, pick(g, g.tables))))
+	default:
+		in = g.where(g.scan(s, pick(g, g.tables)), 100)
+	}
+	if g.chance(70) {
+		return g.selectFrom(in, each(oneOf(g, in.columns, in.columns, some(g, in.terms, 3)), printable)), false
+	}
+	o := g.orderingOf(in)
+	sorted := relation{in.scope, in.sql + g.orderBy(o), in.columns, func() []row { return o.sort(in.rows(), g.evaluator(in.columns, o.exprs()...)) }}
+	q := g.selectFrom(sorted, each(each(oneOf(g, o.exprs(), some(g, o.exprs(), 3)), inexact), printable))
+	if g.chance(40) {
+		q = g.limited(q)
+	}
+	return q, true
+}

@@ -1,0 +1,193 @@
+package sqlmodel
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+type valueKind int8
+
+const (
+	nullKind   valueKind = iota
+	numberKind           // ordered by n
+	textKind             // ordered by s
+)
+
+// value is a SQL value. The zero value is NULL.
+type value struct {
+	kind valueKind
+	// n is the number, or the position among the values of a type that has no arithmetic.
+	n float64
+	// s is the value as the database prints it. Equal values can differ in it, as 1.0 and 1.00 do.
+	s string
+}
+
+func number(n float64) value {
+	if n == 0 {
+		n = 0 // not -0
+	}
+	return value{numberKind, n, strconv.FormatFloat(n, 'f', -1, 64)}
+}
+
+func integer(n int) value { return number(float64(n)) }
+func text(s string) value { return value{kind: textKind, s: s} }
+
+func boolean(b bool) value {
+	if b {
+		return value{numberKind, 1, "true"}
+	}
+	return value{numberKind, 0, "false"}
+}
+
+func (v value) isNull() bool  { return v.kind == nullKind }
+func (v value) isTrue() bool  { return v.n == 1 }
+func (v value) isFalse() bool { return !v.isNull() && v.n == 0 }
+
+func (v value) String() string {
+	if v.isNull() {
+		return "NULL"
+	}
+	return v.s
+}
+
+// compare orders two values of one type, with NULL first.
+func compare(a, b value) int {
+	if a.kind == textKind && b.kind == textKind {
+		return strings.Compare(a.s, b.s)
+	}
+	return cmp.Or(cmp.Compare(a.kind, b.kind), cmp.Compare(a.n, b.n))
+}
+
+func not(v value) value {
+	if v.isNull() {
+		return v
+	}
+	return boolean(v.isFalse())
+}
+
+func or(values ...value) value {
+	found := slices.ContainsFunc(values, value.isTrue)
+	if !found && hasNull(values) {
+		return value{}
+	}
+	return boolean(found)
+}
+
+func and(values ...value) value { return not(or(each(values, not)...)) }
+
+type row = []value
+
+// notDistinct reports whether two rows are equal, where NULL equals NULL.
+func notDistinct(a, b row) bool { return slices.CompareFunc(a, b, compare) == 0 }
+func hasNull(r row) bool        { return slices.ContainsFunc(r, value.isNull) }
+func allNull(r row) bool        { return notDistinct(r, make(row, len(r))) }
+
+func indexOfRow(rows []row, r row) int {
+	return slices.IndexFunc(rows, func(other row) bool { return notDistinct(r, other) })
+}
+
+// groupBy returns the classes of rows whose keys are not distinct, in the order of their first rows.
+func groupBy(rows []row, key func(row) row) (groups [][]row) {
+	var keys []row
+	for _, r := range rows {
+		k := key(r)
+		if i := indexOfRow(keys, k); i >= 0 {
+			groups[i] = append(groups[i], r)
+		} else {
+			keys, groups = append(keys, k), append(groups, []row{r})
+		}
+	}
+	return groups
+}
+
+func firstRows(groups [][]row) []row { return each(groups, func(g []row) row { return g[0] }) }
+func distinct(rows []row) []row      { return firstRows(groupBy(rows, func(r row) row { return r })) }
+
+// sqlType is a type with the values that constants and generated rows can have.
+type sqlType struct {
+	name   string
+	values []value
+	// wider is a type with all of these values, to which comparisons convert them, or nil.
+	wider *sqlType
+}
+
+// orderedType returns a type whose values are given in ascending order.
+func orderedType(name string, texts ...string) *sqlType {
+	t := &sqlType{name: name}
+	for i, s := range texts {
+		t.values = append(t.values, value{numberKind, float64(i), s})
+	}
+	return t
+}
+
+// subtype returns a type with some of the values of t. Each text is a prefix of its text in t.
+func (t *sqlType) subtype(name string, texts ...string) *sqlType {
+	return &sqlType{name: name, wider: t, values: each(texts, func(s string) value {
+		return value{numberKind, float64(slices.IndexFunc(t.values, func(v value) bool { return strings.HasPrefix(v.s, s) })), s}
+	})}
+}
+
+// numericType returns a type with arithmetic. Its values must be exact in binary.
+func numericType(name string, texts ...string) *sqlType {
+	t := orderedType(name, texts...)
+	for i, s := range texts {
+		t.values[i].n, _ = strconv.ParseFloat(s, 64)
+	}
+	return t
+}
+
+var (
+	intType     = numericType("INT8", "-2", "-1", "0", "1", "2", "3", "4", "5", "6", "7")
+	decimalType = numericType("DECIMAL", "-1.5", "-1", "0", "0.0", "0.5", "1", "1.0", "1.00", "1.5", "2", "2.50", "10")
+	floatType   = numericType("FLOAT8", "-1.5", "-1", "-0", "0", "0.5", "1", "2", "2.5")
+	boolType    = orderedType("BOOL", "false", "true")
+	textType    = &sqlType{name: "TEXT", values: each([]string{"", "%", "_b", "A", "a", "a ", "a%", "a.b", `a\`, `a\b`, "a_", "aB", "ab", "abb", "a€", "b", "b'"}, text)}
+	enumType    = orderedType("mood", "sad", "", "calm", "Glad")
+	arrayType   = orderedType("INT8[]", "{}", "{0}", "{1}", "{1,1}", "{1,2}", "{2}", "{2,1,0}", "{3,NULL}")
+	jsonType    = orderedType("JSONB", `null`, `"a"`, `1`, `true`, `["a"]`, `[1]`, `[[1]]`, `[{"a": 1}]`, `[1, 1]`, `[1, 2]`, `{}`,
+		`{"a": null}`, `{"a": 1}`, `{"a": []}`, `{"a": [1]}`, `{"a": [1, 2]}`, `{"a": {}}`, `{"a": {"b": 1}}`, `{"b": 1}`, `{"a": 1, "b": 1}`)
+	wideNumberType = orderedType("DECIMAL", "-9223372036854775809", "-9223372036854775808", "-9223372036854775807", "-32768", "-1", "-0.1", "0",
+		"32766", "32767", "32767.4", "32768", "9223372036854775806", "9223372036854775807", "9223372036854775808")
+	timestampType = orderedType("TIMESTAMP", "-infinity", "1969-12-31 00:00:00", "1969-12-31 23:59:59.999999", "1970-01-01 00:00:00",
+		"1970-01-01 00:00:00.000001", "2000-02-29 00:00:00", "2000-02-29 12:00:00", "2000-03-01 00:00:00", "infinity")
+	// comparedTypes are only compared. Their values are extremes and direct neighbours.
+	comparedTypes = []*sqlType{
+		wideNumberType, timestampType,
+		wideNumberType.subtype("INT8", "-9223372036854775808", "-9223372036854775807", "-32768", "-1", "0", "32767", "32768", "9223372036854775806", "9223372036854775807"),
+		wideNumberType.subtype("INT2", "-32768", "-1", "0", "32766", "32767"),
+		timestampType.subtype("DATE", "-infinity", "1969-12-31", "1970-01-01", "2000-02-29", "2000-03-01", "infinity"),
+		orderedType("TIME", "00:00:00", "00:00:00.000001", "12:00:00", "23:59:59.999999", "24:00:00"),
+		orderedType("INTERVAL", "-25:00:00", "-1 days", "00:00:00", "1 day", "25:00:00", "29 days", "1 mon", "31 days"),
+		orderedType("BYTEA", `\x`, `\x00`, `\x0000`, `\x0001`, `\x00ff`, `\x01`, `\xff`, `\xff00`, `\xffff`),
+		orderedType("VARBIT", "", "0", "00", "01", "1", "10", "100000000", "11"),
+		orderedType("UUID", "00000000-0000-0000-0000-000000000000", "00000000-0000-0000-0000-000000000001", "80000000-0000-0000-0000-000000000000", "ffffffff-ffff-ffff-ffff-ffffffffffff"),
+	}
+)
+
+func (t *sqlType) isNumeric() bool { return t == intType || t.hasSpellings() }
+
+// hasSpellings reports whether equal values of the type can print differently.
+func (t *sqlType) hasSpellings() bool { return t == decimalType || t == floatType }
+
+func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
+
+func each[T, U any](list []T, f func(T) U) []U {
+	out := make([]U, len(list))
+	for i, x := range list {
+		out[i] = f(x)
+	}
+	return out
+}
+
+func filter[T any](list []T, keep func(T) bool) (out []T) {
+	for _, x := range list {
+		if keep(x) {
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+func commas(list []string) string { return strings.Join(list, ", ") }

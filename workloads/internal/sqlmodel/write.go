@@ -1,0 +1,290 @@
+package sqlmodel
+
+import (
+	"fmt"
+	"slices"
+)
+
+// maxRows is the size above which a table gets no more rows.
+const maxRows = 8
+
+// newRow returns values for all columns. They often repeat those of another row, and usually
+// satisfy the foreign keys.
+func (g *Generator) newRow(t *table, copyPercent int) row {
+	r := each(t.columns, func(c column) value {
+		if c.notNull && g.chance(96) {
+			return oneOf(g, g.value(c.typ, 0), pick(g, c.typ.values))
+		}
+		return g.value(c.typ, 22)
+	})
+	if len(t.rows) > 0 {
+		var key index
+		if len(t.indexes) > 0 && g.chance(copyPercent) {
+			key, copyPercent = pick(g, t.indexes), 0
+		}
+		for i, v := range pick(g, t.rows) {
+			if containsExpr(key.key.exprs(), t.columns[i].expr) || g.chance(copyPercent) {
+				r[i] = v
+			}
+		}
+	}
+	for _, f := range t.foreignKeys {
+		parent := g.table(f.parent)
+		if len(parent.rows) > 0 && g.chance(80) {
+			for i, v := range parent.project(pick(g, parent.rows), f.parentColumns) {
+				r[t.position(f.columns[i])] = v
+			}
+		}
+	}
+	return r
+}
+
+// newRows returns the text of an INSERT after the table, its columns, and the proposed rows.
+func (g *Generator) newRows(t *table, count, copyPercent int) (sql string, columns []expr, rows []row) {
+	if columns = shuffled(g, exprsOf(t.writable())); g.chance(25) {
+		columns = some(g, columns, len(columns))
+	}
+	q := values(repeat(count, func() []expr {
+		r := g.newRow(t, copyPercent)
+		return each(columns, func(c expr) expr { return g.assignable(c.typ, r[t.position(c.sql)]) })
+	}))
+	if count > 1 && g.chance(20) {
+		in := g.where(g.scan(scope{subqueries: 1}, pick(g, g.tables)), 100)
+		q = g.selectFrom(in, each(columns, func(c expr) expr { return g.exactScalar(in.scope, c.typ) }))
+	}
+	return "(" + sqlList(columns) + ") " + q.sql, columns, each(q.rows(), func(given row) row {
+		return g.assigned(t, each(t.columns, func(c column) value { return c.defaultValue }), columns, given)
+	})
+}
+
+// assignable returns a constant that becomes v in a column. Sometimes it has to be rounded first,
+// which keys, constraints and computed columns must take into account.
+func (g *Generator) assignable(t *sqlType, v value) expr {
+	e := g.literal(t, v)
+	if t == intType && !v.isNull() && g.chance(8) {
+		e.sql = number(v.n + oneOf(g, -0.25, 0.25)).s
+	}
+	return e
+}
+
+// assigned returns a copy of r with new values in some columns.
+func (g *Generator) assigned(t *table, r row, columns []expr, given row) row {
+	r = slices.Clone(r)
+	for i, c := range columns {
+		r[t.position(c.sql)] = given[i]
+	}
+	return g.computed(t, r)
+}
+
+// finishWrite applies the changes, and usually makes the statement return the affected rows.
+func (g *Generator) finishWrite(sql string, t *table, target relation, changes []rowChange) Statement {
+	g.apply(t, changes)
+	if g.chance(35) {
+		return Statement{SQL: sql, Kind: Write}
+	}
+	items := oneOf(g, target.columns, some(g, target.columns, 2))
+	return Statement{SQL: sql + " RETURNING " + sqlList(items), Kind: Write, Rows: texts(each(changes, func(c rowChange) row {
+		if c.after == nil {
+			c.after = c.before
+		}
+		return g.evaluator(target.columns, items...)(c.after)
+	}))}
+}
+
+func (g *Generator) insert(t *table, count, copyPercent int) Statement {
+	target := g.scan(scope{}, t)
+	sql, _, rows := g.newRows(t, count, copyPercent)
+	return g.finishWrite("INSERT INTO "+target.sql+" "+sql, t, target, each(rows, func(r row) rowChange { return rowChange{after: r} }))
+}
+
+// assignments returns a SET clause, and a function that applies it to the row that is bound in s.
+func (g *Generator) assignments(t *table, s scope) (string, func(row) row) {
+	columns, sample := exprsOf(some(g, t.writable(), 2)), g.newRow(t, 20)
+	var parts []string
+	list := each(columns, func(c expr) expr {
+		at := t.position(c.sql)
+		e := oneOf(g, g.assignable(c.typ, sample[at]), g.exactScalar(s, c.typ))
+		if g.chance(8) {
+			e = g.literal(c.typ, t.columns[at].defaultValue)
+			e.sql = "DEFAULT"
+		}
+		parts = append(parts, c.sql+" = "+e.sql)
+		return e
+	})
+	if len(columns) > 1 && g.chance(20) {
+		parts = []string{tuple(columns) + " = " + tuple(list)}
+	}
+	return " SET " + commas(parts), func(r row) row { return g.assigned(t, r, columns, evalAll(list)) }
+}
+
+// updateOrDelete returns an UPDATE or a DELETE, possibly joined with another relation.
+func (g *Generator) updateOrDelete(t *table, deletes bool) Statement {
+	target := g.scan(scope{subqueries: 1}, t)
+	other, condition := relation{rows: func() []row { return []row{nil} }}, g.condition(target.scope)
+	if g.chance(20) {
+		other = g.relation(scope{}, g.rng.IntN(2))
+		condition = g.joinCondition(other.terms, target.scope)
+	} else if len(t.rows) > 0 && g.chance(50) {
+		g.bind(target.columns, pick(g, t.rows))
+		key := g.orderingOf(target).exprs()
+		condition = equal.tuples(key, each(key, func(k expr) expr { return g.literal(k.typ, k.eval()) }))
+	}
+	set, update := g.assignments(t, target.with(other.scope))
+	sql := "UPDATE " + target.sql + set + when(other.sql != "", " FROM "+other.sql)
+	if deletes {
+		sql, update = "DELETE FROM "+target.sql+when(other.sql != "", " USING "+other.sql), func(row) row { return nil }
+	}
+	var changes []rowChange
+	others := other.rows()
+	for _, r := range t.rows {
+		g.bind(target.columns, r)
+		for i, match := range filter(others, g.holds(other.columns, condition)) {
+			if g.bind(other.columns, match); i == 0 {
+				changes = append(changes, rowChange{r, update(r)})
+			}
+			g.discardIf(!slices.Equal(update(r), changes[len(changes)-1].after)) // any one match supplies the values
+		}
+	}
+	return g.finishWrite(sql+" WHERE "+condition.sql, t, target, changes)
+}
+
+// upsert returns UPSERT or INSERT with ON CONFLICT.
+func (g *Generator) upsert(t *table) Statement {
+	target, excluded := g.scan(scope{}, t), g.scanAs(scope{}, t, "excluded")
+	source, columns, rows := g.newRows(t, g.between(1, 3), 60)
+	sql, arbiters := "INSERT INTO "+target.sql+" "+source+" ON CONFLICT", filter(t.indexes, func(x index) bool { return x.unique })
+	var update func(old, proposed row) row // returns nil to skip the row
+	switch {
+	case !g.Postgres && t.primaryKey() != nil && g.chance(30):
+		sql, arbiters = "UPSERT INTO "+target.sql+" "+source, []index{*t.primaryKey()}
+		key := namesOf(t.primaryKey().key.exprs())
+		update = func(old, proposed row) row {
+			g.discardIf(!slices.Equal(t.project(old, key), t.project(proposed, key))) // either spelling may remain
+			return g.assigned(t, old, columns, t.project(proposed, namesOf(columns)))
+		}
+	case len(arbiters) == 0 || g.chance(25):
+		sql += " DO NOTHING"
+	default:
+		x := pick(g, arbiters)
+		if sql, arbiters = sql+g.conflictTarget(x, arbiters), []index{x}; g.chance(25) {
+			sql += " DO NOTHING"
+			break
+		}
+		s := scope{terms: slices.Concat(target.columns, excluded.columns)}
+		set, assign := g.assignments(t, s)
+		condition := g.literal(boolType, boolean(true))
+		if sql += " DO UPDATE" + set; g.chance(30) {
+			condition = g.condition(s)
+			sql += " WHERE " + condition.sql
+		}
+		update = func(old, proposed row) row {
+			if !g.holds(s.terms, condition)(slices.Concat(old, proposed)) {
+				return nil
+			}
+			return assign(old)
+		}
+	}
+	return g.finishWrite(sql, t, target, g.resolveConflicts(t, arbiters, rows, update))
+}
+
+// conflictTarget returns the clause that selects x and no other of the unique indexes.
+func (g *Generator) conflictTarget(x index, unique []index) string {
+	sorted := func(x index) []string { return slices.Sorted(slices.Values(namesOf(x.key.exprs()))) }
+	g.discardIf(slices.ContainsFunc(unique, func(y index) bool {
+		return y.name != x.name && (x.where != nil || y.where != nil || x.nullsEqual != y.nullsEqual) && slices.Equal(sorted(x), sorted(y))
+	}))
+	sql := " " + keySQL(each(shuffled(g, x.key), func(k sortKey) sortKey { return sortKey{expr: k.expr} }))
+	if x.where != nil {
+		sql += " WHERE " + x.where.sql
+	}
+	return sql
+}
+
+// resolveConflicts returns the changes for proposed rows. update is nil for DO NOTHING.
+func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, update func(old, proposed row) row) (changes []rowChange) {
+	conflict := func(among []row, r row) (found row) {
+		for _, x := range arbiters {
+			if i := g.conflict(t, x, among, r); i >= 0 {
+				found = among[i]
+			}
+		}
+		return found
+	}
+	for i, c := range t.columns { // rows that lack a part of the key may be rejected as duplicates
+		g.discardIf(c.notNull && len(filter(rows, func(r row) bool { return r[i].isNull() })) > 1)
+	}
+	var inserted []row
+	for i, r := range rows {
+		old, twin := conflict(t.rows, r), conflict(inserted, r)
+		if old == nil && twin == nil {
+			changes, inserted = append(changes, rowChange{after: r}), append(inserted, r)
+			continue
+		}
+		// PostgreSQL also checks a row that it does not insert.
+		g.discardIf(slices.ContainsFunc(g.constraints(t), func(c constraint) bool { return (c.code == codeNotNull || c.code == codeCheck) && c.violatedBy(r) }))
+		if update == nil {
+			g.discardIf(old == nil && !slices.Equal(twin, r)) // either of the two may be inserted
+			continue
+		}
+		others := slices.Delete(slices.Clone(rows), i, i+1)
+		if g.discardIf(conflict(others, r) != nil); g.discard {
+			return nil
+		}
+		if after := update(old, r); after != nil {
+			g.discardIf(conflict(others, after) != nil)
+			changes = append(changes, rowChange{old, after})
+		}
+	}
+	return changes
+}
+
+// write returns any write, and keeps the size of the table near maxRows.
+func (g *Generator) write(t *table) Statement {
+	switch n := g.rng.IntN(10); {
+	case len(t.rows) > maxRows || n == 0:
+		return g.updateOrDelete(t, true)
+	case n < 2 || len(t.rows) < 3 && n < 7:
+		return g.insert(t, g.between(1, 3), 20)
+	case n < 5:
+		return g.upsert(t)
+	}
+	return g.updateOrDelete(t, false)
+}
+
+// audit adds queries that read a table through each of its indexes.
+func (g *Generator) audit(t *table) {
+	read := func(hint, where string, columns []expr, rows []row) {
+		sql := fmt.Sprintf("SELECT %s FROM %s%s%s", sqlList(columns), t.name, when(!g.Postgres, hint), where)
+		g.add(Statement{SQL: sql, Kind: Audit, Rows: texts(each(rows, g.evaluator(t.exprs(), columns...)))})
+	}
+	g.work, g.discard = 0, false
+	read("", "", t.exprs(), t.rows)
+	for _, x := range filter(t.indexes, func(x index) bool { return !x.unnamed && !g.Postgres }) {
+		// Without other columns, the values come from the index itself.
+		columns := filter(t.exprs(), func(c expr) bool { return x.uses(c) || t.inPrimaryKey(c) })
+		condition := g.literal(boolType, boolean(true))
+		if x.inverted {
+			condition, _ = g.typePredicate(scope{}, x.key[0].expr)
+		}
+		if x.where != nil {
+			condition = conjunction(*x.where, condition)
+		}
+		if rows := filter(t.rows, g.holds(t.exprs(), condition)); !g.discard {
+			read("@"+x.name, when(x.inverted || x.where != nil, " WHERE "+condition.sql), columns, rows)
+		}
+	}
+}
+
+// probeConstraints adds, for each constraint of a table, an insert that violates no other one.
+func (g *Generator) probeConstraints(name string) {
+	probed := map[string]bool{}
+	for range 4 * len(g.constraints(g.table(name))) {
+		g.attempt(func() Statement {
+			s := g.insert(g.table(name), 1, oneOf(g, 0, 60, 100))
+			if g.discardIf(len(g.violated) != 1 || probed[g.violated[0].name]); !g.discard {
+				probed[g.violated[0].name] = true
+			}
+			return s
+		})
+	}
+}
