@@ -216,6 +216,7 @@ func (g *Generator) changeSchema(name string) {
 				g.validate()
 			}
 		}
+		g.allowAnyViolation()
 		g.discardIf(sql == "" || len(g.violated) > 0 && g.chance(65))
 		return Statement{SQL: sql}
 	}) {

@@ -88,6 +88,14 @@ func (g *Generator) validate() {
 	}
 }
 
+// allowAnyViolation accepts the code of any constraint for a schema change that puts NULL into a NOT
+// NULL column. The database may first validate the others, assuming that there is no NULL.
+func (g *Generator) allowAnyViolation() {
+	if slices.ContainsFunc(g.violated, func(c constraint) bool { return c.code == codeNotNull }) {
+		g.violated = append(g.violated, constraint{code: codeUnique}, constraint{code: codeCheck}, constraint{code: codeForeignKey})
+	}
+}
+
 // rowChange is an insert if before is nil, a delete if after is nil, and otherwise an update.
 type rowChange struct{ before, after row }
 
