@@ -123,7 +123,7 @@ func orderedType(name string, texts ...string) *sqlType {
 }
 
 // subtype returns a type with some of the values of t. Each text is a prefix of its text in t.
-func (t *sqlType) subtype(name string, texts ...string) *sqlType {
+func subtype(t *sqlType, name string, texts ...string) *sqlType {
 	return &sqlType{name: name, wider: t, values: each(texts, func(s string) value {
 		return value{numberKind, float64(slices.IndexFunc(t.values, func(v value) bool { return strings.HasPrefix(v.s, s) })), s}
 	})}
@@ -155,9 +155,9 @@ var (
 	// comparedTypes are only compared. Their values are extremes and direct neighbours.
 	comparedTypes = []*sqlType{
 		wideNumberType, timestampType,
-		wideNumberType.subtype("INT8", "-9223372036854775808", "-9223372036854775807", "-32768", "-1", "0", "32767", "32768", "9223372036854775806", "9223372036854775807"),
-		wideNumberType.subtype("INT2", "-32768", "-1", "0", "32766", "32767"),
-		timestampType.subtype("DATE", "-infinity", "1969-12-31", "1970-01-01", "2000-02-29", "2000-03-01", "infinity"),
+		subtype(wideNumberType, "INT8", "-9223372036854775808", "-9223372036854775807", "-32768", "-1", "0", "32767", "32768", "9223372036854775806", "9223372036854775807"),
+		subtype(wideNumberType, "INT2", "-32768", "-1", "0", "32766", "32767"),
+		subtype(timestampType, "DATE", "-infinity", "1969-12-31", "1970-01-01", "2000-02-29", "2000-03-01", "infinity"),
 		orderedType("TIME", "00:00:00", "00:00:00.000001", "12:00:00", "23:59:59.999999", "24:00:00"),
 		orderedType("INTERVAL", "-25:00:00", "-1 days", "00:00:00", "1 day", "25:00:00", "29 days", "1 mon", "31 days"),
 		orderedType("BYTEA", `\x`, `\x00`, `\x0000`, `\x0001`, `\x00ff`, `\x01`, `\xff`, `\xff00`, `\xffff`),
