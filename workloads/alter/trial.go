@@ -111,6 +111,13 @@ func trialPlans(round uint64) (plans []trialPlan) {
 				plans, rest = append(plans, trialPlan{change, timing, rest[:n]}), rest[n:]
 			}
 		}
+		// These changes remove or rebuild the dependents. Many kinds prevent their jobs, so each
+		// dependent must also meet them by itself.
+		if change.name == "drop column" || change.name == "alter type" {
+			for _, d := range slices.Repeat(all, 4) {
+				plans = append(plans, trialPlan{change, separately, []dependent{d}})
+			}
+		}
 	}
 	rng.Shuffle(len(plans), func(i, j int) { plans[i], plans[j] = plans[j], plans[i] })
 	return plans
@@ -122,7 +129,7 @@ func (g *Generator) NewTrial(spaces *space.Set) *Trial {
 }
 
 // TrialNumber returns the nth trial of an endless sequence that visits all combinations of change,
-// dependent and timing before it repeats one. The trial's table is random, and replaces all others
+// dependent and timing in each of its rounds. The trial's table is random, and replaces all others
 // in the model. The generator's Smith must have all features of tables enabled.
 func (g *Generator) TrialNumber(n uint64, spaces *space.Set) *Trial {
 	g.Smith.Schema.Tables = nil
