@@ -92,6 +92,7 @@ type trialPlan struct {
 	change     kind
 	timing     string
 	dependents []dependent
+	columnKind string // empty: any
 }
 
 // trialPlans divides the space into plans. Each round groups the dependents differently, and all
@@ -108,20 +109,30 @@ func trialPlans(round uint64) (plans []trialPlan) {
 			}
 			for i := 0; len(rest) > 0; i++ {
 				n := min(sizes[i%len(sizes)], len(rest))
-				plans, rest = append(plans, trialPlan{change, timing, rest[:n]}), rest[n:]
+				plans, rest = append(plans, trialPlan{change: change, timing: timing, dependents: rest[:n]}), rest[n:]
 			}
 		}
 		// These changes remove or rebuild the dependents. Many kinds prevent their jobs, so each
 		// dependent must also meet them by itself.
 		if change.name == "drop column" || change.name == "alter type" {
 			for _, d := range slices.Repeat(all, 4) {
-				plans = append(plans, trialPlan{change, separately, []dependent{d}})
+				plans = append(plans, trialPlan{change: change, timing: separately, dependents: []dependent{d}})
 			}
+		}
+	}
+	// A dependent that is created with its column meets the column's backfill, which differs for each kind.
+	changes := tableKinds()
+	for _, kind := range columnKinds() {
+		for _, d := range all {
+			plans = append(plans, trialPlan{changes[rng.IntN(len(changes))], withColumn, []dependent{d}, kind})
 		}
 	}
 	rng.Shuffle(len(plans), func(i, j int) { plans[i], plans[j] = plans[j], plans[i] })
 	return plans
 }
+
+// plannedDraws is the number of tables after which a trial abandons its kind of column, which may not fit its dependents.
+const plannedDraws = 20
 
 // NewTrial is TrialNumber with a random number.
 func (g *Generator) NewTrial(spaces *space.Set) *Trial {
@@ -141,7 +152,9 @@ func (g *Generator) TrialNumber(n uint64, spaces *space.Set) *Trial {
 		if len(tr.table.Columns) > maxColumns/2 || len(tr.table.Indexes) > 2 { // the trial needs room for its own
 			continue
 		}
-		tr.columnKind = pick(g, columnKinds())
+		if tr.columnKind = plan.columnKind; tr.columnKind == "" || draws >= plannedDraws {
+			tr.columnKind = pick(g, columnKinds())
+		}
 		tr.column = drawUntil(func() *smith.Column { return g.Smith.NewColumn(tr.table) }, func(c *smith.Column) bool {
 			return columnKind(c) == tr.columnKind && !slices.ContainsFunc(tr.planned, func(d dependent) bool { return d.accepts != nil && !d.accepts(c.Type) })
 		})
