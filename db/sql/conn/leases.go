@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -136,28 +137,29 @@ func (c *Conn) newestCatalog(t env.Task) (*schema.Catalog, error) {
 	return l.newest, nil
 }
 
-// upgradeCatalog switches the transaction to the newest descriptors and returns them. It returns nil
-// if they are not newer than those of the lease.
-func (c *Conn) upgradeCatalog(t env.Task) *schema.Catalog {
+// upgradeCatalog switches the transaction to the newest descriptors after a lookup has failed with
+// cause, and returns them. It returns cause if they are not newer than those of the lease.
+func (c *Conn) upgradeCatalog(t env.Task, cause error) (*schema.Catalog, error) {
 	x := c.txn
+	before := x.cat.Version()
 	if c.floats() {
-		if before := x.cat.Version(); (floatingCatalog{c, t}).refresh(true) != nil || x.cat.Version() == before {
-			return nil
+		if err := (floatingCatalog{c, t}).refresh(true); err != nil || x.cat.Version() == before {
+			return nil, cmp.Or(err, cause)
 		}
-		return x.cat
+		return x.cat, nil
 	}
 	if x.lease.held == nil || x.cat.Changed() {
-		return nil
+		return nil, cause
 	}
 	cat, err := c.newestCatalog(t)
-	if err != nil || cat.Version() == x.cat.Version() {
-		return nil
+	if err != nil || cat.Version() == before {
+		return nil, cmp.Or(err, cause)
 	}
 	x.setCatalog(cat)
 	if x.steps == 0 {
 		x.lease.release()
 	}
-	return cat
+	return cat, nil
 }
 
 // catalogForChange returns the catalog for a schema change. That must be the newest one, and everything

@@ -13,7 +13,7 @@ func lookUp[T any](t env.Task, c *Conn, find func(*schema.Catalog) (T, error)) (
 		return found, err
 	}
 	if found, err = find(cat); err != nil && !interruptsLocking(err) {
-		if cat := c.upgradeCatalog(t); cat != nil {
+		if cat, err = c.upgradeCatalog(t, err); err == nil {
 			return find(cat)
 		}
 	}

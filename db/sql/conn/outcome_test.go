@@ -54,3 +54,24 @@ func TestSavepointSurvivesAutomaticRetry(t *testing.T) {
 	s.run("UPDATE t SET v = v + 100; COMMIT")
 	other.expect("SELECT v FROM t", "v\n  110\n")
 }
+
+// If the newest descriptors cannot be read, the error of the cached ones may be wrong.
+func TestFailedReadOfTheCatalogDoesNotHideNewObjects(t *testing.T) {
+	for name, knobs := range map[string]map[string]int64{"leased": leases, "assumed": {"sql.online": 0}} {
+		t.Run(name, func(t *testing.T) {
+			w := sqltest.With(t, 3, knobs)
+			creator, reader := openSession(t, w, 0), openSession(t, w, 1)
+			creator.run("CREATE TABLE t (k INT PRIMARY KEY)")
+			reader.run("SELECT k FROM t")
+			w.Sleep(2 * time.Second)
+			fault := w.Cluster.Buggify("n2", env.BuggifyPrefix+"retry-error", 1_000_000)
+			creator.run("CREATE TABLE later AS SELECT 1 AS k")
+			w.Cluster.OnProbe(func(_ string, p env.Probe) {
+				if p == kvclient.ProbeTxnRestarted {
+					fault.Heal()
+				}
+			})
+			reader.expect("SELECT k FROM later", "k\n  1\n")
+		})
+	}
+}

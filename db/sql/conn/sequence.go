@@ -100,8 +100,9 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 	}
 	// A retry does not undo the change of a counter, so stale descriptors must be noticed before it.
 	if l := &c.txn.lease; l.assumed {
-		if l.assumed = false; !c.catalogIsCurrent(e.exec.Task) {
-			return nil, schema.ErrStale
+		l.assumed = false
+		if err := c.verifyCatalog(e.exec.Task); err != nil {
+			return nil, err
 		}
 	}
 	if function == "setval" {

@@ -172,7 +172,7 @@ func (l tableLocker) resolveLockable(name tree.TableName, mode advisory.Mode) (*
 	}
 	table, err := cat.Table(name)
 	if err != nil {
-		if cat = l.upgradeCatalog(l.t); cat != nil {
+		if cat, err = l.upgradeCatalog(l.t, err); err == nil {
 			table, err = cat.Table(name)
 		}
 	}
