@@ -118,7 +118,7 @@ func DataError(code string) bool {
 // evaluated for a particular argument.
 var unsupportedValues = []string{
 	"cannot convert", "pretty printing", "for multidimensional arrays", "timestamps cannot be binned", "not supported for type",
-	"is only supported in to_char", "are not supported for input", "input of anonymous composite types",
+	"is only supported in to_char", "are not supported for input", "input of anonymous composite types", "based on DES", `cipher "`,
 }
 
 // UnsupportedValue reports whether an error refuses a value and not a statement. As with a DataError,
