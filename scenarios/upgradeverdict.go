@@ -76,8 +76,14 @@ func (x *run) upgradeVerdicts(r *Result) []checker.Verdict {
 type upgradeCheck struct {
 	cluster.UpgradeLog
 	cfg               *cluster.Upgrade
-	steps             []hlc.Timestamp // the commits of migrations
+	steps             []commitID // of migrations
 	records, migrated int64
+}
+
+// commitID identifies a commit. Transactions that are pushed by the same read share their timestamp.
+type commitID struct {
+	at     hlc.Timestamp
+	writer kv.TxnID
 }
 
 func (c *upgradeCheck) fail(event uint64, format string, args ...any) {
@@ -98,7 +104,7 @@ func (c *upgradeCheck) findMigrationSteps(jobs [][]always.Version) {
 		for _, v := range history {
 			if j, err := schema.DecodeJob(v.Value); err == nil && j.MigratesTo() != 0 { // checkRecord reports errors
 				if j.Rows > rows {
-					c.steps = append(c.steps, v.Timestamp)
+					c.steps = append(c.steps, commitID{v.Timestamp, v.Writer})
 				}
 				rows = j.Rows
 			}
@@ -118,7 +124,7 @@ func (c *upgradeCheck) checkRecord(history []always.Version) {
 		if err := c.readByOldBuild(v); err != nil {
 			c.fail(v.Event, "the old build cannot read %s, which was stored before the finalization: %v", v.Key, err)
 		}
-		if i > 0 && !schema.IsCompact(history[i-1].Value) && slices.Contains(c.steps, v.Timestamp) {
+		if i > 0 && !schema.IsCompact(history[i-1].Value) && slices.Contains(c.steps, commitID{v.Timestamp, v.Writer}) {
 			if c.migrated++; !bytes.Equal(text, previous) {
 				c.fail(v.Event, "the migration has changed %s: %s", v.Key, firstChange(previous, text))
 			}

@@ -14,7 +14,8 @@ type Version struct {
 	Value     []byte
 	Event     uint64 // in which a replica first applied the write
 	Key       keys.Key
-	Deleted   bool // a later transaction has deleted the key
+	Writer    keys.TxnID // zero if the commit wrote it without an intent
+	Deleted   bool       // a later transaction has deleted the key
 }
 
 // Reencodes reports whether two versions of a catalog record differ only in their form, as after a migration.
@@ -41,7 +42,7 @@ func (r *Record) Histories(span keys.Span) [][]Version {
 			switch {
 			case v.open && !r.decided(x, &v):
 			case v.exists:
-				values = append(values, Version{Timestamp: v.ts, Value: v.value, Event: v.event, Key: x.key})
+				values = append(values, Version{Timestamp: v.ts, Value: v.value, Event: v.event, Key: x.key, Writer: v.by})
 			default:
 				deleted = deleted.Forward(v.ts)
 			}
