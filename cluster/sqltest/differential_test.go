@@ -402,6 +402,8 @@ func TestSkippedRowDisplacesNoOther(t *testing.T) {
 			{"INSERT INTO t VALUES (1, 1)", "[]"},
 			{"INSERT INTO t VALUES (2, 1), (2, 2) ON CONFLICT DO NOTHING RETURNING a, b", "[[2 2]]"},
 			{"INSERT INTO t VALUES (13, 13), (14, 13), (14, 14) ON CONFLICT DO NOTHING RETURNING a, b", "[[13 13] [14 14]]"},
+			// The DELETE makes the INSERT run in a row loop, as weak isolation levels do.
+			{"WITH d AS (DELETE FROM t WHERE a = 13) INSERT INTO t VALUES (23, 23), (24, 23), (24, 24) ON CONFLICT DO NOTHING RETURNING a, b", "[[23 23] [24 24]]"},
 			{"SET dialect = postgresql", "[]"},
 			{"INSERT INTO t VALUES (3, 3), (4, 3), (4, NULL), (5, NULL) ON CONFLICT DO NOTHING RETURNING a, b", "[[3 3] [4 NULL] [5 NULL]]"},
 		} {

@@ -226,7 +226,9 @@ func (m *mutator) ignoreConflicts(oc *tree.OnConflict) {
 		m.dropConflicting(table, b.f.Conds(on...))
 	}
 	m.old = nil
-	if m.spec.ExclusionArbiters != nil && most > 1 || len(arbiters) > 1 && most > 2 && (most <= maxExactConflictRows || !b.cockroach()) {
+	// A row loop passes its body one batch at a time, which most does not show.
+	fewRows := most <= maxExactConflictRows || m.spec.InLoop
+	if m.spec.ExclusionArbiters != nil && most > 1 || len(arbiters) > 1 && most > 2 && (fewRows || !b.cockroach()) {
 		m.dropConflictsInOrder(arbiters, position)
 		return
 	}
