@@ -34,7 +34,7 @@ type memoryClient struct{ db *memdb.DB }
 func (c memoryClient) Exec(sql string) (a queries.Answer, err error) {
 	if rules, ok := strings.CutPrefix(sql, "SET optimizer_rules_off = "); ok {
 		c.db.Config.Off = map[string]bool{}
-		for rule := range strings.SplitSeq(strings.Trim(rules, "'"), ",") {
+		for rule := range strings.FieldsFuncSeq(rules, func(r rune) bool { return r == '\'' || r == ',' }) {
 			c.db.Config.Off[rule] = true
 		}
 		return a, nil

@@ -41,14 +41,14 @@ func (m Modeled) Run(c Client) (_ *Finding, agreed int, _ error) {
 	}
 	var script []string
 	for range m.Steps {
-		for _, s := range append(statements, g.Next()...) {
-			x := m.comparison(rng, s, m.Database+"_"+strconv.Itoa(agreed))
+		for _, s := range m.prepare(rng, append(statements, g.Next()...), agreed) {
+			x := m.comparison(rng, s)
 			if m.OnStart != nil {
 				m.OnStart(x, script)
 			}
 			res, err := x.Run(c)
 			if res.Finding != nil {
-				res.Finding.Schema = script
+				res.Finding.Schema = withoutUnusedPrepares(script, s.SQL)
 			}
 			if res.Finding != nil || err != nil {
 				return res.Finding, agreed, err
@@ -63,33 +63,54 @@ func (m Modeled) Run(c Client) (_ *Finding, agreed int, _ error) {
 	return nil, agreed, nil
 }
 
-// comparison draws the settings and the placeholders of a statement. name is for PREPARE.
-func (m Modeled) comparison(rng *rand.Rand, s sqlmodel.Statement, name string) Comparison {
+// prepare replaces some statements with PREPARE and EXECUTE, whose names have numbers from first on.
+// A statement is prepared as early as its names exist, so that its plan has to follow the schema changes
+// in between.
+func (m Modeled) prepare(rng *rand.Rand, statements []sqlmodel.Statement, first int) (out []sqlmodel.Statement) {
+	earliest := 0
+	for i, s := range statements {
+		// The target of ON CONFLICT must match an index.
+		if (s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write) && rng.IntN(4) == 0 && !strings.Contains(s.SQL, " ON CONFLICT (") {
+			text, arguments := withPlaceholders(s.SQL, rng.Uint64()|rng.Uint64())
+			if len(arguments) > 0 || m.SchemaChanges {
+				name := m.Database + "_" + strconv.Itoa(first+i)
+				out = slices.Insert(out, earliest, sqlmodel.Statement{SQL: "PREPARE " + name + " AS " + text})
+				s.SQL = executeSQL(name, arguments)
+			}
+		}
+		if out = append(out, s); s.Kind == sqlmodel.Definition && !s.KeepsColumns {
+			earliest = len(out)
+		}
+	}
+	return out
+}
+
+// withoutUnusedPrepares returns the script without the prepared statements that neither it nor last executes.
+func withoutUnusedPrepares(script []string, last string) []string {
+	all := strings.Join(script, " ") + " " + last + " "
+	return slices.DeleteFunc(slices.Clone(script), func(sql string) bool {
+		words := strings.SplitN(sql, " ", 3)
+		return words[0] == "PREPARE" && !strings.Contains(all, "EXECUTE "+words[1]+" ")
+	})
+}
+
+// comparison draws the settings of a statement.
+func (m Modeled) comparison(rng *rand.Rand, s sqlmodel.Statement) Comparison {
 	x := Comparison{Oracle: "model", Writes: s.Kind == sqlmodel.Write || s.Kind == sqlmodel.Definition}
-	var prepared string
-	var arguments []string
 	// After an error in a transaction, the statements that restore the session would fail too.
 	if s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write && (len(s.Codes) == 0 || !m.SchemaChanges) {
 		x.settings = m.settings(rng)
-		if rng.IntN(4) == 0 && !strings.Contains(s.SQL, " ON CONFLICT (") { // its target must match an index
-			prepared, arguments = withPlaceholders(s.SQL, rng.Uint64()|rng.Uint64())
-		}
 	}
 	seed := rng.Uint64()
 	x.check = func(r *run, _ []string) {
-		sql := s.SQL
-		if r.depends = repro.OnRows; len(arguments) > 0 {
-			r.expect(sqlmodel.Statement{}, r.exec("PREPARE "+name+" AS "+prepared))
-			defer r.try("DEALLOCATE " + name)
-			sql = executeSQL(name, arguments)
-		}
+		r.depends = repro.OnRows
 		if s.Kind != sqlmodel.Query || m.SchemaChanges || seed%8 == 0 {
-			r.expect(s, r.exec(sql))
+			r.expect(s, r.exec(s.SQL))
 			return
 		}
 		// The stride grows, so that a statement with many joins does not take most of the time.
 		next := func(n int) int { return n + 1 + int(seed>>8%uint64(1+n/5)) }
-		r.forAlternatives(next, func() namedAnswer { return r.exec(sql) }, func(got namedAnswer) { r.expect(s, got) })
+		r.forAlternatives(next, func() namedAnswer { return r.exec(s.SQL) }, func(got namedAnswer) { r.expect(s, got) })
 	}
 	return x
 }

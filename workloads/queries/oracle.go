@@ -195,8 +195,8 @@ func (s *Suite) constants() Comparison {
 	}}
 }
 
-// quotedText matches a quoted identifier, or a string literal and the cast that follows it, if any.
-var quotedText = regexp.MustCompile(`"[^"]*"|'(?:[^']|'')*'(::[A-Z][A-Z0-9]*(?:\[\])?[ ,)])?`)
+// quotedText matches a quoted identifier, a string literal and the cast that follows it, if any, or a typed NULL.
+var quotedText = regexp.MustCompile(`"[^"]*"|'(?:[^']|'')*'(::[A-Z][A-Z0-9]*(?:\[\])?[ ,)])?|\bNULL::[A-Z][A-Z0-9]*(?:\[\])?[ ,)]`)
 
 // withPlaceholders replaces those typed constants of a statement with placeholders whose bits are
 // set in mask, and returns the constants as arguments.
@@ -207,6 +207,9 @@ func withPlaceholders(sql string, mask uint64) (prepared string, arguments []str
 			return match
 		}
 		end := strings.LastIndexByte(match, '\'') + 1
+		if end == 0 {
+			end = len("NULL")
+		}
 		if n++; end == len(match) || mask>>(n%64)&1 == 0 || strings.Contains(match[end:], "INTERVAL") { // its fields may follow
 			return match
 		}

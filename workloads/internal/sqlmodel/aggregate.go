@@ -41,12 +41,40 @@ func sum(values row) (total float64) {
 	return total
 }
 
+func joined(values row, separator string) string {
+	return strings.Join(each(values, value.String), separator)
+}
+
+// variance returns a function that computes eight times the variance, rounded. lost is the number of
+// degrees of freedom that the mean takes.
+func (g *Generator) variance(lost float64) func(row) value {
+	return skipNulls(func(v row) value {
+		n, total := float64(len(v)), sum(v)
+		if n == lost {
+			return value{}
+		}
+		squares := sum(each(v, func(x value) value { return number(x.n * x.n) }))
+		scaled := 8 * (float64(n*squares) - float64(total*total)) / (n * (n - lost))
+		g.discardIf(math.Abs(scaled-math.Round(scaled)) > 0.499) // rounding errors would decide
+		return g.result(math.Round(scaled))
+	})
+}
+
+func foldBits(f func(a, b int) int) func(row) value {
+	return skipNulls(func(v row) value {
+		bits := int(v[0].n)
+		for _, x := range v[1:] {
+			bits = f(bits, int(x.n))
+		}
+		return integer(bits)
+	})
+}
+
 // aggregateFunctions returns the functions that accept a type.
 func (g *Generator) aggregateFunctions(t *sqlType) (all []aggregateFunction) {
 	add := func(name, wrapper string, result *sqlType, f func(row) value) {
 		all = append(all, aggregateFunction{name: name, wrapper: wrapper, typ: result, of: f})
 	}
-	joined := func(v row) string { return strings.Join(each(v, value.String), ",") }
 	add("count", "%s", intType, func(v row) value { return integer(len(nonNull(v))) })
 	if !slices.Contains([]string{"BOOL", "JSONB", "BYTEA", "VARBIT", "UUID"}, t.name) {
 		add("min", "%s", t, func(v row) value { return extreme(v, -1) })
@@ -56,16 +84,27 @@ func (g *Generator) aggregateFunctions(t *sqlType) (all []aggregateFunction) {
 		add("sum", "(%s)::"+t.name, t, skipNulls(func(v row) value { return g.result(sum(v)) }))
 		add("avg", "floor(%s * 8)::INT8", intType, skipNulls(func(v row) value { return g.result(math.Floor(sum(v) * 8 / float64(len(v)))) }))
 	}
+	if t.isNumeric() && g.chance(30) {
+		add("var_pop", "round(%s * 8)::INT8", intType, g.variance(0))
+		add("var_samp", "round(%s * 8)::INT8", intType, g.variance(1))
+	}
+	if t == intType && g.chance(30) {
+		add("bit_and", "%s", t, foldBits(func(a, b int) int { return a & b }))
+		add("bit_or", "%s", t, foldBits(func(a, b int) int { return a | b }))
+		all = append(all, aggregateFunction{"jsonb_agg", "(%s)::TEXT", "", textType, true, func(v row) value {
+			return choose(boolean(len(v) > 0), text("["+strings.ToLower(joined(v, ", "))+"]"), value{})
+		}})
+	}
 	switch t {
 	case boolType:
 		add(oneOf(g, "bool_and", "every"), "%s", t, skipNulls(func(v row) value { return and(v...) }))
 		add("bool_or", "%s", t, skipNulls(func(v row) value { return or(v...) }))
 	case textType:
-		all = append(all, aggregateFunction{"string_agg", "%s", ", ','", t, true, skipNulls(func(v row) value { return text(joined(v)) })})
+		all = append(all, aggregateFunction{"string_agg", "%s", ", ','", t, true, skipNulls(func(v row) value { return text(joined(v, ",")) })})
 	}
 	if t == intType || t == textType {
 		all = append(all, aggregateFunction{"array_agg", "array_to_string(%s, ',', 'NULL')", "", textType, true, func(v row) value {
-			return choose(boolean(len(v) > 0), text(joined(v)), value{})
+			return choose(boolean(len(v) > 0), text(joined(v, ",")), value{})
 		}})
 	}
 	return all
@@ -77,6 +116,9 @@ func (g *Generator) aggregate(columns []expr) aggregate {
 	x := g.scalar(s, g.typeIn(s))
 	if g.chance(10) {
 		x = g.predicate(s)
+	}
+	if x.cell != nil && g.chance(6) {
+		return g.percentile(columns, x)
 	}
 	f, isDistinct := pick(g, g.aggregateFunctions(x.typ)), g.chance(25) && (x.cell != nil || g.chance(50))
 	var o ordering
@@ -92,6 +134,16 @@ func (g *Generator) aggregate(columns []expr) aggregate {
 		}
 	}
 	return g.aggregateCall(columns, s, f, x, isDistinct, o)
+}
+
+// percentile returns an ordered-set aggregate of a column.
+func (g *Generator) percentile(columns []expr, x expr) aggregate {
+	o, quarters := g.ordering([]expr{x}), g.between(0, 4)
+	sql := fmt.Sprintf("percentile_disc(%s::FLOAT8) WITHIN GROUP (%s)", number(float64(quarters)/4), g.orderBy(o))
+	return aggregate{sql, "%s", x.typ, func(group []row) value {
+		key := g.evaluator(columns, x)
+		return skipNulls(func(v row) value { return v[max(0, (len(v)*quarters+3)/4-1)] })(slices.Concat(each(o.sort(group, key), key)...))
+	}}
 }
 
 func (g *Generator) aggregateCall(columns []expr, s scope, f aggregateFunction, x expr, isDistinct bool, o ordering) aggregate {

@@ -37,6 +37,8 @@ func (g *Generator) newChanges() []change {
 		{"create index", 5, func(t *table) string { return when(len(t.indexes) < 6, g.createIndex(t)) }},
 		{"drop index", 2, g.dropIndex},
 		{"rename", 2, g.rename},
+		{"reorganize", 2, g.reorganize},
+		{"invalid change", 6, g.invalidChange},
 		{"truncate", 1, func(t *table) string {
 			t.rows = nil
 			return when(len(g.referencedColumns(t)) == 0, "TRUNCATE "+t.name)
@@ -139,7 +141,7 @@ func (g *Generator) alterDefault(t *table) string {
 	if c.defaultValue = g.value(c.typ, 35); c.defaultValue.isNull() {
 		return "ALTER COLUMN " + c.sql + " DROP DEFAULT"
 	}
-	return "ALTER COLUMN " + c.sql + " SET DEFAULT " + g.literal(c.typ, c.defaultValue).sql
+	return "ALTER COLUMN " + c.sql + " SET DEFAULT " + g.assignable(c.typ, c.defaultValue).sql
 }
 
 func (g *Generator) alterNullability(t *table) string {
@@ -185,10 +187,27 @@ func (g *Generator) dropIndex(t *table) string {
 	}
 	name := pick(g, all).name
 	t.indexes = slices.DeleteFunc(t.indexes, func(x index) bool { return x.name == name })
+	return dropIndexSQL(t, name) + " CASCADE"
+}
+
+func dropIndexSQL(t *table, name string) string {
 	if strings.HasPrefix(name, "k") {
 		return "ALTER TABLE " + t.name + " DROP CONSTRAINT " + name
 	}
-	return "DROP INDEX " + name + " CASCADE"
+	return "DROP INDEX " + name
+}
+
+// reorganize returns a statement that changes how a table is stored or planned, but no result.
+func (g *Generator) reorganize(t *table) string {
+	switch key := t.primaryKey(); {
+	case g.inTxn:
+		return ""
+	case len(ofType(t.exprs(), enumType)) > 0 && g.chance(60):
+		return "ALTER TYPE mood ADD VALUE " + quote(g.name("l")) + oneOf(g, " BEFORE ", " AFTER ") + quote(pick(g, enumType.values).s)
+	case key != nil && !g.Postgres && !g.sharded && g.regionType == nil && g.chance(40):
+		return "ALTER TABLE " + t.name + " SPLIT AT VALUES (" + g.literal(key.key[0].typ, g.value(key.key[0].typ, 0)).sql + ")"
+	}
+	return oneOf(g, "ANALYZE ", "ANALYZE ", "REINDEX TABLE ") + t.name
 }
 
 // rename renames a table or a column. The model keeps the first name, and add translates it.
@@ -207,32 +226,36 @@ func (g *Generator) changeSchema(name string) {
 		if draws++; draws%4 == 1 { // otherwise the changes that few draws allow would be rare
 			c = pick(g, g.changes)
 		}
+		columns := g.table(name).signature()
 		sql := c.apply(g.table(name))
 		g.validate()
 		if first, ok := g.command(name, sql); ok && len(g.violated) == 0 && !g.Postgres && g.chance(20) { // PostgreSQL reorders commands
 			second, ok := g.command(name, pick(g, g.changes).apply(g.table(name)))
-			if g.discardIf(!ok); ok {
+			if g.discardIf(!ok || len(g.violated) > 0); ok {
 				sql = "ALTER TABLE " + name + " " + first + ", " + second
 				g.validate()
 			}
 		}
 		g.allowAnyViolation()
 		g.discardIf(sql == "" || len(g.violated) > 0 && g.chance(65))
-		return Statement{SQL: sql}
+		kept := columns == g.table(name).signature()
+		return Statement{SQL: sql, KeepsColumns: kept && g.renaming == nil && !strings.Contains(sql, " TYPE ")}
 	}) {
 	}
 	if previous := g.lastChange[name]; previous != "" {
 		g.changePairs.Fill(previous, c.name)
 	}
 	g.lastChange[name] = c.name
-	g.audit(g.table(name))
+	if g.audit(g.table(name)); g.chance(35) {
+		g.writeAndAudit(name)
+	}
 	g.probeConstraints(name)
 }
 
 // command returns the command of an ALTER TABLE statement, if it can be combined with others.
 func (g *Generator) command(table, sql string) (string, bool) {
 	command, ok := strings.CutPrefix(sql, "ALTER TABLE "+table+" ")
-	return command, ok && g.renaming == nil && !strings.HasPrefix(command, "SET LOCALITY")
+	return command, ok && g.renaming == nil && !strings.HasPrefix(command, "SET LOCALITY") && !strings.HasPrefix(command, "SPLIT")
 }
 
 // storeQuery adds a view or table that is defined by a query, and reads and drops it.

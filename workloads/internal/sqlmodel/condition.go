@@ -128,6 +128,28 @@ func (g *Generator) indexCondition(s scope, x index) expr {
 	return e
 }
 
+// rowCondition returns a condition that compares some columns with their values in r. Constants that
+// are drawn one by one seldom all match a row, least of all where it has NULLs.
+func (g *Generator) rowCondition(in relation, r row) (e expr) {
+	g.bind(in.columns, r)
+	terms := some(g, in.terms, 2)
+	if len(in.indexes) > 0 && g.chance(80) {
+		terms = append(pick(g, in.indexes).key.exprs(), terms[:g.rng.IntN(2)]...)
+	}
+	for i, x := range terms {
+		v := x.eval()
+		part := oneOf(g, equal, equal, equal, g.comparison(), "IS NOT DISTINCT FROM").scalars(x, g.literal(x.typ, v))
+		if v.isNull() && g.chance(40) {
+			part = newCondition(func() value { return boolean(x.eval().isNull()) }, "%s IS NULL", x.sql)
+		}
+		if i > 0 {
+			part = conjunction(e, part)
+		}
+		e = part
+	}
+	return e
+}
+
 // subjects returns one expression, or sometimes the elements of a tuple.
 func (g *Generator) subjects(s scope) []expr {
 	return repeat(oneOf(g, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3), func() expr { return g.scalar(s, g.typeIn(s)) })
@@ -164,7 +186,7 @@ func (g *Generator) predicateOn(s scope, x ...expr) expr {
 	case 6:
 		return g.betweenBounds(x, other(), other())
 	case 7:
-		if t := x[0].typ; len(x) == 1 && t != arrayType {
+		if t := x[0].typ; len(x) == 1 && t != collatedType && !strings.HasSuffix(t.name, "[]") {
 			list := repeat(g.rng.IntN(4), func() []expr { return []expr{g.operand(s, t)} })
 			return g.quantified(x, "ARRAY["+commas(each(list, tuple))+"]::"+t.name+"[]", func() []row { return each(list, evalAll) })
 		}

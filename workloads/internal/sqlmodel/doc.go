@@ -6,10 +6,11 @@
 // and each type has a few values, so duplicates, NULLs, empty inputs and exact bounds are common.
 //
 //	value.go                                        types and their values
-//	scalar.go, condition.go, match.go               expressions
+//	scalar.go, function.go, condition.go, match.go  expressions
 //	relation.go, order.go, aggregate.go, window.go  relational operators
 //	table.go, constraint.go                         tables and their constraints
 //	write.go, change.go                             writes and schema changes
+//	refusal.go                                      statements that must fail
 //	generator.go                                    sequences of statements
 //
 // A statement is discarded if SQL allows it more than one result, for example because the order in

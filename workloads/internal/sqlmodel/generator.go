@@ -1,6 +1,7 @@
 package sqlmodel
 
 import (
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -40,6 +41,8 @@ type Statement struct {
 	Ordered bool
 	// Codes, if not empty, are the SQLSTATEs with one of which the statement must fail.
 	Codes []string
+	// KeepsColumns is set for a schema change before which later statements can already be prepared.
+	KeepsColumns bool
 }
 
 // database is the state that a rollback restores.
@@ -83,7 +86,8 @@ type Generator struct {
 	// Each database has few types, values, operators and kinds of change that are common, so that
 	// they meet often.
 	focus               focus
-	notNullPercent      int
+	notNullPercent      int // of the columns
+	nullPercent         int // of the values in other columns
 	types               []*sqlType
 	common              map[*sqlType][]value
 	operators, favoured []operator
@@ -96,13 +100,15 @@ type Generator struct {
 	lastChange map[string]string // by table
 	pending    []Statement
 
-	operatorPairs, changePairs *space.Counter
+	operatorPairs, changePairs, violations *space.Counter
 }
 
 // New returns a generator whose first statements create and fill the tables.
 func New(seed uint64, o Options) *Generator {
 	g := &Generator{Options: o, rng: rand.New(rand.NewPCG(seed, 0x5e1ec7)), common: map[*sqlType][]value{}, lastChange: map[string]string{}}
-	others := []*sqlType{intType, textType, textType, textType, decimalType, decimalType, floatType, boolType, arrayType, jsonType, enumType, pick(g, comparedTypes), pick(g, comparedTypes)}
+	others := []*sqlType{intType, textType, textType, textType, decimalType, decimalType, floatType, boolType, arrayType, jsonType, enumType, unboundedType(oneOf(g, "FLOAT4", "FLOAT8", "DECIMAL"), o.Postgres)}
+	others = append(others, shuffled(g, comparedTypes)[:5]...)
+	g.nullPercent = oneOf(g, 22, 22, 22, 55)
 	if g.types = append(some(g, others, 2), intType); slices.Contains(g.types, enumType) {
 		g.add(Statement{SQL: "CREATE TYPE mood AS ENUM (" + commas(each(enumType.values, func(v value) string { return quote(v.s) })) + ")"})
 	}
@@ -110,7 +116,7 @@ func New(seed uint64, o Options) *Generator {
 		g.regionType = orderedType("crdb_internal_region", slices.Sorted(slices.Values(o.Regions))...)
 	}
 	g.sharded = !o.Postgres && g.regionType == nil && !slices.Contains(g.types, enumType) && g.chance(40)
-	g.focus, g.notNullPercent = oneOf(g, onOperators, onOperators, onIndexes, onIndexes, onConstants, onWrites), oneOf(g, 15, 35, 35, 90)
+	g.focus, g.notNullPercent = oneOf(g, onOperators, onOperators, onIndexes, onIndexes, onIndexes, onConstants, onWrites, onWrites), oneOf(g, 15, 35, 35, 90)
 	if o.SchemaChanges {
 		g.focus, g.notNullPercent = oneOf(g, onIndexes, onIndexes, onWrites), oneOf(g, 30, 90)
 	} else if g.focus != onOperators && g.chance(50) {
@@ -129,6 +135,10 @@ func New(seed uint64, o Options) *Generator {
 	} else {
 		g.operatorPairs = pairCounter(o.Spaces, "operator pairs", "operator", "input", each(g.operators, func(op operator) string { return op.name }))
 	}
+	g.violations = o.Spaces.Counter(&space.Space{Name: "violations", Axes: []space.Axis{
+		{Name: "constraint", Values: slices.Sorted(maps.Values(constraintKinds))},
+		{Name: "write", Values: each(g.writeForms(), func(f writeForm) string { return f.name })},
+	}})
 	for range map[focus]int{onOperators: g.between(1, 3), onIndexes: 1, onConstants: 1, onWrites: g.between(2, 3)}[g.focus] {
 		g.addTable()
 	}
@@ -182,6 +192,8 @@ func (g *Generator) Next() []Statement {
 			g.fill(name, 5)
 		case g.SchemaChanges && n < 74:
 			g.storeQuery()
+		case g.focus == onWrites && n < 12:
+			g.probeConstraints(name)
 		case g.SchemaChanges && n < 92, g.focus == onWrites && n < 85, n < 4:
 			g.writeAndAudit(name)
 		case n == 99 && !g.SchemaChanges:
@@ -204,8 +216,11 @@ func (g *Generator) queryStatement() Statement {
 	if g.discardIf(len(q.sql) > oneOf(g, 400, 600, 1200)); g.discard { // several short queries find more
 		return Statement{}
 	}
+	if len(q.items) == 1 && g.chance(10) {
+		q = g.asValue(q)
+	}
 	rows := q.rows()
-	g.discardIf(len(rows) == 0 && g.focus != onConstants && g.chance(60)) // an empty result shows fewer bugs
+	g.discardIf(len(rows) == 0 && g.focus != onConstants && g.chance(50)) // an empty result shows fewer bugs
 	return Statement{SQL: q.sql, Kind: Query, Rows: texts(rows), Ordered: ordered}
 }
 

@@ -122,6 +122,21 @@ func (g *Generator) limit(in relation) query {
 	return g.limited(g.sorted(g.selectFrom(in, o.exprs()), o))
 }
 
+// limitWithTies returns the first rows, and the peers of the last of them.
+func (g *Generator) limitWithTies(in relation) query {
+	o, n := g.ordering(some(g, in.columns, 2)), g.between(1, 3)
+	sql := fmt.Sprintf("%s%s FETCH FIRST %d ROWS WITH TIES", in.sql, g.orderBy(o), n)
+	return g.selectFrom(relation{in.scope, sql, in.columns, func() (out []row) {
+		key := g.evaluator(in.columns, o.exprs()...)
+		for _, peers := range groupBy(o.sort(in.rows(), key), key) {
+			if len(out) < n {
+				out = append(out, peers...)
+			}
+		}
+		return out
+	}}, some(g, in.columns, 3))
+}
+
 func (g *Generator) distinctOn(in relation) query {
 	o := g.ordering(some(g, in.columns, 3))
 	keys := g.between(1, len(o))

@@ -18,9 +18,9 @@ var (
 	first   = flag.Uint64("seed", 1, "the seed of the first schema")
 )
 
-// postgresLimits matches the errors for valid statements that PostgreSQL cannot run. The last is for
-// a new type of a column that the index of a referenced key includes.
-var postgresLimits = regexp.MustCompile(`^(FULL JOIN is only supported|could not implement|cannot drop (index|desired))`)
+// postgresLimits matches the errors for valid statements that PostgreSQL cannot run. The last two are
+// for a new type of a column that the index of a referenced key includes, and of an array in a foreign key.
+var postgresLimits = regexp.MustCompile(`^(FULL JOIN is only supported|could not implement|cannot drop (index|desired)|could not find cast)`)
 
 func TestModelAgreesWithPostgreSQL(t *testing.T) {
 	server := postgres.Start(t)

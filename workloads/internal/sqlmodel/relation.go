@@ -37,7 +37,7 @@ func (g *Generator) newOperators() []operator {
 	all := []operator{
 		unary("filter", 100, func(in relation) query { return g.selectFrom(in, some(g, in.columns, 4)) }),
 		unary("projection", 20, g.projection), unary("distinct", 20, g.selectDistinct), unary("distinct on", 20, g.distinctOn),
-		unary("limit", 40, g.limit), unary("window", 10, g.windows),
+		unary("limit", 40, g.limit), unary("limit with ties", 20, g.limitWithTies), unary("window", 10, g.windows),
 		unary("scalar aggregate", 40, func(in relation) query { return g.aggregation(in, nil, "") }),
 		unary("group by", 20, func(in relation) query { return g.aggregation(in, some(g, in.columns, 2), "") }),
 		unary("grouping sets", 20, func(in relation) query { return g.aggregation(in, some(g, in.columns, 2), oneOf(g, "ROLLUP", "CUBE")) }),
@@ -350,7 +350,9 @@ func (g *Generator) query() (_ query, ordered bool) {
 	var in relation
 	switch depth := oneOf(g, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3); {
 	case g.focus == onIndexes && g.chance(75):
-		if in = g.scan(scope{}, pick(g, g.tables)); len(in.indexes) > 0 && g.chance(85) {
+		if in = g.scan(scope{}, pick(g, g.tables)); len(in.rows()) > 0 && g.chance(25) {
+			in = g.filtered(in, g.rowCondition(in, pick(g, in.rows())))
+		} else if len(in.indexes) > 0 && g.chance(85) {
 			in = g.filtered(in, g.indexCondition(in.scope, pick(g, in.indexes)))
 		} else {
 			in = g.where(in, 100)

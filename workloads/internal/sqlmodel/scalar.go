@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"unicode/utf8"
 )
 
 // expr is a scalar expression. eval reads the values that bind has given to the columns.
@@ -86,6 +85,9 @@ func (g *Generator) literal(t *sqlType, v value) expr {
 	} else if (t == intType || t == boolType) && v.n >= 0 && g.chance(50) {
 		sql = v.s
 	}
+	if t == collatedType {
+		sql = "(" + sql + ")"
+	}
 	return expr{sql: sql, typ: t, eval: func() value { return v }}
 }
 
@@ -106,7 +108,7 @@ func (g *Generator) value(t *sqlType, nullPercent int) value {
 	return pick(g, g.common[t])
 }
 
-func (g *Generator) constant(t *sqlType) expr { return g.literal(t, g.value(t, 7)) }
+func (g *Generator) constant(t *sqlType) expr { return g.literal(t, g.value(t, g.nullPercent/3)) }
 
 // term returns a column or indexed expression of a type, or a constant if there is none.
 func (g *Generator) term(s scope, t *sqlType) expr {
@@ -152,6 +154,11 @@ func (g *Generator) exactScalar(s scope, t *sqlType) expr {
 }
 
 func (g *Generator) computation(s scope, t *sqlType) expr {
+	if g.chance(20) {
+		if e, ok := g.functionCall(s, t); ok {
+			return e
+		}
+	}
 	switch {
 	case s.subqueries > 0 && g.chance(10):
 		return g.scalarSubquery(s, t)
@@ -248,7 +255,7 @@ func (g *Generator) arithmetic(s scope, t *sqlType) expr {
 	}
 	x := g.scalar(s, g.typeIn(s))
 	if x.typ == textType {
-		x = strict(intType, "length(%s)", func(v row) value { return integer(utf8.RuneCountInString(v[0].s)) }, x)
+		x = strict(intType, "length(%s)", func(v row) value { return number(length(v[0].s)) }, x)
 	} else if !x.typ.isNumeric() {
 		x = g.term(s, intType)
 	}
@@ -285,16 +292,19 @@ func (g *Generator) textFunction(s scope) expr {
 	case 2:
 		n := g.between(1, 2)
 		return strict(textType, fmt.Sprintf(oneOf(g, "left(%%s, %d)", "substr(%%s, 1, %d)", "(%%s)::VARCHAR(%d)"), n), func(v row) value {
-			letters := []rune(v[0].s)
-			return text(string(letters[:min(n, len(letters))]))
+			return text(letters(v[0].s, 0, float64(n)))
 		}, x)
 	}
 	return strict(textType, "(%s || %s)", func(v row) value { return text(v[0].s + v[1].s) }, x, g.operand(s, textType))
 }
 
-// scalarSubquery returns a subquery that has at most one row.
+// scalarSubquery returns a subquery that has at most one row, or whose rows become an array.
 func (g *Generator) scalarSubquery(s scope, t *sqlType) expr {
 	in := g.where(g.relation(s.nested(), g.rng.IntN(2)), 80)
+	if t == textType && g.chance(40) {
+		q := g.sorted(g.selectTypes(in, []*sqlType{t}), nil)
+		return expr{sql: "array_to_string(ARRAY(" + q.sql + "), ',', 'NULL')", typ: t, eval: func() value { return text(joined(slices.Concat(q.rows()...), ",")) }}
+	}
 	q := g.grouped(in, nil, []aggregate{g.aggregate(in.columns)}, "")
 	if q.items[0].typ != t || g.chance(25) {
 		q = g.selectFrom(in, []expr{inexact(g.scalar(in.scope, t))})

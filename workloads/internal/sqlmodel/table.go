@@ -61,6 +61,9 @@ func (t *table) writable() []column {
 	return filter(t.columns, func(c column) bool { return c.computed == nil })
 }
 
+// signature returns a text that changes with the columns that statements can read or write.
+func (t *table) signature() string { return sqlList(append(t.exprs(), exprsOf(t.writable())...)) }
+
 func (t *table) position(name string) int {
 	return slices.IndexFunc(t.columns, func(c column) bool { return c.sql == name })
 }
@@ -172,7 +175,7 @@ func (g *Generator) newColumn(t *table) string {
 
 func (g *Generator) newPlainColumn(t *table, typ *sqlType) string {
 	c := column{expr: newColumn(g.name("c"), typ), notNull: g.chance(g.notNullPercent), defaultValue: g.value(typ, 50)}
-	return g.addColumn(t, c, when(!c.defaultValue.isNull(), " DEFAULT "+g.literal(typ, c.defaultValue).sql))
+	return g.addColumn(t, c, when(!c.defaultValue.isNull(), " DEFAULT "+g.assignable(typ, c.defaultValue).sql))
 }
 
 func (g *Generator) addColumn(t *table, c column, clause string) string {
@@ -340,7 +343,7 @@ func (g *Generator) createTable() Statement {
 	if g.focus == onWrites || g.chance(85) {
 		parts = append(parts, "PRIMARY KEY "+g.newPrimaryKey(t))
 	}
-	if g.chance(25) {
+	if g.chance(25) || g.focus == onWrites && g.chance(40) {
 		parts = append(parts, g.newCheck(t, false))
 	}
 	for range oneOf(g, 0, 1, 1, 2) {

@@ -111,6 +111,33 @@ type sqlType struct {
 	values []value
 	// wider is a type with all of these values, to which comparisons convert them, or nil.
 	wider *sqlType
+	// excess is a suffix that an assignment to a column removes from a value, or "".
+	excess string
+	// unit is the interval that value.n counts, or "".
+	unit string
+}
+
+// roundedType returns a type with a modifier that removes the excess from each value.
+func roundedType(name, excess string, texts ...string) *sqlType {
+	t := orderedType(name, texts...)
+	t.excess = excess
+	return t
+}
+
+// timeType returns a type whose values are one unit apart.
+func timeType(name, unit string, texts ...string) *sqlType {
+	t := orderedType(name, texts...)
+	t.unit = unit
+	return t
+}
+
+// unboundedType returns a numeric type with infinities and NaN, which PostgreSQL sorts last.
+func unboundedType(name string, postgres bool) *sqlType {
+	texts := []string{"-Infinity", "-0.1", "0", "0.1", "Infinity"}
+	if postgres {
+		return orderedType(name, append(texts, "NaN")...)
+	}
+	return orderedType(name, append([]string{"NaN"}, texts...)...)
 }
 
 // orderedType returns a type whose values are given in ascending order.
@@ -152,6 +179,7 @@ var (
 		"32766", "32767", "32767.4", "32768", "9223372036854775806", "9223372036854775807", "9223372036854775808")
 	timestampType = orderedType("TIMESTAMP", "-infinity", "1969-12-31 00:00:00", "1969-12-31 23:59:59.999999", "1970-01-01 00:00:00",
 		"1970-01-01 00:00:00.000001", "2000-02-29 00:00:00", "2000-02-29 12:00:00", "2000-03-01 00:00:00", "infinity")
+	collatedType = orderedType(`TEXT COLLATE "en-x-icu"`, "", "a", "A", "á", "ab", "b", "B")
 	// comparedTypes are only compared. Their values are extremes and direct neighbours.
 	comparedTypes = []*sqlType{
 		wideNumberType, timestampType,
@@ -161,12 +189,25 @@ var (
 		orderedType("TIME", "00:00:00", "00:00:00.000001", "12:00:00", "23:59:59.999999", "24:00:00"),
 		orderedType("INTERVAL", "-25:00:00", "-1 days", "00:00:00", "1 day", "25:00:00", "29 days", "1 mon", "31 days"),
 		orderedType("BYTEA", `\x`, `\x00`, `\x0000`, `\x0001`, `\x00ff`, `\x01`, `\xff`, `\xff00`, `\xffff`),
+		orderedType("TIMETZ", "00:00:00+15", "01:00:00+01", "00:00:00+00", "23:00:00+00", "24:00:00+00", "23:00:00-01", "23:00:00-15"),
+		orderedType("INET", "0.0.0.0/0", "10.0.0.0/8", "10.0.0.1/8", "10.0.0.0", "10.0.0.1", "255.255.255.255", "::", "::1"),
+		orderedType("TEXT[]", `{}`, `{""}`, `{"",a}`, `{a}`, `{a,""}`, `{a,b}`, `{ab}`),
+		collatedType,
+		roundedType("DECIMAL(3,1)", "4", "-99.9", "-0.1", "0.0", "0.1", "1.0", "10.0", "99.9"),
+		roundedType("TIMESTAMP(0)", ".4", "1969-12-31 23:59:59", "1970-01-01 00:00:00", "1970-01-01 00:00:01", "2000-02-29 23:59:59"),
+		roundedType("VARCHAR(2)", " ", " a", "a ", "aa", "ab", "a€", "€€"),
+		timeType("DATE", "days", "2000-02-27", "2000-02-28", "2000-02-29", "2000-03-01", "2000-03-02"),
+		timeType("TIME", "hours", "00:00:00", "01:00:00", "02:00:00", "03:00:00"),
+		timeType("TIMESTAMPTZ", "hours", "1969-12-31 22:00:00+00", "1969-12-31 23:00:00+00", "1970-01-01 00:00:00+00", "1970-01-01 01:00:00+00"),
 		orderedType("VARBIT", "", "0", "00", "01", "1", "10", "100000000", "11"),
 		orderedType("UUID", "00000000-0000-0000-0000-000000000000", "00000000-0000-0000-0000-000000000001", "80000000-0000-0000-0000-000000000000", "ffffffff-ffff-ffff-ffff-ffffffffffff"),
 	}
 )
 
 func (t *sqlType) isNumeric() bool { return t == intType || t.hasSpellings() }
+
+// hasDistances reports whether a RANGE frame over the type can have offsets.
+func (t *sqlType) hasDistances() bool { return t.isNumeric() || t.unit != "" }
 
 // hasSpellings reports whether equal values of the type can print differently.
 func (t *sqlType) hasSpellings() bool { return t == decimalType || t == floatType }

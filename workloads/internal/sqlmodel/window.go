@@ -40,7 +40,7 @@ func (g *Generator) frame(o ordering, total bool) frame {
 	}
 	// The kinds of bound are numbered from UNBOUNDED PRECEDING to UNBOUNDED FOLLOWING.
 	first, last := oneOf(g, 0, 2), oneOf(g, 2, 4)
-	if f.mode != "RANGE" || len(o) == 1 && o[0].typ.isNumeric() {
+	if f.mode != "RANGE" || len(o) == 1 && o[0].typ.hasDistances() {
 		first = g.between(0, 3)
 		last = g.between(max(first, 1), 4)
 	}
@@ -50,7 +50,9 @@ func (g *Generator) frame(o ordering, total bool) frame {
 			n /= 2
 		}
 		offset := number(n).s
-		if !g.Postgres && g.chance(5) { // PostgreSQL overflows
+		if f.mode == "RANGE" && kind%2 == 1 && o[0].typ.unit != "" {
+			offset = quote(offset+" "+o[0].typ.unit) + "::INTERVAL"
+		} else if !g.Postgres && g.chance(5) { // PostgreSQL overflows
 			n, offset = math.MaxInt64, strconv.FormatInt(math.MaxInt64, 10)
 		}
 		return []string{"UNBOUNDED PRECEDING", offset + " PRECEDING", "CURRENT ROW", offset + " FOLLOWING", "UNBOUNDED FOLLOWING"}[kind],
@@ -70,7 +72,7 @@ func (f frame) distance(p partition, i, j int) float64 {
 	switch {
 	case f.mode == "ROWS":
 		return float64(j - i)
-	case f.mode == "GROUPS" || groups == 0 || len(f.order) > 1 || !f.order[0].typ.isNumeric():
+	case f.mode == "GROUPS" || groups == 0 || len(f.order) > 1 || !f.order[0].typ.hasDistances():
 		return float64(groups)
 	case hasNull(p.keys[i]) || hasNull(p.keys[j]):
 		return math.Inf(groups)
@@ -170,6 +172,7 @@ func (g *Generator) windows(in relation) query {
 	items, out := slices.Clone(visible), in
 	var by []expr
 	var o ordering
+	var named []string
 	for i := range g.between(1, 3) {
 		if i == 0 || g.chance(50) {
 			by, o = some(g, visible, 2)[:g.rng.IntN(2)], g.ordering(shuffled(g, visible)[:min(len(visible), oneOf(g, 0, 1, 1, 1, 2))])
@@ -181,10 +184,16 @@ func (g *Generator) windows(in relation) query {
 		}
 		f := g.frame(o, total)
 		function := g.windowFunction(in.columns, scope{terms: visible}, f, total)
-		over := " OVER (" + when(len(by) > 0, "PARTITION BY "+sqlList(by)) + g.orderBy(o) + f.sql + ")"
+		definition := when(len(by) > 0, "PARTITION BY "+sqlList(by)) + g.orderBy(o)
+		if g.chance(15) {
+			name := g.alias()
+			named, definition = append(named, name+" AS ("+definition+")"), name
+		}
+		over := " OVER (" + definition + f.sql + ")"
 		c := inexact(newColumn(fmt.Sprintf(function.wrapper, function.call+over), function.typ))
 		items, out.columns, out.rows = append(items, c), append(slices.Clip(out.columns), c), g.appendWindow(out, by, o, function)
 	}
+	out.sql += prefixed(" WINDOW ", commas(named))
 	return g.selectFrom(out, items)
 }
 

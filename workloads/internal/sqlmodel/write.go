@@ -3,6 +3,7 @@ package sqlmodel
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // maxRows is the size above which a table gets no more rows.
@@ -15,7 +16,7 @@ func (g *Generator) newRow(t *table, copyPercent int) row {
 		if c.notNull && g.chance(96) {
 			return oneOf(g, g.value(c.typ, 0), pick(g, c.typ.values))
 		}
-		return g.value(c.typ, 22)
+		return g.value(c.typ, g.nullPercent)
 	})
 	if len(t.rows) > 0 {
 		var key index
@@ -64,6 +65,9 @@ func (g *Generator) assignable(t *sqlType, v value) expr {
 	if t == intType && !v.isNull() && g.chance(8) {
 		e.sql = number(v.n + oneOf(g, -0.25, 0.25)).s
 	}
+	if base, _, _ := strings.Cut(t.name, "("); t.excess != "" && !v.isNull() && g.chance(50) {
+		e.sql = quote(v.s+t.excess) + "::" + base
+	}
 	return e
 }
 
@@ -76,14 +80,24 @@ func (g *Generator) assigned(t *table, r row, columns []expr, given row) row {
 	return g.computed(t, r)
 }
 
-// finishWrite applies the changes, and usually makes the statement return the affected rows.
+// finishWrite applies the changes, and usually makes the statement return the affected rows. Some
+// writes become a part of a query, which must not see their effects.
 func (g *Generator) finishWrite(sql string, t *table, target relation, changes []rowChange) Statement {
-	g.apply(t, changes)
+	before := slices.Clone(t.rows)
+	if g.apply(t, changes); g.chance(5) {
+		return Statement{SQL: "WITH unread AS (" + sql + " RETURNING 1) SELECT " + sqlList(t.exprs()) + " FROM " + t.name, Kind: Write, Rows: texts(before)}
+	}
 	if g.chance(35) {
 		return Statement{SQL: sql, Kind: Write}
 	}
 	items := oneOf(g, target.columns, some(g, target.columns, 2))
-	return Statement{SQL: sql + " RETURNING " + sqlList(items), Kind: Write, Rows: texts(each(changes, func(c rowChange) row {
+	if g.chance(15) {
+		items = []expr{g.exactScalar(scope{terms: target.columns}, g.typeIn(target.scope))}
+	}
+	if sql += " RETURNING " + sqlList(items); g.chance(10) {
+		sql = "WITH written AS (" + sql + ") SELECT * FROM written"
+	}
+	return Statement{SQL: sql, Kind: Write, Rows: texts(each(changes, func(c rowChange) row {
 		if c.after == nil {
 			c.after = c.before
 		}
@@ -117,7 +131,7 @@ func (g *Generator) assignments(t *table, s scope) (string, func(row) row) {
 	return " SET " + commas(parts), func(r row) row { return g.assigned(t, r, columns, evalAll(list)) }
 }
 
-// updateOrDelete returns an UPDATE or a DELETE, possibly joined with another relation.
+// updateOrDelete returns an UPDATE or a DELETE, possibly limited or joined with another relation.
 func (g *Generator) updateOrDelete(t *table, deletes bool) Statement {
 	target := g.scan(scope{subqueries: 1}, t)
 	other, condition := relation{rows: func() []row { return []row{nil} }}, g.condition(target.scope)
@@ -135,8 +149,13 @@ func (g *Generator) updateOrDelete(t *table, deletes bool) Statement {
 		sql, update = "DELETE FROM "+target.sql+when(other.sql != "", " USING "+other.sql), func(row) row { return nil }
 	}
 	var changes []rowChange
-	others := other.rows()
-	for _, r := range t.rows {
+	others, candidates, limit := other.rows(), t.rows, ""
+	if t.primaryKey() != nil && other.sql == "" && !g.Postgres && g.chance(15) {
+		o, n := g.completed(g.ordering(some(g, target.columns, 1)), target.columns), g.between(1, 2)
+		candidates = o.sort(filter(candidates, g.holds(target.columns, condition)), g.evaluator(target.columns, o.exprs()...))
+		candidates, limit = candidates[:min(n, len(candidates))], fmt.Sprint(g.orderBy(o), " LIMIT ", n)
+	}
+	for _, r := range candidates {
 		g.bind(target.columns, r)
 		for i, match := range filter(others, g.holds(other.columns, condition)) {
 			if g.bind(other.columns, match); i == 0 {
@@ -145,13 +164,13 @@ func (g *Generator) updateOrDelete(t *table, deletes bool) Statement {
 			g.discardIf(!slices.Equal(update(r), changes[len(changes)-1].after)) // any one match supplies the values
 		}
 	}
-	return g.finishWrite(sql+" WHERE "+condition.sql, t, target, changes)
+	return g.finishWrite(sql+" WHERE "+condition.sql+limit, t, target, changes)
 }
 
-// upsert returns UPSERT or INSERT with ON CONFLICT.
-func (g *Generator) upsert(t *table) Statement {
+// upsert returns UPSERT or INSERT with ON CONFLICT. With onlyUpdates, it discards one that inserts.
+func (g *Generator) upsert(t *table, copyPercent int, onlyUpdates bool) Statement {
 	target, excluded := g.scan(scope{}, t), g.scanAs(scope{}, t, "excluded")
-	source, columns, rows := g.newRows(t, g.between(1, 3), 60)
+	source, columns, rows := g.newRows(t, oneOf(g, 1, 1, 2, 3), copyPercent)
 	sql, arbiters := "INSERT INTO "+target.sql+" "+source+" ON CONFLICT", filter(t.indexes, func(x index) bool { return x.unique })
 	var update func(old, proposed row) row // returns nil to skip the row
 	switch {
@@ -162,11 +181,11 @@ func (g *Generator) upsert(t *table) Statement {
 			g.discardIf(!slices.Equal(t.project(old, key), t.project(proposed, key))) // either spelling may remain
 			return g.assigned(t, old, columns, t.project(proposed, namesOf(columns)))
 		}
-	case len(arbiters) == 0 || g.chance(25):
+	case len(arbiters) == 0 || !onlyUpdates && g.chance(25):
 		sql += " DO NOTHING"
 	default:
 		x := pick(g, arbiters)
-		if sql, arbiters = sql+g.conflictTarget(x, arbiters), []index{x}; g.chance(25) {
+		if sql, arbiters = sql+g.conflictTarget(x, arbiters), []index{x}; !onlyUpdates && g.chance(25) {
 			sql += " DO NOTHING"
 			break
 		}
@@ -184,14 +203,15 @@ func (g *Generator) upsert(t *table) Statement {
 			return assign(old)
 		}
 	}
-	return g.finishWrite(sql, t, target, g.resolveConflicts(t, arbiters, rows, update))
+	changes := g.resolveConflicts(t, arbiters, rows, update)
+	g.discardIf(onlyUpdates && slices.ContainsFunc(changes, func(c rowChange) bool { return c.before == nil }))
+	return g.finishWrite(sql, t, target, changes)
 }
 
 // conflictTarget returns the clause that selects x and no other of the unique indexes.
 func (g *Generator) conflictTarget(x index, unique []index) string {
-	sorted := func(x index) []string { return slices.Sorted(slices.Values(namesOf(x.key.exprs()))) }
 	g.discardIf(slices.ContainsFunc(unique, func(y index) bool {
-		return y.name != x.name && (x.where != nil || y.where != nil || x.nullsEqual != y.nullsEqual) && slices.Equal(sorted(x), sorted(y))
+		return y.name != x.name && (x.where != nil || y.where != nil || x.nullsEqual != y.nullsEqual) && sameNames(namesOf(x.key.exprs()), namesOf(y.key.exprs()))
 	}))
 	sql := " " + keySQL(each(shuffled(g, x.key), func(k sortKey) sortKey { return sortKey{expr: k.expr} }))
 	if x.where != nil {
@@ -246,7 +266,9 @@ func (g *Generator) write(t *table) Statement {
 	case n < 2 || len(t.rows) < 3 && n < 7:
 		return g.insert(t, g.between(1, 3), 20)
 	case n < 5:
-		return g.upsert(t)
+		return g.upsert(t, 60, false)
+	case n == 5 && g.chance(50):
+		return g.invalidUpsert(t)
 	}
 	return g.updateOrDelete(t, false)
 }
@@ -272,19 +294,5 @@ func (g *Generator) audit(t *table) {
 		if rows := filter(t.rows, g.holds(t.exprs(), condition)); !g.discard {
 			read("@"+x.name, when(x.inverted || x.where != nil, " WHERE "+condition.sql), columns, rows)
 		}
-	}
-}
-
-// probeConstraints adds, for each constraint of a table, an insert that violates no other one.
-func (g *Generator) probeConstraints(name string) {
-	probed := map[string]bool{}
-	for range 4 * len(g.constraints(g.table(name))) {
-		g.attempt(func() Statement {
-			s := g.insert(g.table(name), 1, oneOf(g, 0, 60, 100))
-			if g.discardIf(len(g.violated) != 1 || probed[g.violated[0].name]); !g.discard {
-				probed[g.violated[0].name] = true
-			}
-			return s
-		})
 	}
 }
