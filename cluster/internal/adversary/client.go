@@ -162,8 +162,29 @@ func (c *client) commit(requests ...kv.Request) error {
 	a.batches, a.outcome = append(a.batches, b), unknown // the gateway may crash
 	br, err := c.tx.CommitWith(c.task, b.header, b.requests...)
 	c.record(c.tx, b, br, err)
-	a.finish(b.err, c.tx.CommitTimestamp(), c.sim.Events())
+	if a.finish(b.err, c.tx.CommitTimestamp(), c.sim.Events()); err == nil {
+		c.readBack(a)
+	}
 	return err
+}
+
+// readBack may read a key that an attempt has just committed, through any gateway. A stale read is
+// possible only until all clocks have passed the commit, which the next messages bring about.
+func (x *Test) readBack(a *attempt) {
+	requests := oneOf(x, a.batches...).requests
+	i := slices.IndexFunc(requests, func(q kv.Request) bool { return q.Method().Writes() && !q.Method().Ranged() })
+	if i < 0 || len(x.Machines) == 1 || x.chance(50) {
+		return
+	}
+	x.spawn(func(t env.Task, s *server.Server) {
+		if k := requests[i].Span().Key; x.chance(50) {
+			x.sendPlain(t, s, kv.Header{}, &kv.GetRequest{Key: k})
+		} else {
+			c := x.begin(t, s, oneOf(x, x.levels...))
+			_ = c.commit(x.drawRead(k)) // the attempt has the outcome
+			c.tx.Rollback(t)
+		}
+	})
 }
 
 // useSavepoint creates a savepoint and sends a batch, or rolls back to a savepoint, or does both.
@@ -301,6 +322,8 @@ func (x *Test) sendPlain(t env.Task, s *server.Server, h kv.Header, q kv.Request
 	b.setResult(s.DB().Batch(t, h, q))
 	a.finish(b.err, b.readTS, x.sim.Events())
 	x.batches++
-	x.log("%s: %s", a, b)
+	if x.log("%s: %s", a, b); b.err == nil {
+		x.readBack(a)
+	}
 	return b.err == nil
 }

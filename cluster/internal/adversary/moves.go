@@ -20,11 +20,16 @@ type move struct {
 	do   func(x *Test, t env.Task, at target)
 }
 
-// The hooks of db/replica that moves name.
+// The hooks of the database that moves name.
 const (
-	abandonLease  env.Probe = env.BuggifyPrefix + "abandon-lease"
-	appendMessage env.Probe = env.MessagePrefix + "append"
+	abandonLease    env.Probe = env.BuggifyPrefix + "abandon-lease"
+	appendMessage   env.Probe = env.MessagePrefix + "append"
+	missRangeChange env.Probe = env.BuggifyPrefix + "miss-range-change"
+	snapshotMessage env.Probe = env.MessagePrefix + "snapshot"
 )
+
+// always is the rate at which a forced path is taken every time.
+const always = 1_000_000
 
 // requestLimit is how long a move waits for its requests, which the held task may block.
 const requestLimit = 150 * time.Millisecond
@@ -43,11 +48,14 @@ func (x *Test) allMoves() (all []weighted[move]) {
 	add(2, "gc of older versions", (*Test).collectGarbage)
 	add(3, "buggify", (*Test).buggify)
 	add(3, "renew the lease", (*Test).renewLease)
+	add(2, "stall a disk", (*Test).stallDisk)
 	add(1, "restart", (*Test).restart)
 	events := []string{"merge", "merge", "gc"}
 	if len(x.Machines) > 1 {
 		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})
 		add(3, "intercept messages", (*Test).intercept)
+		add(12, "let a follower lag", (*Test).lag)
+		add(1, "drain", (*Test).drain)
 		add(3, "cut links", (*Test).cut)
 		add(2, "transfer leadership", (*Test).transferLeadership)
 		add(2, "change replicas", (*Test).changeReplicas)
@@ -56,16 +64,21 @@ func (x *Test) allMoves() (all []weighted[move]) {
 	}
 	for _, event := range events {
 		add(1, event, func(x *Test, t env.Task, at target) {
-			e := x.Cluster.Cause(event, x.machine(x.nodeNear(at)).Name(), int64(at.rangeID))
 			limit := requestLimit
 			if len(x.Machines) > 1 && x.mayStall() && (event == "lease-expiry" || event == "snapshot" || x.chance(20)) {
 				limit = maxHold // long enough for another replica to take over from a blocked leaseholder
 			}
-			x.await(t, limit, func() bool { return e.Count() > 0 })
-			e.Heal()
+			x.cause(t, event, target{node: x.nodeNear(at), rangeID: at.rangeID}, limit)
 		})
 	}
 	return all
+}
+
+// cause waits for at most limit until the event of a race has happened to the target's replica.
+func (x *Test) cause(t env.Task, event string, at target, limit time.Duration) {
+	e := x.Cluster.Cause(event, x.machine(at.node).Name(), int64(at.rangeID))
+	x.await(t, limit, func() bool { return e.Count() > 0 })
+	e.Heal()
 }
 
 // replica returns a node's replica of a range, or nil.
@@ -180,7 +193,7 @@ func (x *Test) renewLease(t env.Task, at target) {
 		node := kv.NodeID(i + 1)
 		x.await(t, requestLimit, x.spawnOn(node, func(t env.Task, s *server.Server) {
 			if r := s.Replica(at.rangeID); r != nil && r.HoldsLease() {
-				x.healAfter(0, x.Cluster.Buggify(m.Name(), abandonLease, 1_000_000).Heal)
+				x.healAfter(0, x.Cluster.Buggify(m.Name(), abandonLease, always).Heal)
 				t.SetDeadline(s.Env().Mono() + requestLimit)
 				r.Send(t, &kv.BatchRequest{Requests: []kv.Request{&kv.QueryTxnRequest{Key: r.Desc().StartKey}}}) // any request
 			}
@@ -195,6 +208,10 @@ func (x *Test) changeReplicas(t env.Task, at target) {
 		node := kv.NodeID(i + 1)
 		q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: node, StoreID: kv.StoreID(node), To: oneOf(x, kv.RoleVoter, kv.RoleVoter, kv.RoleNonVoter, kv.RoleNone)})
 	}
+	x.sendChange(t, q)
+}
+
+func (x *Test) sendChange(t env.Task, q *kv.AdminChangeReplicasRequest) {
 	x.log("%s", q)
 	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
 		_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, q) // any outcome is allowed
@@ -299,6 +316,26 @@ func (x *Test) restart(t env.Task, at target) {
 		x.Cluster.PowerLoss([]string{name})
 	}
 	x.healAfter(x.duration(maxHold/2), func() { x.Cluster.Start(name) })
+}
+
+// stallDisk widens the time between a write and its sync, and sometimes restarts the node within it.
+func (x *Test) stallDisk(t env.Task, at target) {
+	at.node = x.nodeNear(at)
+	d := x.faultTime()
+	x.healAfter(d, x.Cluster.Disk(x.machine(at.node).Name(), nemesis.DiskFault{Kind: nemesis.DiskStall}).Heal)
+	if x.chance(25) && t.Sleep(d/2) == nil {
+		x.restart(t, at)
+	}
+}
+
+// drain makes a node give up its leases and stop, and starts it again.
+func (x *Test) drain(t env.Task, at target) {
+	node := x.nodeNear(at)
+	if name := x.machine(node).Name(); x.mayStall() && x.Cluster.Drain(name) {
+		x.await(t, maxHold/2, func() bool { return x.Cluster.ServerOf(node) == nil })
+		x.Cluster.Crash(name)
+		x.healAfter(x.duration(maxHold/4), func() { x.Cluster.Start(name) })
+	}
 }
 
 // stepClock keeps clocks close enough that no node shuts itself down.

@@ -24,6 +24,7 @@ type Cluster interface {
 	nemesis.Target
 	nemesis.EventCauser
 	Sim() *sim.Sim
+	Drain(node string) bool
 	ServerOf(id kv.NodeID) *server.Server
 	Intercept(node string, kind env.Probe, mode nemesis.CutMode) nemesis.Effect
 	Buggify(node string, path env.Probe, rate int64) nemesis.Effect

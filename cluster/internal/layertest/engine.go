@@ -30,11 +30,12 @@ type Engine struct {
 	dropped  int
 	values   int // counts the values, so that they differ
 
-	task   env.Task
-	rng    *rand.Rand
-	env    env.Env // the incarnation that has opened engine
-	engine *storage.Engine
-	views  []view
+	task    env.Task
+	rng     *rand.Rand
+	env     env.Env // the incarnation that has opened engine
+	engine  *storage.Engine
+	options storage.Options
+	views   []view
 }
 
 // view is an open snapshot or iterator, which must keep showing the same contents.
@@ -44,6 +45,10 @@ type view struct{ check, close func() }
 func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
 	if x.task, x.rng = t, rng; x.possible == nil {
 		x.possible = []*contents{{}}
+		if n := 2 + rng.IntN(3); n > 2 { // a prefix has one key or ten
+			x.options.Prefix = func(key []byte) int { return min(n, len(key)) }
+			x.options.Stem = x.options.Prefix
+		}
 	}
 	if x.env != e {
 		x.env, x.views = e, nil
@@ -68,7 +73,7 @@ func (x *Engine) current() *contents { return x.possible[len(x.possible)-1] }
 func (x *Engine) open() {
 	x.log("open")
 	var err error
-	if x.engine, err = storage.Open(x.task, x.env, "engine-test", storage.Options{}); !x.succeeded(err) {
+	if x.engine, err = storage.Open(x.task, x.env, "engine-test", x.options); !x.succeeded(err) {
 		return
 	}
 	got := x.scanAll(x.engine)

@@ -1,11 +1,14 @@
 package layertest
 
 import (
+	"os"
+	"reflect"
 	"strings"
 	"testing"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/db/storage"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -18,6 +21,18 @@ type diskEnv struct {
 }
 
 func (e *diskEnv) FS() vfs.FS { return e.fs }
+
+func TestEngineUsesEveryRead(t *testing.T) {
+	source, err := os.ReadFile("enginereads.go")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for method := range reflect.TypeFor[storage.Reader]().Methods() {
+		if !strings.Contains(string(source), " r."+method.Name+"(") {
+			t.Errorf("Reader.%s is not compared with the model", method.Name)
+		}
+	}
+}
 
 func TestEngineNoticesLostCommits(t *testing.T) {
 	s := sim.New(sim.Config{Seed: 1})

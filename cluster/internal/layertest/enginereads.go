@@ -82,7 +82,7 @@ func (x *Engine) read() {
 	}
 }
 
-// checkReader compares a full scan, some gets and some moves of an iterator with the model.
+// checkReader compares a full scan, some point reads and some moves of an iterator with the model.
 func (x *Engine) checkReader(name string, r storage.Reader, want *contents) {
 	if d := x.scanAll(r).difference(want); d != "" {
 		x.fail("in a scan of %s, %s", name, d)
@@ -91,6 +91,9 @@ func (x *Engine) checkReader(name string, r storage.Reader, want *contents) {
 		key := x.rng.IntN(engineKeys)
 		if v, ok, err := r.Get(engineKey(key)); x.succeeded(err) && (ok != (want[key] != nil) || !bytes.Equal(v, want[key])) {
 			x.fail("a get of key %d from %s returned %s, want %s", key, name, describeValue(v), describeValue(want[key]))
+		}
+		if _, v, ok, err := r.Front(engineKey(key), append(engineKey(key), 0)); x.succeeded(err) && (ok != (want[key] != nil) || !bytes.Equal(v, want[key])) {
+			x.fail("the front of key %d in %s is %s, want %s", key, name, describeValue(v), describeValue(want[key]))
 		}
 	}
 	it := x.newIterator("an iterator of "+name, r, want)

@@ -1,0 +1,117 @@
+package adversary
+
+import (
+	"time"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/server"
+	"simulacrum/nemesis"
+	"simulacrum/sim/env"
+)
+
+// catchUpLimit is how long a lagging replica may take to receive a snapshot.
+const catchUpLimit = 400 * time.Millisecond
+
+// lag keeps a follower from learning of a few changes of its range. The follower then catches up from
+// the log, from a snapshot or after a restart, each of which applies the changes with its own code.
+func (x *Test) lag(t env.Task, at target) {
+	leader := x.leaderOf(at.rangeID)
+	if leader == 0 {
+		return
+	}
+	follower := oneOf(x, x.replica(leader, at.rangeID).Desc().Replicas...).NodeID
+	if follower == leader {
+		return
+	}
+	at.node = leader
+	name := x.machine(follower).Name()
+	x.log("%s lags", name)
+	snapshots := x.Cluster.Intercept(name, snapshotMessage, nemesis.Hold)
+	changes := x.rng.IntN(3)
+	if x.chance(35) { // a merge waits for all replicas of its right side, so only its commit can be missed
+		missed := x.Cluster.Buggify(name, missRangeChange, always)
+		x.cause(t, "merge", at, catchUpLimit)
+		missed.Heal()
+	} else {
+		changes++
+	}
+	appends := x.Cluster.Intercept(name, appendMessage, oneOf(x, nemesis.Drop, nemesis.Hold))
+	for range changes {
+		x.changeBehind(t, at, follower)
+	}
+	snapshots.Heal()
+	switch x.rng.IntN(5) {
+	case 0:
+		x.restart(t, target{node: follower})
+	case 1, 2, 3:
+		x.sendSnapshot(t, at.rangeID, follower)
+	}
+	appends.Heal()
+	if x.chance(50) { // most of a follower's state matters only when it serves
+		x.transferLease(t, at.rangeID, follower)
+	}
+}
+
+// changeBehind makes one change of a range while a follower lags.
+func (x *Test) changeBehind(t env.Task, at target, follower kv.NodeID) {
+	switch x.rng.IntN(8) {
+	case 0, 1:
+		x.split(t, at)
+	case 2, 3:
+		x.transferLease(t, at.rangeID, oneOf(x, follower, follower, x.drawNode()))
+	case 4: // the follower's store gets a replica with a higher ID
+		k := x.keyNear(at)
+		for _, role := range []kv.ReplicaRole{kv.RoleNone, kv.RoleVoter} {
+			x.sendChange(t, &kv.AdminChangeReplicasRequest{Key: k, Changes: []kv.ReplicaChange{{NodeID: follower, StoreID: kv.StoreID(follower), To: role}}})
+		}
+	case 5:
+		x.changeReplicas(t, at)
+	default:
+		oneOf(x, x.collectGarbage, x.transferLeadership, x.renewLease, x.conflict)(t, at)
+	}
+}
+
+// leaderOf returns a node whose replica considers itself the leader, or 0.
+func (x *Test) leaderOf(id kv.RangeID) kv.NodeID {
+	for i := range x.Machines {
+		if r := x.replica(kv.NodeID(i+1), id); r != nil && r.IsLeader() {
+			return kv.NodeID(i + 1)
+		}
+	}
+	return 0
+}
+
+func (x *Test) transferLease(t env.Task, id kv.RangeID, to kv.NodeID) {
+	leader := x.leaderOf(id)
+	if leader == 0 {
+		return
+	}
+	x.log("transfer the lease of r%d to n%d", id, to)
+	x.await(t, requestLimit, x.spawnOn(leader, func(t env.Task, s *server.Server) {
+		if r := s.Replica(id); r != nil && r.HoldsLease() {
+			t.SetDeadline(s.Env().Mono() + requestLimit)
+			_, _ = r.TransferLease(t, kv.StoreID(to)) // any outcome is allowed
+		}
+	}))
+}
+
+// sendSnapshot makes the leader send a snapshot, and waits until the follower has applied it.
+func (x *Test) sendSnapshot(t env.Task, id kv.RangeID, follower kv.NodeID) {
+	leader := x.leaderOf(id)
+	if leader == 0 || leader == follower {
+		return
+	}
+	x.log("send a snapshot of r%d to n%d", id, follower)
+	index := x.replica(leader, id).State().AppliedIndex
+	x.spawnOn(leader, func(_ env.Task, s *server.Server) {
+		if r := s.Replica(id); r != nil && r.IsLeader() {
+			if to, ok := r.Desc().Replica(kv.StoreID(follower)); ok {
+				s.StoreOf(id).SendSnapshot(r, to)
+			}
+		}
+	})
+	x.await(t, catchUpLimit, func() bool {
+		r := x.replica(follower, id)
+		return r == nil || r.State().AppliedIndex >= index
+	})
+}
