@@ -56,7 +56,7 @@ type allocator struct {
 type placedRanges interface {
 	// describe is what placement has to know of a range, but for config and origins; ok is
 	// false if it is not for this store to see to it. Without a leaseholder in it the store
-	// has to take the lease first.
+	// has to take the lease first. Desc is set whenever the store has a replica.
 	describe(id kv.RangeID) (r placedRange, ok bool)
 	// send has this store's replica serve a request about its range.
 	send(t env.Task, id kv.RangeID, req kv.Request) *kv.Error
@@ -198,8 +198,8 @@ func (a *allocator) decide(id kv.RangeID, chance *rand.Rand) (r placement.Range,
 	return r, d, true
 }
 
-// look is what placement has to know of a range, and of the cluster. That is nil if the range is
-// not this store's affair.
+// look returns the range and the cluster as placement sees them. The cluster is nil if another store
+// is responsible for the range.
 func (a *allocator) look(id kv.RangeID) (r placement.Range, c *placement.Cluster) {
 	layout := a.wanted()
 	if layout == nil {
@@ -207,10 +207,12 @@ func (a *allocator) look(id kv.RangeID) (r placement.Range, c *placement.Cluster
 		return r, nil
 	}
 	at, ok := a.ranges.describe(id)
+	if at.Desc != nil { // followers count too, or each move of the lease would restart the time
+		a.miss(at.Desc)
+	}
 	if !ok {
 		return r, nil
 	}
-	a.miss(at.Desc)
 	c = a.cluster()
 	r = at.Range
 	r.Config = layout.For(r.Desc.StartKey)
@@ -330,6 +332,7 @@ func (k *placedReplicas) describe(id kv.RangeID) (r placedRange, ok bool) {
 	}
 	charge := rep.Charge()
 	if charge == replica.NoCharge {
+		r.Desc = rep.Desc()
 		return r, false
 	}
 	r.Range = placement.Range{Desc: rep.Desc(), Size: rep.State().Stats.Total(), Load: rep.Load()}

@@ -25,14 +25,16 @@ type unheard struct {
 	since time.Duration // Mono
 }
 
-// miss notes the stores of a range of which nothing is known. It is not done before this
-// node has had a heartbeat itself: until then nobody may have been able to.
+// miss records the stores of a range about which nothing is known. It does nothing before this node's
+// first heartbeat, since the other nodes may have been unable to send theirs too.
 func (a *allocator) miss(d *kv.RangeDescriptor) {
-	a.cluster()
 	known := func(id kv.StoreID) bool {
 		return slices.ContainsFunc(a.stores, func(s placement.Store) bool { return s.ID == id })
 	}
-	if !known(a.store) {
+	if !slices.ContainsFunc(d.Replicas, func(r kv.ReplicaDescriptor) bool { return !known(r.StoreID) }) {
+		return // followers need no current view of the cluster
+	}
+	if a.cluster(); !known(a.store) {
 		return
 	}
 	for _, r := range d.Replicas {
