@@ -62,6 +62,8 @@ const (
 	withColumn   = "in the transaction of the column"
 	withChange   = "in the transaction of the change"
 	duringChange = "by a job that the change interrupts"
+	// tooLate is not in the space, because it concerns only changes that remove or replace the column.
+	tooLate = "during the job of the change"
 )
 
 func timings() []string { return []string{separately, withColumn, withChange, duringChange} }
@@ -117,6 +119,9 @@ func trialPlans(round uint64) (plans []trialPlan) {
 		if change.name == "drop column" || change.name == "alter type" {
 			for _, d := range slices.Repeat(all, 4) {
 				plans = append(plans, trialPlan{change: change, timing: separately, dependents: []dependent{d}})
+			}
+			for _, d := range all {
+				plans = append(plans, trialPlan{change: change, timing: tooLate, dependents: []dependent{d}})
 			}
 		}
 	}
@@ -201,6 +206,9 @@ func (tr *Trial) Stages() []Stage {
 		together(tr.addColumn)
 	default:
 		tr.table.Columns = append(tr.table.Columns, tr.column)
+	}
+	if tr.timing == tooLate {
+		return append(stages, Stage{Steps: []func() *Step{tr.applyChange}, During: dependents[0]})
 	}
 	if tr.timing == withChange {
 		together(append(dependents, tr.applyChange)...)

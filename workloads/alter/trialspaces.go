@@ -89,6 +89,9 @@ func columnKind(c *smith.Column) string {
 func (tr *Trial) countChange(interrupts bool) {
 	tr.spaces.columns.Fill(tr.columnKind, tr.change.name)
 	timing := tr.timing
+	if timing == tooLate {
+		return
+	}
 	if timing == duringChange {
 		timing = separately // for the dependents that are complete
 	}

@@ -108,3 +108,39 @@ func TestTruncateDoesNotCascadeAlongUnfinishedForeignKey(t *testing.T) {
 	s.run("TRUNCATE p CASCADE")
 	s.expect("SELECT k FROM t", "k\n  1\n")
 }
+
+// A definition that outlived the column would make every write to the table fail.
+func TestNewExpressionsCannotNameColumnBeingDropped(t *testing.T) {
+	w := sqltest.With(t, 3, leases)
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE t (k INT PRIMARY KEY, o INT, v INT); INSERT INTO t VALUES (1, 2, 3)")
+	s.holdLease()
+	drop := openSession(t, w, 2).start("ALTER TABLE t DROP COLUMN v")
+	w.Sleep(time.Second)
+	w.Cluster.Pause("n3")
+	s.run("COMMIT")
+	for _, sql := range []string{
+		"ALTER TABLE t ADD CHECK (v > 0) NOT VALID",
+		"ALTER TABLE t ADD UNIQUE WITHOUT INDEX (o) WHERE v > 0 NOT VALID",
+		"ALTER TABLE t ADD COLUMN c INT AS (v + 1) STORED",
+		"CREATE INDEX ON t (o) WHERE v > 0",
+		"CREATE INDEX ON t ((v + 1))",
+		"CREATE POLICY p ON t USING (v > 0)",
+	} {
+		s.expect(sql, `error 42703: column "v" does not exist`)
+	}
+	w.Cluster.Resume("n3")
+	drop("ALTER TABLE\n")
+	s.run("INSERT INTO t VALUES (2, 3)")
+}
+
+func TestUnfinishedForeignKeyKeepsItsTypes(t *testing.T) {
+	const alter = "ALTER TABLE p ALTER COLUMN u TYPE DECIMAL"
+	w := sqltest.With(t, 1, leases)
+	s := openSession(t, w, 0)
+	s.run("CREATE TABLE p (k INT PRIMARY KEY, u INT UNIQUE); CREATE TABLE t (k INT PRIMARY KEY); INSERT INTO p VALUES (1, 1); INSERT INTO t VALUES (1)")
+	add := startPausedJob(t, w, "ALTER TABLE t ADD CONSTRAINT f FOREIGN KEY (k) REFERENCES p (u)")
+	s.expect(alter, `error 55000: a schema change is under way for a foreign key of table "t"`)
+	add("succeeded")
+	s.run(alter)
+}

@@ -306,6 +306,9 @@ func (e *Editor) addUnique(t *catalog.Table, d *tree.ConstraintDef, rows bool) e
 			u.Name = free(t, "unique_"+strings.Join(names, "_"))
 		}
 		if d.Predicate != nil {
+			if err := e.dequalify(t, d.Predicate); err != nil {
+				return err
+			}
 			u.Predicate = tree.String(d.Predicate)
 		}
 		t.NextConstraint++

@@ -299,7 +299,8 @@ func (e *Editor) eachForeignKey(t *catalog.Table, col catalog.ColumnID, fn func(
 	return nil
 }
 
-// checkForeignKeyTypes fails if a foreign key cannot compare col once it has another type.
+// checkForeignKeyTypes fails if a foreign key cannot compare col once it has another type. A key
+// that a job is still adding must also meet the stricter rule of fits, since it takes effect later.
 func (e *Editor) checkForeignKeyTypes(t *catalog.Table, col *catalog.Column, typ *types.Type) error {
 	return e.eachForeignKey(t, col.ID, func(child, parent *catalog.Table, f *catalog.ForeignKey) error {
 		for i, id := range f.Columns {
@@ -314,6 +315,9 @@ func (e *Editor) checkForeignKeyTypes(t *catalog.Table, col *catalog.Column, typ
 				return sqlstate.New(sqlstate.DatatypeMismatch, "foreign key constraint %q cannot be implemented", f.Name).
 					WithDetail("Key columns %q and %q would be of incompatible types: %s and %s.", col.Name, other.Name, typ, other.Type)
 			}
+			if other != col && f.Job != 0 && !types.Equivalent(typ.WithCollation(nil), other.Type.WithCollation(nil)) {
+				return unfinishedForeignKey(child)
+			}
 		}
 		return nil
 	})
@@ -321,4 +325,9 @@ func (e *Editor) checkForeignKeyTypes(t *catalog.Table, col *catalog.Column, typ
 
 func comparableTypes(a, b *types.Type) bool {
 	return (builtins.CastAllowed(a, b, types.Implicit) || builtins.CastAllowed(b, a, types.Implicit)) && collationsAgree(a, b)
+}
+
+func unfinishedForeignKey(child *catalog.Table) error {
+	return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "a schema change is under way for a foreign key of table %q", child.Name).
+		WithHint("Run the statement again when SHOW JOBS lists that change as finished.")
 }

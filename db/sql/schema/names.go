@@ -195,7 +195,9 @@ func WithoutDatabase(query, database string) string {
 	return tree.String(q)
 }
 
-// dequalify leaves out the table before the columns of an expression that the table's descriptor keeps, and fails if it is another one.
+// dequalify removes the table's name from the columns of an expression for its descriptor. It fails for
+// another table, and for a column that a job is adding or dropping: writes can see that column, so
+// compiling the expression would not notice.
 func (e *Editor) dequalify(t *catalog.Table, x tree.Expr) error {
 	var err error
 	walk(reflect.ValueOf(x), func(n any) {
@@ -215,6 +217,12 @@ func (e *Editor) dequalify(t *catalog.Table, x tree.Expr) error {
 		}
 		c.Parts = c.Parts[len(c.Parts)-1:]
 	})
+	for _, name := range columnNames(x) {
+		inFlux := func(c catalog.Column) bool { return c.Name == name && c.State != catalog.Public }
+		if err == nil && t.ColumnNamed(name) == nil && slices.ContainsFunc(t.Columns, inFlux) {
+			err = sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", name)
+		}
+	}
 	return err
 }
 
