@@ -177,8 +177,22 @@ func (w *bank) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	return append(all, w.JudgeRegisters(h, driver.Context{Skewed: ctx.Skewed, Versions: driver.VersionsOf(ctx, "acct")}, w.sorted())...)
 }
 
-// balances is the history as bankers see it: the balance without its number, and 0
-// for an account that is closed. What the bank's opening found before it is left out.
+// precedesOpening reports whether op is a historical read that found no account, below the timestamp at
+// which Setup succeeded. Clients know such timestamps from the set-up of other workloads.
+func (w *bank) precedesOpening(h *history.History, op *history.Op) bool {
+	found := func(a history.Action) bool {
+		_, isBalance := a.Result.Int()
+		return isBalance || a.F == history.Scan && len(a.Result.Rows()) > 0
+	}
+	if !op.Stale || slices.ContainsFunc(op.Actions, found) {
+		return false
+	}
+	i := slices.IndexFunc(h.Ops, func(o history.Op) bool { return w.first[o.ID] && o.Outcome == history.OK })
+	return i >= 0 && op.TS.Compare(h.Ops[i].TS) < 0
+}
+
+// balances returns the history with plain balances, and 0 for a closed account. It leaves out the
+// opening of the bank and the reads before it, which only the check of registers judges.
 func (w *bank) balances(h *history.History) *history.History {
 	out := &history.History{}
 	balance := func(v history.Value) history.Value {
@@ -189,7 +203,7 @@ func (w *bank) balances(h *history.History) *history.History {
 	}
 	for i := range h.Ops {
 		op := h.Ops[i]
-		if w.first[op.ID] {
+		if w.first[op.ID] || w.precedesOpening(h, &op) {
 			continue
 		}
 		op.Actions = slices.Clone(op.Actions)
