@@ -18,13 +18,24 @@ func (e *causing) split() bool {
 		return true
 	}
 	if e.succeeded == 0 {
-		e.sendAdmin(e.subject.RangeID(), &kv.AdminSplitRequest{Key: e.subject.Desc().StartKey})
+		e.requestSplit()
 	}
 	return false
 }
 
+// requestSplit lets the leaseholder choose the key at first. It finds none in a range with one row.
+func (e *causing) requestSplit() {
+	d := e.subject.Desc()
+	q := &kv.AdminSplitRequest{Key: d.StartKey}
+	if e.refused%2 == 1 && !kv.HoldsRecords(d) {
+		q.SplitKey = append(d.StartKey.Clone(), byte(e.sim.Rand("races").IntN(' ')))
+	}
+	e.sendAdmin(d.RangeID, q)
+}
+
 // merge has happened when the subject has absorbed its right neighbour, or has been absorbed by its
-// left one. The neighbour's replicas are moved to the subject's stores first.
+// left one. The neighbour's replicas are moved to the subject's stores first. A range without a neighbour
+// that can merge is split.
 func (e *causing) merge() bool {
 	if e.subject.Gone() {
 		absorbed := false
@@ -38,6 +49,7 @@ func (e *causing) merge() bool {
 		return true
 	}
 	own := e.rangeDesc()
+	e.before.Desc = e.subject.Desc() // it may have split
 	pairs := [][2]*kv.RangeDescriptor{
 		{own, e.newestDesc(func(d *kv.RangeDescriptor) bool { return d.StartKey.Equal(own.EndKey) })},
 		{e.newestDesc(func(d *kv.RangeDescriptor) bool { return d.EndKey.Equal(own.StartKey) }), own},
@@ -46,7 +58,8 @@ func (e *causing) merge() bool {
 	if len(pairs) == 2 && kv.HoldsRecords(pairs[1][0]) {
 		pairs = pairs[:1] // the system range is often placed differently, and then cannot merge
 	}
-	if len(pairs) == 0 {
+	if len(pairs) == 0 || len(pairs) == 1 && pairs[0][0] != own && kv.HoldsRecords(pairs[0][0]) && e.refused >= 2 {
+		e.requestSplit()
 		return false
 	}
 	pair := pairs[(int(e.before.AppliedIndex)+e.refused/2)%len(pairs)] // either side, until that is refused

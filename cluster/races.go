@@ -88,7 +88,7 @@ type causing struct {
 }
 
 // Cause implements nemesis.EventCauser. The event happens to the node's replica of the range. If the
-// node has none, as a gateway may not, it happens to another replica. Flushes and compactions always
+// node has none, as a gateway or a node that is starting may not, it happens to another replica. Flushes and compactions always
 // happen on the node.
 func (c *Cluster) Cause(event, node string, rangeID int64) nemesis.Effect {
 	events := raceEvents()
@@ -123,6 +123,9 @@ func (e *causing) healFaults() {
 func (e *causing) poll(id kv.RangeID) {
 	if e.healed {
 		return
+	}
+	if e.subject == nil && e.node.server == nil && !e.event.onStore { // the node is starting
+		e.node = e.nodes[e.sim.Rand("races").IntN(len(e.nodes))]
 	}
 	if e.subject == nil && e.node.server != nil {
 		e.chooseSubject(id)
@@ -175,7 +178,7 @@ func (e *causing) chooseSubject(id kv.RangeID) {
 				weight *= 3
 			}
 			if !r.Desc().StartKey.Less(keys.ClientStart) {
-				weight *= 4
+				weight *= 8
 			}
 			candidates = append(candidates, slices.Repeat([]*replica.Replica{r}, weight)...)
 			return true

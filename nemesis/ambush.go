@@ -1,7 +1,6 @@
 package nemesis
 
 import (
-	"math/rand/v2"
 	"slices"
 	"strings"
 	"time"
@@ -102,10 +101,12 @@ func (g *swarm) short() time.Duration {
 	return g.between(time.Millisecond, pick(g.Rand, []time.Duration{50 * time.Millisecond, 500 * time.Millisecond, g.Election, g.Lease}))
 }
 
-// recur makes most faults at a trigger happen several times.
+// recur makes most faults at a trigger happen several times, and all faults of a dense swarm.
 func (g *swarm) recur(f *Fault) {
 	f.Times, f.Every = 1, 0
-	if !g.one(4) {
+	if g.dense {
+		f.Times, f.Every = 2<<g.IntN(5), f.For+g.between(time.Millisecond, g.Election>>g.IntN(5))
+	} else if !g.one(4) {
 		f.Times, f.Every = 2+g.IntN(6), f.For+g.between(time.Second, 2*max(g.Election, time.Second))
 	}
 }
@@ -225,43 +226,4 @@ func (g *swarm) interceptAt(at Trigger) {
 	}
 	g.recur(&f)
 	g.allow(f)
-}
-
-// Moment is a visit of a probe in a run.
-type Moment struct {
-	At      time.Duration
-	Probe   env.Probe // "": only the time is known
-	OnRange bool      // the code worked on a range
-}
-
-// Mutate returns the plan with further faults at or shortly before a moment of its run, drawn within
-// the bounds. They all wait for probes or waits, so that the run is unchanged until the first begins.
-// If the bounds allow none, the plan is unchanged.
-func Mutate(rng *rand.Rand, b Bounds, plan *Plan, m Moment) *Plan {
-	b.Given = plan
-	g := newSwarm(rng, b)
-	if g.drawsPatterns() && m.At < g.To {
-		g.faultAtPattern(g.patternWildcard(max(g.From, m.At-g.short())))
-	}
-	if !g.Hooks || m.At >= g.To {
-		return g.plan
-	}
-	for tries := 0; tries < 8 && len(g.plan.Faults) == len(plan.Faults); tries++ {
-		at := g.wildcard(max(g.From, m.At-g.short()))
-		if slices.Contains(g.Probes, m.Probe) && !g.one(3) {
-			at = Trigger{Probe: m.Probe, Node: Any, Nth: 1, After: max(g.From, m.At)}
-			if m.OnRange {
-				at.Range = Any
-			}
-		}
-		pick(g.Rand, []func(Trigger){g.ambush, g.ambush, g.ambush, g.holdAt, g.interceptAt, g.buggifyAt})(at)
-	}
-	return g.plan
-}
-
-// buggifyAt forces a path for a while after the trigger.
-func (g *swarm) buggifyAt(at Trigger) {
-	if paths := withPrefix(g.Probes, env.BuggifyPrefix); len(paths) > 0 {
-		g.allow(Fault{At: at, Kind: Buggify, Who: [][]string{{"all"}}, For: g.length(), Times: 1, Path: pick(g.Rand, paths)})
-	}
 }

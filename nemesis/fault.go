@@ -71,8 +71,9 @@ type Fault struct {
 	Path     string    // Buggify: the path's probe, without env.BuggifyPrefix
 	Messages string    // Intercept: the kind's probe, without env.MessagePrefix
 
-	Event  string        // Race: the event that happens while the task is held
-	Linger time.Duration // Race: how long it lasts after the event
+	Event    string        // Race: the event that happens while the task is held
+	Linger   time.Duration // Race: how long it lasts after the event
+	Priority int64         // Race: if set, it ends the races of lower priority, and keeps others from beginning
 }
 
 // Trigger says when a fault begins: at a time, or when an endpoint reaches a
@@ -265,7 +266,7 @@ var kinds = [numKinds]kindInfo{
 	HoldTask:  {name: "hold", family: Process, min: 1, max: 1, lasting: true, doc: "the task that reaches a probe or a wait is delayed while its process runs; until probe \"name\" ends that early"},
 	Buggify:   {name: "buggify", family: Process, min: 1, max: 1, params: "rate path", needs: "path", lasting: true, doc: "a rare but legal path is forced; the probes that start with buggify: name the paths"},
 	Intercept: {name: "intercept", family: Network, min: 1, max: 1, params: "mode messages", needs: "messages", lasting: true, doc: "messages of one kind are dropped, or held until the fault ends; the probes that start with message: name the kinds"},
-	Race:      {name: "race", family: Process, min: 1, max: 1, params: "event linger", needs: "event", lasting: true, doc: "the task that reaches a probe or a wait is held until the event has been caused on its range or node; drawn only by races under [faults]"},
+	Race:      {name: "race", family: Process, min: 1, max: 1, params: "event linger priority", needs: "event", lasting: true, doc: "the task that reaches a probe or a wait is held until the event has been caused on its range or node; drawn only by races under [faults]"},
 
 	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases are transferred to the named node, or to the next in turn"},
 	LeaderTransfer: {name: "leader-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "Raft leadership is transferred to another node, once it has caught up"},

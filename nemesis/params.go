@@ -71,6 +71,7 @@ var params = []param{
 	nameParam("path", "lose-answer", func(f *Fault) *string { return &f.Path }),
 	nameParam("messages", "snapshot", func(f *Fault) *string { return &f.Messages }),
 	{"event", "crash", func(f *Fault) string { return f.Event }, parseRaceEvents},
+	countParam("priority", "1", func(f *Fault) *int64 { return &f.Priority }, 1, maxPriority),
 	durationParam("linger", "100ms", func(f *Fault) *time.Duration { return &f.Linger }, false),
 	{"times", "6", func(f *Fault) string {
 		if f.Times == 1 {

@@ -60,6 +60,9 @@ func RaceEventsOf(probes []env.Probe, limit time.Duration) (events []RaceEvent) 
 	return events
 }
 
+// RaceSpaceName is the name of the race matrix among the spaces.
+const RaceSpaceName = "races"
+
 // The axes of the race matrix. A point is named "wait LABEL" or "probe NAME".
 const (
 	RacePointAxis = "point"
@@ -68,7 +71,7 @@ const (
 
 // RaceSpace returns the declaration of the race matrix for a system's events.
 func RaceSpace(events []RaceEvent) *space.Space {
-	return &space.Space{Name: "races", Axes: []space.Axis{{Name: RacePointAxis, Open: true}, {Name: RaceEventAxis, Values: eventNames(events)}}}
+	return &space.Space{Name: RaceSpaceName, Axes: []space.Axis{{Name: RacePointAxis, Open: true}, {Name: RaceEventAxis, Values: eventNames(events)}}}
 }
 
 func eventNames(events []RaceEvent) (names []string) {
@@ -145,7 +148,10 @@ func drawWildcard(rng *rand.Rand, b Bounds, offset time.Duration) Trigger {
 
 // drawRace returns a race with some of the events.
 func drawRace(rng *rand.Rand, b Bounds, at Trigger, events []RaceEvent) Fault {
-	event := drawEventSequence(rng, events)
+	return raceWith(rng, b, at, drawEventSequence(rng, events))
+}
+
+func raceWith(rng *rand.Rand, b Bounds, at Trigger, event RaceEvent) Fault {
 	linger := pick(rng, []time.Duration{0, 0, 0, b.Election / 32, b.Election / 8, b.Election / 2, b.Election})
 	return Fault{At: at, Kind: Race, Who: [][]string{{Any}}, Times: 1, For: event.Limit + linger, Event: event.Name, Linger: linger}
 }
@@ -153,13 +159,15 @@ func drawRace(rng *rand.Rand, b Bounds, at Trigger, events []RaceEvent) Fault {
 // drawEventSequence returns one event, or several that follow each other. A rare point is held too
 // seldom to meet the events one at a time, and some bugs need two, such as a new lease and a snapshot.
 func drawEventSequence(rng *rand.Rand, events []RaceEvent) RaceEvent {
-	order := rng.Perm(len(events))
-	sequence := events[order[0]]
-	if endsProcess(sequence.Name) {
-		return sequence
-	}
-	for _, i := range order[1 : 1+max(rng.IntN(len(order)), rng.IntN(len(order)))] {
-		if next := events[i]; !endsProcess(next.Name) {
+	events = drawEvents(rng, Bounds{RaceEvents: events}, len(events))
+	return joinEvents(events[:1+max(rng.IntN(len(events)), rng.IntN(len(events)))])
+}
+
+// joinEvents returns the first event, followed by those others that can be combined with it.
+func joinEvents(events []RaceEvent) RaceEvent {
+	sequence := events[0]
+	for _, next := range events[1:] {
+		if !endsProcess(sequence.Name) && !endsProcess(next.Name) {
 			sequence.Name += eventSeparator + next.Name
 			sequence.Limit = max(sequence.Limit, next.Limit)
 		}
@@ -178,6 +186,9 @@ const (
 	maxPendingRaces = 4
 	// While a race is pending, wildcards consider one in overlapOdds of a point's first overlapVisits visits.
 	overlapVisits, overlapOdds = 2, 3
+	maxPriority                = 1_000_000
+	// A race with a priority skips an event that takes more than one in eventTurns of its time.
+	eventTurns = 3
 	// trackedVisits is the number of a probe's visits after which the runner stops looking for a wait
 	// that follows it.
 	trackedVisits = 32
@@ -185,22 +196,29 @@ const (
 
 // raceMatrix counts the cells of one run.
 type raceMatrix struct {
-	scheduler RaceScheduler
-	cells     *space.Counter
-	held      []env.Task
-	pending   int // races that wait for their events
-	// passed has the probes that each task has reached since its last wait, and that are not on the axis
-	// yet. A probe is a point only if a wait follows it, since the code between two waits is atomic.
-	passed map[env.Task][]*point // looked up only
+	scheduler  RaceScheduler
+	cells      *space.Counter
+	points     []*point // on the axis
+	active     []*race
+	sampleFrom time.Duration // Options.RacesFrom
+	pending    int           // races that wait for their events
+	// passed has the probes that each task has reached since its last wait, and that have too few samples.
+	// A probe is a point only if a wait follows it, since the code between two waits is atomic.
+	passed map[env.Task][]pointVisit // looked up only
 }
 
-// canBegin reports whether a race could hold the code that is running on a node.
-func (m *raceMatrix) canBegin(node string) bool {
-	if m == nil || m.pending >= maxPendingRaces {
+type pointVisit struct {
+	*point
+	at time.Duration
+}
+
+// canBegin reports whether a race of some priority could hold the code that is running on a node.
+func (m *raceMatrix) canBegin(node string, priority int64) bool {
+	if m == nil || priority == 0 && m.pending >= maxPendingRaces {
 		return false
 	}
 	task := m.scheduler.RunningTask(node)
-	return task != nil && !slices.Contains(m.held, task)
+	return task != nil && !slices.ContainsFunc(m.active, func(c *race) bool { return c.task == task || c.fault.Priority >= max(priority, 1) })
 }
 
 // mayChoose reports whether the wildcard of a race may choose this visit of a point. An event seldom
@@ -225,28 +243,30 @@ func (p *point) cellName() string {
 	return strings.ReplaceAll(name, space.Separator, " ")
 }
 
-// notePoint puts a wait of a node on the axis, together with the probes that have led to it.
-func (m *raceMatrix) notePoint(node string, p *point) {
-	if p.onAxis && (!p.isWait || len(m.passed) == 0) || !p.isWait && p.tracked == trackedVisits {
+// notePoint puts a wait of a node on the axis, together with the probes that have led to it, and samples
+// their visits.
+func (m *raceMatrix) notePoint(node string, p *point, now time.Duration) {
+	if p.samples == sampledVisits && (!p.isWait || len(m.passed) == 0) || !p.isWait && p.tracked == trackedVisits {
 		return
 	}
 	switch task := m.scheduler.RunningTask(node); {
-	case task == nil:
+	case task == nil || p.onAxis && !p.isWait && now < m.sampleFrom:
 	case !p.isWait:
 		p.tracked++
-		m.passed[task] = append(m.passed[task], p)
+		m.passed[task] = append(m.passed[task], pointVisit{p, now})
 	default:
-		for _, passed := range m.passed[task] {
-			m.addToAxis(passed)
+		for _, v := range append(m.passed[task], pointVisit{p, now}) {
+			if m.addToAxis(v.point); v.at >= m.sampleFrom {
+				v.sampleVisit(v.at)
+			}
 		}
 		delete(m.passed, task)
-		m.addToAxis(p)
 	}
 }
 
 func (m *raceMatrix) addToAxis(p *point) {
 	if !p.onAxis {
-		p.onAxis = true
+		p.onAxis, m.points = true, append(m.points, p)
 		m.cells.AddValue(0, p.cellName())
 	}
 }
@@ -261,8 +281,9 @@ type race struct {
 	task       env.Task
 	began      time.Duration
 
-	events   []string // that have yet to happen
-	effect   Effect   // that causes the first of them; nil until its first poll
+	events   []string      // that have yet to happen
+	since    time.Duration // the first of them has been tried
+	effect   Effect        // that causes the first of them; nil until its first poll
 	poll     env.Timer
 	happened int64 // events
 	downed   bool  // the race keeps the node down
@@ -272,11 +293,11 @@ type race struct {
 // of the world, since the task's step is not over yet.
 func (r *Runner) arrangeRace(x *running, o *occurrence) {
 	node := x.report.Hits[o.hit].Node
-	c := &race{Runner: r, fault: x, occurrence: o, node: node, point: x.point, task: r.races.scheduler.RunningTask(node), began: r.now()}
+	c := &race{Runner: r, fault: x, occurrence: o, node: node, point: x.point, task: r.races.scheduler.RunningTask(node), began: r.now(), since: r.now()}
 	o.rangeID, _ = r.scheduler.Running()
 	c.events = strings.Split(x.Event, eventSeparator)
 	r.races.pending++
-	r.races.held = append(r.races.held, c.task)
+	r.races.active = append(r.races.active, c)
 	hold := r.scheduler.HoldTask()
 	x.reason = "the event did not happen while the task was held"
 	c.poll = r.world.After(0, "nemesis", c.step)
@@ -284,7 +305,7 @@ func (r *Runner) arrangeRace(x *running, o *occurrence) {
 	o.heal = func() {
 		r.world.Stop(c.poll)
 		hold.Heal()
-		r.races.held = slices.DeleteFunc(r.races.held, func(t env.Task) bool { return t == c.task })
+		r.races.active = slices.DeleteFunc(r.races.active, func(other *race) bool { return other == c })
 		if len(c.events) > 0 && !c.downed {
 			r.races.pending--
 		}
@@ -299,7 +320,8 @@ func (r *Runner) arrangeRace(x *running, o *occurrence) {
 	}
 }
 
-// step causes the next event, and ends the race if all have happened or the task has ended.
+// step ends the races of lower priority, and causes the next event. It ends its own race if no event is
+// left or the task has ended.
 func (c *race) step() {
 	if c.closed {
 		return
@@ -309,20 +331,31 @@ func (c *race) step() {
 		c.heal(c.fault, c.occurrence)
 		return
 	}
+	for i := len(c.races.active) - 1; i >= 0; i-- {
+		if other := c.races.active[i]; other.fault.Priority < c.fault.Priority {
+			c.heal(other.fault, other.occurrence)
+		}
+	}
 	if event := c.events[0]; c.cause(event) {
 		c.world.Log("nemesis: %s has happened to %s, held at %s", event, c.node, c.point.cellName())
 		c.races.cells.Fill(c.point.cellName(), event)
 		c.happened++
-		if c.events = c.events[1:]; len(c.events) > 0 {
-			c.effect.Heal()
-			c.effect = nil
-		}
+		c.nextEvent()
+	} else if len(c.events) > 1 && c.fault.Priority > 0 && c.fault.For > 0 && c.now() > c.since+c.fault.For/eventTurns {
+		c.nextEvent() // the held task may block this event, but not the others
 	}
 	if len(c.events) == 0 || c.downed {
 		c.races.pending--
 		c.poll = c.world.After(c.fault.Linger, "nemesis", func() { c.heal(c.fault, c.occurrence) })
 	} else {
 		c.poll = c.world.After(racePoll, "nemesis", c.step)
+	}
+}
+
+func (c *race) nextEvent() {
+	if c.events, c.since = c.events[1:], c.now(); len(c.events) > 0 {
+		c.effect.Heal()
+		c.effect = nil
 	}
 }
 

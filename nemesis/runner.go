@@ -18,6 +18,8 @@ type Options struct {
 	Restart time.Duration
 	// Races counts the cells of RaceSpace that the plan's races fill. It may be nil.
 	Races *space.Counter
+	// RacesFrom is the earliest time of the visits that RacePoints returns.
+	RacesFrom time.Duration
 	// Original, if not nil, is the plan from which the executed one was derived. The run then equals
 	// that of Original until an added or removed fault makes a difference.
 	Original *Plan
@@ -151,7 +153,7 @@ func Run(world env.Process, t Target, plan *Plan, opt Options) *Runner {
 		}
 	}
 	if s, ok := t.(RaceScheduler); ok && plan.HasRaces() {
-		r.races = &raceMatrix{scheduler: s, cells: opt.Races, passed: map[env.Task][]*point{}}
+		r.races = &raceMatrix{scheduler: s, cells: opt.Races, sampleFrom: opt.RacesFrom, passed: map[env.Task][]pointVisit{}}
 	}
 	r.listen()
 	r.after(opt.End, r.HealAll)

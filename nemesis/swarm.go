@@ -115,6 +115,7 @@ type swarm struct {
 	plan     *Plan
 	load     load
 	atProbes bool  // some faults wait for probes
+	dense    bool  // faults at triggers recur often, and soon
 	probed   int   // how many do
 	victim   Place // of those, where the bounds leave room for one node only
 	prey     Place // a node that attracts faults, if it has a name

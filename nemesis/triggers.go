@@ -64,6 +64,10 @@ type point struct {
 	isWait  bool
 	onAxis  bool // of the race matrix
 	tracked int  // visits after which the matrix has looked for a wait
+
+	// sampledAt is the time of one of the visits that samples counts: see RacePoints.
+	samples   int64
+	sampledAt time.Duration
 }
 
 // pointTrigger counts the visits of one point that count for one fault.
@@ -142,7 +146,7 @@ func (r *Runner) newPoint(name env.Probe) *point {
 func (r *Runner) visit(name string, p *point) {
 	p.visits++
 	if r.races != nil && r.isAt(name, Any) {
-		r.races.notePoint(name, p)
+		r.races.notePoint(name, p, r.now())
 	}
 	if len(p.triggers) == 0 && len(p.ends) == 0 && !p.isRole {
 		return
@@ -159,11 +163,11 @@ func (r *Runner) visit(name string, p *point) {
 		r.release(x, p, rangeID)
 	}
 	now := r.now()
-	canRace := r.races.canBegin(name)
+	canRace := r.races.canBegin(name, 0)
 	mayChoose := canRace && r.races.mayChoose(p, now)
 	for i := range p.triggers {
 		t := &p.triggers[i]
-		if t.Kind == Race && !canRace {
+		if t.Kind == Race && !canRace && (t.Priority == 0 || !r.races.canBegin(name, t.Priority)) {
 			continue
 		}
 		if len(t.report.Hits) == t.Times || now < t.At.After || !t.At.isOn(rangeID) || !r.isAt(name, t.At.Node) {
@@ -172,7 +176,7 @@ func (r *Runner) visit(name string, p *point) {
 		if t.count(p, mayChoose) && t.isDue(now) && (inTask || t.Kind != HoldTask) {
 			t.point = p
 			r.fire(t.running, name, rangeID)
-			canRace = canRace && r.races.canBegin(name)
+			canRace = canRace && r.races.canBegin(name, 0)
 		}
 	}
 }

@@ -122,6 +122,45 @@ func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
 	}
 }
 
+func TestSearchAimsRacesAtRarePoints(t *testing.T) {
+	s := counter(true)
+	node := s.Node
+	s.Duration, s.Recovery, s.Faults = 6*time.Second, 2*time.Second, []nemesis.Family{}
+	s.Node = func(t env.Task, e env.Env) error {
+		e.Go("visitor", func(t env.Task) {
+			if t.Sleep(2*time.Second) == nil && e.Rand("visitor").IntN(12) == 0 {
+				_ = t.Park("rare", time.Millisecond) // it times out
+			}
+		})
+		return node(t, e)
+	}
+	file := filepath.Join(t.TempDir(), "rare.toml")
+	const text = `name = "rare"
+system = "counter"
+faults = {families = [], plan = ['at wait "visitor/start" n1 #1 race for 1s event=crash']}
+`
+	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	aimed := 0
+	for _, r := range search(t, Systems{s}, t.TempDir(), "-scenario", file, "-seeds", "1-60").runs {
+		if r.Lineage == nil || len(r.Lineage.Aims) == 0 {
+			continue
+		}
+		first := r.Lineage.Aims[len(r.Lineage.Aims)-1].Cells[0]
+		if !strings.HasSuffix(first.Probe, "/rare") {
+			continue
+		}
+		if !slices.Contains(r.Spaces[0].Axes[0].Values, "wait rare") {
+			t.Errorf("seed %d aims at the rare point, but does not reach it", r.Seed)
+		}
+		aimed += int(r.Spaces[0].Visits["wait rare | crash"])
+	}
+	if aimed == 0 {
+		t.Error("no run has crashed a node at the rare point")
+	}
+}
+
 func TestCellsAreFeatures(t *testing.T) {
 	cells := &space.Space{Name: "cells", Axes: []space.Axis{{Name: "axis", Values: []string{"a"}}}}
 	s := counter(true)
@@ -172,8 +211,9 @@ duration = ['duration = "4s"', 'duration = "5s"', 'duration = "6s"', 'duration =
 }
 
 func TestMutationsKeepThePast(t *testing.T) {
-	const moment = 2 * time.Second
+	const moment = 18 * time.Second // later than the longest lead of a fork
 	all := searchable(true)
+	all[0].Duration = 30 * time.Second
 	events := func(l *run.Lineage) (*harness.Setup, []sim.Event) {
 		setup, _, err := all.Prepare(run.Request{Scenario: "counter", Seed: 1, Lineage: l})
 		if err != nil {
@@ -187,7 +227,7 @@ func TestMutationsKeepThePast(t *testing.T) {
 	}
 	original, parent := events(nil)
 	forks, faults := 0, 0
-	for seed := range uint64(12) {
+	for seed := range uint64(20) {
 		setup, child := events(&run.Lineage{Seed: 1, Mutations: []run.Mutation{{Seed: seed, Moment: run.Moment{At: moment, Probe: "tick"}}}})
 		from, count := setup.Scenario.Faults.Forks[0].At, &forks
 		for _, f := range setup.Plan.Faults {

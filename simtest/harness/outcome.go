@@ -86,7 +86,7 @@ func (r *Run) Judge() *Outcome {
 		o.Faults[i].Fault = o.Faults[i].Bound
 	}
 	if r.features != nil {
-		o.Features = r.features.features
+		o.Features = append(r.features.features, r.racePoints()...)
 	}
 	if machines, ok := r.Deployment.Target().(interface{ PowerLosses() []disk.Loss }); ok {
 		o.PowerLosses = machines.PowerLosses()

@@ -24,3 +24,11 @@ func (r *Run) raceCounter() *space.Counter {
 	}
 	return r.Sim.Spaces().Counter(nemesis.RaceSpace(r.setup.RaceEvents))
 }
+
+// racePoints returns the visits within the fault window at which a search can aim races.
+func (r *Run) racePoints() (features []run.Feature) {
+	for _, p := range r.Nemesis.RacePoints() {
+		features = append(features, run.Feature{RacePoint: p.Name, Moment: run.Moment{At: p.At, Probe: string(p.Probe)}})
+	}
+	return features
+}

@@ -16,8 +16,11 @@ const closedLoopWarning = "the latency objective is judged on a closed loop: a c
 // scenario that the window cuts short, and objectives that would mislead.
 func (s *Setup) warnings() []string {
 	warnings := slices.Clone(s.Scenario.Warnings)
-	for _, f := range s.Scenario.Plan().Faults {
-		if cut := f.Cut(s.Topology, f.At.T, s.Healed); cut != "" && f.At.Probe == "" {
+	for _, f := range s.Plan.Faults {
+		if f.At.Probe != "" {
+			continue
+		}
+		if cut := f.Cut(s.Topology, f.At.T, s.Healed); cut != "" && s.isWritten(f) {
 			warnings = append(warnings, s.cutWarning(f, cut))
 		}
 	}
@@ -31,15 +34,20 @@ func (s *Setup) cutWarning(f nemesis.Fault, cut string) string {
 	return fmt.Sprintf("the fault window ends at T+%v and cuts `%s` short: %s; raise \"to\" in [faults]", s.Healed, f, cut)
 }
 
+// isWritten reports whether a fault is the scenario's own. It parses the plan, so callers ask it last.
+func (s *Setup) isWritten(f nemesis.Fault) bool {
+	return slices.Contains(spec.PlanLines(s.Scenario.Plan()), f.String())
+}
+
 // warnings adds to those of the setup what depends on the run's timing. It leaves out drawn faults
 // and those of recorded runs, whose lengths the user did not choose.
 func (o *Outcome) warnings() []string {
-	warnings, written := o.Setup.warnings(), spec.PlanLines(o.Scenario.Plan())
+	warnings := o.Setup.warnings()
 	for i, planned := range o.Setup.Plan.Faults[:min(len(o.Setup.Plan.Faults), len(o.Faults))] {
-		if planned.At.Probe == "" || o.Scenario.Seed != 0 || !slices.Contains(written, planned.String()) {
+		if planned.At.Probe == "" || o.Scenario.Seed != 0 {
 			continue
 		}
-		if cut := o.Faults[i].Cut(o.Topology, o.Healed); cut != "" {
+		if cut := o.Faults[i].Cut(o.Topology, o.Healed); cut != "" && o.Setup.isWritten(planned) {
 			warnings = append(warnings, o.Setup.cutWarning(planned, cut))
 		}
 	}

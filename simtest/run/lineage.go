@@ -10,6 +10,8 @@ import (
 type Feature struct {
 	Hash uint64 `json:"hash"`
 	Moment
+	// RacePoint, if set, makes the feature a visit of this point of the race matrix, and Hash unused.
+	RacePoint string `json:"race_point,omitempty"`
 }
 
 // Moment is a point in a run.
@@ -25,7 +27,22 @@ type Lineage struct {
 	// Shape, if not nil, is the seed that draws the scenario's [vary] instead of Seed: the topology, the
 	// workloads and the pace. Searches leave it nil.
 	Shape     *uint64    `json:"shape,omitempty"`
-	Mutations []Mutation `json:"mutations"` // oldest first
+	Mutations []Mutation `json:"mutations"`      // oldest first
+	Aims      []Aim      `json:"aims,omitempty"` // in order of time
+}
+
+// Aim replaces the races of a run, from a time on, with races at empty cells of the race matrix. The run
+// reaches the first point at that time.
+type Aim struct {
+	Seed  uint64        `json:"seed"`
+	At    time.Duration `json:"at_ns"`
+	Cells []Cells       `json:"cells"`
+}
+
+// Cells are some cells of one point of the race matrix.
+type Cells struct {
+	Probe  string   `json:"probe"`
+	Events []string `json:"events"`
 }
 
 // Mutation changes a run from shortly before a moment on. Its seed draws a fork and further faults.
@@ -39,6 +56,9 @@ func (l *Lineage) key() []byte {
 	key := fmt.Append(nil, l.Seed, l.Mutations)
 	if l.Shape != nil {
 		key = fmt.Append(key, *l.Shape)
+	}
+	for _, aim := range l.Aims {
+		key = fmt.Append(key, aim)
 	}
 	return key
 }

@@ -11,9 +11,9 @@ import (
 
 const (
 	// freshPercent of the seeds draw a new run, which is the only source of new topologies and knobs.
-	freshPercent = 15
+	freshPercent = 5
 	// maxMutations limits a lineage, since most mutations add faults.
-	maxMutations = 6
+	maxMutations = 3
 	// maxBarren is the number of consecutive derived runs without a new feature that ends a branch.
 	maxBarren = 64
 	// A feature is common if it has minCommon visits, plus one for every commonShare runs.
@@ -27,6 +27,7 @@ type corpus struct {
 	features []*feature          // in order of discovery
 	byHash   map[uint64]*feature // looked up only
 	targets  []target            // of the current round
+	races    raceGoals
 }
 
 // feature is the visit count of a run.Feature, and the way to reach it again.
@@ -60,16 +61,26 @@ func (c *corpus) isCommon(f *feature) bool {
 
 // rare removes the common features, so that a sweep need not store them with every run.
 func (c *corpus) rare(features []run.Feature) []run.Feature {
-	return slices.DeleteFunc(features, func(f run.Feature) bool { return c.isCommon(c.byHash[f.Hash]) })
+	return slices.DeleteFunc(features, func(f run.Feature) bool {
+		if f.RacePoint != "" {
+			return !c.races.wants(f.RacePoint)
+		}
+		return c.isCommon(c.byHash[f.Hash])
+	})
+}
+
+// seedRand returns one of the random streams of a seed.
+func seedRand(scenario string, seed uint64, stream string) *rand.Rand {
+	h := fnv.New64a()
+	h.Write([]byte(run.Stem(scenario) + stream)) // paths differ between machines
+	return rand.New(rand.NewPCG(seed, h.Sum64()))
 }
 
 // draw returns the target of a seed in the current round and the seed of its mutation, or nil for a
-// fresh run.
+// fresh run. Empty cells of the race matrix come before all targets.
 func (c *corpus) draw(scenario string, seed uint64) (*target, uint64) {
-	h := fnv.New64a()
-	h.Write([]byte(run.Stem(scenario))) // paths differ between machines
-	rng := rand.New(rand.NewPCG(seed, h.Sum64()))
-	if len(c.targets) == 0 || rng.IntN(100) < freshPercent {
+	rng := seedRand(scenario, seed, "")
+	if len(c.targets) == 0 || len(c.races.open) > 0 || rng.IntN(100) < freshPercent {
 		return nil, 0
 	}
 	n := rng.Uint64N(c.targets[len(c.targets)-1].upTo)
@@ -80,9 +91,9 @@ func (c *corpus) draw(scenario string, seed uint64) (*target, uint64) {
 func (c *corpus) lineage(t trial) *run.Lineage {
 	to, seed := c.draw(t.Scenario, t.Seed)
 	if to == nil {
-		return nil
+		return c.races.lineage(t)
 	}
-	return &run.Lineage{Seed: to.branch.Seed, Mutations: append(slices.Clone(to.branch.Mutations), run.Mutation{Seed: seed, Moment: to.moment})}
+	return &run.Lineage{Seed: to.branch.Seed, Aims: to.branch.Aims, Mutations: append(slices.Clone(to.branch.Mutations), run.Mutation{Seed: seed, Moment: to.moment})}
 }
 
 // add counts the features of a run of the current round. A failed run does not become a branch,
@@ -92,6 +103,8 @@ func (c *corpus) add(r *run.Result) {
 	if r.Lineage != nil {
 		b.Lineage = *r.Lineage
 	}
+	c.races.add(r, b.Lineage)
+	r.Features = slices.DeleteFunc(r.Features, func(f run.Feature) bool { return f.RacePoint != "" })
 	for _, shown := range r.Features {
 		f := c.byHash[shown.Hash]
 		if f == nil {
@@ -124,6 +137,7 @@ func (c *corpus) chooseTargets() int {
 	var sum uint64
 	open := map[*branch]bool{}
 	c.targets = c.targets[:0]
+	c.races.chooseOpen()
 	for _, f := range c.features {
 		if f.branch.isOpen() && !c.isCommon(f) {
 			sum += f.weight()

@@ -1,8 +1,11 @@
 package sweep
 
 import (
+	"fmt"
 	"testing"
 
+	"simulacrum/nemesis"
+	"simulacrum/sim/space"
 	"simulacrum/simtest/run"
 )
 
@@ -60,5 +63,27 @@ func TestSearchEndsBranchesThatShowNothingNew(t *testing.T) {
 		if continued := drawParents(s)[1] > 0; continued != novel {
 			t.Errorf("derived runs show new features: %v; the branch continues: %v", novel, continued)
 		}
+	}
+}
+
+func TestSearchAimsAtEmptyRaceCellsUntilItGivesUp(t *testing.T) {
+	result := func(seed uint64) *run.Result {
+		matrix := nemesis.RaceSpace(nemesis.RaceEventsOf(nil, 0))
+		matrix.Axes[0].Values = []string{"full", "half"}
+		return &run.Result{Scenario: "s", Seed: seed,
+			Spaces:   []space.Counts{{Space: *matrix, Visits: map[string]int64{"full | crash": 1, "full | power-loss": 1, "half | crash": 1}}},
+			Features: []run.Feature{{RacePoint: "full"}, {RacePoint: "half", Moment: run.Moment{Probe: "p"}}}}
+	}
+	s, aimed := newSearch([]string{"s"}), 0
+	for seed := range uint64(4 * maxMisses) {
+		if l := s.corpora["s"].lineage(trial{Scenario: "s", Seed: seed}); l != nil {
+			if aimed++; fmt.Sprint(l.Aims[0].Cells) != "[{p [power-loss]}]" {
+				t.Errorf("seed %d aims at %v", seed, l.Aims)
+			}
+		}
+		s.finishRound([]*run.Result{result(seed)})
+	}
+	if aimed != maxMisses {
+		t.Errorf("%d runs aim at a cell that stays empty, want %d", aimed, maxMisses)
 	}
 }

@@ -32,7 +32,7 @@ type search struct {
 func newSearch(scenarios []string) *search {
 	s := &search{corpora: map[string]*corpus{}}
 	for _, name := range scenarios {
-		s.corpora[name] = &corpus{byHash: map[uint64]*feature{}}
+		s.corpora[name] = &corpus{byHash: map[uint64]*feature{}, races: raceGoals{byName: map[string]*raceGoal{}}}
 	}
 	return s
 }
