@@ -69,8 +69,8 @@ func (m Modeled) Run(c Client) (_ *Finding, agreed int, _ error) {
 func (m Modeled) prepare(rng *rand.Rand, statements []sqlmodel.Statement, first int) (out []sqlmodel.Statement) {
 	earliest := 0
 	for i, s := range statements {
-		// The target of ON CONFLICT must match an index.
-		if (s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write) && rng.IntN(4) == 0 && !strings.Contains(s.SQL, " ON CONFLICT (") {
+		// Placeholders double the plans, which costs least in short statements. The target of ON CONFLICT must match an index.
+		if (s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write) && rng.IntN(2+len(s.SQL)/200) == 0 && !strings.Contains(s.SQL, " ON CONFLICT (") {
 			text, arguments := withPlaceholders(s.SQL, rng.Uint64()|rng.Uint64())
 			if len(arguments) > 0 || m.SchemaChanges {
 				name := m.Database + "_" + strconv.Itoa(first+i)
