@@ -128,7 +128,7 @@ func TestSearchAimsRacesAtRarePoints(t *testing.T) {
 	s.Duration, s.Recovery, s.Faults = 6*time.Second, 2*time.Second, []nemesis.Family{}
 	s.Node = func(t env.Task, e env.Env) error {
 		e.Go("visitor", func(t env.Task) {
-			if t.Sleep(2*time.Second) == nil && e.Rand("visitor").IntN(12) == 0 {
+			if t.Sleep(2*time.Second) == nil && e.Rand("visitor").IntN(5) == 0 {
 				_ = t.Park("rare", time.Millisecond) // it times out
 			}
 		})
@@ -144,7 +144,7 @@ faults = {families = [], plan = ['at wait "visitor/start" n1 #1 race for 1s even
 	}
 	aimed := 0
 	for _, r := range search(t, Systems{s}, t.TempDir(), "-scenario", file, "-seeds", "1-60").runs {
-		if r.Lineage == nil || len(r.Lineage.Aims) == 0 {
+		if r.Lineage == nil || len(r.Lineage.Mutations) > 0 {
 			continue
 		}
 		first := r.Lineage.Aims[len(r.Lineage.Aims)-1].Cells[0]

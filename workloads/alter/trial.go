@@ -129,7 +129,11 @@ func trialPlans(round uint64) (plans []trialPlan) {
 	changes := tableKinds()
 	for _, kind := range columnKinds() {
 		for _, d := range all {
-			plans = append(plans, trialPlan{changes[rng.IntN(len(changes))], withColumn, []dependent{d}, kind})
+			// Dependents that fit every column can share the trial, at little cost.
+			others := filter(all, func(o dependent) bool {
+				return o.name != d.name && o.accepts == nil && !o.readsValues && rng.IntN(3) == 0
+			})
+			plans = append(plans, trialPlan{changes[rng.IntN(len(changes))], withColumn, append([]dependent{d}, others[:min(len(others), 3)]...), kind})
 		}
 	}
 	rng.Shuffle(len(plans), func(i, j int) { plans[i], plans[j] = plans[j], plans[i] })
