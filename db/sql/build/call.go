@@ -172,6 +172,9 @@ func (b *Builder) construct(p *place, e *tree.Func, name string) scalar.Expr {
 		}
 		args := b.args(p, e)
 		eq := b.operator(e.Position(), "=", args[0], args[1])
+		if args[0].Type().Family == types.UnknownFamily { // a literal has the type with which it is compared
+			args[0] = b.implicit(args[0], b.common("NULLIF", e.Position(), args...), e.Position())
+		}
 		x := b.known(args[0])
 		return &scalar.Case{Whens: []scalar.When{{Cond: eq, Then: memo.Null(x.Type())}}, Else: x, Typ: x.Type()}
 	case "if":

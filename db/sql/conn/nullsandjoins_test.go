@@ -51,3 +51,8 @@ func TestAddVirtualColumnValidatesNotNull(t *testing.T) {
 	s.run("CREATE TABLE t (k INT PRIMARY KEY, a INT); INSERT INTO t VALUES (1, NULL)")
 	s.expect("ALTER TABLE t ADD COLUMN v INT NOT NULL AS (a + 1) VIRTUAL", "error 23502")
 }
+
+func TestNullifTypesItsLiteralByTheOtherArgument(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.expect("SELECT coalesce(nullif(NULL, 1) + 1, nullif('2', 1) + 1) AS n", "n\n  3\n")
+}

@@ -144,3 +144,21 @@ func TestUnfinishedForeignKeyKeepsItsTypes(t *testing.T) {
 	add("succeeded")
 	s.run(alter)
 }
+
+func TestTypeChangeFailsIfItsColumnGainsDependent(t *testing.T) {
+	const failed = `failed | another statement has changed relation "t"`
+	for _, c := range []struct{ sql, want string }{
+		{"CREATE POLICY p ON t USING (v > 0)", failed},
+		{"CREATE POLICY p ON t USING (k > 0)", "succeeded"},
+		{"CREATE TRIGGER g AFTER UPDATE OF v ON t FOR EACH ROW EXECUTE FUNCTION f()", failed},
+	} {
+		w := sqltest.With(t, 1, leases)
+		s := openSession(t, w, 0)
+		s.run("CREATE TABLE t (k INT PRIMARY KEY, v INT); INSERT INTO t VALUES (1, 2)")
+		s.run("CREATE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'")
+		alter := startPausedJob(t, w, "ALTER TABLE t ALTER COLUMN v SET DATA TYPE DECIMAL")
+		s.run(c.sql)
+		alter(c.want)
+		s.expect("SELECT v FROM t", "v\n  2\n")
+	}
+}

@@ -1,6 +1,7 @@
 package schema
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -183,7 +184,8 @@ func (e *Editor) replace(t *catalog.Table, j *Job) error {
 	return e.saveTable(t)
 }
 
-// replaceColumn gives the new column the name and the place of the old one, which the job then drops.
+// replaceColumn puts the new column in the place of the old one, which the job then drops. It fails if
+// something has come to depend on the old one since the job began.
 func (e *Editor) replaceColumn(t *catalog.Table, j *Job) error {
 	r := j.Replace
 	from, to := t.Column(r.Column), t.Column(r.Of)
@@ -198,6 +200,9 @@ func (e *Editor) replaceColumn(t *catalog.Table, j *Job) error {
 	}
 	if to.NotNull && !r.NotNull || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return slices.Contains(columnsOf(x.Predicate), to.Name) }) ||
 		slices.ContainsFunc(t.Uniques, uniqueUses(r.Of, to.Name)) {
+		return changedMeanwhile(t)
+	}
+	if cmp.Or(checkTypeOfTriggerColumn(t, to), queryEditor{e, t}.releaseColumn(to, "alter type of", false)) != nil {
 		return changedMeanwhile(t)
 	}
 	old := *to
