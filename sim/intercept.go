@@ -11,6 +11,7 @@ type Interception struct {
 	machine *Machine
 	kind    env.Probe
 	hold    bool
+	rangeID int64 // 0: all
 	held    []heldMessage
 	count   int64
 }
@@ -26,6 +27,13 @@ type heldMessage struct {
 func (m *Machine) Intercept(kind env.Probe, hold bool) *Interception {
 	i := &Interception{machine: m, kind: kind, hold: hold}
 	m.intercepted = append(m.intercepted, i)
+	return i
+}
+
+// OnlyRange restricts the interception to the calls of env.Intercepts by code that works on a range. Of
+// several interceptions of one kind on a machine, only the oldest applies.
+func (i *Interception) OnlyRange(id int64) *Interception {
+	i.rangeID = id
 	return i
 }
 
@@ -51,7 +59,10 @@ func (m *Machine) interception(kind env.Probe) *Interception {
 }
 
 // Intercepts implements env.Hooks.
-func (p *Proc) Intercepts(kind env.Probe) bool { return p.machine.interception(kind) != nil }
+func (p *Proc) Intercepts(kind env.Probe) bool {
+	i := p.machine.interception(kind)
+	return i != nil && (i.rangeID == 0 || i.rangeID == p.sim.Range())
+}
 
 // Postpone implements env.Hooks.
 func (p *Proc) Postpone(kind env.Probe, deliver func()) {

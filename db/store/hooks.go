@@ -18,10 +18,11 @@ func HookProbes() []env.Probe {
 	return []env.Probe{buggifySkipCleanup, buggifyAbortMerge, buggifyMergeLarge, buggifyAbortChange}
 }
 
-// intercept reports whether a fault has taken a Raft message away.
+// intercept reports whether a fault has taken a Raft message away. A fault may concern only one range.
 func (s *Store) intercept(b *RaftBatch, m *replica.Message) bool {
-	kind := m.Kind()
-	if !env.Intercepts(s.cfg.Env, kind) {
+	kind, previous := m.Kind(), env.SetRange(s.cfg.Env, int64(m.RangeID))
+	taken := env.Intercepts(s.cfg.Env, kind)
+	if env.SetRange(s.cfg.Env, previous); !taken {
 		return false
 	}
 	alone := newRaftBatch(b.From, []replica.Message{*m})

@@ -27,16 +27,11 @@ func (x *Test) lag(t env.Task, at target) {
 	name := x.machine(follower).Name()
 	x.log("%s lags", name)
 	snapshots := x.Cluster.Intercept(name, snapshotMessage, nemesis.Hold)
-	changes := x.rng.IntN(3)
-	if x.chance(35) { // a merge waits for all replicas of its right side, so only its commit can be missed
-		missed := x.Cluster.Buggify(name, missRangeChange, always)
-		x.cause(t, "merge", at, catchUpLimit)
-		missed.Heal()
-	} else {
-		changes++
+	if x.chance(30) { // new replicas can then start beside the lagging one
+		snapshots.Heal()
 	}
-	appends := x.Cluster.Intercept(name, appendMessage, oneOf(x, nemesis.Drop, nemesis.Hold))
-	for range changes {
+	appends := x.machine(follower).Intercept(appendMessage, x.chance(50)).OnlyRange(int64(at.rangeID))
+	for range 1 + x.rng.IntN(4) {
 		x.changeBehind(t, at, follower)
 	}
 	snapshots.Heal()
@@ -52,9 +47,13 @@ func (x *Test) lag(t env.Task, at target) {
 	}
 }
 
-// changeBehind makes one change of a range while a follower lags.
+// changeBehind makes one change of a range or a neighbour while a follower lags.
 func (x *Test) changeBehind(t env.Task, at target, follower kv.NodeID) {
-	switch x.rng.IntN(8) {
+	switch x.rng.IntN(11) {
+	case 8, 9, 10:
+		x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
+			_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, &kv.AdminMergeRequest{Key: x.keyNear(at)}) // any outcome is allowed
+		}))
 	case 0, 1:
 		x.split(t, at)
 	case 2, 3:

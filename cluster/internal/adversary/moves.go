@@ -24,7 +24,6 @@ type move struct {
 const (
 	abandonLease    env.Probe = env.BuggifyPrefix + "abandon-lease"
 	appendMessage   env.Probe = env.MessagePrefix + "append"
-	missRangeChange env.Probe = env.BuggifyPrefix + "miss-range-change"
 	snapshotMessage env.Probe = env.MessagePrefix + "snapshot"
 )
 
@@ -49,7 +48,7 @@ func (x *Test) allMoves() (all []weighted[move]) {
 	add(3, "buggify", (*Test).buggify)
 	add(3, "renew the lease", (*Test).renewLease)
 	add(2, "stall a disk", (*Test).stallDisk)
-	add(1, "restart", (*Test).restart)
+	add(2, "restart", (*Test).restart)
 	events := []string{"merge", "merge", "gc"}
 	if len(x.Machines) > 1 {
 		events = slices.Concat(x.Events, []string{"merge", "merge", "merge", "lease-transfer", "lease-transfer", "lease-transfer", "snapshot"})

@@ -21,7 +21,7 @@ func (g *Generator) newChanges() []change {
 		return func(t *table) string { return prefixed("ALTER TABLE "+t.name+" ", command(t)) }
 	}
 	return []change{
-		{"add column", 4, alter(func(t *table) string { return when(len(t.columns) < 7, "ADD COLUMN "+g.newColumn(t)) })},
+		{"add column", 7, alter(g.addConstrainedColumn)},
 		{"drop column", 5, alter(g.dropColumn)},
 		{"alter type", 3, alter(g.alterType)},
 		{"column default", 1, alter(g.alterDefault)},
@@ -38,7 +38,7 @@ func (g *Generator) newChanges() []change {
 		{"drop index", 2, g.dropIndex},
 		{"rename", 2, g.rename},
 		{"reorganize", 2, g.reorganize},
-		{"invalid change", 6, g.invalidChange},
+		{"invalid change", 3, g.invalidChange},
 		{"truncate", 1, func(t *table) string {
 			t.rows = nil
 			return when(len(g.referencedColumns(t)) == 0, "TRUNCATE "+t.name)
@@ -78,6 +78,20 @@ func (g *Generator) anyColumn(t *table) *column {
 		columns = append(columns, filter(t.columns, func(c column) bool { return x.uses(c.expr) })...)
 	}
 	return &t.columns[t.position(pick(g, columns).sql)]
+}
+
+// addConstrainedColumn adds a column, sometimes with a constraint in its definition.
+func (g *Generator) addConstrainedColumn(t *table) string {
+	sql := "ADD COLUMN " + g.newColumn(t)
+	switch added := t.columns[len(t.columns)-1:]; g.rng.IntN(12) {
+	case 0:
+		t.indexes = append(t.indexes, index{name: g.name("i"), key: ordering{{expr: added[0].expr}}, unique: true, unnamed: true})
+		sql += " UNIQUE"
+	case 1:
+		c := check{name: g.name("k"), condition: *g.storedExpr(added, g.predicate)}
+		t.checks, sql = append(t.checks, c), sql+" CONSTRAINT "+c.name+" CHECK ("+c.condition.sql+")"
+	}
+	return when(len(t.columns) < 8, sql)
 }
 
 // dropColumn removes a column with the indexes and constraints that use it.
@@ -221,25 +235,27 @@ func (g *Generator) rename(t *table) string {
 // changeSchema adds one schema change, and statements that check its effects.
 func (g *Generator) changeSchema(name string) {
 	var c change
-	draws := 0
 	for !g.attempt(func() Statement {
-		if draws++; draws%4 == 1 { // otherwise the changes that few draws allow would be rare
-			c = pick(g, g.changes)
-		}
+		c = pick(g, g.changes)
 		columns := g.table(name).signature()
-		sql := c.apply(g.table(name))
-		g.validate()
-		if first, ok := g.command(name, sql); ok && len(g.violated) == 0 && !g.Postgres && g.chance(20) { // PostgreSQL reorders commands
+		s := g.anyShape(14, func() Statement {
+			sql := c.apply(g.table(name))
+			if g.discardIf(sql == ""); !g.discard {
+				g.validate()
+			}
+			return Statement{SQL: sql}
+		})
+		if first, ok := g.command(name, s.SQL); ok && len(g.violated) == 0 && !g.Postgres && g.chance(20) { // PostgreSQL reorders commands
 			second, ok := g.command(name, pick(g, g.changes).apply(g.table(name)))
 			if g.discardIf(!ok || len(g.violated) > 0); ok {
-				sql = "ALTER TABLE " + name + " " + first + ", " + second
+				s.SQL = "ALTER TABLE " + name + " " + first + ", " + second
 				g.validate()
 			}
 		}
 		g.allowAnyViolation()
-		g.discardIf(sql == "" || len(g.violated) > 0 && g.chance(65))
-		kept := columns == g.table(name).signature()
-		return Statement{SQL: sql, KeepsColumns: kept && g.renaming == nil && !strings.Contains(sql, " TYPE ")}
+		g.discardIf(len(g.violated) > 0 && g.chance(30))
+		s.KeepsColumns = columns == g.table(name).signature() && g.renaming == nil && !strings.Contains(s.SQL, " TYPE ")
+		return s
 	}) {
 	}
 	if previous := g.lastChange[name]; previous != "" {

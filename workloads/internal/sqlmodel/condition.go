@@ -152,7 +152,13 @@ func (g *Generator) rowCondition(in relation, r row) (e expr) {
 
 // subjects returns one expression, or sometimes the elements of a tuple.
 func (g *Generator) subjects(s scope) []expr {
-	return repeat(oneOf(g, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3), func() expr { return g.scalar(s, g.typeIn(s)) })
+	return repeat(oneOf(g, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3), func() expr {
+		t := g.typeIn(s)
+		if g.chance(7) { // constants are folded by code of their own
+			return g.literal(t, g.value(t, 50))
+		}
+		return g.scalar(s, t)
+	})
 }
 
 func (g *Generator) predicate(s scope) expr {
@@ -172,7 +178,9 @@ func (g *Generator) predicateOn(s scope, x ...expr) expr {
 			return e
 		}
 	}
-	other := func() []expr { return each(x, func(e expr) expr { return g.operand(s, g.comparableType(e.typ)) }) }
+	other := func() []expr {
+		return each(x, func(e expr) expr { return g.untyped(g.operand(s, g.comparableType(e.typ))) })
+	}
 	switch g.rng.IntN(14) {
 	case 0:
 		return newCondition(func() value { return boolean(allNull(evalAll(x))) }, "%s IS NULL", tuple(x))
@@ -188,7 +196,7 @@ func (g *Generator) predicateOn(s scope, x ...expr) expr {
 	case 7:
 		if t := x[0].typ; len(x) == 1 && t != collatedType && !strings.HasSuffix(t.name, "[]") {
 			list := repeat(g.rng.IntN(4), func() []expr { return []expr{g.operand(s, t)} })
-			return g.quantified(x, "ARRAY["+commas(each(list, tuple))+"]::"+t.name+"[]", func() []row { return each(list, evalAll) })
+			return g.quantified(each(x, g.untyped), "ARRAY["+commas(each(list, tuple))+"]::"+t.name+"[]", func() []row { return each(list, evalAll) })
 		}
 	case 8, 9:
 		return g.comparison().tuples(other(), x)
@@ -256,7 +264,7 @@ func (g *Generator) subqueryPredicate(s scope, in relation) expr {
 	}
 	x := g.subjects(s)
 	q := g.selectTypes(g.where(in, 40), typesOf(x))
-	return oneOf(g, g.membership, g.quantified)(x, q.sql, q.rows)
+	return oneOf(g, g.membership, g.quantified)(each(x, g.untyped), q.sql, q.rows)
 }
 
 // joinCondition relates left to the terms of right, often to a prefix of an index.

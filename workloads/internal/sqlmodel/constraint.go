@@ -180,6 +180,7 @@ func (g *Generator) action(child *table, f foreignKey, cause tableChange) tableC
 		}
 		for _, r := range filter(child.rows, func(r row) bool { return notDistinct(child.project(r, f.columns), oldKey) }) {
 			g.discardIf(notDistinct(oldKey, newKey)) // a change from 1.0 to 1.00 may or may not count
+			g.actions = slices.Compact(append(g.actions, action))
 			after := slices.Clone(r)
 			for i, name := range f.columns {
 				switch at := child.position(name); {

@@ -11,7 +11,7 @@
 //	table.go, constraint.go                         tables and their constraints
 //	write.go, change.go                             writes and schema changes
 //	refusal.go                                      statements that must fail
-//	generator.go                                    sequences of statements
+//	generator.go, shape.go                          sequences of statements
 //
 // A statement is discarded if SQL allows it more than one result, for example because the order in
 // which it writes rows matters. TestModelAgreesWithPostgreSQL checks the model itself.

@@ -60,6 +60,7 @@ type draft struct {
 	discard       bool
 	violated      []constraint
 	written       []string // tables
+	actions       []string // of foreign keys
 	renaming      []string // a pair for database.renames
 	parent        string   // the operator whose input is being generated
 	pairs         [][2]string
@@ -192,6 +193,8 @@ func (g *Generator) Next() []Statement {
 			g.fill(name, 5)
 		case g.SchemaChanges && n < 74:
 			g.storeQuery()
+		case g.focus == onWrites && n >= 75 && n < 85:
+			g.fill(name, 5) // cascades empty the tables
 		case g.focus == onWrites && n < 12:
 			g.probeConstraints(name)
 		case g.SchemaChanges && n < 92, g.focus == onWrites && n < 85, n < 4:
@@ -225,11 +228,18 @@ func (g *Generator) queryStatement() Statement {
 }
 
 func (g *Generator) writeAndAudit(name string) {
-	for !g.attempt(func() Statement {
+	write := func() Statement {
 		s := g.write(g.table(name))
 		g.discardIf((len(g.violated) > 0 || len(g.written) == 0) && g.chance(60))
 		return s
-	}) {
+	}
+	cascading := func() Statement {
+		s := g.write(g.table(name))
+		g.discardIf(len(g.actions) == 0)
+		return s
+	}
+	cascaded := len(g.referencedColumns(g.table(name))) > 0 && g.chance(40) && g.attempt(func() Statement { return g.anyShape(10, cascading) })
+	for !cascaded && !g.attempt(write) {
 	}
 	for _, t := range g.tables {
 		if t.name == name || slices.Contains(g.written, t.name) {

@@ -91,6 +91,14 @@ func (g *Generator) literal(t *sqlType, v value) expr {
 	return expr{sql: sql, typ: t, eval: func() value { return v }}
 }
 
+// untyped often removes the cast from a NULL. The caller must supply a context that determines its type.
+func (g *Generator) untyped(e expr) expr {
+	if e.sql == "NULL::"+e.typ.name && g.chance(50) {
+		e.sql = "NULL"
+	}
+	return e
+}
+
 // value usually returns one of the few values of a type that this schema favours.
 func (g *Generator) value(t *sqlType, nullPercent int) value {
 	switch {
@@ -198,7 +206,7 @@ func coalesce(a, b expr) expr {
 
 // conditional returns an expression that selects one of its arguments.
 func (g *Generator) conditional(s scope, t *sqlType) (e expr) {
-	args := shuffled(g, []expr{g.scalar(s, t), g.operand(s, t)})
+	args := shuffled(g, []expr{g.scalar(s, t), g.untyped(g.operand(s, t))})
 	a, b := args[0], args[1]
 	switch g.rng.IntN(8) {
 	case 0:
@@ -213,7 +221,7 @@ func (g *Generator) conditional(s scope, t *sqlType) (e expr) {
 		u := g.typeIn(s)
 		e = call(t, "CASE %s WHEN %s THEN %s WHEN %s THEN %s END", func(v row) value {
 			return choose(equal.of(v[:1], v[1:2]), v[2], choose(equal.of(v[:1], v[3:4]), v[4], value{}))
-		}, g.term(s, u), g.constant(u), a, g.operand(s, u), b)
+		}, g.term(s, u), g.untyped(g.constant(u)), a, g.operand(s, u), b)
 	default:
 		e = coalesce(a, b)
 	}

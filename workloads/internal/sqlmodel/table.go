@@ -165,11 +165,11 @@ func (g *Generator) storedComputation(columns []column) *expr {
 
 // newColumn adds a column to t and to its rows, and returns its definition.
 func (g *Generator) newColumn(t *table) string {
-	if len(t.writable()) < 2 || g.chance(78) {
+	if len(t.writable()) < 2 || g.chance(70) {
 		return g.newPlainColumn(t, pick(g, g.types))
 	}
 	e := g.storedComputation(t.writable())
-	c := column{expr: newColumn(g.name("c"), e.typ), notNull: g.chance(g.notNullPercent / 2), computed: e, virtual: !g.Postgres && g.chance(45)}
+	c := column{expr: newColumn(g.name("c"), e.typ), notNull: g.chance(35), computed: e, virtual: !g.Postgres && g.chance(45)}
 	return g.addColumn(t, c, " GENERATED ALWAYS AS ("+e.sql+")"+when(c.virtual, " VIRTUAL")+when(!c.virtual, " STORED"))
 }
 
@@ -206,8 +206,8 @@ func (g *Generator) computed(t *table, r row) row {
 	return r
 }
 
-// newKey returns some of the candidates. Half of the keys are equal to an existing one, or are a
-// subset, a superset or a permutation of it.
+// newKey returns some of the candidates. Half of the keys are equal to an existing key or foreign key,
+// or are a subset, a superset or a permutation of it.
 func (g *Generator) newKey(t *table, candidates []expr) ordering {
 	key := each(some(g, candidates, 3), func(c expr) sortKey { return sortKey{expr: c, descending: g.chance(25)} })
 	if len(t.indexes) == 0 || g.chance(50) {
@@ -216,6 +216,9 @@ func (g *Generator) newKey(t *table, candidates []expr) ordering {
 	old := pick(g, t.indexes).key
 	if t.primaryKey() != nil && g.chance(50) {
 		old = t.primaryKey().key
+	}
+	if len(t.foreignKeys) > 0 && g.chance(50) {
+		old = each(pick(g, t.foreignKeys).columns, func(name string) sortKey { return sortKey{expr: t.columns[t.position(name)].expr} })
 	}
 	if old = filter(old, func(k sortKey) bool { return containsExpr(candidates, k.expr) }); len(old) == 0 {
 		return key
