@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -20,7 +19,7 @@ import (
 	"simulacrum/workloads"
 )
 
-var testProbes = []env.Probe{"append written, before sync", "lease applied", "sql: step of a schema change, before its commit"}
+var testProbes = []env.Probe{"append written, before sync", "lease applied", "sql: step of a schema change, before its commit", "storage: batch written, before sync"}
 
 // knobsOfTests are some whose values matter here, those that any scenario sets, and forty
 // of no meaning. Nothing assigns to it.
@@ -30,14 +29,14 @@ var knobsOfTests = func() []*env.Knob {
 		{Name: "txn.heartbeat", Default: int64(time.Second), Min: int64(100 * time.Millisecond), Max: int64(time.Minute), Time: true},
 		{Name: "lease.duration", Default: int64(6 * time.Second), Min: int64(2 * time.Second), Max: int64(20 * time.Second), Time: true},
 	}
-	set := map[string]Setting{}
+	var texts string // a knob may also be set by a choice of [vary]
 	for _, name := range List() {
 		if s, err := Load(name); err == nil {
-			maps.Copy(set, s.Knobs.Set)
+			texts += strings.ReplaceAll(s.String(), `\"`, `"`)
 		}
 	}
 	for _, k := range server.Knobs() {
-		if _, ok := set[k.Name]; ok && !slices.ContainsFunc(knobs, func(o *env.Knob) bool { return o.Name == k.Name }) {
+		if strings.Contains(texts, `"`+k.Name+`" =`) && !slices.ContainsFunc(knobs, func(o *env.Knob) bool { return o.Name == k.Name }) {
 			knobs = append(knobs, k)
 		}
 	}
