@@ -17,7 +17,6 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/version"
-	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 	"simulacrum/internal/twobuilds"
 )
@@ -136,8 +135,8 @@ func TestRollingUpgradeUnderPgbench(t *testing.T) {
 	if _, err := exec.LookPath("pgbench"); err != nil {
 		t.Skip("pgbench is not installed")
 	}
-	if !soak.Enabled() {
-		t.Skip("it compiles version 1 from the git history: set " + soak.Variable + "=1")
+	if exec.Command("git", "cat-file", "-e", twobuilds.Version1+"^{commit}").Run() != nil {
+		t.Skip("git or the commit of version 1 is missing: use a clone with its whole history")
 	}
 	cfg, current := newConfig(t), os.Args[0]
 	cfg.Dialect, cfg.Isolation = "postgresql", kv.IsolationPolicy{Honor: true, Default: kv.ReadCommitted}
