@@ -62,12 +62,16 @@ func (ev *evaluation) mayForward() bool {
 	return ev.in.Batch.CanForwardReadTS && !ev.Txn.ReadTSFixed
 }
 
-// forward prepares for another evaluation at a timestamp at which the error would not
-// be met, and reports whether that may be done. It was begun again n times before.
+// forward reports whether a retry can avoid err, and prepares it: in two phases, or at a higher
+// timestamp that the lease covers. n is the number of earlier retries.
 func (ev *evaluation) forward(err *kv.Error, n int) bool {
 	if ev.onePhase && (err.Kind == kv.WriteTooOld || err.Kind == kv.LockConflict) {
 		// In one phase a transaction's own replicated locks are known from others'.
 		ev.twoPhases = true
+		return true
+	}
+	if ev.onePhase && ev.twoPhases { // see endOnePhase
+		ev.Txn.WriteTS = ev.Timestamp
 		return true
 	}
 	to := hlc.Timestamp{}
@@ -80,6 +84,9 @@ func (ev *evaluation) forward(err *kv.Error, n int) bool {
 		}
 	case err.Kind == kv.TransactionRetry && err.Detail.Retry == kv.RetrySerializable && ev.Txn != nil:
 		to = ev.Txn.WriteTS
+	}
+	if ev.Txn != nil && ev.Txn.ReadTS.Less(to) {
+		to = to.Forward(ev.Txn.WriteTS) // the retry reads there, and a pushed intent may have raised it
 	}
 	if to.IsEmpty() || !ev.covers(to) {
 		return false

@@ -239,8 +239,8 @@ func hidesOwnWrite(requests []kv.Request) bool {
 	return false
 }
 
-// endOnePhase commits a transaction whose versions are in the same command. A copy of
-// the batch that comes later finds the marker that this one leaves.
+// endOnePhase commits a transaction whose versions are in the same command, unless it was pushed
+// above them. It leaves a marker that refuses a replay of the batch.
 func (ev *evaluation) endOnePhase(q *kv.EndTxnRequest) (kv.Response, error) {
 	txn := ev.Txn
 	rec, err := ev.record(q.Key, txn.ID)
@@ -250,8 +250,16 @@ func (ev *evaluation) endOnePhase(q *kv.EndTxnRequest) (kv.Response, error) {
 	if e := ev.mayEnd(q, rec); e != nil {
 		return nil, e
 	}
+	if rec != nil {
+		txn.WriteTS = txn.WriteTS.Forward(rec.WriteTS)
+	}
 	if e := ev.mayCommit(q); e != nil {
 		return nil, e
+	}
+	if txn.WriteTS != ev.Timestamp {
+		// A weak transaction may commit at the higher timestamp, but must write its versions there.
+		ev.twoPhases = true
+		return nil, kv.RetryError(kv.RetrySerializable, "written at %s, pushed to %s", ev.Timestamp, txn.WriteTS)
 	}
 	txn.Status = kv.Committed
 	for _, s := range q.LockSpans {
