@@ -16,7 +16,10 @@ const roundPoll = 2 * time.Millisecond
 // the first node, where faults reach it. mismatch is the error of layertest.Test.Round, and err is set
 // if the process is down or dies. Any client may call the function.
 func (s *Session) LayerTest(layer string) func(t env.Task) (calls int, mismatch, err error) {
-	test := map[string]layertest.Test{"engine": &layertest.Engine{}, "mvcc": &layertest.MVCC{}, "concurrency": layertest.Concurrency{}, "raft-log": &layertest.RaftLog{}}[layer]
+	test := map[string]layertest.Test{
+		"engine": &layertest.Engine{}, "mvcc": &layertest.MVCC{}, "evaluation": &layertest.Evaluation{},
+		"concurrency": layertest.Concurrency{}, "raft-log": &layertest.RaftLog{},
+	}[layer]
 	n := s.client.cluster.nodes[0]
 	var busy env.Env // the incarnation in which a round is running
 	var unreported int

@@ -50,6 +50,7 @@ func CheckDocs() []CheckDoc {
 		{"logins", "each login has the outcome that its user's password and options predict"},
 		{"engine", "the storage engine returns and recovers what a model predicts"},
 		{"mvcc", "MVCC returns and stores what a model predicts"},
+		{"evaluation", "each batch has the responses, writes and effects that a model predicts, and latches all that it accesses"},
 		{"concurrency", "latches and locks exclude conflicting requests and wake their waiters; the timestamp cache forgets no read"},
 		{"raft-log", "a Raft log and its entry cache return the same as raft.MemoryStorage"},
 		{"adversary", "each key-value response follows from the committed versions, which are exactly the writes of committed transactions; no client waits forever"},

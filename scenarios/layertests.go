@@ -11,7 +11,7 @@ import (
 
 // testsLayer reports whether one of the workloads calls a layer in the nodes' processes.
 func (s *Scenario) testsLayer() bool {
-	return s.hasWorkload("engine", "mvcc", "concurrency", "raft-log", "adversary")
+	return s.hasWorkload("engine", "mvcc", "evaluation", "concurrency", "raft-log", "adversary")
 }
 
 // hasWorkload reports whether the scenario runs one of the named workloads.

@@ -26,6 +26,20 @@ func checkResponse(ba *kv.BatchRequest, res *batcheval.Result, cached func(keys.
 			if q.Commit && !q.Deadline.IsEmpty() && q.Deadline.LessEq(res.Txn.WriteTS) {
 				return fmt.Sprintf("%s commits at %s, but its deadline is %s", kv.FormatTxnID(res.Txn.ID), res.Txn.WriteTS, q.Deadline)
 			}
+		case *kv.QueryIntentRequest:
+			if res.Responses[i].(*kv.QueryIntentResponse).Found || ba.WaitPolicy.IgnoresLocks() {
+				continue
+			}
+			if ts, ok := cached(q.Span()); ok && ts.Less(q.Txn.WriteTS) {
+				return fmt.Sprintf("%s has no intent at %s, but the timestamp cache allows one above %s", q.Key, q.Txn.WriteTS, ts)
+			}
+		case *kv.GetRequest, *kv.RefreshRequest:
+			if get, ok := q.(*kv.GetRequest); ba.WaitPolicy.IgnoresLocks() || ok && get.Row != nil {
+				continue
+			}
+			if ts, ok := cached(q.Span()); ok && ts.Less(res.Timestamp) {
+				return fmt.Sprintf("%s has read %s at %s, but the timestamp cache has only %s", q.Method(), q.Span(), res.Timestamp, ts)
+			}
 		case *kv.ScanRequest, *kv.ReverseScanRequest, *kv.DeleteRangeRequest, *kv.RefreshRangeRequest:
 			read := spanRead(q, kv.ResumeOf(res.Responses[i]))
 			if ba.WaitPolicy.IgnoresLocks() || !read.Key.Less(read.EndKey) {

@@ -39,3 +39,16 @@ func TestResponsePromises(t *testing.T) {
 		}
 	}
 }
+
+func TestPointReadsMustReachTimestampCache(t *testing.T) {
+	key, at := keys.Key("k"), hlc.Timestamp{Wall: 10}
+	res := &batcheval.Result{Timestamp: at, Responses: []kv.Response{&kv.QueryIntentResponse{}}}
+	for _, q := range []kv.Request{&kv.GetRequest{Key: key}, &kv.RefreshRequest{Key: key}, &kv.QueryIntentRequest{Key: key, Txn: kv.TxnMeta{WriteTS: at}}} {
+		for _, mark := range []hlc.Timestamp{at, at.Prev()} {
+			problem := checkResponse(&kv.BatchRequest{Requests: []kv.Request{q}}, res, func(keys.Span) (hlc.Timestamp, bool) { return mark, true })
+			if (problem == "") != (mark == at) {
+				t.Errorf("%s at %s, with a mark at %s: %q", q.Method(), at, mark, problem)
+			}
+		}
+	}
+}

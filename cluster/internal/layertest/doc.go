@@ -1,4 +1,4 @@
-// Package layertest calls the storage engine, MVCC, the concurrency manager and the Raft log directly, and
+// Package layertest calls the storage engine, MVCC, batch evaluation, the concurrency manager and the Raft log directly, and
 // compares each result with a model. Without the layers above them, a run makes far more calls, and reaches
 // states that clients seldom cause. Scenarios run it in a node's process, on a store of its own.
 //

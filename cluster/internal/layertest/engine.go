@@ -36,6 +36,11 @@ type Engine struct {
 	engine  *storage.Engine
 	options storage.Options
 	views   []view
+	stores  int // counts the stores, each of which has its own directory
+
+	// These shape the batches of one round.
+	firstKey, keyCount int
+	deleteRangeOneIn   int
 }
 
 // view is an open snapshot or iterator, which must keep showing the same contents.
@@ -54,6 +59,8 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 		x.env, x.views = e, nil
 		x.open()
 	}
+	x.keyCount, x.deleteRangeOneIn = engineKeys>>x.rng.IntN(4), 6<<x.rng.IntN(4)
+	x.firstKey = x.rng.IntN(engineKeys - x.keyCount + 1)
 	mix := drawMix(rng.IntN, []action{
 		{40, x.commit}, {3, x.ingest}, {8, x.sync}, {12, x.pause}, {4, x.flush}, {2, x.compact}, {1, x.reclaim},
 		{4, x.openSnapshot}, {2, x.openIterator}, {4, x.closeView}, {16, x.read},
@@ -61,7 +68,7 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 	for ; calls < callsPerRound && x.err == nil; calls++ {
 		mix[rng.IntN(len(mix))]()
 	}
-	if x.err == nil && rng.IntN(30) == 0 {
+	if x.err == nil && rng.IntN(12) == 0 {
 		x.reopen()
 	}
 	return calls, x.err
@@ -73,7 +80,7 @@ func (x *Engine) current() *contents { return x.possible[len(x.possible)-1] }
 func (x *Engine) open() {
 	x.log("open")
 	var err error
-	if x.engine, err = storage.Open(x.task, x.env, "engine-test", x.options); !x.succeeded(err) {
+	if x.engine, err = storage.Open(x.task, x.env, fmt.Sprint("engine-test-", x.stores), x.options); !x.succeeded(err) {
 		return
 	}
 	got := x.scanAll(x.engine)
@@ -83,13 +90,21 @@ func (x *Engine) open() {
 	x.dropped, x.possible = x.dropped+len(x.possible), []*contents{got}
 }
 
+// reopen closes the store, and opens it or a new one. In an old store every key overlaps some table,
+// which hides the shortcuts for empty levels and spans.
 func (x *Engine) reopen() {
 	for len(x.views) > 0 {
 		x.closeView()
 	}
-	if x.makeDurable("close", x.engine.Close); x.err == nil {
-		x.open()
+	if x.makeDurable("close", x.engine.Close); x.err != nil {
+		return
 	}
+	if x.rng.IntN(3) > 0 {
+		x.log("start an empty store")
+		x.stores++
+		x.dropped, x.possible = x.dropped+len(x.possible), []*contents{{}}
+	}
+	x.open()
 }
 
 // acknowledgement returns a function that records the commits so far as durable.
@@ -128,9 +143,12 @@ func (x *Engine) sync() {
 // pause lets the engine's own tasks run.
 func (x *Engine) pause() { x.succeeded(x.task.Sleep(time.Microsecond << x.rng.IntN(12))) }
 
+// drawKey returns a key of this round. Rounds with few keys write tables that do not overlap.
+func (x *Engine) drawKey() int { return x.firstKey + x.rng.IntN(x.keyCount) }
+
 // drawSpan returns the numbers of the bounds of a span, whose width is drawn on a logarithmic scale.
 func (x *Engine) drawSpan() (lo, hi int) {
-	middle, reach := x.rng.IntN(engineKeys), x.rng.IntN(1<<x.rng.IntN(8))
+	middle, reach := x.drawKey(), x.rng.IntN(1<<x.rng.IntN(8))
 	return max(0, middle-reach), min(engineKeys, middle+reach+1)
 }
 
@@ -146,13 +164,13 @@ func (x *Engine) put(b *storage.Batch, c *contents, key int) {
 func (x *Engine) drawBatch() (*storage.Batch, *contents) {
 	b, next, text := x.engine.NewBatch(), *x.current(), "batch"
 	for range 1 + x.rng.IntN(6) {
-		switch key, kind := x.rng.IntN(engineKeys), x.rng.IntN(24); {
-		case kind == 0:
+		switch key := x.drawKey(); {
+		case x.rng.IntN(x.deleteRangeOneIn) == 0:
 			lo, hi := x.drawSpan()
 			b.DeleteRange(engineKey(lo), engineKey(hi))
 			clear(next[lo:hi])
 			text += fmt.Sprintf(", delete [%d, %d)", lo, hi)
-		case kind < 4:
+		case x.rng.IntN(8) == 0:
 			b.Delete(engineKey(key))
 			next[key], text = nil, fmt.Sprint(text, ", delete ", key)
 		default:

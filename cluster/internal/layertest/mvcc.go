@@ -13,21 +13,29 @@ import (
 	"simulacrum/sim/env"
 )
 
-// MVCC runs checkMVCC once in each round. The zero value is ready to use.
-type MVCC struct {
+// scratchStore is an engine whose contents matter for one round only.
+type scratchStore struct {
 	env    env.Env // the incarnation that has opened engine
 	engine *storage.Engine
 }
 
+// prepare opens the engine in dir if e has not done so yet.
+func (s *scratchStore) prepare(t env.Task, e env.Env, dir string) (err error) {
+	if s.env != e {
+		if s.engine, err = storage.Open(t, e, dir, storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
+			return err
+		}
+		s.env = e
+	}
+	return s.engine.Compact(t) // reads would have to skip the entries of earlier rounds
+}
+
+// MVCC runs checkMVCC once in each round. The zero value is ready to use.
+type MVCC struct{ scratchStore }
+
 // Round implements Test.
 func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
-	if x.env != e {
-		if x.engine, err = storage.Open(t, e, "mvcc-test", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
-			return 0, err
-		}
-		x.env = e
-	}
-	if err := x.engine.Compact(t); err != nil { // reads would have to skip the entries of earlier rounds
+	if err := x.prepare(t, e, "mvcc-test"); err != nil {
 		return 0, err
 	}
 	return checkMVCC(t, x.engine, func(n int, _ string) int { return rng.IntN(n) })
@@ -40,7 +48,7 @@ func checkMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
 	engine.Commit(&b, false, nil)
-	m := &machine{task: t, eng: engine, draw: draw, model: txnModel{}, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
+	m := &machine{task: t, eng: engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
 	m.keys = m.keys[:1+draw(len(m.keys), "keys")]
 	for n := range 1 + draw(3, "transactions") {
 		ts := m.time("begin")
@@ -58,21 +66,23 @@ func checkMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string
 	return calls, m.err
 }
 
-// machine is the state of one checkMVCC.
+// machine is an engine, the model of its versions, and the transactions that use it.
 type machine struct {
 	callLog
-	task      env.Task
-	eng       *storage.Engine
-	draw      func(n int, label string) int
-	model     txnModel
-	keys      []string
-	txns      []*kv.Txn
-	seqs      []int32         // the last sequence number of each transaction
-	done      []operation     // the successful writes of transactions
-	by        []int           // the transaction of each of done
-	records   []kv.LockUpdate // earlier states of the transactions, which a pusher may have read
-	stats     mvcc.Stats
-	threshold hlc.Timestamp
+	task    env.Task
+	eng     *storage.Engine
+	draw    func(n int, label string) int
+	model   txnModel
+	keys    []string
+	txns    []*kv.Txn
+	seqs    []int32         // the last sequence number of each transaction
+	done    []operation     // the successful writes of transactions
+	by      []int           // the transaction of each of done
+	records []kv.LockUpdate // earlier states of the transactions, which a pusher may have read
+	stats   mvcc.Stats
+	span    keys.Span     // contains keys, and nothing else that the engine stores
+	floor   hlc.Timestamp // drawn timestamps are above it, by at most spread
+	spread  int
 }
 
 func allKeys() keys.Span { return keys.Span{Key: keys.Local, EndKey: keys.Key("z")} }
@@ -82,12 +92,12 @@ func oneOf[T any](m *machine, label string, values ...T) T { return values[m.dra
 func (m *machine) keyName() string { return oneOf(m, "key", m.keys...) }
 
 func (m *machine) time(label string) hlc.Timestamp {
-	return hlc.Timestamp{Wall: m.threshold.Wall + 1 + int64(m.draw(30, label))}
+	return hlc.Timestamp{Wall: m.floor.Wall + 1 + int64(m.draw(m.spread, label))}
 }
 
 // checkVersions compares the engine's versions and intents with the model's.
 func (m *machine) checkVersions() {
-	it := m.eng.NewIter(mvcc.EncodeSpan(allKeys()))
+	it := m.eng.NewIter(mvcc.EncodeSpan(m.span))
 	defer it.Close()
 	versions, intents := map[string][]mvcc.Value{}, map[string]bool{}
 	for ok := it.First(); ok; ok = it.Next() {
@@ -121,7 +131,7 @@ func describeVersions(versions []mvcc.Value) (texts []string) {
 
 // checkStats compares the sum of the writers' statistics with a recount, and that with the model.
 func (m *machine) checkStats() {
-	counted, err := mvcc.ComputeStats(m.eng, allKeys())
+	counted, err := mvcc.ComputeStats(m.eng, m.span)
 	if m.succeeded(err) && counted != m.stats {
 		m.fail("statistics: counted %+v, kept %+v", counted, m.stats)
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"maps"
+	"reflect"
 	"slices"
 
 	"simulacrum/db/hlc"
@@ -117,6 +118,12 @@ func (k *modelKey) conflicts(id byte, s kv.LockStrength) (n int) {
 }
 
 func (k *modelKey) read(ts hlc.Timestamp, o mvcc.ReadOptions) (mvcc.Value, outcome) {
+	if o.Provisional && k.intent != nil {
+		return k.stored()[0], outcome{what: "ok"}
+	}
+	if o.Committed {
+		k = &modelKey{versions: k.versions}
+	}
 	limit := ts.Forward(o.Uncertainty.GlobalLimit)
 	if o.FailOnMoreRecent {
 		limit = hlc.Max
@@ -236,7 +243,7 @@ func (k *modelKey) write(t *kv.Txn, ts, local hlc.Timestamp, op *operation) outc
 			return outcome{what: "ok"}
 		}
 	}
-	if n := k.newest().Timestamp; !own && !n.IsEmpty() && (at.LessEq(n) || op.reads() && ts.Less(n)) {
+	if n := k.newest().Timestamp; !own && !n.IsEmpty() && (at.LessEq(n) || (op.reads() || t.Isolation.Weak()) && ts.Less(n)) {
 		return outcome{"too old", n}
 	}
 	exists, b, ok := op.after(prior)
@@ -339,4 +346,29 @@ func (k *modelKey) refresh(from, to hlc.Timestamp, id byte) outcome {
 		return outcome{what: "locked"}
 	}
 	return outcome{what: "ok"}
+}
+
+// query looks for the write that meta describes.
+func (k *modelKey) query(meta *kv.TxnMeta) mvcc.QueryIntentResult {
+	in := k.intent
+	if in == nil || in.id != meta.ID[0] || in.epoch != meta.Epoch || in.writes[len(in.writes)-1].seq < meta.Sequence {
+		return mvcc.QueryIntentResult{}
+	}
+	return mvcc.QueryIntentResult{Found: true, At: in.ts, Proven: in.ts.LessEq(meta.WriteTS)}
+}
+
+// clone returns a deep copy.
+func (k modelKey) clone() *modelKey {
+	k.versions, k.locks = slices.Clone(k.versions), slices.Clone(k.locks)
+	if k.intent != nil {
+		in := *k.intent
+		in.writes = slices.Clone(in.writes)
+		k.intent = &in
+	}
+	return &k
+}
+
+// equal reports whether two states of a key are the same.
+func (k *modelKey) equal(o *modelKey) bool {
+	return slices.EqualFunc(k.versions, o.versions, sameVersion) && slices.Equal(k.locks, o.locks) && reflect.DeepEqual(k.intent, o.intent)
 }

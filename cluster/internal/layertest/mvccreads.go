@@ -67,48 +67,14 @@ func (m *machine) scan() {
 	}
 	l := mvcc.Limit{Keys: int64(m.draw(4, "max keys"))}
 	o.MaxLocks = m.draw(3, "max locks")
-	names := slices.DeleteFunc(m.model.names(), func(name string) bool { return !s.ContainsKey(keys.Key(name)) })
-	scan := mvcc.ScanWith
-	if m.draw(2, "reverse") == 0 {
+	scan, reverse := mvcc.ScanWith, m.draw(2, "reverse") == 0
+	if reverse {
 		scan = mvcc.ReverseScanWith
-		slices.Reverse(names)
 	}
 	rows, resume, err := scan(m.eng, s, ts, l, o)
-	var want []kv.KeyValue
-	out, locked, next := outcome{what: "ok"}, 0, ""
-	for _, name := range names {
-		v, o1 := m.model[name].read(ts, o)
-		if o1.what == "locked" && o.SkipLocked || o1.what == "ok" && !v.Exists {
-			continue
-		}
-		if o1.what == "stale" {
-			out = o1
-			break
-		}
-		if l.Keys > 0 && int64(len(want)) == l.Keys {
-			next = name
-			break
-		}
-		if o1.what == "locked" {
-			out = o1
-			if locked += m.model[name].conflicts(idOf(o.Txn), o.Lock); locked >= o.MaxLocks && o.MaxLocks > 0 {
-				break
-			}
-		} else if o1.what != "ok" {
-			if out.what == "ok" {
-				out = o1
-			}
-			break
-		} else {
-			want = append(want, kv.KeyValue{Key: keys.Key(name), Value: v.Bytes, Timestamp: v.Timestamp})
-		}
-	}
-	got := outcomeOf(err)
-	if got != out || err == nil && (!slices.EqualFunc(rows, want, sameRow) || (next != "") != (resume.Key != nil)) {
-		m.fail("scan %v at %v limit %v with %s: %v %v resume %v, want %v %v then %q", s, ts, l, describeOptions(o), rows, got, resume, want, out, next)
-	}
-	if err == nil && next != "" && (!resume.ContainsKey(keys.Key(next)) || len(want) > 0 && resume.ContainsKey(want[len(want)-1].Key)) {
-		m.fail("after the rows %v and before %q, the resume span is %v", want, next, resume)
+	want, rest, out := m.model.scan(s, reverse, ts, l, o)
+	if got := outcomeOf(err); got != out || err == nil && (!slices.EqualFunc(rows, want, sameRow) || !resume.Equal(rest)) {
+		m.fail("scan %v at %v limit %v with %s: %v %v resume %v, want %v %v resume %v", s, ts, l, describeOptions(o), rows, got, resume, want, out, rest)
 	}
 }
 
@@ -120,12 +86,7 @@ func (m *machine) refresh() {
 	from, to := m.time("from"), m.time("to")
 	id := byte(m.draw(4, "who"))
 	err := mvcc.Refresh(m.eng, allKeys(), from, to, kv.TxnID{id})
-	want := outcome{what: "ok"}
-	for _, name := range m.model.names() {
-		if o := m.model[name].refresh(from, to, id); want.what == "ok" || o.what == "changed" {
-			want = o
-		}
-	}
+	want := m.model.refresh(allKeys(), from, to, id)
 	got := outcome{what: "ok"}
 	var failed *mvcc.RefreshError
 	var locked *mvcc.LockConflictError
@@ -147,11 +108,7 @@ func (m *machine) query() {
 	meta := m.txns[n].TxnMeta
 	meta.Sequence = int32(m.draw(int(m.seqs[n])+1, "sequence"))
 	got, err := mvcc.QueryIntent(m.eng, keys.Key(name), &meta)
-	var want mvcc.QueryIntentResult
-	if in := m.model.key(name).intent; in != nil && in.id == meta.ID[0] && in.epoch == meta.Epoch && in.writes[len(in.writes)-1].seq >= meta.Sequence {
-		want = mvcc.QueryIntentResult{Found: true, At: in.ts, Proven: in.ts.LessEq(meta.WriteTS)}
-	}
-	if err != nil || got != want {
+	if want := m.model.key(name).query(&meta); err != nil || got != want {
 		m.fail("query of %v at %q: %+v %v, want %+v", meta, name, got, err, want)
 	}
 }

@@ -3,7 +3,6 @@ package layertest
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"simulacrum/db/hlc"
@@ -155,57 +154,16 @@ func (m *machine) deleteRange() {
 		deleted, _, err = w.DeleteRange(allKeys(), t.ReadTS, limit)
 		return err
 	})
-	// In the model it is a read that must find nothing newer, and then a deletion of each row.
-	want, found := outcome{what: "ok"}, 0
-	written := want
-	before := t.Clone()
-	before.Sequence--
-	copied := txnModel{}
-	for _, name := range m.model.names() {
-		k := m.model.copyOf(name)
-		v, out := k.read(t.ReadTS, mvcc.ReadOptions{Txn: before, FailOnMoreRecent: true, Lock: kv.LockExclusive})
-		if limit > 0 && int64(found) == limit && (out.what != "ok" || v.Exists) {
-			break
-		}
-		if out.what != "ok" && (want.what == "ok" || out.what == "stale") {
-			want = out
-		}
-		if want.what == "too old" || want.what == "stale" {
-			break
-		}
-		if v.Exists {
-			found++
-			if want.what == "ok" {
-				copied[name] = k
-				if out := k.write(t, t.ReadTS, local, &operation{kind: "delete", key: name}); written.what == "ok" {
-					written = out
-				}
-			}
-		}
-	}
+	after := m.model.clone()
+	rows, _, want := after.deleteRange(t, allKeys(), t.ReadTS, local, limit)
 	got := outcomeOf(err)
 	m.log("txn %d seq %d deletes %d keys: %v, %v", n+1, t.Sequence, limit, deleted, got)
-	if want.what == "ok" {
-		want = written
-	}
-	if got != want || err == nil && len(deleted) != len(copied) {
-		m.fail("%v, want %v, %d keys", got, want, len(copied))
+	if got != want || err == nil && len(deleted) != len(rows) {
+		m.fail("%v, want %v, %d keys", got, want, len(rows))
 	}
 	if err == nil {
-		maps.Copy(m.model, copied)
+		m.model = after
 	}
-}
-
-// copyOf returns a deep copy of a key.
-func (m txnModel) copyOf(name string) *modelKey {
-	k := *m[name]
-	k.versions, k.locks = slices.Clone(k.versions), slices.Clone(k.locks)
-	if k.intent != nil {
-		in := *k.intent
-		in.writes = slices.Clone(in.writes)
-		k.intent = &in
-	}
-	return &k
 }
 
 func (m *machine) acquire() {
@@ -311,17 +269,17 @@ func (m *machine) resolveLate() {
 }
 
 func (m *machine) collect() {
-	m.threshold = m.time("threshold")
+	m.floor = m.time("threshold")
 	var ks []keys.Key
-	garbage, _, err := mvcc.FindGarbage(m.eng, allKeys(), m.threshold, 0)
+	garbage, _, err := mvcc.FindGarbage(m.eng, allKeys(), m.floor, 0)
 	for _, name := range m.model.names() {
 		k, has := m.model[name], len(m.model[name].versions)
-		k.collect(m.threshold)
+		k.collect(m.floor)
 		if len(k.versions) < has {
 			ks = append(ks, keys.Key(name))
 		}
 	}
-	m.log("collect to %v: %v", m.threshold, ks)
+	m.log("collect to %v: %v", m.floor, ks)
 	if err != nil || !slices.EqualFunc(ks, garbage, keys.Key.Equal) {
 		m.fail("garbage at %v (%v), want %v", garbage, err, ks)
 	}
@@ -331,10 +289,10 @@ func (m *machine) collect() {
 			ks = append(ks, keys.Key(name))
 		}
 	}
-	m.succeeded(m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) error { return w.GC(m.threshold, ks) }))
+	m.succeeded(m.commit(&mvcc.Writer{}, func(w *mvcc.Writer) error { return w.GC(m.floor, ks) }))
 	for _, t := range m.txns {
-		if t.ReadTS.LessEq(m.threshold) { // replicas refuse reads below the threshold
-			t.Refreshed(m.threshold.Next())
+		if t.ReadTS.LessEq(m.floor) { // replicas refuse reads below the threshold
+			t.Refreshed(m.floor.Next())
 		}
 	}
 }

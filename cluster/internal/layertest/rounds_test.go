@@ -9,6 +9,12 @@ import (
 )
 
 func runRounds(t *testing.T, x Test, rounds int) {
+	if err := firstMismatch(t, x, rounds); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func firstMismatch(t *testing.T, x Test, rounds int) error {
 	s := sim.New(sim.Config{Seed: 1})
 	defer s.Close()
 	p := s.Machine("n1", sim.MachineConfig{}).Start("test")
@@ -21,9 +27,10 @@ func runRounds(t *testing.T, x Test, rounds int) {
 	})
 	for !task.Done() && s.Step() {
 	}
-	if err != nil || rounds > 0 || len(s.Findings()) > 0 {
+	if !task.Done() || len(s.Findings()) > 0 {
 		t.Fatalf("%d rounds are left: %v %v", rounds, err, s.Findings())
 	}
+	return err
 }
 
 func TestConcurrency(t *testing.T) { runRounds(t, Concurrency{}, 150) }

@@ -34,6 +34,7 @@ func Definitions() []driver.Definition {
 	return []driver.Definition{
 		define("engine", "calls of the first node's storage engine, with snapshots, range deletions and compactions, against a model"),
 		define("mvcc", "calls of MVCC on the first node, with intents, savepoints, epochs and late requests, against a model"),
+		define("evaluation", "batches of all kinds on a replica with a drawn lease, clock and timestamp cache, against a model"),
 		define("concurrency", "calls of latches, a lock table and a timestamp cache on the first node, with tiny limits, against models"),
 		define("raft-log", "calls of a Raft log and its entry cache on the first node, against the library's MemoryStorage"),
 		define(adversary, "a few transactions in the gateways, with conflicts, range changes and faults at their single steps, against a model"),

@@ -1,0 +1,44 @@
+package layertest
+
+import (
+	"strings"
+	"testing"
+
+	"simulacrum/db/batcheval"
+	"simulacrum/db/hlc"
+	"simulacrum/db/kv"
+)
+
+func TestEvaluationSendsEveryMethod(t *testing.T) {
+	// These two work on the leaseholder's memory, which the workloads sequence and levels exercise.
+	covered := map[kv.Method]bool{kv.Counter: true, kv.QueryWaiters: true}
+	runRounds(t, &Evaluation{tamper: func(ba *kv.BatchRequest, _ *batcheval.Result) {
+		for _, q := range ba.Requests {
+			covered[q.Method()] = true
+		}
+	}}, 100)
+	for m := range kv.Method(255) {
+		if (m.Reads() || m.Writes()) && !m.Admin() && !covered[m] {
+			t.Errorf("no %s request has succeeded", m)
+		}
+	}
+}
+
+func TestEvaluationNoticesWrongResults(t *testing.T) {
+	for want, tamper := range map[string]func(*batcheval.Result){
+		"want a timestamp from":        func(r *batcheval.Result) { r.Timestamp = r.Timestamp.Prev() },
+		"is closed":                    func(r *batcheval.Result) { r.WriteTS = hlc.Timestamp{} },
+		"statistics":                   func(r *batcheval.Result) { r.Stats.Live++ },
+		"the GC threshold is":          func(r *batcheval.Result) { r.GCThreshold = hlc.Timestamp{} },
+		"does not learn of the lock":   func(r *batcheval.Result) { r.Effects.Acquired = nil },
+		"learns of the updates":        func(r *batcheval.Result) { r.Effects.Updated = nil },
+		"the timestamp cache does not": func(r *batcheval.Result) { r.Effects.Seen = nil },
+		"waiting pushers":              func(r *batcheval.Result) { r.Effects.Heard = nil },
+		"the markers of":               func(r *batcheval.Result) { r.Effects.Tombstones = nil },
+	} {
+		x := &Evaluation{tamper: func(_ *kv.BatchRequest, r *batcheval.Result) { tamper(r) }}
+		if err := firstMismatch(t, x, 100); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want a mismatch with %q", err, want)
+		}
+	}
+}
