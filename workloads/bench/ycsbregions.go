@@ -12,24 +12,12 @@ import (
 
 // addRegions makes the database a multi-region one, with the client's region as the primary region.
 func (w *records) addRegions(t env.Task, c *driver.Client) error {
-	res, err := c.KV.(driver.SQL).Exec(t, "SELECT region FROM [SHOW REGIONS FROM CLUSTER] ORDER BY region <> gateway_region(), region")
+	regions, err := driver.ClusterRegions(t, c, " ORDER BY region <> gateway_region(), region")
 	if err != nil {
 		return err
 	}
-	if len(res.Rows) < c.Regions {
-		return fmt.Errorf("the gateway knows only %d of %d regions", len(res.Rows), c.Regions)
-	}
-	w.regions = nil
-	var statements []string
-	for i, row := range res.Rows {
-		change := "ADD REGION IF NOT EXISTS"
-		if i == 0 {
-			change = "PRIMARY REGION"
-		}
-		w.regions = append(w.regions, row[0])
-		statements = append(statements, fmt.Sprintf(`ALTER DATABASE defaultdb %s "%s"`, change, strings.ReplaceAll(row[0], `"`, `""`)))
-	}
-	return w.ExecSetup(t, c, statements)
+	w.regions = regions
+	return w.ExecSetup(t, c, driver.AddRegionsSQL(regions))
 }
 
 // schema returns the statements that create the table. Each secondary index gets a range of its own.

@@ -136,14 +136,13 @@ func (b *Base) Do(t env.Task, c *Client, o Options, steps ...Step) Outcome {
 	case err == nil && len(res.Ops) != len(steps):
 		b.reportMalformed(op, "%d operations were answered by %d results", len(steps), len(res.Ops))
 		err = fmt.Errorf("%w: malformed answer", ErrAmbiguous)
-		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+		c.complete(op, ts, err)
 	case err == nil:
 		b.results(op, steps, res)
 		if past := (Timestamp{}); o.AtTimestamp != past && res.Timestamp != o.AtTimestamp || res.Timestamp.Less(o.NotBefore) {
 			b.reportMalformed(op, "a historical read at %s, or not before %s, was served at %s", history.Timestamp(o.AtTimestamp), history.Timestamp(o.NotBefore), ts)
 		}
-		c.Recorder.Complete(op, c.Now(), history.OK, "", ts)
-		c.remember(ts)
+		c.complete(op, ts, nil)
 	case errors.As(err, &cond) && cond.Index >= 0 && cond.Index < len(steps):
 		if v, bad := Decode(cond.Actual); bad == nil {
 			op.Actions[cond.Index].Result = v
@@ -151,10 +150,8 @@ func (b *Base) Do(t env.Task, c *Client, o Options, steps ...Step) Outcome {
 			b.reportMalformed(op, "condition failed: %v", bad)
 		}
 		c.Recorder.Complete(op, c.Now(), history.Fail, history.ConditionFailed, history.Timestamp(cond.Timestamp))
-	case errors.Is(err, ErrFailed) && !errors.Is(err, ErrAmbiguous):
-		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
 	default:
-		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+		c.complete(op, ts, err)
 	}
 	return Outcome{op, err}
 }
@@ -170,6 +167,19 @@ func (b *Base) results(op *history.Op, steps []Step, res Result) {
 			b.reportMalformed(op, "%v", err)
 		}
 		op.Actions[i].Result = v
+	}
+}
+
+// complete records the outcome of an operation. Unless err rules out an effect, it is unknown.
+func (c *Client) complete(op *history.Op, commit history.Timestamp, err error) {
+	switch {
+	case err == nil:
+		c.Recorder.Complete(op, c.Now(), history.OK, "", commit)
+		c.remember(commit)
+	case errors.Is(err, ErrFailed) && !errors.Is(err, ErrAmbiguous):
+		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
+	default:
+		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
 	}
 }
 

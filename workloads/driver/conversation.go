@@ -273,8 +273,7 @@ func (v *Conversation) committed() {
 	}
 	v.phase, v.Last, x.Op.Gateway = phaseCommitted, LastCommitted, result.Gateway
 	x.Base.Count(KindReadWrite)
-	x.Client.Recorder.Complete(x.Op, x.Client.Now(), history.OK, "", ts)
-	x.Client.remember(ts)
+	x.Client.complete(x.Op, ts, nil)
 }
 
 // Savepoint creates a savepoint.

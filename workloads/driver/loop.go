@@ -29,6 +29,16 @@ func (b *Base) Backoff(c *Client) time.Duration {
 	return time.Duration(5+c.Rand.IntN(45)) * time.Millisecond
 }
 
+// Retry calls attempt until it succeeds, with a backoff after each error. If the client or its task
+// must stop first, it returns the last error.
+func (b *Base) Retry(t env.Task, c *Client, attempt func() error) error {
+	for {
+		if err := attempt(); err == nil || t.Sleep(b.Backoff(c)) != nil || c.Done() {
+			return err
+		}
+	}
+}
+
 // Wait sleeps as long as clients are to work, and reports whether they still are.
 func (b *Base) Wait(t env.Task, c *Client, d time.Duration) bool {
 	const slice = 250 * time.Millisecond

@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -109,26 +110,18 @@ func Defaults() Params {
 // fill replaces zero fields by the defaults.
 func (p Params) fill() Params {
 	d := Defaults()
-	for _, f := range []struct{ have, def *int }{
-		{&p.Slots, &d.Slots}, {&p.Keys, &d.Keys}, {&p.Counters, &d.Counters}, {&p.Hot, &d.Hot}, {&p.HotPercent, &d.HotPercent},
-	} {
-		if *f.have == 0 {
-			*f.have = *f.def
-		}
-	}
-	if p.Think == 0 {
-		p.Think = d.Think
-	}
-	if p.Mix == (Mix{}) {
-		p.Mix = d.Mix
-	}
+	p.Slots = cmp.Or(p.Slots, d.Slots)
+	p.Keys = cmp.Or(p.Keys, d.Keys)
+	p.Counters = cmp.Or(p.Counters, d.Counters)
+	p.Hot = cmp.Or(p.Hot, d.Hot)
+	p.HotPercent = cmp.Or(p.HotPercent, d.HotPercent)
+	p.Think = cmp.Or(p.Think, d.Think)
+	p.Mix = cmp.Or(p.Mix, d.Mix)
+	p.Txn = cmp.Or(p.Txn, d.Txn)
 	if p.Registers == 0 && p.Increments == 0 && p.Sets == 0 {
 		p.Registers, p.Increments, p.Sets = d.Registers, d.Increments, d.Sets
 	}
 	p.Replay.fill()
-	if p.Txn == (Txn{}) {
-		p.Txn = d.Txn
-	}
 	return p
 }
 

@@ -3,6 +3,7 @@ package driver
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -57,15 +58,6 @@ const (
 	codeInternal   = "XX000"
 )
 
-// violated is the code of a violated constraint, "" if err says nothing of the kind.
-func violated(err error) string {
-	var e *SQLError
-	if errors.As(err, &e) && strings.HasPrefix(e.Code, "23") {
-		return e.Code
-	}
-	return ""
-}
-
 // Exec runs a statement in the transaction.
 func (x *Transaction) Exec(t env.Task, sql string, args ...any) (SQLResult, error) {
 	x.statements = append(x.statements, FormatStatement(sql, args))
@@ -79,10 +71,10 @@ func (x *Transaction) Try(t env.Task, sql string, args ...any) (res SQLResult, c
 		return res, "", err
 	}
 	res, err = x.Exec(t, sql, args...)
-	if code = violated(err); code != "" {
-		err = x.Tx.RollbackTo(t, s)
+	if code = SQLState(err); !sqlclient.HasClass(code, "23") {
+		return res, "", err
 	}
-	return res, code, err
+	return res, code, x.Tx.RollbackTo(t, s)
 }
 
 // FormatStatement is a statement with its arguments, for people.
@@ -117,6 +109,29 @@ func (b *Base) ExecSetup(t env.Task, c *Client, statements []string) error {
 	return nil
 }
 
+// ClusterRegions returns the names of the regions, or an error if the gateway does not know all of
+// them yet. orderBy is a clause that starts with a space, or "".
+func ClusterRegions(t env.Task, c *Client, orderBy string) ([]string, error) {
+	res, err := c.KV.(SQL).Exec(t, "SELECT region FROM [SHOW REGIONS FROM CLUSTER]"+orderBy)
+	if err != nil {
+		return nil, err
+	}
+	if len(res.Rows) < c.Regions {
+		return nil, fmt.Errorf("the gateway knows only %d of %d regions", len(res.Rows), c.Regions)
+	}
+	return slices.Concat(res.Rows...), nil
+}
+
+// AddRegionsSQL returns the statements that add regions to defaultdb. The first becomes the primary.
+func AddRegionsSQL(regions []string) (statements []string) {
+	command := "PRIMARY REGION"
+	for _, region := range regions {
+		statements = append(statements, fmt.Sprintf(`ALTER DATABASE defaultdb %s "%s"`, command, strings.ReplaceAll(region, `"`, `""`)))
+		command = "ADD REGION IF NOT EXISTS"
+	}
+	return statements
+}
+
 // byItself reports that a statement of a set-up shares no transaction with others: splits take their time, which a client's time-out bounds.
 func byItself(sql string) bool {
 	return strings.Contains(sql, " SPLIT AT ") || strings.HasPrefix(sql, "SET CLUSTER SETTING")
@@ -138,18 +153,10 @@ func (b *Base) internal(op *history.Op, err error) {
 	}
 }
 
-// Complete records how a statement went that commits by itself.
+// Complete records the outcome of a statement that commits by itself.
 func (b *Base) Complete(c *Client, op *history.Op, commit Timestamp, err error) {
 	b.internal(op, err)
-	switch ts := history.Timestamp(commit); {
-	case err == nil:
-		c.Recorder.Complete(op, c.Now(), history.OK, "", ts)
-		c.remember(ts)
-	case errors.Is(err, ErrFailed) && !errors.Is(err, ErrAmbiguous):
-		c.Recorder.Complete(op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
-	default:
-		c.Recorder.Complete(op, c.Now(), history.Info, err.Error(), history.Timestamp{})
-	}
+	c.complete(op, history.Timestamp(commit), err)
 }
 
 // Requirement is a kind that transactions of a run must do, and the choice of a client that may do it.

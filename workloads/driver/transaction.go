@@ -68,15 +68,12 @@ func (b *Base) Transact(t env.Task, c *Client, o TxnOptions, fn func(x *Transact
 		if len(x.statements) > 0 {
 			b.StatementsByCommit[ts] = x.statements
 		}
-		c.Recorder.Complete(x.Op, c.Now(), history.OK, "", ts)
-		c.remember(ts)
+		c.complete(x.Op, ts, nil)
 	case x.quit:
 		b.rolledBack++
 		c.Recorder.Complete(x.Op, c.Now(), history.Fail, ErrRollback.Error(), history.Timestamp{})
-	case errors.Is(err, ErrFailed) && !errors.Is(err, ErrAmbiguous):
-		c.Recorder.Complete(x.Op, c.Now(), history.Fail, err.Error(), history.Timestamp{})
 	default:
-		c.Recorder.Complete(x.Op, c.Now(), history.Info, err.Error(), history.Timestamp{})
+		c.complete(x.Op, ts, err)
 	}
 	return Outcome{x.Op, err}
 }

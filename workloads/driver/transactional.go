@@ -146,12 +146,11 @@ func (w *Transactional) serve(t env.Task, c *Client, slot int) error {
 	return w.TransactUntilOK(t, c, func(x *Transaction) error { return x.Do(t, steps...) })
 }
 
-// settle reads everything in a slot, so that what transactions left open there is
-// decided, and the store tells what became of it. What it finds is nobody's answer, and
-// must be what was committed.
+// settle scans a slot, which resolves the intents of abandoned transactions. The rows are not part of
+// the history: the check "kept" compares them with the committed versions.
 func (w *Transactional) settle(t env.Task, c *Client, slot int) error {
 	all := Op{Kind: Scan, Key: []byte(SlotPrefix(slot)), End: []byte(SlotPrefix(slot) + "\xff")}
-	for {
+	return w.Retry(t, c, func() error {
 		var found []OpResult
 		res, err := c.txns().Txn(t, TxnOptions{Name: "settle"}, func(tx Tx) (err error) {
 			found, err = tx.Do(t, all)
@@ -162,10 +161,8 @@ func (w *Transactional) settle(t env.Task, c *Client, slot int) error {
 			c.NoteEvent(&read.event)
 			w.found = append(w.found, read)
 		}
-		if err == nil || t.Sleep(w.Backoff(c)) != nil || c.Done() {
-			return err
-		}
-	}
+		return err
+	})
 }
 
 // touch reads and writes the key of a slot that is there to be asked for.
@@ -183,18 +180,9 @@ func (w *Transactional) touching(t env.Task, slot int) func(x *Transaction) erro
 	}
 }
 
-// TransactUntilOK does a transaction until it is acknowledged. It gives up when the task
-// must end.
+// TransactUntilOK repeats a transaction until it is acknowledged, or until the client must stop.
 func (b *Base) TransactUntilOK(t env.Task, c *Client, fn func(x *Transaction) error) error {
-	for {
-		o := b.Transact(t, c, TxnOptions{Name: "persist"}, fn)
-		if o.OK() {
-			return nil
-		}
-		if t.Sleep(b.Backoff(c)) != nil || c.Done() {
-			return o.Err
-		}
-	}
+	return b.Retry(t, c, func() error { return b.Transact(t, c, TxnOptions{Name: "persist"}, fn).Err })
 }
 
 // Universe lists the keys on which liveness is measured: one of each slot.

@@ -158,13 +158,7 @@ func (w *bank) read(t env.Task, x *driver.Transaction, kind driver.MoveKind) err
 }
 
 // Sweep reads the accounts of a slot.
-func (w *bank) Sweep(slot int) []driver.Step {
-	var steps []driver.Step
-	for i := slot; i < len(w.accounts); i += w.Slots {
-		steps = append(steps, driver.GetStep(w.accounts[i]))
-	}
-	return steps
-}
+func (w *bank) Sweep(slot int) []driver.Step { return readSlot(w.accounts, slot, w.Slots) }
 
 func (w *bank) Wants() []string {
 	return append(driver.WeightedKinds(w.Txn.Low, driver.KindLow, w.Txn.High, driver.KindHigh, w.Txn.Past, driver.KindPast, w.Txn.Past, kindPastSum, w.Txn.ReadOnly, kindWhole, w.Txn.ReadOnly, kindSingly, w.Txn.Shared, driver.KindShared, w.Txn.Exclusive, driver.KindExclusive), kindTransfer, driver.KindAtOnce, kindClosed)

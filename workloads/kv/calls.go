@@ -102,7 +102,7 @@ var requestKinds = []requestKind{
 	}},
 	{"DeleteRange", (*caller).deleteRange},
 	{"Increment", func(d *caller, i int) driver.Step {
-		return incrementStep(d.counters[i%len(d.counters)], 1+d.c.Rand.Int64N(9))
+		return incrementStep(d.counters.keys[i%d.Counters], 1+d.c.Rand.Int64N(9))
 	}},
 	{"Scan", func(d *caller, i int) driver.Step { return d.scan(i, false) }},
 	{"ReverseScan", func(d *caller, i int) driver.Step { return d.scan(i, true) }},

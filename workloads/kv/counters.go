@@ -24,23 +24,13 @@ func newCounters(b *driver.Base) *counters {
 	return c
 }
 
-func (w *counters) name() string { return "increments" }
-
 // Once increments, or sometimes reads, a counter.
 func (w *counters) Once(t env.Task, c *driver.Client) driver.Outcome {
 	i := driver.HotOr(c.Rand, w.Counters, w.Hot, w.HotPercent)
 	if c.Rand.IntN(10) == 0 {
-		return w.Do(t, c, driver.Options{}, w.get(i))
+		return w.Do(t, c, driver.Options{}, driver.GetStep(w.keys[i]))
 	}
-	return w.Do(t, c, driver.Options{}, w.add(i, 1+c.Rand.Int64N(9)))
-}
-
-func (w *counters) get(i int) driver.Step {
-	return driver.GetStep(w.keys[i])
-}
-
-func (w *counters) add(i int, delta int64) driver.Step {
-	return incrementStep(w.keys[i], delta)
+	return w.Do(t, c, driver.Options{}, incrementStep(w.keys[i], 1+c.Rand.Int64N(9)))
 }
 
 func incrementStep(key string, delta int64) driver.Step {
@@ -53,20 +43,19 @@ func (w *counters) touch(slot int) []driver.Step {
 	if slot >= len(w.keys) {
 		return nil
 	}
-	return []driver.Step{w.add(slot, 1)}
+	return []driver.Step{incrementStep(w.keys[slot], 1)}
 }
 
-func (w *counters) Sweep(slot int) []driver.Step {
+func (w *counters) Sweep(slot int) []driver.Step { return readSlot(w.keys, slot, w.Slots) }
+
+// readSlot returns a read of each key in a slot. Key i is in slot i mod slots.
+func readSlot(keys []string, slot, slots int) []driver.Step {
 	var steps []driver.Step
-	for i := slot; i < len(w.keys); i += w.Slots {
-		steps = append(steps, w.get(i))
+	for i := slot; i < len(keys); i += slots {
+		steps = append(steps, driver.GetStep(keys[i]))
 	}
 	return steps
 }
 
-// universe lists all counters.
-func (w *counters) universe() []string {
-	all := slices.Clone(w.keys)
-	slices.Sort(all)
-	return all
-}
+// universe returns all counters, sorted.
+func (w *counters) universe() []string { return slices.Sorted(slices.Values(w.keys)) }

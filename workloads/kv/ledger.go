@@ -17,29 +17,17 @@ import (
 // value somewhere too: then the store tells of each whether it happened.
 type ledger struct {
 	*driver.Base
-	keys     []string // the registers, sorted
-	counters []string
-	elements int64 // the last element that was given out
+	keys     []string // the registers; the first ones are hot, and are in different ranges
+	counters *counters
+	sets     *sets
 }
 
 func newRegisterTxns(b *driver.Base) *ledger {
-	l := &ledger{Base: b}
-	for i := range b.Keys {
-		l.keys = append(l.keys, driver.RegisterKey(b.Slots, i))
-	}
-	// Hot are the first ones as they were numbered, which lie in different ranges.
-	for i := range b.Counters {
-		l.counters = append(l.counters, driver.CounterKey(b.Slots, i))
-	}
-	return l
+	return &ledger{Base: b, keys: newRegisters(b).keys, counters: newCounters(b), sets: newSets(b)}
 }
 
-// sorted are the registers in the order of the key space.
-func (l *ledger) sorted() []string {
-	all := slices.Clone(l.keys)
-	slices.Sort(all)
-	return all
-}
+// sorted returns the registers in key order.
+func (l *ledger) sorted() []string { return slices.Sorted(slices.Values(l.keys)) }
 
 func (l *ledger) Setup(env.Task, *driver.Client) error { return nil }
 
@@ -55,18 +43,14 @@ func (l *ledger) Once(t env.Task, c *driver.Client) driver.Outcome {
 		func(x *driver.Transaction) error { return l.mark(t, x) })
 }
 
-// alone does an operation outside of transactions, with which they must get along.
+// alone runs one operation outside a transaction, so that transactions conflict with those too.
 func (l *ledger) alone(t env.Task, c *driver.Client) driver.Outcome {
 	key := l.keys[driver.HotOr(c.Rand, len(l.keys), l.Hot, l.HotPercent)]
 	s := driver.GetStep(key)
 	if c.Rand.IntN(2) == 0 {
 		s = driver.PutStep(key, l.NextValue())
 	}
-	o := l.Do(t, c, driver.Options{}, s)
-	if o.OK() {
-		l.Count(driver.KindAlone)
-	}
-	return o
+	return l.CountIfOK(driver.KindAlone, l.Do(t, c, driver.Options{}, s))
 }
 
 // ofOneKey reports that moves of the kind are of the register at their place.
@@ -102,12 +86,12 @@ func (l *ledger) next(c *driver.Client, readOnly bool, before []driver.Move) dri
 	case driver.MoveAdd:
 		m.At = r.IntN(l.Slots)
 	case driver.MoveIncrement:
-		m.At, m.Delta = driver.HotOr(r, len(l.counters), l.Hot, l.HotPercent), 1+r.Int64N(9)
+		m.At, m.Delta = driver.HotOr(r, l.Counters, l.Hot, l.HotPercent), 1+r.Int64N(9)
 	}
 	return m
 }
 
-// exec does a move.
+// exec runs one move in the transaction.
 func (l *ledger) exec(t env.Task, x *driver.Transaction, m driver.Move, sorted []string) error {
 	switch m.Kind {
 	case driver.MoveRead:
@@ -129,10 +113,9 @@ func (l *ledger) exec(t env.Task, x *driver.Transaction, m driver.Move, sorted [
 		s.Op.Limit = m.Delta
 		return x.Do(t, s)
 	case driver.MoveAdd:
-		l.elements++
-		return x.Do(t, addStep(m.At, l.elements))
+		return x.Do(t, l.sets.touch(m.At)...)
 	}
-	return x.Do(t, incrementStep(l.counters[m.At], m.Delta))
+	return x.Do(t, incrementStep(l.counters.keys[m.At], m.Delta))
 }
 
 // cas replaces what the transaction finds: it reads first, if it has not yet.
@@ -227,17 +210,12 @@ func casStep(key string, expect history.Value, n int64) driver.Step {
 
 // Sweep reads a slot's registers, and its set and counters.
 func (l *ledger) Sweep(slot int) []driver.Step {
-	var steps []driver.Step
-	for i := slot; i < len(l.keys); i += l.Slots {
-		steps = append(steps, driver.GetStep(l.keys[i]))
-	}
+	steps := readSlot(l.keys, slot, l.Slots)
 	if l.Txn.Add > 0 {
-		steps = append(steps, setStep(slot))
+		steps = append(steps, l.sets.Sweep(slot)...)
 	}
 	if l.Txn.Increment > 0 {
-		for i := slot; i < len(l.counters); i += l.Slots {
-			steps = append(steps, driver.GetStep(l.counters[i]))
-		}
+		steps = append(steps, l.counters.Sweep(slot)...)
 	}
 	return steps
 }
@@ -257,14 +235,10 @@ func (l *ledger) Wants() []string {
 func (l *ledger) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	all := l.JudgeRegisters(driver.Restrict(h, "reg"), driver.Context{Skewed: ctx.Skewed, Versions: driver.VersionsOf(ctx, "reg")}, l.sorted())
 	if l.Txn.Add > 0 {
-		o := checker.Options{}
-		for slot := range l.Slots {
-			o.Keys = append(o.Keys, driver.SetName(slot))
-		}
-		all = append(all, checker.SetDurable(h, o))
+		all = append(all, l.sets.Check(h, ctx)...)
 	}
 	if l.Txn.Increment > 0 {
-		all = append(all, checker.Counter(driver.Restrict(h, "ctr"), checker.Options{Keys: slices.Sorted(slices.Values(l.counters)), SkewExceeded: ctx.Skewed}))
+		all = append(all, l.counters.Check(driver.Restrict(h, "ctr"), ctx)...)
 	}
 	return all
 }

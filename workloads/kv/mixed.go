@@ -11,7 +11,6 @@ import (
 
 // part is one kind of data that a workload keeps, on keys of its own.
 type part interface {
-	name() string
 	// Once does one operation of one client.
 	Once(t env.Task, c *driver.Client) driver.Outcome
 	// touch is a batch that writes to a slot, sweep one that reads all of it; nil if
@@ -50,10 +49,8 @@ func (w *mixed) Splits() [][]byte { return driver.SplitsOf(w.Slots) }
 // with every range served.
 func (w *mixed) Setup(t env.Task, c *driver.Client) error {
 	for slot := range w.Slots {
-		for _, p := range w.parts {
-			if err := w.insist(t, c, func() []driver.Step { return p.touch(slot) }); err != nil {
-				return err
-			}
+		if err := w.runOnParts(t, c, slot, part.touch); err != nil {
+			return err
 		}
 	}
 	return nil
@@ -85,38 +82,30 @@ func (w *mixed) Final(t env.Task, c *driver.Client) driver.Final {
 
 // serve writes to a slot, then reads all of it.
 func (w *mixed) serve(t env.Task, c *driver.Client, slot int) error {
-	for _, p := range w.parts {
-		if err := w.insist(t, c, func() []driver.Step { return p.touch(slot) }); err != nil {
-			return err
-		}
+	if err := w.runOnParts(t, c, slot, part.touch); err != nil {
+		return err
 	}
 	// A read that is called at the very instant at which a write was answered does
 	// not certainly come after it.
 	if err := t.Sleep(time.Millisecond); err != nil {
 		return err
 	}
+	return w.runOnParts(t, c, slot, part.Sweep)
+}
+
+// runOnParts runs each part's batch for a slot until it is acknowledged. Each attempt is a new
+// operation with new values.
+func (w *mixed) runOnParts(t env.Task, c *driver.Client, slot int, batch func(part, int) []driver.Step) error {
 	for _, p := range w.parts {
-		if err := w.insist(t, c, func() []driver.Step { return p.Sweep(slot) }); err != nil {
+		err := w.Retry(t, c, func() error {
+			if steps := batch(p, slot); len(steps) > 0 {
+				return w.Do(t, c, driver.Options{}, steps...).Err
+			}
+			return nil
+		})
+		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// insist does a batch until it is acknowledged. Each attempt is an operation of
-// its own, with values of its own. It gives up when the task must end.
-func (w *mixed) insist(t env.Task, c *driver.Client, batch func() []driver.Step) error {
-	for {
-		steps := batch()
-		if len(steps) == 0 {
-			return nil
-		}
-		o := w.Do(t, c, driver.Options{}, steps...)
-		if o.OK() {
-			return nil
-		}
-		if t.Sleep(w.Backoff(c)) != nil || c.Done() {
-			return o.Err
-		}
-	}
 }

@@ -40,8 +40,6 @@ func newRegisters(b *driver.Base) *registers {
 	return r
 }
 
-func (r *registers) name() string { return "register" }
-
 // draw picks a register, one of the hot ones more often than not.
 func (r *registers) draw(rng *rand.Rand) int { return driver.HotOr(rng, r.Keys, r.Hot, r.HotPercent) }
 
@@ -184,9 +182,5 @@ func (r *registers) Sweep(slot int) []driver.Step {
 	return []driver.Step{driver.ScanStep(r.slots[slot], false)}
 }
 
-// universe lists all registers.
-func (r *registers) universe() []string {
-	all := slices.Clone(r.keys)
-	slices.Sort(all)
-	return all
-}
+// universe returns all registers, sorted.
+func (r *registers) universe() []string { return slices.Sorted(slices.Values(r.keys)) }

@@ -16,8 +16,6 @@ type sets struct {
 
 func newSets(b *driver.Base) *sets { return &sets{Base: b} }
 
-func (w *sets) name() string { return "set" }
-
 // Once adds an element to some set, or sometimes reads one.
 func (w *sets) Once(t env.Task, c *driver.Client) driver.Outcome {
 	slot := c.Rand.IntN(w.Slots)
@@ -27,21 +25,15 @@ func (w *sets) Once(t env.Task, c *driver.Client) driver.Outcome {
 	return w.Do(t, c, driver.Options{}, w.touch(slot)...)
 }
 
-// touch adds a fresh element.
+// touch returns a batch that adds a new element to the set of a slot.
 func (w *sets) touch(slot int) []driver.Step {
 	w.next++
-	return []driver.Step{addStep(slot, w.next)}
-}
-
-func addStep(slot int, n int64) driver.Step {
-	return driver.Step{Op: driver.Op{Kind: driver.Put, Key: []byte(driver.ElementKey(slot, n)), Value: driver.EncodeInt(n)},
-		Action: history.Action{F: history.Add, Key: driver.SetName(slot), Arg: history.Int(n)}, Read: nil}
+	return []driver.Step{{Op: driver.Op{Kind: driver.Put, Key: []byte(driver.ElementKey(slot, w.next)), Value: driver.EncodeInt(w.next)},
+		Action: history.Action{F: history.Add, Key: driver.SetName(slot), Arg: history.Int(w.next)}}}
 }
 
 // Sweep reads the whole set of a slot.
-func (w *sets) Sweep(slot int) []driver.Step { return []driver.Step{setStep(slot)} }
-
-func setStep(slot int) driver.Step {
+func (w *sets) Sweep(slot int) []driver.Step {
 	key, end := driver.SpanOf(driver.SetName(slot))
 	read := func(res driver.OpResult) (history.Value, error) {
 		rows, odd := driver.SortedRows(res.Rows, key, end, false)
@@ -55,7 +47,7 @@ func setStep(slot int) driver.Step {
 		}
 		return history.List(all...), odd
 	}
-	return driver.Step{Op: driver.Op{Kind: driver.Scan, Key: key, End: end}, Action: history.Action{F: history.Read, Key: driver.SetName(slot)}, Read: read}
+	return []driver.Step{{Op: driver.Op{Kind: driver.Scan, Key: key, End: end}, Action: history.Action{F: history.Read, Key: driver.SetName(slot)}, Read: read}}
 }
 
 // universe lists the sets.

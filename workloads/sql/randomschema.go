@@ -126,15 +126,10 @@ func (w *random) chooseLanguage(t env.Task, c *driver.Client) error {
 		return err
 	}
 	if c.Regions > 1 && c.Rand.IntN(100) < w.regionalPercent {
-		res, err := c.KV.(driver.SQL).Exec(t, "SELECT region FROM [SHOW REGIONS FROM CLUSTER]")
-		if err != nil {
+		if w.regions, err = driver.ClusterRegions(t, c, ""); err != nil {
 			return err
 		}
-		if len(res.Rows) < c.Regions {
-			return fmt.Errorf("the gateway knows only %d of %d regions", len(res.Rows), c.Regions)
-		}
-		w.regions = slices.Concat(res.Rows...)
-		w.regionSetup = w.regionScript()
+		w.regionSetup = driver.AddRegionsSQL(w.regions)
 	}
 	w.language = l
 	return nil
@@ -148,16 +143,8 @@ func (w *random) generateSchema(c *driver.Client) *generatedSchema {
 	for _, sql := range s.Spread() {
 		s.pending = append(s.pending, []string{sql})
 	}
-	s.script = w.regionScript()
+	s.script = driver.AddRegionsSQL(w.regions)
 	return s
-}
-
-func (w *random) regionScript() []string {
-	var out []string
-	for i, region := range w.regions {
-		out = append(out, "ALTER DATABASE defaultdb "+[]string{"PRIMARY REGION", "ADD REGION IF NOT EXISTS"}[min(i, 1)]+` "`+region+`"`)
-	}
-	return out
 }
 
 // alreadyExists lists the SQLSTATEs for creating a database, schema, relation or type twice.

@@ -47,17 +47,11 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 	if err := driver.AwaitNodes(t, c); err != nil {
 		return err
 	}
-	res, err := c.KV.(driver.SQL).Exec(t, "SELECT region FROM [SHOW REGIONS FROM CLUSTER]")
+	regions, err := driver.ClusterRegions(t, c, "")
 	if err != nil {
 		return err
 	}
-	if len(res.Rows) < c.Regions {
-		return fmt.Errorf("the gateway knows %d regions of %d yet", len(res.Rows), c.Regions)
-	}
-	list := []string{`ALTER DATABASE defaultdb PRIMARY REGION "` + res.Rows[0][0] + `"`}
-	for _, r := range res.Rows[1:] {
-		list = append(list, `ALTER DATABASE defaultdb ADD REGION IF NOT EXISTS "`+r[0]+`"`)
-	}
+	list := driver.AddRegionsSQL(regions)
 	locality := "REGIONAL BY ROW"
 	switch w.mode {
 	case global:

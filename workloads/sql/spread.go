@@ -3,7 +3,6 @@ package sql
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -56,42 +55,37 @@ func accountsSetup() []string {
 }
 
 func (w *spread) Setup(t env.Task, c *driver.Client) error {
-	if w.hasAccounts {
-		return w.random.Setup(t, c)
+	if !w.hasAccounts {
+		if err := w.ExecSetup(t, c, accountsSetup()); err != nil {
+			return err
+		}
+		w.hasAccounts = true
 	}
-	err := w.ExecSetup(t, c, accountsSetup())
-	if err != nil {
-		return err
-	}
-	w.hasAccounts = true
 	return w.random.Setup(t, c)
 }
 
-// known is a query and its answer.
-type known struct{ sql, rows string }
-
-// knownQueries are all queries whose answers no transfer alters.
-func knownQueries() []known {
+// knownQueries returns the queries whose results no transfer changes.
+func knownQueries() []repro.KnownAnswer {
 	const each = spreadAccounts / spreadGroups
 	var groups, firsts, pairs []string
 	for g := range spreadGroups {
-		groups = append(groups, fmt.Sprintf("%d %d %d %d %d", g, each, each*spreadAmount, g, spreadAccounts-spreadGroups+g))
+		groups = append(groups, fmt.Sprintf("%d | %d | %d | %d | %d", g, each, each*spreadAmount, g, spreadAccounts-spreadGroups+g))
 		firsts = append(firsts, fmt.Sprint(g))
-		pairs = append(pairs, fmt.Sprintf("%d %d", g, each*spreadAmount))
+		pairs = append(pairs, fmt.Sprintf("%d | %d", g, each*spreadAmount))
 	}
-	last := fmt.Sprintf("%d;%d;%d", spreadAccounts-1, spreadAccounts-2, spreadAccounts-3)
-	return []known{
-		{"SELECT grp, count(*), sum(amount), min(id), max(id) FROM accounts GROUP BY grp ORDER BY grp", strings.Join(groups, ";")},
-		{"SELECT count(*), sum(amount), count(DISTINCT grp) FROM accounts", fmt.Sprintf("%d %d %d", spreadAccounts, spreadAccounts*spreadAmount, spreadGroups)},
-		{"SELECT DISTINCT grp FROM accounts ORDER BY grp", strings.Join(firsts, ";")},
-		{"SELECT id FROM accounts ORDER BY id DESC LIMIT 3", last},
-		{"SELECT grp, sum(amount) FROM accounts@by_group GROUP BY grp ORDER BY grp", strings.Join(pairs, ";")},
-		{"SELECT count(*), sum(b.amount) FROM accounts AS a JOIN accounts AS b ON a.id = b.id", fmt.Sprintf("%d %d", spreadAccounts, spreadAccounts*spreadAmount)},
-		{"SELECT count(*) FROM accounts AS a WHERE EXISTS (SELECT 1 FROM accounts AS b WHERE b.id = a.id + 1)", fmt.Sprint(spreadAccounts - 1)},
+	last := []string{fmt.Sprint(spreadAccounts - 1), fmt.Sprint(spreadAccounts - 2), fmt.Sprint(spreadAccounts - 3)}
+	return []repro.KnownAnswer{
+		{SQL: "SELECT grp, count(*), sum(amount), min(id), max(id) FROM accounts GROUP BY grp ORDER BY grp", Lines: groups},
+		{SQL: "SELECT count(*), sum(amount), count(DISTINCT grp) FROM accounts", Lines: []string{fmt.Sprintf("%d | %d | %d", spreadAccounts, spreadAccounts*spreadAmount, spreadGroups)}},
+		{SQL: "SELECT DISTINCT grp FROM accounts ORDER BY grp", Lines: firsts},
+		{SQL: "SELECT id FROM accounts ORDER BY id DESC LIMIT 3", Lines: last},
+		{SQL: "SELECT grp, sum(amount) FROM accounts@by_group GROUP BY grp ORDER BY grp", Lines: pairs},
+		{SQL: "SELECT count(*), sum(b.amount) FROM accounts AS a JOIN accounts AS b ON a.id = b.id", Lines: []string{fmt.Sprintf("%d | %d", spreadAccounts, spreadAccounts*spreadAmount)}},
+		{SQL: "SELECT count(*) FROM accounts AS a WHERE EXISTS (SELECT 1 FROM accounts AS b WHERE b.id = a.id + 1)", Lines: []string{fmt.Sprint(spreadAccounts - 1)}},
 	}
 }
 
-// Once moves an amount, asks what is known, or does what random does.
+// Once runs a transfer, a query with a known result, both, or a step of random.
 func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	all := knownQueries()
 	what, from, n := w.Choose(c, driver.Weighted(c.Rand, 6, 5, 3, 6), w.own()), c.Rand.IntN(spreadAccounts), 1+c.Rand.IntN(9)
@@ -100,12 +94,13 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if what == 3 {
 		return w.random.Once(t, c)
 	}
-	o, got := driver.TxnOptions{Name: "accounts", Priority: w.DrawPriority(c)}, ""
+	o := driver.TxnOptions{Name: "accounts", Priority: w.DrawPriority(c)}
+	var got []string
 	if what == 1 && c.Rand.IntN(3) == 0 && len(c.PastTimestamps) > 0 {
 		o.At = driver.Timestamp(c.PastTimestamps[len(c.PastTimestamps)-1])
 	}
 	out := w.Transact(t, c, o, func(x *driver.Transaction) error {
-		got = ""
+		got = nil
 		if what != 1 {
 			for _, part := range [][2]int{{from, -n}, {to, n}} {
 				if _, err := x.Exec(t, "UPDATE accounts SET amount = amount + $1 WHERE id = $2", int64(part[1]), int64(part[0])); err != nil {
@@ -117,21 +112,16 @@ func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 		if what == 0 {
 			return nil
 		}
-		res, err := x.Exec(t, q.sql)
-		for i, r := range res.Rows {
-			if i > 0 {
-				got += ";"
-			}
-			got += strings.Join(r, " ")
-		}
+		res, err := x.Exec(t, q.SQL)
+		got = res.Lines()
 		return err
 	})
-	if what != 0 && out.OK() && got != q.rows {
-		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s at %s: %s gave %s, and must give %s", out.Op.ID, c.Name(), out.Op.TS, q.sql, got, q.rows))
+	if what != 0 && out.OK() && !slices.Equal(got, q.Lines) {
+		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s at %s: %s gave %q, and must give %q", out.Op.ID, c.Name(), out.Op.TS, q.SQL, got, q.Lines))
 		w.wrongOps = append(w.wrongOps, out.Op.ID)
 		w.wrongCases = append(w.wrongCases, repro.Case{Check: knownAnswers, Gateway: out.Op.Gateway, Kind: repro.KindKnownAnswer,
 			Setups: [][]string{append(accountsSetup(), "ALTER TABLE accounts SCATTER", "SET distsql = always")},
-			Probe:  repro.KnownAnswer{SQL: q.sql, Lines: strings.Split(strings.ReplaceAll(q.rows, " ", " | "), ";")}})
+			Probe:  q})
 	}
 	return out
 }
