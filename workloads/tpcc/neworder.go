@@ -17,25 +17,12 @@ type Missing struct{ What string }
 // Error implements error.
 func (m *Missing) Error() string { return m.What + " is not there" }
 
-// one returns the only row of an answer.
-func one(a Answer, err error, what string, args ...any) ([]string, error) {
-	if err == nil && len(a.Rows) != 1 {
-		err = &Missing{fmt.Sprintf(what, args...)}
-	}
-	if err != nil {
-		return nil, err
-	}
-	return a.Rows[0], nil
-}
-
-func number(text string) (int64, error) { return strconv.ParseInt(text, 10, 64) }
-
 // line is an item of an order.
 type line struct {
 	item, supply, quantity int64
 }
 
-func (t *Terminal) newOrder(j *Job) {
+func (t *Terminal) newOrder(j *Job) func(*attempt) {
 	customer := uneven(t.Rand, t.Customers, 4)
 	lines := make([]line, between(t.Rand, minLines, maxLines))
 	seen := map[int64]bool{}
@@ -57,7 +44,7 @@ func (t *Terminal) newOrder(j *Job) {
 	// Transactions that lock stock in one order never wait for each other in a circle.
 	slices.SortFunc(lines, func(a, b line) int { return int(a.supply-b.supply)*1_000_000 + int(a.item-b.item) })
 	order := &order{w: int64(t.Home), d: int64(j.District), c: customer, lines: lines}
-	j.Run = func(x Exec) ([]string, error) { return nil, order.enter(x) }
+	return order.enter
 }
 
 // order is one to be entered.
@@ -68,43 +55,25 @@ type order struct {
 	prices  map[int64]Money
 }
 
-// enter takes the next number of the district, and writes the order with its lines.
-func (o *order) enter(x Exec) error {
-	a, err := x("SELECT c_discount, c_last, c_credit, w_tax FROM customer, warehouse WHERE w_id = $1 AND c_w_id = w_id AND c_d_id = $2 AND c_id = $3", o.w, o.d, o.c)
-	if _, err = one(a, err, "customer %d", o.c); err != nil {
-		return err
-	}
-	a, err = x("SELECT d_next_o_id, d_tax FROM district WHERE d_w_id = $1 AND d_id = $2 FOR UPDATE", o.w, o.d)
-	row, err := one(a, err, "district %d", o.d)
-	if err != nil {
-		return err
-	}
-	if o.id, err = number(row[0]); err != nil {
-		return err
-	}
+// enter takes the district's next order ID, and inserts the order and its lines.
+func (o *order) enter(x *attempt) {
+	rows := x.exec("SELECT c_discount, c_last, c_credit, w_tax FROM customer, warehouse WHERE w_id = $1 AND c_w_id = w_id AND c_d_id = $2 AND c_id = $3", o.w, o.d, o.c)
+	x.value(rows, "customer %d", o.c)
+	rows = x.exec("SELECT d_next_o_id, d_tax FROM district WHERE d_w_id = $1 AND d_id = $2 FOR UPDATE", o.w, o.d)
+	next := x.value(rows, "district %d", o.d)
+	o.id = x.number(next)
 	local := int64(1)
 	for _, l := range o.lines {
 		if l.supply != o.w {
 			local = 0
 		}
 	}
-	for _, s := range []struct {
-		sql  string
-		args []any
-	}{
-		{"UPDATE district SET d_next_o_id = $1 + 1 WHERE d_w_id = $2 AND d_id = $3", []any{o.id, o.w, o.d}},
-		{"INSERT INTO orders (o_id, o_d_id, o_w_id, o_c_id, o_entry_d, o_ol_cnt, o_all_local) VALUES ($1, $2, $3, $4, now(), $5, $6)",
-			[]any{o.id, o.d, o.w, o.c, int64(len(o.lines)), local}},
-		{"INSERT INTO new_order (no_o_id, no_d_id, no_w_id) VALUES ($1, $2, $3)", []any{o.id, o.d, o.w}},
-	} {
-		if _, err := x(s.sql, s.args...); err != nil {
-			return err
-		}
-	}
-	if err := o.price(x); err != nil {
-		return err
-	}
-	return o.take(x)
+	x.exec("UPDATE district SET d_next_o_id = $1 + 1 WHERE d_w_id = $2 AND d_id = $3", o.id, o.w, o.d)
+	x.exec("INSERT INTO orders (o_id, o_d_id, o_w_id, o_c_id, o_entry_d, o_ol_cnt, o_all_local) VALUES ($1, $2, $3, $4, now(), $5, $6)",
+		o.id, o.d, o.w, o.c, int64(len(o.lines)), local)
+	x.exec("INSERT INTO new_order (no_o_id, no_d_id, no_w_id) VALUES ($1, $2, $3)", o.id, o.d, o.w)
+	o.price(x)
+	o.take(x)
 }
 
 // list makes "($1, $2), ($3, $4)" of n groups with so many parameters each.
@@ -122,56 +91,43 @@ func list(n, each int) string {
 	return b.String()
 }
 
-// price reads what the items cost. One that does not exist ends the order.
-func (o *order) price(x Exec) error {
+// price reads the prices of the items. The attempt fails with ErrUnused if one does not exist.
+func (o *order) price(x *attempt) {
 	var args []any
 	for _, l := range o.lines {
 		args = append(args, l.item)
 	}
-	a, err := x("SELECT i_id, i_price, i_name, i_data FROM item WHERE i_id IN ("+strings.NewReplacer("(", "", ")", "").Replace(list(len(args), 1))+")", args...)
-	if err != nil {
-		return err
-	}
-	if len(a.Rows) < len(o.lines) {
-		return ErrUnused
+	rows := x.exec("SELECT i_id, i_price, i_name, i_data FROM item WHERE i_id IN ("+strings.NewReplacer("(", "", ")", "").Replace(list(len(args), 1))+")", args...)
+	if len(rows) < len(o.lines) {
+		x.fail(ErrUnused)
 	}
 	o.prices = map[int64]Money{}
-	for _, row := range a.Rows {
-		id, err := number(row[0])
-		if err != nil {
-			return err
-		}
-		if o.prices[id], err = parseMoney(row[1]); err != nil {
-			return err
-		}
+	for _, row := range rows {
+		price, err := parseMoney(row[1])
+		o.prices[x.number(row[0])] = price
+		x.fail(err)
 	}
-	return nil
 }
 
-// take takes the items from the stock, which is filled up when it runs low, and writes the lines.
-func (o *order) take(x Exec) error {
+// take removes the items from the stock, refills it if it runs low, and inserts the order lines.
+func (o *order) take(x *attempt) {
 	var args []any
 	for _, l := range o.lines {
 		args = append(args, l.supply, l.item)
 	}
-	a, err := x(fmt.Sprintf("SELECT s_w_id, s_i_id, s_quantity, s_data, s_dist_%02d FROM stock WHERE (s_w_id, s_i_id) IN (%s) FOR UPDATE", o.d, list(len(o.lines), 2)), args...)
-	if err != nil {
-		return err
-	}
+	rows := x.exec(fmt.Sprintf("SELECT s_w_id, s_i_id, s_quantity, s_data, s_dist_%02d FROM stock WHERE (s_w_id, s_i_id) IN (%s) FOR UPDATE", o.d, list(len(o.lines), 2)), args...)
 	have := map[[2]string][]string{}
-	for _, row := range a.Rows {
+	for _, row := range rows {
 		have[[2]string{row[0], row[1]}] = row
 	}
 	args = nil
 	for i, l := range o.lines {
 		row := have[[2]string{fmt.Sprint(l.supply), fmt.Sprint(l.item)}]
 		if row == nil {
-			return &Missing{fmt.Sprintf("the stock of item %d in warehouse %d", l.item, l.supply)}
+			x.fail(&Missing{fmt.Sprintf("the stock of item %d in warehouse %d", l.item, l.supply)})
+			return
 		}
-		left, err := number(row[2])
-		if err != nil {
-			return err
-		}
+		left := x.number(row[2])
 		if left -= l.quantity; left < 10 {
 			left += 91
 		}
@@ -179,12 +135,9 @@ func (o *order) take(x Exec) error {
 		if l.supply != o.w {
 			remote = 1
 		}
-		if _, err := x("UPDATE stock SET s_quantity = $1, s_ytd = s_ytd + $2, s_order_cnt = s_order_cnt + 1, s_remote_cnt = s_remote_cnt + $3 WHERE s_w_id = $4 AND s_i_id = $5",
-			left, l.quantity, remote, l.supply, l.item); err != nil {
-			return err
-		}
+		x.exec("UPDATE stock SET s_quantity = $1, s_ytd = s_ytd + $2, s_order_cnt = s_order_cnt + 1, s_remote_cnt = s_remote_cnt + $3 WHERE s_w_id = $4 AND s_i_id = $5",
+			left, l.quantity, remote, l.supply, l.item)
 		args = append(args, o.id, o.d, o.w, int64(i+1), l.item, l.supply, l.quantity, o.prices[l.item]*Money(l.quantity), row[4])
 	}
-	_, err = x("INSERT INTO order_line (ol_o_id, ol_d_id, ol_w_id, ol_number, ol_i_id, ol_supply_w_id, ol_quantity, ol_amount, ol_dist_info) VALUES "+list(len(o.lines), 9), args...)
-	return err
+	x.exec("INSERT INTO order_line (ol_o_id, ol_d_id, ol_w_id, ol_number, ol_i_id, ol_supply_w_id, ol_quantity, ol_amount, ol_dist_info) VALUES "+list(len(o.lines), 9), args...)
 }

@@ -1,6 +1,9 @@
 package tpcc
 
-import "fmt"
+import (
+	"cmp"
+	"fmt"
+)
 
 // Options are the size of the tables, and how terminals work. A zero field has its default.
 type Options struct {
@@ -26,14 +29,12 @@ func Default() Options {
 // Fill replaces zero fields by the defaults.
 func (o Options) Fill() Options {
 	d := Default()
-	for _, f := range []struct{ have, def *int }{
-		{&o.Warehouses, &d.Warehouses}, {&o.Districts, &d.Districts}, {&o.Customers, &d.Customers},
-		{&o.Items, &d.Items}, {&o.Remote, &d.Remote}, {&o.Pace, &d.Pace},
-	} {
-		if *f.have == 0 {
-			*f.have = *f.def
-		}
-	}
+	o.Warehouses = cmp.Or(o.Warehouses, d.Warehouses)
+	o.Districts = cmp.Or(o.Districts, d.Districts)
+	o.Customers = cmp.Or(o.Customers, d.Customers)
+	o.Items = cmp.Or(o.Items, d.Items)
+	o.Remote = cmp.Or(o.Remote, d.Remote)
+	o.Pace = cmp.Or(o.Pace, d.Pace)
 	return o
 }
 

@@ -105,17 +105,13 @@ type Job struct {
 // Next draws a transaction of a kind.
 func (t *Terminal) Next(k Kind) Job {
 	j := Job{Kind: k, Home: t.Home, District: int(between(t.Rand, 1, t.Districts))}
-	switch k {
-	case NewOrder:
-		t.newOrder(&j)
-	case Payment:
-		t.payment(&j)
-	case OrderStatus:
-		t.orderStatus(&j)
-	case Delivery:
-		t.delivery(&j)
-	case StockLevel:
-		t.stockLevel(&j)
+	body := [Kinds]func(*Job) func(*attempt){
+		NewOrder: t.newOrder, Payment: t.payment, OrderStatus: t.orderStatus, Delivery: t.delivery, StockLevel: t.stockLevel,
+	}[k](&j)
+	j.Run = func(run Exec) ([]string, error) {
+		x := &attempt{run: run}
+		body(x)
+		return x.wrong, x.err
 	}
 	return j
 }
@@ -148,17 +144,16 @@ func (t *Terminal) customer(w, d int) chosen {
 	return chosen{w: w, d: d, id: uneven(t.Rand, t.Customers, 4)}
 }
 
-// find returns a customer's number. Of those with one last name it is the one in the middle, by first names.
-func (c chosen) find(x Exec) (int64, error) {
+// find returns the customer's ID. Among those with the same last name, it takes the median first name.
+func (c chosen) find(x *attempt) int64 {
 	if c.last == "" {
-		return c.id, nil
+		return c.id
 	}
-	a, err := x("SELECT c_id FROM customer WHERE c_w_id = $1 AND c_d_id = $2 AND c_last = $3 ORDER BY c_first", int64(c.w), int64(c.d), c.last)
-	if err != nil {
-		return 0, err
+	rows := x.exec("SELECT c_id FROM customer WHERE c_w_id = $1 AND c_d_id = $2 AND c_last = $3 ORDER BY c_first", int64(c.w), int64(c.d), c.last)
+	if len(rows) == 0 {
+		x.fail(&Missing{"customer " + c.last})
+		return 0
 	}
-	if len(a.Rows) == 0 {
-		return 0, &Missing{"customer " + c.last}
-	}
-	return number(a.Rows[len(a.Rows)/2][0])
+
+	return x.number(rows[len(rows)/2][0])
 }
