@@ -104,14 +104,43 @@ func (t *Table) some(r *rand.Rand) string {
 	return t.columns[r.IntN(len(t.columns))].name
 }
 
-// on fails where the table is missing.
-func on(f func(t *Table) []string) func(t *Table) []string {
+// rule returns the SQLSTATEs that a statement may have on a table, or nil if it does not apply.
+type rule func(t *Table) []string
+
+// on returns the prediction for a statement that needs its table. The first rule that applies
+// decides, so rules are in the order of the database's checks. If none applies, it succeeds.
+func on(rules ...rule) rule {
 	return func(t *Table) []string {
 		if t.Gone {
 			return []string{noTable}
 		}
-		return f(t)
+		for _, r := range rules {
+			if codes := r(t); codes != nil {
+				return codes
+			}
+		}
+		return []string{OK}
 	}
+}
+
+// when returns a rule that applies to the tables for which condition holds.
+func when(condition func(t *Table) bool, codes ...string) rule {
+	return func(t *Table) []string {
+		if !condition(t) {
+			return nil
+		}
+		return slices.Clone(codes)
+	}
+}
+
+func needsColumns(names ...string) rule {
+	return when(func(t *Table) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return t.column(name) == nil })
+	}, noColumn)
+}
+
+func needsIndex(name string) rule {
+	return when(func(t *Table) bool { return t.index(name) == nil }, noObject)
 }
 
 // Create makes the table.
@@ -188,13 +217,8 @@ func addColumn(r *rand.Rand, t *Table) *Statement {
 		def += " NOT NULL"
 	}
 	return &Statement{
-		SQL: sqlf("ALTER TABLE %s ADD COLUMN %s %s", t.Name, c.name, fragment(def)),
-		codes: on(func(t *Table) []string {
-			if t.column(c.name) != nil {
-				return []string{columnThere}
-			}
-			return []string{OK}
-		}),
+		SQL:   sqlf("ALTER TABLE %s ADD COLUMN %s %s", t.Name, c.name, fragment(def)),
+		codes: on(when(func(t *Table) bool { return t.column(c.name) != nil }, columnThere)),
 		after: func(t *Table) { t.columns = append(t.columns, c) },
 	}
 }
@@ -206,15 +230,8 @@ func dropColumn(r *rand.Rand, t *Table) *Statement {
 	}
 	return &Statement{
 		SQL: sqlf("ALTER TABLE %s DROP COLUMN %s", t.Name, name),
-		codes: on(func(t *Table) []string {
-			switch {
-			case name == Key:
-				return []string{inPrimaryKey}
-			case t.column(name) == nil:
-				return []string{noColumn}
-			}
-			return []string{OK}
-		}),
+		codes: on(when(func(*Table) bool { return name == Key }, inPrimaryKey),
+			needsColumns(name)),
 		after: func(t *Table) {
 			t.columns = slices.DeleteFunc(t.columns, func(c column) bool { return c.name == name })
 			t.indexes = slices.DeleteFunc(t.indexes, func(x index) bool { return slices.Contains(x.columns, name) })
@@ -228,15 +245,8 @@ func renameColumn(r *rand.Rand, t *Table) *Statement {
 	to := unused(r, from[:1], func(n string) bool { return t.column(n) != nil })
 	return &Statement{
 		SQL: sqlf("ALTER TABLE %s RENAME COLUMN %s TO %s", t.Name, from, to),
-		codes: on(func(t *Table) []string {
-			switch {
-			case t.column(from) == nil:
-				return []string{noColumn}
-			case from != to && t.column(to) != nil:
-				return []string{columnThere}
-			}
-			return []string{OK}
-		}),
+		codes: on(needsColumns(from),
+			when(func(t *Table) bool { return from != to && t.column(to) != nil }, columnThere)),
 		after: func(t *Table) {
 			t.column(from).name = to
 			for i := range t.indexes {
@@ -256,7 +266,7 @@ func renameColumn(r *rand.Rand, t *Table) *Statement {
 	}
 }
 
-// retype gives a column of numbers another type, in which the same values are stored in another way.
+// retype returns a change of a numeric column to a type that encodes the same values differently.
 func retype(r *rand.Rand, t *Table) *Statement {
 	name := t.some(r)
 	if kind := name[0]; kind == random || kind == computed {
@@ -264,21 +274,16 @@ func retype(r *rand.Rand, t *Table) *Statement {
 	}
 	to := []string{"DECIMAL", "INT"}[r.IntN(2)]
 	return &Statement{
-		SQL: sqlf("ALTER TABLE %s ALTER COLUMN %s TYPE %s", t.Name, name, fragment(to)),
-		codes: on(func(t *Table) []string {
-			if t.column(name) == nil {
-				return []string{noColumn}
-			}
-			return []string{OK}
-		}),
+		SQL:   sqlf("ALTER TABLE %s ALTER COLUMN %s TYPE %s", t.Name, name, fragment(to)),
+		codes: on(needsColumns(name)),
 	}
 }
 
-// newKey gives the table its primary key anew: all rows are stored in other places, and the old key stays as a constraint.
+// newKey returns a change that rebuilds the primary index. The old key stays as a unique constraint.
 func newKey(t *Table) *Statement {
 	return &Statement{
 		SQL:   sqlf("ALTER TABLE %s ALTER PRIMARY KEY USING COLUMNS (%s)", t.Name, Key),
-		codes: on(func(*Table) []string { return []string{OK} }),
+		codes: on(),
 		after: func(t *Table) {
 			base := t.Name + "_" + Key + "_key"
 			name := base
@@ -324,17 +329,9 @@ func createIndex(r *rand.Rand, t *Table) *Statement {
 	}
 	return &Statement{
 		SQL: sql,
-		codes: on(func(t *Table) []string {
-			switch {
-			case slices.ContainsFunc(x.columns, func(c string) bool { return t.column(c) == nil }):
-				return []string{noColumn}
-			case t.index(x.name) != nil:
-				return []string{tableThere}
-			case x.unique && shared(x.columns):
-				return []string{OK, duplicateKey}
-			}
-			return []string{OK}
-		}),
+		codes: on(needsColumns(x.columns...),
+			when(func(t *Table) bool { return t.index(x.name) != nil }, tableThere),
+			when(func(*Table) bool { return x.unique && shared(x.columns) }, OK, duplicateKey)),
 		after: func(t *Table) { t.indexes = append(t.indexes, x) },
 	}
 }
@@ -346,15 +343,8 @@ func dropIndex(r *rand.Rand, t *Table) *Statement {
 	}
 	return &Statement{
 		SQL: sqlf("DROP INDEX %s@%s", t.Name, name),
-		codes: on(func(t *Table) []string {
-			switch x := t.index(name); {
-			case x == nil:
-				return []string{noObject}
-			case x.constraint:
-				return []string{ofConstraint}
-			}
-			return []string{OK}
-		}),
+		codes: on(needsIndex(name),
+			when(func(t *Table) bool { return t.index(name).constraint }, ofConstraint)),
 		after: func(t *Table) { t.indexes = slices.DeleteFunc(t.indexes, func(x index) bool { return x.name == name }) },
 	}
 }
@@ -367,17 +357,9 @@ func addCheck(r *rand.Rand, t *Table) *Statement {
 	c.tight = shared([]string{c.column}) && r.IntN(3) == 0
 	return &Statement{
 		SQL: sqlf("ALTER TABLE %s ADD CONSTRAINT %s CHECK (%s)", t.Name, c.name, fragment(c.condition())),
-		codes: on(func(t *Table) []string {
-			switch {
-			case t.check(c.name) != nil:
-				return []string{constraintThere}
-			case t.column(c.column) == nil:
-				return []string{noColumn}
-			case c.tight:
-				return []string{OK, violated}
-			}
-			return []string{OK}
-		}),
+		codes: on(when(func(t *Table) bool { return t.check(c.name) != nil }, constraintThere),
+			needsColumns(c.column),
+			when(func(*Table) bool { return c.tight }, OK, violated)),
 		after: func(t *Table) { t.checks = append(t.checks, c) },
 	}
 }
@@ -388,13 +370,8 @@ func dropCheck(r *rand.Rand, t *Table) *Statement {
 		name = t.checks[r.IntN(len(t.checks))].name
 	}
 	return &Statement{
-		SQL: sqlf("ALTER TABLE %s DROP CONSTRAINT %s", t.Name, name),
-		codes: on(func(t *Table) []string {
-			if t.check(name) == nil {
-				return []string{noObject}
-			}
-			return []string{OK}
-		}),
+		SQL:   sqlf("ALTER TABLE %s DROP CONSTRAINT %s", t.Name, name),
+		codes: on(when(func(t *Table) bool { return t.check(name) == nil }, noObject)),
 		after: func(t *Table) { t.checks = slices.DeleteFunc(t.checks, func(c check) bool { return c.name == name }) },
 	}
 }

@@ -115,25 +115,15 @@ func update(r *rand.Rand, t *Table) *Statement {
 }
 
 func remove(r *rand.Rand, t *Table) *Statement {
-	return &Statement{SQL: sqlf("DELETE FROM %s WHERE k = %d", t.Name, 1+r.IntN(keys)), codes: on(func(*Table) []string { return []string{OK} })}
+	return &Statement{SQL: sqlf("DELETE FROM %s WHERE k = %d", t.Name, 1+r.IntN(keys)), codes: on()}
 }
 
-// read reads rows by an index, or a column of all rows.
+// read returns a query of an index, or of one column of a row.
 func read(r *rand.Rand, t *Table) *Statement {
 	if len(t.indexes) > 0 && r.IntN(2) == 0 {
 		x := t.indexes[r.IntN(len(t.indexes))]
-		return &Statement{SQL: sqlf("SELECT count(*) FROM %s@%s WHERE k > 50", t.Name, x.name), codes: on(func(t *Table) []string {
-			if t.index(x.name) == nil {
-				return []string{noObject}
-			}
-			return []string{OK}
-		})}
+		return &Statement{SQL: sqlf("SELECT count(*) FROM %s@%s WHERE k > 50", t.Name, x.name), codes: on(needsIndex(x.name))}
 	}
 	name := t.some(r)
-	return &Statement{SQL: sqlf("SELECT k, %s FROM %s WHERE k = %d", name, t.Name, 1+r.IntN(keys)), codes: on(func(t *Table) []string {
-		if t.column(name) == nil {
-			return []string{noColumn}
-		}
-		return []string{OK}
-	})}
+	return &Statement{SQL: sqlf("SELECT k, %s FROM %s WHERE k = %d", name, t.Name, 1+r.IntN(keys)), codes: on(needsColumns(name))}
 }
