@@ -2,7 +2,6 @@ package frontend
 
 import (
 	"bytes"
-	"encoding/binary"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,7 +53,7 @@ func (f copyFormat) options(output bool) string {
 // spelling that COPY FROM must accept.
 func (f copyFormat) encode(r *wire.Response, newline string, vary func() bool) []byte {
 	if f.kind == "binary" {
-		return encodeBinary(r.Rows)
+		return wire.BinaryCopy(r.Rows)
 	}
 	var out []byte
 	if f.header {
@@ -102,21 +101,6 @@ func (f copyFormat) textCell(v []byte, vary func() bool) string {
 		}
 	}
 	return string(b)
-}
-
-func encodeBinary(rows [][][]byte) []byte {
-	out := []byte("PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00")
-	for _, row := range rows {
-		out = binary.BigEndian.AppendUint16(out, uint16(len(row)))
-		for _, v := range row {
-			length := int32(len(v))
-			if v == nil {
-				length = -1
-			}
-			out = append(binary.BigEndian.AppendUint32(out, uint32(length)), v...)
-		}
-	}
-	return append(out, 0xff, 0xff)
 }
 
 // copyData checks that COPY TO writes what SELECT returns, and that COPY FROM reads it back.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -118,11 +119,7 @@ func (t *trial) damagedRequest(c *conn) {
 	default:
 		m[5+t.IntN(len(m)-5)] = byte(t.UintN(256))
 	}
-	var data []byte
-	for _, m := range frames {
-		data = append(data, m...)
-	}
-	data = append(data, wire.Encode(&pgproto3.Sync{}, &pgproto3.Query{String: "SELECT 'usable'"})...)
+	data := append(slices.Concat(frames...), wire.Encode(&pgproto3.Sync{}, &pgproto3.Query{String: "SELECT 'usable'"})...)
 	c.send(fmt.Sprintf("-- %q", data), data)
 	for range 3 { // the damaged message may be a query of its own
 		if r := c.receive(); r.Fatal || r.Value() == "usable" {

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/wire"
 )
 
 // Schema creates the table that all sessions share.
@@ -333,9 +334,7 @@ func (g *generator) copyRows() statement {
 // copyData encodes rows with the given keys.
 func (g *generator) copyData(format string, keys []int) (b []byte) {
 	newline := g.pick("\n", "\r\n", "\r")
-	if format == "binary" {
-		b = []byte("PGCOPY\n\xff\r\n\x00\x00\x00\x00\x00\x00\x00\x00\x00")
-	}
+	var rows [][][]byte
 	for _, k := range keys {
 		switch format {
 		case "text":
@@ -343,13 +342,12 @@ func (g *generator) copyData(format string, keys []int) (b []byte) {
 		case "csv":
 			b = fmt.Appendf(b, "%d,%d,%s%s", g.owner, k, g.pick("", `""`, `"a,""b"""`, "\"two\nlines\""), newline)
 		default:
-			b = binary.BigEndian.AppendUint64(append(b, 0, 3, 0, 0, 0, 8), uint64(g.owner))
-			b = binary.BigEndian.AppendUint64(append(b, 0, 0, 0, 8), uint64(k))
-			b = append(b, g.pick("\xff\xff\xff\xff", "\x00\x00\x00\x02ab")...)
+			owner, key := binary.BigEndian.AppendUint64(nil, uint64(g.owner)), binary.BigEndian.AppendUint64(nil, uint64(k))
+			rows = append(rows, [][]byte{owner, key, [][]byte{nil, []byte("ab")}[g.IntN(2)]})
 		}
 	}
 	if format == "binary" {
-		b = append(b, 0xff, 0xff)
+		return wire.BinaryCopy(rows)
 	}
 	return b
 }

@@ -48,6 +48,22 @@ func Encode(messages ...pgproto3.FrontendMessage) (data []byte) {
 	return data
 }
 
+// BinaryCopy returns rows in the binary format of COPY. A nil value is NULL.
+func BinaryCopy(rows [][][]byte) []byte {
+	out := []byte("PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00")
+	for _, row := range rows {
+		out = binary.BigEndian.AppendUint16(out, uint16(len(row)))
+		for _, v := range row {
+			length := int32(len(v))
+			if v == nil {
+				length = -1
+			}
+			out = append(binary.BigEndian.AppendUint32(out, uint32(length)), v...)
+		}
+	}
+	return append(out, 0xff, 0xff)
+}
+
 // Send sends messages in one write.
 func (c *Conn) Send(messages ...pgproto3.FrontendMessage) error {
 	_, err := c.Write(Encode(messages...))
