@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/sim/env"
@@ -79,6 +80,40 @@ func TestHistoricalStatisticsBreakDeadlock(t *testing.T) {
 	w.Sleep(3 * time.Second)
 	writer.run("ROLLBACK")
 	waiting("CREATE STATISTICS")
+}
+
+// A refresh that meets a conflict after it has taken the turn keeps the turn for its retry. Its second
+// scan meets a writer that waits for the turn. The refresh must give up, or all schema changes stop.
+func TestRetriedRefreshReleasesTurn(t *testing.T) {
+	w := sqltest.With(t, 1, leases)
+	writer, holder := openSession(t, w, 0), openSession(t, w, 0)
+	writer.run("CREATE TABLE t (k INT PRIMARY KEY)")
+	writer.run("INSERT INTO t SELECT generate_series(1, 500)")
+	var version keys.Key
+	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {
+		rows, err := db.Scan(task, keys.TablePrefix(1), keys.TablePrefix(2), 0)
+		for _, row := range rows {
+			if strings.Contains(string(row.Key), "version") {
+				version = row.Key
+			}
+		}
+		return err
+	})
+	holder.run("BEGIN; CREATE TABLE u (k INT PRIMARY KEY)")
+	w.Sleep(2 * time.Second) // the refresh scans t and queues for the turn
+	writer.run("BEGIN; INSERT INTO t VALUES (0)")
+	queued := writer.start("ANALYZE t")
+	w.Sleep(time.Second)
+	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error { // the conflict: rewrite the catalog's version
+		_, err := db.Inc(task, version, 0)
+		return err
+	})
+	holder.run("ROLLBACK")
+	released := w.Sim.Now()
+	queued("error 40001") // it meets the same conflict
+	if took := w.Sim.Now().Sub(released); took < time.Second {
+		t.Errorf("the writer got its turn after %v, so the refresh did not wait for it", took)
+	}
 }
 
 // A busy table's refresh is postponed but not lost, and other tables do not wait for it.
