@@ -79,7 +79,7 @@ func TestForeignKeysOfTrialsShareNoColumnName(t *testing.T) {
 	foreignKey := regexp.MustCompile(`FOREIGN KEY \((.*?)\) REFERENCES \S+ \((.*?)\)`)
 	found := 0
 	for range 50 {
-		for _, stage := range g.NewTrial(nil).Stages() {
+		for _, stage := range g.TrialNumber(g.Smith.Rand.Uint64(), nil).Stages() {
 			for _, next := range stage.Steps {
 				step := next()
 				if step == nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/driver"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -173,15 +174,9 @@ func (g *Generator) Setup() []*Change {
 // Next returns a random change. If t is not nil, the change concerns that table if it concerns
 // any, so that callers can aim several changes at one table.
 func (g *Generator) Next(t *smith.Table) *Change {
-	all, total := kinds(), 0
-	for _, w := range g.weights {
-		total += w
-	}
+	all := kinds()
 	for {
-		i := 0
-		for n := g.intN(total); n >= g.weights[i]; i++ {
-			n -= g.weights[i]
-		}
+		i := driver.Weighted(g.Smith.Rand, g.weights...)
 		target := t
 		if !slices.Contains(g.Tables(), t) {
 			target = g.Table()

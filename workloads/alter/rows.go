@@ -65,10 +65,7 @@ func (g *Generator) keyCondition(t *smith.Table, key []*smith.Column) string {
 	if i := slices.IndexFunc(key, func(c *smith.Column) bool { return c.Counter }); i >= 0 && len(key) > 1 {
 		key = key[i : i+1] // the other values would rarely match
 	}
-	var terms []string
-	for _, c := range key {
-		terms = append(terms, c.Name+" = "+g.value(t, c))
-	}
+	terms := names(key, func(c *smith.Column) string { return c.Name + " = " + g.value(t, c) })
 	return strings.Join(terms, " AND ")
 }
 
@@ -89,10 +86,7 @@ func (g *Generator) insert(t *smith.Table) serial.Statement {
 	if len(columns) == 0 {
 		return write("DELETE FROM %s WHERE false", t.FullName())
 	}
-	var values []string
-	for _, c := range columns {
-		values = append(values, g.value(t, c))
-	}
+	values := names(columns, func(c *smith.Column) string { return g.value(t, c) })
 	verb, suffix := "INSERT", ""
 	switch c := pick(g, columns); {
 	case len(key) == 0 && g.chance(60): // nothing else bounds a table without a key

@@ -143,11 +143,6 @@ func trialPlans(round uint64) (plans []trialPlan) {
 // plannedDraws is the number of tables after which a trial abandons its kind of column, which may not fit its dependents.
 const plannedDraws = 20
 
-// NewTrial is TrialNumber with a random number.
-func (g *Generator) NewTrial(spaces *space.Set) *Trial {
-	return g.TrialNumber(g.Smith.Rand.Uint64(), spaces)
-}
-
 // TrialNumber returns the nth trial of an endless sequence that visits all combinations of change,
 // dependent and timing in each of its rounds. The trial's table is random, and replaces all others
 // in the model. The generator's Smith must have all features of tables enabled.

@@ -213,14 +213,7 @@ func (c *client) next(pause time.Duration) (driver.ScriptStart, bool) {
 		}
 		return driver.ScriptStart{}, false
 	}
-	total := 0
-	for _, s := range o.Scripts {
-		total += s.Weight
-	}
-	i := 0
-	for n := c.Rand.IntN(total); n >= o.Scripts[i].Weight; i++ {
-		n -= o.Scripts[i].Weight
-	}
+	i := driver.Weighted(c.Rand, c.w.weights...)
 	return driver.ScriptStart{At: time.Duration(c.Now()) + pause, Client: c.Name(), Script: o.Scripts[i].Name, Seed: int64(c.Rand.Uint32())}, true
 }
 

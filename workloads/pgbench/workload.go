@@ -63,6 +63,7 @@ type Workload struct {
 	cluster Cluster
 	schema  *script // nil if there is none
 	scripts []*script
+	weights []int // of the scripts
 
 	loader        string // the client that loads the schema
 	setupAttempts int
@@ -110,6 +111,7 @@ func newWorkload(b *driver.Base) (*Workload, error) {
 			return nil, err
 		}
 		w.scripts = append(w.scripts, parsed)
+		w.weights = append(w.weights, s.Weight)
 	}
 	return w, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/smith"
 )
 
@@ -19,10 +20,6 @@ const (
 	codeObjectState  = "55000"
 	codeDependencies = "2BP01"
 )
-
-func hasPrefix(code string, prefixes ...string) bool {
-	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(code, p) })
-}
 
 // dataError reports whether a code comes from evaluating an expression on particular values.
 // A plan that does not evaluate the expression, or not on those values, does not raise it.
@@ -41,7 +38,7 @@ func lacksCollation(s *Statement, r *Result) bool {
 }
 
 // rowError reports whether a code is caused by a particular row.
-func rowError(code string) bool { return dataError(code) || hasPrefix(code, "23") }
+func rowError(code string) bool { return dataError(code) || sqlclient.HasClass(code, "23") }
 
 // sameError reports whether two failures of a statement are equivalent.
 func sameError(s *Statement, got, want string) bool {

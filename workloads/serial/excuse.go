@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // issuedChange is a schema change whose transaction committed.
@@ -58,7 +59,7 @@ func (r *replayer) outdated(x *Txn, s *Statement) bool {
 
 // excusesFailure reports whether the database may fail a statement whatever the reference does.
 func (r *replayer) excusesFailure(x *Txn, s *Statement, got *Result) bool {
-	if got.Code == codeMemory || hasPrefix(got.Code, s.Tolerated...) || !s.ExactErrors && dataError(got.Code) {
+	if got.Code == codeMemory || sqlclient.HasClass(got.Code, s.Tolerated...) || !s.ExactErrors && dataError(got.Code) {
 		return true
 	}
 	if x.Job != nil && (got.Code == CodeCanceled || got.Code == codeObjectState) {
@@ -75,7 +76,7 @@ func (r *replayer) excusesFailure(x *Txn, s *Statement, got *Result) bool {
 			// A half-built element can block a change, through any chain of dependencies.
 			return got.Code == codeDependencies || got.Code == codeObjectState || r.log.Mentions(text, c.Names)
 		}
-		return hasPrefix(got.Code, c.Transient...) && r.log.Mentions(text, c.Names)
+		return sqlclient.HasClass(got.Code, c.Transient...) && r.log.Mentions(text, c.Names)
 	})
 }
 

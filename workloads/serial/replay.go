@@ -159,7 +159,7 @@ func (r *replayer) try(s *Statement) *Result {
 // checkPhysical fails the replay if moving or rebuilding rows found a violated constraint that
 // every row satisfies.
 func (r *replayer) checkPhysical(x *Txn, s *Statement, got *Result) {
-	if hasPrefix(got.Code, "23505", "23502") && !r.excusesFailure(x, s, got) {
+	if sqlclient.HasClass(got.Code, "23505", "23502") && !r.excusesFailure(x, s, got) {
 		r.mismatch(x, s, got, &Result{}, "failed with "+got.Code+", although it changes no value")
 	}
 }

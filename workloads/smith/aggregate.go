@@ -24,12 +24,8 @@ func (f *function) inexact() bool {
 // groupingKeys returns distinct values to group by, often a prefix of an index.
 func (g *Generator) groupingKeys(sc *scope) []ref {
 	keys := sample(g, sc.refs, pick(g, []int{1, 1, 1, 2, 2, 3}))
-	if len(sc.tables) > 0 && g.chance(40) {
-		u := pick(g, sc.tables)
-		if indexes := g.usableIndexes(u.Table); len(indexes) > 0 {
-			x := pick(g, indexes)
-			keys = each(x.Columns[:g.between(1, len(x.Columns))], func(k IndexColumn) ref { return keyRef(k, u.alias) })
-		}
+	if x, alias := g.someIndex(sc, 40); x != nil {
+		keys = each(x.Columns[:g.between(1, len(x.Columns))], func(k IndexColumn) ref { return keyRef(k, alias) })
 	}
 	return keys
 }

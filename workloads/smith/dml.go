@@ -36,10 +36,7 @@ func (g *Generator) LoadRows(t *Table, n int) []Statement {
 	rows := make([]string, n)
 	for i := range rows {
 		parents := g.parentValues(t, true)
-		rows[i] = "(" + commas(each(columns, func(c *Column) string {
-			if v, ok := parents[c]; ok {
-				return v
-			}
+		rows[i] = "(" + commas(rowValues(columns, parents, func(c *Column) string {
 			text := g.columnText(c)
 			if c == k {
 				text = strconv.Itoa(i)
@@ -83,6 +80,16 @@ func (g *Generator) parentValues(t *Table, certain bool) map[*Column]string {
 		}
 	}
 	return values
+}
+
+// rowValues returns the value of each column: that in parents if there is one, or else a drawn one.
+func rowValues(columns []*Column, parents map[*Column]string, draw func(*Column) string) []string {
+	return each(columns, func(c *Column) string {
+		if v, ok := parents[c]; ok {
+			return v
+		}
+		return draw(c)
+	})
 }
 
 // DML returns an INSERT, UPSERT, UPDATE or DELETE on a random table, or a query if there is none.
@@ -191,10 +198,7 @@ func (g *Generator) valueRows(t *Table, columns []*Column, count int, conflicts 
 	return "VALUES " + commas(repeat(count, func() string {
 		first++
 		existing, parents := conflicts && g.chance(60) || g.chance(2), g.parentValues(t, false)
-		return "(" + commas(each(columns, func(c *Column) string {
-			if v, ok := parents[c]; ok {
-				return v
-			}
+		return "(" + commas(rowValues(columns, parents, func(c *Column) string {
 			switch {
 			case existing && inUniqueIndex(t, c):
 				return literal(g.storedText(c, first), c.Type)
@@ -229,10 +233,7 @@ func (g *Generator) bulkRows(t *Table, columns []*Column, count int) string {
 
 func (g *Generator) rowList(t *Table, columns []*Column, number string, sc *scope) string {
 	parents := g.parentValues(t, false)
-	return commas(each(columns, func(c *Column) string {
-		if v, ok := parents[c]; ok {
-			return v
-		}
+	return commas(rowValues(columns, parents, func(c *Column) string {
 		if c == t.counter() {
 			return number
 		}
@@ -267,10 +268,7 @@ func (g *Generator) onConflict(t *Table, sc *scope) string {
 func (g *Generator) assignments(t *Table, sc *scope, keys bool) string {
 	columns := sample(g, filter(insertable(t), func(c *Column) bool { return keys || !inUniqueIndex(t, c) }), pick(g, []int{1, 1, 2, 3}))
 	parents := g.parentValues(t, false)
-	values := each(columns, func(c *Column) string {
-		if v, ok := parents[c]; ok {
-			return v
-		}
+	values := rowValues(columns, parents, func(c *Column) string {
 		switch {
 		case c == t.counter():
 			return g.number(firstInsertedRow, firstBulkRow/2)

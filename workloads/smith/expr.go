@@ -195,9 +195,6 @@ func (g *Generator) functionReturning(t Type, sc *scope) (*function, Type) {
 		if !g.callable(f) || f.format == "" && !f.result.polymorphic() && !g.Has(Functions) {
 			continue
 		}
-		if f.result.polymorphic() && t.Enum == nil && slices.Contains(f.params, Type{Name: "anyenum"}) {
-			continue
-		}
 		if f.result.polymorphic() {
 			if t.Enum == nil && slices.Contains(f.params, Type{Name: "anyenum"}) {
 				continue

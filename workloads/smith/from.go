@@ -108,11 +108,8 @@ func merge(left, right *scope, rows int) *scope {
 
 // joinKey returns a value to join on, preferably the first column of an index.
 func (g *Generator) joinKey(sc *scope) ref {
-	if len(sc.tables) > 0 && g.chance(60) {
-		u := pick(g, sc.tables)
-		if indexes := g.usableIndexes(u.Table); len(indexes) > 0 {
-			return keyRef(pick(g, indexes).Columns[0], u.alias)
-		}
+	if x, alias := g.someIndex(sc, 60); x != nil {
+		return keyRef(x.Columns[0], alias)
 	}
 	return g.anyRef(sc)
 }
@@ -123,27 +120,23 @@ func (g *Generator) equiJoin(left, right *scope) (on string, unique bool) {
 	if on := g.foreignKeyJoin(left, right); on != "" && g.chance(60) {
 		return on, true
 	}
-	if len(right.tables) > 0 && g.chance(70) {
-		u := pick(g, right.tables)
-		if indexes := g.usableIndexes(u.Table); len(indexes) > 0 {
-			x := pick(g, indexes)
-			var parts []string
-			joined := false
-			for _, k := range x.Columns[:g.between(1, len(x.Columns))] {
-				r := keyRef(k, u.alias)
-				if l, ok := g.comparableRef(r.typ, left.refs); ok && (!joined || g.chance(60)) {
-					parts, joined = append(parts, l.sql+" = "+r.sql), true
-				} else {
-					parts = append(parts, g.pointCondition(k, u.alias, g.Rand.IntN(1000)))
-				}
+	if x, alias := g.someIndex(right, 70); x != nil {
+		var parts []string
+		joined := false
+		for _, k := range x.Columns[:g.between(1, len(x.Columns))] {
+			r := keyRef(k, alias)
+			if l, ok := g.comparableRef(r.typ, left.refs); ok && (!joined || g.chance(60)) {
+				parts, joined = append(parts, l.sql+" = "+r.sql), true
+			} else {
+				parts = append(parts, g.pointCondition(k, alias, g.Rand.IntN(1000)))
 			}
-			unique = x.Unique && len(parts) == len(x.Columns) && len(right.tables) == 1
-			if !x.Where.IsZero() && g.chance(80) {
-				parts = append(parts, g.nearPredicate(x.Where.in(u.alias).sql))
-			}
-			if joined {
-				return strings.Join(parts, " AND "), unique
-			}
+		}
+		unique = x.Unique && len(parts) == len(x.Columns) && len(right.tables) == 1
+		if !x.Where.IsZero() && g.chance(80) {
+			parts = append(parts, g.nearPredicate(x.Where.in(alias).sql))
+		}
+		if joined {
+			return strings.Join(parts, " AND "), unique
 		}
 	}
 	for range 6 {

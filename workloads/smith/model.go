@@ -143,12 +143,7 @@ func (k IndexColumn) sql() string {
 }
 
 func keyList(key []IndexColumn) string {
-	return commas(each(key, func(k IndexColumn) string {
-		if k.Desc {
-			return k.sql() + " DESC"
-		}
-		return k.sql()
-	}))
+	return commas(each(key, func(k IndexColumn) string { return k.sql() + descending(k.Desc) }))
 }
 
 // FullName returns the name by which statements refer to the table.
@@ -166,12 +161,7 @@ func (t *Table) FullName() string {
 
 // Column returns the column with the given name, or nil.
 func (t *Table) Column(name string) *Column {
-	for _, c := range t.Columns {
-		if c.Name == name {
-			return c
-		}
-	}
-	return nil
+	return find(t.Columns, func(c *Column) bool { return c.Name == name })
 }
 
 // CreateSQL returns CREATE VIEW, or CREATE TABLE without the secondary indexes.
@@ -218,12 +208,7 @@ func (t *Table) uniqueKeys() [][]*Column {
 
 // counter returns the column that holds row numbers, or nil.
 func (t *Table) counter() *Column {
-	for _, c := range t.Columns {
-		if c.Counter && c.Type.isInteger() {
-			return c
-		}
-	}
-	return nil
+	return find(t.Columns, func(c *Column) bool { return c.Counter && c.Type.isInteger() })
 }
 
 // Definition returns the column as CREATE TABLE and ADD COLUMN declare it.

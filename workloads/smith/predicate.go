@@ -98,7 +98,7 @@ func (g *Generator) comparableRef(t Type, refs []ref) (ref, bool) {
 
 // tupleCondition returns a condition on a row of several values.
 func (g *Generator) tupleCondition(refs []ref) string {
-	left := "(" + commas(each(refs, func(r ref) string { return r.sql })) + ")"
+	left := "(" + selectList(refs) + ")"
 	right := func() string { return "(" + commas(each(refs, g.likelyValue)) + ")" }
 	if g.chance(15) {
 		return left + " IS " + g.maybe(50, "NOT ") + "NULL"
@@ -143,6 +143,18 @@ func (g *Generator) typedCondition(r ref) string {
 // usableIndexes returns the indexes of t whose values deterministic statements may read.
 func (g *Generator) usableIndexes(t *Table) []*Index {
 	return g.withRegionPrefix(t, filter(t.allIndexes(), func(x *Index) bool { return !g.options.Deterministic || !x.unpredictable() }))
+}
+
+// someIndex returns, with the given chance, a usable index of a table in scope and the table's
+// alias. Otherwise, or if that table has none, it returns nil.
+func (g *Generator) someIndex(sc *scope, percent int) (x *Index, alias string) {
+	if len(sc.tables) > 0 && g.chance(percent) {
+		u := pick(g, sc.tables)
+		if indexes := g.usableIndexes(u.Table); len(indexes) > 0 {
+			return pick(g, indexes), u.alias
+		}
+	}
+	return nil, ""
 }
 
 // keyRef returns a part of an index key as a reference.

@@ -326,12 +326,7 @@ func (g *Generator) NewCheck(t *Table) *Check {
 }
 
 func foreignKeyOf(t *Table, c *Column) *ForeignKey {
-	for _, f := range t.ForeignKeys {
-		if slices.Contains(f.Columns, c) {
-			return f
-		}
-	}
-	return nil
+	return find(t.ForeignKeys, func(f *ForeignKey) bool { return slices.Contains(f.Columns, c) })
 }
 
 // Locality returns a locality that t can have, or "" if the database has no regions.

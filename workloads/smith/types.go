@@ -1,6 +1,9 @@
 package smith
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Type is a SQL type.
 type Type struct {
@@ -66,12 +69,7 @@ func (t Type) array() Type {
 
 // is reports whether t is not an array and has one of the names.
 func (t Type) is(names ...string) bool {
-	for _, n := range names {
-		if t.Name == n {
-			return !t.Array
-		}
-	}
-	return false
+	return !t.Array && slices.Contains(names, t.Name)
 }
 
 func (t Type) isInteger() bool { return t.is("int2", "int4", "int8") }

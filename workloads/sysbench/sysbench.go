@@ -1,6 +1,7 @@
 package sysbench
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -36,17 +37,10 @@ var scripts = []string{"oltp_read_write", "oltp_point_select", "oltp_insert", "o
 
 // Fill replaces zero fields by the defaults.
 func (o Options) Fill() Options {
-	if o.Scripts == "" {
-		o.Scripts = scripts[0]
-	}
-	for _, f := range []struct {
-		have *int
-		def  int
-	}{{&o.Tables, 2}, {&o.Rows, 100}, {&o.Range, 10}} {
-		if *f.have == 0 {
-			*f.have = f.def
-		}
-	}
+	o.Scripts = cmp.Or(o.Scripts, scripts[0])
+	o.Tables = cmp.Or(o.Tables, 2)
+	o.Rows = cmp.Or(o.Rows, 100)
+	o.Range = cmp.Or(o.Range, 10)
 	return o
 }
 

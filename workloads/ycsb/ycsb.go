@@ -1,6 +1,7 @@
 package ycsb
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -29,15 +30,9 @@ const (
 
 // Fill replaces zero fields by the defaults.
 func (o Options) Fill() Options {
-	if o.Workload == "" {
-		o.Workload = "abcdef"
-	}
-	if o.Records == 0 {
-		o.Records = 60
-	}
-	if o.Fields == 0 {
-		o.Fields = 10
-	}
+	o.Workload = cmp.Or(o.Workload, "abcdef")
+	o.Records = cmp.Or(o.Records, 60)
+	o.Fields = cmp.Or(o.Fields, 10)
 	return o
 }
 
