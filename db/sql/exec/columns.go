@@ -15,6 +15,15 @@ func newBatch(cols []plan.Col, room int) *types.Batch {
 	return b
 }
 
+// reuseBatch returns b without rows, or a new batch if b is nil.
+func reuseBatch(b *types.Batch, cols []plan.Col, room int) *types.Batch {
+	if b == nil {
+		return newBatch(cols, room)
+	}
+	resetBatch(b)
+	return b
+}
+
 func resetBatch(b *types.Batch) {
 	b.N = 0
 	for _, v := range b.Cols {
@@ -25,6 +34,7 @@ func resetBatch(b *types.Batch) {
 // gather appends the rows of src that idx names to dst.
 func gather(dst, src *types.Vec, idx []int32) {
 	base := dst.Len()
+	dst.Grow(len(idx))
 	switch dst.Form {
 	case types.Words:
 		for _, i := range idx {
@@ -93,9 +103,12 @@ func appendRange(dst, src *types.Vec, from, to int) {
 	}
 }
 
-// view is rows [from, to) of v without a copy.
-func view(v *types.Vec, from, to int) *types.Vec {
-	out := &types.Vec{Type: v.Type, Form: v.Form}
+// view returns rows [from, to) of v without a copy.
+func view(v *types.Vec, from, to int) *types.Vec { return setView(new(types.Vec), v, from, to) }
+
+// setView is like view, but overwrites and returns out.
+func setView(out, v *types.Vec, from, to int) *types.Vec {
+	*out = types.Vec{Type: v.Type, Form: v.Form}
 	if v.Nulls != nil {
 		out.Nulls = v.Nulls[from:to]
 	}

@@ -1,6 +1,8 @@
 package exec
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
@@ -15,6 +17,7 @@ type matcher struct {
 	all  []plan.Col // left and right columns
 	nl   int        // columns of the left side
 	cand *types.Batch
+	out  *types.Batch
 	sel  []int32
 	li   []int32
 	ri   []int32
@@ -22,10 +25,9 @@ type matcher struct {
 
 func newMatcher(c *Context, kind plan.JoinKind, left, right []plan.Col, on scalar.Expr) *matcher {
 	m := &matcher{c: c, kind: kind, nl: len(left)}
-	m.all = append(append(m.all, left...), right...)
+	m.all = slices.Concat(left, right)
 	if on != nil {
 		m.on = c.compileJoin(on, m.all)
-		m.cand = newBatch(m.all, 0)
 	}
 	return m
 }
@@ -35,7 +37,7 @@ func (m *matcher) keep(left, right *types.Batch, li, ri []int32) ([]int32, []int
 	if m.on == nil || len(li) == 0 {
 		return li, ri, nil
 	}
-	resetBatch(m.cand)
+	m.cand = reuseBatch(m.cand, m.all, len(li))
 	for i, v := range m.cand.Cols {
 		if i < m.nl {
 			gather(v, left.Cols[i], li)
@@ -54,22 +56,23 @@ func (m *matcher) keep(left, right *types.Batch, li, ri []int32) ([]int32, []int
 	return li[:len(m.sel)], ri[:len(m.sel)], nil
 }
 
-// joined makes the result's rows. A right row of -1 is all NULL, and so is a left one. Semi and anti joins have left columns alone.
+// joined returns the rows of the result, which are valid until the next call. The index -1 stands for
+// a row of NULLs. Semi and anti joins have only the left columns.
 func (m *matcher) joined(left, right *types.Batch, li, ri []int32) *types.Batch {
 	cols := m.all
 	if m.kind == plan.Semi || m.kind == plan.Anti {
 		cols = m.all[:m.nl]
 	}
-	out := newBatch(cols, len(li))
-	out.N = len(li)
-	for i, v := range out.Cols {
+	m.out = reuseBatch(m.out, cols, len(li))
+	m.out.N = len(li)
+	for i, v := range m.out.Cols {
 		if i < m.nl {
 			gather(v, left.Cols[i], li)
 		} else {
 			gather(v, right.Cols[i-m.nl], ri)
 		}
 	}
-	return out
+	return m.out
 }
 
 // settle puts together what becomes of the left rows [from, to), whose matches are li and ri: outer joins add rows without a match,

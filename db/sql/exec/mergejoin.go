@@ -72,7 +72,7 @@ func (j *mergeJoin) Next() (*types.Batch, error) {
 func (j *mergeJoin) forget() {
 	kept := newRows(j.c, j.m.all[j.m.nl:])
 	kept.addRange(j.mem.all(), j.from, j.to)
-	j.mem.clear()
+	j.mem.recycle()
 	j.mem, j.from, j.to = kept, 0, kept.n
 }
 
@@ -157,5 +157,5 @@ func (j *mergeJoin) rightRows() *types.Batch { return j.mem.all() }
 func (j *mergeJoin) Close() {
 	j.left.Close()
 	j.right.Close()
-	j.mem.clear()
+	j.mem.recycle()
 }

@@ -14,11 +14,7 @@ type rows struct {
 }
 
 func newRows(c *Context, cols []plan.Col) *rows {
-	r := &rows{c: c}
-	for _, col := range cols {
-		r.cols = append(r.cols, types.NewVec(col.Type, 0))
-	}
-	return r
+	return &rows{c: c, cols: newBatch(cols, 0).Cols}
 }
 
 // add appends a batch and reports whether the budget allows what is held now.
@@ -70,19 +66,34 @@ func (r *rows) batch(from, to int) *types.Batch {
 
 func (r *rows) all() *types.Batch { return &types.Batch{N: r.n, Cols: r.cols} }
 
-// clear forgets the rows and gives their memory back.
+// clear drops the rows and releases their memory. The results of batch stay valid.
 func (r *rows) clear() {
 	r.c.shrink(r.bytes)
 	r.n, r.bytes = 0, 0
 	for i, v := range r.cols {
-		r.cols[i] = types.NewVec(v.Type, 0)
+		if v.Len() > 0 {
+			r.cols[i] = types.NewVec(v.Type, 0)
+		}
 	}
+}
+
+// maxRecycledBytes limits the memory that rows keep without charging it to the budget.
+const maxRecycledBytes = 16 << 10
+
+// recycle is like clear, but invalidates the results of batch. Operators that hold one small
+// group after another use it to keep their vectors.
+func (r *rows) recycle() {
+	if r.bytes <= maxRecycledBytes {
+		resetBatch(r.all())
+	}
+	r.clear()
 }
 
 // rowSource hands out kept rows in batches.
 type rowSource struct {
-	r  *rows
-	at int
+	r   *rows
+	at  int
+	out *types.Batch
 }
 
 func (s *rowSource) Next() (*types.Batch, error) {
@@ -91,7 +102,15 @@ func (s *rowSource) Next() (*types.Batch, error) {
 	}
 	from := s.at
 	s.at = min(s.at+s.r.c.batchRows(), s.r.n)
-	return s.r.batch(from, s.at), nil
+	if s.out == nil {
+		s.out = s.r.batch(from, s.at)
+		return s.out, nil
+	}
+	s.out.N = s.at - from
+	for i, v := range s.r.cols {
+		setView(s.out.Cols[i], v, from, s.at)
+	}
+	return s.out, nil
 }
 
 func (s *rowSource) Close() {}

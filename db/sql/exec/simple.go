@@ -69,8 +69,9 @@ type filter struct {
 	c    *Context
 	in   Operator
 	cond *scalar.Program
+	cols []plan.Col
 	sel  []int32
-	out  *types.Batch
+	out  *types.Batch // nil until a batch loses some of its rows
 }
 
 func newFilter(c *Context, n *plan.Filter) (Operator, error) {
@@ -92,7 +93,7 @@ func (c *Context) filtered(in Operator, cols []plan.Col, cond scalar.Expr) Opera
 	if c.honorsLevels() && hasEffects(cond) {
 		in = &singleRows{in: in}
 	}
-	return &filter{c: c, in: in, cond: c.compile(cond, cols), out: newBatch(cols, 0)}
+	return &filter{c: c, in: in, cond: c.compile(cond, cols), cols: cols}
 }
 
 func (f *filter) Next() (*types.Batch, error) {
@@ -114,7 +115,7 @@ func (f *filter) Next() (*types.Batch, error) {
 		case b.N:
 			return b, nil
 		}
-		resetBatch(f.out)
+		f.out = reuseBatch(f.out, f.cols, len(f.sel))
 		for i, v := range f.out.Cols {
 			gather(v, b.Cols[i], f.sel)
 		}

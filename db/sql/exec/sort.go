@@ -70,6 +70,7 @@ func (o *order) compare(a *types.Batch, i int, b *types.Batch, j int) int {
 
 // sorter sorts all rows of its input; what outgrows the budget goes to files as sorted runs, which are merged.
 type sorter struct {
+	batch *types.Batch // the output of all groups and runs
 	c     *Context
 	n     *plan.Sort
 	in    Operator
@@ -112,7 +113,7 @@ func (s *sorter) Next() (*types.Batch, error) {
 			}
 			s.out.Close()
 			s.out = nil
-			s.mem.clear()
+			s.mem.recycle()
 		}
 		if s.done {
 			return nil, nil
@@ -155,8 +156,9 @@ func (s *sorter) load() error {
 
 // sameGroup returns how many leading rows of b belong to the current group.
 func (s *sorter) sameGroup(b *types.Batch) int {
-	if s.first == nil {
-		s.first = newBatch(s.cols, 1)
+	if s.first == nil || s.first.N == 0 {
+		s.first = reuseBatch(s.first, s.cols, 1)
+		s.first.N = 1
 		for i, v := range s.first.Cols {
 			appendRange(v, b.Cols[i], 0, 1)
 		}
@@ -200,7 +202,7 @@ func (s *sorter) keepFirst() {
 	idx := s.sorted()[:s.n.Limit]
 	kept := newRows(s.c, s.cols)
 	kept.addRows(s.mem.all(), idx)
-	s.mem.clear()
+	s.mem.recycle()
 	s.mem = kept
 }
 
@@ -211,7 +213,7 @@ func (s *sorter) spill() error {
 	}
 	s.c.probe(probeSpillSort)
 	s.runs = append(s.runs, f)
-	out := &permuted{r: s.mem, idx: s.sorted()}
+	out := s.permute(s.sorted())
 	for {
 		b, _ := out.Next()
 		if b == nil {
@@ -224,18 +226,20 @@ func (s *sorter) spill() error {
 			return err
 		}
 	}
-	s.mem.clear()
+	s.mem.recycle()
 	return f.done()
 }
 
 func (s *sorter) finish() error {
-	s.first = nil
+	if s.first != nil {
+		resetBatch(s.first)
+	}
 	if len(s.runs) == 0 {
 		idx := s.sorted()
 		if s.n.Limit > 0 && int64(len(idx)) > s.n.Limit {
 			idx = idx[:s.n.Limit]
 		}
-		s.out = &permuted{r: s.mem, idx: idx}
+		s.out = s.permute(idx)
 		return nil
 	}
 	if s.mem.n > 0 {
@@ -243,7 +247,7 @@ func (s *sorter) finish() error {
 			return err
 		}
 	}
-	m := &merger{c: s.c, order: s.order, out: newBatch(s.cols, s.c.batchRows()), left: cmp.Or(s.n.Limit, math.MaxInt64)}
+	m := &merger{c: s.c, order: s.order, out: newBatch(s.cols, 0), left: cmp.Or(s.n.Limit, math.MaxInt64)}
 	for _, f := range s.runs {
 		m.runs = append(m.runs, &run{src: f.source(s.cols, true)})
 	}
@@ -260,10 +264,18 @@ func (s *sorter) Close() {
 	for _, f := range s.runs {
 		f.remove()
 	}
-	s.mem.clear()
+	s.mem.recycle()
 }
 
-// permuted gives kept rows in an order.
+// permute returns the rows in memory that idx names. It invalidates the result of the previous call.
+func (s *sorter) permute(idx []int32) *permuted {
+	if len(idx) > 0 {
+		s.batch = reuseBatch(s.batch, s.cols, min(len(idx), s.c.batchRows()))
+	}
+	return &permuted{r: s.mem, idx: idx, out: s.batch}
+}
+
+// permuted returns kept rows in an order.
 type permuted struct {
 	r   *rows
 	idx []int32
@@ -275,9 +287,9 @@ func (p *permuted) Next() (*types.Batch, error) {
 	if n == 0 {
 		return nil, nil
 	}
-	p.out = &types.Batch{N: n, Cols: make([]*types.Vec, len(p.r.cols))}
+	resetBatch(p.out)
+	p.out.N = n
 	for i, v := range p.r.cols {
-		p.out.Cols[i] = types.NewVec(v.Type, n)
 		gather(p.out.Cols[i], v, p.idx[:n])
 	}
 	p.idx = p.idx[n:]

@@ -72,7 +72,7 @@ func (s *spool) close() {
 	if s == nil {
 		return
 	}
-	s.mem.clear()
+	s.mem.recycle()
 	s.disk.remove()
 	s.disk = nil
 }

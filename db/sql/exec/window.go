@@ -285,7 +285,7 @@ func (w *window) account(d types.Datum) error {
 
 // release frees the current partition and its results.
 func (w *window) release() {
-	w.mem.clear()
+	w.mem.recycle()
 	w.c.shrink(w.held)
 	w.held = 0
 }

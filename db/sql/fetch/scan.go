@@ -213,6 +213,11 @@ func (s *Scanner) Next(t env.Task) (*types.Batch, error) {
 			if !ok {
 				break
 			}
+			if s.batch.N == 0 {
+				for _, v := range s.batch.Cols {
+					v.Grow(min(room, 1+len(s.page.rows)))
+				}
+			}
 			if err := s.dec.Row(key, value, s.batch.Cols); err != nil {
 				return nil, err
 			}

@@ -2,6 +2,7 @@ package memdb
 
 import (
 	"bytes"
+	"cmp"
 	"slices"
 
 	"simulacrum/db/hlc"
@@ -98,6 +99,9 @@ func (s *store) scan(span keys.Span, reverse bool, b *budget) (rows []kv.KeyValu
 			return rows, keys.Span{Key: span.Key, EndKey: e.key.Next()}
 		case b.spent():
 			return rows, keys.Span{Key: e.key, EndKey: span.EndKey}
+		}
+		if rows == nil {
+			rows = make([]kv.KeyValue, 0, min(int64(to-from-i), cmp.Or(b.header.MaxKeys, 64), 64))
 		}
 		rows = append(rows, kv.KeyValue{Key: e.key, Value: v.value})
 		b.keys, b.bytes = b.keys+1, b.bytes+int64(len(e.key)+len(v.value))

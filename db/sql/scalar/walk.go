@@ -158,13 +158,21 @@ func Rewrite(e Expr, f func(Expr) Expr) Expr {
 	return f(e)
 }
 
-// Walk calls f for e and everything inside it, parents first, until f returns false: then it leaves out what is inside.
+// Walk calls f for e and everything inside it, parents first, and skips the children of those for which f returns false.
 func Walk(e Expr, f func(Expr) bool) {
 	if e == nil || !f(e) {
 		return
 	}
-	for _, k := range Children(e) {
-		Walk(k, f)
+	switch e := e.(type) { // Children would allocate for the first two, which are the most common
+	case *Compare:
+		Walk(e.Left, f)
+		Walk(e.Right, f)
+	case *Cast:
+		Walk(e.X, f)
+	default:
+		for _, k := range Children(e) {
+			Walk(k, f)
+		}
 	}
 }
 

@@ -139,7 +139,7 @@ func (o *optimizer) project(e *memo.Project, s *slot) {
 	in := o.optimize(e.Input, need{order, s.n.rows})
 	b := in.node.Base()
 	pass := e.Pass.List()
-	n := &plan.Project{Input: in.node}
+	n := &plan.Project{Input: in.node, Exprs: make([]scalar.Expr, 0, len(pass)+len(e.Items))}
 	row, once := 0.0, 0.0
 	for _, c := range pass {
 		n.Exprs = append(n.Exprs, o.m.Var(c))

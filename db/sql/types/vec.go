@@ -3,6 +3,7 @@ package types
 import (
 	"cmp"
 	"math"
+	"slices"
 	"strings"
 )
 
@@ -74,6 +75,18 @@ func (v *Vec) Len() int {
 		return len(v.Text)
 	}
 	return len(v.Datums)
+}
+
+// Grow makes room for n more rows.
+func (v *Vec) Grow(n int) {
+	switch v.Form {
+	case Words:
+		v.Words = slices.Grow(v.Words, n)
+	case Text:
+		v.Text = slices.Grow(v.Text, n)
+	default:
+		v.Datums = slices.Grow(v.Datums, n)
+	}
 }
 
 // Reset empties the vector and keeps its memory.
