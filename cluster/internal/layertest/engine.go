@@ -41,6 +41,7 @@ type Engine struct {
 	// These shape the batches of one round.
 	firstKey, keyCount int
 	deleteRangeOneIn   int
+	sizeClasses        int
 }
 
 // view is an open snapshot or iterator, which must keep showing the same contents.
@@ -60,6 +61,7 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 		x.open()
 	}
 	x.keyCount, x.deleteRangeOneIn = engineKeys>>x.rng.IntN(4), 6<<x.rng.IntN(4)
+	x.sizeClasses = 5 + x.rng.IntN(8)
 	x.firstKey = x.rng.IntN(engineKeys - x.keyCount + 1)
 	mix := drawMix(rng.IntN, []action{
 		{40, x.commit}, {3, x.ingest}, {8, x.sync}, {12, x.pause}, {4, x.flush}, {2, x.compact}, {1, x.reclaim},
@@ -152,10 +154,10 @@ func (x *Engine) drawSpan() (lo, hi int) {
 	return max(0, middle-reach), min(engineKeys, middle+reach+1)
 }
 
-// put adds a value to a batch and to its contents. Sizes range from empty to several blocks.
+// put adds a value to a batch and to its contents. Sizes range from empty to more than a memtable.
 func (x *Engine) put(b *storage.Batch, c *contents, key int) {
 	x.values++
-	c[key] = make([]byte, x.rng.IntN(8<<x.rng.IntN(9)))
+	c[key] = make([]byte, x.rng.IntN(8<<x.rng.IntN(x.sizeClasses)))
 	copy(c[key], fmt.Sprint(x.values))
 	b.Put(engineKey(key), c[key])
 }

@@ -2,6 +2,7 @@ package layertest
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -64,7 +65,7 @@ func (x *Evaluation) newHistory(t env.Task, e env.Env, rng *rand.Rand) *evalHist
 		floor: hlc.Timestamp{Wall: 100}, spread: 2 << rng.IntN(4),
 	}
 	r.replica = fakeReplica{
-		process: quietProcess{Process: e}, engine: x.engine, leaseEnd: hlc.Max,
+		process: quietProcess{Process: e}, engine: x.engine,
 		desc: kv.RangeDescriptor{RangeID: evalRange, StartKey: r.span.Key, EndKey: r.span.EndKey},
 	}
 	r.replica.clock = hlc.NewClock(&r.replica.process, evalMaxOffset)
@@ -86,7 +87,7 @@ func (r *evalHistory) run(rng *rand.Rand) {
 	r.requests = drawMix(rng.IntN, r.dataRequests())
 	mix := drawMix(rng.IntN, []action{
 		{6, r.sendInTxn}, {7, r.sendEnd}, {4, r.sendPlain}, {2, r.sendToFollower}, {3, r.sendAgain}, {2, r.sendHeartbeat}, {2, r.sendRefresh},
-		{3, r.sendPush}, {2, r.sendRecovery}, {3, r.sendResolve}, {1, r.sendGC}, {1, r.sendBulk},
+		{3, r.sendPush}, {2, r.sendRecovery}, {3, r.sendResolve}, {3, r.pushIntent}, {1, r.sendGC}, {1, r.sendBulk},
 		{4, r.tick}, {4, r.disturb}, {2, r.begin}, {2, r.move}, {1, r.rollback}, {1, r.restart},
 	})
 	for n := 4 + rng.IntN(6<<rng.IntN(5)); n > 0 && r.err == nil; n-- {
@@ -102,6 +103,7 @@ func (r *evalHistory) send(ba *kv.BatchRequest, follower bool) *kv.Txn {
 		return nil
 	}
 	r.calls++
+	r.replica.leaseEnd = cmp.Or(r.optionalTime(2), hlc.Max)
 	in := batcheval.Input{Batch: ba, Txn: ba.Txn.Clone(), Began: r.replica.clock.Now(), Follower: follower, Waited: r.chance(4)}
 	in.MaxCommandBytes = oneOf[int64](&r.machine, "command size", 0, 0, 0, 4<<10, 8<<10)
 	if in.Waited {

@@ -41,16 +41,12 @@ func (r *evalHistory) tick() {
 // disturb changes a part of the replica's state.
 func (r *evalHistory) disturb() {
 	rep, ts := &r.replica, r.time("state")
-	change := oneOf(&r.machine, "state", "read", "read", "lease start", "lease end", "lease extension", "closed timestamp", "merge", "eviction", "memory")
+	change := oneOf(&r.machine, "state", "read", "read", "lease start", "closed timestamp", "merge", "eviction", "memory")
 	switch r.log("%s at %v", change, ts); change {
 	case "read":
 		rep.reads = append(rep.reads, keyRead{r.key(), concurrency.ReadMark{TS: ts, Txn: kv.TxnID{byte(r.draw(len(r.anchors), "reader"))}}})
 	case "lease start":
 		rep.lease.Start = ts
-	case "lease end":
-		rep.leaseEnd = ts
-	case "lease extension":
-		rep.leaseEnd = hlc.Max
 	case "closed timestamp":
 		rep.promised = ts
 	case "merge":
@@ -295,6 +291,16 @@ func (r *evalHistory) sendResolve() {
 		ba.Requests = append(ba.Requests, kv.ResolveRequest(u, r.chance(2)))
 	}
 	r.send(ba, false)
+}
+
+// pushIntent moves an intent up, as a reader does after a push. Its coordinator does not know.
+func (r *evalHistory) pushIntent() {
+	for _, name := range r.keys {
+		if in := r.model[name].intent; in != nil && r.chance(2) {
+			meta := kv.TxnMeta{ID: kv.TxnID{in.id}, Key: r.anchors[in.id], Epoch: in.epoch, WriteTS: in.ts.Next().Forward(r.time("push"))}
+			r.send(batchOf(&kv.ResolveIntentRequest{Key: keys.Key(name), Txn: meta, Status: kv.Pending}), false)
+		}
+	}
 }
 
 func (r *evalHistory) sendGC() {
