@@ -77,6 +77,7 @@ func (p *promises) follow(who identity, term uint64, leader kv.ReplicaID, event 
 
 // Promised implements replica.Observer.
 func (w *Watcher) Promised(r *replica.Replica, term uint64, vote kv.ReplicaID) {
+	w.applied.reset(r)
 	problem := w.promises.give(identity{r.RangeID(), r.Self().ReplicaID}, term, vote, w.presentEvent())
 	if w.broken(r, problem); problem == "" && vote != 0 {
 		w.Voted(r.RangeID(), r.Self(), term, vote)

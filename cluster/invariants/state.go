@@ -86,6 +86,7 @@ func (w *Watcher) SnapshotApplied(r *replica.Replica, _ uint64) {
 func (w *Watcher) Settled(r *replica.Replica) {
 	pending := *w.checksOf(r)
 	w.pending = pendingChecks{}
+	w.applied.advance(r)
 	if pending.state {
 		w.checkStateStored(r)
 	}
