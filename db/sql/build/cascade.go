@@ -72,7 +72,7 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 	return &Root{Rel: q.rel, Checks: b.checks, Cascades: b.cascades, Versions: b.versions, Mutation: true}, nil
 }
 
-// values gives the referring columns what the foreign key says.
+// values returns the child's new row after the foreign key's action. now is the parent's new key.
 func (c *cascade) values(m *mutator, now []scalar.Col) []scalar.Col {
 	b := m.b
 	row := slices.Clone(m.spec.Old)
@@ -95,6 +95,7 @@ func (c *cascade) values(m *mutator, now []scalar.Col) []scalar.Col {
 		items = append(items, memo.Item{Col: v, X: x})
 		row[slices.Index(m.spec.Columns, id)] = v
 	}
+	items = append(items, m.onUpdate(row)...)
 	m.lockUpdated(row, items)
 	m.project(items)
 	m.beforeUpdate(row)

@@ -149,17 +149,22 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 			m.assignParts(p, list[i:], assign)
 		}
 	}
-	for _, c := range m.cols {
-		if c.OnUpdate != "" && !changed[c.ID] {
-			changed[c.ID] = true
-			id := b.m.NewCol(c.Name, c.Type)
-			items = append(items, memo.Item{Col: id, X: b.stored(inDefault, c.OnUpdate, nil, c.Type)})
-			now[slices.Index(m.cols, c)] = id
-		}
-	}
+	items = append(items, m.onUpdate(now)...)
 	m.lockUpdated(now, items)
 	m.project(items)
 	return now
+}
+
+// onUpdate returns the ON UPDATE expressions of the columns that the new row has not been assigned,
+// and puts their results into it. The caller must project them.
+func (m *mutator) onUpdate(row []scalar.Col) (items []memo.Item) {
+	for i, c := range m.cols {
+		if c.OnUpdate != "" && row[i] == m.oldCol(c.ID) {
+			row[i] = m.b.m.NewCol(c.Name, c.Type)
+			items = append(items, memo.Item{Col: row[i], X: m.b.stored(inDefault, c.OnUpdate, nil, c.Type)})
+		}
+	}
+	return items
 }
 
 func assignsPartOf(a *tree.Assignment, column string) bool {
