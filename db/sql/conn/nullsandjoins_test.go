@@ -56,3 +56,12 @@ func TestNullifTypesItsLiteralByTheOtherArgument(t *testing.T) {
 	s := openSession(t, sqltest.New(t, 1), 0)
 	s.expect("SELECT coalesce(nullif(NULL, 1) + 1, nullif('2', 1) + 1) AS n", "n\n  3\n")
 }
+
+func TestForeignKeyKeepsUniqueWithoutIndex(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE parent (k INT PRIMARY KEY, u INT, CONSTRAINT one UNIQUE WITHOUT INDEX (u))")
+	s.run("CREATE TABLE child (u INT REFERENCES parent (u))")
+	s.expect("ALTER TABLE parent DROP CONSTRAINT one", "error 2BP01")
+	s.run("ALTER TABLE parent DROP CONSTRAINT one CASCADE")
+	s.run("INSERT INTO child VALUES (1)")
+}

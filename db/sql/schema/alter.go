@@ -474,6 +474,7 @@ func wider(from, to *types.Type) bool {
 	return types.Equal(from, to)
 }
 
+// dropConstraint removes a constraint. A key that a foreign key needs is removed only with CASCADE.
 func (e *Editor) dropConstraint(t *catalog.Table, c *tree.DropConstraint) error {
 	if i := slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name && (x.IsUnique() || x.Exclusion != nil) }); i == 0 && !hasHiddenKey(t) {
 		return e.dropPrimaryKey(t, c.Behavior == "CASCADE")
@@ -487,6 +488,7 @@ func (e *Editor) dropConstraint(t *catalog.Table, c *tree.DropConstraint) error 
 	case *catalog.Unique:
 		id := k.ID
 		t.Uniques = slices.DeleteFunc(t.Uniques, func(o catalog.Unique) bool { return o.ID == id })
+		return e.unreferenced(t, func(f *catalog.ForeignKey) bool { return !uniqueOn(t, f.RefColumns) }, c.Behavior == "CASCADE")
 	case *catalog.ForeignKey:
 		return e.dropForeignKey(t, k.ID)
 	case *catalog.TriggerDef:
