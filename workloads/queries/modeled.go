@@ -69,12 +69,17 @@ func (m Modeled) Run(c Client) (_ *Finding, agreed int, _ error) {
 func (m Modeled) prepare(rng *rand.Rand, statements []sqlmodel.Statement, first int) (out []sqlmodel.Statement) {
 	earliest := 0
 	for i, s := range statements {
-		// Placeholders double the plans, which costs least in short statements. The target of ON CONFLICT must match an index.
-		if (s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write) && rng.IntN(2+len(s.SQL)/200) == 0 && !strings.Contains(s.SQL, " ON CONFLICT (") {
-			text, arguments := withPlaceholders(s.SQL, rng.Uint64()|rng.Uint64())
+		// Placeholders double the plans, which costs least in short statements. An invalid conflict target would fail in PREPARE.
+		if (s.Kind == sqlmodel.Query || s.Kind == sqlmodel.Write) && rng.IntN(2+len(s.SQL)/200) == 0 && !slices.Contains(s.Codes, "42P10") {
+			// The target of ON CONFLICT must match an index, which must exist by then.
+			end, at := len(s.SQL), earliest
+			if target := strings.Index(s.SQL, " ON CONFLICT "); target >= 0 && !strings.Contains(s.SQL, " ON CONFLICT DO") {
+				end, at = target, len(out)
+			}
+			text, arguments := withPlaceholders(s.SQL[:end], rng.Uint64()|rng.Uint64())
 			if len(arguments) > 0 || m.SchemaChanges {
 				name := m.Database + "_" + strconv.Itoa(first+i)
-				out = slices.Insert(out, earliest, sqlmodel.Statement{SQL: "PREPARE " + name + " AS " + text})
+				out = slices.Insert(out, at, sqlmodel.Statement{SQL: "PREPARE " + name + " AS " + text + s.SQL[end:]})
 				s.SQL = executeSQL(name, arguments)
 			}
 		}
@@ -94,7 +99,7 @@ func withoutUnusedPrepares(script []string, last string) []string {
 	})
 }
 
-// comparison draws the settings of a statement.
+// comparison returns the check of a statement, with random settings.
 func (m Modeled) comparison(rng *rand.Rand, s sqlmodel.Statement) Comparison {
 	x := Comparison{Oracle: "model", Writes: s.Kind == sqlmodel.Write || s.Kind == sqlmodel.Definition}
 	// After an error in a transaction, the statements that restore the session would fail too.
@@ -111,8 +116,17 @@ func (m Modeled) comparison(rng *rand.Rand, s sqlmodel.Statement) Comparison {
 		// The stride grows, so that a statement with many joins does not take most of the time.
 		next := func(n int) int { return n + 1 + int(seed>>8%uint64(1+n/5)) }
 		r.forAlternatives(next, func() namedAnswer { return r.exec(s.SQL) }, func(got namedAnswer) { r.expect(s, got) })
+		if r.finding == nil && buffersRows(s.SQL) { // the plans are cached, so one more execution is cheap
+			spilling := []setting{{"optimizer_alternative", "1", "0"}, {"spill_bytes", strconv.Itoa(1 << (seed >> 32 % 10)), "0"}}
+			r.with(spilling, func() { r.expect(s, r.exec(s.SQL)) })
+		}
 	}
 	return x
+}
+
+// buffersRows reports whether a query probably has an operator that can spill.
+func buffersRows(sql string) bool {
+	return slices.ContainsFunc([]string{" BY ", "JOIN", "SELECT DISTINCT", "UNION", "INTERSECT", "EXCEPT"}, func(word string) bool { return strings.Contains(sql, word) })
 }
 
 func (m Modeled) settings(rng *rand.Rand) (all []setting) {

@@ -29,7 +29,7 @@ func (g *Generator) newChanges() []change {
 		{"alter primary key", 6, alter(func(t *table) string {
 			return when(!g.Postgres && len(t.indexes) < 8, "ALTER PRIMARY KEY USING COLUMNS "+g.newPrimaryKey(t))
 		})},
-		{"add unique", 1, alter(g.addUnique)},
+		{"add unique", 2, alter(func(t *table) string { return "ADD " + g.newUnique(t) })},
 		{"add check", 2, alter(func(t *table) string { return when(len(t.checks) < 2, "ADD "+g.newCheck(t, g.chance(30))) })},
 		{"add foreign key", 5, alter(func(t *table) string { return prefixed("ADD ", g.newForeignKey(t, g.chance(30))) })},
 		{"validate constraint", 2, alter(g.validateConstraint)},
@@ -97,7 +97,7 @@ func (g *Generator) addConstrainedColumn(t *table) string {
 // dropColumn removes a column with the indexes and constraints that use it.
 func (g *Generator) dropColumn(t *table) string {
 	c := g.anyColumn(t).expr
-	if t.inPrimaryKey(c) || len(t.writable()) < 2+min(len(g.Regions), 1) || slices.ContainsFunc(t.columns, func(other column) bool { return uses(other.computed, c) }) ||
+	if t.inPrimaryKey(c) || len(t.writable()) < 2+min(len(g.Regions), 1) || t.isInput(c) ||
 		slices.ContainsFunc(t.indexes, func(x index) bool { return x.uses(c) && g.mayBeReferenced(t, x) }) {
 		return ""
 	}
@@ -113,12 +113,12 @@ func (g *Generator) dropColumn(t *table) string {
 // alterType changes the values of a column, and its type too unless something depends on the old one.
 func (g *Generator) alterType(t *table) string {
 	c := g.anyColumn(t)
-	isInput := slices.ContainsFunc(t.columns, func(other column) bool { return uses(other.computed, c.expr) })
+	isInput := t.isInput(c.expr)
 	if c.computed != nil || isInput && g.Postgres {
 		return ""
 	}
 	to := pick(g, g.types)
-	if isInput || !c.defaultValue.isNull() || slices.Contains(g.referencedColumns(t), c.sql) ||
+	if isInput || !c.defaultValue.isNull() || !c.onUpdate.isNull() || slices.Contains(g.referencedColumns(t), c.sql) ||
 		slices.ContainsFunc(t.foreignKeys, func(f foreignKey) bool { return slices.Contains(f.columns, c.sql) }) ||
 		slices.ContainsFunc(t.checks, func(k check) bool { return uses(&k.condition, c.expr) }) ||
 		slices.ContainsFunc(t.indexes, func(x index) bool { return x.uses(c.expr) && (x.inverted || x.hasExpressions()) }) {
@@ -162,13 +162,6 @@ func (g *Generator) alterNullability(t *table) string {
 	c := g.anyColumn(t)
 	c.notNull = !c.notNull
 	return when(!t.inPrimaryKey(c.expr), "ALTER COLUMN "+c.sql+when(c.notNull, " SET")+when(!c.notNull, " DROP")+" NOT NULL")
-}
-
-func (g *Generator) addUnique(t *table) string {
-	key := each(g.newKey(t, exprsOf(g.ordinaryColumns(t))), func(k sortKey) sortKey { return sortKey{expr: k.expr} })
-	x := index{name: g.name("k"), key: key, unique: true}
-	t.indexes = append(t.indexes, x)
-	return "ADD CONSTRAINT " + x.name + " UNIQUE " + keySQL(key)
 }
 
 func (g *Generator) validateConstraint(t *table) string {
@@ -274,18 +267,32 @@ func (g *Generator) command(table, sql string) (string, bool) {
 	return command, ok && g.renaming == nil && !strings.HasPrefix(command, "SET LOCALITY") && !strings.HasPrefix(command, "SPLIT")
 }
 
-// storeQuery adds a view or table that is defined by a query, and reads and drops it.
+// storeQuery adds a view, table or function that is defined by a query, and reads and drops it. A
+// view must keep the columns that it reads from being dropped.
 func (g *Generator) storeQuery() {
-	kind := oneOf(g, "VIEW", "VIEW", "VIEW", "MATERIALIZED VIEW", "TABLE")
+	kind := oneOf(g, "VIEW", "VIEW", "VIEW", "MATERIALIZED VIEW", "TABLE", "FUNCTION", "FUNCTION")
+	var in relation
 	var rows []row
-	if g.attempt(func() Statement {
+	if !g.attempt(func() Statement {
 		q, _ := g.query()
-		rows = q.rows()
-		return Statement{SQL: "CREATE " + kind + " stored AS SELECT * FROM " + g.derived(scope{}, q).sql}
+		if in, rows = g.derived(scope{}, q), q.rows(); kind != "FUNCTION" {
+			return Statement{SQL: "CREATE " + kind + " stored AS SELECT * FROM " + in.sql}
+		}
+		g.discardIf(slices.Contains(typesOf(q.items), collatedType))
+		results := each(q.items, func(e expr) string { return g.alias() + " " + e.typ.name })
+		return Statement{SQL: fmt.Sprintf("CREATE FUNCTION stored() RETURNS TABLE (%s) LANGUAGE SQL %sAS $body$ %s $body$", commas(results), g.optional(60, "STABLE "), q.sql)}
 	}) {
-		g.add(Statement{SQL: "SELECT * FROM stored", Kind: Query, Rows: texts(rows)})
-		g.add(Statement{SQL: "DROP " + kind + " stored"})
+		return
 	}
+	for _, t := range g.tables {
+		for _, c := range g.ordinaryColumns(t) {
+			if strings.HasSuffix(kind, "VIEW") && strings.Contains(in.sql, c.sql) && !t.inPrimaryKey(c.expr) && !t.isInput(c.expr) {
+				g.add(Statement{SQL: "ALTER TABLE " + t.name + " DROP COLUMN " + c.sql, Codes: []string{codeDependents}})
+			}
+		}
+	}
+	g.add(Statement{SQL: "SELECT * FROM stored" + when(kind == "FUNCTION", "()"), Kind: Query, Rows: texts(rows)})
+	g.add(Statement{SQL: "DROP " + kind + " stored"})
 }
 
 // transaction adds a block of schema changes and writes, of which a part or all may be rolled back.

@@ -106,7 +106,9 @@ func (g *Generator) indexCondition(s scope, x index) expr {
 	key := x.key.exprs()[:g.between(1, len(x.key))]
 	constants := scope{outer: s.outer}
 	e := g.predicateOn(constants, key...)
-	if g.chance(75) {
+	if x.inverted && g.chance(80) {
+		e, _ = g.typePredicate(constants, key[0])
+	} else if g.chance(75) {
 		if e = g.predicateOn(constants, key[len(key)-1]); g.chance(30) {
 			e = g.ranges(constants, key[len(key)-1])
 		}
@@ -154,7 +156,7 @@ func (g *Generator) rowCondition(in relation, r row) (e expr) {
 func (g *Generator) subjects(s scope) []expr {
 	return repeat(oneOf(g, 1, 1, 1, 1, 1, 1, 1, 2, 2, 3), func() expr {
 		t := g.typeIn(s)
-		if g.chance(7) { // constants are folded by code of their own
+		if g.chance(7) || g.focus == onFunctions && g.chance(12) { // constants are folded by code of their own
 			return g.literal(t, g.value(t, 50))
 		}
 		return g.scalar(s, t)
@@ -193,8 +195,11 @@ func (g *Generator) predicateOn(s scope, x ...expr) expr {
 		return g.membership(x, commas(each(list, tuple)), func() []row { return each(list, evalAll) })
 	case 6:
 		return g.betweenBounds(x, other(), other())
-	case 7:
+	case 7, 10:
 		if t := x[0].typ; len(x) == 1 && t != collatedType && !strings.HasSuffix(t.name, "[]") {
+			if g.chance(10) {
+				return g.quantified(x, "NULL::"+t.name+"[]", func() []row { return []row{{{}}} })
+			}
 			list := repeat(g.rng.IntN(4), func() []expr { return []expr{g.operand(s, t)} })
 			return g.quantified(each(x, g.untyped), "ARRAY["+commas(each(list, tuple))+"]::"+t.name+"[]", func() []row { return each(list, evalAll) })
 		}

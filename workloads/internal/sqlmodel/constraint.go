@@ -175,13 +175,17 @@ func (g *Generator) action(child *table, f foreignKey, cause tableChange) tableC
 		if p.after != nil {
 			action, newKey = f.onUpdate, parent.project(p.after, f.parentColumns)
 		}
-		if hasNull(oldKey) || slices.Equal(oldKey, newKey) {
+		if slices.Equal(oldKey, newKey) {
 			continue
 		}
 		for _, r := range filter(child.rows, func(r row) bool { return notDistinct(child.project(r, f.columns), oldKey) }) {
+			if hasNull(oldKey) { // an action that must not run is an outcome too
+				g.actions = slices.Compact(append(g.actions, "no "+action))
+				continue
+			}
 			g.discardIf(notDistinct(oldKey, newKey)) // a change from 1.0 to 1.00 may or may not count
 			g.actions = slices.Compact(append(g.actions, action))
-			after := slices.Clone(r)
+			after := child.touched(r)
 			for i, name := range f.columns {
 				switch at := child.position(name); {
 				case action == "SET NULL":
@@ -190,6 +194,8 @@ func (g *Generator) action(child *table, f foreignKey, cause tableChange) tableC
 					after[at] = child.columns[at].defaultValue
 				case action == "CASCADE" && newKey != nil:
 					after[at] = newKey[i]
+				default: // the row is not updated
+					after = slices.Clone(r)
 				}
 			}
 			if after = g.computed(child, after); action == "CASCADE" && newKey == nil {

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// function is a built-in function or operator that returns NULL if an argument is NULL.
+// function is a built-in function or operator that returns NULL if an argument is NULL, unless its
+// first argument is an array.
 type function struct {
 	format    string
 	result    *sqlType
@@ -15,7 +16,7 @@ type function struct {
 	of        func(row) value
 }
 
-var functions = slices.Concat(textFunctions(), integerFunctions(), roundings(decimalType, math.Round), roundings(floatType, math.RoundToEven))
+var functions = slices.Concat(textFunctions(), integerFunctions(), arrayFunctions(), roundings(decimalType, math.Round), roundings(floatType, math.RoundToEven))
 
 // letters returns the characters of s from position from up to position to, counted from 0.
 func letters(s string, from, to float64) string {
@@ -63,13 +64,31 @@ func integerFunctions() []function {
 			before, _, found := strings.Cut(v[0].s, v[1].s)
 			return choose(boolean(found), number(length(before)+1), integer(0))
 		}},
-		{"cardinality(%s)", intType, []*sqlType{arrayType}, func(v row) value { return integer(len(elements(v[0]))) }},
-		{"(%s)[%s]", intType, []*sqlType{arrayType, intType}, func(v row) value {
-			if all, i := elements(v[0]), int(v[1].n); i >= 1 && i <= len(all) {
-				return all[i-1][0]
+	}
+}
+
+// arrayFunctions returns functions of arrays. Since arrayType has a fixed set of values, a function
+// that makes a new array is followed by a subscript.
+func arrayFunctions() []function {
+	items := func(array value) row { return slices.Concat(elements(array)...) }
+	subscripted := func(format string, f func(v row) row, more ...*sqlType) function {
+		return function{"(" + format + ")[%s]", intType, slices.Concat([]*sqlType{arrayType}, more, []*sqlType{intType}), func(v row) value {
+			if all, i := f(v), int(v[len(v)-1].n); i >= 1 && i <= len(all) {
+				return all[i-1]
 			}
 			return value{}
+		}}
+	}
+	return []function{
+		{"cardinality(%s)", intType, []*sqlType{arrayType}, skipNulls(func(v row) value { return integer(len(items(v[0]))) })},
+		{"array_position(%s, (%s)::INT8)", intType, []*sqlType{arrayType, intType}, func(v row) value {
+			i := indexOfRow(elements(v[0]), v[1:])
+			return choose(boolean(i >= 0), integer(i+1), value{})
 		}},
+		subscripted("%s", func(v row) row { return items(v[0]) }),
+		subscripted("%s || %s", func(v row) row { return append(items(v[0]), items(v[1])...) }, arrayType),
+		subscripted("%s || (%s)::INT8", func(v row) row { return append(items(v[0]), v[1]) }, intType),
+		subscripted("array_remove(%s, (%s)::INT8)", func(v row) row { return filter(items(v[0]), func(x value) bool { return compare(x, v[1]) != 0 }) }, intType),
 	}
 }
 
@@ -89,5 +108,8 @@ func (g *Generator) functionCall(s scope, t *sqlType) (expr, bool) {
 	f := pick(g, candidates)
 	arguments := each(f.arguments, func(t *sqlType) expr { return g.operand(s, t) })
 	arguments[0] = g.term(s, f.arguments[0])
+	if f.arguments[0] == arrayType {
+		return call(t, f.format, f.of, arguments...), true
+	}
 	return strict(t, f.format, f.of, arguments...), true
 }

@@ -64,6 +64,9 @@ type draft struct {
 	renaming      []string // a pair for database.renames
 	parent        string   // the operator whose input is being generated
 	pairs         [][2]string
+	// repeatPercent is the chance that a constant is one of the statement's earlier constants.
+	repeatPercent int
+	constants     []expr
 }
 
 // focus is what most statements of one database are about. A bug needs several things at once, which
@@ -75,6 +78,8 @@ const (
 	onIndexes         // short conditions on tables with many indexes
 	onConstants       // operators over VALUES, whose row counts and keys an optimizer knows
 	onWrites          // tables that are linked by foreign keys
+	onConflicts       // upserts into one table with several unique keys
+	onFunctions       // one level of scalar, aggregate or window functions over a table without indexes
 )
 
 // Generator generates the statements for one new database, and tracks their effects.
@@ -107,7 +112,7 @@ type Generator struct {
 // New returns a generator whose first statements create and fill the tables.
 func New(seed uint64, o Options) *Generator {
 	g := &Generator{Options: o, rng: rand.New(rand.NewPCG(seed, 0x5e1ec7)), common: map[*sqlType][]value{}, lastChange: map[string]string{}}
-	others := []*sqlType{intType, textType, textType, textType, decimalType, decimalType, floatType, boolType, arrayType, jsonType, enumType, unboundedType(oneOf(g, "FLOAT4", "FLOAT8", "DECIMAL"), o.Postgres)}
+	others := []*sqlType{intType, textType, textType, textType, decimalType, decimalType, floatType, boolType, arrayType, arrayType, jsonType, jsonType, enumType, unboundedType(oneOf(g, "FLOAT4", "FLOAT8", "DECIMAL"), o.Postgres)}
 	others = append(others, shuffled(g, comparedTypes)[:5]...)
 	g.nullPercent = oneOf(g, 22, 22, 22, 55)
 	if g.types = append(some(g, others, 2), intType); slices.Contains(g.types, enumType) {
@@ -117,11 +122,18 @@ func New(seed uint64, o Options) *Generator {
 		g.regionType = orderedType("crdb_internal_region", slices.Sorted(slices.Values(o.Regions))...)
 	}
 	g.sharded = !o.Postgres && g.regionType == nil && !slices.Contains(g.types, enumType) && g.chance(40)
-	g.focus, g.notNullPercent = oneOf(g, onOperators, onOperators, onIndexes, onIndexes, onIndexes, onConstants, onWrites, onWrites), oneOf(g, 15, 35, 35, 90)
+	g.focus, g.notNullPercent = oneOf(g, onOperators, onOperators, onOperators, onIndexes, onIndexes, onIndexes, onIndexes,
+		onConstants, onConstants, onWrites, onWrites, onConflicts, onConflicts, onFunctions, onFunctions), oneOf(g, 15, 35, 35, 90)
 	if o.SchemaChanges {
 		g.focus, g.notNullPercent = oneOf(g, onIndexes, onIndexes, onWrites), oneOf(g, 30, 90)
 	} else if g.focus != onOperators && g.chance(50) {
 		g.types = g.types[:1]
+	}
+	if g.focus == onIndexes && g.chance(12) { // inverted indexes have code of their own
+		g.types = []*sqlType{oneOf(g, arrayType, jsonType, jsonType)}
+	}
+	if g.focus == onWrites || g.focus == onConflicts { // most writes should succeed, and SET NULL needs nullable columns
+		g.notNullPercent = oneOf(g, 0, 15, 35)
 	}
 	g.operators = g.newOperators()
 	g.favoured = some(g, g.operators, 3)
@@ -140,7 +152,7 @@ func New(seed uint64, o Options) *Generator {
 		{Name: "constraint", Values: slices.Sorted(maps.Values(constraintKinds))},
 		{Name: "write", Values: each(g.writeForms(), func(f writeForm) string { return f.name })},
 	}})
-	for range map[focus]int{onOperators: g.between(1, 3), onIndexes: 1, onConstants: 1, onWrites: g.between(2, 3)}[g.focus] {
+	for range max(1, map[focus]int{onOperators: g.between(1, 3), onWrites: g.between(2, 3)}[g.focus]) {
 		g.addTable()
 	}
 	return g
@@ -150,19 +162,26 @@ func pairCounter(set *space.Set, name, first, second string, values []string) *s
 	return set.Counter(&space.Space{Name: name, Axes: []space.Axis{{Name: first, Values: values}, {Name: second, Values: values}}})
 }
 
+// addTable adds a table with indexes and rows.
 func (g *Generator) addTable() {
 	for !g.attempt(g.createTable) {
 	}
 	name := g.tables[len(g.tables)-1].name
 	indexes := g.between(0, 3)
-	if g.focus == onIndexes {
+	switch g.focus {
+	case onIndexes:
 		indexes = g.between(2, 4)
+	case onConstants, onFunctions:
+		indexes = 0
 	}
 	for range indexes {
-		g.attempt(func() Statement { return Statement{SQL: g.createIndex(g.table(name))} })
+		create := func() Statement { return Statement{SQL: g.createIndex(g.table(name))} }
+		g.attempt(func() Statement { return g.anyShape(oneOf(g, 1, 8), create) })
 	}
 	if g.SchemaChanges { // few rows allow more new keys and constraints
 		g.fill(name, g.between(1, 5))
+	} else if g.focus == onFunctions {
+		g.fill(name, maxRows)
 	} else {
 		g.fill(name, oneOf(g, 1, 3, 5, 6, 7, maxRows))
 	}
@@ -172,7 +191,7 @@ func (g *Generator) addTable() {
 func (g *Generator) fill(name string, rows int) {
 	for i := 0; i < 4*rows && len(g.table(name).rows) < rows; i++ {
 		g.attempt(func() Statement {
-			s := g.insert(g.table(name), g.between(1, 2), 15)
+			s := g.insert(g.table(name), g.between(1, 3), 15)
 			g.discardIf(len(g.violated) > 0)
 			return s
 		})
@@ -185,23 +204,27 @@ func (g *Generator) Next() []Statement {
 	for len(g.pending) == 0 {
 		name := pick(g, g.tables).name
 		switch n := g.rng.IntN(100); {
+		case g.SchemaChanges && n >= 90, !g.SchemaChanges && n == 98:
+			g.convertAtLimits()
 		case g.SchemaChanges && n < 8:
 			g.transaction(name)
 		case g.SchemaChanges && n < 62:
 			g.changeSchema(name)
 		case g.SchemaChanges && n < 70:
 			g.fill(name, 5)
-		case g.SchemaChanges && n < 74:
+		case g.SchemaChanges && n < 76:
 			g.storeQuery()
-		case g.focus == onWrites && n >= 75 && n < 85:
-			g.fill(name, 5) // cascades empty the tables
-		case g.focus == onWrites && n < 12:
+		case g.focus == onWrites && n >= 30 && n < 85:
+			g.cascade()
+		case (g.focus == onWrites || g.focus == onConflicts) && n < 12:
 			g.probeConstraints(name)
-		case g.SchemaChanges && n < 92, g.focus == onWrites && n < 85, n < 4:
+		case g.SchemaChanges && n < 86, g.focus == onWrites && n < 85, g.focus == onConflicts, n < 4:
 			g.writeAndAudit(name)
-		case n == 99 && !g.SchemaChanges:
+		case n == 99:
 			g.add(Statement{SQL: "ANALYZE " + name})
-		case g.focus == onIndexes && n < 90, g.focus == onConstants:
+		case g.focus == onFunctions && n < 25:
+			g.computeAtLimits()
+		case g.focus == onIndexes && n < 90, g.focus == onConstants, g.focus == onFunctions:
 			for range 2 { // these are cheap
 				g.attempt(g.queryStatement)
 			}
@@ -214,7 +237,9 @@ func (g *Generator) Next() []Statement {
 	return next
 }
 
+// queryStatement returns a short query with its rows.
 func (g *Generator) queryStatement() Statement {
+	g.repeatPercent = oneOf(g, 0, 0, 0, 25, 70)
 	q, ordered := g.query()
 	if g.discardIf(len(q.sql) > oneOf(g, 400, 600, 1200)); g.discard { // several short queries find more
 		return Statement{}
@@ -227,6 +252,21 @@ func (g *Generator) queryStatement() Statement {
 	return Statement{SQL: q.sql, Kind: Query, Rows: texts(rows), Ordered: ordered}
 }
 
+// cascade refills the tables, which earlier cascades have emptied, and writes to a referenced one.
+func (g *Generator) cascade() {
+	parent := pick(g, g.tables).name
+	for _, t := range slices.Clone(g.tables) {
+		if len(t.foreignKeys) > 0 && (g.chance(50) || len(g.referencedColumns(g.table(parent))) == 0) {
+			parent = pick(g, t.foreignKeys).parent
+		}
+		if len(t.rows) < 3 {
+			g.fill(t.name, 4)
+		}
+	}
+	g.writeAndAudit(parent)
+}
+
+// writeAndAudit adds a write, and reads the tables that it may have changed.
 func (g *Generator) writeAndAudit(name string) {
 	write := func() Statement {
 		s := g.write(g.table(name))
@@ -234,12 +274,15 @@ func (g *Generator) writeAndAudit(name string) {
 		return s
 	}
 	cascading := func() Statement {
-		s := g.write(g.table(name))
-		g.discardIf(len(g.actions) == 0)
+		s := g.changeRows(g.table(name))
+		g.discardIf(len(g.actions) == 0 || len(g.violated) > 0 && g.chance(60))
 		return s
 	}
-	cascaded := len(g.referencedColumns(g.table(name))) > 0 && g.chance(40) && g.attempt(func() Statement { return g.anyShape(10, cascading) })
+	cascaded := len(g.referencedColumns(g.table(name))) > 0 && g.chance(85) && g.attempt(func() Statement { return g.anyShape(8, cascading) })
 	for !cascaded && !g.attempt(write) {
+	}
+	if len(g.violated) > 0 && !g.SchemaChanges { // a rollback in memory runs no code of the database
+		return
 	}
 	for _, t := range g.tables {
 		if t.name == name || slices.Contains(g.written, t.name) {

@@ -15,16 +15,43 @@ func (g *Generator) typePredicate(s scope, x expr) (expr, bool) {
 	switch {
 	case x.typ == boolType:
 		return oneOf(g, x, negation(x)), true
+	case x.typ == textType && g.chance(10): // the pattern can change from row to row
+		return strict(boolType, "(%s LIKE (%s || '%%'))", func(v row) value { return boolean(like([]rune(v[0].s), []rune(v[1].s+"%"))) },
+			shuffled(g, []expr{x, g.operand(s, textType)})...), true
 	case x.typ == textType:
 		return g.patternMatch(x), true
 	case x.typ == arrayType:
 		return g.arrayPredicate(s, x), true
 	case x.typ == jsonType:
 		return g.jsonPredicate(s, x), true
-	case x.typ.hasSpellings() && !x.inexact && g.chance(40):
+	case x.typ.unit != "" && x.typ.name != "TIMESTAMPTZ": // its arithmetic is not immutable
+		return g.comparison().scalars(g.shifted(x), g.operand(s, x.typ)), true
+	case x.typ.hasSpellings() && (x.typ.isNumeric() || x.typ.name == "JSONB") && !x.inexact && g.chance(40):
 		return g.comparison().scalars(cast(x, textType), cast(g.operand(scope{}, x.typ), textType)), true
 	}
 	return x, false
+}
+
+// shifted returns a date or a time plus or minus an interval. It has no text, so it can only be compared.
+func (g *Generator) shifted(x expr) expr {
+	n := g.between(-2, 2)
+	operation := oneOf(g, "+ '"+strconv.Itoa(n), "- '"+strconv.Itoa(-n))
+	return strict(x.typ, "(%s "+operation+" "+x.typ.unit+"'::INTERVAL)", func(v row) value {
+		return choose(boolean(x.typ.name == "TIME"), integer((int(v[0].n)+n+24)%24), integer(int(v[0].n)+n))
+	}, x)
+}
+
+// like reports whether s matches a pattern that does not end with an escape character.
+func like(s, pattern []rune) bool {
+	switch {
+	case len(pattern) == 0:
+		return len(s) == 0
+	case pattern[0] == '%':
+		return like(s, pattern[1:]) || len(s) > 0 && like(s[1:], pattern)
+	case pattern[0] == '\\':
+		return len(s) > 0 && s[0] == pattern[1] && like(s[1:], pattern[2:])
+	}
+	return len(s) > 0 && (pattern[0] == '_' || s[0] == pattern[0]) && like(s[1:], pattern[1:])
 }
 
 // pattern returns a LIKE pattern that resembles a common value, and the same as a regular expression.
@@ -131,12 +158,21 @@ func jsonContains(a, b any, top bool) bool {
 	return a == b || top && slices.Contains(list, b)
 }
 
+// jsonPredicate returns a test for keys or for containment, or a comparison of a field.
 func (g *Generator) jsonPredicate(s scope, x expr) expr {
 	key, other := g.literal(textType, text(oneOf(g, "a", "a", "b"))), g.operand(s, jsonType)
+	if g.chance(40) { // two arbitrary documents seldom contain each other
+		whole := parseJSON(g.value(jsonType, 0))
+		other = g.literal(jsonType, pick(g, filter(jsonType.values, func(part value) bool { return jsonContains(whole, parseJSON(part), true) })))
+	}
 	field := func(v row) (any, bool) {
 		object, _ := parseJSON(v[0]).(map[string]any)
 		f, exists := object[v[1].s]
 		return f, exists
+	}
+	hasKey := func(v row) value {
+		_, exists := field(v)
+		return boolean(exists || jsonContains(parseJSON(v[0]), v[1].s, true))
 	}
 	onField := func(op string, holds func(a, b any) bool) expr {
 		return strict(boolType, "((%s -> %s) "+op+" %s)", func(v row) value {
@@ -144,12 +180,15 @@ func (g *Generator) jsonPredicate(s scope, x expr) expr {
 			return choose(boolean(exists), boolean(holds(f, parseJSON(v[2]))), value{})
 		}, x, key, oneOf(g, other, g.literal(jsonType, pick(g, jsonType.values))))
 	}
-	switch g.rng.IntN(7) {
+	switch g.rng.IntN(8) {
 	case 0:
-		return strict(boolType, "(%s ? %s)", func(v row) value {
-			_, exists := field(v)
-			return boolean(exists || jsonContains(parseJSON(v[0]), v[1].s, true))
-		}, x, key)
+		return strict(boolType, "(%s ? %s)", hasKey, x, key)
+	case 4:
+		keys, all := repeat(g.rng.IntN(3), func() value { return text(oneOf(g, "a", "b")) }), g.chance(50)
+		return strict(boolType, "(%s ?"+when(all, "&")+when(!all, "|")+" '{"+joined(keys, ",")+"}'::TEXT[])", func(v row) value {
+			found := each(keys, func(k value) value { return hasKey(row{v[0], k}) })
+			return choose(boolean(all), and(found...), or(found...))
+		}, x)
 	case 1, 2:
 		return onField("=", reflect.DeepEqual)
 	case 3:

@@ -97,10 +97,12 @@ func (g *Generator) sorted(q query, o ordering) query {
 func (g *Generator) slice(q query, offset, limit int64) query {
 	sql := q.sql
 	if limit < math.MaxInt64 || g.chance(50) {
-		sql += fmt.Sprintf(oneOf(g, " LIMIT %d", " LIMIT %d", " LIMIT ('%d'::INT8)"), limit)
+		sql += fmt.Sprintf(oneOf(g, " LIMIT %d", " LIMIT %d", " LIMIT %d", " LIMIT %d", " LIMIT ('%d'::INT8)", " LIMIT ('%d'::INT8)", " LIMIT (SELECT %d)"), limit)
+	} else {
+		sql += oneOf(g, "", " LIMIT ALL", " LIMIT (NULL::INT8)")
 	}
 	if offset > 0 || g.chance(10) {
-		sql += fmt.Sprintf(" OFFSET %d", offset)
+		sql += fmt.Sprintf(oneOf(g, " OFFSET %d", " OFFSET %d", " OFFSET ('%d'::INT8)"), offset)
 	}
 	return query{sql, q.items, func() []row {
 		rows := q.rows()
@@ -114,7 +116,7 @@ func (g *Generator) limited(q query) query {
 	if g.Postgres { // it overflows when it adds the offset to the largest limit
 		return g.slice(q, offset, g.rng.Int64N(5))
 	}
-	return g.slice(q, offset, oneOf[int64](g, 0, 1, 1, 1, 1, 2, 2, 2, 3, 3, 5, math.MaxInt64))
+	return g.slice(q, offset, oneOf[int64](g, 0, 1, 1, 1, 1, 2, 2, 2, 3, 3, 5, math.MaxInt64, math.MaxInt64))
 }
 
 func (g *Generator) limit(in relation) query {

@@ -38,15 +38,17 @@ func (g *Generator) newOperators() []operator {
 		unary("filter", 100, func(in relation) query { return g.selectFrom(in, some(g, in.columns, 4)) }),
 		unary("projection", 20, g.projection), unary("distinct", 20, g.selectDistinct), unary("distinct on", 20, g.distinctOn),
 		unary("limit", 40, g.limit), unary("limit with ties", 20, g.limitWithTies), unary("window", 10, g.windows),
-		unary("scalar aggregate", 40, func(in relation) query { return g.aggregation(in, nil, "") }),
-		unary("group by", 20, func(in relation) query { return g.aggregation(in, some(g, in.columns, 2), "") }),
-		unary("grouping sets", 20, func(in relation) query { return g.aggregation(in, some(g, in.columns, 2), oneOf(g, "ROLLUP", "CUBE")) }),
+		unary("scalar aggregate", 40, g.scalarAggregation),
+		unary("group by", 20, g.groupedByKeys),
+		unary("grouping sets", 20, func(in relation) query {
+			return g.aggregation(in, some(g, in.columns, 2), oneOf(g, "ROLLUP", "CUBE", "GROUPING SETS"))
+		}),
 		{"subquery filter", g.subqueryFilter}, {"subquery value", g.subqueryValue}, {"set-returning function", g.setFunction},
-		{"with", g.with}, {"with recursive", g.withRecursive}, {"join using", g.joinUsing},
+		{"with", g.with}, {"with recursive", g.withRecursive}, {"join using", g.joinUsing}, {"chain of joins", g.joinChain},
 		{"lateral join", func(s scope, input source) relation {
 			left := input(s)
 			inner := left.nested()
-			right := g.derived(s, g.projection(g.where(input(inner), 60)))
+			right := g.derived(s, oneOf(g, g.projection, g.projection, g.groupedByKeys, g.limit, g.distinctOn, g.windows)(g.where(input(inner), 60)))
 			right.sql = "LATERAL " + right.sql
 			return g.join(oneOf(g, "INNER", "LEFT"), left, right, oneOf(g, g.literal(boolType, boolean(true)), g.joinCondition(left.terms, right.scope)))
 		}},
@@ -56,7 +58,11 @@ func (g *Generator) newOperators() []operator {
 	}
 	for _, kind := range []string{"UNION", "INTERSECT", "EXCEPT"} {
 		all = append(all, operator{strings.ToLower(kind), func(s scope, input source) relation {
-			return g.derived(s, g.setOperation(kind, input(s), input(s)))
+			q := g.setOperation(kind, input(s), input(s))
+			if g.chance(20) {
+				q = g.limited(g.sorted(q, nil))
+			}
+			return g.derived(s, q)
 		}})
 	}
 	return all
@@ -237,19 +243,41 @@ func (g *Generator) join(kind string, left, right relation, on expr) relation {
 	}}
 }
 
+// joinChain joins three or four inputs. Their kinds and conditions limit the valid orders of the joins.
+func (g *Generator) joinChain(s scope, input source) relation {
+	chain := input(s)
+	for range g.between(2, 3) {
+		sides := shuffled(g, []relation{chain, g.leaf(s)})
+		a := pick(g, sides[0].columns)
+		on := oneOf(g, equal, equal, equal, "IS NOT DISTINCT FROM").scalars(a, g.scalar(scope{terms: sides[1].columns}, a.typ))
+		chain = g.join(oneOf(g, "INNER", "LEFT", pick(g, joinKinds())), sides[0], sides[1], on)
+	}
+	return g.derived(s, g.selectFrom(chain, some(g, chain.columns, 4)))
+}
+
+// joinUsing returns a join on the first column with USING, or a natural join on all columns.
 func (g *Generator) joinUsing(s scope, input source) relation {
 	in, kind := input(s), pick(g, joinKinds())
 	left := g.derived(s, g.selectFrom(in, some(g, in.columns, 2)))
 	right := g.derived(s, g.selectTypes(input(s), typesOf(left.columns)))
-	j, merged := g.join(kind, left, right, equal.scalars(left.columns[0], right.columns[0])), coalesce(left.columns[0], right.columns[0])
-	j.sql, merged.sql = fmt.Sprintf("%s %s JOIN %s USING (v1)", left.sql, kind, right.sql), "v1"
+	n, format := 1, "%s %s JOIN %s USING (v1)"
+	if g.chance(35) {
+		n, format = len(left.columns), "%s NATURAL %s JOIN %s"
+	}
+	j, merged := g.join(kind, left, right, equal.tuples(left.columns[:n], right.columns[:n])), coalesce(left.columns[0], right.columns[0])
+	j.sql, merged.sql = fmt.Sprintf(format, left.sql, kind, right.sql), "v1"
 	return g.derived(s, g.selectFrom(j, append(some(g, j.columns, 2), merged)))
 }
 
+// setOperation combines two inputs. Either may repeat a column, and the right one may have a narrower type.
 func (g *Generator) setOperation(kind string, left, right relation) query {
 	all := g.chance(50)
-	a := g.selectFrom(g.where(left, 20), some(g, left.columns, 2))
-	b := g.selectTypes(g.where(right, 20), typesOf(a.items))
+	a := g.selectFrom(g.where(left, 20), repeat(oneOf(g, 1, 1, 2, 2, 3), func() expr { return pick(g, left.columns) }))
+	types := typesOf(a.items)
+	if types[0].isNumeric() && g.chance(25) {
+		types[0] = intType
+	}
+	b := g.selectTypes(g.where(right, 20), types)
 	return query{fmt.Sprintf("(%s) %s%s (%s)", a.sql, kind, when(all, " ALL"), b.sql), each(a.items, inexact), func() []row {
 		rows, others := a.rows(), b.rows()
 		if kind == "UNION" {
@@ -341,15 +369,32 @@ func printable(e expr) expr {
 	if !e.inexact {
 		return e
 	}
+	if e.typ.spelled {
+		cases := each(e.typ.values, func(v value) string { return fmt.Sprintf("WHEN %s THEN %s ", quote(v.s), number(v.n)) })
+		return strict(intType, "CASE %s "+strings.Join(cases, "")+"END", func(v row) value { return number(v[0].n) }, e)
+	}
 	return strict(floatType, "((%s)::FLOAT8 + 0)", func(v row) value { return number(v[0].n) }, e)
+}
+
+// expressions returns several expressions for each row. As values they distinguish NULL from false,
+// and they share the cost of one statement.
+func (g *Generator) expressions(in relation) query {
+	return g.selectFrom(in, append(some(g, in.columns, 1), repeat(g.between(2, 4), func() expr {
+		return g.computation(in.scope, oneOf(g, boolType, boolType, intType, pick(g, g.types), pick(g, g.types)))
+	})...))
 }
 
 // query returns a complete query, and whether its rows are ordered.
 func (g *Generator) query() (_ query, ordered bool) {
 	s := scope{subqueries: 2}
 	var in relation
-	switch depth := oneOf(g, 0, 1, 1, 1, 1, 2, 2, 2, 2, 3); {
-	case g.focus == onIndexes && g.chance(75):
+	switch depth := oneOf(g, 1, 1, 1, 1, 2, 2, 2, 2, 3); {
+	case g.focus == onFunctions:
+		q := oneOf(g, g.expressions, g.expressions, g.windows, g.windows, g.groupedByKeys)(g.scan(scope{}, g.tables[0]))
+		if in = g.derived(s, q); !slices.ContainsFunc(q.items, func(e expr) bool { return e.inexact }) {
+			return q, false
+		}
+	case g.focus == onIndexes && g.chance(85):
 		if in = g.scan(scope{}, pick(g, g.tables)); len(in.rows()) > 0 && g.chance(25) {
 			in = g.filtered(in, g.rowCondition(in, pick(g, in.rows())))
 		} else if len(in.indexes) > 0 && g.chance(85) {
@@ -357,12 +402,16 @@ func (g *Generator) query() (_ query, ordered bool) {
 		} else {
 			in = g.where(in, 100)
 		}
-	case depth > 0:
-		in = g.where(g.relation(s, depth), 35)
-	case g.chance(70): // no other operator has as many forms
-		in = g.derived(s, g.windows(g.scan(s, pick(g, g.tables))))
+		if g.chance(15) { // these depend on the order, the keys and the constants of the scan
+			in = g.derived(s, oneOf(g, g.groupedByKeys, g.selectDistinct, g.distinctOn, g.scalarAggregation, g.scalarAggregation)(in))
+		}
+	case g.focus == onConstants && g.chance(60): // alternative plans verify the properties of a single operator
+		in = g.relation(scope{}, 1)
 	default:
-		in = g.where(g.scan(s, pick(g, g.tables)), 100)
+		in = g.where(g.relation(s, depth), 35)
+	}
+	if g.chance(5) { // an optimizer can remove all columns, and with them some operators
+		return query{"SELECT count(*) FROM " + in.sql, []expr{{typ: intType}}, func() []row { return []row{{integer(len(in.rows()))}} }}, false
 	}
 	if g.chance(70) {
 		return g.selectFrom(in, each(oneOf(g, in.columns, in.columns, some(g, in.terms, 3)), printable)), false

@@ -116,7 +116,17 @@ func (g *Generator) value(t *sqlType, nullPercent int) value {
 	return pick(g, g.common[t])
 }
 
-func (g *Generator) constant(t *sqlType) expr { return g.literal(t, g.value(t, g.nullPercent/3)) }
+// constant returns a literal. Repeated ones give bounds that touch and rows that are equal.
+func (g *Generator) constant(t *sqlType) expr {
+	if g.chance(g.repeatPercent) && len(ofType(g.constants, t)) > 0 {
+		return pick(g, ofType(g.constants, t))
+	}
+	e := g.literal(t, g.value(t, g.nullPercent/3))
+	if g.repeatPercent > 0 {
+		g.constants = append(g.constants, e)
+	}
+	return e
+}
 
 // term returns a column or indexed expression of a type, or a constant if there is none.
 func (g *Generator) term(s scope, t *sqlType) expr {
@@ -161,8 +171,9 @@ func (g *Generator) exactScalar(s scope, t *sqlType) expr {
 	return g.constant(t)
 }
 
+// computation returns a function call, an operation, a conditional or a subquery of type t.
 func (g *Generator) computation(s scope, t *sqlType) expr {
-	if g.chance(20) {
+	if g.chance(20) || g.focus == onFunctions && g.chance(25) {
 		if e, ok := g.functionCall(s, t); ok {
 			return e
 		}
@@ -208,7 +219,7 @@ func coalesce(a, b expr) expr {
 func (g *Generator) conditional(s scope, t *sqlType) (e expr) {
 	args := shuffled(g, []expr{g.scalar(s, t), g.untyped(g.operand(s, t))})
 	a, b := args[0], args[1]
-	switch g.rng.IntN(8) {
+	switch g.rng.IntN(11) {
 	case 0:
 		return call(t, "greatest(%s, %s)", func(v row) value { return extreme(v, 1) }, a, b)
 	case 1:
@@ -222,6 +233,14 @@ func (g *Generator) conditional(s scope, t *sqlType) (e expr) {
 		e = call(t, "CASE %s WHEN %s THEN %s WHEN %s THEN %s END", func(v row) value {
 			return choose(equal.of(v[:1], v[1:2]), v[2], choose(equal.of(v[:1], v[3:4]), v[4], value{}))
 		}, g.term(s, u), g.untyped(g.constant(u)), a, g.operand(s, u), b)
+	case 6:
+		e = call(t, "coalesce(%s, %s, %s)", func(v row) value { return cmp.Or(v...) }, a, b, g.exactOperand(s, t))
+	case 7:
+		e = call(t, "CASE WHEN %s THEN %s WHEN %s THEN %s END", func(v row) value { return choose(v[0], v[1], choose(v[2], v[3], value{})) }, g.predicate(s), a, g.predicate(s), b)
+	case 8:
+		if e = coalesce(a, b); !strings.HasSuffix(t.name, "[]") {
+			e = call(t, "(ARRAY[%s, %s])[%s]", func(v row) value { return choose(v[2], v[0], choose(boolean(v[2].n == 2), v[1], value{})) }, a, b, g.term(s, intType))
+		}
 	default:
 		e = coalesce(a, b)
 	}
@@ -236,6 +255,7 @@ func (g *Generator) result(n float64) value {
 	return number(n)
 }
 
+// arithmetic returns an operation on numbers that cannot fail.
 func (g *Generator) arithmetic(s scope, t *sqlType) expr {
 	unary := func(format string, x expr, f func(float64) float64) expr {
 		return strict(t, format, func(v row) value { return g.result(f(v[0].n)) }, x)
@@ -254,6 +274,10 @@ func (g *Generator) arithmetic(s scope, t *sqlType) expr {
 		return unary("(- %s)", g.scalar(s, t), func(a float64) float64 { return -a })
 	case n == 6:
 		return unary("abs(%s)", g.scalar(s, t), math.Abs)
+	case n == 8 && t == intType: // the division must not run for the rows that the guard excludes
+		return strict(t, oneOf(g, "CASE WHEN %[2]s <> 0 THEN %[1]s %% %[2]s END", "(%s %% nullif(%s, 0))"), func(v row) value {
+			return choose(boolean(v[1].n != 0), number(math.Mod(v[0].n, v[1].n)), value{})
+		}, g.operand(s, t), g.term(s, t))
 	case n == 7 && t == intType:
 		divisor := oneOf(g, -2, 1, 2, 3)
 		return unary(fmt.Sprintf("(%%s %%%% %d)", divisor), g.scalar(s, t), func(a float64) float64 { return math.Mod(a, float64(divisor)) })
@@ -287,12 +311,19 @@ func cast(x expr, t *sqlType) expr {
 	return e
 }
 
+// textFunction returns a cast to text, or a function of text.
 func (g *Generator) textFunction(s scope) expr {
 	if x := g.term(s, g.typeIn(s)); (x.typ.isNumeric() || x.typ == boolType) && !x.inexact && g.chance(60) {
 		return cast(x, textType)
 	}
 	x := g.scalar(s, textType)
-	switch g.rng.IntN(4) {
+	switch g.rng.IntN(5) {
+	case 3:
+		if g.focus == onFunctions && len(g.tables[0].rows) > 0 { // it is not immutable, so definitions cannot have it
+			return call(textType, "concat_ws(%s, %s, %s)", func(v row) value {
+				return choose(boolean(v[0].isNull()), value{}, text(joined(nonNull(v[1:]), v[0].s)))
+			}, g.operand(s, textType), x, g.operand(s, textType))
+		}
 	case 0:
 		return strict(textType, "lower(%s)", func(v row) value { return text(strings.ToLower(v[0].s)) }, x)
 	case 1:

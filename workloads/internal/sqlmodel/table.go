@@ -21,6 +21,7 @@ type column struct {
 	expr
 	notNull      bool
 	defaultValue value
+	onUpdate     value // is assigned when other columns are updated, unless it is NULL
 	computed     *expr
 	virtual      bool
 }
@@ -32,6 +33,8 @@ type index struct {
 	storing []expr
 
 	primary, unique, nullsEqual, inverted bool
+	// constraintOnly is set for UNIQUE WITHOUT INDEX.
+	constraintOnly bool
 	// unnamed is set if the database has chosen the index's real name.
 	unnamed bool
 }
@@ -82,6 +85,11 @@ func (t *table) primaryKey() *index {
 
 func (t *table) inPrimaryKey(c expr) bool {
 	return t.primaryKey() != nil && containsExpr(t.primaryKey().key.exprs(), c)
+}
+
+// isInput reports whether a computed column depends on c.
+func (t *table) isInput(c expr) bool {
+	return slices.ContainsFunc(t.columns, func(other column) bool { return uses(other.computed, c) })
 }
 
 // uses reports whether an expression of a table, which may be nil, names a column.
@@ -165,7 +173,7 @@ func (g *Generator) storedComputation(columns []column) *expr {
 
 // newColumn adds a column to t and to its rows, and returns its definition.
 func (g *Generator) newColumn(t *table) string {
-	if len(t.writable()) < 2 || g.chance(70) {
+	if len(t.writable()) < 2 || g.focus == onFunctions || g.chance(70) {
 		return g.newPlainColumn(t, pick(g, g.types))
 	}
 	e := g.storedComputation(t.writable())
@@ -173,9 +181,15 @@ func (g *Generator) newColumn(t *table) string {
 	return g.addColumn(t, c, " GENERATED ALWAYS AS ("+e.sql+")"+when(c.virtual, " VIRTUAL")+when(!c.virtual, " STORED"))
 }
 
+// newPlainColumn is like newColumn, for a column of the given type that is not computed.
 func (g *Generator) newPlainColumn(t *table, typ *sqlType) string {
 	c := column{expr: newColumn(g.name("c"), typ), notNull: g.chance(g.notNullPercent), defaultValue: g.value(typ, 50)}
-	return g.addColumn(t, c, when(!c.defaultValue.isNull(), " DEFAULT "+g.assignable(typ, c.defaultValue).sql))
+	clause := when(!c.defaultValue.isNull(), " DEFAULT "+g.assignable(typ, c.defaultValue).sql)
+	if !g.Postgres && g.chance(6) {
+		c.onUpdate = g.value(typ, 0)
+		clause += " ON UPDATE " + g.assignable(typ, c.onUpdate).sql
+	}
+	return g.addColumn(t, c, clause)
 }
 
 func (g *Generator) addColumn(t *table, c column, clause string) string {
@@ -217,7 +231,7 @@ func (g *Generator) newKey(t *table, candidates []expr) ordering {
 	if t.primaryKey() != nil && g.chance(50) {
 		old = t.primaryKey().key
 	}
-	if len(t.foreignKeys) > 0 && g.chance(50) {
+	if len(t.foreignKeys) > 0 && g.chance(70) {
 		old = each(pick(g, t.foreignKeys).columns, func(name string) sortKey { return sortKey{expr: t.columns[t.position(name)].expr} })
 	}
 	if old = filter(old, func(k sortKey) bool { return containsExpr(candidates, k.expr) }); len(old) == 0 {
@@ -225,7 +239,7 @@ func (g *Generator) newKey(t *table, candidates []expr) ordering {
 	}
 	more := g.completed(old, []expr{key[0].expr})
 	more[len(more)-1].nullsHigh = false
-	return oneOf[ordering](g, old, old, old[:max(len(old)-1, 1)], some(g, old, max(len(old)-1, 1)), shuffled(g, old), more, shuffled(g, more))
+	return oneOf[ordering](g, old, old, old[:max(len(old)-1, 1)], some(g, old, max(len(old)-1, 1)), shuffled(g, old), more, more, shuffled(g, more))
 }
 
 func keySQL(key ordering) string {
@@ -261,7 +275,7 @@ func (g *Generator) newPrimaryKey(t *table) string {
 
 func (g *Generator) createIndex(t *table) string {
 	columns := g.ordinaryColumns(t)
-	x := index{name: g.name("i"), key: g.newKey(t, exprsOf(columns)), unique: g.chance(40)}
+	x := index{name: g.name("i"), key: g.newKey(t, exprsOf(columns)), unique: g.chance(40) || g.focus == onConflicts && g.chance(50)}
 	if g.chance(35) {
 		x.where = g.storedExpr(t.columns, oneOf(g, g.condition, g.predicate))
 	}
@@ -287,6 +301,23 @@ func (g *Generator) createIndex(t *table) string {
 	return sql
 }
 
+// newUnique adds a unique constraint and returns its definition.
+func (g *Generator) newUnique(t *table) string {
+	columns := exprsOf(g.ordinaryColumns(t))
+	if others := filter(columns, func(c expr) bool { return !t.inPrimaryKey(c) }); len(others) > 0 && g.chance(60) {
+		columns = others // the key can then be NULL, and can conflict by itself
+	}
+	key := each(oneOf(g, g.newKey(t, columns).exprs(), some(g, columns, 1)), func(c expr) sortKey { return sortKey{expr: c} })
+	x := index{name: g.name("k"), key: key, unique: true, constraintOnly: !g.Postgres && g.chance(25)}
+	t.indexes = append(t.indexes, x)
+	return "CONSTRAINT " + x.name + " UNIQUE " + when(x.constraintOnly, "WITHOUT INDEX ") + keySQL(key)
+}
+
+// keys returns the indexes to which a foreign key can refer.
+func (t *table) keys() []index {
+	return filter(t.indexes, func(x index) bool { return x.unique && !x.hasExpressions() })
+}
+
 // newCheck adds a constraint that a good part of all rows satisfy, and returns its definition.
 func (g *Generator) newCheck(t *table, notValid bool) string {
 	c := check{g.name("k"), *g.storedExpr(t.columns, g.condition), notValid}
@@ -302,12 +333,12 @@ func (g *Generator) newCheck(t *table, notValid bool) string {
 // that it has drawn.
 func (g *Generator) newForeignKey(t *table, notValid bool) string {
 	parent := pick(g, g.tables)
-	keys := filter(parent.indexes, func(x index) bool { return x.unique && !x.hasExpressions() })
-	if len(keys) == 0 || parent == t && g.chance(80) {
+	keys := parent.keys()
+	if len(keys) == 0 || parent == t && g.chance(65) {
 		return ""
 	}
 	action := func() string {
-		return oneOf(g, "NO ACTION", "RESTRICT", "CASCADE", "CASCADE", "CASCADE", "SET NULL", "SET DEFAULT")
+		return oneOf(g, "NO ACTION", "RESTRICT", "CASCADE", "CASCADE", "CASCADE", "SET NULL", "SET NULL", "SET DEFAULT")
 	}
 	f := foreignKey{name: g.name("k"), parent: parent.name, onDelete: action(), onUpdate: action(), matchFull: g.chance(35), notValid: notValid}
 	for _, k := range shuffled(g, pick(g, keys).key) {
@@ -316,10 +347,13 @@ func (g *Generator) newForeignKey(t *table, notValid bool) string {
 			return ""
 		}
 		c := pick(g, free)
+		if nullable := filter(free, func(c column) bool { return !c.notNull }); len(nullable) > 0 && g.chance(70) {
+			c = pick(g, nullable)
+		}
 		f.columns, f.parentColumns = append(f.columns, c.sql), append(f.parentColumns, k.sql)
 		for _, action := range []*string{&f.onDelete, &f.onUpdate} {
 			if c.notNull && (*action == "SET NULL" || *action == "SET DEFAULT" && c.defaultValue.isNull()) {
-				*action = "NO ACTION" // the database refuses an action that can only fail
+				*action = oneOf(g, "NO ACTION", "CASCADE") // the database refuses an action that can only fail
 			}
 		}
 	}
@@ -333,20 +367,29 @@ func (g *Generator) locality(t *table) string {
 	return " LOCALITY " + oneOf(g, byRow, byRow, byRow, byRow, "GLOBAL", "REGIONAL BY TABLE")
 }
 
+// createTable adds a table whose constraints suit the focus.
 func (g *Generator) createTable() Statement {
 	t := &table{name: g.name("t")}
 	g.tables = append(g.tables, t)
 	parts := repeat(g.between(2, 6-len(g.tables)), func() string { return g.newColumn(t) })
 	linked := g.focus == onWrites && len(g.tables) > 1
+	keyed := linked && g.chance(60) // most actions fail if they assign to a primary key
+	if keyed {
+		parts = append(parts, "PRIMARY KEY "+g.newPrimaryKey(t))
+	}
 	if linked { // columns that can refer to the previous table
-		for _, k := range g.tables[len(g.tables)-2].primaryKey().key {
+		for _, k := range pick(g, g.tables[len(g.tables)-2].keys()).key {
 			parts = append(parts, g.newPlainColumn(t, k.typ))
 		}
 	}
-	if g.focus == onWrites || g.chance(85) {
+	if !keyed && (g.focus == onWrites || g.focus != onFunctions && g.chance(85)) {
 		parts = append(parts, "PRIMARY KEY "+g.newPrimaryKey(t))
 	}
-	if g.chance(25) || g.focus == onWrites && g.chance(40) {
+	forWrites := g.focus == onWrites || g.focus == onConflicts
+	if forWrites && g.chance(70) || g.focus != onFunctions && g.chance(15) {
+		parts = append(parts, g.newUnique(t))
+	}
+	if g.chance(25) || forWrites && g.chance(40) {
 		parts = append(parts, g.newCheck(t, false))
 	}
 	for range oneOf(g, 0, 1, 1, 2) {

@@ -115,6 +115,17 @@ type sqlType struct {
 	excess string
 	// unit is the interval that value.n counts, or "".
 	unit string
+	// spelled is set for a type without arithmetic whose equal values can print differently.
+	spelled bool
+}
+
+// spelledType returns a type whose values are given in ascending pairs of equal ones.
+func spelledType(name string, texts ...string) *sqlType {
+	t := &sqlType{name: name, spelled: true}
+	for i, s := range texts {
+		t.values = append(t.values, value{numberKind, float64(i / 2), s})
+	}
+	return t
 }
 
 // roundedType returns a type with a modifier that removes the excess from each value.
@@ -170,10 +181,10 @@ var (
 	decimalType = numericType("DECIMAL", "-1.5", "-1", "0", "0.0", "0.5", "1", "1.0", "1.00", "1.5", "2", "2.50", "10")
 	floatType   = numericType("FLOAT8", "-1.5", "-1", "-0", "0", "0.5", "1", "2", "2.5")
 	boolType    = orderedType("BOOL", "false", "true")
-	textType    = &sqlType{name: "TEXT", values: each([]string{"", "%", "_b", "A", "a", "a ", "a%", "a.b", `a\`, `a\b`, "a_", "aB", "ab", "abb", "a€", "b", "b'"}, text)}
+	textType    = &sqlType{name: "TEXT", values: each([]string{"", "%", "_b", "A", "a", "a ", "a%", "a.b", `a\`, `a\b`, "a_", "aB", "ab", "abb", "a€", "a\U0010FFFF", "b", "b'"}, text)}
 	enumType    = orderedType("mood", "sad", "", "calm", "Glad")
 	arrayType   = orderedType("INT8[]", "{}", "{0}", "{1}", "{1,1}", "{1,2}", "{2}", "{2,1,0}", "{3,NULL}")
-	jsonType    = orderedType("JSONB", `null`, `"a"`, `1`, `true`, `["a"]`, `[1]`, `[[1]]`, `[{"a": 1}]`, `[1, 1]`, `[1, 2]`, `{}`,
+	jsonType    = orderedType("JSONB", `null`, `"a"`, `1`, `true`, `["a"]`, `[1]`, `[[]]`, `[[1]]`, `[{}]`, `[{"a": 1}]`, `[1, 1]`, `[1, 2]`, `{}`,
 		`{"a": null}`, `{"a": 1}`, `{"a": []}`, `{"a": [1]}`, `{"a": [1, 2]}`, `{"a": {}}`, `{"a": {"b": 1}}`, `{"b": 1}`, `{"a": 1, "b": 1}`)
 	wideNumberType = orderedType("DECIMAL", "-9223372036854775809", "-9223372036854775808", "-9223372036854775807", "-32768", "-1", "-0.1", "0",
 		"32766", "32767", "32767.4", "32768", "9223372036854775806", "9223372036854775807", "9223372036854775808")
@@ -193,6 +204,9 @@ var (
 		orderedType("INET", "0.0.0.0/0", "10.0.0.0/8", "10.0.0.1/8", "10.0.0.0", "10.0.0.1", "255.255.255.255", "::", "::1"),
 		orderedType("TEXT[]", `{}`, `{""}`, `{"",a}`, `{a}`, `{a,""}`, `{a,b}`, `{ab}`),
 		collatedType,
+		spelledType("INTERVAL", "00:00:00", "1 day -24:00:00", "1 day", "24:00:00", "1 mon", "30 days"),
+		spelledType("DECIMAL[]", "{0}", "{0.0}", "{1}", "{1.00}", "{1,10}", "{1.0,10.0}"),
+		spelledType("JSONB", "1", "1.0", "[10]", "[10.0]", `{"a": 0}`, `{"a": 0.00}`),
 		roundedType("DECIMAL(3,1)", "4", "-99.9", "-0.1", "0.0", "0.1", "1.0", "10.0", "99.9"),
 		roundedType("TIMESTAMP(0)", ".4", "1969-12-31 23:59:59", "1970-01-01 00:00:00", "1970-01-01 00:00:01", "2000-02-29 23:59:59"),
 		roundedType("VARCHAR(2)", " ", " a", "a ", "aa", "ab", "a€", "€€"),
@@ -204,13 +218,13 @@ var (
 	}
 )
 
-func (t *sqlType) isNumeric() bool { return t == intType || t.hasSpellings() }
+func (t *sqlType) isNumeric() bool { return t == intType || t == decimalType || t == floatType }
 
 // hasDistances reports whether a RANGE frame over the type can have offsets.
 func (t *sqlType) hasDistances() bool { return t.isNumeric() || t.unit != "" }
 
 // hasSpellings reports whether equal values of the type can print differently.
-func (t *sqlType) hasSpellings() bool { return t == decimalType || t == floatType }
+func (t *sqlType) hasSpellings() bool { return t == decimalType || t == floatType || t.spelled }
 
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 

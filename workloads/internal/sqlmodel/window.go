@@ -27,17 +27,13 @@ type frame struct {
 	order              ordering
 }
 
-// frame draws a clause. total is set if only identical rows are peers, which ROWS needs.
-func (g *Generator) frame(o ordering, total bool) frame {
+// frame draws a clause of a mode, or returns the default frame if mode is "".
+func (g *Generator) frame(o ordering, mode string) frame {
 	f := frame{mode: "RANGE", start: math.Inf(-1), order: o}
-	if g.chance(20) {
+	if mode == "" || mode == "GROUPS" && len(o) == 0 {
 		return f
 	}
-	if total && g.chance(60) {
-		f.mode = "ROWS"
-	} else if len(o) > 0 && g.chance(35) {
-		f.mode = "GROUPS"
-	}
+	f.mode = mode
 	// The kinds of bound are numbered from UNBOUNDED PRECEDING to UNBOUNDED FOLLOWING.
 	first, last := oneOf(g, 0, 2), oneOf(g, 2, 4)
 	if f.mode != "RANGE" || len(o) == 1 && o[0].typ.hasDistances() {
@@ -52,8 +48,9 @@ func (g *Generator) frame(o ordering, total bool) frame {
 		offset := number(n).s
 		if f.mode == "RANGE" && kind%2 == 1 && o[0].typ.unit != "" {
 			offset = quote(offset+" "+o[0].typ.unit) + "::INTERVAL"
-		} else if !g.Postgres && g.chance(5) { // PostgreSQL overflows
-			n, offset = math.MaxInt64, strconv.FormatInt(math.MaxInt64, 10)
+		} else if !g.Postgres && g.chance(12) { // PostgreSQL overflows
+			large := oneOf[int64](g, math.MaxInt64, math.MaxInt64, math.MaxInt32, 1<<32)
+			n, offset = float64(large), strconv.FormatInt(large, 10)
 		}
 		return []string{"UNBOUNDED PRECEDING", offset + " PRECEDING", "CURRENT ROW", offset + " FOLLOWING", "UNBOUNDED FOLLOWING"}[kind],
 			[]float64{math.Inf(-1), -n, 0, n, math.Inf(1)}[kind]
@@ -62,7 +59,12 @@ func (g *Generator) frame(o ordering, total bool) frame {
 	from, f.start = bound(first)
 	to, f.end = bound(last)
 	f.exclude = g.optional(40, oneOf(g, "CURRENT ROW", "GROUP", "TIES"))
+	// In such a frame PostgreSQL 15 looks for first_value at the current row, and returns NULL.
+	g.discardIf(g.Postgres && f.mode == "ROWS" && f.exclude == "TIES" && (f.start > 0 || f.end < 0))
 	f.sql = fmt.Sprintf(" %s BETWEEN %s AND %s%s", f.mode, from, to, when(f.exclude != "", " EXCLUDE "+f.exclude))
+	if last == 2 && f.exclude == "" {
+		f.sql = oneOf(g, f.sql, " "+f.mode+" "+from)
+	}
 	return f
 }
 
@@ -142,10 +144,14 @@ func (g *Generator) windowFunction(columns []expr, s scope, f frame, total bool)
 	case kind < 2:
 		return g.ranking(total)
 	case kind < 4 && total:
-		n, sign, otherwise := g.between(-1, 2), oneOf(g, -1, 1), g.operand(keys, x.typ)
-		sql := fmt.Sprintf("%s%s(%s, %d, %s)", when(sign < 0, "lag"), when(sign > 0, "lead"), x.sql, n, otherwise.sql)
-		return windowFunction{sql, "%s", x.typ, func(p partition, i int) value {
-			return valueAt(p.rows, i+sign*n, g.evaluator(columns, otherwise)(p.rows[i])[0])
+		n, sign, otherwise := oneOf(g, g.literal(intType, integer(g.between(-1, 2))), g.term(keys, intType)), oneOf(g, -1, 1), g.operand(keys, x.typ)
+		arguments := fmt.Sprintf("(%s, (%s)::INT4, %s)", x.sql, n.sql, otherwise.sql)
+		if g.chance(25) {
+			arguments, n, otherwise = "("+x.sql+")", g.literal(intType, integer(1)), g.literal(x.typ, value{})
+		}
+		return windowFunction{when(sign < 0, "lag") + when(sign > 0, "lead") + arguments, "%s", x.typ, func(p partition, i int) value {
+			v := g.evaluator(columns, n, otherwise)(p.rows[i])
+			return choose(boolean(v[0].isNull()), value{}, valueAt(p.rows, i+sign*int(v[0].n), v[1]))
 		}}
 	case kind == 4 || kind == 5:
 		n := g.rng.IntN(4)
@@ -163,6 +169,9 @@ func (g *Generator) windowFunction(columns []expr, s scope, f frame, total bool)
 		x = g.scalar(s, x.typ)
 	}
 	a := g.aggregateCall(columns, s, function, x, false, nil)
+	if x.typ.isNumeric() && g.chance(12) {
+		a = g.regression(columns, x, g.term(s, x.typ))
+	}
 	return windowFunction{a.call, a.wrapper, a.typ, func(p partition, i int) value { return a.of(f.rows(p, i)) }}
 }
 
@@ -175,14 +184,16 @@ func (g *Generator) windows(in relation) query {
 	var named []string
 	for i := range g.between(1, 3) {
 		if i == 0 || g.chance(50) {
-			by, o = some(g, visible, 2)[:g.rng.IntN(2)], g.ordering(shuffled(g, visible)[:min(len(visible), oneOf(g, 0, 1, 1, 1, 2))])
+			by, o = shuffled(g, visible)[:min(len(visible), oneOf(g, 0, 0, 0, 1, 1, 2))], g.ordering(shuffled(g, visible)[:min(len(visible), oneOf(g, 0, 1, 1, 1, 2))])
 		}
 		// Two functions that depend on positions could number identical rows in different orders.
-		total := i == 0 && g.chance(60)
-		if total {
-			o = g.completed(o, visible)
+		total, mode := i == 0 && g.chance(60), oneOf(g, "", "GROUPS", "RANGE", "RANGE")
+		if measurable := filter(visible, func(c expr) bool { return c.typ.hasDistances() }); total {
+			o, mode = g.completed(o, visible), oneOf(g, mode, "ROWS", "ROWS", "ROWS")
+		} else if mode == "RANGE" && len(measurable) > 0 && g.chance(70) { // offsets need one such key
+			o = g.ordering(some(g, measurable, 1))
 		}
-		f := g.frame(o, total)
+		f := g.frame(o, mode)
 		function := g.windowFunction(in.columns, scope{terms: visible}, f, total)
 		definition := when(len(by) > 0, "PARTITION BY "+sqlList(by)) + g.orderBy(o)
 		if g.chance(15) {
@@ -190,6 +201,10 @@ func (g *Generator) windows(in relation) query {
 			named, definition = append(named, name+" AS ("+definition+")"), name
 		}
 		over := " OVER (" + definition + f.sql + ")"
+		if g.chance(8) {
+			name := g.alias()
+			named, over = append(named, name+" AS ("+definition+f.sql+")"), " OVER "+name
+		}
 		c := inexact(newColumn(fmt.Sprintf(function.wrapper, function.call+over), function.typ))
 		items, out.columns, out.rows = append(items, c), append(slices.Clip(out.columns), c), g.appendWindow(out, by, o, function)
 	}

@@ -1,6 +1,7 @@
 package sqlmodel
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,22 +10,25 @@ import (
 // maxRows is the size above which a table gets no more rows.
 const maxRows = 8
 
-// newRow returns values for all columns. They often repeat those of another row, and usually
-// satisfy the foreign keys.
-func (g *Generator) newRow(t *table, copyPercent int) row {
+// newRow returns values for all columns. They often repeat the keys of stored rows or of the rows that
+// the statement has already proposed, and usually satisfy the foreign keys.
+func (g *Generator) newRow(t *table, proposed []row, copyPercent int) row {
 	r := each(t.columns, func(c column) value {
-		if c.notNull && g.chance(96) {
+		if c.notNull && (len(proposed) > 0 && g.chance(80) || g.chance(96)) {
 			return oneOf(g, g.value(c.typ, 0), pick(g, c.typ.values))
 		}
 		return g.value(c.typ, g.nullPercent)
 	})
-	if len(t.rows) > 0 {
+	for _, others := range shuffled(g, [][]row{t.rows, proposed}) {
+		if len(others) == 0 || len(proposed) > 0 && g.chance(40) {
+			continue
+		}
 		var key index
 		if len(t.indexes) > 0 && g.chance(copyPercent) {
-			key, copyPercent = pick(g, t.indexes), 0
+			key = pick(g, t.indexes)
 		}
-		for i, v := range pick(g, t.rows) {
-			if containsExpr(key.key.exprs(), t.columns[i].expr) || g.chance(copyPercent) {
+		for i, v := range pick(g, others) {
+			if containsExpr(key.key.exprs(), t.columns[i].expr) || key.key == nil && g.chance(copyPercent) {
 				r[i] = v
 			}
 		}
@@ -45,9 +49,11 @@ func (g *Generator) newRows(t *table, count, copyPercent int) (sql string, colum
 	if columns = shuffled(g, exprsOf(t.writable())); g.chance(25) {
 		columns = some(g, columns, len(columns))
 	}
+	var proposed []row
 	q := values(repeat(count, func() []expr {
-		r := g.newRow(t, copyPercent)
-		return each(columns, func(c expr) expr { return g.assignable(c.typ, r[t.position(c.sql)]) })
+		r := g.newRow(t, proposed, copyPercent)
+		proposed = append(proposed, r)
+		return each(columns, func(c expr) expr { return g.orDefault(t, c, g.assignable(c.typ, r[t.position(c.sql)])) })
 	}))
 	if count > 1 && g.chance(20) {
 		in := g.where(g.scan(scope{subqueries: 1}, pick(g, g.tables)), 100)
@@ -56,6 +62,20 @@ func (g *Generator) newRows(t *table, count, copyPercent int) (sql string, colum
 	return "(" + sqlList(columns) + ") " + q.sql, columns, each(q.rows(), func(given row) row {
 		return g.assigned(t, each(t.columns, func(c column) value { return c.defaultValue }), columns, given)
 	})
+}
+
+// orDefault returns e, or sometimes the keyword DEFAULT for column c.
+func (g *Generator) orDefault(t *table, c, e expr) expr {
+	if g.chance(5) {
+		e = g.literal(c.typ, t.columns[t.position(c.sql)].defaultValue)
+		e.sql = "DEFAULT"
+	}
+	return e
+}
+
+// touched returns a copy of r with the values of the ON UPDATE clauses.
+func (t *table) touched(r row) row {
+	return each(t.columns, func(c column) value { return cmp.Or(c.onUpdate, r[t.position(c.sql)]) })
 }
 
 // assignable returns a constant that becomes v in a column. Sometimes it has to be rounded first,
@@ -113,22 +133,31 @@ func (g *Generator) insert(t *table, count, copyPercent int) Statement {
 
 // assignments returns a SET clause, and a function that applies it to the row that is bound in s.
 func (g *Generator) assignments(t *table, s scope) (string, func(row) row) {
-	columns, sample := exprsOf(some(g, t.writable(), 2)), g.newRow(t, 20)
+	columns, sample := exprsOf(some(g, t.writable(), 2)), g.newRow(t, nil, 20)
+	constrained := filter(t.writable(), func(c column) bool {
+		return slices.Contains(g.referencedColumns(t), c.sql) || slices.ContainsFunc(t.checks, func(k check) bool { return uses(&k.condition, c.expr) })
+	})
+	if len(constrained) > 0 && g.chance(50) {
+		columns = exprsOf(some(g, constrained, 2))
+	}
 	var parts []string
 	list := each(columns, func(c expr) expr {
-		at := t.position(c.sql)
-		e := oneOf(g, g.assignable(c.typ, sample[at]), g.exactScalar(s, c.typ))
-		if g.chance(8) {
-			e = g.literal(c.typ, t.columns[at].defaultValue)
-			e.sql = "DEFAULT"
-		}
+		e := g.orDefault(t, c, oneOf(g, g.assignable(c.typ, sample[t.position(c.sql)]), g.exactScalar(s, c.typ)))
 		parts = append(parts, c.sql+" = "+e.sql)
 		return e
 	})
-	if len(columns) > 1 && g.chance(20) {
-		parts = []string{tuple(columns) + " = " + tuple(list)}
+	found := g.literal(boolType, boolean(true))
+	if len(columns) > 1 && g.chance(30) {
+		source := tuple(list)
+		if !strings.Contains(source, "DEFAULT") && g.chance(50) {
+			found = oneOf(g, found, g.predicate(s))
+			source = "(SELECT " + sqlList(list) + " WHERE " + found.sql + ")"
+		}
+		parts = []string{tuple(columns) + " = " + source}
 	}
-	return " SET " + commas(parts), func(r row) row { return g.assigned(t, r, columns, evalAll(list)) }
+	return " SET " + commas(parts), func(r row) row {
+		return g.assigned(t, t.touched(r), columns, each(list, func(e expr) value { return choose(found.eval(), e.eval(), value{}) }))
+	}
 }
 
 // updateOrDelete returns an UPDATE or a DELETE, possibly limited or joined with another relation.
@@ -138,7 +167,11 @@ func (g *Generator) updateOrDelete(t *table, deletes bool) Statement {
 	if g.chance(20) {
 		other = g.relation(scope{}, g.rng.IntN(2))
 		condition = g.joinCondition(other.terms, target.scope)
-	} else if len(t.rows) > 0 && g.chance(50) {
+	} else if g.chance(10) {
+		condition = g.literal(boolType, boolean(true))
+	} else if len(t.rows) > 0 && g.chance(40) {
+		condition = g.rowCondition(target, pick(g, t.rows))
+	} else if len(t.rows) > 0 && g.chance(40) {
 		g.bind(target.columns, pick(g, t.rows))
 		key := g.orderingOf(target).exprs()
 		condition = equal.tuples(key, each(key, func(k expr) expr { return g.literal(k.typ, k.eval()) }))
@@ -170,22 +203,26 @@ func (g *Generator) updateOrDelete(t *table, deletes bool) Statement {
 // upsert returns UPSERT or INSERT with ON CONFLICT. With onlyUpdates, it discards one that inserts.
 func (g *Generator) upsert(t *table, copyPercent int, onlyUpdates bool) Statement {
 	target, excluded := g.scan(scope{}, t), g.scanAs(scope{}, t, "excluded")
-	source, columns, rows := g.newRows(t, oneOf(g, 1, 1, 2, 3), copyPercent)
+	count, skips := oneOf(g, 1, 1, 2, 3), !onlyUpdates && g.chance(45)
+	if skips {
+		count = g.between(1, 5)
+	}
+	source, columns, rows := g.newRows(t, count, copyPercent)
 	sql, arbiters := "INSERT INTO "+target.sql+" "+source+" ON CONFLICT", filter(t.indexes, func(x index) bool { return x.unique })
 	var update func(old, proposed row) row // returns nil to skip the row
 	switch {
-	case !g.Postgres && t.primaryKey() != nil && g.chance(30):
+	case !skips && !g.Postgres && t.primaryKey() != nil && g.chance(35):
 		sql, arbiters = "UPSERT INTO "+target.sql+" "+source, []index{*t.primaryKey()}
 		key := namesOf(t.primaryKey().key.exprs())
 		update = func(old, proposed row) row {
 			g.discardIf(!slices.Equal(t.project(old, key), t.project(proposed, key))) // either spelling may remain
-			return g.assigned(t, old, columns, t.project(proposed, namesOf(columns)))
+			return g.assigned(t, t.touched(old), columns, t.project(proposed, namesOf(columns)))
 		}
-	case len(arbiters) == 0 || !onlyUpdates && g.chance(25):
+	case len(arbiters) == 0 || skips && g.chance(65):
 		sql += " DO NOTHING"
 	default:
 		x := pick(g, arbiters)
-		if sql, arbiters = sql+g.conflictTarget(x, arbiters), []index{x}; !onlyUpdates && g.chance(25) {
+		if sql, arbiters = sql+g.conflictTarget(x, arbiters), []index{x}; skips {
 			sql += " DO NOTHING"
 			break
 		}
@@ -203,7 +240,7 @@ func (g *Generator) upsert(t *table, copyPercent int, onlyUpdates bool) Statemen
 			return assign(old)
 		}
 	}
-	changes := g.resolveConflicts(t, arbiters, rows, update)
+	changes := g.resolveConflicts(t, arbiters, rows, !strings.Contains(source, "SELECT"), update)
 	g.discardIf(onlyUpdates && slices.ContainsFunc(changes, func(c rowChange) bool { return c.before == nil }))
 	return g.finishWrite(sql, t, target, changes)
 }
@@ -213,6 +250,9 @@ func (g *Generator) conflictTarget(x index, unique []index) string {
 	g.discardIf(slices.ContainsFunc(unique, func(y index) bool {
 		return y.name != x.name && (x.where != nil || y.where != nil || x.nullsEqual != y.nullsEqual) && sameNames(namesOf(x.key.exprs()), namesOf(y.key.exprs()))
 	}))
+	if strings.HasPrefix(x.name, "k") && g.chance(30) {
+		return " ON CONSTRAINT " + x.name
+	}
 	sql := " " + keySQL(each(shuffled(g, x.key), func(k sortKey) sortKey { return sortKey{expr: k.expr} }))
 	if x.where != nil {
 		sql += " WHERE " + x.where.sql
@@ -220,8 +260,9 @@ func (g *Generator) conflictTarget(x index, unique []index) string {
 	return sql
 }
 
-// resolveConflicts returns the changes for proposed rows. update is nil for DO NOTHING.
-func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, update func(old, proposed row) row) (changes []rowChange) {
+// resolveConflicts returns the changes for proposed rows. update is nil for DO NOTHING, which
+// inserts the first of two conflicting rows if they are ordered.
+func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, ordered bool, update func(old, proposed row) row) (changes []rowChange) {
 	conflict := func(among []row, r row) (found row) {
 		for _, x := range arbiters {
 			if i := g.conflict(t, x, among, r); i >= 0 {
@@ -240,10 +281,12 @@ func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, upd
 			changes, inserted = append(changes, rowChange{after: r}), append(inserted, r)
 			continue
 		}
-		// PostgreSQL also checks a row that it does not insert.
-		g.discardIf(slices.ContainsFunc(g.constraints(t), func(c constraint) bool { return (c.code == codeNotNull || c.code == codeCheck) && c.violatedBy(r) }))
+		// PostgreSQL also checks a row that it does not insert. The default dialect does not.
+		g.discardIf(slices.ContainsFunc(g.constraints(t), func(c constraint) bool {
+			return (c.code == codeNotNull || c.code == codeCheck && g.Postgres) && c.violatedBy(r)
+		}))
 		if update == nil {
-			g.discardIf(old == nil && !slices.Equal(twin, r)) // either of the two may be inserted
+			g.discardIf(!ordered && old == nil && !slices.Equal(twin, r)) // either of the two may be inserted
 			continue
 		}
 		others := slices.Delete(slices.Clone(rows), i, i+1)
@@ -261,16 +304,24 @@ func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, upd
 // write returns any write, and keeps the size of the table near maxRows.
 func (g *Generator) write(t *table) Statement {
 	switch n := g.rng.IntN(10); {
-	case len(t.rows) > maxRows || n == 0:
+	case len(t.rows) > maxRows || n == 0 || n == 9 && g.focus == onWrites:
 		return g.updateOrDelete(t, true)
 	case n < 2 || len(t.rows) < 3 && n < 7:
 		return g.insert(t, g.between(1, 3), 20)
-	case n < 5:
+	case n < 5 || n > 6 && g.focus == onConflicts:
 		return g.upsert(t, 60, false)
-	case n == 5 && g.chance(50):
+	case n == 5 && g.chance(25):
 		return g.invalidUpsert(t)
 	}
 	return g.updateOrDelete(t, false)
+}
+
+// changeRows returns a write that is meant to update or delete existing rows.
+func (g *Generator) changeRows(t *table) Statement {
+	if g.chance(25) {
+		return g.upsert(t, 100, true)
+	}
+	return g.updateOrDelete(t, g.chance(25))
 }
 
 // audit adds queries that read a table through each of its indexes.
@@ -281,7 +332,7 @@ func (g *Generator) audit(t *table) {
 	}
 	g.work, g.discard = 0, false
 	read("", "", t.exprs(), t.rows)
-	for _, x := range filter(t.indexes, func(x index) bool { return !x.unnamed && !g.Postgres }) {
+	for _, x := range filter(t.indexes, func(x index) bool { return !x.unnamed && !x.constraintOnly && !g.Postgres }) {
 		// Without other columns, the values come from the index itself.
 		columns := filter(t.exprs(), func(c expr) bool { return x.uses(c) || t.inPrimaryKey(c) })
 		condition := g.literal(boolType, boolean(true))
