@@ -8,7 +8,7 @@ import (
 
 // Exercises returns the names of the exercises.
 func Exercises() (names []string) {
-	for _, e := range exercises() {
+	for _, e := range testedExercises() {
 		names = append(names, e.name)
 	}
 	return names
@@ -25,7 +25,7 @@ func NewTrial(seed uint64) *Trial {
 // Run runs exercise i.
 func (t *Trial) Run(server sessions.Server, i int) {
 	t.server = server
-	t.run(exercises()[i])
+	t.run(testedExercises()[i])
 }
 
 func (t *Trial) Result() (checked int, mismatch string, fault error) {
@@ -33,3 +33,13 @@ func (t *Trial) Result() (checked int, mismatch string, fault error) {
 }
 
 func (t *Trial) LastRequest() string { return t.log[len(t.log)-1] }
+
+// testedExercises adds an exercise that tries each cluster setting, of which a trial draws only a few.
+func testedExercises() []exercise {
+	return append(exercises(), exercise{"every-cluster-setting", func(t *trial) {
+		other := t.connect("root", t.database)
+		for _, s := range t.root.exec("SHOW CLUSTER SETTINGS").Texts() {
+			t.clusterSetting(other, s)
+		}
+	}})
+}

@@ -221,27 +221,36 @@ func (t *trial) clusterSettings() {
 		for t.chance(80) && clusterDefaults[s[0]][0] == "" {
 			s = pick(t.Rand, all)
 		}
-		name, initial, kind := s[0], s[1], s[2]
-		value, ok := clusterValues[name]
-		if !ok {
-			value = clusterValues[kind]
-		}
-		set := "SET CLUSTER SETTING " + name + " = "
-		if kind != "s" {
-			c.expect("22023", set+"'nonsense'")
-		}
-		c.expect("25001", "BEGIN; "+set+quote(value[0]))
-		c.exec("ROLLBACK")
-		other.rows("SHOW CLUSTER SETTING "+name, initial)
-		c.exec(set + quote(value[0]))
-		other.rows("SHOW CLUSTER SETTING "+name, value[1])
-		t.check(slices.Contains(c.exec("SELECT name FROM system.settings").Lines(), name), "system.settings lacks %s", name)
-		if variable, ok := clusterDefaults[name]; ok {
-			fresh := t.dial()
-			fresh.login(version30, "user", "root")
-			fresh.rows("SHOW "+variable[0], variable[1])
-		}
-		c.exec(t.oneOf("RESET CLUSTER SETTING "+name, set+"DEFAULT"))
-		other.rows("SHOW CLUSTER SETTING "+name, initial)
+		t.clusterSetting(other, s)
 	})
+}
+
+// clusterSetting checks the setting of one row of SHOW CLUSTER SETTINGS.
+func (t *trial) clusterSetting(other *conn, s []string) {
+	c, name, initial, kind := t.root, s[0], s[1], s[2]
+	value, ok := clusterValues[name]
+	if !ok {
+		value = clusterValues[kind]
+	}
+	set := "SET CLUSTER SETTING " + name + " = "
+	if kind != "s" || name == "version" {
+		c.expect("22023", set+"'nonsense'")
+	}
+	if name == "version" { // a change would finalize an upgrade, and cannot be reset
+		other.rows("SHOW CLUSTER SETTING "+name, initial)
+		return
+	}
+	c.expect("25001", "BEGIN; "+set+quote(value[0]))
+	c.exec("ROLLBACK")
+	other.rows("SHOW CLUSTER SETTING "+name, initial)
+	c.exec(set + quote(value[0]))
+	other.rows("SHOW CLUSTER SETTING "+name, value[1])
+	t.check(slices.Contains(c.exec("SELECT name FROM system.settings").Lines(), name), "system.settings lacks %s", name)
+	if variable, ok := clusterDefaults[name]; ok {
+		fresh := t.dial()
+		fresh.login(version30, "user", "root")
+		fresh.rows("SHOW "+variable[0], variable[1])
+	}
+	c.exec(t.oneOf("RESET CLUSTER SETTING "+name, set+"DEFAULT"))
+	other.rows("SHOW CLUSTER SETTING "+name, initial)
 }
