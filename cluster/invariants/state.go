@@ -77,6 +77,7 @@ func (w *Watcher) checksOf(r *replica.Replica) *pendingChecks {
 func (w *Watcher) SnapshotApplied(r *replica.Replica, _ uint64) {
 	w.snapshots++
 	w.checkStored(r, r.RangeID())
+	w.checkNoStrayKeys(r)
 	w.checkVoteStored(r, r.RangeID())
 	pending := w.checksOf(r)
 	pending.voters, pending.floors = true, true

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
 )
@@ -69,6 +70,14 @@ func TestStateInvariants(t *testing.T) {
 		{"follower read ignores uncertainty", func(l *logged) {
 			l.w.Read(l.follower(), k, l.at(1), kv.NewTxn(kv.TxnID{1}, "", 1, l.at(1), l.at(15_000)))
 		}, "must see all writes up to"},
+		{"snapshot leaves keys without a replica", func(l *logged) {
+			first := l.cluster.ServerOf(l.r.Self().NodeID).Replica(1)
+			w := mvcc.Writer{Batch: &storage.Batch{}}
+			w.PutNew(clientKey("k"), l.at(1), []byte("v"))
+			w.Batch.DeleteRange(mvcc.EncodeSpan(keys.RangeLocalSpan(keys.Span{Key: first.Desc().EndKey, EndKey: keys.Max})))
+			first.Engine().Commit(w.Batch, false, nil)
+			l.w.SnapshotApplied(first, 0)
+		}, "but no replica for it"},
 		{"write after a split", func(l *logged) { l.split(nil); l.put("x", l.at(15_000), nil) }, "outside of"},
 		{"read of another range", func(l *logged) {
 			l.w.Read(l.cluster.Nodes()[0].Server().Replica(1), k, l.at(1), nil)

@@ -10,12 +10,12 @@ import (
 	"simulacrum/sim/env"
 )
 
-// Concurrency tests the latches, the lock table and the timestamp cache in each round.
+// Concurrency tests the latches, the lock table, the queue of waiting pushes and the timestamp cache in each round.
 type Concurrency struct{}
 
 // Round implements Test.
 func (Concurrency) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
-	for _, check := range []func(*bench){checkLatches, checkTimestampCache, checkLocks, checkLocks, checkLocks} {
+	for _, check := range []func(*bench){checkLatches, checkTimestampCache, checkWaitQueue, checkLocks, checkLocks, checkLocks} {
 		b := &bench{task: t, env: e, rng: rng, letters: 1 + rng.IntN(6)}
 		check(b)
 		if calls += b.calls; b.err != nil {

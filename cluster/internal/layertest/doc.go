@@ -3,5 +3,5 @@
 // states that clients seldom cause. Scenarios run it in a node's process, on a store of its own.
 //
 // Fault model: the process may crash or lose power at any moment. A Test outlives it, and checks what
-// the next incarnation recovers. Disk errors and damage are not modelled.
+// the next incarnation recovers. MVCC injects read errors by itself; other disk faults are not modelled.
 package layertest

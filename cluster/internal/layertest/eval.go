@@ -225,6 +225,9 @@ func (r *evalHistory) checkLockEffects(p *prediction) {
 	}
 	var updated []kv.LockUpdate
 	for _, u := range fx.Updated {
+		if !r.span.Contains(u.Span) {
+			r.fail("the batch resolves locks in %s, outside of its range", u.Span)
+		}
 		for _, name := range p.data.within(u.Span) {
 			u.Span = keys.Span{Key: keys.Key(name)}
 			updated = append(updated, u)

@@ -17,12 +17,14 @@ import (
 type scratchStore struct {
 	env    env.Env // the incarnation that has opened engine
 	engine *storage.Engine
+	fs     *failingFS
 }
 
 // prepare opens the engine in dir if e has not done so yet.
 func (s *scratchStore) prepare(t env.Task, e env.Env, dir string) (err error) {
 	if s.env != e {
-		if s.engine, err = storage.Open(t, e, dir, storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
+		s.fs = &failingFS{FS: e.FS()}
+		if s.engine, err = storage.Open(t, failingEnv{e, s.fs}, dir, storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix}); err != nil {
 			return err
 		}
 		s.env = e
@@ -38,17 +40,17 @@ func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err erro
 	if err := x.prepare(t, e, "mvcc-test"); err != nil {
 		return 0, err
 	}
-	return checkMVCC(t, x.engine, func(n int, _ string) int { return rng.IntN(n) })
+	return checkMVCC(t, &x.scratchStore, func(n int, _ string) int { return rng.IntN(n) })
 }
 
 // checkMVCC empties the engine, and then lets a few serializable transactions read, write, lock, roll
 // back, restart and end in any order. It compares each result, all versions and the statistics with a
 // model. draw returns a number below n.
-func checkMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string) int) (calls int, err error) {
+func checkMVCC(t env.Task, s *scratchStore, draw func(n int, label string) int) (calls int, err error) {
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
-	engine.Commit(&b, false, nil)
-	m := &machine{task: t, eng: engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
+	s.engine.Commit(&b, false, nil)
+	m := &machine{task: t, eng: s.engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
 	m.keys = m.keys[:1+draw(len(m.keys), "keys")]
 	for n := range 1 + draw(3, "transactions") {
 		ts := m.time("begin")
@@ -57,6 +59,7 @@ func checkMVCC(t env.Task, engine *storage.Engine, draw func(n int, label string
 	mix := drawMix(func(n int) int { return draw(n, "weight") }, []action{
 		{6, m.txnWrite}, {2, m.plainWrite}, {2, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
 		{2, m.move}, {5, m.resolve}, {2, m.resolveLate}, {1, m.collect}, {3, m.get}, {4, m.scan}, {2, m.refresh}, {2, m.query},
+		{2, func() { m.readFromFailingDisk(s.fs) }},
 	})
 	for n := 1 + draw(maxLogged, "calls"); calls < n && m.err == nil; calls++ {
 		mix[draw(len(mix), "action")]()

@@ -5,7 +5,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"simulacrum/db/storage"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -17,13 +16,13 @@ func TestTransactions(t *testing.T) {
 	defer s.Close()
 	p := s.Machine("n1", sim.MachineConfig{}).Start("test")
 	task := p.Go("test", func(task env.Task) {
-		engine, err := storage.Open(task, &diskEnv{Proc: p, fs: disk.New(s, "n1", disk.Config{}).Mount(p)}, "store", storage.Options{})
-		if err != nil {
+		var store scratchStore
+		if err := store.prepare(task, &diskEnv{Proc: p, fs: disk.New(s, "n1", disk.Config{}).Mount(p)}, "store"); err != nil {
 			t.Fatal(err)
 		}
 		rapid.Check(t, func(rt *rapid.T) {
 			draw := func(n int, label string) int { return rapid.IntRange(0, n-1).Draw(rt, label) }
-			if _, err := checkMVCC(task, engine, draw); err != nil {
+			if _, err := checkMVCC(task, &store, draw); err != nil {
 				rt.Fatal(err)
 			}
 		})

@@ -46,6 +46,9 @@ func (m *machine) get() {
 	o, ts := m.options()
 	name := m.keyName()
 	v, err := mvcc.GetWith(m.eng, keys.Key(name), ts, o)
+	if errors.Is(err, errInjected) {
+		return
+	}
 	want, out := m.model.key(name).read(ts, o)
 	if out.what == "locked" && o.SkipLocked {
 		want, out = mvcc.Value{}, outcome{what: "ok"}
@@ -72,6 +75,9 @@ func (m *machine) scan() {
 		scan = mvcc.ReverseScanWith
 	}
 	rows, resume, err := scan(m.eng, s, ts, l, o)
+	if errors.Is(err, errInjected) {
+		return
+	}
 	want, rest, out := m.model.scan(s, reverse, ts, l, o)
 	if got := outcomeOf(err); got != out || err == nil && (!slices.EqualFunc(rows, want, sameRow) || !resume.Equal(rest)) {
 		m.fail("scan %v at %v limit %v with %s: %v %v resume %v, want %v %v resume %v", s, ts, l, describeOptions(o), rows, got, resume, want, out, rest)
@@ -86,6 +92,9 @@ func (m *machine) refresh() {
 	from, to := m.time("from"), m.time("to")
 	id := byte(m.draw(4, "who"))
 	err := mvcc.Refresh(m.eng, allKeys(), from, to, kv.TxnID{id})
+	if errors.Is(err, errInjected) {
+		return
+	}
 	want := m.model.refresh(allKeys(), from, to, id)
 	got := outcome{what: "ok"}
 	var failed *mvcc.RefreshError
@@ -108,6 +117,9 @@ func (m *machine) query() {
 	meta := m.txns[n].TxnMeta
 	meta.Sequence = int32(m.draw(int(m.seqs[n])+1, "sequence"))
 	got, err := mvcc.QueryIntent(m.eng, keys.Key(name), &meta)
+	if errors.Is(err, errInjected) {
+		return
+	}
 	if want := m.model.key(name).query(&meta); err != nil || got != want {
 		m.fail("query of %v at %q: %+v %v, want %+v", meta, name, got, err, want)
 	}

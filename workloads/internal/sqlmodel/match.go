@@ -13,6 +13,9 @@ import (
 // typePredicate returns a predicate that only the type of x has, if there is one.
 func (g *Generator) typePredicate(s scope, x expr) (expr, bool) {
 	switch {
+	case x.typ.excess != "": // only an assignment may round or cut a constant
+		differs := g.chance(25)
+		return strict(boolType, "(%s "+when(differs, "!")+"= "+withExcess(x.typ, g.value(x.typ, 0))+")", func(row) value { return boolean(differs) }, x), true
 	case x.typ == boolType:
 		return oneOf(g, x, negation(x)), true
 	case x.typ == textType && g.chance(10): // the pattern can change from row to row

@@ -78,6 +78,12 @@ func (t *table) touched(r row) row {
 	return each(t.columns, func(c column) value { return cmp.Or(c.onUpdate, r[t.position(c.sql)]) })
 }
 
+// withExcess returns a constant that differs from every value of t, and that t's modifier turns into v.
+func withExcess(t *sqlType, v value) string {
+	base, _, _ := strings.Cut(t.name, "(")
+	return quote(v.s+t.excess) + "::" + base
+}
+
 // assignable returns a constant that becomes v in a column. Sometimes it has to be rounded first,
 // which keys, constraints and computed columns must take into account.
 func (g *Generator) assignable(t *sqlType, v value) expr {
@@ -85,8 +91,8 @@ func (g *Generator) assignable(t *sqlType, v value) expr {
 	if t == intType && !v.isNull() && g.chance(8) {
 		e.sql = number(v.n + oneOf(g, -0.25, 0.25)).s
 	}
-	if base, _, _ := strings.Cut(t.name, "("); t.excess != "" && !v.isNull() && g.chance(50) {
-		e.sql = quote(v.s+t.excess) + "::" + base
+	if t.excess != "" && !v.isNull() && g.chance(50) {
+		e.sql = withExcess(t, v)
 	}
 	return e
 }
@@ -283,7 +289,7 @@ func (g *Generator) resolveConflicts(t *table, arbiters []index, rows []row, ord
 		}
 		// PostgreSQL also checks a row that it does not insert. The default dialect does not.
 		g.discardIf(slices.ContainsFunc(g.constraints(t), func(c constraint) bool {
-			return (c.code == codeNotNull || c.code == codeCheck && g.Postgres) && c.violatedBy(r)
+			return g.Postgres && (c.code == codeNotNull || c.code == codeCheck) && c.violatedBy(r)
 		}))
 		if update == nil {
 			g.discardIf(!ordered && old == nil && !slices.Equal(twin, r)) // either of the two may be inserted
