@@ -275,6 +275,9 @@ type load struct {
 // with returns the load of the plan with one more fault. Like append it may reuse the memory of l,
 // so only the latest result for one load is valid.
 func (l load) with(f Fault, b Bounds) load {
+	if f.At.Probe != "" && f.Kind.Family() != Clock && b.MaxDown == 0 {
+		return l // no bound counts this fault
+	}
 	m := b.Model
 	added := m.forces(f)
 	clock, timed := f.Kind.Family() == Clock, f.At.Probe == ""

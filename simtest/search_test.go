@@ -144,7 +144,7 @@ faults = {families = [], plan = ['at wait "visitor/start" n1 #1 race for 1s even
 	}
 	aimed := 0
 	for _, r := range search(t, Systems{s}, t.TempDir(), "-scenario", file, "-seeds", "1-60").runs {
-		if r.Lineage == nil || len(r.Lineage.Mutations) > 0 {
+		if r.Lineage == nil || len(r.Lineage.Aims) == 0 || len(r.Lineage.Mutations) > 0 {
 			continue
 		}
 		first := r.Lineage.Aims[len(r.Lineage.Aims)-1].Cells[0]
@@ -248,5 +248,55 @@ func TestMutationsKeepThePast(t *testing.T) {
 	}
 	if forks == 0 || faults == 0 {
 		t.Errorf("%d forks and %d added faults changed the run", forks, faults)
+	}
+}
+
+func TestLineagesReplaceDrawnOutages(t *testing.T) {
+	const given = "at T+1.000s crash n1 for 10ms"
+	file := filepath.Join(t.TempDir(), "given.toml")
+	text := fmt.Sprintf("name = 'given'\nfaults = {families = ['power'], plan = [%q]}\n", given)
+	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	plan := func(l run.Lineage) []string {
+		setup, _, err := searchable(true).Prepare(run.Request{Scenario: file, Lineage: &l})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return setup.Scenario.Faults.Plan
+	}
+	inherited, total := 0, 0
+	for seed := range uint64(10) {
+		parent := plan(run.Lineage{Seed: seed, Reactive: true})
+		if len(parent) < 4 || parent[0] != given || strings.Contains(fmt.Sprint(parent[1:]), "at T+") {
+			t.Fatalf("seed %d: want the scenario's fault and reactions, got %q", seed, parent)
+		}
+		child := plan(run.Lineage{Seed: seed, Reactive: true, Mutations: []run.Mutation{{Seed: seed}}})
+		for _, line := range parent {
+			if total++; slices.Contains(child, line) {
+				inherited++
+			}
+		}
+	}
+	if inherited == total || inherited < total/2 {
+		t.Errorf("mutations keep %d of %d faults, want most but not all", inherited, total)
+	}
+}
+
+func TestSystemsWithManyProbesGetMoreReactions(t *testing.T) {
+	reactions := func(probes int) int {
+		all := searchable(true)
+		all[0].Faults = []nemesis.Family{nemesis.Power}
+		for i := range probes {
+			all[0].Probes = append(all[0].Probes, env.Probe(fmt.Sprint("probe ", i)))
+		}
+		setup, _, err := all.Prepare(run.Request{Scenario: "counter", Lineage: &run.Lineage{Seed: 1, Reactive: true}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return len(setup.Plan.Faults)
+	}
+	if few, many := reactions(0), reactions(300); many < 2*few {
+		t.Errorf("%d reactions with few probes, and %d with many", few, many)
 	}
 }

@@ -13,8 +13,13 @@ import (
 const (
 	// maxForkLead is the longest that a fork comes before the moment that it is meant to vary.
 	maxForkLead = 16 * time.Second
-	// forkOnlyPercent of the mutations add no fault. The others draw up to maxFaultDraws times.
-	forkOnlyPercent, maxFaultDraws = 10, 10
+	// A mutation removes one in removeOneIn of the faults after its fork, and adds up to maxAdded.
+	removeOneIn, maxAdded = 5, 4
+	// A reactive lineage starts with this many added faults.
+	minReactions, maxReactions = 6, 12
+	// A run of a large system misses many of its probes, and with them the faults that wait there. The
+	// numbers of added faults are multiplied by one more for every probesPerScale probes, up to maxScale.
+	probesPerScale, maxScale = 100, 3
 )
 
 // prepareLineage prepares the run of the request's lineage, or of its seed if it has none.
@@ -40,23 +45,32 @@ func prepareLineage(system System, s *spec.Scenario, q run.Request) (*Setup, err
 }
 
 // mutated returns the run as a pinned scenario with the mutations and aims of a search. A mutation
-// forks the run before its moment, so that it differs from its parent even if no new fault fires. Most
-// also add faults, which prefer the moment's probe.
+// forks the run before its moment, so that it differs from its parent even if no new fault fires, and
+// replaces some of the faults after the fork.
 func (s *Setup) mutated(l *run.Lineage) *spec.Scenario {
-	pinned, bounds := s.Pinned(), nemesis.Bounds{}
+	planless := *s.Resolved
+	planless.Plan = &nemesis.Plan{} // only the final plan is worth printing
+	pinned, bounds := planless.Pin(s.Network), nemesis.Bounds{}
 	if s.Bounds != nil {
 		bounds = s.CompleteBounds(s.Bounds())
 	}
+	bounds.Given = s.Scenario.Plan()
 	mutator := nemesis.NewMutator(bounds, s.Plan)
+	scale := min(1+len(bounds.Probes)/probesPerScale, maxScale)
+	if l.Reactive && bounds.Hooks {
+		rng := s.Stream("reactions")
+		mutator.Remove(rng, 1, 0)
+		for range scale * (minReactions + rng.IntN(maxReactions-minReactions+1)) {
+			mutator.Add(rng, nemesis.Moment{})
+		}
+	}
 	for _, m := range l.Mutations {
 		rng := rand.New(rand.NewPCG(m.Seed, 0))
 		lead := time.Duration(rng.Int64N(int64(maxForkLead)))
 		at := max(0, m.At-lead).Truncate(time.Millisecond)
 		pinned.Faults.AddFork(spec.Fork{At: at, Seed: 1 + rng.Uint64N(1_000_000)})
-		if rng.IntN(100) < forkOnlyPercent || s.Bounds == nil {
-			continue
-		}
-		for range 1 + rng.IntN(maxFaultDraws) {
+		mutator.Remove(rng, removeOneIn, at)
+		for range scale * rng.IntN(maxAdded+1) {
 			mutator.Add(rng, nemesis.Moment{At: at, Probe: env.Probe(m.Probe), OnRange: m.OnRange})
 		}
 	}

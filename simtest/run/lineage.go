@@ -29,6 +29,8 @@ type Lineage struct {
 	Shape     *uint64    `json:"shape,omitempty"`
 	Mutations []Mutation `json:"mutations"`      // oldest first
 	Aims      []Aim      `json:"aims,omitempty"` // in order of time
+	// Reactive replaces the outages that Seed draws with faults that recur at probes, before any mutation.
+	Reactive bool `json:"reactive,omitempty"`
 }
 
 // Aim replaces the races of a run, from a time on, with races at empty cells of the race matrix. The run
@@ -45,7 +47,7 @@ type Cells struct {
 	Events []string `json:"events"`
 }
 
-// Mutation changes a run from shortly before a moment on. Its seed draws a fork and further faults.
+// Mutation changes a run from shortly before a moment on. Its seed draws a fork and replaces some faults.
 type Mutation struct {
 	Seed uint64 `json:"seed"`
 	Moment
@@ -56,6 +58,9 @@ func (l *Lineage) key() []byte {
 	key := fmt.Append(nil, l.Seed, l.Mutations)
 	if l.Shape != nil {
 		key = fmt.Append(key, *l.Shape)
+	}
+	if l.Reactive {
+		key = append(key, "reactive"...)
 	}
 	for _, aim := range l.Aims {
 		key = fmt.Append(key, aim)

@@ -11,9 +11,11 @@ import (
 
 const (
 	// freshPercent of the seeds draw a new run, which is the only source of new topologies and knobs.
-	freshPercent = 5
-	// maxMutations limits a lineage, since most mutations add faults.
-	maxMutations = 3
+	freshPercent = 25
+	// ordinaryPercent of the new runs keep the faults that their seed draws. The others are reactive.
+	ordinaryPercent = 20
+	// maxMutations limits a lineage, since each run applies all of its mutations again.
+	maxMutations = 6
 	// maxBarren is the number of consecutive derived runs without a new feature that ends a branch.
 	maxBarren = 64
 	// A feature is common if it has minCommon visits, plus one for every commonShare runs.
@@ -87,13 +89,21 @@ func (c *corpus) draw(scenario string, seed uint64) (*target, uint64) {
 	return &c.targets[sort.Search(len(c.targets), func(i int) bool { return c.targets[i].upTo > n })], rng.Uint64()
 }
 
-// lineage returns the run that a seed stands for in the current round, or nil for a fresh one.
+// lineage returns the run that a seed stands for in the current round, or nil for its ordinary run.
 func (c *corpus) lineage(t trial) *run.Lineage {
-	to, seed := c.draw(t.Scenario, t.Seed)
-	if to == nil {
+	if to, seed := c.draw(t.Scenario, t.Seed); to != nil {
+		l := to.branch.Lineage
+		l.Mutations = append(slices.Clone(l.Mutations), run.Mutation{Seed: seed, Moment: to.moment})
+		return &l
+	}
+	if len(c.races.open) > 0 {
 		return c.races.lineage(t)
 	}
-	return &run.Lineage{Seed: to.branch.Seed, Aims: to.branch.Aims, Mutations: append(slices.Clone(to.branch.Mutations), run.Mutation{Seed: seed, Moment: to.moment})}
+	// The first round is ordinary, because it finds the points of the race matrix.
+	if c.runs == 0 || seedRand(t.Scenario, t.Seed, "reactive").IntN(100) < ordinaryPercent {
+		return nil
+	}
+	return &run.Lineage{Seed: t.Seed, Reactive: true}
 }
 
 // add counts the features of a run of the current round. A failed run does not become a branch,

@@ -21,7 +21,7 @@ func resultWith(seed uint64, hashes ...uint64) *run.Result {
 func drawParents(s *search) map[uint64]int {
 	parents := map[uint64]int{}
 	for seed := range uint64(1000) {
-		if l := s.corpora["s"].lineage(trial{Scenario: "s", Seed: seed}); l != nil {
+		if l := s.corpora["s"].lineage(trial{Scenario: "s", Seed: seed}); l != nil && len(l.Mutations) > 0 {
 			parents[l.Seed]++
 		} else {
 			parents[0]++
@@ -76,7 +76,7 @@ func TestSearchAimsAtEmptyRaceCellsUntilItGivesUp(t *testing.T) {
 	}
 	s, aimed := newSearch([]string{"s"}), 0
 	for seed := range uint64(4 * maxMisses) {
-		if l := s.corpora["s"].lineage(trial{Scenario: "s", Seed: seed}); l != nil {
+		if l := s.corpora["s"].lineage(trial{Scenario: "s", Seed: seed}); l != nil && len(l.Aims) > 0 {
 			if aimed++; fmt.Sprint(l.Aims[0].Cells) != "[{p [power-loss]}]" {
 				t.Errorf("seed %d aims at %v", seed, l.Aims)
 			}
@@ -85,5 +85,27 @@ func TestSearchAimsAtEmptyRaceCellsUntilItGivesUp(t *testing.T) {
 	}
 	if aimed != maxMisses {
 		t.Errorf("%d runs aim at a cell that stays empty, want %d", aimed, maxMisses)
+	}
+}
+
+func TestSearchStartsAndContinuesReactiveRuns(t *testing.T) {
+	s, parent := newSearch([]string{"s"}), resultWith(1, 1)
+	parent.Lineage = &run.Lineage{Seed: 1, Reactive: true}
+	s.finishRound([]*run.Result{parent})
+	var ordinary, reactive, derived int
+	for seed := range uint64(1000) {
+		switch l := s.corpora["s"].lineage(trial{Scenario: "s", Seed: seed}); {
+		case l == nil:
+			ordinary++
+		case l.Reactive && len(l.Mutations) == 0 && l.Seed == seed:
+			reactive++
+		case l.Reactive && l.Seed == 1:
+			derived++
+		default:
+			t.Fatalf("seed %d has the lineage %+v", seed, l)
+		}
+	}
+	if ordinary == 0 || reactive < 2*ordinary || derived < 2*reactive {
+		t.Errorf("%d ordinary, %d new reactive and %d derived runs", ordinary, reactive, derived)
 	}
 }

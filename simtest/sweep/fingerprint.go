@@ -18,6 +18,8 @@ type fingerprinter struct {
 	twice  bool
 	search string // the options of a search
 
+	fileless sync.Map // the names of the scenarios that depend on no file
+
 	mu    sync.Mutex
 	files map[string]hashedFile
 }
@@ -43,6 +45,9 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	// A runner that lists no inputs still depends on its scenario file.
 	if info, err := os.Stat(q.Scenario); err == nil && info.Mode().IsRegular() {
 		inputs = append([]string{q.Scenario}, inputs...)
+	}
+	if len(inputs) == 0 {
+		f.fileless.Store(q.Scenario, true)
 	}
 	var key []byte
 	if q.Duration > 0 {
@@ -79,6 +84,16 @@ func (f *fingerprinter) of(q run.Request) (string, error) {
 	}
 	sum := sha256.Sum256(key)
 	return hex.EncodeToString(sum[:6]), nil
+}
+
+// hasChanged reports whether the request's fingerprint differs from an earlier one. Listing the inputs
+// prepares a whole run, so it skips scenarios that have none.
+func (f *fingerprinter) hasChanged(q run.Request, earlier string) (bool, error) {
+	if _, ok := f.fileless.Load(q.Scenario); ok {
+		return false, nil
+	}
+	now, err := f.of(q)
+	return now != earlier, err
 }
 
 func (f *fingerprinter) hashFile(name string) (string, error) {

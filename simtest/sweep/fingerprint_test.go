@@ -51,3 +51,15 @@ func TestFingerprintCoversEveryInput(t *testing.T) {
 		seen[key] = step.name
 	}
 }
+
+func TestScenarioWithoutFilesIsListedOnce(t *testing.T) {
+	f, q := &fingerprinter{runner: listingRunner{}}, run.Request{Scenario: "s"}
+	key, err := f.of(q)
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.runner = listingRunner{files: []string{"missing"}} // a second listing would fail
+	if changed, err := f.hasChanged(q, key); changed || err != nil {
+		t.Errorf("changed %v, error %v", changed, err)
+	}
+}

@@ -285,7 +285,8 @@ func (s *sweeping) makeFirst(t trial) (*run.Result, error) {
 	return r, err
 }
 
-// make makes one run, which writes a report if it fails unless it is to be bare.
+// make executes one run and verifies that its inputs are unchanged. A failure writes a report unless
+// bare is set.
 func (s *sweeping) make(t trial, lineage *run.Lineage, bare bool) (*run.Result, error) {
 	q := s.request(t, lineage)
 	if q.Failures, q.Features = true, s.search != nil; bare {
@@ -299,9 +300,9 @@ func (s *sweeping) make(t trial, lineage *run.Lineage, bare bool) (*run.Result, 
 	if err != nil || r.Unwritten != "" {
 		return r, err
 	}
-	if now, err := s.keys.of(q); err != nil {
+	if changed, err := s.keys.hasChanged(q, t.Options); err != nil {
 		return nil, err
-	} else if now != t.Options {
+	} else if changed {
 		return nil, &run.UsageError{File: t.Scenario, What: "the scenario or one of its files was changed while the sweep ran", Remedy: "restart the sweep; results from before the change are not reused"}
 	}
 	return r, nil
