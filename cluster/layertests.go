@@ -48,11 +48,14 @@ func (s *Session) LayerTest(layer string) func(t env.Task) (calls int, mismatch,
 // an invariants.Watcher as the cluster's observer. withFaults is called at the start of each round.
 func (s *Session) AdversaryTest(withFaults func() bool) func(t env.Task) (calls int, mismatch, err error) {
 	c := s.client.cluster
-	commits, ok := c.cfg.Observer.(adversary.CommitLog)
+	watcher, ok := c.cfg.Observer.(interface {
+		adversary.CommitLog
+		adversary.Replicas
+	})
 	if !ok {
 		return func(env.Task) (int, error, error) { return 0, nil, errors.New("the test needs the check invariants") }
 	}
-	cfg := adversary.Config{Cluster: c, Commits: commits, MaxOffset: c.cfg.MaxOffset}
+	cfg := adversary.Config{Cluster: c, Commits: watcher, Replicas: watcher, MaxOffset: c.cfg.MaxOffset}
 	for _, n := range c.nodes {
 		cfg.Machines = append(cfg.Machines, n.machine.Machine)
 	}

@@ -1,10 +1,14 @@
 package adversary
 
 import (
+	"fmt"
+	"slices"
 	"time"
 
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
+	"simulacrum/db/store"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )
@@ -26,6 +30,7 @@ func (x *Test) lag(t env.Task, at target) {
 	at.node = leader
 	name := x.machine(follower).Name()
 	x.log("%s lags", name)
+	x.lagged = true
 	snapshots := x.Cluster.Intercept(name, snapshotMessage, nemesis.Hold)
 	if x.chance(30) { // new replicas can then start beside the lagging one
 		snapshots.Heal()
@@ -33,6 +38,9 @@ func (x *Test) lag(t env.Task, at target) {
 	appends := x.machine(follower).Intercept(appendMessage, x.chance(50)).OnlyRange(int64(at.rangeID))
 	for range 1 + x.rng.IntN(4) {
 		x.changeBehind(t, at, follower)
+	}
+	if x.chance(50) { // the log would otherwise repair whatever a snapshot fails to
+		x.truncateLog(t, at.rangeID)
 	}
 	snapshots.Heal()
 	switch x.rng.IntN(5) {
@@ -47,19 +55,24 @@ func (x *Test) lag(t env.Task, at target) {
 	}
 }
 
-// changeBehind makes one change of a range or a neighbour while a follower lags.
+// changeBehind makes one change while a follower lags, mostly of its own range.
 func (x *Test) changeBehind(t env.Task, at target, follower kv.NodeID) {
-	switch x.rng.IntN(11) {
+	k := x.keyNear(at)
+	if r := x.replica(at.node, at.rangeID); r != nil && x.chance(75) {
+		if own := slices.DeleteFunc(slices.Clone(x.model.keys), func(k keys.Key) bool { return !r.Desc().ContainsKey(k) }); len(own) > 0 {
+			k = oneOf(x, own...)
+		}
+	}
+	switch x.rng.IntN(13) {
 	case 8, 9, 10:
 		x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
-			_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, &kv.AdminMergeRequest{Key: x.keyNear(at)}) // any outcome is allowed
+			_, _ = s.DB().Batch(t, kv.Header{Deadline: maxHold}, &kv.AdminMergeRequest{Key: k}) // any outcome is allowed
 		}))
-	case 0, 1:
-		x.split(t, at)
+	case 0, 1, 11:
+		x.splitAt(t, k)
 	case 2, 3:
 		x.transferLease(t, at.rangeID, oneOf(x, follower, follower, x.drawNode()))
-	case 4: // the follower's store gets a replica with a higher ID
-		k := x.keyNear(at)
+	case 4, 12: // the follower's store gets a replica with a higher ID
 		for _, role := range []kv.ReplicaRole{kv.RoleNone, kv.RoleVoter} {
 			x.sendChange(t, &kv.AdminChangeReplicasRequest{Key: k, Changes: []kv.ReplicaChange{{NodeID: follower, StoreID: kv.StoreID(follower), To: role}}})
 		}
@@ -92,6 +105,41 @@ func (x *Test) transferLease(t env.Task, id kv.RangeID, to kv.NodeID) {
 			_, _ = r.TransferLease(t, kv.StoreID(to)) // any outcome is allowed
 		}
 	}))
+}
+
+func (x *Test) truncateLog(t env.Task, id kv.RangeID) {
+	if leader := x.leaderOf(id); leader != 0 {
+		x.log("truncate the log of r%d", id)
+		x.cause(t, "truncate-log", target{node: leader, rangeID: id}, requestLimit)
+	}
+}
+
+// awaitReplicas waits until all replicas have caught up, and those that were removed are gone. Later moves
+// would replace a replica that is stuck, so the check at the end of a run seldom sees it.
+func (x *Test) awaitReplicas(t env.Task) error {
+	problem := func() string {
+		if !x.Replicas.CaughtUp() {
+			return "the replicas of a range are at different indexes"
+		}
+		if !x.collectsReplicas() {
+			return ""
+		}
+		return x.Replicas.LeftOver()
+	}
+	for pause := holdPoll; problem() != "" && t.Sleep(pause) == nil; pause = min(2*pause, requestLimit) {
+		if x.sim.Now() > x.healedAt.Add(stallLimit) && problem() != "" {
+			return fmt.Errorf("%s after the last fault, %s%s", stallLimit, problem(), x.formatWaits())
+		}
+	}
+	return t.Err()
+}
+
+// collectsReplicas reports whether replica GC runs several times within stallLimit.
+func (x *Test) collectsReplicas() bool {
+	s := x.Cluster.ServerOf(1)
+	return s != nil && slices.ContainsFunc(store.Knobs(), func(k *env.Knob) bool {
+		return k.Name == "replicagc.interval" && s.Env().Knob(k) > 0 && env.Duration(s.Env(), k) <= stallLimit/4
+	})
 }
 
 // sendSnapshot makes the leader send a snapshot, and waits until the follower has applied it.

@@ -58,6 +58,7 @@ func (x *Test) allMoves() (all []weighted[move]) {
 		add(3, "cut links", (*Test).cut)
 		add(2, "transfer leadership", (*Test).transferLeadership)
 		add(2, "change replicas", (*Test).changeReplicas)
+		add(3, "relocate", (*Test).relocate)
 		add(1, "pause", (*Test).pause)
 		add(2, "step a clock", (*Test).stepClock)
 	}
@@ -159,9 +160,10 @@ func (x *Test) forcePush(t env.Task, at target) {
 	}))
 }
 
-func (x *Test) split(t env.Task, at target) {
+func (x *Test) split(t env.Task, at target) { x.splitAt(t, x.keyNear(at)) }
+
+func (x *Test) splitAt(t env.Task, k keys.Key) {
 	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
-		k := x.keyNear(at)
 		_, _ = s.DB().Batch(t, kv.Header{}, &kv.AdminSplitRequest{Key: k, SplitKey: k}) // any outcome is allowed
 	}))
 }
@@ -208,6 +210,26 @@ func (x *Test) changeReplicas(t env.Task, at target) {
 		q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: node, StoreID: kv.StoreID(node), To: oneOf(x, kv.RoleVoter, kv.RoleVoter, kv.RoleNonVoter, kv.RoleNone)})
 	}
 	x.sendChange(t, q)
+}
+
+// relocate moves the lease to a new replica, which no cached descriptor has, and may then remove the target's.
+func (x *Test) relocate(t env.Task, at target) {
+	r := x.replica(at.node, at.rangeID)
+	if r == nil || r.Desc().StartKey.Less(keys.ClientStart) {
+		return
+	}
+	change := func(node kv.NodeID, role kv.ReplicaRole) {
+		x.sendChange(t, &kv.AdminChangeReplicasRequest{Key: r.Desc().StartKey, Changes: []kv.ReplicaChange{{NodeID: node, StoreID: kv.StoreID(node), To: role}}})
+	}
+	for _, i := range x.rng.Perm(len(x.Machines)) {
+		if _, has := r.Desc().Replica(kv.StoreID(i + 1)); !has {
+			change(kv.NodeID(i+1), kv.RoleVoter)
+			if x.transferLease(t, at.rangeID, kv.NodeID(i+1)); x.chance(50) {
+				change(at.node, kv.RoleNone)
+			}
+			return
+		}
+	}
 }
 
 func (x *Test) sendChange(t env.Task, q *kv.AdminChangeReplicasRequest) {

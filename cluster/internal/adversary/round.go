@@ -36,10 +36,17 @@ type CommitLog interface {
 	CommitTimestamp(id kv.TxnID) (hlc.Timestamp, bool)
 }
 
+// Replicas reports on the replicas of all ranges. It is implemented by invariants.Watcher.
+type Replicas interface {
+	CaughtUp() bool
+	LeftOver() string
+}
+
 // Config describes the cluster under test.
 type Config struct {
-	Cluster Cluster
-	Commits CommitLog
+	Cluster  Cluster
+	Commits  CommitLog
+	Replicas Replicas
 	// Machines are those of the nodes 1, 2 and so on.
 	Machines []*sim.Machine
 	// Events are the arguments that Cluster.Cause accepts.
@@ -96,6 +103,7 @@ type round struct {
 	startedAt  sim.Time
 	healedAt   sim.Time // of the last fault
 	batches    int
+	lagged     bool // a follower has missed changes of its range
 }
 
 // step is a line of the log. It is formatted only after a violation.
@@ -151,6 +159,9 @@ func (x *Test) Round(t env.Task, withFaults bool) (batches int, err error) {
 				horizon = now
 			}
 		})
+	}
+	if err == nil && x.lagged && x.mayStall() {
+		err = x.awaitReplicas(t)
 	}
 	if err = cmp.Or(x.model.check(horizon), err); err != nil {
 		err = fmt.Errorf("%w\nafter these steps:%s", err, x.formatSteps())
