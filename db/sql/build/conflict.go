@@ -111,15 +111,17 @@ func withoutCovered(all []arbiter) (kept []arbiter) {
 	return kept
 }
 
-// computed finds the column that computes an expression for an index; 0: none does.
-func (m *mutator) computed(x tree.Expr) catalog.ColumnID {
+// computed returns the column that computes an expression for a unique index, or 0. If a declared
+// column and the hidden one of an expression index both do, it returns the hidden one.
+func (m *mutator) computed(x tree.Expr) (found catalog.ColumnID) {
 	for i := range m.t.Columns {
 		c := &m.t.Columns[i]
-		if c.Virtual && c.Computed == tree.String(x) && indexed(m.t, c.ID) {
-			return c.ID
+		isKey := func(ix catalog.Index) bool { return ix.IsUnique() && holds(&ix, c.ID) }
+		if c.Virtual && c.Computed == tree.String(x) && slices.ContainsFunc(m.t.Indexes, isKey) && (found == 0 || c.Hidden) {
+			found = c.ID
 		}
 	}
-	return 0
+	return found
 }
 
 func sameIDs(a, b []catalog.ColumnID) bool {
@@ -129,13 +131,14 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 	return in(a, b) && in(b, a)
 }
 
-// implied tells whether the predicate that the statement gives is that of a partial index.
+// implied reports whether the statement's predicate has all conjuncts of a partial index's. Both are
+// normalized equally often, because a second pass can simplify an expression further.
 func (m *mutator) implied(e tree.Expr, pred string) bool {
 	row := m.row(m.spec.Insert)
 	for i := range row {
 		row[i].table = m.alias
 	}
-	given := m.b.f.Conds(m.b.boolean(&place{s: &scope{cols: row}, clause: "ON CONFLICT"}, e, "WHERE"))
+	given := m.b.f.Conds(m.b.f.Expr(m.b.boolean(&place{s: &scope{cols: row}, clause: "ON CONFLICT"}, e, "WHERE")))
 	for _, c := range m.b.f.Conds(m.b.stored(inPredicate, pred, row, types.BoolType)) {
 		text := memo.Text(c.X)
 		if !slices.ContainsFunc(given, func(g memo.Cond) bool { return memo.Text(g.X) == text }) {

@@ -25,3 +25,20 @@ func TestUpsertOfExistingRowOmitsNotNullColumn(t *testing.T) {
 	s.run("UPSERT INTO t (k, b) VALUES (1, 2)")
 	s.expect("SELECT count(*) FROM t WHERE a = 1 AND b = 2", "count\n  1\n")
 }
+
+func TestExpressionIndexDoesNotUseDeclaredColumn(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (a DECIMAL, rounded DECIMAL(5, 0) AS (a + 1) VIRTUAL, INDEX (rounded))")
+	s.run("CREATE UNIQUE INDEX i ON t ((a + 1))")
+	s.run("INSERT INTO t VALUES (0.1), (0.2)")
+	s.run("INSERT INTO t VALUES (0.1) ON CONFLICT ((a + 1)) DO NOTHING")
+	s.run("ALTER TABLE t DROP COLUMN rounded")
+	s.expect("INSERT INTO t VALUES (0.1)", "error 23505")
+}
+
+func TestConflictTargetMatchesPredicateThatSimplifies(t *testing.T) {
+	s := openSession(t, sqltest.New(t, 1), 0)
+	s.run("CREATE TABLE t (a INT, c INT, UNIQUE INDEX i (a) WHERE c IN (0, 0, 2::DECIMAL))")
+	s.run("INSERT INTO t VALUES (1, 0), (1, 2) ON CONFLICT (a) WHERE c IN (0, 0, 2::DECIMAL) DO NOTHING")
+	s.expect("SELECT count(*) FROM t", "count\n  1\n")
+}

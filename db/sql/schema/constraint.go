@@ -219,7 +219,11 @@ func inKey(x *catalog.Index, id catalog.ColumnID) bool {
 	return slices.Contains(x.Suffix, id) || slices.ContainsFunc(x.Columns, func(c catalog.IndexColumn) bool { return c.Column == id })
 }
 
-// indexed is the column of an index element: of an expression, a hidden one that computes it.
+// expressionColumn starts the names of the hidden columns that compute the expressions of indexes.
+const expressionColumn = "crdb_internal_idx_expr"
+
+// indexed returns the column of an index element. An expression has a hidden column, even if a declared
+// one computes the same: that one may have another type, and can be dropped.
 func (e *Editor) indexed(t *catalog.Table, c *tree.IndexElem) (*catalog.Column, error) {
 	if c.X == nil {
 		if col := t.ColumnNamed(c.Name); col != nil {
@@ -232,8 +236,8 @@ func (e *Editor) indexed(t *catalog.Table, c *tree.IndexElem) (*catalog.Column, 
 	}
 	text := tree.String(c.X)
 	for i := range t.Columns {
-		if t.Columns[i].Virtual && t.Columns[i].Computed == text {
-			return &t.Columns[i], nil
+		if col := &t.Columns[i]; col.Hidden && col.Virtual && col.Computed == text && strings.HasPrefix(col.Name, expressionColumn) {
+			return col, nil
 		}
 	}
 	var typ *types.Type
@@ -249,9 +253,9 @@ func (e *Editor) indexed(t *catalog.Table, c *tree.IndexElem) (*catalog.Column, 
 		return nil, err
 	}
 	typ = cols[0]
-	name := "crdb_internal_idx_expr"
+	name := expressionColumn
 	for n := 1; t.ColumnNamed(name) != nil; n++ {
-		name = fmt.Sprintf("crdb_internal_idx_expr_%d", n)
+		name = fmt.Sprintf("%s_%d", expressionColumn, n)
 	}
 	t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: name, Type: typ, State: catalog.Public, Hidden: true, Virtual: true, Computed: text})
 	t.NextColumn++

@@ -15,7 +15,7 @@ import (
 func (c *Catalog) expression(t *catalog.Table, x tree.Expr) (catalog.ColumnID, error) {
 	text := tree.String(x)
 	for _, col := range t.Columns {
-		if col.Virtual && col.Computed == text {
+		if col.Hidden && col.Virtual && col.Computed == text {
 			return col.ID, nil
 		}
 	}
