@@ -38,7 +38,7 @@ func TestEngineWorkloadReportsMismatches(t *testing.T) {
 		}
 		defer r.Close()
 		if c := r.Deployment.Target().(*cluster.Cluster); want == checker.Violation {
-			c.Sim().Schedule(1050*time.Millisecond, "damage the store", func() { c.Nodes()[0].Disk().BitRot("/engine-test/*", 500) })
+			c.Sim().Schedule(1050*time.Millisecond, "damage the store", func() { c.Nodes()[0].Disk().BitRot("/engine-test-*/*", 500) })
 		}
 		r.Work()
 		var got checker.Verdict
