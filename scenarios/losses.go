@@ -1,6 +1,8 @@
 package scenarios
 
 import (
+	"cmp"
+	"math"
 	"time"
 
 	"simulacrum/checker"
@@ -48,19 +50,21 @@ func (b Recovery) of(what string) time.Duration {
 	return b.Node // as far as is known, several nodes, a rack or a zone are no worse
 }
 
-// recovery reckons the bounds from the knobs. When a node goes, who waits for an answer of it
-// finds out when a ping is not answered, and whoever compares clocks waits for their offset. That
-// is all if it was drained: then it has handed over what it led and held. Otherwise its leases must
-// run out, and its ranges elect another leader, which takes up to twice the time without one. With a
-// region the range that holds the index may go, and others are found only once it has a leader again.
+// detection returns how long the loss of a node can stay unnoticed: a ping has to time out, and clocks differ.
+func (r *Resolved) detection(knobs []*env.Knob) time.Duration {
+	return r.MaxOffset + time.Duration(r.inForce(knobs, "rpc.ping_timeout", int64(2*time.Second)))
+}
+
+// recovery computes the bounds from the knobs. A drained node has handed over its ranges, so its loss only
+// has to be detected. Otherwise its leases must also expire and its ranges must elect leaders, which takes up
+// to two election timeouts. With a region the meta range may lose its leader too, which lookups wait for.
 func (r *Resolved) recovery(knobs []*env.Knob) Recovery {
-	var b Recovery
-	b.Drained = r.MaxOffset + time.Duration(r.inForce(knobs, "rpc.ping_timeout", int64(2*time.Second)))
+	b := Recovery{Drained: r.detection(knobs)}
 	b.Node = b.Drained + r.Lease + 2*r.Election
 	if r.inForce(knobs, "lease.epoch", 0) != 0 {
 		// To end the epoch takes the range of the liveness records, whose own lease may have
 		// been with the same node.
-		b.Node += time.Duration(r.inForce(knobs, "liveness.expiry", int64(6*time.Second)))
+		b.Node += time.Duration(r.inForce(knobs, "liveness.expiry", int64(defaultExpiry)))
 	}
 	b.Region = b.Node + r.Election
 	for _, d := range []*time.Duration{&b.Drained, &b.Node, &b.Region} {
@@ -82,4 +86,36 @@ func (r *Resolved) locked(knobs []*env.Knob) time.Duration {
 		d = max(d, time.Duration(r.inForce(knobs, "session.idle", int64(15*time.Second))))
 	}
 	return d
+}
+
+// allowForEpochs extends the bounds if no correct failover could meet them. The epoch-based leases of a
+// node that does not return last until its liveness record expires, which a knob can put beyond the
+// bound. A node that returns frees its leases itself, so a plan without a long absence keeps its bounds.
+func (r *Resolved) allowForEpochs(knobs []*env.Knob) {
+	if r.inForce(knobs, "lease.epoch", 0) == 0 {
+		return
+	}
+	expiry := time.Duration(r.inForce(knobs, "liveness.expiry", int64(defaultExpiry)))
+	failover := min(expiry, r.longestAbsence()) + r.detection(knobs) + 2*r.Election
+	if more := min(expiry-defaultExpiry, failover-r.Liveness); more > 0 {
+		r.extendBounds(knobs, more)
+	}
+}
+
+// defaultExpiry is the default of the knob liveness.expiry.
+const defaultExpiry = 6 * time.Second
+
+// longestAbsence returns the longest time for which one fault of the plan removes a node.
+func (r *Resolved) longestAbsence() (longest time.Duration) {
+	m := r.Model()
+	for _, f := range r.Plan.Faults {
+		if f.Kind == nemesis.LoseDisk || f.Kind == nemesis.ReplaceNode || f.Kind.Corrupts() {
+			return math.MaxInt64 // a replacement has another node ID
+		}
+		alone := nemesis.Plan{Faults: []nemesis.Fault{f}}
+		if losses, _ := alone.Losses(m); len(losses) > 0 {
+			longest = max(longest, cmp.Or(f.For, r.Healed-f.At.T))
+		}
+	}
+	return longest
 }

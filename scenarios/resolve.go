@@ -121,6 +121,7 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	m := r.Model()
 	c.DrawPlan(r.bounds(m, probes))
 	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
+	r.allowForEpochs(knobs)
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}
@@ -220,9 +221,8 @@ func (r *Resolved) inForce(knobs []*env.Knob, name string, usual int64) int64 {
 	return r.Knob(name, usual)
 }
 
-// slowness reads from the knobs how long leases and elections last, and how long locks
-// of the dead stay, and widens the bounds of liveness by what that is longer than usual.
-// A system without these knobs is taken to have the usual durations.
+// slowness reads the durations of leases, elections and abandoned locks from the knobs, and extends
+// the bounds of liveness by their excess over the defaults. A missing knob has its default.
 func (r *Resolved) slowness(knobs []*env.Knob) {
 	const lease, election, expiration, grace, idle = 6 * time.Second, 2 * time.Second, 5 * time.Second, 2 * time.Second, 15 * time.Second
 	r.Lease = time.Duration(r.inForce(knobs, "lease.duration", int64(lease)))
@@ -243,13 +243,18 @@ func (r *Resolved) slowness(knobs []*env.Knob) {
 	// sent again: a few rounds of both, and the time to find the lease.
 	r.DeadlockBound = r.Lease + r.Election +
 		4*time.Duration(r.inForce(knobs, "lock.push.deadlock", int64(100*time.Millisecond))+r.inForce(knobs, "txnwait.query", int64(time.Second)))
+	r.extendBounds(knobs, more)
+}
+
+// extendBounds adds to all bounds on recovery, and lengthens the run accordingly.
+func (r *Resolved) extendBounds(knobs []*env.Knob, more time.Duration) {
 	r.Liveness += more
 	r.Recovery = r.recovery(knobs)
 	r.Settle += more
 	if r.Placement > 0 {
 		r.Placement += more
 	}
-	// Clients go on until liveness and placement have been judged.
+	// Clients continue until liveness and placement have been judged.
 	r.Duration = max(r.Duration, r.Healed+r.Liveness, r.Healed+r.Placement)
 }
 

@@ -1,0 +1,64 @@
+package scenarios
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/db/server"
+)
+
+// resolveWithFault returns a run in which n1 holds epoch-based leases when the fault begins.
+func resolveWithFault(t *testing.T, fault, knobs string) *Resolved {
+	t.Helper()
+	s, err := Parse(fmt.Sprintf(`
+name = "long-epochs"
+duration = "25s"
+workload = {name = "register", keys = 4, think = "500ms"}
+faults = {from = "1s", to = "5s", plan = ["at T+2s lease-transfer all to=n1", "at T+4s %s"]}
+knobs.set = {%s}
+[topology]
+ranges = 2
+region = [{name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 2}]
+`, fault, knobs))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := s.Resolve(1, server.Knobs(), server.Probes())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r
+}
+
+const longExpiry = `"liveness.expiry" = "30s"`
+
+func TestLeaseOfReplacedNodeMayLastUntilItExpires(t *testing.T) {
+	res, err := Run(resolveWithFault(t, "replace-node n1 for 300ms", longExpiry), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, v := range res.Verdicts {
+		if v.Valid == checker.Violation {
+			t.Error(v)
+		}
+	}
+}
+
+func TestLivenessBoundGrowsOnlyForLongEpochsOfAbsentNodes(t *testing.T) {
+	const usual = 20 * time.Second
+	for _, test := range []struct {
+		fault, knobs string
+		want         time.Duration
+	}{
+		{"replace-node n1 for 300ms", longExpiry, 36500 * time.Millisecond},
+		{"replace-node n1 for 300ms", `"liveness.expiry" = "12s"`, usual},
+		{"replace-node n1 for 300ms", longExpiry + `, "lease.epoch" = 0`, usual},
+		{"crash n1 for 1s", longExpiry, usual},
+	} {
+		if got := resolveWithFault(t, test.fault, test.knobs).Liveness; got != test.want {
+			t.Errorf("%s with %s: the bound is %v, want %v", test.fault, test.knobs, got, test.want)
+		}
+	}
+}
