@@ -115,7 +115,12 @@ type entry struct {
 	Seen
 	back hlc.Timestamp // when it was last seen to be live again; empty: it was not away
 	met  bool          // this incarnation has seen it live
+	// firsts has the first record that was seen of each of the latest epochs, oldest first.
+	firsts []Record
 }
+
+// rememberedEpochs limits entry.firsts. An older epoch gets a later, but still correct, bound.
+const rememberedEpochs = 16
 
 // entry is what is known about a node; nil: nothing.
 func (l *Liveness) entry(n kv.NodeID) *entry {
@@ -134,8 +139,7 @@ func (l *Liveness) find(n kv.NodeID) (i int, found bool) {
 	return slices.BinarySearchFunc(l.cache, n, func(e entry, n kv.NodeID) int { return cmp.Compare(e.NodeID, n) })
 }
 
-// learn takes in a record that somebody has seen in the database, if it is newer than
-// what is known.
+// learn caches a record that some node has read from the database, unless a newer one is cached.
 func (l *Liveness) learn(s Seen) {
 	i, found := l.find(s.NodeID)
 	if !found {
@@ -148,6 +152,9 @@ func (l *Liveness) learn(s Seen) {
 	now := l.clock.Present()
 	before := e.Seen
 	e.Seen = s
+	if s.Epoch > before.Epoch {
+		e.firsts = append(e.firsts[max(0, len(e.firsts)+1-rememberedEpochs):], s.Record)
+	}
 	wasLive := before.Exists() && !before.Expired(now)
 	isLive := !s.Expired(now)
 	// What is known before the records were read, and has expired, is merely old.
@@ -165,4 +172,18 @@ func (l *Liveness) learn(s Seen) {
 			f(s.NodeID)
 		}
 	}
+}
+
+// EpochEnd reports whether a node's epoch is known to be over, and if so returns a timestamp that no
+// heartbeat of that epoch has exceeded. Expirations never decrease, so any record of a later epoch has
+// such a timestamp. The first one is best, because the current one is always in the future.
+func (l *Liveness) EpochEnd(n kv.NodeID, epoch int64) (_ hlc.Timestamp, ended bool) {
+	if e := l.entry(n); e != nil {
+		for _, first := range e.firsts {
+			if first.Epoch > epoch {
+				return first.Expiration, true
+			}
+		}
+	}
+	return hlc.Timestamp{}, false
 }

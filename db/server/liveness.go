@@ -28,15 +28,14 @@ func (s *epochs) Self() (kv.NodeID, int64, hlc.Timestamp) {
 	return s.cfg.NodeID, epoch, expiration
 }
 
-// End implements lease.Epochs. The expiration in a node's record never decreases.
+// End implements lease.Epochs. If a request fails, the epoch counts as not ended and the caller retries.
 func (s *epochs) End(t env.Task, node kv.NodeID, epoch int64) (hlc.Timestamp, bool) {
 	status, seen := s.liveness.Epoch(node, epoch, s.clock.Present())
-	var err error
 	switch status {
 	case liveness.EpochUnknown:
-		seen, err = s.liveness.Read(t, node)
+		_, _ = s.liveness.Read(t, node)
 	case liveness.EpochExpired:
-		seen, err = s.liveness.IncrementEpoch(t, seen)
+		_, _ = s.liveness.IncrementEpoch(t, seen)
 	}
-	return seen.Expiration, err == nil && seen.Epoch > epoch
+	return s.liveness.EpochEnd(node, epoch)
 }

@@ -279,6 +279,19 @@ func TestLocksOfAnEndedEpochExpireTogether(t *testing.T) {
 	}
 }
 
+// The restarted node's liveness record is always in the future, so it must not bound its old lease.
+func TestSchemaChangeLongAfterRestartDoesNotWait(t *testing.T) {
+	a, _, c := connect(t)
+	a.run("CREATE TABLE leased (k INT PRIMARY KEY)", "")
+	c.run("INSERT INTO leased VALUES (1)", "")
+	c.w.Cluster.Crash("n3")
+	c.w.Cluster.Start("n3")
+	a.sleep(15 * time.Second)
+	if took := a.timed("ALTER TABLE leased RENAME TO renamed"); took > 3*time.Second {
+		t.Errorf("the schema lease of the ended epoch blocked for %v", took)
+	}
+}
+
 func TestLockQueuesSkipCommitWait(t *testing.T) {
 	a, _, _ := connectTo(t, sqltest.ReadCommittedWith(t, 3, map[string]int64{"txn.commit_wait": 1}))
 	const commitWait = 500 * time.Millisecond // the maximum clock offset

@@ -135,7 +135,7 @@ func (m *Manager) transferAll(t env.Task, request transfer) error {
 func (m *Manager) transferFrom(t env.Task, n gateways.Member, request transfer) hlc.Timestamp {
 	for {
 		if m.cfg.Epochs != nil && n.Node != m.cfg.Peers.Self && n.Expiration.Less(m.cfg.Clock.Present()) {
-			if expiration, ended := m.endEpoch(t, nodeEpoch{n.Node, n.Epoch}); ended {
+			if expiration, ended := m.cfg.Epochs.End(t, n.Node, n.Epoch); ended {
 				m.cfg.Env.Probe(ProbeBypassed)
 				return expiration.Add(weakSlack)
 			}

@@ -55,12 +55,6 @@ type Manager struct {
 	sessions uint64     // number of sessions so far
 	open     []*Session // see Session.Open
 	fast     fastPath
-	ended    map[nodeEpoch]hlc.Timestamp // see endEpoch; looked up only
-}
-
-type nodeEpoch struct {
-	node  kv.NodeID
-	epoch int64
 }
 
 // waiter is a local task that is woken when this node changes a queue, which saves it a polling interval.
@@ -75,7 +69,7 @@ func NewManager(cfg Config) *Manager {
 		cfg.Peers = &gateways.Peers{Env: cfg.Env}
 	}
 	m := &Manager{cfg: cfg, fast: fastPath{contended: map[int64]uint64{}, inFlight: map[int64]hlc.Timestamp{}, started: cfg.Env.Wall()}}
-	m.fast.loading.Free, m.ended = 1, map[nodeEpoch]hlc.Timestamp{}
+	m.fast.loading.Free = 1
 	transferMethod.Handle(cfg.Peers, m.serveTransfer)
 	return m
 }
@@ -199,7 +193,7 @@ func (m *Manager) expireOrphans(t env.Task, q *queue) bool {
 		if m.cfg.Epochs == nil || !r.Expires.IsEmpty() {
 			continue
 		}
-		if expiration, ended := m.endEpoch(t, nodeEpoch{r.Node, r.Epoch}); ended {
+		if expiration, ended := m.cfg.Epochs.End(t, r.Node, r.Epoch); ended {
 			m.cfg.Env.Probe(ProbeOrphan)
 			if r.Expires = expiration; r.Mode.weak() {
 				r.Expires = expiration.Add(weakSlack)
@@ -207,18 +201,6 @@ func (m *Manager) expireOrphans(t env.Task, q *queue) bool {
 		}
 	}
 	return slices.ContainsFunc(q.Requests, func(r *request) bool { return !r.Expires.IsEmpty() })
-}
-
-// endEpoch is Epochs.End, but keeps its first result for an ended epoch. Later results follow the
-// heartbeats of the restarted node, so each of its old locks would block for a whole liveness period.
-func (m *Manager) endEpoch(t env.Task, e nodeEpoch) (expiration hlc.Timestamp, ended bool) {
-	if expiration, ended = m.ended[e]; ended {
-		return expiration, true
-	}
-	if expiration, ended = m.cfg.Epochs.End(t, e.node, e.epoch); ended {
-		m.ended[e] = expiration
-	}
-	return expiration, ended
 }
 
 // livenessWait limits how long a session waits for a heartbeat of its node.
