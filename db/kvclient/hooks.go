@@ -96,3 +96,12 @@ func (r *Router) buggifyCache(e *entry) {
 		r.evict(e)
 	}
 }
+
+// forcedRetry returns the response of the path buggifyRetry. After a restart it takes time, as a real
+// response does, so that a retry loop reaches its deadline even if every attempt fails.
+func (c *coordinator) forcedRetry(t env.Task) *kv.BatchResponse {
+	if c.txn.Epoch > 0 {
+		_ = t.Sleep(time.Millisecond) // the loop checks the task's error
+	}
+	return kv.ErrorResponse(kv.RetryError(kv.RetrySerializable, "forced by a fault"))
+}
