@@ -5,6 +5,7 @@
 //	client.go, requests.go   a few transactions on a few keys, in the gateways' processes
 //	points.go                holds a task before or after a batch, at a wait or at a probe
 //	moves.go                 what happens meanwhile: a conflict, a split, a lost message, a crash
+//	lag.go, interrupt.go     moves of several steps: a lagging follower, one range operation within another
 //	model.go                 replays each attempt on the versions that the Raft logs have committed
 //
 // A round draws its keys, calls and moves, and makes only a few moves. All faults then heal, and every

@@ -5,7 +5,6 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/db/store"
@@ -59,9 +58,7 @@ func (x *Test) lag(t env.Task, at target) {
 func (x *Test) changeBehind(t env.Task, at target, follower kv.NodeID) {
 	k := x.keyNear(at)
 	if r := x.replica(at.node, at.rangeID); r != nil && x.chance(75) {
-		if own := slices.DeleteFunc(slices.Clone(x.model.keys), func(k keys.Key) bool { return !r.Desc().ContainsKey(k) }); len(own) > 0 {
-			k = oneOf(x, own...)
-		}
+		k = x.keyIn(r.Desc())
 	}
 	switch x.rng.IntN(13) {
 	case 8, 9, 10:

@@ -45,6 +45,7 @@ func (x *Test) allMoves() (all []weighted[move]) {
 	add(2, "delay", func(x *Test, t env.Task, _ target) { _ = t.Sleep(x.faultTime()) })
 	add(3, "split at a key", (*Test).split)
 	add(2, "gc of older versions", (*Test).collectGarbage)
+	add(2*len(x.Machines), "interrupt an operation", (*Test).interrupt)
 	add(3, "buggify", (*Test).buggify)
 	add(3, "renew the lease", (*Test).renewLease)
 	add(2, "stall a disk", (*Test).stallDisk)
@@ -202,14 +203,16 @@ func (x *Test) renewLease(t env.Task, at target) {
 	}
 }
 
-// changeReplicas changes the roles of up to three stores in one request.
-func (x *Test) changeReplicas(t env.Task, at target) {
-	q := &kv.AdminChangeReplicasRequest{Key: x.keyNear(at)}
+func (x *Test) changeReplicas(t env.Task, at target) { x.sendChange(t, x.drawChange(x.keyNear(at))) }
+
+// drawChange returns a request that changes the roles of up to three stores.
+func (x *Test) drawChange(k keys.Key) *kv.AdminChangeReplicasRequest {
+	q := &kv.AdminChangeReplicasRequest{Key: k}
 	for _, i := range x.rng.Perm(len(x.Machines))[:1+x.rng.IntN(min(3, len(x.Machines)))] {
 		node := kv.NodeID(i + 1)
 		q.Changes = append(q.Changes, kv.ReplicaChange{NodeID: node, StoreID: kv.StoreID(node), To: oneOf(x, kv.RoleVoter, kv.RoleVoter, kv.RoleNonVoter, kv.RoleNone)})
 	}
-	x.sendChange(t, q)
+	return q
 }
 
 // relocate moves the lease to a new replica, which no cached descriptor has, and may then remove the target's.

@@ -106,7 +106,7 @@ func (x *Test) visit(p point, at target) {
 	if x.chance(75) {
 		hold = x.sim.HoldTask()
 	}
-	task := x.sim.Go("adversary", func(t env.Task) {
+	task := x.sim.Go(adversaryTask, func(t env.Task) {
 		for _, m := range series {
 			m.do(x, t, at)
 		}

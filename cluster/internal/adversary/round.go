@@ -76,6 +76,8 @@ type Test struct {
 	wrapped        []*server.Server // by node, the incarnation whose transport is intercepted
 	visits         map[point]int    // looked up only
 	points         [numClasses]int  // the number of keys of visits
+	interruption   *interruption    // the latest, or nil
+	waitsOf        map[string]int   // by operation; looked up only
 	rounds         int
 	earlierBatches int // of all rounds before this one
 	lastValue      int64
@@ -116,7 +118,7 @@ type step struct {
 // New returns a test of a cluster whose clients' keys have never been written.
 func New(cfg Config) *Test {
 	s := cfg.Cluster.Sim()
-	x := &Test{Config: cfg, sim: s, rng: s.Rand("adversary"), visits: map[point]int{}, wrapped: make([]*server.Server, len(cfg.Machines))}
+	x := &Test{Config: cfg, sim: s, rng: s.Rand("adversary"), visits: map[point]int{}, waitsOf: map[string]int{}, wrapped: make([]*server.Server, len(cfg.Machines))}
 	x.model = newModel(cfg.Commits.CommitTimestamp)
 	cfg.Commits.ObserveVersions(func(key keys.Key, ts hlc.Timestamp, writer kv.TxnID, value history.Value) {
 		n, _ := value.Int() // 0 for a deletion
@@ -126,7 +128,12 @@ func New(cfg Config) *Test {
 	for i := range len(x.Machines) - 1 {
 		x.stepClock(nil, target{node: kv.NodeID(i + 1)})
 	}
-	s.OnWait(func(p *sim.Proc, name string) { x.atWait(p, otherWait, name) })
+	s.OnWait(func(p *sim.Proc, name string) {
+		if strings.HasPrefix(name, interruptedTask) {
+			x.countWait()
+		}
+		x.atWait(p, otherWait, name)
+	})
 	s.OnProbe(func(p *sim.Proc, name env.Probe, _ int64) { x.atWait(p, probe, string(name)) })
 	return x
 }
@@ -220,11 +227,17 @@ func (x *Test) spawn(fn func(env.Task, *server.Server)) (done func() bool) {
 }
 
 func (x *Test) spawnOn(node kv.NodeID, fn func(env.Task, *server.Server)) (done func() bool) {
+	return x.spawnNamed(adversaryTask, node, fn)
+}
+
+const adversaryTask = "adversary"
+
+func (x *Test) spawnNamed(task string, node kv.NodeID, fn func(env.Task, *server.Server)) (done func() bool) {
 	s, p := x.Cluster.ServerOf(node), x.machine(node).Proc()
 	finished := s == nil
 	done = func() bool { return finished || !p.Alive() }
 	if s != nil {
-		p.Go("adversary", func(t env.Task) {
+		p.Go(task, func(t env.Task) {
 			env.SetRange(p, 0)
 			fn(t, s)
 			finished = true

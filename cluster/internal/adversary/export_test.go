@@ -1,0 +1,42 @@
+package adversary
+
+import (
+	"slices"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/replica"
+	"simulacrum/db/server"
+	"simulacrum/sim/env"
+)
+
+// The tests of moves are external, because they import the package cluster.
+
+// Leaseholder returns the leaseholder's replica of the range that has the test's first key.
+func (x *Test) Leaseholder() (found *replica.Replica) {
+	x.keys = x.model.keys
+	for i := range x.Machines {
+		x.Cluster.ServerOf(kv.NodeID(i + 1)).VisitReplicas(func(r *replica.Replica) bool {
+			if r.Desc().ContainsKey(x.keys[0]) && r.State().Lease.Replica.ReplicaID == r.Self().ReplicaID {
+				found = r
+			}
+			return true
+		})
+	}
+	return found
+}
+
+// Interrupt runs an operation of that range, and calls meanwhile if it is held at the wait with the number holdAt.
+func (x *Test) Interrupt(t env.Task, name string, holdAt int, meanwhile func(t env.Task, done func() bool)) {
+	all := x.operations()
+	first := all[slices.IndexFunc(all, func(o operation) bool { return o.name == name })]
+	x.runPair(t, x.Leaseholder().RangeID(), first, holdAt, operation{"test", func(t env.Task, _ *server.Server, _ *replica.Replica) {
+		meanwhile(t, x.interruption.done)
+	}})
+}
+
+func (x *Test) Relocate(t env.Task) {
+	r := x.Leaseholder()
+	x.relocate(t, target{node: r.Self().NodeID, rangeID: r.RangeID()})
+}
+
+func (x *Test) AwaitReplicas(t env.Task) error { return x.awaitReplicas(t) }

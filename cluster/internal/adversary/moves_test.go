@@ -1,0 +1,80 @@
+package adversary_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/cluster/internal/adversary"
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/hlc"
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+)
+
+// stuck is a watcher that sees no commits, and replicas that never catch up.
+type stuck struct{}
+
+func (stuck) ObserveVersions(func(keys.Key, hlc.Timestamp, kv.TxnID, history.Value)) {}
+func (stuck) CommitTimestamp(kv.TxnID) (hlc.Timestamp, bool)                         { return hlc.Timestamp{}, false }
+func (stuck) CaughtUp() bool                                                         { return false }
+func (stuck) LeftOver() string                                                       { return "" }
+
+// onIdleCluster runs fn with an adversary of four nodes that have no clients.
+func onIdleCluster(t *testing.T, fn func(env.Task, *adversary.Test)) {
+	w := sqltest.New(t, 4)
+	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {
+		if _, err := db.Batch(task, kv.Header{}, &kv.AdminSplitRequest{Key: keys.ClientStart, SplitKey: keys.ClientStart}); err != nil {
+			return err
+		}
+		_, err := db.Get(task, keys.ClientStart)
+		return err
+	})
+	w.Sleep(time.Second)
+	cfg := adversary.Config{Cluster: w.Cluster, Commits: stuck{}, Replicas: stuck{}}
+	for _, n := range w.Cluster.Nodes() {
+		cfg.Machines = append(cfg.Machines, n.Server().Env().(interface{ Machine() *sim.Machine }).Machine())
+	}
+	x := adversary.New(cfg)
+	for task := w.Sim.Go("test", func(task env.Task) { fn(task, x) }); !task.Done(); {
+		w.Sleep(time.Second)
+	}
+}
+
+func TestOperationIsHeldWhileAnotherRuns(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		r := x.Leaseholder()
+		before, ran := r.Desc().EndKey, false
+		x.Interrupt(task, "split", 2, func(task env.Task, done func() bool) {
+			ran = task.Sleep(100*time.Millisecond) == nil
+			if done() || !r.Desc().EndKey.Equal(before) {
+				t.Error("the split was not held")
+			}
+		})
+		if !ran || r.Desc().EndKey.Equal(before) {
+			t.Errorf("second operation ran: %t; the range is %s; want both operations to finish", ran, r.Desc())
+		}
+	})
+}
+
+func TestRelocateMovesTheLeaseToANewReplica(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		before := x.Leaseholder().Desc()
+		x.Relocate(task)
+		_ = task.Sleep(50 * time.Millisecond) // until all replicas have applied the lease
+		if holder, had := before.Replica(x.Leaseholder().Self().StoreID); had {
+			t.Errorf("%s has the lease, and was already in %s", holder, before)
+		}
+	})
+}
+
+func TestStuckReplicaIsReported(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		if err := x.AwaitReplicas(task); err == nil || !strings.Contains(err.Error(), "different indexes") {
+			t.Errorf("got %v", err)
+		}
+	})
+}
