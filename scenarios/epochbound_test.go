@@ -9,14 +9,14 @@ import (
 	"simulacrum/db/server"
 )
 
-// resolveWithFault returns a run in which n1 holds epoch-based leases when the fault begins.
+// resolveWithFault returns a run in which n2 holds epoch-based leases when the fault begins, soon after a heartbeat.
 func resolveWithFault(t *testing.T, fault, knobs string) *Resolved {
 	t.Helper()
 	s, err := Parse(fmt.Sprintf(`
 name = "long-epochs"
-duration = "25s"
+duration = "40s"
 workload = {name = "register", keys = 4, think = "500ms"}
-faults = {from = "1s", to = "5s", plan = ["at T+2s lease-transfer all to=n1", "at T+4s %s"]}
+faults = {from = "1s", to = "20s", plan = ["at T+5s lease-transfer all to=n2", "at T+19s %s"]}
 knobs.set = {%s}
 [topology]
 ranges = 2
@@ -35,7 +35,7 @@ region = [{name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 2}]
 const longExpiry = `"liveness.expiry" = "30s"`
 
 func TestLeaseOfReplacedNodeMayLastUntilItExpires(t *testing.T) {
-	res, err := Run(resolveWithFault(t, "replace-node n1 for 300ms", longExpiry), Options{})
+	res, err := Run(resolveWithFault(t, "replace-node n2 for 300ms", longExpiry), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,10 +52,10 @@ func TestLivenessBoundGrowsOnlyForLongEpochsOfAbsentNodes(t *testing.T) {
 		fault, knobs string
 		want         time.Duration
 	}{
-		{"replace-node n1 for 300ms", longExpiry, 36500 * time.Millisecond},
-		{"replace-node n1 for 300ms", `"liveness.expiry" = "12s"`, usual},
-		{"replace-node n1 for 300ms", longExpiry + `, "lease.epoch" = 0`, usual},
-		{"crash n1 for 1s", longExpiry, usual},
+		{"replace-node n2 for 300ms", longExpiry, 36500 * time.Millisecond},
+		{"replace-node n2 for 300ms", `"liveness.expiry" = "12s"`, usual},
+		{"replace-node n2 for 300ms", longExpiry + `, "lease.epoch" = 0`, usual},
+		{"crash n2 for 1s", longExpiry, usual},
 	} {
 		if got := resolveWithFault(t, test.fault, test.knobs).Liveness; got != test.want {
 			t.Errorf("%s with %s: the bound is %v, want %v", test.fault, test.knobs, got, test.want)
