@@ -36,3 +36,38 @@ func TestRetriesTakeTimeOnForcedPaths(t *testing.T) {
 		fault.Heal()
 	}
 }
+
+// A waiting push queries the pusher's record whenever the lock table is cleared. If the query cleared
+// the table, it would never rest.
+func TestWaiterRestsWhileLocksAreForgotten(t *testing.T) {
+	const path env.Probe = env.BuggifyPrefix + "forget-locks"
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {
+		_, err := db.Get(task, keys.ClientStart)
+		return err
+	})
+	w.Sleep(time.Second) // a transaction that is older than the lease counts as aborted
+	w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
+		var txns []kv.TxnMeta
+		for _, key := range []keys.Key{keys.ClientStart, keys.ClientStart.Next()} {
+			tx, err := db.Begin(task, kv.TxnOptions{})
+			if err == nil {
+				err = tx.Put(task, key, []byte("v"))
+			}
+			if err != nil {
+				return err
+			}
+			txns = append(txns, tx.Txn().TxnMeta)
+		}
+		w.Cluster.Buggify("n1", path, 1_000_000)
+		task.SetDeadline(e.Mono() + 20*time.Millisecond)
+		push := &kv.PushTxnRequest{Key: txns[0].Key, Pushee: txns[0], Pusher: txns[1], Type: kv.PushAbort}
+		if _, err := db.Batch(task, kv.Header{}, push); task.Err() == nil {
+			return fmt.Errorf("the push did not wait: %v", err)
+		}
+		return nil
+	})
+	if n := w.Sim.ProbeCount(path); n > 50 {
+		t.Errorf("the lock table was cleared %d times in 20 ms", n)
+	}
+}

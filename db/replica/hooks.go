@@ -84,11 +84,12 @@ func (r *Replica) announceRoles() {
 // buggifyRequest lets faults act before a request is served. The leaseholder may evict its whole
 // timestamp cache or lock table at any time, and any replica may refuse. A leaseholder may also need a
 // new lease while writes are in flight, as it does when its epoch ends.
-func (r *Replica) buggifyRequest() *kv.Error {
+func (r *Replica) buggifyRequest(ba *kv.BatchRequest) *kv.Error {
 	switch p := r.cfg.Env; {
 	case r.reads != nil && env.Buggify(p, buggifyForgetReads):
 		r.reads.RaiseLowWater(r.cfg.Clock.Now())
-	case r.reads != nil && env.Buggify(p, buggifyForgetLocks):
+	case r.reads != nil && ba.Txn != nil && env.Buggify(p, buggifyForgetLocks):
+		// Not for pushes and queries, which have no transaction: each would wake the waiter that sends the next.
 		r.requests.Clear()
 	case r.reads != nil && r.IsLeader() && env.Buggify(p, buggifyAbandonLease):
 		r.lease.revoked = r.state.Lease.Sequence
