@@ -52,7 +52,7 @@ func TestClientsSendEveryRequest(t *testing.T) {
 }
 
 func TestNamedHooksExist(t *testing.T) {
-	for _, hook := range []env.Probe{abandonLease, appendMessage, snapshotMessage} {
+	for _, hook := range []env.Probe{abandonLease, missChange, appendMessage, snapshotMessage} {
 		if !slices.Contains(hooks(""), hook) {
 			t.Errorf("the database has no probe %q", hook)
 		}

@@ -27,9 +27,7 @@ func (x *Test) Leaseholder() (found *replica.Replica) {
 
 // Interrupt runs an operation of that range, and calls meanwhile if it is held at the wait with the number holdAt.
 func (x *Test) Interrupt(t env.Task, name string, holdAt int, meanwhile func(t env.Task, done func() bool)) {
-	all := x.operations()
-	first := all[slices.IndexFunc(all, func(o operation) bool { return o.name == name })]
-	x.runPair(t, x.Leaseholder().RangeID(), first, holdAt, operation{"test", func(t env.Task, _ *server.Server, _ *replica.Replica) {
+	x.runPair(t, x.Leaseholder().RangeID(), x.operation(name), holdAt, operation{"test", func(t env.Task, _ *server.Server, _ *replica.Replica) {
 		meanwhile(t, x.interruption.done)
 	}})
 }
@@ -40,3 +38,12 @@ func (x *Test) Relocate(t env.Task) {
 }
 
 func (x *Test) AwaitReplicas(t env.Task) error { return x.awaitReplicas(t) }
+
+func (x *Test) LagBehindOwn(t env.Task, name string) {
+	x.lagBehindOwn(t, x.Leaseholder().RangeID(), x.operation(name))
+}
+
+func (x *Test) operation(name string) operation {
+	all := x.operations()
+	return all[slices.IndexFunc(all, func(o operation) bool { return o.name == name })]
+}

@@ -24,6 +24,7 @@ func (x *Test) lag(t env.Task, at target) {
 	}
 	follower := oneOf(x, x.replica(leader, at.rangeID).Desc().Replicas...).NodeID
 	if follower == leader {
+		x.lagBehindOwn(t, at.rangeID, oneOf(x, x.operations()...))
 		return
 	}
 	at.node = leader
@@ -51,6 +52,17 @@ func (x *Test) lag(t env.Task, at target) {
 	appends.Heal()
 	if x.chance(50) { // most of a follower's state matters only when it serves
 		x.transferLease(t, at.rangeID, follower)
+	}
+}
+
+// lagBehindOwn makes a leaseholder learn the result of its own operation from a snapshot. It cannot miss all
+// appends, as a follower does, because it has to apply the operation's earlier steps.
+func (x *Test) lagBehindOwn(t env.Task, id kv.RangeID, op operation) {
+	if node := x.leaseholderOf(id); node != 0 {
+		x.log("n%d lags behind its %s of r%d", node, op.name, id)
+		x.lagged = true
+		defer x.Cluster.Buggify(x.machine(node).Name(), missChange, always).Heal()
+		x.await(t, catchUpLimit, x.startOperation(adversaryTask, id, op))
 	}
 }
 

@@ -23,6 +23,7 @@ type move struct {
 // The hooks of the database that moves name.
 const (
 	abandonLease    env.Probe = env.BuggifyPrefix + "abandon-lease"
+	missChange      env.Probe = env.BuggifyPrefix + "miss-range-change"
 	appendMessage   env.Probe = env.MessagePrefix + "append"
 	snapshotMessage env.Probe = env.MessagePrefix + "snapshot"
 )

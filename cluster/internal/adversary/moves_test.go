@@ -78,3 +78,18 @@ func TestStuckReplicaIsReported(t *testing.T) {
 		}
 	})
 }
+
+func TestLeaseholderLearnsOfItsSplitFromASnapshot(t *testing.T) {
+	onIdleCluster(t, func(task env.Task, x *adversary.Test) {
+		r, snapshots := x.Leaseholder(), 0
+		x.Cluster.Sim().OnProbe(func(p *sim.Proc, name env.Probe, _ int64) {
+			if name == "replica: snapshot installed, before sync" && p.Machine() == x.Machines[r.Self().NodeID-1] {
+				snapshots++
+			}
+		})
+		before := r.Desc().EndKey
+		if x.LagBehindOwn(task, "split"); snapshots == 0 || r.Desc().EndKey.Equal(before) {
+			t.Errorf("the leaseholder has %s after %d snapshots", r.Desc(), snapshots)
+		}
+	})
+}
