@@ -32,6 +32,7 @@
 //	shared    internal/sqlclient  the result type and the session interface
 //	          internal/wire       the client of the PostgreSQL protocol
 //	          internal/grammar    the grammar engine (the module's internal/reduce shortens lists)
+//	          internal/lists, internal/sqltext  slice functions, constants and optional clauses
 //
 // Fault model: a client may get no response or an ambiguous one, or its process may crash
 // during a call. Its operation then stays open in the history and may have taken effect.

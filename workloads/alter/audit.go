@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -90,7 +91,7 @@ func (g *Generator) invertedTerms(t *smith.Table, k smith.IndexColumn, run Query
 			contained = leafDocuments(json.RawMessage(row[0]))
 		}
 		for _, text := range contained {
-			terms = append(terms, fmt.Sprintf("%s @> %s::%s", operand, quote(text), typ.SQL()))
+			terms = append(terms, fmt.Sprintf("%s @> %s::%s", operand, sqltext.Literal(text), typ.SQL()))
 		}
 	}
 	slices.Sort(terms)
@@ -156,7 +157,7 @@ func definitionChecks(t *smith.Table) []serial.Statement {
 	if t.Database != "" {
 		return nil
 	}
-	table := quote(t.FullName()) + "::REGCLASS"
+	table := sqltext.Literal(t.FullName()) + "::REGCLASS"
 	return []serial.Statement{
 		query("SELECT attname::TEXT, format_type(atttypid, atttypmod), attnotnull, atthasdef FROM pg_attribute"+
 			" WHERE attrelid = %s AND attnum > 0 AND NOT attisdropped AND attname !~ '^(crdb|rowid)'", table),

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -22,12 +23,12 @@ const (
 
 // visibleColumns returns the columns whose values the reference shares.
 func visibleColumns(t *smith.Table) []*smith.Column {
-	return filter(t.Columns, func(c *smith.Column) bool { return !c.Hidden && !c.Unpredictable })
+	return lists.Filter(t.Columns, func(c *smith.Column) bool { return !c.Hidden && !c.Unpredictable })
 }
 
 // plainColumns returns the visible columns that statements assign and that do not locate rows.
 func (g *Generator) plainColumns(t *smith.Table) []*smith.Column {
-	return filter(visibleColumns(t), func(c *smith.Column) bool {
+	return lists.Filter(visibleColumns(t), func(c *smith.Column) bool {
 		return c.Computed.IsZero() && c.Identity == "" && !c.Counter && !g.isRegionColumn(c)
 	})
 }
@@ -45,11 +46,11 @@ func inPrimaryKey(t *smith.Table, c *smith.Column) bool { return inKey(t.Primary
 
 // withDependents returns a column and the computed columns that use it.
 func withDependents(t *smith.Table, c *smith.Column) []*smith.Column {
-	return filter(t.Columns, func(o *smith.Column) bool { return o == c || o.Computed.Uses(c) })
+	return lists.Filter(t.Columns, func(o *smith.Column) bool { return o == c || o.Computed.Uses(c) })
 }
 
 func columnNames(columns []*smith.Column) []string {
-	return names(columns, func(c *smith.Column) string { return c.Name })
+	return lists.Map(columns, func(c *smith.Column) string { return c.Name })
 }
 
 func (g *Generator) addColumn(t *smith.Table) *Change {
@@ -78,7 +79,7 @@ func (g *Generator) addColumnOf(t *smith.Table, c *smith.Column) *Change {
 }
 
 func (g *Generator) dropColumn(t *smith.Table) *Change {
-	c := g.pickColumn(filter(t.Columns, func(c *smith.Column) bool {
+	c := g.pickColumn(lists.Filter(t.Columns, func(c *smith.Column) bool {
 		return !c.Hidden && !c.Counter && !g.isRegionColumn(c) && !slices.ContainsFunc(withDependents(t, c), func(o *smith.Column) bool { return inPrimaryKey(t, o) })
 	}))
 	if c == nil || len(t.Columns) <= minColumns || g.opts.Postgres && g.hasDependents(t, c) {
@@ -123,10 +124,10 @@ func isPlain(x *smith.Index) bool {
 // forgetColumn removes a column from the model with everything that uses it.
 func (g *Generator) forgetColumn(t *smith.Table, c *smith.Column) {
 	remove(&t.Columns, c)
-	t.Indexes = filter(t.Indexes, func(x *smith.Index) bool { return !x.Uses(c) })
-	t.Checks = filter(t.Checks, func(k *smith.Check) bool { return !k.Expr.Uses(c) })
+	t.Indexes = lists.Filter(t.Indexes, func(x *smith.Index) bool { return !x.Uses(c) })
+	t.Checks = lists.Filter(t.Checks, func(k *smith.Check) bool { return !k.Expr.Uses(c) })
 	for _, o := range g.Tables() {
-		o.ForeignKeys = filter(o.ForeignKeys, func(f *smith.ForeignKey) bool {
+		o.ForeignKeys = lists.Filter(o.ForeignKeys, func(f *smith.ForeignKey) bool {
 			return !slices.Contains(f.Columns, c) && !slices.Contains(f.ParentColumns, c)
 		})
 	}
@@ -177,12 +178,12 @@ func (g *Generator) alterType(t *smith.Table) *Change {
 	}
 	// Expressions were generated for the old type, and under another they may lose their defined
 	// result. A column that they use therefore gets other values of the same type.
-	candidates := filter(conversions(c.Type), func(conv conversion) bool { return conv.to == c.Type || !usedInExpression(t, c) })
+	candidates := lists.Filter(conversions(c.Type), func(conv conversion) bool { return conv.to == c.Type || !usedInExpression(t, c) })
 	if len(candidates) == 0 && c == g.focus {
 		candidates = []conversion{{c.Type, ""}, {c.Type, "%s"}}
 	}
 	if !c.Computed.IsZero() { // the new values must still be those of the expression
-		candidates = filter(candidates, func(conv conversion) bool { return conv.using == "" && c.Type.Modifier == "" })
+		candidates = lists.Filter(candidates, func(conv conversion) bool { return conv.using == "" && c.Type.Modifier == "" })
 	}
 	if len(candidates) == 0 {
 		return nil
@@ -241,7 +242,7 @@ func (g *Generator) alterNullability(t *smith.Table) *Change {
 
 // alterColumnOption changes what only CockroachDB has.
 func (g *Generator) alterColumnOption(t *smith.Table) *Change {
-	c := g.pickColumn(filter(visibleColumns(t), func(c *smith.Column) bool { return !c.Counter && !inPrimaryKey(t, c) && !g.isRegionColumn(c) }))
+	c := g.pickColumn(lists.Filter(visibleColumns(t), func(c *smith.Column) bool { return !c.Counter && !inPrimaryKey(t, c) && !g.isRegionColumn(c) }))
 	switch {
 	case c == nil:
 		return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -97,7 +98,7 @@ func (g *Generator) WriteFound(p Probe, rows [][]string) serial.Statement {
 	}
 	var terms []string
 	for i, c := range p.key {
-		terms = append(terms, fmt.Sprintf("%s = %s::%s", c.Name, quote(row[i]), c.Type.SQL()))
+		terms = append(terms, fmt.Sprintf("%s = %s::%s", c.Name, sqltext.Literal(row[i]), c.Type.SQL()))
 	}
 	s := g.writeWhere(p.table, strings.Join(terms, " AND "), 15)
 	s.ExactErrors = false // a concurrent change of type can make the cast fail

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -215,7 +217,7 @@ func (g *Generator) DescriptorOnly(t *smith.Table) serial.Statement {
 
 // Tables returns the tables of the model, without views.
 func (g *Generator) Tables() []*smith.Table {
-	tables := filter(g.Smith.Schema.Tables, func(t *smith.Table) bool { return t.View == "" })
+	tables := lists.Filter(g.Smith.Schema.Tables, func(t *smith.Table) bool { return t.View == "" })
 	if g.large != nil {
 		tables = append(tables, g.large)
 	}
@@ -309,10 +311,7 @@ func (g *Generator) chance(percent int) bool { return g.intN(100) < percent }
 
 // optional returns text with the given probability, and "" otherwise.
 func (g *Generator) optional(percent int, text string) string {
-	if g.chance(percent) {
-		return text
-	}
-	return ""
+	return sqltext.If(g.chance(percent), text)
 }
 
 // pick returns a random element, or the zero value if there is none.
@@ -326,16 +325,12 @@ func pick[T any](g *Generator, list []T) T {
 
 // pickColumn returns a random candidate, or nil. If there is a focus, it is the only candidate.
 func (g *Generator) pickColumn(candidates []*smith.Column) *smith.Column {
-	return pick(g, filter(candidates, func(c *smith.Column) bool { return g.focus == nil || c == g.focus }))
-}
-
-func filter[T any](list []T, keep func(T) bool) []T {
-	return slices.DeleteFunc(slices.Clone(list), func(x T) bool { return !keep(x) })
+	return pick(g, lists.Filter(candidates, func(c *smith.Column) bool { return g.focus == nil || c == g.focus }))
 }
 
 // remove deletes x from the list. It does not modify the old slice, which a caller may hold.
 func remove[T comparable](list *[]T, x T) {
-	*list = filter(*list, func(y T) bool { return y != x })
+	*list = lists.Filter(*list, func(y T) bool { return y != x })
 }
 
 // combinable reports whether a change can be one of several commands of ALTER TABLE. PostgreSQL checks

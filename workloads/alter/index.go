@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -72,7 +74,7 @@ func hasColumns(t *smith.Table, columns []*smith.Column) bool {
 
 // namedIndexes returns the indexes whose names are the same on the reference.
 func (g *Generator) namedIndexes(t *smith.Table) []*smith.Index {
-	return filter(t.Indexes, func(x *smith.Index) bool { return !slices.Contains(g.implicit, x) })
+	return lists.Filter(t.Indexes, func(x *smith.Index) bool { return !slices.Contains(g.implicit, x) })
 }
 
 // indexName returns the name of an index in DROP INDEX and ALTER INDEX.
@@ -104,7 +106,7 @@ func (g *Generator) dropIndex(t *smith.Table) *Change {
 
 // keyColumns returns one to three visible columns whose types every index supports.
 func (g *Generator) keyColumns(t *smith.Table, keep func(*smith.Column) bool) []smith.IndexColumn {
-	candidates := filter(visibleColumns(t), func(c *smith.Column) bool {
+	candidates := lists.Filter(visibleColumns(t), func(c *smith.Column) bool {
 		return keep(c) && !c.Virtual && !c.Type.Array && c.Type.Name != "jsonb" && c.Type.Name != "json" && !g.isRegionColumn(c)
 	})
 	var key []smith.IndexColumn
@@ -129,7 +131,7 @@ func keyList(key []smith.IndexColumn) string {
 }
 
 func (g *Generator) addUnique(t *smith.Table) *Change {
-	if x := pick(g, filter(g.namedIndexes(t), func(x *smith.Index) bool { return x.Unique })); x != nil && g.chance(25) {
+	if x := pick(g, lists.Filter(g.namedIndexes(t), func(x *smith.Index) bool { return x.Unique })); x != nil && g.chance(25) {
 		return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE USING INDEX "+x.Name, serial.Change{Names: []string{x.Name}},
 			func() { g.constraints = append(g.constraints, x) })
 	}
@@ -138,10 +140,7 @@ func (g *Generator) addUnique(t *smith.Table) *Change {
 		return nil
 	}
 	effects := serial.Change{Names: []string{x.Name}, Transient: []string{codeUnique}, Writes: []string{t.Name}}
-	withoutIndex := ""
-	if !g.opts.Postgres {
-		withoutIndex = g.optional(25, "WITHOUT INDEX ")
-	}
+	withoutIndex := sqltext.If(!g.opts.Postgres && g.chance(25), "WITHOUT INDEX ")
 	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE "+withoutIndex+"("+keyList(x.Columns)+")", effects, func() {
 		g.constraints = append(g.constraints, x)
 		g.addIndex(t, x)
@@ -151,10 +150,7 @@ func (g *Generator) addUnique(t *smith.Table) *Change {
 // notValid sometimes returns the clause that skips the validation of existing rows. PostgreSQL
 // checks such rows again on every update, while CockroachDB only checks changed columns.
 func (g *Generator) notValid() string {
-	if g.opts.Postgres {
-		return ""
-	}
-	return g.optional(20, " NOT VALID")
+	return sqltext.If(!g.opts.Postgres && g.chance(20), " NOT VALID")
 }
 
 func (g *Generator) addCheck(t *smith.Table) *Change {
@@ -218,13 +214,9 @@ func (g *Generator) dropConstraint(t *smith.Table) *Change {
 }
 
 func (g *Generator) validateConstraint(t *smith.Table) *Change {
-	var names []string
-	for _, k := range t.Checks {
-		names = append(names, k.Name)
-	}
-	for _, f := range t.ForeignKeys {
-		names = append(names, f.Name)
-	}
+	names := slices.Concat(
+		lists.Map(t.Checks, func(k *smith.Check) string { return k.Name }),
+		lists.Map(t.ForeignKeys, func(f *smith.ForeignKey) string { return f.Name }))
 	if len(names) == 0 {
 		return nil
 	}

@@ -3,6 +3,7 @@ package alter
 import (
 	"slices"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -26,7 +27,7 @@ func (g *Generator) misdirected(*smith.Table) *Change {
 	}
 	s, names := pick(g, g.issued), g.objectNames()
 	effects := &serial.Change{Names: slices.Clone(s.Change.Names)}
-	used := filter(names, func(name string) bool { return new(serial.Aliases).Mentions(s.SQL, []string{name}) })
+	used := lists.Filter(names, func(name string) bool { return new(serial.Aliases).Mentions(s.SQL, []string{name}) })
 	if len(used) > 0 && g.chance(80) {
 		other := pick(g, names)
 		s.SQL, effects.Names = serial.ReplaceWord(s.SQL, pick(g, used), other), append(effects.Names, other)

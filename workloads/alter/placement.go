@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -21,12 +23,10 @@ func (g *Generator) isRegionColumn(c *smith.Column) bool {
 func (g *Generator) optionalRegion() string { return g.opts.Regions[len(g.opts.Regions)-1] }
 
 func (g *Generator) createRegions() *Change {
-	var labels []string
+	labels := lists.Map(g.opts.Regions, sqltext.Literal)
 	c := physical(&serial.Change{}, `ALTER DATABASE defaultdb PRIMARY REGION "%s"`, g.opts.Regions[0])
-	for i, region := range g.opts.Regions {
-		if labels = append(labels, quote(region)); i > 0 {
-			c.Statements = append(c.Statements, physical(&serial.Change{}, `ALTER DATABASE defaultdb ADD REGION "%s"`, region).Statements...)
-		}
+	for _, region := range g.opts.Regions[1:] {
+		c.Statements = append(c.Statements, physical(&serial.Change{}, `ALTER DATABASE defaultdb ADD REGION "%s"`, region).Statements...)
 	}
 	first := &c.Statements[0]
 	first.Physical, first.Reference = false, fmt.Sprintf("CREATE TYPE %s AS ENUM (%s)", regionTypeName, strings.Join(labels, ", "))
@@ -39,7 +39,7 @@ func (g *Generator) setLocality(t *smith.Table) *Change {
 	}
 	locality := pick(g, []string{"REGIONAL BY ROW", "REGIONAL BY ROW", "REGIONAL BY ROW", "REGIONAL BY ROW", "GLOBAL", "REGIONAL BY TABLE",
 		`REGIONAL BY TABLE IN "` + pick(g, g.opts.Regions) + `"`})
-	if c := pick(g, filter(t.Columns, g.isRegionColumn)); c != nil && g.chance(60) {
+	if c := pick(g, lists.Filter(t.Columns, g.isRegionColumn)); c != nil && g.chance(60) {
 		locality = "REGIONAL BY ROW AS " + c.Name
 	}
 	c := physical(&serial.Change{Names: []string{t.Name}}, "ALTER TABLE %s SET LOCALITY %s", t.FullName(), locality)
@@ -54,17 +54,17 @@ func (g *Generator) setLocality(t *smith.Table) *Change {
 
 // addRegionColumn adds a column for REGIONAL BY ROW AS, which clients assign or which is computed.
 func (g *Generator) addRegionColumn(t *smith.Table) *Change {
-	if !g.regional() || len(filter(t.Columns, g.isRegionColumn)) > 0 {
+	if !g.regional() || len(lists.Filter(t.Columns, g.isRegionColumn)) > 0 {
 		return nil
 	}
 	typ := smith.Type{Name: regionTypeName, Enum: g.regionType}
 	c := &smith.Column{Name: g.Smith.Name("col"), Type: typ, NotNull: true}
-	first, last := quote(g.regionType.Labels[0]), quote(g.regionType.Labels[len(g.regionType.Labels)-1])
+	first, last := sqltext.Literal(g.regionType.Labels[0]), sqltext.Literal(g.regionType.Labels[len(g.regionType.Labels)-1])
 	if g.chance(40) {
 		c.Default = last
 		return g.addColumnOf(t, c)
 	}
-	stored := &smith.Table{Name: t.Name, Columns: filter(visibleColumns(t), func(c *smith.Column) bool { return c.Computed.IsZero() })}
+	stored := &smith.Table{Name: t.Name, Columns: lists.Filter(visibleColumns(t), func(c *smith.Column) bool { return c.Computed.IsZero() })}
 	if len(stored.Columns) == 0 {
 		return nil
 	}
@@ -111,13 +111,13 @@ func (g *Generator) MoveRows(t *smith.Table) (serial.Statement, bool) {
 	if k := counter(t); k != nil && g.chance(60) { // neighbouring rows end up in different regions
 		where = fmt.Sprintf("%s %% %d = %d", k.Name, 2+g.intN(2), g.intN(2))
 	} else if g.chance(60) { // lets DROP REGION succeed
-		to, where = pick(g, g.regionType.Labels), "crdb_region::TEXT = "+quote(g.optionalRegion())
+		to, where = pick(g, g.regionType.Labels), "crdb_region::TEXT = "+sqltext.Literal(g.optionalRegion())
 	}
 	return moveRows(t, to, where), true
 }
 
 func moveRows(t *smith.Table, region, where string) serial.Statement {
-	sql := fmt.Sprintf("UPDATE %s SET crdb_region = %s WHERE %s", t.FullName(), quote(region), where)
+	sql := fmt.Sprintf("UPDATE %s SET crdb_region = %s WHERE %s", t.FullName(), sqltext.Literal(region), where)
 	return serial.Statement{SQL: sql, Physical: true, Writes: true}
 }
 
@@ -139,7 +139,7 @@ func (g *Generator) configureZone(t *smith.Table) *Change {
 // changeRanges splits a table or index and spreads the leases, so that scans have several nodes.
 func (g *Generator) changeRanges(t *smith.Table) *Change {
 	target, key := "TABLE "+t.FullName(), t.PrimaryKey
-	if x := pick(g, filter(g.namedIndexes(t), isPlain)); x != nil && g.chance(40) {
+	if x := pick(g, lists.Filter(g.namedIndexes(t), isPlain)); x != nil && g.chance(40) {
 		target, key = "INDEX "+t.FullName()+"@"+x.Name, x.Columns
 	}
 	if len(key) == 0 || g.chance(30) {
@@ -147,7 +147,7 @@ func (g *Generator) changeRanges(t *smith.Table) *Change {
 	}
 	value := g.value(t, key[0].Column)
 	if g.regional() && g.chance(50) {
-		value = quote(pick(g, g.opts.Regions)) + ", " + value
+		value = sqltext.Literal(pick(g, g.opts.Regions)) + ", " + value
 	}
 	if g.chance(30) {
 		return unversioned("ALTER %s EXPERIMENTAL_RELOCATE LEASE VALUES (%d, %s)", target, 1+g.intN(g.opts.Nodes), value)

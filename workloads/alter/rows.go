@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -40,7 +41,7 @@ func (g *Generator) value(t *smith.Table, c *smith.Column) string {
 }
 
 func assignable(t *smith.Table) []*smith.Column {
-	return filter(visibleColumns(t), func(c *smith.Column) bool { return c.Computed.IsZero() })
+	return lists.Filter(visibleColumns(t), func(c *smith.Column) bool { return c.Computed.IsZero() })
 }
 
 func write(format string, args ...any) serial.Statement {
@@ -65,13 +66,13 @@ func (g *Generator) keyCondition(t *smith.Table, key []*smith.Column) string {
 	if i := slices.IndexFunc(key, func(c *smith.Column) bool { return c.Counter }); i >= 0 && len(key) > 1 {
 		key = key[i : i+1] // the other values would rarely match
 	}
-	terms := names(key, func(c *smith.Column) string { return c.Name + " = " + g.value(t, c) })
+	terms := lists.Map(key, func(c *smith.Column) string { return c.Name + " = " + g.value(t, c) })
 	return strings.Join(terms, " AND ")
 }
 
 // writeWhere returns an UPDATE of the matching rows, or with the given chance a DELETE.
 func (g *Generator) writeWhere(t *smith.Table, condition string, deletePercent int) serial.Statement {
-	c := pick(g, filter(assignable(t), func(c *smith.Column) bool { return !c.Counter }))
+	c := pick(g, lists.Filter(assignable(t), func(c *smith.Column) bool { return !c.Counter }))
 	if c == nil || g.chance(deletePercent) {
 		return write("DELETE FROM %s WHERE %s", t.FullName(), condition)
 	}
@@ -80,13 +81,13 @@ func (g *Generator) writeWhere(t *smith.Table, condition string, deletePercent i
 
 func (g *Generator) insert(t *smith.Table) serial.Statement {
 	key := rowKey(t)
-	columns := filter(assignable(t), func(c *smith.Column) bool {
+	columns := lists.Filter(assignable(t), func(c *smith.Column) bool {
 		return c.VolatileDefault || c.Identity != "" || c.NotNull || slices.Contains(key, c) || g.chance(85)
 	})
 	if len(columns) == 0 {
 		return write("DELETE FROM %s WHERE false", t.FullName())
 	}
-	values := names(columns, func(c *smith.Column) string { return g.value(t, c) })
+	values := lists.Map(columns, func(c *smith.Column) string { return g.value(t, c) })
 	verb, suffix := "INSERT", ""
 	switch c := pick(g, columns); {
 	case len(key) == 0 && g.chance(60): // nothing else bounds a table without a key

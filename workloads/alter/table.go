@@ -4,7 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -30,12 +32,10 @@ func (g *Generator) createTableOf(t *smith.Table, rows int) *Change {
 		c.Name = g.Smith.Name("col") // the replay recognizes columns by their names alone
 	}
 	c := &Change{Apply: func() {
-		t.ForeignKeys = filter(t.ForeignKeys, func(f *smith.ForeignKey) bool { return f.Parent == t || slices.Contains(g.Tables(), f.Parent) })
+		t.ForeignKeys = lists.Filter(t.ForeignKeys, func(f *smith.ForeignKey) bool { return f.Parent == t || slices.Contains(g.Tables(), f.Parent) })
 		g.Smith.Schema.Tables = append(g.Smith.Schema.Tables, t)
 	}}
-	for _, s := range slices.Concat(g.Smith.CreateTable(t), g.Smith.LoadRows(t, rows)) {
-		c.Statements = append(c.Statements, fromSmithDDL(s))
-	}
+	c.Statements = lists.Map(slices.Concat(g.Smith.CreateTable(t), g.Smith.LoadRows(t, rows)), fromSmithDDL)
 	for _, f := range t.ForeignKeys {
 		effects := c.Statements[0].Change
 		effects.Names, effects.Writes = append(effects.Names, f.Parent.Name), append(effects.Writes, f.Parent.Name)
@@ -49,7 +49,7 @@ func (g *Generator) createTableOf(t *smith.Table, rows int) *Change {
 func (g *Generator) createTableAs(source *smith.Table) *Change {
 	t := &smith.Table{Name: g.Smith.Name("t"), Rows: source.Rows}
 	var list []string
-	for _, c := range filter(visibleColumns(source), func(c *smith.Column) bool { return !g.isRegionColumn(c) }) {
+	for _, c := range lists.Filter(visibleColumns(source), func(c *smith.Column) bool { return !g.isRegionColumn(c) }) {
 		copied := &smith.Column{Name: g.Smith.Name("col"), Type: c.Type}
 		t.Columns, list = append(t.Columns, copied), append(list, c.Name+" AS "+copied.Name)
 	}
@@ -76,7 +76,7 @@ func (g *Generator) dropTable(t *smith.Table) *Change {
 func (g *Generator) forgetTable(t *smith.Table) {
 	remove(&g.Smith.Schema.Tables, t)
 	for _, o := range g.Smith.Schema.Tables {
-		o.ForeignKeys = filter(o.ForeignKeys, func(f *smith.ForeignKey) bool { return f.Parent != t })
+		o.ForeignKeys = lists.Filter(o.ForeignKeys, func(f *smith.ForeignKey) bool { return f.Parent != t })
 		if slices.Contains(o.Reads, t) {
 			g.forgetTable(o)
 		}
@@ -104,7 +104,7 @@ func (g *Generator) truncate(t *smith.Table) *Change {
 func (g *Generator) rename(t *smith.Table) *Change {
 	name, prefix := &t.Name, "t"
 	command := "ALTER TABLE " + t.FullName() + " RENAME"
-	column := g.pickColumn(filter(t.Columns, func(c *smith.Column) bool { return !c.Hidden }))
+	column := g.pickColumn(lists.Filter(t.Columns, func(c *smith.Column) bool { return !c.Hidden }))
 	switch x, k := pick(g, g.namedIndexes(t)), pick(g, t.Checks); {
 	case g.chance(50) && column != nil:
 		name, prefix, command = &column.Name, "col", command+" COLUMN "+column.Name
@@ -126,7 +126,7 @@ func (g *Generator) rename(t *smith.Table) *Change {
 }
 
 func (g *Generator) changeView(*smith.Table) *Change {
-	views := filter(g.Smith.Schema.Tables, func(t *smith.Table) bool { return t.View != "" })
+	views := lists.Filter(g.Smith.Schema.Tables, func(t *smith.Table) bool { return t.View != "" })
 	if v := pick(g, views); v != nil && (len(views) >= maxViews || g.chance(70)) {
 		return single(ddl(&serial.Change{}, "DROP VIEW IF EXISTS %s CASCADE", v.FullName()), func() { g.forgetTable(v) })
 	}
@@ -145,7 +145,7 @@ func (g *Generator) changeEnum(*smith.Table) *Change {
 		return single(ddl(&serial.Change{}, "%s", created.CreateSQL()), func() { *enums = append(*enums, created) })
 	}
 	label := g.Smith.Word("label")
-	switch added := pick(g, filter(e.Labels, func(l string) bool { return slices.Contains(g.addedLabels, l) })); {
+	switch added := pick(g, lists.Filter(e.Labels, func(l string) bool { return slices.Contains(g.addedLabels, l) })); {
 	case g.chance(15):
 		return single(ddl(&serial.Change{Names: []string{e.Name}}, "DROP TYPE %s", e.Name), func() { remove(enums, e) })
 	case added != "" && g.chance(50):
@@ -155,13 +155,11 @@ func (g *Generator) changeEnum(*smith.Table) *Change {
 			e.Labels, g.addedLabels = append(e.Labels, label), append(g.addedLabels, label)
 		})
 	}
-	place := g.optional(70, pick(g, []string{" BEFORE ", " AFTER "})+quote(pick(g, e.Labels)))
+	place := g.optional(70, pick(g, []string{" BEFORE ", " AFTER "})+sqltext.Literal(pick(g, e.Labels)))
 	return single(ddl(&serial.Change{Names: []string{e.Name}}, "ALTER TYPE %s ADD VALUE '%s'%s", e.Name, label, place), func() {
 		e.Labels, g.addedLabels = append(slices.Clone(e.Labels), label), append(g.addedLabels, label)
 	})
 }
-
-func quote(text string) string { return "'" + strings.ReplaceAll(text, "'", "''") + "'" }
 
 // otherObjects exercises objects that the generated queries do not use. Each script creates its
 // own objects, queries them and drops them.
@@ -176,7 +174,7 @@ func (g *Generator) otherObjects(t *smith.Table) *Change {
 		a, b = sqlname.Role(g.Smith.Word("a")), sqlname.Role(g.Smith.Word("b"))
 	}
 	// A constant holds an identifier if it is resolved as a relation, and otherwise the stored name.
-	names := strings.NewReplacer("nextval('$a')", "nextval("+quote(a)+")", "'$table'", quote(t.FullName()), "'$a'", sqlname.Literal(a), "'$b'", sqlname.Literal(b),
+	names := strings.NewReplacer("nextval('$a')", "nextval("+sqltext.Literal(a)+")", "'$table'", sqltext.Literal(t.FullName()), "'$a'", sqlname.Literal(a), "'$b'", sqlname.Literal(b),
 		"$a_2", g.Smith.Name("a"), "$a", a, "$b", b, "$table", t.FullName(), "$column", column.Name)
 	c := &Change{NeedsTxn: true}
 	for _, sql := range script {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"simulacrum/sim/space"
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -106,7 +107,7 @@ func trialPlans(round uint64) (plans []trialPlan) {
 			rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 			rest, sizes := slices.Clone(all), []int{1, 2, 3, 4, 4} // with few dependents, fewer changes are refused
 			if timing == duringChange {                            // a change interrupts only one job
-				rest = filter(rest, func(d dependent) bool { return !slices.Contains(withoutJob(), d.name) })
+				rest = lists.Filter(rest, func(d dependent) bool { return !slices.Contains(withoutJob(), d.name) })
 				sizes = []int{1}
 			}
 			for i := 0; len(rest) > 0; i++ {
@@ -130,7 +131,7 @@ func trialPlans(round uint64) (plans []trialPlan) {
 	for _, kind := range columnKinds() {
 		for _, d := range all {
 			// Dependents that fit every column can share the trial, at little cost.
-			others := filter(all, func(o dependent) bool {
+			others := lists.Filter(all, func(o dependent) bool {
 				return o.name != d.name && o.accepts == nil && !o.readsValues && rng.IntN(3) == 0
 			})
 			plans = append(plans, trialPlan{changes[rng.IntN(len(changes))], withColumn, append([]dependent{d}, others[:min(len(others), 3)]...), kind})
@@ -283,7 +284,7 @@ func dropIfExists(kind, name string) serial.Statement {
 // expressions.
 func (tr *Trial) Audit(run QueryFunc) {
 	tr.g.auditRows(tr.table, run)
-	for _, c := range filter(visibleColumns(tr.table), func(c *smith.Column) bool { return !c.Computed.IsZero() }) {
+	for _, c := range lists.Filter(visibleColumns(tr.table), func(c *smith.Column) bool { return !c.Computed.IsZero() }) {
 		run(expressionCheck(tr.table, c, c.Computed.String()))
 	}
 	for _, s := range slices.Concat(tr.queries, definitionChecks(tr.table)) {

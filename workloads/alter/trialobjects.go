@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -161,7 +162,7 @@ func (tr *Trial) addFunction() *Change {
 		language, body = "plpgsql", "BEGIN RETURN QUERY "+body+"; END"
 	}
 	tr.queries = append(tr.queries, query("SELECT * FROM %s()", name))
-	return single(tr.definition("CREATE FUNCTION %s() RETURNS SETOF %s LANGUAGE %s AS %s", name, tr.column.Type.SQL(), language, quote(body)), nil)
+	return single(tr.definition("CREATE FUNCTION %s() RETURNS SETOF %s LANGUAGE %s AS %s", name, tr.column.Type.SQL(), language, sqltext.Literal(body)), nil)
 }
 
 // addTrigger adds a trigger that logs the old and the new value of the column.
@@ -170,7 +171,7 @@ func (tr *Trial) addTrigger() *Change {
 	body := fmt.Sprintf("BEGIN INSERT INTO %s VALUES (TG_OP, OLD.%s::TEXT, NEW.%[2]s::TEXT); IF TG_OP = 'DELETE' THEN RETURN OLD; END IF; RETURN NEW; END", log, tr.column.Name)
 	return &Change{Statements: []serial.Statement{
 		tr.definition("CREATE TABLE %s (operation TEXT, old_value TEXT, new_value TEXT)", log),
-		tr.definition("CREATE FUNCTION %s() RETURNS trigger LANGUAGE plpgsql AS %s", function, quote(body)),
+		tr.definition("CREATE FUNCTION %s() RETURNS trigger LANGUAGE plpgsql AS %s", function, sqltext.Literal(body)),
 		tr.definition("CREATE TRIGGER %s %s INSERT OR DELETE OR UPDATE%s ON %s FOR EACH ROW EXECUTE FUNCTION %s()",
 			g.Smith.Name("tg"), pick(g, []string{"BEFORE", "AFTER"}), g.optional(50, " OF "+tr.column.Name), tr.table.FullName(), function),
 	}}

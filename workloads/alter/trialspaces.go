@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"simulacrum/sim/space"
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/smith"
 )
 
@@ -12,22 +13,14 @@ type trialSpaces struct {
 	changes, columns, steps *space.Counter
 }
 
-func names[T any](list []T, name func(T) string) []string {
-	var all []string
-	for _, x := range list {
-		all = append(all, name(x))
-	}
-	return all
-}
-
 func newTrialSpaces(set *space.Set) trialSpaces {
-	changes := names(tableKinds(), func(k kind) string { return k.name })
+	changes := lists.Map(tableKinds(), func(k kind) string { return k.name })
 	return trialSpaces{
 		changes: set.Counter(&space.Space{
 			Name: "schema changes",
 			Axes: []space.Axis{
 				{Name: "change", Values: changes},
-				{Name: "dependent", Values: names(dependents(), func(d dependent) string { return d.name })},
+				{Name: "dependent", Values: lists.Map(dependents(), func(d dependent) string { return d.name })},
 				{Name: "created", Values: timings()},
 			},
 			Impossible: []space.Exclusion{{
@@ -39,7 +32,7 @@ func newTrialSpaces(set *space.Set) trialSpaces {
 			Name: "changed columns",
 			Axes: []space.Axis{
 				{Name: "column", Values: columnKinds()},
-				{Name: "change", Values: slices.Concat(changes, names(dependents(), func(d dependent) string { return "add " + d.name }))},
+				{Name: "change", Values: slices.Concat(changes, lists.Map(dependents(), func(d dependent) string { return "add " + d.name }))},
 			},
 			Impossible: []space.Exclusion{{
 				Where:  map[string][]string{"column": {"identity"}, "change": {"add inverted key"}},
@@ -50,7 +43,7 @@ func newTrialSpaces(set *space.Set) trialSpaces {
 			Name: "job steps",
 			Axes: []space.Axis{
 				{Name: "change, dependent and step", Open: true},
-				{Name: "write", Values: names(writeKinds(), func(k writeKind) string { return k.name })},
+				{Name: "write", Values: lists.Map(writeKinds(), func(k writeKind) string { return k.name })},
 			},
 		}),
 	}
@@ -108,5 +101,5 @@ func (tr *Trial) stepNames(c *Change, step string) []string {
 	if c.Kind != tr.change.name || len(tr.created) == 0 {
 		return []string{c.Kind + ": " + step}
 	}
-	return names(tr.created, func(dependent string) string { return c.Kind + " with " + dependent + ": " + step })
+	return lists.Map(tr.created, func(dependent string) string { return c.Kind + " with " + dependent + ": " + step })
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/serial"
 	"simulacrum/workloads/smith"
 )
@@ -106,7 +107,7 @@ func (tr *Trial) writerDuring(c *Change) rowWriter {
 	if c != nil {
 		effects := c.Statements[0].Change
 		w.keysChange = len(effects.Writes) > 0
-		w.columns = filter(w.columns, func(c *smith.Column) bool { return !slices.Contains(effects.AllWrites, c.Name) })
+		w.columns = lists.Filter(w.columns, func(c *smith.Column) bool { return !slices.Contains(effects.AllWrites, c.Name) })
 	}
 	return w
 }
@@ -147,7 +148,7 @@ func (w rowWriter) oneRow() string {
 
 // valueColumn returns a column outside the key, or nil. Half of the time it is that of the trial.
 func (w rowWriter) valueColumn() *smith.Column {
-	candidates := filter(w.columns, func(c *smith.Column) bool { return !c.Counter && !inPrimaryKey(w.table, c) })
+	candidates := lists.Filter(w.columns, func(c *smith.Column) bool { return !c.Counter && !inPrimaryKey(w.table, c) })
 	if slices.Contains(candidates, w.column) && w.g.chance(50) {
 		return w.column
 	}
@@ -156,10 +157,10 @@ func (w rowWriter) valueColumn() *smith.Column {
 
 // newRow writes a row with a new counter, and names each optional column with the given chance.
 func (w rowWriter) newRow(verb string, percent int) string {
-	columns := filter(w.columns, func(c *smith.Column) bool {
+	columns := lists.Filter(w.columns, func(c *smith.Column) bool {
 		return c.VolatileDefault || c.NotNull && c.Default == "" || w.g.chance(percent)
 	})
-	values := names(columns, func(c *smith.Column) string {
+	values := lists.Map(columns, func(c *smith.Column) string {
 		if c.Counter {
 			return w.newKey()
 		}

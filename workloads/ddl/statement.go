@@ -6,7 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // OK is the SQLSTATE of a statement without an error.
@@ -71,11 +73,7 @@ func sqlf(format string, args ...any) string {
 		case string:
 			args[i] = sqlname.Quote(arg)
 		case []string:
-			quoted := make([]string, len(arg))
-			for j, name := range arg {
-				quoted[j] = sqlname.Quote(name)
-			}
-			args[i] = strings.Join(quoted, ", ")
+			args[i] = strings.Join(lists.Map(arg, sqlname.Quote), ", ")
 		}
 	}
 	return fmt.Sprintf(format, args...)
@@ -213,9 +211,7 @@ func addColumn(r *rand.Rand, t *Table) *Statement {
 	case computed:
 		def = "INT AS (k + 1) STORED"
 	}
-	if c.notNull {
-		def += " NOT NULL"
-	}
+	def += sqltext.If(c.notNull, " NOT NULL")
 	return &Statement{
 		SQL:   sqlf("ALTER TABLE %s ADD COLUMN %s %s", t.Name, c.name, fragment(def)),
 		codes: on(when(func(t *Table) bool { return t.column(c.name) != nil }, columnThere)),
@@ -315,18 +311,8 @@ func createIndex(r *rand.Rand, t *Table) *Statement {
 	if second := t.some(r); r.IntN(3) == 0 && second != x.columns[0] {
 		x.columns = append(x.columns, second)
 	}
-	sql := "CREATE "
-	if x.unique {
-		sql += "UNIQUE "
-	}
-	sql += "INDEX "
-	if r.IntN(4) == 0 {
-		sql += "CONCURRENTLY "
-	}
-	sql += sqlf("%s ON %s (%s)", x.name, t.Name, x.columns)
-	if x.partial {
-		sql += " WHERE k > 50"
-	}
+	sql := "CREATE " + sqltext.If(x.unique, "UNIQUE ") + "INDEX " + sqltext.If(r.IntN(4) == 0, "CONCURRENTLY ") +
+		sqlf("%s ON %s (%s)", x.name, t.Name, x.columns) + sqltext.If(x.partial, " WHERE k > 50")
 	return &Statement{
 		SQL: sql,
 		codes: on(needsColumns(x.columns...),

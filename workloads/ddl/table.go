@@ -3,6 +3,9 @@ package ddl
 import (
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // The kinds of columns by their values. Their names begin so: whatever becomes of a column, one of the same name has such values.
@@ -89,16 +92,10 @@ func (t *Table) Parts() string {
 	if t.Gone {
 		return "gone"
 	}
-	all := []string{"column " + Key}
-	for _, c := range t.columns {
-		all = append(all, "column "+c.name)
-	}
-	for _, x := range t.indexes {
-		all = append(all, "index "+x.name)
-	}
-	for _, c := range t.checks {
-		all = append(all, "constraint "+c.name)
-	}
+	all := slices.Concat([]string{"column " + Key},
+		lists.Map(t.columns, func(c column) string { return "column " + c.name }),
+		lists.Map(t.indexes, func(x index) string { return "index " + x.name }),
+		lists.Map(t.checks, func(c check) string { return "constraint " + c.name }))
 	slices.Sort(all)
 	return strings.Join(all, ", ")
 }
@@ -138,16 +135,8 @@ func (t *Table) Broken() []string {
 		if !x.unique {
 			continue
 		}
-		cond := ""
-		for i, c := range x.columns {
-			if i > 0 {
-				cond += " AND "
-			}
-			cond += sqlf("%s IS NOT NULL", c)
-		}
-		if x.partial {
-			cond += " AND k > 50"
-		}
+		terms := lists.Map(x.columns, func(c string) string { return sqlf("%s IS NOT NULL", c) })
+		cond := strings.Join(terms, " AND ") + sqltext.If(x.partial, " AND k > 50")
 		all = append(all, sqlf("SELECT count(*) FROM (SELECT %s FROM %s WHERE %s GROUP BY %s HAVING count(*) > 1) AS x", x.columns, t.Name, fragment(cond), x.columns))
 	}
 	return all

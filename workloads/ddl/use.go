@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/lists"
 )
 
 // keys is how many rows a table has at most: clients meet on them.
@@ -104,10 +106,7 @@ func update(r *rand.Rand, t *Table) *Statement {
 	if len(given) == 0 {
 		return read(r, t)
 	}
-	var set []string
-	for _, v := range given {
-		set = append(set, sqlf("%s = %s", v.column, fragment(v.value)))
-	}
+	set := lists.Map(given, func(v written) string { return sqlf("%s = %s", v.column, fragment(v.value)) })
 	return &Statement{
 		SQL:   sqlf("UPDATE %s SET %s WHERE k = %d", t.Name, fragment(strings.Join(set, ", ")), key),
 		codes: on(func(t *Table) []string { return writes(t, given) }),

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/repro"
 )
 
@@ -61,9 +63,7 @@ func (b *bulkTable) write(step int) {
 	case 0:
 		sql, apply = "UPSERT"+source, func(k, _ int, _ bool) (int, bool) { return k + step, true }
 	case 1:
-		if sql = "INSERT" + source; len(b.values) > 0 {
-			sql += " ON CONFLICT DO NOTHING"
-		}
+		sql = "INSERT" + source + sqltext.If(len(b.values) > 0, " ON CONFLICT DO NOTHING")
 		apply = func(k, _ int, exists bool) (int, bool) { return k + step, !exists }
 	case 2:
 		sql = "INSERT" + source + " ON CONFLICT (k) DO UPDATE SET v = " + b.name + ".v + excluded.v"
@@ -132,10 +132,7 @@ func (b *bulkTable) valid(sql string) namedAnswer {
 
 // expect checks that a statement returns one row with the given numbers.
 func (b *bulkTable) expect(sql string, numbers ...int) {
-	var want []string
-	for _, n := range numbers {
-		want = append(want, strconv.Itoa(n))
-	}
+	want := lists.Map(numbers, strconv.Itoa)
 	if got := b.valid(sql); !b.inconclusive {
 		b.same(got, namedAnswer{Answer: Answer{Rows: [][]string{want}}, name: repro.Literal([]string{strings.Join(want, " | ")})}, true, "the database against the model")
 	}

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
@@ -188,9 +190,7 @@ func (r *run) fail(assertion, format string, args ...any) {
 	if f.Internal() { // clients word the message differently
 		f.failure.Kind, f.failure.Depends = f.Why[:len(repro.Success)], repro.OnNothing
 	}
-	for _, step := range r.asked {
-		f.Asked = append(f.Asked, step.SQL)
-	}
+	f.Asked = lists.Map(r.asked, func(s repro.Step) string { return s.SQL })
 	r.finding = f
 }
 
@@ -199,10 +199,7 @@ func succeeds(a namedAnswer) string { return "code(" + a.name + ") = " + strconv
 
 // equality returns the assertion that two operands have the same rows.
 func equality(a, b string, ordered bool) string {
-	if ordered {
-		return a + " = " + b + " ordered"
-	}
-	return a + " = " + b
+	return a + " = " + b + sqltext.If(ordered, " ordered")
 }
 
 // agree compares the answers of two plans. Only errors that the data causes may depend on the plan.

@@ -7,6 +7,8 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
@@ -40,11 +42,7 @@ var oracles = []oracle{
 
 // Oracles returns the names of all oracles.
 func Oracles() []string {
-	var out []string
-	for _, o := range oracles {
-		out = append(out, o.name)
-	}
-	return out
+	return lists.Map(oracles, func(o oracle) string { return o.name })
 }
 
 // partition checks that the rows for which a condition is true, false and NULL are all rows.
@@ -142,10 +140,7 @@ func (s *Suite) limits() Comparison {
 	return Comparison{parts: []string{q.SQL}, check: func(r *run, parts []string) {
 		all := r.try(parts[0])
 		for _, w := range windows {
-			sql := parts[0] + " LIMIT " + strconv.Itoa(w.count)
-			if w.offset > 0 {
-				sql += " OFFSET " + strconv.Itoa(w.offset)
-			}
+			sql := parts[0] + " LIMIT " + strconv.Itoa(w.count) + sqltext.If(w.offset > 0, " OFFSET "+strconv.Itoa(w.offset))
 			got := r.try(sql)
 			if r.inconclusive {
 				return
@@ -179,7 +174,7 @@ func (s *Suite) constants() Comparison {
 		}
 		var literals []string
 		for _, row := range r.try("SELECT v, num_nulls(v) FROM (" + subquery + ") AS s (v)").Rows {
-			text := "'" + strings.ReplaceAll(row[0], "'", "''") + "'"
+			text := sqltext.Literal(row[0])
 			if row[len(row)-1] == "1" {
 				text = "NULL"
 			}
@@ -223,10 +218,7 @@ func withPlaceholders(sql string, mask uint64) (prepared string, arguments []str
 }
 
 func executeSQL(name string, arguments []string) string {
-	if len(arguments) == 0 {
-		return "EXECUTE " + name
-	}
-	return "EXECUTE " + name + " (" + strings.Join(arguments, ", ") + ")"
+	return "EXECUTE " + name + sqltext.If(len(arguments) > 0, " ("+strings.Join(arguments, ", ")+")")
 }
 
 // parameters replaces some constants of a query with parameters. The second execution may use a
@@ -303,10 +295,7 @@ func (s *Suite) expressions() Comparison {
 		session = [][]setting{nil, {{"dialect", "postgresql", "DEFAULT"}}, {{"timezone", "'America/New_York'", "DEFAULT"}}}[s.intN(3)]
 	}
 	return Comparison{settings: session, parts: batch, independent: true, check: func(r *run, parts []string) {
-		folded := make([]namedAnswer, len(parts))
-		for i, sql := range parts {
-			folded[i] = r.exec(sql)
-		}
+		folded := lists.Map(parts, r.exec)
 		r.with(unfolded, func() {
 			for i, sql := range parts {
 				if folded[i].Code == "" {

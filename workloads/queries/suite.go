@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/smith"
 )
 
@@ -24,9 +25,7 @@ type Suite struct {
 func GenerateSuite(c *smith.Catalog, o smith.Options, rules []string) *Suite {
 	o.Deterministic = true
 	s := &Suite{gen: smith.New(c, o), rules: rules}
-	for _, stmt := range s.gen.CreateSchema() {
-		s.schema = append(s.schema, stmt.SQL)
-	}
+	s.schema = lists.Map(s.gen.CreateSchema(), func(stmt smith.Statement) string { return stmt.SQL })
 	return s
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
@@ -109,12 +110,10 @@ func (r *run) checkEffect(sql string, old, result, current namedAnswer) {
 
 // Audits returns one comparison per table, which checks its indexes and constraints.
 func (s *Suite) Audits() []Comparison {
-	var out []Comparison
-	for _, t := range s.tables() {
+	return lists.Map(s.tables(), func(t *smith.Table) Comparison {
 		audit := s.gen.Audit(t)
-		out = append(out, Comparison{Oracle: "audit", check: func(r *run, _ []string) { r.assert(audit) }})
-	}
-	return out
+		return Comparison{Oracle: "audit", check: func(r *run, _ []string) { r.assert(audit) }}
+	})
 }
 
 func (r *run) assert(assertions []smith.Assertion) {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/lists"
 )
 
 // Success is the value of code(NAME) for a statement that did not fail.
@@ -81,14 +83,7 @@ func describeSide(name string, rows, other []string) string {
 
 // Literal returns the operand that consists of the given rows.
 func Literal(lines []string) string {
-	if len(lines) == 0 {
-		return "empty"
-	}
-	quoted := make([]string, len(lines))
-	for i, line := range lines {
-		quoted[i] = strconv.Quote(line)
-	}
-	return strings.Join(quoted, " + ")
+	return cmp.Or(strings.Join(lists.Map(lines, strconv.Quote), " + "), "empty")
 }
 
 var (

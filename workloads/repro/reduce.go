@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"simulacrum/internal/reduce"
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlname"
 	"simulacrum/workloads/smith"
 )
@@ -111,7 +112,7 @@ func (r *reduction) size() int {
 // reproduce finds a first candidate that fails. It tries cheap clusters first, because all later
 // trials start one.
 func (r *reduction) reproduce(c Case, whole Cluster) bool {
-	sqlKnobs := slices.DeleteFunc(slices.Clone(whole.Knobs), func(k Knob) bool { return !strings.HasPrefix(k.Name, "sql.") })
+	sqlKnobs := lists.Filter(whole.Knobs, func(k Knob) bool { return strings.HasPrefix(k.Name, "sql.") })
 	clusters := []Cluster{{Regions: []Region{{whole.Regions[0].Name, 1}}, Knobs: sqlKnobs}, {whole.Regions, whole.Gateway, sqlKnobs}}
 	// Leases land on other nodes than in the run, so another gateway may be the remote one.
 	first := 1
@@ -233,10 +234,7 @@ func (r *reduction) removeKnobs() {
 // removeNodes tries one node, and then one node in each region.
 func (r *reduction) removeNodes() {
 	c := r.best.cluster
-	var regions []Region
-	for _, region := range c.Regions {
-		regions = append(regions, Region{region.Name, 1})
-	}
+	regions := lists.Map(c.Regions, func(region Region) Region { return Region{region.Name, 1} })
 	if c.Nodes() > 1 && !r.tryCluster(Cluster{Regions: regions[:1], Knobs: c.Knobs}) && len(regions) > 1 && c.Nodes() > len(regions) {
 		r.tryCluster(Cluster{Regions: regions, Knobs: c.Knobs})
 	}

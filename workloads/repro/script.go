@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/lists"
 )
 
 // Step is a statement whose result an assertion may refer to by name.
@@ -76,11 +78,7 @@ func setVariable(sql string) string {
 }
 
 func (s *Script) statements() []string {
-	all := slices.Clone(s.Setup)
-	for _, step := range s.Steps {
-		all = append(all, step.SQL)
-	}
-	return all
+	return slices.Concat(s.Setup, lists.Map(s.Steps, func(step Step) string { return step.SQL }))
 }
 
 // String returns the file.

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
@@ -50,10 +51,7 @@ func (l *Log) preceding(x *Txn) []*Txn {
 	if n < 0 {
 		_, n = concurrentEntries(order, x)
 	}
-	var txns []*Txn
-	for _, e := range order[:n] {
-		txns = append(txns, e.Txn)
-	}
+	txns := lists.Map(order[:n], func(e entry) *Txn { return e.Txn })
 	for _, other := range l.Txns {
 		if other.Implicit && other.Commit.IsZero() && other.Returned < x.Invoked && other.Steps[0].Physical && other.Steps[0].Result != nil {
 			i := slices.IndexFunc(txns, func(later *Txn) bool { return later.Invoked > other.Returned })

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/smith"
 )
@@ -89,11 +90,7 @@ func difference(s *Statement, got, want *Result) string {
 const separator = "\x00"
 
 func joinRows(rows [][]string) []string {
-	joined := make([]string, len(rows))
-	for i, row := range rows {
-		joined[i] = strings.Join(row, separator)
-	}
-	return joined
+	return lists.Map(rows, func(row []string) string { return strings.Join(row, separator) })
 }
 
 func printRow(joined string) string { return strings.ReplaceAll(joined, separator, ", ") }

@@ -1,6 +1,7 @@
 package smith
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 )
@@ -33,10 +34,7 @@ func (g *Generator) Audit(t *Table) []Assertion {
 		out = append(out, Assertion{Subject: "unique key (" + keyList(x.Columns) + ")", SQL: "SELECT " + commas(key) + primary + where, Distinct: true})
 	}
 	// The optimizer may assume that constraints hold, so the conditions hide behind function calls.
-	var broken []string
-	for _, c := range t.Checks {
-		broken = append(broken, "concat("+c.Expr.in("x").sql+"::TEXT) = 'false'")
-	}
+	broken := each(t.Checks, func(c *Check) string { return "concat(" + c.Expr.in("x").sql + "::TEXT) = 'false'" })
 	for _, c := range t.Columns {
 		if c.NotNull {
 			broken = append(broken, "num_nulls(x."+c.Name+") = 1")
@@ -60,10 +58,7 @@ func (g *Generator) Audit(t *Table) []Assertion {
 
 // predicate returns the predicate of a partial index over the alias x, or "true".
 func (x *Index) predicate() string {
-	if x.Where.IsZero() {
-		return "true"
-	}
-	return x.Where.in("x").sql
+	return cmp.Or(x.Where.in("x").sql, "true")
 }
 
 func (g *Generator) auditIndex(t *Table, x *Index) []Assertion {

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // Row numbers of loaded rows start at 0. Other rows use ranges of their own, so that most inserts
@@ -250,10 +252,7 @@ func inUniqueIndex(t *Table, c *Column) bool {
 
 func (g *Generator) onConflict(t *Table, sc *scope) string {
 	x := pick(g, t.uniqueIndexes())
-	target := " ON CONFLICT (" + commas(each(x.Columns, IndexColumn.sql)) + ")"
-	if !x.Where.IsZero() {
-		target += " WHERE " + x.Where.String()
-	}
+	target := " ON CONFLICT (" + commas(each(x.Columns, IndexColumn.sql)) + ")" + sqltext.Clause(" WHERE ", x.Where.String())
 	both := merge(sc, g.tableScope(t, "excluded", emptyScope()), sc.rows)
 	both.tables = nil
 	set := g.assignments(t, both, false)

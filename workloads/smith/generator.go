@@ -6,7 +6,9 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlname"
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // Feature is a set of language features.
@@ -256,48 +258,21 @@ func (g *Generator) oneOf(choices ...string) string { return pick(g, choices) }
 
 // maybe returns s with the given probability, and otherwise "".
 func (g *Generator) maybe(percent int, s string) string {
-	if g.chance(percent) {
-		return s
-	}
-	return ""
+	return sqltext.If(g.chance(percent), s)
 }
 
 func pick[T any](g *Generator, list []T) T { return list[g.Rand.IntN(len(list))] }
 
 // sample returns up to n distinct elements of list in random order.
 func sample[T any](g *Generator, list []T, n int) []T {
-	var out []T
-	for _, i := range g.Rand.Perm(len(list))[:min(n, len(list))] {
-		out = append(out, list[i])
-	}
-	return out
+	return each(g.Rand.Perm(len(list))[:min(n, len(list))], func(i int) T { return list[i] })
 }
 
-func filter[T any](list []T, keep func(T) bool) []T {
-	var out []T
-	for _, x := range list {
-		if keep(x) {
-			out = append(out, x)
-		}
-	}
-	return out
-}
+// These helpers occur in most productions of the grammar, so they have short names.
 
-// find returns the first element that matches, or nil.
-func find[T any](list []*T, matches func(*T) bool) *T {
-	if i := slices.IndexFunc(list, matches); i >= 0 {
-		return list[i]
-	}
-	return nil
-}
-
-func each[T, U any](list []T, f func(T) U) []U {
-	out := make([]U, len(list))
-	for i, x := range list {
-		out[i] = f(x)
-	}
-	return out
-}
+func filter[T any](list []T, keep func(T) bool) []T { return lists.Filter(list, keep) }
+func each[T, U any](list []T, f func(T) U) []U      { return lists.Map(list, f) }
+func quote(s string) string                         { return sqltext.Literal(s) }
 
 // repeat returns the results of n calls of f.
 func repeat[T any](n int, f func() T) []T {
@@ -309,9 +284,6 @@ func repeat[T any](n int, f func() T) []T {
 }
 
 func commas(list []string) string { return strings.Join(list, ", ") }
-
-// quote returns s as a string literal.
-func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
 // substitute replaces $1 to $9 in format with args.
 func substitute(format string, args []string) string {

@@ -1,9 +1,12 @@
 package smith
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
-	"strings"
+
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // Schema describes the objects that exist in the database. Objects refer to each other by pointer,
@@ -149,10 +152,8 @@ func keyList(key []IndexColumn) string {
 // FullName returns the name by which statements refer to the table.
 func (t *Table) FullName() string {
 	switch {
-	case t.Database != "" && t.Schema == "":
-		return t.Database + ".public." + t.Name
 	case t.Database != "":
-		return t.Database + "." + t.Schema + "." + t.Name
+		return t.Database + "." + cmp.Or(t.Schema, "public") + "." + t.Name
 	case t.Schema != "":
 		return t.Schema + "." + t.Name
 	}
@@ -161,7 +162,7 @@ func (t *Table) FullName() string {
 
 // Column returns the column with the given name, or nil.
 func (t *Table) Column(name string) *Column {
-	return find(t.Columns, func(c *Column) bool { return c.Name == name })
+	return lists.Find(t.Columns, func(c *Column) bool { return c.Name == name })
 }
 
 // CreateSQL returns CREATE VIEW, or CREATE TABLE without the secondary indexes.
@@ -175,11 +176,7 @@ func (t *Table) CreateSQL() string {
 	}
 	parts = append(parts, each(t.Checks, (*Check).Definition)...)
 	parts = append(parts, each(t.ForeignKeys, (*ForeignKey).Definition)...)
-	sql := "CREATE TABLE " + t.FullName() + " (" + commas(parts) + ")"
-	if t.Locality != "" {
-		sql += " LOCALITY " + t.Locality
-	}
-	return sql
+	return "CREATE TABLE " + t.FullName() + " (" + commas(parts) + ")" + sqltext.Clause(" LOCALITY ", t.Locality)
 }
 
 // allIndexes returns the primary index, if the table has a key, followed by the secondary indexes.
@@ -208,51 +205,33 @@ func (t *Table) uniqueKeys() [][]*Column {
 
 // counter returns the column that holds row numbers, or nil.
 func (t *Table) counter() *Column {
-	return find(t.Columns, func(c *Column) bool { return c.Counter && c.Type.isInteger() })
+	return lists.Find(t.Columns, func(c *Column) bool { return c.Counter && c.Type.isInteger() })
 }
 
 // Definition returns the column as CREATE TABLE and ADD COLUMN declare it.
 func (c *Column) Definition() string {
-	parts := []string{c.Name, c.Type.SQL()}
-	if c.NotNull {
-		parts = append(parts, "NOT NULL")
-	}
+	sql := c.Name + " " + c.Type.SQL() + sqltext.If(c.NotNull, " NOT NULL")
 	switch {
 	case c.Identity != "":
-		parts = append(parts, c.Identity)
+		sql += " " + c.Identity
 	case c.Default != "":
-		parts = append(parts, "DEFAULT "+c.Default)
+		sql += " DEFAULT " + c.Default
 	case c.Virtual:
-		parts = append(parts, "AS ("+c.Computed.String()+") VIRTUAL")
+		sql += " AS (" + c.Computed.String() + ") VIRTUAL"
 	case !c.Computed.IsZero():
-		parts = append(parts, "GENERATED ALWAYS AS ("+c.Computed.String()+") STORED")
+		sql += " GENERATED ALWAYS AS (" + c.Computed.String() + ") STORED"
 	}
-	return strings.Join(parts, " ")
+	return sql
 }
 
 // CreateSQL returns the statement that creates the index on t.
 func (x *Index) CreateSQL(t *Table) string {
-	sql := "CREATE INDEX "
-	if x.Unique {
-		sql = "CREATE UNIQUE INDEX "
-	}
-	sql += x.Name + " ON " + t.FullName()
-	if x.Inverted {
-		sql += " USING gin"
-	} else if x.Method != "" {
-		sql += " USING " + x.Method
-	}
-	sql += " (" + keyList(x.Columns) + ")"
-	if x.Buckets > 0 {
-		sql += " USING HASH WITH (bucket_count = " + strconv.Itoa(x.Buckets) + ")"
-	}
-	if len(x.Storing) > 0 {
-		sql += " INCLUDE (" + commas(columnNames(x.Storing)) + ")"
-	}
-	if !x.Where.IsZero() {
-		sql += " WHERE " + x.Where.String()
-	}
-	return sql
+	method := cmp.Or(sqltext.If(x.Inverted, "gin"), x.Method)
+	return "CREATE " + sqltext.If(x.Unique, "UNIQUE ") + "INDEX " + x.Name + " ON " + t.FullName() +
+		sqltext.Clause(" USING ", method) + " (" + keyList(x.Columns) + ")" +
+		sqltext.If(x.Buckets > 0, " USING HASH WITH (bucket_count = "+strconv.Itoa(x.Buckets)+")") +
+		sqltext.If(len(x.Storing) > 0, " INCLUDE ("+commas(columnNames(x.Storing))+")") +
+		sqltext.Clause(" WHERE ", x.Where.String())
 }
 
 // Uses reports whether the index has c in its key, its stored columns or its predicate.
@@ -275,18 +254,11 @@ func (c *Check) Definition() string {
 
 // Definition returns the constraint as CREATE TABLE and ALTER TABLE ADD declare it.
 func (f *ForeignKey) Definition() string {
-	sql := "CONSTRAINT " + f.Name + " FOREIGN KEY (" + commas(columnNames(f.Columns)) + ") REFERENCES " +
-		f.Parent.FullName() + " (" + commas(columnNames(f.ParentColumns)) + ")"
-	if f.MatchFull {
-		sql += " MATCH FULL"
-	}
-	if f.OnDelete != "" {
-		sql += " ON DELETE " + f.OnDelete
-	}
-	if f.OnUpdate != "" {
-		sql += " ON UPDATE " + f.OnUpdate
-	}
-	return sql
+	return "CONSTRAINT " + f.Name + " FOREIGN KEY (" + commas(columnNames(f.Columns)) + ") REFERENCES " +
+		f.Parent.FullName() + " (" + commas(columnNames(f.ParentColumns)) + ")" +
+		sqltext.If(f.MatchFull, " MATCH FULL") +
+		sqltext.Clause(" ON DELETE ", f.OnDelete) +
+		sqltext.Clause(" ON UPDATE ", f.OnUpdate)
 }
 
 // CreateSQL returns the statement that creates the type.

@@ -91,11 +91,9 @@ func (c *Catalog) intersect(pg *Catalog) *Catalog {
 			out.functions = append(out.functions, &f)
 		}
 	}
-	for _, k := range pg.casts {
-		if slices.ContainsFunc(c.casts, func(o cast) bool { return o.from == k.from && o.to == k.to }) {
-			out.casts = append(out.casts, k)
-		}
-	}
+	out.casts = filter(pg.casts, func(k cast) bool {
+		return slices.ContainsFunc(c.casts, func(o cast) bool { return o.from == k.from && o.to == k.to })
+	})
 	return out
 }
 

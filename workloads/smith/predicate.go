@@ -3,6 +3,8 @@ package smith
 import (
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/sqltext"
 )
 
 var (
@@ -265,10 +267,7 @@ func (g *Generator) where(sc *scope, depth int) string {
 	case n < 7:
 		parts = append(parts, g.condition(sc, depth))
 	}
-	if len(parts) == 0 {
-		return ""
-	}
-	return " WHERE " + strings.Join(parts, " AND ")
+	return sqltext.Clause(" WHERE ", strings.Join(parts, " AND "))
 }
 
 // subqueryCondition returns EXISTS, IN, ANY or ALL over a subquery.

@@ -1,9 +1,12 @@
 package smith
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // Query returns a SELECT statement over the schema.
@@ -36,10 +39,8 @@ func (g *Generator) anyQuery(scanPercent int) Statement {
 // Dump returns a query for all predictable columns of t.
 func (g *Generator) Dump(t *Table) Statement {
 	cols := filter(t.Columns, func(c *Column) bool { return !c.Unpredictable })
-	if len(cols) == 0 {
-		return Statement{SQL: "SELECT count(*) FROM " + t.FullName(), Deterministic: true}
-	}
-	return Statement{SQL: "SELECT " + commas(columnNames(cols)) + " FROM " + t.FullName(), Deterministic: true}
+	list := cmp.Or(commas(columnNames(cols)), "count(*)")
+	return Statement{SQL: "SELECT " + list + " FROM " + t.FullName(), Deterministic: true}
 }
 
 func (g *Generator) baseTables() []*Table {
@@ -194,12 +195,7 @@ func (g *Generator) totalOrder(sc *scope) []string {
 	return order
 }
 
-func descending(desc bool) string {
-	if desc {
-		return " DESC"
-	}
-	return ""
-}
+func descending(desc bool) string { return sqltext.If(desc, " DESC") }
 
 func indexOrder(key []IndexColumn, alias string, reverse bool) []string {
 	return each(key, func(k IndexColumn) string { return keyRef(k, alias).sql + descending(k.Desc != reverse) })

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/lists"
 )
 
 func ddl(sql string) Statement {
@@ -77,11 +79,8 @@ func (g *Generator) createAndLoad(t *Table) []Statement {
 
 // CreateTable returns the statements that create t and its indexes.
 func (g *Generator) CreateTable(t *Table) []Statement {
-	out := []Statement{ddl(t.CreateSQL())}
-	for _, x := range t.Indexes {
-		out = append(out, ddl(x.CreateSQL(t)))
-	}
-	return out
+	indexes := each(t.Indexes, func(x *Index) Statement { return ddl(x.CreateSQL(t)) })
+	return append([]Statement{ddl(t.CreateSQL())}, indexes...)
 }
 
 // NewEnum returns an enum type whose labels are not in alphabetical order.
@@ -326,7 +325,7 @@ func (g *Generator) NewCheck(t *Table) *Check {
 }
 
 func foreignKeyOf(t *Table, c *Column) *ForeignKey {
-	return find(t.ForeignKeys, func(f *ForeignKey) bool { return slices.Contains(f.Columns, c) })
+	return lists.Find(t.ForeignKeys, func(f *ForeignKey) bool { return slices.Contains(f.Columns, c) })
 }
 
 // Locality returns a locality that t can have, or "" if the database has no regions.

@@ -3,6 +3,8 @@ package smith
 import (
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // This file generates small queries that aim at one access path or operator. In a query drawn from
@@ -45,10 +47,7 @@ func (g *Generator) indexJoin() indexedJoin {
 
 // hintFor sometimes returns a hint that forces the secondary index x.
 func (g *Generator) hintFor(x *Index) string {
-	if x.Name == "" || g.stmt.inView || !g.use(IndexHints, 30) {
-		return ""
-	}
-	return "@" + x.Name
+	return sqltext.If(x.Name != "" && !g.stmt.inView && g.use(IndexHints, 30), "@"+x.Name)
 }
 
 // keyConditions returns conditions on a prefix of the key of x, at least one of which refers to

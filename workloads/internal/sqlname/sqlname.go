@@ -14,6 +14,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/sqltext"
 )
 
 // keywords are the keywords that are drawn as names. None is the name of a built-in type, function
@@ -51,9 +53,7 @@ func Stored(identifier string) string {
 }
 
 // Literal returns the stored name for an identifier as a string constant.
-func Literal(identifier string) string { return literal(Stored(identifier)) }
-
-func literal(text string) string { return "'" + escape(text) + "'" }
+func Literal(identifier string) string { return sqltext.Literal(Stored(identifier)) }
 
 func escape(text string) string { return strings.ReplaceAll(text, "'", "''") }
 
@@ -144,7 +144,7 @@ func (n *Names) Rename(sql string) string {
 		if text[0] == '\'' {
 			content := strings.ReplaceAll(text[1:len(text)-1], "''", "'")
 			if beforeSQL.MatchString(sql[max(0, at[0]-maxContext):at[0]]) || afterSQL.MatchString(sql[at[1]:]) {
-				renamed = literal(n.Rename(content))
+				renamed = sqltext.Literal(n.Rename(content))
 			} else if name := n.drawn[content]; name != "" {
 				renamed = Literal(name)
 			}
@@ -177,7 +177,7 @@ func Replace(sql, old, replacement string) string {
 			b.WriteString(sql[copied:at[0]] + replacement)
 			copied = at[1]
 		case text[0] == '\'' && Mentions(text, old):
-			b.WriteString(sql[copied:at[0]] + literal(Replace(strings.ReplaceAll(text[1:len(text)-1], "''", "'"), old, replacement)))
+			b.WriteString(sql[copied:at[0]] + sqltext.Literal(Replace(strings.ReplaceAll(text[1:len(text)-1], "''", "'"), old, replacement)))
 			copied = at[1]
 		}
 	}
