@@ -131,8 +131,8 @@ func leafDocuments(document json.RawMessage) []string {
 // expression. Reading the column on both would miss a bug in the code that they share.
 func expressionCheck(t *smith.Table, c *smith.Column, expression string) serial.Statement {
 	const format = "SELECT %s, %s FROM %s"
-	s := query(format, counter(t).Name, c.Name, t.FullName())
-	s.Reference = fmt.Sprintf(format, counter(t).Name, fmt.Sprintf("CAST(%s AS %s)", expression, c.Type.SQL()), t.FullName())
+	s := query(format, t.Counter().Name, c.Name, t.FullName())
+	s.Reference = fmt.Sprintf(format, t.Counter().Name, fmt.Sprintf("CAST(%s AS %s)", expression, c.Type.SQL()), t.FullName())
 	return s
 }
 

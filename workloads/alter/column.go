@@ -28,9 +28,7 @@ func visibleColumns(t *smith.Table) []*smith.Column {
 
 // plainColumns returns the visible columns that statements assign and that do not locate rows.
 func (g *Generator) plainColumns(t *smith.Table) []*smith.Column {
-	return lists.Filter(visibleColumns(t), func(c *smith.Column) bool {
-		return c.Computed.IsZero() && c.Identity == "" && !c.Counter && !g.isRegionColumn(c)
-	})
+	return lists.Filter(assignable(t), func(c *smith.Column) bool { return c.Identity == "" && !c.Counter && !g.isRegionColumn(c) })
 }
 
 // columnToAlter returns a plain column, or nil. The focus may be of any kind, since no statement
@@ -43,15 +41,6 @@ func (g *Generator) columnToAlter(t *smith.Table) *smith.Column {
 }
 
 func inPrimaryKey(t *smith.Table, c *smith.Column) bool { return inKey(t.PrimaryKey, c) }
-
-// withDependents returns a column and the computed columns that use it.
-func withDependents(t *smith.Table, c *smith.Column) []*smith.Column {
-	return lists.Filter(t.Columns, func(o *smith.Column) bool { return o == c || o.Computed.Uses(c) })
-}
-
-func columnNames(columns []*smith.Column) []string {
-	return lists.Map(columns, func(c *smith.Column) string { return c.Name })
-}
 
 func (g *Generator) addColumn(t *smith.Table) *Change {
 	if len(t.Columns) >= maxColumns {
@@ -80,19 +69,19 @@ func (g *Generator) addColumnOf(t *smith.Table, c *smith.Column) *Change {
 
 func (g *Generator) dropColumn(t *smith.Table) *Change {
 	c := g.pickColumn(lists.Filter(t.Columns, func(c *smith.Column) bool {
-		return !c.Hidden && !c.Counter && !g.isRegionColumn(c) && !slices.ContainsFunc(withDependents(t, c), func(o *smith.Column) bool { return inPrimaryKey(t, o) })
+		return !c.Hidden && !c.Counter && !g.isRegionColumn(c) && !slices.ContainsFunc(t.WithDependents(c), func(o *smith.Column) bool { return inPrimaryKey(t, o) })
 	}))
 	if c == nil || len(t.Columns) <= minColumns || g.opts.Postgres && g.hasDependents(t, c) {
 		return nil
 	}
-	names := columnNames(withDependents(t, c))
+	names := smith.ColumnNames(t.WithDependents(c))
 	effects := serial.Change{Names: names, Transient: []string{classData, classConstraint}, AllWrites: names, Reads: names}
-	if slices.ContainsFunc(t.Indexes, func(x *smith.Index) bool { return x.Unique && slices.ContainsFunc(withDependents(t, c), x.Uses) }) {
+	if slices.ContainsFunc(t.Indexes, func(x *smith.Index) bool { return x.Unique && slices.ContainsFunc(t.WithDependents(c), x.Uses) }) {
 		effects.Writes, effects.Reads = []string{t.Name}, []string{t.Name}
 	}
 	cascade := g.optional(25, " CASCADE")
 	change := alterTable(t, "DROP COLUMN "+c.Name+cascade, effects, func() {
-		for _, gone := range withDependents(t, c) {
+		for _, gone := range t.WithDependents(c) {
 			g.forgetColumn(t, gone)
 		}
 	})
@@ -105,15 +94,16 @@ func (g *Generator) dropColumn(t *smith.Table) *Change {
 // hasDependents reports whether anything but a plain index uses the column. PostgreSQL has other
 // rules than CockroachDB for dropping such a column or changing its type.
 func (g *Generator) hasDependents(t *smith.Table, c *smith.Column) bool {
-	uses := func(f *smith.ForeignKey) bool {
-		return slices.Contains(f.Columns, c) || slices.Contains(f.ParentColumns, c)
-	}
-	return len(withDependents(t, c)) > 1 ||
-		slices.ContainsFunc(t.Checks, func(k *smith.Check) bool { return k.Expr.Uses(c) }) ||
+	uses := func(f *smith.ForeignKey) bool { return inForeignKey(f, c) }
+	return usedInExpression(t, c) ||
 		slices.ContainsFunc(t.Indexes, func(x *smith.Index) bool { return x.Uses(c) && !isPlain(x) }) ||
 		slices.ContainsFunc(g.Smith.Schema.Tables, func(o *smith.Table) bool {
 			return slices.Contains(o.Reads, t) || slices.ContainsFunc(o.ForeignKeys, uses)
 		}) || slices.ContainsFunc(t.ForeignKeys, uses)
+}
+
+func inForeignKey(f *smith.ForeignKey, c *smith.Column) bool {
+	return slices.Contains(f.Columns, c) || slices.Contains(f.ParentColumns, c)
 }
 
 // isPlain reports whether an index is neither partial nor inverted, and has no expression.
@@ -127,9 +117,7 @@ func (g *Generator) forgetColumn(t *smith.Table, c *smith.Column) {
 	t.Indexes = lists.Filter(t.Indexes, func(x *smith.Index) bool { return !x.Uses(c) })
 	t.Checks = lists.Filter(t.Checks, func(k *smith.Check) bool { return !k.Expr.Uses(c) })
 	for _, o := range g.Tables() {
-		o.ForeignKeys = lists.Filter(o.ForeignKeys, func(f *smith.ForeignKey) bool {
-			return !slices.Contains(f.Columns, c) && !slices.Contains(f.ParentColumns, c)
-		})
+		o.ForeignKeys = lists.Filter(o.ForeignKeys, func(f *smith.ForeignKey) bool { return !inForeignKey(f, c) })
 	}
 }
 
@@ -198,7 +186,7 @@ func (g *Generator) alterType(t *smith.Table) *Change {
 	if conv.using != "" {
 		command += " USING " + fmt.Sprintf(conv.using, c.Name)
 	}
-	names := columnNames(withDependents(t, c))
+	names := smith.ColumnNames(t.WithDependents(c))
 	effects := serial.Change{Names: names, Transient: []string{classData, codeUnique}, Writes: names, Reads: names}
 	change := alterTable(t, command, effects, func() { c.Type = conv.to })
 	change.Copies = true
@@ -206,7 +194,7 @@ func (g *Generator) alterType(t *smith.Table) *Change {
 }
 
 func usedInExpression(t *smith.Table, c *smith.Column) bool {
-	return len(withDependents(t, c)) > 1 || slices.ContainsFunc(t.Checks, func(k *smith.Check) bool { return k.Expr.Uses(c) }) ||
+	return len(t.WithDependents(c)) > 1 || slices.ContainsFunc(t.Checks, func(k *smith.Check) bool { return k.Expr.Uses(c) }) ||
 		slices.ContainsFunc(t.Indexes, func(x *smith.Index) bool {
 			return x.Where.Uses(c) || slices.ContainsFunc(x.Columns, func(k smith.IndexColumn) bool { return k.Expr.Uses(c) })
 		})

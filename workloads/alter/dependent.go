@@ -35,17 +35,10 @@ func (g *Generator) Probe(t *smith.Table) Probe {
 
 // rowFilter returns a condition that many rows satisfy.
 func (g *Generator) rowFilter(t *smith.Table) string {
-	if k := counter(t); k != nil && g.chance(65) {
+	if k := t.Counter(); k != nil && g.chance(65) {
 		return fmt.Sprintf("%s %% %d <> %d", k.Name, 3+g.intN(5), g.intN(3))
 	}
 	return g.Smith.Predicate(t).String()
-}
-
-func counter(t *smith.Table) *smith.Column {
-	if i := slices.IndexFunc(t.Columns, func(c *smith.Column) bool { return c.Counter }); i >= 0 {
-		return t.Columns[i]
-	}
-	return nil
 }
 
 // keyRange returns a condition for at most n values of the counter.
@@ -67,7 +60,7 @@ func (g *Generator) firstRows(t *smith.Table, key []*smith.Column) serial.Statem
 	for _, c := range key {
 		order = append(order, "x."+c.Name+direction)
 	}
-	s := query("SELECT %s, %s FROM %s AS x%s ORDER BY %s LIMIT %d%s", strings.Join(columnNames(key), ", "), selectList(t), t.FullName(),
+	s := query("SELECT %s, %s FROM %s AS x%s ORDER BY %s LIMIT %d%s", smith.ColumnList(key), selectList(t), t.FullName(),
 		g.optional(70, " WHERE "+g.rowFilter(t)), strings.Join(order, ", "), 1+g.intN(6), g.optional(20, fmt.Sprint(" OFFSET ", 1+g.intN(8))))
 	s.Ordered = true
 	return s
@@ -84,7 +77,7 @@ func (g *Generator) partlyLocking(t *smith.Table, key []*smith.Column) serial.St
 		list = append(list, "a."+c.Name, "b."+c.Name)
 	}
 	where := ""
-	if k := counter(t); k != nil {
+	if k := t.Counter(); k != nil {
 		where = " WHERE " + g.keyRange(t, "a."+k.Name, 8)
 	}
 	return query("SELECT %s FROM %s AS a JOIN %[2]s AS b ON %s%s FOR UPDATE OF b", strings.Join(list, ", "), t.FullName(), strings.Join(on, " AND "), where)

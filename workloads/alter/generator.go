@@ -217,7 +217,7 @@ func (g *Generator) DescriptorOnly(t *smith.Table) serial.Statement {
 
 // Tables returns the tables of the model, without views.
 func (g *Generator) Tables() []*smith.Table {
-	tables := lists.Filter(g.Smith.Schema.Tables, func(t *smith.Table) bool { return t.View == "" })
+	tables := g.Smith.Schema.BaseTables()
 	if g.large != nil {
 		tables = append(tables, g.large)
 	}
@@ -266,11 +266,16 @@ func single(s serial.Statement, apply func()) *Change {
 	return &Change{Statements: []serial.Statement{s}, Apply: apply}
 }
 
+// tableChange is like single, for a statement that concerns the table t.
+func tableChange(t *smith.Table, s serial.Statement, apply func()) *Change {
+	return &Change{Statements: []serial.Statement{s}, Apply: apply, table: t}
+}
+
 // alterTable returns a change that consists of one command of ALTER TABLE.
 func alterTable(t *smith.Table, command string, effects serial.Change, apply func()) *Change {
 	effects.Names = append(effects.Names, t.Name)
-	c := single(ddl(&effects, "ALTER TABLE %s %s", t.FullName(), command), apply)
-	c.table, c.command = t, command
+	c := tableChange(t, ddl(&effects, "ALTER TABLE %s %s", t.FullName(), command), apply)
+	c.command = command
 	return c
 }
 

@@ -17,10 +17,7 @@ func (g *Generator) createIndex(t *smith.Table) *Change {
 	if len(t.Indexes) >= maxIndexes {
 		return nil
 	}
-	if x := g.Smith.NewIndex(t); x != nil {
-		return g.createIndexOf(t, x)
-	}
-	return nil
+	return g.createIndexOf(t, g.Smith.NewIndex(t))
 }
 
 func (g *Generator) createIndexOf(t *smith.Table, x *smith.Index) *Change {
@@ -28,9 +25,7 @@ func (g *Generator) createIndexOf(t *smith.Table, x *smith.Index) *Change {
 	if x.Unique {
 		effects.Transient, effects.Writes = append(effects.Transient, codeUnique), []string{t.Name}
 	}
-	c := single(ddl(effects, "%s", x.CreateSQL(t)), func() { g.addIndex(t, x) })
-	c.table = t
-	return c
+	return tableChange(t, ddl(effects, "%s", x.CreateSQL(t)), func() { g.addIndex(t, x) })
 }
 
 // marginalIndex creates a unique index over two rows, which are often made duplicates first and
@@ -40,7 +35,7 @@ func (g *Generator) marginalIndex(t *smith.Table) *Change {
 	if movable := pick(g, g.byRow); slices.Contains(g.Tables(), movable) && g.chance(70) {
 		t = movable
 	}
-	k, key := counter(t), g.keyColumns(t, func(c *smith.Column) bool { return slices.Contains(g.plainColumns(t), c) })
+	k, key := t.Counter(), g.keyColumns(t, func(c *smith.Column) bool { return slices.Contains(g.plainColumns(t), c) })
 	if k == nil || len(key) == 0 || len(t.Indexes) >= maxIndexes {
 		return nil
 	}
@@ -63,13 +58,9 @@ func (g *Generator) addIndex(t *smith.Table, x *smith.Index) {
 			columns = append(columns, k.Column)
 		}
 	}
-	if hasColumns(t, columns) {
+	if lists.ContainsAll(t.Columns, columns) {
 		t.Indexes = append(t.Indexes, x)
 	}
-}
-
-func hasColumns(t *smith.Table, columns []*smith.Column) bool {
-	return !slices.ContainsFunc(columns, func(c *smith.Column) bool { return !slices.Contains(t.Columns, c) })
 }
 
 // namedIndexes returns the indexes whose names are the same on the reference.
@@ -99,9 +90,7 @@ func (g *Generator) dropIndex(t *smith.Table) *Change {
 		return alterTable(t, "DROP CONSTRAINT "+x.Name, effects, apply)
 	}
 	effects.Names = append(effects.Names, t.Name)
-	c := single(ddl(&effects, "DROP INDEX %s%s%s", g.optional(10, "IF EXISTS "), g.indexName(t, x), g.optional(10, " CASCADE")), apply)
-	c.table = t
-	return c
+	return tableChange(t, ddl(&effects, "DROP INDEX %s%s%s", g.optional(10, "IF EXISTS "), g.indexName(t, x), g.optional(10, " CASCADE")), apply)
 }
 
 // keyColumns returns one to three visible columns whose types every index supports.
@@ -118,18 +107,6 @@ func (g *Generator) keyColumns(t *smith.Table, keep func(*smith.Column) bool) []
 	return key
 }
 
-func keyList(key []smith.IndexColumn) string {
-	var parts []string
-	for _, k := range key {
-		part := k.Column.Name
-		if k.Desc {
-			part += " DESC"
-		}
-		parts = append(parts, part)
-	}
-	return strings.Join(parts, ", ")
-}
-
 func (g *Generator) addUnique(t *smith.Table) *Change {
 	if x := pick(g, lists.Filter(g.namedIndexes(t), func(x *smith.Index) bool { return x.Unique })); x != nil && g.chance(25) {
 		return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE USING INDEX "+x.Name, serial.Change{Names: []string{x.Name}},
@@ -141,7 +118,7 @@ func (g *Generator) addUnique(t *smith.Table) *Change {
 	}
 	effects := serial.Change{Names: []string{x.Name}, Transient: []string{codeUnique}, Writes: []string{t.Name}}
 	withoutIndex := sqltext.If(!g.opts.Postgres && g.chance(25), "WITHOUT INDEX ")
-	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE "+withoutIndex+"("+keyList(x.Columns)+")", effects, func() {
+	return alterTable(t, "ADD CONSTRAINT "+x.Name+" UNIQUE "+withoutIndex+"("+smith.KeyList(x.Columns)+")", effects, func() {
 		g.constraints = append(g.constraints, x)
 		g.addIndex(t, x)
 	})
@@ -155,7 +132,7 @@ func (g *Generator) notValid() string {
 
 func (g *Generator) addCheck(t *smith.Table) *Change {
 	k := g.Smith.NewCheck(t)
-	if k == nil || len(t.Checks) >= maxChecks {
+	if len(t.Checks) >= maxChecks {
 		return nil
 	}
 	if g.chance(15) { // most rows pass a generated check; this one is likely to fail the job
@@ -167,7 +144,7 @@ func (g *Generator) addCheck(t *smith.Table) *Change {
 func (g *Generator) addCheckOf(t *smith.Table, k *smith.Check) *Change {
 	effects := serial.Change{Names: []string{k.Name}, Transient: []string{codeCheck, classData}}
 	return alterTable(t, "ADD "+k.Definition()+g.notValid(), effects, func() {
-		if hasColumns(t, k.Expr.Columns) {
+		if lists.ContainsAll(t.Columns, k.Expr.Columns) {
 			t.Checks = append(t.Checks, k)
 		}
 	})
@@ -188,7 +165,7 @@ func (g *Generator) addForeignKeyOf(t *smith.Table, f *smith.ForeignKey) *Change
 	tables := []string{t.Name, f.Parent.Name}
 	effects := serial.Change{Names: []string{f.Name, f.Parent.Name}, Transient: []string{codeForeignKey}, Writes: tables}
 	c := alterTable(t, "ADD "+f.Definition()+g.notValid(), effects, func() {
-		if hasColumns(t, f.Columns) && hasColumns(f.Parent, f.ParentColumns) && slices.Contains(g.Tables(), f.Parent) {
+		if lists.ContainsAll(t.Columns, f.Columns) && lists.ContainsAll(f.Parent.Columns, f.ParentColumns) && slices.Contains(g.Tables(), f.Parent) {
 			t.ForeignKeys = append(t.ForeignKeys, f)
 		}
 	})
@@ -243,7 +220,7 @@ func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
 		key[i].Desc = g.chance(30)
 	}
 	effects := serial.Change{Transient: []string{codeUnique}, Writes: []string{t.Name}}
-	change := alterTable(t, "ALTER PRIMARY KEY USING COLUMNS ("+keyList(key)+")", effects, func() {
+	change := alterTable(t, "ALTER PRIMARY KEY USING COLUMNS ("+smith.KeyList(key)+")", effects, func() {
 		if len(t.PrimaryKey) > 0 {
 			name := sqlname.Stored(t.Name)
 			for _, k := range t.PrimaryKey {
@@ -263,12 +240,9 @@ func (g *Generator) alterPrimaryKey(t *smith.Table) *Change {
 
 // rowKey returns the columns of the primary key, or nil if their values differ on the reference.
 func rowKey(t *smith.Table) []*smith.Column {
-	var key []*smith.Column
-	for _, k := range t.PrimaryKey {
-		if !slices.Contains(visibleColumns(t), k.Column) {
-			return nil
-		}
-		key = append(key, k.Column)
+	key := lists.Map(t.PrimaryKey, func(k smith.IndexColumn) *smith.Column { return k.Column })
+	if len(key) == 0 || !lists.ContainsAll(visibleColumns(t), key) {
+		return nil
 	}
 	return key
 }

@@ -64,7 +64,7 @@ func (g *Generator) addRegionColumn(t *smith.Table) *Change {
 		c.Default = last
 		return g.addColumnOf(t, c)
 	}
-	stored := &smith.Table{Name: t.Name, Columns: lists.Filter(visibleColumns(t), func(c *smith.Column) bool { return c.Computed.IsZero() })}
+	stored := &smith.Table{Name: t.Name, Columns: assignable(t)}
 	if len(stored.Columns) == 0 {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (g *Generator) MoveRows(t *smith.Table) (serial.Statement, bool) {
 		return serial.Statement{}, false
 	}
 	to, where := pick(g, g.opts.Regions), g.Smith.Predicate(t).String()
-	if k := counter(t); k != nil && g.chance(60) { // neighbouring rows end up in different regions
+	if k := t.Counter(); k != nil && g.chance(60) { // neighbouring rows end up in different regions
 		where = fmt.Sprintf("%s %% %d = %d", k.Name, 2+g.intN(2), g.intN(2))
 	} else if g.chance(60) { // lets DROP REGION succeed
 		to, where = pick(g, g.regionType.Labels), "crdb_region::TEXT = "+sqltext.Literal(g.optionalRegion())

@@ -96,9 +96,9 @@ func (g *Generator) insert(t *smith.Table) serial.Statement {
 	case g.chance(50) && !g.opts.Postgres:
 		verb = "UPSERT"
 	default:
-		suffix = fmt.Sprintf(" ON CONFLICT (%s) DO UPDATE SET %s = excluded.%[2]s", strings.Join(columnNames(key), ", "), c.Name)
+		suffix = fmt.Sprintf(" ON CONFLICT (%s) DO UPDATE SET %s = excluded.%[2]s", smith.ColumnList(key), c.Name)
 	}
-	s := write("%s INTO %s (%s) VALUES (%s)%s", verb, t.FullName(), strings.Join(columnNames(columns), ", "), strings.Join(values, ", "), suffix)
+	s := write("%s INTO %s (%s) VALUES (%s)%s", verb, t.FullName(), smith.ColumnList(columns), strings.Join(values, ", "), suffix)
 	s.OneRow = suffix == "" && verb == "INSERT"
 	return s
 }
@@ -122,7 +122,7 @@ func (g *Generator) bulkInsert(from, to int) serial.Statement {
 		values = append(values, fmt.Sprintf("CASE n %% %d WHEN 0 THEN %s WHEN 1 THEN %s ELSE %s END", 3+g.intN(3), g.Smith.Value(c), g.Smith.Value(c), g.Smith.Literal(c.Type)))
 	}
 	return write("INSERT INTO %s (%s) SELECT %s FROM generate_series(%d, %d) AS g(n) ON CONFLICT (%s) DO NOTHING",
-		g.large.FullName(), strings.Join(columnNames(columns), ", "), strings.Join(values, ", "), from, to, g.largeKey())
+		g.large.FullName(), smith.ColumnList(columns), strings.Join(values, ", "), from, to, g.largeKey())
 }
 
 func query(format string, args ...any) serial.Statement {

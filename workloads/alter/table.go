@@ -85,8 +85,7 @@ func (g *Generator) forgetTable(t *smith.Table) {
 
 // truncate empties a table, and usually fills it again in the same transaction.
 func (g *Generator) truncate(t *smith.Table) *Change {
-	c := single(ddl(&serial.Change{Names: []string{t.Name}}, "TRUNCATE %s%s", t.FullName(), g.optional(30, " CASCADE")), nil)
-	c.table = t
+	c := tableChange(t, ddl(&serial.Change{Names: []string{t.Name}}, "TRUNCATE %s%s", t.FullName(), g.optional(30, " CASCADE")), nil)
 	switch {
 	case g.chance(30):
 	case t == g.large:
@@ -120,9 +119,7 @@ func (g *Generator) rename(t *smith.Table) *Change {
 	}
 	newName := g.Smith.Name(prefix)
 	effects := &serial.Change{Names: []string{t.Name}, OldName: *name, NewName: newName}
-	c := single(ddl(effects, "%s TO %s", command, newName), func() { *name = newName })
-	c.table = t
-	return c
+	return tableChange(t, ddl(effects, "%s TO %s", command, newName), func() { *name = newName })
 }
 
 func (g *Generator) changeView(*smith.Table) *Change {
@@ -131,9 +128,6 @@ func (g *Generator) changeView(*smith.Table) *Change {
 		return single(ddl(&serial.Change{}, "DROP VIEW IF EXISTS %s CASCADE", v.FullName()), func() { g.forgetTable(v) })
 	}
 	v := g.Smith.NewView()
-	if v == nil {
-		return nil
-	}
 	return single(ddl(&serial.Change{}, "%s", v.CreateSQL()), func() { g.Smith.Schema.Tables = append(g.Smith.Schema.Tables, v) })
 }
 

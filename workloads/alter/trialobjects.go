@@ -3,7 +3,6 @@ package alter
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"simulacrum/workloads/internal/sqltext"
 	"simulacrum/workloads/serial"
@@ -69,7 +68,7 @@ func (tr *Trial) addComputed() *Change {
 // addCheck adds a constraint that only restricts later rows, so that its validation usually succeeds.
 func (tr *Trial) addCheck() *Change {
 	e := tr.g.Smith.Predicate(&smith.Table{Columns: []*smith.Column{tr.column}})
-	e.Format, e.Columns = fmt.Sprintf("(%s OR $2 < %d OR $2 %% 3 > 0)", e.Format, tr.nextKey), append(e.Columns, counter(tr.table))
+	e.Format, e.Columns = fmt.Sprintf("(%s OR $2 < %d OR $2 %% 3 > 0)", e.Format, tr.nextKey), append(e.Columns, tr.table.Counter())
 	return tr.g.addCheckOf(tr.table, &smith.Check{Name: tr.g.Smith.Name("ck"), Expr: e})
 }
 
@@ -94,17 +93,17 @@ func (tr *Trial) definition(format string, args ...any) serial.Statement {
 // copyKeys returns a table with the counter and the column of each row, and the statement that creates it.
 // Its columns get new names, because the replay follows a rename by replacing the name in a job's text.
 func (tr *Trial) copyKeys() (*smith.Table, serial.Statement) {
-	k, c := *counter(tr.table), *tr.column
+	k, c := *tr.table.Counter(), *tr.column
 	k.Name, c.Name = tr.g.Smith.Name("col"), tr.g.Smith.Name("col")
 	copied := &smith.Table{Name: tr.newRelation("TABLE"), Columns: []*smith.Column{&k, &c}}
 	return copied, tr.definition("CREATE TABLE %s AS SELECT %s AS %s, %s AS %s FROM %s",
-		copied.Name, counter(tr.table).Name, k.Name, tr.column.Name, c.Name, tr.table.FullName())
+		copied.Name, tr.table.Counter().Name, k.Name, tr.column.Name, c.Name, tr.table.FullName())
 }
 
 // keyOf returns the columns of the trial's foreign key in its own table or in a result of copyKeys.
 func (tr *Trial) keyOf(t *smith.Table) []*smith.Column {
 	if t == tr.table {
-		return []*smith.Column{counter(t), tr.column}
+		return []*smith.Column{t.Counter(), tr.column}
 	}
 	return t.Columns
 }
@@ -118,7 +117,7 @@ func (tr *Trial) addForeignKey(create serial.Statement, child, parent *smith.Tab
 	}
 	c := g.addForeignKeyOf(child, f)
 	c.Before = []serial.Statement{create,
-		tr.definition("CREATE UNIQUE INDEX %s ON %s (%s)", g.Smith.Name("i"), parent.FullName(), strings.Join(columnNames(key), ", "))}
+		tr.definition("CREATE UNIQUE INDEX %s ON %s (%s)", g.Smith.Name("i"), parent.FullName(), smith.ColumnList(key))}
 	c.Apply = func() { child.ForeignKeys = append(child.ForeignKeys, f) }
 	return c
 }

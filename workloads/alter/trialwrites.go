@@ -129,7 +129,7 @@ func (w rowWriter) value(c *smith.Column) string {
 	return w.g.Smith.Value(c)
 }
 
-func (w rowWriter) key() string { return counter(w.table).Name }
+func (w rowWriter) key() string { return w.table.Counter().Name }
 
 func (w rowWriter) newKey() string {
 	w.nextKey = max(w.nextKey, w.table.Rows) + 1 // TRUNCATE loads the table again
@@ -166,7 +166,7 @@ func (w rowWriter) newRow(verb string, percent int) string {
 		}
 		return w.value(c)
 	})
-	return fmt.Sprintf("%s INTO %s (%s) VALUES (%s)", verb, w.table.FullName(), strings.Join(columnNames(columns), ", "), strings.Join(values, ", "))
+	return fmt.Sprintf("%s INTO %s (%s) VALUES (%s)", verb, w.table.FullName(), smith.ColumnList(columns), strings.Join(values, ", "))
 }
 
 // oldRow writes a copy of a row in which one column has a new value.
@@ -176,16 +176,16 @@ func (w rowWriter) oldRow(verb string, changed *smith.Column) string {
 	if changed == nil || len(key) == 0 || slices.ContainsFunc(key, func(c *smith.Column) bool { return c.Computed.Uses(changed) }) {
 		return ""
 	}
-	values := columnNames(w.columns)
+	values := smith.ColumnNames(w.columns)
 	values[slices.Index(w.columns, changed)] = w.value(changed)
 	return fmt.Sprintf("%s INTO %s (%s) SELECT %s FROM %[2]s WHERE %[5]s",
-		verb, w.table.FullName(), strings.Join(columnNames(w.columns), ", "), strings.Join(values, ", "), w.oneRow())
+		verb, w.table.FullName(), strings.Join(smith.ColumnNames(w.columns), ", "), strings.Join(values, ", "), w.oneRow())
 }
 
 // conflictIgnore names its key while keys change. As in PostgreSQL, a half-built unique index would
 // otherwise skip rows, which no serial order explains.
 func (w rowWriter) conflictIgnore() string {
-	switch key := columnNames(rowKey(w.table)); {
+	switch key := smith.ColumnNames(rowKey(w.table)); {
 	case !w.keysChange:
 		return w.newRow("INSERT", 80) + " ON CONFLICT DO NOTHING"
 	case len(key) > 0:
@@ -200,7 +200,7 @@ func (w rowWriter) conflictUpdate() string {
 	if insert == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s ON CONFLICT (%s) DO UPDATE SET %s = excluded.%[3]s", insert, strings.Join(columnNames(rowKey(w.table)), ", "), c.Name)
+	return fmt.Sprintf("%s ON CONFLICT (%s) DO UPDATE SET %s = excluded.%[3]s", insert, strings.Join(smith.ColumnNames(rowKey(w.table)), ", "), c.Name)
 }
 
 func (w rowWriter) update(condition string) string {

@@ -73,7 +73,7 @@ func (s *Suite) DML(rng *rand.Rand) string {
 // Spread returns statements that split each table, or one of its indexes, and scatter the ranges.
 func (s *Suite) Spread() []string {
 	var out []string
-	for _, t := range s.tables() {
+	for _, t := range s.gen.Schema.BaseTables() {
 		if !strings.HasPrefix(t.Locality, "REGIONAL BY ROW") { // has ranges in each region anyway
 			split, scatter := s.gen.SplitAt(t)
 			out = append(out, split, scatter)
@@ -97,12 +97,8 @@ func (s *Suite) Statistics(rng *rand.Rand) string {
 
 func (s *Suite) intN(n int) int { return s.gen.Rand.IntN(n) }
 
-func (s *Suite) tables() []*smith.Table {
-	return slices.DeleteFunc(slices.Clone(s.gen.Schema.Tables), func(t *smith.Table) bool { return t.View != "" })
-}
-
 func (s *Suite) table() *smith.Table {
-	tables := s.tables()
+	tables := s.gen.Schema.BaseTables()
 	return tables[s.intN(len(tables))]
 }
 

@@ -110,7 +110,7 @@ func (r *run) checkEffect(sql string, old, result, current namedAnswer) {
 
 // Audits returns one comparison per table, which checks its indexes and constraints.
 func (s *Suite) Audits() []Comparison {
-	return lists.Map(s.tables(), func(t *smith.Table) Comparison {
+	return lists.Map(s.gen.Schema.BaseTables(), func(t *smith.Table) Comparison {
 		audit := s.gen.Audit(t)
 		return Comparison{Oracle: "audit", check: func(r *run, _ []string) { r.assert(audit) }}
 	})

@@ -141,7 +141,7 @@ func (r *reduction) reproduce(c Case, whole Cluster) bool {
 // try runs a candidate, and makes it the best one if it fails like the case. Statements of the
 // setup that fail are left out, so that removing a table also removes what uses it.
 func (r *reduction) try(c candidate) bool {
-	if r.expired = r.expired || !r.HasTime(); r.stopped() || !r.hasRequired(c.setup) {
+	if r.expired = r.expired || !r.HasTime(); r.stopped() || !lists.ContainsAll(c.setup, r.required) {
 		return false
 	}
 	var succeeded []string
@@ -183,10 +183,6 @@ func (r *reduction) trySetup(setup []string) bool {
 
 func (r *reduction) tryCluster(c Cluster) bool {
 	return r.try(candidate{c, r.best.setup, r.best.probe})
-}
-
-func (r *reduction) hasRequired(setup []string) bool {
-	return !slices.ContainsFunc(r.required, func(sql string) bool { return !slices.Contains(setup, sql) })
 }
 
 const qualifiedName = sqlname.Pattern + `(?:\.` + sqlname.Pattern + `)*`

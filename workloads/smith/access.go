@@ -21,7 +21,7 @@ type AccessPath struct {
 
 // AccessPaths returns the indexes of all tables. An index of several kinds is listed once for each.
 func (g *Generator) AccessPaths() (out []AccessPath) {
-	for _, t := range g.baseTables() {
+	for _, t := range g.Schema.BaseTables() {
 		locality := "none"
 		if words := strings.Fields(strings.TrimPrefix(t.Locality, "REGIONAL BY ")); len(words) > 0 {
 			locality = words[0]
@@ -187,7 +187,7 @@ func (g *Generator) conditionOfForm(form string, subject ref, others []ref, row 
 func (g *Generator) accessByJoin(p AccessPath, shape accessShape, conditions []string, columns []ref) string {
 	outer := p.Table // it has values for all columns of the key
 	if g.chance(25) {
-		outer = pick(g, g.baseTables())
+		outer = pick(g, g.Schema.BaseTables())
 	}
 	left, key := g.tableScope(outer, "y", emptyScope()), p.Index.Columns
 	if shape.skipsPrefix && p.Locality != "ROW" && p.Index.hasEnumPrefix() {
@@ -253,7 +253,7 @@ func (g *Generator) addCoveringIndexes(t *Table) {
 		}
 	}
 	// The expression keeps the values of the counter distinct.
-	distinct := IndexColumn{Expr: Expr{Format: "(~ $1)", Columns: []*Column{t.counter()}, Type: t.counter().Type}}
+	distinct := IndexColumn{Expr: Expr{Format: "(~ $1)", Columns: []*Column{t.Counter()}, Type: t.Counter().Type}}
 	for _, x := range []*Index{{Columns: key}, {Columns: append(slices.Clip(key), distinct), Unique: true}} {
 		x.Name = g.Name("i")
 		x.Storing = filter(stored, func(c *Column) bool { return !x.hasKey(c) && !(&Index{Columns: t.PrimaryKey}).hasKey(c) })

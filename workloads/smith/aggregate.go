@@ -105,16 +105,15 @@ func (g *Generator) aggregate(sc *scope) term {
 // column of sc, or nil.
 func (g *Generator) chooseAggregate(kind functionKind, sc *scope, accept func(*function) bool) (*function, Type) {
 	t, anyType := g.anyRef(sc).typ, g.chance(25)
-	candidates := filter(g.catalog.byKind[kind], func(f *function) bool {
+	f, ok := pickWhere(g, g.catalog.byKind[kind], func(f *function) bool {
 		if f.varies || !g.callable(f) || !accept(f) {
 			return false
 		}
 		return anyType || len(f.params) == 0 || kind == windowFunction || f.params[len(f.params)-1] == t || f.params[0].polymorphic() && g.chance(40)
 	})
-	if len(candidates) == 0 {
+	if !ok {
 		return nil, Type{}
 	}
-	f := pick(g, candidates)
 	return f, g.bind(f, sc)
 }
 

@@ -31,7 +31,7 @@ func (g *Generator) Audit(t *Table) []Assertion {
 	for _, x := range t.uniqueIndexes() {
 		key := each(x.Columns, func(k IndexColumn) string { return keyRef(k, "x").sql })
 		where := " WHERE num_nulls(" + commas(key) + ") = 0 AND " + x.predicate()
-		out = append(out, Assertion{Subject: "unique key (" + keyList(x.Columns) + ")", SQL: "SELECT " + commas(key) + primary + where, Distinct: true})
+		out = append(out, Assertion{Subject: "unique key (" + KeyList(x.Columns) + ")", SQL: "SELECT " + commas(key) + primary + where, Distinct: true})
 	}
 	// The optimizer may assume that constraints hold, so the conditions hide behind function calls.
 	broken := each(t.Checks, func(c *Check) string { return "concat(" + c.Expr.in("x").sql + "::TEXT) = 'false'" })
@@ -46,7 +46,7 @@ func (g *Generator) Audit(t *Table) []Assertion {
 	if len(broken) > 0 {
 		out = append(out, Assertion{Subject: "CHECK, NOT NULL or computed column", SQL: "SELECT *" + primary + " WHERE " + strings.Join(broken, " OR ")})
 	}
-	for _, child := range g.baseTables() {
+	for _, child := range g.Schema.BaseTables() {
 		for _, f := range child.ForeignKeys {
 			if child == t || f.Parent == t {
 				out = append(out, auditForeignKey(child, f))
@@ -68,7 +68,7 @@ func (g *Generator) auditIndex(t *Table, x *Index) []Assertion {
 		}
 		return Assertion{Subject: "index " + x.Name, SQL: query(x.Name), Reference: query("primary")}
 	}
-	all := columnNames(t.Columns)
+	all := ColumnNames(t.Columns)
 	if x.Inverted {
 		return repeat(3, func() Assertion {
 			return through(all, x.predicate()+" AND "+g.typedCondition(keyRef(x.Columns[0], "x")))
@@ -79,16 +79,16 @@ func (g *Generator) auditIndex(t *Table, x *Index) []Assertion {
 	}
 	// An index join would hide stale values, so this reads only what the index stores.
 	stored := each(slices.Concat(x.Columns, t.PrimaryKey), func(k IndexColumn) string { return keyRef(k, "x").sql })
-	return []Assertion{through(append(stored, columnNames(x.Storing)...), x.predicate())}
+	return []Assertion{through(append(stored, ColumnNames(x.Storing)...), x.predicate())}
 }
 
 func auditForeignKey(child *Table, f *ForeignKey) Assertion {
-	columns := commas(columnNames(f.Columns))
+	columns := ColumnList(f.Columns)
 	where := "num_nulls(" + columns + ") = 0"
 	if f.MatchFull {
 		where = "num_nonnulls(" + columns + ") > 0"
 	}
-	parents := commas(columnNames(f.ParentColumns))
+	parents := ColumnList(f.ParentColumns)
 	return Assertion{Subject: "foreign key " + f.Name, SQL: "SELECT " + columns + " FROM " + child.FullName() + "@primary WHERE " + where +
 		" EXCEPT SELECT " + parents + " FROM " + f.Parent.FullName() + "@primary WHERE num_nulls(" + parents + ") = 0"}
 }

@@ -25,7 +25,7 @@ func insertable(t *Table) []*Column {
 func (g *Generator) LoadRows(t *Table, n int) []Statement {
 	g.begin()
 	columns := filter(insertable(t), func(c *Column) bool { return !c.VolatileDefault || c.Hidden || !g.vary(50) })
-	suffix, k := "", t.counter()
+	suffix, k := "", t.Counter()
 	if slices.ContainsFunc(t.uniqueIndexes(), func(x *Index) bool {
 		return !slices.ContainsFunc(x.Columns, func(part IndexColumn) bool { return k != nil && part.Column == k })
 	}) {
@@ -54,9 +54,7 @@ func (g *Generator) LoadRows(t *Table, n int) []Statement {
 	}
 	var out []Statement
 	for batch := range slices.Chunk(rows, pick(g, []int{10, 25, 1000})) {
-		s := g.finish("INSERT INTO " + t.FullName() + " (" + commas(columnNames(columns)) + ") VALUES " + commas(batch) + suffix)
-		s.Writes = true
-		out = append(out, s)
+		out = append(out, g.finishWrite("INSERT INTO "+t.FullName()+" ("+ColumnList(columns)+") VALUES "+commas(batch)+suffix))
 	}
 	return out
 }
@@ -68,7 +66,7 @@ func (g *Generator) parentValues(t *Table, certain bool) map[*Column]string {
 	for _, f := range t.ForeignKeys {
 		p := f.Parent
 		absent := g.chance(15) && !slices.ContainsFunc(f.Columns, func(c *Column) bool { return c.NotNull })
-		offset, names := g.number(0, max(p.Rows/2, 1)), columnNames(f.ParentColumns)
+		offset, names := g.number(0, max(p.Rows/2, 1)), ColumnNames(f.ParentColumns)
 		for i, c := range f.Columns {
 			switch {
 			case absent:
@@ -84,10 +82,10 @@ func (g *Generator) parentValues(t *Table, certain bool) map[*Column]string {
 	return values
 }
 
-// rowValues returns the value of each column: that in parents if there is one, or else a drawn one.
-func rowValues(columns []*Column, parents map[*Column]string, draw func(*Column) string) []string {
+// rowValues returns the value of each column: that in fixed if there is one, or else a drawn one.
+func rowValues(columns []*Column, fixed map[*Column]string, draw func(*Column) string) []string {
 	return each(columns, func(c *Column) string {
-		if v, ok := parents[c]; ok {
+		if v, ok := fixed[c]; ok {
 			return v
 		}
 		return draw(c)
@@ -96,7 +94,7 @@ func rowValues(columns []*Column, parents map[*Column]string, draw func(*Column)
 
 // DML returns an INSERT, UPSERT, UPDATE or DELETE on a random table, or a query if there is none.
 func (g *Generator) DML() Statement {
-	if tables := g.baseTables(); len(tables) > 0 {
+	if tables := g.Schema.BaseTables(); len(tables) > 0 {
 		return g.DMLOn(pick(g, tables))
 	}
 	return g.Query()
@@ -115,14 +113,12 @@ func (g *Generator) DMLOn(t *Table) Statement {
 			sql = "WITH changed AS (" + sql + ") " + g.tighten(g.groupedSelect(nil, emptyScope(), 0)).sql
 		}
 	}
-	s := g.finish(sql)
-	s.Writes = true
-	return s
+	return g.finishWrite(sql)
 }
 
 // mutation returns an INSERT, UPSERT, UPDATE or DELETE without RETURNING.
 func (g *Generator) mutation(t *Table, sc *scope) string {
-	switch k, n := t.counter(), g.Rand.IntN(100); {
+	switch k, n := t.Counter(), g.Rand.IntN(100); {
 	case t.Rows > 3*g.options.MaxRows && k != nil && n < 50: // keeps joins small
 		t.Rows = g.options.MaxRows
 		return "DELETE FROM " + t.FullName() + " AS x WHERE x." + k.Name + " >= " + strconv.Itoa(firstInsertedRow)
@@ -175,7 +171,7 @@ func (g *Generator) insert(t *Table, sc *scope) string {
 	// With several input rows, which of them a conflict skips or updates depends on their order.
 	count, source := pick(g, []int{1, 1, 1, 2, 3, 5}), ""
 	switch n := g.Rand.IntN(100); {
-	case n < 6 && g.Has(Bulk) && t.counter() != nil:
+	case n < 6 && g.Has(Bulk) && t.Counter() != nil:
 		count = g.between(20, 3*max(g.options.MaxRows, 20))
 		source = g.bulkRows(t, columns, count)
 	case n < 20:
@@ -184,7 +180,7 @@ func (g *Generator) insert(t *Table, sc *scope) string {
 		source = g.valueRows(t, columns, count, conflicts)
 	}
 	t.Rows += count
-	target := " INTO " + t.FullName() + " AS x (" + commas(columnNames(columns)) + ") " + source
+	target := " INTO " + t.FullName() + " AS x (" + ColumnList(columns) + ") " + source
 	switch {
 	case !conflicts:
 		return "INSERT" + target
@@ -204,7 +200,7 @@ func (g *Generator) valueRows(t *Table, columns []*Column, count int, conflicts 
 			switch {
 			case existing && inUniqueIndex(t, c):
 				return literal(g.storedText(c, first), c.Type)
-			case c == t.counter():
+			case c == t.Counter():
 				return g.number(firstInsertedRow, firstBulkRow/2)
 			case g.chance(8) && g.mayDefault(c):
 				return "DEFAULT"
@@ -220,7 +216,7 @@ func (g *Generator) selectedRows(t *Table, columns []*Column, count int) string 
 	order := commas(g.totalOrder(sc))
 	number := "row_number() OVER (ORDER BY " + order + ") + " + g.number(firstInsertedRow, firstBulkRow/2)
 	list := g.rowList(t, columns, number, sc)
-	if k := slices.Index(columns, t.counter()); k >= 0 {
+	if k := slices.Index(columns, t.Counter()); k >= 0 {
 		order = strconv.Itoa(k + 1)
 	}
 	return "SELECT " + list + " FROM " + from + " WHERE " + g.oneOf("true", g.condition(sc, 1)) + " ORDER BY " + order + " LIMIT " + strconv.Itoa(count)
@@ -236,7 +232,7 @@ func (g *Generator) bulkRows(t *Table, columns []*Column, count int) string {
 func (g *Generator) rowList(t *Table, columns []*Column, number string, sc *scope) string {
 	parents := g.parentValues(t, false)
 	return commas(rowValues(columns, parents, func(c *Column) string {
-		if c == t.counter() {
+		if c == t.Counter() {
 			return number
 		}
 		return g.newValue(c, sc)
@@ -245,8 +241,8 @@ func (g *Generator) rowList(t *Table, columns []*Column, number string, sc *scop
 
 // inUniqueIndex reports whether changing c can change an entry of a unique index.
 func inUniqueIndex(t *Table, c *Column) bool {
-	return slices.ContainsFunc(t.Columns, func(o *Column) bool {
-		return (o == c || o.Computed.Uses(c)) && slices.ContainsFunc(t.uniqueIndexes(), func(x *Index) bool { return x.hasKey(o) || x.Where.Uses(o) })
+	return slices.ContainsFunc(t.WithDependents(c), func(o *Column) bool {
+		return slices.ContainsFunc(t.uniqueIndexes(), func(x *Index) bool { return x.hasKey(o) || x.Where.Uses(o) })
 	})
 }
 
@@ -269,7 +265,7 @@ func (g *Generator) assignments(t *Table, sc *scope, keys bool) string {
 	parents := g.parentValues(t, false)
 	values := rowValues(columns, parents, func(c *Column) string {
 		switch {
-		case c == t.counter():
+		case c == t.Counter():
 			return g.number(firstInsertedRow, firstBulkRow/2)
 		case g.chance(6) && g.mayDefault(c):
 			return "DEFAULT"
@@ -279,7 +275,7 @@ func (g *Generator) assignments(t *Table, sc *scope, keys bool) string {
 		return g.newValue(c, sc)
 	})
 	if len(columns) > 1 && g.chance(20) {
-		return "(" + commas(columnNames(columns)) + ") = (" + commas(values) + ")"
+		return "(" + ColumnList(columns) + ") = (" + commas(values) + ")"
 	}
 	for i, c := range columns {
 		values[i] = c.Name + " = " + values[i]
@@ -303,7 +299,7 @@ func (g *Generator) oneRow(t *Table) string {
 func (g *Generator) update(t *Table, sc *scope) string {
 	prefix := "UPDATE " + t.FullName() + g.indexHint(t) + " AS x SET "
 	one := g.oneRow(t)
-	if k := t.counter(); k != nil && g.chance(6) { // moves rows to keys that no row has
+	if k := t.Counter(); k != nil && g.chance(6) { // moves rows to keys that no row has
 		return prefix + k.Name + " = x." + k.Name + " + " + g.number(30, 900) + "000 WHERE x." + k.Name + " < " + strconv.Itoa(firstInsertedRow) + " AND " + g.selective(sc)
 	}
 	if one != "" && g.chance(35) {
@@ -351,7 +347,7 @@ func (g *Generator) selective(sc *scope) string {
 		return one
 	}
 	sql := g.condition(sc, 2)
-	if k := t.counter(); k != nil && g.chance(90) {
+	if k := t.Counter(); k != nil && g.chance(90) {
 		sql += " AND x." + k.Name + " % 7 = " + g.number(0, 6)
 	}
 	return sql

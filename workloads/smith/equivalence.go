@@ -30,7 +30,7 @@ func (g *Generator) Equivalence() Equivalence {
 	switch n := g.Rand.IntN(10); {
 	case n < 3:
 		return g.equivalentConditions()
-	case n < 6 || len(g.baseTables()) == 0:
+	case n < 6 || len(g.Schema.BaseTables()) == 0:
 		return g.equivalentAggregates()
 	}
 	return g.equivalentJoins()

@@ -63,10 +63,7 @@ func (g *Generator) column(t Type, sc *scope) (ref, bool) {
 	if len(sc.outer) > 0 && (len(refs) == 0 || g.chance(15)) {
 		refs = sc.outer
 	}
-	if same := filter(refs, func(r ref) bool { return r.typ == t }); len(same) > 0 {
-		return pick(g, same), true
-	}
-	return ref{}, false
+	return pickWhere(g, refs, func(r ref) bool { return r.typ == t })
 }
 
 // anyRef returns a random reference, or a constant if the scope has none.

@@ -232,6 +232,10 @@ func (g *Generator) finish(sql string) Statement {
 	return Statement{SQL: sql, Deterministic: !g.stmt.varies}
 }
 
+func (g *Generator) finishWrite(sql string) Statement {
+	return Statement{SQL: sql, Deterministic: !g.stmt.varies, Writes: true}
+}
+
 // vary decides whether to use a construct whose result is not deterministic, and records it.
 func (g *Generator) vary(percent int) bool {
 	if g.options.Deterministic || g.stmt.inView || !g.chance(percent) {
@@ -262,6 +266,14 @@ func (g *Generator) maybe(percent int, s string) string {
 }
 
 func pick[T any](g *Generator, list []T) T { return list[g.Rand.IntN(len(list))] }
+
+// pickWhere returns a random element that keep accepts, and whether there is one.
+func pickWhere[T any](g *Generator, list []T, keep func(T) bool) (x T, ok bool) {
+	if candidates := filter(list, keep); len(candidates) > 0 {
+		return pick(g, candidates), true
+	}
+	return x, false
+}
 
 // sample returns up to n distinct elements of list in random order.
 func sample[T any](g *Generator, list []T, n int) []T {

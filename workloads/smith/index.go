@@ -47,7 +47,7 @@ func (g *Generator) NewIndex(t *Table) *Index {
 	}
 	if x.Unique = g.chance(22) && !x.unpredictable(); x.Unique && g.chance(65) {
 		// Most unique indexes include the row number, so that few rows are rejected.
-		if k := t.counter(); k != nil && !x.hasKey(k) {
+		if k := t.Counter(); k != nil && !x.hasKey(k) {
 			x.Columns = append(x.Columns, IndexColumn{Column: k})
 		}
 	}

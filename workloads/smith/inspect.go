@@ -68,7 +68,7 @@ func (g *Generator) show() string {
 }
 
 func (g *Generator) explain() string {
-	if tables := g.baseTables(); len(tables) > 0 && g.chance(30) {
+	if tables := g.Schema.BaseTables(); len(tables) > 0 && g.chance(30) {
 		t := pick(g, tables)
 		defer func(rows int) { t.Rows = rows }(t.Rows) // the statement does not run
 		return "EXPLAIN " + g.oneOf("", "(VERBOSE) ", "(OPT) ") + g.DMLOn(t).SQL

@@ -112,7 +112,7 @@ func (e Expr) IsZero() bool { return e.Format == "" }
 func (e Expr) Uses(c *Column) bool { return slices.Contains(e.Columns, c) }
 
 // String returns the expression with unqualified column names.
-func (e Expr) String() string { return substitute(e.Format, columnNames(e.Columns)) }
+func (e Expr) String() string { return substitute(e.Format, ColumnNames(e.Columns)) }
 
 // in returns the expression with its columns qualified by a table alias.
 func (e Expr) in(alias string) term {
@@ -125,9 +125,13 @@ func (e Expr) unpredictable() bool {
 
 func columnExpr(c *Column) Expr { return Expr{Format: "$1", Columns: []*Column{c}, Type: c.Type} }
 
-func columnNames(cols []*Column) []string {
+// ColumnNames returns the names of the columns.
+func ColumnNames(cols []*Column) []string {
 	return each(cols, func(c *Column) string { return c.Name })
 }
+
+// ColumnList returns the names of the columns, separated by commas.
+func ColumnList(columns []*Column) string { return commas(ColumnNames(columns)) }
 
 // expr returns the indexed value.
 func (k IndexColumn) expr() Expr {
@@ -145,8 +149,19 @@ func (k IndexColumn) sql() string {
 	return "(" + k.Expr.String() + ")"
 }
 
-func keyList(key []IndexColumn) string {
+// KeyList returns the parts of an index key with their directions, separated by commas.
+func KeyList(key []IndexColumn) string {
 	return commas(each(key, func(k IndexColumn) string { return k.sql() + descending(k.Desc) }))
+}
+
+// BaseTables returns the tables that are not views.
+func (s *Schema) BaseTables() []*Table {
+	return filter(s.Tables, func(t *Table) bool { return t.View == "" })
+}
+
+// WithDependents returns c and the computed columns that use it.
+func (t *Table) WithDependents(c *Column) []*Column {
+	return filter(t.Columns, func(o *Column) bool { return o == c || o.Computed.Uses(c) })
 }
 
 // FullName returns the name by which statements refer to the table.
@@ -168,11 +183,11 @@ func (t *Table) Column(name string) *Column {
 // CreateSQL returns CREATE VIEW, or CREATE TABLE without the secondary indexes.
 func (t *Table) CreateSQL() string {
 	if t.View != "" {
-		return "CREATE VIEW " + t.FullName() + " (" + commas(columnNames(t.Columns)) + ") AS " + t.View
+		return "CREATE VIEW " + t.FullName() + " (" + ColumnList(t.Columns) + ") AS " + t.View
 	}
 	parts := each(filter(t.Columns, func(c *Column) bool { return !c.Hidden }), (*Column).Definition)
 	if len(t.PrimaryKey) > 0 {
-		parts = append(parts, "PRIMARY KEY ("+keyList(t.PrimaryKey)+")")
+		parts = append(parts, "PRIMARY KEY ("+KeyList(t.PrimaryKey)+")")
 	}
 	parts = append(parts, each(t.Checks, (*Check).Definition)...)
 	parts = append(parts, each(t.ForeignKeys, (*ForeignKey).Definition)...)
@@ -203,8 +218,8 @@ func (t *Table) uniqueKeys() [][]*Column {
 	return keys
 }
 
-// counter returns the column that holds row numbers, or nil.
-func (t *Table) counter() *Column {
+// Counter returns the column that holds row numbers, or nil.
+func (t *Table) Counter() *Column {
 	return lists.Find(t.Columns, func(c *Column) bool { return c.Counter && c.Type.isInteger() })
 }
 
@@ -228,9 +243,9 @@ func (c *Column) Definition() string {
 func (x *Index) CreateSQL(t *Table) string {
 	method := cmp.Or(sqltext.If(x.Inverted, "gin"), x.Method)
 	return "CREATE " + sqltext.If(x.Unique, "UNIQUE ") + "INDEX " + x.Name + " ON " + t.FullName() +
-		sqltext.Clause(" USING ", method) + " (" + keyList(x.Columns) + ")" +
+		sqltext.Clause(" USING ", method) + " (" + KeyList(x.Columns) + ")" +
 		sqltext.If(x.Buckets > 0, " USING HASH WITH (bucket_count = "+strconv.Itoa(x.Buckets)+")") +
-		sqltext.If(len(x.Storing) > 0, " INCLUDE ("+commas(columnNames(x.Storing))+")") +
+		sqltext.If(len(x.Storing) > 0, " INCLUDE ("+ColumnList(x.Storing)+")") +
 		sqltext.Clause(" WHERE ", x.Where.String())
 }
 
@@ -254,8 +269,8 @@ func (c *Check) Definition() string {
 
 // Definition returns the constraint as CREATE TABLE and ALTER TABLE ADD declare it.
 func (f *ForeignKey) Definition() string {
-	return "CONSTRAINT " + f.Name + " FOREIGN KEY (" + commas(columnNames(f.Columns)) + ") REFERENCES " +
-		f.Parent.FullName() + " (" + commas(columnNames(f.ParentColumns)) + ")" +
+	return "CONSTRAINT " + f.Name + " FOREIGN KEY (" + ColumnList(f.Columns) + ") REFERENCES " +
+		f.Parent.FullName() + " (" + ColumnList(f.ParentColumns) + ")" +
 		sqltext.If(f.MatchFull, " MATCH FULL") +
 		sqltext.Clause(" ON DELETE ", f.OnDelete) +
 		sqltext.Clause(" ON UPDATE ", f.OnUpdate)

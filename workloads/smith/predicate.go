@@ -91,11 +91,7 @@ func (g *Generator) atom(sc *scope, depth int) string {
 // comparableRef returns one of refs that can be compared with a value of type t.
 func (g *Generator) comparableRef(t Type, refs []ref) (ref, bool) {
 	related := g.chance(30) && t.family() != otherFamily
-	same := filter(refs, func(r ref) bool { return r.typ == t || related && r.typ.family() == t.family() })
-	if len(same) == 0 {
-		return ref{}, false
-	}
-	return pick(g, same), true
+	return pickWhere(g, refs, func(r ref) bool { return r.typ == t || related && r.typ.family() == t.family() })
 }
 
 // tupleCondition returns a condition on a row of several values.

@@ -18,7 +18,7 @@ func (g *Generator) Query() Statement {
 // anyQuery returns a query. scanPercent is the share of the queries that scan one index.
 func (g *Generator) anyQuery(scanPercent int) Statement {
 	var r relation
-	switch tables := g.baseTables(); {
+	switch tables := g.Schema.BaseTables(); {
 	case len(tables) > 0 && g.chance(scanPercent):
 		r = g.indexScan(pick(g, tables))
 	case len(tables) > 0 && g.use(Joins, 30):
@@ -39,12 +39,8 @@ func (g *Generator) anyQuery(scanPercent int) Statement {
 // Dump returns a query for all predictable columns of t.
 func (g *Generator) Dump(t *Table) Statement {
 	cols := filter(t.Columns, func(c *Column) bool { return !c.Unpredictable })
-	list := cmp.Or(commas(columnNames(cols)), "count(*)")
+	list := cmp.Or(ColumnList(cols), "count(*)")
 	return Statement{SQL: "SELECT " + list + " FROM " + t.FullName(), Deterministic: true}
-}
-
-func (g *Generator) baseTables() []*Table {
-	return filter(g.Schema.Tables, func(t *Table) bool { return t.View == "" })
 }
 
 // query returns a query with the wanted column types, or with any if want is nil.
@@ -339,7 +335,7 @@ func (g *Generator) recursive(name string, start *scope) relation {
 	initial := "SELECT 1::INT8, " + g.expr(t, sc.own(), 1) + "::" + t.SQL() + " FROM " + from + g.where(sc, 0)
 	r := relation{columns: []output{{typ: intType}, {typ: t}}, rows: sc.rows * 4}
 	step, self := name, relationScope(r, name, outputNames(2), start)
-	if tables := g.baseTables(); len(tables) > 0 && g.chance(40) {
+	if tables := g.Schema.BaseTables(); len(tables) > 0 && g.chance(40) {
 		// Joining on a unique key keeps the number of rows from growing.
 		other := pick(g, tables)
 		if keys := other.uniqueKeys(); len(keys) > 0 && len(keys[0]) == 1 && keys[0][0].Type.isInteger() {

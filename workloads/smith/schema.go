@@ -51,7 +51,7 @@ func (g *Generator) CreateSchema() []Statement {
 		v := g.NewView()
 		s.Tables, out = append(s.Tables, v), append(out, ddl(v.CreateSQL()))
 	}
-	for _, t := range g.baseTables() {
+	for _, t := range g.Schema.BaseTables() {
 		if g.use(Statistics, 70) {
 			out = append(out, g.Statistics(t))
 		}
@@ -265,7 +265,7 @@ func (g *Generator) addForeignKey(t *Table) {
 
 // foreignKeyTo returns a foreign key of t without its referencing columns, or nil.
 func (g *Generator) foreignKeyTo(t *Table) *ForeignKey {
-	parent := pick(g, append(g.baseTables(), t))
+	parent := pick(g, append(g.Schema.BaseTables(), t))
 	keys := filter(parent.uniqueKeys(), func(key []*Column) bool {
 		return !slices.ContainsFunc(key, func(c *Column) bool { return c.Virtual || c.Hidden })
 	})
@@ -286,14 +286,14 @@ func (g *Generator) NewForeignKey(t *Table) *ForeignKey {
 		return nil
 	}
 	for _, p := range f.ParentColumns {
-		candidates := filter(t.Columns, func(c *Column) bool {
+		c, ok := pickWhere(g, t.Columns, func(c *Column) bool {
 			return c.Type.base() == p.Type.base() && c != p && c.Computed.IsZero() && !c.Hidden && !c.Unpredictable &&
 				!c.VolatileDefault && !slices.Contains(f.Columns, c)
 		})
-		if len(candidates) == 0 {
+		if !ok {
 			return nil
 		}
-		f.Columns = append(f.Columns, pick(g, candidates))
+		f.Columns = append(f.Columns, c)
 	}
 	return f
 }
@@ -301,15 +301,14 @@ func (g *Generator) NewForeignKey(t *Table) *ForeignKey {
 // NewCheck returns a CHECK constraint that the loaded rows of t satisfy, and most later ones.
 func (g *Generator) NewCheck(t *Table) *Check {
 	check := &Check{Name: g.Name("ck"), Expr: Expr{Format: "true", Type: boolType}}
-	candidates := filter(t.Columns, func(c *Column) bool {
+	c, ok := pickWhere(g, t.Columns, func(c *Column) bool {
 		return c.Computed.IsZero() && !c.Hidden && !c.Unpredictable && !c.VolatileDefault && foreignKeyOf(t, c) == nil
 	})
-	if len(candidates) == 0 {
+	if !ok {
 		return check
 	}
-	c := pick(g, candidates)
 	check.Expr.Columns = []*Column{c}
-	switch k := t.counter(); {
+	switch k := t.Counter(); {
 	case c == k:
 		check.Expr.Format = g.oneOf("($1 >= 0)", "($1 BETWEEN 0 AND 1000000)", "($1 <> -1)")
 	case k != nil && g.chance(50):
@@ -354,7 +353,7 @@ func (g *Generator) addLocality(t *Table) {
 			format += " WHEN " + strconv.Itoa(i+1) + " THEN " + literal(r, c.Type)
 		}
 		if len(g.options.Regions) > 1 {
-			c.Computed = Expr{Format: "(" + format + " ELSE " + literal(g.options.Regions[0], c.Type) + " END)", Columns: []*Column{t.counter()}, Type: c.Type}
+			c.Computed = Expr{Format: "(" + format + " ELSE " + literal(g.options.Regions[0], c.Type) + " END)", Columns: []*Column{t.Counter()}, Type: c.Type}
 		}
 	}
 	if t.Columns = append(t.Columns, c); !c.Hidden {

@@ -20,7 +20,7 @@ type indexedJoin struct {
 // indexJoin returns a join in which each column of an index prefix is joined to the left table, or
 // restricted to a constant or a list.
 func (g *Generator) indexJoin() indexedJoin {
-	tables := g.baseTables()
+	tables := g.Schema.BaseTables()
 	l, r := pick(g, tables), pick(g, tables)
 	if g.chance(25) { // every key of a table finds rows in the same table
 		l = r

@@ -33,7 +33,7 @@ func (g *Generator) Statistics(t *Table) Statement {
 	case g.options.Postgres || g.chance(10):
 		return ddl("ANALYZE " + t.FullName())
 	case g.chance(30):
-		on := g.maybe(30, " ON "+commas(columnNames(sample(g, filter(t.Columns, func(c *Column) bool { return !c.Virtual }), g.between(1, 2)))))
+		on := g.maybe(30, " ON "+commas(ColumnNames(sample(g, filter(t.Columns, func(c *Column) bool { return !c.Virtual }), g.between(1, 2)))))
 		return ddl("CREATE STATISTICS " + g.Name("st") + on + " FROM " + t.FullName())
 	}
 	rows := pick(g, []int{0, 1, 10, 1000, 1000, 100_000, 100_000, 1_000_000_000})

@@ -1,6 +1,9 @@
 package smith
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // Write returns an INSERT, UPSERT, UPDATE or DELETE on t that returns the columns of Dump. Some of
 // the statements try to violate exactly one constraint, which random values rarely do.
@@ -20,20 +23,18 @@ func (g *Generator) Write(t *Table) Statement {
 		sql = g.mutation(t, sc)
 	}
 	columns := filter(t.Columns, func(c *Column) bool { return !c.Unpredictable })
-	s := g.finish(sql + " RETURNING " + commas(each(columns, func(c *Column) string { return "x." + c.Name })))
-	s.Writes = true
-	return s
+	return g.finishWrite(sql + " RETURNING " + commas(each(columns, func(c *Column) string { return "x." + c.Name })))
 }
 
 // updateIndexed returns an UPDATE of one column that x uses, or "". It changes many rows, so that
 // x needs new entries while other indexes of t keep theirs.
 func (g *Generator) updateIndexed(t *Table, x *Index) string {
 	columns := filter(insertable(t), func(c *Column) bool { return x.Uses(c) && !c.Counter && foreignKeyOf(t, c) == nil })
-	if len(columns) == 0 || t.counter() == nil {
+	if len(columns) == 0 || t.Counter() == nil {
 		return ""
 	}
 	c := pick(g, columns)
-	return "UPDATE " + t.FullName() + " AS x SET " + c.Name + " = " + g.Value(c) + " WHERE x." + t.counter().Name + " % 3 = " + g.number(0, 2)
+	return "UPDATE " + t.FullName() + " AS x SET " + c.Name + " = " + g.Value(c) + " WHERE x." + t.Counter().Name + " % 3 = " + g.number(0, 2)
 }
 
 // duplicateKey returns a statement that gives two rows the same key in one unique index, and
@@ -41,11 +42,11 @@ func (g *Generator) updateIndexed(t *Table, x *Index) string {
 func (g *Generator) duplicateKey(t *Table, sc *scope) string {
 	x := pick(g, t.uniqueIndexes())
 	inKey := func(c *Column) bool {
-		return slices.ContainsFunc(t.Columns, func(o *Column) bool { return (o == c || o.Computed.Uses(c)) && (x.hasKey(o) || x.Where.Uses(o)) })
+		return slices.ContainsFunc(t.WithDependents(c), func(o *Column) bool { return x.hasKey(o) || x.Where.Uses(o) })
 	}
 	other := func(c *Column) string {
 		switch {
-		case c == t.counter():
+		case c == t.Counter():
 			return g.number(firstInsertedRow, firstBulkRow/2)
 		case foreignKeyOf(t, c) != nil:
 			return "x." + c.Name
@@ -65,17 +66,9 @@ func (g *Generator) duplicateKey(t *Table, sc *scope) string {
 			shared[c] = other(c)
 		}
 	}
-	source := ""
-	for range copies {
-		source += " UNION ALL (SELECT " + commas(each(columns, func(c *Column) string {
-			if inKey(c) {
-				return shared[c]
-			}
-			return other(c)
-		})) + row + ")"
-	}
+	rows := repeat(copies, func() string { return "(SELECT " + commas(rowValues(columns, shared, other)) + row + ")" })
 	t.Rows++
-	return "INSERT INTO " + t.FullName() + " AS x (" + commas(columnNames(columns)) + ") SELECT * FROM (" + source[len(" UNION ALL "):] + ") AS s"
+	return "INSERT INTO " + t.FullName() + " AS x (" + ColumnList(columns) + ") SELECT * FROM (" + strings.Join(rows, " UNION ALL ") + ") AS s"
 }
 
 // pickRow returns the clauses, from FROM on, of a query for one row of t.
@@ -94,16 +87,13 @@ func (g *Generator) orphan(t *Table, sc *scope) string {
 		return "UPDATE " + t.FullName() + " AS x SET " + changed.Name + " = " + value + " WHERE " + g.selective(sc)
 	}
 	columns := insertable(t)
-	list := each(columns, func(c *Column) string {
-		switch c {
-		case changed:
-			return value
-		case t.counter():
+	list := rowValues(columns, map[*Column]string{changed: value}, func(c *Column) string {
+		if c == t.Counter() {
 			return g.number(firstInsertedRow, firstBulkRow/2)
 		}
 		return "x." + c.Name
 	})
-	return "INSERT INTO " + t.FullName() + " AS x (" + commas(columnNames(columns)) + ") SELECT " + commas(list) + g.pickRow(t, sc)
+	return "INSERT INTO " + t.FullName() + " AS x (" + ColumnList(columns) + ") SELECT " + commas(list) + g.pickRow(t, sc)
 }
 
 // Rewrite returns a SET list that assigns columns of t, under the alias x, their present values.

@@ -31,3 +31,8 @@ func Find[T any](list []*T, matches func(*T) bool) *T {
 	}
 	return nil
 }
+
+// ContainsAll reports whether list contains every element of part.
+func ContainsAll[T comparable](list, part []T) bool {
+	return !slices.ContainsFunc(part, func(x T) bool { return !slices.Contains(list, x) })
+}
