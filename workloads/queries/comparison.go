@@ -95,8 +95,7 @@ func (x Comparison) simplify(accept func(Comparison) (accepted, more bool)) Comp
 				return false, true
 			}
 			smaller := x
-			smaller.parts = slices.Clone(x.parts)
-			smaller.parts[i] = sql
+			smaller.parts = lists.With(x.parts, i, sql)
 			accepted := try(smaller)
 			return accepted, more
 		})

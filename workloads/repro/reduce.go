@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 
@@ -252,8 +253,7 @@ func (r *reduction) simplifyStatements() {
 	for i := len(r.best.setup) - 1; i >= 0 && !r.stopped(); i = min(i, len(r.best.setup)) - 1 {
 		length := len(r.best.setup)
 		smith.ReduceText(r.best.setup[i], func(sql string) (accepted, more bool) {
-			setup := slices.Clone(r.best.setup)
-			setup[i] = sql
+			setup := lists.With(r.best.setup, i, sql)
 			accepted = primaryKeys(setup) == primaryKeys(r.best.setup) && r.trySetup(setup)
 			return accepted, !r.stopped() && len(r.best.setup) == length // otherwise i is another statement
 		})
@@ -272,14 +272,10 @@ func (r *reduction) shortenSeries() {
 			continue
 		}
 		high, _ := strconv.Atoi(sql[at[2]:at[3]]) // 0 if it is out of range
-		for low := 0; low < high && len(r.best.setup) == length; {
-			setup, middle := slices.Clone(r.best.setup), (low+high)/2
-			if setup[i] = sql[:at[2]] + strconv.Itoa(middle) + sql[at[3]:]; r.trySetup(setup) {
-				high = middle
-			} else {
-				low = middle + 1
-			}
-		}
+		sort.Search(high, func(n int) bool {      // trySetup keeps the smallest setup that fails
+			shorter := sql[:at[2]] + strconv.Itoa(n) + sql[at[3]:]
+			return len(r.best.setup) == length && r.trySetup(lists.With(r.best.setup, i, shorter))
+		})
 	}
 }
 

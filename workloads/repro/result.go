@@ -1,6 +1,7 @@
 package repro
 
 import (
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -40,19 +41,14 @@ func Subtract(all, part []string) (rest, missing []string) {
 	return append(rest, all...), missing
 }
 
+var rowEstimate = regexp.MustCompile(`rows ([0-9.e+]*)`)
+
 // EstimatedRows returns the first "rows N" in the output of EXPLAIN, which is the root's estimate.
 func EstimatedRows(plan []string) (float64, bool) {
-	for _, line := range plan {
-		_, rest, ok := strings.Cut(line, "rows ")
-		if !ok {
-			continue
-		}
-		n := strings.IndexFunc(rest, func(c rune) bool { return !strings.ContainsRune("0123456789.e+", c) })
-		if n < 0 {
-			n = len(rest)
-		}
-		f, err := strconv.ParseFloat(rest[:n], 64)
-		return f, err == nil
+	m := rowEstimate.FindStringSubmatch(strings.Join(plan, "\n"))
+	if m == nil {
+		return 0, false
 	}
-	return 0, false
+	n, err := strconv.ParseFloat(m[1], 64)
+	return n, err == nil
 }

@@ -47,17 +47,13 @@ func (s *Script) withoutRules(rules []string) *Script {
 // shortenRuleLists keeps only those rules turned off that the failure needs.
 func (r *reduction) shortenRuleLists(s *Script) {
 	for i := range s.Steps {
-		off, _ := disabledRules(s.Steps[i].SQL)
-		reduce.List(off, func(fewer []string) bool {
-			changed := *s
-			changed.Steps = slices.Clone(s.Steps)
-			changed.Steps[i].SQL = rulesOffStatement(fewer)
-			if r.runScript(&changed).Failure == "" {
-				return false
-			}
-			s.Steps = changed.Steps
-			return true
-		})
+		if off, _ := disabledRules(s.Steps[i].SQL); len(off) > 0 {
+			needed := reduce.List(off, func(fewer []string) bool {
+				s.Steps[i].SQL = rulesOffStatement(fewer)
+				return r.runScript(s).Failure != ""
+			})
+			s.Steps[i].SQL = rulesOffStatement(needed)
+		}
 	}
 }
 

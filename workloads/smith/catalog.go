@@ -181,12 +181,9 @@ func readsEnvironment(f *function, stable bool) bool {
 	if !stable {
 		return false
 	}
-	for _, prefix := range []string{"pg_", "has_", "current_", "local", "acl", "default_to_", "crdb_", "with_"} {
-		if strings.HasPrefix(f.name, prefix) {
-			return true
-		}
-	}
-	return len(f.params) == 0 || f.name == "age" && len(f.params) == 1 || f.name == "timezone" && f.result.is("timetz")
+	prefixes := []string{"pg_", "has_", "current_", "local", "acl", "default_to_", "crdb_", "with_"}
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(f.name, p) }) ||
+		len(f.params) == 0 || f.name == "age" && len(f.params) == 1 || f.name == "timezone" && f.result.is("timetz")
 }
 
 func (r *catalogReader) addOperator(row []string) {

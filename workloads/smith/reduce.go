@@ -1,10 +1,12 @@
 package smith
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"simulacrum/internal/reduce"
+	"simulacrum/workloads/internal/lists"
 )
 
 // Reduce returns a smaller script for which fails still returns true. It removes statements, list
@@ -13,15 +15,8 @@ import (
 func Reduce(script []string, budget int, fails func([]string) bool) []string {
 	script = slices.Clone(script)
 	try := func(candidate []string) bool {
-		if budget <= 0 {
-			return false
-		}
 		budget--
-		if !fails(candidate) {
-			return false
-		}
-		script = candidate
-		return true
+		return budget >= 0 && fails(candidate)
 	}
 	for progress := true; progress && budget > 0; {
 		before := len(script)
@@ -29,10 +24,9 @@ func Reduce(script []string, budget int, fails func([]string) bool) []string {
 		progress = len(script) < before
 		for i := len(script) - 1; i >= 0; i-- {
 			reduced := ReduceText(script[i], func(sql string) (fails, more bool) {
-				candidate := slices.Clone(script)
-				candidate[i] = sql
-				return try(candidate), budget > 0
+				return try(lists.With(script, i, sql)), budget > 0
 			})
+			script = lists.With(script, i, reduced.SQL)
 			progress = progress || reduced.Changed
 		}
 	}
@@ -48,26 +42,17 @@ type Reduction struct {
 // ReduceText makes one pass over a statement or a part of one, from the outside in, and keeps each
 // simplification that test accepts. It stops when test reports that no more calls are allowed.
 func ReduceText(sql string, test func(sql string) (fails, more bool)) Reduction {
-	out := Reduction{SQL: sql}
-	for next := 0; ; {
-		edits := simplifications(out.SQL)
-		for ; ; next++ {
-			if next >= len(edits) {
-				return out
-			}
-			candidate := edits[next].apply(out.SQL)
-			fails, more := test(candidate)
-			if fails {
-				out = Reduction{candidate, true}
-			}
-			if !more {
-				return out
-			}
-			if fails {
-				break
-			}
+	out, edits := Reduction{SQL: sql}, simplifications(sql)
+	for next, more := 0, true; more && next < len(edits); {
+		candidate := edits[next].apply(out.SQL)
+		var fails bool
+		if fails, more = test(candidate); fails {
+			out, edits = Reduction{candidate, true}, simplifications(candidate)
+		} else {
+			next++
 		}
 	}
+	return out
 }
 
 // edit replaces a range of a text with something shorter.
@@ -89,49 +74,28 @@ type token struct {
 
 // tokenize returns the tokens from offset i to the end of the enclosing group, and that end.
 func tokenize(sql string, i int) ([]token, int) {
-	isWord := func(c byte) bool {
-		return c == '_' || c == '.' || c >= 0x80 || c >= '0' && c <= '9' || c|0x20 >= 'a' && c|0x20 <= 'z'
-	}
 	var out []token
 	for i < len(sql) {
-		t := token{start: i}
-		switch c := sql[i]; {
-		case c == ' ' || c == '\n' || c == '\t':
+		switch start := i; sql[i] {
+		case ' ', '\n', '\t':
 			i++
-			continue
-		case c == ')' || c == ']':
+		case ')', ']':
 			return out, i + 1
-		case c == '(' || c == '[':
-			t.children, i = tokenize(sql, i+1)
-			t.text = "("
-		case c == '\'':
-			i = skipQuoted(sql, i, c)
-		case isWord(c) || c == '"': // a qualified name is one token
-			for i < len(sql) && (isWord(sql[i]) || sql[i] == '"') {
-				i = max(i+1, skipQuoted(sql, i, '"'))
-			}
+		case '(', '[':
+			var children []token
+			children, i = tokenize(sql, i+1)
+			out = append(out, token{start: start, end: i, text: "(", children: children})
 		default:
-			i++
+			i += len(leafToken.FindString(sql[i:]))
+			out = append(out, token{start: start, end: i, text: sql[start:i]})
 		}
-		if t.end = i; t.text == "" {
-			t.text = sql[t.start:i]
-		}
-		out = append(out, t)
 	}
 	return out, i
 }
 
-// skipQuoted returns the end of the text in the given quotes that starts at offset i, or i if none does.
-func skipQuoted(sql string, i int, quote byte) int {
-	for i < len(sql) && sql[i] == quote { // a doubled quote continues the text
-		n := strings.IndexByte(sql[i+1:], quote)
-		if n < 0 {
-			return len(sql)
-		}
-		i += n + 2
-	}
-	return i
-}
+// leafToken matches a string constant, a number or qualified name, or else one character. A doubled
+// quote continues a quoted text, and one that is not closed extends to the end.
+var leafToken = regexp.MustCompile(`^(?:(?:'[^']*'?)+|(?:[\w.[:^ascii:]]|"[^"]*"?)+|.)`)
 
 // simplifications returns the edits to try, those of outer groups first.
 func simplifications(sql string) []edit {
@@ -185,12 +149,10 @@ func clauseEdits(level []token) []edit {
 			return edits
 		case slices.Contains(joinKeywords, word):
 			remove(start, next(min(next(start, []string{"ON"}), len(level)-1), clauseKeywords))
-		case slices.Contains([]string{"WHERE", "HAVING", "WINDOW", "RETURNING", "FOR", "INCLUDE", "LOCALITY"}, word):
+		case slices.Contains([]string{"WITH", "WHERE", "HAVING", "WINDOW", "RETURNING", "FOR", "INCLUDE", "LOCALITY"}, word):
 			remove(start, end)
 		case word == "UNION" || word == "INTERSECT" || word == "EXCEPT":
 			remove(start, len(level))
-		case word == "WITH":
-			remove(start, end)
 		}
 		if slices.Contains(clauseKeywords, level[start].text) {
 			first++

@@ -36,3 +36,6 @@ func Find[T any](list []*T, matches func(*T) bool) *T {
 func ContainsAll[T comparable](list, part []T) bool {
 	return !slices.ContainsFunc(part, func(x T) bool { return !slices.Contains(list, x) })
 }
+
+// With returns a copy of list in which element i is x.
+func With[T any](list []T, i int, x T) []T { return slices.Replace(slices.Clone(list), i, i+1, x) }

@@ -169,19 +169,15 @@ func Mentions(text, identifier string) bool {
 
 // Replace replaces an identifier in a statement, also inside string constants.
 func Replace(sql, old, replacement string) string {
-	var b strings.Builder
-	copied := 0
-	for _, at := range token.FindAllStringIndex(sql, -1) {
-		switch text := sql[at[0]:at[1]]; {
+	return token.ReplaceAllStringFunc(sql, func(text string) string {
+		switch {
 		case text == old:
-			b.WriteString(sql[copied:at[0]] + replacement)
-			copied = at[1]
+			return replacement
 		case text[0] == '\'' && Mentions(text, old):
-			b.WriteString(sql[copied:at[0]] + sqltext.Literal(Replace(strings.ReplaceAll(text[1:len(text)-1], "''", "'"), old, replacement)))
-			copied = at[1]
+			return sqltext.Literal(Replace(strings.ReplaceAll(text[1:len(text)-1], "''", "'"), old, replacement))
 		}
-	}
-	return b.String() + sql[copied:]
+		return text
+	})
 }
 
 // containsWord reports whether word occurs in text other than as part of a longer word.
