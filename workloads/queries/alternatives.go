@@ -58,16 +58,12 @@ func (a *Alternatives) comparison(s *Suite) Comparison {
 			r.inconclusive = true
 			return
 		}
+		compare := func(sql string) { a.compareAll(r, want, ordered, func() namedAnswer { return execute(sql) }) }
 		if prepared, arguments := withPlaceholders(sql, mask); len(arguments) > 0 {
-			s.prepared++
-			name := "generated" + strconv.Itoa(s.prepared)
-			if r.try("PREPARE "+name+" AS "+prepared).Code != "" {
-				return
-			}
-			defer r.try("DEALLOCATE " + name)
-			sql = executeSQL(name, arguments)
+			s.withPrepared(r, prepared, func(name string) { compare(executeSQL(name, arguments)) })
+		} else {
+			compare(sql)
 		}
-		a.compareAll(r, want, ordered, func() namedAnswer { return execute(sql) })
 	}}
 }
 

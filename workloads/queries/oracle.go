@@ -217,6 +217,16 @@ func withPlaceholders(sql string, mask uint64) (prepared string, arguments []str
 	return prepared, arguments
 }
 
+// withPrepared prepares a statement and, if that succeeds, calls use with its name.
+func (s *Suite) withPrepared(r *run, sql string, use func(name string)) {
+	s.prepared++ // a connection keeps the statement if the comparison is interrupted
+	name := "generated" + strconv.Itoa(s.prepared)
+	if r.try("PREPARE "+name+" AS "+sql).Code == "" {
+		use(name)
+		r.try("DEALLOCATE " + name)
+	}
+}
+
 func executeSQL(name string, arguments []string) string {
 	return "EXECUTE " + name + sqltext.If(len(arguments) > 0, " ("+strings.Join(arguments, ", ")+")")
 }
@@ -227,17 +237,12 @@ func (s *Suite) parameters() Comparison {
 	q, mask := s.gen.Query(), s.gen.Rand.Uint64()
 	return Comparison{Writes: locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
 		prepared, arguments := withPlaceholders(parts[0], mask)
-		s.prepared++ // a connection keeps the statement if the comparison is interrupted
-		name := "generated" + strconv.Itoa(s.prepared)
 		want := r.try(parts[0])
-		if r.try("PREPARE "+name+" AS "+prepared).Code != "" {
-			return
-		}
-		execute := executeSQL(name, arguments)
-		for range 2 {
-			r.same(want, r.try(execute), stillOrdered(q, parts[0]), "constants against parameters")
-		}
-		r.try("DEALLOCATE " + name)
+		s.withPrepared(r, prepared, func(name string) {
+			for range 2 {
+				r.same(want, r.try(executeSQL(name, arguments)), stillOrdered(q, parts[0]), "constants against parameters")
+			}
+		})
 	}}
 }
 
@@ -246,15 +251,11 @@ func (s *Suite) parameters() Comparison {
 func (s *Suite) lookups() Comparison {
 	l := s.gen.Lookup(s.table())
 	return Comparison{check: func(r *run, _ []string) {
-		s.prepared++
-		name := "generated" + strconv.Itoa(s.prepared)
-		if r.try("PREPARE "+name+" AS "+l.SQL).Code != "" {
-			return
-		}
-		for _, arguments := range l.Arguments {
-			r.same(r.try(l.With(arguments)), r.try("EXECUTE "+name+" ("+strings.Join(arguments, ", ")+")"), false, "constants against parameters")
-		}
-		r.try("DEALLOCATE " + name)
+		s.withPrepared(r, l.SQL, func(name string) {
+			for _, arguments := range l.Arguments {
+				r.same(r.try(l.With(arguments)), r.try(executeSQL(name, arguments)), false, "constants against parameters")
+			}
+		})
 	}}
 }
 

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -80,11 +81,8 @@ func (w *Workload) resolveOutcomes() (resolved int, wrong []*serial.Mismatch) {
 }
 
 func (a *attempt) wrongOutcome(problem string) *serial.Mismatch {
-	m := &serial.Mismatch{Txn: a.Txn, Statement: &a.Steps[len(a.Steps)-1].Statement, Got: a.err, Problem: problem}
-	if m.Got == nil {
-		m.Got = &serial.Result{}
-	}
-	return m
+	last := &a.Steps[len(a.Steps)-1].Statement
+	return &serial.Mismatch{Txn: a.Txn, Statement: last, Got: cmp.Or(a.err, &serial.Result{}), Problem: problem}
 }
 
 func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdict {
@@ -101,13 +99,10 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 	if w.routines != nil {
 		r.Changes = w.schemaChanges // its statements are not marked as changes
 	}
-	for _, c := range []struct {
-		name string
-		n    int
-	}{{"committed", r.Committed}, {"replayed", r.Replayed}, {"statements", r.Matched}, {"writes", r.Writes}, {"errors", r.Errors},
-		{"schema changes", r.Changes}, {"online jobs", r.Jobs}, {"equal timestamps", r.Ties}, {"inconclusive", r.Inconclusive}} {
-		v.Counts = append(v.Counts, checker.Count{Name: c.name, N: int64(c.n)})
-	}
+	count := func(name string, n int) checker.Count { return checker.Count{Name: name, N: int64(n)} }
+	v.Counts = []checker.Count{count("committed", r.Committed), count("replayed", r.Replayed), count("statements", r.Matched),
+		count("writes", r.Writes), count("errors", r.Errors), count("schema changes", r.Changes),
+		count("online jobs", r.Jobs), count("equal timestamps", r.Ties), count("inconclusive", r.Inconclusive)}
 	v.Summary = fmt.Sprintf("%d transactions with %d statements and %d schema changes agree with %s", r.Replayed, r.Matched, r.Changes, w.reference.Name)
 	switch {
 	case r.Mismatch != nil:

@@ -140,27 +140,13 @@ func (p *probe) expected(setup []string) *Result {
 	if p.statement.Physical {
 		return &Result{}
 	}
-	session, err := p.ref.Open()
-	if err != nil {
-		return nil
-	}
-	defer session.Close() // a leftover only matters to the replay itself, which reports it
-	for _, sql := range slices.Concat([]string{p.ref.Plain}, setup) {
+	setup = lists.Map(setup, func(sql string) string {
 		if text, ok := p.onReference[sql]; ok {
-			sql = text
+			return text
 		}
-		if sql == "" {
-			continue
-		}
-		if res, err := session.Exec(sql); err != nil || res.Failed() {
-			return nil
-		}
-	}
-	res, err := session.Exec(p.statement.referenceSQL())
-	if err != nil {
-		return nil
-	}
-	return &res
+		return sql
+	})
+	return runScript(p.ref, slices.Concat([]string{p.ref.Plain}, setup, []string{p.statement.referenceSQL()}), true)
 }
 
 // Simplify implements repro.Probe.

@@ -40,7 +40,7 @@ func (l *Log) Script(m *Mismatch, ref, node *Reference) string {
 	budget := reductionBudget
 	gives := func(db *Reference, prefix, last []string, want *Result) bool {
 		budget -= len(prefix) + 20
-		got := runScript(db, slices.Concat(prefix, last))
+		got := runScript(db, slices.Concat(prefix, last), false)
 		return got != nil && difference(&Statement{Ordered: s.Ordered, Writes: s.Writes, OneRow: true, ExactErrors: true}, got, want) == ""
 	}
 	serialBug := gives(node, prefix, onNode, m.Got)
@@ -58,7 +58,7 @@ func (l *Log) Script(m *Mismatch, ref, node *Reference) string {
 			if m.Want == nil || m.Want.Code == CodeInternal {
 				return true
 			}
-			want := runScript(ref, slices.Concat(prefix, []string{ref.Plain, s.referenceSQL()}))
+			want := runScript(ref, slices.Concat(prefix, []string{ref.Plain, s.referenceSQL()}), false)
 			return want != nil && want.Code == m.Want.Code && difference(s, m.Got, want) != ""
 		})
 	}
@@ -99,8 +99,9 @@ func (l *Log) concurrent(m *Mismatch) string {
 	return b.String()
 }
 
-// runScript runs statements on a new session and returns the result of the last, or nil.
-func runScript(db *Reference, script []string) *Result {
+// runScript runs statements on a new session and returns the result of the last. It returns nil if
+// the session fails or, with strict, if an earlier statement does.
+func runScript(db *Reference, script []string, strict bool) *Result {
 	session, err := db.Open()
 	if err != nil {
 		return nil
@@ -110,6 +111,9 @@ func runScript(db *Reference, script []string) *Result {
 	for _, sql := range script {
 		if sql == "" {
 			continue
+		}
+		if strict && last.Failed() {
+			return nil
 		}
 		if last, err = session.Exec(sql); err != nil {
 			return nil
