@@ -179,7 +179,7 @@ func (w rowWriter) oldRow(verb string, changed *smith.Column) string {
 	values := smith.ColumnNames(w.columns)
 	values[slices.Index(w.columns, changed)] = w.value(changed)
 	return fmt.Sprintf("%s INTO %s (%s) SELECT %s FROM %[2]s WHERE %[5]s",
-		verb, w.table.FullName(), strings.Join(smith.ColumnNames(w.columns), ", "), strings.Join(values, ", "), w.oneRow())
+		verb, w.table.FullName(), smith.ColumnList(w.columns), strings.Join(values, ", "), w.oneRow())
 }
 
 // conflictIgnore names its key while keys change. As in PostgreSQL, a half-built unique index would
@@ -200,7 +200,7 @@ func (w rowWriter) conflictUpdate() string {
 	if insert == "" {
 		return ""
 	}
-	return fmt.Sprintf("%s ON CONFLICT (%s) DO UPDATE SET %s = excluded.%[3]s", insert, strings.Join(smith.ColumnNames(rowKey(w.table)), ", "), c.Name)
+	return fmt.Sprintf("%s ON CONFLICT (%s) DO UPDATE SET %s = excluded.%[3]s", insert, smith.ColumnList(rowKey(w.table)), c.Name)
 }
 
 func (w rowWriter) update(condition string) string {

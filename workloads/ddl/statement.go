@@ -239,6 +239,12 @@ func dropColumn(r *rand.Rand, t *Table) *Statement {
 func renameColumn(r *rand.Rand, t *Table) *Statement {
 	from := t.some(r)
 	to := unused(r, from[:1], func(n string) bool { return t.column(n) != nil })
+	renamed := func(name string) string {
+		if name == from {
+			return to
+		}
+		return name
+	}
 	return &Statement{
 		SQL: sqlf("ALTER TABLE %s RENAME COLUMN %s TO %s", t.Name, from, to),
 		codes: on(needsColumns(from),
@@ -246,17 +252,10 @@ func renameColumn(r *rand.Rand, t *Table) *Statement {
 		after: func(t *Table) {
 			t.column(from).name = to
 			for i := range t.indexes {
-				t.indexes[i].columns = slices.Clone(t.indexes[i].columns)
-				for j, c := range t.indexes[i].columns {
-					if c == from {
-						t.indexes[i].columns[j] = to
-					}
-				}
+				t.indexes[i].columns = lists.Map(t.indexes[i].columns, renamed)
 			}
 			for i := range t.checks {
-				if t.checks[i].column == from {
-					t.checks[i].column = to
-				}
+				t.checks[i].column = renamed(t.checks[i].column)
 			}
 		},
 	}

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/smith"
 )
 
@@ -72,15 +73,12 @@ func difference(s *Statement, got, want *Result) string {
 	}
 	slices.Sort(a)
 	slices.Sort(b)
-	for i := 0; i < len(a) || i < len(b); i++ {
-		switch {
-		case i == len(b) || i < len(a) && a[i] < b[i]:
-			return fmt.Sprintf("returned the row (%.200s), which the reference does not", printRow(a[i]))
-		case i == len(a) || a[i] > b[i]:
-			return fmt.Sprintf("did not return the reference's row (%.200s)", printRow(b[i]))
-		}
-	}
-	if s.Ordered {
+	switch extra, missing := repro.Subtract(a, b); {
+	case len(extra) > 0 && (len(missing) == 0 || extra[0] < missing[0]):
+		return fmt.Sprintf("returned the row (%.200s), which the reference does not", printRow(extra[0]))
+	case len(missing) > 0:
+		return fmt.Sprintf("did not return the reference's row (%.200s)", printRow(missing[0]))
+	case s.Ordered:
 		return "returned its rows in another order than the reference"
 	}
 	return ""

@@ -40,12 +40,7 @@ func schedule(txns []*Txn) []entry {
 
 // tieBreak orders transactions with equal timestamps. A writer that has read another's write
 // sent its commit later, and a reader sees all writes at its own timestamp.
-func tieBreak(x *Txn) int64 {
-	if x.Sequence == 0 {
-		return math.MaxInt64
-	}
-	return x.Sequence
-}
+func tieBreak(x *Txn) int64 { return cmp.Or(x.Sequence, math.MaxInt64) }
 
 // rejection is a failed statement whose transaction has no commit timestamp. The reference must
 // reject it too, after replaying at least first and at most last entries of the schedule.

@@ -28,8 +28,8 @@ w row_number() int8`
 // BasicCatalog returns four types and a few functions that PostgreSQL also has, for callers that
 // must generate statements before they have a database.
 func BasicCatalog() *Catalog {
-	c := &Catalog{types: []Type{boolType, intType, numericType, textType}, functions: parseFunctions(basicSignatures)}
-	c.buildLookups()
+	c := &Catalog{types: []Type{boolType, intType, numericType, textType}}
+	c.index(basicSignatures)
 	c.common = c
 	return c
 }

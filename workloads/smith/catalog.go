@@ -1,9 +1,11 @@
 package smith
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 )
 
@@ -87,8 +89,8 @@ func LoadCatalog(query QueryFunc) (*Catalog, error) {
 		return nil, errors.New("reading the catalog: pg_type or pg_proc has no usable rows")
 	}
 	c.common = c.intersect(postgresCatalog())
-	c.common.index(true)
-	c.index(false)
+	c.common.index(commonSyntax)
+	c.index(commonSyntax, extendedSyntax)
 	return c, nil
 }
 
@@ -134,17 +136,8 @@ func (r *catalogReader) addType(row []string) {
 
 // resolve returns the types with the given OIDs, or false if one is unknown.
 func (r *catalogReader) resolve(oids ...string) ([]Type, bool) {
-	var out []Type
-	for _, oid := range oids {
-		t, ok := pseudoTypes[oid]
-		if !ok {
-			if t, ok = r.types[oid]; !ok {
-				return nil, false
-			}
-		}
-		out = append(out, t)
-	}
-	return out, true
+	types := each(oids, func(oid string) Type { return cmp.Or(pseudoTypes[oid], r.types[oid]) })
+	return types, !slices.Contains(types, Type{})
 }
 
 func (r *catalogReader) addFunction(row []string) {
@@ -160,10 +153,7 @@ func (r *catalogReader) addFunction(row []string) {
 	if strings.HasPrefix(row[2], "t") {
 		kind = setFunction
 	}
-	defaults := 0
-	if len(row[7]) == 1 {
-		defaults = int(row[7][0] - '0')
-	}
+	defaults, _ := strconv.Atoi(row[7]) // procQuery returns a number
 	for omitted := range min(defaults, len(types)-1) + 1 {
 		f := &function{name: name, kind: kind, result: types[0], params: types[1 : len(types)-omitted], variadic: variadic && omitted == 0}
 		f.varies = volatility == "v" || readsEnvironment(f, volatility == "s")
@@ -202,16 +192,11 @@ func (r *catalogReader) addCast(row []string) {
 	}
 }
 
-// index adds the calls that have a syntax of their own and builds the lookup tables.
-func (c *Catalog) index(postgres bool) {
-	c.functions = append(c.functions, parseFunctions(commonSyntax)...)
-	if !postgres {
-		c.functions = append(c.functions, parseFunctions(extendedSyntax)...)
+// index adds functions in the format of parseFunctions, and builds the lookup tables.
+func (c *Catalog) index(signatures ...string) {
+	for _, text := range signatures {
+		c.functions = append(c.functions, parseFunctions(text)...)
 	}
-	c.buildLookups()
-}
-
-func (c *Catalog) buildLookups() {
 	c.byKind, c.byResult, c.castsTo = map[functionKind][]*function{}, map[Type][]*function{}, map[Type][]cast{}
 	for _, f := range c.functions {
 		if slices.Contains(sideEffects, f.name) || strings.Contains(f.name, "_advisory_") || strings.HasPrefix(f.name, "lo_") {

@@ -1,6 +1,9 @@
 package smith
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // Equivalence is a set of different formulations that must return the same rows. They use
 // different operators, so they expose bugs that all plans of one formulation share.
@@ -67,13 +70,8 @@ func (g *Generator) equivalentConditions() Equivalence {
 		return g.Literal(r.typ)
 	}
 	id := pick(g, conditionIdentities)
-	prefix := g.oneOf("SELECT $2 FROM $1 WHERE (", "SELECT $2 FROM $1 WHERE NOT (", "")
-	forms := each(id.forms, func(form string) string {
-		if prefix == "" {
-			return "SELECT $2, (" + form + ") FROM $1"
-		}
-		return prefix + form + ")"
-	})
+	query := g.oneOf("SELECT $2 FROM $1 WHERE (%s)", "SELECT $2 FROM $1 WHERE NOT (%s)", "SELECT $2, (%s) FROM $1")
+	forms := each(id.forms, func(form string) string { return fmt.Sprintf(query, form) })
 	return Equivalence{id.name, append([]string{from, r.sql}, repeat(3, operand)...), forms}
 }
 

@@ -10,7 +10,7 @@ func testCatalog() *Catalog {
 	c := postgresCatalog()
 	c.types = each(strings.Fields("bool int2 int4 int8 float4 float8 numeric text varchar bytea date timestamp interval jsonb"), func(name string) Type { return Type{Name: name} })
 	c.common = c.intersect(c)
-	c.common.index(true)
+	c.common.index(commonSyntax)
 	return c
 }
 

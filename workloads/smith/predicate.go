@@ -184,9 +184,7 @@ func (g *Generator) conditionFor(x *Index, u tableUse) string {
 	case len(x.Columns) > 1 && g.chance(10): // skips the first column
 		parts = append(parts, g.pointCondition(x.Columns[1], u.alias, row))
 	default:
-		for _, k := range x.Columns[:prefix] {
-			parts = append(parts, g.pointCondition(k, u.alias, row))
-		}
+		parts = each(x.Columns[:prefix], func(k IndexColumn) string { return g.pointCondition(k, u.alias, row) })
 		if prefix == 0 || prefix < len(x.Columns) && g.chance(60) {
 			parts = append(parts, g.rangeCondition(x.Columns[prefix], u.alias, row))
 		}

@@ -178,9 +178,7 @@ func (g *Generator) totalOrder(sc *scope) []string {
 			tail = func() string { return descending(reverse) }
 		}
 	} else {
-		for _, r := range sample(g, sc.refs, g.between(0, 2)) {
-			order = append(order, r.sql+g.direction())
-		}
+		order = each(sample(g, sc.refs, g.between(0, 2)), func(r ref) string { return r.sql + g.direction() })
 	}
 	for _, k := range sc.keys {
 		order = append(order, k+tail())

@@ -184,10 +184,7 @@ func (g *Generator) SplitAt(t *Table) (split, scatter string) {
 		}
 		// The values are typed, because the rows of VALUES must have a common type.
 		key := x.Columns[0].expr()
-		values = repeat(g.between(1, 2), func() string {
-			row := g.Rand.IntN(1000)
-			return substitute(key.Format, each(key.Columns, func(c *Column) string { return g.typedStoredValue(c, row) }))
-		})
+		values = repeat(g.between(1, 2), func() string { return g.storedExpr(key, g.Rand.IntN(1000)) })
 	}
 	return "ALTER " + target + " SPLIT AT VALUES " + commas(each(values, func(v string) string {
 		if g.regionColumn(t) != nil {

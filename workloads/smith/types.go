@@ -163,12 +163,8 @@ func (g *Generator) scalarType() Type { return g.Type().base().element() }
 
 // chooseTypes returns the column types of one seed. Common types are listed more than once.
 func (g *Generator) chooseTypes() []Type {
-	types := []Type{intType, intType}
-	for _, t := range []Type{textType, numericType, intType} {
-		if g.chance(60) {
-			types = append(types, t)
-		}
-	}
+	common := filter([]Type{textType, numericType, intType}, func(Type) bool { return g.chance(60) })
+	types := append([]Type{intType, intType}, common...)
 	for range 1 + g.Rand.IntN(6) {
 		if t := pick(g, g.catalog.types); t != jsonType {
 			types = append(types, t)

@@ -190,7 +190,7 @@ func (g *Generator) storedText(c *Column, row int) string {
 // storedValue returns a constant expression for the value that e had in a loaded row.
 func (g *Generator) storedValue(e Expr, row int) string {
 	if e.Format != "$1" {
-		return substitute(e.Format, each(e.Columns, func(c *Column) string { return g.typedStoredValue(c, row) }))
+		return g.storedExpr(e, row)
 	}
 	c := e.Columns[0]
 	if !c.Computed.IsZero() || c.Type.Modifier != "" && g.chance(70) || g.chance(40) {
@@ -199,9 +199,14 @@ func (g *Generator) storedValue(e Expr, row int) string {
 	return bareLiteral(g.storedText(c, row), c.Type)
 }
 
+// storedExpr returns e with typed constants from a loaded row in place of its columns.
+func (g *Generator) storedExpr(e Expr, row int) string {
+	return substitute(e.Format, each(e.Columns, func(c *Column) string { return g.typedStoredValue(c, row) }))
+}
+
 func (g *Generator) typedStoredValue(c *Column, row int) string {
 	if !c.Computed.IsZero() {
-		return substitute(c.Computed.Format, each(c.Computed.Columns, func(c *Column) string { return g.typedStoredValue(c, row) }))
+		return g.storedExpr(c.Computed, row)
 	}
 	return literal(g.storedText(c, row), c.Type)
 }
