@@ -208,8 +208,6 @@ func (w *friends) leave(t env.Task, x *driver.Transaction, a int64) error {
 	return err
 }
 
-func (w *friends) Sweep(int) []driver.Step { return nil }
-
 func (w *friends) ReadBack(t env.Task, c *driver.Client, slot int) error {
 	return w.EvaluateAtEnd(t, c, slot, []driver.Condition{
 		{Description: "a friendship exists in both directions", Query: "SELECT f.a, f.b FROM friends AS f LEFT JOIN friends AS g ON g.a = f.b AND g.b = f.a AND g.since = f.since WHERE g.a IS NULL LIMIT 3"},

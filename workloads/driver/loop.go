@@ -66,3 +66,17 @@ func (b *Base) ServeSlots(c *Client, serve func(slot int) error) Final {
 	}
 	return f
 }
+
+// WriteAndReadSlots implements Workload.Final: it writes to each slot and then reads all of it.
+func (b *Base) WriteAndReadSlots(t env.Task, c *Client, write, read func(t env.Task, c *Client, slot int) error) Final {
+	return b.ServeSlots(c, func(slot int) error {
+		if err := write(t, c, slot); err != nil {
+			return err
+		}
+		// A read that starts at the instant of the write's response would count as concurrent with it.
+		if err := t.Sleep(time.Millisecond); err != nil {
+			return err
+		}
+		return read(t, c, slot)
+	})
+}

@@ -42,11 +42,8 @@ type Transactional struct {
 	nextProbe []int64 // by slot; see takeProbe
 }
 
-// Name implements Workload.
-func (w *Transactional) Name() string { return w.WorkloadName }
-
-// Splits implements Workload.
-func (w *Transactional) Splits() [][]byte { return SplitsOf(w.Slots) }
+// Sweep selects the script's method over the default of Base.
+func (w *Transactional) Sweep(slot int) []Step { return w.Script.Sweep(slot) }
 
 // Setup implements Workload: what the script needs, for which all clients wait, and a
 // first write to each slot.
@@ -118,19 +115,11 @@ func (w *Transactional) takeProbe(c *Client, slot int) bool {
 
 // Final implements Workload.
 func (w *Transactional) Final(t env.Task, c *Client) Final {
-	return w.ServeSlots(c, func(slot int) error { return w.serve(t, c, slot) })
+	return w.WriteAndReadSlots(t, c, w.touch, w.readSlot)
 }
 
-// serve writes to a slot, then reads all of it.
-func (w *Transactional) serve(t env.Task, c *Client, slot int) error {
-	if err := w.touch(t, c, slot); err != nil {
-		return err
-	}
-	// A read that is called at the very instant at which a write was answered does
-	// not certainly come after it.
-	if err := t.Sleep(time.Millisecond); err != nil {
-		return err
-	}
+// readSlot runs the final reads of a slot.
+func (w *Transactional) readSlot(t env.Task, c *Client, slot int) error {
 	if err := w.settle(t, c, slot); err != nil {
 		return err
 	}

@@ -1,8 +1,6 @@
 package kv
 
 import (
-	"time"
-
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
@@ -39,17 +37,11 @@ func newMixed(b *driver.Base, parts ...part) *mixed {
 	return &mixed{Base: b, parts: parts, weights: []int{1}}
 }
 
-// Name implements Workload.
-func (w *mixed) Name() string { return w.WorkloadName }
-
-// Splits implements Workload.
-func (w *mixed) Splits() [][]byte { return driver.SplitsOf(w.Slots) }
-
 // Setup implements Workload: a first write to each slot, so that the run begins
 // with every range served.
 func (w *mixed) Setup(t env.Task, c *driver.Client) error {
 	for slot := range w.Slots {
-		if err := w.runOnParts(t, c, slot, part.touch); err != nil {
+		if err := w.onParts(part.touch)(t, c, slot); err != nil {
 			return err
 		}
 	}
@@ -77,35 +69,24 @@ func (w *mixed) once(t env.Task, c *driver.Client) driver.Outcome {
 
 // Final implements Workload.
 func (w *mixed) Final(t env.Task, c *driver.Client) driver.Final {
-	return w.ServeSlots(c, func(slot int) error { return w.serve(t, c, slot) })
+	return w.WriteAndReadSlots(t, c, w.onParts(part.touch), w.onParts(part.Sweep))
 }
 
-// serve writes to a slot, then reads all of it.
-func (w *mixed) serve(t env.Task, c *driver.Client, slot int) error {
-	if err := w.runOnParts(t, c, slot, part.touch); err != nil {
-		return err
-	}
-	// A read that is called at the very instant at which a write was answered does
-	// not certainly come after it.
-	if err := t.Sleep(time.Millisecond); err != nil {
-		return err
-	}
-	return w.runOnParts(t, c, slot, part.Sweep)
-}
-
-// runOnParts runs each part's batch for a slot until it is acknowledged. Each attempt is a new
-// operation with new values.
-func (w *mixed) runOnParts(t env.Task, c *driver.Client, slot int, batch func(part, int) []driver.Step) error {
-	for _, p := range w.parts {
-		err := w.Retry(t, c, func() error {
-			if steps := batch(p, slot); len(steps) > 0 {
-				return w.Do(t, c, driver.Options{}, steps...).Err
+// onParts returns a function that runs each part's batch for a slot until it is acknowledged. Each
+// attempt is a new operation with new values.
+func (w *mixed) onParts(batch func(part, int) []driver.Step) func(env.Task, *driver.Client, int) error {
+	return func(t env.Task, c *driver.Client, slot int) error {
+		for _, p := range w.parts {
+			err := w.Retry(t, c, func() error {
+				if steps := batch(p, slot); len(steps) > 0 {
+					return w.Do(t, c, driver.Options{}, steps...).Err
+				}
+				return nil
+			})
+			if err != nil {
+				return err
 			}
-			return nil
-		})
-		if err != nil {
-			return err
 		}
+		return nil
 	}
-	return nil
 }
