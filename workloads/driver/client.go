@@ -71,12 +71,7 @@ type Interruption struct {
 
 // CasesInterruptedAt returns the cases of the interruptions that include a time, latest first.
 func (b *Base) CasesInterruptedAt(at int64) (cases []repro.Case) {
-	var all []Interruption
-	for _, x := range b.Interruptions {
-		if x.From <= at && at <= x.To {
-			all = append(all, x)
-		}
-	}
+	all := slices.DeleteFunc(slices.Clone(b.Interruptions), func(x Interruption) bool { return at < x.From || x.To < at })
 	slices.SortStableFunc(all, func(a, b Interruption) int { return cmp.Compare(b.From, a.From) })
 	for _, x := range all {
 		cases = append(cases, x.Case())

@@ -52,17 +52,11 @@ func session(op *history.Op) string {
 	return op.Client + "@" + op.Gateway
 }
 
-// Restrict is a history of some keys alone. Operations that have none are left out.
+// Restrict returns the history of one part's keys. It omits operations that use none of them.
 func Restrict(h *history.History, part string) *history.History {
 	out := &history.History{Truncated: h.Truncated}
-	for i := range h.Ops {
-		op := h.Ops[i]
-		op.Actions = nil
-		for _, a := range h.Ops[i].Actions {
-			if PartOf(a.Key) == part {
-				op.Actions = append(op.Actions, a)
-			}
-		}
+	for _, op := range h.Ops {
+		op.Actions = slices.DeleteFunc(slices.Clone(op.Actions), func(a history.Action) bool { return PartOf(a.Key) != part })
 		if len(op.Actions) > 0 {
 			out.Ops = append(out.Ops, op)
 		}
@@ -72,16 +66,7 @@ func Restrict(h *history.History, part string) *history.History {
 
 // VersionsOf returns the versions of one part's keys, or nil if none were collected.
 func VersionsOf(ctx Context, part string) []checker.Version {
-	if ctx.Versions == nil {
-		return nil
-	}
-	out := []checker.Version{}
-	for _, v := range ctx.Versions {
-		if PartOf(v.Key) == part {
-			out = append(out, v)
-		}
-	}
-	return out
+	return slices.DeleteFunc(slices.Clone(ctx.Versions), func(v checker.Version) bool { return PartOf(v.Key) != part })
 }
 
 // PartOf is the second part of a key, which names what it belongs to.

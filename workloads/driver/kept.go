@@ -3,6 +3,7 @@ package driver
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 
 	"simulacrum/checker"
@@ -61,10 +62,11 @@ func newest(versions []checker.Version, at history.Timestamp) map[string]checker
 	return last
 }
 
-// differences tells, in the order of keys, where the rows are not what they should be.
+// differences describes the rows that differ from the wanted versions, in key order.
 func (f *whole) differences(want map[string]checker.Version) []string {
 	have := map[string]history.Value{}
-	var all, keys []string
+	var all []string
+	keys := slices.Sorted(maps.Keys(want))
 	for _, r := range f.rows {
 		value, err := Decode(r.Value)
 		if err != nil {
@@ -72,9 +74,6 @@ func (f *whole) differences(want map[string]checker.Version) []string {
 		}
 		have[string(r.Key)] = value
 		keys = append(keys, string(r.Key))
-	}
-	for key := range want {
-		keys = append(keys, key)
 	}
 	slices.Sort(keys)
 	for _, key := range slices.Compact(keys) {

@@ -81,17 +81,8 @@ func Decode(value []byte) (history.Value, error) {
 	return history.Int(n), nil
 }
 
-// EncodeList is how lists are stored that are one value: "[1 2 3]".
-func EncodeList(list []int64) []byte {
-	b := []byte{'['}
-	for i, n := range list {
-		if i > 0 {
-			b = append(b, ' ')
-		}
-		b = strconv.AppendInt(b, n, 10)
-	}
-	return append(b, ']')
-}
+// EncodeList returns the stored form of a list that is kept in one value: "[1 2 3]".
+func EncodeList(list []int64) []byte { return fmt.Append(nil, list) }
 
 func decodeList(value []byte) (history.Value, error) {
 	inner, ok := strings.CutSuffix(string(value[1:]), "]")

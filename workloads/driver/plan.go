@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"errors"
 	"slices"
 	"time"
 
@@ -102,14 +103,22 @@ func (p *Plan) does(kind string) bool {
 		kind == KindHigh && p.Options.Priority == HighPriority || kind == KindFixed && p.FixAt >= 0 || slices.ContainsFunc(p.Moves, func(m Move) bool { return m.does(kind) })
 }
 
+// does reports whether the move, or one within it, counts as the kind.
 func (m *Move) does(kind string) bool {
+	return slices.Contains(m.kinds(), kind) || slices.ContainsFunc(m.inner, func(m Move) bool { return m.does(kind) })
+}
+
+// kinds returns the counts that the move adds to if it succeeds.
+func (m *Move) kinds() []string {
 	switch {
-	case m.Kind != MoveNested:
-		return m.Kind.String() == kind || m.Lock == SharedLock && kind == KindShared || m.Lock == ExclusiveLock && kind == KindExclusive
-	case m.Undone && kind == KindUndone || !m.Undone && kind == MoveNested.String():
-		return true
+	case m.Kind == MoveNested && m.Undone:
+		return []string{KindUndone}
+	case m.Lock == SharedLock:
+		return []string{KindShared, m.Kind.String()}
+	case m.Lock == ExclusiveLock:
+		return []string{KindExclusive, m.Kind.String()}
 	}
-	return slices.ContainsFunc(m.inner, func(m Move) bool { return m.does(kind) })
+	return []string{m.Kind.String()}
 }
 
 func (b *Base) drawOne(c *Client, next func(readOnly bool, before []Move) Move) Plan {
@@ -186,8 +195,7 @@ func nest(c *Client, moves []Move, next func(before []Move) Move, depth int) []M
 	if depth < 2 && c.Rand.IntN(2) == 0 {
 		m.inner = nest(c, m.inner, next, depth+1)
 	}
-	out := append(append([]Move{}, moves[:at]...), m)
-	return append(out, moves[at:]...)
+	return slices.Concat(moves[:at], []Move{m}, moves[at:])
 }
 
 // RunPlan does a transaction along its course. exec does a move, and last what is to
@@ -238,22 +246,15 @@ func (b *Base) RunPlan(t env.Task, c *Client, p Plan, exec func(x *Transaction, 
 	})
 }
 
-// Move does a move, or all within a savepoint.
+// move runs and counts a move, or all moves within a savepoint.
 func (x *Transaction) move(t env.Task, m Move, exec func(x *Transaction, m Move) error) error {
 	if m.Kind != MoveNested {
 		err := exec(x, m)
-		switch {
-		case err != nil:
-		case m.Lock == SharedLock:
-			x.Count(KindShared)
-		case m.Lock == ExclusiveLock:
-			x.Count(KindExclusive)
+		if _, ok := errors.AsType[*ConditionError](err); ok {
+			return nil // the transaction continues without the move
 		}
 		if err == nil {
-			x.Count(m.Kind.String())
-		}
-		if isCondition(err) {
-			return nil
+			x.kinds = append(x.kinds, m.kinds()...)
 		}
 		return err
 	}

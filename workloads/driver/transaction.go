@@ -101,12 +101,7 @@ func (x *Transaction) reportContradictions() {
 
 // undo records that writes are undone.
 func (x *Transaction) undo(actions []history.Action) {
-	var writes []history.Action
-	for _, a := range actions {
-		if a.F.Writes() {
-			writes = append(writes, a)
-		}
-	}
+	writes := slices.DeleteFunc(slices.Clone(actions), func(a history.Action) bool { return !a.F.Writes() })
 	if len(writes) > 0 {
 		u := x.Client.Invoke(writes...)
 		x.Client.Recorder.Complete(u, x.Client.Now(), history.Fail, history.Undone, history.Timestamp{})
@@ -127,7 +122,7 @@ func (x *Transaction) Do(t env.Task, steps ...Step) error {
 		x.Op.Actions = append(x.Op.Actions, s.Action)
 	}
 	send := x.Tx.Do
-	if x.last && onlyWrite(steps) {
+	if x.last && !slices.ContainsFunc(ops, Op.hasResult) {
 		send = x.Tx.Commit
 		x.Count(KindAtOnce)
 	}
@@ -165,19 +160,10 @@ func (x *Transaction) Do(t env.Task, steps ...Step) error {
 	return nil
 }
 
-// onlyWrite reports that the steps only write, some perhaps on a condition.
-func onlyWrite(steps []Step) bool {
-	for _, s := range steps {
-		switch s.Op.Kind {
-		case Put, Delete, CPut, InitPut:
-		default:
-			return false
-		}
-	}
-	return true
-}
+// hasResult reports whether the operation returns a value, a count or rows.
+func (o Op) hasResult() bool { return !slices.Contains([]Kind{Put, Delete, CPut, InitPut}, o.Kind) }
 
-// limit takes from what a limited scan covered the keys that it did not come to.
+// limit removes the keys that a limited scan did not reach from its action.
 func (x *Transaction) limit(a *history.Action, op Op, res OpResult) {
 	if int64(len(res.Rows)) > op.Limit {
 		x.Contradictions = append(x.Contradictions, fmt.Sprintf("a scan returned %d rows of at most %d", len(res.Rows), op.Limit))
@@ -190,12 +176,9 @@ func (x *Transaction) limit(a *history.Action, op Op, res OpResult) {
 		return
 	}
 	last := string(res.Rows[len(res.Rows)-1].Key)
-	var covered []history.Row
-	for _, r := range a.Arg.Rows() {
-		if op.Kind == Scan && r.Key <= last || op.Kind == ReverseScan && r.Key >= last {
-			covered = append(covered, r)
-		}
-	}
+	covered := slices.DeleteFunc(slices.Clone(a.Arg.Rows()), func(r history.Row) bool {
+		return op.Kind == Scan && r.Key > last || op.Kind == ReverseScan && r.Key < last
+	})
 	a.Arg = history.Rows(covered...)
 }
 
@@ -205,7 +188,7 @@ func (x *Transaction) Record(a history.Action) {
 	x.CheckRead(&a)
 }
 
-// CheckRead holds an answer against what the attempt knows, and learns from it.
+// CheckRead compares the result of an action with Known, and updates Known.
 func (x *Transaction) CheckRead(a *history.Action) {
 	switch a.F {
 	case history.Read:
@@ -214,13 +197,8 @@ func (x *Transaction) CheckRead(a *history.Action) {
 		if a.Result.IsNone() {
 			return
 		}
-		rows := a.Result.Rows()
-		for _, covered := range a.Arg.Rows() {
-			v := history.NoKey()
-			if i := slices.IndexFunc(rows, func(r history.Row) bool { return r.Key == covered.Key }); i >= 0 {
-				v = rows[i].Value
-			}
-			x.see(covered.Key, v)
+		for _, r := range ScannedRows(a) {
+			x.see(r.Key, r.Value)
 		}
 	case history.Write, history.CAS:
 		x.Known[a.Key] = a.Arg
@@ -236,6 +214,18 @@ func (x *Transaction) CheckRead(a *history.Action) {
 			x.Known[a.Key] = history.List(append(slices.Clone(v.List()), n)...)
 		}
 	}
+}
+
+// ScannedRows returns a row for each key that a scan covered, including the absent ones.
+func ScannedRows(a *history.Action) []history.Row {
+	rows, found := slices.Clone(a.Arg.Rows()), a.Result.Rows()
+	for i := range rows {
+		rows[i].Value = history.NoKey()
+		if j := slices.IndexFunc(found, func(r history.Row) bool { return r.Key == rows[i].Key }); j >= 0 {
+			rows[i] = found[j]
+		}
+	}
+	return rows
 }
 
 func (x *Transaction) see(key string, v history.Value) {

@@ -1,7 +1,6 @@
 package driver
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -230,12 +229,6 @@ func WeightedKinds(list ...any) []string {
 		}
 	}
 	return all
-}
-
-// isCondition reports whether a transaction may go on after err, without what failed.
-func isCondition(err error) bool {
-	var c *ConditionError
-	return errors.As(err, &c)
 }
 
 func GetStep(key string) Step {

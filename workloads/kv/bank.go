@@ -206,23 +206,14 @@ func (w *bank) balances(h *history.History) *history.History {
 			if a.F != history.Scan {
 				a.Arg, a.Result = balance(a.Arg), balance(a.Result)
 			} else if !a.Result.IsNone() {
-				a.Result = balancesOf(a, balance)
+				rows := driver.ScannedRows(a)
+				for k := range rows {
+					rows[k].Value = balance(rows[k].Value)
+				}
+				a.Result = history.Rows(rows...)
 			}
 		}
 		out.Ops = append(out.Ops, op)
 	}
 	return out
-}
-
-func balancesOf(a *history.Action, balance func(history.Value) history.Value) history.Value {
-	found := a.Result.Rows()
-	var rows []history.Row
-	for _, covered := range a.Arg.Rows() {
-		v := history.NoKey()
-		if i := slices.IndexFunc(found, func(r history.Row) bool { return r.Key == covered.Key }); i >= 0 {
-			v = found[i].Value
-		}
-		rows = append(rows, history.Row{Key: covered.Key, Value: balance(v)})
-	}
-	return history.Rows(rows...)
 }

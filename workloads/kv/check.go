@@ -46,25 +46,22 @@ func (w *mixed) wants() []checker.Want {
 	return all
 }
 
-// vacuity asks whether each kind of operation succeeded, and each manner of asking for registers:
-// to a history a batch is its operations, and a read of the past is a read.
+// vacuity checks that each kind of operation has succeeded. It counts batches and historical reads
+// separately, because the history does not distinguish them.
 func (w *mixed) vacuity(h *history.History) checker.Verdict {
 	v := checker.Vacuity(h, w.wants())
-	for i, p := range w.parts {
-		r, ok := p.(*registers)
-		if !ok || w.weights[i] == 0 {
+	if w.registers == nil || w.weights[0] == 0 {
+		return v
+	}
+	for _, manner := range w.registers.manners() {
+		v.Counts = append(v.Counts, checker.Count{Name: manner + " succeeded", N: int64(w.Succeeded[manner])})
+		if w.Succeeded[manner] > 0 {
 			continue
 		}
-		for _, manner := range r.manners() {
-			v.Counts = append(v.Counts, checker.Count{Name: manner + " succeeded", N: int64(w.Succeeded[manner])})
-			if w.Succeeded[manner] > 0 {
-				continue
-			}
-			if v.Valid == checker.OK {
-				v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: no %s succeeded among %s", manner, checker.Plural(len(h.Ops), "operation"))
-			}
-			v.Details = append(v.Details, fmt.Sprintf("No %s succeeded.", manner))
+		if v.Valid == checker.OK {
+			v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: no %s succeeded among %s", manner, checker.Plural(len(h.Ops), "operation"))
 		}
+		v.Details = append(v.Details, fmt.Sprintf("No %s succeeded.", manner))
 	}
 	return v
 }
@@ -77,12 +74,10 @@ func (w *mixed) BelowQuota(h *history.History) bool {
 
 // Registers implements Workload.
 func (w *mixed) Registers(ctx driver.Context) checker.Options {
-	for _, p := range w.parts {
-		if r, ok := p.(*registers); ok {
-			return r.options(ctx)
-		}
+	if w.registers == nil {
+		return checker.Options{}
 	}
-	return checker.Options{}
+	return w.registers.options(ctx)
 }
 
 func (r *registers) options(ctx driver.Context) checker.Options {

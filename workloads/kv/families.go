@@ -47,7 +47,7 @@ func (w *families) own(client string) *family {
 	w.next++
 	f := &family{writer: client}
 	for i := range familyKeys {
-		f.keys = append(f.keys, fmt.Sprintf("%sseq/%06d/%d", driver.SlotPrefix((w.next*5+i*7)%w.Slots), w.next, i))
+		f.keys = append(f.keys, fmt.Sprintf("%sseq/%06d/%d", driver.SlotPrefix(groupSlot(w.next, i, w.Slots)), w.next, i))
 	}
 	if w.open = append(w.open, f); len(w.open) > familiesOpen {
 		w.open = slices.Delete(w.open, 0, 1)
@@ -55,35 +55,29 @@ func (w *families) own(client string) *family {
 	return f
 }
 
-// Once writes the next key of the client's family, or reads one of the others.
+// Once writes the next key of the client's family, or reads any family from its last key to its first.
 func (w *families) Once(t env.Task, c *driver.Client) driver.Outcome {
-	write := driver.Weighted(c.Rand, w.Txn.Read, w.Txn.Write) == 1 || len(w.open) == 0
 	p := driver.Plan{Kind: driver.KindReadOnly, FixAt: -1, VanishAt: -1}
-	var key string
-	var keys []string
-	if write {
-		f := w.own(c.Name())
-		key, p.Kind = f.keys[f.next], driver.KindReadWrite
-		f.next++ // each key is written once, even where nobody knows whether it was
+	var f *family
+	if driver.Weighted(c.Rand, w.Txn.Read, w.Txn.Write) == 1 || len(w.open) == 0 {
+		f = w.own(c.Name())
+		p.Kind, p.Moves = driver.KindReadWrite, []driver.Move{{Kind: driver.MoveWrite, At: f.next}}
+		f.next++ // each key is written once, even if the outcome is unknown
 	} else {
-		keys = slices.Clone(w.open[c.Rand.IntN(len(w.open))].keys)
-		slices.Reverse(keys)
+		f = w.open[c.Rand.IntN(len(w.open))]
+		for i := range slices.Backward(f.keys) {
+			p.Moves = append(p.Moves, driver.Move{Kind: driver.MoveRead, At: i})
+		}
 		if c.Rand.IntN(100) < w.Txn.Long {
 			p.Pause = w.Txn.Pause
 		}
 	}
 	p.Options.Name = p.Kind
-	for i := range keys {
-		p.Moves = append(p.Moves, driver.Move{At: i})
-	}
-	if write {
-		p.Moves = []driver.Move{{Kind: driver.MoveWrite}}
-	}
 	return w.RunPlan(t, c, p, func(x *driver.Transaction, m driver.Move) error {
-		if write {
-			return x.Do(t, driver.PutStep(key, w.NextValue()))
+		if m.Kind == driver.MoveWrite {
+			return x.Do(t, driver.PutStep(f.keys[m.At], w.NextValue()))
 		}
-		return x.Do(t, driver.GetStep(keys[m.At]))
+		return x.Do(t, driver.GetStep(f.keys[m.At]))
 	}, nil)
 }
 

@@ -2,7 +2,6 @@ package kv
 
 import (
 	"fmt"
-	"strings"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -26,6 +25,7 @@ type forks struct {
 }
 
 type fork struct {
+	id      int
 	keys    []string
 	written int
 	reads   int
@@ -47,9 +47,9 @@ func newLongFork(b *driver.Base) *forks {
 
 func (f *forks) begin() *fork {
 	f.next++
-	g := &fork{}
+	g := &fork{id: f.next}
 	for i := range forkKeys {
-		g.keys = append(g.keys, fmt.Sprintf("%sfork/%06d/%d", driver.SlotPrefix((f.next*5+i*7)%f.Slots), f.next, i))
+		g.keys = append(g.keys, fmt.Sprintf("%sfork/%06d/%d", driver.SlotPrefix(groupSlot(f.next, i, f.Slots)), f.next, i))
 	}
 	return g
 }
@@ -78,7 +78,8 @@ func (f *forks) Once(t env.Task, c *driver.Client) driver.Outcome {
 	return f.RunPlan(t, c, p, func(x *driver.Transaction, m driver.Move) error {
 		switch {
 		case m.Kind == driver.MoveWrite && m.Delta == 1:
-			return x.Do(t, driver.PutStep(f.journal(c, g.keys[m.At]), f.NextValue()), driver.PutStep(g.keys[m.At], f.NextValue()))
+			journal := driver.SlotPrefix((groupSlot(g.id, m.At, f.Slots)+1)%f.Slots) + "journal/" + c.Name()
+			return x.Do(t, driver.PutStep(journal, f.NextValue()), driver.PutStep(g.keys[m.At], f.NextValue()))
 		case m.Kind == driver.MoveWrite:
 			return x.Do(t, driver.PutStep(g.keys[m.At], f.NextValue()))
 		}
@@ -86,15 +87,8 @@ func (f *forks) Once(t env.Task, c *driver.Client) driver.Outcome {
 	}, nil)
 }
 
-// journal is a key of the client's own, in the range after that of another key.
-func (f *forks) journal(c *driver.Client, key string) string {
-	for slot := range f.Slots {
-		if strings.HasPrefix(key, driver.SlotPrefix(slot)) {
-			return driver.SlotPrefix((slot+1)%f.Slots) + "journal/" + c.Name()
-		}
-	}
-	panic("workloads: a key in no slot: " + key)
-}
+// groupSlot returns the slot of a group's i-th key. It spreads each group over several ranges.
+func groupSlot(group, i, slots int) int { return (group*5 + i*7) % slots }
 
 // read reads a group in some order, at leisure if it is a long transaction.
 func (f *forks) read(t env.Task, x *driver.Transaction, g *fork, p driver.Plan) error {

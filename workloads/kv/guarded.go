@@ -55,7 +55,7 @@ func newG2(b *driver.Base) *guarded {
 func (w *guarded) begin() *group {
 	w.next++
 	g := &group{id: fmt.Sprintf("%06d", w.next)}
-	slots := [2]int{w.next * 5 % w.Slots, (w.next*5 + 7) % w.Slots}
+	slots := [2]int{groupSlot(w.next, 0, w.Slots), groupSlot(w.next, 1, w.Slots)}
 	for side, slot := range slots {
 		name := driver.SlotPrefix(slot) + "g2/" + g.id
 		if slots[0] == slots[1] {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"simulacrum/checker"
@@ -176,7 +175,7 @@ func wholeLists(versions []checker.Version) []checker.Version {
 		})
 		var places, list []int64
 		for i, v := range all {
-			place, _ := strconv.ParseInt(v.Key[len(name)+1:], 10, 64)
+			place, _ := driver.ElementNumber([]byte(v.Key))
 			n, _ := v.Value.Int()
 			at, found := slices.BinarySearch(places, place)
 			if !found {

@@ -27,14 +27,16 @@ type part interface {
 // which part it is of.
 type mixed struct {
 	*driver.Base
-	parts   []part
-	weights []int
+	parts     []part
+	weights   []int
+	registers *registers // the first part, or nil if the workload has no registers
 	// overtime is set if the run continues only because it would be vacuous.
 	overtime bool
 }
 
 func newMixed(b *driver.Base, parts ...part) *mixed {
-	return &mixed{Base: b, parts: parts, weights: []int{1}}
+	r, _ := parts[0].(*registers)
+	return &mixed{Base: b, parts: parts, weights: []int{1}, registers: r}
 }
 
 // Setup implements Workload: a first write to each slot, so that the run begins

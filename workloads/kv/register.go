@@ -15,8 +15,7 @@ type registers struct {
 	*driver.Base
 	slots [][]string // the registers of each slot, ascending
 	keys  []string
-	slot  []int           // of each key
-	last  []history.Value // of each key: what some client knew of it last
+	last  map[string]history.Value // by key: the last value that any client has seen
 }
 
 // Manners of asking for registers that must succeed in a run.
@@ -29,13 +28,11 @@ const (
 
 func newRegisters(b *driver.Base) *registers {
 	p := b.Params
-	r := &registers{Base: b, slots: make([][]string, p.Slots)}
+	r := &registers{Base: b, slots: make([][]string, p.Slots), last: map[string]history.Value{}}
 	for i := range p.Keys {
 		k := driver.RegisterKey(p.Slots, i)
 		r.keys = append(r.keys, k)
-		r.slot = append(r.slot, i%p.Slots)
 		r.slots[i%p.Slots] = append(r.slots[i%p.Slots], k)
-		r.last = append(r.last, history.NoKey())
 	}
 	return r
 }
@@ -49,35 +46,30 @@ func (r *registers) Once(t env.Task, c *driver.Client) driver.Outcome {
 	m := r.Mix
 	switch driver.Weighted(c.Rand, m.Read, m.Write, m.CAS, m.Delete, m.Scan, m.Reverse, m.Batch, m.Past) {
 	case 0:
-		return r.single(t, c, i, r.get(i))
+		return r.single(t, c, r.get(i))
 	case 1:
-		return r.single(t, c, i, r.put(i))
+		return r.single(t, c, r.put(i))
 	case 2:
-		return r.single(t, c, i, r.cas(i))
+		return r.single(t, c, r.cas(i))
 	case 3:
-		return r.single(t, c, i, r.delete(i))
+		return r.single(t, c, r.delete(i))
 	case 4:
-		return r.Do(t, c, driver.Options{}, r.scan(c.Rand, r.slot[i], false))
+		return r.Do(t, c, driver.Options{}, r.scan(c.Rand, i%r.Slots, false))
 	case 5:
-		return r.CountIfOK(kindReverse, r.Do(t, c, driver.Options{}, r.scan(c.Rand, r.slot[i], true)))
+		return r.CountIfOK(kindReverse, r.Do(t, c, driver.Options{}, r.scan(c.Rand, i%r.Slots, true)))
 	case 6:
 		return r.CountIfOK(kindBatch, r.batch(t, c, i))
 	}
 	return r.past(t, c, i, "")
 }
 
-// single does one step on register i and remembers what it taught.
-func (r *registers) single(t env.Task, c *driver.Client, i int, s driver.Step) driver.Outcome {
+// single runs one step and remembers the value that it has read or written.
+func (r *registers) single(t env.Task, c *driver.Client, s driver.Step) driver.Outcome {
 	o := r.Do(t, c, driver.Options{}, s)
-	switch {
-	case o.OK() && s.Action.F == history.Read:
-		r.last[i] = o.Result()
-	case o.OK() && s.Action.F == history.Delete:
-		r.last[i] = history.NoKey()
-	case o.OK():
-		r.last[i] = s.Action.Arg
-	case !o.Result().IsNone(): // what a failed condition found
-		r.last[i] = o.Result()
+	if !o.Result().IsNone() { // of a read or a failed condition
+		r.last[s.Action.Key] = o.Result()
+	} else if o.OK() {
+		r.last[s.Action.Key] = s.Action.Arg
 	}
 	return o
 }
@@ -90,7 +82,9 @@ func (r *registers) delete(i int) driver.Step { return driver.DeleteStep(r.keys[
 
 // cas expects what some client knew last, which is often still so: clients may
 // tell each other.
-func (r *registers) cas(i int) driver.Step { return casStep(r.keys[i], r.last[i], r.NextValue()) }
+func (r *registers) cas(i int) driver.Step {
+	return casStep(r.keys[i], r.last[r.keys[i]], r.NextValue())
+}
 
 // scan reads a stretch of a slot's registers, mostly all of them.
 func (r *registers) scan(rng *rand.Rand, slot int, reverse bool) driver.Step {
@@ -105,7 +99,6 @@ func (r *registers) scan(rng *rand.Rand, slot int, reverse bool) driver.Step {
 // batch reads and writes several registers of one slot at one moment.
 func (r *registers) batch(t env.Task, c *driver.Client, i int) driver.Outcome {
 	var steps []driver.Step
-	wrote := []int{}
 	for j := i % r.Slots; j < r.Keys; j += r.Slots {
 		if j != i && c.Rand.IntN(2) == 0 {
 			continue
@@ -115,7 +108,6 @@ func (r *registers) batch(t env.Task, c *driver.Client, i int) driver.Outcome {
 			steps = append(steps, r.get(j))
 		case 2, 3:
 			steps = append(steps, r.put(j))
-			wrote = append(wrote, j)
 		default:
 			steps = append(steps, r.delete(j))
 		}
@@ -124,10 +116,9 @@ func (r *registers) batch(t env.Task, c *driver.Client, i int) driver.Outcome {
 		}
 	}
 	o := r.Do(t, c, driver.Options{}, steps...)
-	if o.OK() {
-		for _, j := range wrote {
-			at := slices.IndexFunc(steps, func(s driver.Step) bool { return s.Action.Key == r.keys[j] })
-			r.last[j] = steps[at].Action.Arg
+	for _, s := range steps {
+		if o.OK() && s.Action.F == history.Write {
+			r.last[s.Action.Key] = s.Action.Arg
 		}
 	}
 	return o
@@ -143,7 +134,7 @@ func (r *registers) onceOf(t env.Task, c *driver.Client, manner string) driver.O
 	i := r.draw(c.Rand)
 	switch manner {
 	case kindReverse:
-		return r.CountIfOK(kindReverse, r.Do(t, c, driver.Options{}, r.scan(c.Rand, r.slot[i], true)))
+		return r.CountIfOK(kindReverse, r.Do(t, c, driver.Options{}, r.scan(c.Rand, i%r.Slots, true)))
 	case kindBatch:
 		return r.CountIfOK(kindBatch, r.batch(t, c, i))
 	}
@@ -154,7 +145,7 @@ func (r *registers) onceOf(t env.Task, c *driver.Client, manner string) driver.O
 // is kindPastRead, kindBounded, or "" for a random one.
 func (r *registers) past(t env.Task, c *driver.Client, i int, manner string) driver.Outcome {
 	if len(c.PastTimestamps) == 0 {
-		return r.single(t, c, i, r.get(i))
+		return r.single(t, c, r.get(i))
 	}
 	kind, o := kindPastRead, driver.Options{AtTimestamp: driver.Timestamp(c.PastTimestamps[c.Rand.IntN(len(c.PastTimestamps))])}
 	if manner == kindBounded || manner == "" && c.Rand.IntN(3) == 0 {
@@ -163,7 +154,7 @@ func (r *registers) past(t env.Task, c *driver.Client, i int, manner string) dri
 	if c.Rand.IntN(2) == 0 {
 		return r.CountIfOK(kind, r.Do(t, c, o, r.get(i)))
 	}
-	return r.CountIfOK(kind, r.Do(t, c, o, driver.ScanStep(r.slots[r.slot[i]], c.Rand.IntN(2) == 0)))
+	return r.CountIfOK(kind, r.Do(t, c, o, driver.ScanStep(r.slots[i%r.Slots], c.Rand.IntN(2) == 0)))
 }
 
 // touch writes something of a slot; it is how Final asks whether writes are served.

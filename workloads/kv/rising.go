@@ -3,8 +3,6 @@ package kv
 import (
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -104,7 +102,7 @@ func (w *rising) Check(h *history.History, ctx driver.Context) []checker.Verdict
 func (w *rising) maxima(ctx driver.Context) []checker.Version {
 	versions := driver.VersionsOf(ctx, "max")
 	for i := range versions {
-		n, _ := strconv.ParseInt(versions[i].Key[strings.LastIndexByte(versions[i].Key, '/')+1:], 10, 64)
+		n, _ := driver.ElementNumber([]byte(versions[i].Key))
 		versions[i].Key, versions[i].Value = risingKey, history.Int(n)
 	}
 	slices.SortStableFunc(versions, func(a, b checker.Version) int { return a.TS.Compare(b.TS) })

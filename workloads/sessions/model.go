@@ -164,14 +164,10 @@ func (m *model) run(s statement, describe bool, limit int) {
 
 // withCount replaces the row count of a tag, if it has one.
 func withCount(tag string, n int) string {
-	i := len(tag)
-	for i > 0 && tag[i-1] >= '0' && tag[i-1] <= '9' {
-		i--
+	if command := strings.TrimRight(tag, "0123456789"); command != tag {
+		return fmt.Sprint(command, n)
 	}
-	if i == len(tag) {
-		return tag
-	}
-	return fmt.Sprint(tag[:i], n)
+	return tag
 }
 
 // sync ends an exchange.
