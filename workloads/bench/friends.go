@@ -7,6 +7,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // friends is a social graph. A friendship is two rows, one for each way, and counts for both people. Each follower stands in two tables, one for
@@ -68,20 +69,25 @@ func (w *friends) Once(t env.Task, c *driver.Client) driver.Outcome {
 		edge := all[len(all)-1-c.Rand.IntN(min(len(all), 20))]
 		a, b = edge[0], edge[1]
 	}
-	o := w.Transact(t, c, driver.TxnOptions{Name: d.Kind, Priority: w.DrawPriority(c)}, func(x *driver.Transaction) error {
+	o := w.Transact(t, c, driver.TxnOptions{Name: d.Kind, Priority: w.DrawPriority(c)}, func(txn *driver.Transaction) error {
+		x := &graphTxn{txn, sqlclient.Runner{Send: statementsOf(t, txn)}}
 		switch d.Kind {
 		case kindBefriend:
-			return w.befriend(t, x, a, b)
+			x.befriend(a, b)
 		case kindPart:
-			return w.part(t, x, a, b)
-		case kindFollow, kindUnfollow:
-			return w.follow(t, x, a, b, d.Kind == kindFollow)
+			x.part(a, b)
+		case kindFollow:
+			x.follow(a, b)
+		case kindUnfollow:
+			x.unfollow(a, b)
 		case kindProfile:
-			return w.profile(t, x, a)
+			x.profile(a)
 		case kindCommon:
-			return w.common(t, x, a, b)
+			x.common(a, b)
+		case kindLeave:
+			x.leave(a)
 		}
-		return w.leave(t, x, a)
+		return x.sql.Err
 	})
 	if o.Op.Kind = d.Kind; o.OK() && (d.Kind == kindBefriend || d.Kind == kindFollow) {
 		w.made[d.Kind] = append(w.made[d.Kind], [2]int64{a, b})
@@ -89,123 +95,106 @@ func (w *friends) Once(t env.Task, c *driver.Client) driver.Outcome {
 	return o
 }
 
-// lock keeps others from changing the friendships of people. Without it most transactions about many friends would fail for one that changes.
-func (w *friends) lock(t env.Task, x *driver.Transaction, a, b int64) error {
-	_, err := x.Exec(t, "SELECT id FROM people WHERE id IN ($1, $2) FOR UPDATE", a, b)
-	return err
+// graphTxn is one attempt of a transaction on the social graph.
+type graphTxn struct {
+	*driver.Transaction
+	sql sqlclient.Runner
 }
 
-// both has two statements change as many rows as each other, and returns how many.
-func both(t env.Task, x *driver.Transaction, first, second string, args ...any) (int64, error) {
-	one, err := x.Exec(t, first, args...)
-	if err != nil {
-		return 0, err
+// lock locks the friendships of two people. Otherwise most transactions that read many friendships
+// would have to retry.
+func (x *graphTxn) lock(a, b int64) {
+	x.sql.Exec("SELECT id FROM people WHERE id IN ($1, $2) FOR UPDATE", a, b)
+}
+
+// recordChange counts a change and records it as a write to each of the people.
+func (x *graphTxn) recordChange(kind string, people ...int64) {
+	x.Count(kind)
+	for _, id := range people {
+		x.RecordWrite(history.Write, "people", id)
 	}
-	other, err := x.Exec(t, second, args...)
-	if err == nil && one.Changed != other.Changed {
+}
+
+// changeEdges runs a statement for each direction, and reports whether any edge has changed. Both
+// statements must change the same number of rows.
+func (x *graphTxn) changeEdges(first, second string, args ...any) bool {
+	one, other := x.sql.Exec(first, args...), x.sql.Exec(second, args...)
+	if x.sql.Err == nil && one.Changed != other.Changed {
 		x.Contradictions = append(x.Contradictions, fmt.Sprintf("an edge existed in one direction only: %s changed %d rows, and %s changed %d", driver.FormatStatement(first, args), one.Changed, driver.FormatStatement(second, args), other.Changed))
 	}
-	return one.Changed, err
+	return x.sql.Err == nil && one.Changed > 0
 }
 
-func (w *friends) befriend(t env.Task, x *driver.Transaction, a, b int64) error {
-	if err := w.lock(t, x, a, b); err != nil {
-		return err
-	}
+func (x *graphTxn) befriend(a, b int64) {
+	x.lock(a, b)
 	const insert = "INSERT INTO friends (a, b, since) VALUES "
-	n, err := both(t, x, insert+"($1, $2, $3) ON CONFLICT DO NOTHING", insert+"($2, $1, $3) ON CONFLICT DO NOTHING", a, b, w.NextValue())
-	if err != nil || n == 0 {
-		return err
+	if x.sql.Err == nil && x.changeEdges(insert+"($1, $2, $3) ON CONFLICT DO NOTHING", insert+"($2, $1, $3) ON CONFLICT DO NOTHING", a, b, x.NextValue()) {
+		x.recordChange(kindBefriend, a, b)
+		x.sql.Exec("UPDATE people SET friends = friends + 1 WHERE id IN ($1, $2)", a, b)
 	}
-	x.Count(kindBefriend)
-	x.RecordWrite(history.Write, "people", a)
-	x.RecordWrite(history.Write, "people", b)
-	_, err = x.Exec(t, "UPDATE people SET friends = friends + 1 WHERE id IN ($1, $2)", a, b)
-	return err
 }
 
-func (w *friends) part(t env.Task, x *driver.Transaction, a, b int64) error {
-	if err := w.lock(t, x, a, b); err != nil {
-		return err
-	}
-	res, err := x.Exec(t, "DELETE FROM friends WHERE (a, b) IN (($1, $2), ($2, $1))", a, b)
-	if err != nil || res.Changed == 0 {
-		return err
+func (x *graphTxn) part(a, b int64) {
+	x.lock(a, b)
+	res := x.sql.Exec("DELETE FROM friends WHERE (a, b) IN (($1, $2), ($2, $1))", a, b)
+	if res.Changed == 0 {
+		return
 	}
 	if res.Changed != 2 {
 		x.Contradictions = append(x.Contradictions, fmt.Sprintf("%d and %d were friends one way only", a, b))
 	}
-	x.Count(kindPart)
-	x.RecordWrite(history.Write, "people", a)
-	x.RecordWrite(history.Write, "people", b)
-	_, err = x.Exec(t, "UPDATE people SET friends = friends - 1 WHERE id = $1 OR id = $2", a, b)
-	return err
+	x.recordChange(kindPart, a, b)
+	x.sql.Exec("UPDATE people SET friends = friends - 1 WHERE id = $1 OR id = $2", a, b)
 }
 
-func (w *friends) follow(t env.Task, x *driver.Transaction, a, b int64, begin bool) error {
-	kind, change, args := kindUnfollow, "-", []any{a, b}
-	first, second := "DELETE FROM follows WHERE a = $1 AND b = $2", "DELETE FROM followers WHERE a = $1 AND b = $2"
-	if begin {
-		kind, change, args = kindFollow, "+", []any{a, b, w.NextValue()}
-		first, second = "INSERT INTO follows (a, b, since) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING", "INSERT INTO followers (a, b, since) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING"
+func (x *graphTxn) follow(a, b int64) {
+	const row = " (a, b, since) VALUES ($1, $2, $3) ON CONFLICT DO NOTHING"
+	if x.changeEdges("INSERT INTO follows"+row, "INSERT INTO followers"+row, a, b, x.NextValue()) {
+		x.recordChange(kindFollow, b)
+		x.sql.Exec("UPDATE people SET followers = followers + 1 WHERE id = $1", b)
 	}
-	n, err := both(t, x, first, second, args...)
-	if err != nil || n == 0 {
-		return err
-	}
-	x.Count(kind)
-	x.RecordWrite(history.Write, "people", b)
-	_, err = x.Exec(t, "UPDATE people SET followers = followers "+change+" 1 WHERE id = $1", b)
-	return err
 }
 
-// profile reads a person with friends and followers, whose numbers must be right.
-func (w *friends) profile(t env.Task, x *driver.Transaction, a int64) error {
+func (x *graphTxn) unfollow(a, b int64) {
+	if x.changeEdges("DELETE FROM follows WHERE a = $1 AND b = $2", "DELETE FROM followers WHERE a = $1 AND b = $2", a, b) {
+		x.recordChange(kindUnfollow, b)
+		x.sql.Exec("UPDATE people SET followers = followers - 1 WHERE id = $1", b)
+	}
+}
+
+// profile checks a person's counts of friends and followers against the edges.
+func (x *graphTxn) profile(a int64) {
 	x.Count(kindProfile)
 	x.Op.Actions = append(x.Op.Actions, history.Action{F: history.Read, Key: fmt.Sprintf("%speople/%d", driver.SlotPrefix(int(a)%x.Slots), a)})
 	const count = "SELECT p.friends, (SELECT count(*) FROM friends WHERE a = p.id), (SELECT count(*) FROM friends@by_b WHERE b = p.id), " +
 		"p.followers, (SELECT count(*) FROM followers WHERE b = p.id) FROM people AS p WHERE id = $1"
-	res, err := x.Exec(t, count, a)
-	if err != nil {
-		return err
+	res := x.sql.Exec(count, a)
+	if x.sql.Err != nil {
+		return
 	}
 	if len(res.Rows) != 1 || res.Rows[0][0] != res.Rows[0][1] || res.Rows[0][0] != res.Rows[0][2] || res.Rows[0][3] != res.Rows[0][4] {
 		x.Contradictions = append(x.Contradictions, fmt.Sprintf("the friend or follower count of person %d is wrong: %v", a, res.Rows))
 	}
-	return nil
 }
 
-// common asks for the friends in common from both ends.
-func (w *friends) common(t env.Task, x *driver.Transaction, a, b int64) error {
+// common checks that two people agree on the number of their common friends.
+func (x *graphTxn) common(a, b int64) {
 	x.Count(kindCommon)
 	const query = "SELECT count(*) FROM friends AS f JOIN friends AS g ON g.a = f.b AND g.b = $2 WHERE f.a = $1"
-	from, err := x.Exec(t, query, a, b)
-	if err != nil {
-		return err
-	}
-	to, err := x.Exec(t, query, b, a)
-	if err == nil && from.Rows[0][0] != to.Rows[0][0] {
+	from, to := x.sql.Exec(query, a, b), x.sql.Exec(query, b, a)
+	if x.sql.Err == nil && from.Rows[0][0] != to.Rows[0][0] {
 		x.Contradictions = append(x.Contradictions, fmt.Sprintf("%d and %d have %s friends in common, or %s", a, b, from.Rows[0][0], to.Rows[0][0]))
 	}
-	return err
 }
 
 // leave ends all friendships of a person.
-func (w *friends) leave(t env.Task, x *driver.Transaction, a int64) error {
-	x.Count(kindLeave)
-	x.RecordWrite(history.Write, "people", a)
-	if err := w.lock(t, x, a, a); err != nil {
-		return err
-	}
-	if _, err := x.Exec(t, "UPDATE people SET friends = friends - 1 WHERE id IN (SELECT b FROM friends WHERE a = $1)", a); err != nil {
-		return err
-	}
-	if _, err := x.Exec(t, "UPDATE people SET friends = 0 WHERE id = $1", a); err != nil {
-		return err
-	}
+func (x *graphTxn) leave(a int64) {
+	x.recordChange(kindLeave, a)
+	x.lock(a, a)
+	x.sql.Exec("UPDATE people SET friends = friends - 1 WHERE id IN (SELECT b FROM friends WHERE a = $1)", a)
+	x.sql.Exec("UPDATE people SET friends = 0 WHERE id = $1", a)
 	// One statement with OR would read the whole table while it is small, and fail for each friendship that begins meanwhile.
-	_, err := both(t, x, "DELETE FROM friends WHERE a = $1", "DELETE FROM friends WHERE b = $1", a)
-	return err
+	x.changeEdges("DELETE FROM friends WHERE a = $1", "DELETE FROM friends WHERE b = $1", a)
 }
 
 func (w *friends) ReadBack(t env.Task, c *driver.Client, slot int) error {

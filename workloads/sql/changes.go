@@ -214,48 +214,37 @@ func (jobs unfinishedJobs) Error() string {
 
 // compare compares all tables with their models. After an error it can be called again.
 func (w *changes) compare(t env.Task, db driver.SQL) error {
-	if _, _, err := askSQL(t, db, ddl.Resume); err != nil {
-		return err
+	r := &sqlclient.Runner{Send: func(sql string, args ...any) (driver.SQLResult, error) { return db.Exec(t, sql, args...) }}
+	r.Exec(ddl.Resume)
+	jobs := r.Exec("SELECT job_id, status, description FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'").Rows
+	if len(jobs) > 0 {
+		return unfinishedJobs(jobs)
 	}
-	rows, _, err := askSQL(t, db, "SELECT job_id, status, description FROM [SHOW JOBS] WHERE finished IS NULL AND job_type = 'SCHEMA CHANGE'")
-	if err != nil {
-		return err
+	// One transaction reads all tables at the same timestamp, and waits only once for the clocks
+	// of other nodes.
+	if r.Exec("BEGIN READ ONLY"); r.Err != nil {
+		return r.Err
 	}
-	if len(rows) > 0 {
-		return unfinishedJobs(rows)
+	broken := w.differences(r)
+	if r.Err != nil {
+		_, _ = db.Exec(t, "ROLLBACK") // a connection that fails here has no transaction any more
 	}
-	// One transaction: the tables are of one moment, and what a transaction waits for at its end, such as the clocks of other nodes, is
-	// waited for once.
-	if _, _, err := askSQL(t, db, "BEGIN READ ONLY"); err != nil {
-		return err
+	if r.Exec("COMMIT"); r.Err == nil {
+		w.checked, w.broken = len(w.tables), broken
 	}
-	broken, err := w.look(t, db)
-	if err != nil {
-		askSQL(t, db, "ROLLBACK") // a connection that fails here has no transaction any more
-		return err
-	}
-	if _, _, err := askSQL(t, db, "COMMIT"); err != nil {
-		return err
-	}
-	w.checked, w.broken = len(w.tables), broken
-	return nil
+	return r.Err
 }
 
-// look tells how the tables differ from what they must be.
-func (w *changes) look(t env.Task, db driver.SQL) (broken []string, err error) {
-	there, _, err := askSQL(t, db, "SELECT table_name FROM information_schema.tables WHERE table_schema = 'public'")
-	if err != nil {
-		return nil, err
-	}
+// differences describes how the tables differ from their models. It is valid only if r has no error.
+func (w *changes) differences(r *sqlclient.Runner) (broken []string) {
+	existing := r.Exec("SELECT table_name FROM information_schema.tables WHERE table_schema = 'public'").Lines()
 	for _, x := range w.tables {
 		name := x.newest().Name
 		parts := "gone"
-		if slices.ContainsFunc(there, func(row []string) bool { return row[0] == name }) {
-			rows, _, err := askSQL(t, db, ddl.Look(name))
-			if err != nil {
-				return nil, err
+		if slices.Contains(existing, name) {
+			if res := r.Exec(ddl.Look(name)); r.Err == nil {
+				parts = res.Rows[0][0]
 			}
-			parts = rows[0][0]
 		}
 		at := slices.IndexFunc(x.been[x.from:], func(is *ddl.Table) bool { return is.Parts() == parts })
 		if at < 0 {
@@ -263,16 +252,12 @@ func (w *changes) look(t env.Task, db driver.SQL) (broken []string, err error) {
 			continue
 		}
 		for _, q := range x.been[x.from+at].Broken() {
-			rows, _, err := askSQL(t, db, q)
-			if err != nil {
-				return nil, err
-			}
-			if rows[0][0] != "0" {
+			if rows := r.Exec(q).Rows; r.Err == nil && rows[0][0] != "0" {
 				broken = append(broken, fmt.Sprintf("%s finds %s", q, rows[0][0]))
 			}
 		}
 	}
-	return broken, nil
+	return broken
 }
 
 // Check implements Workload.

@@ -1,35 +1,30 @@
 package tpcc
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
+
+	"simulacrum/workloads/internal/sqlclient"
 )
 
-// attempt runs the statements of one attempt of a transaction. It keeps the first error and sends
-// nothing after it, so that a transaction need not check each statement.
+// attempt runs the statements of one attempt of a transaction.
 type attempt struct {
-	run   Exec
-	err   error
+	sqlclient.Runner
 	wrong []string // results that contradict each other
 }
 
-func (x *attempt) fail(err error) {
-	if x.err == nil {
-		x.err = err
-	}
+// runAttempt runs the body of a transaction once. It returns the contradictions and the first error.
+func runAttempt(send Exec, body func(*attempt)) (wrong []string, err error) {
+	x := &attempt{Runner: sqlclient.Runner{Send: send}}
+	body(x)
+	return x.wrong, x.Err
 }
 
+func (x *attempt) fail(err error) { x.Err = cmp.Or(x.Err, err) }
+
 // exec runs a statement and returns its rows, or nil after an error.
-func (x *attempt) exec(sql string, args ...any) [][]string {
-	if x.err != nil {
-		return nil
-	}
-	a, err := x.run(sql, args...)
-	if x.err = err; err != nil {
-		return nil
-	}
-	return a.Rows
-}
+func (x *attempt) exec(sql string, args ...any) [][]string { return x.Exec(sql, args...).Rows }
 
 // value returns the first column of the only row. Without exactly one row, the attempt fails with a
 // Missing that what and args describe.

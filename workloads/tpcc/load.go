@@ -3,7 +3,7 @@ package tpcc
 import (
 	"fmt"
 	"math/rand/v2"
-	"strconv"
+	"slices"
 	"strings"
 
 	"simulacrum/workloads/internal/sqlclient"
@@ -23,117 +23,87 @@ const (
 	loadOrders = 100 // orders that a transaction loads, with their customers and lines
 )
 
-// Load fills the tables. Each of its transactions keeps all conditions, and finds out where the one before it ended: so it can be called again
-// after an error, or after one whose outcome is unknown.
+// Load fills the tables. Each transaction preserves the consistency conditions and reads where the
+// previous one ended, so Load can be called again after any error.
 func (o Options) Load(r *rand.Rand, txn Txn) error {
-	if err := o.loadItems(r, txn); err != nil {
-		return err
-	}
+	l := &loader{txn: txn}
+	l.fill("item", "", o.Items, func(i int) string { return itemRow(r, i) })
 	for w := 1; w <= o.Warehouses; w++ {
-		if err := o.loadWarehouse(r, txn, w); err != nil {
-			return err
-		}
-		for d := 1; d <= o.Districts; d++ {
-			for done := false; !done; {
-				err := txn(func(x Exec) (err error) {
-					done, err = o.loadCustomers(r, x, w, d)
-					return err
-				})
-				if err != nil {
-					return err
-				}
+		l.repeat(func(x *attempt) bool {
+			if x.queryInt(fmt.Sprintf("SELECT count(*) FROM warehouse WHERE w_id = %d", w)) == 0 {
+				x.insertRange("warehouse", w, w, func(w int) string { return warehouseRow(r, w, 0) })
+				x.insertRange("district", 1, o.Districts, func(d int) string { return districtRow(r, w, d, 0, 1) })
 			}
-		}
-	}
-	return nil
-}
-
-// missing says after which number the rows of a table go on.
-func missing(x Exec, query string, args ...any) (int, error) {
-	a, err := x(query, args...)
-	if err != nil {
-		return 0, err
-	}
-	return strconv.Atoi(a.Rows[0][0])
-}
-
-// insert writes rows with as few statements as their number allows.
-func insert(x Exec, table string, rows []string) error {
-	for len(rows) > 0 {
-		n := min(len(rows), loadRows)
-		if _, err := x("INSERT INTO " + table + " VALUES " + strings.Join(rows[:n], ", ")); err != nil {
-			return err
-		}
-		rows = rows[n:]
-	}
-	return nil
-}
-
-// fill inserts rows with numbers up to n, as many in a transaction as one statement takes.
-func fill(txn Txn, table, count string, n int, row func(i int) string) error {
-	for done := false; !done; {
-		err := txn(func(x Exec) error {
-			have, err := missing(x, count)
-			if done = have >= n; err != nil || done {
-				return err
-			}
-			var rows []string
-			for i := have + 1; i <= min(n, have+loadRows); i++ {
-				rows = append(rows, row(i))
-			}
-			return insert(x, table, rows)
+			return true
 		})
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func (o Options) loadItems(r *rand.Rand, txn Txn) error {
-	return fill(txn, "item", "SELECT count(*) FROM item", o.Items, func(i int) string { return itemRow(r, i) })
-}
-
-// loadWarehouse loads a warehouse with its stock, and districts without customers.
-func (o Options) loadWarehouse(r *rand.Rand, txn Txn, w int) error {
-	err := txn(func(x Exec) error {
-		have, err := missing(x, fmt.Sprintf("SELECT count(*) FROM warehouse WHERE w_id = %d", w))
-		if err != nil || have > 0 {
-			return err
-		}
-		if err := insert(x, "warehouse", []string{warehouseRow(r, w, 0)}); err != nil {
-			return err
-		}
-		var rows []string
+		l.fill("stock", fmt.Sprintf(" WHERE s_w_id = %d", w), o.Items, func(i int) string { return stockRow(r, w, i) })
 		for d := 1; d <= o.Districts; d++ {
-			rows = append(rows, districtRow(r, w, d, 0, 1))
+			l.repeat(func(x *attempt) bool { return o.loadCustomers(r, x, w, d) })
 		}
-		return insert(x, "district", rows)
-	})
-	if err != nil {
-		return err
 	}
-	return fill(txn, "stock", fmt.Sprintf("SELECT count(*) FROM stock WHERE s_w_id = %d", w), o.Items, func(i int) string { return stockRow(r, w, i) })
+	return l.err
 }
 
-// loadCustomers loads the next customers of a district, each with a payment, an order and its lines, and reports whether the district is full.
-func (o Options) loadCustomers(r *rand.Rand, x Exec, w, d int) (done bool, err error) {
-	next, err := missing(x, fmt.Sprintf("SELECT d_next_o_id FROM district WHERE d_w_id = %d AND d_id = %d", w, d))
-	if err != nil || next > o.Customers {
-		return true, err
+// loader runs the transactions of Load, and none after the first that fails.
+type loader struct {
+	txn Txn
+	err error
+}
+
+// repeat runs step in one transaction after another, until it is done.
+func (l *loader) repeat(step func(*attempt) (done bool)) {
+	for done := false; !done && l.err == nil; {
+		l.err = l.txn(func(send Exec) error {
+			_, err := runAttempt(send, func(x *attempt) { done = step(x) })
+			return err
+		})
+	}
+}
+
+// fill inserts rows until n of them match the WHERE clause, with one INSERT in each transaction.
+func (l *loader) fill(table, where string, n int, row func(i int) string) {
+	l.repeat(func(x *attempt) bool {
+		have := x.queryInt("SELECT count(*) FROM " + table + where)
+		x.insertRange(table, have+1, min(n, have+loadRows), row)
+		return have >= n
+	})
+}
+
+func (x *attempt) queryInt(query string) int {
+	return int(x.number(x.value(x.exec(query), "the result of %s", query)))
+}
+
+// insert writes rows with as few statements as loadRows allows.
+func (x *attempt) insert(table string, rows []string) {
+	for chunk := range slices.Chunk(rows, loadRows) {
+		x.exec("INSERT INTO " + table + " VALUES " + strings.Join(chunk, ", "))
+	}
+}
+
+// insertRange generates and inserts the rows numbered first to last.
+func (x *attempt) insertRange(table string, first, last int, row func(i int) string) {
+	var rows []string
+	for i := first; i <= last && x.Err == nil; i++ {
+		rows = append(rows, row(i))
+	}
+	x.insert(table, rows)
+}
+
+// loadCustomers loads the next customers of a district, each with a payment, an order and its
+// lines. It reports whether the district is full.
+func (o Options) loadCustomers(r *rand.Rand, x *attempt, w, d int) bool {
+	next := x.queryInt(fmt.Sprintf("SELECT d_next_o_id FROM district WHERE d_w_id = %d AND d_id = %d", w, d))
+	if x.Err != nil || next > o.Customers {
+		return true
 	}
 	last := min(o.Customers, next+loadOrders-1)
 	for _, t := range o.customerRows(r, w, d, next, last) {
-		if err := insert(x, t.name, t.rows); err != nil {
-			return false, err
-		}
+		x.insert(t.name, t.rows)
 	}
 	paid := firstPayment * Money(last-next+1)
-	_, err = x(fmt.Sprintf("UPDATE district SET d_next_o_id = %d, d_ytd = d_ytd + %s WHERE d_w_id = %d AND d_id = %d", last+1, paid, w, d))
-	if err == nil {
-		_, err = x(fmt.Sprintf("UPDATE warehouse SET w_ytd = w_ytd + %s WHERE w_id = %d", paid, w))
-	}
-	return last == o.Customers, err
+	x.exec(fmt.Sprintf("UPDATE district SET d_next_o_id = %d, d_ytd = d_ytd + %s WHERE d_w_id = %d AND d_id = %d", last+1, paid, w, d))
+	x.exec(fmt.Sprintf("UPDATE warehouse SET w_ytd = w_ytd + %s WHERE w_id = %d", paid, w))
+	return last == o.Customers
 }
 
 // Undelivered is how many orders of a district are not delivered after loading.

@@ -47,7 +47,7 @@ func (t *Terminal) orderStatus(j *Job) func(*attempt) {
 		order := x.number(x.value(rows, "an order of customer %d", id))
 		last := rows
 		rows = x.exec("SELECT ol_i_id, ol_supply_w_id, ol_quantity, ol_amount, ol_delivery_d FROM order_line WHERE ol_w_id = $1 AND ol_d_id = $2 AND ol_o_id = $3", w, d, order)
-		if x.err != nil {
+		if x.Err != nil {
 			return
 		}
 		carrier, count := last[0][1], last[0][3]
@@ -83,7 +83,7 @@ func deliver(x *attempt, w, d, carrier int64) {
 	customer := x.number(x.value(rows, "order %d of district %d in warehouse %d", order, d, w))
 	x.exec("UPDATE orders SET o_carrier_id = $1 WHERE o_w_id = $2 AND o_d_id = $3 AND o_id = $4", carrier, w, d, order)
 	rows = x.exec("SELECT sum(ol_amount) FROM order_line WHERE ol_w_id = $1 AND ol_d_id = $2 AND ol_o_id = $3", w, d, order)
-	if x.err != nil {
+	if x.Err != nil {
 		return
 	}
 	total, err := parseMoney(rows[0][0])

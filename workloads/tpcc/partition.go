@@ -20,17 +20,11 @@ const maxPartitions = 100
 var partitionedIndexes = [...]string{"warehouse@primary", "district@primary", "customer@primary", "customer@customer_name",
 	"history@primary", "new_order@primary", "orders@primary", "orders@orders_customer", "order_line@primary", "stock@primary"}
 
-// partitionedSchema returns the statements that create the tables with separate ranges for each
-// warehouse. The table item is never written, so every replica may serve it.
-func (o Options) partitionedSchema() []string {
-	var all, warehouses []string
-	for _, t := range tables {
-		if strings.HasPrefix(t, "history ") {
-			t = strings.TrimSuffix(t, ")") + ", h_id INT NOT VISIBLE DEFAULT unique_rowid(), PRIMARY KEY (h_w_id, h_id))"
-		}
-		all = append(all, "CREATE TABLE IF NOT EXISTS "+t)
-	}
-	all = append(all, "ALTER TABLE item CONFIGURE ZONE USING global_reads = true")
+// partitionStatements returns the statements that give each warehouse its own ranges. The table
+// item is never written, so every replica may serve it.
+func (o Options) partitionStatements() []string {
+	all := []string{"ALTER TABLE item CONFIGURE ZONE USING global_reads = true"}
+	var warehouses []string
 	for w := 1; w <= o.Warehouses; w++ {
 		warehouses = append(warehouses, fmt.Sprintf("(%d)", w))
 	}

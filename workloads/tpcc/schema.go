@@ -33,14 +33,17 @@ var divided = [...]string{"district", "customer", "orders", "order_line", "stock
 // maxSplits is how many warehouses begin a range of their own: each takes its time.
 const maxSplits = 8
 
-// Schema are the statements that make the tables. They can be run again.
+// Schema returns idempotent statements that create and split the tables.
 func (o Options) Schema() []string {
-	if o.Partition != "" {
-		return o.partitionedSchema()
-	}
 	var all []string
 	for _, t := range tables {
+		if o.Partition != "" && strings.HasPrefix(t, "history ") {
+			t = strings.TrimSuffix(t, ")") + ", h_id INT NOT VISIBLE DEFAULT unique_rowid(), PRIMARY KEY (h_w_id, h_id))"
+		}
 		all = append(all, "CREATE TABLE IF NOT EXISTS "+t)
+	}
+	if o.Partition != "" {
+		return append(all, o.partitionStatements()...)
 	}
 	var at []string
 	for w := 2; w <= o.Warehouses && len(at) < maxSplits; w += max(1, o.Warehouses/maxSplits) {

@@ -108,11 +108,7 @@ func (t *Terminal) Next(k Kind) Job {
 	body := [Kinds]func(*Job) func(*attempt){
 		NewOrder: t.newOrder, Payment: t.payment, OrderStatus: t.orderStatus, Delivery: t.delivery, StockLevel: t.stockLevel,
 	}[k](&j)
-	j.Run = func(run Exec) ([]string, error) {
-		x := &attempt{run: run}
-		body(x)
-		return x.wrong, x.err
-	}
+	j.Run = func(send Exec) ([]string, error) { return runAttempt(send, body) }
 	return j
 }
 

@@ -16,6 +16,24 @@ type Session interface {
 	Exec(sql string) (Result, error)
 }
 
+// Runner keeps the first error of a series of statements and sends nothing after it, so that its
+// caller need not check each statement.
+type Runner struct {
+	Send func(sql string, args ...any) (Result, error)
+	Err  error
+}
+
+// Exec runs a statement. After an error it returns an empty result.
+func (r *Runner) Exec(sql string, args ...any) (res Result) {
+	if r.Err == nil {
+		res, r.Err = r.Send(sql, args...)
+	}
+	if r.Err != nil {
+		return Result{}
+	}
+	return res
+}
+
 // Conn is the state of a connection that faults can break.
 type Conn interface {
 	// Commit returns the timestamp of the last transaction that committed.
