@@ -17,16 +17,15 @@ type rows struct {
 	*driver.Conditions
 	sysbench.Options
 	scripts  []string
-	clients  map[string]int // as they came, to deal scripts to them; looked up only
-	inserted map[int64]int  // tables of rows that were added and acknowledged; looked up only
-	added    []int64        // their numbers
+	clients  map[string]int   // as they came, to deal scripts to them; looked up only
+	inserted map[int][]string // by table: the IDs of acknowledged inserts; looked up only
 
 	prewarmed  map[string]bool // the gateways whose prewarming has started; looked up only
 	prewarming int             // how many have not finished
 }
 
 func newSysbench(b *driver.Base) *rows {
-	return &rows{Conditions: &driver.Conditions{Base: b}, Options: b.Sysbench.Fill(), scripts: b.Sysbench.Names(), clients: map[string]int{}, inserted: map[int64]int{},
+	return &rows{Conditions: &driver.Conditions{Base: b}, Options: b.Sysbench.Fill(), scripts: b.Sysbench.Names(), clients: map[string]int{}, inserted: map[int][]string{},
 		prewarmed: map[string]bool{}}
 }
 
@@ -83,7 +82,7 @@ func (w *rows) Once(t env.Task, c *driver.Client) driver.Outcome {
 		o = w.runInTransaction(t, c, script, table, all)
 	}
 	if o.Op.Kind = script; o.OK() && script == "oltp_insert" {
-		w.inserted[id], w.added = table, append(w.added, id)
+		w.inserted[table] = append(w.inserted[table], fmt.Sprint(id))
 	}
 	return o
 }
@@ -169,13 +168,7 @@ func (w *rows) ReadBack(t env.Task, c *driver.Client, slot int) error {
 			Query: fmt.Sprintf("SELECT count(*), sum(id) FROM sbtest%d WHERE id <= %d HAVING count(*) <> %d OR sum(id) <> %d", i, n, n, n*(n+1)/2)})
 		all = append(all, driver.Condition{Description: fmt.Sprintf("sum(k) is the same in sbtest%d and its index", i),
 			Query: fmt.Sprintf("SELECT a, b FROM (SELECT sum(k) AS a FROM sbtest%d@k_%d) AS x, (SELECT sum(k) AS b FROM sbtest%d@primary) AS y WHERE a <> b", i, i, i)})
-		var ids []string
-		for _, id := range w.added {
-			if w.inserted[id] == i {
-				ids = append(ids, fmt.Sprint(id))
-			}
-		}
-		if len(ids) > 0 {
+		if ids := w.inserted[i]; len(ids) > 0 {
 			all = append(all, driver.Condition{Description: fmt.Sprintf("all rows inserted into sbtest%d exist", i),
 				Query: fmt.Sprintf("SELECT n FROM (SELECT count(*) AS n FROM sbtest%d WHERE id IN (%s)) AS x WHERE n <> %d", i, strings.Join(ids, ", "), len(ids))})
 		}

@@ -138,26 +138,28 @@ func (w *records) insert(t env.Task, c *driver.Client) driver.Outcome {
 	return w.ExecImplicit(t, c, writes, nil, "INSERT INTO usertable (ycsb_key"+w.fields+") VALUES ("+places+")", args...)
 }
 
-// scan reads some records from one on. Those that lie between them and were not found are recorded as absent.
+// scan reads up to limit records in key order, starting at a record.
 func (w *records) scan(t env.Task, c *driver.Client, from, limit int) driver.Outcome {
 	known := len(w.names)
 	return w.ExecImplicit(t, c, nil, func(res driver.SQLResult) []history.Action {
-		actions := w.seen(res.Rows, w.names[from], -1)
-		found := map[string]bool{}
-		last := "\xff"
-		for _, row := range res.Rows {
-			found[row[0]] = true
-			if len(res.Rows) == limit {
-				last = row[0]
-			}
-		}
-		for i, name := range w.names[:known] {
-			if name >= w.names[from] && name < last && !found[name] {
-				actions = append(actions, w.absent(i)...)
-			}
-		}
-		return actions
+		return w.scanned(res.Rows, known, w.names[from], len(res.Rows) == limit)
 	}, fmt.Sprintf("SELECT ycsb_key%s FROM usertable WHERE ycsb_key >= $1 ORDER BY ycsb_key LIMIT %d", w.fields, limit), w.names[from])
+}
+
+// scanned returns the reads of a scan that started at from. Those of the first known records that
+// it skipped are absent. If it reached its limit, it says nothing about keys after its last row.
+func (w *records) scanned(rows [][]string, known int, from string, limited bool) []history.Action {
+	actions := w.seen(rows, from, -1)
+	found := map[string]bool{}
+	for _, row := range rows {
+		found[row[0]] = true
+	}
+	for i, name := range w.names[:known] {
+		if name >= from && !found[name] && (!limited || name < rows[len(rows)-1][0]) {
+			actions = append(actions, w.absent(i)...)
+		}
+	}
+	return actions
 }
 
 // modify reads a record and writes one of its fields, in one transaction.
@@ -220,19 +222,8 @@ func (w *records) ReadBack(t env.Task, c *driver.Client, slot int) error {
 		if err != nil {
 			return err
 		}
-		there := map[int]bool{}
-		for _, row := range res.Rows {
-			there[w.number[row[0]]] = true
-		}
-		for _, a := range w.seen(res.Rows, "", -1) {
+		for _, a := range w.scanned(res.Rows, len(w.names), "", false) {
 			x.Record(a)
-		}
-		for i := range w.names {
-			if !there[i] {
-				for _, a := range w.absent(i) {
-					x.Record(a)
-				}
-			}
 		}
 		return nil
 	})

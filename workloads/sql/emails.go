@@ -49,8 +49,8 @@ func (w *emails) table(i int) string { return [...]string{"users", "members"}[i/
 
 func (w *emails) Setup(t env.Task, c *driver.Client) error {
 	splits := ""
-	for _, at := range w.splits() {
-		splits += fmt.Sprintf(", ('%s')", at)
+	for slot := 1; slot < w.Slots; slot += 3 {
+		splits += fmt.Sprintf(", ('%s')", driver.SlotPrefix(slot))
 	}
 	list := []string{
 		"CREATE TABLE IF NOT EXISTS users (id INT PRIMARY KEY, email STRING NOT NULL CHECK (email <> ''), UNIQUE INDEX by_email (email))",
@@ -61,16 +61,6 @@ func (w *emails) Setup(t env.Task, c *driver.Client) error {
 		list = append(list, "ALTER INDEX users@by_email SPLIT AT VALUES "+splits[2:], "ALTER INDEX members@by_email SPLIT AT VALUES "+splits[2:])
 	}
 	return w.ExecSetup(t, c, list)
-}
-
-// splits are some of the keys at which ranges of the clients begin.
-func (w *emails) splits() (out []string) {
-	for i, k := range driver.SplitsOf(w.Slots) {
-		if i%3 == 0 {
-			out = append(out, string(k))
-		}
-	}
-	return out
 }
 
 // other is another address of the same table; -1: there is none.
@@ -117,16 +107,11 @@ func (w *emails) Once(t env.Task, c *driver.Client) driver.Outcome {
 	})
 }
 
-// alone inserts in a transaction of one statement, which may take one phase.
+// alone inserts a row in an implicit transaction, which may commit in one phase.
 func (w *emails) alone(t env.Task, c *driver.Client, i int) driver.Outcome {
 	id := driver.Scattered(w.NextValue())
-	op := c.Invoke(w.taking(i, id))
-	res, err := c.KV.(driver.SQL).Exec(t, "INSERT INTO "+w.table(i)+" (id, email) VALUES ($1, $2)", id, w.addresses[i])
-	w.Complete(c, op, res.Commit, err)
-	if err == nil {
-		w.Count(kindSignUp)
-	}
-	return driver.Outcome{Op: op, Err: err}
+	o := w.ExecImplicit(t, c, []history.Action{w.taking(i, id)}, nil, "INSERT INTO "+w.table(i)+" (id, email) VALUES ($1, $2)", id, w.addresses[i])
+	return w.CountIfOK(kindSignUp, o)
 }
 
 // taking is what a history says of a row that takes a free address.

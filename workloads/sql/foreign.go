@@ -142,42 +142,40 @@ func (w *foreign) reason(t env.Task, x *driver.Transaction, code, query string, 
 	return err
 }
 
-// bear inserts a child, and returns its number if it was.
+// bear inserts a child and returns its ID, or 0 if no row was inserted.
 func (w *foreign) bear(t env.Task, x *driver.Transaction, table int, p int64, blind bool) (int64, error) {
 	id, name := driver.Scattered(w.NextValue()), childTables[table]
 	insert := "INSERT INTO " + name + " SELECT $1, id, made FROM parents WHERE id = $2"
 	if blind {
 		insert = "INSERT INTO " + name + " (id, parent) VALUES ($1, $2)"
 	}
-	res, code, err := x.Try(t, insert, id, p)
-	switch {
-	case err != nil:
+	if ok, err := w.tryReference(t, x, p, insert, id, p); !ok {
 		return 0, err
-	case code != "":
-		x.Count(kindOrphan)
-		return 0, w.reason(t, x, code, "SELECT count(*) = 0 FROM parents WHERE id = $1", p)
-	case res.Changed == 0:
-		return 0, nil
 	}
 	x.Count(kindChild)
 	x.RecordWrite(history.Write, name, id)
 	return id, nil
 }
 
-// adopt gives a child to another parent.
+// adopt changes the parent of a child.
 func (w *foreign) adopt(t env.Task, x *driver.Transaction, table int, child, p int64) error {
-	res, code, err := x.Try(t, "UPDATE "+childTables[table]+" SET parent = $1, made = NULL WHERE id = $2", p, child)
-	switch {
-	case err != nil:
-		return err
-	case code != "":
-		x.Count(kindOrphan)
-		return w.reason(t, x, code, "SELECT count(*) = 0 FROM parents WHERE id = $1", p)
-	case res.Changed > 0:
+	ok, err := w.tryReference(t, x, p, "UPDATE "+childTables[table]+" SET parent = $1, made = NULL WHERE id = $2", p, child)
+	if ok {
 		x.Count(kindAdopted)
 		x.RecordWrite(history.Write, childTables[table], child)
 	}
-	return nil
+	return err
+}
+
+// tryReference runs a statement that may be refused only if parent p is missing, and reports whether
+// it has written a row.
+func (w *foreign) tryReference(t env.Task, x *driver.Transaction, p int64, sql string, args ...any) (bool, error) {
+	res, code, err := x.Try(t, sql, args...)
+	if err == nil && code != "" {
+		x.Count(kindOrphan)
+		return false, w.reason(t, x, code, "SELECT count(*) = 0 FROM parents WHERE id = $1", p)
+	}
+	return err == nil && res.Changed > 0, err
 }
 
 // renumber changes the key of a parent, which its children follow.

@@ -15,8 +15,7 @@ import (
 // their owners through each step of that.
 type relocating struct {
 	*regional
-	by      *driver.Client // that changes a table; nil: none
-	since   time.Duration
+	changer claim
 	byRow   map[string]bool // which tables were last asked to be REGIONAL BY ROW
 	changed int             // jobs that had succeeded at the end
 	started bool            // some SET LOCALITY has succeeded
@@ -34,12 +33,9 @@ func newLocalities(b *driver.Base) *relocating {
 }
 
 func (w *relocating) Once(t env.Task, c *driver.Client) driver.Outcome {
-	if now := time.Duration(c.Now()); w.by == nil || now-w.since > giveUpChange {
-		w.by, w.since = c, now
+	if w.changer.take(c, giveUpChange) {
 		w.relocate(t, c)
-		if w.by == c {
-			w.by = nil
-		}
+		w.changer.release(c)
 	}
 	return w.regional.Once(t, c)
 }

@@ -3,7 +3,6 @@ package sql
 import (
 	"fmt"
 	"regexp"
-	"slices"
 	"time"
 
 	"simulacrum/checker"
@@ -21,7 +20,6 @@ import (
 // Besides, clients look rows up that live in their own region, and ask how many requests that sent to others.
 type regional struct {
 	*emails
-	mode   string
 	home   int // rows that were found at home without a request to another region
 	abroad int // and with one: leases had moved, or the gateway did not know where ranges are yet
 }
@@ -40,7 +38,7 @@ const kindHome = "row looked up at home"
 const Domicile = "lives-in-"
 
 func newRegional(b *driver.Base) *regional {
-	return &regional{emails: newEmails(b), mode: b.WorkloadName}
+	return &regional{emails: newEmails(b)}
 }
 
 func (w *regional) Setup(t env.Task, c *driver.Client) error {
@@ -53,7 +51,7 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 	}
 	list := driver.AddRegionsSQL(regions)
 	locality := "REGIONAL BY ROW"
-	switch w.mode {
+	switch w.Name() {
 	case global:
 		locality = "GLOBAL"
 	case domiciling:
@@ -63,7 +61,7 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 		list = append(list, "CREATE TABLE IF NOT EXISTS "+table+" (id INT PRIMARY KEY, email STRING NOT NULL CHECK (email <> ''), home STRING NOT NULL DEFAULT '"+
 			Domicile+"' || gateway_region(), UNIQUE INDEX by_email (email)) LOCALITY "+locality)
 	}
-	if err := w.ExecSetup(t, c, list); err != nil || w.mode != domiciling {
+	if err := w.ExecSetup(t, c, list); err != nil || w.Name() != domiciling {
 		return err // clients begin while ranges are on their way
 	}
 	return w.placed(t, c)
@@ -71,28 +69,26 @@ func (w *regional) Setup(t env.Task, c *driver.Client) error {
 
 var regionOf = regexp.MustCompile(`region=([^,"}]*)`)
 
-// placed waits until the ranges of the tables are where they belong: a row that was written before would leave its traces elsewhere.
+// placed waits until each range is within one region and each region holds a lease. A row that is
+// written earlier would leave data in other regions.
 func (w *regional) placed(t env.Task, c *driver.Client) error {
 	for {
 		res, err := c.KV.(driver.SQL).Exec(t, "SELECT lease_holder_locality, replica_localities FROM [SHOW RANGES FROM DATABASE defaultdb]")
 		if err != nil {
 			return err
 		}
-		var homes []string
-		right := true
+		homes, placed := map[string]bool{}, 0
 		for _, row := range res.Rows {
-			all := regionOf.FindAllStringSubmatch(row[1], -1)
-			in := map[string]int{}
-			for _, m := range all {
-				in[m[1]]++
+			in := map[string]bool{}
+			for _, m := range regionOf.FindAllStringSubmatch(row[1], -1) {
+				in[m[1]] = true
 			}
-			holder := regionOf.FindStringSubmatch(row[0])
-			right = right && holder != nil && len(in) == 1
-			if holder != nil && !slices.Contains(homes, holder[1]) {
-				homes = append(homes, holder[1])
+			if holder := regionOf.FindStringSubmatch(row[0]); holder != nil && len(in) == 1 {
+				homes[holder[1]] = true
+				placed++
 			}
 		}
-		if right && len(homes) == c.Regions {
+		if placed == len(res.Rows) && len(homes) == c.Regions {
 			return nil
 		}
 		if err := t.Sleep(time.Second); err != nil {
@@ -120,7 +116,7 @@ func (w *regional) lookUp(t env.Task, x *driver.Transaction, i int) error {
 	if err != nil {
 		return err
 	}
-	if found := w.recordOwner(x, i, res); w.mode != global && (!found || res.Rows[0][1] != "t" && res.Rows[0][1] != "true") {
+	if found := w.recordOwner(x, i, res); w.Name() != global && (!found || res.Rows[0][1] != "t" && res.Rows[0][1] != "true") {
 		return nil
 	}
 	if far.Rows[0][0] != "0" {
