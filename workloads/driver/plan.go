@@ -151,37 +151,26 @@ func (b *Base) drawOne(c *Client, next func(readOnly bool, before []Move) Move) 
 	return p
 }
 
-// DrawPriority draws the rank of a transaction.
+// DrawPriority draws the priority of a transaction.
 func (b *Base) DrawPriority(c *Client) Priority {
 	x := &b.Txn
 	if x.Low+x.High == 0 {
 		return NormalPriority
 	}
-	switch n := c.Rand.IntN(100); {
-	case n < x.Low:
-		return LowPriority
-	case n < x.Low+x.High:
-		return HighPriority
-	}
-	return NormalPriority
+	return []Priority{LowPriority, HighPriority, NormalPriority}[Weighted(c.Rand, x.Low, x.High, 100-x.Low-x.High)]
 }
 
-// RevisitKey is the place of one of the moves made before, of those that may, to which the
-// next one comes back; -1: it goes where it was drawn.
+// RevisitKey sometimes returns the key index of an earlier move whose kind may accepts, so that a
+// transaction uses a key twice. Otherwise it returns -1.
 func (b *Base) RevisitKey(c *Client, before []Move, may func(MoveKind) bool) int {
 	if b.Txn.Again == 0 || c.Rand.IntN(100) >= b.Txn.Again {
 		return -1
 	}
-	var places []int
-	for i := range before {
-		if may(before[i].Kind) {
-			places = append(places, before[i].At)
-		}
-	}
-	if len(places) == 0 {
+	moves := slices.DeleteFunc(slices.Clone(before), func(m Move) bool { return !may(m.Kind) })
+	if len(moves) == 0 {
 		return -1
 	}
-	return places[c.Rand.IntN(len(places))]
+	return moves[c.Rand.IntN(len(moves))].At
 }
 
 // nest puts a savepoint somewhere, with moves of its own and perhaps another

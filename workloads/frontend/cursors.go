@@ -3,6 +3,7 @@ package frontend
 import (
 	"fmt"
 
+	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/sqlname"
 )
 
@@ -14,7 +15,10 @@ func (t *trial) cursors() {
 	c.exec(fmt.Sprintf("CREATE TABLE t (k INT %s, v INT); INSERT INTO t SELECT i, 0 FROM generate_series(1, %d) AS i", t.oneOf("PRIMARY KEY", "NOT NULL"), n))
 	c.exec("BEGIN; DECLARE cur " + t.oneOf("SCROLL", "") + " CURSOR WITH HOLD FOR SELECT k FROM t ORDER BY k")
 	c.rows("SELECT name, is_holdable::TEXT FROM pg_cursors", sqlname.Stored(t.names.Of("cur"))+" true")
-	m := &cursorModel{rows: n}
+	m := &sqlclient.Cursor{}
+	for k := range n {
+		m.Rows = append(m.Rows, fmt.Sprint(k+1))
+	}
 	t.repeat(8, func() { t.fetch(m) })
 	c.exec("UPDATE t SET k = -k; COMMIT") // the cursor does not see it
 	t.repeat(8, func() { t.fetch(m) })
@@ -23,49 +27,27 @@ func (t *trial) cursors() {
 	t.checkCurrentOf(n)
 }
 
-// cursorModel is a cursor over the numbers from 1 to rows.
-type cursorModel struct {
-	rows     int
-	position int // 0 before the first row, and rows+1 after the last
-}
-
-// moveTo moves the cursor and returns the row there, if there is one.
-func (m *cursorModel) moveTo(position int) []string {
-	if m.position = min(max(position, 0), m.rows+1); m.position < 1 || m.position > m.rows {
-		return nil
-	}
-	return []string{fmt.Sprint(m.position)}
-}
-
-// scan returns up to count rows in the direction of step.
-func (m *cursorModel) scan(step, count int) (rows []string) {
-	for range count {
-		rows = append(rows, m.moveTo(m.position+step)...)
-	}
-	return rows
-}
-
-func (t *trial) fetch(m *cursorModel) {
+func (t *trial) fetch(m *sqlclient.Cursor) {
 	var direction string
 	var want []string
-	switch n := 1 + t.IntN(m.rows+1); t.IntN(8) {
+	switch n := 1 + t.IntN(len(m.Rows)+1); t.IntN(8) {
 	case 0:
-		direction, want = fmt.Sprint("ABSOLUTE ", n), m.moveTo(n)
+		direction, want = fmt.Sprint("ABSOLUTE ", n), m.MoveTo(n)
 	case 1:
-		direction, want = fmt.Sprint("ABSOLUTE ", -n), m.moveTo(m.rows+1-n)
+		direction, want = fmt.Sprint("ABSOLUTE ", -n), m.MoveTo(len(m.Rows)+1-n)
 	case 2:
 		n = t.IntN(7) - 3
-		direction, want = fmt.Sprint("RELATIVE ", n), m.moveTo(m.position+n)
+		direction, want = fmt.Sprint("RELATIVE ", n), m.MoveTo(m.Position+n)
 	case 3:
-		direction, want = fmt.Sprint("FORWARD ", n), m.scan(1, n)
+		direction, want = fmt.Sprint("FORWARD ", n), m.Scan(1, n)
 	case 4:
-		direction, want = fmt.Sprint("BACKWARD ", n), m.scan(-1, n)
+		direction, want = fmt.Sprint("BACKWARD ", n), m.Scan(-1, n)
 	case 5:
-		direction, want = "BACKWARD ALL", m.scan(-1, m.rows+1)
+		direction, want = "BACKWARD ALL", m.Scan(-1, len(m.Rows)+1)
 	case 6:
-		direction, want = "LAST", m.moveTo(m.rows)
+		direction, want = "LAST", m.MoveTo(len(m.Rows))
 	default:
-		direction, want = "NEXT", m.scan(1, 1)
+		direction, want = "NEXT", m.Scan(1, 1)
 	}
 	if t.chance(25) {
 		t.equal("the tag", []string{t.root.exec("MOVE " + direction + " IN cur").Tag}, []string{fmt.Sprint("MOVE ", len(want))})

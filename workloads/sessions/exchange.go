@@ -112,7 +112,7 @@ func (g *generator) namedPortal(m *model, r *request) {
 			m.expect(m.statusAfterError(), "columns", "bound")
 		}
 	default:
-		rows, last := p.move(limit, 1), "suspended"
+		rows, last := p.Scan(1, limit), "suspended"
 		if len(rows) < limit {
 			last = fmt.Sprint("tag SELECT ", len(rows))
 		}

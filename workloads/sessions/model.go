@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"simulacrum/workloads/internal/sqlclient"
 )
 
 // state is the part of a session that a rollback restores.
@@ -24,8 +26,7 @@ type savepoint struct {
 
 // cursor is a cursor or a named portal.
 type cursor struct {
-	rows               []string
-	pos                int // 0 before the first row, len(rows)+1 after the last
+	sqlclient.Cursor
 	number             int
 	scroll, hold, held bool
 }
@@ -220,18 +221,7 @@ func (m *model) open(name string, c cursor) string {
 		return "42P03"
 	}
 	m.opened++
-	c.rows, c.number = m.rowsFrom(0), m.opened
+	c.Rows, c.number = m.rowsFrom(0), m.opened
 	m.cursors[name] = &c
 	return ""
-}
-
-// move moves by at most n rows in the direction of step, and returns the rows that it reaches.
-func (c *cursor) move(n, step int) (rows []string) {
-	for range n {
-		if c.pos = min(max(c.pos+step, 0), len(c.rows)+1); c.pos == 0 || c.pos > len(c.rows) {
-			break
-		}
-		rows = append(rows, c.rows[c.pos-1])
-	}
-	return rows
 }

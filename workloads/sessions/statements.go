@@ -286,15 +286,13 @@ func (g *generator) fetch(name string) statement {
 		var r result
 		switch direction {
 		case "FORWARD":
-			r = counted(command, c.move(n, 1))
+			r = counted(command, c.Scan(1, n))
 		case "BACKWARD":
-			r = counted(command, c.move(n, -1))
-		default:
-			if direction == "ABSOLUTE" {
-				c.pos = 0
-			}
-			c.move(n-1, 1)
-			r = counted(command, c.move(1, 1))
+			r = counted(command, c.Scan(-1, n))
+		case "ABSOLUTE":
+			r = counted(command, c.MoveTo(n))
+		case "RELATIVE":
+			r = counted(command, c.MoveTo(c.Position+n))
 		}
 		if command == "MOVE" {
 			r.rows = nil

@@ -32,6 +32,7 @@ type job struct {
 
 // soloScript runs a job. The other clients only probe whether the cluster is available.
 type soloScript struct {
+	*driver.Base
 	job
 	worker       claim
 	done, judged int
@@ -47,7 +48,7 @@ type solo struct {
 
 func newSolo(newJob func() job) func(b *driver.Base) (driver.Workload, error) {
 	return func(b *driver.Base) (driver.Workload, error) {
-		s := &soloScript{job: newJob()}
+		s := &soloScript{Base: b, job: newJob()}
 		return &solo{&driver.Transactional{Base: b, Script: s}, s}, nil
 	}
 }
@@ -58,16 +59,6 @@ func (w *solo) BelowQuota(*history.History) bool { return w.script.unfinished() 
 // Check implements driver.Workload.
 func (w *solo) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	all := w.Transactional.Check(h, ctx)
-	if s := w.script; s.finding != nil {
-		c := s.finding.Case("queries")
-		if s.cluster != nil {
-			c.Cluster = s.cluster()
-		}
-		w.WrongResults = []repro.Case{c}
-	}
-	if w.script.interruptions != nil {
-		w.Interruptions = w.script.interruptions()
-	}
 	v := checker.Vacuity(h, nil)
 	if s := w.script; s.finding == nil && (s.unfinished() || s.judged == 0) {
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d of %s finished", s.done, checker.Plural(s.steps, s.noun))
@@ -94,8 +85,6 @@ func (s *soloScript) Once(t env.Task, c *driver.Client) driver.Outcome {
 	return driver.Outcome{Err: err}
 }
 
-func (s *soloScript) Sweep(int) []driver.Step { return nil }
-
 func (s *soloScript) Wants() []string { return nil }
 
 func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
@@ -109,6 +98,13 @@ func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
 	if s.finding != nil {
 		v.Details, v.Event = []string{s.finding.String()}, s.foundAt
 		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+strings.TrimPrefix(firstLine(v.Details[0]), "-- ")
+		s.WrongResults = []repro.Case{s.finding.Case(v.Check)}
+		if s.cluster != nil {
+			s.WrongResults[0].Cluster = s.cluster()
+		}
+	}
+	if s.interruptions != nil {
+		s.Interruptions = s.interruptions()
 	}
 	return []checker.Verdict{v}
 }

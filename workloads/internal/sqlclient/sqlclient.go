@@ -45,6 +45,28 @@ type Conn interface {
 	Close()
 }
 
+// Cursor is the model of a cursor over fixed rows.
+type Cursor struct {
+	Rows     []string
+	Position int // 0 before the first row, and len(Rows)+1 after the last
+}
+
+// MoveTo moves the cursor and returns the row there, if there is one.
+func (c *Cursor) MoveTo(position int) []string {
+	if c.Position = min(max(position, 0), len(c.Rows)+1); c.Position < 1 || c.Position > len(c.Rows) {
+		return nil
+	}
+	return []string{c.Rows[c.Position-1]}
+}
+
+// Scan returns up to count rows in the direction of step.
+func (c *Cursor) Scan(step, count int) (rows []string) {
+	for range count {
+		rows = append(rows, c.MoveTo(c.Position+step)...)
+	}
+	return rows
+}
+
 // Timestamp is a reading of the database's hybrid clock. Zero means none.
 type Timestamp struct {
 	Wall    int64
