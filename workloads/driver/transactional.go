@@ -41,8 +41,11 @@ type Transactional struct {
 	nextProbe []int64 // by slot; see takeProbe
 }
 
-// Sweep selects the script's method over the default of Base.
-func (w *Transactional) Sweep(slot int) []Step { return w.Script.Sweep(slot) }
+// Name implements Workload.
+func (w *Transactional) Name() string { return w.WorkloadName }
+
+// Splits implements Workload.
+func (w *Transactional) Splits() [][]byte { return SplitsOf(w.Slots) }
 
 // Setup implements Workload: what the script needs, for which all clients wait, and a
 // first write to each slot.

@@ -153,6 +153,9 @@ func validateOptions(o *driver.Pgbench) error {
 // Attach connects the workload to its run.
 func (w *Workload) Attach(c Cluster) { w.cluster = c }
 
+// Name implements driver.Workload.
+func (w *Workload) Name() string { return Name }
+
 // Splits implements driver.Workload. The schema may split its own tables.
 func (w *Workload) Splits() [][]byte { return nil }
 
