@@ -68,7 +68,8 @@ func (v value) typed() (value, bool) {
 	}
 	s := strings.TrimSpace(v.text)
 	i, err := strconv.ParseInt(s, 10, 64)
-	if err == nil || errors.Is(err, strconv.ErrRange) {
+	// ParseInt reports an overflow before it has seen a decimal point or an exponent.
+	if err == nil || errors.Is(err, strconv.ErrRange) && !strings.ContainsAny(s, ".eE") {
 		return intValue(i), err == nil
 	}
 	f, err := strconv.ParseFloat(s, 64)
