@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"simulacrum/workloads/internal/lists"
 )
 
 type valueKind int8
@@ -228,21 +230,8 @@ func (t *sqlType) hasSpellings() bool { return t == decimalType || t == floatTyp
 
 func quote(s string) string { return "'" + strings.ReplaceAll(s, "'", "''") + "'" }
 
-func each[T, U any](list []T, f func(T) U) []U {
-	out := make([]U, len(list))
-	for i, x := range list {
-		out[i] = f(x)
-	}
-	return out
-}
+func each[T, U any](list []T, f func(T) U) []U { return lists.Map(list, f) }
 
-func filter[T any](list []T, keep func(T) bool) (out []T) {
-	for _, x := range list {
-		if keep(x) {
-			out = append(out, x)
-		}
-	}
-	return out
-}
+func filter[T any](list []T, keep func(T) bool) []T { return lists.Filter(list, keep) }
 
 func commas(list []string) string { return strings.Join(list, ", ") }
