@@ -52,6 +52,9 @@ type Guard struct {
 	inline     [2]claim
 }
 
+// Contended reports whether another request has had to wait for g's latches. g may be nil.
+func (g *Guard) Contended() bool { return g != nil && len(g.blocked) > 0 }
+
 // claim is one latch in the structure.
 type claim struct {
 	guard      *Guard

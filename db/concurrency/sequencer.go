@@ -82,6 +82,9 @@ func (tk *Ticket) Pushed() *kv.PushedTxns {
 	return &tk.lock.pushed
 }
 
+// Contended reports whether another request has had to wait for the ticket's latches. tk may be nil.
+func (tk *Ticket) Contended() bool { return tk != nil && tk.latch.Contended() }
+
 // NewSequencer is a sequencer for one range.
 func NewSequencer(cfg *Config) *Sequencer {
 	return &Sequencer{cfg: cfg, locks: LockTable{limit: cfg.Tunables.LockLimit}}

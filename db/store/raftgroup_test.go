@@ -169,3 +169,21 @@ func TestDroppedLeaseRequestIsReproposedAtNextTick(t *testing.T) {
 	br, _ := write.Value()
 	r.want("write", result(br), "ok")
 }
+
+func TestDroppedWriteIsReproposedOnceItBlocksOthers(t *testing.T) {
+	r := newRules(t, 3, map[string]int64{"raft.repropose.ticks": 20})
+	tick := r.at.store.rcfg.Tunables.Tick
+	drops := r.at.machine.Buggify(env.BuggifyPrefix+"drop-proposal", 1_000_000)
+	dropped := r.at.send(0, put("a", "1"))
+	r.until(time.Second, func() bool { return drops.Count() > 0 })
+	drops.Heal()
+	if r.run(3 * tick); dropped.Ready() {
+		t.Fatalf("a write that blocks no request did not wait for raft.repropose.ticks\n%s", r)
+	}
+	blocked := r.at.send(0, put("a", "2"))
+	if r.run(2 * tick); !dropped.Ready() || !blocked.Ready() {
+		t.Fatalf("the writes are still pending after two ticks\n%s", r)
+	}
+	br, _ := blocked.Value()
+	r.want("second write", result(br), "ok")
+}
