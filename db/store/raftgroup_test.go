@@ -187,3 +187,19 @@ func TestDroppedWriteIsReproposedOnceItBlocksOthers(t *testing.T) {
 	br, _ := blocked.Value()
 	r.want("second write", result(br), "ok")
 }
+
+func TestDroppedChecksumIsReproposedOnceItBlocksOthers(t *testing.T) {
+	r := newRules(t, 3, map[string]int64{"raft.repropose.ticks": 20})
+	drops := r.at.machine.Buggify(env.BuggifyPrefix+"drop-range-change", 1_000_000)
+	r.at.proc.Go("checksum", func(task env.Task) {
+		if _, err := r.at.store.Replica(1).RequestChecksum(task); err != nil {
+			t.Error(err)
+		}
+	})
+	r.until(time.Second, func() bool { return drops.Count() > 0 })
+	drops.Heal()
+	transfer := r.at.send(0, &kv.TransferLeaseRequest{Key: key("a"), Target: kv.StoreID(r.follower().id)})
+	if r.run(3 * r.at.store.rcfg.Tunables.Tick); !transfer.Ready() {
+		t.Fatalf("the transfer still waits for the checksum's latch after three ticks\n%s", r)
+	}
+}
