@@ -56,6 +56,10 @@ func TestLivenessBoundGrowsOnlyForLongEpochsOfAbsentNodes(t *testing.T) {
 		{"replace-node n2 for 300ms", `"liveness.expiry" = "12s"`, usual},
 		{"replace-node n2 for 300ms", longExpiry + `, "lease.epoch" = 0`, usual},
 		{"crash n2 for 1s", longExpiry, usual},
+		{"crash n2 for 18s", longExpiry, 24500 * time.Millisecond},
+		{"pause n2 for 1s", longExpiry, usual},
+		{"pause n2 for 18s", longExpiry, 24500 * time.Millisecond},
+		{"pause c1 for 18s", longExpiry, usual},
 	} {
 		if got := resolveWithFault(t, test.fault, test.knobs).Liveness; got != test.want {
 			t.Errorf("%s with %s: the bound is %v, want %v", test.fault, test.knobs, got, test.want)

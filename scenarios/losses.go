@@ -105,12 +105,15 @@ func (r *Resolved) allowForEpochs(knobs []*env.Knob) {
 // defaultExpiry is the default of the knob liveness.expiry.
 const defaultExpiry = 6 * time.Second
 
-// longestAbsence returns the longest time for which one fault of the plan removes a node.
+// longestAbsence returns the longest time for which one fault of the plan removes or pauses a node.
 func (r *Resolved) longestAbsence() (longest time.Duration) {
 	m := r.Model()
 	for _, f := range r.Plan.Faults {
 		if f.Kind == nemesis.LoseDisk || f.Kind == nemesis.ReplaceNode || f.Kind.Corrupts() {
 			return math.MaxInt64 // a replacement has another node ID
+		}
+		if f.Kind == nemesis.Pause {
+			f.Kind = nemesis.Crash // Losses omits pauses, but a paused node cannot free its leases either
 		}
 		alone := nemesis.Plan{Faults: []nemesis.Fault{f}}
 		if losses, _ := alone.Losses(m); len(losses) > 0 {
