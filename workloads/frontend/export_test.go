@@ -1,6 +1,8 @@
 package frontend
 
 import (
+	"encoding/binary"
+	"math"
 	"math/rand/v2"
 
 	"simulacrum/workloads/sessions"
@@ -34,12 +36,29 @@ func (t *Trial) Result() (checked int, mismatch string, fault error) {
 
 func (t *Trial) LastRequest() string { return t.log[len(t.log)-1] }
 
-// testedExercises adds an exercise that tries each cluster setting, of which a trial draws only a few.
+// testedExercises adds exercises for all cluster settings and for the extreme intervals, of which a trial draws only a few.
 func testedExercises() []exercise {
 	return append(exercises(), exercise{"every-cluster-setting", func(t *trial) {
 		other := t.connect("root", t.database)
 		for _, s := range t.root.exec("SHOW CLUSTER SETTINGS").Texts() {
 			t.clusterSetting(other, s)
 		}
-	}})
+	}}, exercise{"extreme-intervals", (*trial).extremeIntervals})
+}
+
+// extremeIntervals sends each combination of extreme fields, in each style.
+func (t *trial) extremeIntervals() {
+	counts := []int32{math.MinInt32, 0, math.MaxInt32}
+	for _, style := range []string{"postgres", "postgres_verbose", "sql_standard", "iso_8601"} {
+		t.root.exec("SET intervalstyle = " + style)
+		for _, micros := range []int64{math.MinInt64, 0, math.MaxInt64} {
+			for _, days := range counts {
+				for _, months := range counts {
+					value := binary.BigEndian.AppendUint64(nil, uint64(micros))
+					value = binary.BigEndian.AppendUint32(value, uint32(days))
+					t.checkDamaged("$1::interval", nil, binary.BigEndian.AppendUint32(value, uint32(months)))
+				}
+			}
+		}
+	}
 }

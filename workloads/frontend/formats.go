@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"math"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -92,11 +93,22 @@ func (t *trial) checkFormats(typ smith.Type, literal string) {
 		damaged = damaged[:len(bin)]
 		damaged[at] ^= 1 << t.IntN(8)
 	}
-	r, text, _ = t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{damaged}, ParameterFormatCodes: []int16{pgproto3.BinaryFormat}})
-	if r.Code == "" { // what the server accepts must be a value of the type, whose text it can read again
-		r, _, _ = t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{text}})
-		t.check(r.Code == "", "a damaged value was accepted as %q, which gives %s: %s", text, r.Code, r.Message)
+	t.checkDamaged(parameter, oids, damaged)
+}
+
+// unreadableInterval matches the lowest number of days or microseconds in the style postgres_verbose.
+// That style prints a field's magnitude, which overflows when it is parsed, in PostgreSQL too.
+var unreadableInterval = regexp.MustCompile(` (2147483648 days|2562047788 hours 54\.775808 secs)[^"]* ago`)
+
+// checkDamaged checks that the server either rejects a binary value, or prints a text that it can parse.
+func (t *trial) checkDamaged(parameter string, oids []uint32, damaged []byte) {
+	r, text, _ := t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{damaged}, ParameterFormatCodes: []int16{pgproto3.BinaryFormat}})
+	if r.Code != "" {
+		return
 	}
+	r, _, _ = t.bothFormats(parameter, oids, pgproto3.Bind{Parameters: [][]byte{text}})
+	t.check(r.Code == "" || r.Code == "22015" && unreadableInterval.Match(text),
+		"a damaged value was accepted as %q, which gives %s: %s", text, r.Code, r.Message)
 }
 
 // binaryOf computes the binary format from the text, for types where that is simple.
