@@ -21,7 +21,7 @@ func (c *Context) Build(n plan.Node) (Operator, error) {
 	}
 	c.probe(operatorProbe(n))
 	if verifier := c.verifiers[n]; verifier != nil {
-		op = &verified{op, verifier(n.Base().Cols)}
+		op = &verified{op, verifier(n.Base())}
 	}
 	w := &worker{c: c, op: op}
 	if c.Measure != nil {

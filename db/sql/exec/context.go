@@ -63,7 +63,7 @@ type Context struct {
 
 	virtualScans map[*plan.VirtualScan]*virtualScan // the operator that was built last for each node
 
-	verifiers map[plan.Node]func([]plan.Col) plan.Verifier // of the running plan
+	verifiers map[plan.Node]func(*plan.Base) plan.Verifier // of the running plan
 
 	resultBytes int64     // see RetainResult
 	mutations   []*mutate // that have started and not finished

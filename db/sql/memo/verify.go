@@ -17,6 +17,7 @@ const maxPairedRows = 24
 type verifier struct {
 	props *Props
 	cols  []plan.Col
+	order []plan.Order
 	all   ColSet
 	count int
 	rows  [][]types.Datum // the first maxPairedRows
@@ -24,11 +25,11 @@ type verifier struct {
 	allowed []ColSet
 }
 
-// Verifier returns a check that rows with the given columns have the properties p. A wrong property
+// Verifier returns a check that a node's rows have the properties p and the node's ordering. A wrong property
 // changes a result only if a rule happens to use it, so comparisons of results seldom find it.
-func (p *Props) Verifier(cols []plan.Col) plan.Verifier {
-	v := &verifier{props: p, cols: cols}
-	for _, c := range cols {
+func (p *Props) Verifier(node *plan.Base) plan.Verifier {
+	v := &verifier{props: p, cols: node.Cols, order: node.Kept()}
+	for _, c := range node.Cols {
 		v.all.Add(c.ID)
 	}
 	return func(b *types.Batch) error {
@@ -70,9 +71,11 @@ func (v *verifier) checkRow(row []types.Datum) string {
 			return fmt.Sprintf("column %q is NULL", c.Name)
 		}
 	}
-	position := func(id scalar.Col) int { return slices.IndexFunc(v.cols, func(c plan.Col) bool { return c.ID == id }) }
+	if n := len(v.rows); n > 0 && !v.inOrder(v.rows[n-1], row) {
+		return fmt.Sprintf("rows %d and %d are out of order", n, n+1)
+	}
 	for _, pair := range v.props.Equal {
-		if a, b := position(pair[0]), position(pair[1]); a >= 0 && b >= 0 && types.Compare(row[a], row[b]) != 0 {
+		if a, b := v.position(pair[0]), v.position(pair[1]); a >= 0 && b >= 0 && types.Compare(row[a], row[b]) != 0 {
 			return fmt.Sprintf("columns %q and %q differ", v.cols[a].Name, v.cols[b].Name)
 		}
 	}
@@ -82,6 +85,25 @@ func (v *verifier) checkRow(row []types.Datum) string {
 		}
 	}
 	return ""
+}
+
+// position returns the index of a column in a row, or -1.
+func (v *verifier) position(id scalar.Col) int {
+	return slices.IndexFunc(v.cols, func(c plan.Col) bool { return c.ID == id })
+}
+
+// inOrder reports whether row a may precede row b.
+func (v *verifier) inOrder(a, b []types.Datum) bool {
+	for _, o := range v.order {
+		i := v.position(o.Col)
+		if (a[i] == nil) != (b[i] == nil) {
+			return (b[i] == nil) == o.NullsLast
+		}
+		if c := types.Compare(a[i], b[i]); c != 0 {
+			return (c > 0) == o.Desc
+		}
+	}
+	return true
 }
 
 // checkPair checks keys, constants and functional dependencies.

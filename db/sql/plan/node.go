@@ -60,7 +60,7 @@ type Plan struct {
 	// Rules are the probes of the optimizer rules that produced the plan; running it counts them.
 	Rules []env.Probe
 	// Verifiers creates a check for each execution of some nodes. Only alternative plans have any.
-	Verifiers map[Node]func(cols []Col) Verifier
+	Verifiers map[Node]func(*Base) Verifier
 }
 
 // Verifier is called with each batch of a node, and with nil after the last. It returns an error if

@@ -110,7 +110,7 @@ func (a *Alternatives) Plan(n int) (*plan.Plan, []Access, error) {
 			p := r.statement()
 			r.o.best[x.key] = cheapest
 			if !p.Mutation { // keys need not hold until the statement has checked them
-				p.Verifiers = map[plan.Node]func([]plan.Col) plan.Verifier{}
+				p.Verifiers = map[plan.Node]func(*plan.Base) plan.Verifier{}
 				a.list[n-1].offer.addVerifiers(p)
 			}
 			return p, accesses, nil
