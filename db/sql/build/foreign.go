@@ -115,15 +115,16 @@ func (b *Builder) tableFor(t *catalog.Table, ids []catalog.ColumnID) (memo.Rel, 
 	return rel, cols
 }
 
-// scanFor is tableFor that also returns all columns of the scan.
+// scanFor is tableFor that also returns all columns of the scan. With one virtual column it includes
+// all, because it then builds the expressions of all indexes, which may use any of them.
 func (b *Builder) scanFor(t *catalog.Table, ids []catalog.ColumnID) (memo.Rel, []scalar.Col, []column) {
 	s := &memo.Scan{Table: t, Name: t.Name}
 	q := &query{}
 	out := make([]scalar.Col, len(ids))
-	hasExpression := slices.ContainsFunc(ids, func(id catalog.ColumnID) bool { return isIndexExpression(t.Column(id)) })
+	hasVirtual := slices.ContainsFunc(ids, func(id catalog.ColumnID) bool { return t.Column(id).Virtual })
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if !slices.Contains(ids, c.ID) && (c.Virtual && !hasExpression || c.State != catalog.Public) && !(b.cfg.RowLocks && holds(t.Primary(), c.ID)) {
+		if !slices.Contains(ids, c.ID) && (c.Virtual && !hasVirtual || c.State != catalog.Public) && !(b.cfg.RowLocks && holds(t.Primary(), c.ID)) {
 			continue
 		}
 		col := b.m.NewTableCol(t, c)

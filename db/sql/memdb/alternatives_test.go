@@ -88,3 +88,32 @@ func TestAlternativesVerifyProperties(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// The gateway's region is read first, although it is not the first in the index.
+func TestIndexJoinAboveHomeFirstScanIsUnordered(t *testing.T) {
+	const users = `CREATE DATABASE app PRIMARY REGION central REGIONS east;
+		CREATE TABLE users (id INT PRIMARY KEY, badge INT UNIQUE, age INT) LOCALITY REGIONAL BY ROW;
+		INSERT INTO users (id, badge, age, crdb_region) VALUES (1, 1, 30, 'central'), (2, 2, 40, 'east');`
+	expectAlternatives(t, users, "SELECT age FROM users WHERE badge IN (1, 2) ORDER BY crdb_region", "[[30] [40]]", "locality-optimized-search")
+}
+
+// The constant that the join derives for r.a does not show in the properties of the lateral join.
+func TestDerivedConstantIsPushedOnce(t *testing.T) {
+	expectAlternatives(t, joinedTables, `SELECT l.a, s.n FROM l JOIN (
+		SELECT g.a, g.n FROM l AS m, LATERAL (SELECT r.a, count(*) AS n FROM r WHERE r.c > m.a GROUP BY r.a) AS g
+	) AS s ON l.a = s.a WHERE l.a = 1`, "[[1 1]]")
+}
+
+// The check of v scans the table, whose other index has an expression over w.
+func TestUniqueCheckOfVirtualColumnBesideExpressionIndex(t *testing.T) {
+	db := memdb.New()
+	if _, err := db.Exec(`CREATE DATABASE app PRIMARY REGION east REGIONS west;
+		CREATE TABLE t (k INT PRIMARY KEY, v INT AS (k % 10) VIRTUAL UNIQUE, w INT AS (k + 1) VIRTUAL) LOCALITY REGIONAL BY ROW;
+		CREATE INDEX i ON t ((w * 2));
+		INSERT INTO t (k, crdb_region) VALUES (1, 'east')`); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := db.Exec("INSERT INTO t (k, crdb_region) VALUES (11, 'west')"); err == nil || sqlstate.CodeOf(err) != sqlstate.UniqueViolation {
+		t.Errorf("got %v, want a unique violation", err)
+	}
+}

@@ -81,7 +81,12 @@ func pushJoinConditions(f *Factory, e *memo.Join) memo.Rel {
 	if len(left) == 0 && len(right) == 0 {
 		return nil
 	}
-	return f.rejoin(e, f.Select(e.Left, left), f.Select(e.Right, right), keep)
+	newLeft, newRight := f.Select(e.Left, left), f.Select(e.Right, right)
+	// A constant that an input's properties do not show, as in a lateral join, would be derived forever.
+	if len(keep) == len(e.On) && newLeft.Props().Const.In(l.Const) && newRight.Props().Const.In(r.Const) {
+		return nil
+	}
+	return f.rejoin(e, newLeft, newRight, keep)
 }
 
 // impliedBy finds columns of one side that equal a column of the other that is compared with a constant there: with a.x = b.x, a.x = 5 holds for b.x too.
