@@ -58,10 +58,10 @@ func medianOfRate(d detection) detection {
 	return detection{time.Duration(float64(d.cpu) * share), int(float64(d.runs) * share), min(d.catches, 1)}
 }
 
-// costRatio returns the ratio of two medians. It reports false if both are lower bounds, whose ratio
-// would only compare the limits of the two sweeps.
-func costRatio(a, b detection) (float64, bool) {
-	return a.cpu.Seconds() / b.cpu.Seconds(), a.catches+b.catches > 0
+// costRatio returns the ratio of two medians. If the search's is a lower bound, the ratio counts only
+// when it shows that the search is slower. Otherwise a low limit on its runs would look like a gain.
+func costRatio(search, fresh detection) (float64, bool) {
+	return search.cpu.Seconds() / fresh.cpu.Seconds(), search.catches > 0 || fresh.catches > 0 && search.cpu >= fresh.cpu
 }
 
 // measureSearch compares -search with fresh seeds, by the processor time to detect each mutant.

@@ -27,6 +27,16 @@ func TestTwoLowerBoundsHaveNoRatio(t *testing.T) {
 	}
 }
 
+func TestUnfinishedSearchIsNoGain(t *testing.T) {
+	fresh := detection{cpu: time.Minute, catches: 1}
+	if r, ok := costRatio(detection{cpu: time.Second}, fresh); ok {
+		t.Errorf("a search that ended early has the ratio %v", r)
+	}
+	if r, ok := costRatio(detection{cpu: time.Hour}, fresh); !ok || r != 60 {
+		t.Errorf("a search that took longer without a catch has the ratio %v, %v", r, ok)
+	}
+}
+
 func TestResultTailStopsAtFirstViolation(t *testing.T) {
 	const lines = `{"result":{"seed":1,"exit":6}}
 {"result":{"seed":2,"exit":3}}
