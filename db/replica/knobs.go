@@ -20,7 +20,7 @@ var (
 	knobUncommitted  = env.Knob{Name: "raft.uncommitted.bytes", Default: 16 << 20, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of uncommitted entries above which the leader drops proposals"}
 	knobApply        = env.Knob{Name: "raft.apply.bytes", Default: 64 << 10, Min: 1, Max: 4 << 20, Doc: "bytes of entries that are applied in one batch"}
 	knobEntryCache   = env.Knob{Name: "raft.entry.cache.bytes", Default: 256 << 10, Min: 0, Max: 16 << 20, Doc: "bytes of recent log entries that a replica keeps in memory"}
-	knobRepropose    = env.Knob{Name: "raft.repropose.ticks", Default: 4, Min: 1, Max: 20, Doc: "ticks after which a proposal without an outcome is proposed again, unless other requests wait for it"}
+	knobRepropose    = env.Knob{Name: "raft.repropose.ticks", Default: 4, Min: 1, Max: 20, Doc: "ticks after which a proposal without an outcome is proposed again; one tick if other requests wait for it"}
 	knobLogSize      = env.Knob{Name: "raft.log.bytes", Default: 16 << 20, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of log above which the leader truncates it"}
 	knobLogKeep      = env.Knob{Name: "raft.log.keep.factor", Default: 4, Min: 1, Max: 16, Doc: "how many times raft.log.bytes the log may reach for followers that are down"}
 	knobLogStale     = env.Knob{Name: "raft.log.stale.bytes", Default: 64 << 10, Min: 1 << 10, Max: 64 << 20, Doc: "bytes of log that start a truncation of what all replicas have"}

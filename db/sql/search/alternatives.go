@@ -94,7 +94,7 @@ func (a *Alternatives) add(cfg *Config, cat catalog.Reader, m *memo.Memo, f *nor
 func (a *Alternatives) Len() int { return len(a.list) }
 
 // Plan returns alternative n, counted from 1, and how the candidate that it stands for reads tables.
-// The plan of a query fails if the candidate's rows lack a property of its group.
+// The plan of a query fails if the candidate's rows lack a property of its group, or the order that it claims.
 func (a *Alternatives) Plan(n int) (*plan.Plan, []Access, error) {
 	if n < 1 || n > len(a.list) {
 		return nil, nil, sqlstate.New(sqlstate.UndefinedObject, "alternative plan %d does not exist: the statement has %d", n, len(a.list)).
