@@ -4,14 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/cluster"
-	"simulacrum/db/sql/conn"
 	"simulacrum/nemesis"
-	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -68,63 +64,6 @@ func (s *Scenario) awaitableProbes(database []env.Probe, plan *nemesis.Plan) []e
 	}
 	return slices.Concat(database, s.Application.Probes(), plan.Patterns().Probes())
 }
-
-// application is the programs that use the cluster in one run.
-type application struct {
-	harness.ApplicationDeployment
-	// streams holds the process that opened each of their connections. Names are reused after a
-	// restart. Looked up only.
-	streams map[string]*sim.Proc
-	// databaseServes is set once a query has succeeded. The first leases take a few seconds.
-	databaseServes bool
-}
-
-// deployApplication creates the machines of the scenario's application, if it has one.
-func (x *run) deployApplication() {
-	if x.Scenario.Application == nil {
-		return
-	}
-	x.app = &application{streams: map[string]*sim.Proc{}}
-	ready := func() bool { return x.app.databaseServes && x.cluster.Ready() }
-	backend := x.cluster.Backend(ready, func(machine, stream string) { x.app.streams[stream] = x.cluster.Machine(machine).Proc() })
-	x.app.ApplicationDeployment = x.Scenario.Application.Deploy(x.life, backend)
-}
-
-// firstQueryRetry is the pause between two attempts at the first query.
-const firstQueryRetry = 100 * time.Millisecond
-
-// awaitDatabase repeats a query of the catalog until it succeeds.
-func (a *application) awaitDatabase(t env.Task, s *cluster.Session) {
-	for !a.databaseServes && t.Sleep(firstQueryRetry) == nil {
-		if c, err := s.SQL(t, conn.Options{}); err == nil {
-			_, err = c.Exec(t, "SHOW TABLES")
-			a.databaseServes = err == nil
-			c.Close()
-		}
-	}
-}
-
-// owns reports whether a connection belongs to the application, and not to the run's own checks.
-func (a *application) owns(stream string) bool {
-	return a != nil && a.streams[stream] != nil && a.streams[stream].Alive()
-}
-
-// applicationFollower follows a connection of the application, and sets its dialect.
-type applicationFollower struct{ *follower }
-
-var _ conn.Injector = applicationFollower{}
-
-// Defaults implements conn.Injector.
-func (f applicationFollower) Defaults() [][2]string { return f.all.x.Scenario.SessionDefaults() }
-
-// BeforeStatement implements conn.Injector. Only the plan's faults cause errors.
-func (applicationFollower) BeforeStatement(conn.Statement) error { return nil }
-
-// CommitError implements conn.Injector.
-func (applicationFollower) CommitError() error { return nil }
-
-// Retrying implements conn.Injector.
-func (applicationFollower) Retrying() {}
 
 // Stacks implements harness.StackLister.
 func (x *run) Stacks() (string, bool) {

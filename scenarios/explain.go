@@ -8,6 +8,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/store"
+	"simulacrum/scenarios/internal/diagnosis"
 	"simulacrum/simtest/harness"
 )
 
@@ -55,4 +56,40 @@ func (r reporter) origin(o *harness.Outcome) (*invariants.Origin, error) {
 		return nil, err
 	}
 	return watch.Origin(), nil
+}
+
+var _ harness.Diagnoser = reporter{}
+
+// Diagnose implements harness.Diagnoser. It reduces a wrong SQL result to a script.
+func (r reporter) Diagnose(o *harness.Outcome, folder string, hasTime func() bool) harness.Diagnosis {
+	if len(r.cases) == 0 {
+		return harness.Diagnosis{Machines: r.machinesUnderTest(o)}
+	}
+	failure := diagnosis.Failure{Scenario: r.Scenario.Name, Seed: r.Seed, Cases: r.cases, Cluster: r.scriptCluster(), Open: openScriptSession}
+	d := failure.Reduce(o, folder, hasTime)
+	r.script = d.Script
+	return d
+}
+
+// machinesUnderTest returns the clients and applications if only checks of the user's own code have
+// failed. It returns nil if the database may be at fault.
+func (r reporter) machinesUnderTest(o *harness.Outcome) (names []string) {
+	blamesDatabase := func(v checker.Verdict) bool {
+		return v.Valid == checker.Violation && v.Check != "always" && v.Check != CheckRaces && !slices.Contains(r.appViolations, v.Summary)
+	}
+	if !r.Scenario.runsUserSQL() || slices.ContainsFunc(o.Verdicts, blamesDatabase) {
+		return nil
+	}
+	for _, p := range slices.Concat(r.Topology.Clients, r.Topology.Applications) {
+		names = append(names, p.Name)
+	}
+	return names
+}
+
+func (r *Result) scriptFile() harness.File {
+	f := harness.File{Name: diagnosis.ScriptName, Doc: "a script for simulate sql that fails as long as the bug exists"}
+	if r.script != nil {
+		f.Data = []byte(r.script.Text)
+	}
+	return f
 }

@@ -5,13 +5,10 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/cluster"
 	"simulacrum/cluster/fixture"
 	"simulacrum/db/server"
 	"simulacrum/db/storage"
-	"simulacrum/db/store"
 	"simulacrum/sim/env"
 	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
@@ -43,17 +40,4 @@ func (x *run) loadFixture() (*fixture.Fixture, error) {
 		Format:     storage.TableFormatOf(func(k *env.Knob) int64 { return x.Knob(k.Name, k.Default) }),
 		RangeBytes: x.inForce(server.Knobs(), "range.max.bytes", 0),
 	})
-}
-
-// fixtureTxn returns the rows of the fixture as a transaction that committed before the run. Without
-// it, their writer would be unknown, and a read that misses one of them would not be a violation.
-func (p *programs) fixtureTxn() *program {
-	ts := store.InitialTimestamp()
-	x := &program{all: p, Txn: observed.Txn{Client: "fixture", TS: history.Timestamp{Wall: ts.Wall, Logical: ts.Logical}}}
-	for k := range p.x.fixture.All() {
-		if !k.Less(firstKey) {
-			x.Writes = append(x.Writes, observed.Write{Key: p.name(k)})
-		}
-	}
-	return x
 }

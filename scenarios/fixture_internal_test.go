@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"simulacrum/checker"
-	"simulacrum/checker/history"
-	"simulacrum/checker/observed"
 	"simulacrum/cluster/always"
-	"simulacrum/db/keys"
+	"simulacrum/db/hlc"
+	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
@@ -56,10 +55,12 @@ func TestFixture(t *testing.T) {
 		}
 	}
 
-	emptyScan := observed.Txn{Begin: 1, End: 2, TS: history.Timestamp{Wall: 2}, Reads: []observed.Read{{Key: string(firstKey), End: string(keys.ClientStart)}}}
-	x.programs.ended = []*program{{Txn: emptyScan}}
-	if v, _, _ := x.programs.judge(false); v.Valid != checker.Violation {
-		t.Errorf("a scan that misses the rows of the fixture: %s", v)
+	reader := x.programs.Follow("n1", "c1", nil)
+	for key := range x.fixture.All() {
+		reader.Read(key, &kv.GetResponse{}, hlc.Timestamp{Wall: 2}, nil)
+	}
+	if v, _, _ := x.programs.Judge(false); v.Valid != checker.Violation {
+		t.Errorf("reads that miss the rows of the fixture: %s", v)
 	}
 
 	s.Workload.Name = "bank"

@@ -1,15 +1,19 @@
 package scenarios
 
 import (
-	"fmt"
-	"strings"
-
+	"simulacrum/checker/history"
 	"simulacrum/cluster"
-	"simulacrum/db/server"
+	"simulacrum/scenarios/internal/metering"
+	"simulacrum/scenarios/internal/nodestate"
 	"simulacrum/simtest/harness"
+	"simulacrum/simtest/measure"
 )
 
-var _ harness.Inspector = (*run)(nil)
+var (
+	_ harness.Inspector     = (*run)(nil)
+	_ harness.WaitDescriber = (*run)(nil)
+	_ harness.Measurer      = (*run)(nil)
+)
 
 // ClusterOf returns the database's cluster in a run, or nil if the run tests another system.
 func ClusterOf(r *harness.Run) *cluster.Cluster {
@@ -19,34 +23,43 @@ func ClusterOf(r *harness.Run) *cluster.Cluster {
 	return nil
 }
 
-// Inspect implements harness.Inspector. A node that is down has only its files to show.
-func (x *run) Inspect(node int) string {
-	n := x.cluster.Nodes()[node]
-	var b strings.Builder
-	for i, d := range n.Disks() {
-		store := "the node runs the old build\n"
-		if !runsOtherCommit(n) {
-			store = inspectStore(n.Server(), i)
-		}
-		b.WriteString(store + "disk " + d.String())
+// Inspect implements harness.Inspector.
+func (x *run) Inspect(node int) string { return nodestate.DescribeStores(x.cluster.Nodes()[node]) }
+
+// DescribeWaits implements harness.WaitDescriber.
+func (x *run) DescribeWaits(op *history.Op) []string {
+	if x.Scenario.speaksSQL() { // the keys of its history are not stored keys
+		op = nil
 	}
-	return b.String()
+	return nodestate.DescribeWaits(x.cluster, op)
 }
 
-// inspectStore describes the store on one disk of a node.
-func inspectStore(s *server.Server, disk int) string {
-	if s == nil {
-		return "the node is not running\n"
+// meter returns the meter of the run's cluster.
+func (x *run) meter() metering.Meter {
+	m := metering.Meter{Cluster: x.cluster, SharedCore: x.Scenario.Hardware.IsShared()}
+	if x.real != nil {
+		m.Host = x.real.Host
 	}
-	stores := s.Stores()
-	switch st := stores[disk]; {
-	case st.Failure != nil:
-		return fmt.Sprintf("store s%d is offline: %v\n", st.Store.ID(), st.Failure)
-	case st.Store.Engine().Closed():
-		return "the node is not running\n"
-	case len(stores) > 1:
-		return fmt.Sprintf("store s%d: %s", st.Store.ID(), st.Store.Engine().Inspect())
-	default:
-		return st.Store.Engine().Inspect()
+	if x.Scenario.Workload.Name == "tpcc" {
+		m.TPCC = &x.Params.TPCC
+	}
+	return m
+}
+
+// Counters implements harness.Measurer.
+func (x *run) Counters() []measure.Value {
+	w, ok := x.workload.(interface{ Retries() int })
+	if !ok {
+		return x.meter().CPUCounters()
+	}
+	return append(x.meter().CPUCounters(), measure.Value{Key: measure.Key{Metric: measure.Retries}, Value: float64(w.Retries())})
+}
+
+// Measure implements harness.Measurer.
+func (x *run) Measure(s *measure.Set) {
+	x.meter().AddStorage(s)
+	x.meter().AddCapacity(s, x.life.Recorder.History())
+	if x.survey != nil {
+		metering.AddReplicas(s, x.survey.Moments, lookEvery)
 	}
 }

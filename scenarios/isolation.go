@@ -60,8 +60,12 @@ const upgradeCaveat = "transactions were upgraded to SERIALIZABLE, which hides r
 // judgeIsolation returns the verdicts that exist only where isolation levels are tested.
 func (x *run) judgeIsolation(r *Result) (all []checker.Verdict) {
 	if x.races != nil {
-		r.weak, r.restarts = x.programs.weak, x.programs.restarts
-		all = append(all, x.judgeRaces(r))
+		r.weak, r.restarts = x.programs.Weak, x.programs.Restarts
+		r.races = x.races
+		v, caveats, goals := x.races.Judge(r.Cut)
+		r.caveats = append(r.caveats, caveats...)
+		r.goals = append(r.goals, goals...)
+		all = append(all, v)
 	}
 	if w, ok := x.workload.(driver.Isolated); ok {
 		for _, c := range w.Anomalies() {

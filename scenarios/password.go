@@ -40,9 +40,3 @@ func (x *run) setRootPassword(t env.Task, s *cluster.Session) error {
 		}
 	}
 }
-
-// RootPasswordSet reports whether the attempt to store the scenario's password has ended, and returns
-// the error if the database has refused it. It reports true for a scenario without a password.
-func (v *Visitors) RootPasswordSet() (bool, error) {
-	return v.x.setUp || v.x.Scenario.Workload.RootPassword == "", v.x.passwordErr
-}

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -16,10 +14,15 @@ import (
 
 	"github.com/BurntSushi/toml"
 
+	"simulacrum/db/server"
 	"simulacrum/nemesis"
+	"simulacrum/scenarios/internal/scripts"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/pgbench"
+	"simulacrum/workloads/repro"
 )
 
 // Pgbench configures the workload "pgbench": see driver.Pgbench. Load copies the files into the
@@ -134,30 +137,10 @@ func (p *Pgbench) params() *driver.Pgbench {
 		out.Variables[name] = string(p.Variables[name])
 	}
 	for _, line := range p.Schedule {
-		start, _ := parseScriptStart(line) // validatePgbench reports it
+		start, _ := scripts.ParseStart(line) // validatePgbench reports it
 		out.Schedule = append(out.Schedule, start)
 	}
 	return out
-}
-
-var scriptStartPattern = regexp.MustCompile(`^T\+(\S+) (\S+) seed=(\d+) (.+)$`)
-
-func parseScriptStart(line string) (start driver.ScriptStart, ok bool) {
-	m := scriptStartPattern.FindStringSubmatch(line)
-	if m == nil {
-		return start, false
-	}
-	at, errAt := time.ParseDuration(m[1])
-	seed, errSeed := strconv.ParseInt(m[3], 10, 64)
-	return driver.ScriptStart{At: at, Client: m[2], Seed: seed, Script: m[4]}, errAt == nil && errSeed == nil
-}
-
-func formatSchedule(starts []driver.ScriptStart) []string {
-	lines := make([]string, len(starts))
-	for i, s := range starts {
-		lines[i] = fmt.Sprintf("T+%v %s seed=%d %s", s.At, s.Client, s.Seed, s.Script)
-	}
-	return lines
 }
 
 // validatePgbench checks what the workload cannot: the form of the keys, and the schedule's clients.
@@ -177,7 +160,7 @@ func (s *Scenario) validatePgbench() (toml.Key, error) {
 	clients := clientNames(s.places())
 	for i, line := range p.Schedule {
 		key := toml.Key{"workload", "pgbench", "schedule", spec.Element(i)}
-		if start, ok := parseScriptStart(line); !ok {
+		if start, ok := scripts.ParseStart(line); !ok {
 			return key, fmt.Errorf(`the schedule has %q: write a time, client, seed and script, such as "T+7.2s c1 seed=42 book.sql"`, line)
 		} else if !slices.Contains(clients, start.Client) {
 			return key, fmt.Errorf("the schedule names the client %s, but the topology has only %d", start.Client, len(clients))
@@ -191,4 +174,68 @@ func clientNames(t nemesis.Topology) (names []string) {
 		names = append(names, c.Name)
 	}
 	return names
+}
+
+// attachPgbench connects the workload "pgbench" to the cluster.
+func (x *run) attachPgbench() {
+	w, ok := x.workload.(*pgbench.Workload)
+	if !ok {
+		return
+	}
+	x.scripts = scripts.NewConnector(x.Scenario.SessionDefaults(), x.Scenario.Dialect != DialectCockroach)
+	w.Attach(pgbench.Cluster{
+		Connect: func(t env.Task, c *driver.Client) (pgbench.Conn, error) {
+			return x.scripts.Connect(t, x.sessions[c.Name()])
+		},
+		Clients: clientNames(x.Topology), Seed: x.Seed, Timeout: time.Duration(x.Scenario.Workload.Timeout),
+		OpenReference: x.openScriptReference,
+	})
+}
+
+// openScriptReference starts a cluster with the run's regions, which a schema may name, and with
+// the default knobs.
+func (x *run) openScriptReference() (pgbench.Reference, error) {
+	resolved, _, err := ResolveCluster(repro.Cluster{Regions: x.scriptCluster().Regions}, 1)
+	if err != nil {
+		return nil, err
+	}
+	resolved.Scenario.Isolation = x.Scenario.Isolation
+	stage := NewStage(resolved, Options{})
+	return x.scripts.OpenReference(stage.Sim, stage.Cluster, stage.Close)
+}
+
+// shrinkScripts reduces the workload "pgbench" to the script runs that the failure needs. Clients
+// normally start a script when the previous one has ended, so removing one would move all later ones.
+// A schedule with fixed times and seeds keeps the others where they were.
+func shrinkScripts(try func(change func(*spec.Scenario)) bool) {
+	var smallest *Scenario
+	try(func(s *spec.Scenario) { smallest = FromSpec(s) }) // an unchanged scenario is not run
+	keep := func(starts []driver.ScriptStart) bool {
+		return len(starts) > 0 && try(func(s *spec.Scenario) {
+			spec.SectionOf[*section](s).Workload.Pgbench.Schedule = scripts.FormatSchedule(starts)
+		})
+	}
+	starts := smallest.Workload.Pgbench.params().Schedule
+	if starts == nil {
+		starts = recordSchedule(smallest)
+		if !keep(starts) {
+			return
+		}
+	}
+	scripts.ShrinkSchedule(starts, clientNames(smallest.places()), keep)
+}
+
+// recordSchedule runs a pinned scenario and returns its script runs, or nil if it cannot be run.
+func recordSchedule(s *Scenario) []driver.ScriptStart {
+	r, err := s.Resolve(s.Seed, server.Knobs(), server.Probes())
+	if err != nil {
+		return nil
+	}
+	life, err := harness.Start(r.setup(Options{}), harness.Options{})
+	if err != nil {
+		return nil
+	}
+	defer life.Close()
+	life.Work()
+	return life.Deployment.(*run).workload.(*pgbench.Workload).Schedule()
 }

@@ -31,7 +31,7 @@ clients = 3
 	x.life.Advance(6e9)
 	// At most one of the three gateways holds the lease, and a round trip between zones takes 1 ms.
 	var took []time.Duration
-	for _, p := range x.programs.ended {
+	for _, p := range x.programs.Finish() {
 		if len(p.Reads) == 1 && len(p.Writes) == 0 {
 			took = append(took, time.Duration(p.End-p.Begin))
 		}

@@ -6,15 +6,15 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/BurntSushi/toml"
 
-	"simulacrum/db/sql/conn"
-	"simulacrum/scenarios/internal/race"
+	"simulacrum/checker"
+	"simulacrum/scenarios/internal/racesearch"
 	"simulacrum/scenarios/outside"
-	"simulacrum/sim"
-	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
 )
 
@@ -62,108 +62,80 @@ func (s *Scenario) validateRaces() (toml.Key, error) {
 // version of every row.
 func (s *Scenario) tracksRaces() bool { return s.Races != nil || s.Isolation != "" && s.runsUserSQL() }
 
-// raceSearch is the state of the search in one run.
-type raceSearch struct {
-	cause     *race.Pattern   // of the first broken invariant, or nil
-	tracker   *race.Tracker   // nil once the history has been analyzed
-	scheduler *race.Scheduler // nil while connections are not held
-	filter    outside.Filter
-	injection *Injection // the fault that started the scheduler, if any
+// CheckRaces is the name of the verdict on an application's races.
+const CheckRaces = racesearch.Check
 
-	schedulers []*race.Scheduler // all that were started
-	patterns   []*race.Pattern
-	gaps       []string // what the analysis has left out
+// Suspects describes the races that may have made the application fail, with the statements of both
+// sides. It returns "" if there are none, or if the verdict CheckRaces already shows one.
+func (r *Result) Suspects() string {
+	if r.races == nil || r.violates(CheckRaces) {
+		return ""
+	}
+	return r.races.Suspects()
 }
 
-func (x *run) startRaceSearch() {
-	if x.programs == nil || !x.Scenario.tracksRaces() {
+func (r *Result) violates(check string) bool {
+	return slices.ContainsFunc(r.Verdicts, func(v checker.Verdict) bool { return v.Check == check && v.Valid == checker.Violation })
+}
+
+// NeedsSerializableRerun reports whether the run has a violation that a weak level may have caused.
+// No level prevents a race that spans transactions: a rerun could miss it, but not refute it.
+func (r *Result) NeedsSerializableRerun() bool {
+	if r.violates(CheckRaces) {
+		return r.races.FailsInTransaction()
+	}
+	return r.weak && checker.Worst(r.Verdicts...) == checker.Violation && r.Suspects() != "" && r.races.SuspectsTransaction()
+}
+
+// DescribeSerializableRerun returns a sentence on the rerun r of a failed run, in which every
+// transaction was upgraded.
+func (r *Result) DescribeSerializableRerun() string {
+	var failed []string
+	for _, v := range r.Verdicts {
+		if v.Valid == checker.Violation {
+			failed = append(failed, v.Check)
+		}
+	}
+	switch checks := strings.Join(failed, ", "); {
+	case len(failed) == 0 && checker.Worst(r.Verdicts...) != checker.OK:
+		return "Under SERIALIZABLE a rerun was inconclusive."
+	case len(failed) == 0:
+		return "Under SERIALIZABLE the failure disappears: a rerun passed."
+	case !r.races.Found() && r.restarts > 0:
+		return fmt.Sprintf("Under SERIALIZABLE the race disappears, but a rerun still failed (%s). %s ended with 40001, which the application must retry.",
+			checks, checker.Plural(r.restarts, "transaction"))
+	default:
+		return fmt.Sprintf("Under SERIALIZABLE the failure remains: a rerun failed too (%s).", checks)
+	}
+}
+
+var _ harness.Annotator = reporter{}
+
+// annotateRaces adds the suspected races to the first violation, and the
+// result of a rerun under SERIALIZABLE. A recording is not rerun, since it cannot react to 40001.
+func (r reporter) annotateRaces(o *harness.Outcome) {
+	if r.races == nil || r.Scenario.Outside != "" || r.Cut || checker.Worst(o.Verdicts...) != checker.Violation {
 		return
 	}
-	x.races = &raceSearch{tracker: race.NewTracker(func() time.Duration { return time.Duration(x.sim.Now()) })}
-	if r := x.Scenario.races(); r.Search {
-		x.races.hold(outside.FaultSpec{Hold: outside.HoldSpec{Limit: time.Duration(r.Hold)}, Filter: outside.Filter{WithoutDDL: true}}, nil)
+	r.Verdicts = o.Verdicts
+	v := &o.Verdicts[slices.IndexFunc(o.Verdicts, func(v checker.Verdict) bool { return v.Valid == checker.Violation })]
+	if len(v.Details) == 0 {
+		v.Details = []string{v.Summary}
+	}
+	if suspects := r.Suspects(); suspects != "" && !strings.Contains(v.Details[0], "Its race: ") {
+		v.Details[0] = strings.TrimSpace(v.Details[0]) + "\nPossible causes:\n" + suspects
+	}
+	if v.InputError == nil && r.NeedsSerializableRerun() {
+		v.Details[0] = r.rerunSerializable() + "\n" + v.Details[0]
 	}
 }
 
-// hold starts holding connections as a fault describes.
-func (s *raceSearch) hold(f outside.FaultSpec, in *Injection) {
-	s.scheduler = s.tracker.Hold(race.Place{Statement: race.Fingerprint(f.Hold.Statement), Commit: f.Hold.Commit}, cmp.Or(f.Hold.Limit, outside.DefaultHold))
-	s.schedulers, s.filter, s.injection = append(s.schedulers, s.scheduler), f.Filter, in
-}
-
-func (s *raceSearch) active() bool { return s != nil && s.tracker != nil }
-
-// Holding reports whether a connection is being held for a race.
-func (v *Visitors) Holding() bool { return v.x.races != nil && v.x.races.scheduler.Holding() }
-
-// Holds returns a fault for each place at which a counted connection could have been held. They are
-// sorted, so that their order does not depend on the program's timing.
-func (c *Counts) Holds() []outside.FaultSpec {
-	if c.holds == nil {
-		return nil
+func (r *Result) rerunSerializable() string {
+	s := r.Pin()
+	s.Isolation, s.Races = "", s.races()
+	again, err := rerun(s, r.Seed)
+	if err != nil {
+		return "The rerun under SERIALIZABLE could not be made: " + err.Error()
 	}
-	return slices.SortedFunc(slices.Values(*c.holds), func(a, b outside.FaultSpec) int { return cmp.Compare(a.String(), b.String()) })
-}
-
-// trackRaces makes the connection a part of the search, if there is one.
-func (f *follower) trackRaces() {
-	if s := f.all.x.races; s.active() && f.races == nil {
-		f.races = s.tracker.Connect(f.client)
-	}
-}
-
-// tracked reports whether the connection is a part of the search.
-func (f *follower) tracked() bool {
-	if !f.all.x.races.active() || f.all.until > 0 || f.all.over {
-		f.races = nil
-	}
-	return f.races != nil
-}
-
-var _ conn.Scheduler = (*follower)(nil)
-
-// StartStatement implements conn.Scheduler.
-func (f *follower) StartStatement(t env.Task, s conn.Statement, session conn.SessionInfo) (err error) {
-	if f.inBlock = session.InBlock; f.tracked() {
-		if place, ok := f.races.StartStatement(s, session); ok {
-			err = f.arrive(t, place)
-		}
-	}
-	if f.statement = (runningStatement{number: f.statement.number + 1, text: s.Text}); s.IsDML() {
-		f.statement.began = f.all.x.sim.Now()
-		f.all.upgraded = f.all.upgraded || session.Upgraded
-	}
-	return err
-}
-
-// StartCommit implements conn.Scheduler.
-func (f *follower) StartCommit(t env.Task) error {
-	if f.statement.began = 0; f.tracked() {
-		if place, ok := f.races.CommitPlace(); ok {
-			return f.arrive(t, place)
-		}
-	}
-	return nil
-}
-
-// arrive counts a place, and holds the connection there if it is its turn.
-func (f *follower) arrive(t env.Task, place race.Place) error {
-	x, s := f.all.x, f.all.x.races
-	if x.visitors != nil {
-		for _, c := range x.visitors.faults.counts {
-			hold := outside.FaultSpec{Action: outside.Hold, Filter: c.filter, Hold: outside.HoldSpec{Limit: time.Duration(x.Scenario.races().Hold), Statement: place.Statement, Commit: place.Commit}}
-			if !slices.Contains(*c.holds, hold) && outside.Selects(c.filter, f.races.Transaction()) {
-				*c.holds = append(*c.holds, hold)
-			}
-		}
-	}
-	if s.scheduler == nil || x.sim.Now() >= sim.Time(x.Healed) || !s.scheduler.Covers(place) || !outside.Selects(s.filter, f.races.Transaction()) {
-		return nil
-	}
-	arrived, in := x.sim.Now(), s.injection
-	err := s.scheduler.Arrive(t, f.races, place)
-	if in != nil && x.sim.Now() > arrived {
-		in.At, in.Effects = cmp.Or(in.At, arrived), in.Effects+1
-	}
-	return err
+	return again.DescribeSerializableRerun()
 }

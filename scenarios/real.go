@@ -2,21 +2,15 @@ package scenarios
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/cluster"
-	"simulacrum/cluster/invariants"
-	"simulacrum/db/kv"
-	"simulacrum/db/replica"
 	"simulacrum/nemesis"
-	"simulacrum/sim"
+	"simulacrum/scenarios/internal/realnodes"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
-	"simulacrum/simtest/world"
 	"simulacrum/workloads/replay"
 )
 
@@ -28,21 +22,10 @@ func (r *Resolved) realSetup(hosts cluster.HostFactory, opt Options) (*harness.S
 	if why := r.needsSimulator(hosts); why != "" {
 		return nil, &runs.UsageError{What: fmt.Sprintf("-real cannot run %s: %s", r.Scenario.Name, why), Remedy: "drop -real, or choose another scenario, such as bank"}
 	}
-	plan, leftOut := &nemesis.Plan{}, map[string]int{}
-	for _, f := range r.Plan.Faults {
-		if what := f.SimulatedOnly(); what != "" {
-			leftOut[what]++
-		} else {
-			plan.Faults = append(plan.Faults, f)
-		}
-	}
+	plan, counts := realnodes.FilterPlan(r.Plan)
 	r.Plan, r.Budget, opt.hosts = plan, plan.Budget(r.Model()), hosts
 	setup := r.setup(opt)
 	setup.Real, setup.Unrepeatable = true, true
-	var counts []string
-	for _, what := range slices.Sorted(maps.Keys(leftOut)) {
-		counts = append(counts, fmt.Sprint(leftOut[what], " ", what))
-	}
 	if len(counts) > 0 {
 		setup.Scenario.Faults.Expect = "" // it describes the whole plan
 		setup.Scenario.Warn("-real leaves out the faults that only the simulator has: %s", strings.Join(counts, ", "))
@@ -90,37 +73,18 @@ func (r *Resolved) simulatedChecks() []string {
 	return names
 }
 
-// buildReal creates a cluster of stand-ins. Of the real nodes it observes only the commands that they apply.
+// buildReal creates the real nodes, and the cluster of their stand-ins.
 func (x *run) buildReal() (err error) {
-	first := x.Topology.Nodes[0]
-	host := cluster.HostConfig{
-		Sim: x.sim, Nodes: len(x.Topology.All()), Knobs: map[string]int64{}, OneCore: x.Scenario.Hardware.IsShared(),
-		Direct: !slices.ContainsFunc(x.Plan.Faults, func(f nemesis.Fault) bool { return f.Kind.Family() == nemesis.Network }) &&
-			!slices.ContainsFunc(x.Topology.All(), func(p nemesis.Place) bool {
-				return p.Region != first.Region || p.Zone != first.Zone || p.Rack != first.Rack
-			}),
-	}
-	for _, k := range x.Knobs {
-		host.Knobs[k.Name] = k.Value.N
-	}
 	cfg := x.clusterConfig(x.workload.Splits())
+	cfg.Fixture = x.fixture
 	cfg.RequirePasswords = x.requiresPasswords()
 	x.keep(&cfg)
-	if x.Scenario.Checks.Invariants || x.record != nil {
-		x.commands = invariants.NewCommands(x.Scenario.speaksSQL())
-		host.Applied = func(id kv.RangeID, index uint64, c *replica.Command, why replica.Rejection) {
-			if x.commands.Applied(id, index, c, why); x.record != nil && why == replica.Applied {
-				x.record.Command(id, index, c)
-			}
-		}
-	}
-	if x.real, err = x.opt.hosts.NewHost(host); err != nil {
+	x.real, err = realnodes.Start(x.opt.hosts, realnodes.Config{
+		Sim: x.sim, Plan: x.Plan, Knobs: x.Knobs, OneCore: x.Scenario.Hardware.IsShared(),
+		SQL: x.Scenario.speaksSQL(), CheckCommands: x.Scenario.Checks.Invariants, Record: x.record,
+	}, &cfg)
+	if err != nil {
 		return err
-	}
-	cfg.Host, cfg.Fixture, cfg.Hardware = x.real, x.fixture, map[string]world.NodeHardware{}
-	cfg.Network.Decode, cfg.Network.LocalRTT = true, time.Nanosecond // loopback adds its own
-	for _, p := range x.Topology.All() {
-		cfg.Hardware[p.Region] = world.NodeHardware{PriceTable: &sim.PriceTable{}} // stand-ins take no time
 	}
 	x.attachPgbench()
 	x.cluster = cluster.New(x.sim, cfg)
@@ -132,8 +96,8 @@ func (x *run) realVerdicts() (all []checker.Verdict) {
 	if x.real == nil {
 		return nil
 	}
-	if x.commands != nil {
-		all = append(all, x.commands.Verdict())
+	if x.real.Commands != nil {
+		all = append(all, x.real.Commands.Verdict())
 	}
 	for _, name := range x.simulatedChecks() {
 		all = append(all, checker.Verdict{Check: name, Valid: checker.OK, Unjudged: true, Summary: "left out: it needs simulated nodes"})

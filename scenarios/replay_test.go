@@ -1,28 +1,16 @@
 package scenarios
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
-	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 )
-
-func TestReplayThatLostMostIsVacuous(t *testing.T) {
-	inputs := []outside.Input{{Kind: outside.Open, Conn: 1}}
-	for range 10 {
-		inputs = append(inputs, outside.Input{Kind: outside.Bytes, Conn: 1})
-	}
-	for delivered, want := range map[int]checker.Valid{10: checker.OK, 5: checker.OK, 4: checker.Vacuous, 0: checker.Vacuous} {
-		r := NewReplay(inputs, false)
-		r.Join(&Visitors{delivered: delivered})
-		if v := r.verdict(); v.Valid != want {
-			t.Errorf("%d of 10 delivered: %s", delivered, v)
-		}
-	}
-}
 
 // Clients send their first bytes in the instant in which they connect.
 func TestLooseReplayOpensConnectionsFirst(t *testing.T) {
@@ -42,7 +30,10 @@ func TestLooseReplayOpensConnectionsFirst(t *testing.T) {
 		t.Fatal(err)
 	}
 	replay := NewReplay(append(inputs, outside.Input{At: time.Minute, Kind: outside.End}), true)
-	if _, err := Run(r, Options{Outside: replay, Until: sim.Time(2 * time.Second)}); err != nil || replay.v.delivered != conns {
-		t.Errorf("%d of %d requests were delivered: %v", replay.v.delivered, conns, err)
+	if _, err := Run(r, Options{Outside: replay, Until: sim.Time(2 * time.Second)}); err != nil {
+		t.Fatal(err)
+	}
+	if v := external.ReplayVerdict(replay); !strings.HasPrefix(v.Summary, fmt.Sprintf("%d of %[1]d ", conns)) {
+		t.Error(v)
 	}
 }

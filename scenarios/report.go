@@ -4,10 +4,14 @@ import (
 	"bytes"
 	"os"
 	"slices"
+	"strings"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/db/sql/flow"
+	"simulacrum/scenarios/internal/external"
+	"simulacrum/scenarios/internal/placereport"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -38,15 +42,15 @@ func (r reporter) Summarize(out *runs.Result) {
 	if f := r.Flows; f != (flow.Total{}) {
 		out.Flows = &runs.Flows{Parts: f.Parts, Interrupted: f.Interrupted, Sent: f.Wire, Read: f.Read}
 	}
-	out.Faults = append(out.Faults, r.injectionCounts()...)
+	out.Faults = append(out.Faults, external.FaultCounts(r.Injections)...)
 	for _, c := range r.RangeEvents {
 		out.Ranges = append(out.Ranges, runs.EventCount{Kind: c.Name, Count: c.N, Wanted: slices.Contains(r.Scenario.Checks.Events, c.Name)})
 	}
 	if r.attribution != "" {
 		out.Notes = append(out.Notes, r.attribution)
 	}
-	if r.replay != nil && r.replay.loose && !r.Cut {
-		out.Notes = append(out.Notes, r.replay.verdict().Summary)
+	if r.replay != nil && external.IsLoose(r.replay) && !r.Cut {
+		out.Notes = append(out.Notes, external.ReplayVerdict(r.replay).Summary)
 	}
 	if r.replay != nil && r.replay.Diverged != "" {
 		out.Notes = append(out.Notes, "not the recorded run: it diverged "+r.replay.Diverged+"; from there on each request waits for the answer to the one before")
@@ -59,8 +63,12 @@ const sessionFile = "outside.log"
 // Report implements harness.Reporter.
 func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.File, error) {
 	page.Plain = func(text string) string { return r.namer.Readable(workloads.Plain(text)) }
-	page.Skewed, page.Places = r.Skewed, placesOf(r.Result)
-	page.Faults = append(page.Faults, r.injectionRows()...)
+	page.Skewed = r.Skewed
+	page.Places = placereport.Build(placereport.Input{
+		Survey: r.Survey, Recoveries: r.Recoveries, Movements: r.Movements, History: r.History,
+		Clients: r.Topology.Clients, Reason: r.Reason, Decision: Told,
+	})
+	page.Faults = append(page.Faults, external.ReportRows(r.Injections)...)
 	if regs, o, ok := r.Registers(); ok && regs.PictureKey != "" {
 		var b bytes.Buffer
 		if err := checker.Picture(&b, r.History, o, regs.PictureKey); err == nil {
@@ -76,4 +84,15 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 	recording, err := os.ReadFile(r.Scenario.Outside)
 	spec.SectionOf[*section](pinned).Outside = sessionFile
 	return []harness.File{{Name: sessionFile, Doc: "the recorded session that scenario.toml replays", Data: recording, Private: true}}, err
+}
+
+var _ harness.BatchNamer = reporter{}
+
+// BatchName implements harness.BatchNamer. Without interactive transactions, an operation with
+// several actions is one batch.
+func (r reporter) BatchName() string {
+	if slices.ContainsFunc(r.History.Ops, func(op history.Op) bool { return strings.Contains(op.Gateway, "/") || op.Text != "" }) {
+		return harness.Transaction
+	}
+	return "batch"
 }

@@ -13,6 +13,12 @@ import (
 	"simulacrum/cluster/survey"
 	"simulacrum/db/sql/flow"
 	"simulacrum/nemesis"
+	"simulacrum/scenarios/internal/application"
+	"simulacrum/scenarios/internal/diagnosis"
+	"simulacrum/scenarios/internal/domiciling"
+	"simulacrum/scenarios/internal/external"
+	"simulacrum/scenarios/internal/nodestate"
+	"simulacrum/scenarios/internal/racesearch"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -46,18 +52,18 @@ type Result struct {
 	Skewed      bool            // clocks were out of bounds, where the database promises less
 	registers   checker.Options // under which the registers were judged
 	outcome     *harness.Outcome
-	app         *application   // nil without Scenario.Application
-	replay      *Replay        // nil unless a recorded session was replayed
-	cases       []repro.Case   // wrong SQL results
-	script      *report.Script // set by Diagnose
-	costs       []*cost        // of the operations, by id
-	differ      uint64         // the event in which replicas were found to differ; 0: they were not
+	app         *application.Deployment // nil without Scenario.Application
+	replay      *Replay                 // nil unless a recorded session was replayed
+	cases       []repro.Case            // wrong SQL results
+	script      *report.Script          // set by Diagnose
+	costs       []*cost                 // of the operations, by id
+	differ      uint64                  // the event in which replicas were found to differ; 0: they were not
 
-	races         *raceSearch       // nil unless the scenario tracks races
-	caveats       []string          // see Caveats
-	goals         []runs.EventCount // what some run of a sweep must have
-	weak          bool              // some transaction ran below SERIALIZABLE
-	attribution   string            // whether each build of a failed upgrade fails alone
+	races         *racesearch.Search // nil unless the scenario tracks races
+	caveats       []string           // see Caveats
+	goals         []runs.EventCount  // what some run of a sweep must have
+	weak          bool               // some transaction ran below SERIALIZABLE
+	attribution   string             // whether each build of a failed upgrade fails alone
 	namer         cluster.Namer
 	appViolations []string // the summaries of the application's failed checks
 	restarts      int      // transactions that ended with a serialization failure
@@ -95,7 +101,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	}
 	r.replay, _ = x.opt.Outside.(*Replay)
 	if x.visitors != nil {
-		r.Injections = x.visitors.faults.all
+		r.Injections = x.visitors.Injections()
 	}
 	if x.watch != nil {
 		r.differ = x.watch.Differ()
@@ -103,13 +109,13 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	o.Deaths, o.Reporter = r.Deaths, reporter{r}
 	all := append(x.upgradeVerdicts(r), x.unprovoked(r))
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
-	defer func() { r.cases = x.sqlCases(o.Findings) }() // the workload's checks find them
+	defer func() { r.cases = diagnosis.Cases(x.workload, o.Findings) }() // the workload's checks find them
 	if o.Cut {
 		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.realVerdicts())
 	}
 	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.realVerdicts())
 	if r.replay != nil {
-		all = append(all, r.replay.verdict())
+		all = append(all, external.ReplayVerdict(r.replay))
 	}
 	return all
 }
@@ -141,8 +147,8 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 // judgePrograms checks the transactions of SQL clients. If the workload recorded no operations,
 // these transactions become the run's history.
 func (x *run) judgePrograms(r *Result) checker.Verdict {
-	v, h, moments := x.programs.judge(r.Skewed)
-	if x.programs.upgraded && x.Scenario.runsUserSQL() {
+	v, h, moments := x.programs.Judge(r.Skewed)
+	if x.programs.Upgraded && x.Scenario.runsUserSQL() {
 		if r.caveats = append(r.caveats, upgradeCaveat); v.Valid == checker.OK {
 			v.Summary += "; " + upgradeCaveat
 		}
@@ -180,8 +186,8 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	ctx := workloads.Context{Skewed: skewed}
 	if x.watch != nil {
 		ctx.Versions = x.watch.Versions()
-	} else if x.commands != nil {
-		ctx.Versions = x.commands.Versions()
+	} else if x.real != nil && x.real.Commands != nil {
+		ctx.Versions = x.real.Commands.Versions()
 	}
 	r.registers = x.workload.Registers(ctx)
 	all := x.workload.Check(r.History, ctx)
@@ -193,7 +199,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 		}
 	}
 	if x.indexes != nil {
-		all = append(all, x.indexes.verdicts()...)
+		all = append(all, x.indexes.Verdicts()...)
 	}
 	if x.schema != nil {
 		all = append(all, x.schema.Verdict())
@@ -290,7 +296,7 @@ func (x *run) convergence() checker.Verdict {
 		Counts: []checker.Count{{Name: "entries of the index compared", N: x.indexed}}}
 	left := x.leftOver()
 	switch {
-	case x.settled && x.indexed == 0 && left == "" && slices.ContainsFunc(x.cluster.Nodes(), runsOtherCommit):
+	case x.settled && x.indexed == 0 && left == "" && slices.ContainsFunc(x.cluster.Nodes(), nodestate.RunsOtherCommit):
 		v.Summary += "; the meta ranges are on the old build, and were not compared with them"
 	case x.settled && x.indexed == 0:
 		v.Valid, v.Summary = checker.Violation, "no replica holds any entry of the meta ranges"
@@ -323,3 +329,17 @@ func (r *Result) Registers() (checker.RegisterResult, checker.Options, bool) {
 
 // Seconds is the virtual length of the run.
 func (r *Result) Seconds() float64 { return time.Duration(r.End).Seconds() }
+
+// domiciled returns the verdict on the regions of stored rows, if the workload has one.
+func (x *run) domiciled() []checker.Verdict {
+	if x.workload.Name() != "domiciling" {
+		return nil
+	}
+	return []checker.Verdict{domiciling.Check(x.cluster.Nodes(), x.Topology.Nodes)}
+}
+
+// Caveats returns what a passing run has not tested, and the races that did not fail it.
+func (r *Result) Caveats() []string { return r.caveats }
+
+// AddCaveats adds to what Caveats returns, and to the warnings of the report.
+func (r *Result) AddCaveats(caveats ...string) { r.caveats = append(r.caveats, caveats...) }

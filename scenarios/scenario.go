@@ -7,6 +7,7 @@ import (
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 	"simulacrum/workloads/driver"
+	"simulacrum/workloads/pgbench"
 	"simulacrum/workloads/sysbench"
 	"simulacrum/workloads/tpcc"
 	"simulacrum/workloads/ycsb"
@@ -245,3 +246,17 @@ func (x Txn) params() workloads.Txn {
 
 // String returns the scenario as a file that parses back to it.
 func (s *Scenario) String() string { return s.Spec().String() }
+
+// The values of Scenario.Dialect.
+const (
+	DialectPostgres  = "postgresql"
+	DialectCockroach = "cockroachdb"
+)
+
+// SessionDefaults returns the session variables for the SQL that the scenario's user has written.
+func (s *Scenario) SessionDefaults() [][2]string {
+	if s.Dialect == DialectPostgres || s.Dialect == "" && s.Workload.Name == pgbench.Name {
+		return [][2]string{{"dialect", DialectPostgres}}
+	}
+	return nil
+}

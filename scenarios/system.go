@@ -6,6 +6,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/server"
 	"simulacrum/nemesis"
+	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -73,8 +74,8 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 		Unrepeatable: opt.Outside != nil && !isReplay,
 		Build: func(life *harness.Run) (harness.Deployment, error) {
 			own := opt
-			if isReplay && replay.v != nil { // it has been used
-				own.Outside = replay.again()
+			if isReplay {
+				own.Outside = external.Unused(replay)
 			}
 			return deploy(r, own, life)
 		},

@@ -12,6 +12,8 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/version"
 	"simulacrum/nemesis"
+	"simulacrum/scenarios/internal/upgradecheck"
+	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -145,5 +147,24 @@ func (r *Result) rerunOn(build cluster.Build) string {
 	return "fails too (" + strings.Join(failed, ", ") + ")"
 }
 
-// runsOtherCommit reports whether a node is up, but cannot be inspected.
-func runsOtherCommit(n *cluster.Node) bool { return n.Running() && n.Server() == nil }
+// awaitFinalization lets a finalization end within the bound for settling, and returns how long that took.
+func (x *run) awaitFinalization() sim.Time {
+	began := x.sim.Now()
+	if x.Scenario.Upgrade != nil {
+		x.life.While(began.Add(x.Settle), func() bool { return x.cluster.UpgradeLog().Pending != nil })
+	}
+	return x.sim.Now() - began
+}
+
+// upgradeVerdicts returns the verdicts of a scenario with [upgrade].
+func (x *run) upgradeVerdicts(r *Result) []checker.Verdict {
+	if x.upgrade == nil {
+		return nil
+	}
+	log := x.cluster.UpgradeLog()
+	all := []checker.Verdict{x.upgrade.Versions(log, x.record, r.Faults)}
+	if !r.Cut {
+		all = append(all, upgradecheck.Finalization(log, x.Settle))
+	}
+	return all
+}

@@ -11,6 +11,7 @@ import (
 
 	"simulacrum/cluster/invariants"
 	"simulacrum/workloads"
+	"simulacrum/workloads/pgbench"
 )
 
 // Limits of a cluster in a scenario file.
@@ -82,6 +83,26 @@ func (s *Scenario) validateWorkload() (toml.Key, error) {
 		return toml.Key{"workload", "mix"}, errors.New("all weights are 0: give some kind of operation a weight")
 	case w.Think < 0:
 		return toml.Key{"workload", "think"}, fmt.Errorf(`think = %q: use "0s" for no pause`, w.Think)
+	}
+	return nil, nil
+}
+
+// validateEpoch accepts the years 2016 to 2099, in which unique_rowid is positive.
+func (s *Scenario) validateEpoch() (toml.Key, error) {
+	const first, end = 1451606400, 4102444800
+	if s.Epoch != 0 && (s.Epoch < first || s.Epoch >= end) {
+		return toml.Key{"epoch"}, fmt.Errorf("epoch = %d: use the seconds since 1970 of a time in the years 2016 to 2099", s.Epoch)
+	}
+	return nil, nil
+}
+
+func (s *Scenario) validateDialect() (toml.Key, error) {
+	switch name := s.Workload.Name; {
+	case s.Dialect == "":
+	case s.Dialect != DialectPostgres && s.Dialect != DialectCockroach:
+		return toml.Key{"dialect"}, fmt.Errorf("unknown dialect %q: use %s or %s", s.Dialect, DialectPostgres, DialectCockroach)
+	case name != "idle" && name != pgbench.Name:
+		return toml.Key{"dialect"}, fmt.Errorf("the workload %q chooses its own dialect: set one only with the workloads idle and pgbench", name)
 	}
 	return nil, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/scenarios/internal/scripts"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 )
@@ -30,7 +31,7 @@ func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 		s.Warn("pace.bursts has times after the duration, %s", s.Duration)
 	}
 	if w.Pgbench != nil && slices.ContainsFunc(w.Pgbench.Schedule, func(line string) bool {
-		start, _ := parseScriptStart(line)
+		start, _ := scripts.ParseStart(line)
 		return Duration(start.At) > s.Duration
 	}) {
 		s.Warn("workload.pgbench.schedule has times after the duration, %s", s.Duration)

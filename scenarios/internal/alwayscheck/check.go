@@ -1,0 +1,130 @@
+package alwayscheck
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/cluster/always"
+	"simulacrum/db/hlc"
+	"simulacrum/scenarios/internal/racesearch"
+	"simulacrum/scenarios/internal/txnwatch"
+	"simulacrum/sim"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/pgbench"
+)
+
+// Check holds the invariants of a run, and what the run has recorded.
+type Check struct {
+	Queries  []string
+	Settings [][2]string // the session variables of the queries
+	Record   *always.Record
+	Workload driver.Workload
+	History  *history.History
+	Txns     *txnwatch.Recorder // may be nil
+	Races    *racesearch.Search // may be nil
+}
+
+// speaker is a workload that knows which SQL statements a transaction consisted of.
+type speaker interface {
+	Statements(commit history.Timestamp) []string
+}
+
+// Verdict checks the invariants at every commit, and reports the first one that was broken.
+func (x Check) Verdict() checker.Verdict {
+	v := checker.Verdict{Check: "always", Valid: checker.OK}
+	var since hlc.Timestamp
+	if w, ok := x.Workload.(*pgbench.Workload); ok { // invariants need not hold while the schema is loaded
+		loaded, ok := w.Loaded()
+		if !ok {
+			v.Unjudged, v.Summary = true, "the schema was not loaded"
+			return v
+		}
+		loaded = x.Txns.LastChange(loaded)
+		if !loaded.IsZero() {
+			since = hlc.Timestamp{Wall: loaded.Wall, Logical: loaded.Logical}.Prev()
+		}
+	}
+	var all []always.Invariant
+	for _, q := range x.Queries {
+		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Settings})
+	}
+	commits, evaluated, dropped := 0, 0, ""
+	for _, r := range x.Record.Check(all) {
+		commits = max(commits, r.Commits)
+		evaluated = evaluated + r.Evaluated
+		switch {
+		case r.Broken != nil:
+			if v.Valid != checker.Violation || r.Broken.Event < v.Event {
+				v.Event = r.Broken.Event
+				v.Summary = fmt.Sprintf("broken at %s by %s: %s", r.Broken.At, r.Broken, r.Query)
+			}
+			v.Valid = checker.Violation
+			v.Details = append(v.Details, strings.Join(slices.Concat([]string{r.String()}, x.describeWriter(r.Broken), x.Races.Blame(historyTS(r.Broken.Timestamp))), "\n"))
+		case r.Err != nil && v.Valid == checker.OK:
+			v.Valid = checker.Unknown
+			v.Summary = fmt.Sprintf("not judged to the end: %s: %v", r.Query, r.Err)
+		case r.Dropped != nil:
+			dropped += fmt.Sprintf("; not evaluated from %s on, when its table was dropped or renamed: %s", r.Dropped.At, r.Query)
+		}
+	}
+	v.Counts = []checker.Count{{Name: "commits", N: int64(commits)}, {Name: "evaluations", N: int64(evaluated)}}
+	if v.Valid == checker.OK {
+		v.Summary = fmt.Sprintf("%s held at each of %d commits", checker.Plural(len(all), "invariant"), commits) + dropped
+	}
+	return v
+}
+
+// describeWriter returns the operation that made a commit, and its statements.
+func (x Check) describeWriter(c *always.Commit) []string {
+	at := historyTS(c.Timestamp)
+	i := slices.IndexFunc(x.History.Ops, func(op history.Op) bool { return op.TS == at && op.Outcome == history.OK && !op.Stale })
+	if _, scripted := x.Workload.(*pgbench.Workload); i < 0 || scripted { // an operation of pgbench may have several commits
+		return x.observedWriter(at, c.At)
+	}
+	out := []string{"Its client: " + x.History.Ops[i].String()}
+	if w, ok := x.Workload.(speaker); ok {
+		for _, s := range w.Statements(at) {
+			out = append(out, "Its statement: "+s)
+		}
+	}
+	return out
+}
+
+// observedWriter returns the client and the statements of a commit, as its gateway saw them. applied
+// is when the commit first reached a replica.
+func (x Check) observedWriter(commit history.Timestamp, applied sim.Time) []string {
+	if x.Txns == nil {
+		return nil
+	}
+	var writer *txnwatch.Txn
+	label := "Probably its client (the gateway did not learn the outcome): "
+	for _, p := range x.Txns.Finish() {
+		if len(p.Writes) > 0 && p.TS == commit {
+			writer, label = p, "Its client: "
+			break
+		}
+		if len(p.Writes) > 0 && p.TS.IsZero() && p.Begin <= int64(applied) && (writer == nil || p.Begin > writer.Begin) {
+			writer = p
+		}
+	}
+	if writer == nil {
+		return nil
+	}
+	if w, ok := x.Workload.(*pgbench.Workload); ok {
+		if text := w.Describe(writer.Client, writer.Begin); text != "" {
+			return []string{label + text}
+		}
+	}
+	out := []string{fmt.Sprintf("%s%s at %s", label, writer.Client, writer.Gateway)}
+	for _, s := range writer.Statements() {
+		out = append(out, "Its statement: "+s.String())
+	}
+	return out
+}
+
+func historyTS(ts hlc.Timestamp) history.Timestamp {
+	return history.Timestamp{Wall: ts.Wall, Logical: ts.Logical}
+}

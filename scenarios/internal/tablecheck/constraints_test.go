@@ -1,0 +1,70 @@
+package tablecheck
+
+import (
+	"slices"
+	"testing"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/client"
+	"simulacrum/db/sql/conn"
+	"simulacrum/sim/env"
+)
+
+// Rows that break a constraint are found. The database lets none in, so they stand in a table of the same columns without constraints.
+func TestBrokenConstraintsAreFound(t *testing.T) {
+	w := sqltest.New(t, 1)
+	ask := func(sql string) *client.Result {
+		var r client.Result
+		w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
+			c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})
+			if err != nil {
+				return err
+			}
+			defer c.Close(task)
+			return c.Query(task, sql, &r)
+		})
+		return &r
+	}
+	ask(`CREATE TABLE p (a INT, b INT, PRIMARY KEY (a, b)); INSERT INTO p VALUES (1, 1);
+		CREATE TABLE good (id INT PRIMARY KEY, a INT NOT NULL, b INT, c INT, d INT, CHECK (c < 10), FOREIGN KEY (a, b) REFERENCES p, FOREIGN KEY (b, c) REFERENCES p MATCH FULL,
+			UNIQUE (c), UNIQUE WITHOUT INDEX (d), CONSTRAINT high UNIQUE WITHOUT INDEX (a) WHERE id > 10, UNIQUE INDEX partly (a) WHERE d > 5);
+		CREATE TABLE bad (id INT PRIMARY KEY, a INT, b INT, c INT, d INT)`)
+	all := append(constraintsOf(ask(listConstraints).Values), constraintsOf(ask(listNotNull).Values)...)
+	all = slices.DeleteFunc(all, func(c *constraint) bool { return c.table != "good" })
+	if len(all) != 9 { // id is NOT NULL, too
+		t.Fatalf("%d constraints are listed", len(all))
+	}
+	for _, x := range []struct {
+		rows   string
+		broken []string
+	}{
+		{"(1, 1, 1, 1, 1), (2, 1, 1, 1, 2)", []string{"good_c_key"}},
+		{"(1, 1, 1, 1, 4), (2, 1, NULL, NULL, 4)", []string{"unique_d"}},
+		{"(1, 1, NULL, NULL, 6), (2, 1, NULL, NULL, 7), (3, 1, NULL, NULL, 1)", []string{"partly"}},
+		{"(11, 1, NULL, NULL, 1), (12, 1, NULL, NULL, 2)", []string{"high"}},
+		{"(1, 1, NULL, NULL, 1), (12, 1, NULL, NULL, 2)", nil},
+		{"(1, NULL, NULL, NULL, 6)", []string{"a"}},
+		{"(1, 2, 1, 1, 6)", []string{"fk_a_ref_p"}},
+		{"(1, 1, NULL, 1, 6)", []string{"fk_b_ref_p"}},
+		{"(1, 7, NULL, 11, 6)", []string{"check_c", "fk_b_ref_p"}},
+		{"(1, 1, NULL, NULL, NULL), (2, 1, NULL, NULL, NULL)", nil},
+	} {
+		ask("DELETE FROM bad; INSERT INTO bad VALUES " + x.rows)
+		var got []string
+		for _, c := range all {
+			in := *c
+			in.table = "bad"
+			query, err := in.query()
+			if err != nil {
+				t.Fatal(err)
+			}
+			if len(ask(query).Values) > 0 {
+				got = append(got, c.name)
+			}
+		}
+		if !slices.Equal(got, x.broken) {
+			t.Errorf("%s breaks %v, want %v", x.rows, got, x.broken)
+		}
+	}
+}
