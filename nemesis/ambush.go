@@ -178,33 +178,6 @@ func (g *swarm) role() string {
 	return Any
 }
 
-// partitionByRole draws a partition of any shape around one or two roles.
-func (g *swarm) partitionByRole(f *Fault) {
-	first, second, others := g.role(), g.role(), []string{roleSelector + othersRole}
-	if second == first || g.one(2) {
-		second = g.node().Name
-	}
-	if g.one(4) {
-		f.Mode = Hold
-	}
-	switch g.IntN(7) {
-	case 0:
-		f.Shape, f.Who = Isolate, [][]string{{first}}
-	case 1:
-		f.Shape, f.Who = Halves, [][]string{{first}, others} // clients still reach it
-	case 2:
-		f.Shape, f.Who = Halves, [][]string{{first, second}, others}
-	case 3:
-		f.Shape, f.Who = OneWay, [][]string{{first}, others}
-	case 4:
-		f.Shape, f.Who = OneWay, [][]string{others, {first}}
-	case 5:
-		f.Shape, f.Who = Bridge, [][]string{{first}, others, {second}}
-	default:
-		g.partition(f)
-	}
-}
-
 // strainClock moves a node's clock towards its bound for the rest of the window.
 func (g *swarm) strainClock() {
 	name := g.node().Name

@@ -167,25 +167,6 @@ func (m Model) budget(forces []force) Budget {
 	return b
 }
 
-// Paused lists when the plan has clients paused, by name. A plan that was made of what
-// happened waits for no probe, and knows all of them.
-func (p *Plan) Paused(m Model) map[string][]Span {
-	all := map[string][]Span{}
-	for _, f := range p.Faults {
-		if f.Kind != Pause || f.At.Probe != "" {
-			continue
-		}
-		for _, x := range m.forces(f) {
-			for _, who := range x.who {
-				if slices.ContainsFunc(m.Topology.Clients, func(c Place) bool { return c.Name == who }) {
-					all[who] = append(all[who], Span{From: x.from, To: x.to})
-				}
-			}
-		}
-	}
-	return all
-}
-
 // force is one fault during one stretch of time.
 type force struct {
 	Fault
@@ -247,18 +228,6 @@ func (m Model) staggered(whole force, start time.Duration) []force {
 		}
 	}
 	return all
-}
-
-// restless is the force of a fault of ranges: none, but for leases or leaders that
-// move again before they have settled.
-func (m Model) restless(whole force) []force {
-	if whole.Kind == TruncateLog || whole.Times == 1 || whole.Every >= hopelessMoves {
-		return nil
-	}
-	if !whole.anyTime {
-		whole.from, whole.to = whole.At.T, min(m.End, whole.At.T+time.Duration(whole.Times)*whole.Every)
-	}
-	return []force{whole}
 }
 
 // add appends a span, joined with the last where they expect the same.
@@ -349,12 +318,6 @@ func (m Model) out(in []*force) (names []string, some int) {
 	return names, some
 }
 
-// hopeless reports that links under this fault let nothing useful through.
-func (l LinkFault) hopeless() bool {
-	return l.Loss >= hopelessLoss || l.Corrupt >= hopelessCorrupt || l.Delay+l.Jitter >= hopelessDelay ||
-		l.Bandwidth != 0 && l.Bandwidth < hopelessBandwidth
-}
-
 // deadLinks lists the directions in which a fault lets nothing useful through.
 func (m Model) deadLinks(x force) []cut {
 	if x.one {
@@ -435,56 +398,4 @@ func isDead(dead []cut, from, to string) bool {
 		}
 	}
 	return false
-}
-
-// skew bounds how far apart two nodes' wall clocks can be under these faults. A
-// clock that drifts or stands may be anywhere between where it was and where the
-// whole stretch takes it.
-func (m Model) skew(in []*force) time.Duration {
-	var lowest, highest time.Duration
-	for i, n := range m.Topology.All() {
-		var lo, hi time.Duration
-		if i < len(m.Offsets) {
-			lo, hi = m.Offsets[i], m.Offsets[i]
-		}
-		for _, x := range in {
-			if x.Kind.Family() != Clock || !slices.Contains(x.who, n.Name) {
-				continue
-			}
-			a, b := x.moves()
-			if x.one {
-				a, b = min(a, 0), max(b, 0)
-			}
-			lo, hi = lo+a, hi+b
-		}
-		if i == 0 {
-			lowest, highest = lo, hi
-		}
-		lowest, highest = min(lowest, lo), max(highest, hi)
-	}
-	return highest - lowest
-}
-
-// moves bounds what a clock fault adds to a clock.
-func (x force) moves() (lo, hi time.Duration) {
-	length := x.to - x.from
-	if x.For > 0 {
-		length = min(length, x.For)
-	}
-	by := x.By
-	switch x.Kind {
-	case ClockStep, ClockOffset:
-		if x.anyTime {
-			if x.Kind == ClockStep {
-				by *= time.Duration(x.Times)
-			}
-			return min(0, by), max(0, by)
-		}
-		return by, by
-	case ClockDrift:
-		by = length / 1000 * time.Duration(x.PPM) / 1000
-	case ClockFreeze:
-		by = -length
-	}
-	return min(0, by), max(0, by)
 }

@@ -16,15 +16,6 @@ const usualUnreadable = 8
 // them, because most systems do not claim to survive them. Nothing assigns to it.
 var sectorKinds = [...]Kind{LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors}
 
-// AllKinds returns Kinds, followed by the kinds that are drawn only on request.
-func AllKinds() []Kind {
-	return slices.Concat(Kinds(), []Kind{Upgrade}, sectorKinds[:], schedulerKinds[:], []Kind{Finalize})
-}
-
-// Corrupts reports whether a fault of this kind can destroy data that a disk has acknowledged.
-// The budget counts such a disk as lost.
-func (k Kind) Corrupts() bool { return k == BitRot || slices.Contains(sectorKinds[:], k) }
-
 // Corrupts is like Kind.Corrupts.
 func (k DiskKind) Corrupts() bool { return k >= DiskRot }
 
@@ -103,5 +94,27 @@ func (g *swarm) sectorFaults() {
 			restart.At.T = f.At.T + g.below(f.For)
 			g.accept(restart)
 		}
+	}
+}
+
+// usualRot is in how many sectors of a disk a bit flips. It takes some for one of them to matter:
+// much of what a disk holds is never read again.
+const usualRot = 16
+
+// rots has disks rot, where a node whose disk is replaced finds its copies made anew. They are
+// drawn last, and apart from other faults of disks, so that a seed has the others as it had them
+// before there was rot.
+func (g *swarm) rots(on []Family) {
+	if !slices.Contains(on, Disk) || len(g.Model.Copies) == 0 || g.one(2) {
+		return
+	}
+	for range 1 + g.IntN(2) {
+		f := Fault{Kind: BitRot, Who: [][]string{{g.node().Name}}, Times: 1, For: g.length()}
+		f.At.T = g.From + g.below(g.To-g.From)
+		if g.one(3) {
+			f.Sectors = pick(g.Rand, []int64{1, 4, 100, 1000})
+		}
+		g.pickDisk(&f)
+		g.accept(f)
 	}
 }

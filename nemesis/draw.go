@@ -84,46 +84,6 @@ func (g *swarm) hardness(f *Fault) {
 	}
 }
 
-// rolling makes of a stop a rolling restart: of all nodes, or of one region's. Some
-// leave a node no time to recover before the next one goes.
-func (g *swarm) rolling(f *Fault) {
-	f.Who = [][]string{{"all"}}
-	if g.one(3) {
-		f.Who = [][]string{{"region:" + g.node().Region}}
-	}
-	f.For = g.between(50*time.Millisecond, 2*time.Second)
-	f.Stagger = g.between(f.For/2, f.For+2*max(g.Election, time.Second))
-}
-
-// ranges draws which ranges are asked for something, how often, and in whose favour:
-// one request, or a storm that lasts as long as other faults do.
-func (g *swarm) ranges(f *Fault) {
-	n := g.Model.Topology.Ranges
-	switch g.IntN(6) {
-	case 0, 1:
-		f.Who = [][]string{{"all"}}
-	case 2:
-		f.Who = [][]string{{g.node().Name}}
-	case 3:
-		f.Who = [][]string{{"region:" + g.node().Region}}
-	default:
-		var some []string
-		for range 1 + g.IntN(3) {
-			if r := g.Model.Topology.ranges()[g.IntN(n)]; !slices.Contains(some, r) {
-				some = append(some, r)
-			}
-		}
-		f.Who = [][]string{some}
-	}
-	if f.Kind.allows("to") && g.one(4) {
-		f.To = g.node().Name
-	}
-	if g.one(2) {
-		f.Every = g.between(20*time.Millisecond, pick(g.Rand, []time.Duration{200 * time.Millisecond, time.Second, 2 * max(g.Election, time.Second)}))
-		f.Times = min(300, 2+int(g.length()/f.Every))
-	}
-}
-
 // membership draws who comes and who goes: mostly one node.
 func (g *swarm) membership(f *Fault) {
 	f.Who = [][]string{{g.node().Name}}
@@ -137,54 +97,6 @@ func (g *swarm) membership(f *Fault) {
 	case Configure:
 		g.wish(f)
 	}
-}
-
-// wish draws where ranges are to be led from, and mostly also how many copies there are to
-// be, or what is to be survived.
-func (g *swarm) wish(f *Fault) {
-	f.Who = [][]string{{"region:" + g.node().Region}}
-	switch g.IntN(4) {
-	case 0:
-	case 1:
-		if f.Survive = pick(g.Rand, []string{"zone", "region"}); len(g.Model.Topology.regions()) < 3 {
-			f.Survive = "zone"
-		}
-	default:
-		if f.Copies = pick(g.Rand, []int64{3, 5}); g.one(2) {
-			f.Who = [][]string{{"all"}}
-		}
-	}
-}
-
-// jump draws how far a node's clock moves: close to as far as is allowed, or, if
-// that is asked for, well beyond.
-func (g *swarm) jump(name string) time.Duration {
-	at := func(i int) time.Duration {
-		if i < len(g.Model.Offsets) {
-			return g.Model.Offsets[i]
-		}
-		return 0
-	}
-	var own, lo, hi time.Duration
-	for i, n := range g.Model.Topology.Nodes {
-		if n.Name == name {
-			own = at(i)
-		}
-		if i == 0 {
-			lo, hi = at(i), at(i)
-		}
-		lo, hi = min(lo, at(i)), max(hi, at(i))
-	}
-	room := lo + g.Model.MaxOffset - own // forward
-	sign := time.Duration(1)
-	if g.one(2) {
-		room, sign = own-(hi-g.Model.MaxOffset), -1
-	}
-	share := pick(g.Rand, []time.Duration{100, 500, 750, 900, 990})
-	if g.BeyondMaxOffset && g.one(2) {
-		share = pick(g.Rand, []time.Duration{1_100, 2_000, 10_000})
-	}
-	return (sign * room * share / 1000).Truncate(time.Microsecond)
 }
 
 // node draws a node, more often the one that attracts faults.
@@ -231,22 +143,6 @@ func (g *swarm) several(n int) []string {
 	return names
 }
 
-// blackout draws who loses power together.
-func (g *swarm) blackout() []string {
-	n := g.node()
-	switch g.IntN(8) {
-	case 0:
-		return []string{n.Name}
-	case 1:
-		return []string{g.around(n)}
-	case 2:
-		return []string{"region:" + n.Region}
-	case 3:
-		return []string{"all"}
-	}
-	return g.several(2 + g.IntN(max(1, len(g.Model.Topology.Nodes)*2/3)))
-}
-
 // clients draws some clients, in the topology's order.
 func (g *swarm) clients() []string {
 	all := g.Model.Topology.Clients
@@ -288,90 +184,6 @@ func (g *swarm) shuffled() []Place {
 	nodes := slices.Clone(g.Model.Topology.Nodes)
 	g.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	return nodes
-}
-
-// partition draws a shape and its groups.
-func (g *swarm) partition(f *Fault) {
-	if g.one(4) {
-		f.Mode = Hold
-	}
-	nodes := g.shuffled()
-	n := len(nodes)
-	f.Shape = pick(g.Rand, []Shape{Halves, Halves, MajorityRing, Bridge, OneWay, Isolate, Isolate, Isolate, Partial})
-	switch {
-	case f.Shape == MajorityRing && n >= 4:
-		for i := range nodes {
-			f.Who = append(f.Who, g.with(nodes[i:i+1]))
-		}
-	case f.Shape == Bridge && n >= 3:
-		cut := 1 + g.IntN(n-2)
-		f.Who = [][]string{g.with(nodes[1 : 1+cut]), g.with(nodes[1+cut:]), names(nodes[:1])}
-	case f.Shape == OneWay && n >= 2:
-		cut := 1 + g.IntN(n-1)
-		f.Who = [][]string{g.with(nodes[:cut]), g.with(nodes[cut:])}
-	case f.Shape == Partial && n >= 2:
-		f.Who = [][]string{names(nodes[:2])}
-		if n >= 4 && g.one(2) {
-			f.Who = append(f.Who, names(nodes[2:4]))
-		}
-	case f.Shape == Halves && n >= 2:
-		cut := 1 + g.IntN(n-1)
-		if g.one(2) {
-			cut = max(1, n/2)
-		}
-		f.Who = [][]string{g.with(nodes[:cut]), g.with(nodes[cut:])}
-	default:
-		f.Shape = Isolate
-		at := g.node()
-		f.Who = [][]string{pick(g.Rand, [][]string{
-			g.with([]Place{at}), g.with([]Place{at}),
-			{g.around(at)}, {"region:" + at.Region},
-		})}
-	}
-}
-
-// links draws which links suffer, and how.
-func (g *swarm) links(f *Fault) {
-	a, b := g.node(), g.node()
-	switch g.IntN(4) {
-	case 0:
-		f.Who = [][]string{{a.Name}}
-	case 1:
-		f.Who = [][]string{{"region:" + a.Region}}
-	case 2:
-		f.Who = [][]string{{"all"}}
-	default:
-		f.Who = [][]string{{a.Name}, {b.Name}}
-		if a == b {
-			f.Who = f.Who[:1]
-		}
-	}
-	if f.Kind == Reset {
-		if g.one(2) {
-			f.Times, f.Every = 2+g.IntN(20), g.between(50*time.Millisecond, time.Second)
-		}
-		return
-	}
-	rates := []int64{1_000, 10_000, 50_000, 200_000, 500_000}
-	for _, what := range subset(g.Rand, []int{0, 1, 2, 3, 4, 5}, 5) {
-		switch what {
-		case 0:
-			f.Link.Loss = pick(g.Rand, rates)
-		case 1:
-			f.Link.Duplicate = pick(g.Rand, rates)
-		case 2:
-			f.Link.Reorder = pick(g.Rand, rates)
-		case 3:
-			f.Link.Corrupt = pick(g.Rand, rates[:3])
-		case 4:
-			f.Link.Delay = g.between(time.Millisecond, pick(g.Rand, []time.Duration{20, 200, 2000})*time.Millisecond)
-			if g.one(2) {
-				f.Link.Jitter = g.between(time.Millisecond, 300*time.Millisecond)
-			}
-		case 5:
-			f.Link.Bandwidth = pick(g.Rand, []int64{20_000, 100_000, 1_000_000, 10_000_000})
-		}
-	}
 }
 
 // trigger has some faults wait for a probe in place of their moment: those that

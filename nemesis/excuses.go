@@ -86,23 +86,6 @@ func (p *Plan) Excuses(m Model, voters []Voters) Excuses {
 	return e
 }
 
-// flapping is a cut between some of these voters that comes again before they have settled; nil if
-// there is none. A leader on the wrong side is deposed only when it has been alone for a while,
-// which such a cut never lets pass.
-func flapping(in []*force, voters []string) *force {
-	for _, x := range in {
-		if x.Kind != Partition || x.Times == 1 || x.Every-x.For >= hopelessMoves {
-			continue
-		}
-		for _, a := range voters {
-			if slices.ContainsFunc(voters, func(b string) bool { return !inTouch(x.dead, a, b) }) {
-				return x
-			}
-		}
-	}
-	return nil
-}
-
 // lapse says why some range could not be served under these faults, "" if all could; then it
 // lists the clients that could not get at them.
 func (m Model) lapse(in []*force, groups []Voters) (why string, cut []string) {

@@ -111,9 +111,6 @@ func (f Fault) as(h Hit) Fault {
 	return f
 }
 
-// Kind is what a fault does.
-type Kind uint8
-
 // The kinds of faults.
 const (
 	Crash Kind = iota
@@ -164,59 +161,6 @@ const (
 	numKinds
 )
 
-// Family groups kinds by what they break.
-type Family uint8
-
-// The families. Clients is the process family, done to clients; Ranges are the
-// parts into which the system cuts its data, and who serves them; Membership, called
-// topology, is which nodes there are, and where copies of the data stand.
-const (
-	Process Family = iota
-	Power
-	Network
-	Clock
-	Disk
-	Clients
-	Ranges
-	Membership
-	NumFamilies
-)
-
-// String is the name that scenario files use.
-func (f Family) String() string {
-	return [...]string{"process", "power", "network", "clock", "disk", "clients", "ranges", "topology"}[f]
-}
-
-// ParseFamily is the inverse of Family.String.
-func ParseFamily(s string) (Family, error) {
-	for f := range NumFamilies {
-		if f.String() == s {
-			return f, nil
-		}
-	}
-	return 0, fmt.Errorf("unknown fault family %q: use process, power, network, clock, disk, clients, ranges or topology", s)
-}
-
-// Shape is how a partition divides its groups.
-type Shape uint8
-
-// The shapes of partitions.
-const (
-	NoShape      Shape = iota
-	Halves             // the groups hear nothing of each other; two or more
-	MajorityRing       // each group, four or more in a ring, hears just enough neighbours to be a majority
-	Bridge             // the first two groups hear nothing of each other, the third hears both
-	OneWay             // what the first group sends does not reach the second
-	Isolate            // the one group hears nothing of everyone else
-	Partial            // within each group nobody hears anybody; the rest is whole
-	numShapes
-)
-
-// String is the word in a plan's line.
-func (s Shape) String() string {
-	return [...]string{"", "halves", "majority-ring", "bridge", "one-way", "isolate", "partial"}[s]
-}
-
 // kindInfo is the grammar of a kind.
 type kindInfo struct {
 	name     string
@@ -229,8 +173,6 @@ type kindInfo struct {
 	nodes    bool   // clients have nothing that it could break
 	doc      string // what happens, in a few words
 }
-
-const many = 1 << 20
 
 // kinds is the grammar, by Kind. Nothing assigns to it.
 var kinds = [numKinds]kindInfo{
@@ -284,57 +226,6 @@ var kinds = [numKinds]kindInfo{
 	ScatterRange: {name: "scatter", family: Membership, min: 1, max: 1, asks: true, doc: "all replicas of a range but one move to other nodes, and the lease with them"},
 	NeedSnapshot: {name: "snapshot", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes are partitioned until the logs are truncated, so that they must catch up by snapshot"},
 	Configure:    {name: "configure", family: Membership, min: 1, max: 1, params: "copies survive", doc: "changes the default placement: lease preference and number of replicas, or the survival goal (zone or region)"},
-}
-
-// String is the word in a plan's line.
-func (k Kind) String() string { return kinds[k].name }
-
-// Family is what the kind breaks.
-func (k Kind) Family() Family { return kinds[k].family }
-
-// Doc says what happens, in a few words.
-func (k Kind) Doc() string { return kinds[k].doc }
-
-// Example is a line of a plan, without its time, that has all that the kind takes.
-func (k Kind) Example() string {
-	info, who := kinds[k], "n2"
-	switch {
-	case k == Partition:
-		who = "halves n1,n2|n3,c1"
-	case k == HoldTask:
-		return "hold for 4s"
-	case k == Race:
-		return "race for 4s event=crash linger=100ms"
-	case k == AddNode:
-		who = "n10,n11"
-	case k == Configure:
-		who = "region:us-east"
-	case info.asks:
-		who = "r3"
-	case info.max > 1:
-		who = "n1|n2,n3"
-	case strings.Contains(info.params, "stagger"):
-		who = "n2,n3"
-	}
-	line := info.name + " " + who
-	if info.lasting {
-		line += " for 4s"
-	}
-	for _, p := range params {
-		if slices.Contains(strings.Fields(info.params), p.name) {
-			line += " " + p.name + "=" + p.sample
-		}
-	}
-	return line
-}
-
-// Kinds lists the kinds that their families draw, in order. See also AllKinds.
-func Kinds() []Kind {
-	all := make([]Kind, Upgrade)
-	for i := range all {
-		all[i] = Kind(i)
-	}
-	return all
 }
 
 // String is the fault's line in a plan.

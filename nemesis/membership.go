@@ -330,3 +330,20 @@ func pairsOf(nodes []string) [][]string {
 	}
 	return all
 }
+
+// wish draws where ranges are to be led from, and mostly also how many copies there are to
+// be, or what is to be survived.
+func (g *swarm) wish(f *Fault) {
+	f.Who = [][]string{{"region:" + g.node().Region}}
+	switch g.IntN(4) {
+	case 0:
+	case 1:
+		if f.Survive = pick(g.Rand, []string{"zone", "region"}); len(g.Model.Topology.regions()) < 3 {
+			f.Survive = "zone"
+		}
+	default:
+		if f.Copies = pick(g.Rand, []int64{3, 5}); g.one(2) {
+			f.Who = [][]string{{"all"}}
+		}
+	}
+}

@@ -373,36 +373,6 @@ func (f Fault) validateRepeats() error {
 	return nil
 }
 
-func (f Fault) validateShape() error {
-	if (f.Shape != NoShape) != (f.Kind == Partition) {
-		return fmt.Errorf("a partition needs a shape, and no other fault takes one")
-	}
-	n, lo, hi := len(f.Who), 1, 1
-	switch f.Shape {
-	case NoShape:
-		return nil
-	case Halves:
-		lo, hi = 2, many
-	case MajorityRing:
-		lo, hi = 4, many
-	case Bridge:
-		lo, hi = 3, 3
-	case OneWay:
-		lo, hi = 2, 2
-	case Partial:
-		hi = many
-		for _, g := range f.Who {
-			if len(g) < 2 {
-				return fmt.Errorf("partial cuts within each group: name two or more endpoints in %s", g[0])
-			}
-		}
-	}
-	if n < lo || n > hi {
-		return fmt.Errorf("partition %s takes %s, separated by |, not %d", f.Shape, groupsWord(lo, hi), n)
-	}
-	return nil
-}
-
 // isName reports whether s can be an endpoint's name.
 func isName(s string) bool {
 	if s == "" || s == "for" {

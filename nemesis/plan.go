@@ -226,52 +226,6 @@ func without(names, less []string) []string {
 	return rest
 }
 
-// cut is a direction in which nothing gets through.
-type cut struct{ from, to []string }
-
-// cuts lists what a partition cuts.
-func (f Fault) cuts(topo Topology) []cut {
-	groups := make([][]string, len(f.Who))
-	for i, g := range f.Who {
-		groups[i] = topo.group(g, true)
-	}
-	var all []cut
-	apart := func(a, b []string) { all = append(all, cut{a, b}, cut{b, a}) }
-	switch f.Shape {
-	case Halves:
-		for i := range groups {
-			for j := range i {
-				apart(groups[j], groups[i])
-			}
-		}
-	case MajorityRing:
-		n := len(groups)
-		reach := (n/2 + 1) / 2 // neighbours on each side that make, with itself, a majority
-		for i := range groups {
-			for j := range i {
-				if d := i - j; min(d, n-d) > reach {
-					apart(groups[j], groups[i])
-				}
-			}
-		}
-	case Bridge:
-		apart(groups[0], groups[1])
-	case OneWay:
-		all = append(all, cut{groups[0], groups[1]})
-	case Isolate:
-		apart(groups[0], without(topo.everyone(), groups[0]))
-	case Partial:
-		for _, g := range groups {
-			for i := range g {
-				for j := range i {
-					apart(g[j:j+1], g[i:i+1])
-				}
-			}
-		}
-	}
-	return all
-}
-
 // end is when the last repetition of f ends at the latest, if it begins at its
 // time and the window ends at limit.
 func (f Fault) end(limit time.Duration) time.Duration {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // isRange reports whether a selector is the name of a range: r and its number.
@@ -100,4 +101,45 @@ func (r *Runner) askRanges(x *running) {
 	for _, name := range names {
 		x.later(r.t.Range(name, RangeFault{Kind: kind, To: x.To}))
 	}
+}
+
+// ranges draws which ranges are asked for something, how often, and in whose favour:
+// one request, or a storm that lasts as long as other faults do.
+func (g *swarm) ranges(f *Fault) {
+	n := g.Model.Topology.Ranges
+	switch g.IntN(6) {
+	case 0, 1:
+		f.Who = [][]string{{"all"}}
+	case 2:
+		f.Who = [][]string{{g.node().Name}}
+	case 3:
+		f.Who = [][]string{{"region:" + g.node().Region}}
+	default:
+		var some []string
+		for range 1 + g.IntN(3) {
+			if r := g.Model.Topology.ranges()[g.IntN(n)]; !slices.Contains(some, r) {
+				some = append(some, r)
+			}
+		}
+		f.Who = [][]string{some}
+	}
+	if f.Kind.allows("to") && g.one(4) {
+		f.To = g.node().Name
+	}
+	if g.one(2) {
+		f.Every = g.between(20*time.Millisecond, pick(g.Rand, []time.Duration{200 * time.Millisecond, time.Second, 2 * max(g.Election, time.Second)}))
+		f.Times = min(300, 2+int(g.length()/f.Every))
+	}
+}
+
+// restless is the force of a fault of ranges: none, but for leases or leaders that
+// move again before they have settled.
+func (m Model) restless(whole force) []force {
+	if whole.Kind == TruncateLog || whole.Times == 1 || whole.Every >= hopelessMoves {
+		return nil
+	}
+	if !whole.anyTime {
+		whole.from, whole.to = whole.At.T, min(m.End, whole.At.T+time.Duration(whole.Times)*whole.Every)
+	}
+	return []force{whole}
 }

@@ -187,11 +187,6 @@ func (g *swarm) family(family Family) {
 // excluded reports whether Bounds.Kinds rules a kind out.
 func (g *swarm) excluded(k Kind) bool { return g.Kinds != nil && !slices.Contains(g.Kinds, k) }
 
-// DrawnIn reports whether a family draws faults of the kind. Clients crash and pause.
-func (k Kind) DrawnIn(family Family) bool {
-	return k.Family() == family || family == Clients && (k == Crash || k == Pause)
-}
-
 // below draws a time in [0, d), in whole milliseconds.
 func (g *swarm) below(d time.Duration) time.Duration {
 	return time.Duration(g.Int64N(max(1, int64(d/time.Millisecond)))) * time.Millisecond
