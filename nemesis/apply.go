@@ -2,68 +2,6 @@ package nemesis
 
 import "time"
 
-// apply puts one repetition of a fault in force, and says in o how it heals and
-// what it counts.
-func (r *Runner) apply(x *running, o *occurrence) {
-	switch x.Kind {
-	case Crash, CleanStop, PowerLoss, DrainNode, Upgrade:
-		r.takeDown(x, o)
-	case Pause:
-		r.pause(x, o)
-	case SlowCPU:
-		r.slow(x, o)
-	case Partition:
-		var effects []Effect
-		for _, c := range x.cuts(r.topo) {
-			if len(c.from) > 0 && len(c.to) > 0 {
-				effects = append(effects, r.t.Cut(c.from, c.to, x.Mode))
-			}
-		}
-		o.hold(effects)
-	case Degrade:
-		r.degrade(x, o)
-	case Reset:
-		a, b := r.sides(x)
-		n := r.t.Reset(a, b)
-		o.count = func() int64 { return n }
-		x.reason = "no connection was open"
-	case ClockStep, ClockOffset:
-		r.moveClocks(x, o)
-	case ClockDrift, ClockFreeze:
-		r.bendClocks(x, o)
-	case ClockStrobe:
-		r.strobe(x, o)
-	case LeaseTransfer, LeaderTransfer, ForcedElection, TruncateLog, SplitRange, MergeRanges, MoveReplica, ScatterRange:
-		r.askRanges(x)
-	case AddNode:
-		r.addNodes(x, o)
-	case LoseDisk, ReplaceNode:
-		r.loseDisks(x, o)
-	case Decommission:
-		r.decommission(x)
-	case NeedSnapshot:
-		r.outrun(x, o)
-	case HoldTask, Buggify, Intercept:
-		r.schedule(x, o)
-	case Race:
-		r.arrangeRace(x, o)
-	case Finalize:
-		r.finalize(x)
-	case Configure:
-		x.reason = "no node acted on the request before the run ended"
-		x.later(r.t.Configure(x.wish(r.topo)))
-	default:
-		if x.Kind.Corrupts() {
-			x.reason = "no operation was hit, or the disks were empty, or were spared because a range was under-replicated or would have lost its quorum, or another disk was corrupt"
-		}
-		var effects []Effect
-		for _, n := range r.victims(x) {
-			effects = append(effects, r.t.Disk(n, x.diskFault()))
-		}
-		o.hold(effects)
-	}
-}
-
 // victims are the endpoints of the only group.
 func (r *Runner) victims(x *running) []string { return r.topo.group(x.Who[0], false) }
 
@@ -102,4 +40,13 @@ func (r *Runner) length(x *running) time.Duration {
 		return x.For + time.Duration(len(r.victims(x))-1)*x.Stagger
 	}
 	return x.For
+}
+
+// install starts an effect on each victim, and heals them with the occurrence.
+func (r *Runner) install(x *running, o *occurrence, start func(name string) Effect) {
+	var effects []Effect
+	for _, name := range r.victims(x) {
+		effects = append(effects, start(name))
+	}
+	o.hold(effects)
 }

@@ -179,32 +179,30 @@ type force struct {
 	came     []string // nodes that have joined
 }
 
-// forces lists the stretches of time in which f is in force.
+// forces returns the periods in which f affects availability.
 func (m Model) forces(f Fault) []force {
 	whole := force{Fault: f, to: m.End, anyTime: f.At.Probe != "", one: f.hitsAny() || f.hasRoles()}
 	whole.who = m.Topology.group(f.Who[0], f.Kind.Family() == Network)
-	whole.dead = m.deadLinks(whole)
-	if kinds[f.Kind].asks {
-		return m.restless(whole)
+	cost := f.Kind.cost()
+	if cost.deadLinks != nil && !whole.one {
+		whole.dead = cost.deadLinks(m, whole)
 	}
-	switch f.Kind {
-	case AddNode, Decommission, LoseDisk, ReplaceNode, Configure, BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
-		return m.memberships(whole)
+	if cost.forces != nil {
+		return cost.forces(m, whole)
 	}
+	return m.whileActive(whole)
+}
+
+// whileActive returns a force for each repetition of a fault, or the whole window if it waits for a probe.
+func (m Model) whileActive(whole force) []force {
 	if whole.anyTime {
 		return []force{whole}
 	}
-	if f.Kind == Reset {
-		return m.resets(whole)
-	}
 	var all []force
-	for _, s := range f.spans(f.At.T, m.End) {
-		if f.Stagger > 0 {
+	for _, s := range whole.spans(whole.At.T, m.End) {
+		if whole.Stagger > 0 {
 			all = append(all, m.staggered(whole, s[0])...)
 			continue
-		}
-		if f.Kind == ClockStep {
-			s[1] = m.End // it stays until everything heals
 		}
 		x := whole
 		x.from, x.to = s[0], s[1]
@@ -283,26 +281,11 @@ func (m Model) missing(in []*force) string {
 	return ""
 }
 
-// out lists the nodes that do not take part under these faults, and says how many more do
-// not of which nobody knows which they are.
+// out returns the nodes that these faults disable, and the number of further victims that are not
+// known before the run.
 func (m Model) out(in []*force) (names []string, some int) {
 	for _, x := range in {
-		switch x.Kind {
-		case SlowCPU:
-			if x.Factor < hopelessCPU {
-				continue
-			}
-		case SlowDisk:
-			if x.Factor < hopelessDisk {
-				continue
-			}
-		case Crash, CleanStop, Upgrade, Pause, PowerLoss, DrainNode, LoseDisk, ReplaceNode, StallDisk, FullDisk, WriteError, SyncError, ReadError,
-			BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
-		case Partition, Degrade, NeedSnapshot: // of a node that is not known every link counts as dead
-			if !x.one || x.Kind == Degrade && !x.Link.hopeless() {
-				continue
-			}
-		default:
+		if disables := x.Kind.cost().disables; disables == nil || !disables(x) {
 			continue
 		}
 		if x.one {
@@ -316,32 +299,6 @@ func (m Model) out(in []*force) (names []string, some int) {
 		}
 	}
 	return names, some
-}
-
-// deadLinks lists the directions in which a fault lets nothing useful through.
-func (m Model) deadLinks(x force) []cut {
-	if x.one {
-		return nil
-	}
-	switch x.Kind {
-	case Partition:
-		return x.cuts(m.Topology)
-	case NeedSnapshot:
-		others := without(m.Topology.everyone(), x.who)
-		return []cut{{x.who, others}, {others, x.who}}
-	case Degrade:
-		if !x.Link.hopeless() {
-			return nil
-		}
-		others := m.Topology.everyone()
-		if len(x.Who) > 1 {
-			others = m.Topology.group(x.Who[1], true)
-		}
-		return []cut{{x.who, others}, {others, x.who}}
-	case Reset:
-		return m.deadByResets(x)
-	}
-	return nil
 }
 
 // survives reports whether the group has a quorum whichever so many more of its members are

@@ -1,9 +1,88 @@
 package nemesis
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
+
+// The faults of clocks.
+const (
+	ClockStep   Kind = 8
+	ClockOffset Kind = 9
+	ClockDrift  Kind = 10
+	ClockStrobe Kind = 11
+	ClockFreeze Kind = 12
+)
+
+func init() {
+	define(ClockStep, definition{
+		name: "clock-step", family: Clock, params: "by", needs: "by",
+		doc:  "wall clocks jump, and are corrected when all faults heal",
+		draw: (*swarm).clockJump, weight: 1,
+		apply: (*Runner).moveClocks, real: true,
+		cost: &cost{forces: Model.untilHealed, skews: stepSkew, hinders: alwaysHinders},
+	})
+	define(ClockOffset, definition{
+		name: "clock-offset", family: Clock, params: "by", needs: "by", lasting: true,
+		doc:  "wall clocks jump, and jump back when the fault ends",
+		draw: (*swarm).clockJump, weight: 1,
+		apply: (*Runner).moveClocks, real: true,
+		cost: &cost{skews: offsetSkew, hinders: alwaysHinders},
+	})
+	define(ClockDrift, definition{
+		name: "clock-drift", family: Clock, params: "ppm", needs: "ppm", lasting: true,
+		doc:  "clocks run fast or slow, in parts per million",
+		draw: (*swarm).clockDrift, weight: 1,
+		apply: (*Runner).bendClocks,
+		cost:  &cost{skews: driftSkew, hinders: alwaysHinders},
+	})
+	define(ClockStrobe, definition{
+		name: "clock-strobe", family: Clock, params: "by period", needs: "by period", lasting: true,
+		doc:  "wall clocks jump back and forth once per period",
+		draw: (*swarm).clockStrobe, weight: 1,
+		apply: (*Runner).strobe, real: true,
+		cost: &cost{skews: strobeSkew, hinders: alwaysHinders},
+	})
+	define(ClockFreeze, definition{
+		name: "clock-freeze", family: Clock, lasting: true,
+		doc:  "wall clocks stop",
+		draw: (*swarm).clockFreeze, weight: 1,
+		apply: (*Runner).bendClocks,
+		cost:  &cost{skews: freezeSkew, hinders: alwaysHinders},
+	})
+}
+
+// oneClock draws the node whose clock is wrong.
+func (g *swarm) oneClock(f *Fault) {
+	g.some() // unused, but without this draw every seed would get another plan
+	g.oneNode(f)
+}
+
+func (g *swarm) clockJump(f *Fault) {
+	g.oneClock(f)
+	f.By = g.jump(f.Who[0][0])
+}
+
+func (g *swarm) clockStrobe(f *Fault) {
+	g.clockJump(f)
+	f.Period = g.between(5*time.Millisecond, time.Second)
+}
+
+func (g *swarm) clockDrift(f *Fault) {
+	g.oneClock(f)
+	f.PPM = pick(g.Rand, []int64{200, 5_000, 20_000, 100_000})
+	if g.one(2) {
+		f.PPM = -f.PPM
+	}
+}
+
+func (g *swarm) clockFreeze(f *Fault) {
+	g.oneClock(f)
+	if !g.BeyondMaxOffset { // a frozen clock falls behind by the fault's duration
+		f.For = g.between(time.Millisecond, max(g.Model.MaxOffset, 2*time.Millisecond))
+	}
+}
 
 // jump draws how far a node's clock moves: close to as far as is allowed, or, if
 // that is asked for, well beyond.
@@ -201,7 +280,7 @@ func (m Model) skew(in []*force) time.Duration {
 			lo, hi = m.Offsets[i], m.Offsets[i]
 		}
 		for _, x := range in {
-			if x.Kind.Family() != Clock || !slices.Contains(x.who, n.Name) {
+			if x.Kind.cost().skews == nil || !slices.Contains(x.who, n.Name) {
 				continue
 			}
 			a, b := x.moves()
@@ -218,26 +297,41 @@ func (m Model) skew(in []*force) time.Duration {
 	return highest - lowest
 }
 
-// moves bounds what a clock fault adds to a clock.
-func (x force) moves() (lo, hi time.Duration) {
-	length := x.to - x.from
-	if x.For > 0 {
-		length = min(length, x.For)
+// moves returns bounds on what a clock fault adds to a clock.
+func (x force) moves() (lo, hi time.Duration) { return x.Kind.cost().skews(x) }
+
+// length returns the longest time for which one repetition is active.
+func (x force) length() time.Duration { return min(x.to-x.from, cmp.Or(x.For, x.to)) }
+
+func fromZeroTo(d time.Duration) (lo, hi time.Duration) { return min(0, d), max(0, d) }
+
+func stepSkew(x force) (lo, hi time.Duration) {
+	if x.anyTime { // one force stands for all repetitions, which add up
+		return fromZeroTo(x.By * time.Duration(x.Times))
 	}
-	by := x.By
-	switch x.Kind {
-	case ClockStep, ClockOffset:
-		if x.anyTime {
-			if x.Kind == ClockStep {
-				by *= time.Duration(x.Times)
-			}
-			return min(0, by), max(0, by)
-		}
-		return by, by
-	case ClockDrift:
-		by = length / 1000 * time.Duration(x.PPM) / 1000
-	case ClockFreeze:
-		by = -length
+	return x.By, x.By
+}
+
+func offsetSkew(x force) (lo, hi time.Duration) {
+	if x.anyTime {
+		return fromZeroTo(x.By)
 	}
-	return min(0, by), max(0, by)
+	return x.By, x.By
+}
+
+func driftSkew(x force) (lo, hi time.Duration) {
+	return fromZeroTo(x.length() / 1000 * time.Duration(x.PPM) / 1000)
+}
+
+func strobeSkew(x force) (lo, hi time.Duration) { return fromZeroTo(x.By) }
+
+func freezeSkew(x force) (lo, hi time.Duration) { return fromZeroTo(-x.length()) }
+
+// untilHealed returns the forces of a fault whose effect stays until the fault window ends.
+func (m Model) untilHealed(whole force) []force {
+	all := m.whileActive(whole)
+	for i := range all {
+		all[i].to = m.End
+	}
+	return all
 }

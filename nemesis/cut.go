@@ -39,7 +39,7 @@ func (f Fault) Cut(topo Topology, start, end time.Duration) string {
 
 // Cut is Fault.Cut for the time at which the fault really started. It returns "" if it never did.
 func (r Report) Cut(topo Topology, end time.Duration) string {
-	if r.Done == 0 || r.Fault.Kind == HoldTask && r.Done == r.Fault.Times && r.End < end { // a probe can release a task early
+	if r.Done == 0 || kinds[r.Fault.Kind].until && r.Done == r.Fault.Times && r.End < end { // a probe can release a task early
 		return ""
 	}
 	return r.Fault.Cut(topo, r.Start, end)

@@ -1,10 +1,122 @@
 package nemesis
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 )
+
+// The faults of disks.
+const (
+	SlowDisk          Kind = 13
+	StallDisk         Kind = 14
+	FullDisk          Kind = 15
+	WriteError        Kind = 16
+	SyncError         Kind = 17
+	ReadError         Kind = 33
+	BitRot            Kind = 34
+	LostWrite         Kind = 36
+	MisdirectedWrite  Kind = 37
+	MisdirectedRead   Kind = 38
+	UnreadableSectors Kind = 39
+)
+
+func init() {
+	define(SlowDisk, definition{
+		name: "disk-slow", family: Disk, params: "factor", needs: "factor", lasting: true, nodes: true,
+		doc:  "disk operations are slower by a factor",
+		draw: drawFactor(slowDiskFactors...), weight: 1,
+		apply: onDisks(DiskSlow), cost: slowdown(hopelessDisk),
+	})
+	define(StallDisk, definition{
+		name: "disk-stall", family: Disk, lasting: true, nodes: true,
+		doc:  "no disk operation completes until the fault ends",
+		draw: (*swarm).victims, weight: 1,
+		apply: onDisks(DiskStall), cost: unresponsive,
+	})
+	define(FullDisk, definition{
+		name: "disk-full", family: Disk, lasting: true, nodes: true,
+		doc:  "writes that need space fail",
+		draw: (*swarm).victims, weight: 1,
+		apply: onDisks(DiskFull), cost: unresponsive,
+	})
+	define(WriteError, definition{
+		name: "disk-write-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
+		doc:  "a share of writes fails",
+		draw: (*swarm).diskErrors, weight: 1,
+		apply: onDisks(DiskWriteError), cost: unresponsive,
+	})
+	define(SyncError, definition{
+		name: "disk-sync-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
+		doc:  "a share of syncs fails, and their data may be lost",
+		draw: (*swarm).diskErrors, weight: 1,
+		apply: onDisks(DiskSyncError), cost: unresponsive,
+	})
+	define(ReadError, definition{
+		name: "disk-read-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
+		doc:  "a share of file reads fails",
+		draw: (*swarm).diskErrors, weight: 1,
+		apply: onDisks(DiskReadError), cost: unresponsive,
+	})
+	define(BitRot, definition{
+		name: "bit-rot", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
+		doc:   "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends",
+		draw:  (*swarm).rottenSectors,
+		apply: onSectors(DiskRot, usualRot), cost: corruption,
+	})
+	define(LostWrite, definition{
+		name: "disk-lost-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
+		doc:  "a share of syncs succeeds without storing its data; the disk is replaced as after bit-rot; drawn only if kinds names it",
+		draw: (*swarm).syncRate, onRequest: true,
+		apply: onDisks(DiskLostWrite), cost: corruption,
+	})
+	define(MisdirectedWrite, definition{
+		name: "disk-misdirected-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
+		doc:  "a share of syncs stores one sector over another; the disk is replaced as after bit-rot; drawn only if kinds names it",
+		draw: (*swarm).syncRate, onRequest: true,
+		apply: onDisks(DiskMisdirectedWrite), cost: corruption,
+	})
+	define(MisdirectedRead, definition{
+		name: "disk-misdirected-read", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
+		doc:  "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it",
+		draw: (*swarm).readRate, onRequest: true,
+		apply: onDisks(DiskMisdirectedRead), cost: corruption,
+	})
+	define(UnreadableSectors, definition{
+		name: "disk-unreadable", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
+		doc:  "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it",
+		draw: (*swarm).unreadableSectors, onRequest: true,
+		apply: onSectors(DiskUnreadable, usualUnreadable), cost: corruption,
+	})
+}
+
+// corruption is the cost of a fault that damages data. The disk counts as lost.
+var corruption = &cost{forces: Model.untilRepaired, disables: always[*force], changes: (*census).loseDisks, down: true, corrupts: true}
+
+var slowDiskFactors = []int64{3, 10, 50, 300}
+
+func (g *swarm) diskErrors(f *Fault) {
+	g.victims(f)
+	f.Rate = pick(g.Rand, []int64{1_000, 10_000, 100_000, 1_000_000})
+}
+
+// The kinds that corrupt data draw only their parameters: sectorFaults and rots choose the victim.
+
+func (g *swarm) syncRate(f *Fault) { f.Rate = pick(g.Rand, []int64{5_000, 30_000, 200_000, 1_000_000}) }
+
+// readRate draws higher rates than syncRate, because reads of files are much rarer than syncs.
+func (g *swarm) readRate(f *Fault) {
+	f.Rate = pick(g.Rand, []int64{20_000, 100_000, 300_000, 1_000_000})
+}
+
+func (g *swarm) unreadableSectors(f *Fault) { f.Sectors = pick(g.Rand, []int64{1, 4, 30}) }
+
+func (g *swarm) rottenSectors(f *Fault) {
+	if g.one(3) {
+		f.Sectors = pick(g.Rand, []int64{1, 4, 100, 1000})
+	}
+}
 
 // MaxDisks is the largest number of disks of one node.
 const MaxDisks = 8
@@ -12,27 +124,27 @@ const MaxDisks = 8
 // usualUnreadable is the default number of unreadable sectors.
 const usualUnreadable = 8
 
-// sectorKinds are the faults below the file system. Swarm draws them only if Bounds.Kinds names
-// them, because most systems do not claim to survive them. Nothing assigns to it.
-var sectorKinds = [...]Kind{LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors}
+// sectorKinds returns the faults below the file system. Swarm draws them only if Bounds.Kinds names
+// them, because most systems do not claim to survive them.
+func sectorKinds() []Kind {
+	return slices.DeleteFunc(AllKinds(), func(k Kind) bool { return k.Family() != Disk || !kinds[k].onRequest })
+}
 
 // Corrupts is like Kind.Corrupts.
 func (k DiskKind) Corrupts() bool { return k >= DiskRot }
 
-// diskFault returns what a fault of the family Disk does to each of its nodes.
-func (f Fault) diskFault() DiskFault {
-	d := DiskFault{Factor: f.Factor, Rate: f.Rate, Sectors: f.Sectors, Disk: int(f.Disk)}
-	d.Kind = map[Kind]DiskKind{
-		SlowDisk: DiskSlow, StallDisk: DiskStall, FullDisk: DiskFull, WriteError: DiskWriteError, SyncError: DiskSyncError,
-		ReadError: DiskReadError, BitRot: DiskRot, LostWrite: DiskLostWrite, MisdirectedWrite: DiskMisdirectedWrite,
-		MisdirectedRead: DiskMisdirectedRead, UnreadableSectors: DiskUnreadable,
-	}[f.Kind]
-	if d.Sectors == 0 {
-		if d.Sectors = usualRot; f.Kind == UnreadableSectors {
-			d.Sectors = usualUnreadable
+// onDisks returns the effect of a fault that makes the disks of its victims misbehave.
+func onDisks(kind DiskKind) applyFunc { return onSectors(kind, usualRot) }
+
+// onSectors is like onDisks, with a default for the number of sectors.
+func onSectors(kind DiskKind, sectors int64) applyFunc {
+	return func(r *Runner, x *running, o *occurrence) {
+		if x.Kind.Corrupts() {
+			x.reason = "no operation was hit, or the disks were empty, or were spared because a range was under-replicated or would have lost its quorum, or another disk was corrupt"
 		}
+		fault := DiskFault{Kind: kind, Factor: x.Factor, Rate: x.Rate, Sectors: cmp.Or(x.Sectors, sectors), Disk: int(x.Disk)}
+		r.install(x, o, func(name string) Effect { return r.t.Disk(name, fault) })
 	}
-	return d
 }
 
 // checkDisk returns an error if the fault names a disk that one of its nodes does not have.
@@ -69,7 +181,7 @@ func (g *swarm) pickDisk(f *Fault) {
 // sectorFaults draws the faults below the file system. Half of them are followed by a restart,
 // because only recovery reads the logs and the manifest.
 func (g *swarm) sectorFaults() {
-	named := slices.DeleteFunc(slices.Clone(sectorKinds[:]), func(k Kind) bool { return !slices.Contains(g.Kinds, k) })
+	named := slices.DeleteFunc(sectorKinds(), func(k Kind) bool { return !slices.Contains(g.Kinds, k) })
 	if len(named) == 0 || !slices.Contains(g.Families, Disk) {
 		return
 	}
@@ -80,14 +192,7 @@ func (g *swarm) sectorFaults() {
 		}
 		f := Fault{Kind: pick(g.Rand, named), Who: [][]string{{victim}}, Times: 1, For: time.Second + g.length()}
 		f.At.T = g.From + g.below(g.To-g.From)
-		switch f.Kind {
-		case UnreadableSectors:
-			f.Sectors = pick(g.Rand, []int64{1, 4, 30})
-		case MisdirectedRead: // reads of files are much rarer than syncs
-			f.Rate = pick(g.Rand, []int64{20_000, 100_000, 300_000, 1_000_000})
-		default:
-			f.Rate = pick(g.Rand, []int64{5_000, 30_000, 200_000, 1_000_000})
-		}
+		kinds[f.Kind].draw(g, &f)
 		g.pickDisk(&f)
 		if g.accept(f) && g.one(2) {
 			restart := Fault{Kind: pick(g.Rand, []Kind{Crash, PowerLoss}), Who: f.Who, Times: 1, For: g.between(0, time.Second)}
@@ -111,9 +216,7 @@ func (g *swarm) rots(on []Family) {
 	for range 1 + g.IntN(2) {
 		f := Fault{Kind: BitRot, Who: [][]string{{g.node().Name}}, Times: 1, For: g.length()}
 		f.At.T = g.From + g.below(g.To-g.From)
-		if g.one(3) {
-			f.Sectors = pick(g.Rand, []int64{1, 4, 100, 1000})
-		}
+		kinds[f.Kind].draw(g, &f)
 		g.pickDisk(&f)
 		g.accept(f)
 	}

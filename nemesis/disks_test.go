@@ -32,7 +32,7 @@ func TestDiskParameter(t *testing.T) {
 // Faults below the file system are drawn only on request, and never for a majority of a range.
 func TestSectorFaultsAreDrawnWithinTheBudget(t *testing.T) {
 	model := Model{Topology: nine(), Groups: [][]string{{"n1", "n4", "n7"}}}
-	for _, named := range [][]Kind{nil, sectorKinds[:]} {
+	for _, named := range [][]Kind{nil, sectorKinds()} {
 		drawn := map[Kind]bool{}
 		for seed := range uint64(60) {
 			plan := Swarm(rand.New(rand.NewPCG(seed, 0)), Bounds{To: time.Minute, Families: []Family{Disk}, Kinds: named, Strength: 5, Model: model})

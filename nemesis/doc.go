@@ -43,4 +43,8 @@
 // any #4 crash for 500ms times=6 every=2s" takes six times whoever has got so far, whichever
 // node it is. What a budget says of it before the run holds for every choice of nodes;
 // Happened knows afterwards which they were.
+//
+// Each kind has one definition (kinds.go), in the file of its family: process.go, network.go,
+// clocks.go, disks.go, ranges.go, membership.go, upgrade.go, scheduler.go and races.go. Strategies
+// such as ambush.go combine kinds into patterns, and need not know of a new one.
 package nemesis

@@ -8,39 +8,34 @@ import (
 	"simulacrum/sim/env"
 )
 
-// fault draws one fault of a kind, all but its moment.
+// fault draws one fault of a kind, without its trigger.
 func (g *swarm) fault(k Kind, family Family) Fault {
 	f := Fault{Kind: k, Times: 1}
 	if kinds[k].lasting {
 		f.For = g.length()
 	}
-	switch {
-	case family == Clients:
+	if family == Clients {
 		f.Who = [][]string{g.clients()}
 		g.repeat(&f)
-	case k == Partition:
-		g.partition(&f)
-		g.repeat(&f)
-	case k == PowerLoss:
-		f.Who = [][]string{g.blackout()}
-		if len(f.Who[0]) > 1 && g.one(3) {
-			f.Stagger = g.between(time.Millisecond, 2*time.Second)
-		}
-	case family == Network:
-		g.links(&f)
-	case kinds[k].asks:
-		g.ranges(&f)
-	case family == Membership:
-		g.membership(&f)
-	default:
-		f.Who = [][]string{g.some()}
-		g.hardness(&f)
-		g.pickDisk(&f)
-		if k == CleanStop && g.one(3) {
-			g.rolling(&f)
-		}
+		return f
 	}
+	kinds[k].draw(g, &f)
+	g.pickDisk(&f)
 	return f
+}
+
+// victims draws a few nodes as the targets.
+func (g *swarm) victims(f *Fault) { f.Who = [][]string{g.some()} }
+
+// oneNode draws a single node as the target.
+func (g *swarm) oneNode(f *Fault) { f.Who = [][]string{{g.node().Name}} }
+
+// drawFactor returns a function that draws victims and one of the factors.
+func drawFactor(factors ...int64) func(*swarm, *Fault) {
+	return func(g *swarm, f *Fault) {
+		g.victims(f)
+		f.Factor = pick(g.Rand, factors)
+	}
 }
 
 // repeat makes some faults come again and again: a crash loop, a flapping link.
@@ -51,52 +46,6 @@ func (g *swarm) repeat(f *Fault) {
 	f.For = g.between(50*time.Millisecond, max(g.Election, time.Second))
 	f.Times = 2 + g.IntN(8)
 	f.Every = f.For + g.between(100*time.Millisecond, 2*max(g.Election, time.Second))
-}
-
-// hardness draws the parameters of the kinds that have a degree.
-func (g *swarm) hardness(f *Fault) {
-	switch f.Kind {
-	case Crash, Pause:
-		g.repeat(f)
-	case SlowCPU:
-		f.Factor = pick(g.Rand, []int64{2, 4, 10, 50, 200})
-	case SlowDisk:
-		f.Factor = pick(g.Rand, []int64{3, 10, 50, 300})
-	case WriteError, SyncError, ReadError:
-		f.Rate = pick(g.Rand, []int64{1_000, 10_000, 100_000, 1_000_000})
-	case ClockStep, ClockOffset, ClockStrobe:
-		f.Who = [][]string{{g.node().Name}}
-		f.By = g.jump(f.Who[0][0])
-		if f.Kind == ClockStrobe {
-			f.Period = g.between(5*time.Millisecond, time.Second)
-		}
-	case ClockDrift:
-		f.Who = [][]string{{g.node().Name}}
-		f.PPM = pick(g.Rand, []int64{200, 5_000, 20_000, 100_000})
-		if g.one(2) {
-			f.PPM = -f.PPM
-		}
-	case ClockFreeze:
-		f.Who = [][]string{{g.node().Name}}
-		if !g.BeyondMaxOffset { // a standing clock falls behind by as long as it stands
-			f.For = g.between(time.Millisecond, max(g.Model.MaxOffset, 2*time.Millisecond))
-		}
-	}
-}
-
-// membership draws who comes and who goes: mostly one node.
-func (g *swarm) membership(f *Fault) {
-	f.Who = [][]string{{g.node().Name}}
-	switch f.Kind {
-	case AddNode:
-		f.Who = [][]string{{pick(g.Rand, g.Model.Topology.Spares).Name}}
-	case DrainNode:
-		if g.one(3) {
-			g.rolling(f)
-		}
-	case Configure:
-		g.wish(f)
-	}
 }
 
 // node draws a node, more often the one that attracts faults.
@@ -186,15 +135,12 @@ func (g *swarm) shuffled() []Place {
 	return nodes
 }
 
-// trigger has some faults wait for a probe in place of their moment: those that
-// end or freeze a process at that very point, or have its leases go elsewhere.
+// trigger makes some faults wait for a probe instead of a time, if their kind allows it.
 func (g *swarm) trigger(f *Fault, family Family) {
 	if !g.atProbes || family == Clients || g.probed > g.Strength || !g.one(3) {
 		return
 	}
-	switch f.Kind {
-	case Crash, Pause, PowerLoss, LeaseTransfer, LeaderTransfer, ForcedElection, LoseDisk, ReplaceNode, MoveReplica:
-	default:
+	if !kinds[f.Kind].atProbes {
 		return
 	}
 	if g.victim.Name == "" {
@@ -203,7 +149,7 @@ func (g *swarm) trigger(f *Fault, family Family) {
 	at := g.victim.Name
 	if g.MaxDown == 0 || g.MaxDown > 1 && g.one(2) {
 		at = g.node().Name
-		if g.one(2) && f.Kind != LoseDisk && f.Kind != ReplaceNode {
+		if g.one(2) && !kinds[f.Kind].named {
 			at = Any
 		}
 	}
@@ -225,7 +171,7 @@ func (g *swarm) at(f *Fault, p env.Probe, at string) {
 		return // these lose power together when one of them is there
 	}
 	f.Who = [][]string{{at}}
-	if f.Kind == Partition {
+	if kinds[f.Kind].shaped {
 		f.Shape = Isolate
 	}
 }

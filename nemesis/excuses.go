@@ -42,7 +42,7 @@ func (p *Plan) Excuses(m Model, voters []Voters) Excuses {
 	m.Repair = 1 // a copy on a lost disk has a name that is nobody's: see Voters
 	var forces []force
 	for _, f := range p.Faults {
-		if !kinds[f.Kind].asks || f.Kind == LeaderTransfer || f.Kind == ForcedElection {
+		if !kinds[f.Kind].asks || f.Kind.cost().deposes {
 			forces = append(forces, m.forces(f)...)
 		}
 	}

@@ -111,123 +111,6 @@ func (f Fault) as(h Hit) Fault {
 	return f
 }
 
-// The kinds of faults.
-const (
-	Crash Kind = iota
-	CleanStop
-	Pause
-	SlowCPU
-	PowerLoss
-	Partition
-	Degrade
-	Reset
-	ClockStep
-	ClockOffset
-	ClockDrift
-	ClockStrobe
-	ClockFreeze
-	SlowDisk
-	StallDisk
-	FullDisk
-	WriteError
-	SyncError
-	LeaseTransfer
-	LeaderTransfer
-	ForcedElection
-	TruncateLog
-	SplitRange
-	AddNode
-	DrainNode
-	Decommission
-	ReplaceNode
-	LoseDisk
-	MergeRanges
-	MoveReplica
-	ScatterRange
-	NeedSnapshot
-	Configure
-	ReadError
-	BitRot
-	Upgrade
-	LostWrite
-	MisdirectedWrite
-	MisdirectedRead
-	UnreadableSectors
-	HoldTask
-	Buggify
-	Intercept
-	Race
-	Finalize
-	numKinds
-)
-
-// kindInfo is the grammar of a kind.
-type kindInfo struct {
-	name     string
-	family   Family
-	min, max int    // groups
-	params   string // names of parameters it takes, space-separated
-	needs    string // of those, the ones it cannot do without
-	lasting  bool   // it may have a duration
-	asks     bool   // it asks something of ranges: groups may name ranges
-	nodes    bool   // clients have nothing that it could break
-	doc      string // what happens, in a few words
-}
-
-// kinds is the grammar, by Kind. Nothing assigns to it.
-var kinds = [numKinds]kindInfo{
-	Crash:       {name: "crash", family: Process, min: 1, max: 1, params: "stagger", lasting: true, doc: "processes crash, keeping their unsynced writes, and restart when the fault ends"},
-	CleanStop:   {name: "stop", family: Process, min: 1, max: 1, params: "stagger", lasting: true, doc: "processes shut down cleanly, without transferring leases"},
-	Pause:       {name: "pause", family: Process, min: 1, max: 1, lasting: true, doc: "processes freeze while their clocks keep running"},
-	SlowCPU:     {name: "slow-cpu", family: Process, min: 1, max: 1, params: "factor", needs: "factor", lasting: true, doc: "all computation is slower by a factor"},
-	PowerLoss:   {name: "power-loss", family: Power, min: 1, max: 1, params: "stagger", lasting: true, nodes: true, doc: "machines lose power at the same instant, and some of their unsynced writes"},
-	Partition:   {name: "partition", family: Network, min: 1, max: many, params: "mode", lasting: true, doc: "groups cannot reach each other; other shapes are majority-ring, bridge, one-way, isolate and partial; held messages arrive after healing, others are dropped"},
-	Degrade:     {name: "degrade", family: Network, min: 1, max: 2, params: "loss dup reorder corrupt delay jitter bandwidth", lasting: true, doc: "links between two groups, or between one and all others, degrade in one or more of these ways"},
-	Reset:       {name: "reset", family: Network, min: 1, max: 2, doc: "connections between two groups, or between one and all others, are reset"},
-	ClockStep:   {name: "clock-step", family: Clock, min: 1, max: 1, params: "by", needs: "by", doc: "wall clocks jump, and are corrected when all faults heal"},
-	ClockOffset: {name: "clock-offset", family: Clock, min: 1, max: 1, params: "by", needs: "by", lasting: true, doc: "wall clocks jump, and jump back when the fault ends"},
-	ClockDrift:  {name: "clock-drift", family: Clock, min: 1, max: 1, params: "ppm", needs: "ppm", lasting: true, doc: "clocks run fast or slow, in parts per million"},
-	ClockStrobe: {name: "clock-strobe", family: Clock, min: 1, max: 1, params: "by period", needs: "by period", lasting: true, doc: "wall clocks jump back and forth once per period"},
-	ClockFreeze: {name: "clock-freeze", family: Clock, min: 1, max: 1, lasting: true, doc: "wall clocks stop"},
-	SlowDisk:    {name: "disk-slow", family: Disk, min: 1, max: 1, params: "factor", needs: "factor", lasting: true, nodes: true, doc: "disk operations are slower by a factor"},
-	StallDisk:   {name: "disk-stall", family: Disk, min: 1, max: 1, lasting: true, nodes: true, doc: "no disk operation completes until the fault ends"},
-	FullDisk:    {name: "disk-full", family: Disk, min: 1, max: 1, lasting: true, nodes: true, doc: "writes that need space fail"},
-	WriteError:  {name: "disk-write-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of writes fails"},
-	SyncError:   {name: "disk-sync-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of syncs fails, and their data may be lost"},
-	ReadError:   {name: "disk-read-error", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of file reads fails"},
-	BitRot:      {name: "bit-rot", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends"},
-
-	LostWrite:         {name: "disk-lost-write", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of syncs succeeds without storing its data; the disk is replaced as after bit-rot; drawn only if kinds names it"},
-	MisdirectedWrite:  {name: "disk-misdirected-write", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of syncs stores one sector over another; the disk is replaced as after bit-rot; drawn only if kinds names it"},
-	MisdirectedRead:   {name: "disk-misdirected-read", family: Disk, min: 1, max: 1, params: "rate", needs: "rate", lasting: true, nodes: true, doc: "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it"},
-	UnreadableSectors: {name: "disk-unreadable", family: Disk, min: 1, max: 1, params: "sectors", lasting: true, nodes: true, doc: "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it"},
-
-	Upgrade:  {name: "upgrade", family: Process, min: 1, max: 1, params: "stagger version", lasting: true, nodes: true, doc: "programs or database nodes shut down cleanly, and restart as their next version or the given one; version=1 rolls back"},
-	Finalize: {name: "finalize", family: Process, min: 1, max: 1, nodes: true, doc: "SET CLUSTER SETTING version runs on the node, and then on others until it succeeds or finds an old build; needs [upgrade]"},
-
-	HoldTask:  {name: "hold", family: Process, min: 1, max: 1, lasting: true, doc: "the task that reaches a probe or a wait is delayed while its process runs; until probe \"name\" ends that early"},
-	Buggify:   {name: "buggify", family: Process, min: 1, max: 1, params: "rate path", needs: "path", lasting: true, doc: "a rare but legal path is forced; the probes that start with buggify: name the paths"},
-	Intercept: {name: "intercept", family: Network, min: 1, max: 1, params: "mode messages", needs: "messages", lasting: true, doc: "messages of one kind are dropped, or held until the fault ends; the probes that start with message: name the kinds"},
-	Race:      {name: "race", family: Process, min: 1, max: 1, params: "event linger priority", needs: "event", lasting: true, doc: "the task that reaches a probe or a wait is held until the event has been caused on its range or node; drawn only by races under [faults]"},
-
-	LeaseTransfer:  {name: "lease-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "leases are transferred to the named node, or to the next in turn"},
-	LeaderTransfer: {name: "leader-transfer", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "Raft leadership is transferred to another node, once it has caught up"},
-	ForcedElection: {name: "campaign", family: Ranges, min: 1, max: 1, params: "to", asks: true, doc: "another node starts an election at once, and may lose it"},
-	TruncateLog:    {name: "truncate-log", family: Ranges, min: 1, max: 1, asks: true, doc: "Raft logs are truncated, even if followers lag"},
-	SplitRange:     {name: "split", family: Ranges, min: 1, max: 1, asks: true, doc: "ranges are split in the middle"},
-
-	AddNode:      {name: "add-node", family: Membership, min: 1, max: 1, params: "stagger", doc: "spare nodes of the topology join the cluster"},
-	DrainNode:    {name: "drain", family: Membership, min: 1, max: 1, params: "stagger", lasting: true, nodes: true, doc: "nodes transfer their leases, shut down, and restart when the fault ends"},
-	Decommission: {name: "decommission", family: Membership, min: 1, max: 1, nodes: true, doc: "nodes move their replicas away and leave permanently"},
-	ReplaceNode:  {name: "replace-node", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes lose their disks, and are replaced when the fault ends"},
-	LoseDisk:     {name: "lose-disk", family: Membership, min: 1, max: 1, nodes: true, doc: "nodes lose power and their disks permanently"},
-	MergeRanges:  {name: "merge", family: Membership, min: 1, max: 1, asks: true, doc: "ranges are merged with their right neighbours"},
-	MoveReplica:  {name: "move-replica", family: Membership, min: 1, max: 1, params: "to", asks: true, doc: "one replica of each range moves to the named node, or to the next in turn without one"},
-	ScatterRange: {name: "scatter", family: Membership, min: 1, max: 1, asks: true, doc: "all replicas of a range but one move to other nodes, and the lease with them"},
-	NeedSnapshot: {name: "snapshot", family: Membership, min: 1, max: 1, lasting: true, nodes: true, doc: "nodes are partitioned until the logs are truncated, so that they must catch up by snapshot"},
-	Configure:    {name: "configure", family: Membership, min: 1, max: 1, params: "copies survive", doc: "changes the default placement: lease preference and number of replicas, or the survival goal (zone or region)"},
-}
-
 // String is the fault's line in a plan.
 func (f Fault) String() string {
 	var b strings.Builder
@@ -324,7 +207,7 @@ func (f Fault) spans(start, end time.Duration) [][2]time.Duration {
 func (f Fault) Targets(topo Topology) []string {
 	var all []string
 	for _, group := range f.Who {
-		if f.Kind == AddNode {
+		if kinds[f.Kind].spares {
 			all = append(all, topo.newcomers(group)...)
 			continue
 		}

@@ -109,7 +109,7 @@ func (g *swarm) powerLossesOnSlowDisks() {
 	for range 1 + g.IntN(g.Strength) {
 		slow := Fault{Kind: SlowDisk, Who: [][]string{g.blackout()}, Times: 1, For: g.between(g.Election/4, 2*g.Election)}
 		slow.At.T = g.From + g.below(g.To-g.From)
-		g.hardness(&slow)
+		slow.Factor = pick(g.Rand, slowDiskFactors)
 		loss := Fault{Kind: PowerLoss, Who: slow.Who, Times: 1, For: g.between(10*time.Millisecond, g.Election)}
 		if loss.At.T = slow.At.T + g.between(slow.For/2, slow.For); loss.At.T < g.To && g.accept(slow) {
 			g.accept(loss)

@@ -4,10 +4,102 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 )
 
-// Kind is what a fault does.
+// Kind is what a fault does. Each kind is declared and defined in the file of its family. The values
+// are consecutive, and never change.
 type Kind uint8
+
+// definition is all that the package knows about a kind. The parser, the swarm, the runner and the
+// budget consult it. Functions may be nil unless their comment says otherwise.
+type definition struct {
+	// Grammar.
+	name      string
+	doc       string // what happens, in a few words
+	family    Family
+	maxGroups int    // of targets; 0: one
+	params    string // names of the parameters that it takes, space-separated
+	needs     string // those of params that are required
+	lasting   bool   // it may have a duration
+	shaped    bool   // a Shape follows its name
+	until     bool   // a probe may end it
+	overlaps  bool   // its duration is only a limit, and may exceed the interval of its repetitions
+	asks      bool   // it is a request to ranges, which its groups may name
+	nodes     bool   // it does not apply to clients
+	spares    bool   // it applies only to spare nodes
+	named     bool   // its targets must be known before the run: neither any nor a role
+	holdsTask bool   // its target is the task that reaches its trigger
+	example   string // the targets in Kind.Example, or all its text if holdsTask; "": derived
+
+	// Validation, beyond the grammar.
+	validate func(Fault) error
+	check    func(Fault, Topology) error
+
+	// Drawing.
+	draw      func(*swarm, *Fault) // draws targets and parameters; required if weight > 0
+	aim       func(*swarm, *Fault) // replaces the draw of a single victim in a reaction
+	drawable  func(Model) bool     // reports whether the system has what draw needs
+	weight    int                  // relative frequency in its family; 0: only a special strategy draws it
+	onRequest bool                 // enabling its family is not enough to have it drawn
+	atProbes  bool                 // its family may draw it at a probe
+	clients   bool                 // the family Clients draws it too
+
+	// Effect.
+	apply applyFunc // required
+	real  bool      // it works on real processes
+
+	cost *cost // required
+}
+
+// applyFunc starts one repetition of a fault, and sets how the occurrence heals and counts.
+type applyFunc func(*Runner, *running, *occurrence)
+
+// cost is what a kind takes from the system's availability. The zero cost excuses nothing.
+type cost struct {
+	// forces returns the periods in which a fault counts. The default is Model.whileActive.
+	forces func(Model, force) []force
+	// disables reports whether the targets cannot vote.
+	disables func(*force) bool
+	// deadLinks returns the directions in which nothing useful gets through.
+	deadLinks func(Model, force) []cut
+	// stalls reports whether requests may wait although every node is healthy.
+	stalls func(Fault) bool
+	// skews returns bounds on what is added to the targets' clocks.
+	skews func(force) (lo, hi time.Duration)
+	// takesAway reports whether the fault is a Loss, after which a failover is due.
+	takesAway func(Fault) bool
+	// hinders reports whether the fault may slow down the failover after another one. By default it
+	// does if it disables a node or a link between nodes.
+	hinders func(Model, *force) bool
+	// changes records a permanent change of the membership.
+	changes func(*census, *Fault)
+
+	down     bool // its targets count towards Bounds.MaxDown
+	deposes  bool // it is a request that replaces Raft leaders
+	corrupts bool // it can damage acknowledged data on a disk that stays in use
+}
+
+func always[T any](T) bool { return true }
+
+func alwaysHinders(Model, *force) bool { return true }
+
+// kinds has the definitions, by Kind. It does not change after initialization.
+var kinds []*definition
+
+// define registers a kind.
+func define(k Kind, d definition) {
+	for len(kinds) <= int(k) {
+		kinds = append(kinds, nil)
+	}
+	if kinds[k] != nil {
+		panic(fmt.Sprintf("nemesis: %s and %s are both kind %d", kinds[k].name, d.name, k))
+	}
+	d.maxGroups = max(d.maxGroups, 1)
+	kinds[k] = &d
+}
+
+func (k Kind) cost() *cost { return kinds[k].cost }
 
 // Family groups kinds by what they break.
 type Family uint8
@@ -53,23 +145,17 @@ func (k Kind) Family() Family { return kinds[k].family }
 // Doc says what happens, in a few words.
 func (k Kind) Doc() string { return kinds[k].doc }
 
-// Example is a line of a plan, without its time, that has all that the kind takes.
+// Example returns a line of a plan, without its trigger, that shows the parameters of the kind.
 func (k Kind) Example() string {
 	info, who := kinds[k], "n2"
 	switch {
-	case k == Partition:
-		who = "halves n1,n2|n3,c1"
-	case k == HoldTask:
-		return "hold for 4s"
-	case k == Race:
-		return "race for 4s event=crash linger=100ms"
-	case k == AddNode:
-		who = "n10,n11"
-	case k == Configure:
-		who = "region:us-east"
+	case info.holdsTask:
+		return info.example
+	case info.example != "":
+		who = info.example
 	case info.asks:
 		who = "r3"
-	case info.max > 1:
+	case info.maxGroups > 1:
 		who = "n1|n2,n3"
 	case strings.Contains(info.params, "stagger"):
 		who = "n2,n3"
@@ -86,38 +172,37 @@ func (k Kind) Example() string {
 	return line
 }
 
-// Kinds lists the kinds that their families draw, in order. See also AllKinds.
+// Kinds returns the kinds that their families draw, in order. See also AllKinds.
 func Kinds() []Kind {
-	all := make([]Kind, Upgrade)
+	return slices.DeleteFunc(AllKinds(), func(k Kind) bool { return kinds[k].onRequest })
+}
+
+// AllKinds returns all kinds in order, including those that are drawn only on request.
+func AllKinds() []Kind {
+	all := make([]Kind, len(kinds))
 	for i := range all {
 		all[i] = Kind(i)
 	}
 	return all
 }
 
-// AllKinds returns Kinds, followed by the kinds that are drawn only on request.
-func AllKinds() []Kind {
-	return slices.Concat(Kinds(), []Kind{Upgrade}, sectorKinds[:], schedulerKinds[:], []Kind{Finalize})
-}
-
 // Corrupts reports whether a fault of this kind can destroy data that a disk has acknowledged.
 // The budget counts such a disk as lost.
-func (k Kind) Corrupts() bool { return k == BitRot || slices.Contains(sectorKinds[:], k) }
+func (k Kind) Corrupts() bool { return k.cost().corrupts }
 
 // DrawnIn reports whether a family draws faults of the kind. Clients crash and pause.
 func (k Kind) DrawnIn(family Family) bool {
-	return k.Family() == family || family == Clients && (k == Crash || k == Pause)
+	return k.Family() == family || family == Clients && kinds[k].clients
 }
 
 // SimulatedOnly returns "" if signals, a clock offset or a proxy can do the fault to real processes.
 // Otherwise it returns what needs the simulator: the fault's kind, or its aim.
 func (f Fault) SimulatedOnly() string {
-	switch f.Kind {
-	case Crash, CleanStop, Pause, DrainNode, AddNode, Partition, Degrade, Reset, ClockStep, ClockOffset, ClockStrobe:
-		if f.At.Probe != "" || f.hasRoles() {
-			return "aimed at a probe or role"
-		}
-		return ""
+	switch {
+	case !kinds[f.Kind].real:
+		return f.Kind.String()
+	case f.At.Probe != "" || f.hasRoles():
+		return "aimed at a probe or role"
 	}
-	return f.Kind.String()
+	return ""
 }

@@ -20,9 +20,6 @@ type Loss struct {
 // InOrder reports that a single node was drained, and could hand over what it served.
 func (l *Loss) InOrder() bool { return len(l.Nodes) == 1 && l.Kind == DrainNode }
 
-// takesAway lists the kinds of faults after which a node does not answer.
-var takesAway = [...]Kind{Crash, CleanStop, PowerLoss, DrainNode, LoseDisk, ReplaceNode, Upgrade}
-
 // Losses are the moments at which the plan takes nodes away, each repetition and each node of
 // a stagger by itself, in the order of time. Others are the times at which it does anything else
 // to nodes or links that may keep requests waiting.
@@ -30,8 +27,7 @@ func (p *Plan) Losses(m Model) (all []Loss, others []Span) {
 	clients := names(slices.Concat(m.Topology.Applications, m.Topology.Clients))
 	for _, f := range p.Faults {
 		nodes := without(f.Targets(m.Topology), clients)
-		isolates := f.Kind == Partition && f.Shape == Isolate
-		if !isolates && !slices.Contains(takesAway[:], f.Kind) {
+		if takesAway := f.Kind.cost().takesAway; takesAway == nil || !takesAway(f) {
 			for _, x := range m.hindrances(f) {
 				others = append(others, Span{From: x.from, To: x.to})
 			}
@@ -57,14 +53,8 @@ func (p *Plan) Losses(m Model) (all []Loss, others []Span) {
 	return all, others
 }
 
-// hindrances are the forces of a fault that takes no node away, but may keep requests
-// waiting: it stops a node or what it has to say, moves clocks, or leases that have no time to
-// settle. That ranges move, divide and unite does not, nor that nodes come and go in order.
+// hindrances returns the periods in which a fault that is no Loss may keep requests waiting.
 func (m Model) hindrances(f Fault) []force {
-	switch f.Kind {
-	case SplitRange, MergeRanges, MoveReplica, ScatterRange, TruncateLog, AddNode, Decommission:
-		return nil
-	}
 	if f.Kind.Corrupts() {
 		m.Repair = 1 // others serve as soon as the node has gone
 	}
@@ -72,18 +62,19 @@ func (m Model) hindrances(f Fault) []force {
 }
 
 func (m Model) hinders(x *force) bool {
-	nodes := names(m.Topology.All())
-	if x.Kind == Degrade {
-		x.dead = []cut{{x.who, nodes}} // any delay may add up
-		if len(x.Who) > 1 {
-			x.dead[0].to = m.Topology.group(x.Who[1], true)
-		}
+	if hinders := x.Kind.cost().hinders; hinders != nil {
+		return hinders(m, x)
 	}
 	out, _ := m.out([]*force{x})
-	return x.Kind.Family() == Clock || kinds[x.Kind].asks || slices.Contains(schedulerKinds[:], x.Kind) || slices.ContainsFunc(out, func(n string) bool { return slices.Contains(nodes, n) }) ||
-		slices.ContainsFunc(nodes, func(a string) bool {
-			return slices.ContainsFunc(nodes, func(b string) bool { return !inTouch(x.dead, a, b) })
-		})
+	return slices.ContainsFunc(m.Topology.All(), func(p Place) bool { return slices.Contains(out, p.Name) }) || m.separatesNodes(x.dead)
+}
+
+// separatesNodes reports whether some link between two nodes is among the dead ones.
+func (m Model) separatesNodes(dead []cut) bool {
+	nodes := names(m.Topology.All())
+	return slices.ContainsFunc(nodes, func(a string) bool {
+		return slices.ContainsFunc(nodes, func(b string) bool { return !inTouch(dead, a, b) })
+	})
 }
 
 // sizeOf is the size of what a group of a fault stands for.

@@ -8,6 +8,82 @@ import (
 	"time"
 )
 
+// The faults that change which nodes exist, and where replicas are.
+const (
+	AddNode      Kind = 23
+	DrainNode    Kind = 24
+	Decommission Kind = 25
+	ReplaceNode  Kind = 26
+	LoseDisk     Kind = 27
+	NeedSnapshot Kind = 31
+	Configure    Kind = 32
+)
+
+func init() {
+	define(AddNode, definition{
+		name: "add-node", family: Membership, params: "stagger", spares: true, named: true, example: "n10,n11",
+		doc:  "spare nodes of the topology join the cluster",
+		draw: (*swarm).spareNode, drawable: func(m Model) bool { return len(m.Topology.Spares) > 0 }, weight: 1,
+		apply: (*Runner).addNodes, real: true,
+		cost: &cost{forces: Model.afterJoining, changes: (*census).join},
+	})
+	define(DrainNode, definition{
+		name: "drain", family: Membership, params: "stagger", lasting: true, nodes: true,
+		doc:  "nodes transfer their leases, shut down, and restart when the fault ends",
+		draw: (*swarm).drain, weight: 1,
+		apply: stopEach(Target.Drain), real: true,
+		cost: outage,
+	})
+	define(Decommission, definition{
+		name: "decommission", family: Membership, nodes: true, named: true,
+		doc:  "nodes move their replicas away and leave permanently",
+		draw: (*swarm).oneNode, weight: 1,
+		apply: (*Runner).decommission,
+		cost:  &cost{forces: Model.afterLeaving, changes: (*census).leave},
+	})
+	define(ReplaceNode, definition{
+		name: "replace-node", family: Membership, lasting: true, nodes: true, named: true,
+		doc:  "nodes lose their disks, and are replaced when the fault ends",
+		draw: (*swarm).oneNode, weight: 1, atProbes: true,
+		apply: (*Runner).loseDisks,
+		cost:  &cost{forces: Model.untilRepaired, changes: (*census).loseDisks, disables: always[*force], takesAway: always[Fault], down: true},
+	})
+	define(LoseDisk, definition{
+		name: "lose-disk", family: Membership, nodes: true, named: true,
+		doc:  "nodes lose power and their disks permanently",
+		draw: (*swarm).oneNode, weight: 1, atProbes: true,
+		apply: (*Runner).loseDisks,
+		cost:  &cost{forces: Model.afterLoss, changes: (*census).loseNodes, disables: always[*force], takesAway: always[Fault], down: true},
+	})
+	define(NeedSnapshot, definition{
+		name: "snapshot", family: Membership, lasting: true, nodes: true,
+		doc:  "nodes are partitioned until the logs are truncated, so that they must catch up by snapshot",
+		draw: (*swarm).oneNode, weight: 1,
+		apply: (*Runner).outrun,
+		cost:  &cost{disables: hasUnknownVictim, deadLinks: Model.deadByIsolation, down: true},
+	})
+	define(Configure, definition{
+		name: "configure", family: Membership, params: "copies survive", example: "region:us-east",
+		doc:   "changes the default placement: lease preference and number of replicas, or the survival goal (zone or region)",
+		check: Fault.checkSurvivalGoal,
+		draw:  (*swarm).wish, drawable: func(m Model) bool { return len(m.Copies) > 0 }, weight: 1,
+		apply: (*Runner).configure,
+		cost:  &cost{forces: Model.afterChange, changes: (*census).configure, down: true},
+	})
+}
+
+func (f Fault) checkSurvivalGoal(topo Topology) error {
+	if f.Survive == "region" && len(topo.regions()) < 3 {
+		return fmt.Errorf("%s: surviving a region failure needs nodes in three regions, and they are in %s: use survive=zone", f, strings.Join(topo.regions(), ", "))
+	}
+	return nil
+}
+
+func (r *Runner) configure(x *running, o *occurrence) {
+	x.reason = "no node acted on the request before the run ended"
+	x.later(r.t.Configure(x.wish(r.topo)))
+}
+
 // addNodes has spares join, with a stagger one a while after the other. One whose place
 // has no power at that moment begins when it has.
 func (r *Runner) addNodes(x *running, o *occurrence) {
@@ -79,7 +155,7 @@ func (r *Runner) loseDisks(x *running, o *occurrence) {
 
 // decommission has nodes emptied and ended. It may take longer than the fault window:
 // what was asked for is not taken back when everything heals.
-func (r *Runner) decommission(x *running) {
+func (r *Runner) decommission(x *running, o *occurrence) {
 	x.reason = "no node finished decommissioning before the run ended"
 	for _, n := range r.victims(x) {
 		x.later(r.t.Decommission(n))
@@ -142,88 +218,93 @@ func (r *Runner) outrun(x *running, o *occurrence) {
 	}
 }
 
-// wanted is how many voters are to stand in a region.
-type wanted struct {
-	region string
-	voters int
+// census tracks the permanent changes of a plan, fault by fault.
+type census struct {
+	topo       Topology
+	members    int
+	inRegion   map[string]int // members
+	lostDisks  []string
+	lostNodes  []string // those of lostDisks that are not replaced
+	replicas   int      // the most that a range needs
+	home       string   // the region of the last survival goal
+	homeVoters int
 }
 
-// leaves says what a plan would take away for good that must not go, or "": a majority
-// of the copies of some range, whose data would be lost, or more nodes than can hold all
-// copies. Disks that are lost one after another, with time for repair between them, count
-// as if lost at once: how long a repair takes under other faults is not known. Nor is where
-// copies have been moved meanwhile; that is for Target.LoseDisk to look at. A region that is to be
-// home needs nodes for the voters that are to stand there: without them nobody could leave it.
-func (p *Plan) leaves(m Model) string {
-	var lost, off []string // disks that were replaced or lost, and nodes that went with theirs
-	var home wanted
-	here := map[string]int{} // nodes, by region
-	for _, n := range m.Topology.Nodes {
-		here[n.Region]++
-	}
-	count := func(nodes []string, by int) {
-		for _, n := range m.Topology.All() {
-			if slices.Contains(nodes, n.Name) {
-				here[n.Region] += by
-			}
+func (c *census) add(nodes []string, delta int) {
+	c.members += delta * len(nodes)
+	for _, n := range c.topo.All() {
+		if slices.Contains(nodes, n.Name) {
+			c.inRegion[n.Region] += delta
 		}
 	}
-	members := len(m.Topology.Nodes)
-	need := 0
-	for _, c := range m.Copies {
-		need = max(need, c.N)
+}
+
+func (c *census) join(f *Fault) {
+	if f.At.Probe == "" { // at a probe it may never happen
+		c.add(f.Targets(c.topo), 1)
 	}
-	if need == 0 && len(m.Groups) > 0 {
-		need = len(m.Groups[0])
+}
+
+func (c *census) leave(f *Fault) { c.add(f.Targets(c.topo), -1) }
+
+func (c *census) loseDisks(f *Fault) {
+	c.lostDisks = append(c.lostDisks, without(f.Targets(c.topo), c.lostDisks)...)
+}
+
+func (c *census) loseNodes(f *Fault) {
+	c.loseDisks(f)
+	lost := without(f.Targets(c.topo), c.lostNodes)
+	c.lostNodes = append(c.lostNodes, lost...)
+	c.add(lost, -1)
+}
+
+func (c *census) configure(f *Fault) {
+	c.home = f.wish(c.topo).Region
+	switch f.Survive {
+	case "zone":
+		c.homeVoters, c.replicas = 3, max(c.replicas, 3+len(c.inRegion)-1)
+	case "region":
+		c.homeVoters, c.replicas = 2, max(c.replicas, 5)
+	default:
+		c.homeVoters, c.replicas = 0, max(c.replicas, int(f.Copies))
+	}
+}
+
+// leaves returns why no system could recover from the plan, or "": it loses a majority of some range's
+// replicas, or leaves too few nodes for them, overall or in the home region. Disks that are lost one
+// after another count as lost at once, because the time of a repair under other faults is unknown.
+// Replicas may also have moved meanwhile, which only Target.LoseDisk can see.
+func (p *Plan) leaves(m Model) string {
+	c := census{topo: m.Topology, members: len(m.Topology.Nodes), inRegion: map[string]int{}}
+	for _, n := range m.Topology.Nodes {
+		c.inRegion[n.Region]++
+	}
+	for _, copies := range m.Copies {
+		c.replicas = max(c.replicas, copies.N)
+	}
+	if c.replicas == 0 && len(m.Groups) > 0 {
+		c.replicas = len(m.Groups[0])
 	}
 	for _, f := range p.inOrder() {
-		switch f.Kind {
-		case LoseDisk, ReplaceNode, BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
-			for _, n := range m.Topology.group(f.Who[0], false) {
-				if !slices.Contains(lost, n) {
-					lost = append(lost, n)
-				}
-				if f.Kind == LoseDisk && !slices.Contains(off, n) {
-					off = append(off, n)
-					members--
-					count([]string{n}, -1)
-				}
-			}
-		case Decommission:
-			members -= len(m.Topology.group(f.Who[0], false))
-			count(m.Topology.group(f.Who[0], false), -1)
-		case Configure:
-			home = wanted{region: f.wish(m.Topology).Region}
-			switch f.Survive {
-			case "zone":
-				home.voters, need = 3, max(need, 3+len(here)-1)
-			case "region":
-				home.voters, need = 2, max(need, 5)
-			default:
-				need = max(need, int(f.Copies))
-			}
-		case AddNode:
-			if f.At.Probe == "" { // at a probe it may never happen
-				members += len(m.Topology.newcomers(f.Who[0]))
-				count(m.Topology.newcomers(f.Who[0]), 1)
-			}
+		if change := f.Kind.cost().changes; change != nil {
+			change(&c, f)
 		}
-		if here[home.region] < home.voters {
-			return fmt.Sprintf("%s leaves %d nodes in %s for %d voters", f, here[home.region], home.region, home.voters)
+		if c.inRegion[c.home] < c.homeVoters {
+			return fmt.Sprintf("%s leaves %d nodes in %s for %d voters", f, c.inRegion[c.home], c.home, c.homeVoters)
 		}
-		if members < need {
-			return fmt.Sprintf("%s leaves %d nodes for %d replicas", f, members, need)
+		if c.members < c.replicas {
+			return fmt.Sprintf("%s leaves %d nodes for %d replicas", f, c.members, c.replicas)
 		}
 	}
 	for _, g := range m.Groups {
 		left := 0
 		for _, n := range g {
-			if !slices.Contains(lost, n) {
+			if !slices.Contains(c.lostDisks, n) {
 				left++
 			}
 		}
 		if left <= len(g)/2 {
-			return fmt.Sprintf("%s: the lost disks hold a majority of the replicas on %s", strings.Join(lost, ","), strings.Join(g, ","))
+			return fmt.Sprintf("%s: the lost disks hold a majority of the replicas on %s", strings.Join(c.lostDisks, ","), strings.Join(g, ","))
 		}
 	}
 	return ""
@@ -239,41 +320,44 @@ func (p *Plan) inOrder() []*Fault {
 	return all
 }
 
-// memberships are the forces of a fault that changes who is there: for as long as copies
-// are lost with a node its vote is missing, and once nodes have come or gone ranges may
-// have their copies elsewhere.
-func (m Model) memberships(whole force) []force {
-	var all []force
+// untilRepaired returns the periods in which the votes of lost disks are missing.
+func (m Model) untilRepaired(whole force) (all []force) {
 	for _, s := range whole.spans(whole.At.T, m.End) {
 		x := whole
-		x.from, x.to = s[0], m.End
-		if whole.anyTime {
-			x.from = 0
-		}
-		switch x.Kind {
-		case LoseDisk, ReplaceNode, BitRot, LostWrite, MisdirectedWrite, MisdirectedRead, UnreadableSectors:
-			out := x
-			if m.Repair > 0 && !whole.anyTime {
-				out.to = min(m.End, max(s[1], s[0])+m.Repair)
+		if !x.anyTime {
+			x.from = s[0]
+			if m.Repair > 0 {
+				x.to = min(m.End, s[1]+m.Repair)
 			}
-			if x.Kind == LoseDisk {
-				x.gone = x.who
-			}
-			x.who = nil
-			all = append(all, out)
-			if x.gone == nil {
-				continue
-			}
-		case Decommission:
-			x.gone, x.who = x.who, nil
-		case AddNode:
-			x.came, x.who = m.Topology.newcomers(x.Who[0]), nil
-		case Configure:
-			x.who = nil
 		}
 		all = append(all, x)
 	}
 	return all
+}
+
+// afterChange returns the periods in which replicas may have moved. They disable no node.
+func (m Model) afterChange(whole force) []force {
+	m.Repair, whole.who = 0, nil
+	return m.untilRepaired(whole)
+}
+
+func (m Model) afterJoining(whole force) []force {
+	whole.came = m.Topology.newcomers(whole.Who[0])
+	return m.afterChange(whole)
+}
+
+func (m Model) afterLeaving(whole force) []force {
+	whole.gone = whole.who
+	return m.afterChange(whole)
+}
+
+func (m Model) afterLoss(whole force) []force {
+	return append(m.untilRepaired(whole), m.afterLeaving(whole)...)
+}
+
+func (m Model) deadByIsolation(x force) []cut {
+	others := without(m.Topology.everyone(), x.who)
+	return []cut{{x.who, others}, {others, x.who}}
 }
 
 // groups are the sets of nodes that may hold the copies of a range under these faults.
@@ -331,9 +415,21 @@ func pairsOf(nodes []string) [][]string {
 	return all
 }
 
-// wish draws where ranges are to be led from, and mostly also how many copies there are to
-// be, or what is to be survived.
+func (g *swarm) spareNode(f *Fault) {
+	g.node() // unused, but without this draw every seed would get another plan
+	f.Who = [][]string{{pick(g.Rand, g.Model.Topology.Spares).Name}}
+}
+
+func (g *swarm) drain(f *Fault) {
+	g.oneNode(f)
+	if g.one(3) {
+		g.rolling(f)
+	}
+}
+
+// wish draws a lease preference, and usually also a number of replicas or a survival goal.
 func (g *swarm) wish(f *Fault) {
+	g.node() // unused, as in spareNode
 	f.Who = [][]string{{"region:" + g.node().Region}}
 	switch g.IntN(4) {
 	case 0:

@@ -34,7 +34,7 @@ func drawFault(t *rapid.T) Fault {
 	duration := rapid.OneOf(rapid.Map(rapid.Int64Range(1, 100_000), func(n int64) time.Duration { return time.Duration(n) * ms }),
 		rapid.Map(rapid.Int64Range(1, int64(time.Hour)), func(n int64) time.Duration { return time.Duration(n) }))
 	name := rapid.SampledFrom([]string{"n1", "n2", "c3", "region:us-east", "zone:us-east/a", "rack:us-east/a/1", "all"})
-	f := Fault{Kind: Kind(rapid.IntRange(0, int(numKinds)-1).Draw(t, "kind")), Times: 1}
+	f := Fault{Kind: Kind(rapid.IntRange(0, len(kinds)-1).Draw(t, "kind")), Times: 1}
 	k := kinds[f.Kind]
 	f.At.T = duration.Draw(t, "at") - 1
 	if f.Kind.holdsTask() || rapid.Bool().Draw(t, "probe") {
@@ -49,7 +49,7 @@ func drawFault(t *rapid.T) Fault {
 	if !k.lasting && rapid.Bool().Draw(t, "repeats") {
 		f.Times, f.Every = rapid.IntRange(2, 100).Draw(t, "times"), duration.Draw(t, "every")
 	}
-	least, groups := 1, rapid.IntRange(k.min, min(k.max, 5)).Draw(t, "groups")
+	least, groups := 1, rapid.IntRange(1, min(k.maxGroups, 5)).Draw(t, "groups")
 	if f.Kind == Partition {
 		f.Shape = Shape(rapid.IntRange(1, int(numShapes)-1).Draw(t, "shape"))
 		groups = map[Shape]int{Halves: 2 + groups%3, MajorityRing: 4 + groups, Bridge: 3, OneWay: 2, Isolate: 1, Partial: groups}[f.Shape]

@@ -3,8 +3,57 @@ package nemesis
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
+
+// The faults of the network.
+const (
+	Partition Kind = 5
+	Degrade   Kind = 6
+	Reset     Kind = 7
+)
+
+func init() {
+	define(Partition, definition{
+		name: "partition", family: Network, maxGroups: many, params: "mode", lasting: true, shaped: true,
+		doc:     "groups cannot reach each other; other shapes are majority-ring, bridge, one-way, isolate and partial; held messages arrive after healing, others are dropped",
+		example: "halves n1,n2|n3,c1",
+		draw:    (*swarm).recurringPartition, aim: (*swarm).aimPartition, weight: 3,
+		apply: (*Runner).partition, real: true,
+		cost: &cost{
+			disables:  hasUnknownVictim,
+			deadLinks: func(m Model, x force) []cut { return x.cuts(m.Topology) },
+			takesAway: func(f Fault) bool { return f.Shape == Isolate },
+		},
+	})
+	define(Degrade, definition{
+		name: "degrade", family: Network, maxGroups: 2, params: "loss dup reorder corrupt delay jitter bandwidth", lasting: true,
+		doc:      "links between two groups, or between one and all others, degrade in one or more of these ways",
+		validate: Fault.validateDegrade,
+		draw:     (*swarm).degradation, aim: (*swarm).degradation, weight: 2,
+		apply: (*Runner).degrade, real: true,
+		cost: &cost{
+			disables:  func(x *force) bool { return hasUnknownVictim(x) && x.Link.hopeless() },
+			deadLinks: Model.deadByDegradation,
+			hinders:   Model.delaysNodes,
+		},
+	})
+	define(Reset, definition{
+		name: "reset", family: Network, maxGroups: 2,
+		doc:  "connections between two groups, or between one and all others, are reset",
+		draw: (*swarm).resets, weight: 1,
+		apply: (*Runner).reset, real: true,
+		cost: &cost{forces: Model.resets, deadLinks: Model.deadByResets},
+	})
+}
+
+func (f Fault) validateDegrade() error {
+	if f.Link == (LinkFault{}) {
+		return fmt.Errorf("degrade needs at least one of %s", strings.Join(strings.Fields(kinds[f.Kind].params), ", "))
+	}
+	return nil
+}
 
 // Shape is how a partition divides its groups.
 type Shape uint8
@@ -27,7 +76,7 @@ func (s Shape) String() string {
 }
 
 func (f Fault) validateShape() error {
-	if (f.Shape != NoShape) != (f.Kind == Partition) {
+	if (f.Shape != NoShape) != kinds[f.Kind].shaped {
 		return fmt.Errorf("a partition needs a shape, and no other fault takes one")
 	}
 	n, lo, hi := len(f.Who), 1, 1
@@ -142,7 +191,17 @@ func (g *swarm) partition(f *Fault) {
 	}
 }
 
-// links draws which links suffer, and how.
+func (g *swarm) recurringPartition(f *Fault) {
+	g.partition(f)
+	g.repeat(f)
+}
+
+func (g *swarm) aimPartition(f *Fault) {
+	g.partitionByRole(f)
+	f.Mode = pick(g.Rand, []CutMode{Drop, Hold})
+}
+
+// links draws the links that a fault affects.
 func (g *swarm) links(f *Fault) {
 	a, b := g.node(), g.node()
 	switch g.IntN(4) {
@@ -158,12 +217,17 @@ func (g *swarm) links(f *Fault) {
 			f.Who = f.Who[:1]
 		}
 	}
-	if f.Kind == Reset {
-		if g.one(2) {
-			f.Times, f.Every = 2+g.IntN(20), g.between(50*time.Millisecond, time.Second)
-		}
-		return
+}
+
+func (g *swarm) resets(f *Fault) {
+	g.links(f)
+	if g.one(2) {
+		f.Times, f.Every = 2+g.IntN(20), g.between(50*time.Millisecond, time.Second)
 	}
+}
+
+func (g *swarm) degradation(f *Fault) {
+	g.links(f)
 	rates := []int64{1_000, 10_000, 50_000, 200_000, 500_000}
 	for _, what := range subset(g.Rand, []int{0, 1, 2, 3, 4, 5}, 5) {
 		switch what {
@@ -213,6 +277,22 @@ func (g *swarm) partitionByRole(f *Fault) {
 	}
 }
 
+func (r *Runner) partition(x *running, o *occurrence) {
+	var effects []Effect
+	for _, c := range x.cuts(r.topo) {
+		if len(c.from) > 0 && len(c.to) > 0 {
+			effects = append(effects, r.t.Cut(c.from, c.to, x.Mode))
+		}
+	}
+	o.hold(effects)
+}
+
+func (r *Runner) reset(x *running, o *occurrence) {
+	n := r.t.Reset(r.sides(x))
+	o.count = func() int64 { return n }
+	x.reason = "no connection was open"
+}
+
 // sides are the two ends of the links that a network fault touches: both groups,
 // or the only one and everybody.
 func (r *Runner) sides(x *running) (a, b []string) {
@@ -236,6 +316,28 @@ func (r *Runner) degrade(x *running, o *occurrence) {
 	}
 	o.hold(effects)
 }
+
+// hasUnknownVictim reports whether the run chooses the target. All its links then count as dead.
+func hasUnknownVictim(x *force) bool { return x.one }
+
+// farSide returns the endpoints at the other end of the links that a fault affects.
+func (m Model) farSide(x *force) []string {
+	if len(x.Who) > 1 {
+		return m.Topology.group(x.Who[1], true)
+	}
+	return m.Topology.everyone()
+}
+
+func (m Model) deadByDegradation(x force) []cut {
+	if !x.Link.hopeless() {
+		return nil
+	}
+	others := m.farSide(&x)
+	return []cut{{x.who, others}, {others, x.who}}
+}
+
+// delaysNodes reports whether a link between two nodes is degraded at all, since any delay may add up.
+func (m Model) delaysNodes(x *force) bool { return m.separatesNodes([]cut{{x.who, m.farSide(x)}}) }
 
 // hopeless reports that links under this fault let nothing useful through.
 func (l LinkFault) hopeless() bool {
@@ -276,8 +378,11 @@ func (m Model) unanswered(f Fault, a, b string) bool {
 	return f.Times > 1 && a != b && m.RoundTrip != nil && f.Every < 4*m.RoundTrip(a, b)+redialPause
 }
 
-// resets is the force of connections that break: none, unless no call is answered somewhere.
+// resets returns the period in which repeated resets keep some calls from being answered.
 func (m Model) resets(whole force) []force {
+	if whole.anyTime {
+		return []force{whole}
+	}
 	if len(whole.dead) == 0 {
 		return nil
 	}
@@ -291,10 +396,7 @@ func (m Model) deadByResets(x force) []cut {
 	if x.anyTime {
 		return nil
 	}
-	others := m.Topology.everyone()
-	if len(x.Who) > 1 {
-		others = m.Topology.group(x.Who[1], true)
-	}
+	others := m.farSide(&x)
 	everyone := slices.Concat(m.Topology.All(), m.Topology.Clients)
 	var regions []string
 	for _, p := range everyone {

@@ -169,7 +169,7 @@ func (p *parser) visit(probe env.Probe) error {
 
 func (p *parser) kind() error {
 	w := p.next()
-	i := slices.IndexFunc(kinds[:], func(k kindInfo) bool { return k.name == w })
+	i := slices.IndexFunc(kinds, func(k *definition) bool { return k.name == w })
 	if i < 0 {
 		var names []string
 		for _, k := range kinds {
@@ -178,7 +178,7 @@ func (p *parser) kind() error {
 		return fmt.Errorf("unknown fault %q: use one of %s", w, strings.Join(names, ", "))
 	}
 	p.f.Kind = Kind(i)
-	if p.f.Kind != Partition {
+	if !kinds[i].shaped {
 		return nil
 	}
 	w = p.next()
@@ -265,8 +265,8 @@ func (k Kind) takes() string {
 // that it accepts prints and parses back to itself.
 func (f Fault) Validate() error {
 	k := kinds[f.Kind]
-	if len(f.Who) < k.min || len(f.Who) > k.max {
-		return fmt.Errorf("%s takes %s, separated by |, not %d", f.Kind, groupsWord(k.min, k.max), len(f.Who))
+	if len(f.Who) == 0 || len(f.Who) > k.maxGroups {
+		return fmt.Errorf("%s takes %s, separated by |, not %d", f.Kind, groupsWord(1, k.maxGroups), len(f.Who))
 	}
 	for _, g := range f.Who {
 		for _, name := range g {
@@ -302,8 +302,10 @@ func (f Fault) Validate() error {
 			return fmt.Errorf("%s needs a value for %s=", f.Kind, name)
 		}
 	}
-	if f.Kind == Degrade && f.Link == (LinkFault{}) {
-		return fmt.Errorf("degrade needs at least one of %s", strings.Join(strings.Fields(k.params), ", "))
+	if k.validate != nil {
+		if err := k.validate(f); err != nil {
+			return err
+		}
 	}
 	if !k.lasting && f.For != 0 {
 		return fmt.Errorf("%s is instantaneous: leave out \"for\"", f.Kind)
@@ -341,7 +343,7 @@ func (f Fault) validateAny() error {
 	case !f.hitsAny() && !f.hasRoles():
 		return fmt.Errorf("any cannot be combined with other targets, unless one is a role such as role:others")
 	}
-	if f.Kind.Corrupts() || slices.Contains([]Kind{AddNode, Decommission, ReplaceNode, LoseDisk}, f.Kind) {
+	if kinds[f.Kind].named {
 		return fmt.Errorf("%s needs named nodes: a change of membership cannot target any, or a role", f.Kind)
 	}
 	return nil
@@ -367,7 +369,7 @@ func (f Fault) validateRepeats() error {
 		return fmt.Errorf("times without every: add every=2s, measured from start to start")
 	case f.Times > 1 && kinds[f.Kind].lasting && f.For == 0:
 		return fmt.Errorf("a repeated fault needs a duration: add for, such as for 1s")
-	case f.Times > 1 && f.For >= f.Every && f.For != 0 && f.Kind != Race: // a race usually ends early
+	case f.Times > 1 && f.For >= f.Every && f.For != 0 && !kinds[f.Kind].overlaps:
 		return fmt.Errorf("each repetition lasts %v and they start every %v: make every longer than for", f.For, f.Every)
 	}
 	return nil

@@ -97,7 +97,7 @@ func (p *Plan) Check(topo Topology) (int, error) {
 		for _, g := range f.Who {
 			for _, s := range g {
 				switch {
-				case f.Kind == AddNode && len(topo.newcomers([]string{s})) == 0:
+				case kinds[f.Kind].spares && len(topo.newcomers([]string{s})) == 0:
 					return i, fmt.Errorf("%s: there is no spare node %q in this topology: add spares to its region", f, s)
 				case len(topo.resolve(s, true)) == 0 && strings.HasPrefix(s, "rack:"):
 					return i, fmt.Errorf("%s: there is no %q in this topology: add racks to its region; they are numbered from 1", f, s)
@@ -108,8 +108,10 @@ func (p *Plan) Check(topo Topology) (int, error) {
 				}
 			}
 		}
-		if err := f.checkUpgrade(topo); err != nil {
-			return i, err
+		if check := kinds[f.Kind].check; check != nil {
+			if err := check(f, topo); err != nil {
+				return i, err
+			}
 		}
 		if err := f.checkDisk(topo); err != nil {
 			return i, err
@@ -121,9 +123,6 @@ func (p *Plan) Check(topo Topology) (int, error) {
 		}
 		if at := f.At; at.Probe != "" && at.Node != Any && !slices.Contains(topo.everyone(), at.Node) {
 			return i, fmt.Errorf("%s: there is no endpoint %q in this topology: name one node that reaches the probe, or any", f, at.Node)
-		}
-		if f.Survive == "region" && len(topo.regions()) < 3 {
-			return i, fmt.Errorf("%s: surviving a region failure needs nodes in three regions, and they are in %s: use survive=zone", f, strings.Join(topo.regions(), ", "))
 		}
 	}
 	return -1, nil

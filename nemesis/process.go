@@ -1,15 +1,99 @@
 package nemesis
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 )
 
-// takeDown ends processes and keeps them down. With a stagger each goes down a while
-// after the one before it, and comes back so long after it too.
-func (r *Runner) takeDown(x *running, o *occurrence) {
+// The faults of processes and of their power supply.
+const (
+	Crash     Kind = 0
+	CleanStop Kind = 1
+	Pause     Kind = 2
+	SlowCPU   Kind = 3
+	PowerLoss Kind = 4
+)
+
+func init() {
+	define(Crash, definition{
+		name: "crash", family: Process, params: "stagger", lasting: true,
+		doc:  "processes crash, keeping their unsynced writes, and restart when the fault ends",
+		draw: (*swarm).recurringOutage, weight: 2, atProbes: true, clients: true,
+		apply: stopEach(Target.Crash), real: true,
+		cost: outage,
+	})
+	define(CleanStop, definition{
+		name: "stop", family: Process, params: "stagger", lasting: true,
+		doc:  "processes shut down cleanly, without transferring leases",
+		draw: (*swarm).cleanStop, weight: 1,
+		apply: stopEach(Target.Stop), real: true,
+		cost: outage,
+	})
+	define(Pause, definition{
+		name: "pause", family: Process, lasting: true,
+		doc:  "processes freeze while their clocks keep running",
+		draw: (*swarm).recurringOutage, weight: 1, atProbes: true, clients: true,
+		apply: (*Runner).pause, real: true,
+		cost: unresponsive,
+	})
+	define(SlowCPU, definition{
+		name: "slow-cpu", family: Process, params: "factor", needs: "factor", lasting: true,
+		doc:  "all computation is slower by a factor",
+		draw: drawFactor(2, 4, 10, 50, 200), weight: 1,
+		apply: (*Runner).slow,
+		cost:  slowdown(hopelessCPU),
+	})
+	define(PowerLoss, definition{
+		name: "power-loss", family: Power, params: "stagger", lasting: true, nodes: true,
+		doc:  "machines lose power at the same instant, and some of their unsynced writes",
+		draw: (*swarm).powerLoss, weight: 1, atProbes: true,
+		apply: (*Runner).cutPower,
+		cost:  outage,
+	})
+}
+
+var (
+	// outage is the cost of a fault that ends processes.
+	outage = &cost{disables: always[*force], takesAway: always[Fault], down: true}
+	// unresponsive is the cost of a fault whose targets may keep running, but do no work.
+	unresponsive = &cost{disables: always[*force], down: true}
+)
+
+// slowdown returns the cost of a fault that disables its targets from the given factor on.
+func slowdown(limit int64) *cost {
+	return &cost{disables: func(x *force) bool { return x.Factor >= limit }}
+}
+
+// stopEach returns the effect of a fault that ends each victim with a method of the target.
+func stopEach(stop func(Target, string) bool) applyFunc {
+	return func(r *Runner, x *running, o *occurrence) {
+		r.takeDown(x, o, "already down", func(names []string) []string {
+			return succeeded(names, func(name string) bool { return stop(r.t, name) })
+		})
+	}
+}
+
+// succeeded calls try for each name, and returns those for which it reported true.
+func succeeded(names []string, try func(string) bool) (done []string) {
+	for _, name := range names {
+		if try(name) {
+			done = append(done, name)
+		}
+	}
+	return done
+}
+
+func (r *Runner) cutPower(x *running, o *occurrence) {
+	r.takeDown(x, o, "already down", func(names []string) []string {
+		alive := succeeded(names, r.t.Alive)
+		return alive[:min(len(alive), r.t.PowerLoss(names))]
+	})
+}
+
+// takeDown ends processes and keeps them down. With a stagger, they go down and return one after
+// another. stop returns the processes that it has ended, and whyNot describes the others.
+func (r *Runner) takeDown(x *running, o *occurrence, whyNot string, stop func(names []string) []string) {
 	var count int64
 	var held []string
 	over := false
@@ -22,24 +106,13 @@ func (r *Runner) takeDown(x *running, o *occurrence) {
 			r.endpoint(n).down++
 		}
 		held = append(held, names...)
-		before := count
-		if x.Kind == PowerLoss {
-			count += int64(r.t.PowerLoss(names))
-		} else {
-			for _, n := range names {
-				if x.Kind == Crash && r.t.Crash(n) || x.Kind == CleanStop && r.t.Stop(n) || x.Kind == DrainNode && r.t.Drain(n) || x.Kind == Upgrade && r.upgrade(n, x.Version) {
-					count++
-				}
-			}
-		}
-		if count == before {
-			x.reason = fmt.Sprintf("%s already down", strings.Join(names, ","))
-			if x.Kind == Upgrade {
-				x.reason = fmt.Sprintf("%s had no other version to run", strings.Join(names, ","))
-			}
+		stopped := stop(names)
+		count += int64(len(stopped))
+		if len(stopped) == 0 {
+			x.reason = strings.Join(names, ",") + " " + whyNot
 		}
 		if x.Stagger > 0 {
-			r.turn(x, o, names[0], count-before)
+			r.turn(x, o, names[0], int64(len(stopped)))
 		}
 	}
 	up := func(n string) {
@@ -113,6 +186,25 @@ func (r *Runner) slow(x *running, o *occurrence) {
 			e.slow = slices.Delete(e.slow, i, i+1)
 			set(e)
 		}
+	}
+}
+
+func (g *swarm) recurringOutage(f *Fault) {
+	g.victims(f)
+	g.repeat(f)
+}
+
+func (g *swarm) cleanStop(f *Fault) {
+	g.victims(f)
+	if g.one(3) {
+		g.rolling(f)
+	}
+}
+
+func (g *swarm) powerLoss(f *Fault) {
+	f.Who = [][]string{g.blackout()}
+	if len(f.Who[0]) > 1 && g.one(3) {
+		f.Stagger = g.between(time.Millisecond, 2*time.Second)
 	}
 }
 

@@ -13,6 +13,19 @@ import (
 	"simulacrum/sim/space"
 )
 
+// Race is the kind of a race. It is drawn by DrawRaces and DrawStorm.
+const Race Kind = 43
+
+func init() {
+	define(Race, definition{
+		name: "race", family: Process, params: "event linger priority", needs: "event", lasting: true, holdsTask: true, overlaps: true,
+		doc:     "the task that reaches a probe or a wait is held until the event has been caused on its range or node; drawn only by races under [faults]",
+		example: "race for 4s event=crash linger=100ms", onRequest: true,
+		apply: (*Runner).arrangeRace,
+		cost:  stall,
+	})
+}
+
 // A race holds the task that reaches a probe or a wait, causes an event on the task's range or node,
 // and releases the task when the event has happened. The races of many runs fill the race matrix:
 // (every point at which a task can be held) x (every event).

@@ -8,6 +8,76 @@ import (
 	"time"
 )
 
+// The requests to ranges. Those that move replicas are drawn with the family Membership.
+const (
+	LeaseTransfer  Kind = 18
+	LeaderTransfer Kind = 19
+	ForcedElection Kind = 20
+	TruncateLog    Kind = 21
+	SplitRange     Kind = 22
+	MergeRanges    Kind = 28
+	MoveReplica    Kind = 29
+	ScatterRange   Kind = 30
+)
+
+func init() {
+	define(LeaseTransfer, definition{
+		name: "lease-transfer", family: Ranges, params: "to", asks: true,
+		doc:  "leases are transferred to the named node, or to the next in turn",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 2, atProbes: true,
+		apply: askRanges(MoveLease), cost: &cost{forces: Model.restless, hinders: alwaysHinders},
+	})
+	define(LeaderTransfer, definition{
+		name: "leader-transfer", family: Ranges, params: "to", asks: true,
+		doc:  "Raft leadership is transferred to another node, once it has caught up",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 2, atProbes: true,
+		apply: askRanges(MoveLeader), cost: leaderChange,
+	})
+	define(ForcedElection, definition{
+		name: "campaign", family: Ranges, params: "to", asks: true,
+		doc:  "another node starts an election at once, and may lose it",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
+		apply: askRanges(Campaign), cost: leaderChange,
+	})
+	define(TruncateLog, definition{
+		name: "truncate-log", family: Ranges, asks: true,
+		doc:  "Raft logs are truncated, even if followers lag",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		apply: askRanges(CutLog), cost: &cost{forces: func(Model, force) []force { return nil }},
+	})
+	define(SplitRange, definition{
+		name: "split", family: Ranges, asks: true,
+		doc:  "ranges are split in the middle",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		apply: askRanges(Divide), cost: rangeChange,
+	})
+	define(MergeRanges, definition{
+		name: "merge", family: Membership, asks: true,
+		doc:  "ranges are merged with their right neighbours",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		apply: askRanges(Unite), cost: rangeChange,
+	})
+	define(MoveReplica, definition{
+		name: "move-replica", family: Membership, params: "to", asks: true,
+		doc:  "one replica of each range moves to the named node, or to the next in turn without one",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
+		apply: askRanges(MoveCopy), cost: rangeChange,
+	})
+	define(ScatterRange, definition{
+		name: "scatter", family: Membership, asks: true,
+		doc:  "all replicas of a range but one move to other nodes, and the lease with them",
+		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
+		apply: askRanges(Scatter), cost: rangeChange,
+	})
+}
+
+var (
+	leaderChange = &cost{forces: Model.restless, hinders: alwaysHinders, deposes: true}
+	rangeChange  = &cost{forces: Model.restless}
+)
+
+func hasRanges(m Model) bool { return m.Topology.Ranges > 0 }
+
 // isRange reports whether a selector is the name of a range: r and its number.
 func isRange(s string) bool {
 	digits, ok := strings.CutPrefix(s, "r")
@@ -68,38 +138,18 @@ func (r *Runner) rangesOf(x *running) []string {
 	return all
 }
 
-// asked is what a fault of ranges asks of them.
-func asked(k Kind) RangeKind {
-	switch k {
-	case LeaseTransfer:
-		return MoveLease
-	case LeaderTransfer:
-		return MoveLeader
-	case ForcedElection:
-		return Campaign
-	case TruncateLog:
-		return CutLog
-	case SplitRange:
-		return Divide
-	case MergeRanges:
-		return Unite
-	case MoveReplica:
-		return MoveCopy
-	}
-	return Scatter
-}
-
-// askRanges asks something of each range. What comes of it shows later, when the
-// repetition is long over: the effects are kept to the end of the run.
-func (r *Runner) askRanges(x *running) {
-	kind := asked(x.Kind)
-	names := r.rangesOf(x)
-	x.reason = "every range refused the request"
-	if len(names) == 0 {
-		x.reason = fmt.Sprintf("%s held no lease", strings.Join(x.Who[0], ","))
-	}
-	for _, name := range names {
-		x.later(r.t.Range(name, RangeFault{Kind: kind, To: x.To}))
+// askRanges returns the effect of a fault that sends a request to each of its ranges. The outcome
+// comes after the repetition has ended, so the effects are kept until the end of the run.
+func askRanges(kind RangeKind) applyFunc {
+	return func(r *Runner, x *running, o *occurrence) {
+		names := r.rangesOf(x)
+		x.reason = "every range refused the request"
+		if len(names) == 0 {
+			x.reason = fmt.Sprintf("%s held no lease", strings.Join(x.Who[0], ","))
+		}
+		for _, name := range names {
+			x.later(r.t.Range(name, RangeFault{Kind: kind, To: x.To}))
+		}
 	}
 }
 
@@ -132,10 +182,9 @@ func (g *swarm) ranges(f *Fault) {
 	}
 }
 
-// restless is the force of a fault of ranges: none, but for leases or leaders that
-// move again before they have settled.
+// restless returns the period in which requests repeat too fast for a range to settle between them.
 func (m Model) restless(whole force) []force {
-	if whole.Kind == TruncateLog || whole.Times == 1 || whole.Every >= hopelessMoves {
+	if whole.Times == 1 || whole.Every >= hopelessMoves {
 		return nil
 	}
 	if !whole.anyTime {

@@ -49,20 +49,15 @@ func (g *swarm) reactAt(at Trigger) {
 		return
 	}
 	f := Fault{At: at, Kind: pick(g.Rand, all), Who: [][]string{{Any}}}
-	switch f.Kind {
-	case HoldTask:
-	case Partition:
-		g.partitionByRole(&f)
-		f.Mode = pick(g.Rand, []CutMode{Drop, Hold})
-	case Degrade:
-		g.links(&f)
-	default:
+	if aim := kinds[f.Kind].aim; aim != nil {
+		aim(g, &f)
+	} else if !f.Kind.holdsTask() {
 		f.Who = [][]string{{pick(g.Rand, []string{Any, g.role(), g.role(), g.node().Name})}}
 	}
 	if kinds[f.Kind].lasting {
 		f.For = g.aroundElection(5, 3)
 	}
-	if f.Kind != HoldTask && g.one(2) {
+	if !f.Kind.holdsTask() && g.one(2) {
 		f.At.Delay = g.aroundElection(8, 1) // lets the step store or send something first
 	}
 	if f.Times, f.Every = 1, 0; !g.one(4) {

@@ -46,7 +46,7 @@ func (f Fault) hasRoles() bool {
 func (f Fault) unknownVictims(topo Topology) (n int) {
 	for _, selector := range slices.Concat(f.Who...) {
 		switch role, _, isRole := roleOf(selector); {
-		case role == othersRole && f.Kind == Partition && len(f.Who) > 1:
+		case role == othersRole && kinds[f.Kind].shaped && len(f.Who) > 1:
 		case selector == Any || isRole && role != othersRole:
 			n++
 		default:

@@ -211,7 +211,7 @@ func (r *Runner) once(x *running, reached string, rangeID int64) {
 	x.active = append(x.active, o)
 	if x.edit != removed {
 		r.world.Log("nemesis: %s", shown)
-		r.apply(x, o)
+		kinds[x.Kind].apply(r, x, o)
 	}
 	if !kinds[x.Kind].lasting {
 		r.heal(x, o)

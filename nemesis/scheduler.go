@@ -8,6 +8,38 @@ import (
 	"simulacrum/sim/env"
 )
 
+// The faults that need a Scheduler. They are drawn by swarm.precise.
+const (
+	HoldTask  Kind = 40
+	Buggify   Kind = 41
+	Intercept Kind = 42
+)
+
+func init() {
+	define(HoldTask, definition{
+		name: "hold", family: Process, lasting: true, holdsTask: true, until: true,
+		doc:     "the task that reaches a probe or a wait is delayed while its process runs; until probe \"name\" ends that early",
+		example: "hold for 4s", onRequest: true,
+		apply: withScheduler((*Runner).holdTask),
+		cost:  stall,
+	})
+	define(Buggify, definition{
+		name: "buggify", family: Process, params: "rate path", needs: "path", lasting: true, onRequest: true,
+		doc:   "a rare but legal path is forced; the probes that start with buggify: name the paths",
+		apply: withScheduler((*Runner).buggify),
+		cost:  &cost{stalls: func(f Fault) bool { return f.Rate >= hopelessBuggify }, hinders: alwaysHinders},
+	})
+	define(Intercept, definition{
+		name: "intercept", family: Network, params: "mode messages", needs: "messages", lasting: true, onRequest: true,
+		doc:   "messages of one kind are dropped, or held until the fault ends; the probes that start with message: name the kinds",
+		apply: withScheduler((*Runner).intercept),
+		cost:  stall,
+	})
+}
+
+// stall is the cost of a fault that may block any request.
+var stall = &cost{stalls: always[Fault], hinders: alwaysHinders}
+
 // Scheduler is a Target that can act on single tasks, code paths and kinds of messages. On other
 // targets the faults hold, buggify and intercept have no effect, and no wait is ever reached.
 type Scheduler interface {
@@ -25,48 +57,51 @@ type Scheduler interface {
 	Intercept(name string, kind env.Probe, mode CutMode) Effect
 }
 
-// schedulerKinds are the kinds that need a Scheduler.
-var schedulerKinds = [...]Kind{HoldTask, Buggify, Intercept, Race}
-
 // holdsTask reports whether the kind delays the task that reaches its trigger.
-func (k Kind) holdsTask() bool { return k == HoldTask || k == Race }
+func (k Kind) holdsTask() bool { return kinds[k].holdsTask }
 
 // hopelessBuggify is the share of visits, in ppm, from which a forced path may prevent all progress.
 const hopelessBuggify = 100_000
 
 // stalls reports whether the fault may keep requests waiting although every node is healthy.
 func (f Fault) stalls() bool {
-	return f.Kind.holdsTask() || f.Kind == Intercept || f.Kind == Buggify && f.Rate >= hopelessBuggify
+	stalls := f.Kind.cost().stalls
+	return stalls != nil && stalls(f)
 }
 
-// schedule applies a fault of one of the schedulerKinds.
-func (r *Runner) schedule(x *running, o *occurrence) {
-	if r.scheduler == nil {
-		x.reason = "the system under test does not support this fault"
-		return
-	}
-	var effects []Effect
-	switch x.Kind {
-	case HoldTask:
-		x.reason = "the task ended, or the fault did, before the task waited again"
-		o.rangeID, _ = r.scheduler.Running()
-		effects = append(effects, r.scheduler.HoldTask())
-	case Buggify:
-		x.reason = "the path was not reached, or not chosen"
-		for _, n := range r.victims(x) {
-			effects = append(effects, r.scheduler.Buggify(n, env.Probe(env.BuggifyPrefix+x.Path), x.Rate))
+// withScheduler returns an effect that is applied only if the target is a Scheduler.
+func withScheduler(apply applyFunc) applyFunc {
+	return func(r *Runner, x *running, o *occurrence) {
+		if r.scheduler == nil {
+			x.reason = "the system under test does not support this fault"
+			return
 		}
-	default:
-		for _, n := range r.victims(x) {
-			effects = append(effects, r.scheduler.Intercept(n, env.Probe(env.MessagePrefix+x.Messages), x.Mode))
-		}
+		apply(r, x, o)
 	}
-	o.hold(effects)
+}
+
+func (r *Runner) holdTask(x *running, o *occurrence) {
+	x.reason = "the task ended, or the fault did, before the task waited again"
+	o.rangeID, _ = r.scheduler.Running()
+	o.hold([]Effect{r.scheduler.HoldTask()})
+}
+
+func (r *Runner) buggify(x *running, o *occurrence) {
+	x.reason = "the path was not reached, or not chosen"
+	r.install(x, o, func(name string) Effect {
+		return r.scheduler.Buggify(name, env.Probe(env.BuggifyPrefix+x.Path), x.Rate)
+	})
+}
+
+func (r *Runner) intercept(x *running, o *occurrence) {
+	r.install(x, o, func(name string) Effect {
+		return r.scheduler.Intercept(name, env.Probe(env.MessagePrefix+x.Messages), x.Mode)
+	})
 }
 
 func (f Fault) validateHold() error {
 	switch {
-	case f.Kind != HoldTask && f.Until != "":
+	case !kinds[f.Kind].until && f.Until != "":
 		return fmt.Errorf("%s cannot last until a probe: only hold can", f.Kind)
 	case f.Kind.holdsTask() && f.At.Probe == "":
 		return fmt.Errorf("%[1]s delays the task that reaches a probe or a wait: write at probe \"name\" any #1 %[1]s, or at wait \"label\" any #1 %[1]s", f.Kind)

@@ -145,26 +145,12 @@ func subset[T any](r *rand.Rand, from []T, n int) []T {
 func (g *swarm) family(family Family) {
 	var all []Kind
 	for _, k := range Kinds() {
-		if k.Family() != family || k == BitRot { // see rots
-			continue
-		}
-		all = append(all, k)
-		switch k { // the ones that matter most come more often
-		case Partition:
-			all = append(all, k, k)
-		case Crash, Degrade, LeaseTransfer, LeaderTransfer:
+		switch d := kinds[k]; {
+		case family == Clients && d.clients && len(g.Model.Topology.Clients) > 0:
 			all = append(all, k)
+		case family == d.family && (d.drawable == nil || d.drawable(g.Model)):
+			all = append(all, slices.Repeat([]Kind{k}, d.weight)...)
 		}
-	}
-	switch {
-	case family == Clients && len(g.Model.Topology.Clients) == 0, family == Ranges && g.Model.Topology.Ranges == 0:
-		return
-	case family == Membership:
-		all = slices.DeleteFunc(all, func(k Kind) bool {
-			return k == AddNode && len(g.Model.Topology.Spares) == 0 || k == Configure && len(g.Model.Copies) == 0 || kinds[k].asks && g.Model.Topology.Ranges == 0
-		})
-	case family == Clients:
-		all = []Kind{Crash, Pause}
 	}
 	on := subset(g.Rand, slices.DeleteFunc(all, g.excluded), 2)
 	if len(on) == 0 {
@@ -331,18 +317,13 @@ func (x *force) inForce(t time.Duration) bool {
 	return x.from <= t && (t < x.to || t == x.from)
 }
 
-// down is how many nodes process, power and disk faults touch, however little.
+// down returns the number of nodes that count towards Bounds.MaxDown under these faults.
 func (m Model) down(in []*force) int {
 	var names []string
 	some := 0
 	for _, x := range in {
-		switch x.Kind.Family() {
-		case Process, Power, Disk, Membership:
-		default:
-			continue
-		}
 		switch {
-		case x.Kind == SlowCPU, x.Kind == SlowDisk, kinds[x.Kind].asks, x.Kind.holdsTask(), x.Kind == Buggify:
+		case !x.Kind.cost().down:
 		case x.one:
 			some += x.unknownVictims(m.Topology)
 		default:

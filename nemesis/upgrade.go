@@ -6,6 +6,35 @@ import (
 	"time"
 )
 
+// The steps of an upgrade. They are drawn together, by swarm.upgrades.
+const (
+	Upgrade  Kind = 35
+	Finalize Kind = 44
+)
+
+func init() {
+	define(Upgrade, definition{
+		name: "upgrade", family: Process, params: "stagger version", lasting: true, nodes: true,
+		doc:   "programs or database nodes shut down cleanly, and restart as their next version or the given one; version=1 rolls back",
+		check: Fault.checkUpgrade, onRequest: true,
+		apply: (*Runner).upgradeNodes,
+		cost:  outage,
+	})
+	define(Finalize, definition{
+		name: "finalize", family: Process, nodes: true,
+		doc:   "SET CLUSTER SETTING version runs on the node, and then on others until it succeeds or finds an old build; needs [upgrade]",
+		check: Fault.checkFinalize, onRequest: true,
+		apply: (*Runner).finalize,
+		cost:  &cost{down: true},
+	})
+}
+
+func (r *Runner) upgradeNodes(x *running, o *occurrence) {
+	r.takeDown(x, o, "had no other version to run", func(names []string) []string {
+		return succeeded(names, func(name string) bool { return r.upgrade(name, x.Version) })
+	})
+}
+
 // Upgrader is a Target whose nodes can run several versions of their programs.
 type Upgrader interface {
 	// SetVersion selects the version with which a node starts next: from 1, or 0 for the one after its
@@ -28,14 +57,15 @@ func (r *Runner) upgrade(name string, version int64) bool {
 	return true
 }
 
-// checkUpgrade reports an upgrade to a version that none of its nodes has, and a finalization without a Finalizer.
-func (f Fault) checkUpgrade(topo Topology) error {
-	if f.Kind == Finalize && !topo.finalizes() {
+func (f Fault) checkFinalize(topo Topology) error {
+	if !topo.finalizes() {
 		return fmt.Errorf("%s: only an upgrade of the database can be finalized: add the table [upgrade] to its scenario", f)
 	}
-	if f.Kind != Upgrade {
-		return nil
-	}
+	return nil
+}
+
+// checkUpgrade returns an error if none of the fault's nodes has the version.
+func (f Fault) checkUpgrade(topo Topology) error {
 	names, needed := topo.group(f.Who[0], false), max(int(f.Version), 2)
 	if !slices.ContainsFunc(slices.Concat(topo.All(), topo.Applications), func(p Place) bool { return p.Versions >= needed && slices.Contains(names, p.Name) }) {
 		return fmt.Errorf("%s: none of these nodes runs a program with %d versions: list later versions as upgrades in [program], or add [upgrade] for the two builds of the database", f, needed)
@@ -87,7 +117,7 @@ type Finalizer interface {
 	Finalize(name string) Effect
 }
 
-func (r *Runner) finalize(x *running) {
+func (r *Runner) finalize(x *running, o *occurrence) {
 	x.reason = "no node answered before the run ended"
 	if f, ok := r.t.(Finalizer); ok {
 		for _, name := range r.victims(x) {
