@@ -12,7 +12,12 @@ func (o *occurrence) hold(effects []Effect) {
 			e.Heal()
 		}
 	}
-	o.count = func() int64 {
+	o.count = sumOf(effects)
+}
+
+// sumOf returns a function that adds up the counts of the effects.
+func sumOf(effects []Effect) func() int64 {
+	return func() int64 {
 		var n int64
 		for _, e := range effects {
 			n += e.Count()
@@ -42,11 +47,13 @@ func (r *Runner) length(x *running) time.Duration {
 	return x.For
 }
 
-// install starts an effect on each victim, and heals them with the occurrence.
+// install puts a condition in place on each victim, until the occurrence heals.
 func (r *Runner) install(x *running, o *occurrence, start func(name string) Effect) {
 	var effects []Effect
 	for _, name := range r.victims(x) {
-		effects = append(effects, start(name))
+		e := start(name)
+		effects = append(effects, e)
+		o.record(evidence{item: name, count: e.Count, standing: !r.endpoint(name).spare, whyNot: "it had not joined"})
 	}
 	o.hold(effects)
 }

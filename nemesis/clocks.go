@@ -21,35 +21,40 @@ func init() {
 		doc:  "wall clocks jump, and are corrected when all faults heal",
 		draw: (*swarm).clockJump, weight: 1,
 		apply: (*Runner).moveClocks, real: true,
-		cost: &cost{forces: Model.untilHealed, skews: stepSkew, hinders: alwaysHinders},
+		evidence: eachEndpoint,
+		cost:     &cost{forces: Model.untilHealed, skews: stepSkew, hinders: alwaysHinders},
 	})
 	define(ClockOffset, definition{
 		name: "clock-offset", family: Clock, params: "by", needs: "by", lasting: true,
 		doc:  "wall clocks jump, and jump back when the fault ends",
 		draw: (*swarm).clockJump, weight: 1,
 		apply: (*Runner).moveClocks, real: true,
-		cost: &cost{skews: offsetSkew, hinders: alwaysHinders},
+		evidence: eachEndpoint,
+		cost:     &cost{skews: offsetSkew, hinders: alwaysHinders},
 	})
 	define(ClockDrift, definition{
 		name: "clock-drift", family: Clock, params: "ppm", needs: "ppm", lasting: true,
 		doc:  "clocks run fast or slow, in parts per million",
 		draw: (*swarm).clockDrift, weight: 1,
-		apply: (*Runner).bendClocks,
-		cost:  &cost{skews: driftSkew, hinders: alwaysHinders},
+		apply:    (*Runner).bendClocks,
+		evidence: eachEndpoint,
+		cost:     &cost{skews: driftSkew, hinders: alwaysHinders},
 	})
 	define(ClockStrobe, definition{
 		name: "clock-strobe", family: Clock, params: "by period", needs: "by period", lasting: true,
 		doc:  "wall clocks jump back and forth once per period",
 		draw: (*swarm).clockStrobe, weight: 1,
 		apply: (*Runner).strobe, real: true,
-		cost: &cost{skews: strobeSkew, hinders: alwaysHinders},
+		evidence: eachEndpoint,
+		cost:     &cost{skews: strobeSkew, hinders: alwaysHinders},
 	})
 	define(ClockFreeze, definition{
 		name: "clock-freeze", family: Clock, lasting: true,
 		doc:  "wall clocks stop",
 		draw: (*swarm).clockFreeze, weight: 1,
-		apply: (*Runner).bendClocks,
-		cost:  &cost{skews: freezeSkew, hinders: alwaysHinders},
+		apply:    (*Runner).bendClocks,
+		evidence: eachEndpoint,
+		cost:     &cost{skews: freezeSkew, hinders: alwaysHinders},
 	})
 }
 
@@ -119,7 +124,7 @@ func (g *swarm) jump(name string) time.Duration {
 // once, and is felt until everything heals.
 func (r *Runner) moveClocks(x *running, o *occurrence) {
 	names := r.victims(x)
-	if felt := r.present(x, names); x.Kind == ClockStep {
+	if felt := r.present(x, o, names); x.Kind == ClockStep {
 		x.later(felt)
 	} else {
 		o.count = felt.Count
@@ -147,7 +152,7 @@ func (r *Runner) moveClocks(x *running, o *occurrence) {
 // lost is put right, as a time service would.
 func (r *Runner) bendClocks(x *running, o *occurrence) {
 	names := r.victims(x)
-	o.count = r.present(x, names).Count
+	o.count = r.present(x, o, names).Count
 	bends := make([]*bend, len(names))
 	for i, n := range names {
 		e := r.endpoint(n)
@@ -155,6 +160,9 @@ func (r *Runner) bendClocks(x *running, o *occurrence) {
 		e.clock++
 		e.bends = append(e.bends, bends[i])
 		r.rebend(e)
+		ran := o.evidence[i].count
+		o.evidence[i].count = func() int64 { return min(ran(), bends[i].turns) }
+		o.evidence[i].whyNot += ", or a stronger fault controlled its clock"
 	}
 	o.heal = func() {
 		for i, n := range names {
@@ -172,6 +180,7 @@ func (r *Runner) bendClocks(x *running, o *occurrence) {
 type bend struct {
 	kind   Kind
 	ppm    int64
+	turns  int64         // how often it became the bend that acts
 	gained time.Duration // by the clock, while this was the bend that acted
 }
 
@@ -204,11 +213,13 @@ func (r *Runner) rebend(e *endpoint) {
 			e.acting = b
 		}
 	}
-	switch {
-	case e.acting == nil:
-	case e.acting.kind == ClockFreeze:
+	if e.acting == nil {
+		return
+	}
+	e.acting.turns++
+	if e.acting.kind == ClockFreeze {
 		e.bending = r.t.FreezeClock(e.name)
-	default:
+	} else {
 		e.bending = r.t.DriftClock(e.name, e.acting.ppm)
 	}
 }
@@ -218,7 +229,7 @@ func (r *Runner) strobe(x *running, o *occurrence) {
 	names := r.victims(x)
 	var jumps int64
 	away, healed := false, false
-	x.reason = "no target was running"
+	r.present(x, o, names)
 	o.count = func() int64 { return jumps }
 	flip := func() {
 		by := x.By

@@ -28,66 +28,77 @@ func init() {
 		doc:  "disk operations are slower by a factor",
 		draw: drawFactor(slowDiskFactors...), weight: 1,
 		apply: onDisks(DiskSlow), cost: slowdown(hopelessDisk),
+		evidence: eachEndpoint,
 	})
 	define(StallDisk, definition{
 		name: "disk-stall", family: Disk, lasting: true, nodes: true,
 		doc:  "no disk operation completes until the fault ends",
 		draw: (*swarm).victims, weight: 1,
 		apply: onDisks(DiskStall), cost: unresponsive,
+		evidence: eachEndpoint,
 	})
 	define(FullDisk, definition{
 		name: "disk-full", family: Disk, lasting: true, nodes: true,
 		doc:  "writes that need space fail",
 		draw: (*swarm).victims, weight: 1,
 		apply: onDisks(DiskFull), cost: unresponsive,
+		evidence: eachEndpoint,
 	})
 	define(WriteError, definition{
 		name: "disk-write-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of writes fails",
 		draw: (*swarm).diskErrors, weight: 1,
 		apply: onDisks(DiskWriteError), cost: unresponsive,
+		evidence: eachEndpoint,
 	})
 	define(SyncError, definition{
 		name: "disk-sync-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of syncs fails, and their data may be lost",
 		draw: (*swarm).diskErrors, weight: 1,
 		apply: onDisks(DiskSyncError), cost: unresponsive,
+		evidence: eachEndpoint,
 	})
 	define(ReadError, definition{
 		name: "disk-read-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of file reads fails",
 		draw: (*swarm).diskErrors, weight: 1,
 		apply: onDisks(DiskReadError), cost: unresponsive,
+		evidence: eachEndpoint,
 	})
 	define(BitRot, definition{
 		name: "bit-rot", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
 		doc:   "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends",
 		draw:  (*swarm).rottenSectors,
 		apply: onSectors(DiskRot, usualRot), cost: corruption,
+		evidence: eachEndpoint,
 	})
 	define(LostWrite, definition{
 		name: "disk-lost-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of syncs succeeds without storing its data; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).syncRate, onRequest: true,
 		apply: onDisks(DiskLostWrite), cost: corruption,
+		evidence: eachEndpoint,
 	})
 	define(MisdirectedWrite, definition{
 		name: "disk-misdirected-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of syncs stores one sector over another; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).syncRate, onRequest: true,
 		apply: onDisks(DiskMisdirectedWrite), cost: corruption,
+		evidence: eachEndpoint,
 	})
 	define(MisdirectedRead, definition{
 		name: "disk-misdirected-read", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).readRate, onRequest: true,
 		apply: onDisks(DiskMisdirectedRead), cost: corruption,
+		evidence: eachEndpoint,
 	})
 	define(UnreadableSectors, definition{
 		name: "disk-unreadable", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
 		doc:  "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).unreadableSectors, onRequest: true,
 		apply: onSectors(DiskUnreadable, usualUnreadable), cost: corruption,
+		evidence: eachEndpoint,
 	})
 }
 
@@ -133,19 +144,40 @@ func sectorKinds() []Kind {
 // Corrupts is like Kind.Corrupts.
 func (k DiskKind) Corrupts() bool { return k >= DiskRot }
 
-// onDisks returns the effect of a fault that makes the disks of its victims misbehave.
+// onDisks returns the effect of a fault that makes the disks of its victims misbehave until it heals.
 func onDisks(kind DiskKind) applyFunc { return onSectors(kind, usualRot) }
 
 // onSectors is like onDisks, with a default for the number of sectors.
 func onSectors(kind DiskKind, sectors int64) applyFunc {
 	return func(r *Runner, x *running, o *occurrence) {
+		fault := DiskFault{Kind: kind, Factor: x.Factor, Rate: x.Rate, Sectors: cmp.Or(x.Sectors, sectors), Disk: int(x.Disk), Force: !x.maySpare()}
 		if x.Kind.Corrupts() {
-			x.reason = "no operation was hit, or the disks were empty, or were spared because a range was under-replicated or would have lost its quorum, or another disk was corrupt"
+			x.reason = "no operation was hit, or the disks were empty"
 		}
-		fault := DiskFault{Kind: kind, Factor: x.Factor, Rate: x.Rate, Sectors: cmp.Or(x.Sectors, sectors), Disk: int(x.Disk)}
-		r.install(x, o, func(name string) Effect { return r.t.Disk(name, fault) })
+		var effects []Effect
+		for _, name := range r.victims(x) {
+			effect := r.t.Disk(name, fault)
+			effects = append(effects, effect)
+			// Bit rot happens at once. The other faults wait for operations.
+			e := evidence{item: name, count: effect.Count, standing: kind != DiskRot && !r.endpoint(name).spare, whyNot: "its disk was empty"}
+			if why, ok := effect.(Spared); ok {
+				x.reason = string(why)
+				e.standing, e.whyNot = false, x.reason
+			}
+			o.record(e)
+		}
+		o.hold(effects)
 	}
 }
+
+// Spared is the Effect of a DiskFault that the target did not apply. Its value is the reason.
+type Spared string
+
+// Heal implements Effect.
+func (Spared) Heal() {}
+
+// Count implements Effect.
+func (Spared) Count() int64 { return 0 }
 
 // checkDisk returns an error if the fault names a disk that one of its nodes does not have.
 func (f Fault) checkDisk(topo Topology) error {
@@ -153,7 +185,11 @@ func (f Fault) checkDisk(topo Topology) error {
 		return nil
 	}
 	targets := f.Targets(topo)
-	for _, p := range topo.All() {
+	places := topo.All()
+	if !f.Drawn {
+		places = append(places, topo.Applications...)
+	}
+	for _, p := range places {
 		if n := max(p.Disks, 1); int(f.Disk) > n && slices.Contains(targets, p.Name) {
 			return fmt.Errorf("%s: %s has no disk %d: set disks in its region, or use disk=1 to %d", f, p.Name, f.Disk, n)
 		}

@@ -44,6 +44,10 @@
 // node it is. What a budget says of it before the run holds for every choice of nodes;
 // Happened knows afterwards which they were.
 //
+// A written fault happens as written, even if that destroys data. Only a drawn one (Fault.Drawn), or one
+// with spare=quorum, spares the disks that a range cannot do without. Report.Shortfall says how a fault
+// differed from its line.
+//
 // Each kind has one definition (kinds.go), in the file of its family: process.go, network.go,
 // clocks.go, disks.go, ranges.go, membership.go, upgrade.go, scheduler.go and races.go. Strategies
 // such as ambush.go combine kinds into patterns, and need not know of a new one.

@@ -43,12 +43,12 @@ func mergePlans(plan, original *Plan) (planned, all []*running) {
 	unmatched := map[string][]*running{} // looked up only
 	for _, x := range planned {
 		x.edit = added
-		unmatched[x.String()] = append(unmatched[x.String()], x)
+		unmatched[x.Unmarked().String()] = append(unmatched[x.Unmarked().String()], x)
 	}
 	for _, f := range original.Faults {
-		if same := unmatched[f.String()]; len(same) > 0 {
+		if same := unmatched[f.Unmarked().String()]; len(same) > 0 {
 			same[0].edit = unchanged
-			all, unmatched[f.String()] = append(all, same[0]), same[1:]
+			all, unmatched[f.Unmarked().String()] = append(all, same[0]), same[1:]
 		} else if f.Kind != Race { // a race sets no timer before it takes effect
 			all = append(all, newRunning(f, removed))
 		}

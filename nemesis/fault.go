@@ -74,6 +74,12 @@ type Fault struct {
 	Event    string        // Race: the event that happens while the task is held
 	Linger   time.Duration // Race: how long it lasts after the event
 	Priority int64         // Race: if set, it ends the races of lower priority, and keeps others from beginning
+
+	// Drawn is set if a seed or a search chose the fault, and not a user. Its line ends in "drawn".
+	// It may have no effect, and it spares the disks that a range cannot do without.
+	Drawn bool
+	// Spare, written spare=quorum, makes a written fault spare those disks too.
+	Spare bool
 }
 
 // Trigger says when a fault begins: at a time, or when an endpoint reaches a
@@ -141,6 +147,9 @@ func (f Fault) String() string {
 		if s := params[i].get(&f); s != "" {
 			b.WriteString(" " + params[i].name + "=" + s)
 		}
+	}
+	if f.Drawn {
+		b.WriteString(" " + drawnMark)
 	}
 	return b.String()
 }

@@ -12,6 +12,9 @@ type Hit struct {
 	Count   int64         // how often it made a difference
 	Turns   []Hit         // of a fault with a stagger
 	Who     [][]string    // the targets of a fault with roles
+
+	items    []string // what it had to act on
+	evidence []evidence
 }
 
 // Each is a report for each time that a fault was done, and where it took its endpoints one
@@ -23,9 +26,10 @@ func (r Report) Each() []Report {
 		if len(h.Turns) == 0 {
 			all = append(all, Report{Fault: f, Done: 1, Start: h.At, End: h.End, Count: h.Count, Hits: r.Hits[i : i+1]})
 		}
-		for j, t := range h.Turns {
+		for _, t := range h.Turns {
 			f.Who = [][]string{{t.Node}}
-			all = append(all, Report{Fault: f, Done: 1, Start: t.At, End: t.End, Count: t.Count, Hits: h.Turns[j : j+1]})
+			t.items, t.evidence = f.Who[0], h.evidence
+			all = append(all, Report{Fault: f, Done: 1, Start: t.At, End: t.End, Count: t.Count, Hits: []Hit{t}})
 		}
 	}
 	return all

@@ -35,6 +35,9 @@ type definition struct {
 	// Validation, beyond the grammar.
 	validate func(Fault) error
 	check    func(Fault, Topology) error
+	// feasible is like check, but only for written faults. A drawn one may have no effect.
+	feasible  func(Fault, Topology) error
+	supported func(Target) bool
 
 	// Drawing.
 	draw      func(*swarm, *Fault) // draws targets and parameters; required if weight > 0
@@ -46,13 +49,19 @@ type definition struct {
 	clients   bool                 // the family Clients draws it too
 
 	// Effect.
-	apply applyFunc // required
-	real  bool      // it works on real processes
+	apply    applyFunc // required
+	real     bool      // it works on real processes
+	destroys bool      // it destroys disks
+
+	// Evidence.
+	evidence scope                       // required
+	exempts  func(Topology, string) bool // reports whether a place or "all" leaves a node out
 
 	cost *cost // required
 }
 
-// applyFunc starts one repetition of a fault, and sets how the occurrence heals and counts.
+// applyFunc starts one repetition of a fault, sets how the occurrence heals and counts, and records
+// its evidence.
 type applyFunc func(*Runner, *running, *occurrence)
 
 // cost is what a kind takes from the system's availability. The zero cost excuses nothing.
@@ -205,4 +214,35 @@ func (f Fault) SimulatedOnly() string {
 		return "aimed at a probe or role"
 	}
 	return ""
+}
+
+// LosesData reports whether a fault of this kind destroys or corrupts disks.
+func (k Kind) LosesData() bool { return kinds[k].destroys || k.Corrupts() }
+
+// ExampleLine returns Example as a valid line of a plan, which begins at or soon after a time.
+func (k Kind) ExampleLine(at time.Duration) string {
+	trigger := Trigger{T: at}
+	if k.holdsTask() {
+		trigger = Trigger{Probe: anyWait, Node: Any, Nth: 1, After: at}
+	}
+	return fmt.Sprintf("at %s %s", trigger, k.Example())
+}
+
+func implements[T any](t Target) bool {
+	_, ok := t.(T)
+	return ok
+}
+
+// CheckTarget returns an error if the target cannot carry out a written fault of the plan.
+func (p *Plan) CheckTarget(t Target) error {
+	for _, f := range p.Faults {
+		switch supported := kinds[f.Kind].supported; {
+		case f.Drawn:
+		case supported != nil && !supported(t):
+			return fmt.Errorf("%s: the system under test does not support the fault %s: remove it", f, f.Kind)
+		case (f.At.isWait() || f.At.Range != "") && !implements[Scheduler](t):
+			return fmt.Errorf("%s: the system under test has no triggers at waits or on ranges: use a time or a plain probe", f)
+		}
+	}
+	return nil
 }

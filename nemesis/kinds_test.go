@@ -27,8 +27,9 @@ func defineOverheat(t *testing.T) Kind {
 			return nil
 		},
 		draw: drawFactor(7), weight: 1,
-		apply: func(r *Runner, x *running, o *occurrence) { r.install(x, o, r.t.(overheater).overheat) },
-		cost:  slowdown(10),
+		apply:    func(r *Runner, x *running, o *occurrence) { r.install(x, o, r.t.(overheater).overheat) },
+		evidence: eachEndpoint,
+		cost:     slowdown(10),
 	})
 	return overheat
 }
@@ -72,7 +73,7 @@ func TestNewKindNeedsOneDefinition(t *testing.T) {
 	r := Run(w, target, p, Options{End: b.To})
 	w.runUntil(b.To)
 	want := []string{"T+5.000s overheat n1", "T+5.000s overheat n4", "T+7.000s heal overheat n1", "T+7.000s heal overheat n4"}
-	if !slices.Equal(target.lines, want) || r.Reports()[0].Count == 0 {
+	if !slices.Equal(target.lines, want) || r.Reports()[0].Shortfall(nine(), b.To) != (Shortfall{}) {
 		t.Errorf("the target saw %q; %s", target.lines, r.Reports()[0])
 	}
 }
@@ -85,8 +86,8 @@ func TestDefinitionsAreComplete(t *testing.T) {
 			t.Fatalf("kind %d has no definition", k)
 		case !isName(d.name) || seen[d.name] || d.doc == "":
 			t.Errorf("kind %d needs a unique name and a description", k)
-		case d.apply == nil || d.cost == nil:
-			t.Errorf("%s needs an effect and a cost", d.name)
+		case d.apply == nil || d.cost == nil || d.evidence == 0:
+			t.Errorf("%s needs an effect, evidence and a cost", d.name)
 		case d.draw == nil && (!d.onRequest || d.family == Disk), d.onRequest && d.weight > 0:
 			t.Errorf("%s must say how it is drawn", d.name)
 		case (d.family == Clock) != (d.cost.skews != nil):

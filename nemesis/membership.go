@@ -2,6 +2,7 @@ package nemesis
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,6 +26,7 @@ func init() {
 		doc:  "spare nodes of the topology join the cluster",
 		draw: (*swarm).spareNode, drawable: func(m Model) bool { return len(m.Topology.Spares) > 0 }, weight: 1,
 		apply: (*Runner).addNodes, real: true,
+		evidence: eachEndpoint, feasible: happensOnce,
 		cost: &cost{forces: Model.afterJoining, changes: (*census).join},
 	})
 	define(DrainNode, definition{
@@ -32,43 +34,49 @@ func init() {
 		doc:  "nodes transfer their leases, shut down, and restart when the fault ends",
 		draw: (*swarm).drain, weight: 1,
 		apply: stopEach(Target.Drain), real: true,
-		cost: outage,
+		evidence: eachEndpoint,
+		cost:     outage,
 	})
 	define(Decommission, definition{
 		name: "decommission", family: Membership, nodes: true, named: true,
 		doc:  "nodes move their replicas away and leave permanently",
 		draw: (*swarm).oneNode, weight: 1,
-		apply: (*Runner).decommission,
-		cost:  &cost{forces: Model.afterLeaving, changes: (*census).leave},
+		apply:    (*Runner).decommission,
+		evidence: eachEndpoint, feasible: happensOnce,
+		cost: &cost{forces: Model.afterLeaving, changes: (*census).leave},
 	})
 	define(ReplaceNode, definition{
 		name: "replace-node", family: Membership, lasting: true, nodes: true, named: true,
 		doc:  "nodes lose their disks, and are replaced when the fault ends",
 		draw: (*swarm).oneNode, weight: 1, atProbes: true,
-		apply: (*Runner).loseDisks,
-		cost:  &cost{forces: Model.untilRepaired, changes: (*census).loseDisks, disables: always[*force], takesAway: always[Fault], down: true},
+		apply:    (*Runner).loseDisks,
+		evidence: eachEndpoint, destroys: true,
+		cost: &cost{forces: Model.untilRepaired, changes: (*census).loseDisks, disables: always[*force], takesAway: always[Fault], down: true},
 	})
 	define(LoseDisk, definition{
 		name: "lose-disk", family: Membership, nodes: true, named: true,
 		doc:  "nodes lose power and their disks permanently",
 		draw: (*swarm).oneNode, weight: 1, atProbes: true,
-		apply: (*Runner).loseDisks,
-		cost:  &cost{forces: Model.afterLoss, changes: (*census).loseNodes, disables: always[*force], takesAway: always[Fault], down: true},
+		apply:    (*Runner).loseDisks,
+		evidence: eachEndpoint, feasible: happensOnce, destroys: true,
+		cost: &cost{forces: Model.afterLoss, changes: (*census).loseNodes, disables: always[*force], takesAway: always[Fault], down: true},
 	})
 	define(NeedSnapshot, definition{
 		name: "snapshot", family: Membership, lasting: true, nodes: true,
 		doc:  "nodes are partitioned until the logs are truncated, so that they must catch up by snapshot",
 		draw: (*swarm).oneNode, weight: 1,
-		apply: (*Runner).outrun,
-		cost:  &cost{disables: hasUnknownVictim, deadLinks: Model.deadByIsolation, down: true},
+		apply:    (*Runner).outrun,
+		evidence: eachEndpoint, feasible: needsRanges,
+		cost: &cost{disables: hasUnknownVictim, deadLinks: Model.deadByIsolation, down: true},
 	})
 	define(Configure, definition{
 		name: "configure", family: Membership, params: "copies survive", example: "region:us-east",
 		doc:   "changes the default placement: lease preference and number of replicas, or the survival goal (zone or region)",
 		check: Fault.checkSurvivalGoal,
 		draw:  (*swarm).wish, drawable: func(m Model) bool { return len(m.Copies) > 0 }, weight: 1,
-		apply: (*Runner).configure,
-		cost:  &cost{forces: Model.afterChange, changes: (*census).configure, down: true},
+		apply:    (*Runner).configure,
+		evidence: asAWhole, feasible: Fault.checkPlacement,
+		cost: &cost{forces: Model.afterChange, changes: (*census).configure, down: true},
 	})
 }
 
@@ -79,9 +87,34 @@ func (f Fault) checkSurvivalGoal(topo Topology) error {
 	return nil
 }
 
+// checkPlacement returns an error if a part of a configure fault would be ignored, or cannot be met.
+func (f Fault) checkPlacement(topo Topology) error {
+	anywhere, targets := slices.Contains(f.Who[0], "all"), f.Targets(topo)
+	home := f.wish(topo).Region
+	elsewhere := func(p Place) bool { return p.Region != home && slices.Contains(targets, p.Name) }
+	switch voters := map[string]int64{"zone": 3, "region": 5}[f.Survive]; {
+	case anywhere && f.Survive != "":
+		return errors.New("a survival goal needs a home region: name one instead of all")
+	case !anywhere && !f.hitsAny() && !f.hasRoles() && slices.ContainsFunc(topo.All(), elsewhere):
+		return errors.New("leases can prefer only one region: name one, or all for none")
+	case f.Copies != 0 && voters != 0 && f.Copies != voters:
+		return fmt.Errorf("survive=%s sets %d voters: leave out copies", f.Survive, voters)
+	case int(f.Copies) > len(topo.All()):
+		return fmt.Errorf("there are only %d nodes: lower copies, or add nodes", len(topo.All()))
+	}
+	return needsRanges(f, topo)
+}
+
+func happensOnce(f Fault, _ Topology) error {
+	if f.Times > 1 {
+		return errors.New("it is permanent, and cannot be repeated: leave out times and every")
+	}
+	return nil
+}
+
 func (r *Runner) configure(x *running, o *occurrence) {
 	x.reason = "no node acted on the request before the run ended"
-	x.later(r.t.Configure(x.wish(r.topo)))
+	o.await(x, wholeFault, r.t.Configure(x.wish(r.topo)))
 }
 
 // addNodes has spares join, with a stagger one a while after the other. One whose place
@@ -94,7 +127,10 @@ func (r *Runner) addNodes(x *running, o *occurrence) {
 			if r.over {
 				return
 			}
-			if !r.t.Join(n) {
+			joined := r.t.Join(n)
+			o.recordAction(n, joined, "it had already joined")
+			r.endpoint(n).spare = false
+			if !joined {
 				x.reason = fmt.Sprintf("%s had already joined", n)
 				return
 			}
@@ -123,14 +159,26 @@ func (t *tally) Heal() {}
 // Count implements Effect.
 func (t *tally) Count() int64 { return t.n }
 
-// loseDisks takes power and disk, but of those that are spared. A node that is replaced
-// begins again, as another, when the fault is over; the others never do.
+// DiskDestroyer is a Target whose LoseDisk spares the disks that its data depends on.
+type DiskDestroyer interface {
+	// DestroyDisk is like LoseDisk, but spares only a node that is not a member.
+	DestroyDisk(name string) (spared string)
+}
+
+// loseDisks cuts the power of nodes and destroys their disks. After ReplaceNode, new nodes start on
+// empty disks when the fault ends.
 func (r *Runner) loseDisks(x *running, o *occurrence) {
 	var count int64
 	o.count = func() int64 { return count }
 	var held []*endpoint
+	lose := r.t.LoseDisk
+	if d, ok := r.t.(DiskDestroyer); ok && !x.maySpare() {
+		lose = d.DestroyDisk
+	}
 	for _, n := range r.victims(x) {
-		if why := r.t.LoseDisk(n); why != "" {
+		why := lose(n)
+		o.recordAction(n, why == "", why)
+		if why != "" {
 			x.reason = why
 			continue
 		}
@@ -158,7 +206,8 @@ func (r *Runner) loseDisks(x *running, o *occurrence) {
 func (r *Runner) decommission(x *running, o *occurrence) {
 	x.reason = "no node finished decommissioning before the run ended"
 	for _, n := range r.victims(x) {
-		x.later(r.t.Decommission(n))
+		r.endpoint(n).leaving = !r.endpoint(n).spare
+		o.await(x, n, r.t.Decommission(n))
 	}
 }
 
@@ -181,9 +230,8 @@ func (f Fault) wish(topo Topology) Wish {
 // are cut short while it cannot hear of it.
 const snapshotLead = 500 * time.Millisecond
 
-// outrun isolates nodes, and before it lets them back has the logs of the ranges that
-// they hold copies of cut short behind them: what they have missed they can only get as
-// a snapshot. What is counted are the logs that were cut.
+// outrun isolates nodes, and truncates the logs of their ranges before they return, so that they must
+// catch up by snapshot. It counts the truncated logs.
 func (r *Runner) outrun(x *running, o *occurrence) {
 	names := r.victims(x)
 	others := without(r.topo.everyone(), names)
@@ -195,16 +243,17 @@ func (r *Runner) outrun(x *running, o *occurrence) {
 			return
 		}
 		asked = true
-		var all []string
+		requests := map[string]Effect{} // looked up only
 		for _, n := range names {
+			var own []Effect
 			for _, name := range r.t.Replicas(n) {
-				if !slices.Contains(all, name) {
-					all = append(all, name)
+				if requests[name] == nil {
+					requests[name] = r.t.Range(name, RangeFault{Kind: CutLog})
+					x.late = append(x.late, lateEffect{requests[name], o.hit})
 				}
+				own = append(own, requests[name])
 			}
-		}
-		for _, name := range all {
-			x.late = append(x.late, lateEffect{r.t.Range(name, RangeFault{Kind: CutLog}), o.hit})
+			o.record(evidence{item: n, count: sumOf(own), late: true, whyNot: "no log of its ranges could be truncated"})
 		}
 	}
 	if x.For > 0 {
@@ -358,61 +407,6 @@ func (m Model) afterLoss(whole force) []force {
 func (m Model) deadByIsolation(x force) []cut {
 	others := without(m.Topology.everyone(), x.who)
 	return []cut{{x.who, others}, {others, x.who}}
-}
-
-// groups are the sets of nodes that may hold the copies of a range under these faults.
-func (m Model) groups(in []*force) [][]string {
-	var gone, came []string
-	wished := false
-	for _, x := range in {
-		gone, came, wished = append(gone, x.gone...), append(came, x.came...), wished || x.Kind == Configure
-	}
-	if len(m.Copies) == 0 || len(gone)+len(came) == 0 && !wished {
-		return m.Groups
-	}
-	var now Topology
-	for _, p := range m.Topology.Nodes {
-		if !slices.Contains(gone, p.Name) {
-			now.Nodes = append(now.Nodes, p)
-		}
-	}
-	for _, p := range m.Topology.Spares {
-		if slices.Contains(came, p.Name) && !slices.Contains(gone, p.Name) {
-			now.Nodes = append(now.Nodes, p)
-		}
-	}
-	key := strings.Join(names(now.Nodes), ",")
-	if wished {
-		key += " anywhere"
-	}
-	if _, ok := m.spreads[key]; !ok {
-		all := slices.Clone(m.Groups)
-		for _, c := range m.Copies {
-			all = append(all, Spread(now, c.N, c.Against)...)
-		}
-		if wished {
-			all = append(all, pairsOf(names(now.Nodes))...)
-		}
-		m.spreads[key] = all
-	}
-	return m.spreads[key]
-}
-
-// pairsOf lists sets of three such that any two nodes are together in one. Where copies
-// are after a new wish, and on the way there, only the system knows: whoever loses one
-// node keeps a quorum, and whoever loses two may not.
-func pairsOf(nodes []string) [][]string {
-	var all [][]string
-	for i, a := range nodes {
-		for k := i + 1; k < len(nodes); k++ {
-			if third := nodes[(k+1)%len(nodes)]; third != a {
-				all = append(all, []string{a, nodes[k], third})
-			} else if len(nodes) > 2 {
-				all = append(all, []string{a, nodes[k], nodes[i+1]})
-			}
-		}
-	}
-	return all
 }
 
 func (g *swarm) spareNode(f *Fault) {

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,7 @@ func init() {
 		example: "halves n1,n2|n3,c1",
 		draw:    (*swarm).recurringPartition, aim: (*swarm).aimPartition, weight: 3,
 		apply: (*Runner).partition, real: true,
+		evidence: asAWhole, feasible: Fault.checkCuts,
 		cost: &cost{
 			disables:  hasUnknownVictim,
 			deadLinks: func(m Model, x force) []cut { return x.cuts(m.Topology) },
@@ -33,6 +35,7 @@ func init() {
 		validate: Fault.validateDegrade,
 		draw:     (*swarm).degradation, aim: (*swarm).degradation, weight: 2,
 		apply: (*Runner).degrade, real: true,
+		evidence: asAWhole,
 		cost: &cost{
 			disables:  func(x *force) bool { return hasUnknownVictim(x) && x.Link.hopeless() },
 			deadLinks: Model.deadByDegradation,
@@ -44,8 +47,19 @@ func init() {
 		doc:  "connections between two groups, or between one and all others, are reset",
 		draw: (*swarm).resets, weight: 1,
 		apply: (*Runner).reset, real: true,
-		cost: &cost{forces: Model.resets, deadLinks: Model.deadByResets},
+		evidence: asAWhole,
+		cost:     &cost{forces: Model.resets, deadLinks: Model.deadByResets},
 	})
+}
+
+func (f Fault) checkCuts(topo Topology) error {
+	separates := func(c cut) bool {
+		return slices.ContainsFunc(c.from, func(name string) bool { return len(without(c.to, []string{name})) > 0 })
+	}
+	if !f.hitsAny() && !f.hasRoles() && !slices.ContainsFunc(f.cuts(topo), separates) {
+		return errors.New("it cuts no link: put different endpoints on its sides")
+	}
+	return nil
 }
 
 func (f Fault) validateDegrade() error {
@@ -284,12 +298,19 @@ func (r *Runner) partition(x *running, o *occurrence) {
 			effects = append(effects, r.t.Cut(c.from, c.to, x.Mode))
 		}
 	}
+	o.holdLinks(effects)
+}
+
+// holdLinks keeps the effects on links in place until the occurrence heals.
+func (o *occurrence) holdLinks(effects []Effect) {
 	o.hold(effects)
+	o.record(evidence{item: wholeFault, standing: len(effects) > 0, whyNot: "it selected no link"})
 }
 
 func (r *Runner) reset(x *running, o *occurrence) {
 	n := r.t.Reset(r.sides(x))
 	o.count = func() int64 { return n }
+	o.record(evidence{item: wholeFault, standing: true})
 	x.reason = "no connection was open"
 }
 
@@ -314,7 +335,7 @@ func (r *Runner) degrade(x *running, o *occurrence) {
 			effects = append(effects, r.t.Degrade(c.from, c.to, x.Link))
 		}
 	}
-	o.hold(effects)
+	o.holdLinks(effects)
 }
 
 // hasUnknownVictim reports whether the run chooses the target. All its links then count as dead.

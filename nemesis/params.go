@@ -68,6 +68,18 @@ var params = []param{
 		f.To = s
 		return nil
 	}},
+	{"spare", "quorum", func(f *Fault) string {
+		if f.Spare {
+			return "quorum"
+		}
+		return ""
+	}, func(f *Fault, s string) error {
+		if s != "quorum" {
+			return fmt.Errorf("use quorum to spare the disks that a range cannot do without, or leave it out")
+		}
+		f.Spare = true
+		return nil
+	}},
 	nameParam("path", "lose-answer", func(f *Fault) *string { return &f.Path }),
 	nameParam("messages", "snapshot", func(f *Fault) *string { return &f.Messages }),
 	{"event", "crash", func(f *Fault) string { return f.Event }, parseRaceEvents},

@@ -18,6 +18,9 @@ func Parse(line string) (Fault, error) {
 		return Fault{}, err
 	}
 	p := parser{words: words, f: Fault{Times: 1}}
+	if n := len(words); n > 0 && words[n-1] == drawnMark {
+		p.words, p.f.Drawn = words[:n-1], true
+	}
 	for _, step := range []func() error{p.trigger, p.conditions, p.kind, p.who, p.duration, p.until, p.params} {
 		if err := step(); err != nil {
 			return Fault{}, err
@@ -250,13 +253,17 @@ func (p *parser) params() error {
 
 // allows reports whether the kind takes a parameter of that name.
 func (k Kind) allows(name string) bool {
-	return name == "times" || name == "every" || name == "disk" && k.Family() == Disk || slices.Contains(strings.Fields(kinds[k].params), name)
+	return name == "times" || name == "every" || name == "disk" && k.Family() == Disk || name == "spare" && k.LosesData() ||
+		slices.Contains(strings.Fields(kinds[k].params), name)
 }
 
 func (k Kind) takes() string {
 	names := strings.Fields(kinds[k].params)
 	if k.allows("disk") {
 		names = append(names, "disk")
+	}
+	if k.allows("spare") {
+		names = append(names, "spare")
 	}
 	return strings.Join(append(names, "times", "every"), ", ")
 }
@@ -281,7 +288,7 @@ func (f Fault) Validate() error {
 	if err := f.At.validate(); err != nil {
 		return err
 	}
-	if err := cmp.Or(f.validateAny(), f.validateRoles(), f.validateHold()); err != nil {
+	if err := cmp.Or(f.validateAny(), f.validateRoles(), f.validateDrawn(), f.validateHold()); err != nil {
 		return err
 	}
 	if f.For < 0 || f.For > maxDuration {

@@ -89,8 +89,7 @@ func (p *Plan) Sort() {
 	})
 }
 
-// Check says what a plan names, or wants, that the topology does not have. The index is that
-// of the fault, or -1.
+// Check returns the first fault that cannot work on the topology, by its index, or -1.
 func (p *Plan) Check(topo Topology) (int, error) {
 	nodes := Topology{Nodes: topo.Nodes, Spares: topo.Spares, Applications: topo.Applications}
 	for i, f := range p.Faults {
@@ -123,6 +122,11 @@ func (p *Plan) Check(topo Topology) (int, error) {
 		}
 		if at := f.At; at.Probe != "" && at.Node != Any && !slices.Contains(topo.everyone(), at.Node) {
 			return i, fmt.Errorf("%s: there is no endpoint %q in this topology: name one node that reaches the probe, or any", f, at.Node)
+		}
+		if feasible := kinds[f.Kind].feasible; feasible != nil && !f.Drawn {
+			if err := feasible(f, topo); err != nil {
+				return i, fmt.Errorf("%s: %w", f, err)
+			}
 		}
 	}
 	return -1, nil

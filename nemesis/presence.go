@@ -25,10 +25,16 @@ type presence struct {
 	alive []string // from the beginning
 }
 
-// present begins to count, for a fault that begins now.
-func (r *Runner) present(x *running, names []string) *presence {
+// present starts to count the endpoints that run under a fault, and records that as its evidence.
+func (r *Runner) present(x *running, o *occurrence, names []string) *presence {
 	x.reason = "no target was running"
-	return &presence{r: r, from: r.now(), names: names, alive: slices.DeleteFunc(slices.Clone(names), func(n string) bool { return !r.t.Alive(n) })}
+	all := presence{r: r, from: r.now(), names: names, alive: succeeded(names, r.t.Alive)}
+	for i, name := range names {
+		one := all
+		one.names = names[i : i+1]
+		o.record(evidence{item: name, count: one.Count, late: !kinds[x.Kind].lasting, whyNot: "it was not running"})
+	}
+	return &all
 }
 
 // Heal implements Effect.

@@ -21,35 +21,40 @@ func init() {
 		doc:  "processes crash, keeping their unsynced writes, and restart when the fault ends",
 		draw: (*swarm).recurringOutage, weight: 2, atProbes: true, clients: true,
 		apply: stopEach(Target.Crash), real: true,
-		cost: outage,
+		evidence: eachEndpoint,
+		cost:     outage,
 	})
 	define(CleanStop, definition{
 		name: "stop", family: Process, params: "stagger", lasting: true,
 		doc:  "processes shut down cleanly, without transferring leases",
 		draw: (*swarm).cleanStop, weight: 1,
 		apply: stopEach(Target.Stop), real: true,
-		cost: outage,
+		evidence: eachEndpoint,
+		cost:     outage,
 	})
 	define(Pause, definition{
 		name: "pause", family: Process, lasting: true,
 		doc:  "processes freeze while their clocks keep running",
 		draw: (*swarm).recurringOutage, weight: 1, atProbes: true, clients: true,
 		apply: (*Runner).pause, real: true,
-		cost: unresponsive,
+		evidence: eachEndpoint,
+		cost:     unresponsive,
 	})
 	define(SlowCPU, definition{
 		name: "slow-cpu", family: Process, params: "factor", needs: "factor", lasting: true,
 		doc:  "all computation is slower by a factor",
 		draw: drawFactor(2, 4, 10, 50, 200), weight: 1,
-		apply: (*Runner).slow,
-		cost:  slowdown(hopelessCPU),
+		apply:    (*Runner).slow,
+		evidence: eachEndpoint,
+		cost:     slowdown(hopelessCPU),
 	})
 	define(PowerLoss, definition{
 		name: "power-loss", family: Power, params: "stagger", lasting: true, nodes: true,
 		doc:  "machines lose power at the same instant, and some of their unsynced writes",
 		draw: (*swarm).powerLoss, weight: 1, atProbes: true,
-		apply: (*Runner).cutPower,
-		cost:  outage,
+		apply:    (*Runner).cutPower,
+		evidence: eachEndpoint,
+		cost:     outage,
 	})
 }
 
@@ -69,7 +74,12 @@ func slowdown(limit int64) *cost {
 func stopEach(stop func(Target, string) bool) applyFunc {
 	return func(r *Runner, x *running, o *occurrence) {
 		r.takeDown(x, o, "already down", func(names []string) []string {
-			return succeeded(names, func(name string) bool { return stop(r.t, name) })
+			return succeeded(names, func(name string) bool {
+				alive := r.t.Alive(name)
+				stopped := stop(r.t, name) && alive
+				o.recordAction(name, stopped, "it was already down")
+				return stopped
+			})
 		})
 	}
 }
@@ -87,6 +97,9 @@ func succeeded(names []string, try func(string) bool) (done []string) {
 func (r *Runner) cutPower(x *running, o *occurrence) {
 	r.takeDown(x, o, "already down", func(names []string) []string {
 		alive := succeeded(names, r.t.Alive)
+		for _, name := range names { // the disk of a crashed node loses its unsynced writes too
+			o.recordAction(name, !r.endpoint(name).spare && !r.endpoint(name).gone, "it was not a member")
+		}
 		return alive[:min(len(alive), r.t.PowerLoss(names))]
 	})
 }
@@ -158,6 +171,7 @@ func (r *Runner) pause(x *running, o *occurrence) {
 			count++
 		}
 	}
+	r.present(x, o, names)
 	x.reason = "already paused or down"
 	o.count = func() int64 { return count }
 	o.heal = func() {
@@ -172,7 +186,7 @@ func (r *Runner) pause(x *running, o *occurrence) {
 // slow slows processors. Of overlapping faults the hardest holds.
 func (r *Runner) slow(x *running, o *occurrence) {
 	names := r.victims(x)
-	o.count = r.present(x, names).Count
+	o.count = r.present(x, o, names).Count
 	set := func(e *endpoint) { r.t.SetSpeed(e.name, slices.Max(append([]int64{1}, e.slow...))) }
 	for _, n := range names {
 		e := r.endpoint(n)

@@ -21,8 +21,9 @@ func init() {
 		name: "race", family: Process, params: "event linger priority", needs: "event", lasting: true, holdsTask: true, overlaps: true,
 		doc:     "the task that reaches a probe or a wait is held until the event has been caused on its range or node; drawn only by races under [faults]",
 		example: "race for 4s event=crash linger=100ms", onRequest: true,
-		apply: (*Runner).arrangeRace,
-		cost:  stall,
+		apply:    (*Runner).arrangeRace,
+		evidence: asAWhole, supported: implements[RaceScheduler],
+		cost: stall,
 	})
 }
 
@@ -166,7 +167,7 @@ func drawRace(rng *rand.Rand, b Bounds, at Trigger, events []RaceEvent) Fault {
 
 func raceWith(rng *rand.Rand, b Bounds, at Trigger, event RaceEvent) Fault {
 	linger := pick(rng, []time.Duration{0, 0, 0, b.Election / 32, b.Election / 8, b.Election / 2, b.Election})
-	return Fault{At: at, Kind: Race, Who: [][]string{{Any}}, Times: 1, For: event.Limit + linger, Event: event.Name, Linger: linger}
+	return Fault{At: at, Kind: Race, Who: [][]string{{Any}}, Times: 1, For: event.Limit + linger, Event: event.Name, Linger: linger, Drawn: true}
 }
 
 // drawEventSequence returns one event, or several that follow each other. A rare point is held too
@@ -315,6 +316,8 @@ func (r *Runner) arrangeRace(x *running, o *occurrence) {
 	x.reason = "the event did not happen while the task was held"
 	c.poll = r.world.After(0, "nemesis", c.step)
 	o.count = func() int64 { return c.happened }
+	events := int64(len(c.events))
+	o.record(evidence{item: wholeFault, count: func() int64 { return c.happened / events }, whyNot: "an event did not happen while the task was held"})
 	o.heal = func() {
 		r.world.Stop(c.poll)
 		hold.Heal()

@@ -1,6 +1,7 @@
 package nemesis
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -26,48 +27,56 @@ func init() {
 		doc:  "leases are transferred to the named node, or to the next in turn",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 2, atProbes: true,
 		apply: askRanges(MoveLease), cost: &cost{forces: Model.restless, hinders: alwaysHinders},
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(LeaderTransfer, definition{
 		name: "leader-transfer", family: Ranges, params: "to", asks: true,
 		doc:  "Raft leadership is transferred to another node, once it has caught up",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 2, atProbes: true,
 		apply: askRanges(MoveLeader), cost: leaderChange,
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(ForcedElection, definition{
 		name: "campaign", family: Ranges, params: "to", asks: true,
 		doc:  "another node starts an election at once, and may lose it",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
 		apply: askRanges(Campaign), cost: leaderChange,
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(TruncateLog, definition{
 		name: "truncate-log", family: Ranges, asks: true,
 		doc:  "Raft logs are truncated, even if followers lag",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(CutLog), cost: &cost{forces: func(Model, force) []force { return nil }},
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(SplitRange, definition{
 		name: "split", family: Ranges, asks: true,
 		doc:  "ranges are split in the middle",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(Divide), cost: rangeChange,
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(MergeRanges, definition{
 		name: "merge", family: Membership, asks: true,
 		doc:  "ranges are merged with their right neighbours",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(Unite), cost: rangeChange,
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(MoveReplica, definition{
 		name: "move-replica", family: Membership, params: "to", asks: true,
 		doc:  "one replica of each range moves to the named node, or to the next in turn without one",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
 		apply: askRanges(MoveCopy), cost: rangeChange,
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 	define(ScatterRange, definition{
 		name: "scatter", family: Membership, asks: true,
 		doc:  "all replicas of a range but one move to other nodes, and the lease with them",
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1,
 		apply: askRanges(Scatter), cost: rangeChange,
+		evidence: eachSelector, feasible: Fault.checkRequest,
 	})
 }
 
@@ -113,42 +122,62 @@ func (f Fault) checkRanges(topo Topology) error {
 	return nil
 }
 
-// rangesOf lists the ranges that a fault of ranges hits at this moment, each once.
-func (r *Runner) rangesOf(x *running) []string {
-	var all []string
-	for _, s := range x.Who[0] {
-		var some []string
-		switch {
-		case isRange(s):
-			some = []string{s}
-		case s == "all": // whoever holds them, and those of the beginning also if nobody does
-			some = r.topo.ranges()
-			fallthrough
-		default:
-			for _, n := range r.topo.resolve(s, false) {
-				some = append(some, r.t.Leases(n)...)
-			}
-		}
-		for _, name := range some {
-			if !slices.Contains(all, name) {
-				all = append(all, name)
-			}
-		}
+// rangesOf returns the ranges that a selector stands for at this moment. It may repeat some.
+func (r *Runner) rangesOf(selector string) (all []string) {
+	if isRange(selector) {
+		return []string{selector}
+	}
+	if selector == "all" { // the initial ranges count even while they have no leaseholder
+		all = r.topo.ranges()
+	}
+	for _, n := range r.topo.resolve(selector, false) {
+		all = append(all, r.t.Leases(n)...)
 	}
 	return all
+}
+
+func needsRanges(_ Fault, topo Topology) error {
+	if topo.Ranges == 0 {
+		return errors.New("this system has no ranges: remove the fault")
+	}
+	return nil
+}
+
+// checkRequest returns an error if no range could ever carry out the request.
+func (f Fault) checkRequest(topo Topology) error {
+	nodes := Topology{Nodes: topo.All()}
+	for _, s := range f.Who[0] {
+		if !isRange(s) && len(nodes.resolve(s, false)) == 0 {
+			return fmt.Errorf("%s holds no leases: name ranges or nodes", s)
+		}
+	}
+	if topo.Ranges > 0 && f.Kind.allows("to") && len(nodes.Nodes) < 2 {
+		return errors.New("there is no other node to take over: add one")
+	}
+	return needsRanges(f, topo)
 }
 
 // askRanges returns the effect of a fault that sends a request to each of its ranges. The outcome
 // comes after the repetition has ended, so the effects are kept until the end of the run.
 func askRanges(kind RangeKind) applyFunc {
 	return func(r *Runner, x *running, o *occurrence) {
-		names := r.rangesOf(x)
-		x.reason = "every range refused the request"
-		if len(names) == 0 {
-			x.reason = fmt.Sprintf("%s held no lease", strings.Join(x.Who[0], ","))
-		}
-		for _, name := range names {
-			x.later(r.t.Range(name, RangeFault{Kind: kind, To: x.To}))
+		x.reason = fmt.Sprintf("%s held no lease", strings.Join(x.Who[0], ","))
+		requests := map[string]Effect{} // looked up only
+		for _, selector := range x.Who[0] {
+			names := r.rangesOf(selector)
+			if len(names) == 0 {
+				o.recordAction(selector, false, "it held no lease")
+			}
+			for i, name := range names {
+				if requests[name] == nil {
+					requests[name] = r.t.Range(name, RangeFault{Kind: kind, To: x.To})
+					x.later(requests[name])
+					x.reason = "every range refused the request"
+				}
+				if slices.Index(names, name) == i {
+					o.record(evidence{item: selector, part: name, count: requests[name].Count, late: true, whyNot: "the range refused the request"})
+				}
+			}
 		}
 	}
 }

@@ -44,18 +44,17 @@ type Report struct {
 	Nothing string
 }
 
-// spared reports that no disk was lost that should have been: a range would have lost most of
-// its copies.
+// spared reports whether a fault that loses data at once has left all its disks intact.
 func (r Report) spared() bool {
-	return (r.Fault.Kind == LoseDisk || r.Fault.Kind == ReplaceNode || r.Fault.Kind == BitRot) && r.Count == 0
+	return (kinds[r.Fault.Kind].destroys || r.Fault.Kind == BitRot) && r.Count == 0
 }
 
 // String is a line for a person.
 func (r Report) String() string {
 	if r.Nothing != "" {
-		return fmt.Sprintf("%s: NO EFFECT: %s", r.Fault, r.Nothing)
+		return fmt.Sprintf("%s: NO EFFECT: %s", r.Fault.Unmarked(), r.Nothing)
 	}
-	return fmt.Sprintf("%s: %d times from %s to %s, %d effects", r.Fault, r.Done, formatTime(r.Start), formatTime(r.End), r.Count)
+	return fmt.Sprintf("%s: %d times from %s to %s, %d effects", r.Fault.Unmarked(), r.Done, formatTime(r.Start), formatTime(r.End), r.Count)
 }
 
 // Runner carries out a plan. All of it happens in callbacks of the world's
@@ -88,6 +87,7 @@ type running struct {
 	Fault  // as it was last done: Any is who had reached the probe
 	report Report
 	active []*occurrence // those repetitions that are in force
+	begun  []*occurrence // all repetitions, by the index of their Hit
 	late   []lateEffect  // of repetitions that are over, but whose outcome comes later
 	reason string        // why the last attempt changed nothing
 
@@ -106,7 +106,8 @@ type occurrence struct {
 	count func() int64
 	timer env.Timer
 
-	rangeID int64 // of a held task
+	evidence []evidence
+	rangeID  int64 // of a held task
 }
 
 // endpoint is what the runner holds against one process. Faults overlap: it is
@@ -117,6 +118,8 @@ type endpoint struct {
 	paused  int     // faults that keep it frozen
 	slow    []int64 // factors in force
 	gone    bool    // its disk is lost and nobody replaces it
+	spare   bool    // it has not joined yet
+	leaving bool    // it was asked to decommission
 	clock   int     // clock faults in force that end of themselves
 	home    time.Duration
 	stepped bool // its clock was moved and not put back
@@ -144,6 +147,9 @@ func Run(world env.Process, t Target, plan *Plan, opt Options) *Runner {
 	r.points, r.roles = map[env.Probe]*point{}, map[roleKey]string{}
 	for _, name := range r.topo.everyone() {
 		r.endpoints = append(r.endpoints, &endpoint{name: name, home: t.ClockOffset(name)})
+	}
+	for _, p := range r.topo.Spares {
+		r.endpoint(p.Name).spare = true
 	}
 	r.reported, r.faults = mergePlans(plan, opt.Original)
 	for _, x := range r.faults {
@@ -204,11 +210,13 @@ func (r *Runner) once(x *running, reached string, rangeID int64) {
 		x.report.Start = r.now()
 	}
 	x.report.Done++
-	x.report.Hits = append(x.report.Hits, hit)
 	x.Fault = x.report.Fault.as(hit)
-	shown := x.report.Bound.as(hit)
+	hit.items = r.itemsOf(x.Fault)
+	x.report.Hits = append(x.report.Hits, hit)
+	shown := x.report.Bound.as(hit).Unmarked()
 	o := &occurrence{fault: shown, hit: len(x.report.Hits) - 1, heal: func() {}, count: func() int64 { return 0 }}
 	x.active = append(x.active, o)
+	x.begun = append(x.begun, o)
 	if x.edit != removed {
 		r.world.Log("nemesis: %s", shown)
 		kinds[x.Kind].apply(r, x, o)
@@ -232,6 +240,7 @@ func (r *Runner) heal(x *running, o *occurrence) {
 	if kinds[x.Kind].lasting && x.edit != removed {
 		r.world.Log("nemesis: healed: %s", o.fault)
 	}
+	o.settleEvidence()
 	x.report.add(o.hit, o.count())
 	x.report.end(o.hit, r.now())
 }
@@ -281,6 +290,11 @@ func (r *Runner) Reports() []Report {
 	for _, x := range r.reported {
 		rep := x.report
 		rep.Hits = slices.Clone(rep.Hits)
+		for i, o := range x.begun {
+			for _, e := range o.evidence {
+				rep.Hits[i].evidence = append(rep.Hits[i].evidence, e.settled())
+			}
+		}
 		for _, o := range x.active {
 			rep.add(o.hit, o.count())
 			rep.end(o.hit, r.now())

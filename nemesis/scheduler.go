@@ -20,20 +20,23 @@ func init() {
 		name: "hold", family: Process, lasting: true, holdsTask: true, until: true,
 		doc:     "the task that reaches a probe or a wait is delayed while its process runs; until probe \"name\" ends that early",
 		example: "hold for 4s", onRequest: true,
-		apply: withScheduler((*Runner).holdTask),
-		cost:  stall,
+		apply:    withScheduler((*Runner).holdTask),
+		evidence: asAWhole, supported: implements[Scheduler],
+		cost: stall,
 	})
 	define(Buggify, definition{
 		name: "buggify", family: Process, params: "rate path", needs: "path", lasting: true, onRequest: true,
-		doc:   "a rare but legal path is forced; the probes that start with buggify: name the paths",
-		apply: withScheduler((*Runner).buggify),
-		cost:  &cost{stalls: func(f Fault) bool { return f.Rate >= hopelessBuggify }, hinders: alwaysHinders},
+		doc:      "a rare but legal path is forced; the probes that start with buggify: name the paths",
+		apply:    withScheduler((*Runner).buggify),
+		evidence: eachEndpoint, supported: implements[Scheduler],
+		cost: &cost{stalls: func(f Fault) bool { return f.Rate >= hopelessBuggify }, hinders: alwaysHinders},
 	})
 	define(Intercept, definition{
 		name: "intercept", family: Network, params: "mode messages", needs: "messages", lasting: true, onRequest: true,
-		doc:   "messages of one kind are dropped, or held until the fault ends; the probes that start with message: name the kinds",
-		apply: withScheduler((*Runner).intercept),
-		cost:  stall,
+		doc:      "messages of one kind are dropped, or held until the fault ends; the probes that start with message: name the kinds",
+		apply:    withScheduler((*Runner).intercept),
+		evidence: eachEndpoint, supported: implements[Scheduler],
+		cost: stall,
 	})
 }
 
@@ -84,6 +87,7 @@ func (r *Runner) holdTask(x *running, o *occurrence) {
 	x.reason = "the task ended, or the fault did, before the task waited again"
 	o.rangeID, _ = r.scheduler.Running()
 	o.hold([]Effect{r.scheduler.HoldTask()})
+	o.record(evidence{item: wholeFault, count: o.count, whyNot: x.reason})
 }
 
 func (r *Runner) buggify(x *running, o *occurrence) {

@@ -4,6 +4,7 @@ import (
 	"math"
 	"math/rand/v2"
 	"slices"
+	"strings"
 )
 
 // maxSpread bounds the combinations that Spread looks at.
@@ -133,4 +134,59 @@ func (s *spread) offer(set []Place) {
 	if score == s.best {
 		s.sets = append(s.sets, names)
 	}
+}
+
+// groups are the sets of nodes that may hold the copies of a range under these faults.
+func (m Model) groups(in []*force) [][]string {
+	var gone, came []string
+	wished := false
+	for _, x := range in {
+		gone, came, wished = append(gone, x.gone...), append(came, x.came...), wished || x.Kind == Configure
+	}
+	if len(m.Copies) == 0 || len(gone)+len(came) == 0 && !wished {
+		return m.Groups
+	}
+	var now Topology
+	for _, p := range m.Topology.Nodes {
+		if !slices.Contains(gone, p.Name) {
+			now.Nodes = append(now.Nodes, p)
+		}
+	}
+	for _, p := range m.Topology.Spares {
+		if slices.Contains(came, p.Name) && !slices.Contains(gone, p.Name) {
+			now.Nodes = append(now.Nodes, p)
+		}
+	}
+	key := strings.Join(names(now.Nodes), ",")
+	if wished {
+		key += " anywhere"
+	}
+	if _, ok := m.spreads[key]; !ok {
+		all := slices.Clone(m.Groups)
+		for _, c := range m.Copies {
+			all = append(all, Spread(now, c.N, c.Against)...)
+		}
+		if wished {
+			all = append(all, pairsOf(names(now.Nodes))...)
+		}
+		m.spreads[key] = all
+	}
+	return m.spreads[key]
+}
+
+// pairsOf lists sets of three such that any two nodes are together in one. Where copies
+// are after a new wish, and on the way there, only the system knows: whoever loses one
+// node keeps a quorum, and whoever loses two may not.
+func pairsOf(nodes []string) [][]string {
+	var all [][]string
+	for i, a := range nodes {
+		for k := i + 1; k < len(nodes); k++ {
+			if third := nodes[(k+1)%len(nodes)]; third != a {
+				all = append(all, []string{a, nodes[k], third})
+			} else if len(nodes) > 2 {
+				all = append(all, []string{a, nodes[k], nodes[i+1]})
+			}
+		}
+	}
+	return all
 }

@@ -46,11 +46,11 @@ func DrawStorm(rng *rand.Rand, n int, b Bounds) (faults []Fault) {
 	}
 	for range rng.IntN(maxStormHolds + 1) {
 		length := b.Election >> (3 + rng.IntN(3))
-		faults = append(faults, Fault{At: early(), Kind: HoldTask, Who: [][]string{{Any}}, For: length, Times: stormRepetitions, Every: 2 * length})
+		faults = append(faults, Fault{At: early(), Kind: HoldTask, Who: [][]string{{Any}}, For: length, Times: stormRepetitions, Every: 2 * length, Drawn: true})
 	}
 	paths := withPrefix(b.Probes, env.BuggifyPrefix)
 	for _, i := range rng.Perm(len(paths))[:min(len(paths), rng.IntN(maxStormPaths+1))] {
-		faults = append(faults, Fault{At: Trigger{T: b.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: b.To - b.From, Times: 1, Path: paths[i]})
+		faults = append(faults, Fault{At: Trigger{T: b.From}, Kind: Buggify, Who: [][]string{{"all"}}, For: b.To - b.From, Times: 1, Path: paths[i], Drawn: true})
 	}
 	return faults
 }

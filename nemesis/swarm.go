@@ -209,8 +209,9 @@ func (g *swarm) snapshot() swarm {
 	return s
 }
 
-// accept adds a fault to the plan unless the plan would break its bounds.
+// accept adds a fault to the plan, marked as drawn, unless the plan would break its bounds.
 func (g *swarm) accept(f Fault) bool {
+	f.Drawn = true
 	if f.At.Probe == "" {
 		if f.At.T+f.For >= g.To {
 			f.For = g.To - f.At.T

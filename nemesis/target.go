@@ -186,6 +186,8 @@ type DiskFault struct {
 
 	Sectors int64 // of DiskRot and DiskUnreadable
 	Disk    int   // which disk of the node, from 1; 0: all
+	// Force applies a fault that corrupts data even if a range cannot do without the disk.
+	Force bool
 }
 
 // RangeKind is what can be asked of a range.

@@ -17,21 +17,27 @@ func init() {
 		name: "upgrade", family: Process, params: "stagger version", lasting: true, nodes: true,
 		doc:   "programs or database nodes shut down cleanly, and restart as their next version or the given one; version=1 rolls back",
 		check: Fault.checkUpgrade, onRequest: true,
-		apply: (*Runner).upgradeNodes,
-		cost:  outage,
+		apply:    (*Runner).upgradeNodes,
+		evidence: eachEndpoint, supported: implements[Upgrader], exempts: Topology.hasOneVersion,
+		cost: outage,
 	})
 	define(Finalize, definition{
 		name: "finalize", family: Process, nodes: true,
 		doc:   "SET CLUSTER SETTING version runs on the node, and then on others until it succeeds or finds an old build; needs [upgrade]",
 		check: Fault.checkFinalize, onRequest: true,
-		apply: (*Runner).finalize,
-		cost:  &cost{down: true},
+		apply:    (*Runner).finalize,
+		evidence: eachEndpoint, supported: implements[Finalizer],
+		cost: &cost{down: true},
 	})
 }
 
 func (r *Runner) upgradeNodes(x *running, o *occurrence) {
 	r.takeDown(x, o, "had no other version to run", func(names []string) []string {
-		return succeeded(names, func(name string) bool { return r.upgrade(name, x.Version) })
+		return succeeded(names, func(name string) bool {
+			upgraded := r.upgrade(name, x.Version)
+			o.recordAction(name, upgraded, "it had no other version to run")
+			return upgraded
+		})
 	})
 }
 
@@ -71,6 +77,10 @@ func (f Fault) checkUpgrade(topo Topology) error {
 		return fmt.Errorf("%s: none of these nodes runs a program with %d versions: list later versions as upgrades in [program], or add [upgrade] for the two builds of the database", f, needed)
 	}
 	return nil
+}
+
+func (topo Topology) hasOneVersion(name string) bool {
+	return slices.ContainsFunc(slices.Concat(topo.All(), topo.Applications), func(p Place) bool { return p.Name == name && p.Versions < 2 })
 }
 
 func (topo Topology) finalizes() bool { return len(topo.Nodes) > 0 && topo.Nodes[0].Finalizes }
@@ -121,7 +131,7 @@ func (r *Runner) finalize(x *running, o *occurrence) {
 	x.reason = "no node answered before the run ended"
 	if f, ok := r.t.(Finalizer); ok {
 		for _, name := range r.victims(x) {
-			x.later(f.Finalize(name))
+			o.await(x, name, f.Finalize(name))
 		}
 	}
 }

@@ -261,7 +261,7 @@ func (r *Report) addFaultsAndMarks(d *diagramData) {
 	}
 	for _, f := range r.Faults {
 		for _, s := range f.Spells {
-			if s.Start > last || s.End < first || len(d.Faults) >= maxDiagramFaults {
+			if s.Missed || s.Start > last || s.End < first || len(d.Faults) >= maxDiagramFaults {
 				continue
 			}
 			item := diagramItem{Start: max(s.Start, first), End: min(s.End, last), Op: -1, Class: familyOf(f.Family), Label: cmp.Or(f.Kind, faultKind(f.Line))}

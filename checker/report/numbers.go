@@ -68,6 +68,9 @@ func (r *Report) series() series {
 			continue
 		}
 		for _, x := range f.Spells {
+			if x.Missed {
+				continue
+			}
 			end := x.End
 			if end == history.Never {
 				end = span

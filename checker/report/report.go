@@ -119,6 +119,8 @@ type Spell struct {
 	// Start and End are virtual ns; history.Never as End means that it never healed.
 	Start, End int64
 	Effects    int64
+	// Missed is set if the fault affected none of its targets. Charts then leave the spell out.
+	Missed bool
 }
 
 // Cost is how many messages went between nodes for each acknowledged operation of a kind,

@@ -76,6 +76,9 @@ func (r *Report) timeline() []timelineRow {
 	span := r.span()
 	for _, f := range r.Faults {
 		for _, x := range f.Spells {
+			if x.Missed {
+				continue
+			}
 			on := rowsOf(x, at)
 			if len(on) == 0 {
 				name := "cluster"

@@ -82,7 +82,7 @@ func (o *Outcome) addMeasurements(system *measure.Set) {
 	s.Values, s.Series = append(s.Values, system.Values...), append(s.Series, system.Series...)
 	for _, f := range o.StartedFaults() {
 		for _, each := range f.Each() {
-			s.Faults = append(s.Faults, measure.Period{Name: f.Fault.String(), From: time.Duration(each.Start), To: time.Duration(each.End)})
+			s.Faults = append(s.Faults, measure.Period{Name: f.Fault.Unmarked().String(), From: time.Duration(each.Start), To: time.Duration(each.End)})
 		}
 	}
 	o.Measurements = s

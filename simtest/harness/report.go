@@ -87,10 +87,11 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 	o.addCauses(page, q, out)
 	addTopology(page, o.Topology, out.RoundTrips)
 	for _, f := range o.StartedFaults() {
-		shown := report.Fault{Line: f.Fault.String(), Kind: f.Fault.Kind.String(), Family: f.Fault.Kind.Family().String(), Effects: f.Count, Nothing: f.Nothing}
+		shown := report.Fault{Line: f.Fault.Unmarked().String(), Kind: f.Fault.Kind.String(), Family: f.Fault.Kind.Family().String(), Effects: f.Count, Nothing: f.Nothing}
 		shown.Cut = f.Cut(o.Topology, o.Healed)
 		for _, each := range f.Each() {
-			spell := report.Spell{Targets: each.Fault.Targets(o.Topology), Start: int64(each.Start), End: int64(each.End), Effects: each.Count}
+			spell := report.Spell{Targets: each.Struck(o.Topology), Start: int64(each.Start), End: int64(each.End), Effects: each.Count}
+			spell.Missed = len(spell.Targets) == 0 && len(each.Fault.Targets(o.Topology)) > 0
 			shown.Spells = append(shown.Spells, spell)
 		}
 		page.Faults = append(page.Faults, shown)

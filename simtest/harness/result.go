@@ -70,7 +70,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		out.RoundTrips = append(out.RoundTrips, run.RoundTrip{From: t.A, To: t.B, Min: int64(t.Min), Max: int64(t.Max), Assumed: t.Assumed})
 	}
 	for _, f := range o.StartedFaults() {
-		count := run.FaultCount{Kind: f.Fault.Kind.String(), Fault: f.Fault.String(), Effects: f.Count, Unit: "effects", Nothing: f.Nothing}
+		count := run.FaultCount{Kind: f.Fault.Kind.String(), Fault: f.Fault.Unmarked().String(), Effects: f.Count, Unit: "effects", Nothing: f.Nothing}
 		if f.Done > 0 {
 			count.Lasted, count.Cut = int64(f.End-f.Start), f.Cut(o.Topology, o.Healed)
 		}

@@ -162,7 +162,7 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 		notes = append(notes, fmt.Sprintf("the start times of the scenario's faults were scaled to fit -duration %v", q.Duration))
 	}
 	if q.Plan != "" {
-		text, err := nemesis.ReadText(q.Plan)
+		text, err := spec.ReadPlan(q.Plan)
 		if err != nil {
 			return nil, &run.UsageError{What: err.Error(), Remedy: "each run writes its plan.txt into its folder below simulate-out"}
 		}

@@ -59,6 +59,6 @@ func (s *Scenario) decodeLegacy(text string, lines *outline, defaultRegions []Re
 	}
 	// The old format kept faults that lay after the window, where they never began.
 	plan.Faults = slices.DeleteFunc(plan.Faults, s.startsLate)
-	s.Faults.Families, s.Faults.Kinds, s.Faults.Plan = []string{}, nil, PlanLines(plan)
+	s.Faults.Families, s.Faults.Kinds, s.Faults.Plan = []string{}, nil, markDrawn(PlanLines(plan))
 	return nil
 }

@@ -93,6 +93,7 @@ func (s *Scenario) decode(text string, lines *outline, defaultRegions []Region) 
 	for _, section := range s.Sections {
 		section.Complete(s, lines.has)
 	}
+	s.recognizeStoredRun(lines.has)
 	if !lines.has("faults", "to") {
 		s.coverWrittenPlan(lines.has)
 	}

@@ -189,7 +189,7 @@ func (r *Resolved) Pin(base network.Config) *Scenario {
 	s.Seed = r.Seed
 	s.bindOriginal(r.Plan)
 	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Plan = []string{}, nil, 0, PlanLines(r.Plan)
-	s.Faults.Storm = false
+	s.Faults.Storm, s.Faults.MarksDrawn = false, true
 	s.Clocks.Offsets = nil
 	for _, d := range r.Offsets {
 		s.Clocks.Offsets = append(s.Clocks.Offsets, Duration(d))

@@ -111,6 +111,9 @@ type Faults struct {
 	// Original, if not nil, is the plan from which Plan was derived: see nemesis.Options. It is a
 	// pointer because an empty original plan differs from none.
 	Original *[]string `toml:"original-plan,omitempty"`
+	// MarksDrawn is set in a stored run whose plan marks its drawn faults. Earlier releases stored runs
+	// without marks, and Parse adds them.
+	MarksDrawn bool `toml:"marks-drawn,omitempty"`
 }
 
 // The values of Faults.Expect.

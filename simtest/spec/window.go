@@ -116,12 +116,20 @@ func (s *Scenario) SetDuration(d time.Duration) (movedFaults bool) {
 // a fault that the scenario had before, or that waits for a probe. The error is an *Error with the
 // line.
 func (s *Scenario) SetPlan(text string) error {
+	own, err := s.parsePlan()
+	if err != nil {
+		own = &nemesis.Plan{}
+	}
+	marked := hasMarks(text)
 	plan, places, n := &nemesis.Plan{}, s.Places(), 0
 	for line := range strings.Lines(strings.ReplaceAll(text, "\u00a0", " ")) { // pasted from a web page
 		n++
 		p, err := parsePlanLine(line, places)
 		if err != nil {
 			return &Error{Line: n, Err: err}
+		}
+		if !marked && strings.TrimSpace(line) == strings.TrimSpace(p.String()) {
+			p.InheritMarks(own) // the plan.txt of an earlier release has none
 		}
 		plan.Faults = append(plan.Faults, p.Faults...)
 	}
@@ -132,8 +140,8 @@ func (s *Scenario) SetPlan(text string) error {
 	}
 	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Storm = []string{}, nil, 0, false
 	var mayBeCut []string
-	if own, err := s.parsePlan(); err == nil {
-		mayBeCut = PlanLines(own)
+	for _, f := range own.Faults {
+		mayBeCut = append(mayBeCut, f.String(), f.Unmarked().String())
 	}
 	for _, f := range plan.Faults {
 		if f.At.Probe != "" {
@@ -148,6 +156,7 @@ func (s *Scenario) SetPlan(text string) error {
 // plan keeps a quorum is dropped. Drawn faults still keep one. mayBeCut is as for coverPlanExcept.
 func (s *Scenario) replacePlan(p *nemesis.Plan, mayBeCut []string) {
 	s.Faults.Plan = PlanLines(p)
+	s.Faults.MarksDrawn = s.Faults.MarksDrawn || s.Seed != 0
 	if s.Faults.Expect == ExpectAvailable {
 		s.Faults.Expect, s.Faults.MinAvailable, s.Faults.Probes = ExpectSafe, Whole, false
 	}
