@@ -58,7 +58,12 @@ func FirstAnswer(h *history.History, include func(client string) bool) int64 {
 // booting is no outage. If a fault began earlier, at firstFault, the time from there to the clients'
 // first answer is an outage. A system that never answers is measured from the first request.
 func UptimeAfterStartup(h *history.History, include func(client string) bool, firstFault int64) Uptime {
-	whole, serves := UptimeOf(h, include), FirstAnswer(h, nil)
+	return UptimeAtPrecision(h, include, firstFault, MinOutage)
+}
+
+// UptimeAtPrecision is like UptimeAfterStartup, with shortest in place of MinOutage.
+func UptimeAtPrecision(h *history.History, include func(client string) bool, firstFault, shortest int64) Uptime {
+	whole, serves := measureUptime(h, include, shortest), FirstAnswer(h, nil)
 	if serves == history.Never || whole.Span == 0 {
 		return whole
 	}
@@ -70,7 +75,7 @@ func UptimeAfterStartup(h *history.History, include func(client string) bool, fi
 		whole.Outages = slices.Insert(later, 0, Window{firstFault, first})
 	}
 	for _, w := range whole.Outages {
-		if w.From = max(w.From, u.Start); w.To-w.From >= MinOutage {
+		if w.From = max(w.From, u.Start); w.To-w.From >= shortest {
 			u.Outages, u.Down = append(u.Outages, w), u.Down+w.To-w.From
 		}
 	}
@@ -80,6 +85,10 @@ func UptimeAfterStartup(h *history.History, include func(client string) bool, fi
 // UptimeOf measures availability by time for the clients that include accepts; nil accepts all.
 // Only an answer to a request of the workload ends an outage.
 func UptimeOf(h *history.History, include func(client string) bool) Uptime {
+	return measureUptime(h, include, MinOutage)
+}
+
+func measureUptime(h *history.History, include func(client string) bool, shortest int64) Uptime {
 	requests, answers := requestsOf(h, func(op *history.Op) bool {
 		return (op.Purpose == history.ForWorkload || delaysWorkload(op)) && (include == nil || include(op.Client))
 	}, isServed)
@@ -90,7 +99,7 @@ func UptimeOf(h *history.History, include func(client string) bool) Uptime {
 	// since is the start of the current period without an answer; busy is the end of the latest request.
 	since, busy := requests[0].From, requests[0].From
 	finish := func(to int64) {
-		if to-since >= MinOutage {
+		if to-since >= shortest {
 			u.Outages = append(u.Outages, Window{since, to})
 			u.Down += to - since
 		}

@@ -81,6 +81,7 @@ func CheckDocs() []CheckDoc {
 		{"recovery", "after a failure no range is unavailable for longer than failover takes: with default knobs 2.5 s for a drained node, 18.5 s for a node or zone, 20 s for a region, and more if transactions hold locks (liveness)"},
 		{"require", "the probes and range events of the scenario's [require] occurred often enough; if not, the run is vacuous"},
 		{"slo", "the latency and availability objectives of the scenario's [slo] are met (liveness)"},
+		{"obligations", "each written fault, invariant, objective, script and requirement was carried out; if not, the run is vacuous or unknown"},
 		{"availability", "reports availability by time, region and operation; never fails"},
 	}
 }

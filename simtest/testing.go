@@ -24,7 +24,7 @@ const shortSeeds = 3
 
 // Run makes the runs of the seeds from first to last, each as a subtest: -run 'TestX/seed_7$' makes one of them again. With -short it
 // makes the first three. When the test's time is nearly over it makes no more, and says so. A run that fails writes its report to the test's
-// folder of artifacts (go test -artifacts).
+// folder of artifacts (go test -artifacts). What depends on chance, such as a written fault at a probe, must happen in some run.
 func Run(t *testing.T, s *System, first, last uint64) {
 	t.Helper()
 	if first > last {
@@ -33,15 +33,20 @@ func Run(t *testing.T, s *System, first, last uint64) {
 	if testing.Short() {
 		last = min(last, first+shortSeeds-1)
 	}
+	var sum runTotals
+	defer sum.requireObligations(t)
 	longest := time.Duration(0)
 	for seed := first; seed <= last; seed++ {
 		if end, ok := t.Deadline(); ok && time.Until(end) < 3*longest+time.Second {
 			t.Logf("seeds %d to %d were not run: the test's time is nearly over", seed, last)
+			if seed == first {
+				t.Error("simtest: vacuous: no seed was run; raise -timeout")
+			}
 			return
 		}
 		t.Run(fmt.Sprintf("seed %d", seed), func(t *testing.T) {
 			start := time.Now()
-			runOne(t, s, run.Request{Scenario: s.Name, Seed: seed})
+			sum.add(runOne(t, s, run.Request{Scenario: s.Name, Seed: seed}))
 			longest = max(longest, time.Since(start))
 		})
 	}
@@ -54,16 +59,21 @@ func Replay(t *testing.T, s *System, file string) {
 	runOne(t, s, run.Request{Scenario: file, Seed: seed})
 }
 
-func runOne(t *testing.T, s *System, q run.Request) {
+// runOne makes a run, logs its warnings, and fails the test unless the run is ok.
+func runOne(t *testing.T, s *System, q run.Request) *run.Result {
 	t.Helper()
 	q.Out, q.Failures = filepath.Join(t.ArtifactDir(), "report"), true
 	r, err := Systems{s}.Run(q)
 	if err != nil {
 		t.Fatal(err)
 	}
+	for _, warning := range r.Warnings {
+		t.Log("warning:", warning)
+	}
 	if r.Exit != run.ExitOK {
 		t.Errorf("%s\nagain: go test -run '%s$'\n%s", explain(r), strings.ReplaceAll(regexp.QuoteMeta(t.Name()), "/", "$/"), reportLine(q.Out))
 	}
+	return r
 }
 
 // reportLine says where the report of a failure is. Without -artifacts, go test removes that folder before anyone could open it.
@@ -90,7 +100,7 @@ func explain(r *run.Result) string {
 
 // Check has rapid draw runs: the seed, how many of each region's nodes and clients there are, the knobs and which faults of the seed's plan
 // happen. What fails it makes smaller, prints as a scenario that Replay takes, and reports as Run does. Its flags apply: -rapid.checks,
-// -rapid.seed.
+// -rapid.seed. A small case may see too little for a verdict, but some case must be ok, and each written fault must happen in some case.
 func Check(t *testing.T, s *System) {
 	t.Helper()
 	if err := (Systems{s}).Check(run.Request{Scenario: s.Name, Seed: 1}); err != nil { // which prepares it as well
@@ -102,6 +112,7 @@ func Check(t *testing.T, s *System) {
 			writeFound(t, s, least)
 		}
 	}()
+	var sum runTotals
 	rapid.Check(t, func(t *rapid.T) {
 		c := s.drawScenario(t)
 		q := run.Request{Scenario: s.Name, Seed: c.Seed}
@@ -113,11 +124,15 @@ func Check(t *testing.T, s *System) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if out := harness.Summarize(q, o); out.Exit != run.ExitOK && out.Exit != run.ExitVacuous && out.Exit != run.ExitUnknown { // one client may see little
+		out := harness.Summarize(q, o)
+		sum.add(out)
+		if out.Exit != run.ExitOK && out.Exit != run.ExitVacuous && out.Exit != run.ExitUnknown { // one client may see little
 			least = c
 			t.Fatalf("%s\nits scenario:\n%s", explain(out), c)
 		}
 	})
+	sum.requireVerdict(t)
+	sum.requireObligations(t)
 }
 
 // drawScenario has rapid draw a pinned scenario.

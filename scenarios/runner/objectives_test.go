@@ -45,7 +45,7 @@ func TestObjectives(t *testing.T) {
 		{name: "the window covers the plan", keys: `faults.plan = ["at T+6s crash region:us-east-1 for 12s"]`, slo: `longest-outage = "11s"`,
 			exit: run.ExitLiveness, summary: "for all clients (objective: 11s)"},
 		{name: "a written window cuts it", keys: `faults = { to = "8s", plan = ["at T+6s crash region:us-east-1 for 12s"] }`, slo: `longest-outage = "11s"`,
-			summary: "longest outage", warns: "it lasts 2s instead of 12s"},
+			exit: run.ExitVacuous, summary: "longest outage", warns: "it lasts 2s instead of 12s"},
 		{name: "the boot is no outage", slo: `availability = "100%"`, summary: "also met for each of us-east-1, us-east-2"},
 		{name: "a fault during the boot is one", keys: `faults.plan = ["at T+1s crash all for 7s"]`, slo: `longest-outage = "6s"`,
 			exit: run.ExitLiveness, summary: "for all clients"},
@@ -62,7 +62,7 @@ func TestObjectives(t *testing.T) {
 				t.Fatal(err)
 			}
 			v := r.Verdicts[slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Check == harness.SLOCheck })]
-			if r.Exit != c.exit || v.Exit() != c.exit || !strings.Contains(v.Summary, c.summary) {
+			if r.Exit != c.exit || (v.Exit() == run.ExitLiveness) != (c.exit == run.ExitLiveness) || v.Exit() == run.ExitVacuous || !strings.Contains(v.Summary, c.summary) {
 				t.Errorf("exit %d with %+v, want %d and %q", r.Exit, v, c.exit, c.summary)
 			}
 			if warnings := strings.Join(r.Warnings, "\n"); !strings.Contains(warnings, c.warns) || (warnings == "") != (c.warns == "") {

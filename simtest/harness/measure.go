@@ -80,12 +80,18 @@ func (o *Outcome) addMeasurements(system *measure.Set) {
 	}
 	s := o.requests().Measure(system.Window, o.Options.Measure.Phases)
 	s.Values, s.Series = append(s.Values, system.Values...), append(s.Series, system.Series...)
+	s.Faults = o.faultPeriods()
+	o.Measurements = s
+}
+
+// faultPeriods returns when each repetition of a fault was in force.
+func (o *Outcome) faultPeriods() (periods []measure.Period) {
 	for _, f := range o.StartedFaults() {
 		for _, each := range f.Each() {
-			s.Faults = append(s.Faults, measure.Period{Name: f.Fault.Unmarked().String(), From: time.Duration(each.Start), To: time.Duration(each.End)})
+			periods = append(periods, measure.Period{Name: f.Fault.Unmarked().String(), From: each.Start, To: each.End})
 		}
 	}
-	o.Measurements = s
+	return periods
 }
 
 // requests returns the outcome's history in the form that objectives and metrics need.

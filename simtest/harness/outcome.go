@@ -65,6 +65,7 @@ type Outcome struct {
 	unlocated []string // the checks for whose violations Explain found no event
 
 	reached map[string]int64 // how often each probe and event was reached
+	ledger  *ledger
 }
 
 // ProbeCount is how often a probe was reached.
@@ -73,13 +74,16 @@ type ProbeCount struct {
 	Count int64
 }
 
-// Judge runs the checks on the run so far, and returns its outcome.
+// Judge runs the checks on the run so far, and returns its outcome. The outcome is ok only if every
+// obligation has evidence.
 func (r *Run) Judge() *Outcome {
 	o := &Outcome{
 		Resolved: r.Resolved, Setup: r.setup, Options: r.opt, History: r.Recorder.History(), Moments: r.moments,
 		Faults: r.Nemesis.Reports(), Findings: r.Sim.Findings(), End: r.Sim.Now(), Cut: r.Cut, StoppedAt: r.stoppedAt,
 		Events: r.Sim.Events(), Hash: r.Sim.Hash(), Checkpoints: r.Sim.Checkpoints(), Recorded: r.Sim.Recorded(), Why: r.Sim.Why,
+		ledger: newLedger(r.setup.Obligations()),
 	}
+	o.recordFaults()
 	// From here on the plan and the reports name the probes that wildcards have chosen.
 	o.Plan = nemesis.Bound(o.Faults[:len(o.Plan.Faults)])
 	for i := range o.Faults {
@@ -106,15 +110,18 @@ func (r *Run) Judge() *Outcome {
 	if o.Cut {
 		o.Verdicts = append(o.Verdicts, r.judgePrefix(o)...)
 	} else {
-		o.Verdicts = append(o.Verdicts, r.Deployment.Judge(o)...)
+		own := r.Deployment.Judge(o)
+		o.requireJudgment(own)
+		o.Verdicts = append(o.Verdicts, own...)
 	}
 	if slo := r.Scenario.SLO; slo != nil && !o.Cut {
-		o.Verdicts = append(o.Verdicts, judgeSLO(slo, o.requests(), r.windowEnd()))
+		o.Verdicts = append(o.Verdicts, o.judgeSLO(slo, r.windowEnd()))
 	}
 	o.reached, o.Spaces = r.countReached(), r.Sim.Spaces().Counts()
 	if len(r.Scenario.Require) > 0 && !o.Cut && !r.setup.Real {
-		o.Verdicts = append(o.Verdicts, judgeRequired(r.Scenario.Require, o.reached))
+		o.Verdicts = append(o.Verdicts, o.judgeRequired())
 	}
+	o.Verdicts = append(o.Verdicts, judgeObligations(o.Obligations(), o.Verdicts)...)
 	if len(recorded.Ops) > 0 {
 		requests := o.requests()
 		requests.History = recorded

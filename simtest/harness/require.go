@@ -75,13 +75,16 @@ func (r *Run) countReached() map[string]int64 {
 }
 
 // judgeRequired returns a vacuous verdict if an event happened less often than [require] demands.
-func judgeRequired(required, reached map[string]int64) checker.Verdict {
+// It records the count of each.
+func (o *Outcome) judgeRequired() checker.Verdict {
+	required, reached := o.Scenario.Require, o.reached
 	var met, missed []string
 	for _, name := range slices.Sorted(maps.Keys(required)) {
 		count, known := reached[name]
 		text := fmt.Sprintf("%q: %d of the required %d", name, count, required[name])
 		if count >= required[name] {
 			met = append(met, text)
+			o.RecordVerdict(spec.Requirement(name), checker.Verdict{Check: requireCheck, Valid: checker.OK, Summary: text}, "")
 			continue
 		}
 		// A name with one of Setup.EventPrefixes could not be checked before the run.
@@ -91,6 +94,7 @@ func judgeRequired(required, reached map[string]int64) checker.Verdict {
 			}
 		}
 		missed = append(missed, text)
+		o.RecordVerdict(spec.Requirement(name), checker.Verdict{Check: requireCheck, Valid: checker.Vacuous, Summary: text}, "add the faults or the load that cause it")
 	}
 	if len(missed) > 0 {
 		return checker.Verdict{Check: requireCheck, Valid: checker.Vacuous, Summary: "too few events: " + strings.Join(missed, "; ")}

@@ -57,7 +57,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
-		Features: o.Features, Spaces: o.Spaces, Warnings: o.warnings(),
+		Features: o.Features, Spaces: o.Spaces, Warnings: o.Setup.warnings(),
 	}
 	if o.Setup.Real {
 		out.Trace, out.Checkpoints = run.NoTrace, nil
@@ -85,6 +85,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		}
 	}
 	o.addVerdicts(out)
+	o.addObligations(out)
 	out.Usage = usageError(o.Verdicts, out.Verdicts)
 	o.addEvents(q, out)
 	if o.Reporter != nil {

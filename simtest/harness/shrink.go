@@ -40,7 +40,9 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 		x = shrink.New(whole, first, cfg)
 		x.Reduce()
 	}
-	return run.Shrunk{Text: x.Least().String(), Story: shrink.Describe(whole, x.Least())}, nil
+	least := x.Least().Clone()
+	least.WaiveCutFaults() // otherwise the file would be vacuous once the bug is fixed
+	return run.Shrunk{Text: least.String(), Story: shrink.Describe(whole, x.Least())}, nil
 }
 
 // executeTrial executes a run and finds the time of its first safety violation. The caller sets Fails.

@@ -18,28 +18,53 @@ const SLOCheck = "slo"
 
 // objectiveResult is the verdict on one objective for one group of clients.
 type objectiveResult struct {
-	valid checker.Valid
-	text  string
+	obligation spec.Obligation
+	valid      checker.Valid
+	text       string
 }
 
-// judgeSLO checks the objectives between the warm-up and the scenario's duration, for all clients
-// and for those of each region. The start-up is left out, but faults are no excuse. An objective
-// that covers no request is vacuous.
-func judgeSLO(slo *spec.SLO, requests measure.Requests, end time.Duration) checker.Verdict {
-	v := checker.Verdict{Check: SLOCheck, Valid: checker.OK}
-	if first, _ := requests.FirstAnswer(); first >= end && len(requests.History.Ops) > 0 {
-		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("the system never served: no request of the workload was answered in %v", end)
-		return v
+// sloJudge judges the objectives of one run.
+type sloJudge struct {
+	slo      *spec.SLO
+	requests measure.Requests
+	window   measure.Period
+	faults   []measure.Period
+	// roundTrip is the longest between any two machines while no fault is active.
+	roundTrip time.Duration
+}
+
+// judgeSLO checks the objectives between the warm-up and the given end, and records the result of
+// each. The start-up is left out, but faults are no excuse.
+func (o *Outcome) judgeSLO(slo *spec.SLO, end time.Duration) checker.Verdict {
+	j := &sloJudge{slo: slo, requests: o.requests(), faults: o.faultPeriods()}
+	j.window = j.requests.AfterStartup(measure.Period{From: time.Duration(slo.Warmup), To: end})
+	for _, trip := range o.Scenario.RoundTrips(o.Setup.Network) {
+		j.roundTrip = max(j.roundTrip, trip.Max)
 	}
-	window := requests.AfterStartup(measure.Period{From: time.Duration(slo.Warmup), To: end})
-	overall := judgeClients(slo, requests, "", window)
-	results, regions := slices.Clone(overall), slices.Compact(slices.Sorted(maps.Values(requests.Regions)))
+	v, overall := j.judge()
+	for _, r := range overall {
+		o.RecordVerdict(r.obligation, checker.Verdict{Check: SLOCheck, Valid: r.valid, Summary: r.text}, "")
+	}
+	return v
+}
+
+// judge returns the verdict for all clients and for those of each region, and the results for all
+// clients. An objective that the run could not have missed is vacuous.
+func (j *sloJudge) judge() (v checker.Verdict, overall []objectiveResult) {
+	v = checker.Verdict{Check: SLOCheck, Valid: checker.OK}
+	overall = j.judgeClients("")
+	if first, _ := j.requests.FirstAnswer(); first >= j.window.To && len(j.requests.History.Ops) > 0 {
+		v.Valid, v.Summary = checker.Violation, fmt.Sprintf("the system never served: no request of the workload was answered in %v", j.window.To)
+		return v, overall
+	}
+	results, regions := slices.Clone(overall), slices.Compact(slices.Sorted(maps.Values(j.requests.Regions)))
 	var judged []string
 	if len(regions) > 1 {
 		for _, region := range regions {
 			// A region need not make every kind of request.
-			own := slices.DeleteFunc(judgeClients(slo, requests, region, window), func(r objectiveResult) bool { return r.valid == checker.Vacuous })
-			if results = append(results, own...); len(own) > 0 {
+			own := slices.DeleteFunc(j.judgeClients(region), func(r objectiveResult) bool { return r.valid == checker.Vacuous })
+			results = append(results, own...)
+			if len(own) > 0 {
 				judged = append(judged, region)
 			}
 		}
@@ -56,7 +81,7 @@ func judgeSLO(slo *spec.SLO, requests measure.Requests, end time.Duration) check
 			v.Details = append(v.Details, r.valid.String()+": "+r.text)
 		}
 	}
-	return v
+	return v, overall
 }
 
 // joinResults returns the texts of the results with the given verdict.
@@ -72,38 +97,21 @@ func joinResults(results []objectiveResult, valid checker.Valid) string {
 
 // judgeClients judges the objectives for the clients of a region, or for all if it is "". An
 // objective that names its own region is judged once, with those for all clients.
-func judgeClients(slo *spec.SLO, requests measure.Requests, region string, window measure.Period) []objectiveResult {
-	results := judgeUptime(slo, requests, region, window)
-	for _, objective := range slo.Latency {
+func (j *sloJudge) judgeClients(region string) []objectiveResult {
+	results := j.judgeUptime(region)
+	for _, objective := range j.slo.Latency {
 		if region == "" || objective.Region == "" {
 			objective.Region = cmp.Or(objective.Region, region)
-			results = append(results, judgeLatency(objective, requests, window))
+			r := judgeLatency(objective, j.requests, j.window)
+			r.obligation = objective.Obligation()
+			results = append(results, r)
 		}
 	}
 	return results
 }
 
-// judgeUptime judges the objectives on availability and on the longest outage.
-func judgeUptime(slo *spec.SLO, requests measure.Requests, region string, window measure.Period) (results []objectiveResult) {
-	if slo.Availability == nil && slo.LongestOutage == nil {
-		return nil
-	}
-	down, longest, ok := requests.Downtime(region, window)
-	if !ok || window.To <= window.From { // a replayed session may end before the warm-up
-		return []objectiveResult{{checker.Vacuous, "no request was made after the warm-up"}}
-	}
-	if want := slo.Availability; want != nil {
-		length := (window.To - window.From + time.Microsecond - 1).Microseconds()
-		got := spec.Percent((length - down.Microseconds()) * int64(spec.Whole) / length)
-		results = append(results, resultOf(got >= *want, "available %s of the time for %s (objective: %s)", got, clientsName(region), *want))
-	}
-	if want := slo.LongestOutage; want != nil {
-		results = append(results, resultOf(longest <= time.Duration(*want), "longest outage %v for %s (objective: %s)", longest.Round(time.Millisecond), clientsName(region), *want))
-	}
-	return results
-}
-
-// judgeLatency judges a latency objective. A request that failed or got no answer was too slow.
+// judgeLatency judges a latency objective. A request that failed or got no answer was too slow. A
+// share of 99.9 % is met only by at least 1,000 requests, since fewer cannot show one in a thousand.
 func judgeLatency(want spec.LatencyObjective, requests measure.Requests, window measure.Period) objectiveResult {
 	what := "requests"
 	if want.Operation != "" {
@@ -128,9 +136,13 @@ func judgeLatency(want spec.LatencyObjective, requests measure.Requests, window 
 		if down, _, _ := requests.Downtime(want.Region, window); down > 0 && down == window.To-window.From {
 			return resultOf(false, "no %s were answered (objective: %s within %s)", what, want.Share, want.Within)
 		}
-		return objectiveResult{checker.Vacuous, fmt.Sprintf("no %s were made after the warm-up (the run's operations: %q)", what, requests.Kinds(window))}
+		return vacuous("no %s were made after the warm-up (the run's operations: %q)", what, requests.Kinds(window))
 	}
 	got := spec.Percent(fast * int64(spec.Whole) / total)
+	if slow := int64(spec.Whole - want.Share); got >= want.Share && slow > 0 && total*slow < int64(spec.Whole) {
+		needed := (int64(spec.Whole) + slow - 1) / slow
+		return vacuous("%d %s cannot show that %s are answered within %s: that takes %d; raise the duration or the rate", total, what, want.Share, want.Within, needed)
+	}
 	return resultOf(got >= want.Share, "%s of %d %s were answered within %s (objective: %s)", got, total, what, want.Within, want.Share)
 }
 
@@ -144,7 +156,11 @@ func clientsName(region string) string {
 
 func resultOf(met bool, format string, args ...any) objectiveResult {
 	if met {
-		return objectiveResult{checker.OK, fmt.Sprintf(format, args...)}
+		return objectiveResult{valid: checker.OK, text: fmt.Sprintf(format, args...)}
 	}
-	return objectiveResult{checker.Violation, fmt.Sprintf(format, args...)}
+	return objectiveResult{valid: checker.Violation, text: fmt.Sprintf(format, args...)}
+}
+
+func vacuous(format string, args ...any) objectiveResult {
+	return objectiveResult{valid: checker.Vacuous, text: fmt.Sprintf(format, args...)}
 }

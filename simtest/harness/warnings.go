@@ -23,6 +23,9 @@ func (s *Setup) warnings() []string {
 		if cut := f.Cut(s.Topology, f.At.T, s.Healed); cut != "" && s.isWritten(f) {
 			warnings = append(warnings, s.cutWarning(f, cut))
 		}
+		if slo := s.Scenario.SLO; slo != nil && spec.Duration(f.At.T) < slo.Warmup && !f.Drawn {
+			warnings = append(warnings, fmt.Sprintf("`%s` starts in the warm-up, and the objectives are judged only from T+%s", f, slo.Warmup))
+		}
 	}
 	if slo := s.Scenario.SLO; slo != nil && len(slo.Latency) > 0 && !s.OpenLoop {
 		warnings = append(warnings, closedLoopWarning)
@@ -31,25 +34,10 @@ func (s *Setup) warnings() []string {
 }
 
 func (s *Setup) cutWarning(f nemesis.Fault, cut string) string {
-	return fmt.Sprintf("the fault window ends at T+%v and cuts `%s` short: %s; raise \"to\" in [faults]", s.Healed, f, cut)
+	return fmt.Sprintf("the fault window ends at T+%v and cuts `%s` short: %s; raise \"to\" in [faults]", s.Healed, f.Unmarked(), cut)
 }
 
 // isWritten reports whether a fault is the scenario's own. It parses the plan, so callers ask it last.
 func (s *Setup) isWritten(f nemesis.Fault) bool {
 	return slices.Contains(spec.PlanLines(s.Scenario.Plan()), f.String())
-}
-
-// warnings adds to those of the setup what depends on the run's timing. It leaves out drawn faults
-// and those of recorded runs, whose lengths the user did not choose.
-func (o *Outcome) warnings() []string {
-	warnings := o.Setup.warnings()
-	for i, planned := range o.Setup.Plan.Faults[:min(len(o.Setup.Plan.Faults), len(o.Faults))] {
-		if planned.At.Probe == "" || o.Scenario.Seed != 0 {
-			continue
-		}
-		if cut := o.Faults[i].Cut(o.Topology, o.Healed); cut != "" && o.Setup.isWritten(planned) {
-			warnings = append(warnings, o.Setup.cutWarning(planned, cut))
-		}
-	}
-	return warnings
 }

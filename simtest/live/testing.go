@@ -9,9 +9,10 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/scenarios"
+	"simulacrum/simtest/run"
 )
 
-// ForTest starts a session that ends with the test, and is judged then: a violation fails the test. A test that fails prints the line that
+// ForTest starts a session that ends with the test, and is judged then: any verdict but ok fails the test. A test that fails prints the line that
 // replays its session, whose files stay in Config.Dir, or in a new folder for temporary files if that is empty.
 func ForTest(t testing.TB, cfg Config) *Session {
 	t.Helper()
@@ -48,16 +49,26 @@ func ForTest(t testing.TB, cfg Config) *Session {
 	return s
 }
 
+// reportViolations fails the test for each verdict that is not ok, and logs what the session did not test.
 func reportViolations(t testing.TB, res *scenarios.Result) {
 	for _, v := range res.Verdicts {
-		if v.Valid != checker.Violation {
+		// A test that has skipped itself claims nothing, so it may have done too little.
+		if v.Valid == checker.OK || v.Valid != checker.Violation && t.Skipped() {
 			continue
 		}
 		text := v.Check + ": " + v.Summary
-		if len(v.Details) > 0 {
+		if v.Valid != checker.Violation {
+			text = v.Valid.String() + ": " + text
+		}
+		if len(v.Details) > 0 && v.Details[0] != v.Summary {
 			text += "\n" + v.Details[0]
 		}
 		t.Error(text)
+	}
+	for _, ob := range res.Outcome().Obligations() {
+		if ob.Status == run.StatusNotThisRun {
+			t.Log("not tested:", ob)
+		}
 	}
 	for _, caveat := range res.Caveats() {
 		t.Log(caveat)
@@ -92,9 +103,10 @@ const mostCommits = 10_000
 // tell these two apart, and must come to the right result in both. It ends when a test makes fewer than i commits. Each run has a new cluster.
 //
 // A run that fails names the statements of its commit, and prints the line that replays it. Commits of Config.Setup are not counted.
+// A test without any such commit fails as vacuous.
 func EachCommit(t *testing.T, cfg Config, test func(t *testing.T, s *Session)) {
 	t.Helper()
-	dir := cfg.Dir
+	dir, skipped := cfg.Dir, false
 	run := func(name, fault string) (ok, reached bool) {
 		reached = true // what -run leaves out says nothing about the number of commits
 		ok = t.Run(name, func(t *testing.T) {
@@ -108,6 +120,7 @@ func EachCommit(t *testing.T, cfg Config, test func(t *testing.T, s *Session)) {
 				}
 			}
 			defer func() { reached = fault == "" || s.Cut() != nil }() // t.Fatal leaves from the middle of the test
+			defer func() { skipped = t.Skipped() }()
 			test(t, s)
 			if fault != "" && s.Cut() == nil && !t.Failed() {
 				t.Log("nothing was cut: the test makes fewer commits")
@@ -125,6 +138,9 @@ func EachCommit(t *testing.T, cfg Config, test func(t *testing.T, s *Session)) {
 				cut := fmt.Sprintf("cut %s commit %d", when, n)
 				_, more[when] = run(cut, cut)
 			}
+		}
+		if n == 1 && !more["after"] && !more["before"] && !skipped {
+			t.Error("vacuous: the test commits no write, so no connection was cut; it must connect to the session's URL")
 		}
 	}
 }

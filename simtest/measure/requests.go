@@ -91,20 +91,33 @@ func (r Requests) Kinds(p Period) []string {
 // waited nor made a request in it.
 func (r Requests) Downtime(region string, p Period) (total, longest time.Duration, ok bool) {
 	p = r.AfterStartup(p)
+	outages, ok := r.Waits(region, p, checker.MinOutage)
+	for _, outage := range outages {
+		d := min(outage.To, p.To) - max(outage.From, p.From)
+		total += d
+		longest = max(longest, d)
+	}
+	return total, longest, ok
+}
+
+// Waits returns the times of at least the given length in which the clients of a region ("" for all)
+// had requests outstanding and got no answer. Each overlaps the period, and may extend beyond it.
+// ok is as for Downtime.
+func (r Requests) Waits(region string, p Period, shortest time.Duration) (waits []Period, ok bool) {
 	if first, _ := r.FirstAnswer(); first >= p.To || checker.FirstAnswer(r.History, r.clientsOf(region)) == history.Never {
 		asked := slices.ContainsFunc(r.Select("", region), func(op *history.Op) bool { return op.Call < int64(p.To) })
 		if !asked {
-			return 0, 0, false
+			return nil, false
 		}
-		return p.To - p.From, p.To - p.From, true
+		return []Period{p}, true
 	}
-	for _, outage := range checker.UptimeAfterStartup(r.History, r.clientsOf(region), r.firstFault()).Outages {
-		if d := min(time.Duration(outage.To), p.To) - max(time.Duration(outage.From), p.From); d > 0 {
-			total, longest = total+d, max(longest, d)
+	for _, w := range checker.UptimeAtPrecision(r.History, r.clientsOf(region), r.firstFault(), int64(shortest)).Outages {
+		if min(w.To, int64(p.To)) > max(w.From, int64(p.From)) {
+			waits = append(waits, Period{From: time.Duration(w.From), To: time.Duration(w.To)})
 		}
 	}
 	overlaps := func(op *history.Op) bool { return op.Call < int64(p.To) && op.Return >= int64(p.From) }
-	return total, longest, total > 0 || slices.ContainsFunc(r.Select("", region), overlaps)
+	return waits, len(waits) > 0 || slices.ContainsFunc(r.Select("", region), overlaps)
 }
 
 // Measure returns the metrics that come from the history, for the window and for each phase.

@@ -48,6 +48,11 @@ type Result struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// Caveats are the warnings that limit what an ok means. A sweep prints those of all its runs.
 	Caveats []string `json:"caveats,omitempty"`
+	// Obligations are all that the user wrote for the run, each with its evidence.
+	Obligations []Obligation `json:"obligations,omitempty"`
+	// Conditions name the scenario's settings that need not change a run, and say why. They are set for
+	// a request with Sample.
+	Conditions []string `json:"conditional_settings,omitempty"`
 	// Triage is set by simulate exec if the command or a check failed under faults.
 	Triage *Triage `json:"triage,omitempty"`
 	// FirstAnswer is when a request of the workload was first answered; 0: none was.

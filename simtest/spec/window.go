@@ -94,7 +94,11 @@ func (s *Scenario) coverPlanExcept(mayBeCut []string) {
 
 // SetDuration changes the duration, and scales the fault window with it. If the
 // plan exceeds that window, the start times of its faults are scaled too, which SetDuration reports.
+// The new window may cut faults short: see WaiveCutFaults.
 func (s *Scenario) SetDuration(d time.Duration) (movedFaults bool) {
+	if Duration(d) < s.Duration && s.SLO == nil { // objectives would pass because the faults are shorter
+		defer s.WaiveCutFaults()
+	}
 	ratio := float64(d) / float64(s.Duration)
 	scale := func(t Duration) Duration {
 		return Duration(min(time.Duration(float64(t)*ratio).Round(time.Millisecond), d))
@@ -109,6 +113,23 @@ func (s *Scenario) SetDuration(d time.Duration) (movedFaults bool) {
 	}
 	s.replacePlan(p, PlanLines(p))
 	return true
+}
+
+// WaiveCutFaults marks the faults that the window cuts short as drawn. It is for callers that shorten
+// a run on request: a run still warns of such a fault, but is not vacuous for it.
+func (s *Scenario) WaiveCutFaults() {
+	if _, invalid := s.validateTopology(); invalid != nil {
+		return
+	}
+	s.Faults.Plan = slices.Clone(s.Faults.Plan)
+	for i, line := range s.Faults.Plan {
+		f, err := nemesis.Parse(line)
+		// A drawn loss of data may be spared, which would change the run.
+		if err == nil && !f.Kind.LosesData() && f.Cut(s.Places(), f.EarliestStart(), time.Duration(s.Faults.To)) != "" {
+			f.Drawn = true
+			s.Faults.Plan[i] = f.String()
+		}
+	}
 }
 
 // SetPlan makes the text of a plan file the scenario's only faults, and extends the fault window to

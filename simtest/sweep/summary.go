@@ -54,6 +54,8 @@ type tally struct {
 	Coverage run.Coverage            `json:"coverage,omitempty"`          // of guest programs, over all runs
 	Missing  []string                `json:"missing_events,omitempty"`    // required events that never occurred
 	Caveats  []string                `json:"caveats,omitempty"`
+
+	Obligations run.Tally `json:"obligations,omitempty"`
 }
 
 // EnoughRuns is the number of runs from which a required event or goal that never occurred makes a
@@ -144,6 +146,7 @@ func (sum *summary) add(r *run.Result) {
 	}
 	t.Ranges, t.Goals = addCounts(t.Ranges, r.Ranges), addGoals(t.Goals, r.Goals)
 	t.Caveats = addCaveats(t.Caveats, r.Caveats)
+	t.Obligations.Add(r.Obligations)
 	t.Coverage = t.Coverage.Union(r.Coverage)
 	if len(r.Ranges) > 0 {
 		t.Counted++
@@ -179,6 +182,7 @@ func (sum *summary) merge(other *summary) {
 		}
 		t.Ranges, t.Goals = addCounts(t.Ranges, o.Ranges), addGoals(t.Goals, o.Goals)
 		t.Caveats = addCaveats(t.Caveats, o.Caveats)
+		t.Obligations.Merge(o.Obligations)
 		t.Coverage = t.Coverage.Union(o.Coverage)
 		for signature, g := range o.Groups {
 			t.group(signature, g)
@@ -229,8 +233,8 @@ func (t *tally) blame(check string, b blameCount) {
 	t.Blame[check] = b
 }
 
-// missing returns the required events and goals that no run had. Those that are meant to be rare
-// count only from EnoughRuns runs on.
+// missing returns the required events, goals and obligations that no run had. Those that are meant
+// to be rare count only from EnoughRuns runs on.
 func (t *tally) missing() []string {
 	var kinds []string
 	for _, e := range t.Ranges {
@@ -241,6 +245,11 @@ func (t *tally) missing() []string {
 	for _, e := range t.Goals {
 		if e.Count == 0 && (e.Always || t.Runs >= EnoughRuns) {
 			kinds = append(kinds, e.Kind)
+		}
+	}
+	for _, c := range t.Obligations {
+		if c.Vacuous() {
+			kinds = append(kinds, c.Title)
 		}
 	}
 	return kinds

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -113,6 +114,9 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 		return nil, err
 	}
 	res, err := s.conclude(r.console.Name())
+	if err == nil {
+		r.requireFaults(s, res)
+	}
 	if err == nil && r.findings {
 		goal := run.EventCount{Check: checkCommand, Kind: "a result other than an injected error", Always: true}
 		if !s.untested {
@@ -127,6 +131,29 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 		r.repeatFlags.Store(seed, r.faultFlags(faults))
 	}
 	return res, err
+}
+
+// requireFaults makes each -fault a goal of the sweep, even if that has only one run. Faults that the
+// seed has drawn are no obligations.
+func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
+	isFault := func(ob run.Obligation) bool { return ob.Kind == "injection" || ob.Kind == "fault" }
+	res.Obligations = slices.DeleteFunc(res.Obligations, isFault)
+	if r.fixed == nil {
+		return
+	}
+	add := func(name string, effects int64) {
+		res.Goals = append(res.Goals, run.EventCount{Check: checkInjected, Kind: "the fault `" + name + "`", Count: min(effects, 1), Always: true})
+	}
+	for _, in := range s.Injections {
+		if in.Fault.Action == outside.ClusterFault {
+			add(in.Name(), int64(in.At)) // its effects are among those of the nemesis, below
+		} else {
+			add(in.Name(), in.Effects)
+		}
+	}
+	for _, f := range s.Faults {
+		add(f.Fault.Kind.String(), f.Count) // its time differs between runs
+	}
 }
 
 // runByName runs the suite with a seed's faults at the statements that they would have hit in the run

@@ -31,6 +31,7 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 		fmt.Fprintf(w, "\nverdicts\n")
 		c.reportVerdicts(w, q, r.Verdicts)
 	}
+	reportObligations(w, r.Obligations)
 	if len(r.Warnings) > 0 {
 		fmt.Fprintf(w, "\nwarnings\n%s\n", Indent(strings.Join(r.Warnings, "\n")))
 	}
@@ -55,6 +56,15 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 	reportBreakdown(w, r)
 	if len(r.Files) > 0 {
 		fmt.Fprintf(w, "\nfiles\n%s\n", Indent(strings.Join(r.Files, "\n")))
+	}
+}
+
+func reportObligations(w io.Writer, obligations []run.Obligation) {
+	if len(obligations) > 0 {
+		fmt.Fprintln(w, "\nobligations")
+	}
+	for _, ob := range obligations {
+		fmt.Fprintf(w, "  %s: %s\n", ob.Status, OneLine(ob.String()))
 	}
 }
 

@@ -1,0 +1,63 @@
+package run
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+)
+
+// Tally counts how many runs of one scenario had each obligation, and how many met it. It is sorted
+// by title, so the order in which runs are added does not matter.
+type Tally []ObligationCount
+
+// ObligationCount is an entry of a Tally.
+type ObligationCount struct {
+	Title string `json:"obligation"`
+	Runs  int    `json:"runs"`
+	Met   int    `json:"met"`
+	// Reason is the evidence and the remedy of a run that did not meet it.
+	Reason string `json:"reason,omitempty"`
+}
+
+// Add counts the obligations of a run.
+func (t *Tally) Add(obligations []Obligation) {
+	for _, ob := range obligations {
+		c := ObligationCount{Title: ob.Title(), Runs: 1, Met: 1}
+		if ob.Status != StatusMet && ob.Status != StatusPartlyMet {
+			c.Met, c.Reason = 0, ob.reason()
+		}
+		t.Merge(Tally{c})
+	}
+}
+
+// Merge adds the counts of other runs.
+func (t *Tally) Merge(other Tally) {
+	for _, c := range other {
+		i, found := slices.BinarySearchFunc(*t, c, func(a, b ObligationCount) int { return cmp.Compare(a.Title, b.Title) })
+		if !found {
+			*t = slices.Insert(*t, i, c)
+			continue
+		}
+		sum := &(*t)[i]
+		sum.Runs += c.Runs
+		sum.Met += c.Met
+		sum.Reason = max(sum.Reason, c.Reason)
+	}
+}
+
+// NeverMet returns the obligations that no run has met.
+func (t Tally) NeverMet() Tally {
+	return slices.DeleteFunc(slices.Clone(t), func(c ObligationCount) bool { return c.Met > 0 })
+}
+
+// Vacuous reports whether the obligation makes its sweep vacuous. One that only a single run had
+// does not, since a single run only warns.
+func (c ObligationCount) Vacuous() bool { return c.Met == 0 && c.Runs > 1 }
+
+// String describes an obligation that was never met.
+func (c ObligationCount) String() string {
+	if c.Runs == 1 {
+		return fmt.Sprintf("not tested: %s: %s", c.Title, c.Reason)
+	}
+	return fmt.Sprintf("not tested in any of %d runs: %s: %s", c.Runs, c.Title, c.Reason)
+}
