@@ -17,6 +17,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/version"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 	"simulacrum/internal/twobuilds"
 )
@@ -132,6 +133,7 @@ func fileStates(t *testing.T, dir string) map[string]string {
 }
 
 func TestRollingUpgradeUnderPgbench(t *testing.T) {
+	soak.Only(t) // .ci/run has a step for it
 	if _, err := exec.LookPath("pgbench"); err != nil {
 		t.Skip("pgbench is not installed")
 	}

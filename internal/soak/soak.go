@@ -1,5 +1,6 @@
 // Package soak selects the size of randomized and exhaustive tests. A plain go test runs a quick
 // sample of each. With SIMULACRUM_SOAK=1, which the nightly workflow sets, they run in full.
+// With -short, the tests that call [Slow] are skipped.
 package soak
 
 import (
@@ -14,6 +15,25 @@ const Variable = "SIMULACRUM_SOAK"
 
 // Enabled reports whether tests run at their full sizes.
 func Enabled() bool { return os.Getenv(Variable) != "" }
+
+// Slow skips a test under go test -short. A test calls it if it takes more than about a quarter of
+// a second of processor time, unless it is the main test of its package.
+func Slow(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("slow: runs without -short")
+	}
+}
+
+// Only skips a test except in a soak run. It is for tests that have no quick size, such as those
+// that build an old commit.
+func Only(t testing.TB) {
+	t.Helper()
+	Slow(t)
+	if !Enabled() {
+		t.Skipf("runs with %s=1", Variable)
+	}
+}
 
 // Size returns full in a soak run, and quick otherwise.
 func Size[T any](quick, full T) T {

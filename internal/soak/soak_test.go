@@ -1,10 +1,42 @@
 package soak
 
 import (
+	"flag"
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
 )
+
+func TestSkips(t *testing.T) {
+	defer flag.Set("test.short", fmt.Sprint(testing.Short()))
+	runs := func(marker func(testing.TB)) (ran bool) {
+		recorder := &skipRecorder{TB: t}
+		marker(recorder)
+		return !recorder.skipped
+	}
+	for _, c := range []struct {
+		short, soak string
+		slow, only  bool
+	}{{"true", "", false, false}, {"true", "1", false, false}, {"false", "", true, false}, {"false", "1", true, true}} {
+		if err := flag.Set("test.short", c.short); err != nil {
+			t.Fatal(err)
+		}
+		t.Setenv(Variable, c.soak)
+		if slow, only := runs(Slow), runs(Only); slow != c.slow || only != c.only {
+			t.Errorf("%+v: Slow runs: %t, Only runs: %t", c, slow, only)
+		}
+	}
+}
+
+// skipRecorder keeps these skips out of CI's list of skipped tests.
+type skipRecorder struct {
+	testing.TB
+	skipped bool
+}
+
+func (r *skipRecorder) Skip(...any)          { r.skipped = true }
+func (r *skipRecorder) Skipf(string, ...any) { r.skipped = true }
 
 func TestSizes(t *testing.T) {
 	count := func(t *testing.T) (n int) {

@@ -18,9 +18,7 @@ import (
 // simulate builds the command, and tells the hash that it will know itself by.
 func simulate(t *testing.T) (program, hash string) {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("builds the command and makes many runs: not with -short")
-	}
+	soak.Slow(t)
 	t.Setenv("GITHUB_ACTIONS", "") // its sweeps are none of the job that runs the tests
 	program = filepath.Join(t.TempDir(), "simulate")
 	if err := source.BuildCommand(".", "simulacrum/cmd/simulate", program); err != nil {
@@ -50,9 +48,10 @@ func storedRun(scenario string, seed uint64) *run.Result {
 
 // A million stored runs are summed up in 5 s of processor time and 300 MB. A quick test has a tenth.
 func TestMillionRuns(t *testing.T) {
+	soak.Slow(t)
 	// Linux starts a child's peak memory at that of its parent, which other tests have raised.
 	const alone = "SWEEP_TEST_ALONE"
-	if os.Getenv(alone) == "" && !testing.Short() {
+	if os.Getenv(alone) == "" {
 		t.Setenv(alone, "1")
 		out, err := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v").CombinedOutput()
 		if err != nil {
