@@ -2,6 +2,9 @@ package main
 
 import (
 	"fmt"
+	"go/ast"
+	"go/parser"
+	"go/token"
 	"go/types"
 	"log"
 	"maps"
@@ -50,11 +53,15 @@ func relative(path string) string {
 	return path
 }
 
-// load type-checks a checkout. With NeedDeps it reads the sources, which takes a small part of the
-// time that compiling export data would.
+// load type-checks the declarations of a checkout. With NeedDeps it reads the sources, which takes
+// a small part of the time that compiling export data would.
 func load(dir string) module {
 	const mode = packages.NeedName | packages.NeedTypes | packages.NeedImports | packages.NeedDeps
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode}, "./...")
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: mode, ParseFile: parseDeclarations}, "./...")
+	for p := range packages.Postorder(loaded) {
+		// Without the bodies, many imports are unused.
+		p.Errors = slices.DeleteFunc(p.Errors, func(e packages.Error) bool { return strings.HasSuffix(e.Msg, " and not used") })
+	}
 	if err != nil || packages.PrintErrors(loaded) > 0 {
 		log.Fatalf("cannot load %s: %v", dir, err)
 	}
@@ -63,6 +70,21 @@ func load(dir string) module {
 		m[relative(p.PkgPath)] = p.Types
 	}
 	return m
+}
+
+// parseDeclarations parses a file and drops the bodies of its functions, which are no part of the
+// API and take most of the time to check. An endless loop is a valid body for any signature.
+func parseDeclarations(fset *token.FileSet, name string, source []byte) (*ast.File, error) {
+	file, err := parser.ParseFile(fset, name, source, parser.SkipObjectResolution)
+	if err != nil {
+		return nil, err
+	}
+	for _, decl := range file.Decls {
+		if f, ok := decl.(*ast.FuncDecl); ok && f.Body != nil {
+			f.Body.List = []ast.Stmt{&ast.ForStmt{Body: &ast.BlockStmt{}}}
+		}
+	}
+	return file, nil
 }
 
 // public returns the packages that other modules can import.
