@@ -161,6 +161,18 @@ func newApp(t *testing.T) (*app, *fake, *bytes.Buffer, *bytes.Buffer) {
 	return &app{&cli.Runs{Console: c, Runner: f, Build: func() (string, error) { return "0123456789ab", nil }, Help: help}}, f, &out, &errs
 }
 
+func TestBareCommandPointsToHelp(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, args := range [][]string{nil, {"-seed", "1"}} {
+		a, _, out, _ := newApp(t)
+		a.run(args)
+		text := out.String()
+		if strings.Contains(text, "simulate help\n") != (args == nil) || !strings.HasSuffix(text, "\nsimulate -scenario calm -seed 1\n") {
+			t.Errorf("simulate %q prints:\n%s", args, text)
+		}
+	}
+}
+
 // brief leaves the paragraphs out that do not belong to the claim of a golden.
 func brief(text string) string {
 	var kept []string

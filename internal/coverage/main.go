@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
+
+	"simulacrum/internal/status"
 )
 
 type options struct {
@@ -22,6 +24,7 @@ type options struct {
 }
 
 func main() {
+	status.Enable()
 	var o options
 	flag.DurationVar(&o.budget, "budget", 15*time.Minute, "processor `time` after which no more runs start")
 	flag.StringVar(&o.code, "code", "sql", "the `code` to measure: sql for db/sql, or kv for the rest of db")
@@ -89,6 +92,7 @@ func measure(out io.Writer, o options) (err error) {
 
 // build compiles the instrumented binary and discards the counters of an earlier one.
 func build(o options) error {
+	defer status.Begin("building simulate with coverage counters").End()
 	if err := errors.Join(os.RemoveAll(o.counters()), os.RemoveAll(o.probes()), os.MkdirAll(o.counters(), 0o777)); err != nil {
 		return err
 	}
@@ -180,7 +184,7 @@ func report(out io.Writer, o options) error {
 
 func goTool(args ...string) (string, error) {
 	cmd := exec.Command("go", args...)
-	cmd.Stderr = os.Stderr
+	cmd.Stderr = status.Writer(os.Stderr)
 	out, err := cmd.Output()
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", cmd, err)

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"simulacrum/internal/source"
+	"simulacrum/internal/status"
 	"simulacrum/internal/twobuilds"
 )
 
@@ -32,6 +33,7 @@ type Binary struct {
 // Build compiles the command of the module at root with the files of replace in
 // place of the module's own, into a file below dir.
 func Build(root, pkg, dir, name string, replace map[string]string) (Binary, error) {
+	defer status.Begin("building " + pkg + ": " + name).End()
 	b := Binary{Path: filepath.Join(dir, name)}
 	err := withOverlay(dir, name, replace, func(flags []string) error { return source.BuildCommand(root, pkg, b.Path, flags...) })
 	if err != nil {
@@ -88,6 +90,7 @@ func withOverlay(dir, name string, replace map[string]string, build func(flags [
 
 // compileTests builds the test binary of a package of the module at root.
 func compileTests(root, dir string, replace map[string]string, bin, pkg string) error {
+	defer status.Begin("building the tests of " + pkg).End()
 	return withOverlay(dir, "tests", replace, func(flags []string) error {
 		cmd := exec.Command("go", slices.Concat([]string{"test", "-c", "-vet=off", noDebugInfo, "-o", bin}, flags, []string{pkg})...)
 		cmd.Dir = root

@@ -14,9 +14,13 @@ import (
 	"time"
 
 	"simulacrum/internal/shard"
+	"simulacrum/internal/status"
 )
 
-func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
+func main() {
+	status.Enable()
+	os.Exit(run(os.Args[1:], status.Writer(os.Stdout), status.Writer(os.Stderr)))
+}
 
 // run is the command: it returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"text/tabwriter"
 	"time"
+
+	"simulacrum/internal/status"
 )
 
 // Config is one measurement.
@@ -110,6 +112,7 @@ func (l *Lab) say(format string, args ...any) {
 
 // Measure patches, builds and sweeps one mutant.
 func (l *Lab) Measure(m Mutant) Score {
+	defer status.Begin("testing mutant " + m.ID).End()
 	start := time.Now()
 	s := Score{Mutant: m}
 	s.Broken = l.measure(&s)

@@ -13,6 +13,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+
+	"simulacrum/internal/status"
 )
 
 // A switched build contains several mutants, of which the environment selects one. Each mutated
@@ -256,6 +258,7 @@ func writeSwitched(root, dir string, mutants []Mutant, watch bool) error {
 
 // compileSwitched builds packages of the switched source in dir.
 func compileSwitched(dir, output string, pkgs ...string) error {
+	defer status.Begin("building the source with all mutants").End()
 	cmd := exec.Command("go", append([]string{"build", "-buildvcs=false", "-trimpath", noDebugInfo, "-o", output}, pkgs...)...)
 	cmd.Dir = dir
 	if out, err := cmd.CombinedOutput(); err != nil {

@@ -14,6 +14,8 @@ import (
 	"slices"
 
 	"golang.org/x/tools/go/packages"
+
+	"simulacrum/internal/status"
 )
 
 // typeChecker checks that patched packages still compile. It uses the export data of the unpatched
@@ -26,6 +28,7 @@ type typeChecker struct {
 
 // newTypeChecker loads the packages of a command.
 func newTypeChecker(root, command string) (*typeChecker, error) {
+	defer status.Begin("compiling the packages of " + command).End()
 	loaded, err := packages.Load(&packages.Config{
 		Dir:        root,
 		BuildFlags: []string{"-trimpath", "-buildvcs=false"},

@@ -1,10 +1,10 @@
 package explain
 
 import (
-	"fmt"
 	"sync"
 	"time"
 
+	"simulacrum/internal/status"
 	"simulacrum/simtest/cli/output"
 )
 
@@ -35,12 +35,12 @@ func (p *progress) countRun() {
 
 func (p *progress) show() {
 	if p.console.Live {
-		fmt.Fprintf(p.console.Err, "\rexplaining: %s; %d runs, %v of %v \x1b[K", p.step, p.runs, p.console.Now().Sub(p.start).Round(time.Second), p.budget)
+		status.Draw(p.console.Err, "explaining: %s; %d runs, %v of %v", p.step, p.runs, p.console.Now().Sub(p.start).Round(time.Second), p.budget)
 	}
 }
 
 func (p *progress) clear() {
 	if p.console.Live {
-		fmt.Fprint(p.console.Err, "\r\x1b[K")
+		status.Erase(p.console.Err)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"simulacrum/internal/status"
 	"simulacrum/sim/guest"
 	"simulacrum/sim/guest/overlay"
 	"simulacrum/simtest/program/build"
@@ -69,7 +70,10 @@ func load(spec *Program) (*compiled, error) {
 			compile = guest.CompilePortable
 		}
 		p = &compiled{assertions: build.Assertions(module), omissions: build.Omissions(module), engine: spec.Engine, module: module, variants: map[string]*variant{}}
-		p.compile = func(module []byte) (*guest.Program, error) { return compile(module, filepath.Join(cache(), "code")) }
+		p.compile = func(module []byte) (*guest.Program, error) {
+			defer status.Begin("translating the program to machine code").End()
+			return compile(module, filepath.Join(cache(), "code"))
+		}
 		if p.Program, err = p.compile(module); err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"simulacrum/internal/status"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -72,12 +73,12 @@ func Least(c *output.Console, runner run.Runner, q run.Request, goesOn func() bo
 		defer mu.Unlock()
 		runs++
 		if c.Live {
-			fmt.Fprintf(c.Err, "\rshrinking: %d runs, %v \x1b[K", runs, c.Now().Sub(start).Round(time.Second))
+			status.Draw(c.Err, "shrinking: %d runs, %v", runs, c.Now().Sub(start).Round(time.Second))
 		}
 		return Alike(whole, r)
 	})
 	if c.Live {
-		fmt.Fprint(c.Err, "\r\x1b[K")
+		status.Erase(c.Err)
 	}
 	if err != nil {
 		return nil, err

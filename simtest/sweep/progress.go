@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/internal/status"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -43,13 +44,13 @@ func (p *progress) done(r *run.Result) {
 	}
 	p.last = now
 	left := time.Duration(float64(now.Sub(p.start)) / float64(p.finished-p.kept) * float64(p.total-p.finished))
-	fmt.Fprintf(p.console.Err, "\r%d of %d runs, %d not ok, %v left \x1b[K", p.finished, p.total, p.failed, left.Round(time.Second))
+	status.Draw(p.console.Err, "%d of %d runs, %d not ok, %v left", p.finished, p.total, p.failed, left.Round(time.Second))
 }
 
 // end removes the line.
 func (p *progress) end() {
 	if p.console.Live && !p.last.IsZero() {
-		fmt.Fprint(p.console.Err, "\r\x1b[K")
+		status.Erase(p.console.Err)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"strings"
 
+	"simulacrum/internal/status"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
@@ -31,7 +32,7 @@ type printer struct {
 }
 
 func newPrinter(o *options, c *output.Console, pkg string) *printer {
-	p := &printer{options: o, console: c, pkg: pkg, text: c.Out, printed: map[string]bool{}}
+	p := &printer{options: o, console: c, pkg: pkg, text: status.Writer(c.Out), printed: map[string]bool{}}
 	if o.json {
 		p.text = io.Discard
 	} else if o.test2json {
@@ -41,6 +42,11 @@ func newPrinter(o *options, c *output.Console, pkg string) *printer {
 }
 
 func (p *printer) printf(format string, args ...any) { fmt.Fprintf(p.text, format, args...) }
+
+// progress returns the status line of the package after that many seeds.
+func (p *printer) progress(done int) string {
+	return fmt.Sprintf("testing %s: %d of %d seeds done", p.pkg, done, p.seeds.Last-p.seeds.First+1)
+}
 
 // isNew reports whether it is called with this key for the first time.
 func (p *printer) isNew(key string) bool {
@@ -106,7 +112,7 @@ func (p *printer) seedAsJSON(r *program.TestRun, exit int) {
 	for _, note := range r.TestNotes {
 		notes = append(notes, note.Text)
 	}
-	_ = output.JSON(p.console.Out, struct { // a closed pipe ends the process
+	_ = output.JSON(status.Writer(p.console.Out), struct { // a closed pipe ends the process
 		*run.Result
 		Output string   `json:"output"`
 		Leaks  []string `json:"leaks,omitempty"`

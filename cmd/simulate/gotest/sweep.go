@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/internal/status"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/sweep"
@@ -44,6 +45,8 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 	if t.list != "" {
 		last = t.seeds.First
 	}
+	step := status.Begin(p.progress(0))
+	defer step.End()
 	for r, err := range inOrder(t.seeds.First, last, t.jobs, tests.Run) {
 		if err != nil {
 			return err
@@ -51,6 +54,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 		exit := exitOf(r)
 		p.seed(r, exit)
 		sum.add(r, exit)
+		step.SetText(p.progress(sum.runs))
 		t.coverage.add(r.Coverage)
 		t.exit, t.tested = run.Gravest(t.exit, exit), t.tested || sum.tested
 		if exit != run.ExitOK && exit != run.ExitUnknown {

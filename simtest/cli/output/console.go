@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/internal/status"
 	"simulacrum/simtest/run"
 )
 
@@ -25,24 +26,19 @@ type Console struct {
 	Details  bool // print a run in full, not its summary
 	Now      func() time.Time
 	GitHub   *GitHub // the job of GitHub Actions that this is; nil: none
+	Tip      string  // a line to print below the summary of a run
 }
 
-// Standard is the console of this process.
+// Standard returns the console of this process. If standard error is a terminal, builds show their
+// progress there from now on.
 func Standard() *Console {
-	dumb := os.Getenv("TERM") == "dumb"
+	status.Enable()
 	return &Console{
 		Program: invokedAs(os.Args[0]), In: os.Stdin, Out: os.Stdout, Err: os.Stderr,
-		Color: terminal(os.Stdout) && os.Getenv("NO_COLOR") == "" && !dumb,
-		Live:  terminal(os.Stderr) && !dumb,
+		Color: status.IsTerminal(os.Stdout) && os.Getenv("NO_COLOR") == "",
+		Live:  status.IsTerminal(os.Stderr),
 		Now:   time.Now, GitHub: inGitHub(),
 	}
-}
-
-// terminal reports whether f is one, or another device on which a line that
-// rewrites itself does no harm.
-func terminal(f *os.File) bool {
-	st, err := f.Stat()
-	return err == nil && st.Mode()&os.ModeCharDevice != 0
 }
 
 // invokedAs is what to type for this program again: what go run builds is gone

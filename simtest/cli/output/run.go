@@ -20,6 +20,9 @@ func (c *Console) Run(q run.Request, r *run.Result, twice bool) error {
 		c.reportSummary(w, q, r)
 	}
 	c.reportHint(w, q, r)
+	if c.Tip != "" {
+		fmt.Fprintf(w, "\n%s\n", c.Tip)
+	}
 	fmt.Fprintf(w, "\n%s\n", Pace(r.Events, r.Virtual, r.Wall))
 	if twice && r.Difference == "" && r.Internal == "" {
 		fmt.Fprintln(w, "run twice: the traces are the same")

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 
+	"simulacrum/internal/status"
 	"simulacrum/sim/guest/overlay"
 )
 
@@ -45,7 +46,16 @@ func (p Program) BuildTests() (dir string, err error) {
 	return c.targetDir, nil
 }
 
+// build compiles the program or its tests, and shows its progress on a terminal.
 func (p Program) build(c *compilation) error {
+	shown := p.Package
+	if shown == "." && p.Dir != "" {
+		shown = filepath.Base(p.Dir)
+	}
+	defer status.Begin("building " + shown + " (the first build takes a minute or two)").End()
+	if p.Log != nil {
+		p.Log = status.Writer(p.Log)
+	}
 	out, err := filepath.Abs(p.Output)
 	if err != nil {
 		return err
@@ -104,6 +114,7 @@ func Packages(pattern, tags string) ([]string, error) {
 
 // fetch makes a module that has a package of another.
 func fetch(scratch, name, version string, tests bool) (dir string, err error) {
+	defer status.Begin("downloading " + name + "@" + version).End()
 	dir = filepath.Join(scratch, "module")
 	if err := os.Mkdir(dir, 0o777); err != nil {
 		return "", err

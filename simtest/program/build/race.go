@@ -7,6 +7,7 @@ import (
 	"runtime"
 	"strings"
 
+	"simulacrum/internal/status"
 	"simulacrum/sim/guest/overlay"
 )
 
@@ -36,6 +37,7 @@ func (c *compilation) raceCompiler(p Program) (string, error) {
 	if p.Log != nil {
 		fmt.Fprintf(p.Log, "building the compiler for the race detector, once for %s\n", c.version)
 	}
+	defer status.Begin("building the compiler for the race detector").End()
 	list := filepath.Join(c.scratch, "compiler.json")
 	if err := writeOverlay(list, replaced); err != nil {
 		return "", err

@@ -6,16 +6,14 @@ import (
 	"sync"
 
 	"simulacrum/cluster"
+	"simulacrum/internal/status"
 	"simulacrum/internal/twobuilds"
-	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
 
 // Linker implements scenarios.Linker. Commands check their scenarios before the first run, so nothing
 // is done twice.
 type Linker struct {
-	Console *output.Console
-
 	mu     sync.Mutex
 	linked string // a name of the linked commit; it stays valid if a branch moves during a sweep
 }
@@ -42,12 +40,11 @@ func (l *Linker) Link(name string) (string, error) {
 	return "", &run.UsageError{What: "-from " + run.Quote(name) + ": " + err.Error()}
 }
 
-// relaunch returns only with an error.
+// relaunch builds simulate with the commit and continues in it. It returns only with an error.
 func (l *Linker) relaunch(commit twobuilds.Commit) error {
-	if l.Console.Live {
-		fmt.Fprintf(l.Console.Err, "building the working tree with commit %.8s; the first time takes a minute or two\n", commit.Hash)
-	}
+	step := status.Begin(fmt.Sprintf("building with commit %.8s (the first build takes a minute or two)", commit.Hash))
 	executable, err := commit.BuildSimulate()
+	step.End()
 	if err != nil {
 		return err
 	}
