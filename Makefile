@@ -1,0 +1,43 @@
+# The usual commands. CONTRIBUTING.md says when to use which.
+
+BASE ?= HEAD
+SEEDS ?= 1-3
+
+.PHONY: help install quick short test soak fmt vet sweep mutants ci nightly
+
+help: ## list the targets
+	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "make %-8s %s\n", $$1, $$2 }' Makefile
+
+install: ## install simulate
+	go install ./cmd/simulate
+
+quick: ## vet and test what the uncommitted change affects (BASE=main, ALL=1)
+	@go run ./internal/quick -base '$(BASE)' $(if $(ALL),-all=$(ALL))
+
+short: ## run the fast tests of every package
+	go test -short ./...
+
+test: ## run all tests
+	go test ./...
+
+soak: ## run all tests at their full sizes
+	SIMULACRUM_SOAK=1 go test -timeout 60m ./...
+
+fmt: ## format the code
+	go fmt ./...
+
+vet: ## vet all packages, and check imports, determinism and documents
+	go vet ./...
+	go test ./internal/house
+
+sweep: ## run all scenarios (SEEDS=1-3)
+	go run ./cmd/simulate -scenario all -seeds '$(SEEDS)'
+
+mutants: ## check that the database's mutants still apply and compile
+	for dir in patches bugs upgrades; do go run ./internal/mutants -dir internal/mutants/$$dir -check || exit; done
+
+ci: ## run all checks that a commit must pass; installs missing programs
+	.ci/run
+
+nightly: ## run the checks that are too slow for each commit
+	.ci/nightly
