@@ -11,7 +11,7 @@ import (
 // house is the package whose tests read all sources and documents.
 const house = "internal/house"
 
-// level says how much of a package is tested.
+// level is the extent to which a package is tested.
 type level int
 
 const (
