@@ -19,10 +19,10 @@ import (
 var (
 	// encodingPrimitive matches the functions and types whose users define a format.
 	encodingPrimitive = regexp.MustCompile(`^(codec\.Append.*|binary\.(Append|Put).*|json\.(Marshal.*|NewEncoder)|xxhash\..*|` +
-		`plan\.encoder|gateways\.Method|socket\.WriteJSON|compact\.Append|schema\.encode.*)$`)
+		`plan\.encoder|gateways\.Method|socket\.WriteJSON|compact\.Append|records\.Encode.*)$`)
 	encoderName = regexp.MustCompile(`(^|\.)[eE]ncode([A-Z]\w*)?$`)
 	// keyConstructor matches the functions whose constant arguments name a stored record.
-	keyConstructor = regexp.MustCompile(`^(keys\.(StoreKey|IndexPrefix)|schema\.systemKey)$`)
+	keyConstructor = regexp.MustCompile(`^(keys\.(StoreKey|IndexPrefix)|records\.SystemKey)$`)
 	// limitName matches the constants that count or bound values, and change when one is added.
 	limitName = regexp.MustCompile(`^([nN]um|[mM]ax|[mM]in|most)[A-Z]|Flags$`)
 	// unpinnedConstants may differ between builds, although they look like part of a format.
@@ -218,6 +218,9 @@ func (f *formatScan) pinConstants(p *source.Package, samples map[string]bool) {
 		c, ok := p.Types.Scope().Lookup(name).(*types.Const)
 		if !ok || limitName.MatchString(name) || slices.Contains(unpinnedConstants, qualifiedName(c)) {
 			continue
+		}
+		if p.Rel() == "db/sql/schema" && f.enums[qualifiedTypeName(c.Type())] {
+			continue // forwards a constant of its package records, which is pinned
 		}
 		pin, typ := "const "+qualifiedName(c), qualifiedTypeName(c.Type())
 		if slices.Contains([]string{"time.Duration", "env.Probe", "sqlstate.Code"}, typ) {

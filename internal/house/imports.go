@@ -2,6 +2,7 @@ package house
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/internal/source"
@@ -159,6 +160,12 @@ var layers = map[string]int{
 	"db/kvclient": 14, "db/session": 15, "db/sql": 15, "db/server": 20,
 }
 
+// schemaLayers orders the internal packages of db/sql/schema. Each may import those before it.
+var schemaLayers = []string{
+	"records", "lookup", "sqltext", "tabledesc", "ddl", "validate", "sequences", "views", "roles", "indexes",
+	"usertypes", "routines", "regions", "constraints", "columns", "partitions", "tables", "databases", "steps",
+}
+
 // sqlLayers orders the packages of db/sql in the same way. What is not named may be imported by none of them.
 var sqlLayers = map[string]int{
 	"sqlstate": -1, "jsonpath": 0, "tsearch": 0, "types": 1, "tree": 2, "parser": 3, "scalar": 4, "builtins": 5, "catalog": 6, "copydata": 7, "plpgsql": 7, "row": 7, "stats": 8,
@@ -288,7 +295,19 @@ func layerProblem(rel, name string) []string {
 	return []string{fmt.Sprintf("%s imports %s: rooms of db import lower rooms only (%s); use an interface declared where it is needed, which db/server fills in", rel, name, layerOrder())}
 }
 
+// schemaLayerProblem checks an import between two internal packages of db/sql/schema.
+func schemaLayerProblem(rel, name string) []string {
+	imported := slices.Index(schemaLayers, lastElement(name))
+	if imported >= 0 && imported < slices.Index(schemaLayers, lastElement(rel)) {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s imports %s: these packages import those before them in schemaLayers of internal/house/imports.go; use ddl.Cascade, or move the shared code down", rel, name)}
+}
+
 func sqlLayerProblem(rel, name string) []string {
+	if source.In(rel, "db/sql/schema/internal") && source.In(name, "./db/sql/schema/internal") {
+		return schemaLayerProblem(rel, name)
+	}
 	from, inSQL := strings.CutPrefix(rel, "db/sql/")
 	to, ofSQL := strings.CutPrefix(name, "./db/sql/")
 	from, to = sqlLayerName(from), sqlLayerName(to)

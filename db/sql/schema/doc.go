@@ -27,4 +27,33 @@
 // What was dropped is removed by a job of its own when the GC TTL has passed.
 //
 // Until the first change nothing is stored: a new cluster has the databases defaultdb and postgres, and the role root, by itself.
+//
+// # Internal packages
+//
+// This package owns the transaction: the cache and its leases, buffered writes, locks and the commit.
+// The meaning of each statement is in an internal package for its kind of object, which dispatch
+// selects. Those packages consist of functions over a ddl.Statement, and store their changes only
+// through the interface ddl.Writer. Each imports only packages that are listed below it:
+//
+//	jobs      steps        state changes, backfills and swaps
+//	objects   databases    databases, schemas, extensions, collations
+//	          tables       CREATE, ALTER and DROP of tables and views
+//	          partitions   partitions and inheritance
+//	          columns      columns and their types and defaults
+//	          constraints  keys, checks, exclusions
+//	          regions      regions, localities, zones
+//	          routines     functions, procedures, triggers
+//	          usertypes    enums, composite types, domains, ranges
+//	          indexes      indexes, and rewrites of a table
+//	          roles        roles, grants, policies
+//	          views        the stored queries of views and policies
+//	          sequences    sequences and identity columns
+//	context   validate     queries that check existing rows
+//	          ddl          Statement, Writer, Cascade
+//	reading   tabledesc    functions on one table descriptor
+//	          sqltext      stored SQL text
+//	          lookup       names and privileges
+//	          records      keys, encodings, snapshots, job records
+//
+// The few calls in the other direction, which CASCADE needs, go through ddl.Cascade.
 package schema

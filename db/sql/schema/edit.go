@@ -8,26 +8,13 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/indexes"
+	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
-	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 )
-
-// Runner runs statements in the transaction of a schema change: to validate, to compute and to copy rows. The
-// transaction sees what was written before each of them.
-type Runner interface {
-	// Run runs a statement as root and hands out the rows it gives.
-	Run(sql string, fn func(b *types.Batch) error) error
-	// Prepare fails if a statement's names and types do not fit.
-	Prepare(sql string) error
-	// Describe tells the columns of a query, and which descriptors it uses.
-	Describe(q *tree.Select) (names []string, cols []*types.Type, uses []catalog.ID, err error)
-	// Notice passes a notice on to the client.
-	Notice(format string, args ...any)
-	// Within has what Run reads of a table's primary index end at a span of keys; an empty one undoes that.
-	Within(table catalog.ID, s keys.Span)
-}
 
 // Editor runs statements that change the schema.
 type Editor struct {
@@ -35,7 +22,7 @@ type Editor struct {
 	run    Runner
 	writes []kv.Request // of descriptors
 	values []kv.Request // of sequences, which the transaction's next statement reads
-	log    changes
+	log    records.Changes
 	// Garbage is what no statement can reach once the transaction has committed.
 	Garbage []keys.Span
 	// Splits are keys at which ranges are to begin from then on.
@@ -56,8 +43,7 @@ type Editor struct {
 	alone bool // no node has a lease
 	turn  bool // no other transaction changes the schema
 
-	dropping []catalog.ID // routines and types whose dependents are being dropped
-	cascades bool         // the index or constraint that is being dropped from partitions has CASCADE
+	stmt ddl.Statement // see statement
 
 	published int64
 	swaps     bool // the job's step changes what nodes with older descriptors use
@@ -67,8 +53,31 @@ type Editor struct {
 func (c *Catalog) Edit(t env.Task, run Runner) *Editor {
 	e := &Editor{Catalog: c, run: run}
 	c.t = t
-	c.snap = c.snap.clone()
+	c.view.Snapshot = c.view.Snapshot.Clone()
 	return e
+}
+
+// statement returns the editor as the internal packages see it. It copies the inputs on each call,
+// because callers set Places, Retried, Attempts and the job after Edit.
+func (e *Editor) statement() *ddl.Statement {
+	s := &e.stmt
+	s.Catalog = &e.view
+	s.Session = e.view.Session
+	s.Writer = e.writer()
+	s.Runner = e.run
+	s.Cascade = cascade{s}
+	s.Regions = e.Places
+	s.Task = e.t
+	s.Txn = e.tx
+	s.Sizes = e.cache.sizes
+	s.Job = e.job
+	s.Retried = e.Retried
+	s.Attempts = e.Attempts
+	if online := e.cache.online; online != nil {
+		s.Env = online.Env
+		s.DB = online.DB
+	}
+	return s
 }
 
 // Finish writes what the statement has changed, and what was kept before it.
@@ -86,7 +95,7 @@ func (e *Editor) Finish() error {
 	if !e.Publishes() {
 		return e.flush(&e.values)
 	}
-	version := e.snap.version + 1
+	version := e.view.Snapshot.Version + 1
 	if version == 1 {
 		e.writeInitial()
 	}
@@ -94,13 +103,13 @@ func (e *Editor) Finish() error {
 	if err != nil {
 		return err
 	}
-	e.put(changesKey(version), list)
+	e.put(records.ChangesKey(version), list)
 	if err := e.raise(version); err != nil {
 		return err
 	}
-	e.snap.version, e.published, e.changed = version, version, true
+	e.view.Snapshot.Version, e.published, e.changed = version, version, true
 	for _, id := range e.log.Objects {
-		e.snap.changed[id] = version
+		e.view.Snapshot.Changed[id] = version
 	}
 	return nil
 }
@@ -108,7 +117,7 @@ func (e *Editor) Finish() error {
 // raise writes all pending records and the catalog version. If another transaction has raised that since it was read, this one
 // must retry.
 func (e *Editor) raise(version int64) error {
-	all, err := e.inStoredForm(slices.Concat([]kv.Request{&kv.IncrementRequest{Key: versionKey, By: 1}}, e.values, lastWrites(e.writes)))
+	all, err := e.inStoredForm(slices.Concat([]kv.Request{&kv.IncrementRequest{Key: records.VersionKey, By: 1}}, e.values, lastWrites(e.writes)))
 	if err != nil {
 		return err
 	}
@@ -139,7 +148,7 @@ func lastWrites(writes []kv.Request) []kv.Request {
 // batchLen returns how many of the requests fit into one batch, and at least one.
 func (e *Editor) batchLen(requests []kv.Request) int {
 	const intentBytes = 300 // more than a range writes beside the value
-	limit, bytes := min(len(requests), e.cache.sizes.catalogBatch()), int64(0)
+	limit, bytes := min(len(requests), e.cache.sizes.CatalogBatch()), int64(0)
 	for i, r := range requests[:limit] {
 		if put, ok := r.(*kv.PutRequest); ok {
 			bytes += int64(len(put.Value))
@@ -163,8 +172,8 @@ func (e *Editor) Publishes() bool {
 func (e *Editor) Made() []plan.Version {
 	var all []plan.Version
 	for _, id := range e.log.Objects {
-		if o := e.snap.objects[id]; o != nil {
-			all = append(all, plan.Version{ID: id, Version: o.header().Version})
+		if o := e.view.Snapshot.Objects[id]; o != nil {
+			all = append(all, plan.Version{ID: id, Version: o.Header().Version})
 		}
 	}
 	return all
@@ -174,7 +183,7 @@ func (e *Editor) Made() []plan.Version {
 func (e *Editor) MadeTables() []*catalog.Table {
 	var all []*catalog.Table
 	for _, id := range e.log.Objects {
-		if o := e.snap.objects[id]; o != nil && o.Table != nil {
+		if o := e.view.Snapshot.Objects[id]; o != nil && o.Table != nil {
 			all = append(all, o.Table)
 		}
 	}
@@ -185,14 +194,14 @@ func (e *Editor) MadeTables() []*catalog.Table {
 func (e *Editor) writeInitial() {
 	later := e.writes
 	e.writes = nil
-	for _, o := range initial() {
-		b, _ := encodeRecord(o)
-		e.put(systemKey(descriptorTable, o.header().ID), b)
-		e.put(o.name().key(), idText(o.header().ID))
+	for _, o := range records.Initial() {
+		b, _ := records.EncodeRecord(o)
+		e.put(records.SystemKey(records.DescriptorTable, o.Header().ID), b)
+		e.put(o.Name().Key(), records.IDText(o.Header().ID))
 	}
-	for _, r := range initialRoles() {
-		b, _ := encodeRecord(r)
-		e.put(systemKey(roleTable, r.Name), b)
+	for _, r := range records.InitialRoles() {
+		b, _ := records.EncodeRecord(r)
+		e.put(records.SystemKey(records.RoleTable, r.Name), b)
 	}
 	e.writes = append(e.writes, later...)
 }
@@ -217,165 +226,26 @@ func (e *Editor) flush(list *[]kv.Request) error {
 	return nil
 }
 
-func idText(id catalog.ID) []byte {
-	b, _ := json.Marshal(id)
-	return b
+// inStoredForm returns the requests with their records in the form of the cluster's version.
+func (e *Editor) inStoredForm(requests []kv.Request) ([]kv.Request, error) {
+	requests, toCompact := slices.Clone(requests), writesCompact(e.Catalog)
+	for i, r := range requests {
+		if put, ok := r.(*kv.PutRequest); ok && IsCompact(put.Value) != toCompact {
+			value, err := records.ConvertRecord(put.Key, put.Value, toCompact)
+			if err != nil {
+				return nil, err
+			}
+			converted := *put
+			converted.Value, requests[i] = value, &converted
+		}
+	}
+	return requests, nil
 }
 
-// newID returns an ID that nothing ever had.
-func (e *Editor) newID() (catalog.ID, error) {
-	for {
-		n, err := e.countID()
-		// Some virtual tables have PostgreSQL's small OIDs as their IDs.
-		if id := FirstID - 1 + catalog.ID(n); err != nil || e.virtual == nil || e.virtual.TableByID(id) == nil {
-			return id, err
-		}
-	}
-}
-
-// countID increments the counter of IDs. With a floating catalog it does so in a separate
-// transaction, so that others do not wait for this one.
-func (e *Editor) countID() (n int64, err error) {
-	if e.floating == nil {
-		return e.tx.Inc(e.t, idKey, 1)
-	}
-	for {
-		// Repeating an ambiguous increment can only leave a gap.
-		if n, err = e.floating.Inc(e.t, idKey, 1); err == nil || !kv.AsError(err).Ambiguous() || e.t.Err() != nil {
-			return n, err
-		}
-	}
-}
-
-// modify returns a copy of a descriptor in its next version, which others see after save.
-func (e *Editor) modify(id catalog.ID) (*object, error) {
-	old := e.snap.objects[id]
-	if old == nil {
-		return nil, sqlstate.New(sqlstate.Internal, "descriptor %d does not exist", id)
-	}
-	o := old.clone()
-	if !slices.Contains(e.log.Objects, id) {
-		o.header().Version++
-	}
-	if o.Table != nil {
-		for i := range o.Table.Columns {
-			o.Table.Columns[i].Type = e.snap.linked(o.Table.Columns[i].Type)
-		}
-	}
-	return o, nil
-}
-
-func (e *Editor) modifyTable(t *catalog.Table) (*catalog.Table, error) {
-	o, err := e.modify(t.ID)
-	if err != nil {
-		return nil, err
-	}
-	return o.Table, nil
-}
-
-// save has the rest of the transaction see a descriptor, and others after the commit.
-func (e *Editor) save(o *object) error {
-	h := o.header()
-	if old := e.snap.objects[h.ID]; old != nil && !old.header().Dropped && (h.Dropped || old.name() != o.name()) {
-		e.writes = append(e.writes, &kv.DeleteRequest{Key: old.name().key()})
-	}
-	b, err := encodeRecord(o)
-	if err != nil {
-		return err
-	}
-	e.put(systemKey(descriptorTable, h.ID), b)
-	if !h.Dropped {
-		e.put(o.name().key(), idText(h.ID))
-	}
-	if !slices.Contains(e.log.Objects, h.ID) {
-		e.log.Objects = append(e.log.Objects, h.ID)
-	}
-	e.snap.put(o)
-	return nil
-}
-
-func (e *Editor) saveTable(t *catalog.Table) error {
-	// The check for duplicates in other regions takes NULLs for distinct.
-	if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.NullsNotDistinct && x.HasImplicitRegion() }) {
-		return sqlstate.New(sqlstate.FeatureNotSupported, "NULLS NOT DISTINCT is not supported in a table that is REGIONAL BY ROW")
-	}
-	if err := checkIndexKinds(t); err != nil {
-		return err
-	}
-	if t.InHierarchy() && !t.Dropped {
-		if err := checkMember(t); err != nil {
-			return err
-		}
-		assignLinks(t)
-	}
-	for _, s := range storedTexts(t) {
-		*s.text = e.qualifyTypes(*s.text, false)
-	}
-	if err := e.bindRoutines(t); err != nil {
-		return err
-	}
-	t.NumberColumns()
-	return e.save(&object{Table: t})
-}
-
-// preview has the rest of the statement see a table that is not finished.
-func (e *Editor) preview(t *catalog.Table) error {
-	o := (&object{Table: t}).clone()
-	for i := range o.Table.Columns {
-		o.Table.Columns[i].Type = e.snap.linked(o.Table.Columns[i].Type)
-	}
-	e.snap.put(o)
-	return nil
-}
-
-// place finds the schema that a new table or type goes to, and fails if its name is taken. With ifNotExists that is
-// no error, but taken.
-func (e *Editor) place(n tree.TableName, ifNotExists bool, what string) (db *catalog.Database, s *catalog.Schema, taken bool, err error) {
-	at := n
-	if at.Schema != "" && at.Catalog == "" && e.object(name{name: at.Schema}) != nil {
-		if db, err := e.database(""); err != nil || e.object(name{database: db.ID, name: at.Schema}) == nil {
-			at.Catalog, at.Schema = at.Schema, "public" // CockroachDB's older database.table
-		}
-	}
-	if db, err = e.database(at.Catalog); err != nil {
-		return nil, nil, false, err
-	}
-	candidates := []string{at.Schema}
-	if at.Schema == "" {
-		candidates = e.path()
-	}
-	for _, c := range candidates {
-		if c == "pg_catalog" || c == "information_schema" || c == "crdb_internal" {
-			return nil, nil, false, sqlstate.New(sqlstate.InsufficientPrivilege, "schema cannot be modified: %q", c)
-		}
-		if s, err = e.schema(db, c); err == nil {
-			break
-		}
-	}
-	if s == nil {
-		if at.Schema != "" {
-			return nil, nil, false, err
-		}
-		return nil, nil, false, sqlstate.New(sqlstate.InvalidSchemaName, "no schema has been selected to create in")
-	}
-	if db.ID == systemDB {
-		err = e.check(&db.Header, catalog.Create, "database")
-	} else {
-		err = e.makeIn(db, s)
-	}
-	if err != nil {
-		return nil, nil, false, err
-	}
-	isIndex := what == "relation" && e.indexNameTaken(&catalog.Table{Schema: s.ID}, n.Table)
-	if o := e.object(name{db.ID, s.ID, n.Table}); o != nil || isIndex {
-		if ifNotExists {
-			e.run.Notice("%s %q already exists, skipping", what, n.Table)
-			return db, s, true, nil
-		}
-		if o != nil && o.Enum != nil && !(e.session.Postgres && what == "relation" && o.Enum.Attributes != nil) {
-			return nil, nil, false, sqlstate.New(sqlstate.DuplicateObject, "type %q already exists", n.Table)
-		}
-		return nil, nil, false, sqlstate.New(sqlstate.DuplicateRelation, "relation %q already exists", n.Table)
-	}
-	return db, s, false, nil
+// SplitKeys are the keys at which SPLIT AT has ranges of an index begin. No descriptor changes for that.
+func (c *Catalog) SplitKeys(task env.Task, run Runner, t *catalog.Table, x *catalog.Index, s *tree.SplitAt) ([]keys.Key, error) {
+	c.t = task
+	e := &Editor{Catalog: c, run: run}
+	err := indexes.SplitAt(e.statement(), t, x, s)
+	return e.Splits, err
 }

@@ -6,16 +6,14 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/schema/internal/records"
+	"simulacrum/db/sql/schema/internal/steps"
 	"simulacrum/sim/env"
 )
 
-// garbageJob is the kind of jobs that remove what was dropped. They begin when the GC TTL has passed: until then the rows can be read as of
-// the time before.
-const garbageJob = "SCHEMA CHANGE GC"
-
 // clean removes one of the spans that were dropped, and the descriptors with the last of it. Spans go whole, beside the transaction: their
 // IDs are never used again, so it does not matter how often that is done.
-func (e *Editor) clean(j *Job) error {
+func clean(e *Editor, j *Job) error {
 	if len(j.Garbage) > 0 {
 		if err := clearSpan(e.t, e.cache.online.DB, j.Garbage[0], e.tx.ReadTimestamp().Add(-e.cache.online.TTL)); err != nil {
 			return err
@@ -25,14 +23,14 @@ func (e *Editor) clean(j *Job) error {
 		return nil
 	}
 	for _, id := range j.Dropped {
-		if e.snap.objects[id] == nil {
+		if e.view.Snapshot.Objects[id] == nil {
 			continue
 		}
-		e.writes = append(e.writes, &kv.DeleteRequest{Key: systemKey(descriptorTable, id)})
+		e.writes = append(e.writes, &kv.DeleteRequest{Key: records.SystemKey(records.DescriptorTable, id)})
 		e.log.Objects = append(e.log.Objects, id)
-		e.snap.remove(id)
+		e.view.Snapshot.Remove(id)
 	}
-	e.end(j)
+	steps.End(e.statement(), j)
 	return nil
 }
 
@@ -60,17 +58,17 @@ func clearSpan(t env.Task, db *kv.DB, s keys.Span, threshold hlc.Timestamp) erro
 }
 
 // discard writes down a job that removes what the statement has dropped, when its time has come.
-func (e *Editor) discard() ([]kv.Request, error) {
+func discard(e *Editor) ([]kv.Request, error) {
 	o := e.cache.online
-	g := &Job{ID: o.JobID(), Kind: garbageJob, User: e.session.User, Status: JobRunning, Created: e.now(), Garbage: e.Garbage}
+	g := &Job{ID: o.JobID(), Kind: records.GarbageJob, User: e.view.Session.User, Status: JobRunning, Created: records.Now(e.tx), Garbage: e.Garbage}
 	g.Text = "remove what has been dropped"
 	for _, id := range e.log.Objects {
-		if h := e.snap.objects[id].header(); h.Dropped {
+		if h := e.view.Snapshot.Objects[id].Header(); h.Dropped {
 			g.Dropped = append(g.Dropped, id)
 		}
 	}
 	e.Garbage = nil
-	return g.begin(e.tx.ReadTimestamp().Add(o.TTL+laterWrites), "")
+	return records.HoldJob(g, e.tx.ReadTimestamp().Add(o.TTL+laterWrites), "")
 }
 
 // laterWrites is how long writers may go on with what is dropped, give or take.

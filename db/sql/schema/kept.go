@@ -7,12 +7,13 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/sim/env"
 )
 
 // kept is what an open transaction has changed and not written. It is immutable.
 type kept struct {
-	log     changes
+	log     records.Changes
 	writes  []kv.Request
 	garbage []keys.Span
 }
@@ -40,24 +41,9 @@ func (e *Editor) resume() {
 		return
 	}
 	e.kept = nil
-	e.log = k.log.with(&e.log)
+	e.log = k.log.Merge(&e.log)
 	e.writes = slices.Concat(k.writes, e.writes)
 	e.Garbage = slices.Concat(k.garbage, e.Garbage)
-}
-
-// with are these changes and others.
-func (c *changes) with(o *changes) changes {
-	return changes{union(c.Objects, o.Objects), union(c.Roles, o.Roles), union(c.Stats, o.Stats), union(c.Settings, o.Settings)}
-}
-
-func union[T comparable](a, b []T) []T {
-	all := slices.Clone(a)
-	for _, x := range b {
-		if !slices.Contains(all, x) {
-			all = append(all, x)
-		}
-	}
-	return all
 }
 
 // Publish returns an editor whose Finish writes what the transaction has kept; nil: that is nothing.
@@ -85,7 +71,7 @@ func (e *Editor) await() error {
 }
 
 // Own reports that the transaction has made a table itself.
-func (c *Catalog) Own(id catalog.ID) bool { return c.opened != nil && c.opened.objects[id] == nil }
+func (c *Catalog) Own(id catalog.ID) bool { return c.opened != nil && c.opened.Objects[id] == nil }
 
 // Submit ends a statement that changes only statistics or settings. If the transaction has deferred
 // other changes, this one joins them: Finish would write them all, which may need every lease.

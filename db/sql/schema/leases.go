@@ -6,11 +6,16 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/sim/env"
 )
 
 // Lease is a transaction's part in its node's lease on the descriptors.
 type Lease = lease.Lease[*snapshot]
+
+// snapshot is the name under which released versions of Lease have their type argument.
+type snapshot = records.Snapshot
 
 // Online is what a node needs to change the schema while others use it.
 type Online struct {
@@ -30,13 +35,13 @@ type Online struct {
 // Use has transactions get their descriptors by leases. All nodes of a cluster must do so, or none.
 func (c *Cache) Use(o *Online) {
 	c.online = o
-	c.leases = lease.NewManager(lease.Config[*snapshot]{Env: o.Env, DB: o.DB, Clock: o.Clock, Name: o.Name,
-		Load: func(t env.Task, tx *kv.TxnHandle) (*snapshot, int64, hlc.Timestamp, error) {
+	c.leases = lease.NewManager(lease.Config[*records.Snapshot]{Env: o.Env, DB: o.DB, Clock: o.Clock, Name: o.Name,
+		Load: func(t env.Task, tx *kv.TxnHandle) (*records.Snapshot, int64, hlc.Timestamp, error) {
 			s, err := c.read(t, tx)
 			if err != nil {
 				return nil, 0, hlc.Timestamp{}, err
 			}
-			return s, s.version, s.at, nil
+			return s, s.Version, s.At, nil
 		}, Looked: o.Loaded, Epochs: o.Epochs})
 }
 
@@ -46,8 +51,8 @@ func (c *Cache) Await(t env.Task, version int64, ask func() error) error {
 		return nil
 	}
 	// A version can be committed at a timestamp in the future. Until then nodes can still lease the one before.
-	if c.newest != nil && c.online.Clock.Now().Less(c.newest.at) {
-		if err := c.online.Clock.WaitUntil(t, c.newest.at); err != nil {
+	if c.newest != nil && c.online.Clock.Now().Less(c.newest.At) {
+		if err := c.online.Clock.WaitUntil(t, c.newest.At); err != nil {
 			return err
 		}
 	}
@@ -71,11 +76,8 @@ type settled struct {
 	at      hlc.Timestamp
 }
 
-// turnKey is written first by changes of the schema that have had to begin anew.
-var turnKey = systemKey(versionTable, "turn")
-
 // InTurn has the transaction, which has done nothing yet, wait for others that change the schema.
-func InTurn(t env.Task, tx *kv.TxnHandle) error { return tx.Put(t, turnKey, []byte{1}) }
+func InTurn(t env.Task, tx *kv.TxnHandle) error { return tx.Put(t, records.TurnKey, []byte{1}) }
 
 // Online reports that Use was called.
 func (c *Cache) Online() bool { return c.online != nil }
@@ -96,13 +98,13 @@ func (c *Cache) Leased(t env.Task, tx *kv.TxnHandle, s *Session, virtual Virtual
 	if l == nil {
 		return nil, nil
 	}
-	return &Catalog{t: t, tx: tx, cache: c, session: s, virtual: virtual, snap: l.Descriptors}, l
+	return &Catalog{t: t, tx: tx, cache: c, view: lookup.Catalog{Snapshot: l.Descriptors, Session: s, Virtual: virtual}}, l
 }
 
 // currentLease returns the node's lease for a timestamp, or nil if the node knows newer descriptors.
 func (c *Cache) currentLease(at hlc.Timestamp) *Lease {
 	l := c.leases.Get(at)
-	if l != nil && c.newest != nil && l.Version < c.newest.version {
+	if l != nil && c.newest != nil && l.Version < c.newest.Version {
 		l.End()
 		c.leases.News()
 		return nil
@@ -112,6 +114,6 @@ func (c *Cache) currentLease(at hlc.Timestamp) *Lease {
 
 // Still reports whether the transaction sees the version of a lease that is over as the newest. It then needs no lease.
 func (c *Cache) Still(t env.Task, tx *kv.TxnHandle, l *Lease) (bool, error) {
-	version, _, err := readVersion(t, tx)
+	version, _, err := records.ReadVersion(t, tx)
 	return version == l.Version, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/tables"
 	"simulacrum/db/sql/tree"
 )
 
@@ -64,8 +65,7 @@ func (c *Catalog) Lockable(t *catalog.Table) bool {
 
 // Targets returns the lockable tables that a statement names and that the user may change.
 func (c *Catalog) Targets(s tree.Statement) []*catalog.Table {
-	e := &Editor{Catalog: c}
-	return slices.DeleteFunc(e.Restructured(s), func(t *catalog.Table) bool { return !c.Lockable(t) || e.changeable(t) != nil })
+	return slices.DeleteFunc(tables.Restructured(&c.view, s), func(t *catalog.Table) bool { return !c.Lockable(t) || c.view.CheckAlter(t) != nil })
 }
 
 // Locks returns the locks that the changes of the statement need: tables in the given mode, other
@@ -73,7 +73,7 @@ func (c *Catalog) Targets(s tree.Statement) []*catalog.Table {
 // of foreign keys.
 func (e *Editor) Locks(mode advisory.Mode) (all []Lock) {
 	for _, id := range e.log.Objects {
-		before, after := e.opened.objects[id], e.snap.objects[id]
+		before, after := e.opened.Objects[id], e.view.Snapshot.Objects[id]
 		if after == nil || after.Table != nil && after.Table.Temporary {
 			continue
 		}
@@ -84,10 +84,10 @@ func (e *Editor) Locks(mode advisory.Mode) (all []Lock) {
 		if before != nil && !excluded {
 			all = append(all, Lock{advisory.Key{Kind: advisory.Object, ID: int64(id)}, advisory.Exclusive})
 		}
-		n := after.name()
-		private := n.schema != 0 && e.Own(n.schema) || n.database != 0 && e.Own(n.database) || n.name == e.session.Temporary
-		if e.opened.names[n] == 0 && !after.header().Dropped && !private {
-			all = append(all, Lock{advisory.Key{Kind: advisory.Name, ID: int64(xxhash.Sum64(n.key()))}, advisory.Exclusive})
+		n := after.Name()
+		private := n.Schema != 0 && e.Own(n.Schema) || n.Database != 0 && e.Own(n.Database) || n.Name == e.view.Session.Temporary
+		if e.opened.Names[n] == 0 && !after.Header().Dropped && !private {
+			all = append(all, Lock{advisory.Key{Kind: advisory.Name, ID: int64(xxhash.Sum64(n.Key()))}, advisory.Exclusive})
 		}
 	}
 	return all
@@ -95,7 +95,7 @@ func (e *Editor) Locks(mode advisory.Mode) (all []Lock) {
 
 // InvalidateIndex marks an index whose CREATE INDEX CONCURRENTLY has failed after the backfill.
 func (e *Editor) InvalidateIndex(table catalog.ID, index catalog.IndexID) error {
-	o, err := e.modify(table)
+	o, err := e.writer().Modify(table)
 	if err != nil {
 		return err
 	}
@@ -103,5 +103,5 @@ func (e *Editor) InvalidateIndex(table catalog.ID, index catalog.IndexID) error 
 		x := &o.Table.Indexes[i]
 		x.Invalid = x.Invalid || x.ID == index
 	}
-	return e.save(o)
+	return e.writer().Save(o)
 }

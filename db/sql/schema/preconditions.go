@@ -1,10 +1,9 @@
 package schema
 
 import (
-	"slices"
-
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -40,9 +39,9 @@ func (c *Catalog) CheckFreeze(n tree.TableName, since Mark) error {
 		before = c.opened
 	}
 	if before == nil {
-		before = c.snap
+		before = c.view.Snapshot
 	}
-	if old := before.objects[t.ID]; old != nil && old.Table.Primary().ID == t.Primary().ID {
+	if old := before.Objects[t.ID]; old != nil && old.Table.Primary().ID == t.Primary().ID {
 		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState,
 			"cannot perform COPY FREEZE because the table was not created or truncated in the current subtransaction")
 	}
@@ -61,7 +60,7 @@ func (c *Catalog) CheckPending(s tree.Statement, d *exec.DeferredChecks) error {
 		if !ok || t == nil {
 			continue
 		}
-		id := deferrableID(t, drop.Name)
+		id := tabledesc.DeferrableID(t, drop.Name)
 		for _, v := range d.Violations {
 			if v.Key.Table == t.ID && v.Key.Constraint == id && d.IsDeferred(v.Key) {
 				return sqlstate.New(sqlstate.ObjectInUse, "cannot ALTER TABLE %q because it has pending trigger events", t.Name).
@@ -70,58 +69,4 @@ func (c *Catalog) CheckPending(s tree.Statement, d *exec.DeferredChecks) error {
 		}
 	}
 	return nil
-}
-
-// Restructured returns the tables whose columns, indexes or rows a statement may replace. A statement
-// that is running, or a trigger that is pending, must not have its table changed in that way.
-func (e *Editor) Restructured(s tree.Statement) (tables []*catalog.Table) {
-	var names []tree.TableName
-	switch s := s.(type) {
-	case *tree.AlterTable:
-		if slices.ContainsFunc(s.Commands, restructures) {
-			name := s.Name
-			name.Only = name.Only || slices.ContainsFunc(s.Commands, changesLinks)
-			names = append(names, name)
-		}
-	case *tree.CreateTable:
-		if s.Bound != nil {
-			names = append(names, s.Parents[0])
-			names[0].Only = true
-		}
-	case *tree.CreateIndex:
-		names = append(names, s.Table)
-	case *tree.Refresh:
-		names = append(names, s.Name)
-	case *tree.Truncate:
-		tables, _ = e.TruncatedTables(s) // the statement reports the error
-	case *tree.Drop:
-		if _, ok := kinds[s.Kind]; ok {
-			names = s.Names
-		}
-		for i, index := range s.Indexes {
-			if t, _, err := e.findIndex(s.Names[i], index); err == nil {
-				tables = append(tables, t)
-			}
-		}
-	}
-	_, isIndex := s.(*tree.CreateIndex)
-	for _, n := range names {
-		switch t, err := e.Table(n); {
-		case err != nil:
-		case n.Only || isIndex && t.PartitionKey == nil:
-			tables = append(tables, t)
-		default:
-			tables = append(tables, e.Hierarchy().Tree(t)...)
-		}
-	}
-	return tables
-}
-
-// restructures reports whether a command of ALTER TABLE changes more than a name.
-func restructures(command tree.AlterCommand) bool {
-	switch command.(type) {
-	case *tree.Rename, *tree.SetSchema:
-		return false
-	}
-	return true
 }

@@ -9,6 +9,9 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/plan"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/schema/internal/records"
+	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
@@ -18,7 +21,7 @@ import (
 // and Rebase moves them onto newer versions unless those have changed related descriptors.
 
 // Base is a committed version of all descriptors. The zero Base is none.
-type Base struct{ snap *snapshot }
+type Base struct{ snap *records.Snapshot }
 
 // ReadBase returns the descriptors that a transaction sees.
 func (c *Cache) ReadBase(t env.Task, tx *kv.TxnHandle) (Base, error) {
@@ -46,20 +49,20 @@ func BaseOf(l *Lease) Base { return Base{l.Descriptors} }
 func (c *Cache) CachedBase() Base { return Base{c.newest} }
 
 // Version returns the version of the catalog.
-func (b Base) Version() int64 { return b.snap.version }
+func (b Base) Version() int64 { return b.snap.Version }
 
 // CommittedAt returns the timestamp at which the version was committed.
-func (b Base) CommittedAt() hlc.Timestamp { return b.snap.at }
+func (b Base) CommittedAt() hlc.Timestamp { return b.snap.At }
 
 // LockVersion keeps other transactions from publishing descriptors until tx has ended.
 func LockVersion(t env.Task, tx *kv.TxnHandle) error {
-	_, err := tx.GetLocked(t, versionKey, kv.Locking{Lock: kv.LockShared, Durability: kv.Replicated})
+	_, err := tx.GetLocked(t, records.VersionKey, kv.Locking{Lock: kv.LockShared, Durability: kv.Replicated})
 	return err
 }
 
 // Float returns a floating catalog for a transaction. It allocates IDs in separate transactions of db.
 func (c *Cache) Float(t env.Task, tx *kv.TxnHandle, db *kv.DB, b Base, s *Session, virtual Virtual) *Catalog {
-	return &Catalog{t: t, tx: tx, cache: c, session: s, virtual: virtual, snap: b.snap, opened: b.snap, floating: db}
+	return &Catalog{t: t, tx: tx, cache: c, view: lookup.Catalog{Snapshot: b.snap, Session: s, Virtual: virtual}, opened: b.snap, floating: db}
 }
 
 // Floats reports whether Float has returned the catalog.
@@ -72,17 +75,17 @@ func (c *Catalog) Base() Base { return Base{c.opened} }
 // and Keep. The error is 23505 if a new name has been taken, and otherwise matches sqlstate.ErrRetry.
 func (c *Catalog) Rebase(b Base) error {
 	if c.kept == nil {
-		return c.rebase(b.snap, &changes{})
+		return rebase(c, b.snap, &records.Changes{})
 	}
-	return c.rebase(b.snap, &c.kept.log)
+	return rebase(c, b.snap, &c.kept.log)
 }
 
 // Rebase is like Catalog.Rebase, and includes the changes of the statement.
 func (e *Editor) Rebase(b Base) error {
 	e.resume()
-	err := e.rebase(b.snap, &e.log)
-	if e.snap == e.opened {
-		e.snap = e.snap.clone()
+	err := rebase(e.Catalog, b.snap, &e.log)
+	if e.view.Snapshot == e.opened {
+		e.view.Snapshot = e.view.Snapshot.Clone()
 	}
 	return err
 }
@@ -93,25 +96,25 @@ func (e *Editor) Ready() error {
 	return e.safe()
 }
 
-func (c *Catalog) rebase(onto *snapshot, own *changes) error {
-	if onto.version <= c.opened.version {
+func rebase(c *Catalog, onto *records.Snapshot, own *records.Changes) error {
+	if onto.Version <= c.opened.Version {
 		return nil
 	}
 	if len(own.Objects)+len(own.Roles)+len(own.Stats)+len(own.Settings) == 0 {
-		c.snap, c.opened = onto, onto
+		c.view.Snapshot, c.opened = onto, onto
 		return nil
 	}
-	if err := c.checkUnrelated(onto, own); err != nil {
+	if err := checkUnrelated(c, onto, own); err != nil {
 		return err
 	}
-	merged := onto.clone()
+	merged := onto.Clone()
 	for _, id := range own.Objects {
-		merged.put(c.snap.objects[id])
+		merged.Put(c.view.Snapshot.Objects[id])
 	}
-	copyEntries(merged.roles, c.snap.roles, own.Roles)
-	copyEntries(merged.stats, c.snap.stats, own.Stats)
-	copyEntries(merged.settings, c.snap.settings, own.Settings)
-	c.snap, c.opened = merged, onto
+	copyEntries(merged.Roles, c.view.Snapshot.Roles, own.Roles)
+	copyEntries(merged.Stats, c.view.Snapshot.Stats, own.Stats)
+	copyEntries(merged.Settings, c.view.Snapshot.Settings, own.Settings)
+	c.view.Snapshot, c.opened = merged, onto
 	return nil
 }
 
@@ -131,32 +134,32 @@ func errChanged(name string) error {
 }
 
 // checkUnrelated returns an error unless the transaction's changes commute with those up to onto.
-func (c *Catalog) checkUnrelated(onto *snapshot, own *changes) error {
-	if err := c.checkRoles(onto, own); err != nil {
+func checkUnrelated(c *Catalog, onto *records.Snapshot, own *records.Changes) error {
+	if err := checkRoles(c, onto, own); err != nil {
 		return err
 	}
 	var changed []catalog.ID
-	for id, version := range onto.changed {
-		if version > c.opened.version {
+	for id, version := range onto.Changed {
+		if version > c.opened.Version {
 			changed = append(changed, id)
 		}
 	}
 	slices.Sort(changed)
 	for _, id := range changed {
-		before, after := c.opened.objects[id], onto.objects[id]
+		before, after := c.opened.Objects[id], onto.Objects[id]
 		if before != nil && (slices.Contains(own.Objects, id) || slices.Contains(own.Stats, id)) {
-			return errChanged(before.header().Name)
+			return errChanged(before.Header().Name)
 		}
 		for _, ownID := range own.Objects {
-			mine := c.snap.objects[ownID]
-			if err := c.checkNames(mine, after); err != nil {
+			mine := c.view.Snapshot.Objects[ownID]
+			if err := checkNames(c, mine, after); err != nil {
 				return err
 			}
-			if c.invalidates(before, after, mine) {
-				return errChanged(before.header().Name)
+			if invalidates(c, before, after, mine) {
+				return errChanged(before.Header().Name)
 			}
-			if c.invalidates(c.opened.objects[ownID], mine, after) {
-				return errChanged(after.header().Name)
+			if invalidates(c, c.opened.Objects[ownID], mine, after) {
+				return errChanged(after.Header().Name)
 			}
 		}
 	}
@@ -165,25 +168,25 @@ func (c *Catalog) checkUnrelated(onto *snapshot, own *changes) error {
 
 // checkRoles returns an error if both sides have changed a role, or one has dropped a role that the
 // other still names.
-func (c *Catalog) checkRoles(onto *snapshot, own *changes) error {
+func checkRoles(c *Catalog, onto *records.Snapshot, own *records.Changes) error {
 	for _, name := range own.Roles {
-		mine := c.snap.roles[name]
-		if !sameEncoding(c.opened.roles[name], onto.roles[name]) {
+		mine := c.view.Snapshot.Roles[name]
+		if !sameEncoding(c.opened.Roles[name], onto.Roles[name]) {
 			return errChanged(name)
 		}
 		if mine == nil { // any concurrent change may have granted it something
 			return errChanged(name)
 		}
 		for _, m := range mine.MemberOf {
-			if !sameEncoding(c.opened.roles[m.Role], onto.roles[m.Role]) {
+			if !sameEncoding(c.opened.Roles[m.Role], onto.Roles[m.Role]) {
 				return errChanged(m.Role)
 			}
 		}
 	}
 	for _, id := range own.Objects {
-		h := c.snap.objects[id].header()
+		h := c.view.Snapshot.Objects[id].Header()
 		for _, g := range append([]catalog.Grant{{Role: h.Owner}}, h.Grants...) {
-			if c.opened.roles[g.Role] != nil && onto.roles[g.Role] == nil {
+			if c.opened.Roles[g.Role] != nil && onto.Roles[g.Role] == nil {
 				return errChanged(g.Role)
 			}
 		}
@@ -195,20 +198,20 @@ func sameEncoding[T any](a, b *T) bool {
 	if a == nil || b == nil || a == b {
 		return a == b
 	}
-	x, errX := encode(a)
-	y, errY := encode(b)
+	x, errX := records.Encode(a)
+	y, errY := records.Encode(b)
 	return errX == nil && errY == nil && bytes.Equal(x, y)
 }
 
 // checkNames returns the error of PostgreSQL's catalog indexes if two descriptors have the same name.
-func (c *Catalog) checkNames(mine, theirs *object) error {
-	if theirs == nil || theirs.header().Dropped || mine.header().Dropped {
+func checkNames(c *Catalog, mine, theirs *records.Object) error {
+	if theirs == nil || theirs.Header().Dropped || mine.Header().Dropped {
 		return nil
 	}
-	taken, index := mine.header().Name, "pg_type_typname_nsp_index"
+	taken, index := mine.Header().Name, "pg_type_typname_nsp_index"
 	switch {
-	case mine.name() != theirs.name():
-		if taken, index = commonRelationName(mine.Table, theirs.Table), "pg_class_relname_nsp_index"; taken == "" || !c.session.Postgres {
+	case mine.Name() != theirs.Name():
+		if taken, index = commonRelationName(mine.Table, theirs.Table), "pg_class_relname_nsp_index"; taken == "" || !c.view.Session.Postgres {
 			return nil
 		}
 	case mine.Database != nil:
@@ -245,25 +248,25 @@ func commonRelationName(a, b *catalog.Table) string {
 
 // invalidates reports whether the change of a descriptor from before to after matters to a
 // descriptor that a concurrent transaction has written. All three may be nil.
-func (c *Catalog) invalidates(before, after, user *object) bool {
-	if before == nil || user == nil || user.header().Dropped || interchangeable(before, after) {
+func invalidates(c *Catalog, before, after, user *records.Object) bool {
+	if before == nil || user == nil || user.Header().Dropped || interchangeable(before, after) {
 		return false
 	}
 	if isPlainTable(before) && isPlainTable(user) && user.Table.Policies == nil { // a foreign key is stored in both tables
 		return slices.ContainsFunc(user.Table.Columns, func(col catalog.Column) bool { return mentions(reflect.ValueOf(col.Type), before.Table.ID) })
 	}
-	if mentions(reflect.ValueOf(user), before.header().ID) {
+	if mentions(reflect.ValueOf(user), before.Header().ID) {
 		return true
 	}
 	base := *c
-	base.snap = c.opened
-	return user.name().database == before.name().database && slices.ContainsFunc(textsOf(user), func(text *string) bool {
-		return before.Enum != nil && base.namesType(*text, before.Enum, user.Table) || before.Routine != nil && base.mayCall(*text, before.Routine)
+	base.view.Snapshot = c.opened
+	return user.Name().Database == before.Name().Database && slices.ContainsFunc(sqltext.OfObject(user), func(text *string) bool {
+		return before.Enum != nil && sqltext.NamesType(&base.view, *text, before.Enum, user.Table) || before.Routine != nil && mayCall(&base, *text, before.Routine)
 	})
 }
 
 // mayCall reports whether a stored text calls a function with the name of a routine.
-func (c *Catalog) mayCall(text string, r *catalog.Routine) (found bool) {
+func mayCall(c *Catalog, text string, r *catalog.Routine) (found bool) {
 	RewriteCalls(text, func(name []string) []string {
 		found = found || name[len(name)-1] == r.Name && (len(name) == 1 || name[0] == c.RoutineName(r).Schema)
 		return name
@@ -271,7 +274,7 @@ func (c *Catalog) mayCall(text string, r *catalog.Routine) (found bool) {
 	return found
 }
 
-func isPlainTable(o *object) bool { return o.Table != nil && o.Table.Kind == catalog.TableKind }
+func isPlainTable(o *records.Object) bool { return o.Table != nil && o.Table.Kind == catalog.TableKind }
 
 // mentions reports whether a part of a descriptor refers to an ID. It uses reflection, so that new
 // fields are covered.
@@ -300,17 +303,17 @@ func mentions(v reflect.Value, id catalog.ID) bool {
 
 // interchangeable reports whether what was done with one version of a descriptor is valid for a later
 // one, which may be nil. PostgreSQL makes such changes without a lock that blocks writers.
-func interchangeable(before, after *object) bool {
-	if after == nil || before.header().Version == after.header().Version {
+func interchangeable(before, after *records.Object) bool {
+	if after == nil || before.Header().Version == after.Header().Version {
 		return after != nil
 	}
-	a, b := before.clone(), after.clone()
+	a, b := before.Clone(), after.Clone()
 	for i := 0; a.Table != nil && i < min(len(a.Table.Columns), len(b.Table.Columns)); i++ {
 		if addsLabels(a.Table.Columns[i].Type, b.Table.Columns[i].Type) {
 			b.Table.Columns[i].Type = a.Table.Columns[i].Type
 		}
 	}
-	return sameEncoding(a.clearAnnotations(), b.clearAnnotations())
+	return sameEncoding(clearAnnotations(a), clearAnnotations(b))
 }
 
 // addsLabels reports whether both types are the same enum, or arrays of it, and no stored label has changed.
@@ -327,8 +330,8 @@ func addsLabels(before, after *types.Type) bool {
 }
 
 // clearAnnotations clears the fields that do not affect how rows are read and written, and returns o.
-func (o *object) clearAnnotations() *object {
-	h := o.header()
+func clearAnnotations(o *records.Object) *records.Object {
+	h := o.Header()
 	*h = catalog.Header{Name: h.Name, Dropped: h.Dropped}
 	t := o.Table
 	if t == nil {
@@ -351,18 +354,18 @@ func (o *object) clearAnnotations() *object {
 }
 
 // Use is a committed descriptor on which a transaction depends.
-type Use struct{ of *object }
+type Use struct{ of *records.Object }
 
 // Use returns the use of a descriptor. ok is false if the base does not have it.
 func (b Base) Use(id catalog.ID) (u Use, ok bool) {
-	o := b.snap.objects[id]
+	o := b.snap.Objects[id]
 	return Use{o}, o != nil
 }
 
 // Check returns an error that matches sqlstate.ErrRetry if a use is not valid for the base.
 func (b Base) Check(uses ...Use) error {
 	for _, u := range uses {
-		if h := u.of.header(); !interchangeable(u.of, b.snap.objects[h.ID]) {
+		if h := u.of.Header(); !interchangeable(u.of, b.snap.Objects[h.ID]) {
 			return errChanged(h.Name)
 		}
 	}
@@ -371,9 +374,9 @@ func (b Base) Check(uses ...Use) error {
 
 // VersionOf returns the version of a used descriptor, or that of the base if it is interchangeable.
 func (b Base) VersionOf(u Use) plan.Version {
-	h := u.of.header()
+	h := u.of.Header()
 	if b.Check(u) == nil {
-		h = b.snap.objects[h.ID].header()
+		h = b.snap.Objects[h.ID].Header()
 	}
 	return plan.Version{ID: h.ID, Version: h.Version}
 }
@@ -381,7 +384,7 @@ func (b Base) VersionOf(u Use) plan.Version {
 // CheckReadable returns an error that matches sqlstate.ErrRetry if a table, whose descriptor is newer
 // than the base, has indexes or values that a snapshot from the time of the base lacks.
 func (b Base) CheckReadable(u Use) error {
-	old, t := b.snap.objects[u.of.header().ID], u.of.Table
+	old, t := b.snap.Objects[u.of.Header().ID], u.of.Table
 	if t == nil || old == nil || old.Table.Version == t.Version {
 		return nil
 	}

@@ -11,35 +11,35 @@ import (
 // ReindexTables returns the tables that a REINDEX concerns. The user must own the named object.
 func (c *Catalog) ReindexTables(s *tree.Reindex) ([]*catalog.Table, error) {
 	if s.Kind == "INDEX" || s.Kind == "TABLE" {
-		t, err := c.reindexRelation(s)
+		t, err := reindexRelation(c, s)
 		if err != nil || t.Kind == catalog.VirtualKind {
 			return nil, err
 		}
-		return []*catalog.Table{t}, c.own(&t.Header, "table")
+		return []*catalog.Table{t}, c.view.CheckOwner(&t.Header, "table")
 	}
-	db, err := c.database("")
+	db, err := c.view.Database("")
 	if err != nil {
 		return nil, err
 	}
 	tables := slices.DeleteFunc(slices.Clone(c.Tables(db.ID)), func(t *catalog.Table) bool { return !isIndexable(t) || s.Kind == "SYSTEM" })
 	switch {
 	case s.Kind == "SCHEMA":
-		schema, err := c.schema(db, s.Name.Table)
+		schema, err := c.view.Schema(db, s.Name.Table)
 		if err != nil {
 			return nil, err
 		}
-		return slices.DeleteFunc(tables, func(t *catalog.Table) bool { return t.Schema != schema.ID }), c.own(&schema.Header, "schema")
+		return slices.DeleteFunc(tables, func(t *catalog.Table) bool { return t.Schema != schema.ID }), c.view.CheckOwner(&schema.Header, "schema")
 	case s.Kind == "SYSTEM" && s.Concurrently:
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "cannot reindex system catalogs concurrently")
 	case s.Name.Table != db.Name:
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "can only reindex the currently open database")
 	}
-	return tables, c.own(&db.Header, "database")
+	return tables, c.view.CheckOwner(&db.Header, "database")
 }
 
 // reindexRelation resolves REINDEX INDEX and REINDEX TABLE. In PostgreSQL indexes are relations, so
 // an unknown one has the error of an unknown table.
-func (c *Catalog) reindexRelation(s *tree.Reindex) (*catalog.Table, error) {
+func reindexRelation(c *Catalog, s *tree.Reindex) (*catalog.Table, error) {
 	t, err := c.Table(s.Name)
 	switch isIndex := c.HasIndex(s.Name); {
 	case isIndex && s.Kind == "INDEX":

@@ -5,20 +5,12 @@ import (
 	"slices"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/records"
 )
-
-// ClusterSetting is a setting of the cluster that was given a value.
-type ClusterSetting struct {
-	Name  string
-	Value string // as SHOW CLUSTER SETTING prints it
-	Type  string // "b", "i", "f", "d" (a time), "z" (a size), "s" or versionType
-	At    int64  // when it was set: microseconds since 1970
-}
 
 // ClusterSetting returns a setting's value; ok is false if it has its default.
 func (c *Catalog) ClusterSetting(name string) (value string, ok bool) {
-	s := c.snap.settings[name]
+	s := c.view.Snapshot.Settings[name]
 	if s == nil {
 		return "", false
 	}
@@ -28,32 +20,27 @@ func (c *Catalog) ClusterSetting(name string) (value string, ok bool) {
 // ClusterSettings are the settings that do not have their defaults, by name.
 func (c *Catalog) ClusterSettings() []*ClusterSetting {
 	var all []*ClusterSetting
-	for _, n := range slices.Sorted(maps.Keys(c.snap.settings)) {
-		all = append(all, c.snap.settings[n])
+	for _, n := range slices.Sorted(maps.Keys(c.view.Snapshot.Settings)) {
+		all = append(all, c.view.Snapshot.Settings[n])
 	}
 	return all
 }
 
 // SetClusterSetting changes a setting for all nodes.
 func (e *Editor) SetClusterSetting(s *ClusterSetting) error {
-	b, err := encodeRecord(s)
+	b, err := records.EncodeRecord(s)
 	if err != nil {
 		return err
 	}
-	e.put(systemKey(settingTable, s.Name), b)
+	e.put(records.SystemKey(records.SettingTable, s.Name), b)
 	e.log.Settings = append(e.log.Settings, s.Name)
-	e.snap.settings[s.Name] = s
+	e.view.Snapshot.Settings[s.Name] = s
 	return nil
 }
 
 // ResetClusterSetting gives a setting its default again.
 func (e *Editor) ResetClusterSetting(name string) {
-	e.writes = append(e.writes, &kv.DeleteRequest{Key: systemKey(settingTable, name)})
+	e.writes = append(e.writes, &kv.DeleteRequest{Key: records.SystemKey(records.SettingTable, name)})
 	e.log.Settings = append(e.log.Settings, name)
-	delete(e.snap.settings, name)
-}
-
-// system is the descriptor of the database whose tables are computed. No user may change it.
-func system() *catalog.Database {
-	return &catalog.Database{Header: catalog.Header{ID: systemDB, Version: 1, Name: System, Owner: "node"}}
+	delete(e.view.Snapshot.Settings, name)
 }

@@ -1,8 +1,8 @@
 package schema
 
 import (
-	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/schema/internal/databases"
+	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/tree"
 )
 
@@ -24,48 +24,21 @@ func MakesTemporary(s tree.Statement) bool {
 	return false
 }
 
-// temporaryName is where something temporary gets its place. The schema is made if there is none.
-func (e *Editor) temporaryName(n tree.TableName) (tree.TableName, error) {
-	own := e.session.Temporary
-	if own == "" {
-		return n, nil
-	}
-	if n.Schema != "" && n.Schema != "pg_temp" && n.Schema != own {
-		return n, sqlstate.New(sqlstate.InvalidTableDefinition, "cannot create temporary relation in non-temporary schema")
-	}
-	db, err := e.database(n.Catalog)
-	if err != nil {
-		return n, err
-	}
-	if e.object(name{database: db.ID, name: own}) == nil {
-		id, err := e.newID()
-		if err != nil {
-			return n, err
-		}
-		d := &catalog.Schema{Header: catalog.Header{ID: id, Version: 1, Name: own, Owner: e.session.User}, Database: db.ID}
-		if err := e.save(&object{Schema: d}); err != nil {
-			return n, err
-		}
-	}
-	n.Schema = own
-	return n, nil
-}
-
 // DropTemporary drops what is temporary in the session's database.
 func (e *Editor) DropTemporary() error {
-	db, err := e.database("")
+	db, err := e.view.Database("")
 	if err != nil {
 		return err
 	}
-	o := e.object(name{database: db.ID, name: e.session.Temporary})
+	o := e.view.Named(records.Name{Database: db.ID, Name: e.view.Session.Temporary})
 	if o == nil {
 		return nil
 	}
-	return e.emptySchema(o.Schema, true, "the session's temporary schema")
+	return databases.DropSchema(e.statement(), o.Schema, true, "the session's temporary schema")
 }
 
 // HasTemporarySchema reports whether the session's temporary schema exists in its database.
 func (c *Catalog) HasTemporarySchema() bool {
-	db, err := c.database("")
-	return err == nil && c.object(name{database: db.ID, name: c.session.Temporary}) != nil
+	db, err := c.view.Database("")
+	return err == nil && c.view.Named(records.Name{Database: db.ID, Name: c.view.Session.Temporary}) != nil
 }

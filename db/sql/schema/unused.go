@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/lease"
+	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/tree"
 	"simulacrum/sim/env"
 )
@@ -17,10 +18,10 @@ func (c *Cache) EmptyAndUnused(t env.Task, session *Session, s tree.Statement) b
 		return false
 	}
 	tables := c.Newest(session, nil).Targets(s)
-	if len(tables) != 1 || len(tables[0].Indexes) == 0 || len(changing(tables[0])) > 0 {
+	if len(tables) != 1 || len(tables[0].Indexes) == 0 || len(tabledesc.Changing(tables[0])) > 0 {
 		return false
 	}
-	span, unused := indexSpan(tables[0], tables[0].Primary()), false
+	span, unused := tabledesc.IndexSpan(tables[0], tables[0].Primary()), false
 	err := c.online.DB.TxnWith(t, kv.TxnOptions{Bookkeeping: true}, func(tx *kv.TxnHandle) error {
 		tx.SetWaitPolicy(kv.WaitError)
 		holder, err := lease.Older(t, tx, math.MaxInt64)

@@ -1,0 +1,157 @@
+package constraints
+
+import (
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/indexes"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/schema/internal/sqltext"
+	"simulacrum/db/sql/schema/internal/tabledesc"
+	"simulacrum/db/sql/schema/internal/validate"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
+
+// Add adds a constraint other than a primary key. With rows it also holds for those that are there.
+func Add(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
+	if e.Job != nil && d.NotValid {
+		return ddl.ErrWhole
+	}
+	// In PostgreSQL, a check or foreign key may have the name of an index.
+	besideIndex := e.Session.Postgres && (d.Ref != nil || d.Check != nil) && tabledesc.ConstraintNamed(t, d.Name) == nil && t.IndexNamed(d.Name) != nil && !t.IndexNamed(d.Name).IsUnique()
+	if d.Name != "" && tabledesc.FreeName(t, d.Name) != d.Name && !besideIndex {
+		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", d.Name).At(d.Position())
+	}
+	if IsDeferrableUnique(d) {
+		return addDeferrableUnique(e, t, d, rows)
+	}
+	switch d.Kind {
+	case "UNIQUE":
+		return addUnique(e, t, d, rows)
+	case "EXCLUDE":
+		return addExclusion(e, t, d, rows)
+	case "CHECK":
+		return addCheck(e, t, d, rows)
+	case "FOREIGN KEY":
+		return AddForeignKey(e, t, d, rows)
+	}
+	return sqlstate.New(sqlstate.FeatureNotSupported, "%s constraints are not supported yet", d.Kind)
+}
+
+func resolveColumns(t *catalog.Table, list []tree.IndexElem) (ids []catalog.ColumnID, names []string, err error) {
+	for _, c := range list {
+		col := t.ColumnNamed(c.Name)
+		if col == nil {
+			return nil, nil, sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", c.Name).At(c.Position())
+		}
+		ids, names = append(ids, col.ID), append(names, c.Name)
+	}
+	return ids, names, nil
+}
+
+func addUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
+	if d.NoIndex {
+		ids, names, err := resolveColumns(t, d.Columns)
+		if err != nil {
+			return err
+		}
+		u := catalog.Unique{ID: t.NextConstraint, Name: d.Name, Columns: ids, State: catalog.Public, Valid: !d.NotValid}
+		if u.Name == "" {
+			u.Name = tabledesc.FreeName(t, "unique_"+strings.Join(names, "_"))
+		}
+		if d.Predicate != nil {
+			if err := sqltext.Dequalify(e.Catalog, t, d.Predicate); err != nil {
+				return err
+			}
+			u.Predicate = tree.String(d.Predicate)
+		}
+		t.NextConstraint++
+		if validateLater(e, t, rows, &u.State, &u.Valid, &u.Job) {
+			t.Uniques = append(t.Uniques, u)
+			return nil
+		}
+		if rows && u.Valid {
+			if err := e.Preview(t); err != nil {
+				return err
+			}
+			if err := validate.Unique(e, t, &u, names); err != nil {
+				return err
+			}
+		}
+		t.Uniques = append(t.Uniques, u)
+		return nil
+	}
+	def := &tree.IndexDef{Name: d.Name, Unique: true, Columns: d.Columns, Storing: d.Storing, Predicate: d.Predicate, NullsNotDistinct: d.NullsNotDistinct, Buckets: d.Buckets}
+	if def.Name == "" && e.Session.Postgres {
+		def.Name = indexes.GenerateName(e.Catalog, t, d.Columns, d.Storing, "key")
+	}
+	x, err := indexes.Add(e, t, def)
+	if err != nil {
+		return err
+	}
+	x.Constraint = true
+	if rows {
+		return indexes.Backfill(e, t, x.ID)
+	}
+	return nil
+}
+
+func addCheck(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
+	if err := sqltext.CheckStorable(d.Check, "CHECK", true); err != nil {
+		return err
+	}
+	if err := sqltext.Dequalify(e.Catalog, t, d.Check); err != nil {
+		return err
+	}
+	c := catalog.Check{ID: t.NextConstraint, Name: d.Name, Expr: tree.String(d.Check), State: catalog.Public, Valid: !d.NotValid || !rows && e.Session.Postgres, NoInherit: d.NoInherit}
+	name := "check"
+	for _, n := range sqltext.ColumnNames(d.Check) {
+		if col := t.ColumnNamed(n); col != nil && !slices.Contains(c.Columns, col.ID) {
+			c.Columns = append(c.Columns, col.ID)
+			name += "_" + n
+		}
+	}
+	switch {
+	case c.Name != "":
+	case !e.Session.Postgres:
+		c.Name = tabledesc.FreeName(t, name)
+	case len(c.Columns) == 1:
+		c.Name = constraintName(e.Catalog, t, []string{t.Column(c.Columns[0]).Name}, "check")
+	default:
+		c.Name = constraintName(e.Catalog, t, nil, "check")
+	}
+	t.NextConstraint++
+	valid := c.Valid
+	later := validateLater(e, t, rows, &c.State, &c.Valid, &c.Job)
+	c.Valid = c.Valid && !rows // plans rest on constraints that hold
+	t.Checks = append(t.Checks, c)
+	if !rows {
+		return nil
+	}
+	if err := validate.Expressions(e, t); err != nil || !valid || later {
+		return err
+	}
+	if err := validate.Check(e, t, &c); err != nil {
+		return err
+	}
+	t.Checks[len(t.Checks)-1].Valid = true
+	return nil
+}
+
+// validateLater leaves it to a job to check a new constraint against the rows that are there: writers obey it meanwhile.
+func validateLater(e *ddl.Statement, t *catalog.Table, rows bool, state *catalog.State, valid *bool, job *int64) bool {
+	if e.Job == nil || !rows || !*valid {
+		return false
+	}
+	*state, *valid, *job = catalog.WriteOnly, false, e.Job.ID
+	e.Job.Tables = []catalog.ID{t.ID}
+	return true
+}
+
+// constraintName returns PostgreSQL's name for a constraint of t.
+func constraintName(c *lookup.Catalog, t *catalog.Table, columns []string, label string) string {
+	return lookup.GeneratedName(t.Name, columns, label, func(n string) bool { return indexes.ConstraintNameTaken(c, t, n) })
+}

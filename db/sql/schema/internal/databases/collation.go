@@ -1,0 +1,124 @@
+package databases
+
+import (
+	"cmp"
+	"regexp"
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/build"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/schema/internal/sqltext"
+	"simulacrum/db/sql/schema/internal/tabledesc"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+func CreateCollation(e *ddl.Statement, s *tree.CreateCollation) error {
+	db, in, _, err := e.CreationSchema(tree.TableName{Catalog: s.Name.Catalog, Schema: s.Name.Schema}, false, "collation")
+	if err != nil {
+		return err
+	}
+	if old, _ := e.Catalog.Collation(db.ID, s.Name.Table); old != nil || tree.OrdersByBytes(s.Name.Table) {
+		if !s.IfNotExists {
+			return sqlstate.New(sqlstate.DuplicateObject, "collation %q already exists", s.Name.Table)
+		}
+		e.Runner.Notice("collation %q already exists, skipping", s.Name.Table)
+		return nil
+	}
+	c, err := collationOf(e.Catalog, s.Options)
+	if err != nil {
+		return err
+	}
+	c.Name = s.Name.Table
+	return editSchemaObjects(e, in, func(in *catalog.Schema) { in.Collations = append(in.Collations, *c) })
+}
+
+func collationOf(c *lookup.Catalog, options []tree.Option) (_ *types.Collation, err error) {
+	var locale *string
+	provider, deterministic := "libc", types.Datum(types.Bool(true))
+	for _, o := range options {
+		switch {
+		case o.Name == "from" && len(options) == 1:
+			return build.ResolveCollation(c, 0, o.Value)
+		case o.Name == "locale", o.Name == "lc_collate":
+			locale = &o.Value
+		case o.Name == "provider":
+			provider = strings.ToLower(o.Value)
+		case o.Name == "deterministic":
+			deterministic, err = types.ParseText(cmp.Or(o.Value, "true"), types.BoolType, nil)
+		case o.Name != "lc_ctype" && o.Name != "version":
+			return nil, sqlstate.New(sqlstate.SyntaxError, "collation attribute %q not recognized", o.Name)
+		}
+	}
+	out := &types.Collation{Nondeterministic: deterministic == types.Bool(false)}
+	switch {
+	case err != nil:
+	case provider != "icu" && provider != "libc":
+		err = tabledesc.InvalidObject("unrecognized collation provider: %s", provider)
+	case locale == nil:
+		err = tabledesc.InvalidObject(`parameter "locale" must be specified`)
+	case out.Nondeterministic && provider != "icu":
+		err = sqlstate.New(sqlstate.FeatureNotSupported, "nondeterministic collations not supported with this provider")
+	default:
+		out.Locale, err = types.ParseLocale(*locale)
+	}
+	return out, err
+}
+
+func AlterCollation(e *ddl.Statement, s *tree.AlterCollation) error {
+	if c, _ := e.Catalog.Collation(0, s.Name.Table); c == nil {
+		return sqlstate.New(sqlstate.UndefinedObject, "collation %q does not exist", s.Name.Table)
+	}
+	e.Runner.Notice("OWNER TO %s is ignored: the privileges of its schema apply to a collation", s.Owner)
+	return nil
+}
+
+func DropCollations(e *ddl.Statement, s *tree.Drop) error {
+	for _, n := range s.Names {
+		c, in := e.Catalog.Collation(0, n.Table)
+		if c == nil || n.Schema != "" && n.Schema != in.Name {
+			if !s.IfExists {
+				return sqlstate.New(sqlstate.UndefinedObject, "collation %q does not exist", n.Table)
+			}
+			e.Runner.Notice("collation %q does not exist, skipping", n.Table)
+			continue
+		}
+		if user := collationUser(e.Catalog, in.Database, *c); user != "" && s.Behavior == "CASCADE" {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "DROP COLLATION ... CASCADE is not supported while %s uses it", user)
+		} else if user != "" {
+			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop collation %s because %s depends on it", c.Name, user)
+		}
+		err := editSchemaObjects(e, in, func(in *catalog.Schema) {
+			in.Collations = slices.DeleteFunc(in.Collations, func(o types.Collation) bool { return o == *c })
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// collationUser returns the name of a relation or type that uses a collation, or "".
+func collationUser(c *lookup.Catalog, database catalog.ID, collation types.Collation) string {
+	has := func(t *types.Type) bool { return t.Collation() != nil && *t.Collation() == collation }
+	clause := regexp.MustCompile(" COLLATE " + regexp.QuoteMeta(tree.Quote(collation.Name)) + `(\W|$)`)
+	for _, t := range c.Tables(database) {
+		used := slices.ContainsFunc(t.Columns, func(col catalog.Column) bool { return has(col.Type) })
+		for _, s := range sqltext.OfTable(t) {
+			used = used || clause.MatchString(*s.Text)
+		}
+		if used || t.View != nil && clause.MatchString(t.View.Query) {
+			return t.Name
+		}
+	}
+	for _, u := range c.Types(database) {
+		if slices.ContainsFunc(u.Parts(), has) {
+			return u.Name
+		}
+	}
+	return ""
+}

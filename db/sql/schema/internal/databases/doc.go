@@ -1,0 +1,3 @@
+// Package databases creates, alters and drops databases and schemas, and the extensions and
+// collations that the descriptor of a schema stores.
+package databases

@@ -1,0 +1,188 @@
+package ddl
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/schema/internal/records"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
+
+// CreationSchema finds the schema that a new table or type goes to, and fails if its name is taken. With ifNotExists that is
+// no error, but taken.
+func (e *Statement) CreationSchema(n tree.TableName, ifNotExists bool, what string) (db *catalog.Database, s *catalog.Schema, taken bool, err error) {
+	at := n
+	if at.Schema != "" && at.Catalog == "" && e.Catalog.Named(records.Name{Name: at.Schema}) != nil {
+		if db, err := e.Catalog.Database(""); err != nil || e.Catalog.Named(records.Name{Database: db.ID, Name: at.Schema}) == nil {
+			at.Catalog, at.Schema = at.Schema, "public" // CockroachDB's older database.table
+		}
+	}
+	if db, err = e.Catalog.Database(at.Catalog); err != nil {
+		return nil, nil, false, err
+	}
+	candidates := []string{at.Schema}
+	if at.Schema == "" {
+		candidates = e.Catalog.SearchPath()
+	}
+	for _, c := range candidates {
+		if c == "pg_catalog" || c == "information_schema" || c == "crdb_internal" {
+			return nil, nil, false, sqlstate.New(sqlstate.InsufficientPrivilege, "schema cannot be modified: %q", c)
+		}
+		if s, err = e.Catalog.Schema(db, c); err == nil {
+			break
+		}
+	}
+	if s == nil {
+		if at.Schema != "" {
+			return nil, nil, false, err
+		}
+		return nil, nil, false, sqlstate.New(sqlstate.InvalidSchemaName, "no schema has been selected to create in")
+	}
+	if db.ID == records.SystemDB {
+		err = e.Catalog.CheckPrivilege(&db.Header, catalog.Create, "database")
+	} else {
+		err = e.Catalog.CheckCreateIn(db, s)
+	}
+	if err != nil {
+		return nil, nil, false, err
+	}
+	isIndex := what == "relation" && e.Catalog.IndexNameTaken(&catalog.Table{Schema: s.ID}, n.Table)
+	if o := e.Catalog.Named(records.Name{Database: db.ID, Schema: s.ID, Name: n.Table}); o != nil || isIndex {
+		if ifNotExists {
+			e.Runner.Notice("%s %q already exists, skipping", what, n.Table)
+			return db, s, true, nil
+		}
+		if o != nil && o.Enum != nil && !(e.Session.Postgres && what == "relation" && o.Enum.Attributes != nil) {
+			return nil, nil, false, sqlstate.New(sqlstate.DuplicateObject, "type %q already exists", n.Table)
+		}
+		return nil, nil, false, sqlstate.New(sqlstate.DuplicateRelation, "relation %q already exists", n.Table)
+	}
+	return db, s, false, nil
+}
+
+// DefaultGrants returns an entry of db.DefaultGrants and its index, or the built-in grants and -1.
+func DefaultGrants(db *catalog.Database, role string, schema catalog.ID, kind string) (catalog.DefaultGrants, int) {
+	for i, d := range db.DefaultGrants {
+		if d.Role == role && d.Schema == schema && d.Kind == kind {
+			return d, i
+		}
+	}
+	d := catalog.DefaultGrants{Role: role, Schema: schema, Kind: kind}
+	if schema == 0 && (kind == "FUNCTIONS" || kind == "TYPES") {
+		d.Grants = []catalog.Grant{{Role: "public", Privileges: catalog.Usage}}
+	}
+	return d, -1
+}
+
+// GrantDefaults adds the default privileges of its owner to a new object.
+func GrantDefaults(c *lookup.Catalog, h *catalog.Header, database, schema catalog.ID, kind string) {
+	for _, in := range []catalog.ID{0, schema} {
+		d, _ := DefaultGrants(c.Descriptor(database).Database, h.Owner, in, kind)
+		for _, g := range d.Grants {
+			ApplyGrant(h, g.Role, g.Privileges, &tree.Grant{})
+			ApplyGrant(h, g.Role, g.Option, &tree.Grant{Option: true})
+		}
+	}
+}
+
+func (e *Statement) SetOwner(h *catalog.Header, owner string) error {
+	if owner = e.Catalog.ResolveRole(owner); e.Catalog.Role(owner) == nil {
+		return sqlstate.New(sqlstate.UndefinedObject, "role/user %q does not exist", owner)
+	}
+	if !e.Catalog.IsAdmin(e.Session.User) && !e.Catalog.IsMember(e.Session.User, owner) {
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "must be member of role %q", owner)
+	}
+	h.Owner = owner
+	return nil
+}
+
+// ApplyGrant gives a role privileges, or takes them away.
+func ApplyGrant(h *catalog.Header, role string, p catalog.Privileges, s *tree.Grant) {
+	i := slices.IndexFunc(h.Grants, func(g catalog.Grant) bool { return g.Role == role })
+	if i < 0 {
+		h.Grants = append(h.Grants, catalog.Grant{Role: role})
+		i = len(h.Grants) - 1
+	}
+	g := &h.Grants[i]
+	switch {
+	case s.Revoke && s.Option:
+		g.Option &^= p
+	case s.Revoke:
+		g.Privileges &^= p
+		g.Option &^= p
+	default:
+		g.Privileges |= p
+		if s.Option {
+			g.Option |= p
+		}
+	}
+	if g.Privileges == 0 {
+		h.Grants = slices.Delete(h.Grants, i, i+1)
+	}
+}
+
+// NewTable makes the descriptor of a table, view or sequence that is not there yet.
+func (e *Statement) NewTable(n tree.TableName, ifNotExists bool, kind catalog.Kind) (*catalog.Table, error) {
+	db, s, taken, err := e.CreationSchema(n, ifNotExists, "relation")
+	if err != nil || taken {
+		return nil, err
+	}
+	id, err := e.Writer.NewID()
+	if err != nil {
+		return nil, err
+	}
+	t := &catalog.Table{
+		Header: catalog.Header{ID: id, Version: 1, Name: n.Table, Owner: e.Session.User, Grants: inheritedGrants(db)}, Kind: kind,
+		Database: db.ID, Schema: s.ID, NextColumn: 1, NextIndex: 1, NextConstraint: 1,
+	}
+	if kind == catalog.SequenceKind {
+		GrantDefaults(e.Catalog, &t.Header, db.ID, s.ID, "SEQUENCES")
+	} else {
+		GrantDefaults(e.Catalog, &t.Header, db.ID, s.ID, "TABLES")
+	}
+	return t, nil
+}
+
+// inheritedGrants are the privileges on a database that a new table or view begins with, as in CockroachDB.
+func inheritedGrants(db *catalog.Database) []catalog.Grant {
+	const ofTables = catalog.Select | catalog.Insert | catalog.Update | catalog.Delete | catalog.Create | catalog.Drop | catalog.ZoneConfig | catalog.Granting
+	var out []catalog.Grant
+	for _, g := range db.Grants {
+		if g.Privileges != catalog.All {
+			g.Privileges, g.Option = g.Privileges&ofTables, g.Option&ofTables
+		}
+		if g.Privileges != 0 {
+			out = append(out, g)
+		}
+	}
+	return out
+}
+
+// TemporaryName is where something temporary gets its place. The schema is made if there is none.
+func (e *Statement) TemporaryName(n tree.TableName) (tree.TableName, error) {
+	own := e.Session.Temporary
+	if own == "" {
+		return n, nil
+	}
+	if n.Schema != "" && n.Schema != "pg_temp" && n.Schema != own {
+		return n, sqlstate.New(sqlstate.InvalidTableDefinition, "cannot create temporary relation in non-temporary schema")
+	}
+	db, err := e.Catalog.Database(n.Catalog)
+	if err != nil {
+		return n, err
+	}
+	if e.Catalog.Named(records.Name{Database: db.ID, Name: own}) == nil {
+		id, err := e.Writer.NewID()
+		if err != nil {
+			return n, err
+		}
+		d := &catalog.Schema{Header: catalog.Header{ID: id, Version: 1, Name: own, Owner: e.Session.User}, Database: db.ID}
+		if err := e.Writer.Save(&records.Object{Schema: d}); err != nil {
+			return n, err
+		}
+	}
+	n.Schema = own
+	return n, nil
+}

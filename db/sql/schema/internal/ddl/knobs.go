@@ -1,0 +1,43 @@
+package ddl
+
+import (
+	"cmp"
+
+	"simulacrum/db/sql/fetch"
+	"simulacrum/sim/env"
+)
+
+const (
+	// maxBackfillRows keeps a backfill's transactions short, so that writers rarely conflict.
+	maxBackfillRows  = 200
+	maxCatalogBatch  = 1000
+	defaultBulkAfter = 2000
+)
+
+var (
+	KnobBackfillRows = &env.Knob{Name: "sql.backfill.rows", Default: maxBackfillRows, Min: 1, Max: maxBackfillRows,
+		Doc: "rows in the first transaction of a backfill; later transactions double"}
+	KnobBulkAfter = &env.Knob{Name: "sql.backfill.bulk.after", Default: defaultBulkAfter, Min: 1, Max: defaultBulkAfter,
+		Doc: "rows after which an index backfill takes large steps, and writes its entries without intents"}
+	KnobCatalogBatch = &env.Knob{Name: "sql.catalog.batch", Default: maxCatalogBatch, Min: 4, Max: maxCatalogBatch,
+		Doc: "catalog rows that are read or written in one batch"}
+)
+
+// Knobs lists the tunables of the package.
+func Knobs() []*env.Knob { return []*env.Knob{KnobBackfillRows, KnobBulkAfter, KnobCatalogBatch} }
+
+// Sizes holds the values of the knobs. A zero field means the default.
+type Sizes struct {
+	BackfillRows, BulkAfterRows, CatalogRows int64
+	Write                                    fetch.Sizes
+}
+
+// BackfillChunk returns the number of rows for the next transaction of a backfill. Chunks grow
+// with the rows that are done, so a small knob costs a large table only a few more transactions.
+func (s *Sizes) BackfillChunk(done int64) int {
+	return int(min(cmp.Or(s.BackfillRows, maxBackfillRows)+done, maxBackfillRows))
+}
+
+func (s *Sizes) BulkAfter() int64 { return cmp.Or(s.BulkAfterRows, defaultBulkAfter) }
+
+func (s *Sizes) CatalogBatch() int { return int(cmp.Or(s.CatalogRows, maxCatalogBatch)) }

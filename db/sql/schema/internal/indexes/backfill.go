@@ -1,0 +1,64 @@
+package indexes
+
+import (
+	"fmt"
+	"strings"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/fetch"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/tabledesc"
+	"simulacrum/db/sql/schema/internal/validate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// Backfill gives a new index the entries of all rows that are there, or leaves that to the job. Readers do not use the index until it has
+// them.
+func Backfill(e *ddl.Statement, t *catalog.Table, id catalog.IndexID) error {
+	x := t.Index(id)
+	if e.Job != nil {
+		x.State, x.Backfilled, x.Job = catalog.DeleteOnly, false, e.Job.ID
+		e.Job.Tables = []catalog.ID{t.ID}
+		return nil
+	}
+	x.State = catalog.WriteOnly
+	if err := e.Preview(t); err != nil {
+		return err
+	}
+	if err := validate.UniqueAcrossRegions(e, t, x); err != nil {
+		return err
+	}
+	var names []string
+	spec := fetch.WriteSpec{Table: t, Only: id, Sizes: e.Sizes.Write}
+	for i := range t.Columns {
+		if c := &t.Columns[i]; c.State == catalog.Public && (!c.Virtual || tabledesc.InEntry(x, c.ID)) {
+			names, spec.Columns = append(names, tree.Quote(c.Name)), append(spec.Columns, c.ID)
+		}
+	}
+	w, err := fetch.NewWriter(e.Txn, spec)
+	if err != nil {
+		return err
+	}
+	sql := fmt.Sprintf("SELECT %s FROM [%d AS %s]", strings.Join(names, ", "), t.ID, tree.Quote(t.Name))
+	if x.Predicate != "" {
+		sql += " WHERE " + x.Predicate
+	}
+	row := make([]types.Datum, len(names))
+	err = e.Runner.Run(sql, func(b *types.Batch) error {
+		for i := range b.N {
+			for j, v := range b.Cols {
+				row[j] = v.Get(i)
+			}
+			if err := w.Write(e.Task, &fetch.Change{New: row}); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err == nil {
+		err = w.Finish(e.Task, false)
+	}
+	x.State = catalog.Public
+	return err
+}

@@ -1,0 +1,114 @@
+package indexes
+
+import (
+	"cmp"
+	"slices"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/tabledesc"
+	"simulacrum/db/sql/schema/internal/views"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
+
+// ReleaseReferences fails if foreign keys of other tables refer to what is going, or drops them with cascade.
+func ReleaseReferences(e *ddl.Statement, t *catalog.Table, hits func(f *catalog.ForeignKey) bool, cascade bool) error {
+	for _, r := range slices.Clone(t.References) {
+		child := t
+		if r.Table != t.ID {
+			var err error
+			if child, err = e.Catalog.TableByID(r.Table); err != nil {
+				return err
+			}
+		}
+		i := slices.IndexFunc(child.ForeignKeys, func(f catalog.ForeignKey) bool { return f.ID == r.Constraint })
+		if i < 0 || !hits(&child.ForeignKeys[i]) {
+			continue
+		}
+		if !cascade {
+			return sqlstate.New(sqlstate.DependentObjectsStillExist, "%q is referenced by foreign key from table %q", t.Name, child.Name)
+		}
+		if child != t {
+			var err error
+			if child, err = e.ModifyTable(child); err != nil {
+				return err
+			}
+		}
+		child.ForeignKeys = slices.Delete(child.ForeignKeys, i, i+1)
+		t.References = slices.DeleteFunc(t.References, func(o catalog.Reference) bool { return o == r })
+		if child != t {
+			if err := e.SaveTable(child); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func Drop(e *ddl.Statement, s *tree.Drop) error {
+	e.CascadeCopies = s.Behavior == "CASCADE"
+	if s.Concurrently && e.Session.Postgres && (len(s.Names) > 1 || s.Behavior == "CASCADE") {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "DROP INDEX CONCURRENTLY does not support CASCADE or several indexes")
+	}
+	for i, n := range s.Names {
+		index := ""
+		if i < len(s.Indexes) {
+			index = s.Indexes[i]
+		}
+		old, at, err := e.Catalog.FindIndex(n, index)
+		if err != nil {
+			if s.IfExists {
+				continue
+			}
+			return err
+		}
+		if err := cmp.Or(e.Catalog.CheckAlter(old), checkConcurrently(old, s.Concurrently), tabledesc.CheckNotCopy("index", old.Indexes[at].Name, old.Indexes[at].Parent)); err != nil {
+			return err
+		}
+		t, err := e.ModifyTable(old)
+		if err != nil {
+			return err
+		}
+		if at == 0 {
+			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop the primary index of a table").WithHint("Use ALTER TABLE ... ALTER PRIMARY KEY.")
+		}
+		if t.Indexes[at].Constraint && s.Behavior != "CASCADE" {
+			return sqlstate.New(sqlstate.DependentObjectsStillExist, "index %q is in use as unique constraint", t.Indexes[at].Name).WithHint("use CASCADE if you really want to drop it.")
+		}
+		if err := views.DropHinting(e, t, &t.Indexes[at], s.Behavior == "CASCADE"); err != nil {
+			return err
+		}
+		if e.Job != nil {
+			if err := dropLater(e, t, at); err != nil {
+				return err
+			}
+		} else if err := Remove(e, t, at, s.Behavior == "CASCADE"); err != nil {
+			return err
+		}
+		if err := e.SaveAndPropagate(t); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dropLater begins to remove an index, unless a foreign key rests on it. Queries do not use it from here on.
+func dropLater(e *ddl.Statement, t *catalog.Table, at int) error {
+	x := &t.Indexes[at]
+	x.State, x.Job = catalog.WriteOnly, e.Job.ID
+	e.Job.Tables, e.Job.Back = []catalog.ID{t.ID}, true
+	return ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, false)
+}
+
+// Remove removes an index, unless a foreign key rests on it.
+func Remove(e *ddl.Statement, t *catalog.Table, at int, cascade bool) error {
+	x := t.Indexes[at]
+	t.Indexes = slices.Delete(t.Indexes, at, at+1)
+	if err := ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, cascade); err != nil {
+		return err
+	}
+	e.Writer.Discard(tabledesc.IndexSpan(t, &x))
+	tabledesc.DropExpressionColumns(t, &x)
+	return nil
+}

@@ -1,0 +1,104 @@
+package steps
+
+import (
+	"cmp"
+	"slices"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/records"
+	"simulacrum/db/sql/schema/internal/regions"
+	"simulacrum/db/sql/schema/internal/routines"
+	"simulacrum/db/sql/schema/internal/sqltext"
+	"simulacrum/db/sql/schema/internal/tabledesc"
+	"simulacrum/db/sql/schema/internal/validate"
+	"simulacrum/db/sql/schema/internal/views"
+)
+
+// replace puts what the job has filled in its place. All that was added to the table meanwhile has to be a part of it, or the job goes back.
+func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
+	t.InheritAttnum(j.Replace.Column, j.Replace.Of)
+	r := j.Replace
+	e.Writer.RequireNoLeases()
+	var gone []keys.Span
+	for _, x := range r.Indexes {
+		at := slices.IndexFunc(t.Indexes, func(o catalog.Index) bool { return o.ID == x.New })
+		if at < 0 {
+			return tabledesc.ConcurrentChange(t)
+		}
+		in := t.Indexes[at]
+		in.State, in.Backfilled, in.Job, in.Copy = catalog.Public, true, 0, false
+		if x.Old == 0 {
+			t.Indexes[at] = in
+			continue
+		}
+		to := slices.IndexFunc(t.Indexes, func(o catalog.Index) bool { return o.ID == x.Old })
+		// The copy of an index that another job is dropping would bring it back.
+		if to < 0 || t.Indexes[to].State != catalog.Public {
+			return tabledesc.ConcurrentChange(t)
+		}
+		in.Name = t.Indexes[to].Name
+		if to == 0 {
+			if slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
+				return !c.Virtual && !tabledesc.InKey(&in, c.ID) && !slices.Contains(in.Storing, c.ID)
+			}) {
+				return tabledesc.ConcurrentChange(t)
+			}
+			in.Name, in.Suffix, in.Storing = j.Name, nil, nil
+		}
+		gone = append(gone, tabledesc.IndexSpan(t, &t.Indexes[to]))
+		t.Indexes[to] = in
+		t.Indexes = slices.Delete(t.Indexes, at, at+1)
+	}
+	for i := range t.Indexes[1:] {
+		x := &t.Indexes[1+i]
+		if r.Column == 0 && !slices.Equal(x.Suffix, tabledesc.KeySuffix(t.Primary(), x)) || r.Column != 0 && (tabledesc.InKey(x, r.Of) || slices.Contains(x.Storing, r.Of)) {
+			return tabledesc.ConcurrentChange(t)
+		}
+	}
+	if r.Locality != nil {
+		if err := regions.ReplaceLocality(e, t, j); err != nil {
+			return err
+		}
+	}
+	if r.Column != 0 {
+		if err := replaceColumn(e, t, j); err != nil {
+			return err
+		}
+	} else {
+		End(e, j)
+	}
+	e.Writer.Discard(gone...)
+	return e.SaveTable(t)
+}
+
+// replaceColumn puts the new column in the place of the old one, which the job then drops. It fails if
+// something has come to depend on the old one since the job began.
+func replaceColumn(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
+	r := j.Replace
+	from, to := t.Column(r.Column), t.Column(r.Of)
+	if from == nil || to == nil || to.State != catalog.Public || slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
+		return c.ID != r.Column && c.ID != r.Of && slices.Contains(sqltext.ColumnsOf(c.Computed), to.Name)
+	}) {
+		return tabledesc.ConcurrentChange(t)
+	}
+	if len(e.Catalog.ViewsOf(t))+len(t.References) > 0 || slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return slices.Contains(c.Columns, r.Of) }) ||
+		slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return slices.Contains(f.Columns, r.Of) }) {
+		return tabledesc.ConcurrentChange(t)
+	}
+	if to.NotNull && !r.NotNull || slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return slices.Contains(sqltext.ColumnsOf(x.Predicate), to.Name) }) ||
+		slices.ContainsFunc(t.Uniques, tabledesc.UniqueUses(r.Of, to.Name)) {
+		return tabledesc.ConcurrentChange(t)
+	}
+	if cmp.Or(routines.CheckTypeOfTriggerColumn(t, to), views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(to, "alter type of", false)) != nil {
+		return tabledesc.ConcurrentChange(t)
+	}
+	old := *to
+	to.ID, to.Type, to.Missing = from.ID, from.Type, nil
+	old.Name, old.State, old.Job = from.Name, catalog.DeleteOnly, j.ID
+	old.Default, old.OnUpdate, old.Sequences, old.NotNull = "", "", nil, false
+	*from = old
+	j.Replace, j.Back, j.Empties, j.Resume = nil, true, true, nil
+	return validate.Expressions(e, t)
+}

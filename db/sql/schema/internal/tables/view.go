@@ -1,0 +1,144 @@
+package tables
+
+import (
+	"fmt"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/constraints"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/indexes"
+	"simulacrum/db/sql/schema/internal/sqltext"
+	"simulacrum/db/sql/schema/internal/views"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+func CreateView(e *ddl.Statement, s *tree.CreateView) error {
+	if s.Temporary {
+		n, err := e.TemporaryName(s.Name)
+		if err != nil {
+			return err
+		}
+		own := *s
+		own.Name, s = n, &own
+	}
+	var replaced *catalog.Table
+	if s.Replace {
+		if t, err := e.Catalog.Table(s.Name); err == nil && t.Kind != catalog.VirtualKind {
+			if t.Kind != catalog.ViewKind {
+				return sqlstate.New(sqlstate.WrongObjectType, "%q is not a view", s.Name.Table)
+			}
+			if err := e.Catalog.CheckAlter(t); err != nil {
+				return err
+			}
+			if replaced, err = e.ModifyTable(t); err != nil {
+				return err
+			}
+		}
+	}
+	kind := catalog.ViewKind
+	if s.Materialized {
+		kind = catalog.MaterializedViewKind
+	}
+	t := replaced
+	if t == nil {
+		var err error
+		if t, err = e.NewTable(s.Name, s.IfNotExists, kind); err != nil || t == nil {
+			return err
+		}
+	}
+	names, cols, uses, err := e.Runner.Describe(s.Query)
+	if err != nil {
+		return err
+	}
+	if len(s.Columns) > len(names) {
+		return sqlstate.New(sqlstate.SyntaxError, "CREATE VIEW specifies %d column names, but data source has %d columns", len(s.Columns), len(names))
+	}
+	copy(names, s.Columns)
+	old := t.Columns
+	t.Columns, t.NextColumn = nil, 1
+	for i, n := range names {
+		if t.ColumnNamed(n) != nil {
+			return sqlstate.New(sqlstate.DuplicateColumn, "column %q specified more than once", n)
+		}
+		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: n, Type: cols[i], State: catalog.Public})
+		t.NextColumn++
+	}
+	for i, c := range old {
+		if i >= len(t.Columns) || t.Columns[i].Name != c.Name || !types.Equivalent(t.Columns[i].Type, c.Type) {
+			return sqlstate.New(sqlstate.InvalidTableDefinition, "cannot drop columns from view")
+		}
+		t.Columns[i].Default, t.Columns[i].Comment = c.Default, c.Comment
+	}
+
+	if t.View, err = views.NewQuery(e, s.Query, uses); err != nil {
+		return err
+	}
+	t.View.NamesColumns = len(s.Columns) > 0
+	if !s.Materialized {
+		if err := views.SetOptions(e, t, s.Options, false); err != nil {
+			return err
+		}
+		return e.SaveTable(t)
+	}
+	if err := constraints.CreatePrimaryKey(e, t, nil); err != nil {
+		return err
+	}
+	if err := e.SaveTable(t); err != nil {
+		return err
+	}
+	return fillView(e, t, s.NoData)
+}
+
+// RefreshView computes a materialized view again, into new indexes.
+func RefreshView(e *ddl.Statement, s *tree.Refresh) error {
+	old, err := e.Catalog.Table(s.Name)
+	if err != nil {
+		return err
+	}
+	if old.Kind != catalog.MaterializedViewKind {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "%q is not a materialized view", old.Name)
+	}
+	if err := e.Catalog.CheckOwner(&old.Header, "materialized view"); err != nil {
+		return err
+	}
+	t, err := e.ModifyTable(old)
+	if err != nil {
+		return err
+	}
+	indexes.Truncate(e, t)
+	return fillView(e, t, s.NoData)
+}
+
+// fillView computes a materialized view, or with noData marks it as unpopulated.
+func fillView(e *ddl.Statement, t *catalog.Table, noData bool) error {
+	if t.View.Unpopulated = noData; noData {
+		return e.SaveTable(t)
+	}
+	var names []string
+	for _, c := range t.Columns {
+		if !c.Hidden {
+			names = append(names, c.Name)
+		}
+	}
+	view := *t
+	view.Kind = catalog.TableKind // so that it can be written
+	if err := e.Preview(&view); err != nil {
+		return err
+	}
+	if err := insertAsOwner(e, t, sqltext.QuoteNames(names), t.View.Query); err != nil {
+		return err
+	}
+	return e.SaveTable(t)
+}
+
+// insertAsOwner fills a table from a query that its owner wrote. Policies and functions see the owner
+// as the current user, even if another user runs the statement.
+func insertAsOwner(e *ddl.Statement, t *catalog.Table, columns, query string) error {
+	insert := fmt.Sprintf("INSERT INTO [%d AS t] (%s) %s", t.ID, columns, query)
+	if session, ok := e.Runner.(interface{ RunAs(user, sql string) error }); ok {
+		return session.RunAs(t.Owner, insert)
+	}
+	return e.Runner.Run(insert, nil)
+}

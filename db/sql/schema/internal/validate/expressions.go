@@ -1,0 +1,52 @@
+package validate
+
+import (
+	"fmt"
+
+	"simulacrum/db/sql/builtins"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// DescribeExpr returns the type of an expression and the descriptors that it uses.
+func DescribeExpr(e *ddl.Statement, x tree.Expr) (*types.Type, []catalog.ID, error) {
+	_, cols, uses, err := e.Runner.Describe(&tree.Select{Body: &tree.SelectCore{Items: []tree.SelectItem{{X: x}}}})
+	if err != nil {
+		return nil, nil, err
+	}
+	return cols[0], uses, nil
+}
+
+// DefaultType fails if the default of a parameter or domain cannot be assigned to its type.
+func DefaultType(e *ddl.Statement, x tree.Expr, want *types.Type) error {
+	switch x.(type) {
+	case *tree.StrLit, *tree.NullLit: // of unknown type
+		if want.Family == types.AnyFamily {
+			return nil
+		}
+		x = &tree.Func{Name: []string{"coalesce"}, Args: []tree.Expr{&tree.Value{Type: want}, x}}
+	}
+	t, _, err := DescribeExpr(e, x)
+	if err == nil && !builtins.CastAllowed(t, want, types.Assignment) {
+		err = sqlstate.New(sqlstate.DatatypeMismatch, "argument of DEFAULT must be type %s, not type %s", want, t).At(x.Position())
+	}
+	return err
+}
+
+// Expressions fails if a default, a computed column, a check or a partial index of the table makes no sense.
+func Expressions(e *ddl.Statement, t *catalog.Table) error {
+	if err := e.Preview(t); err != nil {
+		return err
+	}
+	for i := range t.Columns { // an INSERT does not compile the virtual columns that no index has
+		if c := &t.Columns[i]; c.Virtual && c.State == catalog.Public {
+			if err := e.Runner.Prepare(fmt.Sprintf("SELECT %s FROM [%d AS t]", tree.Quote(c.Name), t.ID)); err != nil {
+				return err
+			}
+		}
+	}
+	return e.Runner.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
+}

@@ -1,0 +1,89 @@
+package validate
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
+
+func ForeignKey(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey) error {
+	return foreignKeyWhere(e, t, f, "true")
+}
+
+// foreignKeyWhere checks the rows of t, under the alias c, for which a condition holds.
+func foreignKeyWhere(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, where string) error {
+	parent, err := e.Catalog.TableByID(f.RefTable)
+	if err != nil {
+		return err
+	}
+	var names, notNull, equal []string
+	for i, id := range f.Columns {
+		n := tree.Quote(t.Column(id).Name)
+		names = append(names, n)
+		notNull = append(notNull, "c."+n+" IS NOT NULL")
+		equal = append(equal, "c."+n+" = p."+tree.Quote(parent.Column(f.RefColumns[i]).Name))
+	}
+	fail := func(values string) error {
+		err := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", t.Name, f.Name).
+			WithDetail("Key (%s)=(%s) is not present in table %q.", strings.Join(names, ", "), values, parent.Name)
+		err.Table, err.Constraint = t.Name, f.Name
+		return err
+	}
+	all := strings.Join(notNull, " AND ")
+	if f.Full {
+		some := strings.Join(notNull, " OR ")
+		err := NoRows(e.Runner, fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE (%s) AND (%s) AND NOT (%s) LIMIT 1", strings.Join(names, ", c."), t.ID, where, some, all), fail)
+		if err != nil {
+			return err
+		}
+	}
+	return NoRows(e.Runner, fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE (%s) AND %s AND NOT EXISTS (SELECT 1 FROM %s WHERE %s) LIMIT 1",
+		strings.Join(names, ", c."), t.ID, where, all, keySource(e.Catalog, parent, "p"), strings.Join(equal, " AND ")), fail)
+}
+
+// EachForeignKey calls fn for the foreign keys that have a column of t on either side.
+func EachForeignKey(c *lookup.Catalog, t *catalog.Table, col catalog.ColumnID, fn func(child, parent *catalog.Table, f *catalog.ForeignKey) error) error {
+	table := func(id catalog.ID) (*catalog.Table, error) {
+		if id == t.ID {
+			return t, nil
+		}
+		return c.TableByID(id)
+	}
+	var refs []catalog.Reference
+	for _, f := range t.ForeignKeys {
+		refs = append(refs, catalog.Reference{Table: t.ID, Constraint: f.ID})
+	}
+	for _, r := range append(refs, t.References...) {
+		child, err := table(r.Table)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(child.ForeignKeys, func(f catalog.ForeignKey) bool { return f.ID == r.Constraint })
+		if i < 0 {
+			continue
+		}
+		f := &child.ForeignKeys[i]
+		parent, err := table(f.RefTable)
+		if err == nil && (child == t && slices.Contains(f.Columns, col) || parent == t && slices.Contains(f.RefColumns, col)) {
+			err = fn(child, parent, f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// keySource returns a FROM item with the rows that a foreign key to t can reference.
+func keySource(c *lookup.Catalog, t *catalog.Table, alias string) string {
+	if t.PartitionKey != nil { // an ID would leave out the partitions
+		return tree.String(c.FullName(t)) + " AS " + alias
+	}
+	return fmt.Sprintf("[%d AS %s]", t.ID, alias)
+}

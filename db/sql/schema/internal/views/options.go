@@ -1,0 +1,58 @@
+package views
+
+import (
+	"cmp"
+	"strings"
+
+	"simulacrum/db/sql/build"
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/ddl"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
+)
+
+// SetOptions sets or resets options of a view.
+func SetOptions(e *ddl.Statement, t *catalog.Table, options []tree.Option, reset bool) error {
+	for _, o := range options {
+		value, valid := strings.ToLower(o.Value), true
+		on, err := types.ParseText(cmp.Or(value, "true"), types.BoolType, nil)
+		switch o.Name {
+		case "check_option":
+			t.View.CheckOption, valid = value, reset || value == "local" || value == "cascaded"
+		case "security_invoker":
+			t.View.Invoker, valid = !reset && on == types.Bool(true), err == nil
+		case "security_barrier":
+			if t.View.Barrier, valid = !reset && on == types.Bool(true), err == nil; t.View.Barrier {
+				e.Runner.Notice("security_barrier is ignored: the conditions of a query may be evaluated before those of the view")
+			}
+		default:
+			return sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized parameter %q", o.Name)
+		}
+		if !valid || reset && value != "" {
+			return sqlstate.New(sqlstate.InvalidParameterValue, "invalid value for option %q: %s", o.Name, o.Value)
+		}
+	}
+	if t.View.CheckOption == "" {
+		return nil
+	}
+	if columns, _ := build.UpdatableColumns(e.Catalog, t, false); columns == nil {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "WITH CHECK OPTION is supported only on automatically updatable views")
+	}
+	return nil
+}
+
+// AllowsCommand reports whether t is a view, and the command one for views that sequences lack.
+func AllowsCommand(e *ddl.Statement, t *catalog.Table, command tree.AlterCommand) bool {
+	switch c := command.(type) {
+	case *tree.Rename:
+		return t.View != nil && c.What == "COLUMN" && e.Session.Postgres
+	case *tree.AlterColumn:
+		return t.Kind == catalog.ViewKind && strings.HasSuffix(c.Action, " DEFAULT") && e.Session.Postgres
+	case *tree.SetOptions:
+		return t.Kind == catalog.MaterializedViewKind
+	case *tree.SetViewOptions:
+		return t.Kind == catalog.ViewKind
+	}
+	return false
+}
