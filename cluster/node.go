@@ -3,6 +3,7 @@ package cluster
 import (
 	"slices"
 
+	"simulacrum/cluster/internal/forced"
 	"simulacrum/cluster/internal/oldbuild"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
@@ -106,6 +107,7 @@ func (n *Node) start() {
 		n.encrypted = storage.EncryptionRequired(e)
 		cfg := n.serverConfig()
 		cfg.MoreDisks = e.MoreDisks
+		forced.Install(&cfg)
 		var err error
 		if member != nil {
 			err = n.cluster.upgrade.boot(t, n, cfg)

@@ -1,21 +1,24 @@
 package kvclient
 
 import (
-	"errors"
+	"math/rand/v2"
 	"time"
 
 	"simulacrum/db/kv"
-	"simulacrum/db/rpc"
 	"simulacrum/sim/env"
 )
 
 // Rare but legal paths that faults can force.
 const (
-	buggifyLoseAnswer  env.Probe = env.BuggifyPrefix + "lose-answer"
-	buggifyLateRequest env.Probe = env.BuggifyPrefix + "late-request"
 	buggifyStaleRange  env.Probe = env.BuggifyPrefix + "stale-range-cache"
 	buggifyRetry       env.Probe = env.BuggifyPrefix + "retry-error"
 	buggifyFailRefresh env.Probe = env.BuggifyPrefix + "fail-refresh"
+)
+
+// Forced paths that the simulator implements with an Interceptor.
+const (
+	BuggifyLoseAnswer  env.Probe = env.BuggifyPrefix + "lose-answer"
+	BuggifyLateRequest env.Probe = env.BuggifyPrefix + "late-request"
 )
 
 // Kinds of messages that faults can hold or drop at the node that serves the request.
@@ -33,7 +36,7 @@ const roleGateway env.Probe = env.RolePrefix + "gateway"
 // HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
 func HookProbes() []env.Probe {
 	return []env.Probe{
-		buggifyLoseAnswer, buggifyLateRequest, buggifyStaleRange, buggifyRetry, buggifyFailRefresh,
+		BuggifyLoseAnswer, BuggifyLateRequest, buggifyStaleRange, buggifyRetry, buggifyFailRefresh,
 		messageCommit, messageCommitAnswer, messageResolve, messagePush, messageTxnHeartbeat, roleGateway,
 	}
 }
@@ -60,28 +63,16 @@ func classifyBatch(m env.Message) (request, answer env.Probe) {
 // WrapTransport replaces the router's transport, so that a test can intercept each attempt.
 func (r *Router) WrapTransport(wrap func(Transport) Transport) { r.tr = wrap(r.tr) }
 
-var errLostByFault = errors.New("lost by a fault")
+// AttemptFunc sends one attempt of a batch to a node, like Transport.Send.
+type AttemptFunc func(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error)
 
-// maxLateness bounds the delay of buggifyLateRequest.
-const maxLateness = 2 * time.Second
+// Interceptor returns a replacement for the function with which a router sends attempts, given the
+// router's process and random stream. Unlike WrapTransport it also covers the start of the node.
+type Interceptor func(p env.Process, random *rand.Rand, send AttemptFunc) AttemptFunc
 
-// transmit sends one attempt. Faults can make it end as it does when a connection breaks: without an
-// answer, either after the request was served or before it arrives.
-func (r *Router) transmit(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
-	if env.Buggify(r.p, buggifyLateRequest) {
-		delay := time.Duration(r.rand.Int64N(int64(maxLateness) >> r.rand.IntN(10)))
-		r.p.Go("late request", func(t env.Task) {
-			if t.Sleep(delay) == nil {
-				_, _ = r.tr.Send(t, to, ba, timeout) // the sender has given up on the answer
-			}
-		})
-		return nil, &rpc.Error{Peer: "a replica", Sent: true, Cause: errLostByFault}
-	}
-	br, err := r.tr.Send(t, to, ba, timeout)
-	if err == nil && env.Buggify(r.p, buggifyLoseAnswer) {
-		return nil, &rpc.Error{Peer: "a replica", Sent: true, Cause: errLostByFault}
-	}
-	return br, err
+// sendAttempt is the AttemptFunc of the current transport, which WrapTransport may have replaced.
+func (r *Router) sendAttempt(t env.Task, to kv.NodeID, ba *kv.BatchRequest, timeout time.Duration) (*kv.BatchResponse, error) {
+	return r.tr.Send(t, to, ba, timeout)
 }
 
 // buggifyCache lets a fault make a cache entry stale: it names another leaseholder, or is evicted

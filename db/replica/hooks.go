@@ -12,12 +12,16 @@ const (
 	buggifyDropProposal   env.Probe = env.BuggifyPrefix + "drop-proposal"
 	buggifyDropChange     env.Probe = env.BuggifyPrefix + "drop-range-change"
 	buggifyRepeatProposal env.Probe = env.BuggifyPrefix + "repeat-proposal"
-	buggifyExtraSnapshot  env.Probe = env.BuggifyPrefix + "extra-snapshot"
-	buggifyMissChange     env.Probe = env.BuggifyPrefix + "miss-range-change"
 	buggifyForgetReads    env.Probe = env.BuggifyPrefix + "forget-reads"
 	buggifyForgetLocks    env.Probe = env.BuggifyPrefix + "forget-locks"
 	buggifyAbandonLease   env.Probe = env.BuggifyPrefix + "abandon-lease"
 	buggifyRefuse         env.Probe = env.BuggifyPrefix + "refuse-request"
+)
+
+// Forced paths that the simulator implements with an Interceptor.
+const (
+	BuggifyExtraSnapshot env.Probe = env.BuggifyPrefix + "extra-snapshot"
+	BuggifyMissChange    env.Probe = env.BuggifyPrefix + "miss-range-change"
 )
 
 // Kinds of messages that faults can hold or drop at their receiver.
@@ -39,7 +43,7 @@ const (
 // HookProbes returns the probes of this package's forced paths, kinds of messages and roles.
 func HookProbes() []env.Probe {
 	return []env.Probe{
-		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, buggifyExtraSnapshot, buggifyMissChange,
+		buggifyDropProposal, buggifyDropChange, buggifyRepeatProposal, BuggifyExtraSnapshot, BuggifyMissChange,
 		buggifyForgetReads, buggifyForgetLocks, buggifyAbandonLease, buggifyRefuse,
 		messageVote, messageAppend, messageAppendAnswer, messageHeartbeat, messageClosed,
 		roleLeader, roleLeaseholder, roleLearner,
@@ -106,17 +110,4 @@ func (r *Replica) buggifyDrop(p *proposal) bool {
 		return env.Buggify(r.cfg.Env, buggifyDropProposal)
 	}
 	return env.Buggify(r.cfg.Env, buggifyDropChange)
-}
-
-// buggifySnapshot lets a fault send a snapshot that no follower needs. That happens by itself when a
-// snapshot waits for its turn while the follower catches up.
-func (r *Replica) buggifySnapshot() {
-	if !r.IsLeader() || !env.Buggify(r.cfg.Env, buggifyExtraSnapshot) {
-		return
-	}
-	for _, d := range r.state.Desc.Replicas {
-		if d.ReplicaID != r.self.ReplicaID {
-			r.cfg.Host.SendSnapshot(r, d)
-		}
-	}
 }

@@ -48,6 +48,10 @@ type Config struct {
 	Observer  replica.Observer    // may be nil
 	Schema    conn.SchemaObserver // is told of the descriptors that transactions use and make; may be nil
 	Clients   conn.Observer       // is told what the connections of SQL clients do; may be nil
+	// RaftInterceptors and InterceptAttempts let a simulator forge, drop and delay messages. Both are
+	// nil on real nodes.
+	RaftInterceptors  replica.Interceptors
+	InterceptAttempts kvclient.Interceptor
 	// Decommissioned is called when the node has found that it does not belong to the
 	// cluster any more, and has stopped. It may be nil.
 	Decommissioned func()
@@ -149,7 +153,7 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 	}
 	local := kv.SenderFunc(s.send)
 	s.router = kvclient.NewRouter(e, regional{kvclient.NewTransport(e, s.rpc, cfg.NodeID, local, s.peers.address), s}, kvclient.Config{
-		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock,
+		Self: cfg.NodeID, FirstRange: s.firstRange, Clock: s.clock, Intercept: cfg.InterceptAttempts,
 		Ahead: func(k keys.Key) bool { return s.wanted != nil && s.wanted.Ahead(k) },
 	})
 	kvclient.ServeStore(e, s.rpc, kv.SenderFunc(s.admitAndSend))

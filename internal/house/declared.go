@@ -88,6 +88,12 @@ func (d *declarations) decl(decl ast.Decl) {
 			if v, ok := d.p.Info.Uses[n].(*types.Var); ok && d.isKnob(v) {
 				d.use(&d.knobs, v.Name(), n)
 			}
+			// A forced path is exported if cluster/internal/forced implements it.
+			if c, ok := d.p.Info.Defs[n].(*types.Const); ok && c.Exported() && isEnv(c.Type(), "Probe") {
+				if name := constant.StringVal(c.Val()); strings.HasPrefix(name, env.BuggifyPrefix) {
+					d.use(&d.probes, name, n)
+				}
+			}
 			// The simulator reaches the probes of forced paths and of messages, so the same goes for them.
 			if c, ok := d.p.Info.Uses[n].(*types.Const); ok && isEnv(c.Type(), "Probe") {
 				if name := constant.StringVal(c.Val()); strings.HasPrefix(name, env.BuggifyPrefix) || strings.HasPrefix(name, env.MessagePrefix) {

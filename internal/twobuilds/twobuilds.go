@@ -23,6 +23,7 @@ const Version1 = "b116aa99f34bd4cf2796d1022306629946270952"
 const (
 	adapterDir = "cluster/internal/oldbuild/adapter"
 	copyDir    = "cluster/internal/oldbuild/copy"
+	forcedDir  = "cluster/internal/forced"
 	linkFile   = "cluster/linked.go"
 )
 
@@ -99,16 +100,20 @@ func (c Commit) Overlay(root string) (map[string]string, error) {
 	return replace, nil
 }
 
-// importOfDatabase matches an import of a package of db in a formatted file.
-var importOfDatabase = regexp.MustCompile(`(?m)^((?:\t|import )(?:[\w.]+ )?"simulacrum/)(db/[\w/]+"(?: +//.*)?\r?)$`)
+// importOfDatabase matches an import of a package of db, or of its forced paths, in a formatted file.
+var importOfDatabase = regexp.MustCompile(`(?m)^((?:\t|import )(?:[\w.]+ )?"simulacrum/)(?:cluster/internal/)?((?:db/[\w/]+|forced)"(?: +//.*)?\r?)$`)
 
 func rewriteImports(source []byte) []byte {
 	return importOfDatabase.ReplaceAll(source, []byte("${1}"+copyDir+"/${2}"))
 }
 
-// copyDatabase adds the commit's db to files, without its tests.
+// copyDatabase adds the commit's db and its forced paths to files, without their tests.
 func (c Commit) copyDatabase(files map[string][]byte) error {
-	archive, err := git(c.Root, "archive", c.Hash, "db", ":!*_test.go", ":!*/testdata/*")
+	args := []string{"archive", c.Hash, "db", ":!*_test.go", ":!*/testdata/*"}
+	if c.has(forcedDir) {
+		args = append(args, forcedDir)
+	}
+	archive, err := git(c.Root, args...)
 	if err != nil {
 		return err
 	}
@@ -129,7 +134,8 @@ func (c Commit) copyDatabase(files map[string][]byte) error {
 		if path.Ext(header.Name) == ".go" {
 			content = rewriteImports(content)
 		}
-		files[path.Join(copyDir, header.Name)] = content
+		// The adapter could not import a copy below a second folder named internal.
+		files[path.Join(copyDir, strings.TrimPrefix(header.Name, "cluster/internal/"))] = content
 	}
 }
 
@@ -139,13 +145,19 @@ func (c Commit) copyAdapter(files map[string][]byte) error {
 	if c.has("db/version") {
 		fits = "//go:build !version1"
 	}
+	fitsPaths := "//go:build inlinepaths"
+	if c.has(forcedDir) {
+		fitsPaths = "//go:build !inlinepaths"
+	}
 	entries, err := os.ReadDir(filepath.Join(c.Root, adapterDir))
 	for _, e := range entries {
 		content, err := os.ReadFile(filepath.Join(c.Root, adapterDir, e.Name()))
 		if err != nil {
 			return err
 		}
-		if content = bytes.TrimPrefix(content, []byte(fits)); !bytes.HasPrefix(content, []byte("//go:build")) {
+		content = bytes.TrimPrefix(content, []byte(fits))
+		content = bytes.TrimPrefix(content, []byte(fitsPaths))
+		if !bytes.HasPrefix(content, []byte("//go:build")) {
 			files[path.Join(copyDir, "adapter", e.Name())] = rewriteImports(content)
 		}
 	}

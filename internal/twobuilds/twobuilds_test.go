@@ -68,3 +68,33 @@ func TestOverlayHasTheCommitAndTheAdapterThatFitsIt(t *testing.T) {
 		}
 	}
 }
+
+func TestOverlayHasTheForcedPathsOfTheCommit(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	root := t.TempDir()
+	commit(t, root, map[string]string{
+		linkFile: "", "internal/node/node.go": "", "db/kv/kv.go": "",
+		adapterDir + "/inlinepaths.go": "//go:build inlinepaths\n",
+		adapterDir + "/forced.go":      "//go:build !inlinepaths\nimport \"simulacrum/" + forcedDir + "\"\n",
+	})
+	commit(t, root, map[string]string{forcedDir + "/raft.go": "import \"simulacrum/db/kv\"\n"})
+	const copied = "import \"simulacrum/" + copyDir
+	for name, want := range map[string]map[string]string{
+		"HEAD~": {"adapter/inlinepaths.go": "\n"},
+		"HEAD":  {"adapter/forced.go": "\n" + copied + "/forced\"\n", "forced/raft.go": copied + "/db/kv\"\n"},
+	} {
+		c, err := Find(root, name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		replace, err := c.Overlay(root)
+		if err != nil || len(replace) != len(want)+2 { // linkFile and kv.go
+			t.Fatalf("%s: %v, %v", name, err, replace)
+		}
+		for file, content := range want {
+			if got, _ := os.ReadFile(replace[filepath.Join(root, copyDir, file)]); string(got) != content {
+				t.Errorf("%s: %s is %q, want %q", name, file, got, content)
+			}
+		}
+	}
+}

@@ -41,6 +41,7 @@ func start(t env.Task, e env.Env, c oldbuild.Config) (_ oldbuild.Node, err error
 		}
 		cfg.Ranges = append(cfg.Ranges, d)
 	}
+	installForcedPaths(&cfg)
 	if n.Server, err = startServer(t, e, cfg, c); err != nil {
 		return nil, err
 	}

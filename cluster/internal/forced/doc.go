@@ -1,0 +1,10 @@
+// Package forced implements the forced paths that forge, drop or delay messages: miss-range-change,
+// extra-snapshot, late-request and lose-answer. Install adds them to a simulated node as interceptors,
+// so real nodes do not run this code.
+//
+// The other forced paths stay in db. Each takes a branch that the node also takes by itself, or
+// discards private state such as a cache, which no message can do.
+//
+// internal/twobuilds copies this package with the db of another commit, so it may import only db,
+// sim/env and libraries.
+package forced
