@@ -93,7 +93,7 @@ func AvailableExtensions() []AvailableExtension { return databases.AvailableExte
 // JobRecords returns the span that holds the records of all jobs. DecodeJob reads them.
 func JobRecords() keys.Span { return records.JobRecords() }
 
-// Beat says that the holder of a job is alive.
+// Beat writes the heartbeat of a job's holder.
 func Beat(t env.Task, db *kv.DB, clock *hlc.Clock, id int64, holder string) error {
 	return records.Beat(t, db, clock, id, holder)
 }
@@ -115,7 +115,8 @@ func Take(t env.Task, tx *kv.TxnHandle, id int64, holder string) error {
 	return records.Take(t, tx, id, holder)
 }
 
-// Ask has a job go back ("CANCEL"), stop ("PAUSE") or go on ("RESUME"). works says that the node is to work on it from here on.
+// Ask cancels, pauses or resumes a job, as verb says. works reports whether node has become its
+// holder.
 func Ask(t env.Task, tx *kv.TxnHandle, id int64, verb, node string, may func(owner string) bool) (works bool, err error) {
 	return records.Ask(t, tx, id, verb, node, may)
 }
@@ -123,7 +124,8 @@ func Ask(t env.Task, tx *kv.TxnHandle, id int64, verb, node string, may func(own
 // Knobs lists the tunables of the package.
 func Knobs() []*env.Knob { return ddl.Knobs() }
 
-// RegionStart is the key with which the rows of a region begin in an index, or all rows if the table has no region of that name.
+// RegionStart returns the key with which the rows of a region begin in an index, or all rows if the
+// table has no region of that name.
 func RegionStart(t *catalog.Table, x *catalog.Index, region string) keys.Key {
 	return regions.RegionStart(t, x, region)
 }
@@ -134,7 +136,7 @@ func Storable(x tree.Expr, where string) error { return sqltext.Storable(x, wher
 // PrivilegeNames lists the privileges of a set by name, without those that others include; of all of them it is ALL.
 func PrivilegeNames(p catalog.Privileges) []string { return lookup.PrivilegeNames(p) }
 
-// PrivilegesOf is the set of privileges with the given names, in upper case.
+// PrivilegesOf returns the set of privileges with the given names, in upper case.
 func PrivilegesOf(names []string) (p catalog.Privileges, err error) {
 	return lookup.PrivilegesOf(names)
 }
@@ -167,8 +169,8 @@ func RewriteCalls(text string, rename func(name []string) []string) string {
 // SequenceKey holds the last value that a sequence gave, or the one before its first, as kv.Increment counts.
 func SequenceKey(id catalog.ID) keys.Key { return records.SequenceKey(id) }
 
-// Count is the number that Counter made a value of.
+// Count decodes the value of a counter.
 func Count(b []byte) int64 { return records.Count(b) }
 
-// Counter is a number as kv.Increment keeps it.
+// Counter encodes a number as kv.Increment stores it.
 func Counter(v int64) []byte { return records.Counter(v) }

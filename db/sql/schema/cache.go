@@ -45,7 +45,8 @@ type Cache struct {
 	firstRead *env.Promise[struct{}]
 }
 
-// Find is the newest descriptor that is known here of the table that a key belongs to; nil if there is none.
+// Find returns the newest descriptor that is known here of the table that a key belongs to; nil if
+// there is none.
 func (c *Cache) Find(k keys.Key) *catalog.Table {
 	prefix := keys.TablePrefix(0)[:1]
 	if c.newest == nil || !k.HasPrefix(prefix) {
@@ -97,13 +98,15 @@ func (c *Cache) refresh(t env.Task, tx *kv.TxnHandle) (*records.Snapshot, error)
 	case have.Version == version:
 		return have, nil
 	case have.Version > version: // of the past, by AS OF SYSTEM TIME
-		have, lists = records.NewSnapshot(), nil
+		have = records.NewSnapshot()
+		lists = nil
 	}
 	next, err := have.Advance(t, tx, version, lists, c.sizes.CatalogBatch())
 	if err != nil {
 		return nil, err
 	}
 	next.At = at
+	// Another task may have cached a newer version while this one was reading.
 	if next.Version > c.newest.Version {
 		c.newest = next
 	}
@@ -136,7 +139,7 @@ func (c *Cache) Version() int64 {
 	return c.newest.Version
 }
 
-// Newest is the schema of Version, for who only looks at descriptors.
+// Newest returns the schema of Version, for who only looks at descriptors.
 func (c *Cache) Newest(s *Session, virtual Virtual) *Catalog {
 	return &Catalog{cache: c, view: lookup.Catalog{Snapshot: c.newest, Session: s, Virtual: virtual}}
 }
@@ -144,7 +147,7 @@ func (c *Cache) Newest(s *Session, virtual Virtual) *Catalog {
 // VersionRequest asks for the version of the schema, for a batch that reads something by descriptors of Version.
 func (*Cache) VersionRequest() kv.Request { return &kv.GetRequest{Key: records.VersionKey} }
 
-// IsVersion reports that the answer to VersionRequest is version.
+// IsVersion reports whether the answer to VersionRequest is version.
 func IsVersion(r kv.Response, version int64) bool {
 	get, ok := r.(*kv.GetResponse)
 	if !ok {

@@ -43,7 +43,7 @@ func (c *Cache) Open(t env.Task, tx *kv.TxnHandle, s *Session, virtual Virtual) 
 // Version counts the changes of all descriptors. Plans that were made at the same version, without Changed, are still right.
 func (c *Catalog) Version() int64 { return c.view.Snapshot.Version }
 
-// Changed reports that the transaction has changed the schema itself.
+// Changed reports whether the transaction has changed the schema itself.
 func (c *Catalog) Changed() bool { return c.changed }
 
 // Mark is the state of the catalog, to go back to when the transaction goes back to a savepoint.
@@ -54,15 +54,18 @@ type Mark struct {
 	opened  *records.Snapshot
 }
 
-// Mark names the present state.
+// Mark returns the current state, for Reset.
 func (c *Catalog) Mark() Mark { return Mark{c.view.Snapshot, c.changed, c.kept, c.opened} }
 
 // Reset goes back to an earlier state of the same transaction.
 func (c *Catalog) Reset(m Mark) {
-	c.view.Snapshot, c.changed, c.kept, c.opened = m.snap, m.changed, m.kept, m.opened
+	c.view.Snapshot = m.snap
+	c.changed = m.changed
+	c.kept = m.kept
+	c.opened = m.opened
 }
 
-// Committed has other transactions of the node profit from what this one knows.
+// Committed adds the changes of the committed transaction to the node's cache.
 func (c *Catalog) Committed() {
 	if c.changed && c.view.Snapshot.Version > c.cache.newest.Version {
 		c.view.Snapshot.At = c.tx.CommitTimestamp()
@@ -76,13 +79,13 @@ func (c *Catalog) IsVisible(t *catalog.Table) bool {
 	return o != nil && o.Header().ID == t.ID
 }
 
-// Enums are the enums of a database (0: of all), by ID.
+// Enums returns the enums of a database (0: of all), by ID.
 func (c *Catalog) Enums(db catalog.ID) []*catalog.Enum {
 	return slices.DeleteFunc(c.Types(db), func(u *catalog.UserType) bool { return !u.IsEnum() })
 }
 
-// Placed reports that the placement of tables depends on the schema, or did when the transaction began: a database has regions, or
-// CONFIGURE ZONE was used.
+// Placed reports whether the placement of tables depends on the schema, or did when the transaction
+// began: a database has regions, or CONFIGURE ZONE was used.
 func (c *Catalog) Placed() bool {
 	return c.view.Snapshot.Placed() || c.opened != nil && c.opened.Placed()
 }

@@ -53,6 +53,7 @@ type Editor struct {
 func (c *Catalog) Edit(t env.Task, run Runner) *Editor {
 	e := &Editor{Catalog: c, run: run}
 	c.t = t
+	// Other transactions and savepoints share the snapshot.
 	c.view.Snapshot = c.view.Snapshot.Clone()
 	return e
 }
@@ -96,9 +97,11 @@ func (e *Editor) Finish() error {
 		return e.flush(&e.values)
 	}
 	version := e.view.Snapshot.Version + 1
+	// A new cluster stores nothing until its first schema change.
 	if version == 1 {
 		e.writeInitial()
 	}
+	// With this list, other nodes read only the records that have changed.
 	list, err := json.Marshal(&e.log)
 	if err != nil {
 		return err
@@ -107,7 +110,9 @@ func (e *Editor) Finish() error {
 	if err := e.raise(version); err != nil {
 		return err
 	}
-	e.view.Snapshot.Version, e.published, e.changed = version, version, true
+	e.view.Snapshot.Version = version
+	e.published = version
+	e.changed = true
 	for _, id := range e.log.Objects {
 		e.view.Snapshot.Changed[id] = version
 	}
@@ -121,7 +126,8 @@ func (e *Editor) raise(version int64) error {
 	if err != nil {
 		return err
 	}
-	e.values, e.writes = nil, nil
+	e.values = nil
+	e.writes = nil
 	for n := 0; len(all) > 0; all = all[n:] {
 		n = e.batchLen(all)
 		br, err := e.tx.Batch(e.t, kv.Header{}, all[:n:n]...)
@@ -148,27 +154,29 @@ func lastWrites(writes []kv.Request) []kv.Request {
 // batchLen returns how many of the requests fit into one batch, and at least one.
 func (e *Editor) batchLen(requests []kv.Request) int {
 	const intentBytes = 300 // more than a range writes beside the value
-	limit, bytes := min(len(requests), e.cache.sizes.CatalogBatch()), int64(0)
+	limit := min(len(requests), e.cache.sizes.CatalogBatch())
+	bytes := int64(0)
 	for i, r := range requests[:limit] {
 		if put, ok := r.(*kv.PutRequest); ok {
 			bytes += int64(len(put.Value))
 		}
-		if bytes += intentBytes; i > 0 && e.tx.Room() > 0 && bytes > e.tx.Room()/4 {
+		bytes += intentBytes
+		if i > 0 && e.tx.Room() > 0 && bytes > e.tx.Room()/4 {
 			return i
 		}
 	}
 	return limit
 }
 
-// Published is the version of the catalog that Finish has made; 0: none.
+// Published returns the version of the catalog that Finish has made; 0: none.
 func (e *Editor) Published() int64 { return e.published }
 
-// Publishes reports that there will be another version of the catalog.
+// Publishes reports whether there will be another version of the catalog.
 func (e *Editor) Publishes() bool {
 	return len(e.log.Objects)+len(e.log.Roles)+len(e.log.Stats)+len(e.log.Settings)+len(e.writes) > 0
 }
 
-// Made are the versions of the descriptors that the statement has changed.
+// Made returns the versions of the descriptors that the statement has changed.
 func (e *Editor) Made() []plan.Version {
 	var all []plan.Version
 	for _, id := range e.log.Objects {
@@ -192,6 +200,7 @@ func (e *Editor) MadeTables() []*catalog.Table {
 
 // writeInitial writes what a new cluster has by itself, unless the statement has changed it already.
 func (e *Editor) writeInitial() {
+	// The initial records go first, so that the statement's own writes replace them.
 	later := e.writes
 	e.writes = nil
 	for _, o := range records.Initial() {
@@ -228,7 +237,8 @@ func (e *Editor) flush(list *[]kv.Request) error {
 
 // inStoredForm returns the requests with their records in the form of the cluster's version.
 func (e *Editor) inStoredForm(requests []kv.Request) ([]kv.Request, error) {
-	requests, toCompact := slices.Clone(requests), writesCompact(e.Catalog)
+	requests = slices.Clone(requests)
+	toCompact := writesCompact(e.Catalog)
 	for i, r := range requests {
 		if put, ok := r.(*kv.PutRequest); ok && IsCompact(put.Value) != toCompact {
 			value, err := records.ConvertRecord(put.Key, put.Value, toCompact)
@@ -236,13 +246,15 @@ func (e *Editor) inStoredForm(requests []kv.Request) ([]kv.Request, error) {
 				return nil, err
 			}
 			converted := *put
-			converted.Value, requests[i] = value, &converted
+			converted.Value = value
+			requests[i] = &converted
 		}
 	}
 	return requests, nil
 }
 
-// SplitKeys are the keys at which SPLIT AT has ranges of an index begin. No descriptor changes for that.
+// SplitKeys returns the keys at which SPLIT AT has ranges of an index begin. No descriptor changes
+// for that.
 func (c *Catalog) SplitKeys(task env.Task, run Runner, t *catalog.Table, x *catalog.Index, s *tree.SplitAt) ([]keys.Key, error) {
 	c.t = task
 	e := &Editor{Catalog: c, run: run}

@@ -68,6 +68,7 @@ func discard(e *Editor) ([]kv.Request, error) {
 		}
 	}
 	e.Garbage = nil
+	// The job has no holder. Some node adopts it when this heartbeat expires.
 	return records.HoldJob(g, e.tx.ReadTimestamp().Add(o.TTL+laterWrites), "")
 }
 

@@ -25,8 +25,10 @@ func (h *History) Apply(values [][]byte) ([]*catalog.Table, error) {
 		if err != nil {
 			return nil, err
 		}
-		if h.snap.Put(o); o.Table != nil {
-			ids, tables = append(ids, o.Table.ID), append(tables, o.Table)
+		h.snap.Put(o)
+		if o.Table != nil {
+			ids = append(ids, o.Table.ID)
+			tables = append(tables, o.Table)
 		}
 	}
 	h.snap.Link(ids)

@@ -18,9 +18,9 @@ type kept struct {
 	garbage []keys.Span
 }
 
-// Keep has the change written with Publish, before the transaction commits: until then others go on with the descriptors that they have, as
-// if the transaction had not begun. What they write meanwhile comes before it, so the change must not depend on rows of tables that others
-// know, or it meets conflicts for as long as it stays open.
+// Keep buffers the statement's changes until Publish, so that other transactions keep their
+// descriptors meanwhile. Their writes are ordered before the change, which therefore must not
+// depend on rows that they can write.
 func (e *Editor) Keep() error {
 	e.resume()
 	if err := e.await(); err != nil {
@@ -31,10 +31,11 @@ func (e *Editor) Keep() error {
 	}
 	e.kept = &kept{e.log, e.writes, e.Garbage}
 	e.changed = true
+	// Sequence counters cannot wait, because the next statement may call nextval.
 	return e.flush(&e.values)
 }
 
-// resume takes over what earlier statements of the transaction have kept.
+// resume merges the changes that earlier statements have buffered into those of this one.
 func (e *Editor) resume() {
 	k := e.kept
 	if k == nil {
@@ -54,7 +55,7 @@ func (c *Catalog) Publish(t env.Task, run Runner) *Editor {
 	return c.Edit(t, run)
 }
 
-// HasTurn says that the transaction has called InTurn.
+// HasTurn records that the transaction has called InTurn.
 func (e *Editor) HasTurn() { e.turn = true }
 
 // HoldsTurn reports whether the editor knows that its transaction has called InTurn.
@@ -70,7 +71,7 @@ func (e *Editor) await() error {
 	return InTurn(e.t, e.tx)
 }
 
-// Own reports that the transaction has made a table itself.
+// Own reports whether the transaction has made a table itself.
 func (c *Catalog) Own(id catalog.ID) bool { return c.opened != nil && c.opened.Objects[id] == nil }
 
 // Submit ends a statement that changes only statistics or settings. If the transaction has deferred

@@ -32,7 +32,8 @@ type Online struct {
 	Epochs lease.Epochs
 }
 
-// Use has transactions get their descriptors by leases. All nodes of a cluster must do so, or none.
+// Use makes transactions get their descriptors from leases. All nodes of a cluster must do so, or
+// none.
 func (c *Cache) Use(o *Online) {
 	c.online = o
 	c.leases = lease.NewManager(lease.Config[*records.Snapshot]{Env: o.Env, DB: o.DB, Clock: o.Clock, Name: o.Name,
@@ -76,13 +77,13 @@ type settled struct {
 	at      hlc.Timestamp
 }
 
-// InTurn has the transaction, which has done nothing yet, wait for others that change the schema.
+// InTurn waits for other transactions that change the schema. tx must not have done anything yet.
 func InTurn(t env.Task, tx *kv.TxnHandle) error { return tx.Put(t, records.TurnKey, []byte{1}) }
 
-// Online reports that Use was called.
+// Online reports whether Use was called.
 func (c *Cache) Online() bool { return c.online != nil }
 
-// News has the node look for a newer version of the catalog, if it has a lease on an older one.
+// News makes the node look for a newer catalog version than that of its lease.
 func (c *Cache) News() {
 	if c.leases != nil {
 		c.leases.News()

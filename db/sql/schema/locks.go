@@ -79,12 +79,15 @@ func (e *Editor) Locks(mode advisory.Mode) (all []Lock) {
 		}
 		excluded := false
 		if before != nil && before.Table != nil && e.Lockable(before.Table) && !interchangeable(before, after) {
-			all, excluded = append(all, Lock{TableKey(id), mode}), mode != advisory.Shared
+			all = append(all, Lock{TableKey(id), mode})
+			excluded = mode != advisory.Shared
 		}
+		// Without a table lock that conflicts with itself, this orders changes of the descriptor.
 		if before != nil && !excluded {
 			all = append(all, Lock{advisory.Key{Kind: advisory.Object, ID: int64(id)}, advisory.Exclusive})
 		}
 		n := after.Name()
+		// No other transaction can create a name in a container that it cannot see.
 		private := n.Schema != 0 && e.Own(n.Schema) || n.Database != 0 && e.Own(n.Database) || n.Name == e.view.Session.Temporary
 		if e.opened.Names[n] == 0 && !after.Header().Dropped && !private {
 			all = append(all, Lock{advisory.Key{Kind: advisory.Name, ID: int64(xxhash.Sum64(n.Key()))}, advisory.Exclusive})

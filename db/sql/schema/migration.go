@@ -98,7 +98,8 @@ func (e *Editor) EndMigration(id int64, holder string) error {
 // compactSome rewrites the next batch of records in the compact form.
 func compactSome(e *Editor, j *Job) error {
 	span, ok := recordsFrom(j.Resume)
-	if j.Filled = !ok; j.Filled {
+	j.Filled = !ok
+	if j.Filled {
 		return nil
 	}
 	// Conflicts with running jobs and schema changes make the batch smaller.
@@ -107,7 +108,8 @@ func compactSome(e *Editor, j *Job) error {
 	if err != nil {
 		return err
 	}
-	if j.Resume = span.EndKey; len(rows) == limit {
+	j.Resume = span.EndKey
+	if len(rows) == limit {
 		j.Resume = rows[limit-1].Key.Next()
 	}
 	for _, row := range rows {

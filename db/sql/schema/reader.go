@@ -20,7 +20,8 @@ func (c *Catalog) PostgresDialect() bool { return c.view.PostgresDialect() }
 // Table implements catalog.Reader.
 func (c *Catalog) Table(n tree.TableName) (*catalog.Table, error) { return c.view.Table(n) }
 
-// DatabaseOf is the name of a table's database. Of a virtual table it is "", unless its name had another database than the session's.
+// DatabaseOf returns the name of a table's database. Of a virtual table it is "", unless its name
+// had another database than the session's.
 func (c *Catalog) DatabaseOf(t *catalog.Table) string { return c.view.DatabaseOf(t) }
 
 // TableByID implements catalog.Reader.
@@ -38,19 +39,19 @@ func (c *Catalog) FullName(t *catalog.Table) tree.TableName { return c.view.Full
 // Statistics implements catalog.Reader.
 func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics { return c.view.Statistics(t) }
 
-// Databases are all databases, by ID.
+// Databases returns all databases, by ID.
 func (c *Catalog) Databases() []*catalog.Database { return c.view.Databases() }
 
-// Schemas are the schemas of a database, by ID.
+// Schemas returns the schemas of a database, by ID.
 func (c *Catalog) Schemas(db catalog.ID) []*catalog.Schema { return c.view.Schemas(db) }
 
-// Tables are the tables, views and sequences of a database (0: of all), by ID.
+// Tables returns the tables, views and sequences of a database (0: of all), by ID.
 func (c *Catalog) Tables(db catalog.ID) []*catalog.Table { return c.view.Tables(db) }
 
-// Roles are all users and roles, by name.
+// Roles returns all users and roles, by name.
 func (c *Catalog) Roles() []*catalog.Role { return c.view.Roles() }
 
-// As is the catalog as another user sees it.
+// As returns the catalog as another user sees it.
 func (c *Catalog) As(user string) *Catalog {
 	other := *c
 	other.view = *c.view.As(user)
@@ -63,9 +64,10 @@ func (e *Editor) TruncatedTables(s *tree.Truncate) ([]*catalog.Table, error) {
 	return tables.TruncatedTables(&e.view, s)
 }
 
-// Layout is what the schema says of where ranges belong: base with regions, localities and zones in their turn. places are the regions of
-// the cluster. What a table does not need said is in no part. The keys that every statement reads, to see whether the schema has changed,
-// can be read in all places as of now if a database has regions.
+// Layout returns what the schema says of where ranges belong: base with regions, localities and
+// zones in their turn. places are the regions of the cluster. What a table does not need said is in
+// no part. The keys that every statement reads, to see whether the schema has changed, can be read
+// in all places as of now if a database has regions.
 func (c *Catalog) Layout(base placement.Config, places []string) ([]placement.Part, error) {
 	return regions.Layout(&c.view, base, places)
 }
@@ -104,13 +106,12 @@ func (c *Catalog) CheckExecute(r *catalog.Routine) error { return c.view.CheckEx
 // CheckTuning fails if a statement without effect names a missing table, column or index.
 func (c *Catalog) CheckTuning(s *tree.Tuning) error { return tables.CheckTuning(&c.view, s) }
 
-// Zones are the configurations of all ranges that there are no other for, of databases and tables with regions or zones, and of what has
-// zones within them.
+// Zones returns the default zone configuration, and those of all objects with regions or zones.
 func (c *Catalog) Zones(base placement.Config) ([]ShownZone, error) {
 	return regions.Zones(&c.view, base)
 }
 
-// ZoneFor is the configuration of what a SHOW ZONE CONFIGURATION names, its own or that of what it is a part of.
+// ZoneFor returns the own or inherited configuration of the object in SHOW ZONE CONFIGURATION.
 func (c *Catalog) ZoneFor(s *tree.Show, base placement.Config) (ShownZone, error) {
 	return regions.ZoneFor(&c.view, s, base)
 }

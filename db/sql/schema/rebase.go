@@ -101,7 +101,8 @@ func rebase(c *Catalog, onto *records.Snapshot, own *records.Changes) error {
 		return nil
 	}
 	if len(own.Objects)+len(own.Roles)+len(own.Stats)+len(own.Settings) == 0 {
-		c.view.Snapshot, c.opened = onto, onto
+		c.view.Snapshot = onto
+		c.opened = onto
 		return nil
 	}
 	if err := checkUnrelated(c, onto, own); err != nil {
@@ -114,13 +115,15 @@ func rebase(c *Catalog, onto *records.Snapshot, own *records.Changes) error {
 	copyEntries(merged.Roles, c.view.Snapshot.Roles, own.Roles)
 	copyEntries(merged.Stats, c.view.Snapshot.Stats, own.Stats)
 	copyEntries(merged.Settings, c.view.Snapshot.Settings, own.Settings)
-	c.view.Snapshot, c.opened = merged, onto
+	c.view.Snapshot = merged
+	c.opened = onto
 	return nil
 }
 
 func copyEntries[K comparable, V any](to, from map[K]*V, keys []K) {
 	for _, k := range keys {
-		if to[k] = from[k]; to[k] == nil {
+		to[k] = from[k]
+		if to[k] == nil {
 			delete(to, k)
 		}
 	}
@@ -208,10 +211,13 @@ func checkNames(c *Catalog, mine, theirs *records.Object) error {
 	if theirs == nil || theirs.Header().Dropped || mine.Header().Dropped {
 		return nil
 	}
-	taken, index := mine.Header().Name, "pg_type_typname_nsp_index"
+	taken := mine.Header().Name
+	index := "pg_type_typname_nsp_index"
 	switch {
 	case mine.Name() != theirs.Name():
-		if taken, index = commonRelationName(mine.Table, theirs.Table), "pg_class_relname_nsp_index"; taken == "" || !c.view.Session.Postgres {
+		taken = commonRelationName(mine.Table, theirs.Table)
+		index = "pg_class_relname_nsp_index"
+		if taken == "" || !c.view.Session.Postgres {
 			return nil
 		}
 	case mine.Database != nil:
@@ -258,6 +264,7 @@ func invalidates(c *Catalog, before, after, user *records.Object) bool {
 	if mentions(reflect.ValueOf(user), before.Header().ID) {
 		return true
 	}
+	// The texts name the object as it was before the transaction's changes.
 	base := *c
 	base.view.Snapshot = c.opened
 	return user.Name().Database == before.Name().Database && slices.ContainsFunc(sqltext.OfObject(user), func(text *string) bool {
@@ -319,7 +326,8 @@ func interchangeable(before, after *records.Object) bool {
 // addsLabels reports whether both types are the same enum, or arrays of it, and no stored label has changed.
 func addsLabels(before, after *types.Type) bool {
 	if before.Elem != nil && after.Elem != nil {
-		before, after = before.Elem, after.Elem
+		before = before.Elem
+		after = after.Elem
 	}
 	for i, id := range before.LabelIDs {
 		if at := slices.Index(after.LabelIDs, id); at < 0 || after.Labels[at] != before.Labels[i] {
@@ -337,12 +345,15 @@ func clearAnnotations(o *records.Object) *records.Object {
 	if t == nil {
 		return o
 	}
-	t.DependedOnBy, t.ConstraintComments = nil, nil
+	t.DependedOnBy = nil
+	t.ConstraintComments = nil
 	for i := range t.Columns {
 		t.Columns[i].Comment = ""
 	}
 	for i := range t.Indexes {
-		t.Indexes[i].Comment, t.Indexes[i].ConstraintComment, t.Indexes[i].Invalid = "", "", false
+		t.Indexes[i].Comment = ""
+		t.Indexes[i].ConstraintComment = ""
+		t.Indexes[i].Invalid = false
 	}
 	for i := range t.Checks {
 		t.Checks[i].Valid = false
@@ -384,7 +395,8 @@ func (b Base) VersionOf(u Use) plan.Version {
 // CheckReadable returns an error that matches sqlstate.ErrRetry if a table, whose descriptor is newer
 // than the base, has indexes or values that a snapshot from the time of the base lacks.
 func (b Base) CheckReadable(u Use) error {
-	old, t := b.snap.Objects[u.of.Header().ID], u.of.Table
+	old := b.snap.Objects[u.of.Header().ID]
+	t := u.of.Table
 	if t == nil || old == nil || old.Table.Version == t.Version {
 		return nil
 	}

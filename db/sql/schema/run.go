@@ -9,7 +9,7 @@ import (
 // Changes reports whether a statement is one that Run runs.
 func Changes(s tree.Statement) bool { return Tag(s) != "" }
 
-// Tag is the command tag of a statement that changes the schema; "" if it is none.
+// Tag returns the command tag of a statement that changes the schema; "" if it is none.
 //
 //house:flat one case a statement
 func Tag(s tree.Statement) string {

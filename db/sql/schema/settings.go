@@ -17,7 +17,7 @@ func (c *Catalog) ClusterSetting(name string) (value string, ok bool) {
 	return s.Value, true
 }
 
-// ClusterSettings are the settings that do not have their defaults, by name.
+// ClusterSettings returns the settings that do not have their defaults, by name.
 func (c *Catalog) ClusterSettings() []*ClusterSetting {
 	var all []*ClusterSetting
 	for _, n := range slices.Sorted(maps.Keys(c.view.Snapshot.Settings)) {
@@ -38,7 +38,7 @@ func (e *Editor) SetClusterSetting(s *ClusterSetting) error {
 	return nil
 }
 
-// ResetClusterSetting gives a setting its default again.
+// ResetClusterSetting restores the default of a setting.
 func (e *Editor) ResetClusterSetting(name string) {
 	e.writes = append(e.writes, &kv.DeleteRequest{Key: records.SystemKey(records.SettingTable, name)})
 	e.log.Settings = append(e.log.Settings, name)

@@ -52,13 +52,14 @@ func Alters(s tree.Statement) bool {
 	return true
 }
 
-// Begin has the next statement make the first step of a job, which Finish writes down if more are to follow.
+// Begin makes the next statement the first step of a job. Finish stores the job if more steps
+// follow.
 func (e *Editor) Begin(j *Job) { e.job = j }
 
 // StartsJob reports whether Begin was given a job.
 func (e *Editor) StartsJob() bool { return e.job != nil }
 
-// Alone says that no node has a lease on descriptors.
+// Alone records that no node holds a descriptor lease.
 func (e *Editor) Alone() { e.alone = true }
 
 // safe fails if the statement's changes could meet transactions with descriptors that are too old for them.
@@ -68,9 +69,11 @@ func (e *Editor) safe() error {
 	}
 	oldest := int64(0)
 	for _, id := range e.log.Objects {
+		// No lease covers a descriptor that this transaction has created.
 		if e.opened.Objects[id] == nil {
 			continue
 		}
+		// Only the state changes of a job are compatible with the previous version.
 		if e.job == nil || e.swaps {
 			return ErrAlone
 		}
@@ -101,6 +104,7 @@ func (e *Editor) Continue(id int64, holder string) (*Job, error) {
 	case records.MigrationJob:
 		return j, migrate(e, j)
 	}
+	// Expressions must mean what they did in the session that started the job.
 	if r, ok := e.run.(interface{ EvaluateAs(user string) }); ok {
 		r.EvaluateAs(j.User)
 	}
@@ -145,7 +149,8 @@ func (e *Editor) writeJobs() error {
 	} else if j != nil && o != nil && slices.ContainsFunc(j.Tables, func(id catalog.ID) bool {
 		return len(tabledesc.ElementsOf(e.view.Snapshot.Objects[id].Table, j.ID)) > 0
 	}) {
-		j.Status, j.Created = JobRunning, records.Now(e.tx)
+		j.Status = JobRunning
+		j.Created = records.Now(e.tx)
 		if err := write(records.HoldJob(j, e.tx.ReadTimestamp().Add(records.BeatsLast), o.Name)); err != nil {
 			return err
 		}
@@ -157,7 +162,7 @@ func (e *Editor) writeJobs() error {
 	return write(discard(e))
 }
 
-// Fail has a job go back because of an error.
+// Fail makes a job revert because of an error.
 func (e *Editor) Fail(id int64, holder string, cause error) error {
 	j, err := ReadJob(e.t, e.tx, id)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 // Temporary tables, views and sequences are in a schema of their session, Session.Temporary, that each session finds first, and by the name
 // pg_temp. The connection drops it when it ends. After a crash of the gateway it stays until another session takes its name.
 
-// MakesTemporary reports that a statement makes something that ends with its session.
+// MakesTemporary reports whether a statement makes something that ends with its session.
 func MakesTemporary(s tree.Statement) bool {
 	switch s := s.(type) {
 	case *tree.CreateTable:

@@ -21,11 +21,13 @@ func (c *Cache) EmptyAndUnused(t env.Task, session *Session, s tree.Statement) b
 	if len(tables) != 1 || len(tables[0].Indexes) == 0 || len(tabledesc.Changing(tables[0])) > 0 {
 		return false
 	}
-	span, unused := tabledesc.IndexSpan(tables[0], tables[0].Primary()), false
+	span := tabledesc.IndexSpan(tables[0], tables[0].Primary())
+	unused := false
 	err := c.online.DB.TxnWith(t, kv.TxnOptions{Bookkeeping: true}, func(tx *kv.TxnHandle) error {
 		tx.SetWaitPolicy(kv.WaitError)
 		holder, err := lease.Older(t, tx, math.MaxInt64)
-		if unused = holder == ""; err != nil || !unused {
+		unused = holder == ""
+		if err != nil || !unused {
 			return err
 		}
 		rows, err := tx.Scan(t, span.Key, span.EndKey, 1)

@@ -37,7 +37,8 @@ func countID(e *Editor) (n int64, err error) {
 	}
 	for {
 		// Repeating an ambiguous increment can only leave a gap.
-		if n, err = e.floating.Inc(e.t, records.IDKey, 1); err == nil || !kv.AsError(err).Ambiguous() || e.t.Err() != nil {
+		n, err = e.floating.Inc(e.t, records.IDKey, 1)
+		if err == nil || !kv.AsError(err).Ambiguous() || e.t.Err() != nil {
 			return n, err
 		}
 	}
@@ -50,6 +51,7 @@ func (w writer) Modify(id catalog.ID) (*records.Object, error) {
 		return nil, sqlstate.New(sqlstate.Internal, "descriptor %d does not exist", id)
 	}
 	o := old.Clone()
+	// The version rises only once, however often the statement saves the descriptor.
 	if !slices.Contains(w.e.log.Objects, id) {
 		o.Header().Version++
 	}
@@ -64,6 +66,7 @@ func (w writer) Modify(id catalog.ID) (*records.Object, error) {
 // Save implements ddl.Writer.
 func (w writer) Save(o *records.Object) error {
 	h := o.Header()
+	// A dropped or renamed descriptor releases its old name.
 	if old := w.e.view.Snapshot.Objects[h.ID]; old != nil && !old.Header().Dropped && (h.Dropped || old.Name() != o.Name()) {
 		w.e.writes = append(w.e.writes, &kv.DeleteRequest{Key: old.Name().Key()})
 	}
@@ -103,8 +106,8 @@ func (w writer) WriteCounters() error {
 	return w.e.flush(&w.e.values)
 }
 
-// CheckNoOlderLease fails if it is not known that no node uses descriptors of an older version of the catalog: Cache.Await finds out. The transaction
-// does not read the leases itself, since nodes renew them after each change, and it would begin anew with each.
+// CheckNoOlderLease implements ddl.Writer with the result of the last Cache.Await. It does not read
+// the leases: nodes renew them after each change, which would make the transaction retry each time.
 func (w writer) CheckNoOlderLease(version int64) error {
 	if s := w.e.cache.settled; version == 0 || w.e.alone || version <= s.version && s.at.LessEq(w.e.tx.ReadTimestamp()) {
 		return nil

@@ -20,6 +20,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// Add runs ADD COLUMN, and fills the column for existing rows or leaves that to the job.
 func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 	if t.ColumnNamed(c.Column.Name) != nil {
 		if c.IfNotExists {
@@ -40,6 +41,7 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 		return err
 	}
 	col := &t.Columns[len(t.Columns)-1]
+	// A domain may reject even NULL, which only a rewrite of all rows checks.
 	if e.Job != nil && col.Type.DomainID != 0 {
 		return ddl.ErrWhole
 	}
@@ -49,6 +51,7 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 	if err := Fill(e, t, col); err != nil {
 		return err
 	}
+	// The constraints come last, because they are checked against the new values.
 	for _, d := range c.Column.Constraints {
 		if err := constraints.AddToExisting(e, t, d); err != nil {
 			return err
@@ -71,6 +74,7 @@ func Fill(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
 	case col.Default != "" && e.IsVolatileDefault(t, col.Default):
 		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: col.Default})
 	case col.Default != "":
+		// Rows without the column read Missing, so a constant default needs no rewrite.
 		col.Missing, err = evaluateDefault(e, col)
 	}
 	if err != nil {
@@ -101,6 +105,7 @@ func addColumnLater(e *ddl.Statement, t *catalog.Table, c *catalog.Column) error
 			return err
 		}
 	}
+	// The job does not validate NOT NULL, so the default must be known to give no NULL.
 	if c.NotNull && c.Missing == nil && !(fills && sqltext.IsCall(c.Default) && e.RoutinesCalled(t, c.Default) == nil) {
 		return ddl.ErrWhole
 	}
@@ -108,12 +113,16 @@ func addColumnLater(e *ddl.Statement, t *catalog.Table, c *catalog.Column) error
 		return err
 	}
 	c.Backfilling = fills
-	c.State, c.Job = catalog.WriteOnly, e.Job.ID
-	e.Job.Tables, e.Job.Filled = []catalog.ID{t.ID}, !fills && c.Computed == ""
+	c.State = catalog.WriteOnly
+	c.Job = e.Job.ID
+	e.Job.Tables = []catalog.ID{t.ID}
+	// With a constant default or none, no row has to be written.
+	e.Job.Filled = !fills && c.Computed == ""
 	return nil
 }
 
-// computedExpr is the expression of a computed column. One of an enum may be a CASE between labels, such as regions, which are texts by themselves.
+// computedExpr returns the expression of a computed column. It casts a CASE to the column's enum,
+// because its labels would otherwise be text.
 func computedExpr(t *types.Type, d *tree.ColumnDef) tree.Expr {
 	if _, ok := d.Computed.(*tree.Case); ok && t.Family == types.EnumFamily {
 		return &tree.Cast{Pos: tree.Pos(d.Computed.Position()), X: d.Computed, Type: d.Type}
@@ -146,13 +155,15 @@ func Define(e *ddl.Statement, t *catalog.Table, d *tree.ColumnDef) error {
 	}
 	serial := serials[d.Type.Name[len(d.Type.Name)-1]]
 	if serial != nil && len(d.Type.Name) == 1 {
-		c.Type, c.NotNull = serial, true
+		c.Type = serial
+		c.NotNull = true
 	} else {
 		typ, err := build.ResolveType(e.Catalog, d.Type)
 		if err != nil {
 			return err
 		}
-		c.Type, serial = typ, nil
+		c.Type = typ
+		serial = nil
 	}
 	if d.Type.Sized && d.Type.Dims == 0 && e.Session.NarrowInt {
 		c.Type = types.Int4Type
@@ -188,7 +199,8 @@ func Define(e *ddl.Statement, t *catalog.Table, d *tree.ColumnDef) error {
 	return nil
 }
 
-// setSerialDefault gives a SERIAL column its default, as the session says. Row IDs need 64 bits, whatever the type asked for.
+// setSerialDefault sets the default of a SERIAL column as the session asks. Row IDs need 64 bits,
+// whatever the declared type.
 func setSerialDefault(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tree.ColumnDef) error {
 	switch {
 	case d.Default != nil:
@@ -198,7 +210,8 @@ func setSerialDefault(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *
 	case d.Computed != nil:
 		return sqlstate.New(sqlstate.SyntaxError, "SERIAL column %q of table %q cannot be computed", d.Name, t.Name)
 	case e.Session.Serial == "rowid":
-		c.Type, c.Default = types.IntType, "unique_rowid()"
+		c.Type = types.IntType
+		c.Default = "unique_rowid()"
 		return nil
 	case e.Session.Serial == "virtual_sequence":
 		c.Type = types.IntType
@@ -216,7 +229,8 @@ func SetExpressions(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tr
 		if err := sqltext.CheckStorable(d.Default, "DEFAULT", false); err != nil {
 			return err
 		}
-		if c.Default = tree.String(d.Default); c.Default == "NULL" && c.Type.DomainID == 0 { // otherwise it overrides the default of the domain
+		c.Default = tree.String(d.Default)
+		if c.Default == "NULL" && c.Type.DomainID == 0 { // otherwise it overrides the default of the domain
 			c.Default = ""
 		}
 	}
@@ -249,7 +263,7 @@ func SetExpressions(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tr
 	return nil
 }
 
-// evaluateDefault computes an expression that depends on nothing, as a value of a column that rows have which were written before it.
+// evaluateDefault evaluates a constant default, and returns it encoded for Column.Missing.
 func evaluateDefault(e *ddl.Statement, c *catalog.Column) ([]byte, error) {
 	var d types.Datum
 	err := e.Runner.Run("SELECT "+sqltext.AssignmentCast(c.Default, c.Type), func(b *types.Batch) error {

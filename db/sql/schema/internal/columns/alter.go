@@ -22,6 +22,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// Alter runs ALTER COLUMN.
 func Alter(e *ddl.Statement, t *catalog.Table, c *tree.AlterColumn) error {
 	col := t.ColumnNamed(c.Name)
 	if col == nil {
@@ -43,15 +44,19 @@ func Alter(e *ddl.Statement, t *catalog.Table, c *tree.AlterColumn) error {
 		if err := sqltext.CheckStorable(c.Value, "DEFAULT", false); err != nil {
 			return err
 		}
-		if col.Default = tree.String(c.Value); col.Default == "NULL" && col.Type.DomainID == 0 {
+		col.Default = tree.String(c.Value)
+		if col.Default == "NULL" && col.Type.DomainID == 0 {
 			col.Default = ""
 		}
-		if sequences.RecordUses(e.Catalog, t, col, c.Value); t.View != nil {
+		sequences.RecordUses(e.Catalog, t, col, c.Value)
+		// The default of a view's column is checked alone, because the view may not accept an INSERT.
+		if t.View != nil {
 			return validate.DefaultType(e, c.Value, col.Type)
 		}
 		return validate.Expressions(e, t)
 	case "DROP DEFAULT":
-		col.Default, col.Sequences = "", slices.Clone(col.Owns)
+		col.Default = ""
+		col.Sequences = slices.Clone(col.Owns)
 	case "SET ON UPDATE":
 		col.OnUpdate = tree.String(c.Value)
 		return validate.Expressions(e, t)
@@ -89,7 +94,11 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(tabledesc.CheckNotPartitionKey(t, "alter", col.Name), routines.CheckTypeOfTriggerColumn(t, col), views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(col, "alter type of", false)); err != nil {
+	keyErr := tabledesc.CheckNotPartitionKey(t, "alter", col.Name)
+	triggerErr := routines.CheckTypeOfTriggerColumn(t, col)
+	queryErr := views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(col, "alter type of", false)
+	if err := cmp.Or(keyErr, triggerErr, queryErr); err != nil {
+		// PostgreSQL has another code for this than for a blocked DROP.
 		if refused := sqlstate.As(err); e.Session.Postgres && refused.Code == sqlstate.DependentObjectsStillExist {
 			refused.Code = sqlstate.FeatureNotSupported
 		}
@@ -103,7 +112,8 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 	if err := constraints.CheckForeignKeyTypes(e.Catalog, t, col, typ); err != nil {
 		return err
 	}
-	if err := cmp.Or(checkNewType(e, t, col.ID, typ), indexes.CheckIndexedType(e.Catalog, t, col.ID, typ)); err != nil {
+	expressionErr := checkNewType(e, t, col.ID, typ)
+	if err := cmp.Or(expressionErr, indexes.CheckIndexedType(e.Catalog, t, col.ID, typ)); err != nil {
 		return err
 	}
 	from := col.Type
@@ -111,6 +121,7 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 	if c.Using != nil {
 		value = tree.String(c.Using)
 	} else if isWider(from, typ) {
+		// No row changes, so there is nothing for a job to do.
 		if e.Job != nil {
 			return ddl.ErrWhole
 		}
@@ -125,10 +136,12 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 		in.Type = typ
 		return alterTypeLater(e, t, in, sqltext.AssignmentCast(value, typ))
 	}
-	col.Type, col.Missing = typ, nil
+	col.Type = typ
+	col.Missing = nil
 	if err := indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: value}); err != nil {
 		return err
 	}
+	// The conversion may have made distinct values equal, or valid ones invalid.
 	if err := validate.IndexConstraints(e, t); err != nil {
 		return err
 	}
@@ -140,7 +153,7 @@ func alterType(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.
 	return validate.Column(e, t, col)
 }
 
-// isWider reports that each value of a type is one of the other, and stored in the same way.
+// isWider reports whether each value of a type is one of the other, and stored in the same way.
 func isWider(from, to *types.Type) bool {
 	if from.Family != to.Family || to.HasDomain() {
 		return false
@@ -165,13 +178,16 @@ func checkNewType(e *ddl.Statement, t *catalog.Table, id catalog.ColumnID, typ *
 	changed := *t
 	changed.Columns = slices.Clone(t.Columns)
 	c := changed.Column(id)
-	c.Type, c.Missing = typ, nil
+	c.Type = typ
+	c.Missing = nil
 	if err := validate.Expressions(e, &changed); err != nil {
 		return err
 	}
+	// The check has previewed the changed copy. Later queries must read the old type again.
 	return e.Preview(t)
 }
 
+// Rename runs RENAME COLUMN, and rewrites the stored expressions and queries that name the column.
 func Rename(e *ddl.Statement, t *catalog.Table, r *tree.Rename) error {
 	c := t.ColumnNamed(r.From)
 	if c == nil {
@@ -183,10 +199,14 @@ func Rename(e *ddl.Statement, t *catalog.Table, r *tree.Rename) error {
 	if t.ColumnNamed(r.To) != nil {
 		return sqlstate.New(sqlstate.DuplicateColumn, "column name %q already exists", r.To)
 	}
-	if err := cmp.Or(checkColumnName(e, r.To), views.QueryEditor{Statement: e, Table: t}.FollowColumn(c, r.To)); err != nil {
+	// The queries go first, while they still resolve with the old name.
+	queryErr := views.QueryEditor{Statement: e, Table: t}.FollowColumn(c, r.To)
+	if err := cmp.Or(checkColumnName(e, r.To), queryErr); err != nil {
 		return err
 	}
-	if c.Name = r.To; t.View != nil {
+	c.Name = r.To
+	if t.View != nil {
+		// The view's query no longer gives the names of its columns.
 		t.View.NamesColumns = true
 	}
 	for _, s := range sqltext.OfPartitioning(t, "") {
@@ -210,9 +230,11 @@ func Rename(e *ddl.Statement, t *catalog.Table, r *tree.Rename) error {
 	return nil
 }
 
-// alterTypeLater has a job change the type of a column: another column is computed from it, and takes its place.
+// alterTypeLater starts a job that changes the type of a column. The job fills a new column that is
+// computed from the old one, and then swaps the two.
 func alterTypeLater(e *ddl.Statement, t *catalog.Table, col catalog.Column, computed string) error {
 	touches := func(ids []catalog.ColumnID) bool { return slices.Contains(ids, col.ID) }
+	// The swap changes the column's ID, and only plain secondary indexes can follow that.
 	if tabledesc.InKey(t.Primary(), col.ID) || len(t.References) > 0 || col.Computed != "" || col.Identity != "" || len(col.Owns) > 0 || len(tabledesc.ComputedFrom(t, col.Name)) > 0 ||
 		slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return touches(f.Columns) }) ||
 		slices.ContainsFunc(t.Uniques, tabledesc.UniqueUses(col.ID, col.Name)) ||
@@ -225,21 +247,32 @@ func alterTypeLater(e *ddl.Statement, t *catalog.Table, col catalog.Column, comp
 		return err
 	}
 	r := e.Job.Replace
-	r.Of, r.Column, r.NotNull = col.ID, t.NextColumn, col.NotNull
+	r.Of = col.ID
+	r.Column = t.NextColumn
+	r.NotNull = col.NotNull
 	t.NextColumn++
-	col.ID, col.Name = r.Column, fmt.Sprintf("%s_%d", col.Name, r.Column)
-	col.Computed, col.Default, col.OnUpdate, col.Missing, col.NotNull = computed, "", "", nil, false
-	col.State, col.Job = catalog.WriteOnly, e.Job.ID
+	// col is a copy. It becomes the new column, which writers compute from the old one.
+	col.ID = r.Column
+	col.Name = fmt.Sprintf("%s_%d", col.Name, r.Column)
+	col.Computed = computed
+	col.Default = ""
+	col.OnUpdate = ""
+	col.Missing = nil
+	col.NotNull = false
+	col.State = catalog.WriteOnly
+	col.Job = e.Job.ID
 	t.Columns = append(t.Columns, col)
-	if validate.Expressions(e, t) != nil {
+	if err := validate.Expressions(e, t); err != nil {
 		return ddl.ErrWhole // such as a cast that depends on the session
 	}
+	// Each index on the old column gets a copy on the new one. AddCopy appends to t.Indexes.
 	for _, x := range slices.Clone(t.Indexes[1:]) {
 		from := x.ID
 		if !tabledesc.InKey(&x, r.Of) && !slices.Contains(x.Storing, r.Of) {
 			continue
 		}
-		x.Columns, x.Storing = slices.Clone(x.Columns), slices.Clone(x.Storing)
+		x.Columns = slices.Clone(x.Columns)
+		x.Storing = slices.Clone(x.Storing)
 		for i := range x.Columns {
 			if x.Columns[i].Column == r.Of {
 				x.Columns[i].Column = r.Column

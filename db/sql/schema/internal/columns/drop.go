@@ -18,11 +18,12 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// dropColumnLater has a job drop a column. Clients do not see it from here on, but nodes that still know it find a value in each row, and
-// its indexes complete: writers give it its default, or another value that older descriptors allow. Its constraints go at once: no plan
-// rests on them.
+// dropColumnLater starts a job that drops a column. Clients no longer see it, but nodes with the
+// older descriptor must still find a value in each row, and its indexes complete. Writers therefore
+// store its default or a placeholder. Its constraints are dropped at once.
 func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
-	id, unique := col.ID, false
+	id := col.ID
+	unique := false
 	touches := func(ids []catalog.ColumnID) bool { return slices.Contains(ids, id) }
 	if col.Job != 0 || len(col.Owns) > 0 || col.Identity != "" || slices.ContainsFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return touches(f.Columns) }) {
 		return ddl.ErrWhole
@@ -35,16 +36,21 @@ func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) er
 		if x.Job != 0 {
 			return ddl.ErrWhole
 		}
-		x.State, x.Job, unique = catalog.WriteOnly, e.Job.ID, unique || x.Unique
+		x.State = catalog.WriteOnly
+		x.Job = e.Job.ID
+		unique = unique || x.Unique
 	}
 	switch {
 	case col.Computed != "":
 	case unique && col.NotNull:
 		return ddl.ErrWhole // rows without a value of their own would be duplicates
 	case unique:
+		// New rows get NULL, which never conflicts in the unique index.
 		col.Default = ""
 	case col.NotNull && col.Default == "":
-		if col.Default = placeholder(col.Type); col.Default == "" {
+		// Clients can no longer supply a value, but older nodes still expect one.
+		col.Default = placeholder(col.Type)
+		if col.Default == "" {
 			return ddl.ErrWhole
 		}
 	}
@@ -53,12 +59,15 @@ func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) er
 	if indexes.ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, false) != nil {
 		return ddl.ErrWhole // the job could never remove the index that the foreign key needs
 	}
-	col.State, col.Job, col.OnUpdate = catalog.WriteOnly, e.Job.ID, ""
-	e.Job.Tables, e.Job.Back = []catalog.ID{t.ID}, true
+	col.State = catalog.WriteOnly
+	col.Job = e.Job.ID
+	col.OnUpdate = ""
+	e.Job.Tables = []catalog.ID{t.ID}
+	e.Job.Back = true
 	return nil
 }
 
-// placeholder is an expression for some value of a type; "" if none is known.
+// placeholder returns an expression for some value of a type; "" if none is known.
 func placeholder(t *types.Type) string {
 	switch t.Family {
 	case types.IntFamily, types.FloatFamily, types.DecimalFamily:
@@ -75,6 +84,7 @@ func placeholder(t *types.Type) string {
 	return ""
 }
 
+// Drop runs DROP COLUMN, or starts a job for it.
 func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropColumn) error {
 	col := t.ColumnNamed(c.Name)
 	if col == nil {
@@ -102,14 +112,18 @@ func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropColumn) error {
 		return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop column %s of table %s because other objects depend on it", c.Name, t.Name).
 			WithDetail("%s depends on it.", user).WithHint("Use DROP ... CASCADE to drop the dependent objects too.")
 	}
-	if err := cmp.Or(routines.DropTriggersOfColumn(t, col, c.Behavior == "CASCADE"), views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(col, "drop", c.Behavior == "CASCADE")); err != nil {
+	triggerErr := routines.DropTriggersOfColumn(t, col, c.Behavior == "CASCADE")
+	queryErr := views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(col, "drop", c.Behavior == "CASCADE")
+	if err := cmp.Or(triggerErr, queryErr); err != nil {
 		return err
 	}
 	if err := dropComputed(e, t, c.Name); err != nil {
 		return err
 	}
+	// Dropping other columns has moved the elements of t.Columns.
 	col = t.Column(id)
 	computed := func(o catalog.Column) bool { return slices.Contains(sqltext.ColumnsOf(o.Computed), c.Name) }
+	// A job drops only one column, and here the column of an indexed expression goes too.
 	if e.Job != nil && slices.ContainsFunc(t.Columns, computed) {
 		return ddl.ErrWhole
 	}
@@ -141,18 +155,20 @@ func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropColumn) error {
 func removeColumn(e *ddl.Statement, t *catalog.Table, col *catalog.Column, cascade bool) error {
 	id, name := col.ID, col.Name
 	computed := func(o catalog.Column) bool { return slices.Contains(sqltext.ColumnsOf(o.Computed), name) }
-	var removed []catalog.Index
-	t.Indexes = slices.DeleteFunc(t.Indexes, func(x catalog.Index) bool {
-		gone := tabledesc.InKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(sqltext.ColumnsOf(x.Predicate), name) ||
+	needsColumn := func(x catalog.Index) bool {
+		return tabledesc.InKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(sqltext.ColumnsOf(x.Predicate), name) ||
 			slices.ContainsFunc(t.Columns, func(o catalog.Column) bool {
 				return computed(o) && (tabledesc.InKey(&x, o.ID) || slices.Contains(x.Storing, o.ID))
 			})
-		if gone {
+	}
+	var removed []catalog.Index
+	for _, x := range t.Indexes {
+		if needsColumn(x) {
 			e.Writer.Discard(tabledesc.IndexSpan(t, &x))
 			removed = append(removed, x)
 		}
-		return gone
-	})
+	}
+	t.Indexes = slices.DeleteFunc(t.Indexes, needsColumn)
 	t.Checks = slices.DeleteFunc(t.Checks, func(k catalog.Check) bool { return slices.Contains(k.Columns, id) })
 	t.Uniques = slices.DeleteFunc(t.Uniques, tabledesc.UniqueUses(id, name))
 	for _, seq := range col.Owns {
@@ -176,6 +192,7 @@ func dropComputed(e *ddl.Statement, t *catalog.Table, name string) error {
 			names = append(names, c.Name)
 		}
 	}
+	// Each column is dropped before those that it is computed from.
 	for _, n := range slices.Backward(names) {
 		if err := Drop(e, t, &tree.DropColumn{Name: n, Behavior: "CASCADE"}); err != nil {
 			return err

@@ -34,6 +34,7 @@ func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropConstraint) error {
 	}
 	switch k := tabledesc.ConstraintNamed(t, c.Name).(type) {
 	case *catalog.Check:
+		// k points into the slice that DeleteFunc shifts.
 		id := k.ID
 		t.Checks = slices.DeleteFunc(t.Checks, func(o catalog.Check) bool { return o.ID == id })
 	case *catalog.Unique:
@@ -54,6 +55,7 @@ func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropConstraint) error {
 	return nil
 }
 
+// Alter runs ALTER CONSTRAINT, which changes whether a foreign key is deferrable.
 func Alter(t *catalog.Table, c *tree.AlterConstraint) error {
 	f, ok := tabledesc.ConstraintNamed(t, c.Name).(*catalog.ForeignKey)
 	switch {
@@ -66,6 +68,7 @@ func Alter(t *catalog.Table, c *tree.AlterConstraint) error {
 	return nil
 }
 
+// Rename runs RENAME CONSTRAINT.
 func Rename(e *ddl.Statement, t *catalog.Table, from, to string) error {
 	if tabledesc.FreeName(t, to) != to {
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", to)
@@ -107,10 +110,12 @@ func constraintUsingIndex(e *ddl.Statement, t *catalog.Table, d *tree.Constraint
 	case d.Name != "" && d.Name != x.Name && tabledesc.FreeName(t, d.Name) != d.Name:
 		return sqlstate.New(sqlstate.DuplicateObject, "duplicate constraint name: %q", d.Name)
 	}
-	x.Constraint, x.Name = true, cmp.Or(d.Name, x.Name)
+	x.Constraint = true
+	x.Name = cmp.Or(d.Name, x.Name)
 	return nil
 }
 
+// Comment runs COMMENT ON CONSTRAINT.
 func Comment(t *catalog.Table, name, text string) error {
 	var id catalog.ConstraintID
 	switch c := tabledesc.ConstraintNamed(t, name).(type) {
@@ -133,7 +138,8 @@ func Comment(t *catalog.Table, name, text string) error {
 	if t.ConstraintComments == nil {
 		t.ConstraintComments = map[catalog.ConstraintID]string{}
 	}
-	if t.ConstraintComments[id] = text; text == "" {
+	t.ConstraintComments[id] = text
+	if text == "" {
 		delete(t.ConstraintComments, id)
 	}
 	return nil

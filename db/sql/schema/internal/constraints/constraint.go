@@ -47,7 +47,8 @@ func resolveColumns(t *catalog.Table, list []tree.IndexElem) (ids []catalog.Colu
 		if col == nil {
 			return nil, nil, sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", c.Name).At(c.Position())
 		}
-		ids, names = append(ids, col.ID), append(names, c.Name)
+		ids = append(ids, col.ID)
+		names = append(names, c.Name)
 	}
 	return ids, names, nil
 }
@@ -69,7 +70,8 @@ func addUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows b
 			u.Predicate = tree.String(d.Predicate)
 		}
 		t.NextConstraint++
-		if validateLater(e, t, rows, &u.State, &u.Valid, &u.Job) {
+		later := validateLater(e, t, rows, &u.State, &u.Valid, &u.Job)
+		if later {
 			t.Uniques = append(t.Uniques, u)
 			return nil
 		}
@@ -81,6 +83,7 @@ func addUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows b
 				return err
 			}
 		}
+		// The constraint is added only now, so that the validation could not rely on it.
 		t.Uniques = append(t.Uniques, u)
 		return nil
 	}
@@ -141,12 +144,15 @@ func addCheck(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bo
 	return nil
 }
 
-// validateLater leaves it to a job to check a new constraint against the rows that are there: writers obey it meanwhile.
+// validateLater hands a new constraint to the job, if there is one and existing rows must be
+// checked, and reports whether it did. Writers enforce the constraint meanwhile.
 func validateLater(e *ddl.Statement, t *catalog.Table, rows bool, state *catalog.State, valid *bool, job *int64) bool {
 	if e.Job == nil || !rows || !*valid {
 		return false
 	}
-	*state, *valid, *job = catalog.WriteOnly, false, e.Job.ID
+	*state = catalog.WriteOnly
+	*valid = false
+	*job = e.Job.ID
 	e.Job.Tables = []catalog.ID{t.ID}
 	return true
 }

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
+// IsDeferrableUnique reports whether d is a deferrable UNIQUE or PRIMARY KEY constraint.
 func IsDeferrableUnique(d *tree.ConstraintDef) bool {
 	return d.Deferrable != "" && (d.Kind == "UNIQUE" || d.Kind == "PRIMARY KEY")
 }
@@ -44,7 +45,9 @@ func addDeferrableUnique(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintD
 	if err != nil {
 		return err
 	}
-	x.Unique, x.Constraint = false, true
+	// The index was defined as unique only for its name and checks. It has to store duplicates.
+	x.Unique = false
+	x.Constraint = true
 	x.Deferrable = &catalog.DeferrableUnique{ID: t.NextConstraint, Deferred: d.Deferrable == "INITIALLY DEFERRED", Primary: primary}
 	t.NextConstraint++
 	if rows {

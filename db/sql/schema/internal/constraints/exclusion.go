@@ -27,7 +27,8 @@ func addExclusion(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, row
 	}
 	x.Constraint = true
 	x.Exclusion = &catalog.Exclusion{ID: t.NextConstraint, Deferrable: d.Deferrable != "", Deferred: d.Deferrable == "INITIALLY DEFERRED"}
-	if t.NextConstraint++; !rows {
+	t.NextConstraint++
+	if !rows {
 		return nil
 	}
 	if err := indexes.Backfill(e, t, x.ID); err != nil {

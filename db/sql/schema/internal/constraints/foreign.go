@@ -20,6 +20,8 @@ import (
 var actions = map[string]catalog.Action{"": catalog.NoAction, "NO ACTION": catalog.NoAction, "RESTRICT": catalog.Restrict,
 	"CASCADE": catalog.Cascade, "SET NULL": catalog.SetNull, "SET DEFAULT": catalog.SetDefault}
 
+// AddForeignKey adds a foreign key to t, and saves its back reference in the referenced table. If
+// rows is set, existing rows are validated now or by the job.
 func AddForeignKey(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
 	ids, names, err := resolveColumns(t, d.Columns)
 	if err != nil {
@@ -68,13 +70,15 @@ func AddForeignKey(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, ro
 		return err
 	}
 	t.NextConstraint++
-	valid := f.Valid && !validateLater(e, t, rows, &f.State, &f.Valid, &f.Job)
+	later := validateLater(e, t, rows, &f.State, &f.Valid, &f.Job)
+	valid := f.Valid && !later
 	f.Valid = valid && !rows // plans rest on constraints that hold
 	if f.Job != 0 {
 		e.Job.AddsForeignKey = true
 	}
 	t.ForeignKeys = append(t.ForeignKeys, f)
 	parent.References = append(parent.References, catalog.Reference{Table: t.ID, Constraint: f.ID})
+	// With a self-reference both ends are in t, which the caller saves.
 	if parent != t {
 		if err := e.SaveTable(parent); err != nil {
 			return err
@@ -129,13 +133,14 @@ func indexForeignKey(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, 
 	if err != nil {
 		return err
 	}
-	if x.Automatic = true; !rows {
+	x.Automatic = true
+	if !rows {
 		return nil
 	}
 	return indexes.Backfill(e, t, x.ID)
 }
 
-// modifyReferenced returns the table that is referred to, to be changed: t itself if it is that.
+// modifyReferenced returns a modifiable copy of the referenced table, or t for a self-reference.
 func modifyReferenced(e *ddl.Statement, t *catalog.Table, r *tree.Reference) (*catalog.Table, error) {
 	p, err := e.Catalog.Table(r.Table)
 	if err != nil {
@@ -201,6 +206,7 @@ func DropForeignKey(e *ddl.Statement, t *catalog.Table, id catalog.ConstraintID)
 	t.ForeignKeys = slices.Delete(t.ForeignKeys, i, i+1)
 	parent := t
 	if f.RefTable != t.ID {
+		// The same statement may have dropped the referenced table already.
 		if o := e.Catalog.Descriptor(f.RefTable); o == nil || o.Table.Dropped {
 			return nil
 		}
@@ -217,7 +223,7 @@ func DropForeignKey(e *ddl.Statement, t *catalog.Table, id catalog.ConstraintID)
 }
 
 // CheckForeignKeyTypes fails if a foreign key cannot compare col once it has another type. A key
-// that a job is still adding must also meet the stricter rule of fits, since it takes effect later.
+// that a job is still adding must also meet the stricter rule of checkReference, since it takes effect later.
 func CheckForeignKeyTypes(c *lookup.Catalog, t *catalog.Table, col *catalog.Column, typ *types.Type) error {
 	return validate.EachForeignKey(c, t, col.ID, func(child, parent *catalog.Table, f *catalog.ForeignKey) error {
 		for i, id := range f.Columns {
@@ -244,6 +250,7 @@ func comparableTypes(a, b *types.Type) bool {
 	return (builtins.CastAllowed(a, b, types.Implicit) || builtins.CastAllowed(b, a, types.Implicit)) && collationsAgree(a, b)
 }
 
+// UnfinishedForeignKey returns the error for a change that must wait for the job of a foreign key.
 func UnfinishedForeignKey(child *catalog.Table) error {
 	return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "a schema change is under way for a foreign key of table %q", child.Name).
 		WithHint("Run the statement again when SHOW JOBS lists that change as finished.")

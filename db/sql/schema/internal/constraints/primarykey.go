@@ -32,11 +32,12 @@ func primaryKeyName(e *ddl.Statement, t *catalog.Table, given string) (string, e
 	return given, e.Catalog.CheckIndexName(t, given)
 }
 
-// rewriteWithKey makes key the primary index and copies all rows. values is as for rewrite.
+// rewriteWithKey makes key the primary index and copies all rows. values is as for indexes.Rewrite.
 func rewriteWithKey(e *ddl.Statement, t *catalog.Table, key catalog.Index, values map[catalog.ColumnID]string) error {
-	key.ID = t.Primary().ID // so that rewrite schedules the old rows for deletion
+	key.ID = t.Primary().ID // so that Rewrite schedules the old rows for deletion
 	old := t.Indexes[0]
 	t.Indexes[0] = key
+	// Secondary entries contain the primary key, so their layout changes with it.
 	for i := range t.Indexes[1:] {
 		x := &t.Indexes[1+i]
 		x.Suffix = tabledesc.KeySuffix(&key, x)
@@ -73,6 +74,7 @@ func DropPrimaryKey(e *ddl.Statement, t *catalog.Table, cascade bool) error {
 		i = len(t.Columns) - 1
 		values = map[catalog.ColumnID]string{t.Columns[i].ID: t.Columns[i].Default}
 	}
+	// Release the name, so that the hidden key can take it.
 	t.Indexes[0].Name = ""
 	key := catalog.Index{Name: tabledesc.FreeName(t, "primary"), Unique: true, State: catalog.Public, Constraint: true, Backfilled: true,
 		Columns: []catalog.IndexColumn{{Column: t.Columns[i].ID}}}
@@ -92,7 +94,10 @@ func primaryKeyUsingIndex(e *ddl.Statement, t *catalog.Table, x *catalog.Index, 
 	for _, c := range x.Named() {
 		cols = append(cols, tree.IndexElem{Name: t.Column(c.Column).Name})
 	}
-	old, id, buckets := *x, x.ID, x.Buckets
+	// x points into t.Indexes, and is invalid after the deletion below.
+	old := *x
+	id := x.ID
+	buckets := x.Buckets
 	name = cmp.Or(name, x.Name)
 	e.Writer.Discard(tabledesc.IndexSpan(t, x))
 	t.Indexes = slices.DeleteFunc(t.Indexes, func(o catalog.Index) bool { return o.ID == id })
@@ -126,14 +131,16 @@ func CreatePrimaryKey(e *ddl.Statement, t *catalog.Table, all []*tree.Constraint
 	}
 	def := &tree.IndexDef{Name: "primary", Unique: true}
 	if key != nil {
-		def.Columns, def.Buckets = key.Columns, key.Buckets
+		def.Columns = key.Columns
+		def.Buckets = key.Buckets
 		if key.Name != "" {
 			def.Name = key.Name
 		} else if e.Session.Postgres {
 			def.Name = indexes.GenerateName(e.Catalog, t, nil, nil, "pkey")
 		}
 	} else {
-		def.Columns = []tree.IndexElem{{Name: tabledesc.AddHiddenKey(t)}}
+		rowID := tabledesc.AddHiddenKey(t)
+		def.Columns = []tree.IndexElem{{Name: rowID}}
 	}
 	x, err := indexes.Add(e, t, def)
 	if err != nil {
@@ -146,7 +153,9 @@ func CreatePrimaryKey(e *ddl.Statement, t *catalog.Table, all []*tree.Constraint
 	return nil
 }
 
-// primaryKeyLater has a job give the table another primary key. An index that is unique, and has all columns, is stored like a primary one.
+// primaryKeyLater starts a job that changes the primary key. The job fills a unique index that
+// stores all columns, which has the encoding of a primary index. Unless keepOld is "", the old key
+// stays as a unique index of that name.
 func primaryKeyLater(e *ddl.Statement, t *catalog.Table, key catalog.Index, keepOld string) error {
 	if err := indexes.BeginReplacement(e, t); err != nil {
 		return err
@@ -155,17 +164,21 @@ func primaryKeyLater(e *ddl.Statement, t *catalog.Table, key catalog.Index, keep
 	all := slices.Clone(t.Indexes[1:])
 	indexes.CopyAll(e, t, key, all)
 	if keepOld != "" {
-		old.Name, old.Suffix, old.Copy = keepOld, tabledesc.KeySuffix(&key, &old), true
+		old.Name = keepOld
+		old.Suffix = tabledesc.KeySuffix(&key, &old)
+		old.Copy = true
 		indexes.AddCopy(e, t, old, 0)
+		// AddCopy has chosen a temporary name, but this index replaces none and keeps its own.
 		t.Indexes[len(t.Indexes)-1].Name = keepOld
 	}
+	// The new key follows the existing indexes. It gets Job.Name at the swap.
 	t.Indexes[len(all)+1].Name = tabledesc.FreeName(t, key.Name+"_new")
 	e.Job.Name = key.Name
 	return nil
 }
 
-// AlterPrimaryKey gives the table another primary key. The old one becomes a unique index, unless it was hidden, or adds says that
-// the table must have had none.
+// AlterPrimaryKey changes the primary key. The old one becomes a unique index, unless it was
+// hidden. If adds is set, the table must not have a declared key.
 func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, buckets int, name string, adds bool) error {
 	old := *t.Primary()
 	if e.Job != nil && buckets+old.Buckets > 0 {
@@ -203,6 +216,7 @@ func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, 
 		if err := indexes.CheckClass(e.Catalog, "btree", catalog.IndexColumn{}, col.Type); err != nil {
 			return err
 		}
+		// During a job, nodes with the older descriptor could still write NULL.
 		if e.Job != nil && !col.NotNull {
 			return ddl.ErrWhole
 		}
@@ -230,7 +244,8 @@ func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, 
 	}
 	if !hidden {
 		t.Indexes[0].Name = key.Name
-		old.ID, old.Name = key.ID, tabledesc.FreeName(t, names+"_key")
+		old.ID = key.ID
+		old.Name = tabledesc.FreeName(t, names+"_key")
 		t.Indexes = append(t.Indexes, old)
 	}
 	return rewriteWithKey(e, t, key, nil)

@@ -17,7 +17,9 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// CreateCollation runs CREATE COLLATION.
 func CreateCollation(e *ddl.Statement, s *tree.CreateCollation) error {
+	// The name is left out, because collations do not share the namespace of tables.
 	db, in, _, err := e.CreationSchema(tree.TableName{Catalog: s.Name.Catalog, Schema: s.Name.Schema}, false, "collation")
 	if err != nil {
 		return err
@@ -39,7 +41,8 @@ func CreateCollation(e *ddl.Statement, s *tree.CreateCollation) error {
 
 func collationOf(c *lookup.Catalog, options []tree.Option) (_ *types.Collation, err error) {
 	var locale *string
-	provider, deterministic := "libc", types.Datum(types.Bool(true))
+	provider := "libc"
+	deterministic := types.Datum(types.Bool(true))
 	for _, o := range options {
 		switch {
 		case o.Name == "from" && len(options) == 1:
@@ -69,6 +72,7 @@ func collationOf(c *lookup.Catalog, options []tree.Option) (_ *types.Collation, 
 	return out, err
 }
 
+// AlterCollation runs ALTER COLLATION, which has no effect and says so in a notice.
 func AlterCollation(e *ddl.Statement, s *tree.AlterCollation) error {
 	if c, _ := e.Catalog.Collation(0, s.Name.Table); c == nil {
 		return sqlstate.New(sqlstate.UndefinedObject, "collation %q does not exist", s.Name.Table)
@@ -77,6 +81,7 @@ func AlterCollation(e *ddl.Statement, s *tree.AlterCollation) error {
 	return nil
 }
 
+// DropCollations runs DROP COLLATION.
 func DropCollations(e *ddl.Statement, s *tree.Drop) error {
 	for _, n := range s.Names {
 		c, in := e.Catalog.Collation(0, n.Table)

@@ -16,6 +16,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
+// Create runs CREATE DATABASE.
 func Create(e *ddl.Statement, s *tree.CreateDatabase) error {
 	if r := e.Catalog.Role(e.Session.User); !e.Catalog.IsAdmin(e.Session.User) && (r == nil || !r.CreateDB) {
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied to create database")
@@ -48,19 +49,24 @@ func Create(e *ddl.Statement, s *tree.CreateDatabase) error {
 	return e.Writer.Save(&records.Object{Database: d})
 }
 
-// checkOptions fails if a database is to be otherwise than all of them are: of UTF-8, which is ordered by its bytes.
+// checkOptions returns an error if a database asks for anything but UTF-8 in byte order.
 func checkOptions(s *tree.CreateDatabase) error {
 	for _, o := range s.Options {
-		what, allowed := "", []string{"", "DEFAULT"}
+		what := ""
+		allowed := []string{"", "DEFAULT"}
 		switch strings.ToUpper(o.Name) {
 		case "TEMPLATE":
-			what, allowed = "template", append(allowed, "TEMPLATE0", "TEMPLATE1")
+			what = "template"
+			allowed = append(allowed, "TEMPLATE0", "TEMPLATE1")
 		case "ENCODING":
-			what, allowed = "encoding", append(allowed, "UTF8", "UTF-8", "UNICODE")
+			what = "encoding"
+			allowed = append(allowed, "UTF8", "UTF-8", "UNICODE")
 		case "LC_COLLATE", "LOCALE":
-			what, allowed = "collation", append(allowed, "C", "C.UTF-8", "POSIX", "EN_US.UTF-8")
+			what = "collation"
+			allowed = append(allowed, "C", "C.UTF-8", "POSIX", "EN_US.UTF-8")
 		case "LC_CTYPE":
-			what, allowed = "character classification", append(allowed, "C", "C.UTF-8", "POSIX", "EN_US.UTF-8")
+			what = "character classification"
+			allowed = append(allowed, "C", "C.UTF-8", "POSIX", "EN_US.UTF-8")
 		}
 		if what != "" && !slices.Contains(allowed, strings.ToUpper(o.Value)) {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "unsupported %s: %s", what, o.Value)
@@ -69,6 +75,7 @@ func checkOptions(s *tree.CreateDatabase) error {
 	return nil
 }
 
+// Drop runs DROP DATABASE.
 func Drop(e *ddl.Statement, s *tree.Drop) error {
 	for _, n := range s.Names {
 		o := e.Catalog.Named(records.Name{Name: n.Table})
@@ -113,6 +120,7 @@ func DropSchema(e *ddl.Statement, s *catalog.Schema, cascade bool, what string) 
 			relations = append(relations, o.Table)
 		}
 	}
+	// Tables go before the types and routines that they use.
 	for _, t := range relations {
 		if err := tables.Drop(e, t, true, relations); err != nil {
 			return err
@@ -132,6 +140,7 @@ func DropSchema(e *ddl.Statement, s *catalog.Schema, cascade bool, what string) 
 	return e.MarkDropped(e.Catalog.Descriptor(s.ID))
 }
 
+// CreateSchema runs CREATE SCHEMA.
 func CreateSchema(e *ddl.Statement, s *tree.CreateSchema) error {
 	db, err := e.Catalog.Database(s.Catalog)
 	if err != nil {
@@ -168,6 +177,7 @@ func CreateSchema(e *ddl.Statement, s *tree.CreateSchema) error {
 	return e.Writer.Save(&records.Object{Schema: d})
 }
 
+// DropSchemas runs DROP SCHEMA.
 func DropSchemas(e *ddl.Statement, s *tree.Drop) error {
 	for _, n := range s.Names {
 		db, err := e.Catalog.Database(n.Schema)
@@ -192,12 +202,14 @@ func DropSchemas(e *ddl.Statement, s *tree.Drop) error {
 	return nil
 }
 
+// Alter runs ALTER DATABASE.
 func Alter(e *ddl.Statement, s *tree.AlterDatabase) error {
 	db, err := e.Catalog.Database(s.Name)
 	if err != nil {
 		return err
 	}
 	if db.ID == records.SystemDB && s.Rename != "" {
+		// No user has this privilege on the system database, so this returns the error.
 		return e.Catalog.CheckPrivilege(&db.Header, catalog.Drop, "database")
 	}
 	if err := e.Catalog.CheckOwner(&db.Header, "database"); err != nil {
@@ -246,6 +258,7 @@ func checkNoViews(e *ddl.Statement, db *catalog.Database) error {
 	return nil
 }
 
+// AlterSchema runs ALTER SCHEMA.
 func AlterSchema(e *ddl.Statement, s *tree.AlterSchema) error {
 	db, err := e.Catalog.Database(s.Name.Schema)
 	if err != nil {
@@ -271,6 +284,7 @@ func AlterSchema(e *ddl.Statement, s *tree.AlterSchema) error {
 	if e.Catalog.Named(records.Name{Database: db.ID, Name: s.Rename}) != nil {
 		return sqlstate.New(sqlstate.DuplicateSchema, "schema %q already exists", s.Rename)
 	}
+	// Stored texts are rewritten first, while their names still resolve.
 	if err := followSchemaRename(e, old, s.Rename); err != nil {
 		return err
 	}

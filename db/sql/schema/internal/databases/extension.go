@@ -68,6 +68,7 @@ func extensionUser(t *catalog.Table, name string) string {
 	return ""
 }
 
+// CreateExtension runs CREATE EXTENSION.
 func CreateExtension(e *ddl.Statement, s *tree.CreateExtension) error {
 	all := AvailableExtensions()
 	i := slices.IndexFunc(all, func(x AvailableExtension) bool { return x.Name == s.Name })
@@ -98,6 +99,7 @@ func CreateExtension(e *ddl.Statement, s *tree.CreateExtension) error {
 	})
 }
 
+// DropExtensions runs DROP EXTENSION.
 func DropExtensions(e *ddl.Statement, s *tree.Drop) error {
 	for _, n := range s.Names {
 		x, in := e.Catalog.Extension(n.Table)
@@ -121,6 +123,7 @@ func DropExtensions(e *ddl.Statement, s *tree.Drop) error {
 	return nil
 }
 
+// CommentOnExtension runs COMMENT ON EXTENSION.
 func CommentOnExtension(e *ddl.Statement, name, text string) error {
 	x, in := e.Catalog.Extension(name)
 	if name == DefaultExtension { // older dumps set the comment that it has anyway

@@ -10,13 +10,15 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// CreationSchema finds the schema that a new table or type goes to, and fails if its name is taken. With ifNotExists that is
-// no error, but taken.
+// CreationSchema returns the schema for a new object. If the name exists it returns an error, or
+// with ifNotExists sets taken.
 func (e *Statement) CreationSchema(n tree.TableName, ifNotExists bool, what string) (db *catalog.Database, s *catalog.Schema, taken bool, err error) {
 	at := n
 	if at.Schema != "" && at.Catalog == "" && e.Catalog.Named(records.Name{Name: at.Schema}) != nil {
 		if db, err := e.Catalog.Database(""); err != nil || e.Catalog.Named(records.Name{Database: db.ID, Name: at.Schema}) == nil {
-			at.Catalog, at.Schema = at.Schema, "public" // CockroachDB's older database.table
+			// No schema has that name, so this is CockroachDB's older form database.table.
+			at.Catalog = at.Schema
+			at.Schema = "public"
 		}
 	}
 	if db, err = e.Catalog.Database(at.Catalog); err != nil {
@@ -26,6 +28,7 @@ func (e *Statement) CreationSchema(n tree.TableName, ifNotExists bool, what stri
 	if at.Schema == "" {
 		candidates = e.Catalog.SearchPath()
 	}
+	// The first schema that exists is used, even if the user may not create objects in it.
 	for _, c := range candidates {
 		if c == "pg_catalog" || c == "information_schema" || c == "crdb_internal" {
 			return nil, nil, false, sqlstate.New(sqlstate.InsufficientPrivilege, "schema cannot be modified: %q", c)
@@ -78,6 +81,7 @@ func DefaultGrants(db *catalog.Database, role string, schema catalog.ID, kind st
 
 // GrantDefaults adds the default privileges of its owner to a new object.
 func GrantDefaults(c *lookup.Catalog, h *catalog.Header, database, schema catalog.ID, kind string) {
+	// Schema 0 has the defaults for the whole database.
 	for _, in := range []catalog.ID{0, schema} {
 		d, _ := DefaultGrants(c.Descriptor(database).Database, h.Owner, in, kind)
 		for _, g := range d.Grants {
@@ -87,8 +91,10 @@ func GrantDefaults(c *lookup.Catalog, h *catalog.Header, database, schema catalo
 	}
 }
 
+// SetOwner applies OWNER TO. The user must be an admin or a member of the new owner.
 func (e *Statement) SetOwner(h *catalog.Header, owner string) error {
-	if owner = e.Catalog.ResolveRole(owner); e.Catalog.Role(owner) == nil {
+	owner = e.Catalog.ResolveRole(owner)
+	if e.Catalog.Role(owner) == nil {
 		return sqlstate.New(sqlstate.UndefinedObject, "role/user %q does not exist", owner)
 	}
 	if !e.Catalog.IsAdmin(e.Session.User) && !e.Catalog.IsMember(e.Session.User, owner) {
@@ -98,7 +104,7 @@ func (e *Statement) SetOwner(h *catalog.Header, owner string) error {
 	return nil
 }
 
-// ApplyGrant gives a role privileges, or takes them away.
+// ApplyGrant grants privileges to a role, or revokes them, as s says.
 func ApplyGrant(h *catalog.Header, role string, p catalog.Privileges, s *tree.Grant) {
 	i := slices.IndexFunc(h.Grants, func(g catalog.Grant) bool { return g.Role == role })
 	if i < 0 {
@@ -123,7 +129,8 @@ func ApplyGrant(h *catalog.Header, role string, p catalog.Privileges, s *tree.Gr
 	}
 }
 
-// NewTable makes the descriptor of a table, view or sequence that is not there yet.
+// NewTable returns the descriptor for a new table, view or sequence, or nil if the name exists and
+// ifNotExists is set.
 func (e *Statement) NewTable(n tree.TableName, ifNotExists bool, kind catalog.Kind) (*catalog.Table, error) {
 	db, s, taken, err := e.CreationSchema(n, ifNotExists, "relation")
 	if err != nil || taken {
@@ -145,13 +152,15 @@ func (e *Statement) NewTable(n tree.TableName, ifNotExists bool, kind catalog.Ki
 	return t, nil
 }
 
-// inheritedGrants are the privileges on a database that a new table or view begins with, as in CockroachDB.
+// inheritedGrants returns the privileges on a database that a new table or view begins with, as in
+// CockroachDB.
 func inheritedGrants(db *catalog.Database) []catalog.Grant {
 	const ofTables = catalog.Select | catalog.Insert | catalog.Update | catalog.Delete | catalog.Create | catalog.Drop | catalog.ZoneConfig | catalog.Granting
 	var out []catalog.Grant
 	for _, g := range db.Grants {
 		if g.Privileges != catalog.All {
-			g.Privileges, g.Option = g.Privileges&ofTables, g.Option&ofTables
+			g.Privileges &= ofTables
+			g.Option &= ofTables
 		}
 		if g.Privileges != 0 {
 			out = append(out, g)
@@ -160,7 +169,8 @@ func inheritedGrants(db *catalog.Database) []catalog.Grant {
 	return out
 }
 
-// TemporaryName is where something temporary gets its place. The schema is made if there is none.
+// TemporaryName qualifies a name with the session's temporary schema, which it creates if
+// necessary.
 func (e *Statement) TemporaryName(n tree.TableName) (tree.TableName, error) {
 	own := e.Session.Temporary
 	if own == "" {

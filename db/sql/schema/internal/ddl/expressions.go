@@ -29,7 +29,8 @@ func (e *Statement) RoutinesCalled(t *catalog.Table, text string) (all []*catalo
 			n.Schema = name[0]
 		}
 		found := e.Catalog.RoutinesNamed(n)
-		all, overloaded = append(all, found...), overloaded || len(found) > 1 || len(found) > 0 && build.IsBuiltin(n.Table)
+		all = append(all, found...)
+		overloaded = overloaded || len(found) > 1 || len(found) > 0 && build.IsBuiltin(n.Table)
 		return name
 	})
 	if !overloaded {
@@ -78,6 +79,7 @@ type ExpressionUse struct {
 	Immutable bool // the expression must be immutable
 }
 
+// ExpressionUses returns the parts of a table that store an expression, each with a way to drop it.
 func (e *Statement) ExpressionUses(t *catalog.Table) (all []ExpressionUse) {
 	add := func(text string, immutable bool, description string, drop func(t *catalog.Table) error) {
 		if text != "" {

@@ -38,6 +38,8 @@ func (s *Sizes) BackfillChunk(done int64) int {
 	return int(min(cmp.Or(s.BackfillRows, maxBackfillRows)+done, maxBackfillRows))
 }
 
+// BulkAfter returns the number of rows after which a backfill takes bulk steps.
 func (s *Sizes) BulkAfter() int64 { return cmp.Or(s.BulkAfterRows, defaultBulkAfter) }
 
+// CatalogBatch returns the maximum number of catalog rows in a batch.
 func (s *Sizes) CatalogBatch() int { return int(cmp.Or(s.CatalogRows, maxCatalogBatch)) }

@@ -20,6 +20,7 @@ func (e *Statement) MarkDropped(o *records.Object) error {
 	return e.Writer.Save(c)
 }
 
+// ModifyTable returns a copy of the newest descriptor of t, for SaveTable.
 func (e *Statement) ModifyTable(t *catalog.Table) (*catalog.Table, error) {
 	o, err := e.Writer.Modify(t.ID)
 	if err != nil {
@@ -28,6 +29,7 @@ func (e *Statement) ModifyTable(t *catalog.Table) (*catalog.Table, error) {
 	return o.Table, nil
 }
 
+// SaveTable checks the rules that every table must meet, qualifies its stored texts, and saves it.
 func (e *Statement) SaveTable(t *catalog.Table) error {
 	// The check for duplicates in other regions takes NULLs for distinct.
 	if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.NullsNotDistinct && x.HasImplicitRegion() }) {
@@ -42,6 +44,7 @@ func (e *Statement) SaveTable(t *catalog.Table) error {
 		}
 		tabledesc.AssignLinks(t)
 	}
+	// Stored texts must not depend on the search path of the session that reads them.
 	for _, s := range sqltext.OfTable(t) {
 		*s.Text = sqltext.QualifyTypes(e.Catalog, *s.Text, false)
 	}
@@ -52,8 +55,9 @@ func (e *Statement) SaveTable(t *catalog.Table) error {
 	return e.Writer.Save(&records.Object{Table: t})
 }
 
-// Preview has the rest of the statement see a table that is not finished.
+// Preview makes an unfinished table visible to the statement's queries, without writing it.
 func (e *Statement) Preview(t *catalog.Table) error {
+	// The caller continues to change t, which the snapshot must not see.
 	o := (&records.Object{Table: t}).Clone()
 	for i := range o.Table.Columns {
 		o.Table.Columns[i].Type = e.Catalog.Snapshot.Linked(o.Table.Columns[i].Type)
@@ -64,6 +68,7 @@ func (e *Statement) Preview(t *catalog.Table) error {
 
 // SaveAndPropagate saves a table whose indexes or triggers have changed, and updates its partitions.
 func (e *Statement) SaveAndPropagate(t *catalog.Table) error {
+	// A job works on one table, so it cannot change the partitions too.
 	if t.PartitionKey != nil && e.Job != nil {
 		return ErrWhole
 	}

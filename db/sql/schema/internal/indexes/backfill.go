@@ -13,15 +13,18 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// Backfill gives a new index the entries of all rows that are there, or leaves that to the job. Readers do not use the index until it has
-// them.
+// Backfill writes the entries of all existing rows to a new index, or leaves that to the job.
 func Backfill(e *ddl.Statement, t *catalog.Table, id catalog.IndexID) error {
 	x := t.Index(id)
 	if e.Job != nil {
-		x.State, x.Backfilled, x.Job = catalog.DeleteOnly, false, e.Job.ID
+		// All nodes must delete entries before any node writes one, or stale entries could remain.
+		x.State = catalog.DeleteOnly
+		x.Backfilled = false
+		x.Job = e.Job.ID
 		e.Job.Tables = []catalog.ID{t.ID}
 		return nil
 	}
+	// The query below must not read the index that it fills.
 	x.State = catalog.WriteOnly
 	if err := e.Preview(t); err != nil {
 		return err
@@ -33,7 +36,8 @@ func Backfill(e *ddl.Statement, t *catalog.Table, id catalog.IndexID) error {
 	spec := fetch.WriteSpec{Table: t, Only: id, Sizes: e.Sizes.Write}
 	for i := range t.Columns {
 		if c := &t.Columns[i]; c.State == catalog.Public && (!c.Virtual || tabledesc.InEntry(x, c.ID)) {
-			names, spec.Columns = append(names, tree.Quote(c.Name)), append(spec.Columns, c.ID)
+			names = append(names, tree.Quote(c.Name))
+			spec.Columns = append(spec.Columns, c.ID)
 		}
 	}
 	w, err := fetch.NewWriter(e.Txn, spec)

@@ -17,7 +17,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// Add adds an index to the descriptor. Its entries are another matter: see backfill.
+// Add adds an index to the descriptor. Backfill writes its entries.
 func Add(e *ddl.Statement, t *catalog.Table, d *tree.IndexDef) (*catalog.Index, error) {
 	if d.Raw != nil {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "%s is not supported yet", d.Raw.What).At(d.Raw.Position())
@@ -124,6 +124,7 @@ func elementColumn(e *ddl.Statement, t *catalog.Table, c *tree.IndexElem) (*cata
 		}
 	}
 	var typ *types.Type
+	// The expression may use columns that this statement has added.
 	if err := e.Preview(t); err != nil {
 		return nil, err
 	}
@@ -145,6 +146,7 @@ func elementColumn(e *ddl.Statement, t *catalog.Table, c *tree.IndexElem) (*cata
 	return &t.Columns[len(t.Columns)-1], nil
 }
 
+// Create runs CREATE INDEX.
 func Create(e *ddl.Statement, s *tree.CreateIndex) error {
 	old, err := e.Catalog.Table(s.Table)
 	if err != nil {
@@ -174,6 +176,7 @@ func Create(e *ddl.Statement, s *tree.CreateIndex) error {
 		e.Runner.Notice("index %q is an ordered one: only an index on one array, JSONB or tsvector is inverted", x.Name)
 	}
 	id := x.ID
+	// An index ON ONLY a parent becomes valid when each partition has attached one.
 	x.Invalid = s.Table.Only && t.PartitionKey != nil && len(t.Children) > 0
 	if x.Predicate != "" {
 		if err := e.Runner.Prepare(fmt.Sprintf("SELECT 1 FROM [%d AS %s] WHERE %s", t.ID, tree.Quote(t.Name), x.Predicate)); err != nil {

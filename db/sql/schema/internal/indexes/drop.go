@@ -12,8 +12,10 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// ReleaseReferences fails if foreign keys of other tables refer to what is going, or drops them with cascade.
+// ReleaseReferences returns an error if a foreign key to t satisfies hits, or with cascade drops
+// those keys. The caller saves t.
 func ReleaseReferences(e *ddl.Statement, t *catalog.Table, hits func(f *catalog.ForeignKey) bool, cascade bool) error {
+	// The loop deletes from t.References.
 	for _, r := range slices.Clone(t.References) {
 		child := t
 		if r.Table != t.ID {
@@ -46,6 +48,7 @@ func ReleaseReferences(e *ddl.Statement, t *catalog.Table, hits func(f *catalog.
 	return nil
 }
 
+// Drop runs DROP INDEX, or starts a job for it.
 func Drop(e *ddl.Statement, s *tree.Drop) error {
 	e.CascadeCopies = s.Behavior == "CASCADE"
 	if s.Concurrently && e.Session.Postgres && (len(s.Names) > 1 || s.Behavior == "CASCADE") {
@@ -93,11 +96,15 @@ func Drop(e *ddl.Statement, s *tree.Drop) error {
 	return nil
 }
 
-// dropLater begins to remove an index, unless a foreign key rests on it. Queries do not use it from here on.
+// dropLater starts a job that removes an index, unless a foreign key needs it. Queries stop using
+// it at once.
 func dropLater(e *ddl.Statement, t *catalog.Table, at int) error {
 	x := &t.Indexes[at]
-	x.State, x.Job = catalog.WriteOnly, e.Job.ID
-	e.Job.Tables, e.Job.Back = []catalog.ID{t.ID}, true
+	// Nodes with the older descriptor still read the index, so writers must maintain it.
+	x.State = catalog.WriteOnly
+	x.Job = e.Job.ID
+	e.Job.Tables = []catalog.ID{t.ID}
+	e.Job.Back = true
 	return ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, false)
 }
 
@@ -105,6 +112,7 @@ func dropLater(e *ddl.Statement, t *catalog.Table, at int) error {
 func Remove(e *ddl.Statement, t *catalog.Table, at int, cascade bool) error {
 	x := t.Indexes[at]
 	t.Indexes = slices.Delete(t.Indexes, at, at+1)
+	// This follows the deletion, because another index may be unique on the same columns.
 	if err := ReleaseReferences(e, t, func(f *catalog.ForeignKey) bool { return !tabledesc.UniqueOn(t, f.RefColumns) }, cascade); err != nil {
 		return err
 	}

@@ -51,7 +51,9 @@ func declareIndex(c *lookup.Catalog, t *catalog.Table, x *catalog.Index, d *tree
 	if err == nil || c.Session.Postgres || d.Columns[0].Operator != "" {
 		return err
 	}
-	if x.Columns = plain; d.Inverted {
+	// Undo what applyMethod has recorded, and fall back to an index without classes.
+	x.Columns = plain
+	if d.Inverted {
 		return checkInvertible(t, x, d)
 	}
 	if slices.ContainsFunc(plain, func(k catalog.IndexColumn) bool { return CheckClass(c, "btree", k, t.Column(k.Column).Type) != nil }) {
@@ -69,7 +71,10 @@ func applyMethod(c *lookup.Catalog, t *catalog.Table, x *catalog.Index, d *tree.
 	}
 	for i, elem := range d.Columns {
 		k := &x.Columns[i]
-		k.OpClass, k.Parameters, k.Nulls, k.Operator = elem.OpClass, elem.Parameters, elem.Nulls, elem.Operator
+		k.OpClass = elem.OpClass
+		k.Parameters = elem.Parameters
+		k.Nulls = elem.Nulls
+		k.Operator = elem.Operator
 		typ := t.Column(k.Column).Type
 		if err := CheckClass(c, method, *k, typ); err != nil {
 			return err

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
+// ConstraintNameTaken reports whether an index of t, or a constraint in its schema, has a name.
 func ConstraintNameTaken(c *lookup.Catalog, t *catalog.Table, n string) bool {
 	return tabledesc.FreeName(t, n) != n || c.AnyNeighbor(t, func(o *catalog.Table) bool { return tabledesc.ConstraintNamed(o, n) != nil })
 }

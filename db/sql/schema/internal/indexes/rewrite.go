@@ -17,7 +17,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// Truncate gives all indexes new IDs, so that the table is empty, and what it had is garbage.
+// Truncate empties a table by giving all its indexes new IDs, and discards their old spans.
 func Truncate(e *ddl.Statement, t *catalog.Table) {
 	for i := range t.Indexes {
 		e.Writer.Discard(tabledesc.IndexSpan(t, &t.Indexes[i]))
@@ -35,6 +35,7 @@ func Rewrite(e *ddl.Statement, t *catalog.Table, values map[catalog.ColumnID]str
 	if err := e.Writer.WriteCounters(); err != nil { // values may use a sequence that the statement has created
 		return err
 	}
+	// The query reads the old indexes through the catalog, while the writer fills those of t.
 	old := e.Catalog.Descriptor(t.ID).Table
 	Truncate(e, t)
 	var list []string
@@ -48,8 +49,10 @@ func Rewrite(e *ddl.Statement, t *catalog.Table, values map[catalog.ColumnID]str
 		case c.Virtual && !slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return tabledesc.InEntry(&x, c.ID) }):
 			continue
 		}
-		list, spec.Columns = append(list, tree.Quote(c.Name)), append(spec.Columns, c.ID)
+		list = append(list, tree.Quote(c.Name))
+		spec.Columns = append(spec.Columns, c.ID)
 	}
+	// The query also returns, for each partial index, whether the row belongs to it.
 	for i := range t.Indexes {
 		if x := &t.Indexes[i]; x.Predicate != "" {
 			list = append(list, "("+x.Predicate+")")
@@ -60,16 +63,16 @@ func Rewrite(e *ddl.Statement, t *catalog.Table, values map[catalog.ColumnID]str
 	if err != nil {
 		return err
 	}
-	values1, in := make([]types.Datum, len(spec.Columns)), make([]bool, len(spec.Partial))
+	datums, in := make([]types.Datum, len(spec.Columns)), make([]bool, len(spec.Partial))
 	err = e.Runner.Run("SELECT "+strings.Join(list, ", ")+" FROM "+rewriteSource(old, t, values), func(b *types.Batch) error {
 		for i := range b.N {
-			for j := range values1 {
-				values1[j] = b.Cols[j].Get(i)
+			for j := range datums {
+				datums[j] = b.Cols[j].Get(i)
 			}
 			for j := range in {
-				in[j] = b.Cols[len(values1)+j].Get(i) == types.Bool(true)
+				in[j] = b.Cols[len(datums)+j].Get(i) == types.Bool(true)
 			}
-			if err := w.Write(e.Task, &fetch.Change{New: values1, NewIn: in}); err != nil {
+			if err := w.Write(e.Task, &fetch.Change{New: datums, NewIn: in}); err != nil {
 				return err
 			}
 		}
@@ -87,7 +90,7 @@ func Rewrite(e *ddl.Statement, t *catalog.Table, values map[catalog.ColumnID]str
 	return e.Preview(t)
 }
 
-// SplitAt notes where ranges are to begin. They do when the transaction has committed.
+// SplitAt runs SPLIT AT. The ranges are split after the transaction has committed.
 func SplitAt(e *ddl.Statement, t *catalog.Table, x *catalog.Index, s *tree.SplitAt) error {
 	if s.Unsplit {
 		return nil // small ranges are merged by themselves
@@ -153,6 +156,7 @@ func rewriteSource(old, t *catalog.Table, values map[catalog.ColumnID]string) st
 		source = fmt.Sprintf("(SELECT %s FROM %s) AS %s", strings.Join(list, ", "), source, alias)
 	}
 	project(values)
+	// Each computed column gets its own level, so that it sees the new values of those before it.
 	for _, c := range tabledesc.ComputedFrom(t, changed...) {
 		project(map[catalog.ColumnID]string{c.ID: c.Computed})
 	}

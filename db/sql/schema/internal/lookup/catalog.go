@@ -72,7 +72,7 @@ func (c *Catalog) Descriptors(match func(*records.Object) bool) []*records.Objec
 // Role returns the role with a name, or nil.
 func (c *Catalog) Role(name string) *catalog.Role { return c.Snapshot.Roles[name] }
 
-// Named finds a descriptor that is not dropped.
+// Named returns the descriptor that has a name, or nil. Dropped descriptors have no name.
 func (c *Catalog) Named(n records.Name) *records.Object {
 	if id, ok := c.Snapshot.Names[n]; ok {
 		return c.Snapshot.Objects[id]
@@ -83,7 +83,8 @@ func (c *Catalog) Named(n records.Name) *records.Object {
 // Database finds a database by name; "" is the session's.
 func (c *Catalog) Database(n string) (*catalog.Database, error) {
 	if n == "" {
-		if n = c.Session.Database; n == "" {
+		n = c.Session.Database
+		if n == "" {
 			return nil, sqlstate.New(sqlstate.InvalidCatalogName, "no database specified")
 		}
 	}
@@ -93,6 +94,7 @@ func (c *Catalog) Database(n string) (*catalog.Database, error) {
 	return nil, sqlstate.New(sqlstate.InvalidCatalogName, "database %q does not exist", n)
 }
 
+// Schema returns the schema of a database that has a name.
 func (c *Catalog) Schema(db *catalog.Database, n string) (*catalog.Schema, error) {
 	if o := c.Named(records.Name{Database: db.ID, Name: n}); o != nil {
 		return o.Schema, nil
@@ -100,7 +102,7 @@ func (c *Catalog) Schema(db *catalog.Database, n string) (*catalog.Schema, error
 	return nil, sqlstate.New(sqlstate.InvalidSchemaName, "unknown schema %q", n)
 }
 
-// SearchPath are the schemas that a name without one is looked for in.
+// SearchPath returns the schemas that a name without one is looked for in.
 func (c *Catalog) SearchPath() []string {
 	var out []string
 	for _, s := range c.Session.SearchPath {
@@ -126,6 +128,7 @@ func (c *Catalog) Find(n tree.TableName) (*records.Object, error) {
 		}
 		return c.findIn(n.Catalog, n.Schema, n.Table)
 	}
+	// As in PostgreSQL, the temporary schema comes first, and then pg_catalog unless the path has it.
 	path := c.SearchPath()
 	if !slices.Contains(path, "pg_catalog") {
 		path = append([]string{"pg_catalog"}, path...)
@@ -167,7 +170,7 @@ func (c *Catalog) findIn(database, schema, table string) (*records.Object, error
 	return o, nil
 }
 
-// DisplayName is a name as errors show it.
+// DisplayName returns a name as errors show it.
 func DisplayName(n tree.TableName) string {
 	s := n.Table
 	if n.Schema != "" {
@@ -223,7 +226,8 @@ func (c *Catalog) inDialect(t *catalog.Table) *catalog.Table {
 	return t
 }
 
-// DatabaseOf is the name of a table's database. Of a virtual table it is "", unless its name had another database than the session's.
+// DatabaseOf returns the name of a table's database. Of a virtual table it is "", unless its name
+// had another database than the session's.
 func (c *Catalog) DatabaseOf(t *catalog.Table) string {
 	if o := c.Snapshot.Objects[t.Database]; o != nil {
 		return o.Header().Name
@@ -267,7 +271,8 @@ func (c *Catalog) FullName(t *catalog.Table) tree.TableName {
 	if o := c.Snapshot.Objects[t.Schema]; o != nil {
 		n.Schema = o.Schema.Name
 	} else if c.Virtual != nil {
-		if n.Schema = c.Virtual.Schema(t); n.Schema == records.System {
+		n.Schema = c.Virtual.Schema(t)
+		if n.Schema == records.System {
 			return tree.TableName{Catalog: records.System, Schema: "public", Table: t.Name}
 		}
 	}
@@ -292,7 +297,7 @@ func (c *Catalog) Statistics(t *catalog.Table) *catalog.Statistics {
 	return nil
 }
 
-// Databases are all databases, by ID.
+// Databases returns all databases, by ID.
 func (c *Catalog) Databases() []*catalog.Database {
 	var all []*catalog.Database
 	for _, o := range c.Snapshot.DatabasesAndSchemas() {
@@ -303,7 +308,7 @@ func (c *Catalog) Databases() []*catalog.Database {
 	return all
 }
 
-// Schemas are the schemas of a database, by ID.
+// Schemas returns the schemas of a database, by ID.
 func (c *Catalog) Schemas(db catalog.ID) []*catalog.Schema {
 	var all []*catalog.Schema
 	for _, o := range c.Snapshot.DatabasesAndSchemas() {
@@ -314,7 +319,7 @@ func (c *Catalog) Schemas(db catalog.ID) []*catalog.Schema {
 	return all
 }
 
-// Tables are the tables, views and sequences of a database (0: of all), by ID.
+// Tables returns the tables, views and sequences of a database (0: of all), by ID.
 func (c *Catalog) Tables(db catalog.ID) []*catalog.Table {
 	var all []*catalog.Table
 	for _, o := range c.Snapshot.Sorted(func(o *records.Object) bool { return o.Table != nil && (db == 0 || o.Table.Database == db) }) {
@@ -323,7 +328,7 @@ func (c *Catalog) Tables(db catalog.ID) []*catalog.Table {
 	return all
 }
 
-// Roles are all users and roles, by name.
+// Roles returns all users and roles, by name.
 func (c *Catalog) Roles() []*catalog.Role {
 	var all []*catalog.Role
 	for _, r := range c.Snapshot.Roles {
@@ -338,7 +343,7 @@ func (c *Catalog) Roles() []*catalog.Role {
 	return all
 }
 
-// As is the catalog as another user sees it.
+// As returns the catalog as another user sees it.
 func (c *Catalog) As(user string) *Catalog {
 	other, s := *c, *c.Session
 	s.User = user
@@ -364,7 +369,7 @@ func (c *Catalog) Collation(database catalog.ID, name string) (*types.Collation,
 	return nil, nil
 }
 
-// ViewsOf are the views that read a table.
+// ViewsOf returns the views that read a table.
 func (c *Catalog) ViewsOf(t *catalog.Table) []*catalog.Table {
 	var all []*catalog.Table
 	for _, o := range c.Snapshot.Sorted(func(o *records.Object) bool {

@@ -83,6 +83,7 @@ func (c *Catalog) CheckIndexName(t *catalog.Table, n string) error {
 	return nil
 }
 
+// DuplicateRelation returns the error for a name that another relation has.
 func DuplicateRelation(n string) error {
 	return sqlstate.New(sqlstate.DuplicateRelation, "relation %q already exists", n)
 }
@@ -121,7 +122,8 @@ func (c *Catalog) FindIndex(n tree.TableName, index string) (*catalog.Table, int
 		if found != nil {
 			return nil, 0, sqlstate.New(sqlstate.AmbiguousColumn, "index name %q is ambiguous (found in %s and %s)", n.Table, found.Name, t.Name)
 		}
-		found, at = t, i
+		found = t
+		at = i
 	}
 	if found == nil {
 		return nil, 0, sqlstate.New(sqlstate.UndefinedObject, "index %q does not exist", n.Table)
@@ -129,7 +131,8 @@ func (c *Catalog) FindIndex(n tree.TableName, index string) (*catalog.Table, int
 	return found, at, nil
 }
 
-// IndexSchemas are the schemas in which the name of an index without its table is looked for: the named one, or those of the search path.
+// IndexSchemas returns the schemas in which the name of an index without its table is looked for:
+// the named one, or those of the search path.
 func (c *Catalog) IndexSchemas(n tree.TableName) ([]catalog.ID, error) {
 	db, err := c.Database(n.Catalog)
 	if err != nil {

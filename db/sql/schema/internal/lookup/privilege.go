@@ -44,7 +44,7 @@ func PrivilegeNames(p catalog.Privileges) []string {
 	return names
 }
 
-// PrivilegesOf is the set of privileges with the given names, in upper case.
+// PrivilegesOf returns the set of privileges with the given names, in upper case.
 func PrivilegesOf(names []string) (p catalog.Privileges, err error) {
 	for _, name := range names {
 		name = strings.TrimSuffix(name, " PRIVILEGES")
@@ -65,7 +65,7 @@ func PrivilegesOf(names []string) (p catalog.Privileges, err error) {
 	return p, nil
 }
 
-// Memberships are the roles that a role is in, itself and public among them.
+// Memberships returns the roles that a role is in, itself and public among them.
 func (c *Catalog) Memberships(role string) map[string]bool {
 	in := map[string]bool{"public": true}
 	var add func(r string)
@@ -93,12 +93,14 @@ func (c *Catalog) IsAdmin(role string) bool { return c.Memberships(role)[records
 // Has reports whether a role has all of the privileges on the thing that h describes.
 func (c *Catalog) Has(role string, h *catalog.Header, p catalog.Privileges) bool {
 	in := c.Memberships(role)
+	// Not even admins may change the system database.
 	if h.ID == records.SystemDB {
 		return p&^(catalog.Select|catalog.Granting|catalog.Connect) == 0 && (in[records.Admin] || p == catalog.Connect)
 	}
 	if in[records.Admin] || in[h.Owner] {
 		return true
 	}
+	// p keeps the privileges that no grant has covered yet.
 	for _, g := range h.Grants {
 		if in[g.Role] {
 			p &^= g.Privileges
@@ -191,7 +193,8 @@ func (c *Catalog) ForRole(role string) catalog.SecurityReader { return c.As(role
 
 // PoliciesOf implements catalog.SecurityReader.
 func (c *Catalog) PoliciesOf(t *catalog.Table) (list []catalog.Policy, enforced bool, err error) {
-	in, role := c.Memberships(c.Session.User), c.Snapshot.Roles[c.Session.User]
+	in := c.Memberships(c.Session.User)
+	role := c.Snapshot.Roles[c.Session.User]
 	if !t.RowSecurity || in[records.Admin] || in[t.Owner] && !t.ForceRowSecurity || role != nil && role.BypassesRowSecurity() {
 		return nil, false, nil
 	}

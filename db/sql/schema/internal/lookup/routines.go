@@ -42,6 +42,7 @@ func (c *Catalog) RoutinesNamed(n tree.TableName) (found []*catalog.Routine) {
 	}
 	for _, schema := range path {
 		if s := c.Named(records.Name{Database: db.ID, Name: schema}); s != nil {
+			// A routine hides those with the same inputs later in the search path.
 			earlier := found
 			for _, r := range c.Overloads(db.ID, s.Schema.ID, n.Table) {
 				if !slices.ContainsFunc(earlier, func(o *catalog.Routine) bool { return SameParamTypes(o.Inputs(), r.Inputs()) }) {
@@ -61,6 +62,7 @@ func (c *Catalog) Overloads(db, schema catalog.ID, routine string) (all []*catal
 	return all
 }
 
+// SameParamTypes reports whether two lists of parameters have the same types, ignoring modifiers.
 func SameParamTypes(a, b []catalog.Param) bool {
 	return slices.EqualFunc(a, b, func(x, y catalog.Param) bool { return SameType(x.Type, y.Type) })
 }
@@ -102,14 +104,16 @@ func (c *Catalog) Symbolic(database catalog.ID, symbol string) []*catalog.Routin
 
 // FindRoutine returns the routine that a statement names. kind is "ROUTINE", or its Kind in upper case.
 func (c *Catalog) FindRoutine(kind string, ref *tree.RoutineRef) (*catalog.Routine, error) {
-	noun, name := strings.ToLower(kind), DisplayName(ref.Name)
+	noun := strings.ToLower(kind)
+	name := DisplayName(ref.Name)
 	all := c.RoutinesNamed(ref.Name)
 	if ref.Symbolic {
 		all = c.Symbolic(0, ref.Name.Table)
 	}
 	hasKind := func(r *catalog.Routine) bool { return kind == "ROUTINE" || r.Kind() == noun }
 	if !ref.HasParams {
-		switch all = slices.DeleteFunc(all, func(r *catalog.Routine) bool { return !hasKind(r) }); len(all) {
+		all = slices.DeleteFunc(all, func(r *catalog.Routine) bool { return !hasKind(r) })
+		switch len(all) {
 		case 0:
 			return nil, sqlstate.New(sqlstate.UndefinedFunction, "could not find a %s named %q", noun, name)
 		case 1:
@@ -126,7 +130,8 @@ func (c *Catalog) FindRoutine(kind string, ref *tree.RoutineRef) (*catalog.Routi
 			return nil, err
 		}
 		if def.Mode != "OUT" {
-			inputs, names = append(inputs, catalog.Param{Type: t}), append(names, t.String())
+			inputs = append(inputs, catalog.Param{Type: t})
+			names = append(names, t.String())
 		}
 	}
 	name += "(" + strings.Join(names, ", ") + ")"

@@ -189,10 +189,15 @@ func checkAlterTarget(c *Catalog, s *tree.AlterTable) error {
 		return t.is(s.Kind)
 	case slices.ContainsFunc(s.Commands, needsRows):
 		return t.among(^(indexRelation | compositeRelation), "TABLE")
-	case !RenamesRelation(s) && slices.ContainsFunc(s.Commands, func(c tree.AlterCommand) bool { _, ok := c.(*tree.Rename); return ok }):
+	case !RenamesRelation(s) && slices.ContainsFunc(s.Commands, isRename):
 		return t.notComposite("ALTER TABLE ... RENAME COLUMN")
 	}
 	return t.among(^compositeRelation, "TABLE")
+}
+
+func isRename(c tree.AlterCommand) bool {
+	_, ok := c.(*tree.Rename)
+	return ok
 }
 
 // needsRows reports whether a command of ALTER TABLE cannot apply to an index.
@@ -207,6 +212,7 @@ func needsRows(c tree.AlterCommand) bool {
 }
 
 func checkCommentTarget(c *Catalog, s *tree.CommentOn) error {
+	// The padding stands for an omitted database and schema.
 	parts := append([]string{"", "", "", ""}, s.Name...)
 	if s.Kind == "COLUMN" {
 		parts = parts[:len(parts)-1]
@@ -243,8 +249,8 @@ func checkSources(c *Catalog, s *tree.CreateTable) (err error) {
 	return err
 }
 
-// RenamesRelation reports that a statement gives the relation itself another name. As in CockroachDB, ALTER TABLE does that for tables and views, and
-// not for sequences.
+// RenamesRelation reports whether a statement gives the relation itself another name. As in
+// CockroachDB, ALTER TABLE does that for tables and views, and not for sequences.
 func RenamesRelation(s *tree.AlterTable) bool {
 	return slices.ContainsFunc(s.Commands, func(c tree.AlterCommand) bool {
 		r, ok := c.(*tree.Rename)

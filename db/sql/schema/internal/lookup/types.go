@@ -38,8 +38,11 @@ func (c *Catalog) VariableType(n *tree.TypeName) (*types.Type, error) {
 	switch last := n.Name[len(n.Name)-1]; {
 	case n.OfColumn:
 		table := tree.TableName{Pos: n.Pos}
+		// Each part shifts the earlier ones, so the last is the table however many there are.
 		for _, part := range n.Name[:len(n.Name)-1] {
-			table.Catalog, table.Schema, table.Table = table.Schema, table.Table, part
+			table.Catalog = table.Schema
+			table.Schema = table.Table
+			table.Table = part
 		}
 		t, err := c.Table(table)
 		if err != nil {

@@ -36,10 +36,16 @@ func partitionKey(e *ddl.Statement, t *catalog.Table, by *tree.PartitionBy) (*ca
 		if elem.Desc || elem.Nulls != "" {
 			return nil, sqlstate.New(sqlstate.SyntaxError, "a partition key has no direction").At(elem.Position())
 		}
-		if err := cmp.Or(sqltext.CheckStorable(x, "partition key expressions", true), sqltext.Dequalify(e.Catalog, t, x)); err != nil {
+		formErr := sqltext.CheckStorable(x, "partition key expressions", true)
+		nameErr := sqltext.Dequalify(e.Catalog, t, x)
+		if err := cmp.Or(formErr, nameErr); err != nil {
 			return nil, err
 		}
 		key.Exprs = append(key.Exprs, tree.String(x))
+	}
+	unsuitable := func(name string) bool {
+		c := t.ColumnNamed(name)
+		return c == nil || c.Hidden || c.Computed != ""
 	}
 	keyTypes, err := keyTypes(e, t, key)
 	for i, typ := range keyTypes {
@@ -47,7 +53,7 @@ func partitionKey(e *ddl.Statement, t *catalog.Table, by *tree.PartitionBy) (*ca
 		switch {
 		case len(names) == 0:
 			return nil, tabledesc.InvalidObject("cannot use constant expression as partition key")
-		case slices.ContainsFunc(names, func(n string) bool { c := t.ColumnNamed(n); return c == nil || c.Hidden || c.Computed != "" }):
+		case slices.ContainsFunc(names, unsuitable):
 			return nil, tabledesc.InvalidObject("cannot use a generated column, hidden column or whole row in partition key")
 		case !build.IsImmutable(e.Catalog, t, key.Exprs[i]):
 			return nil, tabledesc.InvalidObject("functions in partition key expression must be marked IMMUTABLE")
@@ -89,6 +95,7 @@ func placePartition(e *ddl.Statement, parent, child *catalog.Table, spec *tree.P
 		if m, n := bound.Modulus, sibling.Bound.Modulus; m > 0 && max(m, n)%min(m, n) != 0 {
 			return nil, 0, tabledesc.InvalidObject("every hash partition modulus must be a factor of the next larger modulus")
 		}
+		// Children is sorted by bound, so the position is the number of siblings with a lower one.
 		overlaps, follows := order.relate(bound, sibling.Bound)
 		if overlaps {
 			return nil, 0, cmp.Or(order.err, tabledesc.InvalidObject("partition %q would overlap partition %q", child.Name, sibling.Name))
@@ -159,11 +166,15 @@ func boundLiteral(e *ddl.Statement, x tree.Expr, t *types.Type) (string, error) 
 		return "", err
 	}
 	var d types.Datum
-	if err := e.Runner.Run(tree.String(q), func(b *types.Batch) error { d = b.Cols[0].Get(0); return nil }); err != nil || d == nil {
+	if err := e.Runner.Run(tree.String(q), func(b *types.Batch) error {
+		d = b.Cols[0].Get(0)
+		return nil
+	}); err != nil || d == nil {
 		return "NULL", err
 	}
 	format := types.DefaultFormat()
-	format.Postgres, format.ExtraFloat = true, 3 // floats must read back exactly
+	format.Postgres = true
+	format.ExtraFloat = 3 // floats must read back exactly
 	switch text := types.FormatText(d, t, &format); {
 	case t.Family == types.BoolFamily:
 		return strconv.FormatBool(d == types.Bool(true)), nil

@@ -61,13 +61,16 @@ func implements(t *catalog.Table, x *catalog.Index, parent *catalog.Table, from 
 		return false
 	}
 	have.Inverted = want.Inverted
-	have.Storing, want.Storing = nil, nil // each omits the columns of its own primary key
+	// The stored columns can differ, because each index omits those of its own primary key.
+	have.Storing = nil
+	want.Storing = nil
 	return tree.String(have) == tree.String(want)
 }
 
 // inheritIndexes drops, attaches and builds indexes until partition t has those of its parent. An
 // index ON ONLY the parent is left to ALTER INDEX, unless t is being attached.
 func inheritIndexes(e *ddl.Statement, parent, t *catalog.Table, attaching bool) (err error) {
+	// Drop the copies of indexes that the parent has lost. Going backwards keeps the positions valid.
 	for i := len(t.Indexes) - 1; i >= 0 && err == nil; i-- {
 		switch link := t.Indexes[i].Parent; {
 		case link == 0 || slices.ContainsFunc(parent.Indexes, func(x catalog.Index) bool { return x.Link == link }):
@@ -81,6 +84,7 @@ func inheritIndexes(e *ddl.Statement, parent, t *catalog.Table, attaching bool) 
 		if err != nil || t.AttachedIndex(from) != nil || from.Invalid && !attaching {
 			continue
 		}
+		// An equivalent index of the partition is attached, which saves a backfill.
 		own := tabledesc.DeclaredIndexes(t)
 		if i := slices.IndexFunc(own, func(x *catalog.Index) bool { return x.Parent == 0 && !x.Invalid && implements(t, x, parent, from) }); i >= 0 {
 			own[i].Parent = from.Link
@@ -118,7 +122,9 @@ func AttachIndex(e *ddl.Statement, parent *catalog.Table, from *catalog.Index, n
 	if err != nil {
 		return err
 	}
-	switch x, have := &t.Indexes[at], t.AttachedIndex(from); {
+	x := &t.Indexes[at]
+	have := t.AttachedIndex(from)
+	switch {
 	case parent.PartitionKey == nil:
 		return tabledesc.WrongObject("%q is not a partitioned index", from.Name)
 	case !slices.Contains(parent.Children, t.ID) || have != x && (have != nil || x.Parent != 0):
@@ -127,14 +133,18 @@ func AttachIndex(e *ddl.Statement, parent *catalog.Table, from *catalog.Index, n
 		return tabledesc.InvalidObject("cannot attach index %q as a partition of index %q: the definitions do not match", x.Name, from.Name)
 	}
 	link := from.Link
-	err = Update(e, t.ID, func(t *catalog.Table) error { t.Indexes[at].Parent = link; return nil })
+	err = Update(e, t.ID, func(t *catalog.Table) error {
+		t.Indexes[at].Parent = link
+		return nil
+	})
 	for _, above := range e.Catalog.Hierarchy().Ancestors(t) { // an index is valid once all partitions have a valid one
 		if err != nil || link == 0 {
 			break
 		}
 		err = Update(e, above.ID, func(t *catalog.Table) error {
 			x := &t.Indexes[slices.IndexFunc(t.Indexes, func(x catalog.Index) bool { return x.Link == link })]
-			link, x.Invalid = x.Parent, slices.ContainsFunc(e.Catalog.Hierarchy().Tables(t.Children), func(child *catalog.Table) bool {
+			link = x.Parent
+			x.Invalid = slices.ContainsFunc(e.Catalog.Hierarchy().Tables(t.Children), func(child *catalog.Table) bool {
 				return child.AttachedIndex(x) == nil || child.AttachedIndex(x).Invalid
 			})
 			return nil
@@ -171,13 +181,15 @@ func inheritForeignKeys(e *ddl.Statement, parent, t *catalog.Table) error {
 	for _, from := range parent.ForeignKeys {
 		d := foreignKeyDefinition(e, parent, &from)
 		at := slices.IndexFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool { return f.Parent == from.ID })
+		// An equivalent valid key of the partition is attached, which saves a validation.
 		if at < 0 {
 			at = slices.IndexFunc(t.ForeignKeys, func(f catalog.ForeignKey) bool {
 				return f.Parent == 0 && f.Valid && tree.String(foreignKeyDefinition(e, t, &f)) == tree.String(d)
 			})
 		}
 		if at < 0 {
-			if at = len(t.ForeignKeys); tabledesc.FreeName(t, from.Name) == from.Name {
+			at = len(t.ForeignKeys)
+			if tabledesc.FreeName(t, from.Name) == from.Name {
 				d.Name = from.Name
 			}
 			if err := constraints.AddForeignKey(e, t, d, true); err != nil {
@@ -201,12 +213,17 @@ func inheritTriggers(parent, t *catalog.Table) error {
 			return routines.DuplicateTrigger(t, from.Name)
 		}
 		g := from
-		g.ID, g.Parent, g.Comment, g.Columns = t.NextConstraint, from.ID, "", nil
+		g.ID = t.NextConstraint
+		g.Parent = from.ID
+		g.Comment = ""
+		g.Columns = nil
 		for _, n := range tabledesc.ColumnNames(parent, from.Columns) {
 			g.Columns = append(g.Columns, t.ColumnNamed(n).ID)
 		}
 		if i := slices.IndexFunc(before, func(o catalog.TriggerDef) bool { return o.Parent == from.ID }); i >= 0 {
-			g.ID, g.Mode, g.Comment = before[i].ID, before[i].Mode, before[i].Comment
+			g.ID = before[i].ID
+			g.Mode = before[i].Mode
+			g.Comment = before[i].Comment
 		} else {
 			t.NextConstraint++
 		}

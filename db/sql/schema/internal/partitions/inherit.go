@@ -62,7 +62,8 @@ func checkLink(c *lookup.Catalog, parent, child *catalog.Table, partition bool) 
 func inheritedColumn(t *catalog.Table, from *catalog.Column) catalog.Column {
 	c := catalog.Column{ID: t.NextColumn, Name: from.Name, Type: from.Type, State: catalog.Public, NotNull: from.NotNull, Computed: from.Computed, Inherited: true}
 	if from.Identity == "" {
-		c.Default, c.Sequences = from.Default, slices.Clone(from.Sequences)
+		c.Default = from.Default
+		c.Sequences = slices.Clone(from.Sequences)
 	}
 	return c
 }
@@ -82,9 +83,11 @@ func InheritColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) (ke
 			return nil, err
 		}
 		for _, from := range parent.RowColumns() {
-			c, have := inheritedColumn(t, from), t.ColumnNamed(from.Name)
+			c := inheritedColumn(t, from)
+			have := t.ColumnNamed(from.Name)
 			if have == nil {
-				t.Columns, t.NextColumn = append(t.Columns, c), t.NextColumn+1
+				t.Columns = append(t.Columns, c)
+				t.NextColumn++
 				continue
 			}
 			overridden := slices.ContainsFunc(s.Columns, func(d *tree.ColumnDef) bool { return d.Name == c.Name && d.Default != nil })
@@ -110,8 +113,11 @@ func mergeColumn(c, from *catalog.Column) error {
 	if from.Computed != "" && c.Default != "" {
 		return sqlstate.New(sqlstate.InvalidColumnDefinition, "column %q inherits from generated column but specifies default", c.Name)
 	}
-	if c.NotNull = c.NotNull || from.NotNull; c.Default+c.Computed == "" {
-		c.Default, c.Computed, c.Sequences = from.Default, from.Computed, from.Sequences
+	c.NotNull = c.NotNull || from.NotNull
+	if c.Default+c.Computed == "" {
+		c.Default = from.Default
+		c.Computed = from.Computed
+		c.Sequences = from.Sequences
 	}
 	return nil
 }
@@ -125,13 +131,18 @@ func DefineColumn(t *catalog.Table, name string, add func() error) error {
 	if at < 0 {
 		return add()
 	}
-	from, next := t.Columns[at], t.NextColumn
-	t.Columns, t.NextColumn = slices.Delete(t.Columns, at, at+1), from.ID
+	// Take the inherited column out and rewind the counter, so that add reuses its name and ID.
+	from := t.Columns[at]
+	next := t.NextColumn
+	t.Columns = slices.Delete(t.Columns, at, at+1)
+	t.NextColumn = from.ID
 	if err := add(); err != nil {
 		return err
 	}
+	// Move the new column to the inherited position, and restore the counter.
 	last := len(t.Columns) - 1
-	t.Columns, t.NextColumn = slices.Insert(t.Columns[:last], at, t.Columns[last]), next
+	t.Columns = slices.Insert(t.Columns[:last], at, t.Columns[last])
+	t.NextColumn = next
 	return mergeColumn(&t.Columns[at], &from)
 }
 
@@ -141,7 +152,8 @@ func CreateColumn(e *ddl.Statement, t *catalog.Table, d *tree.ColumnDef, partiti
 	switch {
 	case !partition:
 		if c != nil && c.Inherited && d.Default != nil { // even DEFAULT NULL overrides the parent's
-			c.Default, c.Sequences = "", nil
+			c.Default = ""
+			c.Sequences = nil
 		}
 		return DefineColumn(t, d.Name, func() error { return columns.Define(e, t, d) })
 	case d.Type != nil:
@@ -151,7 +163,10 @@ func CreateColumn(e *ddl.Statement, t *catalog.Table, d *tree.ColumnDef, partiti
 	case d.Identity != "" || d.Computed != nil || d.Default != nil && c.Computed != "":
 		return sqlstate.New(sqlstate.FeatureNotSupported, "identity and generated columns are not supported on partitions").WithHint("Define them in the partitioned table.")
 	}
-	if c.NotNull, c.Hidden, c.Virtual = c.NotNull || d.NotNull, d.Hidden, d.Virtual; d.Default != nil {
+	c.NotNull = c.NotNull || d.NotNull
+	c.Hidden = d.Hidden
+	c.Virtual = d.Virtual
+	if d.Default != nil {
 		sequences.RecordUses(e.Catalog, t, c, d.Default)
 	}
 	return columns.SetExpressions(e, t, c, d)
@@ -180,6 +195,7 @@ func SaveNewTable(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) (err 
 		if err != nil {
 			return err
 		}
+		// Link has saved a newer copy.
 		t = e.Catalog.Current(t.ID)
 	}
 	return nil
@@ -192,6 +208,7 @@ func Link(e *ddl.Statement, parent, child *catalog.Table, spec *tree.PartitionBo
 		return err
 	}
 	var bound *catalog.PartitionBound
+	// Children are ordered by ID, and partitions by their bounds.
 	at, _ := slices.BinarySearch(parent.Children, child.ID)
 	if spec != nil {
 		if bound, at, err = placePartition(e, parent, child, spec); err != nil {
@@ -210,7 +227,8 @@ func Link(e *ddl.Statement, parent, child *catalog.Table, spec *tree.PartitionBo
 		return err
 	}
 	if err := Update(e, child.ID, func(t *catalog.Table) error {
-		t.Parents, t.Bound = append(t.Parents, parent.ID), bound
+		t.Parents = append(t.Parents, parent.ID)
+		t.Bound = bound
 		return nil
 	}); err != nil {
 		return err
@@ -287,7 +305,9 @@ func inherit(e *ddl.Statement, parentID, childID catalog.ID, attaching bool) err
 				return err
 			}
 		}
-		if updateOrigins(e, t); t.Bound == nil {
+		updateOrigins(e, t)
+		// Only partitions inherit indexes, triggers and foreign keys.
+		if t.Bound == nil {
 			return nil
 		}
 		if err := inheritIndexes(e, parent, t, attaching); err != nil {
@@ -306,7 +326,8 @@ func inherit(e *ddl.Statement, parentID, childID catalog.ID, attaching bool) err
 
 func inheritColumn(e *ddl.Statement, t *catalog.Table, from *catalog.Column) error {
 	if c := t.ColumnNamed(from.Name); c == nil {
-		t.Columns, t.NextColumn = append(t.Columns, inheritedColumn(t, from)), t.NextColumn+1
+		t.Columns = append(t.Columns, inheritedColumn(t, from))
+		t.NextColumn++
 		return columns.Fill(e, t, &t.Columns[len(t.Columns)-1])
 	} else if c.Hidden || !sameColumnType(c.Type, from.Type) {
 		return tabledesc.Mismatch("child table %q has different type for column %q", t.Name, c.Name)
@@ -359,7 +380,8 @@ func Unlink(e *ddl.Statement, parent, child catalog.ID) error {
 		return err
 	}
 	if err := Update(e, child, func(t *catalog.Table) error {
-		t.Parents, t.Bound = slices.DeleteFunc(t.Parents, func(id catalog.ID) bool { return id == parent }), nil
+		t.Parents = slices.DeleteFunc(t.Parents, func(id catalog.ID) bool { return id == parent })
+		t.Bound = nil
 		updateOrigins(e, t)
 		for i := range t.Indexes {
 			t.Indexes[i].Parent = 0
@@ -390,6 +412,7 @@ func DropLinks(e *ddl.Statement, t *catalog.Table, cascade bool, with []*catalog
 			return err
 		}
 	}
+	// A foreign key to a partitioned table above t may reference rows of t.
 	for _, above := range e.Catalog.Hierarchy().Ancestors(t) {
 		if len(above.References) == 0 || goes(above.ID) {
 			continue

@@ -60,12 +60,12 @@ type Job struct {
 	storedAsJSON bool // the record that was read has the form of version 1
 }
 
-// Fills reports that the next step will most likely read and write rows alone.
+// Fills reports whether the next step will most likely read and write rows alone.
 func (j *Job) Fills() bool {
 	return j.Kind == GarbageJob && len(j.Garbage) > 0 || !j.Back && !j.Filled || j.Back && j.Empties && !j.Emptied
 }
 
-// Progress is what a job that has not ended does, for people; "": there is nothing to say.
+// Progress returns what a job that has not ended does, for people; "": there is nothing to say.
 func (j *Job) Progress() string {
 	switch {
 	case j.Status.Ended():
@@ -93,7 +93,7 @@ const (
 	JobCanceled  JobStatus = "canceled"
 )
 
-// Ended reports that nothing changes any more.
+// Ended reports whether nothing changes any more.
 func (s JobStatus) Ended() bool { return s == JobSucceeded || s == JobFailed || s == JobCanceled }
 
 // JobFailure is the error that clients are told.
@@ -102,22 +102,27 @@ type JobFailure struct {
 	Message, Detail, Hint, Table, Column, Name string
 }
 
-// Err is the error of a job that has ended without success, or nil.
+// Err returns the error of a job that has ended without success, or nil.
 func (j *Job) Err() error {
 	f := j.Failure
 	if f == nil || j.Status == JobSucceeded {
 		return nil
 	}
 	err := sqlstate.New(f.Code, "%s", f.Message)
-	err.Detail, err.Hint, err.Table, err.Column, err.Constraint = f.Detail, f.Hint, f.Table, f.Column, f.Name
+	err.Detail = f.Detail
+	err.Hint = f.Hint
+	err.Table = f.Table
+	err.Column = f.Column
+	err.Constraint = f.Name
 	return err
 }
 
-// Fail has a job go back, or end if it is to delete garbage alone.
+// Fail records an error, and makes the job revert its changes.
 func (j *Job) Fail(err error) {
 	e := sqlstate.As(err)
 	j.Failure = &JobFailure{Code: e.Code, Message: e.Message, Detail: e.Detail, Hint: e.Hint, Table: e.Table, Column: e.Column, Name: e.Constraint}
-	j.Back, j.Status = true, JobReverting
+	j.Back = true
+	j.Status = JobReverting
 }
 
 const JobTable catalog.ID = 8
@@ -128,8 +133,10 @@ const beatsIndex = 2
 // JobRecords returns the span that holds the records of all jobs. DecodeJob reads them.
 func JobRecords() keys.Span { return RecordSpan(JobTable) }
 
+// JobKey returns the key of a job's record.
 func JobKey(id int64) keys.Key { return SystemKey(JobTable, catalog.ID(id)) }
 
+// BeatKey returns the key of a job's heartbeat.
 func BeatKey(id int64) keys.Key {
 	k, _ := row.EncodeKey(keys.IndexPrefix(uint64(JobTable), beatsIndex), nil, types.Int(id), false)
 	return k
@@ -148,7 +155,7 @@ const (
 	BeatsLast = 10 * time.Second
 )
 
-// Beat says that the holder of a job is alive.
+// Beat writes the heartbeat of a job's holder.
 func Beat(t env.Task, db *kv.DB, clock *hlc.Clock, id int64, holder string) error {
 	b, err := json.Marshal(&Heartbeat{id, holder, clock.Now().Add(BeatsLast)})
 	if err == nil {
@@ -174,6 +181,7 @@ func Unfinished(t env.Task, db *kv.DB, clock *hlc.Clock) (silent []int64, next t
 		if in := time.Duration(b.Expires.Wall - now.Wall); b.Expires.Less(now) {
 			silent = append(silent, b.ID)
 		} else if next == 0 || in < next {
+			// 0 would mean that there is no such job.
 			next = max(in, 1)
 		}
 	}
@@ -222,8 +230,8 @@ func JobWrites(j *Job) ([]kv.Request, error) {
 	return all, err
 }
 
-// HoldJob is how the record of a job is written that a node is to work on from here on; if that does not say until a time that it is alive
-// another takes over.
+// HoldJob sets the holder of a job, and returns the requests that store its record and a heartbeat.
+// Another node may adopt the job after until.
 func HoldJob(j *Job, until hlc.Timestamp, holder string) ([]kv.Request, error) {
 	j.Holder = holder
 	b, err := json.Marshal(&Heartbeat{j.ID, holder, until})
@@ -234,7 +242,7 @@ func HoldJob(j *Job, until hlc.Timestamp, holder string) ([]kv.Request, error) {
 	return append(all, &kv.PutRequest{Key: BeatKey(j.ID), Value: b}), err
 }
 
-// send writes what begin or write have made.
+// send sends the result of HoldJob or JobWrites.
 func send(t env.Task, tx *kv.TxnHandle, all []kv.Request, err error) error {
 	if err == nil {
 		_, err = tx.Batch(t, kv.Header{}, all...)
@@ -267,7 +275,8 @@ func Take(t env.Task, tx *kv.TxnHandle, id int64, holder string) error {
 	return send(t, tx, all, err)
 }
 
-// Ask has a job go back ("CANCEL"), stop ("PAUSE") or go on ("RESUME"). works says that the node is to work on it from here on.
+// Ask cancels, pauses or resumes a job, as verb says. works reports whether node has become its
+// holder.
 func Ask(t env.Task, tx *kv.TxnHandle, id int64, verb, node string, may func(owner string) bool) (works bool, err error) {
 	j, err := ReadJob(t, tx, id)
 	switch {
@@ -280,6 +289,7 @@ func Ask(t env.Task, tx *kv.TxnHandle, id int64, verb, node string, may func(own
 	case j.Status.Ended(), verb != "RESUME" && (j.Kind == GarbageJob || j.Back), verb == "RESUME" && j.Status != JobPaused, verb == "PAUSE" && j.Status == JobPaused:
 		return false, sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "job with status %s cannot be %s", j.Status, past[verb])
 	}
+	// No node works on a paused job, so this one has to resume or revert it.
 	works = j.Status == JobPaused
 	switch verb {
 	case "PAUSE":

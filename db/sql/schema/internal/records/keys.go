@@ -47,7 +47,7 @@ var (
 	IDKey      = SystemKey(VersionTable, "id")
 )
 
-// SystemKey is a key of a system table, whose columns are integers and strings.
+// SystemKey returns a key of a system table, whose columns are integers and strings.
 func SystemKey(table catalog.ID, cols ...any) keys.Key {
 	b := keys.IndexPrefix(uint64(table), 1)
 	for _, c := range cols {
@@ -63,7 +63,7 @@ func SystemKey(table catalog.ID, cols ...any) keys.Key {
 	return b
 }
 
-// ReadVersion is the version that the transaction sees, and when it was committed.
+// ReadVersion returns the version that the transaction sees, and when it was committed.
 func ReadVersion(t env.Task, tx *kv.TxnHandle) (int64, hlc.Timestamp, error) {
 	v, err := tx.Get(t, VersionKey)
 	if err != nil || !v.Exists {
@@ -85,6 +85,7 @@ func DecodeCounter(b []byte) (int64, error) {
 	return n, nil
 }
 
+// IDText returns an ID as the name table stores it.
 func IDText(id catalog.ID) []byte {
 	b, _ := json.Marshal(id)
 	return b
@@ -96,11 +97,11 @@ var TurnKey = SystemKey(VersionTable, "turn")
 // SequenceKey holds the last value that a sequence gave, or the one before its first, as kv.Increment counts.
 func SequenceKey(id catalog.ID) keys.Key { return SystemKey(sequenceTable, id) }
 
-// Count is the number that Counter made a value of.
+// Count decodes the value of a counter.
 func Count(b []byte) int64 {
 	n, _ := DecodeCounter(b) // a counter that was never written is 0
 	return n
 }
 
-// Counter is a number as kv.Increment keeps it.
+// Counter encodes a number as kv.Increment stores it.
 func Counter(v int64) []byte { return binary.BigEndian.AppendUint64(nil, uint64(v)) }

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 )
 
-// LookupSchema returns the schema under which snapshot.overloads has a routine.
+// LookupSchema returns the schema under which Snapshot.Overloads has a routine.
 func LookupSchema(r *catalog.Routine) catalog.ID {
 	if r.IsSymbolic() {
 		return 0
@@ -28,7 +28,8 @@ func RoutineKey(r *catalog.Routine) Name {
 	return Name{r.Database, r.Schema, r.Name + "\x00" + strconv.FormatUint(uint64(r.ID), 10)}
 }
 
-// systemDatabase is the descriptor of the database whose tables are computed. No user may change it.
+// systemDatabase returns the descriptor of the database whose tables are computed. No user may
+// change it.
 func systemDatabase() *catalog.Database {
 	return &catalog.Database{Header: catalog.Header{ID: SystemDB, Version: 1, Name: System, Owner: "node"}}
 }
@@ -39,6 +40,7 @@ type Name struct {
 	Name             string
 }
 
+// Key returns the key that maps the name to an ID.
 func (n Name) Key() keys.Key { return SystemKey(nameTable, n.Database, n.Schema, n.Name) }
 
 // Object is a descriptor of any kind. Exactly one of its exported fields is set.
@@ -52,6 +54,7 @@ type Object struct {
 	encoded []byte // set by CachedJSON
 }
 
+// Header returns the fields that all kinds of descriptors have.
 func (o *Object) Header() *catalog.Header {
 	switch {
 	case o.Database != nil:
@@ -66,7 +69,7 @@ func (o *Object) Header() *catalog.Header {
 	return &o.Enum.Header
 }
 
-// Name is the name that leads to the descriptor.
+// Name returns the name that leads to the descriptor.
 func (o *Object) Name() Name {
 	switch {
 	case o.Database != nil:
@@ -96,6 +99,7 @@ func (o *Object) Clone() *Object {
 	return c
 }
 
+// DecodeObject decodes a descriptor of either stored form.
 func DecodeObject(b []byte) (*Object, error) {
 	o := new(Object)
 	if err := DecodeRecord(b, o); err != nil {
@@ -107,7 +111,7 @@ func DecodeObject(b []byte) (*Object, error) {
 	return o, nil
 }
 
-// Initial are the descriptors that a new cluster has.
+// Initial returns the descriptors that a new cluster has.
 func Initial() []*Object {
 	all := []*Object{{Database: systemDatabase()}, {Schema: PublicSchema(SystemDB)}}
 	for _, d := range []struct {
@@ -121,12 +125,14 @@ func Initial() []*Object {
 	return all
 }
 
-// PublicSchema is the schema which every database has by itself. Who may create in the database may do so there.
+// PublicSchema returns the schema which every database has by itself. Who may create in the
+// database may do so there.
 func PublicSchema(db catalog.ID) *catalog.Schema {
 	return &catalog.Schema{Database: db, Header: catalog.Header{ID: publicSchemas + db, Version: 1, Name: "public", Owner: Admin,
 		Grants: []catalog.Grant{{Role: "public", Privileges: catalog.Usage}}}}
 }
 
+// InitialRoles returns the roles of a new cluster.
 func InitialRoles() []*catalog.Role {
 	return []*catalog.Role{{Name: Admin, CreateDB: true, CreateRole: true, Admin: true},
 		{Name: Root, Login: true, CreateDB: true, CreateRole: true, Admin: true, MemberOf: []catalog.Membership{{Role: Admin, Admin: true}}}}

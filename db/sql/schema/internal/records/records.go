@@ -26,6 +26,7 @@ func IsCompact(record []byte) bool { return len(record) > 0 && record[0] == comp
 // recordTables are in the order of their keys.
 var recordTables = [...]catalog.ID{DescriptorTable, RoleTable, StatisticsTable, SettingTable, JobTable}
 
+// RecordSpan returns the span of the records of a system table.
 func RecordSpan(table catalog.ID) keys.Span {
 	prefix := SystemKey(table)
 	return keys.Span{Key: prefix, EndKey: prefix.PrefixEnd()}

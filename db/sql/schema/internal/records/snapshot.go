@@ -35,6 +35,7 @@ type Snapshot struct {
 	containers []*Object           // see DatabasesAndSchemas; nil until it is called
 }
 
+// NewSnapshot returns the catalog of a new cluster.
 func NewSnapshot() *Snapshot {
 	s := &Snapshot{Changed: map[catalog.ID]int64{}, Objects: map[catalog.ID]*Object{}, Names: map[Name]catalog.ID{}, Roles: map[string]*catalog.Role{}, Stats: map[catalog.ID]*catalog.Statistics{},
 		Settings: map[string]*ClusterSetting{}, Overloads: map[Name][]catalog.ID{}, placing: map[catalog.ID]bool{}}
@@ -47,6 +48,7 @@ func NewSnapshot() *Snapshot {
 	return s
 }
 
+// Clone returns a copy that may be changed. It shares the descriptors, which are immutable.
 func (s *Snapshot) Clone() *Snapshot {
 	return &Snapshot{Version: s.Version, At: s.At, Changed: maps.Clone(s.Changed), Objects: maps.Clone(s.Objects), Names: maps.Clone(s.Names), Roles: maps.Clone(s.Roles), Stats: maps.Clone(s.Stats),
 		Settings: maps.Clone(s.Settings), Overloads: maps.Clone(s.Overloads), Ordered: slices.Clone(s.Ordered), placing: maps.Clone(s.placing)}
@@ -68,12 +70,16 @@ func (s *Snapshot) Put(o *Object) {
 	}
 }
 
+// Remove removes a descriptor, if it exists.
 func (s *Snapshot) Remove(id catalog.ID) {
-	s.Edits, s.containers = s.Edits+1, nil
+	// Put also comes through here, so this invalidates what was derived after every change.
+	s.Edits++
+	s.containers = nil
 	old := s.Objects[id]
 	if old == nil {
 		return
 	}
+	// Another descriptor may have taken the name already.
 	if s.Names[old.Name()] == id {
 		delete(s.Names, old.Name())
 	}
@@ -119,6 +125,7 @@ type Changes struct {
 	Settings []string
 }
 
+// ChangesKey returns the key of the Changes that a catalog version has made.
 func ChangesKey(version int64) keys.Key {
 	return SystemKey(VersionTable, "changes", catalog.ID(version))
 }
@@ -153,6 +160,7 @@ func (s *Snapshot) Advance(t env.Task, tx *kv.TxnHandle, version int64, lists []
 	if err := next.load(t, tx, &all, perBatch); err != nil {
 		return nil, err
 	}
+	// Types are linked last, because a table may be loaded before its types.
 	next.Link(all.Objects)
 	return next, nil
 }
@@ -162,7 +170,8 @@ func (s *Snapshot) load(t env.Task, tx *kv.TxnHandle, all *Changes, perBatch int
 	var gets []kv.Request
 	var take []func(r *kv.GetResponse) error
 	add := func(k keys.Key, f func(r *kv.GetResponse) error) {
-		gets, take = append(gets, &kv.GetRequest{Key: k}), append(take, f)
+		gets = append(gets, &kv.GetRequest{Key: k})
+		take = append(take, f)
 	}
 	for _, id := range all.Objects {
 		add(SystemKey(DescriptorTable, id), func(r *kv.GetResponse) error { return s.loadObject(id, r) })
@@ -191,7 +200,7 @@ func (s *Snapshot) load(t env.Task, tx *kv.TxnHandle, all *Changes, perBatch int
 	return nil
 }
 
-// loadObject takes a descriptor that was read.
+// loadObject replaces a descriptor by the one in a response, or removes it if there is none.
 func (s *Snapshot) loadObject(id catalog.ID, r *kv.GetResponse) error {
 	s.Remove(id)
 	if !r.Exists {
@@ -206,7 +215,7 @@ func (s *Snapshot) loadObject(id catalog.ID, r *kv.GetResponse) error {
 	return nil
 }
 
-// DecodeEntry takes a system row that was read, which may be gone.
+// DecodeEntry replaces all[k] by the record in a response, or deletes it if there is none.
 func DecodeEntry[K comparable, V any](all map[K]*V, k K, r *kv.GetResponse) error {
 	if !r.Exists {
 		delete(all, k)
@@ -232,11 +241,12 @@ func (s *Snapshot) Link(ids []catalog.ID) {
 	}
 }
 
-// Merge are these changes and others.
+// Merge returns the union of both change sets.
 func (c *Changes) Merge(o *Changes) Changes {
 	return Changes{Union(c.Objects, o.Objects), Union(c.Roles, o.Roles), Union(c.Stats, o.Stats), Union(c.Settings, o.Settings)}
 }
 
+// Union returns a copy of a, followed by the elements of b that it lacks.
 func Union[T comparable](a, b []T) []T {
 	all := slices.Clone(a)
 	for _, x := range b {
@@ -247,17 +257,20 @@ func Union[T comparable](a, b []T) []T {
 	return all
 }
 
+// Placed reports whether any descriptor has regions or zones.
 func (s *Snapshot) Placed() bool { return len(s.placing) > 0 }
 
-// indexRoutine adds a routine to snapshot.overloads, or removes it.
+// indexRoutine adds a routine to Overloads, or removes it.
 func (s *Snapshot) indexRoutine(r *catalog.Routine, add bool) {
 	key := Name{r.Database, LookupSchema(r), r.Name}
+	// Other snapshots share the slice.
 	ids := slices.DeleteFunc(slices.Clone(s.Overloads[key]), func(id catalog.ID) bool { return id == r.ID })
 	if add {
 		ids = append(ids, r.ID)
 		slices.Sort(ids)
 	}
-	if s.Overloads[key] = ids; len(ids) == 0 {
+	s.Overloads[key] = ids
+	if len(ids) == 0 {
 		delete(s.Overloads, key)
 	}
 }
@@ -269,13 +282,15 @@ func (s *Snapshot) LinkedRoutine(r *catalog.Routine) *catalog.Routine {
 		return r
 	}
 	linked := *r
-	linked.Params, linked.Returns = slices.Clone(r.Params), s.Linked(r.Returns)
+	linked.Params = slices.Clone(r.Params)
+	linked.Returns = s.Linked(r.Returns)
 	for i, p := range r.Params {
 		linked.Params[i].Type = s.Linked(p.Type)
 	}
 	if r.Derived != nil && r.Derived.State != nil {
 		derived := *r.Derived
-		derived.State, linked.Derived = s.Linked(derived.State), &derived
+		derived.State = s.Linked(derived.State)
+		linked.Derived = &derived
 	}
 	return &linked
 }
@@ -289,7 +304,8 @@ func (s *Snapshot) LinkedType(u *catalog.UserType) *catalog.UserType {
 	linked := *u
 	if u.Domain != nil {
 		domain := *u.Domain
-		domain.Base, linked.Domain = s.Linked(domain.Base), &domain
+		domain.Base = s.Linked(domain.Base)
+		linked.Domain = &domain
 	}
 	linked.Attributes = slices.Clone(u.Attributes)
 	for i, a := range u.Attributes {

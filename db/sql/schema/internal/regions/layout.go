@@ -13,9 +13,10 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// Layout is what the schema says of where ranges belong: base with regions, localities and zones in their turn. places are the regions of
-// the cluster. What a table does not need said is in no part. The keys that every statement reads, to see whether the schema has changed,
-// can be read in all places as of now if a database has regions.
+// Layout returns what the schema says of where ranges belong: base with regions, localities and
+// zones in their turn. places are the regions of the cluster. What a table does not need said is in
+// no part. The keys that every statement reads, to see whether the schema has changed, can be read
+// in all places as of now if a database has regions.
 func Layout(c *lookup.Catalog, base placement.Config, places []string) ([]placement.Part, error) {
 	l := &layoutBuilder{base: base}
 	for _, d := range c.Databases() {
@@ -43,7 +44,8 @@ type layoutBuilder struct {
 	parts []placement.Part
 }
 
-// add puts keys behind those that there are. Neighbours that want the same are one part, so that small tables can share a range.
+// add appends a span. Adjacent spans with equal configurations are merged, so that small tables can
+// share a range.
 func (l *layoutBuilder) add(from, to keys.Key, c placement.Config) {
 	if n := len(l.parts); n > 0 && l.parts[n-1].Span.EndKey.Equal(from) && l.parts[n-1].Config.String() == c.String() {
 		l.parts[n-1].Span.EndKey = to
@@ -52,7 +54,8 @@ func (l *layoutBuilder) add(from, to keys.Key, c placement.Config) {
 	l.parts = append(l.parts, placement.Part{Span: keys.Span{Key: from, EndKey: to}, Config: c})
 }
 
-// system has the tables of versions, descriptors, names and roles be read at home everywhere.
+// system places the tables of versions, descriptors, names and roles so that every region reads
+// them locally.
 func (l *layoutBuilder) system(primary string, places []string) error {
 	m := placement.MultiRegion{Home: primary, Regions: places}
 	if len(places) > 2 {
@@ -69,7 +72,8 @@ func (l *layoutBuilder) table(d *catalog.Database, t *catalog.Table) error {
 	if d.PrimaryRegion == "" && d.Zone == nil && t.Zones == nil {
 		return nil
 	}
-	from, end := keys.TablePrefix(uint64(t.ID)), keys.TablePrefix(uint64(t.ID)).PrefixEnd()
+	from := keys.TablePrefix(uint64(t.ID))
+	end := keys.TablePrefix(uint64(t.ID)).PrefixEnd()
 	var parts []placement.Part
 	for _, x := range t.Indexes {
 		all, err := regionKeys(t, &x)
@@ -101,7 +105,8 @@ type regionKey struct {
 	from   keys.Key
 }
 
-// regionKeys are where the rows of each region begin in an index: one place, of no region, unless the table is REGIONAL BY ROW.
+// regionKeys returns where the rows of each region begin in an index: one place, of no region,
+// unless the table is REGIONAL BY ROW.
 func regionKeys(t *catalog.Table, x *catalog.Index) ([]regionKey, error) {
 	start := keys.IndexPrefix(uint64(t.ID), uint64(x.ID))
 	// An index that a job fills for another locality is placed as that will want it, so that its rows need not move afterwards.
@@ -120,8 +125,9 @@ func regionKeys(t *catalog.Table, x *catalog.Index) ([]regionKey, error) {
 	return out, nil
 }
 
-// config is what is wanted of an index, or of its rows of one region: what locality and survival goal ask for, changed by the zones of the
-// database, the table, the index and the partition.
+// config returns what is wanted of an index, or of its rows of one region: what locality and
+// survival goal ask for, changed by the zones of the database, the table, the index and the
+// partition.
 func (l *layoutBuilder) config(d *catalog.Database, t *catalog.Table, x *catalog.Index, region string) (placement.Config, error) {
 	c := l.base
 	if d.PrimaryRegion != "" {
@@ -149,8 +155,10 @@ func (l *layoutBuilder) config(d *catalog.Database, t *catalog.Table, x *catalog
 	return placement.ParseConfig(zoneText(fieldsOf(d, t, x.Name, region), false), c)
 }
 
-// fieldsOf are the fields of the zones of a database, a table, an index and the rows of a region; where several have one, that of the smallest.
+// fieldsOf returns the fields of the zones of a database, a table, an index and the rows of a
+// region; where several have one, that of the smallest.
 func fieldsOf(d *catalog.Database, t *catalog.Table, index, region string) []catalog.Field {
+	// From the widest zone to the narrowest, so that later fields override earlier ones.
 	within := []catalog.Zone{{}, {Index: index}}
 	if region != "" {
 		within = append(within, catalog.Zone{Region: region}, catalog.Zone{Index: index, Region: region})
@@ -169,7 +177,8 @@ func fieldsOf(d *catalog.Database, t *catalog.Table, index, region string) []cat
 	return out
 }
 
-// RegionStart is the key with which the rows of a region begin in an index, or all rows if the table has no region of that name.
+// RegionStart returns the key with which the rows of a region begin in an index, or all rows if the
+// table has no region of that name.
 func RegionStart(t *catalog.Table, x *catalog.Index, region string) keys.Key {
 	all, err := regionKeys(t, x)
 	if err != nil || len(all) == 0 {

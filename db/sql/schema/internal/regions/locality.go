@@ -13,7 +13,8 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// SetLocality gives a table its locality. The column of a row's region is there after EnsureRegionColumn.
+// SetLocality sets the locality of a table. EnsureRegionColumn then adds the column for REGIONAL BY
+// ROW.
 func SetLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 	d := e.Catalog.Descriptor(t.Database).Database
 	if d.PrimaryRegion == "" {
@@ -34,12 +35,14 @@ func SetLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 		return sqlstate.New(sqlstate.InvalidTableDefinition, "region %q has not been added to database %q", l.Region, d.Name).
 			WithHint("available regions: %s", strings.Join(d.Regions, ", "))
 	}
-	t.Locality.Kind, t.Locality.Region = l.Kind, l.Region
+	t.Locality.Kind = l.Kind
+	t.Locality.Region = l.Region
 	t.Locality.As = l.Column
 	return nil
 }
 
-// EnsureRegionColumn finds or adds the column of a table that tells a row's region, if the table is REGIONAL BY ROW, and has the indexes that it has begin with it.
+// EnsureRegionColumn finds or adds the region column of a REGIONAL BY ROW table, and makes it the
+// first column of each index.
 func EnsureRegionColumn(e *ddl.Statement, t *catalog.Table) error {
 	if !t.ByRow() || t.Locality.Column != 0 {
 		return nil
@@ -76,7 +79,7 @@ func EnsureRegionColumn(e *ddl.Statement, t *catalog.Table) error {
 	return nil
 }
 
-// regionsType is the type of the regions of a table's database.
+// regionsType returns the type of the regions of a table's database.
 func regionsType(e *ddl.Statement, t *catalog.Table) (*types.Type, error) {
 	o := e.Catalog.Named(records.Name{Database: t.Database, Schema: records.PublicSchema(t.Database).ID, Name: catalog.RegionType})
 	if o == nil || o.Enum == nil {

@@ -25,7 +25,7 @@ func checkRegionExists(e *ddl.Statement, region string) error {
 	return sqlstate.New(sqlstate.InvalidName, "region %q does not exist", region).WithHint("valid regions: %s", strings.Join(e.Regions, ", "))
 }
 
-// InitDatabase gives a new database what CREATE DATABASE says of regions.
+// InitDatabase applies the region clauses of CREATE DATABASE.
 func InitDatabase(e *ddl.Statement, d *catalog.Database, r *tree.Regions) error {
 	if r == nil {
 		return nil
@@ -55,7 +55,9 @@ func InitDatabase(e *ddl.Statement, d *catalog.Database, r *tree.Regions) error 
 		}
 	}
 	slices.Sort(all)
-	d.PrimaryRegion, d.Regions, d.Restricted = r.Primary, all, r.Placement == "RESTRICTED"
+	d.PrimaryRegion = r.Primary
+	d.Regions = all
+	d.Restricted = r.Placement == "RESTRICTED"
 	if err := setSurvivalGoal(d, r.Survive); err != nil {
 		return err
 	}
@@ -91,7 +93,7 @@ func createRegionType(e *ddl.Statement, d *catalog.Database) error {
 	return e.Writer.Save(&records.Object{Enum: t})
 }
 
-// modifyRegionType is the enum of a database's regions, to be changed.
+// modifyRegionType returns the enum of a database's regions, to be changed.
 func modifyRegionType(e *ddl.Statement, d *catalog.Database) (*records.Object, error) {
 	o := e.Catalog.Named(records.Name{Database: d.ID, Schema: records.PublicSchema(d.ID).ID, Name: catalog.RegionType})
 	if o == nil || o.Enum == nil {
@@ -149,6 +151,7 @@ func addRegion(e *ddl.Statement, d *catalog.Database, s *tree.AlterDatabase) err
 	if err != nil {
 		return err
 	}
+	// The labels of the enum stay in the order of d.Regions, which is sorted.
 	at, _ := slices.BinarySearch(d.Regions, s.AddRegion)
 	add := &tree.AlterType{Value: s.AddRegion}
 	if at < len(d.Regions) {
@@ -209,7 +212,10 @@ func dropRegion(e *ddl.Statement, d *catalog.Database, s *tree.AlterDatabase) er
 		o.Enum.Labels = slices.DeleteFunc(o.Enum.Labels, func(l catalog.EnumLabel) bool { return l.Label == s.DropRegion })
 		return saveRegions(e, o)
 	}
-	d.PrimaryRegion, d.Survive, d.Restricted = "", "", false
+	// That was the last region, so the localities and the enum go too.
+	d.PrimaryRegion = ""
+	d.Survive = ""
+	d.Restricted = false
 	for _, t := range e.Catalog.Tables(d.ID) {
 		if t.Locality == nil {
 			continue
@@ -272,7 +278,8 @@ func setPrimary(e *ddl.Statement, d *catalog.Database, region string) error {
 	if err := checkRegionExists(e, region); err != nil {
 		return err
 	}
-	d.PrimaryRegion, d.Regions = region, []string{region}
+	d.PrimaryRegion = region
+	d.Regions = []string{region}
 	for _, t := range e.Catalog.Tables(d.ID) {
 		if t.Kind != catalog.TableKind {
 			continue

@@ -15,8 +15,8 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// AlterLocality gives a table that has rows another locality. If the rows get regions, or lose them, all indexes are written anew, by a job or
-// in the transaction of the statement: rows that had none belong to the primary region.
+// AlterLocality runs SET LOCALITY. If rows gain or lose their regions, all indexes are rewritten,
+// by the job or at once. Rows without a region go to the primary one.
 func AlterLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 	if t.Kind != catalog.TableKind {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Name)
@@ -26,7 +26,8 @@ func AlterLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 			WithHint("Try again when the job has ended: see SHOW JOBS.")
 	}
 	before := *t
-	before.Columns, before.Indexes = slices.Clone(t.Columns), slices.Clone(t.Indexes)
+	before.Columns = slices.Clone(t.Columns)
+	before.Indexes = slices.Clone(t.Indexes)
 	if err := SetLocality(e, t, l); err != nil {
 		return err
 	}
@@ -46,6 +47,7 @@ func AlterLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 	added := len(t.Columns) > len(before.Columns)
 	if added {
 		c := t.Column(t.Locality.Column)
+		// Existing rows lack the new column, and read it as the primary region.
 		c.Missing = row.EncodeValue(c.Type, types.Enum{Type: c.Type, Order: int32(slices.Index(c.Type.Labels, e.Catalog.PrimaryRegion(t)))})
 		before.Columns = append(before.Columns, *c)
 	}
@@ -56,6 +58,7 @@ func AlterLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 		return err
 	}
 	if added {
+		// The rewrite stores a region in every row.
 		t.Column(t.Locality.Column).Missing = nil
 	}
 	if err := indexes.Rewrite(e, t, nil); err != nil {
@@ -64,7 +67,7 @@ func AlterLocality(e *ddl.Statement, t *catalog.Table, l *tree.Locality) error {
 	return validate.Expressions(e, t)
 }
 
-// sameRegions reports that the keys of a table stay what they are with the locality that locate has given it.
+// sameRegions reports whether the keys of a table stay the same with its new locality.
 func sameRegions(before, after *catalog.Table) bool {
 	if !before.ByRow() || !after.ByRow() {
 		return before.ByRow() == after.ByRow()
@@ -78,7 +81,8 @@ func withoutRegion(t *catalog.Table) {
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
 		if x.Buckets == 0 {
-			x.Columns, x.Implicit = slices.Clone(x.Named()), 0
+			x.Columns = slices.Clone(x.Named())
+			x.Implicit = 0
 		}
 		if i > 0 {
 			x.Suffix = tabledesc.KeySuffix(t.Primary(), x)
@@ -86,41 +90,48 @@ func withoutRegion(t *catalog.Table) {
 	}
 }
 
-// relocateLater has a job bring the table from before to what t is now. Until the job has filled copies of all indexes the table keeps its
-// indexes and its locality. added says that the column of regions is new.
+// relocateLater starts a job that changes the table from before to t. The table keeps its indexes
+// and its locality until the job has filled their copies. added is set if the region column is new.
 func relocateLater(e *ddl.Statement, t, before *catalog.Table, added bool) error {
 	if t.ByRow() && !before.Column(t.Locality.Column).NotNull {
 		return ddl.ErrWhole // writers with older descriptors could leave a row without a region
 	}
 	to, wanted := t.Locality, t.Indexes
-	t.Locality, t.Indexes = before.Locality, before.Indexes
+	t.Locality = before.Locality
+	t.Indexes = before.Indexes
 	if err := indexes.BeginReplacement(e, t); err != nil {
 		return err
 	}
 	if added {
 		c := t.Column(to.Column)
-		c.State, c.Job = catalog.WriteOnly, e.Job.ID
+		c.State = catalog.WriteOnly
+		c.Job = e.Job.ID
 	}
-	e.Job.Replace.Locality, e.Job.Name = to, wanted[0].Name
+	e.Job.Replace.Locality = to
+	e.Job.Name = wanted[0].Name
 	wanted[0].Copy = true
 	indexes.CopyAll(e, t, wanted[0], wanted[1:])
 	return nil
 }
 
-// ReplaceLocality gives the table the locality of the indexes that have just taken the places of its own.
+// ReplaceLocality sets the locality that belongs to the indexes which a job has just swapped in.
 func ReplaceLocality(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	r := j.Replace
 	regions := e.Catalog.Descriptor(t.Database).Database.Regions
+	// An index may have been added, or a region dropped, while the job ran.
 	if len(t.Indexes) != len(r.Indexes) || len(regions) == 0 || r.Locality.Region != "" && !slices.Contains(regions, r.Locality.Region) {
 		return tabledesc.ConcurrentChange(t)
 	}
 	to := *r.Locality
-	if t.Locality = &to; !t.ByRow() {
+	t.Locality = &to
+	if !t.ByRow() {
 		return nil
 	}
 	c := t.Column(to.Column)
 	if c.Job == j.ID {
-		c.State, c.Job, c.Missing = catalog.Public, 0, nil
+		c.State = catalog.Public
+		c.Job = 0
+		c.Missing = nil
 	}
 	if !c.NotNull {
 		return tabledesc.ConcurrentChange(t)

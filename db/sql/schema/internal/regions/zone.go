@@ -53,7 +53,8 @@ func ConfigureZone(e *ddl.Statement, s *tree.ConfigureZone) error {
 	t := o.Table
 	i := slices.IndexFunc(t.Zones, func(x catalog.Zone) bool { return x.Index == z.Index && x.Region == z.Region })
 	if i < 0 {
-		t.Zones, i = append(t.Zones, z), len(t.Zones)
+		i = len(t.Zones)
+		t.Zones = append(t.Zones, z)
 	}
 	if t.Zones[i].Fields, err = applyZoneOptions(e, t.Zones[i].Fields, s); err != nil {
 		return err
@@ -64,12 +65,13 @@ func ConfigureZone(e *ddl.Statement, s *tree.ConfigureZone) error {
 	return saveZones(e, o)
 }
 
-// zoneTarget is the table that a statement configures, and which part of it.
+// zoneTarget returns the table that a statement configures, and which part of it.
 func zoneTarget(c *lookup.Catalog, s *tree.ConfigureZone) (*catalog.Table, catalog.Zone, error) {
 	var z catalog.Zone
 	index := s.Index
 	if s.Kind == "PARTITION" {
-		z.Region, index = s.Index, s.Of
+		z.Region = s.Index
+		index = s.Of
 	}
 	if s.Kind == "INDEX" || index != "" {
 		t, i, err := c.FindIndex(s.Name, index)
@@ -98,7 +100,7 @@ func checkPartition(c *lookup.Catalog, t *catalog.Table, name string) error {
 		WithHint("Tables that are REGIONAL BY ROW have a partition for each region of their database, by its name.")
 }
 
-// applyZoneOptions is a zone with what the statement says of it.
+// applyZoneOptions returns a zone with what the statement says of it.
 func applyZoneOptions(e *ddl.Statement, fields []catalog.Field, s *tree.ConfigureZone) ([]catalog.Field, error) {
 	if s.Discard || s.Options == nil {
 		return nil, nil
@@ -124,13 +126,15 @@ func saveZones(e *ddl.Statement, o *records.Object) error {
 	if err := e.Writer.Save(o); err != nil {
 		return err
 	}
+	// Layout reads the catalog, so it can check the zones only after they are saved.
 	if _, err := Layout(e.Catalog, placement.DefaultConfig(), e.Regions); err != nil {
 		return sqlstate.New(sqlstate.InvalidParameterValue, "could not validate zone config: %v", err)
 	}
 	return nil
 }
 
-// zoneText is what placement.ParseConfig reads; with all it has the fields that only are shown.
+// zoneText returns what placement.ParseConfig reads; with all it has the fields that only are
+// shown.
 func zoneText(fields []catalog.Field, all bool) string {
 	var out []string
 	for _, f := range fields {

@@ -16,8 +16,7 @@ type ShownZone struct {
 	Text   string // the statement that configures it so
 }
 
-// Zones are the configurations of all ranges that there are no other for, of databases and tables with regions or zones, and of what has
-// zones within them.
+// Zones returns the default zone configuration, and those of all objects with regions or zones.
 func Zones(c *lookup.Catalog, base placement.Config) ([]ShownZone, error) {
 	all := []ShownZone{shownZone("RANGE default", base)}
 	for _, d := range c.Databases() {
@@ -59,7 +58,7 @@ func Zones(c *lookup.Catalog, base placement.Config) ([]ShownZone, error) {
 	return all, nil
 }
 
-// ZoneFor is the configuration of what a SHOW ZONE CONFIGURATION names, its own or that of what it is a part of.
+// ZoneFor returns the own or inherited configuration of the object in SHOW ZONE CONFIGURATION.
 func ZoneFor(c *lookup.Catalog, s *tree.Show, base placement.Config) (ShownZone, error) {
 	switch s.On {
 	case "RANGE":
@@ -76,7 +75,8 @@ func ZoneFor(c *lookup.Catalog, s *tree.Show, base placement.Config) (ShownZone,
 	}
 	asked := &tree.ConfigureZone{Kind: s.On, Name: *s.Table, Index: s.Index}
 	if s.On == "PARTITION" {
-		asked.Index, asked.Of = s.Name, s.Index
+		asked.Index = s.Name
+		asked.Of = s.Index
 	}
 	t, z, err := zoneTarget(c, asked)
 	if err != nil {

@@ -63,10 +63,12 @@ func alterRoleDefault(e *ddl.Statement, s *tree.CreateRole) error {
 	if err != nil {
 		return err
 	}
+	// Other snapshots share the role and its map.
 	r := *old
 	r.Settings = map[catalog.ID][]catalog.Field{}
 	maps.Copy(r.Settings, old.Settings)
-	if r.Settings[in] = list; len(list) == 0 {
+	r.Settings[in] = list
+	if len(list) == 0 {
 		delete(r.Settings, in)
 	}
 	return e.Writer.SaveRole(&r)

@@ -18,7 +18,8 @@ import (
 // grantees resolves the roles after TO or FROM.
 func grantees(c *lookup.Catalog, names []string) (roles []string, err error) {
 	for _, r := range names {
-		if r = c.ResolveRole(r); r != "public" && c.Role(r) == nil {
+		r = c.ResolveRole(r)
+		if r != "public" && c.Role(r) == nil {
 			return nil, sqlstate.New(sqlstate.UndefinedObject, "user or role %s does not exist", r)
 		}
 		roles = append(roles, r)
@@ -60,7 +61,8 @@ func grantOnColumns(e *ddl.Statement, t *catalog.Table, ofTable catalog.Privileg
 		if t.ColumnGrants == nil {
 			t.ColumnGrants = map[catalog.ColumnID][]catalog.Grant{}
 		}
-		if t.ColumnGrants[id] = changedGrants(t.ColumnGrants[id], p, s); len(t.ColumnGrants[id]) == 0 {
+		t.ColumnGrants[id] = changedGrants(t.ColumnGrants[id], p, s)
+		if len(t.ColumnGrants[id]) == 0 {
 			delete(t.ColumnGrants, id)
 		}
 	}
@@ -93,6 +95,7 @@ var defaultablePrivileges = map[string]catalog.Privileges{
 	"FUNCTIONS": catalog.Execute, "TYPES": catalog.Usage, "SCHEMAS": catalog.Usage | catalog.Create,
 }
 
+// AlterDefaultPrivileges runs ALTER DEFAULT PRIVILEGES.
 func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) error {
 	grant := *s.Grant
 	if grant.Columns != nil || grant.On == "SCHEMAS" && s.Schemas != nil {
@@ -105,9 +108,11 @@ func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) er
 	if err := cmp.Or(privilegeErr, creatorErr, granteeErr, err); err != nil {
 		return err
 	}
-	if grant.To = to; creators == nil {
+	grant.To = to
+	if creators == nil {
 		creators = []string{e.Session.User}
 	}
+	// Without IN SCHEMA the list has only 0, which stands for the whole database.
 	schemas := make([]catalog.ID, max(len(s.Schemas), 1))
 	for i, name := range s.Schemas {
 		in, err := e.Catalog.Schema(db, name)
@@ -129,8 +134,10 @@ func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) er
 			if at >= 0 {
 				o.Database.DefaultGrants = slices.Delete(o.Database.DefaultGrants, at, at+1)
 			}
+			// With the entry removed, this returns the built-in grants. Only a difference from them is stored.
 			builtin, _ := ddl.DefaultGrants(o.Database, role, in, grant.On)
-			if d.Grants = changedGrants(d.Grants, p, &grant); !slices.Equal(d.Grants, builtin.Grants) {
+			d.Grants = changedGrants(d.Grants, p, &grant)
+			if !slices.Equal(d.Grants, builtin.Grants) {
 				o.Database.DefaultGrants = append(o.Database.DefaultGrants, d)
 			}
 		}

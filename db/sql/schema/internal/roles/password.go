@@ -41,7 +41,8 @@ func setCredential(e *ddl.Statement, r *catalog.Role, s *tree.CreateRole, o tree
 	case o.Value == "" && !s.EmptyPassword:
 		r.Verifier = ""
 	default:
-		if r.Verifier, err = verifierFor(o.Value, run.Salts()); err == nil && r.Verifier == "" {
+		r.Verifier, err = verifierFor(o.Value, run.Salts())
+		if err == nil && r.Verifier == "" {
 			run.Notice("empty string is not a valid password, clearing password")
 		}
 	}

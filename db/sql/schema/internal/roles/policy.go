@@ -39,6 +39,7 @@ func editOwnedTable(e *ddl.Statement, table tree.TableName, change func(*catalog
 	return e.SaveTable(t)
 }
 
+// DefinePolicy runs CREATE POLICY and ALTER POLICY.
 func DefinePolicy(e *ddl.Statement, s *tree.DefinePolicy) error {
 	return editOwnedTable(e, s.Table, func(t *catalog.Table) error {
 		name := cmp.Or(s.Rename, s.Name)
@@ -61,7 +62,9 @@ func DefinePolicy(e *ddl.Statement, s *tree.DefinePolicy) error {
 			p.Roles, err = grantees(e.Catalog, s.Roles)
 		}
 		p.Name = name
-		return cmp.Or(err, setCondition(e, &p.Using, t, s.Using), setCondition(e, &p.Check, t, s.Check))
+		usingErr := setCondition(e, &p.Using, t, s.Using)
+		checkErr := setCondition(e, &p.Check, t, s.Check)
+		return cmp.Or(err, usingErr, checkErr)
 	})
 }
 
@@ -70,6 +73,7 @@ func setCondition(e *ddl.Statement, stored **catalog.View, t *catalog.Table, x t
 	if x == nil {
 		return nil
 	}
+	// The condition is stored as a query, so that package views can maintain it like a view.
 	q, err := sqltext.ParseSelect(sqltext.QualifyTypes(e.Catalog, fmt.Sprintf("SELECT 1 FROM ONLY %s WHERE %s", tree.String(e.Catalog.FullName(t)), tree.String(x)), true))
 	if err != nil {
 		return err
@@ -82,6 +86,7 @@ func setCondition(e *ddl.Statement, stored **catalog.View, t *catalog.Table, x t
 	return err
 }
 
+// DropPolicy runs DROP POLICY.
 func DropPolicy(e *ddl.Statement, s *tree.DropPolicy) error {
 	err := editOwnedTable(e, s.Table, func(t *catalog.Table) error {
 		_, err := policyNamed(t, s.Name)
@@ -99,7 +104,9 @@ func DropPolicy(e *ddl.Statement, s *tree.DropPolicy) error {
 func CommentOnPolicy(e *ddl.Statement, name []string, text string) error {
 	var table tree.TableName
 	for _, part := range name[1:] {
-		table.Catalog, table.Schema, table.Table = table.Schema, table.Table, part
+		table.Catalog = table.Schema
+		table.Schema = table.Table
+		table.Table = part
 	}
 	return editOwnedTable(e, table, func(t *catalog.Table) error {
 		p, err := policyNamed(t, name[0])
@@ -115,7 +122,10 @@ func PoliciesUsing(e *ddl.Statement, id catalog.ID, except ...*catalog.Table) (a
 	for _, q := range views.QueriesUsing(e.Catalog, id) {
 		if q.Policy != "" && q.Owner.ID != id && !slices.ContainsFunc(except, func(t *catalog.Table) bool { return t.ID == q.Owner.ID }) {
 			all = append(all, ddl.Dependent{Description: fmt.Sprintf("policy %s on table %s", q.Policy, q.Owner.Name), Drop: func() error {
-				return e.EditTable(q.Owner.ID, func(t *catalog.Table) error { tabledesc.RemovePolicy(t, q.Policy); return nil })
+				return e.EditTable(q.Owner.ID, func(t *catalog.Table) error {
+					tabledesc.RemovePolicy(t, q.Policy)
+					return nil
+				})
 			}})
 		}
 	}

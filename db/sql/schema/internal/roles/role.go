@@ -109,6 +109,7 @@ func CreateOrAlter(e *ddl.Statement, s *tree.CreateRole) error {
 	return grantRoles(e, &tree.Grant{Roles: s.InRoles, To: []string{r.Name}})
 }
 
+// Drop runs DROP ROLE and DROP USER.
 func Drop(e *ddl.Statement, s *tree.Drop) error {
 	if err := checkManage(e, "drop"); err != nil {
 		return err
@@ -136,6 +137,7 @@ func Drop(e *ddl.Statement, s *tree.Drop) error {
 			}
 		}
 		e.Writer.DeleteRole(n.Table)
+		// Memberships are stored in the members.
 		for _, r := range e.Catalog.Roles() {
 			if i := slices.IndexFunc(r.MemberOf, func(m catalog.Membership) bool { return m.Role == n.Table }); i >= 0 {
 				c := *r
@@ -149,13 +151,16 @@ func Drop(e *ddl.Statement, s *tree.Drop) error {
 	return nil
 }
 
+// Grant runs GRANT and REVOKE, of privileges or of roles.
 func Grant(e *ddl.Statement, s *tree.Grant) error {
+	// The statement may run again as another user, so CURRENT_USER is resolved in a copy.
 	resolved := *s
 	to, err := grantees(e.Catalog, s.To)
 	if err != nil {
 		return err
 	}
-	resolved.To, s = to, &resolved
+	resolved.To = to
+	s = &resolved
 	if s.On == "" {
 		return grantRoles(e, s)
 	}
@@ -195,7 +200,7 @@ func Grant(e *ddl.Statement, s *tree.Grant) error {
 	return nil
 }
 
-// grantTargets are the things that a GRANT is about.
+// grantTargets returns the things that a GRANT is about.
 func grantTargets(c *lookup.Catalog, s *tree.Grant) ([]catalog.ID, error) {
 	var ids []catalog.ID
 	for _, n := range s.Names {

@@ -31,6 +31,7 @@ func modifyRoutine(e *ddl.Statement, kind string, ref *tree.RoutineRef) (*catalo
 	return o.Routine, nil
 }
 
+// Alter runs ALTER FUNCTION, PROCEDURE and ROUTINE.
 func Alter(e *ddl.Statement, s *tree.AlterRoutine) error {
 	r, err := modifyRoutine(e, s.Kind, s.Routine)
 	if err != nil {
@@ -69,13 +70,16 @@ func moveRoutine(e *ddl.Statement, r *catalog.Routine, schema, name string) erro
 	if err != nil {
 		return err
 	}
+	// Calls are rewritten by name, which cannot distinguish overloads within one caller.
 	users := CallersOf(e, r)
 	for _, other := range e.Catalog.Overloads(r.Database, r.Schema, r.Name) {
 		if other.ID != r.ID && slices.ContainsFunc(CallersOf(e, other), func(id catalog.ID) bool { return slices.Contains(users, id) }) {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "renaming %s is not supported while an object calls both it and %s", r.Signature(), other.Signature())
 		}
 	}
-	if r.Schema, r.Name = in.ID, name; sameSignature(e.Catalog, r) != nil || schema == "" && name == from.Table {
+	r.Schema = in.ID
+	r.Name = name
+	if sameSignature(e.Catalog, r) != nil || schema == "" && name == from.Table {
 		return sqlstate.New("42723", "function %s already exists in schema %q", r.Signature(), in.Name)
 	}
 	if err := saveRoutine(e, r); err != nil {
@@ -89,6 +93,7 @@ func moveRoutine(e *ddl.Statement, r *catalog.Routine, schema, name string) erro
 	})
 }
 
+// Comment runs COMMENT ON for a routine.
 func Comment(e *ddl.Statement, s *tree.CommentOn, text string) error {
 	r, err := modifyRoutine(e, s.Kind, s.Routine)
 	if err != nil {
@@ -98,6 +103,7 @@ func Comment(e *ddl.Statement, s *tree.CommentOn, text string) error {
 	return e.Writer.Save(&records.Object{Routine: r})
 }
 
+// Drop runs DROP for routines of any kind.
 func Drop(e *ddl.Statement, s *tree.DropRoutine) error {
 	var all []*catalog.Routine
 	for _, ref := range s.Routines {
@@ -130,9 +136,10 @@ func DropByID(e *ddl.Statement, id catalog.ID, cascade bool) error {
 	if o.Routine.Dropped {
 		return nil
 	}
-	if e.Dropping = append(e.Dropping, id); slices.Index(e.Dropping, id) < len(e.Dropping)-1 {
+	if slices.Contains(e.Dropping, id) {
 		return nil // routines that call each other
 	}
+	e.Dropping = append(e.Dropping, id)
 	if err := e.DropDependents(o.Routine.Kind()+" "+o.Routine.Signature(), routineDependents(e, o.Routine), cascade); err != nil {
 		return err
 	}

@@ -43,6 +43,7 @@ func routineChecker(e *ddl.Statement) (RoutineChecker, error) {
 	return checker, nil
 }
 
+// Create runs CREATE FUNCTION and CREATE PROCEDURE.
 func Create(e *ddl.Statement, s *tree.CreateRoutine) error {
 	checker, err := routineChecker(e)
 	if err != nil {
@@ -59,6 +60,7 @@ func Create(e *ddl.Statement, s *tree.CreateRoutine) error {
 	if err != nil || !r.Standard {
 		return err
 	}
+	// A standard body binds its names at creation. r is in the snapshot already, so a copy is changed.
 	bound := *r
 	bound.DependsOn = records.Union(r.DependsOn, uses)
 	if bound.Body, err = sqltext.QualifyBody(e.Catalog, r.Body, r.Database); err != nil {
@@ -140,7 +142,9 @@ func newRoutine(e *ddl.Statement, s *tree.CreateRoutine) (*catalog.Routine, erro
 	if err != nil {
 		return nil, err
 	}
-	if r.Procedure, r.Set = s.Procedure, s.SetOf; r.Set {
+	r.Procedure = s.Procedure
+	r.Set = s.SetOf
+	if r.Set {
 		r.Rows = 1000
 	}
 	if err := setBody(r, s); err != nil {
@@ -157,7 +161,8 @@ func newRoutine(e *ddl.Statement, s *tree.CreateRoutine) (*catalog.Routine, erro
 
 func setBody(r *catalog.Routine, s *tree.CreateRoutine) error {
 	r.Standard = s.Return != nil || s.Atomic != nil
-	switch r.Language = s.Options.Language; {
+	r.Language = s.Options.Language
+	switch {
 	case r.Language == "" && r.Standard:
 		r.Language = "sql"
 	case r.Language == "":
@@ -270,7 +275,8 @@ func setResult(e *ddl.Statement, r *catalog.Routine, s *tree.CreateRoutine) (err
 	case r.Procedure:
 		implied = types.VoidType
 	}
-	if r.Returns = implied; s.Returns != nil {
+	r.Returns = implied
+	if s.Returns != nil {
 		if r.Returns, err = e.Catalog.SignatureType(r, s.Returns); err != nil {
 			return err
 		}
@@ -306,12 +312,16 @@ func setRoutineOptions(e *ddl.Statement, r *catalog.Routine, o *tree.RoutineOpti
 	if o.Volatility != "" {
 		r.Volatility = scalar.Volatility(slices.Index([]string{"IMMUTABLE", "STABLE", "VOLATILE"}, o.Volatility))
 	}
-	r.Strict, r.Definer, r.Leakproof = *cmp.Or(o.Strict, &r.Strict), *cmp.Or(o.Definer, &r.Definer), *cmp.Or(o.Leakproof, &r.Leakproof)
+	r.Strict = *cmp.Or(o.Strict, &r.Strict)
+	r.Definer = *cmp.Or(o.Definer, &r.Definer)
+	r.Leakproof = *cmp.Or(o.Leakproof, &r.Leakproof)
 	r.Parallel = cmp.Or(o.Parallel, r.Parallel)
 	if o.Leakproof != nil && r.Leakproof && !e.Catalog.IsAdmin(e.Session.User) {
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "only superuser can define a leakproof function")
 	}
-	if err := cmp.Or(setPositive(&r.Cost, "COST", o.Cost), setPositive(&r.Rows, "ROWS", o.Rows)); err != nil {
+	costErr := setPositive(&r.Cost, "COST", o.Cost)
+	rowsErr := setPositive(&r.Rows, "ROWS", o.Rows)
+	if err := cmp.Or(costErr, rowsErr); err != nil {
 		return err
 	}
 	if o.Rows != "" && !r.Set {

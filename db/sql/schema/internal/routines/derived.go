@@ -33,8 +33,12 @@ func derive(e *ddl.Statement, kind string, n tree.TableName, params []*tree.Rout
 	if err != nil {
 		return derivation{}, err
 	}
-	r.Derived, r.Language, r.Volatility, r.Cost = &catalog.Derived{Kind: kind}, "internal", scalar.Immutable, 1
-	return derivation{e, r}, setParams(e, r, &tree.CreateRoutine{Params: params})
+	r.Derived = &catalog.Derived{Kind: kind}
+	r.Language = "internal"
+	r.Volatility = scalar.Immutable
+	r.Cost = 1
+	err = setParams(e, r, &tree.CreateRoutine{Params: params})
+	return derivation{e, r}, err
 }
 
 // sampleArguments returns a NULL for each parameter. Polymorphic ones get the element type inet, so
@@ -43,7 +47,8 @@ func sampleArguments(params []catalog.Param) (args []tree.Expr) {
 	for _, p := range params {
 		t := p.Type
 		if t.Family == types.AnyFamily {
-			if t = types.Named("inet"); p.Type.OID == types.OIDAnyArray || p.Type.OID == types.OIDAnyCompatibleArray {
+			t = types.Named("inet")
+			if p.Type.OID == types.OIDAnyArray || p.Type.OID == types.OIDAnyCompatibleArray {
 				t = types.ArrayOf(t)
 			}
 		}
@@ -68,20 +73,24 @@ func (d derivation) bind(function tree.TableName, params []catalog.Param) (strin
 			function = d.Catalog.RoutineName(f)
 		}
 	}
+	// The sample type in the result shows that the result is polymorphic: see sampleArguments.
 	if at := slices.IndexFunc(params, func(p catalog.Param) bool { return p.Type.Family == types.AnyFamily }); at >= 0 && lookup.SameType(cmp.Or(result.Elem, result), types.Named("inet")) {
 		element, array := "anyelement", "anyarray"
 		if strings.Contains(params[at].Type.Name, "compatible") {
-			element, array = "anycompatible", "anycompatiblearray"
+			element = "anycompatible"
+			array = "anycompatiblearray"
 		}
 		if result.Elem != nil {
 			element = array
 		}
 		result = types.Pseudo(element)
 	}
-	d.r.Returns, d.r.DependsOn = result, records.Union(d.r.DependsOn, uses)
+	d.r.Returns = result
+	d.r.DependsOn = records.Union(d.r.DependsOn, uses)
 	return tree.String(callOf(function, nil)), nil
 }
 
+// CreateAggregate runs CREATE AGGREGATE.
 func CreateAggregate(e *ddl.Statement, s *tree.CreateAggregate) error {
 	if slices.ContainsFunc(s.Params, func(p *tree.RoutineParam) bool { return paramMode(p.Mode) != catalog.ParamIn }) {
 		return sqlstate.New(sqlstate.FeatureNotSupported, "aggregates with VARIADIC or OUT parameters are not supported")
@@ -101,7 +110,9 @@ func CreateAggregate(e *ddl.Statement, s *tree.CreateAggregate) error {
 	if a.Function, err = d.bind(s.Transition, params); err != nil {
 		return err
 	}
-	if a.FinalExtra = s.FinalExtra; !a.FinalExtra {
+	a.FinalExtra = s.FinalExtra
+	if !a.FinalExtra {
+		// The final function takes only the state.
 		params = params[:1]
 	}
 	if s.Final != nil {
@@ -118,6 +129,7 @@ func CreateAggregate(e *ddl.Statement, s *tree.CreateAggregate) error {
 	return err
 }
 
+// CreateOperator runs CREATE OPERATOR.
 func CreateOperator(e *ddl.Statement, s *tree.CreateOperator) error {
 	params := []*tree.RoutineParam{{Type: s.Left}, {Type: s.Right}}
 	if s.Left == nil {
@@ -143,6 +155,7 @@ func CreateOperator(e *ddl.Statement, s *tree.CreateOperator) error {
 	return addRoutine(e, d.r, false)
 }
 
+// CreateCast runs CREATE CAST.
 func CreateCast(e *ddl.Statement, s *tree.CreateCast) error {
 	// A cast has no schema, but every descriptor needs one.
 	d, err := derive(e, catalog.CastKind, tree.TableName{Schema: "public", Table: tree.CastName}, []*tree.RoutineParam{{Type: s.From}, {Type: s.To}})
@@ -172,7 +185,9 @@ func CreateCast(e *ddl.Statement, s *tree.CreateCast) error {
 			return sqlstate.New(sqlstate.InvalidObjectDefinition, "return data type of cast function must match the target data type")
 		}
 	}
-	if d.r.Returns, d.r.Derived.Context = to, s.Context; s.Context == "IMPLICIT" {
+	d.r.Returns = to
+	d.r.Derived.Context = s.Context
+	if s.Context == "IMPLICIT" {
 		e.Runner.Notice("AS IMPLICIT does not affect the choice of functions and operators: their arguments need an explicit cast")
 	}
 	return addRoutine(e, d.r, false)

@@ -21,6 +21,7 @@ var triggerEvents = map[string]catalog.TriggerEvents{
 	"INSERT": catalog.OnInsert, "UPDATE": catalog.OnUpdate, "DELETE": catalog.OnDelete, "TRUNCATE": catalog.OnTruncate,
 }
 
+// CreateTrigger runs CREATE TRIGGER.
 func CreateTrigger(e *ddl.Statement, s *tree.CreateTrigger) error {
 	old, err := e.Catalog.Table(s.Table)
 	if err != nil {
@@ -88,16 +89,19 @@ func putTrigger(t *catalog.Table, g catalog.TriggerDef, replace bool) error {
 	case existing.Constraint != "":
 		return sqlstate.New(sqlstate.DuplicateObject, "trigger %q for relation %q is a constraint trigger", g.Name, t.Name)
 	default:
-		g.ID, g.Comment = existing.ID, existing.Comment
+		g.ID = existing.ID
+		g.Comment = existing.Comment
 		*existing = g
 	}
 	return nil
 }
 
+// SortTriggers sorts the triggers of t by name, which is the order in which they fire.
 func SortTriggers(t *catalog.Table) {
 	slices.SortFunc(t.Triggers, func(a, b catalog.TriggerDef) int { return cmp.Compare(a.Name, b.Name) })
 }
 
+// DuplicateTrigger returns the error for a name that another trigger of t has.
 func DuplicateTrigger(t *catalog.Table, name string) error {
 	return sqlstate.New(sqlstate.DuplicateObject, "trigger %q for relation %q already exists", name, t.Name)
 }
@@ -148,7 +152,8 @@ func checkTriggerForm(g *catalog.TriggerDef, s *tree.CreateTrigger) error {
 
 // checkTransition checks the REFERENCING clause.
 func checkTransition(t *catalog.Table, g *catalog.TriggerDef, s *tree.CreateTrigger) error {
-	code, problem := sqlstate.InvalidObjectDefinition, ""
+	code := sqlstate.InvalidObjectDefinition
+	problem := ""
 	switch {
 	case g.OldTable == "" && g.NewTable == "":
 		return nil
@@ -157,11 +162,14 @@ func checkTransition(t *catalog.Table, g *catalog.TriggerDef, s *tree.CreateTrig
 	case g.Timing != catalog.After:
 		problem = "transition table name can only be specified for an AFTER trigger"
 	case g.Events&catalog.OnTruncate != 0:
-		code, problem = sqlstate.FeatureNotSupported, "TRUNCATE triggers with transition tables are not supported"
+		code = sqlstate.FeatureNotSupported
+		problem = "TRUNCATE triggers with transition tables are not supported"
 	case len(s.Events) > 1:
-		code, problem = sqlstate.FeatureNotSupported, "transition tables cannot be specified for triggers with more than one event"
+		code = sqlstate.FeatureNotSupported
+		problem = "transition tables cannot be specified for triggers with more than one event"
 	case len(s.Columns) > 0:
-		code, problem = sqlstate.FeatureNotSupported, "transition tables cannot be specified for triggers with column lists"
+		code = sqlstate.FeatureNotSupported
+		problem = "transition tables cannot be specified for triggers with column lists"
 	case g.NewTable != "" && g.Events == catalog.OnDelete:
 		problem = "NEW TABLE can only be specified for an INSERT or UPDATE trigger"
 	case g.OldTable != "" && g.Events == catalog.OnInsert:
@@ -197,6 +205,7 @@ func triggerCondition(e *ddl.Statement, t *catalog.Table, g *catalog.TriggerDef,
 	text = tree.String(when)
 	err = e.Runner.Prepare(sqltext.ConditionQuery(t) + text)
 	if err != nil {
+		// The position in the error refers to the generated query, not to the client's statement.
 		located := *sqlstate.As(err)
 		return "", located.At(when.Position())
 	}
@@ -277,6 +286,7 @@ func editTrigger(e *ddl.Statement, table tree.TableName, name string, change fun
 	return e.SaveAndPropagate(t)
 }
 
+// DropTrigger runs DROP TRIGGER.
 func DropTrigger(e *ddl.Statement, s *tree.DropTrigger) error {
 	err := editTrigger(e, s.Table, s.Name, func(t *catalog.Table, g *catalog.TriggerDef) error {
 		err := tabledesc.CheckNotCopy("trigger", g.Name, g.Parent)
@@ -293,6 +303,7 @@ func DropTrigger(e *ddl.Statement, s *tree.DropTrigger) error {
 	return err
 }
 
+// RenameTrigger runs ALTER TRIGGER ... RENAME.
 func RenameTrigger(e *ddl.Statement, s *tree.RenameTrigger) error {
 	return editTrigger(e, s.Table, s.Name, func(t *catalog.Table, g *catalog.TriggerDef) error {
 		if s.To != s.Name && t.TriggerNamed(s.To) != nil {
@@ -307,6 +318,7 @@ func RenameTrigger(e *ddl.Statement, s *tree.RenameTrigger) error {
 	})
 }
 
+// CommentOnTrigger runs COMMENT ON TRIGGER. table has the parts of the table's name.
 func CommentOnTrigger(e *ddl.Statement, name string, table []string, text string) error {
 	parts := append(make([]string, 3-len(table)), table...)
 	return editTrigger(e, tree.TableName{Catalog: parts[0], Schema: parts[1], Table: parts[2]}, name, func(_ *catalog.Table, g *catalog.TriggerDef) error {
@@ -337,7 +349,8 @@ func EnableTrigger(e *ddl.Statement, t *catalog.Table, c *tree.EnableTrigger) er
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied: the foreign keys of %q are enforced by system triggers", t.Name).
 			WithHint("Use %s TRIGGER USER.", c.Mode)
 	}
-	t.DisabledKeys, t.DisabledReferences = nil, nil
+	t.DisabledKeys = nil
+	t.DisabledReferences = nil
 	if c.Mode == "DISABLE" {
 		for _, f := range t.ForeignKeys {
 			t.DisabledKeys = append(t.DisabledKeys, f.ID)

@@ -24,7 +24,8 @@ func MakeIdentity(e *ddl.Statement, t *catalog.Table, c *catalog.Column, kind st
 		return sqlstate.New(sqlstate.SyntaxError, "conflicting or redundant options").
 			WithDetail("The column determines the type and the owner of its sequence.")
 	}
-	c.Identity, c.Sequences = kind, nil
+	c.Identity = kind
+	c.Sequences = nil
 	return CreateOwned(e, t, c, o)
 }
 
@@ -61,6 +62,7 @@ func OptionsOf(s *catalog.Sequence) *tree.SequenceOptions {
 	return &tree.SequenceOptions{Increment: &s.Increment, MinValue: &s.Min, MaxValue: &s.Max, Start: &s.Start, Cache: &s.Cache, Cycle: &s.Cycle}
 }
 
+// AddIdentity runs ALTER COLUMN ... ADD GENERATED AS IDENTITY.
 func AddIdentity(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *tree.AlterColumn) error {
 	problem := ""
 	switch {
@@ -87,7 +89,9 @@ func AlterIdentity(e *ddl.Statement, t *catalog.Table, col *catalog.Column, c *t
 	case seq == nil:
 		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "column %q of relation %q is not an identity column", col.Name, t.Name)
 	case c.Action == "DROP IDENTITY":
-		col.Identity, col.Default, col.Sequences = "", "", nil
+		col.Identity = ""
+		col.Default = ""
+		col.Sequences = nil
 		col.Owns = slices.DeleteFunc(col.Owns, func(id catalog.ID) bool { return id == seq.ID })
 		return DropOwned(e, seq.ID, t, col.ID, false)
 	}

@@ -17,6 +17,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// Create runs CREATE SEQUENCE.
 func Create(e *ddl.Statement, s *tree.CreateSequence) error {
 	n := s.Name
 	if s.Temporary {
@@ -45,11 +46,13 @@ func newSequence(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions, ty
 	if err := applyOptions(e, t, o, true); err != nil {
 		return err
 	}
+	// The counter holds the last value, so the first nextval returns Start.
 	e.Writer.SetCounter(t.ID, t.Sequence.Start-t.Sequence.Increment)
 	return e.SaveTable(t)
 }
 
-// applyOptions sets what was said, and what follows from it.
+// applyOptions validates and sets the options of a sequence, and the defaults that follow from
+// them.
 func applyOptions(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions, create bool) error {
 	s := t.Sequence
 	if o == nil {
@@ -71,7 +74,8 @@ func applyOptions(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions, c
 	}
 	setSequenceType(s, typ)
 	if o.Increment != nil {
-		if s.Increment = *o.Increment; s.Increment == 0 {
+		s.Increment = *o.Increment
+		if s.Increment == 0 {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "INCREMENT must not be zero")
 		}
 	}
@@ -79,7 +83,8 @@ func applyOptions(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions, c
 		return err
 	}
 	if create {
-		if s.Start = s.Min; s.Increment < 0 {
+		s.Start = s.Min
+		if s.Increment < 0 {
 			s.Start = s.Max
 		}
 	}
@@ -93,7 +98,8 @@ func applyOptions(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions, c
 		return sqlstate.New(sqlstate.InvalidParameterValue, "START value (%d) cannot be greater than MAXVALUE (%d)", s.Start, s.Max)
 	}
 	if o.Cache != nil {
-		if s.Cache = *o.Cache; s.Cache < 1 {
+		s.Cache = *o.Cache
+		if s.Cache < 1 {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "CACHE (%d) must be greater than zero", s.Cache)
 		}
 	}
@@ -127,9 +133,11 @@ func setSequenceType(s *catalog.Sequence, t *types.Type) {
 
 func setSequenceBounds(s *catalog.Sequence, o *tree.SequenceOptions, create bool) error {
 	low, high := integerRange(s.Type)
-	defaultMin, defaultMax := int64(1), high
+	defaultMin := int64(1)
+	defaultMax := high
 	if s.Increment < 0 {
-		defaultMin, defaultMax = low, -1
+		defaultMin = low
+		defaultMax = -1
 	}
 	if o.MinValue != nil {
 		s.Min = *o.MinValue
@@ -169,7 +177,9 @@ func setOwnedBy(e *ddl.Statement, seq *catalog.Table, by []string) error {
 			return err
 		}
 	}
-	seq.Sequence.OwnerTable, seq.Sequence.OwnerColumn = 0, 0
+	seq.Sequence.OwnerTable = 0
+	seq.Sequence.OwnerColumn = 0
+	// A name of one part is OWNED BY NONE.
 	if len(by) == 1 {
 		return nil
 	}
@@ -195,10 +205,12 @@ func setOwnedBy(e *ddl.Statement, seq *catalog.Table, by []string) error {
 		return sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", by[len(by)-1])
 	}
 	c.Owns = append(c.Owns, seq.ID)
-	seq.Sequence.OwnerTable, seq.Sequence.OwnerColumn = t.ID, c.ID
+	seq.Sequence.OwnerTable = t.ID
+	seq.Sequence.OwnerColumn = c.ID
 	return e.SaveTable(t)
 }
 
+// Alter applies the options of ALTER SEQUENCE to t, which the caller saves.
 func Alter(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions) error {
 	if t.Sequence == nil {
 		return sqlstate.New(sqlstate.WrongObjectType, "%q is not a sequence", t.Name)
@@ -242,7 +254,8 @@ func CreateOwned(e *ddl.Statement, t *catalog.Table, c *catalog.Column, o *tree.
 	n := base
 	switch {
 	case o != nil && o.Name != nil:
-		if n = o.Name.Table; o.Name.Schema != "" && o.Name.Schema != e.Catalog.FullName(t).Schema {
+		n = o.Name.Table
+		if o.Name.Schema != "" && o.Name.Schema != e.Catalog.FullName(t).Schema {
 			return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
 		}
 		if taken(n) || n == t.Name {
@@ -269,12 +282,15 @@ func CreateOwned(e *ddl.Statement, t *catalog.Table, c *catalog.Column, o *tree.
 	if err := newSequence(e, seq, o, typ); err != nil {
 		return err
 	}
-	seq.Sequence.OwnerTable, seq.Sequence.OwnerColumn = t.ID, c.ID
+	seq.Sequence.OwnerTable = t.ID
+	seq.Sequence.OwnerColumn = c.ID
 	if err := e.SaveTable(seq); err != nil {
 		return err
 	}
 	c.Default = "nextval(" + tree.QuoteText(sequenceLiteral(e.Catalog, seq, t)) + "::regclass)"
-	c.Owns, c.Sequences, c.NotNull = append(c.Owns, id), append(c.Sequences, id), true
+	c.Owns = append(c.Owns, id)
+	c.Sequences = append(c.Sequences, id)
+	c.NotNull = true
 	return nil
 }
 
@@ -338,10 +354,12 @@ func sequenceNamed(c *lookup.Catalog, literal string, t *catalog.Table) *catalog
 		return nil
 	}
 	seq, err := c.Table(*n)
+	// The default belongs to t, whose database may not be the session's.
 	if n.Catalog == "" && (err != nil || seq.Database != t.Database) {
 		n.Catalog = c.DatabaseOf(t)
 		if own, ownErr := c.Table(*n); ownErr == nil {
-			seq, err = own, nil
+			seq = own
+			err = nil
 		}
 	}
 	if err != nil || seq.Sequence == nil {
@@ -360,7 +378,8 @@ func RecordUses(cat *lookup.Catalog, t *catalog.Table, c *catalog.Column, x tree
 	}
 }
 
-// ReleaseUsers fails if a column counts with a sequence that is to be dropped. With cascade it loses its default.
+// ReleaseUsers returns an error if a default uses a sequence that is being dropped, or with cascade
+// drops those defaults. goes reports whether a table is dropped too.
 func ReleaseUsers(e *ddl.Statement, seq *catalog.Table, cascade bool, goes func(catalog.ID) bool) error {
 	if c := identityColumn(e.Catalog, seq); c != nil && !goes(seq.Sequence.OwnerTable) {
 		return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop sequence %s because column %s requires it", seq.Name, c.Name).
@@ -383,11 +402,14 @@ func ReleaseUsers(e *ddl.Statement, seq *catalog.Table, cascade bool, goes func(
 			return err
 		}
 		for i := range t.Columns {
-			c, dropped := &t.Columns[i], func(id catalog.ID) bool { return id == seq.ID }
+			c := &t.Columns[i]
+			dropped := func(id catalog.ID) bool { return id == seq.ID }
 			if calls(*c) {
-				c.Default, c.Sequences = "", nil
+				c.Default = ""
+				c.Sequences = nil
 			}
-			c.Sequences, c.Owns = slices.DeleteFunc(c.Sequences, dropped), slices.DeleteFunc(c.Owns, dropped)
+			c.Sequences = slices.DeleteFunc(c.Sequences, dropped)
+			c.Owns = slices.DeleteFunc(c.Owns, dropped)
 		}
 		if err := e.SaveTable(t); err != nil {
 			return err
@@ -418,7 +440,8 @@ func DropOwned(e *ddl.Statement, id catalog.ID, t *catalog.Table, column catalog
 	}
 	for i := range t.Columns { // the caller saves t
 		if c := &t.Columns[i]; cascade && column != 0 && c.ID != column && callsSequence(e.Catalog, t, c, o.Table) {
-			c.Default, c.Sequences = "", slices.Clone(c.Owns)
+			c.Default = ""
+			c.Sequences = slices.Clone(c.Owns)
 		}
 	}
 	seq, err := e.ModifyTable(o.Table)

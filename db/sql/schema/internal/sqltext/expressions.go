@@ -40,7 +40,7 @@ func Walk(v reflect.Value, f func(node any)) {
 	}
 }
 
-// ColumnNames are the columns that an expression names, each once.
+// ColumnNames returns the columns that an expression names, each once.
 func ColumnNames(e tree.Expr) []string {
 	var out []string
 	Walk(reflect.ValueOf(e), func(n any) {
@@ -63,7 +63,7 @@ func ColumnsOf(text string) []string {
 	return ColumnNames(x)
 }
 
-// RenameColumn is a stored expression after a column's name has changed.
+// RenameColumn returns a stored expression after a column's name has changed.
 func RenameColumn(text, from, to string) string {
 	if text == "" {
 		return ""
@@ -113,6 +113,7 @@ func SequenceLiterals(x tree.Expr) []*tree.StrLit {
 	return out
 }
 
+// ParseSelect parses a text that must be a single query.
 func ParseSelect(sql string) (*tree.Select, error) {
 	all, err := parser.Parse(sql)
 	if err != nil {
@@ -126,7 +127,7 @@ func ParseSelect(sql string) (*tree.Select, error) {
 	return nil, sqlstate.New(sqlstate.Internal, "%q is no query", sql)
 }
 
-// ComputedUser reports whether a column is named by anything that the table's descriptor keeps beside the column itself.
+// ComputedUser describes a declared column that is computed from the named one, or returns "".
 func ComputedUser(t *catalog.Table, name string) string {
 	for _, c := range t.Columns {
 		if c.Name != name && !(c.Hidden && c.Virtual) && !c.IsShard() && slices.Contains(ColumnsOf(c.Computed), name) {
@@ -148,7 +149,8 @@ func NamesIn(q *tree.Select) []string {
 		case *tree.Star:
 			out = append(out, "*")
 		case *tree.JoinExpr:
-			if out = append(out, n.Using...); n.Natural {
+			out = append(out, n.Using...)
+			if n.Natural {
 				out = append(out, "*")
 			}
 		case *tree.TableRef:
@@ -196,7 +198,7 @@ func CheckStorable(x tree.Expr, where string, columns bool) error {
 	return err
 }
 
-// isImpure reports that a call gives another value for the same row at another time: what was stored of it would be wrong then.
+// isImpure reports whether the result of a call can change for the same row, so that it cannot be stored.
 func isImpure(f *tree.Func) bool {
 	all := builtins.Functions(f.Name[len(f.Name)-1])
 	return len(all) > 0 && !slices.ContainsFunc(all, func(o *scalar.Overload) bool {
@@ -204,6 +206,7 @@ func isImpure(f *tree.Func) bool {
 	})
 }
 
+// QuoteNames returns the names as a comma-separated list of SQL identifiers.
 func QuoteNames(names []string) string {
 	var out []string
 	for _, n := range names {
@@ -212,14 +215,15 @@ func QuoteNames(names []string) string {
 	return strings.Join(out, ", ")
 }
 
-// IsCall reports that an expression is a call of a function and nothing else: those that are volatile never give NULL.
+// IsCall reports whether an expression is a call of a function and nothing else: those that are
+// volatile never give NULL.
 func IsCall(text string) bool {
 	x, err := parser.ParseExpr(text)
 	_, call := x.(*tree.Func)
 	return err == nil && call
 }
 
-// AssignmentCast is an expression as a value of a column's type.
+// AssignmentCast returns an expression as a value of a column's type.
 func AssignmentCast(x string, t *types.Type) string {
 	return fmt.Sprintf("crdb_internal.assignment_cast(%s, NULL::%s)", x, typeText(t))
 }

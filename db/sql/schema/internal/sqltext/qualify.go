@@ -15,7 +15,8 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// QualifyTables gives the tables of a query their full names, since a view means the same to every session.
+// QualifyTables adds the database and schema to the table names of a query, so that it means the
+// same in every session.
 func QualifyTables(c *lookup.Catalog, q *tree.Select) {
 	ctes := map[string]bool{}
 	Walk(reflect.ValueOf(q), func(n any) {
@@ -33,7 +34,8 @@ func QualifyTables(c *lookup.Catalog, q *tree.Select) {
 				r.Alias.Name = t.Name
 			}
 			full := c.FullName(t)
-			r.Name.Catalog, r.Name.Schema = full.Catalog, full.Schema
+			r.Name.Catalog = full.Catalog
+			r.Name.Schema = full.Schema
 		}
 	})
 }
@@ -86,14 +88,17 @@ func Dequalify(cat *lookup.Catalog, t *catalog.Table, x tree.Expr) error {
 
 // RewriteCalls returns a stored text in which rename has replaced the name of each called function.
 func RewriteCalls(text string, rename func(name []string) []string) string {
+	// Most texts have no call, and need not be parsed.
 	if !strings.Contains(text, "(") {
 		return text
 	}
-	root, changed := ParseStored(text), false
+	root := ParseStored(text)
+	changed := false
 	tree.Walk(root, func(n tree.Node) {
 		if f, ok := n.(*tree.Func); ok {
 			name := rename(f.Name)
-			f.Name, changed = name, changed || !slices.Equal(name, f.Name)
+			changed = changed || !slices.Equal(name, f.Name)
+			f.Name = name
 		}
 	})
 	if !changed {
@@ -141,11 +146,13 @@ func RewriteTypes(text string, rename func(name []string) []string) string {
 	if !strings.Contains(text, "::") && !strings.Contains(text, "CAST(") {
 		return text
 	}
-	root, changed := ParseStored(text), false
+	root := ParseStored(text)
+	changed := false
 	tree.Walk(root, func(n tree.Node) {
 		if t, ok := n.(*tree.TypeName); ok && types.Named(t.Name[len(t.Name)-1]) == nil {
 			name := rename(t.Name)
-			t.Name, changed = name, changed || !slices.Equal(name, t.Name)
+			changed = changed || !slices.Equal(name, t.Name)
+			t.Name = name
 		}
 	})
 	if !changed {

@@ -48,6 +48,7 @@ type Text struct {
 	Before, After string
 }
 
+// OfTable returns the stored expressions and queries of a table. Some may be empty.
 func OfTable(t *catalog.Table) []Text {
 	from := fmt.Sprintf(" FROM [%d AS t]", t.ID)
 	all := OfPartitioning(t, from)

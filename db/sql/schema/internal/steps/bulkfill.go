@@ -55,7 +55,10 @@ func fillBulk(e *ddl.Statement, t *catalog.Table, j *records.Job, limit int) err
 	if err != nil {
 		return err
 	}
-	rest, rows, bytes := part, 0, 0
+	// This scan only finds the end of the step. The query of each index reads the rows again.
+	rest := part
+	rows := 0
+	bytes := 0
 	for !rest.IsPoint() && rows < limit && bytes < maxBulkBytes {
 		h := kv.Header{MaxKeys: int64(min(limit-rows, bulkPageRows)), MaxBytes: bulkPageBytes}
 		br, err := e.Txn.Batch(e.Task, h, &kv.ScanRequest{Key: rest.Key, EndKey: rest.EndKey})
@@ -65,13 +68,16 @@ func fillBulk(e *ddl.Statement, t *catalog.Table, j *records.Job, limit int) err
 		var page []kv.KeyValue
 		page, rest = kv.ScanResult(br.Responses[0])
 		for i := range page {
-			rows, bytes = rows+1, bytes+len(page[i].Key)+len(page[i].Value)
+			rows++
+			bytes += len(page[i].Key) + len(page[i].Value)
 		}
 	}
-	if j.Filled = rest.IsPoint(); !j.Filled {
+	j.Filled = rest.IsPoint()
+	if !j.Filled {
 		part.EndKey = rest.Key
 	}
-	j.Rows, j.Resume = j.Rows+int64(rows), part.EndKey
+	j.Rows += int64(rows)
+	j.Resume = part.EndKey
 	if rows == 0 {
 		return nil
 	}

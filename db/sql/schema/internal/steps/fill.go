@@ -19,8 +19,8 @@ import (
 	"simulacrum/sim/env"
 )
 
-// fillSome gives the next rows values in the columns, and entries in the indexes, that a job adds. All nodes maintain these for what they
-// write, once no lease is left that is older than the table's descriptor; what was written before that is read here.
+// fillSome backfills the job's columns and indexes for the next rows. It needs to cover only rows
+// from before the job: once no older lease is left, all writers maintain both.
 func fillSome(e *ddl.Statement, t *catalog.Table, j *records.Job) (err error) {
 	if rows := bulkRows(e, t, j); rows > 0 {
 		return fillBulk(e, t, j, rows)
@@ -51,7 +51,8 @@ func unfilled(e *ddl.Statement, t *catalog.Table, j *records.Job) (keys.Span, er
 	return keys.Span{Key: from, EndKey: all.EndKey}, nil
 }
 
-// nextChunk has do concern the next rows of a table, and reports whether they were the last.
+// nextChunk calls do with the Runner restricted to the next rows of a table, and reports whether
+// they were the last.
 func nextChunk(e *ddl.Statement, t *catalog.Table, j *records.Job, do func() error) (done bool, err error) {
 	part, err := unfilled(e, t, j)
 	if err != nil {
@@ -62,11 +63,13 @@ func nextChunk(e *ddl.Statement, t *catalog.Table, j *records.Job, do func() err
 		lock.Lock = kv.LockExclusive
 	}
 	fillRows := chunkRows(e, j)
+	// The key of one more row is the end of this chunk, and the start of the next.
 	rows, err := e.Txn.ScanLocked(e.Task, part.Key, part.EndKey, int64(fillRows)+1, lock)
 	if err != nil {
 		return false, err
 	}
-	if done = len(rows) <= fillRows; !done {
+	done = len(rows) <= fillRows
+	if !done {
 		part.EndKey = rows[fillRows].Key
 		rows = rows[:fillRows]
 	}
@@ -99,17 +102,24 @@ func chunkRows(e *ddl.Statement, j *records.Job) int {
 	return rows
 }
 
-// emptySome takes the values of columns that a job drops out of the next rows. Their earlier versions leave when the GC TTL has passed.
+// emptySome clears the columns that a job drops in the next rows. Older versions stay until the GC
+// TTL has passed.
 func emptySome(e *ddl.Statement, t *catalog.Table, j *records.Job) (err error) {
 	j.Emptied, err = nextChunk(e, t, j, func() error {
 		view := backfillView(t)
 		var set, some []string
 		for i := range view.Columns {
 			c := &view.Columns[i]
-			c.OnUpdate, c.Identity = "", ""
+			// This UPDATE is no client's, so it must not change other columns.
+			c.OnUpdate = ""
+			c.Identity = ""
 			if c.Job == j.ID && !c.Virtual {
-				c.State, c.NotNull, c.Computed, c.Default = catalog.Public, false, "", ""
-				set, some = append(set, tree.Quote(c.Name)+" = NULL"), append(some, tree.Quote(c.Name)+" IS NOT NULL")
+				c.State = catalog.Public
+				c.NotNull = false
+				c.Computed = ""
+				c.Default = ""
+				set = append(set, tree.Quote(c.Name)+" = NULL")
+				some = append(some, tree.Quote(c.Name)+" IS NOT NULL")
 			}
 		}
 		if len(set) == 0 {
@@ -131,8 +141,12 @@ func emptySome(e *ddl.Statement, t *catalog.Table, j *records.Job) (err error) {
 // its secondary indexes are write-only, because a step covers a span of the primary index.
 func backfillView(t *catalog.Table) catalog.Table {
 	view := *t
-	view.Columns, view.Indexes = slices.Clone(t.Columns), slices.Clone(t.Indexes)
-	view.Checks, view.Uniques, view.ForeignKeys, view.References = nil, nil, nil, nil
+	view.Columns = slices.Clone(t.Columns)
+	view.Indexes = slices.Clone(t.Indexes)
+	view.Checks = nil
+	view.Uniques = nil
+	view.ForeignKeys = nil
+	view.References = nil
 	for i := range view.Indexes[1:] {
 		x := &view.Indexes[1+i]
 		x.State = min(x.State, catalog.WriteOnly)
@@ -140,9 +154,10 @@ func backfillView(t *catalog.Table) catalog.Table {
 	return view
 }
 
-// fillIndexes gives rows entries in the indexes that a job adds. If it adds a column as well, these may have it.
+// fillIndexes calls write for each index that a job adds.
 func fillIndexes(e *ddl.Statement, t *catalog.Table, j *records.Job, write func(*ddl.Statement, *catalog.Table, *catalog.Index) error) error {
 	view := t
+	// The copies may index the job's new column, which a query can read only if it is public.
 	if j.Replace != nil {
 		c := *t
 		c.Columns = slices.Clone(t.Columns)
@@ -163,6 +178,7 @@ func fillIndexes(e *ddl.Statement, t *catalog.Table, j *records.Job, write func(
 			}
 		}
 	}
+	// Restore the real descriptor.
 	return e.Preview(t)
 }
 
@@ -174,15 +190,21 @@ func fillColumns(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	view := backfillView(t)
 	for i := range view.Columns {
 		c := &view.Columns[i]
-		c.OnUpdate, c.Identity = "", ""
+		// This UPDATE is no client's, so it must not change other columns.
+		c.OnUpdate = ""
+		c.Identity = ""
 		if c.Job != j.ID || c.Virtual {
 			continue
 		}
-		c.State, c.NotNull = catalog.Public, false
+		c.State = catalog.Public
+		c.NotNull = false
 		if name := tree.Quote(c.Name); c.Computed != "" {
-			set, c.Computed = append(set, name+" = "+c.Computed), ""
+			set = append(set, name+" = "+c.Computed)
+			c.Computed = ""
 		} else if e.IsVolatileDefault(t, c.Default) {
-			set, where = append(set, name+" = "+c.Default), " WHERE "+name+" IS NULL"
+			set = append(set, name+" = "+c.Default)
+			// Rows that were written since the job began keep the value that they got.
+			where = " WHERE " + name + " IS NULL"
 		}
 	}
 	if len(set) == 0 {
@@ -218,7 +240,8 @@ func entrySource(e *ddl.Statement, t *catalog.Table, x *catalog.Index) (spec fet
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		if c.State == catalog.Public && tabledesc.InEntry(x, c.ID) {
-			names, spec.Columns = append(names, tree.Quote(c.Name)), append(spec.Columns, c.ID)
+			names = append(names, tree.Quote(c.Name))
+			spec.Columns = append(spec.Columns, c.ID)
 		}
 	}
 	sql = fmt.Sprintf("SELECT %s FROM [%d AS %s]@%s", strings.Join(names, ", "), t.ID, tree.Quote(t.Name), tree.Quote(t.Primary().Name))

@@ -16,10 +16,12 @@ import (
 	"simulacrum/db/sql/schema/internal/views"
 )
 
-// replace puts what the job has filled in its place. All that was added to the table meanwhile has to be a part of it, or the job goes back.
+// replace swaps in the indexes and the column that a job has filled. It returns an error, which
+// reverts the job, if the table has gained something that they lack.
 func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	t.InheritAttnum(j.Replace.Column, j.Replace.Of)
 	r := j.Replace
+	// Nodes with the older descriptor would continue to use the replaced indexes.
 	e.Writer.RequireNoLeases()
 	var gone []keys.Span
 	for _, x := range r.Indexes {
@@ -28,7 +30,10 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 			return tabledesc.ConcurrentChange(t)
 		}
 		in := t.Indexes[at]
-		in.State, in.Backfilled, in.Job, in.Copy = catalog.Public, true, 0, false
+		in.State = catalog.Public
+		in.Backfilled = true
+		in.Job = 0
+		in.Copy = false
 		if x.Old == 0 {
 			t.Indexes[at] = in
 			continue
@@ -40,17 +45,21 @@ func replace(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 		}
 		in.Name = t.Indexes[to].Name
 		if to == 0 {
+			// The new primary index has no values for a column that was added during the job.
 			if slices.ContainsFunc(t.Columns, func(c catalog.Column) bool {
 				return !c.Virtual && !tabledesc.InKey(&in, c.ID) && !slices.Contains(in.Storing, c.ID)
 			}) {
 				return tabledesc.ConcurrentChange(t)
 			}
-			in.Name, in.Suffix, in.Storing = j.Name, nil, nil
+			in.Name = j.Name
+			in.Suffix = nil
+			in.Storing = nil
 		}
 		gone = append(gone, tabledesc.IndexSpan(t, &t.Indexes[to]))
 		t.Indexes[to] = in
 		t.Indexes = slices.Delete(t.Indexes, at, at+1)
 	}
+	// An index that was added during the job still has the old key or the old column.
 	for i := range t.Indexes[1:] {
 		x := &t.Indexes[1+i]
 		if r.Column == 0 && !slices.Equal(x.Suffix, tabledesc.KeySuffix(t.Primary(), x)) || r.Column != 0 && (tabledesc.InKey(x, r.Of) || slices.Contains(x.Storing, r.Of)) {
@@ -91,14 +100,28 @@ func replaceColumn(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 		slices.ContainsFunc(t.Uniques, tabledesc.UniqueUses(r.Of, to.Name)) {
 		return tabledesc.ConcurrentChange(t)
 	}
-	if cmp.Or(routines.CheckTypeOfTriggerColumn(t, to), views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(to, "alter type of", false)) != nil {
+	triggerErr := routines.CheckTypeOfTriggerColumn(t, to)
+	queryErr := views.QueryEditor{Statement: e, Table: t}.ReleaseColumn(to, "alter type of", false)
+	if cmp.Or(triggerErr, queryErr) != nil {
 		return tabledesc.ConcurrentChange(t)
 	}
+	// The public column keeps its name and position, and takes over the new values by their ID.
 	old := *to
-	to.ID, to.Type, to.Missing = from.ID, from.Type, nil
-	old.Name, old.State, old.Job = from.Name, catalog.DeleteOnly, j.ID
-	old.Default, old.OnUpdate, old.Sequences, old.NotNull = "", "", nil, false
+	to.ID = from.ID
+	to.Type = from.Type
+	to.Missing = nil
+	old.Name = from.Name
+	old.State = catalog.DeleteOnly
+	old.Job = j.ID
+	old.Default = ""
+	old.OnUpdate = ""
+	old.Sequences = nil
+	old.NotNull = false
 	*from = old
-	j.Replace, j.Back, j.Empties, j.Resume = nil, true, true, nil
+	// From here on the job drops the old values, like that of DROP COLUMN.
+	j.Replace = nil
+	j.Back = true
+	j.Empties = true
+	j.Resume = nil
 	return validate.Expressions(e, t)
 }

@@ -12,7 +12,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 )
 
-// End sets what became of a job.
+// End sets the final status of a job, and its time.
 func End(e *ddl.Statement, j *records.Job) {
 	j.Ended = records.Now(e.Txn)
 	switch {
@@ -50,7 +50,9 @@ func Advance(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 		return replace(e, t, j)
 	}
 	for _, x := range all {
-		if *x.State, *x.Job = catalog.Public, 0; x.Valid != nil {
+		*x.State = catalog.Public
+		*x.Job = 0
+		if x.Valid != nil {
 			*x.Valid = true
 		}
 	}
@@ -58,10 +60,11 @@ func Advance(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	return e.SaveTable(t)
 }
 
-// Retreat takes what a job has made, or drops, one state back. Writers that still maintain an index meet others that only delete from it,
-// and those meet others that do not know it; no other code does.
+// Retreat runs the next step of a job that drops elements or reverts. An index goes from write-only
+// to delete-only before it is removed, so that nodes are never more than one state apart.
 func Retreat(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 	mine := func(job int64) bool { return job == j.ID }
+	// Constraints store no data, so they need no intermediate state.
 	t.Checks = slices.DeleteFunc(t.Checks, func(c catalog.Check) bool { return mine(c.Job) })
 	t.Uniques = slices.DeleteFunc(t.Uniques, func(u catalog.Unique) bool { return mine(u.Job) })
 	for i := 0; i < len(t.ForeignKeys); i++ {
@@ -78,7 +81,8 @@ func Retreat(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 		switch {
 		case !mine(x.Job):
 		case x.State > catalog.DeleteOnly:
-			x.State, left = x.State-1, true
+			x.State--
+			left = true
 		default:
 			if err := indexes.Remove(e, t, i, false); err != nil {
 				return err
@@ -86,6 +90,7 @@ func Retreat(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 			i--
 		}
 	}
+	// Columns wait until the job's indexes are gone, because deleting an entry needs their values.
 	if !left && slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return mine(c.Job) && !c.Virtual }) && !j.Emptied {
 		if j.Empties {
 			return emptySome(e, t, j)
@@ -95,7 +100,10 @@ func Retreat(e *ddl.Statement, t *catalog.Table, j *records.Job) error {
 				c.State = catalog.DeleteOnly
 			}
 		}
-		j.Empties, j.Resume, left = true, nil, true
+		j.Empties = true
+		// Clearing starts at the first row, wherever a backfill has stopped.
+		j.Resume = nil
+		left = true
 	}
 	if !left {
 		t.Columns = slices.DeleteFunc(t.Columns, func(c catalog.Column) bool { return mine(c.Job) })

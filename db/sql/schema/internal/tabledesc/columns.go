@@ -14,12 +14,15 @@ func ComputedFrom(t *catalog.Table, names ...string) []*catalog.Column {
 	for i := range t.Columns {
 		c := &t.Columns[i]
 		if slices.ContainsFunc(sqltext.ColumnsOf(c.Computed), func(n string) bool { return slices.Contains(names, n) }) {
-			found, names = append(found, c), append(slices.Clip(names), c.Name)
+			found = append(found, c)
+			// Clip keeps append from writing into the caller's slice.
+			names = append(slices.Clip(names), c.Name)
 		}
 	}
 	return found
 }
 
+// ColumnNames returns the names of the columns with the given IDs.
 func ColumnNames(t *catalog.Table, ids []catalog.ColumnID) (names []string) {
 	for _, id := range ids {
 		names = append(names, t.Column(id).Name)
@@ -27,7 +30,7 @@ func ColumnNames(t *catalog.Table, ids []catalog.ColumnID) (names []string) {
 	return names
 }
 
-// AddToFamily keeps what was written of column families, for SHOW CREATE.
+// AddToFamily records columns in a column family. Only SHOW CREATE uses families.
 func AddToFamily(t *catalog.Table, name string, columns ...string) {
 	i := slices.IndexFunc(t.Families, func(f catalog.Family) bool { return f.Name == name && name != "" })
 	if i < 0 {

@@ -8,12 +8,13 @@ import (
 	"simulacrum/db/sql/schema/internal/sqltext"
 )
 
-// FreeName makes a name that no index or constraint of the table has.
+// FreeName returns name, with a number appended if an index or constraint of t already has it.
 func FreeName(t *catalog.Table, name string) string {
 	taken := func(n string) bool {
 		return slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == n }) || ConstraintNamed(t, n) != nil
 	}
-	for n, base := 1, name; taken(name); n++ {
+	base := name
+	for n := 1; taken(name); n++ {
 		name = fmt.Sprintf("%s%d", base, n)
 	}
 	return name
@@ -74,13 +75,16 @@ func DeferrableID(t *catalog.Table, name string) catalog.ConstraintID {
 
 // SetDeferrable applies tree.ConstraintDef.Deferrable.
 func SetDeferrable(f *catalog.ForeignKey, clause string) {
-	f.Deferrable, f.Deferred = clause != "", clause == "INITIALLY DEFERRED"
+	f.Deferrable = clause != ""
+	f.Deferred = clause == "INITIALLY DEFERRED"
 }
 
+// RemovePolicy removes the policy with a name, if t has one.
 func RemovePolicy(t *catalog.Table, name string) {
 	t.Policies = slices.DeleteFunc(t.Policies, func(p catalog.Policy) bool { return p.Name == name })
 }
 
+// RemoveTrigger removes the trigger with an ID, if t has one.
 func RemoveTrigger(t *catalog.Table, id catalog.ConstraintID) {
 	t.Triggers = slices.DeleteFunc(t.Triggers, func(g catalog.TriggerDef) bool { return g.ID == id })
 }

@@ -17,6 +17,8 @@ func CheckNoColumnJob(t *catalog.Table) error {
 	return nil
 }
 
+// ConcurrentChange returns the error of a job whose table was changed in a way that it cannot
+// follow.
 func ConcurrentChange(t *catalog.Table) error {
 	return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "another statement has changed relation %q while the schema change was under way", t.Name).
 		WithHint("Run the statement again.")
@@ -40,12 +42,12 @@ type Element struct {
 	Checked bool
 }
 
-// ElementsOf are those of a job.
+// ElementsOf returns the elements that one job adds or drops.
 func ElementsOf(t *catalog.Table, job int64) []Element {
 	return slices.DeleteFunc(Changing(t), func(x Element) bool { return *x.Job != job })
 }
 
-// Changing are all elements that jobs add or drop.
+// Changing returns all elements that jobs add or drop.
 func Changing(t *catalog.Table) []Element {
 	var all []Element
 	add := func(x Element) {

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// KeySuffix are the columns of the primary key that an index lacks.
+// KeySuffix returns the columns of the primary key that an index lacks.
 func KeySuffix(primary, x *catalog.Index) []catalog.ColumnID {
 	var out []catalog.ColumnID
 	for _, k := range primary.Columns {
@@ -21,6 +21,7 @@ func KeySuffix(primary, x *catalog.Index) []catalog.ColumnID {
 	return out
 }
 
+// InKey reports whether a column is among the key or suffix columns of an index.
 func InKey(x *catalog.Index, id catalog.ColumnID) bool {
 	return slices.Contains(x.Suffix, id) || slices.ContainsFunc(x.Columns, func(c catalog.IndexColumn) bool { return c.Column == id })
 }
@@ -28,6 +29,7 @@ func InKey(x *catalog.Index, id catalog.ColumnID) bool {
 // HasPrimaryKey reports whether a table has a declared primary key, deferrable or not.
 func HasPrimaryKey(t *catalog.Table) bool { return !HasHiddenKey(t) || t.DeferrablePrimaryKey() != nil }
 
+// KeyColumns returns the declared key columns of an index.
 func KeyColumns(x *catalog.Index) (ids []catalog.ColumnID) {
 	for _, c := range x.Named() {
 		ids = append(ids, c.Column)
@@ -48,7 +50,7 @@ func InEntry(x *catalog.Index, id catalog.ColumnID) bool {
 	return InKey(x, id) || slices.Contains(x.Suffix, id) || slices.Contains(x.Storing, id)
 }
 
-// UniqueOn reports that no two rows agree in exactly these columns.
+// UniqueOn reports whether no two rows agree in exactly these columns.
 func UniqueOn(t *catalog.Table, ids []catalog.ColumnID) bool {
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
@@ -82,11 +84,13 @@ func DeclaredIndexes(t *catalog.Table) (all []*catalog.Index) {
 func AssignLinks(t *catalog.Table) {
 	for _, x := range DeclaredIndexes(t) {
 		if t.PartitionKey != nil && x.Link == 0 {
-			x.Link, t.NextConstraint = t.NextConstraint, t.NextConstraint+1
+			x.Link = t.NextConstraint
+			t.NextConstraint++
 		}
 	}
 }
 
+// IndexSpan returns the span of all entries of an index.
 func IndexSpan(t *catalog.Table, x *catalog.Index) keys.Span {
 	k := keys.IndexPrefix(uint64(t.ID), uint64(x.ID))
 	return keys.Span{Key: k, EndKey: k.PrefixEnd()}

@@ -28,18 +28,22 @@ func CheckIndexKinds(t *catalog.Table) error {
 	return nil
 }
 
+// ErrShardedByRow returns the error for a hash-sharded index in a REGIONAL BY ROW table.
 func ErrShardedByRow() error {
 	return sqlstate.New(sqlstate.FeatureNotSupported, "hash-sharded indexes are not supported in a table that is REGIONAL BY ROW")
 }
 
+// WrongObject returns an error with the code wrong_object_type.
 func WrongObject(format string, args ...any) error {
 	return sqlstate.New(sqlstate.WrongObjectType, format, args...)
 }
 
+// InvalidTable returns an error with the code invalid_table_definition.
 func InvalidTable(format string, args ...any) error {
 	return sqlstate.New(sqlstate.InvalidTableDefinition, format, args...)
 }
 
+// Mismatch returns an error with the code datatype_mismatch.
 func Mismatch(format string, args ...any) error {
 	return sqlstate.New(sqlstate.DatatypeMismatch, format, args...)
 }
@@ -68,6 +72,7 @@ func CheckMember(t *catalog.Table) error {
 		WithHint("Remove it from table %q.", t.Name)
 }
 
+// InvalidObject returns an error with the code invalid_object_definition.
 func InvalidObject(format string, args ...any) error {
 	return sqlstate.New(sqlstate.InvalidObjectDefinition, format, args...)
 }

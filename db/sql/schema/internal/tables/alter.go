@@ -36,6 +36,7 @@ func Alter(e *ddl.Statement, s *tree.AlterTable) error {
 		}
 		return err
 	}
+	// The DROP privilege is enough for a rename.
 	if err := e.Catalog.CheckAlter(old); err != nil && !(len(s.Commands) == 1 && lookup.RenamesRelation(s) && e.Catalog.Check(old, catalog.Drop) == nil) {
 		return err
 	}
@@ -65,6 +66,7 @@ func Alter(e *ddl.Statement, s *tree.AlterTable) error {
 		if err != nil {
 			return err
 		}
+		// The saved descriptor belongs to the snapshot, so the next command needs a new copy.
 		if t, err = e.ModifyTable(t); err != nil {
 			return err
 		}
@@ -72,7 +74,7 @@ func Alter(e *ddl.Statement, s *tree.AlterTable) error {
 	return nil
 }
 
-// suitsAll reports that a command makes sense for views and sequences too.
+// suitsAll reports whether a command makes sense for views and sequences too.
 func suitsAll(c tree.AlterCommand) bool {
 	switch c := c.(type) {
 	case *tree.Rename:

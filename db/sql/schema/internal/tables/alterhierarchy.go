@@ -181,10 +181,15 @@ func (a *treeAlteration) dropHeritable(kind, name string, find catalog.Heritable
 	case a.only && a.table.PartitionKey != nil:
 		return a.needsChildren()
 	}
+	// The list grows during the loop, which thus visits the descendants breadth first.
 	for i := 0; i < len(tables); i++ {
 		for _, child := range a.Catalog.Hierarchy().Tables(tables[i].Children) {
 			if a.only {
-				if err := partitions.Update(a.Statement, child.ID, func(t *catalog.Table) error { *find(t) = false; return nil }); err != nil {
+				// With ONLY, the child keeps the definition as its own.
+				if err := partitions.Update(a.Statement, child.ID, func(t *catalog.Table) error {
+					*find(t) = false
+					return nil
+				}); err != nil {
 					return err
 				}
 			} else if *find(child) && !slices.Contains(tables, child) && a.inheritsOnlyFrom(tables, child, find) {
@@ -218,7 +223,8 @@ func (a *treeAlteration) nullableBelow(name string) bool {
 }
 
 func (a *treeAlteration) alterColumnOfTree(c *tree.AlterColumn) error {
-	t, find := a.table, catalog.HeritableColumn(c.Name)
+	t := a.table
+	find := catalog.HeritableColumn(c.Name)
 	switch onlyPartitioned := a.only && t.PartitionKey != nil; {
 	case find(t) == nil || strings.HasSuffix(c.Action, "IDENTITY"):
 		return a.apply(t)
@@ -235,10 +241,15 @@ func (a *treeAlteration) alterColumnOfTree(c *tree.AlterColumn) error {
 }
 
 func (a *treeAlteration) addConstraintToTree(d *tree.ConstraintDef) error {
-	t, partitioned := a.table, a.table.PartitionKey != nil
+	t := a.table
+	partitioned := a.table.PartitionKey != nil
 	switch have, _ := tabledesc.ConstraintNamed(t, d.Name).(*catalog.Check); {
 	case d.Kind == "CHECK" && have != nil && have.Inherited && t.Bound == nil && !d.NoInherit && (have.Valid || d.NotValid) && have.Expr == tree.String(d.Check):
-		return partitions.Update(a.Statement, t.ID, func(t *catalog.Table) error { *catalog.HeritableCheck(d.Name)(t) = false; return nil })
+		// The table already inherits the same check, which now becomes its own too.
+		return partitions.Update(a.Statement, t.ID, func(t *catalog.Table) error {
+			*catalog.HeritableCheck(d.Name)(t) = false
+			return nil
+		})
 	case d.Kind == "CHECK" && have == nil && a.only && !d.NoInherit:
 		return a.needsChildren()
 	case d.Kind == "PRIMARY KEY" && partitioned && a.only && slices.ContainsFunc(d.Columns, func(c tree.IndexElem) bool { return a.nullableBelow(c.Name) }):
@@ -257,6 +268,7 @@ func (a *treeAlteration) addConstraintToTree(d *tree.ConstraintDef) error {
 	}); err != nil {
 		return err
 	}
+	// Children inherit the NOT NULL of a primary key, even where they do not inherit the key.
 	for i := 0; d.Kind == "PRIMARY KEY" && i < len(d.Columns); i++ {
 		if err := alterHierarchy(a.Statement, a.Catalog.Current(t.ID), &tree.AlterColumn{Name: d.Columns[i].Name, Action: "SET NOT NULL"}, a.only); err != nil {
 			return err
@@ -277,7 +289,9 @@ func detachPartition(e *ddl.Statement, parent *catalog.Table, c *tree.DetachPart
 	case c.Concurrently && partitions.DefaultPartition(e.Catalog, parent) != nil:
 		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "cannot detach partitions concurrently when a default partition exists")
 	}
-	references, condition := e.Catalog.InheritedReferences(t), e.Catalog.Hierarchy().Constraint(t)
+	// Both follow from the link, so they are read before it is removed.
+	references := e.Catalog.InheritedReferences(t)
+	condition := e.Catalog.Hierarchy().Constraint(t)
 	if err := partitions.Unlink(e, parent.ID, t.ID); err != nil {
 		return err
 	}

@@ -10,7 +10,8 @@ import (
 
 // Comment comments on a table, or on a part of one.
 func Comment(e *ddl.Statement, s *tree.CommentOn, text string) error {
-	parts, n := s.Name, tree.TableName{Table: s.Name[len(s.Name)-1]}
+	parts := s.Name
+	n := tree.TableName{Table: s.Name[len(s.Name)-1]}
 	switch s.Kind {
 	case "COLUMN":
 		parts = parts[:len(parts)-1]

@@ -47,6 +47,7 @@ func Create(e *ddl.Statement, s *tree.CreateTable) (*catalog.Table, error) {
 	if err != nil {
 		return nil, err
 	}
+	// The primary index must be the first, and the others contain its columns.
 	if err := constraints.CreatePrimaryKey(e, t, defs); err != nil {
 		return nil, err
 	}
@@ -109,7 +110,7 @@ func createColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) ([]*
 	return slices.Concat(defs, s.Constraints, references), nil
 }
 
-// interleave keeps what was written of INTERLEAVE IN PARENT, for SHOW CREATE.
+// interleave records INTERLEAVE IN PARENT. Only SHOW CREATE uses it.
 func interleave(e *ddl.Statement, t *catalog.Table, s *tree.Interleave) error {
 	parent, err := e.Catalog.Table(s.Parent)
 	if err != nil {
@@ -133,6 +134,7 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 		return err
 	}
 	includes := func(what string) bool { return likeIncludes(l, what) }
+	// The copies get new IDs. ids translates those in checks and indexes.
 	ids := map[catalog.ColumnID]catalog.ColumnID{}
 	for _, c := range from.Columns {
 		if c.State != catalog.Public || c.Hidden && (!includes("INDEXES") || from.ByRow() && c.ID == from.Locality.Column) {
@@ -147,7 +149,9 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 	}
 	if includes("CONSTRAINTS") {
 		for _, c := range from.Checks {
-			c.ID, c.Columns, c.Inherited = t.NextConstraint, slices.Clone(c.Columns), false
+			c.ID = t.NextConstraint
+			c.Columns = slices.Clone(c.Columns)
+			c.Inherited = false
 			c.Valid = c.Valid || e.Session.Postgres // the new table is empty
 			t.NextConstraint++
 			for i, id := range c.Columns {
@@ -158,7 +162,10 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 	}
 	if includes("INDEXES") {
 		for _, x := range from.Indexes {
-			x.ID, x.Link, x.Parent, x.Invalid = t.NextIndex, 0, 0, false
+			x.ID = t.NextIndex
+			x.Link = 0
+			x.Parent = 0
+			x.Invalid = false
 			t.NextIndex++
 			if d := x.Deferrable; d != nil {
 				x.Deferrable = &catalog.DeferrableUnique{ID: t.NextConstraint, Deferred: d.Deferred, Primary: d.Primary}
@@ -166,12 +173,16 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 			}
 			if x.Exclusion != nil {
 				x.Exclusion = new(*x.Exclusion)
-				x.Exclusion.ID, t.NextConstraint = t.NextConstraint, t.NextConstraint+1
+				x.Exclusion.ID = t.NextConstraint
+				t.NextConstraint++
 			}
 			if x.HasImplicitRegion() {
-				x.Columns, x.Implicit = x.Named(), 0
+				x.Columns = x.Named()
+				x.Implicit = 0
 			}
-			x.Columns, x.Suffix, x.Storing = slices.Clone(x.Columns), slices.Clone(x.Suffix), slices.Clone(x.Storing)
+			x.Columns = slices.Clone(x.Columns)
+			x.Suffix = slices.Clone(x.Suffix)
+			x.Storing = slices.Clone(x.Storing)
 			for i := range x.Columns {
 				x.Columns[i].Column = ids[x.Columns[i].Column]
 			}
@@ -197,12 +208,18 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 // likeColumn appends a copy of another table's column.
 func likeColumn(e *ddl.Statement, t *catalog.Table, c catalog.Column, includes func(string) bool) error {
 	identity := sequences.IDentitySequence(e.Catalog, &c)
-	c.ID, c.Missing, c.Owns, c.Inherited = t.NextColumn, nil, nil, false
+	c.ID = t.NextColumn
+	c.Missing = nil
+	c.Owns = nil
+	c.Inherited = false
 	if !includes("DEFAULTS") && !c.Hidden || c.Identity != "" {
-		c.Default, c.OnUpdate, c.Sequences = "", "", nil
+		c.Default = ""
+		c.OnUpdate = ""
+		c.Sequences = nil
 	}
 	if !includes("GENERATED") && !c.Hidden {
-		c.Computed, c.Virtual = "", false
+		c.Computed = ""
+		c.Virtual = false
 	}
 	if identity == nil || !includes("IDENTITY") {
 		c.Identity = ""

@@ -26,6 +26,7 @@ func DropNamed(e *ddl.Statement, s *tree.Drop) error {
 	if !ok {
 		return sqlstate.New(sqlstate.FeatureNotSupported, "DROP %s is not supported yet", s.Kind)
 	}
+	// All names are resolved first: dependencies among these tables need no CASCADE.
 	var all []*catalog.Table
 	for _, n := range s.Names {
 		t, err := e.Catalog.Table(n)
@@ -42,7 +43,8 @@ func DropNamed(e *ddl.Statement, s *tree.Drop) error {
 		if !e.Catalog.Has(e.Session.User, &t.Header, catalog.Drop) {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have DROP privilege on relation %s", e.Session.User, t.Name)
 		}
-		if all = append(all, t); t.PartitionKey != nil {
+		all = append(all, t)
+		if t.PartitionKey != nil {
 			all = append(all, e.Catalog.Hierarchy().Tree(t)[1:]...)
 		}
 	}
@@ -68,6 +70,7 @@ func Drop(e *ddl.Statement, t *catalog.Table, cascade bool, with []*catalog.Tabl
 	goes := func(id catalog.ID) bool {
 		return slices.ContainsFunc(with, func(o *catalog.Table) bool { return o.ID == id })
 	}
+	// The copy is taken only now, because the cascades above may have saved the table.
 	t, err := e.ModifyTable(t)
 	if err != nil {
 		return err
@@ -102,7 +105,8 @@ func Drop(e *ddl.Statement, t *catalog.Table, cascade bool, with []*catalog.Tabl
 	if err := routines.DropTriggersFrom(e, t); err != nil {
 		return err
 	}
-	t.References, t.Dropped = nil, true
+	t.References = nil
+	t.Dropped = true
 	k := keys.TablePrefix(uint64(t.ID))
 	e.Writer.Discard(keys.Span{Key: k, EndKey: k.PrefixEnd()})
 	return e.SaveTable(t)
@@ -168,6 +172,7 @@ func TruncatedTables(c *lookup.Catalog, s *tree.Truncate) ([]*catalog.Table, err
 			return nil, err
 		}
 	}
+	// The list grows during the loop, which thus follows chains of foreign keys.
 	for i := 0; i < len(all); i++ {
 		for _, r := range c.References(all[i]) {
 			child, err := c.TableByID(r.Table)
@@ -191,6 +196,7 @@ func TruncatedTables(c *lookup.Catalog, s *tree.Truncate) ([]*catalog.Table, err
 	return all, nil
 }
 
+// Truncate runs TRUNCATE.
 func Truncate(e *ddl.Statement, s *tree.Truncate) error {
 	all, err := TruncatedTables(e.Catalog, s)
 	if err != nil {

@@ -41,6 +41,7 @@ func setSchema(e *ddl.Statement, t *catalog.Table, schema string) error {
 			return err
 		}
 	}
+	// Moving a sequence rewrites the defaults in the saved table, so t is saved first.
 	if err := e.SaveTable(t); err != nil {
 		return err
 	}
@@ -84,7 +85,8 @@ func move(e *ddl.Statement, t *catalog.Table, database, schema, to string) error
 		if db.ID != t.Database && t.InHierarchy() {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "a table with a parent or child cannot move to another database").WithHint("Detach the table first.")
 		}
-		t.Database, t.Schema = db.ID, s.ID
+		t.Database = db.ID
+		t.Schema = s.ID
 	}
 	if db, s := e.Catalog.Descriptor(t.Database), e.Catalog.Descriptor(t.Schema); db != nil && s != nil {
 		if err := e.Catalog.CheckCreateIn(db.Database, s.Schema); err != nil {

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// CreateView runs CREATE VIEW and CREATE MATERIALIZED VIEW.
 func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 	if s.Temporary {
 		n, err := e.TemporaryName(s.Name)
@@ -21,7 +22,8 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 			return err
 		}
 		own := *s
-		own.Name, s = n, &own
+		own.Name = n
+		s = &own
 	}
 	var replaced *catalog.Table
 	if s.Replace {
@@ -44,7 +46,8 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 	t := replaced
 	if t == nil {
 		var err error
-		if t, err = e.NewTable(s.Name, s.IfNotExists, kind); err != nil || t == nil {
+		t, err = e.NewTable(s.Name, s.IfNotExists, kind)
+		if err != nil || t == nil {
 			return err
 		}
 	}
@@ -57,7 +60,8 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 	}
 	copy(names, s.Columns)
 	old := t.Columns
-	t.Columns, t.NextColumn = nil, 1
+	t.Columns = nil
+	t.NextColumn = 1
 	for i, n := range names {
 		if t.ColumnNamed(n) != nil {
 			return sqlstate.New(sqlstate.DuplicateColumn, "column %q specified more than once", n)
@@ -65,11 +69,13 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: n, Type: cols[i], State: catalog.Public})
 		t.NextColumn++
 	}
+	// OR REPLACE may only append columns, because other views may read the existing ones.
 	for i, c := range old {
 		if i >= len(t.Columns) || t.Columns[i].Name != c.Name || !types.Equivalent(t.Columns[i].Type, c.Type) {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "cannot drop columns from view")
 		}
-		t.Columns[i].Default, t.Columns[i].Comment = c.Default, c.Comment
+		t.Columns[i].Default = c.Default
+		t.Columns[i].Comment = c.Comment
 	}
 
 	if t.View, err = views.NewQuery(e, s.Query, uses); err != nil {
@@ -113,7 +119,8 @@ func RefreshView(e *ddl.Statement, s *tree.Refresh) error {
 
 // fillView computes a materialized view, or with noData marks it as unpopulated.
 func fillView(e *ddl.Statement, t *catalog.Table, noData bool) error {
-	if t.View.Unpopulated = noData; noData {
+	t.View.Unpopulated = noData
+	if noData {
 		return e.SaveTable(t)
 	}
 	var names []string

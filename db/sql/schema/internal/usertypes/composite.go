@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// CreateComposite runs CREATE TYPE ... AS (...).
 func CreateComposite(e *ddl.Statement, s *tree.CreateComposite) error {
 	u, err := newType(e, s.Name, s.IfNotExists)
 	if err != nil || u == nil {
@@ -48,6 +49,7 @@ func attributeType(e *ddl.Statement, u *catalog.UserType, name string, n *tree.T
 	return t, err
 }
 
+// AlterComposite runs the forms of ALTER TYPE that change attributes.
 func AlterComposite(e *ddl.Statement, s *tree.AlterComposite) error {
 	u, err := modifyType(e, s.Name)
 	if err != nil {
@@ -98,7 +100,10 @@ func alterAttribute(e *ddl.Statement, u *catalog.UserType, c tree.AlterCommand) 
 	case *tree.DropColumn:
 		if i := attributeAt(u, c.Name); i >= 0 {
 			u.Attributes = slices.Delete(u.Attributes, i, i+1)
-		} else if err = missing(c.Name); c.IfExists {
+			break
+		}
+		err = missing(c.Name)
+		if c.IfExists {
 			e.Runner.Notice("%v, skipping", err)
 			return nil
 		}

@@ -18,6 +18,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// CreateDomain runs CREATE DOMAIN.
 func CreateDomain(e *ddl.Statement, s *tree.CreateDomain) error {
 	u, err := newType(e, s.Name, false)
 	if err != nil {
@@ -87,6 +88,7 @@ func addDomainCheck(e *ddl.Statement, u *catalog.UserType, d *tree.ConstraintDef
 
 // saveDomain saves a domain, and fails if its default or a constraint does not compile.
 func saveDomain(e *ddl.Statement, u *catalog.UserType) error {
+	// PostgreSQL checks the constraints of a domain in the order of their names.
 	slices.SortFunc(u.Domain.Checks, func(a, b catalog.Check) int { return cmp.Compare(a.Name, b.Name) })
 	if err := saveType(e, u); err != nil {
 		return err
@@ -96,6 +98,7 @@ func saveDomain(e *ddl.Statement, u *catalog.UserType) error {
 
 func compileDomain(e *ddl.Statement, u *catalog.UserType) error {
 	t := e.Catalog.Snapshot.LinkedType(u).Type()
+	// Building a cast to the domain compiles all its constraints.
 	items := []tree.SelectItem{{X: &tree.Cast{X: &tree.NullLit{}, Type: build.TypeReference(t)}}}
 	if u.Domain.Default != "" {
 		x, err := parser.ParseExpr(u.Domain.Default)
@@ -110,6 +113,7 @@ func compileDomain(e *ddl.Statement, u *catalog.UserType) error {
 	return err
 }
 
+// AlterDomain runs ALTER DOMAIN, and checks stored values against a new constraint.
 func AlterDomain(e *ddl.Statement, s *tree.AlterDomain) error {
 	u, err := modifyType(e, s.Name)
 	if err != nil {
@@ -133,7 +137,8 @@ func AlterDomain(e *ddl.Statement, s *tree.AlterDomain) error {
 		violation, err = alterDomainValue(e, u.Domain, c)
 	case *tree.AddConstraint:
 		var check string
-		if check, err = addDomainCheck(e, u, c.Constraint); !c.Constraint.NotValid {
+		check, err = addDomainCheck(e, u, c.Constraint)
+		if !c.Constraint.NotValid {
 			violation = "NOT (" + check + ")"
 		}
 	case *tree.ValidateConstraint:
@@ -141,11 +146,15 @@ func AlterDomain(e *ddl.Statement, s *tree.AlterDomain) error {
 		if i < 0 {
 			return errNoDomainCheck(u, c.Name)
 		}
-		u.Domain.Checks[i].Valid, violation = true, "NOT ("+u.Domain.Checks[i].Expr+")"
+		u.Domain.Checks[i].Valid = true
+		violation = "NOT (" + u.Domain.Checks[i].Expr + ")"
 	case *tree.DropConstraint:
 		if i := domainCheckAt(u, c.Name); i >= 0 {
 			u.Domain.Checks = slices.Delete(u.Domain.Checks, i, i+1)
-		} else if err = errNoDomainCheck(u, c.Name); c.IfExists {
+			break
+		}
+		err = errNoDomainCheck(u, c.Name)
+		if c.IfExists {
 			e.Runner.Notice("%v, skipping", err)
 			return nil
 		}
@@ -190,7 +199,8 @@ func alterDomainValue(e *ddl.Statement, d *catalog.Domain, c *tree.AlterColumn) 
 	case "DROP DEFAULT":
 		d.Default = ""
 	case "SET NOT NULL":
-		d.NotNull, violation = true, valueIsNull
+		d.NotNull = true
+		violation = valueIsNull
 	case "DROP NOT NULL":
 		d.NotNull = false
 	}
@@ -212,7 +222,8 @@ func validateDomain(e *ddl.Statement, u *catalog.UserType, violation string) err
 			if violation == valueIsNull {
 				err = sqlstate.New(sqlstate.NotNullViolation, "column %q of table %q contains null values", c.Name, c.table.Name)
 			}
-			err.Table, err.Column = c.table.Name, c.Name
+			err.Table = c.table.Name
+			err.Column = c.Name
 			return err
 		})
 		if err != nil {

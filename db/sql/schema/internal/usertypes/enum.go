@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
+// CreateEnum runs CREATE TYPE ... AS ENUM.
 func CreateEnum(e *ddl.Statement, s *tree.CreateType) error {
 	d, err := newType(e, s.Name, s.IfNotExists)
 	if err != nil || d == nil {
@@ -29,7 +30,8 @@ func CreateEnum(e *ddl.Statement, s *tree.CreateType) error {
 // LabelStep leaves room between the labels of a new enum, so that others can come between them: IDs ascend with the labels.
 const LabelStep = 20
 
-// LabelBetween is an ID for a label above low and below high, in the middle unless there is more room than is needed; 0 if there is none.
+// LabelBetween returns an ID for a label above low and below high, in the middle unless there is
+// more room than is needed; 0 if there is none.
 func LabelBetween(low, high uint32) uint32 {
 	if gap := min(high-low, 2<<LabelStep); gap > 1 {
 		return low + gap/2
@@ -81,6 +83,7 @@ func labelAt(d *catalog.Enum, label string) int {
 	return slices.IndexFunc(d.Labels, func(l catalog.EnumLabel) bool { return l.Label == label })
 }
 
+// AddLabel applies ALTER TYPE ... ADD VALUE to d, which the caller saves.
 func AddLabel(e *ddl.Statement, d *catalog.Enum, s *tree.AlterType) error {
 	if labelAt(d, s.Value) >= 0 {
 		if s.IfNotExists {
@@ -91,13 +94,15 @@ func AddLabel(e *ddl.Statement, d *catalog.Enum, s *tree.AlterType) error {
 	}
 	at := len(d.Labels)
 	if beside := s.Before + s.After; beside != "" {
-		if at = labelAt(d, beside); at < 0 {
+		at = labelAt(d, beside)
+		if at < 0 {
 			return sqlstate.New(sqlstate.InvalidParameterValue, "%q is not an existing enum label", beside)
 		}
 		if s.After != "" {
 			at++
 		}
 	}
+	// Rows store the IDs of labels and sort by them, so the new ID must lie between its neighbors'.
 	low, high := uint32(0), uint32(math.MaxUint32)
 	if at > 0 {
 		low = d.Labels[at-1].ID

@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// CreateRange runs CREATE TYPE ... AS RANGE.
 func CreateRange(e *ddl.Statement, s *tree.CreateRange) error {
 	u, err := newType(e, s.Name, s.IfNotExists)
 	if err != nil || u == nil {

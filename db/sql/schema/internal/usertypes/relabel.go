@@ -29,7 +29,8 @@ func relabel(e *ddl.Statement, database catalog.ID, from, to string) error {
 		// A query of the table also compiles its other expressions, so it gets the new label in all of them first.
 		original := make([]string, len(texts))
 		for i, s := range texts {
-			original[i], *s.Text = *s.Text, strings.ReplaceAll(*s.Text, tree.QuoteText(from), tree.QuoteText(to))
+			original[i] = *s.Text
+			*s.Text = strings.ReplaceAll(*s.Text, tree.QuoteText(from), tree.QuoteText(to))
 		}
 		if err := e.Preview(t); err != nil {
 			return err

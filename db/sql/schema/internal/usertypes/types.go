@@ -77,7 +77,8 @@ func countParts(c *lookup.Catalog, id catalog.ID) (n int) {
 		return 0
 	}
 	for _, part := range o.Enum.Parts() {
-		if n += 1 + countParts(c, catalog.ID(part.UserID())); n > maxTypeParts {
+		n += 1 + countParts(c, catalog.ID(part.UserID()))
+		if n > maxTypeParts {
 			break
 		}
 	}
@@ -112,7 +113,8 @@ func moveType(e *ddl.Statement, u *catalog.UserType, schema, name string) error 
 	if to.Schema == schema && name == u.Name {
 		return nil
 	}
-	to.Schema, to.Table = cmp.Or(schema, to.Schema), name
+	to.Schema = cmp.Or(schema, to.Schema)
+	to.Table = name
 	_, in, _, err := e.CreationSchema(to, false, "type")
 	if err != nil && sqlstate.CodeOf(err) == sqlstate.DuplicateRelation {
 		err = errDuplicateType(name)
@@ -123,9 +125,13 @@ func moveType(e *ddl.Statement, u *catalog.UserType, schema, name string) error 
 	if err != nil {
 		return err
 	}
-	return editType(e, u.ID, func(u *catalog.UserType) { u.Schema, u.Name = in.ID, name })
+	return editType(e, u.ID, func(u *catalog.UserType) {
+		u.Schema = in.ID
+		u.Name = name
+	})
 }
 
+// Comment runs COMMENT ON TYPE and COMMENT ON DOMAIN.
 func Comment(e *ddl.Statement, s *tree.CommentOn, text string) error {
 	n := tree.TableName{Table: s.Name[len(s.Name)-1]}
 	if len(s.Name) > 1 {
@@ -194,6 +200,7 @@ func DropByID(e *ddl.Statement, id catalog.ID, cascade bool) error {
 	return e.MarkDropped(e.Catalog.Descriptor(id))
 }
 
+// IsPseudoType reports whether a type is void, polymorphic or an anonymous record.
 func IsPseudoType(t *types.Type) bool {
 	return t.Family == types.VoidFamily || t.Family == types.AnyFamily || t.Family == types.TupleFamily && t.CompositeID() == 0
 }

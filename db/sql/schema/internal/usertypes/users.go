@@ -22,7 +22,9 @@ import (
 
 // typesMadeFrom returns a type's ID, and those of the composite types and domains that contain it at any depth.
 func typesMadeFrom(c *lookup.Catalog, id catalog.ID) []catalog.ID {
-	ids, all := []catalog.ID{id}, c.Types(0)
+	ids := []catalog.ID{id}
+	all := c.Types(0)
+	// The list grows during the loop, which thus reaches every depth.
 	for i := 0; i < len(ids); i++ {
 		for _, u := range all {
 			if !slices.Contains(ids, u.ID) && slices.ContainsFunc(u.Parts(), func(t *types.Type) bool { return t.UserID() == uint64(ids[i]) }) {

@@ -63,6 +63,7 @@ func Recheck(e *ddl.Statement, v *exec.Violations) error {
 		return nil
 	}
 	f := &t.ForeignKeys[i]
+	// There were too many violations to record, so the whole table is checked.
 	if v.Overflow {
 		return ForeignKey(e, t, f)
 	}
@@ -77,7 +78,8 @@ func Recheck(e *ddl.Statement, v *exec.Violations) error {
 // keyFilter returns a condition that holds for the rows of c whose values in cols are one of rows.
 func keyFilter(t *catalog.Table, cols []catalog.ColumnID, rows [][]types.Datum) string {
 	format := types.DefaultFormat()
-	format.Postgres, format.ExtraFloat = true, 3 // floats must read back exactly
+	format.Postgres = true
+	format.ExtraFloat = 3 // floats must read back exactly
 	var keys []string
 	for _, row := range rows {
 		var parts []string
@@ -109,7 +111,8 @@ func recheckUnique(e *ddl.Statement, t *catalog.Table, x *catalog.Index, v *exec
 		err := NoRows(e.Runner, query, func(values string) error {
 			err := sqlstate.New(sqlstate.UniqueViolation, "duplicate key value violates unique constraint %q", x.Name).
 				WithDetail("Key (%s)=(%s) already exists.", list, values)
-			err.Table, err.Constraint = t.Name, x.Name
+			err.Table = t.Name
+			err.Constraint = x.Name
 			return err
 		})
 		if err != nil {

@@ -37,11 +37,13 @@ func LockParents(c *lookup.Catalog, run CheckRunners, t *catalog.Table, f *catal
 			}
 			return nil
 		})
+		// A missing parent is no violation if the referencing row has been changed or deleted since.
 		if err == nil && len(missing) > 0 {
 			query, names := keyShareQuery(c, t, f.Columns, missing)
 			err = NoRows(run.Child, query+" LIMIT 1", func(key string) error {
 				err := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", t.Name, f.Name)
-				err.Table, err.Constraint = t.Name, f.Name
+				err.Table = t.Name
+				err.Constraint = f.Name
 				return err.WithDetail("Key (%s)=(%s) is not present in table %q.", names, key, parent.Name)
 			})
 		}

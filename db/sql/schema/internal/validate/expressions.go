@@ -36,7 +36,8 @@ func DefaultType(e *ddl.Statement, x tree.Expr, want *types.Type) error {
 	return err
 }
 
-// Expressions fails if a default, a computed column, a check or a partial index of the table makes no sense.
+// Expressions returns an error if a default, computed column, check or index predicate of t does
+// not compile. It previews t.
 func Expressions(e *ddl.Statement, t *catalog.Table) error {
 	if err := e.Preview(t); err != nil {
 		return err
@@ -48,5 +49,6 @@ func Expressions(e *ddl.Statement, t *catalog.Table) error {
 			}
 		}
 	}
+	// Planning an INSERT compiles all other stored expressions.
 	return e.Runner.Prepare(fmt.Sprintf("INSERT INTO [%d AS t] DEFAULT VALUES", t.ID))
 }

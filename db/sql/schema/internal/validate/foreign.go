@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
+// ForeignKey returns an error if a row of t references a missing row.
 func ForeignKey(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey) error {
 	return foreignKeyWhere(e, t, f, "true")
 }
@@ -32,10 +33,12 @@ func foreignKeyWhere(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, 
 	fail := func(values string) error {
 		err := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", t.Name, f.Name).
 			WithDetail("Key (%s)=(%s) is not present in table %q.", strings.Join(names, ", "), values, parent.Name)
-		err.Table, err.Constraint = t.Name, f.Name
+		err.Table = t.Name
+		err.Constraint = f.Name
 		return err
 	}
 	all := strings.Join(notNull, " AND ")
+	// MATCH FULL also rejects keys that are only partly NULL.
 	if f.Full {
 		some := strings.Join(notNull, " OR ")
 		err := NoRows(e.Runner, fmt.Sprintf("SELECT c.%s FROM [%d AS c] WHERE (%s) AND (%s) AND NOT (%s) LIMIT 1", strings.Join(names, ", c."), t.ID, where, some, all), fail)

@@ -78,27 +78,34 @@ func AllAcrossRegions(e *ddl.Statement, t *catalog.Table) error {
 	return nil
 }
 
+// NotNull returns an error if a row has NULL in a column.
 func NotNull(e *ddl.Statement, t *catalog.Table, c *catalog.Column) error {
+	// IS NULL would also match a composite value whose fields are all NULL.
 	return NoRows(e.Runner, fmt.Sprintf("SELECT 1 FROM [%d AS t] WHERE %s IS NOT DISTINCT FROM NULL LIMIT 1", t.ID, tree.Quote(c.Name)), func(string) error {
 		err := sqlstate.New(sqlstate.NotNullViolation, "column %q of relation %q contains null values", c.Name, t.Name)
-		err.Table, err.Column = t.Name, c.Name
+		err.Table = t.Name
+		err.Column = c.Name
 		return err
 	})
 }
 
+// Constraint runs VALIDATE CONSTRAINT.
 func Constraint(e *ddl.Statement, t *catalog.Table, c *tree.ValidateConstraint) error {
 	var err error
 	switch k := tabledesc.ConstraintNamed(t, c.Name).(type) {
 	case *catalog.Check:
-		err, k.Valid = Check(e, t, k), true
+		err = Check(e, t, k)
+		k.Valid = true
 	case *catalog.Unique:
 		var names []string
 		for _, id := range k.Columns {
 			names = append(names, t.Column(id).Name)
 		}
-		err, k.Valid = Unique(e, t, k, names), true
+		err = Unique(e, t, k, names)
+		k.Valid = true
 	case *catalog.ForeignKey:
-		err, k.Valid = ForeignKey(e, t, k), true
+		err = ForeignKey(e, t, k)
+		k.Valid = true
 	default:
 		if !slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name }) {
 			err = sqlstate.New(sqlstate.UndefinedObject, "constraint %q of relation %q does not exist", c.Name, t.Name)
@@ -109,6 +116,7 @@ func Constraint(e *ddl.Statement, t *catalog.Table, c *tree.ValidateConstraint) 
 	return err
 }
 
+// Unique returns an error if two rows violate a unique constraint on the named columns.
 func Unique(e *ddl.Statement, t *catalog.Table, u *catalog.Unique, names []string) error {
 	where := ""
 	for _, n := range names {
@@ -125,7 +133,8 @@ func Unique(e *ddl.Statement, t *catalog.Table, u *catalog.Unique, names []strin
 	})
 }
 
-// NoRows fails with what fail returns if a query finds a row, whose values it is told.
+// NoRows runs a query. If that finds a row, it returns the error that fail makes from the row's
+// values.
 func NoRows(run ddl.Runner, sql string, fail func(values string) error) error {
 	return run.Run(sql, func(b *types.Batch) error {
 		var vals []string
@@ -140,10 +149,12 @@ func NoRows(run ddl.Runner, sql string, fail func(values string) error) error {
 	})
 }
 
+// Check returns an error if a row violates a check constraint.
 func Check(e *ddl.Statement, t *catalog.Table, c *catalog.Check) error {
 	return NoRows(e.Runner, fmt.Sprintf("SELECT * FROM [%d AS %s] WHERE NOT (%s) LIMIT 1", t.ID, tree.Quote(t.Name), c.Expr), func(string) error {
 		err := sqlstate.New(sqlstate.CheckViolation, "check constraint %q of relation %q is violated by some row", c.Name, t.Name)
-		err.Table, err.Constraint = t.Name, c.Name
+		err.Table = t.Name
+		err.Constraint = c.Name
 		return err
 	})
 }
@@ -181,14 +192,16 @@ func Exclusion(e *ddl.Statement, t *catalog.Table, x *catalog.Index) error {
 	var left, on []string
 	for _, k := range x.Named() {
 		name := tree.Quote(t.Column(k.Column).Name)
-		left, on = append(left, "a."+name), append(on, fmt.Sprintf("a.%s %s b.%[1]s", name, k.Operator))
+		left = append(left, "a."+name)
+		on = append(on, fmt.Sprintf("a.%s %s b.%[1]s", name, k.Operator))
 	}
 	query := fmt.Sprintf(`WITH r AS MATERIALIZED (SELECT %s, row_number() OVER () AS crdb_internal_row FROM [%d AS %s] WHERE %s)
 		SELECT %s FROM r AS a JOIN r AS b ON %s AND a.crdb_internal_row < b.crdb_internal_row LIMIT 1`,
 		sqltext.QuoteNames(tabledesc.ColumnNames(t, tabledesc.KeyColumns(x))), t.ID, tree.Quote(t.Name), cmp.Or(x.Predicate, "true"), strings.Join(left, ", "), strings.Join(on, " AND "))
 	return NoRows(e.Runner, query, func(values string) error {
 		err := sqlstate.New(sqlstate.ExclusionViolation, "could not create exclusion constraint %q", x.Name)
-		err.Table, err.Constraint = t.Name, x.Name
+		err.Table = t.Name
+		err.Constraint = x.Name
 		return err.WithDetail("Key (%s) conflicts with another key.", values)
 	})
 }

@@ -15,15 +15,20 @@ import (
 // SetOptions sets or resets options of a view.
 func SetOptions(e *ddl.Statement, t *catalog.Table, options []tree.Option, reset bool) error {
 	for _, o := range options {
-		value, valid := strings.ToLower(o.Value), true
+		value := strings.ToLower(o.Value)
+		valid := true
 		on, err := types.ParseText(cmp.Or(value, "true"), types.BoolType, nil)
 		switch o.Name {
 		case "check_option":
-			t.View.CheckOption, valid = value, reset || value == "local" || value == "cascaded"
+			t.View.CheckOption = value
+			valid = reset || value == "local" || value == "cascaded"
 		case "security_invoker":
-			t.View.Invoker, valid = !reset && on == types.Bool(true), err == nil
+			t.View.Invoker = !reset && on == types.Bool(true)
+			valid = err == nil
 		case "security_barrier":
-			if t.View.Barrier, valid = !reset && on == types.Bool(true), err == nil; t.View.Barrier {
+			t.View.Barrier = !reset && on == types.Bool(true)
+			valid = err == nil
+			if t.View.Barrier {
 				e.Runner.Notice("security_barrier is ignored: the conditions of a query may be evaluated before those of the view")
 			}
 		default:

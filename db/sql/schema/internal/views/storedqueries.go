@@ -18,7 +18,7 @@ import (
 )
 
 // Views and policies store their queries as text. This file keeps the meaning of that text when
-// the relations that it reads change. See docs/decisions/0067.
+// the relations that it reads change. See docs/decisions/schema.md.
 
 // StoredQuery is the query of a view, or a condition of a policy.
 type StoredQuery struct {
@@ -50,9 +50,11 @@ func QueriesUsing(c *lookup.Catalog, id catalog.ID) (all []StoredQuery) {
 
 // blocks returns the error for a change that the query prevents.
 func (q *StoredQuery) blocks(verb, kind, name string) *sqlstate.Error {
-	noun, user := "view", q.Owner.Name
+	noun := "view"
+	user := q.Owner.Name
 	if q.Policy != "" {
-		noun, user = "policy", q.Policy
+		noun = "policy"
+		user = q.Policy
 	}
 	return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot %s %s %q because %s %q depends on it", verb, kind, name, noun, user).
 		WithHint("you can drop %s instead.", user)
@@ -88,7 +90,10 @@ func (e QueryEditor) editOwner(q *StoredQuery, edit func(*catalog.Table)) error 
 		edit(e.Table)
 		return nil
 	}
-	return e.EditTable(q.Owner.ID, func(t *catalog.Table) error { edit(t); return nil })
+	return e.EditTable(q.Owner.ID, func(t *catalog.Table) error {
+		edit(t)
+		return nil
+	})
 }
 
 // store saves the syntax tree of q, if it has changed.
@@ -140,19 +145,23 @@ func (e QueryEditor) ReleaseColumn(c *catalog.Column, verb string, cascade bool)
 	}
 	var readers []StoredQuery
 	for _, q := range QueriesUsing(e.Catalog, e.Table.ID) {
+		// A query cannot read a column that is newer than itself.
 		if known := q.Known[e.Table.ID]; known != 0 && c.ID >= known {
 			continue
 		}
 		// A query that this session cannot resolve may read the column.
 		uses, err := e.usesIn(&q, c.Name)
 		if err != nil || slices.ContainsFunc(uses, func(u build.RelationUse) bool { return q.readsColumn(u, c) }) {
-			if readers = append(readers, q); !cascade {
+			readers = append(readers, q)
+			if !cascade {
 				return q.blocks(verb, "column", c.Name)
 			}
 			continue
 		}
+		// Column aliases apply by position, so the alias of a dropped column has to go with it.
 		for _, u := range uses {
-			at, aliases := positionOf(u.Table, c.ID), &u.Ref.Alias.Columns
+			at := positionOf(u.Table, c.ID)
+			aliases := &u.Ref.Alias.Columns
 			if e.Job != nil && len(*aliases) > 0 {
 				return ddl.ErrWhole
 			}
@@ -186,10 +195,15 @@ func (e QueryEditor) FollowColumn(c *catalog.Column, to string) error {
 		if err != nil {
 			return q.blocks("rename", "column", c.Name).WithDetail("Its query cannot be resolved: %v.", err)
 		}
-		restoreNames, collides := keepOutputNames(q.parsed), mayCollide(q.parsed, uses, to)
+		restoreNames := keepOutputNames(q.parsed)
+		collides := mayCollide(q.parsed, uses, to)
 		for _, u := range uses {
 			refused := !e.Session.Postgres && q.Policy == "" && q.readsColumn(u, c)
-			if refused || slices.Contains(u.Readers[c.ID], nil) && q.selectsField(c.Name) || !renameReaders(u, c.ID, to, collides) {
+			if refused || slices.Contains(u.Readers[c.ID], nil) && q.selectsField(c.Name) {
+				return q.blocks("rename", "column", c.Name)
+			}
+			renamed := renameReaders(u, c.ID, to, collides)
+			if !renamed {
 				return q.blocks("rename", "column", c.Name)
 			}
 		}
@@ -205,8 +219,12 @@ func (e QueryEditor) FollowColumn(c *catalog.Column, to string) error {
 // whether it could. Where the new name could change what other names mean, the column keeps its old
 // one as an alias.
 func renameReaders(u build.RelationUse, id catalog.ColumnID, to string, collides bool) bool {
-	at, alias := positionOf(u.Table, id), &u.Ref.Alias
-	implicit := slices.ContainsFunc(u.Readers[id], func(by tree.Node) bool { _, named := by.(*tree.ColumnRef); return by != nil && !named })
+	at := positionOf(u.Table, id)
+	alias := &u.Ref.Alias
+	implicit := slices.ContainsFunc(u.Readers[id], func(by tree.Node) bool {
+		_, named := by.(*tree.ColumnRef)
+		return by != nil && !named
+	})
 	if collides || implicit || at < len(alias.Columns) {
 		for i := len(alias.Columns); i <= at; i++ {
 			alias.Columns = append(alias.Columns, u.Table.RowColumns()[i].Name)
@@ -252,7 +270,8 @@ func keepOutputNames(q *tree.Select) (restore func()) {
 	tree.Walk(q, func(n tree.Node) {
 		if core, ok := n.(*tree.SelectCore); ok {
 			for i, item := range core.Items {
-				items, names = append(items, &core.Items[i]), append(names, build.IndexColumnName(item.X))
+				items = append(items, &core.Items[i])
+				names = append(names, build.IndexColumnName(item.X))
 			}
 		}
 	})
@@ -274,7 +293,8 @@ func (e QueryEditor) FollowRelation() error {
 			return q.blocks("rename", "relation", from.Table)
 		}
 		for _, u := range uses {
-			u.Ref.Name, u.Ref.Alias.Name = to, cmp.Or(u.Ref.Alias.Name, from.Table)
+			u.Ref.Name = to
+			u.Ref.Alias.Name = cmp.Or(u.Ref.Alias.Name, from.Table)
 		}
 		restoreNames := keepOutputNames(q.parsed)
 		tree.Walk(q.parsed, func(n tree.Node) {
@@ -308,7 +328,7 @@ func DropHinting(e *ddl.Statement, t *catalog.Table, x *catalog.Index, cascade b
 	return nil
 }
 
-// HintsIndex reports that the query of a view names an index of a table.
+// HintsIndex reports whether the query of a view names an index of a table.
 func HintsIndex(view, t *catalog.Table, x *catalog.Index) (found bool) {
 	if q, err := sqltext.ParseSelect(view.View.Query); err == nil {
 		sqltext.Walk(reflect.ValueOf(q), func(n any) {
@@ -339,7 +359,7 @@ func CheckNoStandardBody(cat *lookup.Catalog, t *catalog.Table, verb, column str
 	return nil
 }
 
-// NewQuery is what a descriptor keeps of a view's query, which reads the given tables.
+// NewQuery returns the stored form of a query that uses the given descriptors.
 func NewQuery(e *ddl.Statement, q *tree.Select, uses []catalog.ID) (v *catalog.View, err error) {
 	sqltext.Walk(reflect.ValueOf(q), func(n any) {
 		switch n := n.(type) {
@@ -355,6 +375,7 @@ func NewQuery(e *ddl.Statement, q *tree.Select, uses []catalog.ID) (v *catalog.V
 	})
 	sqltext.QualifyTables(e.Catalog, q)
 	v = &catalog.View{Query: tree.String(q), DependsOn: uses, Postgres: e.Session.Postgres, Known: map[catalog.ID]catalog.ColumnID{}}
+	// Known keeps a * in the query from including columns that are added later.
 	for _, id := range uses {
 		if t, err := e.Catalog.TableByID(id); err == nil {
 			v.Known[id] = t.NextColumn
