@@ -8,7 +8,6 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
-	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
@@ -19,7 +18,7 @@ import (
 
 // ReadKnobs makes the cache use the knobs of p instead of their defaults.
 func (c *Cache) ReadKnobs(p env.Process) {
-	c.sizes = ddl.Sizes{BackfillRows: p.Knob(ddl.KnobBackfillRows), BulkAfterRows: p.Knob(ddl.KnobBulkAfter), CatalogRows: p.Knob(ddl.KnobCatalogBatch), Write: fetch.SizesOf(p)}
+	c.sizes = ddl.ReadSizes(p)
 }
 
 // Revision identifies a state of all descriptors, including uncommitted changes. It is comparable.
