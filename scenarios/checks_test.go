@@ -11,13 +11,18 @@ import (
 	"simulacrum/workloads"
 )
 
-// The page on consistency names every workload, every check that judges runs, and
-// every anomaly that the graph can find, each of which says what it is.
+// TestConsistencyPage checks that the page on verdicts and the table of workloads together name every
+// workload, check and anomaly, and that each anomaly has an explanation.
 func TestConsistencyPage(t *testing.T) {
 	raw, err := os.ReadFile(filepath.Join("..", "docs", "consistency.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
+	table, err := os.ReadFile(filepath.Join("..", "workloads", "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	raw = append(raw, table...)
 	var first []string // of each row of its tables
 	for line := range strings.SplitSeq(string(raw), "\n") {
 		if cells := strings.Split(line, "|"); len(cells) > 3 {

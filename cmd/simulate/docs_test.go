@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -12,7 +13,9 @@ import (
 
 	"gopkg.in/yaml.v3"
 
+	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/cli/output"
 )
 
 // shellWords splits a line as a shell does, up to a comment, a pipe or the next command.
@@ -49,13 +52,13 @@ func shellWords(line string) (words []string) {
 
 // variables stand for what a scheduler or a shell puts in their place.
 var variables = strings.NewReplacer("$SLURM_ARRAY_TASK_ID", "3", "$(JOB_COMPLETION_INDEX)", "3", "${{ matrix.shard }}", "3", "{}", "3",
-	"$GITHUB_SHA", "0123456789abcdef0123456789abcdef01234567", "$round", "0123456789abcdef0123456789abcdef01234567", "$corpus", "corpus/a.toml")
+	"$GITHUB_SHA", "0123456789abcdef0123456789abcdef01234567")
 
 // arguments are those of simulate in a line, also where another program starts it.
 func arguments(line string) (args []string, ok bool) {
 	words := shellWords(variables.Replace(line))
 	for i, w := range words {
-		if w == "simulate" || strings.HasSuffix(w, "/simulate") && (i == 0 || words[i-1] != "test") {
+		if w == "simulate" || strings.HasPrefix(w, "./") && strings.HasSuffix(w, "/simulate") && (i == 0 || words[i-1] != "test") {
 			args := words[i+1:]
 			if end := slices.Index(args, ":::"); end >= 0 {
 				args = args[:end]
@@ -69,7 +72,7 @@ func arguments(line string) (args []string, ok bool) {
 	return nil, false
 }
 
-// documented are the lines of code in a page, and the code in its text.
+// documented returns the lines of a page's blocks, with continued lines joined, and the code in its text.
 func documented(t *testing.T, page string) []string {
 	text, err := os.ReadFile(page)
 	if err != nil {
@@ -78,7 +81,7 @@ func documented(t *testing.T, page string) []string {
 	var lines []string
 	for i, part := range strings.Split(string(text), "```") {
 		if i%2 == 1 {
-			lines = append(lines, strings.Split(part, "\n")...)
+			lines = append(lines, strings.Split(strings.ReplaceAll(part, "\\\n", ""), "\n")...)
 			continue
 		}
 		for j, code := range strings.Split(part, "`") {
@@ -90,32 +93,103 @@ func documented(t *testing.T, page string) []string {
 	return lines
 }
 
-// Each command line of the documentation is one that the command takes.
+// TestDocumentedCommands checks the flags and paths of each command line in the documentation, in
+// blocks and in the text.
 func TestDocumentedCommands(t *testing.T) {
 	pages, err := filepath.Glob("../../docs/*.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	read := 0
-	for _, page := range append(pages, "../../README.md", "../../ARCHITECTURE.md", "../../scenarios/guests/README.md", "../../.github/workflows/ci.yml") {
+	for _, page := range append(pages, "../../README.md", "../../ARCHITECTURE.md", "../../examples/README.md", "../../scenarios/guests/README.md", "../../.github/workflows/ci.yml") {
 		lines := documented(t, page)
 		if filepath.Ext(page) == ".yml" {
 			text, _ := os.ReadFile(page)
 			lines = regexp.MustCompile(`(?m)\./simulate -.*$`).FindAllString(string(text), -1)
 		}
 		for _, line := range lines {
-			args, ok := arguments(line)
-			if !ok || len(args) == 0 || args[0][0] != '-' { // a subcommand, or a text
-				continue
+			if _, ok := arguments(line); ok {
+				read++
 			}
-			read++
-			if _, err := flags.Parse(args); err != nil {
+			if err := checkCommandLine(line); err != nil {
 				t.Errorf("%s: %s\n%v", page, line, err)
 			}
 		}
 	}
-	if read < 35 {
+	if read < 80 {
 		t.Errorf("only %d command lines were found", read)
+	}
+}
+
+// repositoryPath matches a word that names a file or a package of this repository. Samples use other
+// folders below cmd for the reader's own programs.
+var repositoryPath = regexp.MustCompile(`^(?:\./|CHECKOUT/)?((?:checker|cluster|db|examples|internal|scenarios|sim|simtest|workloads)/[\w/-]+(?:\.[a-z]+)?)$`)
+
+// checkCommandLine returns an error if a line names a path of the repository that does not exist, or
+// gives simulate a subcommand, a flag or a built-in scenario that it lacks. It runs nothing.
+func checkCommandLine(line string) error {
+	for _, word := range shellWords(line) {
+		if m := repositoryPath.FindStringSubmatch(word); m != nil {
+			if _, err := os.Stat(filepath.Join(repositoryRoot, m[1])); err != nil {
+				return err
+			}
+		}
+	}
+	args, _ := arguments(line)
+	if len(args) > 0 && args[0] == "--" { // a debugger's separator
+		args = args[1:]
+	}
+	if len(args) == 0 || args[0] == "help" {
+		return nil
+	}
+	if !strings.HasPrefix(args[0], "-") {
+		return checkSubcommand(args[0], args[1:])
+	}
+	o, err := flags.Parse(args)
+	if err != nil {
+		return err
+	}
+	for _, name := range o.Scenarios {
+		if name != "all" && filepath.Ext(name) != ".toml" && !slices.Contains(runner.Scenarios{}.Scenarios(), name) {
+			return fmt.Errorf("unknown scenario %s", name)
+		}
+	}
+	return nil
+}
+
+// checkSubcommand returns an error unless the subcommand's help names each flag among args.
+func checkSubcommand(name string, args []string) error {
+	i := slices.IndexFunc(commands, func(c subcommand) bool { return c.name == name })
+	if i < 0 {
+		return fmt.Errorf("unknown subcommand %s", name)
+	}
+	var usage bytes.Buffer
+	commands[i].run(&output.Console{Out: &usage, Err: &usage}, []string{"-help"})
+	known := append(strings.Fields(usage.String()), "-help")
+	for _, arg := range args {
+		if arg == "--" {
+			break
+		}
+		if strings.HasPrefix(arg, "-") && !slices.Contains(known, arg) {
+			return fmt.Errorf("the help of simulate %s lacks %s", name, arg)
+		}
+	}
+	return nil
+}
+
+func TestWrongCommandLines(t *testing.T) {
+	for _, line := range []string{
+		"simulate -sed 1",
+		"simulate -scenario gone",
+		"simulate -scenario examples/gone.toml",
+		"simulate gone",
+		"simulate exec -each -- npm test",
+		"dlv exec ./simulate -- -brake 1",
+		"go doc ./sim/gone",
+	} {
+		if checkCommandLine(line) == nil {
+			t.Errorf("%q is accepted", line)
+		}
 	}
 }
 
@@ -185,12 +259,7 @@ func shardsOf(t *testing.T, args []string) int {
 // The example for Kubernetes has no field that a Job lacks, and starts as many workers as the
 // sweep has shards.
 func TestKubernetesExample(t *testing.T) {
-	page, err := os.ReadFile("../../docs/fleet.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	_, text, _ := bytes.Cut(page, []byte("```yaml\n"))
-	text, _, _ = bytes.Cut(text, []byte("\n```"))
+	text := []byte(repositoryFile(t, "examples/fleet/job.yaml"))
 	decode := func(text []byte) (j job, err error) {
 		d := yaml.NewDecoder(bytes.NewReader(text))
 		d.KnownFields(true)
@@ -225,7 +294,7 @@ var sbatchOptions = map[string]*regexp.Regexp{
 // as many workers as their sweeps have shards.
 func TestSchedulerExamples(t *testing.T) {
 	arrays, parallels := 0, 0
-	for _, line := range documented(t, "../../docs/fleet.md") {
+	for _, line := range documented(t, "../../docs/property-tests.md") {
 		words := shellWords(line)
 		if len(words) < 2 {
 			continue

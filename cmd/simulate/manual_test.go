@@ -1,13 +1,12 @@
 package main
 
 import (
-	"bytes"
 	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -15,7 +14,6 @@ import (
 	"testing"
 
 	"simulacrum/internal/soak"
-	"simulacrum/simtest/run"
 )
 
 var updateManual = flag.Bool("update-manual", false, "write the current numbers into the sample output of the manual")
@@ -32,70 +30,112 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestManual runs the commands of the two pages that newcomers follow, each page in a new folder, and
-// compares their output with the samples. Commands without a sample, and the many runs of compare,
-// survive and the example store, are left to a soak run and to .ci/run.
+// TestManual checks every block of the README and the manual, as the type block describes. Each page
+// gets a new folder, in which its blocks run in order.
 func TestManual(t *testing.T) {
-	for _, page := range []string{"README.md", "docs/debugging.md"} {
-		t.Run(page, func(t *testing.T) {
+	for _, page := range manualPages(t) {
+		t.Run(strings.ReplaceAll(page.name, "/", "-"), func(t *testing.T) {
 			t.Parallel()
-			file := filepath.Join("../..", page)
-			text, err := os.ReadFile(file)
-			if err != nil {
-				t.Fatal(err)
-			}
-			lines := strings.Split(string(text), "\n")
-			examples, dir := parseExamples(lines), newcomerFolder(t)
-			if !slices.ContainsFunc(examples, func(e example) bool { return len(e.shown) > 0 }) {
-				t.Fatal("the page has no sample output")
-			}
-			for _, e := range examples {
-				isSample := e.session || len(e.shown) > 0
-				if soak.Enabled() || *updateManual || isSample && !manyRuns.MatchString(e.command) {
-					t.Run(e.command, func(t *testing.T) { e.check(t, dir, lines) })
-				}
+			r := pageRun{manualPage: page, dir: newcomerFolder(t)}
+			for i, b := range page.blocks {
+				t.Run(fmt.Sprintf("line %d", b.first), func(t *testing.T) { r.check(t, b, page.blocks[i+1:]) })
 			}
 			if *updateManual {
-				if err := os.WriteFile(file, []byte(strings.Join(lines, "\n")), 0o666); err != nil {
-					t.Fatal(err)
-				}
+				saveIn(t, repositoryRoot, page.name, strings.Join(page.lines, "\n"))
 			}
 		})
 	}
 }
 
-var (
-	// buggyExample matches the commands that run an example with a planted bug.
-	buggyExample = regexp.MustCompile(`examples/(store|booking|payments)/|simulate-out/store-`)
-	guestExample = regexp.MustCompile(`examples/(store|payments)/|simulate-out/store-`)
-	manyRuns     = regexp.MustCompile(`^simulate (compare|survive) |examples/store/|simulate-out/store-`)
-	// longSweep matches a hundred seeds or more.
-	longSweep = regexp.MustCompile(`-seeds 1-\d{3}`)
-)
+// pageRun is the state of a reader who follows one page.
+type pageRun struct {
+	manualPage
+	dir    string
+	output string // of the last command
+}
 
-// check runs the command in dir. With -update-manual it corrects the numbers in lines.
-func (e example) check(t *testing.T, dir string, lines []string) {
-	if guestExample.MatchString(e.command) && runtime.Version() != manualToolchain {
+// check checks one block by its kind. later are the blocks after it.
+func (r *pageRun) check(t *testing.T, b block, later []block) {
+	file := b.options["file"]
+	if file != "" {
+		saveIn(t, r.dir, file, b.text())
+	}
+	switch b.kind() {
+	case "from":
+		if part := missingFromSource(b.text(), repositoryFile(t, b.options["from"])); part != "" {
+			t.Errorf("%s lacks this part, or has it in another order:\n%s", b.options["from"], part)
+		}
+	case "by":
+		if !strings.Contains(repositoryFile(t, b.options["by"]), r.name) {
+			t.Errorf("%s does not read %s", b.options["by"], r.name)
+		}
+	case "file":
+		uses := func(l block) bool { return len(l.examples()) > 0 && strings.Contains(l.text(), file) }
+		if !slices.ContainsFunc(later, uses) {
+			t.Errorf("no later command uses %s", file)
+		}
+	case "toml":
+		b.checkScenario(t, r.dir)
+	case "plan":
+		b.checkPlan(t)
+	case "norun":
+		// TestDocumentedCommands checks the flags and paths.
+	default:
+		slow := b.has("slow") || b.language == "sh"
+		if !slow || soak.Enabled() || *updateManual || *updatePictures {
+			r.runCommands(t, b)
+		}
+	}
+}
+
+// runCommands runs a block's commands, and compares their output with it.
+func (r *pageRun) runCommands(t *testing.T, b block) {
+	if b.has("guest") && runtime.Version() != manualToolchain {
 		t.Skipf("%s, which compiled the sample's program, is not installed", manualToolchain)
 	}
-	script := strings.ReplaceAll(e.command, " /sweep", " sweep")
-	if longSweep.MatchString(script) {
-		script += " -budget 1s"
+	if b.has("needs") {
+		needPrograms(t, b.options["needs"])
 	}
+	exit, _ := strconv.Atoi(b.options["exit"]) // 0 without the option
+	for _, e := range withinSession(b.examples()) {
+		if e.command != "" {
+			r.output = e.run(t, r.dir, exit)
+		}
+		e.compare(t, r.output, r.lines)
+		for _, p := range pictures {
+			if *updatePictures && p.page == r.name && p.command == e.command {
+				p.take(t, r.dir)
+			}
+		}
+	}
+}
+
+// withinSession rewrites commands that begin with simulate serve: all others but the last run while
+// the server is up, as if in another terminal.
+func withinSession(examples []example) []example {
+	if len(examples) < 3 || !strings.HasPrefix(examples[0].command, "simulate serve") {
+		return examples
+	}
+	last := len(examples) - 1
+	var clients []string
+	for _, e := range examples[1:last] {
+		clients = append(clients, e.command)
+	}
+	session := example{
+		command: examples[0].command + fmt.Sprintf(serveScript, strings.Join(clients, " && ")),
+		input:   "\\set ON_ERROR_STOP on\nCREATE TABLE t (k INT PRIMARY KEY);\nINSERT INTO t VALUES (1);\n",
+	}
+	return []example{session, examples[last]}
+}
+
+// run runs the command in dir, checks its exit code, and returns its output.
+func (e example) run(t *testing.T, dir string, exit int) string {
+	script := e.command
 	switch {
 	case strings.HasPrefix(script, "simulate view"):
-		e.compare(t, viewAndFork(t, dir, script), lines)
-		return
-	case strings.HasPrefix(script, "simulate serve"):
-		needPrograms(t, "psql")
-		script += serveScript
+		return viewAndFork(t, dir, script)
 	case strings.HasPrefix(script, "simulate node -demo"):
-		needPrograms(t, "psql")
 		script += demoScript
-	case strings.Contains(script, "live-1"):
-		needPrograms(t, "psql")
-	case strings.HasSuffix(script, "npm test"):
-		needPrograms(t, "psql", "npm")
 	}
 	cmd := shellIn(dir, script)
 	cmd.Stdin = strings.NewReader(e.input)
@@ -103,31 +143,14 @@ func (e example) check(t *testing.T, dir string, lines []string) {
 	if cmd.ProcessState == nil {
 		t.Fatal(err)
 	}
-	want := run.ExitOK
-	switch {
-	case buggyExample.MatchString(e.command):
-		want = run.ExitSafety
-	case strings.HasPrefix(e.command, "simulate survive"):
-		want = run.ExitLiveness // one layout does not survive its home region
-	case strings.Contains(e.command, " -each-race "):
-		want = run.ExitVacuous // the suite has one connection
-	case strings.Contains(e.command, " -until "):
-		want = run.ExitVacuous // a run that is cut short is not judged
+	if code := cmd.ProcessState.ExitCode(); code != exit {
+		t.Fatalf("%s: exit code %d, want %d:\n%s", e.command, code, exit, out)
 	}
-	if code := cmd.ProcessState.ExitCode(); code != want {
-		t.Fatalf("exit code %d, want %d:\n%s", code, want, out)
-	}
-	if reduces := strings.Contains(e.command, " -shrink") || strings.Contains(e.command, " -explain"); reduces && want == run.ExitOK {
-		t.Error("the run passes, so there is nothing to shrink or explain")
-	}
-	if bytes.Contains(out, []byte("no such event")) {
-		t.Errorf("-why names no event:\n%s", out)
-	}
-	e.compare(t, string(out), lines)
+	return string(out)
 }
 
 // viewAndFork starts the viewer, forks the run without its power losses if it has any, as
-// debugging.md describes, and returns the viewer's output.
+// the tutorial describes, and returns the viewer's output.
 func viewAndFork(t *testing.T, dir, command string) string {
 	v := startViewer(t, dir, command)
 	var remove []string
@@ -166,13 +189,11 @@ func needPrograms(t *testing.T, names ...string) {
 	}
 }
 
-// serveScript follows simulate serve, does what the README describes, and stops the server. It
-// takes the address from the server's own output, so it connects to no other.
+// serveScript follows simulate serve, runs the clients' commands, and stops the server. They run only
+// if this server has printed the documented address, so they connect to no other.
 const serveScript = ` >serve.txt 2>&1 & server=$!
 until grep -q 'a fault' serve.txt; do kill -0 $server || { cat serve.txt; exit 1; }; sleep 0.1; done
-grep -q postgres://root@127.0.0.1:15430/defaultdb serve.txt &&
-  psql -X postgres://root@127.0.0.1:15430/defaultdb -c 'CREATE TABLE t (k INT PRIMARY KEY)' -c 'INSERT INTO t VALUES (1)' &&
-  simulate fault 'crash region:us-east for 20s'
+grep -q postgres://root@127.0.0.1:15430/defaultdb serve.txt && %s
 used=$?
 kill $server; wait $server && exit $used`
 
@@ -201,7 +222,6 @@ func newcomerFolder(t *testing.T) string {
 	for name, target := range map[string]string{
 		"bin/simulate":             self,
 		"examples":                 filepath.Join(root, "examples"),
-		"mine.toml":                filepath.Join(root, "scenarios/files/calm.toml"),
 		"store/latest/history.edn": filepath.Join(root, "cmd/simulate/testdata/jepsen-append.edn"),
 	} {
 		create(name, func(path string) error { return os.Symlink(target, path) })
@@ -209,7 +229,6 @@ func newcomerFolder(t *testing.T) string {
 	for name, text := range map[string]string{
 		"go.mod":       "module example.test/mine\n\ngo 1.26\n",
 		"mine_test.go": "package mine\n\nimport \"testing\"\n\nfunc TestEmpty(*testing.T) {}\n",
-		"package.json": `{"scripts": {"test": "until psql -X $DATABASE_URL -c 'CREATE TABLE IF NOT EXISTS t (k INT PRIMARY KEY)' -c 'UPSERT INTO t VALUES (1)'; do :; done"}}`,
 	} {
 		create(name, func(path string) error { return os.WriteFile(path, []byte(text), 0o666) })
 	}

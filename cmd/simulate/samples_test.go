@@ -9,45 +9,51 @@ import (
 
 // example is a command in a page of the manual.
 type example struct {
-	command string
+	command string // "": the lines show more output of the previous command
 	input   string // typed at the SQL prompt
-	session bool   // it follows a "$", as part of a sample session
 	shown   []int  // indexes of the page's lines that show its output
 }
 
 var (
-	commandLine  = regexp.MustCompile(`^(?:\$ )?(simulate .*?)(?: +#.*)?$`)
-	promptLine   = regexp.MustCompile(`^(?:n\d \w+=>|T\+[\d.]+s>) (.*)`)
-	tableCommand = regexp.MustCompile("`(simulate [^`]*)`")
+	promptLine      = regexp.MustCompile(`^(?:n\d \w+=>|T\+[\d.]+s>) (.*)`)
+	trailingComment = regexp.MustCompile(` +# .*$`)
 )
 
-// parseExamples returns the commands in a page's tables and code blocks. Other lines of a block are
-// input or output of the last command, also of one in an earlier block. Blocks that name a language
-// are illustrations, and are ignored.
-func parseExamples(lines []string) (examples []example) {
-	fence := ""
-	for i, line := range lines {
-		command, prompt := commandLine.FindStringSubmatch(line), promptLine.FindStringSubmatch(line)
-		switch {
-		case strings.HasPrefix(line, "```") && fence == "":
-			fence = line
-		case strings.HasPrefix(line, "```"):
-			fence = ""
-		case fence == "" && strings.HasPrefix(line, "|"):
-			for _, m := range tableCommand.FindAllStringSubmatch(line, -1) {
-				examples = append(examples, example{command: m[1]})
-			}
-		case fence != "```", strings.TrimSpace(strings.ReplaceAll(line, "...", "")) == "":
-		case strings.HasPrefix(line, "go "), strings.HasPrefix(line, "psql "): // other programs
-		case command != nil:
-			examples = append(examples, example{command: command[1], session: line[0] == '$'})
-		case len(examples) == 0:
-			examples = append(examples, example{command: "false # output without a command", shown: []int{i}})
-		case prompt != nil:
-			examples[len(examples)-1].input += prompt[1] + "\n"
-		default:
-			last := &examples[len(examples)-1]
-			last.shown = append(last.shown, i)
+// examples returns the commands that TestManual runs for a block.
+func (b block) examples() []example {
+	switch b.kind() {
+	case "sql":
+		return []example{{command: "simulate sql", input: b.text()}}
+	case "sh":
+		var examples []example
+		for _, line := range b.lines {
+			examples = append(examples, example{command: trailingComment.ReplaceAllString(line, "")})
+		}
+		return examples
+	case "console":
+		return b.session()
+	}
+	return nil
+}
+
+// session returns the commands of a console block, each with its input and output.
+func (b block) session() (examples []example) {
+	for i, line := range b.lines {
+		if command, ok := strings.CutPrefix(line, "$ "); ok {
+			examples = append(examples, example{command: trailingComment.ReplaceAllString(command, "")})
+			continue
+		}
+		if strings.TrimSpace(strings.ReplaceAll(line, "...", "")) == "" {
+			continue
+		}
+		if len(examples) == 0 {
+			examples = append(examples, example{})
+		}
+		last := &examples[len(examples)-1]
+		if prompt := promptLine.FindStringSubmatch(line); prompt != nil {
+			last.input += prompt[1] + "\n"
+		} else {
+			last.shown = append(last.shown, b.first+i)
 		}
 	}
 	return examples
@@ -95,9 +101,17 @@ func samplePattern(sample string, loose bool) *regexp.Regexp {
 }
 
 func TestParseExamples(t *testing.T) {
-	page := "```\ngo install\n$ simulate sql  # a prompt\nn1 db=> SELECT 1;\n1\n...\n```\ntext\n```text\nignored\n```\n```\nmore\n```\n| run | `simulate -seed 1` |"
-	want := []example{{"simulate sql", "SELECT 1;\n", true, []int{4, 12}}, {command: "simulate -seed 1"}}
-	if got := parseExamples(strings.Split(page, "\n")); !reflect.DeepEqual(got, want) {
+	page := "```console\nmore\n$ simulate sql  # a prompt\nn1 db=> SELECT 1;\n1\n...\n```\ntext\n```sh norun\nsbatch\n```\n```sh\nsimulate -seed 1\n```"
+	blocks, err := parseBlocks(strings.Split(page, "\n"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []example
+	for _, b := range blocks {
+		got = append(got, b.examples()...)
+	}
+	want := []example{{shown: []int{1}}, {"simulate sql", "SELECT 1;\n", []int{4}}, {command: "simulate -seed 1"}}
+	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 }

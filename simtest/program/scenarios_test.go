@@ -5,17 +5,19 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"simulacrum/checker/history"
+	"simulacrum/sim/env"
+	"simulacrum/simtest"
+	"simulacrum/simtest/run"
 )
 
-// The scenarios of public programs take too long to build here. Each still reads, and a page names it.
+// TestPublicScenarios checks that each scenario of a public program loads, and that the folder's README
+// names it. The programs take too long to build here.
 func TestPublicScenarios(t *testing.T) {
-	var pages string
-	for _, name := range []string{"guests.md", "programs.md"} {
-		text, err := os.ReadFile(filepath.Join("../../docs", name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		pages += string(text)
+	page, err := os.ReadFile("../../scenarios/guests/README.md")
+	if err != nil {
+		t.Fatal(err)
 	}
 	files, err := filepath.Glob("../../scenarios/guests/*.toml")
 	if err != nil || len(files) == 0 {
@@ -25,8 +27,40 @@ func TestPublicScenarios(t *testing.T) {
 		if _, err := Load(file); err != nil {
 			t.Error(err)
 		}
-		if name := filepath.Base(file); !strings.Contains(pages, "`"+name+"`") {
-			t.Errorf("docs/programs.md does not name %s", name)
+		if name := filepath.Base(file); !strings.Contains(string(page), "`"+name+"`") {
+			t.Errorf("scenarios/guests/README.md does not name %s", name)
 		}
+	}
+}
+
+// TestDocumentedEvents feeds the manual's sample of a client program's output into a history.
+func TestDocumentedEvents(t *testing.T) {
+	page, err := os.ReadFile("../../docs/guests.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, sample, _ := strings.Cut(string(page), "```json by=simtest/program/scenarios_test.go\n")
+	sample, _, _ = strings.Cut(sample, "```")
+	var accepted int
+	system := &simtest.System{
+		Name: "sample",
+		Node: func(env.Task, env.Env) error { return nil },
+		Client: func(_ env.Task, c *simtest.Client) error {
+			e := events{client: c, open: map[int64]*history.Op{}}
+			for line := range strings.Lines(sample) {
+				if err := e.event(line); err != nil {
+					t.Errorf("%s: %v", line, err)
+					return nil
+				}
+				accepted++
+			}
+			return nil
+		},
+	}
+	if _, err := (simtest.Systems{system}).Run(run.Request{Scenario: system.Name, Seed: 1}); err != nil {
+		t.Fatal(err)
+	}
+	if accepted == 0 {
+		t.Error("the page has no sample")
 	}
 }

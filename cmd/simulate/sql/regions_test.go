@@ -6,17 +6,18 @@ import (
 	"testing"
 )
 
-// TestRegionsPage runs the statements of docs/regions.md with default knobs. The plans must be those
-// on the page, and the ranges must be placed as it says.
+// TestRegionsPage runs the multi-region samples of docs/sql.md with default knobs. The plan must be
+// that on the page, and the ranges must be placed as it says.
 func TestRegionsPage(t *testing.T) {
-	page, err := os.ReadFile("../../../docs/regions.md")
+	page, err := os.ReadFile("../../../docs/sql.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 	var script string
 	var planLines []string
-	for i, block := range strings.Split(string(page), "```") {
-		if i%2 == 0 {
+	for _, block := range strings.Split(string(page), "```") {
+		block, ours := strings.CutPrefix(block, "sql by=cmd/simulate/sql/regions_test.go\n")
+		if !ours {
 			continue
 		}
 		for line := range strings.Lines(block) {
@@ -27,7 +28,7 @@ func TestRegionsPage(t *testing.T) {
 			}
 		}
 	}
-	if len(planLines) < 10 {
+	if len(planLines) < 4 {
 		t.Fatalf("the page has only %d lines of plans", len(planLines))
 	}
 	for _, seed := range []string{"1", "2", "3"} {
