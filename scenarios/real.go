@@ -42,7 +42,7 @@ func (r *Resolved) needsSimulator(hosts cluster.HostFactory) string {
 	case s.Application != nil || s.Outside != "":
 		return "its programs run in the simulator; use simulate node -demo 3 for real ones"
 	case s.Upgrade != nil:
-		return "its nodes change their builds; docs/upgrades.md describes how to upgrade real ones"
+		return "its nodes change their builds; docs/nodes.md describes how to upgrade real ones"
 	case s.testsLayer(), slices.Contains([]string{replay.Name, "domiciling", "mixed-levels"}, s.Workload.Name):
 		return "the workload " + s.Workload.Name + " is judged by looking into nodes"
 	case slices.Contains([]string{"optimizer", "alternatives", "query-model"}, s.Workload.Name):

@@ -9,6 +9,33 @@
 // is shared in proportion. The simulator, the workloads and the checkers are not counted.
 // System calls are timed in a loop. coldFactor and the price of a context switch are fitted with
 // "simulate experiment model -quick". TPC-C is left out, so that it can test the prices.
+//
+// # Extrapolation to 5 PB
+//
+// This is a calculation from the default knobs and the measured prices. Nothing of this size has
+// been simulated.
+//
+// 5 PB in ranges of 512 MiB are 9.3 million ranges and 28 million replicas. At 10 TB per node that
+// takes 1,500 nodes, with 18,600 replicas each.
+//
+//   - pings, if all nodes are connected: 6,000 messages/s per node; 8 % of a core, mostly for
+//     system calls.
+//   - periodic placement checks: 10 leases/s per node, and each reads 1,500 store descriptors; 2.5
+//     % of a core.
+//   - placement checks after an event: up to 330 leases/s per node, in one batch each second, for
+//     19 s; 1.2 % of a core.
+//   - liveness heartbeats: 500 writes/s, all to one range; 31 % of a core over its replicas, at 630
+//     µs each.
+//   - range descriptors: 9.3 million of about 100 bytes; 1 GB in the meta ranges.
+//   - range lookups, until every gateway has used every range: at least 1.7 billion, of 8
+//     descriptors each; 33 core-hours at 70 µs each.
+//
+// Costs per node stay small. What would break first is the first range, because its work does not
+// spread: one leaseholder serves all liveness records, the catalog and, until the meta ranges
+// split, all range lookups. It already limits how fast the 48 slow nodes of sysbench-scaling start.
+// Every schema change makes all 1,500 nodes read the catalog and take new leases, and the placement
+// of all tables is one value that is gossiped to every node. Replacing a dead node copies 10 TB:
+// about two minutes if all nodes send two snapshots at 32 MiB/s.
 package main
 
 import (

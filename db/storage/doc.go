@@ -12,7 +12,7 @@
 //	NNNNNN.log (removed when the manifest has its contents in tables)
 //
 // Tables may have Bloom filters and compressed blocks, compaction is leveled or tiered, and Encrypt
-// puts all files behind package crypt. Knobs select these; docs/storage.md describes them.
+// puts all files behind package crypt. Knobs select these; simulate -list knobs describes them.
 //
 // What is too large for one record, or for memory, is written to a table first and
 // committed by naming that (Stage).
@@ -49,4 +49,32 @@
 // it removes anything or creates a log; so what Open shows is durable, a crash
 // during recovery finds the same logs again, and records behind a tear can never
 // come back to life under new ones.
+//
+// # Compaction and stalls
+//
+// Leveled compaction leaves large tables of the output level in place if no merged key falls into
+// them, so a load in key order does not rewrite earlier rows.
+//
+// Tiered compaction treats each level as one sorted run, and merges a run only when the newer ones
+// together reach its size. It merges all runs when the newer ones exceed twice the oldest. On a
+// nearly full disk it follows the leveled rules, which need less space.
+//
+// While level 0 is over its limit and a compaction is running, each log sync waits for it, at most
+// storage.stall.max, and the rate limit is lifted.
+//
+// # Damage
+//
+// The checksum of every block and log record starts from its file number and offset, so an intact
+// block that is read from the wrong place is an error. With the scrubber on, damage is contained by
+// its place:
+//
+//   - index, filter or footer of a table: the table is rewritten from the copy in memory.
+//   - a data block: Requests that need the block fail and are retried. Each replica with keys in it
+//     gives up its lease and is removed from its range, and the block is dropped. The allocator
+//     then adds a new replica. Other ranges keep serving.
+//   - a block with the store's own keys, or one that Raft must read; a block that is not repaired
+//     within a minute: the store fails, as it does for all damage without the scrubber.
+//
+// A replica is removed only if its range has two other voters and all of them are live. Compaction
+// pauses until the block is dropped.
 package storage

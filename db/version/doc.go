@@ -8,5 +8,5 @@
 //
 // Fault model: nodes activate a version at different moments, and may crash in between. So a node may
 // receive a new form before its own gate opens, and old forms remain in Raft logs and in earlier
-// versions of keys. docs/upgrades.md describes how to change a format.
+// versions of keys. CONTRIBUTING.md describes how to change a format.
 package version

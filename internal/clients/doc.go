@@ -5,4 +5,7 @@
 //	CLIENTS=all go test ./internal/clients -timeout 60m   # all; or names: CLIENTS=sysbench,jdbc
 //
 // Programs that come as Go modules are built in a scratch folder, as modules of their own: CLIENTS_DIR, or the user's cache.
+//
+// The script suites runs the test suites of pgx and lib/pq. Their tests that fail need missing
+// types, rules, weak isolation levels, or PostgreSQL's timing of errors.
 package clients

@@ -20,7 +20,7 @@ import (
 const remedy = `Older builds exchange and store these formats, so recorded samples must keep passing.
 To change or add a format, add a gate in db/version and write the new form only behind it.
 Then record samples for the new version: run this test with FORMATS=add.
-For a field that is never encoded, call Suite.Skip. See docs/upgrades.md and go doc ./internal/formats.`
+For a field that is never encoded, call Suite.Skip. See CONTRIBUTING.md and go doc ./internal/formats.`
 
 // Suite checks the samples of one package at one version.
 type Suite struct {

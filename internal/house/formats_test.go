@@ -51,7 +51,7 @@ func TestFormats(t *testing.T) {
 			sampled, listed := unseen[name]
 			if delete(unseen, name); !listed {
 				t.Errorf("%s: %s is a new encoder. If nodes store or exchange its output, add a gate in db/version and a sample "+
-					"for the new version. Then list it in internal/formats/testdata/encoders.txt. See docs/upgrades.md.",
+					"for the new version. Then list it in internal/formats/testdata/encoders.txt. See CONTRIBUTING.md.",
 					load(t).Position(decl.Pos()), name)
 			} else if sampled {
 				scan.findConstants(p, decl)

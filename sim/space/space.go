@@ -5,6 +5,25 @@
 // its runs, and simulate -spaces lists the cells that are still empty.
 //
 // Counting draws no random numbers and schedules no events, so it never changes a run.
+//
+// A node or client declares a space with its env.Env, and fills a cell with one value for each
+// axis:
+//
+//	calls := space.Of(e).Counter(&space.Space{
+//		Name: "calls",
+//		Axes: []space.Axis{
+//			{Name: "last outcome", Open: true}, // runs add the values
+//			{Name: "call", Values: []string{"get", "put", "commit"}},
+//		},
+//		Impossible: []space.Exclusion{
+//			{Where: map[string][]string{"last outcome": {"committed"}, "call": {"commit"}}, Reason: "the handle is closed"},
+//		},
+//	})
+//	calls.Fill(lastOutcome, "get")
+//
+// Outside of the simulator the counter is nil and counts nothing. Derive the values of an axis from
+// the code where possible, so that a new method or operator shows up as empty cells. A cell that is
+// filled although it is declared impossible is always reported.
 package space
 
 import (

@@ -13,4 +13,17 @@
 // Fault model: that of package simtest/world. A program that exits is restarted a second
 // later. A panic, a deadlock or a failure status is a violation, unless a fault explains it or
 // the scenario allows it.
+//
+// # Drawn faults
+//
+// Seeds draw faults at the probes by themselves, among them the start of any sync, and a kind of
+// log line that the node has written at most once before. Half of the seeds also draw some of the
+// following, as far as families and kinds allow:
+//
+//   - crashes, power losses, pauses, partitions and holds at the three wildcards;
+//   - a hold at any function followed by a crash or a power loss, every few seconds;
+//   - power losses while the disks are slow.
+//
+// A fifth of the seeds have only power losses, eight at each probe. The frequent probes soon use
+// theirs up, and the program then runs long enough to reach rare work such as a compaction.
 package program

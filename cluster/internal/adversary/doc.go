@@ -13,4 +13,20 @@
 //
 // Fault model: messages are delayed, lost and repeated, nodes crash and lose power, and clocks step
 // within the maximum offset. No other faults may be injected, because they could stall a round.
+//
+// The check adversary replays each attempt on the versions that the Raft logs have committed:
+//
+//   - Each read agrees with the versions at its timestamp, even if its transaction aborts. A
+//     serializable transaction also agrees with those at its commit timestamp.
+//   - The versions are exactly the writes of committed transactions. A definite error has no
+//     effect, and a commit is below its deadline.
+//   - A read sees all that was acknowledged before its transaction began, and replicated locks keep
+//     writers out.
+//   - All clients finish within 40 s of the last fault.
+//
+// Clients send DeleteRange without limits, because a repetition of a limited one can also delete
+// keys of its resume span.
+//
+// Moves are not part of the fault plan, so -shrink cannot remove them. A violation lists the last
+// 150 steps in -json.
 package adversary

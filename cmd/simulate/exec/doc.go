@@ -10,4 +10,16 @@
 // determines the faults, but not the suite's timing: only the recording repeats a run exactly.
 //
 // Most tests fail on any injected error, so each failed run is classified: see diagnose.
+//
+// A control run gives the interrupted commit the opposite outcome. The first of these observations
+// that applies decides the class:
+//
+//   - no client received an error or lost its connection: unexplained.
+//   - the control run passes, so the data made the difference: finding if the failure repeats,
+//     otherwise unexplained.
+//   - the program retried all that was interrupted, and the command still fails: the same.
+//   - the program neither retried after an injected 40001 nor printed it: unexplained.
+//   - after a crash, a partition or dropped connections, the suite ran as many statements and
+//     commits as without faults: unexplained.
+//   - anything else: error reached the caller.
 package exec

@@ -115,7 +115,7 @@ func (c *comparison) formats(t *types.Type, s string) {
 	theirs := c.conn.PgConn().ExecParams(c.t.Context(), fmt.Sprintf("SELECT x, x FROM CAST($1 AS %s) AS x", t), [][]byte{[]byte(s)}, nil, nil, []int16{0, 1}).Read()
 	d, err := types.ParseText(s, t, c.context.Format())
 	if err != nil || theirs.Err != nil {
-		// PostgreSQL reads these two sloppily; docs/sql-types.md lists that.
+		// PostgreSQL reads these two sloppily; docs/sql.md lists that.
 		sloppy := t == types.LTxtQueryType || t.Internal() == "macaddr"
 		if err == nil || sqlstate.CodeOf(err) == sqlstate.Internal || theirs.Err == nil && !sloppy {
 			c.t.Errorf("%q::%s: %v, PostgreSQL %v", s, t, err, theirs.Err)

@@ -7,6 +7,10 @@
 //
 // When the stream breaks the connection is over, and with it its transaction. Whether a commit that was on its way took
 // effect is unknown then (08007); all that was not committed has no effect.
+//
+// Histories need commit timestamps, so a client of the PostgreSQL protocol sends the startup option
+// _pq_.report_commits. The server then reports gateway and commit_timestamp in ParameterStatus
+// messages.
 package client
 
 import (

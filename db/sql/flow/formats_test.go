@@ -97,7 +97,7 @@ func sampleValues(t *testing.T) map[string]*types.Vec {
 	add("folded", types.StringType.WithCollation(&types.Collation{Name: "ci", Locale: "und-u-ks-level2", Nondeterministic: true}), "Äb")
 	for i := range 256 {
 		if f := types.Family(i); !covered[f] && (f < types.NumFamilies || f.IsCanonical() || f.Definition() != nil) {
-			t.Errorf("type family %d has no sample: add a gate in db/version, and values to sampleTexts (see docs/upgrades.md)", f)
+			t.Errorf("type family %d has no sample: add a gate in db/version, and values to sampleTexts (see CONTRIBUTING.md)", f)
 		}
 	}
 	return values
@@ -107,7 +107,7 @@ func wantSameValue(t *testing.T, sample string, typ *types.Type, got, want types
 	t.Helper()
 	format := new(types.DefaultFormat())
 	if (got == nil) != (want == nil) || want != nil && types.FormatText(got, typ, format) != types.FormatText(want, typ, format) {
-		t.Errorf("sample %q decodes to %v, want %v (see docs/upgrades.md)", sample, got, want)
+		t.Errorf("sample %q decodes to %v, want %v (see CONTRIBUTING.md)", sample, got, want)
 	}
 }
 

@@ -11,4 +11,16 @@
 // Keys overstate what a query depends on, since a scan reads rows that its filter rejects. Find
 // therefore uses keys only to select candidates. It then has each query evaluated on its snapshot,
 // with and without the other transaction's writes, and drops the candidate if the results are equal.
+//
+// A connection is held before these statements, to find these races:
+//
+//   - a write or a locking read that is not the first statement of its request: lost updates,
+//     check-then-act races, deadlocks.
+//   - a later query in a transaction, or one on a table that the request has written: inconsistent
+//     reads.
+//   - the commit of a transaction that writes or locks: INSERT ... WHERE NOT EXISTS, commits out of
+//     sequence order.
+//
+// One connection is held at a time, and never in a transaction with DDL. After a hold expires,
+// twice as many arrivals pass before the next. Find examines the first 500 overlaps of each group.
 package race

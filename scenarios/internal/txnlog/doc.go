@@ -6,4 +6,9 @@
 //
 // The package only observes. It cannot see the program's intent: an equal transaction counts as a
 // retry only if the run without faults does not account for it.
+//
+// A name lists the first four kinds of writes, or the queries if there are no writes. Printed names
+// end with a digest such as #82608f, which distinguishes different statements on the same tables,
+// and a poll that found rows from one that did not. Names ignore values, schemas, and the numbered
+// parts of identifiers with four or more digits.
 package txnlog
