@@ -20,6 +20,8 @@ type testLimits struct {
 	first  []guest.Limit              // of each test that reached any
 	states map[string]guest.TestState // by test; looked up only
 	failed []string
+
+	passed, skipped int
 }
 
 // reached implements guest.Config.Limit.
@@ -40,7 +42,13 @@ func (t *testLimits) setState(test string, state guest.TestState) {
 	if t.states[test] == guest.TestFailed {
 		return
 	}
-	if t.states[test] = state; state == guest.TestFailed {
+	t.states[test] = state
+	switch state {
+	case guest.TestPassed:
+		t.passed++
+	case guest.TestSkipped:
+		t.skipped++
+	case guest.TestFailed:
 		t.failed = append(t.failed, test)
 	}
 }
@@ -86,6 +94,7 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 		if excused && reruns < maxTestReruns && !slices.ContainsFunc(blocking, func(l guest.Limit) bool { return l.Test == "" }) {
 			continue
 		}
+		r.NoTests = r.NoTests || limits.skipped > 0 && limits.passed == 0 && len(limits.failed) == 0
 		r.addLimits(blocked, excused)
 		for _, l := range limits.first {
 			if limits.states[l.Test] == guest.TestSkipped {

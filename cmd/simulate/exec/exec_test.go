@@ -252,3 +252,9 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 		t.Errorf("only these kinds were drawn: %v", seen)
 	}
 }
+
+// A fault that is injected must not hide another that never is.
+func TestEveryGivenFaultMustHappen(t *testing.T) {
+	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-fault", "cut after commit 1", "-fault", "error 40001 at statement 99")...)
+	expect(t, code, run.ExitVacuous, printed, "needs the fault `error 40001 at statement 99`")
+}

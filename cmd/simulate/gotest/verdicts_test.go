@@ -55,6 +55,10 @@ func (b binary) expect(t *testing.T, args string, exit int, pattern string) stri
 
 func TestVerdicts(t *testing.T) {
 	b := compile(t, "-cover", "./testdata/verdicts")
+	t.Run("skips", func(t *testing.T) {
+		b.expect(t, "-run SkipsItself", run.ExitVacuous, `no test ran`)
+		b.expect(t, "-run SkipsItself|EndsLate", run.ExitOK, `^ok`)
+	})
 	t.Run("leaks", func(t *testing.T) {
 		b.expect(t, "-run OneLeak -seeds 1-2", run.ExitOK, `^note: seed 1: a goroutine .* blocked for ever.*\[chan send, for ever\].*fetch.go:9\nok  \tpkg\t0\.0`)
 		b.expect(t, "-run OneLeak -leaks", run.ExitSafety, `--- FAIL: goroutines: .*fetch.go:9 is blocked for ever`)

@@ -43,3 +43,5 @@ func TestParallel(t *testing.T) {
 		t.Run("", func(t *testing.T) { t.Parallel(); time.Sleep(time.Second) })
 	}
 }
+
+func TestSkipsItself(t *testing.T) { t.Skip("its server is missing") }
