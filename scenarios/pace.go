@@ -29,7 +29,7 @@ type Pace struct {
 	Bursts    []Duration `toml:"bursts,omitempty"`
 	BurstSize int        `toml:"burst-size,omitzero"`
 	// StopEarly stops the clients before the scenario's duration once recovery is proven.
-	StopEarly bool `toml:"stop-early,omitempty"`
+	StopEarly bool `toml:"stop-early,omitempty" effect:"event"`
 }
 
 const (

@@ -28,12 +28,12 @@ import (
 // Pgbench configures the workload "pgbench": see driver.Pgbench. Load copies the files into the
 // scenario, so that a pinned or shrunk scenario is complete wherever it is stored.
 type Pgbench struct {
-	Schema      string                     `toml:"schema,omitempty"`      // a file, relative to the scenario's
-	SchemaText  SQLText                    `toml:"schema-text,omitempty"` // if given, Schema is only a name
-	MaxTries    int                        `toml:"max-tries,omitzero"`
-	AllowErrors []string                   `toml:"allow-errors,omitempty"`
+	Schema      string                     `toml:"schema,omitempty" effect:"file"` // a file, relative to the scenario's
+	SchemaText  SQLText                    `toml:"schema-text,omitempty"`          // if given, Schema is only a name
+	MaxTries    int                        `toml:"max-tries,omitzero" effect:"limit"`
+	AllowErrors []string                   `toml:"allow-errors,omitempty" effect:"event"`
 	Schedule    []string                   `toml:"schedule,omitempty"` // such as "T+7.2s c1 seed=42 book.sql"
-	Variables   map[string]PgbenchVariable `toml:"variables,omitempty"`
+	Variables   map[string]PgbenchVariable `toml:"variables,omitempty" effect:"event"`
 	Scripts     []PgbenchScript            `toml:"script"`
 
 	files []string // that Load has read
@@ -41,9 +41,9 @@ type Pgbench struct {
 
 // PgbenchScript is one transaction script.
 type PgbenchScript struct {
-	File   string  `toml:"file"`           // relative to the scenario's
-	Weight *int    `toml:"weight"`         // omitted: 1
-	Text   SQLText `toml:"text,omitempty"` // if given, File is only a name
+	File   string  `toml:"file" effect:"file"`   // relative to the scenario's
+	Weight *int    `toml:"weight" effect:"draw"` // omitted: 1
+	Text   SQLText `toml:"text,omitempty"`       // if given, File is only a name
 }
 
 // PgbenchVariable is the value of a variable, written as a TOML string, number or boolean.

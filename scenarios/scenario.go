@@ -90,26 +90,26 @@ type Placement struct {
 
 // Workload is what clients do.
 type Workload struct {
-	Name       string       `toml:"name"`                // of package workloads
-	Keys       int          `toml:"keys"`                // registers
-	Counters   int          `toml:"counters"`            // counters
-	Hot        int          `toml:"hot"`                 // of each, how many are hot
-	HotPercent int          `toml:"hot-percent"`         // of the operations go to hot keys
-	Think      Duration     `toml:"think"`               // mean pause after an answer; "0s": none, a closed loop
-	Mix        Mix          `toml:"mix"`                 // weights of operations on registers
-	Registers  int          `toml:"registers"`           // weights of the parts of "mixed"
-	Increments int          `toml:"increments"`          //
-	Sets       int          `toml:"sets"`                //
-	Txn        Txn          `toml:"txn"`                 // what transactions consist of, in workloads that have them
-	SQL        bool         `toml:"sql"`                 // transactions are SQL statements on a table with two indexes, read by either
-	Timeout    Duration     `toml:"client-timeout"`      // of a client for one request
-	Fixture    bool         `toml:"fixture,omitempty"`   // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
-	TPCC       TPCC         `toml:"tpcc,omitempty"`      // size and pace of "tpcc"
-	YCSB       YCSB         `toml:"ycsb,omitempty"`      // size and mixture of "ycsb"
-	Sysbench   Sysbench     `toml:"sysbench,omitempty"`  // size and scripts of "sysbench"
-	Replay     SerialReplay `toml:"replay,omitempty"`    // mixture of "replay"
-	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`   // schema and scripts of "pgbench"
-	OpenLoop   OpenLoop     `toml:"open-loop,omitempty"` // a rate of requests, in place of think
+	Name       string       `toml:"name"`                             // of package workloads
+	Keys       int          `toml:"keys"`                             // registers
+	Counters   int          `toml:"counters"`                         // counters
+	Hot        int          `toml:"hot" effect:"draw"`                // of each, how many are hot
+	HotPercent int          `toml:"hot-percent" effect:"draw"`        // of the operations go to hot keys
+	Think      Duration     `toml:"think"`                            // mean pause after an answer; "0s": none, a closed loop
+	Mix        Mix          `toml:"mix" effect:"draw"`                // weights of operations on registers
+	Registers  int          `toml:"registers" effect:"draw"`          // weights of the parts of "mixed"
+	Increments int          `toml:"increments" effect:"draw"`         //
+	Sets       int          `toml:"sets" effect:"draw"`               //
+	Txn        Txn          `toml:"txn" effect:"draw"`                // what transactions consist of, in workloads that have them
+	SQL        bool         `toml:"sql" effect:"draw"`                // transactions are SQL statements on a table with two indexes, read by either
+	Timeout    Duration     `toml:"client-timeout" effect:"limit"`    // of a client for one request
+	Fixture    bool         `toml:"fixture,omitempty"`                // the cluster starts with the tables of "tpcc", "sysbench" or "ycsb"
+	TPCC       TPCC         `toml:"tpcc,omitempty" effect:"draw"`     // size and pace of "tpcc"
+	YCSB       YCSB         `toml:"ycsb,omitempty" effect:"draw"`     // size and mixture of "ycsb"
+	Sysbench   Sysbench     `toml:"sysbench,omitempty" effect:"draw"` // size and scripts of "sysbench"
+	Replay     SerialReplay `toml:"replay,omitempty" effect:"draw"`   // mixture of "replay"
+	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`                // schema and scripts of "pgbench"
+	OpenLoop   OpenLoop     `toml:"open-loop,omitempty"`              // a rate of requests, in place of think
 
 	// RootPassword makes the cluster require passwords from outside programs, and is that of root.
 	RootPassword string `toml:"root-password,omitempty"`

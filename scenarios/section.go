@@ -18,14 +18,14 @@ type section struct {
 	Outside   string   `toml:"outside,omitempty"`
 	Without   []string `toml:"without,omitempty"`
 	Always    []string `toml:"always,omitempty"`
-	Dialect   string   `toml:"dialect,omitempty"`
+	Dialect   string   `toml:"dialect,omitempty" effect:"event"`
 	Isolation string   `toml:"isolation,omitempty"`
-	Epoch     int64    `toml:"epoch,omitzero"`
+	Epoch     int64    `toml:"epoch,omitzero" effect:"event"`
 	Topology  struct {
 		Ranges           int         `toml:"ranges"`
 		Replicas         int         `toml:"replicas"`
-		Constraints      []string    `toml:"constraints,omitempty"`
-		LeasePreferences []string    `toml:"lease-preferences,omitempty"`
+		Constraints      []string    `toml:"constraints,omitempty" effect:"event"`
+		LeasePreferences []string    `toml:"lease-preferences,omitempty" effect:"event"`
 		Survive          string      `toml:"survive,omitempty"`
 		Home             string      `toml:"home,omitempty"`
 		Placements       []Placement `toml:"placement,omitempty"`
@@ -39,7 +39,7 @@ type section struct {
 		Always     []string `toml:"always,omitempty"`
 	} `toml:"checks"`
 	Upgrade *Upgrade `toml:"upgrade"`
-	Races   *Races   `toml:"races,omitempty"`
+	Races   *Races   `toml:"races,omitempty" effect:"event"`
 	Pace    *Pace    `toml:"pace,omitempty"` // nil if it has no keys, so that it is not printed
 	Draws   struct {
 		Pace bool `toml:"pace,omitempty"`

@@ -16,7 +16,8 @@ var _ spec.Warner = (*section)(nil)
 func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 	w := c.Workload
 	if s.Vary.Choices == nil { // an option may select another workload
-		w.warnOfOtherWorkloads(s)
+		w.warnOfUnreadKeys(s)
+		c.warnOfUnusedSetup(s)
 	}
 	w.warnOfZeros(s, given)
 	if l := w.OpenLoop; l != (OpenLoop{}) {
@@ -38,31 +39,36 @@ func (c *section) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
 	}
 }
 
-// warnOfOtherWorkloads warns of keys that the scenario's workload does not read.
-func (w Workload) warnOfOtherWorkloads(s *spec.Scenario) {
-	usual := Default().Workload
-	is := func(names ...string) bool { return slices.Contains(names, w.Name) }
-	hasOwnKeys := is("tpcc", "ycsb", "sysbench", "pgbench", idleWorkload)
-	for _, key := range []struct {
-		name   string
-		unused bool
-	}{
-		{"tpcc", w.TPCC != usual.TPCC && !is("tpcc")},
-		{"ycsb", w.YCSB != usual.YCSB && !is("ycsb")},
-		{"sysbench", w.Sysbench != usual.Sysbench && !is("sysbench")},
-		{"replay", w.Replay != usual.Replay && !is("replay")},
-		{"txn", w.Txn != usual.Txn && (!workloads.Transactional(w.Name) || is("pgbench"))},
-		{"mix", w.Mix != usual.Mix && !is("register", "mixed")},
-		{"registers", w.Registers != usual.Registers && !is("mixed")},
-		{"increments", w.Increments != usual.Increments && !is("mixed")},
-		{"sets", w.Sets != usual.Sets && !is("mixed")},
-		{"keys", w.Keys != usual.Keys && hasOwnKeys},
-		{"counters", w.Counters != usual.Counters && hasOwnKeys},
-		{"hot", w.Hot != usual.Hot && hasOwnKeys},
-		{"hot-percent", w.HotPercent != usual.HotPercent && hasOwnKeys},
-	} {
-		if key.unused {
-			s.Warn("workload.%s has no effect on the workload %q", key.name, w.Name)
+// Defaults implements spec.Defaulter.
+func (c *section) Defaults() *spec.Scenario { return Default().Spec() }
+
+// warnOfUnusedSetup warns of keys outside of [workload] that the run has no use for.
+func (c *section) warnOfUnusedSetup(s *spec.Scenario) {
+	own := FromSpec(s)
+	if n := c.Topology.Ranges; own.runsUserSQL() && n != 1 && n != Default().Topology.Ranges {
+		s.Warn("topology.ranges has no effect on the workload %q: split its tables with ALTER TABLE ... SPLIT AT", c.Workload.Name)
+	}
+	if len(c.Without) > 0 && c.Outside == "" {
+		s.Warn("without has no effect: it names parts of a recorded session, and outside is not set")
+	}
+}
+
+// warnOfUnreadKeys warns of the keys of [workload] that its definition does not list.
+func (w Workload) warnOfUnreadKeys(s *spec.Scenario) {
+	// These belong to the run, or are refused for a workload that cannot use them.
+	reads := append(workloads.Reads(w.Name), "name", "client-timeout", "root-password", "fixture", "open-loop")
+	if !workloads.SpeaksSQL(w.Name) || s.Faults.Probes { // it also admits the probes of SQL to the draws
+		reads = append(reads, "sql")
+	}
+	for _, k := range s.ChangedKeys() {
+		name, ok := strings.CutPrefix(k.Name(), "workload.")
+		switch {
+		case !ok || slices.Contains(reads, name) || slices.Contains(reads, k.Path[1]):
+		case name == "hot" && w.Keys < Default().Workload.Hot: // validation demands it
+		case slices.ContainsFunc(reads, func(read string) bool { return strings.HasPrefix(read, k.Path[1]+".") }):
+			s.Warn("%s has no effect on the workload %q", k.Name(), w.Name)
+		default:
+			s.Warn("workload.%s has no effect on the workload %q", k.Path[1], w.Name)
 		}
 	}
 }

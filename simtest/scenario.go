@@ -34,6 +34,9 @@ func (c *section) Complete(s *spec.Scenario, given spec.Given) {
 	s.DefaultWindow(from, to, given)
 }
 
+// Defaults implements spec.Defaulter.
+func (c *section) Defaults() *spec.Scenario { return new(System).Scenario() }
+
 // NeedsNoClients implements spec.Clientless.
 func (c *section) NeedsNoClients() bool {
 	return c.system != nil && c.system.Client == nil && c.system.Monitor != nil

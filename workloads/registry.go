@@ -64,6 +64,9 @@ func Transactional(name string) bool { return lookup(name).Transactional }
 // SpeaksSQL reports whether the clients of a workload must implement SQL.
 func SpeaksSQL(name string) bool { return lookup(name).SQL }
 
+// Reads returns the keys and tables of [workload] that a workload uses, such as "txn.ops".
+func Reads(name string) []string { return strings.Fields(lookup(name).Reads) }
+
 // New creates a workload for one run.
 func New(name string, p Params) (Workload, error) {
 	if err := p.Validate(); err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/simtest/cli/flags"
@@ -35,7 +36,9 @@ func (s *Runs) Main(args []string) int {
 	return s.Console.End(code, err)
 }
 
+// follow does what the flags ask for, and warns of those without an effect.
 func (s *Runs) follow(o *flags.Options) (int, error) {
+	s.Console.Warn(o.Warnings...)
 	if o.List {
 		sections, err := sectionsAbout(s.Runner.Catalog(), o.Topic)
 		if err != nil {
@@ -47,6 +50,9 @@ func (s *Runs) follow(o *flags.Options) (int, error) {
 	s.Console.Details = o.Details
 	if err := o.Resolve(s.Runner); err != nil {
 		return 0, err
+	}
+	if o.AsWritten && !s.anyVaries(o) {
+		s.Console.Warn("-as-written has no effect without [vary]")
 	}
 	switch {
 	case o.Sweep:
@@ -64,6 +70,14 @@ func (s *Runs) follow(o *flags.Options) (int, error) {
 		return shrink.Run(s.Console, s.Runner, o)
 	}
 	return s.single(o)
+}
+
+// anyVaries reports whether one of the scenarios may have a [vary].
+func (s *Runs) anyVaries(o *flags.Options) bool {
+	return slices.ContainsFunc(o.Scenarios, func(scenario string) bool {
+		d, err := run.Describe(s.Runner, run.Request{Scenario: scenario, Seed: o.First})
+		return err != nil || d.Varies
+	})
 }
 
 // sectionsAbout returns the sections of a catalog whose titles contain the topic.

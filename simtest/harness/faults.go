@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/checker"
@@ -10,32 +11,20 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-func faultObligation(f nemesis.Fault) spec.Obligation {
-	return spec.Obligation{Kind: "fault", Name: f.String()}
-}
-
-// Obligations returns all that the user wrote for the run. The faults come from the scenario and not
-// from the plan, so one that a mode removes from the plan stays without evidence.
-func (s *Setup) Obligations() (all []spec.Obligation) {
-	for _, f := range s.Scenario.Plan().Faults {
-		if !f.Drawn {
-			all = append(all, faultObligation(f))
-		}
-	}
-	return append(all, s.Scenario.Obligations()...)
-}
-
 // recordFaults records the evidence of the nemesis. The reports must still have their wildcards.
 func (o *Outcome) recordFaults() {
 	drawn := 0
 	for i, f := range o.Faults {
 		if !f.Fault.Drawn {
-			o.Record(faultObligation(f.Fault), o.faultEvidence(f, i >= len(o.Plan.Faults)))
+			o.Record(spec.FaultObligation(f.Fault), o.faultEvidence(f, i >= len(o.Plan.Faults)))
 		} else if f.Count > 0 {
 			drawn++
 		}
 	}
 	families := o.Scenario.Faults.Families
+	if o.Scenario.Faults.Races > 0 {
+		families = append(slices.Clip(families), "races")
+	}
 	if len(families) == 0 {
 		return
 	}

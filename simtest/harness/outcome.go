@@ -81,7 +81,7 @@ func (r *Run) Judge() *Outcome {
 		Resolved: r.Resolved, Setup: r.setup, Options: r.opt, History: r.Recorder.History(), Moments: r.moments,
 		Faults: r.Nemesis.Reports(), Findings: r.Sim.Findings(), End: r.Sim.Now(), Cut: r.Cut, StoppedAt: r.stoppedAt,
 		Events: r.Sim.Events(), Hash: r.Sim.Hash(), Checkpoints: r.Sim.Checkpoints(), Recorded: r.Sim.Recorded(), Why: r.Sim.Why,
-		ledger: newLedger(r.setup.Obligations()),
+		ledger: newLedger(r.Scenario.Obligations()),
 	}
 	o.recordFaults()
 	// From here on the plan and the reports name the probes that wildcards have chosen.

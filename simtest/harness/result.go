@@ -57,7 +57,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Events: o.Events, Virtual: int64(o.End), Cut: o.Cut, Probes: len(o.Probes),
 		Trace: fmt.Sprintf("%016x", o.Hash), Spacing: sim.CheckpointEvery(), Checkpoints: o.Checkpoints,
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
-		Features: o.Features, Spaces: o.Spaces, Warnings: o.Setup.warnings(),
+		Features: o.Features, Spaces: o.Spaces, Warnings: o.Setup.warnings(), Conditions: o.Setup.conditional,
 	}
 	if o.Setup.Real {
 		out.Trace, out.Checkpoints = run.NoTrace, nil

@@ -80,8 +80,14 @@ func (r Runner) Describe(q run.Request) (run.Description, error) {
 	if err != nil {
 		return run.Description{}, err
 	}
-	return run.Description{Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String(),
+	return run.Description{Scenario: setup.Scenario.String(), Pinned: setup.Pinned().String(), Varies: r.varies(q.Scenario),
 		Warnings: strings.Join(setup.warnings(), "\n"), UnusedKeys: strings.Join(setup.Scenario.Warnings, "\n")}, nil
+}
+
+// varies reports whether a valid scenario has a [vary].
+func (r Runner) varies(scenario string) bool {
+	s, _, err := r.Load(scenario)
+	return err == nil && s.String() != s.AsWritten().String()
 }
 
 // Run implements run.Runner.
@@ -134,6 +140,9 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 		return nil, nil, UsageError(locate(err, q))
 	}
 	setup.Notes = append(notes, setup.Notes...)
+	if q.Sample {
+		setup.conditional = setup.conditions(s)
+	}
 	return setup, system, nil
 }
 
@@ -171,6 +180,9 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 		if err := s.SetPlan(text); err != nil {
 			return nil, spec.InFile(q.Plan, err)
 		}
+		if n := countMissing(original.Plan(), s.Faults.Plan); n > 0 {
+			notes = append(notes, fmt.Sprintf("-plan replaces the scenario's plan, and leaves out %d of its written faults", n))
+		}
 		if s.Faults.To > end {
 			notes = append(notes, fmt.Sprintf("the fault window was extended to T+%s to cover the plan", s.Faults.To))
 		}
@@ -182,6 +194,17 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 		return nil, fmt.Errorf("%s with -duration or -plan: %w", q.Scenario, err)
 	}
 	return notes, nil
+}
+
+// countMissing returns the number of a plan's written faults that are not among the lines. It skips
+// faults at probes, whose wildcards a stored plan has replaced.
+func countMissing(p *nemesis.Plan, lines []string) (n int) {
+	for _, f := range p.Faults {
+		if !f.Drawn && f.At.Probe == "" && !slices.Contains(lines, f.String()) {
+			n++
+		}
+	}
+	return n
 }
 
 // seedsPlan returns the faults that the request's run has without -plan. The window may cut drawn

@@ -60,6 +60,8 @@ type Setup struct {
 	Real bool
 	// TwoBuilds is set by a system that has honored Request.From.
 	TwoBuilds bool
+
+	conditional []string // for run.Result.Conditions
 }
 
 // Pinned returns the run as a scenario with every draw made.

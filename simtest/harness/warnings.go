@@ -3,6 +3,7 @@ package harness
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"simulacrum/nemesis"
 	"simulacrum/simtest/spec"
@@ -40,4 +41,17 @@ func (s *Setup) cutWarning(f nemesis.Fault, cut string) string {
 // isWritten reports whether a fault is the scenario's own. It parses the plan, so callers ask it last.
 func (s *Setup) isWritten(f nemesis.Fault) bool {
 	return slices.Contains(spec.PlanLines(s.Scenario.Plan()), f.String())
+}
+
+// conditions returns the settings of the scenario that need not change a run, each with the reason.
+func (s *Setup) conditions(written *spec.Scenario) (conditions []string) {
+	for _, k := range written.ChangedKeys() {
+		if k.Condition != "" {
+			conditions = append(conditions, k.Name()+" "+k.Condition)
+		}
+	}
+	if s.Duration > time.Duration(written.Duration) {
+		conditions = append(conditions, fmt.Sprintf("duration is a minimum: clients may work until T+%v, so that recovery can be judged", s.Duration))
+	}
+	return conditions
 }

@@ -2,6 +2,8 @@ package run
 
 // Description holds the scenario of a request in two forms, both as TOML.
 type Description struct {
+	// Varies is set if the scenario has a [vary], which the other fields ignore.
+	Varies   bool
 	Scenario string // with the defaults filled in
 	Pinned   string // also with the draws of the request's seed
 	// Warnings are those of Result.Warnings that are known before the run, and UnusedKeys those about

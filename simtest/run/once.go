@@ -21,6 +21,7 @@ func Once(runner Runner, q Request, twice bool) (*Result, error) {
 		if err != nil {
 			return nil, err
 		}
+		r.Twice = true
 		r.Difference = cmp.Or(difference, r.Difference) // its report may have found one before
 	}
 	r.Judge()

@@ -53,6 +53,8 @@ type Result struct {
 	// Conditions name the scenario's settings that need not change a run, and say why. They are set for
 	// a request with Sample.
 	Conditions []string `json:"conditional_settings,omitempty"`
+	// Twice is set if the run was made a second time to compare the traces.
+	Twice bool `json:"run_twice,omitempty"`
 	// Triage is set by simulate exec if the command or a check failed under faults.
 	Triage *Triage `json:"triage,omitempty"`
 	// FirstAnswer is when a request of the workload was first answered; 0: none was.

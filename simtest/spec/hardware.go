@@ -19,12 +19,12 @@ import (
 // Hardware describes the machines of nodes. A key that is omitted comes from the machine type.
 // The hardware of a region replaces that of the scenario key by key.
 type Hardware struct {
-	Machine   string  `toml:"machine,omitempty"` // see machineTypes; omitted: "medium"
-	Cores     int     `toml:"cores,omitzero"`
-	Memory    Bytes   `toml:"memory,omitzero"`
-	Disk      string  `toml:"disk,omitempty"`     // latency profile; omitted: that of [disk]
-	Bandwidth Bytes   `toml:"bandwidth,omitzero"` // per second, of each link
-	Speed     Percent `toml:"speed,omitzero"`     // of a core, relative to sim.MeasuredPriceTable
+	Machine   string  `toml:"machine,omitempty" effect:"limit"` // see machineTypes; omitted: "medium"
+	Cores     int     `toml:"cores,omitzero" effect:"limit"`
+	Memory    Bytes   `toml:"memory,omitzero" effect:"limit"`
+	Disk      string  `toml:"disk,omitempty"`                    // latency profile; omitted: that of [disk]
+	Bandwidth Bytes   `toml:"bandwidth,omitzero" effect:"limit"` // per second, of each link
+	Speed     Percent `toml:"speed,omitzero"`                    // of a core, relative to sim.MeasuredPriceTable
 	// Sync replaces the median time of a sync in the disk's profile.
 	Sync Duration `toml:"sync,omitzero"`
 	// Shared puts all nodes on one core, as processes of one machine. -real does the same.

@@ -32,6 +32,8 @@ func conditionOf(tag string) string {
 		return "steers random draws, and some seeds draw the same"
 	case "event":
 		return "matters only if the event that it is about occurs"
+	case "file":
+		return "is only a name if the scenario contains the text"
 	case "label":
 		return "only labels the run"
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"simulacrum/nemesis"
 )
 
 // Obligation is something that the user wrote, and that a run must carry out or judge before it can
@@ -22,10 +24,15 @@ type ObligationLister interface {
 	Obligations(s *Scenario) []Obligation
 }
 
-// Obligations returns the objectives and requirements of the scenario, and the obligations of its
-// sections. The harness adds the faults of the resolved plan.
-func (s *Scenario) Obligations() []Obligation {
-	all := s.SLO.obligations()
+// Obligations returns the written faults, objectives and requirements of a valid scenario, and the
+// obligations of its sections. A fault that a mode removes from the resolved plan is still among them.
+func (s *Scenario) Obligations() (all []Obligation) {
+	for _, f := range s.Plan().Faults {
+		if !f.Drawn {
+			all = append(all, FaultObligation(f))
+		}
+	}
+	all = append(all, s.SLO.obligations()...)
 	for _, name := range slices.Sorted(maps.Keys(s.Require)) {
 		all = append(all, Requirement(name))
 	}
@@ -36,6 +43,9 @@ func (s *Scenario) Obligations() []Obligation {
 	}
 	return all
 }
+
+// FaultObligation returns the obligation of a written fault.
+func FaultObligation(f nemesis.Fault) Obligation { return Obligation{Kind: "fault", Name: f.String()} }
 
 // Requirement returns the obligation of an entry of [require].
 func Requirement(name string) Obligation { return Obligation{Kind: "requirement", Name: name} }

@@ -10,13 +10,16 @@ import (
 
 // Scenario describes a run before its seed is known. Keys that a file omits keep the defaults of
 // the system under test.
+//
+// Changing a key must change the run, cause a warning, or be refused. Where that depends on the run, the
+// tag "effect" gives the reason: see Key.Condition.
 type Scenario struct {
-	Name string `toml:"name"`          // lower-case letters, digits and dashes
-	Doc  string `toml:"doc"`           // what it tests, in a sentence or two
-	Seed uint64 `toml:"seed,omitzero"` // of a recorded run
+	Name string `toml:"name" effect:"label"`         // lower-case letters, digits and dashes
+	Doc  string `toml:"doc" effect:"label"`          // what it tests, in a sentence or two
+	Seed uint64 `toml:"seed,omitzero" effect:"draw"` // of a recorded run
 
-	Duration Duration `toml:"duration"` // how long clients work
-	Settle   Duration `toml:"settle"`   // how long the final operations may take after that
+	Duration Duration `toml:"duration"`              // how long clients work
+	Settle   Duration `toml:"settle" effect:"limit"` // how long the final operations may take after that
 
 	Topology Topology  `toml:"topology"`
 	Faults   Faults    `toml:"faults"`
@@ -25,7 +28,7 @@ type Scenario struct {
 	Disk     Disk      `toml:"disk"`
 	Network  Network   `toml:"network"`
 	Knobs    Knobs     `toml:"knobs"`
-	Vary     Variation `toml:"vary,omitempty"`
+	Vary     Variation `toml:"vary,omitempty" effect:"draw"`
 	SLO      *SLO      `toml:"slo,omitempty"`      // nil: there are no objectives
 	Hardware *Hardware `toml:"hardware,omitempty"` // nil: four cores with sim.DefaultPriceTable
 
@@ -72,48 +75,48 @@ type Topology struct {
 // Region is a location with zones of equal size.
 type Region struct {
 	Name    string   `toml:"name"`
-	Zones   []string `toml:"zones"`           // omitted: one zone, "a"
-	Nodes   int      `toml:"nodes"`           // per zone
-	Racks   int      `toml:"racks,omitzero"`  // per zone, filled round-robin; omitted: none
-	Spares  int      `toml:"spares,omitzero"` // per zone; they join by the fault add-node
-	Clients int      `toml:"clients"`         // per region, spread over its zones round-robin
-	Disk    Bytes    `toml:"disk,omitzero"`   // size of each node's disk; omitted: 1 TiB
-	Disks   int      `toml:"disks,omitzero"`  // per node, each with its own store; omitted: 1
+	Zones   []string `toml:"zones"`                          // omitted: one zone, "a"
+	Nodes   int      `toml:"nodes"`                          // per zone
+	Racks   int      `toml:"racks,omitzero" effect:"event"`  // per zone, filled round-robin; omitted: none
+	Spares  int      `toml:"spares,omitzero" effect:"event"` // per zone; they join by the fault add-node
+	Clients int      `toml:"clients"`                        // per region, spread over its zones round-robin
+	Disk    Bytes    `toml:"disk,omitzero" effect:"limit"`   // size of each node's disk; omitted: 1 TiB
+	Disks   int      `toml:"disks,omitzero"`                 // per node, each with its own store; omitted: 1
 
 	Hardware *Hardware `toml:"hardware,omitempty"` // replaces keys of the scenario's
 }
 
 // Faults say which faults are injected.
 type Faults struct {
-	Families     []string `toml:"families"`          // that a seed draws from; empty: only the plan
-	Strength     int      `toml:"strength"`          // 1 (few) to 5 (many)
-	From         Duration `toml:"from"`              // start of the fault window
-	To           Duration `toml:"to"`                // its end, when all faults heal
-	MaxDown      int      `toml:"max-down"`          // nodes down at one time; 0: no limit
-	MaxActive    int      `toml:"max-active"`        // faults active at one time; 0: no limit
-	MinAvailable Percent  `toml:"min-available"`     // of the window in which there is a quorum
-	Beyond       bool     `toml:"beyond-max-offset"` // clock faults may exceed max-offset
-	Probes       bool     `toml:"probes"`            // faults may be triggered by probes
-	Plan         []string `toml:"plan"`              // faults that happen for every seed
+	Families     []string `toml:"families" effect:"draw"`          // that a seed draws from; empty: only the plan
+	Strength     int      `toml:"strength" effect:"draw"`          // 1 (few) to 5 (many)
+	From         Duration `toml:"from" effect:"draw"`              // start of the fault window
+	To           Duration `toml:"to" effect:"limit"`               // its end, when all faults heal
+	MaxDown      int      `toml:"max-down" effect:"draw"`          // nodes down at one time; 0: no limit
+	MaxActive    int      `toml:"max-active" effect:"draw"`        // faults active at one time; 0: no limit
+	MinAvailable Percent  `toml:"min-available" effect:"draw"`     // of the window in which there is a quorum
+	Beyond       bool     `toml:"beyond-max-offset" effect:"draw"` // clock faults may exceed max-offset
+	Probes       bool     `toml:"probes" effect:"draw"`            // faults may be triggered by probes
+	Plan         []string `toml:"plan"`                            // faults that happen for every seed
 	// Expect is "available" if every seed must leave a quorum at all times, or "safe" if faults may
 	// take it away.
-	Expect string `toml:"expect"`
+	Expect string `toml:"expect" effect:"limit"`
 	// Kinds restricts what a seed draws from its families to these kinds of faults; empty: all.
-	Kinds []string `toml:"kinds,omitempty"`
+	Kinds []string `toml:"kinds,omitempty" effect:"draw"`
 	// StrictFrom makes drawn faults at probes wait for From too. They then spare the first start.
-	StrictFrom bool `toml:"strict-from,omitempty"`
+	StrictFrom bool `toml:"strict-from,omitempty" effect:"draw"`
 	// Races is the number of races that each seed draws, in addition to the faults of its families.
-	Races int `toml:"races,omitzero"`
+	Races int `toml:"races,omitzero" effect:"draw"`
 	// Storm repeats those races throughout the fault window, among repeated holds and forced paths.
-	Storm bool `toml:"storm,omitempty"`
+	Storm bool `toml:"storm,omitempty" effect:"draw"`
 	// Forks, in order of time, change the random choices of the run. A search adds them.
-	Forks []Fork `toml:"forks,omitempty"`
+	Forks []Fork `toml:"forks,omitempty" effect:"event"`
 	// Original, if not nil, is the plan from which Plan was derived: see nemesis.Options. It is a
 	// pointer because an empty original plan differs from none.
-	Original *[]string `toml:"original-plan,omitempty"`
+	Original *[]string `toml:"original-plan,omitempty" effect:"event"`
 	// MarksDrawn is set in a stored run whose plan marks its drawn faults. Earlier releases stored runs
 	// without marks, and Parse adds them.
-	MarksDrawn bool `toml:"marks-drawn,omitempty"`
+	MarksDrawn bool `toml:"marks-drawn,omitempty" effect:"label"`
 }
 
 // The values of Faults.Expect.
@@ -124,24 +127,24 @@ const (
 
 // Clocks say how far apart the wall clocks are before any fault.
 type Clocks struct {
-	MaxOffset Duration `toml:"max-offset"` // how far apart two clocks may be
+	MaxOffset Duration `toml:"max-offset" effect:"limit"` // how far apart two clocks may be
 	// Spread is the share of max-offset by which the initial clocks differ at most.
-	Spread Percent `toml:"spread"`
+	Spread Percent `toml:"spread" effect:"draw"`
 	// Offsets, if given, are the initial offsets of the nodes in order.
-	Offsets []Duration `toml:"offsets,omitempty"`
+	Offsets []Duration `toml:"offsets,omitempty" effect:"event"`
 }
 
 // Checks hold the bounds of the checks that all systems have.
 type Checks struct {
 	// Liveness is the time after healing within which requests must succeed again.
-	Liveness Duration `toml:"liveness"`
+	Liveness Duration `toml:"liveness" effect:"limit"`
 }
 
 // Disk names a latency profile: nvme, ssd or spinning.
 type Disk struct {
 	Profile string `toml:"profile,omitempty"` // "": the system's own
 	// Names selects whether the sync of a file makes its name durable; "": the system's default.
-	Names string `toml:"names,omitempty"`
+	Names string `toml:"names,omitempty" effect:"event"`
 }
 
 // The values of Disk.Names.
@@ -156,24 +159,24 @@ const (
 
 // Network says how messages travel while no fault is active.
 type Network struct {
-	Decode bool `toml:"decode"` // always encode and decode messages
+	Decode bool `toml:"decode" effect:"event"` // always encode and decode messages
 	// Regions is the round trip between two regions that are neither known cloud regions nor listed
 	// in RoundTrips. Omitted: 150 ms.
 	Regions Duration `toml:"between-regions,omitzero"`
-	Zones   Duration `toml:"between-zones,omitzero"` // within a region; omitted: 1 to 1.4 ms
-	Racks   Duration `toml:"between-racks,omitzero"` // within a zone; omitted: 0.1 ms
-	Local   Duration `toml:"within-zone,omitzero"`   // and within a rack, if there are racks; omitted: 0.1 ms
+	Zones   Duration `toml:"between-zones,omitzero"`                // within a region; omitted: 1 to 1.4 ms
+	Racks   Duration `toml:"between-racks,omitzero" effect:"event"` // within a zone; omitted: 0.1 ms
+	Local   Duration `toml:"within-zone,omitzero" effect:"event"`   // and within a rack, if there are racks; omitted: 0.1 ms
 	// RoundTrips are those between specific regions, zones or racks, keyed by "us-east|europe-west"
 	// or "us-east/a|us-east/b". It is a pointer so that Network stays comparable.
-	RoundTrips *map[string]Duration `toml:"round-trips,omitempty"`
+	RoundTrips *map[string]Duration `toml:"round-trips,omitempty" effect:"event"`
 }
 
 // Knobs are the tunables of the system under test.
 type Knobs struct {
-	Perturb bool `toml:"perturb"` // each seed draws the knobs that are not set
+	Perturb bool `toml:"perturb" effect:"draw"` // each seed draws the knobs that are not set
 	// Only restricts Perturb to the knobs whose names start with one of these prefixes.
-	Only []string           `toml:"only,omitempty"`
-	Set  map[string]Setting `toml:"set"`
+	Only []string           `toml:"only,omitempty" effect:"draw"`
+	Set  map[string]Setting `toml:"set" effect:"event"`
 }
 
 // Clone returns a deep copy of the scenario. Unexported fields of sections are copied shallowly.

@@ -12,7 +12,7 @@ import (
 // SLO holds service level objectives. They are judged from Warmup, or from the end of the system's
 // start-up if that is later, to the scenario's duration: for all clients, and for those of each region.
 type SLO struct {
-	Warmup        Duration           `toml:"warmup,omitzero"`
+	Warmup        Duration           `toml:"warmup,omitzero" effect:"limit"`
 	Availability  *Percent           `toml:"availability,omitempty"` // least share of the time outside of outages
 	LongestOutage *Duration          `toml:"longest-outage,omitempty"`
 	Latency       []LatencyObjective `toml:"latency,omitempty"`

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"simulacrum/sim/network"
 )
 
 // Warner is implemented by a Section with keys that can be valid and still have no effect.
@@ -30,11 +32,12 @@ func (s *Scenario) WarnOfZero(given Given, value int64, key ...string) {
 // no errors, since earlier releases accepted them. A recorded run is exempt: it lists every key,
 // also those of draws that have been made.
 func (s *Scenario) warnOfUnusedKeys(defaults *Scenario, given Given) {
-	if s.Seed != 0 {
+	if s.isPinned() {
 		return
 	}
 	if s.Vary.Choices == nil { // an option may give a key its effect
 		s.warnOfUnusedDraws(defaults, given)
+		s.warnOfUnusedDistances()
 	}
 	for _, fork := range s.Faults.Forks {
 		if Duration(fork.At) >= s.Duration {
@@ -91,6 +94,25 @@ func (s *Scenario) warnOfUnusedDraws(defaults *Scenario, given Given) {
 	}
 	if clients := s.Topology.Clients(); s.Vary.MinClients > clients {
 		s.Warn("vary.min-clients = %d adds no clients: the topology has %d", s.Vary.MinClients, clients)
+	}
+}
+
+// warnOfUnusedDistances warns of round trips between places that the topology does not have.
+func (s *Scenario) warnOfUnusedDistances() {
+	regions := s.Topology.Regions
+	if s.Network.Regions != 0 {
+		// Only a pair of regions without a known distance takes the value.
+		omitted := *s
+		omitted.Network.Regions = 0
+		if !slices.ContainsFunc(omitted.RoundTrips(network.Config{}), func(t RoundTrip) bool { return t.Assumed }) {
+			s.Warn("network.between-regions has no effect: no two regions lack a known round trip; [network.round-trips] replaces known ones")
+		}
+	}
+	if s.Network.Zones != 0 && !slices.ContainsFunc(regions, func(r Region) bool { return len(r.Zones) > 1 }) {
+		s.Warn("network.between-zones has no effect: no region has several zones")
+	}
+	if s.Network.Racks != 0 && !slices.ContainsFunc(regions, func(r Region) bool { return r.Racks > 0 }) {
+		s.Warn("network.between-racks has no effect: no region has racks")
 	}
 }
 

@@ -59,6 +59,9 @@ func (s *sweeping) print(sum *summary) error {
 		fmt.Fprintf(w, "\npage %s\n", page)
 	}
 	fmt.Fprintf(w, "\n%s\n", output.Pace(events, virtual, sum.Wall))
+	if s.opts.Twice {
+		fmt.Fprintln(w, "each run was made twice, and the traces were compared")
+	}
 	if sum.Reused > 0 {
 		fmt.Fprintf(w, "%d results were reused from an earlier sweep with the same build and inputs\n", sum.Reused)
 	}

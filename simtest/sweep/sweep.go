@@ -52,9 +52,7 @@ func Run(c *output.Console, runner run.Runner, o *flags.Options, build string) (
 	if o.Jobs == 0 {
 		return run.ExitOK, s.printProgress()
 	}
-	for _, warning := range s.inputWarnings() {
-		fmt.Fprintf(c.Err, "%s: warning: %s\n", c.Name(), warning)
-	}
+	c.Warn(s.inputWarnings()...)
 	return s.run()
 }
 

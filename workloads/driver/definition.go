@@ -14,9 +14,22 @@ type Definition struct {
 	Transactional bool
 	// SQL is set if the clients must implement the interface SQL.
 	SQL bool
+	// Reads lists the keys and tables of [workload] that it uses, space-separated. A scenario that sets
+	// another one gets a warning.
+	Reads string
 	// New creates the workload for one run. It fails if the parameters do not suit it.
 	New func(b *Base) (Workload, error)
 }
+
+// Parts of Definition.Reads, for the keys that shared code uses.
+const (
+	ReadsHotKeys  = " keys hot hot-percent "     // HotOr
+	ReadsTxn      = " think txn.commit-wait "    // Transactional
+	ReadsPriority = " txn.low txn.high "         // DrawPriority
+	ReadsLocks    = " txn.shared txn.exclusive " // DrawLock
+	// ReadsPlan is for DrawPlan.
+	ReadsPlan = ReadsTxn + ReadsPriority + "txn.past txn.read-only txn.ops txn.nested txn.long txn.pause txn.fixed txn.vanish txn.away "
+)
 
 // NewBase returns the shared state of one run of the named workload. Parameters that are zero
 // get their defaults.

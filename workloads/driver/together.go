@@ -12,7 +12,11 @@ import (
 // Together returns the definition of a workload that runs several workloads of key-value
 // transactions at once. They share ranges, gateways and clients, and each has its own keys.
 func Together(parts []Definition) Definition {
-	return Definition{Transactional: true, New: func(b *Base) (Workload, error) {
+	reads := ""
+	for _, d := range parts {
+		reads += d.Reads + " "
+	}
+	return Definition{Transactional: true, Reads: reads, New: func(b *Base) (Workload, error) {
 		var all together
 		for _, d := range parts {
 			w, err := d.New(b)

@@ -11,7 +11,7 @@ import (
 // Definition returns the workload "advisory-locks".
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: "advisory-locks", SQL: true,
+		Name: "advisory-locks", Reads: "think keys", SQL: true,
 		New: func(b *driver.Base) (driver.Workload, error) {
 			return &workload{Opaque: driver.Opaque{Base: b, Key: historyKey}, schema: schema, use: (*client).useLocks}, nil
 		},

@@ -22,7 +22,7 @@ const Name = "pgbench"
 // Definition returns the workload's entry in the registry. A run must call Workload.Attach.
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: Name, Doc: "your own schema and weighted pgbench scripts, from [workload.pgbench]", Transactional: true, SQL: true,
+		Name: Name, Reads: "think pgbench", Doc: "your own schema and weighted pgbench scripts, from [workload.pgbench]", Transactional: true, SQL: true,
 		New: func(b *driver.Base) (driver.Workload, error) { return newWorkload(b) },
 	}
 }

@@ -22,7 +22,7 @@ type Dialer interface {
 // Definition returns the workload "sessions".
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: "sessions", SQL: true, New: func(b *driver.Base) (driver.Workload, error) {
+		Name: "sessions", Reads: "think", SQL: true, New: func(b *driver.Base) (driver.Workload, error) {
 			return &workload{Opaque: driver.Opaque{Base: b, Key: historyKey}}, nil
 		},
 		Doc: "SQL: random sessions over the PostgreSQL wire protocol; a model predicts every response and the rows that survive",

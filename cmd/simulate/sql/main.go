@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
+	"strings"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/server"
@@ -73,6 +75,7 @@ func Main(c *output.Console, args []string) int {
 	if err != nil {
 		return c.End(0, err)
 	}
+	warnOfObligations(c, *scenario)
 	if err := setDefaults(r.Scenario, *dialect, *isolation, *test); err != nil {
 		return c.End(0, err)
 	}
@@ -92,6 +95,22 @@ func Main(c *output.Console, args []string) int {
 		}
 		return declaredWorld(f, *declared, *seed, dog)
 	}, *text, f.Arg(0)))
+}
+
+// warnOfObligations warns if a scenario has objectives, invariants or other things to judge, since a
+// session uses only its cluster and its faults.
+func warnOfObligations(c *output.Console, scenario string) {
+	s, err := scenarios.Load(scenario)
+	if err != nil {
+		return
+	}
+	var kinds []string
+	for _, ob := range s.Spec().Obligations() {
+		kinds = append(kinds, ob.Kind+"s")
+	}
+	if len(kinds) > 0 {
+		c.Warn(fmt.Sprintf("a SQL session does not judge the scenario's %s: use %s -scenario %s", strings.Join(slices.Compact(kinds), ", "), c.Name(), run.Quote(scenario)))
+	}
 }
 
 // setDefaults applies -dialect and -isolation to the scenario.

@@ -40,6 +40,9 @@ type Options struct {
 	Search    bool
 	Round     int  // seeds in a round of a search
 	Spaces    bool // list the empty cells of each space
+
+	// Warnings name the flags that have no effect beside the others.
+	Warnings []string
 }
 
 const exitCodes = `
@@ -85,6 +88,7 @@ func Parse(args []string) (*Options, error) {
 	}
 	given := map[string]bool{}
 	f.Visit(func(fl *flag.Flag) { given[fl.Name] = true })
+	o.warnOfUnusedFlags(given)
 	return o, cmp.Or(o.validateReal(given), o.validate(given))
 }
 

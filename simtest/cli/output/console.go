@@ -120,3 +120,10 @@ func (c *Console) Tell(q run.Request, r *run.Result, twice, asJSON bool) (int, e
 	}
 	return r.Exit, c.Run(q, r, twice)
 }
+
+// Warn prints warnings about the command's input.
+func (c *Console) Warn(warnings ...string) {
+	for _, warning := range warnings {
+		fmt.Fprintf(c.Err, "%s: warning: %s\n", c.Name(), warning)
+	}
+}

@@ -35,6 +35,9 @@ func (c *Console) reportDetails(w io.Writer, q run.Request, r *run.Result) {
 	if len(r.Warnings) > 0 {
 		fmt.Fprintf(w, "\nwarnings\n%s\n", Indent(strings.Join(r.Warnings, "\n")))
 	}
+	if len(r.Conditions) > 0 {
+		fmt.Fprintf(w, "\nsettings that need not change a run\n%s\n", Indent(strings.Join(r.Conditions, "\n")))
+	}
 	if len(r.Notes) > 0 {
 		fmt.Fprintf(w, "\nnotes\n%s\n", Indent(strings.Join(r.Notes, "\n")))
 	}

@@ -21,7 +21,7 @@ const database = "defaultdb"
 // Definition returns the workload's entry in the registry.
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: Name, SQL: true, Transactional: true,
+		Name: Name, Reads: "think", SQL: true, Transactional: true,
 		Doc: "SQL: transactions at all isolation levels, with row locks, foreign keys, unique constraints and a queue",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			return &workload{Opaque: driver.Opaque{Base: b, Key: Name}, claims: map[string]int{}}, nil

@@ -25,7 +25,7 @@ const (
 // Definition returns the workload "logins".
 func Definition() driver.Definition {
 	return driver.Definition{
-		Name: name, SQL: true,
+		Name: name, Reads: "think", SQL: true,
 		Doc: "SQL: logins with right, wrong, changed and expired passwords, and broken exchanges; a model predicts each outcome",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			return &workload{Opaque: driver.Opaque{Base: b, Key: name}}, nil

@@ -1,0 +1,64 @@
+package simtest
+
+import (
+	"bytes"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/nemesis"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/cli"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+)
+
+const unreachedFault = `at probe "never" any #1 crash for 1s`
+
+func TestCommandsAccountForWhatWasWritten(t *testing.T) {
+	const cutShort = "duration = \"20s\"\nfaults = { to = \"8s\", plan = ['at T+3s pause n1 for 4s'] }\n"
+	for _, c := range []struct {
+		scenario, flags string
+		exit            int
+		text            string
+	}{
+		{"faults.plan = ['" + unreachedFault + "']", "", run.ExitOK, "not tested: fault"},
+		{"faults.plan = ['" + unreachedFault + "']", "-seeds 1-1", run.ExitOK, "not tested: fault"},
+		{"faults.plan = ['" + unreachedFault + "']", "-seeds 1-2", run.ExitVacuous, "not tested in any of 2 runs: fault"},
+		{`faults = { families = ["process"], from = "2s", to = "2s", probes = false }`, "-seeds 1-2", run.ExitVacuous, "no drawn fault had an effect"},
+		{cutShort, "-details", run.ExitOK, "met: fault `at T+3.000s pause n1 for 4s`"},
+		{strings.Replace(cutShort, "8s", "4s", 1), "", run.ExitVacuous, "cut it short"},
+		{cutShort, "-duration 15s", run.ExitOK, "warning"},
+		{cutShort + `slo.longest-outage = "3.5s"`, "-duration 15s", run.ExitVacuous, "cut it short"},
+		{cutShort + `slo = { warmup = "9s", availability = "99%" }`, "", run.ExitOK, "starts in the warm-up"},
+		{"seed = 3\nnetwork.between-regions = \"9ms\"", "", run.ExitOK, "network.between-regions has no effect"},
+		{`settle = "9s"`, "-details", run.ExitOK, "settle is a limit"},
+		{"", "-as-written", run.ExitOK, "-as-written has no effect"},
+		{"", "-list", run.ExitOK, "-scenario has no effect"},
+		{"", "-json -details", run.ExitOK, "-details has no effect"},
+	} {
+		var out bytes.Buffer
+		command := cli.Runs{Console: &output.Console{Out: &out, Err: &out, Now: time.Now}, Runner: Systems{probedCounter()},
+			Build: func() (string, error) { return "build", nil }}
+		exit := command.Main(append(strings.Fields(c.flags), "-scenario", tempFile(t, "s.toml", c.scenario), "-out", t.TempDir()))
+		if exit != c.exit || !strings.Contains(out.String(), c.text) {
+			t.Errorf("%s with %q: exit %d, want %d and %q:\n%s", c.scenario, c.flags, exit, c.exit, c.text, &out)
+		}
+	}
+}
+
+func TestGoTestsFailIfTheyTestNothing(t *testing.T) {
+	if inChild() {
+		unreached, idle := probedCounter(), probedCounter()
+		unreached.Plan, _ = nemesis.ParsePlan(unreachedFault)
+		idle.Client = func(env.Task, *Client) error { return nil }
+		t.Run("Run", func(t *testing.T) { Run(t, unreached, 1, 2) })
+		t.Run("Check", func(t *testing.T) { Check(t, unreached) })
+		t.Run("idle", func(t *testing.T) { Check(t, idle) })
+		return
+	}
+	out := child(t, "^TestGoTestsFailIfTheyTestNothing$", "-rapid.seed=1", "-rapid.checks=10")
+	if strings.Count(out, "vacuous: not tested in any of") != 2 || !strings.Contains(out, "none of 10 cases got a verdict") {
+		t.Errorf("some test was not vacuous:\n%s", out)
+	}
+}
