@@ -66,6 +66,8 @@ func TestNamedPages(t *testing.T) {
 			return fs.SkipDir
 		case !e.Type().IsRegular():
 			return nil
+		case name == "internal/quick/quick_test.go": // names the pages of a made-up module
+			return nil
 		}
 		text := fileText(t, root, name)
 		// An executable in the checkout may have been built from older sources.
@@ -82,7 +84,7 @@ func TestNamedPages(t *testing.T) {
 	}
 }
 
-var namedPage = regexp.MustCompile(`(docs/[\w/-]+\.md)(?:#([\w-]+))?`)
+var namedPage = regexp.MustCompile(`(docs/[\w/-]+\.md|docs/decisions/\w+)(?:#([\w-]+))?`)
 
 // missingPages returns the pages and headings below docs that text names and root lacks.
 func missingPages(root fs.FS, text string) []string {
@@ -98,7 +100,7 @@ func missingPages(root fs.FS, text string) []string {
 
 func TestMissingPages(t *testing.T) {
 	// The names are split so that TestNamedPages does not find them in this file.
-	want := []string{"docs/" + "gone.md", "docs/sql.md" + "#gone"}
+	want := []string{"docs/" + "gone.md", "docs/" + "decisions/65", "docs/sql.md" + "#gone"}
 	got := missingPages(os.DirFS("../.."), "see docs/sql.md, docs/sql.md#limits, "+strings.Join(want, " and "))
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
