@@ -37,23 +37,8 @@ func AddForeignKey(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, ro
 	if f.Kept, err = keptColumns(names, d.Ref.SetColumns); err != nil {
 		return err
 	}
-	for _, n := range d.Ref.Columns {
-		col := parent.ColumnNamed(n)
-		if col == nil {
-			return sqlstate.New(sqlstate.UndefinedColumn, "column %q referenced in foreign key constraint does not exist", n)
-		}
-		f.RefColumns = append(f.RefColumns, col.ID)
-	}
-	if len(f.RefColumns) == 0 {
-		if parent.DeferrablePrimaryKey() != nil {
-			return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "cannot use a deferrable primary key for referenced table %q", parent.Name)
-		}
-		if tabledesc.HasHiddenKey(parent) {
-			return sqlstate.New(sqlstate.UndefinedObject, "there is no primary key for referenced table %q", parent.Name)
-		}
-		for _, c := range parent.Primary().Named() {
-			f.RefColumns = append(f.RefColumns, c.Column)
-		}
+	if err := setReferencedColumns(&f, parent, d.Ref.Columns); err != nil {
+		return err
 	}
 	if f.Name == "" && e.Session.Postgres {
 		f.Name = constraintName(e.Catalog, t, names, "fkey")
@@ -92,6 +77,29 @@ func AddForeignKey(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, ro
 			return err
 		}
 		t.ForeignKeys[len(t.ForeignKeys)-1].Valid = true
+	}
+	return nil
+}
+
+// setReferencedColumns sets f.RefColumns to the named columns of parent, or else to its primary key.
+func setReferencedColumns(f *catalog.ForeignKey, parent *catalog.Table, names []string) error {
+	for _, n := range names {
+		col := parent.ColumnNamed(n)
+		if col == nil {
+			return sqlstate.New(sqlstate.UndefinedColumn, "column %q referenced in foreign key constraint does not exist", n)
+		}
+		f.RefColumns = append(f.RefColumns, col.ID)
+	}
+	if len(f.RefColumns) == 0 {
+		if parent.DeferrablePrimaryKey() != nil {
+			return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "cannot use a deferrable primary key for referenced table %q", parent.Name)
+		}
+		if tabledesc.HasHiddenKey(parent) {
+			return sqlstate.New(sqlstate.UndefinedObject, "there is no primary key for referenced table %q", parent.Name)
+		}
+		for _, c := range parent.Primary().Named() {
+			f.RefColumns = append(f.RefColumns, c.Column)
+		}
 	}
 	return nil
 }

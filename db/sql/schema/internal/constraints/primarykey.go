@@ -200,18 +200,8 @@ func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, 
 		if col == nil {
 			return sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", c.Name).At(c.Position())
 		}
-		if !row.Keyable(col.Type) {
-			return sqlstate.New(sqlstate.FeatureNotSupported, "column %s is of type %s and thus is not indexable", col.Name, strings.ToLower(col.Type.String()))
-		}
-		if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Inverted && x.Named()[0].Column == col.ID }) {
-			return sqlstate.New(sqlstate.FeatureNotSupported, "column %q has an inverted index and cannot be in the primary key", col.Name)
-		}
-		// CREATE INDEX refuses to store a column of the primary key, so its job must not succeed after this change.
-		if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool {
-			return x.Job != 0 && !x.Copy && !x.Constraint && slices.Contains(x.Storing, col.ID)
-		}) {
-			return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "a schema change is under way for an index that stores column %q", col.Name).
-				WithHint("Run the statement again when SHOW JOBS lists that change as finished.")
+		if err := checkKeyColumn(t, col); err != nil {
+			return err
 		}
 		if err := indexes.CheckClass(e.Catalog, "btree", catalog.IndexColumn{}, col.Type); err != nil {
 			return err
@@ -249,4 +239,22 @@ func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, 
 		t.Indexes = append(t.Indexes, old)
 	}
 	return rewriteWithKey(e, t, key, nil)
+}
+
+// checkKeyColumn returns an error if its type or its indexes keep a column out of the primary key.
+func checkKeyColumn(t *catalog.Table, col *catalog.Column) error {
+	if !row.Keyable(col.Type) {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "column %s is of type %s and thus is not indexable", col.Name, strings.ToLower(col.Type.String()))
+	}
+	if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Inverted && x.Named()[0].Column == col.ID }) {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "column %q has an inverted index and cannot be in the primary key", col.Name)
+	}
+	// CREATE INDEX refuses to store a column of the primary key, so its job must not succeed after this change.
+	if slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool {
+		return x.Job != 0 && !x.Copy && !x.Constraint && slices.Contains(x.Storing, col.ID)
+	}) {
+		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "a schema change is under way for an index that stores column %q", col.Name).
+			WithHint("Run the statement again when SHOW JOBS lists that change as finished.")
+	}
+	return nil
 }

@@ -161,48 +161,53 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 		}
 	}
 	if includes("INDEXES") {
-		for _, x := range from.Indexes {
-			x.ID = t.NextIndex
-			x.Link = 0
-			x.Parent = 0
-			x.Invalid = false
-			t.NextIndex++
-			if d := x.Deferrable; d != nil {
-				x.Deferrable = &catalog.DeferrableUnique{ID: t.NextConstraint, Deferred: d.Deferred, Primary: d.Primary}
-				t.NextConstraint++
-			}
-			if x.Exclusion != nil {
-				x.Exclusion = new(*x.Exclusion)
-				x.Exclusion.ID = t.NextConstraint
-				t.NextConstraint++
-			}
-			if x.HasImplicitRegion() {
-				x.Columns = x.Named()
-				x.Implicit = 0
-			}
-			x.Columns = slices.Clone(x.Columns)
-			x.Suffix = slices.Clone(x.Suffix)
-			x.Storing = slices.Clone(x.Storing)
-			for i := range x.Columns {
-				x.Columns[i].Column = ids[x.Columns[i].Column]
-			}
-			x.Included = slices.Clone(x.Included)
-			for i, id := range x.Included {
-				x.Included[i] = ids[id]
-			}
-			for i := range x.Suffix {
-				x.Suffix[i] = ids[x.Suffix[i]]
-			}
-			for i := range x.Storing {
-				x.Storing[i] = ids[x.Storing[i]]
-			}
-			t.Indexes = append(t.Indexes, x)
-		}
+		likeIndexes(t, from, ids)
 		if e.Session.Postgres {
 			indexes.NameCopies(e.Catalog, t)
 		}
 	}
 	return nil
+}
+
+// likeIndexes appends copies of another table's indexes. ids maps its columns to those of t.
+func likeIndexes(t, from *catalog.Table, ids map[catalog.ColumnID]catalog.ColumnID) {
+	for _, x := range from.Indexes {
+		x.ID = t.NextIndex
+		x.Link = 0
+		x.Parent = 0
+		x.Invalid = false
+		t.NextIndex++
+		if d := x.Deferrable; d != nil {
+			x.Deferrable = &catalog.DeferrableUnique{ID: t.NextConstraint, Deferred: d.Deferred, Primary: d.Primary}
+			t.NextConstraint++
+		}
+		if x.Exclusion != nil {
+			x.Exclusion = new(*x.Exclusion)
+			x.Exclusion.ID = t.NextConstraint
+			t.NextConstraint++
+		}
+		if x.HasImplicitRegion() {
+			x.Columns = x.Named()
+			x.Implicit = 0
+		}
+		x.Columns = slices.Clone(x.Columns)
+		x.Suffix = slices.Clone(x.Suffix)
+		x.Storing = slices.Clone(x.Storing)
+		for i := range x.Columns {
+			x.Columns[i].Column = ids[x.Columns[i].Column]
+		}
+		x.Included = slices.Clone(x.Included)
+		for i, id := range x.Included {
+			x.Included[i] = ids[id]
+		}
+		for i := range x.Suffix {
+			x.Suffix[i] = ids[x.Suffix[i]]
+		}
+		for i := range x.Storing {
+			x.Storing[i] = ids[x.Storing[i]]
+		}
+		t.Indexes = append(t.Indexes, x)
+	}
 }
 
 // likeColumn appends a copy of another table's column.

@@ -59,6 +59,30 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 		return sqlstate.New(sqlstate.SyntaxError, "CREATE VIEW specifies %d column names, but data source has %d columns", len(s.Columns), len(names))
 	}
 	copy(names, s.Columns)
+	if err := setViewColumns(t, names, cols); err != nil {
+		return err
+	}
+	if t.View, err = views.NewQuery(e, s.Query, uses); err != nil {
+		return err
+	}
+	t.View.NamesColumns = len(s.Columns) > 0
+	if !s.Materialized {
+		if err := views.SetOptions(e, t, s.Options, false); err != nil {
+			return err
+		}
+		return e.SaveTable(t)
+	}
+	if err := constraints.CreatePrimaryKey(e, t, nil); err != nil {
+		return err
+	}
+	if err := e.SaveTable(t); err != nil {
+		return err
+	}
+	return fillView(e, t, s.NoData)
+}
+
+// setViewColumns replaces the columns of a view. Existing ones keep their defaults and comments.
+func setViewColumns(t *catalog.Table, names []string, cols []*types.Type) error {
 	old := t.Columns
 	t.Columns = nil
 	t.NextColumn = 1
@@ -77,24 +101,7 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 		t.Columns[i].Default = c.Default
 		t.Columns[i].Comment = c.Comment
 	}
-
-	if t.View, err = views.NewQuery(e, s.Query, uses); err != nil {
-		return err
-	}
-	t.View.NamesColumns = len(s.Columns) > 0
-	if !s.Materialized {
-		if err := views.SetOptions(e, t, s.Options, false); err != nil {
-			return err
-		}
-		return e.SaveTable(t)
-	}
-	if err := constraints.CreatePrimaryKey(e, t, nil); err != nil {
-		return err
-	}
-	if err := e.SaveTable(t); err != nil {
-		return err
-	}
-	return fillView(e, t, s.NoData)
+	return nil
 }
 
 // RefreshView computes a materialized view again, into new indexes.
