@@ -1,5 +1,27 @@
 // Package sqltest runs small clusters for tests of the SQL layer: what is tested reads and writes
 // real ranges, through the gateway's own transactions.
+//
+// # Comparisons with PostgreSQL
+//
+//	go test ./cluster/sqltest -v -run GeneratedStatementsAsPostgreSQL -statements 6000 -seed 1
+//	go test ./cluster/sqltest -v -run GeneratedRoutinesAsPostgreSQL -routine-seeds 50
+//	go test ./cluster/sqltest -v -run 'CatalogsAs|WrongTargets' -catalog-seeds 20
+//
+// The first compares rows, SQLSTATEs and tables, and reduces each difference. It counts:
+//
+//	agree         the same rows or SQLSTATE
+//	inconclusive  an error that depends on the plan; -inconclusive prints these
+//	not compared  PostgreSQL had an internal error, or exceeded its time, memory or disk
+//	listed        a difference that docs/sql.md lists
+//	differ        any other difference, which fails the test
+//
+// A difference in order, collation or rounding is listed only if the statement agrees with a second
+// PostgreSQL database, to which testdata/listed.sql gives that difference. CHAR(n), NaN in tables
+// and constant keys of grouping sets are not generated. The differences in the first 300,000
+// statements from seed 1 are fixed or listed; on other seeds, expect one in 10,000 to 20,000.
+//
+// The catalogs have one known difference: after ALTER COLUMN TYPE, PostgreSQL prints the casts of
+// an IN list on each element.
 package sqltest
 
 import (

@@ -63,7 +63,7 @@ func Probes() []env.Probe {
 }
 
 // CoverageProbes lists the probes that count optimizer rules, SQL operators and the rules of
-// docs/rules.md. Unlike those of Probes they are not rare, so faults are not drawn for them.
+// package rules. Unlike those of Probes they are not rare, so faults are not drawn for them.
 func CoverageProbes() []env.Probe {
 	return append(append(search.Probes(), exec.Probes()...), rules.Probes()...)
 }

@@ -48,4 +48,39 @@
 //
 // Exit codes: 0 all as expected, 1 a mutant was not caught, a test that its
 // patch names passes, or a control was flagged, 2 usage, or a patch that does not parse, apply or build.
+//
+// # Scenarios and tables
+//
+// A patch should name the dense scenarios of its layer: engine, mvcc, evaluation, concurrency or
+// raft-log; coordinator for transactions; replication and storms for replicas and stores;
+// schema-steps and schema-model for schema changes; query-model, sql-alternatives and sql-optimizer
+// for queries. They get equal shares of -budget. The patches in the folder upgrades fail only
+// beside an older build, and need -from.
+//
+// In a table, "runs" counts the runs until a check failed, with their processor time. "More than N"
+// means that N runs did not catch the mutant, and "-" that it was not swept.
+//
+// # Automatic mutants
+//
+// An automatic mutant deletes a statement, negates a condition, changes a comparison or drops an
+// error. Printing, probes, logging, charges, metrics and panics are not mutated. With one -seed, a
+// larger sample extends a smaller one. Seeds 1 and 2 overstate the kill rate, because their
+// survivors have tests. Rules of replicas and of evaluation need -tests db/server,db/store.
+//
+// A failure kills a mutant only if the mutated code was executed. A hang counts if -timeout is ten
+// times the unpatched duration, and more than 3 GiB of heap counts as a crash. A survivor that was
+// never executed lacks a test or a scenario. Any other lacks a check, or changes no behaviour. The
+// patches are written to the folder auto below -out.
+//
+// # Measuring -search and -explain
+//
+//	go run ./internal/mutants -dir internal/mutants/tinyraft/bugs -pkg ./internal/mutants/tinyraft -search -blocks 10 -seeds 1600 -budget 45s -jobs 1
+//
+// One ordinary sweep measures the rate of catches, from which its median follows. The search gets
+// -blocks trials. T03, T12 and T13 need -seeds 16000 -budget 3m. Each ratio is uncertain by a
+// factor of about two, and the search was tuned on T01 to T04.
+//
+// With -explain, a window is "causal" if repairing the mutant at its start removes the violation,
+// and repairing it at its end does not. The twelve default mutants are those that simulate -explain
+// was developed with.
 package main

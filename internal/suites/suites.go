@@ -1,5 +1,5 @@
 // Package suites locates the public test suites, which are not part of this repository.
-// docs/testing.md says where to get them.
+// CONTRIBUTING.md says where to get them.
 package suites
 
 import (
@@ -19,14 +19,14 @@ func Path(t testing.TB, name string) string {
 	t.Helper()
 	root := os.Getenv(Variable)
 	if root == "" {
-		t.Skipf("public suite %s: %s is not set (docs/testing.md)", name, Variable)
+		t.Skipf("public suite %s: %s is not set (CONTRIBUTING.md)", name, Variable)
 	}
 	if _, err := os.Stat(filepath.Join(root, "data")); err != nil || !filepath.IsAbs(root) {
-		t.Fatalf("%s=%s: want the absolute path of a folder that contains the folder data (docs/testing.md)", Variable, root)
+		t.Fatalf("%s=%s: want the absolute path of a folder that contains the folder data (CONTRIBUTING.md)", Variable, root)
 	}
 	path := filepath.Join(root, "data", filepath.FromSlash(name))
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		t.Skipf("public suite %s: %s does not exist (docs/testing.md)", name, path)
+		t.Skipf("public suite %s: %s does not exist (CONTRIBUTING.md)", name, path)
 	} else if err != nil {
 		t.Fatal(err)
 	}

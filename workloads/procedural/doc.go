@@ -8,4 +8,8 @@
 //
 // Package workloads/internal/grammar describes the files. In an expansion, ";;" separates the
 // statements of a transaction.
+//
+// The reference of the scenario sql-routines has the same interpreter, so it finds bugs of retries,
+// caches and concurrent redefinition. Bugs of the language need -reference, or the comparison with
+// PostgreSQL in cluster/sqltest. Procedures that commit more than one write are not generated.
 package procedural

@@ -15,7 +15,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// This file reads partitioned tables and tables with children. See docs/decisions/0065.
+// This file reads partitioned tables and tables with children. See docs/decisions/schema.md.
 
 func (b *Builder) hierarchy() catalog.Hierarchy { return catalog.Hierarchy{Reader: b.cat} }
 

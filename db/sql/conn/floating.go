@@ -15,7 +15,8 @@ import (
 // floatingCatalog is a connection whose transaction does not depend on one version of the whole
 // catalog. As in PostgreSQL, each statement uses the newest descriptors, and table locks keep those in
 // use from changing. Jobs take no such locks, so the commit also validates the descriptors:
-// against the node's lease, or else under a lock on the catalog's version. See decision 55.
+// against the node's lease, or else under a lock on the catalog's version. See
+// docs/decisions/schema.md.
 type floatingCatalog struct {
 	*Conn
 	t env.Task

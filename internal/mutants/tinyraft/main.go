@@ -1,6 +1,6 @@
 // Tinyraft is the system on which -search is measured: one register, replicated on three nodes by a
 // minimal Raft. A run takes a few milliseconds, so a bug that needs thousands of runs can be found
-// many times. The folder bugs has such bugs as patches; docs/mutants.md has the command.
+// many times. The folder bugs has such bugs as patches; internal/mutants/doc.go has the command.
 package main
 
 import (

@@ -18,4 +18,9 @@
 // which it writes rows matters. TestModelAgreesWithPostgreSQL checks the model itself.
 //
 // Fault model: none. The statements must run in order, each exactly once, in one session.
+//
+// The model knows about 60 functions and one collation, and no triggers, sequences or time zones.
+// Each schema concentrates on one subject. After a write or a change, the table is read through
+// each named index. The rows of a failure are not reduced, because the expected result depends on
+// them.
 package sqlmodel
