@@ -64,7 +64,7 @@ func (r *Report) series() series {
 	span := r.span()
 	s.Span = seconds(span)
 	for _, f := range r.Faults {
-		if f.Kind == "buggify" { // it spans the fault window, and would hide the crashes of its family
+		if f.forcesPath() {
 			continue
 		}
 		for _, x := range f.Spells {

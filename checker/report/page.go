@@ -377,7 +377,7 @@ func (p *page) faults(r *Report) {
 	}
 }
 
-// on names all whom a fault befell.
+// on returns the names of the machines that a fault hit.
 func (f Fault) on() string {
 	var all []string
 	for _, s := range f.Spells {
@@ -386,6 +386,9 @@ func (f Fault) on() string {
 				all = append(all, t)
 			}
 		}
+	}
+	if len(all) == 0 && slices.ContainsFunc(f.Spells, func(s Spell) bool { return s.Missed }) {
+		return "none"
 	}
 	if len(all) == 0 {
 		return "cluster"

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"sort"
@@ -54,8 +55,7 @@ type tick struct {
 	X, Text, Anchor string
 }
 
-// timeline lays faults out by node, nodes by region and name, in the order of
-// the topology.
+// timeline returns a row of faults for each node, by region. Forced paths share one row at the end.
 func (r *Report) timeline() []timelineRow {
 	nodes := r.orderedNodes()
 	rows := make([]timelineRow, 0, len(nodes)+1)
@@ -72,11 +72,16 @@ func (r *Report) timeline() []timelineRow {
 			}
 		}
 	}
+	var forced []bar
 	others := map[string]int{} // the rows below the nodes
 	span := r.span()
 	for _, f := range r.Faults {
 		for _, x := range f.Spells {
 			if x.Missed {
+				continue
+			}
+			if f.forcesPath() {
+				forced = append(forced, newBar(f, x, span))
 				continue
 			}
 			on := rowsOf(x, at)
@@ -98,10 +103,34 @@ func (r *Report) timeline() []timelineRow {
 			}
 		}
 	}
+	if len(forced) > 0 {
+		rows = append(rows, timelineRow{Region: "code", Name: "buggify", Bars: mergeBars(forced, span)})
+	}
 	for i := range rows {
 		rows[i].lay()
 	}
 	return rows
+}
+
+// forcesPath reports whether the fault forces a code path. Such faults usually span all nodes and the
+// whole fault window, so they would hide the others.
+func (f Fault) forcesPath() bool { return cmp.Or(f.Kind, faultKind(f.Line)) == "buggify" }
+
+// mergeBars returns one neutral bar for each group of overlapping ones, with the hints of all.
+func mergeBars(bars []bar, span int64) (merged []bar) {
+	slices.SortStableFunc(bars, func(a, b bar) int { return cmp.Compare(a.start, b.start) })
+	for len(bars) > 0 {
+		whole := Spell{Start: bars[0].start, End: bars[0].end_}
+		var hints []string
+		for ; len(bars) > 0 && bars[0].start <= whole.End; bars = bars[1:] {
+			whole.End = max(whole.End, bars[0].end_)
+			hints = append(hints, bars[0].Hint)
+		}
+		b := newBar(Fault{}, whole, span)
+		b.Hint = strings.Join(hints, "\n")
+		merged = append(merged, b)
+	}
+	return merged
 }
 
 // rowsOf lists the rows of the nodes that a fault befell.
