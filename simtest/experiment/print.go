@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -91,7 +92,23 @@ func (r *report) writeCSV(w io.Writer) error {
 			records = append(records, append(record, each.Name, each.Metric, each.Operation, each.Region, each.Phase, each.Unit, strconv.Itoa(e.N), number(e.Mean), margin))
 		}
 	}
+	for _, record := range records {
+		for i, cell := range record {
+			record[i] = escapeFormula(cell)
+		}
+	}
 	return csv.NewWriter(w).WriteAll(records)
+}
+
+var decimalNumber = regexp.MustCompile(`^-?[0-9]+(\.[0-9]+)?(e[-+]?[0-9]+)?$`)
+
+// escapeFormula puts an apostrophe before a cell that a spreadsheet would evaluate. Some spreadsheets
+// trim white space first. A negative number stays a number.
+func escapeFormula(cell string) string {
+	if strings.IndexAny(strings.TrimSpace(cell), "=+-@") == 0 && !decimalNumber.MatchString(cell) || strings.IndexAny(cell, "\t\r") == 0 {
+		return "'" + cell
+	}
+	return cell
 }
 
 // Limits of the table of differences in a terminal.
