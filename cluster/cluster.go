@@ -79,6 +79,9 @@ type Cluster struct {
 	asked   map[asked]*sim.Proc // ranges that nemesis asked for something, and who is at it
 	items   items
 
+	lost      []lostRange // in the order of their loss
+	lostNames Namer       // of the nodes that ran when disks were destroyed
+
 	isolations []*causing // the races that are isolating a node
 	upgrade    *upgrade   // nil without Config.Upgrade
 }

@@ -12,7 +12,7 @@ import (
 // new copies, and how soon it can depends on what else goes wrong, and on where copies have
 // been moved meanwhile. A plan cannot know that. So each disk is asked for when it is to be
 // lost, as an experimenter would look before he pulls it out, and is spared if a range would
-// go with it (scenarios/found/lost-in-turn).
+// go with it (scenarios/found/lost-in-turn). A written fault is not spared: see DestroyDisk.
 
 // bereaves says why the node's disk is to be spared: a range would never have a quorum again
 // without it, or might not. It is "" if the disk can be done without. A replica is counted where its disk is, whether its node is up or down. Who is at

@@ -96,21 +96,25 @@ func (c *Cluster) tellClients() {
 	}
 }
 
-// LoseDisk implements nemesis.Target.
+// LoseDisk implements nemesis.Target. It spares a disk that a range may need for its quorum.
 func (c *Cluster) LoseDisk(name string) (spared string) {
-	n := c.node(name)
-	if !n.Joined() {
-		return name + " was not there"
+	if n := c.node(name); n.Joined() {
+		if why := c.bereaves(n); why != "" {
+			return why
+		}
+		c.replaceDisk(n)
+		return ""
 	}
-	if why := c.bereaves(n); why != "" {
-		return why
-	}
-	c.PowerLoss([]string{name})
+	return name + " was not there"
+}
+
+// replaceDisk cuts a node's power, and gives it empty disks and a new identity.
+func (c *Cluster) replaceDisk(n *Node) {
+	c.PowerLoss([]string{n.Name()})
 	n.kept = nil
 	n.disks++
 	n.id += idsPerDisk
-	n.machine.ReplaceDisk(fmt.Sprintf("%s/disk%d", name, n.disks))
-	return ""
+	n.machine.ReplaceDisk(fmt.Sprintf("%s/disk%d", n.Name(), n.disks))
 }
 
 // Drain implements nemesis.Target.

@@ -104,7 +104,7 @@ func TestLostDisk(t *testing.T) {
 // A disk is lost while another node is down, since that one will be back; the disk of a
 // second one is spared, since nothing makes new copies here.
 func TestSecondDiskIsSpared(t *testing.T) {
-	reports := withSpares(t, "at T+5s crash n3 for 3s\nat T+6s replace-node n2 for 1s\nat T+10s lose-disk n3", func(s *sim.Sim, c *cluster.Cluster) {
+	reports := withSpares(t, "at T+5s crash n3 for 3s\nat T+6s replace-node n2 for 1s\nat T+10s lose-disk n3 spare=quorum", func(s *sim.Sim, c *cluster.Cluster) {
 		s.RunUntil(sim.Time(12 * time.Second))
 		if c.NodeOf(2) != nil || c.NodeOf(3) == nil {
 			t.Errorf("the disk of n2 is lost: %v, and that of n3: %v", c.NodeOf(2) == nil, c.NodeOf(3) == nil)

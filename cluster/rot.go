@@ -20,41 +20,45 @@ const BecauseOfRot = " (its disk had rotted)"
 // EndedByRot reports that a node ended itself since the disk that it had then had rotted.
 func EndedByRot(death string) bool { return strings.HasSuffix(death, BecauseOfRot) }
 
-// rot is a disk that has rotted. Its node may work on it for as long as it reads nothing that is
-// damaged. No other disk is lost before it is replaced.
+// rot is a corrupt disk. Its node may use it until it reads damaged data. No drawn fault loses another
+// disk before it is replaced.
 type rot struct {
 	cluster *Cluster
 	node    *Node
-	id      kv.NodeID      // that goes with the disk
-	damage  nemesis.Effect // nil if the disk was spared
+	id      kv.NodeID // that goes with the disk
+	damage  nemesis.Effect
+	forced  bool // see nemesis.DiskFault.Force
 	healed  bool
 }
 
-// rotDisk lets a disk corrupt or lose data, if all ranges can do without its node.
+// rotDisk lets a disk corrupt or lose data. Unless the fault is forced, it spares a disk that a range needs.
 func (c *Cluster) rotDisk(n *Node, f nemesis.DiskFault) nemesis.Effect {
-	r := &rot{cluster: c, node: n, id: n.id}
-	if !n.Joined() || !c.complete() || c.bereaves(n) != "" {
-		return r
+	switch {
+	case !n.Joined():
+		return nemesis.Spared(n.Name() + " was not there")
+	case f.Force:
+	case !c.complete():
+		return nemesis.Spared("the disk was spared, because a range was under-replicated")
+	default:
+		if why := c.bereaves(n); why != "" {
+			return nemesis.Spared("the disk was spared: " + why)
+		}
 	}
 	// Bit rot happens at once, or not at all. The other faults hit later operations.
-	if damage := c.Machines.Disk(n.Name(), f); f.Kind != nemesis.DiskRot || damage.Count() > 0 {
-		r.damage, n.rotten = damage, n.id
+	damage := c.Machines.Disk(n.Name(), f)
+	if f.Kind == nemesis.DiskRot && damage.Count() == 0 {
+		return nemesis.Spared("the disk of " + n.Name() + " was empty")
 	}
-	return r
+	n.rotten = n.id
+	return &rot{cluster: c, node: n, id: n.id, damage: damage, forced: f.Force}
 }
 
 // Count implements nemesis.Effect: the sectors or operations that were hit.
-func (r *rot) Count() int64 {
-	if r.damage == nil {
-		return 0
-	}
-	return r.damage.Count()
-}
+func (r *rot) Count() int64 { return r.damage.Count() }
 
-// Heal implements nemesis.Effect: an operator who knows that a disk has gone bad replaces it,
-// whether its node has noticed or not.
+// Heal implements nemesis.Effect. An operator replaces the bad disk, whether or not its node has noticed.
 func (r *rot) Heal() {
-	if !r.healed && r.damage != nil {
+	if !r.healed {
 		r.healed = true
 		r.damage.Heal()
 		r.replace()
@@ -65,10 +69,14 @@ func (r *rot) Heal() {
 // when it rotted, but copies may have been moved there since.
 const replaceEvery = time.Second
 
-// replace takes the disk away, unless that has happened. Whoever starts what is down begins on the
-// empty one.
+// replace gives the node an empty disk, unless that has happened. If the fault was not forced, it waits
+// until no range needs the old one.
 func (r *rot) replace() {
-	if n := r.node; n.id == r.id && n.Joined() && r.cluster.LoseDisk(n.Name()) != "" {
+	switch n := r.node; {
+	case n.id != r.id || !n.Joined():
+	case r.forced:
+		r.cluster.DestroyDisk(n.Name())
+	case r.cluster.LoseDisk(n.Name()) != "":
 		r.cluster.sim.Schedule(replaceEvery, "nemesis: the disk of "+n.Name()+" is replaced", r.replace)
 	}
 }

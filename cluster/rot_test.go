@@ -39,7 +39,7 @@ func TestRottenDisk(t *testing.T) {
 
 // The disk of a second node neither rots nor is lost, since nothing makes new copies here.
 func TestSecondDiskDoesNotRot(t *testing.T) {
-	reports := withSpares(t, "at T+5s bit-rot n2 for 6s\nat T+6s lose-disk n3\nat T+12s bit-rot n3 for 1s", func(*sim.Sim, *cluster.Cluster) {})
+	reports := withSpares(t, "at T+5s bit-rot n2 for 6s\nat T+6s lose-disk n3 drawn\nat T+12s bit-rot n3 for 1s drawn", func(*sim.Sim, *cluster.Cluster) {})
 	if reports[0].Count == 0 || reports[1].Nothing == "" || reports[2].Nothing == "" {
 		t.Errorf("%v", reports)
 	}
@@ -48,7 +48,7 @@ func TestSecondDiskDoesNotRot(t *testing.T) {
 // One disk is bad at a time: copies may be moved to one that has rotted, and a range with two of them
 // would have no quorum when its nodes notice.
 func TestOneRottenDiskAtATime(t *testing.T) {
-	reports := withSpares(t, "at T+2s add-node n4\nat T+5s bit-rot n1 for 6s sectors=1000\nat T+5s bit-rot n4 for 6s sectors=1000\nat T+6s move-replica r2 to=n4\nat T+9s crash n1,n4 for 500ms", func(s *sim.Sim, c *cluster.Cluster) {
+	reports := withSpares(t, "at T+2s add-node n4\nat T+5s bit-rot n1 for 6s sectors=1000 drawn\nat T+5s bit-rot n4 for 6s sectors=1000 drawn\nat T+6s move-replica r2 to=n4\nat T+9s crash n1,n4 for 500ms", func(s *sim.Sim, c *cluster.Cluster) {
 		s.RunUntil(sim.Time(20 * time.Second))
 		for _, n := range c.Nodes() {
 			if n.Joined() && n.Server() == nil {

@@ -21,7 +21,7 @@ func (c *Cluster) Start(name string) bool {
 	return true
 }
 
-// Disk implements nemesis.Target. A disk rots only if every range can do without it.
+// Disk implements nemesis.Target. See rotDisk for the faults that corrupt data.
 func (c *Cluster) Disk(node string, f nemesis.DiskFault) nemesis.Effect {
 	if f.Kind.Corrupts() {
 		return c.rotDisk(c.node(node), f)

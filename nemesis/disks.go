@@ -48,26 +48,26 @@ func init() {
 		name: "disk-write-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of writes fails",
 		draw: (*swarm).diskErrors, weight: 1,
-		apply: onDisks(DiskWriteError), cost: unresponsive,
+		apply: onDisks(DiskWriteError), ioErrors: true, cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(SyncError, definition{
 		name: "disk-sync-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of syncs fails, and their data may be lost",
 		draw: (*swarm).diskErrors, weight: 1,
-		apply: onDisks(DiskSyncError), cost: unresponsive,
+		apply: onDisks(DiskSyncError), ioErrors: true, cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(ReadError, definition{
 		name: "disk-read-error", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true,
 		doc:  "a share of file reads fails",
 		draw: (*swarm).diskErrors, weight: 1,
-		apply: onDisks(DiskReadError), cost: unresponsive,
+		apply: onDisks(DiskReadError), ioErrors: true, cost: unresponsive,
 		evidence: eachEndpoint,
 	})
 	define(BitRot, definition{
 		name: "bit-rot", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
-		doc:   "one bit flips in each of several sectors (default 16); a node that detects it exits, and is replaced by one with an empty disk when the fault ends",
+		doc:   "one bit flips in each of several sectors (default 16); a node that detects it exits; detected or not, the disk is replaced by an empty one when the fault ends",
 		draw:  (*swarm).rottenSectors,
 		apply: onSectors(DiskRot, usualRot), cost: corruption,
 		evidence: eachEndpoint,
@@ -76,28 +76,28 @@ func init() {
 		name: "disk-lost-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of syncs succeeds without storing its data; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).syncRate, onRequest: true,
-		apply: onDisks(DiskLostWrite), cost: corruption,
+		apply: onDisks(DiskLostWrite), losesWrites: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(MisdirectedWrite, definition{
 		name: "disk-misdirected-write", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of syncs stores one sector over another; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).syncRate, onRequest: true,
-		apply: onDisks(DiskMisdirectedWrite), cost: corruption,
+		apply: onDisks(DiskMisdirectedWrite), losesWrites: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(MisdirectedRead, definition{
 		name: "disk-misdirected-read", family: Disk, params: "rate", needs: "rate", lasting: true, nodes: true, named: true,
 		doc:  "a share of reads returns bytes from another place; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).readRate, onRequest: true,
-		apply: onDisks(DiskMisdirectedRead), cost: corruption,
+		apply: onDisks(DiskMisdirectedRead), losesWrites: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 	define(UnreadableSectors, definition{
 		name: "disk-unreadable", family: Disk, params: "sectors", lasting: true, nodes: true, named: true,
 		doc:  "reads of several sectors (default 8) fail; the disk is replaced as after bit-rot; drawn only if kinds names it",
 		draw: (*swarm).unreadableSectors, onRequest: true,
-		apply: onSectors(DiskUnreadable, usualUnreadable), cost: corruption,
+		apply: onSectors(DiskUnreadable, usualUnreadable), ioErrors: true, cost: corruption,
 		evidence: eachEndpoint,
 	})
 }

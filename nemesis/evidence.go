@@ -10,7 +10,7 @@ import (
 // When a repetition begins, the runner lists what it must act on, according to the scope of its kind.
 // The kind's effect then records evidence for each item. An item without any was not carried out.
 
-// scope says for which items a kind records evidence.
+// scope selects the items for which a kind records evidence.
 type scope uint8
 
 const (
@@ -100,8 +100,9 @@ type Shortfall struct {
 	What, Remedy string
 	// ByChance is set if another seed may carry the fault out.
 	ByChance bool
-	// Partial is set if the fault had an effect and reached each of its targets at least once. What is
-	// missing are repetitions, some of the ranges behind a target such as "all", or part of its duration.
+	// Partial is set if the fault had an effect and reached each of its targets at least once. It lacks
+	// repetitions, some of the ranges behind a target such as "all", or part of its duration.
+	// A partition that no message tried to cross is partial too.
 	Partial bool
 }
 
@@ -131,7 +132,7 @@ func (r Report) Shortfall(topo Topology, end time.Duration) Shortfall {
 	default:
 		return Shortfall{}
 	}
-	s.Partial = reachedAll && r.Count > 0
+	s.Partial = reachedAll && (r.Count > 0 || kinds[f.Kind].absolute)
 	return s
 }
 

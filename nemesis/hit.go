@@ -13,7 +13,7 @@ type Hit struct {
 	Turns   []Hit         // of a fault with a stagger
 	Who     [][]string    // the targets of a fault with roles
 
-	items    []string // what it had to act on
+	items    []string // the targets that need evidence
 	evidence []evidence
 }
 

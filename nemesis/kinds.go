@@ -28,6 +28,7 @@ type definition struct {
 	asks      bool   // it is a request to ranges, which its groups may name
 	nodes     bool   // it does not apply to clients
 	spares    bool   // it applies only to spare nodes
+	versions  bool   // it applies only to programs with several versions
 	named     bool   // its targets must be known before the run: neither any nor a role
 	holdsTask bool   // its target is the task that reaches its trigger
 	example   string // the targets in Kind.Example, or all its text if holdsTask; "": derived
@@ -49,13 +50,17 @@ type definition struct {
 	clients   bool                 // the family Clients draws it too
 
 	// Effect.
-	apply    applyFunc // required
-	real     bool      // it works on real processes
-	destroys bool      // it destroys disks
+	apply       applyFunc // required
+	real        bool      // it works on real processes
+	destroys    bool      // it destroys disks
+	ioErrors    bool      // it makes disk operations fail with EIO
+	losesWrites bool      // recovery may not find a write that was synced
 
 	// Evidence.
 	evidence scope                       // required
 	exempts  func(Topology, string) bool // reports whether a place or "all" leaves a node out
+	// absolute is set if it blocks everything, so that it has happened even if its targets were idle.
+	absolute bool
 
 	cost *cost // required
 }
@@ -219,6 +224,12 @@ func (f Fault) SimulatedOnly() string {
 // LosesData reports whether a fault of this kind destroys or corrupts disks.
 func (k Kind) LosesData() bool { return kinds[k].destroys || k.Corrupts() }
 
+// CausesIOErrors reports whether a fault of this kind makes disk operations fail with EIO.
+func (k Kind) CausesIOErrors() bool { return kinds[k].ioErrors }
+
+// LosesWrites reports whether recovery may silently miss a synced write after a fault of this kind.
+func (k Kind) LosesWrites() bool { return kinds[k].losesWrites }
+
 // ExampleLine returns Example as a valid line of a plan, which begins at or soon after a time.
 func (k Kind) ExampleLine(at time.Duration) string {
 	trigger := Trigger{T: at}
@@ -245,4 +256,9 @@ func (p *Plan) CheckTarget(t Target) error {
 		}
 	}
 	return nil
+}
+
+// AppliesToAnySystem reports whether the kind needs no ranges, no membership and no second version.
+func (k Kind) AppliesToAnySystem() bool {
+	return k.Family() != Ranges && k.Family() != Membership && !kinds[k].versions
 }

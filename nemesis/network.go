@@ -22,7 +22,7 @@ func init() {
 		example: "halves n1,n2|n3,c1",
 		draw:    (*swarm).recurringPartition, aim: (*swarm).aimPartition, weight: 3,
 		apply: (*Runner).partition, real: true,
-		evidence: asAWhole, feasible: Fault.checkCuts,
+		evidence: asAWhole, absolute: true, feasible: Fault.checkCuts,
 		cost: &cost{
 			disables:  hasUnknownVictim,
 			deadLinks: func(m Model, x force) []cut { return x.cuts(m.Topology) },

@@ -14,7 +14,7 @@ const (
 
 func init() {
 	define(Upgrade, definition{
-		name: "upgrade", family: Process, params: "stagger version", lasting: true, nodes: true,
+		name: "upgrade", family: Process, params: "stagger version", lasting: true, nodes: true, versions: true,
 		doc:   "programs or database nodes shut down cleanly, and restart as their next version or the given one; version=1 rolls back",
 		check: Fault.checkUpgrade, onRequest: true,
 		apply:    (*Runner).upgradeNodes,
@@ -22,7 +22,7 @@ func init() {
 		cost: outage,
 	})
 	define(Finalize, definition{
-		name: "finalize", family: Process, nodes: true,
+		name: "finalize", family: Process, nodes: true, versions: true,
 		doc:   "SET CLUSTER SETTING version runs on the node, and then on others until it succeeds or finds an old build; needs [upgrade]",
 		check: Fault.checkFinalize, onRequest: true,
 		apply:    (*Runner).finalize,

@@ -62,22 +62,22 @@ func (x *run) unprovoked(r *Result) checker.Verdict {
 	return v
 }
 
-// provoked reports that a node had to end itself for this reason: its disk failed, rotted or was full,
-// or clocks were so far apart.
+// provoked reports whether a fault explains a node's exit: its disk failed, was corrupt or was full,
+// or clocks were too far apart.
 func (x *run) provoked(node, why string, happened *nemesis.Plan) bool {
-	hit := func(kinds ...nemesis.Kind) bool {
+	hit := func(explains func(nemesis.Kind) bool) bool {
 		return slices.ContainsFunc(happened.Faults, func(f nemesis.Fault) bool {
-			return slices.Contains(kinds, f.Kind) && slices.Contains(f.Targets(x.Topology), node)
+			return explains(f.Kind) && slices.Contains(f.Targets(x.Topology), node)
 		})
 	}
 	switch {
 	case cluster.FoundRot(why):
 		return cluster.EndedByRot(why)
 	case strings.Contains(why, syscall.EIO.Error()):
-		return hit(nemesis.WriteError, nemesis.SyncError, nemesis.ReadError, nemesis.UnreadableSectors)
+		return hit(nemesis.Kind.CausesIOErrors)
 	case strings.Contains(why, syscall.ENOSPC.Error()):
 		i := slices.IndexFunc(x.Topology.All(), func(p nemesis.Place) bool { return p.Name == node })
-		return hit(nemesis.FullDisk) || x.Scenario.Spec().DiskSizes()[i] > 0
+		return hit(func(k nemesis.Kind) bool { return k == nemesis.FullDisk }) || x.Scenario.Spec().DiskSizes()[i] > 0
 	case strings.Contains(why, "clock is more than"): // it cannot know whose clock is wrong
 		apart := max(slices.Max(x.Offsets)-slices.Min(x.Offsets), happened.Budget(x.Model()).MaxSkew)
 		return apart*100 > x.MaxOffset*time.Duration(x.Knob("rpc.offset_percent", 80))

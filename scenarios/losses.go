@@ -109,7 +109,7 @@ const defaultExpiry = 6 * time.Second
 func (r *Resolved) longestAbsence() (longest time.Duration) {
 	m := r.Model()
 	for _, f := range r.Plan.Faults {
-		if f.Kind == nemesis.LoseDisk || f.Kind == nemesis.ReplaceNode || f.Kind.Corrupts() {
+		if f.Kind.LosesData() {
 			return math.MaxInt64 // a replacement has another node ID
 		}
 		if f.Kind == nemesis.Pause {

@@ -17,10 +17,16 @@ import (
 // maxRealNodes is the most processes that -real starts.
 const maxRealNodes = 16
 
-// realSetup returns the run on real nodes, without the faults that only the simulator has.
+// realSetup returns the run on real nodes. Of the faults that only the simulator has, it leaves out
+// drawn ones and refuses written ones.
 func (r *Resolved) realSetup(hosts cluster.HostFactory, opt Options) (*harness.Setup, error) {
 	if why := r.needsSimulator(hosts); why != "" {
 		return nil, &runs.UsageError{What: fmt.Sprintf("-real cannot run %s: %s", r.Scenario.Name, why), Remedy: "drop -real, or choose another scenario, such as bank"}
+	}
+	for _, f := range r.Plan.Faults {
+		if what := f.SimulatedOnly(); what != "" && !f.Drawn {
+			return nil, &runs.UsageError{What: fmt.Sprintf("-real cannot carry out `%s`: only the simulator has such faults (%s)", f, what), Remedy: "drop -real, or remove the fault"}
+		}
 	}
 	plan, counts := realnodes.FilterPlan(r.Plan)
 	r.Plan, r.Budget, opt.hosts = plan, plan.Budget(r.Model()), hosts

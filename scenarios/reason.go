@@ -34,7 +34,7 @@ func (r *Result) Reason(e survey.Event) string {
 	}
 	for _, f := range r.Faults { // of several the last
 		if f.Count > 0 && asksFor(f, e) {
-			reason = onRequest + ": " + f.Fault.String()
+			reason = onRequest + ": " + f.Fault.Unmarked().String()
 		}
 	}
 	if reason == "" && (e.Kind == survey.KindSplit || e.Kind == survey.KindMerge) {

@@ -46,8 +46,9 @@ func drawStorageKnob(rng *rand.Rand, k *env.Knob) (v int64, ok bool) {
 // scenario sets that knob. During recovery a misdirected read of a log looks like a lost write.
 func (s *Scenario) requireSyncMarker(r *spec.Resolved, known []*env.Knob) {
 	const marker = "storage.log.marker"
-	losesWrites := slices.ContainsFunc([]nemesis.Kind{nemesis.LostWrite, nemesis.MisdirectedWrite, nemesis.MisdirectedRead}, func(k nemesis.Kind) bool {
-		return slices.Contains(s.Faults.Kinds, k.String()) || slices.ContainsFunc(r.Plan.Faults, func(f nemesis.Fault) bool { return f.Kind == k })
+	losesWrites := slices.ContainsFunc(nemesis.AllKinds(), func(k nemesis.Kind) bool {
+		hasKind := func(f nemesis.Fault) bool { return f.Kind == k }
+		return k.LosesWrites() && (slices.Contains(s.Faults.Kinds, k.String()) || slices.ContainsFunc(r.Plan.Faults, hasKind))
 	})
 	at, drawn := slices.BinarySearchFunc(r.Knobs, marker, func(k spec.KnobValue, name string) int { return strings.Compare(k.Name, name) })
 	if losesWrites && !drawn && slices.ContainsFunc(known, func(k *env.Knob) bool { return k.Name == marker }) {

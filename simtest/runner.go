@@ -62,7 +62,7 @@ func (all Systems) Catalog() []run.Section {
 	}
 	faults := run.Section{Title: "faults"}
 	for _, k := range nemesis.AllKinds() {
-		if f := k.Family(); k != nemesis.Upgrade && k != nemesis.Finalize && f != nemesis.Ranges && f != nemesis.Membership {
+		if k.AppliesToAnySystem() {
 			faults.Entries = append(faults.Entries, run.Entry{Name: k.Example(), Doc: k.Doc()})
 		}
 	}

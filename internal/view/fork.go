@@ -119,7 +119,7 @@ func describeFaults(plan *nemesis.Plan, indexes []int) string {
 	first := plan.Faults[indexes[0]]
 	switch {
 	case len(indexes) == 1:
-		return describeFault(first)
+		return describeFault(first.Unmarked())
 	case slices.ContainsFunc(indexes, func(i int) bool { return plan.Faults[i].Kind != first.Kind }):
 		return checker.Plural(len(indexes), "fault")
 	}

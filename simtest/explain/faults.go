@@ -47,7 +47,7 @@ func (r *reducer) testFaults(deadline time.Time) (faults []report.ExplainedFault
 // testFault compares futures with and without a fault, all forked just before it starts. It reports
 // false if it has removed the fault from the reduced run.
 func (r *reducer) testFault(index int, deadline time.Time) (f report.ExplainedFault, kept bool) {
-	f = report.ExplainedFault{Line: r.Least().Faults.Plan[index], Untested: true}
+	f = report.ExplainedFault{Line: r.Least().Plan().Faults[index].Unmarked().String(), Untested: true}
 	var with, without tally
 	seeds := 0
 	for _, size := range futuresPerFault {

@@ -59,6 +59,8 @@ type Outcome struct {
 
 	Features []run.Feature // see Options.Features
 
+	LostData []string // see run.Result
+
 	Reporter Reporter // nil if the system adds nothing
 
 	copied    []string // notes on what Options.Copy and Options.Spans have written
@@ -105,7 +107,7 @@ func (r *Run) Judge() *Outcome {
 			o.UnreadKnobs = append(o.UnreadKnobs, k.Name)
 		}
 	}
-	o.Verdicts = judgePanics(o.Findings)
+	o.Verdicts = append(o.judgeDataLoss(r.Deployment.Target()), judgePanics(o.Findings)...)
 	recorded := o.History // the deployment may substitute a history of outside clients
 	if o.Cut {
 		o.Verdicts = append(o.Verdicts, r.judgePrefix(o)...)

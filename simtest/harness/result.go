@@ -59,6 +59,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 		Inspection: o.Inspection, Stacks: o.Stacks, Explanation: o.Explanation, Measurements: o.Measurements,
 		Features: o.Features, Spaces: o.Spaces, Warnings: o.Setup.warnings(), Conditions: o.Setup.conditional,
 	}
+	out.LostData = o.LostData
 	if o.Setup.Real {
 		out.Trace, out.Checkpoints = run.NoTrace, nil
 	}

@@ -114,6 +114,7 @@ func Start(cfg Config) (*Session, error) {
 	}
 	if sc.Seed != 0 {
 		cfg.Seed = sc.Seed
+		sc.Faults.MarksDrawn = true // the faults of this session are written, whichever release stored the file
 	}
 	sc.Dialect, sc.Isolation = cmp.Or(cfg.Dialect, sc.Dialect), cmp.Or(cfg.Isolation, sc.Isolation)
 	sc.Workload.RootPassword = cmp.Or(cfg.RootPassword, sc.Workload.RootPassword)

@@ -117,7 +117,7 @@ func (s *Session) look(st *State) {
 		st.Cut = &CutState{Done: c.Done, Statements: c.Statements}
 	}
 	for _, f := range s.v.Faults() {
-		st.Faults = append(st.Faults, FaultState{Text: withoutTime(f.Fault), Active: f.Done > 0 && f.End >= now, Began: fmt.Sprintf("T+%.1fs", f.Start.Seconds())})
+		st.Faults = append(st.Faults, FaultState{Text: withoutTime(f.Fault.Unmarked()), Active: f.Done > 0 && f.End >= now, Began: fmt.Sprintf("T+%.1fs", f.Start.Seconds())})
 	}
 	if cut := s.v.Cutting(); cut != "" {
 		st.Faults = append(st.Faults, FaultState{Text: cut, Active: true})

@@ -59,6 +59,8 @@ type Result struct {
 	Triage *Triage `json:"triage,omitempty"`
 	// FirstAnswer is when a request of the workload was first answered; 0: none was.
 	FirstAnswer int64 `json:"first_answer_ns,omitempty"`
+	// LostData names the tables and other data that were lost with the disks that the plan destroyed.
+	LostData []string `json:"lost_data,omitempty"`
 	// Stacks is what -stacks asked for.
 	Stacks string `json:"stacks,omitempty"`
 	// Goals are the assertions that some run of a sweep must satisfy. The count is 1 if this run did.

@@ -73,14 +73,17 @@ func (w *World) Join(name string) bool {
 	return true
 }
 
-// LoseDisk implements nemesis.Target.
+// LoseDisk implements nemesis.Target. It empties all disks of a member, and never spares one.
 func (w *World) LoseDisk(name string) (spared string) {
 	e := w.endpoint(name)
 	if !e.joined || e.left {
 		return name + " is not a member of the system"
 	}
 	w.PowerLoss([]string{name})
-	e.machine.Disk.LoseAll().Heal()
+	for _, d := range e.machine.Disks() {
+		d.LoseAll().Heal()
+	}
+	e.wiped = true
 	return ""
 }
 

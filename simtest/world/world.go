@@ -45,6 +45,7 @@ type World struct {
 	all            []*endpoint
 	endpoints      map[string]*endpoint // looked up only
 	shared         map[string]any       // by Shared; looked up only
+	dataLosses     []DataLoss
 }
 
 var _ nemesis.Target = (*World)(nil)
@@ -55,6 +56,7 @@ type endpoint struct {
 	program Program
 	joined  bool // it is part of the system: a spare is not until it joins
 	left    bool // it was decommissioned
+	wiped   bool // it has not run since its disks were lost
 	version int  // of its next incarnation, from 0
 	env     *procEnv
 	deaths  []string
@@ -109,7 +111,7 @@ func (w *World) start(e *endpoint) {
 // run starts the endpoint's program in a new process.
 func (w *World) run(e *endpoint, process *Env) {
 	x := &procEnv{Env: process, world: w, endpoint: e, version: e.version}
-	e.env = x
+	e.env, e.wiped = x, false
 	x.OnDeath(func() { e.deaths = append(e.deaths, x.Reason()) })
 	x.Go("main", func(t env.Task) {
 		if w.awaitBackend(t) != nil {

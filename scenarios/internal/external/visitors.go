@@ -136,6 +136,9 @@ func (v *Visitors) CheckFault(text string) error {
 func (v *Visitors) fault(text string) (nemesis.Fault, error) {
 	f, err := nemesis.Parse(fmt.Sprintf("at T+%s %s", time.Duration(v.sim.Now()), text))
 	if err == nil {
+		// The release that recorded a session without marks treated all faults as drawn ones.
+		s := v.run.Life.Scenario
+		f.Drawn = s.Seed != 0 && !s.Faults.MarksDrawn && f.CanBeDrawn()
 		_, err = (&nemesis.Plan{Faults: []nemesis.Fault{f}}).Check(v.run.Cluster.Topology())
 	}
 	return f, err
