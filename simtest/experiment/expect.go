@@ -262,7 +262,7 @@ func (d *definition) judge(r *report) {
 	}
 	for _, e := range d.Expect {
 		f := d.observe(e.quantity, r)
-		if f.Expected, f.Verdict = e.describe(f.Unit), d.verdict(e, f.Values); r.NotRun > 0 {
+		if f.Expected, f.Verdict = e.describe(f.Unit), d.verdict(e, f.Values); r.NotRun > 0 || f.Verdict != verdictFailed && r.inconclusive > 0 {
 			f.Verdict = verdictNotJudged
 		}
 		vacuous = vacuous || f.Verdict == verdictNoData || f.Verdict == verdictNotJudged
@@ -286,7 +286,7 @@ func (d *definition) judgePublished(r *report) {
 	for _, p := range d.Published {
 		f := d.observe(p.quantity, r)
 		f.Expected, f.Source, f.Verdict = p.Figure, p.Source, verdictNotJudged
-		if e, ok := p.bounds(); ok && r.NotRun == 0 {
+		if e, ok := p.bounds(); ok && r.NotRun+r.inconclusive == 0 {
 			f.Bounds, f.Verdict = e.describe(f.Unit), d.verdict(e, f.Values)
 		}
 		switch f.Verdict {

@@ -19,8 +19,9 @@ const (
 
 // The ways in which a place fails.
 const (
-	modeCrashed = "crashed"
-	modeCutOff  = "cut off"
+	modeCrashed   = "crashed"
+	modeCutOff    = "cut off"
+	modeDestroyed = "destroyed" // permanently, with its disks
 )
 
 // failure is the loss of one place in one way. The zero failure stands for a run without faults.
@@ -40,6 +41,9 @@ func (f failure) String() string {
 // fault returns the line of a plan that makes nodes fail. It names the nodes and not their place,
 // because isolating a place would cut off its clients too, and no layout could serve those.
 func (f failure) fault(nodes []string, at, length time.Duration) string {
+	if f.Mode == modeDestroyed {
+		return fmt.Sprintf("at T+%v lose-disk %s", at, strings.Join(nodes, ","))
+	}
 	kind := "power-loss" // unlike crash, it discards unsynced writes
 	if f.Mode == modeCutOff {
 		kind = "partition isolate"
@@ -75,6 +79,7 @@ func (f failure) nodesOf(t nemesis.Topology) (nodes []string) {
 
 // failuresOf returns the failures of all places of some topologies, from nodes to regions. It leaves
 // out a place that is the whole of a larger one wherever it exists, such as the only node of a zone.
+// Only zones and regions are destroyed.
 func failuresOf(topologies []nemesis.Topology) (all []failure) {
 	levels := []string{levelNode, levelRack, levelZone, levelRegion}
 	for i, level := range levels {
@@ -86,6 +91,9 @@ func failuresOf(topologies []nemesis.Topology) (all []failure) {
 				}
 				if f.Place != "" && !slices.Contains(all, f) && !slices.ContainsFunc(levels[i+1:], isWhole) {
 					all = append(all, f, failure{level, f.Place, modeCutOff})
+					if level == levelZone || level == levelRegion {
+						all = append(all, failure{level, f.Place, modeDestroyed})
+					}
 				}
 			}
 		}

@@ -32,6 +32,8 @@ const (
 	// stays unavailable while other requests succeed, which is no outage.
 	steadyShare  = 99 * spec.Whole / 100
 	steadyWithin = 5 * time.Second
+	// Below minRateForShare, steadyTime may have too few requests to tell steadyShare from all.
+	minRateForShare = 15
 )
 
 // schedule holds the times of survive's runs. All layouts share it.
@@ -115,21 +117,47 @@ func newSchedule(layouts []*layout, warmup *time.Duration, length time.Duration)
 	return s, nil
 }
 
-// prepare replaces the layout's faults, times and objectives by those of survive.
+// prepare gives the layout the times of survive, and removes the keys that belong to the scenario's own
+// faults and pace. It warns of all that it leaves out.
 func (l *layout) prepare(s schedule) {
-	slo := l.common.SLO
-	slo.Warmup = spec.Duration(s.Warmup)
-	if len(slo.Latency) == 0 {
-		slo.Latency = []spec.LatencyObjective{{Share: steadyShare, Within: spec.Duration(steadyWithin), From: spec.Duration(s.End - steadyTime), To: spec.Duration(s.End)}}
+	checks, _ := l.keys["checks"].(table)
+	events, _ := checks["events"].([]any)
+	faults := l.common.Faults
+	var omitted []string
+	for _, key := range []struct {
+		name string
+		set  bool
+	}{
+		{"faults.plan", len(faults.Plan) > 0}, {"faults.families", len(faults.Families) > 0}, {"faults.races", faults.Races > 0},
+		{"faults.forks", len(faults.Forks) > 0}, {"require", len(l.common.Require) > 0}, {"checks.events", len(events) > 0}, {"pace", l.keys["pace"] != nil},
+	} {
+		if key.set {
+			omitted = append(omitted, key.name)
+		}
 	}
-	l.Objectives = describeObjectives(slo)
-	for _, key := range []string{"seed", "require", "pace"} { // they belong to the scenario's own faults and pace
+	if len(omitted) > 0 {
+		l.warnings = append(l.warnings, fmt.Sprintf("survive injects its own failures, and leaves out %s; use simulate -scenario %s for that",
+			strings.Join(omitted, ", "), run.Quote(l.Scenario)))
+	}
+	for _, key := range []string{"seed", "require", "pace"} {
 		delete(l.keys, key)
 	}
-	if checks, ok := l.keys["checks"].(table); ok {
-		delete(checks, "events")
+	delete(checks, "events")
+	l.common.SLO.Warmup = spec.Duration(s.Warmup)
+	l.keys["slo"], l.keys["duration"] = l.common.SLO, spec.Duration(s.End)+l.common.Checks.Liveness
+}
+
+// completeObjectives adds the default objective on latency, once the rate is known.
+func (l *layout) completeObjectives(s schedule) {
+	slo := l.common.SLO
+	if len(slo.Latency) == 0 {
+		share := steadyShare
+		if l.Rate < minRateForShare {
+			share = spec.Whole
+		}
+		slo.Latency = []spec.LatencyObjective{{Share: share, Within: spec.Duration(steadyWithin), From: spec.Duration(s.End - steadyTime), To: spec.Duration(s.End)}}
 	}
-	l.keys["slo"], l.keys["duration"] = slo, spec.Duration(s.End)+l.common.Checks.Liveness
+	l.Objectives = describeObjectives(slo)
 }
 
 func describeObjectives(slo *spec.SLO) []string {

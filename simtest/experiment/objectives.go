@@ -12,7 +12,7 @@ import (
 type objectives struct {
 	Met       int `json:"met"`
 	Missed    int `json:"missed"`
-	NotJudged int `json:"not_judged"` // an objective covered no request
+	NotJudged int `json:"not_judged"` // an objective covered no request, or the run was not conclusive
 }
 
 // with returns the counts with a run added. The counts are nil until a run has a verdict on [slo].
@@ -25,10 +25,10 @@ func (o *objectives) with(r *run.Result) *objectives {
 	if o != nil {
 		sum = *o
 	}
-	switch r.Verdicts[i].Verdict {
-	case run.WordOK:
+	switch v := r.Verdicts[i]; {
+	case v.Verdict == run.WordOK && !v.Unjudged && isConclusive(r):
 		sum.Met++
-	case run.WordViolation:
+	case v.Verdict == run.WordViolation:
 		sum.Missed++
 	default:
 		sum.NotJudged++
@@ -52,3 +52,20 @@ func (o *objectives) String() string {
 	}
 	return verdict
 }
+
+// isConclusive reports whether a run tested what it was meant to, so that what it met counts.
+func isConclusive(r *run.Result) bool {
+	return slices.Contains([]int{run.ExitOK, run.ExitSafety, run.ExitLiveness}, r.Exit) && untested(r) == ""
+}
+
+// untested returns the first written fault that a run did not carry out, with the reason, or "".
+func untested(r *run.Result) string {
+	for _, ob := range r.Obligations {
+		if isFault(ob) && ob.Status != run.StatusMet && ob.Status != run.StatusPartlyMet {
+			return ob.String()
+		}
+	}
+	return ""
+}
+
+func isFault(ob run.Obligation) bool { return ob.Kind == "fault" }

@@ -48,6 +48,8 @@ type report struct {
 	Warnings []string        `json:"warnings,omitempty"`
 	Files    []string        `json:"files,omitempty"`
 
+	inconclusive int // runs: see isConclusive
+
 	timelines []string // the metrics whose series the page shows
 	chart     []string // the measures and timelines of chart.svg; none in a comparison
 }
@@ -90,6 +92,9 @@ func (r *report) addResults(c *sweep.Collection, o *flags.Options) {
 				continue
 			}
 			v.Outcomes[result.Outcome]++
+			if !isConclusive(result) {
+				r.inconclusive++
+			}
 			v.Objectives = v.Objectives.with(result)
 			if result.Measurements != nil {
 				bySeed[result.Seed] = append(bySeed[result.Seed], result.Measurements)
@@ -109,7 +114,7 @@ func (r *report) addResults(c *sweep.Collection, o *flags.Options) {
 		}
 	}
 	r.addWarnings(int(o.Last - o.First + 1))
-	if len(r.Seeds) == 0 {
+	if len(r.Seeds) == 0 || r.inconclusive > 0 { // each seed is part of the figures
 		r.setExit(run.Gravest(r.Exit, run.ExitVacuous))
 	}
 }
@@ -120,6 +125,9 @@ func (r *report) addWarnings(seeds int) {
 	}
 	if len(r.Failures) > 0 && len(r.Seeds) > 0 {
 		r.Warnings = append(r.Warnings, "the figures include runs that failed a check")
+	}
+	if r.inconclusive > 0 {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%d of %d runs were vacuous or undecided, or left out a written fault, so they meet no objective or expectation", r.inconclusive, r.Runs))
 	}
 	for _, v := range r.Variants {
 		var latest time.Duration

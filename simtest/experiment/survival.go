@@ -31,7 +31,8 @@ type survival struct {
 	Warnings []string       `json:"warnings,omitempty"`
 	Files    []string       `json:"files,omitempty"`
 
-	folder string
+	folder    string
+	undecided bool // the sweep failed for a reason that no single run has, such as an unreached goal
 }
 
 // survivalRow is one failure, with a cell for each layout. A cell is nil if the layout lacks the place.
@@ -46,6 +47,7 @@ const (
 	dataKept      = "kept"
 	dataUnknown   = "unknown"   // some check could not decide
 	dataViolation = "VIOLATION" // a write was lost, or another safety check failed
+	dataLost      = "LOST"      // the failure destroyed the disks that it was on
 )
 
 // survivalCell is one layout under one failure. Its figures are the worst of all seeds.
@@ -56,6 +58,8 @@ type survivalCell struct {
 	Exit       int         `json:"exit"`
 	Objectives *objectives `json:"objectives"`
 	Data       string      `json:"data,omitempty"`
+	// Lost names the tables and other data that any seed lost with the disks.
+	Lost []string `json:"lost_data,omitempty"`
 	// Outage is the longest that the clients of any region saw, in seconds.
 	Outage  *float64         `json:"longest_outage_s"`
 	Regions []*regionFigures `json:"client_regions"` // in the order of layout.Regions
@@ -88,6 +92,7 @@ func (s *survival) addResults(c *sweep.Collection, o *flags.Options) {
 	if s.NotRun > 0 {
 		s.Exit = run.Gravest(s.Exit, run.ExitVacuous)
 	}
+	s.undecided = c.Exit != run.ExitOK && !slices.ContainsFunc(c.Results, func(r *run.Result) bool { return r.Exit == c.Exit })
 	results := map[string][]*run.Result{}
 	for _, r := range c.Results {
 		results[r.Scenario] = append(results[r.Scenario], r)
@@ -103,7 +108,8 @@ func (s *survival) addResults(c *sweep.Collection, o *flags.Options) {
 				cell.Regions = append(cell.Regions, &regionFigures{Region: region})
 			}
 			for _, r := range results[cell.Scenario] {
-				cell.add(r, o.Request)
+				cell.add(requireFailure(r, cell), o.Request)
+				s.Exit = run.Gravest(s.Exit, cell.Exit)
 				latestAnswer = max(latestAnswer, time.Duration(r.FirstAnswer))
 			}
 		}
@@ -117,11 +123,28 @@ func (s *survival) addResults(c *sweep.Collection, o *flags.Options) {
 	}
 }
 
+// requireFailure returns the result, or a vacuous copy if it passed without testing all that it should.
+// In a sweep another seed may make up for that, but a cell speaks for each of its seeds.
+func requireFailure(r *run.Result, c *survivalCell) *run.Result {
+	why := untested(r)
+	if len(c.Nodes) > 0 && !slices.ContainsFunc(r.Obligations, isFault) {
+		why = "the run has no evidence of the failure"
+	}
+	if why == "" || r.Exit != run.ExitOK {
+		return r
+	}
+	vacuous := *r
+	vacuous.Verdicts = append(slices.Clip(r.Verdicts), run.Verdict{Check: "failure", Verdict: run.WordVacuous, Summary: why})
+	vacuous.Judge()
+	return &vacuous
+}
+
 // add adds a run to the cell. q has the flags of the sweep.
 func (c *survivalCell) add(r *run.Result, q run.Request) {
 	c.Runs, c.Objectives = c.Runs+1, c.Objectives.with(r)
-	order := []string{"", dataKept, dataUnknown, dataViolation}
+	order := []string{"", dataKept, dataUnknown, dataViolation, dataLost}
 	c.Data = order[max(slices.Index(order, c.Data), slices.Index(order, dataVerdict(r)))]
+	c.Lost = slices.Compact(slices.Sorted(slices.Values(append(c.Lost, r.LostData...))))
 	if run.Gravest(c.Exit, r.Exit) != c.Exit {
 		q.Scenario, q.Seed = r.Scenario, r.Seed
 		c.Exit, c.Problem, c.Command, c.Report = r.Exit, problemOf(r), q.Again(), ""
@@ -150,8 +173,11 @@ func (c *survivalCell) add(r *run.Result, q run.Request) {
 
 // dataVerdict returns what the safety checks of a run say.
 func dataVerdict(r *run.Result) string {
+	if len(r.LostData) > 0 {
+		return dataLost
+	}
 	verdict := dataKept
-	if r.Internal != "" {
+	if !isConclusive(r) {
 		verdict = dataUnknown
 	}
 	for _, v := range r.Verdicts {
@@ -214,7 +240,7 @@ func (s *survival) summarize(index int) {
 		l.Summary = fmt.Sprintf("does not survive %d of %s", len(failed), all)
 	case len(failed) > 0:
 		l.Summary = fmt.Sprintf("does not survive %d of %s: %s", len(failed), all, strings.Join(failed, ", "))
-	case undecided > 0:
+	case undecided > 0, s.undecided:
 		l.Summary = "has no verdict"
 	default:
 		l.Survives, l.Summary = true, "survives all "+all

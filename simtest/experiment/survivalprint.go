@@ -61,7 +61,7 @@ func (c *survivalCell) Texts(l *layout) []string {
 		return texts
 	}
 	texts[0], texts[1], texts[2] = c.Objectives.String(), noValue, c.Data
-	if texts[0] == verdictMet && c.Exit == run.ExitLiveness {
+	if texts[0] == verdictMet && c.Exit != run.ExitOK {
 		texts[0] = "CHECK FAILED"
 	}
 	if c.Outage != nil {
@@ -79,9 +79,20 @@ func (c *survivalCell) Texts(l *layout) []string {
 func (s *survival) Legend() []string {
 	return []string{
 		fmt.Sprintf("Each failure hits the nodes of its place from T+%v to T+%v; clients stay up, and can reach the other nodes.", s.Schedule.Start, s.Schedule.End),
+		"A destroyed zone or region loses its disks and never returns. Data is LOST if a range loses its quorum with them.",
 		fmt.Sprintf("Objectives apply from T+%v on, to all clients and to those of each region. The outage is the longest of any region.", s.Schedule.Warmup),
 		fmt.Sprintf("Under a region is the p90 of its clients' answered requests from the failure's last %v. Figures are the worst of %s.", steadyTime, checker.Plural(s.Seeds, "seed")),
 	}
+}
+
+// Losses returns a sentence for each cell that lost data with its disks.
+func (s *survival) Losses() (sentences []string) {
+	for _, p := range s.Problems() {
+		if len(p.Lost) > 0 {
+			sentences = append(sentences, p.Title+": "+strings.Join(p.Lost, ", "))
+		}
+	}
+	return sentences
 }
 
 // survivalProblem is a cell whose runs did not all pass.
@@ -141,6 +152,9 @@ func (s *survival) text(c *output.Console) string {
 	}
 	printGrids(w, s.grid())
 	fmt.Fprintf(w, "\n%s\n", strings.Join(s.Legend(), "\n"))
+	if losses := s.Losses(); len(losses) > 0 {
+		fmt.Fprintf(w, "\nlost data\n  %s\n", strings.Join(losses, "\n  "))
+	}
 	problems := s.Problems()
 	for _, p := range problems[:min(len(problems), maxProblems)] {
 		first, rest, _ := strings.Cut(p.Problem, "; ")

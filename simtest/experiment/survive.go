@@ -17,14 +17,16 @@ import (
 const surviveHelp = `usage: simulate survive SCENARIO... [flags]
 
 Makes each node, rack, zone and region of up to 8 scenarios fail in turn, once crashed and once cut
-off, under an open loop of the scenario's workload. The scenario's own faults are not injected.
-Prints one row for each failure: whether the objectives were met, the longest outage, whether data
-was kept, and the latency from each client region. Writes the same as a page.
+off, under an open loop of the scenario's workload. Each zone and region is also destroyed: it loses
+its disks and never returns. The scenario's own faults are not injected. Prints one row for each
+failure: whether the objectives were met, the longest outage, whether data was kept, and the latency
+from each client region. Names the tables that lost data. Writes the same as a page.
 
 The objectives are those of [slo]. Unless it says otherwise, no outage may last over 20 s, and 99 %
-of the requests in the failure's last 10 s must be answered within 5 s.
+of the requests in the failure's last 10 s must be answered within 5 s (all of them on a closed loop,
+or below 15 requests/s).
 
-Every run is checked, and the exit code is that of a sweep: 4 if an objective is missed.
+Every run is checked, and the exit code is that of a sweep: 3 if data is lost, 4 if an objective is missed.
 `
 
 // The phases that survive measures.
@@ -81,6 +83,7 @@ func (c *Commands) survive(a *arguments, own *surviveFlags) (int, error) {
 		if err := c.openLoop(l, own.rate, s.Schedule, s.folder, o.First); err != nil {
 			return 0, err
 		}
+		l.completeObjectives(s.Schedule)
 	}
 	if o.Scenarios, err = s.writeRuns(); err != nil {
 		return 0, err

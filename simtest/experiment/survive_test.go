@@ -12,7 +12,11 @@ import (
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/measure"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/sweep"
 )
 
 var (
@@ -77,10 +81,11 @@ func TestSurvive(t *testing.T) {
 	write(t, "home.toml", replicatedScenario+"replicas = 2\n")
 	write(t, "sharded.toml", replicatedScenario+"sharded = 1\n")
 	out, _ := simulate(t, run.ExitLiveness, "survive spread.toml home.toml sharded.toml")
-	contains(t, out, "spread: survives all 8 failures", "warning: home: its clients run a closed loop",
-		"home: does not survive 2 of 8 failures: region us-east-1 crashed, region us-east-1 cut off",
+	contains(t, out, "spread: survives all 12 failures", "warning: home: its clients run a closed loop",
+		"home: does not survive 3 of 12 failures: region us-east-1 crashed, region us-east-1 cut off, region us-east-1 destroyed",
+		"home: survive injects its own failures, and leaves out faults.plan",
 		// The other requests succeed, so there is no outage.
-		"sharded: does not survive 2 of 8 failures: region us-east-2 crashed, region us-east-2 cut off",
+		"sharded: does not survive 3 of 12 failures: region us-east-2 crashed, region us-east-2 cut off, region us-east-2 destroyed",
 		"failure objectives outage data us-east-1 us-east-2 objectives", "no failure met 0.0 s kept",
 		"simulate -scenario simulate-out/survive-spread-home-sharded/home-region-n1-crashed.toml -seed 1")
 	contains(t, read(t, "simulate-out/survive-spread-home-sharded/index.html"), `class="verdict violation"`, "every failure: 1 of 3", `href="../home-region-n1-crashed-1`)
@@ -102,13 +107,13 @@ func TestSurviveShardsAndResumes(t *testing.T) {
 	t.Chdir(t.TempDir())
 	write(t, "a.toml", replicatedScenario)
 	const line = "survive a.toml -seeds 1-2"
-	if s := surviveJSON(t, run.ExitOK, line+" -shard 0/2"); s.Runs != 9 || len(s.Rows)+len(s.Files) > 0 || s.Layouts[0].Survives {
+	if s := surviveJSON(t, run.ExitOK, line+" -shard 0/2"); s.Runs != 13 || len(s.Rows)+len(s.Files) > 0 || s.Layouts[0].Survives {
 		t.Errorf("a shard: %+v", s)
 	}
-	if s := surviveJSON(t, run.ExitVacuous, line+" -jobs 0"); s.NotRun != 9 || s.Layouts[0].Survives {
+	if s := surviveJSON(t, run.ExitVacuous, line+" -jobs 0"); s.NotRun != 13 || s.Layouts[0].Survives {
 		t.Errorf("with missing runs: %+v", s.Layouts[0])
 	}
-	if s := surviveJSON(t, run.ExitOK, line); s.Reused != 9 || s.Runs != 18 || !s.Layouts[0].Survives {
+	if s := surviveJSON(t, run.ExitOK, line); s.Reused != 13 || s.Runs != 26 || !s.Layouts[0].Survives {
 		t.Errorf("resumed: %+v", s)
 	}
 }
@@ -124,5 +129,45 @@ func TestFailuresOf(t *testing.T) {
 	}
 	if want := []string{"node n1 in x/a", "node n2 in x/a", "zone x/a", "zone x/b", "region x"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestSurviveNamesDestroyedData(t *testing.T) {
+	t.Chdir(t.TempDir())
+	write(t, "a.toml", `system = "replicated"
+name = "a"
+topology.region = [{ name = "east", nodes = 3, clients = 1 }]
+knobs.perturb = false`)
+	out, _ := simulate(t, run.ExitSafety, "survive a.toml")
+	contains(t, out, "LOST", "a, region east destroyed: all data")
+	contains(t, read(t, "simulate-out/survive-a/index.html"), "a, region east destroyed: all data")
+	for _, row := range surviveJSON(t, run.ExitSafety, "survive a.toml").Rows {
+		if lost := row.Cells[0].Lost; (len(lost) > 0) != (row.Mode == modeDestroyed) {
+			t.Errorf("%s lost %q", row.Name, lost)
+		}
+	}
+}
+
+func TestInconclusiveRunsMeetNothing(t *testing.T) {
+	met, happened := run.Verdict{Check: harness.SLOCheck, Verdict: run.WordOK}, []run.Obligation{{Kind: "fault", Evidence: run.Met("")}}
+	for name, r := range map[string]*run.Result{
+		"vacuous":           {Obligations: happened, Verdicts: []run.Verdict{met, {Verdict: run.WordVacuous, Liveness: true}}},
+		"unknown":           {Obligations: happened, Verdicts: []run.Verdict{met, {Verdict: run.WordUnknown}}},
+		"not deterministic": {Obligations: happened, Verdicts: []run.Verdict{met}, Difference: "event 7"},
+		"no effect":         {Obligations: []run.Obligation{{Kind: "fault", Evidence: run.NotThisRun("", "")}}, Verdicts: []run.Verdict{met}},
+	} {
+		r.Judge()
+		cell := &survivalCell{Nodes: []string{"n1"}}
+		s := &survival{Layouts: []*layout{{}}, Rows: []*survivalRow{{failure: failure{Mode: modeCrashed}, Cells: []*survivalCell{cell}}}}
+		s.addResults(&sweep.Collection{Exit: r.Exit, Results: []*run.Result{r}}, &flags.Options{})
+		if s.Exit == run.ExitOK || s.Layouts[0].Survives || cell.Objectives.Met > 0 || cell.Data == dataKept {
+			t.Errorf("%s: exit %d, %s, %+v", name, s.Exit, s.Layouts[0].Summary, cell)
+		}
+		r.Measurements = &measure.Set{}
+		compared := &report{Variants: []*variant{{}}}
+		compared.addResults(&sweep.Collection{Exit: r.Exit, Results: []*run.Result{r}}, &flags.Options{})
+		if compared.Exit == run.ExitOK || compared.Variants[0].Objectives.Met > 0 {
+			t.Errorf("%s: a comparison is %s, with objectives %s", name, compared.Outcome, compared.Variants[0].Objectives)
+		}
 	}
 }
