@@ -69,7 +69,7 @@ func (r *rot) Heal() {
 // when it rotted, but copies may have been moved there since.
 const replaceEvery = time.Second
 
-// replace gives the node an empty disk, unless that has happened. If the fault was not forced, it waits
+// replace swaps in an empty disk, unless that has happened. If the fault was not forced, it waits
 // until no range needs the old one.
 func (r *rot) replace() {
 	switch n := r.node; {

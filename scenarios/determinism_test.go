@@ -89,6 +89,9 @@ func account(t *testing.T, r *Resolved) []string {
 	}
 	lines := []string{fmt.Sprintf("trace %016x", res.Hash), fmt.Sprint(res.Events, " events")}
 	for _, v := range res.Verdicts {
+		if v.Check == "obligations" && v.Valid == checker.OK { // a pinned run has no families to account for
+			continue
+		}
 		lines = append(lines, fmt.Sprint(v.Check, " ", v.Valid))
 	}
 	for i := range res.History.Ops {

@@ -32,7 +32,7 @@ const (
 	// stays unavailable while other requests succeed, which is no outage.
 	steadyShare  = 99 * spec.Whole / 100
 	steadyWithin = 5 * time.Second
-	// Below minRateForShare, steadyTime may have too few requests to tell steadyShare from all.
+	// Below minRateForShare, steadyTime may have too few requests to measure steadyShare.
 	minRateForShare = 15
 )
 
@@ -117,7 +117,7 @@ func newSchedule(layouts []*layout, warmup *time.Duration, length time.Duration)
 	return s, nil
 }
 
-// prepare gives the layout the times of survive, and removes the keys that belong to the scenario's own
+// prepare sets the times of survive, and removes the keys that belong to the scenario's own
 // faults and pace. It warns of all that it leaves out.
 func (l *layout) prepare(s schedule) {
 	checks, _ := l.keys["checks"].(table)

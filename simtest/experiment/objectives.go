@@ -53,7 +53,7 @@ func (o *objectives) String() string {
 	return verdict
 }
 
-// isConclusive reports whether a run tested what it was meant to, so that what it met counts.
+// isConclusive reports whether a run reached a verdict and carried out its written faults.
 func isConclusive(r *run.Result) bool {
 	return slices.Contains([]int{run.ExitOK, run.ExitSafety, run.ExitLiveness}, r.Exit) && untested(r) == ""
 }

@@ -13,7 +13,7 @@ type DataLoss struct {
 	Event uint64
 	// Data names what was stored there, such as tables.
 	Data []string
-	// Why says which replicas were destroyed.
+	// Why names the replicas that were destroyed.
 	Why string
 }
 
