@@ -56,9 +56,9 @@ func (x *run) invariants() []string {
 	return x.Scenario.invariants()
 }
 
-// keep records all versions of SQL tables, if invariants, the search for races or an upgrade need them.
+// keep records all versions of SQL tables, if invariants, the search for races, a snapshot or an upgrade need them.
 func (x *run) keep(cfg *cluster.Config) {
-	if len(x.invariants()) == 0 && !x.tracksRaces() && x.Scenario.Upgrade == nil {
+	if len(x.invariants()) == 0 && !x.tracksRaces() && x.Scenario.Upgrade == nil && !x.usesSnapshots() {
 		return
 	}
 	x.record = always.NewRecord(x.sim)

@@ -106,7 +106,7 @@ func (x *run) host() {
 	x.programs.Stop()
 	x.life.Nemesis.HealAll()
 	x.setTimes(time.Duration(x.sim.Now()), endless)
-	x.life.Advance(x.sim.Now().Add(x.Liveness))
+	x.awaitRecovery()
 	x.setTimes(x.Healed, time.Duration(x.sim.Now()))
 }
 

@@ -26,8 +26,14 @@ func (s *Scenario) validateFixture() (toml.Key, error) {
 	return toml.Key{"workload", "fixture"}, err
 }
 
-// loadFixture returns the initial data of the run, or nil if the scenario does not ask for a fixture.
+// loadFixture returns the initial data of the run, or nil if it has neither a snapshot nor a fixture.
 func (x *run) loadFixture() (*fixture.Fixture, error) {
+	if err := x.loadSnapshot(); err != nil {
+		return nil, err
+	}
+	if s := x.opt.Snapshot; s != nil {
+		return s.Fixture(x.fixtureLayout())
+	}
 	if !x.Scenario.Workload.Fixture {
 		return nil, nil
 	}
@@ -36,8 +42,12 @@ func (x *run) loadFixture() (*fixture.Fixture, error) {
 		return nil, err
 	}
 	f.Schema = slices.Concat(cluster.ItemsSchema(x.workload.Splits()), f.Schema)
-	return fixture.Load(f, fixture.Layout{
+	return fixture.Load(f, x.fixtureLayout())
+}
+
+func (x *run) fixtureLayout() fixture.Layout {
+	return fixture.Layout{
 		Format:     storage.TableFormatOf(func(k *env.Knob) int64 { return x.Knob(k.Name, k.Default) }),
 		RangeBytes: x.inForce(server.Knobs(), "range.max.bytes", 0),
-	})
+	}
 }

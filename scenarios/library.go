@@ -79,6 +79,9 @@ func Load(nameOrPath string) (*Scenario, error) {
 			return nil, spec.InFile(where, err)
 		}
 	}
+	if s.Snapshot != "" && !path.IsAbs(s.Snapshot) {
+		s.Snapshot = path.Join(path.Dir(nameOrPath), s.Snapshot)
+	}
 	if s.Outside != "" && !path.IsAbs(s.Outside) {
 		s.Outside = path.Join(path.Dir(nameOrPath), s.Outside)
 	}

@@ -81,9 +81,13 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 	if r.Scenario.Outside == "" {
 		return []harness.File{r.scriptFile()}, nil
 	}
+	files, err := r.snapshotFiles(pinned)
+	if err != nil {
+		return nil, err
+	}
 	recording, err := os.ReadFile(r.Scenario.Outside)
 	spec.SectionOf[*section](pinned).Outside = sessionFile
-	return []harness.File{{Name: sessionFile, Doc: "the recorded session that scenario.toml replays", Data: recording, Private: true}}, err
+	return append(files, harness.File{Name: sessionFile, Doc: "the recorded session that scenario.toml replays", Data: recording, Private: true}), err
 }
 
 var _ harness.BatchNamer = reporter{}

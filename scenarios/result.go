@@ -198,6 +198,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 			all = append(all, x.deadlocks())
 		}
 	}
+	all = append(all, x.rechecked...)
 	if x.indexes != nil {
 		all = append(all, x.indexes.Verdicts()...)
 	}

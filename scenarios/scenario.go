@@ -26,6 +26,8 @@ type Scenario struct {
 	// transactions (c4/7-19) and faults (#31007) of it that are left out.
 	Outside string   `toml:"outside,omitempty"`
 	Without []string `toml:"without,omitempty"`
+	// Snapshot is a file beside the scenario's, with the schema and rows that the session started from.
+	Snapshot string `toml:"snapshot,omitempty"`
 	// Always are SQL queries that hold at every commit of the run: all values that they give are true. See package always.
 	Always []string `toml:"always,omitempty"`
 	// Dialect is the SQL dialect of outside programs, pgbench scripts and invariants: "postgresql" or

@@ -17,6 +17,7 @@ import (
 type section struct {
 	Outside   string   `toml:"outside,omitempty"`
 	Without   []string `toml:"without,omitempty"`
+	Snapshot  string   `toml:"snapshot,omitempty"`
 	Always    []string `toml:"always,omitempty"`
 	Dialect   string   `toml:"dialect,omitempty" effect:"event"`
 	Isolation string   `toml:"isolation,omitempty"`
@@ -54,7 +55,7 @@ var (
 
 // Spec returns the scenario in the form that all systems share. The two share their slices and maps.
 func (s *Scenario) Spec() *spec.Scenario {
-	own := &section{Outside: s.Outside, Without: s.Without, Always: s.Always, Dialect: s.Dialect, Isolation: s.Isolation, Races: s.Races, Upgrade: s.Upgrade, Epoch: s.Epoch, Workload: s.Workload}
+	own := &section{Outside: s.Outside, Without: s.Without, Snapshot: s.Snapshot, Always: s.Always, Dialect: s.Dialect, Isolation: s.Isolation, Races: s.Races, Upgrade: s.Upgrade, Epoch: s.Epoch, Workload: s.Workload}
 	t, c := &own.Topology, &own.Checks
 	t.Ranges, t.Replicas, t.Placements = s.Topology.Ranges, s.Topology.Replicas, s.Topology.Placements
 	t.Constraints, t.LeasePreferences = s.Topology.Constraints, s.Topology.LeasePreferences
@@ -80,7 +81,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 	t, c := &own.Topology, &own.Checks
 	return &Scenario{
 		Name: s.Name, Doc: s.Doc, Seed: s.Seed, Duration: s.Duration, Settle: s.Settle,
-		Outside: own.Outside, Without: own.Without, Always: own.Always, Dialect: own.Dialect, Isolation: own.Isolation, Races: own.Races, Upgrade: own.Upgrade, Epoch: own.Epoch, Workload: own.Workload,
+		Outside: own.Outside, Without: own.Without, Snapshot: own.Snapshot, Always: own.Always, Dialect: own.Dialect, Isolation: own.Isolation, Races: own.Races, Upgrade: own.Upgrade, Epoch: own.Epoch, Workload: own.Workload,
 		Topology: Topology{
 			Ranges: t.Ranges, Replicas: t.Replicas, Constraints: t.Constraints, LeasePreferences: t.LeasePreferences,
 			Survive: t.Survive, Home: t.Home, Placements: t.Placements, Regions: s.Topology.Regions,
@@ -135,7 +136,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateIsolation, s.validateRootPassword, s.validateRaces, s.validateFixture, s.validatePartition, s.validateOpenLoop, s.validatePace, s.validateUpgrade} {
+	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateIsolation, s.validateRootPassword, s.validateRaces, s.validateFixture, s.validateSnapshot, s.validatePartition, s.validateOpenLoop, s.validatePace, s.validateUpgrade} {
 		if key, err := check(); err != nil {
 			return key, err
 		}

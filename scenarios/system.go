@@ -56,6 +56,9 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 	opt.Outside = NewReplay(outside.Without(inputs, r.Scenario.Without), loose)
 	setup := r.setup(opt)
 	setup.Inputs = append(setup.Inputs, record)
+	if file := r.Scenario.Snapshot; file != "" {
+		setup.Inputs = append(setup.Inputs, file)
+	}
 	return setup, nil
 }
 

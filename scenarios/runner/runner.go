@@ -81,6 +81,9 @@ func (l library) Load(nameOrFile string) (*spec.Scenario, harness.System, error)
 	if err == nil && s.Outside != "" { // a shrunk scenario is written to another folder
 		s.Outside, err = filepath.Abs(s.Outside)
 	}
+	if err == nil && s.Snapshot != "" {
+		s.Snapshot, err = filepath.Abs(s.Snapshot)
+	}
 	if err != nil {
 		return nil, nil, err
 	}

@@ -2,7 +2,9 @@ package tablecheck
 
 import (
 	"fmt"
+	"maps"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +19,9 @@ import (
 
 // Result is what the check has found.
 type Result struct {
+	// Queries are those that have looked for wrong entries and rows, sorted.
+	Queries []string
+
 	indexes     int
 	wrong       []string
 	constraints int
@@ -80,6 +85,7 @@ func Run(life *harness.Run, s *cluster.Session, grace time.Duration) *Result {
 				break
 			}
 		}
+		check.Queries = slices.Sorted(maps.Keys(db.answers))
 		check.done = true
 	})
 	life.While(math.MaxInt64, func() bool { return !check.done && life.Sim.Now() < limit })
