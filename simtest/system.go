@@ -5,12 +5,15 @@ import (
 	"regexp"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/nemesis"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
+	"simulacrum/simtest/fault"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
@@ -75,6 +78,9 @@ type System struct {
 	Knobs []*env.Knob
 	// Plan are faults that happen for every seed, beside those that it draws.
 	Plan *nemesis.Plan
+	// DrawFaults returns the faults of one case of Check, in place of those that the seed draws. They
+	// count their delays from the start of the fault window. See fault.Sequences.
+	DrawFaults func(t *rapid.T, l fault.Layout) []fault.Fault
 
 	// Prepare is called before the first run, once for each; an error ends it as a mistake of the user's.
 	Prepare func() error

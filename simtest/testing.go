@@ -157,6 +157,10 @@ func (s *System) drawScenario(t *rapid.T) *spec.Scenario {
 			c.Knobs.Set[k.Name] = spec.SettingOf(k, rapid.SampledFrom([]int64{k.Default, k.Min, k.Max}).Draw(t, k.Name))
 		}
 	}
+	if s.DrawFaults != nil {
+		s.drawTypedFaults(t, c)
+		return c
+	}
 	happens := rapid.SliceOfN(rapid.Bool(), len(c.Faults.Plan), len(c.Faults.Plan)).Draw(t, "faults that happen")
 	kept := []string{}
 	for i, f := range c.Faults.Plan {

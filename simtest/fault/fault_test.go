@@ -1,0 +1,109 @@
+package fault
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"simulacrum/nemesis"
+)
+
+// layoutOf returns a layout with one node in each zone, and three replicas.
+func layoutOf(regions, zones int) Layout {
+	var topology nemesis.Topology
+	for i := range regions * zones {
+		topology.Nodes = append(topology.Nodes, nemesis.Place{Name: fmt.Sprint("n", i+1), Region: fmt.Sprint("region", i/zones), Zone: fmt.Sprint("zone", i%zones)})
+	}
+	const window = 2 * time.Minute
+	return Layout{Window: window, Model: nemesis.Model{Topology: topology, Groups: nemesis.Spread(topology, 3, nil), MaxOffset: 500 * time.Millisecond, End: window}}
+}
+
+// The oracle is the nemesis, which computes availability independently.
+func TestSequencesAreSurvivable(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		l := layoutOf(rapid.IntRange(1, 3).Draw(t, "regions"), rapid.IntRange(1, 3).Draw(t, "zones"))
+		var plan nemesis.Plan
+		for _, f := range Sequences(l).Draw(t, "faults") {
+			if err := l.Check(f); err != nil {
+				t.Fatal(err)
+			}
+			parsed, err := nemesis.Parse(fmt.Sprintf("at T+%v %s", f.After, f.Text()))
+			if err != nil {
+				t.Fatal(err)
+			}
+			plan.Faults = append(plan.Faults, parsed)
+		}
+		budget := plan.Budget(l.Model)
+		for _, span := range budget.Spans {
+			if !span.Available || !budget.ClocksWithin {
+				t.Fatal(budget)
+			}
+		}
+	})
+}
+
+func TestGeneratorsReachAllKindsAndTargets(t *testing.T) {
+	oneRegion := layoutOf(1, 3)
+	oneRegion.SQL = true
+	for _, c := range []struct {
+		generator      *rapid.Generator[Fault]
+		kinds, targets int
+	}{
+		{Survivable(layoutOf(3, 1)), 5, 9},
+		{Survivable(oneRegion), 7, 8}, // the clocks of a whole region may shift, and commits have no target
+		{Survivable(oneRegion, Crash), 1, 6},
+		{Any(oneRegion, Crash), 1, 7},
+	} {
+		kinds, targets := map[Kind]bool{}, map[Target]bool{}
+		for seed := range 1000 {
+			f := c.generator.Example(seed)
+			kinds[f.Kind], targets[f.Target] = true, true
+		}
+		if len(kinds) != c.kinds || len(targets) != c.targets {
+			t.Errorf("got %v and %v, want %d kinds and %d targets", kinds, targets, c.kinds, c.targets)
+		}
+	}
+}
+
+func TestSurvivableCountsEarlierFaults(t *testing.T) {
+	l := layoutOf(3, 1)
+	l.Earlier = []Fault{{Kind: Crash, Target: Node("n1"), After: -time.Second, For: 11 * time.Second}}
+	rapid.Check(t, func(t *rapid.T) {
+		if f := Survivable(l).Draw(t, "any kind"); f.Kind != ClockOffset || f.After > time.Second {
+			t.Fatal("want a clock offset, which alone can start now")
+		}
+		if f := Survivable(l, Pause).Draw(t, "pause"); f.After < 10*time.Second {
+			t.Fatal("want a start after the crash")
+		}
+	})
+}
+
+func TestNamedKindMustBePossible(t *testing.T) {
+	defer func() {
+		if message := fmt.Sprint(recover()); !strings.Contains(message, "no [Crash] can be drawn") {
+			t.Errorf("got the panic %s", message)
+		}
+	}()
+	Survivable(layoutOf(1, 1), ClockOffset, Crash)
+}
+
+func TestCheck(t *testing.T) {
+	for want, f := range map[string]Fault{
+		"unknown kind":          {},
+		"needs a Target":        {Kind: Crash},
+		"unknown target":        {Kind: Crash, Target: Zone("region0", "")},
+		"durations from 0":      {Kind: Crash, Target: Node("n1"), For: -1},
+		"set By":                {Kind: ClockOffset, Target: Node("n1")},
+		"remove Target":         {Kind: LostCommitResponse, Target: Node("n1")},
+		"only the SQL database": {Kind: LostCommitResponse},
+		"no machine is outside": {Kind: Partition, Target: Region("region0")},
+		`fault.Fault{Kind: fault.Pause, Target: fault.Node("n1"), After: 3600 * time.Second} cannot happen: all faults heal`: {Kind: Pause, Target: Node("n1"), After: time.Hour},
+	} {
+		if err := layoutOf(1, 3).Check(f); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}
