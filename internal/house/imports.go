@@ -125,8 +125,8 @@ var importRules = []importRule{
 		use: "the packages below simtest, or scenarios/runner for the database",
 	},
 	{
-		// simtest/live serves the database to outside clients, so it stands above scenarios.
-		room: "simtest", except: []string{"simtest/live"}, ban: []string{"./scenarios", "./cluster", "./db", "./workloads", "./simtest/live"},
+		// simtest/live and simtest/dbtest serve the database to outside clients, so they stand above scenarios.
+		room: "simtest", except: []string{"simtest/live", "simtest/dbtest"}, ban: []string{"./scenarios", "./cluster", "./db", "./workloads", "./simtest/live", "./simtest/dbtest"},
 		why: "the harness is the same for every system under test",
 		use: "an interface of the harness, which scenarios implements for the database",
 	},

@@ -188,20 +188,7 @@ func (s *Session) accept(d *door, c net.Conn) {
 
 // nearest picks a living node of the balancer's region, or of another, in turn.
 func (s *Session) nearest(d *door) string {
-	var near, far []string
-	for _, n := range s.resolved.Topology.Nodes {
-		if !s.v.Cluster().Alive(n.Name) {
-			continue
-		}
-		if n.Region == d.region {
-			near = append(near, n.Name)
-		} else {
-			far = append(far, n.Name)
-		}
-	}
-	if len(near) == 0 {
-		near = far
-	}
+	near := s.v.Cluster().NearestAlive(d.region)
 	if len(near) == 0 {
 		return ""
 	}

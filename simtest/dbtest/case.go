@@ -1,0 +1,101 @@
+package dbtest
+
+import (
+	"cmp"
+	"database/sql"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"pgregory.net/rapid"
+
+	"simulacrum/checker"
+	"simulacrum/cluster/fixture"
+	"simulacrum/scenarios"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/dbtest/internal/bubble"
+	"simulacrum/simtest/dbtest/internal/stepper"
+	"simulacrum/simtest/fault"
+)
+
+// testCase is one execution of a test function, or of Config.Setup, on a new cluster.
+type testCase struct {
+	monitor  *bubble.Monitor
+	resolved *scenarios.Resolved
+	snapshot *fixture.Snapshot // nil for Config.Setup
+	driver   *driver
+
+	panicked any   // the value with which the test function has panicked, or nil
+	leak     error // connections or goroutines that outlived the case
+}
+
+// newCase prepares a case. The caller must call execute.
+func newCase(m *bubble.Monitor, cfg Config, r *scenarios.Resolved, opt scenarios.Options, cache *stepper.Cache) *testCase {
+	d := &driver{stepper: stepper.New(r, opt, cache), epoch: time.Unix(r.Scenario.Epoch, 0), timeLimit: cmp.Or(cfg.TimeLimit, defaultTimeLimit)}
+	return &testCase{monitor: m, resolved: r, snapshot: opt.Snapshot, driver: d}
+}
+
+// execute calls inBubble, which must create a bubble and call start there. It returns the value of a
+// panic, which is how rapid reports failures.
+func (x *testCase) execute(inBubble func()) (panicked any) {
+	defer x.driver.stepper.Close()
+	defer func() {
+		panicked = recover()
+		if err, ok := panicked.(error); ok && strings.HasPrefix(err.Error(), "deadlock: main bubble goroutine has exited") {
+			// This panic of synctest replaces the test's own, which is the likely cause of the leak.
+			panicked = x.panicked
+			x.leak = cmp.Or(x.leak, fmt.Errorf("goroutines are still running %v after the end of the case: stop them with t.Context or t.Cleanup\n%s", exitTime, x.driver.bubble.Describe()))
+		}
+	}()
+	inBubble()
+	return nil
+}
+
+// cleanupTB is a *testing.T or a *rapid.T.
+type cleanupTB interface {
+	rapid.TB
+	Cleanup(func())
+}
+
+// start boots the cluster. It stops after the test's own cleanups, which may still use it.
+func (x *testCase) start(t cleanupTB) *Cluster {
+	d := x.driver
+	d.wake, d.done = make(chan struct{}, 1), make(chan struct{})
+	voters := d.boot()
+	model := x.resolved.Model()
+	model.Groups = append(model.Groups, voters...) // the schema may have placed them otherwise
+	d.bubble = x.monitor.Enter()
+	c := &Cluster{t: t, driver: d, layout: fault.Layout{Model: model, SQL: true}, dbs: map[string]*sql.DB{}, pools: map[string]*pgxpool.Pool{}}
+	for _, r := range x.resolved.Scenario.Topology.Regions {
+		c.regions = append(c.regions, r.Name)
+	}
+	t.Cleanup(func() { x.leak = c.close(isRapidSkip(x.panicked)) })
+	go d.run()
+	return c
+}
+
+// failedChecks returns an error that explains the checks which have failed or reached no verdict. A
+// vacuous verdict is no failure of a single case. o may be nil.
+func failedChecks(o *stepper.Outcome) error {
+	if o == nil {
+		return nil
+	}
+	var b strings.Builder
+	for _, v := range o.Verdicts {
+		switch v.Valid {
+		case checker.Violation:
+			fmt.Fprintf(&b, "the check %q failed: %s\n", v.Check, v.Summary)
+		case checker.Unknown:
+			fmt.Fprintf(&b, "the check %q reached no verdict: %s\n", v.Check, v.Summary)
+		default:
+			continue
+		}
+		output.Details(&b, v.Summary, v.Details)
+	}
+	if b.Len() == 0 {
+		return o.Err
+	}
+	return errors.New(strings.ReplaceAll(strings.TrimSpace(b.String()), "with -accept, or in [races]", "in Config.AcceptRaces"))
+}

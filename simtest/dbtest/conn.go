@@ -1,0 +1,132 @@
+package dbtest
+
+import (
+	"bytes"
+	"io"
+	"net"
+	"os"
+	"sync"
+	"time"
+)
+
+// conn is the application's end of an in-memory connection. Unlike with net.Pipe, writes never block.
+// driver.mu guards its fields.
+type conn struct {
+	driver   *driver
+	region   string
+	readable *sync.Cond
+
+	id       uint64 // 0 until the cluster is told of the connection
+	started  bool   // the startup message has been written
+	closed   bool   // by the application
+	broken   bool   // by the cluster
+	unsent   []byte
+	received bytes.Buffer
+	unacked  int64 // received bytes that were not reported as outside.Taken
+
+	readDeadline, writeDeadline time.Time
+
+	call      int           // the argument of Concurrently that wrote last, from 1; 0: none
+	heldSince time.Duration // of the unsent statement; 0 if none is held
+	sentAt    time.Duration // of the request in progress; 0 if there is none
+	inTxn     bool
+}
+
+func expired(deadline time.Time) bool { return !deadline.IsZero() && !time.Now().Before(deadline) }
+
+// Read implements net.Conn.
+func (c *conn) Read(p []byte) (int, error) {
+	c.driver.mu.Lock()
+	defer c.driver.mu.Unlock()
+	for {
+		switch {
+		case c.closed:
+			return 0, net.ErrClosed
+		case expired(c.readDeadline):
+			return 0, os.ErrDeadlineExceeded
+		case c.received.Len() > 0 || len(p) == 0:
+			return c.received.Read(p)
+		case c.broken:
+			return 0, io.EOF
+		case c.readDeadline.IsZero():
+			c.readable.Wait()
+		default:
+			// The clock cannot advance before Wait blocks, so the broadcast is not lost.
+			timer := time.AfterFunc(time.Until(c.readDeadline), c.readable.Broadcast)
+			c.readable.Wait()
+			timer.Stop()
+		}
+	}
+}
+
+// Write implements net.Conn. As with TCP, only a read reveals that the peer is gone.
+func (c *conn) Write(p []byte) (int, error) {
+	d := c.driver
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	switch {
+	case c.closed:
+		return 0, net.ErrClosed
+	case expired(c.writeDeadline):
+		return 0, os.ErrDeadlineExceeded
+	case c.broken:
+		return len(p), nil
+	}
+	if !c.started {
+		p, c.started = canonicalStartup(p)
+	}
+	c.unsent = append(c.unsent, p...)
+	c.call = d.schedule.currentCall()
+	d.notify()
+	return len(p), nil
+}
+
+// Close implements net.Conn.
+func (c *conn) Close() error {
+	c.driver.mu.Lock()
+	defer c.driver.mu.Unlock()
+	c.closed = true
+	c.readable.Broadcast()
+	c.driver.notify()
+	return nil
+}
+
+// receive takes output of the cluster, or nil if the cluster has closed the connection.
+func (c *conn) receive(data []byte) {
+	c.driver.mu.Lock()
+	defer c.driver.mu.Unlock()
+	c.broken = c.broken || data == nil
+	c.received.Write(data)
+	c.unacked += int64(len(data))
+	if inTxn, ready := readyForQuery(data); ready {
+		c.inTxn, c.sentAt = inTxn, 0
+	}
+	c.readable.Broadcast()
+}
+
+// SetDeadline implements net.Conn.
+func (c *conn) SetDeadline(t time.Time) error {
+	return c.setDeadlines(t, &c.readDeadline, &c.writeDeadline)
+}
+
+// SetReadDeadline implements net.Conn.
+func (c *conn) SetReadDeadline(t time.Time) error { return c.setDeadlines(t, &c.readDeadline) }
+
+// SetWriteDeadline implements net.Conn.
+func (c *conn) SetWriteDeadline(t time.Time) error { return c.setDeadlines(t, &c.writeDeadline) }
+
+func (c *conn) setDeadlines(t time.Time, deadlines ...*time.Time) error {
+	c.driver.mu.Lock()
+	defer c.driver.mu.Unlock()
+	for _, deadline := range deadlines {
+		*deadline = t
+	}
+	c.readable.Broadcast()
+	return nil
+}
+
+// LocalAddr implements net.Conn.
+func (c *conn) LocalAddr() net.Addr { return c.RemoteAddr() }
+
+// RemoteAddr implements net.Conn. Drivers dial it to cancel a query.
+func (c *conn) RemoteAddr() net.Addr { return &net.UnixAddr{Net: "unix", Name: socketDir + c.region} }

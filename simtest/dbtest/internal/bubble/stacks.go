@@ -1,0 +1,117 @@
+package bubble
+
+import (
+	"fmt"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+)
+
+// goroutine is one entry of a stack dump.
+type goroutine struct{ id, state, bubble, stack string }
+
+var header = regexp.MustCompile(`^goroutine (\d+) [^\[]*\[([^,\]]*)(?:.*, synctest bubble (\d+))?`)
+
+func parse(entry string) goroutine {
+	first, stack, _ := strings.Cut(entry, "\n")
+	m := header.FindStringSubmatch(first)
+	if m == nil {
+		return goroutine{}
+	}
+	return goroutine{id: m[1], state: m[2], bubble: m[3], stack: stack}
+}
+
+func dump(size int, all bool) string {
+	for ; ; size *= 4 {
+		buf := make([]byte, size)
+		if n := runtime.Stack(buf, all); n < size {
+			return string(buf[:n])
+		}
+	}
+}
+
+// current returns the calling goroutine, without its stack.
+func current() goroutine {
+	buf := make([]byte, 128)
+	return parse(string(buf[:runtime.Stack(buf, false)]))
+}
+
+// GoroutineID identifies the calling goroutine.
+func GoroutineID() string { return current().id }
+
+// Stack returns the calling goroutine's frames, in the form of Bubble.Describe.
+func Stack() string { return parse(dump(16<<10, false)).trace() }
+
+func goroutinesOf(bubble string) (all []goroutine) {
+	for entry := range strings.SplitSeq(dump(512<<10, true), "\n\n") {
+		if g := parse(entry); g.bubble == bubble {
+			all = append(all, g)
+		}
+	}
+	return all
+}
+
+func (g goroutine) isDurablyBlocked() bool { return strings.Contains(g.state, "(durable)") }
+
+func (g goroutine) waitsForMutex() bool { return strings.Contains(g.state, "Mutex.") }
+
+func (g goroutine) waitsOutside() bool {
+	return !g.isDurablyBlocked() && hasPrefix(g.state, "IO wait", "chan ", "select", "sync.WaitGroup")
+}
+
+func (g goroutine) isRunning() bool {
+	return !g.isDurablyBlocked() && !g.waitsForMutex() && !g.waitsOutside()
+}
+
+func hasPrefix(s string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(s, p) })
+}
+
+// frames returns the calls from the innermost on, except those of the runtime and the test harness.
+func (g goroutine) frames() (frames []string) {
+	lines := slices.DeleteFunc(strings.Split(g.stack, "\n"), func(line string) bool { return strings.HasPrefix(line, "...") })
+	for ; len(lines) >= 2 && !strings.HasPrefix(lines[0], "created by "); lines = lines[2:] {
+		function := lines[0][:max(strings.LastIndexByte(lines[0], '('), 0)]
+		position, _, _ := strings.Cut(strings.TrimSpace(lines[1]), " +0x")
+		if function != "panic" && !hasPrefix(function, "runtime.", "internal/", "sync.", "time.", "iter.", "testing.", "testing/", "pgregory.net/rapid.", "simulacrum/simtest/dbtest.", "simulacrum/simtest/dbtest/") {
+			frames = append(frames, function+" at "+position)
+		}
+	}
+	return frames
+}
+
+// site returns the call at which the goroutine waits.
+func (g goroutine) site() string { return append(g.frames(), "")[0] }
+
+// trace returns the frames, one on each line. Of consecutive frames in the SQL driver it keeps the
+// one that the application has called.
+func (g goroutine) trace() string {
+	inDriver := func(frame string) bool { return hasPrefix(frame, "database/sql", "github.com/jackc/", "io.") }
+	var b strings.Builder
+	frames := g.frames()
+	for i, frame := range frames {
+		if i+1 == len(frames) || !inDriver(frame) || !inDriver(frames[i+1]) {
+			fmt.Fprintf(&b, "    %s\n", frame)
+		}
+	}
+	return b.String()
+}
+
+// maxDescribed limits the distinct stacks in a description.
+const maxDescribed = 20
+
+func describe(all []goroutine) string {
+	var entries []string
+	for _, g := range all {
+		if trace := g.trace(); trace != "" {
+			entries = append(entries, fmt.Sprintf("  goroutine [%s]:\n%s", strings.TrimSuffix(g.state, " (durable)"), trace))
+		}
+	}
+	slices.Sort(entries)
+	entries = slices.Compact(entries)
+	if more := len(entries) - maxDescribed; more > 0 {
+		entries = append(entries[:maxDescribed], fmt.Sprintf("  ... and %d more\n", more))
+	}
+	return strings.Join(entries, "")
+}

@@ -1,0 +1,2 @@
+CREATE TABLE t (id int PRIMARY KEY, n int NOT NULL);
+INSERT INTO t VALUES (1, 0);
