@@ -132,7 +132,7 @@ func (c *Cluster) checkRegion(region string) error {
 
 func (c *Cluster) mustBeOpen() {
 	if c.closed.Load() {
-		panic("dbtest: the Cluster is used after its case has ended: create the application anew in each case")
+		panic("dbtest: the Cluster is used after its case has ended: create the application in each case")
 	}
 }
 

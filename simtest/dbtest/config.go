@@ -56,7 +56,7 @@ type Summary struct {
 	Faults     int    // those that had an effect
 }
 
-// Topology says where the nodes are. Each range has three replicas, as far apart as possible, unless
+// Topology describes where the nodes are. Each range has three replicas, as far apart as possible, unless
 // the schema asks for another placement. A cluster of one or two nodes has one replica.
 type Topology struct {
 	Regions []string // the default is us-east, us-west and europe-west

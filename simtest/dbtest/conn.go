@@ -16,7 +16,7 @@ type conn struct {
 	region   string
 	readable *sync.Cond
 
-	id       uint64 // 0 until the cluster is told of the connection
+	id       uint64 // 0 until its first bytes are sent
 	started  bool   // the startup message has been written
 	closed   bool   // by the application
 	broken   bool   // by the cluster

@@ -10,13 +10,16 @@ import (
 	"simulacrum/checker"
 	"simulacrum/simtest/dbtest/internal/stepper"
 	"simulacrum/simtest/fault"
+	"simulacrum/simtest/run"
 )
 
 const (
 	// minAttempts is the number of cases from which a kind of fault without any effect is not put down
 	// to chance. A drawn fault may well be the last step of its case.
 	minAttempts = 20
-	maxCaveats  = 10
+	// minIdenticalAttempts is that number for one fault which every case injects.
+	minIdenticalAttempts = 5
+	maxCaveats           = 10
 )
 
 // coverage sums up what the cases of a test have exercised, so that a vacuous test does not pass.
@@ -28,6 +31,9 @@ type coverage struct {
 	statements, commits int64
 	faults              map[fault.Kind]faultCounts
 	caveats             []string
+	obligations         run.Tally
+	// alwaysMissed are the faults that every case has injected, each time without an effect.
+	alwaysMissed []fault.Fault
 }
 
 type faultCounts struct {
@@ -39,7 +45,10 @@ func (c *coverage) add(o *stepper.Outcome, injections []*injection) {
 	c.cases++
 	c.statements += o.Statements
 	c.commits += o.Commits
-	if i := slices.IndexFunc(o.Verdicts, func(v checker.Verdict) bool { return v.Valid == checker.Vacuous }); i >= 0 {
+	// Obligations are tallied one by one, since each may be met in another case. addFaults covers faults.
+	c.obligations.Add(slices.DeleteFunc(slices.Clone(o.Obligations), func(ob run.Obligation) bool { return ob.Kind == "fault" }))
+	vacuous := func(v checker.Verdict) bool { return v.Valid == checker.Vacuous && v.Check != run.ObligationsCheck }
+	if i := slices.IndexFunc(o.Verdicts, vacuous); i >= 0 {
 		c.vacuousCases++
 		c.whyVacuous = o.Verdicts[i].Check + ": " + o.Verdicts[i].Summary
 	}
@@ -48,6 +57,11 @@ func (c *coverage) add(o *stepper.Outcome, injections []*injection) {
 			c.caveats = append(c.caveats, caveat)
 		}
 	}
+	c.addFaults(injections)
+}
+
+func (c *coverage) addFaults(injections []*injection) {
+	var missed []fault.Fault
 	if c.faults == nil {
 		c.faults = map[fault.Kind]faultCounts{}
 	}
@@ -63,10 +77,17 @@ func (c *coverage) add(o *stepper.Outcome, injections []*injection) {
 			n.effective++
 		} else {
 			n.missed = in.fault
+			missed = append(missed, in.fault)
 		}
 		seen[kind] = true
 		c.faults[kind] = n
 	}
+	if c.cases == 1 {
+		c.alwaysMissed = slices.Clone(missed)
+	}
+	c.alwaysMissed = slices.DeleteFunc(c.alwaysMissed, func(f fault.Fault) bool {
+		return !slices.Contains(missed, f) || slices.ContainsFunc(injections, func(in *injection) bool { return in.fault == f && in.effective })
+	})
 }
 
 // check returns an error if the test is vacuous.
@@ -77,11 +98,15 @@ func (c *coverage) check() error {
 	for _, kind := range slices.Sorted(maps.Keys(c.faults)) {
 		n := c.faults[kind]
 		if c.single && n.effective < n.injected || n.effective == 0 && n.cases >= minAttempts {
-			remedy := "Let the case continue after the fault starts, and aim it at running nodes"
-			if kind.AtCommit() {
-				remedy = "A transaction must write after it. If none does, pass other kinds to Cluster.Faults"
-			}
-			return fmt.Errorf("the test is vacuous: %#v never had an effect. %s", n.missed, remedy)
+			return noEffectError(n.missed)
+		}
+	}
+	if len(c.alwaysMissed) > 0 && c.cases >= minIdenticalAttempts {
+		return noEffectError(c.alwaysMissed[0])
+	}
+	for _, ob := range c.obligations.NeverMet() {
+		if ob.Runs == c.cases { // otherwise it was drawn
+			return fmt.Errorf("the test is vacuous: %s", ob)
 		}
 	}
 	if c.vacuousCases == c.cases {
@@ -90,7 +115,15 @@ func (c *coverage) check() error {
 	return nil
 }
 
-// String returns what was tested, and what was not.
+func noEffectError(f fault.Fault) error {
+	remedy := "Let the case continue after the fault starts, and aim it at running nodes"
+	if f.Kind.AtCommit() {
+		remedy = "A transaction must write after it. If none does, pass other kinds to Cluster.Faults"
+	}
+	return fmt.Errorf("the test is vacuous: %#v never had an effect. %s", f, remedy)
+}
+
+// String returns the counts and the caveats.
 func (c *coverage) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, %s, %s", checker.Plural(c.cases, "case"), checker.Plural(int(c.statements), "statement"), checker.Plural(int(c.commits), "commit"))

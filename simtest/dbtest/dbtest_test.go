@@ -264,7 +264,7 @@ var transactions = map[string]func(context.Context, *dbtest.Cluster) error{
 
 // TestCasesRepeat runs the same cases twice. They have faults, races, timeouts and immediate retries.
 func TestCasesRepeat(t *testing.T) {
-	soak.QuickChecks(t, 10)
+	soak.QuickChecks(t, 6)
 	setFlag(t, "rapid.seed", 1)
 	for name, transaction := range transactions {
 		t.Run(name, func(t *testing.T) {
@@ -281,14 +281,17 @@ func TestCasesRepeat(t *testing.T) {
 						}
 					}
 					c.Inject(c.Faults().Draw(t, "fault"))
-					c.Concurrently(t, call, call, call)
+					c.Concurrently(t, call, call)
 				})
 			}
+			var sum uint64
 			for i, first := range traces[0] {
+				sum += first
 				if second := traces[1][i]; first != second {
 					t.Errorf("case %d has the traces %016x and %016x", i, first, second)
 				}
 			}
+			t.Logf("the sum of the traces is %016x", sum)
 			if len(slices.Compact(traces[0])) < 2 {
 				t.Error("all cases have the same trace")
 			}

@@ -54,7 +54,7 @@ type driver struct {
 	stuck        error
 }
 
-// notify tells the driver that the application has done something.
+// notify wakes the driver after the application has done something.
 func (d *driver) notify() {
 	select {
 	case d.wake <- struct{}{}:
@@ -232,7 +232,7 @@ func (d *driver) stopCluster() {
 	}
 }
 
-// awaitExit gives the application time to return and to end its goroutines. If it does not return,
+// awaitExit waits for the application to return and to end its goroutines. If it does not return,
 // the bubble is abandoned.
 func (d *driver) awaitExit() {
 	for limit := d.now + exitTime; d.now < limit; {

@@ -88,6 +88,11 @@ var failures = []struct {
 		c.Inject(fault.Fault{Kind: fault.LostCommitResponse})
 		mustExec(t, c.DB(east), "SELECT 1")
 	})},
+	{"one fault of a kind is too late", `After: 3600.* never had an effect`, checkOf(func(t *rapid.T, c *dbtest.Cluster) {
+		c.Inject(fault.Fault{Kind: fault.Pause, Target: fault.Node("n2"), For: time.Millisecond})
+		c.Inject(fault.Fault{Kind: fault.Pause, Target: fault.Node("n2"), After: time.Hour})
+		mustExec(t, c.DB(east), "SELECT 1")
+	})},
 	{"broken invariant", `"always" failed.*SET n = -1`, checkOf(func(t *rapid.T, c *dbtest.Cluster) {
 		mustExec(t, c.DB(east), "UPDATE counter SET n = -1")
 	})},

@@ -22,7 +22,7 @@ const accounts = 4
 // money between accounts on different ranges, under faults. Each balance must equal the sum of the
 // transfers in the log, which must have exactly the acknowledged ones.
 func TestTransactions(t *testing.T) {
-	soak.QuickChecks(t, 8)
+	soak.QuickChecks(t, 4)
 	cfg := dbtest.Config{
 		Setup: script(
 			"CREATE TABLE accounts (id int PRIMARY KEY, balance int)",

@@ -87,7 +87,7 @@ func (b *Bubble) Sleep(until time.Time, wake <-chan struct{}) {
 	b.Settle()
 }
 
-// Abandon makes Watch return err. It never returns, and the bubble's clock stops for good.
+// Abandon makes Watch return err. It never returns, and the bubble's clock stops permanently.
 func (b *Bubble) Abandon(err error) {
 	b.monitor.abandoned <- err
 	<-b.monitor.never

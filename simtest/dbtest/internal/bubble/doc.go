@@ -1,4 +1,4 @@
-// Package bubble tells the goroutine that drives a testing/synctest bubble when all others are idle.
+// Package bubble wakes the goroutine that drives a testing/synctest bubble when all others are idle.
 //
 // synctest.Wait does that, unless a goroutine waits for a mutex: it then never returns, and the
 // bubble's clock stops. This happens whenever a lock is held across a query, also inside

@@ -108,7 +108,7 @@ func (m *Monitor) poll(elapsed time.Duration) error {
 	return nil
 }
 
-// wakeDriver tells the driver of a stall. The runtime forbids the use of a bubble's channels from
+// wakeDriver notifies the driver of a stall. The runtime forbids the use of a bubble's channels from
 // outside, but its coroutines can be resumed. It counts such a coroutine as running only if the
 // caller is in some bubble too.
 func (m *Monitor) wakeDriver(b *Bubble) {

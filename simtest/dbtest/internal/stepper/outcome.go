@@ -7,16 +7,18 @@ import (
 	"simulacrum/checker"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/run"
 )
 
 // Outcome is a judged run. Unlike a scenarios.Result, it does not keep the cluster in memory.
 type Outcome struct {
-	Err      error // why the run could not be made; nothing else is set then
-	Verdicts []checker.Verdict
-	Caveats  []string
-	Hash     uint64
-	End      time.Duration
-	Inputs   []outside.Input
+	Err         error // why the run could not be made; nothing else is set then
+	Verdicts    []checker.Verdict
+	Caveats     []string
+	Obligations []run.Obligation
+	Hash        uint64
+	End         time.Duration
+	Inputs      []outside.Input
 	// Statements counts queries and changes of rows, and Commits the transactions that wrote.
 	Statements, Commits int64
 	// Cuts counts the connections that were closed at a commit, by the text of the fault.
@@ -35,6 +37,7 @@ func (s *session) outcome(r *scenarios.Result, err error) *Outcome {
 		return &Outcome{Err: err}
 	}
 	o := &Outcome{Verdicts: r.Verdicts, Caveats: r.Caveats(), Hash: r.Hash, End: time.Duration(r.End), Inputs: s.recorded, Cuts: map[string]int{}}
+	o.Obligations = r.Outcome().Obligations()
 	if s.counts != nil {
 		o.Statements, o.Commits = s.counts.Statements, s.counts.Commits
 	}
