@@ -43,9 +43,9 @@ func TestFollowAgreesWithPorcupine(t *testing.T) {
 		for _, k := range searchKeys(h, &Options{}) {
 			steps := 0
 			want := porcupine.CheckOperations(k.model(&steps, 1e6), k.ops)
-			wrong, decided := k.follow(1e6)
-			if !decided || (wrong == nil) != want {
-				t.Fatalf("seed %d: decided %v, wrong %v; Porcupine says %v of\n%v", seed, decided, wrong, want, h.Ops)
+			found := k.follow(1e6)
+			if found.valid == Unknown || (found.valid == OK) != want {
+				t.Fatalf("seed %d: %v; Porcupine says %v of\n%v", seed, found.valid, want, h.Ops)
 			}
 			if want {
 				good++

@@ -17,6 +17,8 @@
 // of writes known it is a question of intervals, decided in linear time, and a
 // multi-version database says that order: it stamps each version. So the sweep
 // carries the weight, hot keys and long runs too, and the search keeps it honest.
+// Long histories go to a frontier search, whose memory does not grow with their length
+// (follow.go), or are decided by their unique values (zones.go, queue.go).
 //
 // Promises: the same history gives the same verdict, byte for byte. A verdict is
 // ok only when everything asked was decided: running out of work is unknown, and

@@ -70,15 +70,12 @@ func (k *keyHistory) explainStray(o *ordered, r *keyOp) problem {
 	return p
 }
 
-// explainBroken: an operation that reads and writes found another version than
-// the one its write follows.
+// explainBroken explains an operation that reads and writes, and found a version other than the
+// one before its own. It lists the writers of both.
 func (k *keyHistory) explainBroken(o *ordered, i int) problem {
 	w, prev := o.versions[i].writer, o.versions[i-1]
 	p := problem{when: w.end, key: k.key, ops: []int{w.op.ID}}
 	p.text = fmt.Sprintf("Key %s: %s read and wrote atomically, but by timestamp the previous version is %s (%s)", k.key, w.op, k.values.String(prev.value), k.author(prev))
-	if prev.writer != nil {
-		p.ops = append(p.ops, prev.writer.op.ID)
-	}
 	switch w.sees {
 	case seesSum:
 		p.text += fmt.Sprintf(", and it incremented %d. An update was lost.", w.sum)
@@ -86,6 +83,20 @@ func (k *keyHistory) explainBroken(o *ordered, i int) problem {
 		p.text += ", which is the value that it reported not finding."
 	default:
 		p.text += fmt.Sprintf(", and it read %s. An update was lost, or the condition was tested against the wrong version.", k.values.String(w.seen))
+	}
+	shown := []version{prev}
+	for j := range o.versions {
+		// Search backwards from the operation, and then among the later versions.
+		if v := o.versions[(i-1-j+len(o.versions))%len(o.versions)]; v.writer != w && k.matches(w, v.value) {
+			shown = append(shown, v)
+			break
+		}
+	}
+	for _, v := range shown {
+		if v.writer != nil {
+			p.text += "\n  wrote " + k.values.String(v.value) + ": " + v.writer.op.String()
+			p.ops = append(p.ops, v.writer.op.ID)
+		}
 	}
 	return p
 }

@@ -2,6 +2,9 @@ package checker
 
 import (
 	"fmt"
+	"slices"
+
+	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
 )
@@ -12,9 +15,9 @@ type keyValue struct {
 	n   int64
 }
 
-// phantom finds a read of a value that no client wrote before the read ended, which no order
-// explains: it takes no search. A write that certainly failed is named. Where values are
-// sums there is nothing to be said.
+// phantom looks for a read of a value that no client wrote before the read ended, and returns its
+// explanation. It lists a failed or later write of the value. It skips keys with increments,
+// whose values are sums.
 func (k *searchKey) phantom() (text string, ops []int) {
 	written := map[keyValue]int64{} // the earliest call of a write
 	note := func(key string, v history.Value, call int64) {
@@ -62,6 +65,13 @@ func (k *searchKey) phantom() (text string, ops []int) {
 				if failed := k.failed[keyValue{a.Key, n}]; failed != nil {
 					text += "\nIts write had failed:\n  " + failed.String()
 					ops = append(ops, failed.ID)
+				}
+				if ok {
+					i := slices.IndexFunc(k.ops, func(w porcupine.Operation) bool {
+						return w.Call == first && slices.Contains(inputOf(w).writes(), element{key: a.Key, n: n})
+					})
+					text += "\nIts first write began later:\n  " + inputOf(k.ops[i]).op.String()
+					ops = append(ops, inputOf(k.ops[i]).op.ID)
 				}
 				return text, ops
 			}

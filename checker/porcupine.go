@@ -21,6 +21,8 @@ const (
 	defaultMaxConcurrency = 14
 	defaultMaxSteps       = 400_000
 	defaultSample         = 16
+	// unlimitedSteps takes days, and leaves room to multiply it without overflow.
+	unlimitedSteps = 1 << 42
 	// pictureOps is as much as Porcupine's page shows without becoming sluggish.
 	pictureOps = 1_500
 )
@@ -32,7 +34,7 @@ func (o *Options) bounds() (ops, concurrency, steps int) {
 		}
 		return n
 	}
-	return or(o.MaxOps, defaultMaxOps), or(o.MaxConcurrency, defaultMaxConcurrency), or(o.MaxSteps, defaultMaxSteps)
+	return or(o.MaxOps, defaultMaxOps), or(o.MaxConcurrency, defaultMaxConcurrency), min(or(o.MaxSteps, defaultMaxSteps), unlimitedSteps)
 }
 
 // searchInput is what the model is handed: the actions of one operation on one
@@ -43,16 +45,28 @@ type searchInput struct {
 	actions []history.Action
 }
 
+func inputOf(o porcupine.Operation) *searchInput { return o.Input.(*searchInput) }
+
+// changesState reports whether the operation writes if it takes effect.
+func (in *searchInput) changesState() bool {
+	return in.op.Outcome != history.Fail && slices.ContainsFunc(in.actions, func(a history.Action) bool { return a.F.Writes() })
+}
+
 // searchKey is the history of one key as the search sees it.
 type searchKey struct {
 	key    string
 	ops    []porcupine.Operation
 	inits  history.Value
-	wrong  *porcupine.Operation     // whose answer nothing explains, if a search has found it
 	failed map[keyValue]*history.Op // that tried to write a value
 	// selfLimiting are open compare-and-sets whose expected value is written only once. They cannot
 	// apply twice, so a search need not remember whether they have.
 	selfLimiting map[*searchInput]bool
+	// closedBy holds, for each write that the reductions closed, the operation that observed it.
+	closedBy map[*searchInput]porcupine.Operation
+	// small caches the result of reduced.
+	small *searchKey
+	// refutation returns the counterexample of the method that found a violation, if it has one.
+	refutation func() *counterexample
 }
 
 // searchKeys takes a history apart for the search.
@@ -185,7 +199,7 @@ func (k *searchKey) search(o *Options) KeyResult {
 		k.decide(&r, maxSteps)
 	}
 	if r.Valid == Violation && r.Why == "" {
-		r.Why, r.Witness = k.stuck(maxSteps)
+		r.Why, r.Witness = k.explain(maxSteps)
 	}
 	return r
 }
@@ -213,14 +227,20 @@ func (k *searchKey) bounded(o *Options) (r KeyResult, done bool) {
 // isOpen reports whether an operation may take effect at any time after its call.
 func isOpen(o porcupine.Operation) bool { return o.Return == math.MaxInt64 }
 
-// maxOpenForPorcupine is the number of open operations above which Porcupine, whose work doubles
-// with each, is tried last.
-const maxOpenForPorcupine = 8
+// Porcupine is tried last on a key with more operations, or more open ones, than these. Its memory
+// grows with the square of the former, and its work doubles with each of the latter.
+const (
+	maxOpsForPorcupine  = 5_000
+	maxOpenForPorcupine = 8
+)
 
-// decide searches with a budget of steps for each method. If none finishes, the key is unknown.
+func (k *searchKey) isLong() bool { return len(k.ops) > maxOpsForPorcupine }
+
+// decide tries each method with a budget of steps. If none finishes, the key is unknown.
 func (k *searchKey) decide(r *KeyResult, maxSteps int) {
 	r.Valid, r.Steps, r.Why = Unknown, 0, ""
 	small := k.reduced()
+	limit := ""
 	byPorcupine := func() {
 		steps := 0
 		if porcupine.CheckOperations(small.model(&steps, maxSteps), small.ops) {
@@ -230,30 +250,48 @@ func (k *searchKey) decide(r *KeyResult, maxSteps int) {
 		}
 		r.Steps += steps
 	}
-	byZones := func() {
-		if why, ops, decided := small.zones(); decided {
-			if r.Valid = OK; why != "" {
-				r.Valid, r.Why, r.Witness = Violation, why, ops
-			}
+	byValues := func() {
+		if wrong, decided := small.decideByValues(); wrong != nil {
+			r.Valid = Violation
+			k.refutation = func() *counterexample { return wrong }
+		} else if decided {
+			r.Valid = OK
 		}
 	}
-	byConfigurations := func() {
-		if wrong, decided := small.follow(maxSteps); decided {
-			if r.Valid = OK; wrong != nil {
-				r.Valid, k.wrong = Violation, wrong
-			}
+	byFrontier := func() {
+		found := small.follow(maxSteps)
+		r.Valid, limit = found.valid, found.limit
+		r.Steps += found.steps
+		if found.valid == Violation {
+			k.refutation = func() *counterexample { return small.shrink(found) }
 		}
 	}
-	methods := []func(){byPorcupine, byZones, byConfigurations}
-	if len(small.ops)-len(slices.DeleteFunc(slices.Clone(small.ops), isOpen)) > maxOpenForPorcupine {
-		methods = []func(){byZones, byConfigurations, byPorcupine}
+	methods := []func(){byPorcupine, byValues, byFrontier}
+	if k.isLong() || len(small.ops)-len(slices.DeleteFunc(slices.Clone(small.ops), isOpen)) > maxOpenForPorcupine {
+		methods = []func(){byValues, byFrontier, byPorcupine}
 	}
 	for _, method := range methods {
-		if method(); r.Valid != Unknown {
+		method()
+		if r.Valid != Unknown {
 			return
 		}
 	}
-	r.Why = fmt.Sprintf("the search took more than %d steps", maxSteps)
+	const remedy = "use fewer clients for each key, or unique values"
+	r.Why = fmt.Sprintf("the search took more than %d steps; raise that limit, %s", maxSteps, remedy)
+	if limit != "" {
+		r.Why = limit + "; " + remedy
+	}
+}
+
+// decideByValues applies the methods that match reads to writes and need no search.
+func (k *searchKey) decideByValues() (wrong *counterexample, decided bool) {
+	if wrong := k.overwrittenRead(); wrong != nil {
+		return wrong, true
+	}
+	if wrong, decided := k.zones(); decided {
+		return wrong, true
+	}
+	return k.uniqueQueue()
 }
 
 // withoutUnobserved returns k without the operations that the reductions drop. The others keep
@@ -354,9 +392,13 @@ func searchAll(keys []*searchKey, o *Options) (Verdict, []KeyResult) {
 	for steps := min(firstSteps, maxSteps); len(open) > 0 && !bad; steps = min(steps*stepsGrow, maxSteps) {
 		left := open[:0]
 		for _, i := range open {
-			keys[i].decide(&results[i], steps)
+			budget := steps
+			if keys[i].isLong() {
+				budget = maxSteps // a restart would cost more than it can save
+			}
+			keys[i].decide(&results[i], budget)
 			bad = bad || results[i].Valid == Violation
-			if results[i].Valid == Unknown {
+			if results[i].Valid == Unknown && budget < maxSteps {
 				left = append(left, i)
 			}
 		}
@@ -368,14 +410,18 @@ func searchAll(keys []*searchKey, o *Options) (Verdict, []KeyResult) {
 	for i := range results {
 		r := &results[i]
 		if r.Valid == Violation && r.Why == "" && explained < maxDetails {
-			r.Why, r.Witness = keys[i].stuck(max(r.Steps, firstSteps))
+			r.Why, r.Witness = keys[i].explain(max(r.Steps, firstSteps))
 			explained++
 		}
 		if r.Valid == Unknown && r.Why == "" {
 			r.Why = "not searched, because another key already has a violation"
 		}
 	}
-	return searchVerdict(results), results
+	v := searchVerdict(results)
+	if i := slices.IndexFunc(results, func(r KeyResult) bool { return r.Valid == Violation }); i >= 0 && len(results[i].Witness) <= maxListed {
+		v.Illustrate([]Figure{{Name: v.Check, Caption: "Key " + results[i].Key + ": these operations have no linearization.", Ops: results[i].Witness}})
+	}
+	return v, results
 }
 
 func searchVerdict(results []KeyResult) Verdict {
@@ -393,7 +439,9 @@ func searchVerdict(results []KeyResult) Verdict {
 			if len(v.Ops) == 0 && len(r.Witness) > 0 {
 				v.WrongOps = r.Witness[:1]
 			}
-			v.Ops = append(v.Ops, r.Witness...)
+			if bad <= maxDetails {
+				v.Ops = append(v.Ops, r.Witness...)
+			}
 		default:
 			unknown++
 			open = append(open, fmt.Sprintf("Key %s is unknown: %s.", r.Key, r.Why))
@@ -432,7 +480,7 @@ func Picture(w io.Writer, h *history.History, o Options, key string) error {
 		_, info := porcupine.CheckOperationsVerbose(m, k.ops, 0)
 		// Drawing replays the order found; those steps are not part of the search.
 		steps = 0
-		return porcupine.Visualize(k.model(&steps, math.MaxInt), info, w)
+		return porcupine.Visualize(k.model(&steps, unlimitedSteps), info, w)
 	}
 	return errors.New("the history has no operation on key " + key)
 }

@@ -90,13 +90,19 @@ type reducer struct {
 
 // reduced returns a history with fewer open operations that is linearizable if and only if k is.
 func (k *searchKey) reduced() *searchKey {
+	if k.small == nil {
+		k.small = k.reduce()
+	}
+	return k.small
+}
+
+func (k *searchKey) reduce() *searchKey {
 	r := &reducer{ops: append([]porcupine.Operation(nil), k.ops...), writers: map[element][]int{}, observed: map[element]bool{}, needed: map[int]bool{}}
 	if !r.index(k) {
 		return k
 	}
 	r.findNeeded()
-	r.closeObserved()
-	out := &searchKey{key: k.key, inits: k.inits}
+	out := &searchKey{key: k.key, inits: k.inits, closedBy: r.closeObserved()}
 	var placeholder history.Value
 	for i, o := range r.ops {
 		in := r.input(i)
@@ -204,7 +210,9 @@ func (r *reducer) findNeeded() {
 
 // closeObserved sets the return time of an open operation to that of the first operation that certainly
 // observed its write. It then certainly took effect, so its own observations count in turn.
-func (r *reducer) closeObserved() {
+// It returns the observer of each operation that it closed.
+func (r *reducer) closeObserved() map[*searchInput]porcupine.Operation {
+	closedBy := map[*searchInput]porcupine.Operation{}
 	var queue []int
 	for i := range r.ops {
 		if in := r.input(i); r.ops[i].Return != math.MaxInt64 && !in.mismatches() {
@@ -222,9 +230,11 @@ func (r *reducer) closeObserved() {
 			if w.Call <= by && by < w.Return {
 				w.Return = by
 				queue = append(queue, writers[0])
+				closedBy[inputOf(*w)] = r.ops[reader]
 			}
 		}
 	}
+	return closedBy
 }
 
 // mismatches reports whether the operation is a compare-and-set that did not find its expected

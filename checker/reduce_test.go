@@ -90,9 +90,10 @@ func TestReductionAgreesWithPorcupine(t *testing.T) {
 			}
 			for _, k := range keys {
 				want, small := linearizable(k), k.reduced()
-				wrong, decided := small.follow(1 << 40)
-				if got := linearizable(small); got != want || !decided || (wrong == nil) != want {
-					t.Fatalf("unreduced %v, reduced %v, by configurations %v:\n%s", want, got, wrong == nil, describeOps(h))
+				found := small.follow(1 << 40)
+				decided := found.valid != Unknown
+				if got := linearizable(small); got != want || !decided || (found.valid == OK) != want {
+					t.Fatalf("unreduced %v, reduced %v, by configurations %v:\n%s", want, got, found.valid == OK, describeOps(h))
 				}
 				if want {
 					valid++

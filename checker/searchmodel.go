@@ -10,52 +10,71 @@ import (
 )
 
 // searchState is one value that a key can have during a search. Equal values are one
-// state, so that the search compares pointers, and each step is worked out once.
+// state, so that the search compares pointers.
 type searchState struct {
 	value history.Value
 	hash  uint64
-	steps map[*searchInput]*searchState // nil where the operation does not fit
+	// partial is set if the value, or that of some of its rows, is unknown.
+	partial bool
 }
 
-// searchStates are the states met so far.
-type searchStates map[uint64][]*searchState
+// searchStates interns the states of a search. The zero value is empty.
+type searchStates struct {
+	byHash map[uint64][]*searchState
+	bytes  int // estimated
+}
 
-// of is the state of a value.
-func (s searchStates) of(v history.Value) *searchState {
+// stateBytes estimates the memory of an interned state.
+func stateBytes(v history.Value) int { return 200 + 12*len(v.List()) + 32*len(v.Rows()) }
+
+// of returns the state of a value.
+func (s *searchStates) of(v history.Value) *searchState {
 	h := hashValue(v)
-	for _, known := range s[h] {
+	for _, known := range s.byHash[h] {
 		if known.value.Equal(v) {
 			return known
 		}
 	}
-	n := &searchState{value: v, hash: h, steps: map[*searchInput]*searchState{}}
-	s[h] = append(s[h], n)
+	if s.byHash == nil {
+		s.byHash = map[uint64][]*searchState{}
+	}
+	n := &searchState{value: v, hash: h}
+	s.byHash[h] = append(s.byHash[h], n)
+	s.bytes += stateBytes(v)
 	return n
 }
 
-// step is the state after an operation, nil if it does not fit.
-func (s searchStates) step(from *searchState, in *searchInput) *searchState {
-	to, known := from.steps[in]
-	if !known {
-		if ok, v := step(from.value, in); ok {
-			to = s.of(v)
-		}
-		from.steps[in] = to
-	}
-	return to
-}
-
-// model is the specification of one key, which stops taking steps when the
-// budget is spent: the caller then calls the outcome unknown.
+// model returns the specification of one key for Porcupine. Once the search exceeds the budget of
+// steps or maxSearchBytes, no step fits and *steps is above the budget: the outcome is unknown.
 func (k *searchKey) model(steps *int, budget int) porcupine.Model {
+	type move struct {
+		from *searchState
+		in   *searchInput
+	}
 	states := searchStates{}
+	moves := map[move]*searchState{} // nil where the operation does not fit
+	cacheBytes := 0
 	return porcupine.Model{
 		Init: func() interface{} { return states.of(k.inits) },
 		Step: func(state, input, _ interface{}) (bool, interface{}) {
-			if *steps++; *steps > budget {
+			if states.bytes+cacheBytes+48*len(moves) > maxSearchBytes {
+				*steps = max(*steps, budget)
+			}
+			*steps++
+			if *steps > budget {
 				return false, state
 			}
-			to := states.step(state.(*searchState), input.(*searchInput))
+			m := move{state.(*searchState), input.(*searchInput)}
+			to, known := moves[m]
+			if !known {
+				if fits, v := step(m.from.value, m.in); fits {
+					to = states.of(v)
+				}
+				moves[m] = to
+			}
+			if to != nil {
+				cacheBytes += 100 + len(k.ops)/8 // Porcupine stores a bit for each operation
+			}
 			return to != nil, to
 		},
 		Equal: func(a, b interface{}) bool { return a == b },

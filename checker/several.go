@@ -89,12 +89,15 @@ func groupKeys(h *history.History, o *Options) []*searchKey {
 func stepSeveral(state history.Value, in *searchInput) (bool, history.Value) {
 	rows := slices.Clone(state.Rows())
 	for _, a := range in.actions {
-		i, _ := slices.BinarySearchFunc(rows, a.Key, func(r history.Row, key string) int { return strings.Compare(r.Key, key) })
+		i := rowIndex(rows, a.Key)
 		if a.F == history.Read && in.op.Outcome == history.Info {
 			if !a.Result.IsNone() && !a.Result.Equal(rows[i].Value) {
 				return true, state // it cannot have happened here, and has done nothing
 			}
 			continue
+		}
+		if a.F == history.CAS && in.op.Outcome == history.Info && !a.Expect.Equal(rows[i].Value) {
+			return true, state // the transaction is atomic, so its other actions have no effect either
 		}
 		ok, v := step(rows[i].Value, &searchInput{in.op, []history.Action{a}})
 		if !ok {

@@ -3,7 +3,6 @@ package checker
 import (
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 
 	"github.com/anishathalye/porcupine"
@@ -11,61 +10,73 @@ import (
 	"simulacrum/checker/history"
 )
 
-// maxNeighbours is how many operations an explanation shows beside the one that
-// fits nowhere, and maxGuesses how many other answers it tries.
 const (
-	maxNeighbours = 6
-	maxGuesses    = 24
+	// maxListed is how many operations an explanation prints in full. It names the others by id.
+	maxListed = 100
+	// maxGuesses is how many other results an explanation tries for a read.
+	maxGuesses = 24
 )
 
-// stuck explains why a search found no order: it names the first answer after
-// which there is none. A history cut at an answer keeps an order when the longer
-// one has it, so halving finds that answer. It returns nothing where a shorter
-// search ran out of steps.
-func (k *searchKey) stuck(maxSteps int) (text string, ops []int) {
-	var last porcupine.Operation
-	if k.wrong != nil {
-		last = *k.wrong
-	} else {
-		ends := k.answered()
-		broken := func(n int) bool {
-			steps := 0
-			p := k.until(ends[n].Return).reduced()
-			return !porcupine.CheckOperations(p.model(&steps, maxSteps), p.ops) && steps <= maxSteps
+// explain returns the text and the operations of a counterexample to k, the wrong operation first.
+func (k *searchKey) explain(maxSteps int) (text string, ids []int) {
+	c := k.findCounterexample()
+	listed, explained := k.reduced().list(c)
+	wrong := inputOf(c.wrong).op
+	text = fmt.Sprintf("%s:\n  %s", c.reason, wrong)
+	if c.first && !k.isLong() {
+		if could := k.couldFind(c.wrong, min(maxSteps, defaultMaxSteps)); could != "" {
+			text += "\n" + could
 		}
-		if len(ends) == 0 || !broken(len(ends)-1) {
-			return "", nil
-		}
-		last = ends[sort.Search(len(ends), broken)]
 	}
-	in := last.Input.(*searchInput)
-	ops = []int{in.op.ID}
-	text = fmt.Sprintf("The history is linearizable until op %d returns:\n  %s", in.op.ID, in.op)
-	if could := k.couldFind(last, maxSteps); could != "" {
-		text += "\n" + could
+	var others []*history.Op
+	for _, o := range listed[1:] {
+		others = append(others, inputOf(o).op)
 	}
-	shown := k.before(last)
-	if len(shown) > 0 {
-		text += "\nThe latest and concurrent writes:"
+	lines, ids := listOps(others)
+	if len(ids) > 0 {
+		text += "\nIt contradicts these operations, whatever the others did:" + lines
 	}
-	for _, o := range shown {
-		op := o.Input.(*searchInput).op
-		text += "\n  " + op.String()
-		ops = append(ops, op.ID)
+	if !explained {
+		text += "\nThe earlier updates that led to their values are not listed."
 	}
-	return text, ops
+	return text, append([]int{wrong.ID}, slices.DeleteFunc(ids, func(id int) bool { return id == wrong.ID })...)
 }
 
-// answered are the operations with an answer, in its order.
-func (k *searchKey) answered() []porcupine.Operation {
-	var ends []porcupine.Operation
-	for _, o := range k.ops {
-		if o.Return != history.Never {
-			ends = append(ends, o)
+// listOps sorts operations by id, and returns an indented line for each, and their ids.
+func listOps(ops []*history.Op) (lines string, ids []int) {
+	slices.SortStableFunc(ops, func(a, b *history.Op) int { return a.ID - b.ID })
+	var b strings.Builder
+	for i, op := range ops {
+		ids = append(ids, op.ID)
+		switch {
+		case i < maxListed:
+			b.WriteString("\n  " + op.String())
+		case i == maxListed:
+			fmt.Fprintf(&b, "\n  and op %d", op.ID)
+		default:
+			fmt.Fprintf(&b, ", op %d", op.ID)
 		}
 	}
-	sort.SliceStable(ends, func(i, j int) bool { return ends[i].Return < ends[j].Return })
-	return ends
+	return b.String(), slices.Compact(ids)
+}
+
+// findCounterexample returns a counterexample to k, which is known to be invalid.
+func (k *searchKey) findCounterexample() *counterexample {
+	if k.refutation != nil {
+		return k.refutation()
+	}
+	// Porcupine found the violation, and does not say where it is.
+	small := k.reduced()
+	if c, _ := small.uniqueQueue(); c != nil {
+		return c
+	}
+	if found := small.follow(shrinkSteps); found.valid == Violation {
+		return small.shrink(found)
+	}
+	if c, _ := small.decideByValues(); c != nil {
+		return c
+	}
+	return &counterexample{reason: "No smaller counterexample was found. The last operation is", wrong: small.ops[len(small.ops)-1], others: small.ops, selfContained: true}
 }
 
 // couldFind tries what else a read could have found, among all that was written
@@ -115,28 +126,4 @@ func (k *searchKey) couldFind(last porcupine.Operation, maxSteps int) string {
 		return ""
 	}
 	return "It could have returned " + strings.Join(could, " or ") + "."
-}
-
-// before are the last writes that began before an operation ended, in the order
-// of their calls.
-func (k *searchKey) before(last porcupine.Operation) []porcupine.Operation {
-	id := last.Input.(*searchInput).op.ID
-	var out []porcupine.Operation
-	for _, o := range k.ops {
-		in := o.Input.(*searchInput)
-		writes := false
-		for _, a := range in.actions {
-			writes = writes || a.F.Writes()
-		}
-		if writes && o.Call <= last.Return && in.op.ID != id && in.op.Outcome != history.Fail {
-			out = append(out, o)
-		}
-	}
-	// The ones that ended last matter most.
-	sort.SliceStable(out, func(i, j int) bool { return out[i].Return < out[j].Return })
-	if len(out) > maxNeighbours {
-		out = out[len(out)-maxNeighbours:]
-	}
-	sort.SliceStable(out, func(i, j int) bool { return out[i].Call < out[j].Call })
-	return out
 }

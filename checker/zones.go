@@ -3,7 +3,6 @@ package checker
 import (
 	"fmt"
 	"math"
-	"slices"
 	"sort"
 
 	"github.com/anishathalye/porcupine"
@@ -20,8 +19,8 @@ import (
 type zone struct {
 	value       int64
 	first, last int64 // the first end, the last beginning
-	ended, next *history.Op
-	written     int64 // the call of its write
+	ended, next *porcupine.Operation
+	write       *porcupine.Operation // nil for the initial value
 }
 
 // certain reports whether there was a time at which the value was there for certain.
@@ -29,29 +28,28 @@ func (z *zone) certain() bool { return z.first < z.last }
 
 // zones decides a key whose values are written once, by reads and plain writes alone; for
 // another key it reports false.
-func (k *searchKey) zones() (wrong string, ops []int, decided bool) {
+func (k *searchKey) zones() (wrong *counterexample, decided bool) {
 	all := map[int64]*zone{}
 	var start *zone // of the value at the beginning
 	touch := func(z *zone, o *porcupine.Operation) {
-		op := o.Input.(*searchInput).op
 		if o.Return < z.first {
-			z.first, z.ended = o.Return, op
+			z.first, z.ended = o.Return, o
 		}
 		if z.next == nil || o.Call > z.last {
-			z.last, z.next = o.Call, op
+			z.last, z.next = o.Call, o
 		}
 	}
 	for i := range k.ops {
 		in := k.ops[i].Input.(*searchInput)
 		if len(in.actions) != 1 || in.actions[0].F != history.Read && in.actions[0].F != history.Write {
-			return "", nil, false
+			return nil, false
 		}
 		if in.actions[0].F == history.Write {
 			n, ok := in.actions[0].Arg.Int()
 			if !ok || all[n] != nil || in.actions[0].Arg.Equal(k.inits) {
-				return "", nil, false
+				return nil, false
 			}
-			all[n] = &zone{value: n, first: math.MaxInt64, last: math.MinInt64, written: k.ops[i].Call}
+			all[n] = &zone{value: n, first: math.MaxInt64, last: math.MinInt64, write: &k.ops[i]}
 			touch(all[n], &k.ops[i])
 		}
 	}
@@ -67,8 +65,8 @@ func (k *searchKey) zones() (wrong string, ops []int, decided bool) {
 				start = &zone{first: math.MinInt64, last: math.MinInt64}
 			}
 			touch(start, &k.ops[i])
-		case !ok || all[n] == nil || k.ops[i].Return < all[n].written:
-			return "", nil, false // the last is for phantom to tell
+		case !ok || all[n] == nil || k.ops[i].Return < all[n].write.Call:
+			return nil, false // phantom reports it
 		default:
 			touch(all[n], &k.ops[i])
 		}
@@ -89,33 +87,30 @@ func (k *searchKey) zones() (wrong string, ops []int, decided bool) {
 	sort.Slice(short, func(i, j int) bool { return byFirst(short[i], short[j]) })
 	for i := 1; i < len(certain); i++ {
 		if a, b := certain[i-1], certain[i]; b.first < a.last {
-			text, ops := a.tell(b.ended, b.next)
-			return text, ops, true
+			return a.conflict(b), true
 		}
 	}
 	for _, z := range short {
 		i := sort.Search(len(certain), func(i int) bool { return certain[i].first >= z.last }) - 1
 		if i >= 0 && certain[i].last > z.first {
-			text, ops := certain[i].tell(z.next, z.ended)
-			return text, ops, true
+			return certain[i].conflict(z), true
 		}
 	}
-	return "", nil, true
+	return nil, true
 }
 
-// tell says from when to when a value was there for certain, and names those who found
-// another.
-func (z *zone) tell(others ...*history.Op) (string, []int) {
-	text, from := "", "the start"
-	var ops []int
-	for _, op := range append([]*history.Op{z.ended, z.next}, others...) {
-		if op != nil && !slices.Contains(ops, op.ID) {
-			ops = append(ops, op.ID)
-			text += "\n  " + op.String()
+// conflict returns the counterexample in which the key held the value of other during z.
+func (z *zone) conflict(other *zone) *counterexample {
+	from := "the start"
+	if z.ended != nil {
+		from = fmt.Sprintf("the end of op %d", inputOf(*z.ended).op.ID)
+	}
+	c := &counterexample{wrong: *z.next, selfContained: true}
+	c.reason = fmt.Sprintf("From %s to the call of op %d the key must have held one value, but it also held another", from, inputOf(*z.next).op.ID)
+	for _, o := range []*porcupine.Operation{z.write, z.ended, other.write, other.ended, other.next} {
+		if o != nil {
+			c.others = append(c.others, *o)
 		}
 	}
-	if z.ended != nil {
-		from = fmt.Sprintf("the end of op %d", z.ended.ID)
-	}
-	return fmt.Sprintf("From %s to the call of op %d the key must have held one value, but it also held another:%s", from, z.next.ID, text), ops
+	return c
 }

@@ -33,9 +33,9 @@ func TestZonesAgreeWithPorcupine(t *testing.T) {
 		for _, k := range searchKeys(h, &Options{}) {
 			steps := 0
 			want := porcupine.CheckOperations(k.model(&steps, 1e6), k.ops)
-			wrong, _, decided := k.zones()
-			if !decided || (wrong == "") != want {
-				t.Fatalf("seed %d: decided %v, wrong %q; Porcupine says %v of\n%v", seed, decided, wrong, want, h.Ops)
+			wrong, decided := k.zones()
+			if !decided || (wrong == nil) != want {
+				t.Fatalf("seed %d: decided %v, wrong %v; Porcupine says %v of\n%v", seed, decided, wrong, want, h.Ops)
 			}
 			if want {
 				good++

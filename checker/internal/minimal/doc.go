@@ -1,0 +1,2 @@
+// Package minimal shrinks the set of operations that proves a violation.
+package minimal
