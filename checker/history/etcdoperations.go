@@ -63,10 +63,14 @@ type scan struct {
 	start, end string
 }
 
-// at follows names into nested objects.
+// at follows names into nested objects. It marks the form that it finds as used, unless that is a
+// collection.
 func (f form) at(names ...string) form {
 	for _, name := range names {
 		f, _ = f.get(name)
+	}
+	if f.kind() < listNode {
+		f.use()
 	}
 	return f
 }
@@ -97,6 +101,9 @@ func (o *etcdOperations) operation(f form) error {
 			return fmt.Errorf("the Return %d is before Call %d", ret, call)
 		}
 	}
+	if op.Return == Never {
+		f.at("Return").unuse()
+	}
 	if out.at("ClientError").text() != "" {
 		op.Outcome, op.Err = Fail, o.names.of(out.at("ClientError").text())
 		if op.Return == Never {
@@ -106,12 +113,16 @@ func (o *etcdOperations) operation(f form) error {
 	revision, _ := out.at("Revision").int()
 	if kind == "range" || kind == "txn" {
 		op.Revision = max(revision, 0)
+	} else {
+		out.at("Revision").unuse()
 	}
 	o.ops = append(o.ops, op)
-	o.ignoreFields(f)
+	defer o.ignoreUnused(f)
 	switch kind {
 	case "range":
-		o.rangeOf(in.at("Range"), out.at("Range"), op.Outcome == OK)
+		if err := o.rangeOf(in.at("Range"), out.at("Range"), op.Outcome == OK); err != nil {
+			return err
+		}
 		if at, _ := in.at("Range", "Revision").int(); at > 0 || revision < 0 {
 			o.ops[op.ID].Stale = true
 		}
@@ -132,25 +143,28 @@ func (o *etcdOperations) operation(f form) error {
 	return nil
 }
 
-// ignoreFields notes the fields in a form that have a value and that the reader does not use.
-func (o *etcdOperations) ignoreFields(f form) {
-	for rest := f.parts(); len(rest) > 0; {
-		var k, v form
-		if f.kind() == mapNode {
-			k, rest = rest.cut()
+// ignoreUnused names the unused fields of an operation, except those that hold only zero values.
+func (o *etcdOperations) ignoreUnused(f form) {
+	f.eachUnused(nil, func(name, part form) {
+		if !part.isZero() {
+			o.ignored.add("field " + name.String())
 		}
-		v, rest = rest.cut()
-		switch string(k.name()) {
-		case "", "ClientId", "Input", "Output", "Call", "Return", "Type", "Error", "ClientError", "Persisted", "Revision", "Range", "Txn",
-			"LeaseRevoke", "LeaseID", "Conditions", "ExpectedRevision", "OperationsOnSuccess", "OperationsOnFailure", "Failure", "Results",
-			"Put", "Delete", "Key", "Value", "Hash", "Start", "End", "Limit", "KVs":
-			o.ignoreFields(v)
-		default:
-			if !slices.Contains([]string{"nil", "0", "false", `""`}, v.String()) {
-				o.ignored.add("field " + k.String())
-			}
+	})
+}
+
+// isZero reports whether f is the JSON of a zero value of Go.
+func (f form) isZero() bool {
+	for rest := f.parts(); len(rest) > 0; {
+		var part form
+		if f.kind() == mapNode {
+			_, rest = rest.cut()
+		}
+		part, rest = rest.cut()
+		if !part.isZero() {
+			return false
 		}
 	}
+	return f.kind() >= listNode || slices.Contains([]string{"nil", "0", "false", `""`}, f.String())
 }
 
 // txn takes the branch that the answer names. Without an answer it may have been
@@ -169,6 +183,8 @@ func (o *etcdOperations) txn(in, out form, revision int64) error {
 		at, _ := c.at("ExpectedRevision").int()
 		if key := o.keyName(c.at("Key")); !versioned || version == 0 {
 			o.conditions = append(o.conditions, condition{op.ID, revised{key, at}})
+		} else {
+			o.ignored.add("conditions on a version")
 		}
 	}
 	results := out.at("Results").parts()
@@ -180,7 +196,9 @@ func (o *etcdOperations) txn(in, out form, revision int64) error {
 		}
 		switch kind := step.at("Type").text(); kind {
 		case "range-operation":
-			o.rangeOf(step.at("Range"), result, op.Outcome == OK)
+			if err := o.rangeOf(step.at("Range"), result, op.Outcome == OK); err != nil {
+				return err
+			}
 		case "put-operation":
 			put := Action{F: Write, Key: o.keyName(step.at("Put", "Key")), Arg: o.valueOrHash(step.at("Put", "Value"))}
 			if lease, _ := step.at("Put", "LeaseID").int(); lease != 0 {
@@ -217,24 +235,27 @@ func (o *etcdOperations) valueOrHash(f form) Value {
 }
 
 // rangeOf adds a range of one key or of several.
-func (o *etcdOperations) rangeOf(in, out form, ok bool) {
+func (o *etcdOperations) rangeOf(in, out form, ok bool) error {
 	op := &o.ops[len(o.ops)-1]
 	start, end := in.at("Start").text(), in.at("End").text()
 	var rows []Row
-	for rest := out.at("KVs").parts(); len(rest) > 0; {
+	for rest := out.at("KVs").parts(); ok && len(rest) > 0; {
 		var kv form
 		kv, rest = rest.cut()
 		rows = append(rows, Row{Key: o.keyName(kv.at("Key")), Value: o.valueOrHash(kv.at("Value"))})
 	}
 	if end == "" {
 		a := Action{F: Read, Key: o.keyName(in.at("Start"))}
+		if len(rows) > 1 || len(rows) == 1 && rows[0].Key != a.Key {
+			return fmt.Errorf("a range of the single key %q returned the key %q; give a range of several keys an End", a.Key, rows[len(rows)-1].Key)
+		}
 		if ok && len(rows) > 0 {
 			a.Result = rows[0].Value
 		} else if ok {
 			a.Result = NoKey()
 		}
 		op.Actions = append(op.Actions, a)
-		return
+		return nil
 	}
 	if limit, _ := in.at("Limit").int(); limit > 0 && int64(len(rows)) >= limit {
 		end = rows[len(rows)-1].Key + "\x00" // what lies behind was not asked for
@@ -245,6 +266,7 @@ func (o *etcdOperations) rangeOf(in, out form, ok bool) {
 	}
 	o.scans = append(o.scans, scan{op.ID, len(op.Actions), start, end})
 	op.Actions = append(op.Actions, a)
+	return nil
 }
 
 // finish fills in what only the whole file tells.
@@ -268,6 +290,8 @@ func (o *etcdOperations) finish() (*History, error) {
 			op.Actions = slices.Insert(op.Actions, 0, Action{F: Read, Key: c.key, Result: v})
 		} else if known && len(op.Actions) == 1 && op.Actions[0].F == Write && op.Actions[0].Key == c.key {
 			op.Actions[0].F, op.Actions[0].Expect = CAS, v
+		} else {
+			o.ignored.add("conditions whose revision or outcome is unknown")
 		}
 	}
 	slices.SortStableFunc(o.ops, byCall)

@@ -14,6 +14,7 @@ type form []node
 
 type node struct {
 	kind nodeKind
+	used bool  // see form.use
 	size int32 // nodes of this form, with its parts
 	n    int64 // of a number; of a collection how many parts it has, keys and values each one
 	text []byte

@@ -28,27 +28,6 @@ func (n Ignored) add(what string) {
 	n[what]++
 }
 
-// ignoreFields notes the fields of an event that the reader does not use.
-func (j *jepsen) ignoreFields(v *event) {
-	for rest := v.fields; v.unusual && len(rest) > 0; {
-		var k form
-		k, rest = rest.cut()
-		_, rest = rest.cut()
-		used := false
-		switch string(k.name()) {
-		case "type", "f", "value", "process", "time", "index", "error", "id", "node", "stale", "result", "ts", "key":
-			used = true
-		case "client", "kind", "text", "more":
-			used = v.id != nil
-		case "final?", "final":
-			used = j.shape == Counters || j.shape == Sets
-		}
-		if !used {
-			j.ignored.add("field " + k.String())
-		}
-	}
-}
-
 // Skip is the name to which a Renaming maps the operations that are left out.
 const Skip = "skip"
 
@@ -100,7 +79,11 @@ func (r *renamer) event(v *event) {
 		return
 	}
 	v.f = r.name(v.f)
-	for rest := v.value.parts(); v.value.kind() == listNode && len(rest) > 0; {
+	steps := v.value
+	if k, inner, ok := steps.pair(); ok && k.kind() < listNode {
+		steps = inner // of an independent key
+	}
+	for rest := steps.parts(); steps.kind() == listNode && len(rest) > 0; {
 		var step form
 		if step, rest = rest.cut(); step.kind() == listNode && step.len() > 0 && step[1:].name() != nil {
 			if name := step[1:].name(); r.to[string(name)] != "" {

@@ -51,11 +51,17 @@ type jepsen struct {
 	moments   []instant
 	timed     bool // every event so far has a time
 	seconds   bool // times are seconds
-	back      int  // the line where :time first goes back; 0 when it does nowhere
 	indexed   bool // every event so far has an :index, and it rises: then that is the order
 	index     int64
 	nameless  []*process // of events that name no process
 	slab      []Action
+
+	lines          map[int]int // of the invocations, by id
+	times, indexes ordering
+	// indexFallsInProcess is set if :index cannot be the true order of the events.
+	indexFallsInProcess bool
+	ids                 int               // events with an :id
+	firstValues         map[string]string // of some unused fields; see varies
 }
 
 // process is one client of a history.
@@ -64,7 +70,9 @@ type process struct {
 	open  *Op // nil when there is none
 	line  int // where that was invoked
 	ended int64
-	last  int64 // :time of its last event
+	last  int64  // :time of its last event
+	index int64  // 1 + the :index of its last event
+	f     string // of the open operation
 }
 
 // instant is an event as far as time goes.
@@ -74,7 +82,8 @@ type instant struct {
 }
 
 func newJepsen(shape Shape, asJSON bool) *jepsen {
-	return &jepsen{reader: newReader(shape, asJSON), processes: map[string]*process{}, numbered: map[int64]*process{}, timed: true, indexed: true, index: -1}
+	return &jepsen{reader: newReader(shape, asJSON), processes: map[string]*process{}, numbered: map[int64]*process{},
+		lines: map[int]int{}, firstValues: map[string]string{}, timed: true, indexed: true, index: -1}
 }
 
 const nemesisEvents = "events of the nemesis"
@@ -109,7 +118,20 @@ func (j *jepsen) event(v *event) error {
 		j.ignored.add(":fail and :info events without an invocation")
 		return nil
 	}
-	j.ignoreFields(v)
+	v.typForm.use()
+	v.process.use()
+	if err := j.pair(v, p, asks); err != nil {
+		return err
+	}
+	return j.account(v)
+}
+
+// pair begins or completes the operation of a process.
+func (j *jepsen) pair(v *event, p *process, asks bool) error {
+	if index, ok := v.index.int(); ok {
+		j.indexFallsInProcess = j.indexFallsInProcess || index < p.index
+		p.index = index + 1
+	}
 	if len(j.moments) == 0 {
 		j.ours = v.id != nil
 	}
@@ -143,7 +165,33 @@ func (j *jepsen) event(v *event) error {
 	}
 	op := p.open
 	p.open, p.ended = nil, place
-	return j.answer(op, v, place)
+	if err := j.answer(op, v, place); err != nil {
+		return err
+	}
+	j.useRepeated(op, p, v)
+	return nil
+}
+
+// useRepeated marks the fields of a response that agree with the invocation.
+func (j *jepsen) useRepeated(op *Op, p *process, v *event) {
+	if string(v.f) == p.f {
+		v.fForm.use()
+	}
+	if id, ok := v.id.int(); ok && j.ours && int(id) == op.ID {
+		v.id.use()
+		j.ids++
+	}
+	if v.node.name() != nil && string(v.node.name()) == op.Gateway {
+		v.node.use()
+	}
+	if v.stale.useBool() != op.Stale {
+		v.stale.unuse()
+	}
+	if v.key != nil && !v.key[0].used && len(op.Actions) == 1 {
+		if k, err := j.plainKey(v.key); err == nil && k.name == op.Actions[0].Key {
+			v.key.use()
+		}
+	}
 }
 
 // process finds the process of an event; nil for the nemesis.
@@ -205,6 +253,7 @@ func (j *jepsen) unnamed(v *event, first *process) *process {
 		return p
 	}
 	told, err := j.actions(v, true)
+	v.unuseActions()
 	for _, p := range j.nameless {
 		if err == nil && p.open != nil && sameActions(p.open.Actions, told) == nil &&
 			!slices.ContainsFunc(told, func(a Action) bool {
@@ -243,10 +292,9 @@ func (j *jepsen) clock(v *event, asks bool) error {
 	}
 	j.timed = j.timed && ok
 	index, has := v.index.int()
+	j.times.add(v.time, t, ok, v.line)
+	j.indexes.add(v.index, index, has, v.line)
 	j.indexed, j.index = j.indexed && has && index > j.index, index
-	if n := len(j.moments); j.back == 0 && n > 0 && t < j.moments[n-1].time {
-		j.back = v.line
-	}
 	j.moments = append(j.moments, instant{t, asks})
 	return nil
 }
@@ -257,6 +305,7 @@ const maxSeconds = 4e9
 // countSeconds makes seconds of the times so far, which were whole by chance.
 func (j *jepsen) countSeconds() {
 	j.seconds = true
+	j.times.last = min(max(j.times.last, -maxSeconds), maxSeconds) * 1e9
 	for i := range j.moments {
 		if t := &j.moments[i].time; *t > -maxSeconds && *t < maxSeconds {
 			*t *= 1e9
@@ -277,7 +326,7 @@ func (j *jepsen) invoke(v *event, p *process, place int64) error {
 	*last = append(*last, Op{ID: j.count, Client: p.name, Call: place, Return: Never})
 	op := &(*last)[len(*last)-1]
 	j.count++
-	p.open, p.line = op, v.line
+	p.open, p.line, p.f = op, v.line, j.names.bytes(v.f)
 	if err := j.ownFields(op, v); err != nil {
 		return err
 	}
@@ -286,6 +335,13 @@ func (j *jepsen) invoke(v *event, p *process, place int64) error {
 		return err
 	}
 	op.Actions = j.keep(actions)
+	j.lines[op.ID] = v.line
+	if len(actions) == 1 && actions[0].Key == LockKey && !j.hasKey && !v.value.isNil() {
+		op.Text = j.names.of(LockValue + string(v.value.appendTo(nil)))
+	}
+	if j.shape == Accounts && j.group != nil {
+		op.Kind = j.names.of(IndependentBank + j.group.name)
+	}
 	j.markKind(op, v)
 	return nil
 }
@@ -298,7 +354,7 @@ func (j *jepsen) markKind(op *Op, v *event) {
 	if f := string(v.f); j.shape == Logs && (f == Assign || f == Subscribe) {
 		op.Kind = f
 	}
-	if (j.shape == Counters || j.shape == Sets) && v.final.kind() == selfNode && string(v.final[0].text) == "true" {
+	if (j.shape == Counters || j.shape == Sets) && v.final.useBool() {
 		op.Kind = FinalRead
 	}
 }
@@ -313,7 +369,7 @@ func (j *jepsen) keep(as []Action) []Action {
 	return j.slab[from:len(j.slab):len(j.slab)]
 }
 
-// answer completes an operation.
+// answer completes an operation from its response.
 func (j *jepsen) answer(op *Op, v *event, place int64) error {
 	typ := string(v.typ)
 	switch {
@@ -322,27 +378,46 @@ func (j *jepsen) answer(op *Op, v *event, place int64) error {
 		if err != nil {
 			return err
 		}
-		if err := j.complete(op, told, typ == "ok"); err != nil {
+		if j.shape == Rising && len(told) == 1 && len(op.Actions) == 1 && !op.Actions[0].Arg.IsNone() && !told[0].Arg.Equal(op.Actions[0].Arg) {
+			// In this workload the database chooses the value.
+			j.ignored.add("field :value of :invoke " + v.fForm.String())
+			op.Actions[0].Arg = Value{}
+		}
+		if err := complete(op, told); err != nil {
 			return err
+		}
+		if j.namesOtherBank(op) {
+			return fmt.Errorf("the response has the key %s, but its invocation does not; give both the same key", j.group.name)
 		}
 		if typ != "ok" && string(v.f) == "read" {
 			asked(op.Actions) // nil is here what was not read, as in an invocation
+			j.useIfInvoked(op, v)
 		}
 	case v.hasValue && typ == "info" && j.shape != Logs && (string(v.f) == "txn" || v.f == nil):
 		// It may have committed: what it read counts then, but a nil was not read.
-		if told, err := j.actions(v, true); err == nil && sameActions(op.Actions, told) == nil {
-			for i := range told {
-				if told[i].Result.IsAbsent() {
-					told[i].Result = Value{}
-				}
-			}
-			copy(op.Actions, told)
+		if told, err := j.actions(v, true); err != nil || sameActions(op.Actions, told) != nil {
+			v.unuseActions()
+		} else if err := complete(op, told); err != nil {
+			return err
 		}
+		for i := range op.Actions {
+			if op.Actions[i].Result.IsAbsent() {
+				op.Actions[i].Result = Value{}
+			}
+		}
+	case v.hasValue:
+		j.useIfInvoked(op, v)
 	case typ == "ok":
 		for _, a := range op.Actions {
 			if !a.F.Writes() {
 				return errors.New("a read is :ok and has no :value; expected the value read, or nil for an absent key")
 			}
+		}
+	}
+	if v.result != nil && !v.result[0].used && len(op.Actions) == 1 {
+		// Such as the value that a failed compare-and-set found.
+		if err := j.override(&op.Actions[0].Result, "result", v.result); err != nil {
+			return err
 		}
 	}
 	j.markKind(op, v)
@@ -356,20 +431,56 @@ func (j *jepsen) answer(op *Op, v *event, place int64) error {
 	op.Err = j.errorOf(v)
 	if v.ts != nil {
 		var err error
-		if op.TS, err = ParseTimestamp(string(v.ts.name())); err != nil {
+		if op.TS, err = ParseTimestamp(string(v.ts.use().name())); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// complete puts what was answered in the place of what was asked.
-func (j *jepsen) complete(op *Op, told []Action, ok bool) error {
+// useIfInvoked marks the value of an unsuccessful response as far as it repeats the invocation.
+func (j *jepsen) useIfInvoked(op *Op, v *event) {
+	v.unuseActions()
+	told, err := j.actions(v, false)
+	if err != nil || j.namesOtherBank(op) || !slices.EqualFunc(op.Actions, told, func(a, b Action) bool {
+		return a.F == b.F && a.Key == b.Key && a.Arg.Equal(b.Arg) && a.Expect.Equal(b.Expect)
+	}) {
+		v.unuseActions()
+	}
+}
+
+// unuseActions removes the marks that reader.actions has set.
+func (v *event) unuseActions() {
+	for _, f := range [...]form{v.fForm, v.value, v.key, v.result, v.more} {
+		f.unuse()
+	}
+}
+
+// complete replaces the invoked actions by those of the response. Either event may leave an
+// argument nil, but they must not contradict each other.
+func complete(op *Op, told []Action) error {
 	if err := sameActions(op.Actions, told); err != nil {
 		return err
 	}
-	copy(op.Actions, told)
+	for i, was := range op.Actions {
+		arg, argAgrees := mergeArgument(was.Arg, told[i].Arg)
+		expect, expectAgrees := mergeArgument(was.Expect, told[i].Expect)
+		if !argAgrees || !expectAgrees {
+			return fmt.Errorf("the response is %s, but %s was invoked; give both events the same arguments, and a returned value as :result", told[i], was)
+		}
+		op.Actions[i] = Action{F: was.F, Key: was.Key, Arg: arg, Expect: expect, Result: told[i].Result}
+	}
 	return nil
+}
+
+func mergeArgument(invoked, returned Value) (v Value, agree bool) {
+	switch {
+	case returned.IsNone(), returned.IsAbsent() && !invoked.IsNone():
+		return invoked, true
+	case invoked.IsNone() || invoked.IsAbsent():
+		return returned, true
+	}
+	return returned, invoked.Equal(returned)
 }
 
 // asked forgets what actions saw.
@@ -382,6 +493,7 @@ func asked(as []Action) {
 // errorOf is what the client was told. An operation that did not succeed was told
 // something: where the file does not say, its type serves.
 func (j *jepsen) errorOf(v *event) string {
+	v.error.use()
 	switch {
 	case v.error.kind() == textNode:
 		return j.names.of(string(v.error[0].text))
@@ -408,8 +520,9 @@ func sameActions(was, told []Action) error {
 
 // ownFields reads what WriteEDN adds to Jepsen's events.
 func (j *jepsen) ownFields(op *Op, v *event) error {
-	if v.id != nil {
-		n, isInt := v.id.int()
+	if j.ours {
+		j.ids++
+		n, isInt := v.id.use().int()
 		if !isInt || n < 0 || n > 1<<40 {
 			return fmt.Errorf(":id is %s; expected an integer from 0", v.id)
 		}
@@ -419,21 +532,21 @@ func (j *jepsen) ownFields(op *Op, v *event) error {
 		if v.client.kind() != textNode {
 			return fmt.Errorf(":client is %s; expected a string", v.client)
 		}
-		op.Client = j.names.of(string(v.client[0].text))
+		op.Client = j.names.of(string(v.client.use()[0].text))
 	}
-	if v.node != nil {
+	if v.node.name() != nil {
 		if v.node.kind() == textNode {
-			op.Gateway = j.names.of(string(v.node[0].text))
+			op.Gateway = j.names.of(string(v.node.use()[0].text))
 		} else {
-			op.Gateway = j.names.of(string(v.node.name()))
+			op.Gateway = j.names.of(string(v.node.use().name()))
 		}
 	}
 	if v.sort != nil && v.sort.kind() == textNode && j.ours {
-		op.Kind = string(v.sort[0].text)
+		op.Kind = string(v.sort.use()[0].text)
 	}
 	if v.text != nil && v.text.kind() == textNode && j.ours {
-		op.Text = string(v.text[0].text)
+		op.Text = string(v.text.use()[0].text)
 	}
-	op.Stale = v.stale.kind() == selfNode && string(v.stale[0].text) == "true"
+	op.Stale = v.stale.useBool()
 	return nil
 }

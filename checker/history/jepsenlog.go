@@ -42,6 +42,9 @@ func (t *Text) readLines(shape Shape, log bool) (*History, error) {
 			err = errors.New("is not an event such as `3	:invoke	:read	nil`")
 		}
 		if err == nil {
+			if process, _, _ := cutType(text); !bytes.Equal(bytes.Fields(text)[0], process) {
+				j.ignored.add("text before the process of an event")
+			}
 			v.line = line
 			t.renamer.event(&v)
 			err = j.event(&v)

@@ -78,45 +78,53 @@ func microF(name []byte) (F, bool) {
 	return 0, false
 }
 
-// actions reads the value of an event. done tells an answer, where nil is the
-// absence of a value, from an invocation, where it is not known yet. The actions are
-// good until the next call.
+// actions returns the actions of an event, which are valid until the next call. done is set for a
+// response, where nil means an absent value. In an invocation nil means that it is not yet known.
 func (r *reader) actions(v *event, done bool) ([]Action, error) {
-	if r.shape == Logs {
-		return r.logActions(v, done)
-	}
-	f := string(v.f)
-	if f == "broadcast" && r.shape == Sets {
-		f = "add"
-	}
-	if f == "txn" || f == "" || micro(v.value) {
-		as, err := r.micros(v.value, done)
+	r.group, r.hasKey = nil, false
+	if group, steps, ok := v.transaction(); ok && r.shape != Logs {
+		if f := string(v.f); f == "txn" || f == "read" || f == "write" {
+			v.fForm.use() // any other name says something that the steps do not
+		}
+		if err := r.enterGroup(group); err != nil {
+			return nil, err
+		}
+		as, err := r.micros(steps, done)
 		if v.more == nil || !r.ours || err != nil {
 			return as, err
 		}
 		return r.merge(v.more, done)
 	}
-	if r.shape == Sequences || r.shape == Rising {
+	v.fForm.use()
+	f := string(v.f)
+	switch {
+	case r.shape == Logs:
+		return r.logActions(v, done)
+	case r.shape == Sequences || r.shape == Rising:
 		a, err := r.ordered(f, v, done)
 		r.buf = append(r.buf[:0], a)
 		return r.buf, err
+	case r.shape == Sets && f == "broadcast":
+		f = "add"
 	}
+	return r.single(f, v, done)
+}
+
+// single returns the actions of an event that is no transaction.
+func (r *reader) single(f string, v *event, done bool) (_ []Action, err error) {
 	value, key := v.value, v.key
 	if key == nil && r.independent(f, value) {
-		if k, inner, ok := value.pair(); ok {
-			value, key = inner, k
-			if micro(value) {
-				return nil, errors.New(":value is a key and a transaction; check the transactions of one key at a time")
-			}
-		}
+		key, value, _ = value.pair()
 	}
 	r.buf = r.buf[:0]
 	a := Action{Key: r.defaultKey(f)}
-	var err error
-	if key != nil {
-		if a.Key, err = r.key(key); err != nil {
-			return nil, err
-		}
+	if f == "transfer" || r.shape == Accounts && (f == "read" || f == "r" || f == "get") {
+		err = r.enterGroup(key)
+	} else if key != nil {
+		a.Key, err = r.key(key)
+	}
+	if err != nil {
+		return nil, err
 	}
 	switch f {
 	case "read", "r", "get":
@@ -151,11 +159,22 @@ func (r *reader) actions(v *event, done bool) ([]Action, error) {
 	default:
 		return nil, fmt.Errorf(":f is %s, which no model supports; expected read, write, cas, add, transfer, acquire, enqueue, generate or txn, or map it to one with -rename", v.fForm)
 	}
-	if v.result != nil && err == nil {
-		a.Result, err = r.value(v.result)
+	if v.result != nil && done && err == nil {
+		err = r.override(&a.Result, "result", v.result)
 	}
 	r.buf = append(r.buf, a)
 	return r.buf, err
+}
+
+// override sets a value of an action from a named field, unless that would discard another value.
+func (r *reader) override(to *Value, name string, f form) error {
+	v, err := r.value(f)
+	blank := to.IsNone() || to.IsAbsent() || to.Equal(List())
+	if err == nil && !blank && !to.Equal(v) {
+		return fmt.Errorf(":%s is %s, but the value says %s; remove one of them", name, f, to)
+	}
+	*to = v
+	return err
 }
 
 // defaultKey is the key where values name none.
@@ -215,7 +234,7 @@ func (r *reader) merge(f form, done bool) ([]Action, error) {
 		var step form
 		step, rest = rest.cut()
 		place, m, _ := step.pair()
-		at, ok := place.int()
+		at, ok := place.use().int()
 		if !ok || at < 0 || at > int64(len(r.buf)) {
 			return nil, fmt.Errorf("an entry of :more is %s; expected [position step]", step)
 		}
@@ -237,7 +256,7 @@ func (r *reader) micro(m form, done bool) (a Action, err error) {
 	name, rest := m.parts().cut()
 	key, rest := rest.cut()
 	var ok bool
-	if a.F, ok = microF(name.name()); !ok {
+	if a.F, ok = microF(name.use().name()); !ok {
 		return a, fmt.Errorf("a step does %s; use :r, :w or :append", name)
 	}
 	known, err := r.keyOf(key)
@@ -270,8 +289,8 @@ func (r *reader) micro(m form, done bool) (a Action, err error) {
 		return a, fmt.Errorf("a step ends with %s; after the value only a map with :arg, :expect or :result may follow", rest)
 	}
 	for i, to := range [...]*Value{&a.Arg, &a.Expect, &a.Result} {
-		if x, ok := rest.get(valueNames[i]); ok && err == nil {
-			*to, err = r.value(x)
+		if x, ok := rest.get(valueNames[i]); ok && err == nil && (done || to != &a.Result) {
+			err = r.override(to, valueNames[i], x)
 		}
 	}
 	return a, err
@@ -289,6 +308,9 @@ func (r *reader) read(a *Action, f form, done bool) (err error) {
 				var x form
 				x, rest = rest.cut()
 				row := Row{Key: strconv.Itoa(len(rows))}
+				if r.group != nil {
+					row.Key = r.group.name + "/" + row.Key
+				}
 				row.Value, err = r.value(x)
 				rows = append(rows, row)
 			}
@@ -343,7 +365,7 @@ func (r *reader) transfer(f form) ([]Action, error) {
 	from, ok1 := f.get("from")
 	to, ok2 := f.get("to")
 	amount, _ := f.get("amount")
-	n, ok3 := amount.int()
+	n, ok3 := amount.use().int()
 	if !ok1 || !ok2 || !ok3 {
 		return nil, fmt.Errorf("a transfer is %s; expected {:from a, :to b, :amount n}", f)
 	}
@@ -377,7 +399,7 @@ func (r *reader) add(a *Action, f string, v form) (err error) {
 		return err
 	}
 	a.F = Increment
-	n, ok := v.int()
+	n, ok := v.use().int()
 	if !ok && v.isNil() && f != "add" {
 		n, ok = 1, true
 	}
@@ -428,12 +450,23 @@ func (r *reader) ordered(f string, v *event, done bool) (a Action, err error) {
 		return a, fmt.Errorf(":f is %s; this model supports :read, :write and :add", v.fForm)
 	}
 	if r.shape == Rising {
+		key := v.key
+		if k, inner, ok := value.pair(); ok && key == nil && (r.keyed == keyedYes || !reads || inner.kind() == listNode) {
+			key, value = k, inner
+		}
+		if key != nil {
+			if a.Key, err = r.key(key); err != nil {
+				return a, err
+			}
+		}
 		if !reads {
 			a.F = Add
 			if row, ok := value.get("val"); ok {
 				value = row
 			}
-			a.Arg, err = r.element(value)
+			if done || !value.isNil() {
+				a.Arg, err = r.element(value)
+			}
 		} else if done {
 			a.Result, err = r.rising(value)
 		}
@@ -482,12 +515,12 @@ func (r *reader) rising(f form) (Value, error) {
 		row := Row{}
 		if val, ok := x.get("val"); ok {
 			sts, _ := x.get("sts")
-			row.Key, x = string(sts.appendTo(nil)), val
+			row.Key, x = string(sts.use().appendTo(nil)), val
 			if sts.kind() == textNode {
 				row.Key = string(sts[0].text)
 			}
 		}
-		n, ok := x.int()
+		n, ok := x.use().int()
 		if !ok {
 			return Value{}, fmt.Errorf("a read returned the value %s; expected an integer", x)
 		}

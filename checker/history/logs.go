@@ -41,6 +41,7 @@ func (r *reader) logStep(step form, done bool) (a Action, err error) {
 	var name, args form
 	if step.kind() == listNode && step.len() > 0 {
 		name, args = step.parts().cut()
+		name.use()
 	}
 	switch {
 	case string(name.name()) == "poll" && step.len() <= 2:
@@ -55,7 +56,7 @@ func (r *reader) logStep(step form, done bool) (a Action, err error) {
 	a.F, a.Key = Append, r.logKey(key)
 	if done {
 		offset, sent, ok := message.pair()
-		if n, isInt := offset.int(); isInt {
+		if n, isInt := offset.use().int(); isInt {
 			a.Result = Int(n)
 		} else if !ok || !offset.isNil() {
 			return a, fmt.Errorf("a send returned %s; expected [offset message]", message)
@@ -69,6 +70,8 @@ func (r *reader) logStep(step form, done bool) (a Action, err error) {
 // logKey returns the name of a log. The number 1 and the string "1" are the same log, since JSON
 // has only strings as the keys of a poll's result.
 func (r *reader) logKey(f form) string {
+	f.use()
+	r.hasKey = true
 	if n, ok := f.int(); ok {
 		return r.names.of(strconv.FormatInt(n, 10))
 	}
@@ -88,6 +91,7 @@ func (r *reader) polled(f form) (Value, error) {
 	for rest := f.parts(); len(rest) > 0; {
 		var key, pairs form
 		key, rest = rest.cut()
+		key.use()
 		if pairs, rest = rest.cut(); pairs.kind() != listNode && !pairs.isNil() {
 			return Value{}, malformed()
 		}
@@ -95,7 +99,7 @@ func (r *reader) polled(f form) (Value, error) {
 			var pair form
 			pair, pairs = pairs.cut()
 			first, second, _ := pair.pair()
-			offset, ok := first.int()
+			offset, ok := first.use().int()
 			message, err := r.element(second)
 			if !ok || err != nil {
 				return Value{}, malformed()

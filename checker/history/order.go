@@ -8,15 +8,18 @@ import (
 
 // finish turns places into times and puts the operations in order.
 func (j *jepsen) finish() (*History, error) {
-	h := &History{Ops: make([]Op, 0, j.count), Words: j.words, Ignored: j.ignored.List()}
+	if err := j.accountOrder(); err != nil {
+		return nil, err
+	}
+	h := &History{Lines: j.lines, Ops: make([]Op, 0, j.count), Words: j.words, Ignored: j.ignored.List()}
 	for i := range j.chunks {
 		h.Ops = append(h.Ops, j.chunks[i]...)
 		j.chunks[i] = nil // to be collected while the others are copied
 	}
 	if j.timed && !j.ours {
-		if j.back > 0 && !j.indexed {
+		if j.times.back > 0 && !j.indexed {
 			j.sortByTime()
-			h.Warnings = append(h.Warnings, outOfOrder(j.back))
+			h.Warnings = append(h.Warnings, outOfOrder(j.times.back))
 		} else {
 			settle(j.moments)
 		}
@@ -43,7 +46,9 @@ func (j *jepsen) finish() (*History, error) {
 		if !slices.IsSortedFunc(h.Ops, byCall) {
 			slices.SortStableFunc(h.Ops, byCall)
 		}
+		h.Lines = make(map[int]int, len(h.Ops))
 		for i := range h.Ops {
+			h.Lines[i] = j.lines[h.Ops[i].ID]
 			h.Ops[i].ID = i
 		}
 	}

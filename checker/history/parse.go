@@ -173,7 +173,7 @@ func (p *parser) put(kind nodeKind, n int64, text []byte) error {
 	if len(p.nodes) == cap(p.nodes) {
 		p.nodes = slices.Grow(p.nodes, len(p.nodes)+1) // twice as many: a set may have millions
 	}
-	p.nodes = append(p.nodes, node{kind, 1, n, text})
+	p.nodes = append(p.nodes, node{kind: kind, size: 1, n: n, text: text})
 	return nil
 }
 

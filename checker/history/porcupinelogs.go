@@ -51,16 +51,16 @@ func (t *Text) readEtcdLog() (*History, error) {
 					return err
 				}
 				a.Result = v
+			} else if m[4] != "nil" {
+				p.ignored.add("value of :" + m[2] + " :read")
 			}
 		case "write":
 			a.F = Write
-			if m[2] == "invoke" || m[2] == "ok" {
-				v, err := etcdValue(m[4])
-				if err != nil {
-					return err
-				}
-				a.Arg = v
+			v, err := etcdValue(m[4])
+			if err != nil && (m[2] == "invoke" || m[2] == "ok") {
+				return err
 			}
+			a.Arg = v
 		case "cas":
 			a.F = CAS
 			if c := etcdCAS.FindStringSubmatch(m[4]); c != nil {
@@ -73,6 +73,9 @@ func (t *Text) readEtcdLog() (*History, error) {
 			} else if m[2] == "invoke" {
 				return fmt.Errorf("has a cas of %q; expected [from to]", m[4])
 			}
+		}
+		if a.F != Read && a.Arg.IsNone() {
+			p.ignored.add("value of :" + m[2] + " :" + m[3])
 		}
 		return p.event(m[1], m[2], a)
 	})
@@ -122,6 +125,9 @@ func (t *Text) readKVLog() (*History, error) {
 			a.F, a.Result = Read, v
 			if m[2] == "ok" && v.IsNone() {
 				a.Result = List()
+			} else if m[2] != "ok" && !v.IsNone() {
+				a.Result = Value{}
+				p.ignored.add("value of :" + m[2] + " :get")
 			}
 		case "put":
 			a.F, a.Arg = Write, v
@@ -171,12 +177,15 @@ func kvTokens(s string) ([]int64, error) {
 
 // pairer joins the invocation and completion lines of each process.
 type pairer struct {
-	h    *History
-	open map[string]int // process → index of its open operation
-	now  int64          // line number
+	h       *History
+	open    map[string]int // process → index of its open operation
+	now     int64          // line number
+	ignored Ignored
 }
 
-func newPairer() *pairer { return &pairer{h: &History{}, open: map[string]int{}} }
+func newPairer() *pairer {
+	return &pairer{h: &History{Lines: map[int]int{}}, ignored: Ignored{}, open: map[string]int{}}
+}
 
 func (p *pairer) read(t *Text, each func(line string) error) (*History, error) {
 	for {
@@ -185,6 +194,7 @@ func (p *pairer) read(t *Text, each func(line string) error) (*History, error) {
 			return nil, err
 		}
 		if !ok {
+			p.h.Ignored = p.ignored.List()
 			return p.h, nil
 		}
 		p.now = int64(number)
@@ -207,6 +217,7 @@ func (p *pairer) event(process, typ string, a Action) error {
 			return fmt.Errorf("invokes for process %s, whose operation %d is still open; a process runs one operation at a time", process, i)
 		}
 		p.open[process] = len(p.h.Ops)
+		p.h.Lines[len(p.h.Ops)] = int(p.now)
 		p.h.Ops = append(p.h.Ops, Op{ID: len(p.h.Ops), Client: "p" + process, Call: p.now * perPlace, Return: Never, Actions: []Action{a}})
 		return nil
 	}
@@ -219,7 +230,9 @@ func (p *pairer) event(process, typ string, a Action) error {
 	if was.F != a.F || was.Key != a.Key {
 		return fmt.Errorf("responds with %s to operation %d, which was %s", a.F, i, was.F)
 	}
-	was.Result = a.Result
+	if err := complete(op, []Action{a}); err != nil {
+		return err
+	}
 	op.Return = p.now * perPlace
 	switch {
 	case typ == "ok":

@@ -99,6 +99,10 @@ func (t *Text) readSorted(shape Shape, asJSON bool, line int) (*History, error) 
 	h, err := t.again(sorted).readEvents(shape, asJSON)
 	if err == nil {
 		h.Warnings = append(h.Warnings, outOfOrder(line))
+		h.Lines = nil // they are those of the sorted text
+		if e.skipped > 0 {
+			h.Ignored = append(h.Ignored, Ignored{"unreadable " + nemesisEvents: e.skipped}.List()...)
+		}
 	}
 	return h, err
 }
@@ -138,9 +142,8 @@ type event struct {
 	text, sort, final                   form
 	typForm, fForm, more, key           form
 	hasValue                            bool
-	// fields are all keys and values. unusual is set if they include one that not every reader uses.
-	fields  form
-	unusual bool
+	// fields are all keys and values.
+	fields form
 }
 
 // eventOf returns the event that a map describes.
@@ -168,15 +171,15 @@ func eventOf(f form) (v event) {
 		case "id":
 			v.id = x
 		case "client":
-			v.client, v.unusual = x, true
+			v.client = x
 		case "node":
 			v.node = x
 		case "kind":
-			v.sort, v.unusual = x, true
+			v.sort = x
 		case "text":
-			v.text, v.unusual = x, true
+			v.text = x
 		case "final?", "final":
-			v.final, v.unusual = x, true
+			v.final = x
 		case "stale":
 			v.stale = x
 		case "result":
@@ -184,11 +187,9 @@ func eventOf(f form) (v event) {
 		case "ts":
 			v.ts = x
 		case "more":
-			v.more, v.unusual = x, true
+			v.more = x
 		case "key":
 			v.key = x
-		default:
-			v.unusual = true
 		}
 	}
 	return v

@@ -21,7 +21,7 @@ func ReadJSONL(r io.Reader) (*History, error) {
 func (t *Text) readJSONL() (*History, error) {
 	j := &jsonl{reader: newReader(Transactions, true), parser: parser{json: true, last: true, nodes: make(form, 0, 256)}}
 	j.ours, j.renamer = true, t.renamer
-	h := &History{Words: j.words}
+	h := &History{Words: j.words, Lines: map[int]int{}}
 	last := -1
 	for {
 		text, line, ok, err := t.nextLine()
@@ -43,6 +43,7 @@ func (t *Text) readJSONL() (*History, error) {
 			return nil, fmt.Errorf("history line %d: %w", line, err)
 		}
 		last = op.ID
+		h.Lines[op.ID] = line
 		h.Ops = append(h.Ops, op)
 	}
 }
@@ -117,6 +118,9 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 			}
 		case "stale":
 			op.Stale = string(v[0].text) == "true"
+			if !op.Stale && string(v[0].text) != "false" {
+				return op, fmt.Errorf("stale is %s; expected true or false", v)
+			}
 		case "actions":
 			if op.Actions, err = j.steps(v); err != nil {
 				return op, err
@@ -137,7 +141,7 @@ func (j *jsonl) op(text []byte) (op Op, err error) {
 	if op.Outcome != Info && op.Return == Never {
 		return op, fmt.Errorf("outcome %s needs a return; without a response the outcome is info", op.Outcome)
 	}
-	return op, nil
+	return op, p.nodes.checkUniqueFields()
 }
 
 // steps reads the actions of an operation.
@@ -208,7 +212,10 @@ func (j *jsonl) step(f form) (a Action, err error) {
 	default:
 		a.Result, err = j.plain(result)
 	}
-	return a, err
+	if err != nil {
+		return a, err
+	}
+	return a, f.checkUniqueFields()
 }
 
 // named finds a key by its name, which is all that it has here.

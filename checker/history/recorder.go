@@ -12,6 +12,8 @@ type History struct {
 	Ignored []string
 	// Truncated is set if the run was stopped early, so that the history has no final reads.
 	Truncated bool
+	// Lines maps the id of an operation to its first line in the file, where the reader knows it.
+	Lines map[int]int
 }
 
 // chunk is how many operations the recorder allocates at once: pointers given

@@ -21,16 +21,20 @@ type reader struct {
 	byInt  map[int64]*key
 	byText map[string]*key
 	taken  map[string]*key // by name
-	buf    []Action        // scratch
-	ints   []int64         // scratch
+	// group is the independent key of the current event's keys, and hasKey is set if it names any key.
+	group  *key
+	hasKey bool
+	buf    []Action // scratch
+	ints   []int64  // scratch
 }
 
 // key is one key of a history. Reads of a list mostly find the beginning of what later
 // reads find, so that they share the longest.
 type key struct {
-	name  string
-	long  []int64
-	first []*rest // of the lists that are the first n of long
+	name    string
+	long    []int64
+	first   []*rest       // of the lists that are the first n of long
+	members map[*key]*key // of an independent key
 }
 
 func newReader(shape Shape, asJSON bool) reader {
@@ -103,6 +107,8 @@ func (r *reader) independent(f string, v form) bool {
 	switch {
 	case f == "cas" || f == "compare-and-set":
 		_, _, is = inner.pair()
+	case f == "read" && r.shape == Accounts: // two numbers are balances
+		is = inner.kind() != intNode
 	case f == "read" && r.shape == Sets: // two elements are a set, unless the second is itself a set
 		is = inner.kind() >= listNode || k.kind() != intNode
 	}
@@ -119,9 +125,9 @@ func (r *reader) key(f form) (string, error) {
 	return k.name, nil
 }
 
-// keyOf finds a key. Any form can be one. Different keys never share a name: the second
+// plainKey returns the key of a form. Any form can be one. Different keys never share a name: the second
 // of 9 and "9" is called as EDN writes it.
-func (r *reader) keyOf(f form) (*key, error) {
+func (r *reader) plainKey(f form) (*key, error) {
 	n, isInt := f.int()
 	if isInt {
 		if k := r.byInt[n]; k != nil {
@@ -191,6 +197,7 @@ func (r *reader) number(f form) int64 {
 
 // element is a value that is no collection to anybody: a list is a word as well.
 func (r *reader) element(f form) (Value, error) {
+	f.use()
 	if f.isNil() {
 		return Value{}, fmt.Errorf("expected an element, but found nil")
 	}
@@ -202,6 +209,7 @@ func (r *reader) element(f form) (Value, error) {
 
 // value reads a value: nil for an absent key, a list, or anything else.
 func (r *reader) value(f form) (Value, error) {
+	f.use()
 	switch f.kind() {
 	case nilNode:
 		return NoKey(), nil
@@ -246,6 +254,7 @@ func text(s string) Value {
 
 // numbers are the elements of a list, good until the next call.
 func (r *reader) numbers(f form) []int64 {
+	f.use()
 	r.ints = r.ints[:0]
 	for rest := f.parts(); len(rest) > 0; {
 		if rest[0].kind == intNode && !isWord(rest[0].n) {

@@ -2,7 +2,9 @@ package recorded
 
 import (
 	"fmt"
+	"slices"
 	"sort"
+	"strings"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -16,14 +18,28 @@ func judgeBank(h *history.History, o Options) []checker.Verdict { return bank(h,
 // judgeDebts is the same where accounts may be overdrawn.
 func judgeDebts(h *history.History, o Options) []checker.Verdict { return bank(h, o, true) }
 
+// bank checks each independent bank of a history. Most histories have one.
 func bank(h *history.History, o Options, debts bool) []checker.Verdict {
+	bankOf := func(op *history.Op) string {
+		if name, ok := strings.CutPrefix(op.Kind, history.IndependentBank); ok {
+			return name
+		}
+		return ""
+	}
+	return judgeEach(h, bankOf, func(part *history.History) []checker.Verdict { return oneBank(part, o, debts) })
+}
+
+func oneBank(h *history.History, o Options, debts bool) []checker.Verdict {
 	accounts := accountsOf(h)
-	total, ok := firstTotal(h, len(accounts))
+	total, first := firstTotal(h, len(accounts))
 	if o.HasTotal {
 		total = o.Total
 	}
 	v := txn.Bank(h, txn.BankOptions{Accounts: accounts, Total: total, NegativeAllowed: debts})
-	if !ok {
+	if v.Valid == checker.Violation && first != nil && !o.HasTotal && !slices.Contains(v.Figures[0].Ops, first.ID) {
+		v.Details[0] += "\nThe first read of all accounts set the total:\n  " + first.String()
+	}
+	if first == nil {
 		// Reads of some accounts have no total, and still may show one below zero.
 		if v.Valid != checker.Violation {
 			v.Valid, v.Summary = checker.Vacuous, "nothing to check: no read of all "+checker.Plural(len(accounts), "account")
@@ -64,19 +80,18 @@ func accountsOf(h *history.History) (accounts []string) {
 	return accounts
 }
 
-// firstTotal adds up what the first acknowledged read of all accounts found.
-func firstTotal(h *history.History, accounts int) (total int64, ok bool) {
-	first := int64(history.Never)
+// firstTotal returns the first acknowledged read of all accounts, or nil, and the sum that it found.
+func firstTotal(h *history.History, accounts int) (total int64, first *history.Op) {
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if op.Outcome != history.OK || op.Return >= first {
+		if op.Outcome != history.OK || first != nil && op.Return >= first.Return {
 			continue
 		}
 		if sum, all := sumOf(op, accounts); all {
-			first, total, ok = op.Return, sum, true
+			first, total = op, sum
 		}
 	}
-	return total, ok
+	return total, first
 }
 
 // sumOf adds up what an operation found before it wrote, and tells whether it read

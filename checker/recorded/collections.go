@@ -2,6 +2,8 @@ package recorded
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -161,7 +163,8 @@ func judgeUniqueIDs(h *history.History, _ Options) []checker.Verdict {
 func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 	type count struct {
 		tried, put, taken int
-		op, found         *history.Op
+		found             *history.Op
+		ops               []*history.Op // its enqueues and dequeues
 	}
 	counts := map[element]*count{}
 	var order []element
@@ -173,7 +176,7 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 		}
 		return counts[e]
 	}
-	maybe := map[string]int{} // dequeues that may have taken something, by queue
+	maybe := map[string][]*history.Op{} // dequeues that may have taken something, by queue
 	for i := range h.Ops {
 		op := &h.Ops[i]
 		for _, a := range op.Actions {
@@ -182,19 +185,20 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 				if c.tried++; op.Outcome == history.OK {
 					c.put++
 				}
-				c.op = op
+				c.ops = append(c.ops, op)
 			}
 			if a.F != history.Dequeue {
 				continue
 			}
 			if op.Outcome == history.Info {
-				maybe[a.Key]++
+				maybe[a.Key] = append(maybe[a.Key], op)
 			}
 			if op.Outcome == history.OK {
 				for _, n := range elementsOf(a.Result) {
 					c := of(a.Key, n)
 					c.taken++
 					c.found = op
+					c.ops = append(c.ops, op)
 				}
 			}
 		}
@@ -211,23 +215,47 @@ func judgeTotalQueue(h *history.History, _ Options) []checker.Verdict {
 		}
 		if n := c.put - c.taken; n > 0 {
 			lost[e.key] += n
-			missing = append(missing, finding(e.key, fmt.Sprintf("%d was never dequeued.", e.n), c.op))
+			missing = append(missing, finding(e.key, fmt.Sprintf("%d was never dequeued.", e.n), slices.Compact(c.ops)...))
 		}
 	}
 	v := checker.Verdict{Check: "total-queue", Counts: []checker.Count{{Name: "elements", N: int64(len(order))}, {Name: "taken", N: int64(taken)}, {Name: "taken again", N: int64(twice)}}}
 	undecided := ""
 	for _, f := range missing {
-		if lost[f.Key] > maybe[f.Key] {
+		if lost[f.Key] > len(maybe[f.Key]) {
 			fs = append(fs, f)
 		} else {
-			undecided = fmt.Sprintf("%d elements of %s were never dequeued, and %d dequeues of unknown outcome may have taken them", lost[f.Key], f.Key, maybe[f.Key])
+			undecided = fmt.Sprintf("%d elements of %s were never dequeued, and %d dequeues of unknown outcome may have taken them", lost[f.Key], f.Key, len(maybe[f.Key]))
 		}
 	}
 	out := conclude(v, fs, fmt.Sprintf("%s enqueued, none lost", checker.Plural(len(order), "element")), "nothing was enqueued", len(order) > 0)
+	if len(fs) > 0 {
+		explainLosses(&out[0], missing, maybe)
+	}
 	if len(fs) == 0 && undecided != "" {
 		out[0].Valid, out[0].Summary = checker.Unknown, undecided
 	}
 	return out
+}
+
+// explainLosses completes a first example that is a lost element. Each dequeue of unknown outcome
+// excuses one loss, so the example needs more losses than there are such dequeues.
+func explainLosses(v *checker.Verdict, losses []checker.Finding, open map[string][]*history.Op) {
+	first := slices.IndexFunc(losses, func(f checker.Finding) bool { return f.Text == v.Details[0] })
+	if first < 0 || len(open[losses[first].Key]) == 0 {
+		return
+	}
+	key := losses[first].Key
+	lines := []string{v.Details[0]}
+	for i, f := range losses {
+		if i != first && f.Key == key && len(lines) <= len(open[key]) {
+			lines = append(lines, f.Text)
+		}
+	}
+	lines = append(lines, "The dequeues of unknown outcome are too few to have taken them:")
+	for _, op := range open[key] {
+		lines = append(lines, "  "+op.String())
+	}
+	v.Details[0] = strings.Join(lines, "\n")
 }
 
 // elementsOf are those of a list, or one alone.

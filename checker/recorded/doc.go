@@ -12,4 +12,8 @@
 // What was not decided is unknown and never a pass, and a history in which the model
 // finds nothing to judge, or in which no write is known to have committed, is vacuous.
 // History.Ignored and Model.Ignored name what a file contains and no verdict depends on.
+// Readers mark what they consume and models list it (see inputs); the rest is named or refused.
+//
+// The first example of a violation lists operations that fail the check by themselves, also if the
+// unlisted writes of the values that they read may have happened.
 package recorded

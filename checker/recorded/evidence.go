@@ -86,40 +86,6 @@ func judgeRevisions(h *history.History) []checker.Verdict {
 	return conclude(checker.Verdict{Check: "revisions"}, fs, checker.Plural(len(byCall), "response")+" with revisions in real-time order", "", true)
 }
 
-// Ignored returns what a history contains and the model does not check, each with its count.
-func (m Model) Ignored(h *history.History) []string {
-	ignored := history.Ignored{}
-	own := m.own(h) != nil
-	timestamps := slices.Contains([]string{"register", "cas-register", "etcd-register", "list-append", "rw-register", "g2"}, m.Name) ||
-		own && slices.Contains([]string{"bank", "bank-negative-allowed", "long-fork", "sequential", "monotonic"}, m.Name)
-	skipsStale := slices.Contains([]string{"kv", "multi-register", "mutex", "fifo-queue"}, m.Name) ||
-		slices.Contains([]string{"register", "cas-register", "etcd-register"}, m.Name) && !timed(h)
-	lastRead := lastAcknowledgedRead(h)
-	for i := range h.Ops {
-		op := &h.Ops[i]
-		if !op.TS.IsZero() && !timestamps {
-			ignored["timestamps of operations"]++
-		}
-		if op.Stale && skipsStale {
-			ignored["reads of the past"]++
-		}
-		if op.Kind == history.FinalRead && m.Name != "pn-counter" && m.Name != "broadcast" {
-			ignored["field :final?"]++
-		}
-		if m.Name == "kafka" && len(op.Actions) > 1 {
-			ignored["isolation between transactions of several steps"]++
-		}
-		for _, a := range op.Actions {
-			if part := partOf(a.Key); own && !slices.Contains(ownParts(m.Name), part) {
-				ignored["steps on the keys */"+part]++
-			} else if what := m.ignoredStep(op, a, lastRead); what != "" && !own {
-				ignored[what]++
-			}
-		}
-	}
-	return ignored.List()
-}
-
 // ignoredStep describes a step of an operation that the model does not check, or returns "".
 func (m Model) ignoredStep(op *history.Op, a history.Action, lastRead *history.Op) string {
 	read := !a.F.Writes() && op.Outcome == history.OK
@@ -134,6 +100,10 @@ func (m Model) ignoredStep(op *history.Op, a history.Action, lastRead *history.O
 		return "scans"
 	case slices.Contains([]string{"set-full", "broadcast", "sequential"}, m.Name) && read && len(op.Actions) > 1:
 		return "reads inside transactions"
+	case m.Name == "counter" && a.F == history.Increment && a.Result.Kind() == history.IntKind:
+		return "results of increments, except for their order"
+	case m.Name == "fifo-queue" && len(op.Actions) == 1 && a.Result.Kind() == history.ListKind:
+		return "order and completeness of a drain"
 	case m.Shape == history.Accounts && a.F == history.Increment:
 		return "which accounts a transfer changes"
 	}
@@ -145,6 +115,21 @@ func lastAcknowledgedRead(h *history.History) (last *history.Op) {
 	for i := range h.Ops {
 		if op := &h.Ops[i]; op.Outcome == history.OK && len(op.Actions) == 1 && op.Actions[0].F == history.Read && (last == nil || op.Return > last.Return) {
 			last = op
+		}
+	}
+	return last
+}
+
+// lastAcknowledgedReads returns the single read of each key that returned last.
+func lastAcknowledgedReads(h *history.History) map[string]*history.Op {
+	last := map[string]*history.Op{}
+	for i := range h.Ops {
+		op := &h.Ops[i]
+		if op.Outcome != history.OK || len(op.Actions) != 1 || op.Actions[0].F != history.Read {
+			continue
+		}
+		if key := op.Actions[0].Key; last[key] == nil || op.Return > last[key].Return {
+			last[key] = op
 		}
 	}
 	return last

@@ -70,7 +70,7 @@ func judgePNCounter(h *history.History, o Options) []checker.Verdict {
 	for _, op := range h.Ops {
 		op.Actions = slices.Clone(op.Actions)
 		for i := range op.Actions {
-			if op.Kind != history.FinalRead {
+			if op.Kind != history.FinalRead || op.Actions[i].F != history.Read {
 				op.Actions[i].Result = history.Value{}
 			} else if op.Outcome == history.OK {
 				reads++

@@ -194,7 +194,7 @@ func judgeBroadcast(h *history.History, o Options) []checker.Verdict {
 	reads := 0
 	for i := range h.Ops {
 		read := &h.Ops[i]
-		if read.Kind != history.FinalRead || read.Outcome != history.OK || len(read.Actions) != 1 {
+		if read.Kind != history.FinalRead || read.Outcome != history.OK || len(read.Actions) != 1 || writes(read) {
 			continue
 		}
 		reads++

@@ -69,8 +69,8 @@ func Find(name string) (Model, error) {
 	return Model{}, fmt.Errorf("no model %q; use one of %s", name, strings.Join(names, " "))
 }
 
-// Judge judges a history. An error says that the history holds operations that
-// the model does not know.
+// Judge checks a history. It returns an *OpError for an operation that the model cannot consume,
+// and another error for options that do not apply.
 func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	judge := m.judge
 	if own := m.own(h); own != nil {
@@ -79,9 +79,13 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	for i := range h.Ops {
 		for _, a := range h.Ops[i].Actions {
 			if !slices.Contains(m.does, a.F) {
-				return nil, fmt.Errorf("the model %s does not support %s, which op %d of %s does to key %q", m.Name, a.F, h.Ops[i].ID, h.Ops[i].Client, a.Key)
+				what := fmt.Sprintf("the model %s does not support %s, which op %d of %s does to key %q", m.Name, a.F, h.Ops[i].ID, h.Ops[i].Client, a.Key)
+				return nil, &OpError{h.Ops[i].ID, what, "choose another model with -model, or some of the keys with -keys"}
 			}
 		}
+	}
+	if refused := m.account(h).refused; refused != nil {
+		return nil, refused
 	}
 	ignored := (o.Consistency != "" || o.Anomalies != "") && (m.Name == "multi-register" || m.Name == "long-fork" && m.own(h) == nil)
 	if err := m.Accepts(o); err != nil {
@@ -106,6 +110,13 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	}
 	m.requireCommit(h, o, vs)
 	vs = append(vs, judgeRevisions(h)...)
+	if checker.Worst(vs...) == checker.Violation {
+		recheck := func(part *history.History) []checker.Verdict { return append(judge(part, o), judgeRevisions(part)...) }
+		if err := checkLockValues(h, recheck); err != nil {
+			return nil, err
+		}
+		completeProofs(h, vs, recheck)
+	}
 	if ignored {
 		vs[0].Summary += "; warning: -consistency and -anomalies do not apply to the model " + m.Name
 	}

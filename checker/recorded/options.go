@@ -31,8 +31,8 @@ type Options struct {
 	Anomalies Names
 	// Skewed: clocks of the database were out of bounds. Then reads may be stale.
 	Skewed bool
-	// Steps bounds the search for an order of the operations on one key; 0 means
-	// DefaultSteps.
+	// Steps bounds the search for an order of the operations on one key, for each 1,000 of them;
+	// 0 means DefaultSteps.
 	Steps int
 
 	own bool // the history is one of ours: sessions are those of ownSession

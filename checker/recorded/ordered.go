@@ -87,9 +87,18 @@ func judgeSequential(h *history.History, _ Options) []checker.Verdict {
 	return conclude(v, fs, checker.Plural(reads, "read")+" saw subkeys in the order of their writes", "nothing was read", reads > 0)
 }
 
-// judgeMonotonic asks whether values rise in the order of their timestamps, each once, and
-// whether all that were added are in the last read.
+// judgeMonotonic checks for each key that its last read has every added value once, and that the
+// values rise with their timestamps.
 func judgeMonotonic(h *history.History, _ Options) []checker.Verdict {
+	return judgeEach(h, func(op *history.Op) string {
+		if len(op.Actions) == 0 {
+			return history.SetKey
+		}
+		return op.Actions[0].Key
+	}, judgeMonotonicKey)
+}
+
+func judgeMonotonicKey(h *history.History) []checker.Verdict {
 	last := lastAcknowledgedRead(h)
 	v := checker.Verdict{Check: "monotonic"}
 	if last == nil {

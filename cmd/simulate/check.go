@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime/debug"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -41,6 +42,10 @@ that a missing operation could explain. With -partial false it is complete, whic
 default for jsonl. For other formats, by default, list-append and rw-register only warn
 of a value that no operation wrote, and the other models report it as a violation.
 
+Each field, line and flag is used or named after "ignored:". One that would be ignored
+but could change the verdict is an error. Independent objects have a :key, or values of
+the form [key value].
+
 In a run's history each model checks its own keys: register, counter and set those of
 the default workload. Whether clocks exceeded their maximum offset is read from the
 results.json next to the history, or set with -skewed.
@@ -64,6 +69,8 @@ type checking struct {
 	verbose  bool
 	out      string // folder for reports; "": none are written
 	files    []string
+	// cycleTimeout is set if elle-cli's -cycle-search-timeout was given.
+	cycleTimeout bool
 }
 
 // checked is what the check of one file gave; its JSON form is the output of -json.
@@ -168,7 +175,7 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 	f.BoolVar(&c.options.Skewed, "skewed", false, "the database's clocks exceeded their maximum offset, so reads may be stale")
 	f.StringVar(&c.keys, "keys", "", "check only keys that match this `pattern`, where * matches any text")
 	f.Func("rename", "comma-separated `pairs` FROM=TO that map the file's operation names to the model's; FROM=skip leaves an operation out", c.addRenaming)
-	f.IntVar(&c.options.Steps, "steps", recorded.DefaultSteps, "`limit` on the steps of the linearizability search for one key; beyond it the verdict is unknown")
+	f.IntVar(&c.options.Steps, "steps", recorded.DefaultSteps, "`limit` on the steps of the linearizability search for each 1,000 operations of a key; beyond it the verdict is unknown")
 	f.BoolVar(&c.json, "json", false, "print the verdicts as JSON, one line per file if there are several")
 	f.BoolVar(&c.verbose, "verbose", false, "print all findings, also when there are several files")
 	f.StringVar(&c.out, "out", "", "write a report with pictures and certificates to this `folder`, or to one subfolder per file")
@@ -186,6 +193,7 @@ func parseCheck(args []string, stdout io.Writer) (*checking, error) {
 		}
 		c.files, rest = append(c.files, rest[0]), rest[1:]
 	}
+	f.Visit(func(given *flag.Flag) { c.cycleTimeout = c.cycleTimeout || given.Name == "cycle-search-timeout" })
 	return c, c.resolve(*model, *format)
 }
 
@@ -320,9 +328,13 @@ func (c *checking) judge(stdin io.Reader, file string) (*checked, error) {
 		o.Partial, o.Incomplete = c.partial == "true", c.partial == "true"
 	}
 	r := &checked{File: f.Path, Format: f.Format, Model: c.model.Name, Operations: len(h.Ops), Warnings: h.Warnings,
-		Ignored: append(ignored, c.model.Ignored(h)...), history: h}
+		Ignored: slices.Concat(ignored, c.model.Ignored(h), c.ignoredFlags(h)), history: h}
 	if r.Verdicts, err = c.model.Judge(h, o); err != nil {
-		return nil, &run.UsageError{File: f.Path, What: err.Error(), Remedy: "choose another model with -model, or some of the keys with -keys"}
+		usage := &run.UsageError{File: f.Path, What: err.Error()}
+		if refused := (*recorded.OpError)(nil); errors.As(err, &refused) {
+			usage.Line, usage.Remedy = f.History.Lines[refused.ID], refused.Remedy
+		}
+		return nil, usage
 	}
 	for _, v := range r.Verdicts {
 		if v.Check == verify.Evidence {
@@ -332,6 +344,17 @@ func (c *checking) judge(stdin io.Reader, file string) (*checked, error) {
 	r.Exit = exitOf(checker.Worst(r.Verdicts...))
 	r.Outcome = checker.Worst(r.Verdicts...).String()
 	return r, nil
+}
+
+// ignoredFlags returns the given flags that have no effect on the check of a history.
+func (c *checking) ignoredFlags(h *history.History) []string {
+	given := c.options
+	given.Incomplete = c.partial != ""
+	flags := c.model.IgnoredOptions(h, given)
+	if c.cycleTimeout {
+		flags = append(flags, "flag -cycle-search-timeout")
+	}
+	return flags
 }
 
 func countSteps(h *history.History) (n int) {

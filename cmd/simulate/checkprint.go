@@ -66,6 +66,9 @@ func printLine(console *output.Console, r *checked) error {
 			break
 		}
 	}
+	for _, warning := range r.Warnings {
+		why += "; warning: " + warning
+	}
 	if len(r.Ignored) > 0 {
 		why += "; ignored: " + strings.Join(r.Ignored, ", ")
 	}
