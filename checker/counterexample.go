@@ -9,7 +9,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
-	"simulacrum/checker/internal/minimal"
+	"simulacrum/internal/reduce"
 )
 
 // counterexample is a set of operations that has no linearization, whichever of the history's
@@ -53,14 +53,16 @@ func (k *searchKey) shrink(found followed) *counterexample {
 		}
 		s.setWindow(found.since)
 	}
-	// Drop reads first: an acknowledged write is easier to follow than a read that implies it.
+	// Until removes from the end. Old operations go first, and reads before writes: an acknowledged
+	// write is easier to follow than a read that implies it.
+	slices.Reverse(candidates)
 	changes := func(o porcupine.Operation) bool { return inputOf(o).changesState() }
 	reads := slices.DeleteFunc(slices.Clone(candidates), changes)
 	writes := slices.DeleteFunc(candidates, func(o porcupine.Operation) bool { return !changes(o) })
 	return &counterexample{
 		reason: fmt.Sprintf("The history is linearizable until op %d returns", inputOf(found.wrong).op.ID),
 		wrong:  found.wrong,
-		others: minimal.Subset(append(reads, writes...), s.refutes, func() bool { return s.left <= 0 }),
+		others: reduce.Until(append(writes, reads...), s.refutes, func() bool { return s.left <= 0 }),
 		first:  true,
 	}
 }

@@ -3,7 +3,9 @@ package history
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
+	"time"
 )
 
 // A reader marks each form that it takes into the history. Whatever is unmarked afterwards is
@@ -170,6 +172,9 @@ func (o *ordering) add(field form, n int64, numeric bool, line int) {
 		o.present++
 	}
 	if !numeric {
+		n, numeric = orderOfText(field.text())
+	}
+	if !numeric {
 		return
 	}
 	if o.numeric > 0 && n < o.last && o.back == 0 {
@@ -179,11 +184,23 @@ func (o *ordering) add(field form, n int64, numeric bool, line int) {
 	o.last = n
 }
 
+// orderOfText returns the position of a string that holds an integer or an RFC 3339 time.
+func orderOfText(text string) (n int64, ok bool) {
+	if text == "" {
+		return 0, false
+	}
+	if t, err := time.Parse(time.RFC3339Nano, text); err == nil {
+		return t.UnixNano(), true
+	}
+	n, err := strconv.ParseInt(text, 10, 64)
+	return n, err == nil
+}
+
 // accountOrder accounts for the fields whose use depends on the whole file.
 func (j *jepsen) accountOrder() error {
 	switch {
 	case !j.timed && !j.indexed && j.times.back > 0:
-		return fmt.Errorf("history line %d: :time contradicts the order of the file, but would be ignored because some events lack it; give every event a :time, or none", j.times.back)
+		return fmt.Errorf("history line %d: :time contradicts the order of the file, but would be ignored because some events have no number in it; give every event a number as its :time, or none", j.times.back)
 	case !j.timed && j.times.present > 0:
 		j.ignored["field :time, because some events have no number in it"] = j.times.present
 	case j.timed && j.indexed && !j.ours && j.times.back > 0:

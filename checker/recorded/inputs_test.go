@@ -209,3 +209,15 @@ func TestIndependentKeys(t *testing.T) {
 		}
 	}
 }
+
+func TestTimesAsTextMustAgreeWithTheFile(t *testing.T) {
+	for _, times := range [][2]string{{"9", "10"}, {"2026-01-01T00:00:09Z", "2026-01-01T00:00:10Z"}} {
+		const text = "{:process 0 :type :ok :f :write :value 1 :time %q}\n{:process 1 :type :ok :f :read :value 1 :time %q}"
+		if got := parsed(fmt.Sprintf(text, times[0], times[1]), history.EDN, history.Registers); !strings.Contains(got, "[field :time") {
+			t.Errorf("rising times: %s", got)
+		}
+		if got := parsed(fmt.Sprintf(text, times[1], times[0]), history.EDN, history.Registers); !strings.Contains(got, "line 2: :time contradicts") {
+			t.Errorf("falling times: %s", got)
+		}
+	}
+}

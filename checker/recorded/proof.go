@@ -10,7 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/internal/minimal"
+	"simulacrum/internal/reduce"
 )
 
 const (
@@ -241,11 +241,11 @@ func (p *prover) extend(check string, listed opSet) opSet {
 			candidates = append(candidates, i)
 		}
 	}
-	// Subset prefers later items. Those closest to the example most likely belong to it.
+	// Until removes from the end. Those closest to the example most likely belong to it.
 	anchor := slices.Max(append(listed.sorted(), 0))
 	distance := func(i int) int { return max(i-anchor, anchor-i) }
-	slices.SortStableFunc(candidates, func(a, b int) int { return distance(b) - distance(a) })
-	listed = listed.with(minimal.Subset(candidates, proves, func() bool { return p.work > proofWork }))
+	slices.SortStableFunc(candidates, func(a, b int) int { return distance(a) - distance(b) })
+	listed = listed.with(reduce.Until(candidates, proves, func() bool { return p.work > proofWork }))
 	if sourced := p.withSources(listed); p.proves(check, sourced) {
 		return sourced
 	}

@@ -1,2 +1,0 @@
-// Package minimal shrinks the set of operations that proves a violation.
-package minimal
