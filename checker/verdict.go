@@ -137,6 +137,8 @@ type Verdict struct {
 	// Confirmed says which evidence somebody other than the check has confirmed;
 	// empty when nobody did.
 	Confirmed string `json:"confirmed,omitempty"`
+	// Sensitivity describes what a passing check of a history could have found; nil for other verdicts.
+	Sensitivity *Sensitivity `json:"sensitivity,omitempty"`
 	// Certificate is the evidence of a pass: the ids of the operations in a serial
 	// order that explains what each saw. Nil when there is none to give.
 	Certificate []int `json:"-"`

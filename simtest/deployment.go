@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
+	"simulacrum/internal/plant"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -37,7 +38,7 @@ func (s underTest) Prepare(sc *spec.Scenario, q run.Request) (*harness.Setup, er
 		return nil, &run.UsageError{File: s.File, What: "faults at log, at sync and at func are for scenarios with [program]", Remedy: "use at probe"}
 	}
 	setup := &harness.Setup{
-		Resolved: r, Build: s.build, Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
+		Resolved: r, Build: s.builder(q), Network: s.Network, Probes: s.Probes, KnownKnobs: s.Knobs, Drain: r.Settle,
 		Bounds:         func() nemesis.Bounds { return s.bounds(r.Scenario) },
 		LivenessChecks: livenessChecks(), RaceEvents: s.raceEvents(),
 	}
@@ -108,10 +109,17 @@ type deployment struct {
 	world   *world.World
 	clients map[string]*Client // the latest incarnation of each; looked up only
 	monitor Monitor            // nil: the system has none
+
+	testsCheck bool // see System.testsCheck
 }
 
-func (s *System) build(r *harness.Run) (harness.Deployment, error) {
-	return s.deploy(r, func(cfg world.Config) *world.World { return world.New(r.Sim, cfg) }), nil
+// builder returns the harness.Setup.Build of a request.
+func (s *System) builder(q run.Request) func(*harness.Run) (harness.Deployment, error) {
+	return func(r *harness.Run) (harness.Deployment, error) {
+		d := s.deploy(r, func(cfg world.Config) *world.World { return world.New(r.Sim, cfg) })
+		d.testsCheck = s.testsCheck(q)
+		return d, nil
+	}
 }
 
 // deploy creates the system's machines in the world that newWorld returns, and its monitor.
@@ -188,26 +196,40 @@ func (d *deployment) Stacks() (string, bool) {
 	return d.monitor.Stacks(), true
 }
 
+// judgeHistory returns the verdicts on what the clients recorded.
 func (d *deployment) judgeHistory(o *harness.Outcome) []checker.Verdict {
 	if d.system.Client == nil {
 		return nil
 	}
-	check := d.system.Check
-	if check == nil {
-		check = checkRegisters
-	}
 	h := o.History
-	if o.Cut {
-		return check(h)
+	var verdicts []checker.Verdict
+	switch check := d.system.Check; {
+	case check == nil:
+		verdicts = checkRegisters(h)
+	case d.testsCheck && !o.Cut:
+		verdicts = plant.Custom(h, check)
+	default:
+		verdicts = check(h)
 	}
-	return append(check(h), checker.LivenessByKind(h, int64(o.Healed), int64(o.Liveness), int64(o.End)), checkActivity(h))
+	if o.Cut {
+		return verdicts
+	}
+	return append(verdicts, checker.LivenessByKind(h, int64(o.Healed), int64(o.Liveness), int64(o.End)), checkActivity(h))
+}
+
+// testsCheck reports whether a run calls the system's Check with corrupted histories. That triples
+// the cost of the check and changes no outcome, so a sweep does it for a sample of its seeds.
+func (s *System) testsCheck(q run.Request) bool {
+	const firstSeeds, period = 8, 64
+	inSweep := q.Failures
+	return !s.CheckOnce && (!inSweep || q.Seed <= firstSeeds || q.Seed%period == 0)
 }
 
 // checkRegisters is the check of a system that has none. Its histories are short and have no order
 // of versions, and unanswered operations stay open to the end, so the search gets higher limits
 // than checker.Registers has by default.
 func checkRegisters(h *history.History) []checker.Verdict {
-	return checker.Registers(h, checker.Options{MaxConcurrency: 60, MaxSteps: 4_000_000}).Verdicts
+	return plant.Registers(h, checker.Options{MaxConcurrency: 60, MaxSteps: 4_000_000})
 }
 
 // checkActivity checks that some operation succeeded: a run in which all failed passes every other

@@ -48,7 +48,11 @@ type System struct {
 	// been both read and written since healing. nil: such keys are not judged for liveness.
 	Probe func(t env.Task, c *Client, key string) error
 	// Check judges the history; nil: each key is a linearizable register (checker.Registers).
+	// After a pass it is called with corrupted copies of the history, and last with a correct copy.
+	// If it accepts them all, the run gets a warning. Only the first call decides the outcome.
 	Check func(h *history.History) []checker.Verdict
+	// CheckOnce omits those further calls, for a Check with side effects such as failing a test.
+	CheckOnce bool
 
 	// Monitor returns what observes the programs of one run from the inside; nil: nothing does. A
 	// system with a monitor needs no Client.

@@ -50,7 +50,7 @@ func (j *judgement) verdict(h *history.History) checker.Verdict {
 	case len(j.wrong) > 0:
 		j.explain(&v, h)
 	case j.found == 0 || writes == 0:
-		v.Summary, v.Unjudged = fmt.Sprintf("nothing to check: %s, %s", checker.Plural(int(j.reads), "read"), checker.Plural(writes, "write")), true
+		v.Summary = fmt.Sprintf("nothing to check: %s, %s", checker.Plural(int(j.reads), "read"), checker.Plural(writes, "write"))
 	default:
 		v.Summary = fmt.Sprintf("%s are serializable in timestamp order", checker.Plural(len(j.order), "transaction"))
 		if j.hasWeakLevels() {

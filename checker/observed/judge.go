@@ -47,9 +47,21 @@ type contradiction struct {
 // mostWrong bounds how many contradictions are looked for.
 const mostWrong = 256
 
-// Judge decides whether each transaction satisfies its level, and whether any missed what was acknowledged before it began. The history has
-// them as operations, in the order in which they began; IDs in the verdict are of that.
+// Judge checks that each transaction satisfies its level and saw what was acknowledged before it
+// began. A pass has a Sensitivity. The history has the transactions as operations, in the order in
+// which they began, and the IDs in the verdict refer to it.
 func Judge(txns []Txn, o Options) (checker.Verdict, *history.History) {
+	j := newJudgement(txns, o)
+	h := j.history()
+	v := j.verdict(h)
+	if v.Valid == checker.OK {
+		v = j.verify(v)
+	}
+	return v, h
+}
+
+// newJudgement finds the contradictions among the transactions.
+func newJudgement(txns []Txn, o Options) *judgement {
 	if o.Name == nil {
 		o.Name = func(key string) string { return key }
 	}
@@ -67,8 +79,7 @@ func Judge(txns []Txn, o Options) (checker.Verdict, *history.History) {
 	j.checkWeakLevels()
 	j.upwards()
 	j.downwards()
-	h := j.history()
-	return j.verdict(h), h
+	return j
 }
 
 // distinctNames numbers the keys that print alike, such as those of a table that was dropped and
@@ -167,7 +178,9 @@ func (j *judgement) read(i int32, r *Read, mine []written, there counter, live [
 		v := t.lives[k].at(ts, i)
 		switch {
 		case row.Absent && (v == nil || v.deleted):
+			v.noteRead(i, r)
 		case !row.Absent && v != nil && v.ts == row.TS && !v.deleted:
+			v.noteRead(i, r)
 			if !t.lives[k].unsure {
 				counted++
 			}

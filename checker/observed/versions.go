@@ -12,6 +12,9 @@ type version struct {
 	ts      history.Timestamp
 	txn     int32 // -1: its writer was not observed
 	deleted bool
+	// read is the first read that returned the version, or nil; reader is its transaction.
+	reader int32
+	read   *Read
 }
 
 // life is what is known of one key.
@@ -66,7 +69,7 @@ func (j *judgement) tabulate() {
 				doubtful[k] = append(doubtful[k], int32(i))
 				continue
 			}
-			t.lives[k].versions = append(t.lives[k].versions, version{x.TS, int32(i), w.Delete})
+			t.lives[k].versions = append(t.lives[k].versions, version{ts: x.TS, txn: int32(i), deleted: w.Delete})
 			known[stamp{k, x.TS}] = true
 		}
 	}
@@ -95,7 +98,7 @@ func (j *judgement) resolve(known map[stamp]bool, doubtful map[int32][]int32) {
 	}
 	for _, r := range orphans {
 		l := &t.lives[t.ids[r.Key]]
-		l.versions = append(l.versions, version{r.TS, -1, r.Absent})
+		l.versions = append(l.versions, version{ts: r.TS, txn: -1, deleted: r.Absent})
 	}
 	for i := range j.txns {
 		if j.txns[i].TS.IsZero() {
@@ -123,7 +126,7 @@ func (j *judgement) attribute(r *Row, known map[stamp]bool, doubtful map[int32][
 	}
 	switch len(candidates) {
 	case 0:
-		t.lives[k].versions = append(t.lives[k].versions, version{r.TS, -1, r.Absent})
+		t.lives[k].versions = append(t.lives[k].versions, version{ts: r.TS, txn: -1, deleted: r.Absent})
 		t.lives[k].unsure = true
 		j.unobserved++
 	case 1:
@@ -132,7 +135,7 @@ func (j *judgement) attribute(r *Row, known map[stamp]bool, doubtful map[int32][
 		j.learnt++
 		for _, w := range final(x) {
 			k := t.ids[w.Key]
-			t.lives[k].versions = append(t.lives[k].versions, version{x.TS, candidates[0], w.Delete})
+			t.lives[k].versions = append(t.lives[k].versions, version{ts: x.TS, txn: candidates[0], deleted: w.Delete})
 			known[stamp{k, x.TS}] = true
 		}
 	}

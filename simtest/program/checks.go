@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker/lease"
 	"simulacrum/checker/recorded"
 	watches "simulacrum/checker/watch"
+	"simulacrum/internal/plant"
 )
 
 // Checks say what the history must satisfy.
@@ -53,7 +54,7 @@ func (c Checks) model() (func(*history.History) ([]checker.Verdict, error), erro
 			return nil, err
 		}
 		return func(h *history.History) ([]checker.Verdict, error) {
-			return watches.Check(h, watches.Options{Grace: grace})
+			return plant.Watches(h, watches.Options{Grace: grace})
 		}, nil
 	case c.Model == "lease":
 		grace, errGrace := c.grace(lease.DefaultGrace)
@@ -62,7 +63,7 @@ func (c Checks) model() (func(*history.History) ([]checker.Verdict, error), erro
 			return nil, err
 		}
 		return func(h *history.History) ([]checker.Verdict, error) {
-			return lease.Check(h, lease.Options{Drift: drift, Grace: grace})
+			return plant.Leases(h, lease.Options{Drift: drift, Grace: grace})
 		}, nil
 	}
 	m, err := recorded.Find(c.Model)

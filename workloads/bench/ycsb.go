@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/ycsb"
@@ -249,5 +250,5 @@ func (w *records) Check(h *history.History, ctx driver.Context) []checker.Verdic
 	if w.Preloaded {
 		o.Initial = w.initialRegisters()
 	}
-	return checker.Registers(driver.Restrict(h, "ycsb"), o).Verdicts
+	return plant.Registers(driver.Restrict(h, "ycsb"), o)
 }

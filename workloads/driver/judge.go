@@ -8,38 +8,21 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
-	"simulacrum/checker/txn"
-	"simulacrum/checker/verify"
+	"simulacrum/internal/plant"
 )
 
-// Transactions are judged twice: by the dependencies that their reads prove, and by
-// the order of their commit timestamps. That the two do not contradict each other
-// is a verdict of its own, and so is that package verify confirms what they show.
-
-// JudgeRegisters judges transactions of registers, whose keys are universe.
+// JudgeRegisters returns the verdicts on transactions of registers, whose keys are universe.
 func (b *Base) JudgeRegisters(h *history.History, ctx Context, universe []string) []checker.Verdict {
-	o := graph.Options{Universe: universe, Versions: ctx.Versions, SkewExceeded: ctx.Skewed, Session: session, CausalReverse: true}
-	return b.judge(h, ctx, graph.Registers(h, o), o)
+	return plant.RegisterTransactions(h, graphOptions(ctx, universe), b.Txn.CommitWait && !ctx.Skewed)
 }
 
-// JudgeLists judges transactions of lists.
+// JudgeLists returns the verdicts on transactions of lists.
 func (b *Base) JudgeLists(h *history.History, ctx Context, universe []string) []checker.Verdict {
-	o := graph.Options{Universe: universe, Versions: ctx.Versions, SkewExceeded: ctx.Skewed, Session: session, CausalReverse: true}
-	return b.judge(h, ctx, graph.ListAppend(h, o), o)
+	return plant.ListTransactions(h, graphOptions(ctx, universe), b.Txn.CommitWait && !ctx.Skewed)
 }
 
-func (b *Base) judge(h *history.History, ctx Context, g graph.Result, o graph.Options) []checker.Verdict {
-	to := txn.Options{Universe: o.Universe, Versions: o.Versions}
-	w, order := txn.Witness(h, to)
-	evidence, second := verify.Confirm(h, &g, o), verify.ConfirmWitness(h, &w, order, o)
-	if evidence.Valid == checker.OK && (second.Valid != checker.OK || g.Verdict.Confirmed == "") {
-		evidence = second // one verdict on both: what was refused, or else what was confirmed
-	}
-	all := []checker.Verdict{g.Verdict, w, txn.Agreement(g, w), evidence}
-	if b.Txn.CommitWait && !ctx.Skewed {
-		all = append(all, txn.Strict(h, to))
-	}
-	return all
+func graphOptions(ctx Context, universe []string) graph.Options {
+	return graph.Options{Universe: universe, Versions: ctx.Versions, SkewExceeded: ctx.Skewed, Session: session, CausalReverse: true}
 }
 
 // session names whose transactions follow each other: those of one client by one

@@ -7,6 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/txn"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -167,7 +168,7 @@ func (w *bank) Wants() []string {
 func (w *bank) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	h = driver.Restrict(h, "acct")
 	o := txn.BankOptions{Accounts: w.sorted(), Total: initialBalance * int64(len(w.accounts))}
-	all := []checker.Verdict{txn.Bank(w.balances(h), o)}
+	all := plant.Bank(w.balances(h), o)
 	return append(all, w.JudgeRegisters(h, driver.Context{Skewed: ctx.Skewed, Versions: driver.VersionsOf(ctx, "acct")}, w.sorted())...)
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/plant"
 	"simulacrum/workloads/driver"
 )
 
@@ -86,12 +87,7 @@ func (r *registers) options(ctx driver.Context) checker.Options {
 }
 
 func (r *registers) Check(h *history.History, ctx driver.Context) []checker.Verdict {
-	o := r.options(ctx)
-	all := checker.Registers(h, o).Verdicts
-	if ctx.Versions != nil {
-		all = append(all, checker.Witness(h, ctx.Versions, o))
-	}
-	return all
+	return plant.Registers(h, r.options(ctx))
 }
 
 // kinds lists what the mixture asks for.
@@ -110,13 +106,13 @@ func (r *registers) kinds() []history.F {
 }
 
 func (w *counters) Check(h *history.History, ctx driver.Context) []checker.Verdict {
-	return []checker.Verdict{checker.Counter(h, checker.Options{Keys: w.universe(), SkewExceeded: ctx.Skewed})}
+	return plant.Counter(h, checker.Options{Keys: w.universe(), SkewExceeded: ctx.Skewed})
 }
 
 func (w *counters) kinds() []history.F { return []history.F{history.Increment, history.Read} }
 
 func (w *sets) Check(h *history.History, ctx driver.Context) []checker.Verdict {
-	return []checker.Verdict{checker.SetDurable(h, checker.Options{Keys: w.universe()})}
+	return plant.Set(h, checker.Options{Keys: w.universe()})
 }
 
 func (w *sets) kinds() []history.F { return []history.F{history.Add, history.Read} }

@@ -8,6 +8,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/txn"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -99,6 +100,6 @@ func (w *families) Check(h *history.History, ctx driver.Context) []checker.Verdi
 		}
 		return parts[2], int(parts[3][0] - '0'), true
 	}
-	all := []checker.Verdict{txn.Sequential(h, keys, place), txn.CausalReverse(h, keys)}
+	all := append(plant.Sequential(h, keys, place), txn.CausalReverse(h, keys))
 	return append(all, w.JudgeRegisters(h, driver.Context{Skewed: ctx.Skewed, Versions: versions}, keys)...)
 }

@@ -5,7 +5,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/txn"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -116,6 +116,6 @@ func (f *forks) Wants() []string {
 func (f *forks) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	h, versions := driver.Restrict(h, "fork"), driver.VersionsOf(ctx, "fork")
 	keys := driver.KeysOf(h, versions)
-	all := []checker.Verdict{txn.LongFork(h, keys)}
+	all := plant.Forks(h, keys)
 	return append(all, f.JudgeRegisters(h, driver.Context{Skewed: ctx.Skewed, Versions: versions}, keys)...)
 }

@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/txn"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -116,6 +116,6 @@ func (w *guarded) Wants() []string {
 func (w *guarded) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	h, versions := driver.Restrict(h, "g2"), driver.VersionsOf(ctx, "g2")
 	keys := driver.KeysOf(h, versions)
-	all := []checker.Verdict{txn.Predicate(h, keys, func(key string) string { return strings.Split(key, "/")[2] })}
+	all := plant.Predicate(h, keys, func(key string) string { return strings.Split(key, "/")[2] })
 	return append(all, w.JudgeRegisters(h, driver.Context{Skewed: ctx.Skewed, Versions: versions}, keys)...)
 }

@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
-	"simulacrum/checker/txn"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -97,7 +97,7 @@ func (w *rising) Wants() []string {
 
 func (w *rising) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	h = driver.Restrict(h, "max")
-	all := []checker.Verdict{txn.Monotonic(h)}
+	all := plant.Monotonic(h)
 	return append(all, w.JudgeRegisters(h, driver.Context{Skewed: ctx.Skewed, Versions: w.maxima(ctx)}, []string{risingKey})...)
 }
 

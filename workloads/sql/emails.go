@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/plant"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -279,5 +280,5 @@ func (w *emails) Wants() []string {
 func (w *emails) Check(h *history.History, ctx driver.Context) []checker.Verdict {
 	// Rows of one address have different index keys if they differ in region, or if the index is not unique.
 	o := checker.Options{Keys: w.addresses, Universe: w.addresses, SkewExceeded: ctx.Skewed, ReinsertAtSameTimestamp: true}
-	return checker.Registers(driver.Restrict(h, "mail"), o).Verdicts
+	return plant.Registers(driver.Restrict(h, "mail"), o)
 }
