@@ -9,43 +9,6 @@ import (
 	"simulacrum/checker/history"
 )
 
-// requireCommit makes passing verdicts vacuous if no write is known to have taken effect. A
-// database that refuses every write satisfies all models.
-func (m Model) requireCommit(h *history.History, o Options, verdicts []checker.Verdict) {
-	if checker.Worst(verdicts...) == checker.OK && !m.showsCommit(h, o) {
-		verdicts[0].Valid, verdicts[0].Summary = checker.Vacuous, "nothing to check: no write was acknowledged, and no read shows that one committed"
-	}
-}
-
-// showsCommit reports whether a write was acknowledged, or a read returned what a write had left.
-func (m Model) showsCommit(h *history.History, o Options) bool {
-	// Accounts start with money that the history does not mention, so there only a change counts.
-	needsChange := m.Shape == history.Accounts && hasAction(h, func(a *history.Action) bool { return a.F.Writes() })
-	first := map[string]history.Value{} // only looked up
-	isWritten := func(key string, v history.Value) bool {
-		if before, seen := first[key]; needsChange && !v.IsNone() {
-			first[key] = v
-			return seen && !before.Equal(v)
-		}
-		if o.initial != nil && o.initial.Equal(v) || m.Shape == history.Counters && v.Equal(history.Int(0)) {
-			return false
-		}
-		return len(elementsOf(v)) > 0
-	}
-	for i := range h.Ops {
-		for _, a := range h.Ops[i].Actions {
-			if h.Ops[i].Outcome != history.OK {
-				break
-			}
-			if a.F.Writes() && a.F != history.Dequeue || a.Result.Kind() != history.RowsKind && isWritten(a.Key, a.Result) ||
-				slices.ContainsFunc(a.Result.Rows(), func(r history.Row) bool { return isWritten(r.Key, r.Value) }) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
 // judgeRevisions checks the revisions in etcd's responses: they follow real time, and each put
 // has a new one. It returns nothing for a history without revisions.
 func judgeRevisions(h *history.History) []checker.Verdict {

@@ -434,7 +434,8 @@ func compare(t *testing.T, count int, model string, holds func(*history.History)
 		if got == checker.Unknown {
 			open++
 		}
-		if got == checker.Violation && want || (got == checker.OK || got == checker.Vacuous) && !want {
+		missedPlanted := strings.Contains(vs[0].Summary, "also passes with")
+		if missedPlanted || got == checker.Violation && want || (got == checker.OK || got == checker.Vacuous) && !want {
 			text := ""
 			for i := range h.Ops {
 				text += h.Ops[i].String() + "\n"

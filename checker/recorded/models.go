@@ -104,11 +104,7 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 	}
 	o.Partial = o.Partial || o.Incomplete
 	h = withFailedConditions(h)
-	vs := judge(h, o)
-	if o.Incomplete && checker.Worst(vs...) == checker.Violation {
-		vs = m.allowForMissing(h, o, judge, vs)
-	}
-	m.requireCommit(h, o, vs)
+	vs := m.judgeAndVerify(h, o, judge)
 	vs = append(vs, judgeRevisions(h)...)
 	if checker.Worst(vs...) == checker.Violation {
 		recheck := func(part *history.History) []checker.Verdict { return append(judge(part, o), judgeRevisions(part)...) }

@@ -52,12 +52,12 @@ func TestOptions(t *testing.T) {
 		{"list-append", missed, Options{Consistency: "serializable", Anomalies: "G-single-process"}, ok, "none found"},
 		{"list-append", missed, Options{Consistency: "serializable", Anomalies: "G-single-realtime"}, violation, "G-single-realtime"},
 		{"rw-register", lostUpdate, Options{Consistency: "read-committed", Anomalies: "G-single"}, violation, "lost-update"},
-		{"multi-register", serially("0 txn [[:w :x 1]]"), Options{Consistency: "prefix"}, ok, "do not apply"},
+		{"multi-register", serially("0 txn [[:w :x 1]]", "1 txn [[:r :x 1]]"), Options{Consistency: "prefix"}, ok, "do not apply"},
 
 		{"rw-register", serially("0 txn [[:r :x 7]]", "1 txn [[:w :x 1]]", "2 txn [[:r :x 7]]"), Options{Partial: true}, violation, "real time"},
 		{"rw-register", serially("0 txn [[:w :x 1] [:r :x 2] [:w :x 3]]", "1 txn [[:w :x 2]]"), Options{Consistency: "read-uncommitted"}, violation, "G0"},
 
-		{"register", serially("0 read 5", "0 write 6"), Options{Initial: "5"}, ok, ""},
+		{"register", serially("0 read 5", "0 write 6", "0 read 6"), Options{Initial: "5"}, ok, ""},
 		{"register", serially("0 read nil"), Options{Initial: "5"}, violation, ""},
 		{"cas-register", serially("0 cas [:free :held]", "1 read :held"), Options{Initial: ":free"}, ok, ""},
 		{"kv", serially(`0 append "b"`, `1 read "ab"`), Options{Initial: `"a"`}, ok, ""},
@@ -129,7 +129,7 @@ func TestUnknownErr(t *testing.T) {
 		warning              string
 	}{
 		{"fail", "mismatch", `,"result":null`, checker.Violation, `"mismatch" in op 1: read as "condition failed"`},
-		{"fail", "mismatch", "", checker.OK, `"mismatch" in op 1: read as a failure that observed nothing`},
+		{"fail", "mismatch", "", checker.Vacuous, `"mismatch" in op 1: read as a failure that observed nothing`},
 		{"ok", "timeout", "", checker.OK, `"timeout" in op 1: ignored`},
 		{"fail", history.ConditionFailed, "", checker.Violation, ""},
 	} {

@@ -114,19 +114,22 @@ func (m Model) judgeOwn(h *history.History, o Options) []checker.Verdict {
 	case "g2":
 		v = txn.Predicate(h, nil, func(key string) string { return strings.Split(key, "/")[2] })
 	case "sequential":
-		v = txn.Sequential(h, nil, func(key string) (string, int, bool) {
-			parts := strings.Split(key, "/")
-			if len(parts) != 4 || len(parts[3]) != 1 {
-				return "", 0, false
-			}
-			return parts[2], int(parts[3][0] - '0'), true
-		})
+		v = txn.Sequential(h, nil, ownFamily)
 	case "monotonic":
 		v = txn.Monotonic(h)
 	default:
 		return m.judge(h, o)
 	}
 	return append([]checker.Verdict{v}, judgeTransactions(h, o)...)
+}
+
+// ownFamily returns the family of a key such as s03/seq/000012/3, and its position in it.
+func ownFamily(key string) (family string, position int, ok bool) {
+	parts := strings.Split(key, "/")
+	if len(parts) != 4 || len(parts[3]) != 1 {
+		return "", 0, false
+	}
+	return parts[2], int(parts[3][0] - '0'), true
 }
 
 // A balance of ours stands in the low bits of a value, below a number that tells the

@@ -24,6 +24,9 @@ func printChecked(console *output.Console, r *checked, all bool) error {
 	}
 	for _, v := range r.Verdicts {
 		fmt.Fprintf(w, "  %s: %s: %s\n", v.Check, console.Paint(exitOf(v.Valid), v.Word()), output.OneLine(v.Summary))
+		if text := v.Sensitivity.String(); text != "" {
+			fmt.Fprintf(w, "    sensitivity: %s\n", text)
+		}
 		if v.Confirmed != "" {
 			fmt.Fprintf(w, "    confirmed: %s\n", v.Confirmed)
 		}

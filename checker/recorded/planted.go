@@ -1,0 +1,111 @@
+package recorded
+
+import (
+	"slices"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/internal/plant"
+)
+
+// judgeAndVerify runs a model's check. If that passes, it runs it again with a planted anomaly.
+func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history.History, Options) []checker.Verdict) []checker.Verdict {
+	check, options := m.planting(h, o)
+	check.Judge = func(h *history.History, _ string) []checker.Verdict {
+		verdicts := judge(h, o)
+		if o.Incomplete && checker.Worst(verdicts...) == checker.Violation {
+			return m.allowForMissing(h, o, judge, verdicts)
+		}
+		return verdicts
+	}
+	verdicts := check.Judge(h, "")
+	// Jepsen's own example of a valid counter is an excerpt in which no read was even attempted.
+	if m.Name == "counter" && o.Partial && plant.Passed(verdicts) && !hasAction(h, func(a *history.Action) bool { return a.F == history.Read }) {
+		verdicts[0].Sensitivity = &checker.Sensitivity{Untested: "lost or duplicated increments, because the history has no reads"}
+		return verdicts
+	}
+	return plant.NewIndex(h, options).Verify(check, verdicts...)
+}
+
+// planting returns the anomalies of a model, and how it interprets a history. A model that is
+// missing here never passes.
+func (m Model) planting(h *history.History, o Options) (plant.Check, plant.Options) {
+	options := plant.Options{Initial: o.initialValue(), FailuresObserve: m.Name == "etcd-register"}
+	for _, f := range []history.F{history.Append, history.Add} {
+		if slices.Contains(m.does, f) {
+			options.Write = f
+		}
+	}
+	whole := func(anomalies ...plant.Anomaly) (plant.Check, plant.Options) {
+		return plant.Check{Anomalies: anomalies}, options
+	}
+	reads := func(scope plant.Scope, durable bool) (plant.Check, plant.Options) {
+		// An operation that the history lacks could explain a loss.
+		return plant.Check{Anomalies: plant.ReadAnomalies(durable && !o.Incomplete), Scope: scope}, options
+	}
+	switch m.Name {
+	case "register", "cas-register", "etcd-register", "kv", "multi-register":
+		return reads(plant.KeyPrefix, !o.Skewed)
+	case "list-append", "rw-register", "g2":
+		check, _ := reads(plant.KeyPrefix, findsLostWrites(h, o))
+		check.Anomalies = append(check.Anomalies, plant.UnwrittenValue(), plant.Duplicate())
+		check.Narrowed = o.Anomalies != "" || !o.requires("read-committed")
+		return check, options
+	case "set":
+		return reads(plant.KeyWrites, true)
+	case "set-full", "broadcast":
+		options.Judged = func(op *history.Op) bool { return len(op.Actions) == 1 }
+		return reads(plant.KeyWrites, true)
+	case "counter", "pn-counter":
+		options = plant.CounterOptions(h, search(o))
+		if current := options.Judged; m.Name == "pn-counter" {
+			options.Judged = func(op *history.Op) bool { return op.Kind == history.FinalRead && (current == nil || current(op)) }
+		}
+		return reads(plant.KeyWrites, true)
+	case "total-queue":
+		return whole(plant.LostWrite(), plant.UnwrittenValue())
+	case "fifo-queue", "mutex":
+		return reads(plant.KeyPrefix, false)
+	case "bank", "bank-negative-allowed":
+		return whole(plant.WrongTotal(), plant.InvalidBalance())
+	case "long-fork":
+		return whole(plant.LongFork())
+	case "unique-ids":
+		return whole(plant.RepeatedResult())
+	case "comments":
+		return whole(plant.MissingEarlierElement())
+	case "sequential":
+		if m.own(h) != nil {
+			return whole(plant.MissingEarlierKey(ownFamily))
+		}
+		return whole(plant.MissingEarlierSubkey())
+	case "monotonic":
+		if m.own(h) != nil {
+			return whole(plant.RepeatedWrite())
+		}
+		last := lastAcknowledgedRead(h)
+		options.Judged = func(op *history.Op) bool { return op == last }
+		return whole(plant.Duplicate())
+	case "kafka":
+		options.Keys = []string{} // a poll is no scan of all keys, and must not be indexed as one
+		return whole(plant.Duplicate())
+	case "watch":
+		options.Judged = plant.HasEvents
+		return whole(plant.Duplicate())
+	case "lease":
+		return whole(plant.UnwrittenValue())
+	}
+	return whole()
+}
+
+// findsLostWrites reports whether the check of transactions rejects every read that misses an
+// acknowledged write. It does not know which delete a read of an absent key saw.
+func findsLostWrites(h *history.History, o Options) bool {
+	deletes := hasAction(h, func(a *history.Action) bool { return a.F == history.Delete || a.F.Writes() && a.Arg.IsAbsent() })
+	return o.requires(noStaleReads) && o.Anomalies == "" && !o.Skewed && !deletes
+}
+
+// requires reports whether one of the requested consistency models implies the given one.
+func (o *Options) requires(model string) bool {
+	return slices.ContainsFunc(o.Consistency.List(), func(requested string) bool { return implies(requested, model) })
+}
