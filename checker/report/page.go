@@ -278,6 +278,9 @@ func (p *page) verdict(r *Report) {
 	}
 }
 
+// Sensitivities returns what the checks of histories could have found.
+func (p *page) Sensitivities() []string { return checker.Sensitivities(p.R.Verdicts) }
+
 // onlyMeasures reports whether a verdict is a measurement that judges nothing.
 func onlyMeasures(v *checker.Verdict) bool {
 	return v.Headline != nil && v.Valid == checker.OK && v.Unjudged

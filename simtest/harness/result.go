@@ -92,6 +92,7 @@ func Summarize(q run.Request, o *Outcome) *run.Result {
 	if o.Reporter != nil {
 		o.Reporter.Summarize(out)
 	}
+	o.addSensitivity(out)
 	if q.Features {
 		out.Features = append(out.Features, o.coverageFeatures(out.Coverage.Features())...)
 	}
@@ -124,7 +125,7 @@ func (o *Outcome) addVerdicts(out *run.Result) {
 			continue
 		}
 		shown := run.Verdict{
-			Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary,
+			Check: v.Check, Verdict: v.Valid.String(), Unjudged: v.Unjudged, Summary: v.Summary, Sensitivity: v.Sensitivity,
 			Confirmed: v.Confirmed, Liveness: v.Check == SLOCheck || slices.Contains(o.Setup.LivenessChecks, v.Check),
 		}
 		if v.Valid != checker.OK {

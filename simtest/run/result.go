@@ -55,6 +55,8 @@ type Result struct {
 	Conditions []string `json:"conditional_settings,omitempty"`
 	// Twice is set if the run was made a second time to compare the traces.
 	Twice bool `json:"run_twice,omitempty"`
+	// Sensitivity describes what the checks of histories could have found; see checker.Sensitivities.
+	Sensitivity []string `json:"sensitivity,omitempty"`
 	// Triage is set by simulate exec if the command or a check failed under faults.
 	Triage *Triage `json:"triage,omitempty"`
 	// FirstAnswer is when a request of the workload was first answered; 0: none was.
@@ -154,6 +156,8 @@ type Verdict struct {
 	Confirmed string   `json:"confirmed,omitempty"` // the evidence that other code confirmed
 	Details   []string `json:"details,omitempty"`   // of a violation, the first example explained
 	Event     uint64   `json:"event,omitempty"`     // of a violation: in which the state first became wrong
+	// Sensitivity is set if a check of a history passed.
+	Sensitivity *checker.Sensitivity `json:"sensitivity,omitempty"`
 	// Waits describes, for a liveness violation, what the tasks involved wait for and who holds it.
 	Waits string `json:"waits,omitempty"`
 	// Unlocated is set if the check knows no operation or time, so that Event is only the end of

@@ -71,6 +71,9 @@ func (c *Console) reportVerdicts(w io.Writer, q run.Request, verdicts []run.Verd
 			line += ": " + OneLine(v.Summary)
 		}
 		fmt.Fprintln(w, line)
+		if text := v.Sensitivity.String(); text != "" {
+			fmt.Fprintf(w, "    sensitivity: %s\n", text)
+		}
 		if v.Confirmed != "" {
 			fmt.Fprintf(w, "    confirmed: %s\n", v.Confirmed)
 		}

@@ -14,7 +14,7 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// The summary of a passing run has at most 29 lines besides its warnings, whatever the run contains.
+// The summary of a passing run has at most 33 lines besides its warnings, whatever the run contains.
 const (
 	labelWidth    = 14
 	summaryWidth  = 100 - labelWidth
@@ -48,6 +48,7 @@ func (c *Console) reportSummary(w io.Writer, q run.Request, r *run.Result) {
 	row("operations", operationsText(r.Operations))
 	row("faults", faultsText(r.Faults))
 	row("checks", checksText(r.Verdicts))
+	row("sensitivity", sensitivityText(r.Sensitivity))
 	if r.FirstAnswer > 0 {
 		row("start-up", fmt.Sprintf("%v until the first answer", threeDigits(r.FirstAnswer)))
 	}
