@@ -99,10 +99,9 @@ func (m Model) planting(h *history.History, o Options) (plant.Check, plant.Optio
 }
 
 // findsLostWrites reports whether the check of transactions rejects every read that misses an
-// acknowledged write. It does not know which delete a read of an absent key saw.
+// acknowledged write.
 func findsLostWrites(h *history.History, o Options) bool {
-	deletes := hasAction(h, func(a *history.Action) bool { return a.F == history.Delete || a.F.Writes() && a.Arg.IsAbsent() })
-	return o.requires(noStaleReads) && o.Anomalies == "" && !o.Skewed && !deletes
+	return o.requires(noStaleReads) && o.Anomalies == "" && !o.Skewed && !plant.HasDeletes(h)
 }
 
 // requires reports whether one of the requested consistency models implies the given one.

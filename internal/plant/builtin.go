@@ -17,7 +17,7 @@ const crossCheckSteps = 5_000
 
 // Registers runs and verifies checker.Registers, and checker.Witness if there are stored versions.
 func Registers(h *history.History, o checker.Options) []checker.Verdict {
-	x := NewIndex(h, Options{Keys: o.Keys, Initial: o.Initial, Timestamps: true, Stored: o.Versions != nil})
+	x := NewIndex(h, Options{Keys: o.Keys, Initial: o.Initial, Stored: o.Versions != nil})
 	forKey := func(key string) checker.Options {
 		narrow := o
 		if key != "" {
@@ -125,8 +125,8 @@ func transactions(h *history.History, decide func(*history.History, graph.Option
 		evidence = second // one verdict on both: what was refused, or else what was confirmed
 	}
 	stored := o.Versions != nil
-	x := NewIndex(h, Options{Timestamps: stored, Stored: stored})
-	dependencies := Check{Anomalies: ReadAnomalies(stored && !o.SkewExceeded), Scope: scopeFor(o.Versions), Judge: func(h *history.History, key string) []checker.Verdict {
+	x := NewIndex(h, Options{Stored: stored})
+	dependencies := Check{Anomalies: ReadAnomalies(stored && !o.SkewExceeded && !HasDeletes(h)), Scope: scopeFor(o.Versions), Judge: func(h *history.History, key string) []checker.Verdict {
 		narrow, part := o, forKey(key)
 		narrow.Universe, narrow.Versions, narrow.CausalReverse = part.Universe, part.Versions, false
 		return []checker.Verdict{decide(h, narrow).Verdict}
@@ -143,6 +143,13 @@ func transactions(h *history.History, decide func(*history.History, graph.Option
 	return append(verdicts, NewIndex(h, Options{}).Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyPrefix, Judge: func(h *history.History, key string) []checker.Verdict {
 		return []checker.Verdict{txn.Strict(h, forKey(key))}
 	}})...)
+}
+
+// HasDeletes reports whether a history deletes a key. Package graph then does not find every lost
+// write, because it leaves the reads that wrongly find such a key absent to txn.Witness.
+func HasDeletes(h *history.History) bool {
+	deletes := func(a history.Action) bool { return a.F == history.Delete || a.F.Writes() && a.Arg.IsAbsent() }
+	return slices.ContainsFunc(h.Ops, func(op history.Op) bool { return slices.ContainsFunc(op.Actions, deletes) })
 }
 
 // Bank runs and verifies txn.Bank.

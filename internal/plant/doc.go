@@ -14,7 +14,7 @@
 //
 // The share of writes whose loss would have been noticed is computed from the index, because
 // planting each loss takes quadratic time. It is a lower bound, which TestCoveredWrites compares
-// with planting each loss in turn.
+// with a store that loses each write in turn. Its one assumption is stated at register.settled.
 //
 // Code outside of the checker packages calls checks through this package, which
 // TestEveryCheckIsPlanted enforces.

@@ -12,9 +12,7 @@ type Options struct {
 	Keys []string
 	// Initial returns the value of a key before its first write; nil means absent.
 	Initial func(key string) history.Value
-	// Timestamps is set if the checks order the writes of a key by their timestamps.
-	Timestamps bool
-	// Stored is set if they also have the stored versions, which order the writes of unknown outcome.
+	// Stored is set if the checks have the stored versions, whose timestamps order all writes.
 	Stored bool
 	// FailuresObserve is set if every failed compare-and-set found another value, whatever its error.
 	FailuresObserve bool

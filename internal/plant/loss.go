@@ -61,8 +61,8 @@ func (x *Index) losses(k *key) []*loss {
 	case k.firstWrite == nil:
 		return nil
 	case all(func(w *write) bool { return replaces(w.f) }):
-		timed := x.options.Timestamps && all(func(w *write) bool { return !w.isAcknowledged() || !w.op.TS.IsZero() })
-		return newRegister(k, timed).losses(x.options.Stored)
+		timed := x.options.Stored && all(func(w *write) bool { return !w.isAcknowledged() || !w.op.TS.IsZero() })
+		return newRegister(k, timed).losses()
 	case all(func(w *write) bool { return w.f == history.Increment }):
 		return slices.Concat(k.counterLosses(1), k.counterLosses(-1))
 	case all(func(w *write) bool {

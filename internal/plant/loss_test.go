@@ -11,6 +11,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
+	"simulacrum/checker/toy"
 	"simulacrum/checker/txn"
 )
 
@@ -120,7 +121,7 @@ func TestCoveredWrites(t *testing.T) {
 			s.seed, s.ops = rapid.Uint64().Draw(t, "seed"), rapid.IntRange(2, 14).Draw(t, "ops")
 			s.overlap, s.unknown = rapid.SampledFrom([]int64{1, 12, 30}).Draw(t, "overlap"), rapid.Bool().Draw(t, "unknown")
 			h, versions := s.run(-1)
-			x := NewIndex(h, Options{Timestamps: s.timed, Stored: s.stored})
+			x := NewIndex(h, Options{Stored: s.stored})
 			x.build()
 			covered := map[int]bool{}
 			for _, l := range x.coveredLosses() {
@@ -142,6 +143,22 @@ func TestCoveredWrites(t *testing.T) {
 				}
 			}
 		}))
+	}
+}
+
+// No check misses its anomaly among transactions with deletes, failures and historical reads.
+func TestTransactionsAreNotVacuous(t *testing.T) {
+	for seed := range uint64(30) {
+		c := toy.Config{Seed: seed, Txns: 60, Clients: 4, Keys: 3, Gateways: 2, Actions: 3, MaxOffset: 10, Infos: 5, Fails: 10, Stale: 10}
+		judge := ListTransactions
+		if seed%3 > 0 {
+			judge, c.Registers, c.Deletes = RegisterTransactions, true, 30*int(seed%2)
+		}
+		r := toy.Make(c)
+		vs := judge(r.History, graph.Options{Universe: r.Keys, Versions: r.Versions}, false)
+		if checker.Worst(vs...) != checker.OK || vs[0].Sensitivity == nil || vs[1].Sensitivity.Covered == 0 {
+			t.Errorf("seed %d: %v", seed, vs)
+		}
 	}
 }
 

@@ -77,9 +77,8 @@ func (g *register) compareEnds(a, b *write) int {
 	return cmp.Compare(a.op.End(), b.op.End())
 }
 
-// losses makes the reads of a write return a value that it overwrote. stored says whether stored
-// versions order the writes of unknown outcome too.
-func (g *register) losses(stored bool) []*loss {
+// losses makes the reads of a write return a value that it overwrote.
+func (g *register) losses() []*loss {
 	acknowledged := filter(g.byCall, (*write).isAcknowledged)
 	slices.SortStableFunc(acknowledged, g.compareEnds)
 	previous := map[*write]history.Value{acknowledged[0]: g.initial}
@@ -92,12 +91,9 @@ func (g *register) losses(stored bool) []*loss {
 		if r == nil || g.mayReturn(r, previous[w], w) {
 			continue
 		}
-		// The history does not say which of the rivals w overwrote, so each must show the loss.
-		hidesLoss := func(rival *write) bool {
-			ordered := g.timed && (stored || rival.isAcknowledged())
-			return !ordered && g.mayReturn(r, rival.value, w)
-		}
-		if !slices.ContainsFunc(rivals, hidesLoss) {
+		// Without timestamps, w may have overwritten any of its rivals, so each must show the loss.
+		hidesLoss := func(rival *write) bool { return g.mayReturn(r, rival.value, w) }
+		if g.timed || !slices.ContainsFunc(rivals, hidesLoss) {
 			losses = append(losses, &loss{write: w, first: r, last: r, apply: func(d *draft) {
 				for _, r := range g.readers[w] {
 					d.answer(r, previous[w])
