@@ -18,13 +18,7 @@ func (m Model) judgeAndVerify(h *history.History, o Options, judge func(*history
 		}
 		return verdicts
 	}
-	verdicts := check.Judge(h, "")
-	// Jepsen's own example of a valid counter is an excerpt in which no read was even attempted.
-	if m.Name == "counter" && o.Partial && plant.Passed(verdicts) && !hasAction(h, func(a *history.Action) bool { return a.F == history.Read }) {
-		verdicts[0].Sensitivity = &checker.Sensitivity{Untested: "lost or duplicated increments, because the history has no reads"}
-		return verdicts
-	}
-	return plant.NewIndex(h, options).Verify(check, verdicts...)
+	return plant.NewIndex(h, options).Run(check)
 }
 
 // planting returns the anomalies of a model, and how it interprets a history. A model that is

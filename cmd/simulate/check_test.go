@@ -57,6 +57,9 @@ func TestCheckLabels(t *testing.T) {
 	for _, l := range labels {
 		a, _, out, errs := newApp(t)
 		want := map[bool]int{true: run.ExitOK, false: run.ExitSafety}[l.Valid]
+		if l.Name == "jepsen/jepsen_counter.edn" { // it has no read
+			want = run.ExitVacuous
+		}
 		if code := a.run([]string{"check", "-model", l.Model, l.File}); code != want {
 			t.Errorf("%s as %s ends with %d, want %d\n%s%s", l.Name, l.Model, code, want, out, errs)
 		}

@@ -69,6 +69,8 @@ func (x *Index) Verify(c Check, verdicts ...checker.Verdict) []checker.Verdict {
 		makeVacuous(&verdicts[0], nil, "the check has no anomaly to plant, which is a bug in the simulator")
 	case c.Narrowed && len(missed) > 0:
 		verdicts[0].Sensitivity = &checker.Sensitivity{Untested: "whether the check can fail on this history; as configured, it accepts " + strings.Join(missed, " and ")}
+	case len(missed) > 0 && c.Anomalies[0].durability && missed[0] == c.Anomalies[0].name:
+		makeVacuous(&verdicts[0], missed, "this is a bug in the checker; report it with the history")
 	default:
 		makeVacuous(&verdicts[0], missed, "the history needs "+c.Anomalies[0].needs)
 	}
