@@ -164,10 +164,16 @@ func (k *searchKey) list(c *counterexample) (ops []porcupine.Operation, explaine
 		}
 	}
 	direct := len(l.ops)
+	checkRest := func(sources []porcupine.Operation) followed {
+		rest := &searchKey{inits: k.inits, ops: slices.Concat(l.ops[:direct], sources)}
+		return rest.until(c.wrong.Return - 1).follow(defaultMaxSteps)
+	}
 	for len(l.ops) <= limit {
-		rest := (&searchKey{inits: k.inits, ops: l.ops}).until(c.wrong.Return - 1).follow(defaultMaxSteps)
+		rest := checkRest(l.ops[direct:])
 		if rest.valid != Violation {
-			return l.ops, true
+			// Some of the sources that were tried have not helped.
+			needed := reduce.List(l.ops[direct:], func(fewer []porcupine.Operation) bool { return checkRest(fewer).valid == OK })
+			return slices.Concat(l.ops[:direct], needed), true
 		}
 		if !l.addSource(rest.wrong) {
 			return l.ops, true // a second violation

@@ -25,12 +25,8 @@ func Current[T any](current func() []T, try func(shorter []T)) {
 	}
 }
 
-// Until is like List, but also tries the empty list, and returns its best result so far once stop
-// returns true.
+// Until is like List, but returns its best result so far once stop returns true.
 func Until[T any](list []T, accept func(shorter []T) bool, stop func() bool) []T {
-	if !stop() && accept(nil) {
-		return nil
-	}
 	current := func() []T {
 		if stop() {
 			return nil
@@ -38,7 +34,7 @@ func Until[T any](list []T, accept func(shorter []T) bool, stop func() bool) []T
 		return list
 	}
 	Current(current, func(shorter []T) {
-		if !stop() && accept(shorter) {
+		if accept(shorter) {
 			list = shorter
 		}
 	})
