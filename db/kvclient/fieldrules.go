@@ -153,7 +153,9 @@ var sameEpochRules = fieldrule.Table[coordinator]{
 		return !a.txn.ReadTSFixed || b.txn.ReadTSFixed && (!a.sent || a.txn.ReadTS == b.txn.ReadTS)
 	}),
 	fieldrule.Step("txn.IgnoredSeqs", "only grow", func(a, b *coordinator) bool {
-		return !slices.ContainsFunc(a.txn.IgnoredSeqs, func(r kv.SeqRange) bool { return !b.txn.SeqIgnored(r.Start) || !b.txn.SeqIgnored(r.End) })
+		// A rollback changes the end of the list. Comparing all of it at each step would take cubic time.
+		newest := a.txn.IgnoredSeqs[max(0, len(a.txn.IgnoredSeqs)-maxCheckedSpans):]
+		return !slices.ContainsFunc(newest, func(r kv.SeqRange) bool { return !b.txn.SeqIgnored(r.Start) || !b.txn.SeqIgnored(r.End) })
 	}),
 	fieldrule.Step("reads.reads", "keeps all spans", func(a, b *coordinator) bool {
 		return b.state == txnEnded || covers(b.reads.reads.spans, a.reads.reads.spans)
