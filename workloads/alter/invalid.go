@@ -39,7 +39,11 @@ func (g *Generator) misdirected(*smith.Table) *Change {
 // objectNames returns the names in the model, and one that does not exist.
 func (g *Generator) objectNames() []string {
 	schema := g.Smith.Schema
-	names := slices.Concat([]string{"missing", g.large.Name}, schema.Sequences, schema.Schemas, schema.Databases)
+	names := []string{"missing"}
+	if g.large != nil { // only Setup creates it
+		names = append(names, g.large.Name)
+	}
+	names = slices.Concat(names, schema.Sequences, schema.Schemas, schema.Databases)
 	for _, e := range schema.Enums {
 		names = append(names, e.Name)
 	}
