@@ -137,3 +137,44 @@ func TestDroppedAndRenamedTables(t *testing.T) {
 		t.Errorf("a renamed table has changed unchecked: %+v", *renamed)
 	}
 }
+
+// Each query holds until the last statement.
+func TestQueriesBeyondPlainTables(t *testing.T) {
+	r := session(t, "CREATE SCHEMA app", "ALTER DATABASE defaultdb SET search_path = app, public",
+		"CREATE SEQUENCE ids", "CREATE TABLE app.t (id INT DEFAULT nextval('ids'), n INT)",
+		"CREATE FUNCTION lowest() RETURNS INT LANGUAGE sql AS 'SELECT coalesce(min(n), 0) FROM app.t'",
+		`CREATE FUNCTION fetched() RETURNS INT LANGUAGE plpgsql AS
+			'DECLARE n INT; c CURSOR FOR SELECT lowest(); BEGIN OPEN c; FETCH c INTO n; CLOSE c; RETURN n; END'`,
+		"INSERT INTO app.t (n) VALUES (1)", "INSERT INTO app.t VALUES (1000000, -1)")
+	for _, query := range []string{"SELECT lowest() >= 0", "SELECT fetched() >= 0", "SELECT n > 0 FROM t", "SELECT id <= last_value FROM app.t, ids"} {
+		if got := r.Check([]always.Invariant{{Query: query}})[0]; got.Broken == nil || !strings.Contains(got.String(), "1000000") {
+			t.Errorf("the last statement is not blamed: %s", got)
+		}
+	}
+}
+
+func TestRecordWithoutCommits(t *testing.T) {
+	got := always.NewRecord(nil).Check([]always.Invariant{{Query: "SELECT false"}, {Query: total}})
+	if got[0].Broken == nil || got[1].Err == nil {
+		t.Errorf("want a violation and a missing table, got\n%s\n%s", got[0], got[1])
+	}
+}
+
+func TestCoverage(t *testing.T) {
+	r := session(t, append(accounts, "UPDATE accounts SET balance = 7", "CREATE TABLE empty (n INT)")...)
+	for query, want := range map[string]always.Coverage{
+		"SELECT true":                                   {},
+		"SELECT count(*) = 0 FROM empty":                {ReadsData: true},
+		"SELECT balance > 0 FROM accounts":              {ReadsData: true, Changed: 2},
+		"SELECT balance > 0 FROM accounts WHERE id = 9": {ReadsData: true, Changed: 2, NoRows: true},
+		"SELECT id FROM accounts WHERE balance < 0":     {ReadsData: true, Changed: 2},
+		"SELECT false FROM accounts WHERE balance < 0":  {ReadsData: true, Changed: 2},
+	} {
+		if got := r.Check([]always.Invariant{{Query: query}})[0]; got.Err != nil || got.Coverage != want {
+			t.Errorf("%s: got %+v and %v, want %+v", query, got.Coverage, got.Err, want)
+		}
+	}
+	if got := r.Check([]always.Invariant{{Query: "SELECT count(*) < 1000 FROM pg_class"}})[0]; got.Changed == 0 {
+		t.Errorf("no schema change counts for a query of the catalog: %s", got)
+	}
+}

@@ -50,6 +50,7 @@ type Result struct {
 	Err       error    // why the check ended before the last commit, or could not begin
 	// Dropped is the first commit at which a table of the query is missing, or nil.
 	Dropped *Commit
+	Coverage
 }
 
 // Validate says what is wrong with the text of an invariant.
@@ -73,7 +74,11 @@ func (r *Record) Check(all []Invariant) []*Result {
 
 // CheckWithin is Check with another limit.
 func (r *Record) CheckWithin(limit time.Duration, all []Invariant) []*Result {
-	c := &check{store: newStore(), clock: r.ClientClock, commits: r.commits(), limit: limit}
+	c := &check{store: newStore(r), clock: r.ClientClock, commits: r.commits(), limit: limit}
+	// Without a commit no query would be evaluated, and a false one would pass.
+	if len(c.commits) == 0 {
+		c.commits = []*Commit{{Timestamp: emptyDatabase}}
+	}
 	for _, q := range all {
 		c.queries = append(c.queries, &query{Result: Result{Invariant: q, Err: r.err}})
 	}
@@ -86,6 +91,9 @@ func (r *Record) CheckWithin(limit time.Duration, all []Invariant) []*Result {
 	}
 	return out
 }
+
+// emptyDatabase is the timestamp of the state that is checked if a run has no commit.
+var emptyDatabase = hlc.Timestamp{Logical: 1}
 
 // check is one walk along the commits.
 type check struct {
@@ -103,6 +111,7 @@ type query struct {
 	read    map[uint64]bool // tables that its last evaluation has read; nil: there was none
 	missing error           // why the last evaluation failed, if something did not exist yet
 
+	onCatalog bool            // see catalogView
 	judged    map[uint64]bool // tables that its last successful evaluation has read
 	unchecked bool            // one of them has changed since Dropped
 }
@@ -152,14 +161,7 @@ func (c *check) withServer(fn func(env.Task, *conn.Server) error) error {
 
 // run evaluates the queries at every commit.
 func (c *check) run() {
-	err := c.withServer(func(t env.Task, server *conn.Server) error {
-		for _, q := range c.queries {
-			if q.conn, q.Err = server.Open(t, conn.Options{Settings: q.Settings}); q.Err != nil {
-				return nil
-			}
-		}
-		return c.walk(t)
-	})
+	err := c.withServer(c.walk)
 	for _, q := range c.queries {
 		switch {
 		case q.Broken != nil || q.Err != nil:
@@ -172,10 +174,13 @@ func (c *check) run() {
 }
 
 // walk applies the commits in order, and evaluates the queries that each may affect.
-func (c *check) walk(t env.Task) error {
+func (c *check) walk(t env.Task, server *conn.Server) error {
+	for _, q := range c.queries {
+		q.Err = q.connect(t, server)
+	}
 	for i, commit := range c.commits {
 		c.apply(commit)
-		tables := commit.tables()
+		tables, newCatalog := commit.tables(), commit.changesCatalog()
 		for _, q := range c.queries {
 			if q.Broken != nil || q.Err != nil {
 				continue
@@ -184,13 +189,19 @@ func (c *check) walk(t env.Task) error {
 				continue
 			}
 			q.Commits = i + 1
+			if newCatalog || q.read == nil {
+				// A new session gets the defaults that ALTER DATABASE and ALTER ROLE have stored, such as
+				// search_path. If its database is gone, the old session reports that.
+				_ = q.connect(t, server)
+			}
 			if q.read == nil || slices.ContainsFunc(tables, func(id uint64) bool { return q.read[id] }) {
-				if c.evaluate(t, q, commit); t.Err() != nil {
+				c.evaluate(t, q, commit)
+				if t.Err() != nil {
 					q.Err = nil
 					return fmt.Errorf("the limit of %v of processor time was reached after %d of %d commits", c.limit, i, len(c.commits))
 				}
 			}
-			if q.Dropped != nil && slices.ContainsFunc(tables, func(id uint64) bool { return id >= uint64(schema.FirstID) && q.judged[id] }) {
+			if q.Dropped != nil && slices.ContainsFunc(tables, func(id uint64) bool { return isUserTable(id) && q.judged[id] }) {
 				q.unchecked = true // the table was renamed, or the query has others
 			}
 		}
@@ -203,6 +214,7 @@ func (c *check) walk(t env.Task) error {
 func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 	clear(c.read)
 	got, err := q.ask(t, q.Query)
+	readBefore := q.read
 	q.read, q.missing = maps.Clone(c.read), nil
 	var e *sqlstate.Error
 	switch {
@@ -216,6 +228,7 @@ func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 		q.Err = fmt.Errorf("at the commit %s: %w", commit.Timestamp, err)
 	default:
 		q.Evaluated++
+		q.addCoverage(commit, readBefore, got)
 		q.Dropped, q.judged, q.unchecked = nil, q.read, false
 		if gave, ok := holds(got); !ok {
 			q.Broken, q.Gave, q.Changes = commit, gave, c.changes(t, q, commit)
@@ -223,11 +236,11 @@ func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 	}
 }
 
-// notYet are the errors of a query whose tables are not made yet, or are gone.
-var notYet = []sqlstate.Code{sqlstate.UndefinedTable, sqlstate.UndefinedColumn, sqlstate.InvalidSchemaName, sqlstate.UndefinedObject, sqlstate.InvalidCatalogName}
+// notYet are the errors of a query whose tables, types or functions do not exist yet, or are gone.
+var notYet = []sqlstate.Code{sqlstate.UndefinedTable, sqlstate.UndefinedColumn, sqlstate.InvalidSchemaName, sqlstate.UndefinedObject, sqlstate.InvalidCatalogName, sqlstate.UndefinedFunction}
 
 // holds reports whether all values are true, and if not, what the first row with another one has.
-func holds(r *client.Result) (gave string, ok bool) {
+func holds(r *answer) (gave string, ok bool) {
 	for i, row := range r.Values {
 		for _, v := range row {
 			if v != types.Datum(types.Bool(true)) {
@@ -238,9 +251,36 @@ func holds(r *client.Result) (gave string, ok bool) {
 	return "", true
 }
 
+// connect replaces the query's session, or keeps it if no new one can be opened.
+func (q *query) connect(t env.Task, server *conn.Server) error {
+	// Stored defaults apply only to a named user. They must neither hide rows nor cancel the query.
+	settings := append([][2]string{{"role", "none"}, {"statement_timeout", "0"}}, q.Settings...)
+	session, err := server.Open(t, conn.Options{User: schema.Root, Settings: settings})
+	if err != nil {
+		return err
+	}
+	if q.conn != nil {
+		q.conn.Close(t)
+	}
+	q.conn = session
+	return nil
+}
+
+// answer is a result that has the types of its columns even without rows.
+type answer struct {
+	client.Result
+	columns []conn.Column
+}
+
+// Columns implements conn.Sink.
+func (a *answer) Columns(columns []conn.Column) error {
+	a.columns = columns
+	return a.Result.Columns(columns)
+}
+
 // ask runs one statement.
-func (q *query) ask(t env.Task, sql string) (*client.Result, error) {
-	var out client.Result
+func (q *query) ask(t env.Task, sql string) (*answer, error) {
+	var out answer
 	err := q.conn.Query(t, sql, &out)
 	return &out, err
 }

@@ -9,6 +9,9 @@ import (
 
 // String names the commit.
 func (c *Commit) String() string {
+	if c.Timestamp == emptyDatabase {
+		return "the creation of the empty database"
+	}
 	if c.Txn == (keys.TxnID{}) {
 		return fmt.Sprintf("the commit at %s", c.Timestamp)
 	}
@@ -18,6 +21,8 @@ func (c *Commit) String() string {
 // String tells what became of the invariant.
 func (r *Result) String() string {
 	switch {
+	case r.Broken != nil && len(r.Changes) == 0:
+		return fmt.Sprintf("%s\ngives %s after %s", r.Query, r.Gave, r.Broken)
 	case r.Broken != nil:
 		return fmt.Sprintf("%s\ngives %s after %s, which wrote\n%s", r.Query, r.Gave, r.Broken, strings.Join(r.Changes, "\n"))
 	case r.Err != nil:

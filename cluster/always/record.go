@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/storage"
 	"simulacrum/sim"
 )
@@ -195,6 +196,7 @@ type Commit struct {
 	Txn       keys.TxnID // zero: it was committed in one phase, without an identity that is stored
 	At        sim.Time   // when the first replica applied a part of it, and in which event
 	Event     uint64
+	lastEvent uint64 // in which its last part was first applied
 	writes    []write
 }
 
@@ -217,6 +219,7 @@ func (r *Record) commits() []*Commit {
 		if v.event < c.Event {
 			c.At, c.Event = v.at, v.event
 		}
+		c.lastEvent = max(c.lastEvent, v.event)
 		c.writes = append(c.writes, write{k, v.value, v.exists})
 	}
 	for _, x := range r.all {
@@ -287,4 +290,25 @@ func (c *Commit) tables() []uint64 {
 	}
 	slices.SortFunc(out, cmp.Compare[uint64])
 	return slices.Compact(out)
+}
+
+// isUserTable reports whether a table is not a part of the catalog.
+func isUserTable(id uint64) bool { return id >= uint64(schema.FirstID) }
+
+// changesCatalog reports whether the commit wrote a record of the catalog.
+func (c *Commit) changesCatalog() bool {
+	return slices.ContainsFunc(c.writes, func(w write) bool {
+		return !isUserTable(table(w.key)) && slices.ContainsFunc(schema.RecordSpans(), func(s keys.Span) bool { return s.ContainsKey(w.key) })
+	})
+}
+
+// LastChange returns the timestamp of the last commit at or before limit that changed rows or the
+// catalog, or zero if there is none.
+func (r *Record) LastChange(limit hlc.Timestamp) hlc.Timestamp {
+	for _, c := range slices.Backward(r.commits()) {
+		if c.Timestamp.LessEq(limit) && (slices.ContainsFunc(c.tables(), isUserTable) || c.changesCatalog()) {
+			return c.Timestamp
+		}
+	}
+	return hlc.Timestamp{}
 }

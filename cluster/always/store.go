@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/schema"
 	"simulacrum/sim/env"
 )
 
@@ -19,18 +20,23 @@ type store struct {
 	read map[uint64]bool // tables that were read since the last query began
 	old  []kv.KeyValue   // what the last commit replaced, write by write; without a key where there was nothing
 
+	record *Record
+	// event is the last event of the run in which a write of the commits so far was applied.
+	event uint64
+
 	found []kv.KeyValue // scan's buffer, so that each result is allocated once
 }
 
 var _ kv.TxnStarter = (*store)(nil)
 
-func newStore() *store {
-	return &store{rows: btree.NewBTreeGOptions(func(a, b kv.KeyValue) bool { return a.Key.Less(b.Key) }, btree.Options{NoLocks: true}), read: map[uint64]bool{}}
+func newStore(r *Record) *store {
+	return &store{record: r, rows: btree.NewBTreeGOptions(func(a, b kv.KeyValue) bool { return a.Key.Less(b.Key) }, btree.Options{NoLocks: true}), read: map[uint64]bool{}}
 }
 
 // apply moves on to the next commit.
 func (s *store) apply(c *Commit) {
 	s.at, s.old = c.Timestamp, s.old[:0]
+	s.event = max(s.event, c.lastEvent)
 	for _, w := range c.writes {
 		row := kv.KeyValue{Key: w.key, Value: w.value, Timestamp: c.Timestamp}
 		var old kv.KeyValue
@@ -69,6 +75,12 @@ func (s *store) Send(_ env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 		case *kv.ReverseScanRequest:
 			rows, resume := s.scan(r.Span(), true, &left)
 			br.Responses = append(br.Responses, &kv.ReverseScanResponse{Rows: rows, Resume: resume})
+		case *kv.CounterRequest:
+			if r.By != 0 {
+				return kv.ErrorResponse(kv.Errorf(kv.BadRequest, "an invariant only reads, and cannot advance a sequence"))
+			}
+			s.read[table(r.Key)] = true
+			br.Responses = append(br.Responses, &kv.CounterResponse{Value: s.counter(r.Key)})
 		case *kv.EndTxnRequest:
 			br.Responses = append(br.Responses, &kv.EndTxnResponse{})
 		default:
@@ -76,6 +88,21 @@ func (s *store) Send(_ env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 		}
 	}
 	return br
+}
+
+// counter returns the stored value of a sequence, which includes the values that its leaseholder has
+// reserved. Sequences are not transactional: a commit may have an earlier timestamp than the
+// increment whose value it stores. So the value is chosen by the order of events.
+func (s *store) counter(key keys.Key) int64 {
+	newest, _ := s.rows.Get(kv.KeyValue{Key: key})
+	if x := s.record.rows[string(key)]; x != nil {
+		for _, v := range x.versions {
+			if !v.open && v.exists && v.event <= s.event && newest.Timestamp.Less(v.ts) {
+				newest = kv.KeyValue{Value: v.value, Timestamp: v.ts}
+			}
+		}
+	}
+	return schema.Count(newest.Value)
 }
 
 // limits are what scans of a batch may still return; 0: no limit.
@@ -134,8 +161,8 @@ type reader struct {
 }
 
 var (
-	_ kv.TxnSender = (*reader)(nil)
-	_ kv.Stepper   = (*reader)(nil)
+	_ kv.TxnSender   = (*reader)(nil)
+	_ kv.Snapshotter = (*reader)(nil)
 )
 
 // Txn implements kv.TxnSender.
@@ -157,6 +184,12 @@ func (r *reader) SetPriority(int32) {}
 
 // Step implements kv.Stepper.
 func (r *reader) Step() {}
+
+// Snapshot implements kv.Snapshotter, which cursors need. Without writes all steps are the same.
+func (r *reader) Snapshot() int32 { return 1 }
+
+// SaveStep lets a function run statements inside the query: see kv.TxnHandle.SaveStep.
+func (r *reader) SaveStep() (restore func()) { return func() {} }
 
 // FixTimestamp implements kv.TxnSender.
 func (r *reader) FixTimestamp(_ env.Task, ts hlc.Timestamp) *kv.Error {

@@ -14,7 +14,7 @@ func TestTransactionsAtOneTimestampFormOneState(t *testing.T) {
 	r := NewRecord(nil)
 	r.row(keys.Key("west")).versions = []version{{ts: tie, exists: true, by: keys.TxnID{2}, event: 20}}
 	r.row(keys.Key("east")).versions = []version{{ts: first, exists: true, event: 10}, {ts: tie, by: keys.TxnID{1}, event: 30}}
-	commits, s := r.commits(), newStore()
+	commits, s := r.commits(), newStore(nil)
 	if len(commits) != 2 {
 		t.Fatalf("%d states, want 2", len(commits))
 	}

@@ -31,7 +31,7 @@ func (r *Record) Answer(questions []*WhatIf) error {
 	if len(questions) == 0 || r.err != nil {
 		return r.err
 	}
-	c := &check{store: newStore(), clock: r.ClientClock, commits: r.commits(), limit: Limit}
+	c := &check{store: newStore(r), clock: r.ClientClock, commits: r.commits(), limit: Limit}
 	questions = slices.SortedStableFunc(slices.Values(questions), func(a, b *WhatIf) int { return a.Snapshot.Compare(b.Snapshot) })
 	return c.withServer(func(t env.Task, server *conn.Server) error {
 		later := c.commits
