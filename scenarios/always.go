@@ -7,10 +7,10 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/checker"
-	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/cluster/always"
 	"simulacrum/db/store"
+	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/alwayscheck"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads/driver"
@@ -44,12 +44,8 @@ func (s *Scenario) validateAlways() (toml.Key, error) {
 // invariants returns the queries of always, at the top of the file and in [checks].
 func (s *Scenario) invariants() []string { return slices.Concat(s.Always, s.Checks.Always) }
 
-// invariants returns those of the scenario and of its workload. Those of pgbench scripts start when
-// the schema is loaded, which only simulated gateways report.
+// invariants returns those of the scenario, followed by those of its workload.
 func (x *run) invariants() []string {
-	if x.opt.hosts != nil && x.Scenario.Workload.Pgbench != nil {
-		return nil
-	}
 	if w, ok := x.workload.(driver.Isolated); ok {
 		return append(x.Scenario.invariants(), w.Invariants()...)
 	}
@@ -73,10 +69,16 @@ func (x *run) keep(cfg *cluster.Config) {
 	}
 }
 
-// always returns the verdict on the invariants.
-func (x *run) always(h *history.History) checker.Verdict {
-	return alwayscheck.Check{
+// always returns the verdict on the invariants, and records the evidence for those of the scenario.
+func (x *run) always(r *Result) checker.Verdict {
+	faulted := slices.ContainsFunc(r.Faults, func(f nemesis.Report) bool { return f.Count > 0 }) ||
+		slices.ContainsFunc(r.Injections, func(in *Injection) bool { return in.At > 0 })
+	v, evidence := alwayscheck.Check{
 		Queries: x.invariants(), Settings: x.Scenario.SessionDefaults(), Record: x.record,
-		Workload: x.workload, History: h, Txns: x.programs, Races: x.races,
+		Workload: x.workload, Faulted: faulted, History: r.History, Txns: x.programs, Races: x.races,
 	}.Verdict()
+	for i, query := range x.Scenario.invariants() {
+		r.outcome.Record(invariantObligation(query), evidence[i])
+	}
+	return v
 }

@@ -110,7 +110,7 @@ func BenchmarkCheckedTransactions(b *testing.B) {
 
 func transactionLoop(s *Scenario) {
 	closedLoop(s)
-	s.Workload.Keys, s.Workload.Hot, s.Workload.HotPercent = 600, -1, 0
+	s.Workload.Keys, s.Workload.Hot = 600, 0
 	s.Workload.Txn = Txn{Ops: 5, Read: 50, Write: 50, PerKey: 48}
 }
 

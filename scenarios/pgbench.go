@@ -182,12 +182,16 @@ func (x *run) attachPgbench() {
 	if !ok {
 		return
 	}
-	x.scripts = scripts.NewConnector(x.Scenario.SessionDefaults(), x.Scenario.Dialect != DialectCockroach)
+	x.scripts = scripts.NewConnector(x.Scenario.SessionDefaults(), x.Scenario.speaksPostgres())
+	storesDefaults := scripts.MayStoreDefaults(string(x.Scenario.Workload.Pgbench.SchemaText))
+	connect := func(t env.Task, c *driver.Client) (pgbench.Conn, error) {
+		// The loader cannot log in: after a fault it may have dropped the database.
+		_, loaded := w.Loaded()
+		x.scripts.LogIn = loaded && storesDefaults
+		return x.scripts.Connect(t, x.sessions[c.Name()])
+	}
 	w.Attach(pgbench.Cluster{
-		Connect: func(t env.Task, c *driver.Client) (pgbench.Conn, error) {
-			return x.scripts.Connect(t, x.sessions[c.Name()])
-		},
-		Clients: clientNames(x.Topology), Seed: x.Seed, Timeout: time.Duration(x.Scenario.Workload.Timeout),
+		Connect: connect, Clients: clientNames(x.Topology), Seed: x.Seed, Timeout: time.Duration(x.Scenario.Workload.Timeout),
 		OpenReference: x.openScriptReference,
 	})
 }

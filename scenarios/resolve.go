@@ -91,11 +91,31 @@ func (s *Scenario) model() nemesis.Model {
 	return m
 }
 
-// Resolve makes every draw of a run. knobs and probes are all that the database has. The error is a
-// *NameError: an unknown knob or probe, or a knob's value out of bounds.
+// Resolve makes every draw of a run. knobs and probes are all that the database has.
+//
+// The scenario is validated like a file. Unless the caller has changed Faults.To, the fault window
+// follows a shorter duration and grows to cover new faults, as with -duration and -plan. Resolve does
+// not change s: the result has the scenario as it runs, with its warnings. For an unknown knob or
+// probe, or a knob's value out of bounds, the error is a *NameError.
 func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
+	s = s.completeEdits()
+	if err := s.validate(); err != nil {
+		return nil, err
+	}
+	return s.resolve(seed, knobs, probes)
+}
+
+// resolve is Resolve for a complete and valid scenario.
+func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (*Resolved, error) {
+	stopsEarly := s.Pace.StopEarly
 	c := s.Spec().Resolve(seed, namespace)
 	s = FromSpec(c.Scenario)
+	if s.SLO != nil { // objectives are shares of the whole duration
+		s.Pace.StopEarly = false
+		if stopsEarly {
+			c.Scenario.Warn("pace.stop-early has no effect with [slo], whose objectives cover the whole duration")
+		}
+	}
 	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
 		return nil, err
 	}

@@ -117,6 +117,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	if r.replay != nil {
 		all = append(all, external.ReplayVerdict(r.replay))
 	}
+	x.recordEvidence(r, all)
 	return all
 }
 
@@ -132,7 +133,7 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 	}
 	all = append(all, x.domiciled()...)
 	if len(x.invariants()) > 0 {
-		v := x.always(r.History)
+		v := x.always(r)
 		if v.Valid == checker.Unknown { // its tables may not exist yet
 			v.Valid, v.Unjudged = checker.OK, true
 		}
@@ -207,7 +208,7 @@ func (x *run) judge(r *Result) []checker.Verdict {
 	}
 	all = append(all, x.domiciled()...)
 	if len(x.invariants()) > 0 {
-		all = append(all, x.always(r.History))
+		all = append(all, x.always(r))
 	}
 	all = append(all, x.topologyVerdicts(r)...)
 	if x.programs != nil {

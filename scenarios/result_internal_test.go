@@ -62,9 +62,9 @@ func TestMisplacedTowardsTheEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Checks.Placement = Duration(25 * time.Second)
 	s.Knobs.Set = map[string]Setting{"allocator.interval": {Time: true}} // or it would undo the move
 	x := laidOut(t, s, Options{})
+	x.Placement = 25 * time.Second // a scenario may have no such bound without the allocator
 	x.sim.Schedule(25*time.Second, "a copy moves", func() {
 		// Whoever leaves, it is not the last.
 		d := x.watch.Ranges()[3]

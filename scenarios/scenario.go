@@ -64,6 +64,8 @@ type Scenario struct {
 
 	// Application holds the programs that use the database; nil: there are none.
 	Application harness.Application `toml:"-"`
+
+	loaded loadedFaults
 }
 
 // Topology is who stands where, and how the data is cut and copied.
@@ -185,7 +187,7 @@ type Checks struct {
 func Default() *Scenario {
 	p := workloads.Defaults()
 	m := p.Mix
-	return &Scenario{
+	s := &Scenario{
 		Duration: Duration(60 * time.Second), Settle: Duration(60 * time.Second),
 		Topology: Topology{Ranges: 12, Replicas: 3},
 		Workload: Workload{Name: "mixed", Keys: p.Keys, Counters: p.Counters, Hot: p.Hot, HotPercent: p.HotPercent, Think: Duration(p.Think),
@@ -197,9 +199,12 @@ func Default() *Scenario {
 		Disk:   Disk{Profile: "nvme"},
 		Knobs:  Knobs{Set: map[string]Setting{}},
 	}
+	s.loaded = loadedFrom(s.Spec())
+	return s
 }
 
-// OneRegion is the scenario with as many nodes in one region and zone instead of its own topology, and without its plan of faults, which names that.
+// OneRegion returns the scenario with the given number of nodes in one region and zone. It drops
+// the plan, the clock offsets and the round trips, which refer to the old topology.
 func (s *Scenario) OneRegion(nodes int) *Scenario {
 	one, replicas := *s, 3
 	if nodes < 3 { // two voters are no valid placement
@@ -207,6 +212,7 @@ func (s *Scenario) OneRegion(nodes int) *Scenario {
 	}
 	one.Topology = Topology{Ranges: s.Topology.Ranges, Replicas: replicas, Regions: []Region{{Name: "us-east", Zones: []string{"a"}, Nodes: nodes, Clients: 1}}}
 	one.Faults.Plan, one.Clocks.Offsets, one.Vary.Variation = []string{}, nil, spec.Variation{}
+	one.Network.RoundTrips, one.Faults.Original = nil, nil
 	return &one
 }
 
@@ -255,9 +261,14 @@ const (
 	DialectCockroach = "cockroachdb"
 )
 
+// speaksPostgres reports whether the user's SQL has the PostgreSQL dialect.
+func (s *Scenario) speaksPostgres() bool {
+	return s.Dialect == DialectPostgres || s.Dialect == "" && s.Workload.Name == pgbench.Name
+}
+
 // SessionDefaults returns the session variables for the SQL that the scenario's user has written.
 func (s *Scenario) SessionDefaults() [][2]string {
-	if s.Dialect == DialectPostgres || s.Dialect == "" && s.Workload.Name == pgbench.Name {
+	if s.speaksPostgres() {
 		return [][2]string{{"dialect", DialectPostgres}}
 	}
 	return nil

@@ -89,7 +89,7 @@ func FromSpec(s *spec.Scenario) *Scenario {
 		Checks: Checks{Liveness: s.Checks.Liveness, Placement: c.Placement, Invariants: c.Invariants, Programs: c.Programs, Events: c.Events, Always: c.Always},
 		Faults: s.Faults, Clocks: s.Clocks, Disk: s.Disk, Network: s.Network, Knobs: s.Knobs, SLO: s.SLO, Require: s.Require, Hardware: s.Hardware,
 		Pace: own.pace(), Vary: Variation{Variation: s.Vary, Pace: own.Draws.Pace, Tail: own.Draws.Tail},
-		Application: spec.SectionOf[harness.Application](s), Warnings: s.Warnings,
+		Application: spec.SectionOf[harness.Application](s), Warnings: s.Warnings, loaded: loadedFrom(s),
 	}
 }
 

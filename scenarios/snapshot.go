@@ -75,7 +75,7 @@ func (x *run) awaitRecovery() {
 }
 
 // checkTables checks indexes and constraints, and takes the snapshot that the options ask for.
-func (x *run) checkTables(s *cluster.Session) {
+func (x *run) checkTables(s *cluster.Session, options tablecheck.Options) {
 	source := snapshots.Source{Life: x.life, Session: s, Record: x.record}
 	if x.opt.Snapshot != nil {
 		x.rechecked = source.Recheck(x.opt.Snapshot)
@@ -83,7 +83,7 @@ func (x *run) checkTables(s *cluster.Session) {
 	if x.rechecked != nil {
 		return
 	}
-	x.indexes = tablecheck.Run(x.life, s, clientsEnd)
+	x.indexes = tablecheck.Run(x.life, s, options)
 	switch {
 	case x.opt.OnSnapshot == nil:
 	case x.watch == nil:

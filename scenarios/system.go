@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"simulacrum/cluster"
@@ -28,7 +29,7 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 	if err := d.linkOldBuild(own, q.From); err != nil {
 		return nil, err
 	}
-	r, err := own.Resolve(q.Seed, server.Knobs(), server.Probes())
+	r, err := own.resolve(q.Seed, server.Knobs(), server.Probes())
 	if err != nil {
 		return nil, err
 	}
@@ -37,7 +38,9 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 	}
 	opt, record := Options{Reference: q.Reference}, r.Scenario.Outside
 	if q.Real {
-		return r.realSetup(d.Hosts, opt)
+		// A stored run of a built-in scenario has its name and a seed.
+		builtIn := slices.Contains(List(), s.Name) && (q.Scenario == s.Name || s.Seed != 0)
+		return r.realSetup(d.Hosts, opt, builtIn)
 	}
 	if app := r.Scenario.Application; app != nil {
 		setup := r.setup(opt)
@@ -86,7 +89,11 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 }
 
 // Run makes a run and judges it. It is a function of its arguments; the caller measures wall time.
+// It returns an error if r has been changed into an invalid run.
 func Run(r *Resolved, opt Options) (*Result, error) {
+	if err := r.validate(); err != nil {
+		return nil, err
+	}
 	o, err := harness.Execute(r.setup(opt), opt.common())
 	if err != nil {
 		return nil, err

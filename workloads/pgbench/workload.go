@@ -172,18 +172,29 @@ func (w *Workload) Universe() []string { return []string{historyKey} }
 // Loaded reports whether the schema has been loaded, and returns the timestamp of its last commit.
 func (w *Workload) Loaded() (history.Timestamp, bool) { return w.loadedAt, w.ready }
 
+// Completed returns how often the script with the given index has run to its end.
+func (w *Workload) Completed(script int) int { return w.completed[script] }
+
 // Retries returns how often a script was run again after a serialization failure or a deadlock.
 func (w *Workload) Retries() int { return w.retries }
 
+// ExpectedScripts returns the indexes of the scripts that a run must complete: those of the schedule,
+// or without one, those that have a weight.
+func ExpectedScripts(o *driver.Pgbench) (indexes []int) {
+	for i, s := range o.Scripts {
+		scheduled := slices.ContainsFunc(o.Schedule, func(start driver.ScriptStart) bool { return start.Script == s.Name })
+		if scheduled || o.Schedule == nil && s.Weight > 0 {
+			indexes = append(indexes, i)
+		}
+	}
+	return indexes
+}
+
 // neverCompleted returns the name of a script that should have completed and has not, or "".
 func (w *Workload) neverCompleted() string {
-	for i, s := range w.Pgbench.Scripts {
-		expected := s.Weight > 0
-		if schedule := w.Pgbench.Schedule; schedule != nil {
-			expected = slices.ContainsFunc(schedule, func(start driver.ScriptStart) bool { return start.Script == s.Name })
-		}
-		if expected && w.completed[i] == 0 {
-			return s.Name
+	for _, i := range ExpectedScripts(w.Pgbench) {
+		if w.completed[i] == 0 {
+			return w.Pgbench.Scripts[i].Name
 		}
 	}
 	return ""

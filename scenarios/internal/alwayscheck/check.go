@@ -3,6 +3,7 @@ package alwayscheck
 import (
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"simulacrum/checker"
@@ -12,6 +13,7 @@ import (
 	"simulacrum/scenarios/internal/racesearch"
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/sim"
+	runs "simulacrum/simtest/run"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/pgbench"
 )
@@ -22,6 +24,7 @@ type Check struct {
 	Settings [][2]string // the session variables of the queries
 	Record   *always.Record
 	Workload driver.Workload
+	Faulted  bool // some fault has happened
 	History  *history.History
 	Txns     *txnwatch.Recorder // may be nil
 	Races    *racesearch.Search // may be nil
@@ -32,19 +35,19 @@ type speaker interface {
 	Statements(commit history.Timestamp) []string
 }
 
-// Verdict checks the invariants at every commit, and reports the first one that was broken.
-func (x Check) Verdict() checker.Verdict {
-	v := checker.Verdict{Check: "always", Valid: checker.OK}
+// Verdict checks the invariants at every commit, and reports the first one that was broken. It also
+// returns the evidence for each query.
+func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
+	v = checker.Verdict{Check: "always", Valid: checker.OK}
 	var since hlc.Timestamp
 	if w, ok := x.Workload.(*pgbench.Workload); ok { // invariants need not hold while the schema is loaded
 		loaded, ok := w.Loaded()
 		if !ok {
 			v.Unjudged, v.Summary = true, "the schema was not loaded"
-			return v
+			return v, slices.Repeat([]runs.Evidence{runs.Unmet(v.Summary, "let the run last longer")}, len(x.Queries))
 		}
-		loaded = x.Txns.LastChange(loaded)
-		if !loaded.IsZero() {
-			since = hlc.Timestamp{Wall: loaded.Wall, Logical: loaded.Logical}.Prev()
+		if last := x.Record.LastChange(hlc.Timestamp{Wall: loaded.Wall, Logical: loaded.Logical}); !last.IsEmpty() {
+			since = last.Prev()
 		}
 	}
 	var all []always.Invariant
@@ -52,7 +55,10 @@ func (x Check) Verdict() checker.Verdict {
 		all = append(all, always.Invariant{Query: q, Since: since, Settings: x.Settings})
 	}
 	commits, evaluated, dropped := 0, 0, ""
+	var changes []string
 	for _, r := range x.Record.Check(all) {
+		evidence = append(evidence, x.evidence(r))
+		changes = append(changes, strconv.Itoa(r.Changed))
 		commits = max(commits, r.Commits)
 		evaluated = evaluated + r.Evaluated
 		switch {
@@ -62,7 +68,12 @@ func (x Check) Verdict() checker.Verdict {
 				v.Summary = fmt.Sprintf("broken at %s by %s: %s", r.Broken.At, r.Broken, r.Query)
 			}
 			v.Valid = checker.Violation
-			v.Details = append(v.Details, strings.Join(slices.Concat([]string{r.String()}, x.describeWriter(r.Broken), x.Races.Blame(historyTS(r.Broken.Timestamp))), "\n"))
+			race := x.Races.Blame(historyTS(r.Broken.Timestamp))
+			lines := slices.Concat([]string{r.String()}, x.describeWriter(r.Broken), race)
+			if r.ReadsSequence {
+				lines = append(lines, "In an invariant, the last_value of a sequence includes numbers that are reserved and not used yet.")
+			}
+			v.Details = append(v.Details, strings.Join(lines, "\n"))
 		case r.Err != nil && v.Valid == checker.OK:
 			v.Valid = checker.Unknown
 			v.Summary = fmt.Sprintf("not judged to the end: %s: %v", r.Query, r.Err)
@@ -72,9 +83,34 @@ func (x Check) Verdict() checker.Verdict {
 	}
 	v.Counts = []checker.Count{{Name: "commits", N: int64(commits)}, {Name: "evaluations", N: int64(evaluated)}}
 	if v.Valid == checker.OK {
-		v.Summary = fmt.Sprintf("%s held at each of %d commits", checker.Plural(len(all), "invariant"), commits) + dropped
+		v.Summary = fmt.Sprintf("%s held at each of %d commits (commits that changed the tables of each: %s)", checker.Plural(len(all), "invariant"), commits, strings.Join(changes, ", ")) + dropped
+		v.Unjudged = !slices.ContainsFunc(evidence, func(e runs.Evidence) bool { return e.Status == runs.StatusMet })
 	}
-	return v
+	return v, evidence
+}
+
+// evidence returns whether the run could have broken an invariant.
+func (x Check) evidence(r *always.Result) runs.Evidence {
+	const unchanged, addWrites = "no commit changed the tables that it reads", "add statements that write to them, or remove it"
+	var e runs.Evidence
+	switch {
+	case r.Broken != nil:
+		e = runs.Met(fmt.Sprintf("broken at %s", r.Broken.At))
+	case r.Err != nil:
+		e = runs.Evidence{Status: runs.StatusUnknown, Text: r.Err.Error(), Remedy: "correct the query"}
+	case !r.ReadsData:
+		e = runs.Unmet("its result depends on no table", "query the tables that the clients write")
+	case r.Changed == 0 && x.Faulted: // a fault may have stopped the writers
+		e = runs.NotThisRun(unchanged, addWrites)
+	case r.Changed == 0:
+		e = runs.Unmet(unchanged, addWrites)
+	case r.NoRows: // whether a row qualifies may depend on the seed
+		e = runs.NotThisRun("it never returned a row, so its condition was never computed", "correct its WHERE clause, or write SELECT false if any row is a violation")
+	default:
+		e = runs.Met(fmt.Sprintf("held after %s that changed its tables", checker.Plural(r.Changed, "commit")))
+	}
+	e.Check = "always"
+	return e
 }
 
 // describeWriter returns the operation that made a commit, and its statements.

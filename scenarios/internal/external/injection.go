@@ -7,13 +7,16 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/report"
 	"simulacrum/db/sql/conn"
 	"simulacrum/scenarios/internal/txnlog"
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // Injection is a fault that was requested for a statement, commit or connection of an outside
@@ -151,4 +154,16 @@ func ReportRows(all []*Injection) (rows []report.Fault) {
 		rows = append(rows, row)
 	}
 	return rows
+}
+
+// RecordEvidence records what became of the injections. They are not in the scenario, and whether
+// one is reached depends on the program.
+func RecordEvidence(o *harness.Outcome, all []*Injection) {
+	for _, in := range reportedInjections(all) {
+		e := runs.Met(fmt.Sprintf("%s at %s", checker.Plural(int(in.Effects), "connection"), in.At))
+		if why := in.whyNoEffect(); why != "" {
+			e = runs.NotThisRun(why, "aim it at a statement or commit that the program makes")
+		}
+		o.Record(spec.Obligation{Kind: "injection", Name: in.Fault.String()}, e)
+	}
 }

@@ -2,12 +2,14 @@ package scripts
 
 import (
 	"fmt"
+	"regexp"
 	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/scenarios/internal/txnwatch"
@@ -18,6 +20,9 @@ import (
 
 // Connector opens the connections of one run's scripts.
 type Connector struct {
+	// LogIn makes new sessions apply the defaults that ALTER DATABASE and ALTER ROLE have stored.
+	LogIn bool
+
 	settings [][2]string
 	format   types.Format
 	// unclaimed holds the followers of connections that Connect has yet to return. Looked up only.
@@ -33,13 +38,27 @@ func NewConnector(settings [][2]string, postgres bool) *Connector {
 	return c
 }
 
+var alterDefaults = regexp.MustCompile(`(?i)\bALTER\s+(DATABASE|ROLE|USER)\b`)
+
+// MayStoreDefaults reports whether a schema needs Connector.LogIn, which costs each connection a
+// read of the catalog.
+func MayStoreDefaults(schema string) bool { return alterDefaults.MatchString(schema) }
+
+func (c *Connector) options() conn.Options {
+	o := conn.Options{Settings: c.settings}
+	if c.LogIn {
+		o.User = schema.Root
+	}
+	return o
+}
+
 // Offer passes on the follower of a new connection, in case the connection is that of a script.
 // The gateway creates the follower before the client learns the connection's name.
 func (c *Connector) Offer(name string, f *txnwatch.Follower) { c.unclaimed[name] = f }
 
 // Connect opens a connection from a client's session.
 func (c *Connector) Connect(t env.Task, s *cluster.Session) (pgbench.Conn, error) {
-	sqlConn, err := s.SQL(t, conn.Options{Settings: c.settings})
+	sqlConn, err := s.SQL(t, c.options())
 	if err != nil {
 		return nil, err
 	}

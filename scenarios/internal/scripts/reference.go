@@ -2,6 +2,7 @@ package scripts
 
 import (
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -19,17 +20,17 @@ import (
 
 // scriptReference implements pgbench.Reference, in a simulation of its own.
 type scriptReference struct {
-	sim      *sim.Sim
-	cluster  *cluster.Cluster
-	stop     func()
-	settings [][2]string
-	format   *types.Format
+	sim     *sim.Sim
+	cluster *cluster.Cluster
+	stop    func()
+	options conn.Options
+	format  *types.Format
 }
 
 // OpenReference waits until a new cluster serves, and returns it as a reference. stop ends its
 // simulation, and is also called on an error.
 func (c *Connector) OpenReference(s *sim.Sim, nodes *cluster.Cluster, stop func()) (pgbench.Reference, error) {
-	r := &scriptReference{sim: s, cluster: nodes, stop: stop, settings: c.settings, format: &c.format}
+	r := &scriptReference{sim: s, cluster: nodes, stop: stop, options: c.options(), format: &c.format}
 	if err := r.runUntil(nodes.Ready); err != nil {
 		stop()
 		return nil, err
@@ -46,8 +47,11 @@ const referenceLimit = 5 * time.Minute
 func (r *scriptReference) runUntil(done func() bool) error {
 	for limit := r.sim.Now().Add(referenceLimit); !done(); {
 		stepped := r.sim.Step()
-		if !stepped || r.sim.Now() > limit || len(r.sim.Findings()) > 0 {
-			return errors.New("the reference cluster has failed")
+		if found := r.sim.Findings(); len(found) > 0 {
+			return fmt.Errorf("the reference cluster has failed: %s", found[0])
+		}
+		if !stepped || r.sim.Halted() || r.sim.Now() > limit {
+			return errors.New("the reference cluster does not answer")
 		}
 	}
 	return nil
@@ -67,7 +71,7 @@ func (r *scriptReference) call(fn func(env.Task) error) error {
 func (r *scriptReference) Connect() (pgbench.ReferenceConn, error) {
 	c := &referenceConn{reference: r}
 	err := r.call(func(t env.Task) (err error) {
-		c.conn, err = r.cluster.Nodes()[0].Server().SQL().Open(t, conn.Options{Settings: r.settings})
+		c.conn, err = r.cluster.Nodes()[0].Server().SQL().Open(t, r.options)
 		return err
 	})
 	return c, err

@@ -20,6 +20,7 @@ import (
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/store"
+	"simulacrum/scenarios/internal/tablecheck"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 )
@@ -46,7 +47,7 @@ func (src Source) Take(ranges []*kv.RangeDescriptor, layout *placement.Layout, q
 	s := &fixture.Snapshot{Format: fixture.SnapshotFormat, Placement: layout.String()}
 	for _, query := range queries {
 		ids := tablesReadBy(query, tables)
-		if len(ids) == 0 {
+		if len(ids) == 0 && query != tablecheck.NotRepeatable {
 			return nil, fmt.Errorf("cannot find the tables of the check %s", query)
 		}
 		s.Checks = append(s.Checks, fixture.Check{Query: query, Tables: ids})
@@ -88,6 +89,9 @@ func (src Source) Recheck(s *fixture.Snapshot) []checker.Verdict {
 	}
 	var queries []string
 	for _, c := range s.Checks {
+		if c.Query == tablecheck.NotRepeatable {
+			return nil
+		}
 		if slices.ContainsFunc(c.Tables, func(id uint64) bool { return written[id] }) {
 			queries = append(queries, c.Query)
 		}

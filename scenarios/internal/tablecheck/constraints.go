@@ -17,8 +17,9 @@ import (
 type constraint struct {
 	kind, table, name string
 	columns           []string // of the table, quoted
-	parent            string   // of a foreign key, and the columns there
+	parent            string   // the FROM item that a foreign key references, and the columns there
 	references        []string
+	partitioned       bool   // the parent is
 	full              bool   // MATCH FULL
 	where             string // the condition of CHECK, or of a partial index
 	definition        string // as pg_get_constraintdef returns it
@@ -36,22 +37,23 @@ const (
 // listConstraints has a row for each column of each constraint that all rows must fulfil. Unique indexes are among them. Primary keys are
 // not looked at: two rows with one key would be one row. The hidden column of an indexed expression is no attribute: its index names it.
 // The key of that index may begin with a region column that the constraint does not list.
-const listConstraints = `SELECT con.contype::STRING, c.relname, con.conname, COALESCE(ca.attname::STRING, (SELECT s.column_name::STRING
-    FROM information_schema.statistics AS s WHERE s.table_name = c.relname AND s.index_name = con.conname AND s.seq_in_index = k.n - cardinality(con.conkey) +
-      (SELECT count(*) FROM information_schema.statistics AS o WHERE o.table_name = c.relname AND o.index_name = con.conname AND o.storing = 'NO' AND o.implicit = 'NO'))),
+const listConstraints = `SELECT con.contype::STRING, c.name, con.conname, COALESCE(ca.attname::STRING, (SELECT s.column_name::STRING
+    FROM information_schema.statistics AS s WHERE s.table_schema = c.nspname AND s.table_name = c.relname AND s.index_name = con.conname AND s.seq_in_index = k.n - cardinality(con.conkey) +
+      (SELECT count(*) FROM information_schema.statistics AS o WHERE o.table_schema = c.nspname AND o.table_name = c.relname AND o.index_name = con.conname AND o.storing = 'NO' AND o.implicit = 'NO'))),
   (SELECT quote_ident(n.nspname) FROM pg_namespace AS n WHERE n.oid = p.relnamespace) || '.' || quote_ident(p.relname), pa.attname, pg_get_constraintdef(con.oid),
-  (SELECT pg_get_expr(x.indpred, x.indrelid) FROM pg_index AS x JOIN pg_class AS i ON i.oid = x.indexrelid WHERE i.relname = con.conname AND x.indrelid = con.conrelid)
-FROM pg_constraint AS con JOIN pg_class AS c ON c.oid = con.conrelid
+  (SELECT pg_get_expr(x.indpred, x.indrelid) FROM pg_index AS x JOIN pg_class AS i ON i.oid = x.indexrelid WHERE i.relname = con.conname AND x.indrelid = con.conrelid),
+  p.relkind = 'p'
+FROM pg_constraint AS con JOIN checked AS c ON c.oid = con.conrelid
 CROSS JOIN LATERAL unnest(con.conkey, con.confkey) WITH ORDINALITY AS k(child, parent, n)
 LEFT JOIN pg_attribute AS ca ON ca.attrelid = con.conrelid AND ca.attnum = k.child
 LEFT JOIN pg_class AS p ON p.oid = con.confrelid
 LEFT JOIN pg_attribute AS pa ON pa.attrelid = con.confrelid AND pa.attnum = k.parent
-WHERE c.relnamespace = 'public'::REGNAMESPACE AND con.convalidated AND con.contype <> 'p'
-ORDER BY c.relname, con.conname, k.n`
+WHERE con.convalidated AND con.contype IN ('c', 'f', 'u', 'x')
+ORDER BY c.name, con.conname, k.n`
 
-const listNotNull = `SELECT 'n', c.relname, a.attname, a.attname, NULL::STRING, NULL::STRING, '', NULL::STRING
-FROM pg_attribute AS a JOIN pg_class AS c ON c.oid = a.attrelid
-WHERE a.attnotnull AND a.attnum > 0 AND c.relkind = 'r' AND c.relnamespace = 'public'::REGNAMESPACE ORDER BY c.relname, a.attnum`
+const listNotNull = `SELECT 'n', c.name, a.attname, a.attname, NULL::STRING, NULL::STRING, '', NULL::STRING
+FROM pg_attribute AS a JOIN checked AS c ON c.oid = a.attrelid
+WHERE a.attnotnull AND a.attnum > 0 ORDER BY c.name, a.attnum`
 
 // quoteName returns the identifier for a name that the catalog has returned.
 func quoteName(d types.Datum) string { return tree.Quote(types.TextOf(d)) }
@@ -60,11 +62,11 @@ func quoteName(d types.Datum) string { return tree.Quote(types.TextOf(d)) }
 func constraintsOf(rows [][]types.Datum) []*constraint {
 	var all []*constraint
 	for _, r := range rows {
-		kind, table, name := types.TextOf(r[0]), quoteName(r[1]), types.TextOf(r[2])
+		kind, table, name := types.TextOf(r[0]), types.TextOf(r[1]), types.TextOf(r[2])
 		if n := len(all); n == 0 || all[n-1].kind != kind || all[n-1].table != table || all[n-1].name != name {
 			c := &constraint{kind: kind, table: table, name: name, definition: types.TextOf(r[6]), where: types.TextOf(r[7]), full: strings.Contains(types.TextOf(r[6]), " MATCH FULL")}
 			if kind == checkKind {
-				c.where = strings.TrimPrefix(types.TextOf(r[6]), "CHECK ")
+				c.where = strings.TrimSuffix(strings.TrimPrefix(c.definition, "CHECK "), " NO INHERIT")
 			}
 			all = append(all, c)
 		}
@@ -74,6 +76,11 @@ func constraintsOf(rows [][]types.Datum) []*constraint {
 		}
 		if r[4] != nil {
 			c.parent = types.TextOf(r[4])
+			// A key may refer to the rows of partitions, but not to those of inheriting tables.
+			c.partitioned = r[8] == types.Datum(types.Bool(true))
+			if !c.partitioned {
+				c.parent = "ONLY " + c.parent + "@primary"
+			}
 			c.references = append(c.references, quoteName(r[5]))
 		}
 	}
@@ -83,7 +90,7 @@ func constraintsOf(rows [][]types.Datum) []*constraint {
 
 // violations returns the query for some rows that violate a constraint other than EXCLUDE.
 func (c *constraint) violations() string {
-	from, list := " FROM "+c.table+"@primary AS t", strings.Join(c.columns, ", ")
+	from, list := " FROM ONLY "+c.table+"@primary AS t", strings.Join(c.columns, ", ")
 	each := func(format, sep string) string {
 		var out []string
 		for i, col := range c.columns {
@@ -107,7 +114,7 @@ func (c *constraint) violations() string {
 		}
 		return "SELECT " + list + ", count(*)" + from + " WHERE " + where + " GROUP BY " + list + " HAVING count(*) > 1 LIMIT 3"
 	}
-	missing := each("COL IS NOT NULL", " AND ") + " AND NOT EXISTS (SELECT 1 FROM " + c.parent + "@primary AS p WHERE " + each("REF = COL", " AND ") + ")"
+	missing := each("COL IS NOT NULL", " AND ") + " AND NOT EXISTS (SELECT 1 FROM " + c.parent + " AS p WHERE " + each("REF = COL", " AND ") + ")"
 	if c.full && len(c.columns) > 1 {
 		missing += " OR (" + each("COL IS NULL", " OR ") + ") AND (" + each("COL IS NOT NULL", " OR ") + ")"
 	}
@@ -141,14 +148,14 @@ func (c *constraint) query() (string, error) {
 		keys += fmt.Sprintf(", %s AS k%d", key, i)
 		conflict += fmt.Sprintf(" AND a.k%d %s b.k%[1]d", i, e.Operator)
 	}
-	return fmt.Sprintf("WITH r AS MATERIALIZED (SELECT row_number() OVER () AS n%s FROM %s@primary WHERE %s) SELECT * FROM r AS a, r AS b WHERE a.n < b.n%s LIMIT 3",
+	return fmt.Sprintf("WITH r AS MATERIALIZED (SELECT row_number() OVER () AS n%s FROM ONLY %s@primary WHERE %s) SELECT * FROM r AS a, r AS b WHERE a.n < b.n%s LIMIT 3",
 		keys, c.table, cmp.Or(c.where, "true"), conflict), nil
 }
 
 // checkConstraints returns the number of constraints, and describes rows that violate them.
 func checkConstraints(t env.Task, db *comparisons) (n int, wrong []string, err error) {
 	for _, list := range []string{listConstraints, listNotNull} {
-		rows, err := db.Exec(t, list)
+		rows, err := db.Exec(t, db.Scope.withTables(list))
 		if err != nil {
 			return n, nil, err
 		}
@@ -162,6 +169,7 @@ func checkConstraints(t env.Task, db *comparisons) (n int, wrong []string, err e
 				return n, nil, fmt.Errorf("%s: %w", query, err)
 			}
 			n++
+			db.unrepeatable = db.unrepeatable || c.partitioned
 			for _, row := range rows {
 				wrong = append(wrong, fmt.Sprintf("%s of %s is violated by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
 			}

@@ -30,8 +30,8 @@ func TestBrokenConstraintsAreFound(t *testing.T) {
 		CREATE TABLE good (id INT PRIMARY KEY, a INT NOT NULL, b INT, c INT, d INT, CHECK (c < 10), FOREIGN KEY (a, b) REFERENCES p, FOREIGN KEY (b, c) REFERENCES p MATCH FULL,
 			UNIQUE (c), UNIQUE WITHOUT INDEX (d), CONSTRAINT high UNIQUE WITHOUT INDEX (a) WHERE id > 10, UNIQUE INDEX partly (a) WHERE d > 5);
 		CREATE TABLE bad (id INT PRIMARY KEY, a INT, b INT, c INT, d INT)`)
-	all := append(constraintsOf(ask(listConstraints).Values), constraintsOf(ask(listNotNull).Values)...)
-	all = slices.DeleteFunc(all, func(c *constraint) bool { return c.table != "good" })
+	all := append(constraintsOf(ask(AllSchemas.withTables(listConstraints)).Values), constraintsOf(ask(AllSchemas.withTables(listNotNull)).Values)...)
+	all = slices.DeleteFunc(all, func(c *constraint) bool { return c.table != "public.good" })
 	if len(all) != 9 { // id is NOT NULL, too
 		t.Fatalf("%d constraints are listed", len(all))
 	}

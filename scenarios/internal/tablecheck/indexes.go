@@ -2,9 +2,9 @@ package tablecheck
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -12,6 +12,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
@@ -19,7 +20,8 @@ import (
 
 // Result is what the check has found.
 type Result struct {
-	// Queries are those that have looked for wrong entries and rows, sorted.
+	// Queries are those that have looked for wrong entries and rows, sorted. Each runs in the default
+	// database and names all tables that it reads. If some do not, Queries has only NotRepeatable.
 	Queries []string
 
 	indexes     int
@@ -35,45 +37,97 @@ type Result struct {
 // transaction may finish before its snapshot is garbage collected.
 type comparisons struct {
 	*client.Conn
-	answers  map[string][][]string
-	answered func() // called for each new answer
+	Options
+	unrepeatable bool // see Result.Queries
+	asked        []string
+	database     string // the current one
+	answers      map[question][][]string
+	answered     func() // called for each new answer
 }
 
+// NotRepeatable in Result.Queries means that only Run can make the check.
+const NotRepeatable = ""
+
+func (c *comparisons) repeatableQueries() []string {
+	if c.unrepeatable {
+		return []string{NotRepeatable}
+	}
+	return slices.Sorted(slices.Values(c.asked))
+}
+
+type question struct{ database, sql string }
+
 func (c *comparisons) ask(t env.Task, sql string) ([][]string, error) {
-	if rows, ok := c.answers[sql]; ok {
+	key := question{c.database, sql}
+	if rows, ok := c.answers[key]; ok {
 		return rows, nil
 	}
 	var r client.Result
 	if err := c.Query(t, sql, &r); err != nil {
 		return nil, err
 	}
-	c.answers[sql] = r.Texts()
+	c.answers[key] = r.Texts()
+	c.asked = append(c.asked, sql)
+	if c.database != "" && c.database != "defaultdb" {
+		c.unrepeatable = true
+	}
 	c.answered()
-	return c.answers[sql], nil
+	return c.answers[key], nil
 }
 
-const listIndexes = `SELECT s.table_name, s.index_name, s.column_name, pg_get_expr(x.indpred, x.indrelid)
-FROM information_schema.statistics s
-JOIN pg_class i ON i.relname = s.index_name
-JOIN pg_index x ON x.indexrelid = i.oid AND x.indrelid = quote_ident(s.table_name)::REGCLASS
-WHERE s.table_schema = 'public' AND s.index_name <> 'primary' AND i.relam NOT IN (SELECT oid FROM pg_am WHERE amname = 'gin')
-ORDER BY s.table_name, s.index_name, s.seq_in_index`
+// Scope selects the tables to check.
+type Scope int
+
+const (
+	// DefaultSchema is the schema public of the default database. The built-in workloads that have
+	// tables elsewhere audit those themselves.
+	DefaultSchema Scope = iota
+	// AllSchemas are the schemas of all databases, except for temporary ones.
+	AllSchemas
+)
+
+// withTables returns a query in which "checked" holds the relations that store rows. A partitioned
+// table stores none, and its partitions have copies of its indexes and constraints.
+func (s Scope) withTables(query string) string {
+	schemas := "n.nspname = 'public'"
+	if s == AllSchemas {
+		schemas = "n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', 'crdb_internal')"
+	}
+	return `WITH checked AS (SELECT c.oid, n.nspname, c.relname, quote_ident(n.nspname) || '.' || quote_ident(c.relname) AS name
+FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', 'm') AND c.relispopulated AND ` + schemas + ") " + query
+}
+
+const listIndexes = `SELECT c.name, s.index_name, s.column_name, pg_get_expr(x.indpred, x.indrelid)
+FROM checked c JOIN pg_index x ON x.indrelid = c.oid JOIN pg_class i ON i.oid = x.indexrelid
+JOIN information_schema.statistics s ON s.table_schema = c.nspname AND s.table_name = c.relname AND s.index_name = i.relname
+WHERE s.index_name <> 'primary' AND NOT (x.indisprimary AND x.indimmediate) AND x.indisvalid AND i.relam NOT IN (SELECT oid FROM pg_am WHERE amname = 'gin')
+ORDER BY c.name, s.index_name, s.seq_in_index`
+
+// Options configure the check.
+type Options struct {
+	Scope Scope
+	// IntegerDivision is set if the clients use the PostgreSQL dialect. The conditions of constraints
+	// and partial indexes are evaluated with the setting of the session that writes.
+	IntegerDivision bool
+	// Grace is the time that the client has to notice its deadline.
+	Grace time.Duration
+}
 
 // retryPause is the time between two attempts.
 const retryPause = 500 * time.Millisecond
 
 // Run checks all tables through a client's session. It retries after errors until no query has been
-// answered for the run's settling time. grace is the further time in which the client may notice that.
-func Run(life *harness.Run, s *cluster.Session, grace time.Duration) *Result {
+// answered for the run's settling time.
+func Run(life *harness.Run, s *cluster.Session, o Options) *Result {
 	check := &Result{}
-	limit := life.Sim.Now().Add(life.Settle + grace)
+	limit := life.Sim.Now().Add(life.Settle + o.Grace)
 	s.Env().Go("check indexes", func(t env.Task) {
 		extendDeadline := func() {
 			t.SetDeadline(s.Env().Mono() + life.Settle)
-			limit = life.Sim.Now().Add(life.Settle + grace)
+			limit = life.Sim.Now().Add(life.Settle + o.Grace)
 		}
 		extendDeadline()
-		db := &comparisons{answers: map[string][][]string{}, answered: extendDeadline}
+		db := &comparisons{Options: o, answers: map[question][][]string{}, answered: extendDeadline}
 		for {
 			// An attempt counts from zero, since it repeats the cached answers of earlier ones.
 			*check = Result{}
@@ -85,7 +139,7 @@ func Run(life *harness.Run, s *cluster.Session, grace time.Duration) *Result {
 				break
 			}
 		}
-		check.Queries = slices.Sorted(maps.Keys(db.answers))
+		check.Queries = db.repeatableQueries()
 		check.done = true
 	})
 	life.While(math.MaxInt64, func() bool { return !check.done && life.Sim.Now() < limit })
@@ -94,16 +148,40 @@ func Run(life *harness.Run, s *cluster.Session, grace time.Duration) *Result {
 
 // run makes one attempt at all comparisons.
 func (c *Result) run(t env.Task, s *cluster.Session, db *comparisons) (err error) {
-	db.Conn, err = s.SQL(t, conn.Options{})
+	// The application may have stored other defaults for its sessions.
+	db.Conn, err = s.SQL(t, conn.Options{Settings: [][2]string{
+		{"dialect", "cockroachdb"}, {"role", "none"}, {"statement_timeout", "0"}, {"integer_division", strconv.FormatBool(db.IntegerDivision)},
+	}})
 	if err != nil {
 		return err
 	}
 	defer db.Close()
+	if db.Scope == DefaultSchema {
+		return c.checkDatabase(t, db)
+	}
+	databases, err := db.Exec(t, "SELECT datname FROM pg_database WHERE datname <> 'system' ORDER BY datname")
+	if err != nil {
+		return err
+	}
+	for _, row := range databases {
+		db.database = types.TextOf(row[0])
+		if _, err := db.Exec(t, "SET database = "+tree.QuoteText(db.database)); err != nil {
+			return err
+		}
+		if err := c.checkDatabase(t, db); err != nil {
+			return fmt.Errorf("database %s: %w", db.database, err)
+		}
+	}
+	return nil
+}
+
+// checkDatabase checks the tables of the current database.
+func (c *Result) checkDatabase(t env.Task, db *comparisons) error {
 	// With one transaction for all queries, there is only one commit wait.
 	if _, err := db.Exec(t, "BEGIN READ ONLY"); err != nil {
 		return err
 	}
-	rows, err := db.Exec(t, listIndexes)
+	rows, err := db.Exec(t, db.Scope.withTables(listIndexes))
 	if err != nil {
 		return err
 	}
@@ -118,7 +196,9 @@ func (c *Result) run(t env.Task, s *cluster.Session, db *comparisons) (err error
 		}
 		rows = rows[n:]
 	}
-	c.constraints, c.broken, err = checkConstraints(t, db)
+	constraints, broken, err := checkConstraints(t, db)
+	c.constraints += constraints
+	c.broken = append(c.broken, broken...)
 	if err != nil {
 		return err
 	}
@@ -132,12 +212,16 @@ func (c *Result) compare(t env.Task, db *comparisons, columns [][]types.Datum) e
 	for _, r := range columns {
 		cols = append(cols, quoteName(r[2]))
 	}
-	table, index, where := quoteName(columns[0][0]), quoteName(columns[0][1]), ""
+	table, index, where := types.TextOf(columns[0][0]), quoteName(columns[0][1]), ""
 	if pred := columns[0][3]; pred != nil {
 		where = " WHERE " + types.TextOf(pred)
 	}
 	list := strings.Join(cols, ", ")
-	of := func(index string) string { return "SELECT " + list + " FROM " + table + "@" + index + where }
+	values := list
+	if db.Scope == AllSchemas { // users also index types without equality, such as json and point
+		values = strings.Join(cols, "::STRING, ") + "::STRING"
+	}
+	of := func(index string) string { return "SELECT " + values + " FROM ONLY " + table + "@" + index + where }
 	c.indexes++
 	for _, way := range [][3]string{{"primary", index, "has no entry for the row"}, {index, "primary", "has an entry without a row:"}} {
 		first, second := way[0], way[1]

@@ -185,16 +185,3 @@ func (p *Recorder) fixtureTxn() *Txn {
 	}
 	return x
 }
-
-// LastChange returns the timestamp of the last transaction at or before limit that changed rows or the
-// schema, or zero if there is none.
-func (p *Recorder) LastChange(limit history.Timestamp) (last history.Timestamp) {
-	for _, x := range p.ended {
-		statements := x.Statements()
-		changed := len(x.Writes) > 0 || slices.ContainsFunc(statements, conn.Statement.IsDDL)
-		if changed && x.TS.Compare(limit) <= 0 && x.TS.Compare(last) > 0 {
-			last = x.TS
-		}
-	}
-	return last
-}

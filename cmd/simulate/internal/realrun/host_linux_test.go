@@ -156,7 +156,7 @@ func TestNothingOutlivesAKilledCommand(t *testing.T) {
 
 func TestWhatIsLeftOut(t *testing.T) {
 	plan := filepath.Join(t.TempDir(), "plan.txt")
-	faults := "at T+6s crash n1 for 1s\nat T+8s power-loss n2 for 1s\nat T+9s crash role:leader for 1s\n"
+	faults := "at T+6s crash n1 for 1s\nat T+8s power-loss n2 for 1s drawn\nat T+9s crash role:leader for 1s drawn\n"
 	if err := os.WriteFile(plan, []byte(faults), 0o666); err != nil {
 		t.Fatal(err)
 	}
@@ -165,7 +165,7 @@ func TestWhatIsLeftOut(t *testing.T) {
 	if err != nil || strings.Count(d.Pinned, "at T+") != 1 {
 		t.Errorf("%v; want one fault in\n%s", err, d.Pinned)
 	}
-	for _, text := range []string{"1 aimed at a probe or role, 1 power-loss", "schema, programs"} {
+	for _, text := range []string{"1 aimed at a probe or role, 1 power-loss", "deadlocks, schema", "built-in scenario: checks.programs"} {
 		if !strings.Contains(d.Warnings, text) {
 			t.Errorf("no %q in %q", text, d.Warnings)
 		}
