@@ -97,7 +97,7 @@ func (x *run) recordEvidence(r *Result, verdicts []checker.Verdict) {
 		switch {
 		case !slices.Contains(x.Scenario.Checks.Events, c.Name):
 		case c.N == 0:
-			o.Record(eventObligation(c.Name), runs.NotThisRun("it did not happen", "try other seeds"))
+			o.Record(eventObligation(c.Name), runs.Evidence{Status: runs.StatusNotThisRun, Text: "it did not happen", Remedy: "try other seeds", Rare: true})
 		default:
 			o.Record(eventObligation(c.Name), runs.Met("happened "+checker.Plural(int(c.N), "time")))
 		}

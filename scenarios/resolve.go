@@ -102,6 +102,9 @@ func (s *Scenario) Resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	if err := s.validate(); err != nil {
 		return nil, err
 	}
+	common := s.Spec()
+	common.WarnOfUnusedFields()
+	s.Warnings = common.Warnings
 	return s.resolve(seed, knobs, probes)
 }
 

@@ -140,5 +140,6 @@ func (s *System) validScenario() (*spec.Scenario, error) {
 	if _, err := sc.Validate(); err != nil {
 		return nil, fmt.Errorf("simtest: %s: %w", s.Name, err)
 	}
+	sc.WarnOfUnusedFields()
 	return sc, nil
 }

@@ -143,7 +143,7 @@ func (r *report) text(c *output.Console) string {
 	for _, warning := range r.Warnings {
 		fmt.Fprintln(w, "warning:", warning)
 	}
-	printProgress(w, r.Runs, r.Reused, r.NotRun)
+	printProgress(w, r.Runs, r.Reused, r.NotRun, r.Twice)
 	if len(r.Files) > 0 {
 		var others []string
 		for _, file := range r.Files[1:] {
@@ -185,8 +185,11 @@ func (r *report) printFindings(w io.Writer) {
 	}
 }
 
-// printProgress prints how many results were reused, and how many are missing.
-func printProgress(w io.Writer, runs, reused, notRun int) {
+// printProgress prints whether runs were repeated, how many results were reused, and how many are missing.
+func printProgress(w io.Writer, runs, reused, notRun int, twice bool) {
+	if twice {
+		fmt.Fprintln(w, "each run was made twice, and the traces were compared")
+	}
 	if reused > 0 {
 		fmt.Fprintf(w, "%d results were reused from an earlier sweep with the same build and inputs\n", reused)
 	}

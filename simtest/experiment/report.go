@@ -31,6 +31,7 @@ type report struct {
 	Runs   int      `json:"runs"`
 	Reused int      `json:"reused"`
 	NotRun int      `json:"not_run"`
+	Twice  bool     `json:"run_twice,omitempty"`
 	Shard  string   `json:"shard,omitempty"` // a shard reports no measures
 	Seeds  []uint64 `json:"seeds"`           // those that every variant has measured
 
@@ -82,6 +83,7 @@ type row struct {
 func (r *report) addResults(c *sweep.Collection, o *flags.Options) {
 	r.setExit(c.Exit)
 	r.Runs, r.Reused, r.NotRun = len(c.Results), c.Reused, c.NotRun
+	r.Twice = o.Twice
 	r.Failures, r.Warnings = c.Failures, slices.Concat(r.Warnings, c.InputWarnings, c.Warnings)
 	r.Seeds, r.Rows = []uint64{}, []*row{}
 	bySeed := map[uint64][]*measure.Set{}

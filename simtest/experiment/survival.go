@@ -22,6 +22,7 @@ type survival struct {
 	Runs    int    `json:"runs"`
 	Reused  int    `json:"reused"`
 	NotRun  int    `json:"not_run"`
+	Twice   bool   `json:"run_twice,omitempty"`
 	Seeds   int    `json:"seeds"`
 	Shard   string `json:"shard,omitempty"` // a shard reports no rows
 
@@ -84,6 +85,7 @@ type regionFigures struct {
 // addResults fills in the cells, and sets the exit code. Missing runs make the result vacuous.
 func (s *survival) addResults(c *sweep.Collection, o *flags.Options) {
 	s.Exit, s.Runs, s.Reused, s.NotRun, s.Seeds = c.Exit, len(c.Results), c.Reused, c.NotRun, int(o.Last-o.First+1)
+	s.Twice = o.Twice
 	s.Warnings = c.Warnings
 	if o.Shards > 0 {
 		s.Shard, s.Rows = fmt.Sprintf("%d/%d", o.Shard, o.Shards), []*survivalRow{}

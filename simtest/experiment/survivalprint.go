@@ -144,7 +144,7 @@ func (s *survival) text(c *output.Console) string {
 	w := &strings.Builder{}
 	if s.Shard != "" {
 		fmt.Fprintf(w, "This was shard %s, with %s. Run the command without -shard for the results of all shards.\n", s.Shard, checker.Plural(s.Runs, "run"))
-		printProgress(w, s.Runs, s.Reused, s.NotRun)
+		printProgress(w, s.Runs, s.Reused, s.NotRun, s.Twice)
 		return w.String() + s.Command + "\n"
 	}
 	for _, l := range s.Layouts {
@@ -170,7 +170,7 @@ func (s *survival) text(c *output.Console) string {
 	for _, warning := range s.Warnings {
 		fmt.Fprintln(w, "warning:", warning)
 	}
-	printProgress(w, s.Runs, s.Reused, s.NotRun)
+	printProgress(w, s.Runs, s.Reused, s.NotRun, s.Twice)
 	fmt.Fprintf(w, "page %s, with results.json beside it\n", s.Files[0])
 	for _, l := range s.Layouts {
 		exit := s.Exit

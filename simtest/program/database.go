@@ -169,3 +169,6 @@ func loadWithDatabase(database run.Runner, file, text string) (run.Runner, error
 	}
 	return startupRunner{runner, library, &sync.Map{}}, nil
 }
+
+// WarnOfUnusedKeys implements spec.Warner.
+func (a *application) WarnOfUnusedKeys(s *spec.Scenario, _ spec.Given) { a.Client.warnOfUnusedKeys(s) }

@@ -62,44 +62,44 @@ type Program struct {
 	// go.etcd.io/etcd/v3/contrib/raftexample@v3.7.3.
 	Module  string `toml:"module,omitempty"`
 	Package string `toml:"package,omitempty"`
-	Tags    string `toml:"tags,omitempty"`
+	Tags    string `toml:"tags,omitempty" effect:"program"`
 	// Cover builds Package with coverage counters for the packages of its own module.
 	Cover bool `toml:"cover,omitempty"`
 	// Race builds Package, and the packages among Upgrades, with the race detector.
 	Race bool `toml:"race,omitempty"`
 	// AllowRace is a regular expression. A race is no violation if it matches a frame of either access.
-	AllowRace string `toml:"allow-race,omitempty"`
+	AllowRace string `toml:"allow-race,omitempty" effect:"event"`
 	// Upgrades are its later versions, oldest first: packages, or modules if they end in .wasm.
-	Upgrades []string `toml:"upgrades,omitempty"`
+	Upgrades []string `toml:"upgrades,omitempty" effect:"event"`
 	// Args are its arguments, without its name, and Env its environment, as NAME=VALUE. In both {name}, {address} and {number} are the
 	// node's own, and {nodes TEXT} is TEXT for each node, with commas between, where NAME, ADDRESS and NUMBER stand for that node;
 	// {peers TEXT} leaves the node itself out. Both list the nodes of the same program, and {nodes:P TEXT} those of P.
-	Args []string `toml:"args,omitempty"`
-	Env  []string `toml:"env,omitempty"`
+	Args []string `toml:"args,omitempty" effect:"program"`
+	Env  []string `toml:"env,omitempty" effect:"program"`
 	// Files are there when it starts for the first time, by absolute name; {name} and the others may stand in them as well.
-	Files map[string]string `toml:"files,omitempty"`
+	Files map[string]string `toml:"files,omitempty" effect:"program"`
 	// Ports are those at which clients find it, the most usual first.
 	Ports []uint16 `toml:"ports,omitempty"`
 	// Ready is a request by which clients see that a node has started: "GET /health", answered with a status below 400. "": its ports accept
 	// connections.
 	Ready string `toml:"ready,omitempty"`
 	// Patience is for how long, in real time, it may compute without any call; then the run is ended. "": 3m.
-	Patience string `toml:"patience,omitempty"`
+	Patience string `toml:"patience,omitempty" effect:"limit"`
 	// AllowExit lists failure statuses with which the program may exit. Any other is a violation,
 	// unless a fault explains it.
-	AllowExit []int `toml:"allow-exit,omitempty"`
+	AllowExit []int `toml:"allow-exit,omitempty" effect:"event"`
 	// AllowPanic is a regular expression for the messages of panics that are not violations.
-	AllowPanic string `toml:"allow-panic,omitempty"`
+	AllowPanic string `toml:"allow-panic,omitempty" effect:"event"`
 	// AllowLeak is a regular expression for the stacks of goroutines that may be blocked for ever.
-	AllowLeak string `toml:"allow-leak,omitempty"`
+	AllowLeak string `toml:"allow-leak,omitempty" effect:"event"`
 	// Grace is how long the program may take to exit after SIGTERM before it is killed; "": 5s.
-	Grace string `toml:"grace,omitempty"`
+	Grace string `toml:"grace,omitempty" effect:"limit"`
 	// Scheduler is the strategy for its goroutines: uniform, priority or starve; "": drawn.
-	Scheduler string `toml:"scheduler,omitempty"`
+	Scheduler string `toml:"scheduler,omitempty" effect:"draw"`
 	// NoPauses keeps the scheduler from stopping a goroutine for some virtual time.
-	NoPauses bool `toml:"no-pauses,omitempty"`
+	NoPauses bool `toml:"no-pauses,omitempty" effect:"draw"`
 	// Engine is "wazero" to have that run the program even where a faster engine can: see guest.CompilePortable. A run is the same in both.
-	Engine string `toml:"engine,omitempty"`
+	Engine string `toml:"engine,omitempty" effect:"speed"`
 }
 
 // Limits of what a file may ask for.

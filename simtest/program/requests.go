@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
+	"simulacrum/simtest/spec"
 	"simulacrum/simtest/world"
 )
 
@@ -28,7 +29,7 @@ type Requests struct {
 	Swapped string `toml:"swapped,omitempty"`
 	// NoEffect is a regular expression for the responses that guarantee that a request has not
 	// taken effect and never will. It is matched against "STATUS BODY" for HTTP, else the line.
-	NoEffect string `toml:"no-effect,omitempty"`
+	NoEffect string `toml:"no-effect,omitempty" effect:"event"`
 	// Program is the name of the [[program]] that gets the requests; "": the first that has ports.
 	Program string `toml:"program,omitempty"`
 	// Protocol is http or line; "": http. Port is where they go; 0: the first of the program's.
@@ -43,9 +44,9 @@ type Requests struct {
 	Revision string `toml:"revision,omitempty"`
 	// Encoding is base64 if keys and values are written so; "": as they are.
 	Encoding string `toml:"encoding,omitempty"`
-	Keys     int    `toml:"keys,omitzero"`     // 0: 3
-	Think    string `toml:"think,omitempty"`   // time between two requests of a client, on average; "": 50ms
-	Timeout  string `toml:"timeout,omitempty"` // of a request; "": 2s
+	Keys     int    `toml:"keys,omitzero"`                    // 0: 3
+	Think    string `toml:"think,omitempty"`                  // time between two requests of a client, on average; "": 50ms
+	Timeout  string `toml:"timeout,omitempty" effect:"limit"` // of a request; "": 2s
 
 	Module  string   `toml:"module,omitempty"`
 	Package string   `toml:"package,omitempty"`
@@ -55,6 +56,22 @@ type Requests struct {
 }
 
 const maxKeys = 1_000_000
+
+// warnOfUnusedKeys warns of the keys of [client] that belong to the other kind of client.
+func (r *Requests) warnOfUnusedKeys(s *spec.Scenario) {
+	isProgram := r.Module != "" || r.Package != ""
+	for _, k := range s.ChangedKeys() {
+		name, ok := strings.CutPrefix(k.Name(), "client.")
+		forProgram := slices.Contains([]string{"module", "package", "tags", "args", "env"}, name)
+		switch {
+		case !ok, forProgram == isProgram:
+		case isProgram:
+			s.Warn("%s has no effect: a client program makes its own requests", k.Name())
+		default:
+			s.Warn("%s has no effect without a client program", k.Name())
+		}
+	}
+}
 
 // client is what clients of the system run.
 func (r *Requests) client(all parts, folder string, s *simtest.System) (func(env.Task, *simtest.Client) error, error) {

@@ -77,6 +77,9 @@ func (c *section[P]) Complete(s *spec.Scenario, given spec.Given) {
 // NeedsNoClients implements spec.Clientless.
 func (c *section[P]) NeedsNoClients() bool { return isZero(c.Client, c.Checks) }
 
+// WarnOfUnusedKeys implements spec.Warner.
+func (c *section[P]) WarnOfUnusedKeys(s *spec.Scenario, _ spec.Given) { c.Client.warnOfUnusedKeys(s) }
+
 // isZero reports whether a scenario says nothing about clients and their history.
 func isZero(client Requests, checks Checks) bool {
 	return reflect.ValueOf(client).IsZero() && checks == Checks{}

@@ -20,6 +20,8 @@ type Evidence struct {
 	Remedy string `json:"remedy,omitempty"`
 	// Check names the check that judged the obligation, if one did.
 	Check string `json:"check,omitempty"`
+	// Rare is set if the obligation is meant to be rare, so that only a sweep of EnoughRuns must meet it.
+	Rare bool `json:"rare,omitempty"`
 }
 
 // Status is the state of an obligation at the end of a run.

@@ -6,6 +6,9 @@ import (
 	"slices"
 )
 
+// EnoughRuns is the number of runs from which something rare must have happened. Fewer can miss it by chance.
+const EnoughRuns = 20
+
 // Tally counts how many runs of one scenario had each obligation, and how many met it. It is sorted
 // by title, so the order in which runs are added does not matter.
 type Tally []ObligationCount
@@ -15,6 +18,7 @@ type ObligationCount struct {
 	Title string `json:"obligation"`
 	Runs  int    `json:"runs"`
 	Met   int    `json:"met"`
+	Rare  bool   `json:"rare,omitempty"`
 	// Reason is the evidence and the remedy of a run that did not meet it.
 	Reason string `json:"reason,omitempty"`
 }
@@ -22,7 +26,7 @@ type ObligationCount struct {
 // Add counts the obligations of a run.
 func (t *Tally) Add(obligations []Obligation) {
 	for _, ob := range obligations {
-		c := ObligationCount{Title: ob.Title(), Runs: 1, Met: 1}
+		c := ObligationCount{Title: ob.Title(), Runs: 1, Met: 1, Rare: ob.Rare}
 		if ob.Status != StatusMet && ob.Status != StatusPartlyMet {
 			c.Met, c.Reason = 0, ob.reason()
 		}
@@ -41,6 +45,7 @@ func (t *Tally) Merge(other Tally) {
 		sum := &(*t)[i]
 		sum.Runs += c.Runs
 		sum.Met += c.Met
+		sum.Rare = sum.Rare || c.Rare
 		sum.Reason = max(sum.Reason, c.Reason)
 	}
 }
@@ -52,7 +57,9 @@ func (t Tally) NeverMet() Tally {
 
 // Vacuous reports whether the obligation makes its sweep vacuous. One that only a single run had
 // does not, since a single run only warns.
-func (c ObligationCount) Vacuous() bool { return c.Met == 0 && c.Runs > 1 }
+func (c ObligationCount) Vacuous() bool {
+	return c.Met == 0 && c.Runs > 1 && (!c.Rare || c.Runs >= EnoughRuns)
+}
 
 // String describes an obligation that was never met.
 func (c ObligationCount) String() string {

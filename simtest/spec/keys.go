@@ -34,6 +34,10 @@ func conditionOf(tag string) string {
 		return "matters only if the event that it is about occurs"
 	case "file":
 		return "is only a name if the scenario contains the text"
+	case "program":
+		return "matters only if the program uses it"
+	case "speed":
+		return "changes only the speed of the simulator"
 	case "label":
 		return "only labels the run"
 	}

@@ -28,6 +28,14 @@ func (s *Scenario) WarnOfZero(given Given, value int64, key ...string) {
 	}
 }
 
+// WarnOfUnusedFields gives a valid scenario that was built or edited in Go the warnings of a file.
+func (s *Scenario) WarnOfUnusedFields() {
+	if d := SectionOf[Defaulter](s); d != nil {
+		// A zero field cannot be distinguished from an omitted one.
+		s.warnOfUnusedKeys(d.Defaults(), func(...string) bool { return false })
+	}
+}
+
 // warnOfUnusedKeys warns of the values of a valid file that a run would ignore or replace. They are
 // no errors, since earlier releases accepted them. A recorded run is exempt: it lists every key,
 // also those of draws that have been made.

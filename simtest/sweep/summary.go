@@ -60,7 +60,7 @@ type tally struct {
 
 // EnoughRuns is the number of runs from which a required event or goal that never occurred makes a
 // sweep vacuous. Fewer runs can miss it by chance.
-const EnoughRuns = 20
+const EnoughRuns = run.EnoughRuns
 
 // blameCount tells how often a check objected, and where first.
 type blameCount struct {

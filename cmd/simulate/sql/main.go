@@ -76,6 +76,9 @@ func Main(c *output.Console, args []string) int {
 		return c.End(0, err)
 	}
 	warnOfObligations(c, *scenario)
+	if *verbose && !*test {
+		c.Warn("-v has no effect without -test")
+	}
 	if err := setDefaults(r.Scenario, *dialect, *isolation, *test); err != nil {
 		return c.End(0, err)
 	}

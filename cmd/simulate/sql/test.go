@@ -20,7 +20,8 @@ import (
 // shown is how many failures of a file are printed without -v.
 const shown = 5
 
-// tests runs files of SQL tests, each on a new cluster, and prints what fails.
+// tests runs files of SQL tests, each on a new cluster, and prints what fails. It is vacuous if no
+// record is supported.
 func tests(c *output.Console, r *scenarios.Resolved, files []string, splits, verbose bool) (int, error) {
 	var totals sqltest.Totals
 	for _, file := range files {
@@ -48,6 +49,10 @@ func tests(c *output.Console, r *scenarios.Resolved, files []string, splits, ver
 	fmt.Fprintln(c.Out, &totals)
 	if totals.Failed > 0 {
 		return run.ExitSafety, nil
+	}
+	if totals.Passed == 0 {
+		fmt.Fprintln(c.Out, "vacuous: no record was tested; to run a plain SQL script, drop -test")
+		return run.ExitVacuous, nil
 	}
 	return run.ExitOK, nil
 }
