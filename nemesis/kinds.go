@@ -104,13 +104,13 @@ var kinds []*definition
 // define registers a kind.
 func define(k Kind, d definition) {
 	for len(kinds) <= int(k) {
-		kinds = append(kinds, nil)
+		kinds = append(kinds, nil) //determinism:ok only init functions call define
 	}
 	if kinds[k] != nil {
 		panic(fmt.Sprintf("nemesis: %s and %s are both kind %d", kinds[k].name, d.name, k))
 	}
 	d.maxGroups = max(d.maxGroups, 1)
-	kinds[k] = &d
+	kinds[k] = &d //determinism:ok only init functions call define
 }
 
 func (k Kind) cost() *cost { return kinds[k].cost }
