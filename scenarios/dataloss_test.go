@@ -59,7 +59,7 @@ func TestWrittenFaultsDestroyTheLastReplicas(t *testing.T) {
 
 func TestRealNodesRefuseWrittenFaultsThatTheyLack(t *testing.T) {
 	for fault, refused := range map[string]bool{"power-loss n1": true, "power-loss n1 drawn": false, "crash n1": false} {
-		_, err := runWithFault(t, "at T+7s "+fault).realSetup(struct{ cluster.HostFactory }{}, Options{})
+		_, err := runWithFault(t, "at T+7s "+fault).realSetup(struct{ cluster.HostFactory }{}, Options{}, false)
 		if (err != nil) != refused {
 			t.Errorf("%s: %v", fault, err)
 		}

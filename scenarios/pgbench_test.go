@@ -124,7 +124,7 @@ SELECT crdb_internal.force_error('40001', 'again');
 COMMIT;
 \set first 0
 `
-	q := booking(t, "rooms = 3", "rooms = 3, first = 0, tries = 0", "weight = 3", "weight = 0", `"process", "network"`, "", `"300ms"`, `"3s"`)
+	q := booking(t, "rooms = 3", "rooms = 3, first = 0, tries = 0", "always = [", "# always = [", "weight = 3", "weight = 0", `"process", "network"`, "", `"300ms"`, `"3s"`)
 	if err := os.WriteFile(filepath.Join(filepath.Dir(q.Scenario), "cancel.sql"), []byte(script), 0o666); err != nil {
 		t.Fatal(err)
 	}

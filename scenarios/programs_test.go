@@ -26,6 +26,7 @@ func TestObservingChangesNothing(t *testing.T) {
 			s.Topology.Regions[i].Clients = soak.Size(2, 8)
 		}
 		s.Duration, s.Faults.To = scenarios.Duration(15*time.Second), scenarios.Duration(12*time.Second)
+		s.Faults.From = min(s.Faults.From, s.Faults.To)
 		r, err := s.Resolve(3, server.Knobs(), server.Probes())
 		if err != nil {
 			t.Fatal(err)

@@ -25,7 +25,7 @@ func TestWritesMeetEveryStepOfABackfill(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, v := range res.Verdicts {
-		if v.Valid != checker.OK || v.Check == "invariants" && !strings.Contains(v.Summary, "no replicas to compare") {
+		if v.Valid != checker.OK || v.Check == "invariants" && !strings.Contains(v.Summary, "no second replica to compare") {
 			t.Error(v)
 		}
 	}
