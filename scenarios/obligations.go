@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"fmt"
 	"slices"
 
 	"simulacrum/checker"
@@ -93,6 +94,9 @@ func (x *run) recordEvidence(r *Result, verdicts []checker.Verdict) {
 			}
 		}
 	}
+	if x.opt.Outside != nil && r.replay == nil && x.Scenario.Outside != "" { // a live session writes that file
+		o.Record(requestedCheck{name: "replay"}.obligation(), runs.Met("the session was recorded"))
+	}
 	for _, c := range r.RangeEvents {
 		switch {
 		case !slices.Contains(x.Scenario.Checks.Events, c.Name):
@@ -128,6 +132,14 @@ func recordScripts(o *harness.Outcome, w *pgbench.Workload) {
 	}
 	for _, i := range pgbench.ExpectedScripts(w.Pgbench) {
 		n := w.Completed(i)
-		record(scriptObligation(w.Pgbench.Scripts[i].Name), n > 0, "completed "+checker.Plural(n, "time"))
+		ob := scriptObligation(w.Pgbench.Scripts[i].Name)
+		record(ob, n > 0, "completed "+checker.Plural(n, "time"))
+		switch unsent, statements := w.Unsent(i); {
+		case len(unsent) == 0:
+		case len(unsent) == statements:
+			o.Record(ob, runs.Unmet("it sent none of its SQL", `correct the conditions of its \if`))
+		default: // a branch may be an assertion that must never run
+			o.Record(ob, runs.Evidence{Status: runs.StatusPartlyMet, Text: fmt.Sprintf("no client reached the SQL in its lines %v", unsent)})
+		}
 	}
 }

@@ -26,8 +26,8 @@ type Variation struct {
 type Pace struct {
 	// Bursts are the times at which all clients send BurstSize requests without pauses. If BurstSize
 	// is set and Bursts is empty, each seed draws the times.
-	Bursts    []Duration `toml:"bursts,omitempty"`
-	BurstSize int        `toml:"burst-size,omitzero"`
+	Bursts    []Duration `toml:"bursts,omitempty" effect:"draw"`
+	BurstSize int        `toml:"burst-size,omitzero" effect:"draw"`
 	// StopEarly stops the clients before the scenario's duration once recovery is proven.
 	StopEarly bool `toml:"stop-early,omitempty" effect:"event"`
 }

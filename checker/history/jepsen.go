@@ -43,6 +43,8 @@ func ReadJepsenJSON(r io.Reader, shape Shape) (*History, error) {
 // jepsen pairs the events of a history. Until the end, times are places: the
 // number of the event among those of clients.
 type jepsen struct {
+	uninvoked int // operations that have only a response
+
 	reader
 	chunks    [][]Op // all operations, in the order of their first events
 	count     int
@@ -159,6 +161,7 @@ func (j *jepsen) pair(v *event, p *process, asks bool) error {
 	if p.open == nil {
 		// The file lacks the invocation. It came after the answer before, at the latest
 		// with this one.
+		j.uninvoked++
 		if err := j.invoke(v, p, p.ended+1); err != nil {
 			return err
 		}

@@ -24,6 +24,10 @@ func (j *jepsen) finish() (*History, error) {
 			settle(j.moments)
 		}
 	}
+	if j.uninvoked > 0 {
+		h.Warnings = append(h.Warnings, fmt.Sprintf("%d of %d operations have no invocation, and are taken to begin as early as their processes allow; "+
+			"that can hide a stale read, so add the :invoke events, or correct :process", j.uninvoked, len(h.Ops)))
+	}
 	at := func(place int64) int64 {
 		switch {
 		case place == Never:

@@ -48,6 +48,12 @@ func (o *Outcome) faultEvidence(f nemesis.Report, live bool) run.Evidence {
 		return run.NotThisRun(s.What, "")
 	case !s.ByChance:
 		return run.Unmet(s.What, s.Remedy)
+	case f.Done > 0 && f.Cut(o.Topology, o.Healed) != "" && (f.Fault.Times <= 1 || o.Scenario.SLO != nil):
+		// No repetition had its length, or an objective may hold only because some are missing.
+		if f.Fault.Cut(o.Topology, f.Fault.EarliestStart(), o.Healed) != "" || o.Scenario.SLO != nil {
+			return run.Unmet(s.What, s.Remedy)
+		}
+		return run.NotThisRun(s.What, s.Remedy)
 	case s.Partial:
 		return run.Evidence{Status: run.StatusPartlyMet, Text: s.What, Remedy: s.Remedy}
 	default:

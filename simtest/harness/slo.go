@@ -76,6 +76,7 @@ func (j *sloJudge) judge() (v checker.Verdict, overall []objectiveResult) {
 	} else if v.Summary = joinResults(overall, checker.OK); len(judged) > 0 {
 		v.Summary += "; also met for each of " + strings.Join(judged, ", ")
 	}
+	v.Summary += fmt.Sprintf("; judged from T+%.3fs to T+%.3fs", j.window.From.Seconds(), j.window.To.Seconds())
 	for _, r := range results {
 		if r.valid != v.Valid || v.Valid == checker.OK { // the summary has the others
 			v.Details = append(v.Details, r.valid.String()+": "+r.text)

@@ -78,7 +78,12 @@ func (c *section[P]) Complete(s *spec.Scenario, given spec.Given) {
 func (c *section[P]) NeedsNoClients() bool { return isZero(c.Client, c.Checks) }
 
 // WarnOfUnusedKeys implements spec.Warner.
-func (c *section[P]) WarnOfUnusedKeys(s *spec.Scenario, _ spec.Given) { c.Client.warnOfUnusedKeys(s) }
+func (c *section[P]) WarnOfUnusedKeys(s *spec.Scenario, given spec.Given) {
+	if given("system") && spec.SystemName(s.String()) != s.Name {
+		s.Warn("system has no effect in a scenario with [program]")
+	}
+	c.Client.warnOfUnusedKeys(s)
+}
 
 // isZero reports whether a scenario says nothing about clients and their history.
 func isZero(client Requests, checks Checks) bool {

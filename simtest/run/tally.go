@@ -19,7 +19,9 @@ type ObligationCount struct {
 	Runs  int    `json:"runs"`
 	Met   int    `json:"met"`
 	Rare  bool   `json:"rare,omitempty"`
-	// Reason is the evidence and the remedy of a run that did not meet it.
+	// Partly counts those of Met that met it only in part.
+	Partly int `json:"partly,omitempty"`
+	// Reason is the evidence and the remedy of a run that did not meet it in full.
 	Reason string `json:"reason,omitempty"`
 }
 
@@ -27,7 +29,11 @@ type ObligationCount struct {
 func (t *Tally) Add(obligations []Obligation) {
 	for _, ob := range obligations {
 		c := ObligationCount{Title: ob.Title(), Runs: 1, Met: 1, Rare: ob.Rare}
-		if ob.Status != StatusMet && ob.Status != StatusPartlyMet {
+		switch ob.Status {
+		case StatusMet:
+		case StatusPartlyMet:
+			c.Partly, c.Reason = 1, ob.reason()
+		default:
 			c.Met, c.Reason = 0, ob.reason()
 		}
 		t.Merge(Tally{c})
@@ -45,6 +51,7 @@ func (t *Tally) Merge(other Tally) {
 		sum := &(*t)[i]
 		sum.Runs += c.Runs
 		sum.Met += c.Met
+		sum.Partly += c.Partly
 		sum.Rare = sum.Rare || c.Rare
 		sum.Reason = max(sum.Reason, c.Reason)
 	}
@@ -55,14 +62,27 @@ func (t Tally) NeverMet() Tally {
 	return slices.DeleteFunc(slices.Clone(t), func(c ObligationCount) bool { return c.Met > 0 })
 }
 
+// Warnings describes the obligations that no run has met in full.
+func (t Tally) Warnings() (warnings []string) {
+	for _, c := range t {
+		if c.Met == c.Partly {
+			warnings = append(warnings, c.String())
+		}
+	}
+	return warnings
+}
+
 // Vacuous reports whether the obligation makes its sweep vacuous. One that only a single run had
 // does not, since a single run only warns.
 func (c ObligationCount) Vacuous() bool {
 	return c.Met == 0 && c.Runs > 1 && (!c.Rare || c.Runs >= EnoughRuns)
 }
 
-// String describes an obligation that was never met.
+// String describes an obligation that was never met in full.
 func (c ObligationCount) String() string {
+	if c.Partly > 0 {
+		return fmt.Sprintf("partly tested: %s: %s", c.Title, c.Reason)
+	}
 	if c.Runs == 1 {
 		return fmt.Sprintf("not tested: %s: %s", c.Title, c.Reason)
 	}

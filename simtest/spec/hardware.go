@@ -22,11 +22,11 @@ type Hardware struct {
 	Machine   string  `toml:"machine,omitempty" effect:"limit"` // see machineTypes; omitted: "medium"
 	Cores     int     `toml:"cores,omitzero" effect:"limit"`
 	Memory    Bytes   `toml:"memory,omitzero" effect:"limit"`
-	Disk      string  `toml:"disk,omitempty"`                    // latency profile; omitted: that of [disk]
+	Disk      string  `toml:"disk,omitempty" effect:"program"`   // latency profile; omitted: that of [disk]
 	Bandwidth Bytes   `toml:"bandwidth,omitzero" effect:"limit"` // per second, of each link
-	Speed     Percent `toml:"speed,omitzero"`                    // of a core, relative to sim.MeasuredPriceTable
+	Speed     Percent `toml:"speed,omitzero" effect:"program"`   // of a core, relative to sim.MeasuredPriceTable
 	// Sync replaces the median time of a sync in the disk's profile.
-	Sync Duration `toml:"sync,omitzero"`
+	Sync Duration `toml:"sync,omitzero" effect:"program"`
 	// Shared puts all nodes on one core, as processes of one machine. -real does the same.
 	Shared bool `toml:"shared,omitempty"`
 }

@@ -35,7 +35,7 @@ func conditionOf(tag string) string {
 	case "file":
 		return "is only a name if the scenario contains the text"
 	case "program":
-		return "matters only if the program uses it"
+		return "matters only if the system under test uses it"
 	case "speed":
 		return "changes only the speed of the simulator"
 	case "label":

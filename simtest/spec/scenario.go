@@ -142,7 +142,7 @@ type Checks struct {
 
 // Disk names a latency profile: nvme, ssd or spinning.
 type Disk struct {
-	Profile string `toml:"profile,omitempty"` // "": the system's own
+	Profile string `toml:"profile,omitempty" effect:"program"` // "": the system's own
 	// Names selects whether the sync of a file makes its name durable; "": the system's default.
 	Names string `toml:"names,omitempty" effect:"event"`
 }

@@ -88,7 +88,7 @@ func (p *Percent) UnmarshalText(b []byte) error {
 	whole, frac, _ := strings.Cut(s, ".")
 	n, err := strconv.ParseUint(whole+(frac + "0000")[:4], 10, 32)
 	if !ok || err != nil || len(frac) > 4 || whole == "" {
-		return fmt.Errorf("%q is not a percentage: write it in quotes, such as \"40%%\", with at most four decimals", b)
+		return fmt.Errorf("%q is not a percentage: write it in quotes with its sign, such as \"40%%\", with at most four decimals", b)
 	}
 	*p = Percent(n)
 	return nil

@@ -23,10 +23,7 @@ func addCaveats(sum, more []string) []string {
 // printCaveats prints the caveats of all runs, and the obligations and goals of checks that no run has met.
 func printCaveats(w io.Writer, tallies []tally) {
 	for _, c := range tallies {
-		var lines []string
-		for _, never := range c.Obligations.NeverMet() {
-			lines = append(lines, never.String())
-		}
+		lines := c.Obligations.Warnings()
 		for _, e := range c.Goals {
 			if e.Check != "" && slices.Contains(c.Missing, e.Kind) {
 				lines = append(lines, fmt.Sprintf("the sweep is vacuous: the check %q needs %s, which no run had", e.Check, e.Kind))

@@ -84,8 +84,8 @@ func warningsOf(sum *summary) (warnings []string) {
 		if len(t.Missing) > 0 {
 			warnings = append(warnings, fmt.Sprintf("%s: no run had these required events: %s", t.Scenario, strings.Join(t.Missing, ", ")))
 		}
-		for _, never := range t.Obligations.NeverMet() {
-			warnings = append(warnings, t.Scenario+": "+never.String())
+		for _, warning := range t.Obligations.Warnings() {
+			warnings = append(warnings, t.Scenario+": "+warning)
 		}
 		for _, kind := range slices.Sorted(maps.Keys(t.Faults)) {
 			if t.Faults[kind].Effective == 0 {

@@ -47,6 +47,8 @@ type command struct {
 	expr    *expr
 	unit    time.Duration // of \sleep
 	target  int
+
+	reached bool // some run of the script has come to it
 }
 
 // conditional is an \if whose \endif has not been read.

@@ -175,6 +175,21 @@ func (w *Workload) Loaded() (history.Timestamp, bool) { return w.loadedAt, w.rea
 // Completed returns how often the script with the given index has run to its end.
 func (w *Workload) Completed(script int) int { return w.completed[script] }
 
+// Unsent returns the lines of a script's SQL statements that no client has sent, and the number of
+// all its statements.
+func (w *Workload) Unsent(script int) (lines []int, statements int) {
+	for _, c := range w.scripts[script].commands {
+		if c.kind != commandSQL {
+			continue
+		}
+		statements++
+		if !c.reached {
+			lines = append(lines, c.line)
+		}
+	}
+	return lines, statements
+}
+
 // Retries returns how often a script was run again after a serialization failure or a deadlock.
 func (w *Workload) Retries() int { return w.retries }
 

@@ -73,6 +73,7 @@ var (
 func Parse(args []string) (*Options, error) {
 	o := &Options{First: 1, Last: 1, Jobs: runtime.GOMAXPROCS(0)}
 	f := flagsInto(o)
+	o.watchRepeats(f)
 	err := f.Parse(args)
 	if err == nil && o.List && f.NArg() > 0 {
 		o.Topic = f.Arg(0)
