@@ -15,6 +15,11 @@ const (
 	mostPairs  = 50_000_000
 )
 
+// maxInferred bounds the variables that inference creates, at about 200 bytes each. There can be
+// one for each pair of items. The search finds the omitted choices when it needs them.
+// Only tests change it.
+var maxInferred = 1 << 20
+
 // closure tells which nodes can be reached, as far as they bound items.
 type closure struct {
 	column []int32 // of each node, or -1
@@ -113,8 +118,11 @@ func (s *search) infer() {
 	}
 }
 
-// decide looks at two items: where one cannot come first, the other does.
+// decide orders two items if one of them cannot come first, unless maxInferred is reached.
 func (s *search) decide(c *closure, g, i, j int32) {
+	if len(s.vars) >= maxInferred {
+		return
+	}
 	a, b := &s.p.Groups[g][i], &s.p.Groups[g][j]
 	after := c.reaches(a.Head, b.Tail) || c.reaches(a.HeadEnd, b.Last) // then b is not before a
 	before := c.reaches(b.Head, a.Tail) || c.reaches(b.HeadEnd, a.Last)

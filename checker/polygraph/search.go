@@ -258,12 +258,18 @@ func (s *search) back(to int) {
 	s.order.shrink(l.edges)
 }
 
-// choose finds two items that overlap, and puts first the one that begins first. Those
-// that conflicts met come first.
+// choose returns an order for two items that overlap, or none if no items do. It prefers the
+// variables of recent conflicts.
 func (s *search) choose() literal {
 	if v := s.hottest(); v >= 0 {
 		return s.literal(v)
 	}
+	if g, a, b, ok := s.layout.overlap(); ok {
+		return s.literal(s.variable(g, a, b))
+	}
+	// The incremental layout can miss two items that became neighbours when a third moved away, so
+	// compare all neighbours before accepting the order.
+	s.layout.renew()
 	if g, a, b, ok := s.layout.overlap(); ok {
 		return s.literal(s.variable(g, a, b))
 	}

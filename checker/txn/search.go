@@ -18,6 +18,10 @@ const (
 	defaultMaxSteps = 2_000_000
 )
 
+// maxSearchBytes bounds the states that Porcupine caches. Their size is estimated from counts. Only
+// tests change it.
+var maxSearchBytes = 1 << 30
+
 // Strict searches for an order of whole transactions that keeps real time between
 // all of them, whether they share keys or not: strict serializability. That is
 // more than the database promises without waiting for commits. The search is
@@ -80,6 +84,7 @@ type search struct {
 	ops      []porcupine.Operation
 	clients  map[string]int
 	steps    int
+	bytes    int                  // the estimated size of Porcupine's cache
 	happened map[*history.Op]bool // of those of unknown outcome, which certainly did
 }
 
@@ -119,7 +124,7 @@ func (s *search) add(op *history.Op, call, ret int64) {
 	s.ops = append(s.ops, porcupine.Operation{ClientId: id, Input: op, Call: call, Return: ret})
 }
 
-// run searches, and is unknown when the work allowed is spent.
+// run returns the verdict of the search, which is unknown if it exceeds a limit.
 func (s *search) run(check, how string) checker.Verdict {
 	maxOps, maxSteps := s.o.MaxOps, s.o.MaxSteps
 	if maxOps == 0 {
@@ -142,6 +147,8 @@ func (s *search) run(check, how string) checker.Verdict {
 	switch {
 	case found:
 		v.Summary = fmt.Sprintf("%s have a serial order %s", checker.Plural(len(s.ops), "transaction"), how)
+	case s.bytes > maxSearchBytes:
+		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the search needs more than %d MB", maxSearchBytes>>20)
 	case s.steps > maxSteps:
 		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the search took more than %d steps", maxSteps)
 	default:
@@ -150,9 +157,25 @@ func (s *search) run(check, how string) checker.Verdict {
 	return v
 }
 
-// model is the specification of all keys together. A state is a slice of values by
-// key, never changed once made.
+// entryBytes estimates the cache entry for the state after op: the set of ordered operations, and
+// the values that op has copied.
+func (s *search) entryBytes(state []history.Value, op *history.Op) int {
+	size := 128 + len(s.ops)/8
+	if s.writes(op) {
+		size += 16 * len(state)
+	}
+	for _, a := range op.Actions {
+		if a.F == history.Append {
+			size += 64 + 8*cap(state[s.key[a.Key]].List())
+		}
+	}
+	return size
+}
+
+// model returns the specification of all keys together. A state is an immutable slice of values by
+// key. Beyond the budget of steps or the memory limit every step fails, which ends the search.
 func (s *search) model(budget int) porcupine.Model {
+	lastEntry := 0
 	return porcupine.Model{
 		Init: func() interface{} {
 			state := make([]history.Value, len(s.names))
@@ -164,13 +187,23 @@ func (s *search) model(budget int) porcupine.Model {
 			return state
 		},
 		Step: func(state, input, _ interface{}) (bool, interface{}) {
-			if s.steps++; s.steps > budget {
+			if s.steps++; s.steps > budget || s.bytes > maxSearchBytes {
 				return false, state
 			}
-			return s.step(state.([]history.Value), input.(*history.Op))
+			fits, next := s.step(state.([]history.Value), input.(*history.Op))
+			if fits {
+				lastEntry = s.entryBytes(next, input.(*history.Op))
+				s.bytes += lastEntry
+			}
+			return fits, next
 		},
 		Equal: func(a, b interface{}) bool {
-			return slices.EqualFunc(a.([]history.Value), b.([]history.Value), history.Value.Equal)
+			cached := slices.EqualFunc(a.([]history.Value), b.([]history.Value), history.Value.Equal)
+			if cached { // Porcupine drops the state of the last step
+				s.bytes -= lastEntry
+				lastEntry = 0
+			}
+			return cached
 		},
 		Hash: func(state interface{}) uint64 {
 			const offset, prime = 14695981039346656037, 1099511628211

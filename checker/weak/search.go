@@ -40,6 +40,26 @@ func (c *cause) merge(other cause) {
 	}
 }
 
+// maxSearchBytes bounds the memory that a search adds to that of the history. Only tests change it.
+var maxSearchBytes = 512 << 20
+
+// learnedBytes estimates the memory of a constraint with this cause, or returns 0 for one that the
+// history shows. All violations but the first are shared with other constraints.
+func (c *cause) learnedBytes() int {
+	const dependencyBytes = 40
+	if len(c.decisions)+len(c.violations) == 0 {
+		return 0
+	}
+	size := 256 + 8*len(c.decisions)
+	if len(c.violations) > 0 {
+		size += dependencyBytes * cap(c.violations[0].cycle)
+		for _, proof := range c.violations[0].proofs {
+			size += dependencyBytes * cap(proof)
+		}
+	}
+	return size
+}
+
 // search looks for a commit order that a model accepts.
 type search struct {
 	*transactions
@@ -47,6 +67,7 @@ type search struct {
 	decisions []pair
 	stepsLeft int64
 	visit     int
+	bytes     int // the estimated size of the learned constraints and of the choices
 
 	// The results of evaluating one candidate order.
 	conflict *cause
@@ -54,7 +75,7 @@ type search struct {
 	choices  [][]pair
 }
 
-// run returns nil if an order exists, and otherwise the reason. decided is false if the steps ran out.
+// run returns nil if an order exists, and otherwise the reason. decided is false if a limit was reached.
 func (s *search) run() (refutation *cause, decided bool) {
 	s.addKnownConstraints()
 	for s.stepsLeft > 0 {
@@ -147,13 +168,16 @@ func (h *byRank) Pop() any {
 	return t
 }
 
-// sort makes the next candidate order. If the constraints form a cycle it returns their causes.
+// sort makes the next candidate order, and recounts the memory in use.
+// If the constraints form a cycle it returns their causes.
 func (s *search) sort() *cause {
 	waiting := make([]int, len(s.txns)) // by rank
+	s.bytes = 16 * len(s.decisions)
 	for _, t := range s.txns {
 		s.stepsLeft -= int64(8 + len(t.after))
 		for _, c := range t.after {
 			waiting[c.to.rank]++
+			s.bytes += c.learnedBytes()
 		}
 	}
 	var ready byRank
@@ -243,6 +267,7 @@ func (s *search) implied(p pair) []*constraint {
 }
 
 // report records a violation of the candidate order. One of its assumptions must be reversed.
+// It ends the search at the memory limit.
 func (s *search) report(v *violation) {
 	if s.stopped() {
 		return
@@ -275,8 +300,13 @@ func (s *search) report(v *violation) {
 		s.conflict = &why
 	case 1:
 		s.forced = append(s.forced, ordering(pair{open[0].second, open[0].first}, why))
+		s.bytes += why.learnedBytes()
 	default:
 		s.choices = append(s.choices, open)
+		s.bytes += 24 + 16*cap(open)
+	}
+	if s.bytes > maxSearchBytes {
+		s.stepsLeft = 0
 	}
 }
 

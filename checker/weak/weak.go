@@ -81,7 +81,7 @@ type Options struct {
 const DefaultSteps = 200_000_000
 
 // Check decides whether a history satisfies the named model. The figures of a violation carry the
-// names of its anomalies.
+// names of its anomalies. The verdict is unknown if the search runs out of steps or memory.
 func Check(h *history.History, name string, o Options) checker.Verdict {
 	v := checker.Verdict{Check: name}
 	m := modelNamed(name)
@@ -98,8 +98,11 @@ func Check(h *history.History, name string, o Options) checker.Verdict {
 		return explain(name, &cause{violations: []*violation{ts.ownWriteMissed}})
 	}
 	limit := cmp.Or(o.MaxSteps, DefaultSteps)
-	refutation, decided := (&search{transactions: ts, model: m, stepsLeft: limit}).run()
+	s := &search{transactions: ts, model: m, stepsLeft: limit}
+	refutation, decided := s.run()
 	switch {
+	case !decided && s.bytes > maxSearchBytes:
+		v.Summary = fmt.Sprintf("the search for a commit order that satisfies %s needs more than %d MB", name, maxSearchBytes>>20)
 	case !decided:
 		v.Summary = fmt.Sprintf("the search for a commit order that satisfies %s took more than %d steps", name, limit)
 	case refutation != nil:

@@ -131,3 +131,12 @@ func TestScan(t *testing.T) {
 		t.Errorf("a scan of x: %s", v)
 	}
 }
+
+func TestMemoryLimit(t *testing.T) {
+	defer func(limit int) { maxSearchBytes = limit }(maxSearchBytes)
+	maxSearchBytes = 100
+	h, o := snapshotStore(1000, false)
+	if v := Check(h, "prefix", o); v.Valid != checker.Unknown || !strings.Contains(v.Summary, " MB") {
+		t.Error(v)
+	}
+}
