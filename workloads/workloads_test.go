@@ -144,7 +144,8 @@ func (s *store) execute(ops []Op, at Timestamp) (Result, error) {
 	return res, nil
 }
 
-// run has ten clients work for ten seconds, two of which die and come back.
+// run has ten clients work for ten seconds, two of which die and come back. It also checks the
+// proof of each violation.
 func run(t *testing.T, seed uint64, name, defect string) (*history.History, []checker.Verdict, Final) {
 	t.Helper()
 	p := Params{Slots: 4, Keys: 12, Counters: 4, Think: 20 * time.Millisecond, Txn: Defaults().Txn}
@@ -192,7 +193,11 @@ func run(t *testing.T, seed uint64, name, defect string) (*history.History, []ch
 		t.Fatal(f)
 	}
 	h := rec.History()
-	return h, w.Check(h, Context{Versions: db.applied()}), final
+	verdicts := w.Check(h, Context{Versions: db.applied()})
+	for _, v := range verdicts {
+		checkProof(t, w, h, v)
+	}
+	return h, verdicts, final
 }
 
 // On a store that keeps its promises every workload passes, with something to

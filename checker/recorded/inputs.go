@@ -296,3 +296,7 @@ func checkLockValues(h *history.History, judge func(*history.History) []checker.
 	return &OpError{h.Ops[first].ID, ":value was ignored, but decides the verdict: the history is invalid for one lock, and not if each :value names its own lock",
 		fmt.Sprintf("if it names the lock, write :key %s or :value [%[1]s nil]; otherwise write :value nil", value)}
 }
+
+func writes(op *history.Op) bool {
+	return slices.ContainsFunc(op.Actions, func(a history.Action) bool { return a.F.Writes() })
+}

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/proof"
 )
 
 // Model is a way to judge a history.
@@ -111,7 +112,7 @@ func (m Model) Judge(h *history.History, o Options) ([]checker.Verdict, error) {
 		if err := checkLockValues(h, recheck); err != nil {
 			return nil, err
 		}
-		completeProofs(h, vs, recheck)
+		proof.Complete(h, vs, recheck)
 	}
 	if ignored {
 		vs[0].Summary += "; warning: -consistency and -anomalies do not apply to the model " + m.Name

@@ -2,6 +2,7 @@ package recorded
 
 import (
 	"math/rand/v2"
+	"regexp"
 	"slices"
 	"strconv"
 	"testing"
@@ -12,6 +13,21 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 )
+
+var mention = regexp.MustCompile(`\b(?:op |T)(\d+)\b`)
+
+func sortedUnion(a, b []int) []int {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+}
+
+// observes reports whether op found the value of a write.
+func observes(op *history.Op, write history.Action) bool {
+	n, _ := write.Arg.Int()
+	return slices.ContainsFunc(op.Actions, func(a history.Action) bool {
+		found := append([]history.Row{{Key: a.Key, Value: a.Expect}, {Key: a.Key, Value: a.Result}}, a.Result.Rows()...)
+		return slices.ContainsFunc(found, func(r history.Row) bool { return r.Key == write.Key && slices.Contains(elementsOf(r.Value), n) })
+	})
+}
 
 // checkProofs checks the operations of each violation alone, and with the writes of the values that
 // they read. It also compares them with the text.
@@ -24,10 +40,10 @@ func checkProofs(t *rapid.T, m Model, h *history.History, o Options) {
 		var printed []int
 		for _, match := range mention.FindAllStringSubmatch(v.Details[0], -1) {
 			id, _ := strconv.Atoi(match[1])
-			printed = mergeIDs(printed, []int{id})
+			printed = sortedUnion(printed, []int{id})
 		}
-		if len(printed) > 30 || len(mergeIDs(v.Ops, printed)) != len(v.Ops) ||
-			len(v.Figures) > 0 && !slices.Equal(opSet{}.with(printed).sorted(), opSet{}.with(v.Figures[0].Ops).sorted()) {
+		if len(printed) > 30 || len(sortedUnion(v.Ops, printed)) != len(sortedUnion(v.Ops, nil)) ||
+			len(v.Figures) > 0 && !slices.Equal(printed, sortedUnion(v.Figures[0].Ops, nil)) {
 			t.Fatalf("the text has the operations %v, the verdict %v, the figures %v:\n%v", printed, v.Ops, v.Figures, v)
 		}
 		for _, ids := range [][]int{printed, v.Ops, withWriters(h, printed)} {
@@ -47,11 +63,10 @@ func withWriters(h *history.History, ids []int) []int {
 		if at < 0 {
 			continue // an assumed writer
 		}
-		seen := observed(&h.Ops[at])
 		for _, op := range h.Ops {
 			for _, a := range op.Actions {
-				if n, _ := a.Arg.Int(); a.F == history.Increment || a.F.Writes() && slices.Contains(seen, element{a.Key, n}) {
-					ids = mergeIDs(ids, []int{op.ID})
+				if !slices.Contains(ids, op.ID) && (a.F == history.Increment || a.F.Writes() && observes(&h.Ops[at], a)) {
+					ids = append(ids, op.ID)
 				}
 			}
 		}

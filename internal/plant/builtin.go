@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/txn"
 	"simulacrum/checker/verify"
 	"simulacrum/checker/watch"
+	"simulacrum/internal/proof"
 )
 
 // crossCheckSteps bounds Porcupine in a trial that stored versions already decide.
@@ -34,10 +35,12 @@ func Registers(h *history.History, o checker.Options) []checker.Verdict {
 	if o.Versions == nil {
 		return verdicts
 	}
-	return append(verdicts, x.Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyWrites, Judge: func(h *history.History, key string) []checker.Verdict {
+	witness := x.Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyWrites, Judge: func(h *history.History, key string) []checker.Verdict {
 		o := forKey(key)
 		return []checker.Verdict{checker.Witness(h, o.Versions, o)}
-	}})...)
+	}})
+	proof.FromTimestamps(h, witness, o.Versions)
+	return append(verdicts, witness...)
 }
 
 // scopeFor returns KeyWrites if there are stored versions, each of which needs its write.
@@ -65,7 +68,7 @@ func versionsOf(versions []checker.Version, key string) []checker.Version {
 // Counter runs and verifies checker.Counter.
 func Counter(h *history.History, o checker.Options) []checker.Verdict {
 	judge := func(h *history.History) checker.Verdict { return checker.Counter(h, o) }
-	return NewIndex(h, CounterOptions(h, o)).Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyWrites, Judge: single(judge)})
+	return runAccumulated(NewIndex(h, CounterOptions(h, o)), judge)
 }
 
 // CounterOptions returns how checker.Counter interprets a history.
@@ -95,7 +98,7 @@ func CounterOptions(h *history.History, o checker.Options) Options {
 // Set runs and verifies checker.SetDurable.
 func Set(h *history.History, o checker.Options) []checker.Verdict {
 	judge := func(h *history.History) checker.Verdict { return checker.SetDurable(h, o) }
-	return NewIndex(h, Options{Keys: o.Keys, Write: history.Add}).Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyWrites, Judge: single(judge)})
+	return runAccumulated(NewIndex(h, Options{Keys: o.Keys, Write: history.Add}), judge)
 }
 
 // RegisterTransactions runs and verifies the checks of transactions on registers. If strict is set,
@@ -110,8 +113,9 @@ func ListTransactions(h *history.History, o graph.Options, strict bool) []checke
 }
 
 // transactions judges a history by its dependencies and by its timestamps. Two more verdicts say
-// whether these checks agree, and whether package verify confirms their evidence.
-func transactions(h *history.History, decide func(*history.History, graph.Options) graph.Result, o graph.Options, strict bool) []checker.Verdict {
+// whether these checks agree, and whether package verify confirms their evidence. The examples of
+// violations are completed after that.
+func transactions(h *history.History, decide graphCheck, o graph.Options, strict bool) []checker.Verdict {
 	forKey := func(key string) txn.Options {
 		if key == "" {
 			return txn.Options{Universe: o.Universe, Versions: o.Versions}
@@ -136,13 +140,19 @@ func transactions(h *history.History, decide func(*history.History, graph.Option
 		return []checker.Verdict{v}
 	}}
 	verdicts := slices.Concat(x.Verify(dependencies, g.Verdict), x.Verify(timestamps, w), []checker.Verdict{txn.Agreement(g, w), evidence})
+	proveDependencies(h, verdicts[:1], decide, o)
+	proof.FromTimestamps(h, verdicts[1:2], o.Versions)
 	if !strict {
 		return verdicts
 	}
 	// The search ignores timestamps, so it needs an index of its own.
-	return append(verdicts, NewIndex(h, Options{}).Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyPrefix, Judge: func(h *history.History, key string) []checker.Verdict {
+	search := NewIndex(h, Options{}).Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyPrefix, Judge: func(h *history.History, key string) []checker.Verdict {
 		return []checker.Verdict{txn.Strict(h, forKey(key))}
-	}})...)
+	}})[0]
+	if search.Valid == checker.Violation {
+		search.Details = []string{strictExample(h, decide, o.Universe)}
+	}
+	return append(verdicts, search)
 }
 
 // HasDeletes reports whether a history deletes a key. Package graph then does not find every lost
@@ -192,16 +202,30 @@ func Leases(h *history.History, o lease.Options) ([]checker.Verdict, error) {
 	return runParsed(NewIndex(h, Options{}), UnwrittenValue(), func(h *history.History) ([]checker.Verdict, error) { return lease.Check(h, o) })
 }
 
-func runOne(h *history.History, a Anomaly, judge func(*history.History) checker.Verdict) []checker.Verdict {
-	return NewIndex(h, Options{}).Run(Check{Anomalies: []Anomaly{a}, Judge: single(judge)})
+// runAccumulated runs a check of counters or sets. It verifies a pass and proves a violation.
+func runAccumulated(x *Index, judge func(*history.History) checker.Verdict) []checker.Verdict {
+	verdicts := x.Run(Check{Anomalies: ReadAnomalies(true), Scope: KeyWrites, Judge: single(judge)})
+	proof.FromOperations(x.history, verdicts, func(part *history.History) []checker.Verdict { return []checker.Verdict{judge(part)} })
+	return verdicts
 }
 
-// runParsed runs and verifies a check that returns an error for a malformed history.
+// runOne runs a check with one verdict. It verifies a pass and proves a violation.
+func runOne(h *history.History, a Anomaly, judge func(*history.History) checker.Verdict) []checker.Verdict {
+	verdicts := NewIndex(h, Options{}).Run(Check{Anomalies: []Anomaly{a}, Judge: single(judge)})
+	proof.FromFinding(h, verdicts, func(part *history.History) []checker.Verdict { return []checker.Verdict{judge(part)} })
+	return verdicts
+}
+
+// runParsed is runOne for a check that returns an error for a malformed history.
 func runParsed(x *Index, a Anomaly, judge func(*history.History) ([]checker.Verdict, error)) ([]checker.Verdict, error) {
 	verdicts, err := judge(x.history)
 	if err != nil {
 		return verdicts, err
 	}
+	proof.FromFinding(x.history, verdicts, func(part *history.History) []checker.Verdict {
+		again, _ := judge(part) // a malformed part proves nothing
+		return again
+	})
 	return x.Verify(Check{Anomalies: []Anomaly{a}, Judge: func(h *history.History, _ string) []checker.Verdict {
 		planted, _ := judge(h) // an error comes without verdicts, and so counts as a miss
 		return planted

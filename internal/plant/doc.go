@@ -17,5 +17,5 @@
 // with a store that loses each write in turn. Its one assumption is stated at register.settled.
 //
 // Code outside of the checker packages calls checks through this package, which
-// TestEveryCheckIsPlanted enforces.
+// TestEveryCheckIsPlanted enforces. So it also has package proof complete their violations.
 package plant

@@ -1,7 +1,8 @@
-package recorded
+package proof
 
 import (
 	"fmt"
+	"iter"
 	"maps"
 	"regexp"
 	"slices"
@@ -18,9 +19,31 @@ const (
 	maxSources = 12
 	// maxPrinted is how many added operations are printed in full. The others are named by id.
 	maxPrinted = 40
-	// proofWork bounds the operations that are checked again to complete one proof.
-	proofWork = 300_000
+	// fileWork and runWork bound the operations that are checked again to shrink one proof. A run
+	// gets less, because reducing a failure repeats it many times.
+	fileWork = 300_000
+	runWork  = 50_000
 )
+
+// unproven ends an example whose operations could not be shown to fail the check.
+const unproven = "These operations alone were not shown to fail the check; confirm the violation on the whole history."
+
+// Judge runs a check on a part of a history.
+type Judge func(*history.History) []checker.Verdict
+
+// element is an integer that was written to a key or read from it.
+type element struct {
+	key string
+	n   int64
+}
+
+// elementsOf returns the elements of a list, or a single integer.
+func elementsOf(v history.Value) []int64 {
+	if n, ok := v.Int(); ok {
+		return []int64{n}
+	}
+	return v.List()
+}
 
 // opSet is a set of indexes into a history.
 type opSet map[int]bool
@@ -35,32 +58,77 @@ func (s opSet) with(more []int) opSet {
 	return union
 }
 
-// prover completes the first example of each violation, so that its operations are invalid by
-// themselves. It tests that by running the model's check on them.
+// prover completes the first example of one violation.
 type prover struct {
-	h       *history.History
-	judge   func(*history.History) []checker.Verdict
-	byID    map[int]int
-	writers map[element][]int
-	work    int
+	h        *history.History
+	verdict  *checker.Verdict
+	judge    Judge
+	byID     map[int]int
+	writers  map[element][]int
+	workLeft int
 }
 
-// completeProofs adds the operations that the violations among verdicts depend on.
-func completeProofs(h *history.History, verdicts []checker.Verdict, judge func(*history.History) []checker.Verdict) {
-	var p *prover
-	for i := range verdicts {
+// Complete adds the operations that each violation's first example depends on to its text, its
+// Ops and its figure.
+func Complete(h *history.History, verdicts []checker.Verdict, judge Judge) {
+	for p := range provers(h, verdicts, judge) {
+		v := p.verdict
 		// The linearizability search builds its own counterexamples.
-		if v := &verdicts[i]; v.Valid == checker.Violation && v.Check != "porcupine" && len(v.Details) > 0 && len(v.Ops) > 0 {
-			if p == nil {
-				p = newProver(h, judge)
-			}
-			p.complete(v)
+		if v.Check == "porcupine" || len(v.Ops) == 0 {
+			continue
+		}
+		p.workLeft = fileWork
+		var ids []int
+		for _, i := range p.complete().sorted() {
+			ids = append(ids, h.Ops[i].ID)
+		}
+		v.Ops = mergeIDs(v.Ops, ids)
+		if len(v.Figures) > 0 && len(ids) <= maxPrinted { // a report draws a card for each operation
+			v.Figures[0].Ops = mergeIDs(v.Figures[0].Ops, ids)
 		}
 	}
 }
 
-func newProver(h *history.History, judge func(*history.History) []checker.Verdict) *prover {
-	p := &prover{h: h, judge: judge, byID: map[int]int{}, writers: map[element][]int{}}
+// FromOperations is like Complete, but changes only the text.
+func FromOperations(h *history.History, verdicts []checker.Verdict, judge Judge) {
+	for p := range provers(h, verdicts, judge) {
+		p.complete()
+	}
+}
+
+// FromFinding adds operations to the text until the check reports the same finding for them alone.
+// It suits checks that do not trace values to their writes.
+func FromFinding(h *history.History, verdicts []checker.Verdict, judge Judge) {
+	for p := range provers(h, verdicts, judge) {
+		finding := firstLine(p.verdict.Details[0])
+		p.writers = nil
+		p.judge = func(part *history.History) []checker.Verdict {
+			return slices.DeleteFunc(judge(part), func(v checker.Verdict) bool {
+				return !slices.ContainsFunc(v.Details, func(text string) bool { return firstLine(text) == finding })
+			})
+		}
+		p.complete()
+	}
+}
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}
+
+// provers returns a prover for each violation that has an explanation.
+func provers(h *history.History, verdicts []checker.Verdict, judge Judge) iter.Seq[*prover] {
+	return func(yield func(*prover) bool) {
+		for i := range verdicts {
+			if v := &verdicts[i]; v.Valid == checker.Violation && len(v.Details) > 0 && !yield(newProver(h, v, judge)) {
+				return
+			}
+		}
+	}
+}
+
+func newProver(h *history.History, v *checker.Verdict, judge Judge) *prover {
+	p := &prover{h: h, verdict: v, judge: judge, byID: map[int]int{}, writers: map[element][]int{}, workLeft: runWork}
 	for i := range h.Ops {
 		p.byID[h.Ops[i].ID] = i
 		for _, a := range h.Ops[i].Actions {
@@ -78,7 +146,9 @@ func newProver(h *history.History, judge func(*history.History) []checker.Verdic
 // mention matches the name of an operation in an explanation.
 var mention = regexp.MustCompile(`\b(?:op |T)(\d+)\b`)
 
-func (p *prover) complete(v *checker.Verdict) {
+// example returns the operations that the check itself gave for its first example.
+func (p *prover) example() opSet {
+	v := p.verdict
 	ids := slices.Clone(v.Ops)
 	if len(v.Figures) > 0 {
 		ids = slices.Clone(v.Figures[0].Ops)
@@ -94,15 +164,27 @@ func (p *prover) complete(v *checker.Verdict) {
 			listed[i] = true
 		}
 	}
-	if v.Check == "counter" || v.Check == "pn-counter" {
+	return listed
+}
+
+// complete extends the example to a proof, adds that to the text, and returns its operations. If it
+// finds none, the text says so.
+func (p *prover) complete() opSet {
+	listed := p.example()
+	if check := p.verdict.Check; check == "counter" || check == "pn-counter" {
 		listed = listed.with(p.increments(listed))
 	}
-	p.work = 0
 	listed = p.withSources(listed)
-	if !p.proves(v.Check, listed) {
-		listed = p.extend(v.Check, listed)
+	proven := p.proves(listed)
+	if !proven {
+		listed, proven = p.extend(listed)
 	}
-	p.show(v, listed)
+	p.show(listed)
+	p.showOmitted(listed)
+	if !proven {
+		p.addLine(unproven)
+	}
+	return listed
 }
 
 // increments returns the increments that the listed results can include. A sum depends on all of them.
@@ -193,16 +275,16 @@ func (p *prover) withSources(listed opSet) opSet {
 	return listed
 }
 
-// proves reports whether the listed operations fail a check, both alone and when the writes of the
+// proves reports whether the listed operations fail the check, both alone and when the writes of the
 // values that they read may have happened.
-func (p *prover) proves(check string, listed opSet) bool {
+func (p *prover) proves(listed opSet) bool {
 	sources := p.sources(listed)
-	return p.fails(check, listed, sources) && (len(sources) == 0 || p.fails(check, listed, nil))
+	return p.fails(listed, sources) && (len(sources) == 0 || p.fails(listed, nil))
 }
 
-// fails runs a check on the listed operations and on the writes of the optional ones.
-func (p *prover) fails(check string, listed opSet, optional []int) bool {
-	part := &history.History{Words: p.h.Words}
+// fails runs the check on the listed operations and on the writes of the optional ones.
+func (p *prover) fails(listed opSet, optional []int) bool {
+	part := &history.History{Words: p.h.Words, Truncated: p.h.Truncated}
 	for _, i := range listed.with(optional).sorted() {
 		op := p.h.Ops[i]
 		if !listed[i] {
@@ -210,8 +292,8 @@ func (p *prover) fails(check string, listed opSet, optional []int) bool {
 		}
 		part.Ops = append(part.Ops, op)
 	}
-	p.work += len(part.Ops) + 20
-	return slices.ContainsFunc(p.judge(part), func(v checker.Verdict) bool { return v.Check == check && v.Valid == checker.Violation })
+	p.workLeft -= len(part.Ops) + 20
+	return slices.ContainsFunc(p.judge(part), func(v checker.Verdict) bool { return v.Check == p.verdict.Check && v.Valid == checker.Violation })
 }
 
 // onlyWrites returns the writes of op, as an operation that may have happened and constrains nothing else.
@@ -228,9 +310,10 @@ func onlyWrites(op history.Op) history.Op {
 	return stub
 }
 
-// extend returns the listed operations with the few others that make them a proof.
-func (p *prover) extend(check string, listed opSet) opSet {
-	proves := func(more []int) bool { return p.proves(check, listed.with(more)) }
+// extend returns the listed operations with the few others that make them a proof, and reports
+// whether it found one.
+func (p *prover) extend(listed opSet) (opSet, bool) {
+	proves := func(more []int) bool { return p.proves(listed.with(more)) }
 	candidates := p.sources(listed)
 	if !proves(candidates) {
 		candidates = p.sharingKeys(listed)
@@ -240,26 +323,28 @@ func (p *prover) extend(check string, listed opSet) opSet {
 		for i := range p.h.Ops {
 			candidates = append(candidates, i)
 		}
+		if !proves(candidates) { // the judge may have a lower step limit than the check had
+			return listed, false
+		}
 	}
 	// Until removes from the end. Those closest to the example most likely belong to it.
 	anchor := slices.Max(append(listed.sorted(), 0))
 	distance := func(i int) int { return max(i-anchor, anchor-i) }
 	slices.SortStableFunc(candidates, func(a, b int) int { return distance(a) - distance(b) })
-	listed = listed.with(reduce.Until(candidates, proves, func() bool { return p.work > proofWork }))
-	if sourced := p.withSources(listed); p.proves(check, sourced) {
-		return sourced
+	listed = listed.with(reduce.Until(candidates, proves, func() bool { return p.workLeft < 0 }))
+	if sourced := p.withSources(listed); p.proves(sourced) {
+		return sourced, true
 	}
-	return listed
+	return listed, true
 }
 
-// show makes the text, the operations and the figure of the first example list the same operations.
-func (p *prover) show(v *checker.Verdict, listed opSet) {
+// show adds the listed operations that the text of the example lacks.
+func (p *prover) show(listed opSet) {
+	v := p.verdict
 	var text strings.Builder
-	var ids []int
 	printed := 0
 	for _, i := range listed.sorted() {
 		op := &p.h.Ops[i]
-		ids = append(ids, op.ID)
 		switch {
 		case strings.Contains(v.Details[0], fmt.Sprintf("op %d of ", op.ID)):
 			continue
@@ -274,15 +359,17 @@ func (p *prover) show(v *checker.Verdict, listed opSet) {
 		}
 		printed++
 	}
-	if n := len(p.sources(listed)); n > 0 {
-		fmt.Fprintf(&text, "\nNot listed: %s of other values that these operations read.", checker.Plural(n, "write"))
-	}
 	v.Details[0] = strings.TrimRight(v.Details[0], "\n") + text.String()
-	v.Ops = mergeIDs(v.Ops, ids)
-	if len(v.Figures) > 0 && len(ids) <= maxPrinted { // a report draws a card for each operation
-		v.Figures[0].Ops = mergeIDs(v.Figures[0].Ops, ids)
+}
+
+// showOmitted adds the number of writes that the listed operations read and do not include.
+func (p *prover) showOmitted(listed opSet) {
+	if n := len(p.sources(listed)); n > 0 {
+		p.addLine(fmt.Sprintf("Not listed: %s of other values that these operations read.", checker.Plural(n, "write")))
 	}
 }
+
+func (p *prover) addLine(line string) { p.verdict.Details[0] += "\n" + line }
 
 // mergeIDs returns ids followed by those of more that it lacks.
 func mergeIDs(ids, more []int) []int {
