@@ -108,18 +108,19 @@ func TestIntentsThatAreLeft(t *testing.T) {
 func TestInvariantsThatCannotBeJudged(t *testing.T) {
 	r := session(t, accounts...)
 	for query, want := range map[string]string{
-		"SELECT count(*) = 0 FROM nothing":                               `"nothing" does not exist`,
-		"SELECT 1 / (id - 1) > 0 FROM accounts":                          "division by zero",
-		"SELECT count(*) = 2 FROM accounts AS OF SYSTEM TIME '-1s'":      "leave AS OF SYSTEM TIME out",
-		"SELECT nextval('s') = 1":                                        `"s" does not exist`,
-		"SELECT count(*) > 0 FROM generate_series(1, 100000000000) AS g": "the limit of",
+		"SELECT count(*) = 0 FROM nothing":                                 `"nothing" does not exist`,
+		"WITH d AS (DELETE FROM accounts RETURNING id) SELECT true FROM d": "read-only transaction",
+		"SELECT 1 / (id - 1) > 0 FROM accounts":                            "division by zero",
+		"SELECT count(*) = 2 FROM accounts AS OF SYSTEM TIME '-1s'":        "leave AS OF SYSTEM TIME out",
+		"SELECT nextval('s') = 1":                                          `"s" does not exist`,
+		"SELECT count(*) > 0 FROM generate_series(1, 100000000000) AS g":   "the limit of",
 	} {
 		got := r.CheckWithin(100*time.Millisecond, []always.Invariant{{Query: query}})[0]
 		if got.Err == nil || !strings.Contains(got.Err.Error(), want) {
 			t.Errorf("%s: %v, want %q", query, got.Err, want)
 		}
 	}
-	for _, text := range []string{"DELETE FROM accounts", "SELECT 1; SELECT 2", "SELECT FROM WHERE", ""} {
+	for _, text := range []string{"DELETE FROM accounts", "SELECT 1; SELECT 2", "SELECT FROM WHERE", "SELECT true FROM [SHOW RANGES FROM TABLE accounts]", ""} {
 		if always.Validate(text) == nil {
 			t.Errorf("%q is taken for an invariant", text)
 		}
@@ -146,7 +147,7 @@ func TestQueriesBeyondPlainTables(t *testing.T) {
 		`CREATE FUNCTION fetched() RETURNS INT LANGUAGE plpgsql AS
 			'DECLARE n INT; c CURSOR FOR SELECT lowest(); BEGIN OPEN c; FETCH c INTO n; CLOSE c; RETURN n; END'`,
 		"INSERT INTO app.t (n) VALUES (1)", "INSERT INTO app.t VALUES (1000000, -1)")
-	for _, query := range []string{"SELECT lowest() >= 0", "SELECT fetched() >= 0", "SELECT n > 0 FROM t", "SELECT id <= last_value FROM app.t, ids"} {
+	for _, query := range []string{"SELECT lowest() >= 0", "SELECT fetched() >= 0", "SELECT n > 0 FROM t FOR UPDATE", "SELECT id <= last_value FROM app.t, ids"} {
 		if got := r.Check([]always.Invariant{{Query: query}})[0]; got.Broken == nil || !strings.Contains(got.String(), "1000000") {
 			t.Errorf("the last statement is not blamed: %s", got)
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -53,13 +54,21 @@ type Result struct {
 	Coverage
 }
 
-// Validate says what is wrong with the text of an invariant.
+var (
+	lockingClause = regexp.MustCompile(`(?i)\bFOR\s+(UPDATE|SHARE|KEY|NO)\b`)
+	showRanges    = regexp.MustCompile(`(?i)\[\s*SHOW\s+RANGES?\b`)
+)
+
+// Validate returns an error unless the text is one query of SQL data.
 func Validate(query string) error {
 	stmts, err := parser.Parse(query)
 	if err != nil {
 		return err
 	}
 	if len(stmts) == 1 {
+		if len(stmts[0].Refs) > 0 && showRanges.MatchString(query) {
+			return errors.New("an invariant sees the rows of each commit, but not the ranges: remove SHOW RANGES")
+		}
 		if _, ok := stmts[0].Tree.(*tree.Select); ok {
 			return nil
 		}
@@ -255,6 +264,11 @@ func holds(r *answer) (gave string, ok bool) {
 func (q *query) connect(t env.Task, server *conn.Server) error {
 	// Stored defaults apply only to a named user. They must neither hide rows nor cancel the query.
 	settings := append([][2]string{{"role", "none"}, {"statement_timeout", "0"}}, q.Settings...)
+	// A write then fails with an ordinary SQL error. Locks are harmless here, but a read-only
+	// transaction would refuse them too.
+	if !lockingClause.MatchString(q.Query) {
+		settings = append(settings, [2]string{"default_transaction_read_only", "on"})
+	}
 	session, err := server.Open(t, conn.Options{User: schema.Root, Settings: settings})
 	if err != nil {
 		return err

@@ -89,8 +89,9 @@ func (r *rehearsal) exec(session pgbench.ReferenceConn, sql string) (rows [][]st
 }
 
 // excluded matches the statements that would join others into a transaction, or end one,
-// and those that turn off foreign keys: an application that leaves dangling ones is not correct.
-var excluded = regexp.MustCompile(`(?i)^\s*(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|RELEASE)\b|DISABLE TRIGGER ALL|session_replication_role`)
+// and those that turn off foreign keys or can cancel their cascades: an application that leaves
+// dangling keys is not correct.
+var excluded = regexp.MustCompile(`(?i)^\s*(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|RELEASE)\b|DISABLE TRIGGER ALL|session_replication_role|BEFORE DELETE ON`)
 
 // define adds a statement to the schema, and reports true, if it succeeds.
 func (r *rehearsal) define(sql string) bool {
@@ -100,8 +101,18 @@ func (r *rehearsal) define(sql string) bool {
 	_, ok := r.exec(r.loader, sql)
 	if ok {
 		r.schema = append(r.schema, sql)
+		return true
 	}
-	return ok
+	// A failed statement may have advanced sequences, which the run must repeat without it.
+	rows, _ := r.exec(r.loader, `SELECT format('SELECT setval(%L, %s)', name, nextval(name))
+		FROM (SELECT format('%I.%I', schemaname, sequencename) AS name FROM pg_sequences WHERE schemaname !~ '^pg_temp') AS s`)
+	for _, row := range rows {
+		_, allowed := r.exec(r.loader, row[0])
+		if allowed {
+			r.schema = append(r.schema, row[0])
+		}
+	}
+	return false
 }
 
 // observation is a numeric expression, and its values after the schema and after each script.
