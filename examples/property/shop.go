@@ -8,7 +8,6 @@ package property
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"time"
 )
@@ -47,7 +46,7 @@ type Shop struct {
 
 // Pay charges an account, once for each payment ID.
 func (s Shop) Pay(id, account, amount int) error {
-	return retry(func(ctx context.Context) error {
+	return retry(5*time.Second, func(ctx context.Context) error {
 		tx, err := s.DB.BeginTx(ctx, nil)
 		if err != nil {
 			return err
@@ -77,13 +76,25 @@ func (s Shop) Pay(id, account, amount int) error {
 
 // Order stores an order. A nil error acknowledges it.
 func (s Shop) Order(id int) error {
-	return retry(func(ctx context.Context) error {
-		_, err := s.DB.ExecContext(ctx, "INSERT INTO orders VALUES ($1) ON CONFLICT DO NOTHING", id)
-		if s.Bug == LostOrder && errors.Is(err, context.DeadlineExceeded) {
+	return retry(3*time.Second, func(ctx context.Context) error {
+		err := s.insertOrder(ctx, id)
+		if s.Bug == LostOrder && ctx.Err() != nil {
 			return nil
 		}
 		return err
 	})
+}
+
+func (s Shop) insertOrder(ctx context.Context, id int) error {
+	tx, err := s.DB.BeginTx(ctx, nil)
+	if err != nil {
+		return err
+	}
+	defer tx.Rollback()
+	if _, err := tx.ExecContext(ctx, "INSERT INTO orders VALUES ($1) ON CONFLICT DO NOTHING", id); err != nil {
+		return err
+	}
+	return tx.Commit()
 }
 
 // Totals are the sum of all charges and the number of orders.
@@ -91,7 +102,7 @@ type Totals struct{ Charged, Orders int }
 
 // Totals returns the current totals.
 func (s Shop) Totals() (t Totals, err error) {
-	err = retry(func(ctx context.Context) error {
+	err = retry(5*time.Second, func(ctx context.Context) error {
 		const query = "SELECT sum($1 - balance), (SELECT count(*) FROM orders) FROM accounts"
 		return s.DB.QueryRowContext(ctx, query, InitialBalance).Scan(&t.Charged, &t.Orders)
 	})
@@ -99,10 +110,10 @@ func (s Shop) Totals() (t Totals, err error) {
 }
 
 // retry repeats an idempotent request for up to ten minutes, with a timeout for each attempt.
-func retry(attempt func(context.Context) error) error {
+func retry(timeout time.Duration, attempt func(context.Context) error) error {
 	start := time.Now()
 	for backoff := 50 * time.Millisecond; ; backoff = min(2*backoff, 2*time.Second) {
-		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
+		ctx, cancel := context.WithTimeout(context.Background(), timeout)
 		err := attempt(ctx)
 		cancel()
 		if err == nil || time.Since(start) > 10*time.Minute {

@@ -11,7 +11,7 @@ import (
 // The values that generators draw, in the order in which they shrink. The durations lie on both sides
 // of usual election, lease and request timeouts. The delays lie within a request.
 var (
-	allKinds  = []Kind{Crash, LostCommitResponse, Partition, Pause, PowerLoss, ClockOffset, LostCommitRequest}
+	allKinds  = []Kind{LostCommitResponse, Crash, Partition, Pause, PowerLoss, ClockOffset, LostCommitRequest}
 	durations = []time.Duration{100 * time.Millisecond, time.Second, 3 * time.Second, 10 * time.Second, 20 * time.Second, time.Minute}
 	delays    = []time.Duration{0, 2 * time.Millisecond, 10 * time.Millisecond, 50 * time.Millisecond, 150 * time.Millisecond, 400 * time.Millisecond}
 )
@@ -27,18 +27,18 @@ func Survivable(l Layout, kinds ...Kind) *rapid.Generator[Fault] {
 	return l.generator(byKind)
 }
 
-// replaceDelayed replaces each delayed fault with the next that can start now, if there is one. A
+// replaceDelayed replaces the delayed faults with the first that can start now, if there is one. A
 // delayed fault shrinks badly, since it needs steps that only pass time. The other faults keep their
-// positions, so that a draw means the same when shrinking has removed an earlier fault.
+// positions, so that a draw means the same when shrinking has removed an earlier fault. The substitute
+// is the first, so that a smaller draw selects it without that earlier fault.
 func replaceDelayed(byKind [][]Fault) {
 	all := slices.Concat(byKind...)
-	following := slices.Concat(all, all)
+	first := slices.IndexFunc(all, func(f Fault) bool { return f.After == 0 })
 	for _, faults := range byKind {
-		for i := range faults {
-			if next := slices.IndexFunc(following, func(f Fault) bool { return f.After == 0 }); next >= 0 {
-				faults[i] = following[next]
+		for i, f := range faults {
+			if f.After > 0 && first >= 0 {
+				faults[i] = all[first]
 			}
-			following = following[1:]
 		}
 	}
 }

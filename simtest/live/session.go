@@ -196,6 +196,13 @@ func (s *Session) keep() error {
 	}
 	pinned := s.resolved.Pin()
 	pinned.Outside = LogFile
+	if pinned.Snapshot != "" { // it stays in the folder of the earlier session
+		path, err := filepath.Abs(pinned.Snapshot)
+		if err != nil {
+			return err
+		}
+		pinned.Snapshot = path
+	}
 	if err := os.WriteFile(filepath.Join(s.cfg.Dir, ScenarioFile), []byte(pinned.String()), 0o644); err != nil {
 		return err
 	}
