@@ -46,7 +46,8 @@ func (c *coverage) add(o *stepper.Outcome, injections []*injection) {
 	c.statements += o.Statements
 	c.commits += o.Commits
 	// Obligations are tallied one by one, since each may be met in another case. addFaults covers faults.
-	c.obligations.Add(slices.DeleteFunc(slices.Clone(o.Obligations), func(ob run.Obligation) bool { return ob.Kind == "fault" }))
+	isFault := func(ob run.Obligation) bool { return ob.Kind == "fault" || ob.Kind == "injection" }
+	c.obligations.Add(slices.DeleteFunc(slices.Clone(o.Obligations), isFault))
 	vacuous := func(v checker.Verdict) bool { return v.Valid == checker.Vacuous && v.Check != run.ObligationsCheck }
 	if i := slices.IndexFunc(o.Verdicts, vacuous); i >= 0 {
 		c.vacuousCases++
@@ -127,6 +128,9 @@ func noEffectError(f fault.Fault) error {
 func (c *coverage) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s, %s, %s", checker.Plural(c.cases, "case"), checker.Plural(int(c.statements), "statement"), checker.Plural(int(c.commits), "commit"))
+	if c.vacuousCases > 0 {
+		fmt.Fprintf(&b, "; %s", checker.Plural(c.vacuousCases, "vacuous case"))
+	}
 	separator := "; faults with an effect: "
 	for _, kind := range slices.Sorted(maps.Keys(c.faults)) {
 		fmt.Fprintf(&b, "%s%d of %d %s", separator, c.faults[kind].effective, c.faults[kind].injected, kind)

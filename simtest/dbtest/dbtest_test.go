@@ -85,6 +85,23 @@ func TestCasesStartFromOneSetup(t *testing.T) {
 	}
 }
 
+func TestCasesKeepAllKindsOfObjects(t *testing.T) {
+	cfg := dbtest.Config{Setup: script(
+		"CREATE SCHEMA audit",
+		"CREATE TYPE mood AS ENUM ('good', 'bad')",
+		"CREATE TABLE audit.log (id serial PRIMARY KEY, m mood NOT NULL)",
+		"CREATE TABLE events (id int PRIMARY KEY, m mood) PARTITION BY RANGE (id)",
+		"CREATE TABLE early PARTITION OF events FOR VALUES FROM (0) TO (10)",
+		"CREATE VIEW logged AS SELECT string_agg(id || ':' || m::text, ',' ORDER BY id) FROM audit.log",
+		"CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit.log (m) VALUES (NEW.m); RETURN NEW; END'",
+		"CREATE TRIGGER note AFTER INSERT ON early FOR EACH ROW EXECUTE FUNCTION note()",
+		"INSERT INTO events VALUES (1, 'good')")}
+	dbtest.Run(t, cfg, func(t *testing.T, c *dbtest.Cluster) {
+		mustExec(t, c.DB(east), "INSERT INTO events VALUES (2, 'bad')")
+		expect(t, c.DB(east), "SELECT * FROM logged", "1:good,2:bad")
+	})
+}
+
 func TestCasesKeepThePlacementOfSetup(t *testing.T) {
 	cfg := dbtest.Config{Topology: dbtest.Topology{Zones: 3}, Setup: script(`ALTER DATABASE defaultdb SET PRIMARY REGION "us-west"`, "CREATE TABLE t (id int PRIMARY KEY)")}
 	dbtest.Run(t, cfg, func(t *testing.T, c *dbtest.Cluster) {

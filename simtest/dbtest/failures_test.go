@@ -93,6 +93,10 @@ var failures = []struct {
 		c.Inject(fault.Fault{Kind: fault.Pause, Target: fault.Node("n2"), After: time.Hour})
 		mustExec(t, c.DB(east), "SELECT 1")
 	})},
+	{"invariant on unchanged rows", `vacuous: not tested in any of 20 runs: invariant`, checkOf(func(t *rapid.T, c *dbtest.Cluster) {
+		c.Inject(fault.Fault{Kind: fault.Pause, Target: fault.Node("n2"), For: time.Millisecond})
+		mustExec(t, c.DB(east), "SELECT n FROM counter")
+	})},
 	{"broken invariant", `"always" failed.*SET n = -1`, checkOf(func(t *rapid.T, c *dbtest.Cluster) {
 		mustExec(t, c.DB(east), "UPDATE counter SET n = -1")
 	})},
@@ -185,7 +189,7 @@ func TestFailureIsExplainedAndRepeats(t *testing.T) {
 		return m[1]
 	}
 	out := failingOutput(t, test, "-rapid.shrinktime=1m")
-	find(out, `(?s)(lost update).*SELECT n FROM counter.*UPDATE counter`)
+	find(out, `(?s)(lost update).*SELECT n FROM counter.*UPDATE counter.*in Config.AcceptRaces`)
 	find(out, `order of statements: (\[\]int\{\})`)
 	trace := find(out, `trace (\w+)`)
 	again := failingOutput(t, test, "-rapid.failfile="+find(out, `failfile="(.*?)"`))

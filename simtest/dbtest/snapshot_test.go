@@ -62,6 +62,15 @@ func TestCacheDoesNotChangeCases(t *testing.T) {
 	})
 }
 
+func TestSummaryNamesConfigInsteadOfFlags(t *testing.T) {
+	withSuite(t, func(s *suite, run func(string) *stepper.Outcome) {
+		run("INSERT INTO a VALUES (1)")
+		if got := s.coverage.String(); !strings.HasSuffix(got, "set Config.Isolation") {
+			t.Errorf("got the summary %s", got)
+		}
+	})
+}
+
 func TestDamagedSnapshots(t *testing.T) {
 	for data, want := range map[string]string{
 		"{":                                 "not a snapshot",

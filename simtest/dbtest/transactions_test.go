@@ -34,6 +34,7 @@ func TestTransactions(t *testing.T) {
 	}
 	dbtest.Check(t, cfg, func(t *rapid.T, c *dbtest.Cluster) {
 		m := &ledger{cluster: c}
+		m.transfer(t)() // so that even a few short cases test the invariant
 		t.Repeat(map[string]func(*rapid.T){
 			"transfer": func(t *rapid.T) { m.transfer(t)() },
 			"race":     func(t *rapid.T) { c.Concurrently(t, m.transfer(t), m.transfer(t), m.audit(t)) },

@@ -46,11 +46,7 @@ func (src Source) Take(ranges []*kv.RangeDescriptor, layout *placement.Layout, q
 	}
 	s := &fixture.Snapshot{Format: fixture.SnapshotFormat, Placement: layout.String()}
 	for _, query := range queries {
-		ids := tablesReadBy(query, tables)
-		if len(ids) == 0 && query != tablecheck.NotRepeatable {
-			return nil, fmt.Errorf("cannot find the tables of the check %s", query)
-		}
-		s.Checks = append(s.Checks, fixture.Check{Query: query, Tables: ids})
+		s.Checks = append(s.Checks, fixture.Check{Query: query, Tables: tablesReadBy(query, tables)})
 	}
 	// The first indexes of table 0 hold descriptor leases, locks and notifications, which belong to
 	// the nodes of this run.
@@ -92,7 +88,7 @@ func (src Source) Recheck(s *fixture.Snapshot) []checker.Verdict {
 		if c.Query == tablecheck.NotRepeatable {
 			return nil
 		}
-		if slices.ContainsFunc(c.Tables, func(id uint64) bool { return written[id] }) {
+		if len(c.Tables) == 0 || slices.ContainsFunc(c.Tables, func(id uint64) bool { return written[id] }) {
 			queries = append(queries, c.Query)
 		}
 	}
