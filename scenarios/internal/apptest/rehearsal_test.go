@@ -93,6 +93,8 @@ func (r *rehearsal) exec(session pgbench.ReferenceConn, sql string) (rows [][]st
 // dangling keys is not correct.
 var excluded = regexp.MustCompile(`(?i)^\s*(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|RELEASE)\b|DISABLE TRIGGER ALL|session_replication_role|BEFORE DELETE ON`)
 
+var mayCommit = regexp.MustCompile(`(?is)^DO\b.*\bCOMMIT\b`)
+
 // define adds a statement to the schema, and reports true, if it succeeds.
 func (r *rehearsal) define(sql string) bool {
 	if excluded.MatchString(sql) {
@@ -102,6 +104,9 @@ func (r *rehearsal) define(sql string) bool {
 	if ok {
 		r.schema = append(r.schema, sql)
 		return true
+	}
+	if mayCommit.MatchString(sql) {
+		r.t.Skip("it may have committed before it failed: ", sql)
 	}
 	// A failed statement may have advanced sequences, which the run must repeat without it.
 	rows, _ := r.exec(r.loader, `SELECT format('SELECT setval(%L, %s)', name, nextval(name))
@@ -136,6 +141,9 @@ var counters = []string{
 	"plpgsql AS $body$ DECLARE n int; c CURSOR FOR SELECT count(*) FROM %s; BEGIN OPEN c; FETCH c INTO n; CLOSE c; RETURN n; EXCEPTION WHEN division_by_zero THEN RETURN -1; END $body$",
 }
 
+// disturbsChecks matches the queries that use up the time for invariants, or change their role.
+var disturbsChecks = regexp.MustCompile(`pg_sleep|force_retry|set_config\('(role|session_authorization)'`)
+
 // drawObservations returns the row counts of some relations, and expressions that evaluate queries.
 func (r *rehearsal) drawObservations(queries []string) (all []observation) {
 	relations, _ := r.exec(r.connect(), `SELECT format('%I.%I.%I', database_name, schema_name, name) FROM crdb_internal.tables
@@ -148,7 +156,7 @@ func (r *rehearsal) drawObservations(queries []string) (all []observation) {
 			all = append(all, observation{expr: "app_count()"})
 		}
 	}
-	queries = slices.DeleteFunc(slices.Clone(queries), func(sql string) bool { return !isQuery(sql) || len(sql) > 8<<10 })
+	queries = slices.DeleteFunc(slices.Clone(queries), func(sql string) bool { return !isQuery(sql) || disturbsChecks.MatchString(sql) || len(sql) > 8<<10 })
 	for _, sql := range queries[:min(len(queries), maxQueries)] {
 		// A query may depend on the time or the session, so its result is computed but not compared.
 		all = append(all, observation{expr: "(SELECT least(count(app_row::text), 0) FROM (" + sql + "\n) AS app_row)"})
