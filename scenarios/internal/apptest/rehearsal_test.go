@@ -90,8 +90,9 @@ func (r *rehearsal) exec(session pgbench.ReferenceConn, sql string) (rows [][]st
 
 // excluded matches the statements that would join others into a transaction, or end one,
 // and those that turn off foreign keys or can cancel their cascades: an application that leaves
-// dangling keys is not correct.
-var excluded = regexp.MustCompile(`(?i)^\s*(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|RELEASE)\b|DISABLE TRIGGER ALL|session_replication_role|BEFORE DELETE ON`)
+// dangling keys is not correct. It also matches bulk loads, which would take most of the time.
+var excluded = regexp.MustCompile(`(?i)^\s*(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|RELEASE)\b|DISABLE TRIGGER ALL|session_replication_role|BEFORE DELETE ON|` +
+	`generate_series\([^)]*\d{4}`)
 
 var mayCommit = regexp.MustCompile(`(?is)^DO\b.*\bCOMMIT\b`)
 
