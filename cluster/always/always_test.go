@@ -120,7 +120,7 @@ func TestInvariantsThatCannotBeJudged(t *testing.T) {
 			t.Errorf("%s: %v, want %q", query, got.Err, want)
 		}
 	}
-	for _, text := range []string{"DELETE FROM accounts", "SELECT 1; SELECT 2", "SELECT FROM WHERE", "SELECT true FROM [SHOW RANGES FROM TABLE accounts]", ""} {
+	for _, text := range []string{"DELETE FROM accounts", "SELECT 1; SELECT 2", "SELECT FROM WHERE", "SELECT gateway_region() = 'a'", "SELECT true FROM [SHOW RANGES FROM TABLE accounts]", ""} {
 		if always.Validate(text) == nil {
 			t.Errorf("%q is taken for an invariant", text)
 		}
@@ -177,5 +177,14 @@ func TestCoverage(t *testing.T) {
 	}
 	if got := r.Check([]always.Invariant{{Query: "SELECT count(*) < 1000 FROM pg_class"}})[0]; got.Changed == 0 {
 		t.Errorf("no schema change counts for a query of the catalog: %s", got)
+	}
+}
+
+func TestLockedTable(t *testing.T) {
+	r := session(t, append(accounts, "BEGIN", "LOCK TABLE accounts", "UPDATE accounts SET balance = 20 + 20 * id", "COMMIT",
+		"BEGIN", "LOCK TABLE accounts", "UPDATE accounts SET balance = 7", "COMMIT")...)
+	got := r.Check([]always.Invariant{{Query: total}, {Query: "SELECT balance > 0 FROM accounts"}})
+	if got[0].Broken == nil || got[1].Err != nil || got[1].Changed != 3 {
+		t.Errorf("want a violation and a pass, got\n%s\n%s", got[0], got[1])
 	}
 }

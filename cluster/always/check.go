@@ -56,6 +56,7 @@ type Result struct {
 
 var (
 	lockingClause = regexp.MustCompile(`(?i)\bFOR\s+(UPDATE|SHARE|KEY|NO)\b`)
+	usesGateway   = regexp.MustCompile(`(?i)\bgateway_region\s*\(`)
 	showRanges    = regexp.MustCompile(`(?i)\[\s*SHOW\s+RANGES?\b`)
 )
 
@@ -66,6 +67,9 @@ func Validate(query string) error {
 		return err
 	}
 	if len(stmts) == 1 {
+		if usesGateway.MatchString(query) {
+			return errors.New("an invariant has no gateway: replace gateway_region() by the name of a region")
+		}
 		if len(stmts[0].Refs) > 0 && showRanges.MatchString(query) {
 			return errors.New("an invariant sees the rows of each commit, but not the ranges: remove SHOW RANGES")
 		}

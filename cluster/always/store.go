@@ -1,6 +1,7 @@
 package always
 
 import (
+	"bytes"
 	"slices"
 
 	"github.com/tidwall/btree"
@@ -20,6 +21,7 @@ type store struct {
 	read map[uint64]bool // tables that were read since the last query began
 	old  []kv.KeyValue   // what the last commit replaced, write by write; without a key where there was nothing
 
+	locks  map[string][]byte // the check's own lock records; see serveLock
 	record *Record
 	// event is the last event of the run in which a write of the commits so far was applied.
 	event uint64
@@ -30,7 +32,7 @@ type store struct {
 var _ kv.TxnStarter = (*store)(nil)
 
 func newStore(r *Record) *store {
-	return &store{record: r, rows: btree.NewBTreeGOptions(func(a, b kv.KeyValue) bool { return a.Key.Less(b.Key) }, btree.Options{NoLocks: true}), read: map[uint64]bool{}}
+	return &store{record: r, locks: map[string][]byte{}, rows: btree.NewBTreeGOptions(func(a, b kv.KeyValue) bool { return a.Key.Less(b.Key) }, btree.Options{NoLocks: true}), read: map[uint64]bool{}}
 }
 
 // apply moves on to the next commit.
@@ -61,6 +63,10 @@ func (s *store) Send(_ env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 	br := &kv.BatchResponse{Timestamp: s.at}
 	left := limits{ba.MaxKeys, ba.MaxBytes, false}
 	for _, r := range ba.Requests {
+		if response := s.serveLock(r); response != nil {
+			br.Responses = append(br.Responses, response)
+			continue
+		}
 		switch r := r.(type) {
 		case *kv.GetRequest:
 			s.read[table(r.Key)] = true
@@ -88,6 +94,30 @@ func (s *store) Send(_ env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 		}
 	}
 	return br
+}
+
+// lockPrefix is the prefix of the records of table locks and advisory locks.
+var lockPrefix = keys.IndexPrefix(0, 3)
+
+// serveLock answers a request for a lock record, and returns nil for any other request. A query
+// must lock a table that the application has ever locked. It uses records of its own, since it would
+// wait forever for a holder in the past.
+func (s *store) serveLock(request kv.Request) kv.Response {
+	if !bytes.HasPrefix(request.Span().Key, lockPrefix) {
+		return nil
+	}
+	switch r := request.(type) {
+	case *kv.GetRequest:
+		value, exists := s.locks[string(r.Key)]
+		return &kv.GetResponse{Value: value, Exists: exists}
+	case *kv.PutRequest:
+		s.locks[string(r.Key)] = slices.Clone(r.Value)
+		return &kv.PutResponse{}
+	case *kv.DeleteRequest:
+		delete(s.locks, string(r.Key))
+		return &kv.DeleteResponse{}
+	}
+	return nil
 }
 
 // counter returns the stored value of a sequence, which includes the values that its leaseholder has

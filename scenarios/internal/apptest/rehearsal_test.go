@@ -94,7 +94,7 @@ func (r *rehearsal) exec(session pgbench.ReferenceConn, sql string) (rows [][]st
 var excluded = regexp.MustCompile(`(?i)^\s*(BEGIN|START|COMMIT|END|ROLLBACK|ABORT|RELEASE)\b|DISABLE TRIGGER ALL|session_replication_role|BEFORE DELETE ON|` +
 	`generate_series\([^)]*\d{4}`)
 
-var mayCommit = regexp.MustCompile(`(?is)^DO\b.*\bCOMMIT\b`)
+var mayCommit = regexp.MustCompile(`(?is)^(DO|CREATE (OR REPLACE )?PROCEDURE)\b.*\bCOMMIT\b`)
 
 // define adds a statement to the schema, and reports true, if it succeeds.
 func (r *rehearsal) define(sql string) bool {
@@ -106,7 +106,7 @@ func (r *rehearsal) define(sql string) bool {
 		r.schema = append(r.schema, sql)
 		return true
 	}
-	if mayCommit.MatchString(sql) {
+	if mayCommit.MatchString(sql) || strings.HasPrefix(sql, "CALL") && slices.ContainsFunc(r.schema, mayCommit.MatchString) {
 		r.t.Skip("it may have committed before it failed: ", sql)
 	}
 	// A failed statement may have advanced sequences, which the run must repeat without it.
