@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -62,6 +61,9 @@ func (c *comparisons) ask(t env.Task, sql string) ([][]string, error) {
 	if rows, ok := c.answers[key]; ok {
 		return rows, nil
 	}
+	if err := c.switchDialect(t, "postgresql"); err != nil {
+		return nil, err
+	}
 	var r client.Result
 	if err := c.Query(t, sql, &r); err != nil {
 		return nil, err
@@ -72,7 +74,17 @@ func (c *comparisons) ask(t env.Task, sql string) ([][]string, error) {
 		c.unrepeatable = true
 	}
 	c.answered()
-	return c.answers[key], nil
+	// The lists need the hidden columns and indexes, which only this dialect's catalog shows.
+	return c.answers[key], c.switchDialect(t, "cockroachdb")
+}
+
+// switchDialect sets the session's dialect if the clients use that of PostgreSQL.
+func (c *comparisons) switchDialect(t env.Task, name string) error {
+	if !c.Postgres {
+		return nil
+	}
+	_, err := c.Exec(t, "SET dialect = "+name)
+	return err
 }
 
 // Scope selects the tables to check.
@@ -106,9 +118,9 @@ ORDER BY c.name, s.index_name, s.seq_in_index`
 // Options configure the check.
 type Options struct {
 	Scope Scope
-	// IntegerDivision is set if the clients use the PostgreSQL dialect. The conditions of constraints
-	// and partial indexes are evaluated with the setting of the session that writes.
-	IntegerDivision bool
+	// Postgres is set if the clients use the PostgreSQL dialect. The expressions of constraints
+	// and indexes are evaluated in the dialect of the session that writes.
+	Postgres bool
 	// Grace is the time that the client has to notice its deadline.
 	Grace time.Duration
 }
@@ -150,7 +162,7 @@ func Run(life *harness.Run, s *cluster.Session, o Options) *Result {
 func (c *Result) run(t env.Task, s *cluster.Session, db *comparisons) (err error) {
 	// The application may have stored other defaults for its sessions.
 	db.Conn, err = s.SQL(t, conn.Options{Settings: [][2]string{
-		{"dialect", "cockroachdb"}, {"role", "none"}, {"statement_timeout", "0"}, {"integer_division", strconv.FormatBool(db.IntegerDivision)},
+		{"dialect", "cockroachdb"}, {"role", "none"}, {"statement_timeout", "0"},
 	}})
 	if err != nil {
 		return err
