@@ -7,11 +7,13 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // The two searches agree on random histories of one register with many operations of unknown
 // outcome, valid and broken.
 func TestFollowAgreesWithPorcupine(t *testing.T) {
+	soak.Slow(t)
 	good, bad := 0, 0
 	for seed := range uint64(3000) {
 		r := rand.New(rand.NewPCG(seed, 7))

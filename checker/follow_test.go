@@ -14,6 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 var searchedModels = []string{"register", "cas", "etcd", "mutex", "queue", "multi", "kv", "increment"}
@@ -183,6 +184,7 @@ func byPorcupine(k *searchKey) Valid {
 }
 
 func TestMethodsAgree(t *testing.T) {
+	soak.Slow(t)
 	for _, model := range searchedModels {
 		t.Run(model, rapid.MakeCheck(func(t *rapid.T) {
 			s, h := drawSimulated(t, model)
@@ -218,6 +220,7 @@ var listedOp = regexp.MustCompile(`\n  op (\d+)`)
 // The listed operations are invalid alone, and stay so when any others are put back. Hence they
 // are not invalid merely because a write was left out.
 func TestCounterexamplesAreProofs(t *testing.T) {
+	soak.Slow(t)
 	for _, model := range searchedModels {
 		t.Run(model, rapid.MakeCheck(func(t *rapid.T) {
 			s, h := drawSimulated(t, model)
@@ -278,6 +281,7 @@ func (s simulated) corruptLate(h *history.History) (v Verdict) {
 }
 
 func TestLongHistories(t *testing.T) {
+	soak.Slow(t)
 	for _, model := range searchedModels {
 		s := simulated{Model: model, Seed: 1, Ops: 5200, Clients: 6, Values: 5, Lost: 1}
 		if model == "queue" || model == "kv" {
@@ -296,6 +300,7 @@ func TestLongHistories(t *testing.T) {
 
 // Each order of twelve concurrent enqueues behind a long queue is another large state.
 func TestSearchIsBoundedByMemory(t *testing.T) {
+	soak.Slow(t)
 	h := &history.History{}
 	for i := range 12 {
 		h.Ops = append(h.Ops, history.Op{ID: i, Return: 1, Outcome: history.OK, Actions: []history.Action{{F: history.Append, Key: "x", Arg: history.Int(int64(i))}}})

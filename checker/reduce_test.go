@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // drawOpenHistory draws a history with many open operations. Values are mostly unique, and
@@ -75,6 +76,7 @@ func drawOpenHistory(r *rand.Rand) (h *history.History, several bool) {
 
 // The reductions never change the verdict of Porcupine, nor that of the search by configurations.
 func TestReductionAgreesWithPorcupine(t *testing.T) {
+	soak.Slow(t)
 	var valid, invalid, dropped, closed, rewritten int
 	linearizable := func(k *searchKey) bool {
 		steps := 0

@@ -72,6 +72,7 @@ func collectRarely(t *testing.T) {
 // three, the order of timestamps may stay fixed, because every assignment of
 // kinds and intervals to it is tried.
 func TestExhaustiveAgainstBruteForce(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	ks := kinds()
 	counts := map[Valid]int{}
@@ -139,6 +140,7 @@ func each(ks []opKind, n int, fn func([]opKind)) {
 // Drawn histories of three to five operations. A third have reads without a
 // timestamp.
 func TestDrawnAgainstBruteForce(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	ks := kinds()
 	rounds := soak.Size(10_000, 60_000)

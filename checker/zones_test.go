@@ -7,10 +7,12 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // Where each value is written once, zones decide as a search does.
 func TestZonesAgreeWithPorcupine(t *testing.T) {
+	soak.Slow(t)
 	good, bad := 0, 0
 	for seed := range uint64(5000) {
 		r := rand.New(rand.NewPCG(seed, 3))

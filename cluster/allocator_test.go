@@ -22,6 +22,7 @@ import (
 // all ranges come back to three living replicas in three regions, the new node is
 // filled and the leaving one emptied; after each nothing moves any more.
 func TestAllocator(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 3, Knobs: map[string]int64{
 		"allocator.interval": int64(2 * time.Second), "store.dead.after": int64(15 * time.Second), "replicagc.interval": int64(5 * time.Second),
 		"server.publish": int64(3 * time.Second), "placement.band.ranges.min": 1, "consistency.interval": int64(20 * time.Second), "allocator.load.window": int64(10 * time.Second),

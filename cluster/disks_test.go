@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -122,6 +123,7 @@ func TestOneDiskFailsAlone(t *testing.T) {
 // With three nodes, the replicas of a dead store can only go to the other store of its node. When
 // the disk works again, some move back.
 func TestReplicasMoveBetweenStores(t *testing.T) {
+	soak.Slow(t)
 	second := int64(time.Second)
 	c := newDiskCluster(t, 2, map[string]int64{"allocator.interval": second, "store.dead.after": 10 * second, "server.publish": second,
 		"replicagc.interval": second, "store.suspect.for": 5 * second, "placement.band.ranges.min": 1})

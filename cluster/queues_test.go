@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/store"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -59,6 +60,7 @@ func clientRanges(w *invariants.Watcher) []*kv.RangeDescriptor {
 // requests are on each side, until each serves no more than it should. One whose requests all
 // go to one key stays as it is, however busy.
 func TestSplitByLoad(t *testing.T) {
+	soak.Slow(t)
 	const limit = 50
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"range.split.requests": limit, "allocator.load.window": int64(5 * time.Second)}})
 	defer s.Close()
@@ -127,6 +129,7 @@ func TestMergeBySize(t *testing.T) {
 // Small neighbours whose replicas are on other nodes come together first. The allocator, which
 // has the ranges of six nodes to even out, does not tear them apart for ever.
 func TestMergeAligns(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 2, Knobs: map[string]int64{"range.min.bytes": 100_000, "replicagc.interval": int64(2 * time.Second),
 		"allocator.interval": int64(2 * time.Second), "server.publish": int64(3 * time.Second), "placement.band.ranges.min": 1}})
 	defer s.Close()
@@ -153,6 +156,7 @@ func TestMergeAligns(t *testing.T) {
 
 // The parts of a range that was split for load move apart without waiting for the periodic scan.
 func TestHotRangeSpreads(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"range.split.requests": 50, "allocator.interval": int64(time.Hour),
 		"allocator.load.window": int64(3 * time.Second), "server.publish": int64(time.Second), "placement.band.requests.min": 5}})
 	defer s.Close()
@@ -172,6 +176,7 @@ func TestHotRangeSpreads(t *testing.T) {
 
 // Leases are where requests come from, and follow them.
 func TestLeasesFollowRequests(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": int64(2 * time.Second), "allocator.load.window": int64(5 * time.Second), "placement.follow.min": 1}})
 	defer s.Close()
 	c, w := boot(t, s, 1, 1, "m")
@@ -196,6 +201,7 @@ func TestLeasesFollowRequests(t *testing.T) {
 // Of the places that a lease can have, it goes to the one with the shortest ways to those who ask,
 // as they were measured: halfway between two regions rather than to one of them.
 func TestLeasesGoHalfway(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": int64(2 * time.Second), "allocator.load.window": int64(5 * time.Second), "placement.follow.min": 1}})
 	defer s.Close()
 	near, far := 10*time.Millisecond, 100*time.Millisecond

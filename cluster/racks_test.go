@@ -11,6 +11,7 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/placement"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 )
@@ -52,6 +53,7 @@ func TestLaidOutOverRacks(t *testing.T) {
 // A third rack comes to two. That copies are closer together than they need be is found as long
 // as nobody moves them, and the allocator puts one of each range there.
 func TestCopiesSpreadOverRacks(t *testing.T) {
+	soak.Slow(t)
 	for _, allocates := range []bool{true, false} {
 		knobs := map[string]int64{"server.publish": int64(time.Second), "allocator.interval": 0}
 		if allocates {

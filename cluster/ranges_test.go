@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -147,6 +148,7 @@ func TestLeaderTransfer(t *testing.T) {
 // for a good part of the time: nobody hands it to the leaseholder in its turn. If its
 // turn came, it would be there nearly always.
 func TestLeaderStormSparesTheLeaseholder(t *testing.T) {
+	soak.Slow(t)
 	apart, together := 0, 0
 	for seed := uint64(1); seed <= 3; seed++ {
 		underPlanAt(t, seed, `at T+8s leader-transfer r2 times=40 every=70ms`,
@@ -284,6 +286,7 @@ func TestRangesAtProbe(t *testing.T) {
 // Copies that are moved on request keep their roles: who does not vote is followed by one that
 // does not, and a range has as many voters as before.
 func TestMovedCopiesKeepTheirRoles(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1})
 	defer s.Close()
 	w := invariants.New()

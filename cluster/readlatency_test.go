@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/placement"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/workloads"
@@ -32,6 +33,7 @@ func BenchmarkReadLatency(b *testing.B) {
 
 // TestReadAtHome claims: reads of the past, and those of ranges with global_reads, cross no ocean.
 func TestReadAtHome(t *testing.T) {
+	soak.Slow(t)
 	far := readLatency(t, false, false, 0, 300)
 	past, global := readLatency(t, false, false, 6*time.Second, 300), readLatency(t, true, false, 0, 300)
 	if far < 20 || past > 4 || global > 4 {

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/internal/cputime"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/workloads"
@@ -56,6 +57,7 @@ func idle(b *testing.B, cfg cluster.Config, nodes int) {
 // TestIdleClusterGrowsInProportion claims: of a cluster that nobody uses each node costs about the same,
 // however many others there are, but for news: it hears of each of them. A range costs nothing.
 func TestIdleClusterGrowsInProportion(t *testing.T) {
+	soak.Slow(t)
 	few := idleCost(t, 3, 1, 12)
 	if c := idleCost(t, 5, 2, 12); c.events > few.events*1.15 || c.bytes > few.bytes*30/9 {
 		t.Errorf("a node of 30 costs %+v, and one of nine %+v", c, few)

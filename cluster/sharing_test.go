@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/replica"
 	"simulacrum/db/rpc"
 	"simulacrum/internal/sharing"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -97,6 +98,7 @@ func between(c *cluster.Cluster, allowed []sharing.Allowed) []sharing.Sharing {
 
 // Where messages are decoded, no memory of the database is shared by two nodes.
 func TestNodesShareNothing(t *testing.T) {
+	soak.Slow(t)
 	for _, s := range between(worked(t, true), simulated) {
 		t.Error(s)
 	}

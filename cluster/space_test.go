@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/cluster/invariants"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -17,6 +18,7 @@ import (
 // One disk of five is too small for its share of what clients write. Its store sheds
 // replicas as it fills, gets none, and never runs full; nobody notices.
 func TestNearlyFullDisk(t *testing.T) {
+	soak.Slow(t)
 	// One compaction of tables as small as these may need as much room again as there are data:
 	// a disk is nearly full when it is half full.
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{

@@ -8,6 +8,7 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/placement"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/network"
@@ -37,6 +38,7 @@ func TestWishLeavesParts(t *testing.T) {
 // What an operator wants counts for all stores, also for one that was down when it was said,
 // and after all have been down: copies and leases go there, and stay.
 func TestConfigure(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"allocator.interval": int64(time.Second), "replicagc.interval": int64(time.Second),
 		"server.publish": int64(time.Second), "store.suspect.for": int64(time.Second), "store.dead.after": int64(time.Minute)}})
 	defer s.Close()

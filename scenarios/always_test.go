@@ -6,10 +6,12 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 )
 
 // The first commit that breaks an invariant is named with what led to it, and the run is the same as without any invariant.
 func TestBrokenInvariantIsTraced(t *testing.T) {
+	soak.Slow(t)
 	run := func(always ...string) *Result {
 		s := shortened(t, "sql-emails")
 		s.Always, s.Faults.Families, s.Knobs.Perturb = always, []string{}, false

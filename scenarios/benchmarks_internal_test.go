@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/tpcc"
 )
@@ -88,6 +89,7 @@ func (a *asker) broken(o tpcc.Options) (out []int, err error) {
 // TestTPCC claims that the tables fulfil all conditions when they are loaded, that each transaction keeps them, but for the one that is for loading alone,
 // and that what breaks a condition is found.
 func TestTPCC(t *testing.T) {
+	soak.Slow(t)
 	w, r := sqltest.New(t, 1), rand.New(rand.NewPCG(1, 1))
 	o := tpcc.Options{Warehouses: 2, Districts: 2, Customers: 10, Items: 30, Remote: 50}.Fill()
 	holds := func(a *asker, when string, but ...int) {

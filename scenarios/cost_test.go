@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 )
 
@@ -12,6 +13,7 @@ import (
 // nothing if they are one node. A read that has to wait for a lease costs more than that, as
 // does every write: others have to agree.
 func TestCosts(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("calm")
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/cluster"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -31,6 +32,7 @@ topology.region = [{name = "east", zones = ["a", "b", "c"], nodes = 1, clients =
 }
 
 func TestWrittenFaultsDestroyTheLastReplicas(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		fault, lost string
 		struck      int

@@ -158,6 +158,7 @@ const elsewhereEvery = 3
 // over the other way. Some also run in another process, on one thread and with frequent garbage
 // collection; .ci/nightly makes that comparison for all scenarios at their full length.
 func TestSameRunWhateverTheHost(t *testing.T) {
+	soak.Slow(t)
 	runs := sample(t)
 	if name := os.Getenv(elsewhere); name != "" {
 		var some []*Resolved

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/workloads/repro"
@@ -14,6 +15,7 @@ import (
 
 // The database has no known bug, so the cases claim wrong and right answers for a query.
 func TestDiagnose(t *testing.T) {
+	soak.Slow(t)
 	r, _, err := ResolveCluster(repro.Cluster{Regions: []repro.Region{{Name: "east", Zones: 1}}, Knobs: []repro.Knob{{Name: "sql.batch.rows", Value: "2"}}}, 1)
 	if err != nil {
 		t.Fatal(err)
@@ -40,6 +42,7 @@ func TestDiagnose(t *testing.T) {
 
 // All nodes crash just before the faults heal, and the bound allows no time to recover.
 func TestLivenessViolationShowsWaits(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("calm")
 	if err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 )
 
 // resolveWithFault returns a run in which n2 holds epoch-based leases when the fault begins, soon after a heartbeat.
@@ -35,6 +36,7 @@ region = [{name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 2}]
 const longExpiry = `"liveness.expiry" = "30s"`
 
 func TestLeaseOfReplacedNodeMayLastUntilItExpires(t *testing.T) {
+	soak.Slow(t)
 	res, err := Run(resolveWithFault(t, "replace-node n2 for 300ms", longExpiry), Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 )
@@ -60,6 +61,7 @@ func reportOfFault(t *testing.T, fault string, hits ...nemesis.Hit) nemesis.Repo
 // A restarted node waits out its clock bound before it votes. While another node is down there is
 // no quorum, although the plan has two of three nodes running.
 func TestStartingNodeIsNotPartOfQuorum(t *testing.T) {
+	soak.Slow(t)
 	x := threeNodeRun(t, `["at T+3s crash n1 for 20s", "at T+3s crash n2 for 100ms"]`)
 	const starting, ready = 4200 * time.Millisecond, 12 * time.Second
 	n2 := x.cluster.Nodes()[1]
@@ -81,6 +83,7 @@ func TestStartingNodeIsNotPartOfQuorum(t *testing.T) {
 // A probe fault that can hit any node may crash each new leaseholder, so the liveness bound starts
 // again. A fault that names its victim excuses nothing.
 func TestCrashOfNewLeaseholderRestartsLivenessBound(t *testing.T) {
+	soak.Slow(t)
 	x := threeNodeRun(t, `[]`)
 	x.life.Advance(sim.Time(4 * time.Second))
 	failovers := x.survey.Failovers()

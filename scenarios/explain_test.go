@@ -5,11 +5,13 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 )
 
 // A violation points to the answer that completes its example, or to what became of the first
 // request after it began; what is in order points nowhere.
 func TestExplain(t *testing.T) {
+	soak.Slow(t)
 	r, err := shortened(t, "default").Resolve(3, server.Knobs(), server.Probes())
 	if err != nil {
 		t.Fatal(err)

@@ -10,12 +10,14 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/workloads/tpcc"
 )
 
 func TestFixture(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("tpcc")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -42,6 +43,7 @@ clients = 8
 `
 
 func TestForcedMergesArriveBySnapshot(t *testing.T) {
+	soak.Slow(t)
 	s, err := Parse(forcedMerges)
 	if err != nil {
 		t.Fatal(err)

@@ -1,9 +1,14 @@
 package scenarios
 
-import "testing"
+import (
+	"testing"
+
+	"simulacrum/internal/soak"
+)
 
 // By default a store counts as dead only after minutes, so no repair could meet the bound.
 func TestShrinkKeepsKnobsOfPlacementBound(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("disk-corruption")
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/cluster"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -27,6 +28,7 @@ topology = { ranges = 1, replicas = 1, region = [{ name = "a", zones = ["a"], no
 }
 
 func TestEngineWorkloadReportsMismatches(t *testing.T) {
+	soak.Slow(t)
 	for _, want := range []checker.Valid{checker.OK, checker.Violation} {
 		setup, err := prepareLayer(t, "engine", "power-loss")
 		if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 )
 
 // How an operation came to its answer is told from its call to its answer, each
@@ -14,6 +15,7 @@ import (
 // from each other too and for those after the workload's end. One that was never
 // answered is left out.
 func TestLeads(t *testing.T) {
+	soak.Slow(t)
 	r, err := fewClients(t).Resolve(3, server.Knobs(), server.Probes())
 	if err != nil {
 		t.Fatal(err)

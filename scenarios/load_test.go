@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/measure"
@@ -55,6 +56,7 @@ func measureLoad(t *testing.T, keys string) (map[string]float64, *history.Histor
 
 // A stall of 2 s in 10 s delays a fifth of the requests, although only three were in flight.
 func TestOpenLoopShowsStall(t *testing.T) {
+	soak.Slow(t)
 	m, _ := measureLoad(t, `faults = { from = "8s", to = "11s", plan = ["at T+8s pause n1,n2,n3 for 2s"] }
 workload = { name = "register", open-loop = { rate = 50 } }`)
 	if m[measure.P90] < 700 || m[measure.P50] > 100 || m[measure.Throughput] < 45 || m[measure.Throughput] > 55 {
@@ -64,6 +66,7 @@ workload = { name = "register", open-loop = { rate = 50 } }`)
 
 // Three clients cannot keep up with the ramp. Every request is answered or counted as an error.
 func TestOpenLoopRamp(t *testing.T) {
+	soak.Slow(t)
 	m, h := measureLoad(t, `faults = { from = "0s", to = "0s" }
 network = { between-zones = "40ms" }
 workload = { name = "register", client-timeout = "2s", open-loop = { rate = 10, ramp-to = 190, ramp-time = "10s" } }`)
@@ -79,6 +82,7 @@ workload = { name = "register", client-timeout = "2s", open-loop = { rate = 10, 
 }
 
 func TestHardwareChargesAllWork(t *testing.T) {
+	soak.Slow(t)
 	r, err := harness.Start(prepareLoad(t, `faults = { from = "0s", to = "0s" }
 hardware = { machine = "small" }
 knobs.set = { "sql.client.protocol" = 2 }
@@ -122,6 +126,7 @@ func TestLoadErrors(t *testing.T) {
 
 // Spans follow SQL statements through a connection that earlier operations opened.
 func TestSpans(t *testing.T) {
+	soak.Slow(t)
 	const keys = `faults = { from = "0s", to = "0s" }
 workload = { name = "ycsb", fixture = true, think = "500ms", ycsb.workload = "a" }`
 	dir := t.TempDir()

@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/cluster"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	runs "simulacrum/simtest/run"
 )
 
@@ -38,6 +39,7 @@ func resolveEdited(t *testing.T, text string, edit func(*Scenario)) (*Resolved, 
 }
 
 func TestObligations(t *testing.T) {
+	soak.Slow(t)
 	const met, unmet, chance, unknown = runs.StatusMet, runs.StatusUnmet, runs.StatusNotThisRun, runs.StatusUnknown
 	for name, c := range map[string]struct {
 		text  string
@@ -106,6 +108,7 @@ func TestEditedPlanResolvesLikeAFile(t *testing.T) {
 }
 
 func TestInvalidEditsAreErrors(t *testing.T) {
+	soak.Slow(t)
 	for want, edit := range map[string]func(*Scenario){
 		"crsh":                   func(s *Scenario) { s.Faults.Plan = []string{"at T+1s crsh n1"} },
 		"n7":                     func(s *Scenario) { s.Faults.Plan = []string{"at T+1s crash n7"} },

@@ -9,11 +9,13 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // A seed that draws a small cluster, bursts and an early stop records all that in its scenario.
 func TestVariedRunIsPinned(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("append")
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/run"
@@ -43,6 +44,7 @@ func runRequest(t *testing.T, q run.Request) (r *run.Result, verdicts string) {
 }
 
 func TestDoubleBookingIsFoundAndShrunk(t *testing.T) {
+	soak.Slow(t)
 	q := booking(t, `duration = "30s"`, `duration = "8s"`, `"15s"`, `"2s"`, `"6s"`, `"1s"`, `"process", "network"`, "")
 	r, verdicts := runRequest(t, q)
 	for _, want := range []string{"always: violation", "Its client: c", " ran book.sql at ", "-- returned 0\n  INSERT INTO bookings"} {
@@ -72,6 +74,7 @@ func TestDoubleBookingIsFoundAndShrunk(t *testing.T) {
 }
 
 func TestMistakesInScriptsAreUsageErrors(t *testing.T) {
+	soak.Slow(t)
 	for want, replacements := range map[string][]string{
 		"the script ends inside a transaction": {"\nSELECT count", "\nBEGIN;\nSELECT count"},
 		"schema.sql:2: ":                       {"REFERENCES rooms", "REFERENCES halls"},
@@ -85,6 +88,7 @@ func TestMistakesInScriptsAreUsageErrors(t *testing.T) {
 }
 
 func TestPgbenchVerdicts(t *testing.T) {
+	soak.Slow(t)
 	const unique = "CREATE UNIQUE INDEX"
 	transaction := []string{"\nSELECT count", "\nBEGIN ISOLATION LEVEL SERIALIZABLE;\nSELECT count", `\endif`, "\\endif\nCOMMIT;"}
 	for name, c := range map[string]struct {
@@ -111,6 +115,7 @@ func TestPgbenchVerdicts(t *testing.T) {
 
 // A script that fails with 40001 is run again with the same random numbers.
 func TestPgbenchRetries(t *testing.T) {
+	soak.Slow(t)
 	script := `\set r random(1, 1000000000)
 \if :first = 0
 \set first :r

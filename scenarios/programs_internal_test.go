@@ -4,11 +4,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"simulacrum/internal/soak"
 )
 
 // A point read that is recorded as beginning with its response looks stale if a write was
 // acknowledged while the response travelled.
 func TestPointReadBeginsWithItsRequest(t *testing.T) {
+	soak.Slow(t)
 	s, err := Parse(`name = "point-reads"
 duration = "6s"
 [workload]

@@ -14,6 +14,7 @@ import (
 // TestObservingChangesNothing claims that a run takes the same way whether the transactions of its SQL clients are observed or not, and that they are
 // judged if they are.
 func TestObservingChangesNothing(t *testing.T) {
+	soak.Slow(t)
 	var hashes [2]uint64
 	for i, programs := range []bool{false, true} {
 		s, err := scenarios.Load("sql-bank")

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )
@@ -36,6 +37,7 @@ func resolveRaces(t *testing.T, plan ...string) *Resolved {
 // Each event happens while a request is held at its leaseholder. With latches the request blocks
 // splits and the like, which then happen under the next lease.
 func TestEveryRaceEventHappens(t *testing.T) {
+	soak.Slow(t)
 	cells := [][2]string{{"latched, before evaluation", "split"}, {"evaluated, before proposing", "remove-replica"}}
 	for _, e := range cluster.RaceEvents(0, 0) {
 		cells = append(cells, [2]string{"lease held, before latches", e.Name})
@@ -57,6 +59,7 @@ func TestEveryRaceEventHappens(t *testing.T) {
 
 // The plan with the points that the wildcards have chosen gives the same run. Shrinking starts from it.
 func TestDrawnRacesArePinned(t *testing.T) {
+	soak.Slow(t)
 	expectPinned(t, resolveRaces(t))
 	s, err := Load("storms")
 	if err != nil {
@@ -92,6 +95,7 @@ func expectPinned(t *testing.T, r *Resolved) {
 
 // A race causes its events in turn, and repeats as soon as it has ended.
 func TestRaceRepeatsItsEvents(t *testing.T) {
+	soak.Slow(t)
 	r := resolveRaces(t, `at wait "lease held, before latches" any #1 on r3 after T+1s race for 6s event=gc+lease-transfer times=3 every=1ms`)
 	res, err := Run(r, Options{Until: sim.Time(5 * time.Second)})
 	if err != nil {
@@ -105,6 +109,7 @@ func TestRaceRepeatsItsEvents(t *testing.T) {
 }
 
 func TestUnknownRaceEvent(t *testing.T) {
+	soak.Slow(t)
 	_, err := Run(resolveRaces(t, `at wait "latch" any #1 race for 1s event=gc+splat`), Options{})
 	if err == nil || !strings.Contains(err.Error(), `unknown event "splat": use one of crash, power-loss, split`) {
 		t.Errorf("got %v", err)
@@ -113,6 +118,7 @@ func TestUnknownRaceEvent(t *testing.T) {
 
 // A field that breaks its rule is a violation, although no client notices it.
 func TestBrokenFieldRuleIsAViolation(t *testing.T) {
+	soak.Slow(t)
 	life, err := harness.Start(resolveRaces(t, `at T+9s split r2`).setup(Options{}), harness.Options{})
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -66,6 +67,7 @@ func runForReport(t *testing.T, s *Scenario) (*runs.Result, string) {
 }
 
 func TestRaceSearch(t *testing.T) {
+	soak.Slow(t)
 	const (
 		level    = "isolation = 'read-committed'\n"
 		search   = level + "[races]\nsearch = true\nhold = '500ms'\n"
@@ -142,6 +144,7 @@ func TestInvalidRaceKeys(t *testing.T) {
 
 // A sweep needs each anomaly in some run. The rarest occurs in a third of them.
 func TestMixedLevelsHavePermittedAnomalies(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("mixed-levels")
 	if err != nil {
 		t.Fatal(err)
@@ -180,6 +183,7 @@ func TestOnlyEarlierFaultsExcuseRestarts(t *testing.T) {
 }
 
 func TestMixedLevelsAcceptFailedSpill(t *testing.T) {
+	soak.Slow(t)
 	s, err := Parse(`name = "spill"
 duration = "6s"
 workload = { name = "mixed-levels", think = "100ms" }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
@@ -14,6 +15,7 @@ import (
 
 // Clients send their first bytes in the instant in which they connect.
 func TestLooseReplayOpensConnectionsFirst(t *testing.T) {
+	soak.Slow(t)
 	const conns = 16
 	var inputs []outside.Input
 	for c := range uint64(conns) {

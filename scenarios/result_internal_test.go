@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster/invariants"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/workloads"
@@ -58,6 +59,7 @@ func TestDeadlocksThatCannotLast(t *testing.T) {
 // A copy that comes too near to another some time after healing, and stays there, is found,
 // though the clients are done before the bound is over.
 func TestMisplacedTowardsTheEnd(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("calm")
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )
@@ -38,6 +39,7 @@ func laidOut(t *testing.T, s *Scenario, o Options) *run {
 
 // What ends a run early leaves what is broken by then, and no judgement on what had no time.
 func TestWhatIsFoundEndsTheRun(t *testing.T) {
+	soak.Slow(t)
 	x := laidOut(t, shortened(t, "default"), Options{})
 	x.sim.Schedule(10*time.Second, "found", func() { x.watch.Diverged(1, nil, "as a test has it") })
 	x.life.Work()
@@ -49,6 +51,7 @@ func TestWhatIsFoundEndsTheRun(t *testing.T) {
 
 // A lease that was taken by a clock out of bounds outlives the clock's return.
 func TestClocksWithin(t *testing.T) {
+	soak.Slow(t)
 	x := laidOut(t, shortened(t, "calm"), Options{})
 	at := x.sim.Now()
 	for _, c := range []struct {

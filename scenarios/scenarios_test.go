@@ -92,6 +92,7 @@ func TestRoundTrip(t *testing.T) {
 // A seed resolves to one run; other seeds to others; a pinned run to itself under
 // any probes; what a scenario expects of its budget is so.
 func TestResolve(t *testing.T) {
+	soak.Slow(t)
 	for _, name := range List() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

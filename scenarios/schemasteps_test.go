@@ -8,9 +8,11 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 )
 
 func TestWritesMeetEveryStepOfABackfill(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	s, err := Load("schema-steps")
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 // TestReplayOnPostgres replays a run on a real PostgreSQL, as -reference does.
 func TestReplayOnPostgres(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	pg := postgres.Start(t)
 	for _, name := range soak.Size([]string{"sql-routines"}, []string{"serial-replay-distributed", "sql-routines"}) {

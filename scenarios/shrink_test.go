@@ -8,11 +8,13 @@ import (
 	"time"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 )
 
 // What a failure takes is found among much that it does not take, in few runs. What the scenario
 // is judged by stays.
 func TestShrink(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("topology")
 	if err != nil {
 		t.Fatal(err)
@@ -53,6 +55,7 @@ func TestShrink(t *testing.T) {
 
 // What fails in any case is left with nothing.
 func TestShrinkToNothing(t *testing.T) {
+	soak.Slow(t)
 	s, err := Load("default")
 	if err != nil {
 		t.Fatal(err)

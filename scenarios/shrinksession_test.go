@@ -5,11 +5,13 @@ import (
 	"slices"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios/outside"
 )
 
 // A recorded session shrinks to the connections and faults without which it does not fail.
 func TestSessionsShrink(t *testing.T) {
+	soak.Slow(t)
 	log := filepath.Join(t.TempDir(), "outside.log")
 	l, err := outside.Create(log)
 	if err == nil {

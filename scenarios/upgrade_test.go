@@ -7,6 +7,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/cluster"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	runs "simulacrum/simtest/run"
 )
@@ -40,6 +41,7 @@ func TestUpgradeMistakes(t *testing.T) {
 }
 
 func TestUpgradeVerdicts(t *testing.T) {
+	soak.Slow(t)
 	const rolling = "'at T+2s upgrade all for 100ms stagger=1s', 'at T+5s finalize n1'"
 	for _, c := range []struct {
 		plan, check string

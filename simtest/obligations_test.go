@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/cli"
@@ -16,6 +17,7 @@ import (
 const unreachedFault = `at probe "never" any #1 crash for 1s`
 
 func TestCommandsAccountForWhatWasWritten(t *testing.T) {
+	soak.Slow(t)
 	const cutShort = "duration = \"20s\"\nfaults = { to = \"8s\", plan = ['at T+3s pause n1 for 4s'] }\n"
 	for _, c := range []struct {
 		scenario, flags string
@@ -52,6 +54,7 @@ func TestCommandsAccountForWhatWasWritten(t *testing.T) {
 }
 
 func TestGoTestsFailIfTheyTestNothing(t *testing.T) {
+	soak.Slow(t)
 	if inChild() {
 		unreached, idle := probedCounter(), probedCounter()
 		unreached.Plan, _ = nemesis.ParsePlan(unreachedFault)

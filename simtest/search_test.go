@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -70,6 +71,7 @@ func search(t *testing.T, all Systems, dir string, args ...string) (r searchResu
 }
 
 func TestSearchIsTheSameHoweverItIsDivided(t *testing.T) {
+	soak.Slow(t)
 	all := searchable(true)
 	want := search(t, all, t.TempDir(), "-seeds", "1-14", "-jobs", "1")
 	mutated := slices.DeleteFunc(slices.Clone(want.runs), func(r run.Result) bool { return r.Lineage == nil })
@@ -99,6 +101,7 @@ func TestSearchIsTheSameHoweverItIsDivided(t *testing.T) {
 }
 
 func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
+	soak.Slow(t)
 	all, dir := searchable(false), t.TempDir()
 	all[0].Faults, all[0].Strength = []nemesis.Family{nemesis.Power}, 1 // so that mutations add power losses
 	found := search(t, all, dir, "-seeds", "1-24")
@@ -123,6 +126,7 @@ func TestSearchStoresFailuresThatReplayAlone(t *testing.T) {
 }
 
 func TestSearchAimsRacesAtRarePoints(t *testing.T) {
+	soak.Slow(t)
 	s := counter(true)
 	node := s.Node
 	s.Duration, s.Recovery, s.Faults = 6*time.Second, 2*time.Second, []nemesis.Family{}
@@ -211,6 +215,7 @@ duration = ['duration = "4s"', 'duration = "5s"', 'duration = "6s"', 'duration =
 }
 
 func TestMutationsKeepThePast(t *testing.T) {
+	soak.Slow(t)
 	const moment = 18 * time.Second // later than the longest lead of a fork
 	all := searchable(true)
 	all[0].Duration = 30 * time.Second

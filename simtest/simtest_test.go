@@ -119,6 +119,7 @@ func TestWrong(t *testing.T) {
 
 // TestFailureIsTold claims that a failing run fails its test, with the line that makes it again and a report.
 func TestFailureIsTold(t *testing.T) {
+	soak.Slow(t)
 	if os.Getenv("SIMTEST_WRONG") != "" {
 		Run(t, counter(false), 1, 10)
 		return

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/run"
@@ -69,6 +70,7 @@ func wide() *System {
 
 // TestDrawnFailureIsTold claims that what rapid finds leaves a report, and a scenario that makes the same run in the size that was drawn.
 func TestDrawnFailureIsTold(t *testing.T) {
+	soak.Slow(t)
 	if inChild() {
 		Check(t, wide())
 		return

@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	_ "simulacrum/internal/roomy"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
@@ -239,6 +240,7 @@ func TestHonestStore(t *testing.T) {
 
 // Each broken promise is noticed, by the check whose matter it is.
 func TestBrokenStores(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct{ workload, defect, check string }{
 		{"register", "stale reads", "register"},
 		{"register", "lost writes", "register"},

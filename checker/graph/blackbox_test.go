@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/soak"
 )
 
 // shape is a workload in the manner of those that black-box checkers of registers are tried
@@ -107,6 +108,7 @@ func (s shape) run(seed uint64, snapshots bool) *history.History {
 // Histories of others' shapes are decided, right or wrong. With -models 10000 they are of
 // full size, some thousands of transactions.
 func TestBlackBox(t *testing.T) {
+	soak.Slow(t)
 	for _, s := range shapesOfOthers {
 		if *many < 10_000 {
 			s.txns /= 4 // a tenth of a second each

@@ -315,6 +315,7 @@ func exhaustive(t *testing.T, writes history.F, check func(*history.History, gra
 // each also once with drawn outcomes, times and sessions: flagged exactly when no
 // serial order explains it.
 func TestEveryListHistory(t *testing.T) {
+	soak.Slow(t)
 	exhaustive(t, history.Append, graph.ListAppend, true)
 }
 
@@ -326,6 +327,7 @@ func TestEveryRegisterHistory(t *testing.T) {
 // With the stored versions given, registers are decided completely as well:
 // whatever order of the versions is claimed, right or wrong or with one missing.
 func TestEveryRegisterHistoryWithVersions(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	n, bad := 0, 0
@@ -355,6 +357,7 @@ func TestEveryRegisterHistoryWithVersions(t *testing.T) {
 // Drawn histories of four transactions of up to three actions, most of them nearly
 // right: the results of a serial execution with a read or two replaced.
 func TestDrawnHistoriesOfFour(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	n := soak.Size(2_000, 10_000)
 	for _, c := range []struct {
@@ -383,6 +386,7 @@ func TestDrawnHistoriesOfFour(t *testing.T) {
 // two transactions of up to two actions, three of one. What differs in nothing but
 // the name of a client, or not at all, is judged once.
 func TestEveryOutcomeAndTime(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	spans := [][2]int64{{0, 9}, {0, 3}, {4, 6}, {7, 9}}
 	n, bad := 0, 0

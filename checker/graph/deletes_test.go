@@ -17,6 +17,7 @@ import (
 // The time for a history grows with its deletes, not with their square: here that
 // would be most of a minute.
 func TestManyDeletes(t *testing.T) {
+	soak.Slow(t)
 	const n = 200_000
 	h := &history.History{Ops: make([]history.Op, n)}
 	versions := make([]checker.Version, n)
@@ -110,6 +111,7 @@ func confirmed(t *testing.T, h *history.History, r *graph.Result, o graph.Option
 // versions: flagged exactly when no serial order explains them in which each who found
 // nothing stands where its timestamp puts it.
 func TestDrawnHistoriesWithDeletes(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	r := rand.New(rand.NewPCG(7, 8))
 	n, bad := 0, 0

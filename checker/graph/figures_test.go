@@ -7,12 +7,14 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/toy"
+	"simulacrum/internal/soak"
 )
 
 // A violation has one figure of each name that was found, a shortest cycle first,
 // with the edges of the cycle that it shows; what it shows first is told first. A
 // pass has none, and neither has a warning.
 func TestFigures(t *testing.T) {
+	soak.Slow(t)
 	several, pictured := 0, 0
 	for _, d := range append(toy.Defects(), "") {
 		for seed := uint64(1); seed <= 12; seed++ {

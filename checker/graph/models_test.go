@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/soak"
 )
 
 var many = flag.Int("models", 300, "how many histories TestModels draws for each consistency model")
@@ -242,6 +243,7 @@ func (d *adya) precedes(x, y *history.Op) bool {
 // registers get the verdict of an exhaustive search. go test -run TestModels -models 10000
 // tries that many of each.
 func TestModels(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	none := graph.Options{NoRealTime: true, NoSessions: true}
 	sessions, all := graph.Options{NoRealTime: true}, graph.Options{AllRealTime: true}

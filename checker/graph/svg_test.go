@@ -10,12 +10,14 @@ import (
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
+	"simulacrum/internal/soak"
 )
 
 // A picture is well-formed XML, names every transaction and edge of its cycle, and
 // is the same each time. With SIMULACRUM_PICTURES set to a folder the pictures are
 // left there to be looked at.
 func TestPictures(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	seen := map[string]bool{}
 	for _, d := range toy.Defects() {

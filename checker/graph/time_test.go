@@ -6,12 +6,14 @@ import (
 	"testing"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // The edges of time, of which most are left out, reach exactly what all pairs
 // together reach: few writers and many readers, unknown outcomes, reads of the
 // past, clocks within bounds and not.
 func TestTimeEdgesReachWhatAllPairsReach(t *testing.T) {
+	soak.Slow(t)
 	gathered := 0
 	for seed := uint64(1); seed <= 200; seed++ {
 		r := rand.New(rand.NewPCG(seed, 8))

@@ -84,6 +84,7 @@ func judge(h *history.History, registers bool, o graph.Options) graph.Result {
 // A store that breaks one rule is found out, by an anomaly that fits, and the
 // cycles are confirmed.
 func TestDefectsAreFlagged(t *testing.T) {
+	soak.Slow(t)
 	collectRarely(t)
 	const seeds = 40
 	fits := map[toy.Defect]string{

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/soak"
 	"simulacrum/internal/suites"
 )
 
@@ -79,6 +80,7 @@ func plainHistory(t *rapid.T) *History {
 // Every history of ours is written as Jepsen's events and reads back exactly,
 // whatever it holds, in each of the forms.
 func TestEDNRoundTrip(t *testing.T) {
+	soak.Slow(t)
 	for name, gen := range map[string]func(*rapid.T) *History{"any": genHistory, "plain": plainHistory} {
 		t.Run(name, rapid.MakeCheck(func(t *rapid.T) {
 			h := gen(t)

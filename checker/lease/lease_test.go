@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // parse reads operations on lease 1: call and return in milliseconds, outcome, and then "w TTL", "del", "add KEY" or "r KEY...".
@@ -209,6 +210,7 @@ func simulate(seed uint64, fault string) *history.History {
 
 // A sound store passes, and each planted fault is found by the check that is for it.
 func TestPlantedFaults(t *testing.T) {
+	soak.Slow(t)
 	for seed := range uint64(10) {
 		if vs, err := Check(simulate(seed, ""), defaults); err != nil || checker.Worst(vs...) != checker.OK {
 			t.Errorf("seed %d without a fault: %v %v", seed, vs, err)

@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // serial draws transactions that run one after the other, each at the next timestamp, and read spans of a few keys.
@@ -53,6 +54,7 @@ func serial(t *rapid.T) []Txn {
 
 // TestSpans claims that what serial transactions find in spans is never flagged, and that one row that is missing among it always is.
 func TestSpans(t *testing.T) {
+	soak.Slow(t)
 	phantoms := 0
 	rapid.Check(t, func(t *rapid.T) {
 		txns := serial(t)

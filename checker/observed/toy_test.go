@@ -8,6 +8,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/txn"
+	"simulacrum/internal/soak"
 )
 
 // observe tells of a run of the toy store what an observer would: versions in place of values.
@@ -66,6 +67,7 @@ func observe(r toy.Run) []Txn {
 // TestToy claims that histories of a store that keeps its rules are never flagged, and that those of a broken one are flagged where the checkers of
 // values flag them.
 func TestToy(t *testing.T) {
+	soak.Slow(t)
 	found := map[toy.Defect]int{}
 	for _, defect := range append([]toy.Defect{toy.NoDefect}, toy.Defects()...) {
 		for seed := range uint64(60) {

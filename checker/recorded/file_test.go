@@ -13,6 +13,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 const oneWrite = "{:type :invoke, :f :write, :value 3, :process 0}\n{:type :ok, :f :write, :value 3, :process 0}\n"
@@ -106,6 +107,7 @@ func (e *endless) Read(b []byte) (int, error) {
 
 // What is no history by its size is refused early: not after all of it was read.
 func TestOpenLimits(t *testing.T) {
+	soak.Slow(t)
 	bomb := packed(t, strings.Repeat(oneWrite+strings.Repeat(" ", 30<<20), 3), byGzip)
 	for name, c := range map[string]struct {
 		in   io.Reader

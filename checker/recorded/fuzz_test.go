@@ -2,10 +2,13 @@ package recorded
 
 import (
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // Whatever a file holds, every model has a verdict on it or an error.
 func FuzzJudge(f *testing.F) {
+	soak.Slow(f)
 	for _, s := range []string{
 		`{:type :invoke, :f :txn :value [[:w :x 2] [:r 8 nil]], :process 0, :index 1}` + "\n" + `{:type :ok, :f :txn :value [[:w :x 2] [:r 8 [1 2]]], :process 0}`,
 		`[{:process 0, :type :invoke, :f :cas, :value [1 [2 3]]} {:process 0, :type :info, :f :cas, :error [:a "b"]} {:type :ok, :f :read, :value [1 3], :process 1}]`,

@@ -115,6 +115,7 @@ func satisfied(h *history.History, lists bool) map[string]bool {
 // Every consistency model is decided, for lists and for registers, and agrees with an exhaustive
 // search. SIMULACRUM_EXHAUSTIVE sets the number of histories.
 func TestConsistencyModelsAgainstDefinitions(t *testing.T) {
+	soak.Slow(t)
 	count, err := strconv.Atoi(os.Getenv("SIMULACRUM_EXHAUSTIVE"))
 	if err != nil {
 		count = soak.Size(150, 3000)

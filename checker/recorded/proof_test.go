@@ -12,6 +12,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
+	"simulacrum/internal/soak"
 )
 
 var mention = regexp.MustCompile(`\b(?:op |T)(\d+)\b`)
@@ -75,6 +76,7 @@ func withWriters(h *history.History, ids []int) []int {
 }
 
 func TestProofsOfSmallHistories(t *testing.T) {
+	soak.Slow(t)
 	for _, x := range exhaustive {
 		m, _ := Find(x.model)
 		t.Run(x.model, rapid.MakeCheck(func(t *rapid.T) {
@@ -85,6 +87,7 @@ func TestProofsOfSmallHistories(t *testing.T) {
 }
 
 func TestProofsOfDefectiveStores(t *testing.T) {
+	soak.Slow(t)
 	for _, model := range []string{"list-append", "rw-register", "register"} {
 		m, _ := Find(model)
 		t.Run(model, rapid.MakeCheck(func(t *rapid.T) {

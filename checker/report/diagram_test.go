@@ -14,6 +14,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/internal/browser"
+	"simulacrum/internal/soak"
 )
 
 const markup = `</script><img src=x>`
@@ -59,6 +60,7 @@ func explained() *Report {
 }
 
 func TestExplainedPageInBrowser(t *testing.T) {
+	soak.Slow(t)
 	ctx, dir := browser.Start(t), t.TempDir()
 	if err := explained().Write(dir); err != nil {
 		t.Fatal(err)
@@ -106,6 +108,7 @@ func TestExplainedPageInBrowser(t *testing.T) {
 }
 
 func TestDiagramIsBounded(t *testing.T) {
+	soak.Slow(t)
 	r, long := explained(), strings.Repeat("x", 5000)
 	for i := range 5000 {
 		r.Diagram.Steps = append(r.Diagram.Steps, Step{Event: Event{Number: uint64(100 + i), At: 6e9, Machine: "n1", Text: long}})

@@ -18,6 +18,7 @@ import (
 	"simulacrum/checker/toy"
 	"simulacrum/checker/verify"
 	"simulacrum/internal/browser"
+	"simulacrum/internal/soak"
 )
 
 // anomalous is the report of a store that serves reads too early, with the events of
@@ -55,6 +56,7 @@ func anomalous(t *testing.T) *Report {
 // called, its picture, each edge in words, the operations with clients, gateways and
 // timestamps, and the events, those that several operations share once.
 func TestExampleInBrowser(t *testing.T) {
+	soak.Slow(t)
 	rep := anomalous(t)
 	first := rep.Verdicts[0].Figures[0]
 	dir := t.TempDir()

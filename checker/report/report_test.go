@@ -16,6 +16,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/internal/browser"
+	"simulacrum/internal/soak"
 )
 
 // Equal reports give equal bytes, all files are there and none of an earlier report, and the
@@ -126,6 +127,7 @@ func TestPointsAreThinned(t *testing.T) {
 // its own policy, charts drawn, the verdict there, nothing wider than the window.
 // REPORT_SHOTS=dir keeps pictures of it, for the README.
 func TestPageInBrowser(t *testing.T) {
+	soak.Slow(t)
 	ctx := browser.Start(t)
 	dir := t.TempDir()
 	if err := sample(20_000).Write(dir); err != nil {

@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker/toy"
 	"simulacrum/checker/txn"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/soak"
 )
 
 func config(seed uint64, registers bool) toy.Config {
@@ -27,6 +28,7 @@ func config(seed uint64, registers bool) toy.Config {
 // The order of timestamps explains each legal history, however far clocks are
 // apart, and it is a certificate.
 func TestWitnessPassesLegalHistories(t *testing.T) {
+	soak.Slow(t)
 	tied := int64(0)
 	for seed := uint64(1); seed <= 150; seed++ {
 		for _, registers := range []bool{false, true} {

@@ -9,6 +9,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/verify"
+	"simulacrum/internal/soak"
 )
 
 func config(seed uint64) toy.Config {
@@ -22,6 +23,7 @@ func config(seed uint64) toy.Config {
 // Nearly every change of a serial order is refused; the few that are not swap
 // transactions that have nothing to do with each other.
 func TestChangedOrdersAreRefused(t *testing.T) {
+	soak.Slow(t)
 	refused, tried := 0, 0
 	for seed := uint64(1); seed <= 30; seed++ {
 		c := config(seed)
@@ -60,6 +62,7 @@ func TestChangedOrdersAreRefused(t *testing.T) {
 // A cycle with an edge turned round, of another kind, at another key or from
 // another transaction is refused.
 func TestChangedCyclesAreRefused(t *testing.T) {
+	soak.Slow(t)
 	tried := 0
 	for seed := uint64(1); seed <= 40; seed++ {
 		c := config(seed)

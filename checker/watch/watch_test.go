@@ -11,6 +11,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // parse reads operations, one a line: client, call and return in seconds, outcome, and then for a change KEY=VALUE@REVISION or
@@ -213,6 +214,7 @@ func simulate(seed uint64, fault string) *history.History {
 
 // A sound store passes, also by way of a file, and each planted fault is found by the check that is for it.
 func TestPlantedFaults(t *testing.T) {
+	soak.Slow(t)
 	for seed := range uint64(10) {
 		var file strings.Builder
 		if err := history.WriteJSONL(&file, simulate(seed, "")); err != nil {

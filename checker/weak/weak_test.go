@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/graph"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 // Package recorded compares every model with an exhaustive search. These tests cover what small
@@ -47,6 +48,7 @@ func snapshotStore(n int, lists bool) (*history.History, Options) {
 }
 
 func TestLargeHistories(t *testing.T) {
+	soak.Slow(t)
 	for _, lists := range []bool{true, false} {
 		h, o := snapshotStore(2000, lists)
 		for _, name := range strings.Fields(`cursor-stability monotonic-atomic-view read-atomic rola causal-cerone monotonic-view

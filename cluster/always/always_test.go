@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -106,6 +107,7 @@ func TestIntentsThatAreLeft(t *testing.T) {
 
 // An invariant that was never evaluated, or could not be, has an error and is no pass.
 func TestInvariantsThatCannotBeJudged(t *testing.T) {
+	soak.Slow(t)
 	r := session(t, accounts...)
 	for query, want := range map[string]string{
 		"SELECT count(*) = 0 FROM nothing":                                 `"nothing" does not exist`,

@@ -16,6 +16,7 @@ import (
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	_ "simulacrum/internal/roomy"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -99,6 +100,7 @@ func TestDivergenceEndsTheRun(t *testing.T) {
 // A replica that was removed while its node was down is found, if the node does not ask. If it
 // does, it is gone soon.
 func TestLeftOver(t *testing.T) {
+	soak.Slow(t)
 	for _, asks := range []time.Duration{0, time.Second} {
 		s := sim.New(sim.Config{Seed: 3, Knobs: map[string]int64{"replicagc.interval": int64(asks)}})
 		defer s.Close()

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
+	"simulacrum/internal/soak"
 )
 
 // close has the leaseholder close a timestamp, and a replica learn of it.
@@ -37,6 +38,7 @@ func (l *logged) acknowledge(ts hlc.Timestamp) {
 // The cluster has run for 20 s. Its lease began at about 3 s, has closed up to 9 s after that, and ends
 // 18.7 s after it.
 func TestStateInvariants(t *testing.T) {
+	soak.Slow(t)
 	k := keys.Span{Key: clientKey("k")}
 	for _, c := range []struct {
 		name string

@@ -1,7 +1,17 @@
 package sqltest_test
 
-import "testing"
+import (
+	"testing"
 
-func TestApplicationScripts(t *testing.T) { runScripts(t, "applications", nil) }
+	"simulacrum/internal/soak"
+)
 
-func TestApplicationScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "applications") }
+func TestApplicationScripts(t *testing.T) {
+	soak.Slow(t)
+	runScripts(t, "applications", nil)
+}
+
+func TestApplicationScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "applications")
+}

@@ -20,7 +20,10 @@ var catalogSeeds = flag.Int("catalog-seeds", soak.Size(1, 20), "compare the cata
 
 func TestCatalogScripts(t *testing.T) { runScripts(t, "catalog", nil) }
 
-func TestCatalogScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "catalog") }
+func TestCatalogScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "catalog")
+}
 
 // catalogPair is a session on each server, in databases that start with catalogFixture.
 type catalogPair struct {
@@ -90,6 +93,7 @@ func (p *catalogPair) audit(seed uint64, name string) {
 
 // TestCatalogsAsPostgreSQL compares pg_catalog and information_schema after generated DDL.
 func TestCatalogsAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	p := newCatalogPair(t)
 seeds:
 	for seed := *firstSeed; seed < *firstSeed+uint64(*catalogSeeds); seed++ {
@@ -132,6 +136,7 @@ var knownTargetErrors = map[string]string{
 
 // TestWrongTargetsAsPostgreSQL aims each kind of DDL at each kind of object, and compares the SQLSTATEs.
 func TestWrongTargetsAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	p := newCatalogPair(t)
 	p.reset()
 	counts := map[string]int{}
@@ -158,6 +163,7 @@ func TestWrongTargetsAsPostgreSQL(t *testing.T) {
 // TestCatalogLookups checks that a lookup by each key column finds the rows that a full scan has, both
 // before and after the table is cached, and that a join reads only those.
 func TestCatalogLookups(t *testing.T) {
+	soak.Slow(t)
 	g := openGateway(t, sqltest.New(t, 1), 0, "")
 	g.expect(t, catalogFixture+"; CREATE TABLE child (a serial REFERENCES tab); COMMENT ON CONSTRAINT con ON tab IS 'x'; COMMENT ON INDEX idx IS 'y'", "")
 	query := func(format string, args ...any) [][]string {

@@ -358,6 +358,7 @@ func formatRows(r client.Result, f *types.Format) [][]string {
 
 // TestGeneratedStatementsAsPostgreSQL compares rows, SQLSTATEs and tables with PostgreSQL's.
 func TestGeneratedStatementsAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	c := &comparison{server: postgres.Start(t), seen: map[string]bool{}, counts: map[string]int{}}
 	theirs, err := c.server.Connect("postgres", "root")
 	if err != nil {
@@ -422,4 +423,7 @@ func TestSkippedRowDisplacesNoOther(t *testing.T) {
 // The scripts in testdata/generated hold reduced statements on which the databases once differed.
 func TestGeneratedScripts(t *testing.T) { runScripts(t, "generated", nil) }
 
-func TestGeneratedScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "generated") }
+func TestGeneratedScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "generated")
+}

@@ -12,6 +12,7 @@ import (
 
 // Writers that start at the same instant never commit overlapping rows, and one of them succeeds.
 func TestExclusionUnderConcurrency(t *testing.T) {
+	soak.Slow(t)
 	sessions, rng := []string{"a", "b", "c"}, rand.New(rand.NewPCG(1, 1))
 	for _, w := range []*sqltest.World{sqltest.ReadCommitted(t, 3), sqltest.With(t, 3, nil)} {
 		db := &simulatedSessions{t: t, w: w, open: map[string]*gateway{}, results: map[string]string{}}

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/search"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/queries"
 	"simulacrum/workloads/smith"
@@ -35,6 +36,7 @@ func inMemory(t *testing.T) queries.Generated {
 
 // TestGeneratedInMemory runs the metamorphic oracles over generated schemas.
 func TestGeneratedInMemory(t *testing.T) {
+	soak.Slow(t)
 	s, total := inMemory(t), 0
 	for i := range uint64(*schemas) {
 		s.Generator.Seed = *firstSeed + i
@@ -61,6 +63,7 @@ func (c dropsNullRows) Exec(sql string) (queries.Answer, error) {
 }
 
 func TestGeneratedFailureIsReduced(t *testing.T) {
+	soak.Slow(t)
 	s := inMemory(t)
 	s.Comparisons = 500
 	s.Open = func() (queries.Client, error) {

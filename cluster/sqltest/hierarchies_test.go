@@ -18,10 +18,14 @@ import (
 var hierarchySeeds = flag.Int("hierarchy-seeds", soak.Size(2, 20), "compare generated hierarchies with PostgreSQL for this many seeds, from -seed on")
 
 func TestHierarchyScripts(t *testing.T) {
+	soak.Slow(t)
 	runScripts(t, "hierarchies", map[string]int64{"sql.copy.rows": 2})
 }
 
-func TestHierarchyScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "hierarchies") }
+func TestHierarchyScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "hierarchies")
+}
 
 // TestPartitionsOnSeveralNodes checks that a node with cached plans and descriptors puts no row into
 // the default partition that belongs in a new one.
@@ -106,6 +110,7 @@ var hierarchyAudit = []string{
 // TestGeneratedHierarchiesAsPostgreSQL changes and uses a random hierarchy: of partitions for odd
 // seeds, and by INHERITS for even ones.
 func TestGeneratedHierarchiesAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	pg, err := replaydb.Postgres(postgres.Start(t).ConnString())
 	if err != nil {
 		t.Fatal(err)

@@ -8,11 +8,13 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // TestIdleSQLCostsNothing claims that tables, and connections that ask for nothing, add no events to a cluster.
 func TestIdleSQLCostsNothing(t *testing.T) {
+	soak.Slow(t)
 	idle := func(tables int) uint64 {
 		w := sqltest.New(t, 3)
 		w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {

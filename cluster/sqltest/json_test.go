@@ -1,7 +1,17 @@
 package sqltest_test
 
-import "testing"
+import (
+	"testing"
 
-func TestJSONScripts(t *testing.T) { runScripts(t, "json", nil) }
+	"simulacrum/internal/soak"
+)
 
-func TestJSONScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "json") }
+func TestJSONScripts(t *testing.T) {
+	soak.Slow(t)
+	runScripts(t, "json", nil)
+}
+
+func TestJSONScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "json")
+}

@@ -16,6 +16,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -34,6 +35,7 @@ var readCommitted = flag.Bool("read-committed", false, "run all scripts and gene
 
 // Triggers, cascades and deferred checks have other plans if the cluster honours isolation levels.
 func TestTriggerScriptsWithRowLocks(t *testing.T) {
+	soak.Slow(t)
 	defer func(was bool) { *readCommitted = was }(*readCommitted)
 	*readCommitted = true
 	runScripts(t, "triggers", nil)
@@ -87,6 +89,7 @@ func levelResult(rows [][]string, err error) string {
 }
 
 func TestIsolationLevels(t *testing.T) {
+	soak.Slow(t)
 	for _, file := range []string{"postgres.txt", "cluster.txt"} {
 		runLevelCases(t, file, func(t *testing.T) concurrentSessions {
 			return &simulatedSessions{t: t, w: sqltest.ReadCommitted(t, 3), open: map[string]*gateway{}, results: map[string]string{}}
@@ -96,6 +99,7 @@ func TestIsolationLevels(t *testing.T) {
 
 // TestIsolationLevelsOnPostgres checks that the expected results are PostgreSQL's.
 func TestIsolationLevelsOnPostgres(t *testing.T) {
+	soak.Slow(t)
 	server := postgres.Start(t)
 	runLevelCases(t, "postgres.txt", func(t *testing.T) concurrentSessions {
 		s := &postgresSessions{t: t, server: server, open: map[string]*postgres.Conn{}, results: map[string]chan string{}}

@@ -70,6 +70,7 @@ func loadCatalog(t *testing.T, session serial.Session) *smith.Catalog {
 // Serial replay follows a rename by replacing the name in the text of a running job. If both tables
 // of a foreign key had a column of that name, it would rename both and report a false violation.
 func TestForeignKeysOfTrialsShareNoColumnName(t *testing.T) {
+	soak.Slow(t)
 	session, err := replaydb.Reference(false).Open()
 	if err != nil {
 		t.Fatal(err)
@@ -105,6 +106,7 @@ func TestForeignKeysOfTrialsShareNoColumnName(t *testing.T) {
 }
 
 func TestNamesDoNotAffectSchemaChanges(t *testing.T) {
+	soak.Slow(t)
 	var catalog *smith.Catalog
 	compareNames(t, soak.Size(1, 40), false, func(r *namedRun, seed uint64, awkward bool) {
 		if catalog == nil {
@@ -139,6 +141,7 @@ func TestNamesDoNotAffectSchemaChanges(t *testing.T) {
 }
 
 func TestNamesDoNotAffectRoutines(t *testing.T) {
+	soak.Slow(t)
 	compareNames(t, soak.Size(1, 40), true, func(r *namedRun, seed uint64, awkward bool) {
 		g, rng := procedural.New(true), rand.New(rand.NewPCG(seed, 0))
 		if awkward {

@@ -5,11 +5,18 @@ import (
 	"time"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/internal/soak"
 )
 
-func TestPLpgSQLScripts(t *testing.T) { runScripts(t, "plpgsql", nil) }
+func TestPLpgSQLScripts(t *testing.T) {
+	soak.Slow(t)
+	runScripts(t, "plpgsql", nil)
+}
 
-func TestPLpgSQLScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "plpgsql") }
+func TestPLpgSQLScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "plpgsql")
+}
 
 // TestCancelEndlessLoop checks that a loop lets other events happen, and that no handler catches a cancel.
 func TestCancelEndlessLoop(t *testing.T) {

@@ -93,6 +93,7 @@ func openReference(t *testing.T, ref *serial.Reference) serial.Session {
 
 // TestGeneratedRoutinesAsPostgreSQL compares the statements of package procedural with PostgreSQL.
 func TestGeneratedRoutinesAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	pg, err := replaydb.Postgres(postgres.Start(t).ConnString())
 	if err != nil {
 		t.Fatal(err)

@@ -66,6 +66,7 @@ func (b *byRow) Exec(sql string) (queries.Answer, error) {
 // Random queries on REGIONAL BY ROW tables return the same rows with and without locality-optimized
 // search, and with parts on other nodes.
 func TestRandomQueriesOverRegions(t *testing.T) {
+	soak.Slow(t)
 	for seed := *firstSeed; seed < *firstSeed+uint64(*schemas); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			w := sqltest.Regions(t, 1, nil)

@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -55,6 +56,7 @@ func (p *teller) Parameter(string, string) {}
 // at= names; near tells if a statement took as long as a message to another region
 // and back, or sent one; sleep lets time pass.
 func TestRegions(t *testing.T) {
+	soak.Slow(t)
 	datadriven.Walk(t, "testdata/regions", func(t *testing.T, path string) {
 		w := sqltest.Regions(t, 3, map[string]int64{"allocator.interval": int64(time.Second)})
 		conns := map[string]*conn.Conn{}

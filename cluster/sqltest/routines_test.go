@@ -5,11 +5,18 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/flow"
+	"simulacrum/internal/soak"
 )
 
-func TestRoutineScripts(t *testing.T) { runScripts(t, "routines", nil) }
+func TestRoutineScripts(t *testing.T) {
+	soak.Slow(t)
+	runScripts(t, "routines", nil)
+}
 
-func TestRoutineScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "routines") }
+func TestRoutineScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "routines")
+}
 
 // twoGateways returns sessions on two nodes of a new cluster.
 func twoGateways(t *testing.T, knobs map[string]int64) (a, b *gateway) {

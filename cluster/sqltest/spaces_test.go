@@ -13,6 +13,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/space"
 	kvworkloads "simulacrum/workloads/kv"
 	"simulacrum/workloads/queries"
@@ -128,6 +129,7 @@ func (c *wrongAlternative) Exec(sql string) (queries.Answer, error) {
 }
 
 func TestAlternativesInMemory(t *testing.T) {
+	soak.Slow(t)
 	g, spaces := inMemory(t), &space.Set{}
 	g.Alternatives = &queries.Alternatives{Space: cluster.AccessSpace()}
 	g.Alternatives.Counter, g.Generator.MaxRows, g.Generator.Regions = spaces.Counter(g.Alternatives.Space), 12, []string{"east", "west"}

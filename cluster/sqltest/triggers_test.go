@@ -5,15 +5,20 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 )
 
 // TestTriggerScripts runs the scripts about triggers and deferrable constraints. COPY uses batches of
 // two rows, so that a statement has several.
 func TestTriggerScripts(t *testing.T) {
+	soak.Slow(t)
 	runScripts(t, "triggers", map[string]int64{"sql.copy.rows": 2})
 }
 
-func TestTriggerScriptsOnPostgres(t *testing.T) { runScriptsOnPostgres(t, "triggers") }
+func TestTriggerScriptsOnPostgres(t *testing.T) {
+	soak.Slow(t)
+	runScriptsOnPostgres(t, "triggers")
+}
 
 // TestTriggersOnSeveralNodes checks that a change of a trigger or its function applies to the next
 // statement on every node, although that node has a prepared statement and cached descriptors.

@@ -17,6 +17,7 @@ import (
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/store"
 	"simulacrum/db/version"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 )
@@ -132,6 +133,7 @@ func (u upgradeTest) records(compact bool) (texts map[string]string, size int) {
 }
 
 func TestMigrationChangesOnlyTheForm(t *testing.T) {
+	soak.Slow(t)
 	for name, c := range map[string]struct {
 		isolation kv.IsolationPolicy
 		knobs     map[string]int64

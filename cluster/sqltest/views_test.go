@@ -67,6 +67,7 @@ var viewGrammar = map[string][]string{
 // TestGeneratedViewsAsPostgreSQL changes the tables below random views for odd seeds. For even ones it
 // reads and writes through random views and policies.
 func TestGeneratedViewsAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	pg, err := replaydb.Postgres(postgres.Start(t).ConnString())
 	if err != nil {
 		t.Fatal(err)

@@ -12,6 +12,7 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/placement"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 )
@@ -220,6 +221,7 @@ func TestAskedInVain(t *testing.T) {
 // Who has joined and is given nothing is no use, unless the others have hardly anything either, or
 // no range could have a copy there.
 func TestUnusedNode(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		plan, wanted string
 		splits       []string

@@ -11,6 +11,7 @@ import (
 	"github.com/cockroachdb/datadriven"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/suites"
 	"simulacrum/simtest/run"
 )
@@ -48,6 +49,7 @@ func TestCheck(t *testing.T) {
 // The exit code on each labelled history of the public suites is that of its
 // label: 0 for valid, 3 for not.
 func TestCheckLabels(t *testing.T) {
+	soak.Slow(t)
 	suites.Path(t, "histories")
 	labels, err := history.Labels()
 	if err != nil {

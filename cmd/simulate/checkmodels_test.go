@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"simulacrum/checker/recorded"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -103,6 +104,7 @@ func TestCheckNamesWhatItIgnores(t *testing.T) {
 
 // No model passes a history whose only write has an unknown outcome and is never seen.
 func TestCheckNeedsACommit(t *testing.T) {
+	soak.Slow(t)
 	for _, m := range recorded.Models() {
 		for _, f := range []string{"w", "append", "add", "inc", "cas"} {
 			for _, empty := range []string{"null", "[]"} {

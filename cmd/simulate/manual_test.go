@@ -33,6 +33,7 @@ func TestMain(m *testing.M) {
 // TestManual checks every block of the README and the manual, as the type block describes. Each page
 // gets a new folder, in which its blocks run in order.
 func TestManual(t *testing.T) {
+	soak.Slow(t)
 	for _, page := range manualPages(t) {
 		t.Run(strings.ReplaceAll(page.name, "/", "-"), func(t *testing.T) {
 			t.Parallel()

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"simulacrum/checker/report"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -30,6 +31,7 @@ func TestHugeDurationIsRefused(t *testing.T) {
 
 // A bug in a user's SQL is explained by its statements, and the report names tables.
 func TestExplainUserSQL(t *testing.T) {
+	soak.Slow(t)
 	dir := newcomerFolder(t)
 	text, err := os.ReadFile("testdata/view/jobs.toml")
 	if err == nil { // without faults, the first INSERT breaks this invariant

@@ -18,6 +18,7 @@ import (
 // LABELS.tsv ends with the exit code that it had in that release. A quick test stops runs
 // after their start, where they have no verdict; .ci/run completes them.
 func TestReleasedFiles(t *testing.T) {
+	soak.Slow(t)
 	dir, err := filepath.Abs("testdata/released")
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -22,6 +23,7 @@ var made = regexp.MustCompile(`\n[0-9]+ results were reused from an earlier swee
 // makes only the failures again that it prints, for their reports. A sweep of many runs keeps
 // them by blocks, which changes nothing about that.
 func TestShardsMakeOneSweep(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		flags  string
 		runs   int
@@ -78,6 +80,7 @@ func sweepFolder(t *testing.T, a *app, dir, flags string) (int, string) {
 // Two machines that made the same runs, of which another thing came, are told from one result
 // that was counted twice.
 func TestCopiesOfAShard(t *testing.T) {
+	soak.Slow(t)
 	for _, flags := range []string{"-scenario mixed -seeds 7-10", "-scenario mixed -seeds 1-10000"} {
 		a, _, _, _ := newApp(t)
 		dirs := []string{t.TempDir(), t.TempDir()}
@@ -111,6 +114,7 @@ func TestCopiesOfAShard(t *testing.T) {
 
 // A failure that is made again for its report and takes another way is told as such.
 func TestRepeatedFailureDiffers(t *testing.T) {
+	soak.Slow(t)
 	for _, flags := range []string{"-scenario mixed -seeds 1-2", "-scenario mixed -seeds 11-10010"} {
 		a, f, _, _ := newApp(t)
 		dir := t.TempDir()
@@ -195,6 +199,7 @@ func TestProgress(t *testing.T) {
 // A large sweep on one machine that ends in the middle of its blocks goes on with the next run,
 // and what it kept of single runs is gone once their blocks are complete.
 func TestLargeSweepResumes(t *testing.T) {
+	soak.Slow(t)
 	a, f, _, _ := newApp(t)
 	dir := t.TempDir()
 	clock := a.Console.Now()

@@ -112,6 +112,7 @@ func jobsCommand(t *testing.T) string {
 }
 
 func TestView(t *testing.T) {
+	soak.Slow(t)
 	if soak.Enabled() {
 		t.Run("browser", testViewInBrowser)
 	}

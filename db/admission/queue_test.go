@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -47,6 +48,7 @@ func overload(t *testing.T, enabled int64) (r overloadResult) {
 }
 
 func TestOverload(t *testing.T) {
+	soak.Slow(t)
 	with, without := overload(t, 1), overload(t, 0)
 	if with.longestDelay > 50*time.Millisecond || without.longestDelay < 10*with.longestDelay {
 		t.Errorf("timers were up to %v late with admission control, and %v without", with.longestDelay, without.longestDelay)

@@ -17,6 +17,7 @@ import (
 // What all nodes say at one moment is known to all within two seconds, in clusters of 3
 // to 90 nodes. A cluster that begins takes longer: nodes must find each other first.
 func TestConvergence(t *testing.T) {
+	soak.Slow(t)
 	for _, n := range []int{3, 9, 30, 90} {
 		for seed := range soak.Size[uint64](1, 3) {
 			w := newWorld(t, seed, n, nil).start()
@@ -40,6 +41,7 @@ func TestConvergence(t *testing.T) {
 // A fifth of all packets is lost, and everything takes up to 100 ms longer: it still
 // becomes known, within four seconds.
 func TestConvergenceUnderLoss(t *testing.T) {
+	soak.Slow(t)
 	for seed := range uint64(5) {
 		w := newWorld(t, seed, 20, nil).start()
 		all := w.names(0, 20)
@@ -57,6 +59,7 @@ func TestConvergenceUnderLoss(t *testing.T) {
 // A cluster in two parts, each large enough that its nodes need nobody outside, becomes
 // one again once the cut heals. A part of one node does, too.
 func TestPartsFindEachOther(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct{ size, left int }{{20, 10}, {12, 4}, {5, 1}, {3, 1}} {
 		for seed := range uint64(3) {
 			w := newWorld(t, seed, c.size, nil).start()
@@ -87,6 +90,7 @@ func TestPartsFindEachOther(t *testing.T) {
 // A node that lost sight of the sentinel looks for others at once, and not only when it
 // is time to exchange a peer.
 func TestSentinelLost(t *testing.T) {
+	soak.Slow(t)
 	took, rotated := map[bool]time.Duration{}, map[bool]int64{}
 	for seed := range uint64(6) {
 		sentinel := seed%2 == 0

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // However large the cluster, a node sends a bounded number of messages a second, has a
 // bounded number of peers, and does not talk to everybody. BenchmarkTraffic has the curve.
 func TestTrafficIsBounded(t *testing.T) {
+	soak.Slow(t)
 	for _, n := range []int{9, 30, 90} {
 		w := newWorld(t, 1, n, nil).start()
 		w.run(20 * time.Second)

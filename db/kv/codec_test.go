@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/soak"
 )
 
 // oneOfEach lists every concrete request and response, so that a method that is
@@ -209,6 +210,7 @@ func checkRoundTrip(t *rapid.T, v encoder, decode func(*codec.Reader) any) {
 
 // Every field of every message survives the way.
 func TestRoundTrip(t *testing.T) {
+	soak.Slow(t)
 	for _, one := range oneOfEach {
 		m := one.request.Method()
 		t.Run(m.String(), func(t *testing.T) {

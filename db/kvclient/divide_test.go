@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -272,6 +273,7 @@ func TestOneKeyOneGroup(t *testing.T) {
 // A transaction has as many writes in flight as a batch has requests, and so no room for the commit
 // beside their proofs. It can commit, and read them all, nevertheless.
 func TestManyInFlight(t *testing.T) {
+	soak.Slow(t)
 	for _, scans := range []bool{false, true} {
 		f := newToy(t, 1, []time.Duration{0}, nil, "c")
 		puts := make([]kv.Request, kv.MaxRequests)

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -136,6 +137,7 @@ func TestRemote(t *testing.T) {
 // Under crashes, cuts, resets, pauses and moving leases, what clients are told about
 // their increments bounds what the counter holds.
 func TestRemoteUnderFaults(t *testing.T) {
+	soak.Slow(t)
 	total := map[string]int{}
 	for seed := range uint64(6) {
 		c := newCluster(t, seed)

@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -162,6 +163,7 @@ func parseRequests(t *testing.T, input string) []kv.Request {
 // that failed definitely was not executed, and one whose outcome is unknown was
 // executed at most once. This is the rule of which mutant M50 is the removal.
 func TestOutcomesAreTrue(t *testing.T) {
+	soak.Slow(t)
 	ambiguous := 0
 	rapid.Check(t, func(t *rapid.T) {
 		f := newFakeCluster(noCleanup{}, rapid.Uint64().Draw(t, "seed"))

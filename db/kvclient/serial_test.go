@@ -15,6 +15,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -204,6 +205,7 @@ func copyOf(m map[string][]byte) map[string][]byte {
 // bounds: transactions are atomic, take effect if and only if they are told to have, in
 // the order of their timestamps, and see what was acknowledged before they began.
 func TestTransactionsAreSerializable(t *testing.T) {
+	soak.Slow(t)
 	var total TxnMetrics
 	rapid.Check(t, func(t *rapid.T) {
 		knobs := map[string]int64{

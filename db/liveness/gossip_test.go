@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -43,6 +44,7 @@ func (n *toyNode) startWithGossip(net *network.Network) {
 // liveness.expiry and the time that its last record takes. One that begins again soon knows
 // who is there, and since when somebody is not.
 func TestOverGossip(t *testing.T) {
+	soak.Slow(t)
 	w := newToy(t, 1, 30, nil)
 	w.delay, w.jitter = 50*time.Millisecond, 100*time.Millisecond
 	net := network.New(w.s, network.Config{Decode: true})

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -142,6 +143,7 @@ func churned(t *testing.T, seed uint64, skew time.Duration, total map[string]int
 // holds an epoch that somebody has ended, whatever becomes of messages and processes;
 // and whoever ends an epoch is told a version above every reading of its holder's clock at which it was held.
 func TestOneEpochAtATime(t *testing.T) {
+	soak.Slow(t)
 	total := map[string]int{}
 	for seed := range uint64(12) {
 		if found := churned(t, seed, maxOffset/2, total); found != "" {

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/storage"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -110,6 +111,7 @@ func randomTime(rng *rand.Rand) hlc.Timestamp {
 // agree with a model that keeps every history in a list, however versions are
 // spread over memtables and tables.
 func TestModel(t *testing.T) {
+	soak.Slow(t)
 	for seed := uint64(1); seed <= 4; seed++ {
 		withEngine(t, seed, func(task env.Task, eng *storage.Engine) {
 			modelRun(t, task, eng, rand.New(rand.NewPCG(seed, 2)))

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 )
 
 func sortedKeys[V any](m map[string]V) []string {
@@ -281,6 +282,7 @@ func TestDecisionsDescend(t *testing.T) {
 
 // In a cluster of live stores ranges come to rest with the replicas that are wanted.
 func TestHealthyClusterSatisfied(t *testing.T) {
+	soak.Slow(t)
 	rapid.Check(t, func(t *rapid.T) {
 		w := drawWorld(t, true)
 		for i := range w.stores {

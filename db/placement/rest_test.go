@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 )
 
 // A range whose config states a survival goal survives, once at rest, what the goal says,
@@ -162,6 +163,7 @@ func (w *world) rounds(t *testing.T, n int, rng *rand.Rand) []int {
 // Many leaseholders that decide at once by the same old news come to rest too, since
 // a store takes in one replica at a time: a new node is filled and not flooded.
 func TestOldNews(t *testing.T) {
+	soak.Slow(t)
 	for _, rng := range []*rand.Rand{nil, rand.New(rand.NewPCG(1, 2))} {
 		w := &world{settings: DefaultSettings(), stores: regular([]string{"us-east", "us-west", "europe"}, 1, 3)}
 		for i := range w.stores {
@@ -201,6 +203,7 @@ func TestOldNews(t *testing.T) {
 
 // A cluster at rest stays at rest while the load of its ranges flickers by a tenth.
 func TestFlicker(t *testing.T) {
+	soak.Slow(t)
 	w := &world{settings: DefaultSettings(), stores: regular([]string{"us-east"}, 1, 6)}
 	cfg := DefaultConfig()
 	rng := rand.New(rand.NewPCG(3, 4))

@@ -7,12 +7,14 @@ import (
 
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 )
 
 // TestSampledKeyDividesTheLoad claims: the key at which a busy range is divided leaves at least
 // a quarter of the requests on each side, wherever they go; and where no key does, since all
 // go to one key or all scan everything, the range stays as it is.
 func TestSampledKeyDividesTheLoad(t *testing.T) {
+	soak.Slow(t)
 	d := &kv.RangeDescriptor{RangeID: 7, StartKey: keys.ClientStart, EndKey: keys.Max}
 	key := func(n int) keys.Key { return fmt.Appendf(keys.ClientStart.Clone(), "k%03d", n) }
 	for _, c := range []struct {

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -48,6 +49,7 @@ func say(t env.Task, s *Stream, who string, n, size int) int {
 // TestStreamsUnderFaults: whatever befalls the connection, each end takes what the other sent from the first message on, in
 // order and without gaps; all of it if the stream was closed. Both ends learn that it is over, and hold no memory then.
 func TestStreamsUnderFaults(t *testing.T) {
+	soak.Slow(t)
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorld(t, rapid.Uint64().Draw(rt, "seed"), nil)
 		a, b := w.start("a"), w.start("b")

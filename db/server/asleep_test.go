@@ -7,12 +7,14 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // Nobody looks at the ranges that sleep. One that had grown too large when it went to sleep
 // is divided all the same, also if its lease has run out meanwhile.
 func TestLargeRangeIsDividedInItsSleep(t *testing.T) {
+	soak.Slow(t)
 	for epochs := range int64(2) {
 		t.Run(fmt.Sprintf("epochs=%d", epochs), func(t *testing.T) { testLargeRange(t, epochs) })
 	}

@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/rules"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )
@@ -96,6 +97,7 @@ func TestLeaseIsTakenFromWhoLeaves(t *testing.T) {
 // If the lease of a replica that leaves runs out, and somebody else leads, he is asked to take
 // it: nobody else may want anything.
 func TestLeaseOfWhoLeavesRunsOut(t *testing.T) {
+	soak.Slow(t)
 	w := newLeaseMoves(t)
 	w.change(0, on(4, kv.RoleVoter), on(1, kv.RoleNone))
 	w.until(time.Minute, "n1 does not leave", func() bool { return w.at(1).Desc().Joint() })
@@ -149,6 +151,7 @@ func TestNoLeaseForWhoLeaves(t *testing.T) {
 // Who changes replicas dies when the range is joint, and nobody asks for another change. Whoever
 // tends the range next finishes this one.
 func TestLeftJoint(t *testing.T) {
+	soak.Slow(t)
 	for epochs := range int64(2) {
 		w := newSleepyMoves(t, 4, epochs)
 		w.change(0, on(4, kv.RoleVoter), on(3, kv.RoleNone))
@@ -181,6 +184,7 @@ func TestLearnerOfTheRightSide(t *testing.T) {
 // A change whose maker could not find out that it has become joint, neither by the commit nor by
 // reading, for ten seconds each, is finished and not taken back: at once, by who made it.
 func TestJointUnawares(t *testing.T) {
+	soak.Slow(t)
 	w := newLeaseMoves(t)
 	w.loses = true
 	began := w.sim.Now()

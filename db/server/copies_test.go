@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
 )
@@ -71,6 +72,7 @@ func copied(w *world, limit time.Duration, during func()) time.Duration {
 
 // A range may be larger than what its receiver would hold in memory.
 func TestCopyLargerThanMemory(t *testing.T) {
+	soak.Slow(t)
 	w := large(t, 32, map[string]int64{"snapshot.memory.bytes": 512 << 10, "storage.cache": 64 << 10})
 	before, most := w.node(4).proc.MemoryHeld(), int64(0)
 	copied(w, time.Minute, func() { most = max(most, w.node(4).proc.MemoryHeld()-before) })
@@ -84,6 +86,7 @@ func TestCopyLargerThanMemory(t *testing.T) {
 // A range gets to the farthest region at nearly the rate of snapshots, and not a chunk a round
 // trip.
 func TestCopyAcrossAnOcean(t *testing.T) {
+	soak.Slow(t)
 	took := copied(large(t, 32, nil), time.Minute, func() {})
 	t.Logf("32 MiB in %s", took)
 	if took > 10*time.Second {
@@ -94,6 +97,7 @@ func TestCopyAcrossAnOcean(t *testing.T) {
 // Connections that break more often than a range can be sent as a whole do not keep it from
 // arriving.
 func TestCopyThroughResets(t *testing.T) {
+	soak.Slow(t)
 	w := large(t, 32, map[string]int64{"snapshot.rate": 4 << 20})
 	next, resets := w.sim.Now().Add(2*time.Second), int64(0)
 	took := copied(w, time.Minute, func() {

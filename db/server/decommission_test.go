@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -12,6 +13,7 @@ import (
 // Either the node is left alone, or the move is seen and waited for: nobody ends as a member
 // while a range counts on it.
 func TestDecommissionDuringMove(t *testing.T) {
+	soak.Slow(t)
 	refused, seen := 0, 0
 	for delay := time.Duration(0); delay < 100*time.Millisecond; delay += 5 * time.Millisecond {
 		w := newWorld(t, map[string]int64{"lease.epoch": 1}, nil)

@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/store"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -54,6 +55,7 @@ func parted(t *testing.T, minBytes int64) (*world, func() string) {
 
 // A range is divided where another part of the layout begins, however small it is, and also in its sleep.
 func TestRangesAreDividedByParts(t *testing.T) {
+	soak.Slow(t)
 	w, begin := parted(t, 0)
 	w.run(4 * time.Minute)
 	if got := begin(); got != "  c e m" {
@@ -64,6 +66,7 @@ func TestRangesAreDividedByParts(t *testing.T) {
 // What is placed by different parts of the layout never merges, by itself or on request, though
 // all else does.
 func TestPartsStayApart(t *testing.T) {
+	soak.Slow(t)
 	w, begin := parted(t, 100_000)
 	w.run(20 * time.Minute)
 	if got, splits := begin(), w.sim.ProbeCount(store.ProbeSplitByLayout); got != " c e" || splits != 2 {

@@ -119,6 +119,7 @@ func (m *moves) calm() {
 // acknowledged is lost and none happens twice; no range stays frozen; and in the end every
 // node has every key in one range, the same as the others.
 func TestMerges(t *testing.T) {
+	soak.Slow(t)
 	soak.QuickChecks(t, 40)
 	done, merged := 0, 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -141,6 +142,7 @@ func TestMerges(t *testing.T) {
 // merge, and be it all of them at once, the two ranges are whole in the end, or the one is, and
 // what was written before is there.
 func TestCrashAtEveryStepOfAMerge(t *testing.T) {
+	soak.Slow(t)
 	crashAtEveryStep(t, &kv.AdminMergeRequest{Key: dialogueKey("a")}, 260*time.Millisecond, 5*time.Second, func(w *world) bool {
 		return w.node(1).server.Store().Replica(3) == nil
 	})
@@ -149,6 +151,7 @@ func TestCrashAtEveryStepOfAMerge(t *testing.T) {
 // TestCrashAtEveryStepOfASplit claims the same of a split. Who asks for one asks again when the
 // nodes are back, and so must give up before that, or there would always be two ranges.
 func TestCrashAtEveryStepOfASplit(t *testing.T) {
+	soak.Slow(t)
 	at := dialogueKey("c")
 	crashAtEveryStep(t, &kv.AdminSplitRequest{Key: at, SplitKey: at}, 180*time.Millisecond, 180*time.Millisecond, func(w *world) bool {
 		return w.node(1).server.Store().Replica(2).Desc().EndKey.Equal(at)

@@ -319,6 +319,7 @@ func (m *moves) same() {
 // range with replicas that vote or are meant not to, all of which hold the same, and leaves
 // nothing elsewhere.
 func TestMoves(t *testing.T) {
+	soak.Slow(t)
 	soak.QuickChecks(t, 40)
 	done := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -340,6 +341,7 @@ func TestMoves(t *testing.T) {
 // TestMoveCrashes claims the same of a move of the leaseholder's own replica, whichever of
 // those who have to do with it loses power, and whenever.
 func TestMoveCrashes(t *testing.T) {
+	soak.Slow(t)
 	const every = 20 * time.Millisecond
 	victims := []kv.NodeID{1, 2, 4}
 	for i, victim := range victims {

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/rpc"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 	"simulacrum/sim/network"
@@ -19,6 +20,7 @@ import (
 // once, one that failed has not and never will, and only one whose gateway was lost
 // after it was asked to commit is ambiguous.
 func TestOutcomesAreTrue(t *testing.T) {
+	soak.Slow(t)
 	total := map[string]int{}
 	for seed := range uint64(8) {
 		w := newToy(t, seed, map[string]int64{"session.idle": int64(3 * time.Second)}, 3)

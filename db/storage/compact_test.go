@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -24,6 +25,7 @@ func overwrite(t *testing.T, task env.Task, e *Engine, keys, puts int, pause tim
 
 // Tiered compaction writes less than leveled, and pays with reads and space.
 func TestAmplification(t *testing.T) {
+	soak.Slow(t)
 	var mean [2]Amplification
 	for tiered := range mean {
 		w := newWorld(t, 1, map[string]int64{"storage.compaction.tiered": int64(tiered), "storage.filter.bits": 0,

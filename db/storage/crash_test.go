@@ -15,6 +15,7 @@ import (
 // flushes, compactions and recoveries it comes, the store that opens is a prefix of
 // the commits that ends with a whole one and has all that was acknowledged.
 func TestCrashes(t *testing.T) {
+	soak.Slow(t)
 	seeds := soak.Size[uint64](2, 6)
 	for seed := uint64(1); seed <= seeds; seed++ {
 		knobs := small
@@ -28,6 +29,7 @@ func TestCrashes(t *testing.T) {
 var effort = flag.Int("effort", 1, "multiplies the length of the tests that run for every combination of options")
 
 func TestCrashesWithEveryOption(t *testing.T) {
+	soak.Slow(t)
 	for i, v := range variants() {
 		if !soak.Sampled(i, variantStride) {
 			continue
@@ -118,6 +120,7 @@ func verify(t *testing.T, seed uint64, round int, l *commitLog, e *Engine) {
 
 // TestProbesAreReached claims that the crash test is not idle.
 func TestProbesAreReached(t *testing.T) {
+	soak.Slow(t)
 	seen := map[env.Probe]bool{}
 	for seed := uint64(100); seed < 103; seed++ {
 		w := newWorld(t, seed, small)
@@ -144,6 +147,7 @@ func TestProbesAreReached(t *testing.T) {
 // TestSameBytes claims that a run is a function of its seed, to the last byte on
 // the disk.
 func TestSameBytes(t *testing.T) {
+	soak.Slow(t)
 	run := func(seed uint64) (uint64, uint64) {
 		all := variants()
 		w := all[len(all)-1].world(t, seed) // every feature

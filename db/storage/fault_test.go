@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 )
@@ -25,6 +26,7 @@ func plainOrFull(t *testing.T, seed uint64, full bool) *world {
 // returns an error, and nothing that was acknowledged before is lost, nor is
 // anything acknowledged that the failed sync covered.
 func TestFailingDisk(t *testing.T) {
+	soak.Slow(t)
 	fatal := 0
 	for seed := uint64(1); seed <= 6; seed++ {
 		w := plainOrFull(t, seed, seed%2 == 0)
@@ -97,6 +99,7 @@ func TestCompactionWithoutRoom(t *testing.T) {
 // TestBitRot claims: rotten durable bytes give an error or the right answer, with all that was
 // acknowledged.
 func TestBitRot(t *testing.T) {
+	soak.Slow(t)
 	found := map[string]int{}
 	for seed := uint64(1); seed <= 40; seed++ {
 		pattern := []string{"*.sst", "MANIFEST-*", "CURRENT", "*.log"}[seed%4]

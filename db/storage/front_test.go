@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -115,6 +116,7 @@ func (r *runs) restage(t env.Task, e *Engine) {
 // finds first: at present, at snapshots, and through overlays, whatever is in which
 // memtable and table.
 func TestFront(t *testing.T) {
+	soak.Slow(t)
 	for seed := uint64(1); seed <= 6; seed++ {
 		w := newWorld(t, seed, with(small, map[string]int64{"storage.compaction.tiered": int64(seed / 5)}))
 		if seed%2 == 0 {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"simulacrum/internal/fuzztest"
+	"simulacrum/internal/soak"
 )
 
 func FuzzBatch(f *testing.F) {
@@ -165,6 +166,7 @@ func countRecords(file uint64, b []byte, last bool) (n int, err error) {
 // names the record, also in the last one, of which no later record says that it had been
 // durable. A log that is cut short gives what is before the cut.
 func TestTornOrRotten(t *testing.T) {
+	soak.Slow(t)
 	const file = 3
 	for _, size := range []int{30, 700} {
 		b, ends := logOf(file, size)

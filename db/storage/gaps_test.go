@@ -3,11 +3,13 @@ package storage
 import (
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // A load in key order beside writes at the start of the key space does not rewrite what lies between.
 func TestCompactionSkipsUntouchedTables(t *testing.T) {
+	soak.Slow(t)
 	w := newWorld(t, 1, map[string]int64{"storage.memtable": 8 << 10, "storage.table": 8 << 10, "storage.level.base": 256 << 10})
 	w.run(func(task env.Task) {
 		e, want := w.open(task), map[string]string{}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"simulacrum/db/storage/crypt"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/disk/crashtest"
@@ -74,6 +75,7 @@ func verifyImage(t *testing.T, fs vfs.FS, v variant, l commitLog, acknowledged i
 // Every state that a power loss can leave recovers. So does every state that a second power loss
 // can leave during the recovery from some of them; -effort 20 tries all.
 func TestEveryCrashImage(t *testing.T) {
+	soak.Slow(t)
 	all := variants()
 	for i, v := range all {
 		if *effort == 1 && i != 0 && i != len(all)-1 {

@@ -32,6 +32,7 @@ type snapPair struct {
 // snapshots, flushes, compactions and reopenings, the two engines read the same, at present
 // and at every open snapshot, by seeks and steps in both directions.
 func TestAgainstPebble(t *testing.T) {
+	soak.Slow(t)
 	seeds := soak.Size[uint64](3, 10)
 	for seed := uint64(1); seed <= seeds; seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) { againstPebble(t, newWorld(t, seed, small), seed, 500) })
@@ -39,6 +40,7 @@ func TestAgainstPebble(t *testing.T) {
 }
 
 func TestAgainstPebbleWithEveryOption(t *testing.T) {
+	soak.Slow(t)
 	for i, v := range variants() {
 		if !soak.Sampled(i, variantStride) {
 			continue

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 
 	"github.com/cockroachdb/pebble/v2/vfs"
@@ -87,6 +88,7 @@ func TestBlockInTheWrongPlace(t *testing.T) {
 }
 
 func TestCompression(t *testing.T) {
+	soak.Slow(t)
 	plain, _ := memoryTable(t, nil, 500)
 	packed, f := memoryTable(t, map[string]int64{"storage.compression": 1}, 500)
 	if packed.size > plain.size/3 {

@@ -22,6 +22,7 @@ import (
 //   - when the world stands still, all ranges come to where nothing needs to be done
 //     any more, within a bounded number of movements, and then nothing moves.
 func TestAllocators(t *testing.T) {
+	soak.Slow(t)
 	soak.QuickChecks(t, 20)
 	rapid.Check(t, func(t *rapid.T) {
 		w := newAllocWorld(rapid.Uint64().Draw(t, "seed"), 3, rapid.IntRange(4, 9).Draw(t, "stores"), rapid.IntRange(1, 24).Draw(t, "ranges"), nil)
@@ -142,6 +143,7 @@ func (w *allocWorld) undone() string {
 // Nine leaseholders see, in the same news, that a store is empty and others are full. They
 // fill it, and not more than that, and do not go on to carry replicas to and fro.
 func TestHerd(t *testing.T) {
+	soak.Slow(t)
 	seeds := soak.Size(4, 20)
 	worst, total := 0, 0
 	for seed := range uint64(seeds) {
@@ -172,6 +174,7 @@ func TestHerd(t *testing.T) {
 // A leaseholder that hears no news knows what it has done itself: it fills an empty store,
 // and goes on no longer than it takes.
 func TestOwnMoves(t *testing.T) {
+	soak.Slow(t)
 	w := newAllocWorld(3, 3, 3, 40, map[string]int64{"placement.band.ranges.min": 1, "placement.band.leases.min": 50})
 	defer w.s.Close()
 	for _, r := range w.ranges {

@@ -291,6 +291,7 @@ func smallKnobs(r *rand.Rand) map[string]int64 {
 }
 
 func TestChaos(t *testing.T) {
+	soak.Slow(t)
 	seeds := soak.Size(6, 60)
 	var ops, unsure int
 	for seed := uint64(1); seed <= uint64(seeds); seed++ {
@@ -305,6 +306,7 @@ func TestChaos(t *testing.T) {
 
 // One seed gives one run, event for event.
 func TestDeterministic(t *testing.T) {
+	soak.Slow(t)
 	var hashes [2]uint64
 	for i := range hashes {
 		c := newChaos(t, 11, smallKnobs(rand.New(rand.NewPCG(11, 1))))

@@ -16,6 +16,7 @@ import (
 	"simulacrum/db/mvcc"
 	"simulacrum/db/replica"
 	"simulacrum/db/storage"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -259,6 +260,7 @@ func TestDescriptorsBesideRecords(t *testing.T) {
 // The log of a range that is never without a proposal waits for a follower that is down no longer
 // than that of any other: up to its bound.
 func TestBusyLogIsBounded(t *testing.T) {
+	soak.Slow(t)
 	const size, factor = 8 << 10, 2
 	c := newCluster(t, 3, sim.Config{Seed: 1, Knobs: map[string]int64{"raft.log.bytes": size, "raft.log.keep.factor": factor, "raft.log.stale.bytes": 2 << 10}})
 	c.do(put("large", strings.Repeat("x", 100*size))) // a snapshot weighs more than the log
@@ -286,6 +288,7 @@ func TestBusyLogIsBounded(t *testing.T) {
 // Who is back is brought forward by one snapshot and the log behind it, however busy the range is:
 // if the log were cut short before it got there it would be sent another, and so on.
 func TestBusyRangeIsCaughtUpWith(t *testing.T) {
+	soak.Slow(t)
 	const size = 4 << 10
 	c := newCluster(t, 3, sim.Config{Seed: 1, Knobs: map[string]int64{"raft.log.bytes": size, "raft.log.keep.factor": 2, "raft.log.stale.bytes": 1 << 10,
 		"raft.message.bytes": 1, "raft.inflight": 16, "snapshot.rate": 64 << 10}})

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -16,6 +17,7 @@ import (
 // its power, and at whichever moment of it, the receiver has the same state as the others in the
 // end, and nothing else is left on its disk.
 func TestCrashAtEveryStepOfASnapshot(t *testing.T) {
+	soak.Slow(t)
 	steps := []env.Probe{probeSnapHalf, probeSnapStaged, "replica: snapshot installed, before sync"}
 	seen := make([]int, len(steps)) // crashes by the last step that was reached
 	for _, sender := range []bool{true, false} {

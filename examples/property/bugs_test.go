@@ -26,6 +26,7 @@ func TestMain(m *testing.M) {
 
 // TestBugsAreFound checks that TestShop finds each planted bug. A soak run also checks the shrinking.
 func TestBugsAreFound(t *testing.T) {
+	soak.Slow(t)
 	for _, b := range bugs {
 		for seed := 1; seed <= soak.Size(1, 10); seed++ {
 			t.Run(fmt.Sprint(b, "/", seed), func(t *testing.T) {

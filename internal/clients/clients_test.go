@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/soak"
 )
 
 // TestClients claims that each program of List runs to its end through the loss of a region, if its nodes survive, and otherwise after it was
 // started again; and that the data is right afterwards. CLIENTS=all runs all of them, or those that it names.
 func TestClients(t *testing.T) {
+	soak.Slow(t)
 	wanted := strings.Split(os.Getenv("CLIENTS"), ",")
 	testdata, err := filepath.Abs("testdata")
 	if err != nil {

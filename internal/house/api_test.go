@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	_ "simulacrum/internal/roomy"
+	"simulacrum/internal/soak"
 )
 
 // TestPublicPackages enforces docs/property-tests.md: each importable package is either listed there or was
 // public in a release, and none of those disappears.
 func TestPublicPackages(t *testing.T) {
+	soak.Slow(t)
 	page, err := os.ReadFile("../../docs/property-tests.md")
 	if err != nil {
 		t.Fatal(err)

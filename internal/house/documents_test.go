@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 )
 
@@ -29,6 +30,7 @@ var (
 // headings that it links to, code written as `file.go:Symbol` or `file.go:Type.Method`, tests and
 // mutants. It also checks that ARCHITECTURE.md names every package.
 func TestDocuments(t *testing.T) {
+	soak.Slow(t)
 	root, err := source.Root()
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/tools/go/types/typeutil"
 
 	"simulacrum/internal/formats"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 )
 
@@ -33,6 +34,7 @@ var (
 // TestFormats checks what samples cannot show: that every encoder has one, and that no enum value,
 // tag, RPC kind or key prefix was added or renumbered. See internal/formats.
 func TestFormats(t *testing.T) {
+	soak.Slow(t)
 	samples := readSampleIndex(t)
 	unseen := readEncoderList(t, samples)
 	scan := formatScan{pins: map[string]string{}, enums: map[string]bool{}, constants: map[string]bool{}}

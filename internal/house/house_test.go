@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"simulacrum/internal/determinism"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 )
 
@@ -35,6 +36,7 @@ func load(t *testing.T) *source.Set {
 // test data. (Walking them also tells the go command's cache of test results what
 // this test depends on.)
 func TestNothingIsLeftOut(t *testing.T) {
+	soak.Slow(t)
 	root, err := source.Root()
 	if err != nil {
 		t.Fatal(err)
@@ -97,6 +99,7 @@ func (d *debts) known(problem string) bool {
 
 // The house keeps its rules: imports, determinism, docs, declarations, sizes.
 func TestHouse(t *testing.T) {
+	soak.Slow(t)
 	set, d := load(t), readDebts(t)
 	report := func(t *testing.T, problems ...string) {
 		for _, p := range problems {
@@ -242,6 +245,7 @@ func TestImportRules(t *testing.T) {
 // A package without a comment, with undeclared and with idle probes and knobs is
 // reported for each of these.
 func TestSloppyPackage(t *testing.T) {
+	soak.Slow(t)
 	set, err := source.Load(".", "./testdata/sloppy")
 	if err != nil {
 		t.Fatal(err)
@@ -263,6 +267,7 @@ func TestSloppyPackage(t *testing.T) {
 
 // Sizes are counted from first to last line, and an annotation needs a reason.
 func TestSizes(t *testing.T) {
+	soak.Slow(t)
 	dir := t.TempDir()
 	long := "// Package long is made up.\npackage long\n\nfunc long() {" + strings.Repeat("\n\t_ = 0", 130) + "\n}\n\n//house:flat one line a case\nfunc flat() {" +
 		strings.Repeat("\n\t_ = 0", 130) + "\n}\n\n//house:flat\nfunc silent() {" + strings.Repeat("\n\t_ = 0", 80) + "\n}\n" + strings.Repeat("\n", 400)

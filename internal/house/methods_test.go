@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/tools/go/types/typeutil"
 
+	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 )
 
@@ -19,6 +20,7 @@ var releasedMethodSets = map[string]int{"db/sql/schema.Catalog": 83, "db/sql/sch
 // TestSchemaMethodSets keeps the DDL statements from gathering on one type. Promoted methods count,
 // so that embedding cannot hide them.
 func TestSchemaMethodSets(t *testing.T) {
+	soak.Slow(t)
 	released := 0
 	for _, p := range load(t).Packages {
 		if !source.In(p.Rel(), "db/sql/schema") {

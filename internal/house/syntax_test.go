@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 )
 
@@ -31,6 +32,7 @@ var unreadSyntax = map[string]string{
 // TestSyntaxTreeIsRead fails for a field that only the parser and the printer use: its clause would
 // be accepted and silently ignored.
 func TestSyntaxTreeIsRead(t *testing.T) {
+	soak.Slow(t)
 	set, read := load(t), map[string]bool{}
 	var tree *types.Scope
 	for _, p := range set.Packages {

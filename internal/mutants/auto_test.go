@@ -8,14 +8,19 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // The mutations of a file are the expected ones, and each is a patch that applies.
 func TestMutations(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t)
 	const text = `package p
 
-import "errors"
+import (
+	"errors"
+)
 
 type T struct{ metrics struct{ n int } }
 
@@ -91,6 +96,7 @@ func f(t T, n int, g func(int) error) error {
 
 // Each way for an automatic mutant to end is reported, and a second command reuses the scores.
 func TestAuto(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t)
 	for name, text := range map[string]string{
 		"rules.go": `package rules

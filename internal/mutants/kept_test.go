@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // forgetScores leaves the results of single runs.
@@ -24,6 +26,7 @@ func (l lab) forgetScores(t *testing.T) {
 // Machines that share a folder measure each mutant once, and the last command has the table of
 // all without a run or a build of a patch. A patch that was changed is measured again.
 func TestShards(t *testing.T) {
+	soak.Slow(t)
 	patches := []string{change("A", swept, "Safe", "if seed == 2 { return false }"), change("B", swept, "Safe", "if seed == 31 { return false }"), change("C", swept, "Safe", "if seed == 4 { return false }")}
 	l := newLab(t, patches...)
 	if _, out, _ := l.run("-jobs", "0"); !strings.HasPrefix(out, "0 of 3 mutants of build ") || !strings.HasSuffix(out, "\nmissing: A, B, C\n") || l.runs() > 0 {
@@ -61,6 +64,7 @@ func TestShards(t *testing.T) {
 
 // What tests found is kept as well, as long as no source has changed.
 func TestScoresOfTests(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t, change("A", "tests: ./rules -run Safe", "Safe", "if seed == 2 { return false }"))
 	if _, out, _ := l.run(); !strings.Contains(out, " caught  test TestSafe/two ") {
 		t.Errorf("at first:\n%s", out)

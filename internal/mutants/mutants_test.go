@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // change makes a patch of the fake module that puts body into the named rule.
@@ -64,6 +66,7 @@ const swept = "scenarios: busy\nchecks: linearizable"
 
 // Each way for a patch to end has its row and its part in the exit code.
 func TestOutcomes(t *testing.T) {
+	soak.Slow(t)
 	type outcome struct {
 		name, patch string
 		code        int
@@ -107,6 +110,7 @@ func TestOutcomes(t *testing.T) {
 
 // A catch at a seed that fails or shows nothing without the patch is no evidence.
 func TestCatchNeedsUnpatchedPass(t *testing.T) {
+	soak.Slow(t)
 	code, out, _ := newLab(t, change("A", swept, "Safe", "if seed == 40 || seed == 41 { return false }")).run("-seeds", "50")
 	if code != 1 || !strings.Contains(out, "2 catches do not count") || !strings.Contains(out, "NOT CAUGHT") {
 		t.Errorf("exit code %d\n%s", code, out)
@@ -116,6 +120,7 @@ func TestCatchNeedsUnpatchedPass(t *testing.T) {
 // Blocks are disjoint, each stops at its first catch, and the median is of their
 // depths.
 func TestBlocks(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t, change("A", swept, "Safe", "if seed == 4 || seed == 12 || seed == 29 { return false }"))
 	code, out, _ := l.run("-seeds", "10", "-blocks", "3")
 	if code != 0 || !regexp.MustCompile(`(?m)^A .* caught +linearizable +4 +4 +15 `).MatchString(out) { // depths 4, 2, 9
@@ -126,6 +131,7 @@ func TestBlocks(t *testing.T) {
 // What was run once is not run again: a second measurement gives the same table
 // from what is kept, also when the last line was cut short by a kill.
 func TestResume(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t, change("A", swept, "Safe", "if seed == 20 { return false }"))
 	times := regexp.MustCompile(`(?m)(cpu +wall|\S+s +\S+s)$`) // both columns are measured, so they vary
 	_, first, _ := l.run("-jobs", "1")
@@ -160,6 +166,7 @@ func TestResume(t *testing.T) {
 
 // A run that was killed is made again: the next measurement may give it more time.
 func TestKilledRunsAreNotKept(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t, change("A", swept, "Safe", "if seed == 2 { return false }"))
 	if code, out, _ := l.run("-timeout", "1ns"); code != 1 || !strings.Contains(out, "killed after 1ns") {
 		t.Errorf("without time: exit code %d\n%s", code, out)
@@ -171,6 +178,7 @@ func TestKilledRunsAreNotKept(t *testing.T) {
 
 // -check builds each patch and runs nothing; a patch that does not apply fails it.
 func TestCheckOnly(t *testing.T) {
+	soak.Slow(t)
 	good, bad := change("A", swept, "Safe", "return false"), change("B", swept, "Safe", "return 7")
 	l := newLab(t, good)
 	if code, out, _ := l.run("-check"); code != 0 || !strings.Contains(out, "builds") || l.runs() > 0 {
@@ -200,6 +208,7 @@ func TestUsage(t *testing.T) {
 
 // Mutants that share a build do not affect each other.
 func TestSharedBuild(t *testing.T) {
+	soak.Slow(t)
 	var patches []string
 	for seed := 1; seed <= minShared; seed++ {
 		patches = append(patches, change(fmt.Sprint("A", seed), swept, "Safe", fmt.Sprintf("if seed == %d { return false }", seed)))
@@ -217,6 +226,7 @@ func TestSharedBuild(t *testing.T) {
 }
 
 func TestBudgetEndsABlock(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t, change("A", swept, "Safe", "if seed == 20 { return false }"))
 	if code, out, _ := l.run("-budget", "1ns", "-jobs", "1"); code != 1 || !regexp.MustCompile(`NOT CAUGHT +- +- +>1 +1 `).MatchString(out) {
 		t.Errorf("exit code %d\n%s", code, out)

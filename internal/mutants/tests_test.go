@@ -6,11 +6,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // Tests that a patch names run against the patched source, after the sweeps, and count if they
 // pass without the patch.
 func TestCaughtByTests(t *testing.T) {
+	soak.Slow(t)
 	const unsafe = "if seed == 2 || seed == 31 { return false }"
 	type want struct{ patch, row, also string }
 	for _, c := range []struct {
@@ -56,6 +59,7 @@ func TestCaughtByTests(t *testing.T) {
 
 // With -tests-only, mutants share one test binary, each fails only its own test, and nothing is swept.
 func TestTestsOnly(t *testing.T) {
+	soak.Slow(t)
 	l := newLab(t,
 		change("A", swept+"\ntests: ./rules -run Safe", "Safe", "if seed == 2 { return false }"),
 		change("B", "tests: ./rules -run Live", "Sane", `panic("mad")`),
@@ -81,6 +85,7 @@ func TestTestsOnly(t *testing.T) {
 
 // A test that does not end in time is neither a catch nor a pass.
 func TestSlowTests(t *testing.T) {
+	soak.Slow(t)
 	code, out, _ := newLab(t, change("A", "tests: ./rules -run Live", "Sane", "for {}")).run("-timeout", "1s")
 	if code != 2 || !strings.Contains(out, "go test ./rules -run Live: no end within 1s; -timeout gives it more") {
 		t.Errorf("exit code %d\n%s", code, out)
@@ -89,6 +94,7 @@ func TestSlowTests(t *testing.T) {
 
 // -table replaces the rows of what was measured, and leaves the others.
 func TestTable(t *testing.T) {
+	soak.Slow(t)
 	doc := filepath.Join(t.TempDir(), "doc.md")
 	write := func(s string) {
 		if err := os.WriteFile(doc, []byte(s), 0o666); err != nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -111,6 +112,7 @@ func startLocal(t *testing.T, size int, cfg Config) *Local {
 }
 
 func TestAcknowledgedRowsSurviveKillOfAllNodes(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	const writers, rows = 6, 300
 	cfg, ctx := newConfig(t), limited(t)
@@ -147,6 +149,7 @@ func TestAcknowledgedRowsSurviveKillOfAllNodes(t *testing.T) {
 }
 
 func TestDecommission(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	cfg := newConfig(t)
 	c := startLocal(t, 3, cfg)

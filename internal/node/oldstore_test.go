@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"simulacrum/internal/soak"
 )
 
 // unpackStore returns the configuration of a node on a copy of an archived store. Whatever the
@@ -81,6 +83,7 @@ func checkOldData(t *testing.T, n *Node) {
 }
 
 func TestStoreOfVersion1(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	cfg := unpackStore(t, "testdata/store-v1.zip")
 	n := start(t, cfg)

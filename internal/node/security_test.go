@@ -13,6 +13,7 @@ import (
 
 	"simulacrum/db/sql/pgwire"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/socket"
 )
 
@@ -49,6 +50,7 @@ func TestWriteCertificatesReplacesNothing(t *testing.T) {
 }
 
 func TestSecureNode(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	cfg := newConfig(t)
 	cfg.Certs = newCerts(t, "127.0.0.1")

@@ -16,6 +16,7 @@ import (
 
 	"simulacrum/db/storage/crypt"
 	"simulacrum/db/version"
+	"simulacrum/internal/soak"
 )
 
 // snapshot returns the mode, time and content of everything in a folder.
@@ -57,6 +58,7 @@ func TestRefusedStoresAreNotChanged(t *testing.T) {
 
 // One store is created by a child process, stopped with SIGTERM, and reopened in several ways.
 func TestLifeOfAStore(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	const random = "SELECT gen_random_uuid(), random()"
 	cfg := newConfig(t)

@@ -25,6 +25,7 @@ import (
 const finalizeSQL = "SET CLUSTER SETTING version = '2'"
 
 func TestJoinsAroundFinalization(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	cfg := newConfig(t)
 	cfg.Knobs[version.KnobName] = 1

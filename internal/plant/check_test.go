@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 )
 
 func sample(f history.F) *history.History {
@@ -24,6 +25,7 @@ func failIf(fails bool) []checker.Verdict {
 }
 
 func TestBlindChecksAreVacuous(t *testing.T) {
+	soak.Slow(t)
 	whole := sample(history.Write)
 	for name, fails := range map[string]func(*history.History) bool{
 		"accepts all":           func(*history.History) bool { return false },

@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/toy"
 	"simulacrum/checker/txn"
+	"simulacrum/internal/soak"
 )
 
 // store executes operations on two keys one at a time. It is the oracle of the tests: it loses a
@@ -148,6 +149,7 @@ func TestCoveredWrites(t *testing.T) {
 
 // No check misses its anomaly among transactions with deletes, failures and historical reads.
 func TestTransactionsAreNotVacuous(t *testing.T) {
+	soak.Slow(t)
 	for seed := range uint64(30) {
 		c := toy.Config{Seed: seed, Txns: 60, Clients: 4, Keys: 3, Gateways: 2, Actions: 3, MaxOffset: 10, Infos: 5, Fails: 10, Stale: 10}
 		judge := ListTransactions

@@ -33,6 +33,7 @@ func simulate(t *testing.T, args ...string) (exit int, text string) {
 
 // With -jobs 0 every variant is generated and validated, but none is run.
 func TestVariantsAreValid(t *testing.T) {
+	soak.Slow(t)
 	names, err := fs.Glob(Files(), "*.toml")
 	if err != nil || len(names) == 0 {
 		t.Fatalf("found %v: %v", names, err)
@@ -64,6 +65,7 @@ func TestPublishedFiguresHaveBounds(t *testing.T) {
 
 // These two cover the YCSB options for indexes and localities. .ci/run has the second, and others.
 func TestQuickForms(t *testing.T) {
+	soak.Slow(t)
 	for _, name := range soak.Size([]string{"parallel-commits"}, []string{"parallel-commits", "localities"}) {
 		if exit, text := simulate(t, name, "-quick", "-seeds=1-1"); exit != run.ExitOK {
 			t.Errorf("exit code %d\n%s", exit, text)
@@ -80,6 +82,7 @@ region = [{ name = "us-east-1", nodes = 2, clients = 2 }, { name = "us-east-2", 
 `
 
 func TestMeasuringKeepsTheTrace(t *testing.T) {
+	soak.Slow(t)
 	q := run.Request{Scenario: filepath.Join(t.TempDir(), "s.toml"), Seed: 1}
 	if err := os.WriteFile(q.Scenario, []byte(contended), 0o666); err != nil {
 		t.Fatal(err)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
 )
@@ -51,6 +52,7 @@ func writeApplication(t *testing.T, text string) string {
 
 // A program, its clients and the database run together, and each has its checks and its faults.
 func TestProgramUsesDatabase(t *testing.T) {
+	soak.Slow(t)
 	runner, out := program.With(Scenarios{}), t.TempDir()
 	r, err := runner.Run(run.Request{Scenario: writeApplication(t, application), Seed: 1, Out: out})
 	if err != nil {
@@ -85,6 +87,7 @@ func TestProgramUsesDatabase(t *testing.T) {
 }
 
 func TestRaceSearchHoldsPrograms(t *testing.T) {
+	soak.Slow(t)
 	text, _, _ := strings.Cut(strings.Replace(application, `, "SELECT v < 20 FROM kv"`, "", 1), "plan =")
 	file := writeApplication(t, "isolation = 'read-committed'\n"+text+"[races]\nsearch = true\nhold = '200ms'\n")
 	r, err := program.With(Scenarios{}).Run(run.Request{Scenario: file, Seed: 1})
@@ -97,6 +100,7 @@ func TestRaceSearchHoldsPrograms(t *testing.T) {
 }
 
 func TestMistakesInApplications(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct{ old, new, says string }{
 		{"database = true", "database = false", "application.toml:1: database = false"},
 		{"[[program]]", "[program]", "write [[program]]"},

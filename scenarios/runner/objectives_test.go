@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/measure"
@@ -36,6 +37,7 @@ func requestFor(t *testing.T, text string) run.Request {
 }
 
 func TestObjectives(t *testing.T) {
+	soak.Slow(t)
 	const latency = "[[slo.latency]]\nshare = \"50%\"\nwithin = \"1s\"\n"
 	for _, c := range []struct {
 		name, keys, slo string
@@ -76,6 +78,7 @@ func TestObjectives(t *testing.T) {
 }
 
 func TestOnlyTheWorkloadIsMeasured(t *testing.T) {
+	soak.Slow(t)
 	setup, _, err := Scenarios{}.Prepare(requestFor(t, `duration = "12s"
 workload = { name = "ycsb", think = "50ms", ycsb = { workload = "b", fields = 1 } }
 `+twoRegions+"[[slo.latency]]\nshare = \"50%\"\nwithin = \"1s\"\n"))
@@ -151,6 +154,7 @@ func TestIgnoredValuesAreReported(t *testing.T) {
 }
 
 func TestBuiltInScenariosRunAsWritten(t *testing.T) {
+	soak.Slow(t)
 	for _, name := range scenarios.List() {
 		if d, err := (Scenarios{}).Describe(run.Request{Scenario: name, Seed: 1}); err != nil || len(d.Warnings) > 0 {
 			t.Errorf("%s: warnings %q, error %v", name, d.Warnings, err)

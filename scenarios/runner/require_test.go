@@ -7,10 +7,12 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
 func TestRequiredRangeEvents(t *testing.T) {
+	soak.Slow(t)
 	request := func(text string) run.Request {
 		file := filepath.Join(t.TempDir(), "s.toml")
 		const head = "name = \"s\"\nduration = \"10s\"\n[[topology.region]]\nname = \"a\"\nnodes = 3\nclients = 1\n"

@@ -5,11 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
 )
 
 func TestRequiredEventsOfApplication(t *testing.T) {
+	soak.Slow(t)
 	const require = "[require]\n'log matching writing' = 1\n'log matching never written' = 1\n'replica: lease acquired' = 1\n"
 	text := strings.Replace(application, `, "SELECT v < 20 FROM kv"`, "", 1) + require
 	r, err := program.With(Scenarios{}).Run(run.Request{Scenario: writeApplication(t, text), Seed: 1})

@@ -12,6 +12,7 @@ import (
 
 	"simulacrum/db/rules"
 	"simulacrum/db/server"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -57,6 +58,7 @@ func TestDocumentedRules(t *testing.T) {
 // TestRuleProbesAreUsed checks that each probe of package rules is in its table and has a call
 // site. Without one, sweeps would report its rule as unused forever.
 func TestRuleProbesAreUsed(t *testing.T) {
+	soak.Slow(t)
 	var code strings.Builder
 	for _, dir := range []string{"../../db", "../../cluster"} {
 		err := filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {

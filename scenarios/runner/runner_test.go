@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
@@ -22,6 +23,7 @@ import (
 // shorter; the default one comes first. A run
 // goes on longer than asked for if what heals last needs the time.
 func TestScenariosResolve(t *testing.T) {
+	soak.Slow(t)
 	names := Scenarios{}.Scenarios()
 	if names[0] != "default" {
 		t.Errorf("the first scenario is %s", names[0])
@@ -121,6 +123,7 @@ func TestMistakesAreUsageErrors(t *testing.T) {
 // After a violation the run is made again for the events of its first example: the
 // report tells them, the page shows them, and the terminal says how to ask for more.
 func TestViolationIsLedUpTo(t *testing.T) {
+	soak.Slow(t)
 	q := run.Request{Scenario: "default", Seed: 2, Duration: 20 * time.Second, Out: t.TempDir()}
 	r, err := Resolve(q)
 	if err != nil {

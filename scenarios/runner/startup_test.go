@@ -5,11 +5,13 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/program"
 	"simulacrum/simtest/run"
 )
 
 func TestDrawnFaultsWaitForPrograms(t *testing.T) {
+	soak.Slow(t)
 	const startup = 8 * time.Second
 	text, _, _ := strings.Cut(application, "from =")
 	text = strings.Replace(text, `, "probe"]`, "]\nenv = [\"STARTUP="+startup.String()+"\"]", 1) + "families = [\"process\"]\nprobes = true\n"

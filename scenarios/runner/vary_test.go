@@ -4,10 +4,12 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
 func TestVariedRequests(t *testing.T) {
+	soak.Slow(t)
 	small := 0
 	for seed := range uint64(8) {
 		q := run.Request{Scenario: "append", Seed: seed}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 )
@@ -47,6 +48,7 @@ func TestPrefixOfDatabaseIsJudged(t *testing.T) {
 }
 
 func TestInvariantsOfPrefixAreJudged(t *testing.T) {
+	soak.Slow(t)
 	const scenario = `name = "prefix"
 always = ["SELECT count(*) >= 0 FROM items", %q]
 [workload]

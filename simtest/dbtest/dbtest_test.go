@@ -103,6 +103,7 @@ func TestCasesKeepAllKindsOfObjects(t *testing.T) {
 }
 
 func TestCasesKeepThePlacementOfSetup(t *testing.T) {
+	soak.Slow(t)
 	cfg := dbtest.Config{Topology: dbtest.Topology{Zones: 3}, Setup: script(`ALTER DATABASE defaultdb SET PRIMARY REGION "us-west"`, "CREATE TABLE t (id int PRIMARY KEY)")}
 	dbtest.Run(t, cfg, func(t *testing.T, c *dbtest.Cluster) {
 		expect(t, c.DB("us-west"), "SELECT replicas @> ARRAY[4, 5, 6] FROM [SHOW RANGES FROM TABLE t]", true)
@@ -115,6 +116,7 @@ func TestCasesKeepThePlacementOfSetup(t *testing.T) {
 }
 
 func TestClocksAdvanceTogether(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	dbtest.Run(t, counter, func(t *testing.T, c *dbtest.Cluster) {
 		db := c.DB(east)
@@ -134,6 +136,7 @@ func TestClocksAdvanceTogether(t *testing.T) {
 }
 
 func TestLostCommits(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	dbtest.Run(t, counter, func(t *testing.T, c *dbtest.Cluster) {
 		for _, kind := range []fault.Kind{fault.LostCommitRequest, fault.LostCommitResponse, fault.LostCommitResponse} {
@@ -149,6 +152,7 @@ func TestLostCommits(t *testing.T) {
 }
 
 func TestFaultsStartLateAndHeal(t *testing.T) {
+	soak.Slow(t)
 	for _, kind := range []fault.Kind{fault.Crash, fault.PowerLoss, fault.Partition, fault.Pause} {
 		dbtest.Run(t, counter, func(t *testing.T, c *dbtest.Cluster) {
 			available := func() bool {
@@ -171,6 +175,7 @@ func TestFaultsStartLateAndHeal(t *testing.T) {
 }
 
 func TestDialCarriesLargeMessages(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	dbtest.Run(t, counter, func(t *testing.T, c *dbtest.Cluster) {
 		config, err := pgx.ParseConfig(c.URL("us-west"))
@@ -192,6 +197,7 @@ func TestDialCarriesLargeMessages(t *testing.T) {
 }
 
 func TestMutexHeldAcrossQueries(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	dbtest.Run(t, counter, func(t *testing.T, c *dbtest.Cluster) {
 		var mu sync.Mutex
@@ -208,6 +214,7 @@ func TestMutexHeldAcrossQueries(t *testing.T) {
 
 // When its context expires, a sql.Tx waits on a mutex for the statement in progress.
 func TestMutexInsideDatabaseSQL(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	dbtest.Run(t, counter, func(t *testing.T, c *dbtest.Cluster) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
@@ -223,6 +230,7 @@ func TestMutexInsideDatabaseSQL(t *testing.T) {
 }
 
 func TestConcurrentlyReachesEveryOrder(t *testing.T) {
+	soak.Slow(t)
 	setFlag(t, "rapid.seed", 1)
 	setFlag(t, "rapid.checks", 4)
 	seen := map[string]bool{}
@@ -247,6 +255,7 @@ func TestConcurrentlyReachesEveryOrder(t *testing.T) {
 }
 
 func TestDrawnTopologiesAndKnobs(t *testing.T) {
+	soak.Slow(t)
 	soak.QuickChecks(t, 4)
 	cfg := counter
 	cfg.DrawTopology, cfg.DrawKnobs = dbtest.Topologies(), dbtest.Knobs()
@@ -281,6 +290,7 @@ var transactions = map[string]func(context.Context, *dbtest.Cluster) error{
 
 // TestCasesRepeat runs the same cases twice. They have faults, races, timeouts and immediate retries.
 func TestCasesRepeat(t *testing.T) {
+	soak.Slow(t)
 	soak.QuickChecks(t, 6)
 	setFlag(t, "rapid.seed", 1)
 	for name, transaction := range transactions {

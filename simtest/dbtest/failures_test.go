@@ -149,6 +149,7 @@ var failures = []struct {
 }
 
 func TestFailures(t *testing.T) {
+	soak.Slow(t)
 	for _, f := range failures {
 		t.Run(f.name, func(t *testing.T) {
 			t.Parallel()
@@ -160,6 +161,7 @@ func TestFailures(t *testing.T) {
 }
 
 func TestChannelFromOutside(t *testing.T) {
+	soak.Slow(t)
 	if !soak.Enabled() {
 		t.Skip("waits 10s")
 	}
@@ -171,6 +173,7 @@ func TestChannelFromOutside(t *testing.T) {
 
 // The property asserts nothing, so only the simulator's checks can find the lost update.
 func TestFailureIsExplainedAndRepeats(t *testing.T) {
+	soak.Slow(t)
 	test := checkOf(func(t *rapid.T, c *dbtest.Cluster) {
 		call := func() {
 			var n int

@@ -22,6 +22,7 @@ const accounts = 4
 // money between accounts on different ranges, under faults. Each balance must equal the sum of the
 // transfers in the log, which must have exactly the acknowledged ones.
 func TestTransactions(t *testing.T) {
+	soak.Slow(t)
 	soak.QuickChecks(t, 4)
 	cfg := dbtest.Config{
 		Setup: script(

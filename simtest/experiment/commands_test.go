@@ -14,6 +14,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
 	"simulacrum/simtest/cli/output"
@@ -125,6 +126,7 @@ func contains(t *testing.T, text string, parts ...string) {
 }
 
 func TestCompare(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	write(t, "a.toml", toyScenario)
 	write(t, "b.toml", toyScenario+"latency = 20\nstall = 2\n")
@@ -146,6 +148,7 @@ func TestCompare(t *testing.T) {
 }
 
 func TestCompareReportsDifferentConditions(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	planned := strings.Replace(toyScenario, "families = []", `families = []`+"\n"+`plan = ["at T+2s crash n1 for 1s"]`, 1)
 	drawn := strings.Replace(toyScenario, "families = []", `families = ["process"]`, 1)
@@ -187,6 +190,7 @@ func TestCompareJudgesRuns(t *testing.T) {
 }
 
 func TestCompareShowsObjectives(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	const slo = "[slo]\nlongest-outage = \"1s\"\n[[slo.latency]]\nshare = \"50%\"\nwithin = \"1s\"\n"
 	write(t, "a.toml", toyScenario+slo)
@@ -223,6 +227,7 @@ source = "a paper"
 }
 
 func TestCompareShards(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	write(t, "a.toml", toyScenario)
 	write(t, "b.toml", toyScenario+"latency = 20\n")
@@ -265,6 +270,7 @@ func TestUsageErrors(t *testing.T) {
 }
 
 func TestSLO(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	const latency = "[[slo.latency]]\nwithin = \"10ms\"\n"
 	for _, c := range []struct {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -49,6 +50,7 @@ only = { clients = ["1"] }
 const expectThroughput = "[[expect]]\nmeasure = \"throughput\"\n"
 
 func TestExperiment(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	out, _ := simulate(t, run.ExitOK, "experiment speed")
 	contains(t, out, "speed: 8 runs: ok", "1 slow 20.0 ± 0.0 op/s 10.0 ± 0.0 op/s", "2 fast 80.0 ± 0.0 op/s 40.0 ± 0.0 op/s")
@@ -60,6 +62,7 @@ func TestExperiment(t *testing.T) {
 }
 
 func TestPicture(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	text := strings.Replace(toyExperiment, "seeds = 2", `chart = ["west", "throughput over time"]`, 1)
 	write(t, "e.toml", strings.Replace(text, `label = "fast"`, `label = "<fast>"`, 1))
@@ -88,6 +91,7 @@ measure = [{ metric = "longest-outage" }]`)
 }
 
 func TestExpectations(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	for _, c := range []struct {
 		expect, flags, verdict string

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
@@ -76,6 +77,7 @@ func surviveJSON(t *testing.T, wantExit int, line string) (s survival) {
 }
 
 func TestSurvive(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	write(t, "spread.toml", replicatedScenario)
 	write(t, "home.toml", replicatedScenario+"replicas = 2\n")
@@ -92,6 +94,7 @@ func TestSurvive(t *testing.T) {
 }
 
 func TestSurviveReportsLostData(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	write(t, "a.toml", replicatedScenario+"replicas = 2\nlossy = 1\n")
 	s := surviveJSON(t, run.ExitSafety, "survive a.toml")
@@ -104,6 +107,7 @@ func TestSurviveReportsLostData(t *testing.T) {
 }
 
 func TestSurviveShardsAndResumes(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	write(t, "a.toml", replicatedScenario)
 	const line = "survive a.toml -seeds 1-2"
@@ -133,6 +137,7 @@ func TestFailuresOf(t *testing.T) {
 }
 
 func TestSurviveNamesDestroyedData(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	write(t, "a.toml", `system = "replicated"
 name = "a"

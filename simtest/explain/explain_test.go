@@ -18,6 +18,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest"
 	"simulacrum/simtest/cli"
@@ -130,6 +131,7 @@ func failingRun(t *testing.T, s *simtest.System, plan string) []string {
 
 // A rare dropped write is found as the decisive event, and the fault is dropped.
 func TestRareBug(t *testing.T) {
+	soak.Slow(t)
 	s := register(150, true)
 	r := resultOf(t, s, append(failingRun(t, s, "at T+1s disk-slow n1 for 1s factor=2\n"), "-explain", "-jobs", "1")...)
 	x := r.Explanation
@@ -156,6 +158,7 @@ func TestRareBug(t *testing.T) {
 
 // If every future has some violation, the window is that of the reported one.
 func TestFrequentBug(t *testing.T) {
+	soak.Slow(t)
 	s := register(1, true)
 	x := resultOf(t, s, "-explain", "-jobs", "1").Explanation
 	first := x.Curve.Points[0]
@@ -182,6 +185,7 @@ func TestPredeterminedBug(t *testing.T) {
 
 // Of two faults only the power loss is needed, and the explanation names the file that it discarded.
 func TestPowerLoss(t *testing.T) {
+	soak.Slow(t)
 	s := register(0, false)
 	args := failingRun(t, s, "at T+1s disk-slow n1 for 1s factor=2\nat T+2.05s power-loss n1 for 20ms\n")
 	stdout, stderr, exit := command(t, s, append(args, "-explain", "-jobs", "1")...)
@@ -219,6 +223,7 @@ func TestLateFault(t *testing.T) {
 
 // A scenario with fewer clients is not a reduction if its run has many more events.
 func TestReductionDoesNotGrowTheRun(t *testing.T) {
+	soak.Slow(t)
 	s := register(1, true)
 	s.Regions[0].Clients = 2
 	serve := s.Node
@@ -238,6 +243,7 @@ func TestReductionDoesNotGrowTheRun(t *testing.T) {
 
 // A check of the final state names no event, so the window comes from stopping the clients earlier.
 func TestFinalStateViolation(t *testing.T) {
+	soak.Slow(t)
 	const damagedAt = 3 * time.Second
 	s := register(0, true)
 	s.Check = func(h *history.History) []checker.Verdict {
@@ -255,6 +261,7 @@ func TestFinalStateViolation(t *testing.T) {
 
 // A fault after which the run fails only rarely is not called needed.
 func TestUndecidedFault(t *testing.T) {
+	soak.Slow(t)
 	s := register(0, true)
 	serve := s.Node
 	s.Node = func(task env.Task, e env.Env) error {
@@ -272,6 +279,7 @@ func TestUndecidedFault(t *testing.T) {
 // A violation that cites an event is explained with that event and the restart in between. The
 // power loss before both is needed, but what it discarded is irrelevant.
 func TestContradiction(t *testing.T) {
+	soak.Slow(t)
 	s := register(0, false)
 	serve := s.Node
 	s.Node = func(task env.Task, e env.Env) error {

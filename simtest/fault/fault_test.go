@@ -8,6 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 )
 
@@ -23,6 +24,7 @@ func layoutOf(regions, zones int) Layout {
 
 // The oracle is the nemesis, which computes availability independently.
 func TestSequencesAreSurvivable(t *testing.T) {
+	soak.Slow(t)
 	rapid.Check(t, func(t *rapid.T) {
 		l := layoutOf(rapid.IntRange(1, 3).Draw(t, "regions"), rapid.IntRange(1, 3).Draw(t, "zones"))
 		var plan nemesis.Plan

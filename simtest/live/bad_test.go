@@ -16,6 +16,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/checker"
+	"simulacrum/internal/soak"
 )
 
 // raw is a connection on which anything can be sent.
@@ -91,6 +92,7 @@ func (c *raw) refused(code, message string) {
 // TestBadClients claims that clients that break the protocol, or send or read nothing, harm only themselves: another one goes on with its work
 // meanwhile, and new ones are let in afterwards.
 func TestBadClients(t *testing.T) {
+	soak.Slow(t)
 	s, err := Start(Config{Pace: Fast, Seed: 2, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

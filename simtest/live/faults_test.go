@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 )
@@ -31,6 +32,7 @@ clients = 1
 `
 
 func TestFaultsAtStatementsAndCommits(t *testing.T) {
+	soak.Slow(t)
 	ctx, file := context.Background(), filepath.Join(t.TempDir(), "three.toml")
 	if err := os.WriteFile(file, []byte(threeNodes), 0o666); err != nil {
 		t.Fatal(err)
@@ -126,6 +128,7 @@ func checkInjections(t *testing.T, res *scenarios.Result, want int) {
 
 // A connection that the past leaves open is closed, so its locks do not block the new session.
 func TestPastConnectionsAreClosed(t *testing.T) {
+	soak.Slow(t)
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
 	session := func(past []outside.Input, sql string) []outside.Input {

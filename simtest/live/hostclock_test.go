@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"simulacrum/checker"
+	"simulacrum/internal/soak"
 )
 
 const hostClockScenario = `name = "host-clock"
@@ -31,6 +32,7 @@ clients = 1
 `
 
 func TestHostClock(t *testing.T) {
+	soak.Slow(t)
 	// The cluster's clocks are years behind, so that any use of them shows.
 	cfg := Config{Scenario: filepath.Join(t.TempDir(), "s.toml"), Dir: t.TempDir(), Pace: Fast, HostClock: true, Epoch: time.Unix(15e8, 0)}
 	if err := os.WriteFile(cfg.Scenario, []byte(hostClockScenario), 0o644); err != nil {

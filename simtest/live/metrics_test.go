@@ -7,9 +7,12 @@ import (
 	"testing"
 
 	"github.com/jackc/pgx/v5"
+
+	"simulacrum/internal/soak"
 )
 
 func TestMetrics(t *testing.T) {
+	soak.Slow(t)
 	s, err := Start(Config{Pace: Fast, Seed: 1})
 	if err != nil {
 		t.Fatal(err)

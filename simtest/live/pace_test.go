@@ -6,10 +6,13 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"simulacrum/internal/soak"
 )
 
 // TestFastWhileOneThinks claims that in pace fast no long time passes for a program that waits for a lock while another thinks within a transaction.
 func TestFastWhileOneThinks(t *testing.T) {
+	soak.Slow(t)
 	s, err := Start(Config{Pace: Fast, Seed: 4})
 	if err != nil {
 		t.Fatal(err)

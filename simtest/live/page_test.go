@@ -8,9 +8,11 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"simulacrum/internal/browser"
+	"simulacrum/internal/soak"
 )
 
 func TestPageInBrowser(t *testing.T) {
+	soak.Slow(t)
 	ctx := browser.Start(t)
 	s := ForTest(t, Config{Pace: Fast})
 	url, err := s.Serve(0)

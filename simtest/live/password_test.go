@@ -15,11 +15,13 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/live"
 )
 
 // TestPasswords logs in with pgx and psql.
 func TestPasswords(t *testing.T) {
+	soak.Slow(t)
 	pace, _ := live.ParsePace("fast")
 	s, err := live.Start(live.Config{RootPassword: "it's @secret", Pace: pace})
 	if err != nil {
@@ -89,6 +91,7 @@ func TestPasswords(t *testing.T) {
 }
 
 func TestRefusedRootPassword(t *testing.T) {
+	soak.Slow(t)
 	if _, err := live.Start(live.Config{RootPassword: "md5" + strings.Repeat("0", 32)}); err == nil || !strings.Contains(err.Error(), "MD5") {
 		t.Errorf("got %v, want an error about MD5", err)
 	}

@@ -15,6 +15,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/observed"
+	"simulacrum/internal/soak"
 )
 
 // visit is one transaction of a program that writes values which are anything but unique: it reads some rows and spans, and then writes
@@ -86,6 +87,7 @@ func visit(ctx context.Context, c *pgx.Conn, rng *rand.Rand) error {
 // TestProgramsAreJudged claims that the transactions of programs that know nothing of the simulation are judged, through faults, and that the
 // database gives them a serial order.
 func TestProgramsAreJudged(t *testing.T) {
+	soak.Slow(t)
 	s, err := Start(Config{Pace: Fast, Dir: t.TempDir(), Seed: 5, Setup: func(s *Session) error {
 		c, err := pgx.Connect(context.Background(), s.URL(""))
 		if err == nil {

@@ -10,10 +10,13 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"simulacrum/internal/soak"
 )
 
 // TestEachRace runs itself in a child process, where the search must fail the test.
 func TestEachRace(t *testing.T) {
+	soak.Slow(t)
 	if dir := os.Getenv("LIVE_RACE_DIR"); dir != "" {
 		EachRace(t, Config{Pace: Fast, Dir: dir}, registerTwice)
 		return

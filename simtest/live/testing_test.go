@@ -14,6 +14,7 @@ import (
 
 	"simulacrum/db/server"
 	_ "simulacrum/internal/roomy"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 )
@@ -75,7 +76,10 @@ func testDeposit(t *testing.T, key string) {
 }
 
 // TestDepositOnce claims that a deposit with an idempotency key passes, whichever commit's answer is lost.
-func TestDepositOnce(t *testing.T) { testDeposit(t, "d1") }
+func TestDepositOnce(t *testing.T) {
+	soak.Slow(t)
+	testDeposit(t, "d1")
+}
 
 // doubling is set in the child process of TestLostAnswerIsFound, which fails on purpose.
 const doubling = "SIMULACRUM_TEST_DOUBLING"
@@ -83,6 +87,7 @@ const doubling = "SIMULACRUM_TEST_DOUBLING"
 // TestLostAnswerIsFound claims that a deposit that is tried again blindly is caught, where the answer to its commit is lost and nowhere else, that
 // the failure names the statement, and that the line which it prints replays the session.
 func TestLostAnswerIsFound(t *testing.T) {
+	soak.Slow(t)
 	if os.Getenv(doubling) != "" {
 		testDeposit(t, "")
 		return
@@ -128,6 +133,7 @@ func TestLostAnswerIsFound(t *testing.T) {
 }
 
 func TestSessionsThatTestNothingFail(t *testing.T) {
+	soak.Slow(t)
 	const child = "SIMULACRUM_TEST_NOTHING"
 	if os.Getenv(child) != "" {
 		t.Run("invariant", func(t *testing.T) { ForTest(t, Config{Pace: Fast, Always: []string{"SELECT ok FROM missing"}}) })

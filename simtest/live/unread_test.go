@@ -9,11 +9,14 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"simulacrum/internal/soak"
 )
 
 // TestClientThatNeverReads claims that a program which asks for much and reads nothing holds up only itself: what waits for it is limited, and others are
 // served.
 func TestClientThatNeverReads(t *testing.T) {
+	soak.Slow(t)
 	s, err := Start(Config{Pace: Fast})
 	if err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -15,6 +16,7 @@ func sdkEvent(kind, display, message string, hit, mustHit, condition bool) strin
 }
 
 func TestAssertionsAreVerdicts(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct{ event, failure string }{
 		{sdkEvent("always", "Always", "sorted", true, true, true), ""},
 		{sdkEvent("always", "Always", "sorted", true, true, false), `Always("sorted") failed at log.go:12`},
@@ -34,6 +36,7 @@ func TestAssertionsAreVerdicts(t *testing.T) {
 }
 
 func TestAssertionsAreGoals(t *testing.T) {
+	soak.Slow(t)
 	r := once(t, alone(t, tool("asserts",
 		sdkEvent("sometimes", "Sometimes", "a", true, true, false), sdkEvent("sometimes", "Sometimes", "a", true, true, true),
 		sdkEvent("sometimes", "Sometimes", "b", true, true, false),

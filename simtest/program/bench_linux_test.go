@@ -150,6 +150,7 @@ func memory(t testing.TB) (resident, reserved int) {
 
 // A crashed program leaves nothing behind. One incarnation has megabytes, and reserves gigabytes.
 func TestRestartsKeepNoMemory(t *testing.T) {
+	soak.Slow(t)
 	for engine, times := range map[string]int{"": soak.Size(250, 1000), portableEngine: soak.Size(40, 100)} {
 		f := &File{Name: "store", Program: tool("store", "-sync"), Client: Requests{Read: "GET /{key}", Write: "PUT /{key} {value}", Keys: 1, Think: "200ms"},
 			Topology: Topology{Region: []Region{{Name: "here", Nodes: 1, Clients: 1}}}}

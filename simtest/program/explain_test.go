@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/cli"
 	terminal "simulacrum/simtest/cli/output"
@@ -16,6 +17,7 @@ import (
 
 // The explanation for examples/store names the lost file and the line that wrote it.
 func TestExplainNamesFileAndLine(t *testing.T) {
+	soak.Slow(t)
 	source, err := os.ReadFile("../../examples/store/main.go")
 	if err != nil {
 		t.Fatal(err)

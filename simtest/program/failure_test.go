@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -34,6 +35,7 @@ func verdictOf(t *testing.T, r *run.Result, check string) run.Verdict {
 }
 
 func TestProgramFailures(t *testing.T) {
+	soak.Slow(t)
 	const pause = "at T+1s pause n1 for 100ms"
 	fatal, refused, panics := tool("fail", "-fatal=log is corrupt"), tool("fail", "-fatal=dial n2: connection refused"), tool("fail", "-panic")
 	handler := Program{Package: "./testdata/handler", Ports: []uint16{8080}}
@@ -83,6 +85,7 @@ func TestRuntimeFailure(t *testing.T) {
 
 // A response that the scenario declares to have no effect is a failure, not an open write.
 func TestNoEffect(t *testing.T) {
+	soak.Slow(t)
 	for _, pattern := range []string{"", "^503 not the leader"} {
 		f := failingFile(tool("fail", "-writes=reject"))
 		f.Client.NoEffect = pattern
@@ -100,6 +103,7 @@ func TestNoEffect(t *testing.T) {
 
 // A corrupt value is a violation and not a failed read, and a redirected write is not acknowledged.
 func TestResponsesAreClassified(t *testing.T) {
+	soak.Slow(t)
 	r := runFile(t, failingFile(tool("fail", "-writes=corrupt")))
 	if v := verdictOf(t, r, "register"); v.Exit() != run.ExitSafety || !strings.Contains(strings.Join(v.Details, "\n"), `the response held "\x00\x00"`) {
 		t.Errorf("corrupt values: %+v", v)
@@ -111,6 +115,7 @@ func TestResponsesAreClassified(t *testing.T) {
 
 // With revisions, a store is caught whose values are right and whose order of writes is not.
 func TestRevisions(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		writes, revision string
 		exit             int

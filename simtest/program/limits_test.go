@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/program/build"
 	"simulacrum/simtest/run"
 )
 
 func TestLimitsAreNotViolations(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		needs   string
 		exit    int
@@ -36,12 +38,14 @@ func TestLimitsAreNotViolations(t *testing.T) {
 }
 
 func TestLookupsAnswerAtOnce(t *testing.T) {
+	soak.Slow(t)
 	if text := output(t, once(t, alone(t, tool("needs", "names")), 1)); !strings.Contains(text, "true true true true [127.0.0.1] true") {
 		t.Error(text)
 	}
 }
 
 func TestFailedRunListsPowerLosses(t *testing.T) {
+	soak.Slow(t)
 	power := Faults{Families: []string{}, Plan: []string{"at T+1s power-loss n1 for 100ms times=4 every=1s"}}
 	s := machines(t, 1, power, "mapped-store")
 	r := once(t, s, 1)
@@ -54,6 +58,7 @@ func TestFailedRunListsPowerLosses(t *testing.T) {
 }
 
 func TestTestsThatReachLimits(t *testing.T) {
+	soak.Slow(t)
 	module := filepath.Join(t.TempDir(), "tests.wasm")
 	dir, err := build.Program{Package: "./testdata/limited", Output: module}.BuildTests()
 	if err != nil {

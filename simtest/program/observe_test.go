@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/cli"
 	terminal "simulacrum/simtest/cli/output"
@@ -57,6 +58,7 @@ func copied(t *testing.T, s *simtest.System, source string) (*run.Result, map[st
 }
 
 func TestCopyFiles(t *testing.T) {
+	soak.Slow(t)
 	s := callsSystem(t, false)
 	for source, want := range map[string]map[string]string{
 		"n1":             {"data/before": "descending", "data/after": "1000", "database": ""},
@@ -74,6 +76,7 @@ func TestCopyFiles(t *testing.T) {
 
 // Each call is one visit, however often the stack grows or the goroutine resumes in the function.
 func TestFaultsAtFunctions(t *testing.T) {
+	soak.Slow(t)
 	plan := func(descent int) []string {
 		return []string{
 			fmt.Sprintf(`at func "main.descend" n1 #%d crash for 100ms`, descent),
@@ -106,6 +109,7 @@ func TestFaultsAtFunctions(t *testing.T) {
 // The profile of a sweep has what a killed process executed, and what a living one did. It is the
 // same when the sweep is made of stored results.
 func TestCoverageOfSweep(t *testing.T) {
+	soak.Slow(t)
 	s, out := callsSystem(t, true, "at T+500ms crash n1 for 100ms"), t.TempDir()
 	source, err := os.ReadFile("testdata/tool/calls.go")
 	if err != nil {

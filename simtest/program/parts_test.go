@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
@@ -58,6 +59,7 @@ func logOf(t *testing.T, r *run.Result, machine string) string {
 
 // Clients reach a store through two proxies, which find it by name. A fault hits only the proxies.
 func TestSeveralPrograms(t *testing.T) {
+	soak.Slow(t)
 	r := once(t, mustLoad(t, `duration = "6s"
 [[program]]
 name = "back"
@@ -165,6 +167,7 @@ clients = 1
 `
 
 func TestUpgradeAndRollback(t *testing.T) {
+	soak.Slow(t)
 	r := once(t, mustLoad(t, upgradable+`families = []
 plan = ["at T+2s upgrade n1 for 100ms", "at T+3s upgrade n1 for 100ms", "at T+4s upgrade n1 for 100ms version=1"]`), 1)
 	versions := regexp.MustCompile(`T\+\d\.\d|version \d`).FindAllString(strings.Join(regexp.MustCompile(`.*--- version.*`).FindAllString(logOf(t, r, "n1"), -1), "\n"), -1)
@@ -178,6 +181,7 @@ plan = ["at T+2s upgrade n1 for 100ms", "at T+3s upgrade n1 for 100ms", "at T+4s
 }
 
 func TestSeedsDrawUpgrades(t *testing.T) {
+	soak.Slow(t)
 	s := mustLoad(t, upgradable+"families = [\"process\"]\n")
 	for seed := uint64(1); seed <= 20; seed++ {
 		setup, _, err := simtest.Systems{s}.Prepare(run.Request{Scenario: s.Name, Seed: seed})
@@ -192,6 +196,7 @@ func TestSeedsDrawUpgrades(t *testing.T) {
 
 // A store that syncs its files and never their folder loses them only if names are strict.
 func TestStrictNames(t *testing.T) {
+	soak.Slow(t)
 	scenario := func(names string) *simtest.System {
 		return mustLoad(t, strings.Replace(upgradable, "upgrades", "#", 1)+"families = []\nplan = [\"at T+2s power-loss n1 for 100ms\"]\n[disk]\nnames = \""+names+"\"\n")
 	}

@@ -10,11 +10,13 @@ import (
 	"syscall"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
 // One program prints the same on Linux and as a guest.
 func TestGuestBehavesAsLinux(t *testing.T) {
+	soak.Slow(t)
 	dir := sharedTempDir(t)
 	binary := filepath.Join(dir, "tool")
 	if out, err := exec.Command("go", "build", "-o", binary, "./testdata/tool").CombinedOutput(); err != nil {
@@ -65,6 +67,7 @@ func sharedTempDir(t *testing.T) string {
 }
 
 func TestLoopbackListenerRefusesRemoteClients(t *testing.T) {
+	soak.Slow(t)
 	p := tool("fail")
 	p.Env = []string{"LISTEN=127.0.0.1"}
 	if v := verdictOf(t, runFile(t, failingFile(p)), "vacuity"); v.Exit() != run.ExitVacuous {

@@ -11,6 +11,7 @@ import (
 	"time"
 	"weak"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/sim/guest"
@@ -75,6 +76,7 @@ func once(t *testing.T, s *simtest.System, seed uint64) *run.Result {
 
 // A store that syncs survives all faults. One that does not loses writes when the power goes.
 func TestStore(t *testing.T) {
+	soak.Slow(t)
 	simtest.Run(t, store(t, "-sync"), 1, 3)
 	simtest.Run(t, store(t, "-open-sync"), 1, 3)
 	s := store(t)
@@ -90,6 +92,7 @@ func TestStore(t *testing.T) {
 
 // The trace, which has all that programs write, is the same in another process with one thread and a nervous collector.
 func TestSameElsewhere(t *testing.T) {
+	soak.Slow(t)
 	s := store(t, "-sync")
 	r := once(t, s, 3)
 	if os.Getenv("SIMULACRUM_TRACE") != "" {
@@ -104,6 +107,7 @@ func TestSameElsewhere(t *testing.T) {
 
 // Swaps write if the key has the value that the client knows, and say so if it has another. Three clients see to both.
 func TestSwaps(t *testing.T) {
+	soak.Slow(t)
 	r := once(t, store(t, "-sync"), 1)
 	for _, n := range r.Operations {
 		if n.Kind == "cas" && n.OK > 0 && n.Failed > 0 {
@@ -115,6 +119,7 @@ func TestSwaps(t *testing.T) {
 
 // Memory shows a mapped file as it was, and as it is written.
 func TestMapped(t *testing.T) {
+	soak.Slow(t)
 	f := &File{Name: "mapped", Duration: "1s", Program: tool("mapped"), Client: Requests{Read: "GET /{key}", Write: "PUT /{key} {value}"},
 		Topology: Topology{Region: []Region{{Name: "here", Nodes: 1, Clients: 1}}}, Faults: Faults{Families: []string{}}}
 	s, err := f.System()
@@ -131,6 +136,7 @@ func output(t *testing.T, r *run.Result) string { return logOf(t, r, "n1") }
 
 // The report has what each program wrote, with virtual times. A node's clock may be slightly behind.
 func TestOutput(t *testing.T) {
+	soak.Slow(t)
 	if text := output(t, once(t, store(t, "-sync"), 1)); !regexp.MustCompile(`^T\+0.000s  (2026/01/01 00:00:00|2025/12/31 23:59:59) 0 keys\n`).MatchString(text) {
 		t.Errorf("%.200s", text)
 	}
@@ -169,6 +175,7 @@ func found(t *testing.T, s *simtest.System) run.Verdict {
 }
 
 func TestGoroutines(t *testing.T) {
+	soak.Slow(t)
 	if r := once(t, set(t, "", "3s"), 1); r.Exit != run.ExitOK {
 		t.Errorf("without a bug: %v", r.Verdicts)
 	}
@@ -182,6 +189,7 @@ func TestGoroutines(t *testing.T) {
 
 // A program that never waits is ended by the guard, with this process: hence another one here.
 func TestEndlessLoop(t *testing.T) {
+	soak.Slow(t)
 	if os.Getenv("SIMULACRUM_SPIN") != "" {
 		spin := tool("spin")
 		spin.Patience = "1s"
@@ -201,6 +209,7 @@ func TestEndlessLoop(t *testing.T) {
 
 // A run is the same in both engines, and Linux on amd64 has the fast one.
 func TestEngines(t *testing.T) {
+	soak.Slow(t)
 	var traces []string
 	for _, engine := range []string{"", portableEngine} {
 		f := &File{Name: "store", Duration: "10s", Program: tool("store", "-sync"), Client: Requests{Read: "GET /{key}", Write: "PUT /{key} {value}"},
@@ -226,6 +235,7 @@ func TestEngines(t *testing.T) {
 
 // A peer that keeps a connection to a crashed program does not keep what that program was given.
 func TestPeerKeepsNoOutput(t *testing.T) {
+	soak.Slow(t)
 	s, spec := store(t), tool()
 	p, err := newProcess(&spec, "")
 	if err == nil {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
 )
@@ -19,6 +20,7 @@ func requiring(t *testing.T, p Program, name string, count int64) *simtest.Syste
 }
 
 func TestRequiredProgramEvents(t *testing.T) {
+	soak.Slow(t)
 	syncer := tool("terminate", "default")
 	asserter := tool("asserts",
 		sdkEvent("sometimes", "Sometimes", "retried", true, true, true),

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest"
 	"simulacrum/simtest/run"
 )
@@ -34,6 +35,7 @@ func runUnreported(t *testing.T, s *simtest.System, q run.Request) *run.Result {
 
 // Each kind of scheduling point exposes the race that only it can, under each strategy.
 func TestSchedulerFindsRaces(t *testing.T) {
+	soak.Slow(t)
 	for i, c := range []struct{ race, message string }{
 		{"atomic", "the counter is"}, {"rlock", "the counter is"}, {"channel", "the counter is"},
 		{"map", "concurrent map writes"}, {"call", "the counter is"},
@@ -52,6 +54,7 @@ func TestSchedulerFindsRaces(t *testing.T) {
 }
 
 func TestGoroutineLeaks(t *testing.T) {
+	soak.Slow(t)
 	allowed := tool("race", "leak")
 	allowed.AllowLeak = `race\.go`
 	for _, c := range []struct {
@@ -72,6 +75,7 @@ func TestGoroutineLeaks(t *testing.T) {
 
 // Listing the goroutines works on a paused program, and does not change the run.
 func TestStacks(t *testing.T) {
+	soak.Slow(t)
 	s := alone(t, tool("race", "backlog"), "at T+1s pause n1 for 2s")
 	q := run.Request{Seed: 1, Until: 2 * time.Second}
 	plain := runUnreported(t, s, q)
@@ -88,6 +92,7 @@ func TestStacks(t *testing.T) {
 }
 
 func TestLivenessViolationShowsStacks(t *testing.T) {
+	soak.Slow(t)
 	v := verdictOf(t, runFile(t, failingFile(tool("fail", "-writes=hang"))), "liveness")
 	if details := strings.Join(v.Details, "\n"); v.Exit() != run.ExitLiveness || !strings.Contains(details, "fail.go:") {
 		t.Errorf("%+v", v)

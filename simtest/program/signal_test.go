@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -17,6 +18,7 @@ func wantLog(t *testing.T, p Program, plan string, exit int, pattern string) {
 }
 
 func TestStopSendsSIGTERM(t *testing.T) {
+	soak.Slow(t)
 	const stop = "at T+2.5s stop n1 for 2s"
 	impatient := tool("terminate", "continue")
 	impatient.Grace = "1s"
@@ -27,6 +29,7 @@ func TestStopSendsSIGTERM(t *testing.T) {
 }
 
 func TestFaultsAtLogLinesAndSyncs(t *testing.T) {
+	soak.Slow(t)
 	p := tool("terminate", "default")
 	wantLog(t, p, `at log "^syn.ed$" n1 #2 crash for 2.5s`, run.ExitOK, `T\+2\.\S+  synced\nT\+4\.[56]\S+  started\n`)
 	wantLog(t, p, `at sync "*.wal" any #2 crash for 2.5s`, run.ExitOK, `T\+1\.\S+  synced\nT\+4\.[56]\S+  started\n`)

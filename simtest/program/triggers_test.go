@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
@@ -16,6 +17,7 @@ func checkpointer() Program {
 }
 
 func TestHoldDelaysOneGoroutine(t *testing.T) {
+	soak.Slow(t)
 	const hold = `at func "main.finishStep" n1 #4 hold for 2s`
 	wantLog(t, checkpointer(), hold, run.ExitOK, `^T\+1\.[01]\S+  open steps: 1\nT\+3\.[01]\S+  open steps: 0\n$`)
 	r := once(t, alone(t, checkpointer(), hold, `at func "main.finishStep" n1 #4 delay 1s crash for 100ms`), 1)
@@ -26,6 +28,7 @@ func TestHoldDelaysOneGoroutine(t *testing.T) {
 
 // A wildcard chooses a point that the program reaches, and the plan that names it gives the same run.
 func TestWildcardsChoosePatterns(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		program      Program
 		plan, chosen string
@@ -46,6 +49,7 @@ func TestWildcardsChoosePatterns(t *testing.T) {
 }
 
 func TestSeedsCrashDuringHolds(t *testing.T) {
+	soak.Slow(t)
 	s := alone(t, checkpointer())
 	sc := s.Scenario()
 	sc.Faults.Families, sc.Faults.Kinds = []string{"process"}, []string{"crash", "hold"}

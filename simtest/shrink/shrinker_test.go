@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -124,6 +125,7 @@ func reduce(t *testing.T, jobs int, failsAt func(s *spec.Scenario, has func(seco
 
 // The failure needs one fault, and after any removal it recurs only with one seed in three.
 func TestRareFailureShrinks(t *testing.T) {
+	soak.Slow(t)
 	rare := func(s *spec.Scenario, has func(int) bool) time.Duration {
 		if forks := s.Faults.Forks; has(5) && (len(s.Faults.Plan) == 8 || len(forks) > 0 && forks[len(forks)-1].Seed%3 == 0) {
 			return 9 * time.Second

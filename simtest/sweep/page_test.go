@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"simulacrum/internal/browser"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -68,6 +69,7 @@ func sweepPage(t *testing.T, seeds uint64, shards int) string {
 }
 
 func TestPageInBrowser(t *testing.T) {
+	soak.Slow(t)
 	ctx := browser.Start(t)
 	if err := chromedp.Do(ctx, chromedp.Navigate("file://"+sweepPage(t, 50, 0)), chromedp.WaitVisible(chromedp.CSS("#verdict"))); err != nil {
 		t.Fatal(err)
@@ -91,6 +93,7 @@ func TestPageInBrowser(t *testing.T) {
 }
 
 func TestPageOfLargeShardedSweep(t *testing.T) {
+	soak.Slow(t)
 	text, err := os.ReadFile(sweepPage(t, manyRuns, 3))
 	if err != nil {
 		t.Fatal(err)

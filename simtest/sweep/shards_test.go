@@ -10,12 +10,14 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/run"
 )
 
 // Whatever the number of shards, they cover each run of a sweep once, in any order.
 func TestShardsCoverEachRunOnce(t *testing.T) {
+	soak.Slow(t)
 	rapid.Check(t, func(t *rapid.T) {
 		o := &flags.Options{Scenarios: []string{"a", "b", "c"}[:rapid.IntRange(1, 3).Draw(t, "scenarios")]}
 		o.First = rapid.Uint64Range(1, 500).Draw(t, "first")
@@ -90,6 +92,7 @@ func anyRun(t *rapid.T, scenario string, seed uint64) *run.Result {
 // Summaries of parts, merged in any order, are the summary of the whole, also after they
 // were written and read; and the first failures of the parts give those of the whole.
 func TestMergedSummaries(t *testing.T) {
+	soak.Slow(t)
 	scenarios := []string{"a", "b"}
 	rapid.Check(t, func(t *rapid.T) {
 		parts := make([][]*run.Result, rapid.IntRange(1, 5).Draw(t, "parts"))
@@ -141,6 +144,7 @@ func TestMergedSummaries(t *testing.T) {
 // A file that is cut at any byte loses the line that was cut, and no other; what is appended
 // afterwards is read.
 func TestCutFiles(t *testing.T) {
+	soak.Slow(t)
 	dir := t.TempDir()
 	rapid.Check(t, func(t *rapid.T) {
 		name := filepath.Join(dir, "sweep-b.jsonl")

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -45,6 +46,7 @@ func TestReportsStackOfBusyLoop(t *testing.T) {
 }
 
 func TestInterruptShortensLimit(t *testing.T) {
+	soak.Slow(t)
 	timer := time.AfterFunc(1500*time.Millisecond, Interrupt)
 	defer timer.Stop()
 	if r := stuckReport(time.Hour, inTask); r.Stack == "" {
@@ -54,6 +56,7 @@ func TestInterruptShortensLimit(t *testing.T) {
 
 // Neither a simulation that advances nor one that its driver leaves alone is stuck.
 func TestNoReportWithoutBusyLoop(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1})
 	defer s.Close()
 	w := &Watchdog{Limit: 200 * time.Millisecond, Stuck: func(r Report) { t.Error(r.Stack) }}

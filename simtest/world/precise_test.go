@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -163,6 +164,7 @@ func TestCallbacksCannotBeHeld(t *testing.T) {
 // A wildcard chooses a probe that is 100 times as hot as another about as often as that one, and
 // the plan with its choice gives the same trace.
 func TestWildcards(t *testing.T) {
+	soak.Slow(t)
 	chosen := map[env.Probe]int{}
 	for i := range 60 {
 		after := 1500*time.Millisecond + time.Duration(i)*31*time.Millisecond

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -61,6 +62,7 @@ func busy(t env.Task, e env.Env) error {
 
 // TestEachFaultBites claims that every kind of fault which any machine can have makes a difference here, and that all processes live when it is over.
 func TestEachFaultBites(t *testing.T) {
+	soak.Slow(t)
 	topo := nemesis.Topology{}
 	for i, zone := range []string{"a", "b", "c"} {
 		topo.Nodes = append(topo.Nodes, nemesis.Place{Name: "n" + string(rune('1'+i)), Region: "here", Zone: zone})

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/frontend"
 )
@@ -33,6 +34,7 @@ func (s testServer) Sleep(d time.Duration)             { _ = s.t.Sleep(d) }
 
 // TestExercises runs each exercise on one node without faults, where every trial must complete.
 func TestExercises(t *testing.T) {
+	soak.Slow(t)
 	for i, name := range frontend.Exercises() {
 		for seed := *first; seed < *first+*trials; seed++ {
 			t.Run(fmt.Sprint(name, "/", seed), func(t *testing.T) {

@@ -130,6 +130,7 @@ type sqlRecorder struct{ recorder }
 func (*sqlRecorder) sleep(time.Duration) error { return nil }
 
 func TestScriptsAgreeWithPgbench(t *testing.T) {
+	soak.Slow(t)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/pgbench")
 	if len(found) == 0 {
 		t.Skip("pgbench is not installed: apt-get install postgresql")

@@ -9,9 +9,11 @@ import (
 	"testing"
 
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 )
 
 func TestExpressionsAgreeWithPgbench(t *testing.T) {
+	soak.Slow(t)
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/pgbench")
 	if len(found) == 0 {
 		t.Skip("pgbench is not installed: apt-get install postgresql")

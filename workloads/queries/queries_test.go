@@ -4,6 +4,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // liar answers as a broken database would: see its fields.
@@ -62,6 +64,7 @@ func TestOraclesNoticeLies(t *testing.T) {
 }
 
 func TestDataMayFail(t *testing.T) {
+	soak.Slow(t)
 	f, n, err := Run(&liar{code: "22012"}, Options{Seed: 1, Queries: 30})
 	if f != nil || n != 30 || err != nil {
 		t.Errorf("a division by zero is no finding, but there is %v after %d queries (%v)", f, n, err)
@@ -69,6 +72,7 @@ func TestDataMayFail(t *testing.T) {
 }
 
 func TestSeedDecidesEverything(t *testing.T) {
+	soak.Slow(t)
 	ask := func() string {
 		r := &recorder{}
 		if _, _, err := Run(r, Options{Seed: 7, Queries: 50, Rules: []string{"A"}}); err != nil {

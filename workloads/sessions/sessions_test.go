@@ -12,6 +12,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/cluster/sqltest"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/sessions"
 )
@@ -55,6 +56,7 @@ func (socket) Sleep(d time.Duration) { time.Sleep(d) }
 // TestPostgres checks the model: PostgreSQL gives the predicted responses. With -address, the
 // sessions run on that server instead.
 func TestPostgres(t *testing.T) {
+	soak.Slow(t)
 	if *address != "" {
 		runSessions(t, socket{"tcp", *address}, "defaultdb")
 		return
@@ -72,6 +74,7 @@ func (s simulated) Sleep(d time.Duration)             { _ = s.t.Sleep(d) }
 
 // TestSimulated runs the sessions on a cluster without faults, with default and with tiny buffers.
 func TestSimulated(t *testing.T) {
+	soak.Slow(t)
 	tiny := map[string]int64{"sql.online": 0, "sql.results.buffer.bytes": 64, "sql.cache.statements": 1, "sql.copy.rows": 1, "sql.copy.read.bytes": 16, "sql.wire.flush.bytes": 16}
 	for _, knobs := range []map[string]int64{nil, tiny} {
 		w, done := sqltest.With(t, 1, knobs), false

@@ -9,12 +9,14 @@ import (
 	"testing"
 
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 )
 
 var rewrite = flag.Bool("rewrite-signatures", false, "rewrite postgres15.txt from the installed PostgreSQL")
 
 // TestPostgresSignatures checks that postgres15.txt matches the catalog of PostgreSQL 15.
 func TestPostgresSignatures(t *testing.T) {
+	soak.Slow(t)
 	conn, err := postgres.Start(t).Connect("postgres", "root")
 	if err != nil {
 		t.Fatal(err)

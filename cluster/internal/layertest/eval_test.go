@@ -7,9 +7,11 @@ import (
 	"simulacrum/db/batcheval"
 	"simulacrum/db/hlc"
 	"simulacrum/db/kv"
+	"simulacrum/internal/soak"
 )
 
 func TestEvaluationSendsEveryMethod(t *testing.T) {
+	soak.Slow(t)
 	// These two work on the leaseholder's memory, which the workloads sequence and levels exercise.
 	covered := map[kv.Method]bool{kv.Counter: true, kv.QueryWaiters: true}
 	runRounds(t, &Evaluation{tamper: func(ba *kv.BatchRequest, _ *batcheval.Result) {
@@ -25,6 +27,7 @@ func TestEvaluationSendsEveryMethod(t *testing.T) {
 }
 
 func TestEvaluationNoticesWrongResults(t *testing.T) {
+	soak.Slow(t)
 	for want, tamper := range map[string]func(*batcheval.Result){
 		"want a timestamp from":        func(r *batcheval.Result) { r.Timestamp = r.Timestamp.Prev() },
 		"is closed":                    func(r *batcheval.Result) { r.WriteTS = hlc.Timestamp{} },

@@ -5,6 +5,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -12,6 +13,7 @@ import (
 
 // TestTransactions runs the check of the scenario mvcc under rapid, which shrinks a failing sequence.
 func TestTransactions(t *testing.T) {
+	soak.Slow(t)
 	s := sim.New(sim.Config{Seed: 1, Knobs: map[string]int64{"storage.memtable": 16 << 10, "storage.block": 256, "storage.level0.tables": 2}})
 	defer s.Close()
 	p := s.Machine("n1", sim.MachineConfig{}).Start("test")

@@ -3,6 +3,7 @@ package layertest
 import (
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
@@ -33,6 +34,9 @@ func firstMismatch(t *testing.T, x Test, rounds int) error {
 	return err
 }
 
-func TestConcurrency(t *testing.T) { runRounds(t, Concurrency{}, 150) }
+func TestConcurrency(t *testing.T) {
+	soak.Slow(t)
+	runRounds(t, Concurrency{}, 150)
+}
 
 func TestRaftLog(t *testing.T) { runRounds(t, &RaftLog{}, 50) }

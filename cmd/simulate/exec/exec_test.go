@@ -18,6 +18,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/scenarios/runner"
@@ -130,6 +131,7 @@ func expect(t *testing.T, code, wantCode int, printed string, want ...string) {
 }
 
 func TestEachCommitFindsDoubleDeposit(t *testing.T) {
+	soak.Slow(t)
 	dir := t.TempDir()
 	junit, recording := filepath.Join(dir, "junit.xml"), filepath.Join(dir, "exec", "each-commit-1", "scenario.toml")
 	code, printed := simulateExec(t, dir, walletArgs("naive", "-each-commit", "-junit", junit)...)
@@ -159,11 +161,13 @@ func TestEachCommitFindsDoubleDeposit(t *testing.T) {
 }
 
 func TestRandomFaults(t *testing.T) {
+	soak.Slow(t)
 	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-seeds", "1-4", "-match", "deposits")...)
 	expect(t, code, run.ExitOK, printed, "4 runs: ok")
 }
 
 func TestRunsThatTestNothing(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		args []string
 		code int
@@ -189,6 +193,7 @@ func TestRunsThatTestNothing(t *testing.T) {
 
 // A timeout and a signal both kill the processes that the command has started.
 func TestChildrenAreKilled(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		timeout, then string
 		code          int
@@ -255,6 +260,7 @@ func TestDrawnFaultsAreValid(t *testing.T) {
 
 // A fault that is injected must not hide another that never is.
 func TestEveryGivenFaultMustHappen(t *testing.T) {
+	soak.Slow(t)
 	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-fault", "cut after commit 1", "-fault", "error 40001 at statement 99")...)
 	expect(t, code, run.ExitVacuous, printed, "needs the fault `error 40001 at statement 99`")
 }

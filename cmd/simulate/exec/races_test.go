@@ -13,6 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/run"
 )
@@ -50,6 +51,7 @@ func depositTwice() error {
 }
 
 func TestEachRaceFindsLostUpdate(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	dir := t.TempDir()
 	code, printed := simulateExec(t, dir, walletArgs("twice", "-each-race", "-seeds", "1-1")...)
@@ -65,11 +67,13 @@ func TestEachRaceFindsLostUpdate(t *testing.T) {
 }
 
 func TestEachRaceIsVacuousWithoutConcurrency(t *testing.T) {
+	soak.Slow(t)
 	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-each-race", "-hold", "50ms")...)
 	expect(t, code, run.ExitVacuous, printed, "the sweep is vacuous", "no other connection was active: a race before the commit of INSERT INTO deposits")
 }
 
 func TestSweepReportsUpgrade(t *testing.T) {
+	soak.Slow(t)
 	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-fault", "cut before commit 1")...)
 	expect(t, code, run.ExitOK, printed, "upgraded to SERIALIZABLE", "-isolation read-committed")
 }

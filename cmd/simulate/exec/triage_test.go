@@ -55,6 +55,7 @@ func execOnOneNode(t *testing.T, dir, command string, flags ...string) (code int
 }
 
 func TestFindingsAndErrorsAreGrouped(t *testing.T) {
+	soak.Slow(t)
 	dir := t.TempDir()
 	code, printed := execOnOneNode(t, dir, script(createTable, "do INSERT INTO t (n) VALUES (0)", "ignore UPDATE t SET n = 1", "assert SELECT sum(n) = 2 FROM t"), "-each-commit")
 	const totals = "1 finding in 1 run; an injected error reached the caller in 2 runs"
@@ -68,6 +69,7 @@ func TestFindingsAndErrorsAreGrouped(t *testing.T) {
 }
 
 func TestVerdictsOnData(t *testing.T) {
+	soak.Slow(t)
 	const increment, lost = "UPDATE t SET n = n + 1", "-fault=cut after commit 1"
 	const upsert = "retry INSERT INTO t (n) VALUES (1) ON CONFLICT (id) DO UPDATE SET n = 1"
 	const balanced = "SELECT n < 2 FROM t"
@@ -104,6 +106,7 @@ func TestVerdictsOnData(t *testing.T) {
 // The run without faults has seed 1, so these suites commit something else with seed 2, including
 // an update that finds no rows. A fault at any step with "do" would fail them.
 func TestCommitsAreFoundByName(t *testing.T) {
+	soak.Slow(t)
 	const insert, update = "retry INSERT INTO t (n) VALUES (1)", "retry UPDATE t SET n = 1"
 	for want, steps := range map[string][]string{
 		`"fault":"cut before commit 1 of \"UPDATE t #`: {createTable, "do DELETE FROM t", "do UPDATE t SET n = 2", "do INSERT INTO t (n) VALUES (0)", update},

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -21,11 +22,13 @@ func simulateTest(t *testing.T, args string, exit int, pattern string) string {
 }
 
 func TestPassingPackage(t *testing.T) {
+	soak.Slow(t)
 	simulateTest(t, "./testdata/counter ./testdata/untested -run Passes -seeds 1-2", run.ExitOK,
 		`^ok  \t\S+/counter\t120\.\d+s\tseeds 1-2\n\?   \t\S+/untested\t\[no test files\]\n$`)
 }
 
 func TestFailureIsRepeatedExactly(t *testing.T) {
+	soak.Slow(t)
 	first := simulateTest(t, "-run Loses -seeds 1-50 -jobs 2 ./testdata/counter", run.ExitSafety,
 		`(?s)^--- FAIL: TestLosesIncrements .*the counter is \d\n.*seed \d+, trace \w{16}\nFAIL\nsimulate test -seed \d+ -run=Loses \S+/counter\n$`)
 	_, command, _ := strings.Cut(first, "\nsimulate test ")

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
 )
@@ -54,6 +55,7 @@ func (b binary) expect(t *testing.T, args string, exit int, pattern string) stri
 }
 
 func TestVerdicts(t *testing.T) {
+	soak.Slow(t)
 	b := compile(t, "-cover", "./testdata/verdicts")
 	t.Run("skips", func(t *testing.T) {
 		b.expect(t, "-run SkipsItself", run.ExitVacuous, `no test ran`)

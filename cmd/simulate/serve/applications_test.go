@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/cli/output"
 )
 
@@ -100,6 +101,7 @@ func runPsql(t *testing.T, url string, args ...string) (lines []string) {
 
 // TestKnownApplicationFaults runs the statements on which applications failed with earlier versions.
 func TestKnownApplicationFaults(t *testing.T) {
+	soak.Slow(t)
 	files, _ := filepath.Glob("testdata/applications/*.sql")
 	if len(files) == 0 {
 		t.Fatal("testdata/applications has no scripts")

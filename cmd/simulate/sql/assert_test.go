@@ -3,9 +3,12 @@ package sql
 import (
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 func TestScriptsCheckThemselves(t *testing.T) {
+	soak.Slow(t)
 	const table = ".cluster east:1\nCREATE TABLE t (k INT PRIMARY KEY, v TEXT);\nINSERT INTO t VALUES (1, NULL), (2, 'x');\n.result inserted\n"
 	for _, c := range []struct {
 		script, args string

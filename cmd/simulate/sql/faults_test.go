@@ -4,10 +4,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // TestKnownFaults runs the inputs that earlier versions got wrong.
 func TestKnownFaults(t *testing.T) {
+	soak.Slow(t)
 	files, _ := filepath.Glob("testdata/faults/*.test")
 	if len(files) == 0 {
 		t.Fatal("testdata/faults has no tests")

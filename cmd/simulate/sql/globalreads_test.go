@@ -3,11 +3,14 @@ package sql
 import (
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // The gateway in us-east reads a table in us-west, which later gets a replica in us-east. The lease
 // stays where it is, so no request of the gateway is ever redirected.
 func TestGatewayFindsNewLocalReplica(t *testing.T) {
+	soak.Slow(t)
 	out, code := simulate(`CREATE TABLE t (k INT PRIMARY KEY);
 SELECT pg_sleep(10);
 ALTER TABLE t CONFIGURE ZONE USING global_reads = true, num_replicas = 3, constraints = '[+region=us-west]';

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/watchdog"
 )
@@ -20,6 +21,7 @@ func busyLoop(release *atomic.Bool) {
 
 // Ctrl-C cancels a statement, ends .sleep, and has the watchdog report a task that never yields.
 func TestInterrupt(t *testing.T) {
+	soak.Slow(t)
 	if runtime.GOOS == "windows" {
 		t.Skip("Windows cannot send os.Interrupt to a process")
 	}

@@ -4,11 +4,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // TestRegionsPage runs the multi-region samples of docs/sql.md with default knobs. The plan must be
 // that on the page, and the ranges must be placed as it says.
 func TestRegionsPage(t *testing.T) {
+	soak.Slow(t)
 	page, err := os.ReadFile("../../../docs/sql.md")
 	if err != nil {
 		t.Fatal(err)

@@ -7,12 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios/runner"
 	"simulacrum/simtest/run"
 )
 
 // -at stops at the event at which -until does, and the commands show that state without changing it.
 func TestReplayAt(t *testing.T) {
+	soak.Slow(t)
 	dir := t.TempDir()
 	stopped, err := runner.Scenarios{}.Run(run.Request{Scenario: "contention", Seed: 1, AsWritten: true, Until: 8 * time.Second, Out: dir})
 	if err != nil {

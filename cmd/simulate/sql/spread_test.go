@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // placementOf runs a script, and counts the leases and replicas of each node in its SHOW RANGES.
@@ -27,6 +29,7 @@ func placementOf(t *testing.T, script, seed string) (leases, replicas map[string
 
 // With default knobs, nine new ranges are spread over nine nodes within 15 seconds.
 func TestNewRangesAreSpread(t *testing.T) {
+	soak.Slow(t)
 	var create, show string
 	for i := range 9 {
 		create += fmt.Sprintf("CREATE TABLE t%d (k INT PRIMARY KEY);\n", i)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 
+	"simulacrum/internal/soak"
 	"simulacrum/internal/suites"
 	"simulacrum/simtest/cli/output"
 )
@@ -23,6 +24,7 @@ func simulate(in string, args ...string) (string, int) {
 
 // TestSessions runs the dialogues of testdata: each is a script, and what it prints. All run twice: a script prints the same each time.
 func TestSessions(t *testing.T) {
+	soak.Slow(t)
 	datadriven.Walk(t, "testdata/sessions", func(t *testing.T, path string) {
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			args := strings.Fields(strings.Join(strings.Split(d.Cmd, "_"), " "))[1:]
@@ -36,6 +38,7 @@ func TestSessions(t *testing.T) {
 }
 
 func TestExitCodes(t *testing.T) {
+	soak.Slow(t)
 	script := filepath.Join(t.TempDir(), "a.sql")
 	if err := os.WriteFile(script, []byte("SELECT 1;\n\\echo done\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -77,6 +80,7 @@ func TestExitCodes(t *testing.T) {
 
 // Public records pass on one node, and on nine while their tables' ranges divide and move. docs/sql.md says how to run all of them.
 func TestPublicRecordsAcrossRanges(t *testing.T) {
+	soak.Slow(t)
 	file := suites.Path(t, "sql/sqllogictest/index/random/1000/slt_good_4.test")
 	for _, args := range [][]string{{"-nodes", "1"}, {"-nodes", "9", "-splits"}} {
 		got, code := simulate("", append(append([]string{"-test"}, args...), file)...)

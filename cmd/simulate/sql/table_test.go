@@ -8,10 +8,12 @@ import (
 
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 )
 
 // TestTables prints results of a real PostgreSQL as psql does, and compares.
 func TestTables(t *testing.T) {
+	soak.Slow(t)
 	psql := postgres.Psql(t)
 	server := postgres.Start(t)
 	c, err := server.Connect("postgres", "root")

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/cluster/sqltest"
+	"simulacrum/internal/soak"
 )
 
 // connectReadCommitted is like connect, at READ COMMITTED in the PostgreSQL dialect, with a second table u.
@@ -24,6 +25,7 @@ func (s *session) awaitLease() {
 }
 
 func TestUnrelatedSchemaChanges(t *testing.T) {
+	soak.Slow(t)
 	for _, level := range []string{"READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"} {
 		t.Run(level, func(t *testing.T) {
 			a, b, c := connectReadCommitted(t)
@@ -46,6 +48,7 @@ func TestUnrelatedSchemaChanges(t *testing.T) {
 }
 
 func TestRelatedSchemaChanges(t *testing.T) {
+	soak.Slow(t)
 	a, b, _ := connectReadCommitted(t)
 	for _, c := range []struct{ setup, use, drop, cleanup string }{
 		{"CREATE SCHEMA s", "CREATE TABLE s.x ()", "DROP SCHEMA s", "DROP SCHEMA s CASCADE"},
@@ -69,6 +72,7 @@ func TestRelatedSchemaChanges(t *testing.T) {
 }
 
 func TestSchemaChangeWaitsForWriters(t *testing.T) {
+	soak.Slow(t)
 	for _, level := range []string{"READ COMMITTED", "REPEATABLE READ"} {
 		a, b, c := connectReadCommitted(t)
 		b.run("BEGIN ISOLATION LEVEL "+level+"; SELECT k FROM u", "1")

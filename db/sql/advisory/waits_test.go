@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -22,6 +23,7 @@ func (s *session) another() (other *session) {
 // Each event makes the gateways send their waiting requests again. Either can be the faster one, so
 // both are first in turn.
 func TestRowWaitersKeepTheirOrder(t *testing.T) {
+	soak.Slow(t)
 	a, b, c := connectReadCommitted(t)
 	admin := a.another()
 	for _, event := range []func(){

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	_ "simulacrum/internal/roomy"
+	"simulacrum/internal/soak"
 )
 
 // extremes adds to samples the values that PostgreSQL cannot take or gets wrong.
@@ -109,6 +110,7 @@ func (e *edgeTester) problem(result *types.Type, f func() (types.Datum, error)) 
 }
 
 func TestEdgeValues(t *testing.T) {
+	soak.Slow(t)
 	e := &edgeTester{t: t, rng: rand.New(rand.NewPCG(3, 4)), values: map[uint32][]types.Datum{}}
 	for _, postgres := range []bool{false, true} {
 		e.context = &scalar.Context{Settings: scalar.DefaultSettings()}
@@ -140,6 +142,7 @@ func TestEdgeValues(t *testing.T) {
 // TestImmutableIgnoresSession checks that no immutable call depends on the time zone, the styles or
 // the clock. The optimizer evaluates such calls once and caches the plan.
 func TestImmutableIgnoresSession(t *testing.T) {
+	soak.Slow(t)
 	e := &edgeTester{t: t, rng: rand.New(rand.NewPCG(5, 6)), values: map[uint32][]types.Datum{}}
 	plain, other := &scalar.Context{Settings: scalar.DefaultSettings()}, &scalar.Context{Settings: scalar.DefaultSettings(), TxnStart: 1e15}
 	other.Settings.Format = types.Format{Location: types.LoadZone("America/New_York"), DateStyle: "ISO, DMY", IntervalStyle: "iso_8601", ByteaEscape: true}

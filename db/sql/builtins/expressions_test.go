@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 )
 
 func newContext(postgres bool) *scalar.Context {
@@ -64,6 +65,7 @@ func TestExpressions(t *testing.T) {
 
 // TestSizeLimit checks that a value beyond the limit is refused before most of it is allocated.
 func TestSizeLimit(t *testing.T) {
+	soak.Slow(t)
 	const big = "repeat('x', 100000)" // its square is 10 GB
 	c := newContext(true)
 	for _, sql := range []string{
@@ -96,6 +98,7 @@ func TestSizeLimit(t *testing.T) {
 
 // TestRepeatedGrowth feeds the result of a call back into it, as a recursive query does.
 func TestRepeatedGrowth(t *testing.T) {
+	soak.Slow(t)
 	text := types.String(strings.Repeat("x", 1<<20))
 	constant := func(d types.Datum, typ *types.Type) scalar.Expr { return &scalar.Const{Value: d, Typ: typ} }
 	array := constant(types.NewArray(types.StringType, []types.Datum{text}), types.ArrayOf(types.StringType))

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -45,6 +46,7 @@ func init() {
 }
 
 func TestExtensionsLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	conn, err := pgx.Connect(t.Context(), postgres.Start(t).ConnString())
 	if err != nil {
 		t.Fatal(err)

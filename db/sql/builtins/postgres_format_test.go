@@ -7,12 +7,14 @@ import (
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 )
 
 // Formats of to_char and its like give what PostgreSQL makes of them.
 func TestFormatsLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, postgres.Start(t).ConnString())
 	if err != nil {

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -45,6 +46,7 @@ func one(t *testing.T, conn *pgx.Conn, sql string) string {
 
 // Aggregates have PostgreSQL's results, and types of results.
 func TestAggregatesLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, postgres.Start(t).ConnString())
 	if err != nil {
@@ -130,6 +132,7 @@ func aggregate(t *testing.T, c *scalar.Context, a *scalar.Aggregate, params []*t
 
 // Functions that return rows give those of PostgreSQL.
 func TestSetsLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, postgres.Start(t).ConnString())
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -71,6 +72,7 @@ var differences = map[string]string{
 
 // Every function and operator that PostgreSQL knows too gives its results, or fails with its code.
 func TestFunctionsLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, postgres.Start(t).ConnString())
 	if err != nil {
@@ -260,6 +262,7 @@ func closeFloats(a, b string) bool {
 
 // TestVolatilityLikePostgres compares the volatility of each overload with pg_proc.provolatile.
 func TestVolatilityLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	conn, err := postgres.Start(t).Connect("postgres", "root")
 	if err != nil {
 		t.Fatal(err)

@@ -9,12 +9,14 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 )
 
 // Each operator means the same one as in PostgreSQL for every pair of types: the result has the same type, or the same error.
 func TestResolutionLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	conn, err := pgx.Connect(context.Background(), postgres.Start(t).ConnString())
 	if err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/sql/schema"
+	"simulacrum/internal/soak"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -48,6 +49,7 @@ func TestUpdateMaintainsPartialIndexWithSharedPredicate(t *testing.T) {
 }
 
 func TestLargeUpsertWritesAllRows(t *testing.T) {
+	soak.Slow(t)
 	s := openSession(t, sqltest.New(t, 1), 0)
 	s.run("CREATE TABLE t (k INT PRIMARY KEY)")
 	s.expect("UPSERT INTO t SELECT generate_series(1, 12000)", "INSERT 0 12000\n")

@@ -12,12 +12,14 @@ import (
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/schema"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // Each row of a backfill takes about 50 ms, while another session changes the schema every second. The
 // job shrinks its steps until they fit between those changes, and ends.
 func TestSlowBackfillAmongSchemaChanges(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.Regions(t, 1, leases)
 	w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
 		owner := session(t, task, w, 0)

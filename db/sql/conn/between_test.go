@@ -9,12 +9,14 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/lease"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // TestOpenWhileReplaced: a transaction is open while the table gets another primary key, and others write by that. It does not commit what
 // it has made of the old one.
 func TestOpenWhileReplaced(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
 	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
 		open := func(task env.Task, node int) func(sql string) string {

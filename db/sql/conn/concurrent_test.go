@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -17,6 +18,7 @@ import (
 // customer, and delete customers, all at once. What is there at the end breaks no constraint, each index has what its table has, and
 // clients were told of nothing but broken constraints and transactions to be run again.
 func TestConstraintsAmongClients(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.New(t, 3)
 	ask := func(sql string) string {
 		var out strings.Builder

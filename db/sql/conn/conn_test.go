@@ -15,6 +15,7 @@ import (
 	"simulacrum/db/sql/lease"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -82,7 +83,10 @@ var leases = map[string]int64{"sql.online": 1}
 var noLeases = map[string]int64{"sql.online": 0}
 
 // TestDialoguesWithLeases: clients are told the same with leases on descriptors.
-func TestDialoguesWithLeases(t *testing.T) { dialogues(t, leases) }
+func TestDialoguesWithLeases(t *testing.T) {
+	soak.Slow(t)
+	dialogues(t, leases)
+}
 
 func dialogues(t *testing.T, knobs map[string]int64) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {

@@ -8,12 +8,14 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // TestJobsAreControlled: from another node a schema change is paused, resumed and canceled. The client that waits for it is told, a resumed
 // job goes on where it was, and of a canceled one nothing is left.
 func TestJobsAreControlled(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
 	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
 		ask := func(t env.Task, node int, sql string) string {

@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/ddl"
 )
@@ -20,6 +21,7 @@ import (
 // TestPredictedStates: a client that changes a table and its rows, one statement after the other, is told what a model of the table
 // predicts, and the table has what the model has at the end. So it is with and without leases.
 func TestPredictedStates(t *testing.T) {
+	soak.Slow(t)
 	for name, knobs := range map[string]map[string]int64{"whole": noLeases, "stepwise": leases} {
 		for seed := range uint64(1) {
 			t.Run(fmt.Sprintf("%s/%d", name, seed), func(t *testing.T) { predicted(t, sqltest.With(t, 1, knobs), seed, false) })
@@ -31,6 +33,7 @@ var ddlSeeds = flag.Uint64("ddl-seeds", 2, "how many random series of changes to
 
 // TestPredictedStatesWithRegions: the same holds while the table changes to and from REGIONAL BY ROW.
 func TestPredictedStatesWithRegions(t *testing.T) {
+	soak.Slow(t)
 	for seed := range *ddlSeeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			predicted(t, sqltest.With(t, 1, map[string]int64{"sql.online": int64(seed % 2)}), seed, true)

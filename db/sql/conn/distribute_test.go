@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/flow"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -65,6 +66,7 @@ func ranges(task env.Task, db *kv.DB, ask func(sql string) string) (out []keys.K
 
 // Each query runs partly on other nodes, and returns the same result as on the gateway alone.
 func TestDistributedAnswers(t *testing.T) {
+	soak.Slow(t)
 	distributed(t, func(task env.Task, w *sqltest.World, c *conn.Conn, ask func(string) string) error {
 		for _, q := range []string{
 			"SELECT count(*) FROM t",
@@ -113,6 +115,7 @@ func TestDistributedAnswers(t *testing.T) {
 // If a node crashes while it runs a part of a query, the gateway runs the query again and returns
 // the right result.
 func TestDistributedNodeDies(t *testing.T) {
+	soak.Slow(t)
 	distributed(t, func(task env.Task, w *sqltest.World, c *conn.Conn, ask func(string) string) error {
 		const q = "SELECT g, count(*), sum(k), min(s) FROM t GROUP BY g ORDER BY g"
 		alone := ask(q)
@@ -136,6 +139,7 @@ func TestDistributedNodeDies(t *testing.T) {
 
 // TestDistributedLeaseMoves: after a lease has moved one query reads through the old leaseholder's node, and the next one asks the new one.
 func TestDistributedLeaseMoves(t *testing.T) {
+	soak.Slow(t)
 	distributed(t, func(task env.Task, w *sqltest.World, c *conn.Conn, ask func(string) string) error {
 		const q = "SELECT count(*), sum(x) FROM t"
 		ask("SET distsql = always")
@@ -162,6 +166,7 @@ func TestDistributedLeaseMoves(t *testing.T) {
 
 // Nodes join large tables by exchanging rows, for each kind of join. NULL keys match nothing.
 func TestDistributedExchange(t *testing.T) {
+	soak.Slow(t)
 	distributed(t, func(task env.Task, w *sqltest.World, c *conn.Conn, ask func(string) string) error {
 		ask("CREATE TABLE v (id INT PRIMARY KEY, x DECIMAL, s STRING); INSERT INTO v SELECT i, CASE WHEN i % 3 > 0 THEN i::DECIMAL / 4 END, 'v' FROM generate_series(500, 4500) AS r(i)")
 		for _, q := range []string{

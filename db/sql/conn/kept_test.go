@@ -9,12 +9,14 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/rules"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // An open transaction that has changed the schema blocks no other session. It sees its own changes,
 // savepoints roll them back, and its commit publishes them.
 func TestOthersGoOnBesideOpenChange(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
 	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
 		var conns [3]*conn.Conn

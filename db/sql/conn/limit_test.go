@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -90,6 +91,7 @@ func TestLimitLocksWhatItReturns(t *testing.T) {
 
 // TestPostgreSQLLocksAsMuch asks a real PostgreSQL the same.
 func TestPostgreSQLLocksAsMuch(t *testing.T) {
+	soak.Slow(t)
 	server := postgres.Start(t)
 	open := func(sql string) *postgres.Conn {
 		c, err := server.Connect("postgres", "root")

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/kvclient"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -115,6 +116,7 @@ func agree(t *testing.T, w *sqltest.World, table, index, columns string) {
 
 // TestIndexAmongWriters: clients write while an index is made and dropped, and are told of nothing.
 func TestIndexAmongWriters(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
 	said := among(t, w, "CREATE TABLE t (k INT PRIMARY KEY, v INT, s STRING); INSERT INTO t SELECT i, i % 7, 'x' FROM generate_series(1, 1000) AS g(i)",
 		func(r *rand.Rand) string {
@@ -136,6 +138,7 @@ func TestIndexAmongWriters(t *testing.T) {
 
 // TestChangesAmongWriters: each kind of change that concerns rows is made while clients write, and holds for all rows afterwards.
 func TestChangesAmongWriters(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
 	said := among(t, w, `CREATE TABLE p (id INT PRIMARY KEY); INSERT INTO p SELECT i FROM generate_series(0, 9) AS g(i);
 		CREATE TABLE t (k INT PRIMARY KEY, v INT, s STRING); INSERT INTO t SELECT i, i % 7, 'x' || i::STRING FROM generate_series(1, 600) AS g(i)`,

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -30,6 +31,7 @@ func (s *summer) Parameter(string, string) {}
 // A portal reads at most a few pages beyond the requested rows. It reads from a snapshot, so it
 // does not see later writes of its own transaction.
 func TestPortalReadsPages(t *testing.T) {
+	soak.Slow(t)
 	const rows = 30_000
 	w := sqltest.New(t, 1)
 	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {

@@ -9,11 +9,13 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // Statistics are made when enough rows have changed, and not while the cluster setting is off.
 func TestStatisticsRefreshThemselves(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.New(t, 3)
 	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
 		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})

@@ -8,11 +8,13 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 )
 
 // TestRelocatedAmongWriters: a table becomes REGIONAL BY ROW, gets a unique index and ceases to be so again, each by a job, while clients of
 // three regions write rows and compete for unique values.
 func TestRelocatedAmongWriters(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.Regions(t, 1, leases)
 	said := among(t, w, `ALTER DATABASE defaultdb SET PRIMARY REGION "us-east"; ALTER DATABASE defaultdb ADD REGION "us-west";
 		ALTER DATABASE defaultdb ADD REGION "europe-west"; CREATE TABLE t (k INT PRIMARY KEY, u INT UNIQUE, v INT, o INT, INDEX i (v));

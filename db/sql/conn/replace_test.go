@@ -8,11 +8,13 @@ import (
 
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 )
 
 // TestReplacedAmongWriters: a column goes, another gets another type, and the table another primary key, each by a job, while clients write
 // rows and find them.
 func TestReplacedAmongWriters(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 3, leases)
 	said := among(t, w, `CREATE TABLE t (k INT PRIMARY KEY, o INT NOT NULL, v INT, s STRING NOT NULL, INDEX i (v), INDEX j (v) STORING (s));
 		INSERT INTO t SELECT i, i + 1000, i % 7, 'x' FROM generate_series(1, 500) AS g(i)`,

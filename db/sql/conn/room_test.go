@@ -7,11 +7,13 @@ import (
 	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // TestRowsFitIntoCommands: a statement writes more rows than ranges take in one command.
 func TestRowsFitIntoCommands(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.With(t, 1, map[string]int64{"replica.command.bytes": 64 << 10})
 	w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
 		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})

@@ -14,11 +14,13 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/row"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
 // Clients of three gateways divide a table at the same keys while its ranges merge: each of them is told that the range begins there.
 func TestSplitsWhileRangesMerge(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.New(t, 3)
 	ask := func(task env.Task, n int, sql string) (string, error) {
 		c, err := w.Cluster.Nodes()[n].Server().SQL().Open(task, conn.Options{})
@@ -82,6 +84,7 @@ func TestSplitsWhileRangesMerge(t *testing.T) {
 
 // The locks of a transaction in many ranges are resolved together once it has committed: what comes next waits for none of them for long.
 func TestLocksInManyRanges(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.New(t, 3)
 	w.Do(func(task env.Task, e env.Env, _ *kv.DB) error {
 		c, err := w.Cluster.Nodes()[0].Server().SQL().Open(task, conn.Options{})

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"simulacrum/db/sql/tree"
+	"simulacrum/internal/soak"
 )
 
 // records returns the records of an input as they were read, and the error that ended them.
@@ -44,6 +45,7 @@ func TestRecordsDoNotDependOnBuffering(t *testing.T) {
 }
 
 func TestRowLimit(t *testing.T) {
+	soak.Slow(t)
 	f, err := ParseOptions(nil)
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -94,6 +95,7 @@ func wantJoin(kind plan.JoinKind, left, right [][]types.Datum, on func(l, r []ty
 // TestJoins compares each join operator with the definition of the join, in memory and when it
 // spills.
 func TestJoins(t *testing.T) {
+	soak.Slow(t)
 	spilled := expectSpills(t, "hash", "loop")
 	rapid.Check(t, func(t *rapid.T) {
 		sizes := drawSizes(t)
@@ -164,6 +166,7 @@ func TestJoins(t *testing.T) {
 // TestGroupsAndDistinct compares GROUP BY, DISTINCT and set operations with their definitions, in
 // memory and when they spill.
 func TestGroupsAndDistinct(t *testing.T) {
+	soak.Slow(t)
 	spilled := expectSpills(t, "GROUP BY", "DISTINCT", "INTERSECT", "EXCEPT")
 	rapid.Check(t, func(t *rapid.T) {
 		sizes := drawSizes(t)

@@ -16,6 +16,7 @@ import (
 	"simulacrum/db/sql/fetch"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -182,6 +183,7 @@ func expected(rows map[int][]types.Datum, index int, in func(a int) bool, revers
 
 // TestLookupsFindEachKeysRows: in the order of the keys, over limits of pages and batches, and nothing for NULL.
 func TestLookupsFindEachKeysRows(t *testing.T) {
+	soak.Slow(t)
 	w := sqltest.New(t, 1)
 	tab := table(104)
 	w.Do(func(task env.Task, _ env.Env, db *kv.DB) error {

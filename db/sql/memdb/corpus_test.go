@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/suites"
 )
 
@@ -175,6 +176,7 @@ func postgresFails(t *testing.T, root string) map[string]bool {
 
 // TestCorpus runs the public tests and compares the results.
 func TestCorpus(t *testing.T) {
+	soak.Slow(t)
 	root := suites.Path(t, "sql/sqllogictest")
 	var files []string
 	_ = filepath.WalkDir(root, func(p string, d os.DirEntry, err error) error {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"simulacrum/db/sql/memdb"
+	"simulacrum/internal/soak"
 )
 
 var trees = flag.Int("trees", 400, "how many random trees of joins")
@@ -53,6 +54,7 @@ func joinTree(r *rand.Rand, next *int, n int) (string, []string) {
 
 // TestJoinOrders compares trees of joins as they are written with the orders that other costs make cheapest.
 func TestJoinOrders(t *testing.T) {
+	soak.Slow(t)
 	db := client{memdb.New()}
 	r := rand.New(rand.NewPCG(*first, 3))
 	ask := func(sql string) []string {

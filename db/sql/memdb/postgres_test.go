@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/memdb"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/workloads/queries"
 )
 
@@ -21,6 +22,7 @@ const asked, every = 60, 4
 // TestRandomQueriesAsPostgreSQL asks a real PostgreSQL the same random queries, in the dialect that both have in common. What only
 // one of them refuses is a difference, too.
 func TestRandomQueriesAsPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	server := postgres.Start(t)
 	compared, refused := 0, map[sqlstate.Code]int{}
 	for seed := *first; seed < *first+uint64(*schemas); seed += every {

@@ -62,6 +62,7 @@ func (c client) Exec(sql string) (queries.Answer, error) {
 
 // TestRandomQueries asks random queries in several ways that must agree.
 func TestRandomQueries(t *testing.T) {
+	soak.Slow(t)
 	total := 0
 	for seed := *first; seed < *first+uint64(*schemas); seed++ {
 		f, n, err := queries.Run(client{memdb.New()}, queries.Options{Seed: seed, Queries: 60, Rules: search.AllRules(), Only: *oracle})

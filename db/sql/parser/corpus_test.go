@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/soak"
 	"simulacrum/internal/suites"
 )
 
@@ -97,6 +98,7 @@ func postgresFails(t *testing.T) map[string]bool {
 
 // TestCorpus parses what the public tests consist of. What they expect to succeed must parse, or be refused by name (0A000).
 func TestCorpus(t *testing.T) {
+	soak.Slow(t)
 	known := postgresFails(t)
 	for _, dir := range []string{"logictest", "sqllogictest"} {
 		parsed, refused, failed := 0, 0, 0

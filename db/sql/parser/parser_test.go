@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/internal/soak"
 )
 
 // TestErrors checks wording, code and position against what PostgreSQL 15 answers.
@@ -46,6 +47,7 @@ func TestErrors(t *testing.T) {
 
 // TestLimits checks that input beyond the limits is refused, and that input just below them is not.
 func TestLimits(t *testing.T) {
+	soak.Slow(t)
 	repeat := func(before, middle, after string, n int) string {
 		return "SELECT " + strings.Repeat(before, n) + middle + strings.Repeat(after, n)
 	}

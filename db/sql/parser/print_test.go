@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
+	"simulacrum/internal/soak"
 )
 
 // forget removes from a tree what printing may change: positions, and the text of a view as written.
@@ -69,6 +70,7 @@ func checkPrinted(t testing.TB, sql string) {
 }
 
 func TestPrintedCorpus(t *testing.T) {
+	soak.Slow(t)
 	for _, dir := range []string{"logictest", "sqllogictest"} {
 		for i, r := range records(t, dir) {
 			if dir == "sqllogictest" && i%50 != 0 { // all of them look alike

@@ -20,6 +20,7 @@ import (
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/pgwire"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -253,6 +254,7 @@ func message(t *testing.T, line string) pgproto3.FrontendMessage {
 // TestDialoguesOnPostgres sends the recorded dialogue to PostgreSQL and compares the types of the
 // messages, error codes, command tags and transaction statuses.
 func TestDialoguesOnPostgres(t *testing.T) {
+	soak.Slow(t)
 	c, err := net.Dial("unix", filepath.Join(postgres.Start(t).Dir(), ".s.PGSQL.5432"))
 	if err != nil {
 		t.Fatal(err)

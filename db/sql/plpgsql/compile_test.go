@@ -7,6 +7,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
+	"simulacrum/internal/soak"
 )
 
 // testCatalog has the built-in types and one table, t (a int8).
@@ -80,6 +81,7 @@ func TestCompileDamagedBodies(t *testing.T) {
 }
 
 func TestMaxNesting(t *testing.T) {
+	soak.Slow(t)
 	nested := func(n int) string { return strings.Repeat("BEGIN ", n) + strings.Repeat("END; ", n) }
 	if err := compileBody(KindInline, nested(MaxNesting)); err != nil {
 		t.Error(err)

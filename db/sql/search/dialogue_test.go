@@ -13,6 +13,7 @@ import (
 	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
+	"simulacrum/internal/soak"
 
 	"github.com/cockroachdb/datadriven"
 )
@@ -170,6 +171,7 @@ func dialogues(t *testing.T) []string {
 
 // TestOrderOfRulesDoesNotMatter tries the normalization rules in random orders and wants the same normal forms.
 func TestOrderOfRulesDoesNotMatter(t *testing.T) {
+	soak.Slow(t)
 	for seed := range uint64(6) {
 		datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
 			s, r := newSession(), newSession()

@@ -11,12 +11,14 @@ import (
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 )
 
 // What PostgreSQL accepts as text it sends in the binary format that we write, and that we read back.
 func TestBinaryLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, postgres.Start(t).ConnString())
 	if err != nil {
@@ -85,6 +87,7 @@ func FuzzDecoders(f *testing.F) {
 
 // The same with texts that are nearly right.
 func TestDecodersWithDamage(t *testing.T) {
+	soak.Slow(t)
 	rng := rand.New(rand.NewPCG(3, 4))
 	for range 30000 {
 		in := inputs[rng.IntN(len(inputs))]

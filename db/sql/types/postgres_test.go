@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -57,6 +58,7 @@ var inputs = []struct {
 
 // Every text is read and written, or refused with the same code, as PostgreSQL does it.
 func TestTextLikePostgres(t *testing.T) {
+	soak.Slow(t)
 	ctx := context.Background()
 	conn, err := pgx.Connect(ctx, postgres.Start(t).ConnString())
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/sim/env"
 )
 
@@ -92,6 +93,7 @@ var queries = regexp.MustCompile(`(?s)\*+ QUERY \*+\n(.*?)\n\*+`)
 
 // TestPsql takes the queries behind psql's commands from psql itself, and runs them here. Those about one relation name it by its OID.
 func TestPsql(t *testing.T) {
+	soak.Slow(t)
 	psql := postgres.Psql(t)
 	server := postgres.Start(t)
 	real, err := server.Connect("postgres", "root")

@@ -25,6 +25,7 @@ var (
 // output. A second session is another psql, which finds the database in $URL. A soak run checks the
 // expectations on PostgreSQL.
 func TestApplications(t *testing.T) {
+	soak.Slow(t)
 	files, _ := filepath.Glob("testdata/*.sql")
 	if len(files) == 0 {
 		t.Fatal("testdata has no scripts")

@@ -113,6 +113,7 @@ func nodesFor(seed uint64) int {
 }
 
 func TestInterleavings(t *testing.T) {
+	soak.Slow(t)
 	allowed := strings.Split(*kinds, ",")
 	for _, kind := range allowed {
 		if !slices.Contains(statementKinds, kind) {
@@ -163,6 +164,7 @@ func countOutcomes(counts map[string]int, run transcript) {
 // TestHermitage runs the cases at READ COMMITTED and REPEATABLE READ. A line has statements and a
 // comment that names their session.
 func TestHermitage(t *testing.T) {
+	soak.Slow(t)
 	text, err := os.ReadFile(suites.Path(t, "isolation/hermitage-postgres.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -74,6 +74,7 @@ var partitionExpression = regexp.MustCompile(`\(\w+ WITH OPTIONS GENERATED ALWAY
 
 // TestSpecs compares the output of each permutation.
 func TestSpecs(t *testing.T) {
+	soak.Slow(t)
 	dir := *specs
 	if dir == "" {
 		dir = suites.Path(t, "isolation")
@@ -152,6 +153,7 @@ permutation add split end
 permutation narrow direct end`
 
 func TestLocksInPartitions(t *testing.T) {
+	soak.Slow(t)
 	verdicts := map[string]int{}
 	if compareSpec(t, postgres.Start(t), partitionsSpec, verdicts); verdicts[agree] != 6 {
 		t.Error(verdicts)

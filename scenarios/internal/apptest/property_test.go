@@ -90,6 +90,7 @@ func checkApplication(t *rapid.T, from source) {
 // A correct application is ok whatever supported SQL it uses, and its twin with a false invariant
 // is a violation.
 func TestGeneratedApplications(t *testing.T) {
+	soak.Slow(t)
 	files, err := readTestFiles()
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found %d SQL tests: %v", len(files), err)

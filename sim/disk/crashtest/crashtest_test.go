@@ -12,6 +12,7 @@ import (
 	"github.com/cockroachdb/pebble/v2"
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/disk/crashtest"
 )
@@ -143,6 +144,7 @@ func verifyPebble(image *crashtest.Image) error {
 // It also needs an ordered file system: it creates the marker that names a new manifest without
 // syncing the directory first, so the marker can survive alone.
 func TestPebble(t *testing.T) {
+	soak.Slow(t)
 	for _, c := range []struct {
 		sync, ordered bool
 		want          string

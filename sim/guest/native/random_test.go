@@ -8,6 +8,8 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 var programs = flag.Uint64("programs", 300, "how many random programs TestRandomPrograms runs")
@@ -207,6 +209,7 @@ func randomProgram(seed uint64) []byte {
 
 // Random programs do what they do in the oracle. For more: go test ./sim/guest/native -run Random -programs 100000
 func TestRandomPrograms(t *testing.T) {
+	soak.Slow(t)
 	for seed := range *programs {
 		if o := agree(t, fmt.Sprint("seed ", seed), randomProgram(seed)); o.trap != nil {
 			t.Fatalf("seed %d: %v", seed, o.trap)

@@ -4,11 +4,13 @@ import (
 	"slices"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
 
 // The compiled file lists the Always, Sometimes and Reachable assertions of the program's own module.
 func TestAssertionsAreListed(t *testing.T) {
+	soak.Slow(t)
 	const sdk = "github.com/antithesishq/antithesis-sdk-go"
 	publish(t, map[string]files{sdk: {
 		"go.mod": goMod(sdk, ""),

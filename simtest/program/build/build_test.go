@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/soak"
 	"simulacrum/sim/guest/overlay"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
@@ -126,6 +127,7 @@ func has(t *testing.T, what, text string, parts ...string) {
 // A program of another module is built with that module's replacements. Its libraries get their files for Linux: one that has no others, one
 // that it imports only there, one that lacks a name elsewhere, and one whose files for WASI are known to do nothing.
 func TestLibraries(t *testing.T) {
+	soak.Slow(t)
 	publish(t, map[string]files{
 		"example.test/server": {
 			"go.mod": goMod("example.test/server", "require (\nexample.test/lib v1.0.0\ngithub.com/gofrs/flock v1.0.0\n)\nreplace example.test/lib => example.test/fork v1.0.0\n"),
@@ -166,6 +168,7 @@ func lock() string { syscall.Flock(3, syscall.LOCK_EX); return size.Name }`,
 
 // Package unix gets the simulator's file, also in a version that asks for an old Go. Its other functions for Linux report a limit.
 func TestUnix(t *testing.T) {
+	soak.Slow(t)
 	publish(t, map[string]files{"golang.org/x/sys": {
 		"go.mod":             "module golang.org/x/sys\n\ngo 1.17\n",
 		"unix/doc.go":        "package unix",
@@ -181,6 +184,7 @@ func TestUnix(t *testing.T) {
 
 // The user's own packages are adapted too, in a module and in a workspace, and nothing is written there.
 func TestOwnFilesStay(t *testing.T) {
+	soak.Slow(t)
 	publish(t, nil)
 	module := files{
 		"app/go.mod":         goMod("example.test/app", "require example.test/lib v0.0.0\nreplace example.test/lib => ../lib\n"),
@@ -203,6 +207,7 @@ func TestOwnFilesStay(t *testing.T) {
 
 // Each error names what is in the way.
 func TestErrors(t *testing.T) {
+	soak.Slow(t)
 	publish(t, nil)
 	dir := files{
 		"go.mod":             goMod("example.test/app", ""),

@@ -5,10 +5,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // The cached binary is reused while it is current, and never stands in for changed or deleted tests.
 func TestCachedBinary(t *testing.T) {
+	soak.Slow(t)
 	publish(t, nil)
 	dir := files{"go.mod": goMod("example.test/app", ""), "a.go": "package a", "a_test.go": "package a"}.write(t, t.TempDir())
 	p := Program{Dir: dir, Package: ".", Output: filepath.Join(dir, "out")}

@@ -5,11 +5,14 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"simulacrum/internal/soak"
 )
 
 // A module that is copied to be patched keeps its tests, their data and its GODEBUG defaults. Tests
 // that cannot be compiled are an error, and not "no test files".
 func TestNoTestIsDroppedSilently(t *testing.T) {
+	soak.Slow(t)
 	publish(t, map[string]files{"github.com/gofrs/flock": {
 		"go.mod":                "module github.com/gofrs/flock\ngo 1.22\n",
 		"flock_linux.go":        "package flock",

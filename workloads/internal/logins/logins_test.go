@@ -13,11 +13,13 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/workloads/internal/wire"
 )
 
 // TestModelOnPostgres checks the model and the client: PostgreSQL gives the predicted outcomes.
 func TestModelOnPostgres(t *testing.T) {
+	soak.Slow(t)
 	server := postgres.Start(t)
 	root, err := server.Connect("postgres", "root")
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/sqlmodel"
 )
@@ -23,6 +24,7 @@ var (
 var postgresLimits = regexp.MustCompile(`^(FULL JOIN is only supported|could not implement|cannot drop (index|desired)|could not find cast)`)
 
 func TestModelAgreesWithPostgreSQL(t *testing.T) {
+	soak.Slow(t)
 	server := postgres.Start(t)
 	conn, err := server.Connect("postgres", "root")
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster"
 	"simulacrum/internal/node"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/runner"
 	"simulacrum/sim"
@@ -87,6 +88,7 @@ func state(pid int) string {
 }
 
 func TestFaultsReachTheProcesses(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	r := startRun(t)
 	r.await("a write", func() bool { return r.wroteSince(0) })
@@ -126,6 +128,7 @@ func TestFaultsReachTheProcesses(t *testing.T) {
 
 // The test runs itself in a child process, which kills itself while one of its nodes is stopped.
 func TestNothingOutlivesAKilledCommand(t *testing.T) {
+	soak.Slow(t)
 	t.Parallel()
 	const variable = "REALRUN_TEST_VICTIM"
 	if os.Getenv(variable) != "" {

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/internal/fuzztest"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 )
 
 // The test vector of RFC 7677, section 3.
@@ -40,6 +41,7 @@ func FuzzExchange(f *testing.F) {
 }
 
 func TestVerifiersMatchPostgres(t *testing.T) {
+	soak.Slow(t)
 	c, err := postgres.Start(t).Connect("postgres", "root")
 	if err != nil {
 		t.Fatal(err)
