@@ -48,7 +48,7 @@ func (r *scriptReference) runUntil(done func() bool) error {
 	for limit := r.sim.Now().Add(referenceLimit); !done(); {
 		stepped := r.sim.Step()
 		if found := r.sim.Findings(); len(found) > 0 {
-			return fmt.Errorf("the reference cluster has failed: %s", found[0])
+			return fmt.Errorf("the reference cluster has failed: %s", &found[0])
 		}
 		if !stepped || r.sim.Halted() || r.sim.Now() > limit {
 			return errors.New("the reference cluster does not answer")
