@@ -9,6 +9,7 @@ import (
 	"go/token"
 	"go/types"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -49,39 +50,63 @@ func newTypeChecker(root, command string) (*typeChecker, error) {
 	return c, nil
 }
 
-// check returns the first error in the packages of the replaced files. It does not check their
-// importers, since a patch changes what functions do and not their signatures.
+// check returns the first error in the packages of the replaced files, and in those through which
+// one of them imports another. It does not check other importers, since a patch may add declarations
+// but does not change signatures.
 func (c *typeChecker) check(replace map[string]string) error {
-	var folders []string
-	for original := range replace {
+	var patched []*packages.Package
+	for _, original := range slices.Sorted(maps.Keys(replace)) {
 		p := c.byFolder[filepath.Dir(original)]
 		if p == nil || !slices.Contains(p.GoFiles, original) {
 			return fmt.Errorf("the change in %s is not in the command", original)
 		}
-		folders = append(folders, p.Dir)
+		patched = append(patched, p)
 	}
-	slices.Sort(folders)
-	for _, folder := range slices.Compact(folders) {
-		if err := c.checkPackage(c.byFolder[folder], replace); err != nil {
+	imports := patchedImporter{unpatched: c.importer, checked: map[string]*types.Package{}}
+	for p := range packages.Postorder(patched) {
+		stale := slices.Contains(patched, p)
+		for path := range p.Imports {
+			stale = stale || imports.checked[path] != nil
+		}
+		if !stale {
+			continue
+		}
+		checked, err := c.checkPackage(p, replace, imports)
+		if err != nil {
 			return fmt.Errorf("does not build:\n%w", err)
 		}
+		imports.checked[p.PkgPath] = checked
 	}
 	return nil
 }
 
-func (c *typeChecker) checkPackage(p *packages.Package, replace map[string]string) error {
+// checkPackage type-checks the source of p with the replaced files.
+func (c *typeChecker) checkPackage(p *packages.Package, replace map[string]string, imports types.Importer) (*types.Package, error) {
 	var files []*ast.File
 	for _, name := range p.GoFiles {
 		text, err := os.ReadFile(cmp.Or(replace[name], name))
 		if err != nil {
-			return err
+			return nil, err
 		}
 		file, err := goparser.ParseFile(c.fset, name, text, goparser.SkipObjectResolution)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		files = append(files, file)
 	}
-	_, err := (&types.Config{Importer: c.importer}).Check(p.PkgPath, c.fset, files, nil)
-	return err
+	return (&types.Config{Importer: imports}).Check(p.PkgPath, c.fset, files, nil)
+}
+
+// patchedImporter prefers the packages that were checked with a patch to their export data.
+type patchedImporter struct {
+	unpatched types.Importer
+	checked   map[string]*types.Package
+}
+
+// Import implements types.Importer.
+func (i patchedImporter) Import(path string) (*types.Package, error) {
+	if p := i.checked[path]; p != nil {
+		return p, nil
+	}
+	return i.unpatched.Import(path)
 }
