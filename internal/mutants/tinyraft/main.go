@@ -106,9 +106,16 @@ func (s *session) call(t env.Task, kind int) error {
 	return nil
 }
 
+// work reads and writes at random. It reads its first acknowledged write back, so that a run with
+// few successful requests still has something to check.
 func (s *session) work(t env.Task) error {
+	readBack := false
 	for !s.Done() {
-		s.call(t, []int{msgRead, msgWrite}[s.rng.IntN(2)])
+		kind := []int{msgRead, msgWrite}[s.rng.IntN(2)]
+		err := s.call(t, kind)
+		if err == nil && kind == msgWrite && !readBack {
+			readBack = s.call(t, msgRead) == nil
+		}
 		t.Sleep(time.Duration(s.rng.Int64N(int64(s.timing.think))))
 	}
 	return nil
