@@ -123,7 +123,7 @@ func recordScripts(o *harness.Outcome, w *pgbench.Workload) {
 		e := runs.Met(text)
 		if !done {
 			e = runs.Unmet("it never ran to its end", "correct its errors, or let the run last longer")
-			e.Check = "vacuity" // which gives the reason
+			e.Check = "vacuity" // that check reports the reason
 		}
 		o.Record(ob, e)
 	}

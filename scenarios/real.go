@@ -82,7 +82,7 @@ func (s *Scenario) removeSimulatedKeys() (names []string) {
 	resetKey(&names, "[disk]", &s.Disk, Default().Disk)
 	resetKey(&names, "epoch", &s.Epoch, 0)
 	if s.Hardware != nil {
-		// Experiments set sync to what they have measured on this machine's disk.
+		// Experiments set sync to the measured latency of this machine's disk.
 		resetKey(&names, "[hardware] other than shared and sync", &s.Hardware, &spec.Hardware{Shared: s.Hardware.Shared, Sync: s.Hardware.Sync})
 	}
 	s.Topology.Regions = slices.Clone(s.Topology.Regions)

@@ -10,7 +10,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// Coverage tells whether a run could have broken an invariant.
+// Coverage records whether a run could have broken an invariant.
 type Coverage struct {
 	// ReadsData is set if the query has read a table, a sequence or a view of the catalog.
 	ReadsData bool

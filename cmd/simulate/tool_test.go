@@ -225,7 +225,7 @@ func TestToolIgnoresNoFlag(t *testing.T) {
 			flags = other.words()
 		}
 		if schedulingHelp.MatchString(f.doc) || f.name == "-real" && !soak.Enabled() {
-			t.Skip()
+			t.Skip("rapid draws another case: scheduling flags change no result, and -real needs a soak run")
 		}
 		if after := outputOf(t, m, slices.Concat(flags, f.words())); after != "" && after == outputOf(t, m, flags) {
 			t.Fatalf("%s changes nothing in simulate %q %q, and the output does not say why", f.name, m.command, flags)

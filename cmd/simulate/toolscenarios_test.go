@@ -198,7 +198,7 @@ func (m *scenarioMaker) drawScenario(t *rapid.T, workload string) tomlTable {
 	return file
 }
 
-// drawChange gives a key of a valid file another value, which need not be valid.
+// drawChange sets a key of a valid file to another value, which need not be valid.
 func (m *scenarioMaker) drawChange(t *rapid.T, file tomlTable) (spec.Key, tomlTable) {
 	keys, err := m.keys(file)
 	if err != nil {

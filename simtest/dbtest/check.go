@@ -170,7 +170,7 @@ func (s *suite) checkCase(t *rapid.T, property func(*rapid.T, *Cluster)) {
 		s.failed, s.failure = x, err.Error()
 		t.Fatalf("dbtest: %v", err)
 	}
-	// rapid tells failures apart by their stacks, so each kind has a call of its own.
+	// rapid distinguishes failures by their stacks, so each kind has a call of its own.
 	switch {
 	case x.driver.stuck != nil:
 		fail(x.driver.stuck)

@@ -15,7 +15,7 @@ import (
 // tag "effect" gives the reason: see Key.Condition.
 type Scenario struct {
 	Name string `toml:"name" effect:"label"`         // lower-case letters, digits and dashes
-	Doc  string `toml:"doc" effect:"label"`          // what it tests, in a sentence or two
+	Doc  string `toml:"doc" effect:"label"`          // its purpose, in a sentence or two
 	Seed uint64 `toml:"seed,omitzero" effect:"draw"` // of a recorded run
 
 	Duration Duration `toml:"duration"`              // how long clients work

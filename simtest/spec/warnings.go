@@ -28,7 +28,7 @@ func (s *Scenario) WarnOfZero(given Given, value int64, key ...string) {
 	}
 }
 
-// WarnOfUnusedFields gives a valid scenario that was built or edited in Go the warnings of a file.
+// WarnOfUnusedFields adds the parser's warnings to a valid scenario that was built or edited in Go.
 func (s *Scenario) WarnOfUnusedFields() {
 	if d := SectionOf[Defaulter](s); d != nil {
 		// A zero field cannot be distinguished from an omitted one.

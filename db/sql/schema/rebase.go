@@ -264,7 +264,7 @@ func invalidates(c *Catalog, before, after, user *records.Object) bool {
 	if mentions(reflect.ValueOf(user), before.Header().ID) {
 		return true
 	}
-	// The texts name the object as it was before the transaction's changes.
+	// The texts use the object's name in the transaction's initial snapshot.
 	base := *c
 	base.view.Snapshot = c.opened
 	return user.Name().Database == before.Name().Database && slices.ContainsFunc(sqltext.OfObject(user), func(text *string) bool {

@@ -16,7 +16,7 @@ import (
 	"simulacrum/workloads/pgbench"
 )
 
-// rehearsal is a scratch cluster that finds out which statements are supported, and what they do.
+// rehearsal is a scratch cluster that determines the supported statements and their effects.
 type rehearsal struct {
 	t          *rapid.T
 	scenario   *scenarios.Scenario

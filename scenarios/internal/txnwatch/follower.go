@@ -194,7 +194,7 @@ func (f *Follower) StartCommit(t env.Task) error {
 	return nil
 }
 
-// BeginRequest tells the search for races that the following statements form one request.
+// BeginRequest notifies the race search that the following statements form one request.
 func (f *Follower) BeginRequest(client string) {
 	f.TrackRaces()
 	if f.tracked() {

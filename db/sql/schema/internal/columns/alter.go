@@ -206,7 +206,7 @@ func Rename(e *ddl.Statement, t *catalog.Table, r *tree.Rename) error {
 	}
 	c.Name = r.To
 	if t.View != nil {
-		// The view's query no longer gives the names of its columns.
+		// The view's column names override those of its query.
 		t.View.NamesColumns = true
 	}
 	for _, s := range sqltext.OfPartitioning(t, "") {

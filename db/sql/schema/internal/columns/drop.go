@@ -18,7 +18,7 @@ import (
 	"simulacrum/db/sql/types"
 )
 
-// dropColumnLater starts a job that drops a column. Clients no longer see it, but nodes with the
+// dropColumnLater starts a job that drops a column. It is hidden from clients, but nodes with the
 // older descriptor must still find a value in each row, and its indexes complete. Writers therefore
 // store its default or a placeholder. Its constraints are dropped at once.
 func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
@@ -48,7 +48,7 @@ func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) er
 		// New rows get NULL, which never conflicts in the unique index.
 		col.Default = ""
 	case col.NotNull && col.Default == "":
-		// Clients can no longer supply a value, but older nodes still expect one.
+		// Clients cannot supply a value, but older nodes still expect one.
 		col.Default = placeholder(col.Type)
 		if col.Default == "" {
 			return ddl.ErrWhole

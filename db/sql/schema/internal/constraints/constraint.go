@@ -15,7 +15,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// Add adds a constraint other than a primary key. With rows it also holds for those that are there.
+// Add adds a constraint other than a primary key. If rows is set, existing rows must satisfy it.
 func Add(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, rows bool) error {
 	if e.Job != nil && d.NotValid {
 		return ddl.ErrWhole

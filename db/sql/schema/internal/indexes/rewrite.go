@@ -26,8 +26,8 @@ func Truncate(e *ddl.Statement, t *catalog.Table) {
 	}
 }
 
-// Rewrite copies all rows into new indexes. The statement still sees the table as it was before t was changed; values are
-// expressions over that, for columns that it lacks or has otherwise.
+// Rewrite copies all rows into new indexes. The statement reads the table through its old descriptor.
+// values holds expressions over the old columns, for the columns that t adds or changes.
 func Rewrite(e *ddl.Statement, t *catalog.Table, values map[catalog.ColumnID]string) error {
 	if err := tabledesc.CheckNoColumnJob(t); err != nil {
 		return err

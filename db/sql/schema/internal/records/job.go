@@ -142,7 +142,7 @@ func BeatKey(id int64) keys.Key {
 	return k
 }
 
-// Heartbeat says until when the holder of a job is taken to be alive.
+// Heartbeat records the time until which a job's holder is considered alive.
 type Heartbeat struct {
 	ID      int64
 	Holder  string

@@ -91,7 +91,7 @@ func IDText(id catalog.ID) []byte {
 	return b
 }
 
-// TurnKey is written first by changes of the schema that have had to begin anew.
+// TurnKey is the first key that a retried schema change writes.
 var TurnKey = SystemKey(VersionTable, "turn")
 
 // SequenceKey holds the last value that a sequence gave, or the one before its first, as kv.Increment counts.

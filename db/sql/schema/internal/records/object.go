@@ -34,7 +34,7 @@ func systemDatabase() *catalog.Database {
 	return &catalog.Database{Header: catalog.Header{ID: SystemDB, Version: 1, Name: System, Owner: "node"}}
 }
 
-// Name is what is unique: a database has neither parent, a schema has no schema.
+// Name uniquely identifies an object. A database has no parents, and a schema has only a database.
 type Name struct {
 	Database, Schema catalog.ID
 	Name             string

@@ -15,7 +15,7 @@ import (
 	"simulacrum/sim/env"
 )
 
-// Snapshot is all descriptors of one version. It is immutable, but for what is computed of it when it is first needed.
+// Snapshot holds all descriptors of one version. It is immutable, except for lazily computed fields.
 type Snapshot struct {
 	Version int64
 	At      hlc.Timestamp // of the commit that made the version; zero: this transaction makes it
