@@ -52,7 +52,8 @@ func TestShortfall(t *testing.T) {
 		{"at T+1s replace-node n2 drawn", "missed n2: r1 needs it", true, false},
 		{"at T+1s disk-lost-write n1,n2 rate=1% spare=quorum", "missed n2: r1 needs it", true, false},
 		{"at T+1s crash n1,n10 for 1s", "missed n10", true, false},
-		{"at T+1s crash n2 for 2s\nat T+2s crash n1,n2 for 1s times=2 every=5s", "repetition 1, it missed n2", true, true},
+		{plan: "at T+1s crash n2 for 2s\nat T+2s crash n1,n2 for 5s"}, // n2 stays down
+		{"at T+1s crash n2 for 2s\nat T+2s crash n2 for 1s times=2 every=5s", "repetition 1, it missed n2", true, true},
 		{"at T+1s crash n2 for 9s\nat T+2s slow-cpu n1,n2 for 1s factor=2", "missed n2", true, false},
 		{"at T+1s clock-freeze n2 for 9s\nat T+2s clock-drift n2 for 1s ppm=5", "stronger fault", true, false},
 		{"at T+1s split r1,r2", "missed r2", true, false},

@@ -70,16 +70,25 @@ func slowdown(limit int64) *cost {
 	return &cost{disables: func(x *force) bool { return x.Factor >= limit }}
 }
 
-// stopEach returns the effect of a fault that ends each victim with a method of the target.
+// stopEach returns the effect of a fault that ends each victim with a method of the target. A member
+// that is already down stays down with the others, so the outage of a place still happens as written.
 func stopEach(stop func(Target, string) bool) applyFunc {
 	return func(r *Runner, x *running, o *occurrence) {
 		r.takeDown(x, o, "already down", func(names []string) []string {
-			return succeeded(names, func(name string) bool {
+			stopped := succeeded(names, func(name string) bool {
 				alive := r.t.Alive(name)
-				stopped := stop(r.t, name) && alive
-				o.recordAction(name, stopped, "it was already down")
-				return stopped
+				return stop(r.t, name) && alive
 			})
+			for _, name := range names {
+				e := r.endpoint(name)
+				ended := slices.Contains(stopped, name)
+				if !ended && len(stopped) > 0 && !e.spare && !e.gone && !r.t.Alive(name) {
+					o.record(evidence{item: name, standing: true})
+					continue
+				}
+				o.recordAction(name, ended, "it was already down")
+			}
+			return stopped
 		})
 	}
 }
