@@ -190,3 +190,15 @@ func TestLockedTable(t *testing.T) {
 		t.Errorf("want a violation and a pass, got\n%s\n%s", got[0], got[1])
 	}
 }
+
+func TestTransactionIDs(t *testing.T) {
+	const insert = "INSERT INTO outbox VALUES (txid_current())"
+	r := session(t, "CREATE TABLE outbox (xid bigint PRIMARY KEY)", insert, insert, insert)
+	got := r.Check([]always.Invariant{
+		{Query: "SELECT xid < txid_current() AND txid_status(xid) = 'committed' FROM outbox"},
+		{Query: "SELECT xid > txid_current() FROM outbox"},
+	})
+	if got[0].Err != nil || got[0].Broken != nil || got[0].Changed == 0 || got[1].Broken == nil {
+		t.Errorf("want a pass and a violation, got\n%s\n%s", got[0], got[1])
+	}
+}

@@ -38,6 +38,7 @@ func newStore(r *Record) *store {
 // apply moves on to the next commit.
 func (s *store) apply(c *Commit) {
 	s.at, s.old = c.Timestamp, s.old[:0]
+	delete(s.locks, string(lastIDKey)) // a query's next ID must follow those of the application
 	s.event = max(s.event, c.lastEvent)
 	for _, w := range c.writes {
 		row := kv.KeyValue{Key: w.key, Value: w.value, Timestamp: c.Timestamp}
@@ -99,16 +100,27 @@ func (s *store) Send(_ env.Task, ba *kv.BatchRequest) *kv.BatchResponse {
 // lockPrefix is the prefix of the records of table locks and advisory locks.
 var lockPrefix = keys.IndexPrefix(0, 3)
 
-// serveLock answers a request for a lock record, and returns nil for any other request. A query
-// must lock a table that the application has ever locked. It uses records of its own, since it would
-// wait forever for a holder in the past.
+// lastIDKey holds the highest transaction ID.
+var lastIDKey = keys.IndexPrefix(0, 10)
+
+// sessionPrefixes are those of the records that even a reading session writes: its locks, the
+// marker of its transaction ID, and the last ID.
+var sessionPrefixes = []keys.Key{lockPrefix, keys.IndexPrefix(0, 9), lastIDKey}
+
+// serveLock answers a request for a record of a lock or transaction ID, and returns nil for any other
+// request. A query must lock a table that the application has ever locked. It uses records of its
+// own, since it would wait forever for a holder in the past.
 func (s *store) serveLock(request kv.Request) kv.Response {
-	if !bytes.HasPrefix(request.Span().Key, lockPrefix) {
+	key := request.Span().Key
+	if !slices.ContainsFunc(sessionPrefixes, func(prefix keys.Key) bool { return bytes.HasPrefix(key, prefix) }) {
 		return nil
 	}
 	switch r := request.(type) {
 	case *kv.GetRequest:
 		value, exists := s.locks[string(r.Key)]
+		if !exists && !bytes.HasPrefix(key, lockPrefix) {
+			return nil // txid_status reads the application's markers
+		}
 		return &kv.GetResponse{Value: value, Exists: exists}
 	case *kv.PutRequest:
 		s.locks[string(r.Key)] = slices.Clone(r.Value)
