@@ -24,28 +24,40 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// TestBugsAreFound checks that TestShop finds each planted bug. A soak run also checks the shrinking.
+// TestBugsAreFound checks that TestShop finds each planted bug. A soak run tries ten seeds, of which
+// nine must also shrink well: some failures need a second fault that moves a lease.
 func TestBugsAreFound(t *testing.T) {
 	soak.Slow(t)
 	for _, b := range bugs {
-		for seed := 1; seed <= soak.Size(1, 10); seed++ {
-			t.Run(fmt.Sprint(b, "/", seed), func(t *testing.T) {
-				// rapid derives the seeds of its cases by small additions, so these must be far apart.
-				cmd := exec.Command(os.Args[0], "-test.run=^TestShop$", "-bug="+string(b), fmt.Sprint("-rapid.seed=", seed*1_000_000),
-					"-rapid.nofailfile", "-rapid.shrinktime="+soak.Size("0s", "25s"))
-				cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
-				output, _ := cmd.CombinedOutput() // it must fail
-				out := string(output)
-				if !strings.Contains(out, "[rapid] failed after") || !strings.Contains(out, "the shop has") || !strings.Contains(out, "simulate view") {
-					t.Fatalf("the bug was not found:\n%s", out)
-				}
+		t.Run(string(b), func(t *testing.T) {
+			var large []string
+			for seed := *firstSeed; seed < *firstSeed+soak.Size(1, 10); seed++ {
+				out, used := findBug(t, b, seed)
 				steps, faults := strings.Count(out, "draw action"), strings.Count(out, "draw fault")
-				used := cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-				t.Logf("%d steps and %d faults, in %v of processor time", steps, faults, used.Round(100*time.Millisecond))
-				if soak.Enabled() && (steps > 5 || faults > 1) {
-					t.Errorf("want at most 5 steps and 1 fault:\n%s", out)
+				t.Logf("seed %d: %d steps and %d faults, in %v of processor time", seed, steps, faults, used.Round(100*time.Millisecond))
+				if steps > 5 || faults > 1 {
+					large = append(large, out)
 				}
-			})
-		}
+			}
+			if len(large) > 1 {
+				t.Errorf("want at most 5 steps and 1 fault:\n%s", strings.Join(large, "\n"))
+			}
+		})
 	}
+}
+
+var firstSeed = flag.Int("first-seed", 1, "the first seed of TestBugsAreFound")
+
+// findBug runs TestShop with a bug in another process, and returns its output and processor time.
+func findBug(t *testing.T, b Bug, seed int) (string, time.Duration) {
+	// rapid derives the seeds of its cases by small additions, so these must be far apart.
+	cmd := exec.Command(os.Args[0], "-test.run=^TestShop$", "-bug="+string(b), fmt.Sprint("-rapid.seed=", seed*1_000_000),
+		"-rapid.nofailfile", "-rapid.shrinktime="+soak.Size("0s", "25s"))
+	cmd.Env = append(os.Environ(), "TMPDIR="+t.TempDir())
+	output, _ := cmd.CombinedOutput() // it must fail
+	out := string(output)
+	if !strings.Contains(out, "[rapid] failed after") || !strings.Contains(out, "the shop has") || !strings.Contains(out, "simulate view") {
+		t.Fatalf("seed %d: the bug was not found:\n%s", seed, out)
+	}
+	return out, cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
 }

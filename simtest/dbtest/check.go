@@ -59,6 +59,8 @@ type suite struct {
 	states   map[string]initialState // by topology
 	cache    *stepper.Cache          // nil until rapid shrinks
 	coverage coverage
+	drawn    string              // the drawn configuration of the last case
+	resolved *scenarios.Resolved // its scenario
 
 	err          error // a failure that rapid does not report
 	skipped      bool
@@ -115,11 +117,15 @@ func (s *suite) prepare(cfg Config) (*testCase, error) {
 	if state.err != nil {
 		return nil, state.err
 	}
-	r, err := cfg.resolve(uint64(cfg.Seed), state.epoch)
-	if err != nil {
-		return nil, err
+	// Most cases of shrinking keep the drawn configuration, and cost less than resolving it again.
+	if drawn := fmt.Sprint(cfg.Seed, cfg.Topology, cfg.Knobs); drawn != s.drawn {
+		r, err := cfg.resolve(uint64(cfg.Seed), state.epoch)
+		if err != nil {
+			return nil, err
+		}
+		s.drawn, s.resolved = drawn, r
 	}
-	s.current = newCase(s.monitor, cfg, r, scenarios.Options{Snapshot: state.snapshot}, s.cache)
+	s.current = newCase(s.monitor, cfg, s.resolved, scenarios.Options{Snapshot: state.snapshot}, s.cache)
 	return s.current, nil
 }
 

@@ -61,15 +61,28 @@ func (c *Cluster) Concurrently(t rapid.TB, calls ...func()) {
 	}
 }
 
-// orders returns a generator of sequences of the numbers from 1 to calls.
+// orders returns a generator of sequences of the numbers from 1 to calls. The turns are the digits of
+// one number for every two calls. With a draw for each turn, rapid would run a long case once for each
+// of them before it tries to remove the next step.
 func orders(calls int) *rapid.Generator[[]int] {
-	return rapid.Map(rapid.SliceOf(rapid.IntRange(0, calls*maxTurn-1)), func(turns []int) []int {
+	return rapid.Custom(func(t *rapid.T) []int {
 		order := []int{}
-		for _, turn := range turns {
-			order = append(order, slices.Repeat([]int{turn%calls + 1}, turn/calls+1)...)
+		for range calls / 2 {
+			order = appendTurns(order, rapid.Uint64().Draw(t, "turns"), calls)
 		}
 		return order
 	})
+}
+
+// appendTurns decodes a number whose digits each stand for a call and a count of its statements. The
+// digits start at 1, so that each sequence of turns has a number.
+func appendTurns(order []int, number uint64, calls int) []int {
+	base := uint64(calls * maxTurn)
+	for ; number > 0; number = (number - 1) / base {
+		turn := int((number - 1) % base)
+		order = append(order, slices.Repeat([]int{turn%calls + 1}, turn/calls+1)...)
+	}
+	return order
 }
 
 // runCall runs one argument of Concurrently, and sends nil if it returns.
