@@ -100,7 +100,11 @@ func addGeometry(b *tables) {
 			if a[0].Family() == a[1].Family() {
 				return transformPoint(op, x.Low, q).Datum(), nil
 			}
-			return types.NewBox(transformPoint(op, x.High, q), transformPoint(op, x.Low, q)).Datum(), nil
+			high, low := transformPoint(op, x.High, q), transformPoint(op, x.Low, q)
+			if op == "*" || op == "/" {
+				high, low = low, high // PostgreSQL then swaps equal coordinates, which shows with 0 and -0
+			}
+			return types.NewBox(high, low).Datum(), nil
 		}
 		b.registerOperators([]def{{op + "(point, point) point", eval}, {op + "(box, point) box", eval}})
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"hash/crc32"
 	"math/rand/v2"
 	"os"
 	"slices"
@@ -79,7 +80,7 @@ func TestFunctionsLikePostgres(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close(ctx)
-	c := &comparison{t: t, conn: conn, rng: rand.New(rand.NewPCG(1, 2)), context: &scalar.Context{Settings: scalar.DefaultSettings()}}
+	c := &comparison{t: t, conn: conn, context: &scalar.Context{Settings: scalar.DefaultSettings()}}
 	c.context.Settings.ExtraFloat = 1
 	c.context.Settings.Postgres, c.context.Settings.IntegerDivision = true, true
 	c.context.TxnStart = time.Now().UnixMicro()
@@ -132,8 +133,10 @@ type comparison struct {
 	calls, unknown int
 }
 
-// overload tries a function with some combinations of samples.
+// overload tries a function with some combinations of samples. They depend only on its name, so
+// that a new function does not change those of the others.
 func (c *comparison) overload(o *scalar.Overload, operator bool) {
+	c.rng = rand.New(rand.NewPCG(1, uint64(crc32.ChecksumIEEE([]byte(o.Name)))))
 	params := o.Params
 	if o.Variadic {
 		params = append(params[:len(params):len(params)], params[len(params)-1])
