@@ -1,6 +1,7 @@
 package house
 
 import (
+	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -19,6 +20,9 @@ var whole = sync.OnceValues(func() (*source.Set, error) {
 	root, err := source.Root()
 	if err != nil {
 		return nil, err
+	}
+	if flag.NArg() > 0 { // make quick names the changed packages for TestHouse
+		return source.Load(root, flag.Args()...)
 	}
 	return source.Load(root, "./...")
 })

@@ -8,7 +8,7 @@
 //	source or embedded file    its package      the packages that import it
 //	test file or test data     its package
 //	go.mod or go.sum                            every package
-//	any file                   internal/house
+//	Markdown file              internal/house
 //
 // A package without tests is tested by its importers, so these take its place. A package whose
 // tests name the file by a relative path, as those of the manual do, is tested too. Paths that are
@@ -16,7 +16,8 @@
 //
 // Nearly every slow test depends on the whole database, so following all imports would select most
 // of the suite for most changes. Indirect importers are therefore listed as left out, unless -all
-// is given. The tests of internal/house still compile them.
+// is given. So are tests that walk a tree of packages. The packages whose tests all run are also
+// vetted, and checked against the rules of internal/house.
 //
 // Exit codes: 0 passed, or nothing has changed; 1 vet or a test failed; 2 usage, or git or go list
 // failed.

@@ -7,7 +7,6 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"slices"
 	"strings"
 
 	"simulacrum/internal/source"
@@ -25,7 +24,7 @@ var errFailed = errors.New("FAIL")
 func main() {
 	var o options
 	flag.StringVar(&o.base, "base", "HEAD", "the `commit` to compare the working tree with")
-	flag.BoolVar(&o.all, "all", false, "also vet the indirect importers, and run their short tests")
+	flag.BoolVar(&o.all, "all", false, "vet all importers, run their short tests, and check the rules of the whole module")
 	flag.BoolVar(&o.dryRun, "n", false, "print the commands without running them")
 	flag.Parse()
 	if flag.NArg() > 0 {
@@ -61,6 +60,14 @@ func (o options) run(root string, out io.Writer) error {
 		return err
 	}
 	p := newPlan(m, files, o.all)
+	vetted := p.packages(full)
+	if o.all {
+		vetted = append(vetted, p.packages(short)...)
+	}
+	var linted []string
+	if p.levels[house] != full {
+		linted = p.packages(full)
+	}
 	// The changed packages come first, since they are the most likely to fail.
 	for _, step := range []struct {
 		command  string
@@ -68,7 +75,8 @@ func (o options) run(root string, out io.Writer) error {
 	}{
 		{"test -vet=off", p.packages(full)},
 		{"test -vet=off -short", p.packages(short)},
-		{"vet", slices.Concat(p.packages(full), p.packages(short))},
+		{"vet", vetted},
+		{"test -vet=off ./" + house + " -count=1 -run=TestHouse -args", linted},
 	} {
 		if err := o.runGo(root, step.command, step.packages, out); err != nil {
 			return err
@@ -105,6 +113,9 @@ func printLeftOut(out io.Writer, p *plan) {
 	}
 	if len(p.packages(short)) > 0 {
 		fmt.Fprintln(out, "- the slow tests of the packages after -short (make test)")
+	}
+	if p.levels[house] != full {
+		fmt.Fprintln(out, "- the checks of documents, stored formats and other packages (make vet)")
 	}
 	fmt.Fprintf(out, "- %d of %d packages, which neither import nor name a changed file\n", len(p.packages(unaffected)), len(p.module))
 	fmt.Fprintln(out, "- tests that skip without PostgreSQL, Chromium or a public suite; mutants and sweeps (make ci)")

@@ -37,7 +37,10 @@ func newPlan(m module, files []string, all bool) *plan {
 		p.indirect = short
 	}
 	for _, file := range files {
-		p.raise(house, full)
+		// These tests compile the whole module. For other files, run checks only the changed packages.
+		if all || path.Ext(file) == ".md" {
+			p.raise(house, full)
+		}
 		p.addOwner(file)
 		p.addReaders(file)
 	}
@@ -83,10 +86,27 @@ func (p *plan) addReaders(file string) {
 				p.addCode(dir)
 			}
 		}
-		if slices.ContainsFunc(pkg.testInputs, func(pattern string) bool { return matches(pattern, file) }) {
-			p.raise(dir, readers)
+		for _, pattern := range pkg.testInputs {
+			switch {
+			case !matches(pattern, file):
+			case p.isInPackageBelow(pattern, file):
+				p.raise(dir, p.indirect)
+			default:
+				p.raise(dir, readers)
+			}
 		}
 	}
+}
+
+// isInPackageBelow reports whether a file belongs to a package below the folder. A test that walks
+// such a tree is no closer to the change than an indirect importer.
+func (p *plan) isInPackageBelow(folder, file string) bool {
+	for dir := path.Dir(file); strings.HasPrefix(dir, folder+"/"); dir = path.Dir(dir) {
+		if p.module[dir] != nil {
+			return true
+		}
+	}
+	return false
 }
 
 // addCode selects a package whose compiled code has changed, and its importers.

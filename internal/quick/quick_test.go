@@ -37,10 +37,11 @@ func newRepository(t *testing.T) string {
 		"mid/files/a.toml": "",
 		"mid/a_test.go":    `package mid; import "path"; var _ = path.Join("..", "docs", "mid.md")`,
 		"top/a.go":         `package top; import _ "simulacrum/mid"`,
-		"top/a_test.go":    `package top_test; import _ "simulacrum/helper"; var _ = []string{"../docs/*.md", "..", "README.md"}`,
+		"top/a_test.go":    `package top_test; import _ "simulacrum/helper"; var _ = []string{"../docs/*.md", "../tree", "..", "README.md"}`,
 		"helper/a.go":      `package helper; import _ "testing"`,
 		"helper/a_test.go": `package helper`,
 		"stale/a.go":       `package stale; import _ "simulacrum/deleted"`,
+		"tree/leaf/a.go":   `package leaf`,
 		house + "/a.go":    `package house`,
 	} {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
@@ -64,19 +65,20 @@ func TestPlan(t *testing.T) {
 	m, err := loadModule(newRepository(t))
 	check(t, err)
 	for file, want := range map[string]string{ // full | short | left out
-		"low/a.go":               "house low | glue mid | top",
-		"glue/a.go":              "glue house mid | top |",
-		"low/a_test.go":          "house low | |",
-		"low/testdata/x/main.go": "house low | |",
+		"low/a.go":               "low | glue mid | top",
+		"glue/a.go":              "glue mid | top |",
+		"low/a_test.go":          "low | |",
+		"low/testdata/x/main.go": "low | |",
 		"low/README.md":          "house | |",
-		"mid/files/deleted.toml": "house mid | top |",
-		"helper/testdata/sample": "helper house | top |",
-		"deleted/a.go":           "house | stale |",
+		"mid/files/deleted.toml": "mid | top |",
+		"helper/testdata/sample": "helper | top |",
+		"deleted/a.go":           "| stale |",
 		"docs/mid.md":            "house mid top | |",
 		"docs/other.md":          "house top | |",
 		"README.md":              "house top | |",
-		"Makefile":               "house | |",
-		"go.mod":                 "house | glue helper low mid stale top |",
+		"Makefile":               "| |",
+		"go.mod":                 "| glue helper house low mid stale top tree/leaf |",
+		"tree/leaf/testdata/x":   "tree/leaf | | top",
 	} {
 		p, bar := newPlan(m, []string{file}, false), []string{"|"}
 		got := strings.Join(slices.Concat(p.packages(full), bar, p.packages(short), bar, p.packages(leftOut)), " ")
@@ -120,5 +122,6 @@ func TestRun(t *testing.T) {
 	expect(options{base: "HEAD"}, nil, "nothing was tested")
 	check(t, os.WriteFile(filepath.Join(root, "low/a.go"), []byte("package low\nconst One = 2"), 0o666))
 	expect(options{base: "HEAD", dryRun: true}, nil, "(make quick ALL=1): ./top\n")
+	expect(options{base: "HEAD", dryRun: true}, nil, "TestHouse -args ./low\n")
 	expect(options{base: "HEAD"}, errFailed, "wrong sum")
 }
