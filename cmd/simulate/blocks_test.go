@@ -33,7 +33,7 @@ const repositoryRoot = "../.."
 //
 //	exit=N       the exit code of the commands; default 0
 //	slow         run only in a soak run
-//	norun        the commands cannot run unattended, so only their flags and paths are checked
+//	adapt=NAME   the commands run with this entry of adaptations, in a soak run
 //	needs=NAME   skip the commands unless this program is installed
 //	guest        the output depends on the toolchain; for a plan, only parse it
 //	base=NAME    the scenario to which these tables or faults are added
@@ -49,7 +49,7 @@ type block struct {
 	lines    []string
 }
 
-var blockOptions = []string{"exit", "slow", "norun", "needs", "guest", "base", "file", "from", "by"}
+var blockOptions = []string{"exit", "slow", "adapt", "needs", "guest", "base", "file", "from", "by"}
 
 func (b block) has(option string) bool {
 	_, ok := b.options[option]
@@ -69,8 +69,8 @@ func (b block) kind() string {
 		return b.language
 	case b.has("file"):
 		return "file"
-	case b.language == "sh" && b.has("norun"):
-		return "norun"
+	case b.language == "sh" && b.has("adapt"):
+		return "adapt"
 	case b.language == "sh", b.language == "console", b.language == "sql":
 		return b.language
 	}

@@ -79,8 +79,8 @@ func (r *pageRun) check(t *testing.T, b block, later []block) {
 		b.checkScenario(t, r.dir)
 	case "plan":
 		b.checkPlan(t)
-	case "norun":
-		// TestDocumentedCommands checks the flags and paths.
+	case "adapt":
+		// TestAdaptedSamples runs it.
 	default:
 		slow := b.has("slow") || b.language == "sh"
 		if !slow || soak.Enabled() || *updateManual || *updatePictures {

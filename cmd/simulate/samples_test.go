@@ -101,7 +101,7 @@ func samplePattern(sample string, loose bool) *regexp.Regexp {
 }
 
 func TestParseExamples(t *testing.T) {
-	page := "```console\nmore\n$ simulate sql  # a prompt\nn1 db=> SELECT 1;\n1\n...\n```\ntext\n```sh norun\nsbatch\n```\n```sh\nsimulate -seed 1\n```"
+	page := "```console\nmore\n$ simulate sql  # a prompt\nn1 db=> SELECT 1;\n1\n...\n```\ntext\n```sh adapt=x\nsbatch\n```\n```sh\nsimulate -seed 1\n```"
 	blocks, err := parseBlocks(strings.Split(page, "\n"))
 	if err != nil {
 		t.Fatal(err)

@@ -187,7 +187,7 @@ func drawWorkload(t *rapid.T) string {
 func (m *scenarioMaker) drawScenario(t *rapid.T, workload string) tomlTable {
 	file := m.baseScenario(workload)
 	if _, err := m.keys(file); err != nil {
-		t.Skip("the workload needs another cluster: ", err)
+		t.Fatalf("the base scenario of %s is refused: %v", workload, err)
 	}
 	for range pick(t, "changes", []int{0, 0, 1, 2}) {
 		_, changed := m.drawChange(t, file)

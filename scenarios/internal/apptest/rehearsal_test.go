@@ -52,8 +52,12 @@ func startRehearsal(t *rapid.T, s *scenarios.Scenario) *rehearsal {
 
 func (r *rehearsal) connect() pgbench.ReferenceConn {
 	session, err := r.cluster.Connect()
-	if err != nil {
+	// These are the classes of refused roles, and of databases that do not exist.
+	if code := driver.SQLState(err); strings.HasPrefix(code, "28") || strings.HasPrefix(code, "3D") {
 		r.t.Skip("the schema has made logins fail: ", err)
+	}
+	if err != nil {
+		r.t.Fatalf("logging in: %v\nafter\n%s", err, strings.Join(r.schema, ";\n"))
 	}
 	return session
 }
