@@ -24,6 +24,7 @@ func TestCorrectApplications(t *testing.T) {
 			CREATE SCHEMA "S"; CREATE TABLE "S".t (n int PRIMARY KEY, b int); CREATE INDEX i ON "S".t (b);
 			CREATE DATABASE d; CREATE TABLE d.public.t (n int PRIMARY KEY, c int); CREATE INDEX i ON d.public.t (c)`, 3, 3},
 		"stored search path":             {`CREATE SCHEMA app; CREATE TABLE app.t (n int PRIMARY KEY); ALTER DATABASE defaultdb SET search_path = app`, 0, 1},
+		"stored memory limit":            {`CREATE TABLE t (n int PRIMARY KEY); SET CLUSTER SETTING sql.distsql.temp_storage.workmem = '200KB'`, 0, 1},
 		"view without data":              {`CREATE TABLE t (n int PRIMARY KEY); CREATE MATERIALIZED VIEW v AS SELECT n FROM t WITH NO DATA; CREATE INDEX ON v (n)`, 0, 1},
 		"text of a number":               {`CREATE TABLE t (n int PRIMARY KEY, d numeric DEFAULT 1e-20); CREATE INDEX ON t ((d::text))`, 1, 1},
 		"integer division":               {`CREATE TABLE t (n int PRIMARY KEY CHECK (n / 2 = 1)); CREATE INDEX ON t (n) WHERE n / 2 = 1`, 1, 2},

@@ -162,7 +162,8 @@ func Run(life *harness.Run, s *cluster.Session, o Options) *Result {
 func (c *Result) run(t env.Task, s *cluster.Session, db *comparisons) (err error) {
 	// The application may have stored other defaults for its sessions.
 	db.Conn, err = s.SQL(t, conn.Options{Settings: [][2]string{
-		{"dialect", "cockroachdb"}, {"role", "none"}, {"statement_timeout", "0"},
+		{"dialect", "cockroachdb"}, {"role", "none"}, {"work_mem", "64MB"},
+		{"statement_timeout", "0"}, {"lock_timeout", "0"}, {"idle_in_session_timeout", "0"}, {"idle_in_transaction_session_timeout", "0"},
 	}})
 	if err != nil {
 		return err
