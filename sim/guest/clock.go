@@ -24,11 +24,13 @@ const (
 type clocks struct {
 	mono, machineMono time.Duration // at the last reading
 	wall, machineWall int64
-	frozen            bool // a fault has stopped the machine's wall clock
+	extraCost         time.Duration // of a reading on this machine
+	frozen            bool          // a fault has stopped the machine's wall clock
 }
 
 // read advances the program's clocks, given those of the machine.
 func (c *clocks) read(mono time.Duration, wall int64) {
+	cost := readingCost + c.extraCost
 	if mono != c.machineMono || wall != c.machineWall {
 		c.frozen = wall == c.machineWall
 	}
@@ -36,20 +38,35 @@ func (c *clocks) read(mono time.Duration, wall int64) {
 	case wall < c.machineWall: // a fault has set the clock back
 		c.wall = wall
 	case !c.frozen:
-		c.wall = max(wall, c.wall+int64(readingCost))
+		c.wall = max(wall, c.wall+int64(cost))
 	}
-	c.mono, c.machineMono, c.machineWall = max(mono, c.mono+readingCost), mono, wall
+	c.mono, c.machineMono, c.machineWall = max(mono, c.mono+cost), mono, wall
 }
 
-// clockTime(clock, precision, *time) reads the wall clock (0) or the monotonic clock.
+const (
+	clockCall = "clock_time_get"
+	// freeReading is the precision that the runtime passes when it reads the clock for itself.
+	freeReading = 1 << 40
+)
+
+// clockTime(clock, precision, *time) reads the wall clock (0) or the monotonic clock. Readings by
+// the runtime and for output do not advance them.
 func clockTime(g *guest, m api.Memory, a []uint64) errno {
-	if lead := g.clocks.mono - g.env.Mono(); lead >= maxLead {
+	free := a[1] == freeReading || g.isQuiet()
+	if lead := g.clocks.mono - g.env.Mono(); lead >= maxLead && !free {
 		g.spend(lead)
 	}
-	g.clocks.read(g.env.Mono(), g.env.Wall())
-	now := g.clocks.wall
+	c := g.clocks
+	if free {
+		c.extraCost = -readingCost
+	}
+	c.read(g.env.Mono(), g.env.Wall())
+	if !free {
+		g.clocks = c
+	}
+	now := c.wall
 	if a[0] != 0 {
-		now = int64(g.clocks.mono + monoBase)
+		now = int64(c.mono + monoBase)
 	}
 	binary.LittleEndian.PutUint64(view(m, a[2], 8), uint64(now))
 	return 0

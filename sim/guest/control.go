@@ -95,6 +95,10 @@ type controlBlock struct {
 	// These are 0 for a module whose runtime does not call layout.
 	locks    uint64 // the offset of simLocks in a g
 	funcData uint64 // the address to which the offsets of functions' data are relative
+
+	// These are 0 for a module whose runtime does not call machine.
+	quiet    uint64 // the offset in a g of the word that is not 0 during output
+	switches uint64 // the address of simSwitches
 }
 
 // attach(*control block) gives the runtime its schedule.

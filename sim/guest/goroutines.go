@@ -27,6 +27,7 @@ const (
 	statusRunnable  = 1
 	statusRunning   = 2
 	statusWaiting   = 4
+	statusDead      = 6
 	statusPreempted = 9
 	statusLeaked    = 10
 	statusScanned   = 0x1000
@@ -54,9 +55,7 @@ func (g *guest) goroutines() []Goroutine {
 		case statusRunnable, statusPreempted:
 			r.State = "runnable"
 		case statusWaiting, statusLeaked:
-			reason := field(controlWaitReasons) + 16*(t.uint32(at+field(controlWaitReason))&0xff)
-			text := t.from(t.uint64(reason))
-			r.State, r.Leaked = string(text[:min(t.uint64(reason+8), uint64(len(text)), 100)]), status == statusLeaked
+			r.State, r.Leaked = g.waitReason(t, t.uint32(at+field(controlWaitReason))), status == statusLeaked
 		default:
 			continue
 		}
@@ -85,4 +84,11 @@ func (g *guest) goroutines() []Goroutine {
 	}
 	slices.SortFunc(all, func(a, b Goroutine) int { return cmp.Compare(a.ID, b.ID) })
 	return all
+}
+
+// waitReason returns the text of the runtime.waitReason in the lowest byte of reason.
+func (g *guest) waitReason(t lineTable, reason uint64) string {
+	header := g.control.field(controlWaitReasons) + 16*(reason&0xff)
+	text := t.from(t.uint64(header))
+	return string(text[:min(t.uint64(header+8), uint64(len(text)), 100)])
 }

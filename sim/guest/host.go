@@ -31,7 +31,7 @@ func wasi() []hostCall {
 		{"args_get", "ii", func(g *guest, m api.Memory, a []uint64) errno { return putStrings(m, a, g.cfg.Args) }},
 		{"environ_sizes_get", "ii", func(g *guest, m api.Memory, a []uint64) errno { return putSizes(m, a, g.cfg.Env) }},
 		{"environ_get", "ii", func(g *guest, m api.Memory, a []uint64) errno { return putStrings(m, a, g.cfg.Env) }},
-		{"clock_time_get", "iIi", clockTime},
+		{clockCall, "iIi", clockTime},
 		{"random_get", "ii", random},
 		{"sched_yield", "", ok},
 		{"poll_oneoff", "iiii", poll},
@@ -74,6 +74,9 @@ func own() []hostCall {
 		{"compute", "i", compute},
 		{"deadlocked", "", deadlocked},
 		{"layout", "ii", layout},
+		{"machine", "i", attachMachine},
+		{"test_clue", "iii", testClue},
+		{"test_failing", "", testFailing},
 		{"race_attach", "i", raceAttach},
 		{raceFlushCall, "i", raceFlush},
 		{"test_event", "i", testEvent},
@@ -140,7 +143,12 @@ func findCall(module, name string) (hostCall, error) {
 	return hostCall{}, fmt.Errorf("the program needs %s of %s, which a simulated machine does not have: build it again with simulate build", name, module)
 }
 
-// call makes a host call, and leaves its result in a[0].
+// isFree reports whether a host call takes no virtual time, because it must not affect the schedule.
+func (g *guest) isFree(c *hostCall, a []uint64) bool {
+	return c.name == clockCall && a[1] == freeReading || g.isQuiet()
+}
+
+// call makes a host call, counts it towards the machine's work, and leaves its result in a[0].
 func (c *hostCall) call(g *guest, m api.Memory, a []uint64) {
 	for i := range len(c.params) {
 		if c.params[i] == 'i' { // the upper half is anything
@@ -151,7 +159,9 @@ func (c *hostCall) call(g *guest, m api.Memory, a []uint64) {
 		g.races.drain(m)
 	}
 	if c.name != enterCall && c.name != raceFlushCall { // instrumentation must not change the run, or hide an endless loop
-		g.calls++
+		if !g.isFree(c, a) {
+			g.calls++
+		}
 		g.cfg.Progress.calls.Add(1)
 	}
 	g.inHost = true

@@ -7,4 +7,6 @@ type kernel struct {
 	// on the disk yet, by inode. Looked up only.
 	uncopied map[uint64]string
 	tests    testNames
+
+	directorySeed uint64 // see orderEntries
 }

@@ -2,6 +2,7 @@ package guest
 
 import (
 	"fmt"
+	"path"
 
 	"github.com/tetratelabs/wazero/api"
 )
@@ -19,6 +20,8 @@ const (
 	LimitInternet
 	// LimitMemory is the end of the address space.
 	LimitMemory
+	// LimitKernelFile is a name in /proc or /sys.
+	LimitKernelFile
 )
 
 // Limit is a request that failed only because the program runs in the simulator.
@@ -38,6 +41,8 @@ func (l Limit) String() string {
 		what = "the internet"
 	case LimitMemory:
 		what = "more than a guest's 4 GiB of address space"
+	case LimitKernelFile:
+		what = "a file of the Linux kernel"
 	}
 	return fmt.Sprintf("%s (%s)", what, l.Detail)
 }
@@ -56,6 +61,15 @@ func (g *guest) reportLimit(kind LimitKind, detail string) {
 func (g *guest) unsupported(what string) errno {
 	g.reportLimit(LimitCall, what)
 	return eNOSYS
+}
+
+// reportKernelFile reports a limit if the resolution of a name has reached /proc or /sys, and the
+// program has not provided them. rest is the remainder of the name.
+func (g *guest) reportKernelFile(n entry, rest string) {
+	if !n.exists() && (n.path == "/proc" || n.path == "/sys") {
+		name := path.Join(n.path, rest)
+		g.reportLimit(LimitKernelFile, name[:min(len(name), maxLimitDetail)])
+	}
 }
 
 // limitReached(kind, *detail, length)

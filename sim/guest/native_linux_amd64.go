@@ -61,6 +61,7 @@ func (e *nativeEngine) run(g *guest) (code int, err error) {
 	defer instance.Close()
 	defer g.endMaps()
 	defer g.endCoverage()
+	defer g.reportSwitches()
 	if e.start.show(instance.Memory()) != nil {
 		e.start.fill(instance.Memory())
 	}

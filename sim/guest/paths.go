@@ -370,6 +370,7 @@ func fdReadDir(g *guest, m api.Memory, a []uint64) errno {
 		names = append(names, builtInNames(f.path)...)
 		slices.Sort(names)
 		f.names = slices.Compact(names)
+		g.orderEntries(f.names)
 	}
 	buf := view(m, a[1], a[2])
 	total := len(buf)

@@ -66,6 +66,7 @@ func (e *portableEngine) run(g *guest) (code int, err error) {
 	defer module.Close(ctx)
 	defer g.endMaps()
 	defer g.endCoverage()
+	defer g.reportSwitches()
 	_, err = module.ExportedFunction("_start").Call(ctx)
 	var exit *sys.ExitError
 	switch {

@@ -105,6 +105,7 @@ func (g *guest) reportRace(m api.Memory, found race.Race) {
 	}
 	if g.cfg.Races == nil || g.cfg.Races.Found(r) {
 		g.races.found++
+		g.reportSwitches()
 	}
 }
 

@@ -102,6 +102,7 @@ func (g *guest) walk(dir, rest string, mode lookupMode) (n entry, e errno) {
 			e = g.copySource(n)
 		}
 		rest = strings.TrimLeft(rest, "/")
+		g.reportKernelFile(n, rest)
 		follow := rest != "" || mode == followLink || mode == followSlash && n.wantsDir || mode == followUnlessSlash && !n.wantsDir
 		switch {
 		case e != 0:

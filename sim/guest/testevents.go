@@ -29,3 +29,22 @@ func testEvent(g *guest, _ api.Memory, a []uint64) errno {
 	}
 	return 0
 }
+
+// TestClue is a kind of evidence for why a test skips itself.
+type TestClue uint32
+
+// The overlay passes these numbers to the host.
+const (
+	// ClueSkippedAt is a line on the stack of a call of Skip, as "IMPORT-PATH/FILE:LINE".
+	ClueSkippedAt TestClue = iota
+	// ClueMissingVariable is the name of an environment variable that the program has not found.
+	ClueMissingVariable
+)
+
+// testClue(kind, *text, length) reports a TestClue.
+func testClue(g *guest, m api.Memory, a []uint64) errno {
+	if g.cfg.TestClue != nil {
+		g.cfg.TestClue(g.runningTest(), TestClue(a[0]), string(view(m, a[1], min(a[2], maxPathLength))))
+	}
+	return 0
+}

@@ -53,13 +53,13 @@ func (r *limitReport) verdicts() []checker.Verdict {
 // limitTracker follows the limits that one incarnation reaches.
 type limitTracker struct {
 	env    env.Env
-	latest [guest.LimitMemory + 1]*guest.Limit // by kind
+	latest [guest.LimitKernelFile + 1]*guest.Limit // by kind
 }
 
 // reached implements guest.Config.Limit. A program can be expected to handle a missing command or
 // name, but not the end of its address space.
 func (t *limitTracker) reached(l guest.Limit) {
-	if l.Kind >= guest.LimitMemory {
+	if l.Kind == guest.LimitMemory || int(l.Kind) >= len(t.latest) {
 		t.halt(l, "")
 		l.Kind = guest.LimitMemory
 	}
@@ -82,10 +82,10 @@ func (t *limitTracker) explains(failure string) bool {
 	return false
 }
 
-// quotesLimit reports whether text contains the error that a guest receives at a limit: the host's
-// name, or the text of ENOSYS or exec.ErrNotFound.
+// quotesLimit reports whether text contains the error that a guest receives at a limit: the name of
+// the host or file, or the text of ENOSYS or exec.ErrNotFound.
 func quotesLimit(text string, l guest.Limit) bool {
-	if l.Kind == guest.LimitInternet {
+	if l.Kind == guest.LimitInternet || l.Kind == guest.LimitKernelFile {
 		return strings.Contains(text, l.Detail)
 	}
 	return strings.Contains(text, "function not implemented") || strings.Contains(text, "executable file not found")

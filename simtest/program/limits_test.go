@@ -71,7 +71,7 @@ func TestTestsThatReachLimits(t *testing.T) {
 		blocked []string
 		prints  string
 	}{
-		{"-test.skip=TestTable/bug", 0, []string{table, panics}, "--- PASS: TestLinuxOnly"},
+		{"-test.skip=TestTable/bug", 0, []string{table, panics}, " b_linux_test.go:9: here\n--- PASS: TestLinuxOnly"},
 		{"-test.run=TestTable", 1, []string{table}, "--- FAIL: TestTable/runs"}, // another run might miss the bug
 		{"-test.run=TestCopes|TestReadsModule", 0, nil, "--- PASS: TestReadsModule"},
 	} {

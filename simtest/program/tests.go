@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -28,6 +29,7 @@ type Tests struct {
 
 	process *process
 	sources *guest.Sources
+	root    string // the host's folder of the sources
 	environ []string
 	limit   time.Duration
 }
@@ -47,6 +49,16 @@ type TestRun struct {
 	Elapsed time.Duration
 	// TestNotes describe skipped tests, and goroutines that outlived the tests without failing them.
 	TestNotes []TestNote
+
+	// Completed names the tests and subtests that passed or failed, and Skipped has the others.
+	Completed []string
+	Skipped   []SkippedTest
+	// MissingVariables are the environment variables that the program looked for in vain.
+	MissingVariables []string
+	// Machine is what the seed has drawn besides the schedule.
+	Machine guest.Machine
+	// Switches are the last goroutine switches before the first failure, or else before the end.
+	Switches []guest.Switch
 }
 
 // LoadTests prepares a test binary that build.Program.BuildTests has compiled. The tests see a copy
@@ -59,11 +71,16 @@ func LoadTests(spec Program, dir string, limit time.Duration) (*Tests, error) {
 	if err != nil {
 		return nil, err
 	}
+	dir, err = filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	root, _ := findModule(dir)
 	sources, environ, err := moduleSources(dir)
 	if err != nil {
 		return nil, err
 	}
-	return &Tests{process: p, sources: sources, environ: environ, limit: limit}, p.prepare()
+	return &Tests{process: p, sources: sources, root: root, environ: environ, limit: limit}, p.prepare()
 }
 
 // runOnce runs the test binary with one seed and the given flags.
@@ -96,9 +113,17 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 		args[i] = fmt.Sprint("-test.shuffle=", int64(seed))
 	}
 	observer := &testObserver{leakDetector: ts.process.leakDetector(e), run: r, strict: ts.FailOnLeaks}
+	skips := &skipCollector{root: ts.root, module: ts.sources.Module, run: r, clues: map[string]SkippedTest{}}
 	_, err := ts.process.execute(t, e, guest.Config{
-		Args: args, Testing: observer.observe, Limit: limits.reached, TestState: limits.setState, Sources: ts.sources,
-		Env: slices.Concat([]string{"HOME=/", "PATH=/usr/bin:/bin", "USER=guest", "HOSTNAME=" + e.Name()}, ts.environ, spec.Env),
+		Args: args, Testing: observer.observe, Limit: limits.reached, TestClue: skips.addClue, Sources: ts.sources,
+		TestState: func(test string, state guest.TestState) {
+			limits.setState(test, state)
+			skips.setState(test, state)
+		},
+		Machine:  func(m guest.Machine) { r.Machine = m },
+		Switches: func(last []guest.Switch) { r.Switches = last },
+		// Go uses the first value of a name.
+		Env: slices.Concat(ts.environ, spec.Env, []string{"HOME=/", "PATH=/usr/bin:/bin", "USER=guest", "HOSTNAME=" + e.Name()}),
 		Output: func(_ int, text []byte) {
 			world.Write(e, text)
 			if r.Output = append(r.Output, text...); len(r.Output) > 2*maxTestOutput {

@@ -36,7 +36,7 @@ func TestFailureIsRepeatedExactly(t *testing.T) {
 }
 
 func TestUsage(t *testing.T) {
-	for _, args := range []string{"-run (", "-jobs 0", "-timeout -1s", "-seeds 3-1", "-count 0", "-parallel 0", "-shuffle yes", "-json -test2json", "-bench .", "./testdata/none", "example.test/x/...@v1.0.0"} {
+	for _, args := range []string{"-run (", "-jobs 0", "-timeout -1s", "-seeds 3-1", "-count 0", "-parallel 0", "-shuffle yes", "-json -test2json", "-bench .", "-env =1", "-env NO_SUCH_VARIABLE", "-env PWD=/", "./testdata/none", "example.test/x/...@v1.0.0"} {
 		simulateTest(t, args, run.ExitUsage, "^simulate: ")
 	}
 }

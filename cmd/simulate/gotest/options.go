@@ -37,7 +37,7 @@ const (
 	maxTimeout     = 23 * time.Hour
 	// settleTime exceeds the time for which goroutines may run after the tests.
 	settleTime = 2 * time.Minute
-	// defaultParallel replaces GOMAXPROCS, which is 1 in a guest and would run parallel tests in turn.
+	// defaultParallel replaces GOMAXPROCS, which some seeds set to 1, and would run parallel tests in turn.
 	defaultParallel = 4
 )
 
@@ -51,6 +51,7 @@ type options struct {
 	verbose, short  bool
 	pauses, json    bool
 	packages, args  []string
+	env             environment
 
 	count, parallel        int
 	list, shuffle          string
@@ -77,6 +78,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.StringVar(&o.run, "run", "", "run only the tests that match this `regexp`")
 	f.StringVar(&o.skip, "skip", "", "skip the tests that match this `regexp`")
 	f.StringVar(&o.tags, "tags", "", "build `tags`")
+	f.Func("env", "pass the variable `NAME[=VALUE]` to the tests, which inherit none; may be repeated", o.env.add)
 	f.BoolVar(&o.verbose, "v", false, "print the output of passing tests too")
 	f.BoolVar(&o.short, "short", false, "as for go test")
 	f.DurationVar(&o.timeout, "timeout", defaultTimeout, "virtual `time` after which a package's tests fail; 0: the simulator's limit of 23h")
@@ -120,10 +122,13 @@ func parse(args []string) (*options, error) {
 		o.packages = []string{"."}
 	}
 	f.Visit(func(given *flag.Flag) {
-		if !slices.Contains([]string{"seed", "seeds", "jobs", "json"}, given.Name) {
+		if !slices.Contains([]string{"seed", "seeds", "jobs", "json", "env"}, given.Name) {
 			o.repeated = append(o.repeated, "-"+given.Name+"="+run.Quote(given.Value.String()))
 		}
 	})
+	for _, variable := range o.env { // with its value, since the command may be repeated elsewhere
+		o.repeated = append(o.repeated, "-env="+run.Quote(variable))
+	}
 	o.cover = o.cover || o.coverPackages != "" || o.coverProfile != ""
 	return o, o.validate()
 }
@@ -169,7 +174,7 @@ func (o *options) program(module string) program.Program {
 		fmt.Sprint("-test.count=", o.count), fmt.Sprint("-test.parallel=", o.parallel),
 		fmt.Sprint("-test.failfast=", o.failFast), fmt.Sprint("-test.fullpath=", o.fullPath),
 	}
-	return program.Program{Module: module, Args: append(args, o.args...), Scheduler: o.scheduler, NoPauses: !o.pauses, AllowLeak: o.allowLeak, AllowRace: o.allowRace}
+	return program.Program{Module: module, Args: append(args, o.args...), Env: o.env, Scheduler: o.scheduler, NoPauses: !o.pauses, AllowLeak: o.allowLeak, AllowRace: o.allowRace}
 }
 
 // again returns the command that repeats one seed of one package.

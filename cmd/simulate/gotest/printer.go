@@ -87,6 +87,30 @@ func (p *printer) seed(r *program.TestRun, exit int) {
 	}
 }
 
+// maxPrintedSwitches is how many goroutine switches follow a failure.
+const maxPrintedSwitches = 16
+
+// schedule prints the machine of a failing seed, and the switches that led to the failure.
+func (p *printer) schedule(r *program.TestRun) {
+	p.printf("machine: %v\n", r.Machine)
+	if len(r.Switches) > 0 {
+		p.printf("last goroutine switches, oldest first:\n")
+	}
+	for _, s := range r.Switches[max(0, len(r.Switches)-maxPrintedSwitches):] {
+		p.printf("    %v\n", s)
+	}
+}
+
+// skipped prints the notes on the tests that no seed has run.
+func (p *printer) skipped(s *skips) {
+	if p.list != "" {
+		return
+	}
+	for _, note := range s.notes(p.env) {
+		p.printf("note: %s\n", note)
+	}
+}
+
 // verdict prints a check with all of its details, since tests have no report that would hold them.
 func (p *printer) verdict(v run.Verdict) {
 	word := "FAIL"
@@ -106,17 +130,28 @@ func (p *printer) verdict(v run.Verdict) {
 
 func indent(text string) string { return strings.ReplaceAll(text, "\n", "\n    ") }
 
+// seedAsJSON prints the result of a seed as one line.
 func (p *printer) seedAsJSON(r *program.TestRun, exit int) {
 	r.Exit, r.Outcome, r.Scenario = exit, run.Outcomes[exit], p.pkg
-	var notes []string
+	var notes, skipped, switches []string
+	for _, test := range r.Skipped {
+		skipped = append(skipped, test.Name)
+	}
+	if exit != run.ExitOK {
+		for _, s := range r.Switches {
+			switches = append(switches, s.String())
+		}
+	}
 	for _, note := range r.TestNotes {
 		notes = append(notes, note.Text)
 	}
 	_ = output.JSON(status.Writer(p.console.Out), struct { // a closed pipe ends the process
 		*run.Result
-		Output string   `json:"output"`
-		Leaks  []string `json:"leaks,omitempty"`
-	}{r.Result, string(r.Output), notes}, "")
+		Output   string   `json:"output"`
+		Leaks    []string `json:"leaks,omitempty"`
+		Skipped  []string `json:"skipped_tests,omitempty"`
+		Switches []string `json:"last_switches,omitempty"`
+	}{r.Result, string(r.Output), notes, skipped, switches}, "")
 }
 
 // result prints the package's last line, in which rest follows its name.

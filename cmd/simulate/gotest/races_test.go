@@ -39,7 +39,7 @@ func testRaceReports(t *testing.T) {
 	b.expect(t, "-run LostUpdate", run.ExitSafety, "^"+regexp.QuoteMeta(report)+"$")
 	b.expect(t, "-run LostUpdate -race -allow-race increment", run.ExitOK, `^ok`)
 	b.expect(t, "-run AtomicAndPlain", run.ExitSafety, `write at races_test.go:32, previous atomic write at races_test.go:31\n`)
-	for _, name := range []string{"Map", "UnderReadLock", "FailedSwap", "ReadBuffer", "AfterTheTest"} {
+	for _, name := range []string{"Map", "UnderReadLock", "FailedSwap", "ReadBuffer", "AfterTheTest", "BehindLogs"} {
 		b.expect(t, "-run "+name, run.ExitSafety, `--- FAIL: data-races: `)
 	}
 	b.expect(t, "-run NoRace -seeds 1-3", run.ExitOK, `^ok`)

@@ -20,12 +20,14 @@ type totals struct {
 	elapsed  time.Duration
 	goals    map[string]run.EventCount
 	coverage coverage
+	skips    *skips
 }
 
 func (s *totals) add(r *program.TestRun, exit int) {
 	s.runs++
 	s.exit, s.tested, s.elapsed = run.Gravest(s.exit, exit), s.tested || !r.NoTests, s.elapsed+r.Elapsed
 	s.coverage.add(r.Coverage)
+	s.skips.add(r)
 	for _, g := range r.Goals {
 		g.Count += s.goals[g.Kind].Count
 		s.goals[g.Kind] = g
@@ -41,7 +43,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 		return err
 	}
 	tests.FailOnLeaks = t.leaks
-	sum, last := totals{goals: map[string]run.EventCount{}}, t.seeds.Last
+	sum, last := totals{goals: map[string]run.EventCount{}, skips: newSkips()}, t.seeds.Last
 	if t.list != "" {
 		last = t.seeds.First
 	}
@@ -60,7 +62,9 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 		if exit != run.ExitOK && exit != run.ExitUnknown {
 			command := t.again(t.console.Name(), p.pkg, r.Seed)
 			t.commands = append(t.commands, command)
-			p.result(exit, fmt.Sprintf("\t%.3fs\tseed %d, trace %s", r.Elapsed.Seconds(), r.Seed, r.Trace))
+			p.schedule(r)
+			p.skipped(sum.skips)
+			p.result(exit, fmt.Sprintf("\t%.3fs\tseed %d, trace %s", r.Elapsed.Seconds(), r.Seed, r.Trace)+sum.skips.summary())
 			if t.test2json {
 				p.printf("%s\n", command)
 			}
@@ -71,9 +75,11 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 	if t.cover {
 		line += "\t" + sum.coverage.summary()
 	}
+	line += sum.skips.summary()
 	if !sum.tested {
 		line += " [no tests to run]"
 	}
+	p.skipped(sum.skips)
 	p.result(sum.exit, line)
 	for _, name := range slices.Sorted(maps.Keys(sum.goals)) {
 		if goal := sum.goals[name]; goal.Count == 0 && t.list == "" {

@@ -61,6 +61,9 @@ func TestVerdicts(t *testing.T) {
 		b.expect(t, "-run SkipsItself", run.ExitVacuous, `no test ran`)
 		b.expect(t, "-run SkipsItself|EndsLate", run.ExitOK, `^ok`)
 	})
+	t.Run("schedule", b.testSchedule)
+	t.Run("machine", b.testMachine)
+	t.Run("environment", b.testEnvironment)
 	t.Run("leaks", func(t *testing.T) {
 		b.expect(t, "-run OneLeak -seeds 1-2", run.ExitOK, `^note: seed 1: a goroutine .* blocked for ever.*\[chan send, for ever\].*fetch.go:9\nok  \tpkg\t0\.0`)
 		b.expect(t, "-run OneLeak -leaks", run.ExitSafety, `--- FAIL: goroutines: .*fetch.go:9 is blocked for ever`)

@@ -7,6 +7,10 @@
 //	race   files for builds with the race detector; compiler has those of their compiler
 //	lib    files that are added to copies of libraries which know nothing of WebAssembly
 //
+// Logging and coverage counters must not move a schedule. So each goroutine draws its choices from a
+// stream of its own, which its parent seeds, and nothing is drawn for output, allocations or garbage
+// collection. No choice depends on an address, a line number or the size of a frame.
+//
 // A new version of Go may move the text of an edit: then Standard says which, and the version that it was written for.
 package overlay
 
@@ -28,7 +32,8 @@ var added embed.FS
 // WrittenFor is the version of Go in which all edits were looked at.
 const WrittenFor = "go1.26"
 
-// edit replaces a text in a file of the standard library. Except for mapWrite, it must occur once.
+// edit replaces a text in a file of the standard library. It must occur once, except for mapWrite
+// and allocation.
 type edit struct{ file, old, new string }
 
 func edits() []edit {
@@ -51,8 +56,8 @@ func edits() []edit {
 	})
 }
 
-// Standard is what to compile instead of files of the standard library, or beside them, by their names below GOROOT/src. The version is
-// that of the library, which read reads.
+// Standard returns the changed and added files of the standard library, by their names below
+// GOROOT/src. read returns an original file, and version is that of the library.
 func Standard(version string, read func(name string) ([]byte, error)) (map[string][]byte, error) {
 	files, err := below("std")
 	if err == nil {
@@ -61,6 +66,7 @@ func Standard(version string, read func(name string) ([]byte, error)) (map[strin
 	if err != nil {
 		return nil, err
 	}
+	maps.Copy(files, hookFiles())
 	return apply(edits(), files, version, read)
 }
 
@@ -73,7 +79,7 @@ func apply(edits []edit, files map[string][]byte, version string, read func(name
 				return nil, misfit(version, e.file, err.Error())
 			}
 		}
-		if n := strings.Count(string(text), e.old); n == 0 || n > 1 && e.old != mapWrite {
+		if n := strings.Count(string(text), e.old); n == 0 || n > 1 && e.old != mapWrite && e.old != allocation {
 			first, _, _ := strings.Cut(strings.TrimSpace(e.old), "\n")
 			return nil, misfit(version, e.file, fmt.Sprintf("what begins with %q stands there %d times, not once", first, n))
 		}
@@ -126,12 +132,13 @@ func below(dir string) (map[string][]byte, error) {
 	return files, err
 }
 
-// Digest changes with all that this package does to programs.
+// Digest returns a hash of all changes that this package makes to programs.
 func Digest() (string, error) {
 	h := sha256.New()
 	for _, e := range append(edits(), raceEdits()...) {
 		fmt.Fprintln(h, e.file, e.old, e.new)
 	}
+	fmt.Fprintln(h, hookFiles()) // package fmt sorts the keys
 	for _, dir := range []string{"race", "std", "lib"} {
 		files, err := below(dir)
 		if err != nil {

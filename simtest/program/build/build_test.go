@@ -218,7 +218,7 @@ func TestErrors(t *testing.T) {
 		"lib/lib.go":         "package lib",
 	}.write(t, t.TempDir())
 	for _, c := range []struct{ args, want []string }{
-		{[]string{"./epoll"}, []string{"example.test/app/poll (tried with its files for Linux as well)", "poll_linux_sim.go:3", "syscall.Kqueue"}},
+		{[]string{"./epoll"}, []string{"example.test/app/poll (tried with its files for Linux as well)", "poll_linux.go:3", "syscall.Kqueue"}},
 		{[]string{"./cgo"}, []string{"without cgo: example.test/app/c has no files"}},
 		{[]string{"./lib"}, []string{"./lib is not a program"}},
 		{[]string{"./none"}, []string{"./none does not compile"}},

@@ -76,7 +76,9 @@ func linuxFiles(dir, tags string, tests bool) (map[string][]byte, error) {
 		delete(wanted, name)
 	}
 	for name, text := range wanted {
-		files[unconstrainedName(name)] = unconstrained(string(text))
+		// Stacks and the messages of tests must name the file that the user has.
+		directive := "//line " + filepath.Join(dir, name) + ":1:1\n"
+		files[unconstrainedName(name)] = unconstrained(directive + strings.TrimPrefix(string(text), "\ufeff"))
 	}
 	return files, nil
 }

@@ -39,6 +39,12 @@ const (
 	Allocate
 	// Watch adds a range to the memory that is checked.
 	Watch
+	// BeginOutput and EndOutput bracket printing. What the goroutine acquires between them orders
+	// only the accesses between them, so that the locks of a log hide no race.
+	BeginOutput
+	EndOutput
+	// KeepOrder cancels BeginOutput, because the program's own code synchronizes there.
+	KeepOrder
 )
 
 // Event is an entry of the log.
@@ -75,6 +81,9 @@ type goroutine struct {
 	origin origin
 	clock  clock
 	stack  callStack
+
+	inOutput     bool
+	beforeOutput *vector // clock.past at BeginOutput
 }
 
 // origin identifies a goroutine in reports, also after it has ended.
@@ -141,10 +150,17 @@ func (d *Detector) handle(g *goroutine, e *Event) {
 	case g == nil:
 	case e.Kind == End:
 		d.retired, d.goroutines[e.Context] = d.retired.with(g.clock.now), nil
+	case e.Kind == BeginOutput:
+		g.inOutput, g.beforeOutput = true, g.clock.past
+	case e.Kind == EndOutput && g.inOutput:
+		g.inOutput, g.clock.past = false, g.beforeOutput
+	case e.Kind == EndOutput, e.Kind == KeepOrder:
+		g.inOutput = false
 	case e.Kind == AcquireAll:
 		for _, other := range d.goroutines {
 			if other != nil {
-				now := d.publish(other).now
+				now := other.clock.now
+				d.publish(other)
 				g.clock.past = g.clock.past.with(now)
 			}
 		}
@@ -203,9 +219,14 @@ func (d *Detector) publish(g *goroutine) clock {
 	case 0: // the context of timers has no time of its own
 	case math.MaxUint16:
 		g.clock.past, d.retired = c.past.with(c.now), d.retired.with(c.now)
+		g.beforeOutput = g.beforeOutput.with(c.now)
 		d.assignSlot(g)
 	default:
 		g.clock.now.time++
+	}
+	if g.inOutput {
+		// The goroutine's later epochs will not include this past, so the epoch cannot stand for it.
+		return clock{past: c.past.with(c.now)}
 	}
 	return c
 }

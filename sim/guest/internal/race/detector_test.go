@@ -153,3 +153,30 @@ func TestStacks(t *testing.T) {
 		t.Errorf("found %+v, want %+v", got, want)
 	}
 }
+
+func TestOutputOrdersOnlyItself(t *testing.T) {
+	const variable, buffer = 8, 16
+	on := func(g uint32, kind Kind, address uint32) []Event {
+		return []Event{{Kind: kind, Context: g, Address: address, Size: 1}}
+	}
+	locked := func(g uint32) []Event {
+		return slices.Concat(on(g, Acquire, lock), on(g, Write, buffer), on(g, Release, lock))
+	}
+	logs := func(g uint32, also ...Event) []Event {
+		return slices.Concat(on(g, BeginOutput, 0), locked(g), also, on(g, EndOutput, 0))
+	}
+	for _, c := range []struct {
+		name    string
+		between []Event
+		races   int
+	}{
+		{"a log hides no race", logs(2), 1},
+		{"the program's own lock counts", logs(2, on(2, KeepOrder, 0)...), 0},
+		{"the forgotten order is acquired again", slices.Concat(logs(2), locked(2)), 0},
+	} {
+		races := detect(2, slices.Concat(on(1, Write, variable), logs(1), c.between, on(2, Write, variable))...)
+		if len(races) != c.races || c.races > 0 && races[0].Address != variable {
+			t.Errorf("%s: %+v", c.name, races)
+		}
+	}
+}

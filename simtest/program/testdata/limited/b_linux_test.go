@@ -6,6 +6,7 @@ import (
 )
 
 func TestLinuxOnly(t *testing.T) {
+	t.Log("here")
 	if size := os.Getpagesize(); size != 4096 {
 		t.Error(size)
 	}

@@ -76,3 +76,14 @@ func TestNoRace(*testing.T) {
 	inTurn(func() { os.Chdir("/tmp") }, func() { os.Stat("file") })
 	inTurn(func() { double(1) }, func() { double(2) }) // shares a coverage counter
 }
+
+func TestRaceBehindLogs(t *testing.T) {
+	n := 0
+	go func() {
+		n++
+		t.Log("first")
+	}()
+	time.Sleep(time.Second)
+	t.Log("second")
+	n++
+}
