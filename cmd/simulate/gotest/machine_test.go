@@ -20,11 +20,13 @@ func (b binary) testSchedule(t *testing.T) {
 			t.Errorf("two seeds have the same %s", want)
 		}
 		seen[want] = true
-		for _, closer := range []string{"-v", "-run TestOrder|TestProcessors", "-env LOGS=1", "-env LOGS=1 -args -test.v=test2json"} {
+		for _, closer := range []string{"-v", "-env LOGS=1", "-env LOGS=1 -args -test.v=test2json"} {
 			plain.expect(t, args+closer, run.ExitSafety, regexp.QuoteMeta(want))
 		}
 		b.expect(t, args+"-env LOGS=1 -v", run.ExitSafety, regexp.QuoteMeta(want))
 	}
+	afterOne := decisions.FindString(b.expect(t, "-run TestProcessors|TestOrder", run.ExitSafety, decisions.String()))
+	b.expect(t, "-run TestProcessors|NoCollection|TestOrder", run.ExitSafety, regexp.QuoteMeta(afterOne))
 	b.expect(t, "-run FailsBeforeItsEnd", run.ExitSafety, `switches.*goroutine \d+ \[sleep\] \S+TestFailsBeforeItsEnd schedule_test.go:60\nFAIL`)
 	b.expect(t, "-run BugInStringMethod -seeds 1-100", run.ExitSafety, `lost an update.*\[preempted\] \S+String schedule_test.go`)
 	b.expect(t, "-run LogsTooLate -leaks -seeds 1-2000", run.ExitSafety, `Log in goroutine after`)
