@@ -6,6 +6,7 @@ import (
 
 	"github.com/tetratelabs/wazero/api"
 
+	"simulacrum/internal/filecache"
 	"simulacrum/sim/guest/native"
 )
 
@@ -16,8 +17,13 @@ type nativeEngine struct {
 	start   *image
 }
 
-func compileNative(module []byte, start *image) (engine, error) {
-	p, err := native.Compile(module)
+// compileNative translates a module, or finds its machine code below cacheDir if that is not "".
+func compileNative(module []byte, start *image, cacheDir string) (engine, error) {
+	var cache native.Cache
+	if cacheDir != "" {
+		cache = filecache.Dir(cacheDir + "/native")
+	}
+	p, err := native.CompileCached(module, cache)
 	if err != nil {
 		return nil, err
 	}

@@ -4,4 +4,4 @@ package guest
 
 import "errors"
 
-func compileNative([]byte, *image) (engine, error) { return nil, errors.ErrUnsupported }
+func compileNative([]byte, *image, string) (engine, error) { return nil, errors.ErrUnsupported }

@@ -14,10 +14,10 @@ type engine interface {
 }
 
 // Compile translates a module to machine code. On Linux for amd64, package native does that for a module of Go's, in a
-// second for the largest programs. Otherwise Compile is CompilePortable.
+// second for the largest programs. Otherwise Compile is CompilePortable. Both keep the code in the folder cache, unless it is "".
 func Compile(module []byte, cache string) (*Program, error) {
 	return compile(module, func(code []byte, start *image) (engine, error) {
-		if e, err := compileNative(code, start); err == nil {
+		if e, err := compileNative(code, start, cache); err == nil {
 			return e, nil
 		}
 		return compilePortable(code, start, cache) // which also says best what is wrong with a module

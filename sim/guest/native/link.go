@@ -53,7 +53,10 @@ const (
 
 // Compile translates a module that has no data section: the caller puts the data into each instance's memory. An error says
 // that this processor, or this module, needs a general engine.
-func Compile(binary []byte) (p *Program, err error) {
+func Compile(binary []byte) (p *Program, err error) { return CompileCached(binary, nil) }
+
+// CompileCached is like Compile, and reuses the machine code in a cache, which may be nil.
+func CompileCached(binary []byte, cache Cache) (p *Program, err error) {
 	if !cpu.X86.HasBMI1 || !cpu.X86.HasBMI2 || !cpu.X86.HasPOPCNT { // a processor with BMI2 has LZCNT as well
 		return nil, errors.New("the processor lacks instructions that count bits")
 	}
@@ -67,7 +70,7 @@ func Compile(binary []byte) (p *Program, err error) {
 		}
 	}()
 	p = &Program{module: parse(binary)}
-	text := p.translate(len(binary))
+	text := p.translateCached(binary, cache)
 	p.module.bodies = nil
 	// A large program runs through more code than the TLB covers with small pages.
 	if p.mapping, p.text, err = reserve(len(text)); err != nil {

@@ -1,0 +1,59 @@
+//go:build linux && amd64
+
+package native
+
+import (
+	"crypto/sha256"
+	"embed"
+	"encoding/binary"
+	"encoding/hex"
+	"hash/crc32"
+)
+
+// Cache keeps machine code between processes. Get returns nil for a missing entry.
+type Cache interface {
+	Get(name string) []byte
+	Put(name string, data []byte)
+}
+
+// sources identify the translator, so that no version runs the code of another.
+//
+//go:embed *.go *.s
+var sources embed.FS
+
+// cacheKey returns the name of a module's machine code.
+func cacheKey(module []byte) string {
+	h := sha256.New()
+	files, _ := sources.ReadDir(".") // embedded files are always readable
+	for _, f := range files {
+		text, _ := sources.ReadFile(f.Name())
+		h.Write(text)
+	}
+	h.Write(module)
+	return hex.EncodeToString(h.Sum(nil))
+}
+
+// translateCached is like translate, and uses the cache if it is not nil. An entry holds the code,
+// the symbols and a checksum.
+func (p *Program) translateCached(module []byte, cache Cache) []byte {
+	if cache == nil {
+		return p.translate(len(module))
+	}
+	key, order := cacheKey(module), binary.LittleEndian
+	entry := cache.Get(key)
+	sumAt := len(entry) - crc32.Size
+	symbolsAt := sumAt - 4*int(p.module.exitSymbol(firstImport))
+	if symbolsAt > 0 && order.Uint32(entry[sumAt:]) == crc32.ChecksumIEEE(entry[:sumAt]) {
+		for at := symbolsAt; at < sumAt; at += 4 {
+			p.symbols = append(p.symbols, int32(order.Uint32(entry[at:])))
+		}
+		return entry[:symbolsAt]
+	}
+	text := p.translate(len(module))
+	entry = text
+	for _, symbol := range p.symbols {
+		entry = order.AppendUint32(entry, uint32(symbol))
+	}
+	cache.Put(key, order.AppendUint32(entry, crc32.ChecksumIEEE(entry)))
+	return text
+}
