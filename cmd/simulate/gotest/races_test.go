@@ -42,6 +42,7 @@ func testRaceReports(t *testing.T) {
 	for _, name := range []string{"Map", "UnderReadLock", "FailedSwap", "ReadBuffer", "AfterTheTest", "BehindLogs"} {
 		b.expect(t, "-run "+name, run.ExitSafety, `--- FAIL: data-races: `)
 	}
+	b.expect(t, "-run LateLog -seeds 1-5", run.ExitSafety, `--- FAIL: data-races: `)
 	b.expect(t, "-run NoRace -seeds 1-3", run.ExitOK, `^ok`)
 }
 

@@ -29,6 +29,9 @@ func raceEdits() []edit {
 		{"runtime/malloc.go", `throw("too many address space collisions for -race mode")`, ""},
 		// The exit is the one host call that does not empty the log.
 		after("runtime/proc.go", "\trunExitHooks(exitCode)\n", "\tsimRaceFlush()\n"),
+		// Package testing writes done without a lock, so that a late call of Log is a race. Its next
+		// lock would order the two, so other goroutines run first.
+		after("testing/testing.go", "\t\tt.done = true", "; runtime.Gosched()"),
 		{"sync/atomic/asm.s", "//go:build !race\n", ""},
 		after("sync/atomic/doc_64.go", "package atomic\n", "import \"unsafe\"\n"),
 	}

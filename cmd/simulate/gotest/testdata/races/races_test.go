@@ -87,3 +87,8 @@ func TestRaceBehindLogs(t *testing.T) {
 	t.Log("second")
 	n++
 }
+
+func TestRaceLateLog(t *testing.T) {
+	t.Run("", func(t *testing.T) { go t.Log("late") })
+	time.Sleep(time.Second)
+}
