@@ -58,6 +58,8 @@ type Scenario struct {
 
 	// Require maps probes and range events to how often each run must see them.
 	Require map[string]int64 `toml:"require,omitempty"`
+	// Origin is set in the file of a stored run.
+	Origin *spec.Origin `toml:"origin,omitempty"`
 
 	// Warnings are those of spec.Scenario.
 	Warnings []string `toml:"-"`

@@ -67,6 +67,9 @@ func runOne(t *testing.T, s *System, q run.Request) *run.Result {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if r.Replay != "" {
+		t.Log("warning:", r.Replay)
+	}
 	for _, warning := range r.Warnings {
 		t.Log("warning:", warning)
 	}
@@ -172,12 +175,17 @@ func (s *System) drawScenario(t *rapid.T) *spec.Scenario {
 	return c
 }
 
-// writeFound writes a scenario into the test's folder of artifacts, and the report of its run beside it.
+// writeFound writes a scenario with its origin into the test's folder of artifacts, and the report of its run beside it.
 func writeFound(t *testing.T, s *System, c *spec.Scenario) {
 	q := run.Request{Scenario: filepath.Join(t.ArtifactDir(), "found.toml"), Seed: c.Seed, Out: filepath.Join(t.ArtifactDir(), "report")}
 	err := os.WriteFile(q.Scenario, []byte(c.String()), 0o666)
+	var r *run.Result
 	if err == nil {
-		_, err = Systems{s}.Run(q)
+		r, err = Systems{s}.Run(q)
+	}
+	if err == nil {
+		c.Origin = r.Origin
+		err = os.WriteFile(q.Scenario, []byte(c.String()), 0o666)
 	}
 	if err != nil {
 		t.Errorf("no report: %v", err)

@@ -29,6 +29,7 @@ const (
 type explainer struct {
 	preparer    harness.Preparer
 	system      harness.System
+	scripts     string // see harness.Setup.Scripts
 	request     run.Request
 	original    *run.Result // of the request
 	jobs        int
@@ -88,6 +89,7 @@ func (e *explainer) explain() (q run.Request, result *run.Result, err error) {
 		return e.conclude(q, whole, firstWall)
 	}
 
+	e.scripts = whole.outcome.Setup.Scripts
 	x := &report.Explanation{}
 	e.progress.begin("shrinking (step 1 of 3)")
 	r := e.newReducer(whole, e.deadline(shrinkPercent))
@@ -146,16 +148,29 @@ func (e *explainer) hasTime(deadline time.Time) bool {
 }
 
 // runReduced writes a scenario beside the original run's folder and executes it from that file, so
-// that the explanation's event numbers are those of the command that it prints.
+// that the explanation's event numbers are those of the command that it prints. It then adds the origin.
 func (e *explainer) runReduced(s *spec.Scenario) (run.Request, trial, error) {
 	from := e.request
 	out := from.Out + "-explained"
 	q := run.Request{Scenario: out + ".toml", Seed: s.Seed, Out: out, Into: from.Into, Program: from.Program, Reference: from.Reference}
-	if err := os.WriteFile(q.Scenario, []byte(s.String()), 0o666); err != nil {
-		return q, trial{}, &run.UsageError{What: err.Error(), Remedy: "name a folder that can be written with -out"}
+	if err := writeScenario(q.Scenario, s); err != nil {
+		return q, trial{}, err
 	}
 	t, err := e.runRequest(q, harness.Options{})
-	return q, t, err
+	if err != nil || t.outcome == nil {
+		return q, t, err
+	}
+	t.outcome.Setup.Scripts = e.scripts
+	s = s.Clone()
+	s.Origin = t.outcome.Origin(q, t.result)
+	return q, t, writeScenario(q.Scenario, s)
+}
+
+func writeScenario(file string, s *spec.Scenario) error {
+	if err := os.WriteFile(file, []byte(s.String()), 0o666); err != nil {
+		return &run.UsageError{What: err.Error(), Remedy: "name a folder that can be written with -out"}
+	}
+	return nil
 }
 
 func (e *explainer) describeReduction(q run.Request, whole, least *spec.Scenario, complete bool) report.TextBlock {

@@ -16,11 +16,13 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// WriteReport writes the run's folder, q.Out, and returns the files that a person should open.
+// WriteReport writes the run's folder, q.Out, sets out.Origin, and returns the files that a person should open.
 // It executes the run again to record the events of the operations involved in a violation, or, with
 // q.Sample, the start of a passing run to record one operation.
 func WriteReport(q run.Request, o *Outcome, out *run.Result) ([]string, error) {
 	page, pinned := o.page(q, out), o.Pin(o.Setup.Network)
+	out.Origin = o.Origin(q, out)
+	pinned.Origin, page.Build = out.Origin, out.Origin.Build.String()
 	var own []File
 	if o.Reporter != nil {
 		var err error
@@ -83,6 +85,9 @@ func (o *Outcome) page(q run.Request, out *run.Result) *report.Report {
 		Verdicts: o.Verdicts, History: o.History, Reproduce: q.Again(), View: q.View(), Plan: o.Plan.String(),
 		Costs: out.Messages, ClientRegions: o.Topology.ClientRegions(),
 		Explanation: o.Explanation, Warnings: out.Warnings,
+	}
+	if out.Replay != "" {
+		page.Warnings = append([]string{out.Replay}, page.Warnings...)
 	}
 	o.addCauses(page, q, out)
 	addTopology(page, o.Topology, out.RoundTrips)

@@ -18,7 +18,7 @@ import (
 )
 
 // Conclude explains the violations of a run that took the given wall time, and returns its result.
-// It writes the run's folder if the request asks for that.
+// It compares a replay with its origin, and writes the run's folder if the request asks for that.
 func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
 	diverged := o.Explain()
 	if o.Setup.Real { // no other run has the same events
@@ -38,6 +38,7 @@ func Conclude(q run.Request, o *Outcome, wall time.Duration) *run.Result {
 	}
 	out.Wall = int64(wall)
 	out.Judge()
+	out.Replay = o.Setup.compareWithOrigin(q, out)
 	if q.Out != "" && (!q.Failures || out.Exit != run.ExitOK) {
 		var err error
 		if out.Files, err = WriteReport(q, o, out); err != nil {

@@ -120,12 +120,14 @@ func optionsOf(q run.Request) Options {
 }
 
 // Prepare loads the request's scenario, applies -duration and -plan to it, and makes the draws of
-// the seed. The error is a *run.UsageError.
+// the seed. It moves the file's origin into the setup. The error is a *run.UsageError.
 func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 	s, system, notes, err := r.Requested(q)
 	if err != nil {
 		return nil, nil, UsageError(err)
 	}
+	origin := s.Origin
+	s.Origin = nil // it describes the file, and no run that is derived from it
 	setup, err := prepareLineage(system, s, q)
 	if err == nil {
 		err = setup.checkRequired()
@@ -140,6 +142,11 @@ func (r Runner) Prepare(q run.Request) (*Setup, System, error) {
 		return nil, nil, UsageError(locate(err, q))
 	}
 	setup.Notes = append(notes, setup.Notes...)
+	setup.origin = origin
+	setup.Scripts = setup.scriptsFolder(q.Scenario)
+	if s.Seed == q.Seed && q.Lineage == nil && (origin != nil || len(s.Clocks.Offsets) > 0) {
+		setup.storedFile = q.Scenario
+	}
 	if q.Sample {
 		setup.conditional = setup.conditions(s)
 	}

@@ -12,7 +12,7 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// Shrink implements run.Runner. It pins the request's run and shrinks that scenario.
+// Shrink implements run.Runner. It pins the request's run, shrinks that scenario, and records the origin of the result.
 func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result) bool) (run.Shrunk, error) {
 	setup, system, err := r.Prepare(q)
 	if err != nil {
@@ -42,6 +42,16 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 	}
 	least := x.Least().Clone()
 	least.WaiveCutFaults() // otherwise the file would be vacuous once the bug is fixed
+	small, err := system.Prepare(least.Clone(), q)
+	if err != nil {
+		return run.Shrunk{}, err
+	}
+	small.Scripts = setup.Scripts
+	o, err := Execute(small, Options{Watchdog: q.Watchdog})
+	if err != nil {
+		return run.Shrunk{}, err
+	}
+	least.Origin = o.Origin(run.Request{Reference: q.Reference}, Summarize(q, o))
 	return run.Shrunk{Text: least.String(), Story: shrink.Describe(whole, x.Least())}, nil
 }
 

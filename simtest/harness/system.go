@@ -49,6 +49,8 @@ type Setup struct {
 	LivenessChecks []string
 	// Inputs are the files that the run depends on, besides those of the scenario and the plan.
 	Inputs []string
+	// Scripts is the folder with the originals of the scenario's scripts, or "". Runner.Prepare sets it.
+	Scripts string
 	// Notes are shown with the result.
 	Notes []string
 	// OpenLoop is set if clients send requests at a given rate, however slowly they are answered.
@@ -61,7 +63,17 @@ type Setup struct {
 	// TwoBuilds is set by a system that has honored Request.From.
 	TwoBuilds bool
 
-	conditional []string // for run.Result.Conditions
+	conditional []string     // for run.Result.Conditions
+	origin      *spec.Origin // of the scenario's file
+	storedFile  string       // that file, if it is a stored run and this is its seed
+}
+
+// TriggerProbes returns the probes that drawn faults can wait for.
+func (s *Setup) TriggerProbes() []env.Probe {
+	if s.FaultProbes != nil {
+		return s.FaultProbes
+	}
+	return append([]env.Probe{}, s.Probes...) // nil would allow all
 }
 
 // Pinned returns the run as a scenario with every draw made.

@@ -5,6 +5,7 @@ import (
 	"simulacrum/checker/report"
 	"simulacrum/sim/space"
 	"simulacrum/simtest/measure"
+	"simulacrum/simtest/spec"
 )
 
 // Result is what one run gave. Its JSON form is the output of -json and what a
@@ -78,6 +79,10 @@ type Result struct {
 	// Measurements are set if the request asked for them and the run reached its end.
 	Measurements *measure.Set `json:"measurements,omitempty"`
 
+	// Origin is set if the run was stored.
+	Origin *spec.Origin `json:"origin,omitempty"`
+	// Replay describes how the replay of a stored run differs from that run, and what it does not prove.
+	Replay string `json:"replay,omitempty"`
 	// Lineage is set if a search has derived the run from that of another seed.
 	Lineage *Lineage `json:"lineage,omitempty"`
 	// Features are set if the request asked for them.

@@ -44,9 +44,10 @@ func conditionOf(tag string) string {
 	panic("spec: unknown effect " + tag)
 }
 
-// Keys returns all keys that a file of the scenario's system can set.
+// Keys returns all keys that a file of the scenario's system can set, except the record in [origin].
 func (s *Scenario) Keys() []Key {
-	return appendKeys(nil, Key{Value: newDocument(s, s.Sections).value})
+	keys := appendKeys(nil, Key{Value: newDocument(s, s.Sections).value})
+	return slices.DeleteFunc(keys, func(k Key) bool { return k.Path[0] == "origin" })
 }
 
 func appendKeys(keys []Key, k Key) []Key {

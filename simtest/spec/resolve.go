@@ -182,11 +182,11 @@ func (r *Resolved) SimConfig() sim.Config {
 	return cfg
 }
 
-// Pin returns a scenario that resolves to this run without drawing anything. base is the system's
-// own network configuration.
+// Pin returns a scenario that resolves to this run without drawing anything, and has no origin. base is
+// the system's own network configuration.
 func (r *Resolved) Pin(base network.Config) *Scenario {
 	s := r.Scenario.Clone()
-	s.Seed = r.Seed
+	s.Seed, s.Origin = r.Seed, nil
 	s.bindOriginal(r.Plan)
 	s.Faults.Families, s.Faults.Kinds, s.Faults.Races, s.Faults.Plan = []string{}, nil, 0, PlanLines(r.Plan)
 	s.Faults.Storm, s.Faults.MarksDrawn = false, true

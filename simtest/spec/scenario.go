@@ -35,6 +35,8 @@ type Scenario struct {
 	// Require maps probes and other counted events to how often each run must see them. A run with
 	// fewer is vacuous.
 	Require map[string]int64 `toml:"require,omitempty"`
+	// Origin is set in the file of a stored run.
+	Origin *Origin `toml:"origin,omitempty"`
 
 	// Sections hold the keys that the system under test adds.
 	Sections []Section `toml:"-"`

@@ -4,10 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
-	"io"
 	"os"
 	"sync"
 
+	"simulacrum/internal/buildinfo"
 	"simulacrum/simtest/run"
 )
 
@@ -102,14 +102,14 @@ func (f *fingerprinter) hashFile(name string) (string, error) {
 		return "", err
 	}
 	if info.Size() < minCachedSize {
-		return hashOf(name)
+		return buildinfo.HashFile(name)
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if c, ok := f.files[name]; ok && os.SameFile(c.info, info) && c.info.Size() == info.Size() && c.info.ModTime().Equal(info.ModTime()) {
 		return c.hash, nil
 	}
-	hash, err := hashOf(name)
+	hash, err := buildinfo.HashFile(name)
 	if err != nil {
 		return "", err
 	}
@@ -121,23 +121,4 @@ func (f *fingerprinter) hashFile(name string) (string, error) {
 }
 
 // BuildHash returns a hash of the running binary.
-func BuildHash() (string, error) {
-	name, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
-	return hashOf(name)
-}
-
-func hashOf(name string) (string, error) {
-	f, err := os.Open(name)
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	h := sha256.New()
-	if _, err := io.Copy(h, f); err != nil {
-		return "", err
-	}
-	return hex.EncodeToString(h.Sum(nil)[:6]), nil
-}
+func BuildHash() (string, error) { return buildinfo.Executable() }

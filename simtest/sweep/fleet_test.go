@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/buildinfo"
 	"simulacrum/internal/soak"
 	"simulacrum/simtest/run"
 )
@@ -105,7 +106,7 @@ func TestParallel(t *testing.T) {
 	if err := os.WriteFile(other, append(text, 0), 0o777); err != nil {
 		t.Fatal(err)
 	}
-	otherHash, err := hashOf(other)
+	otherHash, err := buildinfo.HashExecutable(other)
 	if err != nil {
 		t.Fatal(err)
 	}

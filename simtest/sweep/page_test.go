@@ -109,11 +109,11 @@ func TestPageOfLargeShardedSweep(t *testing.T) {
 }
 
 func TestGeneralize(t *testing.T) {
-	one := generalize(`not linearizable: 1 problem on 1 key (of 3 keys), "a" at T+1.5s`)
-	if many := generalize(`not linearizable: 12 problems on 2 keys (of 9 keys), "b c" at T+20s`); one != many {
+	one := run.Signature(run.ExitSafety, "register", `not linearizable: 1 problem on 1 key (of 3 keys), "a" at T+1.5s`)
+	if many := run.Signature(run.ExitSafety, "register", `not linearizable: 12 problems on 2 keys (of 9 keys), "b c" at T+20s`); one != many {
 		t.Errorf("%q and %q differ", one, many)
 	}
-	if other := generalize("not serializable: 1 problem on 1 key"); one == other {
+	if other := run.Signature(run.ExitSafety, "register", "not serializable: 1 problem on 1 key"); one == other {
 		t.Errorf("different messages are both %q", one)
 	}
 }

@@ -3,10 +3,8 @@ package sweep
 import (
 	"cmp"
 	"math"
-	"regexp"
 	"sort"
 	"strings"
-	"unicode"
 
 	"simulacrum/simtest/run"
 )
@@ -31,15 +29,8 @@ func (e example) compare(other example) int {
 	return cmp.Or(cmp.Compare(e.Faults, other.Faults), cmp.Compare(e.Events, other.Events), cmp.Compare(e.Seed, other.Seed))
 }
 
-const (
-	// signatureWords is how many words of a failure's description distinguish it from others.
-	signatureWords = 12
-	// maxReasonRunes limits an example's description, which is stored with every block.
-	maxReasonRunes = 300
-)
-
-// particulars matches the parts of a description that vary between runs with one cause.
-var particulars = regexp.MustCompile(`"(?:[^"\\]|\\.)*"|\([^()]*\)|\[[^\[\]]*\]`)
+// maxReasonRunes limits an example's description, which is stored with every block.
+const maxReasonRunes = 300
 
 // groupOf returns the signature of a failing run, and the group that has only this run.
 func groupOf(r *run.Result) (signature string, g failureGroup) {
@@ -57,7 +48,7 @@ func groupOf(r *run.Result) (signature string, g failureGroup) {
 	if r.Triage != nil {
 		return outcomeOf(r) + ": " + r.Triage.Group, failureGroup{Runs: 1, Smallest: e}
 	}
-	return run.Outcomes[r.Exit] + ": " + check + ": " + generalize(text), failureGroup{Runs: 1, Smallest: e}
+	return run.Signature(r.Exit, check, text), failureGroup{Runs: 1, Smallest: e}
 }
 
 // cause returns the first check that accounts for a run's exit code, and its summary.
@@ -71,18 +62,6 @@ func cause(r *run.Result) (check, text string) {
 		return "determinism", "two runs of one seed differ"
 	}
 	return "simulator", cmp.Or(r.Internal, r.Unwritten)
-}
-
-// generalize removes numbers, names with digits, quotations and plural endings from a description.
-func generalize(text string) string {
-	var words []string
-	for word := range strings.FieldsSeq(particulars.ReplaceAllString(text, " ")) {
-		word = strings.TrimSuffix(strings.TrimRight(word, ".,:;"), "s")
-		if word != "" && !strings.ContainsFunc(word, unicode.IsDigit) {
-			words = append(words, word)
-		}
-	}
-	return strings.Join(words[:min(len(words), signatureWords)], " ")
 }
 
 // group adds failing runs to the tally.

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"simulacrum/internal/buildinfo"
 	"simulacrum/internal/soak"
 	"simulacrum/internal/source"
 	"simulacrum/simtest/run"
@@ -24,7 +25,7 @@ func simulate(t *testing.T) (program, hash string) {
 	if err := source.BuildCommand(".", "simulacrum/cmd/simulate", program); err != nil {
 		t.Fatal(err)
 	}
-	hash, err := hashOf(program)
+	hash, err := buildinfo.HashExecutable(program)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/sim/space"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // summary is what runs gave. Its JSON form is the last line of a sweep's -json output, and
@@ -32,6 +33,8 @@ type summary struct {
 	runs       []*run.Result   // the same; nil if only blocks are kept
 
 	Coverage *coverageSummary `json:"coverage,omitempty"` // nil: no program has coverage counters
+
+	Build *spec.Build `json:"build,omitempty"` // set only for the final output
 
 	Spaces []space.Counts `json:"spaces,omitempty"`
 	Filled []space.Report `json:"spaces_filled,omitempty"` // set only for the final output

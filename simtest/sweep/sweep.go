@@ -83,6 +83,7 @@ func (s *sweeping) run() (int, error) {
 	}
 	sum := s.judged()
 	sum.Wall = int64(c.Now().Sub(start))
+	sum.Build = new(run.CurrentBuild(""))
 	tell := s.print
 	if o.JSON {
 		tell = s.printLines

@@ -14,6 +14,9 @@ import (
 func (c *Console) Run(q run.Request, r *run.Result, twice bool) error {
 	w := &strings.Builder{}
 	fmt.Fprintf(w, "%s, seed %d: %s\n", r.Scenario, r.Seed, c.Paint(r.Exit, r.Outcome))
+	if r.Replay != "" {
+		fmt.Fprintf(w, "\n%s\n", Indent(r.Replay))
+	}
 	if c.Details {
 		c.reportDetails(w, q, r)
 	} else {

@@ -1,0 +1,143 @@
+package spec
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/nemesis"
+)
+
+// Origin is the table [origin] of a stored run: the build that made it, and how it ended. It never
+// changes a run.
+type Origin struct {
+	Build   Build  `toml:"build" json:"build"`
+	Outcome string `toml:"outcome" json:"outcome"`
+	// Check is the first check that accounts for a violation, and Reason the start of its summary.
+	Check  string `toml:"check,omitempty" json:"check,omitempty"`
+	Reason string `toml:"reason,omitempty" json:"reason,omitempty"`
+	// Signatures describe the violations that account for the outcome, without what varies between runs.
+	Signatures []string `toml:"signatures,omitempty" json:"signatures,omitempty"`
+	Trace      string   `toml:"trace" json:"trace"`
+	// Flags are those of the command that changed the run, such as "-fork=100:2".
+	Flags []string `toml:"flags,omitempty" json:"flags,omitempty"`
+	// Scripts is the folder from which the scenario's scripts were copied, and ScriptsHash a hash of the
+	// copies. A relative folder starts at that of the file.
+	Scripts     string `toml:"scripts,omitempty" json:"-"`
+	ScriptsHash string `toml:"scripts-hash,omitempty" json:"-"`
+	// Aimed has the faults before a violation, with roles and probes in place of nodes and times.
+	Aimed []string `toml:"aimed,omitempty" json:"-"`
+	// Guide has the rarest probes before a violation.
+	Guide []string `toml:"guide,omitempty" json:"-"`
+	// Rate is set in a file that the subcommand keep has written.
+	Rate *Rate `toml:"rate,omitempty" json:"rate,omitempty"`
+}
+
+// Build identifies the code of a run. A field is empty if it is unknown.
+type Build struct {
+	// Commit is that of the guests' source, or else of the executable.
+	Commit     string   `toml:"commit,omitempty" json:"commit,omitempty"`
+	Modified   bool     `toml:"modified,omitempty" json:"modified,omitempty"` // there were local changes
+	Executable string   `toml:"executable,omitempty" json:"executable,omitempty"`
+	Guests     []string `toml:"guests,omitempty" json:"guests,omitempty"`
+}
+
+// String returns the hashes and the commit.
+func (b Build) String() string {
+	if b.Executable == "" {
+		return "unknown"
+	}
+	text := strings.Join(append([]string{b.Executable}, b.Guests...), "+")
+	switch {
+	case b.Commit != "" && b.Modified:
+		text += " (commit " + b.Commit + " with local changes)"
+	case b.Commit != "":
+		text += " (commit " + b.Commit + ")"
+	}
+	return text
+}
+
+// Rate states how often a scenario failed with the failing build, on seeds that had no part in choosing it.
+type Rate struct {
+	// Of Runs runs, Reached had all of EachRun, and Failed of those had the failure.
+	Runs    int `toml:"runs" json:"runs"`
+	Reached int `toml:"reached" json:"reached"`
+	Failed  int `toml:"failed" json:"failed"`
+	// EachRun names the checks, faults and probes without which a passing run does not count.
+	EachRun []string `toml:"each-run" json:"each_run"`
+	// SomeRun names more of what all failures had in common. Some run must still reach each.
+	SomeRun []string `toml:"some-run" json:"some_run"`
+	// Waived are entries of both lists that the user has declared to be effects of the bug.
+	Waived []string `toml:"waived" json:"waived,omitempty"`
+}
+
+// maxRateRuns limits Rate.Runs, since the time to compute a confidence bound grows with it.
+const maxRateRuns = 1_000_000
+
+// Failed reports whether the run had a violation. o may be nil.
+func (o *Origin) Failed() bool { return o != nil && len(o.Signatures) > 0 }
+
+// Validate returns the first key that is wrong. o may be nil.
+func (o *Origin) Validate() (toml.Key, error) {
+	if o == nil {
+		return nil, nil
+	}
+	if _, err := nemesis.ParsePlan(strings.Join(o.Aimed, "\n")); err != nil {
+		return toml.Key{"origin", "aimed"}, fmt.Errorf("aimed: %w", err)
+	}
+	switch r := o.Rate; {
+	case r == nil:
+	case !o.Failed():
+		return toml.Key{"origin", "rate"}, errors.New("[origin.rate] needs the signatures of a failure: keep the run again")
+	case r.Failed < 0 || r.Failed > r.Reached || r.Reached > r.Runs || r.Runs > maxRateRuns:
+		return toml.Key{"origin", "rate"}, fmt.Errorf("[origin.rate] needs 0 <= failed <= reached <= runs <= %d: keep the run again", maxRateRuns)
+	}
+	return nil, nil
+}
+
+// Script is a file of the user that a scenario contains.
+type Script struct {
+	Name string
+	Text *string // in the scenario
+}
+
+// ScriptLister is implemented by a Section that contains copies of the user's files.
+type ScriptLister interface{ Scripts() []Script }
+
+// Scripts returns the files that the scenario contains.
+func (s *Scenario) Scripts() []Script {
+	if lister := SectionOf[ScriptLister](s); lister != nil {
+		return lister.Scripts()
+	}
+	return nil
+}
+
+// ScriptsHash returns a hash of the texts of Scripts, or "" if there are none.
+func (s *Scenario) ScriptsHash() string {
+	scripts, h := s.Scripts(), sha256.New()
+	if len(scripts) == 0 {
+		return ""
+	}
+	for _, script := range scripts {
+		fmt.Fprintf(h, "%q", *script.Text)
+	}
+	return fmt.Sprintf("%.6x", h.Sum(nil))
+}
+
+// GuestLister is implemented by a Section with guest programs.
+type GuestLister interface {
+	// GuestPaths returns the keys that can name a package or a module. Local ones are absolute.
+	GuestPaths() []*string
+}
+
+// SessionReplayer is implemented by a Section that can replay the requests of an outside program.
+type SessionReplayer interface{ ReplaysSession() bool }
+
+// ReplaysSession reports whether the scenario replays recorded requests, without the program that sent them.
+func (s *Scenario) ReplaysSession() bool {
+	replayer := SectionOf[SessionReplayer](s)
+	return replayer != nil && replayer.ReplaysSession()
+}
