@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 
+	"simulacrum/internal/recheck"
 	"simulacrum/internal/view"
 	"simulacrum/simtest/cli"
 	"simulacrum/simtest/cli/flags"
@@ -19,13 +20,19 @@ import (
 //	go run ./sim -seed 7 -explain         # its cause
 //	go run ./sim -seed 7 -why 1234        # the chain of causes of an event
 //	go run ./sim view simulate-out/kv-7   # the run in the browser
+//	go run ./sim keep simulate-out/kv-7   # a file that outlasts changes of the code
+//	go run ./sim recheck testdata         # whether its failure is still there
 func Main(systems ...*System) {
 	c := output.Standard()
 	if len(systems) == 0 {
 		os.Exit(c.End(run.ExitOK, &run.UsageError{What: "simtest.Main has no system to test", Remedy: "hand it one"}))
 	}
-	if len(os.Args) > 1 && os.Args[1] == "view" {
-		os.Exit(view.Command{Console: c, Runner: Systems(systems)}.Main(os.Args[2:]))
+	stored := recheck.Commands{Console: c, Loader: recheck.Loader{Runner: Systems(systems)}}
+	subcommands := map[string]func(args []string) int{
+		"view": view.Command{Console: c, Runner: Systems(systems)}.Main, "recheck": stored.Recheck, "keep": stored.Keep,
+	}
+	if len(os.Args) > 1 && subcommands[os.Args[1]] != nil {
+		os.Exit(subcommands[os.Args[1]](os.Args[2:]))
 	}
 	runs := &cli.Runs{Console: c, Runner: Systems(systems), Build: sweep.BuildHash, Help: help}
 	os.Exit(runs.Main(os.Args[1:]))
@@ -36,6 +43,8 @@ func help(c *output.Console) int {
 	name := c.Name()
 	fmt.Fprintf(c.Out, "usage: %s -seed N [-scenario NAME|FILE] [flags]   one run\n       %s -seeds A-B [-scenario NAME,...|all] [flags]   a sweep\n       %s -list   the systems, and the faults\n", name, name, name)
 	fmt.Fprintf(c.Out, "       %s view RUN   play a stored run in the browser\n", name)
+	fmt.Fprintf(c.Out, "       %s keep RUN   turn a failing run into a small file for testdata\n", name)
+	fmt.Fprintf(c.Out, "       %s recheck RUN...   find out whether stored failures are still there\n", name)
 	flags.PrintUsage(c.Out)
 	return run.ExitOK
 }

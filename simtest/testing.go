@@ -13,6 +13,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"simulacrum/internal/recheck"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
@@ -52,11 +53,35 @@ func Run(t *testing.T, s *System, first, last uint64) {
 	}
 }
 
-// Replay makes the run of a scenario's file again, such as a failure that was found and shrunk before, and fails as Run does.
+// replayBudget limits the recheck of a kept file. Most end much sooner, when enough runs have passed.
+const replayBudget = 5 * time.Minute
+
+// Replay tests a stored failure. A file that the subcommand keep has written is rechecked on many seeds, for at most five
+// minutes or half of the test's remaining time. The test fails unless the failure is gone, and so also if the file is stale.
+// Any other scenario file is run once, and fails as Run does.
 func Replay(t *testing.T, s *System, file string) {
 	t.Helper()
-	_, seed := Systems{s}.Recorded(file)
-	runOne(t, s, run.Request{Scenario: file, Seed: seed})
+	c, err := recheck.Loader{Runner: Systems{s}}.Load(file)
+	if err != nil || c.Origin == nil || c.Origin.Rate == nil { // the run reports a mistake in the file
+		_, seed := Systems{s}.Recorded(file)
+		runOne(t, s, run.Request{Scenario: file, Seed: seed})
+		return
+	}
+	budget := replayBudget
+	if end, ok := t.Deadline(); ok {
+		budget = min(budget, time.Until(end)/2)
+	}
+	r, err := recheck.Recheck(c, recheck.WallBudget(budget), run.Request{Out: t.ArtifactDir()})
+	switch {
+	case err != nil:
+		t.Fatal(err)
+	case r.Answer == recheck.Gone:
+		t.Logf("%s: %s\n%s", file, r.Answer, r.Details())
+	case r.Failure != nil:
+		t.Errorf("%s: %s\n%s\n%s\n%s", file, r.Answer, r.Details(), explain(r.Failure), reportLine(r.Folder))
+	default:
+		t.Errorf("%s: %s\n%s", file, r.Answer, r.Details())
+	}
 }
 
 // runOne makes a run, logs its warnings, and fails the test unless the run is ok.

@@ -1,0 +1,32 @@
+// Package recheck decides whether a stored failure still occurs after the code has changed. It has
+// the subcommands recheck and keep.
+//
+// A change of the code gives every seed another run, so one run proves nothing. What outlasts the
+// change is a scenario's failure rate over seeds. Keep raises and measures that rate with the failing
+// build, and Recheck tests whether it still holds.
+//
+// # Keep
+//
+// Keep shrinks the run, and then evolves a few candidates by random rewrites (tune.go). A rewrite
+// survives only if its first run fails, so survival is proportional to its rate. The best candidate's
+// counts are biased by that selection. Its rate is therefore measured on other seeds, after its
+// circumstances have been chosen.
+//
+// # Circumstances
+//
+// A passing run counts only if the failing check judged it, and if it had the faults and probes that
+// set failures apart. Probes that were first reached after the violation are its effects, and are left
+// out. An earlier probe can be an effect of the bug too, but no run of the failing build can tell it
+// from a precondition. It is waived only if the fix deletes it from the system, or if the user says so.
+// The rate among all runs then replaces the rate among those that reach the circumstances.
+//
+// # Confidence
+//
+// The answer "gone" is wrong in at most 1 % of the rechecks of a bug whose rate has not dropped. Half of
+// that risk goes to a Clopper-Pearson lower bound on the former rate, and half to the chance that all
+// counted runs pass at that rate. An unrelated change can lower the rate, so the search continues, if the
+// budget allows, until it has also excluded half of the bound.
+//
+// Only runs with fresh seeds count. Forks of the stored seed and rewritten plans help to find the
+// failure, but their rate is unknown, and may rest on draws that the next change replaces.
+package recheck

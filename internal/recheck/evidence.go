@@ -1,0 +1,99 @@
+package recheck
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"simulacrum/simtest/spec"
+)
+
+const (
+	// minRuns is the least number of fresh seeds that a search tries if it has the time, however high the rate was.
+	minRuns = 30
+	// patience is how many times the expected number of runs a search makes before it calls a file stale.
+	patience = 4
+)
+
+// evidence counts passing runs against a former failure rate.
+type evidence struct {
+	check            string
+	eachRun, someRun []string
+	waived           []string
+	// failed of among comparable runs failed before, and bound is the lower bound on that rate.
+	failed, among int
+	bound         float64
+	wanted, limit int // counted runs that end the search, and runs after which it gives up
+
+	runs, counted int
+	seen          map[string]int // the number of runs with each circumstance
+}
+
+// newEvidence returns nil if the origin has no rate above zero. isObsolete reports whether a circumstance no
+// longer applies.
+func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
+	if o == nil || o.Rate == nil || o.Rate.Failed == 0 {
+		return nil
+	}
+	r := o.Rate
+	e := &evidence{check: o.Check, failed: r.Failed, among: r.Reached, seen: map[string]int{}}
+	isWaived := func(name string) bool { return slices.Contains(r.Waived, name) || isObsolete(name) }
+	e.eachRun, e.someRun = slices.DeleteFunc(slices.Clone(r.EachRun), isWaived), slices.DeleteFunc(slices.Clone(r.SomeRun), isWaived)
+	e.waived = slices.DeleteFunc(slices.Concat(r.EachRun, r.SomeRun), func(name string) bool { return !isWaived(name) })
+	if len(e.eachRun) < len(r.EachRun) { // runs now count that the former rate has left out
+		e.among = r.Runs
+	}
+	e.bound = lowerBound(e.failed, e.among)
+	e.wanted = passesNeeded(e.bound / 2)
+	e.limit = patience * max(minRuns, e.wanted*r.Runs/e.among)
+	return e
+}
+
+// add counts a run with a fresh seed that does not have the failure.
+func (e *evidence) add(t *Trial) {
+	c := circumstancesOf(t, e.check)
+	e.runs++
+	if c.counts(t.Result, e.eachRun) {
+		e.counted++
+	}
+	for name := range c {
+		e.seen[name]++
+	}
+}
+
+// unreached returns the circumstances that no run has had.
+func (e *evidence) unreached() []string {
+	return slices.DeleteFunc(slices.Concat(e.eachRun, e.someRun), func(name string) bool { return e.seen[name] > 0 })
+}
+
+// isComplete reports whether more runs are pointless.
+func (e *evidence) isComplete() bool {
+	return e.runs >= e.limit || e.runs >= minRuns && e.counted >= e.wanted && len(e.unreached()) == 0
+}
+
+// conclude fills in the answer of a search without a violation.
+func (e *evidence) conclude(r *Report) {
+	needed := passesNeeded(e.bound)
+	r.Reached, r.FormerFailed, r.FormerRuns = e.counted, e.failed, e.among
+	counts := fmt.Sprintf("%d of %d fresh seeds reached the circumstances of the failure, and none failed.\nBefore, %d of %d such runs failed, so the rate was at least %.3g%%.",
+		e.counted, e.runs, e.failed, e.among, math.Floor(1e5*e.bound)/1e3)
+	switch unreached := e.unreached(); {
+	case len(unreached) == 0 && e.counted >= needed:
+		r.Answer, r.Confidence = Gone, confidence
+		r.Reason = fmt.Sprintf("%s\nThe confidence is %.0f%%.", counts, 100*confidence)
+	case len(unreached) > 0 && e.runs >= needed:
+		r.Unreached = unreached
+		r.Reason = fmt.Sprintf("The run is stale. Every failure had these, and none of %d fresh seeds has them:\n  %s\n"+
+			"If only the bug caused one, add it to waived in a file from keep. Otherwise restore the bug, and keep a new failure.", e.runs, strings.Join(unreached, "\n  "))
+	case e.runs >= e.limit:
+		r.Reason = fmt.Sprintf("The run is stale. %s\nAn answer needs %d runs that are judged and have all of these:", counts, needed)
+		for _, name := range e.eachRun {
+			r.Reason += fmt.Sprintf("\n  %s (in %d)", name, e.seen[name])
+		}
+	case needed > maxRuns/2:
+		r.Reason = fmt.Sprintf("%s\nAn answer would need %d. Run keep with the failing build and a larger -budget, to raise the rate.", counts, needed)
+	default:
+		r.Reason = fmt.Sprintf("%s\nAn answer needs %d, and so a larger budget.", counts, needed)
+	}
+}

@@ -1,0 +1,184 @@
+package recheck
+
+import (
+	"cmp"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/nemesis"
+	"simulacrum/simtest/cli/flags"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+	"simulacrum/simtest/sweep"
+)
+
+// loadAll returns the case of a run, or the failures in a folder of runs or kept files. The runs of one
+// scenario with one signature are one case. It continues after an error, and returns all of them.
+func (l Loader) loadAll(source string) (cases []*Case, errs []error) {
+	if file := fileOf(source); file != "" {
+		c, err := l.Load(source)
+		if err != nil {
+			return nil, []error{err}
+		}
+		if filepath.Base(file) == run.PinnedFile {
+			l.addSweepRate(c, sweep.ReadStored(filepath.Join(filepath.Dir(file), "..")))
+		}
+		return []*Case{c}, nil
+	}
+	entries, err := os.ReadDir(source)
+	if err != nil {
+		return nil, []error{&run.UsageError{What: err.Error()}}
+	}
+	for _, e := range entries {
+		path := filepath.Join(source, e.Name())
+		if !mayHaveFailed(fileOf(path)) {
+			continue
+		}
+		if c, err := l.Load(path); err != nil {
+			errs = append(errs, err)
+		} else if c.Origin == nil || c.Origin.Outcome != run.Outcomes[run.ExitOK] {
+			cases = addToGroup(cases, c)
+		}
+	}
+	sweeps := sweep.ReadStored(source)
+	for _, c := range cases {
+		l.addSweepRate(c, sweeps)
+	}
+	if len(errs) == 0 {
+		errs = unstoredFailures(source, sweeps, cases)
+	}
+	if len(cases)+len(errs) == 0 {
+		errs = append(errs, &run.UsageError{File: source, What: "the folder has no stored failure", Remedy: "name a run's folder, a kept file, or the -out of a sweep that failed"})
+	}
+	return cases, errs
+}
+
+// mayHaveFailed reports whether a file can be a stored failure. It avoids building the guests of other runs.
+func mayHaveFailed(file string) bool {
+	if filepath.Ext(file) != ".toml" {
+		return false
+	}
+	var head struct {
+		Origin struct{ Outcome string }
+	}
+	text, err := nemesis.ReadText(file)
+	if err == nil && !spec.HasKey(text, "seed") {
+		return false
+	}
+	if err == nil {
+		_, err = toml.Decode(text, &head)
+	}
+	return err != nil || head.Origin.Outcome != run.Outcomes[run.ExitOK] && head.Origin.Outcome != run.Outcomes[run.ExitVacuous]
+}
+
+// addToGroup adds a case as a sibling of one with the same failure, or else to the list. Each kept file
+// has its own rate, and so stands alone.
+func addToGroup(cases []*Case, c *Case) []*Case {
+	isGrouped := func(c *Case) bool { return c.Origin.Failed() && c.Origin.Rate == nil }
+	for _, first := range cases {
+		if isGrouped(c) && isGrouped(first) && first.Name == c.Name && first.Origin.Signatures[0] == c.Origin.Signatures[0] {
+			first.siblings = append(first.siblings, c)
+			return cases
+		}
+	}
+	return append(cases, c)
+}
+
+// unstoredFailures returns an error for each signature of a sweep that no case has. Shards store no runs.
+func unstoredFailures(dir string, sweeps []sweep.Stored, cases []*Case) (errs []error) {
+	var known []*spec.Origin
+	for _, c := range cases {
+		if c.Origin != nil {
+			known = append(known, c.Origin)
+		}
+	}
+	for _, s := range sweeps {
+		for _, r := range s.Results {
+			if r.Violated() && !slices.ContainsFunc(known, r.FailsLike) {
+				known = append(known, run.NewOrigin(r, spec.Build{}))
+				errs = append(errs, &run.UsageError{File: dir, What: fmt.Sprintf("the failure of %s, seed %d, has no folder, and was not rechecked", r.Scenario, r.Seed),
+					Remedy: "run that seed with the failing build"})
+			}
+		}
+	}
+	return errs
+}
+
+// addSweepRate gives a case the rate that its failure had in the sweep that stored it, if there is one.
+// That rate belongs to the sweep's scenario, and not to the stored run.
+func (l Loader) addSweepRate(c *Case, sweeps []sweep.Stored) {
+	stored, isScenario := c.Subject.(*scenario)
+	if !isScenario || !c.Origin.Failed() || c.Origin.Rate != nil || c.replaysSession() || stored.scriptsChanged {
+		return
+	}
+	for _, s := range sweeps {
+		i := slices.IndexFunc(s.Results, c.hasRun)
+		if i < 0 || !s.IsSample || len(lostFlags(s.Results[i].Origin)) > 0 {
+			continue
+		}
+		options, err := flags.Parse(s.Results[i].Origin.Flags)
+		if err != nil {
+			continue
+		}
+		q := options.Request
+		q.Scenario, q.Seed, q.Out = s.Results[i].Scenario, s.Results[i].Seed, ""
+		setup, _, err := l.Runner.Prepare(q)
+		if err != nil {
+			c.notes = append(c.notes, "The rate of the sweep is not used: "+err.Error())
+			continue
+		}
+		if setup.Scenario.Seed != 0 { // a stored run may have pinned draws: see scenario.general
+			continue
+		}
+		c.Origin = new(*c.Origin)
+		c.Origin.Rate, c.sampled = sweepRate(s.Results, c.Origin, stored), sweptScenario{stored, l.Runner, q}
+		c.notes = append(c.notes, fmt.Sprintf("The former rate is that of the sweep of %s, without the failure that selected it.", q.Scenario))
+		return
+	}
+}
+
+// hasRun reports whether a result of a sweep is the stored run of the case or of a sibling.
+func (c *Case) hasRun(r *run.Result) bool {
+	return r.Origin != nil && r.Trace == c.Origin.Trace && r.FailsLike(c.Origin) ||
+		slices.ContainsFunc(c.siblings, func(sibling *Case) bool { return sibling.hasRun(r) })
+}
+
+// sweepRate returns the rate of a failure among the results of a sweep. It is that among all runs,
+// since no other seeds are there to choose circumstances from.
+func sweepRate(results []*run.Result, failure *spec.Origin, s *scenario) *spec.Rate {
+	x := newContrast(failure.Check)
+	for _, r := range results {
+		t := &Trial{Result: r}
+		for _, p := range s.ownProbes() {
+			if !slices.Contains(r.Unreached, string(p)) {
+				t.Reached = append(t.Reached, probePrefix+string(p))
+			}
+		}
+		x.add(t, r.FailsLike(failure))
+	}
+	// A sweep is rechecked only if it has failed, so one failure says nothing about the rate.
+	runs := len(results) - 1
+	return &spec.Rate{Runs: runs, Reached: runs, Failed: x.failed - 1, EachRun: x.requiredCheck(), SomeRun: x.someRun(nil)}
+}
+
+// sweptScenario is the scenario of a sweep, for which each seed draws its own faults.
+type sweptScenario struct {
+	*scenario
+	runner  Runner
+	request run.Request
+}
+
+// Run implements Subject.
+func (s sweptScenario) Run(seed uint64) (*Trial, error) {
+	s.request.Seed = seed
+	setup, system, err := s.runner.Prepare(s.request)
+	if err != nil {
+		return nil, err
+	}
+	drawn := scenario{spec: setup.Pinned(), system: system, stored: setup, isSafety: s.isSafety, scripts: cmp.Or(setup.Scripts, s.scripts)}
+	return drawn.Run(seed)
+}

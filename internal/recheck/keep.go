@@ -1,0 +1,74 @@
+package recheck
+
+import (
+	"cmp"
+
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+const (
+	// enoughFailures ends a measurement. The lower bound is then about two thirds of the rate.
+	enoughFailures = 40
+	// maxMeasuringRuns limits the measurement of a rare failure.
+	maxMeasuringRuns = 10_000
+)
+
+// kept is a failure in the form that fails most often.
+type kept struct {
+	example *Trial       // a run of that form with the failure
+	failure *spec.Origin // its signatures and its rate
+	others  int          // measured runs with another violation
+}
+
+// keep finds the failure of a case, tunes it and measures its rate. It returns nil if the failure does not occur.
+func keep(c *Case, b Budget) (*kept, error) {
+	s, err := newSearch(c, b)
+	if err == nil {
+		err = s.run(b.share(33), maxRuns)
+	}
+	if err != nil || s.found == nil {
+		return nil, err
+	}
+	failure := run.NewOrigin(s.found.Result, spec.Build{})
+	if c.Origin != nil {
+		failure = new(*c.Origin)
+	}
+	fails := func(t *Trial) bool { return t.Result.FailsLike(failure) }
+	best := tune(s.found.Subject.Candidates(s.found, fails, b.share(20)), s.found, failure, b.share(55))
+
+	// The circumstances are fixed before the measurement, which must not select anything.
+	rate := &spec.Rate{EachRun: best.eachRun(), Waived: []string{}}
+	k := &kept{failure: failure}
+	b.runJobs("measuring the rate", maxMeasuringRuns, func(i int) job {
+		return job{best.subject, measuringSeeds + uint64(i), func(t *Trial, runErr error) bool {
+			err = runErr
+			if err != nil {
+				return false
+			}
+			best.add(t, fails(t))
+			k.count(rate, t, fails(t))
+			return rate.Failed < enoughFailures
+		}}
+	})
+	rate.SomeRun = best.someRun(rate.EachRun)
+	// Without a failure on a fresh seed the rate is zero, and the file can only repeat the found run.
+	k.example, failure.Rate = cmp.Or(k.example, s.found), rate
+	return k, err
+}
+
+// count adds a measured run to the rate.
+func (k *kept) count(rate *spec.Rate, t *Trial, fails bool) {
+	rate.Runs++
+	if !fails && t.Result.Violated() {
+		k.others++
+	}
+	if !circumstancesOf(t, k.failure.Check).counts(t.Result, rate.EachRun) {
+		return
+	}
+	rate.Reached++
+	if fails {
+		rate.Failed++
+		k.example = cmp.Or(k.example, t)
+	}
+}

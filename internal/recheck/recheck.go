@@ -1,0 +1,178 @@
+package recheck
+
+import (
+	"cmp"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// Answer says what has become of a stored failure.
+type Answer string
+
+// The answers.
+const (
+	StillThere       Answer = "still there"
+	Gone             Answer = "gone"
+	CannotTell       Answer = "cannot tell"
+	AnotherViolation Answer = "another violation"
+	// StillPasses is the answer for a stored run that did not fail.
+	StillPasses Answer = "still passes"
+)
+
+// Report is the result of a recheck. Its JSON form is the output of -json.
+type Report struct {
+	Source string       `json:"source"`
+	Answer Answer       `json:"answer"`
+	Exit   int          `json:"exit"`
+	Reason string       `json:"reason"`
+	Notes  []string     `json:"notes,omitempty"`
+	Origin *spec.Origin `json:"origin,omitempty"`
+	// SameTrace is set if the stored seed still has the stored trace.
+	SameTrace bool `json:"same_trace"`
+	Runs      int  `json:"runs"`
+	// Reached runs passed under the circumstances in which FormerFailed of FormerRuns failed before.
+	Reached      int      `json:"reached,omitempty"`
+	FormerFailed int      `json:"former_failed,omitempty"`
+	FormerRuns   int      `json:"former_runs,omitempty"`
+	Confidence   float64  `json:"confidence,omitempty"`
+	Unreached    []string `json:"unreached,omitempty"`
+	// Failure is the new run with a violation. It is stored in Folder, and Command shows it.
+	Failure *run.Result `json:"failure,omitempty"`
+	Folder  string      `json:"folder,omitempty"`
+	Command string      `json:"command,omitempty"`
+}
+
+// Details returns the lines that explain the answer.
+func (r *Report) Details() string {
+	var lines []string
+	if r.Origin.Failed() {
+		lines = append(lines, fmt.Sprintf("stored: %s: %s", r.Origin.Check, r.Origin.Reason), "build:  "+r.Origin.Build.String())
+	}
+	if r.Failure != nil {
+		now := run.NewOrigin(r.Failure, spec.Build{})
+		lines = append(lines, fmt.Sprintf("now:    %s: %s", now.Check, now.Reason))
+	}
+	return strings.Join(slices.Concat(lines, []string{r.Reason}, r.Notes), "\n")
+}
+
+// Recheck looks for the failure of a case with the present code. It stores a run with a violation below
+// q.Out, and uses q.Program in commands.
+func Recheck(c *Case, b Budget, q run.Request) (*Report, error) {
+	s, err := newSearch(c, b)
+	if err != nil {
+		return nil, err
+	}
+	searches := c.Origin == nil || c.Origin.Failed() && !s.lacksApplication()
+	if searches {
+		if err := s.gatherEvidence(b); err != nil {
+			return nil, err
+		}
+	}
+	r := &Report{Source: c.Source, Answer: CannotTell, Exit: run.ExitUnknown, Origin: c.Origin, Runs: s.runs, Notes: s.notes}
+	r.SameTrace = c.Origin != nil && c.Origin.Trace == s.replay.Result.Trace
+	switch {
+	case s.found != nil || s.other != nil:
+		return r, s.reportViolation(r, q)
+	case s.broken != nil:
+		r.Exit = run.ExitInternal
+		r.Reason = fmt.Sprintf("A run with the seed %d ended with an internal error:\n%s", s.broken.Result.Seed, output.Indent(s.broken.Result.Internal))
+	case c.Origin != nil && !c.Origin.Failed():
+		r.Reason = fmt.Sprintf("The stored run has no violation to look for. Its outcome was %q, and is now %q.", c.Origin.Outcome, s.replay.Result.Outcome)
+		if s.replay.Result.Exit == run.ExitOK && c.Origin.Outcome == s.replay.Result.Outcome {
+			r.Answer, r.Exit = StillPasses, run.ExitOK
+		}
+	case c.replaysSession():
+		r.Reason = fmt.Sprintf("The database's checks found no violation in %s.", checker.Plural(s.runs, "run"))
+	case s.evidence == nil:
+		r.Reason = fmt.Sprintf("None of %s failed, but the former rate of the failure is unknown. Measure it with the failing build:\n%s keep %s",
+			checker.Plural(s.runs, "run"), cmp.Or(q.Program, "simulate"), run.Quote(c.Source))
+	default:
+		s.evidence.conclude(r)
+		if r.Answer == Gone {
+			r.Exit = run.ExitOK
+		}
+	}
+	return r, nil
+}
+
+func (c *Case) replaysSession() bool {
+	s, ok := c.Subject.(*scenario)
+	return ok && s.spec.ReplaysSession()
+}
+
+// lacksApplication reports whether the failing check belongs to a program that the replay does not run.
+func (s *search) lacksApplication() bool {
+	return s.replaysSession() && !slices.ContainsFunc(s.replay.Result.Verdicts, func(v run.Verdict) bool { return v.Check == s.Origin.Check })
+}
+
+// gatherEvidence searches until it has an answer or the budget ends.
+func (s *search) gatherEvidence(b Budget) error {
+	if s.former != nil && (s.Origin == nil || s.Origin.Rate == nil || s.sampled != nil) {
+		if err := s.run(b.share(20), roundSize); err != nil || !s.continues() {
+			return err
+		}
+		if err := s.measureFormerScripts(b.share(70)); err != nil {
+			return err
+		}
+	}
+	stored, isScenario := s.Subject.(*scenario)
+	s.evidence = newEvidence(s.Origin, func(name string) bool { return isScenario && stored.isObsolete(name) })
+	switch {
+	case s.evidence == nil || len(s.evidence.waived) == 0:
+	case isScenario && stored.scriptsChanged:
+		s.notes = append(s.notes, "The scripts have changed, so runs need not reach the same probes of the database.")
+	default:
+		s.notes = append(s.notes, "Waived, or no longer in this build: "+strings.Join(s.evidence.waived, "; "))
+	}
+	return s.run(b, maxRuns)
+}
+
+// measureFormerScripts measures the rate of the stored scripts. A bug in them needs no old build.
+func (s *search) measureFormerScripts(b Budget) error {
+	former := &Case{Source: s.Source, Subject: s.former, Seed: s.Seed, Origin: s.Origin}
+	k, err := keep(former, b)
+	if k == nil {
+		return err
+	}
+	measured := *s.Case
+	measured.Origin, measured.sampled = k.failure, k.example.Subject.(*scenario).withScriptsOf(s.Subject.(*scenario))
+	s.Case = &measured
+	s.notes = append(s.notes, "The former rate was measured now, with the stored scripts.")
+	return nil
+}
+
+// reportViolation stores the run with the failure, or else the one with another violation.
+func (s *search) reportViolation(r *Report, q run.Request) (err error) {
+	t := cmp.Or(s.found, s.other)
+	r.Answer = StillThere
+	switch {
+	case s.found == nil:
+		r.Answer = AnotherViolation
+		r.Reason = fmt.Sprintf("%d of %s had a violation, but none had the stored signature.", s.others, checker.Plural(s.runs, "run"))
+	case s.Origin == nil:
+		r.Reason = fmt.Sprintf("The file records no failure, so any violation counts. Run %d has one.", s.runs)
+	case t == s.replay && r.SameTrace:
+		r.Reason = "The trace is unchanged, and so is the verdict."
+	case t == s.replay:
+		r.Reason = "The stored seed has another trace now, but the same failure."
+	default:
+		r.Reason = fmt.Sprintf("The stored seed no longer has this failure, but run %d near it has.", s.runs)
+	}
+	if s.found != nil && s.other != nil {
+		r.Notes = append(r.Notes, "Another violation came first: "+run.NewOrigin(s.other.Result, spec.Build{}).Signatures[0])
+	}
+	q.Out = filepath.Join(q.Out, fmt.Sprintf("%s-recheck-%.6s", s.Name, t.Result.Trace))
+	if err := run.CheckFolder(q.Out); err != nil {
+		return err
+	}
+	r.Command, err = t.Subject.Store(t, q)
+	r.Failure, r.Folder, r.Exit = t.Result, q.Out, t.Result.Exit
+	return err
+}

@@ -1,0 +1,227 @@
+package recheck
+
+import (
+	"errors"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"simulacrum/internal/aim"
+	"simulacrum/nemesis"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// scenario is a pinned scenario of any system, as a Subject.
+type scenario struct {
+	spec   *spec.Scenario
+	system harness.System
+	stored *harness.Setup // of the file from which it derives
+	// isSafety is set if the stored failure is a safety violation, which no amount of load or faults excuses.
+	isSafety bool
+	// scripts is the folder of its scripts, and scriptsChanged is set if they differ from those that failed.
+	scripts        string
+	scriptsChanged bool
+}
+
+// runDetails is what a trial of a scenario has besides its result.
+type runDetails struct {
+	outcome *harness.Outcome
+	trail   *aim.Trail
+	probes  circumstances
+	// violatedAt is the time of the violation, or else the end of the run.
+	violatedAt time.Duration
+}
+
+// with returns a changed copy.
+func (s *scenario) with(change func(*spec.Scenario)) *scenario {
+	changed := *s
+	changed.spec = s.spec.Clone()
+	change(changed.spec)
+	return &changed
+}
+
+// Run implements Subject.
+func (s *scenario) Run(seed uint64) (*Trial, error) {
+	// A replay notices from the scenario's seed that it cannot match its recording event for event.
+	if seed != s.spec.Seed && !s.spec.ReplaysSession() {
+		s = s.with(func(sc *spec.Scenario) {
+			// A fork would give all seeds the same randomness.
+			sc.Seed, sc.Faults.Forks, sc.Faults.Original = seed, nil, nil
+			if w := spec.SectionOf[workloadSection](sc); w != nil {
+				w.ReseedWorkload(seed)
+			}
+		})
+	}
+	return s.runUntil(seed, 0)
+}
+
+// runnerFunc adapts a function to run.Once, which turns its panics and hangs into results.
+type runnerFunc struct {
+	run.Runner
+	run func(run.Request) (*run.Result, error)
+}
+
+// Run implements run.Runner.
+func (r runnerFunc) Run(q run.Request) (*run.Result, error) { return r.run(q) }
+
+// runUntil makes a run, and stops it at until unless that is 0.
+func (s *scenario) runUntil(seed uint64, until time.Duration) (*Trial, error) {
+	var details atomic.Pointer[runDetails] // an abandoned run may still be executing
+	result, err := run.Once(runnerFunc{run: func(q run.Request) (*run.Result, error) {
+		setup, err := s.system.Prepare(s.spec.Clone(), q)
+		if err != nil {
+			return nil, harness.UsageError(err)
+		}
+		setup.Scripts = s.scripts
+		r, err := harness.Start(setup, harness.Options{Until: sim.Time(until), Watchdog: q.Watchdog})
+		if err != nil {
+			return nil, err
+		}
+		defer r.Close()
+		d, result := s.observe(r, q)
+		details.Store(d)
+		return result, nil
+	}}, run.Request{Scenario: s.spec.Name, Seed: seed}, false)
+	return &Trial{Subject: s, Result: result, details: details.Load()}, err
+}
+
+// observe executes a run that has been started.
+func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Result) {
+	d := &runDetails{trail: aim.Record(r.Sim, s.stored.TriggerProbes()), probes: circumstances{}}
+	first := map[env.Probe]sim.Time{}
+	r.Sim.OnProbe(func(_ *sim.Proc, probe env.Probe, count int64) {
+		if count == 1 && first[probe] == 0 {
+			first[probe] = r.Sim.Now()
+		}
+	})
+	times := []sim.Time{0} // by event
+	r.AfterEvent = func() bool {
+		for uint64(len(times)) <= r.Sim.Events() {
+			times = append(times, r.Sim.Now())
+		}
+		return false
+	}
+	r.Work()
+	r.Finish()
+	d.outcome = r.Judge()
+	for _, p := range s.ownProbes() {
+		if r.Sim.ProbeCount(p) > 0 {
+			d.probes[probePrefix+string(p)] = time.Duration(first[p])
+		}
+	}
+	result := harness.Summarize(q, d.outcome)
+	d.violatedAt = time.Duration(d.outcome.End)
+	if event := d.outcome.ViolationEvent(run.NewOrigin(result, spec.Build{}).Check); event+1 < uint64(len(times)) {
+		d.violatedAt = time.Duration(times[event])
+	}
+	return d, result
+}
+
+// ownProbes returns the probes of the code under test. Those of a run with guests are in the simulator or
+// in the database, where a fix of the guest may take any other path.
+func (s *scenario) ownProbes() []env.Probe {
+	if spec.SectionOf[spec.GuestLister](s.spec) != nil {
+		return nil
+	}
+	return s.stored.Probes
+}
+
+// isObsolete reports whether a circumstance belongs to code that has been replaced.
+func (s *scenario) isObsolete(name string) bool {
+	if probe, isProbe := strings.CutPrefix(name, probePrefix); isProbe {
+		return s.scriptsChanged || !slices.Contains(s.stored.Probes, env.Probe(probe))
+	}
+	return s.scriptsChanged && strings.HasPrefix(name, operationPrefix)
+}
+
+// withScriptsOf returns a copy with the scripts of another form of the same stored run.
+func (s *scenario) withScriptsOf(other *scenario) *scenario {
+	s = s.with(func(sc *spec.Scenario) {
+		for i, script := range sc.Scripts() {
+			*script.Text = *other.spec.Scripts()[i].Text
+		}
+	})
+	s.scripts, s.scriptsChanged = other.scripts, other.scriptsChanged
+	return s
+}
+
+// Store implements Subject. It replaces the trial's result by the explained one.
+func (s *scenario) Store(t *Trial, q run.Request) (string, error) {
+	q.Scenario, q.Seed = filepath.Join(q.Out, run.PinnedFile), t.Result.Seed
+	result, err := run.Once(runnerFunc{run: func(q run.Request) (*run.Result, error) {
+		t.details.outcome.Options.Watchdog = q.Watchdog
+		return harness.Conclude(q, t.details.outcome, 0), nil
+	}}, q, false)
+	if err != nil {
+		return "", err
+	}
+	if !result.Violated() {
+		return "", errors.New("cannot store the failing run: " + result.Internal + result.Unwritten + result.Difference)
+	}
+	t.Result = result
+	return q.View(), nil
+}
+
+// Encode implements Subject.
+func (s *scenario) Encode(t *Trial, failure *spec.Origin, dir string) (string, error) {
+	file, outcome := s.spec.Clone(), t.details.outcome
+	outcome.Options.Watchdog = nil // it belongs to the finished run
+	file.Origin = KeptOrigin(outcome.Origin(run.Request{}, t.Result), failure)
+	paths := []*string{&file.Origin.Scripts}
+	if guests := spec.SectionOf[spec.GuestLister](file); guests != nil {
+		paths = append(paths, guests.GuestPaths()...)
+	}
+	for _, path := range paths {
+		*path = relativePath(dir, *path)
+	}
+	return file.String(), nil
+}
+
+// KeptOrigin returns the origin of a kept file: that of its own run, with the signatures and the rate of failure.
+func KeptOrigin(own, failure *spec.Origin) *spec.Origin {
+	o := *own
+	if o.Check != failure.Check {
+		o.Check, o.Reason = failure.Check, failure.Reason
+	}
+	o.Signatures, o.Rate = failure.Signatures, failure.Rate
+	o.Aimed = nil // the plan itself has been tuned
+	return &o
+}
+
+// relativePath returns an absolute path as seen from dir, so that a kept file works in any checkout. The result
+// starts with a dot, which tells it from an import path. Any other path is returned as it is.
+func relativePath(dir, path string) string {
+	relative, err := filepath.Rel(dir, path)
+	if err != nil || !filepath.IsAbs(path) {
+		return path
+	}
+	if !strings.HasPrefix(relative, ".") {
+		relative = "./" + relative
+	}
+	return filepath.ToSlash(relative)
+}
+
+// startOf returns when a fault began in the run, if it had an effect before the violation.
+func (d *runDetails) startOf(f nemesis.Fault) (time.Duration, bool) {
+	line := f.Unmarked().String()
+	for _, report := range d.outcome.Faults {
+		if report.Fault.Unmarked().String() == line {
+			return report.Start, report.Count > 0 && report.Start <= d.violatedAt
+		}
+	}
+	return 0, false
+}
+
+// guideVisits returns the last visit of each probe of an origin's guide. d and o may be nil.
+func (d *runDetails) guideVisits(o *spec.Origin) []aim.Visit {
+	if d == nil || o == nil {
+		return nil
+	}
+	return slices.DeleteFunc(d.trail.Rare(0, d.violatedAt), func(v aim.Visit) bool { return !slices.Contains(o.Guide, string(v.Probe)) })
+}

@@ -1,0 +1,130 @@
+package recheck
+
+import (
+	"cmp"
+	"math/rand/v2"
+
+	"simulacrum/simtest/run"
+)
+
+// maxOtherViolations ends a search, whose answer can no longer be Gone.
+const maxOtherViolations = 32
+
+// search looks for the failure of a case near its stored run.
+type search struct {
+	*Case
+	evidence *evidence // nil: the former rate is unknown
+	rng      *rand.Rand
+
+	runs, others int
+	replay       *Trial // of the stored seed
+	found        *Trial // the first with the failure
+	other        *Trial // the first with another violation
+	broken       *Trial // the first with an internal error
+	closest      *Trial // the last of those that reached the most probes of the guide
+}
+
+// newSearch replays the stored run and its siblings.
+func newSearch(c *Case, b Budget) (s *search, err error) {
+	s = &search{Case: c, rng: rand.New(rand.NewPCG(c.Seed, searchSeeds))}
+	s.replay, err = c.Subject.Run(c.Seed)
+	if err != nil {
+		return nil, err
+	}
+	s.closest = s.replay
+	s.add(s.replay)
+	if s.found != nil {
+		return s, nil
+	}
+	b.share(25).runJobs("replaying", len(c.siblings), func(i int) job {
+		return job{c.siblings[i].Subject, c.siblings[i].Seed, func(t *Trial, runErr error) bool {
+			err = runErr
+			if err == nil {
+				s.add(t)
+			}
+			return err == nil && s.continues()
+		}}
+	})
+	return s, err
+}
+
+func (s *search) add(t *Trial) {
+	s.runs++
+	switch {
+	case s.fails(t):
+		s.found = t
+	case t.Result.Violated():
+		s.other = cmp.Or(s.other, t)
+		s.others++
+	case t.Result.Exit == run.ExitInternal:
+		s.broken = cmp.Or(s.broken, t)
+	case t.details != nil && len(t.details.guideVisits(s.Origin)) >= len(s.closest.details.guideVisits(s.Origin)):
+		s.closest = t
+	}
+}
+
+func (s *search) continues() bool {
+	return s.found == nil && s.broken == nil && s.others < maxOtherViolations && (s.evidence == nil || !s.evidence.isComplete())
+}
+
+// run makes up to limit more runs.
+func (s *search) run(b Budget, limit int) (err error) {
+	if !s.continues() {
+		return nil
+	}
+	first := searchSeeds + uint64(s.runs)
+	b.runJobs("searching near "+s.Source, limit, func(i int) job {
+		seed := first + uint64(i)
+		if s.isGuided(i) {
+			subject, seed := s.guided(seed)
+			return job{subject, seed, func(t *Trial, refused error) bool {
+				if refused == nil { // a system may refuse a rewritten plan
+					s.add(t)
+				}
+				return s.continues()
+			}}
+		}
+		return job{cmp.Or(s.sampled, s.Subject), seed, func(t *Trial, runErr error) bool {
+			err = runErr
+			if err != nil {
+				return false
+			}
+			s.add(t)
+			if s.evidence != nil {
+				s.evidence.add(t)
+			}
+			return s.continues()
+		}}
+	})
+	return err
+}
+
+// isGuided reports whether a run varies more than the seed. Such runs are no evidence, so a tuned file gets few.
+func (s *search) isGuided(i int) bool {
+	switch {
+	case s.evidence == nil:
+		return i%4 != 0
+	case s.sampled != nil:
+		return i%3 == 0
+	}
+	return i%8 == 7
+}
+
+// guided returns a run near the stored one. It has the fresh seed unless it is a fork.
+func (s *search) guided(fresh uint64) (Subject, uint64) {
+	if stored, ok := s.Subject.(*scenario); ok && s.closest.details != nil {
+		switch s.rng.IntN(6) {
+		case 0:
+			return stored, fresh
+		case 1:
+			return forkBeforeGuide(s.rng, s.closest, s.Origin), s.closest.Result.Seed
+		case 2:
+			return forkBeforeGuide(s.rng, s.replay, s.Origin), s.Seed
+		case 3, 4:
+			if aimed := stored.withAimedPlan(s.rng, s.Origin); aimed != nil {
+				return aimed, fresh
+			}
+		}
+	}
+	return cmp.Or(s.closest.Subject.Rewrite(s.rng, s.closest), s.Subject), fresh
+}

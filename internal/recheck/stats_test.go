@@ -1,0 +1,57 @@
+package recheck
+
+import (
+	"math"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"simulacrum/simtest/spec"
+)
+
+func TestLowerBoundMatchesClosedForms(t *testing.T) {
+	for _, n := range []int{1, 7, 5000} {
+		if got, want := lowerBound(n, n), math.Pow(risk, 1/float64(n)); math.Abs(got/want-1) > 1e-6 {
+			t.Errorf("%d of %d: %v, want %v", n, n, got, want)
+		}
+		if got, want := lowerBound(1, n), 1-math.Pow(1-risk, 1/float64(n)); math.Abs(got/want-1) > 1e-6 {
+			t.Errorf("1 of %d: %v, want %v", n, got, want)
+		}
+	}
+}
+
+// The test sums the chance of a wrong answer over all results that a measurement can have.
+func TestWrongGoneIsRarerThanStated(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		rate, n := rapid.Float64Range(0.001, 0.999).Draw(t, "rate"), rapid.IntRange(1, 40).Draw(t, "measured runs")
+		wrong := 0.0
+		for k := 1; k <= n; k++ {
+			wrong += (chanceOfFewer(k+1, n, rate) - chanceOfFewer(k, n, rate)) * math.Pow(1-rate, float64(passesNeeded(lowerBound(k, n))))
+		}
+		if wrong > 1-confidence {
+			t.Fatalf("gone is wrong with the probability %v", wrong)
+		}
+	})
+}
+
+func TestWaiverUsesTheRateAmongAllRuns(t *testing.T) {
+	o := &spec.Origin{Rate: &spec.Rate{Runs: 400, Reached: 40, Failed: 40, EachRun: []string{"probe: a"}}}
+	for waived, want := range map[bool]int{false: 40, true: 400} {
+		if e := newEvidence(o, func(string) bool { return waived }); e.among != want {
+			t.Errorf("waived %v: the rate is of %d runs, want %d", waived, e.among, want)
+		}
+	}
+}
+
+func TestTooFewPassesAreNoAnswer(t *testing.T) {
+	e := newEvidence(&spec.Origin{Rate: &spec.Rate{Runs: 100, Reached: 100, Failed: 20}}, nil)
+	needed := passesNeeded(e.bound)
+	for counted, want := range map[int]Answer{needed - 1: CannotTell, needed: Gone} {
+		r := &Report{Answer: CannotTell}
+		e.runs, e.counted = 2*needed, counted
+		e.conclude(r)
+		if r.Answer != want {
+			t.Errorf("%d of %d needed passes: %s", counted, needed, r.Answer)
+		}
+	}
+}

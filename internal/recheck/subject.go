@@ -1,0 +1,150 @@
+package recheck
+
+import (
+	"cmp"
+	"math/rand/v2"
+	"sync"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/internal/status"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// Subject is something that can fail and has a run for each seed: a scenario, or a package's tests.
+// It is immutable, and Run may be called concurrently.
+type Subject interface {
+	// Run makes one run. An error is a mistake in the subject.
+	Run(seed uint64) (*Trial, error)
+	// Candidates returns the forms of a failing trial's subject with which tuning starts, the smallest
+	// first. fails recognizes the failure.
+	Candidates(failing *Trial, fails func(*Trial) bool, b Budget) []Subject
+	// Rewrite returns a random variation, or nil if this draw gives none. example is a run of the subject
+	// or of a similar one.
+	Rewrite(rng *rand.Rand, example *Trial) Subject
+	// Store writes the folder q.Out for a trial with a violation, and returns a command that shows it.
+	Store(t *Trial, q run.Request) (command string, err error)
+	// Encode returns a trial with a violation as a file for the absolute folder dir. The file has the
+	// signatures and the rate of failure.
+	Encode(t *Trial, failure *spec.Origin, dir string) (string, error)
+}
+
+// Trial is one run of a subject.
+type Trial struct {
+	// Subject repeats the run with Result.Seed.
+	Subject Subject
+	Result  *run.Result
+	// Reached names circumstances besides those that follow from Result.
+	Reached []string
+
+	details *runDetails // nil unless a scenario ran to its end
+}
+
+// Case is a stored run.
+type Case struct {
+	// Source is the file or folder, and Name the scenario's name.
+	Source, Name string
+	Subject      Subject
+	Seed         uint64
+	// Origin is nil if an earlier release has not recorded it.
+	Origin *spec.Origin
+
+	notes []string
+	// sampled is the subject that Origin.Rate describes; nil: Subject.
+	sampled Subject
+	// former has the stored scripts if Subject has newer ones, and is otherwise nil.
+	former *scenario
+	// siblings are the other stored runs of a sweep that have the same failure.
+	siblings []*Case
+}
+
+// fails reports whether a trial has the stored failure. If that is unknown, any violation does.
+func (c *Case) fails(t *Trial) bool {
+	if c.Origin == nil {
+		return t.Result.Violated()
+	}
+	return t.Result.FailsLike(c.Origin)
+}
+
+// Budget limits the runs for one case.
+type Budget struct {
+	// Jobs is the number of concurrent runs. Until the deadline, results do not depend on it.
+	Jobs int
+	// No run starts once Clock has reached Deadline.
+	Clock    func() time.Duration
+	Deadline time.Duration
+	// Interrupted ends the budget when it is closed. It may be nil.
+	Interrupted <-chan struct{}
+
+	round int // replaces roundSize unless it is 0
+}
+
+// WallBudget returns a budget of wall time for one job.
+func WallBudget(d time.Duration) Budget {
+	start := time.Now()
+	return Budget{Jobs: 1, Clock: func() time.Duration { return time.Since(start) }, Deadline: d}
+}
+
+func (b Budget) hasTime() bool {
+	select {
+	case <-b.Interrupted:
+		return false
+	default:
+		return b.Clock() < b.Deadline
+	}
+}
+
+// share returns a budget with a part of the remaining time.
+func (b Budget) share(percent time.Duration) Budget {
+	now := b.Clock()
+	b.Deadline = now + (b.Deadline-now)/100*percent
+	return b
+}
+
+// Each phase has seeds of its own, far from those that users sweep.
+const (
+	tuningSeeds    = 2_000_000_000_000
+	measuringSeeds = 3_000_000_000_000
+	searchSeeds    = 4_000_000_000_000
+)
+
+// roundSize is the number of runs that are planned together, from the results of earlier rounds.
+const roundSize = 16
+
+// job is a planned run. done gets its result, and reports whether the phase continues.
+type job struct {
+	subject Subject
+	seed    uint64
+	done    func(*Trial, error) bool
+}
+
+// runJobs makes up to limit runs, until one ends the phase or the time is up. It calls plan and done on
+// the calling goroutine, in an order that does not depend on b.Jobs.
+func (b Budget) runJobs(phase string, limit int, plan func(i int) job) {
+	step := status.Begin(phase)
+	defer step.End()
+	var round []job
+	for made := 0; made < limit && b.hasTime(); {
+		if len(round) == 0 {
+			for i := made; i < min(made+cmp.Or(b.round, roundSize), limit); i++ {
+				round = append(round, plan(i))
+			}
+		}
+		batch := round[:min(len(round), b.Jobs)]
+		trials, errs := make([]*Trial, len(batch)), make([]error, len(batch))
+		var wg sync.WaitGroup
+		for i, j := range batch {
+			wg.Go(func() { trials[i], errs[i] = j.subject.Run(j.seed) })
+		}
+		wg.Wait()
+		for i, j := range batch {
+			if !j.done(trials[i], errs[i]) {
+				return
+			}
+		}
+		round = round[len(batch):]
+		made += len(batch)
+		step.SetText(phase + ": " + checker.Plural(made, "run"))
+	}
+}

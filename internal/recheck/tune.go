@@ -1,0 +1,145 @@
+package recheck
+
+import (
+	"cmp"
+	"math"
+	"math/rand/v2"
+	"slices"
+
+	"simulacrum/simtest/spec"
+)
+
+const (
+	maxCandidates = 12
+	maxTuningRuns = 10_000
+	// tuningRound is small, because a budget may allow only a hundred runs, and each should learn from the last.
+	tuningRound = 4
+	// Tuning ends early when the best candidate has failed in goodRate of at least goodRuns runs, or
+	// has stayed the best for settledFailures.
+	goodRate, goodRuns, settledFailures = 0.85, 16, 48
+	// finalRuns compare the candidates without adding new ones.
+	finalRuns = 200
+	// The cost of a run is its events, plus setupEvents for its start and its checks, to the power of costExponent.
+	setupEvents, costExponent = 1000, 0.8
+)
+
+// candidate is a form of the failing subject, with the runs that it has had.
+type candidate struct {
+	*contrast
+	subject Subject
+	example *Trial // its latest failure, or else the stored one
+	runs    int
+	events  uint64 // of all runs
+	// stray counts the runs with an error, or with a violation of another kind. They would spoil a recheck.
+	stray int
+}
+
+// tuner looks for the candidate that fails most often for its cost.
+type tuner struct {
+	failure      *spec.Origin
+	rng          *rand.Rand
+	candidates   []*candidate
+	runs, failed int
+	planned      uint64
+}
+
+// tune returns the best of the subjects and of their rewrites.
+func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *candidate {
+	x := &tuner{failure: failure, rng: rand.New(rand.NewPCG(found.Result.Seed, tuningSeeds))}
+	for _, s := range subjects {
+		x.candidates = append(x.candidates, x.newCandidate(s, found))
+	}
+	initial := slices.Clone(x.candidates)
+	b.round = tuningRound
+	b.share(80).runJobs("raising the rate", maxTuningRuns, func(i int) job {
+		if i < len(initial) {
+			return x.try(initial[i])
+		}
+		parent := x.draw()
+		// While failures are rare, comparing candidates takes too many runs, and rewrites gain more.
+		if i%2 == 0 || i%4 == 1 && 10*x.failed < x.runs {
+			if child := parent.subject.Rewrite(x.rng, parent.example); child != nil {
+				return x.try(x.newCandidate(child, parent.example))
+			}
+		}
+		return x.try(parent)
+	})
+	if !x.isDone() {
+		b.runJobs("comparing candidates", finalRuns, func(int) job { return x.try(x.draw()) })
+	}
+	return x.best()
+}
+
+func (x *tuner) newCandidate(s Subject, example *Trial) *candidate {
+	return &candidate{contrast: newContrast(x.failure.Check), subject: s, example: example}
+}
+
+// try plans a run of a candidate. A new candidate joins the others if that run fails.
+func (x *tuner) try(c *candidate) job {
+	x.planned++
+	return job{c.subject, tuningSeeds + x.planned, func(t *Trial, err error) bool {
+		c.runs++
+		if err != nil {
+			c.stray++
+			c.events += c.example.Result.Events
+			return true
+		}
+		fails := t.Result.FailsLike(x.failure)
+		x.runs++
+		c.events += t.Result.Events
+		c.add(t, fails)
+		if fails {
+			x.failed++
+			c.example = t
+			x.admit(c)
+		} else if t.Result.Internal != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome {
+			c.stray++
+		}
+		return !x.isDone()
+	}}
+}
+
+func (x *tuner) admit(c *candidate) {
+	if slices.Contains(x.candidates, c) {
+		return
+	}
+	if len(x.candidates) >= maxCandidates {
+		slices.SortStableFunc(x.candidates, func(a, b *candidate) int { return cmp.Compare(x.score(b, -1), x.score(a, -1)) })
+		x.candidates = x.candidates[:maxCandidates-1]
+	}
+	x.candidates = append(x.candidates, c)
+}
+
+// score returns the value of a candidate whose rate is the given number of standard deviations above its
+// estimate. The estimate starts at the rate of all runs so far. Cost counts less than rate, because a
+// high rate also leaves a margin for changes of the code.
+func (x *tuner) score(c *candidate, deviations float64) float64 {
+	weight := float64(c.runs) + max(3, float64(x.runs+10)/float64(x.failed+1))
+	mean := float64(c.failed+1) / weight
+	rate := mean + deviations*math.Sqrt(mean*(1-mean)/(weight+1))
+	events := c.example.Result.Events
+	if c.runs > 0 {
+		events = c.events / uint64(c.runs)
+	}
+	// Of two equal candidates, that with fewer faults is easier to read.
+	size := 1 + float64(len(c.example.Result.Faults))/50
+	return rate / math.Pow(float64(events+setupEvents), costExponent) / size * float64(c.failed+1) / float64(c.failed+1+4*c.stray)
+}
+
+// draw returns a candidate with the probability that it is the best (Thompson sampling).
+func (x *tuner) draw() *candidate {
+	scores := make([]float64, len(x.candidates))
+	for i, c := range x.candidates {
+		scores[i] = x.score(c, x.rng.NormFloat64())
+	}
+	return x.candidates[slices.Index(scores, slices.Max(scores))]
+}
+
+func (x *tuner) best() *candidate {
+	return slices.MaxFunc(x.candidates, func(a, b *candidate) int { return cmp.Compare(x.score(a, -1), x.score(b, -1)) })
+}
+
+func (x *tuner) isDone() bool {
+	c := x.best()
+	return c.failed >= settledFailures || c.runs >= goodRuns && float64(c.failed) >= goodRate*float64(c.runs)
+}
