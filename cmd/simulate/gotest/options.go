@@ -62,6 +62,7 @@ type options struct {
 	cover                       bool
 	coverPackages, coverProfile string
 
+	out      string   // the folder for failing seeds
 	repeated []string // the given flags that change a run
 }
 
@@ -99,6 +100,7 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.BoolVar(&o.cover, "cover", false, "print the share of statements that any seed has executed")
 	f.StringVar(&o.coverPackages, "coverpkg", "", "measure the coverage of these `packages`, not of the tested one; sets -cover")
 	f.StringVar(&o.coverProfile, "coverprofile", "", "write a coverage profile to this `file`; sets -cover")
+	f.StringVar(&o.out, "out", "simulate-out", "`folder` in which a failing seed is stored, for keep and recheck")
 	return f
 }
 

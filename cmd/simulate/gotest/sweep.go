@@ -60,6 +60,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 		t.coverage.add(r.Coverage)
 		t.exit, t.tested = run.Gravest(t.exit, exit), t.tested || sum.tested
 		if exit != run.ExitOK && exit != run.ExitUnknown {
+			t.store(p, r, module, dir)
 			command := t.again(t.console.Name(), p.pkg, r.Seed)
 			t.commands = append(t.commands, command)
 			p.schedule(r)
