@@ -83,4 +83,11 @@
 // With -explain, a window is "causal" if repairing the mutant at its start removes the violation,
 // and repairing it at its end does not. The twelve default mutants are those that simulate -explain
 // was developed with.
+//
+// # Measuring keep and recheck
+//
+//	go run ./internal/mutants -dir internal/mutants/patches -recheck -only second-half -jobs 1
+//
+// It keeps each mutant's first catch, applies unrelated.patch, and rechecks the kept file with and without
+// the mutant. Each step's result is stored in the folder recheck below -out, so the same command resumes.
 package main

@@ -51,6 +51,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&c.Table, "table", "", "write the measured rows into this `document`, such as the README.md beside the patches")
 	f.BoolVar(&verbose, "v", false, "print the result of each block and the output of failing tests on stderr")
 	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks searches of at most -seeds each and one sweep of at most -budget")
+	f.BoolVar(&c.Recheck, "recheck", false, "measure simulate keep and recheck; -only also takes first-half and second-half; keep gets -timeout, and recheck a third of it")
 	f.BoolVar(&auto, "auto", false, "measure a sample of automatic mutants instead of the patches of -dir")
 	c.addAutoFlags(f)
 	if err := f.Parse(args); err != nil {
@@ -101,6 +102,8 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		switch name := given.Name; {
 		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
+		case c.Recheck && slices.Contains([]string{"auto", "explain", "search", "check", "table", "tests-only", "blocks", "shard", "from"}, name):
+			err = fmt.Errorf("-%s cannot be combined with -recheck", name)
 		case c.From != "" && (name == "explain" || name == "search"):
 			err = fmt.Errorf("-%s cannot be combined with -from", name)
 		case auto && slices.Contains([]string{"dir", "sweeps-only", "tests-only", "blocks", "check", "explain", "table", "search"}, name):
@@ -133,10 +136,13 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 	return err
 }
 
-// measurePatches measures the patches of a folder, or -explain with them.
+// measurePatches measures the patches of a folder, or -explain, -search or recheck with them.
 func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout io.Writer) (int, error) {
 	if dir == "" {
 		return 0, errors.New("-dir is missing: name a folder of patches, such as -dir internal/mutants/patches")
+	}
+	if c.Recheck {
+		only = strings.NewReplacer("first-half", recheckFirstHalf, "second-half", recheckSecondHalf).Replace(only)
 	}
 	mutants, err := ReadMutants(dir)
 	if err == nil {
@@ -157,6 +163,10 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 		return 0, errors.New("no patch is left to measure: -tests-only needs one that names tests, and -sweeps-only one that names scenarios")
 	case c.Search && (explain || c.CheckOnly || c.Table != "" || c.Shards > 0 || c.Jobs == 0 || c.Budget == 0):
 		return 0, errors.New("-search needs a -budget, and cannot be combined with -explain, -check, -table, -shard or -jobs 0")
+	case c.Recheck && c.Jobs == 0:
+		return 0, errors.New("-recheck needs at least one job")
+	case c.Recheck:
+		return measureRecheck(c, withoutTests(mutants), stdout)
 	case c.Search:
 		return measureSearch(c, withoutTests(mutants), stdout)
 	case !explain:

@@ -1,0 +1,257 @@
+package main
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"text/tabwriter"
+	"time"
+)
+
+// The mutants for -recheck are those of the folder patches whose sweeps need at least 20 runs. Those of
+// SQL, of storage and of the key-value layer alternate between the halves. Use only the first half to
+// improve recheck, so that the second can measure it.
+const (
+	recheckFirstHalf  = "G16,H14,I01,L01,M16,M95,A04,A08,C10,D13,F12,H08,M49,M57R,M70B"
+	recheckSecondHalf = "G17,H19,I04,C01,M93,A02,A05,C05,D05,E11,G08,M11,M55,M61,N14"
+)
+
+// unrelatedPatch changes every trace, and no rule.
+//
+//go:embed unrelated.patch
+var unrelatedPatch string
+
+// recheckScore is the measurement of one mutant. It is stored after each step.
+type recheckScore struct {
+	Sweep Block
+	// Key identifies the build and the budgets of the following steps. The sweep is reused while its seed fails.
+	Key                    string
+	Keep, Present, Removed *recheckStep
+}
+
+// recheckStep is the result of one command.
+type recheckStep struct {
+	CPU       time.Duration
+	Exit      int
+	Answer    string
+	Reason    string
+	Runs      int
+	SameTrace bool `json:"same_trace"`
+	Origin    struct{ Rate struct{ Runs, Failed int } }
+}
+
+func (s *recheckStep) String() string {
+	return fmt.Sprintf("%s, %d runs (%.1f s)", s.Answer, s.Runs, s.CPU.Seconds())
+}
+
+// recheckLab has the builds with the unrelated change.
+type recheckLab struct {
+	*Lab
+	unrelated Mutant
+	changed   map[string]Binary // without a patch of their own, by their source folders
+}
+
+// measureRecheck keeps one failure of each mutant, applies the unrelated change, and rechecks the failure
+// with and without the mutant.
+func measureRecheck(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
+	unrelated, err := ParseMutant("unrelated.patch", unrelatedPatch)
+	if err != nil {
+		return 0, err
+	}
+	lab, err := NewLab(c)
+	if err != nil {
+		return 0, err
+	}
+	defer lab.Close()
+	lab.shareBuild(mutants)
+	l := &recheckLab{lab, unrelated, map[string]Binary{}}
+	var scores []*recheckScore
+	for _, m := range mutants {
+		s, err := l.score(m)
+		if err != nil {
+			return 0, fmt.Errorf("%s: %w", m.File, err)
+		}
+		scores = append(scores, s)
+	}
+	return printRechecks(stdout, mutants, scores)
+}
+
+// buildWith builds the command of a source folder with some patches, which must change different files.
+func (l *recheckLab) buildWith(root string, patches ...Mutant) (Binary, error) {
+	all := Mutant{File: patches[0].File}
+	for _, p := range patches {
+		all.Files = append(all.Files, p.Files...)
+	}
+	dir, err := os.MkdirTemp(l.scratch, "patch")
+	if err != nil {
+		return Binary{}, err
+	}
+	replace, _, err := all.Overlay(root, dir)
+	if err != nil {
+		return Binary{}, err
+	}
+	return Build(root, l.Package, dir, "patched", replace)
+}
+
+// builds returns the command with the mutant, that with the unrelated change too, and that with only the change.
+func (l *recheckLab) builds(m Mutant) (failing, present, removed Binary, err error) {
+	failing, shared := l.switched[m.ID]
+	root := l.Root
+	if shared {
+		root = l.switchedSource()
+	}
+	if _, built := l.changed[root]; !built {
+		l.changed[root], err = l.buildWith(root, l.unrelated)
+	}
+	removed = l.changed[root]
+	if shared || err != nil {
+		return failing, Binary{Path: removed.Path, Mutant: m.ID}, removed, err
+	}
+	failing, err = l.buildWith(root, m)
+	if err == nil {
+		present, err = l.buildWith(root, m, l.unrelated)
+	}
+	return failing, present, removed, err
+}
+
+// score makes the steps of a mutant that have no stored result.
+func (l *recheckLab) score(m Mutant) (*recheckScore, error) {
+	dir, s := filepath.Join(l.Out, "recheck", m.ID), &recheckScore{}
+	file, kept := filepath.Join(dir, "score.json"), filepath.Join(dir, "kept.toml")
+	if text, err := os.ReadFile(file); err == nil {
+		_ = json.Unmarshal(text, s) // one that was cut short is measured again
+	}
+	patchKey, err := l.scoreFile(m)
+	if err != nil {
+		return nil, err
+	}
+	if key := fmt.Sprint(filepath.Base(patchKey), l.Timeout, l.Jobs); s.Key != key {
+		s = &recheckScore{Sweep: s.Sweep, Key: key}
+	} else if s.Removed != nil {
+		return s, nil
+	}
+	failing, present, removed, err := l.builds(m)
+	if err != nil {
+		return nil, err
+	}
+	stored, err := l.storeFailure(m, failing, s, dir)
+	if err != nil || stored == "" {
+		return s, err
+	}
+	recheck := []string{"recheck", "-json", "-budget", (l.Timeout / 3).String(), "-out", dir, kept}
+	for _, step := range []struct {
+		result **recheckStep
+		bin    Binary
+		args   []string
+	}{
+		{&s.Keep, failing, []string{"keep", "-budget", l.Timeout.String(), "-o", kept, stored}},
+		{&s.Present, present, recheck},
+		{&s.Removed, removed, recheck},
+	} {
+		err = s.save(file)
+		if err == nil && *step.result == nil {
+			*step.result, err = l.execute(step.bin, slices.Concat(step.args, []string{"-jobs", fmt.Sprint(l.Jobs)})...)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	l.say("%s: with the bug: %v; without: %v", m.ID, s.Present, s.Removed)
+	return s, s.save(file)
+}
+
+func (s *recheckScore) save(file string) error {
+	text, err := json.Marshal(s)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(file, text, 0o666)
+}
+
+// storeFailure returns the folder of a run that catches the mutant, or "" if a sweep finds none.
+func (l *recheckLab) storeFailure(m Mutant, bin Binary, s *recheckScore, dir string) (string, error) {
+	for swept := false; ; swept = true {
+		if first := s.Sweep.First; first != nil {
+			step, err := l.execute(bin, "-scenario", first.Scenario, "-seed", fmt.Sprint(first.Seed), "-out", dir)
+			if err != nil || step.Exit == first.Exit {
+				return filepath.Join(dir, fmt.Sprintf("%s-%d", first.Scenario, first.Seed)), err
+			}
+		}
+		if swept {
+			return "", nil
+		}
+		runs, err := OpenRuns(bin, l.runsFolder(), l.scratch, l.Timeout)
+		if err != nil {
+			return "", err
+		}
+		scenarios, err := runs.Scenarios(m.Scenarios)
+		if err == nil {
+			s.Sweep, err = SweepBlock(runs, scenarios, 1, l.Seeds, l.Jobs, l.Budget, l.counts(false))
+		}
+		if err = cmp.Or(err, runs.Close()); err != nil {
+			return "", err
+		}
+	}
+}
+
+// execute runs the command, and reads its answer if it prints JSON.
+func (l *recheckLab) execute(bin Binary, args ...string) (*recheckStep, error) {
+	var stderr bytes.Buffer
+	cmd := exec.Command(bin.Path, args...)
+	cmd.Env, cmd.Stderr = append(switchEnv(bin.Mutant, ""), fmt.Sprint("GOMAXPROCS=", l.Jobs)), &stderr
+	out, err := cmd.Output()
+	if len(out) == 0 {
+		return nil, fmt.Errorf("%s: %w: %s", cmd, err, &stderr)
+	}
+	step := &recheckStep{CPU: cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime(), Exit: cmd.ProcessState.ExitCode()}
+	if !slices.Contains(args, "-json") {
+		return step, nil
+	}
+	if err := json.Unmarshal(out, step); err != nil {
+		return nil, err
+	}
+	if step.SameTrace {
+		return nil, errors.New("unrelated.patch has left the trace unchanged")
+	}
+	return step, nil
+}
+
+// printRechecks prints the scores. The exit code is 1 if an answer was wrong.
+func printRechecks(stdout io.Writer, mutants []Mutant, scores []*recheckScore) (int, error) {
+	t := tabwriter.NewWriter(stdout, 0, 8, 2, ' ', 0)
+	fmt.Fprintln(t, "id\tfresh sweep\tkept rate\twith the bug\twithout it")
+	var ratios []float64
+	gone, wrong := 0, 0
+	for i, s := range scores {
+		if s.Removed == nil {
+			fmt.Fprintf(t, "%s\t%v\n", mutants[i].ID, s.Sweep)
+			continue
+		}
+		rate := s.Present.Origin.Rate
+		fmt.Fprintf(t, "%s\t%d runs (%.1f s)\t%d of %d (%.1f s)\t%v\t%v\n", mutants[i].ID, s.Sweep.Tried, s.Sweep.CPU.Seconds(),
+			rate.Failed, rate.Runs, s.Keep.CPU.Seconds(), s.Present, s.Removed)
+		if s.Present.Answer == "still there" {
+			ratios = append(ratios, s.Present.CPU.Seconds()/s.Sweep.CPU.Seconds())
+		}
+		if s.Removed.Answer == "gone" {
+			gone++
+		}
+		if s.Present.Answer == "gone" || s.Removed.Answer == "still there" {
+			wrong++
+		}
+	}
+	fmt.Fprintf(t, "\nof %d mutants, %d were found again, %d were gone when removed, and %d got a wrong answer\n", len(scores), len(ratios), gone, wrong)
+	if n := len(ratios); n > 0 {
+		slices.Sort(ratios)
+		fmt.Fprintf(t, "finding one again took %.2f of the processor time of its sweep (median)\n", (ratios[(n-1)/2]+ratios[n/2])/2)
+	}
+	return min(wrong, 1), t.Flush()
+}
