@@ -34,7 +34,7 @@ func (c *section) UnpinWorkload() {
 	}
 }
 
-// AlignWorkload gives one seed to all runs in a schedule of one script, and reports whether there is such
+// AlignWorkload sets one seed for all runs in a schedule of one script, and reports whether there is such
 // a schedule. They then choose the same rows, whatever the seed and however the script is edited.
 func (c *section) AlignWorkload() bool {
 	if !c.startsAgree(func(a, b driver.ScriptStart) bool { return a.Script == b.Script }) {

@@ -13,6 +13,7 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/internal/recheck"
+	"simulacrum/internal/soak"
 	"simulacrum/nemesis"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/cli/output"
@@ -24,7 +25,7 @@ import (
 type revision struct {
 	stream                               string // another one changes all traces
 	fixed, neverCompacts, blind, repairs bool
-	panics, hasBugProbe, declares        bool
+	slow, panics, hasBugProbe, declares  bool
 }
 
 func (v revision) system() *System {
@@ -52,7 +53,10 @@ func (v revision) system() *System {
 			op := c.Begin("n1", history.Action{F: history.Read, Key: "x"})
 			op.Actions[0].Result = value
 			c.OK(op)
-			t.Sleep(200 * time.Millisecond)
+			t.Sleep(100 * time.Millisecond)
+			if v.slow {
+				t.Sleep(time.Minute)
+			}
 			if v.panics && op.ID > 4 {
 				panic("a new bug")
 			}
@@ -149,6 +153,11 @@ func TestReplayComparesWithItsOrigin(t *testing.T) {
 		fixed.expect(t, "-scenario "+files[0], run.ExitOK, "build "+run.CurrentBuild("").Executable)
 	}
 
+	fixed.expect(t, "-seed 1 -out passed", run.ExitOK, "")
+	fixed.expect(t, "recheck passed/toy-1", run.ExitOK, "still passes")
+	editFile(t, "passed/toy-1/scenario.toml", strings.NewReplacer(`outcome = "ok"`, `outcome = "unknown"`).Replace)
+	fixed.expect(t, "recheck passed", run.ExitUnknown, "cannot tell")
+
 	// Earlier releases recorded the outcome only in results.json.
 	editFile(t, "run/scenario.toml", func(text string) string { return text[:strings.Index(text, "[origin]")] })
 	lucky.expect(t, replay, run.ExitOK, "values: a value is corrupt")
@@ -160,6 +169,7 @@ func TestReplayComparesWithItsOrigin(t *testing.T) {
 const keepCommand = "keep -jobs 1 -budget 500ms -o kept.toml run"
 
 func TestRecheckAnswers(t *testing.T) {
+	soak.Slow(t)
 	revision{}.storeFailure(t)
 	revision{}.expect(t, keepCommand, run.ExitOK, "kept as kept.toml")
 	for _, c := range []struct {
@@ -170,6 +180,7 @@ func TestRecheckAnswers(t *testing.T) {
 		{luckyRevision(t, "kept.toml"), run.ExitSafety, 1, "still there"},
 		{revision{fixed: true}, run.ExitOK, 0, "kept.toml: gone"},
 		{revision{neverCompacts: true}, run.ExitUnknown, 125, "probe: compacts"},
+		{revision{fixed: true, slow: true}, run.ExitUnknown, 125, "successful operations"},
 		{revision{blind: true}, run.ExitUnknown, 125, "check: values"},
 		{revision{fixed: true, panics: true}, run.ExitSafety, 125, "another violation"},
 	} {
@@ -196,6 +207,7 @@ func TestReplayOfAKeptFileFails(t *testing.T) {
 }
 
 func TestFixMayRemoveAProbe(t *testing.T) {
+	soak.Slow(t)
 	buggy, unreached := revision{hasBugProbe: true, repairs: true}, revision{fixed: true, declares: true}
 	buggy.storeFailure(t)
 	buggy.expect(t, keepCommand, run.ExitOK, "kept as")
@@ -206,6 +218,7 @@ func TestFixMayRemoveAProbe(t *testing.T) {
 }
 
 func TestRecheckUsesTheRateOfASweep(t *testing.T) {
+	soak.Slow(t)
 	t.Chdir(t.TempDir())
 	revision{}.expect(t, "-seeds 1-30 -json -out sweep", run.ExitSafety, `"build":{`)
 	failures, _ := filepath.Glob("sweep/toy-*")

@@ -2,6 +2,7 @@ package recheck
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -16,6 +17,7 @@ const (
 	checkPrefix     = "check: "
 	probePrefix     = "probe: "
 	operationPrefix = "operation: "
+	volumePrefix    = "successful operations: at least "
 )
 
 const (
@@ -51,6 +53,9 @@ func circumstancesOf(t *Trial, check string) circumstances {
 	for _, op := range r.Operations {
 		add(op.OK > 0, operationPrefix+op.Kind)
 	}
+	for n := int64(2); n <= successes(r); n *= 2 {
+		add(true, fmt.Sprint(volumePrefix, n))
+	}
 	for _, goal := range r.Goals {
 		add(goal.Count > 0, "assertion: "+goal.Kind)
 	}
@@ -61,6 +66,13 @@ func circumstancesOf(t *Trial, check string) circumstances {
 		maps.Copy(c, t.details.probes)
 	}
 	return c
+}
+
+func successes(r *run.Result) (n int64) {
+	for _, op := range r.Operations {
+		n += op.OK
+	}
+	return n
 }
 
 // counts reports whether a run is evidence: it was judged, and it reached all the required circumstances.
@@ -115,7 +127,7 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 		return cmp.Or(cmp.Compare(x.inPassing[a], x.inPassing[b]), cmp.Compare(x.common[b], x.common[a]), cmp.Compare(a, b))
 	}) {
 		isProbe := strings.HasPrefix(name, probePrefix)
-		if name == checkPrefix+x.check || !keep(name) || isProbe && maxProbes == 0 {
+		if name == checkPrefix+x.check || strings.HasPrefix(name, volumePrefix) || !keep(name) || isProbe && maxProbes == 0 {
 			continue
 		}
 		if isProbe {
@@ -126,17 +138,26 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 	return chosen
 }
 
-// requiredCheck returns the circumstance that the check has judged a run, unless it appears only when it fails.
-func (x *contrast) requiredCheck() []string {
-	if x.passed > 0 && !x.checkListed {
-		return []string{}
+// basics returns the circumstances of any failure: the check has judged the run, unless it appears only
+// when it fails, and the clients have done a quarter to a half of the least work that a failure had.
+func (x *contrast) basics() []string {
+	names := []string{}
+	if x.passed == 0 || x.checkListed {
+		names = append(names, checkPrefix+x.check)
 	}
-	return []string{checkPrefix + x.check}
+	volume := 1
+	for !x.common.lacks(fmt.Sprint(volumePrefix, 4*volume)) {
+		volume *= 2
+	}
+	if volume > 1 {
+		names = append(names, fmt.Sprint(volumePrefix, volume))
+	}
+	return names
 }
 
 // eachRun returns the circumstances without which a run does not count.
 func (x *contrast) eachRun() []string {
-	return append(x.requiredCheck(), x.ranked(maxEachRunProbes, func(name string) bool {
+	return append(x.basics(), x.ranked(maxEachRunProbes, func(name string) bool {
 		share := float64(x.inPassing[name]+1) / float64(x.passed+1)
 		return share >= usualShare || math.Pow(share, float64(x.failed)) <= maxCoincidence
 	})...)

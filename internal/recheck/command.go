@@ -234,10 +234,20 @@ func (c Commands) keep(o *options, file string) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := os.WriteFile(file, []byte(text), 0o666); err != nil {
+	if err := replaceFile(file, text); err != nil {
 		return 0, &run.UsageError{What: err.Error(), Remedy: "name a file that can be written with -o"}
 	}
 	return c.printKept(stored, k, file), nil
+}
+
+// replaceFile writes a file so that a failed write leaves the old one.
+func replaceFile(name, text string) error {
+	temporary := fmt.Sprintf("%s.%d.tmp", name, os.Getpid())
+	defer os.Remove(temporary)
+	if err := os.WriteFile(temporary, []byte(text), 0o666); err != nil {
+		return err
+	}
+	return os.Rename(temporary, name)
 }
 
 // loadFailure reads a run that can be kept, with the scripts that it failed with.
@@ -255,6 +265,9 @@ func (c Commands) loadFailure(source string) (*Case, error) {
 		stored.Subject = stored.former
 		stored.notes = append(stored.notes, "The rate is that of the stored scripts.")
 	}
+	if s, ok := stored.Subject.(*scenario); ok && s.scripts != "" {
+		stored.notes = append(stored.notes, "recheck will read the scripts in "+s.scripts+".")
+	}
 	return stored, nil
 }
 
@@ -265,9 +278,9 @@ func (c Commands) printKept(stored *Case, k *kept, file string) (exit int) {
 		k.failure.Check + ": " + k.failure.Reason,
 		fmt.Sprintf("Of %d fresh seeds, %d reached the circumstances, and %d of those failed.", rate.Runs, rate.Reached, rate.Failed),
 	}
-	if rate.Failed == 0 {
+	if rate.Failed == 0 || passesNeeded(lowerBound(rate.Failed, rate.Reached)) > maxRuns/2 {
 		exit = run.ExitUnknown
-		lines = append(lines, "Without a rate, recheck can find the failure but never call it gone. Try a larger -budget.")
+		lines = append(lines, "At this rate, recheck can find the failure but never call it gone. Try a larger -budget.")
 	} else {
 		lines = append(lines, fmt.Sprintf("%d such runs must pass to show that the failure is gone.", passesNeeded(lowerBound(rate.Failed, rate.Reached))))
 	}

@@ -88,7 +88,8 @@ func addToGroup(cases []*Case, c *Case) []*Case {
 	return append(cases, c)
 }
 
-// unstoredFailures returns an error for each signature of a sweep that no case has. Shards store no runs.
+// unstoredFailures returns an error for each kind of failure in a sweep that no case has. Shards store
+// no runs, and neither does a run that breaks down.
 func unstoredFailures(dir string, sweeps []sweep.Stored, cases []*Case) (errs []error) {
 	var known []*spec.Origin
 	for _, c := range cases {
@@ -98,9 +99,10 @@ func unstoredFailures(dir string, sweeps []sweep.Stored, cases []*Case) (errs []
 	}
 	for _, s := range sweeps {
 		for _, r := range s.Results {
-			if r.Violated() && !slices.ContainsFunc(known, r.FailsLike) {
+			isCovered := func(o *spec.Origin) bool { return r.FailsLike(o) || !r.Violated() && o.Outcome == r.Outcome }
+			if r.Exit != run.ExitOK && r.Exit != run.ExitVacuous && !slices.ContainsFunc(known, isCovered) {
 				known = append(known, run.NewOrigin(r, spec.Build{}))
-				errs = append(errs, &run.UsageError{File: dir, What: fmt.Sprintf("the failure of %s, seed %d, has no folder, and was not rechecked", r.Scenario, r.Seed),
+				errs = append(errs, &run.UsageError{File: dir, What: fmt.Sprintf("%s, seed %d (%s) has no folder, and was not rechecked", r.Scenario, r.Seed, r.Outcome),
 					Remedy: "run that seed with the failing build"})
 			}
 		}
@@ -162,7 +164,7 @@ func sweepRate(results []*run.Result, failure *spec.Origin, s *scenario) *spec.R
 	}
 	// A sweep is rechecked only if it has failed, so one failure says nothing about the rate.
 	runs := len(results) - 1
-	return &spec.Rate{Runs: runs, Reached: runs, Failed: x.failed - 1, EachRun: x.requiredCheck(), SomeRun: x.someRun(nil)}
+	return &spec.Rate{Runs: runs, Reached: runs, Failed: x.failed - 1, EachRun: x.basics(), SomeRun: x.someRun(nil)}
 }
 
 // sweptScenario is the scenario of a sweep, for which each seed draws its own faults.

@@ -96,7 +96,8 @@ func (l Loader) loadScenario(file string) (*Case, error) {
 	return c, err
 }
 
-// lostFlags returns the flags of a stored run that its scenario does not express.
+// lostFlags returns the flags of a stored run that its scenario does not express. The commit of
+// -from is in [upgrade], and Prepare links it or fails.
 func lostFlags(o *spec.Origin) []string {
 	return slices.DeleteFunc(slices.Clone(o.Flags), func(flag string) bool {
 		name, _, _ := strings.Cut(flag, "=")

@@ -84,10 +84,7 @@ func Recheck(c *Case, b Budget, q run.Request) (*Report, error) {
 		r.Exit = run.ExitInternal
 		r.Reason = fmt.Sprintf("A run with the seed %d ended with an internal error:\n%s", s.broken.Result.Seed, output.Indent(s.broken.Result.Internal))
 	case c.Origin != nil && !c.Origin.Failed():
-		r.Reason = fmt.Sprintf("The stored run has no violation to look for. Its outcome was %q, and is now %q.", c.Origin.Outcome, s.replay.Result.Outcome)
-		if s.replay.Result.Exit == run.ExitOK && c.Origin.Outcome == s.replay.Result.Outcome {
-			r.Answer, r.Exit = StillPasses, run.ExitOK
-		}
+		return r, s.reportWithoutFailure(r)
 	case c.replaysSession():
 		r.Reason = fmt.Sprintf("The database's checks found no violation in %s.", checker.Plural(s.runs, "run"))
 	case s.evidence == nil:
@@ -114,7 +111,7 @@ func (s *search) lacksApplication() bool {
 
 // gatherEvidence searches until it has an answer or the budget ends.
 func (s *search) gatherEvidence(b Budget) error {
-	if s.former != nil && (s.Origin == nil || s.Origin.Rate == nil || s.sampled != nil) {
+	if s.former != nil && (s.Origin == nil || s.Origin.Rate == nil) {
 		if err := s.run(b.share(20), roundSize); err != nil || !s.continues() {
 			return err
 		}
@@ -145,6 +142,25 @@ func (s *search) measureFormerScripts(b Budget) error {
 	measured.Origin, measured.sampled = k.failure, k.example.Subject.(*scenario).withScriptsOf(s.Subject.(*scenario))
 	s.Case = &measured
 	s.notes = append(s.notes, "The former rate was measured now, with the stored scripts.")
+	return nil
+}
+
+// reportWithoutFailure reports on a stored run that had no violation. It repeats the run, because
+// -check-determinism stores the outcome of its first run, before it finds a difference.
+func (s *search) reportWithoutFailure(r *Report) error {
+	again, err := s.Subject.Run(s.Seed)
+	if err != nil {
+		return err
+	}
+	r.Runs++
+	now := s.replay.Result.Outcome
+	switch {
+	case again.Result.Trace != s.replay.Result.Trace:
+		r.Exit, now = run.ExitNotDeterministic, run.Outcomes[run.ExitNotDeterministic]
+	case now == run.Outcomes[run.ExitOK] && s.Origin.Outcome == now:
+		r.Answer, r.Exit = StillPasses, run.ExitOK
+	}
+	r.Reason = fmt.Sprintf("The stored run has no violation to look for. Its outcome was %q, and is now %q.", s.Origin.Outcome, now)
 	return nil
 }
 
