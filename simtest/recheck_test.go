@@ -57,7 +57,7 @@ func (v revision) system() *System {
 			if v.slow {
 				t.Sleep(time.Minute)
 			}
-			if v.panics && op.ID > 4 {
+			if v.panics && op.ID > 10 {
 				panic("a new bug")
 			}
 			if corrupts && v.repairs {
@@ -185,7 +185,9 @@ func TestRecheckAnswers(t *testing.T) {
 		{revision{fixed: true, panics: true}, run.ExitSafety, 125, "another violation"},
 	} {
 		c.expect(t, "recheck kept.toml", c.exit, c.text)
-		c.expect(t, "recheck -bisect kept.toml", c.bisect, c.text)
+		if c.exit != run.ExitUnknown || soak.Enabled() { // a stale file takes the most runs
+			c.expect(t, "recheck -bisect kept.toml", c.bisect, c.text)
+		}
 	}
 	revision{}.expect(t, "recheck -bisect missing.toml", 128, "missing.toml")
 	Replay(t, revision{fixed: true}.system(), "kept.toml")

@@ -44,9 +44,14 @@ func TestBisectFindsAMutant(t *testing.T) {
 	if err := copyModule(root, clone); err != nil {
 		t.Fatal(err)
 	}
+	// In a linked worktree .git is a file, whose copy would direct git to the original repository.
+	if err := os.RemoveAll(filepath.Join(clone, ".git")); err != nil {
+		t.Fatal(err)
+	}
+	environ := slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "GIT_") })
 	sh := func(script string) string {
 		cmd := exec.Command("sh", "-ec", script)
-		cmd.Dir = clone
+		cmd.Dir, cmd.Env = clone, environ
 		out, err := cmd.CombinedOutput()
 		if err != nil {
 			t.Fatalf("%s: %v\n%s", script, err, out)

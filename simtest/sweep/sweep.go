@@ -12,6 +12,7 @@ import (
 	"simulacrum/simtest/cli/flags"
 	"simulacrum/simtest/cli/output"
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // sweeping is the state that the workers of one sweep share.
@@ -19,6 +20,7 @@ type sweeping struct {
 	console  *output.Console
 	runner   run.Runner
 	opts     *flags.Options
+	build    string
 	trials   *trials
 	keys     *fingerprinter
 	deadline time.Time
@@ -69,7 +71,7 @@ func (s *sweeping) inputWarnings() (warnings []string) {
 	return warnings
 }
 
-// run makes what is missing, and prints and judges all.
+// run makes the missing runs, prints the summary of all, and returns the exit code.
 func (s *sweeping) run() (int, error) {
 	c, o, start := s.console, s.opts, s.console.Now()
 	if err := s.checkJUnit(); err != nil {
@@ -84,6 +86,9 @@ func (s *sweeping) run() (int, error) {
 	sum := s.judged()
 	sum.Wall = int64(c.Now().Sub(start))
 	sum.Build = new(run.CurrentBuild(""))
+	if sum.Build.Executable != s.build { // the caller names its builds in another way
+		sum.Build = &spec.Build{Executable: s.build}
+	}
 	tell := s.print
 	if o.JSON {
 		tell = s.printLines
@@ -133,7 +138,7 @@ func (s *sweeping) judged() *summary {
 
 // open reads what is kept of the sweep, and makes ready to keep more of it.
 func open(c *output.Console, runner run.Runner, o *flags.Options, build string) (*sweeping, error) {
-	s := &sweeping{console: c, runner: runner, opts: o, keys: &fingerprinter{runner: runner, twice: o.Twice}, shrunk: map[trial]*run.Result{}}
+	s := &sweeping{console: c, runner: runner, opts: o, build: build, keys: &fingerprinter{runner: runner, twice: o.Twice}, shrunk: map[trial]*run.Result{}}
 	if o.Search {
 		s.search, s.keys.search = newSearch(o.Scenarios), fmt.Sprintf("search from %d in rounds of %d\n", o.First, o.Round)
 	}
