@@ -68,8 +68,10 @@ func TestBisectFindsAMutant(t *testing.T) {
 		sh(fmt.Sprintf(`sed -i.old 's/Rand("/Rand("x/' internal/mutants/tinyraft/*.go; git commit -qam 'change %d'`, i))
 	}
 	t.Log(sh(`go build -o ../simulate ./internal/mutants/tinyraft
-		../simulate -scenario lan -seeds 1-800 -search -jobs 1 -out ../sweep >/dev/null || true
-		../simulate keep -jobs 1 -budget 30s -o ../kept.toml "$(grep -l 'safety violation' ../sweep/*/scenario.toml | head -n 1)"`))
+		for last in $(seq 800 800 16000); do # each sweep resumes the previous one
+			../simulate -scenario lan -seeds 1-$last -search -jobs 1 -out ../sweep >/dev/null || [ $? != 3 ] || break
+		done
+		../simulate keep -jobs 1 -budget 1m -o ../kept.toml "$(grep -l 'safety violation' ../sweep/*/scenario.toml | head -n 1)"`))
 	t.Log(sh("git bisect start HEAD HEAD~16; " + bisect))
 	if got := sh("git log -1 --format=%s refs/bisect/bad"); got != fmt.Sprintln("change", culprit) {
 		t.Errorf("the bisection ends at %s", got)

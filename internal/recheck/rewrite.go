@@ -19,6 +19,8 @@ import (
 const (
 	// maxGrowth limits the clients and the duration of a rewrite to a multiple of those of the stored run.
 	maxGrowth = 3
+	// A rewrite has up to smallRewrite steps near a form that fails, and up to largeRewrite otherwise.
+	smallRewrite, largeRewrite = 3, 24
 	// maxFaults is the size of a plan from which rewrites add no faults.
 	maxFaults = 16
 	// maxRepeats is how often a rewritten fault recurs at most.
@@ -119,7 +121,7 @@ type rewriter struct {
 }
 
 // Rewrite implements Subject.
-func (s *scenario) Rewrite(rng *rand.Rand, example *Trial) Subject {
+func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject {
 	if example.details == nil {
 		return nil
 	}
@@ -129,7 +131,7 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial) Subject {
 			(*rewriter).retime, (*rewriter).retime, (*rewriter).dropOne, (*rewriter).dropIdle, (*rewriter).react, (*rewriter).react)
 	}
 	var steps []func(*rewriter)
-	for range 1 + rng.IntN(3) {
+	for range 1 + rng.IntN(maxSteps) {
 		steps = append(steps, all[rng.IntN(len(all))])
 	}
 	return s.rewritten(rng, example, steps...)

@@ -126,5 +126,5 @@ func (s *search) guided(fresh uint64) (Subject, uint64) {
 			}
 		}
 	}
-	return cmp.Or(s.closest.Subject.Rewrite(s.rng, s.closest), s.Subject), fresh
+	return cmp.Or(s.closest.Subject.Rewrite(s.rng, s.closest, smallRewrite), s.Subject), fresh
 }

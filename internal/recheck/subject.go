@@ -20,9 +20,9 @@ type Subject interface {
 	// Candidates returns the forms of a failing trial's subject with which tuning starts, the smallest
 	// first. fails recognizes the failure.
 	Candidates(failing *Trial, fails func(*Trial) bool, b Budget) []Subject
-	// Rewrite returns a random variation, or nil if this draw gives none. example is a run of the subject
-	// or of a similar one.
-	Rewrite(rng *rand.Rand, example *Trial) Subject
+	// Rewrite returns a random variation of at most maxSteps changes, or nil if this draw gives none.
+	// example is a run of the subject or of a similar one.
+	Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	// Store writes the folder q.Out for a trial with a violation, and returns a command that shows it.
 	Store(t *Trial, q run.Request) (command string, err error)
 	// Encode returns a trial with a violation as a file for the absolute folder dir. The file has the

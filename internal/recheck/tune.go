@@ -17,6 +17,8 @@ const (
 	// Tuning ends early when the best candidate has failed in goodRate of at least goodRuns runs, or
 	// has stayed the best for settledFailures.
 	goodRate, goodRuns, settledFailures = 0.85, 16, 48
+	// rareOneIn is the number of runs for each failure from which tuning tries large rewrites.
+	rareOneIn = 50
 	// finalRuns compare the candidates without adding new ones.
 	finalRuns = 200
 	// The cost of a run is its events, plus setupEvents for its start and its checks, to the power of costExponent.
@@ -55,10 +57,14 @@ func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *can
 		if i < len(initial) {
 			return x.try(initial[i])
 		}
-		parent := x.draw()
+		parent, steps := x.draw(), smallRewrite
+		// Small steps cannot leave a region in which hardly any run fails.
+		if x.runs > rareOneIn*(x.failed+1) && i%2 == 0 {
+			parent, steps = x.candidates[x.rng.IntN(len(x.candidates))], largeRewrite
+		}
 		// While failures are rare, comparing candidates takes too many runs, and rewrites gain more.
 		if i%2 == 0 || i%4 == 1 && 10*x.failed < x.runs {
-			if child := parent.subject.Rewrite(x.rng, parent.example); child != nil {
+			if child := parent.subject.Rewrite(x.rng, parent.example, steps); child != nil {
 				return x.try(x.newCandidate(child, parent.example))
 			}
 		}

@@ -268,7 +268,7 @@ func (s *testSubject) only(name string) *testSubject {
 
 // Rewrite implements recheck.Subject. It changes the scheduler, or runs only the last test that started,
 // which is the likely place of a deadlock.
-func (s *testSubject) Rewrite(rng *rand.Rand, example *recheck.Trial) recheck.Subject {
+func (s *testSubject) Rewrite(rng *rand.Rand, example *recheck.Trial, _ int) recheck.Subject {
 	schedulers := []string{"uniform", "priority", "starve", "drawn"}
 	other := s.with("scheduler", schedulers[rng.IntN(len(schedulers))])
 	if n := len(example.Reached); n > 1 && rng.IntN(3) == 0 {
