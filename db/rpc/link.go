@@ -108,7 +108,7 @@ func (n *Node) backoff(failures int) time.Duration {
 // redial replaces a connection that broke while it was in use. A new one stands after two
 // round trips. Were it dialled only when it is next needed, each heartbeat and each vote would
 // come that much later, and where connections break time and again none would arrive
-// (scenarios/found/leader-unheard).
+// (internal/mutants/bugs/leader-unheard.patch).
 func (l *link) redial() {
 	n := l.node
 	now := n.e.Mono()

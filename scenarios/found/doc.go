@@ -1,6 +1,11 @@
 // Package found holds recorded runs that once found a bug. Package scenarios embeds the files, and
 // "found/NAME" names one on the command line.
 //
-// They are not regression tests, because a recorded run stops reaching its bug when the code
-// changes. internal/mutants/bugs has a patch that restores each bug and names its directed test.
+// A file with [origin.rate] comes from simulate keep, and the nightly tests recheck it. They only replay
+// any other, which stops reaching its bug when the code changes. To convert one, restore its bug with the
+// patch of the same name in internal/mutants/bugs, and run
+//
+//	simulate keep -o scenarios/found/NAME.toml found/NAME
+//
+// Remove a file that passes with its bug. The directed test that the patch names covers every bug.
 package found
