@@ -27,11 +27,11 @@ func TestSignatureNamesTheFailingSubtest(t *testing.T) {
 }
 
 func TestStoredFlagsHaveNoShellQuotes(t *testing.T) {
-	o, err := parse([]string{"-run", "it's|a b", "-out", "elsewhere"})
+	o, err := parse([]string{"-run", "it's|a b", "-out", "elsewhere", "-env", "A=b c"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := o.invocationOf("p").Flags; !slices.Equal(got, []string{"-run=it's|a b"}) {
+	if got := o.invocationOf("p").Flags; !slices.Equal(got, []string{"-run=it's|a b", "-env=A=b c"}) {
 		t.Errorf("the flags are %q", got)
 	}
 }
