@@ -240,7 +240,7 @@ func TestUncheckedBlocksAreRefused(t *testing.T) {
 	for page, want := range map[string]string{
 		"```\nx\n```":             "nothing checks",
 		"```go\nx\n```":           "nothing checks",
-		"```text norun\nx\n```":   "nothing checks",
+		"```text adapt=x\nx\n```": "nothing checks",
 		"```sh slwo\nx\n```":      "unknown option",
 		"```sh exit=no\nx\n```":   "invalid syntax",
 		"```sh\nx":                "does not end",
