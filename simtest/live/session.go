@@ -97,7 +97,7 @@ type Session struct {
 	result *scenarios.Result
 	err    error
 
-	passwordErr error // of Visitors.RootPasswordSet; final once ready is closed
+	startErr error // final once ready is closed
 }
 
 // Start starts the cluster and returns when it serves.
@@ -148,9 +148,9 @@ func Start(cfg Config) (*Session, error) {
 	}()
 	select {
 	case <-s.ready:
-		if err := s.passwordErr; err != nil {
+		if s.startErr != nil {
 			s.Stop()
-			return nil, fmt.Errorf("the password of root: %w", err)
+			return nil, s.startErr
 		}
 		if cfg.Setup != nil {
 			if err := cfg.Setup(s); err != nil {
@@ -226,6 +226,9 @@ func (s *Session) Join(v *scenarios.Visitors) {
 // their preferred regions. A lease transfer can abort open transactions.
 const settled = 10 * time.Second
 
+// startLimit ends the wait for a cluster that an early fault has disabled for good.
+const startLimit = 10 * time.Minute
+
 // Next implements scenarios.Outside. It is where the simulation waits for the wall clock and takes what came in meanwhile.
 func (s *Session) Next(limit sim.Time) (sim.Time, []outside.Input) {
 	now := s.v.Now()
@@ -264,7 +267,8 @@ func (s *Session) Next(limit sim.Time) (sim.Time, []outside.Input) {
 	}
 }
 
-// begin lets the cluster start as fast as it can, and replays the past if there is one.
+// begin lets the cluster start as fast as it can, and replays the past if there is one. It sets
+// startErr if the cluster does not become ready.
 func (s *Session) begin(now, limit sim.Time) (at sim.Time, inputs []outside.Input, more bool) {
 	if s.past != nil {
 		last := sim.Time(s.cfg.Past[len(s.cfg.Past)-1].At)
@@ -275,8 +279,15 @@ func (s *Session) begin(now, limit sim.Time) (at sim.Time, inputs []outside.Inpu
 		}
 		return min(limit, s.pastEnd), nil, now < s.pastEnd // requests may still be in progress
 	}
-	var set bool
-	if set, s.passwordErr = s.v.RootPasswordSet(); !set || now < sim.Time(settled) || !s.v.Cluster().Ready() {
+	set, err := s.v.RootPasswordSet()
+	switch {
+	case set && now >= sim.Time(settled) && s.v.Cluster().Ready():
+		if err != nil {
+			s.startErr = fmt.Errorf("the password of root: %w", err)
+		}
+	case now >= sim.Time(startLimit):
+		s.startErr = fmt.Errorf("the cluster is not ready after %v of simulated time: start the scenario's faults after T+%v, when the ports open, and check its network and knobs", startLimit, settled)
+	default:
 		return min(limit, now.Add(100*time.Millisecond)), nil, true
 	}
 	return 0, nil, false
