@@ -139,6 +139,15 @@ func effectOf(r *run.Result) string {
 	return fmt.Sprint(r.Trace, r.Verdicts, r.Obligations, r.Goals, r.Ranges, r.Topology, len(r.Coverage))
 }
 
+func hasSuccess(r *run.Result) bool {
+	for _, op := range r.Operations {
+		if op.OK > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // mentions reports whether one of the lines names a key, or the table that has it.
 func mentions(lines []string, k spec.Key) bool {
 	text := " " + strings.NewReplacer("[", " ", "]", " ", ",", " ").Replace(strings.Join(lines, " ")) + " "
@@ -185,6 +194,8 @@ func TestToolIgnoresNoKey(t *testing.T) {
 			outcomes["changed"]++
 		case explains(after) || explains(before): // the change may have restored the default
 			outcomes["explained"]++
+		case k.Path[0] == "workload" && after.Exit != run.ExitOK && !hasSuccess(after):
+			outcomes["no operation succeeded"]++ // which the verdict reports
 		default:
 			t.Fatalf("%s = %.60s changes nothing in %s, and the output does not say why", k.Name(), fmt.Sprint(valueAt(changed, k.Path)), workload)
 		}

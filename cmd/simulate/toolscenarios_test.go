@@ -38,7 +38,7 @@ duration = "8s"
 settle = "20s"
 checks.liveness = "4s"
 faults = { from = "3s", to = "4s" }
-topology = { ranges = 1, region = [{ name = "east", zones = ["a", "b", "c"], nodes = 1, clients = 3 }] }
+topology = { ranges = 1, region = [{ name = "east", zones = ["a", "b", "c"], nodes = 1, disks = 1, clients = 3 }] }
 `
 
 const debitScripts = `[workload.pgbench]
@@ -50,7 +50,7 @@ script = [{ file = "debit.sql", text = "UPDATE acct SET bal = bal - 1 WHERE id =
 const smallProgram = `name = "small"
 duration = "8s"
 faults.families = []
-topology.region = [{ name = "east", nodes = 1, clients = 2 }]
+topology.region = [{ name = "east", nodes = 1, disks = 1, clients = 2 }]
 `
 
 // guestWorkload stands for examples/store among the names of workloads.
