@@ -34,7 +34,14 @@ func fdSync(g *guest, _ api.Memory, a []uint64) errno {
 	return g.failed(err)
 }
 
-// syncStart(fd, *new fd) begins a sync. The new descriptor is readable when it is done, and reading tells how it ended.
+// syncBeginner is a file that needs to know when the program calls a sync, because it does not cover
+// the writes that other goroutines make during syncDelay.
+type syncBeginner interface {
+	BeginSync() (finish func() error)
+}
+
+// syncStart(fd, *new fd) begins a sync. The new descriptor becomes readable when the sync is done,
+// and a read returns its error.
 func syncStart(g *guest, m api.Memory, a []uint64) errno {
 	f := g.file(a[0])
 	if f == nil {
@@ -44,14 +51,17 @@ func syncStart(g *guest, m api.Memory, a []uint64) errno {
 		return eINVAL
 	}
 	s := &syncCall{}
-	handle, name, notify := f.handle, f.path, g.cfg.Syncing
+	finish, name, notify := f.handle.Sync, f.path, g.cfg.Syncing
+	if b, ok := f.handle.(syncBeginner); ok {
+		finish = b.BeginSync()
+	}
 	g.env.Go("guest sync", func(t env.Task) {
 		_ = t.Sleep(syncDelay)
 		g.env.Probe(probeSyncing)
 		if notify != nil {
 			notify(name)
 		}
-		err := handle.Sync()
+		err := finish()
 		g.env.Probe(probeSynced)
 		s.done, s.result = true, g.failed(err)
 		g.task.Wake()

@@ -72,6 +72,7 @@ func (e *nativeEngine) run(g *guest) (code int, err error) {
 		e.start.fill(instance.Memory())
 	}
 	memory := &nativeMemory{instance: instance}
+	g.stackPointer = instance.StackPointer
 	trap := instance.Run(func(function int, args []uint64) bool {
 		c := &e.calls[function]
 		if c.fn == nil {

@@ -52,6 +52,10 @@ func (g *guest) copySource(n entry) errno {
 	if n.size > maxSourceSize {
 		return g.unsupported(fmt.Sprintf("reading %s, which has more than %d MB", source, maxSourceSize>>20))
 	}
+	// A wrapper that records the program's writes must not see the copy.
+	wrapper := g.fs
+	g.fs = cmp.Or(wrapper.Unwrap(), wrapper)
+	defer func() { g.fs = wrapper }()
 	var e errno
 	if n.isDir() {
 		e = g.copySourceDir(source, n.path)

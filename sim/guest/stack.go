@@ -50,6 +50,22 @@ func (g *guest) remarkWrite(m api.Memory, f *file, local uint64) {
 	}
 }
 
+// Stack returns the frames of the goroutine that is in a host call, innermost first, or nil if there
+// is none. It does not change the run.
+func (c *Control) Stack() []string {
+	if !c.attached() || !c.guest.inHost {
+		return nil
+	}
+	table, ok := c.guest.lineTable(c.guest.control.memory)
+	if !ok {
+		return nil
+	}
+	// The wrapper of an imported function has no frame, so its return address is on top of the stack.
+	sp := uint64(uint32(c.guest.stackPointer()))
+	frames, _ := table.unwind(table.uint64(sp), sp+8)
+	return slices.DeleteFunc(frames, isInternalFrame)
+}
+
 // lineTable finds the program's line table. It is valid until the program runs again.
 func (g *guest) lineTable(m api.Memory) (_ lineTable, ok bool) {
 	memory := view(m, 0, uint64(m.Size()))

@@ -85,6 +85,9 @@ func (p *Program) NewInstance() (*Instance, error) {
 // Memory is the linear memory at its current size. It grows in place.
 func (i *Instance) Memory() []byte { return i.memory[:i.context.size] }
 
+// StackPointer returns the first global, in which Go keeps the stack pointer of the running goroutine.
+func (i *Instance) StackPointer() uint64 { return i.context.globals[0] }
+
 // enter runs machine code until it leaves.
 //
 //go:noescape
