@@ -1,0 +1,139 @@
+package crashcheck
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"simulacrum/simtest/internal/crashfs"
+)
+
+// example is a failing state.
+type example struct {
+	state
+	*failure
+}
+
+// cause is a group of failures, with the simplest of them.
+type cause struct {
+	example
+	sites    map[site]bool
+	symptoms []string
+	count    int
+}
+
+func stackOf(op *crashfs.Op) string { return strings.Join(op.Stack, " < ") }
+
+// lineOf returns the kind of an operation and the line that made it.
+func lineOf(op *crashfs.Op) string { return fmt.Sprint(op.Kind, op.Stack[:min(1, len(op.Stack))]) }
+
+// site is a line whose operation was lost or has failed. A line can both lack a sync and be torn.
+// These are different bugs, which differ in whether an acknowledgement has followed.
+type site struct {
+	line         string
+	acknowledged bool
+}
+
+func (s state) pieceSite(id crashfs.Piece) site {
+	i := s.by.history.OpOf(id)
+	return site{lineOf(&s.by.history.Ops[i]), s.ackAfter(i) >= 0}
+}
+
+// sites returns the lines whose operations were lost, or failed before an acknowledgement.
+func (s state) sites() map[site]bool {
+	sites := map[site]bool{}
+	for _, crash := range s.crashes() {
+		h := crash.by.history
+		if f := crash.by.fault; f.Kind != "" && crash.ackAfter(f.At) >= 0 {
+			sites[site{"failed " + lineOf(&h.Ops[f.At]), true}] = true
+		}
+		for i, id := range crash.chosen {
+			if i == 0 || h.OpOf(id) != h.OpOf(crash.chosen[i-1]) {
+				sites[crash.pieceSite(id)] = true
+			}
+		}
+	}
+	return sites
+}
+
+// losesAcknowledged reports whether an acknowledgement has followed a lost or failed operation.
+func (s state) losesAcknowledged() bool {
+	return len(s.chosen) > 0 && s.ackAfter(s.by.history.OpOf(s.chosen[0])) >= 0 || s.by.fault.Kind != "" && s.ackAfter(s.by.fault.At) >= 0
+}
+
+// explains reports whether a failure has a symptom of the cause, and either has all that the cause
+// needs or merely interrupts an operation, as the cause does.
+func (k *cause) explains(e example) bool {
+	if !slices.Contains(k.symptoms, e.symptom()) {
+		return false
+	}
+	if len(k.sites) == 0 && (len(e.chosen) == 0 || !e.losesAcknowledged()) || len(e.chosen) == 0 && !k.losesAcknowledged() && !e.losesAcknowledged() {
+		return true
+	}
+	sites := e.sites()
+	for needed := range k.sites {
+		if !sites[site{needed.line, true}] && !sites[site{needed.line, false}] {
+			return false
+		}
+	}
+	return len(k.sites) > 0
+}
+
+// compareExamples orders failures from the most likely to the least.
+func compareExamples(a, b example) int {
+	return cmp.Or(
+		cmp.Compare(min(1, len(a.by.fault.Kind)), min(1, len(b.by.fault.Kind))),
+		cmp.Compare(a.by.request.Round, b.by.request.Round),
+		cmp.Compare(a.fileSystem(), b.fileSystem()),
+		cmp.Compare(min(1, len(a.chosen)), min(1, len(b.chosen))),
+	)
+}
+
+// addFailure adds a failure to its cause. Only a failure that may be new or simpler is reduced.
+func (c *checker) addFailure(s state, f *failure) {
+	e := example{s, f}
+	if i := slices.IndexFunc(c.causes, func(k *cause) bool { return k.explains(e) && compareExamples(k.example, e) <= 0 }); i >= 0 {
+		c.causes[i].count++
+		return
+	}
+	e = c.reduceLoss(e)
+	sites := e.sites()
+	i := slices.IndexFunc(c.causes, func(k *cause) bool { return k.explains(e) || len(sites) > 0 && maps.Equal(k.sites, sites) })
+	if i < 0 {
+		i = len(c.causes)
+		c.causes = append(c.causes, &cause{example: e, sites: sites})
+	}
+	k := c.causes[i]
+	k.count++
+	k.symptoms = append(k.symptoms, f.symptom(), e.symptom())
+	if compareExamples(e, k.example) < 0 {
+		k.example = e
+	}
+}
+
+// reduceCauses reduces the example of each cause, sorts the causes, and merges those that turn out
+// to be the same.
+func (c *checker) reduceCauses() {
+	for _, k := range c.causes {
+		k.example = c.reduceOperations(k.example)
+	}
+	slices.SortStableFunc(c.causes, func(a, b *cause) int { return compareExamples(a.example, b.example) })
+	var merged []*cause
+	for _, k := range c.causes {
+		if i := slices.IndexFunc(merged, func(o *cause) bool { return o.explains(k.example) || sameKill(o.example, k.example) }); i >= 0 {
+			merged[i].count += k.count
+			merged[i].symptoms = append(merged[i].symptoms, k.symptoms...)
+		} else {
+			merged = append(merged, k)
+		}
+	}
+	c.causes = merged
+}
+
+// sameKill reports whether two failures need only a kill, after the same call.
+func sameKill(a, b example) bool {
+	lastA, lastB := &a.by.history.Ops[a.point-1], &b.by.history.Ops[b.point-1]
+	return len(a.sites())+len(b.sites()) == 0 && lastA.Kind != crashfs.Mark && lastA.Kind == lastB.Kind && stackOf(lastA) == stackOf(lastB)
+}

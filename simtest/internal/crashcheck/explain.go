@@ -1,0 +1,172 @@
+package crashcheck
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"simulacrum/simtest/internal/crashfs"
+	"simulacrum/simtest/internal/crashwire"
+)
+
+// A report shows the last tailOps operations of a process, and contextOps from each lost or failed one.
+const tailOps, contextOps = 6, 3
+
+// maxSteps limits the operations of a built-in workload that a report lists.
+const maxSteps = 12
+
+// maxAdvice limits the lost operations that a report explains for one crash.
+const maxAdvice = 3
+
+func (s state) crashName() string {
+	switch {
+	case len(s.chosen) > 0:
+		return "a power loss"
+	case s.point == len(s.by.history.Ops):
+		return "a restart"
+	}
+	return "a kill"
+}
+
+// title returns what happened, and on which file systems it can.
+func (s state) title() string {
+	var events []string
+	for _, crash := range s.crashes() {
+		if crash.by.fault.Kind != "" {
+			events = append(events, string(crash.by.fault.Kind))
+		}
+		events = append(events, crash.crashName())
+	}
+	on := [...]string{crashfs.Any: "on any file system", crashfs.Ext4: "on ext4", crashfs.POSIX: "only as POSIX permits"}
+	return "after " + strings.Join(events, " and ") + ", " + on[s.fileSystem()]
+}
+
+// explain returns the lines that show a failure, the operations before it, and what is missing.
+func (e example) explain() []string {
+	lines := []string{e.stage() + " fails: " + strings.ReplaceAll(e.message, "\n", "\n  ")}
+	var steps, advice []string
+	for _, event := range e.crashes()[0].nextRequest(e.entry).Journal {
+		if event.Kind == crashwire.Begin {
+			steps = append(steps, event.Text)
+		}
+	}
+	if len(steps) > maxSteps {
+		steps = append([]string{count(len(steps)-maxSteps, "operation")}, steps[len(steps)-maxSteps:]...)
+	}
+	if len(steps) > 0 {
+		lines = append(lines, "workload: "+strings.Join(steps, ", "))
+	}
+	for _, crash := range e.crashes() {
+		lines = append(lines, crash.timeline()...)
+		for _, i := range crash.chosenOps() {
+			advice = append(advice, crash.advice(i))
+		}
+		if f := crash.by.fault; f.Kind != "" && crash.ackAfter(f.At) >= 0 {
+			advice = append(advice, crash.faultAdvice())
+		}
+	}
+	return append(lines, slices.Compact(advice)...)
+}
+
+// chosenOps returns the indexes of the first operations whose loss the failure needs.
+func (s state) chosenOps() (ops []int) {
+	for _, id := range s.chosen {
+		ops = append(ops, s.by.history.OpOf(id))
+	}
+	ops = slices.Compact(ops)
+	return ops[:min(len(ops), maxAdvice)]
+}
+
+// timeline lists the relevant operations before a crash.
+func (s state) timeline() (lines []string) {
+	h, lost, marked := s.by.history, s.lost(), s.chosenOps()
+	if s.by.fault.Kind != "" {
+		marked = append(marked, s.by.fault.At)
+	}
+	skipped := 0
+	for i := range s.point {
+		op, event := &h.Ops[i], s.by.event(i)
+		near := slices.ContainsFunc(marked, func(m int) bool { return m <= i && i < m+contextOps })
+		switch {
+		case i < s.by.first && !slices.Contains(marked, i), event.Kind == crashwire.Done:
+			continue
+		case i < s.point-tailOps && !near:
+			skipped++
+			continue
+		case skipped > 0:
+			lines = append(lines, fmt.Sprintf("       ... %d more", skipped))
+			skipped = 0
+		}
+		line, label := op.String(), ""
+		if op.Kind == crashfs.Mark {
+			line = strings.TrimSuffix(fmt.Sprintf("%s %.80q", event.Kind, strings.ReplaceAll(event.Text, guestRoot+"/", "")), ` ""`)
+		} else if len(op.Stack) > 0 {
+			line += "  [" + op.Stack[0] + "]"
+		}
+		switch part := h.DescribeLoss(i, lost); part {
+		case "":
+		case "all":
+			label = "LOST"
+		default:
+			label = "TORN"
+			line += "\n         loses " + part
+		}
+		if slices.Contains(marked, i) && len(op.Stack) > 1 {
+			line += "\n         called by " + strings.Join(op.Stack[1:], " < ")
+		}
+		lines = append(lines, fmt.Sprintf("  %-4s %s", label, line))
+	}
+	return append(lines, "  ---- "+s.crashName())
+}
+
+// place returns an operation with its file and line, as a noun phrase.
+func place(op *crashfs.Op) string {
+	if len(op.Stack) == 0 || op.Kind == crashfs.Store { // its stack is that of the next call
+		return "the " + string(op.Kind)
+	}
+	return fmt.Sprintf("the %s at %s", op.Kind, op.Stack[0][strings.LastIndexByte(op.Stack[0], ' ')+1:])
+}
+
+// advice returns what would have made the loss of operation i impossible or harmless.
+func (s state) advice(i int) string {
+	h, lost := s.by.history, s.lost()
+	op := &h.Ops[i]
+	if sync := h.FailedSync(i, s.point); sync != nil {
+		return fmt.Sprintf("cause: %s has failed, and a later sync need not write that data", place(sync))
+	}
+	target := op.Path
+	if op.ChangesNames() {
+		target = "the directory " + path.Dir(op.Path)
+	}
+	missing := fmt.Sprintf("missing: a sync of %s after %s", target, place(op))
+	ack := s.ackAfter(i)
+	if ack >= 0 && i < s.by.first {
+		return missing + ", or in the recovery, since a kill leaves it unsynced"
+	}
+	// If another operation has overtaken this one, a sync before the acknowledgement may be too late.
+	for j := s.point - 1; j > i; j-- {
+		if later := &h.Ops[j]; h.Survives(j, lost) && (ack < 0 || j < ack && later.Kind == crashfs.Rename && !op.ChangesNames()) {
+			return missing + " and before " + place(later) + ", or a recovery that does not rely on their order"
+		}
+	}
+	if ack >= 0 {
+		return missing + " and before the acknowledgement"
+	}
+	if op.ChangesNames() || op.Kind == crashfs.Truncate {
+		return "missing: a recovery from a crash before " + place(op)
+	}
+	return fmt.Sprintf("missing: a recovery from an interruption of %s; no sync can make it atomic", place(op))
+}
+
+// faultAdvice explains an acknowledgement after a fault.
+func (s state) faultAdvice() string {
+	at := s.by.fault.At
+	text := fmt.Sprintf("cause: the store acknowledges a change after the error of %s", place(&s.by.history.Ops[at]))
+	for i := range s.point - at {
+		if s.by.event(at+i).Kind == crashwire.Begin {
+			return text + "; if its callers must stop at an error, set Errors to crash.RestartAfterError"
+		}
+	}
+	return text
+}

@@ -1,0 +1,98 @@
+package crashcheck
+
+import (
+	"fmt"
+	"math"
+	"os"
+	"slices"
+	"strings"
+
+	"simulacrum/simtest/internal/crashwire"
+)
+
+// report returns the result of the search.
+func (c *checker) report() crashwire.Result {
+	cut := c.stopped()
+	failing := 0
+	for _, k := range c.causes {
+		failing += k.count
+	}
+	r := resultf(crashwire.Passed, "%d states pass", len(c.tried))
+	switch {
+	case failing > 0:
+		verdict, text := c.reportCauses()
+		r = resultf(verdict, "%d of %d states fail, from %s\n%s", failing, len(c.tried), count(len(c.causes), "cause"), text)
+		if cut {
+			c.note("the search has stopped early: correct these failures, and run it again")
+		}
+	case cut:
+		r = resultf(crashwire.Unknown, "the time ran out after %d states: raise -timeout, or lower Options.States or Options.Operations", len(c.tried))
+	}
+	r.Text += "\n" + c.coverage()
+	return r
+}
+
+func count(n int, noun string) string {
+	if n != 1 {
+		noun += "s"
+	}
+	return fmt.Sprint(n, " ", noun)
+}
+
+// coverage returns the share of each tier that was tried.
+func (c *checker) coverage() string {
+	lines := []string{fmt.Sprintf("tried, in %s (%d distinct), skipping %s:", count(c.call.Schedules, "schedule"), len(c.runs), count(c.equal, "equal state"))}
+	for _, t := range c.tiers {
+		share := fmt.Sprintf("%.0f of %.6g (%.0f%%)", t.tried, t.size, math.Floor(100*t.tried/t.size))
+		switch {
+		case t.size == 0:
+			share = "there are no cases"
+		case t.tried == t.size:
+			share = fmt.Sprintf("all %.0f", t.size)
+		case t.size >= 1e6:
+			share = fmt.Sprintf("%.0f of at least 10^%.0f", t.tried, math.Floor(math.Log10(min(t.size, math.MaxFloat64))))
+		}
+		lines = append(lines, fmt.Sprintf("  %-37s %s", t.name, share))
+	}
+	if !c.call.PowerLoss {
+		c.note("not tested: a power loss")
+	} else if c.call.OnlyExt4 {
+		c.note("not tested: file systems with fewer guarantees than ext4")
+	}
+	if !c.call.Errors {
+		c.note("not tested: failed writes and syncs, and a full disk")
+	}
+	return strings.Join(lines, "\n")
+}
+
+// reportCauses reduces, confirms, saves and describes an example of each cause. The verdict is
+// unknown if limits of the simulator may explain all of them.
+func (c *checker) reportCauses() (verdict crashwire.Verdict, text string) {
+	var native *nativeRunner
+	scratch, err := os.MkdirTemp("", "crash-native-")
+	if err == nil {
+		defer os.RemoveAll(scratch)
+		native, err = c.newNativeRunner(scratch)
+	}
+	c.reduceCauses()
+	verdict = crashwire.Unknown
+	for i, k := range c.causes {
+		confirmed, natively := false, fmt.Sprint("NOT TRIED: ", err)
+		if err == nil {
+			confirmed, natively = native.confirm(k.example)
+		}
+		// The native run starts from the simulator's state, so it cannot excuse a limit before the crash.
+		if slices.ContainsFunc(k.crashes(), func(s state) bool { return s.by.limited }) || k.limited && !confirmed {
+			natively += "; a limit of the simulator may be the cause"
+		} else {
+			verdict = crashwire.Failed
+		}
+		repeat, err := c.save(k.example)
+		if err != nil {
+			repeat = "the state was not saved: " + err.Error()
+		}
+		lines := append(k.explain(), "natively: "+natively, "repeat: "+repeat)
+		text += fmt.Sprintf("\n%d. %s (%s)\n   %s\n", i+1, k.title(), count(k.count, "state"), strings.ReplaceAll(strings.Join(lines, "\n"), "\n", "\n   "))
+	}
+	return verdict, text
+}
