@@ -70,7 +70,10 @@ func (a *assertions) attach(e env.Env, c *guest.Config, declared []build.Asserti
 		c.Env = append(c.Env, sdkOutputVariable+"="+name)
 	}
 	var pending []byte
-	c.Taps = map[string]func([]byte){name: func(text []byte) {
+	if c.Taps == nil {
+		c.Taps = map[string]func([]byte){}
+	}
+	c.Taps[name] = func(text []byte) {
 		for _, d := range declared {
 			state := a.named(d.Message)
 			state.goal, state.always = true, state.always || d.Always
@@ -84,7 +87,7 @@ func (a *assertions) attach(e env.Env, c *guest.Config, declared []build.Asserti
 			a.event(e, line, name == sdkOutputDevice)
 			pending = rest
 		}
-	}}
+	}
 }
 
 func (a *assertions) named(message string) *assertion {

@@ -79,9 +79,10 @@ func (t *testLimits) explainFailures(blocking []guest.Limit) bool {
 // have ended the binary or left goroutines behind, so the result is that of a run without them.
 func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 	var blocked []guest.Limit
+	crashes := &crashCalls{}
 	for reruns := 0; ; reruns++ {
 		limits := &testLimits{}
-		r, err := ts.runOnce(seed, withSkips(ts.process.spec.Args, blocked), limits)
+		r, err := ts.runWithCrashTests(seed, withSkips(ts.process.spec.Args, blocked), limits, crashes)
 		if err != nil {
 			return r, err
 		}

@@ -26,12 +26,15 @@ type Tests struct {
 	// FailOnLeaks makes it a violation if any goroutine that the tests have started does not end.
 	// Otherwise only deadlocks and large leaks are violations, and the rest are notes.
 	FailOnLeaks bool
+	// Tags are the build tags of the binary, with which crash tests build it natively.
+	Tags string
 
 	process *process
 	sources *guest.Sources
 	root    string // the host's folder of the sources
 	environ []string
 	limit   time.Duration
+	dir     string // of the package
 }
 
 // TestRun is the result of one seed.
@@ -80,15 +83,15 @@ func LoadTests(spec Program, dir string, limit time.Duration) (*Tests, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Tests{process: p, sources: sources, root: root, environ: environ, limit: limit}, p.prepare()
+	return &Tests{process: p, sources: sources, root: root, environ: environ, limit: limit, dir: dir}, p.prepare()
 }
 
 // runOnce runs the test binary with one seed and the given flags.
-func (ts *Tests) runOnce(seed uint64, flags []string, limits *testLimits) (*TestRun, error) {
+func (ts *Tests) runOnce(seed uint64, flags []string, limits *testLimits, crashes *crashCalls) (*TestRun, error) {
 	r := &TestRun{}
 	s := &simtest.System{
 		Name: "test", Regions: []simtest.Region{{Nodes: 1}}, Faults: []nemesis.Family{}, Duration: ts.limit,
-		Node: func(t env.Task, e env.Env) error { return ts.node(t, e, seed, flags, r, limits) }, Monitor: monitorIn,
+		Node: func(t env.Task, e env.Env) error { return ts.node(t, e, seed, flags, r, limits, crashes) }, Monitor: monitorIn,
 		Finished: func(*world.World) bool { return r.Exited },
 	}
 	var err error
@@ -105,7 +108,7 @@ func (ts *Tests) runOnce(seed uint64, flags []string, limits *testLimits) (*Test
 }
 
 // node runs the test binary, and fills in r and limits.
-func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *TestRun, limits *testLimits) error {
+func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *TestRun, limits *testLimits, crashes *crashCalls) error {
 	*r, *limits = TestRun{}, testLimits{} // the harness executes a run again to explain a violation
 	spec := ts.process.spec
 	args := append([]string{"program.test"}, flags...)
@@ -114,7 +117,7 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 	}
 	observer := &testObserver{leakDetector: ts.process.leakDetector(e), run: r, strict: ts.FailOnLeaks}
 	skips := &skipCollector{root: ts.root, module: ts.sources.Module, run: r, clues: map[string]SkippedTest{}}
-	_, err := ts.process.execute(t, e, guest.Config{
+	_, err := ts.process.execute(t, e, crashes.attach(guest.Config{
 		Args: args, Testing: observer.observe, Limit: limits.reached, TestClue: skips.addClue, Sources: ts.sources,
 		TestState: func(test string, state guest.TestState) {
 			limits.setState(test, state)
@@ -131,7 +134,7 @@ func (ts *Tests) node(t env.Task, e env.Env, seed uint64, flags []string, r *Tes
 				r.Output = append([]byte("... earlier output is left out\n"), end...)
 			}
 		},
-	}, func() bool { return false })
+	}), func() bool { return false })
 	if exit := (*guest.Exit)(nil); errors.As(err, &exit) {
 		r.Status, err = exit.Code, nil
 	}

@@ -43,6 +43,7 @@ func (t *tester) sweep(p *printer, module, dir string) error {
 		return err
 	}
 	tests.FailOnLeaks = t.leaks
+	tests.Tags = t.tags
 	sum, last := totals{goals: map[string]run.EventCount{}, skips: newSkips()}, t.seeds.Last
 	if t.list != "" {
 		last = t.seeds.First
