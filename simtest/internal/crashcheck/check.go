@@ -150,18 +150,21 @@ func judgeUncrashed(p *process) crashwire.Result {
 
 // judgeSensitivity passes if a loss of the workload's data would fail the test.
 func (c *checker) judgeSensitivity(work *process) crashwire.Result {
-	end := work.end()
-	accepts := func(tree *crashfs.Tree) bool {
-		return c.run(&process{from: end, request: end.nextRequest(crashwire.Verify), history: crashfs.NewHistory(tree)}).message == ""
+	acks := slices.DeleteFunc(c.crashPoints(work), func(s state) bool { return work.event(s.point-1).Kind != crashwire.Ack })
+	rejects := func(tree *crashfs.Tree) bool {
+		return slices.ContainsFunc(acks, func(s state) bool {
+			return c.run(&process{from: s, request: s.nextRequest(crashwire.Verify), history: crashfs.NewHistory(tree)}).message != ""
+		})
 	}
+	initial := c.initial.tree()
 	switch {
-	case end.ackAfter(0) < 0:
+	case len(acks) == 0:
 		return resultf(crashwire.Vacuous, "nothing was acknowledged: call Process.Ack after each change that must survive")
-	case end.tree().Digest() == c.initial.tree().Digest():
+	case !slices.ContainsFunc(c.crashPoints(work), func(s state) bool { return s.tree().Digest() != initial.Digest() }):
 		return resultf(crashwire.Vacuous, "the workload leaves the folder as it was: keep the store's files in the given folder")
-	case c.builtIn() || !accepts(c.initial.tree()):
-	case accepts(end.tree().Garbled()):
-		return resultf(crashwire.Vacuous, "verify accepts both the loss of all changes and garbage in all files: compare the store with Process.Acked")
+	case c.builtIn() || rejects(initial):
+	case !rejects(crashfs.NewTree(crashwire.DataDir)):
+		return resultf(crashwire.Vacuous, "verify accepts an empty folder after each acknowledgement: compare the store with Process.Acked, or with the data of Options.Setup")
 	default:
 		c.note("not tested: durability, since verify accepts the loss of all changes")
 	}

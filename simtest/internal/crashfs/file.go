@@ -104,7 +104,6 @@ type mapping struct {
 // Map makes the stores to memory count as writes from an offset on, until unmap is called.
 func (f *file) Map(offset int64, memory func() []byte) (unmap func(), err error) {
 	r, m := f.recorder, &mapping{f, offset, memory}
-	r.Mapped = true
 	r.written[f.number] = r.Recording
 	r.mappings = append(r.mappings, m)
 	return func() {
@@ -148,6 +147,7 @@ func (r *Recorder) recordStores() {
 func (m *mapping) flush() {
 	f, memory := m.file, m.memory()
 	memory = memory[:max(0, min(int64(len(memory)), f.size()-m.offset))]
+	f.recorder.Mapped = max(f.recorder.Mapped, len(memory))
 	cached, offset := make([]byte, disk.PageSize), m.offset
 	for stored := range slices.Chunk(memory, disk.PageSize) {
 		_, _ = f.handle.ReadAt(cached, offset) // the last page ends with io.EOF

@@ -30,8 +30,8 @@ type Recorder struct {
 	Fault Fault
 	// Stack, if not nil, returns the stack of the current call.
 	Stack func() []string
-	// Mapped is set once a file has a writable shared mapping.
-	Mapped bool
+	// Mapped is the size of the largest writable shared mapping so far, within its file.
+	Mapped int
 
 	sim      *sim.Sim
 	disk     *disk.Disk

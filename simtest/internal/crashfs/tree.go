@@ -159,19 +159,6 @@ func (t *Tree) Digest() uint64 {
 	return h.Sum64()
 }
 
-// Garbled returns a copy in which each file is a few arbitrary bytes.
-func (t *Tree) Garbled() *Tree {
-	const garbage = "\x07garbage\n"
-	c := t.clone()
-	for _, n := range c.nodes {
-		if n.size > 0 {
-			n.write([]byte(garbage), 0)
-			n.resize(int64(len(garbage)))
-		}
-	}
-	return c
-}
-
 // Export writes the tree to a folder of the host, which must be empty or missing.
 func (t *Tree) Export(dir string) error {
 	for _, e := range t.list() {
