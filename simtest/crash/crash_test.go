@@ -181,6 +181,15 @@ func own(b bug, work, verify func(*crash.Process, *journal) error) func(testing.
 func TestOwnWorkload(t *testing.T) {
 	expect(t, "correct", own("", addOne, hasAcked), ok)
 	expect(t, "work repairs", own("keeps its offset", addOne, hasAcked), "the restart after more work fails", confirmed)
+	expect(t, "retries on a full disk", own("", func(p *crash.Process, j *journal) error {
+		for tries := 0; os.WriteFile(filepath.Join(p.Dir, "scratch"), nil, 0o644) != nil; tries++ {
+			time.Sleep(time.Millisecond)
+			if tries == 100 {
+				p.Ack("the host has let it retry for too long")
+			}
+		}
+		return addOne(p, j)
+	}, hasAcked), ok)
 	expect(t, "second call", func(t testing.TB) {
 		own("", addOne, hasAcked)(t)
 		own("no sync", addOne, hasAcked)(t)

@@ -23,7 +23,7 @@ func (s state) crashName() string {
 	switch {
 	case len(s.chosen) > 0:
 		return "a power loss"
-	case s.point == len(s.by.history.Ops):
+	case s.point == len(s.by.history.Ops) && !strings.HasPrefix(s.by.message, hangMessage):
 		return "a restart"
 	}
 	return "a kill"

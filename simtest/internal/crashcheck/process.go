@@ -26,6 +26,8 @@ const (
 	guestRequest = "/" + crashwire.RequestFile
 
 	largeMapping = 8 << 20
+	// maxFailedOps ends a process that retries without end on a full disk.
+	maxFailedOps = 16
 )
 
 // process is one run of the test binary as a guest.
@@ -142,6 +144,9 @@ func (c *checker) execute(s *sim.Sim, p *process, recorder *crashfs.Recorder) {
 	})
 	for running := true; running && exit == nil && !p.finished && s.Events() < c.eventLimit; {
 		running = s.Step()
+		if recorder.Failed > maxFailedOps {
+			break
+		}
 	}
 	switch findings := s.Findings(); {
 	case len(findings) > 0:

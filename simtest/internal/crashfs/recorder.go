@@ -28,6 +28,8 @@ type Recorder struct {
 	Recording bool
 	// Fault is injected during the recording.
 	Fault Fault
+	// Failed counts the operations that it has hit.
+	Failed int
 	// Stack, if not nil, returns the stack of the current call.
 	Stack func() []string
 	// Mapped is the size of the largest writable shared mapping so far, within its file.
@@ -123,6 +125,9 @@ func (r *Recorder) isRecorded(op *Op) bool {
 func (r *Recorder) inject(op *Op) {
 	if r.isRecorded(op) {
 		r.Fault.inject(len(r.history.Ops), op)
+	}
+	if op.Err != nil {
+		r.Failed++
 	}
 }
 
