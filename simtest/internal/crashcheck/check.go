@@ -110,7 +110,7 @@ func (c *checker) record() crashwire.Result {
 	}
 	var events uint64
 	for range c.call.Schedules {
-		work := c.work(c.rand.Uint64()>>32, steps, crashfs.Fault{})
+		work := c.work(c.rand.Uint64()>>32, steps)
 		p := work
 		for _, role := range []crashwire.Role{crashwire.Work, crashwire.Recover, crashwire.Verify} {
 			if role != crashwire.Work {

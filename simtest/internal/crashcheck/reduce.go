@@ -143,7 +143,7 @@ func (c *checker) similarProcesses(pattern *process, steps []int) iter.Seq[*proc
 			}
 			return
 		}
-		p := c.work(pattern.request.Seed, steps, crashfs.Fault{})
+		p := c.work(pattern.request.Seed, steps)
 		if pattern.fault.Kind == "" {
 			yield(p)
 			return
@@ -152,7 +152,7 @@ func (c *checker) similarProcesses(pattern *process, steps []int) iter.Seq[*proc
 			f := pattern.fault
 			f.At = i
 			similar := slices.Contains(p.history.Faults(i), f) && stackOf(&p.history.Ops[i]) == stackOf(&pattern.history.Ops[pattern.fault.At])
-			if similar && !yield(c.work(pattern.request.Seed, steps, f)) {
+			if similar && !yield(c.withFault(p, f)) {
 				return
 			}
 		}

@@ -117,7 +117,7 @@ func (c *checker) faults() (sources []*source) {
 	for _, call := range slices.Compact(calls) {
 		sources = append(sources, &source{size: float64(len(injections[call])), states: func(i uint64) []state {
 			in := injections[call][i]
-			return c.statesAfterFault(c.work(in.run.request.Seed, in.run.request.Steps, in.fault))
+			return c.statesAfterFault(c.withFault(in.run, in.fault))
 		}})
 	}
 	return sources
