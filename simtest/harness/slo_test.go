@@ -54,6 +54,7 @@ func TestObjectivesHaveTheirOwnPrecision(t *testing.T) {
 		{name: "an outage outlasts the window", slo: `longest-outage = "2s"`, stalls: stalls(9000*ms, 5000*ms, 1), want: checker.Violation},
 		{name: "the window is too short", slo: `longest-outage = "30s"`, want: checker.Vacuous, text: "raise the duration"},
 		{name: "the clients are idle", slo: `longest-outage = "200ms"`, think: 2000 * ms, stalls: stalls(3000*ms, 800*ms, 1), want: checker.Vacuous, text: "idle"},
+		{name: "every wait is at a fault", slo: `availability = "99%"`, think: 200 * ms, stalls: stalls(1000*ms, 900*ms, 10), want: checker.Vacuous, text: "without a fault"},
 		{name: "too few requests", slo: `latency = [{ share = "99.9%", within = "1s" }]`, want: checker.Vacuous, text: "that takes 1000"},
 		{name: "enough requests", slo: `latency = [{ share = "99%", within = "1s" }]`, want: checker.OK},
 		{name: "few requests can miss it", slo: `latency = [{ share = "99.9%", within = "1ms" }]`, want: checker.Violation},

@@ -29,6 +29,8 @@ type uptime struct {
 	// waits are the periods in which they had requests outstanding and got no answer. The last may end
 	// after the window.
 	waits []measure.Period
+	// onlyCalm keeps the waits at faults out of the usual latency, even if there are no others.
+	onlyCalm bool
 }
 
 // judgeUptime judges the objectives on availability and on the longest outage.
@@ -37,22 +39,33 @@ func (j *sloJudge) judgeUptime(region string) (results []objectiveResult) {
 		return nil
 	}
 	waits, asked := j.requests.Waits(region, j.window, time.Nanosecond)
-	u := uptime{j, region, waits}
-	add := func(ob spec.Obligation, judge func() objectiveResult) {
+	u := uptime{sloJudge: j, region: region, waits: waits}
+	add := func(ob spec.Obligation, judge func(uptime) objectiveResult) {
 		r := vacuous("no request was made after the warm-up")
 		if asked && j.window.To > j.window.From { // a replayed session may end before the warm-up
-			r = judge()
+			r = u.unlessLatencyUnknown(judge)
 		}
 		r.obligation = ob
 		results = append(results, r)
 	}
 	if j.slo.Availability != nil {
-		add(j.slo.AvailabilityObligation(), u.judgeAvailability)
+		add(j.slo.AvailabilityObligation(), uptime.judgeAvailability)
 	}
 	if j.slo.LongestOutage != nil {
-		add(j.slo.OutageObligation(), u.judgeLongestOutage)
+		add(j.slo.OutageObligation(), uptime.judgeLongestOutage)
 	}
 	return results
+}
+
+// unlessLatencyUnknown judges an objective. It is vacuous if it is met only because the waits at faults
+// count as the usual latency, since those may be the outages themselves.
+func (u uptime) unlessLatencyUnknown(judge func(uptime) objectiveResult) objectiveResult {
+	r := judge(u)
+	u.onlyCalm = true
+	if r.valid == checker.OK && judge(u).valid == checker.Violation {
+		return vacuous("%s made no request without a fault, so short outages cannot be told from latency: start the faults later", clientsName(u.region))
+	}
+	return r
 }
 
 func (u uptime) judgeAvailability() objectiveResult {
@@ -118,7 +131,7 @@ func (u uptime) shortestStall(needed time.Duration) time.Duration {
 		}
 	}
 	// If faults cover the whole window, the waits at faults are the only sample.
-	if len(calm) == 0 {
+	if len(calm) == 0 && !u.onlyCalm {
 		calm = all
 	}
 	var usual time.Duration
