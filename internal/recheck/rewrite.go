@@ -228,7 +228,9 @@ func (w *rewriter) retime() {
 		case choice == 1 && f.Every > f.For:
 			f.Every = f.For + w.scaled(f.Every-f.For)
 		case f.At.Probe == "":
-			f.At.T += w.scaled(time.Second/4) - w.scaled(time.Second/4)
+			later := w.scaled(time.Second / 4)
+			earlier := w.scaled(time.Second / 4)
+			f.At.T += later - earlier
 		case choice == 2 && f.At.Delay > 0:
 			f.At.Delay = w.scaled(f.At.Delay)
 		default:
