@@ -12,7 +12,7 @@ import (
 	"simulacrum/internal/soak"
 )
 
-// adaptation says how to run a sample that needs the reader's own files or machines, or hours.
+// adaptation describes how to run a sample that needs the reader's own files or machines, or hours.
 type adaptation struct {
 	// replace holds pairs of a text in the sample and its replacement.
 	replace []string

@@ -16,7 +16,7 @@
 //
 // A passing run counts only if the failing check judged it, and if it had the faults and probes that
 // set failures apart. Probes that were first reached after the violation are its effects, and are left
-// out. An earlier probe can be an effect of the bug too, but no run of the failing build can tell it
+// out. An earlier probe can be an effect of the bug too, but no run of the failing build can distinguish it
 // from a precondition. It is waived only if the fix deletes it from the system, or if the user says so.
 // The rate among all runs then replaces the rate among those that reach the circumstances.
 //

@@ -110,7 +110,7 @@ func unstoredFailures(dir string, sweeps []sweep.Stored, cases []*Case) (errs []
 	return errs
 }
 
-// addSweepRate gives a case the rate that its failure had in the sweep that stored it, if there is one.
+// addSweepRate sets the rate that a case's failure had in the sweep that stored it, if there is one.
 // That rate belongs to the sweep's scenario, and not to the stored run.
 func (l Loader) addSweepRate(c *Case, sweeps []sweep.Stored) {
 	stored, isScenario := c.Subject.(*scenario)
@@ -150,7 +150,7 @@ func (c *Case) hasRun(r *run.Result) bool {
 }
 
 // sweepRate returns the rate of a failure among the results of a sweep. It is that among all runs,
-// since no other seeds are there to choose circumstances from.
+// since there are no other seeds to choose circumstances from.
 func sweepRate(results []*run.Result, failure *spec.Origin, s *scenario) *spec.Rate {
 	x := newContrast(failure.Check)
 	for _, r := range results {

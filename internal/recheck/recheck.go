@@ -13,7 +13,7 @@ import (
 	"simulacrum/simtest/spec"
 )
 
-// Answer says what has become of a stored failure.
+// Answer is the present state of a stored failure.
 type Answer string
 
 // The answers.

@@ -195,7 +195,7 @@ func KeptOrigin(own, failure *spec.Origin) *spec.Origin {
 }
 
 // relativePath returns an absolute path as seen from dir, so that a kept file works in any checkout. The result
-// starts with a dot, which tells it from an import path. Any other path is returned as it is.
+// starts with a dot, which distinguishes it from an import path. Any other path is returned as it is.
 func relativePath(dir, path string) string {
 	relative, err := filepath.Rel(dir, path)
 	if err != nil || !filepath.IsAbs(path) {

@@ -123,7 +123,7 @@ func (q Queue) store(w *workload, m *sequence) store {
 	return s
 }
 
-// presence says whether a store must have an entry.
+// presence indicates whether a store must have an entry.
 type presence int
 
 const (

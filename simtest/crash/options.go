@@ -11,7 +11,7 @@ type Crash int
 const (
 	// Kill ends the process. All that it has written stays.
 	Kill Crash = iota + 1
-	// PowerLoss includes Kill, and may lose any part of what was not synced.
+	// PowerLoss includes Kill, and may lose any part of the unsynced data.
 	PowerLoss
 )
 
@@ -25,7 +25,7 @@ const (
 	Ext4
 )
 
-// ErrorMode says how failed writes, failed syncs and a full disk are tested. The store may return an
+// ErrorMode selects how failed writes, failed syncs and a full disk are tested. The store may return an
 // error, panic or exit, but must keep what it has acknowledged.
 type ErrorMode int
 

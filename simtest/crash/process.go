@@ -74,7 +74,7 @@ func serve(t testing.TB, request crashwire.Request, play func(*Process) error) {
 	if err != nil {
 		t.Fatal("crash: ", err)
 	}
-	if t.Failed() { // a failure of the callbacks could not be told from this one
+	if t.Failed() { // a failure of the callbacks could not be distinguished from this one
 		t.FailNow()
 	}
 	p := newProcess(os.Getenv(crashwire.RootVariable), request, events)

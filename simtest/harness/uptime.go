@@ -63,7 +63,7 @@ func (u uptime) unlessLatencyUnknown(judge func(uptime) objectiveResult) objecti
 	r := judge(u)
 	u.onlyCalm = true
 	if r.valid == checker.OK && judge(u).valid == checker.Violation {
-		return vacuous("%s made no request without a fault, so short outages cannot be told from latency: start the faults later", clientsName(u.region))
+		return vacuous("%s made no request without a fault, so short outages cannot be distinguished from latency: start the faults later", clientsName(u.region))
 	}
 	return r
 }

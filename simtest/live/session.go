@@ -226,7 +226,7 @@ func (s *Session) Join(v *scenarios.Visitors) {
 // their preferred regions. A lease transfer can abort open transactions.
 const settled = 10 * time.Second
 
-// startLimit ends the wait for a cluster that an early fault has disabled for good.
+// startLimit ends the wait for a cluster that an early fault has disabled permanently.
 const startLimit = 10 * time.Minute
 
 // Next implements scenarios.Outside. It is where the simulation waits for the wall clock and takes what came in meanwhile.

@@ -81,7 +81,7 @@ type Result struct {
 
 	// Origin is set if the run was stored.
 	Origin *spec.Origin `json:"origin,omitempty"`
-	// Replay describes how the replay of a stored run differs from that run, and what it does not prove.
+	// Replay describes how the replay of a stored run differs from that run, and the limits of its verdict.
 	Replay string `json:"replay,omitempty"`
 	// Lineage is set if a search has derived the run from that of another seed.
 	Lineage *Lineage `json:"lineage,omitempty"`

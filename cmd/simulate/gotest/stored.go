@@ -131,7 +131,7 @@ func judgeTests(r *program.TestRun) (result *run.Result, started []string) {
 	timedOut := !r.Exited || r.TimedOut
 	hasStatus := !timedOut && r.Status != 0
 	for _, name := range failed {
-		// A parent fails with any of its subtests, and so does not tell their bugs apart.
+		// A parent fails with any of its subtests, and so does not distinguish their bugs.
 		if hasStatus && !slices.ContainsFunc(failed, func(other string) bool { return strings.HasPrefix(other, name+"/") }) {
 			add(testCheck+name, true, "failed")
 		}

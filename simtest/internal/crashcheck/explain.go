@@ -42,7 +42,7 @@ func (s state) title() string {
 	return "after " + strings.Join(events, " and ") + ", " + on[s.fileSystem()]
 }
 
-// explain returns the lines that show a failure, the operations before it, and what is missing.
+// explain returns the lines that show a failure, the operations before it, and the missing sync.
 func (e example) explain() []string {
 	lines := []string{e.stage() + " fails: " + strings.ReplaceAll(e.message, "\n", "\n  ")}
 	var steps, advice []string

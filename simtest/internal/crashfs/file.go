@@ -82,7 +82,7 @@ func (f *file) SetAttributes(a disk.Attributes) error {
 // Sync implements vfs.File.
 func (f *file) Sync() error { return f.BeginSync()() }
 
-// BeginSync starts a sync of what has been written so far. It takes effect when finish is called.
+// BeginSync starts a sync of the earlier writes. It takes effect when finish is called.
 func (f *file) BeginSync() (finish func() error) {
 	r := f.recorder
 	op := r.begin(Sync, f.name, f.inode())

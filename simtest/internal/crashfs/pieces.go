@@ -173,7 +173,7 @@ func (a *analysis) syncExt4(sync int) {
 }
 
 // updateAbandoned tracks the sectors that later syncs skip, because Linux marks the pages of a failed
-// sync clean. A write makes a page dirty again. So does a restart here: a new process cannot tell
+// sync clean. A write makes a page dirty again. So does a restart here: a new process cannot detect
 // that its cache differs from the disk, so no program could pass otherwise.
 func (a *analysis) updateAbandoned(op *Op) {
 	for _, id := range a.pending[POSIX] {

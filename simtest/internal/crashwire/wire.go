@@ -86,7 +86,7 @@ type Event struct {
 	Text string
 }
 
-// InJournal reports whether later processes are told of the event.
+// InJournal reports whether later processes receive the event.
 func (e Event) InJournal() bool { return e.Kind == Begin || e.Kind == Ack }
 
 // String returns the event's line.
@@ -102,7 +102,7 @@ func ParseEvent(line string) Event {
 	return Event{EventKind(kind), text}
 }
 
-// Request tells a process what to do. It is not JSON, whose first use costs as much as a recovery.
+// Request holds the task of a process. It is not JSON, whose first use costs as much as a recovery.
 type Request struct {
 	Call      string // its Key
 	Role      Role

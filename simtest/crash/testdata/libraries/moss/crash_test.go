@@ -10,7 +10,7 @@ import (
 	"simulacrum/simtest/crash"
 )
 
-// persist writes one batch to the store. A collection would do that in the background, and not tell when.
+// persist writes one batch to the store. A collection would do that in the background, and not report when.
 func persist(store *moss.Store, fill func(moss.Batch) error) error {
 	c, err := moss.NewCollection(moss.CollectionOptions{})
 	if err != nil {
