@@ -150,7 +150,7 @@ func hasSuccess(r *run.Result) bool {
 
 // mentions reports whether one of the lines names a key, or the table that has it.
 func mentions(lines []string, k spec.Key) bool {
-	text := " " + strings.NewReplacer("[", " ", "]", " ", ",", " ").Replace(strings.Join(lines, " ")) + " "
+	text := " " + strings.NewReplacer("[", " ", "]", " ", ",", " ", "."+spec.Element(0), "").Replace(strings.Join(lines, " ")) + " "
 	for n := 1; n < len(k.Path); n++ {
 		if strings.Contains(text, " "+strings.Join(k.Path[:n], ".")+" has no effect") {
 			return true
