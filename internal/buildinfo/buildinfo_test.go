@@ -31,8 +31,12 @@ func TestConstantBuildIDIsNotTrusted(t *testing.T) {
 }
 
 func TestCommitOf(t *testing.T) {
-	if os.Getenv("GIT_DIR")+os.Getenv("GIT_INDEX_FILE") != "" {
-		t.Skip("in a hook, git would commit to the checkout")
+	// A hook sets these variables, with which git would commit to the checkout.
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "GIT_") {
+			t.Setenv(name, "") // restores it after the test
+			os.Unsetenv(name)
+		}
 	}
 	for edit, modified := range map[string]bool{"echo >untracked": false, "echo b >>file": true} {
 		cmd := exec.Command("sh", "-ec", "git init -q; echo a >file; git add file; git -c user.name=a -c user.email=a@example.com commit -qm a; git rev-parse HEAD; "+edit)
