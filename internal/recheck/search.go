@@ -7,7 +7,7 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// maxOtherViolations ends a search, whose answer can no longer be Gone.
+// maxOtherViolations limits the runs with another signature. Any such run rules out the answer Gone.
 const maxOtherViolations = 32
 
 // search looks for the failure of a case near its stored run.

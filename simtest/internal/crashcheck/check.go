@@ -21,8 +21,8 @@ const (
 	hangFactor, minEvents = 10, 10_000
 	// maxEvents limits the processes without a crash.
 	maxEvents = 1_000_000
-	// maxLoops is the number of processes that may reach the limit before failures are no longer
-	// searched and reduced, because each takes seconds.
+	// maxLoops is the number of processes that may reach the event limit. Each takes seconds, so one
+	// more ends the search and the reduction.
 	maxLoops  = 4
 	maxCauses = 12
 	maxNotes  = 10
