@@ -241,6 +241,8 @@ func TestCompareShards(t *testing.T) {
 	if r := simulateJSON(t, run.ExitOK, line); r.Reused != 3 || len(r.Seeds) != 3 {
 		t.Errorf("%d runs were reused for the seeds %v", r.Reused, r.Seeds)
 	}
+	out, _ := simulate(t, run.ExitOK, line+" -shard 0/6 -warmup 700ms")
+	contains(t, out, "measured from T+700ms on")
 }
 
 func TestUsageErrors(t *testing.T) {

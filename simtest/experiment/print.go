@@ -131,7 +131,7 @@ func (r *report) text(c *output.Console) string {
 	}
 	printGrids(w, r.grids()...)
 	if r.Shard != "" {
-		fmt.Fprintf(w, "\nThis was shard %s. Run the command without -shard for the results of all shards.\n", r.Shard)
+		fmt.Fprintf(w, "\nThis was shard %s, measured from T+%v on. Run the command without -shard for the results of all shards.\n", r.Shard, r.warmup)
 	} else {
 		fmt.Fprintf(w, "\n%s\n", r.legend())
 	}

@@ -49,7 +49,8 @@ type report struct {
 	Warnings []string        `json:"warnings,omitempty"`
 	Files    []string        `json:"files,omitempty"`
 
-	inconclusive int // runs: see isConclusive
+	warmup       time.Duration // of a shard
+	inconclusive int           // runs: see isConclusive
 
 	timelines []string // the metrics whose series the page shows
 	chart     []string // the measures and timelines of chart.svg; none in a comparison
@@ -105,6 +106,7 @@ func (r *report) addResults(c *sweep.Collection, o *flags.Options) {
 	}
 	if o.Shards > 0 {
 		r.Shard = fmt.Sprintf("%d/%d", o.Shard, o.Shards)
+		r.warmup = o.Measure.Warmup
 		return
 	}
 	for _, seed := range slices.Sorted(maps.Keys(bySeed)) {

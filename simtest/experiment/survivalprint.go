@@ -143,7 +143,8 @@ func (s *survival) grid() grid {
 func (s *survival) text(c *output.Console) string {
 	w := &strings.Builder{}
 	if s.Shard != "" {
-		fmt.Fprintf(w, "This was shard %s, with %s. Run the command without -shard for the results of all shards.\n", s.Shard, checker.Plural(s.Runs, "run"))
+		fmt.Fprintf(w, "This was shard %s, with %s. Failures last from T+%v to T+%v. Run the command without -shard for the results of all shards.\n",
+			s.Shard, checker.Plural(s.Runs, "run"), s.Schedule.Start, s.Schedule.End)
 		printProgress(w, s.Runs, s.Reused, s.NotRun, s.Twice)
 		return w.String() + s.Command + "\n"
 	}
