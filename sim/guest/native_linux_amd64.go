@@ -59,12 +59,32 @@ func (e *nativeEngine) link() error {
 
 func (e *nativeEngine) close() error { return e.program.Close() }
 
+// acquire returns the instance that a series has kept, or a new one.
+func (e *nativeEngine) acquire(s *Series) (*native.Instance, error) {
+	if kept, ok := s.takeInstance().(*native.Instance); ok {
+		if kept.Reset(e.program, e.start.size) == nil {
+			return kept, nil
+		}
+		_ = kept.Close() // a new one does the same
+	}
+	return e.program.NewInstance()
+}
+
+// release keeps an instance for the next run of a series, or closes it.
+func release(instance *native.Instance, s *Series) {
+	if s != nil && s.instance == nil {
+		s.instance = instance
+		return
+	}
+	_ = instance.Close()
+}
+
 func (e *nativeEngine) run(g *guest) (code int, err error) {
-	instance, err := e.program.NewInstance()
+	instance, err := e.acquire(g.cfg.Series)
 	if err != nil {
 		return 0, err
 	}
-	defer instance.Close()
+	defer release(instance, g.cfg.Series)
 	defer g.endMaps()
 	defer g.endCoverage()
 	defer g.reportSwitches()

@@ -84,40 +84,64 @@ func (g *guest) copySourceFile(source string, to entry) error {
 
 // copySourceDir creates an empty placeholder for each entry of a directory.
 func (g *guest) copySourceDir(source, dir string) errno {
-	entries, err := fs.ReadDir(g.cfg.Sources.FS, source)
+	entries, err := g.cfg.Series.list(g.cfg.Sources.FS, source)
 	for _, child := range entries {
-		if e := g.addPlaceholder(path.Join(source, child.Name()), path.Join(dir, child.Name())); e != 0 {
+		if e := g.addPlaceholder(child, path.Join(dir, path.Base(child.path))); e != 0 {
 			return e
 		}
 	}
 	return g.failed(err)
 }
 
-// addPlaceholder keeps symbolic links that stay inside the tree. It follows other links to files,
-// and leaves out what a guest cannot have.
-func (g *guest) addPlaceholder(source, name string) errno {
-	host := g.cfg.Sources.FS
-	target, _ := fs.ReadLink(host, source) // "" if it is not a link
-	if target != "" && !path.IsAbs(target) && fs.ValidPath(path.Join(path.Dir(source), target)) {
-		return g.failed(g.createFile(name, disk.Attributes{Perm: 0o777, Target: target}, 0))
-	}
-	info, err := fs.Stat(host, source)
-	switch {
-	case err == nil && info.IsDir() && target == "":
-		err = g.fs.MkdirAll(name, 0o755)
-	case err == nil && info.Mode().IsRegular():
-		perm := uint32(0o644) // whatever the host's umask, and also in the read-only module cache
-		if info.Mode()&permExecute != 0 {
-			perm = 0o755
+// sourceEntry is a file, directory or symbolic link of Sources.
+type sourceEntry struct {
+	disk.Attributes
+	path  string
+	size  int64
+	isDir bool
+}
+
+// listSources returns the entries of a directory. It keeps symbolic links that stay inside the tree,
+// follows other links to files, and leaves out what a guest cannot have.
+func listSources(host fs.FS, dir string) (entries []sourceEntry, err error) {
+	children, err := fs.ReadDir(host, dir)
+	for _, child := range children {
+		e := sourceEntry{path: path.Join(dir, child.Name())}
+		target, _ := fs.ReadLink(host, e.path) // "" if it is not a link
+		switch info, err := fs.Stat(host, e.path); {
+		case target != "" && !path.IsAbs(target) && fs.ValidPath(path.Join(dir, target)):
+			e.Attributes = disk.Attributes{Perm: 0o777, Target: target}
+		case err == nil && info.IsDir() && target == "":
+			e.isDir = true
+		case err == nil && info.Mode().IsRegular():
+			e.size = info.Size()
+			e.Perm = 0o644 // whatever the host's umask, and also in the read-only module cache
+			if info.Mode()&permExecute != 0 {
+				e.Perm = 0o755
+			}
+		default:
+			continue
 		}
-		err = g.createFile(name, disk.Attributes{Perm: perm}, info.Size())
-	default:
-		return 0
+		entries = append(entries, e)
+	}
+	return entries, err
+}
+
+// addPlaceholder creates an entry without its content, which copySource adds.
+func (g *guest) addPlaceholder(source sourceEntry, name string) errno {
+	var err error
+	if source.isDir {
+		err = g.fs.MkdirAll(name, 0o755)
+	} else {
+		err = g.createFile(name, source.Attributes, source.size)
+	}
+	if source.Target != "" {
+		return g.failed(err)
 	}
 	g.touch(name)
 	s, e := g.lstat(name)
 	if s.exists() {
-		g.kernel.uncopied[s.id] = source
+		g.kernel.uncopied[s.id] = source.path
 	}
 	return cmp.Or(g.failed(err), e)
 }

@@ -72,7 +72,7 @@ func (g *guest) lineTable(m api.Memory) (_ lineTable, ok bool) {
 	if g.lineTableAt == 0 {
 		g.lineTableAt = bytes.Index(memory, []byte(lineTableMagic))
 	}
-	return lineTable{memory, uint64(g.lineTableAt), g.control.funcData}, g.lineTableAt >= 0
+	return lineTable{memory, uint64(g.lineTableAt), g.control.funcData, g.cfg.Series.frameCache()}, g.lineTableAt >= 0
 }
 
 // lineTableMagic starts runtime.pcHeader since Go 1.20: the magic number, padding, the size of an
@@ -100,7 +100,8 @@ const (
 type lineTable struct {
 	memory   []byte
 	header   uint64
-	funcData uint64 // see controlBlock
+	funcData uint64                    // see controlBlock
+	known    map[uint64]describedFrame // by return address; nil: nothing is remembered
 }
 
 func (t lineTable) from(at uint64) []byte { return t.memory[min(at, uint64(len(t.memory))):] }
@@ -168,12 +169,18 @@ func (t lineTable) stackAround(local uint64) []string {
 // reports whether it reached the start of the goroutine.
 func (t lineTable) unwind(pc, sp uint64) (frames []string, complete bool) {
 	for range maxFrames {
-		calls, size, ok := t.frames(pc)
-		if !ok || strings.HasPrefix(calls[0], "runtime.goexit ") {
-			return frames, ok
+		f, known := t.known[pc]
+		if !known {
+			f.calls, f.size, f.ok = t.frames(pc)
+			if t.known != nil {
+				t.known[pc] = f
+			}
 		}
-		frames = append(frames, calls...)
-		pc, sp = t.uint64(sp+size), sp+size+8
+		if !f.ok || strings.HasPrefix(f.calls[0], "runtime.goexit ") {
+			return frames, f.ok
+		}
+		frames = append(frames, f.calls...)
+		pc, sp = t.uint64(sp+f.size), sp+f.size+8
 	}
 	return frames, false
 }

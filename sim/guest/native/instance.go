@@ -3,7 +3,10 @@
 package native
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
+	"slices"
 	"unsafe"
 
 	"golang.org/x/sys/unix"
@@ -51,9 +54,12 @@ const (
 
 // Instance is one run of a program.
 type Instance struct {
+	program *Program
 	mapping []byte
+	stack   []uint64
 	memory  []byte
 	context *context
+	reused  bool
 }
 
 // NewInstance reserves the address space of a run, some 8 GiB. Its memory is zero.
@@ -63,23 +69,63 @@ func (p *Program) NewInstance() (*Instance, error) {
 		return nil, fmt.Errorf("address space for a program: %w", err)
 	}
 	m, below := p.module, lowerSize-contextSize
-	i := &Instance{mapping: mapping, memory: all[lowerSize:], context: (*context)(unsafe.Pointer(&all[below]))}
-	_ = unix.Madvise(i.memory, unix.MADV_HUGEPAGE) // a hint
-	address := func(symbol int32) uint64 { return addressOf(p.text) + uint64(p.symbols[symbol]) }
 	words := unsafe.Slice((*uint64)(unsafe.Pointer(&all[0])), below/8)
 	stack, table := words[:len(words)-len(m.table)], words[len(words)-len(m.table):]
+	i := &Instance{program: p, mapping: mapping, stack: stack, memory: all[lowerSize:], context: (*context)(unsafe.Pointer(&all[below]))}
+	_ = unix.Madvise(i.memory, unix.MADV_HUGEPAGE) // a hint
 	for n, f := range m.table {
 		if f < 0 || m.functions[f] != m.types[0] {
 			f = m.exitSymbol(int(trapTable))
 		}
-		table[n] = address(f)
+		table[n] = p.address(f)
 	}
-	// The first enter returns to _start, and _start to the exit.
-	top := len(stack) - 2
-	stack[top], stack[top+1] = address(int32(m.start)), address(m.exitSymbol(int(finished)))
-	*i.context = context{sp: addressOf(all) + uint64(8*top), size: uint64(m.pages) * pageSize, stackLimit: addressOf(all) + stackSlack}
-	copy(i.context.globals[:], m.globals)
+	i.prepareStart()
 	return i, nil
+}
+
+func (p *Program) address(symbol int32) uint64 { return addressOf(p.text) + uint64(p.symbols[symbol]) }
+
+// prepareStart sets the stack and the context so that the next enter returns to _start, and _start
+// to the exit.
+func (i *Instance) prepareStart() {
+	m, top := i.program.module, len(i.stack)-2
+	bottom := uint64(uintptr(unsafe.Pointer(&i.stack[0])))
+	i.stack[top] = i.program.address(int32(m.start))
+	i.stack[top+1] = i.program.address(m.exitSymbol(int(finished)))
+	*i.context = context{sp: bottom + uint64(8*top), size: uint64(m.pages) * pageSize, stackLimit: bottom + stackSlack}
+	copy(i.context.globals[:], m.globals)
+}
+
+// maxKept limits the memory that Reset clears itself. It returns the rest to the system.
+const maxKept = 32 << 20
+
+var zeroPage [4096]byte
+
+// Reset makes the instance equal to a new one of p, except for the first bytes of its memory, which
+// the caller is about to replace. For a short run, that costs much less than the page faults of a new
+// mapping.
+func (i *Instance) Reset(p *Program, replaced int) error {
+	if p != i.program {
+		return errors.New("the instance belongs to another program")
+	}
+	start := (replaced + pageSize - 1) / pageSize * pageSize
+	end := start
+	if i.reused {
+		end = max(start, min(int(i.context.size), start+maxKept))
+	} else {
+		// Among small pages, all that no run writes are one shared page, which is quick to compare.
+		_ = unix.Madvise(i.memory[start:][:maxKept], unix.MADV_NOHUGEPAGE)
+		i.reused = true
+	}
+	clear(i.memory[replaced:start])
+	for page := range slices.Chunk(i.memory[start:end], len(zeroPage)) {
+		if !bytes.Equal(page, zeroPage[:]) {
+			clear(page)
+		}
+	}
+	i.prepareStart()
+	// A store beyond the memory's size does not trap, so any page may have been written.
+	return unix.Madvise(i.memory[end:], unix.MADV_DONTNEED)
 }
 
 // Memory is the linear memory at its current size. It grows in place.
@@ -93,7 +139,7 @@ func (i *Instance) StackPointer() uint64 { return i.context.globals[0] }
 //go:noescape
 func enter(c *context)
 
-// Run calls _start, once. For each call of an import it calls host, which finds the arguments in args, with anything in the
+// Run calls _start, once until Reset. For each call of an import it calls host, which finds the arguments in args, with anything in the
 // upper half of those of 32 bits, and leaves the result in args[0]. Run ends when _start returns, when host returns false,
 // or with an error when the program traps. Host may block or panic. Go's collector waits while machine code runs.
 func (i *Instance) Run(host func(function int, args []uint64) bool) error {

@@ -150,3 +150,39 @@ func FuzzCompile(f *testing.F) {
 		}
 	})
 }
+
+// A run leaves nothing to the next: no global, no size, and no store within or beyond its memory.
+func TestReset(t *testing.T) {
+	const replaced = 100
+	c := join(with(opMemorySize, 0), widen(typeI32), out(), with(opGlobalGet, 1), out(), i64(7), with(opGlobalSet, 1),
+		i32(2*maxKept/pageSize), with(opMemoryGrow, 0), code{opDrop})
+	for _, at := range []int{replaced, 2*pageSize - 8, maxKept + 2*pageSize, 1 << 30} {
+		c = join(c, i32(at), with(opI32Load+1, 0, 0), out(), i32(at), i64(-1), with(opI32Store+1, 0, 0))
+	}
+	p, err := Compile(start(c))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	i, err := p.NewInstance()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer i.Close()
+	for round := range 3 {
+		var got []uint64
+		err := i.Run(func(_ int, args []uint64) bool {
+			got = append(got, args[0])
+			return true
+		})
+		if want := []uint64{1, 1<<64 - 1, 0, 0, 0, 0}; err != nil || !slices.Equal(got, want) {
+			t.Fatalf("run %d reads %v, want %v; error %v", round, got, want, err)
+		}
+		if err := i.Reset(p, replaced); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if i.Reset(&Program{}, 0) == nil {
+		t.Error("the instance was reset for another program")
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/sim/guest"
 	"simulacrum/simtest/internal/crashfs"
 	"simulacrum/simtest/internal/crashwire"
 )
@@ -31,8 +32,9 @@ const (
 // checker runs one call of package crash.
 type checker struct {
 	Target
-	call crashwire.Call
-	rand *rand.Rand
+	call   crashwire.Call
+	rand   *rand.Rand
+	series guest.Series
 
 	initial    state
 	runs       []*process // of the workload, without faults; all differ
@@ -43,6 +45,7 @@ type checker struct {
 	tried      map[stateKey]bool
 	equal      int // states that were skipped
 	recoveries []*recovery
+	keptBytes  int // of the recordings in recoveries
 	causes     []*cause
 	notes      []string
 }
@@ -52,6 +55,7 @@ func Check(t Target, call crashwire.Call) crashwire.Result {
 	call.Schedules = cmp.Or(call.Schedules, defaultSchedules)
 	call.States = cmp.Or(call.States, defaultStates)
 	c := &checker{Target: t, call: call, rand: rand.New(rand.NewPCG(call.Seed, 0)), eventLimit: maxEvents, tried: map[stateKey]bool{}}
+	defer c.series.Close()
 	result := c.record()
 	if result.Verdict == crashwire.Passed {
 		c.search()
@@ -190,8 +194,9 @@ func (c *checker) try(s state) (*process, *failure) {
 	return recovery, f
 }
 
+// tryRole runs a process with a role after a state, and then one that verifies its work if it has not.
 func (c *checker) tryRole(s state, role crashwire.Role) (*process, *failure) {
-	first := c.start(s, role, false)
+	first := c.start(s, role, s.getsSecondCrashes() && c.keptBytes < maxKeptBytes)
 	last := first
 	if first.message == "" && !first.restarted {
 		last = c.start(first.end(), crashwire.Verify, false)
@@ -215,7 +220,7 @@ func (c *checker) visit(s state) {
 	switch {
 	case f != nil:
 		c.addFailure(s, f)
-	case s.by.request.Round == 0 && s.by.fault.Kind == "":
+	case s.getsSecondCrashes():
 		c.addRecovery(recovery)
 	}
 }

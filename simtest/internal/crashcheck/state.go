@@ -108,3 +108,6 @@ func (s state) ackAfter(i int) int {
 	}
 	return -1
 }
+
+// getsSecondCrashes reports whether the recovery from the state is crashed in turn.
+func (s state) getsSecondCrashes() bool { return s.by.request.Round == 0 && s.by.fault.Kind == "" }

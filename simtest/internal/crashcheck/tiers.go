@@ -155,6 +155,25 @@ type recovery struct {
 type recoveredState struct {
 	state
 	during, after int // the numbers of crash points
+
+	// The recovery without its history, and its own operations. nil: it must run again.
+	kept *process
+	ops  []crashfs.Op
+}
+
+// maxKeptBytes limits the recordings that save running a recovery again for its second crashes.
+const maxKeptBytes = 32 << 20
+
+// recoveryFrom returns the process that recovers from a state, with stacks.
+func (c *checker) recoveryFrom(s recoveredState) *process {
+	if s.kept == nil {
+		return c.start(s.state, crashwire.Recover, true)
+	}
+	p := *s.kept
+	p.request = s.nextRequest(crashwire.Recover)
+	p.history = s.nextHistory()
+	p.history.Ops = append(p.history.Ops, s.ops...)
+	return &p
 }
 
 // addRecovery remembers a successful recovery for a second crash.
@@ -172,7 +191,16 @@ func (c *checker) addRecovery(p *process) {
 		i = len(c.recoveries)
 		c.recoveries = append(c.recoveries, &recovery{calls: calls})
 	}
-	s := recoveredState{p.from, len(c.secondPoints(p, false)), len(c.secondPoints(p, true))}
+	s := recoveredState{state: p.from, during: len(c.secondPoints(p, false)), after: len(c.secondPoints(p, true))}
+	if p.stacks {
+		// The journal and the earlier operations follow from the state, and would take quadratic memory.
+		kept := *p
+		kept.request, kept.history = crashwire.Request{}, nil
+		s.kept, s.ops = &kept, slices.Clone(p.history.Ops[p.first:])
+		for i := range s.ops {
+			c.keptBytes += s.ops[i].Size()
+		}
+	}
 	c.recoveries[i].states = append(c.recoveries[i].states, s)
 }
 
@@ -202,7 +230,7 @@ func (c *checker) secondCrashes(after bool) (sources []*source) {
 		}
 		sources = append(sources, &source{size: float64(ends[len(r.states)]), states: func(i uint64) []state {
 			next, _ := slices.BinarySearch(ends, i+1)
-			p := c.start(r.states[next-1].state, crashwire.Recover, true)
+			p := c.recoveryFrom(r.states[next-1])
 			s := c.secondPoints(p, after)[i-ends[next-1]]
 			states := c.plainCrashes(s)
 			if units := p.history.Units(c.weakest(), s.point); c.call.PowerLoss && len(units) > 1 {

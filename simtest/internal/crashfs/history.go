@@ -63,6 +63,12 @@ type nameChange struct {
 
 func (o *Op) end() int64 { return o.offset + int64(len(o.data)) }
 
+// Size returns roughly how many bytes of memory the operation takes.
+func (o *Op) Size() int {
+	const fields = 400
+	return fields + len(o.data) + len(o.Text)
+}
+
 // ChangesNames reports whether the operation changes a directory.
 func (o *Op) ChangesNames() bool { return len(o.changes) > 0 }
 

@@ -76,17 +76,26 @@ func (n *node) bytesFrom(offset int64) []byte {
 	return zeroPage[offset%disk.PageSize:]
 }
 
-// write stores data without changing the size.
+// write stores data without changing the size. It shares whole pages with data, which must not change.
 func (n *node) write(data []byte, offset int64) {
 	for len(data) > 0 {
-		index := offset / disk.PageSize
-		if p := n.pages[index]; p == nil || p.owner != n {
-			copied := [disk.PageSize]byte(n.bytesFrom(index * disk.PageSize))
-			n.pages[index] = &page{&copied, n}
+		index, done := offset/disk.PageSize, disk.PageSize
+		if offset%disk.PageSize == 0 && len(data) >= disk.PageSize {
+			n.pages[index] = &page{data: (*[disk.PageSize]byte)(data)}
+		} else {
+			n.own(index)
+			done = copy(n.bytesFrom(offset), data)
 		}
-		done := copy(n.bytesFrom(offset), data)
 		data = data[done:]
 		offset += int64(done)
+	}
+}
+
+// own copies a page unless the node may change it already.
+func (n *node) own(index int64) {
+	if p := n.pages[index]; p == nil || p.owner != n {
+		copied := [disk.PageSize]byte(n.bytesFrom(index * disk.PageSize))
+		n.pages[index] = &page{&copied, n}
 	}
 }
 
