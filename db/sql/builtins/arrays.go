@@ -31,29 +31,15 @@ func addArrays(b *tables) {
 	appendTo := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return extend(a[0], a[1], false) }
 	prepend := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return extend(a[1], a[0], true) }
 	cat := func(_ *scalar.Context, a []types.Datum) (types.Datum, error) { return concatArrays(a[0], a[1]) }
-	contains := func(x, y *types.Array) bool {
-		for _, it := range y.Items {
-			if it == nil || indexOf(x, it, 0) < 0 {
-				return false
-			}
-		}
-		return true
+	contains := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		lacks, err := anyItem(c, array(a[1]), array(a[0]), false)
+		return !lacks, err
 	}
 	b.registerOperators([]def{
 		{"?||(anyarray, anyarray) anyarray", cat}, {"?||(anyarray, anyelement) anyarray", appendTo}, {"?||(anyelement, anyarray) anyarray", prepend},
-		{"@>(anyarray, anyarray) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Bool(contains(array(a[0]), array(a[1]))), nil
-		}},
-		{"<@(anyarray, anyarray) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Bool(contains(array(a[1]), array(a[0]))), nil
-		}},
-		{"&&(anyarray, anyarray) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			for _, it := range array(a[0]).Items {
-				if it != nil && indexOf(array(a[1]), it, 0) >= 0 {
-					return types.Bool(true), nil
-				}
-			}
-			return types.Bool(false), nil
+		{"@>(anyarray, anyarray) bool", contains}, {"<@(anyarray, anyarray) bool", commuted(contains)},
+		{"&&(anyarray, anyarray) bool", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			return anyItem(c, array(a[0]), array(a[1]), true)
 		}},
 	})
 	b.register(scalar.Immutable, []def{
@@ -127,6 +113,19 @@ func indexOf(a *types.Array, d types.Datum, from int) int {
 		}
 	}
 	return -1
+}
+
+// anyItem reports whether some item of x is present in y, or is absent from it. NULL is always absent.
+func anyItem(c *scalar.Context, x, y *types.Array, present bool) (types.Bool, error) {
+	for _, it := range x.Items {
+		if (it != nil && indexOf(y, it, 0) >= 0) == present {
+			return true, nil
+		}
+		if err := c.Spend(comparisonWork * int64(len(y.Items))); err != nil {
+			return false, err
+		}
+	}
+	return false, nil
 }
 
 func mapItems(a *types.Array, f func(types.Datum) (types.Datum, bool)) *types.Array {

@@ -90,8 +90,11 @@ func addJSON(b *tables) {
 		}}})
 	}
 	exists := func(any bool) evalFunc {
-		return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		return func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			for _, k := range array(a[1]).Items {
+				if err := c.Spend(int64(len(json(a[0]).Items))); err != nil {
+					return nil, err
+				}
 				if k != nil && hasKey(json(a[0]), text(k)) == any {
 					return types.Bool(any), nil
 				}
@@ -99,13 +102,12 @@ func addJSON(b *tables) {
 			return types.Bool(!any), nil
 		}
 	}
+	contains := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		found, err := containsJSON(c, json(a[0]), json(a[1]), true)
+		return types.Bool(found), err
+	}
 	b.registerOperators([]def{
-		{"@>(jsonb, jsonb) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Bool(containsJSON(json(a[0]), json(a[1]), true)), nil
-		}},
-		{"<@(jsonb, jsonb) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			return types.Bool(containsJSON(json(a[1]), json(a[0]), true)), nil
-		}},
+		{"@>(jsonb, jsonb) bool", contains}, {"<@(jsonb, jsonb) bool", commuted(contains)},
 		{"??(jsonb, text) bool", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 			return types.Bool(hasKey(json(a[0]), text(a[1]))), nil
 		}},
@@ -159,31 +161,42 @@ func hasKey(j *types.JSON, key string) bool {
 	return false
 }
 
-// containsJSON is j @> k: objects contain objects with some of their keys, arrays contain arrays of some of their elements in any order. At the top an array contains a scalar too.
-func containsJSON(j, k *types.JSON, top bool) bool {
-	if j.Kind != k.Kind {
-		if top && j.Kind == types.JSONArray && k.Kind != types.JSONObject {
-			return slices.ContainsFunc(j.Items, func(it *types.JSON) bool { return it.Compare(k) == 0 })
-		}
-		return false
+// containsJSON reports whether j contains k. At the top level, an array also contains its scalars.
+func containsJSON(c *scalar.Context, j, k *types.JSON, top bool) (bool, error) {
+	switch {
+	case top && j.Kind == types.JSONArray && scalarJSON(k):
+		return anyContainsJSON(c, j.Items, k)
+	case j.Kind != k.Kind:
+		return false, nil
+	case scalarJSON(j):
+		return j.Compare(k) == 0, nil
 	}
-	switch j.Kind {
-	case types.JSONObject:
-		for i, key := range k.Keys {
-			if v := j.Field(key); v == nil || !containsJSON(v, k.Items[i], false) {
-				return false
+	for i, want := range k.Items {
+		candidates := j.Items
+		if j.Kind == types.JSONObject {
+			candidates = []*types.JSON{j.Field(k.Keys[i])}
+			if candidates[0] == nil {
+				return false, nil
 			}
 		}
-		return true
-	case types.JSONArray:
-		for _, want := range k.Items {
-			if !slices.ContainsFunc(j.Items, func(it *types.JSON) bool { return containsJSON(it, want, false) }) {
-				return false
-			}
+		if found, err := anyContainsJSON(c, candidates, want); !found {
+			return false, err
 		}
-		return true
 	}
-	return j.Compare(k) == 0
+	return true, nil
+}
+
+// anyContainsJSON reports whether one of the items contains k.
+func anyContainsJSON(c *scalar.Context, items []*types.JSON, k *types.JSON) (bool, error) {
+	if err := c.Spend(comparisonWork * int64(len(items))); err != nil {
+		return false, err
+	}
+	for _, it := range items {
+		if found, err := containsJSON(c, it, k, false); found || err != nil {
+			return found, err
+		}
+	}
+	return false, nil
 }
 
 func concatJSON(j, k *types.JSON) (types.Datum, error) {
@@ -210,17 +223,14 @@ func removeKeys(j *types.JSON, keys []types.Datum) (types.Datum, error) {
 		return nil, cannotDelete("scalar", "")
 	}
 	out := &types.JSON{Kind: j.Kind, Items: []*types.JSON{}}
+	removed := map[string]bool{}
+	for _, k := range keys {
+		if k != nil {
+			removed[text(k)] = true
+		}
+	}
 	for i, it := range j.Items {
-		drop := slices.ContainsFunc(keys, func(k types.Datum) bool {
-			if k == nil {
-				return false
-			}
-			if j.Kind == types.JSONObject {
-				return j.Keys[i] == text(k)
-			}
-			return it.Kind == types.JSONString && it.Str == text(k)
-		})
-		if drop {
+		if j.Kind == types.JSONObject && removed[j.Keys[i]] || j.Kind == types.JSONArray && it.Kind == types.JSONString && removed[it.Str] {
 			continue
 		}
 		out.Items = append(out.Items, it)

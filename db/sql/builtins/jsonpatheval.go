@@ -94,7 +94,7 @@ func (e pathEvaluator) count(steps int) error {
 	if *e.steps += steps; *e.steps > maxPathSteps {
 		return sqlstate.New(sqlstate.ProgramLimitExceeded, "a jsonpath may take at most %d steps for one value", maxPathSteps)
 	}
-	return nil
+	return e.c.Spend(comparisonWork * int64(steps))
 }
 
 func eachItem(items []*types.JSON, f itemFunc) error {
@@ -434,6 +434,9 @@ func (e pathEvaluator) compare(n *jsonpath.Node) (*types.JSON, error) {
 		decisive = types.TrueJSON
 	}
 	for _, a := range left {
+		if err := e.c.Spend(comparisonWork * int64(len(right))); err != nil {
+			return nil, err
+		}
 		for _, b := range right {
 			r, err := e.comparePair(n, a, b)
 			if err != nil || r == decisive {
@@ -454,7 +457,8 @@ func (e pathEvaluator) comparePair(n *jsonpath.Node, a, b *types.JSON) (*types.J
 		if err != nil {
 			return nil, err
 		}
-		return types.BoolJSON(re.(*regexp.Regexp).MatchString(a.Str)), nil
+		matched, err := matchRegexp(e.c, re.(*regexp.Regexp), a.Str)
+		return types.BoolJSON(matched), err
 	case n.Kind == jsonpath.LikeRegex:
 		return types.NullJSON, nil
 	case n.Text == "starts with" && a.Kind == types.JSONString && b.Kind == types.JSONString:

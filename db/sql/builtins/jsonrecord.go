@@ -47,7 +47,7 @@ func checkObject(d types.Datum) error {
 // to type t, or returns the default if the object is NULL or lacks the key.
 func JSONField(t *types.Type) *scalar.Overload {
 	// The name includes the type because the optimizer compares expressions by their text.
-	return &scalar.Overload{Name: "json_field<" + t.SQL() + ">", Params: []*types.Type{types.JSONType, types.StringType, t}, NullArgs: true,
+	return &scalar.Overload{Name: "json_field<" + t.SQL() + ">", Params: []*types.Type{types.JSONType, types.StringType, t}, NullArgs: true, Work: workBySize,
 		Returns: func([]*types.Type) *types.Type { return t }, Volatility: scalar.Stable,
 		Eval: func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			if err := checkObject(a[0]); err != nil || a[0] == nil {
@@ -141,7 +141,7 @@ func RawJSONObjects(name string, many bool) *scalar.SetFunc {
 		Columns: func([]*types.Type) ([]string, []*types.Type) {
 			return []string{"object"}, []*types.Type{types.RawJSONType}
 		},
-		Start: func(_ *scalar.Context, a []types.Datum) (rows, error) {
+		Start: pacedStart(func(_ *scalar.Context, a []types.Datum) (rows, error) {
 			if !many {
 				return items([]types.Datum{a[0]}), checkObject(a[0])
 			}
@@ -152,7 +152,7 @@ func RawJSONObjects(name string, many bool) *scalar.SetFunc {
 				}
 			}
 			return each(len(list), func(i int) []types.Datum { return []types.Datum{list[i]} }), err
-		}}
+		})}
 }
 
 // RawJSONField is JSONField for an object of the type json.

@@ -80,6 +80,9 @@ func (test pathTest) first(c *scalar.Context, a []types.Datum) (types.Datum, err
 	}
 	for _, path := range itemsOf(a[0]) {
 		for _, operand := range itemsOf(a[1]) {
+			if err := c.Spend(workBySize([]types.Datum{path, operand})); err != nil {
+				return nil, err
+			}
 			if ok, err := test(c, types.LabelsOf(path), operand); ok || err != nil {
 				return path, err
 			}

@@ -22,7 +22,7 @@ func addPatterns(b *tables) {
 		}
 	}
 	escaped := func(fold, negate bool) evalFunc {
-		return func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
+		return func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			escape := text(a[2])
 			if utf8.RuneCountInString(escape) > 1 {
 				return nil, sqlstate.New(sqlstate.InvalidEscapeSequence, "invalid escape string").WithHint("Escape string must be empty or one character.")
@@ -31,7 +31,7 @@ func addPatterns(b *tables) {
 			if fold {
 				s, p, escape = strings.ToLower(s), strings.ToLower(withBackslashEscape(p, escape)), `\`
 			}
-			ok, err := like(s, p, escape)
+			ok, err := like(c, s, p, escape)
 			return types.Bool(ok != negate), err
 		}
 	}
@@ -42,24 +42,33 @@ func addPatterns(b *tables) {
 }
 
 func likeOperator(name string, of *types.Type, fold, negate bool) *scalar.Overload {
-	match := func(s, p string) (bool, error) {
+	match := func(c *scalar.Context, s, p string) (bool, error) {
 		if of == types.BytesType { // _ matches one byte
 			s, p = fromLatin1(s), fromLatin1(p)
 		}
 		if fold {
 			s, p = strings.ToLower(s), strings.ToLower(p)
 		}
-		ok, err := like(s, p, `\`)
+		ok, err := like(c, s, p, `\`)
 		return ok != negate, err
 	}
-	return &scalar.Overload{Name: name, Params: []*types.Type{of, of}, Returns: always(types.BoolType),
-		Eval: func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-			ok, err := match(types.TextOf(a[0]), types.TextOf(a[1]))
-			return types.Bool(ok), err
-		},
-		Kernel: func(_ *scalar.Context, sel []int32, args []*types.Vec, out *types.Vec) error {
+	eval := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		ok, err := match(c, types.TextOf(a[0]), types.TextOf(a[1]))
+		return types.Bool(ok), err
+	}
+	// The kernel avoids making values of short texts.
+	matchRow := func(c *scalar.Context, s, p string) (bool, error) {
+		if len(s)+len(p) < scalar.WorkSlice {
+			return match(c, s, p)
+		}
+		a := []types.Datum{types.String(s), types.String(p)}
+		d, err := scalar.Compute(c, workBySize(a), a, eval)
+		return d == types.Bool(true), err
+	}
+	return &scalar.Overload{Name: name, Params: []*types.Type{of, of}, Returns: always(types.BoolType), Eval: eval, Work: workBySize,
+		Kernel: func(c *scalar.Context, sel []int32, args []*types.Vec, out *types.Vec) error {
 			for _, i := range sel {
-				ok, err := match(args[0].Text[i], args[1].Text[i])
+				ok, err := matchRow(c, args[0].Text[i], args[1].Text[i])
 				if err != nil {
 					return err
 				}
@@ -73,11 +82,17 @@ func likeOperator(name string, of *types.Type, fold, negate bool) *scalar.Overlo
 }
 
 // like matches s with a pattern of LIKE, in which % stands for any text and _ for one character. It goes
-// back only to the last %, which is enough.
-func like(s, p, escape string) (bool, error) {
+// back only to the last %, which is enough, and spends work for its steps.
+func like(c *scalar.Context, s, p, escape string) (bool, error) {
 	backS, backP := -1, 0
 	i, j := 0, 0
-	for {
+	for steps := 1; ; steps++ {
+		const stepsAtOnce, stepWork = 256, 8
+		if steps%stepsAtOnce == 0 {
+			if err := c.Spend(stepsAtOnce * stepWork); err != nil {
+				return false, err
+			}
+		}
 		if j < len(p) && p[j] == '%' && !strings.HasPrefix(p[j:], escapeOr(escape)) {
 			j++
 			backS, backP = i, j

@@ -29,8 +29,8 @@ func addCiphers(b *tables) {
 	})
 }
 
-// Bounds of bcrypt's cost, the logarithm of its rounds. PostgreSQL allows up to 31, but a hash is
-// computed without yielding, and 16 already takes several seconds.
+// Bounds of bcrypt's cost, the logarithm of its rounds. PostgreSQL allows up to 31, but a hash
+// continues after its statement is canceled, and 16 already takes several seconds.
 const (
 	minBcryptCost = 4
 	maxBcryptCost = 16

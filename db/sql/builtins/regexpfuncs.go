@@ -35,6 +35,8 @@ func addRegexpSearches(b *tables) {
 // matcher finds the successive matches of a pattern in a text. Unlike regexp's FindAll it holds one
 // match at a time, can start anywhere, and reports an empty match directly after another match.
 type matcher struct {
+	c    *scalar.Context
+	err  error // why the search has ended early
 	text string
 	at   int
 	re   *regexp.Regexp
@@ -50,24 +52,28 @@ func newMatcher(c *scalar.Context, s, pattern, flags string, start int64) (*matc
 		return nil, err
 	}
 	resumed, err := compileGoRegexp(c, "(?s:.)("+re.String()+")")
-	m := &matcher{text: s, at: len(firstRunes(s, start-1)), re: re, resumed: resumed}
+	m := &matcher{c: c, text: s, at: len(firstRunes(s, start-1)), re: re, resumed: resumed}
 	if m.at == len(s) && start-1 > int64(utf8.RuneCountInString(s)) {
 		m.at++
 	}
 	return m, err
 }
 
-// next returns the byte offsets of the next match and its groups, or nil.
+// next returns the byte offsets of the next match and its groups. After nil, the caller checks m.err.
 func (m *matcher) next() []int {
 	if m.at > len(m.text) {
 		return nil
 	}
+	// Each search may read to the end of the text, so many short ones add up.
+	if m.err = m.c.Spend(min(int64(len(m.text)-m.at), scalar.WorkSlice/128)); m.err != nil {
+		return nil
+	}
 	var found []int
 	if m.at == 0 {
-		found = m.re.FindStringSubmatchIndex(m.text)
+		found, m.err = findRegexp(m.c, m.re, m.text)
 	} else {
 		_, width := utf8.DecodeLastRuneInString(m.text[:m.at])
-		if found = m.resumed.FindStringSubmatchIndex(m.text[m.at-width:]); found != nil {
+		if found, m.err = findRegexp(m.c, m.resumed, m.text[m.at-width:]); found != nil {
 			found = found[2:]
 		}
 		for i := range found {
@@ -135,7 +141,7 @@ func (r *regexpArgs) nthGroup(c *scalar.Context, start, n int64, flags string, g
 			return found[2*group:], nil
 		}
 	}
-	return nil, nil
+	return nil, m.err
 }
 
 func regexpCount(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -152,7 +158,7 @@ func regexpCount(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	for range m.all() {
 		count++
 	}
-	return count, nil
+	return count, m.err
 }
 
 func regexpInstr(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -205,6 +211,9 @@ func regexpReplace(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			break
 		}
 	}
+	if m.err != nil {
+		return nil, m.err
+	}
 	b.write(s[copied:])
 	return b.result()
 }
@@ -253,7 +262,7 @@ func splitByRegexp(c *scalar.Context, s, pattern, flags string) ([]types.Datum, 
 		}
 		parts, at = append(parts, part), found[1]
 	}
-	return append(parts, types.String(s[at:])), nil
+	return append(parts, types.String(s[at:])), m.err
 }
 
 func regexpMatches(c *scalar.Context, a []types.Datum) (rows, error) {
@@ -266,7 +275,7 @@ func regexpMatches(c *scalar.Context, a []types.Datum) (rows, error) {
 		}
 		found := m.next()
 		if more = strings.Contains(flags, "g"); found == nil {
-			return nil, nil
+			return nil, m.err
 		}
 		d, err := groups(s, found)
 		return []types.Datum{d}, err

@@ -21,7 +21,8 @@ func addRegexps(b *tables) {
 			if err != nil {
 				return nil, err
 			}
-			return types.Bool(re.MatchString(text(a[0])) != op.negate), nil
+			matched, err := matchRegexp(c, re, text(a[0]))
+			return types.Bool(matched != op.negate), err
 		}}})
 	}
 	similar := func(negate bool) evalFunc {
@@ -37,7 +38,8 @@ func addRegexps(b *tables) {
 			if err != nil {
 				return nil, err
 			}
-			return types.Bool(re.MatchString(text(a[0])) != negate), nil
+			matched, err := matchRegexp(c, re, text(a[0]))
+			return types.Bool(matched != negate), err
 		}
 	}
 	b.registerOperators([]def{{"SIMILAR TO(text, text) bool", similar(false)}, {"NOT SIMILAR TO(text, text) bool", similar(true)}})
@@ -46,9 +48,9 @@ func addRegexps(b *tables) {
 		if err != nil {
 			return nil, err
 		}
-		m := re.FindStringSubmatchIndex(text(a[0]))
+		m, err := findRegexp(c, re, text(a[0]))
 		if m == nil {
-			return nil, nil
+			return nil, err
 		}
 		if len(m) > 2 {
 			m = m[2:]
@@ -84,7 +86,8 @@ func regexpLike(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if err != nil {
 		return nil, err
 	}
-	return types.Bool(re.MatchString(text(a[0]))), nil
+	matched, err := matchRegexp(c, re, text(a[0]))
+	return types.Bool(matched), err
 }
 
 func regexpMatch(c *scalar.Context, a []types.Datum) (types.Datum, error) {
@@ -92,9 +95,9 @@ func regexpMatch(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if err != nil {
 		return nil, err
 	}
-	m := re.FindStringSubmatchIndex(text(a[0]))
+	m, err := findRegexp(c, re, text(a[0]))
 	if m == nil {
-		return nil, nil
+		return nil, err
 	}
 	return groups(text(a[0]), m)
 }
@@ -284,8 +287,9 @@ func similarPart(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 	if err != nil {
 		return nil, sqlstate.New(sqlstate.InvalidRegularExpression, "invalid regular expression: %s", err)
 	}
-	if m := re.FindStringSubmatch(text(a[0])); m != nil {
-		return types.String(m[re.SubexpIndex("part")]), nil
+	m, err := findRegexp(c, re, text(a[0]))
+	if m == nil {
+		return nil, err
 	}
-	return nil, nil
+	return group(text(a[0]), m[2*re.SubexpIndex("part"):]), nil
 }

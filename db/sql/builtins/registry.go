@@ -201,7 +201,8 @@ func polymorphic(t *types.Type) bool {
 
 func overload(v scalar.Volatility, d def) *scalar.Overload {
 	s := parseSignature(d.signature)
-	return &scalar.Overload{Name: s.name, Params: s.params, Variadic: s.variadic, Returns: s.returns(), Volatility: v, NullArgs: s.nullArgs, Eval: d.eval}
+	return &scalar.Overload{Name: s.name, Params: s.params, Variadic: s.variadic, Returns: s.returns(), Volatility: v, NullArgs: s.nullArgs, Eval: d.eval,
+		Work: workOf(s.name, s.params)}
 }
 
 func (b *tables) register(v scalar.Volatility, defs []def) {

@@ -33,7 +33,7 @@ func (b *tables) registerSets(list []set) {
 			s.result = typeNamed(typ)
 			returns = append(returns, s.returns())
 		}
-		b.sets[s.name] = append(b.sets[s.name], &scalar.SetFunc{Name: s.name, Params: s.params, Variadic: s.variadic, NullArgs: s.nullArgs, Start: d.start,
+		b.sets[s.name] = append(b.sets[s.name], &scalar.SetFunc{Name: s.name, Params: s.params, Variadic: s.variadic, NullArgs: s.nullArgs, Start: pacedStart(d.start),
 			Columns: func(args []*types.Type) ([]string, []*types.Type) {
 				cols := make([]*types.Type, len(returns))
 				for i, r := range returns {

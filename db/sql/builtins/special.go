@@ -125,6 +125,9 @@ func attempt(name string, x scalar.Expr, t *types.Type, result func(d types.Datu
 				}
 				return scalar.Missing
 			})
+			if err := c.Interrupted(); err != nil { // this is no error of the expression
+				return nil, err
+			}
 			var instead types.Datum
 			if len(a) > n {
 				instead = a[n]

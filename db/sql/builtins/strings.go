@@ -201,15 +201,25 @@ func chr(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
 }
 
 func (b *tables) addTrims() {
-	both := func(s, set string) string { return strings.Trim(s, set) }
 	for _, t := range []struct {
-		name string
-		f    func(s, set string) string
-	}{{"btrim", both}, {"trim", both}, {"ltrim", strings.TrimLeft}, {"rtrim", strings.TrimRight}} {
+		name   string
+		f      func(s, set string) string
+		byFunc func(string, func(rune) bool) string
+	}{
+		{"btrim", strings.Trim, strings.TrimFunc}, {"trim", strings.Trim, strings.TrimFunc},
+		{"ltrim", strings.TrimLeft, strings.TrimLeftFunc}, {"rtrim", strings.TrimRight, strings.TrimRightFunc},
+	} {
 		b.register(scalar.Immutable, []def{
 			{t.name + "(text) text", ofText(func(s string) string { return t.f(s, " ") })},
 			{t.name + "(text, text) text", func(_ *scalar.Context, a []types.Datum) (types.Datum, error) {
-				return types.String(t.f(text(a[0]), text(a[1]))), nil
+				if len(text(a[1])) <= 256 { // package strings may scan the set for each character
+					return types.String(t.f(text(a[0]), text(a[1]))), nil
+				}
+				set := map[rune]bool{}
+				for _, r := range text(a[1]) {
+					set[r] = true
+				}
+				return types.String(t.byFunc(text(a[0]), func(r rune) bool { return set[r] })), nil
 			}},
 		})
 	}

@@ -9,22 +9,40 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// trigramMeasure returns the similarity of two texts, from 0 to 1.
+type trigramMeasure func(c *scalar.Context, a, b string) (float32, error)
+
+func wordSimilarity(strict bool) trigramMeasure {
+	return func(c *scalar.Context, a, b string) (float32, error) {
+		return trigram.WordSimilarity(a, b, strict, c.Spend)
+	}
+}
+
 func addTrigrams(b *tables) {
 	for _, m := range []struct {
 		name              string
 		similar, distance []string // an operator and its commutator
-		measure           func(a, b string) float32
+		measure           trigramMeasure
 	}{
-		{"similarity", []string{"%"}, []string{"<->"}, trigram.Similarity},
-		{"word_similarity", []string{"<%", "%>"}, []string{"<<->", "<->>"}, func(a, b string) float32 { return trigram.WordSimilarity(a, b, false) }},
-		{"strict_word_similarity", []string{"<<%", "%>>"}, []string{"<<<->", "<->>>"}, func(a, b string) float32 { return trigram.WordSimilarity(a, b, true) }},
+		{"similarity", []string{"%"}, []string{"<->"}, func(_ *scalar.Context, a, b string) (float32, error) { return trigram.Similarity(a, b), nil }},
+		{"word_similarity", []string{"<%", "%>"}, []string{"<<->", "<->>"}, wordSimilarity(false)},
+		{"strict_word_similarity", []string{"<<%", "%>>"}, []string{"<<<->", "<->>>"}, wordSimilarity(true)},
 	} {
-		measure := func(a []types.Datum) float32 { return m.measure(text(a[0]), text(a[1])) }
-		b.register(scalar.Immutable, []def{{m.name + "(text, text) float4", pure(func(a []types.Datum) types.Datum { return types.Float(measure(a)) })}})
-		distance := pure(func(a []types.Datum) types.Datum { return types.Float(1 - measure(a)) })
+		b.register(scalar.Immutable, []def{{m.name + "(text, text) float4", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			score, err := m.measure(c, text(a[0]), text(a[1]))
+			return types.Float(score), err
+		}}})
+		distance := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+			score, err := m.measure(c, text(a[0]), text(a[1]))
+			return types.Float(1 - score), err
+		}
 		similar := func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			threshold, err := trigramThreshold(c, m.name, nil)
-			return types.Bool(float64(measure(a)) >= threshold), err
+			if err != nil {
+				return nil, err
+			}
+			score, err := m.measure(c, text(a[0]), text(a[1]))
+			return types.Bool(float64(score) >= threshold), err
 		}
 		for i := range m.similar {
 			b.registerOperatorsAs(scalar.Stable, []def{{m.similar[i] + "(text, text) bool", similar}})

@@ -11,6 +11,7 @@ import (
 	"simulacrum/db/sql/build"
 	"simulacrum/db/sql/notify"
 	"simulacrum/db/sql/portal"
+	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/settings"
 	"simulacrum/db/sql/sqlstate"
@@ -116,6 +117,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	c.vars.Planner.RowLocks = s.cfg.Isolation.Honor && id != 0 // backfills neither delete rows nor change keys
 	c.cache.Parsed = func(bytes int) { s.cfg.Env.Charge(env.ClassParse, int64(bytes)) }
 	c.vars.Planner.Charge = func(groups int) { s.cfg.Env.Charge(env.ClassPlan, int64(groups)) }
+	c.vars.Planner.Pacer = &scalar.Pacer{Env: s.cfg.Env, Task: &c.activity.task}
 	c.vars.Planner.Trip, c.vars.Planner.TripTo = c.tripTo, c.tripToRegion
 	c.vars.Authorize, c.vars.AuthorizeAdmin, c.vars.Planner.CursorRow = c.authorize, c.authorizeAdmin, c.cursorRow
 	c.vars.Planner.Show = func(s any) ([]string, []*types.Type, [][]types.Datum, error) {

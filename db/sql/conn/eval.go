@@ -16,8 +16,9 @@ import (
 
 // evalSession gives the expressions of one statement access to the session. It implements scalar.Session.
 type evalSession struct {
-	c    *Conn
-	exec *exec.Context // its Task is the one that runs the statement now
+	c     *Conn
+	exec  *exec.Context // its Task is the one that runs the statement now
+	pacer scalar.Pacer
 
 	// mayReserve is set if returnReserved will be called when the statement ends. Cursors have no such end.
 	mayReserve   bool

@@ -263,13 +263,19 @@ rows:
 		if err := a.s[g].Add(a.args); err != nil {
 			return err
 		}
-		a.held += a.s[g].Bytes() - before
+		grown := a.s[g].Bytes() - before
+		a.held += grown
+		if grown >= scalar.WorkSlice/8 { // smaller values are paced as rows
+			if err := a.c.Eval.Spend(grown); err != nil {
+				return err
+			}
+		}
 	}
 	return nil
 }
 
 func (a *states) result(g int, out *types.Vec) error {
-	d, err := a.s[g].Result()
+	d, err := a.fn.Result(a.c.Eval, a.s[g])
 	if err != nil {
 		return err
 	}
@@ -393,7 +399,7 @@ func (k *collected) compute() error {
 	}
 	k.done = make([]types.Datum, k.n)
 	for i, s := range states {
-		d, err := s.Result()
+		d, err := k.a.Func.Result(k.c.Eval, s)
 		if err != nil {
 			return err
 		}

@@ -257,7 +257,7 @@ func (w *window) aggregate(f *plan.WindowFunc, e *edges, args []*types.Vec, coun
 			}
 		}
 		var err error
-		if result, err = state.Result(); err != nil {
+		if result, err = f.Agg.Result(w.c.Eval, state); err != nil {
 			return err
 		}
 		if err := w.account(result); err != nil {

@@ -119,6 +119,7 @@ func (f *Flows) execute(p *part, q *Request, out func(*plan.Plan) (func(b *types
 	}
 	c := &exec.Context{Task: p.t, Env: f.cfg.Env, Txn: tx, Budget: &exec.Budget{Limit: q.Memory},
 		Eval: &scalar.Context{Settings: &q.Settings, TxnStart: q.TxnStart, StatementStart: q.StatementStart}}
+	c.Eval.Pacer = &scalar.Pacer{Env: c.Env, Task: &c.Task}
 	c.Scan, c.Share, c.Wanted = scan, q.Spans, p.wanted
 	c.Bucket, c.Buckets, c.Gather = q.Bucket, q.Buckets, f.Gather
 	whole := &plan.Plan{Root: node}

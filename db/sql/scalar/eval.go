@@ -318,8 +318,16 @@ func Apply(c *Context, o *Overload, args []types.Datum) (types.Datum, error) {
 	return callChecked(c, o, args)
 }
 
-// castDatum converts one value. Names of tables and functions as regclass and the like are the catalog's to know.
+// castDatum converts one value, and paces that if the value is large.
 func castDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
+	if work := types.Memory(d); work >= minWork {
+		return Compute(c, work, nil, func(c *Context, _ []types.Datum) (types.Datum, error) { return convertDatum(c, d, e) })
+	}
+	return convertDatum(c, d, e)
+}
+
+// convertDatum converts one value. It asks the catalog for the names of regclass and similar types.
+func convertDatum(c *Context, d types.Datum, e *Cast) (types.Datum, error) {
 	if e.Typ.OID == types.OIDRegType {
 		r, err := types.Cast(d, e.X.Type(), e.Typ, c.Format(), e.Kind)
 		if oid, ok := r.(types.OID); ok && err == nil {
@@ -388,7 +396,13 @@ func (ev *evaluator) quantified(e *Quantified) (types.Datum, error) {
 	return quantify(ev.c, e, x, items)
 }
 
+// quantify compares x with any or all of the items.
 func quantify(c *Context, e *Quantified, x types.Datum, items []types.Datum) (types.Datum, error) {
+	if len(items) >= minWork {
+		if err := c.Spend(int64(len(items))); err != nil {
+			return nil, err
+		}
+	}
 	end := types.Bool(!e.All)
 	var out types.Datum = !end
 	for _, it := range items {

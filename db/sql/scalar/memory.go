@@ -50,10 +50,14 @@ func shallowSize(d types.Datum) int64 {
 	return 0
 }
 
-// callChecked calls a function and refuses a result beyond types.MaxValueSize. Functions that can
+// callChecked paces a call and refuses a result beyond types.MaxValueSize. Functions that can
 // multiply the size of their input check before they allocate; this covers those that add a little.
-func callChecked(c *Context, o *Overload, args []types.Datum) (types.Datum, error) {
-	d, err := o.Eval(c, args)
+func callChecked(c *Context, o *Overload, args []types.Datum) (d types.Datum, err error) {
+	if o.Work == nil {
+		d, err = o.Eval(c, args)
+	} else {
+		d, err = Compute(c, o.Work(args), args, o.Eval)
+	}
 	if err == nil {
 		err = types.CheckLength(shallowSize(d))
 	}

@@ -35,6 +35,8 @@ type Overload struct {
 	Instance string
 	// Eval computes the result. Arguments are not NULL unless NullArgs is set.
 	Eval func(c *Context, args []types.Datum) (types.Datum, error)
+	// Work estimates the work of a call for Compute. It is nil if that is constant, or if Eval paces itself.
+	Work func(args []types.Datum) int64
 	// Kernel computes the rows that sel names of a whole vector, if there is such a form of it: for arithmetic on INT and
 	// FLOAT, mostly. Rows with a NULL argument are left out of sel before, unless NullArgs is set.
 	Kernel func(c *Context, sel []int32, args []*types.Vec, out *types.Vec) error
@@ -51,6 +53,8 @@ type Context struct {
 	Session                  Session
 	// Outer holds the columns of outer queries while a correlated subquery runs.
 	Outer map[Col]types.Datum
+	// Pacer, if not nil, lets long calls yield and be canceled.
+	Pacer *Pacer
 
 	memo map[string]any
 }
@@ -138,6 +142,15 @@ type Aggregate struct {
 	Final   string
 	// UserDefined is set for the result of CREATE AGGREGATE, which may have any value for no rows.
 	UserDefined bool
+}
+
+// Result returns the result of one of the aggregate's states, paced by the state's size. After an
+// error the state must not be used.
+func (a *Aggregate) Result(c *Context, s State) (types.Datum, error) {
+	if a.UserDefined || s.Bytes() < minWork {
+		return s.Result()
+	}
+	return Compute(c, s.Bytes(), nil, func(*Context, []types.Datum) (types.Datum, error) { return s.Result() })
 }
 
 // State is an aggregate of one group under way.

@@ -41,6 +41,8 @@ type Config struct {
 	Variables build.VariableResolver
 	// Charge, if not nil, is called with the size of the memo after it has been built or searched.
 	Charge func(groups int)
+	// Pacer, if not nil, paces the evaluation of constant expressions.
+	Pacer *scalar.Pacer
 	// Shuffle permutes the normalization rules before they are tried; nil: they are tried as listed. The result is the same.
 	Shuffle func(n int, swap func(i, j int))
 }

@@ -7,8 +7,9 @@
 //	socket writers <-------- flushed when the run queue is empty --+
 //
 // One goroutine runs all code of a process, as in the simulator. Other goroutines only wait for
-// sockets and syncs. A goroutine for each task under one lock would cost a thread switch for most
-// wake-ups, and could not combine the messages of many events in one write.
+// sockets and syncs, or run a long computation that shares no state. A goroutine for each task under
+// one lock would cost a thread switch for most wake-ups, and could not combine the messages
+// of many events in one write.
 //
 // Fault model: the machine's own. The processes of a World share one operating-system process. Kill
 // ends one between two events, unwinds its tasks and resets its connections.

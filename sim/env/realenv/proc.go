@@ -59,6 +59,7 @@ type Proc struct {
 	unflushed    []*output
 	streams      map[string]*rand.Rand
 	memory       int64
+	abandoned    int // computations of Detach that no task waits for
 	listener     net.Listener
 	accept       func(env.Conn) env.Handler
 }

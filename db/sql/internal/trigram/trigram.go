@@ -103,7 +103,8 @@ func Similarity(a, b string) float32 {
 
 // WordSimilarity returns the similarity of a to the best contiguous extent of b, which consists of
 // whole words if strict is set. Like pg_trgm it is greedy: the start of the extent never moves back.
-func WordSimilarity(a, b string, strict bool) (best float32) {
+// It reports its work to spend, and stops if that returns an error.
+func WordSimilarity(a, b string, strict bool, spend func(work int64) error) (best float32, _ error) {
 	w, list, start := newWindow(a), split(b), 0
 	for end, o := range list {
 		if w.change(1, o); strict && !o.endsWord || !strict && !w.wanted[o.trigram] {
@@ -119,6 +120,10 @@ func WordSimilarity(a, b string, strict bool) (best float32) {
 		}
 		w.change(1, list[start:i]...)
 		best = max(best, score)
+		const changeWork = 64
+		if err := spend(changeWork * int64(i-start)); err != nil {
+			return 0, err
+		}
 	}
-	return best
+	return best, nil
 }
