@@ -58,7 +58,7 @@ var viewGrammar = map[string][]string{
 	"commands": {"USING (<cond>)", "USING (<cond>) WITH CHECK (<cond>)", "FOR SELECT USING (<cond>)", "FOR INSERT WITH CHECK (<cond>)",
 		"FOR UPDATE USING (<cond>)", "FOR DELETE USING (<cond>)"},
 	"dml": {"INSERT INTO <target> VALUES (<n>, <value>) ON CONFLICT DO NOTHING", "INSERT INTO <target> (a) VALUES (<n>) ON CONFLICT (a) DO NOTHING",
-		"INSERT INTO <target> AS x VALUES (<n>, <n>) ON CONFLICT (a) DO UPDATE SET b = excluded.b WHERE x.c <> 1",
+		"INSERT INTO <target> AS x VALUES (<n>, <n>) ON CONFLICT (a) DO UPDATE SET b = excluded.b WHERE x.a <> 1",
 		"UPDATE <target> SET b = <n>", "UPDATE <target> SET c = b WHERE <cond>", "UPDATE <target> SET b = DEFAULT FROM q WHERE a = d",
 		"DELETE FROM <target> WHERE <column> = <n>"},
 	"access": {"<dml>", "<dml>", "WITH w AS (<dml> RETURNING a, b) SELECT * FROM w ORDER BY 1", "SELECT * FROM <target> ORDER BY 1", "SELECT * FROM <target> ORDER BY 1 FOR UPDATE"},

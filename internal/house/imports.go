@@ -162,7 +162,7 @@ var layers = map[string]int{
 
 // schemaLayers orders the internal packages of db/sql/schema. Each may import those before it.
 var schemaLayers = []string{
-	"records", "lookup", "sqltext", "tabledesc", "ddl", "validate", "sequences", "views", "roles", "indexes",
+	"records", "lookup", "privileges", "sqltext", "tabledesc", "ddl", "validate", "sequences", "views", "roles", "indexes",
 	"usertypes", "routines", "regions", "constraints", "columns", "partitions", "tables", "databases", "steps",
 }
 

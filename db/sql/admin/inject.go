@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/row"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 	"simulacrum/db/sql/types"
@@ -42,7 +43,7 @@ func (c *Context) ShowStatisticsJSON(s *tree.Show) (*Result, error) {
 	cat := c.Catalog
 	tab, err := cat.Table(*s.Table)
 	if err == nil {
-		err = cat.Check(tab, catalog.Select) // histograms contain row values
+		err = schema.AccessOf(cat).CheckReadAll(tab) // histograms contain row values
 	}
 	if err != nil {
 		return nil, err

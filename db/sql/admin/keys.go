@@ -2,8 +2,8 @@ package admin
 
 import (
 	"simulacrum/db/keys"
-	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/row"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -21,7 +21,7 @@ func (c *Context) ShowKeys(s *tree.Show) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := cat.Check(tab, catalog.Select); err != nil {
+	if err := schema.AccessOf(cat).CheckReadAll(tab); err != nil {
 		return nil, err
 	}
 	if err := c.Txn.Step(); err != nil {

@@ -20,6 +20,7 @@ type listedSpan struct {
 	table *catalog.Table
 	index *catalog.Index // nil: the whole table
 	keys.Span
+	hidden bool // the user may not see the values in its keys
 }
 
 // ShowRanges runs SHOW RANGES and SHOW RANGE ... FOR ROW.
@@ -37,6 +38,7 @@ func (c *Context) ShowRanges(s *tree.Show) (*Result, error) {
 	var rows [][]types.Datum
 	for i := range parts {
 		p := &parts[i]
+		p.hidden = schema.AccessOf(cat).CheckReadAll(p.table) != nil
 		span := p.Span
 		if s.Row != nil {
 			if span.Key, err = c.rowKey(p, s.Row); err != nil {
@@ -155,6 +157,9 @@ func (c *Context) rangeRow(p *listedSpan, r *kv.RangeStatsResponse, at keys.Key)
 func (p *listedSpan) boundary(k keys.Key) types.Datum {
 	if bytes.Compare(k, p.Key) <= 0 || bytes.Compare(k, p.EndKey) >= 0 {
 		return nil
+	}
+	if p.hidden {
+		return types.String("<insufficient privilege>")
 	}
 	text := strings.TrimPrefix(row.Print(p.table, k), "/"+p.table.Name)
 	if p.index != nil {

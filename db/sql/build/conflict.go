@@ -267,7 +267,6 @@ func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	m.findRow(a, pred)
 	m.lockConflicting(oc.Update)
 	old, excluded := m.show(m.old, m.alias), m.show(m.withVirtual(m.row(m.spec.Insert)), "excluded")
-	m.project(slices.Concat(old.computed, excluded.computed))
 	s := &scope{cols: slices.Clone(old.cols)}
 	for _, c := range excluded.cols {
 		c.table = "excluded"
@@ -276,13 +275,28 @@ func (m *mutator) updateConflicts(oc *tree.OnConflict) {
 	if m.root != nil && m.views == nil { // excluded.* has the order of the table that the statement names
 		slices.SortStableFunc(s.cols, func(a, b column) int { return m.root.position(a.name) - m.root.position(b.name) })
 	}
+	var early, late memo.Conds
 	if oc.Where != nil {
 		x := b.boolean(&place{s: s, clause: "WHERE"}, oc.Where, "WHERE")
 		fresh := &scalar.IsNull{X: b.m.Var(m.spec.Canary)}
-		m.rel = b.f.Select(m.rel, b.f.Conds(&scalar.Or{Args: []scalar.Expr{fresh, x}}))
+		// As in PostgreSQL, a hidden row that WHERE skips is no error. Here WHERE must be leakproof for that.
+		early, late = b.f.Conds(&scalar.Or{Args: []scalar.Expr{fresh, x}}).Split(func(c *memo.Cond) bool {
+			return m.hidesRows() && c.Cols.In(m.rel.Props().Out) && b.m.Leakproof(c, columnSet(m.old))
+		})
 	}
+	m.rel = b.f.Select(m.rel, early)
+	m.checkConflicting(old.filters)
+	m.project(slices.Concat(old.computed, excluded.computed))
+	m.rel = b.f.Select(m.rel, late)
 	now := m.set(oc.Update, s)
 	if b.err == nil {
 		m.upsertRow(now)
 	}
+}
+
+func columnSet(cols []column) (set memo.ColSet) {
+	for _, c := range cols {
+		set.Add(c.id)
+	}
+	return set
 }

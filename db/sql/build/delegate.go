@@ -46,6 +46,8 @@ func (m *mutator) member(t *catalog.Table, op plan.MutateOp, rel memo.Rel) *muta
 	if part.root, part.rel, part.writePath = m, rel, m.writePath; part.spec.Triggers != nil {
 		part.spec.Triggers.RowsOnly = true
 	}
+	part.spec.Root = m.t.ID
+	part.spec.Written = slices.Clip(m.spec.Written)
 	return part
 }
 
@@ -317,7 +319,8 @@ func (b *Builder) route(t *catalog.Table, row []column) scalar.Expr {
 	choice := &scalar.Case{Typ: types.OIDType, Else: raise(types.OIDType, key, func(key []types.Datum) error {
 		err := sqlstate.New(sqlstate.CheckViolation, "no partition of relation %q found for row", t.Name)
 		err.Table = t.Name
-		return err.WithDetail("Partition key of the failing row contains (%s) = (%s).", strings.Join(t.PartitionKey.Exprs, ", "), show(key))
+		return err.WithDetail("Partition key of the failing row contains (%s) = (%s).", strings.Join(t.PartitionKey.Exprs, ", "), show(key)).
+			Showing(sqlstate.Row{Table: uint64(t.ID), Columns: t.PartitionKey.Exprs})
 	})}
 	for _, child := range b.hierarchy().Tables(t.Children) {
 		if child.Bound.Default {

@@ -56,7 +56,7 @@ func (b *Builder) symbolic(name string) []*catalog.Routine {
 // userOperator returns the call of a user-defined operator, or nil if none fits better than the
 // built-in ones. hasBuiltin is set if one of these accepts the arguments.
 func (b *Builder) userOperator(op string, args []scalar.Expr, hasBuiltin bool) scalar.Expr {
-	all := b.symbolic(op)
+	all := b.boundRoutines(b.symbolic(op), false)
 	if len(all) == 0 {
 		return nil
 	}

@@ -1,6 +1,7 @@
 package build
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -180,12 +181,15 @@ func (m *mutator) hasParent(f *catalog.ForeignKey) {
 		b.fail(err)
 		return
 	}
+	b.authorizeOwner(parent, catalog.Update)
 	b.access(parent, plan.LocksRows)
 	b.use(&parent.Header)
 	table, child, list, name := parent.Name, m.t.Name, names(m.t, f.Columns), f.Name
+	t := m.t
 	orphan := func(row []types.Datum) error {
 		e := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", child, name).
-			WithDetail("Key (%s)=(%s) is not present in table %q.", list, show(row), table)
+			WithDetail("Key (%s)=(%s) is not present in table %q.", list, show(row), table).
+			Showing(t.KeyDetail(f.Columns, fmt.Sprintf("Key is not present in table %q.", table)))
 		e.Table, e.Constraint = child, name
 		return e
 	}
@@ -291,11 +295,13 @@ func (m *mutator) isUnique(u *catalog.Unique) {
 		on = append(on, &scalar.Or{Args: other})
 	}
 	name, tname, list := u.Name, m.t.Name, names(m.t, u.Columns)
+	t := m.t
 	b.uniqueChecks++ // they precede the checks of foreign keys, as the errors of unique indexes do
 	b.checks = slices.Insert(b.checks, b.uniqueChecks-1, Check{
 		Rel: b.f.Project(b.joinDuplicates(plan.Semi, rows, table, b.f.Conds(on...)), memo.SetOf(cols[:n]...), nil), Cols: cols[:n], Name: name, Title: "unique-check: " + tname + "(" + list + ")",
 		Err: func(row []types.Datum) error {
-			e := sqlstate.New(sqlstate.UniqueViolation, "duplicate key value violates unique constraint %q", name).WithDetail("Key (%s)=(%s) already exists.", list, show(row))
+			e := sqlstate.New(sqlstate.UniqueViolation, "duplicate key value violates unique constraint %q", name).WithDetail("Key (%s)=(%s) already exists.", list, show(row)).
+				Showing(t.KeyDetail(u.Columns, ""))
 			e.Table, e.Constraint = tname, name
 			return e
 		},
@@ -322,6 +328,11 @@ func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 	action := f.OnUpdate
 	if m.spec.Op == plan.DeleteOp {
 		action = f.OnDelete
+	}
+	if action == catalog.Cascade && m.spec.Op == plan.DeleteOp {
+		m.b.authorizeOwner(child, catalog.Delete)
+	} else {
+		m.b.authorizeOwner(child, catalog.Update)
 	}
 	if action == catalog.NoAction || action == catalog.Restrict {
 		m.b.access(child, plan.LocksRows)
@@ -397,12 +408,14 @@ func (m *mutator) noChildren(child *catalog.Table, f *catalog.ForeignKey) {
 		table, refs := b.tableFor(child, f.Columns)
 		referenced = b.f.Join(plan.Semi, rows, table, b.f.Conds(b.equal(old, refs)...))
 	}
+	t := m.t
 	parent, tname, name, list := m.t.Name, child.Name, f.Name, names(m.t, f.RefColumns)
 	b.checks = append(b.checks, Check{
 		Rel: b.f.Project(referenced, memo.SetOf(old...), nil), Cols: old, Name: name,
 		Err: func(row []types.Datum) error {
 			e := sqlstate.New(sqlstate.ForeignKeyViolation, "update or delete on table %q violates foreign key constraint %q on table %q", parent, name, tname).
-				WithDetail("Key (%s)=(%s) is still referenced from table %q.", list, show(row), tname)
+				WithDetail("Key (%s)=(%s) is still referenced from table %q.", list, show(row), tname).
+				Showing(t.KeyDetail(f.RefColumns, fmt.Sprintf("Key is still referenced from table %q.", tname)))
 			e.Table, e.Constraint = tname, name
 			return e
 		},

@@ -153,7 +153,7 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 			return b.scanCTE(c)
 		}
 	}
-	t, err := b.cat.Table(e.Name)
+	t, err := b.boundTable(e.Name)
 	if err != nil {
 		b.fail(sqlstate.As(err).At(e.Position()))
 		return b.nothing()
@@ -168,11 +168,9 @@ func (b *Builder) tableRef(e *tree.TableRef, clauses []*tree.Locking) *query {
 	if b.uses != nil {
 		return b.trackedRef(t, e)
 	}
-	var access *columnAccess
-	if b.role == "" { // the privilege on a view is for all that it reads
-		if access = b.authorize(t, want, e.Position()); b.err != nil {
-			return b.nothing()
-		}
+	access := b.authorize(t, want, e.Position())
+	if b.err != nil {
+		return b.nothing()
 	}
 	if t.View != nil && t.Kind == catalog.ViewKind {
 		return b.setOrigins(access.guard(b.view(t, e, clauses)), t)

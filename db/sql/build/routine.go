@@ -75,7 +75,7 @@ func (b *Builder) routinesNamed(p *place, e *tree.Func) []*catalog.Routine {
 			n.Catalog = cat.FullName(b.lastTable).Catalog
 		}
 	}
-	return cat.RoutinesNamed(n)
+	return b.boundRoutines(cat.RoutinesNamed(n), n.Schema != "")
 }
 
 // noteTable records a table that the statement names, so that its stored expressions can find their
@@ -145,7 +145,7 @@ func (b *Builder) resolveRoutine(p *place, e *tree.Func, procedure bool) (call *
 		return nil, true
 	}
 	c, err := site.choose(name, routines, typesOf(site.args))
-	if !procedure && b.meansBuiltin(e.Name, site, c) {
+	if !procedure && (b.meansBuiltin(e.Name, site, c) || b.shadowsBuiltin(p, e.Name, site, c)) {
 		if p.core != nil { // the arguments are built again
 			p.core.sets = p.core.sets[:sets]
 		}
@@ -198,7 +198,7 @@ func (b *Builder) checkCallable(p *place, e *tree.Func, site *callSite, r *catal
 		return sqlstate.New(sqlstate.WrongObjectType, "%s is not an aggregate function", r.Name)
 	case r.IsTrigger():
 		return sqlstate.New(sqlstate.FeatureNotSupported, "trigger functions can only be called as triggers")
-	case p.stored && p.clause != inDefault: // reading a table compiles the expressions of its indexes
+	case p.stored && p.clause != inDefault: // reading a table compiles the expressions of its indexes; the call checks
 		return nil
 	}
 	return b.cat.(catalog.RoutineReader).CheckExecute(r)

@@ -64,6 +64,16 @@ func (b *Builder) authorize(t *catalog.Table, need catalog.Privileges, pos int) 
 	return &columnAccess{b, cat, t}
 }
 
+// authorizeOwner checks the privileges with which a foreign key reads a table, and locks or changes
+// its rows. As in PostgreSQL they are those of the table's owner, who may have given some up.
+func (b *Builder) authorizeOwner(t *catalog.Table, need catalog.Privileges) {
+	if cat, ok := b.cat.(catalog.SecurityReader); ok && t.OwnerRevoked() != 0 {
+		if err := cat.ForRole(t.Owner).Check(t, need|catalog.Select); err != nil {
+			b.failf(0, sqlstate.InsufficientPrivilege, "cannot enforce a foreign key: %v", err)
+		}
+	}
+}
+
 func (a *columnAccess) check(name string, p catalog.Privileges) {
 	if a == nil {
 		return
@@ -139,6 +149,7 @@ func (s *rowSecurity) condition(v *catalog.View, row []column) scalar.Expr {
 		return memo.False()
 	}
 	defer b.enterStored(v, s.role)()
+	b.lastTable = s.t
 	core, ref := SimpleQuery(v)
 	if core == nil {
 		b.failf(0, sqlstate.Internal, "the policy %q cannot be read", v.Query)
@@ -147,12 +158,13 @@ func (s *rowSecurity) condition(v *catalog.View, row []column) scalar.Expr {
 	return b.boolean(&place{s: b.scopeOf(s.t, ref, row), clause: "policy expressions"}, core.Where, "POLICY")
 }
 
-// filter removes the rows of rel that the commands may not use. lock rechecks them, and may be nil.
+// filter removes the rows of rel that the commands may not use, behind a barrier. lock rechecks
+// them, and may be nil.
 func (s *rowSecurity) filter(rel memo.Rel, commands catalog.Privileges, row []column, lock *plan.LockRows) memo.Rel {
 	if s == nil || s.b.err != nil {
 		return rel
 	}
-	return s.b.f.Select(rel, recheck(lock, s.b.f.Conds(s.allows(commands, row, false))))
+	return s.b.f.Barrier(s.b.f.Select(rel, recheck(lock, s.b.f.Conds(s.allows(commands, row, false)))))
 }
 
 // checkPolicies makes the statement fail for each row that a command may not use. exempt is true
@@ -178,4 +190,28 @@ func (m *mutator) require(holds, exempt scalar.Expr, violation func() error) {
 	// As a part of the filter, the check could see rows that WHERE removes later.
 	passed := b.extend(&m.rel, "check", b.f.Expr(check))
 	m.rel = b.f.Select(m.rel, b.f.Conds(b.m.Var(passed)))
+}
+
+// hidesRows reports whether policies or security-barrier views can hide rows of the table.
+func (m *mutator) hidesRows() bool {
+	return m.policies != nil || slices.ContainsFunc(m.views, func(l viewLayer) bool { return l.view.View.Barrier })
+}
+
+// checkConflicting makes an upsert fail if it has found a hidden row. It must precede all
+// expressions of the statement over that row. filters has the WHERE clause of each view.
+func (m *mutator) checkConflicting(filters []scalar.Expr) {
+	if !m.hidesRows() || m.b.err != nil {
+		return
+	}
+	fresh := &scalar.IsNull{X: m.b.m.Var(m.spec.Canary)}
+	m.checkPolicies(catalog.Update, m.spec.Old, false, fresh)
+	m.rel = m.b.f.Barrier(m.rel)
+	outermost := slices.IndexFunc(m.views, func(l viewLayer) bool { return l.view.View.Barrier })
+	for i := len(m.views) - 1; outermost >= 0 && i >= outermost; i-- {
+		name := m.views[i].view.Name
+		m.require(filters[i], fresh, func() error {
+			return sqlstate.New(sqlstate.InsufficientPrivilege, "the conflicting row is not visible in view %q", name)
+		})
+		m.rel = m.b.f.Barrier(m.rel)
+	}
 }

@@ -187,10 +187,10 @@ func (b *Builder) typeName(n *tree.TypeName) *types.Type {
 	}
 	cat := b.cat
 	if in, ok := cat.(databaseReader); ok && b.lastTable != nil && b.inDescriptor() {
-		var u *catalog.UserType
+		u := b.boundEnum(n)
 		if table := cat.FullName(b.lastTable); len(n.Name) == 2 {
 			u = in.TypeIn(table.Catalog, n.Name[0], n.Name[1])
-		} else if _, err := ResolveType(cat, n); err != nil && len(n.Name) == 1 {
+		} else if _, err := ResolveType(cat, n); err != nil && len(n.Name) == 1 && u == nil {
 			u = in.TypeIn(table.Catalog, table.Schema, n.Name[0])
 		}
 		if u != nil {

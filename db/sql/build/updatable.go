@@ -207,6 +207,11 @@ func (m *mutator) tableInsert(s *tree.Insert, outer *scope) *tree.Insert {
 	for _, x := range s.OnConflict.Columns {
 		oc.Columns = append(oc.Columns, m.tableExpr(x))
 	}
+	if x := m.t.IndexNamed(oc.Constraint); x != nil && m.views == nil {
+		for _, key := range x.Named() {
+			m.access.check(m.t.Column(key.Column).Name, catalog.Select)
+		}
+	}
 	if oc.Predicate != nil {
 		oc.Predicate = m.tableExpr(oc.Predicate)
 	}
@@ -335,7 +340,12 @@ func (m *mutator) restrict() []column {
 	m.rel = m.policies.filter(m.rel, command|m.reads, m.old, m.lock)
 	r := m.show(m.old, m.alias)
 	if m.views != nil && m.b.err == nil {
-		m.rel = m.b.f.Select(m.rel, recheck(m.lock, m.b.f.Conds(r.filters...)))
+		for i, l := range slices.Backward(m.views) {
+			m.rel = m.b.f.Select(m.rel, recheck(m.lock, m.b.f.Conds(r.filters[i])))
+			if l.view.View.Barrier {
+				m.rel = m.b.f.Barrier(m.rel)
+			}
+		}
 		recompute(m.lock, r.computed)
 		m.project(r.computed)
 	}

@@ -145,6 +145,7 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 		case len(a.Columns) == 1 && m.defaultsComputed(a.Columns[0], a.X):
 		case !assignsPartOf(a, a.Columns[0]):
 			m.assignment(p, a, assign)
+			m.spec.Written = append(m.spec.Written, a.Columns...)
 		case !slices.ContainsFunc(list[:i], func(o *tree.Assignment) bool { return assignsPartOf(o, a.Columns[0]) }):
 			m.assignParts(p, list[i:], assign)
 		}

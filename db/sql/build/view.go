@@ -33,6 +33,9 @@ func (b *Builder) view(t *catalog.Table, e *tree.TableRef, clauses []*tree.Locki
 	q := b.lockedItem(s, clauses, nil)
 	leave()
 	q = &query{rel: q.rel, cols: visible(q.cols), order: q.order}
+	if t.View.Barrier {
+		q.rel = b.f.Barrier(q.rel)
+	}
 	names := slices.DeleteFunc(slices.Clone(t.Columns), func(c catalog.Column) bool { return c.Hidden || c.State != catalog.Public })
 	full := b.cat.FullName(t)
 	if known := b.knownColumns(t); known != 0 { // CREATE OR REPLACE has added the others

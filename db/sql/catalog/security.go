@@ -1,6 +1,12 @@
 package catalog
 
-import "slices"
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"simulacrum/db/sql/sqlstate"
+)
 
 // Policy is a row-level security policy of a table.
 type Policy struct {
@@ -55,8 +61,41 @@ type SecurityReader interface {
 
 // BypassesRowSecurity reports whether the role has the option BYPASSRLS or SUPERUSER.
 func (r *Role) BypassesRowSecurity() bool {
-	has := func(option string) bool {
-		return slices.Index(r.Options, option) > slices.Index(r.Options, "NO"+option)
+	return r.HasOption("BYPASSRLS") || r.HasOption("SUPERUSER")
+}
+
+// HasOption reports whether an option, such as SUPERUSER or NOINHERIT, was set after its opposite.
+func (r *Role) HasOption(option string) bool {
+	at := slices.Index(r.Options, option)
+	if at < 0 {
+		return false
 	}
-	return has("BYPASSRLS") || has("SUPERUSER")
+	opposite, negative := strings.CutPrefix(option, "NO")
+	if !negative {
+		opposite = "NO" + option
+	}
+	return at > slices.Index(r.Options, opposite)
+}
+
+// ConnectionLimitOption precedes the number in the element of Role.Options that limits sessions.
+const ConnectionLimitOption = "CONNECTION LIMIT "
+
+// ConnectionLimit returns how many sessions the role may have, or -1 if there is no limit.
+func (r *Role) ConnectionLimit() int {
+	for _, option := range r.Options {
+		if n, err := strconv.Atoi(strings.TrimPrefix(option, ConnectionLimitOption)); err == nil {
+			return n
+		}
+	}
+	return -1
+}
+
+// KeyDetail describes the detail of an error that shows the values of columns. redacted replaces it
+// for a user who may not read them.
+func (t *Table) KeyDetail(columns []ColumnID, redacted string) sqlstate.Row {
+	row := sqlstate.Row{Table: uint64(t.ID), Redacted: redacted}
+	for _, id := range columns {
+		row.Columns = append(row.Columns, t.Column(id).Name)
+	}
+	return row
 }

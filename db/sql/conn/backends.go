@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/internal/gateways"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 	"simulacrum/db/sql/virtual"
@@ -75,8 +76,10 @@ func (s *Server) serveList(t env.Task, waitsOf int64) (out listing, err error) {
 // maxShownQuery is the default of PostgreSQL's track_activity_query_size.
 const maxShownQuery = 1023
 
+// describeActivity attributes a session to its login. SET ROLE or a SECURITY DEFINER function must
+// not let another role see its queries.
 func (c *Conn) describeActivity() virtual.Activity {
-	a := virtual.Activity{PID: c.ProcessID(), Database: c.vars.Schema.Database, User: c.vars.Schema.User,
+	a := virtual.Activity{PID: c.ProcessID(), Database: c.vars.Schema.Database, User: c.vars.LoginUser(),
 		Connected: c.activity.connected, QueryStart: c.activity.started, StateChange: max(c.activity.connected, c.activity.started, c.activity.finished)}
 	a.Application, _ = c.vars.Get("application_name")
 	query := c.shownStatement()
@@ -229,7 +232,7 @@ func (m monitor) signal(pid types.Int, terminate bool, timeout int64) (bool, err
 	case i < 0:
 		m.vars.Send(sqlstate.New(sqlstate.Warning, "PID %d is not a PostgreSQL backend process", pid))
 		return false, nil
-	case !cat.IsAdmin(user) && !cat.IsMember(user, there.Backends[i].User):
+	case !schema.AccessOf(cat).ActsFor(there.Backends[i].User) || cat.IsAdmin(there.Backends[i].User) && !cat.IsAdmin(user):
 		return false, sqlstate.New(sqlstate.InsufficientPrivilege, "must be an admin or a member of the role whose process is being signaled")
 	}
 	for start := m.s.cfg.Env.Mono(); ; {

@@ -118,6 +118,8 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	c.vars.Planner.Charge = func(groups int) { s.cfg.Env.Charge(env.ClassPlan, int64(groups)) }
 	c.vars.Planner.Trip, c.vars.Planner.TripTo = c.tripTo, c.tripToRegion
 	c.vars.Authorize, c.vars.AuthorizeAdmin, c.vars.Planner.CursorRow = c.authorize, c.authorizeAdmin, c.cursorRow
+	c.vars.AuthorizeDatabase = c.authorizeDatabase
+	c.vars.IsAdmin = s.catalogs.KnowsAdmin
 	c.vars.Planner.Show = func(s any) ([]string, []*types.Type, [][]types.Datum, error) {
 		return c.runNested(c.call.task, s.(tree.Statement))
 	}
@@ -217,7 +219,7 @@ func (c *Conn) finish(t env.Task, err error) error {
 // statements are still delivered.
 func (c *Conn) fail(t env.Task, err error) error {
 	x := c.txn
-	out := translate(err, x != nil && x.commitSent)
+	out := translate(guard{c, t}.redact(err), x != nil && x.commitSent)
 	if out.Code == sqlstate.RangeUnavailable && c.pastDeadline() { // an interrupted write is ambiguous, but will not commit
 		out = translate(env.ErrDeadline, false)
 	}
@@ -227,6 +229,7 @@ func (c *Conn) fail(t env.Task, err error) error {
 	if c.vars.Eval.Postgres && c.vars.Planner.RowLocks {
 		out = postgresMessage(out, err, c.activity.canceled)
 	}
+	guard{c, t}.hideKeys(out)
 	if x != nil && x.lease.committing {
 		x.lease.ambiguous = mayHaveCommitted(err)
 	}

@@ -78,6 +78,9 @@ func (c *Conn) copyColumns(t env.Task, s *tree.Copy) ([]*catalog.Column, error) 
 	if s.To && tab.PartitionKey != nil {
 		return nil, sqlstate.New(sqlstate.WrongObjectType, "cannot copy from partitioned table %q", tab.Name).WithHint("Try the COPY (SELECT ...) TO variant.")
 	}
+	if !s.To && c.vars.Eval.Postgres && schema.AccessOf(c.txn.cat).HasPolicies(tab) {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "COPY FROM not supported with row-level security").WithHint("Use INSERT statements instead.")
+	}
 	var cols []*catalog.Column
 	if s.Columns == nil {
 		for i := range tab.Columns {

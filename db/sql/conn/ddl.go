@@ -64,6 +64,9 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	var job *schema.Job
 	var truncated []*catalog.Table
 	change := func(e *schema.Editor) error {
+		if err := schema.AccessOf(e.Catalog).Check(s); err != nil {
+			return err
+		}
 		if stepwise {
 			job = &schema.Job{ID: c.s.rowID(), Kind: "SCHEMA CHANGE", Text: n.Text, User: c.vars.Schema.User, Settings: c.vars.ExpressionSettings()}
 		}

@@ -28,7 +28,7 @@ func (r *runner) CheckDefault(s *tree.Set) (f catalog.Field, err error) {
 	}
 	if f.Value = *value; f.Name == "role" && f.Value != "none" {
 		err = r.c.checkRole(r.cat, f.Value, false)
-	} else if f.Name == settings.ReplicationRoleVariable {
+	} else if settings.NeedsAdmin(f.Name) {
 		err = r.c.checkAdmin(r.cat, "set "+f.Name)
 	}
 	return f, err

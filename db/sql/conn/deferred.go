@@ -31,10 +31,11 @@ func (c *Conn) checkDeferred(t env.Task) error {
 func (e *evalSession) Recheck(d *exec.DeferredChecks) error { return e.c.recheck(e.exec.Task, d) }
 
 // recheck fails if one of the recorded violations still exists.
-func (c *Conn) recheck(t env.Task, d *exec.DeferredChecks) error {
+func (c *Conn) recheck(t env.Task, d *exec.DeferredChecks) (err error) {
 	if !d.Pending() {
 		return nil
 	}
+	defer func() { err = guard{c, t}.redact(err) }()
 	cat, err := c.catalog(t)
 	if err != nil {
 		return err

@@ -86,7 +86,9 @@ func (c *Conn) executeDistributed(t env.Task, p *plan.Plan, args []types.Datum, 
 		return rows, err
 	}
 	if c.out.streaming {
-		return 0, restartError(interrupted.Error())
+		restart := restartError(interrupted.Error())
+		restart.Cause = interrupted
+		return 0, restart
 	}
 	c.out.truncate(before)
 	c.s.cfg.Env.Probe(ProbeAlone)

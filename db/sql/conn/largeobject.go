@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/internal/largeobject"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/types"
 )
@@ -23,7 +24,7 @@ func (e *evalSession) largeObjectFunction(name string, args []types.Datum) (type
 	}
 	s := largeobject.Session{Task: e.exec.Task, Txn: c.txn.tx, Database: databases[i].ID, User: user, Random: e.Random,
 		ReadOnly: c.checkWritable(name + "()"), Open: c.txn.largeObjects,
-		ActsFor: func(owner string) bool { return cat.IsAdmin(user) || cat.IsMember(user, owner) }}
+		ActsFor: schema.AccessOf(cat).ActsFor}
 	result, err := s.Call(name, args)
 	c.txn.largeObjects = s.Open
 	return result, err

@@ -25,6 +25,7 @@ type leaseState struct {
 	exclusive  bool          // this attempt changes the schema under its claim
 	bypass     bool          // the transaction must see the newest descriptors, so it takes no lease
 	assumed    bool          // the descriptors are the node's cached ones, which the first read verifies
+	pinned     bool          // the lease has ended, and the transaction has read the schema version instead
 	// newest is the newest catalog, if the transaction has read it in addition to the leased one.
 	newest *schema.Catalog
 }
@@ -103,6 +104,11 @@ func (c *Conn) catalog(t env.Task) (*schema.Catalog, error) {
 	}
 	if !c.vars.Modes().Historical {
 		c.vars.FollowCluster(cat)
+	}
+	if c.vars.Schema.User != schema.Root {
+		if err := (guard{c, t}).refreshRules(cat); err != nil {
+			return nil, err
+		}
 	}
 	return cat, nil
 }

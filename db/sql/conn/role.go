@@ -25,7 +25,7 @@ func (c *Conn) authorize(role string, asSessionUser bool) error {
 
 // authorizeAdmin implements settings.Session.AuthorizeAdmin.
 func (c *Conn) authorizeAdmin(variable string) error {
-	if c.call.task == nil { // a startup setting, which admitUser checks
+	if c.call.task == nil || c.vars.Schema.User == schema.Root { // admitUser checks the startup settings
 		return nil
 	}
 	cat, err := c.currentRoles(c.call.task)
@@ -33,6 +33,18 @@ func (c *Conn) authorizeAdmin(variable string) error {
 		return err
 	}
 	return c.checkAdmin(cat, "set "+variable)
+}
+
+// authorizeDatabase implements settings.Session.AuthorizeDatabase.
+func (c *Conn) authorizeDatabase(name string) error {
+	if c.call.task == nil || c.internal || c.vars.Schema.User == schema.Root {
+		return nil
+	}
+	cat, err := c.currentRoles(c.call.task)
+	if err != nil {
+		return err
+	}
+	return schema.AccessOf(cat).CheckConnect(name)
 }
 
 // currentRoles returns a catalog with the present memberships. A historical transaction cannot use

@@ -31,6 +31,8 @@ type routineState struct {
 	caller *exec.Context
 	// atomic is set while the running routine must not end the transaction.
 	atomic bool
+	// restricted is set while the session computes the materialized view of another user.
+	restricted bool
 	// client is the buffer of the client's statement, which Conn.out hides during a capture.
 	client *resultBuffer
 	bytes  int64 // of the rows that running routines hold
@@ -70,6 +72,10 @@ func (e *evalSession) CallTrigger(function catalog.ID, call *plan.TriggerCall) (
 func (c *Conn) callRoutine(t env.Task, caller *exec.Context, r *plan.Routine, args []types.Datum) (values []types.Datum, err error) {
 	current := *r
 	if _, current.Desc, err = c.currentRoutine(t, r.Desc.ID); err != nil {
+		return nil, err
+	}
+	// The planner checks neither the expressions of tables, nor the statements of a schema change.
+	if err := c.txn.cat.CheckExecute(current.Desc); err != nil {
 		return nil, err
 	}
 	err = c.inRoutine(t, caller, current.Desc, func(h *host) (err error) {

@@ -87,8 +87,29 @@ func (r *runner) RunAs(user, sql string) error {
 	if err != nil {
 		return err
 	}
-	defer r.c.vars.RunAs(user)()
-	return r.run(r.cat.As(user), s, nil)
+	s.NamesChecked = true
+	c := r.c
+	if user == c.vars.Schema.User {
+		defer c.vars.RunAs(user)()
+		return r.run(r.cat.As(user), s, nil)
+	}
+	// The other user's functions must leave nothing behind that would later run as the session's user.
+	pending, path := len(c.txn.triggers.firings), c.vars.Schema.SearchPath
+	outer := c.routines.restricted
+	c.routines.restricted = true
+	defer func() { c.routines.restricted = outer }()
+	defer c.vars.RunAs(user)()
+	if err := r.run(r.cat.As(user), s, nil); err != nil {
+		return err
+	}
+	if len(c.txn.triggers.firings) > pending || !slices.Equal(path, c.vars.Schema.SearchPath) {
+		return errRestricted("defer a trigger or change the search path")
+	}
+	return nil
+}
+
+func errRestricted(action string) error {
+	return sqlstate.New(sqlstate.InsufficientPrivilege, "cannot %s within security-restricted operation", action)
 }
 
 // Prepare implements schema.Runner.

@@ -79,9 +79,17 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 		if c.sequences.last == 0 {
 			return nil, sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "lastval is not yet defined in this session")
 		}
+		if t, err := c.txn.cat.TableByID(c.sequences.last); err == nil {
+			if err := e.checkSequence(function, t); err != nil {
+				return nil, err
+			}
+		}
 		return types.Int(c.sequences.values[c.sequences.last]), nil
 	}
 	t, err := e.findSequence(args[0])
+	if err == nil {
+		err = e.checkSequence(function, t)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -91,9 +99,6 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 			return nil, sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "currval of sequence %q is not yet defined in this session", t.Name)
 		}
 		return types.Int(v), nil
-	}
-	if user := c.vars.Schema.User; !c.txn.cat.Has(user, &t.Header, catalog.Update) && !c.txn.cat.Has(user, &t.Header, catalog.Usage) {
-		return nil, sqlstate.New(sqlstate.InsufficientPrivilege, "%s(): user %s does not have UPDATE privilege on relation %s", function, user, t.Name)
 	}
 	if err := c.checkWritable(function + "()"); err != nil {
 		return nil, err
@@ -117,6 +122,19 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 		c.drawn.add(t, v, c.txn.cat.Version())
 	}
 	return types.Int(v), nil
+}
+
+// checkSequence fails unless the user may call a function on a sequence.
+func (e *evalSession) checkSequence(function string, t *catalog.Table) error {
+	cat, user := e.c.txn.cat, e.c.vars.Schema.User
+	need := catalog.Update
+	if function == "currval" || function == "lastval" {
+		need = catalog.Select
+	}
+	if cat.Has(user, &t.Header, need) || function != "setval" && cat.Has(user, &t.Header, catalog.Usage) {
+		return nil
+	}
+	return sqlstate.New(sqlstate.InsufficientPrivilege, "%s(): user %s does not have %s privilege on relation %s", function, user, schema.PrivilegeNames(need)[0], t.Name)
 }
 
 func (e *evalSession) setval(t *catalog.Table, v int64, called bool) error {

@@ -170,6 +170,8 @@ type Options struct {
 func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	s.opened++
 	c := newConn(s, s.opened, o)
+	o.Settings = withDumpDialect(o.Settings)
+	limit := -1
 	if err := c.vars.SetDefaults(c.observed.withDefaults(slices.Concat(s.cfg.Defaults, o.Defaults, o.Settings))); err != nil {
 		return nil, err
 	}
@@ -184,6 +186,7 @@ func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 			return s.Open(t, o)
 		}
 		if err == nil {
+			limit = schema.AccessOf(cat).ConnectionLimit(c.vars.LoginUser())
 			err = c.applyStoredDefaults(cat, o.Settings)
 		}
 		if err != nil {
@@ -193,7 +196,20 @@ func (s *Server) Open(t env.Task, o Options) (*Conn, error) {
 	c.vars.Report(true, func(string, string) {}) // later reports are relative to these values
 	s.conns = append(s.conns, c)
 	c.locks.Open()
+	if err := (guard{c, t}).checkConnectionLimit(limit); err != nil {
+		c.Close(t)
+		return nil, err
+	}
 	return c, nil
+}
+
+// withDumpDialect selects the PostgreSQL dialect for pg_dump, which cannot read the catalogs of the
+// default one. The client's own settings come later, and so take precedence.
+func withDumpDialect(client [][2]string) [][2]string {
+	if slices.Contains(client, [2]string{"application_name", "pg_dump"}) {
+		return append([][2]string{{"dialect", "postgresql"}}, client...)
+	}
+	return client
 }
 
 // login checks the user and the database, and returns the catalog that it has read. It does not wait for

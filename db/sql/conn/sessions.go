@@ -20,14 +20,14 @@ func (c *Conn) queryID() string {
 }
 
 // visibleSessions returns the gateway's connections that the user may see: all for an admin, otherwise
-// the user's own.
+// those that have logged in as the user.
 func (c *Conn) visibleSessions(t env.Task) ([]*Conn, error) {
 	cat, err := c.catalog(t)
 	if err != nil {
 		return nil, err
 	}
 	isAdmin := cat.IsAdmin(c.vars.Schema.User)
-	return slices.DeleteFunc(slices.Clone(c.s.conns), func(o *Conn) bool { return !isAdmin && o.vars.Schema.User != c.vars.Schema.User }), nil
+	return slices.DeleteFunc(slices.Clone(c.s.conns), func(o *Conn) bool { return !isAdmin && o.vars.LoginUser() != c.vars.Schema.User }), nil
 }
 
 // showSessions runs SHOW SESSIONS and SHOW QUERIES, which list those of the gateway.
@@ -42,7 +42,7 @@ func (c *Conn) showSessions(t env.Task, s *tree.Show) (*admin.Result, error) {
 	var rows [][]types.Datum
 	for _, o := range all {
 		name, _ := o.vars.Get("application_name")
-		node, user, application := types.Int(c.s.cfg.Node), types.String(o.vars.Schema.User), types.String(name)
+		node, user, application := types.Int(c.s.cfg.Node), types.String(o.vars.LoginUser()), types.String(name)
 		var active, last types.String
 		var began types.Datum
 		if last = types.String(o.shownStatement()); last != "" && o.activity.task != nil {

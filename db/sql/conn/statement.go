@@ -106,6 +106,9 @@ func (c *Conn) admitStatement(t env.Task, s tree.Statement) error {
 //
 //house:flat one case for each kind of statement
 func (c *Conn) dispatch(t env.Task, s *portal.Statement, args []types.Datum, last bool) error {
+	if err := (guard{c, t}).checkUtility(s.Tree); err != nil {
+		return err
+	}
 	switch n := s.Tree.(type) {
 	case *tree.SetTransaction:
 		return c.complete("SET", c.setTransaction(t, n))

@@ -1,11 +1,13 @@
 package conn
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
@@ -181,12 +183,45 @@ func (l tableLocker) resolveLockable(name tree.TableName, mode advisory.Mode) (*
 		return nil, err
 	case table.Sequence != nil || table.Kind == catalog.MaterializedViewKind:
 		return nil, sqlstate.New(sqlstate.WrongObjectType, "cannot lock relation %q", table.Name).WithDetail("Only tables and views can be locked.")
-	case mode == advisory.AccessShare || table.Kind == catalog.VirtualKind && cat.IsAdmin(l.vars.Schema.User):
-		return table, cat.Check(table, catalog.Select)
-	case mode == advisory.RowExclusive && cat.Check(table, catalog.Insert) == nil, cat.Check(table, catalog.Delete) == nil:
+	case table.Kind == catalog.VirtualKind && cat.IsAdmin(l.vars.Schema.User):
 		return table, nil
 	}
-	return table, cat.Check(table, catalog.Update)
+	return table, cmp.Or(schema.AccessOf(cat).Check(&tree.Lock{Tables: []tree.TableName{name}}), checkLockable(cat, cat, table, mode, nil))
+}
+
+// checkLockable fails unless the user of as may lock a table, and the owner of a view what it reads.
+// session is the catalog of the current user, and path has the enclosing views.
+func checkLockable(session, as *schema.Catalog, table *catalog.Table, mode advisory.Mode, path []catalog.ID) error {
+	sufficient := []catalog.Privileges{catalog.Update, catalog.Delete, catalog.Truncate}
+	switch mode {
+	case advisory.AccessShare:
+		sufficient = []catalog.Privileges{catalog.Select}
+	case advisory.RowExclusive:
+		sufficient = append(sufficient, catalog.Insert)
+	}
+	if !slices.ContainsFunc(sufficient, func(p catalog.Privileges) bool { return as.Check(table, p) == nil }) {
+		return as.Check(table, sufficient[0])
+	}
+	if table.Kind != catalog.ViewKind || slices.Contains(path, table.ID) {
+		return nil
+	}
+	as = session
+	if !table.View.Invoker {
+		as = session.As(table.Owner)
+	}
+	all, err := parser.Parse(table.View.Query)
+	if err != nil {
+		return err
+	}
+	// DependsOn would also have the tables below other views.
+	tree.Walk(all[0].Tree, func(n tree.Node) {
+		if ref, ok := n.(*tree.TableRef); ok && err == nil {
+			if source, _ := session.Table(ref.Name); source != nil && session.Lockable(source) && slices.Contains(table.View.DependsOn, source.ID) {
+				err = checkLockable(session, as, source, mode, append(path, table.ID))
+			}
+		}
+	})
+	return err
 }
 
 // lockWithSources locks a table with its descendants, unless only is set, or a view with

@@ -17,6 +17,9 @@ func (c *Conn) prepareTemporary(e *schema.Editor, s tree.Statement) error {
 	if !schema.MakesTemporary(s) {
 		return nil
 	}
+	if c.routines.restricted {
+		return errRestricted("create a temporary object")
+	}
 	if t, ok := s.(*tree.CreateTable); ok && t.OnCommit == "DROP" {
 		c.txn.dropOnCommit = append(c.txn.dropOnCommit, t.Name)
 	}

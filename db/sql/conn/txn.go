@@ -19,6 +19,9 @@ import (
 // txn is the KV transaction of a session, with the descriptors that it uses. Whether it is implicit,
 // explicit or aborted is recorded in Conn.state, not here.
 type txn struct {
+	// rulesOf is one more than the number of the last historical statement that has taken the present access rules.
+	rulesOf uint64
+
 	tx    *kv.TxnHandle
 	id    kv.TxnID // under which the topology counts the requests of this attempt
 	start int64    // value of now(), in microseconds since 1970

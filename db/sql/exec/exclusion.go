@@ -116,7 +116,8 @@ func (k *exclusionKey) violation(x *plan.Exclusion, f *types.Format) error {
 	}
 	err := sqlstate.New(sqlstate.ExclusionViolation, "conflicting key value violates exclusion constraint %q", x.Index.Name)
 	err.Table, err.Constraint = x.Table.Name, x.Index.Name
-	return err.WithDetail("Key %s conflicts with existing key %s.", describe(k.values), describe(k.conflict))
+	return err.WithDetail("Key %s conflicts with existing key %s.", describe(k.values), describe(k.conflict)).
+		Showing(x.Table.KeyDetail(x.Columns, "Key conflicts with existing key."))
 }
 
 func keysOf(cols []*types.Vec) [][]types.Datum {

@@ -151,6 +151,8 @@ func (m *Memo) line(e Rel) plan.Line {
 		l.Text = "project-set"
 	case *Ordinality:
 		l.Text = "ordinality"
+	case *Barrier:
+		l.Text = "barrier"
 	case *OneRow:
 		l.Text = "one-row"
 	case *With:

@@ -5,7 +5,7 @@ import (
 	"simulacrum/db/sql/scalar"
 )
 
-// LockRowsOp is the last operator. NumOps does not count it, because its value is released.
+// LockRowsOp and the operators after it are not counted by NumOps, because its value is released.
 const LockRowsOp = NumOps
 
 // PreferLookup is a Join.Hint that chooses a lookup join whenever an index allows one.

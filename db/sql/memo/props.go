@@ -324,6 +324,10 @@ func (m *Memo) derive(e Rel, p *Props) {
 		p.Out, p.NotNull = in.Out.With(e.Col), in.NotNull.With(e.Col)
 		p.Min, p.Rows = in.Min, in.Rows
 		p.addKey(SetOf(e.Col))
+	case *Barrier:
+		in := e.Input.Props()
+		p.inherit(in)
+		p.Min, p.Rows = in.Min, in.Rows
 	case *OneRow:
 		in := e.Input.Props()
 		p.inherit(in)

@@ -30,6 +30,8 @@ func Inputs(e Rel) []Rel {
 		return []Rel{e.Input}
 	case *Ordinality:
 		return []Rel{e.Input}
+	case *Barrier:
+		return []Rel{e.Input}
 	case *OneRow:
 		return []Rel{e.Input}
 	case *With:
@@ -100,6 +102,8 @@ func Rebuild(e Rel, rel func(Rel) Rel, x func(scalar.Expr) scalar.Expr) Rel {
 		return n
 	case *Ordinality:
 		return &Ordinality{Input: rel(e.Input), Col: e.Col, Order: e.Order}
+	case *Barrier:
+		return &Barrier{Input: rel(e.Input)}
 	case *OneRow:
 		return &OneRow{Input: rel(e.Input)}
 	case *With:

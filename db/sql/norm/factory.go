@@ -52,7 +52,7 @@ type Factory struct {
 
 // ruleSet holds the rules that are on, by operator. It is not changed once it is made.
 type ruleSet struct {
-	rules   [memo.LockRowsOp + 1][]*Rule
+	rules   [memo.BarrierOp + 1][]*Rule
 	scalars []*ScalarRule
 }
 
@@ -181,6 +181,9 @@ func (f *Factory) Select(in memo.Rel, on memo.Conds) memo.Rel {
 func (f *Factory) Project(in memo.Rel, pass memo.ColSet, items []memo.Item) memo.Rel {
 	return f.Add(&memo.Project{Input: in, Pass: pass, Items: items})
 }
+
+// Barrier keeps the expressions above in from seeing the rows that it removes.
+func (f *Factory) Barrier(in memo.Rel) memo.Rel { return f.Add(&memo.Barrier{Input: in}) }
 
 // Join builds a join.
 func (f *Factory) Join(kind plan.JoinKind, l, r memo.Rel, on memo.Conds) memo.Rel {

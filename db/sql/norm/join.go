@@ -139,6 +139,8 @@ func constantOf(e memo.Rel, col scalar.Col) scalar.Expr {
 		if e.Right.Props().Out.Has(col) && e.Kind == plan.Inner {
 			return constantOf(e.Right, col)
 		}
+	case *memo.Barrier:
+		return constantOf(e.Input, col)
 	case *memo.Project:
 		if e.Pass.Has(col) {
 			return constantOf(e.Input, col)

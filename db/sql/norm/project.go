@@ -200,6 +200,10 @@ func (f *Factory) Prune(e memo.Rel, need memo.ColSet) memo.Rel {
 		if in := f.Prune(e.Input, need.Union(orderCols(e.Order))); in != e.Input {
 			return f.Add(&memo.Ordinality{Input: in, Col: e.Col, Order: e.Order})
 		}
+	case *memo.Barrier:
+		if in := f.Prune(e.Input, need); in != e.Input {
+			return f.Barrier(in)
+		}
 	case *memo.OneRow:
 		if in := f.Prune(e.Input, need); in != e.Input {
 			return f.Add(&memo.OneRow{Input: in})

@@ -171,7 +171,7 @@ func (p *parser) createDatabase(pos tree.Pos) tree.Statement {
 		case p.accept("placement"):
 			r.Placement = p.placement()
 		default:
-			s.Options = append(s.Options, p.option())
+			s.Options = append(s.Options, p.databaseOption())
 			continue
 		}
 		s.Regions = r

@@ -42,8 +42,8 @@ func (p *parser) grant(pos tree.Pos, target func(*tree.Grant)) *tree.Grant {
 	s.To = p.roleNames()
 	if !s.Revoke {
 		s.Option = p.accept("with", "grant", "option") || p.accept("with", "admin", "option")
-	} else if !p.accept("cascade") {
-		p.accept("restrict")
+	} else {
+		s.Cascade = p.oneOf("cascade", "restrict") == "CASCADE"
 	}
 	return s
 }
@@ -157,4 +157,14 @@ func (p *parser) password(s *tree.CreateRole) tree.Option {
 		s.EmptyPassword = o.Value == ""
 	}
 	return o
+}
+
+// databaseOption reads an option of CREATE DATABASE. As in PostgreSQL, CONNECTION LIMIT is
+// another spelling of connection_limit.
+func (p *parser) databaseOption() tree.Option {
+	if !p.accept("connection", "limit") {
+		return p.option()
+	}
+	p.acceptOp("=")
+	return tree.Option{Name: "connection_limit", Value: p.optionValue()}
 }

@@ -357,6 +357,10 @@ type (
 		InLoop bool
 		// ExclusionArbiters are the EXCLUDE constraints that ON CONFLICT DO NOTHING applies to.
 		ExclusionArbiters []*Exclusion
+		// Root is the ancestor of Table whose privileges apply, or 0.
+		Root catalog.ID
+		// Written names the columns whose whole values the statement gives, so that errors may show them.
+		Written []string
 		// RowLocks is set if a LockRows has locked the old rows.
 		RowLocks bool
 		// Delegated is set for the root of a hierarchy. Mutations of its members in Input have written

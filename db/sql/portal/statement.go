@@ -41,6 +41,8 @@ type Statement struct {
 	Ints parser.Ints
 	// Variables is set for a statement of a routine.
 	Variables build.VariableResolver
+	// NamesChecked is set for a stored query, whose creator needed USAGE on the schemas that it names.
+	NamesChecked bool
 
 	Prepared *search.Prepared // nil until names and types are resolved
 	Columns  []Column         // nil if the statement returns no rows

@@ -34,5 +34,6 @@ func Duplicate(x *Index, k keys.Key, cause error) *sqlstate.Error {
 			values = append(values, types.FormatText(v.Get(0), c.col.Type, nil))
 		}
 	}
-	return e.WithDetail("Key (%s)=(%s) already exists.", strings.Join(names, ", "), strings.Join(values, ", "))
+	return e.WithDetail("Key (%s)=(%s) already exists.", strings.Join(names, ", "), strings.Join(values, ", ")).
+		Showing(sqlstate.Row{Table: uint64(x.Table.ID), Columns: names})
 }

@@ -63,6 +63,9 @@ func (c *Catalog) Reset(m Mark) {
 	c.changed = m.changed
 	c.kept = m.kept
 	c.opened = m.opened
+	if p := c.view.Present; p != nil { // the mark may have the access rules of the past
+		c.view.Snapshot = p.Merged
+	}
 }
 
 // Committed adds the changes of the committed transaction to the node's cache.

@@ -52,6 +52,7 @@
 //	          ddl          Statement, Writer, Cascade
 //	reading   tabledesc    functions on one table descriptor
 //	          sqltext      stored SQL text
+//	          privileges   what each kind of statement needs
 //	          lookup       names and privileges
 //	          records      keys, encodings, snapshots, job records
 //

@@ -2,7 +2,6 @@ package schema
 
 import (
 	"math/rand/v2"
-	"slices"
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/catalog"
@@ -55,8 +54,7 @@ func LoginSecret(t env.Task, tx *kv.TxnHandle, secrets *rand.Rand) ([]byte, erro
 
 // Sees reports whether a role has any privilege on a table.
 func (c *Catalog) Sees(role string, t *catalog.Table) bool {
-	in := c.view.Memberships(role)
-	return t.Kind == catalog.VirtualKind || in[Admin] || in[t.Owner] || slices.ContainsFunc(t.Grants, func(g catalog.Grant) bool { return in[g.Role] && g.Privileges != 0 })
+	return t.Kind == catalog.VirtualKind || role == Root || c.view.Principal(role).Privileges(&t.Header) != 0
 }
 
 // Admit fails if the session's user or database does not exist, or may not be used.
@@ -77,9 +75,9 @@ func (c *Catalog) Admit() error {
 	return c.view.CheckPrivilege(&db.Header, catalog.Connect, "database")
 }
 
-// CheckLogin returns an error unless a role has the option LOGIN.
+// CheckLogin returns an error unless a role has the option LOGIN, and not NOSQLLOGIN.
 func CheckLogin(r *catalog.Role) error {
-	if !r.Login {
+	if !r.Login || r.HasOption("NOSQLLOGIN") {
 		return sqlstate.New(sqlstate.InvalidAuthorization, "role %q is not permitted to log in", r.Name).WithHint("Use ALTER ROLE ... LOGIN.")
 	}
 	return nil

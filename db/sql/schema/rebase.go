@@ -189,8 +189,8 @@ func checkRoles(c *Catalog, onto *records.Snapshot, own *records.Changes) error 
 	for _, id := range own.Objects {
 		h := c.view.Snapshot.Objects[id].Header()
 		for _, g := range append([]catalog.Grant{{Role: h.Owner}}, h.Grants...) {
-			if c.opened.Roles[g.Role] != nil && onto.Roles[g.Role] == nil {
-				return errChanged(g.Role)
+			if role := g.Grantee(); c.opened.Roles[role] != nil && onto.Roles[role] == nil {
+				return errChanged(role)
 			}
 		}
 	}

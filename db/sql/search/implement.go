@@ -57,6 +57,8 @@ func (o *optimizer) implement(e memo.Rel, s *slot) {
 		ord := plan.Order{Col: e.Col}
 		n := &plan.Ordinality{B: plan.Base{Cols: append(b.Cols[:len(b.Cols):len(b.Cols)], o.cols([]scalar.Col{e.Col})...), Ordering: []plan.Order{ord}}, Input: in.node}
 		s.offer(&cand{n, in.start, in.total + b.Rows*rowPass})
+	case *memo.Barrier:
+		s.offer(new(*o.optimize(e.Input, s.n)))
 	case *memo.OneRow:
 		in := o.optimize(e.Input, need{rows: 2})
 		s.offer(&cand{&plan.OneRow{B: plan.Base{Cols: in.node.Base().Cols}, Input: in.node}, in.start, in.total})

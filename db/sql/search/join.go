@@ -316,6 +316,8 @@ func (o *optimizer) findOrders(e memo.Rel, depth int) [][]plan.Order {
 		return out
 	case *memo.Select:
 		return o.orders(e.Input, depth+1)
+	case *memo.Barrier:
+		return o.orders(e.Input, depth+1)
 	case *memo.Project:
 		return renamed(e, o.orders(e.Input, depth+1))
 	case *memo.Join:

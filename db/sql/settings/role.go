@@ -15,6 +15,15 @@ const (
 // ReplicationRoleVariable turns off foreign keys and triggers, so only administrators may set it.
 const ReplicationRoleVariable = "session_replication_role"
 
+// NeedsAdmin reports whether only superusers may set a variable, as in PostgreSQL.
+func NeedsAdmin(variable string) bool {
+	switch variable {
+	case ReplicationRoleVariable, "deadlock_timeout", "lc_messages", "log_min_duration_statement", "log_min_messages", "log_statement", "max_stack_depth":
+		return true
+	}
+	return false
+}
+
 // LoginUser returns the user that the client connected as.
 func (s *Session) LoginUser() string { return s.loginUser }
 
@@ -34,6 +43,7 @@ func applyRole(s *Session, text string) (string, error) {
 
 func applySessionUser(s *Session, text string) (string, error) {
 	s.sessionUser = text
+	s.Schema.SessionUser = text
 	s.updateCurrentUser()
 	return text, nil
 }
@@ -46,13 +56,17 @@ func (s *Session) updateCurrentUser() {
 	s.Schema.User, s.Eval.User = user, user
 }
 
-func showSuperuser(s *Session) string { return onOff(s.Schema.User == schema.Root) }
+func showSuperuser(s *Session) string {
+	return onOff(s.Schema.User == schema.Root || s.IsAdmin != nil && s.IsAdmin(s.Schema.User))
+}
 
 // authorize returns an error if the session may not become the user that a variable selects,
 // or may not set the variable.
 func (s *Session) authorize(v *variable, text string) error {
 	switch {
-	case v.name == ReplicationRoleVariable && s.AuthorizeAdmin != nil:
+	case v.name == "database" && s.AuthorizeDatabase != nil && text != s.Schema.Database:
+		return s.AuthorizeDatabase(text)
+	case NeedsAdmin(v.name) && s.AuthorizeAdmin != nil:
 		return s.AuthorizeAdmin(v.name)
 	case s.Authorize == nil:
 	case v.name == roleVariable && text != "none":

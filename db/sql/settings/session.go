@@ -40,6 +40,10 @@ type Session struct {
 	// AuthorizeAdmin returns an error unless the current user may set a variable that is reserved for
 	// administrators. It may be nil.
 	AuthorizeAdmin func(variable string) error
+	// AuthorizeDatabase returns an error unless the current user may switch to a database. It may be nil.
+	AuthorizeDatabase func(name string) error
+	// IsAdmin reports whether a role is a superuser. If it is nil, only root is.
+	IsAdmin func(role string) bool
 
 	loginUser, sessionUser, role string
 	userFixed                    bool // RunAs is in effect

@@ -27,6 +27,27 @@ type Error struct {
 	Routine    string // PostgreSQL's function that reports this error, where drivers act on its name
 	Severity   string // of a notice, such as INFO; empty: NOTICE if Code is Successful, else WARNING
 	Cause      error  // what failed below SQL, for people who look into the database; not sent to clients
+	// Row is set if Detail shows stored values, until the session has removed those that its user may not read.
+	Row *Row
+}
+
+// Row describes the stored values in the detail of an error.
+type Row struct {
+	Table uint64
+	// Columns names the columns that the detail shows. If it is nil, that may be any.
+	Columns []string
+	// Values has the text of each column if the detail is a failing row, which can be shown in part.
+	Values []string
+	// Written names the columns whose values the statement itself has given.
+	Written []string
+	// Redacted is the detail for a user who may see none of the values.
+	Redacted string
+}
+
+// Showing returns e with a description of the stored values in its detail.
+func (e *Error) Showing(row Row) *Error {
+	e.Row = &row
+	return e
 }
 
 // New returns an error with a message in PostgreSQL's manner: no capital letter, no full stop.

@@ -503,6 +503,7 @@ type (
 		// Routines replaces Names if On is "FUNCTION", "PROCEDURE" or "ROUTINE".
 		Routines []*RoutineRef
 		Columns  []ColumnPrivilege // in addition to Privileges
+		Cascade  bool              // REVOKE also takes what the roles have passed on
 	}
 
 	// Begin is BEGIN or START TRANSACTION.

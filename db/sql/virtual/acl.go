@@ -1,6 +1,7 @@
 package virtual
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/sql/catalog"
@@ -47,15 +48,14 @@ func aclDefault(s *Source, a []types.Datum) (types.Datum, error) {
 	return types.NewArray(types.StringType, items), nil
 }
 
-// acl returns the access control list of an object of a type of acldefault. It is NULL if only the
-// owner has privileges, and without the PostgreSQL dialect.
+// acl returns the access control list of an object of a type of acldefault. It is NULL if the owner
+// has all privileges and no other role has any, and without the PostgreSQL dialect.
 func (s *Source) acl(h *catalog.Header, kind string) types.Datum {
 	owner := aclOwner(h)
-	all := defaultPrivileges[kind][0]
-	items := []types.Datum{types.String(aclItem(owner, all, owner))}
-	for _, g := range h.Grants {
+	var items []types.Datum
+	add := func(g catalog.Grant) {
 		letters := ""
-		for _, letter := range all {
+		for _, letter := range defaultPrivileges[kind][0] {
 			if g.Privileges&privilegeLetters[letter] != 0 {
 				letters += string(letter)
 			}
@@ -63,11 +63,17 @@ func (s *Source) acl(h *catalog.Header, kind string) types.Datum {
 				letters += "*"
 			}
 		}
-		if letters != "" && !slices.Contains([]string{owner, schema.Root, schema.Admin}, g.Role) {
-			items = append(items, types.String(aclItem(g.Role, letters, owner)))
+		if letters != "" {
+			items = append(items, types.String(aclItem(g.Grantee(), letters, cmp.Or(g.Grantor(), owner))))
 		}
 	}
-	if len(items) == 1 || !s.postgres() {
+	add(catalog.Grant{Role: owner, Privileges: catalog.All &^ h.OwnerRevoked()})
+	for _, g := range h.Grants {
+		if !slices.Contains([]string{owner, schema.Root, schema.Admin, catalog.RevokedFromOwner}, g.Role) {
+			add(g)
+		}
+	}
+	if len(items) == 1 && h.OwnerRevoked() == 0 || !s.postgres() {
 		return nil
 	}
 	return types.NewArray(types.StringType, items)

@@ -397,7 +397,10 @@ func (s *Source) comments(t *catalog.Table) string {
 func grants(h *catalog.Header) []catalog.Grant {
 	all := []catalog.Grant{{Role: schema.Admin, Privileges: catalog.All}, {Role: schema.Root, Privileges: catalog.All}}
 	for _, g := range h.Grants {
-		if g.Role != schema.Admin && g.Role != schema.Root {
+		g.Role = g.Grantee()
+		if i := slices.IndexFunc(all, func(other catalog.Grant) bool { return other.Role == g.Role }); i >= 0 {
+			all[i].Privileges |= g.Privileges
+		} else if g.Role != "" {
 			all = append(all, g)
 		}
 	}

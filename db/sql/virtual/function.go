@@ -92,7 +92,7 @@ func lookups() map[string]function {
 			if len(a) > 2 {
 				user = a[0]
 			}
-			return types.Bool(s.Catalog.IsMember(s.role(user), s.role(a[len(a)-2]))), nil
+			return s.hasRole(s.role(user), s.role(a[len(a)-2]), types.TextOf(a[len(a)-1]))
 		},
 	}
 }

@@ -63,6 +63,9 @@ var internalTables = []*definition{
 	}},
 	{schema: internal, name: "jobs", columns: "job_id int8, job_type text, description text, statement text, user_name text, descriptor_ids int8[], status text, running_status text, created timestamp, started timestamp, finished timestamp, modified timestamp, fraction_completed float4, high_water_timestamp numeric, error text, coordinator_id int8", rows: func(w *writer) {
 		for _, j := range w.Jobs {
+			if !schema.AccessOf(w.Catalog).ActsFor(j.User) { // its text and its error can have values
+				continue
+			}
 			var tables []int
 			for _, id := range j.Tables {
 				tables = append(tables, int(id))
@@ -242,6 +245,11 @@ func showGrants(w *writer) {
 		all := slices.DeleteFunc(grants(&d.Header), func(g catalog.Grant) bool { // every user has these
 			return g.Role == "public" && g.Privileges&^(catalog.Connect|catalog.Temporary) == 0
 		})
+		for i := range all {
+			if all[i].Privileges&catalog.CreateSchema != 0 { // both dialects call it CREATE
+				all[i].Privileges |= catalog.Create
+			}
+		}
 		names := append([]string{"public"}, schemaNames...) // CockroachDB shows the privileges on a database for each schema that it has by itself
 		for _, n := range names {
 			list("DATABASE", d.ID, d.Name, n, nil, all)
@@ -265,7 +273,7 @@ func showStatistics(w *writer) {
 	w.add("table_id", 0) // as in show_indexes
 	w.each(func(_ string, t relation) {
 		s := w.Catalog.Statistics(t.Table)
-		if s == nil {
+		if s == nil || schema.AccessOf(w.Catalog).CheckReadAll(t.Table) != nil {
 			return
 		}
 		for _, c := range slices.Concat(s.Earlier, s.Columns) {
@@ -295,7 +303,7 @@ func histogramID(t *catalog.Table, c *catalog.ColumnStatistics) int64 {
 func showHistograms(w *writer) {
 	w.each(func(_ string, t relation) {
 		s := w.Catalog.Statistics(t.Table)
-		if s == nil {
+		if s == nil || schema.AccessOf(w.Catalog).CheckReadAll(t.Table) != nil {
 			return
 		}
 		for _, c := range s.Columns {

@@ -133,6 +133,7 @@ func roleRows(w *writer, showVerifiers bool) {
 		}
 		w.add("oid", roleOID(r.Name), "rolname", r.Name, "rolsuper", w.Catalog.IsAdmin(r.Name), "rolcreaterole", r.CreateRole, "rolcreatedb", r.CreateDB, "rolcanlogin", r.Login,
 			"rolbypassrls", r.BypassesRowSecurity(), "rolpassword", password, "rolvaliduntil", validUntil(r),
+			"rolinherit", !r.HasOption("NOINHERIT"), "rolreplication", r.HasOption("REPLICATION"), "rolconnlimit", r.ConnectionLimit(),
 			"rolconfig", configArray(r.Settings[0]))
 	}
 }

@@ -78,14 +78,19 @@ func (s *Source) privilege(what string, args []types.Datum) (types.Datum, error)
 		if name == "EXECUTE" {
 			p, err = catalog.Execute, nil
 		}
+		if what == "database" && p == catalog.Create && (!option || s.postgres()) {
+			p = catalog.CreateSchema
+		}
 		switch {
 		case h == nil:
 		case err != nil:
 			found = true
 		case h == builtIn:
 			found = found || p&(catalog.Select|catalog.References|catalog.Usage) != 0 || what == "tablespace"
+		case option: // an owner keeps the option for a privilege that it has given up
+			found = found || s.Catalog.MayGrant(user, h, p) && (s.postgres() || s.Catalog.Has(user, h, p))
 		default:
-			found = found || s.Catalog.Has(user, h, p) && (!option || s.Catalog.MayGrant(user, h, p))
+			found = found || s.Catalog.Has(user, h, p)
 		}
 	}
 	if h == nil {
@@ -130,6 +135,11 @@ func (s *Source) thing(what string, args []types.Datum) (*catalog.Header, error)
 		d, err := s.cast(map[string]string{"function": "regprocedure", "type": "regtype"}[what], args[0])
 		if r := s.routine(oidOf(d)); r != nil && what == "function" {
 			return &r.Header, nil
+		}
+		for _, u := range s.Catalog.Types(0) {
+			if what == "type" && types.UserOID(uint64(u.ID)) == oidOf(d) {
+				return &u.Header, nil
+			}
 		}
 		return builtIn, err
 	case "tablespace":
@@ -179,4 +189,22 @@ func (s *Source) relationOf(what string, args []types.Datum) (*catalog.Header, e
 		return builtIn, nil
 	}
 	return &t.Header, nil
+}
+
+// hasRole answers pg_has_role.
+func (s *Source) hasRole(user, role, privileges string) (types.Datum, error) {
+	access, found := schema.AccessOf(s.Catalog.As(user)), false
+	for word := range strings.SplitSeq(privileges, ",") {
+		switch strings.ToUpper(strings.TrimSpace(word)) {
+		case "USAGE":
+			found = found || access.ActsFor(role)
+		case "MEMBER":
+			found = found || s.Catalog.IsAdmin(user) || s.Catalog.IsMember(user, role)
+		case "USAGE WITH ADMIN OPTION", "MEMBER WITH ADMIN OPTION", "USAGE WITH GRANT OPTION", "MEMBER WITH GRANT OPTION":
+			found = found || access.Administers(role)
+		default:
+			return nil, sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized privilege type: %q", strings.TrimSpace(word))
+		}
+	}
+	return types.Bool(found), nil
 }

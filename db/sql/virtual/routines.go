@@ -406,7 +406,7 @@ func informationRoutines(w *writer) {
 				"type_udt_name", r.Returns.Internal(), "is_null_call", yes(r.Strict), "dtd_identifier", "0")
 		}
 		switch {
-		case !w.Catalog.IsMember(w.User, r.Owner) && !w.Catalog.IsAdmin(w.User):
+		case !schema.AccessOf(w.Catalog).ActsFor(r.Owner):
 		case r.Standard:
 			row = append(row, "routine_definition", "")
 		default:

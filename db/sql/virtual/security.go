@@ -125,7 +125,7 @@ func grantsOnColumns(w *writer, t *catalog.Table, in string) {
 	for _, c := range t.Columns {
 		for _, g := range t.ColumnGrants[c.ID] {
 			for _, p := range schema.PrivilegeNames(g.Privileges) {
-				w.add("grantee", g.Role, "table_catalog", w.Database, "table_schema", in, "table_name", t.Name, "column_name", c.Name, "privilege_type", p)
+				w.add("grantee", g.Grantee(), "table_catalog", w.Database, "table_schema", in, "table_name", t.Name, "column_name", c.Name, "privilege_type", p)
 			}
 		}
 	}

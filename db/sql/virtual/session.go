@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/sql/advisory"
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/types"
 )
 
@@ -82,7 +83,7 @@ func activityRows(w *writer) {
 	databases := w.databaseIDs()
 	for _, a := range w.Activities {
 		row := []any{"datid", databases[a.Database], "datname", a.Database, "pid", a.PID, "usesysid", roleOID(a.User), "usename", a.User, "application_name", a.Application}
-		if !w.Catalog.IsAdmin(w.User) && !w.Catalog.IsMember(w.User, a.User) {
+		if !schema.AccessOf(w.Catalog).ActsFor(a.User) {
 			w.add(append(row, "query", "<insufficient privilege>")...)
 			continue
 		}

@@ -65,7 +65,7 @@ SELECT visible(), total(), visible()
 SELECT k FROM vault WHERE 1 / x = 1
   => k: 2
 COPY vault FROM STDIN /* 3 0 1 */
-  != error 42501
+  => error 0A000
 UPSERT INTO vault VALUES (1, 1, 1)
   != error 42501
 INSERT INTO vault VALUES (3, 1, 3); DELETE FROM notes WHERE id = 4; SELECT total()

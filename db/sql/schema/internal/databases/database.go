@@ -18,8 +18,8 @@ import (
 
 // Create runs CREATE DATABASE.
 func Create(e *ddl.Statement, s *tree.CreateDatabase) error {
-	if r := e.Catalog.Role(e.Session.User); !e.Catalog.IsAdmin(e.Session.User) && (r == nil || !r.CreateDB) {
-		return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied to create database")
+	if err := e.Catalog.CheckCreateDB("create"); err != nil {
+		return err
 	}
 	if s.Name == "" {
 		return sqlstate.New(sqlstate.InvalidName, "empty database name")
@@ -40,6 +40,13 @@ func Create(e *ddl.Statement, s *tree.CreateDatabase) error {
 	}
 	d := &catalog.Database{Header: catalog.Header{ID: id, Version: 1, Name: s.Name, Owner: e.Session.User,
 		Grants: []catalog.Grant{{Role: "public", Privileges: catalog.Connect | catalog.Temporary}}}}
+	for _, o := range s.Options {
+		if strings.EqualFold(o.Name, "owner") && !strings.EqualFold(o.Value, "default") {
+			if err := e.SetOwner(&d.Header, o.Value); err != nil {
+				return err
+			}
+		}
+	}
 	if err := e.Writer.Save(&records.Object{Schema: records.PublicSchema(id)}); err != nil {
 		return err
 	}
@@ -49,7 +56,8 @@ func Create(e *ddl.Statement, s *tree.CreateDatabase) error {
 	return e.Writer.Save(&records.Object{Database: d})
 }
 
-// checkOptions returns an error if a database asks for anything but UTF-8 in byte order.
+// checkOptions returns an error if a database asks for anything but UTF-8 in byte order, or for a
+// restriction of its use that would not be enforced.
 func checkOptions(s *tree.CreateDatabase) error {
 	for _, o := range s.Options {
 		what := ""
@@ -58,6 +66,15 @@ func checkOptions(s *tree.CreateDatabase) error {
 		case "TEMPLATE":
 			what = "template"
 			allowed = append(allowed, "TEMPLATE0", "TEMPLATE1")
+		case "CONNECTION_LIMIT":
+			what = "connection limit of a database"
+			allowed = append(allowed, "-1")
+		case "ALLOW_CONNECTIONS":
+			what = "value of ALLOW_CONNECTIONS"
+			allowed = append(allowed, "TRUE", "ON", "1")
+		case "IS_TEMPLATE":
+			what = "value of IS_TEMPLATE"
+			allowed = []string{"DEFAULT", "FALSE", "OFF", "0"}
 		case "ENCODING":
 			what = "encoding"
 			allowed = append(allowed, "UTF8", "UTF-8", "UNICODE")
@@ -146,7 +163,7 @@ func CreateSchema(e *ddl.Statement, s *tree.CreateSchema) error {
 	if err != nil {
 		return err
 	}
-	if err := e.Catalog.CheckPrivilege(&db.Header, catalog.Create, "database"); err != nil {
+	if err := e.Catalog.CheckCreateSchema(db); err != nil {
 		return err
 	}
 	n := s.Name

@@ -85,23 +85,9 @@ func GrantDefaults(c *lookup.Catalog, h *catalog.Header, database, schema catalo
 	for _, in := range []catalog.ID{0, schema} {
 		d, _ := DefaultGrants(c.Descriptor(database).Database, h.Owner, in, kind)
 		for _, g := range d.Grants {
-			ApplyGrant(h, g.Role, g.Privileges, &tree.Grant{})
-			ApplyGrant(h, g.Role, g.Option, &tree.Grant{Option: true})
+			addGrant(h, g)
 		}
 	}
-}
-
-// SetOwner applies OWNER TO. The user must be an admin or a member of the new owner.
-func (e *Statement) SetOwner(h *catalog.Header, owner string) error {
-	owner = e.Catalog.ResolveRole(owner)
-	if e.Catalog.Role(owner) == nil {
-		return sqlstate.New(sqlstate.UndefinedObject, "role/user %q does not exist", owner)
-	}
-	if !e.Catalog.IsAdmin(e.Session.User) && !e.Catalog.IsMember(e.Session.User, owner) {
-		return sqlstate.New(sqlstate.InsufficientPrivilege, "must be member of role %q", owner)
-	}
-	h.Owner = owner
-	return nil
 }
 
 // ApplyGrant grants privileges to a role, or revokes them, as s says.
@@ -156,17 +142,19 @@ func (e *Statement) NewTable(n tree.TableName, ifNotExists bool, kind catalog.Ki
 // CockroachDB.
 func inheritedGrants(db *catalog.Database) []catalog.Grant {
 	const ofTables = catalog.Select | catalog.Insert | catalog.Update | catalog.Delete | catalog.Create | catalog.Drop | catalog.ZoneConfig | catalog.Granting
-	var out []catalog.Grant
+	var table catalog.Header
 	for _, g := range db.Grants {
 		if g.Privileges != catalog.All {
 			g.Privileges &= ofTables
 			g.Option &= ofTables
 		}
-		if g.Privileges != 0 {
-			out = append(out, g)
+		// On the table, the owner is the grantor.
+		g.Role = g.Grantee()
+		if g.Privileges != 0 && g.Role != "" {
+			addGrant(&table, g)
 		}
 	}
-	return out
+	return table.Grants
 }
 
 // TemporaryName qualifies a name with the session's temporary schema, which it creates if

@@ -99,10 +99,14 @@ func SplitAt(e *ddl.Statement, t *catalog.Table, x *catalog.Index, s *tree.Split
 	if err != nil {
 		return err
 	}
-	if _, _, _, err := e.Runner.Describe(s.Rows); err != nil { // with the user's privileges: Run has root's
-		return err
+	// Runner.Run would read with the privileges of root, and without policies.
+	session, ok := e.Runner.(interface {
+		Query(*tree.Select, func(*types.Batch) error) error
+	})
+	if !ok {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "SPLIT AT needs a session")
 	}
-	return e.Runner.Run(tree.String(s.Rows), func(b *types.Batch) error {
+	return session.Query(s.Rows, func(b *types.Batch) error {
 		if len(b.Cols) > c.KeyColumns() {
 			return sqlstate.New(sqlstate.SyntaxError, "too many columns in SPLIT AT data")
 		}

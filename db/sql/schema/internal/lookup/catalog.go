@@ -24,6 +24,8 @@ type Session struct {
 	RowSecurityOff bool
 	// Transition returns the transition table of the running trigger that has a name, or nil. It may be nil.
 	Transition func(name string) *catalog.Table
+	// SessionUser is the value of session_user, or "" if that is User.
+	SessionUser string
 }
 
 // IntIs32Bits reports whether INT has 32 bits everywhere: also in casts, arrays and routines. In the
@@ -52,6 +54,8 @@ type Catalog struct {
 	Snapshot *records.Snapshot
 	Session  *Session
 	Virtual  Virtual // may be nil
+	// Present is set in a historical transaction, if Snapshot has the access rules of a newer catalog.
+	Present *Present
 
 	labels *addedLabel // the newest
 }
@@ -102,16 +106,25 @@ func (c *Catalog) Schema(db *catalog.Database, n string) (*catalog.Schema, error
 	return nil, sqlstate.New(sqlstate.InvalidSchemaName, "unknown schema %q", n)
 }
 
-// SearchPath returns the schemas that a name without one is looked for in.
+// SearchPath returns the schemas in which a name without one is looked up. It leaves out those on
+// which the user lacks USAGE. Package privileges checks the schemas that a statement names.
 func (c *Catalog) SearchPath() []string {
 	var out []string
 	for _, s := range c.Session.SearchPath {
 		if s == "$user" {
 			s = c.Session.User
 		}
-		out = append(out, s)
+		if c.Session.User == records.Root || !isClosed(c, s) {
+			out = append(out, s)
+		}
 	}
 	return out
+}
+
+// isClosed reports whether the session's database has a schema that the user may not use.
+func isClosed(c *Catalog, schema string) bool {
+	o := c.Named(records.Name{Database: c.Snapshot.Names[records.Name{Name: c.Session.Database}], Name: schema})
+	return o != nil && o.Schema != nil && !c.Principal(c.Session.User).MayUseSchema(o.Schema)
 }
 
 // Find looks for a table, view, sequence or type by its name. CockroachDB's older form database.table is understood as well.
@@ -128,12 +141,15 @@ func (c *Catalog) Find(n tree.TableName) (*records.Object, error) {
 		}
 		return c.findIn(n.Catalog, n.Schema, n.Table)
 	}
-	// As in PostgreSQL, the temporary schema comes first, and then pg_catalog unless the path has it.
+	// As in PostgreSQL, the temporary schema comes first and then pg_catalog, unless the path has them.
+	// A SECURITY DEFINER function lists pg_temp last, so that its caller cannot replace its tables.
 	path := c.SearchPath()
 	if !slices.Contains(path, "pg_catalog") {
 		path = append([]string{"pg_catalog"}, path...)
 	}
-	if c.Session.Temporary != "" {
+	if i := slices.Index(path, "pg_temp"); i >= 0 {
+		path[i] = c.Session.Temporary
+	} else if c.Session.Temporary != "" {
 		path = append([]string{c.Session.Temporary}, path...)
 	}
 	for _, s := range path {

@@ -1,12 +1,14 @@
 package lookup
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
 )
 
 // privilegeNames are in the order in which they are listed.
@@ -65,7 +67,8 @@ func PrivilegesOf(names []string) (p catalog.Privileges, err error) {
 	return p, nil
 }
 
-// Memberships returns the roles that a role is in, itself and public among them.
+// Memberships returns the roles that a role is in, itself and public among them. It need not inherit
+// their privileges: see Principal.
 func (c *Catalog) Memberships(role string) map[string]bool {
 	in := map[string]bool{"public": true}
 	var add func(r string)
@@ -88,41 +91,30 @@ func (c *Catalog) Memberships(role string) map[string]bool {
 func (c *Catalog) IsMember(role, of string) bool { return c.Memberships(role)[of] }
 
 // IsAdmin reports whether a role may do everything.
-func (c *Catalog) IsAdmin(role string) bool { return c.Memberships(role)[records.Admin] }
+func (c *Catalog) IsAdmin(role string) bool {
+	return role == records.Root || c.Principal(role).IsAdmin()
+}
 
-// Has reports whether a role has all of the privileges on the thing that h describes.
+// Has reports whether a role has all of the privileges on the object that h describes.
 func (c *Catalog) Has(role string, h *catalog.Header, p catalog.Privileges) bool {
-	in := c.Memberships(role)
-	// Not even admins may change the system database.
-	if h.ID == records.SystemDB {
-		return p&^(catalog.Select|catalog.Granting|catalog.Connect) == 0 && (in[records.Admin] || p == catalog.Connect)
-	}
-	if in[records.Admin] || in[h.Owner] {
-		return true
-	}
-	// p keeps the privileges that no grant has covered yet.
-	for _, g := range h.Grants {
-		if in[g.Role] {
-			p &^= g.Privileges
-			for _, i := range implied {
-				if g.Privileges&i.with != 0 {
-					p &^= i.also
-				}
-			}
-		}
-	}
-	return p == 0
+	return role == records.Root && h.ID != records.SystemDB || c.Principal(role).Has(h, p)
+}
+
+// isRestricted reports whether only admins may read a virtual table. The default dialect shows
+// PostgreSQL's restricted catalogs to all, without their secrets.
+func isRestricted(c *Catalog, t *catalog.Table) bool {
+	return c.Virtual != nil && c.Virtual.Schema(t) == records.System || c.Session.Postgres && (t.Name == "pg_authid" || t.Name == "pg_user_mapping")
 }
 
 // Check implements catalog.Reader.
 func (c *Catalog) Check(t *catalog.Table, p catalog.Privileges) error {
 	if t.Kind == catalog.VirtualKind {
-		if p == catalog.Select && (c.Virtual == nil || c.Virtual.Schema(t) != records.System || c.IsAdmin(c.Session.User)) {
+		if p == catalog.Select && (!isRestricted(c, t) || c.IsAdmin(c.Session.User)) {
 			return nil
 		}
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have %s privilege on relation %s", c.Session.User, PrivilegeNames(p)[0], t.Name)
 	}
-	return c.CheckPrivilege(&t.Header, p, "relation")
+	return cmp.Or(c.CheckPrivilege(&t.Header, p, "relation"), checkDefinition(c, t))
 }
 
 // CheckPrivilege fails with 42501 if the session's user lacks one of the privileges.
@@ -140,44 +132,81 @@ func (c *Catalog) CheckPrivilege(h *catalog.Header, p catalog.Privileges, kind s
 
 // CheckOwner fails with 42501 unless the session's user owns the thing, or may do everything.
 func (c *Catalog) CheckOwner(h *catalog.Header, kind string) error {
-	in := c.Memberships(c.Session.User)
-	if in[records.Admin] || in[h.Owner] {
+	if c.Principal(c.Session.User).Owns(h) {
 		return nil
 	}
 	return sqlstate.New(sqlstate.InsufficientPrivilege, "must be owner of %s %s", kind, h.Name)
 }
 
-// CheckCreateIn fails unless the session's user may make tables and types in a schema. The right to do so in "public" comes with CREATE on its
-// database too.
+// CheckCreateIn fails unless the session's user may create objects in a schema. For the temporary
+// schema that takes TEMPORARY on the database, and for public a grant of CockroachDB's CREATE on it suffices.
 func (c *Catalog) CheckCreateIn(db *catalog.Database, s *catalog.Schema) error {
-	if c.Has(c.Session.User, &s.Header, catalog.Create) {
+	switch {
+	case s.Name == c.Session.Temporary:
+		return c.CheckPrivilege(&db.Header, catalog.Temporary, "database")
+	case c.Has(c.Session.User, &s.Header, catalog.Create):
 		return nil
-	}
-	if s.Name == "public" {
-		return c.CheckPrivilege(&db.Header, catalog.Create, "database")
+	case s.Name == "public":
+		if err := c.CheckPrivilege(&catalog.Header{Name: db.Name, Grants: db.Grants}, catalog.Create, "database"); err == nil || !c.Session.Postgres {
+			return err
+		}
 	}
 	return c.CheckPrivilege(&s.Header, catalog.Create, "schema")
 }
 
-// CheckAlter fails if the session's user may not change the table, or no user may.
+// CheckCreateSchema fails unless the session's user has PostgreSQL's CREATE on a database.
+func (c *Catalog) CheckCreateSchema(db *catalog.Database) error {
+	if c.Has(c.Session.User, &db.Header, catalog.CreateSchema) {
+		return nil
+	}
+	return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have CREATE privilege on database %s", c.Session.User, db.Name)
+}
+
+// CheckCreateDB fails unless the session's user may create databases. verb is for the error.
+func (c *Catalog) CheckCreateDB(verb string) error {
+	if r := c.Role(c.Session.User); c.IsAdmin(c.Session.User) || r != nil && r.CreateDB {
+		return nil
+	}
+	return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied to %s database", verb)
+}
+
+// CheckTypeUsage fails unless the session's user may define objects with the types.
+func (c *Catalog) CheckTypeUsage(list ...*types.Type) (err error) {
+	for _, t := range list {
+		if o := c.Descriptor(catalog.ID(t.UserID())); o != nil && o.Enum != nil {
+			err = cmp.Or(err, c.CheckPrivilege(o.Header(), catalog.Usage, "type"))
+		}
+	}
+	return err
+}
+
+// CheckAlter fails unless the session's user owns a table, or has CockroachDB's CREATE on it. That
+// privilege is not enough with row-level security, because a change can read or reveal all rows.
 func (c *Catalog) CheckAlter(t *catalog.Table) error {
 	if t.Kind == catalog.VirtualKind {
 		return c.catalogError(t.Name)
 	}
-	return c.CheckPrivilege(&t.Header, catalog.Create, "relation")
+	err := c.CheckPrivilege(&t.Header, catalog.Create, "relation")
+	if t.RowSecurity || err != nil && c.Session.Postgres {
+		return c.CheckOwner(&t.Header, "relation")
+	}
+	return err
 }
 
-// ResolveRole returns the session's user for CURRENT_USER and its synonyms, and any other name unchanged.
+// ResolveRole returns the role that CURRENT_USER or a similar keyword stands for, and any other name unchanged.
 func (c *Catalog) ResolveRole(name string) string {
-	if name == "current_user" || name == "current_role" || name == "session_user" {
+	switch name {
+	case "current_user", "current_role":
 		return c.Session.User
+	case "session_user":
+		return cmp.Or(c.Session.SessionUser, c.Session.User)
 	}
 	return name
 }
 
 // MayUseColumn implements catalog.SecurityReader.
 func (c *Catalog) MayUseColumn(t *catalog.Table, id catalog.ColumnID, p catalog.Privileges) bool {
-	return c.Has(c.Session.User, &catalog.Header{Owner: t.Owner, Grants: slices.Concat(t.Grants, t.ColumnGrants[id])}, p)
+	return c.Has(c.Session.User, ColumnHeader(t, id), p) && checkDefinition(c, t) == nil
 }
 
 // DefaultGrants returns the default privileges of a database, without those of dropped schemas.
@@ -193,35 +222,23 @@ func (c *Catalog) ForRole(role string) catalog.SecurityReader { return c.As(role
 
 // PoliciesOf implements catalog.SecurityReader.
 func (c *Catalog) PoliciesOf(t *catalog.Table) (list []catalog.Policy, enforced bool, err error) {
-	in := c.Memberships(c.Session.User)
+	user := c.Principal(c.Session.User)
 	role := c.Snapshot.Roles[c.Session.User]
-	if !t.RowSecurity || in[records.Admin] || in[t.Owner] && !t.ForceRowSecurity || role != nil && role.BypassesRowSecurity() {
+	if !t.RowSecurity || user.IsAdmin() || user.Owns(&t.Header) && !t.ForceRowSecurity || role != nil && role.BypassesRowSecurity() {
 		return nil, false, nil
 	}
 	if c.Session.RowSecurityOff {
 		return nil, true, sqlstate.New(sqlstate.InsufficientPrivilege, "query would be affected by row-level security policy for table %q", t.Name)
 	}
 	for _, p := range t.Policies {
-		if slices.ContainsFunc(p.Roles, func(r string) bool { return in[r] }) {
+		if slices.ContainsFunc(p.Roles, user.Includes) {
 			list = append(list, p)
 		}
 	}
 	return list, true, nil
 }
 
-// MayGrant reports whether a role owns the thing, has GRANT on it, or has the privileges with the option to pass them on.
+// MayGrant reports whether a role owns an object, has GRANT on it, or has the privileges with grant option.
 func (c *Catalog) MayGrant(role string, h *catalog.Header, p catalog.Privileges) bool {
-	in := c.Memberships(role)
-	if in[records.Admin] || in[h.Owner] {
-		return true
-	}
-	for _, g := range h.Grants {
-		if in[g.Role] && g.Privileges&catalog.Granting != 0 {
-			return true
-		}
-		if in[g.Role] {
-			p &^= g.Option
-		}
-	}
-	return p == 0
+	return p&^c.Principal(role).GrantOptions(h) == 0
 }

@@ -27,15 +27,6 @@ func grantees(c *lookup.Catalog, names []string) (roles []string, err error) {
 	return roles, nil
 }
 
-// changedGrants returns grants after a GRANT or REVOKE of p.
-func changedGrants(grants []catalog.Grant, p catalog.Privileges, s *tree.Grant) []catalog.Grant {
-	h := catalog.Header{Grants: grants}
-	for _, role := range s.To {
-		ddl.ApplyGrant(&h, role, p, s)
-	}
-	return h.Grants
-}
-
 // privilegesWithin is PrivilegesOf for a kind of object that has only the valid privileges.
 func privilegesWithin(names []string, valid catalog.Privileges, kind string) (catalog.Privileges, error) {
 	if kind == "FUNCTIONS" && slices.Equal(names, []string{"EXECUTE"}) {
@@ -43,7 +34,7 @@ func privilegesWithin(names []string, valid catalog.Privileges, kind string) (ca
 	}
 	p, err := lookup.PrivilegesOf(names)
 	if err != nil || p != catalog.All && (p&^valid != 0 || kind == "FUNCTIONS") {
-		return 0, sqlstate.New("0LP01", "invalid privilege type %s for %s", strings.Join(names, ", "), strings.ToLower(kind))
+		return 0, sqlstate.New(invalidGrantOperation, "invalid privilege type %s for %s", strings.Join(names, ", "), strings.ToLower(kind))
 	}
 	return p & valid, nil
 }
@@ -53,24 +44,19 @@ func privilegesWithin(names []string, valid catalog.Privileges, kind string) (ca
 func grantOnColumns(e *ddl.Statement, t *catalog.Table, ofTable catalog.Privileges, s *tree.Grant) error {
 	if t == nil || t.Sequence != nil {
 		if s.Columns != nil {
-			return sqlstate.New("0LP01", "column privileges are only valid for relations")
+			return sqlstate.New(invalidGrantOperation, "column privileges are only valid for relations")
 		}
 		return nil
 	}
-	apply := func(id catalog.ColumnID, p catalog.Privileges) {
-		if t.ColumnGrants == nil {
-			t.ColumnGrants = map[catalog.ColumnID][]catalog.Grant{}
+	for _, c := range t.Columns {
+		if s.Revoke && t.ColumnGrants[c.ID] != nil {
+			if err := grantOnColumn(e.Catalog, t, c.ID, ofTable&columnPrivileges, s); err != nil {
+				return err
+			}
 		}
-		t.ColumnGrants[id] = changedGrants(t.ColumnGrants[id], p, s)
-		if len(t.ColumnGrants[id]) == 0 {
-			delete(t.ColumnGrants, id)
-		}
-	}
-	for i := 0; s.Revoke && i < len(t.Columns); i++ {
-		apply(t.Columns[i].ID, ofTable)
 	}
 	for _, list := range s.Columns {
-		p, err := privilegesWithin([]string{list.Privilege}, catalog.Select|catalog.Insert|catalog.Update|catalog.References, "COLUMNS")
+		p, err := privilegesWithin([]string{list.Privilege}, columnPrivileges, "COLUMNS")
 		if err != nil {
 			return err
 		}
@@ -79,11 +65,31 @@ func grantOnColumns(e *ddl.Statement, t *catalog.Table, ofTable catalog.Privileg
 			if c == nil {
 				return sqlstate.New(sqlstate.UndefinedColumn, "column %q of relation %q does not exist", name, t.Name)
 			}
-			if !e.Catalog.MayGrant(e.Session.User, &catalog.Header{Owner: t.Owner, Grants: slices.Concat(t.Grants, t.ColumnGrants[c.ID])}, p) {
-				return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have GRANT privilege on %s", e.Session.User, t.Name)
+			if err := grantOnColumn(e.Catalog, t, c.ID, p, s); err != nil {
+				return err
 			}
-			apply(c.ID, p)
 		}
+	}
+	return nil
+}
+
+const columnPrivileges = catalog.Select | catalog.Insert | catalog.Update | catalog.References
+
+func grantOnColumn(c *lookup.Catalog, t *catalog.Table, id catalog.ColumnID, p catalog.Privileges, s *tree.Grant) error {
+	change, err := newACLChange(c, lookup.ColumnHeader(t, id), p, s)
+	if err != nil {
+		return err
+	}
+	h := catalog.Header{Owner: t.Owner, Grants: t.ColumnGrants[id]}
+	if err := change.apply(&h, p); err != nil {
+		return err
+	}
+	if t.ColumnGrants == nil {
+		t.ColumnGrants = map[catalog.ColumnID][]catalog.Grant{}
+	}
+	t.ColumnGrants[id] = h.Grants
+	if len(h.Grants) == 0 {
+		delete(t.ColumnGrants, id)
 	}
 	return nil
 }
@@ -99,7 +105,7 @@ var defaultablePrivileges = map[string]catalog.Privileges{
 func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) error {
 	grant := *s.Grant
 	if grant.Columns != nil || grant.On == "SCHEMAS" && s.Schemas != nil {
-		return sqlstate.New("0LP01", "default privileges cannot be set for columns, or for schemas IN SCHEMA")
+		return sqlstate.New(invalidGrantOperation, "default privileges cannot be set for columns, or for schemas IN SCHEMA")
 	}
 	p, privilegeErr := privilegesWithin(grant.Privileges, defaultablePrivileges[grant.On], grant.On)
 	creators, creatorErr := grantees(e.Catalog, s.Roles)
@@ -126,7 +132,7 @@ func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) er
 		return err
 	}
 	for _, role := range creators {
-		if e.Catalog.CheckOwner(&catalog.Header{Owner: role}, "role") != nil {
+		if !e.Catalog.IsAdmin(e.Session.User) && !e.Catalog.IsMember(e.Session.User, role) {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "must be member of role %q", role)
 		}
 		for _, in := range schemas {
@@ -136,7 +142,14 @@ func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) er
 			}
 			// With the entry removed, this returns the built-in grants. Only a difference from them is stored.
 			builtin, _ := ddl.DefaultGrants(o.Database, role, in, grant.On)
-			d.Grants = changedGrants(d.Grants, p, &grant)
+			change, h := aclChange{Grant: &grant, c: e.Catalog}, catalog.Header{Owner: role, Grants: d.Grants}
+			if in == 0 { // the defaults of a schema can only add privileges
+				change.ofOwner = defaultablePrivileges[grant.On]
+			}
+			if err := change.apply(&h, p); err != nil {
+				return err
+			}
+			d.Grants = h.Grants
 			if !slices.Equal(d.Grants, builtin.Grants) {
 				o.Database.DefaultGrants = append(o.Database.DefaultGrants, d)
 			}
@@ -148,7 +161,7 @@ func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) er
 // namesRole reports whether a descriptor prevents a role from being dropped.
 func namesRole(c *lookup.Catalog, o *records.Object, role string) bool {
 	grantsTo := func(list []catalog.Grant) bool {
-		return slices.ContainsFunc(list, func(g catalog.Grant) bool { return g.Role == role })
+		return slices.ContainsFunc(list, func(g catalog.Grant) bool { return g.Grantee() == role || g.Grantor() == role })
 	}
 	switch h := o.Header(); {
 	case h.Owner == role || grantsTo(h.Grants):
@@ -168,7 +181,7 @@ func grantsOnRoutines(s *tree.Grant) bool {
 func grantOnRoutines(e *ddl.Statement, s *tree.Grant) error {
 	for _, p := range s.Privileges {
 		if p != "EXECUTE" && p != "ALL" {
-			return sqlstate.New("0LP01", "invalid privilege type %s for function", p)
+			return sqlstate.New(invalidGrantOperation, "invalid privilege type %s for function", p)
 		}
 	}
 	all, err := grantedRoutines(e.Catalog, s)
@@ -176,17 +189,7 @@ func grantOnRoutines(e *ddl.Statement, s *tree.Grant) error {
 		return err
 	}
 	for _, r := range all {
-		if !e.Catalog.MayGrant(e.Session.User, &r.Header, catalog.Execute) {
-			return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied for %s %s", r.Kind(), r.Name)
-		}
-		o, err := e.Writer.Modify(r.ID)
-		if err != nil {
-			return err
-		}
-		for _, role := range s.To {
-			ddl.ApplyGrant(o.Header(), role, catalog.Execute, s)
-		}
-		if err := e.Writer.Save(o); err != nil {
+		if err := grantOn(e, r.ID, catalog.Execute, s); err != nil {
 			return err
 		}
 	}

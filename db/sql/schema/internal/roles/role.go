@@ -3,6 +3,7 @@ package roles
 import (
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/catalog"
@@ -52,10 +53,41 @@ func checkRoleChange(e *ddl.Statement, s *tree.CreateRole, old *catalog.Role) er
 	if err := checkManage(e, verb); err != nil {
 		return err
 	}
-	grantsBypass := slices.ContainsFunc(s.Options, func(o tree.Option) bool { return o.Name == "superuser" || o.Name == "bypassrls" })
-	if grantsBypass || old != nil && (e.Catalog.IsAdmin(old.Name) || old.BypassesRowSecurity()) {
-		return sqlstate.New(sqlstate.InsufficientPrivilege, "only users with the admin role are allowed to %s an admin or a role with SUPERUSER or BYPASSRLS", verb)
+	reserved := slices.ContainsFunc(s.Options, func(o tree.Option) bool {
+		name, negative := strings.CutPrefix(o.Name, "no")
+		return (s.Alter || !negative) && (name == "superuser" || name == "bypassrls" || name == "replication")
+	})
+	if reserved || old != nil && (reachesAdmin(e.Catalog, old.Name) || old.BypassesRowSecurity() || old.HasOption("REPLICATION")) {
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "only users with the admin role are allowed to %s an admin or a role with SUPERUSER, REPLICATION or BYPASSRLS", verb)
 	}
+	return nil
+}
+
+// reachesAdmin reports whether a role is an admin, or can become one with SET ROLE.
+func reachesAdmin(c *lookup.Catalog, role string) bool {
+	in := c.Memberships(role)
+	return slices.ContainsFunc(c.Roles(), func(r *catalog.Role) bool { return in[r.Name] && c.IsAdmin(r.Name) })
+}
+
+// setOption stores an option that has no field in the role. It refuses those that would have no effect.
+func setOption(c *lookup.Catalog, r *catalog.Role, o tree.Option) error {
+	option := strings.ToUpper(o.Name)
+	stored := option
+	switch option {
+	case "CONNECTION LIMIT":
+		n, err := strconv.ParseInt(o.Value, 10, 32)
+		if err != nil || n < -1 {
+			return sqlstate.New(sqlstate.InvalidParameterValue, "invalid connection limit: %s", o.Value)
+		}
+		stored = catalog.ConnectionLimitOption + strconv.FormatInt(n, 10)
+	case "NOSUPERUSER":
+		if r.Name == records.Root || c.Principal(r.Name).Includes(records.Admin) {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "NOSUPERUSER is not supported for a member of admin").WithHint("Revoke the membership.")
+		}
+	case "CREATELOGIN", "NOCREATELOGIN", "CONTROLJOB", "CONTROLCHANGEFEED", "VIEWACTIVITY", "CANCELQUERY", "MODIFYCLUSTERSETTING":
+		return sqlstate.New(sqlstate.FeatureNotSupported, "role option %s is not supported", option).WithHint("Use CREATEROLE, or grant the role admin.")
+	}
+	r.Options = append(slices.DeleteFunc(slices.Clone(r.Options), func(x string) bool { return strings.HasPrefix(x, option) }), stored)
 	return nil
 }
 
@@ -100,7 +132,9 @@ func CreateOrAlter(e *ddl.Statement, s *tree.CreateRole) error {
 				return err
 			}
 		default:
-			r.Options = append(slices.DeleteFunc(slices.Clone(r.Options), func(x string) bool { return x == n }), n)
+			if err := setOption(e.Catalog, &r, o); err != nil {
+				return err
+			}
 		}
 	}
 	if err := e.Writer.SaveRole(&r); err != nil {
@@ -126,6 +160,9 @@ func Drop(e *ddl.Statement, s *tree.Drop) error {
 		}
 		if n.Table == records.Root || n.Table == records.Admin {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop role/user %s: grants still exist on every object", n.Table)
+		}
+		if n.Table == e.Session.User || n.Table == e.Session.SessionUser {
+			return sqlstate.New(sqlstate.ObjectInUse, "current user cannot be dropped")
 		}
 		if e.Catalog.IsAdmin(n.Table) && !e.Catalog.IsAdmin(e.Session.User) {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "only users with the admin role are allowed to drop an admin")
@@ -176,24 +213,12 @@ func Grant(e *ddl.Statement, s *tree.Grant) error {
 		return err
 	}
 	for _, id := range on {
-		o, err := e.Writer.Modify(id)
-		if err != nil {
-			return err
-		}
-		h := o.Header()
-		if !e.Catalog.MayGrant(e.Session.User, h, p) {
-			return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have GRANT privilege on %s", e.Session.User, h.Name)
-		}
 		for _, r := range s.To {
 			if s.Revoke && (r == records.Root || r == records.Admin) && !e.Session.Postgres {
-				return sqlstate.New("0LP01", "user %s must have exactly ALL privileges on %s", r, h.Name)
+				return sqlstate.New(invalidGrantOperation, "user %s must have exactly ALL privileges on %s", r, e.Catalog.Descriptor(id).Header().Name)
 			}
-			ddl.ApplyGrant(h, r, p, s)
 		}
-		if err := grantOnColumns(e, o.Table, p, s); err != nil {
-			return err
-		}
-		if err := e.Writer.Save(o); err != nil {
+		if err := grantOn(e, id, p, s); err != nil {
 			return err
 		}
 	}
@@ -262,9 +287,8 @@ func grantRoles(e *ddl.Statement, s *tree.Grant) error {
 		if e.Catalog.Role(role) == nil {
 			return sqlstate.New(sqlstate.UndefinedObject, "role/user %s does not exist", role)
 		}
-		user := e.Catalog.Role(e.Session.User) // nil if it was dropped after the login
-		may := e.Catalog.IsAdmin(e.Session.User) || user != nil && slices.ContainsFunc(user.MemberOf, func(m catalog.Membership) bool { return m.Role == role && m.Admin })
-		if !may {
+		user := e.Catalog.Principal(e.Session.User)
+		if !user.Administers(role) || e.Catalog.IsAdmin(role) && !user.IsAdmin() {
 			return sqlstate.New(sqlstate.InsufficientPrivilege, "%s is not a superuser or role admin for role %s", e.Session.User, role)
 		}
 		for _, to := range s.To {
@@ -272,7 +296,7 @@ func grantRoles(e *ddl.Statement, s *tree.Grant) error {
 				return sqlstate.New(sqlstate.UndefinedObject, "role/user public does not exist")
 			}
 			if !s.Revoke && e.Catalog.IsMember(role, to) {
-				return sqlstate.New("0LP01", "making %s a member of %s would create a cycle", to, role)
+				return sqlstate.New(invalidGrantOperation, "making %s a member of %s would create a cycle", to, role)
 			}
 			r := *e.Catalog.Role(to)
 			i := slices.IndexFunc(r.MemberOf, func(m catalog.Membership) bool { return m.Role == role })

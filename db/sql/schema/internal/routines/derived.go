@@ -152,7 +152,18 @@ func CreateOperator(e *ddl.Statement, s *tree.CreateOperator) error {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "redefining the built-in operator %s is not supported", d.r.Signature())
 		}
 	}
+	// An operator is visible in the whole database. If it takes the place of a built-in one, the
+	// statements of other roles call its function with their privileges.
+	if (ofUserType || d.r.IsPolymorphic()) && !slices.ContainsFunc(d.r.Params, func(p catalog.Param) bool { return ownsType(e, p.Type) }) {
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "must be owner of an operand type of operator %s", d.r.Signature())
+	}
 	return addRoutine(e, d.r, false)
+}
+
+// ownsType reports whether the user owns a type. Admins own the built-in ones.
+func ownsType(e *ddl.Statement, t *types.Type) bool {
+	o := e.Catalog.Descriptor(catalog.ID(t.UserID()))
+	return e.Catalog.IsAdmin(e.Session.User) || o != nil && t.DomainID == 0 && e.Catalog.CheckOwner(o.Header(), "type") == nil
 }
 
 // CreateCast runs CREATE CAST.
@@ -163,13 +174,9 @@ func CreateCast(e *ddl.Statement, s *tree.CreateCast) error {
 		return err
 	}
 	from, to := d.r.Params[0].Type, d.r.Params[1].Type
-	owns := func(t *types.Type) bool {
-		o := e.Catalog.Descriptor(catalog.ID(t.UserID()))
-		return e.Catalog.IsAdmin(e.Session.User) || o != nil && e.Catalog.CheckOwner(o.Header(), "type") == nil
-	}
 	builtin := from.UserID()+to.UserID() == 0 && (from.Family == types.StringFamily) == (to.Family == types.StringFamily) && builtins.CastAllowed(from, to, types.Explicit)
 	switch {
-	case !owns(from) && !owns(to):
+	case !ownsType(e, from) && !ownsType(e, to):
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "must be owner of type %s or type %s", from, to)
 	case usertypes.IsPseudoType(from) || usertypes.IsPseudoType(to) || from.DomainID+to.DomainID != 0:
 		return tabledesc.WrongObject("a cast cannot have a pseudo-type or a domain")

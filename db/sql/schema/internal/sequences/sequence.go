@@ -195,6 +195,10 @@ func setOwnedBy(e *ddl.Statement, seq *catalog.Table, by []string) error {
 		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
 	case e.Session.Postgres && old.Kind != catalog.TableKind && old.Kind != catalog.ViewKind:
 		return sqlstate.New(sqlstate.WrongObjectType, "sequence cannot be owned by relation %q", old.Name)
+	case old.Owner != seq.Owner && (e.Session.Postgres || e.Catalog.CheckAlter(old) != nil || e.Catalog.CheckOwner(&seq.Header, "sequence") != nil):
+		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "sequence must have same owner as table it is linked to")
+	case old.Schema != seq.Schema && e.Session.Postgres:
+		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "sequence must be in same schema as table it is linked to")
 	}
 	t, err := e.ModifyTable(old)
 	if err != nil {

@@ -124,7 +124,7 @@ func applyCommand(e *ddl.Statement, t *catalog.Table, c tree.AlterCommand) error
 	case *tree.SetSchema:
 		return setSchema(e, t, c.Schema)
 	case *tree.SetOwner:
-		return e.SetOwner(&t.Header, c.Owner)
+		return setOwner(e, t, c.Owner)
 	case *tree.TuneTable:
 		return tuneTable(e, t, c)
 	case *tree.SetLogged:

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -127,10 +128,13 @@ func interleave(e *ddl.Statement, t *catalog.Table, s *tree.Interleave) error {
 	return nil
 }
 
-// like copies the columns of another table, and more of it if that is asked for.
+// like copies the columns of a table that the user may read, and the parts that INCLUDING lists.
 func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 	from, err := e.Catalog.Table(l.Table)
 	if err != nil {
+		return err
+	}
+	if err := cmp.Or(e.Catalog.Check(from, catalog.Select), e.Catalog.CheckTypeUsage(from.RowType().Fields...)); err != nil {
 		return err
 	}
 	includes := func(what string) bool { return likeIncludes(l, what) }
@@ -275,7 +279,7 @@ func createAs(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) error {
 		if typ.Family == types.UnknownFamily {
 			typ = types.StringType
 		}
-		if err := usertypes.CheckColumnType(e.Catalog, n, typ); err != nil {
+		if err := cmp.Or(usertypes.CheckColumnType(e.Catalog, n, typ), e.Catalog.CheckTypeUsage(typ)); err != nil {
 			return err
 		}
 		t.Columns = append(t.Columns, catalog.Column{ID: t.NextColumn, Name: n, Type: typ, State: catalog.Public})

@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/keys"
@@ -147,8 +148,11 @@ func dropForeignKeysOf(e *ddl.Statement, t *catalog.Table, cascade bool, goes fu
 func TruncatedTables(c *lookup.Catalog, s *tree.Truncate) ([]*catalog.Table, error) {
 	var all []*catalog.Table
 	add := func(t *catalog.Table, only bool) error {
-		if err := c.Check(t, catalog.Drop); err != nil && c.Check(t, catalog.Truncate) != nil {
-			return err
+		if err := c.Check(t, catalog.Truncate); err != nil {
+			if c.Session.Postgres {
+				return err
+			}
+			return cmp.Or(c.Check(t, catalog.Drop), err) // CockroachDB names DROP, which implies TRUNCATE
 		}
 		if t.Kind != catalog.TableKind {
 			return sqlstate.New(sqlstate.WrongObjectType, "%q is not a table", t.Name)
@@ -214,6 +218,9 @@ func Truncate(e *ddl.Statement, s *tree.Truncate) error {
 		for _, c := range t.Columns {
 			for _, id := range c.Owns {
 				if seq := e.Catalog.Descriptor(id); s.Restart && seq != nil {
+					if err := e.Catalog.CheckAlter(seq.Table); err != nil {
+						return err
+					}
 					e.Writer.SetCounter(id, seq.Table.Sequence.Start-seq.Table.Sequence.Increment)
 				}
 			}

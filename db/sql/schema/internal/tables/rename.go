@@ -109,3 +109,36 @@ func move(e *ddl.Statement, t *catalog.Table, database, schema, to string) error
 	}
 	return nil
 }
+
+// setOwner changes the owner of a relation and of the sequences of its columns.
+func setOwner(e *ddl.Statement, t *catalog.Table, owner string) error {
+	old := t.Owner
+	if err := e.SetOwner(&t.Header, owner); err != nil || t.Owner == old {
+		return err
+	}
+	if t.Sequence != nil && e.Session.Postgres {
+		if table, err := e.Catalog.TableByID(t.Sequence.OwnerTable); err == nil && table.Owner != t.Owner {
+			return sqlstate.New(sqlstate.FeatureNotSupported, "cannot change owner of sequence %q", t.Name).
+				WithDetail("Sequence %q is linked to table %q.", t.Name, table.Name)
+		}
+	}
+	for _, c := range t.Columns {
+		if grants := t.ColumnGrants[c.ID]; grants != nil {
+			h := catalog.Header{Owner: old, Grants: grants}
+			ddl.Transfer(&h, t.Owner)
+			t.ColumnGrants[c.ID] = h.Grants
+		}
+		for _, id := range c.Owns {
+			if _, err := e.Catalog.TableByID(id); err != nil {
+				continue // it has been dropped
+			}
+			if err := e.EditTable(id, func(seq *catalog.Table) error {
+				ddl.Transfer(&seq.Header, t.Owner)
+				return nil
+			}); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

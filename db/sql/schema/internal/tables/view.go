@@ -1,6 +1,7 @@
 package tables
 
 import (
+	"cmp"
 	"fmt"
 
 	"simulacrum/db/sql/catalog"
@@ -59,7 +60,7 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 		return sqlstate.New(sqlstate.SyntaxError, "CREATE VIEW specifies %d column names, but data source has %d columns", len(s.Columns), len(names))
 	}
 	copy(names, s.Columns)
-	if err := setViewColumns(t, names, cols); err != nil {
+	if err := cmp.Or(e.Catalog.CheckTypeUsage(cols...), setViewColumns(t, names, cols)); err != nil {
 		return err
 	}
 	if t.View, err = views.NewQuery(e, s.Query, uses); err != nil {
@@ -138,6 +139,7 @@ func fillView(e *ddl.Statement, t *catalog.Table, noData bool) error {
 	}
 	view := *t
 	view.Kind = catalog.TableKind // so that it can be written
+	view.Grants = nil             // also by an owner who has given up INSERT
 	if err := e.Preview(&view); err != nil {
 		return err
 	}

@@ -110,7 +110,8 @@ func recheckUnique(e *ddl.Statement, t *catalog.Table, x *catalog.Index, v *exec
 		query := fmt.Sprintf("SELECT %s FROM [%d AS c] WHERE %s GROUP BY %s HAVING count(*) > 1 LIMIT 1", list, t.ID, filter, list)
 		err := NoRows(e.Runner, query, func(values string) error {
 			err := sqlstate.New(sqlstate.UniqueViolation, "duplicate key value violates unique constraint %q", x.Name).
-				WithDetail("Key (%s)=(%s) already exists.", list, values)
+				WithDetail("Key (%s)=(%s) already exists.", list, values).
+				Showing(t.KeyDetail(ids, ""))
 			err.Table = t.Name
 			err.Constraint = x.Name
 			return err

@@ -44,7 +44,8 @@ func LockParents(c *lookup.Catalog, run CheckRunners, t *catalog.Table, f *catal
 				err := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", t.Name, f.Name)
 				err.Table = t.Name
 				err.Constraint = f.Name
-				return err.WithDetail("Key (%s)=(%s) is not present in table %q.", names, key, parent.Name)
+				return err.WithDetail("Key (%s)=(%s) is not present in table %q.", names, key, parent.Name).
+					Showing(t.KeyDetail(f.Columns, fmt.Sprintf("Key is not present in table %q.", parent.Name)))
 			})
 		}
 		if err != nil {

@@ -32,7 +32,8 @@ func foreignKeyWhere(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, 
 	}
 	fail := func(values string) error {
 		err := sqlstate.New(sqlstate.ForeignKeyViolation, "insert or update on table %q violates foreign key constraint %q", t.Name, f.Name).
-			WithDetail("Key (%s)=(%s) is not present in table %q.", strings.Join(names, ", "), values, parent.Name)
+			WithDetail("Key (%s)=(%s) is not present in table %q.", strings.Join(names, ", "), values, parent.Name).
+			Showing(t.KeyDetail(f.Columns, fmt.Sprintf("Key is not present in table %q.", parent.Name)))
 		err.Table = t.Name
 		err.Constraint = f.Name
 		return err

@@ -28,9 +28,6 @@ func SetOptions(e *ddl.Statement, t *catalog.Table, options []tree.Option, reset
 		case "security_barrier":
 			t.View.Barrier = !reset && on == types.Bool(true)
 			valid = err == nil
-			if t.View.Barrier {
-				e.Runner.Notice("security_barrier is ignored: the conditions of a query may be evaluated before those of the view")
-			}
 		default:
 			return sqlstate.New(sqlstate.InvalidParameterValue, "unrecognized parameter %q", o.Name)
 		}

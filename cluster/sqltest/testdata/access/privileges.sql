@@ -1,0 +1,53 @@
+CREATE ROLE amy; CREATE ROLE grp; CREATE ROLE shy NOINHERIT IN ROLE grp; CREATE ROLE hr CREATEROLE; CREATE ROLE boss SUPERUSER
+CREATE SCHEMA closed; CREATE TABLE closed.t AS SELECT 1 AS a; CREATE VIEW through AS TABLE closed.t; GRANT SELECT ON closed.t, through TO amy
+CREATE TABLE of_group (a int); GRANT SELECT ON of_group TO grp; CREATE TABLE shared (a int); GRANT ALL ON shared TO amy
+CREATE TABLE private (a int); CREATE TABLE readable (a int); GRANT SELECT ON readable TO amy WITH GRANT OPTION; GRANT CREATE ON SCHEMA public TO amy
+SET ROLE shy; TABLE of_group
+  => error 42501
+SET ROLE boss; TABLE private
+  => a:
+SET ROLE hr; ALTER ROLE boss SET search_path = closed
+  => error 42501
+SET ROLE hr; DROP ROLE boss
+  => error 42501
+SET ROLE amy
+TABLE closed.t
+  => error 42501
+TABLE through
+  => a: 1
+CREATE TABLE alike (LIKE private)
+  => error 42501
+ALTER TABLE shared ADD b int
+  => error 42501
+DROP TABLE shared
+  => error 42501
+SET dialect = cockroachdb; DROP TABLE shared
+  != error 42501
+CREATE SEQUENCE s OWNED BY readable.a
+  => error 55000
+-- An owner can give up privileges.
+CREATE TABLE journal (a int); REVOKE DELETE ON journal FROM amy
+DELETE FROM journal
+  => error 42501
+-- What a role has passed on, and its views, depend on its own privileges.
+GRANT SELECT ON readable TO hr; CREATE VIEW copied AS TABLE readable; RESET ROLE
+SELECT relacl FROM pg_class WHERE relname IN ('journal', 'readable') ORDER BY relname
+  => relacl: {amy=arwDxt/amy}; {root=arwdDxt/root,amy=r*/root,hr=r/amy}
+REVOKE SELECT ON readable FROM amy
+  => error 2BP01
+REVOKE SELECT ON readable FROM amy CASCADE; SELECT has_table_privilege('hr', 'readable', 'SELECT')
+  => has_table_privilege: f
+SET ROLE amy; TABLE copied
+  => error 42501
+-- CockroachDB's CREATE on a table does not lead to its rows.
+SET dialect = cockroachdb; GRANT CREATE ON private TO amy; SET ROLE amy; ALTER TABLE private OWNER TO amy
+  != error 42501
+SET dialect = cockroachdb; GRANT CREATE ON private TO amy; SET ROLE amy; ALTER TABLE private ADD CHECK (a > 0)
+  != error 42501
+-- Options that would have no effect are refused.
+ALTER ROLE amy VIEWACTIVITY
+  != error 0A000
+CREATE DATABASE d CONNECTION LIMIT 1
+  != error 0A000
+CREATE DATABASE d ALLOW_CONNECTIONS false
+  != error 0A000

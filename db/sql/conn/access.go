@@ -1,0 +1,116 @@
+package conn
+
+import (
+	"errors"
+	"slices"
+	"strings"
+
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/flow"
+	"simulacrum/db/sql/schema"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+	"simulacrum/sim/env"
+)
+
+// guard is a connection that enforces the access rules which span statements or layers.
+type guard struct {
+	*Conn
+	t env.Task
+}
+
+// checkUtility authorizes a statement that has no plan. A schema change and LOCK TABLE are
+// authorized with the catalog that they use, and the queries in other statements when they are planned.
+func (g guard) checkUtility(s tree.Statement) error {
+	if err := schema.CheckDeclared(s); err != nil || g.vars.Schema.User == schema.Root {
+		return err
+	}
+	switch s := s.(type) {
+	case *tree.Vacuum, *tree.Tuning, *tree.Reindex, *tree.CreateStats:
+	case *tree.AlterTable:
+		if !isAdminCommand(s) {
+			return nil
+		}
+	default:
+		return nil
+	}
+	cat, err := g.newestCatalog(g.t)
+	if err != nil {
+		return err
+	}
+	return schema.AccessOf(cat).Check(s)
+}
+
+// refreshRules keeps a statement from reading under privileges that were revoked before it began.
+func (g guard) refreshRules(cat *schema.Catalog) error {
+	x := g.txn
+	if g.vars.Modes().Historical {
+		if x.rulesOf == g.activity.statements+1 {
+			return nil
+		}
+		if err := schema.AccessOf(cat).UsePresentRules(g.t, g.s.cfg.DB); err != nil {
+			return err
+		}
+		x.rulesOf = g.activity.statements + 1
+		return nil
+	}
+	// The commit validates a lease, but the client sees rows before that. Once the lease has ended, the
+	// transaction reads the schema version. Its timestamp then cannot move past a REVOKE.
+	l := &x.lease
+	if l.held == nil || l.pinned || cat.Floats() || l.held.Covers(x.tx.ReadTimestamp().Forward(g.s.cfg.Clock.Present())) {
+		return nil
+	}
+	current, err := g.s.catalogs.Still(g.t, x.tx, l.held)
+	if err != nil {
+		return err
+	}
+	if !current {
+		return schema.ErrStale
+	}
+	l.pinned = true
+	return nil
+}
+
+// redact removes from an error the values of rows that the current user may not read.
+func (g guard) redact(err error) error {
+	e, ok := errors.AsType[*sqlstate.Error](err)
+	switch {
+	case !ok || e.Row == nil:
+	case g.txn != nil && g.txn.cat != nil:
+		schema.AccessOf(g.txn.cat).Redact(e)
+	case !g.s.catalogs.KnowsAdmin(g.vars.Schema.User):
+		e.Detail = e.Row.Redacted
+	}
+	return err
+}
+
+// hideKeys removes the text of a key-value error from the message for a user who is no admin. It can
+// have the keys of other transactions and the boundaries of ranges, which consist of column values.
+func (g guard) hideKeys(out *sqlstate.Error) {
+	if out.Cause == nil || g.s.catalogs.KnowsAdmin(g.vars.Schema.User) {
+		return
+	}
+	if e, ok := errors.AsType[*flow.Interrupted](out.Cause); ok {
+		out.Message = strings.Replace(out.Message, ": "+e.Why, "", 1)
+	}
+	if e, ok := errors.AsType[*kv.Error](out.Cause); ok {
+		out.Message = strings.Replace(out.Message, e.Error(), e.Kind.String(), 1)
+	}
+}
+
+// checkConnectionLimit fails if the user has too many sessions, this one included. It does not count
+// those on nodes that do not answer.
+func (g guard) checkConnectionLimit(limit int) error {
+	if limit < 0 {
+		return nil
+	}
+	user := g.vars.LoginUser()
+	all, err := monitor(g).list(noSession)
+	if err != nil {
+		return translate(err, false)
+	}
+	if len(slices.DeleteFunc(all.Backends, func(b backend) bool { return b.User != user })) > limit {
+		return sqlstate.New("53300", "too many connections for role %q", user)
+	}
+	return nil
+}

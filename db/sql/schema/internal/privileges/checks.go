@@ -1,0 +1,271 @@
+package privileges
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/schema/internal/lookup"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/tree"
+)
+
+func onlyAdmins(action string) error {
+	return sqlstate.New(sqlstate.InsufficientPrivilege, "only users with the admin role are allowed to %s", action)
+}
+
+// table returns the stored relation with a name, or nil.
+func (c checker) table(n tree.TableName) *catalog.Table {
+	if t, err := c.Table(n); err == nil && t.Kind != catalog.VirtualKind {
+		return t
+	}
+	return nil
+}
+
+// createBeside checks CREATE on the schema of a table, in which PostgreSQL keeps its indexes and sequences.
+func (c checker) createBeside(t *catalog.Table) error {
+	if !c.Session.Postgres {
+		return nil
+	}
+	return c.CheckCreateIn(c.Descriptor(t.Database).Database, c.Descriptor(t.Schema).Schema)
+}
+
+func (c checker) createInDatabase(name string) error {
+	db, err := c.Database(name)
+	if err != nil {
+		return err
+	}
+	return c.CheckCreateSchema(db)
+}
+
+// evaluatesRows checks a change that passes the rows of a table to an expression or a constraint,
+// whose errors can show them. CockroachDB's CREATE on the table is not enough for that.
+func (c checker) evaluatesRows(t *catalog.Table) error {
+	if c.user.Owns(&t.Header) {
+		return nil
+	}
+	return cmp.Or(c.CheckAlter(t), c.Check(t, catalog.Select))
+}
+
+// noSubquery refuses a query in an expression of a definition. A schema change evaluates those
+// with the table privileges of root.
+func noSubquery(n tree.Node) error {
+	if _, ok := n.(*tree.Select); ok {
+		return sqlstate.New(sqlstate.FeatureNotSupported, "cannot use a subquery in the definition of a table").At(n.Position())
+	}
+	return nil
+}
+
+func (c checker) createTable(s *tree.CreateTable) error {
+	definition := *s
+	definition.Source = nil
+	return walk(reflect.ValueOf(&definition), noSubquery)
+}
+
+// createView lets only the owner replace a view, because its query runs with the owner's privileges.
+func (c checker) createView(s *tree.CreateView) error {
+	if t := c.table(s.Name); t != nil && s.Replace && !s.Temporary {
+		return cmp.Or(c.CheckAlter(t), c.CheckOwner(&t.Header, "view"), c.createBeside(t))
+	}
+	return nil
+}
+
+func (c checker) createIndex(s *tree.CreateIndex) error {
+	t := c.table(s.Table)
+	if t == nil {
+		return nil
+	}
+	err := cmp.Or(c.CheckAlter(t), c.createBeside(t), walk(reflect.ValueOf(s), noSubquery))
+	if s.Unique || s.Predicate != nil || slices.ContainsFunc(s.Columns, func(e tree.IndexElem) bool { return e.X != nil }) {
+		return cmp.Or(err, c.evaluatesRows(t))
+	}
+	return err
+}
+
+func (c checker) createSequence(s *tree.CreateSequence) error { return c.ownedBy(&s.Options) }
+
+func (c checker) ownedBy(o *tree.SequenceOptions) error {
+	if o == nil || len(o.OwnedBy) == 0 {
+		return nil
+	}
+	return c.qualified(o.OwnedBy[:len(o.OwnedBy)-1])
+}
+
+func (c checker) createExtension(s *tree.CreateExtension) error {
+	if x, _ := c.Extension(s.Name); x != nil || s.Name == "plpgsql" {
+		return nil // the statement changes nothing
+	}
+	if s.Name == "pg_stat_statements" { // the only one that PostgreSQL does not trust
+		return onlyAdmins("create this extension")
+	}
+	return c.createInDatabase("")
+}
+
+func (c checker) createTrigger(s *tree.CreateTrigger) (err error) {
+	t := c.table(s.Table)
+	if t == nil {
+		return nil
+	}
+	// A trigger sees all rows that others write. CockroachDB's CREATE implies TRIGGER, but must not give that.
+	if c.user.Has(&t.Header, catalog.Create) {
+		err = c.evaluatesRows(t)
+	}
+	if t.PartitionKey != nil && s.ForEachRow {
+		for _, part := range c.Hierarchy().Tree(t) {
+			err = cmp.Or(err, c.Check(part, catalog.Trigger))
+		}
+	}
+	if s.From != nil && c.table(*s.From) != nil {
+		err = cmp.Or(err, c.Check(c.table(*s.From), catalog.Trigger))
+	}
+	return err
+}
+
+// createStats requires what PostgreSQL's CREATE STATISTICS needs.
+func (c checker) createStats(s *tree.CreateStats) error {
+	if t := c.table(s.Table); t != nil && !s.Analyze && c.Session.Postgres {
+		return cmp.Or(c.CheckOwner(&t.Header, "table"), c.createBeside(t))
+	}
+	return nil
+}
+
+func (c checker) tuning(s *tree.Tuning) error {
+	switch {
+	case s.Tag == "CHECKPOINT":
+		return onlyAdmins("run CHECKPOINT")
+	case s.Tag == "CREATE PUBLICATION" && slices.Contains(strings.Fields(strings.ToUpper(s.Text)), "TABLES"):
+		return onlyAdmins("publish all tables")
+	case s.Tag == "CREATE PUBLICATION":
+		return c.createInDatabase("")
+	}
+	return nil
+}
+
+func (c checker) alterTable(s *tree.AlterTable) error {
+	t := c.table(s.Name)
+	if t == nil || s.Kind == "INDEX" {
+		if t, _, err := c.FindIndex(s.Name, s.Index); err == nil && lookup.RenamesRelation(s) {
+			return c.createBeside(t)
+		}
+		return nil
+	}
+	for _, command := range s.Commands {
+		if err := c.alterCommand(t, command); err != nil {
+			return err
+		}
+		if s.Name.Only || !changesDescendants(command) {
+			continue
+		}
+		for _, child := range c.Hierarchy().Tree(t)[1:] {
+			if err := c.CheckAlter(child); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func changesDescendants(command tree.AlterCommand) bool {
+	switch n := command.(type) {
+	case *tree.AddColumn, *tree.DropColumn, *tree.AlterColumn, *tree.AddConstraint, *tree.DropConstraint:
+		return true
+	case *tree.Rename:
+		return n.What != ""
+	}
+	return false
+}
+
+// alterCommand checks what a command needs beyond the privilege to alter t.
+func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error {
+	switch command.(type) {
+	case *tree.SplitAt, *tree.Relocate, *tree.Scatter, *tree.InjectStatistics:
+		return nil // their queries run as the user
+	}
+	return walk(reflect.ValueOf(command), func(n tree.Node) error {
+		switch n := n.(type) {
+		case *tree.SetViewOptions:
+			return c.CheckOwner(&t.Header, "view")
+		case *tree.SetOptions:
+			return c.ownedBy(n.Sequence)
+		case *tree.ColumnDef:
+			if n.Computed != nil {
+				return c.evaluatesRows(t)
+			}
+			if n.Identity != "" || n.Type != nil && strings.Contains(n.Type.Name[0], "serial") {
+				return c.createBeside(t)
+			}
+		case *tree.AlterColumn:
+			if n.Type != nil {
+				return c.evaluatesRows(t)
+			}
+		case *tree.AlterPrimaryKey, *tree.ValidateConstraint:
+			return c.evaluatesRows(t)
+		case *tree.ConstraintDef:
+			if n.Check == nil && n.Ref == nil { // it has an index
+				return cmp.Or(c.evaluatesRows(t), c.createBeside(t))
+			}
+			return c.evaluatesRows(t)
+		}
+		return noSubquery(n)
+	})
+}
+
+func (c checker) alterDatabase(s *tree.AlterDatabase) error {
+	if db, err := c.Database(s.Name); err == nil && s.Rename != "" && c.user.Owns(&db.Header) {
+		return c.CheckCreateDB("rename")
+	}
+	return nil
+}
+
+func (c checker) alterSchema(s *tree.AlterSchema) error {
+	if s.Rename != "" {
+		return c.createInDatabase(s.Name.Schema)
+	}
+	return nil
+}
+
+func (c checker) alterCollation(*tree.AlterCollation) error { return onlyAdmins("alter a collation") }
+
+func (c checker) comment(s *tree.CommentOn) error {
+	switch s.Kind {
+	case "COLUMN":
+		return c.qualified(s.Name[:len(s.Name)-1])
+	case "CONSTRAINT", "TRIGGER", "POLICY":
+		return c.qualified(s.Name[1:])
+	case "EXTENSION": // a dump sets the comment that the extension already has
+		if x, _ := c.Extension(s.Name[len(s.Name)-1]); x != nil && (s.Text == nil || *s.Text != x.Comment) {
+			return onlyAdmins("comment on an extension")
+		}
+	case "SCHEMA":
+		if db, err := c.Database(""); err == nil {
+			if in, err := c.Schema(db, s.Name[len(s.Name)-1]); err == nil {
+				return c.CheckOwner(&in.Header, "schema")
+			}
+		}
+	}
+	return c.qualified(s.Name)
+}
+
+// drop checks collations and extensions, whose creators are not recorded.
+func (c checker) drop(s *tree.Drop) (err error) {
+	for _, n := range s.Names {
+		if _, in := c.Collation(0, n.Table); s.Kind == "COLLATION" && in != nil {
+			err = cmp.Or(err, c.CheckOwner(&in.Header, "schema"))
+		}
+		if x, _ := c.Extension(n.Table); s.Kind == "EXTENSION" && x != nil {
+			return onlyAdmins("drop an extension")
+		}
+	}
+	return err
+}
+
+func (c checker) grant(s *tree.Grant) (err error) {
+	if strings.HasSuffix(s.On, " IN SCHEMA") {
+		for _, n := range s.Names {
+			err = cmp.Or(err, c.schemaNamed(n.Schema, n.Table))
+		}
+	}
+	return err
+}
