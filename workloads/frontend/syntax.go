@@ -247,7 +247,7 @@ func (t *trial) runDamaged(sql string) {
 	c := t.root
 	c.exec(preamble)
 	r := c.query(sql)
-	t.check(r.Position <= utf8.RuneCountInString(sql)+1, "the position %d of %q is outside the text", r.Position, r.Message)
+	t.check(r.Position <= utf8.RuneCountInString(t.names.Rename(sql))+1, "the position %d of %q is outside the text", r.Position, r.Message)
 	t.check(r.Code == "" || c.Status == 'E', "the status is %c after %s", c.Status, r.Code)
 	c.rows("ROLLBACK; SELECT count(*) FROM t", "3")
 }
