@@ -122,10 +122,14 @@ func (b *Builder) scanFor(t *catalog.Table, ids []catalog.ColumnID) (memo.Rel, [
 	s := &memo.Scan{Table: t, Name: t.Name}
 	q := &query{}
 	out := make([]scalar.Col, len(ids))
-	hasVirtual := slices.ContainsFunc(ids, func(id catalog.ColumnID) bool { return t.Column(id).Virtual })
+	needed := func(id catalog.ColumnID) bool {
+		return slices.Contains(ids, id) || b.cfg.RowLocks && holds(t.Primary(), id)
+	}
+	// One virtual column may be computed from others.
+	hasVirtual := slices.ContainsFunc(t.Columns, func(c catalog.Column) bool { return c.Virtual && needed(c.ID) })
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		if !slices.Contains(ids, c.ID) && (c.Virtual && !hasVirtual || c.State != catalog.Public) && !(b.cfg.RowLocks && holds(t.Primary(), c.ID)) {
+		if !needed(c.ID) && (c.Virtual && !hasVirtual || c.State != catalog.Public) {
 			continue
 		}
 		col := b.m.NewTableCol(t, c)

@@ -40,6 +40,9 @@ func (b *Builder) query(s *tree.Select, outer *scope) *query {
 		b.orderResult(q, s.OrderBy)
 	}
 	b.limit(q, s, outer)
+	if b.cfg.RowLocks && len(s.Locking) > 0 {
+		b.postponeUnreadWrites(scope, q)
+	}
 	b.endWith(scope, q)
 	return q
 }

@@ -18,6 +18,7 @@ type cte struct {
 	cols        []scalar.Col
 	used        int
 	materialize bool
+	writes      bool
 	working     bool // the rows of the round before, inside of a recursion
 	// nonlinear is the length of Builder.nonlinear where a recursion was defined.
 	nonlinear int
@@ -46,6 +47,7 @@ func (b *Builder) beginWith(w *tree.With, outer *scope) int {
 				b.failf(e.Position(), sqlstate.FeatureNotSupported, "WITH clause containing a data-modifying statement must be at the top level")
 			}
 			c.q = b.mutation(s, nil)
+			c.writes = true
 		default:
 			b.failf(e.Position(), sqlstate.FeatureNotSupported, "%T is not supported in WITH", s)
 		}
@@ -73,6 +75,28 @@ func (b *Builder) renamed(q *query, e *tree.CTE) *query {
 		cols[i].table, cols[i].schema = "", ""
 	}
 	return &query{rel: q.rel, cols: cols, order: q.order}
+}
+
+// postponeUnreadWrites makes a locking query run before the mutations of its WITH that nothing reads,
+// as in PostgreSQL. It would otherwise skip the rows that they change.
+func (b *Builder) postponeUnreadWrites(before int, q *query) {
+	isUnread := func(c *cte) bool { return c.writes && c.used == 0 }
+	own := slices.Clone(b.ctes[before:])
+	if b.err != nil || !slices.ContainsFunc(own, isUnread) {
+		return
+	}
+	rows := &query{rel: q.rel, cols: slices.Clone(q.cols), order: q.order}
+	for _, o := range q.order {
+		rows.cols = append(rows.cols, column{id: o.Col})
+	}
+	result := &cte{name: "locked rows", id: b.m.NewBuffer(), q: rows, materialize: true}
+	unread := slices.DeleteFunc(slices.Clone(own), func(c *cte) bool { return !isUnread(c) })
+	b.ctes = slices.Concat(b.ctes[:before], slices.DeleteFunc(own, isUnread), []*cte{result}, unread)
+	scan := b.scanCTE(result)
+	q.rel, q.order = scan.rel, scan.order
+	for i := range q.cols {
+		q.cols[i].id = scan.cols[i].id
+	}
 }
 
 // endWith puts the buffers of a WITH around the query that may read them.
@@ -180,6 +204,10 @@ func (b *Builder) recursive(e *tree.CTE, s *tree.Select, outer *scope) *query {
 	step := b.query(u.Right, outer)
 	b.ctes = b.ctes[:len(b.ctes)-1]
 	if b.err != nil {
+		return first
+	}
+	if len(s.Locking) > 0 {
+		b.failf(s.Position(), sqlstate.FeatureNotSupported, "FOR UPDATE/SHARE in a recursive query is not implemented")
 		return first
 	}
 	if work.used == 0 {

@@ -114,10 +114,11 @@ func (p *parser) createView(pos tree.Pos, replace, temporary bool) tree.Statemen
 
 func (p *parser) refresh(pos tree.Pos) tree.Statement {
 	p.expect("materialized", "view")
-	if p.accept("concurrently") {
+	concurrently := p.accept("concurrently")
+	if concurrently {
 		p.ignore("CONCURRENTLY", "readers may have to wait for the refresh")
 	}
-	s := &tree.Refresh{Pos: pos, Name: p.tableName()}
+	s := &tree.Refresh{Pos: pos, Name: p.tableName(), Concurrently: concurrently}
 	if s.NoData = p.accept("with", "no", "data"); !s.NoData {
 		p.accept("with", "data")
 	}

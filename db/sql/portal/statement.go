@@ -157,6 +157,20 @@ func (s *Statement) SetPrepared(p *search.Prepared, stamp Stamp) error {
 	return nil
 }
 
+// CheckExactResult fails if p would change a name in a fixed result, or the modifier of a table's
+// column there. PostgreSQL refuses that too, while CockroachDB, like SetPrepared, compares only the types.
+func (s *Statement) CheckExactResult(p *search.Prepared, modifier func(*types.Type) int32) error {
+	if !s.FixedResult || len(s.Columns) != len(p.Names) {
+		return nil
+	}
+	for i, c := range s.Columns {
+		if c.Name != p.Names[i] || c.Table != 0 && modifier(c.Type) != modifier(p.Types[i]) {
+			return errResultChanged()
+		}
+	}
+	return nil
+}
+
 // CheckColumns returns an error if a result does not have the columns that were described to the
 // client. A nil description matches every result.
 func CheckColumns(described, cols []Column) error {

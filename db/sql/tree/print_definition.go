@@ -39,7 +39,7 @@ func (p *printer) definition(n Node) bool {
 		}
 		p.put(" AS ", s.Query, when(s.NoData, " WITH NO DATA"))
 	case *Refresh:
-		p.put("REFRESH MATERIALIZED VIEW ", s.Name, when(s.NoData, " WITH NO DATA"))
+		p.put("REFRESH MATERIALIZED VIEW ", when(s.Concurrently, "CONCURRENTLY "), s.Name, when(s.NoData, " WITH NO DATA"))
 	case *CreateSequence:
 		p.put("CREATE ", when(s.Temporary, "TEMPORARY "), "SEQUENCE ", exists(s.IfNotExists, true), s.Name)
 		p.sequence(&s.Options)

@@ -252,6 +252,8 @@ type (
 		Pos
 		Name   TableName
 		NoData bool
+		// Concurrently needs a populated view with a unique index.
+		Concurrently bool
 	}
 	// CreateSequence is CREATE SEQUENCE.
 	CreateSequence struct {

@@ -30,7 +30,7 @@ func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) er
 	}
 	for i := range t.Indexes {
 		x := &t.Indexes[i]
-		if !tabledesc.InKey(x, id) && !touches(x.Storing) && !slices.Contains(sqltext.ColumnsOf(x.Predicate), col.Name) {
+		if !indexNames(x, id) && !slices.Contains(sqltext.ColumnsOf(x.Predicate), col.Name) {
 			continue
 		}
 		if x.Job != 0 {
@@ -67,6 +67,12 @@ func dropColumnLater(e *ddl.Statement, t *catalog.Table, col *catalog.Column) er
 	return nil
 }
 
+// indexNames reports whether the definition of an index lists a column. One that was part of the
+// primary key at the time is included, but not stored.
+func indexNames(x *catalog.Index, id catalog.ColumnID) bool {
+	return tabledesc.InKey(x, id) || slices.Contains(x.Storing, id) || slices.Contains(x.Included, id)
+}
+
 // placeholder returns an expression for some value of a type; "" if none is known.
 func placeholder(t *types.Type) string {
 	switch t.Family {
@@ -98,7 +104,7 @@ func Drop(e *ddl.Statement, t *catalog.Table, c *tree.DropColumn) error {
 		return err
 	}
 	id := col.ID
-	if e.Session.Postgres && !col.Hidden && tabledesc.InKey(t.Primary(), id) { // the key goes with its column
+	if e.Session.Postgres && !col.Hidden && tabledesc.InKey(t.Primary(), id) || slices.Contains(t.Primary().Included, id) { // the key goes with its column
 		if err := constraints.DropPrimaryKey(e, t, c.Behavior == "CASCADE"); err != nil {
 			return err
 		}
@@ -156,9 +162,9 @@ func removeColumn(e *ddl.Statement, t *catalog.Table, col *catalog.Column, casca
 	id, name := col.ID, col.Name
 	computed := func(o catalog.Column) bool { return slices.Contains(sqltext.ColumnsOf(o.Computed), name) }
 	needsColumn := func(x catalog.Index) bool {
-		return tabledesc.InKey(&x, id) || slices.Contains(x.Storing, id) || slices.Contains(sqltext.ColumnsOf(x.Predicate), name) ||
+		return indexNames(&x, id) || slices.Contains(sqltext.ColumnsOf(x.Predicate), name) ||
 			slices.ContainsFunc(t.Columns, func(o catalog.Column) bool {
-				return computed(o) && (tabledesc.InKey(&x, o.ID) || slices.Contains(x.Storing, o.ID))
+				return computed(o) && indexNames(&x, o.ID)
 			})
 	}
 	var removed []catalog.Index

@@ -198,7 +198,10 @@ func checkReference(e *ddl.Statement, t, parent *catalog.Table, f *catalog.Forei
 				from.Name, strings.ToLower(from.Type.SQL()), parent.Name, to.Name, strings.ToLower(to.Type.SQL()))
 		}
 	}
-	if !tabledesc.UniqueOn(parent, f.RefColumns) {
+	// Rows may still violate a constraint that has not been validated.
+	validated := *parent
+	validated.Uniques = slices.DeleteFunc(slices.Clone(parent.Uniques), func(u catalog.Unique) bool { return !u.Valid })
+	if !tabledesc.UniqueOn(&validated, f.RefColumns) {
 		return sqlstate.New(sqlstate.InvalidForeignKey, "there is no unique constraint matching given keys for referenced table %q", parent.Name)
 	}
 	return nil

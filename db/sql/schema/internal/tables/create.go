@@ -101,14 +101,23 @@ func createColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) ([]*
 			return nil, err
 		}
 		for _, k := range d.Constraints {
-			if k.Kind == "FOREIGN KEY" { // after the unique constraints that it may refer to
+			if k.Kind == "FOREIGN KEY" {
 				references = append(references, k)
 			} else {
 				defs = append(defs, k)
 			}
 		}
 	}
-	return slices.Concat(defs, s.Constraints, references), nil
+	// Foreign keys come last, since they may refer to another constraint, or use its index.
+	var tableReferences []*tree.ConstraintDef
+	for _, k := range s.Constraints {
+		if k.Kind == "FOREIGN KEY" {
+			tableReferences = append(tableReferences, k)
+		} else {
+			defs = append(defs, k)
+		}
+	}
+	return slices.Concat(defs, tableReferences, references), nil
 }
 
 // interleave records INTERLEAVE IN PARENT. Only SHOW CREATE uses it.

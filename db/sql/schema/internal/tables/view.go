@@ -3,12 +3,14 @@ package tables
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema/internal/constraints"
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/indexes"
 	"simulacrum/db/sql/schema/internal/sqltext"
+	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/schema/internal/views"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -117,12 +119,36 @@ func RefreshView(e *ddl.Statement, s *tree.Refresh) error {
 	if err := e.Catalog.CheckOwner(&old.Header, "materialized view"); err != nil {
 		return err
 	}
+	if s.Concurrently && e.Session.Postgres {
+		if err := checkConcurrentRefresh(e, old, s); err != nil {
+			return err
+		}
+	}
 	t, err := e.ModifyTable(old)
 	if err != nil {
 		return err
 	}
 	indexes.Truncate(e, t)
 	return fillView(e, t, s.NoData)
+}
+
+// checkConcurrentRefresh refuses what PostgreSQL refuses, which matches old and new rows by a unique
+// index. A migration that forgets the index would otherwise fail only in production.
+func checkConcurrentRefresh(e *ddl.Statement, t *catalog.Table, s *tree.Refresh) error {
+	identifiesRows := func(x *catalog.Index) bool {
+		isExpression := func(c catalog.IndexColumn) bool { return t.Column(c.Column).Hidden }
+		return x.Unique && x.State == catalog.Public && x.Predicate == "" && !slices.ContainsFunc(x.Named(), isExpression)
+	}
+	switch {
+	case t.View.Unpopulated:
+		return sqlstate.New(sqlstate.FeatureNotSupported, "CONCURRENTLY cannot be used when the materialized view is not populated")
+	case s.NoData:
+		return sqlstate.New(sqlstate.SyntaxError, "CONCURRENTLY and WITH NO DATA options cannot be used together")
+	case !slices.ContainsFunc(tabledesc.DeclaredIndexes(t), identifiesRows):
+		return sqlstate.New(sqlstate.ObjectNotInPrerequisiteState, "cannot refresh materialized view %q concurrently", e.Catalog.FullName(t).Schema+"."+t.Name).
+			WithHint("Create a unique index with no WHERE clause on one or more columns of the materialized view.")
+	}
+	return nil
 }
 
 // fillView computes a materialized view, or with noData marks it as unpopulated.
