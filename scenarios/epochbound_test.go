@@ -68,3 +68,24 @@ func TestLivenessBoundGrowsOnlyForLongEpochsOfAbsentNodes(t *testing.T) {
 		}
 	}
 }
+
+func TestLivenessBoundCoversAbandonedLocksOfStatements(t *testing.T) {
+	for _, test := range []struct {
+		workload, expiration string
+		want                 time.Duration
+	}{{"frontend", "15s", 20 * time.Second}, {"frontend", "25s", 29 * time.Second}, {"mixed", "25s", 20 * time.Second}} {
+		s, err := Parse(fmt.Sprintf(`name = "locks"
+workload.name = %q
+knobs = {perturb = false, set = {"txn.expiration" = %q}}`, test.workload, test.expiration))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := s.Resolve(1, server.Knobs(), server.Probes())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if r.Liveness != test.want {
+			t.Errorf("%s with an expiration of %s: the bound is %v, want %v", test.workload, test.expiration, r.Liveness, test.want)
+		}
+	}
+}

@@ -145,6 +145,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	c.DrawPlan(r.bounds(m, probes))
 	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
 	r.allowForEpochs(knobs)
+	r.allowForAbandonedLocks(knobs)
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}
