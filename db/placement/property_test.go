@@ -295,7 +295,7 @@ func TestHealthyClusterSatisfied(t *testing.T) {
 		for _, r := range w.ranges {
 			judgeRest(t, w, r)
 			v := w.c.view(r)
-			if d := w.c.Repair(r, nil); d.Reason.Cause != InPlace {
+			if d := w.c.Repair(r, nil); d.Reason.Cause != InPlace && !v.wouldStopAtTwoVoters() {
 				for i := range w.stores {
 					s := &w.stores[i]
 					if _, has := onNode(r.Desc, s.Node); !has && admitted(r.Config, s, kv.VoterFull) && admitted(r.Config, s, kv.NonVoter) {

@@ -35,7 +35,9 @@ func (c *Cluster) rebalance(r *Range, rng *rand.Rand, pinned kv.StoreID) Decisio
 	if len(s.better) > 0 {
 		return s.decide(v.choose(s.better, rng), rng)
 	}
-	if len(s.lighter) > 0 {
+	// Ranges that wait for a third node stay together, or the cluster would depend on both nodes.
+	voters, _ := v.count(Voter, (*replica).current)
+	if len(s.lighter) > 0 && (voters > 1 || r.Config.NumVoters() < 3) {
 		return s.decide(v.choose(s.lighter, rng), rng)
 	}
 	return v.nothing(InPlace)

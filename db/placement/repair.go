@@ -88,7 +88,7 @@ func (v *view) add(d Decision, role Role, source *replica, rng *rand.Rand) Decis
 		}
 		options = append(options, o)
 	}
-	if len(options) == 0 {
+	if len(options) == 0 || role == Voter && source == nil && v.wouldStopAtTwoVoters() {
 		d.Action, d.Reason.Cause, d.Reason.Excluded = NoAction, NoTarget, excluded
 		return d
 	}
@@ -103,6 +103,26 @@ func (v *view) add(d Decision, role Role, source *replica, rng *rand.Rand) Decis
 	}
 	d.become(v, after)
 	return d
+}
+
+// wouldStopAtTwoVoters reports whether the range has a single voter, which stays, and only one node
+// could take another although three are wanted.
+func (v *view) wouldStopAtTwoVoters() bool {
+	have, leaving := v.count(Voter, func(r *replica) bool { return r.status.leaves() })
+	if have != 1 || leaving > 0 || v.r.Config.NumVoters() < 3 {
+		return false
+	}
+	var first *Store
+	for i := range v.c.stores {
+		switch why := v.asTarget(i, Voter, nil, v.c.Settings.FullRepair); {
+		case why != NotExcluded && why != IsThrottled:
+		case first == nil:
+			first = &v.c.stores[i]
+		case first.Node != v.c.stores[i].Node:
+			return false
+		}
+	}
+	return true
 }
 
 // relief is by how much a replica that comes to a store lessens imbalance there.

@@ -224,11 +224,10 @@ func (v *view) count(role Role, is func(*replica) bool) (all, some int) {
 	return all, some
 }
 
-// wanted is how many voters and non-voters there should be: what the config says, or
-// fewer where there are fewer nodes. An even number of voters survives no more
-// failures than the odd one below it. Where nodes go one by one a range keeps trying for
-// three voters, rather than to end with one. A store of which nothing is known is on a node
-// all the same: an observer that has just begun would take away what others give back.
+// wanted returns the numbers of voters and non-voters that the range should have: those of the
+// config, or fewer on fewer nodes. An even number of voters survives no more failures than the odd
+// one below it. A range with three voters keeps trying for three when nodes leave. An unknown store
+// counts as a node, or an allocator that has just started would remove what others add back.
 func (v *view) wanted() (voters, nonVoters int) {
 	cfg, nodes := v.r.Config, v.c.nodes
 	for i := range v.replicas {
@@ -241,5 +240,10 @@ func (v *view) wanted() (voters, nonVoters int) {
 		voters--
 	}
 	voters = max(voters, min(cfg.NumVoters(), 3))
+	// The loss of either of two voters stops a range. So a single voter waits for a third node, and
+	// a pair may shrink to the only node that stays.
+	if have, _ := v.count(Voter, (*replica).current); voters == 3 && (have == 1 && nodes < 3 || have == 2 && nodes == 1) {
+		voters = 1
+	}
 	return voters, max(0, min(cfg.NumNonVoters(), nodes-voters))
 }

@@ -59,15 +59,14 @@ type Liveness struct {
 	Draining, Decommissioning, Decommissioned bool
 }
 
-// Status judges a node by what is known of it. Silence counts more than what the node
-// was about to do: a silent node that is decommissioning can no more be asked to hand
-// over than any other. When it would be dead it is gone for good, and not one of the nodes
-// for which ranges have replicas.
+// Status returns the status of a node's stores. A silent node that is decommissioning is dead at once,
+// because the operator has given it up. After DeadAfter it also stops counting as a node that
+// could hold replicas.
 func (s *Settings) Status(l Liveness) Status {
 	switch {
 	case l.Decommissioned, l.Decommissioning && l.Silent >= s.DeadAfter:
 		return Decommissioned
-	case l.Silent >= s.DeadAfter:
+	case l.Silent >= s.DeadAfter, l.Decommissioning && l.Silent > 0:
 		return Dead
 	case l.Silent > 0:
 		return Unavailable

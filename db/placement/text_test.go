@@ -160,7 +160,7 @@ func TestStatus(t *testing.T) {
 		{Liveness{Back: s.SuspectFor - 1}, Suspect},
 		{Liveness{Back: 1, Draining: true}, Draining},
 		{Liveness{Back: -1, Draining: true, Decommissioning: true}, Decommissioning},
-		{Liveness{Silent: 1, Decommissioning: true}, Unavailable},
+		{Liveness{Silent: 1, Decommissioning: true}, Dead},
 		{Liveness{Silent: s.DeadAfter - 1}, Unavailable},
 		{Liveness{Silent: s.DeadAfter, Decommissioning: true}, Decommissioned}, // nobody waits for it
 		{Liveness{Silent: s.DeadAfter, Decommissioned: true}, Decommissioned},
