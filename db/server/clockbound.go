@@ -34,6 +34,9 @@ func (s *Server) waitForClock(t env.Task) error {
 	}
 	if s.clock.PhysicalNow() <= bound.Wall {
 		s.env.Probe(rules.WaitedForClockBound)
+		if report := s.cfg.WaitingForClock; report != nil {
+			report(time.Duration(bound.Wall - s.clock.PhysicalNow()))
+		}
 	}
 	if err := s.clock.RestartWait(t, bound); err != nil {
 		return err

@@ -126,7 +126,8 @@ func (s *Server) openEngine(t env.Task, e env.Env) (env.Env, *storage.Engine, er
 	if err != nil {
 		return nil, nil, err
 	}
-	engine, err := storage.Open(t, e, "data", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix})
+	owner := storage.Owner{Cluster: uint64(s.cfg.Cluster), Node: uint64(s.cfg.NodeID)}
+	engine, err := storage.Open(t, e, "data", storage.Options{Stem: mvcc.Stem, Prefix: mvcc.Prefix, Owner: owner})
 	return e, engine, err
 }
 
@@ -144,7 +145,7 @@ func (s *Server) bootstrap(t env.Task, d *localStore) error {
 		return nil
 	case s.lastIncarnation > 0:
 		// The store would forget its votes and acknowledgements under its old ID.
-		return fmt.Errorf("server: disk %d is empty, but the node has run before: start a new node on empty disks", d.index+1)
+		return fmt.Errorf("server: %w: disk %d is empty, but the node has run before: start a new node on empty disks", storage.ErrRolledBack, d.index+1)
 	}
 	if err := store.ImportInitial(t, d.engine, d.id, s.cfg.Ranges, s.cfg.Initial); err != nil {
 		return err

@@ -25,6 +25,8 @@ func TestFormats(t *testing.T) {
 		formats.Message[store.ChecksumRequest](s, "checksum request", checksumKind.Request)
 		formats.Message[store.ChecksumReply](s, "checksum reply", checksumKind.Response)
 		formats.Message[Versions](s, "versions", versionKind.Request)
+		formats.Message[position](s, "position", positionKind.Request)
+		formats.Message[recollection](s, "position recalled", recallKind.Response)
 		fs := vfs.NewMem()
 		for v := version.V1; v <= s.Version; v++ {
 			if err := version.Store(fs, v); err != nil {

@@ -128,7 +128,8 @@ func (s *Server) connect() {
 	self, _ := slices.BinarySearch(p.ids, s.cfg.NodeID)
 	reached := 0
 	for i := 1; i < len(p.ids) && reached < witnesses; i++ {
-		address := p.address(p.ids[(self+i)%len(p.ids)])
+		n := p.ids[(self+i)%len(p.ids)]
+		address := p.address(n)
 		if address == "" {
 			continue
 		}
@@ -136,6 +137,9 @@ func (s *Server) connect() {
 			s.env.Probe(rules.PeerDialedForClock)
 		}
 		s.rpc.Connect(address)
+		if s.rollback.blocks(n) { // an older copy of the store may share no range with the peers that know
+			s.rollback.whenChecked(n, address, func() {})
+		}
 		if !s.rpc.Failing(address) {
 			reached++
 		}

@@ -80,6 +80,9 @@ type Config struct {
 	NewestVersion version.Version
 	// Activating is called before a version is stored, also at each start. It may be nil.
 	Activating func(version.Version) error
+	// WaitingForClock is called with the time for which Start waits until the clock has passed the
+	// timestamps of the previous process. It may be nil.
+	WaitingForClock func(time.Duration)
 }
 
 // Server is one incarnation of a node.
@@ -101,6 +104,7 @@ type Server struct {
 	gossip    *gossip.Gossip
 	liveness  *liveness.Liveness
 	peers     peers
+	rollback  *rollbackGuard // nil without storage.WatermarkKnob
 	stores    stores
 	wanted    *placement.Layout // of all ranges, as gossip says; nil: it has not said so yet
 	wantedAt  hlc.Timestamp     // the version of that
@@ -128,6 +132,9 @@ func Start(t env.Task, e env.Env, cfg Config) (*Server, error) {
 		return nil, err
 	}
 	e = s.env
+	if err := s.startRollbackGuard(t); err != nil {
+		return nil, err
+	}
 	if err := s.waitForClock(t); err != nil {
 		return nil, err
 	}

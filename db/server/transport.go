@@ -38,12 +38,26 @@ type transport Server
 
 var _ store.Transport = (*transport)(nil)
 
-// SendRaft implements store.Transport. What is for a node of which nothing has been heard
-// yet is lost, like anything on its way.
+// SendRaft implements store.Transport. It drops a batch for a node whose address is unknown.
 func (tr *transport) SendRaft(to kv.NodeID, b *store.RaftBatch) {
-	if address := tr.peers.address(to); address != "" {
+	switch address := tr.peers.address(to); {
+	case address == "":
+	case tr.rollback.blocks(to):
+		tr.rollback.whenChecked(to, address, func() { tr.SendRaft(to, b) })
+	default:
+		tr.rollback.announce(to, address)
 		tr.rpc.Send(address, raftKind, b)
 	}
+}
+
+// receiveRaft passes a batch from the node at an address to the stores.
+func (s *Server) receiveRaft(address string, m env.Message) {
+	b := m.(*store.RaftBatch)
+	if s.rollback.blocks(b.From) {
+		s.rollback.whenChecked(b.From, address, func() { s.receiveRaft(address, m) })
+		return
+	}
+	s.eachStore(func(st *store.Store) { st.HandleRaft(b) })
 }
 
 // SendSnapshot implements store.Transport.
@@ -107,9 +121,8 @@ func (s *Server) serveTransport() {
 			s.eachStore(func(st *store.Store) { st.Reconnected(n) })
 		}
 	})
-	s.rpc.HandleOneway(raftKind, func(_ string, m env.Message) {
-		s.eachStore(func(st *store.Store) { st.HandleRaft(m.(*store.RaftBatch)) })
-	})
+	s.rpc.HandleOneway(raftKind, s.receiveRaft)
+	s.rollback.serve()
 	// Each handler starts with the reply for a store that is offline, or fails during the call.
 	s.rpc.Handle(snapshotKind, func(t env.Task, _ string, m env.Message) env.Message {
 		c, reply := m.(*store.SnapshotChunk), &store.SnapshotReply{Reason: "the store is offline, or not on this node"}

@@ -126,6 +126,7 @@ func (e *Engine) lookForCompactions() {
 // runCompaction is the compaction task: one job at a time.
 func (e *Engine) runCompaction(t env.Task) {
 	for !e.closing {
+		e.spaceNeeded = 0
 		job, ok := e.pick()
 		if !ok || !e.fits(job) {
 			e.wantAll, e.compacting = false, false
@@ -146,9 +147,8 @@ func (e *Engine) runCompaction(t env.Task) {
 	e.announce()
 }
 
-// fits reports that the disk has room for all that a job writes before what it read can go. A
-// disk that it filled would let no later start recover, which writes the log anew as tables:
-// room for that must remain should the node die in the middle.
+// fits reports whether the disk has space for a job's output beside its inputs, and sets spaceNeeded
+// if not. Space must also remain for a recovery, which rewrites the log as tables.
 func (e *Engine) fits(job mergeJob) bool {
 	if job.move {
 		return true
@@ -158,7 +158,11 @@ func (e *Engine) fits(job mergeJob) bool {
 		need += in.size
 	}
 	_, available, err := e.Disk()
-	return err != nil || available >= need
+	if err != nil || available >= need {
+		return true
+	}
+	e.spaceNeeded = need
+	return false
 }
 
 func (e *Engine) compact(t env.Task, job mergeJob) error {

@@ -39,6 +39,9 @@
 //     told from a torn tail: rot in one of the last records of the newest log, if
 //     some sector of it was written with nothing but zeros, or a lost write of those
 //     records. The sync marker (knob storage.log.marker) detects both.
+//   - With storage.watermark, Open returns a CorruptionError if a file that it needs was
+//     removed, truncated, or replaced by an older copy or by another Owner's. An older copy
+//     of all files is a valid store, which db/server detects.
 //   - The same operations on the same environment write the same bytes.
 //
 // # How recovery stays simple

@@ -28,7 +28,9 @@ func Encrypt(e env.Env, storeKeys []crypt.Key) (env.Env, error) {
 		}
 		return e, nil
 	}
-	fs, err := crypt.Open(e.FS(), ".", crypt.Options{StoreKey: storeKeys[0], OldStoreKeys: storeKeys[1:], Rand: env.Secrets(e, "encryption")})
+	fs, err := crypt.Open(e.FS(), ".", crypt.Options{
+		StoreKey: storeKeys[0], OldStoreKeys: storeKeys[1:], Rand: env.Secrets(e, "encryption"), KeepKeys: WatermarkEnabled(e),
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -27,6 +27,8 @@ type Options struct {
 	// start. The function is part of the table format: a store must not be opened with a
 	// different one. If it is nil, filters hash whole keys and serve only Get.
 	Prefix func(key []byte) int
+	// Owner makes Open refuse the files of other nodes.
+	Owner Owner
 }
 
 // Engine is one store, in one directory, of one incarnation of a process.
@@ -62,6 +64,9 @@ type Engine struct {
 	manifestTurn env.Semaphore
 	nextFile     uint64
 	marker       syncMarker
+	watermark    watermarkFile
+	switched     bool      // CURRENT may name a manifest that this engine wrote
+	spaceNeeded  int64     // by the compaction that did not fit on the disk
 	damage       []*Damage // in the order of discovery
 	prefetches   bool
 
@@ -378,6 +383,10 @@ func (e *Engine) abandon() {
 		e.manifest.f.Close()
 		e.manifest.f = nil
 	}
+	if e.watermark.f != nil {
+		e.watermark.f.Close()
+		e.watermark.f = nil
+	}
 }
 
 // await parks t until ready, which flushes and compactions may make true.
@@ -426,6 +435,9 @@ func (e *Engine) Disk() (capacity, available int64, err error) {
 	u, err := e.fs.GetDiskUsage(e.dir)
 	return int64(u.TotalBytes), int64(u.AvailBytes), err
 }
+
+// SpaceNeeded returns the free bytes that a postponed compaction waits for, or 0.
+func (e *Engine) SpaceNeeded() int64 { return e.spaceNeeded }
 
 // String shows sequence numbers, memtables and levels, for people.
 func (e *Engine) String() string {

@@ -27,6 +27,7 @@ func TestFormats(t *testing.T) {
 			})
 		checkEngineFiles(t, s.Bytes, variant{name: "files"})
 		checkEngineFiles(t, s.Bytes, variant{"files with marker and prefix filter", map[string]int64{"storage.log.marker": 1}, func(k []byte) int { return min(len(k), 4) }})
+		checkEngineFiles(t, s.Bytes, variant{name: "files with watermark", knobs: map[string]int64{WatermarkKnob: 1}})
 		checkEngineFiles(t, s.Recorded, variant{name: "compressed files", knobs: map[string]int64{"storage.compression": 1}})
 
 		encrypted := func(fs vfs.FS) vfs.FS {

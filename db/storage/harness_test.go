@@ -44,6 +44,7 @@ type world struct {
 	e env.Env
 
 	prefix    func([]byte) int // Options.Prefix
+	owner     Owner
 	starts    int
 	encrypted env.Env // of this incarnation, once it has opened the store
 }
@@ -117,7 +118,7 @@ func (w *world) tryOpen(t env.Task) (*Engine, error) {
 		}
 		w.encrypted = e
 	}
-	return Open(t, w.encrypted, "data/store", Options{Stem: stemOfTests, Prefix: w.prefix})
+	return Open(t, w.encrypted, "data/store", Options{Stem: stemOfTests, Prefix: w.prefix, Owner: w.owner})
 }
 
 // variant is a combination of the engine's optional features.
@@ -149,7 +150,7 @@ func variants() []variant {
 	add(variant{name: "encrypted", knobs: map[string]int64{"storage.encryption": 1, "storage.encryption.rotation": int64(3 * time.Millisecond)}})
 	add(variant{name: "slow", knobs: map[string]int64{"storage.compaction.rate": 1 << 20, "storage.stall.tables": 1,
 		"storage.stall.max": int64(time.Millisecond), "storage.pagecache": 16 << 10}})
-	add(variant{name: "checked", knobs: map[string]int64{"storage.log.marker": 1, "storage.scrub.interval": int64(5 * time.Millisecond)}})
+	add(variant{name: "checked", knobs: map[string]int64{WatermarkKnob: 1, "storage.log.marker": 1, "storage.scrub.interval": int64(5 * time.Millisecond)}})
 	return all
 }
 

@@ -27,6 +27,7 @@ var (
 	knobStallMax    = env.Knob{Name: "storage.stall.max", Default: int64(10 * time.Millisecond), Min: 0, Max: int64(time.Second), Time: true, Doc: "longest time that a write stall delays one sync of the log"}
 	knobPageCache   = env.Knob{Name: "storage.pagecache", Default: 0, Min: 0, Max: 1 << 30, Doc: "bytes of the simulated machine's page cache; reads that miss it cost device time; 0: all reads hit"}
 	knobMarker      = env.Knob{Name: "storage.log.marker", Default: 0, Min: 0, Max: 1, Doc: "1: a second sync records each synced sequence number, so that recovery detects lost writes at the end of the log"}
+	knobWatermark   = env.Knob{Name: WatermarkKnob, Default: 0, Min: 0, Max: 1, Doc: "1: a store and its peers record how far it has synced, so that a start detects lost, older and foreign files; the default on real nodes"}
 	knobScrub       = env.Knob{Name: "storage.scrub.interval", Default: 0, Min: 0, Max: int64(24 * time.Hour), Time: true, Doc: "pause between the scrubber's passes over all tables; replicas with damaged blocks are replaced; 0: no scrubber, and damage is fatal"}
 	knobEncryption  = env.Knob{Name: "storage.encryption", Default: 0, Min: 0, Max: 1, Doc: "1: a node needs a store key, and encrypts all its files"}
 	knobKeyRotation = env.Knob{Name: "storage.encryption.rotation", Default: int64(20 * time.Second), Min: int64(time.Second), Max: int64(24 * time.Hour), Time: true, Doc: "time between two rotations of the data key"}
@@ -37,7 +38,7 @@ func Knobs() []*env.Knob {
 	return []*env.Knob{&knobMemtable, &knobLogFile, &knobLogBuffer, &knobBlock, &knobTable,
 		&knobLevelBase, &knobLevelGrow, &knobLevel0, &knobCache, &knobManifest,
 		&knobFilterBits, &knobCompression, &knobTiered, &knobRate, &knobStallTables, &knobStallMax,
-		&knobPageCache, &knobEncryption, &knobKeyRotation, &knobMarker, &knobScrub}
+		&knobPageCache, &knobEncryption, &knobKeyRotation, &knobMarker, &knobScrub, &knobWatermark}
 }
 
 // limits are the values in force, read once: Commit is too hot to ask each time.
@@ -49,6 +50,7 @@ type limits struct {
 	cache, manifest             int64
 	filterBits, stallTables     int
 	compression, tiered, marker bool
+	watermark                   bool
 	rate, pageCache             int64
 	stallMax, scrub             time.Duration
 }
@@ -63,7 +65,7 @@ func readLimits(p env.Process) limits {
 		filterBits: int(p.Knob(&knobFilterBits)), stallTables: int(p.Knob(&knobStallTables)),
 		compression: p.Knob(&knobCompression) != 0, tiered: p.Knob(&knobTiered) != 0,
 		rate: p.Knob(&knobRate), pageCache: p.Knob(&knobPageCache), stallMax: env.Duration(p, &knobStallMax),
-		marker: p.Knob(&knobMarker) != 0, scrub: env.Duration(p, &knobScrub),
+		marker: p.Knob(&knobMarker) != 0, scrub: env.Duration(p, &knobScrub), watermark: WatermarkEnabled(p),
 	}
 }
 

@@ -58,6 +58,7 @@ type wal struct {
 	open    uint64 // its number, 0 if none
 	synced  int64  // its durable length
 	written int64
+	prefix  filePrefix // the written bytes, if there is a watermark
 
 	writtenSeq uint64
 	durable    uint64
@@ -202,6 +203,9 @@ func (w *wal) write(t env.Task) {
 		if c.first {
 			w.nextFile(c.file)
 		}
+		if w.e.limits.watermark {
+			w.prefix.extend(c.buf)
+		}
 		w.e.env.Probe(ProbeLogWrite)
 		_, err := w.f.Write(w.buggifyWrite(c.buf))
 		w.must("write", err)
@@ -225,14 +229,14 @@ func (w *wal) nextFile(file uint64) {
 	}
 	f, err := w.e.fs.Create(w.e.path(logName(file)), writeCategory)
 	w.open = file
-	w.synced, w.written = 0, 0
+	w.synced, w.written, w.prefix = 0, 0, filePrefix{file: file}
 	w.must("create", err)
 	w.f = f
 	w.must("sync the directory of", w.e.syncDir(w.e.dir))
 	w.e.env.Probe(ProbeLogCreated)
 }
 
-// sync makes durable what is written, and tells those who waited.
+// sync makes the written records durable, records their end, and then acknowledges them.
 func (w *wal) sync() {
 	if w.f == nil {
 		return
@@ -243,6 +247,7 @@ func (w *wal) sync() {
 		w.must("sync", w.f.Sync())
 		w.synced = written
 		w.e.env.Probe(ProbeAfterSync)
+		w.must("record the end of", w.e.watermark.logSynced(w.prefix))
 	}
 	if err := w.e.advanceMarker(seq); err != nil {
 		w.e.env.Fatal(err)

@@ -3,6 +3,7 @@ package storage
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -62,6 +63,8 @@ type manifest struct {
 	size int64
 	base int64 // size of the first edit, which lists everything
 	l    layout
+
+	prefix filePrefix // the written bytes
 }
 
 // readManifest returns the layout that the directory's current manifest describes;
@@ -86,6 +89,9 @@ func readManifest(fs vfs.FS, dir string, names []string) (l layout, num uint64, 
 		return l, 0, true, &CorruptionError{path, 0, err.Error()}
 	}
 	path = fs.PathJoin(dir, manifestName(num))
+	if !slices.Contains(names, manifestName(num)) {
+		return l, num, true, &CorruptionError{path, 0, "CURRENT names the file, but it is missing"}
+	}
 	image, err = readFile(fs, path)
 	if err != nil {
 		return l, num, true, fmt.Errorf("storage: read %s, which CURRENT names: %w", path, err)
@@ -145,13 +151,14 @@ func (e *Engine) newManifest(l layout) error {
 	old := e.manifest
 	num := e.newFile()
 	l.nextFile = e.nextFile
-	m := manifest{num: num, l: l}
+	m := manifest{num: num, l: l, prefix: filePrefix{file: num}}
 	f, err := e.fs.Create(e.path(manifestName(num)), writeCategory)
 	if err != nil {
 		return fmt.Errorf("storage: create %s: %w", manifestName(num), err)
 	}
 	m.f = f
 	b := appendRecord(nil, num, 0, 0, l.snapshot().encode(nil), nil)
+	m.prefix.extend(b)
 	m.size, m.base = int64(len(b)), int64(len(b))
 	if _, err = f.Write(b); err == nil {
 		err = f.Sync()
@@ -173,7 +180,7 @@ func (e *Engine) newManifest(l layout) error {
 		}
 		e.remove(manifestName(old.num))
 	}
-	return nil
+	return e.watermark.manifestSynced(m.prefix)
 }
 
 // setCurrent replaces CURRENT by way of a rename, which a crash leaves either done
@@ -192,6 +199,7 @@ func (e *Engine) setCurrent(num uint64) error {
 	if err != nil {
 		return err
 	}
+	e.switched = true
 	if err := e.fs.Rename(e.path(currentTemp), e.path(currentName)); err != nil {
 		return err
 	}
@@ -213,6 +221,7 @@ func (e *Engine) logEdit(ed *edit) error {
 		return e.newManifest(next)
 	}
 	b := appendRecord(nil, m.num, m.size, m.size, ed.encode(nil), nil)
+	m.prefix.extend(b)
 	if _, err := m.f.Write(b); err != nil {
 		return fmt.Errorf("storage: write %s: %w", manifestName(m.num), err)
 	}
@@ -221,5 +230,5 @@ func (e *Engine) logEdit(ed *edit) error {
 	}
 	m.size += int64(len(b))
 	m.l = next
-	return nil
+	return e.watermark.manifestSynced(m.prefix)
 }

@@ -3,6 +3,7 @@ package storage
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -62,6 +63,9 @@ type CorruptionError struct {
 func (e *CorruptionError) Error() string {
 	return fmt.Sprintf("storage: %s is corrupt at offset %d: %s", e.File, e.Offset, e.Reason)
 }
+
+// ErrRolledBack means that the files of a store are consistent, but that its peers know of later commits.
+var ErrRolledBack = errors.New("the store is an older copy, or has lost acknowledged writes")
 
 // recordReader reads the records of a whole file.
 type recordReader struct {

@@ -26,7 +26,7 @@ func (e *Engine) recover(t env.Task) error {
 	}
 	slices.Sort(names)
 	e.loadMarker(names)
-	l, _, found, err := readManifest(e.fs, e.dir, names)
+	l, manifest, found, err := readManifest(e.fs, e.dir, names)
 	if err != nil {
 		return err
 	}
@@ -41,6 +41,9 @@ func (e *Engine) recover(t env.Task) error {
 			return &CorruptionError{e.path(name), 0, "there is data, but no CURRENT"}
 		}
 	}
+	if err := e.checkWatermark(names, manifest, l.log); err != nil {
+		return err
+	}
 	slices.Sort(logs)
 	e.nextFile = max(e.nextFile, l.nextFile)
 	if !found {
@@ -51,7 +54,26 @@ func (e *Engine) recover(t env.Task) error {
 	if err := e.openTables(&l); err != nil {
 		return err
 	}
-	return e.replayLogs(t, l, logs, names)
+	first := e.nextFile
+	if err := e.replayLogs(t, l, logs, names); err != nil {
+		e.removeUnfinished(first)
+		return err
+	}
+	return e.createWatermark()
+}
+
+// removeUnfinished removes what a failed recovery has written, from file number first on. On a full
+// disk, each attempt would otherwise keep the space that was freed for it.
+func (e *Engine) removeUnfinished(first uint64) {
+	if e.switched {
+		return
+	}
+	// Most of these names do not exist, and a successful recovery removes what remains.
+	for n := first; n < e.nextFile; n++ {
+		_ = e.fs.Remove(e.path(tableName(n)))
+		_ = e.fs.Remove(e.path(manifestName(n)))
+	}
+	_ = e.fs.Remove(e.path(currentTemp))
 }
 
 // syncParents makes the directory's own entry durable, and those above it.
@@ -82,7 +104,7 @@ func (e *Engine) syncDir(dir string) error {
 	return err
 }
 
-// openTables opens every table of the layout, and makes them the state.
+// openTables opens every table of the layout, checks its owner, and adds it to the state.
 func (e *Engine) openTables(l *layout) error {
 	e.seq = l.seq
 	e.mem = newMemtable(e.heights, e.opts.Stem, 0, e.seq)
@@ -97,6 +119,9 @@ func (e *Engine) openTables(l *layout) error {
 			t.refs = 1
 			e.env.Memory(t.held)
 			s.levels[n] = append(s.levels[n], t)
+			if err := t.checkOwner(); err != nil {
+				return err
+			}
 		}
 	}
 	return nil
@@ -199,6 +224,9 @@ func (e *Engine) replayStaged(t env.Task, ed *edit, meta tableMeta) error {
 	}
 	e.env.Memory(staged.held)
 	e.showStaged(staged)
+	if err := staged.checkOwner(); err != nil {
+		return err
+	}
 	return e.flushReplayed(t, ed)
 }
 

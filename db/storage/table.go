@@ -16,12 +16,12 @@ import (
 
 // A table is a sorted file that never changes:
 //
-//	data block ... | range deletions | index block | filter | footer
+//	owner | data block ... | range deletions | index block | filter | footer
 //
 // Each part is followed by its CRC-32C, started from file number and offset. The
 // index has one entry for each data block: the last key and trailer in it, and its
 // handle, which also says whether the block is compressed. The filter is optional and fills
-// the space between the index and the footer. The footer has a fixed size:
+// the space between the index and the footer. The Owner is optional too. The footer has a fixed size:
 //
 //	u64 index offset, size | u64 deletions offset, size | u64 entries | magic | u32 checksum
 const (

@@ -45,7 +45,10 @@ func (e *Engine) newTable() (*tableWriter, error) {
 		w, e.spareWriters = e.spareWriters[n-1], e.spareWriters[:n-1]
 	}
 	w.f, w.meta, w.off, w.growing = f, tableMeta{num: num, minSeq: maxSeq}, 0, false
-	return w, nil
+	if e.limits.watermark {
+		_, err = w.part(e.opts.Owner.encode([]byte(ownerMagic)))
+	}
+	return w, err
 }
 
 // maxSpareWriters allows one writer for flushes and one for compactions.
@@ -120,6 +123,8 @@ func (w *tableWriter) write() error {
 	_, err := w.f.Write(w.buf)
 	w.buf = w.buf[:0]
 	if err != nil {
+		// The store fails. If the disk is full, its recovery needs the space of this file.
+		_ = w.e.fs.Remove(w.e.path(tableName(w.meta.num)))
 		return fmt.Errorf("storage: write %s: %w", tableName(w.meta.num), err)
 	}
 	return nil

@@ -22,6 +22,9 @@ type Options struct {
 	OldStoreKeys []Key
 	// Rand is the source of data keys and nonces.
 	Rand *rand.Rand
+	// KeepKeys makes Open keep unused data keys until the next Rotate, so that a missing file is still
+	// readable if it is put back after a refused start.
+	KeepKeys bool
 }
 
 // FS encrypts the files below one directory of another file system.
@@ -54,6 +57,7 @@ func Open(inner vfs.FS, dir string, o Options) (*FS, error) {
 	if err := c.Rotate(); err != nil {
 		return nil, err
 	}
+	c.opts.KeepKeys = false
 	return c, nil
 }
 

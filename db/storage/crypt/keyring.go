@@ -159,7 +159,7 @@ func (r *Keyring) Decrypt(name string, stored []byte) ([]byte, error) {
 func (r *Keyring) stream(name string, h header) (*keyStream, error) {
 	i := slices.IndexFunc(r.keys, func(k dataKey) bool { return k.id == h.keyID })
 	if i < 0 {
-		return nil, fmt.Errorf("storage: %s is encrypted with data key %d, which is not in %s", name, h.keyID, KeyringName)
+		return nil, &CorruptionError{name, fmt.Sprintf("it is encrypted with data key %d, which is not in %s", h.keyID, KeyringName)}
 	}
 	return &keyStream{r.keys[i].block, h.nonce}, nil
 }

@@ -60,8 +60,11 @@ func (c *FS) nextKeyring() (*Keyring, error) {
 }
 
 // keysInUse returns the keys of the files, and the active key: other tasks create files with it
-// until the rotation is complete.
+// until the rotation is complete. With Options.KeepKeys it returns all keys.
 func (c *FS) keysInUse(files []string) ([]dataKey, error) {
+	if c.opts.KeepKeys {
+		return slices.Clone(c.ring.keys), nil
+	}
 	used := map[uint64]bool{}
 	for _, name := range files {
 		f, err := c.FS.Open(name)
@@ -121,6 +124,7 @@ func (c *FS) writeKeyring(r *Keyring) error {
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err != nil {
+		_ = c.FS.Remove(temp) // the next rotation replaces it otherwise
 		return err
 	}
 	if err := c.FS.Rename(temp, c.PathJoin(c.dir, KeyringName)); err != nil {
