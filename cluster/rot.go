@@ -5,12 +5,18 @@ import (
 	"time"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/storage"
+	"simulacrum/db/storage/crypt"
 	"simulacrum/nemesis"
 )
 
-// FoundRot reports that a process ended because its engine met bytes on the disk that are not
-// what had been written: it names the file and the place.
+// FoundRot reports whether a process ended because it found its store damaged.
 func FoundRot(death string) bool {
+	for _, err := range []error{storage.ErrRolledBack, crypt.ErrWrongKey, crypt.ErrNotEncrypted} {
+		if strings.Contains(death, err.Error()) {
+			return true
+		}
+	}
 	return strings.Contains(death, "storage: ") && strings.Contains(death, " is corrupt at offset ")
 }
 
@@ -33,16 +39,8 @@ type rot struct {
 
 // rotDisk lets a disk corrupt or lose data. Unless the fault is forced, it spares a disk that a range needs.
 func (c *Cluster) rotDisk(n *Node, f nemesis.DiskFault) nemesis.Effect {
-	switch {
-	case !n.Joined():
-		return nemesis.Spared(n.Name() + " was not there")
-	case f.Force:
-	case !c.complete():
-		return nemesis.Spared("the disk was spared, because a range was under-replicated")
-	default:
-		if why := c.bereaves(n); why != "" {
-			return nemesis.Spared("the disk was spared: " + why)
-		}
+	if why := c.whySpared(n, f.Force); why != "" {
+		return nemesis.Spared(why)
 	}
 	// Bit rot happens at once, or not at all. The other faults hit later operations.
 	damage := c.Machines.Disk(n.Name(), f)
@@ -51,6 +49,22 @@ func (c *Cluster) rotDisk(n *Node, f nemesis.DiskFault) nemesis.Effect {
 	}
 	n.rotten = n.id
 	return &rot{cluster: c, node: n, id: n.id, damage: damage, forced: f.Force}
+}
+
+// whySpared returns the reason for which a node's disk must not be damaged, or "".
+func (c *Cluster) whySpared(n *Node, force bool) string {
+	switch {
+	case !n.Joined():
+		return n.Name() + " was not there"
+	case force:
+		return ""
+	case !c.complete():
+		return "the disk was spared, because a range was under-replicated"
+	}
+	if why := c.bereaves(n); why != "" {
+		return "the disk was spared: " + why
+	}
+	return ""
 }
 
 // Count implements nemesis.Effect: the sectors or operations that were hit.

@@ -135,8 +135,8 @@ const MaxDisks = 8
 // usualUnreadable is the default number of unreadable sectors.
 const usualUnreadable = 8
 
-// sectorKinds returns the faults below the file system. Swarm draws them only if Bounds.Kinds names
-// them, because most systems do not claim to survive them.
+// sectorKinds returns the faults that silently damage sectors or files. Swarm draws them only if
+// Bounds.Kinds names them, because most systems do not claim to survive them.
 func sectorKinds() []Kind {
 	return slices.DeleteFunc(AllKinds(), func(k Kind) bool { return k.Family() != Disk || !kinds[k].onRequest })
 }
@@ -214,7 +214,7 @@ func (g *swarm) pickDisk(f *Fault) {
 	}
 }
 
-// sectorFaults draws the faults below the file system. Half of them are followed by a restart,
+// sectorFaults draws the faults of sectorKinds. Half of them are followed by a restart,
 // because only recovery reads the logs and the manifest.
 func (g *swarm) sectorFaults() {
 	named := slices.DeleteFunc(sectorKinds(), func(k Kind) bool { return !slices.Contains(g.Kinds, k) })

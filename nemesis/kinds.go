@@ -29,6 +29,7 @@ type definition struct {
 	nodes     bool   // it does not apply to clients
 	spares    bool   // it applies only to spare nodes
 	versions  bool   // it applies only to programs with several versions
+	stores    bool   // it applies only to the stores of a database
 	named     bool   // its targets must be known before the run: neither any nor a role
 	holdsTask bool   // its target is the task that reaches its trigger
 	example   string // the targets in Kind.Example, or all its text if holdsTask; "": derived
@@ -258,7 +259,7 @@ func (p *Plan) CheckTarget(t Target) error {
 	return nil
 }
 
-// AppliesToAnySystem reports whether the kind needs no ranges, no membership and no second version.
+// AppliesToAnySystem reports whether the kind needs no ranges, no membership, no stores and no second version.
 func (k Kind) AppliesToAnySystem() bool {
-	return k.Family() != Ranges && k.Family() != Membership && !kinds[k].versions
+	return k.Family() != Ranges && k.Family() != Membership && !kinds[k].versions && !kinds[k].stores
 }

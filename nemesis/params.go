@@ -51,6 +51,8 @@ var params = []param{
 		return err
 	}},
 	countParam("sectors", "100", func(f *Fault) *int64 { return &f.Sectors }, 1, 1_000_000),
+	{"damage", "removed", func(f *Fault) string { return string(f.Damage) }, parseDamage},
+	{"file", ".log", func(f *Fault) string { return f.File }, parseFile},
 	countParam("disk", "2", func(f *Fault) *int64 { return &f.Disk }, 1, MaxDisks),
 	countParam("version", "2", func(f *Fault) *int64 { return &f.Version }, 1, 1000),
 	countParam("copies", "5", func(f *Fault) *int64 { return &f.Copies }, 3, 7),

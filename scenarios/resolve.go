@@ -122,7 +122,7 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	if err := c.DrawKnobs(knobs, s.drawKnob); err != nil {
 		return nil, err
 	}
-	s.requireSyncMarker(c, knobs)
+	s.requireDamageDetection(c, knobs)
 	awaitable := s.awaitableProbes(probes, c.Plan)
 	if c.Plan.HasRaces() { // their wildcards also choose the probes of rules
 		awaitable = slices.Concat(awaitable, server.CoverageProbes())

@@ -21,6 +21,8 @@ func drawStorageKnob(rng *rand.Rand, k *env.Knob) (v int64, ok bool) {
 	switch k.Name {
 	case "storage.compression", "storage.encryption", "storage.log.marker":
 		v = 1
+	case storage.WatermarkKnob:
+		return k.Default, true // see requireDamageDetection
 	case "storage.scrub.interval":
 		v = int64(time.Second) << rng.IntN(4)
 	case "storage.compaction.rate":
@@ -42,18 +44,21 @@ func drawStorageKnob(rng *rand.Rand, k *env.Knob) (v int64, ok bool) {
 	return v, true
 }
 
-// requireSyncMarker turns the sync marker on if the scenario's faults can lose writes, unless the
-// scenario sets that knob. During recovery a misdirected read of a log looks like a lost write.
-func (s *Scenario) requireSyncMarker(r *spec.Resolved, known []*env.Knob) {
-	const marker = "storage.log.marker"
-	losesWrites := slices.ContainsFunc(nemesis.AllKinds(), func(k nemesis.Kind) bool {
-		hasKind := func(f nemesis.Fault) bool { return f.Kind == k }
-		return k.LosesWrites() && (slices.Contains(s.Faults.Kinds, k.String()) || slices.ContainsFunc(r.Plan.Faults, hasKind))
-	})
-	at, drawn := slices.BinarySearchFunc(r.Knobs, marker, func(k spec.KnobValue, name string) int { return strings.Compare(k.Name, name) })
-	if losesWrites && !drawn && slices.ContainsFunc(known, func(k *env.Knob) bool { return k.Name == marker }) {
-		r.Knobs = slices.Insert(r.Knobs, at, spec.KnobValue{Name: marker, Value: spec.Setting{N: 1}})
+// requireDamageDetection turns on the knobs that detect the scenario's faults, unless it sets them.
+// During recovery a misdirected read of a log looks like a lost write.
+func (s *Scenario) requireDamageDetection(r *spec.Resolved, known []*env.Knob) {
+	require := func(knob string, detects func(nemesis.Kind) bool) {
+		needed := slices.ContainsFunc(nemesis.AllKinds(), func(k nemesis.Kind) bool {
+			hasKind := func(f nemesis.Fault) bool { return f.Kind == k }
+			return detects(k) && (slices.Contains(s.Faults.Kinds, k.String()) || slices.ContainsFunc(r.Plan.Faults, hasKind))
+		})
+		at, drawn := slices.BinarySearchFunc(r.Knobs, knob, func(k spec.KnobValue, name string) int { return strings.Compare(k.Name, name) })
+		if needed && !drawn && slices.ContainsFunc(known, func(k *env.Knob) bool { return k.Name == knob }) {
+			r.Knobs = slices.Insert(r.Knobs, at, spec.KnobValue{Name: knob, Value: spec.Setting{N: 1}})
+		}
 	}
+	require("storage.log.marker", nemesis.Kind.LosesWrites)
+	require(storage.WatermarkKnob, func(k nemesis.Kind) bool { return k == nemesis.DamageStore })
 }
 
 // withoutUnreachableDiskProbes removes the probes that need several disks or the scrubber, unless
