@@ -73,6 +73,7 @@ printf 'continue\nstack\nexit\n' >commands`,
 		replace: []string{
 			"simulate node -store data -certs certs/db1", "start n1.txt psql simulate node -store data1 -certs certs/db1",
 			"simulate node -store data -certs certs/db2", "start n2.txt psql simulate node -store data2 -certs certs/db2",
+			"simulate node -store data -certs certs/db3", "start n3.txt psql simulate node -store data3 -certs certs/db3",
 			"db1.example.com", "127.0.0.21", "db2.example.com", "127.0.0.22", "db3.example.com", "127.0.0.23",
 		},
 		after:  "simulate node status -host 127.0.0.22:26257 -certs certs/127.0.0.22",

@@ -3,9 +3,11 @@ package node
 import (
 	"cmp"
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"slices"
 	"time"
 
@@ -28,6 +30,7 @@ const (
 	OpRecommission  Op = "recommission"
 	OpResetPassword Op = "reset-password"
 	opJoin          Op = "join"
+	opHealth        Op = "health"
 )
 
 // Request is an administrative request. It needs the same certificate as a node.
@@ -52,6 +55,8 @@ type Response struct {
 	MinVoters int `json:"min_voters,omitempty"`
 	// Version is the version with which a joining node starts.
 	Version version.Version `json:"join_version,omitempty"`
+	// Health is zero in the responses of builds that do not know it.
+	Health Health `json:"health,omitzero"`
 }
 
 // Status describes one node.
@@ -79,6 +84,8 @@ func Ask(ctx context.Context, address, certs string, q Request) (Response, error
 		err = &run.UsageError{What: fmt.Sprintf("%s: %v", address, err), Remedy: certificateRemedy}
 	} else if errors.As(err, &op) && op.Op == "dial" {
 		err = &run.UsageError{What: err.Error(), Remedy: "name a running node with -host"}
+	} else if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, os.ErrDeadlineExceeded) {
+		err = &run.UsageError{What: err.Error(), Remedy: "see simulate node status, or name another node with -host"}
 	}
 	return r, err
 }
@@ -119,15 +126,53 @@ func (n *Node) serveAdmin(c net.Conn) {
 		_, _ = c.Read(make([]byte, 1))
 		cancel()
 	}()
-	var r Response
-	err = n.call(ctx, func(t env.Task) (err error) {
-		r, err = n.administer(t, q)
-		return err
-	})
+	r, err := n.respond(ctx, q, describeCaller(c))
 	if err != nil && !errors.As(err, &r.Mistake) {
 		r.Error = err.Error()
 	}
 	_ = socket.WriteJSON(c, r)
+}
+
+// describeCaller returns the address of a connection, and the serial number of its certificate.
+func describeCaller(c net.Conn) string {
+	if secure, ok := c.(*tls.Conn); ok {
+		return fmt.Sprintf("%s with certificate %X", c.RemoteAddr(), secure.ConnectionState().PeerCertificates[0].SerialNumber)
+	}
+	return c.RemoteAddr().String()
+}
+
+// respond runs a request once the node has started. If it can change something, its start and its
+// result are logged.
+func (n *Node) respond(ctx context.Context, q Request, caller string) (r Response, err error) {
+	if q.Op == opHealth {
+		r.Health, err = n.localHealth(ctx)
+		return r, err
+	}
+	if err := n.startup.await(); err != nil && q.Op == opJoin {
+		return r, err // unlike a usage error, this makes the joining node retry
+	} else if err != nil {
+		return r, &run.UsageError{What: err.Error()}
+	}
+	if q.Op != OpStatus {
+		command := string(q.Op)
+		if q.Node != 0 {
+			command += fmt.Sprintf(" n%d", q.Node)
+		}
+		report := func(state string) { n.log.printf("command %.40q from %s: %.300s", command, caller, state) }
+		report("started")
+		defer func() {
+			if err != nil {
+				report("failed: " + err.Error())
+			} else {
+				report("done")
+			}
+		}()
+	}
+	err = n.call(ctx, func(t env.Task) (err error) {
+		r, err = n.administer(t, q)
+		return err
+	})
+	return r, err
 }
 
 func (n *Node) administer(t env.Task, q Request) (r Response, err error) {
@@ -141,19 +186,28 @@ func (n *Node) administer(t env.Task, q Request) (r Response, err error) {
 		if err := n.changeMembership(t, q); err != nil {
 			return r, err
 		}
-		return n.status(t)
+		return n.status(t), nil
 	case OpStatus:
-		return n.status(t)
+		return n.status(t), nil
 	}
 	return r, fmt.Errorf("unknown operation %q", q.Op)
 }
 
-func (n *Node) status(t env.Task) (r Response, err error) {
-	members, err := n.server.Members(t)
-	if err != nil {
-		return r, err
+// statusTimeout is how long status waits for the ranges that list the nodes and the ranges.
+const statusTimeout = 3 * time.Second
+
+// status describes the cluster. Without a quorum it falls back to what this node knows.
+func (n *Node) status(t env.Task) (r Response) {
+	previous := t.SetDeadline(n.proc.Mono() + statusTimeout)
+	members, membersErr := n.server.Members(t)
+	ranges, rangesErr := n.server.Ranges(t)
+	t.SetDeadline(previous)
+	view, partial := n.server.Health(), membersErr != nil || rangesErr != nil
+	if partial {
+		members, ranges = view.Members(), view.LocalRanges()
 	}
-	ranges, err := n.server.Ranges(t)
+	r.Health = n.health(ranges)
+	r.Health.Partial = partial
 	replicas := map[kv.NodeID]int{}
 	for i, d := range ranges {
 		if voters := min(len(d.Voters(0)), len(d.Voters(1))); i == 0 || voters < r.MinVoters {
@@ -165,6 +219,9 @@ func (n *Node) status(t env.Task) (r Response, err error) {
 	}
 	for _, m := range members {
 		s := Status{Node: m.NodeID, Address: m.Address, Locality: m.Locality, Live: m.Live, Membership: m.Membership.String(), Replicas: replicas[m.NodeID]}
+		if r.Health.Partial && m.Revision == 0 {
+			s.Membership = "unknown"
+		}
 		if m.Live {
 			if v, err := n.server.VersionsOf(t, m.NodeID); err == nil {
 				s.Version, s.Build = v.Active.String(), v.Newest.String()
@@ -173,7 +230,7 @@ func (n *Node) status(t env.Task) (r Response, err error) {
 		r.Nodes = append(r.Nodes, s)
 	}
 	r.Ranges = len(ranges)
-	return r, err
+	return r
 }
 
 // changeMembership decommissions or recommissions a node. It refuses a decommissioning that could not end.
@@ -203,9 +260,13 @@ func (n *Node) changeMembership(t env.Task, q Request) error {
 		return m.NodeID == q.Node || m.Epoch == 0 || m.Membership != liveness.Active
 	})
 	for _, d := range ranges {
-		if _, has := d.ReplicaOnNode(q.Node); has && len(d.Voters(0)) > len(others) {
+		shrinksToOne := len(d.Voters(0)) == 2 && len(others) == 1 // one voter survives as much as two
+		if _, has := d.ReplicaOnNode(q.Node); has && len(d.Voters(0)) > len(others) && !shrinksToOne {
 			return refuse(fmt.Sprintf("r%d has %d voters, and only %d nodes would remain", d.RangeID, len(d.Voters(0)), len(others)), "add a node first")
 		}
 	}
+	watcher := n.proc.Go("node: watch decommission", func(t env.Task) { n.watchDecommission(t, q.Node) })
+	defer delete(n.leaving, q.Node) // the status that follows must not show it
+	defer watcher.Cancel(context.Canceled)
 	return n.server.Decommission(t, q.Node)
 }

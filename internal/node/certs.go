@@ -16,6 +16,7 @@ import (
 	"regexp"
 	"time"
 
+	"simulacrum/internal/socket"
 	"simulacrum/simtest/run"
 )
 
@@ -32,13 +33,24 @@ const (
 	nodeYears      = 2
 )
 
+// nodeName is the common name of the certificates of nodes, which administrators use too.
+const nodeName = "node"
+
+// checkNodeName returns an error for a certificate that the authority has signed for another purpose.
+func checkNodeName(c *x509.Certificate) error {
+	if c.Subject.CommonName != nodeName {
+		return socket.RefusedError(fmt.Sprintf("the certificate has the common name %.100q, and nodes and administrators need %q", c.Subject.CommonName, nodeName))
+	}
+	return nil
+}
+
 var hostName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,252}$`)
 
 // WriteCertificates writes the certificate of a host with the given names into a new folder below
 // dir, and returns that folder. It creates the authority in dir if there is none, and replaces no file.
 func WriteCertificates(dir string, names []string) (string, error) {
 	template := &x509.Certificate{
-		Subject: pkix.Name{CommonName: "node"}, KeyUsage: x509.KeyUsageDigitalSignature,
+		Subject: pkix.Name{CommonName: nodeName}, KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},
 	}
 	for _, name := range names {

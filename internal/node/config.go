@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"os"
 	"time"
 
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
+	"simulacrum/db/storage"
 	"simulacrum/db/storage/crypt"
 	"simulacrum/simtest/run"
 )
@@ -33,6 +35,10 @@ type Config struct {
 	Isolation kv.IsolationPolicy
 	Dialect   string
 
+	// FoundingWait is how long a node that creates a cluster listens for members of an existing one
+	// before it serves. If one connects, the start fails. 0 skips the check.
+	FoundingWait time.Duration
+
 	// Routes, if not nil, maps the advertised names of all peers to the addresses that are dialed.
 	Routes map[string]string
 	// Journal, if not empty, is an existing file to which the node appends the commands that it applies.
@@ -52,6 +58,13 @@ func RealSizes() map[string]int64 {
 		"storage.encryption.rotation": int64(24 * time.Hour), "raft.message.bytes": 1 << 20, "raft.apply.bytes": 1 << 20,
 		"raft.log.stale.bytes": 1 << 20, "range.max.bytes": 128 << 20,
 	}
+}
+
+// withWatermark returns a copy of knobs in which the watermark is on, unless they set it.
+func withWatermark(knobs map[string]int64) map[string]int64 {
+	all := map[string]int64{storage.WatermarkKnob: 1}
+	maps.Copy(all, knobs)
+	return all
 }
 
 // listenAddress resolves Listen. It refuses an address beyond loopback without TLS and passwords.

@@ -6,11 +6,12 @@
 //	       +-- socket.Hello ----------------+--> db/rpc, or one administrative Request
 //	       +-- TLS --+-- with a certificate -+
 //	       |         `-- HTTPS --+
-//	       `-- HTTP -------------+--> /metrics
+//	       `-- HTTP -------------+--> /metrics, /health
 //
 // With certificates, only a cancel request is accepted without TLS. Without them, the port must be
 // on loopback.
 //
 // Fault model: the process may be killed at any moment, also while it creates its store. Anyone who
 // reaches the port may send any bytes. The holder of a node certificate is trusted completely.
+// While the node is down, its files may be removed or replaced; see db/storage and db/server.
 package node

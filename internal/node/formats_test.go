@@ -10,6 +10,8 @@ import (
 
 func TestFormats(t *testing.T) {
 	formats.Run(t, "node", func(s *formats.Suite) {
+		s.Skip("node.Response", "Health") // older builds ignore the field
+		formats.JSON[Health](s, "health")
 		formats.JSON[identity](s, identityFile)
 		formats.JSON[Request](s, "admin request")
 		formats.JSON[Response](s, "admin response")

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"encoding/json"
 	"fmt"
 	"net"
 	"net/http"
@@ -19,6 +20,7 @@ func (n *Node) serveHTTP(c net.Conn, allowed bool) error {
 	mux := http.NewServeMux()
 	if allowed {
 		mux.HandleFunc("GET /metrics", n.serveMetrics)
+		mux.HandleFunc("GET /health", n.serveHealth)
 	} else {
 		mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 			http.Error(w, "the node accepts only HTTPS", http.StatusBadRequest)
@@ -54,7 +56,21 @@ func (l *oneConnection) Accept() (net.Conn, error) {
 
 func (l *oneConnection) Close() error { return nil }
 
+// serveHealth responds with the node's Health. The status is 503 unless that is OK.
+func (n *Node) serveHealth(w http.ResponseWriter, r *http.Request) {
+	h, _ := n.localHealth(r.Context()) // a node that has ended is not OK
+	w.Header().Set("Content-Type", "application/json")
+	if !h.OK {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}
+	_ = json.NewEncoder(w).Encode(h)
+}
+
 func (n *Node) serveMetrics(w http.ResponseWriter, r *http.Request) {
+	if err := n.startup.await(); err != nil {
+		http.Error(w, err.Error(), http.StatusServiceUnavailable)
+		return
+	}
 	region, _ := n.cfg.Locality.Value(placement.RegionKey)
 	zone, _ := n.cfg.Locality.Value(placement.ZoneKey)
 	var set metrics.Set

@@ -27,9 +27,11 @@ const (
 
 // join asks the peers in turn for a node ID, until one answers or refuses.
 func (n *Node) join(ctx context.Context, peers []string) (Response, error) {
+	defer n.startup.wait.Store(nil)
 	for i := 0; ctx.Err() == nil; i++ {
 		peer := peers[i%len(peers)]
 		attempt, cancel := context.WithTimeout(ctx, joinTimeout)
+		go ReportWaits(attempt, peer, n.cfg.Certs, func(wait string) { n.waitingToJoin(peer, wait) })
 		r, err := n.security.ask(attempt, peer, Request{Op: opJoin, Format: version.Oldest.Release(), Newest: version.Newest.Release()})
 		cancel()
 		switch {
@@ -40,10 +42,18 @@ func (n *Node) join(ctx context.Context, peers []string) (Response, error) {
 		case isRefusal(err):
 			return r, &run.UsageError{What: fmt.Sprintf("cannot join %s: %v", peer, err), Remedy: certificateRemedy}
 		}
-		n.log.limited("waiting to join %s: %v (the first node of a cluster starts without -join)", peer, err)
+		n.waitingToJoin(peer, err.Error()+" (the first node of a cluster starts without -join)")
 		time.Sleep(joinPause)
 	}
 	return Response{}, ctx.Err()
+}
+
+// waitingToJoin reports to the log and to clients why a peer has not admitted the node.
+func (n *Node) waitingToJoin(peer, reason string) {
+	const format = "waiting to join %s: %s"
+	wait := fmt.Sprintf(format, peer, reason)
+	n.startup.wait.Store(&wait)
+	n.log.limited(format, peer, reason)
 }
 
 // admit issues the ID of a joining node. It reads the version after counting the ID, so a concurrent

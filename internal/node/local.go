@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net"
@@ -20,6 +21,7 @@ type Local struct {
 	Nodes     []*Process
 	Addresses []string
 	cfg       Config
+	password  string // of root, if the stores are new and encrypted
 }
 
 // StartLocal starts size nodes on consecutive ports from cfg.Listen, or on any ports if that port is
@@ -34,6 +36,8 @@ func StartLocal(ctx context.Context, program string, size int, cfg Config, log f
 	if _, err := os.Stat(c.store(size)); err == nil {
 		return nil, &run.UsageError{File: cfg.Store, What: fmt.Sprintf("the cluster has more than %d nodes", size), Remedy: "start all of them, or name another -store"}
 	}
+	_, err = os.Stat(c.store(0))
+	needsPassword := os.IsNotExist(err) && len(cfg.StoreKeys) > 0
 	var listeners []net.Listener
 	for i := range size {
 		l, err := net.Listen("tcp", net.JoinHostPort(first.IP.String(), strconv.Itoa(first.Port+i*min(first.Port, 1))))
@@ -62,6 +66,13 @@ func StartLocal(ctx context.Context, program string, size int, cfg Config, log f
 			return nil, ctx.Err()
 		}
 	}
+	if needsPassword {
+		r, err := Ask(ctx, c.Addresses[0], cfg.Certs, Request{Op: OpResetPassword})
+		if err != nil {
+			return nil, err
+		}
+		c.password = r.Password
+	}
 	return c, c.awaitReplicas(ctx)
 }
 
@@ -86,7 +97,7 @@ func (c *Local) awaitReplicas(ctx context.Context) error {
 	}
 	for ; ; time.Sleep(100 * time.Millisecond) {
 		r, err := Ask(ctx, c.Addresses[0], c.cfg.Certs, Request{Op: OpStatus})
-		if err == nil && r.MinVoters >= wanted {
+		if err == nil && !r.Health.Partial && r.MinVoters >= wanted {
 			return nil
 		}
 		if ctx.Err() != nil {
@@ -98,7 +109,7 @@ func (c *Local) awaitReplicas(ctx context.Context) error {
 // URL returns the URL with which root connects to a node, counted from 0.
 func (c *Local) URL(i int) string {
 	password, _ := os.ReadFile(filepath.Join(c.store(0), PasswordFile)) // the user may have removed it
-	return c.cfg.URL(c.Addresses[i], strings.TrimSpace(string(password)))
+	return c.cfg.URL(c.Addresses[i], cmp.Or(c.password, strings.TrimSpace(string(password))))
 }
 
 // URL returns the URL with which root connects to a node of this configuration. password may be empty.

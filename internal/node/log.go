@@ -16,6 +16,8 @@ type logger struct {
 	last map[string]time.Time // by format
 }
 
+func (l *logger) printf(format string, args ...any) { l.print(fmt.Sprintf(format, args...)) }
+
 // limited logs a line, unless one of the same format was logged within logInterval.
 func (l *logger) limited(format string, args ...any) {
 	l.mu.Lock()
@@ -25,6 +27,6 @@ func (l *logger) limited(format string, args ...any) {
 	}
 	if time.Since(l.last[format]) >= logInterval {
 		l.last[format] = time.Now()
-		l.print(fmt.Sprintf(format, args...))
+		l.printf(format, args...)
 	}
 }

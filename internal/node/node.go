@@ -10,13 +10,13 @@ import (
 	"os"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"simulacrum/db/gossip"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
-	"simulacrum/db/storage/crypt"
 	"simulacrum/db/version"
 	"simulacrum/internal/socket"
 	"simulacrum/sim/env"
@@ -40,16 +40,21 @@ type Node struct {
 	world    *realenv.World
 	proc     *realenv.Proc
 	routes   atomic.Pointer[map[string]string]
+	startup  startup
+	founded  bool // this start creates the cluster
 
 	// These fields belong to the event loop.
 	server   *server.Server
 	draining bool
+	relays   map[*relay]struct{}
+	leaving  map[kv.NodeID]string // the progress of each decommissioning that this node was asked for
 }
 
 // New returns a node that has not started. If l is nil, it will listen on cfg.Listen.
 func New(cfg Config, l net.Listener, log func(line string)) *Node {
-	n := &Node{cfg: cfg, listener: l, log: &logger{print: log}}
-	n.world = realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: cfg.Knobs, Dial: n.dial, Log: func(_, line string) {
+	n := &Node{cfg: cfg, listener: l, log: &logger{print: log}, relays: map[*relay]struct{}{}, leaving: map[kv.NodeID]string{}}
+	n.startup.done = make(chan struct{})
+	n.world = realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: withWatermark(cfg.Knobs), Dial: n.dial, Log: func(_, line string) {
 		if line != "fatal: "+errStopped.Error() && line != "fatal: "+ErrDecommissioned.Error() {
 			log(line)
 		}
@@ -60,13 +65,26 @@ func New(cfg Config, l net.Listener, log func(line string)) *Node {
 }
 
 // Start opens the store, joins or creates a cluster if the store is empty, and returns when the node
-// serves. Mistakes of the user are a *run.UsageError.
-func (n *Node) Start(ctx context.Context) (err error) {
-	defer func() {
-		if err != nil {
-			n.Close()
-		}
-	}()
+// serves. Mistakes of the user, and a full or damaged store, are a *run.UsageError.
+func (n *Node) Start(ctx context.Context) error {
+	defer close(n.startup.done)
+	err := n.start(ctx)
+	if err == nil {
+		return nil
+	}
+	n.startup.err = n.store.explain(err)
+	if n.proc != nil {
+		n.proc.Kill(errStopped)
+	}
+	// A new store has served no client. That of a joined node stays, since the cluster has issued its ID.
+	if n.store != nil && n.store.wasEmpty && (n.founded || !n.store.hasIdentityFile()) {
+		n.store.discard()
+	}
+	n.Close()
+	return n.startup.err
+}
+
+func (n *Node) start(ctx context.Context) (err error) {
 	if n.security, err = loadSecurity(n.cfg.Certs); err != nil {
 		return err
 	}
@@ -80,6 +98,8 @@ func (n *Node) Start(ctx context.Context) (err error) {
 	if err := n.listen(address); err != nil {
 		return err
 	}
+	listening := time.Now()
+	go n.serve()
 	if err := n.identify(ctx); err != nil {
 		return err
 	}
@@ -91,16 +111,28 @@ func (n *Node) Start(ctx context.Context) (err error) {
 		return err
 	}
 	n.proc = n.world.StartIn(n.store.path(engineFolder), n.Address(), func(env.Env) {})
-	err = n.call(ctx, func(t env.Task) (err error) {
-		if n.server, err = server.Start(t, n.proc, cfg); err == nil && n.store.NeedsPassword {
-			_, err = n.resetPassword(t)
-		}
+	if err := n.call(ctx, func(t env.Task) error { return n.startServer(t, cfg) }); err != nil {
 		return err
-	})
-	if err == nil {
-		go n.serve()
-	} else if errors.Is(err, crypt.ErrWrongKey) {
-		err = n.store.refuse(err.Error(), "pass the store's key with -store-key")
+	}
+	if n.founded {
+		if err := n.checkNotExpected(ctx, listening); err != nil {
+			return err
+		}
+	}
+	if _, err := os.Stat(n.store.path(PasswordFile)); err == nil && n.store.Encrypted {
+		n.log.printf("warning: %s is not encrypted; note the password, and remove the file", n.store.path(PasswordFile))
+	}
+	return nil
+}
+
+func (n *Node) startServer(t env.Task, cfg server.Config) (err error) {
+	n.server, err = server.Start(t, n.proc, cfg)
+	if err != nil {
+		return err
+	}
+	n.proc.Go("node: watch", n.watch)
+	if n.store.NeedsPassword {
+		_, err = n.resetPassword(t)
 	}
 	return err
 }
@@ -127,6 +159,8 @@ func (n *Node) identify(ctx context.Context) error {
 		return cmp.Or(n.cfg.checkAgainst(s), n.checkPeers(peers, peerCheckTime))
 	case len(n.cfg.Join) == 0:
 		s.identity = identity{Node: 1, Cluster: n.cfg.newCluster(), NeedsPassword: true}
+		n.founded = true
+		n.log.print("creating a new cluster, because the store is empty and there is no -join")
 	case len(peers) == 0:
 		return s.refuse("the store is empty, and -join names only this node", "drop -join to create a cluster")
 	default:
@@ -148,7 +182,7 @@ func (n *Node) serverConfig() (server.Config, error) {
 	cfg := server.Config{
 		NodeID: n.store.Node, Cluster: gossip.ClusterID(c.ID), MaxOffset: c.MaxOffset, Placement: c.Placement, Isolation: c.Isolation,
 		Join: n.cfg.Join, Locality: n.cfg.Locality, StoreKeys: n.cfg.StoreKeys, RequirePasswords: !n.cfg.Trust,
-		Admitted: n.admitted, Activating: n.store.raiseFormat,
+		Admitted: n.admitted, Activating: n.store.raiseFormat, WaitingForClock: n.waitingForClock,
 		Decommissioned: func() {
 			n.store.Decommissioned = true
 			n.proc.Fatal(cmp.Or(n.store.save(), ErrDecommissioned))
@@ -189,7 +223,7 @@ func (n *Node) call(ctx context.Context, fn func(env.Task) error) error {
 	}
 }
 
-// resetPassword sets a random password for root, and writes it to the store's PasswordFile.
+// resetPassword sets a random password for root, and passes it to the store.
 func (n *Node) resetPassword(t env.Task) (string, error) {
 	c, err := client.Open(t, n.server.RPC(), n.Address(), conn.Options{})
 	if err != nil {
@@ -200,7 +234,7 @@ func (n *Node) resetPassword(t env.Task) (string, error) {
 	if _, err := c.Exec(t, "ALTER ROLE root LOGIN PASSWORD '"+password+"' VALID UNTIL 'infinity'"); err != nil {
 		return "", fmt.Errorf("setting the password of root: %w", err)
 	}
-	if err := writeDurably(n.store.path(PasswordFile), []byte(password+"\n")); err != nil {
+	if err := n.store.savePassword(password); err != nil {
 		return "", err
 	}
 	n.store.NeedsPassword = false
@@ -225,6 +259,9 @@ func (n *Node) dial(peer string) (net.Conn, error) {
 // ID returns the node's ID.
 func (n *Node) ID() kv.NodeID { return n.store.Node }
 
+// Founded reports whether Start has created a cluster.
+func (n *Node) Founded() bool { return n.founded }
+
 // Address returns the advertised address.
 func (n *Node) Address() string { return n.cfg.Advertise }
 
@@ -237,6 +274,7 @@ func (n *Node) Stop(drain bool) {
 		n.draining = true
 		n.proc.Go("node: stop", func(t env.Task) {
 			if drain {
+				n.warnOfStop()
 				n.server.Drain(t)
 			}
 			n.server.Stop(t)
@@ -245,12 +283,13 @@ func (n *Node) Stop(drain bool) {
 	})
 }
 
-// Wait returns when the node has ended, and calls Close. The error is nil after Stop.
+// Wait returns when the node has ended, and calls Close. The error is nil after Stop, and a
+// *run.UsageError if the store is full or damaged.
 func (n *Node) Wait() error {
 	<-n.proc.Done()
 	n.Close()
 	if err := n.proc.Reason(); err != errStopped {
-		return err
+		return n.store.explain(err)
 	}
 	return nil
 }

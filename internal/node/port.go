@@ -3,6 +3,7 @@ package node
 import (
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"time"
@@ -66,6 +67,11 @@ func (n *Node) routeTLS(c *tls.Conn) error {
 	defer c.Close()
 	switch state := c.ConnectionState(); {
 	case state.NegotiatedProtocol == nodeProtocol && len(state.VerifiedChains) > 0:
+		if err := checkNodeName(state.PeerCertificates[0]); err != nil {
+			n.log.printf("refused %s: %v", c.RemoteAddr(), err)
+			_ = refuse(c, socket.RefusedError(err.Error()))
+			return nil
+		}
 		return n.servePeer(c)
 	case state.NegotiatedProtocol == postgresProtocol:
 		return n.servePostgres(c)
@@ -76,16 +82,22 @@ func (n *Node) routeTLS(c *tls.Conn) error {
 
 // servePeer serves another node or an administrator.
 func (n *Node) servePeer(c net.Conn) error {
-	switch hello, err := socket.ReadHello(c); {
-	case err != nil:
+	hello, err := socket.ReadHello(c)
+	if err != nil {
 		return err
-	case hello.Admin:
-		n.serveAdmin(c)
-	case hello.Cluster != n.store.Cluster.ID:
-		return refuse(c, errOtherCluster)
-	default:
-		n.proc.Accept(hello.From, c)
 	}
+	if hello.Admin {
+		n.serveAdmin(c)
+		return nil
+	}
+	n.startup.caller.Store(&hello.From)
+	if n.startup.await() != nil {
+		return nil // the peer dials again
+	}
+	if hello.Cluster != n.store.Cluster.ID {
+		return fmt.Errorf("%w; if this node was a member with %.100q, start it on an empty -store with -join", refuse(c, errOtherCluster), hello.From)
+	}
+	n.proc.Accept(hello.From, c)
 	return nil
 }
 

@@ -8,8 +8,6 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
-	"simulacrum/db/rpc"
-	"simulacrum/db/sql/pgwire"
 	"simulacrum/sim/env"
 	"simulacrum/sim/env/realenv"
 )
@@ -57,36 +55,30 @@ func fatal(code, message, hint string) []byte {
 	return b
 }
 
-// servePostgres relays a client's bytes to the stream that simulated clients use too.
+// servePostgres serves a SQL client, or reports why the node has not started.
 func (n *Node) servePostgres(c net.Conn) error {
+	if err := n.startup.await(); err != nil {
+		refuseLogin(c, fatal("57P03", err.Error(), ""))
+		return nil
+	}
 	_ = c.SetDeadline(time.Time{}) // pgwire limits the time to log in
 	n.proc.ServeStream(c, func(t env.Task, client *realenv.Stream) {
-		if n.draining {
-			_ = client.Write(t, fatal("57P03", "the node is shutting down", "Connect to another node."))
-			return
-		}
-		gateway, err := n.server.RPC().Open(n.Address(), pgwire.StreamKind, &pgwire.Bytes{})
-		if err != nil {
-			return
-		}
-		defer gateway.Close()
-		n.proc.Go("postgres requests", func(t env.Task) {
-			defer gateway.Close()
-			for {
-				if b, err := client.Read(t); err != nil || gateway.Send(t, &pgwire.Bytes{Data: b}) != nil {
-					return
-				}
-			}
-		})
-		for {
-			m, err := gateway.Recv(t)
-			if errors.Is(err, rpc.ErrOverloaded) {
-				_ = client.Write(t, fatal("53300", "sorry, too many clients already", "The knob rpc.max_calls is the limit."))
-			}
-			if err != nil || client.Write(t, m.(*pgwire.Bytes).Data) != nil {
-				return
-			}
-		}
+		r := &relay{node: n, from: c.RemoteAddr(), client: client}
+		r.run(t)
 	})
 	return nil
+}
+
+// refuseLogin sends an error to a client. It first declines encryption, because libpq hides an error
+// that answers such a request.
+func refuseLogin(c net.Conn, message []byte) {
+	for {
+		_, request, err := peek(c, len(sslRequest))
+		if err != nil || string(request) != sslRequest && string(request) != gssRequest {
+			break
+		}
+		_, _ = c.Write([]byte("N"))
+	}
+	_, _ = c.Write(message)
+	closeGracefully(c)
 }

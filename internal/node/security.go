@@ -67,13 +67,19 @@ func loadSecurity(dir string) (*security, error) {
 			return nil, nil
 		},
 	}
-	return &security{dir: dir, leaf: cert.Leaf, server: server, client: mutual}, nil
+	// routeTLS checks the other direction after the handshake, where it can send the reason.
+	client := mutual.Clone()
+	client.VerifyConnection = func(state tls.ConnectionState) error { return checkNodeName(state.PeerCertificates[0]) }
+	return &security{dir: dir, leaf: cert.Leaf, server: server, client: client}, nil
 }
 
 // checkAddress returns an error if peers would reject the node's certificate at this address.
 func (s *security) checkAddress(address string) error {
 	if s == nil {
 		return nil
+	}
+	if err := checkNodeName(s.leaf); err != nil {
+		return &run.UsageError{File: s.dir, What: err.Error(), Remedy: certificateRemedy}
 	}
 	host, _, _ := net.SplitHostPort(address)
 	if err := s.leaf.VerifyHostname(host); err != nil {

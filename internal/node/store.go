@@ -16,6 +16,7 @@ import (
 
 	"github.com/cockroachdb/pebble/v2/vfs"
 
+	"simulacrum/db/gossip"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/placement"
@@ -31,7 +32,7 @@ const (
 	identityFile = "node.json"
 	lockFile     = "LOCK"
 	engineFolder = "files"
-	// PasswordFile holds the password that the node has generated for root.
+	// PasswordFile holds the password that the node has generated for root, unless the store is encrypted.
 	PasswordFile = "root-password"
 )
 
@@ -110,14 +111,17 @@ func (c Cluster) initialRanges() (ranges []*kv.RangeDescriptor, err error) {
 
 // store is a store folder that this process has locked. Its identity is zero if it is new.
 type store struct {
-	dir    string
-	unlock func()
+	dir      string
+	created  bool // this process has made the folder
+	wasEmpty bool // when it was locked
+	unlock   func()
 	identity
 }
 
 // openStore locks a store folder, and creates it if necessary. It changes nothing in a folder that it refuses.
 func openStore(dir string) (*store, error) {
-	s := &store{dir: dir}
+	_, err := os.Lstat(dir)
+	s := &store{dir: dir, created: errors.Is(err, fs.ErrNotExist)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, s.refuse(err.Error(), "name a writable folder with -store")
 	}
@@ -133,6 +137,7 @@ func openStore(dir string) (*store, error) {
 		s.unlock()
 		return nil, err
 	}
+	s.wasEmpty = s.Node == 0
 	return s, nil
 }
 
@@ -142,7 +147,33 @@ func (s *store) refuse(what, remedy string) error {
 	return &run.UsageError{File: s.dir, What: what, Remedy: remedy}
 }
 
-const replaceNode = "start a new node on an empty -store with -join, and decommission this one"
+const (
+	replaceNode      = "start a new node on an empty -store with -join, and decommission this one"
+	restoreOrReplace = "put the node's latest files back, or " + replaceNode
+)
+
+func (s *store) hasIdentityFile() bool {
+	_, err := os.Lstat(s.path(identityFile))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// discard removes what a failed start has written to a folder that was empty.
+func (s *store) discard() {
+	for _, name := range []string{engineFolder, PasswordFile, identityFile, lockFile} {
+		_ = os.RemoveAll(s.path(name)) // the caller reports why the start failed
+	}
+	if s.created {
+		_ = os.Remove(s.dir)
+	}
+}
+
+// savePassword writes PasswordFile, or removes it from an encrypted store.
+func (s *store) savePassword(password string) error {
+	if s.Encrypted {
+		return os.RemoveAll(s.path(PasswordFile))
+	}
+	return writeDurably(s.path(PasswordFile), []byte(password+"\n"))
+}
 
 // read reads and checks the identity.
 func (s *store) read() error {
@@ -162,13 +193,14 @@ func (s *store) read() error {
 	if err == nil && (s.Format < 1 || s.Node < 1 || s.Cluster.ID == 0) {
 		err = errors.New("it lacks the format, the node or the cluster")
 	}
-	switch files, _ := os.ReadDir(s.path(engineFolder + "/data")); {
+	const current = engineFolder + "/data/CURRENT" // without it, the engine would create a new store
+	switch _, statErr := os.Stat(s.path(current)); {
 	case err != nil:
-		return s.refuse(identityFile+" is damaged: "+err.Error(), replaceNode)
+		return s.refuse(identityFile+" is damaged: "+err.Error(), restoreOrReplace)
 	case s.Decommissioned:
 		return s.refuse(fmt.Sprintf("n%d was decommissioned", s.Node), "start a new node on an empty -store")
-	case s.Bootstrapped && len(files) == 0:
-		return s.refuse(fmt.Sprintf("n%d has run before, but its data is missing", s.Node), replaceNode)
+	case s.Bootstrapped && errors.Is(statErr, fs.ErrNotExist):
+		return s.refuse(fmt.Sprintf("n%d has run before, but its data is missing: there is no %s", s.Node, current), restoreOrReplace)
 	}
 	return checkPrivate(s.dir)
 }
@@ -181,7 +213,7 @@ func (s *store) claimEmpty() error {
 	}
 	for _, e := range entries {
 		if !slices.Contains([]string{lockFile, identityFile + temporarySuffix, "lost+found"}, e.Name()) {
-			return s.refuse(fmt.Sprintf("the folder contains %q, but no %s", e.Name(), identityFile), "name a store or an empty folder with -store")
+			return s.refuse(fmt.Sprintf("the folder contains %q, but no %s", e.Name(), identityFile), "name a store or an empty folder with -store; if this was a store, "+restoreOrReplace)
 		}
 	}
 	return os.Chmod(s.dir, 0o700)
@@ -233,6 +265,7 @@ func writeDurably(path string, data []byte) error {
 	}
 	_, err = f.Write(data)
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
+		_ = os.Remove(f.Name())
 		return err
 	}
 	return errors.Join(os.Rename(f.Name(), path), syncFolder(filepath.Dir(path)))
@@ -249,7 +282,8 @@ func syncFolder(dir string) error {
 // bootstrap creates the engine with the node's part of the initial ranges.
 func (s *store) bootstrap(cfg server.Config, knobs map[string]int64) (err error) {
 	cfg.Activating = s.raiseFormat
-	w := realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: knobs})
+	cfg.Cluster = gossip.ClusterID(s.Cluster.ID)
+	w := realenv.NewWorld(realenv.Config{Seed: randomID(), Knobs: withWatermark(knobs)})
 	defer w.Close()
 	p := w.StartIn(s.path(engineFolder), "bootstrap", func(e env.Env) {
 		e.Go("bootstrap", func(t env.Task) {

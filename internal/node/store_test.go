@@ -71,7 +71,7 @@ func TestLifeOfAStore(t *testing.T) {
 	check(t, syscall.Kill(c.Nodes[0].PID(), syscall.SIGTERM))
 	check(t, c.Nodes[0].Err())
 	for path, file := range snapshot(t, cfg.Store) {
-		if file[4:10] != "------" || strings.Contains(file, "top secret") {
+		if file[4:10] != "------" || strings.Contains(file, "top secret") || strings.Contains(file, c.password) {
 			t.Errorf("%s has mode %s, or is not encrypted", path, file[:10])
 		}
 	}
@@ -87,7 +87,7 @@ func TestLifeOfAStore(t *testing.T) {
 		wantRefusedStart(t, changed, text)
 	}
 	cfg.StoreKeys, cfg.Dialect = []crypt.Key{{2}, {1}}, ""
-	url := rootURL(t, start(t, cfg))
+	url := cfg.URL(start(t, cfg).Address(), c.password)
 	if again := strings.Fields(mustQuery(t, url, random)); again[0] == drawn[0] || again[1] == drawn[1] {
 		t.Errorf("two starts drew %s and %s", drawn, again)
 	}

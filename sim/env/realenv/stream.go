@@ -73,10 +73,15 @@ func (s *Stream) Read(t env.Task) ([]byte, error) {
 	return chunk, nil
 }
 
-// Write queues a copy of b, and waits while the peer is behind. A broken connection shows in Read.
-func (s *Stream) Write(t env.Task, b []byte) error {
+// Queue queues a copy of b without waiting. Any task may call it.
+func (s *Stream) Queue(b []byte) {
 	_, _ = s.out.Write(b)
 	s.proc.flushLater(&s.out)
+}
+
+// Write queues a copy of b, and waits while the peer is behind. A broken connection shows in Read.
+func (s *Stream) Write(t env.Task, b []byte) error {
+	s.Queue(b)
 	for s.writer = t; s.out.Exceeds(streamWindow, s.wakeWriter); {
 		if err := t.Park("stream: write", -1); err != nil {
 			return err

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 
@@ -47,7 +48,7 @@ func administer(c *output.Console, op node.Op, args []string) error {
 			fmt.Fprintf(c.Err, "moving the replicas of n%d; after Ctrl-C, the same command resumes\n", q.Node)
 		}
 	}
-	switch r, err := node.Ask(ctx, *host, *certs, q); {
+	switch r, err := ask(ctx, c, *host, *certs, q); {
 	case err != nil:
 		return err
 	case *asJSON:
@@ -60,13 +61,39 @@ func administer(c *output.Console, op node.Op, args []string) error {
 	}
 }
 
+// ask is node.Ask, and prints what the node waits for meanwhile. A status includes that.
+func ask(ctx context.Context, c *output.Console, host, certs string, q node.Request) (node.Response, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var reporter sync.WaitGroup
+	defer reporter.Wait()
+	defer cancel()
+	if q.Op != node.OpStatus {
+		reporter.Go(func() { node.ReportWaits(ctx, host, certs, func(wait string) { fmt.Fprintln(c.Err, wait) }) })
+	}
+	return node.Ask(ctx, host, certs, q)
+}
+
 func printStatus(c *output.Console, r node.Response) error {
 	t := tabwriter.NewWriter(c.Out, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "node\taddress\tlocality\tlive\tmembership\treplicas\tversion\tbuild")
 	for _, n := range r.Nodes {
 		fmt.Fprintf(t, "n%d\t%s\t%s\t%t\t%s\t%d\t%s\t%s\n", n.Node, n.Address, n.Locality, n.Live, n.Membership, n.Replicas, cmp.Or(n.Version, "?"), cmp.Or(n.Build, "?"))
 	}
-	fmt.Fprintf(t, "\n%s, each with at least %s\n", checker.Plural(r.Ranges, "range"), checker.Plural(r.MinVoters, "voter"))
+	h := r.Health
+	if h.Partial {
+		fmt.Fprintf(t, "\nThe system ranges do not answer, so this shows only the %s that the node knows.\n", checker.Plural(r.Ranges, "range"))
+	} else {
+		fmt.Fprintf(t, "\n%s, each with at least %s\n", checker.Plural(r.Ranges, "range"), checker.Plural(r.MinVoters, "voter"))
+	}
+	if len(h.Unavailable) > 0 {
+		fmt.Fprintln(t, "unavailable:", node.ListIDs("r", h.Unavailable))
+	}
+	if len(h.UnderReplicated) > 0 {
+		fmt.Fprintln(t, "under-replicated:", node.ListIDs("r", h.UnderReplicated))
+	}
+	for _, wait := range h.Waits {
+		fmt.Fprintln(t, wait)
+	}
 	return t.Flush()
 }
 

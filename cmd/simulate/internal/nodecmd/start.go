@@ -27,13 +27,13 @@ import (
 
 const usage = `usage: simulate node -demo N [flags]                     a local cluster of N processes
        simulate node -store DIR [-join ADDR,...] [flags]  one node; the first has no -join
-       simulate node status                               list the nodes
+       simulate node status                               list the nodes and the unavailable ranges
        simulate node decommission|recommission NODE       remove a node, or stop removing it
        simulate node reset-password                       make a new password for root
        simulate node certs HOST[,ALIAS...]...             make certificates
 
 Runs the database on real clocks, sockets and files, for study and testing: it is not for production.
-One port serves psql, other nodes and /metrics. SIGTERM or Ctrl-C drains and stops a node.
+One port serves psql, other nodes, /metrics and /health. SIGTERM or Ctrl-C drains and stops a node.
 
 `
 
@@ -156,6 +156,7 @@ func start(c *output.Console, args []string) error {
 	case cfg.Store == "":
 		return usageError("a node needs -store FOLDER; -demo 3 starts a whole cluster")
 	}
+	cfg.FoundingWait = node.RedialTime
 	logger := newLog(c.Err)
 	n := node.New(cfg, nil, func(line string) { logger.Print(line) })
 	return n.Run(context.Background(), func() {
@@ -163,6 +164,8 @@ func start(c *output.Console, args []string) error {
 		file := filepath.Join(cfg.Store, node.PasswordFile)
 		if _, err := os.Stat(file); err == nil && !cfg.Trust {
 			fmt.Fprintf(c.Out, "  password  in %s\n", file)
+		} else if n.Founded() && !cfg.Trust {
+			fmt.Fprintln(c.Out, "  password  an encrypted store keeps none: simulate node reset-password prints one")
 		}
 	})
 }
