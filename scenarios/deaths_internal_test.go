@@ -10,6 +10,7 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/db/rpc"
 	"simulacrum/db/storage"
+	"simulacrum/db/storage/crypt"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
@@ -34,6 +35,11 @@ func TestDeathsHaveCauses(t *testing.T) {
 		{"fatal: " + rotten, "at T+5s bit-rot n1 for 1s", checker.Violation}, // another disk, before or since
 		{"fatal: " + rotten, "at T+5s bit-rot n2 for 1s", checker.Violation},
 		{"fatal: " + rotten, "at T+5s disk-read-error n1 for 1s rate=10%", checker.Violation},
+		{"fatal: " + storage.ErrRolledBack.Error() + cluster.BecauseOfRot, "at T+5s store-damage n1 for 1s damage=older", checker.OK},
+		{"fatal: " + storage.ErrRolledBack.Error(), "", checker.Violation},
+		{"fatal: " + storage.ErrRolledBack.Error(), "at T+5s store-damage n1 for 1s damage=older", checker.Violation}, // an earlier disk
+		{"fatal: " + storage.ErrRolledBack.Error(), "at T+5s store-damage n2 for 1s damage=older", checker.Violation},
+		{"fatal: " + crypt.ErrWrongKey.Error(), "at T+5s store-damage n2 for 1s damage=foreign", checker.Violation},
 		{"fatal: replica: r3: committed to 7, but the log ends at 5", "at T+5s bit-rot n1 for 1s", checker.Violation},
 		{"fatal: mvcc: the version at \"a\" is corrupt: checksum mismatch", "at T+5s bit-rot n1 for 1s", checker.Violation},
 		{"fatal: " + strayed, "at T+5s crash n1 for 1s", checker.Violation},

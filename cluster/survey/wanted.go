@@ -59,6 +59,9 @@ func (s *Survey) misplaced(d *kv.RangeDescriptor, holder kv.NodeID) string {
 	if want < wish.NumVoters() && want > 3 && want%2 == 0 {
 		want-- // one more survives no more
 	}
+	if want == 2 && wish.NumVoters() > 2 && voters == 1 {
+		want = 1 // a single voter waits for a third node
+	}
 	if others := min(wish.NumNonVoters(), len(living)-want); voters != want || len(at)-voters != others {
 		if others == 0 && len(at) == voters {
 			return fmt.Sprintf("%d replicas, not %d", voters, want)
@@ -153,6 +156,9 @@ func (s *Survey) relieved(by *cluster.Node) *cluster.Node {
 	now := s.Moments[len(s.Moments)-1]
 	for _, leaf := range s.Tree {
 		wish := s.c.Placement().For(leaf.Desc.StartKey)
+		if len(leaf.Desc.Voters(0)) == 1 && wish.NumVoters() > 2 {
+			continue // it stays where it is until a third node joins
+		}
 		var at []spot
 		for _, rd := range leaf.Desc.Replicas {
 			if n := s.c.NodeOf(rd.NodeID); n != nil {

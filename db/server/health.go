@@ -23,6 +23,13 @@ func (h Health) Reachable(n kv.NodeID) bool {
 	return address != "" && (s.rpc.Healthy(address) || !s.rpc.Failing(address) && s.liveness.IsLive(n, s.clock.Present()))
 }
 
+// Unconfirmed reports whether a peer of an earlier run has yet to confirm that the node's store is no
+// older copy.
+func (h Health) Unconfirmed(n kv.NodeID) bool {
+	g := h.s.rollback
+	return g.blocks(n) && slices.Contains(g.known, n)
+}
+
 // Members returns the nodes that this one has heard of. Revision is 0 if it has not seen the record.
 func (h Health) Members() (members []Member) {
 	for _, n := range h.s.peers.ids {

@@ -18,7 +18,7 @@ var (
 		Request: positionKind.Request, Response: decodeRecollection}
 )
 
-// position says how far the engines of a node were durable. A request to recall has only the node.
+// position records how far the engines of a node were durable. A request to recall has only the node.
 type position struct {
 	Node kv.NodeID
 	Run  uint64

@@ -29,6 +29,7 @@ import (
 type rollbackGuard struct {
 	s     *Server
 	run   uint64
+	known []kv.NodeID                // the nodes that the store knew at the start
 	peers map[kv.NodeID]*guardedPeer // looked up only
 
 	// Buffers of remember.
@@ -79,6 +80,7 @@ func (s *Server) startRollbackGuard(t env.Task) error {
 			return err
 		}
 	}
+	g.known = stored.ids
 	return g.askAll(t, slices.Concat(s.cfg.Join, stored.addresses()))
 }
 
@@ -96,7 +98,7 @@ func (g *rollbackGuard) beginRun(t env.Task, engine *storage.Engine) error {
 	return engine.CommitDurably(t, &b, "server: run")
 }
 
-// askAll asks the addresses at the same time, before the node tells anyone of itself.
+// askAll asks the addresses at the same time, before the node joins gossip.
 func (g *rollbackGuard) askAll(t env.Task, addresses []string) error {
 	s := g.s
 	client := rpc.New(s.env, nil) // the clock may not be used yet

@@ -15,7 +15,7 @@ import (
 )
 
 // A log or manifest that was truncated, or replaced by an older copy, looks like one whose end was
-// never synced. The watermark tells them apart. It is a file with the synced length of each, and
+// never synced. The watermark distinguishes them. It is a file with the synced length of each, and
 // the checksum of those bytes:
 //
 //	record { owner | { u64 file number | u64 length | u32 checksum }+ }     the manifest comes first

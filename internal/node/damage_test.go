@@ -140,7 +140,8 @@ func TestEveryDamageOfAWholeStore(t *testing.T) {
 	// While its peers are down the older copy starts. It exits when one of them returns.
 	second := kill(nodes[1])
 	kill(nodes[2])
-	n := start(t, withFiles(t, cfg, older))
+	n, log := startLogged(t, withFiles(t, cfg, older))
+	log.await(t, "could not check with n2, n3")
 	start(t, second)
 	eventually(t, "the exit", func() bool { return !n.proc.Alive() })
 	wantMistake(t, n.Wait(), "n2 has seen a later state of n1")
@@ -149,6 +150,20 @@ func TestEveryDamageOfAWholeStore(t *testing.T) {
 	if got := mustQuery(t, n.trustedURL(), "SELECT count(*) FROM t"); got != "[[100]]" {
 		t.Errorf("the intact store serves %s of 100 rows", got)
 	}
+}
+
+// The first version of node.json asks for a bootstrap and for a password.
+func TestOldestIdentityFile(t *testing.T) {
+	soak.Slow(t)
+	t.Parallel()
+	n := start(t, newConfig(t))
+	url := rootURL(t, n)
+	mustQuery(t, url, "CREATE TABLE t (k INT)")
+	cfg := kill(n)
+	n.store.identity = identity{Node: 1, Cluster: n.store.Cluster, NeedsPassword: true}
+	check(t, n.store.save())
+	start(t, cfg)
+	mustQuery(t, url, "SELECT * FROM t")
 }
 
 func TestFailedStartLeavesNoFiles(t *testing.T) {

@@ -73,11 +73,18 @@ func (n *Node) health(ranges []*kv.RangeDescriptor) Health {
 		wait("a quorum of %s: no answer from %s; start those nodes, or repair the network", ListIDs("r", p.Unavailable), ListIDs("n", p.Missing))
 	}
 	active := slices.DeleteFunc(view.Members(), func(m server.Member) bool { return m.Membership != liveness.Active })
+	var unconfirmed []kv.NodeID
 	for _, m := range active {
+		if !m.Live && m.Address != "" && view.Unconfirmed(m.NodeID) {
+			unconfirmed = append(unconfirmed, m.NodeID)
+		}
 		if !m.Live && !slices.Contains(p.Missing, m.NodeID) && len(rangesOn(m.NodeID, ranges)) > 0 {
 			wait("n%[1]d, which does not answer: if another node can take its replicas, they move after %[2]v, or at once with simulate node decommission n%[1]d",
 				m.NodeID, placement.ReadSettings(n.proc).DeadAfter)
 		}
+	}
+	if len(unconfirmed) > 0 {
+		wait("an answer: could not check with %s whether this store is current", ListIDs("n", unconfirmed))
 	}
 	if len(active) == 2 {
 		wait("a third node: two nodes cannot replicate a range so that it survives the loss of either")

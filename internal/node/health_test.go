@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/internal/soak"
 )
@@ -180,4 +181,28 @@ func TestCertificateOfAPersonAndLoggedAccess(t *testing.T) {
 	log.await(t, `command "reset-password" from 127.0.0.1`)
 	wantFailedLogin(t, cfg.URL(n.Address(), "wrong"), "28P01")
 	log.await(t, `password authentication failed for user "root"`)
+}
+
+func TestPipelinedLogin(t *testing.T) {
+	soak.Slow(t)
+	t.Parallel()
+	n, log := startLogged(t, trustingConfig(t))
+	c, err := net.Dial("tcp", n.Address())
+	check(t, err)
+	defer c.Close()
+	startup := pgproto3.StartupMessage{ProtocolVersion: pgproto3.ProtocolVersion30, Parameters: map[string]string{"user": "stranger"}}
+	request, err := startup.Encode([]byte(gssRequest + sslRequest))
+	check(t, err)
+	_, err = c.Write(request)
+	check(t, err)
+	log.await(t, `"stranger"`)
+}
+
+func TestWatchLoginIgnoresPartialMessages(t *testing.T) {
+	r := relay{node: New(Config{}, nil, func(line string) { t.Errorf("logged %s", line) })}
+	message := fatal("28P01", "wrong password", "")
+	for i := range message {
+		r.watchLogin(message[:i])
+		r.watchLogin(append([]byte("N"), message[:i]...))
+	}
 }

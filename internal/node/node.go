@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"simulacrum/db/gossip"
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/server"
 	"simulacrum/db/sql/client"
@@ -131,10 +132,27 @@ func (n *Node) startServer(t env.Task, cfg server.Config) (err error) {
 		return err
 	}
 	n.proc.Go("node: watch", n.watch)
-	if n.store.NeedsPassword {
-		_, err = n.resetPassword(t)
+	return n.ensurePassword(t)
+}
+
+// passwordSetKey marks an engine whose cluster has had its first password for root.
+var passwordSetKey = keys.StoreKey("root-password-set")
+
+// ensurePassword sets root's first password. The engine records that too, so that an older copy of
+// the identity file cannot cause a second one.
+func (n *Node) ensurePassword(t env.Task) error {
+	engine := n.server.Engine()
+	if _, done, err := engine.Get(passwordSetKey); done || err != nil {
+		return err
 	}
-	return err
+	if n.store.NeedsPassword {
+		if _, err := n.resetPassword(t); err != nil {
+			return err
+		}
+	}
+	b := engine.NewBatch()
+	b.Put(passwordSetKey, nil)
+	return engine.CommitDurably(t, b, "node: password set")
 }
 
 // listen opens the port, and settles the advertised address.

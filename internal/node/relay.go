@@ -77,6 +77,9 @@ func (r *relay) watchLogin(messages []byte) {
 	const header = 5 // the type and the length; the refusal of TLS is shorter
 	for !r.loggedIn && len(messages) >= header {
 		end := 1 + int(binary.BigEndian.Uint32(messages[1:]))
+		if end < header || end > len(messages) {
+			return
+		}
 		var e pgproto3.ErrorResponse
 		if messages[0] == 'E' && e.Decode(messages[header:end]) == nil {
 			// The message has the user's name, which must not forge or flood lines of the log.

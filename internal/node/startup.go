@@ -22,7 +22,7 @@ import (
 type startup struct {
 	done chan struct{} // closed when Start returns
 	err  error         // of Start; set before that
-	// wait says what Start waits for, if that may take long.
+	// wait describes what Start waits for, if that may take long.
 	wait atomic.Pointer[string]
 	// caller is the address of a node that has connected meanwhile.
 	caller atomic.Pointer[string]
