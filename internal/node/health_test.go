@@ -195,7 +195,7 @@ func TestPipelinedLogin(t *testing.T) {
 	check(t, err)
 	_, err = c.Write(request)
 	check(t, err)
-	log.await(t, `"stranger"`)
+	log.await(t, "stranger")
 }
 
 func TestWatchLoginIgnoresPartialMessages(t *testing.T) {
