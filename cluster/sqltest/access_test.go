@@ -78,6 +78,27 @@ func TestAccessToJobsAndSessions(t *testing.T) {
 	ann.expect(t, "SELECT count(*) FROM [SHOW SESSIONS]", "count: 1")
 }
 
+func TestAccessOfJobsAtCommit(t *testing.T) {
+	_, _, ann := rootAndAnn(t, "GRANT CREATE ON SCHEMA public TO ann")
+	ann.expect(t, `CREATE TABLE t AS SELECT 1 AS k; CREATE TABLE calls (k int); CREATE TABLE users (name text);
+		CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO public.users VALUES (current_user); RETURN NULL; END';
+		CREATE CONSTRAINT TRIGGER g AFTER INSERT ON calls INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note();
+		CREATE FUNCTION f() RETURNS int LANGUAGE sql AS 'INSERT INTO public.calls VALUES (1) RETURNING k'`, "")
+	ann.expect(t, "ALTER TABLE t ADD n int DEFAULT f()", "")
+	ann.expect(t, "SELECT DISTINCT name FROM users", "name: ann")
+}
+
+func TestAccessToDuplicatesInNewIndex(t *testing.T) {
+	_, _, ann := rootAndAnn(t, "SET dialect = cockroachdb; CREATE TABLE t (s text); INSERT INTO t VALUES ('hidden'), ('hidden'); GRANT CREATE ON t TO ann")
+	ann.expect(t, "SET dialect = cockroachdb", "")
+	for _, sql := range []string{"CREATE UNIQUE INDEX ON t (s)", "ALTER TABLE t ADD UNIQUE WITHOUT INDEX (s)", "ALTER TABLE t ADD UNIQUE (s) DEFERRABLE; SELECT 1"} {
+		_, err := ann.run(sql)
+		if e := sqlstate.As(err); e == nil || e.Code != sqlstate.UniqueViolation || strings.Contains(e.Message+e.Detail, "hidden") {
+			t.Errorf("%s: got %#v, want 23505 without the key", sql, e)
+		}
+	}
+}
+
 func TestAccessToOtherDatabases(t *testing.T) {
 	_, root, ann := rootAndAnn(t, "")
 	root.expect(t, "CREATE DATABASE d", "")

@@ -1,13 +1,18 @@
 package catalog
 
-import "strings"
+import (
+	"slices"
+	"strconv"
+	"strings"
+)
 
-// Grant.Role has three forms. No role has a slash in its name, so a build that knows only the first
+// Grant.Role has four forms. No role has a slash in its name, so a build that knows only the first
 // form reads the others and gives them to no role.
 //
 //	bob      granted to bob by the owner or an admin
 //	bob/ann  granted to bob by ann, under her grant option
 //	/        see RevokedFromOwner
+//	/...     see SetPartOwner
 
 // RevokedFromOwner is the Role of the entry with the privileges that the owner has given up.
 const RevokedFromOwner = "/"
@@ -24,7 +29,7 @@ func GrantRole(grantee, grantor string) string {
 	return grantee + "/" + grantor
 }
 
-// Grantee returns the role that has the privileges, or "" for RevokedFromOwner.
+// Grantee returns the role that has the privileges, or "" if the entry is no grant.
 func (g Grant) Grantee() string {
 	grantee, _, _ := strings.Cut(g.Role, "/")
 	return grantee
@@ -44,4 +49,28 @@ func (h *Header) OwnerRevoked() Privileges {
 		}
 	}
 	return 0
+}
+
+// partPrefix precedes the owner in the Role of the entry for a collation or extension.
+func partPrefix(kind, name string) string { return "/" + kind + " " + strconv.Quote(name) + "/" }
+
+// PartOwner returns the owner of a "collation" or "extension" in the schema, or "" if the build that
+// created it recorded none.
+func (s *Schema) PartOwner(kind, name string) string {
+	for _, g := range s.Grants {
+		if owner, ok := strings.CutPrefix(g.Role, partPrefix(kind, name)); ok {
+			return owner
+		}
+	}
+	return ""
+}
+
+// SetPartOwner records the owner of a collation or extension, which has no descriptor of its own.
+// The owner "" removes the record.
+func (s *Schema) SetPartOwner(kind, name, owner string) {
+	prefix := partPrefix(kind, name)
+	s.Grants = slices.DeleteFunc(s.Grants, func(g Grant) bool { return strings.HasPrefix(g.Role, prefix) })
+	if owner != "" {
+		s.Grants = append(s.Grants, Grant{Role: prefix + owner, Privileges: Drop})
+	}
 }

@@ -6,7 +6,9 @@ import (
 	"strings"
 
 	"simulacrum/db/kv"
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/flow"
+	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -27,6 +29,11 @@ func (g guard) checkUtility(s tree.Statement) error {
 	}
 	switch s := s.(type) {
 	case *tree.Vacuum, *tree.Tuning, *tree.Reindex, *tree.CreateStats:
+	case *tree.DeclareCursor:
+		if s.Hold && g.routines.restricted {
+			return errRestricted("create a cursor WITH HOLD")
+		}
+		return nil
 	case *tree.AlterTable:
 		if !isAdminCommand(s) {
 			return nil
@@ -71,6 +78,16 @@ func (g guard) refreshRules(cat *schema.Catalog) error {
 	return nil
 }
 
+// removesIndexEntry reports whether a call can be that of a DELETE which computes an index entry.
+// PostgreSQL makes no such call, so it needs no EXECUTE, unless the function has privileges of its own.
+func (g guard) removesIndexEntry(r *catalog.Routine) bool {
+	if g.activity.statement == nil || r.Definer || r.Volatility != scalar.Immutable {
+		return false
+	}
+	_, deletes := g.activity.statement.Tree.(*tree.Delete)
+	return deletes
+}
+
 // redact removes from an error the values of rows that the current user may not read.
 func (g guard) redact(err error) error {
 	e, ok := errors.AsType[*sqlstate.Error](err)
@@ -80,6 +97,15 @@ func (g guard) redact(err error) error {
 		schema.AccessOf(g.txn.cat).Redact(e)
 	case !g.s.catalogs.KnowsAdmin(g.vars.Schema.User):
 		e.Detail = e.Row.Redacted
+	}
+	return err
+}
+
+// withoutDuplicate removes the key from the error of a unique index that its creator may not read.
+// redact cannot, because the record of a job does not describe the detail.
+func (x *txn) withoutDuplicate(err error) error {
+	if e, ok := errors.AsType[*sqlstate.Error](err); ok && x.hidesDuplicates && e.Code == sqlstate.UniqueViolation {
+		e.Detail = ""
 	}
 	return err
 }

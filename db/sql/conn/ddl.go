@@ -78,6 +78,7 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 			return err
 		}
 		tables := e.Restructured(s)
+		c.txn.hidesDuplicates = slices.ContainsFunc(tables, func(t *catalog.Table) bool { return e.Check(t, catalog.Select) != nil })
 		if err := c.checkNotInUse(schema.Tag(s), tables); err != nil {
 			return err
 		}
@@ -87,7 +88,7 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 		if err := c.fireTruncateTriggers(t, truncated, catalog.Before); err != nil {
 			return err
 		}
-		return e.Run(s)
+		return c.txn.withoutDuplicate(e.Run(s))
 	}
 	var err error
 	if c.floats() {
@@ -206,7 +207,7 @@ func (c *Conn) awaitJob(t env.Task, x *txn) error {
 	c.activity.awaitsJob = true
 	defer func() { c.activity.awaitsJob = false }()
 	if err := c.s.jobs.Wait(t, x.awaitedJob, c.interrupted); err != nil || x.concurrentIndex == (indexRef{}) {
-		return err
+		return x.withoutDuplicate(err)
 	}
 	return floatingCatalog{c, t}.awaitOlderSnapshots(x.concurrentIndex)
 }
@@ -241,6 +242,10 @@ func (j jobSession) RunStep(t env.Task, fn func(*schema.Editor) error) error {
 		}
 		if err := c.editSchema(t, fn); err != nil {
 			return err
+		}
+		// The commit fires deferred triggers and fills cursors, which the user's functions may have left.
+		if user := c.txn.jobUser; user != "" {
+			defer c.vars.RunAs(user)()
 		}
 		c.s.cfg.Env.Probe(ProbeJobStep)
 		return c.sync(t)

@@ -22,6 +22,9 @@ import (
 
 // host runs the statements of one call of a routine. It implements plpgsql.Host.
 type host struct {
+	// standard is set for a body whose names were resolved at its creation.
+	standard bool
+
 	c       *Conn
 	t       env.Task
 	sqlBody bool // the routine is in LANGUAGE sql
@@ -160,6 +163,7 @@ func (h *host) prepare(n *nestedStatement) error {
 			return nil
 		}
 		n.Prepared = nil
+		n.NamesChecked = h.standard
 		if err := c.resolve(cat, &n.Statement); err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func (c *Conn) callRoutine(t env.Task, caller *exec.Context, r *plan.Routine, ar
 		return nil, err
 	}
 	// The planner checks neither the expressions of tables, nor the statements of a schema change.
-	if err := c.txn.cat.CheckExecute(current.Desc); err != nil {
+	if err := c.txn.cat.CheckExecute(current.Desc); err != nil && !(guard{c, t}).removesIndexEntry(current.Desc) {
 		return nil, err
 	}
 	err = c.inRoutine(t, caller, current.Desc, func(h *host) (err error) {
@@ -143,6 +143,7 @@ func (c *Conn) inRoutine(t env.Task, caller *exec.Context, desc *catalog.Routine
 	if desc == nil {
 		return fn(h)
 	}
+	h.standard = desc.Standard
 	rs.atomic = rs.atomic || h.sqlBody || desc.Definer || len(desc.Config) > 0
 	restore, err := c.applyRoutineSettings(desc)
 	if err != nil {
@@ -158,19 +159,22 @@ func (c *Conn) applyRoutineSettings(desc *catalog.Routine) (restore func(), err 
 	if db := c.txn.cat.RoutineName(desc).Catalog; db != c.vars.Schema.Database { // as in a job
 		config = append(slices.Clip(config), catalog.Field{Name: "database", Value: db})
 	}
-	restoreConfig := func() {}
-	if len(config) > 0 {
-		if restoreConfig, err = c.vars.Override(config); err != nil {
-			return nil, err
-		}
+	// The owner's privileges apply to the SET clauses too.
+	restoreUser := func() {}
+	if desc.Definer {
+		restoreUser = c.vars.RunAs(desc.Owner)
 	}
-	if !desc.Definer {
-		return restoreConfig, nil
+	if len(config) == 0 {
+		return restoreUser, nil
 	}
-	restoreUser := c.vars.RunAs(desc.Owner)
-	return func() {
+	restoreConfig, err := c.vars.Override(config)
+	if err != nil {
 		restoreUser()
+		return nil, err
+	}
+	return func() {
 		restoreConfig()
+		restoreUser()
 	}, nil
 }
 

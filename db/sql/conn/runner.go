@@ -31,7 +31,10 @@ type runner struct {
 
 // EvaluateAs makes a user the current one while statements run. A job's session belongs to root,
 // but the functions in defaults and constraints must have only the privileges of the job's user.
-func (r *runner) EvaluateAs(user string) { r.evaluator = user }
+func (r *runner) EvaluateAs(user string) {
+	r.evaluator = user
+	r.c.txn.jobUser = user
+}
 
 // statement returns an internal statement, which can refer to the parameters of the client's statement.
 func (r *runner) statement(s tree.Statement) *portal.Statement {

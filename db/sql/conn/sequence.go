@@ -87,7 +87,9 @@ func (e *evalSession) Sequence(function string, args []types.Datum) (types.Datum
 		return types.Int(c.sequences.values[c.sequences.last]), nil
 	}
 	t, err := e.findSequence(args[0])
-	if err == nil {
+	if function == "next_identity" {
+		function = "nextval"
+	} else if err == nil {
 		err = e.checkSequence(function, t)
 	}
 	if err != nil {

@@ -21,6 +21,10 @@ import (
 type txn struct {
 	// rulesOf is one more than the number of the last historical statement that has taken the present access rules.
 	rulesOf uint64
+	// hidesDuplicates is set if the last schema change concerns a table that its user may not read.
+	hidesDuplicates bool
+	// jobUser is the user of the job whose step this is, or "".
+	jobUser string
 
 	tx    *kv.TxnHandle
 	id    kv.TxnID // under which the topology counts the requests of this attempt

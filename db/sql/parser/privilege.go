@@ -43,7 +43,8 @@ func (p *parser) grant(pos tree.Pos, target func(*tree.Grant)) *tree.Grant {
 	if !s.Revoke {
 		s.Option = p.accept("with", "grant", "option") || p.accept("with", "admin", "option")
 	} else {
-		s.Cascade = p.oneOf("cascade", "restrict") == "CASCADE"
+		s.Cascade = p.accept("cascade")
+		s.Restrict = !s.Cascade && p.accept("restrict")
 	}
 	return s
 }

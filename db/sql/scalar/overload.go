@@ -112,7 +112,8 @@ type Session interface {
 	Random() uint64
 	// ClockMicros is the gateway's clock, for clock_timestamp().
 	ClockMicros() int64
-	// Sequence calls nextval, currval, setval and lastval, by name.
+	// Sequence calls nextval, currval, setval and lastval, by name. "next_identity" is nextval for an
+	// identity column.
 	Sequence(function string, args []types.Datum) (types.Datum, error)
 	// Catalog answers functions that look into the catalog: "has_table_privilege", "pg_get_expr", "to_regclass",
 	// "format_type", "obj_description" and the like.

@@ -325,7 +325,7 @@ func (p *printer) grant(s *Grant) {
 		list(p, s.Routines)
 	}
 	p.put(when(s.Revoke, " FROM "), when(!s.Revoke, " TO "), names(s.To))
-	p.put(when(s.Option && !s.Revoke, " WITH "+option), when(s.Cascade, " CASCADE"))
+	p.put(when(s.Option && !s.Revoke, " WITH "+option), when(s.Cascade, " CASCADE"), when(s.Restrict, " RESTRICT"))
 }
 
 func (p *printer) show(s *Show) {

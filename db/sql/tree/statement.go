@@ -504,6 +504,7 @@ type (
 		Routines []*RoutineRef
 		Columns  []ColumnPrivilege // in addition to Privileges
 		Cascade  bool              // REVOKE also takes what the roles have passed on
+		Restrict bool              // RESTRICT was written
 	}
 
 	// Begin is BEGIN or START TRANSACTION.

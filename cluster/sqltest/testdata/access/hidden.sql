@@ -17,6 +17,8 @@ SELECT id FROM team_note WHERE s::int = 1
   => id: 1
 SELECT id FROM guarded WHERE s::int = 1
   => id: 1
+SELECT id FROM team_note WHERE s < 'h' OR current_user::text::int = 1
+  != id: 1
 UPDATE guarded SET s = s WHERE s::int = 1 -- tag
   => UPDATE 1
 INSERT INTO note VALUES (2, 'ann', '') ON CONFLICT (id) DO UPDATE SET s = note.s::int

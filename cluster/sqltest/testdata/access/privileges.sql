@@ -39,6 +39,14 @@ REVOKE SELECT ON readable FROM amy CASCADE; SELECT has_table_privilege('hr', 're
   => has_table_privilege: f
 SET ROLE amy; TABLE copied
   => error 42501
+-- These need no privilege on the sequence, schema or function that they use.
+CREATE TABLE numbered (id int GENERATED ALWAYS AS IDENTITY); GRANT ALL ON numbered TO amy; SET LOCAL ROLE amy; INSERT INTO numbered DEFAULT VALUES
+SET ROLE amy; SELECT nextval('numbered_id_seq')
+  => error 42501
+CREATE FUNCTION first() RETURNS int RETURN (TABLE closed.t); SET LOCAL ROLE amy; SELECT first()
+  => first: 1
+CREATE FUNCTION twice(int) RETURNS int IMMUTABLE RETURN $1 * 2; REVOKE ALL ON FUNCTION twice FROM public; CREATE INDEX ON numbered (twice(id)); SET LOCAL ROLE amy; DELETE FROM numbered
+SET LOCAL ROLE amy; CREATE COLLATION own FROM "C"; DROP COLLATION own
 -- CockroachDB's CREATE on a table does not lead to its rows.
 SET dialect = cockroachdb; GRANT CREATE ON private TO amy; SET ROLE amy; ALTER TABLE private OWNER TO amy
   != error 42501

@@ -36,7 +36,10 @@ func CreateCollation(e *ddl.Statement, s *tree.CreateCollation) error {
 		return err
 	}
 	c.Name = s.Name.Table
-	return editSchemaObjects(e, in, func(in *catalog.Schema) { in.Collations = append(in.Collations, *c) })
+	return editSchemaObjects(e, in, func(in *catalog.Schema) {
+		in.Collations = append(in.Collations, *c)
+		in.SetPartOwner("collation", c.Name, e.Session.User)
+	})
 }
 
 func collationOf(c *lookup.Catalog, options []tree.Option) (_ *types.Collation, err error) {
@@ -72,13 +75,23 @@ func collationOf(c *lookup.Catalog, options []tree.Option) (_ *types.Collation, 
 	return out, err
 }
 
-// AlterCollation runs ALTER COLLATION, which has no effect and says so in a notice.
+// AlterCollation runs ALTER COLLATION ... OWNER TO.
 func AlterCollation(e *ddl.Statement, s *tree.AlterCollation) error {
-	if c, _ := e.Catalog.Collation(0, s.Name.Table); c == nil {
+	c, in := e.Catalog.Collation(0, s.Name.Table)
+	if c == nil {
 		return sqlstate.New(sqlstate.UndefinedObject, "collation %q does not exist", s.Name.Table)
 	}
-	e.Runner.Notice("OWNER TO %s is ignored: the privileges of its schema apply to a collation", s.Owner)
-	return nil
+	old := cmp.Or(in.PartOwner("collation", c.Name), e.Session.User)
+	h := catalog.Header{Name: c.Name, Owner: old}
+	if err := cmp.Or(checkPartOwner(e, in, "collation", c.Name), e.SetOwner(&h, s.Owner)); err != nil {
+		return err
+	}
+	if h.Owner != old && !e.Catalog.IsAdmin(e.Session.User) {
+		if err := e.Catalog.As(h.Owner).CheckCreateIn(e.Catalog.Descriptor(in.Database).Database, in); err != nil {
+			return err
+		}
+	}
+	return editSchemaObjects(e, in, func(in *catalog.Schema) { in.SetPartOwner("collation", c.Name, h.Owner) })
 }
 
 // DropCollations runs DROP COLLATION.
@@ -92,6 +105,9 @@ func DropCollations(e *ddl.Statement, s *tree.Drop) error {
 			e.Runner.Notice("collation %q does not exist, skipping", n.Table)
 			continue
 		}
+		if err := checkPartOwner(e, in, "collation", c.Name); err != nil && e.Catalog.CheckOwner(&in.Header, "schema") != nil {
+			return err
+		}
 		if user := collationUser(e.Catalog, in.Database, *c); user != "" && s.Behavior == "CASCADE" {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "DROP COLLATION ... CASCADE is not supported while %s uses it", user)
 		} else if user != "" {
@@ -99,6 +115,7 @@ func DropCollations(e *ddl.Statement, s *tree.Drop) error {
 		}
 		err := editSchemaObjects(e, in, func(in *catalog.Schema) {
 			in.Collations = slices.DeleteFunc(in.Collations, func(o types.Collation) bool { return o == *c })
+			in.SetPartOwner("collation", c.Name, "")
 		})
 		if err != nil {
 			return err

@@ -1,6 +1,7 @@
 package databases
 
 import (
+	"cmp"
 	"slices"
 
 	"simulacrum/db/sql/catalog"
@@ -94,8 +95,9 @@ func CreateExtension(e *ddl.Statement, s *tree.CreateExtension) error {
 	if err != nil {
 		return err
 	}
-	return editExtensions(e, in, func(list []catalog.Extension) []catalog.Extension {
-		return append(list, catalog.Extension{Name: s.Name, Comment: all[i].Comment})
+	return editSchemaObjects(e, in, func(in *catalog.Schema) {
+		in.Extensions = append(in.Extensions, catalog.Extension{Name: s.Name, Comment: all[i].Comment})
+		in.SetPartOwner("extension", s.Name, e.Session.User)
 	})
 }
 
@@ -110,11 +112,12 @@ func DropExtensions(e *ddl.Statement, s *tree.Drop) error {
 		if x == nil {
 			return noExtension(n.Table)
 		}
-		if err := checkExtensionUnused(e, in.Database, n.Table, s.Behavior == "CASCADE"); err != nil {
+		if err := cmp.Or(checkPartOwner(e, in, "extension", n.Table), checkExtensionUnused(e, in.Database, n.Table, s.Behavior == "CASCADE")); err != nil {
 			return err
 		}
-		err := editExtensions(e, in, func(list []catalog.Extension) []catalog.Extension {
-			return slices.DeleteFunc(list, func(o catalog.Extension) bool { return o.Name == n.Table })
+		err := editSchemaObjects(e, in, func(in *catalog.Schema) {
+			in.Extensions = slices.DeleteFunc(in.Extensions, func(o catalog.Extension) bool { return o.Name == n.Table })
+			in.SetPartOwner("extension", n.Table, "")
 		})
 		if err != nil {
 			return err
@@ -133,9 +136,11 @@ func CommentOnExtension(e *ddl.Statement, name, text string) error {
 	if x == nil {
 		return noExtension(name)
 	}
-	return editExtensions(e, in, func(list []catalog.Extension) []catalog.Extension {
-		list[slices.Index(list, *x)].Comment = text
-		return list
+	if err := checkPartOwner(e, in, "extension", name); err != nil {
+		return err
+	}
+	return editSchemaObjects(e, in, func(in *catalog.Schema) {
+		in.Extensions[slices.Index(in.Extensions, *x)].Comment = text
 	})
 }
 
@@ -146,15 +151,17 @@ func noExtension(name string) error {
 	return sqlstate.New(sqlstate.UndefinedObject, "extension %q does not exist", name)
 }
 
-func editExtensions(e *ddl.Statement, s *catalog.Schema, edit func([]catalog.Extension) []catalog.Extension) error {
-	return editSchemaObjects(e, s, func(s *catalog.Schema) { s.Extensions = edit(s.Extensions) })
+// checkPartOwner fails unless the user owns a collation or extension. One without a recorded owner
+// belongs to all who may create objects in its schema.
+func checkPartOwner(e *ddl.Statement, s *catalog.Schema, kind, name string) error {
+	if owner := s.PartOwner(kind, name); owner != "" {
+		return e.Catalog.CheckOwner(&catalog.Header{Name: name, Owner: owner}, kind)
+	}
+	return e.Catalog.CheckCreateIn(e.Catalog.Descriptor(s.Database).Database, s)
 }
 
-// editSchemaObjects changes the descriptor of a schema in which the user must be allowed to create objects.
+// editSchemaObjects changes the collations or extensions in the descriptor of a schema.
 func editSchemaObjects(e *ddl.Statement, s *catalog.Schema, edit func(*catalog.Schema)) error {
-	if err := e.Catalog.CheckCreateIn(e.Catalog.Descriptor(s.Database).Database, s); err != nil {
-		return err
-	}
 	o, err := e.Writer.Modify(s.ID)
 	if err != nil {
 		return err

@@ -78,10 +78,14 @@ func (c checker) createIndex(s *tree.CreateIndex) error {
 		return nil
 	}
 	err := cmp.Or(c.CheckAlter(t), c.createBeside(t), walk(reflect.ValueOf(s), noSubquery))
-	if s.Unique || s.Predicate != nil || slices.ContainsFunc(s.Columns, func(e tree.IndexElem) bool { return e.X != nil }) {
+	if hasExpression(s.Columns, s.Predicate) {
 		return cmp.Or(err, c.evaluatesRows(t))
 	}
 	return err
+}
+
+func hasExpression(key []tree.IndexElem, predicate tree.Expr) bool {
+	return predicate != nil || slices.ContainsFunc(key, func(e tree.IndexElem) bool { return e.X != nil })
 }
 
 func (c checker) createSequence(s *tree.CreateSequence) error { return c.ownedBy(&s.Options) }
@@ -203,6 +207,9 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 		case *tree.AlterPrimaryKey, *tree.ValidateConstraint:
 			return c.evaluatesRows(t)
 		case *tree.ConstraintDef:
+			if n.Kind == "UNIQUE" && !hasExpression(n.Columns, n.Predicate) {
+				return c.createBeside(t) // the session hides the detail of a duplicate
+			}
 			if n.Check == nil && n.Ref == nil { // it has an index
 				return cmp.Or(c.evaluatesRows(t), c.createBeside(t))
 			}
@@ -226,18 +233,12 @@ func (c checker) alterSchema(s *tree.AlterSchema) error {
 	return nil
 }
 
-func (c checker) alterCollation(*tree.AlterCollation) error { return onlyAdmins("alter a collation") }
-
 func (c checker) comment(s *tree.CommentOn) error {
 	switch s.Kind {
 	case "COLUMN":
 		return c.qualified(s.Name[:len(s.Name)-1])
 	case "CONSTRAINT", "TRIGGER", "POLICY":
 		return c.qualified(s.Name[1:])
-	case "EXTENSION": // a dump sets the comment that the extension already has
-		if x, _ := c.Extension(s.Name[len(s.Name)-1]); x != nil && (s.Text == nil || *s.Text != x.Comment) {
-			return onlyAdmins("comment on an extension")
-		}
 	case "SCHEMA":
 		if db, err := c.Database(""); err == nil {
 			if in, err := c.Schema(db, s.Name[len(s.Name)-1]); err == nil {
@@ -246,19 +247,6 @@ func (c checker) comment(s *tree.CommentOn) error {
 		}
 	}
 	return c.qualified(s.Name)
-}
-
-// drop checks collations and extensions, whose creators are not recorded.
-func (c checker) drop(s *tree.Drop) (err error) {
-	for _, n := range s.Names {
-		if _, in := c.Collation(0, n.Table); s.Kind == "COLLATION" && in != nil {
-			err = cmp.Or(err, c.CheckOwner(&in.Header, "schema"))
-		}
-		if x, _ := c.Extension(n.Table); s.Kind == "EXTENSION" && x != nil {
-			return onlyAdmins("drop an extension")
-		}
-	}
-	return err
 }
 
 func (c checker) grant(s *tree.Grant) (err error) {

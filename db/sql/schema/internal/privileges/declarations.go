@@ -97,7 +97,7 @@ var declarations = []declaration{
 	checked[*tree.AlterTable]("ownership, also of the descendants that it changes", checker.alterTable),
 	checked[*tree.AlterDatabase]("ownership, and CREATEDB for a new name or owner", checker.alterDatabase),
 	checked[*tree.AlterSchema]("ownership, and CREATE on the database", checker.alterSchema),
-	checked[*tree.AlterCollation]("an admin, since a collation has no owner", checker.alterCollation),
+	needs[*tree.AlterCollation](owner),
 	needs[*tree.AlterType](owner),
 	needs[*tree.AlterComposite](owner),
 	needs[*tree.AlterDomain](owner),
@@ -108,7 +108,7 @@ var declarations = []declaration{
 	needs[*tree.DefinePolicy](owner),
 	needs[*tree.DropPolicy](owner),
 	checked[*tree.CommentOn](owner, checker.comment),
-	checked[*tree.Drop]("ownership, or CREATEROLE for a role", checker.drop),
+	needs[*tree.Drop]("ownership, or CREATEROLE for a role"),
 	checked[*tree.Grant]("ownership or the grant option, or ADMIN OPTION for a role", checker.grant),
 	needs[*tree.AlterDefaultPrivileges]("membership in the creating role"),
 }
@@ -145,7 +145,13 @@ func Check(cat *lookup.Catalog, s tree.Statement) error {
 		return err
 	}
 	c := checker{cat, cat.Principal(cat.Session.User)}
-	err = walk(reflect.ValueOf(s), func(n tree.Node) error { return cmp.Or(c.names(n), c.definedTypes(n)) })
+	created := createdName(s)
+	err = walk(reflect.ValueOf(s), func(n tree.Node) error {
+		if n == tree.Node(created) && created.Catalog == "" {
+			return nil // CREATE on the schema suffices
+		}
+		return cmp.Or(c.names(n), c.definedTypes(n))
+	})
 	if err != nil || d.check == nil {
 		return err
 	}

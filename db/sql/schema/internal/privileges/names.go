@@ -184,3 +184,30 @@ func (c checker) definedTypes(n tree.Node) (err error) {
 	}
 	return err
 }
+
+// createdName returns the name of the object that a statement creates in a schema, or nil.
+func createdName(s tree.Statement) *tree.TableName {
+	switch s := s.(type) {
+	case *tree.CreateTable:
+		return &s.Name
+	case *tree.CreateView:
+		return &s.Name
+	case *tree.CreateSequence:
+		return &s.Name
+	case *tree.CreateType:
+		return &s.Name
+	case *tree.CreateComposite:
+		return &s.Name
+	case *tree.CreateDomain:
+		return &s.Name
+	case *tree.CreateRange:
+		return &s.Name
+	case *tree.CreateCollation:
+		return &s.Name
+	case *tree.CreateRoutine:
+		return &s.Name
+	case *tree.CreateOperator:
+		return &s.Name
+	}
+	return nil
+}

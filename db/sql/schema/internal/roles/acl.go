@@ -150,7 +150,8 @@ func (a aclChange) revokeEach(h *catalog.Header, p catalog.Privileges, matches f
 		ddl.ApplyGrant(h, g.Role, p, a.Grant)
 		lost := g.Option & p &^ a.c.Principal(g.Grantee()).GrantOptions(h)
 		depends := func(other catalog.Grant) bool { return other.Grantor() == g.Grantee() && other.Privileges&lost != 0 }
-		if !slices.ContainsFunc(h.Grants, depends) {
+		// As in CockroachDB, a plain REVOKE of the default dialect keeps what was passed on.
+		if !a.Cascade && !a.Restrict && !a.c.Session.Postgres || !slices.ContainsFunc(h.Grants, depends) {
 			continue
 		}
 		if !a.Cascade {

@@ -161,7 +161,7 @@ func AlterDefaultPrivileges(e *ddl.Statement, s *tree.AlterDefaultPrivileges) er
 // namesRole reports whether a descriptor prevents a role from being dropped.
 func namesRole(c *lookup.Catalog, o *records.Object, role string) bool {
 	grantsTo := func(list []catalog.Grant) bool {
-		return slices.ContainsFunc(list, func(g catalog.Grant) bool { return g.Grantee() == role || g.Grantor() == role })
+		return slices.ContainsFunc(list, func(g catalog.Grant) bool { return g.Grantee() == role || strings.HasSuffix(g.Role, "/"+role) })
 	}
 	switch h := o.Header(); {
 	case h.Owner == role || grantsTo(h.Grants):
