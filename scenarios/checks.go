@@ -48,6 +48,7 @@ func CheckDocs() []CheckDoc {
 		{"mutual-exclusion", "conflicting holders of an advisory lock never overlap, and never write the same number; a table lock excludes writers"},
 		{"sequence", "nextval never repeats a value, and its values increase"},
 		{"logins", "each login has the outcome that its user's password and options predict"},
+		{"hidden-data", "no byte that a role receives contains a value that it may not read"},
 		{"engine", "the storage engine returns and recovers what a model predicts"},
 		{"mvcc", "MVCC returns and stores what a model predicts"},
 		{"evaluation", "each batch has the responses, writes and effects that a model predicts, and latches all that it accesses"},

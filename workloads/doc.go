@@ -28,6 +28,7 @@
 //	          repro       reduces a wrong result to a script
 //	all three sessions, frontend  the wire protocol and SQL's front end
 //	          locks, internal/levels, internal/logins  locks, isolation levels and passwords
+//	          internal/access                          privileges and hidden data
 //	          internal/layers  starts cluster/internal/layertest and cluster/internal/adversary
 //	shared    internal/sqlclient  the result type and the session interface
 //	          internal/wire       the client of the PostgreSQL protocol

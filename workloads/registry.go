@@ -8,6 +8,7 @@ import (
 	"simulacrum/workloads/bench"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/frontend"
+	"simulacrum/workloads/internal/access"
 	"simulacrum/workloads/internal/layers"
 	"simulacrum/workloads/internal/levels"
 	"simulacrum/workloads/internal/logins"
@@ -20,7 +21,7 @@ import (
 )
 
 func definitions() []driver.Definition {
-	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition(), locks.Definition(), locks.TableDefinition(), levels.Definition(), logins.Definition()}, layers.Definitions(), bench.Definitions(), []driver.Definition{replay.Definition(), pgbench.Definition(), {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition(), locks.Definition(), locks.TableDefinition(), levels.Definition(), logins.Definition(), access.Definition()}, layers.Definitions(), bench.Definitions(), []driver.Definition{replay.Definition(), pgbench.Definition(), {
 		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
 		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
 	}})

@@ -58,7 +58,17 @@ func noSubquery(n tree.Node) error {
 	return nil
 }
 
+func hasSequence(c *tree.ColumnDef) bool {
+	return c.Identity != "" || c.Type != nil && strings.Contains(c.Type.Name[0], "serial")
+}
+
 func (c checker) createTable(s *tree.CreateTable) error {
+	// PostgreSQL links a sequence to its table by name, which needs USAGE on the schema.
+	if c.Session.Postgres && slices.ContainsFunc(s.Columns, hasSequence) {
+		if err := c.names(&s.Name); err != nil {
+			return err
+		}
+	}
 	definition := *s
 	definition.Source = nil
 	return walk(reflect.ValueOf(&definition), noSubquery)
@@ -173,8 +183,10 @@ func (c checker) alterTable(s *tree.AlterTable) error {
 
 func changesDescendants(command tree.AlterCommand) bool {
 	switch n := command.(type) {
-	case *tree.AddColumn, *tree.DropColumn, *tree.AlterColumn, *tree.AddConstraint, *tree.DropConstraint:
+	case *tree.AddColumn, *tree.DropColumn, *tree.AlterColumn, *tree.DropConstraint:
 		return true
+	case *tree.AddConstraint:
+		return n.Constraint.Check != nil || n.Constraint.Kind == "PRIMARY KEY"
 	case *tree.Rename:
 		return n.What != ""
 	}
@@ -197,7 +209,7 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 			if n.Computed != nil {
 				return c.evaluatesRows(t)
 			}
-			if n.Identity != "" || n.Type != nil && strings.Contains(n.Type.Name[0], "serial") {
+			if hasSequence(n) {
 				return c.createBeside(t)
 			}
 		case *tree.AlterColumn:
