@@ -25,6 +25,11 @@ SET dialect = cockroachdb; DROP TABLE shared
   != error 42501
 CREATE SEQUENCE s OWNED BY readable.a
   => error 55000
+RESET ROLE; GRANT CREATE ON SCHEMA closed TO amy; SET ROLE amy; CREATE TABLE closed.plain (k int)
+CREATE TABLE closed.keyed (k int PRIMARY KEY)
+  => error 42501
+RESET ROLE; ALTER ROLE amy REPLICATION; SET ROLE amy; ALTER ROLE amy PASSWORD NULL
+  => error 42501
 -- An owner can give up privileges.
 CREATE TABLE journal (a int); REVOKE DELETE ON journal FROM amy
 DELETE FROM journal

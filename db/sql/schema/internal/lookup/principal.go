@@ -54,10 +54,13 @@ func (p Principal) Includes(role string) bool {
 func (p Principal) ActsFor(role string) bool { return p.admin || p.Includes(role) }
 
 // ownerOf returns the owner of an object. Until it is given away, the schema public belongs to the
-// owner of its database.
+// owner of its database, who in PostgreSQL inherits it from the role pg_database_owner.
 func (p Principal) ownerOf(h *catalog.Header) string {
 	if o := p.c.Snapshot.Objects[h.ID]; h.Owner == records.Admin && h.Name == "public" && o != nil && o.Schema != nil {
-		return p.c.Snapshot.Objects[o.Schema.Database].Database.Owner
+		owner := p.c.Role(p.c.Snapshot.Objects[o.Schema.Database].Database.Owner)
+		if owner != nil && !owner.HasOption("NOINHERIT") {
+			return owner.Name
+		}
 	}
 	return h.Owner
 }

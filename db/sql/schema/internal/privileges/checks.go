@@ -3,10 +3,12 @@ package privileges
 import (
 	"cmp"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -63,15 +65,17 @@ func hasSequence(c *tree.ColumnDef) bool {
 }
 
 func (c checker) createTable(s *tree.CreateTable) error {
-	// PostgreSQL links a sequence to its table by name, which needs USAGE on the schema.
-	if c.Session.Postgres && slices.ContainsFunc(s.Columns, hasSequence) {
-		if err := c.names(&s.Name); err != nil {
-			return err
-		}
-	}
 	definition := *s
 	definition.Source = nil
-	return walk(reflect.ValueOf(&definition), noSubquery)
+	return walk(reflect.ValueOf(&definition), func(n tree.Node) error {
+		// PostgreSQL adds sequences and keys to the new table by its name, which needs USAGE on the schema.
+		column, _ := n.(*tree.ColumnDef)
+		constraint, _ := n.(*tree.ConstraintDef)
+		if c.Session.Postgres && (column != nil && hasSequence(column) || constraint != nil && constraint.Check == nil) {
+			return c.names(&s.Name)
+		}
+		return noSubquery(n)
+	})
 }
 
 // createView lets only the owner replace a view, because its query runs with the owner's privileges.
@@ -140,12 +144,35 @@ func (c checker) createTrigger(s *tree.CreateTrigger) (err error) {
 // createStats requires what PostgreSQL's CREATE STATISTICS needs.
 func (c checker) createStats(s *tree.CreateStats) error {
 	if t := c.table(s.Table); t != nil && !s.Analyze && c.Session.Postgres {
-		return cmp.Or(c.CheckOwner(&t.Header, "table"), c.createBeside(t))
+		return cmp.Or(c.CheckOwner(&t.Header, "table"), c.createIn(c.SearchPath()...))
 	}
 	return nil
 }
 
+// createIn checks CREATE on the first of the schemas that exists.
+func (c checker) createIn(schemas ...string) error {
+	db, err := c.Database("")
+	if err != nil {
+		return err
+	}
+	for _, name := range schemas {
+		if in, err := c.Schema(db, name); err == nil {
+			return c.CheckCreateIn(db, in)
+		}
+	}
+	return sqlstate.New(sqlstate.InvalidSchemaName, "no schema has been selected to create in")
+}
+
+// statisticsName finds the name in CREATE STATISTICS, which has no effect and is kept only as text.
+var statisticsName = regexp.MustCompile(`(?i)statistics\s+(?:if\s+not\s+exists\s+)?([^\s(]+)`)
+
 func (c checker) tuning(s *tree.Tuning) error {
+	if m := statisticsName.FindStringSubmatch(s.Text); m != nil && s.Tag == "CREATE STATISTICS" {
+		if n, err := parser.ParseTableName(m[1]); err == nil && n.Schema != "" {
+			return c.createIn(n.Schema)
+		}
+		return c.createIn(c.SearchPath()...)
+	}
 	switch {
 	case s.Tag == "CHECKPOINT":
 		return onlyAdmins("run CHECKPOINT")

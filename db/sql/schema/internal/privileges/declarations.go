@@ -113,14 +113,14 @@ var declarations = []declaration{
 	needs[*tree.AlterDefaultPrivileges]("membership in the creating role"),
 }
 
-func declarationOf(s tree.Statement) (*declaration, error) {
+func declarationOf(s tree.Statement) (declaration, error) {
 	kind := reflect.TypeOf(s)
 	for i := range declarations {
 		if declarations[i].kind == kind {
-			return &declarations[i], nil
+			return declarations[i], nil
 		}
 	}
-	return nil, sqlstate.New(sqlstate.FeatureNotSupported, "this statement is not supported yet").At(s.Position())
+	return declaration{}, sqlstate.New(sqlstate.FeatureNotSupported, "this statement is not supported yet").At(s.Position())
 }
 
 // CheckDeclared fails for a kind of statement that has no declaration.

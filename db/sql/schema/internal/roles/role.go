@@ -42,7 +42,7 @@ func validRole(name string) error {
 // Users may change their own password, but not its expiration. CREATEROLE does not extend to
 // admins, because it would then be enough to log in as one.
 func checkRoleChange(e *ddl.Statement, s *tree.CreateRole, old *catalog.Role) error {
-	ownPassword := old != nil && old.Name == e.Session.User && len(s.Options) == 1 && s.Options[0].Name == "password"
+	ownPassword := old != nil && old.Name == e.Session.User && len(s.Options) == 1 && s.Options[0].Name == "password" && !old.HasOption("REPLICATION")
 	if ownPassword || e.Catalog.IsAdmin(e.Session.User) {
 		return nil
 	}
