@@ -23,5 +23,6 @@
 //
 // This generates roles, owners, grants and policies from testdata/privileges.txt, and runs statements
 // as each role on both servers. It fails if one succeeds only here, returns other rows, or fails only
-// here for a reason that docs/sql.md does not list.
+// here for a reason that docs/sql.md does not list. About one statement in 20,000 fails it for
+// one of two differences in that page: the user of an index build, and USAGE for a foreign key.
 package access

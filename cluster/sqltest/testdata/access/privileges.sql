@@ -25,6 +25,9 @@ SET dialect = cockroachdb; DROP TABLE shared
   != error 42501
 CREATE SEQUENCE s OWNED BY readable.a
   => error 55000
+CREATE TABLE whole (k int) PARTITION BY LIST (k); RESET ROLE; CREATE TABLE closed.part PARTITION OF whole DEFAULT; SET ROLE amy
+CREATE INDEX ON whole (k)
+  => error 42501
 RESET ROLE; GRANT CREATE ON SCHEMA closed TO amy; SET ROLE amy; CREATE TABLE closed.plain (k int)
 CREATE TABLE closed.keyed (k int PRIMARY KEY)
   => error 42501

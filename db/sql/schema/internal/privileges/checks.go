@@ -34,6 +34,17 @@ func (c checker) createBeside(t *catalog.Table) error {
 	return c.CheckCreateIn(c.Descriptor(t.Database).Database, c.Descriptor(t.Schema).Schema)
 }
 
+// createIndexOn is createBeside for an index, which each partition gets too.
+func (c checker) createIndexOn(t *catalog.Table) (err error) {
+	if t.PartitionKey == nil {
+		return c.createBeside(t)
+	}
+	for _, member := range c.Hierarchy().Tree(t) {
+		err = cmp.Or(err, c.createBeside(member))
+	}
+	return err
+}
+
 func (c checker) createInDatabase(name string) error {
 	db, err := c.Database(name)
 	if err != nil {
@@ -91,7 +102,7 @@ func (c checker) createIndex(s *tree.CreateIndex) error {
 	if t == nil {
 		return nil
 	}
-	err := cmp.Or(c.CheckAlter(t), c.createBeside(t), walk(reflect.ValueOf(s), noSubquery))
+	err := cmp.Or(c.CheckAlter(t), c.createIndexOn(t), walk(reflect.ValueOf(s), noSubquery))
 	if hasExpression(s.Columns, s.Predicate) {
 		return cmp.Or(err, c.evaluatesRows(t))
 	}
@@ -247,10 +258,10 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 			return c.evaluatesRows(t)
 		case *tree.ConstraintDef:
 			if n.Kind == "UNIQUE" && !hasExpression(n.Columns, n.Predicate) {
-				return c.createBeside(t) // the session hides the detail of a duplicate
+				return c.createIndexOn(t) // the session hides the detail of a duplicate
 			}
 			if n.Check == nil && n.Ref == nil { // it has an index
-				return cmp.Or(c.evaluatesRows(t), c.createBeside(t))
+				return cmp.Or(c.evaluatesRows(t), c.createIndexOn(t))
 			}
 			return c.evaluatesRows(t)
 		}
