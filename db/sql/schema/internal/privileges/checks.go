@@ -3,10 +3,12 @@ package privileges
 import (
 	"cmp"
 	"reflect"
+	"regexp"
 	"slices"
 	"strings"
 
 	"simulacrum/db/sql/catalog"
+	"simulacrum/db/sql/parser"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -30,6 +32,17 @@ func (c checker) createBeside(t *catalog.Table) error {
 		return nil
 	}
 	return c.CheckCreateIn(c.Descriptor(t.Database).Database, c.Descriptor(t.Schema).Schema)
+}
+
+// createIndexOn is createBeside for an index, which each partition gets too.
+func (c checker) createIndexOn(t *catalog.Table) (err error) {
+	if t.PartitionKey == nil {
+		return c.createBeside(t)
+	}
+	for _, member := range c.Hierarchy().Tree(t) {
+		err = cmp.Or(err, c.createBeside(member))
+	}
+	return err
 }
 
 func (c checker) createInDatabase(name string) error {
@@ -58,10 +71,22 @@ func noSubquery(n tree.Node) error {
 	return nil
 }
 
+func hasSequence(c *tree.ColumnDef) bool {
+	return c.Identity != "" || c.Type != nil && strings.Contains(c.Type.Name[0], "serial")
+}
+
 func (c checker) createTable(s *tree.CreateTable) error {
 	definition := *s
 	definition.Source = nil
-	return walk(reflect.ValueOf(&definition), noSubquery)
+	return walk(reflect.ValueOf(&definition), func(n tree.Node) error {
+		// PostgreSQL adds sequences and keys to the new table by its name, which needs USAGE on the schema.
+		column, _ := n.(*tree.ColumnDef)
+		constraint, _ := n.(*tree.ConstraintDef)
+		if c.Session.Postgres && (column != nil && hasSequence(column) || constraint != nil && constraint.Check == nil) {
+			return c.names(&s.Name)
+		}
+		return noSubquery(n)
+	})
 }
 
 // createView lets only the owner replace a view, because its query runs with the owner's privileges.
@@ -77,11 +102,15 @@ func (c checker) createIndex(s *tree.CreateIndex) error {
 	if t == nil {
 		return nil
 	}
-	err := cmp.Or(c.CheckAlter(t), c.createBeside(t), walk(reflect.ValueOf(s), noSubquery))
-	if s.Unique || s.Predicate != nil || slices.ContainsFunc(s.Columns, func(e tree.IndexElem) bool { return e.X != nil }) {
+	err := cmp.Or(c.CheckAlter(t), c.createIndexOn(t), walk(reflect.ValueOf(s), noSubquery))
+	if hasExpression(s.Columns, s.Predicate) {
 		return cmp.Or(err, c.evaluatesRows(t))
 	}
 	return err
+}
+
+func hasExpression(key []tree.IndexElem, predicate tree.Expr) bool {
+	return predicate != nil || slices.ContainsFunc(key, func(e tree.IndexElem) bool { return e.X != nil })
 }
 
 func (c checker) createSequence(s *tree.CreateSequence) error { return c.ownedBy(&s.Options) }
@@ -126,12 +155,35 @@ func (c checker) createTrigger(s *tree.CreateTrigger) (err error) {
 // createStats requires what PostgreSQL's CREATE STATISTICS needs.
 func (c checker) createStats(s *tree.CreateStats) error {
 	if t := c.table(s.Table); t != nil && !s.Analyze && c.Session.Postgres {
-		return cmp.Or(c.CheckOwner(&t.Header, "table"), c.createBeside(t))
+		return cmp.Or(c.CheckOwner(&t.Header, "table"), c.createIn(c.SearchPath()...))
 	}
 	return nil
 }
 
+// createIn checks CREATE on the first of the schemas that exists.
+func (c checker) createIn(schemas ...string) error {
+	db, err := c.Database("")
+	if err != nil {
+		return err
+	}
+	for _, name := range schemas {
+		if in, err := c.Schema(db, name); err == nil {
+			return c.CheckCreateIn(db, in)
+		}
+	}
+	return sqlstate.New(sqlstate.InvalidSchemaName, "no schema has been selected to create in")
+}
+
+// statisticsName finds the name in CREATE STATISTICS, which has no effect and is kept only as text.
+var statisticsName = regexp.MustCompile(`(?i)statistics\s+(?:if\s+not\s+exists\s+)?([^\s(]+)`)
+
 func (c checker) tuning(s *tree.Tuning) error {
+	if m := statisticsName.FindStringSubmatch(s.Text); m != nil && s.Tag == "CREATE STATISTICS" {
+		if n, err := parser.ParseTableName(m[1]); err == nil && n.Schema != "" {
+			return c.createIn(n.Schema)
+		}
+		return c.createIn(c.SearchPath()...)
+	}
 	switch {
 	case s.Tag == "CHECKPOINT":
 		return onlyAdmins("run CHECKPOINT")
@@ -169,8 +221,10 @@ func (c checker) alterTable(s *tree.AlterTable) error {
 
 func changesDescendants(command tree.AlterCommand) bool {
 	switch n := command.(type) {
-	case *tree.AddColumn, *tree.DropColumn, *tree.AlterColumn, *tree.AddConstraint, *tree.DropConstraint:
+	case *tree.AddColumn, *tree.DropColumn, *tree.AlterColumn, *tree.DropConstraint:
 		return true
+	case *tree.AddConstraint:
+		return n.Constraint.Check != nil || n.Constraint.Kind == "PRIMARY KEY"
 	case *tree.Rename:
 		return n.What != ""
 	}
@@ -193,7 +247,7 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 			if n.Computed != nil {
 				return c.evaluatesRows(t)
 			}
-			if n.Identity != "" || n.Type != nil && strings.Contains(n.Type.Name[0], "serial") {
+			if hasSequence(n) {
 				return c.createBeside(t)
 			}
 		case *tree.AlterColumn:
@@ -203,8 +257,11 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 		case *tree.AlterPrimaryKey, *tree.ValidateConstraint:
 			return c.evaluatesRows(t)
 		case *tree.ConstraintDef:
+			if n.Kind == "UNIQUE" && !hasExpression(n.Columns, n.Predicate) {
+				return c.createIndexOn(t) // the session hides the detail of a duplicate
+			}
 			if n.Check == nil && n.Ref == nil { // it has an index
-				return cmp.Or(c.evaluatesRows(t), c.createBeside(t))
+				return cmp.Or(c.evaluatesRows(t), c.createIndexOn(t))
 			}
 			return c.evaluatesRows(t)
 		}
@@ -226,18 +283,12 @@ func (c checker) alterSchema(s *tree.AlterSchema) error {
 	return nil
 }
 
-func (c checker) alterCollation(*tree.AlterCollation) error { return onlyAdmins("alter a collation") }
-
 func (c checker) comment(s *tree.CommentOn) error {
 	switch s.Kind {
 	case "COLUMN":
 		return c.qualified(s.Name[:len(s.Name)-1])
 	case "CONSTRAINT", "TRIGGER", "POLICY":
 		return c.qualified(s.Name[1:])
-	case "EXTENSION": // a dump sets the comment that the extension already has
-		if x, _ := c.Extension(s.Name[len(s.Name)-1]); x != nil && (s.Text == nil || *s.Text != x.Comment) {
-			return onlyAdmins("comment on an extension")
-		}
 	case "SCHEMA":
 		if db, err := c.Database(""); err == nil {
 			if in, err := c.Schema(db, s.Name[len(s.Name)-1]); err == nil {
@@ -246,19 +297,6 @@ func (c checker) comment(s *tree.CommentOn) error {
 		}
 	}
 	return c.qualified(s.Name)
-}
-
-// drop checks collations and extensions, whose creators are not recorded.
-func (c checker) drop(s *tree.Drop) (err error) {
-	for _, n := range s.Names {
-		if _, in := c.Collation(0, n.Table); s.Kind == "COLLATION" && in != nil {
-			err = cmp.Or(err, c.CheckOwner(&in.Header, "schema"))
-		}
-		if x, _ := c.Extension(n.Table); s.Kind == "EXTENSION" && x != nil {
-			return onlyAdmins("drop an extension")
-		}
-	}
-	return err
 }
 
 func (c checker) grant(s *tree.Grant) (err error) {
