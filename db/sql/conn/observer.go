@@ -98,6 +98,11 @@ type Statement struct {
 	ddl, dml bool
 }
 
+// NewStatement returns the record of a statement that another server has run.
+func NewStatement(text string, args []types.Datum, argTypes []*types.Type, ddl, dml bool) Statement {
+	return Statement{Text: text, args: args, types: argTypes, ddl: ddl, dml: dml}
+}
+
 // IsDDL reports whether the statement changes the schema.
 func (s Statement) IsDDL() bool { return s.ddl }
 
