@@ -11,6 +11,10 @@ const (
 	ClassUnexplained Class = "unexplained"
 	// ClassError means that the program gave up after an injected error.
 	ClassError Class = "error"
+	// ClassPossible means that recorded requests race when they are replayed without the program.
+	ClassPossible Class = "possible"
+	// ClassDelay means that the length of a hold has failed the program, and no race.
+	ClassDelay Class = "delay"
 )
 
 // Triage classifies a run in which an outside program or a check failed.

@@ -230,7 +230,9 @@ func (s *sweeping) linkReport(g *pageGroup, r *run.Result) {
 	q := s.request(s.trialOf(r), r.Lineage)
 	folder := q.Out
 	if _, err := os.Stat(filepath.Join(folder, "index.html")); err == nil {
-		g.View = q.View()
+		if r.Trace != run.NoTrace {
+			g.View = q.View()
+		}
 		g.Report, g.ReportOf = "./"+url.PathEscape(filepath.Base(folder))+"/index.html", fmt.Sprintf("%s, seed %d", r.Scenario, r.Seed)
 	}
 }

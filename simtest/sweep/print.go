@@ -58,7 +58,12 @@ func (s *sweeping) print(sum *summary) error {
 	if page := s.pageFile(); page != "" {
 		fmt.Fprintf(w, "\npage %s\n", page)
 	}
-	fmt.Fprintf(w, "\n%s\n", output.Pace(events, virtual, sum.Wall))
+	_, live := s.runner.(LiveRunner)
+	simulated := !live || events > 0 // exec may run on a real server
+	fmt.Fprintln(w)
+	if simulated {
+		fmt.Fprintln(w, output.Pace(events, virtual, sum.Wall))
+	}
 	if s.opts.Twice {
 		fmt.Fprintln(w, "each run was made twice, and the traces were compared")
 	}
@@ -71,14 +76,16 @@ func (s *sweeping) print(sum *summary) error {
 	if sum.NotRun > 0 && !s.stopped && s.opts.Budget > 0 {
 		fmt.Fprintf(w, "%d runs were skipped: the budget of %v was used up\n", sum.NotRun, s.opts.Budget)
 	}
-	fmt.Fprintf(w, "traces %s\n", sum.Traces)
+	if simulated {
+		fmt.Fprintf(w, "traces %s\n", sum.Traces)
+	}
 	if len(sum.failures) > 0 {
 		first := worst(sum.failures)
 		fmt.Fprintf(w, "%s\n%s\n", s.console.Verdict(first), s.reproduce(first))
 	} else {
 		fmt.Fprint(w, verdict)
 	}
-	if _, live := s.runner.(LiveRunner); s.stopped && live {
+	if s.stopped && live {
 		fmt.Fprintf(w, "interrupted: %d runs remain; start again with\n", sum.NotRun)
 	} else if s.stopped {
 		fmt.Fprintf(w, "interrupted: %d runs remain; resume the sweep with\n", sum.NotRun)

@@ -13,7 +13,7 @@ import (
 )
 
 // classes lists the classes of failures, most important first.
-var classes = []run.Class{run.ClassFinding, run.ClassUnexplained, run.ClassError}
+var classes = []run.Class{run.ClassFinding, run.ClassPossible, run.ClassUnexplained, run.ClassError, run.ClassDelay}
 
 // maxListedSeeds limits the seeds that are shown for a group.
 const maxListedSeeds = 6
@@ -84,11 +84,17 @@ func triageTotals(groups []*triageGroup) string {
 	if findings > 0 {
 		line = checker.Plural(findings, "finding") + " in " + checker.Plural(runs[run.ClassFinding], "run")
 	}
+	if runs[run.ClassPossible] > 0 {
+		line += "; possible races between replayed requests"
+	}
 	if n := runs[run.ClassUnexplained]; n > 0 {
 		line += "; " + checker.Plural(n, "unexplained failure")
 	}
 	if n := runs[run.ClassError]; n > 0 {
 		line += "; an injected error reached the caller in " + checker.Plural(n, "run")
+	}
+	if n := runs[run.ClassDelay]; n > 0 {
+		line += "; a mere delay failed the command in " + checker.Plural(n, "run")
 	}
 	return line
 }
