@@ -5,12 +5,13 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/application"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/internal/hostclock"
 	"simulacrum/scenarios/internal/nodestate"
-	"simulacrum/scenarios/internal/racesearch"
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
@@ -26,13 +27,13 @@ type (
 	// Replay is an Outside that supplies the inputs of a recorded session.
 	Replay = external.Replay
 	// Injection is a fault at a statement, commit or connection, and what became of it.
-	Injection = external.Injection
+	Injection = inject.Injection
 	// Commit is a commit at which a connection was cut.
 	Commit = external.Commit
 	// Counts are the numbers of statements and completed commits that passed a filter.
-	Counts = external.Counts
+	Counts = inject.Counts
 	// Duplicate is a transaction that was committed again after its response was lost.
-	Duplicate = external.Duplicate
+	Duplicate = inject.Duplicate
 )
 
 // NewReplay returns a replay of inputs. If loose is set, each input follows the answer before it
@@ -52,7 +53,7 @@ func (x *run) tracksRaces() bool { return x.observesClients() && x.Scenario.trac
 // observeClients starts the recording of transactions and the search for races, if the run has them.
 func (x *run) observeClients(cfg *cluster.Config) {
 	if x.tracksRaces() {
-		x.races = racesearch.Start(racesearch.Config(*x.Scenario.races()), x.life, x.record)
+		x.races = racesearch.Start(racesearch.Config(*x.Scenario.races()), raceDatabase{x.life, x.record})
 	}
 	if x.observesClients() {
 		printKey := func(key string) string { return nodestate.PrintKey(x.cluster, key) }
@@ -77,13 +78,16 @@ func (x *run) Connected(gateway, stream string) conn.Follower {
 	return f
 }
 
-// newHost returns the host of the connections of Options.Outside.
-func (x *run) newHost(clock *hostclock.Clock) *external.Host {
-	return external.NewHost(external.Config{
+// addHost creates the host of the connections of Options.Outside.
+func (x *run) addHost(clock *hostclock.Clock) {
+	x.visitors = external.NewHost(external.Config{
 		Life: x.life, Outside: x.opt.Outside, Cluster: x.cluster, Clock: clock, Sessions: x.sessions,
 		Settings: x.Scenario.SessionDefaults(), Txns: x.programs, Races: x.races, Survey: x.survey,
 		RootPasswordSet: func() (bool, error) { return x.setUp || x.Scenario.Workload.RootPassword == "", x.passwordErr },
 	})
+	if inject.StoredDuplicates(x.opt.origin) {
+		x.replayed = x.visitors.CountAll()
+	}
 }
 
 // to runs the simulation until t, with the inputs from outside that arrive on the way.

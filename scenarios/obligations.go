@@ -6,7 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/observed"
-	"simulacrum/scenarios/internal/external"
+	"simulacrum/internal/app/inject"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -114,7 +114,7 @@ func (x *run) recordEvidence(r *Result, verdicts []checker.Verdict) {
 	if w, ok := x.workload.(*pgbench.Workload); ok {
 		recordScripts(o, w)
 	}
-	external.RecordEvidence(o, r.Injections)
+	inject.RecordEvidence(o, r.Injections)
 }
 
 // recordScripts records whether the schema and each script have run to their ends.

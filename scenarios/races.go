@@ -12,8 +12,13 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/checker"
-	"simulacrum/scenarios/internal/racesearch"
+	"simulacrum/checker/history"
+	"simulacrum/cluster/always"
+	"simulacrum/db/hlc"
+	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/scenarios/outside"
+	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
 )
@@ -67,46 +72,47 @@ const CheckRaces = racesearch.Check
 
 // Suspects describes the races that may have made the application fail, with the statements of both
 // sides. It returns "" if there are none, or if the verdict CheckRaces already shows one.
-func (r *Result) Suspects() string {
-	if r.races == nil || r.violates(CheckRaces) {
-		return ""
-	}
-	return r.races.Suspects()
-}
+func (r *Result) Suspects() string { return r.RaceSearch().Suspects(r.Verdicts) }
 
-func (r *Result) violates(check string) bool {
-	return slices.ContainsFunc(r.Verdicts, func(v checker.Verdict) bool { return v.Check == check && v.Valid == checker.Violation })
+// RaceSearch returns the outcome of the search for races, for the command simulate exec.
+func (r *Result) RaceSearch() racesearch.Outcome {
+	return racesearch.Outcome{Search: r.races, Weak: r.weak, Restarts: r.restarts}
 }
 
 // NeedsSerializableRerun reports whether the run has a violation that a weak level may have caused.
 // No level prevents a race that spans transactions: a rerun could miss it, but not refute it.
 func (r *Result) NeedsSerializableRerun() bool {
-	if r.violates(CheckRaces) {
-		return r.races.FailsInTransaction()
-	}
-	return r.weak && checker.Worst(r.Verdicts...) == checker.Violation && r.Suspects() != "" && r.races.SuspectsTransaction()
+	return r.RaceSearch().NeedsSerializableRerun(r.Verdicts)
 }
 
 // DescribeSerializableRerun returns a sentence on the rerun r of a failed run, in which every
 // transaction was upgraded.
 func (r *Result) DescribeSerializableRerun() string {
-	var failed []string
-	for _, v := range r.Verdicts {
-		if v.Valid == checker.Violation {
-			failed = append(failed, v.Check)
-		}
+	return r.RaceSearch().DescribeSerializableRerun(r.Verdicts)
+}
+
+// raceDatabase implements racesearch.Database. record must receive all versions of the tables.
+type raceDatabase struct {
+	life   *harness.Run
+	record *always.Record
+}
+
+func (d raceDatabase) Now() sim.Time { return d.life.Sim.Now() }
+
+func (d raceDatabase) Healed() bool { return d.Now() >= sim.Time(d.life.Healed) }
+
+func (d raceDatabase) Answer(questions []*race.Question) error {
+	clockTS := func(ts history.Timestamp) hlc.Timestamp { return hlc.Timestamp{Wall: ts.Wall, Logical: ts.Logical} }
+	all := make([]*always.WhatIf, len(questions))
+	for i, q := range questions {
+		all[i] = &always.WhatIf{Query: q.Query, Settings: q.Session.Settings(), Snapshot: clockTS(q.Snapshot), Commit: clockTS(q.Commit)}
+		all[i].Args, all[i].Types = q.Statement.Args()
 	}
-	switch checks := strings.Join(failed, ", "); {
-	case len(failed) == 0 && checker.Worst(r.Verdicts...) != checker.OK:
-		return "Under SERIALIZABLE a rerun was inconclusive."
-	case len(failed) == 0:
-		return "Under SERIALIZABLE the failure disappears: a rerun passed."
-	case !r.races.Found() && r.restarts > 0:
-		return fmt.Sprintf("Under SERIALIZABLE the race disappears, but a rerun still failed (%s). %s ended with 40001, which the application must retry.",
-			checks, checker.Plural(r.restarts, "transaction"))
-	default:
-		return fmt.Sprintf("Under SERIALIZABLE the failure remains: a rerun failed too (%s).", checks)
+	err := d.record.Answer(all)
+	for i, q := range questions {
+		q.Changed, q.Answered = all[i].Changed, all[i].Answered
 	}
+	return err
 }
 
 var _ harness.Annotator = reporter{}

@@ -10,6 +10,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/checker/report"
 	"simulacrum/db/sql/flow"
+	"simulacrum/internal/app/inject"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/internal/placereport"
 	"simulacrum/simtest/harness"
@@ -42,7 +43,7 @@ func (r reporter) Summarize(out *runs.Result) {
 	if f := r.Flows; f != (flow.Total{}) {
 		out.Flows = &runs.Flows{Parts: f.Parts, Interrupted: f.Interrupted, Sent: f.Wire, Read: f.Read}
 	}
-	out.Faults = append(out.Faults, external.FaultCounts(r.Injections)...)
+	out.Faults = append(out.Faults, inject.FaultCounts(r.Injections)...)
 	for _, c := range r.RangeEvents {
 		out.Ranges = append(out.Ranges, runs.EventCount{Kind: c.Name, Count: c.N, Wanted: slices.Contains(r.Scenario.Checks.Events, c.Name)})
 	}
@@ -68,7 +69,7 @@ func (r reporter) Report(page *report.Report, pinned *spec.Scenario) ([]harness.
 		Survey: r.Survey, Recoveries: r.Recoveries, Movements: r.Movements, History: r.History,
 		Clients: r.Topology.Clients, Reason: r.Reason, Decision: Told,
 	})
-	page.Faults = append(page.Faults, external.ReportRows(r.Injections)...)
+	page.Faults = append(page.Faults, inject.ReportRows(r.Injections)...)
 	if regs, o, ok := r.Registers(); ok && regs.PictureKey != "" {
 		var b bytes.Buffer
 		if err := checker.Picture(&b, r.History, o, regs.PictureKey); err == nil {

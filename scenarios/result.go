@@ -12,13 +12,14 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/sql/flow"
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/application"
 	"simulacrum/scenarios/internal/diagnosis"
 	"simulacrum/scenarios/internal/domiciling"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/internal/nodestate"
-	"simulacrum/scenarios/internal/racesearch"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
@@ -116,6 +117,9 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.realVerdicts())
 	if r.replay != nil {
 		all = append(all, external.ReplayVerdict(r.replay))
+	}
+	if x.replayed != nil {
+		all = append(all, inject.JudgeReplay(x.replayed, x.opt.origin))
 	}
 	x.recordEvidence(r, all)
 	return all

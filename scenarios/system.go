@@ -68,7 +68,8 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 // setup returns the run as the harness executes it. Of the options it uses Outside and Reference.
 func (r *Resolved) setup(opt Options) *harness.Setup {
 	replay, isReplay := opt.Outside.(*Replay)
-	return &harness.Setup{
+	var setup *harness.Setup
+	setup = &harness.Setup{
 		Resolved: r.common(), Probes: append(server.Probes(), server.CoverageProbes()...), KnownKnobs: server.Knobs(),
 		Bounds:      func() nemesis.Bounds { return r.bounds(r.Model(), server.Probes()) },
 		FaultProbes: server.Probes(), Events: rangeEventNames(), RaceEvents: r.raceEvents(),
@@ -82,10 +83,12 @@ func (r *Resolved) setup(opt Options) *harness.Setup {
 			own := opt
 			if isReplay {
 				own.Outside = external.Unused(replay)
+				own.origin = setup.StoredOrigin()
 			}
 			return deploy(r, own, life)
 		},
 	}
+	return setup
 }
 
 // Run makes a run and judges it. It is a function of its arguments; the caller measures wall time.

@@ -141,12 +141,17 @@ var importRules = []importRule{
 		use: "simtest/world",
 	},
 	{
-		room: "scenarios", ban: []string{"./internal"},
+		room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app"},
 		why: "nothing imports upward",
 		use: "an argument or a small interface",
 	},
 	{
-		room: "internal", except: []string{"internal/house", "internal/clients"}, ban: []string{"./scenarios", "./cluster"},
+		room: "internal/app", ban: []string{"./scenarios", "./cluster"}, only: []string{"./scenarios/outside"},
+		why: "it serves both the simulated database and a real PostgreSQL",
+		use: "a function or an interface that each of them supplies",
+	},
+	{
+		room: "internal", except: []string{"internal/house", "internal/clients", "internal/app"}, ban: []string{"./scenarios", "./cluster"},
 		why: "the tools of the house read code, they do not run it in process",
 		use: "the built command, as a subprocess",
 	},

@@ -61,17 +61,35 @@ func LaunchDurable(host, port string) (*Server, error) {
 	return launchWith(port, "listen_addresses="+host, "fsync=on", "full_page_writes=on", "synchronous_commit=on", "statement_timeout=0", "shared_buffers=256MB")
 }
 
+// LaunchForSuites is Launch for the test suites of users: statements have no time limit, and programs
+// in PATH take precedence, since they may have other extensions.
+func LaunchForSuites() (*Server, error) {
+	overrides := []string{"statement_timeout=0", "temp_file_limit=-1", "max_connections=500", "max_locks_per_transaction=64"}
+	initdb, err := exec.LookPath("initdb")
+	if err == nil {
+		initdb, err = filepath.EvalSymlinks(initdb)
+	}
+	if err != nil {
+		return launchWith("5432", overrides...)
+	}
+	return launchFrom(filepath.Dir(initdb), "5432", overrides)
+}
+
 func launchWith(port string, overrides ...string) (*Server, error) {
 	found, _ := filepath.Glob("/usr/lib/postgresql/*/bin/initdb")
 	if len(found) == 0 {
 		return nil, fmt.Errorf("%w: apt-get install postgresql", ErrUnavailable)
 	}
+	return launchFrom(filepath.Dir(slices.Max(found)), port, overrides)
+}
+
+func launchFrom(bin, port string, overrides []string) (*Server, error) {
 	dir, err := os.MkdirTemp("", "postgres")
 	if err != nil {
 		return nil, err
 	}
 	s := &Server{dir: dir, port: port}
-	if err := s.launch(filepath.Dir(slices.Max(found)), overrides); err != nil {
+	if err := s.launch(bin, overrides); err != nil {
 		s.Stop()
 		return nil, err
 	}

@@ -24,6 +24,10 @@ func (s *Session) LastDisruption() (at time.Duration) {
 	return at
 }
 
+// Unsupported returns the message with which the database first refused a statement as unsupported,
+// or "". It may be called once the session has ended.
+func (s *Session) Unsupported() string { return s.unsupported }
+
 // StopCounting ends the counts that Count has started.
 func (s *Session) StopCounting() error { return s.between(func() { s.v.StopCounting() }) }
 

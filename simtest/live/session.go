@@ -91,7 +91,8 @@ type Session struct {
 	traffic  traffic
 	readings hostReadings
 
-	disrupted time.Duration // see LastDisruption
+	disrupted   time.Duration // see LastDisruption
+	unsupported string        // see Unsupported
 
 	done   chan struct{}
 	result *scenarios.Result

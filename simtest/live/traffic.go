@@ -1,6 +1,7 @@
 package live
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -64,6 +65,9 @@ func (s *Session) observeOutput(c *client, data []byte) {
 	for _, finished := range c.tracker.output(data, time.Duration(s.v.Now())) {
 		if isDisruption(finished.code) {
 			s.disrupted = finished.end
+		}
+		if finished.code == string(sqlstate.FeatureNotSupported) {
+			s.unsupported = cmp.Or(s.unsupported, finished.message)
 		}
 		total := max(s.v.Retries(c.id), c.tracker.retries) // a closed connection reports 0
 		s.traffic.add(c.id, finished, total-c.tracker.retries)

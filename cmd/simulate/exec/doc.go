@@ -1,5 +1,5 @@
 // Package exec is the subcommand simulate exec, which runs a test suite in any language against a
-// simulated cluster, under faults.
+// simulated cluster or a real PostgreSQL, under faults.
 //
 //	-setup, once --> recording --replayed into each new cluster--.
 //	                                                             v
@@ -8,6 +8,12 @@
 // Each run is a session of package live, with the suite as a child process. Faults are tied to the
 // suite's statements and commits instead of to times, so they hit a suite of any length. A seed
 // determines the faults, but not the suite's timing: only the recording repeats a run exactly.
+//
+// With -upstream, package monitor takes the place of package live, and a template database that of
+// the recording of -setup. Both report to the packages below internal/app, which schedule and explain.
+//
+// With -each-race, a seed is a place: see searchPlace. One seed replays recorded requests instead: see
+// package interleave.
 //
 // Most tests fail on any injected error, so each failed run is classified: see diagnose.
 //

@@ -24,11 +24,19 @@ type planner struct {
 	nodes  []string         // targets of cluster faults: the nodes of the suite's region
 }
 
-// faults returns the faults of a seed.
+func isClusterKind(kind string) bool { return kind == "crash" || kind == "partition" }
+
+// replaySeed returns the seed of -each-race that replays requests. It follows the places between reads
+// and writes, and precedes the further ones.
+func (p *planner) replaySeed() uint64 { return uint64(len(p.counts.Holds())) + 1 }
+
+// faults returns the faults of a seed other than replaySeed.
 func (p *planner) faults(seed uint64) []outside.FaultSpec {
 	switch {
+	case p.eachRace && seed < p.replaySeed():
+		return p.counts.Holds()[seed-1:][:1]
 	case p.eachRace:
-		return p.counts.Holds()[seed-1 : seed]
+		return p.counts.FurtherHolds()[seed-p.replaySeed()-1:][:1]
 	case p.eachCommit:
 		point := outside.AfterCommit
 		if seed%2 == 0 {
@@ -47,14 +55,15 @@ func (p *planner) faults(seed uint64) []outside.FaultSpec {
 	return p.draw(rand.New(rand.NewPCG(seed, 0)))
 }
 
-// usableKinds returns the kinds of random faults for which the suite has a statement or commit.
+// usableKinds returns the kinds of random faults for which the suite has a statement or commit,
+// and the database has nodes.
 func (p *planner) usableKinds() []string {
 	kinds := p.kinds
 	if kinds == nil {
 		kinds = faultKinds
 	}
 	return slices.DeleteFunc(slices.Clone(kinds), func(kind string) bool {
-		return p.counts.Commits == 0 && (p.counts.Statements == 0 || kind == "cut" || kind == "40003")
+		return len(p.nodes) == 0 && isClusterKind(kind) || p.counts.Commits == 0 && (p.counts.Statements == 0 || kind == "cut" || kind == "40003")
 	})
 }
 
@@ -64,7 +73,7 @@ func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
 	for n := 1 + rng.IntN(maxRandomFaults); len(all) < n && len(kinds) > 0; {
 		f := p.drawFault(rng, kinds[rng.IntN(len(kinds))])
 		if f.Action == outside.ClusterFault { // a second one could take away the quorum
-			kinds = slices.DeleteFunc(kinds, func(kind string) bool { return kind == "crash" || kind == "partition" })
+			kinds = slices.DeleteFunc(kinds, isClusterKind)
 		}
 		all = append(all, f)
 	}
@@ -74,7 +83,7 @@ func (p *planner) draw(rng *rand.Rand) []outside.FaultSpec {
 func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
 	f := outside.FaultSpec{Filter: p.filter}
 	points := []outside.Point{outside.AtStatement, outside.BeforeCommit, outside.AfterCommit}
-	node, seconds := p.nodes[rng.IntN(len(p.nodes))], 1+rng.IntN(10)
+	node, seconds := rng.IntN(max(len(p.nodes), 1)), 1+rng.IntN(10)
 	switch kind {
 	case "cut":
 		f.Action, points = outside.Cut, points[1:]
@@ -85,9 +94,9 @@ func (p *planner) drawFault(rng *rand.Rand, kind string) outside.FaultSpec {
 	case "idle":
 		f.Action = outside.DropIdle
 	case "crash":
-		f.Plan = fmt.Sprintf("crash %s for %ds", node, seconds)
+		f.Plan = fmt.Sprintf("crash %s for %ds", p.nodes[node], seconds)
 	case "partition":
-		f.Plan = fmt.Sprintf("partition isolate %s for %ds", node, seconds)
+		f.Plan = fmt.Sprintf("partition isolate %s for %ds", p.nodes[node], seconds)
 	}
 	points = slices.DeleteFunc(points, func(point outside.Point) bool { return p.count(point) == 0 })
 	f.Point = points[rng.IntN(len(points))]

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -49,6 +50,12 @@ func Main(c *output.Console, args []string) int {
 	cancel()
 	r.running.Lock() // waits until the commands of unfinished runs have been killed
 	defer r.running.Unlock()
+	if r.server != nil {
+		if closeErr := r.server.Close(); closeErr != nil {
+			fmt.Fprintf(c.Err, "simulate: %v; the next command with -upstream removes what is left\n", closeErr)
+			code = cmp.Or(code, run.ExitInternal)
+		}
+	}
 	if signaled.Err() != nil && (err != nil || code == run.ExitOK || code == run.ExitVacuous) {
 		fmt.Fprintln(c.Err, "simulate: interrupted")
 		return run.ExitStopped
@@ -58,6 +65,11 @@ func Main(c *output.Console, args []string) int {
 
 // runPhases runs the setup, the suite without faults, and the sweep.
 func (r *suiteRunner) runPhases() (int, error) {
+	if r.upstream != "" {
+		if err := r.openServer(); err != nil {
+			return 0, err
+		}
+	}
 	if r.setup != "" {
 		if err := r.runSetup(); err != nil {
 			return 0, err
@@ -78,17 +90,19 @@ func (r *suiteRunner) runPhases() (int, error) {
 	return sweep.Run(r.console, r, &o, "exec")
 }
 
-// runSetup runs the command of -setup and keeps its recording.
+// runSetup runs the command of -setup and keeps its recording or its data.
 func (r *suiteRunner) runSetup() error {
 	r.phase = phaseSetup
 	s, err := r.newSetupTrial().run(r.ctx)
 	if err != nil {
 		return err
 	}
-	if r.past, err = outside.Read(filepath.Join(s.dir, live.LogFile)); err != nil {
-		return err
+	if r.server == nil {
+		if r.past, err = outside.Read(filepath.Join(s.dir, live.LogFile)); err != nil {
+			return err
+		}
 	}
-	if !slices.ContainsFunc(r.past, func(in outside.Input) bool { return in.Kind == outside.Open }) {
+	if s.Connections == 0 && !slices.ContainsFunc(r.past, func(in outside.Input) bool { return in.Kind == outside.Open }) {
 		s.makeVacuous("the setup command never connected to the cluster; it must use DATABASE_URL or the PG* variables")
 	}
 	return r.concludePhase(s, "the setup did not pass, so the suite was not run")
@@ -98,19 +112,28 @@ func (r *suiteRunner) runSetup() error {
 func (r *suiteRunner) runWithoutFaults() error {
 	r.phase = phaseNoFaults
 	s, err := r.runSuite(1, nil)
+	if err == nil {
+		err = r.rerunSerializable(s)
+	}
 	if err != nil {
 		return err
 	}
 	r.counts, r.known = s.counts, &s.failures
-	for _, n := range s.Topology.Nodes {
-		if n.Region == s.Topology.Nodes[0].Region {
-			r.nodes = append(r.nodes, n.Name)
+	if s.simulated != nil {
+		nodes := s.simulated.Topology.Nodes
+		for _, n := range nodes {
+			if n.Region == nodes[0].Region {
+				r.nodes = append(r.nodes, n.Name)
+			}
 		}
 	}
 	found := fmt.Sprintf("%s and %s are eligible for faults", checker.Plural(int(s.counts.Statements), "statement"), checker.Plural(int(s.counts.Commits), "commit"))
 	runs, enumerates := r.enumerated()
 	if r.eachRace {
-		found = "a connection can be held at " + checker.Plural(int(runs), "place")
+		found = fmt.Sprintf("a connection can be held at %s between reads and writes, and at %d more", checker.Plural(len(s.counts.Holds()), "place"), len(s.counts.FurtherHolds()))
+		if runs > 0 {
+			found += fmt.Sprintf("; seed %d replays requests against each other", r.replaySeed())
+		}
 	}
 	if len(r.usableKinds()) == 0 || enumerates && runs == 0 {
 		s.makeVacuous(found + "; check that the command uses DATABASE_URL or the PG* variables, that it commits, and any -match, -skip and -ddl")
@@ -144,9 +167,12 @@ func (s *session) makeVacuous(why string) {
 
 // concludePhase judges a run without faults. If it did not pass, the sweep will report only that run.
 func (r *suiteRunner) concludePhase(s *session, message string) error {
-	res, err := s.conclude(r.console.Name())
+	res, err := r.conclude(s)
 	if err == nil && res.Exit != run.ExitOK {
 		r.failed = res
+		if r.server == nil && s.commandFailed() {
+			message += "; if it needs more of PostgreSQL than is simulated, use -upstream local"
+		}
 		fmt.Fprintln(r.console.Err, "simulate:", message)
 	}
 	return err
@@ -155,7 +181,8 @@ func (r *suiteRunner) concludePhase(s *session, message string) error {
 // enumerated returns the number of runs of -each-commit or -each-race, if one of them is given.
 func (r *suiteRunner) enumerated() (runs uint64, ok bool) {
 	if r.eachRace {
-		return uint64(len(r.counts.Holds())), true
+		places := uint64(len(r.counts.Holds()) + len(r.counts.FurtherHolds()))
+		return places + min(places, 1), true // see replaySeed
 	}
 	return 2 * uint64(r.counts.Commits), r.eachCommit
 }

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/flags"
@@ -22,8 +23,9 @@ import (
 
 const usage = `usage: simulate exec [flags] -- COMMAND [ARGUMENT...]
 
-Runs a test suite on a simulated cluster: once without faults, and then once for each seed.
-Every run has a new cluster on free ports, which the command finds in DATABASE_URL and the
+Runs a test suite on a simulated cluster, or with -upstream on a real PostgreSQL: once without
+faults, and then once for each seed.
+Every run has a new database on a free port, which the command finds in DATABASE_URL and the
 PG* variables. A run fails if the command fails, or if a check of the history does. Failures
 are grouped, and findings (wrong data, a hang) are separated from injected errors that only
 reached the caller.
@@ -32,12 +34,13 @@ reached the caller.
   simulate exec -each-commit -match 'UPDATE wallets' -- npm test
   simulate exec -each-commit -findings -always 'SELECT balance >= 0 FROM wallets' -- npm test
   simulate exec -each-race -- npm test
+  simulate exec -upstream local -each-race -- npm test
   simulate exec -setup 'python manage.py migrate' -faults 40001,idle -- pytest
   simulate exec -fault 'error 40003 after commit 2' -- go test -count=1 ./...
 
 Output and exit codes are those of a sweep. The recording of a failed run replays exactly,
 without the command. Running the command again may give another result, since its timing
-is not simulated.
+is not simulated. A run with -upstream has no recording.
 
 `
 
@@ -46,11 +49,13 @@ const defaultSeeds = 20
 
 // options are the parsed command line.
 type options struct {
-	sweep   flags.Options // seeds, jobs, budget and output
-	cluster live.Config
-	command []string
-	setup   string
-	timeout time.Duration
+	sweep      flags.Options // seeds, jobs, budget and output
+	cluster    live.Config
+	upstream   string   // "" selects the simulated database
+	invariants []string // of -always and of the scenario
+	command    []string
+	setup      string
+	timeout    time.Duration
 
 	findings   bool // only findings fail
 	check      string
@@ -60,6 +65,7 @@ type options struct {
 	eachCommit bool
 	eachRace   bool
 	hold       time.Duration
+	pairs      int
 	accept     []string
 	kinds      []string // of random faults
 	fixed      []outside.FaultSpec
@@ -71,7 +77,9 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.SetOutput(io.Discard)
 	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", defaultSeeds), o.sweep.ParseSeeds)
 	f.BoolVar(&o.eachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it")
-	f.BoolVar(&o.eachRace, "each-race", false, "hold a connection at each place between a read and a write in turn, until another commits on its rows; -isolation defaults to read-committed")
+	f.BoolVar(&o.eachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed")
+	f.IntVar(&o.pairs, "pairs", defaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
+	f.StringVar(&o.upstream, "upstream", "", "run on copies of the PostgreSQL database at this `URL`, which is never changed; local starts a temporary server")
 	f.Func("hold", fmt.Sprintf("with -each-race: the longest `time` for which a connection is held (default %v)", outside.DefaultHold), func(s string) error {
 		if err := flags.Time(&o.hold)(s); err != nil || o.hold > 0 {
 			return err
@@ -160,11 +168,20 @@ func parseOptions(args []string) (*options, error) {
 	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
 		return nil, err
 	} else if err != nil {
-		return nil, &run.UsageError{What: err.Error(), Remedy: "simulate exec -help lists the flags"}
+		return nil, &run.UsageError{What: upstream.Redact(err.Error()), Remedy: "simulate exec -help lists the flags"}
 	}
 	o.command, o.filter.WithoutDDL = f.Args(), !o.ddl
 	if err := o.validate(); err != nil {
 		return nil, err
+	}
+	given := map[string]bool{}
+	f.Visit(func(f *flag.Flag) { given[f.Name] = true })
+	if given["pairs"] && (!o.eachRace || o.pairs < 0) {
+		return nil, &run.UsageError{What: "-pairs is for -each-race, and takes a number from 0 up", Remedy: "write -each-race -pairs 5"}
+	}
+	o.invariants = o.cluster.Always
+	if given["upstream"] {
+		return o, o.checkUpstream(given)
 	}
 	return o, o.checkScenario()
 }
@@ -179,6 +196,10 @@ func (o *options) validate() error {
 		return &run.UsageError{What: "-each-race excludes -each-commit, -faults and -fault", Remedy: "give one of them"}
 	case o.ddl && (o.eachRace || slices.ContainsFunc(o.fixed, isHold)):
 		return &run.UsageError{What: "connections are not held in transactions with DDL", Remedy: "remove -ddl"}
+	case o.hold != 0 && !o.eachRace:
+		return &run.UsageError{What: "-hold is for -each-race", Remedy: "add -each-race, or write -fault 'hold connections for 5s'"}
+	case o.hold > outside.MaxHold:
+		return &run.UsageError{What: fmt.Sprintf("a hold of %v", o.hold), Remedy: fmt.Sprintf("use a positive time of at most %v", outside.MaxHold)}
 	case s.Jobs < 1:
 		return &run.UsageError{What: "-jobs must be at least 1"}
 	case o.timeout <= 0 || s.Budget < 0:
@@ -187,7 +208,7 @@ func (o *options) validate() error {
 		return &run.UsageError{What: fmt.Sprintf("-seeds %d-%d is too many runs", s.First, s.Last), Remedy: fmt.Sprintf("use at most %d seeds at a time", sweep.MaxLiveRuns)}
 	}
 	if _, err := osexec.LookPath(o.command[0]); err != nil {
-		return &run.UsageError{What: err.Error(), Remedy: "the command runs without a shell; for one, write -- sh -c 'COMMAND'"}
+		return &run.UsageError{What: upstream.Redact(err.Error()), Remedy: "the command runs without a shell; for one, write -- sh -c 'COMMAND'"}
 	}
 	return nil
 }
@@ -214,6 +235,7 @@ func (o *options) checkScenario() error {
 		}
 	}
 	s.Always = slices.Concat(s.Always, o.cluster.Always)
+	o.invariants = s.Always
 	if _, err := s.Spec().Validate(); err != nil {
 		return &run.UsageError{What: err.Error()}
 	}

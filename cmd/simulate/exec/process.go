@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/simtest/cli/output"
 )
 
@@ -46,10 +47,11 @@ func runCommand(ctx context.Context, argv, env []string, outputFile string, time
 }
 
 // conflictingVariables would send libpq to another server, or make it reject this one.
-var conflictingVariables = []string{"PGHOSTADDR", "PGSERVICE", "PGREQUIRESSL", "PGREQUIREAUTH", "PGCHANNELBINDING", "PGSSLNEGOTIATION", "PGSSLROOTCERT"}
+var conflictingVariables = []string{"PGHOSTADDR", "PGSERVICE", "PGREQUIRESSL", "PGREQUIREAUTH", "PGCHANNELBINDING", "PGSSLNEGOTIATION", "PGSSLROOTCERT", "PGGSSENCMODE"}
 
-// environment returns the inherited variables, changed to point to the cluster at address.
-func environment(inherited []string, address string, seed uint64) ([]string, error) {
+// environment returns the inherited variables, changed to point to the database at address. It
+// sets only those that all drivers accept. server is that of -upstream, or nil.
+func environment(inherited []string, address string, seed uint64, server *upstream.Server) ([]string, error) {
 	u, err := url.Parse(address)
 	if err != nil {
 		return nil, err
@@ -59,9 +61,26 @@ func environment(inherited []string, address string, seed uint64) ([]string, err
 		name, _, _ := strings.Cut(v, "=")
 		return slices.Contains(conflictingVariables, name)
 	})
+	for i, v := range env {
+		// A variable such as TEST_DATABASE_URL would lead past the copy, and reveal the password.
+		if name, value, _ := strings.Cut(v, "="); server != nil && server.IsTargetOf(value) {
+			env[i] = name + "=" + redirect(value, *u)
+		}
+	}
+	if password, ok := u.User.Password(); ok {
+		env = append(env, "PGPASSWORD="+password)
+	}
 	// Of duplicate variables, os/exec uses the last.
 	return append(env, "DATABASE_URL="+u.String(), "PGHOST="+u.Hostname(), "PGPORT="+u.Port(), "PGUSER="+u.User.Username(),
-		"PGDATABASE="+strings.TrimPrefix(u.Path, "/"), "PGSSLMODE=disable", "PGGSSENCMODE=disable", fmt.Sprintf("SIMULATE_SEED=%d", seed)), nil
+		"PGDATABASE="+strings.TrimPrefix(u.Path, "/"), "PGSSLMODE=disable", fmt.Sprintf("SIMULATE_SEED=%d", seed)), nil
+}
+
+// redirect returns the URL of a proxy, with the driver and the database of a URL of its server.
+func redirect(direct string, proxy url.URL) string {
+	if u, err := url.Parse(direct); err == nil && u.Scheme != "" {
+		proxy.Scheme, proxy.Path = u.Scheme, u.Path
+	}
+	return proxy.String()
 }
 
 // Limits of the output that a failure shows. The file has all of it.

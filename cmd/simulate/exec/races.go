@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -19,10 +20,7 @@ func isHold(f outside.FaultSpec) bool { return f.Action == outside.Hold }
 // configureRaces combines the flags for races with the scenario's table [races].
 func (o *options) configureRaces(s *scenarios.Scenario) error {
 	searches := o.eachRace || slices.ContainsFunc(o.fixed, isHold)
-	switch {
-	case o.hold != 0 && !o.eachRace:
-		return &run.UsageError{What: "-hold is for -each-race", Remedy: "add -each-race, or write -fault 'hold connections for 5s'"}
-	case !searches && (o.accept == nil || o.cluster.Isolation == "" && s.Isolation == ""):
+	if !searches && (o.accept == nil || o.cluster.Isolation == "" && s.Isolation == "") {
 		return nil // without a weak level, -accept applies only to duplicate commits
 	}
 	races := *cmp.Or(s.Races, &scenarios.Races{})
@@ -36,24 +34,31 @@ func (o *options) configureRaces(s *scenarios.Scenario) error {
 	return nil
 }
 
-// runSuite runs the suite. If a race may have failed it, it runs it again under SERIALIZABLE, and
-// adds the result to the explanation.
+// accepts reports whether -accept, or the scenario's table [races], matches a name.
+func (o *options) accepts(name string) bool {
+	all := slices.Concat(o.accept, cmp.Or(o.cluster.Races, &scenarios.Races{}).Accept)
+	return slices.ContainsFunc(all, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
+}
+
 func (r *suiteRunner) runSuite(seed uint64, faults []outside.FaultSpec) (*session, error) {
-	t := r.newTrial(seed, faults)
-	s, err := t.run(r.ctx)
-	if err != nil || !s.NeedsSerializableRerun() {
-		return s, err
+	return r.newTrial(seed, faults).run(r.ctx)
+}
+
+// rerunSerializable runs the suite again under SERIALIZABLE if a race may have failed it, and adds the
+// result to the explanation.
+func (r *suiteRunner) rerunSerializable(s *session) (err error) {
+	if !s.Races.NeedsSerializableRerun(s.Verdicts) {
+		return nil
 	}
-	t = r.newTrial(seed, faults)
-	t.cluster = t.cluster.Upgraded()
-	t.cluster.Dir = filepath.Join(s.dir, "serializable")
+	t := r.newTrial(s.trial.seed, s.trial.faults)
+	t.upgraded, t.cluster.Dir = true, filepath.Join(s.dir, "serializable")
 	var again *session
 	if t.cluster.Past, err = r.upgradedPast(); err == nil {
 		again, err = t.run(r.ctx)
 	}
 	sentence := fmt.Sprint("The rerun under SERIALIZABLE could not be made: ", err)
 	if err == nil {
-		sentence = again.DescribeSerializableRerun()
+		sentence = again.Races.DescribeSerializableRerun(again.Verdicts)
 	}
 	for _, v := range slices.Backward(s.Verdicts) {
 		if v.Valid == checker.Violation && len(v.Details) > 0 {
@@ -61,17 +66,17 @@ func (r *suiteRunner) runSuite(seed uint64, faults []outside.FaultSpec) (*sessio
 			break
 		}
 	}
-	return s, r.ctx.Err()
+	return r.ctx.Err()
 }
 
 // recordUpgradedSetup runs the command of -setup again, because a recording replays exactly only at
 // its own isolation level.
 func (r *suiteRunner) recordUpgradedSetup() ([]outside.Input, error) {
-	if r.setup == "" {
+	if r.setup == "" || r.server != nil {
 		return nil, nil
 	}
 	t := r.newSetupTrial()
-	t.cluster = t.cluster.Upgraded()
+	t.upgraded = true
 	t.cluster.Dir, t.cluster.Past = filepath.Join(r.dir, "setup-serializable"), nil
 	s, err := t.run(r.ctx)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
@@ -40,6 +41,10 @@ type suiteRunner struct {
 	// upgradedPast calls recordUpgradedSetup once.
 	upgradedPast func() ([]outside.Input, error)
 
+	server   *upstream.Server // of -upstream, or nil
+	template *upstream.Copy   // with the data of -setup
+	groups   raceGroups
+
 	known *failures // of the run without faults
 	// observed maps the faults of each finished run to its evidence.
 	observed sync.Map
@@ -61,11 +66,14 @@ func (r *suiteRunner) folder(seed uint64) string {
 	return filepath.Join(r.dir, fmt.Sprintf("%s-%d", r.phase, seed))
 }
 
-// newSetupTrial returns a trial of the command of -setup. The checks of the data do not apply, since
-// their tables may not exist yet.
+// newSetupTrial returns a trial of the command of -setup. Simulated runs replay it, and check the
+// invariants then.
 func (r *suiteRunner) newSetupTrial() *trial {
 	t := r.newTrial(1, nil)
-	t.command, t.check, t.failedTest, t.cluster.Always = shellCommand(r.setup), "", nil, nil
+	t.command, t.check, t.failedTest, t.isSetup = shellCommand(r.setup), "", nil, true
+	if r.server == nil {
+		t.cluster.Always = nil
+	}
 	return t
 }
 
@@ -73,7 +81,7 @@ func (r *suiteRunner) newSetupTrial() *trial {
 func (r *suiteRunner) newTrial(seed uint64, faults []outside.FaultSpec) *trial {
 	t := trial{
 		cluster: r.cluster, command: r.command, seed: seed, faults: faults, filter: r.filter, timeout: r.timeout,
-		check: r.check, failedTest: r.failedTest, known: r.known,
+		check: r.check, failedTest: r.failedTest, known: r.known, server: r.server, template: r.template,
 	}
 	t.cluster.Dir, t.cluster.Past = r.folder(seed), r.past
 	if r.setup == "" { // the recording of -setup replays exactly only with its own seed and epoch
@@ -106,14 +114,11 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 	if err := r.ctx.Err(); err != nil {
 		return nil, err
 	}
-	s, err := r.runByName(seed)
-	if err == nil {
-		err = r.triage(s)
-	}
+	s, err := r.runAndClassify(seed)
 	if err != nil {
 		return nil, err
 	}
-	res, err := s.conclude(r.console.Name())
+	res, err := r.conclude(s)
 	if err == nil {
 		r.requireFaults(s, res)
 	}
@@ -127,10 +132,38 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 	if err == nil && res.Exit == run.ExitOK && res.Triage == nil {
 		return res, os.RemoveAll(s.dir)
 	}
-	if faults := s.injectedFaults(); len(faults) > 0 && !r.eachRace {
+	if faults := s.injectedFaults(); len(faults) > 0 && (!r.eachRace || faults[0].Hold != r.faults(seed)[0].Hold) {
 		r.repeatFlags.Store(seed, r.faultFlags(faults))
 	}
 	return res, err
+}
+
+// runAndClassify makes the runs of a seed, and returns the one to report.
+func (r *suiteRunner) runAndClassify(seed uint64) (s *session, err error) {
+	done := r.groups.start(seed)
+	defer done()
+	switch {
+	case r.eachRace && seed == r.replaySeed():
+		return r.replayRequests(seed)
+	case r.eachRace:
+		s, err = r.searchPlace(seed)
+	default:
+		s, err = r.runByName(seed)
+		if err == nil {
+			err = r.triage(s)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(s.trial.faults, isHold) && s.failed() {
+		// Only the first finding of a group is explained.
+		explained := s.triage.Class == run.ClassFinding && r.groupFinding(s)
+		if !explained {
+			return s, nil
+		}
+	}
+	return s, r.rerunSerializable(s)
 }
 
 // requireFaults makes each -fault a goal of the sweep, even if that has only one run. Faults that the
@@ -151,7 +184,7 @@ func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
 			add(in.Name(), in.Effects)
 		}
 	}
-	for _, f := range s.Faults {
+	for _, f := range s.clusterFaults {
 		add(f.Fault.Kind.String(), f.Count) // its time differs between runs
 	}
 }
@@ -160,7 +193,7 @@ func (r *suiteRunner) requireFaults(s *session, res *run.Result) {
 // without faults. If none of those recurs, as with random table names, it falls back to their numbers.
 func (r *suiteRunner) runByName(seed uint64) (*session, error) {
 	numbered := r.faults(seed)
-	if r.eachRace || r.fixed != nil {
+	if r.fixed != nil {
 		return r.runSuite(seed, numbered)
 	}
 	var named []outside.FaultSpec
@@ -168,14 +201,14 @@ func (r *suiteRunner) runByName(seed uint64) (*session, error) {
 		named = append(named, r.counts.Named(f))
 	}
 	s, err := r.runSuite(seed, named)
-	if err != nil || len(injected(s.Result)) > 0 || checker.Worst(s.Verdicts...) == checker.Violation {
+	if err != nil || len(s.injected()) > 0 || checker.Worst(s.Verdicts...) == checker.Violation {
 		return s, err
 	}
 	if err := os.RemoveAll(s.dir); err != nil {
 		return nil, err
 	}
 	if s, err = r.runSuite(seed, numbered); err == nil {
-		s.caveats = append(s.caveats, fmt.Sprintf("occurrence %d of %q did not recur, so its fault was placed by number instead", named[0].N, named[0].Of))
+		s.Caveats = append(s.Caveats, fmt.Sprintf("occurrence %d of %q did not recur, so its fault was placed by number instead", named[0].N, named[0].Of))
 	}
 	return s, err
 }
@@ -185,6 +218,8 @@ func (r *suiteRunner) replaceHint() string {
 	switch {
 	case r.eachCommit:
 		return "replace -each-commit with"
+	case r.eachRace:
+		return "replace -each-race and its flags with"
 	case r.kinds != nil:
 		return "replace -faults with"
 	}
@@ -204,9 +239,13 @@ func (r *suiteRunner) faultFlags(faults []outside.FaultSpec) string {
 }
 
 // Command implements sweep.LiveRunner.
-func (r *suiteRunner) Command() string {
+func (r *suiteRunner) Command() string { return r.commandLine(r.args) }
+
+// commandLine returns a command line without the password of -upstream.
+func (r *suiteRunner) commandLine(args []string) string {
 	line := r.console.Name() + " exec"
-	for _, arg := range r.args {
+	for _, arg := range args {
+		arg = strings.ReplaceAll(arg, r.upstream, upstream.Redact(r.upstream))
 		if arg == "" {
 			line += " ''"
 		} else {
@@ -216,8 +255,24 @@ func (r *suiteRunner) Command() string {
 	return line
 }
 
-// ReplayCommand implements sweep.LiveRunner.
+// isRecorded reports whether the folder of a run has a recording.
+func (r *suiteRunner) isRecorded(seed uint64) bool {
+	_, err := os.Stat(filepath.Join(r.folder(seed), live.ScenarioFile))
+	return err == nil
+}
+
+// ReplayCommand implements sweep.LiveRunner. Without a recording, it runs the suite with the seed again.
 func (r *suiteRunner) ReplayCommand(seed uint64) string {
+	if !r.isRecorded(seed) && (r.failed != nil || r.sweep.Sweep && r.sweep.First == r.sweep.Last) {
+		return r.Command()
+	}
+	if !r.isRecorded(seed) {
+		flags := r.args[:len(r.args)-len(r.command)]
+		if n := len(flags); n > 0 && flags[n-1] == "--" {
+			flags = flags[:n-1]
+		}
+		return r.commandLine(slices.Concat(flags, []string{"-seeds", fmt.Sprintf("%d-%[1]d", seed), "--"}, r.command))
+	}
 	return r.console.Name() + " -scenario " + run.Quote(filepath.Join(r.folder(seed), live.ScenarioFile))
 }
 
@@ -227,18 +282,21 @@ func (r *suiteRunner) Explain(res *run.Result) string {
 	for _, v := range res.Verdicts {
 		if v.Exit() != run.ExitOK && len(v.Details) > 0 {
 			b.WriteString(strings.TrimRight(v.Details[0], "\n") + "\n")
-			if v.Check == scenarios.CheckRaces || v.Check == checkDuplicates { // each is another pattern
+			if v.Check == scenarios.CheckRaces || v.Check == checkDuplicates || v.Check == checkInterleavings { // each is another pattern
 				b.WriteString(strings.Join(v.Details[1:], ""))
 			}
 		}
 	}
 	if flags, ok := r.repeatFlags.Load(res.Seed); ok {
 		fmt.Fprintf(&b, "to run the command under the same faults again, %s -seeds %d-%[2]d %s\n", r.replaceHint(), res.Seed, flags)
-	} else if r.failed == nil {
+	} else if r.failed == nil && r.isRecorded(res.Seed) {
 		fmt.Fprintf(&b, "to run the command under the same faults again, use -seeds %d-%[1]d\n", res.Seed)
 	}
 	if res.Triage != nil && res.Triage.Class == run.ClassError && !r.findings {
 		b.WriteString("if the suite need not survive this error, use -findings, or exclude its statements with -skip REGEXP\n")
+	}
+	if !r.isRecorded(res.Seed) {
+		return b.String() + "this run cannot be replayed exactly; to run it again:\n"
 	}
 	b.WriteString("to replay the database's side exactly, without the command:\n")
 	return b.String()

@@ -14,6 +14,12 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/cmd/simulate/exec/internal/interleave"
+	"simulacrum/cmd/simulate/exec/internal/invariant"
+	"simulacrum/cmd/simulate/exec/internal/monitor"
+	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/internal/app/inject"
+	"simulacrum/nemesis"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/scenarios/runner"
@@ -26,20 +32,27 @@ import (
 const outputFile, checkFile = "output.txt", "check.txt"
 
 // checkAlways is the session's check of the invariants.
-const checkAlways = "always"
+const checkAlways = invariant.Check
 
 // The checks that exec adds to those of a live session.
 const (
-	checkCommand    = "command"
-	checkTimeout    = "liveness" // the name makes a timeout a liveness violation
-	checkInjected   = "faults"
-	checkData       = "check"
-	checkDuplicates = "duplicates"
+	checkCommand       = "command"
+	checkTimeout       = "liveness" // the name makes a timeout a liveness violation
+	checkInjected      = "faults"
+	checkData          = "check"
+	checkDuplicates    = inject.CheckDuplicates
+	checkInterleavings = "interleavings"
 )
 
-// trial is one run of a command on a new cluster.
+// trial is one run of a command on a new database.
 type trial struct {
-	cluster live.Config
+	cluster  live.Config
+	server   *upstream.Server // nil for the simulated database
+	template *upstream.Copy   // likewise
+	isSetup  bool
+	upgraded bool                 // every transaction is serializable
+	recorder *interleave.Recorder // of the command's requests, or nil
+
 	command []string
 	seed    uint64 // for SIMULATE_SEED
 	faults  []outside.FaultSpec
@@ -53,7 +66,10 @@ type trial struct {
 
 // session is a finished trial. Until triage, its first verdict is that on the command.
 type session struct {
-	*scenarios.Result
+	monitor.Result
+	simulated     *scenarios.Result // nil if the run has no recording
+	clusterFaults []nemesis.Report
+
 	trial  *trial
 	dir    string
 	counts scenarios.Counts
@@ -65,24 +81,23 @@ type session struct {
 	disrupted       bool // see evidence
 	triage          *run.Triage
 	untested        bool // neither the suite nor a flag has checked the data
-	caveats         []string
 }
 
 // run runs the trial and adds the verdicts on its commands to those of the session.
 func (t *trial) run(ctx context.Context) (*session, error) {
 	began := time.Now()
-	cluster, err := live.Start(t.cluster)
+	db, err := t.start()
 	if err != nil {
 		return nil, &run.UsageError{What: err.Error()}
 	}
 	s := &session{trial: t, dir: t.cluster.Dir}
-	lastDisruption, err := s.execute(ctx, cluster)
-	res, stopErr := cluster.Stop()
-	if err = errors.Join(err, stopErr); err != nil {
+	lastDisruption, err := s.execute(ctx, db)
+	err = errors.Join(err, db.finish(s))
+	if err != nil {
 		return nil, err
 	}
-	s.Result, s.disrupted = res, lastDisruption > 0
-	if all := injected(res); len(all) > 0 && !slices.ContainsFunc(t.faults, startsAtOnce) {
+	s.disrupted = lastDisruption > 0
+	if all := s.injected(); len(all) > 0 && !slices.ContainsFunc(t.faults, startsAtOnce) {
 		s.disrupted = lastDisruption >= time.Duration(all[0].At)
 	}
 	if s.exit != nil && t.failedTest != nil {
@@ -96,7 +111,7 @@ func (t *trial) run(ctx context.Context) (*session, error) {
 		own = append(own, s.judgeCheck())
 	}
 	if s.Verdicts = append(own, s.Verdicts...); own[0].Valid == checker.OK && len(t.faults) > 0 {
-		s.Verdicts = append(s.Verdicts, judgeFaults(res))
+		s.Verdicts = append(s.Verdicts, s.judgeFaults())
 	}
 	s.wall = time.Since(began)
 	return s, nil
@@ -104,9 +119,9 @@ func (t *trial) run(ctx context.Context) (*session, error) {
 
 // execute arms the faults, and runs the command and then -check. It returns when a client of the
 // command was last disrupted.
-func (s *session) execute(ctx context.Context, cluster *live.Session) (lastDisruption time.Duration, err error) {
+func (s *session) execute(ctx context.Context, db database) (lastDisruption time.Duration, err error) {
 	t := s.trial
-	counts, err := cluster.Count(t.filter)
+	counts, err := db.Count(t.filter)
 	if err != nil {
 		return 0, err
 	}
@@ -114,33 +129,46 @@ func (s *session) execute(ctx context.Context, cluster *live.Session) (lastDisru
 		if f.Action == outside.Cut && f.Of == "" && f.Filter == (outside.Filter{}) && len(t.faults) > 1 {
 			f.Filter.Match = regexp.MustCompile("") // a plain cut would replace the previous one
 		}
-		if err := cluster.Fault(f.String()); err != nil {
+		if err := db.Fault(f.String()); err != nil {
 			return 0, &run.UsageError{What: err.Error()}
 		}
 	}
-	if s.exit, err = t.runOn(ctx, cluster, t.command, outputFile); err != nil {
+	if s.exit, err = t.runSuiteOn(ctx, db.URL()); err != nil {
 		return 0, err
 	}
-	halted := cluster.StopCounting() != nil // the verdicts of the session say why
-	s.counts, lastDisruption = *counts, cluster.LastDisruption()
+	halted := db.StopCounting() != nil // the verdicts of the session say why
+	s.counts, lastDisruption = *counts, db.LastDisruption()
 	if s.checked = t.check != "" && !halted; !s.checked {
 		return lastDisruption, nil
 	}
 	limited, cancel := context.WithTimeout(ctx, t.timeout)
 	defer cancel()
-	if err := cluster.Recover(limited); err != nil {
+	if err := db.Recover(limited); err != nil {
 		s.checkExit = fmt.Errorf("%w: %w", errNotRecovered, err)
 		return lastDisruption, ctx.Err()
 	}
-	s.checkExit, err = t.runOn(ctx, cluster, shellCommand(t.check), checkFile)
+	s.checkExit, err = t.runOn(ctx, db.URL(), shellCommand(t.check), checkFile)
 	return lastDisruption, err
 }
 
 var errNotRecovered = errors.New("-check was not run, because the cluster did not recover")
 
-// runOn runs a command against the cluster. exit is why the command failed, or nil.
-func (t *trial) runOn(ctx context.Context, cluster *live.Session, command []string, file string) (exit, err error) {
-	env, err := environment(os.Environ(), cluster.URL(""), t.seed)
+// runSuiteOn runs the trial's command, through the recorder if there is one.
+func (t *trial) runSuiteOn(ctx context.Context, address string) (exit, err error) {
+	if t.recorder != nil {
+		proxy, recorded, err := record(t.recorder, address)
+		if err != nil {
+			return nil, err
+		}
+		defer proxy.Close()
+		address = recorded
+	}
+	return t.runOn(ctx, address, t.command, outputFile)
+}
+
+// runOn runs a command against the database at a URL. exit is why the command failed, or nil.
+func (t *trial) runOn(ctx context.Context, address string, command []string, file string) (exit, err error) {
+	env, err := environment(os.Environ(), address, t.seed, t.server)
 	if err != nil {
 		return nil, err
 	}
@@ -176,17 +204,17 @@ func (s *session) judgeCommand() checker.Verdict {
 		difference := s.failures.difference(*cmp.Or(s.trial.known, &s.failures))
 		if difference == "" {
 			v.Valid, v.Summary = checker.OK, "the command had only its known failures"
-			s.caveats = append(s.caveats, "not judged, since they fail without faults: "+listTests(s.failures.tests))
+			s.Caveats = append(s.Caveats, "not judged, since they fail without faults: "+listTests(s.failures.tests))
 			return v
 		}
 		v.Summary += "; " + difference
 	}
-	if all := injected(s.Result); len(all) > 0 {
+	if all := s.injected(); len(all) > 0 {
 		last := all[len(all)-1].Named()
 		last.Filter = outside.Filter{}
 		v.Summary = output.Cut(v.Summary + "; last fault: " + last.String())
 	}
-	v.Details = []string{timelines(s.Result) + s.Suspects() + describeOutput("the command", filepath.Join(s.dir, outputFile))}
+	v.Details = []string{s.timelines() + s.Races.Suspects(s.Verdicts) + describeOutput("the command", filepath.Join(s.dir, outputFile))}
 	return v
 }
 
@@ -229,8 +257,8 @@ func (s *session) finding() *checker.Verdict {
 }
 
 // injected returns the injections that were reached, in the order of their times.
-func injected(res *scenarios.Result) []*scenarios.Injection {
-	all := slices.DeleteFunc(slices.Clone(res.Injections), func(in *scenarios.Injection) bool { return in.At == 0 })
+func (s *session) injected() []*scenarios.Injection {
+	all := slices.DeleteFunc(slices.Clone(s.Injections), func(in *scenarios.Injection) bool { return in.At == 0 })
 	slices.SortStableFunc(all, func(a, b *scenarios.Injection) int { return cmp.Compare(a.At, b.At) })
 	return all
 }
@@ -243,16 +271,16 @@ func startsAtOnce(f outside.FaultSpec) bool {
 // injectedFaults returns the faults that were reached, in a form that another run can repeat.
 func (s *session) injectedFaults() []outside.FaultSpec {
 	faults := slices.DeleteFunc(slices.Clone(s.trial.faults), func(f outside.FaultSpec) bool { return !startsAtOnce(f) })
-	for _, in := range injected(s.Result) {
+	for _, in := range s.injected() {
 		faults = append(faults, in.Named())
 	}
 	return faults
 }
 
 // timelines returns the statements around each fault.
-func timelines(res *scenarios.Result) string {
+func (s *session) timelines() string {
 	var b strings.Builder
-	for _, in := range injected(res) {
+	for _, in := range s.injected() {
 		if !isHold(in.Fault) {
 			fmt.Fprintf(&b, "statements around the fault:\n%s\n", output.Indent(in.Timeline()))
 		}
@@ -261,27 +289,32 @@ func timelines(res *scenarios.Result) string {
 }
 
 // judgeFaults makes a run vacuous if none of its faults was injected: it has tested nothing.
-func judgeFaults(res *scenarios.Result) checker.Verdict {
-	if len(res.Faults) > 0 || slices.ContainsFunc(res.Injections, func(in *scenarios.Injection) bool { return in.Effects > 0 }) {
+func (s *session) judgeFaults() checker.Verdict {
+	if len(s.clusterFaults) > 0 || slices.ContainsFunc(s.Injections, func(in *scenarios.Injection) bool { return in.Effects > 0 }) {
 		return checker.Verdict{Check: checkInjected, Valid: checker.OK, Summary: "faults were injected"}
 	}
 	var names []string
-	for _, in := range res.Injections {
+	for _, in := range s.Injections {
 		names = append(names, in.Name())
 	}
 	return checker.Verdict{Check: checkInjected, Valid: checker.Vacuous, Summary: "the command never reached a fault: " + strings.Join(names, "; ")}
 }
 
-// conclude returns the session's result. If it failed, its folder also gets a report.
-func (s *session) conclude(program string) (*run.Result, error) {
-	q := run.Request{Scenario: filepath.Join(s.dir, live.ScenarioFile), Seed: s.Seed, Out: s.dir, Program: program, Failures: true}
-	s.AddCaveats(s.caveats...)
-	r, err := runner.Finish(q, s.Result, s.wall)
+// conclude returns a session's result. If it failed, its folder also gets a report.
+func (r *suiteRunner) conclude(s *session) (*run.Result, error) {
+	s.Caveats = slices.Compact(slices.Sorted(slices.Values(s.Caveats)))
+	if s.simulated == nil {
+		return s.concludeUnrecorded(r.ReplayCommand(s.trial.seed))
+	}
+	q := run.Request{Scenario: filepath.Join(s.dir, live.ScenarioFile), Seed: s.simulated.Seed, Out: s.dir, Program: r.console.Name(), Failures: true}
+	s.simulated.Verdicts, s.simulated.Injections = s.Verdicts, s.Injections
+	s.simulated.AddCaveats(s.Caveats...)
+	res, err := runner.Finish(q, s.simulated, s.wall)
 	if err != nil {
 		return nil, err
 	}
 	// How much of the database's code a suite reaches is of no interest to its authors.
-	r.Probes, r.Unreached, r.Ranges = 0, nil, nil
-	r.Triage = s.triage
-	return r, nil
+	res.Probes, res.Unreached, res.Ranges = 0, nil, nil
+	res.Triage, res.Goals = s.triage, append(res.Goals, s.Goals...)
+	return res, nil
 }

@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/scenarios"
@@ -24,6 +25,11 @@ type evidence struct {
 	abandoned bool                // the program did not repeat something that was interrupted
 	shortened bool                // the suite ran fewer statements or commits than without faults
 	quoted    bool                // the output quotes an injected serialization failure
+
+	tests []string      // that failed, with -known-failures
+	delay time.Duration // the longest hold
+	busy  bool          // another connection was active during a hold
+	raced bool          // a held request took part in a race or a deadlock
 }
 
 // The folders of the additional runs, within that of the failed run.
@@ -54,7 +60,7 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 	case len(e.faults) == 0:
 		return diagnosis{run.ClassUnexplained, "the command failed before any fault was injected"}, nil
 	case !slices.ContainsFunc(e.faults, func(f outside.FaultSpec) bool { return !isHold(f) }):
-		return diagnosis{run.ClassFinding, "the command fails when a connection is held"}, nil
+		return diagnoseHold(e, rerun)
 	case !e.disrupted:
 		return diagnosis{run.ClassUnexplained, "the command failed although no client received an error"}, nil
 	}
@@ -115,8 +121,13 @@ var injectedError = regexp.MustCompile(`injected serialization failure|\b40001\b
 func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	e := evidence{faults: s.injectedFaults(), failed: s.commandFailed(), violated: s.finding() != nil, disrupted: s.disrupted}
 	e.shortened = s.counts.Statements < r.counts.Statements || s.counts.Commits < r.counts.Commits
+	e.tests, e.raced = s.failures.tests, len(s.Races.Causes()) > 0
+	for _, p := range s.Races.Places() {
+		e.busy = e.busy || p.Busy
+		e.delay = max(e.delay, p.Longest)
+	}
 	retries := 0
-	for _, in := range injected(s.Result) {
+	for _, in := range s.injected() {
 		switch {
 		case !isAmbiguous(in.Fault) && in.Fault.Action != outside.SerializationFailure: // it may interrupt any request, or none
 		case s.counts.Retried(in, &r.counts):
@@ -145,7 +156,7 @@ func (r *suiteRunner) triage(s *session) error {
 	if v := s.finding(); v != nil {
 		s.triage = &run.Triage{Class: run.ClassFinding, Group: findingGroup(v, e.faults)}
 		if s.Verdicts[0].Valid == checker.OK && v.Check != checkDuplicates && len(v.Details) > 0 {
-			v.Details[0] = strings.TrimRight(v.Details[0], "\n") + "\n" + timelines(s.Result)
+			v.Details[0] = strings.TrimRight(v.Details[0], "\n") + "\n" + s.timelines()
 		}
 		if e.failed { // the first violation becomes the headline
 			s.Verdicts = append(s.Verdicts[1:], s.Verdicts[0])
@@ -165,13 +176,17 @@ func (r *suiteRunner) triage(s *session) error {
 		d.reason = "an injected error reached the caller"
 	}
 	switch v.Summary = output.Cut(d.reason + ": " + v.Summary); {
+	case d.class == run.ClassDelay:
+		v.Valid, v.Unjudged = checker.OK, true
+		s.triage.Group = d.reason
+		s.Caveats = append(s.Caveats, "a test that a mere delay fails cannot show a race: try a shorter -hold, or -known-failures to compare tests by name")
 	case r.findings && d.class == run.ClassUnexplained:
 		v.Valid = checker.Unknown
 	case r.findings && d.class == run.ClassError:
 		v.Valid, v.Unjudged = checker.OK, true
 		if r.check == "" && !slices.ContainsFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Check == checkAlways }) {
 			s.untested = true
-			s.caveats = append(s.caveats, "a test that ends with an injected error does not check the data that it leaves: use -always or -check")
+			s.Caveats = append(s.Caveats, "a test that ends with an injected error does not check the data that it leaves: use -always or -check")
 		}
 	}
 	return nil
@@ -197,18 +212,17 @@ func (r *suiteRunner) rerun(failed *session, folder string, faults []outside.Fau
 // that otherwise passes, since a program may be designed to tolerate them.
 func (r *suiteRunner) judgeDuplicates(s *session) {
 	if s.counts.Truncated() {
-		s.caveats = append(s.caveats, "the suite is too long to find all retries and duplicate commits: run it in parts")
+		s.Caveats = append(s.Caveats, "the suite is too long to find all retries and duplicate commits: run it in parts")
 	}
 	v := checker.Verdict{Check: checkDuplicates, Valid: checker.Violation}
 	for _, d := range s.counts.Duplicates(&r.counts) {
-		name := "committed twice: " + d.Name
-		text := name + ": after a lost response, the second commit " + d.Effect
+		name, text := d.Title(), d.Summary()
 		switch {
-		case slices.ContainsFunc(r.accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) }):
+		case r.accepts(name):
 		case !d.Harmful:
-			s.caveats = append(s.caveats, "possibly "+text)
+			s.Caveats = append(s.Caveats, "possibly "+text)
 		case !r.findings && checker.Worst(s.Verdicts...) != checker.Violation:
-			s.caveats = append(s.caveats, text+"; -findings fails on this")
+			s.Caveats = append(s.Caveats, text+"; -findings fails on this")
 		default:
 			if v.Summary == "" {
 				v.Summary = name

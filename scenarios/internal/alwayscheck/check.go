@@ -10,7 +10,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/cluster/always"
 	"simulacrum/db/hlc"
-	"simulacrum/scenarios/internal/racesearch"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/sim"
 	runs "simulacrum/simtest/run"

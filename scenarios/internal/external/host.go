@@ -4,9 +4,11 @@ import (
 	"simulacrum/cluster"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/scenarios/internal/hostclock"
-	"simulacrum/scenarios/internal/racesearch"
 	"simulacrum/scenarios/internal/txnwatch"
+	"simulacrum/scenarios/outside"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )
@@ -32,9 +34,7 @@ type Host struct{ v *Visitors }
 // NewHost returns a Host without connections.
 func NewHost(c Config) *Host {
 	v := &Visitors{run: c, sim: c.Life.Sim, conns: map[uint64]*visitor{}, streams: map[string]*visitor{}}
-	if c.Races != nil {
-		c.Races.OnPlace = v.countHold
-	}
+	v.faults = inject.New(v.Now, c.Races, v.apply)
 	return &Host{v}
 }
 
@@ -45,7 +45,10 @@ func (h *Host) Start() { h.v.run.Outside.Join(h.v) }
 func (h *Host) Ended() bool { return h.v.ended }
 
 // Injections returns the faults at statements and commits, in the order of their requests.
-func (h *Host) Injections() []*Injection { return h.v.faults.all }
+func (h *Host) Injections() []*inject.Injection { return h.v.faults.Injections() }
+
+// CountAll starts counting all statements and commits.
+func (h *Host) CountAll() *inject.Counts { return h.v.Count(outside.Filter{}) }
 
 // Advance runs the simulation and delivers inputs, until a time or the end of the session.
 func (h *Host) Advance(to sim.Time) {

@@ -11,6 +11,7 @@ import (
 	"simulacrum/cluster/survey"
 	"simulacrum/db/rpc"
 	"simulacrum/db/sql/pgwire"
+	"simulacrum/internal/app/inject"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/txnwatch"
 	"simulacrum/scenarios/outside"
@@ -40,7 +41,7 @@ type Visitors struct {
 	conns map[uint64]*visitor
 	// streams are the connections that have one, by its name: gateways know them by that. Looked up only.
 	streams map[string]*visitor
-	faults  clientFaults
+	faults  *inject.Faults
 	cut     *Commit // see Cut
 	cuts    int
 	ended   bool
@@ -196,10 +197,7 @@ func (v *Visitors) take(in *outside.Input) {
 			v.arm(f)
 		}
 	case outside.Heal:
-		v.faults.armed = nil
-		if v.run.Races != nil {
-			v.run.Races.StopHolding()
-		}
+		v.faults.Heal()
 		v.run.Life.Nemesis.EndFaults()
 	case outside.Clock:
 		v.run.Clock.Set(in.N)
@@ -245,7 +243,7 @@ func (v *Visitors) open(in *outside.Input) {
 	})
 }
 
-// answers forwards the gateway's messages, as fast as the program reads them.
+// answers forwards the gateway's messages as fast as the program reads them, unless a hold delays them.
 func (v *Visitors) answers(t env.Task, c *visitor) {
 	for {
 		m, err := c.stream.Recv(t)
@@ -254,6 +252,12 @@ func (v *Visitors) answers(t env.Task, c *visitor) {
 			return
 		}
 		b := m.(*pgwire.Bytes).Data
+		if c.follower != nil {
+			err = c.follower.BeforeResponse(t, responseOf(b))
+		}
+		if err != nil {
+			return
+		}
 		c.unread += int64(len(b))
 		v.note("to outside", c.id, b)
 		v.run.Outside.Out(c.id, b)

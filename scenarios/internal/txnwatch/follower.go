@@ -7,7 +7,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
-	"simulacrum/scenarios/internal/race"
+	"simulacrum/internal/app/race"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -171,9 +171,7 @@ func (f *Follower) tracked() bool {
 func (f *Follower) StartStatement(t env.Task, s conn.Statement, session conn.SessionInfo) (err error) {
 	f.inBlock = session.InBlock
 	if f.tracked() {
-		if place, ok := f.races.StartStatement(s, session); ok {
-			err = f.recorder.Races.Arrive(t, f.races, place)
-		}
+		err = f.recorder.Races.BeforeStatement(t, f.races, s, session)
 	}
 	f.statement = runningStatement{number: f.statement.number + 1, text: s.Text}
 	if s.IsDML() {
@@ -187,9 +185,15 @@ func (f *Follower) StartStatement(t env.Task, s conn.Statement, session conn.Ses
 func (f *Follower) StartCommit(t env.Task) error {
 	f.statement.began = 0
 	if f.tracked() {
-		if place, ok := f.races.CommitPlace(); ok {
-			return f.recorder.Races.Arrive(t, f.races, place)
-		}
+		return f.recorder.Races.BeforeCommit(t, f.races)
+	}
+	return nil
+}
+
+// BeforeResponse is called before an external client is sent messages, and may hold them back.
+func (f *Follower) BeforeResponse(t env.Task, r race.Response) error {
+	if f.tracked() {
+		return f.recorder.Races.BeforeResponse(t, f.races, r)
 	}
 	return nil
 }

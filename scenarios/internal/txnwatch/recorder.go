@@ -14,7 +14,7 @@ import (
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/store"
-	"simulacrum/scenarios/internal/racesearch"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )

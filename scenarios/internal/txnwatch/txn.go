@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
-	"simulacrum/scenarios/internal/txnlog"
+	"simulacrum/internal/app/txnlog"
 )
 
 // Txn is a transaction that is observed. It implements kv.TxnObserver.

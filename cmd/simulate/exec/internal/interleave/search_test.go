@@ -1,0 +1,119 @@
+//go:build unix
+
+package interleave
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
+)
+
+// schemaDatabase is a Database in a schema, which is faster to create than a database.
+type schemaDatabase struct {
+	server *postgres.Server
+	name   string
+}
+
+func (d schemaDatabase) Connect(ctx context.Context, _ pgproxy.Login) (*pgconn.PgConn, error) {
+	c, err := pgconn.Connect(ctx, d.server.ConnString()+" deadlock_timeout=100ms search_path="+d.name)
+	if err != nil {
+		return nil, err
+	}
+	return c, c.Exec(ctx, "CREATE SCHEMA IF NOT EXISTS "+d.name).Close()
+}
+
+func (schemaDatabase) Close() error { return nil }
+
+// recordScript runs statements one at a time. $1 is the last value that one has returned.
+func recordScript(t *testing.T, db Database, script string) *Recorder {
+	recorder := new(Recorder)
+	proxy, err := pgproxy.Listen(pgproxy.Config{Connect: db.Connect, Observe: recorder.Observe, KeepData: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer proxy.Close()
+	c, err := pgconn.Connect(t.Context(), "postgres://any@"+proxy.Addr()+"/any?sslmode=disable")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var last [][]byte
+	for sql := range strings.SplitSeq(script, ";") {
+		r := c.ExecParams(t.Context(), sql, last[:min(1, strings.Count(sql, "$1"))], nil, nil, nil).Read()
+		if r.Err != nil {
+			t.Fatalf("%s: %v", sql, r.Err)
+		} else if len(r.Rows) > 0 {
+			last = r.Rows[0]
+		}
+	}
+	return recorder
+}
+
+const (
+	wallets  = "CREATE TABLE w (id int PRIMARY KEY, n int); INSERT INTO w VALUES (1, 100), (2, 100);"
+	read     = "SELECT n FROM w WHERE id = 1"
+	withdraw = ";UPDATE w SET n = n - 70 WHERE id = 1;"
+	deposit  = ";UPDATE w SET n = n + 70 WHERE id = 2;"
+)
+
+var searchCases = []struct {
+	name, script, always string
+	want                 string // in the first race; "" if there is none
+}{
+	{"overdraft", wallets + "BEGIN;" + read + withdraw + "COMMIT", "", "+ w (1, -40)"},
+	{"locked", wallets + "BEGIN;" + read + " FOR UPDATE" + withdraw + "COMMIT", "", ""},
+	{"deadlock", wallets + "BEGIN" + withdraw + deposit + "COMMIT; BEGIN" + deposit + withdraw + "COMMIT", "", "possible deadlock"},
+	{"invariant", wallets + read + withdraw, "SELECT n >= 0 FROM w", "a race breaks an invariant"},
+	{"serializable", wallets + "SET default_transaction_isolation = serializable; BEGIN;" + read + withdraw + "COMMIT", "", ""},
+	{"version", wallets + read + ";UPDATE w SET n = 30 WHERE id = 1 AND n = $1", "", ""},
+	{"unrelated read", wallets + "BEGIN; SELECT n, now() FROM w WHERE id = 2" + withdraw + "COMMIT", "", ""},
+	{"constraint", wallets + "SELECT n FROM w WHERE id = 3; INSERT INTO w VALUES (3, 0)", "", "possible error 23505"},
+	{"assertion", wallets + withdraw + read + withdraw + read, "", "may be an assertion"},
+	{"tested again", wallets + "BEGIN;" + read + ";UPDATE w SET n = n - 10 WHERE id = 1 AND n >= 10; COMMIT", "", "tests the row again"},
+	{"one statement", "CREATE TABLE t (n int); INSERT INTO t SELECT 1 WHERE NOT EXISTS (SELECT FROM t)", "", "+ t (1)\n  + t (1)"},
+	{"key from a sequence", `CREATE TABLE orders (id serial, n int); CREATE TABLE lines (order_id int PRIMARY KEY, n int);
+		BEGIN; SELECT count(*) FROM orders; INSERT INTO orders (n) VALUES (1) RETURNING id; INSERT INTO lines (n, order_id) VALUES (1, $1); COMMIT`, "", "+ lines (2, 1)"},
+	{"key from the server", `CREATE TABLE t (id uuid DEFAULT gen_random_uuid(), n int); INSERT INTO t (n) VALUES (1) RETURNING id;
+		BEGIN; SELECT id, n FROM t WHERE id = $1; UPDATE t SET n = 2 WHERE id = $1; COMMIT`, "", "possible race"},
+	{"key from the client", `CREATE TABLE t (id uuid PRIMARY KEY);
+		BEGIN; SELECT count(*) FROM t; INSERT INTO t VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'); COMMIT`, "", "possible race"},
+	{"test that rolls back", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + withdraw + "RELEASE a; ROLLBACK", "", "+ w (1, -60)"},
+	{"after such a test", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + " FOR UPDATE" + withdraw + "RELEASE a; ROLLBACK; BEGIN;" + read + withdraw + "COMMIT", "", "+ w (1, -40)"},
+}
+
+func TestSearch(t *testing.T) {
+	soak.Slow(t)
+	server, schemas := postgres.Start(t), 0
+	open := func() (Database, error) {
+		schemas++
+		return schemaDatabase{server, fmt.Sprint("s", schemas)}, nil
+	}
+	for _, c := range searchCases {
+		t.Run(c.name, func(t *testing.T) {
+			config := Config{Open: open, Selects: func([]string) bool { return true }}
+			if c.always != "" {
+				config.Always = []string{c.always}
+			}
+			db, _ := open()
+			found, err := recordScript(t, db, c.script).Search(t.Context(), config)
+			if err != nil || found.Trials == 0 || len(found.Gaps) > 0 {
+				t.Fatalf("got %+v, %v", found, err)
+			}
+			got := ""
+			if len(found.Races) > 0 {
+				r := found.Races[0]
+				got = cmp.Or(r.Doubt, r.Name+"\n"+r.Example)
+			}
+			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+				t.Errorf("want %q, got:\n%s", c.want, got)
+			}
+		})
+	}
+}

@@ -1,0 +1,2 @@
+// Package invariant evaluates a query of -always over a connection.
+package invariant

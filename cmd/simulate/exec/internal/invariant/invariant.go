@@ -1,0 +1,71 @@
+package invariant
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/sqlscan"
+)
+
+// Check is the name of the verdict on invariants.
+const Check = "always"
+
+// Result is the value of an invariant at one moment.
+type Result struct {
+	// Tested is set unless the query computes a condition for each row, and had no rows.
+	Tested bool
+	// Broken is the first row with a value other than true, or "".
+	Broken string
+}
+
+// Validate returns an error unless a text is one query that only reads.
+func Validate(query string) error {
+	all := sqlscan.Split(query)
+	if s := all[0]; len(all) > 1 || s.Kind != sqlscan.Data || s.Writes || s.Locks || s.Incomplete || s.Is(0, "copy") {
+		return fmt.Errorf("an invariant is one query that only reads, and %q is not", query)
+	}
+	return nil
+}
+
+var selectsFalse = regexp.MustCompile(`(?i)\bselect\s+(distinct\s+)?false\b`)
+
+// Evaluate runs an invariant.
+func Evaluate(ctx context.Context, c *pgconn.PgConn, query string) (r Result, err error) {
+	reader := c.ExecParams(ctx, query, nil, nil, nil, nil)
+	for reader.NextRow() {
+		r.Tested = true
+		if r.Broken == "" && slices.ContainsFunc(reader.Values(), func(v []byte) bool { return string(v) != "t" }) {
+			r.Broken = FormatRow(reader.Values())
+		}
+	}
+	isOther := func(f pgconn.FieldDescription) bool { return f.DataTypeOID != pgtype.BoolOID }
+	if selectsFalse.MatchString(query) || slices.ContainsFunc(reader.FieldDescriptions(), isOther) {
+		r.Tested = true // it lists violations
+	}
+	_, err = reader.Close()
+	return r, err
+}
+
+// FormatRow returns values in the text format as a tuple.
+func FormatRow(values [][]byte) string {
+	var texts []string
+	for _, v := range values {
+		texts = append(texts, pgproxy.Text(v, 0, pgtype.TextFormatCode))
+	}
+	return "(" + strings.Join(texts, ", ") + ")"
+}
+
+// LacksSchema reports whether an error means that a table, column or function does not exist, which a
+// later migration may change.
+func LacksSchema(err error) bool {
+	e, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && slices.Contains([]string{"42P01", "42703", "42883", "42704", "3F000"}, e.Code)
+}

@@ -1,0 +1,249 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgproto3"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/db/sql/types"
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/sqlscan"
+	"simulacrum/internal/app/txnlog"
+	"simulacrum/scenarios/outside"
+)
+
+// follower is the pgproxy.Observer of one connection.
+type follower struct {
+	session *Session
+	client  *pgproxy.Conn
+	name    string
+	races   race.Remote
+	wake    chan struct{}
+	// searchPath is the statement that has last set it, or "".
+	searchPath string
+	txn        transaction
+}
+
+// transaction is the state of a connection's open transaction.
+type transaction struct {
+	statements []conn.Statement
+	writers    []*pgproxy.Statement // those that write or lock
+	foundRows  bool
+	ddl        bool
+	inspection *inspection // nil unless the commit is inspected
+}
+
+func (s *Session) follow(c *pgproxy.Conn) pgproxy.Observer {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.connections++
+	f := &follower{session: s, client: c, name: fmt.Sprintf("c%d", c.ID), wake: make(chan struct{}, 1)}
+	f.races.Connection = s.races.Connect(f.name)
+	f.races.StartResponse(race.Response{PID: c.PID})
+	return f
+}
+
+func (f *follower) task(ctx context.Context) task { return task{f.session, ctx, f.wake} }
+
+func (f *follower) request() inject.Request {
+	return inject.Request{Conn: f.client.ID, Statements: f.txn.statements, FoundRows: f.txn.foundRows}
+}
+
+// writes reports whether a statement may write or lock, so that its transaction has a commit.
+func (f *follower) writes(s *pgproxy.Statement) bool {
+	return s.Writes || s.Locks || s.Kind == sqlscan.Data && f.session.inspector.callsVolatile(f.client.Login.Database, s.Calls)
+}
+
+// Intercepts implements pgproxy.Observer.
+func (f *follower) Intercepts(all []*pgproxy.Statement) bool {
+	s := f.session
+	s.mu.Lock()
+	active := len(s.faults.Injections())+len(s.invariants) > 0
+	s.mu.Unlock()
+	return active && (len(all) > 1 || f.writes(all[0]))
+}
+
+// record converts a statement. Of its arguments, only booleans need their type: see race.Statement.
+func record(s *pgproxy.Statement) conn.Statement {
+	args, argTypes := make([]types.Datum, len(s.Params)), make([]*types.Type, len(s.Params))
+	for i, value := range s.Params {
+		switch oid, _ := s.ParamType(i); {
+		case value == nil:
+		case oid == pgtype.BoolOID:
+			args[i], argTypes[i] = types.Bool(slices.Contains([]string{"t", "true", "TRUE", "1"}, s.Param(i))), types.BoolType
+		default:
+			args[i], argTypes[i] = types.String(s.Param(i)), types.StringType
+		}
+	}
+	text := strings.TrimSuffix(strings.TrimSpace(s.Redacted()), ";")
+	return conn.NewStatement(text, args, argTypes, s.Kind == sqlscan.DDL, s.Kind == sqlscan.Data && !s.Aborted)
+}
+
+// BeforeStatement implements pgproxy.Observer.
+func (f *follower) BeforeStatement(ctx context.Context, statement *pgproxy.Statement) error {
+	if len(statement.Tokens) == 0 {
+		return nil
+	}
+	s, x, recorded := f.session, &f.txn, record(statement)
+	if statement.Kind == sqlscan.DDL && statement.Is(1, "database") {
+		s.inspector.close() // its sessions would keep a database from being dropped or copied
+	}
+	x.statements = append(x.statements, recorded)
+	x.ddl = x.ddl || recorded.IsDDL()
+	if f.writes(statement) {
+		x.writers = append(x.writers, statement)
+		x.foundRows = x.foundRows || len(statement.Targets) == 0 && !statement.Locks // it reports no count
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	err := s.faults.BeforeStatement(f.client.ID, recorded)
+	if err != nil || statement.Aborted {
+		return err
+	}
+	if err := s.races.BeforeStatement(f.task(ctx), f.races.Connection, recorded, conn.SessionInfo{InBlock: statement.InBlock}); err != nil {
+		return err
+	}
+	tracked := f.races.Run()
+	if tracked != nil && s.holds {
+		s.inspector.sources.Store(tracked, source{statement, f.client.Login, f.searchPath})
+	}
+	return nil
+}
+
+// AfterStatement implements pgproxy.Observer.
+func (f *follower) AfterStatement(s *pgproxy.Statement) {
+	if s.Code != "" {
+		return
+	}
+	if s.Writes && !strings.HasSuffix(s.Tag, " 0") {
+		f.txn.foundRows = true
+	}
+	if s.Kind == sqlscan.Setting && s.Index("search_path") > 0 {
+		f.searchPath = s.Text
+	}
+	f.session.mu.Lock()
+	defer f.session.mu.Unlock()
+	f.races.Done()
+}
+
+// interrupt injects the faults that are due at a point of the commit.
+func (f *follower) interrupt(point outside.Point) error {
+	action := f.session.faults.Reach(point, f.request())
+	if action == outside.Cut {
+		return pgproxy.ErrCut
+	}
+	return inject.ForcedError(action)
+}
+
+// BeforeCommit implements pgproxy.Observer.
+func (f *follower) BeforeCommit(ctx context.Context) error {
+	if len(f.txn.writers) == 0 {
+		return nil
+	}
+	s := f.session
+	s.mu.Lock()
+	err := s.races.BeforeCommit(f.task(ctx), f.races.Connection)
+	if err == nil {
+		err = f.interrupt(outside.BeforeCommit)
+	}
+	in := &inspection{needsRows: s.faults.MayDuplicate(f.request())}
+	if s.holds {
+		probes, overlaps := f.races.Probes()
+		in.probes, in.needsRows = probes, in.needsRows || overlaps
+	}
+	s.mu.Unlock()
+	if f.txn.ddl { // its locks would block the inspector
+		in.probes, in.needsRows = nil, false
+	}
+	if err == nil && (in.needsRows || len(s.invariants) > 0) {
+		f.txn.inspection = in
+		f.inspectBefore(in)
+	}
+	return err
+}
+
+// AfterCommit implements pgproxy.Observer.
+func (f *follower) AfterCommit() (err error) {
+	defer f.endTransaction()
+	s, x := f.session, &f.txn
+	in := cmp.Or(x.inspection, &inspection{})
+	changes := f.inspectAfter(in)
+	if x.ddl || slices.ContainsFunc(x.writers, func(s *pgproxy.Statement) bool { return s.Is(0, "do") }) {
+		s.inspector.forgetFunctions()
+	}
+	s.mu.Lock()
+	var rows []race.Row
+	for _, c := range changes {
+		rows = append(rows, c.Row)
+	}
+	ts := f.races.Commit(rows, in.probes)
+	if len(x.writers) > 0 {
+		err = f.interrupt(outside.AfterCommit)
+	}
+	if in.needsRows {
+		acknowledge := s.faults.LogCommit(f.request(), f.writesOf(changes))
+		if err == nil {
+			acknowledge()
+		}
+	}
+	s.mu.Unlock()
+	if x.inspection != nil {
+		s.checkInvariants(commit{f.client.Login.Database, f.name, x.statements, in.tables, x.foundRows, ts})
+	}
+	return err
+}
+
+// writesOf returns how the transaction has written each row.
+func (f *follower) writesOf(changes []change) map[string]txnlog.Write {
+	writes := map[string]txnlog.Write{}
+	for _, c := range changes {
+		write := cmp.Or(c.write, txnlog.Overwritten)
+		for _, s := range f.txn.writers {
+			byText := f.session.faults.Namer.WriteOf(s.Text, false)
+			if slices.Contains(s.Targets, c.Table) && (c.write == 0 || byText == txnlog.Incremented) {
+				write = max(write, byText)
+			}
+		}
+		writes[c.Table+"\x00"+c.Key] = write
+	}
+	return writes
+}
+
+// Rollback implements pgproxy.Observer.
+func (f *follower) Rollback() {
+	defer f.endTransaction()
+	f.session.mu.Lock()
+	defer f.session.mu.Unlock()
+	f.races.Rollback()
+}
+
+func (f *follower) endTransaction() {
+	if in := f.txn.inspection; in != nil && in.exclusive {
+		<-f.session.committing
+	}
+	f.txn = transaction{}
+}
+
+// BeforeResponse implements pgproxy.Observer.
+func (f *follower) BeforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) {
+	s := f.session
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	var r race.Response
+	if failure != nil {
+		r.Code, r.Detail = sqlstate.Code(failure.Code), failure.Detail
+	}
+	if r.Code == sqlstate.SerializationFailure {
+		s.restarts++
+	}
+	_ = s.races.BeforeResponse(f.task(ctx), f.races.Connection, r) // a cancel request only ends the hold
+}

@@ -1,0 +1,132 @@
+package monitor
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/sqlscan"
+	"simulacrum/internal/app/txnlog"
+)
+
+// commitWait limits the wait for the inspection of another commit, which may itself wait for a lock
+// of this transaction.
+const commitWait = 2 * time.Second
+
+// inspection is the state of the database before a commit.
+type inspection struct {
+	needsRows bool
+	probes    []*race.Probe
+	exclusive bool // it has Session.committing
+
+	tables   []table
+	versions []map[string]string // of each table
+	results  []string            // of each probe
+}
+
+// change is a row that a commit has written.
+type change struct {
+	race.Row
+	write txnlog.Write // 0 if only the statements can tell
+}
+
+func (f *follower) inspectBefore(in *inspection) {
+	s, database, pid := f.session, f.client.Login.Database, f.client.PID
+	select {
+	case s.committing <- struct{}{}:
+		in.exclusive = true
+	case <-time.After(commitWait):
+		s.warn("some commits overlapped, so the state between them was not examined")
+	}
+	if last := f.txn.writers[len(f.txn.writers)-1]; last.Tag == "" && last.Kind == sqlscan.Procedure {
+		pid = 0 // the statement has not been sent, and has no locks yet
+	}
+	var err error
+	in.tables, err = s.inspector.writtenTables(database, pid)
+	if in.needsRows && len(in.tables) > maxTables {
+		err = fmt.Errorf("it may have written more than %d tables", maxTables)
+	}
+	for i := 0; in.needsRows && err == nil && i < len(in.tables); i++ {
+		var versions map[string]string
+		versions, err = s.inspector.versions(database, in.tables[i])
+		in.versions = append(in.versions, versions)
+	}
+	f.checkInspection(in, err)
+	for _, p := range in.probes {
+		// A result that changes by itself, as with now(), says nothing about the commit.
+		result := s.inspector.evaluate(p)
+		if result != s.inspector.evaluate(p) {
+			result = ""
+		}
+		in.results = append(in.results, result)
+	}
+}
+
+func (f *follower) checkInspection(in *inspection, err error) {
+	if err != nil {
+		in.needsRows = false
+		f.session.warn("the rows of a commit are unknown, so a race or a duplicate may be missing: " + err.Error())
+	}
+}
+
+// inspectAfter answers the probes, and returns the rows that the commit has written. If these were
+// not compared, it returns a row for each table that equals no other.
+func (f *follower) inspectAfter(in *inspection) (all []change) {
+	inspector := f.session.inspector
+	for i, p := range in.probes {
+		after := inspector.evaluate(p)
+		p.Answered = after != "" && in.results[i] != ""
+		p.Changed = p.Answered && after != in.results[i]
+	}
+	for i := 0; in.needsRows && i < len(in.tables); i++ {
+		after, err := inspector.versions(f.client.Login.Database, in.tables[i])
+		f.checkInspection(in, err)
+		all = append(all, changesOf(in.tables[i], in.versions[i], after)...)
+	}
+	if in.needsRows {
+		return all
+	}
+	all = nil
+	for _, s := range f.txn.writers {
+		for _, name := range s.Targets {
+			c := change{Row: race.Row{Table: name, Key: f.name}}
+			if f.txn.foundRows && !slices.Contains(all, c) {
+				all = append(all, c)
+			}
+		}
+	}
+	return all
+}
+
+// changesOf compares the versions of a table's rows.
+func changesOf(t table, before, after map[string]string) (all []change) {
+	add := func(key string, write txnlog.Write) {
+		all = append(all, change{race.Row{Table: t.name, Key: t.oid + key}, write})
+	}
+	// Of a large table, a row may also enter or leave the part that is compared.
+	complete := len(before) < maxRows && len(after) < maxRows
+	for key := range before {
+		if complete && after[key] == "" {
+			add(key, txnlog.Deleted)
+		}
+	}
+	deleted := len(all)
+	for key, version := range after {
+		switch old := before[key]; {
+		case old == version:
+		case old != "":
+			add(key, txnlog.Overwritten)
+		case complete:
+			add(key, txnlog.Inserted)
+		default:
+			add(key, 0)
+		}
+	}
+	// Without a key, an update moves its row, so all updates count as those of one row.
+	if t.key == "" && deleted > 0 && len(all) > deleted {
+		all = nil
+		add("", txnlog.Overwritten)
+	}
+	return all
+}

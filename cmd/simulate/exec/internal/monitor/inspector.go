@@ -1,0 +1,199 @@
+package monitor
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgtype"
+
+	"simulacrum/cmd/simulate/exec/internal/invariant"
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/db/sql/parser"
+	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/sqlscan"
+)
+
+const (
+	// queryTimeout limits each query of the inspector.
+	queryTimeout = 30 * time.Second
+	// lockTimeout is short, because the lock may belong to a transaction that waits for the inspector.
+	lockTimeout = "200ms"
+	// maxRows limits the rows of a table whose versions are compared. The newest come first.
+	maxRows = 10_000
+	// maxTables limits the tables whose rows are compared around one commit.
+	maxTables = 200
+)
+
+// inspector has a read-only connection to each database of a copy.
+type inspector struct {
+	copy    *upstream.Copy
+	sources sync.Map // from *race.Statement to source
+	// volatile maps a database to the names of its functions that may write.
+	volatile sync.Map
+
+	mu    sync.Mutex
+	conns map[string]*pgconn.PgConn
+}
+
+// source is what is needed to repeat a client's query.
+type source struct {
+	*pgproxy.Statement
+	login      pgproxy.Login
+	searchPath string // see follower
+}
+
+func newInspector(c *upstream.Copy) *inspector {
+	return &inspector{copy: c, conns: map[string]*pgconn.PgConn{}}
+}
+
+// close closes the connections. Later queries open new ones.
+func (in *inspector) close() {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	for _, c := range in.conns {
+		c.Close(context.Background())
+	}
+	clear(in.conns)
+}
+
+// read calls fn in a transaction that is rolled back, on a connection that resolves names as a client
+// with the login does.
+func (in *inspector) read(login pgproxy.Login, fn func(context.Context, *pgconn.PgConn) error) (err error) {
+	in.mu.Lock()
+	defer in.mu.Unlock()
+	ctx, cancel := context.WithTimeout(context.Background(), queryTimeout)
+	defer cancel()
+	parameters := map[string]string{"application_name": "simulate exec", "lock_timeout": lockTimeout}
+	for _, name := range []string{"search_path", "options"} {
+		if value := login.Parameters[name]; value != "" {
+			parameters[name] = value
+		}
+	}
+	const begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY"
+	key := fmt.Sprint(login.Database, parameters)
+	c := in.conns[key]
+	if c == nil || c.Exec(ctx, begin).Close() != nil { // a suite may terminate other sessions
+		c, err = in.copy.Connect(ctx, login.Database, parameters)
+		if err != nil {
+			return err
+		}
+		in.conns[key] = c
+		err = c.Exec(ctx, begin).Close()
+	}
+	if err == nil {
+		err = fn(ctx, c)
+	}
+	// A repeated query may have taken an advisory lock.
+	return cmp.Or(err, c.Exec(ctx, "ROLLBACK; SELECT pg_advisory_unlock_all()").Close())
+}
+
+func (in *inspector) query(database, sql string) (rows [][][]byte, err error) {
+	err = in.read(pgproxy.Login{Database: database}, func(ctx context.Context, c *pgconn.PgConn) error {
+		result := c.ExecParams(ctx, sql, nil, nil, nil, nil).Read()
+		rows = result.Rows
+		return result.Err
+	})
+	return rows, err
+}
+
+// commonCalls precede a parenthesis in many queries, and need no lookup.
+var commonCalls = strings.Fields("all and any array as avg by cast coalesce count exists from in join lower max min not now on or over select sum upper using values version where")
+
+// callsVolatile reports whether one of the names is that of a user's function that may write.
+func (in *inspector) callsVolatile(database string, names []string) bool {
+	if !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(commonCalls, name) && !strings.HasPrefix(name, "pg_") }) {
+		return false
+	}
+	functions, known := in.volatile.Load(database)
+	if !known {
+		rows, err := in.query(database, `SELECT proname FROM pg_proc p JOIN pg_language l ON l.oid = prolang
+			WHERE p.oid >= 16384 AND provolatile = 'v' AND lanname NOT IN ('c', 'internal')`)
+		if err != nil {
+			return true
+		}
+		set := map[string]bool{}
+		for _, row := range rows {
+			set[string(row[0])] = true
+		}
+		functions = set
+		in.volatile.Store(database, set)
+	}
+	return slices.ContainsFunc(names, func(name string) bool { return functions.(map[string]bool)[name] })
+}
+
+func (in *inspector) forgetFunctions() { in.volatile.Clear() }
+
+// table is a table that a transaction may have written.
+type table struct {
+	oid, qualified string
+	name           string // of a partition: that of its root, which statements use
+	key            string // the columns of the primary key, or ""
+}
+
+// writtenTables returns the tables that a server process has locked for writing, or all if pid is 0.
+func (in *inspector) writtenTables(database string, pid uint32) (all []table, err error) {
+	rows, err := in.query(database, fmt.Sprintf(`SELECT c.oid, c.oid::regclass,
+			(SELECT relname FROM pg_class WHERE oid = coalesce(pg_partition_root(c.oid), c.oid)),
+			(SELECT string_agg(quote_ident(attname), ', ') FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ANY (indkey)
+				WHERE indrelid = c.oid AND indisprimary)
+		FROM pg_class c WHERE relkind = 'r' AND relpersistence <> 't' AND c.oid >= 16384 AND (%d = 0 OR c.oid IN (
+			SELECT relation FROM pg_locks WHERE pid = %[1]d AND mode IN ('RowExclusiveLock', 'AccessExclusiveLock')))`, pid))
+	for _, row := range rows {
+		all = append(all, table{string(row[0]), string(row[1]), string(row[2]), string(row[3])})
+	}
+	return all, err
+}
+
+// versions returns the version of each of a table's newest rows, by primary key or else by position.
+func (in *inspector) versions(database string, t table) (map[string]string, error) {
+	rows, err := in.query(database, fmt.Sprintf("SELECT ROW(%s), xmin FROM ONLY %s ORDER BY age(xmin), ctid LIMIT %d", cmp.Or(t.key, "ctid"), t.qualified, maxRows))
+	versions := make(map[string]string, len(rows))
+	for _, row := range rows {
+		versions[string(row[0])] = string(row[1])
+	}
+	return versions, err
+}
+
+// evaluate returns a digest of a probe's rows, whatever their order, or "" if the query fails.
+func (in *inspector) evaluate(p *race.Probe) string {
+	stored, ok := in.sources.Load(p.Read)
+	if !ok || p.Query == "" {
+		return ""
+	}
+	s := stored.(source)
+	// The server cannot infer the type of a parameter that the derived query omits.
+	oids, tokens := make([]uint32, len(s.Params)), sqlscan.Scan(p.Query).Tokens
+	for i := range oids {
+		oids[i], _ = s.ParamType(i)
+		if !slices.ContainsFunc(tokens, func(t parser.Token) bool { return t.Kind == parser.ParamToken && t.Text == strconv.Itoa(i+1) }) {
+			oids[i] = cmp.Or(oids[i], pgtype.TextOID)
+		}
+	}
+	var sum uint64
+	err := in.read(s.login, func(ctx context.Context, c *pgconn.PgConn) error {
+		if err := c.Exec(ctx, s.searchPath).Close(); err != nil {
+			return err
+		}
+		reader := c.ExecParams(ctx, p.Query, s.Params, oids, s.ParamFormats, nil)
+		for reader.NextRow() {
+			digest := sha256.Sum256([]byte(invariant.FormatRow(reader.Values())))
+			sum += binary.BigEndian.Uint64(digest[:])
+		}
+		_, err := reader.Close()
+		return err
+	})
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprint(sum)
+}

@@ -1,0 +1,202 @@
+package monitor
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/racesearch"
+	"simulacrum/scenarios/outside"
+	"simulacrum/sim"
+	"simulacrum/sim/env"
+	"simulacrum/simtest/run"
+)
+
+// Config describes one run.
+type Config struct {
+	Copy      *upstream.Copy
+	Isolation upstream.Isolation
+	Races     racesearch.Config
+	Always    []string
+}
+
+// Session is a proxy in front of a copy, with the faults and the checks of one run.
+type Session struct {
+	config    Config
+	proxy     *pgproxy.Proxy
+	began     time.Time
+	inspector *inspector
+	// committing has an element while a commit is being inspected.
+	committing chan struct{}
+
+	// mu stands in for the simulator's single thread. A held connection waits without it.
+	mu          sync.Mutex
+	faults      *inject.Faults
+	races       *racesearch.Search
+	holds       bool // a fault holds connections
+	invariants  []*invariantState
+	disrupted   sim.Time
+	restarts    int
+	connections int
+	caveats     []string
+}
+
+// Start starts a session.
+func Start(config Config) (s *Session, err error) {
+	s = &Session{config: config, began: time.Now(), inspector: newInspector(config.Copy), committing: make(chan struct{}, 1)}
+	s.races = racesearch.Start(config.Races, (*database)(s))
+	s.faults = inject.New(s.now, s.races, s.apply)
+	for _, query := range config.Always {
+		s.invariants = append(s.invariants, &invariantState{query: query})
+	}
+	proxyConfig := config.Copy.ProxyConfig(config.Isolation)
+	proxyConfig.Observe = s.follow
+	s.proxy, err = pgproxy.Listen(proxyConfig)
+	return s, err
+}
+
+func (s *Session) now() sim.Time { return sim.Time(time.Since(s.began)) }
+
+// database is a Session in its role as racesearch.Database.
+type database Session
+
+func (d *database) Now() sim.Time { return (*Session)(d).now() }
+
+func (d *database) Healed() bool { return false } // Recover ends the holds
+
+func (d *database) Answer(questions []*race.Question) error {
+	race.AnswerFromProbes(questions)
+	return nil
+}
+
+func (s *Session) apply(in *inject.Injection, trigger uint64) {
+	if in.Fault.Action == outside.DropIdle {
+		in.Effects = s.proxy.DropIdle(trigger)
+	}
+	if in.Effects > 0 {
+		s.disrupted = s.now()
+	}
+}
+
+// warn adds a caveat. The caller must not have the lock.
+func (s *Session) warn(text string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !slices.Contains(s.caveats, text) {
+		s.caveats = append(s.caveats, text)
+	}
+}
+
+// URL returns the connection string for the suite.
+func (s *Session) URL() string { return s.config.Copy.URL(s.proxy.Addr()) }
+
+// Count starts counting the statements and commits that pass a filter.
+func (s *Session) Count(filter outside.Filter) (*inject.Counts, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.faults.Count(filter), nil
+}
+
+// StopCounting ends the counts that Count has started.
+func (s *Session) StopCounting() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.faults.StopCounting()
+	return nil
+}
+
+// Fault arms a fault. It must be called before the suite connects.
+func (s *Session) Fault(text string) error {
+	f, err := outside.ParseFault(text)
+	if err != nil {
+		return err
+	} else if f.Action == outside.ClusterFault {
+		return fmt.Errorf("the fault %q needs the simulated cluster", text)
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.holds = s.holds || f.Action == outside.Hold
+	s.faults.Arm(f)
+	return nil
+}
+
+// LastDisruption returns when a fault last failed a request or closed a connection, or 0.
+func (s *Session) LastDisruption() time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return time.Duration(s.disrupted)
+}
+
+// Recover ends all faults.
+func (s *Session) Recover(context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.faults.Heal()
+	return nil
+}
+
+// Result is the outcome of a session.
+type Result struct {
+	Verdicts    []checker.Verdict
+	Injections  []*inject.Injection
+	Races       racesearch.Outcome
+	Caveats     []string
+	Goals       []run.EventCount
+	Obligations []run.Obligation
+	Connections int
+}
+
+// Stop closes all connections and judges the session. It leaves the copy to the caller.
+func (s *Session) Stop() *Result {
+	s.proxy.Close()
+	defer s.inspector.close()
+	isolation := s.config.Isolation
+	r := &Result{Injections: s.faults.Injections(), Connections: s.connections}
+	r.Races = racesearch.Outcome{Search: s.races, Weak: !isolation.Upgrade && isolation.Default != "serializable", Restarts: s.restarts}
+	if len(s.invariants) > 0 {
+		s.checkInvariants(commit{database: s.config.Copy.Database(), client: "the end of the run"})
+		s.judgeInvariants(r)
+	}
+	verdict, caveats, goals := s.races.Judge(false)
+	if !s.holds && verdict.Valid == checker.OK {
+		verdict.Unjudged, verdict.Summary = true, "on a real server, races are judged only around holds"
+	}
+	r.Verdicts = append(r.Verdicts, verdict)
+	r.Caveats, r.Goals = append(caveats, s.caveats...), goals
+	return r
+}
+
+// task lets the scheduler park the goroutine of a connection, which has the session's lock.
+type task struct {
+	session *Session
+	ctx     context.Context
+	wake    chan struct{}
+}
+
+func (t task) Park(_ string, d time.Duration) error {
+	t.session.mu.Unlock()
+	defer t.session.mu.Lock()
+	select {
+	case <-t.wake:
+		return nil
+	case <-time.After(d):
+		return env.ErrTimeout
+	case <-t.ctx.Done():
+		return sqlstate.New(sqlstate.QueryCanceled, "canceling statement due to user request")
+	}
+}
+
+func (t task) Wake() {
+	select {
+	case t.wake <- struct{}{}:
+	default:
+	}
+}

@@ -1,0 +1,189 @@
+//go:build unix
+
+package pgproxy
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+	"pgregory.net/rapid"
+
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/postgres"
+)
+
+// scripted is an Observer that returns given errors at commits, and blocks at SELECT 'held'.
+type scripted struct {
+	Passive
+	intercepts    bool
+	before, after error
+	held          chan struct{}
+}
+
+func (o *scripted) Intercepts([]*Statement) bool { return o.intercepts }
+
+func (o *scripted) BeforeCommit(context.Context) error { return o.before }
+
+func (o *scripted) AfterCommit() error { return o.after }
+
+func (o *scripted) BeforeStatement(ctx context.Context, s *Statement) error {
+	if s.Text != "SELECT 'held'" {
+		return nil
+	}
+	close(o.held)
+	<-ctx.Done()
+	return sqlstate.New(sqlstate.QueryCanceled, "canceled")
+}
+
+// connect connects through a new proxy, or directly if there is no observer.
+func connect(t *testing.T, server *postgres.Server, o *scripted) *pgconn.PgConn {
+	t.Helper()
+	target := server.ConnString()
+	if o != nil {
+		p, err := Listen(Config{
+			Connect: func(ctx context.Context, _ Login) (*pgconn.PgConn, error) {
+				return pgconn.Connect(ctx, server.ConnString())
+			},
+			Observe: func(*Conn) Observer { return o },
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		t.Cleanup(p.Close)
+		target = "postgres://any@" + p.Addr() + "/any?sslmode=prefer&max_protocol_version=3.2"
+	}
+	c, err := pgconn.Connect(t.Context(), target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { c.Close(context.Background()) })
+	return c
+}
+
+func codeOf(err error) string {
+	if e, ok := errors.AsType[*pgconn.PgError](err); ok {
+		return e.Code
+	} else if err != nil {
+		return "closed"
+	}
+	return ""
+}
+
+// send sends statements as one query or as a pipeline, and returns all that the client sees.
+func send(ctx context.Context, c *pgconn.PgConn, pipeline bool, statements ...string) (seen string) {
+	var reader *pgconn.MultiResultReader
+	if pipeline {
+		var batch pgconn.Batch
+		for _, sql := range statements {
+			batch.ExecParams(sql, nil, nil, nil, nil)
+		}
+		reader = c.ExecBatch(ctx, &batch)
+	} else {
+		reader = c.Exec(ctx, strings.Join(statements, ";"))
+	}
+	results, err := reader.ReadAll()
+	for _, r := range results {
+		seen += fmt.Sprintf("%s %s; ", r.CommandTag, r.Rows)
+	}
+	return fmt.Sprintf("%s%s %c", seen, codeOf(err), c.TxStatus())
+}
+
+func TestProxy(t *testing.T) {
+	server := postgres.Start(t)
+	t.Run("transparent", func(t *testing.T) { testTransparent(t, server) })
+	t.Run("commits", func(t *testing.T) { testCommits(t, server) })
+	for _, intercepts := range []bool{false, true} {
+		t.Run(fmt.Sprint("copy, notify and cancel, intercepted ", intercepts), func(t *testing.T) { testSubprotocols(t, server, intercepts) })
+	}
+}
+
+// A client sees the same with and without the proxy, also if that separates statements from commits.
+func testTransparent(t *testing.T, server *postgres.Server) {
+	conns := []*pgconn.PgConn{connect(t, server, nil), connect(t, server, &scripted{}), connect(t, server, &scripted{intercepts: true})}
+	for _, c := range conns {
+		send(t.Context(), c, false, "CREATE TEMP TABLE t (n int UNIQUE DEFERRABLE INITIALLY DEFERRED)")
+	}
+	statement := rapid.SampledFrom([]string{
+		"INSERT INTO t VALUES (1)", "BEGIN", "COMMIT", "ROLLBACK", "SELECT n, ';' FROM t ORDER BY n", "INSERT INTO t VALUES (2) RETURNING n", "DELETE FROM t",
+		"SELECT 1 / count(*) FROM t", "SELECT * FROM missing", "SAVEPOINT s", "ROLLBACK TO s", "COMMIT AND CHAIN", "DO $$BEGIN DELETE FROM t; END$$", "",
+	})
+	rapid.Check(t, func(t *rapid.T) {
+		for _, c := range conns {
+			send(t.Context(), c, false, "ROLLBACK; DELETE FROM t")
+		}
+		for range 6 {
+			pipeline, statements := rapid.Bool().Draw(t, "pipeline"), rapid.SliceOfN(statement, 1, 4).Draw(t, "statements")
+			want := send(t.Context(), conns[0], pipeline, statements...)
+			for i, c := range conns[1:] {
+				if got := send(t.Context(), c, pipeline, statements...); got != want {
+					t.Fatalf("proxy %d: got %q, want %q", i, got, want)
+				}
+			}
+		}
+	})
+}
+
+func testCommits(t *testing.T, server *postgres.Server) {
+	direct, failure := connect(t, server, nil), sqlstate.New("40003", "injected")
+	send(t.Context(), direct, false, "CREATE TABLE paid (n int)")
+	const insert = "INSERT INTO paid VALUES (1)"
+	for _, c := range []struct {
+		observer   scripted
+		seen, rows string
+	}{
+		{scripted{before: ErrCut}, "closed", "DELETE 0"}, {scripted{after: ErrCut}, "closed", "DELETE 1"},
+		{scripted{before: failure}, "40003 I", "DELETE 0"}, {scripted{after: failure}, "40003 I", "DELETE 1"},
+	} {
+		c.observer.intercepts = true
+		for _, statements := range [][]string{{insert}, {"BEGIN", insert, "COMMIT"}, {"DO $$BEGIN " + insert + "; END$$"}} {
+			for _, pipeline := range []bool{false, true} {
+				seen := send(t.Context(), connect(t, server, &c.observer), pipeline, statements...)
+				rows := send(t.Context(), direct, false, "DELETE FROM paid")
+				if !strings.Contains(seen, c.seen) || strings.Contains(seen, "COMMIT") || !strings.HasPrefix(rows, c.rows) {
+					t.Errorf("%q, pipeline %t: got %q and %q, want %q and %q", statements, pipeline, seen, rows, c.seen, c.rows)
+				}
+			}
+		}
+	}
+}
+
+func testSubprotocols(t *testing.T, server *postgres.Server, intercepts bool) {
+	o := &scripted{intercepts: intercepts, held: make(chan struct{})}
+	ctx, c, direct := t.Context(), connect(t, server, o), connect(t, server, nil)
+	send(ctx, c, false, "CREATE TEMP TABLE t (n int); LISTEN news")
+	data := strings.Repeat("1234567\n", 20_000)
+	if _, err := c.CopyFrom(ctx, strings.NewReader("x\n"+data), "COPY t FROM STDIN"); codeOf(err) != "22P02" {
+		t.Errorf("COPY of invalid data: %v", err)
+	}
+	var out strings.Builder
+	_, inErr := c.CopyFrom(ctx, strings.NewReader(data), "COPY t FROM STDIN")
+	_, outErr := c.CopyTo(ctx, &out, "COPY t TO STDOUT")
+	if inErr != nil || outErr != nil || out.String() != data {
+		t.Errorf("COPY returned %d of %d bytes: %v, %v", out.Len(), len(data), inErr, outErr)
+	}
+
+	send(ctx, direct, false, "NOTIFY news")
+	if err := c.WaitForNotification(ctx); err != nil {
+		t.Error(err)
+	}
+
+	sleeping := func() {
+		for !strings.HasPrefix(send(ctx, direct, false, "SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'"), "SELECT 1") {
+			time.Sleep(time.Millisecond)
+		}
+	}
+	for sql, await := range map[string]func(){"SELECT pg_sleep(60)": sleeping, "SELECT 'held'": func() { <-o.held }} {
+		seen := make(chan string)
+		go func() { seen <- send(ctx, c, true, sql) }()
+		await()
+		err := c.CancelRequest(ctx)
+		if got := <-seen; err != nil || !strings.HasSuffix(got, "57014 I") {
+			t.Errorf("canceling %s: %q, %v", sql, got, err)
+		}
+	}
+}

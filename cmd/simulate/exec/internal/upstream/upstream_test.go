@@ -1,0 +1,126 @@
+//go:build unix
+
+package upstream
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"testing"
+
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/sqlscan"
+	"simulacrum/internal/postgres"
+)
+
+func TestOnlyLeftoversOfDeadCommandsAreDropped(t *testing.T) {
+	server := postgres.Start(t)
+	open := func() (*Server, *Copy) {
+		s, err := Open(t.Context(), server.ConnString()+" dbname=template1")
+		if err != nil {
+			t.Fatal(err)
+		}
+		c, err := s.Copy()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s, c
+	}
+	living, kept := open()
+	query := func(sql string) string {
+		rows, err := living.query(sql)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprintf("%s", rows)
+	}
+	query("ALTER DATABASE template1 SET search_path = a, b")
+	dead, lost := open()
+	lostName := lost.resolve("template1").String()
+	lookalike := strings.Replace(lostName, "_1_", "_2_", 1)
+	query("CREATE DATABASE " + lookalike)
+	// This command loses its lock, but its suite is still connected.
+	client, err := lost.Connect(t.Context(), "template1", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprintf("%s", client.ExecParams(t.Context(), "SHOW search_path", nil, nil, nil, nil).Read().Rows); got != "[[a, b]]" {
+		t.Errorf("the copy has the search path %s", got)
+	}
+	query(fmt.Sprintf("SELECT pg_terminate_backend(%d, 60000)", dead.admin.PID()))
+	next, _ := open()
+	if next.Removed != 0 {
+		t.Errorf("%d databases in use were dropped", next.Removed)
+	}
+	query(fmt.Sprintf("SELECT pg_terminate_backend(%d, 60000)", client.PID()))
+	if err := next.Close(); err != nil {
+		t.Fatal(err)
+	}
+	got := query("SELECT datname FROM pg_database WHERE datname LIKE 'simulate%' ORDER BY oid")
+	if want := fmt.Sprintf("[[%s] [%s]]", kept.resolve("template1"), lookalike); got != want {
+		t.Errorf("the server has %s, want %s", got, want)
+	}
+	if _, err := kept.logIn(t.Context(), pgproxy.Login{User: "root", Database: "template1"}); sqlstate.CodeOf(err) != sqlstate.InvalidPassword {
+		t.Errorf("a login without the password: %v", err)
+	}
+	query("CREATE USER trusted")
+	if _, err := kept.logIn(t.Context(), pgproxy.Login{User: "trusted", Database: "template1"}); err == nil {
+		t.Error("a login as a trusted role needs no password")
+	}
+}
+
+func TestStatementsStayWithinTheCopy(t *testing.T) {
+	c := &Copy{server: &Server{command: 1}, number: 1}
+	short := strings.NewReplacer(c.resolve("shop").String(), "<shop>", c.resolve("New").String(), "<New>")
+	const refused, same = "refused", ""
+	for sql, want := range map[string]string{
+		`DROP DATABASE IF EXISTS Shop WITH (FORCE)`:      `DROP DATABASE IF EXISTS <shop> WITH (FORCE)`,
+		`; /* reset */ drop database"shop"`:              `/* reset */ drop database <shop>`,
+		`CREATE DATABASE "New" TEMPLATE = 'shop'`:        `CREATE DATABASE <New> TEMPLATE = <shop>`,
+		`CREATE DATABASE shop TEMPLATE template0`:        `CREATE DATABASE <shop> TEMPLATE template0`,
+		`ALTER DATABASE shop RENAME TO "New"`:            `ALTER DATABASE <shop> RENAME TO <New>`,
+		`REVOKE ALL ON DATABASE shop, "New" FROM a, b`:   `REVOKE ALL ON DATABASE <shop> , <New> FROM a, b`,
+		`COMMENT ON DATABASE shop IS 'shop'`:             `COMMENT ON DATABASE <shop> IS 'shop'`,
+		`SELECT FROM pg_database WHERE datname = 'shop'`: `SELECT FROM pg_database WHERE datname = '<shop>'`,
+
+		`INSERT INTO log VALUES ('DROP ROLE a; DROP DATABASE shop')`: same,
+		`ALTER TABLE users DROP role`:                                same,
+		`GRANT SELECT ON t TO a`:                                     same,
+		`COPY t TO STDOUT`:                                           same,
+		`DO $$BEGIN EXECUTE format('ALTER DATABASE %I SET a.b = 1', current_database()); END$$`: same,
+
+		`ALTER /**/ SYSTEM SET fsync = off`:                      refused,
+		`ALTER ROLE a PASSWORD 'b'`:                              refused,
+		`GRANT a TO b`:                                           refused,
+		`REASSIGN OWNED BY a TO b`:                               refused,
+		`PREPARE TRANSACTION 'a'`:                                refused,
+		`COPY t TO '/tmp/t'`:                                     refused,
+		`UPDATE pg_catalog.pg_database SET datallowconn = false`: refused,
+		`SELECT dblink_exec('dbname=shop', 'DELETE FROM t')`:     refused,
+		`SELECT pg_create_logical_replication_slot('a', 'b')`:    refused,
+		`DO $$BEGIN IF true THEN CREATE ROLE a; END IF; END$$`:   refused,
+		`DO $$BEGIN ALTER DATABASE shop SET a.b = 1; END$$`:      refused,
+		"SELECT '\xff'; DROP DATABASE shop":                      refused,
+	} {
+		got, err := c.confine(sqlscan.Scan(sql), false)
+		got = short.Replace(strings.Join(strings.Fields(got), " "))
+		if err != nil {
+			got = refused
+		}
+		if got != cmp.Or(want, sql) {
+			t.Errorf("%s: got %s, want %s", sql, got, cmp.Or(want, sql))
+		}
+	}
+}
+
+func TestRedact(t *testing.T) {
+	for _, text := range []string{
+		"postgres://a:secret@host/d", "postgres://a:se@/secret@host/d", "postgres://host/d?password=secret&sslpassword=secret",
+		`host=h password = 'a \' secret'`, "password=secret&secret host=h",
+	} {
+		if got := Redact(text); strings.Contains(got, "secret") || !strings.Contains(got, "host") {
+			t.Errorf("%s became %s", text, got)
+		}
+	}
+}

@@ -1,0 +1,137 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"simulacrum/checker"
+	"simulacrum/cmd/simulate/exec/internal/interleave"
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/internal/app/racesearch"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/live"
+	"simulacrum/simtest/run"
+)
+
+// record starts a proxy that records the suite's requests on their way to a database, and returns
+// the URL for the suite.
+func record(recorder *interleave.Recorder, address string) (*pgproxy.Proxy, string, error) {
+	u, err := url.Parse(address)
+	if err != nil {
+		return nil, "", err
+	}
+	_, hasPassword := u.User.Password()
+	proxy, err := pgproxy.Listen(pgproxy.Config{
+		AskPassword: hasPassword, KeepData: true, Observe: recorder.Observe,
+		Connect: func(ctx context.Context, login pgproxy.Login) (*pgconn.PgConn, error) {
+			return connectAs(ctx, address, login)
+		},
+	})
+	if err != nil {
+		return nil, "", err
+	}
+	u.Host = proxy.Addr()
+	return proxy, u.String(), nil
+}
+
+// replayRequests runs the suite without faults, and then replays its requests against each other.
+func (r *suiteRunner) replayRequests(seed uint64) (*session, error) {
+	began := time.Now()
+	t := r.newTrial(seed, nil)
+	t.recorder = new(interleave.Recorder)
+	s, err := t.run(r.ctx)
+	if err != nil {
+		return nil, err
+	}
+	if checker.Worst(s.Verdicts...) == checker.Violation {
+		return s, r.triage(s)
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, r.timeout)
+	defer cancel()
+	found, err := t.recorder.Search(ctx, interleave.Config{Open: t.openForReplay, Always: r.invariants, Selects: r.selectsRequest})
+	v := checker.Verdict{Check: checkInterleavings, Valid: checker.OK, Unjudged: found.Trials == 0}
+	v.Summary = fmt.Sprintf("%s of requests in %s", checker.Plural(found.Requests, "kind"), checker.Plural(found.Trials, "interleaving"))
+	if err != nil {
+		v.Valid, v.Summary = checker.Unknown, "the replay of requests stopped "+output.OneLine(err.Error())
+		if ctx.Err() != nil {
+			v.Summary += "; raise -timeout, or select requests with -match"
+		}
+		s.Caveats = append(s.Caveats, v.Summary)
+	}
+	for _, gap := range found.Gaps {
+		s.Caveats = append(s.Caveats, "not replayed: "+gap)
+	}
+	r.judgeInterleavings(s, v, found.Races)
+	s.Goals = append(s.Goals, racesearch.Goal(found.Trials))
+	s.wall = time.Since(began)
+	return s, errors.Join(r.ctx.Err(), s.discardRecording())
+}
+
+// discardRecording removes a recording whose replay would pass, since it lacks the interleavings.
+func (s *session) discardRecording() error {
+	if s.simulated == nil || s.Verdicts[len(s.Verdicts)-1].Valid == checker.OK {
+		return nil
+	}
+	s.simulated = nil
+	return errors.Join(os.Remove(filepath.Join(s.dir, live.ScenarioFile)), os.Remove(filepath.Join(s.dir, live.LogFile)))
+}
+
+func (t *trial) openForReplay() (interleave.Database, error) {
+	if t.template != nil {
+		return replayCopy{copy: t.template, isolation: t.isolation()}.Clone()
+	}
+	config := t.cluster
+	config.Dir, config.Always = "", nil
+	cluster, err := live.Start(config)
+	return simulatedDatabase{cluster}, err
+}
+
+// selectsRequest applies -match and -skip.
+func (r *suiteRunner) selectsRequest(statements []string) bool {
+	match, except := r.filter.Match, r.filter.Except
+	return (match == nil || slices.ContainsFunc(statements, match.MatchString)) && (except == nil || !slices.ContainsFunc(statements, except.MatchString))
+}
+
+// judgeInterleavings adds the races to a verdict, and that to the session. The application has not run
+// in these interleavings, so only a broken invariant is a violation.
+func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []*interleave.Race) {
+	r.groups.awaitEarlier(s.trial.seed)
+	for _, found := range races {
+		proven := found.Kind == interleave.BrokenInvariant
+		switch {
+		case r.accepts(found.Name) && !proven:
+		case r.groups.has(found.Write, strings.TrimPrefix(found.Name, "possible ")): // a hold has shown it with the application
+		case found.Doubt != "":
+			s.Caveats = append(s.Caveats, "not counted, since "+found.Doubt+": "+found.Name)
+		default:
+			text := found.Name + "\n" + found.Example
+			class, valid := run.ClassFinding, checker.Violation
+			if !proven {
+				class, valid = run.ClassPossible, checker.Unknown
+				text += "If this is harmless, use -accept " + run.Quote(regexp.QuoteMeta(found.Name)) + "\n"
+			}
+			if v.Details == nil {
+				v.Valid, v.Summary = valid, found.Name
+				s.triage = &run.Triage{Class: class, Group: found.Name}
+			}
+			v.Details = append(v.Details, text)
+		}
+	}
+	if n := len(v.Details); n > 1 {
+		s.triage.Group = fmt.Sprintf("the first of %d: %s", n, s.triage.Group)
+		for i := range v.Details {
+			v.Details[i] = fmt.Sprintf("\n%d. %s", i+1, v.Details[i])
+		}
+	}
+	s.Verdicts = append(s.Verdicts, v)
+}

@@ -1,0 +1,163 @@
+package exec
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgconn"
+
+	"simulacrum/checker"
+	"simulacrum/checker/report"
+	"simulacrum/cmd/simulate/exec/internal/interleave"
+	"simulacrum/cmd/simulate/exec/internal/invariant"
+	"simulacrum/cmd/simulate/exec/internal/monitor"
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
+	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/racesearch"
+	"simulacrum/scenarios"
+	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/run"
+)
+
+// upstreamCaveat states what a run on a real server leaves out.
+const upstreamCaveat = "-upstream cannot replay a run exactly, crash nodes or lose regions, or check the order of all transactions; it judges races only around holds"
+
+// checkUpstream refuses what needs the simulator. given has the names of the flags on the command line.
+func (o *options) checkUpstream(given map[string]bool) error {
+	refuse := func(what string) error {
+		return &run.UsageError{What: what + " needs the simulated database", Remedy: "remove it, or remove -upstream"}
+	}
+	if strings.TrimSpace(o.upstream) == "" {
+		return &run.UsageError{What: "-upstream is empty", Remedy: "give the URL of a database, or local"}
+	}
+	for _, name := range []string{"scenario", "dialect", "pace"} {
+		if given[name] {
+			return refuse("-" + name)
+		}
+	}
+	if i := slices.IndexFunc(o.kinds, isClusterKind); i >= 0 {
+		return refuse("-faults " + o.kinds[i])
+	}
+	for _, f := range o.fixed {
+		if f.Action == outside.ClusterFault {
+			return refuse("-fault " + run.Quote(f.String()))
+		}
+	}
+	for _, query := range o.cluster.Always {
+		if err := invariant.Validate(query); err != nil {
+			return &run.UsageError{What: "-always: " + err.Error()}
+		}
+	}
+	o.cluster.Races = &scenarios.Races{Strict: true, Accept: o.accept, Hold: scenarios.Duration(o.hold)}
+	return nil
+}
+
+// openServer connects to the server of -upstream, and makes the copy from which all runs start. The
+// user's database must be without sessions only during this call.
+func (r *suiteRunner) openServer() (err error) {
+	r.server, err = upstream.Open(r.ctx, r.upstream)
+	if err == nil {
+		r.template, err = r.server.Copy()
+	}
+	if err != nil {
+		return &run.UsageError{What: "-upstream: " + err.Error()}
+	}
+	if n := r.server.Removed; n > 0 {
+		fmt.Fprintf(r.console.Err, "removed %s that a killed command had left\n", checker.Plural(n, "database"))
+	}
+	return nil
+}
+
+func (t *trial) isolation() upstream.Isolation {
+	return upstream.Isolation{Default: strings.ReplaceAll(t.cluster.Isolation, "-", " "), Upgrade: t.upgraded}
+}
+
+type serverDatabase struct {
+	*monitor.Session
+	copy *upstream.Copy
+}
+
+// startOnServer starts a run on a new copy. The setup runs on the template itself.
+func (t *trial) startOnServer() (database, error) {
+	d := serverDatabase{copy: t.template}
+	err := os.MkdirAll(t.cluster.Dir, 0o755)
+	if err == nil && !t.isSetup {
+		d.copy, err = t.template.Clone()
+	}
+	if err == nil {
+		d.Session, err = monitor.Start(monitor.Config{Copy: d.copy, Isolation: t.isolation(), Races: racesearch.Config(*t.cluster.Races), Always: t.cluster.Always})
+	}
+	return d, err
+}
+
+func (d serverDatabase) finish(s *session) error {
+	s.Result = *d.Stop()
+	s.Caveats = slices.Concat(s.Caveats, d.copy.Refusals())
+	if !s.trial.isSetup {
+		return d.copy.Drop()
+	}
+	// The setup must not break an invariant, but need not test it.
+	s.Obligations = nil
+	s.Verdicts = slices.DeleteFunc(s.Verdicts, func(v checker.Verdict) bool { return v.Valid != checker.Violation })
+	return nil
+}
+
+// replayCopy is an interleave.Database on a real server. Replayed statements pass through a proxy
+// like the suite's own, which keeps them within the copy.
+type replayCopy struct {
+	copy      *upstream.Copy
+	isolation upstream.Isolation
+	proxy     *pgproxy.Proxy
+}
+
+// Clone implements interleave.Cloner.
+func (d replayCopy) Clone() (_ interleave.Database, err error) {
+	d.copy, err = d.copy.Clone()
+	if err == nil {
+		d.proxy, err = pgproxy.Listen(d.copy.ProxyConfig(d.isolation))
+	}
+	return d, err
+}
+
+func (d replayCopy) Connect(ctx context.Context, login pgproxy.Login) (*pgconn.PgConn, error) {
+	return connectAs(ctx, d.copy.URL(d.proxy.Addr()), login)
+}
+
+func (d replayCopy) Close() error {
+	d.proxy.Close()
+	return d.copy.Drop()
+}
+
+// concludeUnrecorded returns the result of a run that has no recording, and writes its report if it
+// has failed. again is the command line that runs it again.
+func (s *session) concludeUnrecorded(again string) (*run.Result, error) {
+	r := &run.Result{Seed: s.trial.seed, Wall: int64(s.wall), Trace: run.NoTrace, Faults: inject.FaultCounts(s.Injections), Obligations: s.Obligations, Triage: s.triage}
+	if server := s.trial.server; server != nil {
+		r.Topology, r.Caveats = "PostgreSQL "+server.Version, []string{upstreamCaveat}
+	}
+	r.Caveats = append(r.Caveats, s.Caveats...)
+	r.Warnings, r.Goals = r.Caveats, s.Goals
+	for _, v := range s.Verdicts {
+		shown := run.Verdict{Check: v.Check, Verdict: v.Valid.String(), Liveness: v.Check == checkTimeout, Unjudged: v.Unjudged, Summary: v.Summary}
+		if v.Valid != checker.OK {
+			shown.Details = v.Details
+		}
+		r.Verdicts = append(r.Verdicts, shown)
+	}
+	r.Judge()
+	if r.Exit == run.ExitOK {
+		return r, nil
+	}
+	page := report.Report{
+		Title: "A test suite on " + cmp.Or(r.Topology, "the simulated database"), Scenario: "exec", Seed: r.Seed, WallTime: s.wall, SimTime: s.wall,
+		Verdicts: s.Verdicts, Faults: inject.ReportRows(s.Injections), Warnings: r.Warnings, Reproduce: again,
+	}
+	r.Files = []string{filepath.Join(s.dir, "index.html")}
+	return r, page.Write(s.dir)
+}

@@ -1,0 +1,222 @@
+package inject
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/db/sql/conn"
+	"simulacrum/internal/app/race"
+	"simulacrum/internal/app/txnlog"
+	"simulacrum/scenarios/outside"
+	"simulacrum/simtest/cli/output"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// Counts are the numbers of statements and completed commits that passed a filter.
+type Counts struct {
+	Statements, Commits int64
+
+	filter outside.Filter
+	places *places // a pointer, so that Counts stays comparable
+	log    *txnlog.Log
+}
+
+// Count starts counting the statements and commits that pass a filter. It does not affect the run.
+func (f *Faults) Count(filter outside.Filter) *Counts {
+	c := &Counts{filter: filter, places: &places{likely: map[outside.HoldSpec]bool{}}, log: new(txnlog.Log)}
+	f.counts = append(f.counts, c)
+	return c
+}
+
+// steps returns the statements or the commits, whichever a point refers to.
+func (c *Counts) steps(point outside.Point) *txnlog.Steps {
+	switch {
+	case c.log == nil:
+		return new(txnlog.Steps)
+	case point == outside.AtStatement:
+		return &c.log.Statements
+	}
+	return &c.log.Commits
+}
+
+// add counts a statement or a completed commit.
+func (c *Counts) add(point outside.Point, step txnlog.Step, statements []conn.Statement) {
+	step.Eligible = outside.Selects(c.filter, statements)
+	c.steps(point).Add(step)
+	switch {
+	case !step.Eligible:
+	case point == outside.AtStatement:
+		c.Statements++
+	default:
+		c.Commits++
+	}
+}
+
+// StopCounting makes all Counts ignore what programs do from now on.
+func (f *Faults) StopCounting() { f.counts = nil }
+
+// Truncated reports whether the run had too many statements or commits for Named, Retried and
+// Duplicates to consider them all.
+func (c *Counts) Truncated() bool {
+	return max(len(*c.steps(outside.AtStatement)), len(*c.steps(outside.AfterCommit))) == txnlog.MaxSteps
+}
+
+// Named converts a fault at the N-th counted statement or commit into one that finds it by name.
+func (c *Counts) Named(f outside.FaultSpec) outside.FaultSpec {
+	if f.Point != outside.Immediately && f.Of == "" {
+		f.Of, f.N = c.steps(f.Point).Nth(f.N)
+	}
+	return f
+}
+
+// Retried reports whether the program repeated the statement, or committed the transaction, that a
+// fault had interrupted. baseline is from a run without faults.
+func (c *Counts) Retried(in *Injection, baseline *Counts) bool {
+	point := in.Fault.Point
+	next, counted := in.nextStep[c.log]
+	return counted && c.steps(point).Retried(in.step, next, point != outside.BeforeCommit, *baseline.steps(point))
+}
+
+// Duplicate is a transaction that a program committed again after the response to its commit was lost.
+type Duplicate struct {
+	Name string // as in outside.FaultSpec.Of
+	// Harmful is set if the second commit had the same values, and inserted further rows or
+	// incremented the same rows again.
+	Harmful bool
+	// Effect describes the second commit, and Timeline lists the statements of both.
+	Effect, Timeline string
+}
+
+// CheckDuplicates is the name of the verdict on transactions that committed twice.
+const CheckDuplicates = "duplicates"
+
+// Title returns the text that a verdict shows and that -accept matches.
+func (d Duplicate) Title() string { return "committed twice: " + d.Name }
+
+// Summary returns the title and the effect on one line.
+func (d Duplicate) Summary() string {
+	return d.Title() + ": after a lost response, the second commit " + d.Effect
+}
+
+// StoredDuplicates reports whether a stored run has failed CheckDuplicates. origin may be nil.
+func StoredDuplicates(origin *spec.Origin) bool {
+	prefix := run.Signature(run.ExitSafety, CheckDuplicates, "")
+	return origin != nil && slices.ContainsFunc(origin.Signatures, func(s string) bool { return strings.HasPrefix(s, prefix) })
+}
+
+// JudgeReplay repeats CheckDuplicates on the replay of a run that has failed it. A recording has
+// neither the run without faults nor -accept, so the origin selects the transactions that count.
+func JudgeReplay(c *Counts, origin *spec.Origin) checker.Verdict {
+	for _, d := range c.duplicates(new(txnlog.Log)) {
+		if d.Harmful && slices.Contains(origin.Signatures, run.Signature(run.ExitSafety, CheckDuplicates, d.Title())) {
+			return checker.Verdict{Check: CheckDuplicates, Valid: checker.Violation, Summary: d.Title(), Details: []string{d.Summary() + "\n" + output.Indent(d.Timeline)}}
+		}
+	}
+	return checker.Verdict{Check: CheckDuplicates, Valid: checker.OK, Summary: "the transaction of the stored failure did not commit twice"}
+}
+
+// Duplicates returns the transactions that committed twice. baseline is from a run without faults.
+func (c *Counts) Duplicates(baseline *Counts) []Duplicate {
+	if c.log == nil || baseline.log == nil {
+		return nil
+	}
+	return c.duplicates(baseline.log)
+}
+
+func (c *Counts) duplicates(baseline *txnlog.Log) (all []Duplicate) {
+	for _, d := range c.log.Duplicates(baseline) {
+		effect := "wrote the same rows again"
+		switch d.Effect {
+		case txnlog.Inserted:
+			effect = "inserted further rows"
+		case txnlog.Incremented:
+			effect = "applied its arithmetic to the same rows again"
+		}
+		if !d.SameValues() {
+			effect += ", with other times or UUIDs"
+		}
+		timeline := describeCommit(d.First, "committed, and the response was lost") + describeCommit(d.Second, "committed again")
+		all = append(all, Duplicate{Name: d.First.Name, Harmful: d.Harmful(), Effect: effect, Timeline: timeline})
+	}
+	return all
+}
+
+func describeCommit(c *txnlog.Commit, what string) string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "T+%.3fs  %s %s:\n", c.At.Seconds(), c.Client, what)
+	for i, s := range c.Statements {
+		if i == statementsBefore {
+			fmt.Fprintf(&b, "  ... and %d more\n", len(c.Statements)-i)
+			break
+		}
+		fmt.Fprintf(&b, "  %s\n", output.Cut(s.String()))
+	}
+	return b.String()
+}
+
+// Holds returns a fault for each place between a read and a write at which a counted connection could
+// have been held. They are sorted, so that their order does not depend on the program's timing.
+func (c *Counts) Holds() []outside.FaultSpec { return c.sortedHolds(true) }
+
+// FurtherHolds is like Holds, for the other steps at which a network or a server can be slow.
+func (c *Counts) FurtherHolds() []outside.FaultSpec { return c.sortedHolds(false) }
+
+func (c *Counts) sortedHolds(likely bool) (all []outside.FaultSpec) {
+	if c.places == nil {
+		return nil
+	}
+	for _, place := range c.places.order {
+		if c.places.likely[place] == likely {
+			all = append(all, outside.FaultSpec{Action: outside.Hold, Filter: c.filter, Hold: place})
+		}
+	}
+	slices.SortFunc(all, func(a, b outside.FaultSpec) int { return cmp.Compare(a.String(), b.String()) })
+	return all
+}
+
+// places are those at which connections could have been held.
+type places struct {
+	order  []outside.HoldSpec
+	likely map[outside.HoldSpec]bool // see race.Arrival
+}
+
+// countPlace adds a place to the Counts that select its statements.
+func (f *Faults) countPlace(place outside.HoldSpec, a race.Arrival) {
+	for _, c := range f.counts {
+		likely, known := c.places.likely[place]
+		if known && (likely || !a.Likely) || !outside.Selects(c.filter, a.Transaction()) {
+			continue
+		}
+		if !known {
+			c.places.order = append(c.places.order, place)
+		}
+		c.places.likely[place] = a.Likely
+	}
+}
+
+// Counting reports whether any Counts is being updated.
+func (f *Faults) Counting() bool { return len(f.counts) > 0 }
+
+// LogCommit passes a completed commit to the search for duplicates. The caller calls acknowledge
+// when the client learns the outcome, and never if the response is lost.
+func (f *Faults) LogCommit(r Request, rows map[string]txnlog.Write) (acknowledge func()) {
+	commit := txnlog.Commit{
+		Step: f.Namer.Step(r.Statements, r.FoundRows), Client: fmt.Sprintf("c%d", r.Conn), At: time.Duration(f.now()), Rows: rows,
+		Statements: slices.DeleteFunc(slices.Clone(r.Statements), func(s conn.Statement) bool { return s.Text == "" }),
+	}
+	counts := f.counts
+	copies := slices.Repeat([]txnlog.Commit{commit}, len(counts)) // each log changes its own
+	for i, c := range counts {
+		c.log.Committed(&copies[i])
+	}
+	return func() {
+		for i, c := range counts {
+			c.log.Acknowledged(&copies[i])
+		}
+	}
+}

@@ -1,0 +1,187 @@
+package inject
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/internal/app/racesearch"
+	"simulacrum/internal/app/txnlog"
+	"simulacrum/scenarios/outside"
+	"simulacrum/sim"
+)
+
+// Faults is the state of the faults that depend on what outside programs do.
+type Faults struct {
+	Namer txnlog.Namer
+
+	now   func() sim.Time
+	races *racesearch.Search
+	apply func(in *Injection, id uint64)
+
+	all    []*Injection // in the order in which they were requested
+	armed  []*Injection // those that wait for their statement or commit
+	counts []*Counts
+	recent []loggedStatement // the last statementsBefore statements of all connections
+	// collecting are the injected faults whose following statements are still being logged.
+	collecting []*Injection
+}
+
+// New returns a Faults without any. races may be nil. apply carries out the effects of a fault on
+// the database and on other connections; id is the connection that has reached it, or 0.
+func New(now func() sim.Time, races *racesearch.Search, apply func(in *Injection, id uint64)) *Faults {
+	f := &Faults{now: now, races: races, apply: apply}
+	if races != nil {
+		races.OnPlace = f.countPlace
+	}
+	return f
+}
+
+// Request is a statement, or the commit of a transaction.
+type Request struct {
+	Conn       uint64
+	Statements []conn.Statement
+	FoundRows  bool // the commit has rows to write
+}
+
+// Injections returns all faults, in the order of their requests.
+func (f *Faults) Injections() []*Injection { return f.all }
+
+// Armed returns the faults that wait for a statement or commit, with N counted from this moment.
+func (f *Faults) Armed() (all []outside.FaultSpec) {
+	for _, in := range f.armed {
+		fault := in.Fault
+		fault.N = in.remaining
+		all = append(all, fault)
+	}
+	return all
+}
+
+// Arm injects a fault at once, or makes it wait for its statement or commit.
+func (f *Faults) Arm(fault outside.FaultSpec) {
+	in := &Injection{Fault: fault, remaining: fault.N, seen: map[string]int64{}}
+	f.all = append(f.all, in)
+	if fault.Action == outside.Hold {
+		if f.races.Active() { // otherwise the fault is reported as never reached
+			f.races.Hold(fault, in.recordHold)
+		}
+		return
+	}
+	if fault.Point == outside.Immediately {
+		f.inject(in, Request{})
+		return
+	}
+	// A cut without a name or a filter replaces the previous one, which recordings rely on.
+	plainCut := func(in *Injection) bool {
+		return in.Fault.Action == outside.Cut && in.Fault.Of == "" && in.Fault.Filter == outside.Filter{}
+	}
+	if plainCut(in) {
+		f.armed = slices.DeleteFunc(f.armed, plainCut)
+	}
+	f.armed = append(f.armed, in)
+}
+
+// Heal disarms all faults, and lets connections pass without holds.
+func (f *Faults) Heal() {
+	f.armed = nil
+	if f.races != nil {
+		f.races.StopHolding()
+	}
+}
+
+// BeforeStatement logs a statement that is about to run, and returns the error to force on it, or nil.
+func (f *Faults) BeforeStatement(id uint64, s conn.Statement) error {
+	f.log(loggedStatement{f.now(), id, s})
+	if !s.IsDML() {
+		return nil
+	}
+	return ForcedError(f.Reach(outside.AtStatement, Request{Conn: id, Statements: []conn.Statement{s}}))
+}
+
+// counts reports whether a step counts towards the fault's N.
+func (in *Injection) counts(point outside.Point, step txnlog.Step, r Request) bool {
+	f := &in.Fault
+	return f.Point == point && (f.Of == "" || txnlog.Matches(f.Of, step.Name)) && outside.Selects(f.Filter, r.Statements)
+}
+
+// MayDuplicate reports whether a commit is about to lose its response, or may repeat one that has.
+// LogCommit needs the rows of only these.
+func (f *Faults) MayDuplicate(r Request) bool {
+	if len(f.all) == 0 {
+		return false
+	}
+	step := f.Namer.Step(r.Statements, r.FoundRows)
+	return slices.ContainsFunc(f.all, func(in *Injection) bool {
+		if in.At > 0 {
+			return in.Fault.Point == outside.AfterCommit && in.step.Name == step.Name
+		}
+		return in.remaining == 1 && in.counts(outside.AfterCommit, step, r)
+	})
+}
+
+// Reach counts a statement or commit, and injects the faults that are due. It returns the action
+// that interrupts the request, or "" if there is none. If several would, the others wait for the
+// next point.
+func (f *Faults) Reach(point outside.Point, r Request) (interrupt outside.Action) {
+	if len(f.counts)+len(f.armed) == 0 {
+		return ""
+	}
+	step := f.Namer.Step(r.Statements, r.FoundRows)
+	// A commit is reached twice, and counts when it has completed.
+	if point != outside.BeforeCommit {
+		for _, n := range f.counts {
+			n.add(point, step, r.Statements)
+		}
+	}
+	var injected []*Injection
+	for _, in := range f.armed {
+		if !in.counts(point, step, r) {
+			continue
+		}
+		in.seen[step.Name]++
+		if in.remaining > 1 {
+			in.remaining--
+			continue
+		}
+		if in.Fault.Action != outside.ClusterFault && in.Fault.Action != outside.DropIdle {
+			if interrupt != "" {
+				continue
+			}
+			interrupt = in.Fault.Action
+		}
+		// Counts.Retried searches each log from this position on.
+		in.step, in.nextStep = step, map[*txnlog.Log]int{}
+		for _, n := range f.counts {
+			in.nextStep[n.log] = len(*n.steps(point))
+		}
+		f.inject(in, r)
+		injected = append(injected, in)
+	}
+	f.armed = slices.DeleteFunc(f.armed, func(in *Injection) bool { return slices.Contains(injected, in) })
+	return interrupt
+}
+
+// inject records a fault and applies it.
+func (f *Faults) inject(in *Injection, r Request) {
+	in.At = f.now()
+	in.Effects = 1
+	in.before = slices.Clone(f.recent)
+	for _, s := range r.Statements {
+		in.Statements = append(in.Statements, s.String())
+	}
+	f.collecting = append(f.collecting, in)
+	f.apply(in, r.Conn)
+}
+
+// ForcedError returns the error that an action sends to the client, or nil.
+func ForcedError(a outside.Action) error {
+	switch a {
+	case outside.SerializationFailure:
+		return sqlstate.New(sqlstate.SerializationFailure, "restart transaction: injected serialization failure").
+			WithHint("Run the transaction again from its beginning.")
+	case outside.AmbiguousCommit:
+		return sqlstate.New(sqlstate.StatementCompletionUnknown, "result is ambiguous: injected fault").
+			WithHint("The transaction may have been committed: check before you run it again.")
+	}
+	return nil
+}

@@ -1,0 +1,197 @@
+package race
+
+import (
+	"slices"
+	"sort"
+
+	"simulacrum/checker/history"
+	"simulacrum/checker/observed"
+	"simulacrum/db/sql/conn"
+)
+
+// Kind classifies a race. The more specific kinds come first.
+type Kind uint8
+
+const (
+	// LostUpdate is a request that reads a column and overwrites it, although another has changed it
+	// in between.
+	LostUpdate Kind = iota
+	// WriteSkew is two requests that write different rows, and each changes what the other has read.
+	WriteSkew
+	// Unjudged is an overlap with a statement that cannot be evaluated again, such as the call of a
+	// function that writes. It may be any of the other kinds, or no race.
+	Unjudged
+	// StaleRead is any other request that commits after another has changed what it read. It is
+	// usually harmless, but it explains a broken invariant such as an overdraft.
+	StaleRead
+)
+
+// String returns the kind's name in reports.
+func (k Kind) String() string {
+	return [...]string{"lost update", "write skew", "unjudged overlap", "stale read"}[k]
+}
+
+// Question asks whether a commit changes the result of a query on an earlier snapshot.
+type Question struct {
+	Query            string
+	Statement        conn.Statement // has the arguments
+	Session          conn.SessionInfo
+	Snapshot, Commit history.Timestamp
+	// Changed is the answer. It is valid if Answered is set.
+	Changed, Answered bool
+
+	read *Statement
+}
+
+// missedWrite is an anti-dependency: a statement read a snapshot without another request's write.
+type missedWrite struct {
+	read, write *step
+	snapshot    history.Timestamp
+	question    Question
+}
+
+// race is one occurrence of a pattern. The victim is the side that committed last.
+type race struct {
+	kind   Kind
+	victim *Txn
+	missed *missedWrite
+	write  *step  // of the victim
+	column string // of a lost update
+	// reverse are the reads by which the other side may have missed the victim's writes. Of a write
+	// skew, it is the one that did.
+	reverse []*missedWrite
+}
+
+// MaxCandidates limits the candidates with the same statements whose queries are evaluated.
+const MaxCandidates = 500
+
+// Find returns the races among the committed transactions, by pattern, and reports whether it
+// skipped candidates. It calls answer once, with all its questions.
+func (t *Tracker) Find(answer func([]*Question)) (patterns []*Pattern, skipped bool) {
+	slices.SortStableFunc(t.writers, func(a, b *Txn) int { return a.TS.Compare(b.TS) })
+	var all []*race
+	var questions []*Question
+	counts := map[string]int{}
+	for i, victim := range t.writers {
+		for _, r := range candidates(victim, t.writers[:i]) {
+			name := r.name()
+			if counts[name]++; counts[name] > MaxCandidates {
+				skipped = true
+				continue
+			}
+			all = append(all, r)
+			for _, m := range append([]*missedWrite{r.missed}, r.reverse...) {
+				m.question = Question{Query: queryOf(m.read.Text), Statement: m.read.Statement.Statement, Session: m.read.session, Snapshot: m.snapshot, Commit: m.write.txn.TS, read: m.read.Statement}
+				if m.question.Query != "" {
+					questions = append(questions, &m.question)
+				}
+			}
+		}
+	}
+	answer(questions)
+	return group(slices.DeleteFunc(all, func(r *race) bool { return !r.confirm() })), skipped
+}
+
+// candidates returns the possible races between a transaction and those that committed before it.
+func candidates(victim *Txn, earlier []*Txn) (all []*race) {
+	steps, oldest := victim.request(), victim.TS
+	for _, s := range steps {
+		for _, r := range s.reads() {
+			if ts := s.snapshot(&r); r.Lock == observed.Unlocked && !ts.IsZero() && ts.Compare(oldest) < 0 {
+				oldest = ts
+			}
+		}
+	}
+	concurrent := earlier[sort.Search(len(earlier), func(i int) bool { return earlier[i].TS.Compare(oldest) > 0 }):]
+	for _, other := range concurrent {
+		if other.Client == victim.Client {
+			continue
+		}
+		for _, m := range missedWrites(steps, other) {
+			r := &race{kind: StaleRead, victim: victim, missed: m, write: victim.written[0].by}
+			later := steps[slices.Index(steps, m.read)+1:]
+			if !r.findOverwrite(later) {
+				if slices.ContainsFunc(later, func(s *step) bool { return len(s.shape.results) > 0 && s.saw(other) }) {
+					continue
+				}
+				r.reverse = missedWrites(other.request(), victim)
+			}
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// missedWrites returns the steps that read a key of writer below its commit.
+func missedWrites(steps []*step, writer *Txn) (all []*missedWrite) {
+	for _, s := range steps {
+		// Only the client can carry what a statement has read into a later transaction.
+		if s.txn != steps[len(steps)-1].txn && s.shape.writes && len(s.shape.results) == 0 {
+			continue
+		}
+		if s.saw(writer) && !s.callsRoutine() || s.shape.skipsLocked {
+			continue // it rechecked the row, or SKIP LOCKED asked for an incomplete result
+		}
+		for _, r := range s.reads() {
+			if w, ts := writer.writesIn(r.Key, r.End), s.snapshot(&r); len(w) > 0 && r.Lock == observed.Unlocked && !ts.IsZero() {
+				all = append(all, &missedWrite{read: s, write: w[0].by, snapshot: ts})
+				break
+			}
+		}
+	}
+	return all
+}
+
+// saw reports whether the step read a key of writer at or above its commit.
+func (s *step) saw(writer *Txn) bool {
+	return slices.ContainsFunc(s.reads(), func(r observed.Read) bool {
+		return s.snapshot(&r).Compare(writer.TS) >= 0 && len(writer.writesIn(r.Key, r.End)) > 0
+	})
+}
+
+// findOverwrite makes the race a lost update, if one of the victim's later steps overwrites a column
+// that it has read and that the other side has assigned.
+func (r *race) findOverwrite(later []*step) bool {
+	other := r.missed.write.txn
+	for i, s := range later {
+		for _, column := range s.assignments().overwritten {
+			readAgain := func(between *step) bool { return between.shape.returns(column) && between.saw(other) }
+			if s.txn != r.victim || !r.missed.read.shape.returns(column) || !r.missed.read.shape.sharesTable(s.shape) || slices.ContainsFunc(later[:i], readAgain) {
+				continue
+			}
+			for _, w := range s.writes() {
+				for _, lost := range other.writesIn(w.Key, "") {
+					// The columns that a function or a trigger assigns are not known.
+					if !w.Undone && (slices.Contains(lost.by.assignments().all, column) || !lost.by.shape.sharesTable(s.shape)) {
+						r.kind, r.write, r.column, r.missed.write = LostUpdate, s, column, lost.by
+						return true
+					}
+				}
+			}
+		}
+	}
+	return false
+}
+
+// confirm applies the answers to a candidate, and reports whether it is a race.
+func (r *race) confirm() bool {
+	if q := r.missed.question; !q.Changed {
+		if !q.Answered && r.kind != LostUpdate {
+			r.kind = Unjudged
+		}
+		return !q.Answered
+	}
+	other := r.missed.write.txn
+	for _, m := range r.reverse {
+		// If both wrote the row, its lock has ordered them, and the second may have tested it again.
+		sameRow := slices.ContainsFunc(m.write.writes(), func(w observed.Write) bool { return len(other.writesIn(w.Key, "")) > 0 })
+		if m.question.Changed && !sameRow {
+			r.kind, r.write, r.reverse = WriteSkew, m.write, []*missedWrite{m}
+			break
+		}
+		if !m.question.Answered {
+			r.kind = Unjudged
+		}
+	}
+	return true
+}

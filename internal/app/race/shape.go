@@ -1,0 +1,215 @@
+package race
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/parser"
+	"simulacrum/db/sql/tree"
+	"simulacrum/internal/app/sqlscan"
+)
+
+var (
+	valueList = regexp.MustCompile(`\?(?: ?, ?\?)+`)
+	rowList   = regexp.MustCompile(`\(\?\)(?: ?, ?\(\?\))+`)
+)
+
+// Fingerprint returns a statement on one line and without comments, with "?" for each literal,
+// placeholder or list of them.
+func Fingerprint(sql string) string {
+	tokens, _ := parser.Tokenize(sql) // after an error, the tokens so far must do
+	var b strings.Builder
+	end := 0
+	for i, t := range tokens {
+		if t.Kind == parser.EndToken || t.Kind == parser.OperatorToken && t.Text == ";" || isSign(tokens, i) {
+			continue
+		}
+		start := t.Start
+		if isSign(tokens, i-1) {
+			start = tokens[i-1].Start
+		}
+		if start > end && b.Len() > 0 {
+			b.WriteByte(' ')
+		}
+		switch end = t.End; t.Kind {
+		case parser.NumberToken, parser.StringToken, parser.BinaryToken, parser.ParamToken:
+			b.WriteByte('?')
+		default:
+			b.WriteString(sql[t.Start:t.End])
+		}
+	}
+	return rowList.ReplaceAllString(valueList.ReplaceAllString(b.String(), "?"), "(?)")
+}
+
+// isSign reports whether token i is the minus sign of a negative number.
+func isSign(tokens []parser.Token, i int) bool {
+	if i < 1 || tokens[i].Kind != parser.OperatorToken || tokens[i].Text != "-" || tokens[i+1].Kind != parser.NumberToken {
+		return false
+	}
+	before := tokens[i-1]
+	return before.Kind == parser.OperatorToken && before.Text != ")" && before.Text != "]"
+}
+
+var (
+	identifier   = regexp.MustCompile(`\w*\d\w*`)
+	manyDigits   = regexp.MustCompile(`(\d.*){4}`)
+	numberedPart = regexp.MustCompile(`[[:alpha:]]*\d[[:alnum:]]*`)
+)
+
+// MaskGenerated replaces the numbered parts of a name that seems to contain a time or a random number.
+func MaskGenerated(name, mask string) string {
+	if manyDigits.MatchString(name) {
+		return numberedPart.ReplaceAllString(name, mask)
+	}
+	return name
+}
+
+// StatementName returns a name that a statement has in every run.
+func StatementName(sql string) string { return placeName(Fingerprint(sql)) }
+
+// placeName returns a fingerprint without the generated names that would differ in the next run.
+func placeName(fingerprint string) string {
+	return identifier.ReplaceAllStringFunc(fingerprint, func(name string) string { return MaskGenerated(name, "N") })
+}
+
+// shape is what all statements with one fingerprint have in common.
+type shape struct {
+	fingerprint string
+	place       string // see placeName
+	tables      []string
+	data        bool // it is a query, a change of rows or a call
+	writes      bool
+	locks       bool
+	skipsLocked bool
+	inserts     bool
+	hasQuery    bool // it is or contains a SELECT
+	// insertsValues is set for an INSERT without a query or ON CONFLICT.
+	insertsValues bool
+	// results are the columns on which the rows for the client depend; "*" stands for all.
+	results []string
+}
+
+func parse(sql string) tree.Statement {
+	all, err := parser.Parse(sql)
+	if err != nil || len(all) != 1 {
+		return nil
+	}
+	return all[0].Tree
+}
+
+func newShape(fingerprint, sql string) *shape {
+	s, root := &shape{fingerprint: fingerprint, place: placeName(fingerprint)}, parse(sql)
+	var returning []tree.SelectItem
+	switch n := root.(type) {
+	case *tree.Select:
+		s.results = columnsOf(n)
+	case *tree.DeclareCursor:
+		s.results = columnsOf(n.Query)
+	case *tree.Insert:
+		s.inserts = true
+		s.insertsValues, returning = n.OnConflict == nil && !n.Upsert, n.Returning
+	case *tree.Update:
+		returning = n.Returning
+	case *tree.Delete:
+		returning = n.Returning
+	case *tree.Call, *tree.Do:
+		s.writes = true
+	default:
+		// DDL needs only its tables. A real server also runs statements that the parser rejects.
+		scanned := sqlscan.Scan(sql)
+		s.tables = scanned.Tables
+		s.data = root == nil && scanned.IsData()
+		s.writes, s.locks = s.data && scanned.Writes, s.data && scanned.Locks
+		return s
+	}
+	for _, item := range returning {
+		s.results = append(s.results, columnsOf(item.X)...)
+	}
+	s.data = true
+	tree.Walk(root, s.visit)
+	return s
+}
+
+func (s *shape) visit(node tree.Node) {
+	switch n := node.(type) {
+	case *tree.TableRef:
+		s.tables = append(s.tables, n.Name.Table)
+	case *tree.Select:
+		s.locks = s.locks || len(n.Locking) > 0
+		s.skipsLocked = s.skipsLocked || slices.ContainsFunc(n.Locking, func(l *tree.Locking) bool { return l.SkipLocked })
+	case *tree.SelectCore:
+		s.insertsValues, s.hasQuery = false, true
+	case *tree.Delete:
+		s.writes, s.tables = true, append(s.tables, n.Table.Name.Table)
+	case *tree.Update:
+		s.writes, s.tables = true, append(s.tables, n.Table.Name.Table)
+	case *tree.Insert:
+		s.writes, s.tables = true, append(s.tables, n.Table.Table)
+	}
+}
+
+// columnsOf returns the stored columns that a node names.
+func columnsOf(root tree.Node) (columns []string) {
+	tree.Walk(root, func(node tree.Node) {
+		switch n := node.(type) {
+		case *tree.Star:
+			columns = append(columns, "*")
+		case *tree.ColumnRef:
+			if len(n.Parts) != 2 || n.Parts[0] != "excluded" {
+				columns = append(columns, n.Parts[len(n.Parts)-1])
+			}
+		}
+	})
+	return columns
+}
+
+// returns reports whether the statement's result depends on a column.
+func (s *shape) returns(column string) bool {
+	return slices.Contains(s.results, column) || slices.Contains(s.results, "*")
+}
+
+// usesUserTables reports whether the statement writes, or reads something other than the catalog.
+func (s *shape) usesUserTables() bool {
+	return s.writes || len(s.tables) > 0 && !sqlscan.UsesCatalog(s.fingerprint)
+}
+
+func (s *shape) sharesTable(other *shape) bool {
+	return slices.ContainsFunc(s.tables, func(name string) bool { return slices.Contains(other.tables, name) })
+}
+
+// queryOf returns a query without locks for the data on which a statement's outcome depends, or ""
+// if there is none.
+func queryOf(sql string) string {
+	targets := func(with *tree.With, table *tree.TableRef, from []tree.TableExpr, where tree.Expr, set []*tree.Assignment) *tree.Select {
+		core := &tree.SelectCore{From: append([]tree.TableExpr{table}, from...), Where: where, Items: []tree.SelectItem{{X: &tree.Star{}}}}
+		for _, a := range set {
+			if len(a.Columns) == 1 && len(columnsOf(a.X)) > 0 {
+				core.Items = append(core.Items, tree.SelectItem{X: a.X})
+			}
+		}
+		return &tree.Select{With: with, Body: core}
+	}
+	var query *tree.Select
+	switch n := parse(sql).(type) {
+	case *tree.Select:
+		query = n
+	case *tree.Insert:
+		if query = n.Source; query != nil && n.With != nil {
+			query = &tree.Select{With: n.With, Body: n.Source}
+		}
+	case *tree.Update:
+		query = targets(n.With, &n.Table, n.From, n.Where, n.Set)
+	case *tree.Delete:
+		query = targets(n.With, &n.Table, n.Using, n.Where, nil)
+	}
+	if query == nil {
+		return ""
+	}
+	tree.Walk(query, func(node tree.Node) {
+		if s, ok := node.(*tree.Select); ok {
+			s.Locking = nil
+		}
+	})
+	return tree.String(query)
+}

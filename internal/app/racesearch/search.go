@@ -1,0 +1,144 @@
+package racesearch
+
+import (
+	"fmt"
+	"time"
+
+	"simulacrum/db/sql/conn"
+	"simulacrum/internal/app/race"
+	"simulacrum/scenarios/outside"
+	"simulacrum/sim"
+	"simulacrum/simtest/spec"
+)
+
+// Config is the scenario's table [races]: see scenarios.Races.
+type Config struct {
+	Search bool
+	Hold   spec.Duration
+	Strict bool
+	Accept []string
+}
+
+// Database is what a search needs of the database on which the application runs.
+type Database interface {
+	Now() sim.Time
+	// Healed reports whether the time for faults is over.
+	Healed() bool
+	// Answer fills in the answers that it can find.
+	Answer([]*race.Question) error
+}
+
+// Search is the state of the search in one run.
+type Search struct {
+	// OnPlace, if set, is called at each place at which a connection could be held.
+	OnPlace func(outside.HoldSpec, race.Arrival)
+
+	config Config
+	db     Database
+
+	tracker   *race.Tracker   // nil once the history has been analyzed
+	scheduler *race.Scheduler // nil while connections are not held
+	filter    outside.Filter
+	onHeld    func(since sim.Time) // may be nil
+
+	schedulers []*race.Scheduler // all that were started
+	patterns   []*race.Pattern
+	deadlocks  []race.Deadlock
+	cause      *race.Pattern // of the first broken invariant, or nil
+	gaps       []string      // what the analysis has left out
+}
+
+// Start begins a search.
+func Start(c Config, db Database) *Search {
+	s := &Search{config: c, db: db}
+	s.tracker = race.NewTracker(func() time.Duration { return time.Duration(db.Now()) })
+	if c.Search {
+		s.Hold(outside.FaultSpec{Hold: outside.HoldSpec{Limit: time.Duration(c.Hold)}, Filter: outside.Filter{WithoutDDL: true}}, nil)
+	}
+	return s
+}
+
+// Active reports whether there is a search, and it has not ended.
+func (s *Search) Active() bool { return s != nil && s.tracker != nil }
+
+// Connect adds a connection to an active search.
+func (s *Search) Connect(client string) *race.Connection { return s.tracker.Connect(client) }
+
+// Hold starts holding connections as a fault describes. onHeld, if not nil, is called after each hold.
+func (s *Search) Hold(f outside.FaultSpec, onHeld func(since sim.Time)) {
+	s.scheduler = s.tracker.Hold(f.Hold)
+	s.schedulers = append(s.schedulers, s.scheduler)
+	s.filter = f.Filter
+	s.onHeld = onHeld
+}
+
+// StopHolding lets all connections pass from now on.
+func (s *Search) StopHolding() { s.scheduler = nil }
+
+// Holding reports whether there is a search, and it is holding a connection.
+func (s *Search) Holding() bool { return s != nil && s.scheduler.Delaying() }
+
+// BeforeStatement records a statement that is about to run, and may hold its connection. Like the
+// following methods, it returns an error only if the task is canceled.
+func (s *Search) BeforeStatement(t race.Task, c *race.Connection, statement conn.Statement, session conn.SessionInfo) error {
+	err := s.scheduler.AwaitTurn(t, c, statement, session)
+	if err != nil || !s.Active() {
+		return err
+	}
+	return s.arrive(t, c.StartStatement(statement, session))
+}
+
+// BeforeCommit may hold a connection that is about to commit.
+func (s *Search) BeforeCommit(t race.Task, c *race.Connection) error {
+	return s.arrive(t, c.StartCommit())
+}
+
+// BeforeResponse records a response, and may hold it back.
+func (s *Search) BeforeResponse(t race.Task, c *race.Connection, r race.Response) error {
+	return s.arrive(t, c.StartResponse(r))
+}
+
+// arrive holds a connection if it is its turn. No hold begins after faults have healed.
+func (s *Search) arrive(t race.Task, a race.Arrival) error {
+	if a.Statement == "" {
+		return nil
+	}
+	if s.OnPlace != nil {
+		s.OnPlace(outside.HoldSpec{Limit: time.Duration(s.config.Hold), Statement: a.Statement, Commit: a.Commit, Response: a.Response}, a)
+	}
+	arrived := s.db.Now()
+	if s.scheduler == nil || s.db.Healed() || !s.scheduler.Watches(a) || !outside.Selects(s.filter, a.Transaction()) {
+		return nil
+	}
+	// Another fault may replace the callback while the connection waits.
+	onHeld := s.onHeld
+	held, err := s.scheduler.Arrive(t, a)
+	if onHeld != nil && held {
+		onHeld(arrived)
+	}
+	return err
+}
+
+// EndEarly analyzes the history of a long session before it is truncated.
+func (s *Search) EndEarly() {
+	s.analyze()
+	s.gaps = append(s.gaps, fmt.Sprintf("the search ended at %s, when the history reached its limit", s.db.Now()))
+}
+
+// analyze finds the races so far, and ends the search.
+func (s *Search) analyze() {
+	if !s.Active() {
+		return
+	}
+	patterns, skipped := s.tracker.Find(func(questions []*race.Question) {
+		if err := s.db.Answer(questions); err != nil {
+			s.gaps = append(s.gaps, "some queries were not evaluated, so write skews may be missing: "+err.Error())
+		}
+	})
+	if skipped {
+		s.gaps = append(s.gaps, fmt.Sprintf("only the first %d overlaps of the same statements were examined", race.MaxCandidates))
+	}
+	s.deadlocks = s.tracker.Deadlocks()
+	s.tracker.Close()
+	s.patterns, s.tracker, s.scheduler = patterns, nil, nil
+}

@@ -1,0 +1,119 @@
+package racesearch
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/internal/app/race"
+	runs "simulacrum/simtest/run"
+)
+
+// Check is the name of the verdict.
+const Check = "races"
+
+// Goal returns what some run of a sweep must reach, for a run in which requests met that often.
+func Goal(met int) runs.EventCount {
+	return runs.EventCount{Check: Check, Kind: "a second connection at work while one was held", Count: int64(min(met, 1)), Always: true}
+}
+
+// fails reports whether a pattern is a violation. A write skew between statements that merely follow
+// each other is not, because they may belong to different requests.
+func (r *Config) fails(p *race.Pattern) bool {
+	strict := r.Strict || r.Search
+	return p.Kind == race.LostUpdate && (strict || p.Scope == race.Transaction) || p.Kind == race.WriteSkew && strict && p.Scope != race.Consecutive
+}
+
+func (r *Config) accepts(p *race.Pattern) bool { return r.acceptsName(p.Name) }
+
+func (r *Config) acceptsName(name string) bool {
+	return slices.ContainsFunc(r.Accept, func(re string) bool { return regexp.MustCompile(re).MatchString(name) })
+}
+
+// Judge ends the search and returns its verdict. The caveats are the patterns that do not fail, and
+// the goals what some run of a sweep must reach. cut is set if the run was stopped early.
+func (s *Search) Judge(cut bool) (v checker.Verdict, caveats []string, goals []runs.EventCount) {
+	s.analyze()
+	config := &s.config
+	v = checker.Verdict{Check: Check, Valid: checker.OK}
+	var accepted, unjudged, tolerated int
+	for _, p := range s.patterns {
+		switch {
+		case config.accepts(p):
+			accepted++
+		case config.fails(p):
+			if v.Valid == checker.OK {
+				v.Valid = checker.Violation
+				v.Summary = p.Name
+				v.Since = int64(p.First())
+			}
+			v.Details = append(v.Details, fmt.Sprintf("%sIf this is harmless, accept it with -accept, or in [races]: %s\n", p.Example(), runs.Quote(p.Expression())))
+		case p.Kind == race.Unjudged:
+			unjudged++
+			caveats = append(caveats, p.Name+" (a statement could not be evaluated again, so only your own checks judge it)")
+		default:
+			tolerated++
+			if p.Kind != race.StaleRead {
+				caveats = append(caveats, "possible "+p.Name)
+			}
+		}
+	}
+	for _, d := range s.deadlocks {
+		if !config.acceptsName(d.Name) {
+			caveats = append(caveats, "a client received a "+d.Name)
+		}
+	}
+	var holds, contended, overtaken int
+	for _, p := range s.places() {
+		holds += p.Holds
+		contended += p.Contended
+		overtaken += p.Overtaken
+		if p.Contended == 0 && !config.Search {
+			caveats = append(caveats, "untested, since no other connection was active: a race "+p.String())
+		}
+	}
+	if len(s.schedulers) > 0 {
+		goals = append(goals, Goal(contended))
+	}
+	for _, gap := range s.gaps {
+		caveats = append(caveats, Check+": "+gap)
+	}
+	v.Counts = []checker.Count{{Name: "holds", N: int64(holds)}, {Name: "contended holds", N: int64(contended)}, {Name: "overtaken holds", N: int64(overtaken)}}
+	if v.Valid == checker.OK {
+		v.Summary = fmt.Sprintf("no failing pattern, %d accepted, %d not judged and %d others; %s, of which %d met another connection; "+
+			"exempt are columns like updated_at, and races inside one function call", accepted, unjudged, tolerated, checker.Plural(holds, "hold"), contended)
+		v.Unjudged = len(s.schedulers) > 0 && contended == 0
+		if v.Unjudged && config.Search && !cut {
+			v.Valid, v.Unjudged = checker.Vacuous, false
+			v.Summary = fmt.Sprintf("none of %s met another connection: the search needs concurrent requests of several statements, before \"to\" in [faults]", checker.Plural(holds, "hold"))
+		}
+	}
+	return v, caveats, goals
+}
+
+func (s *Search) places() (all []*race.PlaceResult) {
+	for _, scheduler := range s.schedulers {
+		all = append(all, scheduler.Results()...)
+	}
+	return all
+}
+
+// Blame returns the lines that describe the race which a commit completed, if there is one, and
+// records that race as the cause of the failure.
+func (s *Search) Blame(commit history.Timestamp) []string {
+	if s == nil {
+		return nil
+	}
+	s.analyze()
+	for _, p := range s.patterns {
+		if text := p.ExampleAt(commit); text != "" {
+			s.cause = cmp.Or(s.cause, p)
+			return []string{"Its race: " + strings.TrimSpace(text)}
+		}
+	}
+	return nil
+}
