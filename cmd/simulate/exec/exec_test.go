@@ -26,7 +26,8 @@ import (
 	"simulacrum/simtest/run"
 )
 
-// TestMain runs the test binary as the suite under test if its first argument is "wallet" or "script".
+// TestMain runs the test binary as the suite under test if its first argument is "wallet", "script"
+// or "requests".
 func TestMain(m *testing.M) {
 	var err error
 	switch {
@@ -34,6 +35,8 @@ func TestMain(m *testing.M) {
 		err = wallet(os.Args[2])
 	case len(os.Args) > 2 && os.Args[1] == "script":
 		err = runScript(os.Args[2:])
+	case len(os.Args) > 2 && os.Args[1] == "requests":
+		err = runRequests(os.Args[2:])
 	default:
 		os.Exit(m.Run())
 	}
@@ -155,6 +158,9 @@ func TestEachCommitFindsDoubleDeposit(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if replay.Exit != run.ExitSafety || !slices.ContainsFunc(replay.Verdicts, func(v run.Verdict) bool { return v.Check == checkDuplicates && v.Verdict == run.WordViolation }) {
+		t.Errorf("the replay does not find the duplicate: %+v", replay.Verdicts)
+	}
 	if replay.Trace != stored.Result.Trace || len(replay.Faults) != 1 || replay.Faults[0].Kind != "cut" || replay.Faults[0].Effects != 1 {
 		t.Errorf("the replay has trace %s and faults %v; the run had trace %s and one cut", replay.Trace, replay.Faults, stored.Result.Trace)
 	}
@@ -174,8 +180,9 @@ func TestRunsThatTestNothing(t *testing.T) {
 		want string
 	}{
 		{[]string{"sh", "-c", "echo broken; exit 1"}, run.ExitSafety, "does not pass even without faults"},
+		{[]string{"sh", "-c", script("do CREATE EXTENSION cube")}, run.ExitSafety, "-upstream local runs the suite on a real PostgreSQL"},
 		{[]string{"-setup", "echo broken; exit 1", "true"}, run.ExitSafety, "the setup did not pass"},
-		{[]string{"true"}, run.ExitVacuous, "uses DATABASE_URL"},
+		{[]string{"sh", "-c", `test -z "$PGGSSENCMODE"`}, run.ExitVacuous, "uses DATABASE_URL"},
 		{walletArgs("naive", "-each-commit", "-skip", "INSERT"), run.ExitVacuous, "0 commits"},
 		{walletArgs("naive", "-fault", "error 40003 after commit 9"), run.ExitVacuous, "never reached a fault"},
 		{nil, run.ExitUsage, "the command is missing"},
@@ -184,6 +191,7 @@ func TestRunsThatTestNothing(t *testing.T) {
 		{[]string{"-faults", "meteor", "true"}, run.ExitUsage, "unknown kind"},
 		{[]string{"-fault", "crash n9 for 1s at statement 1", "true"}, run.ExitUsage, "n9"},
 		{[]string{"-scenario", "bank", "true"}, run.ExitUsage, "only describes a cluster"},
+		{[]string{"-pairs", "1", "true"}, run.ExitUsage, "-pairs is for -each-race"},
 		{[]string{"-dialect", "mysql", "true"}, run.ExitUsage, "unknown dialect"},
 	} {
 		code, printed := simulateExec(t, t.TempDir(), c.args...)

@@ -45,6 +45,7 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 			return nil, err
 		}
 		first.Caveats = append(first.Caveats, s.Caveats...)
+		first.onlyDelayed = first.onlyDelayed && s.onlyDelayed
 		first.Injections = append(first.Injections, s.Injections...)
 	}
 	return first, nil
@@ -107,6 +108,9 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 	case err != nil:
 		return diagnosis{}, err
 	case control.failed && len(control.faults) > 0 && !control.raced && !control.violated && len(subtract(e.tests, control.tests)) == 0:
+		if e.raced && len(e.tests) == 0 {
+			return diagnosis{run.ClassUnexplained, "a mere delay fails the command too, which may hide this race; -known-failures tells tests apart"}, nil
+		}
 		return diagnosis{run.ClassDelay, "the command also fails if the same delay lets nobody overtake"}, nil
 	case !e.raced: // without a known race, it may be a flaky test
 		again, err := rerun(repeatFolder, e.faults)

@@ -14,6 +14,10 @@ import (
 // maxOutputLine is the length of the pieces in which longer lines of output are examined.
 const maxOutputLine = 1 << 20
 
+// commonFailedTest finds the names of failed tests in the output of TAP, Go, unittest, pytest, RSpec,
+// Mocha, Jest and Node's test runner.
+var commonFailedTest = regexp.MustCompile(`^\s*(?:not ok \d+ (.*)|(?:--- FAIL:|FAIL:|FAILED|rspec) (\S+)|ERROR: (test\S+)|\d+\) (.*)|[●✖] ([^(]*))`)
+
 // matchLines returns what an expression matches in the lines of a file, sorted. If its groups have
 // captured text, it returns only that.
 func matchLines(file string, re *regexp.Regexp) (matches []string, err error) {

@@ -132,7 +132,7 @@ func (r *suiteRunner) runWithoutFaults() error {
 	if r.eachRace {
 		found = fmt.Sprintf("a connection can be held at %s between reads and writes, and at %d more", checker.Plural(len(s.counts.Holds()), "place"), len(s.counts.FurtherHolds()))
 		if runs > 0 {
-			found += fmt.Sprintf("; seed %d replays requests against each other", r.replaySeed())
+			found += fmt.Sprintf("; of %d seeds, seed %d replays requests against each other", runs, r.replaySeed())
 		}
 	}
 	if len(r.usableKinds()) == 0 || enumerates && runs == 0 {
@@ -167,6 +167,9 @@ func (s *session) makeVacuous(why string) {
 
 // concludePhase judges a run without faults. If it did not pass, the sweep will report only that run.
 func (r *suiteRunner) concludePhase(s *session, message string) error {
+	if r.server != nil && s.Connections == 0 {
+		fmt.Fprintln(r.console.Err, "simulate: WARNING: the command never connected to its copy. If it has an address of its own, it may have changed that database")
+	}
 	res, err := r.conclude(s)
 	if err == nil && res.Exit != run.ExitOK {
 		r.failed = res

@@ -61,13 +61,17 @@ func environment(inherited []string, address string, seed uint64, server *upstre
 		name, _, _ := strings.Cut(v, "=")
 		return slices.Contains(conflictingVariables, name)
 	})
+	password, hasPassword := u.User.Password()
 	for i, v := range env {
-		// A variable such as TEST_DATABASE_URL would lead past the copy, and reveal the password.
-		if name, value, _ := strings.Cut(v, "="); server != nil && server.IsTargetOf(value) {
+		switch name, value, _ := strings.Cut(v, "="); {
+		case server == nil:
+		case server.IsTargetOf(value): // such as TEST_DATABASE_URL, which would lead past the copy
 			env[i] = name + "=" + redirect(value, *u)
+		case server.IsPassword(value) && strings.Contains(name, "PASS"):
+			env[i] = name + "=" + password
 		}
 	}
-	if password, ok := u.User.Password(); ok {
+	if hasPassword {
 		env = append(env, "PGPASSWORD="+password)
 	}
 	// Of duplicate variables, os/exec uses the last.

@@ -66,9 +66,9 @@ func TestEachRaceFindsLostUpdate(t *testing.T) {
 	expect(t, code, run.ExitOK, printed)
 }
 
-func TestEachRaceIsVacuousWithoutConcurrency(t *testing.T) {
+func TestHoldsAreVacuousWithoutConcurrency(t *testing.T) {
 	soak.Slow(t)
-	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-each-race", "-hold", "50ms")...)
+	code, printed := simulateExec(t, t.TempDir(), walletArgs("idempotent", "-each-race", "-hold", "50ms", "-seeds", "1-1")...)
 	expect(t, code, run.ExitVacuous, printed, "the sweep is vacuous", "no other connection was active: a race before the commit of INSERT INTO deposits")
 }
 

@@ -13,6 +13,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/internal/app/racesearch"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
@@ -121,6 +122,9 @@ func (r *suiteRunner) runSeed(seed uint64) (*run.Result, error) {
 	res, err := r.conclude(s)
 	if err == nil {
 		r.requireFaults(s, res)
+		if i := slices.Index(res.Goals, racesearch.Goal(1)); i >= 0 && s.onlyDelayed {
+			res.Goals[i].Count = 0 // the suite could not have shown a race
+		}
 	}
 	if err == nil && r.findings {
 		goal := run.EventCount{Check: checkCommand, Kind: "a result other than an injected error", Always: true}
@@ -245,7 +249,9 @@ func (r *suiteRunner) Command() string { return r.commandLine(r.args) }
 func (r *suiteRunner) commandLine(args []string) string {
 	line := r.console.Name() + " exec"
 	for _, arg := range args {
-		arg = strings.ReplaceAll(arg, r.upstream, upstream.Redact(r.upstream))
+		if r.server != nil {
+			arg = r.server.Scrub(strings.ReplaceAll(arg, r.upstream, upstream.Redact(r.upstream)))
+		}
 		if arg == "" {
 			line += " ''"
 		} else {

@@ -69,7 +69,7 @@ func (r *suiteRunner) replayRequests(seed uint64) (*session, error) {
 		s.Caveats = append(s.Caveats, v.Summary)
 	}
 	for _, gap := range found.Gaps {
-		s.Caveats = append(s.Caveats, "not replayed: "+gap)
+		s.Caveats = append(s.Caveats, "left out of the replay: "+gap)
 	}
 	r.judgeInterleavings(s, v, found.Races)
 	s.Goals = append(s.Goals, racesearch.Goal(found.Trials))
@@ -108,9 +108,10 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 	r.groups.awaitEarlier(s.trial.seed)
 	for _, found := range races {
 		proven := found.Kind == interleave.BrokenInvariant
+		shown := r.groups.has(found.Write, strings.TrimPrefix(found.Name, "possible ")) // by a hold, with the application
 		switch {
 		case r.accepts(found.Name) && !proven:
-		case r.groups.has(found.Write, strings.TrimPrefix(found.Name, "possible ")): // a hold has shown it with the application
+		case shown && (!proven || r.groups.has(invariantGroup(found.Invariant))):
 		case found.Doubt != "":
 			s.Caveats = append(s.Caveats, "not counted, since "+found.Doubt+": "+found.Name)
 		default:

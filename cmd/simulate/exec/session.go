@@ -80,6 +80,7 @@ type session struct {
 	failures        failures
 	disrupted       bool // see evidence
 	triage          *run.Triage
+	onlyDelayed     bool // the length of each hold has failed the command
 	untested        bool // neither the suite nor a flag has checked the data
 }
 
@@ -173,6 +174,9 @@ func (t *trial) runOn(ctx context.Context, address string, command []string, fil
 		return nil, err
 	}
 	exit = runCommand(ctx, command, env, filepath.Join(t.cluster.Dir, file), t.timeout)
+	if err := scrubFile(filepath.Join(t.cluster.Dir, file), t.server); err != nil {
+		return nil, err
+	}
 	var status *osexec.ExitError
 	switch {
 	case ctx.Err() != nil:

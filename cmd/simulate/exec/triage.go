@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
 	"regexp"
@@ -26,7 +27,7 @@ type evidence struct {
 	shortened bool                // the suite ran fewer statements or commits than without faults
 	quoted    bool                // the output quotes an injected serialization failure
 
-	tests []string      // that failed, with -known-failures
+	tests []string      // that failed, as far as the output names them
 	delay time.Duration // the longest hold
 	busy  bool          // another connection was active during a hold
 	raced bool          // a held request took part in a race or a deadlock
@@ -121,7 +122,7 @@ var injectedError = regexp.MustCompile(`injected serialization failure|\b40001\b
 func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	e := evidence{faults: s.injectedFaults(), failed: s.commandFailed(), violated: s.finding() != nil, disrupted: s.disrupted}
 	e.shortened = s.counts.Statements < r.counts.Statements || s.counts.Commits < r.counts.Commits
-	e.tests, e.raced = s.failures.tests, len(s.Races.Causes()) > 0
+	e.raced = len(s.Races.Causes()) > 0
 	for _, p := range s.Races.Places() {
 		e.busy = e.busy || p.Busy
 		e.delay = max(e.delay, p.Longest)
@@ -142,6 +143,9 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	}
 	quotes, err := matchLines(filepath.Join(s.dir, outputFile), injectedError)
 	e.quoted = len(quotes) > 0
+	if err == nil {
+		e.tests, err = matchLines(filepath.Join(s.dir, outputFile), cmp.Or(r.failedTest, commonFailedTest))
+	}
 	return e, err
 }
 
@@ -176,10 +180,10 @@ func (r *suiteRunner) triage(s *session) error {
 		d.reason = "an injected error reached the caller"
 	}
 	switch v.Summary = output.Cut(d.reason + ": " + v.Summary); {
-	case d.class == run.ClassDelay:
+	case d.class == run.ClassDelay && (r.eachRace || r.findings):
 		v.Valid, v.Unjudged = checker.OK, true
-		s.triage.Group = d.reason
-		s.Caveats = append(s.Caveats, "a test that a mere delay fails cannot show a race: try a shorter -hold, or -known-failures to compare tests by name")
+		s.triage.Group, s.onlyDelayed = d.reason, true
+		s.Caveats = append(s.Caveats, "a test that a mere delay fails cannot show a race: try a shorter -hold")
 	case r.findings && d.class == run.ClassUnexplained:
 		v.Valid = checker.Unknown
 	case r.findings && d.class == run.ClassError:
@@ -246,9 +250,13 @@ func findingGroup(v *checker.Verdict, faults []outside.FaultSpec) string {
 		return "the command of -check fails" + lastPlace(faults)
 	case checkAlways:
 		_, query, _ := strings.Cut(v.Summary, ": ")
-		return "an invariant is broken: " + strings.Join(strings.Fields(query), " ")
+		return invariantGroup(query)
 	}
 	return fmt.Sprintf("the check %q fails", v.Check)
+}
+
+func invariantGroup(query string) string {
+	return "an invariant is broken: " + strings.Join(strings.Fields(query), " ")
 }
 
 // lastPlace returns a suffix that names the statements at which the last fault was injected.

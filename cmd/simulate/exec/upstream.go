@@ -74,6 +74,18 @@ func (r *suiteRunner) openServer() (err error) {
 	return nil
 }
 
+// scrubFile removes the server's password from a command's output. server may be nil.
+func scrubFile(name string, server *upstream.Server) error {
+	if server == nil {
+		return nil
+	}
+	data, err := os.ReadFile(name)
+	if scrubbed := server.Scrub(string(data)); err == nil && scrubbed != string(data) {
+		err = os.WriteFile(name, []byte(scrubbed), 0o600)
+	}
+	return err
+}
+
 func (t *trial) isolation() upstream.Isolation {
 	return upstream.Isolation{Default: strings.ReplaceAll(t.cluster.Isolation, "-", " "), Upgrade: t.upgraded}
 }
@@ -140,6 +152,11 @@ func (s *session) concludeUnrecorded(again string) (*run.Result, error) {
 	r := &run.Result{Seed: s.trial.seed, Wall: int64(s.wall), Trace: run.NoTrace, Faults: inject.FaultCounts(s.Injections), Obligations: s.Obligations, Triage: s.triage}
 	if server := s.trial.server; server != nil {
 		r.Topology, r.Caveats = "PostgreSQL "+server.Version, []string{upstreamCaveat}
+		for _, v := range s.Verdicts { // a statement may have the password as a value
+			for i := range v.Details {
+				v.Details[i] = server.Scrub(v.Details[i])
+			}
+		}
 	}
 	r.Caveats = append(r.Caveats, s.Caveats...)
 	r.Warnings, r.Goals = r.Caveats, s.Goals

@@ -30,6 +30,8 @@ type Race struct {
 	Name string
 	// Write is the fingerprint of the first write of the request that was overtaken.
 	Write string
+	// Invariant is the query of a BrokenInvariant.
+	Invariant string
 	// Doubt is why the race is unlikely to matter, or "".
 	Doubt string
 	// Example has the interleaving and the resulting rows.
@@ -101,6 +103,7 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 			r.Doubt = "a savepoint suggests that the error is expected"
 		}
 	case len(broken) > 0:
+		r.Invariant = broken[0]
 		r.Kind, r.Name, headline = BrokenInvariant, "a race breaks an invariant: "+statements, "both requests commit, and break "+broken[0]
 	case inSerial(func(s *trial) bool { return s.deviation == nil && t.sameUpdates(s) }):
 		return nil
@@ -152,6 +155,10 @@ func (s *search) belongsTo(query *step, r *request) bool {
 				}
 			}
 		}
+	}
+	// Fixtures often share the INSERT of a request that first looks for the row.
+	if len(query.Rows) == 0 && r.writeFrom(0).Is(0, "insert") && 2*together >= queries {
+		return true
 	}
 	return together == writes && (together > 2 || 4*together >= queries) || together > 1 && together == queries
 }

@@ -163,6 +163,9 @@ func (s *search) test(ctx context.Context, a *request) (why string, err error) {
 				return unrepeatable, nil
 			}
 			s.Trials++
+			for _, gap := range t.gaps {
+				s.gaps[gap] = gap
+			}
 			if err := p.judge(ctx, t, pause); err != nil {
 				return "", err
 			}

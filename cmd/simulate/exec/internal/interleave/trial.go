@@ -51,6 +51,7 @@ type trial struct {
 
 	before, after map[string]tableRows // the written tables
 	broken        []string             // invariants
+	gaps          []string             // what could not be examined
 }
 
 // order is the schedule of a trial: A runs up to the step pause, then B, and then the rest of A.
@@ -76,6 +77,9 @@ func try(ctx context.Context, st *state, o order, invariants []string) (t *trial
 		r, err := invariant.Evaluate(ctx, t.observer, query)
 		if err != nil && !invariant.LacksSchema(err) {
 			return nil, fmt.Errorf("the invariant %s: %w", query, err)
+		}
+		if err != nil {
+			t.gaps = append(t.gaps, "an invariant, while its tables did not exist: "+query)
 		}
 		if r.Broken != "" {
 			t.broken = append(t.broken, query)
@@ -183,7 +187,8 @@ func (t *trial) writtenTables(ctx context.Context) map[string]tableRows {
 // readTable returns no rows if the table is too large, or cannot be read.
 func (t *trial) readTable(ctx context.Context, name string) (table tableRows) {
 	r := controlStep(fmt.Sprintf("SELECT * FROM %s LIMIT %d", name, maxTableRows+1)).execute(ctx, t.observer)
-	if len(r.rows) > maxTableRows {
+	if len(r.rows) > maxTableRows || r.code != "" {
+		t.gaps = append(t.gaps, fmt.Sprintf("the resulting rows of %s, which is unreadable or has more than %d", name, maxTableRows))
 		return table
 	}
 	for _, row := range r.rows {

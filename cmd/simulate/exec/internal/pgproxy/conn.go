@@ -165,6 +165,10 @@ func (c *Conn) define(m message) {
 			c.portals[b.DestinationPortal] = &Statement{
 				Statement: p.Statement, ParamOIDs: p.ParamOIDs, Params: b.Parameters, ParamFormats: b.ParameterFormatCodes, ResultFormats: b.ResultFormatCodes,
 			}
+			if rewrite := c.config.RewriteParams; rewrite != nil && rewrite(p.Statement, b.Parameters) {
+				c.server.send(&b)
+				m = nil
+			}
 		}
 	case 'D':
 		var d pgproto3.Describe

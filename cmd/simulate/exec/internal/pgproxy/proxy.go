@@ -34,6 +34,8 @@ type Config struct {
 	Connect func(context.Context, Login) (*pgconn.PgConn, error)
 	// Rewrite returns the text to send for a statement, or a *sqlstate.Error to refuse it. It may be nil.
 	Rewrite func(*sqlscan.Statement) (string, error)
+	// RewriteParams may replace elements of params, and reports whether it did. It may be nil.
+	RewriteParams func(s *sqlscan.Statement, params [][]byte) bool
 	// Observe returns the observer of a new connection. It may be nil.
 	Observe func(*Conn) Observer
 	// KeepData keeps rows and COPY data in each Statement.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"simulacrum/db/sql/parser"
@@ -40,19 +41,67 @@ func (c *Copy) confine(s *sqlscan.Statement, upgrade bool) (string, error) {
 		c.server.roles[s.Name(2)] = cmp.Or(c.server.roles[s.Name(2)], c.number)
 		c.server.mu.Unlock()
 	}
+	signals := c.confineSignals(s)
 	return s.Replace(func(i int) string {
 		switch token := s.Tokens[i]; {
 		case namesDatabase(s, i):
 			return " " + c.resolve(token.Text).String() + " "
-		case token.Kind == parser.StringToken && s.Is(i-1, "=") && s.Name(i-2) == "datname":
+		case token.Kind == parser.StringToken && comparesDatname(s, i):
 			return "'" + c.resolve(token.Text).String() + "'"
 		case upgrade && s.Is(i-2, "isolation") && s.Is(i-1, "level"):
 			return "SERIALIZABLE"
 		case upgrade && s.Is(i-3, "isolation") && s.Is(i-2, "level") && !s.Is(i-1, "serializable"):
 			return " " // the second word of the level
 		}
-		return ""
+		return signals[i]
 	}), nil
+}
+
+func comparesDatname(s *sqlscan.Statement, i int) bool {
+	return s.Is(i-1, "=", "<>", "!=") && s.Name(i-2) == "datname"
+}
+
+// confineParams replaces the names of databases among a statement's parameters, and reports whether
+// there were any.
+func (c *Copy) confineParams(s *sqlscan.Statement, params [][]byte) (changed bool) {
+	for i, t := range s.Tokens {
+		if t.Kind != parser.ParamToken || !comparesDatname(s, i) {
+			continue
+		}
+		if n, _ := strconv.Atoi(t.Text); n > 0 && n <= len(params) && params[n-1] != nil {
+			params[n-1] = []byte(c.resolve(string(params[n-1])).String())
+			changed = true
+		}
+	}
+	return changed
+}
+
+var signalCall = regexp.MustCompile(`(?i)\bpg_(terminate|cancel)_backend\b`)
+
+// confineSignals returns replacements for the tokens around the process ID in each call that signals a
+// session. The ID of a session outside the copy becomes NULL, for which the function does nothing.
+func (c *Copy) confineSignals(s *sqlscan.Statement) map[int]string {
+	if !s.IsData() && !s.Is(0, "prepare") || !slices.ContainsFunc(s.Calls, signalCall.MatchString) {
+		return nil
+	}
+	replacements := map[int]string{}
+	for i := range s.Tokens {
+		if !s.Is(i, "(") || !signalCall.MatchString(s.Name(i-1)) {
+			continue
+		}
+		end := i + 1
+		for depth := 0; end < len(s.Tokens) && (depth > 0 || !s.Is(end, ",", ")")); end++ {
+			if s.Is(end, "(", "[") {
+				depth++
+			} else if s.Is(end, ")", "]") {
+				depth--
+			}
+		}
+		replacements[i] = "((SELECT pid_in_copy FROM (SELECT pid AS pid_in_copy FROM pg_catalog.pg_stat_activity WHERE starts_with(datname, '" +
+			c.resolve("").prefix() + "')) sessions_in_copy WHERE pid_in_copy = ("
+		replacements[end] = "))" + s.Word(end)
+	}
+	return replacements
 }
 
 // namesDatabase reports whether token i is the name of a database that must be replaced.
@@ -133,6 +182,9 @@ func changesServer(text string, isBody bool) string {
 		if m := pattern.FindStringSubmatch(text); m != nil {
 			return m[1]
 		}
+	}
+	if isBody && signalCall.MatchString(text) {
+		return signalCall.FindString(text) + " in a routine"
 	}
 	for _, grant := range serverGrant.FindAllString(text, -1) {
 		if object := grantObject.FindStringSubmatch(grant); object == nil || object[1] != "" {

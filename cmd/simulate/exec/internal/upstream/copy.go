@@ -119,7 +119,8 @@ func (c *Copy) ProxyConfig(isolation Isolation) pgproxy.Config {
 			}
 			return c.logIn(ctx, login)
 		},
-		Rewrite: func(s *sqlscan.Statement) (string, error) { return c.confine(s, isolation.Upgrade) },
+		RewriteParams: c.confineParams,
+		Rewrite:       func(s *sqlscan.Statement) (string, error) { return c.confine(s, isolation.Upgrade) },
 	}
 }
 

@@ -20,8 +20,13 @@ func digest(text string) string {
 	return hex.EncodeToString(sum[:5])
 }
 
+// prefix returns what the names of one copy have in common.
+func (n databaseName) prefix() string {
+	return fmt.Sprintf("simulate_exec_%012x_%d_", n.command, n.copy)
+}
+
 func (n databaseName) String() string {
-	text := fmt.Sprintf("simulate_exec_%012x_%d_%s", n.command, n.copy, n.alias)
+	text := n.prefix() + n.alias
 	return text + "_" + digest(text)
 }
 

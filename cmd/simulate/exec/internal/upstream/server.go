@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -232,6 +233,24 @@ func (s *Server) IsTargetOf(text string) bool {
 	}
 	host := strings.NewReplacer("localhost", "127.0.0.1", "::1", "127.0.0.1")
 	return host.Replace(u.Hostname()) == host.Replace(s.config.Host) && cmp.Or(u.Port(), "5432") == fmt.Sprint(s.config.Port)
+}
+
+// IsPassword reports whether a text is the password for the server.
+func (s *Server) IsPassword(text string) bool { return text != "" && text == s.config.Password }
+
+// Scrub returns a text without the password for the server. A password that is also an ordinary word
+// of a report, such as the role's name, is removed only where it is written as a password.
+func (s *Server) Scrub(text string) string {
+	const minDistinct = 6
+	password := s.config.Password
+	if password == "" {
+		return text
+	}
+	escaped := strings.TrimPrefix(url.UserPassword("", password).String(), ":")
+	if len(password) < minDistinct || slices.Contains([]string{s.config.User, s.config.Database, "postgres", "password"}, password) {
+		return strings.NewReplacer(":"+escaped+"@", ":xxxxx@", "PASSWORD="+password, "PASSWORD=xxxxx", "password="+password, "password=xxxxx").Replace(text)
+	}
+	return strings.NewReplacer(password, "xxxxx", escaped, "xxxxx").Replace(text)
 }
 
 // Close drops the remaining copies, and those of commands that were still dying when Open looked.
