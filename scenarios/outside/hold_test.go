@@ -8,12 +8,14 @@ func TestParseHold(t *testing.T) {
 		`hold connections for 500ms matching "UPDATE"`,
 		`hold connections before "UPDATE \"t\" SET a = ' after commit 3'" without ddl`,
 		`hold connections for 1s before commit of "DELETE FROM t"`,
+		`hold connections alone for exactly 1s before response to commit of "DELETE FROM t"`,
+		`hold connections before commit of "DELETE FROM t" then before response to "TABLE t" without ddl`,
 	} {
 		if f, err := ParseFault(text); err != nil || f.Action != Hold || f.String() != text {
 			t.Errorf("%s: got %s, %v", text, f, err)
 		}
 	}
-	for _, rest := range []string{"for 0s", "for 2h", "for", `before ""`, "before UPDATE", "after commit 3", `matching "("`} {
+	for _, rest := range []string{"for 0s", "for 2h", "for", `before ""`, "before UPDATE", "after commit 3", `matching "("`, `then before "a"`, `alone before "a" then before "b"`} {
 		if f, err := ParseFault("hold connections " + rest); err == nil {
 			t.Errorf("%s: parsed as %s", rest, f)
 		}

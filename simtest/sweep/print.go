@@ -50,20 +50,10 @@ func (s *sweeping) print(sum *summary) error {
 		fmt.Fprintf(w, "\nprobes never reached in any run: %d of %d; -json lists them\n", len(sum.Unreached), sum.Probes)
 		printUnused(w, s.coverageCatalog(sum), sum.Unreached, s.opts.Details)
 	}
-	var events uint64
-	var virtual int64
-	for _, t := range sum.Scenarios {
-		events, virtual = events+t.Events, virtual+t.Virtual
-	}
 	if page := s.pageFile(); page != "" {
 		fmt.Fprintf(w, "\npage %s\n", page)
 	}
-	_, live := s.runner.(LiveRunner)
-	simulated := !live || events > 0 // exec may run on a real server
-	fmt.Fprintln(w)
-	if simulated {
-		fmt.Fprintln(w, output.Pace(events, virtual, sum.Wall))
-	}
+	simulated := s.printPace(w, sum)
 	if s.opts.Twice {
 		fmt.Fprintln(w, "each run was made twice, and the traces were compared")
 	}
@@ -85,7 +75,7 @@ func (s *sweeping) print(sum *summary) error {
 	} else {
 		fmt.Fprint(w, verdict)
 	}
-	if s.stopped && live {
+	if _, live := s.runner.(LiveRunner); s.stopped && live {
 		fmt.Fprintf(w, "interrupted: %d runs remain; start again with\n", sum.NotRun)
 	} else if s.stopped {
 		fmt.Fprintf(w, "interrupted: %d runs remain; resume the sweep with\n", sum.NotRun)
@@ -95,6 +85,22 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	_, err := io.WriteString(s.console.Out, w.String())
 	return err
+}
+
+// printPace prints the speed of the simulation, and reports whether there was one. A LiveRunner may
+// use a real server.
+func (s *sweeping) printPace(w io.Writer, sum *summary) (simulated bool) {
+	var events uint64
+	var virtual int64
+	for _, t := range sum.Scenarios {
+		events, virtual = events+t.Events, virtual+t.Virtual
+	}
+	fmt.Fprintln(w)
+	if _, live := s.runner.(LiveRunner); live && events == 0 {
+		return false
+	}
+	fmt.Fprintln(w, output.Pace(events, virtual, sum.Wall))
+	return true
 }
 
 // command returns the command line that repeats the sweep.

@@ -95,7 +95,7 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 }
 
 // diagnoseHold classifies a command that has failed under holds. If it also fails when the same delay
-// lets nobody overtake, it has an assertion on time or a timeout, and shows no race.
+// lets no request overtake, it has an assertion on time or a timeout, and shows no race.
 func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 	if !e.busy {
 		return diagnosis{run.ClassDelay, "the command fails after a delay during which no other connection was active"}, nil
@@ -111,7 +111,7 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 		if e.raced && len(e.tests) == 0 {
 			return diagnosis{run.ClassUnexplained, "a mere delay fails the command too, which may hide this race; -known-failures tells tests apart"}, nil
 		}
-		return diagnosis{run.ClassDelay, "the command also fails if the same delay lets nobody overtake"}, nil
+		return diagnosis{run.ClassDelay, "the command also fails if the same delay lets no request overtake"}, nil
 	case !e.raced: // without a known race, it may be a flaky test
 		again, err := rerun(repeatFolder, e.faults)
 		if !again.failed && !again.violated {

@@ -83,7 +83,7 @@ var holdCases = []struct {
 	{"sequential suite", requests(overwrite), []string{"-each-race", "-seeds=3-3"}, run.ExitUnknown, []string{"possible race: SELECT n FROM t; UPDATE t", "+ t (1, 1)"}},
 	{"deadlock with DDL", requests("BEGIN; "+addOne+"; INSERT INTO u VALUES (1); COMMIT", "BEGIN; CREATE INDEX ON u (n); CREATE INDEX ON t (n); COMMIT"),
 		[]string{"-each-race", "-seeds=1-1"}, run.ExitSafety, []string{"deadlock: CREATE INDEX ON t (n) | INSERT INTO u VALUES (?)", "c2 waits for c3", "CREATE INDEX ON u (n)"}},
-	{"delay", requests("SELECT n FROM t; on time", addOne), []string{holdAnswer, "-findings"}, run.ExitVacuous, []string{"no findings", "lets nobody overtake"}},
+	{"delay", requests("SELECT n FROM t; on time", addOne), []string{holdAnswer, "-findings"}, run.ExitVacuous, []string{"no findings", "lets no request overtake"}},
 	{"late response beside a delay", requests("SELECT n FROM t; on time; in order", addOne), []string{holdAnswer, "-findings"}, run.ExitSafety, []string{"1 finding", "(response delivered)"}},
 	{"lost update", requests(overwrite, overwrite), []string{"-each-race", "-seeds=1-1"}, run.ExitSafety, []string{"lost update: SELECT n FROM t", "1 transaction ended with 40001"}},
 	{"one bug at two places", requests(checkThenGo, checkThenGo) + " && " + script("assert SELECT n = 1 FROM t"),
@@ -102,7 +102,7 @@ func TestRacesOnBothBackEnds(t *testing.T) {
 	soak.Slow(t)
 	t.Parallel()
 	var running sync.WaitGroup
-	for i, c := range holdCases {
+	for i, c := range holdCases[:soak.Size(8, len(holdCases))] {
 		simulated := func(t *testing.T) {
 			code, printed := execOnOneNode(t, t.TempDir(), c.command, c.flags...)
 			expect(t, code, c.code, printed, slices.Clone(c.want)...)
@@ -113,7 +113,7 @@ func TestRacesOnBothBackEnds(t *testing.T) {
 		}
 		running.Go(func() {
 			t.Run(c.name+" upstream", onServer)
-			if i < soak.Size(2, len(holdCases)) {
+			if i < soak.Size(1, len(holdCases)) {
 				t.Run(c.name+" simulated", simulated)
 			}
 		})

@@ -24,11 +24,10 @@ import (
 const usage = `usage: simulate exec [flags] -- COMMAND [ARGUMENT...]
 
 Runs a test suite on a simulated cluster, or with -upstream on a real PostgreSQL: once without
-faults, and then once for each seed.
-Every run has a new database on a free port, which the command finds in DATABASE_URL and the
-PG* variables. A run fails if the command fails, or if a check of the history does. Failures
-are grouped, and findings (wrong data, a hang) are separated from injected errors that only
-reached the caller.
+faults, and then once for each seed. Every run has a new database on a free port, which the
+command finds in DATABASE_URL and the PG* variables. A run fails if the command fails, or if a
+check of the history does. Failures are grouped, and findings (wrong data, a hang) are
+separated from injected errors that only reached the caller.
 
   simulate exec -seeds 1-50 -- npm test
   simulate exec -each-commit -match 'UPDATE wallets' -- npm test

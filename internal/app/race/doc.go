@@ -22,7 +22,7 @@
 //     sequence order.
 //
 // A fault may also name any other statement, commit or response, let only time end the hold, add a
-// second hold, or let nobody overtake: see outside.HoldSpec. Remote feeds the same Scheduler and Find
+// second hold, or let no request overtake: see outside.HoldSpec. Remote feeds the same Scheduler and Find
 // from a proxy in front of a real PostgreSQL.
 //
 // One connection is held at a time, and never in a transaction with DDL. After a hold expires,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -51,6 +52,9 @@ func compareRaces(a, b *Race) int {
 	return cmp.Or(min(len(a.Doubt), 1)-min(len(b.Doubt), 1), rank(a)-rank(b))
 }
 
+// longSelectList matches the lists of columns with which ORMs would hide the rest of a name.
+var longSelectList = regexp.MustCompile(`(?i)^(select) [^();=]{60,}? (from )`)
+
 // pair is two requests in the state before the first.
 type pair struct {
 	*search
@@ -93,6 +97,7 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 	read, why := p.staleRead(pause)
 	r := &Race{Kind: NotSerial, Write: p.a.writeFrom(read).fingerprint(), separate: read < p.a.separate}
 	statements := strings.Join(slices.Compact([]string{p.a.steps[read].fingerprint(), r.Write}), "; ")
+	statements = longSelectList.ReplaceAllString(statements, "$1 ... $2")
 	headline := "both requests commit, with a result that no serial order has"
 	switch {
 	case d != nil && inSerial(func(s *trial) bool { return s.deviation != nil && s.deviation.code == d.code }):

@@ -47,7 +47,7 @@ type Conn struct {
 	intercepted bool // the implicit transaction must not commit before the observer knows
 	announced   bool // BeforeCommit has been called
 
-	idle, dropWhenIdle, atServer atomic.Bool
+	idle, dropWhenIdle atomic.Bool
 
 	canceler *pgconn.PgConn // only for cancel requests
 	request  context.Context
@@ -66,15 +66,13 @@ func (c *Conn) check(err error) bool {
 // ok reports whether the current request is to continue.
 func (c *Conn) ok() bool { return c.err == nil && c.failure == nil }
 
-// cancelRequest interrupts the statement, which is either at the server or with the observer.
+// cancelRequest interrupts the statement, which is either at the server or with the observer. The
+// lock makes the next statement wait until the server has taken the request.
 func (c *Conn) cancelRequest(ctx context.Context) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.atServer.Load() {
-		_ = c.canceler.CancelRequest(ctx) // a cancel request has no response
-	} else {
-		c.cancel()
-	}
+	c.cancel()
+	_ = c.canceler.CancelRequest(ctx) // a cancel request has no response
 }
 
 func (c *Conn) run() {
@@ -194,8 +192,6 @@ func (c *Conn) define(m message) {
 
 // receive returns the server's next message, or nil if the connection has ended.
 func (c *Conn) receive() message {
-	c.atServer.Store(true)
-	defer c.atServer.Store(false)
 	if c.err != nil {
 		return nil
 	}
@@ -298,7 +294,6 @@ func (c *Conn) keeps(s *Statement, m message) bool {
 
 // copyIn forwards the data of COPY FROM STDIN until the client or the server ends it.
 func (c *Conn) copyIn(s *Statement) {
-	c.atServer.Store(true)
 	c.check(c.client.flush())
 	for c.ok() {
 		from := ready(c.client, c.server)
