@@ -22,11 +22,13 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 	if err != nil {
 		return run.Shrunk{}, err
 	}
+	origin := setup.StoredOrigin() // it selects a check of a recorded session
 	execute := func(s *spec.Scenario, until time.Duration) shrink.Trial {
 		candidate, err := system.Prepare(s.Clone(), q)
 		if err != nil {
 			return shrink.Trial{}
 		}
+		candidate.origin = origin
 		o, t, err := executeTrial(candidate, Options{Watchdog: q.Watchdog, Until: sim.Time(until)})
 		t.Fails = err == nil && same(Summarize(q, o))
 		return t
@@ -46,7 +48,7 @@ func (r Runner) Shrink(q run.Request, goesOn func() bool, same func(*run.Result)
 	if err != nil {
 		return run.Shrunk{}, err
 	}
-	small.Scripts = setup.Scripts
+	small.Scripts, small.origin = setup.Scripts, origin
 	o, err := Execute(small, Options{Watchdog: q.Watchdog})
 	if err != nil {
 		return run.Shrunk{}, err
