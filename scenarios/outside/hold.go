@@ -29,7 +29,7 @@ type HoldSpec struct {
 	// Exactly makes a hold last for Limit, whatever other connections do.
 	Exactly bool
 	// Alone stops the other connections too, and then lets them continue one at a time, so that none
-	// overtakes. It tells a delay from a race.
+	// overtakes. It distinguishes a delay from a race.
 	Alone bool
 	// Then makes a pair of holds. The first lasts until another connection arrives at this place. That
 	// one is held until the first has ended its transaction.

@@ -61,7 +61,7 @@ func (g *raceGroups) has(keys ...string) bool {
 	return slices.ContainsFunc(keys, func(key string) bool { return g.names[key] != "" })
 }
 
-// groupFinding gives a finding under a hold the group of its cause, and reports whether it is the first.
+// groupFinding adds a finding under a hold to the group of its cause, and reports whether it is the first.
 func (r *suiteRunner) groupFinding(s *session) (isNew bool) {
 	name, causes := s.triage.Group, s.Races.Causes()
 	if s.finding() == nil && len(causes) > 0 {

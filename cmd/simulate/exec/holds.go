@@ -109,7 +109,7 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 		return diagnosis{}, err
 	case control.failed && len(control.faults) > 0 && !control.raced && !control.violated && len(subtract(e.tests, control.tests)) == 0:
 		if e.raced && len(e.tests) == 0 {
-			return diagnosis{run.ClassUnexplained, "a mere delay fails the command too, which may hide this race; -known-failures tells tests apart"}, nil
+			return diagnosis{run.ClassUnexplained, "a mere delay fails the command too, which may hide this race; -known-failures distinguishes tests"}, nil
 		}
 		return diagnosis{run.ClassDelay, "the command also fails if the same delay lets no request overtake"}, nil
 	case !e.raced: // without a known race, it may be a flaky test

@@ -169,11 +169,7 @@ func (s *search) belongsTo(query *step, r *request) bool {
 }
 
 func (p *pair) addDeadlock(t *trial) {
-	victim, other := t.deviation.side, t.a
-	if victim == t.a {
-		other = t.b
-	}
-	// The database may break the cycle before the second wait is seen.
+	other := t.otherThan(t.deviation.side)
 	waiting := cmp.Or(other.waited, other.steps[min(other.next, len(other.steps)-1)])
 	p.add(&Race{
 		Kind: Deadlock, Name: "possible " + race.DeadlockName(t.deviation.step().Text, waiting.Text),

@@ -148,7 +148,7 @@ func (n *renaming) matchesRow(s *step, fields []pgconn.FieldDescription, wantRow
 
 var uuidPattern = regexp.MustCompile(`^[[:xdigit:]]{8}(-?[[:xdigit:]]{4}){3}-?[[:xdigit:]]{12}$`)
 
-// regenerate gives the second execution of a request other values for the UUIDs that it has made up.
+// regenerate replaces the UUIDs that a request has generated, for its second execution.
 func (n *renaming) regenerate(r *request) {
 	for _, old := range r.invented {
 		digest := sha256.Sum256([]byte(old))

@@ -144,18 +144,39 @@ func (t *trial) drive(ctx context.Context, s *side, end int) error {
 				t.deviation = &deviation{s, s.next, r}
 			}
 			s.next++
+			// If the other's wait has ended before the commit, this statement has closed a cycle, which
+			// the database broke between two polls.
+			if other := t.otherThan(s); other.running != nil && recorded.takesLocks() {
+				if waits, err := t.waits(ctx, other); !waits {
+					s.waited = recorded
+					return err
+				}
+			}
 		case <-time.After(pollInterval):
-			blockers := controlStep(fmt.Sprintf("SELECT unnest(pg_blocking_pids(%d))", s.conn.PID())).execute(ctx, t.observer)
-			if len(blockers.rows) > 0 && s.waited != recorded {
+			waits, err := t.waits(ctx, s)
+			if waits && s.waited != recorded {
 				s.waited = recorded
 				t.log(s, "waits")
 			}
-			if len(blockers.rows) > 0 || blockers.err != nil {
-				return blockers.err
+			if waits || err != nil {
+				return err
 			}
 		}
 	}
 	return nil
+}
+
+// waits reports whether a side waits for a lock.
+func (t *trial) waits(ctx context.Context, s *side) (bool, error) {
+	blockers := controlStep(fmt.Sprintf("SELECT unnest(pg_blocking_pids(%d))", s.conn.PID())).execute(ctx, t.observer)
+	return len(blockers.rows) > 0, blockers.err
+}
+
+func (t *trial) otherThan(s *side) *side {
+	if s == t.a {
+		return t.b
+	}
+	return t.a
 }
 
 func (t *trial) log(s *side, outcome string) {

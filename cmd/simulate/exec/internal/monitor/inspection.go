@@ -28,7 +28,7 @@ type inspection struct {
 // change is a row that a commit has written.
 type change struct {
 	race.Row
-	write txnlog.Write // 0 if only the statements can tell
+	write txnlog.Write // 0 if the versions do not show it
 }
 
 func (f *follower) inspectBefore(in *inspection) {

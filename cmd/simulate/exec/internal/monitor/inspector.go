@@ -45,7 +45,7 @@ type inspector struct {
 	conns map[string]*pgconn.PgConn
 }
 
-// source is what is needed to repeat a client's query.
+// source is a client's query with the state of its session.
 type source struct {
 	*pgproxy.Statement
 	login      pgproxy.Login
