@@ -50,15 +50,10 @@ func (s *sweeping) print(sum *summary) error {
 		fmt.Fprintf(w, "\nprobes never reached in any run: %d of %d; -json lists them\n", len(sum.Unreached), sum.Probes)
 		printUnused(w, s.coverageCatalog(sum), sum.Unreached, s.opts.Details)
 	}
-	var events uint64
-	var virtual int64
-	for _, t := range sum.Scenarios {
-		events, virtual = events+t.Events, virtual+t.Virtual
-	}
 	if page := s.pageFile(); page != "" {
 		fmt.Fprintf(w, "\npage %s\n", page)
 	}
-	fmt.Fprintf(w, "\n%s\n", output.Pace(events, virtual, sum.Wall))
+	simulated := s.printPace(w, sum)
 	if s.opts.Twice {
 		fmt.Fprintln(w, "each run was made twice, and the traces were compared")
 	}
@@ -71,7 +66,9 @@ func (s *sweeping) print(sum *summary) error {
 	if sum.NotRun > 0 && !s.stopped && s.opts.Budget > 0 {
 		fmt.Fprintf(w, "%d runs were skipped: the budget of %v was used up\n", sum.NotRun, s.opts.Budget)
 	}
-	fmt.Fprintf(w, "traces %s\n", sum.Traces)
+	if simulated {
+		fmt.Fprintf(w, "traces %s\n", sum.Traces)
+	}
 	if len(sum.failures) > 0 {
 		first := worst(sum.failures)
 		fmt.Fprintf(w, "%s\n%s\n", s.console.Verdict(first), s.reproduce(first))
@@ -88,6 +85,22 @@ func (s *sweeping) print(sum *summary) error {
 	}
 	_, err := io.WriteString(s.console.Out, w.String())
 	return err
+}
+
+// printPace prints the speed of the simulation, and reports whether there was one. A LiveRunner may
+// use a real server.
+func (s *sweeping) printPace(w io.Writer, sum *summary) (simulated bool) {
+	var events uint64
+	var virtual int64
+	for _, t := range sum.Scenarios {
+		events, virtual = events+t.Events, virtual+t.Virtual
+	}
+	fmt.Fprintln(w)
+	if _, live := s.runner.(LiveRunner); live && events == 0 {
+		return false
+	}
+	fmt.Fprintln(w, output.Pace(events, virtual, sum.Wall))
+	return true
 }
 
 // command returns the command line that repeats the sweep.
