@@ -90,4 +90,6 @@
 //
 // It keeps each mutant's first catch, applies unrelated.patch, and rechecks the kept file with and without
 // the mutant. Each step's result is stored in the folder recheck below -out, so the same command resumes.
+// One build contains both halves and the unrelated change. A mutant costs its sweep, at most -timeout for
+// keep, and at most a processor minute for each recheck.
 package main

@@ -51,7 +51,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.StringVar(&c.Table, "table", "", "write the measured rows into this `document`, such as the README.md beside the patches")
 	f.BoolVar(&verbose, "v", false, "print the result of each block and the output of failing tests on stderr")
 	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks searches of at most -seeds each and one sweep of at most -budget")
-	f.BoolVar(&c.Recheck, "recheck", false, "measure simulate keep and recheck; -only also takes first-half and second-half; keep gets -timeout, and recheck a third of it")
+	f.BoolVar(&c.Recheck, "recheck", false, "measure simulate keep and recheck; -only also takes first-half and second-half; -timeout is the budget of keep")
 	f.BoolVar(&auto, "auto", false, "measure a sample of automatic mutants instead of the patches of -dir")
 	c.addAutoFlags(f)
 	if err := f.Parse(args); err != nil {
@@ -144,9 +144,10 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	if c.Recheck {
 		only = strings.NewReplacer("first-half", recheckFirstHalf, "second-half", recheckSecondHalf).Replace(only)
 	}
-	mutants, err := ReadMutants(dir)
+	var mutants []Mutant
+	all, err := ReadMutants(dir)
 	if err == nil {
-		mutants, err = selectMutants(mutants, only, dir)
+		mutants, err = selectMutants(all, only, dir)
 	}
 	if sweepsOnly {
 		mutants = withoutTests(mutants)
@@ -166,7 +167,7 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	case c.Recheck && c.Jobs == 0:
 		return 0, errors.New("-recheck needs at least one job")
 	case c.Recheck:
-		return measureRecheck(c, withoutTests(mutants), stdout)
+		return measureRecheck(c, all, withoutTests(mutants), stdout)
 	case c.Search:
 		return measureSearch(c, withoutTests(mutants), stdout)
 	case !explain:

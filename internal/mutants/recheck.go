@@ -24,6 +24,10 @@ const (
 	recheckSecondHalf = "G17,H19,I04,C01,M93,A02,A05,C05,D05,E11,G08,M11,M55,M61,N14"
 )
 
+// An answer "gone" counts if it takes at most goneLimit of processor time. recheckBudget is less, because
+// the last run may start just before a budget ends.
+const goneLimit, recheckBudget = time.Minute, 56 * time.Second
+
 // unrelatedPatch changes every trace, and no rule.
 //
 //go:embed unrelated.patch
@@ -52,16 +56,15 @@ func (s *recheckStep) String() string {
 	return fmt.Sprintf("%s, %d runs (%.1f s)", s.Answer, s.Runs, s.CPU.Seconds())
 }
 
-// recheckLab has the builds with the unrelated change.
+// recheckLab has one switched build, in which the environment selects a mutant, the unrelated change, or both.
 type recheckLab struct {
 	*Lab
 	unrelated Mutant
-	changed   map[string]Binary // without a patch of their own, by their source folders
 }
 
 // measureRecheck keeps one failure of each mutant, applies the unrelated change, and rechecks the failure
-// with and without the mutant.
-func measureRecheck(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
+// with and without the mutant. all are the mutants of the folder.
+func measureRecheck(c Config, all, mutants []Mutant, stdout io.Writer) (int, error) {
 	unrelated, err := ParseMutant("unrelated.patch", unrelatedPatch)
 	if err != nil {
 		return 0, err
@@ -71,8 +74,10 @@ func measureRecheck(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
 		return 0, err
 	}
 	defer lab.Close()
-	lab.shareBuild(mutants)
-	l := &recheckLab{lab, unrelated, map[string]Binary{}}
+	l := &recheckLab{lab, unrelated}
+	if err := l.buildBaseline(all, mutants); err != nil {
+		return 0, err
+	}
 	var scores []*recheckScore
 	for _, m := range mutants {
 		s, err := l.score(m)
@@ -84,42 +89,49 @@ func measureRecheck(c Config, mutants []Mutant, stdout io.Writer) (int, error) {
 	return printRechecks(stdout, mutants, scores)
 }
 
-// buildWith builds the command of a source folder with some patches, which must change different files.
-func (l *recheckLab) buildWith(root string, patches ...Mutant) (Binary, error) {
-	all := Mutant{File: patches[0].File}
-	for _, p := range patches {
-		all.Files = append(all.Files, p.Files...)
+// buildBaseline makes the switched build. It contains both halves whichever mutants are chosen, so that
+// a measurement in several calls finds the build in Go's cache, and its scores under the same key.
+func (l *recheckLab) buildBaseline(all, chosen []Mutant) (err error) {
+	ids := fields(recheckFirstHalf + "," + recheckSecondHalf)
+	for _, m := range chosen {
+		ids = append(ids, m.ID)
 	}
+	shared := []Mutant{l.unrelated}
+	for _, m := range all {
+		if slices.Contains(ids, m.ID) && switchable(l.Root, m) {
+			shared = append(shared, m)
+		}
+	}
+	if err := l.buildShared(shared); err != nil {
+		return err
+	}
+	plain, err := hashBinary(l.switched[l.unrelated.ID].Path)
+	if err != nil {
+		return err
+	}
+	l.baseline, err = OpenRuns(plain, l.runsFolder(), l.scratch, l.Timeout)
+	return err
+}
+
+// failingBuild returns the command with a mutant, in which the unrelated change can be switched on.
+func (l *recheckLab) failingBuild(m Mutant) (Binary, error) {
+	if bin, shared := l.switched[m.ID]; shared {
+		return bin, nil
+	}
+	l.say("%s is built separately: it changes more than the bodies of functions", m.ID)
 	dir, err := os.MkdirTemp(l.scratch, "patch")
 	if err != nil {
 		return Binary{}, err
 	}
-	replace, _, err := all.Overlay(root, dir)
+	root := filepath.Join(dir, "source")
+	if err := writeSwitched(l.Root, root, []Mutant{l.unrelated}, false); err != nil {
+		return Binary{}, err
+	}
+	replace, _, err := m.Overlay(root, dir)
 	if err != nil {
 		return Binary{}, err
 	}
 	return Build(root, l.Package, dir, "patched", replace)
-}
-
-// builds returns the command with the mutant, that with the unrelated change too, and that with only the change.
-func (l *recheckLab) builds(m Mutant) (failing, present, removed Binary, err error) {
-	failing, shared := l.switched[m.ID]
-	root := l.Root
-	if shared {
-		root = l.switchedSource()
-	}
-	if _, built := l.changed[root]; !built {
-		l.changed[root], err = l.buildWith(root, l.unrelated)
-	}
-	removed = l.changed[root]
-	if shared || err != nil {
-		return failing, Binary{Path: removed.Path, Mutant: m.ID}, removed, err
-	}
-	failing, err = l.buildWith(root, m)
-	if err == nil {
-		present, err = l.buildWith(root, m, l.unrelated)
-	}
-	return failing, present, removed, err
 }
 
 // score makes the steps of a mutant that have no stored result.
@@ -138,15 +150,17 @@ func (l *recheckLab) score(m Mutant) (*recheckScore, error) {
 	} else if s.Removed != nil {
 		return s, nil
 	}
-	failing, present, removed, err := l.builds(m)
+	failing, err := l.failingBuild(m)
 	if err != nil {
 		return nil, err
 	}
+	present := Binary{Path: failing.Path, Mutant: m.ID + "+" + l.unrelated.ID}
+	removed := l.switched[l.unrelated.ID]
 	stored, err := l.storeFailure(m, failing, s, dir)
 	if err != nil || stored == "" {
 		return s, err
 	}
-	recheck := []string{"recheck", "-json", "-budget", (l.Timeout / 3).String(), "-out", dir, kept}
+	recheck := []string{"recheck", "-json", "-budget", recheckBudget.String(), "-out", dir, kept}
 	for _, step := range []struct {
 		result **recheckStep
 		bin    Binary
@@ -241,14 +255,14 @@ func printRechecks(stdout io.Writer, mutants []Mutant, scores []*recheckScore) (
 		if s.Present.Answer == "still there" {
 			ratios = append(ratios, s.Present.CPU.Seconds()/s.Sweep.CPU.Seconds())
 		}
-		if s.Removed.Answer == "gone" {
+		if s.Removed.Answer == "gone" && s.Removed.CPU <= goneLimit {
 			gone++
 		}
 		if s.Present.Answer == "gone" || s.Removed.Answer == "still there" {
 			wrong++
 		}
 	}
-	fmt.Fprintf(t, "\nof %d mutants, %d were found again, %d were gone when removed, and %d got a wrong answer\n", len(scores), len(ratios), gone, wrong)
+	fmt.Fprintf(t, "\nof %d mutants, %d were found again, %d were gone within a processor minute when removed, and %d got a wrong answer\n", len(scores), len(ratios), gone, wrong)
 	if n := len(ratios); n > 0 {
 		slices.Sort(ratios)
 		fmt.Fprintf(t, "finding one again took %.2f of the processor time of its sweep (median)\n", (ratios[(n-1)/2]+ratios[n/2])/2)

@@ -21,6 +21,9 @@ func TestRecheckInputsExist(t *testing.T) {
 	if err != nil {
 		t.Error(err)
 	}
+	if !switchable("../..", unrelated) {
+		t.Error("unrelated.patch changes more than the bodies of functions")
+	}
 	both := recheckFirstHalf + "," + recheckSecondHalf
 	all, err := ReadMutants("patches")
 	if err == nil {

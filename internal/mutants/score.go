@@ -84,7 +84,7 @@ func NewLab(c Config) (*Lab, error) {
 	switch {
 	case c.CheckOnly:
 		l.types, err = newTypeChecker(c.Root, c.Package)
-	case !c.TestsOnly:
+	case !c.TestsOnly && !c.Recheck: // -recheck uses its switched build as the baseline
 		var bin Binary
 		if bin, err = c.build(c.Root, scratch, "unpatched", nil); err == nil {
 			l.baseline, err = OpenRuns(bin, c.runsFolder(), scratch, c.Timeout)

@@ -26,8 +26,9 @@ const (
 	runFile, runFunction = "simtest/harness/run.go", "Run.Work"
 )
 
-// switchSource is the package that a switched build adds. MUTANT selects the mutant. From the event
-// MUTANT_REPAIR on, the original code runs. MUTANT_LOG receives the event of each execution of a
+// switchSource is the package that a switched build adds. MUTANT selects a mutant, or two of different
+// functions as "A+B". From the event MUTANT_REPAIR on, the original code runs.
+// MUTANT_LOG receives the event of each execution of a
 // mutated line in the first run. The file MUTANT_REACHED is created when the change of an automatic
 // mutant is first executed. From then on memory is limited, since such a mutant may allocate forever.
 // MUTANT_ENTERED receives the ID of each mutant whose function is called.
@@ -38,12 +39,14 @@ import (
 	"os"
 	"runtime/metrics"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 )
 
 var (
-	selected  = os.Getenv("MUTANT")
+	selected, second, _ = strings.Cut(os.Getenv("MUTANT"), "+")
+
 	repair, _ = strconv.ParseUint(os.Getenv("MUTANT_REPAIR"), 10, 64)
 	log, _    = os.Create(os.Getenv("MUTANT_LOG"))
 	event     func() uint64
@@ -68,7 +71,7 @@ func On(id string) bool {
 	if enteredLog != nil {
 		enter(id)
 	}
-	return id == selected && (repair == 0 || event == nil || event() < repair)
+	return (id == selected || id == second) && (repair == 0 || event == nil || event() < repair)
 }
 
 func enter(id string) {
