@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
@@ -66,6 +67,9 @@ type Config struct {
 // Cluster is the nodes and clients of one simulation. It implements nemesis.Target.
 type Cluster struct {
 	*world.Machines
+	// Swarm has the choices of the rounds of LayerTest and AdversaryTest.
+	Swarm swarm.Choices
+
 	sim     *sim.Sim
 	cfg     Config
 	topo    nemesis.Topology

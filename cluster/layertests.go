@@ -16,8 +16,9 @@ const roundPoll = 2 * time.Millisecond
 // the first node, where faults reach it. mismatch is the error of layertest.Test.Round, and err is set
 // if the process is down or dies. Any client may call the function.
 func (s *Session) LayerTest(layer string) func(t env.Task) (calls int, mismatch, err error) {
+	choices := &s.client.cluster.Swarm
 	test := map[string]layertest.Test{
-		"engine": &layertest.Engine{}, "mvcc": &layertest.MVCC{}, "evaluation": &layertest.Evaluation{},
+		"engine": &layertest.Engine{Swarm: choices}, "mvcc": &layertest.MVCC{Swarm: choices}, "evaluation": &layertest.Evaluation{Swarm: choices},
 		"concurrency": layertest.Concurrency{}, "raft-log": &layertest.RaftLog{},
 	}[layer]
 	n := s.client.cluster.nodes[0]
@@ -55,7 +56,7 @@ func (s *Session) AdversaryTest(withFaults func() bool) func(t env.Task) (calls 
 	if !ok {
 		return func(env.Task) (int, error, error) { return 0, nil, errors.New("the test needs the check invariants") }
 	}
-	cfg := adversary.Config{Cluster: c, Commits: watcher, Replicas: watcher, MaxOffset: c.cfg.MaxOffset}
+	cfg := adversary.Config{Cluster: c, Commits: watcher, Replicas: watcher, MaxOffset: c.cfg.MaxOffset, Swarm: &c.Swarm}
 	for _, n := range c.nodes {
 		cfg.Machines = append(cfg.Machines, n.machine.Machine)
 	}

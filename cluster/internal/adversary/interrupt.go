@@ -71,16 +71,15 @@ func (x *Test) countWait() {
 // interrupt runs pairs of operations on one range, the second in the middle of the first. Other moves meet
 // operations only by chance, because clients reach far more points.
 func (x *Test) interrupt(t env.Task, at target) {
-	all := x.operations()
 	for range 1 + x.rng.IntN(3) {
-		first := oneOf(x, all...)
+		first := x.drawOperation(heldOperations)
 		heal := func() {}
 		if node := x.leaseholderOf(at.rangeID); node != 0 && x.chance(50) {
 			heal = x.Cluster.Buggify(x.machine(node).Name(), x.drawHook(env.BuggifyPrefix), always).Heal
 		}
 		// The number of waits varies, so the draw follows the latest runs. The first wait is the task's start.
 		holdAt := 2 + x.rng.IntN(max(1, x.waitsOf[first.name]))
-		x.runPair(t, at.rangeID, first, holdAt, oneOf(x, all...))
+		x.runPair(t, at.rangeID, first, holdAt, x.drawOperation(secondOperations))
 		heal()
 	}
 }

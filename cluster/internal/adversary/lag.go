@@ -24,7 +24,7 @@ func (x *Test) lag(t env.Task, at target) {
 	}
 	follower := oneOf(x, x.replica(leader, at.rangeID).Desc().Replicas...).NodeID
 	if follower == leader {
-		x.lagBehindOwn(t, at.rangeID, oneOf(x, x.operations()...))
+		x.lagBehindOwn(t, at.rangeID, x.drawOperation(laggingOperations))
 		return
 	}
 	at.node = leader

@@ -260,12 +260,6 @@ func hooks(prefix string) []env.Probe {
 	return slices.DeleteFunc(server.Probes(), func(p env.Probe) bool { return !strings.HasPrefix(string(p), prefix) })
 }
 
-func (x *Test) drawHook(prefix string) env.Probe {
-	hook := oneOf(x, hooks(prefix)...)
-	x.log("%s", hook)
-	return hook
-}
-
 func (x *Test) buggify(_ env.Task, at target) {
 	e := x.Cluster.Buggify(x.machine(x.nodeNear(at)).Name(), x.drawHook(env.BuggifyPrefix), 0)
 	x.healAfter(x.duration(maxHold), e.Heal)
@@ -274,12 +268,10 @@ func (x *Test) buggify(_ env.Task, at target) {
 // buggifyAll forces a quarter of the rare paths on all nodes for a short time, so that they also meet each other.
 func (x *Test) buggifyAll() {
 	d := x.duration(time.Second) + 20*time.Millisecond
-	for _, path := range hooks(env.BuggifyPrefix) {
-		if x.chance(25) {
-			x.log("%s for %s", path, d)
-			for _, m := range x.Machines {
-				x.healAfter(d, x.Cluster.Buggify(m.Name(), path, 0).Heal)
-			}
+	for _, path := range x.drawPaths() {
+		x.log("%s for %s", path, d)
+		for _, m := range x.Machines {
+			x.healAfter(d, x.Cluster.Buggify(m.Name(), path, 0).Heal)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
+	"simulacrum/internal/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -52,6 +53,7 @@ type Config struct {
 	// Events are the arguments that Cluster.Cause accepts.
 	Events    []string
 	MaxOffset time.Duration
+	Swarm     *swarm.Choices // may be nil
 }
 
 const (
@@ -72,6 +74,7 @@ type Test struct {
 	rng   *rand.Rand
 	model model
 
+	known          []move           // all that the cluster allows
 	repertoire     []move           // of this run
 	wrapped        []*server.Server // by node, the incarnation whose transport is intercepted
 	visits         map[point]int    // looked up only
@@ -124,7 +127,10 @@ func New(cfg Config) *Test {
 		n, _ := value.Int() // 0 for a deletion
 		x.model.addVersion(key, version{ts: ts, writer: writer, value: n})
 	})
-	x.repertoire = drawMix(x, x.allMoves())
+	for _, m := range x.allMoves() {
+		x.known = append(x.known, m.choice)
+	}
+	x.repertoire = drawMix(x.rng.IntN, x.allMoves())
 	for i := range len(x.Machines) - 1 {
 		x.stepClock(nil, target{node: kv.NodeID(i + 1)})
 	}
@@ -176,7 +182,10 @@ func (x *Test) Round(t env.Task, withFaults bool) (batches int, err error) {
 	return x.batches, err
 }
 
+// drawRound starts a round. x.Swarm can pin what shapes one with faults.
 func (x *Test) drawRound(withFaults bool) {
+	choices := x.beginChoices(withFaults)
+	source := func(name string) func(int) int { return choices.Source(name, x.rng.IntN) }
 	x.rounds++
 	x.earlierBatches += x.batches
 	x.steps = slices.Delete(x.steps, 0, max(0, len(x.steps)-maxLogged))
@@ -184,26 +193,27 @@ func (x *Test) drawRound(withFaults bool) {
 	all := slices.Clone(x.model.keys)
 	x.rng.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
 	x.round = round{
-		keys:      all[:2+x.rng.IntN(len(all)-1)],
-		calls:     drawMix(x, calls()),
-		requests:  drawMix(x, requestKinds()),
+		keys:      all[:2+source("keys")(len(all)-1)],
+		calls:     drawMix(source("calls"), calls()),
+		requests:  drawMix(source("requests"), requestKinds()),
 		levels:    []kv.TxnOptions{{}},
 		startedAt: x.sim.Now(),
 		healedAt:  max(x.healedAt, x.sim.Now()),
 	}
-	if x.chance(20) {
+	if source("mixed levels")(100) < 20 {
 		x.levels = []kv.TxnOptions{{MixedLevels: true}, {Isolation: kv.ReadCommitted}, {Isolation: kv.RepeatableRead, WriteLatest: x.chance(50)}}
 	}
 	if withFaults {
-		if x.chance(25) {
+		if source("buggify")(100) < 25 {
 			x.buggifyAll()
 		}
 		for range 1 + x.rng.IntN(4) {
 			x.moves = append(x.moves, oneOf(x, x.repertoire...))
 		}
-		x.movesLeft, x.eagerness = 4+x.rng.IntN(16), oneOf(x, 3, 8, 20)
-		x.focus = oneOf(x, commitBatch, commitBatch, otherBatch, commitWait, otherWait, probe)
-		x.lossesLeft, x.lossRate = 12, oneOf(x, 0, 5, 25)
+		x.moves = swarm.Select(choices, "moves", x.moves, x.known, func(m move) string { return m.name })
+		x.movesLeft, x.eagerness = 4+source("move count")(16), pick(source("eagerness"), 3, 8, 20)
+		x.focus = pick(source("focus"), commitBatch, commitBatch, otherBatch, commitWait, otherWait, probe)
+		x.lossesLeft, x.lossRate = 12, pick(source("losses"), 0, 5, 25)
 	}
 }
 
@@ -258,7 +268,9 @@ func (x *Test) duration(limit time.Duration) time.Duration {
 	return 1 + time.Duration(x.rng.Int64N(int64(limit)>>x.rng.IntN(8)+1))
 }
 
-func oneOf[T any](x *Test, values ...T) T { return values[x.rng.IntN(len(values))] }
+func oneOf[T any](x *Test, values ...T) T { return pick(x.rng.IntN, values...) }
+
+func pick[T any](intN func(int) int, values ...T) T { return values[intN(len(values))] }
 
 // weighted is a choice with its usual frequency.
 type weighted[T any] struct {
@@ -268,10 +280,10 @@ type weighted[T any] struct {
 
 // drawMix returns a list from which to draw. It leaves out some choices other than the first, and
 // favours others.
-func drawMix[T any](x *Test, choices []weighted[T]) []T {
+func drawMix[T any](intN func(int) int, choices []weighted[T]) []T {
 	mix := []T{choices[0].choice}
 	for _, c := range choices {
-		mix = append(mix, slices.Repeat([]T{c.choice}, c.weight*oneOf(x, 0, 0, 1, 1, 4))...)
+		mix = append(mix, slices.Repeat([]T{c.choice}, c.weight*pick(intN, 0, 0, 1, 1, 4))...)
 	}
 	return mix
 }

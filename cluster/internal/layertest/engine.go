@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"simulacrum/db/storage"
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
 )
 
@@ -23,6 +24,7 @@ func engineKey(n int) []byte { return fmt.Appendf(nil, "k%03d", n) }
 
 // Engine tests the storage engine against an array. The zero value is ready to use.
 type Engine struct {
+	Swarm *swarm.Choices // may be nil
 	callLog
 	// possible are the contents after each commit, from the last durable one on. dropped counts
 	// those before it.
@@ -60,10 +62,12 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 		x.env, x.views = e, nil
 		x.open()
 	}
-	x.keyCount, x.deleteRangeOneIn = engineKeys>>x.rng.IntN(4), 6<<x.rng.IntN(4)
-	x.sizeClasses = 5 + x.rng.IntN(8)
+	x.Swarm.BeginRound()
+	size := x.Swarm.Source("sizes", rng.IntN)
+	x.keyCount, x.deleteRangeOneIn = engineKeys>>size(4), 6<<size(4)
+	x.sizeClasses = 5 + size(8)
 	x.firstKey = x.rng.IntN(engineKeys - x.keyCount + 1)
-	mix := drawMix(rng.IntN, []action{
+	mix := drawMix(x.Swarm.Source("calls", rng.IntN), []action{
 		{40, x.commit}, {3, x.ingest}, {8, x.sync}, {12, x.pause}, {4, x.flush}, {2, x.compact}, {1, x.reclaim},
 		{4, x.openSnapshot}, {2, x.openIterator}, {4, x.closeView}, {16, x.read},
 	})

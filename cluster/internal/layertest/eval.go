@@ -14,12 +14,14 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
 )
 
 // Evaluation tests package batcheval. It evaluates batches in any order on a replica whose lease, clock
 // and timestamp cache it draws, and compares each result with a prediction. The zero value is ready to use.
 type Evaluation struct {
+	Swarm *swarm.Choices // may be nil
 	scratchStore
 	evaluator batcheval.Evaluator
 	// tamper, if set by a test, sees each successful result before it is checked.
@@ -84,8 +86,9 @@ func (x *Evaluation) newHistory(t env.Task, e env.Env, rng *rand.Rand) *evalHist
 
 // run makes the calls. Most histories are short, because locks accumulate and refuse later batches.
 func (r *evalHistory) run(rng *rand.Rand) {
-	r.requests = drawMix(rng.IntN, r.dataRequests())
-	mix := drawMix(rng.IntN, []action{
+	r.test.Swarm.BeginRound()
+	r.requests = drawMix(r.test.Swarm.Source("requests", rng.IntN), r.dataRequests())
+	mix := drawMix(r.test.Swarm.Source("calls", rng.IntN), []action{
 		{6, r.sendInTxn}, {7, r.sendEnd}, {4, r.sendPlain}, {2, r.sendToFollower}, {3, r.sendAgain}, {2, r.sendHeartbeat}, {2, r.sendRefresh},
 		{3, r.sendPush}, {2, r.sendRecovery}, {3, r.sendResolve}, {3, r.pushIntent}, {1, r.sendGC}, {1, r.sendBulk},
 		{4, r.tick}, {4, r.disturb}, {2, r.begin}, {2, r.move}, {1, r.rollback}, {1, r.restart},

@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
 )
 
@@ -33,30 +34,35 @@ func (s *scratchStore) prepare(t env.Task, e env.Env, dir string) (err error) {
 }
 
 // MVCC runs checkMVCC once in each round. The zero value is ready to use.
-type MVCC struct{ scratchStore }
+type MVCC struct {
+	Swarm *swarm.Choices // may be nil
+	scratchStore
+}
 
 // Round implements Test.
 func (x *MVCC) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
 	if err := x.prepare(t, e, "mvcc-test"); err != nil {
 		return 0, err
 	}
-	return checkMVCC(t, &x.scratchStore, func(n int, _ string) int { return rng.IntN(n) })
+	return checkMVCC(t, &x.scratchStore, x.Swarm, func(n int, _ string) int { return rng.IntN(n) })
 }
 
 // checkMVCC empties the engine, and then lets a few serializable transactions read, write, lock, roll
 // back, restart and end in any order. It compares each result, all versions and the statistics with a
 // model. draw returns a number below n.
-func checkMVCC(t env.Task, s *scratchStore, draw func(n int, label string) int) (calls int, err error) {
+func checkMVCC(t env.Task, s *scratchStore, choices *swarm.Choices, draw func(n int, label string) int) (calls int, err error) {
 	var b storage.Batch
 	b.DeleteRange(mvcc.EncodeSpan(allKeys()))
 	s.engine.Commit(&b, false, nil)
 	m := &machine{task: t, eng: s.engine, draw: draw, model: txnModel{}, span: allKeys(), spread: 30, keys: []string{"b", "b\x00", "\x01", "c", "d"}}
-	m.keys = m.keys[:1+draw(len(m.keys), "keys")]
-	for n := range 1 + draw(3, "transactions") {
+	choices.BeginRound()
+	source := func(name string) func(int) int { return choices.Source(name, func(n int) int { return draw(n, name) }) }
+	m.keys = m.keys[:1+source("keys")(len(m.keys))]
+	for n := range 1 + source("transactions")(3) {
 		ts := m.time("begin")
 		m.txns, m.seqs = append(m.txns, kv.NewTxn(kv.TxnID{byte(n + 1)}, "", 1, ts, ts)), append(m.seqs, 0)
 	}
-	mix := drawMix(func(n int) int { return draw(n, "weight") }, []action{
+	mix := drawMix(source("weights"), []action{
 		{6, m.txnWrite}, {2, m.plainWrite}, {2, m.replay}, {2, m.deleteRange}, {2, m.acquire}, {2, m.rollback}, {1, m.restart},
 		{2, m.move}, {5, m.resolve}, {2, m.resolveLate}, {1, m.collect}, {3, m.get}, {4, m.scan}, {2, m.refresh}, {2, m.query},
 		{2, func() { m.readFromFailingDisk(s.fs) }},

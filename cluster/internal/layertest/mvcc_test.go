@@ -24,7 +24,7 @@ func TestTransactions(t *testing.T) {
 		}
 		rapid.Check(t, func(rt *rapid.T) {
 			draw := func(n int, label string) int { return rapid.IntRange(0, n-1).Draw(rt, label) }
-			if _, err := checkMVCC(task, &store, draw); err != nil {
+			if _, err := checkMVCC(task, &store, nil, draw); err != nil {
 				rt.Fatal(err)
 			}
 		})
