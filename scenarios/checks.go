@@ -54,6 +54,7 @@ func CheckDocs() []CheckDoc {
 		{"concurrency", "latches and locks exclude conflicting requests and wake their waiters; the timestamp cache forgets no read"},
 		{"raft-log", "a Raft log and its entry cache return the same as raft.MemoryStorage"},
 		{"adversary", "each key-value response follows from the committed versions, which are exactly the writes of committed transactions; no client waits forever"},
+		{"swarm", "the rounds used the choices that a kept file pins; if not, the run is unknown"},
 		{"session-rows", "each generated SQL session leaves the rows of its last commit"},
 		{"tpcc", "TPC-C's consistency conditions hold after loading, and at the end"},
 		{"sysbench", "the sums of sysbench's tables are unchanged at the end, and inserted rows are present"},

@@ -12,6 +12,7 @@ import (
 	"simulacrum/cluster/invariants"
 	"simulacrum/cluster/survey"
 	"simulacrum/db/sql/flow"
+	"simulacrum/internal/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/application"
 	"simulacrum/scenarios/internal/diagnosis"
@@ -55,9 +56,10 @@ type Result struct {
 	app         *application.Deployment // nil without Scenario.Application
 	replay      *Replay                 // nil unless a recorded session was replayed
 	cases       []repro.Case            // wrong SQL results
-	script      *report.Script          // set by Diagnose
-	costs       []*cost                 // of the operations, by id
-	differ      uint64                  // the event in which replicas were found to differ; 0: they were not
+	swarm       *swarm.Choices
+	script      *report.Script // set by Diagnose
+	costs       []*cost        // of the operations, by id
+	differ      uint64         // the event in which replicas were found to differ; 0: they were not
 
 	races         *racesearch.Search // nil unless the scenario tracks races
 	caveats       []string           // see Caveats
@@ -97,7 +99,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 		Resolved: x.Resolved, History: h, Faults: o.Faults, Probes: o.Probes, Unknown: o.UnreadKnobs, Findings: o.Findings,
 		Events: o.Events, Hash: o.Hash, Checkpoints: o.Checkpoints, Recorded: o.Recorded, Why: o.Why, End: o.End, Cut: o.Cut,
 		Deaths: x.deaths(), Survey: x.survey, RangeEvents: x.rangeEvents(), Movements: x.movements(), Flows: x.cluster.Flows(),
-		outcome: o, costs: x.costs, app: x.app, namer: x.cluster.Namer(),
+		outcome: o, costs: x.costs, app: x.app, namer: x.cluster.Namer(), swarm: &x.cluster.Swarm,
 	}
 	r.replay, _ = x.opt.Outside.(*Replay)
 	if x.visitors != nil {
@@ -113,7 +115,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	if o.Cut {
 		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.realVerdicts())
 	}
-	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.realVerdicts())
+	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.realVerdicts(), x.swarmVerdicts())
 	if r.replay != nil {
 		all = append(all, external.ReplayVerdict(r.replay))
 	}

@@ -136,7 +136,7 @@ func nilIfEmpty[T any](list []T) []T {
 // Validate implements spec.Section.
 func (c *section) Validate(common *spec.Scenario) (toml.Key, error) {
 	s := FromSpec(common)
-	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateIsolation, s.validateRootPassword, s.validateRaces, s.validateFixture, s.validateSnapshot, s.validatePartition, s.validateOpenLoop, s.validatePace, s.validateUpgrade} {
+	for _, check := range []func() (toml.Key, error){s.validateApplication, s.validateAlways, s.validateDialect, s.validateEpoch, s.validateTopology, s.validateChecks, s.validatePgbench, s.validateWorkload, s.validateNarrowing, s.validateIsolation, s.validateRootPassword, s.validateRaces, s.validateFixture, s.validateSnapshot, s.validatePartition, s.validateOpenLoop, s.validatePace, s.validateUpgrade} {
 		if key, err := check(); err != nil {
 			return key, err
 		}

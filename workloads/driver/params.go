@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"simulacrum/workloads/repro"
 	"simulacrum/workloads/sysbench"
 	"simulacrum/workloads/tpcc"
 	"simulacrum/workloads/ycsb"
@@ -49,6 +50,8 @@ type Params struct {
 	Replay Replay
 	// Pgbench holds the scripts of "pgbench". It is a pointer so that Params stay comparable.
 	Pgbench *Pgbench
+	// Comparison, if set, replaces the statements that a workload of one SQL client generates.
+	Comparison *repro.Stored
 }
 
 // Txn is what transactions consist of. Percentages are of 100 transactions, unless

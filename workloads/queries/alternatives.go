@@ -85,17 +85,20 @@ func (r *run) forAlternatives(next func(int) int, execute func() namedAnswer, ju
 	steps, codes := len(r.asked), len(r.codes)
 	for n := 1; r.finding == nil && r.err == nil; n = next(n) {
 		r.asked, r.codes = r.asked[:steps], r.codes[:codes] // a finding lists only the alternative that failed
-		if r.try("SET optimizer_alternative = "+strconv.Itoa(n)).Code != "" {
+		if r.try(setAlternative+strconv.Itoa(n)).Code != "" {
 			return
 		}
 		got := execute()
-		if strings.HasPrefix(got.Message, "alternative plan ") { // there are no more
+		if lacksAlternative(got) {
 			break
 		}
 		judge(got)
 	}
 	r.try("SET optimizer_alternative = 0")
 }
+
+// lacksAlternative reports whether a statement has fewer plans than optimizer_alternative asks for.
+func lacksAlternative(a namedAnswer) bool { return strings.HasPrefix(a.Message, "alternative plan ") }
 
 // aimDraws is the number of cells of which aim takes the rarest.
 const aimDraws = 24

@@ -133,7 +133,7 @@ func (r *run) exec(sql string) namedAnswer {
 	if r.err != nil {
 		return namedAnswer{Answer: Answer{Code: "08000"}}
 	}
-	name := "step" + strconv.Itoa(len(r.asked))
+	name := repro.StepName(len(r.asked))
 	r.asked = append(r.asked, repro.Step{SQL: sql, Name: name})
 	var a namedAnswer
 	if a.Answer, r.err = r.client.Exec(sql); r.err != nil {

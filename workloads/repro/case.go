@@ -16,6 +16,8 @@ type Case struct {
 	Probe  Probe
 	// Kind is that of the original failure.
 	Kind string
+	// Stored is set if the workload can run the case again from its text.
+	Stored *Stored
 }
 
 // Probe runs the statements that show a bug, and judges their results.

@@ -42,3 +42,10 @@ func (a autocommit) Exec(sql string) (queries.Answer, error) {
 	}
 	return res, err
 }
+
+// resetSession restores the session, which the client's liveness probes use too.
+func (a autocommit) resetSession() {
+	for _, sql := range []string{"ROLLBACK", "RESET ALL", "SET database = defaultdb"} {
+		_, _ = a.Exec(sql) // these fail only if the session has ended
+	}
+}

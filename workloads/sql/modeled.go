@@ -33,11 +33,7 @@ func newSchemaModel() job {
 	databases := 0
 	return job{steps: 12, noun: "schema", step: func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
 		db := autocommit{t, c.KV.(driver.SQL)}
-		defer func() { // the client's liveness probes use the same session
-			for _, sql := range []string{"ROLLBACK", "RESET ALL", "SET database = defaultdb"} {
-				_, _ = db.Exec(sql) // these fail only if the session has ended
-			}
-		}()
+		defer db.resetSession()
 		if l == nil {
 			if l, err = loadLanguage(t, c); err != nil {
 				return nil, 0, err

@@ -60,7 +60,7 @@ func inMemory(schemas int, run func(queries.Generated) (*queries.Finding, int, e
 	var batchRows int
 	var unfinished []driver.Interruption // the last comparison of each step that did not return
 	j := job{steps: schemas, noun: "schema"}
-	j.cluster = func() *repro.Cluster { return clusterLike(region, batchRows) }
+	j.memory = func() (string, int) { return region, batchRows }
 	j.interruptions = func() []driver.Interruption { return unfinished }
 	j.step = func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
 		databases, ok := c.KV.(memoryDatabases)
@@ -78,7 +78,7 @@ func inMemory(schemas int, run func(queries.Generated) (*queries.Finding, int, e
 			region = g.Generator.Regions[c.Rand.IntN(3)]
 		}
 		g.Open = func() (queries.Client, error) { return yielding{t, databases.OpenInMemory(region, batchRows)}, nil }
-		cluster, n := j.cluster(), len(unfinished)
+		cluster, n := clusterLike(region, batchRows), len(unfinished)
 		g.OnStart = func(x queries.Comparison, setup []string) {
 			unfinished = append(unfinished[:n], driver.Interruption{From: c.Now(), To: history.Never, Case: func() repro.Case {
 				panics := x.PanicCase(setup)

@@ -21,9 +21,9 @@ type job struct {
 	// step returns a finding or nil, and the number of comparisons that it judged.
 	step func(t env.Task, c *driver.Client) (*queries.Finding, int, error)
 	noun string // names a step
-	// cluster returns a cluster that resembles the database of the last step. It is nil if steps
-	// use the cluster of the run.
-	cluster func() *repro.Cluster
+	// memory returns the region and the batch size of the last step's database in memory. It is nil if
+	// steps use the cluster of the run.
+	memory func() (region string, batchRows int)
 	// interruptions, if set, returns the statements during which a client died.
 	interruptions func() []driver.Interruption
 	// counts, if set, returns further counts for the verdict.
@@ -49,6 +49,9 @@ type solo struct {
 func newSolo(newJob func() job) func(b *driver.Base) (driver.Workload, error) {
 	return func(b *driver.Base) (driver.Workload, error) {
 		s := &soloScript{Base: b, job: newJob()}
+		if b.Comparison != nil {
+			s.job = newStoredJob(b.Comparison, s.memory != nil)
+		}
 		return &solo{&driver.Transactional{Base: b, Script: s}, s}, nil
 	}
 }
@@ -90,7 +93,7 @@ func (s *soloScript) Sweep(int) []driver.Step { return nil }
 func (s *soloScript) Wants() []string { return nil }
 
 func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
-	v := checker.Verdict{Check: "queries", Valid: checker.OK, Counts: []checker.Count{{Name: "comparisons", N: int64(s.judged)}},
+	v := checker.Verdict{Check: "queries", Valid: checker.OK, Unjudged: s.judged == 0 && s.finding == nil, Counts: []checker.Count{{Name: "comparisons", N: int64(s.judged)}},
 		Summary: fmt.Sprintf("%s on %s agreed", checker.Plural(s.judged, "comparison"), checker.Plural(s.done, s.noun))}
 	if s.counts != nil {
 		for _, count := range s.counts() {
@@ -100,13 +103,23 @@ func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
 	if s.finding != nil {
 		v.Details, v.Event = []string{s.finding.String()}, s.foundAt
 		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+strings.TrimPrefix(firstLine(v.Details[0]), "-- ")
-		s.WrongResults = []repro.Case{s.finding.Case(v.Check)}
-		if s.cluster != nil {
-			s.WrongResults[0].Cluster = s.cluster()
-		}
+		s.WrongResults = []repro.Case{s.failedCase(v.Check)}
 	}
 	if s.interruptions != nil {
 		s.Interruptions = s.interruptions()
 	}
 	return []checker.Verdict{v}
+}
+
+// failedCase returns the finding with the database on which it occurred.
+func (s *soloScript) failedCase(check string) repro.Case {
+	c := s.finding.Case(check)
+	c.Stored = s.finding.Stored()
+	if s.memory != nil {
+		c.Cluster = clusterLike(s.memory())
+		if c.Stored != nil {
+			c.Stored.Region, c.Stored.BatchRows = s.memory()
+		}
+	}
+	return c
 }

@@ -27,7 +27,11 @@ type tester interface {
 // Definitions returns the workloads of the package.
 func Definitions() []driver.Definition {
 	define := func(layer, doc string) driver.Definition {
-		return driver.Definition{Name: layer, Reads: "think", Doc: doc, New: func(b *driver.Base) (driver.Workload, error) {
+		reads := "think swarm"
+		if layer == "concurrency" || layer == "raft-log" {
+			reads = "think"
+		}
+		return driver.Definition{Name: layer, Reads: reads, Doc: doc, New: func(b *driver.Base) (driver.Workload, error) {
 			return &workload{Opaque: driver.Opaque{Base: b, Key: layer}}, nil
 		}}
 	}

@@ -1,0 +1,96 @@
+package scenarios
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/checker"
+	"simulacrum/internal/swarm"
+	"simulacrum/simtest/spec"
+	"simulacrum/workloads"
+)
+
+// NarrowWorkload restricts the workload of a scenario to what this run did at its violation: the failed
+// comparison of generated SQL, or the choices of the current round. It reports whether there is either.
+func (r reporter) NarrowWorkload(s *spec.Scenario, violatedAt time.Duration) bool {
+	w := &spec.SectionOf[*section](s).Workload
+	if len(r.cases) > 0 && r.cases[0].Stored != nil && w.reads("comparison") {
+		w.Comparison = r.cases[0].Stored
+		s.Faults.Plan, s.Faults.Original = []string{}, nil // a fault would interrupt its only attempt
+		return true
+	}
+	choices := r.swarm.At(violatedAt)
+	if choices == "" || !w.reads("swarm") {
+		return false
+	}
+	w.Swarm = SQLText(choices)
+	return true
+}
+
+// LoosenWorkload lets the rounds draw some of the choices that NarrowWorkload has pinned.
+func (c *section) LoosenWorkload(rng *rand.Rand) {
+	c.Workload.Swarm = SQLText(swarm.Loosen(string(c.Workload.Swarm), rng))
+}
+
+// RaiseContention directs more of the operations at fewer keys.
+func (c *section) RaiseContention() {
+	if w := &c.Workload; w.reads("hot-percent") && w.Hot > 0 {
+		w.Hot = max(min(w.Hot, 2), w.Hot/2)
+		w.HotPercent += (100 - w.HotPercent) / 2
+	}
+}
+
+// StopEarly sets Pace.StopEarly.
+func (c *section) StopEarly() {
+	p := c.pace()
+	p.StopEarly = true
+	c.Pace = &p
+}
+
+// reads reports whether the workload is a single one that uses a key of [workload].
+func (w Workload) reads(key string) bool {
+	return !strings.Contains(w.Name, "+") && slices.Contains(workloads.Reads(w.Name), key)
+}
+
+// validateNarrowing checks the keys that NarrowWorkload sets.
+func (s *Scenario) validateNarrowing() (toml.Key, error) {
+	w := s.Workload
+	check := func(key string, err error) (toml.Key, error) {
+		if !w.reads(key) {
+			err = fmt.Errorf("the workload %q cannot use it", w.Name)
+		}
+		if err != nil {
+			err = fmt.Errorf("%s: %w; remove it, or let simulate keep write it", key, err)
+		}
+		return toml.Key{"workload", key}, err
+	}
+	if w.Comparison != nil {
+		if key, err := check("comparison", w.Comparison.Validate()); err != nil {
+			return key, err
+		}
+	}
+	if w.Swarm != "" {
+		return check("swarm", new(swarm.Choices).Pin(string(w.Swarm), nil))
+	}
+	return nil, nil
+}
+
+// pinSwarm makes the rounds of the workload use Workload.Swarm, and record their choices.
+func (x *run) pinSwarm() error {
+	return x.cluster.Swarm.Pin(string(x.Scenario.Workload.Swarm), func() time.Duration { return time.Duration(x.sim.Now()) })
+}
+
+// swarmVerdicts makes a run unknown if it has ignored pinned choices, so that it is no evidence of a fix.
+func (x *run) swarmVerdicts() []checker.Verdict {
+	unfit := x.cluster.Swarm.Unfit()
+	if len(unfit) == 0 {
+		return nil
+	}
+	summary := fmt.Sprintf("no round could use these lines of workload.swarm: %s; keep the failure again", strings.Join(unfit, ", "))
+	return []checker.Verdict{{Check: "swarm", Valid: checker.Unknown, Summary: summary}}
+}

@@ -1,0 +1,54 @@
+package sql
+
+import (
+	"errors"
+
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/queries"
+	"simulacrum/workloads/repro"
+)
+
+// newStoredJob returns a job that runs a stored comparison in memory or on the cluster.
+func newStoredJob(s *repro.Stored, inMemory bool) job {
+	j := job{steps: 1, noun: "stored comparison"}
+	if inMemory {
+		j.memory = func() (string, int) { return s.Region, s.BatchRows }
+		j.step = func(t env.Task, c *driver.Client) (*queries.Finding, int, error) { return runStoredInMemory(t, c, s) }
+		return j
+	}
+	started := false
+	j.step = func(t env.Task, c *driver.Client) (*queries.Finding, int, error) {
+		if started { // an interrupted attempt has left unknown contents, so the run is vacuous
+			return nil, 0, nil
+		}
+		started = true
+		db := autocommit{t, c.KV.(driver.SQL)}
+		defer db.resetSession()
+		variants := queries.StoredVariants(s, c.Rand)
+		found, judged, err := queries.RunStored(db, variants[c.Rand.IntN(len(variants))])
+		if !judged {
+			return found, 0, err
+		}
+		return found, 1, err
+	}
+	return j
+}
+
+// runStoredInMemory runs each variant on a new database until one fails, and counts those that were judged.
+func runStoredInMemory(t env.Task, c *driver.Client, s *repro.Stored) (_ *queries.Finding, count int, _ error) {
+	databases, ok := c.KV.(memoryDatabases)
+	if !ok {
+		return nil, 0, errors.New("the workload needs clients with databases in memory")
+	}
+	for _, variant := range queries.StoredVariants(s, c.Rand) {
+		found, judged, err := queries.RunStored(yielding{t, databases.OpenInMemory(s.Region, s.BatchRows)}, variant)
+		if found != nil || err != nil {
+			return found, count, err
+		}
+		if judged {
+			count++
+		}
+	}
+	return nil, count, nil
+}
