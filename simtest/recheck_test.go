@@ -26,6 +26,7 @@ type revision struct {
 	stream                               string // another one changes all traces
 	fixed, neverCompacts, blind, repairs bool
 	slow, panics, hasBugProbe, declares  bool
+	givesUp                              bool // the check has no result for a corrupt value
 }
 
 func (v revision) system() *System {
@@ -73,6 +74,9 @@ func (v revision) system() *System {
 func (v revision) check(h *history.History) []checker.Verdict {
 	for _, op := range h.Ops {
 		if !v.blind && op.Actions[0].Result.String() == history.Int(2).String() {
+			if v.givesUp {
+				return []checker.Verdict{{Check: "values", Valid: checker.Unknown, Summary: "the search gave up"}}
+			}
 			return []checker.Verdict{{Check: "values", Valid: checker.Violation, Summary: "a value is corrupt", Ops: []int{op.ID}}}
 		}
 	}
@@ -181,6 +185,7 @@ func TestRecheckAnswers(t *testing.T) {
 		{revision{fixed: true}, run.ExitOK, 0, "kept.toml: gone"},
 		{revision{neverCompacts: true}, run.ExitUnknown, 125, "probe: compacts"},
 		{revision{fixed: true, slow: true}, run.ExitUnknown, 125, "successful operations"},
+		{revision{givesUp: true}, run.ExitUnknown, 125, "the search gave up"},
 		{revision{blind: true}, run.ExitUnknown, 125, "check: values"},
 		{revision{fixed: true, panics: true}, run.ExitSafety, 125, "another violation"},
 	} {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
 )
 
 // The prefixes of the names of circumstances.
@@ -33,8 +34,8 @@ const (
 // circumstances maps what a run reached to the time of the first visit, or to 0 if that is unknown.
 type circumstances map[string]time.Duration
 
-// circumstancesOf returns what a trial reached, and whether the given check judged it.
-func circumstancesOf(t *Trial, check string) circumstances {
+// circumstancesOf returns what a trial reached, and the checks that judged it.
+func circumstancesOf(t *Trial) circumstances {
 	c, r := circumstances{}, t.Result
 	add := func(reached bool, name string) {
 		if reached {
@@ -45,7 +46,7 @@ func circumstancesOf(t *Trial, check string) circumstances {
 		add(true, name)
 	}
 	for _, v := range r.Verdicts {
-		add(v.Check == check && (v.Verdict == run.WordViolation || v.Verdict == run.WordOK && !v.Unjudged), checkPrefix+check)
+		add(v.Verdict == run.WordViolation || v.Verdict == run.WordOK && !v.Unjudged, checkPrefix+v.Check)
 	}
 	for _, f := range r.Faults {
 		add(f.Effects > 0, "fault: "+f.Kind)
@@ -77,8 +78,12 @@ func successes(r *run.Result) (n int64) {
 
 // counts reports whether a run is evidence: it was judged, and it reached all the required circumstances.
 func (c circumstances) counts(r *run.Result, required []string) bool {
-	judged := r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Violated()
-	return judged && !slices.ContainsFunc(required, c.lacks)
+	return isDecided(r) && !slices.ContainsFunc(required, c.lacks)
+}
+
+// isDecided reports whether all checks of a run came to a result.
+func isDecided(r *run.Result) bool {
+	return r.Exit == run.ExitOK || r.Exit == run.ExitVacuous || r.Violated()
 }
 
 func (c circumstances) lacks(name string) bool {
@@ -88,18 +93,21 @@ func (c circumstances) lacks(name string) bool {
 
 // contrast compares the failing runs of a subject with its passing ones.
 type contrast struct {
-	check          string
+	failure        *spec.Origin
 	failed, passed int
 	common         circumstances  // that every failure reached before its violation
 	inPassing      map[string]int // the number of passing runs with each circumstance
-	// checkListed is set if a passing run had a verdict of the check. Some checks appear only when they fail.
-	checkListed bool
+	// listed has the checks with a verdict in a passing run. Some checks appear only when they fail.
+	listed map[string]bool
 }
 
-func newContrast(check string) *contrast { return &contrast{check: check, inPassing: map[string]int{}} }
+func newContrast(failure *spec.Origin) *contrast {
+	return &contrast{failure: failure, inPassing: map[string]int{}, listed: map[string]bool{}}
+}
 
+// add counts a run that has the failure, or that passes. It ignores any other.
 func (x *contrast) add(t *Trial, fails bool) {
-	c := circumstancesOf(t, x.check)
+	c := circumstancesOf(t)
 	switch {
 	case fails:
 		if t.details != nil {
@@ -115,7 +123,9 @@ func (x *contrast) add(t *Trial, fails bool) {
 		for name := range c {
 			x.inPassing[name]++
 		}
-		x.checkListed = x.checkListed || slices.ContainsFunc(t.Result.Verdicts, func(v run.Verdict) bool { return v.Check == x.check })
+		for _, v := range t.Result.Verdicts {
+			x.listed[v.Check] = true
+		}
 	}
 }
 
@@ -127,7 +137,7 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 		return cmp.Or(cmp.Compare(x.inPassing[a], x.inPassing[b]), cmp.Compare(x.common[b], x.common[a]), cmp.Compare(a, b))
 	}) {
 		isProbe := strings.HasPrefix(name, probePrefix)
-		if name == checkPrefix+x.check || strings.HasPrefix(name, volumePrefix) || !keep(name) || isProbe && maxProbes == 0 {
+		if strings.HasPrefix(name, checkPrefix) || strings.HasPrefix(name, volumePrefix) || !keep(name) || isProbe && maxProbes == 0 {
 			continue
 		}
 		if isProbe {
@@ -138,12 +148,15 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 	return chosen
 }
 
-// basics returns the circumstances of any failure: the check has judged the run, unless it appears only
-// when it fails, and the clients have done a quarter to a half of the least work that a failure had.
+// basics returns the circumstances of any failure: each check of its signatures has judged the run, unless
+// it appears only when it fails, and the clients have done a quarter to a half of the least work
+// that a failure had.
 func (x *contrast) basics() []string {
 	names := []string{}
-	if x.passed == 0 || x.checkListed {
-		names = append(names, checkPrefix+x.check)
+	for _, check := range checksOf(x.failure) {
+		if x.passed == 0 || x.listed[check] {
+			names = append(names, checkPrefix+check)
+		}
 	}
 	volume := 1
 	for !x.common.lacks(fmt.Sprint(volumePrefix, 4*volume)) {
@@ -155,11 +168,26 @@ func (x *contrast) basics() []string {
 	return names
 }
 
+// checksOf returns the checks of a failure's signatures. The rate counts the violations of all of them.
+func checksOf(failure *spec.Origin) []string {
+	checks := []string{failure.Check}
+	for _, signature := range failure.Signatures {
+		_, rest, _ := strings.Cut(signature, ": ")
+		check, _, _ := strings.Cut(rest, ": ")
+		if !strings.HasPrefix(rest, failure.Check+": ") && !slices.Contains(checks, check) {
+			checks = append(checks, check)
+		}
+	}
+	return checks
+}
+
 // eachRun returns the circumstances without which a run does not count.
 func (x *contrast) eachRun() []string {
 	return append(x.basics(), x.ranked(maxEachRunProbes, func(name string) bool {
 		share := float64(x.inPassing[name]+1) / float64(x.passed+1)
-		return share >= usualShare || math.Pow(share, float64(x.failed)) <= maxCoincidence
+		// A few runs share much by chance, and requiring that would discard later failures.
+		isUsual := share >= usualShare && x.passed+x.failed >= goodRuns
+		return isUsual || math.Pow(share, float64(x.failed)) <= maxCoincidence
 	})...)
 }
 

@@ -12,9 +12,13 @@
 // counts are biased by that selection. Its rate is therefore measured on other seeds, after its
 // circumstances have been chosen.
 //
+// A workload that consists of separate cases is narrowed instead of shrunk: to the text of the SQL
+// comparison that failed, or to the choices of the failing round (package swarm). Neither is stored as a
+// seed, because a changed generator would give it another meaning, and the bug would seem to be gone.
+//
 // # Circumstances
 //
-// A passing run counts only if the failing check judged it, and if it had the faults and probes that
+// A passing run counts only if the failing checks judged it, and if it had the faults and probes that
 // set failures apart. Probes that were first reached after the violation are its effects, and are left
 // out. An earlier probe can be an effect of the bug too, but no run of the failing build can distinguish it
 // from a precondition. It is waived only if the fix deletes it from the system, or if the user says so.
@@ -25,7 +29,8 @@
 // The answer "gone" is wrong in at most 1 % of the rechecks of a bug whose rate has not dropped. Half of
 // that risk goes to a Clopper-Pearson lower bound on the former rate, and half to the chance that all
 // counted runs pass at that rate. An unrelated change can lower the rate, so the search continues, if the
-// budget allows, until it has also excluded half of the bound.
+// budget allows, until it has also excluded half of the bound. Runs without a verdict are taken for failures
+// in that test, since a check may give up on exactly the histories that violate it.
 //
 // Only runs with fresh seeds count. Forks of the stored seed and rewritten plans help to find the
 // failure, but their rate is unknown, and may rest on draws that the next change replaces.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
 
@@ -18,7 +19,6 @@ const (
 
 // evidence counts passing runs against a former failure rate.
 type evidence struct {
-	check            string
 	eachRun, someRun []string
 	waived           []string
 	// failed of among comparable runs failed before, and bound is the lower bound on that rate.
@@ -28,6 +28,9 @@ type evidence struct {
 
 	runs, counted int
 	seen          map[string]int // the number of runs with each circumstance
+	// undecided runs had a check without a result, and whyUndecided describes one of them.
+	undecided    int
+	whyUndecided string
 }
 
 // newEvidence returns nil if the origin has no rate above zero. isObsolete reports whether a circumstance no
@@ -37,7 +40,7 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 		return nil
 	}
 	r := o.Rate
-	e := &evidence{check: o.Check, failed: r.Failed, among: r.Reached, seen: map[string]int{}}
+	e := &evidence{failed: r.Failed, among: r.Reached, seen: map[string]int{}}
 	isWaived := func(name string) bool { return slices.Contains(r.Waived, name) || isObsolete(name) }
 	e.eachRun, e.someRun = slices.DeleteFunc(slices.Clone(r.EachRun), isWaived), slices.DeleteFunc(slices.Clone(r.SomeRun), isWaived)
 	e.waived = slices.DeleteFunc(slices.Concat(r.EachRun, r.SomeRun), func(name string) bool { return !isWaived(name) })
@@ -52,10 +55,17 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 
 // add counts a run with a fresh seed that does not have the failure.
 func (e *evidence) add(t *Trial) {
-	c := circumstancesOf(t, e.check)
+	c := circumstancesOf(t)
 	e.runs++
 	if c.counts(t.Result, e.eachRun) {
 		e.counted++
+	}
+	if r := t.Result; !isDecided(r) {
+		e.undecided++
+		e.whyUndecided = fmt.Sprintf("seed %d: %s", r.Seed, r.Outcome)
+		if i := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit }); i >= 0 {
+			e.whyUndecided += fmt.Sprintf(": %s: %s", r.Verdicts[i].Check, r.Verdicts[i].Summary)
+		}
 	}
 	for name := range c {
 		e.seen[name]++
@@ -65,6 +75,12 @@ func (e *evidence) add(t *Trial) {
 // unreached returns the circumstances that no run has had.
 func (e *evidence) unreached() []string {
 	return slices.DeleteFunc(slices.Concat(e.eachRun, e.someRun), func(name string) bool { return e.seen[name] > 0 })
+}
+
+// mayHideFailures reports whether the undecided runs could be the former failures. A check that searches
+// gives up most often on the histories that violate it, so those runs are no random sample.
+func (e *evidence) mayHideFailures() bool {
+	return e.undecided > 0 && chanceOfFewer(e.undecided+1, e.counted+e.undecided, e.bound) > risk
 }
 
 // isComplete reports whether more runs are pointless.
@@ -79,6 +95,8 @@ func (e *evidence) conclude(r *Report) {
 	counts := fmt.Sprintf("%d of %d fresh seeds reached the circumstances of the failure, and none failed.\nBefore, %d of %d such runs failed, so the rate was at least %.3g%%.",
 		e.counted, e.runs, e.failed, e.among, math.Floor(1e5*e.bound)/1e3)
 	switch unreached := e.unreached(); {
+	case e.mayHideFailures():
+		r.Reason = fmt.Sprintf("%s\nBut %d had no verdict, and may have the failure. One is\n  %s", counts, e.undecided, e.whyUndecided)
 	case len(unreached) == 0 && e.counted >= needed:
 		r.Answer, r.Confidence = Gone, confidence
 		r.Reason = fmt.Sprintf("%s\nThe confidence is %.0f%%.", counts, 100*confidence)

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/BurntSushi/toml"
 
@@ -66,7 +67,7 @@ func mayHaveFailed(file string) bool {
 		Origin struct{ Outcome string }
 	}
 	text, err := nemesis.ReadText(file)
-	if err == nil && !spec.HasKey(text, "seed") {
+	if err == nil && !spec.HasKey(text, "seed") && !strings.Contains(text, "[origin") { // a damaged one must be reported
 		return false
 	}
 	if err == nil {
@@ -152,7 +153,7 @@ func (c *Case) hasRun(r *run.Result) bool {
 // sweepRate returns the rate of a failure among the results of a sweep. It is that among all runs,
 // since there are no other seeds to choose circumstances from.
 func sweepRate(results []*run.Result, failure *spec.Origin, s *scenario) *spec.Rate {
-	x := newContrast(failure.Check)
+	x := newContrast(failure)
 	for _, r := range results {
 		t := &Trial{Result: r}
 		for _, p := range s.ownProbes() {

@@ -8,8 +8,8 @@ import (
 )
 
 const (
-	// enoughFailures ends a measurement. The lower bound is then about two thirds of the rate.
-	enoughFailures = 40
+	// enoughFailures ends a measurement. The lower bound is then at least 60 % of the rate.
+	enoughFailures = 32
 	// maxMeasuringRuns limits the measurement of a rare failure.
 	maxMeasuringRuns = 10_000
 )
@@ -35,7 +35,7 @@ func keep(c *Case, b Budget) (*kept, error) {
 		failure = new(*c.Origin)
 	}
 	fails := func(t *Trial) bool { return t.Result.FailsLike(failure) }
-	best := tune(s.found.Subject.Candidates(s.found, fails, b.share(20)), s.found, failure, b.share(55))
+	best := tune(s.found.Subject.Candidates(s.found, fails, b.share(20)), s.found, failure, b.share(45))
 
 	// The circumstances are fixed before the measurement, which must not select anything.
 	rate := &spec.Rate{EachRun: best.eachRun(), Waived: []string{}}
@@ -63,7 +63,7 @@ func (k *kept) count(rate *spec.Rate, t *Trial, fails bool) {
 	if !fails && t.Result.Violated() {
 		k.others++
 	}
-	if !circumstancesOf(t, k.failure.Check).counts(t.Result, rate.EachRun) {
+	if !circumstancesOf(t).counts(t.Result, rate.EachRun) {
 		return
 	}
 	rate.Reached++

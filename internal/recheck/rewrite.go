@@ -8,11 +8,7 @@ import (
 	"time"
 
 	"simulacrum/internal/aim"
-	"simulacrum/internal/status"
 	"simulacrum/nemesis"
-	"simulacrum/simtest/harness"
-	"simulacrum/simtest/run"
-	"simulacrum/simtest/shrink"
 	"simulacrum/simtest/spec"
 )
 
@@ -25,6 +21,8 @@ const (
 	maxFaults = 16
 	// maxRepeats is how often a rewritten fault recurs at most.
 	maxRepeats = 32
+	// minDuration is the length below which a run is mostly its start and its final checks.
+	minDuration = 2 * time.Second
 	// maxForkLead is the longest that a fork comes before the visit that it is meant to vary.
 	maxForkLead = 2 * time.Second
 )
@@ -39,77 +37,18 @@ type workloadSection interface {
 	ReseedWorkload(seed uint64)
 	// HastenClients shortens the pauses of clients.
 	HastenClients()
+	// StopEarly ends a run as soon as the system has recovered after the fault window.
+	StopEarly()
+	// RaiseContention makes clients conflict more often.
+	RaiseContention()
+	// LoosenWorkload undoes a random part of what a narrower has pinned.
+	LoosenWorkload(rng *rand.Rand)
 }
 
-// Candidates implements Subject. A shrunk run often fails on fewer seeds than the whole one, so both compete.
-func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget) (all []Subject) {
-	if slices.Contains(shrink.FailedChecks(failing.Result), harness.SLOCheck) {
-		return []Subject{s} // an objective is stated for the written load and faults
-	}
-	s = new(*s)
-	s.isSafety = failing.Result.Exit == run.ExitSafety // an earlier release may not have recorded it
-	failing.Subject = s
-	small := s.shrink(failing, fails, b)
-	least, whole := small.Subject.(*scenario).general(false), s.general(false)
-	if aligned := small.Subject.(*scenario).general(true); aligned.spec.String() != least.spec.String() {
-		all = append(all, aligned)
-	}
-	rng := rand.New(rand.NewPCG(s.spec.Seed, 0))
-	for _, c := range []Subject{
-		least,
-		least.rewritten(rng, small, (*rewriter).aimAll),
-		least.rewritten(rng, small, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).addClients),
-		least.rewritten(rng, small, (*rewriter).aimAll, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).repeatAll),
-		whole,
-	} {
-		if c != nil {
-			all = append(all, c)
-		}
-	}
-	return all
-}
-
-// shrink returns the run of the smallest scenario that still fails with the trial's seed.
-func (s *scenario) shrink(failing *Trial, fails func(*Trial) bool, b Budget) *Trial {
-	defer status.Begin("shrinking").End()
-	runOf := func(sc *spec.Scenario, until time.Duration) (*Trial, error) {
-		return s.with(func(own *spec.Scenario) { *own = *sc }).runUntil(sc.Seed, until)
-	}
-	convert := func(t *Trial, err error) shrink.Trial {
-		if err != nil || !fails(t) {
-			return shrink.Trial{}
-		}
-		converted := shrink.Trial{Fails: true, Faults: t.details.outcome.Faults}
-		if t.Result.Exit == run.ExitSafety && t.details.violatedAt < time.Duration(t.details.outcome.End) {
-			converted.At = t.details.violatedAt
-		}
-		return converted
-	}
-	x := shrink.New(s.spec, convert(failing, nil), shrink.Config{
-		Jobs: b.Jobs, HasTime: b.hasTime,
-		Run: func(sc *spec.Scenario, until time.Duration) shrink.Trial { return convert(runOf(sc, until)) },
-	})
-	x.Reduce()
-	if small, err := runOf(x.Least(), 0); err == nil && fails(small) {
-		return small
-	}
-	return failing
-}
-
-// general returns the scenario without what suits only one seed. A rate that rests on pinned draws would
-// drop to zero with a change that shifts them, and the bug would seem to be gone. With align,
-// fixed requests stay if each seed can draw their values.
-func (s *scenario) general(align bool) *scenario {
-	return s.with(func(sc *spec.Scenario) {
-		sc.Require, sc.SLO = nil, nil
-		if w := spec.SectionOf[workloadSection](sc); w != nil {
-			aligned := align && w.AlignWorkload()
-			if !aligned {
-				w.UnpinWorkload()
-			}
-		}
-		sc.WaiveCutFaults()
-	})
+// narrower is implemented by the harness.Reporter of a run whose workload consists of separate cases.
+type narrower interface {
+	// NarrowWorkload restricts a scenario to cases like the one at the run's violation, and reports whether it can.
+	NarrowWorkload(s *spec.Scenario, violatedAt time.Duration) bool
 }
 
 // rewriter changes a copy of a scenario.
@@ -125,12 +64,19 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	if example.details == nil {
 		return nil
 	}
-	all := []func(*rewriter){(*rewriter).lengthen, (*rewriter).addClients, (*rewriter).hasten}
+	all := []func(*rewriter){(*rewriter).lengthen, (*rewriter).addClients, (*rewriter).hasten, (*rewriter).contend, (*rewriter).halve}
+	var steps []func(*rewriter)
+	if example.details.narrow(s.spec.Clone()) {
+		if s.isFallback {
+			steps = append(steps, (*rewriter).narrow)
+		}
+		all = []func(*rewriter){(*rewriter).narrow, (*rewriter).narrow, (*rewriter).loosen, (*rewriter).loosen, (*rewriter).halve}
+	}
 	if len(s.spec.Faults.Plan) > 0 {
 		all = append(all, (*rewriter).aimOne, (*rewriter).aimOne, (*rewriter).aimAll, (*rewriter).repeatOne, (*rewriter).repeatAll,
-			(*rewriter).retime, (*rewriter).retime, (*rewriter).dropOne, (*rewriter).dropIdle, (*rewriter).react, (*rewriter).react)
+			(*rewriter).retime, (*rewriter).retime, (*rewriter).dropOne, (*rewriter).dropIdle, (*rewriter).react, (*rewriter).react,
+			(*rewriter).concentrate, (*rewriter).dropKind, (*rewriter).forcePaths)
 	}
-	var steps []func(*rewriter)
 	for range 1 + rng.IntN(maxSteps) {
 		steps = append(steps, all[rng.IntN(len(all))])
 	}
@@ -143,6 +89,7 @@ func (s *scenario) rewritten(rng *rand.Rand, example *Trial, steps ...func(*rewr
 		return nil
 	}
 	w := &rewriter{scenario: s.with(func(*spec.Scenario) {}), rng: rng, example: example.details, plan: s.spec.Plan()}
+	w.isFallback = false
 	for _, step := range steps {
 		step(w)
 	}
@@ -192,14 +139,14 @@ func (w *rewriter) repeatAll() { w.changeAll(w.repeat) }
 
 // aim directs a fault at the roles that it hit in the example, and half of the time at a probe too.
 func (w *rewriter) aim(f *nemesis.Fault) {
-	start, ok := w.example.startOf(*f)
+	report, ok := w.example.reportOf(*f)
 	if !ok {
 		return
 	}
 	if f.At.Probe != "" || w.rng.IntN(2) == 0 {
-		*f = w.example.trail.AtProbe(*f, start, w.rng)
+		*f = w.example.trail.AtProbe(*f, report.Start, w.rng)
 	}
-	*f = w.example.trail.AtRoles(*f, start, w.example.outcome.Topology, w.rng)
+	*f = w.example.trail.AtRoles(*f, report.Start, w.example.outcome.Topology, w.rng)
 }
 
 // repeat makes a fault recur until the fault window ends.
@@ -294,6 +241,94 @@ func (w *rewriter) hasten() {
 	if section := spec.SectionOf[workloadSection](w.spec); section != nil && w.isSafety {
 		section.HastenClients()
 	}
+}
+
+func (w *rewriter) contend() {
+	if section := spec.SectionOf[workloadSection](w.spec); section != nil && w.isSafety {
+		section.RaiseContention()
+	}
+}
+
+// narrow restricts the workload to the example's failing case, which may remove the faults.
+func (w *rewriter) narrow() {
+	w.spec.Faults.Plan = spec.PlanLines(w.plan)
+	w.example.narrow(w.spec)
+	w.plan = w.spec.Plan()
+}
+
+func (w *rewriter) loosen() {
+	if section := spec.SectionOf[workloadSection](w.spec); section != nil {
+		section.LoosenWorkload(w.rng)
+	}
+}
+
+// halve removes the second half of the time from the start of the faults on. Checks of liveness need
+// their time, so it applies only to safety violations.
+func (w *rewriter) halve() {
+	faults, start := &w.spec.Faults, spec.Duration(0)
+	if len(w.plan.Faults) > 0 {
+		start = faults.From
+	}
+	end := time.Duration((start + w.spec.Duration) / 2).Round(time.Second)
+	if !w.isSafety || end < time.Duration(start)+minDuration {
+		return
+	}
+	w.spec.Duration = spec.Duration(end)
+	faults.To = min(faults.To, w.spec.Duration)
+	if len(w.plan.Faults) == 0 { // the window then only sets the time before which the run does not stop
+		faults.From, faults.To = 0, w.spec.Duration
+	}
+	w.stopEarly()
+	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool { return f.EarliestStart() >= end })
+}
+
+// stopEarly removes the time after healing that only the checks of liveness need. It can be most of a run.
+func (s *scenario) stopEarly() {
+	if section := spec.SectionOf[workloadSection](s.spec); section != nil && s.isSafety {
+		section.StopEarly()
+	}
+}
+
+// concentrate keeps the faults that were active shortly before the example's violation, and repeats
+// them in the same order throughout the fault window.
+func (w *rewriter) concentrate() {
+	from, to := time.Duration(w.spec.Faults.From), time.Duration(w.spec.Faults.To)
+	period := w.scaled(time.Second) + time.Second/2
+	since := min(w.example.violatedAt, to) - period
+	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool {
+		report, hadEffect := w.example.reportOf(f)
+		return !hadEffect || report.End < since
+	})
+	w.changeAll(func(f *nemesis.Fault) {
+		if f.Times > 1 || f.For >= period {
+			return
+		}
+		if f.At.Probe != "" {
+			f.At.Nth, f.At.After = 1, from
+		} else if f.At.T > from {
+			f.At.T = from + (f.At.T-from)%period
+		}
+		f.Every = period
+		w.repeat(f)
+	})
+}
+
+// dropKind removes all faults of one kind. A large plan would need too many runs to lose them one by one.
+func (w *rewriter) dropKind() {
+	if n := len(w.plan.Faults); n > 0 {
+		kind := w.plan.Faults[w.rng.IntN(n)].Kind
+		w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool { return f.Kind == kind })
+	}
+}
+
+// forcePaths makes some of the plan's buggified paths be taken at half of their visits. By default
+// that share falls as the visits add up.
+func (w *rewriter) forcePaths() {
+	w.changeAll(func(f *nemesis.Fault) {
+		if f.Kind == nemesis.Buggify && w.isSafety && w.rng.IntN(2) == 0 {
+			f.Rate = max(f.Rate, int64(spec.Whole)/2)
+		}
+	})
 }
 
 // withAimedPlan returns the scenario with the aimed faults of its origin, or nil if there are none.

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -24,6 +25,8 @@ type scenario struct {
 	stored *harness.Setup // of the file from which it derives
 	// isSafety is set if the stored failure is a safety violation, which no amount of load or faults excuses.
 	isSafety bool
+	// isFallback is set for a whole workload that competes with its narrowed forms.
+	isFallback bool
 	// scripts is the folder of its scripts, and scriptsChanged is set if they differ from those that failed.
 	scripts        string
 	scriptsChanged bool
@@ -207,15 +210,21 @@ func relativePath(dir, path string) string {
 	return filepath.ToSlash(relative)
 }
 
-// startOf returns when a fault began in the run, if it had an effect before the violation.
-func (d *runDetails) startOf(f nemesis.Fault) (time.Duration, bool) {
+// narrow restricts a scenario's workload to the case at the run's violation, and reports whether there is one.
+func (d *runDetails) narrow(s *spec.Scenario) bool {
+	n, ok := d.outcome.Reporter.(narrower)
+	return ok && checker.Worst(d.outcome.Verdicts...) == checker.Violation && n.NarrowWorkload(s, d.violatedAt)
+}
+
+// reportOf returns the report of a fault, and whether it had an effect before the violation.
+func (d *runDetails) reportOf(f nemesis.Fault) (nemesis.Report, bool) {
 	line := f.Unmarked().String()
 	for _, report := range d.outcome.Faults {
 		if report.Fault.Unmarked().String() == line {
-			return report.Start, report.Count > 0 && report.Start <= d.violatedAt
+			return report, report.Count > 0 && report.Start <= d.violatedAt
 		}
 	}
-	return 0, false
+	return nemesis.Report{}, false
 }
 
 // guideVisits returns the last visit of each probe of an origin's guide. d and o may be nil.

@@ -19,6 +19,8 @@ const (
 	goodRate, goodRuns, settledFailures = 0.85, 16, 48
 	// rareOneIn is the number of runs for each failure from which tuning tries large rewrites.
 	rareOneIn = 50
+	// fallbackWeight keeps a few lucky runs from preferring a whole workload to its narrowed forms.
+	fallbackWeight = 0.3
 	// finalRuns compare the candidates without adding new ones.
 	finalRuns = 200
 	// The cost of a run is its events, plus setupEvents for its start and its checks, to the power of costExponent.
@@ -32,6 +34,8 @@ type candidate struct {
 	example *Trial // its latest failure, or else the stored one
 	runs    int
 	events  uint64 // of all runs
+	// passingEvents are those of the runs that passed. A failure often ends the work early, but a recheck pays for whole runs.
+	passingEvents uint64
 	// stray counts the runs with an error, or with a violation of another kind. They would spoil a recheck.
 	stray int
 }
@@ -77,7 +81,7 @@ func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *can
 }
 
 func (x *tuner) newCandidate(s Subject, example *Trial) *candidate {
-	return &candidate{contrast: newContrast(x.failure.Check), subject: s, example: example}
+	return &candidate{contrast: newContrast(x.failure), subject: s, example: example}
 }
 
 // try plans a run of a candidate. A new candidate joins the others if that run fails.
@@ -93,7 +97,11 @@ func (x *tuner) try(c *candidate) job {
 		fails := t.Result.FailsLike(x.failure)
 		x.runs++
 		c.events += t.Result.Events
+		passed := c.passed
 		c.add(t, fails)
+		if c.passed > passed {
+			c.passingEvents += t.Result.Events
+		}
 		if fails {
 			x.failed++
 			c.example = t
@@ -124,8 +132,13 @@ func (x *tuner) score(c *candidate, deviations float64) float64 {
 	mean := float64(c.failed+1) / weight
 	rate := mean + deviations*math.Sqrt(mean*(1-mean)/(weight+1))
 	events := c.example.Result.Events
-	if c.runs > 0 {
+	if c.passed > 0 {
+		events = c.passingEvents / uint64(c.passed)
+	} else if c.runs > 0 {
 		events = c.events / uint64(c.runs)
+	}
+	if s, ok := c.subject.(*scenario); ok && s.isFallback {
+		rate *= fallbackWeight
 	}
 	// Of two equal candidates, that with fewer faults is easier to read.
 	size := 1 + float64(len(c.example.Result.Faults))/50

@@ -1,0 +1,103 @@
+package recheck
+
+import (
+	"math/rand/v2"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"simulacrum/internal/status"
+	"simulacrum/simtest/harness"
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/shrink"
+	"simulacrum/simtest/spec"
+)
+
+// maxMisses is the number of passing runs in a row after which shrinking gets only a part of its budget.
+const maxMisses = 6
+
+// Candidates implements Subject. A shrunk or narrowed run may fail on fewer seeds than the whole one, so all compete.
+func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget) (all []Subject) {
+	if slices.Contains(shrink.FailedChecks(failing.Result), harness.SLOCheck) {
+		return []Subject{s} // an objective is stated for the written load and faults
+	}
+	s = new(*s)
+	s.isSafety = failing.Result.Exit == run.ExitSafety // an earlier release may not have recorded it
+	failing.Subject = s
+	rng, whole := rand.New(rand.NewPCG(s.spec.Seed, 0)), s.general(false)
+	add := func(base *scenario, example *Trial, steps ...func(*rewriter)) {
+		if c := base.rewritten(rng, example, steps...); c != nil {
+			all = append(all, c)
+		}
+	}
+	add(whole, failing, (*rewriter).narrow)
+	if len(all) > 0 { // the workload injects the cause itself, so shrinking the plan gains little
+		add(whole, failing, (*rewriter).narrow, (*rewriter).halve, (*rewriter).halve)
+		whole.isFallback = true
+		return append(all, whole)
+	}
+	small := s.shrink(failing, fails, b)
+	shrunk := small.Subject.(*scenario).with(func(*spec.Scenario) {})
+	if small.details.violatedAt <= time.Duration(shrunk.spec.Faults.To) {
+		shrunk.stopEarly()
+	}
+	least := shrunk.general(false)
+	if aligned := shrunk.general(true); aligned.spec.String() != least.spec.String() {
+		all = append(all, aligned)
+	}
+	all = append(all, least)
+	add(least, small, (*rewriter).aimAll)
+	add(least, small, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).addClients)
+	add(least, small, (*rewriter).aimAll, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).repeatAll)
+	add(least, small, (*rewriter).concentrate, (*rewriter).contend, (*rewriter).forcePaths)
+	return append(all, whole)
+}
+
+// shrink returns the run of the smallest scenario that still fails with the trial's seed. Few edits
+// preserve a rare failure, so it leaves most of its budget to tuning if they keep missing.
+func (s *scenario) shrink(failing *Trial, fails func(*Trial) bool, b Budget) *Trial {
+	defer status.Begin("shrinking").End()
+	var misses atomic.Int64
+	assured := b.share(35)
+	hasTime := func() bool { return assured.hasTime() || b.hasTime() && misses.Load() < maxMisses }
+	runOf := func(sc *spec.Scenario, until time.Duration) (*Trial, error) {
+		return s.with(func(own *spec.Scenario) { *own = *sc }).runUntil(sc.Seed, until)
+	}
+	convert := func(t *Trial, err error) shrink.Trial {
+		if err != nil || !fails(t) {
+			misses.Add(1)
+			return shrink.Trial{}
+		}
+		misses.Store(0)
+		converted := shrink.Trial{Fails: true, Faults: t.details.outcome.Faults}
+		if t.Result.Exit == run.ExitSafety && t.details.violatedAt < time.Duration(t.details.outcome.End) {
+			converted.At = t.details.violatedAt
+		}
+		return converted
+	}
+	x := shrink.New(s.spec, convert(failing, nil), shrink.Config{
+		Jobs: b.Jobs, HasTime: hasTime,
+		Run: func(sc *spec.Scenario, until time.Duration) shrink.Trial { return convert(runOf(sc, until)) },
+	})
+	x.Reduce()
+	if small, err := runOf(x.Least(), 0); err == nil && fails(small) {
+		return small
+	}
+	return failing
+}
+
+// general returns the scenario without what suits only one seed. A rate that rests on pinned draws would
+// drop to zero with a change that shifts them, and the bug would seem to be gone. With align,
+// fixed requests stay if each seed can draw their values.
+func (s *scenario) general(align bool) *scenario {
+	return s.with(func(sc *spec.Scenario) {
+		sc.Require, sc.SLO = nil, nil
+		if w := spec.SectionOf[workloadSection](sc); w != nil {
+			aligned := align && w.AlignWorkload()
+			if !aligned {
+				w.UnpinWorkload()
+			}
+		}
+		sc.WaiveCutFaults()
+	})
+}

@@ -1,0 +1,75 @@
+package recheck
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"simulacrum/simtest/run"
+	"simulacrum/simtest/spec"
+)
+
+// trialOf returns a run with the verdicts of the checks "a" and "b".
+func trialOf(a, b string, reached ...string) *Trial {
+	r := &run.Result{Verdicts: []run.Verdict{{Check: "a", Verdict: a}, {Check: "b", Verdict: b}}}
+	r.Judge()
+	return &Trial{Result: r, Reached: reached}
+}
+
+// keptFailure returns a failure of both checks in half of the runs, after one failing and one passing run.
+func keptFailure() *spec.Origin {
+	failing := trialOf(run.WordViolation, run.WordViolation, "probe: by chance")
+	o := run.NewOrigin(failing.Result, spec.Build{})
+	x := newContrast(o)
+	x.add(failing, true)
+	x.add(trialOf(run.WordOK, run.WordOK, "probe: by chance"), false)
+	o.Rate = &spec.Rate{Runs: 60, Reached: 60, Failed: 30, EachRun: x.eachRun()}
+	return o
+}
+
+func TestFewRunsRequireNoProbe(t *testing.T) {
+	if required := keptFailure().Rate.EachRun; slices.Contains(required, "probe: by chance") {
+		t.Errorf("each run needs %q", required)
+	}
+}
+
+func TestGoneNeedsVerdicts(t *testing.T) {
+	passing, undecided, blind := trialOf(run.WordOK, run.WordOK), trialOf("unknown", run.WordOK), trialOf(run.WordOK, run.WordOK)
+	blind.Result.Verdicts[1].Unjudged = true
+	for _, c := range []struct {
+		name   string
+		odd    *Trial
+		oneIn  int
+		isGone bool
+	}{
+		{"all pass", passing, 1, true},
+		{"a rare run is undecided", undecided, 60, true},
+		{"as many are undecided as failed", undecided, 2, false},
+		{"the second check judges nothing", blind, 1, false},
+	} {
+		e := newEvidence(keptFailure(), func(string) bool { return false })
+		for i := range 60 {
+			if i%c.oneIn == 0 {
+				e.add(c.odd)
+			} else {
+				e.add(passing)
+			}
+		}
+		var r Report
+		e.conclude(&r)
+		if (r.Answer == Gone) != c.isGone {
+			t.Errorf("%s: %q: %s", c.name, r.Answer, r.Reason)
+		}
+	}
+}
+
+func TestFolderDoesNotSkipAKeptFileWithoutSeed(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "kept.toml")
+	if err := os.WriteFile(file, []byte("[origin]\noutcome = \"safety violation\"\n"), 0o666); err != nil {
+		t.Fatal(err)
+	}
+	if !mayHaveFailed(file) {
+		t.Error("the file is skipped")
+	}
+}
