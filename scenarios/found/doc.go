@@ -1,9 +1,9 @@
 // Package found holds recorded runs that once found a bug. Package scenarios embeds the files, and
 // "found/NAME" names one on the command line.
 //
-// A file with [origin.rate] comes from simulate keep, and the nightly tests recheck it. They only replay
-// any other, which stops reaching its bug when the code changes. To convert one, restore its bug with the
-// patch of the same name in internal/mutants/bugs, and run
+// A file with [origin.rate] comes from simulate keep, and this package's test rechecks it with
+// SIMULACRUM_SOAK=1. The nightly tests only replay any other, which stops reaching its bug when the code
+// changes. To convert one, restore its bug with the patch of the same name in internal/mutants/bugs, and run
 //
 //	simulate keep -o scenarios/found/NAME.toml found/NAME
 //

@@ -2,9 +2,14 @@ package found
 
 import (
 	"testing"
+	"time"
 
 	"simulacrum/db/server"
+	"simulacrum/internal/recheck"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios"
+	"simulacrum/scenarios/runner"
+	"simulacrum/simtest/run"
 )
 
 // TestFoundResolve checks that every recorded scenario can still be run by its name. It does not
@@ -22,8 +27,36 @@ func TestFoundResolve(t *testing.T) {
 		if s.Seed == 0 {
 			t.Errorf("%s does not say which seed found the bug", name)
 		}
+		if isKept(s) && s.Origin.Rate.Failed == 0 {
+			t.Errorf("%s has no failure rate: keep it with a larger -budget", name)
+		}
 		if _, err := s.Resolve(s.Seed, server.Knobs(), server.Probes()); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+func isKept(s *scenarios.Scenario) bool { return s.Origin != nil && s.Origin.Rate != nil }
+
+// TestKeptFailuresAreGone rechecks the files from simulate keep. It uses fresh seeds, so it depends on no trace.
+func TestKeptFailuresAreGone(t *testing.T) {
+	soak.Only(t)
+	for _, name := range scenarios.Found() {
+		if s, err := scenarios.Load(name); err == nil && !isKept(s) {
+			continue
+		}
+		t.Run(name, func(t *testing.T) {
+			c, err := recheck.Loader{Runner: runner.Scenarios{}}.Load(name)
+			if err != nil {
+				t.Fatal(err)
+			}
+			r, err := recheck.Recheck(c, recheck.WallBudget(10*time.Minute), run.Request{Out: t.ArtifactDir()})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if r.Answer != recheck.Gone {
+				t.Errorf("%s\n%s\nagain: simulate recheck -budget 10m %s", r.Answer, r.Details(), name)
+			}
+		})
 	}
 }
