@@ -10,7 +10,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/checker"
-	"simulacrum/internal/swarm"
+	"simulacrum/sim/swarm"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 )
