@@ -59,23 +59,29 @@ type rewriter struct {
 	plan    *nemesis.Plan
 }
 
-// Rewrite implements Subject.
+// Rewrite implements Subject. Steps that remove much of a run are left out of large rewrites, nearly
+// all of which would otherwise lose a fault that the failure needs.
 func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject {
 	if example.details == nil {
 		return nil
 	}
-	all := []func(*rewriter){(*rewriter).lengthen, (*rewriter).addClients, (*rewriter).hasten, (*rewriter).contend, (*rewriter).halve}
+	all := []func(*rewriter){(*rewriter).lengthen, (*rewriter).addClients, (*rewriter).hasten}
+	smallOnly := []func(*rewriter){(*rewriter).contend, (*rewriter).halve}
 	var steps []func(*rewriter)
 	if example.details.narrow(s.spec.Clone()) {
 		if s.isFallback {
 			steps = append(steps, (*rewriter).narrow)
 		}
-		all = []func(*rewriter){(*rewriter).narrow, (*rewriter).narrow, (*rewriter).loosen, (*rewriter).loosen, (*rewriter).halve}
+		all = []func(*rewriter){(*rewriter).narrow, (*rewriter).narrow, (*rewriter).loosen, (*rewriter).loosen}
+		smallOnly = []func(*rewriter){(*rewriter).halve}
 	}
 	if len(s.spec.Faults.Plan) > 0 {
 		all = append(all, (*rewriter).aimOne, (*rewriter).aimOne, (*rewriter).aimAll, (*rewriter).repeatOne, (*rewriter).repeatAll,
-			(*rewriter).retime, (*rewriter).retime, (*rewriter).dropOne, (*rewriter).dropIdle, (*rewriter).react, (*rewriter).react,
-			(*rewriter).concentrate, (*rewriter).dropKind, (*rewriter).forcePaths)
+			(*rewriter).retime, (*rewriter).retime, (*rewriter).dropOne, (*rewriter).dropIdle, (*rewriter).react, (*rewriter).react)
+		smallOnly = append(smallOnly, (*rewriter).concentrate, (*rewriter).dropKind, (*rewriter).forcePaths)
+	}
+	if maxSteps <= smallRewrite {
+		all = append(all, smallOnly...)
 	}
 	for range 1 + rng.IntN(maxSteps) {
 		steps = append(steps, all[rng.IntN(len(all))])
