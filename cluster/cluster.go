@@ -14,6 +14,7 @@ import (
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/network"
+	"simulacrum/sim/swarm"
 	"simulacrum/simtest/world"
 )
 
@@ -66,6 +67,9 @@ type Config struct {
 // Cluster is the nodes and clients of one simulation. It implements nemesis.Target.
 type Cluster struct {
 	*world.Machines
+	// Swarm has the choices of the rounds of LayerTest and AdversaryTest.
+	Swarm swarm.Choices
+
 	sim     *sim.Sim
 	cfg     Config
 	topo    nemesis.Topology
