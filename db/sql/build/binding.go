@@ -10,7 +10,7 @@ import (
 )
 
 // Views, policies and the expressions of tables are stored as text, and resolved in the session of
-// whoever uses them. This file keeps that user's own objects from taking the place of the intended
+// the calling user. This file keeps that user's own objects from taking the place of the intended
 // ones, where they would see hidden values or defeat a condition.
 
 // enclosingQuery returns the view or policy whose own text is being built, or nil.

@@ -111,7 +111,7 @@ func detach[T any](t detacher, c *Context, args []types.Datum, fn func(*Context,
 	return result, failure
 }
 
-// remoteSession gives another thread access to a session, by making each call in the waiting task.
+// remoteSession implements Session for another thread, by making each call in the waiting task.
 type remoteSession struct {
 	session Session
 	onTask  func(func())

@@ -11,7 +11,7 @@
 // A clean run proves nothing if its statements never came near a mark. So root repeats episodes of
 // each family until one shows it a mark, and a run is vacuous if that has not happened for all.
 //
-// Fault model: any request may fail or lose its connection; what has arrived is still searched.
+// Fault model: any request may fail or lose its connection; the received bytes are still searched.
 // Revocations are never undone, so they can be retried. With clocks out of bounds a node may use an
 // expired descriptor lease, and revoked tables are not judged.
 //
@@ -23,6 +23,6 @@
 //
 // This generates roles, owners, grants and policies from testdata/privileges.txt, and runs statements
 // as each role on both servers. It fails if one succeeds only here, returns other rows, or fails only
-// here for a reason that docs/sql.md does not list. About one statement in 20,000 fails it for
-// one of two differences in that page: the user of an index build, and USAGE for a foreign key.
+// here for a reason that README.md does not list. About one statement in 20,000 fails it for
+// one of two differences in docs/sql.md: the user of an index build, and USAGE for a foreign key.
 package access

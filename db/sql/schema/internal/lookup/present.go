@@ -17,7 +17,7 @@ type Present struct {
 	redefined map[catalog.ID]bool
 }
 
-// NewPresent gives the objects of past the owners, grants and policies that they have in now. It also
+// NewPresent returns the objects of past with the owners, grants and policies that they have in now. It also
 // takes the roles from there, and the bodies of routines, since policies call them.
 func NewPresent(past, now *records.Snapshot) *Present {
 	p := &Present{Source: now, Merged: past.Clone(), redefined: map[catalog.ID]bool{}}

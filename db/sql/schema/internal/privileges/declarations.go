@@ -9,7 +9,7 @@ import (
 	"simulacrum/db/sql/tree"
 )
 
-// declaration says what one kind of statement needs.
+// declaration describes what one kind of statement needs.
 type declaration struct {
 	kind  reflect.Type
 	needs string
