@@ -10,11 +10,11 @@ import (
 	"simulacrum/db/placement"
 	"simulacrum/db/replica"
 	"simulacrum/db/sql/conn"
+	"simulacrum/internal/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/network"
-	"simulacrum/sim/swarm"
 	"simulacrum/simtest/world"
 )
 

@@ -76,6 +76,7 @@ func TestLivenessBoundCoversAbandonedLocksOfStatements(t *testing.T) {
 	}{{"frontend", "15s", 20 * time.Second}, {"frontend", "25s", 29 * time.Second}, {"mixed", "25s", 20 * time.Second}} {
 		s, err := Parse(fmt.Sprintf(`name = "locks"
 workload.name = %q
+topology.region = [{name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 2}]
 knobs = {perturb = false, set = {"txn.expiration" = %q}}`, test.workload, test.expiration))
 		if err != nil {
 			t.Fatal(err)

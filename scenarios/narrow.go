@@ -10,7 +10,7 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/checker"
-	"simulacrum/sim/swarm"
+	"simulacrum/internal/swarm"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 )

@@ -28,7 +28,8 @@ var (
 	limitName = regexp.MustCompile(`^([nN]um|[mM]ax|[mM]in|most)[A-Z]|Flags$`)
 	// unpinnedConstants may differ between builds, although they look like part of a format.
 	unpinnedConstants = []string{"catalog.All", "conn.newTableID", "conn.oldTableID", "distribute.firstCol",
-		"notify.partSize", "storage.writeChunk", "storage.writeGrowth", "version.Newest", "version.Oldest"}
+		"notify.partSize", "catalog.CreateSchema", "roles.columnPrivileges", // made of pinned bits
+		"storage.writeChunk", "storage.writeGrowth", "version.Newest", "version.Oldest"}
 )
 
 // TestFormats checks what samples cannot show: that every encoder has one, and that no enum value,

@@ -115,7 +115,7 @@ var importRules = []importRule{
 		use: "the small client interface that the workload declares",
 	},
 	{
-		room: "cluster", ban: []string{"./scenarios", "./internal"},
+		room: "cluster", ban: []string{"./scenarios", "./internal"}, only: []string{"./internal/swarm"},
 		why: "nothing imports upward",
 		use: "scenarios, which joins cluster, faults and workloads (the interfaces of nemesis and workloads are cluster's to satisfy)",
 	},
@@ -141,10 +141,11 @@ var importRules = []importRule{
 		use: "simtest/world",
 	},
 	{
-		room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app"},
+		room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/swarm"},
 		why: "nothing imports upward",
 		use: "an argument or a small interface",
 	},
+	{room: "internal/swarm", ban: []string{"./"}, why: "cluster and scenarios both import it", use: "the standard library"},
 	{
 		room: "internal/app", ban: []string{"./scenarios", "./cluster"}, only: []string{"./scenarios/outside"},
 		why: "it serves both the simulated database and a real PostgreSQL",

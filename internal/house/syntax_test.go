@@ -26,7 +26,6 @@ var unreadSyntax = map[string]string{
 	"SetOptions.Options":      "the parser gives a notice",
 	"SplitAt.All":             "the parser gives a notice",
 	"SplitAt.Expires":         "the parser gives a notice",
-	"Tuning.Text":             "the parser gives a notice",
 }
 
 // TestSyntaxTreeIsRead fails for a field that only the parser and the printer use: its clause would

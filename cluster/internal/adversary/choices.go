@@ -1,8 +1,8 @@
 package adversary
 
 import (
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
-	"simulacrum/sim/swarm"
 )
 
 // The names of the choices that only some rounds make. See package swarm.

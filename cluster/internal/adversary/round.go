@@ -14,10 +14,10 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/db/server"
+	"simulacrum/internal/swarm"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
-	"simulacrum/sim/swarm"
 )
 
 // Cluster is implemented by cluster.Cluster.

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"simulacrum/db/storage"
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
-	"simulacrum/sim/swarm"
 )
 
 const (

@@ -14,8 +14,8 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
-	"simulacrum/sim/swarm"
 )
 
 // Evaluation tests package batcheval. It evaluates batches in any order on a replica whose lease, clock

@@ -10,8 +10,8 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/storage"
+	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
-	"simulacrum/sim/swarm"
 )
 
 // scratchStore is an engine whose contents matter for one round only.

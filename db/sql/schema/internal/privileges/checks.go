@@ -20,7 +20,7 @@ func onlyAdmins(action string) error {
 
 // table returns the stored relation with a name, or nil.
 func (c checker) table(n tree.TableName) *catalog.Table {
-	if t, err := c.Table(n); err == nil && t.Kind != catalog.VirtualKind {
+	if t, err := c.cat.Table(n); err == nil && t.Kind != catalog.VirtualKind {
 		return t
 	}
 	return nil
@@ -28,10 +28,10 @@ func (c checker) table(n tree.TableName) *catalog.Table {
 
 // createBeside checks CREATE on the schema of a table, in which PostgreSQL keeps its indexes and sequences.
 func (c checker) createBeside(t *catalog.Table) error {
-	if !c.Session.Postgres {
+	if !c.cat.Session.Postgres {
 		return nil
 	}
-	return c.CheckCreateIn(c.Descriptor(t.Database).Database, c.Descriptor(t.Schema).Schema)
+	return c.cat.CheckCreateIn(c.cat.Descriptor(t.Database).Database, c.cat.Descriptor(t.Schema).Schema)
 }
 
 // createIndexOn is createBeside for an index, which each partition gets too.
@@ -39,18 +39,18 @@ func (c checker) createIndexOn(t *catalog.Table) (err error) {
 	if t.PartitionKey == nil {
 		return c.createBeside(t)
 	}
-	for _, member := range c.Hierarchy().Tree(t) {
+	for _, member := range c.cat.Hierarchy().Tree(t) {
 		err = cmp.Or(err, c.createBeside(member))
 	}
 	return err
 }
 
 func (c checker) createInDatabase(name string) error {
-	db, err := c.Database(name)
+	db, err := c.cat.Database(name)
 	if err != nil {
 		return err
 	}
-	return c.CheckCreateSchema(db)
+	return c.cat.CheckCreateSchema(db)
 }
 
 // evaluatesRows checks a change that passes the rows of a table to an expression or a constraint,
@@ -59,7 +59,7 @@ func (c checker) evaluatesRows(t *catalog.Table) error {
 	if c.user.Owns(&t.Header) {
 		return nil
 	}
-	return cmp.Or(c.CheckAlter(t), c.Check(t, catalog.Select))
+	return cmp.Or(c.cat.CheckAlter(t), c.cat.Check(t, catalog.Select))
 }
 
 // noSubquery refuses a query in an expression of a definition. A schema change evaluates those
@@ -82,7 +82,7 @@ func (c checker) createTable(s *tree.CreateTable) error {
 		// PostgreSQL adds sequences and keys to the new table by its name, which needs USAGE on the schema.
 		column, _ := n.(*tree.ColumnDef)
 		constraint, _ := n.(*tree.ConstraintDef)
-		if c.Session.Postgres && (column != nil && hasSequence(column) || constraint != nil && constraint.Check == nil) {
+		if c.cat.Session.Postgres && (column != nil && hasSequence(column) || constraint != nil && constraint.Check == nil) {
 			return c.names(&s.Name)
 		}
 		return noSubquery(n)
@@ -92,7 +92,7 @@ func (c checker) createTable(s *tree.CreateTable) error {
 // createView lets only the owner replace a view, because its query runs with the owner's privileges.
 func (c checker) createView(s *tree.CreateView) error {
 	if t := c.table(s.Name); t != nil && s.Replace && !s.Temporary {
-		return cmp.Or(c.CheckAlter(t), c.CheckOwner(&t.Header, "view"), c.createBeside(t))
+		return cmp.Or(c.cat.CheckAlter(t), c.cat.CheckOwner(&t.Header, "view"), c.createBeside(t))
 	}
 	return nil
 }
@@ -102,7 +102,7 @@ func (c checker) createIndex(s *tree.CreateIndex) error {
 	if t == nil {
 		return nil
 	}
-	err := cmp.Or(c.CheckAlter(t), c.createIndexOn(t), walk(reflect.ValueOf(s), noSubquery))
+	err := cmp.Or(c.cat.CheckAlter(t), c.createIndexOn(t), walk(reflect.ValueOf(s), noSubquery))
 	if hasExpression(s.Columns, s.Predicate) {
 		return cmp.Or(err, c.evaluatesRows(t))
 	}
@@ -123,7 +123,7 @@ func (c checker) ownedBy(o *tree.SequenceOptions) error {
 }
 
 func (c checker) createExtension(s *tree.CreateExtension) error {
-	if x, _ := c.Extension(s.Name); x != nil || s.Name == "plpgsql" {
+	if x, _ := c.cat.Extension(s.Name); x != nil || s.Name == "plpgsql" {
 		return nil // the statement changes nothing
 	}
 	if s.Name == "pg_stat_statements" { // the only one that PostgreSQL does not trust
@@ -142,33 +142,33 @@ func (c checker) createTrigger(s *tree.CreateTrigger) (err error) {
 		err = c.evaluatesRows(t)
 	}
 	if t.PartitionKey != nil && s.ForEachRow {
-		for _, part := range c.Hierarchy().Tree(t) {
-			err = cmp.Or(err, c.Check(part, catalog.Trigger))
+		for _, part := range c.cat.Hierarchy().Tree(t) {
+			err = cmp.Or(err, c.cat.Check(part, catalog.Trigger))
 		}
 	}
 	if s.From != nil && c.table(*s.From) != nil {
-		err = cmp.Or(err, c.Check(c.table(*s.From), catalog.Trigger))
+		err = cmp.Or(err, c.cat.Check(c.table(*s.From), catalog.Trigger))
 	}
 	return err
 }
 
 // createStats requires what PostgreSQL's CREATE STATISTICS needs.
 func (c checker) createStats(s *tree.CreateStats) error {
-	if t := c.table(s.Table); t != nil && !s.Analyze && c.Session.Postgres {
-		return cmp.Or(c.CheckOwner(&t.Header, "table"), c.createIn(c.SearchPath()...))
+	if t := c.table(s.Table); t != nil && !s.Analyze && c.cat.Session.Postgres {
+		return cmp.Or(c.cat.CheckOwner(&t.Header, "table"), c.createIn(c.cat.SearchPath()...))
 	}
 	return nil
 }
 
 // createIn checks CREATE on the first of the schemas that exists.
 func (c checker) createIn(schemas ...string) error {
-	db, err := c.Database("")
+	db, err := c.cat.Database("")
 	if err != nil {
 		return err
 	}
 	for _, name := range schemas {
-		if in, err := c.Schema(db, name); err == nil {
-			return c.CheckCreateIn(db, in)
+		if in, err := c.cat.Schema(db, name); err == nil {
+			return c.cat.CheckCreateIn(db, in)
 		}
 	}
 	return sqlstate.New(sqlstate.InvalidSchemaName, "no schema has been selected to create in")
@@ -182,7 +182,7 @@ func (c checker) tuning(s *tree.Tuning) error {
 		if n, err := parser.ParseTableName(m[1]); err == nil && n.Schema != "" {
 			return c.createIn(n.Schema)
 		}
-		return c.createIn(c.SearchPath()...)
+		return c.createIn(c.cat.SearchPath()...)
 	}
 	switch {
 	case s.Tag == "CHECKPOINT":
@@ -198,7 +198,7 @@ func (c checker) tuning(s *tree.Tuning) error {
 func (c checker) alterTable(s *tree.AlterTable) error {
 	t := c.table(s.Name)
 	if t == nil || s.Kind == "INDEX" {
-		if t, _, err := c.FindIndex(s.Name, s.Index); err == nil && lookup.RenamesRelation(s) {
+		if t, _, err := c.cat.FindIndex(s.Name, s.Index); err == nil && lookup.RenamesRelation(s) {
 			return c.createBeside(t)
 		}
 		return nil
@@ -210,8 +210,8 @@ func (c checker) alterTable(s *tree.AlterTable) error {
 		if s.Name.Only || !changesDescendants(command) {
 			continue
 		}
-		for _, child := range c.Hierarchy().Tree(t)[1:] {
-			if err := c.CheckAlter(child); err != nil {
+		for _, child := range c.cat.Hierarchy().Tree(t)[1:] {
+			if err := c.cat.CheckAlter(child); err != nil {
 				return err
 			}
 		}
@@ -240,7 +240,7 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 	return walk(reflect.ValueOf(command), func(n tree.Node) error {
 		switch n := n.(type) {
 		case *tree.SetViewOptions:
-			return c.CheckOwner(&t.Header, "view")
+			return c.cat.CheckOwner(&t.Header, "view")
 		case *tree.SetOptions:
 			return c.ownedBy(n.Sequence)
 		case *tree.ColumnDef:
@@ -270,8 +270,8 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 }
 
 func (c checker) alterDatabase(s *tree.AlterDatabase) error {
-	if db, err := c.Database(s.Name); err == nil && s.Rename != "" && c.user.Owns(&db.Header) {
-		return c.CheckCreateDB("rename")
+	if db, err := c.cat.Database(s.Name); err == nil && s.Rename != "" && c.user.Owns(&db.Header) {
+		return c.cat.CheckCreateDB("rename")
 	}
 	return nil
 }
@@ -290,9 +290,9 @@ func (c checker) comment(s *tree.CommentOn) error {
 	case "CONSTRAINT", "TRIGGER", "POLICY":
 		return c.qualified(s.Name[1:])
 	case "SCHEMA":
-		if db, err := c.Database(""); err == nil {
-			if in, err := c.Schema(db, s.Name[len(s.Name)-1]); err == nil {
-				return c.CheckOwner(&in.Header, "schema")
+		if db, err := c.cat.Database(""); err == nil {
+			if in, err := c.cat.Schema(db, s.Name[len(s.Name)-1]); err == nil {
+				return c.cat.CheckOwner(&in.Header, "schema")
 			}
 		}
 	}

@@ -131,7 +131,7 @@ func CheckDeclared(s tree.Statement) error {
 
 // checker checks the statements of a user who is no admin.
 type checker struct {
-	*lookup.Catalog
+	cat  *lookup.Catalog
 	user lookup.Principal
 }
 

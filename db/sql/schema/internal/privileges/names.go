@@ -49,8 +49,8 @@ func walk(v reflect.Value, visit func(tree.Node) error) error {
 func (c checker) names(n tree.Node) error {
 	switch n := n.(type) {
 	case *tree.TableName:
-		if o := c.Descriptor(catalog.ID(n.ID)); o != nil && o.Table != nil {
-			return c.usage(c.Descriptor(o.Table.Schema))
+		if o := c.cat.Descriptor(catalog.ID(n.ID)); o != nil && o.Table != nil {
+			return c.usage(c.cat.Descriptor(o.Table.Schema))
 		}
 		return c.schemaNamed(n.Catalog, n.Schema)
 	case *tree.TypeName:
@@ -115,8 +115,8 @@ func (c checker) schemaNamed(database, schema string) error {
 	if schema == "" {
 		return nil
 	}
-	if db, err := c.Database(database); err == nil {
-		if o := c.Named(records.Name{Database: db.ID, Name: schema}); o != nil {
+	if db, err := c.cat.Database(database); err == nil {
+		if o := c.cat.Named(records.Name{Database: db.ID, Name: schema}); o != nil {
 			return c.usage(o)
 		}
 	}
@@ -128,8 +128,8 @@ func (c checker) schemaNamed(database, schema string) error {
 
 func (c checker) collation(name string) error {
 	if name != "" {
-		if _, in := c.Collation(0, name); in != nil {
-			return c.usage(c.Descriptor(in.ID))
+		if _, in := c.cat.Collation(0, name); in != nil {
+			return c.usage(c.cat.Descriptor(in.ID))
 		}
 	}
 	return nil
@@ -143,8 +143,8 @@ func (c checker) usage(schema *records.Object) error {
 	if !c.user.MayUseSchema(schema.Schema) {
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "permission denied for schema %s", schema.Schema.Name)
 	}
-	if db := c.Descriptor(schema.Schema.Database); db != nil && db.Database.Name != c.Session.Database {
-		return c.CheckPrivilege(db.Header(), catalog.Connect, "database")
+	if db := c.cat.Descriptor(schema.Schema.Database); db != nil && db.Database.Name != c.cat.Session.Database {
+		return c.cat.CheckPrivilege(db.Header(), catalog.Connect, "database")
 	}
 	return nil
 }
@@ -178,8 +178,8 @@ func (c checker) definedTypes(n tree.Node) (err error) {
 		if name == nil {
 			continue
 		}
-		if t, unresolved := c.VariableType(name); unresolved == nil {
-			err = cmp.Or(err, c.CheckTypeUsage(t))
+		if t, unresolved := c.cat.VariableType(name); unresolved == nil {
+			err = cmp.Or(err, c.cat.CheckTypeUsage(t))
 		}
 	}
 	return err
