@@ -196,6 +196,9 @@ func (m module) addFields(features map[string]string, s *types.Struct) {
 // parameterName matches the name of a parameter or a result, which programs do not depend on.
 var parameterName = regexp.MustCompile(`(\(|, )(\w+) `)
 
+// singleResult matches the parentheses that a single result has only because it was named.
+var singleResult = regexp.MustCompile(`\) \(([^(),]+)\)`)
+
 // typeString prints a type with every named type replaced by what that name denotes in m.
 func (m module) typeString(t types.Type) string {
 	text := types.TypeString(t, func(p *types.Package) string { return relative(p.Path()) })
@@ -205,6 +208,7 @@ func (m module) typeString(t types.Type) string {
 		}
 		return s
 	})
+	text = singleResult.ReplaceAllString(text, ") $1")
 	return typeName.ReplaceAllStringFunc(text, func(name string) string {
 		parts := typeName.FindStringSubmatch(name)
 		if o, ok := m.lookup(parts[1], parts[2]).(*types.TypeName); ok && o.IsAlias() {

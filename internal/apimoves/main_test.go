@@ -26,11 +26,13 @@ func (m module) add(t *testing.T, name, source string) module {
 }
 
 func TestUnexplained(t *testing.T) {
-	const declarations = "type T struct{ N int }; func (T) M(t *T) {}; type I interface{ A() }"
+	const declarations = "type T struct{ N int }; func (T) M(t *T) {}; func (T) R() (n int) { return 0 }; type I interface{ A() }"
 	const changes = "- ./a.T: changed from T to b.T\n- ./a.I: changed from I to b.I\n- ./a.F: changed from func(T) to func(T)\n"
 	old := module{}.add(t, "a", declarations+"; func F(t T) {}")
 	for _, c := range []struct{ from, to, want string }{
 		{"", "", ""},
+		{"(n int)", "int", ""},
+		{"(n int)", "int64", "./a.T: R changed"},
 		{"N int", "N, Added int", ""},
 		{"N int", "N int64", `./a.T: N changed from "field int" to "field int64"`},
 		{"N int", "N int; S []int", "./a.T: comparability"},
