@@ -12,10 +12,10 @@ import (
 	"simulacrum/workloads/internal/layers"
 	"simulacrum/workloads/internal/levels"
 	"simulacrum/workloads/internal/logins"
+	"simulacrum/workloads/internal/sqlgen/replay"
 	"simulacrum/workloads/kv"
 	"simulacrum/workloads/locks"
 	"simulacrum/workloads/pgbench"
-	"simulacrum/workloads/replay"
 	"simulacrum/workloads/sessions"
 	"simulacrum/workloads/sql"
 )

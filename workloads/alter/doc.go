@@ -1,14 +1,3 @@
-// Package alter generates schema changes for the tables of a smith.Generator, and simple
-// statements that keep a defined result while those changes run.
-//
-// The generator predicts no outcome: package serial compares each change with a reference. A
-// Change carries the edit of the model, which the caller applies once the change has succeeded,
-// and tells the replay what concurrent statements may observe meanwhile. A model that has fallen
-// behind only causes errors that the reference must return too.
-//
-// Generator.Next draws independent changes. A Trial aims a chain of them at one column, and counts
-// the combinations.
-//
-// The reference has no regions and no placement. Changes of localities, regions, zones and ranges
-// are marked as physical: they must not affect any result.
+// Package alter is the public entry to the generator of schema changes.
+// The code and its documentation are in workloads/internal/sqlgen/alter.
 package alter

@@ -10,7 +10,7 @@ import (
 
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/repro"
+	"simulacrum/workloads/internal/sqlgen/repro"
 )
 
 // Step is one operation of a batch: what to ask, what to record, and how to read

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/sqlgen/smith"
 	"simulacrum/workloads/internal/sqlname"
-	"simulacrum/workloads/smith"
 )
 
 // catalogs creates a random schema and checks that the catalogs and SHOW statements describe it.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/workloads/internal/sqlgen/smith"
 	"simulacrum/workloads/internal/wire"
-	"simulacrum/workloads/smith"
 )
 
 // copyFormat is a choice of COPY's options.

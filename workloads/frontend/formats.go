@@ -11,8 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/workloads/internal/sqlgen/smith"
 	"simulacrum/workloads/internal/wire"
-	"simulacrum/workloads/smith"
 )
 
 // formats checks that a value is the same as a literal, as a text parameter and as a binary one, in

@@ -5,7 +5,7 @@ import (
 	"math/rand/v2"
 	"strings"
 
-	"simulacrum/workloads/internal/grammar"
+	"simulacrum/workloads/internal/sqlgen/grammar"
 )
 
 //go:embed grammar.txt

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/workloads/internal/sqlgen/smith"
 	"simulacrum/workloads/internal/sqlname"
 	"simulacrum/workloads/sessions"
-	"simulacrum/workloads/smith"
 )
 
 // exercise is one kind of trial.

@@ -7,7 +7,7 @@ import (
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
+	"simulacrum/workloads/internal/sqlgen/queries"
 )
 
 // newBulk returns a job that fills one table. Its size is a little above 100, 1,000 or 10,000 rows,

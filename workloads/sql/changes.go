@@ -11,9 +11,9 @@ import (
 	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
-	"simulacrum/workloads/ddl"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/workloads/internal/sqlgen/ddl"
 	"simulacrum/workloads/internal/sqlname"
 )
 

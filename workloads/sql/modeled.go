@@ -7,7 +7,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/sim/space"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
+	"simulacrum/workloads/internal/sqlgen/queries"
 )
 
 // newQueryModel returns a job that compares queries and writes in memory with a model.

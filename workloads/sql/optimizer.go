@@ -12,9 +12,9 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/sim/space"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/repro"
-	"simulacrum/workloads/smith"
+	"simulacrum/workloads/internal/sqlgen/queries"
+	"simulacrum/workloads/internal/sqlgen/repro"
+	"simulacrum/workloads/internal/sqlgen/smith"
 )
 
 // memoryDatabases is a client endpoint that can run the database's optimizer and operators over

@@ -11,8 +11,8 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/repro"
+	"simulacrum/workloads/internal/sqlgen/queries"
+	"simulacrum/workloads/internal/sqlgen/repro"
 )
 
 // random runs the oracles of package queries on a cluster, while clients change the rows and split

@@ -8,7 +8,7 @@ import (
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlclient"
-	"simulacrum/workloads/queries"
+	"simulacrum/workloads/internal/sqlgen/queries"
 )
 
 // txnClient is a queries.Client within one transaction. It maps BEGIN and ROLLBACK to a savepoint,

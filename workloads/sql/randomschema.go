@@ -11,8 +11,8 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/smith"
+	"simulacrum/workloads/internal/sqlgen/queries"
+	"simulacrum/workloads/internal/sqlgen/smith"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/repro"
+	"simulacrum/workloads/internal/sqlgen/queries"
+	"simulacrum/workloads/internal/sqlgen/repro"
 )
 
 // job is a fixed amount of work that needs only one client at a time.

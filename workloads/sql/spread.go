@@ -8,7 +8,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/repro"
+	"simulacrum/workloads/internal/sqlgen/repro"
 )
 
 // spread has queries run in parts on all nodes that have rows. The answers of some are known: amounts move between accounts of a group, so that

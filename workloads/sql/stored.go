@@ -5,8 +5,8 @@ import (
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/queries"
-	"simulacrum/workloads/repro"
+	"simulacrum/workloads/internal/sqlgen/queries"
+	"simulacrum/workloads/internal/sqlgen/repro"
 )
 
 // newStoredJob returns a job that runs a stored comparison in memory or on the cluster.

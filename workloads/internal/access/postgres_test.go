@@ -16,7 +16,7 @@ import (
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
-	"simulacrum/workloads/internal/grammar"
+	"simulacrum/workloads/internal/sqlgen/grammar"
 )
 
 var (

@@ -12,7 +12,7 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/grammar"
+	"simulacrum/workloads/internal/sqlgen/grammar"
 	"simulacrum/workloads/sessions"
 )
 

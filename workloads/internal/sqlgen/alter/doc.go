@@ -1,0 +1,14 @@
+// Package alter generates schema changes for the tables of a smith.Generator, and simple
+// statements that keep a defined result while those changes run.
+//
+// The generator predicts no outcome: package serial compares each change with a reference. A
+// Change carries the edit of the model, which the caller applies once the change has succeeded,
+// and tells the replay what concurrent statements may observe meanwhile. A model that has fallen
+// behind only causes errors that the reference must return too.
+//
+// Generator.Next draws independent changes. A Trial aims a chain of them at one column, and counts
+// the combinations.
+//
+// The reference has no regions and no placement. Changes of localities, regions, zones and ranges
+// are marked as physical: they must not affect any result.
+package alter
