@@ -34,6 +34,7 @@ func CheckDocs() []CheckDoc {
 		{"sequential", "a reader that sees a client's later write through one gateway also sees its earlier ones"},
 		{"causal-reverse", "counts orders that go against real time across keys; never fails"},
 		{"serial-replay", "committed SQL transactions give the same results, errors and tables when a reference runs them in timestamp order"},
+		{"corpus", "statements derived from SQL tests give the same results on PostgreSQL, or on the built-in reference"},
 		{"stored-data", "whenever a table's descriptor changes, its stored rows and index entries agree with it"},
 		{"jobs", "no schema change job takes a step while it is paused or after it has ended, and none succeeds after a cancel"},
 		{"statements", "no generated statement returned an internal error, and none that was reported as failed committed"},

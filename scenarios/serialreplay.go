@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"io"
 	"time"
 
 	"simulacrum/cluster"
@@ -47,8 +48,12 @@ func referenceFor(s *Scenario, workload workloads.Workload, url string) (*serial
 	return ref, nil
 }
 
-// attachReplay lets the workload "replay" observe commits and jobs.
+// attachReplay lets the workload "replay" observe commits and jobs, and gives it and the workload
+// "corpus" their references.
 func (x *run) attachReplay(cfg *cluster.Config) {
+	if w, ok := x.workload.(corpusWorkload); ok {
+		w.SetBuiltIn(replaydb.Reference(false), replaydb.WithServer)
+	}
 	w, ok := x.workload.(*replay.Workload)
 	if !ok {
 		return
@@ -64,4 +69,9 @@ func (x *run) attachReplay(cfg *cluster.Config) {
 		db.Command(c)
 	}
 	w.Attach(db, x.reference, replaydb.Reference(w.Replay.Postgres))
+}
+
+// corpusWorkload is the workload "corpus", which cannot import the cluster of its reference.
+type corpusWorkload interface {
+	SetBuiltIn(ref *serial.Reference, withServer func(use func(dial func() (io.ReadWriteCloser, error))) error)
 }

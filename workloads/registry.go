@@ -12,6 +12,7 @@ import (
 	"simulacrum/workloads/internal/layers"
 	"simulacrum/workloads/internal/levels"
 	"simulacrum/workloads/internal/logins"
+	"simulacrum/workloads/internal/sqlgen/differential"
 	"simulacrum/workloads/internal/sqlgen/replay"
 	"simulacrum/workloads/kv"
 	"simulacrum/workloads/locks"
@@ -21,7 +22,7 @@ import (
 )
 
 func definitions() []driver.Definition {
-	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition(), locks.Definition(), locks.TableDefinition(), levels.Definition(), logins.Definition(), access.Definition()}, layers.Definitions(), bench.Definitions(), []driver.Definition{replay.Definition(), pgbench.Definition(), {
+	return slices.Concat(kv.Definitions(), sql.Definitions(), []driver.Definition{sessions.Definition(), frontend.Definition(), locks.Definition(), locks.TableDefinition(), levels.Definition(), logins.Definition(), access.Definition()}, layers.Definitions(), bench.Definitions(), []driver.Definition{replay.Definition(), differential.Definition(), pgbench.Definition(), {
 		Name: "idle", Doc: "no operations: external programs connect, or only faults happen",
 		New: func(*driver.Base) (Workload, error) { return idle{}, nil },
 	}})

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -52,10 +53,16 @@ type node struct {
 	format *types.Format // nil: that of the session
 }
 
-func openNode(settings [][2]string) (serial.Session, error) {
+// bootReference starts the cluster of the built-in reference in a new simulation.
+func bootReference(clients int) (*sim.Sim, *cluster.Cluster) {
 	s := sim.New(sim.Config{Seed: 1, Epoch: 1_700_000_000e9, Knobs: map[string]int64{"sql.online": 0}})
-	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"reference"}, 1, 1, 0), MaxOffset: 500 * time.Millisecond})
+	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"reference"}, 1, 1, clients), MaxOffset: 500 * time.Millisecond})
 	c.Boot()
+	return s, c
+}
+
+func openNode(settings [][2]string) (serial.Session, error) {
+	s, c := bootReference(0)
 	n := &node{sim: s, format: formatFor(settings)}
 	err := n.runUntil(c.Ready)
 	if err == nil {
@@ -74,6 +81,23 @@ func openNode(settings [][2]string) (serial.Session, error) {
 		return nil, fmt.Errorf("starting the reference: %w", err)
 	}
 	return n, nil
+}
+
+// WithServer calls use as a PostgreSQL client of a new built-in reference. It returns an error if
+// the node panics or hangs.
+func WithServer(use func(dial func() (io.ReadWriteCloser, error))) error {
+	s, c := bootReference(1)
+	defer s.Close()
+	n := &node{sim: s}
+	if err := n.runUntil(c.Ready); err != nil {
+		return err
+	}
+	done := false
+	c.Clients()[0].Run(func(t env.Task, session *cluster.Session) {
+		use(func() (io.ReadWriteCloser, error) { return session.DialPostgres(t), nil })
+		done = true
+	})
+	return n.runUntil(func() bool { return done })
 }
 
 // hangLimit is the virtual time after which the reference is considered to hang.

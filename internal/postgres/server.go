@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"os/exec"
 	"os/user"
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -184,6 +186,36 @@ func (s *Server) connect(database, name string) (*Conn, error) {
 		return nil, err
 	}
 	return c, nil
+}
+
+// Dial opens a connection on which nothing has been sent.
+func (s *Server) Dial() (io.ReadWriteCloser, error) {
+	return net.Dial("unix", filepath.Join(s.dir, ".s.PGSQL."+s.port))
+}
+
+// Version returns the server's version, such as "15.4".
+func (s *Server) Version() string {
+	version, _, _ := strings.Cut(s.admin.c.ParameterStatus("server_version"), " ")
+	return version
+}
+
+// Reset drops all databases and roles that have been created since the start.
+func (s *Server) Reset() error {
+	for _, query := range []string{
+		"SELECT format('DROP DATABASE %I WITH (FORCE)', datname) FROM pg_database WHERE oid >= 16384",
+		"SELECT format('DROP ROLE %I', rolname) FROM pg_roles WHERE oid >= 16384",
+	} {
+		drops, err := s.admin.Exec(query)
+		if err != nil {
+			return err
+		}
+		for _, row := range drops.Text() {
+			if _, err := s.admin.Exec(row[0]); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // Dir is the folder with the server's socket: the host for psql and other clients.

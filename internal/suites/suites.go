@@ -4,6 +4,7 @@ package suites
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -13,18 +14,31 @@ import (
 // Variable is the environment variable that names the folder with the suites, each below "data".
 const Variable = "SIMULACRUM_SHARED"
 
+// Folder returns the folder that has the suites, or "" if Variable is not set.
+func Folder() (string, error) {
+	root := os.Getenv(Variable)
+	if root == "" {
+		return "", nil
+	}
+	data := filepath.Join(root, "data")
+	if _, err := os.Stat(data); err != nil || !filepath.IsAbs(root) {
+		return "", fmt.Errorf("%s=%s: want the absolute path of a folder that contains the folder data (CONTRIBUTING.md)", Variable, root)
+	}
+	return data, nil
+}
+
 // Path returns the path of a suite or of one of its files, such as "sql/sqllogictest". It skips the
 // test if Variable is not set or the suite is absent, and fails it if Variable names a wrong folder.
 func Path(t testing.TB, name string) string {
 	t.Helper()
-	root := os.Getenv(Variable)
-	if root == "" {
+	data, err := Folder()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if data == "" {
 		t.Skipf("public suite %s: %s is not set (CONTRIBUTING.md)", name, Variable)
 	}
-	if _, err := os.Stat(filepath.Join(root, "data")); err != nil || !filepath.IsAbs(root) {
-		t.Fatalf("%s=%s: want the absolute path of a folder that contains the folder data (CONTRIBUTING.md)", Variable, root)
-	}
-	path := filepath.Join(root, "data", filepath.FromSlash(name))
+	path := filepath.Join(data, filepath.FromSlash(name))
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		t.Skipf("public suite %s: %s does not exist (CONTRIBUTING.md)", name, path)
 	} else if err != nil {

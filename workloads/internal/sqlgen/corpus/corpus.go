@@ -1,0 +1,162 @@
+package corpus
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"io/fs"
+	"maps"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+
+	"simulacrum/db/sql/tree"
+)
+
+// Corpus is a set of examples. It is immutable, so concurrent runs can share it.
+type Corpus struct {
+	// Scripts are those of the project.
+	Scripts []*Script
+
+	grafts    *Script
+	public    []file // parsed on demand, since a run uses only a few
+	all       []place
+	byFeature map[string][]place
+	features  []string                   // the keys of byFeature, sorted
+	donors    map[string][]reflect.Value // the values of each field of the syntax tree
+	digest    []byte
+}
+
+// place is the position of an example.
+type place struct {
+	script *Script
+	index  int
+}
+
+// Load returns the corpus of this module's scripts, and of the suites in public unless that is nil.
+func Load(public fs.FS) (*Corpus, error) {
+	own, err := ownFiles()
+	if err != nil {
+		return nil, err
+	}
+	c := &Corpus{byFeature: map[string][]place{}, donors: map[string][]reflect.Value{}}
+	hash := sha256.New()
+	for _, f := range own {
+		script := extract(f.name, f.text)
+		if f.name == "examples/grafts.sql" {
+			c.grafts = script
+		}
+		c.index(script)
+		for _, s := range script.Statements {
+			fmt.Fprintln(hash, s.SQL, s.Input, s.fails, s.Deviates)
+		}
+	}
+	if public != nil {
+		c.public, err = publicFiles(public)
+		if err != nil {
+			return nil, err
+		}
+	}
+	for _, f := range c.public {
+		fmt.Fprintln(hash, f.name, f.text)
+	}
+	c.features = slices.Sorted(maps.Keys(c.byFeature))
+	c.digest = hash.Sum(nil)
+	return c, nil
+}
+
+func (c *Corpus) index(script *Script) {
+	if len(script.Statements) > 0 {
+		c.Scripts = append(c.Scripts, script)
+	}
+	for i, s := range script.Statements {
+		c.all = append(c.all, place{script, i})
+		if s.fails {
+			continue
+		}
+		for _, feature := range Features(s.Tree) {
+			c.byFeature[feature] = append(c.byFeature[feature], place{script, i})
+		}
+		// Parts of other scripts would add syntax that PostgreSQL lacks to most episodes.
+		if script.Postgres && !s.Deviates && !s.repeats() {
+			visitFields(reflect.ValueOf(s.Tree), func(f field) {
+				if !f.value.IsZero() {
+					c.donors[f.key()] = append(c.donors[f.key()], f.value)
+				}
+			})
+		}
+	}
+}
+
+// String identifies the corpus in a verdict.
+func (c *Corpus) String() string {
+	return fmt.Sprintf("corpus %x of %d examples and %d public scripts", c.digest[:4], len(c.all), len(c.public))
+}
+
+func pick[T any](r *rand.Rand, list []T) T { return list[r.IntN(len(list))] }
+
+// drawExample returns an example of the project, half of the time by a syntax feature.
+func (c *Corpus) drawExample(r *rand.Rand) place {
+	if r.IntN(2) == 0 {
+		return pick(r, c.byFeature[pick(r, c.features)])
+	}
+	return pick(r, c.all)
+}
+
+// drawStart returns the example around which an episode starts.
+func (c *Corpus) drawStart(r *rand.Rand) place {
+	if len(c.public) > 0 && r.IntN(8) == 0 {
+		f := pick(r, c.public)
+		if script := extract(f.name, f.text); len(script.Statements) > 0 {
+			return place{script, r.IntN(len(script.Statements))}
+		}
+	}
+	return c.drawExample(r)
+}
+
+// prerequisites returns the statements before start that define the objects of the statements from
+// start to end, and up to limit statements that change those objects.
+func (s *Script) prerequisites(start, end, limit int) []*Statement {
+	objects := map[string]bool{}
+	for _, earlier := range s.Statements[:start] {
+		objects[earlier.Defines()] = true
+	}
+	needed := map[string]bool{}
+	require := func(user *Statement) {
+		for _, word := range user.Words {
+			needed[word] = objects[word]
+		}
+		// An earlier object of that name belongs to another test.
+		if !user.fails {
+			delete(needed, user.Defines())
+		}
+	}
+	for _, user := range slices.Backward(s.Statements[start:end]) {
+		require(user)
+	}
+	var found []*Statement
+	variables := map[string]bool{}
+	for _, earlier := range slices.Backward(s.Statements[:start]) {
+		if earlier.fails || earlier.IsQuery() || earlier.ControlsTransaction() {
+			continue
+		}
+		keep := needed[earlier.Defines()]
+		switch n := earlier.Tree.(type) {
+		case *tree.CreateExtension:
+			keep = true
+		case *tree.Set:
+			keep = limit > 0 && !variables[n.Name]
+			variables[n.Name] = true
+		default:
+			if !keep && limit > 0 && slices.ContainsFunc(earlier.Words, func(w string) bool { return needed[w] }) {
+				keep = true
+				limit--
+			}
+		}
+		if keep {
+			require(earlier)
+			found = append(found, earlier)
+		}
+	}
+	slices.Reverse(found)
+	return found
+}

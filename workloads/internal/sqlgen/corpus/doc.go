@@ -1,0 +1,21 @@
+// Package corpus generates SQL from examples: the statements of this module's tests, and those of
+// the public suites if SIMULACRUM_SHARED names them. A feature with one directed test is swept
+// without code in this package.
+//
+//	tests --> Script --> a passage and the statements that it depends on --> variations
+//
+// An episode starts from a passage around a random syntax feature, so rare features are chosen as
+// often as common ones. It continues with variations:
+//
+//   - a mutation replaces a field of a syntax tree with its value in another example, or a literal
+//     with NULL or a boundary value;
+//   - a graft runs another script's statement on a table of this episode;
+//   - row statements read and write the values that the tables hold;
+//   - transactions and savepoints surround these, and splits and settings change their plans.
+//
+// The generator has no model of the schema. It reads the tables to learn their columns, and many
+// variations fail. Package differential runs the statements and judges the results.
+//
+// The folder examples has statements for any table (grafts.sql), and syntax that no other test has
+// in a form that can be extracted.
+package corpus

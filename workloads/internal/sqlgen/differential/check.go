@@ -1,0 +1,135 @@
+package differential
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
+	"simulacrum/internal/plant"
+	"simulacrum/internal/postgres"
+	"simulacrum/workloads/driver"
+)
+
+// Check implements driver.Workload. The references start only now, so they cannot affect the trace.
+func (w *workload) Check(_ *history.History, ctx driver.Context) []checker.Verdict {
+	v := checker.Verdict{Check: name, Valid: checker.Unknown}
+	switch {
+	case len(w.internal) > 0:
+		step := w.internal[0]
+		v.Valid, v.Ops = checker.Violation, []int{step.Op}
+		v.Summary, v.Details = "a statement returned "+outcome(step.Got), []string{"Statement: " + step.SQL}
+	case ctx.Skewed:
+		v.Valid, v.Unjudged, v.Summary = checker.OK, true, "clocks were further apart than the database allows, so reads may be stale"
+	case w.builtIn == nil:
+		v.Summary = "no reference is attached: run the workload alone, on simulated nodes"
+	default:
+		v = w.compare(ctx.Excuses)
+	}
+	v.Summary += "; " + w.corpus.String()
+	return []checker.Verdict{v}
+}
+
+func (w *workload) compare(excuses *excuse.Ledger) checker.Verdict {
+	pg, stop, err := StartPostgres()
+	switch {
+	case errors.Is(err, postgres.ErrUnavailable):
+		v := Judge(w.episodes, excuses, w.builtIn)
+		v.Summary += "; " + err.Error()
+		return v
+	case err != nil:
+		return checker.Verdict{Check: name, Valid: checker.Unknown, Summary: "PostgreSQL did not start: " + err.Error()}
+	}
+	defer stop()
+	return Judge(w.episodes, excuses, pg, w.builtIn)
+}
+
+// Judge replays the episodes, and then shows with a planted anomaly that they could have failed.
+func Judge(episodes []*Episode, excuses *excuse.Ledger, references ...*Reference) checker.Verdict {
+	verdicts := []checker.Verdict{replayAll(episodes, excuses, references)}
+	if !plant.Passed(verdicts) {
+		return verdicts[0]
+	}
+	plant.Conclude(verdicts, func(yield func(plant.Trial) bool) {
+		for _, e := range episodes {
+			planted := e.withLostRow()
+			replay := func() []checker.Verdict { return []checker.Verdict{replayAll([]*Episode{planted}, nil, references)} }
+			if planted != nil && !yield(plant.Trial{Anomaly: "a lost row", Planted: replay}) {
+				return
+			}
+		}
+	}, "let the run last longer")
+	return verdicts[0]
+}
+
+// withLostRow returns a copy that ends with the first query with rows, and lacks one of them. It
+// returns nil if there is no such query.
+func (e *Episode) withLostRow() *Episode {
+	i := slices.IndexFunc(e.Steps, func(s Step) bool { return s.IsQuery() && s.Got.Code == "" && len(s.Got.Rows) > 0 })
+	if i < 0 {
+		return nil
+	}
+	steps, got := slices.Clone(e.Steps[:i+1]), *e.Steps[i].Got
+	got.Rows = got.Rows[1:]
+	steps[i].Got = &got
+	return &Episode{Generator: e.Generator, Database: e.Database, Steps: steps}
+}
+
+// replayAll replays each episode on one reference after another, until one agrees with all of it.
+func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Reference) checker.Verdict {
+	v := checker.Verdict{Check: name, Valid: checker.OK}
+	agreed := make([]int, len(references))
+	var succeeded, unjudged, concurrent int
+	for _, e := range episodes {
+		last := &Report{}
+		for i, ref := range references {
+			if ref.isPostgres && !e.Postgres {
+				continue
+			}
+			r, err := ref.Replay(e, excuses)
+			if err != nil {
+				v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the reference (%s) failed: %v", ref.Name, err)
+				return v
+			}
+			if r.Mismatch != nil {
+				return violation(e, ref, r.Mismatch)
+			}
+			agreed[i] += r.Agreed
+			last = r
+			if len(r.Excused)+r.Skipped == 0 {
+				break
+			}
+		}
+		succeeded += last.Succeeded
+		unjudged += len(last.Excused) + last.Skipped
+		if last.Skipped == 0 && e.laterSteps() != nil {
+			concurrent += len(e.txns)
+		}
+	}
+	count := func(name string, n int) { v.Counts = append(v.Counts, checker.Count{Name: name, N: int64(n)}) }
+	for i, ref := range references {
+		v.Summary += fmt.Sprintf("%d statements agree with %s, ", agreed[i], ref.Name)
+		count("agree with "+ref.Name, agreed[i])
+	}
+	v.Summary += fmt.Sprintf("and %d could not be judged", unjudged)
+	count("episodes", len(episodes))
+	count("succeeded", succeeded)
+	count("concurrent transactions", concurrent)
+	count("not judged", unjudged)
+	if succeeded < minSucceeded {
+		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("only %d statements succeeded on both databases", succeeded)
+	}
+	return v
+}
+
+func violation(e *Episode, ref *Reference, d *Difference) checker.Verdict {
+	script := d.Script()
+	if e.Postgres {
+		script = "SET dialect = postgresql;\n" + script
+	}
+	return checker.Verdict{Check: name, Valid: checker.Violation, Ops: []int{d.Op},
+		Summary: fmt.Sprintf("op %d differs from %s in its %s", d.Op, ref.Name, d.Part),
+		Details: []string{"Statement: " + d.SQL + "\n" + d.Results(), "The statements that lead to it, derived from " + e.Source + ":\n" + script}}
+}

@@ -1,0 +1,111 @@
+package differential
+
+import (
+	_ "embed"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+	"simulacrum/workloads/internal/wire"
+)
+
+//go:embed differences.toml
+var differencesTOML string
+
+// entry recognizes one known difference. differences.toml describes the fields.
+type entry struct {
+	What            string
+	SQL             *pattern
+	Uses            []*pattern
+	Here, Reference *pattern
+	Part            string
+	Ignore          *pattern
+	SameCount       bool `toml:"same-count"`
+	SameCharacters  bool `toml:"same-characters"`
+	Tested          bool
+}
+
+// pattern is a regular expression that ignores case. Each of its lines is an alternative.
+type pattern struct{ compiled *regexp.Regexp }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (p *pattern) UnmarshalText(text []byte) (err error) {
+	p.compiled, err = regexp.Compile("(?is)" + strings.ReplaceAll(strings.Trim(string(text), "\n"), "\n", "|"))
+	return err
+}
+
+func (p *pattern) matchesStatement(s *corpus.Statement) bool {
+	return p == nil || p.compiled.MatchString(s.SQL)
+}
+
+// matchesOutcome reports whether a response has the outcome. A nil pattern stands for success.
+func (p *pattern) matchesOutcome(r *wire.Response) bool {
+	if p == nil {
+		return r.Code == ""
+	}
+	return p.compiled.MatchString(outcome(r))
+}
+
+type entryLists struct{ Unspecified, Postgres []entry }
+
+//determinism:ok the entries are constant
+var listedEntries = sync.OnceValue(func() (all entryLists) {
+	meta, err := toml.Decode(differencesTOML, &all)
+	if err != nil || len(meta.Undecoded()) > 0 {
+		panic(fmt.Sprintf("differences.toml: error %v, unknown keys %v", err, meta.Undecoded()))
+	}
+	return all
+})
+
+// listedName returns the description of the entry that matches a difference, or "".
+func listedName(d *Difference, onPostgres bool) string {
+	entries := listedEntries().Unspecified
+	if onPostgres {
+		entries = slices.Concat(listedEntries().Postgres, entries)
+	}
+	for _, e := range entries {
+		if e.matches(d) {
+			return e.What
+		}
+	}
+	return ""
+}
+
+func (e *entry) matches(d *Difference) bool {
+	if !e.Here.matchesOutcome(d.Got) || !e.Reference.matchesOutcome(d.Want) || !e.SQL.matchesStatement(d.Statement) {
+		return false
+	}
+	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && d.Got.Tag != d.Want.Tag {
+		return false
+	}
+	for _, used := range e.Uses {
+		if !used.matchesStatement(d.Statement) && !slices.ContainsFunc(d.Related, used.matchesStatement) {
+			return false
+		}
+	}
+	if e.Ignore == nil && !e.SameCharacters {
+		return true
+	}
+	return d.Part == "rows" && slices.Equal(e.normalize(d.Got), e.normalize(d.Want))
+}
+
+// normalize returns the lines of a response without what the entry allows to differ.
+func (e *entry) normalize(r *wire.Response) []string {
+	lines := lists.Map(sortedLines(r), func(line string) string {
+		if e.Ignore != nil {
+			line = e.Ignore.compiled.ReplaceAllString(line, "")
+		}
+		if e.SameCharacters {
+			line = string(slices.Sorted(slices.Values([]byte(line))))
+		}
+		return line
+	})
+	slices.Sort(lines)
+	return lines
+}

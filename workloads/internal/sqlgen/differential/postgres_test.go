@@ -1,0 +1,101 @@
+package differential_test
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"maps"
+	"runtime/debug"
+	"slices"
+	"testing"
+
+	"simulacrum/cluster/replaydb"
+	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+	"simulacrum/workloads/internal/sqlgen/differential"
+)
+
+var (
+	statements  = flag.Int("statements", 0, "how many statements TestCorpusAsPostgreSQL compares")
+	firstSeed   = flag.Uint64("seed", 1, "the seed of its first episode")
+	showExcused = flag.Bool("excused", false, "also print the differences that have a known cause")
+)
+
+func loadCorpus(t *testing.T) *corpus.Corpus {
+	c, err := differential.LoadCorpus()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return c
+}
+
+func startPostgres(t *testing.T) *differential.Reference {
+	soak.Slow(t)
+	ref, stop, err := differential.StartPostgres()
+	if errors.Is(err, postgres.ErrUnavailable) {
+		t.Skip(err)
+	} else if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(stop)
+	return ref
+}
+
+func builtIn() *differential.Reference {
+	return differential.BuiltIn(replaydb.Reference(false), replaydb.WithServer)
+}
+
+// record runs an episode on one node without faults.
+func record(t *testing.T, e *differential.Episode, run func(corpus.Session)) {
+	var err error
+	crash := replaydb.WithServer(func(dial differential.Dial) { err = e.Record(dial, run) })
+	if e.Lost() != nil {
+		err = fmt.Errorf("no response to %s", e.Lost().SQL)
+	}
+	if err = errors.Join(err, crash); err != nil {
+		t.Errorf("%s of %s: %v", e.Database, e.Source, err)
+	}
+}
+
+// TestCorpusAsPostgreSQL counts the differences from PostgreSQL by their causes, and fails for each
+// one that has none.
+func TestCorpusAsPostgreSQL(t *testing.T) {
+	if *statements == 0 {
+		t.Skip("this measurement needs -statements; sweeps of sql-corpus make the same comparison")
+	}
+	c, ref := loadCorpus(t), startPostgres(t)
+	defer debug.SetGCPercent(debug.SetGCPercent(800)) // the heap is small and short-lived
+	counts := map[string]int{}
+	seed, compared := *firstSeed, 0
+	for ; compared < *statements; seed++ {
+		e := differential.NewEpisode(c, seed, fmt.Sprint("e", seed))
+		if !e.Postgres {
+			continue
+		}
+		record(t, e, e.Run)
+		r, err := ref.Replay(e, nil)
+		if err != nil {
+			t.Fatalf("seed %d: %v", seed, err)
+		}
+		compared += r.Agreed + len(r.Excused)
+		counts["agree: succeed"] += r.Succeeded
+		counts["agree: fail"] += r.Agreed - r.Succeeded
+		counts["not compared, after a difference"] += r.Skipped
+		for _, d := range r.Excused {
+			counts["known: "+d.Cause]++
+			if *showExcused {
+				t.Logf("seed %d: %s\n%s\n%s", seed, d.Cause, d.SQL, d.Results())
+			}
+		}
+		if d := r.Mismatch; d != nil {
+			compared++
+			counts["differ"]++
+			t.Errorf("seed %d, from %s, differs in its %s:\n%s%s", seed, e.Source, d.Part, d.Script(), d.Results())
+		}
+	}
+	t.Logf("compared %d statements of seeds %d to %d with %s; %v", compared, *firstSeed, seed-1, ref.Name, c)
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		t.Logf("%7d %s", counts[name], name)
+	}
+}

@@ -1,0 +1,58 @@
+package differential
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"simulacrum/internal/postgres"
+	"simulacrum/workloads/internal/sqlgen/serial"
+)
+
+// Reference is a database on which episodes are replayed.
+type Reference struct {
+	Name       string
+	isPostgres bool
+	// withDatabase creates an episode's database, calls use, and discards all that it has changed.
+	withDatabase func(e *Episode, use func(open func() (session, error)) error) error
+}
+
+// BuiltIn returns the built-in reference of serial replay. withServer connects to a new instance.
+func BuiltIn(ref *serial.Reference, withServer func(use func(Dial)) error) *Reference {
+	return &Reference{Name: ref.Name, withDatabase: func(e *Episode, use func(func() (session, error)) error) error {
+		var err error
+		crash := withServer(func(dial Dial) {
+			open := e.create
+			err = use(func() (session, error) {
+				s, err := open(dial)
+				if err != nil {
+					return s, err
+				}
+				open = e.connect
+				return s, errorOf(s.query(ref.Plain, ""))
+			})
+		})
+		return errors.Join(crash, err)
+	}}
+}
+
+// StartPostgres starts a private server, since episodes create roles and run as a superuser. It
+// returns postgres.ErrUnavailable unless the version that the database follows is installed.
+func StartPostgres() (ref *Reference, stop func(), err error) {
+	server, err := postgres.Launch()
+	if err != nil {
+		return nil, nil, err
+	}
+	name := "PostgreSQL " + server.Version()
+	if !strings.HasPrefix(server.Version(), "15.") {
+		server.Stop()
+		return nil, nil, fmt.Errorf("%w: found %s instead of 15", postgres.ErrUnavailable, name)
+	}
+	return &Reference{Name: name, isPostgres: true, withDatabase: func(e *Episode, use func(func() (session, error)) error) error {
+		if err := execOnce(server.Dial, "postgres", "CREATE DATABASE "+e.Database+" STRATEGY file_copy"); err != nil {
+			return err
+		}
+		err := use(func() (session, error) { return connect(server.Dial, e.Database, "statement_timeout", "10s") })
+		return errors.Join(err, server.Reset())
+	}}, server.Stop, nil
+}

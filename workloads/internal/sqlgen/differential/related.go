@@ -1,0 +1,54 @@
+package differential
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/tree"
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+)
+
+// related returns the statements that can have influenced the result of last: those that share an
+// object with it, directly or through others, and those that change the session.
+func related(earlier []*corpus.Statement, last *corpus.Statement) []*corpus.Statement {
+	var routines, unreached, reached []string
+	for _, s := range earlier {
+		unreached = append(unreached, s.Defines())
+		if _, ok := s.Tree.(*tree.CreateRoutine); ok {
+			routines = append(routines, s.Defines())
+		}
+	}
+	objects := slices.Clone(unreached)
+	earlier = lists.Filter(earlier, func(s *corpus.Statement) bool { return !s.IsQuery() || s.Mentions(routines...) || hasBuiltInEffect(s) })
+	if last.ControlsTransaction() || last.Mentions("constraints") {
+		return earlier // it runs the deferred checks of any table
+	}
+	for pending := []*corpus.Statement{last}; len(pending) > 0; pending = pending[1:] {
+		mentioned := func(name string) bool { return pending[0].Mentions(name) }
+		found := lists.Filter(unreached, mentioned)
+		unreached = slices.DeleteFunc(unreached, mentioned)
+		reached = append(reached, found...)
+		pending = append(pending, lists.Filter(earlier, func(s *corpus.Statement) bool { return s.Mentions(found...) })...)
+	}
+	return lists.Filter(earlier, func(s *corpus.Statement) bool {
+		_, isSet := s.Tree.(*tree.Set)
+		return isSet || s.Mentions(reached...) || !s.Mentions(objects...)
+	})
+}
+
+func hasBuiltInEffect(s *corpus.Statement) bool {
+	return s.Mentions("set_config", "setval", "nextval")
+}
+
+// onlyReads reports whether the statement changes nothing, not even through a function.
+func (d *Difference) onlyReads() bool {
+	return d.IsQuery() && !hasBuiltInEffect(d.Statement) && !slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool {
+		_, isRoutine := s.Tree.(*tree.CreateRoutine)
+		return isRoutine && !s.Mentions("trigger") && s.Mentions("insert", "update", "delete", "table", "execute", "open", "set")
+	})
+}
+
+// filtersRows reports whether the statement reads rows and may discard some of them.
+func (d *Difference) filtersRows() bool {
+	return d.Mentions("from", "update") && d.Mentions("where", "join", "having", "limit", "exists")
+}

@@ -1,0 +1,177 @@
+package differential
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"simulacrum/db/sql/tree"
+	"simulacrum/internal/excuse"
+	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+	"simulacrum/workloads/internal/sqlgen/serial"
+	"simulacrum/workloads/internal/wire"
+)
+
+// Report is the outcome of one episode on one reference.
+type Report struct {
+	// Agreed counts the statements with equal results, and Succeeded those without an error among them.
+	Agreed, Succeeded int
+	// Skipped counts the statements after a difference that may have left the databases in other states.
+	Skipped int
+	// Excused are the differences that have a known cause.
+	Excused []*Difference
+	// Mismatch is the first difference without one, or nil.
+	Mismatch *Difference
+}
+
+// Difference is a statement whose result differs on the reference.
+type Difference struct {
+	Step
+	Want *wire.Response
+	// Part names what differs, and Cause is the name of the excuse.
+	Part, Cause string
+	// Related are the earlier statements that can have influenced the result.
+	Related []*corpus.Statement
+}
+
+// Script returns the statement after those that it depends on.
+func (d *Difference) Script() string {
+	var b strings.Builder
+	for _, s := range append(slices.Clip(d.Related), d.Statement) {
+		fmt.Fprintf(&b, "%s;\n", s.SQL)
+		if s.Input != "" {
+			fmt.Fprintf(&b, "%s\n\\.\n", strings.TrimSuffix(s.Input, "\n"))
+		}
+	}
+	return b.String()
+}
+
+// Replay runs an episode on the reference. An error means that the reference has failed.
+func (ref *Reference) Replay(e *Episode, excuses *excuse.Ledger) (*Report, error) {
+	later := e.laterSteps()
+	report, err := ref.replay(e, excuses, e.Steps, later)
+	if err != nil || report.Mismatch == nil || e.lost == nil {
+		return report, err
+	}
+	// The statement whose response was lost may have taken effect.
+	return ref.replay(e, nil, append(slices.Clip(e.Steps), Step{Statement: e.lost}), later)
+}
+
+func (ref *Reference) replay(e *Episode, excuses *excuse.Ledger, sessions ...[]Step) (*Report, error) {
+	r := &replayer{ref: ref, excuses: excuses}
+	err := ref.withDatabase(e, func(open func() (session, error)) error {
+		for _, steps := range sessions {
+			if err := r.replaySession(open, steps); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	return &r.Report, err
+}
+
+type replayer struct {
+	Report
+	ref      *Reference
+	excuses  *excuse.Ledger
+	applied  []*corpus.Statement // that have succeeded
+	diverged bool
+}
+
+func (r *replayer) replaySession(open func() (session, error), steps []Step) error {
+	if r.diverged || len(steps) == 0 {
+		r.Skipped += len(steps)
+		return nil
+	}
+	s, err := open()
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	for _, step := range steps {
+		switch {
+		case step.IsPhysical():
+		case r.diverged:
+			r.Skipped++
+		default:
+			if err := r.replayStep(s, step); err != nil {
+				return fmt.Errorf("%s: %w", step.SQL, err)
+			}
+		}
+	}
+	return nil
+}
+
+func (r *replayer) replayStep(s session, step Step) error {
+	undo := step.Got != nil && step.Got.Code != "" && canUndo(step)
+	run := s.exec
+	if undo {
+		run = s.try
+	}
+	want := run(step.Statement)
+	if want.Fatal {
+		return errorOf(want)
+	}
+	if step.Got == nil {
+		// The database may have accepted what PostgreSQL refuses.
+		r.diverged = want.Code != "" && r.ref.isPostgres
+	} else {
+		r.judge(step, want, undo)
+	}
+	if want.Code == "" && !undo {
+		r.applied = append(r.applied, step.Statement)
+	}
+	return nil
+}
+
+// canUndo reports whether a failed statement would fail in the same way inside a transaction, whose
+// rollback removes all of its effects. The replay can then continue if the reference accepts it.
+func canUndo(step Step) bool {
+	switch step.Tree.(type) {
+	case *tree.Prepare, *tree.Deallocate, *tree.Fetch, *tree.CloseCursor, *tree.CreateDatabase, *tree.Vacuum, *tree.Reindex, *tree.Discard, *tree.DeclareCursor, *tree.Lock:
+		return false
+	}
+	return !step.ControlsTransaction() && !mayCommitInParts(step.Statement) && !step.Mentions("database") && !sqlclient.HasClass(step.Got.Code, "25", "2D")
+}
+
+func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
+	part := differingPart(step.Statement, step.Got, want)
+	if part == "" {
+		r.Agreed++
+		if want.Code == "" {
+			r.Succeeded++
+		}
+		return
+	}
+	d := &Difference{Step: step, Want: want, Part: part, Related: related(r.applied, step.Statement)}
+	d.Cause = r.cause(d)
+	if d.Cause == "" {
+		r.Mismatch, r.diverged = d, true
+		return
+	}
+	r.Excused = append(r.Excused, d)
+	bothFailed := step.Got.Code != "" && want.Code != "" && !mayCommitInParts(step.Statement)
+	r.diverged = !undone && !bothFailed && !d.onlyReads()
+}
+
+// cause returns the name of the excuse for a difference, or "".
+func (r *replayer) cause(d *Difference) string {
+	if d.Got.Code == serial.CodeInternal || d.Want.Code == serial.CodeInternal && !r.ref.isPostgres {
+		return ""
+	}
+	if name := listedName(d, r.ref.isPostgres); name != "" {
+		return name
+	}
+	ours := excuse.Difference{SQL: d.SQL, Code: d.Got.Code, Message: d.Got.Message, OtherCode: d.Want.Code, OtherMessage: d.Want.Message}
+	theirs := excuse.Difference{SQL: d.SQL, Code: d.Want.Code, Message: d.Want.Message, Unoptimized: true}
+	switch {
+	case r.excuses.Allows(ours, excuse.RowOrder):
+		return excuse.RowOrder.String()
+	case r.excuses.Allows(theirs, excuse.SlowReference):
+		return excuse.SlowReference.String()
+	case d.filtersRows() && (r.excuses.Allows(ours, excuse.EarlyEvaluation) || r.excuses.Allows(theirs, excuse.EarlyEvaluation)):
+		return excuse.EarlyEvaluation.String()
+	}
+	return ""
+}

@@ -1,0 +1,214 @@
+package differential
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
+	"simulacrum/internal/suites"
+	"simulacrum/sim/env"
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+	"simulacrum/workloads/internal/sqlgen/serial"
+	"simulacrum/workloads/sessions"
+)
+
+// name is that of the workload and of its check.
+const name = "corpus"
+
+// LoadCorpus returns the corpus, with the public scripts if suites.Variable names their folder.
+//
+//determinism:ok the corpus is immutable, and the verdict has its digest
+var LoadCorpus = sync.OnceValues(func() (*corpus.Corpus, error) {
+	folder, err := suites.Folder()
+	if err != nil {
+		return nil, err
+	}
+	if folder == "" {
+		return corpus.Load(nil)
+	}
+	return corpus.Load(os.DirFS(folder))
+})
+
+// Definition returns the workload's entry in the registry.
+func Definition() driver.Definition {
+	return driver.Definition{Name: name, Reads: "think", SQL: true,
+		Doc: "SQL: mutated and spliced statements of the SQL tests, replayed on PostgreSQL or the built-in reference",
+		New: func(b *driver.Base) (driver.Workload, error) {
+			c, err := LoadCorpus()
+			return &workload{Opaque: driver.Opaque{Base: b, Key: name}, corpus: c}, err
+		}}
+}
+
+type workload struct {
+	driver.Opaque
+	corpus  *corpus.Corpus
+	builtIn *Reference
+
+	databases int
+	episodes  []*Episode
+	// contended is the last episode whose first session has ended, and pending are the statements
+	// that all clients still have to run on its tables.
+	contended *Episode
+	pending   []*corpus.Statement
+	auditor   string
+	// internal has the internal errors, also those of statements that are not replayed.
+	internal []Step
+}
+
+// SetBuiltIn must be called before Check, with the arguments of BuiltIn.
+func (w *workload) SetBuiltIn(ref *serial.Reference, withServer func(use func(Dial)) error) {
+	w.builtIn = BuiltIn(ref, withServer)
+}
+
+// Setup implements driver.Workload.
+func (w *workload) Setup(t env.Task, c *driver.Client) error { return driver.AwaitNodes(t, c) }
+
+// client is one incarnation of a client.
+type client struct {
+	*workload
+	*driver.Client
+	task env.Task
+	dial Dial
+}
+
+func (w *workload) newClient(t env.Task, c *driver.Client) *client {
+	return &client{workload: w, Client: c, task: t, dial: sessions.Simulated(t, c).Dial}
+}
+
+// Run implements driver.Workload.
+func (w *workload) Run(t env.Task, dc *driver.Client) {
+	c := w.newClient(t, dc)
+	for !c.Done() && t.Sleep(w.Backoff(dc)) == nil {
+		c.runEpisode()
+	}
+}
+
+// The concurrent transactions of an episode.
+const txnsPerEpisode, statementsPerTxn = 4, 2
+
+func (c *client) runEpisode() {
+	c.databases++
+	e := NewEpisode(c.corpus, c.Rand.Uint64(), fmt.Sprint("e", c.databases))
+	op := c.BeginOpaque(name)
+	s, err := e.create(c.dial)
+	c.Tolerate(op, err)
+	c.FinishOpaque(op, err)
+	if err != nil {
+		return
+	}
+	defer s.Close()
+	c.episodes = append(c.episodes, e)
+	e.Run(&recorder{session: s, episode: e, stopped: c.Done, send: func(s session, statement *corpus.Statement) Step {
+		if !s.InTxn() {
+			c.contend()
+		}
+		_ = c.task.Sleep(c.Pause(c.Think)) // the request fails if the task has ended
+		return c.send(s, statement)
+	}})
+	if e.lost == nil && !c.Done() {
+		c.contended, c.pending = e, e.Contending(txnsPerEpisode*statementsPerTxn)
+	}
+}
+
+// send runs a statement as an operation of the history.
+func (c *client) send(s session, statement *corpus.Statement) Step {
+	op := c.BeginOpaque(name)
+	op.Text = statement.SQL
+	step := Step{Statement: statement, Got: s.exec(statement), Op: op.ID}
+	var err error
+	if interrupted(step.Got) {
+		err = errorOf(step.Got)
+		c.TolerateClaim(op, err, excuse.Claim{From: op.Call, NoWait: statement.Mentions("nowait")})
+	}
+	if step.Got.Code == serial.CodeInternal {
+		c.internal = append(c.internal, step)
+	}
+	c.FinishOpaque(op, err)
+	return step
+}
+
+// contend runs one of the pending transactions, if there is any.
+func (c *client) contend() {
+	if len(c.pending) < statementsPerTxn {
+		return
+	}
+	e, statements := c.contended, c.pending[:statementsPerTxn]
+	c.pending = c.pending[statementsPerTxn:]
+	s, err := e.connect(c.dial)
+	if err != nil {
+		return
+	}
+	defer s.Close()
+	x := &txn{}
+	for _, statement := range append([]*corpus.Statement{corpus.Parse("BEGIN ISOLATION LEVEL SERIALIZABLE")}, statements...) {
+		step := c.send(s, statement)
+		// The pause lets the other clients write what this one has read.
+		if interrupted(step.Got) || c.task.Sleep(c.Pause(c.Think)+10*time.Millisecond) != nil {
+			return
+		}
+		x.steps = append(x.steps, step)
+	}
+	e.txns = append(e.txns, x)
+	commit := c.send(s, corpus.Parse("COMMIT"))
+	x.steps = append(x.steps, commit)
+	switch {
+	case commit.Got.Code == "":
+		x.commit = s.lastCommit()
+	case aborted(commit.Got) || !interrupted(commit.Got):
+		e.txns = slices.DeleteFunc(e.txns, func(other *txn) bool { return other == x })
+	}
+}
+
+// Final implements driver.Workload. The first client reads the tables of all episodes.
+func (w *workload) Final(t env.Task, dc *driver.Client) driver.Final {
+	c := w.newClient(t, dc)
+	var unread []*Episode
+	if w.auditor == "" {
+		w.auditor, unread = dc.Name(), w.episodes
+	}
+	return driver.RetryFinal(t, "the tables", func() error {
+		for ; len(unread) > 0; unread = unread[1:] {
+			if err := c.audit(unread[0]); err != nil {
+				return err
+			}
+			if c.Progress != nil {
+				c.Progress()
+			}
+		}
+		return execOnce(c.dial, "defaultdb", "SHOW TABLES")
+	})
+}
+
+func (c *client) audit(e *Episode) error {
+	s, err := e.connect(c.dial)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	for _, read := range e.TableReads()[len(e.audit):] {
+		step := c.send(s, read)
+		if interrupted(step.Got) {
+			return errorOf(step.Got)
+		}
+		e.audit = append(e.audit, step)
+	}
+	return nil
+}
+
+// A run continues until it has minStatements. It is vacuous unless minSucceeded of them succeed on
+// both databases.
+const minStatements, minSucceeded = 500, 100
+
+// BelowQuota implements driver.Quota.
+func (w *workload) BelowQuota(*history.History) bool {
+	n := 0
+	for _, e := range w.episodes {
+		n += len(e.Steps)
+	}
+	return n < minStatements
+}
