@@ -90,6 +90,9 @@ func TestDialoguesWithLeases(t *testing.T) {
 
 func dialogues(t *testing.T, knobs map[string]int64) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		if strings.HasSuffix(path, ".go") {
+			return
+		}
 		w := sqltest.With(t, 1, knobs)
 		conns := map[string]*conn.Conn{}
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {

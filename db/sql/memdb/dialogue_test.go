@@ -14,6 +14,9 @@ import (
 // TestDialogues runs the files of testdata. sql runs statements and prints the last one's rows, or its error.
 func TestDialogues(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		if strings.HasSuffix(path, ".go") {
+			return
+		}
 		db := New()
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
 			r, err := db.Exec(d.Input)

@@ -132,6 +132,9 @@ func (s *session) plan(cfg *Config, sql string) (*Prepared, *plan.Plan, error) {
 
 func TestDialogues(t *testing.T) {
 	datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+		if strings.HasSuffix(path, ".go") {
+			return
+		}
 		s := newSession()
 		datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string { return s.run(t, d) })
 	})
@@ -174,6 +177,9 @@ func TestOrderOfRulesDoesNotMatter(t *testing.T) {
 	soak.Slow(t)
 	for seed := range uint64(6) {
 		datadriven.Walk(t, "testdata", func(t *testing.T, path string) {
+			if strings.HasSuffix(path, ".go") {
+				return
+			}
 			s, r := newSession(), newSession()
 			r.cfg.Shuffle = rand.New(rand.NewPCG(seed, 1)).Shuffle
 			datadriven.RunTest(t, path, func(t *testing.T, d *datadriven.TestData) string {
