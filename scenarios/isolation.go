@@ -3,13 +3,11 @@ package scenarios
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/checker"
 	"simulacrum/db/kv"
-	"simulacrum/nemesis"
 	runs "simulacrum/simtest/run"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/pgbench"
@@ -71,24 +69,19 @@ func (x *run) judgeIsolation(r *Result) (all []checker.Verdict) {
 		for _, c := range w.Anomalies() {
 			r.goals = append(r.goals, runs.EventCount{Check: "levels", Kind: c.Name, Count: min(c.N, 1)})
 		}
-		all = append(all, judgeRestarts(w.Restarts(), r.Faults))
+		all = append(all, judgeRestarts(len(w.Restarts()), x.ledger.Restarts(x.causes(r))))
 	}
 	return all
 }
 
-// judgeRestarts checks that no READ COMMITTED transaction failed with 40001 before the first fault.
-// Applications at that level do not retry. Lease transfers and splits are routine, so they excuse none.
-func judgeRestarts(restarts []checker.Finding, faults []nemesis.Report) checker.Verdict {
+// judgeRestarts returns the verdict on the READ COMMITTED transactions that failed with 40001.
+// Applications at that level do not retry, so each needs a fault as its cause.
+func judgeRestarts(restarts int, unprovoked []checker.Finding) checker.Verdict {
 	v := checker.Verdict{Check: "restarts", Valid: checker.OK}
-	unprovoked := slices.DeleteFunc(slices.Clone(restarts), func(restart checker.Finding) bool {
-		return slices.ContainsFunc(faults, func(f nemesis.Report) bool {
-			return f.Done > 0 && int64(f.Start) <= restart.When && f.Fault.Kind != nemesis.LeaseTransfer && f.Fault.Kind != nemesis.SplitRange
-		})
-	})
 	if len(unprovoked) > 0 {
 		v.Valid = checker.Violation
 		v.Report(unprovoked)
 	}
-	v.Summary = fmt.Sprintf("%s under READ COMMITTED, %d before any fault", checker.Plural(len(restarts), "serialization failure"), len(unprovoked))
+	v.Summary = fmt.Sprintf("%s under READ COMMITTED, %d without a fault", checker.Plural(restarts, "serialization failure"), len(unprovoked))
 	return v
 }

@@ -10,7 +10,6 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/db/server"
 	"simulacrum/internal/soak"
-	"simulacrum/nemesis"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 )
@@ -164,21 +163,6 @@ func TestMixedLevelsHavePermittedAnomalies(t *testing.T) {
 	}
 	if len(seen) < 3 {
 		t.Errorf("only these anomalies occur: %v", seen)
-	}
-}
-
-func TestOnlyEarlierFaultsExcuseRestarts(t *testing.T) {
-	for _, c := range []struct {
-		fault nemesis.Report
-		want  checker.Valid
-	}{
-		{nemesis.Report{Fault: nemesis.Fault{Kind: nemesis.Crash}, Start: 5, Done: 1}, checker.OK},
-		{nemesis.Report{Fault: nemesis.Fault{Kind: nemesis.Crash}, Start: 15, Done: 1}, checker.Violation},
-		{nemesis.Report{Fault: nemesis.Fault{Kind: nemesis.LeaseTransfer}, Start: 5, Done: 1}, checker.Violation},
-	} {
-		if v := judgeRestarts([]checker.Finding{{When: 10}}, []nemesis.Report{c.fault}); v.Valid != c.want {
-			t.Errorf("%s at %d: got %s, want %s", c.fault.Fault.Kind, c.fault.Start, v.Valid, c.want)
-		}
 	}
 }
 

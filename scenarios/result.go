@@ -114,9 +114,9 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 	r.Skewed = !nemesis.Happened(r.Faults).Budget(x.Model()).ClocksWithin
 	defer func() { r.cases = diagnosis.Cases(x.workload, o.Findings) }() // the workload's checks find them
 	if o.Cut {
-		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.realVerdicts())
+		return slices.Concat(all, x.judgePrefix(r), x.judgeIsolation(r), x.judgeExcuses(r), x.realVerdicts())
 	}
-	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.realVerdicts(), x.swarmVerdicts())
+	all = slices.Concat(all, x.judge(r), x.judgeIsolation(r), x.judgeExcuses(r), x.realVerdicts(), x.swarmVerdicts())
 	if r.replay != nil {
 		all = append(all, external.ReplayVerdict(r.replay))
 	}
@@ -130,7 +130,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 // judgePrefix makes the checks that need no end of the run. The history checks get no stored
 // versions, since a write whose intent is not resolved yet would look lost.
 func (x *run) judgePrefix(r *Result) []checker.Verdict {
-	all := x.workload.Check(r.History, workloads.Context{Skewed: r.Skewed})
+	all := x.workload.Check(r.History, workloads.Context{Skewed: r.Skewed, Excuses: x.ledger})
 	if x.schema != nil {
 		all = append(all, x.schema.Verdict())
 	}
@@ -190,7 +190,7 @@ func (r *Result) Outcome() *harness.Outcome {
 // judge makes all verdicts on a run that came to its end.
 func (x *run) judge(r *Result) []checker.Verdict {
 	skewed := r.Skewed
-	ctx := workloads.Context{Skewed: skewed}
+	ctx := workloads.Context{Skewed: skewed, Excuses: x.ledger}
 	if x.watch != nil {
 		ctx.Versions = x.watch.Versions()
 	} else if x.real != nil && x.real.Commands != nil {

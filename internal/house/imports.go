@@ -141,7 +141,7 @@ var importRules = []importRule{
 		use: "simtest/world",
 	},
 	{
-		room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/swarm"},
+		room: "scenarios", ban: []string{"./internal"}, only: []string{"./internal/app", "./internal/excuse", "./internal/swarm"},
 		why: "nothing imports upward",
 		use: "an argument or a small interface",
 	},

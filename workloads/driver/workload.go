@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/sim/space"
 )
@@ -61,6 +62,8 @@ type Client struct {
 
 	// Spaces counts the cells that the client fills. It may be nil.
 	Spaces *space.Set
+	// Excuses receives the errors that the client tolerates. It may be nil.
+	Excuses *excuse.Ledger
 	// Seed is that of the run. It lets consecutive seeds take different parts of a space.
 	Seed uint64
 	// Progress, if not nil, restarts the time limit of Workload.Final. A workload calls it when a
@@ -111,4 +114,6 @@ type Context struct {
 	Skewed bool
 	// Versions are those that the database applied, or nil if nobody collected them.
 	Versions []checker.Version
+	// Excuses counts the differences that checks tolerate. It may be nil.
+	Excuses *excuse.Ledger
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlname"
 	"simulacrum/workloads/internal/wire"
 )
@@ -82,7 +83,7 @@ func (c *conn) receive() *wire.Response {
 		}
 	}
 	if wire.Transient(r.Code) && !(c.cancelable && r.Code == "57014") && !t.over() {
-		t.fault = fmt.Errorf("%s: %s", r.Code, r.Message)
+		t.fault = &driver.SQLError{Code: r.Code, Err: errors.New(r.Message)}
 	}
 	if strings.HasPrefix(r.Code, "XX") {
 		t.check(false, "internal error: %s", r.Message)

@@ -2,11 +2,12 @@ package locks
 
 import (
 	"fmt"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/sessions"
@@ -15,12 +16,11 @@ import (
 // lockTimeout is long enough for a deadlock to be detected, and shorter than a client's time-out.
 const lockTimeout = 3 * time.Second
 
-var (
-	// conflictCodes end a wait for another session.
-	conflictCodes = []string{"55P03", "40P01"}
-	// faultCodes are the errors that faults can cause.
-	faultCodes = []string{"40001", "40003", "57014", "57P01", "57P03", "58C00"}
-)
+// isConflict reports whether an error has ended a wait for another session.
+func isConflict(err error) bool {
+	code := driver.SQLState(err)
+	return excuse.LockTimeout.Covers(code) || excuse.Deadlock.Covers(code)
+}
 
 // hold is one successful acquisition of a lock.
 type hold struct {
@@ -64,6 +64,11 @@ type client struct {
 	w    *workload
 	task env.Task
 	conn *sessions.Conn // nil if it is not connected
+
+	// These describe the present turn.
+	op            *history.Op
+	readCommitted bool
+	requested     *excuse.Txn // nil if its locks are not recorded
 }
 
 func (c *client) disconnect() {
@@ -75,11 +80,21 @@ func (c *client) disconnect() {
 
 func (c *client) chance(percent int) bool { return c.Rand.IntN(100) < percent }
 
-// query runs a query string and returns its last row, or "".
+// query runs a query string and returns its last row, or "". It reports errors that can have no excuse.
 func (c *client) query(format string, args ...any) (string, error) {
 	sql := fmt.Sprintf(format, args...)
+	sent := c.Now()
 	rows, err := c.conn.Query(sql)
-	if code := driver.SQLState(err); code != "" && !slices.Contains(conflictCodes, code) && !slices.Contains(faultCodes, code) {
+	code := driver.SQLState(err)
+	if err == nil || code != "" {
+		c.requested.Answered(c.Now(), isConflict(err))
+	}
+	claim := excuse.Claim{From: c.op.Call, ReadCommitted: c.readCommitted, LockTimeout: lockTimeout}
+	if isConflict(err) {
+		claim.From = sent
+	}
+	tolerated := c.TolerateClaim(c.op, err, claim)
+	if code != "" && !tolerated {
 		c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("%s failed with %v", sql, err))
 	}
 	if err != nil || len(rows) == 0 {
@@ -109,7 +124,7 @@ func (c *client) turn() (err error) {
 	} else if _, failed := c.query("ROLLBACK; SELECT pg_advisory_unlock_all()"); failed != nil {
 		c.disconnect()
 	}
-	if slices.Contains(conflictCodes, driver.SQLState(err)) {
+	if isConflict(err) {
 		c.w.conflicts++
 		return nil
 	}
@@ -121,8 +136,10 @@ func (c *client) turn() (err error) {
 func (c *client) mixWithRowLock() error {
 	steps := []string{"UPSERT INTO contended VALUES (1)", "SAVEPOINT s; SELECT pg_advisory_xact_lock(0)"}
 	c.Rand.Shuffle(len(steps), func(i, j int) { steps[i], steps[j] = steps[j], steps[i] })
+	c.request(steps[0], false)
 	_, err := c.query("BEGIN; %s; SELECT pg_sleep(0.3)", steps[0])
 	if err == nil {
+		c.request(steps[1], false)
 		_, err = c.query("%s; SELECT pg_blocking_pids(pid) FROM pg_locks WHERE NOT granted; ROLLBACK TO s; COMMIT", steps[1])
 	}
 	return err
@@ -143,7 +160,17 @@ func (c *client) drawTickets() error {
 	return err
 }
 
+// request records that the next query takes the lock with this name, as evidence for deadlocks.
+func (c *client) request(name string, shared bool) {
+	lock := excuse.Lock{Key: name, Mode: excuse.Exclusive}
+	if shared {
+		lock.Mode = excuse.Shared
+	}
+	c.requested.Request(c.Now(), lock)
+}
+
 func (c *client) useLocks() error {
+	c.requested = c.Excuses.Begin()
 	if c.chance(20) {
 		if err := c.drawTickets(); err != nil {
 			return err
@@ -186,6 +213,7 @@ func (c *client) acquire(h *hold) (granted bool, err error) {
 	if c.chance(25) {
 		prefix = "pg_try_advisory_"
 	}
+	c.request(lockArguments(h.lock), h.shared)
 	result, err := c.query("SELECT %s", h.function(prefix, "lock"))
 	if result == "f" {
 		c.w.conflicts++

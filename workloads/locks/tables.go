@@ -48,8 +48,9 @@ func (w *tableWorkload) act(c *client) (err error) {
 	w.lastKey++
 	key, level := w.lastKey, []string{"READ COMMITTED", "READ COMMITTED", "REPEATABLE READ", "SERIALIZABLE"}[c.Rand.IntN(4)]
 	begin, insert := "SET dialect = postgresql; BEGIN ISOLATION LEVEL "+level, fmt.Sprintf("INSERT INTO ledger VALUES (%d, %d)", key, key)
+	c.readCommitted = level == "READ COMMITTED"
 	defer func() {
-		if level == "READ COMMITTED" && driver.SQLState(err) == "40001" {
+		if c.readCommitted && driver.SQLState(err) == "40001" {
 			w.restarts = append(w.restarts, checker.Finding{When: int64(c.Now()), Text: fmt.Sprintf("%s at %s: %v", c.Name(), c.Gateway(), err)})
 		}
 	}()

@@ -56,8 +56,12 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 		if !w.ready {
 			continue
 		}
-		op := c.BeginOpaque(historyKey)
-		c.FinishOpaque(op, s.turn())
+		s.op, s.requested = c.BeginOpaque(historyKey), nil
+		err := s.turn()
+		if err == nil { // otherwise the gateway may still have the session
+			s.requested.End(c.Now())
+		}
+		c.FinishOpaque(s.op, err)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlclient"
@@ -123,10 +124,13 @@ func hasCode(err error, prefixes ...string) bool {
 // isRetryable reports whether an error is a serialization failure or a deadlock.
 func isRetryable(err error) bool { return hasCode(err, "40001", "40P01") }
 
+const tooManyConnections = "53300"
+
 // isTransient reports whether an error comes from faults or contention, and not from the script.
+// It needs no evidence, because a script may set its own timeouts and limits.
 func (c *client) isTransient(err error) bool {
 	return c.task.Err() != nil || errors.Is(err, errUnavailable) || errors.Is(err, errStopped) ||
-		hasCode(err, "08", "40", "57", "58", "53100", "53300", "55P03")
+		excuse.Claimable(driver.SQLState(err)) || hasCode(err, tooManyConnections)
 }
 
 // setupTimeout replaces the client's timeout for the schema, which may load many rows.

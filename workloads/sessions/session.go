@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/workloads/internal/wire"
-
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"simulacrum/workloads/driver"
+	"simulacrum/workloads/internal/wire"
 )
 
 // Server is a server of the PostgreSQL protocol as a client sees it.
@@ -179,7 +180,8 @@ func (s *Session) exchange(server Server, c *Conn, m *model, r *request) bool {
 		s.Fault = fmt.Errorf("no response: %v", err)
 		return false
 	case isError && wire.Transient(code) && (err != nil || got[len(got)-1][len("ready ")] == m.onError[same]):
-		if s.Fault = errors.New(detail); code == "40001" {
+		s.Fault = &driver.SQLError{Code: code, Err: errors.New(detail)}
+		if code == "40001" {
 			s.possible = s.possible[:1] // a serialization failure commits nothing
 		}
 		return false

@@ -85,6 +85,7 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 		op := c.BeginOpaque(historyKey)
 		w.ops = append(w.ops, op.ID)
 		s.Run(simulated{t, c}, c.Rand)
+		c.Tolerate(op, s.Fault)
 		c.FinishOpaque(op, s.Fault)
 	}
 }

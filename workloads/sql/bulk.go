@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/queries"
@@ -17,7 +18,9 @@ func newBulk() job {
 	return job{steps: 1, noun: "table", step: func(t env.Task, c *driver.Client) (*queries.Finding, int, error) {
 		tables++ // after a fault the contents are unknown, so each attempt has its own table
 		rows := []int{100, 1000, 10_000}[c.Rand.IntN(3)] * (105 + c.Rand.IntN(146)) / 100
-		res, err := queries.Bulk(c.Rand.Uint64(), "bulk"+strconv.Itoa(tables), rows).Run(autocommit{t, c.KV.(driver.SQL)})
+		x := queries.Bulk(c.Rand.Uint64(), "bulk"+strconv.Itoa(tables), rows)
+		x.Excuses = c.Excuses
+		res, err := x.Run(autocommit{t, c})
 		if err == nil && res.Finding == nil && !res.Judged {
 			err = errors.New("a statement exceeded a limit")
 		}
@@ -30,13 +33,15 @@ func newBulk() job {
 
 // autocommit is a queries.Client whose statements commit by themselves.
 type autocommit struct {
-	task env.Task
-	db   driver.SQL
+	task   env.Task
+	client *driver.Client
 }
 
 // Exec implements queries.Client.
 func (a autocommit) Exec(sql string) (queries.Answer, error) {
-	res, err := a.db.Exec(a.task, sql)
+	sent := a.client.Now()
+	res, err := a.client.KV.(driver.SQL).Exec(a.task, sql)
+	a.client.TolerateClaim(nil, err, excuse.Claim{From: sent})
 	if code := statementCode(err); code != "" {
 		return queries.Answer{Code: code, Message: strings.TrimPrefix(err.Error(), driver.ErrFailed.Error()+"\n")}, nil
 	}

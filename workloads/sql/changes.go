@@ -124,6 +124,7 @@ func (w *changes) use(t env.Task, c *driver.Client) {
 		return
 	}
 	if c.Rand.IntN(100) == 0 {
+		c.Excuses.NoteCancel()
 		w.ask(t, c, ddl.Control(c.Rand), func() []string { return []string{ddl.OK, "55000"} })
 		return
 	}
@@ -151,15 +152,16 @@ func (w *changes) ask(t env.Task, c *driver.Client, sql string, want func() []st
 		text = err.Error() + ": " + sql
 	}
 	expected := slices.Contains(want(), code)
+	tolerated := !expected && c.Tolerate(op, err)
 	switch {
 	case expected:
 		w.told[code]++
 		c.EndOpaque(op, history.OK, "", history.Timestamp{})
 		return code, true
-	case without(code):
+	case withoutEffect(code):
 		c.EndOpaque(op, history.Fail, text, history.Timestamp{})
 		return code, true
-	case !causedByFault(code):
+	case !tolerated:
 		w.wrong = append(w.wrong, fmt.Sprintf("op %d of %s: %s\n%s\nwant one of %v", op.ID, op.Client, sql, text, want()))
 		w.wrongOps = append(w.wrongOps, op.ID)
 	}
@@ -179,12 +181,9 @@ func askSQL(t env.Task, db driver.SQL, sql string) (rows [][]string, code string
 // noConnection is the code of clients that find no gateway.
 const noConnection = "08001"
 
-// without tells codes of statements that had no effect, for reasons of their own.
-func without(code string) bool { return code == "40001" || code == noConnection || code == "08003" }
-
-// causedByFault reports whether node failures can end a statement with this SQLSTATE.
-func causedByFault(code string) bool {
-	return sqlclient.HasClass(code, "08", "57", "40003", "55P03", "58C00")
+// withoutEffect reports whether a statement that was interrupted with this SQLSTATE cannot have committed.
+func withoutEffect(code string) bool {
+	return code == "40001" || code == noConnection || code == "08003"
 }
 
 // Final implements Workload. It waits until all jobs have finished, and then compares the tables with

@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 )
@@ -47,14 +48,16 @@ func (w *relocating) relocate(t env.Task, c *driver.Client) {
 		to = []string{"REGIONAL BY TABLE", "GLOBAL"}[c.Rand.IntN(2)]
 	}
 	sql := "ALTER TABLE " + table + " SET LOCALITY " + to
+	sent := c.Now()
 	_, code, err := askSQL(t, c.KV.(driver.SQL), sql)
+	tolerated := c.TolerateClaim(nil, err, excuse.Claim{From: sent})
 	switch {
 	case err == nil:
 		w.started = true
-	case without(code), code == "55000": // the job of a client that got no answer is still under way
+	case withoutEffect(code), code == "55000": // the job of a client that got no answer is still under way
 		t.Sleep(time.Second)
 		return
-	case !causedByFault(code):
+	case !tolerated:
 		w.wrong = append(w.wrong, fmt.Sprintf("%s: %v", sql, err))
 		c.NoteEvent(&w.wrongAt)
 	}

@@ -32,7 +32,7 @@ func newSchemaModel() job {
 	var l *language
 	databases := 0
 	return job{steps: 12, noun: "schema", step: func(t env.Task, c *driver.Client) (_ *queries.Finding, _ int, err error) {
-		db := autocommit{t, c.KV.(driver.SQL)}
+		db := autocommit{t, c}
 		defer db.resetSession()
 		if l == nil {
 			if l, err = loadLanguage(t, c); err != nil {

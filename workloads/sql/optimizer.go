@@ -72,7 +72,7 @@ func inMemory(schemas int, run func(queries.Generated) (*queries.Finding, int, e
 				return nil, 0, err
 			}
 		}
-		g := queries.Generated{Catalog: l.catalog, Rules: l.rules, Generator: smith.Options{Seed: c.Rand.Uint64(), Names: smith.KeywordNames, IndexKinds: true}}
+		g := queries.Generated{Catalog: l.catalog, Rules: l.rules, Excuses: c.Excuses, Generator: smith.Options{Seed: c.Rand.Uint64(), Names: smith.KeywordNames, IndexKinds: true}}
 		region, batchRows = "", []int{0, 1, 2, 3, 5, 16}[c.Rand.IntN(6)]
 		if configure(c, databases, &g); len(g.Generator.Regions) > 0 {
 			region = g.Generator.Regions[c.Rand.IntN(3)]

@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/queries"
@@ -122,15 +123,17 @@ func (w *random) change(t env.Task, c *driver.Client, s *generatedSchema, writes
 	if out.OK() {
 		s.changes = append(s.changes, change{sql, out.Op})
 	}
-	w.noteInterruption(s, queries.Statement(sql), out.Op.Call, out)
+	w.noteInterruption(c, s, queries.Statement(sql), out.Op.Call, out)
 	return out
 }
 
-// noteInterruption remembers statements that got no answer of their own, in case a node panicked.
-func (w *random) noteInterruption(s *generatedSchema, x queries.Comparison, from int64, out driver.Outcome) {
+// noteInterruption claims an excuse for statements that got no answer of their own, and remembers
+// them in case a node panicked.
+func (w *random) noteInterruption(c *driver.Client, s *generatedSchema, x queries.Comparison, from int64, out driver.Outcome) {
 	if out.OK() || statementCode(out.Err) != "" || errors.Is(out.Err, driver.ErrRollback) || out.Op == nil {
 		return
 	}
+	c.TolerateClaim(out.Op, out.Err, excuse.Claim{From: from})
 	w.Interruptions = append(w.Interruptions, driver.Interruption{From: from, To: out.Op.Return, Case: func() repro.Case {
 		c := x.PanicCase(s.stateBefore(out.Op))
 		c.Gateway = out.Op.Gateway
@@ -203,7 +206,7 @@ func (w *random) transact(t env.Task, c *driver.Client, s *generatedSchema, x qu
 	if out.OK() && res.Written != "" && res.Finding == nil {
 		s.changes = append(s.changes, change{res.Written, out.Op})
 	}
-	w.noteInterruption(s, x, from, out)
+	w.noteInterruption(c, s, x, from, out)
 	if client != nil && client.timedOut != nil && len(w.timedOut) < maxTimeouts {
 		w.timedOut = append(w.timedOut, *client.timedOut)
 	}

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/sqlgen/queries"
 )
 
@@ -72,7 +72,7 @@ func (c *txnClient) rollBack() error {
 // statementCode returns the SQLSTATE of an error that the statement itself caused. It returns ""
 // for success and for errors of connections, nodes, disks or other transactions.
 func statementCode(err error) string {
-	if code := driver.SQLState(err); !sqlclient.HasClass(code, "08", "40", "57", "58", "72", "55P03", "53100", "53300") {
+	if code := driver.SQLState(err); !excuse.Claimable(code) {
 		return code
 	}
 	return ""

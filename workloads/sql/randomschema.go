@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/queries"
@@ -138,6 +139,7 @@ func (w *random) chooseLanguage(t env.Task, c *driver.Client) error {
 func (w *random) generateSchema(c *driver.Client) *generatedSchema {
 	o := smith.Options{Seed: c.Rand.Uint64(), Regions: w.regions, Prefix: "s" + strconv.Itoa(len(w.schemas)+1) + "_", MaxRows: 30, Names: smith.AwkwardNames}
 	s := &generatedSchema{Suite: queries.GenerateSuite(w.language.catalog, o, w.language.rules)}
+	s.Excuses = c.Excuses
 	// One transaction is fastest, because each commit of a schema change waits for clocks and leases.
 	s.pending = [][]string{s.Schema()}
 	for _, sql := range s.Spread() {
@@ -163,6 +165,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 	s.uncertain = true // in case this client crashes
 	res, err := c.KV.(driver.SQL).Exec(t, strings.Join(step, "; "))
 	w.Complete(c, op, res.Commit, err)
+	c.Tolerate(op, err)
 	if w.next != s || len(s.pending) != remaining || len(s.pending[0]) != len(step) { // another client has taken over
 		return err
 	}
@@ -190,7 +193,7 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 		if s.failures++; creates || s.failures < 2 {
 			return err
 		}
-	case queries.RowsRejected(step[0], code), strings.Contains(step[0], " SPLIT AT ") && smith.DataError(code):
+	case c.Excuses.Allows(excuse.Difference{SQL: step[0], Code: code}, excuse.RejectedRows):
 	default:
 		w.report(s, driver.Outcome{Op: op}, queries.SchemaFinding(step[0], code, strings.ReplaceAll(err.Error(), "\n", ": ")))
 		return nil

@@ -23,7 +23,7 @@ func newStoredJob(s *repro.Stored, inMemory bool) job {
 			return nil, 0, nil
 		}
 		started = true
-		db := autocommit{t, c.KV.(driver.SQL)}
+		db := autocommit{t, c}
 		defer db.resetSession()
 		variants := queries.StoredVariants(s, c.Rand)
 		found, judged, err := queries.RunStored(db, variants[c.Rand.IntN(len(variants))])

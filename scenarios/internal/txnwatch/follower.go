@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/internal/app/race"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
 )
@@ -33,6 +34,7 @@ type Follower struct {
 	client, gateway string
 	external        ExternalClient // nil for a simulated client, which learns each outcome at once
 	txn             *Txn           // the open one
+	locks           *excuse.Txn    // of the open one, or nil
 	unanswered      []*Txn
 	answers         []answer
 	commitErr       error    // forced on the commit that was reported last
@@ -51,7 +53,12 @@ type answer struct {
 
 // Begin implements conn.Follower.
 func (f *Follower) Begin() kv.TxnObserver {
-	return f.beginAt(f.recorder.Sim.Now(), f.recorder.Sim.Events())
+	observer := f.beginAt(f.recorder.Sim.Now(), f.recorder.Sim.Events())
+	if observer == nil || f.recorder.Excuses == nil {
+		return observer
+	}
+	f.locks = f.recorder.Excuses.Begin()
+	return &lockObserver{TxnObserver: observer, conn: f, locks: f.locks}
 }
 
 // beginAt opens a transaction that its gateway began at the given time and event.
@@ -117,6 +124,8 @@ func (f *Follower) Commit(done bool, statements []conn.Statement) (cut bool) {
 func (f *Follower) End(statements []conn.Statement) {
 	x := f.txn
 	f.txn = nil
+	f.locks.End(int64(f.recorder.Sim.Now()))
+	f.locks = nil
 	if x == nil || !f.recorder.open[x] {
 		return
 	}

@@ -15,6 +15,7 @@ import (
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/store"
 	"simulacrum/internal/app/racesearch"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim"
 	"simulacrum/simtest/harness"
 )
@@ -25,6 +26,8 @@ type Config struct {
 	Fixture  *fixture.Fixture        // the initial rows; may be nil
 	Races    *racesearch.Search      // may be nil
 	PrintKey func(key string) string // for the verdict
+	// Excuses, if not nil, receives all requests for locks, and a claim for each that is refused.
+	Excuses *excuse.Ledger
 }
 
 // Recorder keeps the reads and writes of transactions until the run is judged.

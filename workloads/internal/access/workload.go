@@ -145,6 +145,7 @@ func (x *client) run(s *session, episode string) (op *history.Op, received []byt
 	op = x.c.BeginOpaque(name)
 	op.Text = s.user + ": " + episode
 	received, err = s.run(episode, func() { _ = x.t.Sleep(x.c.Pause(x.Think)) }) // the next request fails if the task has ended
+	x.c.Tolerate(op, err)
 	x.c.FinishOpaque(op, err)
 	return op, received, err
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/sessions"
@@ -34,6 +35,7 @@ type client struct {
 	conn *sessions.Conn // nil if it is not connected
 
 	defaultLevel level
+	lockTimeout  time.Duration
 	settings     string // the SET statements of the session
 }
 
@@ -54,6 +56,7 @@ type txn struct {
 	round int // in which it began
 	op    *history.Op
 	err   error
+	sent  int64 // when the last statement was sent
 	// inBlock is set after BEGIN. Without it, the body runs one statement.
 	inBlock bool
 	// refusals are the SQLSTATEs of the constraints that the body may violate.
@@ -131,8 +134,13 @@ func (x *txn) configureSession() {
 		x.conn, x.err = sessions.Connect(sessions.Simulated(x.task, x.Client), database)
 	}
 	x.defaultLevel = x.drawLevel()
+	dialect := x.oneOf("postgresql", "postgresql", "postgresql", "cockroachdb")
+	x.lockTimeout = 3 * time.Second
+	if x.Rand.IntN(6) == 0 {
+		x.lockTimeout = 20 * time.Millisecond
+	}
 	x.settings = fmt.Sprintf("SET default_transaction_isolation = '%s'; SET dialect = %s; SET lock_timeout = '%s'; SET distsql = %s", x.defaultLevel,
-		x.oneOf("postgresql", "postgresql", "postgresql", "cockroachdb"), x.oneOf("20ms", "3s", "3s", "3s", "3s", "3s"), x.oneOf("auto", "auto", "auto", "always"))
+		dialect, x.lockTimeout, x.oneOf("auto", "auto", "auto", "always"))
 	if x.query("%s; SET deadlock_timeout = '%s'", x.settings, x.oneOf("20ms", "100ms", "1s")); x.err != nil {
 		x.disconnect()
 	}
@@ -186,23 +194,31 @@ func (x *txn) query(format string, args ...any) (rows []string) {
 	}
 	sql := fmt.Sprintf(format, args...)
 	x.op.Text += sql + "; "
-	if rows, x.err = x.conn.Query(sql); x.err == nil {
-		return rows
+	x.sent = x.Now()
+	rows, x.err = x.conn.Query(sql)
+	if x.err != nil {
+		x.checkError(sql)
+		return nil
 	}
-	switch code := driver.SQLState(x.err); code {
-	case "40001":
-		if x.level == readCommitted {
-			restart := finding(x.op, x.err.Error())
-			restart.When = x.Now()
-			x.w.restarts = append(x.w.restarts, restart)
-		}
-	case "", "40P01", "55P03", "40003", "53100", "57014", "57P01", "57P03", "58C00": // contention and faults
-	default:
-		if !slices.Contains(x.refusals, code) {
-			x.report("unexpected error: %v", x.err)
-		}
+	return rows
+}
+
+// checkError reports the error of a statement, unless it is an expected refusal or may have an excuse.
+func (x *txn) checkError(sql string) {
+	code := driver.SQLState(x.err)
+	claim := excuse.Claim{From: x.op.Call, ReadCommitted: x.level == readCommitted, NoWait: strings.Contains(sql, " NOWAIT"), LockTimeout: x.lockTimeout}
+	if excuse.LockTimeout.Covers(code) || excuse.Deadlock.Covers(code) {
+		claim.From = x.sent
 	}
-	return nil
+	if claim.ReadCommitted && excuse.Restart.Covers(code) {
+		restart := finding(x.op, x.err.Error())
+		restart.When = x.Now()
+		x.w.restarts = append(x.w.restarts, restart)
+	}
+	tolerated := x.TolerateClaim(x.op, x.err, claim)
+	if code != "" && !tolerated && !slices.Contains(x.refusals, code) {
+		x.report("unexpected error: %v", x.err)
+	}
 }
 
 // number runs a query that must return one integer.

@@ -1,11 +1,13 @@
 package levels
 
 import (
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/driver"
 )
 
@@ -151,13 +153,17 @@ func (x *txn) useRoster() {
 
 // claimJob takes the next turn of a job. There are more jobs than open transactions, so one is always free.
 func (x *txn) claimJob() {
-	next := fmt.Sprintf("FROM jobs ORDER BY %s LIMIT 1 FOR %s SKIP LOCKED", x.oneOf("id", "turn", "turn + 0, id"), x.oneOf("UPDATE", "NO KEY UPDATE"))
+	order := x.oneOf("id", "turn", "turn + 0, id")
+	next := fmt.Sprintf("FROM jobs ORDER BY %s LIMIT 1 FOR %s SKIP LOCKED", order, x.oneOf("UPDATE", "NO KEY UPDATE"))
 	var rows []string
 	if x.chance(30) {
 		rows = x.query("UPDATE jobs SET turn = turn + 1 WHERE id = (SELECT id %s) RETURNING concat(id, ' ', turn - 1)", next)
+		x.claimSkipped(order, rows)
 	} else {
 		x.begin()
-		if rows = x.query("SELECT concat(id, ' ', turn) %s", next); len(rows) == 1 {
+		rows = x.query("SELECT concat(id, ' ', turn) %s", next)
+		x.claimSkipped(order, rows)
+		if len(rows) == 1 {
 			id, turn, _ := strings.Cut(rows[0], " ")
 			x.query("UPDATE jobs SET turn = %s + 1 WHERE id = %s", turn, id)
 		}
@@ -172,6 +178,22 @@ func (x *txn) claimJob() {
 		}
 		x.w.claims[rows[0]] = x.op.ID
 	})
+}
+
+// claimSkipped requires a lock on each job before the one that SKIP LOCKED has returned. The client
+// knows those jobs only in the order of their IDs. In any order, the gateways' observer requires a
+// lock for each request that was refused.
+func (x *txn) claimSkipped(order string, rows []string) {
+	if order != "id" || len(rows) != 1 {
+		return
+	}
+	id, _, _ := strings.Cut(rows[0], " ")
+	taken, _ := strconv.Atoi(id) // the column is an integer
+	for skipped := 1; skipped < taken; skipped++ {
+		row := fmt.Sprint("/jobs/jobs_pkey/", skipped)
+		err := &driver.SQLError{Code: excuse.CodeLocked, Err: errors.New("SKIP LOCKED left out " + row)}
+		x.TolerateClaim(x.op, err, excuse.Claim{From: x.sent, Row: row})
+	}
 }
 
 // useLists appends to lists and reads them.

@@ -9,7 +9,6 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
-	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/wire"
 	"simulacrum/workloads/sessions"
 )
@@ -94,6 +93,7 @@ func (w *workload) change(t env.Task, c *driver.Client, u *user, sql string, nex
 	op := c.BeginOpaque(name)
 	op.Text, u.changes = sql, append(u.changes, change{next, op})
 	_, err := c.KV.(driver.SQL).Exec(t, sql)
+	tolerated := c.Tolerate(op, err)
 	const duplicate, missing = "42710", "42704"
 	switch code := driver.SQLState(err); {
 	case err == nil:
@@ -104,7 +104,7 @@ func (w *workload) change(t env.Task, c *driver.Client, u *user, sql string, nex
 	case code == "40001":
 		c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 		return err
-	case code != "" && !sqlclient.HasClass(code, "08") && !wire.Transient(code):
+	case code != "" && !tolerated:
 		w.errors = append(w.errors, checker.Finding{Ops: []int{op.ID}, Text: fmt.Sprintf("%s failed with %v", sql, err)})
 	}
 	c.FinishOpaque(op, err)
@@ -122,7 +122,8 @@ func (w *workload) login(t env.Task, c *driver.Client, u *user, l *login) error 
 	op.Text = fmt.Sprintf("login of %s with password %q, flaw %q and parameters %q", l.user, l.password, l.flaw, l.becomeRoot)
 	outcome, err := l.run(wire.NewConn(stream), "defaultdb")
 	if wire.Transient(outcome) {
-		err = errors.New(outcome)
+		err = &driver.SQLError{Code: outcome, Err: errors.New("the login failed")}
+		c.Tolerate(op, err)
 	}
 	if c.FinishOpaque(op, err); err == nil {
 		w.attempts = append(w.attempts, attempt{l, u, op, outcome})

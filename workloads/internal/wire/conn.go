@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgproto3"
+
+	"simulacrum/internal/excuse"
 )
 
 // Conn is a connection. Callers send requests with Send or Write.
@@ -140,7 +142,9 @@ func (c *Conn) handle(m pgproto3.BackendMessage, r *Response) bool {
 	return false
 }
 
-// Transient reports whether faults or concurrent sessions can cause an error with this SQLSTATE.
+// Transient reports whether faults or concurrent sessions can cause an error with this SQLSTATE in
+// a session that holds no advisory locks and waits in no cycle.
 func Transient(code string) bool {
-	return slices.Contains([]string{"40001", "40003", "55P03", "57014", "57P03", "58C00"}, code)
+	const terminated = "57P01"
+	return excuse.Claimable(code) && code != terminated && !excuse.Deadlock.Covers(code)
 }

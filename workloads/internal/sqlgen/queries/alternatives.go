@@ -44,7 +44,7 @@ func (a *Alternatives) comparison(s *Suite) Comparison {
 		t.Rows = rows // the write is rolled back
 	}
 	unoptimized := rulesOff(s.rules)
-	return Comparison{Oracle: "alternatives", Writes: q.Writes || locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
+	return Comparison{Oracle: "alternatives", Excuses: s.Excuses, suite: s, Writes: q.Writes || locks(q.SQL), parts: []string{q.SQL}, check: func(r *run, parts []string) {
 		sql, ordered := parts[0], stillOrdered(q, parts[0])
 		execute := func(sql string) (result namedAnswer) {
 			if !q.Writes {
@@ -58,6 +58,7 @@ func (a *Alternatives) comparison(s *Suite) Comparison {
 			r.inconclusive = true
 			return
 		}
+		r.succeedsAsWritten = true
 		compare := func(sql string) { a.compareAll(r, want, ordered, func() namedAnswer { return execute(sql) }) }
 		if prepared, arguments := withPlaceholders(sql, mask); len(arguments) > 0 {
 			s.withPrepared(r, prepared, func(name string) { compare(executeSQL(name, arguments)) })

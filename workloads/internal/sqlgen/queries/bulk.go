@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlgen/repro"
 	"simulacrum/workloads/internal/sqltext"
@@ -121,10 +122,10 @@ func (b *bulkTable) read() {
 	}
 }
 
-// valid runs a statement that may fail only by exceeding a limit.
+// valid runs a statement that may fail only by exceeding the limit on memory.
 func (b *bulkTable) valid(sql string) namedAnswer {
 	a := b.try(sql)
-	if a.Code != "" && a.Code != "53200" && !strings.HasPrefix(a.Code, "54") {
+	if a.Code != "" && !b.excuses.Allows(excuse.Difference{Code: a.Code, Message: a.Message}, excuse.MemoryLimit) {
 		b.fail(succeeds(a), "a valid statement failed: %s %s", a.Code, a.Message)
 	}
 	return a

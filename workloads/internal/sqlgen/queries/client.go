@@ -15,6 +15,10 @@ type Answer = sqlclient.Result
 type namedAnswer struct {
 	Answer
 	name string
+	sql  string // for EXECUTE, the text that was prepared
+	sent string
+	// unoptimized is set if all optimizer rules were off.
+	unoptimized bool
 }
 
 // Client runs statements one at a time. An error from it ends the comparison.

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlgen/repro"
 	"simulacrum/workloads/internal/sqlgen/smith"
@@ -17,6 +18,10 @@ type Comparison struct {
 	Oracle string
 	// Writes is set if the statements write or lock rows, even if they roll back.
 	Writes bool
+	// Excuses counts the differences that the comparison tolerates. It may be nil.
+	Excuses *excuse.Ledger
+	// suite has generated the statements, or is nil.
+	suite *Suite
 	// keeps is set if the first part is a write that is not rolled back.
 	keeps bool
 	// independent is set if the parts are statements that are judged one by one.
@@ -41,7 +46,7 @@ type Result struct {
 
 // Run runs the comparison.
 func (x Comparison) Run(c Client) (Result, error) {
-	r := &run{client: c}
+	r := &run{client: c, excuses: x.Excuses, suite: x.suite}
 	r.with(x.settings, func() { x.check(r, x.parts) })
 	if r.err != nil && (r.finding == nil || !r.finding.Internal()) {
 		return Result{}, r.err
@@ -116,26 +121,35 @@ type setting struct{ name, value, normal string }
 
 // run is the state of a running comparison.
 type run struct {
-	client  Client
-	asked   []repro.Step
-	codes   []string // of the statements that failed
-	finding *Finding
-	err     error
-	written string
+	client   Client
+	excuses  *excuse.Ledger
+	suite    *Suite // may be nil
+	active   []setting
+	prepared string // the text of the last PREPARE
+	asked    []repro.Step
+	codes    []string // of the statements that failed
+	finding  *Finding
+	err      error
+	written  string
 	// depends is what the current check assumes about the schema.
 	depends repro.Dependency
+	// succeedsAsWritten is set if the only statement is known to raise no error of values without the optimizer.
+	succeedsAsWritten bool
 	// inconclusive is set once a generated statement has raised an error.
 	inconclusive bool
 }
 
-// exec runs a statement. An internal error is a finding.
+// exec runs a statement. An internal error is a finding, and so is one from an unreachable arm.
 func (r *run) exec(sql string) namedAnswer {
 	if r.err != nil {
 		return namedAnswer{Answer: Answer{Code: "08000"}}
 	}
 	name := repro.StepName(len(r.asked))
 	r.asked = append(r.asked, repro.Step{SQL: sql, Name: name})
-	var a namedAnswer
+	a := namedAnswer{sql: sql, sent: sql, unoptimized: r.optimizerOff()}
+	if strings.HasPrefix(sql, "EXECUTE ") {
+		a.sql = r.prepared
+	}
 	if a.Answer, r.err = r.client.Exec(sql); r.err != nil {
 		return namedAnswer{Answer: Answer{Code: "08000"}}
 	}
@@ -143,6 +157,7 @@ func (r *run) exec(sql string) namedAnswer {
 		r.fail("", "%s %s", a.Code, a.Message)
 	} else if a.Code != "" {
 		r.codes = append(r.codes, a.Code)
+		r.checkArms(a)
 	}
 	return a
 }
@@ -159,7 +174,9 @@ func (r *run) with(settings []setting, f func()) {
 	for _, s := range settings {
 		r.try("SET " + s.name + " = " + s.value)
 	}
+	r.active = append(r.active, settings...)
 	f()
+	r.active = r.active[:len(r.active)-len(settings)]
 	for _, s := range settings {
 		r.try("SET " + s.name + " = " + s.normal)
 	}
@@ -201,24 +218,24 @@ func equality(a, b string, ordered bool) string {
 	return a + " = " + b + sqltext.If(ordered, " ordered")
 }
 
-// agree compares the answers of two plans. Only errors that the data causes may depend on the plan.
+// agree compares the answers of two plans of one statement.
 func (r *run) agree(a, b namedAnswer, ordered bool, what string) {
-	violations := smith.ConstraintError(a.Code) && smith.ConstraintError(b.Code)
-	if a.Code != b.Code && !violations && !causedByData(a) && !causedByData(b) {
+	if a.Code == b.Code {
+		r.same(a, b, ordered, what)
+	} else if !r.excusesPlans(a, b) {
 		r.fail("code("+a.name+") = code("+b.name+")", "SQLSTATE %q against %q: %s%s", a.Code, b.Code, a.Message, b.Message)
 	}
-	r.same(a, b, ordered, what)
 }
 
-// causedByData reports whether a value caused the error.
-func causedByData(a namedAnswer) bool {
-	return smith.DataError(a.Code) || smith.UnsupportedValue(a.Code, a.Message)
-}
-
-// same compares the rows of two answers, unless one of them is an error.
+// same compares the rows of two equivalent statements. If only one fails, it needs an excuse.
 func (r *run) same(a, b namedAnswer, ordered bool, what string) {
-	if a.Code == "" && b.Code == "" {
+	switch {
+	case a.Code == "" && b.Code == "":
 		r.sameLines(equality(a.name, b.name, ordered), lines(a.Rows, ordered), lines(b.Rows, ordered), what)
+	case a.Code == "":
+		r.requireExcuse(b)
+	case b.Code == "":
+		r.requireExcuse(a)
 	}
 }
 

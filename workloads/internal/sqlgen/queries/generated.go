@@ -2,8 +2,8 @@ package queries
 
 import (
 	"slices"
-	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlgen/smith"
 )
 
@@ -23,6 +23,8 @@ type Generated struct {
 	Open func() (Client, error)
 	// Rules are the names that optimizer_rules_off accepts.
 	Rules []string
+	// Excuses counts the errors that are tolerated. It may be nil.
+	Excuses *excuse.Ledger
 	// Comparisons is the number of comparisons to run.
 	Comparisons int
 	// Alternatives, if set, replaces the other oracles with the one that executes all alternative plans.
@@ -36,7 +38,7 @@ type Generated struct {
 func (g Generated) Run() (*Finding, int, error) {
 	g.Generator.Disable |= MissingInMemory
 	s := GenerateSuite(g.Catalog, g.Generator, g.Rules)
-	s.inMemory = true
+	s.inMemory, s.Excuses = true, g.Excuses
 	script := s.Schema()
 	if len(g.Generator.Regions) > 0 {
 		script = slices.Insert(script, 0, s.gen.CreateDatabase("regional"), "SET database = regional")
@@ -89,7 +91,7 @@ func (g Generated) load(script []string) (Client, *Finding, error) {
 		if err != nil {
 			return nil, nil, err
 		}
-		if a.Code != "" && !RowsRejected(sql, a.Code) {
+		if a.Code != "" && !g.Excuses.Allows(excuse.Difference{SQL: sql, Code: a.Code}, excuse.RejectedRows) {
 			f := SchemaFinding(sql, a.Code, a.Code+" "+a.Message)
 			f.Schema = script[:i]
 			return nil, f, nil
@@ -102,10 +104,8 @@ func (g Generated) load(script []string) (Client, *Finding, error) {
 // because a constant of a view cannot be evaluated. Such a statement can be skipped: the oracles work
 // with any rows, and a query of a missing view is inconclusive.
 func RowsRejected(sql, code string) bool {
-	if strings.HasPrefix(sql, "CREATE VIEW") {
-		return smith.DataError(code) || code == "42P01" // it may use a view that was skipped
-	}
-	return strings.HasPrefix(sql, "INSERT") && (smith.DataError(code) || smith.ConstraintError(code))
+	var uncounted *excuse.Ledger
+	return uncounted.Allows(excuse.Difference{SQL: sql, Code: code}, excuse.RejectedRows)
 }
 
 // reduce shortens the statements of x and then the script, as long as the same kind of failure remains.

@@ -54,6 +54,9 @@ func (s *Suite) partition() Comparison {
 		var union namedAnswer
 		for _, where := range []string{p, "NOT " + p, p + " IS NULL"} {
 			part := r.try(query + " WHERE " + where)
+			if !whole.Failed() {
+				r.requireExcuse(part)
+			}
 			union.Rows, union.name = append(union.Rows, part.Rows...), strings.TrimPrefix(union.name+" + "+part.name, " + ")
 		}
 		if !r.inconclusive {
@@ -142,6 +145,9 @@ func (s *Suite) limits() Comparison {
 		for _, w := range windows {
 			sql := parts[0] + " LIMIT " + strconv.Itoa(w.count) + sqltext.If(w.offset > 0, " OFFSET "+strconv.Itoa(w.offset))
 			got := r.try(sql)
+			if !all.Failed() {
+				r.requireExcuse(got)
+			}
 			if r.inconclusive {
 				return
 			}
@@ -222,6 +228,7 @@ func (s *Suite) withPrepared(r *run, sql string, use func(name string)) {
 	s.prepared++ // a connection keeps the statement if the comparison is interrupted
 	name := "generated" + strconv.Itoa(s.prepared)
 	if r.try("PREPARE "+name+" AS "+sql).Code == "" {
+		r.prepared = sql
 		use(name)
 		r.try("DEALLOCATE " + name)
 	}

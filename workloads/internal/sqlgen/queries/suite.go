@@ -7,12 +7,16 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlgen/smith"
 )
 
 // Suite is a generated schema, and the source of comparisons over it.
 type Suite struct {
+	// Excuses counts the differences that comparisons tolerate. It may be nil.
+	Excuses *excuse.Ledger
+
 	gen    *smith.Generator
 	schema []string
 	rules  []string
@@ -26,6 +30,7 @@ func GenerateSuite(c *smith.Catalog, o smith.Options, rules []string) *Suite {
 	o.Deterministic = true
 	s := &Suite{gen: smith.New(c, o), rules: rules}
 	s.schema = lists.Map(s.gen.CreateSchema(), func(stmt smith.Statement) string { return stmt.SQL })
+	s.gen.AddUnreachableArms()
 	return s
 }
 
@@ -51,7 +56,7 @@ func (s *Suite) Comparison(rng *rand.Rand, name string) (Comparison, error) {
 	}
 	s.gen.Rand = rng
 	x := oracles[i].generate(s)
-	x.Oracle = name
+	x.Oracle, x.Excuses, x.suite = name, s.Excuses, s
 	if name != "plans" && s.intN(100) < 35 {
 		x.settings = append(x.settings, s.costSeed())
 	}
@@ -110,8 +115,10 @@ func (s *Suite) rulesOff() setting {
 	return rulesOff(slices.DeleteFunc(slices.Clone(s.rules), func(string) bool { return s.intN(2) == 0 }))
 }
 
+const rulesVariable = "optimizer_rules_off"
+
 func rulesOff(rules []string) setting {
-	return setting{"optimizer_rules_off", "'" + strings.Join(rules, ",") + "'", "''"}
+	return setting{rulesVariable, "'" + strings.Join(rules, ",") + "'", "''"}
 }
 
 func (s *Suite) costSeed() setting {

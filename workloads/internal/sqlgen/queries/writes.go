@@ -112,7 +112,7 @@ func (r *run) checkEffect(sql string, old, result, current namedAnswer) {
 func (s *Suite) Audits() []Comparison {
 	return lists.Map(s.gen.Schema.BaseTables(), func(t *smith.Table) Comparison {
 		audit := s.gen.Audit(t)
-		return Comparison{Oracle: "audit", check: func(r *run, _ []string) { r.assert(audit) }}
+		return Comparison{Oracle: "audit", Excuses: s.Excuses, suite: s, check: func(r *run, _ []string) { r.assert(audit) }}
 	})
 }
 

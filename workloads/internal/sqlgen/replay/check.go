@@ -91,6 +91,7 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 		v.Unjudged, v.Summary = true, "clocks were further apart than the database allows, so reads may be stale"
 		return v
 	}
+	w.log.Excuses = ctx.Excuses
 	r, err := serial.Replay(&w.log, w.reference)
 	if err != nil {
 		v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the reference (%s) failed: %v", w.reference.Name, err)

@@ -1,6 +1,7 @@
 package replay
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -117,18 +118,24 @@ func (a *attempt) complete() {
 // interrupted reports whether a fault or contention ended the transaction.
 func (a *attempt) interrupted() bool { return a.err != nil && causedByFault(a.err) }
 
-// exec runs a text and returns its results. It reports internal errors.
+// exec runs a text and returns its results. It reports internal errors, and claims an excuse for
+// interruptions.
 func (a *attempt) exec(sql string) []serial.Result {
 	from := a.client.Now()
+	if strings.HasPrefix(sql, "CANCEL JOB") {
+		a.client.Excuses.NoteCancel()
+	}
 	results := a.client.conn.Exec(a.client.task, sql)
-	if causedByFault(&results[len(results)-1]) {
+	last := &results[len(results)-1]
+	if causedByFault(last) {
+		a.client.Tolerate(a.op, &driver.SQLError{Code: last.Code, Err: errors.New(last.Message)})
 		a.client.Interruptions = append(a.client.Interruptions, driver.Interruption{From: from, To: a.client.Now(), Case: func() repro.Case {
 			panicked := &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: &serial.Result{Code: serial.CodeInternal}}
 			c, _ := a.client.log.Case(panicked, a.client.builtIn) // an internal error always has a case
 			return c
 		}})
 	}
-	if last := &results[len(results)-1]; last.Code == serial.CodeInternal {
+	if last.Code == serial.CodeInternal {
 		a.client.internal = append(a.client.internal, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: last, Problem: "returned an internal error"})
 	}
 	return results

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlclient"
@@ -75,7 +76,7 @@ const codeRetry = "40001"
 // causedByFault reports whether an error comes from faults or contention, and so says nothing
 // about the statement.
 func causedByFault(r *serial.Result) bool {
-	return sqlclient.HasClass(r.Code, "08", "40", "57", "58", "55P03", "53100", "53300") ||
+	return excuse.Claimable(r.Code) ||
 		// The database reports a snapshot that it cannot serve as an invalid parameter.
 		belowGCThreshold(r) || r.Code == "22023" && strings.Contains(r.Message, "timestamp is in the future")
 }

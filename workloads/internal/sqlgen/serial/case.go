@@ -111,7 +111,7 @@ func (p *probe) Run(s repro.Session, setup []string) *repro.Failure {
 		return f
 	}
 	want := p.expected(setup)
-	if want == nil || want.Code == CodeInternal || planDependent(&p.statement, want) || planDependent(&p.statement, got) {
+	if want == nil || want.Code == CodeInternal || planDependent(nil, &p.statement, want) || planDependent(nil, &p.statement, got) {
 		return nil
 	}
 	problem := difference(&p.statement, got, want)

@@ -5,10 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/lists"
-	"simulacrum/workloads/internal/sqlclient"
 	"simulacrum/workloads/internal/sqlgen/repro"
-	"simulacrum/workloads/internal/sqlgen/smith"
 )
 
 // SQLSTATEs with a meaning for the replay.
@@ -18,29 +17,9 @@ const (
 	// CodeCanceled is returned for a statement that timed out and for a canceled job.
 	CodeCanceled = "57014"
 
-	codeMemory       = "53200"
 	codeObjectState  = "55000"
 	codeDependencies = "2BP01"
 )
-
-// dataError reports whether a code comes from evaluating an expression on particular values.
-// A plan that does not evaluate the expression, or not on those values, does not raise it.
-func dataError(code string) bool { return smith.DataError(code) }
-
-// valueError reports whether a statement failed on a value that another plan may never compute.
-// A malformed tsquery is such a value, although PostgreSQL reports it as a syntax error.
-func valueError(r *Result) bool {
-	return dataError(r.Code) || r.Code == "42601" && strings.HasPrefix(r.Message, "syntax error in tsquery")
-}
-
-// lacksCollation reports whether PostgreSQL refused to compare a field of an anonymous row, which
-// this database accepts (docs/sql.md lists the difference).
-func lacksCollation(s *Statement, r *Result) bool {
-	return (r.Code == "42P21" || r.Code == "42P22") && strings.Contains(s.SQL, ")).f1)")
-}
-
-// rowError reports whether a code is caused by a particular row.
-func rowError(code string) bool { return dataError(code) || sqlclient.HasClass(code, "23") }
 
 // sameError reports whether two failures of a statement are equivalent.
 func sameError(s *Statement, got, want string) bool {
@@ -48,7 +27,7 @@ func sameError(s *Statement, got, want string) bool {
 		return true
 	}
 	anyRow := !s.ExactErrors || s.Writes && !s.OneRow
-	return anyRow && rowError(got) && rowError(want)
+	return anyRow && excuse.RowError(got, "") && excuse.RowError(want, "")
 }
 
 // difference describes how two results of a statement differ, or returns "".

@@ -1,11 +1,14 @@
 package serial
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlclient"
+	"simulacrum/workloads/internal/sqlname"
 )
 
 // issuedChange is a schema change whose transaction committed.
@@ -59,9 +62,56 @@ func (r *replayer) outdated(x *Txn, s *Statement) bool {
 
 // excusesFailure reports whether the database may fail a statement whatever the reference does.
 func (r *replayer) excusesFailure(x *Txn, s *Statement, got *Result) bool {
-	if got.Code == codeMemory || sqlclient.HasClass(got.Code, s.Tolerated...) || !s.ExactErrors && dataError(got.Code) {
-		return true
+	d := excuse.Difference{SQL: s.SQL, Code: got.Code, Message: got.Message, Declared: s.Tolerated, DuringChange: r.changeCauses(x, s, got)}
+	candidates := []excuse.Excuse{excuse.MemoryLimit, excuse.ReferenceDiffers, excuse.ConcurrentChange}
+	if !s.ExactErrors {
+		d.Indirect = r.log.Mentions(s.SQL, r.views)
+		candidates = append(candidates, excuse.EarlyEvaluation)
 	}
+	return r.log.Excuses.Allows(d, candidates...)
+}
+
+// excusesOutdated reports whether a statement is outdated, so that it may have any result.
+func (r *replayer) excusesOutdated(x *Txn, s *Statement) bool {
+	return r.log.Excuses.Allows(excuse.Difference{Outdated: r.outdated(x, s)}, excuse.OutdatedStatement)
+}
+
+// excusesReference reports whether the database may avoid an error of the reference.
+func (r *replayer) excusesReference(s *Statement, want *Result) bool {
+	d := excuse.Difference{Code: want.Code}
+	if strings.Contains(s.SQL, ")).f1)") {
+		// PostgreSQL refuses to compare a field of an anonymous row; docs/sql.md lists the difference.
+		d.Declared = []string{"42P21", "42P22"}
+	}
+	return planDependent(r.log.Excuses, s, want) || r.log.Excuses.Allows(d, excuse.ReferenceDiffers)
+}
+
+// planDependent reports whether another plan might not have raised an error of the reference. It
+// counts the excuse in the ledger, which may be nil.
+func planDependent(ledger *excuse.Ledger, s *Statement, res *Result) bool {
+	candidates := []excuse.Excuse{excuse.SlowReference, excuse.MemoryLimit}
+	if !s.ExactErrors && excuse.ValueError(res.Code, res.Message) {
+		candidates = append(candidates, excuse.AsWritten)
+	}
+	return ledger.Allows(excuse.Difference{Code: res.Code, Message: res.Message, Unoptimized: true}, candidates...)
+}
+
+var createView = regexp.MustCompile(`^CREATE VIEW (?:` + sqlname.Pattern + `\.)*(` + sqlname.Pattern + `)`)
+
+// viewNames returns the names of the views that the transactions have tried to create.
+func viewNames(txns []*Txn) (names []string) {
+	for _, x := range txns {
+		for i := range x.Steps {
+			if m := createView.FindStringSubmatch(x.Steps[i].SQL); m != nil {
+				names = append(names, m[1])
+			}
+		}
+	}
+	return names
+}
+
+// changeCauses reports whether a schema change that ran during a transaction can cause an error.
+func (r *replayer) changeCauses(x *Txn, s *Statement, got *Result) bool {
 	if x.Job != nil && (got.Code == CodeCanceled || got.Code == codeObjectState) {
 		return true
 	}

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlclient"
-	"simulacrum/workloads/internal/sqlgen/smith"
 )
 
 // Statement is a SQL statement and the rules for comparing its result.
@@ -62,7 +62,7 @@ type Result = sqlclient.Result
 // Failure returns the result for an error. A few values, such as NaN in a cast to an integer, are
 // refused as unsupported. They get the code of a data error, because a plan may avoid them.
 func Failure(code, message string) Result {
-	if smith.UnsupportedValue(code, message) {
+	if excuse.UnsupportedValue(code, message) {
 		code = "22000"
 	}
 	return Result{Code: code, Message: message}
@@ -120,4 +120,6 @@ type Job struct {
 type Log struct {
 	Txns []*Txn
 	Aliases
+	// Excuses counts the differences that a replay tolerates. It may be nil.
+	Excuses *excuse.Ledger
 }

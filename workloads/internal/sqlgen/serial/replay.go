@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlclient"
 )
 
@@ -63,6 +64,7 @@ type replayer struct {
 	session Session
 	err     error // the first failure of session
 	changes []issuedChange
+	views   []string
 	renames []issuedChange // applied so far
 	applied []string       // statements that changed the reference
 	inTxn   bool           // the reference is inside an Atomic transaction
@@ -83,7 +85,7 @@ func Replay(log *Log, ref *Reference) (report *Report, err error) {
 			err = closeErr
 		}
 	}()
-	r := &replayer{log: log, ref: ref, session: session, changes: issuedChanges(log.Txns)}
+	r := &replayer{log: log, ref: ref, session: session, changes: issuedChanges(log.Txns), views: viewNames(log.Txns)}
 	r.control(ref.Plain)
 	r.run()
 	return &r.Report, r.err
@@ -126,10 +128,10 @@ func (r *replayer) decide(f *rejection, n int, changed bool) bool {
 		first := f.want == nil
 		f.want = r.try(s)
 		if difference(s, f.got, f.want) == "" {
-			r.count(s, f.got)
+			r.count(s, f.got, f.want)
 			return true
 		}
-		if first && (r.excusesFailure(f.txn, s, f.got) || r.outdated(f.txn, s) || !s.ExactErrors && valueError(f.want)) {
+		if first && (r.excusesFailure(f.txn, s, f.got) || r.excusesOutdated(f.txn, s) || planDependent(r.log.Excuses, s, f.want)) {
 			r.Inconclusive++
 			return true
 		}
@@ -213,7 +215,7 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 	for i, plan := range r.ref.Optimized {
 		// The optimizer may avoid the error, or the time-out, as the database's plan did. The
 		// replay cannot continue without a committed write, so that is tried with several plans.
-		if failed || !planDependent(s, want) || i > 0 && !applies {
+		if failed || !planDependent(r.log.Excuses, s, want) || i > 0 && !applies {
 			break
 		}
 		r.control(plan)
@@ -232,11 +234,6 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 	}
 }
 
-// planDependent reports whether another plan might not have raised the error.
-func planDependent(s *Statement, res *Result) bool {
-	return res.Code == CodeCanceled || res.Code == codeMemory || !s.ExactErrors && valueError(res)
-}
-
 func (r *replayer) judge(x *Txn, s *Statement, got, want *Result, applies bool) {
 	problem := difference(s, got, want)
 	switch {
@@ -245,10 +242,10 @@ func (r *replayer) judge(x *Txn, s *Statement, got, want *Result, applies bool) 
 		r.undefined = ""
 		r.mismatch(x, s, got, want, "causes an internal error on the reference")
 	case problem == "":
-		r.count(s, got)
-	case applies && (planDependent(s, want) || lacksCollation(s, want)):
+		r.count(s, got, want)
+	case applies && r.excusesReference(s, want):
 		r.Abandoned = fmt.Sprintf("op %d committed, but its plan on the reference fails with %s", x.ID, want.Code)
-	case !applies && (planDependent(s, want) || lacksCollation(s, want) || r.outdated(x, s)), got.Failed() && r.excusesFailure(x, s, got):
+	case !applies && (r.excusesReference(s, want) || r.excusesOutdated(x, s)), got.Failed() && r.excusesFailure(x, s, got):
 		r.Inconclusive++
 	default:
 		r.mismatch(x, s, got, want, problem)
@@ -267,7 +264,11 @@ func (r *replayer) currentText(x *Txn, s *Statement) string {
 	return sql
 }
 
-func (r *replayer) count(s *Statement, got *Result) {
+// count records a statement whose results are equivalent.
+func (r *replayer) count(s *Statement, got, want *Result) {
+	if got.Code != want.Code {
+		r.log.Excuses.Allows(excuse.Difference{Code: got.Code, OtherCode: want.Code}, excuse.RowOrder)
+	}
 	r.Matched++
 	switch {
 	case got.Failed():

@@ -103,6 +103,15 @@ func (g *Generator) anyExpr(sc *scope, depth int) term {
 
 // expr returns an expression of type t, which has no modifier.
 func (g *Generator) expr(t Type, sc *scope, depth int) string {
+	sql := g.bareExpr(t, sc, depth)
+	if depth <= 0 {
+		return sql
+	}
+	return g.withUnreachableArm(sql, sc)
+}
+
+// bareExpr is like expr, but puts no unreachable arm around the whole expression.
+func (g *Generator) bareExpr(t Type, sc *scope, depth int) string {
 	if depth <= 0 || g.chance(25) {
 		return g.leaf(t, sc)
 	}

@@ -2,10 +2,10 @@ package smith
 
 import (
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"strings"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlname"
 	"simulacrum/workloads/internal/sqltext"
@@ -110,24 +110,11 @@ type Statement struct {
 	ExactErrors bool
 }
 
-// DataError reports whether a SQLSTATE is caused by the values that a valid statement computes,
-// such as a division by zero, a value that exceeds a limit, or a text that pgcrypto cannot decrypt.
-func DataError(code string) bool {
-	return strings.HasPrefix(code, "21") || strings.HasPrefix(code, "22") || strings.HasPrefix(code, "54") || code == "53200" || code == "39000"
-}
+// DataError reports whether a SQLSTATE is caused by the values that a valid statement computes.
+func DataError(code string) bool { return excuse.DataError(code) }
 
-// unsupportedValues are parts of the messages of 0A000 errors that a function raises when it is
-// evaluated for a particular argument.
-var unsupportedValues = []string{
-	"cannot convert", "pretty printing", "for multidimensional arrays", "timestamps cannot be binned", "not supported for type",
-	"is only supported in to_char", "are not supported for input", "input of anonymous composite types", "based on DES", `cipher "`,
-}
-
-// UnsupportedValue reports whether an error refuses a value and not a statement. As with a DataError,
-// a plan that does not evaluate the expression for that value succeeds.
-func UnsupportedValue(code, message string) bool {
-	return code == "0A000" && slices.ContainsFunc(unsupportedValues, func(part string) bool { return strings.Contains(message, part) })
-}
+// UnsupportedValue reports whether an error refuses a value and not a statement.
+func UnsupportedValue(code, message string) bool { return excuse.UnsupportedValue(code, message) }
 
 // ConstraintError reports whether a SQLSTATE is a constraint violation.
 func ConstraintError(code string) bool { return strings.HasPrefix(code, "23") }
@@ -149,6 +136,8 @@ type Generator struct {
 	identifiers *sqlname.Names // nil for PlainNames
 	regionEnum  *Enum
 	stmt        statementState
+	// arms is the source of choices for unreachable arms, or nil if statements have none.
+	arms *rand.Rand
 }
 
 // statementState is the part of a Generator that is reset for each statement.

@@ -1,0 +1,103 @@
+package excuse
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/checker/history"
+)
+
+// CodeLocked takes the place of a SQLSTATE in the claim for a row that was skipped or refused.
+const CodeLocked = "locked"
+
+// Claim is an error or a skipped row that a client has attributed to faults or to other sessions.
+type Claim struct {
+	Code, Message string
+	Client        string
+	Ops           []int // of the history, for the report
+	// From and To are the true times at which the transaction or the wait began and failed.
+	From, To      int64
+	ReadCommitted bool
+	// NoWait and LockTimeout are the statement's limits on waits for locks.
+	NoWait      bool
+	LockTimeout time.Duration
+	// A claim with CodeLocked has either the transaction whose request was refused, or the row that
+	// is missing from a result, as Run.PrintKey prints it.
+	Txn *Txn
+	Row string
+
+	afterCancel bool
+}
+
+// lasted reports whether a time limit is set and has passed. The clock that measures it may drift.
+func (c Claim) lasted(limit time.Duration) bool {
+	return limit > 0 && time.Duration(c.To-c.From) >= limit*9/10
+}
+
+// Event is a fault, or a routine event that can interrupt requests.
+type Event struct {
+	From, To int64
+	// Clients are the only machines that it has touched. If it is nil, it has touched a node.
+	Clients []string
+	// Routine is set for what also happens to a healthy cluster, such as a lease transfer.
+	Routine bool
+	// Disk is set if it can make the operations of a disk fail.
+	Disk bool
+}
+
+// Run is what only the simulator knows about a run.
+type Run struct {
+	Events        []Event
+	Ops           []history.Op
+	ClientTimeout time.Duration
+	// Failover is how long leases and records can still expire after a fault. Recovery is how long
+	// requests may still fail.
+	Failover, Recovery time.Duration
+	// Cleanup is how long background work, such as the release of locks, takes without faults.
+	Cleanup  time.Duration
+	PrintKey func(key string) string
+}
+
+// evidence is all that can explain the claims of a run.
+type evidence struct {
+	Run
+	txns []*Txn
+}
+
+// touches reports whether the event, or the given time after it, can have affected a claim.
+func (v Event) touches(c Claim, after time.Duration) bool {
+	return v.From <= c.To && c.From-int64(after) <= v.To && (v.Clients == nil || slices.Contains(v.Clients, c.Client))
+}
+
+// aftermath returns how long after its end an event can still disturb requests.
+func (e *evidence) aftermath(v Event) time.Duration {
+	if v.Routine {
+		return e.Cleanup
+	}
+	return e.Recovery
+}
+
+func (e *evidence) disturbed(c Claim) bool {
+	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.touches(c, e.aftermath(v)) })
+}
+
+// explainsRestart reports whether a fault can have aborted the transaction of a claim.
+func (e *evidence) explainsRestart(c Claim) bool {
+	return slices.ContainsFunc(e.Events, func(v Event) bool { return !v.Routine && v.touches(c, e.Failover) })
+}
+
+func (e *evidence) explainsDiskError(c Claim) bool {
+	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.Disk && v.touches(c, 0) })
+}
+
+func (e *evidence) explainsCanceledJob(c Claim) bool {
+	return c.afterCancel && strings.Contains(c.Message, "job canceled")
+}
+
+// concurrent reports whether another client had an operation open during a claim.
+func (e *evidence) concurrent(c Claim) bool {
+	return slices.ContainsFunc(e.Ops, func(op history.Op) bool {
+		return op.Client != c.Client && op.Call <= c.To && (c.From <= op.Return || op.Outcome == history.Info)
+	})
+}
