@@ -10,6 +10,7 @@ import (
 	"simulacrum/db/sql/flow"
 	"simulacrum/db/storage"
 	"simulacrum/nemesis"
+	"simulacrum/sim"
 	"simulacrum/sim/disk"
 	"simulacrum/sim/env"
 	"simulacrum/simtest/world"
@@ -34,6 +35,7 @@ type Node struct {
 	flows       flow.Total     // of incarnations that are gone
 	deaths      []string       // why each incarnation ended
 	deathEvents []uint64       // and in which event
+	deathTimes  []sim.Time
 
 	encrypted bool // the node is started with store keys
 
@@ -74,6 +76,9 @@ func (n *Node) Deaths() []string { return n.deaths }
 // DeathEvents returns the event in which each of Deaths happened.
 func (n *Node) DeathEvents() []uint64 { return n.deathEvents }
 
+// DeathTimes returns the time of each of Deaths.
+func (n *Node) DeathTimes() []sim.Time { return n.deathTimes }
+
 // start boots an incarnation on what is left of the disk.
 func (n *Node) start() {
 	n.began = n.id
@@ -97,6 +102,7 @@ func (n *Node) start() {
 			why += BecauseOfRot
 		}
 		n.deaths, n.deathEvents = append(n.deaths, why), append(n.deathEvents, n.cluster.sim.Events())
+		n.deathTimes = append(n.deathTimes, n.cluster.sim.Now())
 	})
 	if host := n.cluster.cfg.Host; host != nil {
 		n.encrypted = storage.EncryptionRequired(e)

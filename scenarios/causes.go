@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -27,7 +26,7 @@ func (x *run) judgeExcuses(r *Result) []checker.Verdict {
 // causes returns what has happened in the run that can excuse an error.
 func (x *run) causes(r *Result) excuse.Run {
 	out := excuse.Run{
-		Ops: r.History.Ops, ClientTimeout: cmp.Or(time.Duration(x.Scenario.Workload.Timeout), 5*time.Second),
+		Ops: r.History.Ops, ClientTimeout: time.Duration(x.Scenario.Workload.Timeout),
 		Failover: x.Lease + x.Election, Recovery: x.Liveness, Cleanup: 250 * time.Millisecond,
 		PrintKey: func(key string) string { return nodestate.PrintKey(x.cluster, key) },
 	}
@@ -39,8 +38,10 @@ func (x *run) causes(r *Result) excuse.Run {
 		clients = append(clients, c.Name)
 	}
 	out.Events = faultEvents(r.Faults, clients, x.Healed)
-	for _, d := range r.Deaths { // the check "deaths" requires a cause for each
-		out.Events = append(out.Events, excuse.Event{From: int64(d.At), To: max(int64(d.At), int64(x.Healed))})
+	for _, n := range x.cluster.Nodes() {
+		for _, at := range n.DeathTimes() { // the check "deaths" requires a cause for each
+			out.Events = append(out.Events, excuse.Event{From: int64(at), To: int64(at)})
+		}
 	}
 	for _, m := range r.Movements {
 		out.Events = append(out.Events, excuse.Event{From: int64(m.At) - int64(m.Took), To: int64(m.At), Routine: true})
@@ -51,7 +52,7 @@ func (x *run) causes(r *Result) excuse.Run {
 		start.To = history.Never
 	}
 	out.Events = append(out.Events, start)
-	if slices.ContainsFunc(x.Scenario.DiskSizes(), func(size int64) bool { return size > 0 }) { // such a disk can fill up
+	if slices.ContainsFunc(x.Scenario.Spec().DiskSizes(), func(size int64) bool { return size > 0 }) { // such a disk can fill up
 		out.Events = append(out.Events, excuse.Event{To: history.Never, Routine: true, Disk: true})
 	}
 	return out

@@ -2,14 +2,19 @@ package excuse
 
 import (
 	"slices"
+	"sort"
 	"strings"
 	"time"
 
 	"simulacrum/checker/history"
 )
 
-// CodeLocked takes the place of a SQLSTATE in the claim for a row that was skipped or refused.
-const CodeLocked = "locked"
+// These take the place of the SQLSTATE in claims that have none, or an ambiguous one.
+const (
+	CodeLocked     = "locked" // a row was skipped or refused
+	CodeNoResponse = "no response"
+	CodeFuture     = "future" // a node's clock is too far behind a timestamp
+)
 
 // Claim is an error or a skipped row that a client has attributed to faults or to other sessions.
 type Claim struct {
@@ -97,7 +102,12 @@ func (e *evidence) explainsCanceledJob(c Claim) bool {
 
 // concurrent reports whether another client had an operation open during a claim.
 func (e *evidence) concurrent(c Claim) bool {
-	return slices.ContainsFunc(e.Ops, func(op history.Op) bool {
-		return op.Client != c.Client && op.Call <= c.To && (c.From <= op.Return || op.Outcome == history.Info)
-	})
+	// A search backwards from the claim ends after a few steps, however long the history is.
+	called := sort.Search(len(e.Ops), func(i int) bool { return e.Ops[i].Call > c.To })
+	for _, op := range slices.Backward(e.Ops[:called]) {
+		if op.Client != c.Client && (c.From <= op.Return || op.Outcome == history.Info) {
+			return true
+		}
+	}
+	return false
 }

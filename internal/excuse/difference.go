@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 const (
@@ -33,7 +34,12 @@ type Difference struct {
 	DuringChange bool
 	// Outdated is set if the statement was generated for another schema than it ran on.
 	Outdated bool
+	// SnapshotAge is the time since the transaction's snapshot, and GCTTL how long versions are kept.
+	SnapshotAge, GCTTL time.Duration
 }
+
+// ttlMargin covers the clock offsets between a transaction's gateway and the node that collects garbage.
+const ttlMargin = 2 * time.Second
 
 func hasPrefix(text string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(text, p) })
@@ -73,6 +79,8 @@ var (
 	fallible = regexp.MustCompile(`[^\w\s,.()<>=]|\w\(|<<|>>|.\bSELECT\b|\b(I?LIKE|SIMILAR|ZONE|OVER|OVERLAPS|CAST|NORMALIZED)\b`)
 	discards = regexp.MustCompile(`.\b(SELECT|VALUES)\b|\bFROM\b.*,|\b(WHERE|JOIN|HAVING|LIMIT|OFFSET|FETCH|DISTINCT|AND|OR|IN|ANY|ALL)\b`)
 	subquery = regexp.MustCompile(`\( ?(SELECT|WITH|VALUES|TABLE)\b`)
+	// accumulates matches the aggregates whose intermediate results depend on the order of rows.
+	accumulates = regexp.MustCompile(`\b(SUM|AVG|VAR|STDDEV|SQRDIFF|CORR|COVAR|REGR)\w*\(`)
 	// conversion matches the errors of the implicit casts in comparisons.
 	conversion = regexp.MustCompile(`out of range for (type double|type real|timestamp)|value out of range: `)
 )
@@ -89,6 +97,8 @@ func (d Difference) mayEvaluateEarly() bool {
 		return true
 	case d.Code == codeCardinality:
 		return subquery.MatchString(text)
+	case strings.Contains(d.Message, "out of range") && accumulates.MatchString(text):
+		return true
 	}
 	return discards.MatchString(text) && (fallible.MatchString(text) || conversion.MatchString(d.Message))
 }

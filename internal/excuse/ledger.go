@@ -30,7 +30,7 @@ func NewLedger(spaces *space.Set) *Ledger { return &Ledger{spaces: spaces} }
 // of the first such entry.
 func (l *Ledger) Allows(d Difference, candidates ...Excuse) bool {
 	for _, e := range candidates {
-		if table[e].allows(d) {
+		if e.Allows(d) {
 			l.count(e)
 			return true
 		}

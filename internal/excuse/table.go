@@ -19,6 +19,8 @@ const (
 	ConcurrentChange
 	OutdatedStatement
 	RejectedRows
+	ExpiredSnapshot
+	UserScript
 	firstForClaims
 )
 
@@ -103,6 +105,18 @@ var table = [numExcuses]entry{
 		needs:  "a value or a constraint fails an INSERT, a view or a split of the set-up",
 		allows: Difference.rejectsRows,
 	},
+	ExpiredSnapshot: {
+		name:   "expired snapshot",
+		reason: "garbage collection removes old versions",
+		needs:  "a snapshot that is as old as the GC TTL",
+		allows: func(d Difference) bool { return d.SnapshotAge+ttlMargin >= d.GCTTL },
+	},
+	UserScript: {
+		name:   "interrupted script",
+		reason: "a user's script can set its own timeouts and limits, end sessions, and raise any error",
+		needs:  "a SQLSTATE of connections, rollbacks, cancellations, locks or resources",
+		allows: func(d Difference) bool { return hasPrefix(d.Code, "08", "40", "57", "58", "53100", "53300", "55P03") },
+	},
 
 	Conflict: {
 		name: "serialization failure", codes: []string{"40001"},
@@ -147,13 +161,13 @@ var table = [numExcuses]entry{
 		explains: (*evidence).explainsCanceledJob,
 	},
 	Timeout: {
-		name: "timeout", codes: []string{"08001", "08003", "08006", "08007", "40003", codeCanceled, "58C00"},
+		name: "timeout", codes: []string{CodeNoResponse, "08001", "08003", "08006", "08007", "40003", codeCanceled, "58C00"},
 		reason:   "the client gives up, and the checks of liveness judge the delay",
 		needs:    "an operation that took as long as the client's timeout",
 		explains: func(e *evidence, c Claim) bool { return c.lasted(e.ClientTimeout) },
 	},
 	Unavailable: {
-		name: "unavailable", codes: []string{"08001", "08003", "08006", "08007", "40003", codeCanceled, "57P01", "57P03", "58C00"},
+		name: "unavailable", codes: []string{CodeNoResponse, CodeFuture, "08001", "08003", "08006", "08007", "40003", codeCanceled, "57P01", "57P03", "58C00"},
 		reason:   "requests and responses are lost when nodes fail, start, or hand over ranges",
 		needs:    "such an event during the operation, or within the time that recovery may take before it",
 		explains: (*evidence).disturbed,
@@ -168,6 +182,10 @@ var table = [numExcuses]entry{
 
 // String returns the name of the entry.
 func (e Excuse) String() string { return table[e].name }
+
+// Allows reports whether a difference has the evidence for the entry. Unlike Ledger.Allows, it
+// counts no use.
+func (e Excuse) Allows(d Difference) bool { return table[e].allows != nil && table[e].allows(d) }
 
 // Covers reports whether a claim with this SQLSTATE can use the entry.
 func (e Excuse) Covers(code string) bool { return slices.Contains(table[e].codes, code) }

@@ -41,6 +41,7 @@ func (s *sweeping) print(sum *summary) error {
 	printGoals(w, sum.Scenarios)
 	printCaveats(w, sum.Scenarios)
 	printCoverage(w, sum.Coverage)
+	sum.printExcuses(w)
 	printSpaces(w, sum.reportSpaces(), s.opts.Spaces)
 	s.printFailures(w, representatives(sum.failures))
 	for _, d := range sum.Differing {

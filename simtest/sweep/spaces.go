@@ -3,9 +3,12 @@ package sweep
 import (
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/space"
 )
 
@@ -17,8 +20,27 @@ func (sum *summary) reportSpaces() (reports []space.Report) {
 	return reports
 }
 
+// printExcuses prints how often the runs have used each excuse.
+func (sum *summary) printExcuses(w io.Writer) {
+	for _, counts := range sum.Spaces {
+		if counts.Name != excuse.Name {
+			continue
+		}
+		t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
+		fmt.Fprint(t, "\nexcuse\tuses\n")
+		for _, name := range slices.Sorted(maps.Keys(counts.Visits)) {
+			fmt.Fprintf(t, "%s\t%d\n", name, counts.Visits[name])
+		}
+		t.Flush()
+	}
+}
+
 // printSpaces prints the filled share of each space and, if listCells is set, its other cells.
+// Using more excuses is no goal, so their space appears only with its cells.
 func printSpaces(w io.Writer, reports []space.Report, listCells bool) {
+	if !listCells {
+		reports = slices.DeleteFunc(slices.Clone(reports), func(r space.Report) bool { return r.Name == excuse.Name })
+	}
 	if len(reports) == 0 {
 		if listCells {
 			fmt.Fprintln(w, "\nno run has declared a space")

@@ -14,9 +14,15 @@ func (c *Client) Tolerate(op *history.Op, err error) bool {
 // TolerateClaim is like Tolerate. The caller fills in claim.From and the settings of its session.
 // op may be nil.
 func (c *Client) TolerateClaim(op *history.Op, err error, claim excuse.Claim) bool {
+	if err == nil {
+		return false
+	}
 	claim.Code = SQLState(err)
+	if claim.Code == "" { // the connection has failed
+		claim.Code = excuse.CodeNoResponse
+	}
 	// Final reads have a deadline of their own, and fail the run unless they succeed by then.
-	if claim.Code == "" || c.Purpose == history.ForFinalCheck || c.Excuses == nil {
+	if c.Purpose == history.ForFinalCheck || c.Excuses == nil {
 		return excuse.Claimable(claim.Code)
 	}
 	claim.Client, claim.To, claim.Message = c.Name(), c.Now(), err.Error()

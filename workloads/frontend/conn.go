@@ -26,6 +26,8 @@ type conn struct {
 	notifications []notification
 }
 
+var errRunEnded = errors.New("the run has ended")
+
 // dial opens a connection without logging in.
 func (t *trial) dial() *conn {
 	c := &conn{Conn: &wire.Conn{}, t: t}
@@ -65,7 +67,7 @@ func (c *conn) send(text string, data []byte) {
 	switch {
 	case t.over():
 	case !t.pause():
-		t.fault = errors.New("the run has ended")
+		t.fault = errRunEnded
 	case !c.open:
 		t.check(false, "the server has closed the connection")
 	default:

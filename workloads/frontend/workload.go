@@ -71,7 +71,9 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	}
 	x.run(e)
 	if x.lastOps = []int{op.ID}; x.fault != nil {
-		c.Tolerate(op, x.fault)
+		if x.fault != errRunEnded {
+			c.Tolerate(op, x.fault)
+		}
 		c.EndOpaque(op, history.Info, e.name+": "+x.fault.Error(), history.Timestamp{})
 	} else {
 		c.EndOpaque(op, history.OK, "", history.Timestamp{})

@@ -94,7 +94,7 @@ func (c *client) query(format string, args ...any) (string, error) {
 		claim.From = sent
 	}
 	tolerated := c.TolerateClaim(c.op, err, claim)
-	if code != "" && !tolerated {
+	if err != nil && !tolerated {
 		c.w.unexpected = append(c.w.unexpected, fmt.Sprintf("%s failed with %v", sql, err))
 	}
 	if err != nil || len(rows) == 0 {

@@ -124,13 +124,10 @@ func hasCode(err error, prefixes ...string) bool {
 // isRetryable reports whether an error is a serialization failure or a deadlock.
 func isRetryable(err error) bool { return hasCode(err, "40001", "40P01") }
 
-const tooManyConnections = "53300"
-
 // isTransient reports whether an error comes from faults or contention, and not from the script.
-// It needs no evidence, because a script may set its own timeouts and limits.
 func (c *client) isTransient(err error) bool {
 	return c.task.Err() != nil || errors.Is(err, errUnavailable) || errors.Is(err, errStopped) ||
-		excuse.Claimable(driver.SQLState(err)) || hasCode(err, tooManyConnections)
+		excuse.UserScript.Allows(excuse.Difference{Code: driver.SQLState(err)})
 }
 
 // setupTimeout replaces the client's timeout for the schema, which may load many rows.
@@ -244,6 +241,7 @@ func (c *client) execute(start driver.ScriptStart) bool {
 	switch {
 	case err == nil:
 		w.completed[index]++
+	case c.Excuses.Allows(excuse.Difference{Code: driver.SQLState(err)}, excuse.UserScript):
 	case hasCode(err, w.Pgbench.AllowErrors...) && !c.isTransient(err):
 		w.rejected++
 		err = nil // the database has served the request

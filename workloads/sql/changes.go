@@ -124,8 +124,11 @@ func (w *changes) use(t env.Task, c *driver.Client) {
 		return
 	}
 	if c.Rand.IntN(100) == 0 {
-		c.Excuses.NoteCancel()
-		w.ask(t, c, ddl.Control(c.Rand), func() []string { return []string{ddl.OK, "55000"} })
+		control := ddl.Control(c.Rand)
+		if strings.HasPrefix(control, "CANCEL") {
+			c.Excuses.NoteCancel()
+		}
+		w.ask(t, c, control, func() []string { return []string{ddl.OK, "55000"} })
 		return
 	}
 	x := w.tables[c.Rand.IntN(len(w.tables))]

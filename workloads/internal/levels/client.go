@@ -216,7 +216,7 @@ func (x *txn) checkError(sql string) {
 		x.w.restarts = append(x.w.restarts, restart)
 	}
 	tolerated := x.TolerateClaim(x.op, x.err, claim)
-	if code != "" && !tolerated && !slices.Contains(x.refusals, code) {
+	if !tolerated && !slices.Contains(x.refusals, code) {
 		x.report("unexpected error: %v", x.err)
 	}
 }

@@ -104,7 +104,7 @@ func (w *workload) change(t env.Task, c *driver.Client, u *user, sql string, nex
 	case code == "40001":
 		c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 		return err
-	case code != "" && !tolerated:
+	case !tolerated:
 		w.errors = append(w.errors, checker.Finding{Ops: []int{op.ID}, Text: fmt.Sprintf("%s failed with %v", sql, err)})
 	}
 	c.FinishOpaque(op, err)
@@ -123,8 +123,8 @@ func (w *workload) login(t env.Task, c *driver.Client, u *user, l *login) error 
 	outcome, err := l.run(wire.NewConn(stream), "defaultdb")
 	if wire.Transient(outcome) {
 		err = &driver.SQLError{Code: outcome, Err: errors.New("the login failed")}
-		c.Tolerate(op, err)
 	}
+	c.Tolerate(op, err)
 	if c.FinishOpaque(op, err); err == nil {
 		w.attempts = append(w.attempts, attempt{l, u, op, outcome})
 		w.Count(outcome)

@@ -104,8 +104,7 @@ func (g Generated) load(script []string) (Client, *Finding, error) {
 // because a constant of a view cannot be evaluated. Such a statement can be skipped: the oracles work
 // with any rows, and a query of a missing view is inconclusive.
 func RowsRejected(sql, code string) bool {
-	var uncounted *excuse.Ledger
-	return uncounted.Allows(excuse.Difference{SQL: sql, Code: code}, excuse.RejectedRows)
+	return excuse.RejectedRows.Allows(excuse.Difference{SQL: sql, Code: code})
 }
 
 // reduce shortens the statements of x and then the script, as long as the same kind of failure remains.

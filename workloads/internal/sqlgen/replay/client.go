@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/repro"
@@ -69,6 +70,8 @@ type attempt struct {
 	err *serial.Result
 	// acknowledged is set if the commit was reported to the client, and ambiguous if no outcome was.
 	acknowledged, ambiguous bool
+	// snapshotTaken is the earliest time of the snapshot of a historical read, or 0.
+	snapshotTaken int64
 }
 
 // reconnectPercent is the chance that a transaction gets a new session with other settings.
@@ -81,6 +84,7 @@ func (c *client) transact(body func(a *attempt)) *attempt {
 	if c.conn == nil || c.conn.Broken() || c.chance(reconnectPercent) && c.auditor == "" {
 		if err := c.connect(c.drawSettings()); err != nil {
 			a.err = &serial.Result{Code: "08001", Message: err.Error()}
+			c.Tolerate(op, err)
 			c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 			return a
 		}
@@ -128,7 +132,7 @@ func (a *attempt) exec(sql string) []serial.Result {
 	results := a.client.conn.Exec(a.client.task, sql)
 	last := &results[len(results)-1]
 	if causedByFault(last) {
-		a.client.Tolerate(a.op, &driver.SQLError{Code: last.Code, Err: errors.New(last.Message)})
+		a.requireCause(sql, last)
 		a.client.Interruptions = append(a.client.Interruptions, driver.Interruption{From: from, To: a.client.Now(), Case: func() repro.Case {
 			panicked := &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: &serial.Result{Code: serial.CodeInternal}}
 			c, _ := a.client.log.Case(panicked, a.client.builtIn) // an internal error always has a case
@@ -139,6 +143,19 @@ func (a *attempt) exec(sql string) []serial.Result {
 		a.client.internal = append(a.client.internal, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: last, Problem: "returned an internal error"})
 	}
 	return results
+}
+
+// requireCause makes the run fail unless it has the evidence for an error that is causedByFault.
+func (a *attempt) requireCause(sql string, got *serial.Result) {
+	if belowGCThreshold(got) {
+		a.checkExpired(sql, got)
+		return
+	}
+	err := &driver.SQLError{Code: got.Code, Err: errors.New(got.Message)}
+	if inFuture(got) {
+		err.Code = excuse.CodeFuture
+	}
+	a.client.Tolerate(a.op, err)
 }
 
 // control runs a statement whose failure ends the transaction.

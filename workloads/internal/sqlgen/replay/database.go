@@ -76,9 +76,12 @@ const codeRetry = "40001"
 // causedByFault reports whether an error comes from faults or contention, and so says nothing
 // about the statement.
 func causedByFault(r *serial.Result) bool {
-	return excuse.Claimable(r.Code) ||
-		// The database reports a snapshot that it cannot serve as an invalid parameter.
-		belowGCThreshold(r) || r.Code == "22023" && strings.Contains(r.Message, "timestamp is in the future")
+	// The database reports a snapshot that it cannot serve as an invalid parameter.
+	return excuse.Claimable(r.Code) || belowGCThreshold(r) || inFuture(r)
+}
+
+func inFuture(r *serial.Result) bool {
+	return r.Code == "22023" && strings.Contains(r.Message, "timestamp is in the future")
 }
 
 func belowGCThreshold(r *serial.Result) bool {

@@ -1,11 +1,13 @@
 package replay
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlgen/serial"
 )
 
@@ -30,9 +32,6 @@ func (c *client) remember(a *attempt) {
 	}
 }
 
-// ttlMargin covers the clock offsets between a transaction's gateway and the node that collects garbage.
-const ttlMargin = 2 * time.Second
-
 // historicalRead runs new queries at the client's last commit, or repeats earlier queries at their
 // own timestamp. Their tables, columns and indexes may have been dropped since.
 func (c *client) historicalRead(a *attempt) {
@@ -46,7 +45,7 @@ func (c *client) historicalRead(a *attempt) {
 		c.singleStatement(a)
 		return
 	}
-	a.Historical = true
+	a.Historical, a.snapshotTaken = true, s.invoked
 	begin := fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", s.at.Wall, s.at.Logical)
 	a.control(begin)
 	for _, q := range s.queries[:min(len(s.queries), 3)] {
@@ -54,8 +53,14 @@ func (c *client) historicalRead(a *attempt) {
 		a.run(q, protected)
 	}
 	a.commit()
-	if age := time.Duration(c.Now() - s.invoked); a.err != nil && belowGCThreshold(a.err) && age+ttlMargin < c.db.GCTTL(c.Client) {
-		c.collectedEarly = append(c.collectedEarly, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: begin}, Got: a.err,
-			Problem: fmt.Sprintf("could not read data that was %v old, within the GC TTL of %v", age.Round(time.Millisecond), c.db.GCTTL(c.Client))})
+}
+
+// checkExpired reports a statement whose snapshot was collected before the GC TTL had passed.
+func (a *attempt) checkExpired(sql string, got *serial.Result) {
+	c := a.client
+	d := excuse.Difference{SnapshotAge: time.Duration(c.Now() - cmp.Or(a.snapshotTaken, a.Invoked)), GCTTL: c.db.GCTTL(c.Client)}
+	if !c.Excuses.Allows(d, excuse.ExpiredSnapshot) {
+		c.collectedEarly = append(c.collectedEarly, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: got,
+			Problem: fmt.Sprintf("could not read data that was %v old, within the GC TTL of %v", d.SnapshotAge.Round(time.Millisecond), d.GCTTL)})
 	}
 }

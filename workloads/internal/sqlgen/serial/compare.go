@@ -27,7 +27,7 @@ func sameError(s *Statement, got, want string) bool {
 		return true
 	}
 	anyRow := !s.ExactErrors || s.Writes && !s.OneRow
-	return anyRow && excuse.RowError(got, "") && excuse.RowError(want, "")
+	return anyRow && excuse.RowOrder.Allows(excuse.Difference{Code: got, OtherCode: want})
 }
 
 // difference describes how two results of a statement differ, or returns "".

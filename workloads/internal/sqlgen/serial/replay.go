@@ -215,7 +215,7 @@ func (r *replayer) replayStep(x *Txn, step *Step) {
 	for i, plan := range r.ref.Optimized {
 		// The optimizer may avoid the error, or the time-out, as the database's plan did. The
 		// replay cannot continue without a committed write, so that is tried with several plans.
-		if failed || !planDependent(r.log.Excuses, s, want) || i > 0 && !applies {
+		if failed || !planDependent(nil, s, want) || i > 0 && !applies {
 			break
 		}
 		r.control(plan)

@@ -22,8 +22,9 @@ var guards = []string{
 	"coalesce(NUM_NONNULLS(%s), %s)",
 }
 
-// guardStart matches the beginning of a guard. No other generated call has its name in upper case.
-var guardStart = regexp.MustCompile(`(CASE |CASE WHEN |coalesce\()NUM_NONNULLS\(`)
+// guardStart matches a guard up to its arm. No other generated call has its name in upper case.
+var guardStart = regexp.MustCompile(strings.ReplaceAll(`CASE WHEN @ (> 1 THEN|< 2 THEN 0 (ELSE|WHEN)) |CASE @ WHEN 2 THEN |coalesce\(@, `,
+	"@", `NUM_NONNULLS\(("[^"]*"|[^"(),])+\)`))
 
 // ArmsAreGuarded reports whether each unreachable arm of a statement has its guard. A reduction may
 // have removed one.
