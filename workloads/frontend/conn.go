@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
+	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlname"
 	"simulacrum/workloads/internal/wire"
 )
@@ -24,6 +25,8 @@ type conn struct {
 	// notifications holds those that have arrived, oldest first.
 	notifications []notification
 }
+
+var errRunEnded = errors.New("the run has ended")
 
 // dial opens a connection without logging in.
 func (t *trial) dial() *conn {
@@ -64,7 +67,7 @@ func (c *conn) send(text string, data []byte) {
 	switch {
 	case t.over():
 	case !t.pause():
-		t.fault = errors.New("the run has ended")
+		t.fault = errRunEnded
 	case !c.open:
 		t.check(false, "the server has closed the connection")
 	default:
@@ -82,7 +85,7 @@ func (c *conn) receive() *wire.Response {
 		}
 	}
 	if wire.Transient(r.Code) && !(c.cancelable && r.Code == "57014") && !t.over() {
-		t.fault = fmt.Errorf("%s: %s", r.Code, r.Message)
+		t.fault = &driver.SQLError{Code: r.Code, Err: errors.New(r.Message)}
 	}
 	if strings.HasPrefix(r.Code, "XX") {
 		t.check(false, "internal error: %s", r.Message)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlclient"
@@ -126,7 +127,7 @@ func isRetryable(err error) bool { return hasCode(err, "40001", "40P01") }
 // isTransient reports whether an error comes from faults or contention, and not from the script.
 func (c *client) isTransient(err error) bool {
 	return c.task.Err() != nil || errors.Is(err, errUnavailable) || errors.Is(err, errStopped) ||
-		hasCode(err, "08", "40", "57", "58", "53100", "53300", "55P03")
+		excuse.UserScript.Allows(excuse.Difference{Code: driver.SQLState(err)})
 }
 
 // setupTimeout replaces the client's timeout for the schema, which may load many rows.
@@ -240,6 +241,7 @@ func (c *client) execute(start driver.ScriptStart) bool {
 	switch {
 	case err == nil:
 		w.completed[index]++
+	case c.Excuses.Allows(excuse.Difference{Code: driver.SQLState(err)}, excuse.UserScript):
 	case hasCode(err, w.Pgbench.AllowErrors...) && !c.isTransient(err):
 		w.rejected++
 		err = nil // the database has served the request

@@ -1,11 +1,13 @@
 package replay
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/repro"
@@ -68,6 +70,8 @@ type attempt struct {
 	err *serial.Result
 	// acknowledged is set if the commit was reported to the client, and ambiguous if no outcome was.
 	acknowledged, ambiguous bool
+	// snapshotTaken is the earliest time of the snapshot of a historical read, or 0.
+	snapshotTaken int64
 }
 
 // reconnectPercent is the chance that a transaction gets a new session with other settings.
@@ -80,6 +84,7 @@ func (c *client) transact(body func(a *attempt)) *attempt {
 	if c.conn == nil || c.conn.Broken() || c.chance(reconnectPercent) && c.auditor == "" {
 		if err := c.connect(c.drawSettings()); err != nil {
 			a.err = &serial.Result{Code: "08001", Message: err.Error()}
+			c.Tolerate(op, err)
 			c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 			return a
 		}
@@ -117,21 +122,40 @@ func (a *attempt) complete() {
 // interrupted reports whether a fault or contention ended the transaction.
 func (a *attempt) interrupted() bool { return a.err != nil && causedByFault(a.err) }
 
-// exec runs a text and returns its results. It reports internal errors.
+// exec runs a text and returns its results. It reports internal errors, and claims an excuse for
+// interruptions.
 func (a *attempt) exec(sql string) []serial.Result {
 	from := a.client.Now()
+	if strings.HasPrefix(sql, "CANCEL JOB") {
+		a.client.Excuses.NoteCancel()
+	}
 	results := a.client.conn.Exec(a.client.task, sql)
-	if causedByFault(&results[len(results)-1]) {
+	last := &results[len(results)-1]
+	if causedByFault(last) {
+		a.requireCause(sql, last)
 		a.client.Interruptions = append(a.client.Interruptions, driver.Interruption{From: from, To: a.client.Now(), Case: func() repro.Case {
 			panicked := &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: &serial.Result{Code: serial.CodeInternal}}
 			c, _ := a.client.log.Case(panicked, a.client.builtIn) // an internal error always has a case
 			return c
 		}})
 	}
-	if last := &results[len(results)-1]; last.Code == serial.CodeInternal {
+	if last.Code == serial.CodeInternal {
 		a.client.internal = append(a.client.internal, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: last, Problem: "returned an internal error"})
 	}
 	return results
+}
+
+// requireCause makes the run fail unless it has the evidence for an error that is causedByFault.
+func (a *attempt) requireCause(sql string, got *serial.Result) {
+	if belowGCThreshold(got) {
+		a.checkExpired(sql, got)
+		return
+	}
+	err := &driver.SQLError{Code: got.Code, Err: errors.New(got.Message)}
+	if inFuture(got) {
+		err.Code = excuse.CodeFuture
+	}
+	a.client.Tolerate(a.op, err)
 }
 
 // control runs a statement whose failure ends the transaction.
