@@ -7,6 +7,8 @@
 package build
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/norm"
@@ -46,11 +48,13 @@ type Root struct {
 	Cascades []Cascade
 	Params   []*types.Type
 	Versions []plan.Version
-	Tables   []plan.TableAccess
-	Mutation bool
-	Count    bool
-	Call     *ProcedureCall // set for CALL
-	RowLocks bool           // see Config
+	// OfPolicies are the descriptors among Versions that only policies use.
+	OfPolicies []catalog.ID
+	Tables     []plan.TableAccess
+	Mutation   bool
+	Count      bool
+	Call       *ProcedureCall // set for CALL
+	RowLocks   bool           // see Config
 }
 
 // Check is a query that finds rows which break a constraint.
@@ -114,6 +118,9 @@ type Builder struct {
 
 	locks   *plan.LockRows // collects the locks of the SELECT that is being built; nil if it takes none
 	inlined *tree.Select   // see lockedItem
+
+	policyDepth int          // of the conditions of policies that are being built
+	ofPolicies  []catalog.ID // see Root.OfPolicies
 
 	role        string                           // see enterStored
 	uses        []RelationUse                    // not nil in RelationUses
@@ -189,6 +196,7 @@ func (b *Builder) Statement(s tree.Statement) (*Root, error) {
 	r.Rel = b.buffers(b.top, r.Rel)
 	r.Rel = b.f.Project(r.Rel, memo.SetOf(r.Cols...).Union(orderCols(r.Order)), nil)
 	r.Checks, r.Cascades, r.Versions, r.Mutation = b.checks, b.cascades, b.versions, b.mutates
+	r.OfPolicies = b.ofPolicies
 	r.Tables = b.accesses
 	b.finishParams()
 	r.Params = b.params
@@ -218,14 +226,20 @@ func orderCols(o []plan.Order) memo.ColSet {
 	return s
 }
 
-// use notes that the statement depends on a descriptor.
+// use notes that the statement's plan depends on a descriptor, and whether only policies use it.
 func (b *Builder) use(h *catalog.Header) {
+	if b.policyDepth == 0 {
+		b.ofPolicies = slices.DeleteFunc(b.ofPolicies, func(id catalog.ID) bool { return id == h.ID })
+	}
 	for _, v := range b.versions {
 		if v.ID == h.ID {
 			return
 		}
 	}
 	b.versions = append(b.versions, plan.Version{ID: h.ID, Version: h.Version})
+	if b.policyDepth > 0 {
+		b.ofPolicies = append(b.ofPolicies, h.ID)
+	}
 }
 
 // Constant types an expression that names no column, table or type of a user.

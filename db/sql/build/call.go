@@ -85,10 +85,10 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 	case aggregate && !(e.Star && name != "count"), len(e.Within) > 0 && isHypothetical(name):
 		return b.aggregate(p, e, name)
 	case (e.Star || e.Distinct || e.Filter != nil || len(e.OrderBy)+len(e.Within) > 0) && !isFunction(name):
-		if e.Star {
-			return b.function(e.Position(), name) // reports the unknown name
-		}
-		return b.function(e.Position(), name, b.args(p, e)...)
+		// An unknown name is reported first. The functions of extensions resolve here too.
+		b.function(e.Position(), name, b.args(p, e)...)
+		b.failf(e.Position(), sqlstate.WrongObjectType, "%s is not an aggregate function", name)
+		return memo.Null(types.UnknownType)
 	case e.Star:
 		b.failf(e.Position(), sqlstate.WrongObjectType, "%s(*) specified, but %s is not an aggregate function", name, name)
 		return memo.Null(types.UnknownType)

@@ -363,6 +363,8 @@ func (f *fromer) function(e *tree.FuncRef, left *scope) *query {
 				return b.nothing()
 			}
 		}
+		// A call with a clause of aggregates goes to Builder.call, which reports the error.
+		ok = ok && !fn.Star && !fn.Distinct && fn.Filter == nil && fn.Over == nil && len(fn.OrderBy)+len(fn.Within) == 0
 		if form, isRecord := recordFormOf(figureName(x)); ok && isRecord {
 			return f.alias(b.jsonRecordTable(p, e, fn, form), e.Alias, name, e.Ordinality, e.Position())
 		}

@@ -48,7 +48,11 @@ func naming(e tree.Expr) (string, int) {
 		if n, strength := naming(e.X); strength > 1 {
 			return n, strength
 		}
-		return e.Type.Name[len(e.Type.Name)-1], 1
+		name := e.Type.Name[len(e.Type.Name)-1]
+		if name == `"char"` { // the tree keeps the quotes to distinguish it from CHAR(n)
+			name = "char"
+		}
+		return name, 1
 	case *tree.Annotate:
 		return naming(&tree.Cast{X: e.X, Type: e.Type})
 	case *tree.Collate:

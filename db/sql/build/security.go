@@ -149,6 +149,8 @@ func (s *rowSecurity) condition(v *catalog.View, row []column) scalar.Expr {
 		return memo.False()
 	}
 	defer b.enterStored(v, s.role)()
+	b.policyDepth++
+	defer func() { b.policyDepth-- }()
 	b.lastTable = s.t
 	core, ref := SimpleQuery(v)
 	if core == nil {

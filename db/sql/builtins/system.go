@@ -86,13 +86,20 @@ func addSystem(b *tables) {
 			seconds, _ := intervalField("epoch", a[0].(types.Interval)).Float64()
 			return types.String(""), s.Sleep(seconds)
 		}},
-		{"set_config(text, text, bool) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
+		{"?set_config(text, text, bool) text", func(c *scalar.Context, a []types.Datum) (types.Datum, error) {
 			s, err := session(c)
 			if err != nil {
 				return nil, err
 			}
+			local, _ := a[2].(types.Bool) // NULL means false
+			switch {
+			case a[0] == nil:
+				return nil, sqlstate.New("22004", "SET requires parameter name")
+			case a[1] == nil:
+				return s.Catalog("reset_config", []types.Datum{a[0], local})
+			}
 			value := text(a[1])
-			r, err := s.Setting(text(a[0]), &value, bool(a[2].(types.Bool)))
+			r, err := s.Setting(text(a[0]), &value, bool(local))
 			return types.String(r), err
 		}},
 	})

@@ -23,6 +23,7 @@ type schemaAttempt struct {
 	atomic    bool         // make the change in one transaction, not as a job
 	backfill  bool         // the job's next step only writes rows
 	conflicts int          // how often the change has conflicted with other changes
+	filled    int64        // the rows that the last change has stored from a query, for its tag
 	claim     *lease.Claim // for the next KV transaction, or nil
 	within    exec.Within  // limits the scans of a backfill step
 }

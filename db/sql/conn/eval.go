@@ -60,6 +60,15 @@ func (e *evalSession) Setting(name string, value *string, local bool) (string, e
 	return e.c.variable(name)
 }
 
+// resetSetting runs set_config with NULL as the value, and returns the variable's default.
+func (e *evalSession) resetSetting(name string, local bool) (types.Datum, error) {
+	if err := e.c.vars.Set(name, nil, local); err != nil {
+		return nil, err
+	}
+	value, err := e.c.variable(name)
+	return types.String(value), err
+}
+
 // Catalog implements scalar.Session.
 func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum, error) {
 	switch {
@@ -69,6 +78,8 @@ func (e *evalSession) Catalog(function string, args []types.Datum) (types.Datum,
 		return monitor{e.c, e.exec.Task}.call(function, args)
 	case strings.HasPrefix(function, "lo_"), function == "loread", function == "lowrite":
 		return e.largeObjectFunction(function, args)
+	case function == "reset_config":
+		return e.resetSetting(string(args[0].(types.String)), bool(args[1].(types.Bool)))
 	case function == "pg_current_snapshot":
 		return e.c.currentSnapshot(e.exec.Task, e.exec.Txn)
 	case function == "txid_current_if_assigned" && !e.c.txn.tx.Txn().IsLocking():

@@ -26,6 +26,7 @@ type runner struct {
 	cat *schema.Catalog
 	// usedSharedTable is set once rows of a table that other transactions can see were read or written.
 	usedSharedTable bool
+	affected        int64  // the rows of the last statement
 	evaluator       string // see EvaluateAs; "" for the session's user
 }
 
@@ -70,7 +71,7 @@ func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.
 		emit = discardRows
 	}
 	changes := r.c.txn.changes
-	_, err = r.c.execute(r.t, p, args, emit, false)
+	r.affected, err = r.c.execute(r.t, p, args, emit, false)
 	r.c.txn.changes = changes // a backfill does not make statistics stale
 	return err
 }
@@ -84,7 +85,7 @@ func (r *runner) Run(sql string, emit func(b *types.Batch) error) error {
 	return r.run(r.cat.As(schema.Root), s, emit)
 }
 
-// RunAs is Run with the privileges and policies of a user.
+// RunAs fills a table with the privileges and policies of a user, and records the number of rows.
 func (r *runner) RunAs(user, sql string) error {
 	s, err := r.parse(sql)
 	if err != nil {
@@ -92,6 +93,7 @@ func (r *runner) RunAs(user, sql string) error {
 	}
 	s.NamesChecked = true
 	c := r.c
+	defer func() { c.schema.filled = r.affected }()
 	if user == c.vars.Schema.User {
 		defer c.vars.RunAs(user)()
 		return r.run(r.cat.As(user), s, nil)

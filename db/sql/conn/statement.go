@@ -180,7 +180,12 @@ func (c *Conn) dispatch(t env.Task, s *portal.Statement, args []types.Datum, las
 		return sqlstate.New(sqlstate.FeatureNotSupported, "%s is not supported yet", n.What).At(n.Position())
 	}
 	if schema.Changes(s.Tree) {
-		return c.complete(schema.Tag(s.Tree), c.execDDL(t, s, last))
+		c.schema.filled = notFilled
+		err := c.execDDL(t, s, last)
+		if c.vars.Eval.Postgres {
+			return c.complete(postgresTag(s.Tree, c.schema.filled), err)
+		}
+		return c.complete(schema.Tag(s.Tree), err)
 	}
 	return sqlstate.New(sqlstate.FeatureNotSupported, "this statement is not supported yet").At(s.Tree.Position())
 }

@@ -85,8 +85,19 @@ func (p *printer) side(s *Select, min int) {
 	p.put(s)
 }
 
+// fitsTableSyntax reports whether a query that was written as TABLE t still means that. Schema
+// changes add aliases to stored queries, and expand their stars.
+func (s *SelectCore) fitsTableSyntax() bool {
+	ref, isTable := s.From[0].(*TableRef)
+	if !isTable || ref.Alias.Name != "" || len(s.Items) != 1 {
+		return false
+	}
+	_, isStar := s.Items[0].X.(*Star)
+	return isStar
+}
+
 func (p *printer) core(s *SelectCore) {
-	if s.TableOnly {
+	if s.TableOnly && s.fitsTableSyntax() {
 		p.put("TABLE ", s.From[0])
 		return
 	}

@@ -250,7 +250,7 @@ func SetExpressions(e *ddl.Statement, t *catalog.Table, c *catalog.Column, d *tr
 		return err
 	}
 	for _, n := range sqltext.ColumnNames(d.Computed) {
-		if o := t.ColumnNamed(n); o != nil && o.Computed != "" {
+		if o := t.ColumnNamed(n); n == c.Name || o != nil && o.Computed != "" {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "computed columns cannot reference other computed columns")
 		}
 	}
