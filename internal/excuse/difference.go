@@ -34,6 +34,8 @@ type Difference struct {
 	DuringChange bool
 	// Outdated is set if the statement was generated for another schema than it ran on.
 	Outdated bool
+	// Listed is set if the oracle has recognized a documented difference.
+	Listed bool
 	// SnapshotAge is the time since the transaction's snapshot, and GCTTL how long versions are kept.
 	SnapshotAge, GCTTL time.Duration
 }

@@ -19,6 +19,7 @@ const (
 	ConcurrentChange
 	OutdatedStatement
 	RejectedRows
+	ListedDifference
 	ExpiredSnapshot
 	UserScript
 	firstForClaims
@@ -104,6 +105,12 @@ var table = [numExcuses]entry{
 		reason: "generated rows and constants may be invalid, and the oracles work without them",
 		needs:  "a value or a constraint fails an INSERT, a view or a split of the set-up",
 		allows: Difference.rejectsRows,
+	},
+	ListedDifference: {
+		name:   "listed difference",
+		reason: "SQL leaves some results open, and the manual lists the differences from PostgreSQL",
+		needs:  "an entry of differences.toml in package differential matches the statement and both results",
+		allows: func(d Difference) bool { return d.Listed },
 	},
 	ExpiredSnapshot: {
 		name:   "expired snapshot",

@@ -110,7 +110,13 @@ var importRules = []importRule{
 		use: "the small Target interface, which cluster satisfies",
 	},
 	{
-		room: "workloads", ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
+		room: "workloads/internal/sqlgen", ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
+		only: []string{"./db/sql/parser", "./db/sql/tree", "./cluster/sqltest/testdata", "./db/sql/builtins/testdata", "./db/sql/conn/testdata", "./db/sql/memdb/testdata", "./db/sql/search/testdata"},
+		why:  "the corpus needs the database's syntax and examples, but no oracle may share its evaluation",
+		use:  "a connection that the scenario supplies",
+	},
+	{
+		room: "workloads", except: []string{"workloads/internal/sqlgen/corpus", "workloads/internal/sqlgen/differential"}, ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
 		why: "a workload could run against anybody's system",
 		use: "the small client interface that the workload declares",
 	},

@@ -188,9 +188,14 @@ func (s *Server) connect(database, name string) (*Conn, error) {
 	return c, nil
 }
 
-// Dial opens a connection on which nothing has been sent.
-func (s *Server) Dial() (io.ReadWriteCloser, error) {
-	return net.Dial("unix", filepath.Join(s.dir, ".s.PGSQL."+s.port))
+// Dial opens a connection on which nothing has been sent. It fails after the given time, since some
+// statements ignore statement_timeout.
+func (s *Server) Dial(lifetime time.Duration) (io.ReadWriteCloser, error) {
+	c, err := net.Dial("unix", filepath.Join(s.dir, ".s.PGSQL."+s.port))
+	if err != nil {
+		return nil, err
+	}
+	return c, c.SetDeadline(time.Now().Add(lifetime))
 }
 
 // Version returns the server's version, such as "15.4".

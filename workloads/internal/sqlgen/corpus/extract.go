@@ -49,7 +49,7 @@ func extract(name, text string) *Script {
 
 var (
 	// exhausts matches the results of statements that run until they reach a limit.
-	exhausts     = regexp.MustCompile(`error.*\b(57014|54001|53200)\b`)
+	exhausts     = regexp.MustCompile(`error.*\b(57014|54000|54001|53200)\b`)
 	sessionLabel = regexp.MustCompile(`^\w: `)
 	comment      = regexp.MustCompile(`(?m)^#.*\n`)
 )
@@ -80,7 +80,7 @@ func (s *Script) addLines(text string) {
 				example.fails = i == len(added)-1 && strings.Contains(line, " error ")
 			}
 			if exhausts.MatchString(line) {
-				s.Statements = s.Statements[:len(s.Statements)-len(added)]
+				s.dropEndless(len(added))
 			}
 			continue
 		}
@@ -95,6 +95,16 @@ func (s *Script) addLines(text string) {
 			added = s.add("SELECT " + line[:end])
 		}
 	}
+}
+
+// dropEndless removes the last n statements, which run until they reach a limit. If they follow a
+// trigger, it removes that too, since it would make other writes endless.
+func (s *Script) dropEndless(n int) {
+	end := len(s.Statements) - n
+	if end > 0 && s.Statements[end-1].Mentions("trigger") {
+		end--
+	}
+	s.Statements = s.Statements[:end]
 }
 
 // addPsqlScript reads a script with psql's commands and the data of COPY.

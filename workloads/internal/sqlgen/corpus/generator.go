@@ -53,16 +53,20 @@ const passageLength, maxChanges, variedTables, variationsPerTable = 24, 24, 3, 9
 func (c *Corpus) Generator(seed uint64, database string) *Generator {
 	r := rand.New(rand.NewPCG(seed, 0))
 	g := c.generatorAt(c.drawStart(r), r, database)
-	g.Postgres = g.Postgres && g.chance(92) || g.chance(30)
+	g.Postgres = g.Postgres && g.chance(92) || g.chance(20)
 	return g
 }
 
-// GeneratorsWith returns the episodes that start at the examples of a syntax feature.
-func (c *Corpus) GeneratorsWith(feature string, database func() string) iter.Seq[*Generator] {
+// GeneratorsWith returns the episodes that start at the examples of a syntax feature, in each dialect.
+func (c *Corpus) GeneratorsWith(feature, database string) iter.Seq[*Generator] {
 	return func(yield func(*Generator) bool) {
 		for _, p := range slices.Backward(c.byFeature[feature]) {
-			if !yield(c.generatorAt(p, rand.New(rand.NewPCG(0, 0)), database())) {
-				return
+			for _, postgres := range []bool{p.script.Postgres, !p.script.Postgres} {
+				g := c.generatorAt(p, rand.New(rand.NewPCG(0, 0)), database)
+				g.Postgres = postgres
+				if !yield(g) {
+					return
+				}
 			}
 		}
 	}

@@ -166,6 +166,9 @@ func (g *Generator) graft(p place, host *table) bool {
 	if replaced == nil || len(definitions) > maxDefinitions || example.fails || g.Postgres && !p.script.Postgres && !example.IsQuery() {
 		return false
 	}
+	if slices.ContainsFunc(definitions, func(s *Statement) bool { return s.Mentions("database") }) {
+		return false // PostgreSQL has no references to other databases
+	}
 	statements := append(slices.DeleteFunc(definitions, func(s *Statement) bool { return s == replaced }), example)
 	names := g.matchColumns(replaced.Tree.(*tree.CreateTable), host)
 	g.grafted++

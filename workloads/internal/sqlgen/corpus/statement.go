@@ -194,6 +194,8 @@ func (s *Statement) isGlobal() bool {
 	return false
 }
 
+var costlyVerifier = regexp.MustCompile(`SCRAM-SHA-256\$\d{6}`)
+
 var largeNumber = regexp.MustCompile(`\b([4-9]\d\d|\d{4,}|\d+e\d+)\b|<<|\^`)
 
 // repeats reports whether the numbers in the statement can determine the amount of its work.
@@ -231,6 +233,10 @@ func (s *Statement) isContained() bool {
 		if n.On == "" && s.Mentions("root", "current_user", "session_user") {
 			return false
 		}
+	}
+	// PostgreSQL cannot end a loop that catches its time-out, or the iterations of a password hash.
+	if s.Mentions("query_canceled", "statement_too_complex") || costlyVerifier.MatchString(s.SQL) {
+		return false
 	}
 	const maxLength = 4000
 	return len(s.SQL) <= maxLength && !(s.repeats() && largeNumber.MatchString(s.SQL)) &&

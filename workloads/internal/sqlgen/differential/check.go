@@ -93,8 +93,8 @@ func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Refere
 				v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the reference (%s) failed: %v", ref.Name, err)
 				return v
 			}
-			if r.Mismatch != nil {
-				return violation(e, ref, r.Mismatch)
+			if len(r.Mismatches) > 0 {
+				return violation(e, ref, r.Mismatches[0])
 			}
 			agreed[i] += r.Agreed
 			last = r

@@ -76,10 +76,10 @@ func sameOrder(s *corpus.Statement, got, want *wire.Response) bool {
 	return true
 }
 
-// outcome returns "ok", or the SQLSTATE and the message.
+// outcome returns "ok" and the command tag, or the SQLSTATE and the message.
 func outcome(r *wire.Response) string {
 	if r.Code == "" {
-		return "ok"
+		return "ok " + r.Tag
 	}
 	return r.Code + " " + r.Message
 }

@@ -1,6 +1,9 @@
 package differential
 
-import "simulacrum/workloads/internal/sqlgen/corpus"
+import (
+	"simulacrum/checker/history"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+)
 
 // Record creates the episode's database, and records the statements that run sends to it.
 func (e *Episode) Record(dial Dial, run func(corpus.Session)) error {
@@ -18,3 +21,18 @@ func (e *Episode) Record(dial Dial, run func(corpus.Session)) error {
 
 // Lost returns the statement that got no response, or nil.
 func (e *Episode) Lost() *corpus.Statement { return e.lost }
+
+// LoseResponse makes step i the last of the first session, with an unknown outcome. The steps after
+// it become the final reads.
+func (e *Episode) LoseResponse(i int) {
+	e.Steps, e.lost, e.audit = e.Steps[:i], e.Steps[i].Statement, e.Steps[i+1:]
+}
+
+// CommitAt makes the last steps concurrent transactions with the given timestamps.
+func (e *Episode) CommitAt(times ...int64) {
+	first := len(e.Steps) - len(times)
+	for i, at := range times {
+		e.txns = append(e.txns, &txn{steps: []Step{e.Steps[first+i]}, commit: history.Timestamp{Wall: at}})
+	}
+	e.Steps = e.Steps[:first]
+}

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
 	"github.com/BurntSushi/toml"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/lists"
 	"simulacrum/workloads/internal/sqlgen/corpus"
 	"simulacrum/workloads/internal/wire"
@@ -28,6 +30,8 @@ type entry struct {
 	Ignore          *pattern
 	SameCount       bool `toml:"same-count"`
 	SameCharacters  bool `toml:"same-characters"`
+	AnyRows         bool `toml:"any-rows"`
+	LastDigits      bool `toml:"last-digits"`
 	Tested          bool
 }
 
@@ -44,12 +48,15 @@ func (p *pattern) matchesStatement(s *corpus.Statement) bool {
 	return p == nil || p.compiled.MatchString(s.SQL)
 }
 
-// matchesOutcome reports whether a response has the outcome. A nil pattern stands for success.
-func (p *pattern) matchesOutcome(r *wire.Response) bool {
-	if p == nil {
-		return r.Code == ""
+// dependsOnRows matches the errors that views, policies, triggers and routines raise for some rows.
+var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row)`)
+
+// allows reports whether a response has the expected outcome. A nil pattern stands for success.
+func (e *entry) allows(expected *pattern, r *wire.Response) bool {
+	if expected != nil {
+		return expected.compiled.MatchString(outcome(r))
 	}
-	return p.compiled.MatchString(outcome(r))
+	return r.Code == "" || e.AnyRows && (excuse.RowError(r.Code, r.Message) || dependsOnRows.MatchString(outcome(r)))
 }
 
 type entryLists struct{ Unspecified, Postgres []entry }
@@ -78,10 +85,11 @@ func listedName(d *Difference, onPostgres bool) string {
 }
 
 func (e *entry) matches(d *Difference) bool {
-	if !e.Here.matchesOutcome(d.Got) || !e.Reference.matchesOutcome(d.Want) || !e.SQL.matchesStatement(d.Statement) {
+	if !e.allows(e.Here, d.Got) || !e.allows(e.Reference, d.Want) || !e.SQL.matchesStatement(d.Statement) {
 		return false
 	}
-	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && d.Got.Tag != d.Want.Tag {
+	sameCount := d.Got.Tag == d.Want.Tag && len(d.Got.Rows) == len(d.Want.Rows)
+	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && !sameCount {
 		return false
 	}
 	for _, used := range e.Uses {
@@ -89,7 +97,7 @@ func (e *entry) matches(d *Difference) bool {
 			return false
 		}
 	}
-	if e.Ignore == nil && !e.SameCharacters {
+	if e.Ignore == nil && !e.SameCharacters && !e.LastDigits {
 		return true
 	}
 	return d.Part == "rows" && slices.Equal(e.normalize(d.Got), e.normalize(d.Want))
@@ -101,6 +109,9 @@ func (e *entry) normalize(r *wire.Response) []string {
 		if e.Ignore != nil {
 			line = e.Ignore.compiled.ReplaceAllString(line, "")
 		}
+		if e.LastDigits {
+			line = fraction.ReplaceAllStringFunc(line, roundFraction)
+		}
 		if e.SameCharacters {
 			line = string(slices.Sorted(slices.Values([]byte(line))))
 		}
@@ -108,4 +119,11 @@ func (e *entry) normalize(r *wire.Response) []string {
 	})
 	slices.Sort(lines)
 	return lines
+}
+
+var fraction = regexp.MustCompile(`\d+\.\d+`)
+
+func roundFraction(text string) string {
+	x, _ := strconv.ParseFloat(text, 64) // the pattern admits only numbers
+	return strconv.FormatFloat(x, 'g', 12, 64)
 }

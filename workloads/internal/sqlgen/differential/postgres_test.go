@@ -88,7 +88,7 @@ func TestCorpusAsPostgreSQL(t *testing.T) {
 				t.Logf("seed %d: %s\n%s\n%s", seed, d.Cause, d.SQL, d.Results())
 			}
 		}
-		if d := r.Mismatch; d != nil {
+		for _, d := range r.Mismatches {
 			compared++
 			counts["differ"]++
 			t.Errorf("seed %d, from %s, differs in its %s:\n%s%s", seed, e.Source, d.Part, d.Script(), d.Results())

@@ -3,7 +3,9 @@ package differential
 import (
 	"errors"
 	"fmt"
+	"io"
 	"strings"
+	"time"
 
 	"simulacrum/internal/postgres"
 	"simulacrum/workloads/internal/sqlgen/serial"
@@ -36,6 +38,9 @@ func BuiltIn(ref *serial.Reference, withServer func(use func(Dial)) error) *Refe
 	}}
 }
 
+// sessionLimit bounds the real time of one session on PostgreSQL.
+const sessionLimit = time.Minute
+
 // StartPostgres starts a private server, since episodes create roles and run as a superuser. It
 // returns postgres.ErrUnavailable unless the version that the database follows is installed.
 func StartPostgres() (ref *Reference, stop func(), err error) {
@@ -48,11 +53,12 @@ func StartPostgres() (ref *Reference, stop func(), err error) {
 		server.Stop()
 		return nil, nil, fmt.Errorf("%w: found %s instead of 15", postgres.ErrUnavailable, name)
 	}
+	dial := func() (io.ReadWriteCloser, error) { return server.Dial(sessionLimit) }
 	return &Reference{Name: name, isPostgres: true, withDatabase: func(e *Episode, use func(func() (session, error)) error) error {
-		if err := execOnce(server.Dial, "postgres", "CREATE DATABASE "+e.Database+" STRATEGY file_copy"); err != nil {
+		if err := execOnce(dial, "postgres", "CREATE DATABASE "+e.Database+" STRATEGY file_copy"); err != nil {
 			return err
 		}
-		err := use(func() (session, error) { return connect(server.Dial, e.Database, "statement_timeout", "10s") })
+		err := use(func() (session, error) { return connect(dial, e.Database, "statement_timeout", "10s") })
 		return errors.Join(err, server.Reset())
 	}}, server.Stop, nil
 }

@@ -19,10 +19,8 @@ type Report struct {
 	Agreed, Succeeded int
 	// Skipped counts the statements after a difference that may have left the databases in other states.
 	Skipped int
-	// Excused are the differences that have a known cause.
-	Excused []*Difference
-	// Mismatch is the first difference without one, or nil.
-	Mismatch *Difference
+	// Excused are the differences that have a known cause, and Mismatches the others.
+	Excused, Mismatches []*Difference
 }
 
 // Difference is a statement whose result differs on the reference.
@@ -51,7 +49,7 @@ func (d *Difference) Script() string {
 func (ref *Reference) Replay(e *Episode, excuses *excuse.Ledger) (*Report, error) {
 	later := e.laterSteps()
 	report, err := ref.replay(e, excuses, e.Steps, later)
-	if err != nil || report.Mismatch == nil || e.lost == nil {
+	if err != nil || len(report.Mismatches) == 0 || e.lost == nil {
 		return report, err
 	}
 	// The statement whose response was lost may have taken effect.
@@ -129,7 +127,7 @@ func (r *replayer) replayStep(s session, step Step) error {
 // rollback removes all of its effects. The replay can then continue if the reference accepts it.
 func canUndo(step Step) bool {
 	switch step.Tree.(type) {
-	case *tree.Prepare, *tree.Deallocate, *tree.Fetch, *tree.CloseCursor, *tree.CreateDatabase, *tree.Vacuum, *tree.Reindex, *tree.Discard, *tree.DeclareCursor, *tree.Lock:
+	case *tree.Prepare, *tree.Deallocate, *tree.Fetch, *tree.CloseCursor, *tree.CreateDatabase, *tree.Vacuum, *tree.Reindex, *tree.Discard, *tree.DeclareCursor, *tree.Lock, *tree.SetConstraints:
 		return false
 	}
 	return !step.ControlsTransaction() && !mayCommitInParts(step.Statement) && !step.Mentions("database") && !sqlclient.HasClass(step.Got.Code, "25", "2D")
@@ -147,12 +145,14 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 	d := &Difference{Step: step, Want: want, Part: part, Related: related(r.applied, step.Statement)}
 	d.Cause = r.cause(d)
 	if d.Cause == "" {
-		r.Mismatch, r.diverged = d, true
-		return
+		r.Mismatches = append(r.Mismatches, d)
+	} else {
+		r.Excused = append(r.Excused, d)
 	}
-	r.Excused = append(r.Excused, d)
+	// The tag of a write has the number of its rows.
+	cosmetic := part == "names" || part == "tag" && !step.IsDML() && !step.Mentions("execute", "move")
 	bothFailed := step.Got.Code != "" && want.Code != "" && !mayCommitInParts(step.Statement)
-	r.diverged = !undone && !bothFailed && !d.onlyReads()
+	r.diverged = !undone && !cosmetic && !bothFailed && !d.onlyReads()
 }
 
 // cause returns the name of the excuse for a difference, or "".
@@ -160,8 +160,9 @@ func (r *replayer) cause(d *Difference) string {
 	if d.Got.Code == serial.CodeInternal || d.Want.Code == serial.CodeInternal && !r.ref.isPostgres {
 		return ""
 	}
-	if name := listedName(d, r.ref.isPostgres); name != "" {
-		return name
+	listed := listedName(d, r.ref.isPostgres)
+	if r.excuses.Allows(excuse.Difference{Listed: listed != ""}, excuse.ListedDifference) {
+		return listed
 	}
 	ours := excuse.Difference{SQL: d.SQL, Code: d.Got.Code, Message: d.Got.Message, OtherCode: d.Want.Code, OtherMessage: d.Want.Message}
 	theirs := excuse.Difference{SQL: d.SQL, Code: d.Want.Code, Message: d.Want.Message, Unoptimized: true}

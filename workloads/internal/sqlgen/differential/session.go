@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5/pgproto3"
 
 	"simulacrum/checker/history"
+	"simulacrum/db/sql/tree"
 	"simulacrum/internal/excuse"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/corpus"
@@ -84,7 +85,9 @@ func (s session) query(sql, input string) *wire.Response {
 
 // exec runs a statement. Many generated statements fail, so a savepoint keeps an open transaction usable.
 func (s session) exec(statement *corpus.Statement) *wire.Response {
-	if s.Status != 'T' || statement.ControlsTransaction() {
+	// PostgreSQL cannot roll SET CONSTRAINTS back once its savepoint has been released.
+	_, setsConstraints := statement.Tree.(*tree.SetConstraints)
+	if s.Status != 'T' || statement.ControlsTransaction() || setsConstraints {
 		return s.query(statement.SQL, statement.Input)
 	}
 	return s.execInSavepoint(statement, false)

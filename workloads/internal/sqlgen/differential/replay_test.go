@@ -1,0 +1,114 @@
+package differential_test
+
+import (
+	"slices"
+	"testing"
+
+	"simulacrum/checker"
+	"simulacrum/internal/soak"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+	"simulacrum/workloads/internal/sqlgen/differential"
+	"simulacrum/workloads/internal/wire"
+)
+
+// recordScript returns an episode that fills the table t in two steps, and then runs the statements.
+func recordScript(t *testing.T, statements ...string) *differential.Episode {
+	e := &differential.Episode{Generator: &corpus.Generator{Postgres: true}, Database: "e1"}
+	record(t, e, func(s corpus.Session) {
+		for _, sql := range append([]string{"CREATE TABLE t (k int PRIMARY KEY, v text)", "INSERT INTO t VALUES (1, 'a'), (2, NULL)"}, statements...) {
+			s.Exec(corpus.Parse(sql))
+		}
+	})
+	return e
+}
+
+func wantMismatches(t *testing.T, ref *differential.Reference, e *differential.Episode, want int) {
+	t.Helper()
+	r, err := ref.Replay(e, nil)
+	if err != nil || len(r.Mismatches) != want {
+		t.Errorf("%s: got %+v and error %v, want %d mismatches", ref.Name, r, err, want)
+	}
+}
+
+func TestWrongResponses(t *testing.T) { testWrongResponses(t, builtIn()) }
+
+func TestWrongResponsesOnPostgres(t *testing.T) { testWrongResponses(t, startPostgres(t)) }
+
+// testWrongResponses checks that no entry of differences.toml hides an ordinary bug.
+func testWrongResponses(t *testing.T, ref *differential.Reference) {
+	loseRow := func(r *wire.Response) { r.Rows = r.Rows[1:] }
+	succeed := func(r *wire.Response) { r.Code = "" }
+	for _, tc := range []struct {
+		name    string
+		script  []string
+		corrupt func(last *wire.Response)
+	}{
+		{"lost row beside a volatile table", []string{"CREATE TABLE u (id serial)", "TABLE t"}, loseRow},
+		{"lost row with a limit", []string{"TABLE t LIMIT 2"}, loseRow},
+		{"text for NULL", []string{"TABLE t"}, func(r *wire.Response) { r.Rows[1][1] = []byte("NULL") }},
+		{"order", []string{"TABLE t ORDER BY k"}, func(r *wire.Response) { slices.Reverse(r.Rows) }},
+		{"count", []string{"DELETE FROM t"}, func(r *wire.Response) { r.Tag = "DELETE 1" }},
+		{"missed constraint", []string{"BEGIN", "UPDATE t SET k = 1 WHERE k = 2"}, succeed},
+		{"missed overflow", []string{"UPDATE t SET k = k + 2147483647"}, succeed},
+		{"missed privilege", []string{"CREATE ROLE ann", "SET ROLE ann", "TABLE t"}, succeed},
+		{"invented conflict", []string{"INSERT INTO t VALUES (3)"}, func(r *wire.Response) { r.Code = "23505" }},
+		{"internal error", []string{"EXPLAIN TABLE t"}, func(r *wire.Response) { r.Code = "XX000" }},
+	} {
+		t.Run(tc.name, func(t *testing.T) {
+			e := recordScript(t, tc.script...)
+			wantMismatches(t, ref, e, 0)
+			tc.corrupt(e.Steps[len(e.Steps)-1].Got)
+			wantMismatches(t, ref, e, 1)
+		})
+	}
+}
+
+// TestLostResponse checks that a statement without a response has all of its effect or none.
+func TestLostResponse(t *testing.T) {
+	for deleted, mismatches := range map[string]int{"true": 0, "false": 0, "k = 1": 1} {
+		e := recordScript(t, "DELETE FROM t WHERE "+deleted, "TABLE t")
+		e.Steps[2].Statement = corpus.Parse("DELETE FROM t")
+		e.LoseResponse(2)
+		wantMismatches(t, builtIn(), e, mismatches)
+	}
+}
+
+func TestCommitOrder(t *testing.T) {
+	for readAt, mismatches := range map[int64]int{1: 1, 2: 0, 3: 0} {
+		e := recordScript(t, "DELETE FROM t", "TABLE t")
+		e.CommitAt(2, readAt)
+		wantMismatches(t, builtIn(), e, mismatches)
+	}
+}
+
+// TestVacuity checks that a pass needs enough statements, and a result that could have been wrong.
+func TestVacuity(t *testing.T) {
+	for _, tc := range []struct {
+		sql   string
+		times int
+		want  checker.Valid
+	}{{"TABLE t", 100, checker.OK}, {"TABLE t", 10, checker.Vacuous}, {"SELECT random() < 1", 100, checker.Vacuous}} {
+		e := recordScript(t, slices.Repeat([]string{tc.sql}, tc.times)...)
+		if v := differential.Judge([]*differential.Episode{e}, nil, builtIn()); v.Valid != tc.want {
+			t.Errorf("%d times %s: got %v (%s), want %v", tc.times, tc.sql, v.Valid, v.Summary, tc.want)
+		}
+	}
+}
+
+// TestEpisodesRepeat checks that mutations leave the shared corpus unchanged.
+func TestEpisodesRepeat(t *testing.T) {
+	soak.Slow(t)
+	var runs [2][]string
+	for i := range runs {
+		for seed := range uint64(3) {
+			e := differential.NewEpisode(loadCorpus(t), seed, "e1")
+			record(t, e, e.Run)
+			for _, step := range e.Steps {
+				runs[i] = append(runs[i], step.SQL)
+			}
+		}
+	}
+	if len(runs[0]) == 0 || !slices.Equal(runs[0], runs[1]) {
+		t.Errorf("the same seeds gave %q and %q", runs[0], runs[1])
+	}
+}
