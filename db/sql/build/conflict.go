@@ -89,6 +89,9 @@ func (m *mutator) findArbiters(oc *tree.OnConflict) []arbiter {
 		}
 		want = append(want, c.ID)
 	}
+	if oc.Predicate != nil {
+		m.targetConditions(oc.Predicate) // it must be valid even if no index is partial
+	}
 	found := withoutCovered(slices.DeleteFunc(all, func(a arbiter) bool {
 		return !sameIDs(a.cols, want) || a.pred != "" && (oc.Predicate == nil || !m.implied(oc.Predicate, a.pred))
 	}))
@@ -134,11 +137,7 @@ func sameIDs(a, b []catalog.ColumnID) bool {
 // implied reports whether the statement's predicate has all conjuncts of a partial index's. Both are
 // normalized equally often, because a second pass can simplify an expression further.
 func (m *mutator) implied(e tree.Expr, pred string) bool {
-	row := m.row(m.spec.Insert)
-	for i := range row {
-		row[i].table = m.alias
-	}
-	given := m.b.f.Conds(m.b.f.Expr(m.b.boolean(&place{s: &scope{cols: row}, clause: "ON CONFLICT"}, e, "WHERE")))
+	given, row := m.targetConditions(e)
 	for _, c := range m.b.f.Conds(m.b.stored(inPredicate, pred, row, types.BoolType)) {
 		text := memo.Text(c.X)
 		if !slices.ContainsFunc(given, func(g memo.Cond) bool { return memo.Text(g.X) == text }) {
@@ -146,6 +145,15 @@ func (m *mutator) implied(e tree.Expr, pred string) bool {
 		}
 	}
 	return true
+}
+
+// targetConditions builds the WHERE clause of a conflict target, and returns the row that it reads.
+func (m *mutator) targetConditions(e tree.Expr) ([]memo.Cond, []column) {
+	row := m.row(m.spec.Insert)
+	for i := range row {
+		row[i].table = m.alias
+	}
+	return m.b.f.Conds(m.b.f.Expr(m.b.boolean(&place{s: &scope{cols: row}, clause: "ON CONFLICT"}, e, "WHERE"))), row
 }
 
 // checkProposedRow enforces NOT NULL and CHECK on each new row before conflicts are looked for, as

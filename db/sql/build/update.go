@@ -136,7 +136,7 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 			b.fail(generatedAlways(c, "column %q can only be updated to DEFAULT").At(pos))
 		}
 		id := b.m.NewCol(c.Name, c.Type)
-		items = append(items, memo.Item{Col: id, X: b.assign(x, c, pos)})
+		items = append(items, memo.Item{Col: id, X: m.onlyOnConflict(b.assign(x, c, pos))})
 		now[slices.Index(m.cols, c)] = id
 	}
 	p := &place{s: s, clause: "UPDATE"}
@@ -154,6 +154,20 @@ func (m *mutator) set(list []*tree.Assignment, s *scope) []scalar.Col {
 	m.lockUpdated(now, items)
 	m.project(items)
 	return now
+}
+
+// onlyOnConflict guards an assignment of ON CONFLICT DO UPDATE. Rows without a conflict pass through
+// the same projection, and must get neither its errors nor its side effects.
+func (m *mutator) onlyOnConflict(x scalar.Expr) scalar.Expr {
+	switch x.(type) {
+	case *scalar.Var, *scalar.Const:
+		return x
+	}
+	if m.spec.Canary == 0 {
+		return x
+	}
+	conflicts := &scalar.IsNull{X: m.b.m.Var(m.spec.Canary), Not: true}
+	return &scalar.Case{Whens: []scalar.When{{Cond: conflicts, Then: x}}, Else: memo.Null(x.Type()), Typ: x.Type()}
 }
 
 // onUpdate returns the ON UPDATE expressions of the columns that the new row has not been assigned,

@@ -77,7 +77,7 @@ func (p *parser) element(s *tree.CreateTable) {
 		f.Columns = p.columns()
 		s.Families = append(s.Families, f)
 	case p.accept("like"):
-		l := &tree.LikeDef{Pos: pos, Table: p.tableName()}
+		l := &tree.LikeDef{Pos: pos, Table: p.tableName(), After: len(s.Columns)}
 		for o := p.oneOf("including", "excluding"); o != ""; o = p.oneOf("including", "excluding") {
 			l.Options = append(l.Options, o+" "+upper(p.label()))
 		}

@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -139,8 +140,8 @@ func (p *printer) elements(s *CreateTable) {
 	for _, c := range s.Columns {
 		parts = append(parts, func() { p.put(c) })
 	}
-	for _, l := range s.Like {
-		parts = append(parts, func() {
+	for i, l := range s.Like {
+		parts = slices.Insert(parts, min(l.After+i, len(parts)), func() {
 			p.put("LIKE ", l.Table)
 			for _, o := range l.Options {
 				p.put(" ", o)

@@ -125,6 +125,7 @@ type (
 		Pos
 		Table   TableName
 		Options []string // "INCLUDING ALL", "EXCLUDING INDEXES"
+		After   int      // the number of column definitions before it
 	}
 	// FamilyDef is FAMILY name (columns): accepted and shown, without effect on storage.
 	FamilyDef struct {

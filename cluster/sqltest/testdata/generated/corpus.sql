@@ -67,3 +67,18 @@ SELECT 'a'::"char"
 CREATE EXTENSION hstore
 SELECT hstore(DISTINCT 'k', 'v')
   => error 42809
+
+-- The columns of LIKE stay at their place.
+CREATE TABLE counted (k int PRIMARY KEY, n int CHECK (n > 0))
+CREATE TABLE mixed (first int, LIKE counted INCLUDING ALL, middle int, LIKE copied)
+INSERT INTO mixed VALUES (0, 1, 2, 3, 4) RETURNING *
+  => first|k|n|middle|who: 0|1|2|3|4
+
+-- DO UPDATE evaluates its assignments only for rows that conflict.
+CREATE SEQUENCE updates
+INSERT INTO counted VALUES (1, 5) ON CONFLICT (k) DO UPDATE SET n = 1 / (excluded.n - 5)
+INSERT INTO counted VALUES (0, 5), (1, 5), (2, 5) ON CONFLICT (k) DO UPDATE SET n = nextval('updates')
+SELECT nextval('updates')
+  => nextval: 2
+INSERT INTO counted VALUES (1, 5) ON CONFLICT (k) WHERE missing > 1 DO NOTHING
+  => error 42703

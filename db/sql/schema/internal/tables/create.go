@@ -91,12 +91,10 @@ func createColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) ([]*
 		return nil, err
 	}
 	var references []*tree.ConstraintDef
-	for _, l := range s.Like {
-		if err := like(e, t, l); err != nil {
+	for i, d := range s.Columns {
+		if err := likesAfter(e, t, s, i); err != nil {
 			return nil, err
 		}
-	}
-	for _, d := range s.Columns {
 		if err := partitions.CreateColumn(e, t, d, s.Bound != nil); err != nil {
 			return nil, err
 		}
@@ -107,6 +105,9 @@ func createColumns(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable) ([]*
 				defs = append(defs, k)
 			}
 		}
+	}
+	if err := likesAfter(e, t, s, len(s.Columns)); err != nil {
+		return nil, err
 	}
 	// Foreign keys come last, since they may refer to another constraint, or use its index.
 	var tableReferences []*tree.ConstraintDef
@@ -133,6 +134,19 @@ func interleave(e *ddl.Statement, t *catalog.Table, s *tree.Interleave) error {
 			return sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", n)
 		}
 		t.Interleave.Columns = append(t.Interleave.Columns, c.ID)
+	}
+	return nil
+}
+
+// likesAfter applies the LIKE clauses that directly follow the first n column definitions.
+func likesAfter(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable, n int) error {
+	for _, l := range s.Like {
+		if l.After != n {
+			continue
+		}
+		if err := like(e, t, l); err != nil {
+			return err
+		}
 	}
 	return nil
 }
