@@ -16,6 +16,6 @@
 // The generator has no model of the schema. It reads the tables to learn their columns, and many
 // variations fail. Package differential runs the statements and judges the results.
 //
-// The folder examples has statements for any table (grafts.sql), and syntax that no other test has
-// in a form that can be extracted.
+// sources.go lists the folders of scripts; SQL in Go files is not used. The folder examples adds
+// statements for any table (grafts.sql), and syntax that those scripts lack.
 package corpus

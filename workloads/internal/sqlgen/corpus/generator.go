@@ -35,7 +35,7 @@ type Generator struct {
 	ended          bool
 	database       string
 	setup, passage []*Statement
-	globalNames    map[string]string // roles and databases, with names that no other episode has
+	renames        map[string]string // for all examples; roles and databases need names that no other episode has
 
 	tables    []*table
 	generated map[string]bool // names of columns that accept only DEFAULT
@@ -76,10 +76,10 @@ func (c *Corpus) generatorAt(p place, r *rand.Rand, database string) *Generator 
 	start, end := max(0, p.index-passageLength/2), min(len(p.script.Statements), p.index+passageLength/2)
 	g := &Generator{Source: p.script.Name, Postgres: p.script.Postgres, corpus: c, rand: r, database: database,
 		setup: p.script.prerequisites(start, end, maxChanges), passage: p.script.Statements[start:end],
-		globalNames: map[string]string{"defaultdb": database}, generated: map[string]bool{}, texts: []string{"", "a", "b"}, numbers: []int{0}}
+		renames: map[string]string{"defaultdb": database}, generated: map[string]bool{}, texts: []string{"", "a", "b"}, numbers: []int{0}}
 	for _, s := range slices.Concat(g.setup, g.passage) {
 		if s.isGlobal() {
-			g.globalNames[s.Defines()] = s.Defines() + "_" + database
+			g.renames[s.Defines()] = s.Defines() + "_" + database
 		}
 	}
 	return g
@@ -91,7 +91,7 @@ func (g *Generator) chance(percent int) bool { return g.rand.IntN(100) < percent
 func (g *Generator) RunExamples(session Session) {
 	g.session = session
 	for _, s := range slices.Concat(g.setup, g.passage) {
-		g.runExample(s.rename(g.globalNames), 0)
+		g.runExample(s.rename(g.renames), 0)
 	}
 }
 
@@ -99,12 +99,16 @@ func (g *Generator) RunExamples(session Session) {
 func (g *Generator) Run(session Session) {
 	g.session = session
 	g.drawPlans()
+	if g.chance(50) {
+		// The values of a sequence are not determined, which would excuse any rows of its table.
+		g.renames["serial"], g.renames["SERIAL"] = "int", "int"
+	}
 	mutated := pick(g.rand, []int{0, 10, 30})
 	for _, s := range g.setup {
-		g.runExample(s.rename(g.globalNames), mutated)
+		g.runExample(s.rename(g.renames), mutated)
 	}
 	for _, s := range g.passage {
-		g.runExample(s.rename(g.globalNames), mutated)
+		g.runExample(s.rename(g.renames), mutated)
 		// A test often drops its objects or resets its role, so variations cannot wait for its end.
 		if t := g.drawTable(s); t != nil && g.chance(25) {
 			g.varyRows(t)

@@ -163,7 +163,7 @@ func (g *Generator) graft(p place, host *table) bool {
 		_, isTable := s.Tree.(*tree.CreateTable)
 		return isTable && example.Mentions(s.Defines())
 	})
-	if replaced == nil || len(definitions) > maxDefinitions || example.fails || g.Postgres && !p.script.Postgres && !example.IsQuery() {
+	if replaced == nil || len(definitions) > maxDefinitions || example.fails || example.repeats() || g.Postgres && !p.script.Postgres && !example.IsQuery() {
 		return false
 	}
 	if slices.ContainsFunc(definitions, func(s *Statement) bool { return s.Mentions("database") }) {

@@ -238,10 +238,13 @@ func (s *Statement) isContained() bool {
 	if s.Mentions("query_canceled", "statement_too_complex") || costlyVerifier.MatchString(s.SQL) {
 		return false
 	}
+	// The reference has one region. The scenario serial-replay generates these statements.
+	if s.Mentions("regions", "regional", "survive", "locality", "placement") || s.Mentions("database") && s.Mentions("region") {
+		return false
+	}
 	const maxLength = 4000
 	return len(s.SQL) <= maxLength && !(s.repeats() && largeNumber.MatchString(s.SQL)) &&
 		!(s.Mentions("database") && s.Mentions("system", "postgres", "template0", "template1")) &&
 		!s.Mentions("pg_sleep", "pg_sleep_for", "pg_sleep_until", "pg_terminate_backend", "pg_cancel_backend", "lo_import", "lo_export",
-			"pg_read_file", "pg_read_binary_file", "pg_ls_dir", "force_panic", "force_error", "force_retry", "xx000",
-			"regions", "regional", "survive", "locality", "placement") && !(s.Mentions("database") && s.Mentions("region"))
+			"pg_read_file", "pg_read_binary_file", "pg_ls_dir", "force_panic", "force_error", "force_retry", "xx000")
 }

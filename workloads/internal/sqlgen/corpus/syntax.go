@@ -125,6 +125,8 @@ func portable(sql string) string {
 			replacements[i] = "TEXT"
 		case "BYTES":
 			replacements[i] = "BYTEA"
+		case `"current_user"`, `"session_user"`, `"current_role"`, `"all"`:
+			replacements[i] = t.Text
 		case "STORING":
 			replacements[i] = "INCLUDE"
 		case "(":
