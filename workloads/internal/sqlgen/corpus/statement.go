@@ -210,7 +210,7 @@ func (s *Statement) isContained() bool {
 	case *tree.Cancel, *tree.Unsupported:
 		return false
 	case *tree.Set:
-		if n.Cluster || strings.HasSuffix(n.Name, "timeout") || s.Mentions("dialect", "default_int_size") {
+		if n.Cluster {
 			return false
 		}
 	case *tree.Copy:
@@ -236,6 +236,10 @@ func (s *Statement) isContained() bool {
 	}
 	// PostgreSQL cannot end a loop that catches its time-out, or the iterations of a password hash.
 	if s.Mentions("query_canceled", "statement_too_complex") || costlyVerifier.MatchString(s.SQL) {
+		return false
+	}
+	// An episode keeps its dialect, and time-outs would make its results depend on faults.
+	if s.Mentions("dialect", "default_int_size") || slices.ContainsFunc(s.Words, func(w string) bool { return strings.HasSuffix(w, "_timeout") }) {
 		return false
 	}
 	// The reference has one region. The scenario serial-replay generates these statements.
