@@ -154,3 +154,10 @@ func TestRowSizeLimit(t *testing.T) {
 		g.expect(t, sql, "error 54000")
 	}
 }
+
+func TestIndexDoesNotGiveOwnersPrivileges(t *testing.T) {
+	_, _, ann := rootAndAnn(t, `SET dialect = cockroachdb; CREATE TABLE secret AS SELECT 1 AS k; CREATE TABLE t AS TABLE secret; GRANT CREATE, SELECT ON t TO ann; GRANT CREATE ON SCHEMA public TO ann;
+		CREATE FUNCTION peek(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN (SELECT k FROM secret); END'`)
+	ann.expect(t, "CREATE INDEX ON t (k)", "")
+	ann.expect(t, "CREATE INDEX ON t (peek(k))", "error 42501")
+}

@@ -65,12 +65,22 @@ func (b *Builder) authorize(t *catalog.Table, need catalog.Privileges, pos int) 
 }
 
 // authorizeOwner checks the privileges with which a foreign key reads a table, and locks or changes
-// its rows. As in PostgreSQL they are those of the table's owner, who may have given some up.
+// its rows. As in PostgreSQL they are those of the table's owner, who may have given some up. In its
+// dialect they include USAGE on the table's schema.
 func (b *Builder) authorizeOwner(t *catalog.Table, need catalog.Privileges) {
-	if cat, ok := b.cat.(catalog.SecurityReader); ok && t.OwnerRevoked() != 0 {
-		if err := cat.ForRole(t.Owner).Check(t, need|catalog.Select); err != nil {
-			b.failf(0, sqlstate.InsufficientPrivilege, "cannot enforce a foreign key: %v", err)
-		}
+	cat, ok := b.cat.(catalog.SecurityReader)
+	if !ok || cmp.Or(t.Owner, "root") == "root" {
+		return
+	}
+	var err error
+	if t.OwnerRevoked() != 0 {
+		err = cat.ForRole(t.Owner).Check(t, need|catalog.Select)
+	}
+	if err == nil && b.cfg.Settings.Postgres {
+		err = cat.ForRole(t.Owner).Check(t, catalog.Usage)
+	}
+	if err != nil {
+		b.failf(0, sqlstate.InsufficientPrivilege, "cannot enforce a foreign key: %v", err)
 	}
 }
 

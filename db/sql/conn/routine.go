@@ -31,8 +31,9 @@ type routineState struct {
 	caller *exec.Context
 	// atomic is set while the running routine must not end the transaction.
 	atomic bool
-	// restricted is set while the session computes the materialized view of another user.
+	// restricted is set while the session computes a materialized view or an index of another user.
 	restricted bool
+	indexed    []indexFunctions
 	// client is the buffer of the client's statement, which Conn.out hides during a capture.
 	client *resultBuffer
 	bytes  int64 // of the rows that running routines hold
@@ -69,7 +70,15 @@ func (e *evalSession) CallTrigger(function catalog.ID, call *plan.TriggerCall) (
 	return row, err
 }
 
+// callRoutine checks EXECUTE on a function or procedure, and runs it.
 func (c *Conn) callRoutine(t env.Task, caller *exec.Context, r *plan.Routine, args []types.Datum) (values []types.Datum, err error) {
+	if owner := c.routines.indexOwner(r.Desc.ID); owner != "" && owner != c.vars.Schema.User {
+		err = guard{c, t}.restrictTo(owner, func() (err error) {
+			values, err = c.callRoutine(t, caller, r, args)
+			return err
+		})
+		return values, err
+	}
 	current := *r
 	if _, current.Desc, err = c.currentRoutine(t, r.Desc.ID); err != nil {
 		return nil, err

@@ -27,6 +27,8 @@ type runner struct {
 	// usedSharedTable is set once rows of a table that other transactions can see were read or written.
 	usedSharedTable bool
 	evaluator       string // see EvaluateAs; "" for the session's user
+	// maintains is set during a statement that the schema change wrote, and not a user.
+	maintains bool
 }
 
 // EvaluateAs makes a user the current one while statements run. A job's session belongs to root,
@@ -54,6 +56,7 @@ func (r *runner) parse(sql string) (*portal.Statement, error) {
 	return r.statement(all[0].Tree), nil
 }
 
+// run plans and executes an internal statement with the table privileges of cat.
 func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.Batch) error) error {
 	if r.evaluator != "" {
 		defer r.c.vars.RunAs(r.evaluator)()
@@ -69,23 +72,30 @@ func (r *runner) run(cat *schema.Catalog, s *portal.Statement, emit func(*types.
 	if emit == nil {
 		emit = discardRows
 	}
+	outer := r.c.routines.indexed
+	defer func() { r.c.routines.indexed = outer }()
+	if r.maintains {
+		r.c.routines.indexed = r.indexFunctions(s.Prepared.Tables)
+	}
 	changes := r.c.txn.changes
 	_, err = r.c.execute(r.t, p, args, emit, false)
 	r.c.txn.changes = changes // a backfill does not make statistics stale
 	return err
 }
 
-// Run implements schema.Runner. The statement runs as root.
+// Run implements schema.Runner. The statement has the table privileges of root.
 func (r *runner) Run(sql string, emit func(b *types.Batch) error) error {
 	s, err := r.parse(sql)
 	if err != nil {
 		return err
 	}
+	r.maintains = true
+	defer func() { r.maintains = false }()
 	return r.run(r.cat.As(schema.Root), s, emit)
 }
 
 // RunAs is Run with the privileges and policies of a user.
-func (r *runner) RunAs(user, sql string) error {
+func (r *runner) RunAs(user, sql string, emit func(b *types.Batch) error) error {
 	s, err := r.parse(sql)
 	if err != nil {
 		return err
@@ -94,25 +104,9 @@ func (r *runner) RunAs(user, sql string) error {
 	c := r.c
 	if user == c.vars.Schema.User {
 		defer c.vars.RunAs(user)()
-		return r.run(r.cat.As(user), s, nil)
+		return r.run(r.cat.As(user), s, emit)
 	}
-	// The other user's functions must leave nothing behind that would later run as the session's user.
-	pending, path := len(c.txn.triggers.firings), c.vars.Schema.SearchPath
-	outer := c.routines.restricted
-	c.routines.restricted = true
-	defer func() { c.routines.restricted = outer }()
-	defer c.vars.RunAs(user)()
-	if err := r.run(r.cat.As(user), s, nil); err != nil {
-		return err
-	}
-	if len(c.txn.triggers.firings) > pending || !slices.Equal(path, c.vars.Schema.SearchPath) {
-		return errRestricted("defer a trigger or change the search path")
-	}
-	return nil
-}
-
-func errRestricted(action string) error {
-	return sqlstate.New(sqlstate.InsufficientPrivilege, "cannot %s within security-restricted operation", action)
+	return guard{c, r.t}.restrictTo(user, func() error { return r.run(r.cat.As(user), s, emit) })
 }
 
 // Prepare implements schema.Runner.

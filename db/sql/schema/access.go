@@ -30,6 +30,13 @@ func (a Access) Check(s tree.Statement) error { return privileges.Check(&a.c.vie
 // ActsFor reports whether the user has all privileges of a role without SET ROLE.
 func (a Access) ActsFor(role string) bool { return a.user().ActsFor(role) }
 
+// Maintains reports whether the user owns a table, or a table of which it is a partition. A user who
+// has only CockroachDB's CREATE on it does not, and must not get the owner's privileges.
+func (a Access) Maintains(t *catalog.Table) bool {
+	owns := func(t *catalog.Table) bool { return a.user().Owns(&t.Header) }
+	return owns(t) || slices.ContainsFunc(a.c.Hierarchy().Ancestors(t), owns)
+}
+
 // Administers reports whether the user has ADMIN OPTION on a role.
 func (a Access) Administers(role string) bool { return a.user().Administers(role) }
 

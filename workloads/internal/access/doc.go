@@ -23,6 +23,5 @@
 //
 // This generates roles, owners, grants and policies from testdata/privileges.txt, and runs statements
 // as each role on both servers. It fails if one succeeds only here, returns other rows, or fails only
-// here for a reason that README.md does not list. About one statement in 20,000 fails it for
-// one of two differences in docs/sql.md: the user of an index build, and USAGE for a foreign key.
+// here for a reason that README.md does not list.
 package access

@@ -55,6 +55,38 @@ CREATE FUNCTION first() RETURNS int RETURN (TABLE closed.t); SET LOCAL ROLE amy;
   => first: 1
 CREATE FUNCTION twice(int) RETURNS int IMMUTABLE RETURN $1 * 2; REVOKE ALL ON FUNCTION twice FROM public; CREATE INDEX ON numbered (twice(id)); SET LOCAL ROLE amy; DELETE FROM numbered
 SET LOCAL ROLE amy; CREATE COLLATION own FROM "C"; DROP COLLATION own
+-- The functions of an index run as the table's owner, whoever builds it. Others run as the user.
+CREATE FUNCTION only_as(int8, text) RETURNS int8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 / (current_user = $2)::int; END'
+CREATE FUNCTION caller() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'
+CREATE OPERATOR % (FUNCTION = only_as, LEFTARG = int8, RIGHTARG = text)
+CREATE TABLE hers (k int8 PRIMARY KEY, n int4); INSERT INTO hers VALUES (1, 1); ALTER TABLE hers OWNER TO amy
+CREATE INDEX ON hers ((k % 'root'::text))
+  => error 22012
+CREATE INDEX ON hers (k) WHERE only_as(k, 'root') > 0
+  => error 22012
+CREATE INDEX ON hers (only_as(k, 'amy'))
+SELECT 1; CREATE INDEX ON hers (n) WHERE only_as(k, 'amy') > 0
+ALTER TABLE hers ADD who text DEFAULT caller()
+SELECT 1; ALTER TABLE hers ALTER n TYPE text USING caller()
+ALTER TABLE hers ADD CHECK (k > 0)
+SELECT n, who FROM hers
+  => n|who: root|root
+-- A foreign key needs its tables' owners to have USAGE on their schemas.
+CREATE SCHEMA apart; CREATE TABLE apart.parent (k int PRIMARY KEY); INSERT INTO apart.parent VALUES (1); CREATE TABLE kid (k int REFERENCES apart.parent); ALTER TABLE apart.parent OWNER TO amy
+INSERT INTO kid VALUES (1)
+  => error 42501
+CREATE TABLE later AS SELECT 1 AS k; ALTER TABLE later OWNER TO hr; GRANT USAGE ON SCHEMA apart TO hr; GRANT REFERENCES ON apart.parent TO hr; REVOKE hr FROM amy
+SET LOCAL ROLE hr; ALTER TABLE later ADD FOREIGN KEY (k) REFERENCES apart.parent
+  => error 42501
+GRANT USAGE ON SCHEMA apart TO amy; INSERT INTO kid VALUES (1)
+-- An owner who forces policies on herself cannot validate a foreign key to hidden rows.
+ALTER TABLE later OWNER TO amy; ALTER TABLE apart.parent ENABLE ROW LEVEL SECURITY; ALTER TABLE apart.parent FORCE ROW LEVEL SECURITY; SET ROLE amy
+ALTER TABLE later ADD FOREIGN KEY (k) REFERENCES apart.parent
+  => error 23503
+ALTER TABLE later ADD CONSTRAINT unchecked FOREIGN KEY (k) REFERENCES apart.parent NOT VALID
+ALTER TABLE later VALIDATE CONSTRAINT unchecked
+  => error 23503
+CREATE POLICY shown ON apart.parent USING (k = 1); ALTER TABLE later VALIDATE CONSTRAINT unchecked; RESET ROLE
 -- CockroachDB's CREATE on a table does not lead to its rows.
 SET dialect = cockroachdb; GRANT CREATE ON private TO amy; SET ROLE amy; ALTER TABLE private OWNER TO amy
   != error 42501

@@ -31,6 +31,9 @@ func AddForeignKey(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, ro
 	if err != nil {
 		return err
 	}
+	if e.Job != nil && validate.ForcedPolicies(e, t, parent) {
+		return ddl.ErrWhole // policies can depend on the session, which a job lacks
+	}
 	f := catalog.ForeignKey{ID: t.NextConstraint, Name: d.Name, Columns: ids, RefTable: parent.ID, Full: d.Ref.Match == "FULL",
 		OnDelete: actions[d.Ref.OnDelete], OnUpdate: actions[d.Ref.OnUpdate], State: catalog.Public, Valid: !d.NotValid}
 	tabledesc.SetDeferrable(&f, d.Deferrable)
@@ -73,7 +76,7 @@ func AddForeignKey(e *ddl.Statement, t *catalog.Table, d *tree.ConstraintDef, ro
 		if err := e.Preview(t); err != nil {
 			return err
 		}
-		if err := validate.ForeignKey(e, t, &f); err != nil {
+		if err := validate.NewForeignKey(e, t, &f); err != nil {
 			return err
 		}
 		t.ForeignKeys[len(t.ForeignKeys)-1].Valid = true

@@ -120,5 +120,27 @@ type Runner interface {
 	Within(table catalog.ID, s keys.Span)
 }
 
+// RunnerAs returns a Runner whose Run has the privileges and policies of a user.
+func RunnerAs(r Runner, user string) Runner {
+	if session, ok := r.(sessionRunner); ok {
+		return userRunner{session, user}
+	}
+	return r
+}
+
+type sessionRunner interface {
+	Runner
+	RunAs(user, sql string, fn func(b *types.Batch) error) error
+}
+
+type userRunner struct {
+	sessionRunner
+	user string
+}
+
+func (r userRunner) Run(sql string, fn func(b *types.Batch) error) error {
+	return r.RunAs(r.user, sql, fn)
+}
+
 // ErrWhole means that a statement cannot be a job. The session runs it again as one transaction.
 var ErrWhole = errors.New("the change is made in one transaction")

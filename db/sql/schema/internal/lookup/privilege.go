@@ -106,13 +106,19 @@ func isRestricted(c *Catalog, t *catalog.Table) bool {
 	return c.Virtual != nil && c.Virtual.Schema(t) == records.System || c.Session.Postgres && (t.Name == "pg_authid" || t.Name == "pg_user_mapping")
 }
 
-// Check implements catalog.Reader.
+// Check implements catalog.Reader. A table has no USAGE of its own, so that is checked on its schema.
 func (c *Catalog) Check(t *catalog.Table, p catalog.Privileges) error {
 	if t.Kind == catalog.VirtualKind {
 		if p == catalog.Select && (!isRestricted(c, t) || c.IsAdmin(c.Session.User)) {
 			return nil
 		}
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have %s privilege on relation %s", c.Session.User, PrivilegeNames(p)[0], t.Name)
+	}
+	if p == catalog.Usage && t.Kind == catalog.TableKind {
+		if in := c.Descriptor(t.Schema); in != nil && !c.Principal(c.Session.User).MayUseSchema(in.Schema) {
+			return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have USAGE privilege on schema %s", c.Session.User, in.Schema.Name)
+		}
+		return nil
 	}
 	return cmp.Or(c.CheckPrivilege(&t.Header, p, "relation"), checkDefinition(c, t))
 }

@@ -260,13 +260,29 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 			if n.Kind == "UNIQUE" && !hasExpression(n.Columns, n.Predicate) {
 				return c.createIndexOn(t) // the session hides the detail of a duplicate
 			}
-			if n.Check == nil && n.Ref == nil { // it has an index
+			if n.Ref != nil {
+				return cmp.Or(c.evaluatesRows(t), c.validatesAgainst(c.table(n.Ref.Table)))
+			}
+			if n.Check == nil { // it has an index
 				return cmp.Or(c.evaluatesRows(t), c.createIndexOn(t))
 			}
 			return c.evaluatesRows(t)
 		}
 		return noSubquery(n)
 	})
+}
+
+// validatesAgainst checks the reading of the table that a new foreign key references. If the user may
+// not read all of it, PostgreSQL locks each referenced row as the table's owner.
+func (c checker) validatesAgainst(parent *catalog.Table) error {
+	if parent == nil || !c.cat.Session.Postgres || !parent.RowSecurity && c.user.Has(&parent.Header, catalog.Select) {
+		return nil
+	}
+	owner := c.cat.As(parent.Owner)
+	if err := cmp.Or(owner.Check(parent, catalog.Usage), owner.Check(parent, catalog.Select|catalog.Update)); err != nil {
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "cannot enforce a foreign key: %v", err)
+	}
+	return nil
 }
 
 func (c checker) alterDatabase(s *tree.AlterDatabase) error {

@@ -179,8 +179,5 @@ func fillView(e *ddl.Statement, t *catalog.Table, noData bool) error {
 // as the current user, even if another user runs the statement.
 func insertAsOwner(e *ddl.Statement, t *catalog.Table, columns, query string) error {
 	insert := fmt.Sprintf("INSERT INTO [%d AS t] (%s) %s", t.ID, columns, query)
-	if session, ok := e.Runner.(interface{ RunAs(user, sql string) error }); ok {
-		return session.RunAs(t.Owner, insert)
-	}
-	return e.Runner.Run(insert, nil)
+	return ddl.RunnerAs(e.Runner, t.Owner).Run(insert, nil)
 }

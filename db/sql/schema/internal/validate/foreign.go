@@ -17,6 +17,30 @@ func ForeignKey(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey) error
 	return foreignKeyWhere(e, t, f, "true")
 }
 
+// NewForeignKey is ForeignKey for a key that a user adds or validates. If the user is subject to
+// ForcedPolicies, the referenced rows must also be visible.
+func NewForeignKey(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey) error {
+	if err := ForeignKey(e, t, f); err != nil {
+		return err
+	}
+	parent, err := e.Catalog.TableByID(f.RefTable)
+	if err != nil || !ForcedPolicies(e, t, parent) {
+		return err
+	}
+	asUser := *e
+	asUser.Runner = ddl.RunnerAs(e.Runner, e.Session.User)
+	return ForeignKey(&asUser, t, f)
+}
+
+// ForcedPolicies reports whether the policies of parent apply when a foreign key of t is validated.
+// PostgreSQL runs that query as the user, if the user owns parent and may read both tables.
+func ForcedPolicies(e *ddl.Statement, t, parent *catalog.Table) bool {
+	_, enforced, _ := e.Catalog.PoliciesOf(parent)
+	user := e.Catalog.Principal(e.Session.User)
+	return e.Session.Postgres && enforced && user.Owns(&parent.Header) &&
+		user.Has(&parent.Header, catalog.Select) && user.Has(&t.Header, catalog.Select)
+}
+
 // foreignKeyWhere checks the rows of t, under the alias c, for which a condition holds.
 func foreignKeyWhere(e *ddl.Statement, t *catalog.Table, f *catalog.ForeignKey, where string) error {
 	parent, err := e.Catalog.TableByID(f.RefTable)

@@ -104,7 +104,7 @@ func Constraint(e *ddl.Statement, t *catalog.Table, c *tree.ValidateConstraint) 
 		err = Unique(e, t, k, names)
 		k.Valid = true
 	case *catalog.ForeignKey:
-		err = ForeignKey(e, t, k)
+		err = NewForeignKey(e, t, k)
 		k.Valid = true
 	default:
 		if !slices.ContainsFunc(t.Indexes, func(x catalog.Index) bool { return x.Name == c.Name }) {
