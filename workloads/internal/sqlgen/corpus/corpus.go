@@ -14,9 +14,6 @@ import (
 
 // Corpus is a set of examples. It is immutable, so concurrent runs can share it.
 type Corpus struct {
-	// Scripts are those of the project.
-	Scripts []*Script
-
 	grafts    *Script
 	public    []file // parsed on demand, since a run uses only a few
 	all       []place
@@ -65,9 +62,6 @@ func Load(public fs.FS) (*Corpus, error) {
 }
 
 func (c *Corpus) index(script *Script) {
-	if len(script.Statements) > 0 {
-		c.Scripts = append(c.Scripts, script)
-	}
 	for i, s := range script.Statements {
 		c.all = append(c.all, place{script, i})
 		if s.fails {

@@ -97,7 +97,7 @@ func (g *Generator) otherLeaf(old tree.Expr, s *Statement) tree.Expr {
 	return number
 }
 
-// splice gives a field the value that it has in another example, or clears it. It reports whether
+// splice sets a field to the value that it has in another example, or clears it. It reports whether
 // it changed the field. Names stay, since those of other examples do not exist here.
 func (g *Generator) splice(f field, s *Statement) bool {
 	donors := g.corpus.donors[f.key()]

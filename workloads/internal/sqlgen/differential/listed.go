@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
+	"sync" //determinism:ok it only delays the parsing of a constant
 
 	"github.com/BurntSushi/toml"
 
@@ -61,7 +61,6 @@ func (e *entry) allows(expected *pattern, r *wire.Response) bool {
 
 type entryLists struct{ Unspecified, Postgres []entry }
 
-//determinism:ok the entries are constant
 var listedEntries = sync.OnceValue(func() (all entryLists) {
 	meta, err := toml.Decode(differencesTOML, &all)
 	if err != nil || len(meta.Undecoded()) > 0 {

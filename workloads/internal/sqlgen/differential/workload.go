@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"sync"
+	"sync" //determinism:ok the corpus is immutable, and the verdict has its digest
 	"time"
 
 	"simulacrum/checker/history"
@@ -21,8 +21,6 @@ import (
 const name = "corpus"
 
 // LoadCorpus returns the corpus, with the public scripts if suites.Variable names their folder.
-//
-//determinism:ok the corpus is immutable, and the verdict has its digest
 var LoadCorpus = sync.OnceValues(func() (*corpus.Corpus, error) {
 	folder, err := suites.Folder()
 	if err != nil {
