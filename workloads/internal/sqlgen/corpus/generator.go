@@ -78,6 +78,7 @@ func (c *Corpus) generatorAt(p place, r *rand.Rand, database string) *Generator 
 		setup: p.script.prerequisites(start, end, maxChanges), passage: p.script.Statements[start:end],
 		renames: map[string]string{"defaultdb": database}, generated: map[string]bool{}, texts: []string{"", "a", "b"}, numbers: []int{0}}
 	for _, s := range slices.Concat(g.setup, g.passage) {
+		g.loops = g.loops || s.repeats()
 		if s.isGlobal() {
 			g.renames[s.Defines()] = s.Defines() + "_" + database
 		}

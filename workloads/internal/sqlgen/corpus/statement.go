@@ -194,9 +194,11 @@ func (s *Statement) isGlobal() bool {
 	return false
 }
 
-var costlyVerifier = regexp.MustCompile(`SCRAM-SHA-256\$\d{6}`)
-
-var largeNumber = regexp.MustCompile(`\b([4-9]\d\d|\d{4,}|\d+e\d+)\b|<<|\^`)
+var (
+	costlyVerifier   = regexp.MustCompile(`SCRAM-SHA-256\$\d{6}`)
+	boundedRecursion = regexp.MustCompile(`(?i)\+ ?1\b.* FROM \w+ WHERE \w+ < \d+(\)|$)`)
+	largeNumber      = regexp.MustCompile(`\b([4-9]\d\d|\d{4,}|\d+e\d+)\b|<<|\^`)
+)
 
 // repeats reports whether the numbers in the statement can determine the amount of its work.
 func (s *Statement) repeats() bool {
@@ -236,6 +238,10 @@ func (s *Statement) isContained() bool {
 	}
 	// PostgreSQL cannot end a loop that catches its time-out, or the iterations of a password hash.
 	if s.Mentions("query_canceled", "statement_too_complex") || costlyVerifier.MatchString(s.SQL) {
+		return false
+	}
+	// With other rows, or in the other dialect, a recursion without a counter may never end.
+	if s.Mentions("recursive") && s.Mentions("union") && !boundedRecursion.MatchString(s.SQL) {
 		return false
 	}
 	// An episode keeps its dialect, and time-outs would make its results depend on faults.
