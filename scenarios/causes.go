@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"maps"
 	"slices"
 	"time"
 
@@ -8,54 +9,81 @@ import (
 	"simulacrum/checker/history"
 	"simulacrum/internal/excuse"
 	"simulacrum/nemesis"
-	"simulacrum/scenarios/internal/nodestate"
 )
 
-// rowLockWorkload is the workload whose row locks are recorded. Its rows are locked only by its
-// clients, and not by backfills, which the gateways' observer does not see.
-const rowLockWorkload = "mixed-levels"
+// recordsRowLocks reports whether the gateways' observer sees all row locks of the run. It misses those
+// of backfills, of another build, and of transactions that follow an outside session.
+func (x *run) recordsRowLocks() bool {
+	otherBuild := x.Scenario.Upgrade != nil && x.Scenario.Upgrade.From != ""
+	return x.Scenario.Workload.Name == "mixed-levels" && !otherBuild && x.opt.Outside == nil
+}
 
 // judgeExcuses returns the verdict on what the workload has tolerated, if there is anything.
 func (x *run) judgeExcuses(r *Result) []checker.Verdict {
 	if x.ledger.Empty() {
 		return nil
 	}
-	return []checker.Verdict{x.ledger.Judge(x.causes(r))}
+	v := x.ledger.Judge(x.causes(r))
+	if !x.seesAllEvents() {
+		v.Summary += "; lost requests were not judged, because this run cannot see all their causes"
+	}
+	return []checker.Verdict{v}
 }
 
 // causes returns what has happened in the run that can excuse an error.
 func (x *run) causes(r *Result) excuse.Run {
-	out := excuse.Run{
-		Ops: r.History.Ops, ClientTimeout: time.Duration(x.Scenario.Workload.Timeout),
-		Failover: x.Lease + x.Election, Recovery: x.Liveness, Cleanup: 250 * time.Millisecond,
-		PrintKey: func(key string) string { return nodestate.PrintKey(x.cluster, key) },
-	}
-	if len(x.Scenario.Topology.Regions) > 1 {
-		out.Cleanup = 2 * time.Second
-	}
 	var clients []string
 	for _, c := range x.Topology.Clients {
 		clients = append(clients, c.Name)
 	}
-	out.Events = faultEvents(r.Faults, clients, x.Healed)
+	return excuse.Run{
+		Events:         slices.Concat(faultEvents(r.Faults, clients, x.Healed), x.clusterEvents(r)),
+		Ops:            r.History.Ops,
+		ClientTimeout:  time.Duration(x.Scenario.Workload.Timeout),
+		RequestTimeout: time.Duration(x.Knob("kvclient.timeout", int64(10*time.Second))),
+		Failover:       x.Recovery.Region, Recovery: x.Liveness, Cleanup: x.cleanupTime(),
+	}
+}
+
+// cleanupTime returns a bound on ten round trips between any two nodes.
+func (x *run) cleanupTime() time.Duration {
+	n := x.Scenario.Network
+	longest := max(Duration(25*time.Millisecond), n.Zones, n.Racks, n.Local)
+	if len(x.Scenario.Topology.Regions) > 1 {
+		longest = max(longest, Duration(300*time.Millisecond), n.Regions)
+	}
+	if n.RoundTrips != nil {
+		for _, roundTrip := range slices.Sorted(maps.Values(*n.RoundTrips)) {
+			longest = max(longest, roundTrip)
+		}
+	}
+	return 10 * time.Duration(longest)
+}
+
+// seesAllEvents reports whether the run knows all that can interrupt a request. Only the watcher sees
+// ranges move, and programs outside can end any session.
+func (x *run) seesAllEvents() bool { return x.watch != nil && x.opt.Outside == nil }
+
+// clusterEvents returns the events that are in no plan.
+func (x *run) clusterEvents(r *Result) []excuse.Event {
+	// Nodes join the cluster once its first range has a leader.
+	events := []excuse.Event{{To: int64(max(2*x.Election, 3*time.Second)), Routine: true}}
 	for _, n := range x.cluster.Nodes() {
 		for _, at := range n.DeathTimes() { // the check "deaths" requires a cause for each
-			out.Events = append(out.Events, excuse.Event{From: int64(at), To: int64(at)})
+			events = append(events, excuse.Event{From: int64(at), To: int64(at)})
 		}
 	}
 	for _, m := range r.Movements {
-		out.Events = append(out.Events, excuse.Event{From: int64(m.At) - int64(m.Took), To: int64(m.At), Routine: true})
+		events = append(events, excuse.Event{From: int64(m.At) - int64(m.Took), To: int64(m.At), Routine: true})
 	}
-	// Nodes start during the first election. Without the watcher, movements can be at any time.
-	start := excuse.Event{To: int64(x.Election), Routine: true}
-	if x.watch == nil {
-		start.To = history.Never
+	if r.Skewed { // hybrid clocks stay ahead after the physical ones have been corrected
+		events = append(events, excuse.Event{From: int64(x.Healed), To: history.Never})
 	}
-	out.Events = append(out.Events, start)
-	if slices.ContainsFunc(x.Scenario.Spec().DiskSizes(), func(size int64) bool { return size > 0 }) { // such a disk can fill up
-		out.Events = append(out.Events, excuse.Event{To: history.Never, Routine: true, Disk: true})
+	canFillUp := x.real != nil || slices.ContainsFunc(x.Scenario.Spec().DiskSizes(), func(size int64) bool { return size > 0 })
+	if canFillUp || !x.seesAllEvents() {
+		events = append(events, excuse.Event{To: history.Never, Routine: true, Disk: canFillUp})
 	}
-	return out
+	return events
 }
 
 // faultEvents returns an event for each time that a fault was applied.
@@ -69,8 +97,8 @@ func faultEvents(faults []nemesis.Report, clients []string, healed time.Duration
 			switch {
 			case kind.Corrupts(): // the damage stays until it is read
 				v.To = history.Never
-			case hit.End < hit.Start, kind.Family() == nemesis.Clock, kind.Family() == nemesis.Membership:
-				// It has not ended, or its effect outlasts it.
+			case kind.Family() == nemesis.Clock, kind.Family() == nemesis.Membership:
+				// Its effect outlasts it.
 				v.To = max(v.To, int64(healed))
 			}
 			who := slices.Concat(hit.Fault.Who...)

@@ -58,7 +58,7 @@ func (x *run) observeClients(cfg *cluster.Config) {
 	if x.observesClients() {
 		printKey := func(key string) string { return nodestate.PrintKey(x.cluster, key) }
 		x.programs = txnwatch.New(txnwatch.Config{Sim: x.sim, Fixture: x.fixture, Races: x.races, PrintKey: printKey})
-		if x.Scenario.Workload.Name == rowLockWorkload {
+		if x.recordsRowLocks() {
 			x.programs.Excuses = x.ledger
 		}
 		cfg.Clients = x

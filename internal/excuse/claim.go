@@ -22,13 +22,15 @@ type Claim struct {
 	Client        string
 	Ops           []int // of the history, for the report
 	// From and To are the true times at which the transaction or the wait began and failed.
-	From, To      int64
+	From, To int64
+	// Idle is how long the connection was unused before From. It may have broken in that time.
+	Idle          time.Duration
 	ReadCommitted bool
 	// NoWait and LockTimeout are the statement's limits on waits for locks.
 	NoWait      bool
 	LockTimeout time.Duration
 	// A claim with CodeLocked has either the transaction whose request was refused, or the row that
-	// is missing from a result, as Run.PrintKey prints it.
+	// is missing from a result, in the form of Lock.Row.
 	Txn *Txn
 	Row string
 
@@ -53,21 +55,22 @@ type Event struct {
 
 // Run is what only the simulator knows about a run.
 type Run struct {
-	Events        []Event
-	Ops           []history.Op
-	ClientTimeout time.Duration
+	Events []Event
+	Ops    []history.Op
+	// ClientTimeout limits a client's wait for its gateway, and RequestTimeout the gateway's for a range.
+	ClientTimeout, RequestTimeout time.Duration
 	// Failover is how long leases and records can still expire after a fault. Recovery is how long
 	// requests may still fail.
 	Failover, Recovery time.Duration
 	// Cleanup is how long background work, such as the release of locks, takes without faults.
-	Cleanup  time.Duration
-	PrintKey func(key string) string
+	Cleanup time.Duration
 }
 
 // evidence is all that can explain the claims of a run.
 type evidence struct {
 	Run
-	txns []*Txn
+	txns        []*Txn
+	remoteReads []Event
 }
 
 // touches reports whether the event, or the given time after it, can have affected a claim.
@@ -83,7 +86,9 @@ func (e *evidence) aftermath(v Event) time.Duration {
 	return e.Recovery
 }
 
+// disturbed reports whether an event can have interrupted the operation or connection of a claim.
 func (e *evidence) disturbed(c Claim) bool {
+	c.From -= int64(c.Idle)
 	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.touches(c, e.aftermath(v)) })
 }
 
@@ -98,6 +103,21 @@ func (e *evidence) explainsDiskError(c Claim) bool {
 
 func (e *evidence) explainsCanceledJob(c Claim) bool {
 	return c.afterCancel && strings.Contains(c.Message, "job canceled")
+}
+
+func (e *evidence) explainsTimeout(c Claim) bool {
+	fromGateway := !hasPrefix(c.Code, CodeNoResponse, "08")
+	return c.lasted(e.ClientTimeout) || fromGateway && c.lasted(e.RequestTimeout)
+}
+
+func (e *evidence) explainsLockTimeout(c Claim) bool {
+	return (c.NoWait || c.lasted(c.LockTimeout)) && e.contended(c)
+}
+
+// contended reports whether there can have been other transactions, also abandoned ones.
+func (e *evidence) contended(c Claim) bool {
+	c.From -= int64(e.Cleanup) // locks outlast their transactions
+	return e.concurrent(c) || e.disturbed(c)
 }
 
 // concurrent reports whether another client had an operation open during a claim.

@@ -15,12 +15,13 @@ const Name = "excuses"
 // Ledger holds the claims of one run and counts the uses of each entry. A nil *Ledger decides
 // differences in the same way, but records nothing.
 type Ledger struct {
-	spaces   *space.Set
-	counter  *space.Counter // nil until the first use, so that other runs report no such space
-	uses     [numExcuses]int64
-	claims   []Claim
-	txns     []*Txn
-	canceled bool // a client has sent CANCEL JOBS
+	spaces      *space.Set
+	counter     *space.Counter // nil until the first use, so that other runs report no such space
+	uses        [numExcuses]int64
+	claims      []Claim
+	txns        []*Txn
+	remoteReads []Event
+	canceled    bool // a client has sent CANCEL JOBS
 }
 
 // NewLedger returns an empty ledger. spaces may be nil.
@@ -87,7 +88,7 @@ func (l *Ledger) Empty() bool { return l == nil || len(l.claims) == 0 && l.uses 
 
 // Judge looks for the evidence of each claim. It must be called once, after the oracles.
 func (l *Ledger) Judge(run Run) checker.Verdict {
-	e := &evidence{Run: run, txns: l.txns}
+	e := &evidence{Run: run, txns: l.txns, remoteReads: l.remoteReads}
 	var unexplained []checker.Finding
 	for _, c := range l.claims {
 		if !l.explain(e, c) {

@@ -20,6 +20,8 @@ const (
 type Lock struct {
 	Key, End string
 	Mode     Mode
+	// Row is the printed key of a row lock, such as /jobs/primary/1.
+	Row string
 }
 
 func (a Lock) contains(key string) bool { return key == a.Key || a.Key < key && key < a.End }
@@ -78,6 +80,17 @@ func (x *Txn) End(now int64) {
 	}
 }
 
+// NoteRemoteRead records a query that may wait for locks on other nodes than its gateway, where no Txn
+// sees it. The caller calls done when the query has its response.
+func (l *Ledger) NoteRemoteRead(now int64) (done func(now int64)) {
+	if l == nil {
+		return func(int64) {}
+	}
+	i := len(l.remoteReads)
+	l.remoteReads = append(l.remoteReads, Event{From: now, To: history.Never})
+	return func(now int64) { l.remoteReads[i].To = now }
+}
+
 // lockState is the transactions that can have held or awaited locks during a period.
 type lockState struct {
 	from, to int64
@@ -134,20 +147,25 @@ func (s lockState) inCycle(x *Txn) bool {
 	return false
 }
 
+// explainsLockedRow reports whether another transaction can have locked the row of a claim.
 func (e *evidence) explainsLockedRow(c Claim) bool {
+	if len(e.txns) == 0 { // the locks of this run are not recorded
+		return e.contended(c)
+	}
 	s := e.locksDuring(c.From, c.To)
 	return slices.ContainsFunc(s.txns, func(other *Txn) bool {
 		if c.Txn != nil {
 			return s.waitsFor(c.Txn, other)
 		}
-		return s.mayHold(other, func(held Lock) bool { return held.Mode != Read && e.PrintKey(held.Key) == c.Row })
+		return s.mayHold(other, func(held Lock) bool { return held.Row == c.Row })
 	})
 }
 
 // explainsDeadlock reports whether a request that was refused during a claim was part of a cycle.
 func (e *evidence) explainsDeadlock(c Claim) bool {
-	if len(e.txns) == 0 { // the locks of this workload are not recorded
-		return e.concurrent(c)
+	hidden := slices.ContainsFunc(e.remoteReads, func(r Event) bool { return r.touches(c, 0) })
+	if len(e.txns) == 0 || hidden { // not all waits are recorded
+		return e.contended(c)
 	}
 	for _, x := range e.txns {
 		for _, r := range x.requests {

@@ -33,8 +33,8 @@ const (
 	LockTimeout
 	BusySchema
 	CanceledJob
-	Timeout
 	Unavailable
+	Timeout
 	DiskError
 	numExcuses
 )
@@ -145,8 +145,8 @@ var table = [numExcuses]entry{
 	LockTimeout: {
 		name: "lock timeout", codes: []string{"55P03"},
 		reason:   "the client has limited its wait",
-		needs:    "NOWAIT, or a statement that took as long as its lock_timeout",
-		explains: func(_ *evidence, c Claim) bool { return c.NoWait || c.lasted(c.LockTimeout) },
+		needs:    "another transaction, and NOWAIT or a statement that took as long as its lock_timeout",
+		explains: (*evidence).explainsLockTimeout,
 	},
 	BusySchema: {
 		name: "busy schema", codes: []string{"55P03"},
@@ -160,17 +160,17 @@ var table = [numExcuses]entry{
 		needs:    "an earlier CANCEL JOBS",
 		explains: (*evidence).explainsCanceledJob,
 	},
-	Timeout: {
-		name: "timeout", codes: []string{CodeNoResponse, "08001", "08003", "08006", "08007", "40003", codeCanceled, "58C00"},
-		reason:   "the client gives up, and the checks of liveness judge the delay",
-		needs:    "an operation that took as long as the client's timeout",
-		explains: func(e *evidence, c Claim) bool { return c.lasted(e.ClientTimeout) },
-	},
 	Unavailable: {
 		name: "unavailable", codes: []string{CodeNoResponse, CodeFuture, "08001", "08003", "08006", "08007", "40003", codeCanceled, "57P01", "57P03", "58C00"},
 		reason:   "requests and responses are lost when nodes fail, start, or hand over ranges",
 		needs:    "such an event during the operation, or within the time that recovery may take before it",
 		explains: (*evidence).disturbed,
+	},
+	Timeout: {
+		name: "timeout", codes: []string{CodeNoResponse, "08001", "08003", "08006", "08007", "40003", codeCanceled, "58C00"},
+		reason:   "the client gives up, and the checks of liveness judge the delay",
+		needs:    "an operation that took as long as the client's timeout, or as kvclient.timeout if the gateway gave up",
+		explains: (*evidence).explainsTimeout,
 	},
 	DiskError: {
 		name: "disk error", codes: []string{"53100"},

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/space"
 	"simulacrum/simtest/run"
 )
@@ -39,6 +40,18 @@ calls:
     open | commit, put
 `
 	if out.String() != want {
+		t.Errorf("got%s\nwant%s", out.String(), want)
+	}
+}
+
+func TestExcusesAreSummed(t *testing.T) {
+	var set space.Set
+	excuse.NewLedger(&set).Allows(excuse.Difference{Outdated: true}, excuse.OutdatedStatement)
+	sum := summarize([]*run.Result{{Spaces: set.Counts()}, {Spaces: set.Counts()}}, nil)
+	var out strings.Builder
+	sum.printExcuses(&out)
+	printSpaces(&out, sum.reportSpaces(), false)
+	if want := "\nexcuse              uses\noutdated statement  2\n"; out.String() != want {
 		t.Errorf("got%s\nwant%s", out.String(), want)
 	}
 }

@@ -67,6 +67,7 @@ type client struct {
 
 	// These describe the present turn.
 	op            *history.Op
+	idle          time.Duration // before it
 	readCommitted bool
 	requested     *excuse.Txn // nil if its locks are not recorded
 }
@@ -89,7 +90,7 @@ func (c *client) query(format string, args ...any) (string, error) {
 	if err == nil || code != "" {
 		c.requested.Answered(c.Now(), isConflict(err))
 	}
-	claim := excuse.Claim{From: c.op.Call, ReadCommitted: c.readCommitted, LockTimeout: lockTimeout}
+	claim := excuse.Claim{From: c.op.Call, Idle: c.idle, ReadCommitted: c.readCommitted, LockTimeout: lockTimeout}
 	if isConflict(err) {
 		claim.From = sent
 	}

@@ -56,6 +56,7 @@ func (w *tableWorkload) act(c *client) (err error) {
 	}()
 	switch n := c.Rand.IntN(100); {
 	case n < 15:
+		c.readCommitted = true
 		return w.audit(c, key)
 	case n < 27:
 		return w.rebuild(c, begin)

@@ -2,6 +2,7 @@ package locks
 
 import (
 	"fmt"
+	"time"
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
@@ -55,6 +56,9 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 	for !c.Done() && t.Sleep(w.Backoff(c)+c.Pause(w.Think)) == nil {
 		if !w.ready {
 			continue
+		}
+		if s.op != nil {
+			s.idle = time.Duration(c.Now() - s.op.Return)
 		}
 		s.op, s.requested = c.BeginOpaque(historyKey), nil
 		err := s.turn()

@@ -20,9 +20,15 @@ func (o *lockObserver) Sends(ba *kv.BatchRequest, txn *kv.Txn) {
 	o.TxnObserver.Sends(ba, txn)
 	var locks []excuse.Lock
 	for _, q := range ba.Requests {
-		if span := q.Span(); !span.Key.Less(firstKey) {
-			locks = append(locks, excuse.Lock{Key: o.conn.recorder.name(span.Key), End: string(span.EndKey), Mode: lockMode(q)})
+		span := q.Span()
+		if span.Key.Less(firstKey) {
+			continue
 		}
+		lock := excuse.Lock{Key: o.conn.recorder.name(span.Key), End: string(span.EndKey), Mode: lockMode(q)}
+		if lock.Mode != excuse.Read {
+			lock.Row = o.conn.recorder.PrintKey(lock.Key) // at the end of a run, no node may be up to print it
+		}
+		locks = append(locks, lock)
 	}
 	o.sent = int64(o.conn.recorder.Sim.Now())
 	o.locks.Request(o.sent, locks...)

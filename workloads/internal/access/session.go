@@ -28,10 +28,11 @@ func (r *recorder) Read(p []byte) (int, error) {
 
 // session is a user's connection. It reconnects after a failure.
 type session struct {
-	server sessions.Server
-	user   string
-	stream recorder
-	conn   *wire.Conn // nil if it is not connected
+	server   sessions.Server
+	user     string
+	stream   recorder
+	conn     *wire.Conn // nil if it is not connected
+	lastUsed int64      // when its last episode ended
 }
 
 func (s *session) close() {

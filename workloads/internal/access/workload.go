@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/grammar"
@@ -145,7 +146,8 @@ func (x *client) run(s *session, episode string) (op *history.Op, received []byt
 	op = x.c.BeginOpaque(name)
 	op.Text = s.user + ": " + episode
 	received, err = s.run(episode, func() { _ = x.t.Sleep(x.c.Pause(x.Think)) }) // the next request fails if the task has ended
-	x.c.Tolerate(op, err)
+	x.c.TolerateClaim(op, err, excuse.Claim{From: op.Call, Idle: time.Duration(op.Call - s.lastUsed)})
+	s.lastUsed = x.c.Now()
 	x.c.FinishOpaque(op, err)
 	return op, received, err
 }

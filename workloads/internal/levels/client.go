@@ -36,6 +36,7 @@ type client struct {
 
 	defaultLevel level
 	lockTimeout  time.Duration
+	distsql      string
 	settings     string // the SET statements of the session
 }
 
@@ -139,8 +140,9 @@ func (x *txn) configureSession() {
 	if x.Rand.IntN(6) == 0 {
 		x.lockTimeout = 20 * time.Millisecond
 	}
+	x.distsql = x.oneOf("auto", "auto", "auto", "always")
 	x.settings = fmt.Sprintf("SET default_transaction_isolation = '%s'; SET dialect = %s; SET lock_timeout = '%s'; SET distsql = %s", x.defaultLevel,
-		dialect, x.lockTimeout, x.oneOf("auto", "auto", "auto", "always"))
+		dialect, x.lockTimeout, x.distsql)
 	if x.query("%s; SET deadlock_timeout = '%s'", x.settings, x.oneOf("20ms", "100ms", "1s")); x.err != nil {
 		x.disconnect()
 	}
@@ -195,6 +197,10 @@ func (x *txn) query(format string, args ...any) (rows []string) {
 	sql := fmt.Sprintf(format, args...)
 	x.op.Text += sql + "; "
 	x.sent = x.Now()
+	if x.inBlock && x.distsql == "always" && strings.HasPrefix(sql, "SELECT ") && !strings.Contains(sql, " FOR ") {
+		done := x.Excuses.NoteRemoteRead(x.sent)
+		defer func() { done(x.Now()) }()
+	}
 	rows, x.err = x.conn.Query(sql)
 	if x.err != nil {
 		x.checkError(sql)
@@ -206,7 +212,8 @@ func (x *txn) query(format string, args ...any) (rows []string) {
 // checkError reports the error of a statement, unless it is an expected refusal or may have an excuse.
 func (x *txn) checkError(sql string) {
 	code := driver.SQLState(x.err)
-	claim := excuse.Claim{From: x.op.Call, ReadCommitted: x.level == readCommitted, NoWait: strings.Contains(sql, " NOWAIT"), LockTimeout: x.lockTimeout}
+	claim := excuse.Claim{From: x.op.Call, Idle: x.roundLength(), ReadCommitted: x.level == readCommitted,
+		NoWait: strings.Contains(sql, " NOWAIT"), LockTimeout: x.lockTimeout}
 	if excuse.LockTimeout.Covers(code) || excuse.Deadlock.Covers(code) {
 		claim.From = x.sent
 	}

@@ -190,7 +190,7 @@ func (x *txn) claimSkipped(order string, rows []string) {
 	id, _, _ := strings.Cut(rows[0], " ")
 	taken, _ := strconv.Atoi(id) // the column is an integer
 	for skipped := 1; skipped < taken; skipped++ {
-		row := fmt.Sprint("/jobs/jobs_pkey/", skipped)
+		row := fmt.Sprint("/jobs/primary/", skipped)
 		err := &driver.SQLError{Code: excuse.CodeLocked, Err: errors.New("SKIP LOCKED left out " + row)}
 		x.TolerateClaim(x.op, err, excuse.Claim{From: x.sent, Row: row})
 	}

@@ -84,3 +84,14 @@ func TestReplay(t *testing.T) {
 		}
 	}
 }
+
+func TestDataErrorNeedsExcuse(t *testing.T) {
+	for sql, mismatch := range map[string]bool{"SELECT 1 / a FROM t WHERE b": false, "SELECT 1 / a FROM t": true} {
+		x := txn(10, sql, &Result{Code: "22012"})
+		x.Steps[0].ExactErrors = false
+		r, err := Replay(&Log{Txns: []*Txn{x}}, &Reference{Open: func() (Session, error) { return &register{}, nil }})
+		if err != nil || (r.Mismatch != nil) != mismatch {
+			t.Errorf("%s: %+v, %v", sql, r, err)
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package scenarios
+
+import (
+	"testing"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/internal/excuse"
+	"simulacrum/nemesis"
+)
+
+func TestFaultsExcuseOnlyWhatTheyTouch(t *testing.T) {
+	for _, c := range []struct {
+		code string
+		kind nemesis.Kind
+		who  string
+		at   []time.Duration
+		want checker.Valid
+	}{
+		{"40001", nemesis.Crash, "n1", []time.Duration{95}, checker.OK},
+		{"40001", nemesis.Crash, "n1", []time.Duration{50, 150}, checker.Violation},
+		{"40001", nemesis.LeaseTransfer, "n1", []time.Duration{105}, checker.Violation},
+		{"40001", nemesis.Pause, "c1", []time.Duration{105}, checker.OK},
+		{"40001", nemesis.Pause, "c2", []time.Duration{105}, checker.Violation},
+		{"40001", nemesis.ClockStep, "n1", []time.Duration{50}, checker.OK},
+		{"53100", nemesis.FullDisk, "n1", []time.Duration{105}, checker.OK},
+		{"53100", nemesis.Crash, "n1", []time.Duration{105}, checker.Violation},
+	} {
+		report := nemesis.Report{Fault: nemesis.Fault{Kind: c.kind, Who: [][]string{{c.who}}}}
+		for _, at := range c.at {
+			report.Hits = append(report.Hits, nemesis.Hit{At: at, End: at + 1, Count: 1})
+		}
+		run := excuse.Run{Failover: 10, Events: faultEvents([]nemesis.Report{report}, []string{"c1", "c2"}, 200)}
+		ledger := excuse.NewLedger(nil)
+		ledger.Claim(excuse.Claim{Code: c.code, Client: "c1", From: 100, To: 110, ReadCommitted: true})
+		if got := ledger.Judge(run).Valid; got != c.want {
+			t.Errorf("%+v: got %s", c, got)
+		}
+		if got := judgeRestarts(1, ledger.Restarts(run)).Valid; c.code == "40001" && got != c.want {
+			t.Errorf("%+v: got %s from the check of restarts", c, got)
+		}
+	}
+}
