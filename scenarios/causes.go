@@ -37,11 +37,14 @@ func (x *run) causes(r *Result) excuse.Run {
 		clients = append(clients, c.Name)
 	}
 	return excuse.Run{
-		Events:         slices.Concat(faultEvents(r.Faults, clients, x.Healed), x.clusterEvents(r)),
-		Ops:            r.History.Ops,
-		ClientTimeout:  time.Duration(x.Scenario.Workload.Timeout),
-		RequestTimeout: time.Duration(x.Knob("kvclient.timeout", int64(10*time.Second))),
-		Failover:       x.Recovery.Region, Recovery: x.Liveness, Cleanup: x.cleanupTime(),
+		Events:          slices.Concat(faultEvents(r.Faults, clients, x.Healed), x.clusterEvents(r)),
+		Ops:             r.History.Ops,
+		ClientTimeout:   time.Duration(x.Scenario.Workload.Timeout),
+		RequestTimeout:  time.Duration(x.Knob("kvclient.timeout", int64(10*time.Second))),
+		Failover:        x.Lease + 2*x.Election,
+		Recovery:        x.Liveness,
+		Cleanup:         x.cleanupTime(),
+		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}
 }
 
@@ -91,9 +94,13 @@ func faultEvents(faults []nemesis.Report, clients []string, healed time.Duration
 	for _, report := range faults {
 		for _, hit := range report.Each() {
 			kind := hit.Fault.Kind
+			if kind == nemesis.Buggify && report.Count == 0 { // its path was never taken
+				continue
+			}
 			v := excuse.Event{From: int64(hit.Start), To: int64(max(hit.Start, hit.End))}
 			v.Routine = kind == nemesis.LeaseTransfer || kind == nemesis.SplitRange
 			v.Disk = kind.CausesIOErrors() || kind.Corrupts() || kind == nemesis.FullDisk
+			v.ForcesRetries = hit.Fault.Path == "retry-error" || hit.Fault.Path == "fail-refresh"
 			switch {
 			case kind.Corrupts(): // the damage stays until it is read
 				v.To = history.Never

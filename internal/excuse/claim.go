@@ -1,6 +1,7 @@
 package excuse
 
 import (
+	"regexp"
 	"slices"
 	"sort"
 	"strings"
@@ -45,12 +46,14 @@ func (c Claim) lasted(limit time.Duration) bool {
 // Event is a fault, or a routine event that can interrupt requests.
 type Event struct {
 	From, To int64
-	// Clients are the only machines that it has touched. If it is nil, it has touched a node.
+	// Clients are the only machines that it has touched. If there are none, it has touched a node.
 	Clients []string
 	// Routine is set for what also happens to a healthy cluster, such as a lease transfer.
 	Routine bool
 	// Disk is set if it can make the operations of a disk fail.
 	Disk bool
+	// ForcesRetries is set if it makes requests fail as if they had conflicts.
+	ForcesRetries bool
 }
 
 // Run is what only the simulator knows about a run.
@@ -62,6 +65,7 @@ type Run struct {
 	// Failover is how long leases and records can still expire after a fault. Recovery is how long
 	// requests may still fail.
 	Failover, Recovery time.Duration
+	DescriptorLease    time.Duration
 	// Cleanup is how long background work, such as the release of locks, takes without faults.
 	Cleanup time.Duration
 }
@@ -75,7 +79,7 @@ type evidence struct {
 
 // touches reports whether the event, or the given time after it, can have affected a claim.
 func (v Event) touches(c Claim, after time.Duration) bool {
-	return v.From <= c.To && c.From-int64(after) <= v.To && (v.Clients == nil || slices.Contains(v.Clients, c.Client))
+	return v.From <= c.To && c.From-int64(after) <= v.To && (len(v.Clients) == 0 || slices.Contains(v.Clients, c.Client))
 }
 
 // aftermath returns how long after its end an event can still disturb requests.
@@ -92,9 +96,21 @@ func (e *evidence) disturbed(c Claim) bool {
 	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.touches(c, e.aftermath(v)) })
 }
 
+// conflict matches the messages of serialization failures that are due to another transaction's writes.
+var conflict = regexp.MustCompile(`could not serialize access|; serializable|write too old`)
+
 // explainsRestart reports whether a fault can have aborted the transaction of a claim.
 func (e *evidence) explainsRestart(c Claim) bool {
-	return slices.ContainsFunc(e.Events, func(v Event) bool { return !v.Routine && v.touches(c, e.Failover) })
+	after := e.Failover
+	switch {
+	case conflict.MatchString(c.Message): // at this level, the gateway resolves real conflicts itself
+		return slices.ContainsFunc(e.Events, func(v Event) bool { return v.ForcesRetries && v.touches(c, 0) })
+	case strings.Contains(c.Message, "liveness"): // the node must reconnect before it can renew its record
+		after = e.Recovery
+	case strings.Contains(c.Message, "older descriptors"): // a crashed node's lease must expire
+		after = e.Recovery + e.DescriptorLease
+	}
+	return slices.ContainsFunc(e.Events, func(v Event) bool { return !v.Routine && v.touches(c, after) })
 }
 
 func (e *evidence) explainsDiskError(c Claim) bool {
@@ -111,7 +127,7 @@ func (e *evidence) explainsTimeout(c Claim) bool {
 }
 
 func (e *evidence) explainsLockTimeout(c Claim) bool {
-	return (c.NoWait || c.lasted(c.LockTimeout)) && e.contended(c)
+	return c.NoWait || c.lasted(c.LockTimeout) && e.contended(c)
 }
 
 // contended reports whether there can have been other transactions, also abandoned ones.

@@ -15,7 +15,7 @@ const (
 )
 
 // Unreachable is in the message of each error from an arm of CASE or COALESCE that no row selects.
-// Generators add such arms, because no other evidence tells which expression has raised an error.
+// Generators add such arms, because no other evidence shows which expression has raised an error.
 const Unreachable = "unreachable arm"
 
 // Difference is an outcome that only one side of a comparison has, with the oracle's evidence.

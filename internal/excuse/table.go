@@ -31,7 +31,6 @@ const (
 	Deadlock
 	LockedRow
 	LockTimeout
-	BusySchema
 	CanceledJob
 	Unavailable
 	Timeout
@@ -127,7 +126,7 @@ var table = [numExcuses]entry{
 	Restart: {
 		name: "restart at READ COMMITTED", codes: []string{"40001"},
 		reason:   "a transaction that has lost its record, locks or leases cannot continue",
-		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it",
+		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it; for a conflict, one that forces retries",
 		explains: (*evidence).explainsRestart,
 	},
 	Deadlock: {
@@ -145,14 +144,8 @@ var table = [numExcuses]entry{
 	LockTimeout: {
 		name: "lock timeout", codes: []string{"55P03"},
 		reason:   "the client has limited its wait",
-		needs:    "another transaction, and NOWAIT or a statement that took as long as its lock_timeout",
+		needs:    "NOWAIT, or another transaction and a statement that took as long as its lock_timeout",
 		explains: (*evidence).explainsLockTimeout,
-	},
-	BusySchema: {
-		name: "busy schema", codes: []string{"55P03"},
-		reason:   "a schema change does not wait without limit for the users of the old version",
-		needs:    "a concurrent operation or a fault, in a session without lock_timeout",
-		explains: func(e *evidence, c Claim) bool { return c.LockTimeout == 0 && (e.concurrent(c) || e.disturbed(c)) },
 	},
 	CanceledJob: {
 		name: "canceled job", codes: []string{codeCanceled},
@@ -191,7 +184,7 @@ func (e Excuse) Allows(d Difference) bool { return table[e].allows != nil && tab
 func (e Excuse) Covers(code string) bool { return slices.Contains(table[e].codes, code) }
 
 // Claimable reports whether faults or other sessions can cause an error with this SQLSTATE. Such an
-// error says nothing about its statement, and a client that tolerates it must file a Claim.
+// error is independent of its statement, and a client that tolerates it must file a Claim.
 func Claimable(code string) bool {
 	for e := firstForClaims; e < numExcuses; e++ {
 		if e.Covers(code) {

@@ -28,6 +28,15 @@ type conn struct {
 
 var errRunEnded = errors.New("the run has ended")
 
+// limitsLockWait reports whether the last request gives up at a lock, which may be the trial's own.
+func (t *trial) limitsLockWait() bool {
+	if len(t.log) == 0 {
+		return false
+	}
+	last := strings.ToUpper(t.log[len(t.log)-1])
+	return strings.Contains(last, "NOWAIT") || strings.Contains(last, "STATISTICS") && strings.Contains(last, "AS OF")
+}
+
 // dial opens a connection without logging in.
 func (t *trial) dial() *conn {
 	c := &conn{Conn: &wire.Conn{}, t: t}

@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/sessions"
@@ -69,10 +70,11 @@ func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 		}
 		return !c.Done() && t.Sleep(c.Pause(w.Think)) == nil
 	}
+	began := c.Now() // a trial keeps its connections across operations
 	x.run(e)
 	if x.lastOps = []int{op.ID}; x.fault != nil {
 		if x.fault != errRunEnded {
-			c.Tolerate(op, x.fault)
+			c.TolerateClaim(op, x.fault, excuse.Claim{From: began, NoWait: x.limitsLockWait()})
 		}
 		c.EndOpaque(op, history.Info, e.name+": "+x.fault.Error(), history.Timestamp{})
 	} else {

@@ -133,7 +133,7 @@ func (w *random) noteInterruption(c *driver.Client, s *generatedSchema, x querie
 	if out.OK() || statementCode(out.Err) != "" || errors.Is(out.Err, driver.ErrRollback) || out.Op == nil {
 		return
 	}
-	c.TolerateClaim(out.Op, out.Err, excuse.Claim{From: from})
+	c.TolerateClaim(out.Op, out.Err, excuse.Claim{From: from, NoWait: x.NoWait()})
 	w.Interruptions = append(w.Interruptions, driver.Interruption{From: from, To: out.Op.Return, Case: func() repro.Case {
 		c := x.PanicCase(s.stateBefore(out.Op))
 		c.Gateway = out.Op.Gateway

@@ -9,6 +9,11 @@ import (
 	"simulacrum/workloads/internal/sqlname"
 )
 
+// NoWait reports whether a statement of the comparison refuses to wait for locks.
+func (x Comparison) NoWait() bool {
+	return slices.ContainsFunc(x.parts, func(sql string) bool { return strings.Contains(sql, " NOWAIT") })
+}
+
 // optimizerOff reports whether the settings in effect turn off all rules.
 func (r *run) optimizerOff() bool {
 	return r.suite != nil && slices.ContainsFunc(r.active, func(s setting) bool {

@@ -155,7 +155,7 @@ func (a *attempt) requireCause(sql string, got *serial.Result) {
 	if inFuture(got) {
 		err.Code = excuse.CodeFuture
 	}
-	a.client.Tolerate(a.op, err)
+	a.client.TolerateClaim(a.op, err, excuse.Claim{From: a.op.Call, NoWait: strings.Contains(sql, " NOWAIT")})
 }
 
 // control runs a statement whose failure ends the transaction.

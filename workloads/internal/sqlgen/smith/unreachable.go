@@ -32,7 +32,7 @@ func ArmsAreGuarded(sql string) bool {
 	return len(guardStart.FindAllStringIndex(sql, -1)) == strings.Count(sql, excuse.Unreachable)
 }
 
-// AddUnreachableArms gives some of the following expressions an arm of CASE or COALESCE that no row
+// AddUnreachableArms extends some later expressions with an arm of CASE or COALESCE that no row
 // selects, and that fails with excuse.Unreachable in its message. A plan may evaluate most
 // expressions early, but never such an arm.
 func (g *Generator) AddUnreachableArms() { g.arms = rand.New(rand.NewPCG(g.options.Seed, 0x61726d73)) }
