@@ -108,6 +108,7 @@ func (c *client) query(format string, args ...any) (string, error) {
 func (c *client) turn() (err error) {
 	if c.conn == nil {
 		if c.conn, err = sessions.Connect(sessions.Simulated(c.task, c.Client), database); err != nil {
+			c.Tolerate(c.op, err)
 			return err
 		}
 		_, err = c.query("SET lock_timeout = '%v'", lockTimeout)

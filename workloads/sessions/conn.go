@@ -31,7 +31,7 @@ func Connect(server Server, database string) (*Conn, error) {
 	return c, nil
 }
 
-// call sends a request and returns the lines of receive. An error response is an error.
+// call sends a request and returns the lines of receive. An error response is a *driver.SQLError.
 func (c *Conn) call(request []byte) ([]string, error) {
 	if _, err := c.wire.Write(request); err != nil {
 		return nil, err
@@ -39,6 +39,11 @@ func (c *Conn) call(request []byte) ([]string, error) {
 	lines, detail, err := c.receive()
 	if detail != "" {
 		err = errors.New(detail)
+	}
+	for _, line := range lines {
+		if code, ok := strings.CutPrefix(line, "error "); ok {
+			err = &driver.SQLError{Code: code, Err: err}
+		}
 	}
 	return lines, err
 }
@@ -67,8 +72,6 @@ func (c *Conn) Query(sql string) (rows []string, err error) {
 	for _, line := range lines {
 		if row, ok := strings.CutPrefix(line, "row "); ok {
 			rows = append(rows, row)
-		} else if code, ok := strings.CutPrefix(line, "error "); ok {
-			err = &driver.SQLError{Code: code, Err: err}
 		}
 	}
 	return rows, err

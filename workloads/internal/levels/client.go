@@ -133,6 +133,7 @@ func (c *client) drawLevel() level { return level(driver.Weighted(c.Rand, 2, 1, 
 func (x *txn) configureSession() {
 	if x.conn == nil {
 		x.conn, x.err = sessions.Connect(sessions.Simulated(x.task, x.Client), database)
+		x.Tolerate(x.op, x.err)
 	}
 	x.defaultLevel = x.drawLevel()
 	dialect := x.oneOf("postgresql", "postgresql", "postgresql", "cockroachdb")

@@ -25,6 +25,9 @@
 // An internal error fails every oracle. The seed determines all statements. A Client is a
 // connection to a cluster or to tables in memory.
 //
+// An error on only one side of a comparison needs an entry of package internal/excuse. Some expressions
+// have an arm of CASE or COALESCE that fails and that no row selects; its error has no excuse.
+//
 // Comparing plans cannot expose a bug that all plans share; identities, limits, constants and
 // effects can. The templates of identities are in workloads/internal/sqlgen/smith/equivalence.go.
 //

@@ -306,9 +306,7 @@ func (s *Suite) expressions() Comparison {
 		folded := lists.Map(parts, r.exec)
 		r.with(unfolded, func() {
 			for i, sql := range parts {
-				if folded[i].Code == "" {
-					r.same(folded[i], r.exec(sql), false, "a folded expression against an evaluated one")
-				}
+				r.same(folded[i], r.exec(sql), false, "a folded expression against an evaluated one")
 			}
 		})
 	}}
