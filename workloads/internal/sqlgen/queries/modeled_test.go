@@ -22,10 +22,10 @@ func TestExpectComparesWithTheModel(t *testing.T) {
 		{"other error", rejected, Answer{Code: "23502"}, Answer{Code: "23503"}},
 	} {
 		r := &run{}
-		if r.expect(c.want, namedAnswer{c.right, "got"}); r.finding != nil {
+		if r.expect(c.want, namedAnswer{Answer: c.right, name: "got"}); r.finding != nil {
 			t.Fatalf("%s: the right answer is reported: %s", c.name, r.finding.Why)
 		}
-		if r.expect(c.want, namedAnswer{c.wrong, "got"}); r.finding == nil {
+		if r.expect(c.want, namedAnswer{Answer: c.wrong, name: "got"}); r.finding == nil {
 			t.Fatalf("%s: the wrong answer is accepted", c.name)
 		}
 		// The script of -explain must also distinguish the two answers.
