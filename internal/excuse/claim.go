@@ -1,6 +1,7 @@
 package excuse
 
 import (
+	"regexp"
 	"slices"
 	"sort"
 	"strings"
@@ -22,13 +23,15 @@ type Claim struct {
 	Client        string
 	Ops           []int // of the history, for the report
 	// From and To are the true times at which the transaction or the wait began and failed.
-	From, To      int64
+	From, To int64
+	// Idle is how long the connection was unused before From. It may have broken in that time.
+	Idle          time.Duration
 	ReadCommitted bool
 	// NoWait and LockTimeout are the statement's limits on waits for locks.
 	NoWait      bool
 	LockTimeout time.Duration
 	// A claim with CodeLocked has either the transaction whose request was refused, or the row that
-	// is missing from a result, as Run.PrintKey prints it.
+	// is missing from a result, in the form of Lock.Row.
 	Txn *Txn
 	Row string
 
@@ -43,36 +46,40 @@ func (c Claim) lasted(limit time.Duration) bool {
 // Event is a fault, or a routine event that can interrupt requests.
 type Event struct {
 	From, To int64
-	// Clients are the only machines that it has touched. If it is nil, it has touched a node.
+	// Clients are the only machines that it has touched. If there are none, it has touched a node.
 	Clients []string
 	// Routine is set for what also happens to a healthy cluster, such as a lease transfer.
 	Routine bool
 	// Disk is set if it can make the operations of a disk fail.
 	Disk bool
+	// ForcesRetries is set if it makes requests fail as if they had conflicts.
+	ForcesRetries bool
 }
 
 // Run is what only the simulator knows about a run.
 type Run struct {
-	Events        []Event
-	Ops           []history.Op
-	ClientTimeout time.Duration
+	Events []Event
+	Ops    []history.Op
+	// ClientTimeout limits a client's wait for its gateway, and RequestTimeout the gateway's for a range.
+	ClientTimeout, RequestTimeout time.Duration
 	// Failover is how long leases and records can still expire after a fault. Recovery is how long
 	// requests may still fail.
 	Failover, Recovery time.Duration
+	DescriptorLease    time.Duration
 	// Cleanup is how long background work, such as the release of locks, takes without faults.
-	Cleanup  time.Duration
-	PrintKey func(key string) string
+	Cleanup time.Duration
 }
 
 // evidence is all that can explain the claims of a run.
 type evidence struct {
 	Run
-	txns []*Txn
+	txns        []*Txn
+	remoteReads []Event
 }
 
 // touches reports whether the event, or the given time after it, can have affected a claim.
 func (v Event) touches(c Claim, after time.Duration) bool {
-	return v.From <= c.To && c.From-int64(after) <= v.To && (v.Clients == nil || slices.Contains(v.Clients, c.Client))
+	return v.From <= c.To && c.From-int64(after) <= v.To && (len(v.Clients) == 0 || slices.Contains(v.Clients, c.Client))
 }
 
 // aftermath returns how long after its end an event can still disturb requests.
@@ -83,13 +90,27 @@ func (e *evidence) aftermath(v Event) time.Duration {
 	return e.Recovery
 }
 
+// disturbed reports whether an event can have interrupted the operation or connection of a claim.
 func (e *evidence) disturbed(c Claim) bool {
+	c.From -= int64(c.Idle)
 	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.touches(c, e.aftermath(v)) })
 }
 
+// conflict matches the messages of serialization failures that are due to another transaction's writes.
+var conflict = regexp.MustCompile(`could not serialize access|; serializable|write too old`)
+
 // explainsRestart reports whether a fault can have aborted the transaction of a claim.
 func (e *evidence) explainsRestart(c Claim) bool {
-	return slices.ContainsFunc(e.Events, func(v Event) bool { return !v.Routine && v.touches(c, e.Failover) })
+	after := e.Failover
+	switch {
+	case conflict.MatchString(c.Message): // at this level, the gateway resolves real conflicts itself
+		return slices.ContainsFunc(e.Events, func(v Event) bool { return v.ForcesRetries && v.touches(c, 0) })
+	case strings.Contains(c.Message, "liveness"): // the node must reconnect before it can renew its record
+		after = e.Recovery
+	case strings.Contains(c.Message, "older descriptors"): // a crashed node's lease must expire
+		after = e.Recovery + e.DescriptorLease
+	}
+	return slices.ContainsFunc(e.Events, func(v Event) bool { return !v.Routine && v.touches(c, after) })
 }
 
 func (e *evidence) explainsDiskError(c Claim) bool {
@@ -98,6 +119,21 @@ func (e *evidence) explainsDiskError(c Claim) bool {
 
 func (e *evidence) explainsCanceledJob(c Claim) bool {
 	return c.afterCancel && strings.Contains(c.Message, "job canceled")
+}
+
+func (e *evidence) explainsTimeout(c Claim) bool {
+	fromGateway := !hasPrefix(c.Code, CodeNoResponse, "08")
+	return c.lasted(e.ClientTimeout) || fromGateway && c.lasted(e.RequestTimeout)
+}
+
+func (e *evidence) explainsLockTimeout(c Claim) bool {
+	return c.NoWait || c.lasted(c.LockTimeout) && e.contended(c)
+}
+
+// contended reports whether there can have been other transactions, also abandoned ones.
+func (e *evidence) contended(c Claim) bool {
+	c.From -= int64(e.Cleanup) // locks outlast their transactions
+	return e.concurrent(c) || e.disturbed(c)
 }
 
 // concurrent reports whether another client had an operation open during a claim.

@@ -32,10 +32,9 @@ const (
 	Deadlock
 	LockedRow
 	LockTimeout
-	BusySchema
 	CanceledJob
-	Timeout
 	Unavailable
+	Timeout
 	DiskError
 	numExcuses
 )
@@ -134,7 +133,7 @@ var table = [numExcuses]entry{
 	Restart: {
 		name: "restart at READ COMMITTED", codes: []string{"40001"},
 		reason:   "a transaction that has lost its record, locks or leases cannot continue",
-		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it",
+		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it; for a conflict, one that forces retries",
 		explains: (*evidence).explainsRestart,
 	},
 	Deadlock: {
@@ -152,14 +151,8 @@ var table = [numExcuses]entry{
 	LockTimeout: {
 		name: "lock timeout", codes: []string{"55P03"},
 		reason:   "the client has limited its wait",
-		needs:    "NOWAIT, or a statement that took as long as its lock_timeout",
-		explains: func(_ *evidence, c Claim) bool { return c.NoWait || c.lasted(c.LockTimeout) },
-	},
-	BusySchema: {
-		name: "busy schema", codes: []string{"55P03"},
-		reason:   "a schema change does not wait without limit for the users of the old version",
-		needs:    "a concurrent operation or a fault, in a session without lock_timeout",
-		explains: func(e *evidence, c Claim) bool { return c.LockTimeout == 0 && (e.concurrent(c) || e.disturbed(c)) },
+		needs:    "NOWAIT, or another transaction and a statement that took as long as its lock_timeout",
+		explains: (*evidence).explainsLockTimeout,
 	},
 	CanceledJob: {
 		name: "canceled job", codes: []string{codeCanceled},
@@ -167,17 +160,17 @@ var table = [numExcuses]entry{
 		needs:    "an earlier CANCEL JOBS",
 		explains: (*evidence).explainsCanceledJob,
 	},
-	Timeout: {
-		name: "timeout", codes: []string{CodeNoResponse, "08001", "08003", "08006", "08007", "40003", codeCanceled, "58C00"},
-		reason:   "the client gives up, and the checks of liveness judge the delay",
-		needs:    "an operation that took as long as the client's timeout",
-		explains: func(e *evidence, c Claim) bool { return c.lasted(e.ClientTimeout) },
-	},
 	Unavailable: {
 		name: "unavailable", codes: []string{CodeNoResponse, CodeFuture, "08001", "08003", "08006", "08007", "40003", codeCanceled, "57P01", "57P03", "58C00"},
 		reason:   "requests and responses are lost when nodes fail, start, or hand over ranges",
 		needs:    "such an event during the operation, or within the time that recovery may take before it",
 		explains: (*evidence).disturbed,
+	},
+	Timeout: {
+		name: "timeout", codes: []string{CodeNoResponse, "08001", "08003", "08006", "08007", "40003", codeCanceled, "58C00"},
+		reason:   "the client gives up, and the checks of liveness judge the delay",
+		needs:    "an operation that took as long as the client's timeout, or as kvclient.timeout if the gateway gave up",
+		explains: (*evidence).explainsTimeout,
 	},
 	DiskError: {
 		name: "disk error", codes: []string{"53100"},
@@ -198,7 +191,7 @@ func (e Excuse) Allows(d Difference) bool { return table[e].allows != nil && tab
 func (e Excuse) Covers(code string) bool { return slices.Contains(table[e].codes, code) }
 
 // Claimable reports whether faults or other sessions can cause an error with this SQLSTATE. Such an
-// error says nothing about its statement, and a client that tolerates it must file a Claim.
+// error is independent of its statement, and a client that tolerates it must file a Claim.
 func Claimable(code string) bool {
 	for e := firstForClaims; e < numExcuses; e++ {
 		if e.Covers(code) {
