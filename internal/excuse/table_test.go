@@ -38,6 +38,7 @@ func TestDifferencesNeedEvidence(t *testing.T) {
 		ReferenceDiffers:  {list{{Code: "25006", Declared: []string{"25"}}}, list{{Code: "25006"}, {Code: "22012", Declared: []string{"25"}}}},
 		ConcurrentChange:  {list{{Code: "23505", DuringChange: true}}, list{{Code: "23505"}, {DuringChange: true}}},
 		OutdatedStatement: {list{{Outdated: true}}, list{{Code: "42703"}}},
+		ListedDifference:  {list{{Listed: true}}, list{{Code: "0A000"}}},
 		RejectedRows:      {list{divides("INSERT INTO t")}, list{divides("CREATE TABLE t"), {SQL: "INSERT INTO t", Code: "42703"}}},
 		ExpiredSnapshot:   {list{{SnapshotAge: time.Minute, GCTTL: time.Minute}}, list{{SnapshotAge: 50 * time.Second, GCTTL: time.Minute}}},
 		UserScript:        {list{{Code: "57P05"}, {Code: "53300"}}, list{{Code: "22012"}, {}}},

@@ -59,6 +59,8 @@ SELECT * FROM jsonb_to_record('{"x": 1}' ORDER BY 1) AS (x int)
   => error 42809
 INSERT INTO copied VALUES (1) FOR UPDATE
   => error 0A000
+SELECT * FROM members ORDER BY PRIMARY KEY members
+  != error 42809
 CREATE TABLE circular (g int GENERATED ALWAYS AS (g * 2) STORED)
   != error 42P16
 

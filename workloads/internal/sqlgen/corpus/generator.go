@@ -79,7 +79,7 @@ func (c *Corpus) generatorAt(p place, r *rand.Rand, database string) *Generator 
 		renames: map[string]string{"defaultdb": database}, generated: map[string]bool{}, texts: []string{"", "a", "b"}, numbers: []int{0}}
 	for _, s := range slices.Concat(g.setup, g.passage) {
 		g.loops = g.loops || s.repeats()
-		if s.isGlobal() {
+		if s.isGlobal() && s.Defines() != "public" {
 			g.renames[s.Defines()] = s.Defines() + "_" + database
 		}
 	}
