@@ -41,7 +41,7 @@ func AbortedFailovers(reports []Report, failovers []Failover, m Model) []Span {
 				return f.Node == hit.Node && f.At <= hit.At && hit.At-f.At < hopelessMoves && !lostEarlier(f, hit)
 			})
 			if i >= 0 && hit.Count > 0 {
-				why := fmt.Sprintf("%s at probe %q hit each new leaseholder", rep.Fault.Kind, rep.Fault.At.Probe)
+				why := fmt.Sprintf("%s at probe %q hit each new leader or leaseholder", rep.Fault.Kind, rep.Fault.At.Probe)
 				all = append(all, Span{From: failovers[i].At, To: hit.At + 1, Why: why})
 			}
 		}

@@ -104,6 +104,21 @@ func TestCrashOfNewLeaseholderRestartsLivenessBound(t *testing.T) {
 	}
 }
 
+// A fault at the first applied command takes out each new Raft leader before any lease is in force.
+func TestCrashOfNewLeaderRestartsLivenessBound(t *testing.T) {
+	soak.Slow(t)
+	x := threeNodeRun(t, `['at probe "replica: applied, before ack" any #1 power-loss for 500ms']`)
+	x.life.Advance(sim.Time(10 * time.Second))
+	reports := x.life.Nemesis.Reports()
+	hit := reports[0].Hits[0]
+	if leases := x.watch.Acquisitions(); len(leases) > 0 && time.Duration(leases[0].At) <= hit.At {
+		t.Fatalf("a lease was acquired at %v, before the fault at %v", leases[0].At, hit.At)
+	}
+	if spans := nemesis.AbortedFailovers(reports, x.survey.Failovers(), x.Model()); len(spans) != 1 || spans[0].To != hit.At+1 {
+		t.Errorf("excused %v, want the time from the election to %v", spans, hit.At)
+	}
+}
+
 // A paused client cannot see its response, so its wait does not count as an outage.
 func TestPausedClientDoesNotCountAsUnserved(t *testing.T) {
 	x, r := happened(t, "region-failure", nil)
