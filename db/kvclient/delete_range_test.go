@@ -3,7 +3,9 @@ package kvclient_test
 import (
 	"errors"
 	"testing"
+	"time"
 
+	"simulacrum/cluster/sqltest"
 	"simulacrum/db/kv"
 	"simulacrum/sim/env"
 )
@@ -21,4 +23,43 @@ func TestPushedDeleteRangeDoesNotMissInsert(t *testing.T) {
 		tx.Rollback(task)
 		return nil
 	})
+}
+
+// The deletion finds c in one range and waits in the next, where it then meets a newer version. Its
+// retry finds a and b first. What it reports must still be what it has deleted.
+func TestRetriedDeleteRangeSparesItsResumeSpan(t *testing.T) {
+	for _, level := range []kv.IsolationLevel{kv.Serializable, kv.ReadCommitted} {
+		t.Run(level.String(), func(t *testing.T) {
+			sqltest.ReadCommitted(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
+				value := []byte("v")
+				_, splitErr := db.Batch(task, kv.Header{}, &kv.AdminSplitRequest{Key: leafKey("m")})
+				_, putErr := db.Put(task, leafKey("c"), value)
+				writer, beginErr := db.Begin(task, kv.TxnOptions{})
+				if err := errors.Join(splitErr, putErr, beginErr, writer.Put(task, leafKey("x"), value)); err != nil {
+					return err
+				}
+				e.Go("writer", func(task env.Task) {
+					if err := errors.Join(task.Sleep(time.Second), writer.Put(task, leafKey("a"), value), writer.Put(task, leafKey("b"), value), writer.Commit(task)); err != nil {
+						t.Error(err)
+					}
+				})
+				tx, err := db.Begin(task, kv.TxnOptions{Isolation: level})
+				if err != nil {
+					return err
+				}
+				br, err := tx.Batch(task, kv.Header{MaxKeys: 2}, &kv.DeleteRangeRequest{Key: leafKey("a"), EndKey: leafKey("z")})
+				if err != nil {
+					return err
+				}
+				if got := br.Responses[0].(*kv.DeleteRangeResponse); got.Count != 2 || !got.Resume.Key.Equal(leafKey("c")) {
+					t.Errorf("deleted %d keys and left %s, want 2 and the span from c", got.Count, got.Resume)
+				}
+				rows, err := tx.Scan(task, leafKey("a"), leafKey("z"), 0)
+				if len(rows) != 2 || !rows[0].Key.Equal(leafKey("c")) {
+					t.Errorf("%v remain, want c and x", rows)
+				}
+				return errors.Join(err, tx.Commit(task))
+			})
+		})
+	}
 }

@@ -260,8 +260,7 @@ func (w *dialogue) act(t *testing.T, task env.Task, tx *kv.TxnHandle, op string,
 		existed, err := tx.Del(task, k)
 		return fmt.Sprintf("existed %t", existed), err
 	case "delrange":
-		n, err := tx.DelRange(task, k, keys.Key(args[1]))
-		return fmt.Sprintf("%d deleted", n), err
+		return deleteWithoutLimit(task, tx, k, keys.Key(args[1]))
 	case "fix":
 		ms, err := strconv.Atoi(args[0])
 		if err != nil {
@@ -324,4 +323,13 @@ func (w *dialogue) sorted() []*kv.TxnHandle {
 		}
 	}
 	return all
+}
+
+// deleteWithoutLimit sends a single DeleteRange. TxnHandle.DelRange has a limit, and so scans first.
+func deleteWithoutLimit(task env.Task, tx *kv.TxnHandle, start, end keys.Key) (string, error) {
+	br, err := tx.Batch(task, kv.Header{}, &kv.DeleteRangeRequest{Key: start, EndKey: end})
+	if err != nil {
+		return "", err
+	}
+	return fmt.Sprintf("%d deleted", br.Responses[0].(*kv.DeleteRangeResponse).Count), nil
 }

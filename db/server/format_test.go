@@ -56,8 +56,11 @@ func (c *txnClient) act(t env.Task, op string, args []string) (string, error) {
 		return fmt.Sprintf("existed %t", existed), err
 	case "delrange":
 		a, b := dialogueSpan(arg(0), arg(1))
-		n, err := tx.DelRange(t, a, b)
-		return fmt.Sprintf("%d deleted", n), err
+		br, err := tx.Batch(t, kv.Header{}, &kv.DeleteRangeRequest{Key: a, EndKey: b}) // with a limit, a scan would come first
+		if err != nil {
+			return "", err
+		}
+		return fmt.Sprintf("%d deleted", br.Responses[0].(*kv.DeleteRangeResponse).Count), nil
 	case "save":
 		s, err := tx.Savepoint(t)
 		c.saved[arg(0)] = s

@@ -117,12 +117,7 @@ func (c *client) runAttempt() error {
 }
 
 func (c *client) sendBatch() error {
-	b := &batch{header: c.drawHeader(), requests: c.drawRequests(), visible: c.visible}
-	if slices.ContainsFunc(b.requests, func(q kv.Request) bool { return q.Method() == kv.DeleteRange }) {
-		// A limited DeleteRange is not idempotent: another execution may delete keys of its resume span.
-		b.header.MaxKeys, b.header.MaxBytes = 0, 0
-	}
-	return c.send(c.tx, b)
+	return c.send(c.tx, &batch{header: c.drawHeader(), requests: c.drawRequests(), visible: c.visible})
 }
 
 // send sends and records a batch. It returns no error after which the transaction can continue.

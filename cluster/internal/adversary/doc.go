@@ -24,9 +24,6 @@
 //     writers out.
 //   - All clients finish within 40 s of the last fault.
 //
-// Clients send DeleteRange without limits, because a repetition of a limited one can also delete
-// keys of its resume span.
-//
 // Moves are not part of the fault plan, so -shrink cannot remove them. A violation lists the last
 // 150 steps in -json.
 package adversary
