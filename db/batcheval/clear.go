@@ -1,15 +1,18 @@
 package batcheval
 
 import (
+	"cmp"
+
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/mvcc"
 	"simulacrum/db/rules"
 )
 
-// clearRange removes all that a span holds. The GC threshold has been raised by an earlier
-// command to where no request may read what goes here; a follower that reads the past
-// without latches refuses by that, too.
+// clearRange removes all versions in a span. An earlier command must have raised the GC threshold
+// above them, because followers read without latches. A lock is a conflict, as for any write, so the
+// request waits for its holder or resolves it.
 func (ev *evaluation) clearRange(q *kv.ClearRangeRequest) (kv.Response, error) {
 	s := q.Span()
 	if s.Key.Less(keys.SystemEnd) {
@@ -25,7 +28,7 @@ func (ev *evaluation) clearRange(q *kv.ClearRangeRequest) (kv.Response, error) {
 			return nil, err
 		case ts.IsEmpty():
 			ev.ec.Env().Probe(rules.ClearRefused)
-			return nil, kv.Errorf(kv.BadRequest, "%s is locked, and cannot be cleared", k)
+			return nil, ev.lockConflict(keys.Span{Key: k, EndKey: s.EndKey})
 		case gc.Less(ts):
 			ev.ec.Env().Probe(rules.ClearRefused)
 			return nil, kv.Errorf(kv.BadRequest, "%s has a value of %s, above the GC threshold %s, and cannot be cleared", k, ts, gc)
@@ -41,4 +44,11 @@ func (ev *evaluation) clearRange(q *kv.ClearRangeRequest) (kv.Response, error) {
 	ev.Batch.DeleteRange(lo, hi)
 	ev.writer.Stats.Sub(stats)
 	return &kv.ClearRangeResponse{Count: stats.Keys}, nil
+}
+
+// lockConflict returns the error for a span whose first key is locked. It includes the locks on the
+// next keys, so that they are resolved together.
+func (ev *evaluation) lockConflict(s keys.Span) error {
+	_, _, err := mvcc.ScanWith(ev.reader, s, hlc.Max, mvcc.Limit{Keys: kv.DefaultPage}, mvcc.ReadOptions{Lock: kv.LockForUpdate})
+	return cmp.Or[error](err, kv.Errorf(kv.BadRequest, "%s has a lock without a holder, and cannot be cleared", s.Key))
 }

@@ -45,7 +45,7 @@ func TestClearRange(t *testing.T) {
 		txn := &kv.Txn{TxnMeta: kv.TxnMeta{ID: kv.TxnID{1}, Key: key, WriteTS: wall(600)}, ReadTS: wall(600)}
 		write(put(txn))
 		f.gc = wall(1000)
-		if _, err := clear(key); err == nil || !strings.Contains(err.Error(), "is locked") {
+		if _, err := clear(key); err == nil || err.Kind != kv.LockConflict {
 			t.Errorf("with an intent: %v", err)
 		}
 	})

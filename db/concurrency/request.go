@@ -102,6 +102,8 @@ func (r *Request) add(q kv.Request) {
 			r.ReadTS = r.Txn.ReadTS
 		}
 		r.Locks = append(r.Locks, LockSpan{s, kv.LockNone})
+	case *kv.ClearRangeRequest: // unlike an intent, it also conflicts with key share locks
+		r.Locks = append(r.Locks, LockSpan{s, kv.LockForUpdate})
 	case *kv.BackfillRequest: // it skips locked keys instead of waiting
 	case *kv.QueryTxnRequest:
 		record(q.Txn.ID, Read)

@@ -8,8 +8,8 @@ import (
 type (
 	// ClearRangeRequest removes everything in [Key, EndKey), values that stand included, at the
 	// price of one entry in the log. It is for what no request may read, such as a table that
-	// was dropped: every version must be at or below the range's GC threshold, and nothing locked.
-	// Otherwise nothing is removed, and the error says why.
+	// was dropped: every version must be at or below the range's GC threshold. Otherwise nothing is
+	// removed, and the error says why. It waits for locks, and resolves abandoned ones.
 	ClearRangeRequest struct {
 		RequestHeader
 		Key, EndKey keys.Key

@@ -39,3 +39,28 @@ func TestLiveKeysAndClearRange(t *testing.T) {
 		it.Close()
 	}
 }
+
+func TestClearRangeResolvesAbandonedLocks(t *testing.T) {
+	requests := map[string]kv.Request{"intent": write(1, "x", "v")}
+	for _, s := range []kv.LockStrength{kv.LockKeyShare, kv.LockShared, kv.LockExclusive, kv.LockForUpdate} {
+		requests[s.String()] = &kv.GetRequest{Key: key("x"), Locking: kv.Locking{Lock: s, Durability: kv.Replicated}}
+	}
+	for name, lock := range requests {
+		t.Run(name, func(t *testing.T) {
+			r := newRules(t, 1, nil)
+			r.ok(nil, put("x", "old"))
+			txn := r.begin(r.now())
+			r.ok(txn, lock)
+			r.ok(nil, &kv.GCRequest{Key: key("w"), EndKey: key("y"), Threshold: txn.WriteTS})
+			request := &kv.ClearRangeRequest{Key: key("w"), EndKey: key("y")}
+			if err := r.send(kv.Header{WaitPolicy: kv.WaitError}, nil, request).Err; err == nil || err.Kind != kv.LockConflict {
+				t.Fatalf("while the holder is alive: got %v, want a lock conflict", err)
+			}
+			r.run(10 * time.Second) // the transaction expires
+			r.do(put("first", "1")) // renews the lease
+			if n := r.do(request).Responses[0].(*kv.ClearRangeResponse).Count; n != 1 {
+				t.Errorf("%d keys were cleared, want 1", n)
+			}
+		})
+	}
+}

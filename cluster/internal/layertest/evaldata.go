@@ -206,7 +206,10 @@ func (p *prediction) clearRange(q *kv.ClearRangeRequest) (kv.Response, *kv.Error
 	want := &kv.ClearRangeResponse{}
 	for _, name := range p.data.within(q.Span()) {
 		k := p.data[name]
-		if k.intent != nil || len(k.locks) > 0 || p.threshold.Less(k.newest().Timestamp) {
+		if k.intent != nil || len(k.locks) > 0 {
+			return nil, refusal(kv.LockConflict)
+		}
+		if p.threshold.Less(k.newest().Timestamp) {
 			return nil, refusal(kv.BadRequest)
 		}
 		want.Count += int64(min(1, len(k.versions)))

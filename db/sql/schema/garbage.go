@@ -49,7 +49,8 @@ func clearSpan(t env.Task, db *kv.DB, s keys.Span, threshold hlc.Timestamp) erro
 			return err
 		}
 		if _, err := db.Batch(t, kv.Header{}, &kv.ClearRangeRequest{Key: at, EndKey: end}); err != nil {
-			db.Scan(t, at, end, 0) // it resolves what ended transactions have left locked, for the next attempt
+			// A leaseholder of an older release refuses a span with intents. A scan resolves them for the next attempt.
+			db.Scan(t, at, end, 0)
 			return err
 		}
 		at = end
