@@ -86,7 +86,7 @@ type Deployment interface {
 	// Start boots the nodes and the clients. Clients work until Run.Stopped is set.
 	Start()
 	// Finish runs the final operations with Run.While, after all faults have healed and the clients
-	// have stopped. The deadline is the scenario's settle time after they were told to stop.
+	// have stopped. The deadline is the scenario's settle time after the call.
 	Finish(deadline sim.Time)
 	// Judge returns the system's verdicts. It may set the outcome's Deaths and Reporter. If the run
 	// was cut, it makes only the checks that need no end.
