@@ -203,7 +203,7 @@ func (b *Builder) joinDuplicates(kind plan.JoinKind, rows, table memo.Rel, on me
 }
 
 // dropConflicting removes the new rows that match a row of table. With row locks it first waits for
-// the transactions that are changing those.
+// the transactions that are changing those, and then matches their newest versions.
 func (m *mutator) dropConflicting(table memo.Rel, on memo.Conds) {
 	b, cols := m.b, m.rel.Props().Out
 	if m.lock == nil {
@@ -211,7 +211,7 @@ func (m *mutator) dropConflicting(table memo.Rel, on memo.Conds) {
 		return
 	}
 	absent := &scalar.IsNull{X: b.m.Var(m.lock.Targets[0].Key[0])}
-	m.rel = b.joinDuplicates(plan.Left, m.rel, table, on)
+	m.rel = b.joinDuplicates(plan.Left, m.rel, table, recheck(m.lock, on))
 	m.lockOld()
 	m.rel = b.f.Project(b.f.Select(m.rel, b.f.Conds(absent)), cols, nil)
 }

@@ -11,7 +11,8 @@ import (
 )
 
 // ON CONFLICT must act on the newest rows, but it searches a snapshot. If the row that it found has
-// changed, or its insert meets a newer row, it searches again at a new snapshot.
+// changed, or its insert meets a newer row, it searches again at a new snapshot. DO NOTHING need not
+// if the changed row still conflicts.
 
 // errConflictChanged reports that the row which ON CONFLICT found has changed since the snapshot.
 var errConflictChanged = errors.New("the conflicting row has changed")

@@ -249,6 +249,10 @@ func (l *lockRows) acquire(lock *rowLock) (isNewer bool, err error) {
 			// The conflicting row is too new. PostgreSQL locks it before it says so.
 			lock.request = &kv.GetRequest{Key: lock.request.Key, Locking: lock.request.Locking}
 			return false, cmp.Or(l.send(lock), l.c.concurrentChange("update"))
+		case l.n.Conflict && lock.target.Strength == plan.WaitForWriters && !lock.request.Refuses(change):
+			// DO NOTHING is done if the new version conflicts too. A new search could wait for a key
+			// that was free when this row was found, which PostgreSQL does not look at again.
+			return true, nil
 		case l.n.Conflict:
 			return false, errConflictChanged
 		case lock.request.Row.IfUnchanged && change.Kind == kv.RowDeleted && l.c.writing:
@@ -289,7 +293,8 @@ func (l *lockRows) send(lock *rowLock) error {
 }
 
 // recheck evaluates the next row again with the newest versions, and adds it to out if it qualifies.
-// Other tables, and subqueries, keep the statement's snapshot.
+// Other tables, and subqueries, keep the statement's snapshot. If a row of ON CONFLICT no longer
+// qualifies, it returns errConflictChanged.
 func (l *lockRows) recheck(changed []rowLock, out *types.Batch) error {
 	c := l.c
 	c.probe(rules.RowRechecked)
@@ -307,6 +312,8 @@ func (l *lockRows) recheck(changed []rowLock, out *types.Batch) error {
 		case step.Col != 0:
 			values[step.Col] = v
 		case v == types.Bool(true):
+		case l.n.Conflict:
+			return errConflictChanged
 		case len(step.Padded) == 0:
 			return nil
 		default:

@@ -19,7 +19,7 @@ type LockRows struct {
 	// ChangesKey, unless nil, is true for the rows that an UPDATE must lock with ForUpdate.
 	ChangesKey scalar.Expr
 	// Conflict is set for the rows that ON CONFLICT has found. A change makes the enclosing RowLoop
-	// search again.
+	// search again, unless the lock is WaitForWriters and the newest version passes Recheck.
 	Conflict bool
 }
 

@@ -1,0 +1,41 @@
+package isolation
+
+import (
+	"testing"
+
+	"simulacrum/internal/soak"
+)
+
+// ON CONFLICT DO NOTHING waits for the writer of a row with its unique value. Meanwhile another session
+// may insert its primary key, which matters only if the first conflict goes away.
+func TestDoNothingAfterWaitForSecondKey(t *testing.T) {
+	soak.Slow(t)
+	const schema = generatedSchema + "; CREATE UNIQUE INDEX ON t ((v / 10)) WHERE v % 10 < 5"
+	p := pair{newSimulated(t, 1), newReference(t)}
+	p.ours.control(schema)
+	p.theirs.control(schema)
+	for _, test := range []struct{ change, values string }{
+		{"UPDATE t SET v = 11", "(4, 40, 1)"},
+		{"UPDATE t SET u = 7", "(4, 40, 1)"},
+		{"DELETE FROM t", "(4, 40, 1)"},
+		{"UPDATE t SET u = 7", "(4, 12, 4)"},
+		{"UPDATE t SET v = 11", "(4, 12, 4)"},
+		{"UPDATE t SET v = 16", "(4, 12, 4)"}, // the row leaves the partial index
+		{"UPDATE t SET v = 60", "(4, 12, 4)"},
+	} {
+		for _, meanwhile := range []string{"SELECT 1", "INSERT INTO t VALUES (4, 50)"} {
+			c := p.run(t, script{generatedRows, allRows, []step{
+				{0, "BEGIN"}, {0, test.change + " WHERE id = 1"},
+				{1, "INSERT INTO t VALUES " + test.values + " ON CONFLICT DO NOTHING"},
+				{2, "BEGIN"}, {2, meanwhile},
+				{0, "COMMIT"},
+			}})
+			if c.theirs[2].waits[1] == nil {
+				t.Errorf("the insert did not wait:\n%s", c.theirs)
+			}
+			if c.verdict != agree {
+				t.Errorf("%s:\n%s", c.verdict, c)
+			}
+		}
+	}
+}
