@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
+	"strings"
 
 	"simulacrum/workloads/sessions"
 )
@@ -36,14 +37,22 @@ func (t *Trial) Result() (checked int, mismatch string, fault error) {
 
 func (t *Trial) LastRequest() string { return t.log[len(t.log)-1] }
 
-// testedExercises adds exercises for all cluster settings and for the extreme intervals, of which a trial draws only a few.
+// testedExercises adds exercises for cases that a trial seldom draws.
 func testedExercises() []exercise {
 	return append(exercises(), exercise{"every-cluster-setting", func(t *trial) {
 		other := t.connect("root", t.database)
 		for _, s := range t.root.exec("SHOW CLUSTER SETTINGS").Texts() {
 			t.clusterSetting(other, s)
 		}
-	}}, exercise{"extreme-intervals", (*trial).extremeIntervals})
+	}}, exercise{"extreme-intervals", (*trial).extremeIntervals}, exercise{"errors-after-long-names", (*trial).errorsAfterLongNames})
+}
+
+// errorsAfterLongNames damages a statement that grows when its column is renamed, so that most errors
+// lie beyond the length of the original text.
+func (t *trial) errorsAfterLongNames() {
+	t.names.Containing("k")
+	t.root.exec("CREATE TABLE t (k INT, b INT); INSERT INTO t VALUES (1, 1), (2, 2), (3, 3)")
+	t.repeat(20, func() { t.runDamaged("SELECT " + strings.Repeat("k, ", 30) + "k FROM t WHERE") })
 }
 
 // extremeIntervals sends each combination of extreme fields, in each style.
