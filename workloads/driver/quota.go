@@ -19,3 +19,10 @@ func (w *Transactional) BelowQuota(h *history.History) bool {
 	}
 	return w.vacuity(h).Valid == checker.Vacuous
 }
+
+// ReportProgress calls c.Progress, if there is one.
+func (c *Client) ReportProgress() {
+	if c.Progress != nil {
+		c.Progress()
+	}
+}

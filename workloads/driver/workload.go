@@ -63,8 +63,8 @@ type Client struct {
 	Spaces *space.Set
 	// Seed is that of the run. It lets consecutive seeds take different parts of a space.
 	Seed uint64
-	// Progress, if not nil, restarts the time limit of Workload.Final. A workload calls it when a
-	// finite backlog that it waits for has shrunk.
+	// Progress, if not nil, restarts the time limit of Workload.Final, or before that the one for
+	// reaching a Quota. A workload calls it when a finite backlog that it waits for has shrunk.
 	Progress func()
 
 	// Bursts shape the client's pauses: see Pause.

@@ -57,12 +57,16 @@ func (w *workload) Run(t env.Task, c *driver.Client) {
 }
 
 // runTrial runs a trial and records it as a series of operations, so that the checks of liveness
-// see its progress.
+// see its progress. It also reports passed checks: with commit waits, the quota can take minutes.
 func (w *workload) runTrial(t env.Task, c *driver.Client, e exercise) {
 	x := &trial{Rand: c.Rand, environment: &w.shared, stem: fmt.Sprint("d", w.NextValue())}
-	op, requests := c.BeginOpaque(historyKey), 0
+	op, requests, reported := c.BeginOpaque(historyKey), 0, 0
 	w.trials = append(w.trials, x)
 	w.shared.pause = func() bool {
+		if x.checked > reported {
+			reported = x.checked
+			c.ReportProgress()
+		}
 		if requests++; requests%requestsPerOp == 0 {
 			c.EndOpaque(op, history.OK, "", history.Timestamp{})
 			op = c.BeginOpaque(historyKey)

@@ -1,0 +1,76 @@
+package scenarios
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"simulacrum/checker"
+	"simulacrum/checker/history"
+	"simulacrum/internal/soak"
+	"simulacrum/sim"
+	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
+)
+
+// slowRun returns a run on one node whose commits wait for the clock, and that has not begun.
+func slowRun(t *testing.T, workload, think string) *run {
+	t.Helper()
+	s, err := Parse(fmt.Sprintf(`name = "slow"
+duration = "10s"
+settle = "10s"
+workload = {name = %q, think = %q}
+topology = {ranges = 1, replicas = 1, region = [{name = "here", zones = ["a"], nodes = 1, clients = 3}]}
+faults = {families = []}
+checks = {liveness = "5s"}
+knobs = {perturb = false, set = {"txn.commit_wait" = 1}}`, workload, think))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return laidOut(t, s, Options{})
+}
+
+func TestOvertimeLastsWhileChecksPass(t *testing.T) {
+	soak.Slow(t)
+	x := slowRun(t, "frontend", "500ms")
+	x.overtime()
+	if x.workload.(driver.Quota).BelowQuota(nil) {
+		t.Errorf("the clients stopped at %v, below their quota", x.sim.Now())
+	} else if x.sim.Now() <= sim.Time(x.Settle) {
+		t.Errorf("the quota was reached at %v, within the settling time", x.sim.Now())
+	}
+}
+
+// unreachableQuota is a workload whose operations succeed without ever being enough.
+type unreachableQuota struct{ workloads.Workload }
+
+func (unreachableQuota) BelowQuota(*history.History) bool { return true }
+
+func TestOvertimeEndsWithoutProgress(t *testing.T) {
+	x := slowRun(t, "registers", "500ms")
+	x.workload = unreachableQuota{x.workload}
+	x.overtime()
+	if late := time.Duration(x.sim.Now()) - x.Settle; late < 0 || late >= overtimeStep {
+		t.Errorf("the clients stopped at %v, want %v", x.sim.Now(), x.Settle)
+	}
+}
+
+func TestKnownQueriesDoNotWaitForGeneratedSchema(t *testing.T) {
+	soak.Slow(t)
+	x := slowRun(t, "distributed", "10ms")
+	count := func(name string) int64 {
+		for _, v := range x.workload.(*driver.Transactional).Script.Check(nil, driver.Context{}) {
+			if i := slices.IndexFunc(v.Counts, func(c checker.Count) bool { return c.Name == name }); i >= 0 {
+				return v.Counts[i].N
+			}
+		}
+		t.Fatalf("no verdict counts %q", name)
+		return 0
+	}
+	const known = "query with a known answer"
+	x.life.While(sim.Time(time.Minute), func() bool { return count(known) == 0 })
+	if count(known) == 0 || count("schemas") > 0 {
+		t.Errorf("at %v there are %d known answers and %d schemas, want an answer first", x.sim.Now(), count(known), count("schemas"))
+	}
+}
