@@ -295,20 +295,46 @@ func (c *Conn) storeExactCounter(t env.Task, seq *catalog.Table) {
 // sequenceRow returns what SELECT reads from a sequence. An unused sequence shows its first value in
 // PostgreSQL, and the value before that in CockroachDB.
 func (c *Conn) sequenceRow(t env.Task, seq *catalog.Table) ([][]types.Datum, error) {
+	last, called, err := c.lastValue(t, seq)
+	if err != nil {
+		return nil, err
+	}
+	if !c.vars.Eval.Postgres {
+		called = true
+	} else if !called {
+		last = seq.Sequence.Start
+	}
+	return [][]types.Datum{{types.Int(last), types.Int(0), types.Bool(called)}}, nil
+}
+
+// lastValue returns the counter of a sequence, and whether it has left its initial value.
+func (c *Conn) lastValue(t env.Task, seq *catalog.Table) (last int64, called bool, err error) {
 	if c.txn.cat.Changed() {
 		c.storeExactCounter(t, seq)
 	}
 	v, err := c.addToCounter(t, seq, 0)
 	if err != nil {
-		return nil, err
+		return 0, false, err
 	}
 	s := seq.Sequence
-	last, called := min(v, s.Max), true
+	last = min(v, s.Max)
 	if s.Increment < 0 {
 		last = max(v, s.Min)
 	}
-	if c.vars.Eval.Postgres && last == s.Start-s.Increment {
-		last, called = s.Start, false
+	return last, last != s.Start-s.Increment, nil
+}
+
+// lastValues returns the last value of each of the sequences that has been used.
+func (c *Conn) lastValues(t env.Task, sequences []*catalog.Table) (map[catalog.ID]types.Datum, error) {
+	values := map[catalog.ID]types.Datum{}
+	for _, seq := range sequences {
+		last, called, err := c.lastValue(t, seq)
+		if err != nil {
+			return nil, err
+		}
+		if called {
+			values[seq.ID] = types.Int(last)
+		}
 	}
-	return [][]types.Datum{{types.Int(last), types.Int(0), types.Bool(called)}}, nil
+	return values, nil
 }

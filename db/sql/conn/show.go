@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/admin"
@@ -138,8 +139,8 @@ func showSyntax(text string) *admin.Result {
 
 func virtualTables() schema.Virtual { return virtual.Tables{} }
 
-// virtualRows computes the rows of a virtual table or a sequence.
-func (c *Conn) virtualRows(t env.Task, tab *catalog.Table) ([][]types.Datum, error) {
+// virtualRows computes the rows of a virtual table or a sequence. columns are the positions that the statement reads.
+func (c *Conn) virtualRows(t env.Task, tab *catalog.Table, columns []int) ([][]types.Datum, error) {
 	if tab.Sequence != nil {
 		return c.sequenceRow(t, tab)
 	}
@@ -160,6 +161,13 @@ func (c *Conn) virtualRows(t env.Task, tab *catalog.Table) ([][]types.Datum, err
 	case "pg_locks", "pg_stat_activity":
 		if err := (monitor{c, t}).fill(s); err != nil {
 			return nil, err
+		}
+	case "pg_sequences":
+		// Each value takes a request, which most queries of this table do not need.
+		if slices.ContainsFunc(columns, func(i int) bool { return tab.Columns[i].Name == "last_value" }) {
+			if s.LastValues, err = c.lastValues(t, s.ReadableSequences()); err != nil {
+				return nil, err
+			}
 		}
 	case "jobs":
 		if s.Jobs, err = schema.Jobs(t, c.txn.tx); err != nil {

@@ -226,15 +226,15 @@ func (c *Conn) transitionTable(name string) *catalog.Table {
 
 // virtualReader returns the function with which a statement reads virtual and transition tables. It
 // keeps the current trigger's rows, because a cursor can outlive the trigger.
-func (c *Conn) virtualReader(ctx *exec.Context) func(*catalog.Table) ([][]types.Datum, error) {
+func (c *Conn) virtualReader(ctx *exec.Context) func(*catalog.Table, []int) ([][]types.Datum, error) {
 	f := c.triggers.firing
-	return func(table *catalog.Table) ([][]types.Datum, error) {
+	return func(table *catalog.Table, columns []int) ([][]types.Datum, error) {
 		switch table.ID {
 		case oldTableID:
 			return f.Transition.Old, nil
 		case newTableID:
 			return f.Transition.New, nil
 		}
-		return c.virtualRows(ctx.Task, table)
+		return c.virtualRows(ctx.Task, table, columns)
 	}
 }

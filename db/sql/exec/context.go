@@ -27,6 +27,9 @@ type Context struct {
 	LockTimeout time.Duration
 	// Virtual computes the rows of a table that is not stored, with all its columns.
 	Virtual func(t *catalog.Table) ([][]types.Datum, error)
+	// VirtualColumns replaces Virtual, unless it is nil. It receives the positions of the columns that
+	// are read, and may leave the others NULL.
+	VirtualColumns func(t *catalog.Table, columns []int) ([][]types.Datum, error)
 	// VirtualIndexes finds rows of such tables by a key. It may be nil.
 	VirtualIndexes VirtualIndexes
 	// Within has scans of a table's primary index end at a span.

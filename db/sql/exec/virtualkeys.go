@@ -31,6 +31,9 @@ type virtualKeys struct {
 }
 
 func (v *virtualScan) load() ([][]types.Datum, error) {
+	if v.keys == nil && v.c.VirtualColumns != nil {
+		return v.c.VirtualColumns(v.n.Table, v.at)
+	}
 	if v.keys == nil {
 		return v.c.Virtual(v.n.Table)
 	}

@@ -115,7 +115,8 @@ var classes = []*definition{
 		for _, t := range w.stored() {
 			if s := t.Sequence; s != nil {
 				w.add("schemaname", t.schema, "sequencename", t.Name, "sequenceowner", t.Owner, "data_type", types.OID{ID: sequenceType(s).OID, Name: sequenceType(s).String()},
-					"start_value", s.Start, "min_value", s.Min, "max_value", s.Max, "increment_by", s.Increment, "cycle", s.Cycle, "cache_size", max(s.Cache, 1))
+					"start_value", s.Start, "min_value", s.Min, "max_value", s.Max, "increment_by", s.Increment, "cycle", s.Cycle, "cache_size", max(s.Cache, 1),
+					"last_value", w.LastValues[t.ID])
 			}
 		}
 	}},
@@ -473,4 +474,14 @@ func columnNames(t *catalog.Table, ids []catalog.ColumnID) string {
 		}
 	}
 	return strings.Join(names, ", ")
+}
+
+// ReadableSequences returns the sequences whose last value pg_sequences shows to the user.
+func (s *Source) ReadableSequences() (all []*catalog.Table) {
+	for _, t := range s.stored() {
+		if t.Sequence != nil && (s.Catalog.Has(s.User, &t.Header, catalog.Select) || s.Catalog.Has(s.User, &t.Header, catalog.Usage)) {
+			all = append(all, t.Table)
+		}
+	}
+	return all
 }

@@ -26,6 +26,8 @@ type Source struct {
 	Cursors    []Cursor       // for pg_cursors
 	Activities []Activity     // for pg_stat_activity
 
+	LastValues map[catalog.ID]types.Datum // for pg_sequences: of those ReadableSequences that have been used
+
 	// private: tables on which the user has no privilege are left out, as everywhere but in pg_catalog.
 	private bool
 	cache   *Cache          // may be nil
