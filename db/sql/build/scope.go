@@ -218,7 +218,11 @@ func (b *Builder) fieldOfColumn(s *scope, e *tree.ColumnRef) scalar.Expr {
 func (b *Builder) undefined(s *scope, e *tree.ColumnRef) {
 	name := strings.Join(e.Parts, ".")
 	if last := e.Parts[len(e.Parts)-1]; IsSystemColumn(last) && s.seesTable(e.Parts[:len(e.Parts)-1]) {
-		b.failf(e.Position(), sqlstate.FeatureNotSupported, "system column %q is not supported", last)
+		err := sqlstate.New(sqlstate.FeatureNotSupported, "system column %q is not supported", last).At(e.Position())
+		if last == "ctid" {
+			err = err.WithHint("Use the primary key. ctid only selects the rows of UPDATE and DELETE, in a table without partitions or children.")
+		}
+		b.fail(err)
 		return
 	}
 	if len(e.Parts) == 1 {

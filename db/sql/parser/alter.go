@@ -62,11 +62,7 @@ func (p *parser) alter(pos tree.Pos) tree.Statement {
 		return s
 	}
 	if t := p.tok(); t.kind == word && (creatable[t.text] || t.text == "default" || t.text == "system") {
-		what := "ALTER " + upper(t.text)
-		for p.tok().kind != eof {
-			p.at++
-		}
-		return &tree.Unsupported{Pos: pos, What: what}
+		return p.unsupportedObject(pos, "ALTER")
 	}
 	p.unexpected()
 	return nil

@@ -2,6 +2,7 @@ package parser
 
 import (
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -77,7 +78,24 @@ func (p *parser) unsupportedCreate(pos tree.Pos) tree.Statement {
 		p.unexpected()
 		return nil
 	}
-	what := "CREATE " + upper(t.text)
+	return p.unsupportedObject(pos, "CREATE")
+}
+
+// longObjectKinds are the unsupported kinds of objects whose names have several words.
+var longObjectKinds = []string{
+	"access method", "event trigger", "external connection", "foreign data wrapper", "foreign table", "operator class", "operator family",
+	"text search configuration", "text search dictionary", "text search parser", "text search template",
+}
+
+// unsupportedObject skips the rest of a statement, and names it by its verb and the kind of object that follows.
+func (p *parser) unsupportedObject(pos tree.Pos, verb string) tree.Statement {
+	kind := p.tok().text
+	for _, long := range longObjectKinds {
+		if p.is(strings.Fields(long)...) {
+			kind = long
+		}
+	}
+	what := verb + " " + upper(kind)
 	for p.tok().kind != eof {
 		p.at++
 	}
@@ -324,11 +342,7 @@ func (p *parser) drop(pos tree.Pos) tree.Statement {
 	}
 	if s.Kind == "" {
 		if t := p.tok(); t.kind == word && (creatable[t.text] || t.text == "owned" || t.text == "statistics") {
-			what := "DROP " + upper(t.text)
-			for p.tok().kind != eof {
-				p.at++
-			}
-			return &tree.Unsupported{Pos: pos, What: what}
+			return p.unsupportedObject(pos, "DROP")
 		}
 		p.unexpected()
 		return s

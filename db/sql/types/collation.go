@@ -33,6 +33,13 @@ func ParseLocale(locale string) (string, error) {
 	case "":
 		name = "und"
 	}
+	for keyword := range strings.SplitSeq(keywords, ";") {
+		// The long names of other options would make the tag invalid, as if the locale did not exist.
+		if key, _, ok := strings.Cut(keyword, "="); ok && len(key) > 2 && !slices.Contains([]string{"collation", "colstrength", "colnumeric"}, key) {
+			return "", sqlstate.New(sqlstate.FeatureNotSupported, "collation option %q is not supported", key).
+				WithHint("The options are collation, colStrength and colNumeric.")
+		}
+	}
 	if keywords != "" {
 		name += "-u-" + strings.NewReplacer(";", "-", "=", "-", "colstrength", "ks", "colnumeric", "kn", "collation", "co", "phonebook", "phonebk",
 			"primary", "level1", "secondary", "level2", "tertiary", "level3", "yes", "true").Replace(keywords)

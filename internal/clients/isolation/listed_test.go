@@ -212,7 +212,7 @@ func upsertResumedWithWriter(c comparison) bool {
 
 var (
 	notices     = regexp.MustCompile(`(?m)(^\w+: NOTICE: .*\n)+`)
-	unsupported = regexp.MustCompile(`ERROR:  (MERGE is not supported|system column "ctid" is not supported|.* privilege on relation pg_class)`)
+	unsupported = regexp.MustCompile(`ERROR:  (MERGE is not supported|system column "ctid" is not supported|.* system catalog pg_class is not supported)`)
 	queryPlan   = regexp.MustCompile(`(?ms)^(QUERY PLAN|info) *\n.*? rows\)\n|^\w+: NOTICE:  parameter "enable_\w+" is accepted without effect\n`)
 )
 

@@ -112,7 +112,11 @@ func (c *Catalog) Check(t *catalog.Table, p catalog.Privileges) error {
 		if p == catalog.Select && (!isRestricted(c, t) || c.IsAdmin(c.Session.User)) {
 			return nil
 		}
-		return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have %s privilege on relation %s", c.Session.User, PrivilegeNames(p)[0], t.Name)
+		if p&(catalog.Insert|catalog.Update|catalog.Delete) != 0 && c.Session.Postgres && c.IsAdmin(c.Session.User) { // PostgreSQL allows it
+			return sqlstate.New(sqlstate.FeatureNotSupported, "changing or locking rows of the system catalog %s is not supported", t.Name)
+		}
+		missing := cmp.Or(p&^catalog.Select, p)
+		return sqlstate.New(sqlstate.InsufficientPrivilege, "user %s does not have %s privilege on relation %s", c.Session.User, PrivilegeNames(missing)[0], t.Name)
 	}
 	return cmp.Or(c.CheckPrivilege(&t.Header, p, "relation"), checkDefinition(c, t))
 }
