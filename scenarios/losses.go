@@ -102,19 +102,6 @@ func (r *Resolved) allowForEpochs(knobs []*env.Knob) {
 	}
 }
 
-// allowForAbandonedLocks extends the bounds if the locks of a dead gateway would outlast them. Each SQL
-// statement is a transaction, but slowness covers only the workloads that record theirs.
-func (r *Resolved) allowForAbandonedLocks(knobs []*env.Knob) {
-	if name := r.Scenario.Workload.Name; !workloads.SpeaksSQL(name) || workloads.Transactional(name) {
-		return
-	}
-	const usual = 5 * time.Second
-	expiration := time.Duration(r.inForce(knobs, "txn.expiration", int64(usual)))
-	if more := min(expiration-usual, expiration+2*r.Election-r.Liveness); more > 0 {
-		r.extendBounds(knobs, more)
-	}
-}
-
 // defaultExpiry is the default of the knob liveness.expiry.
 const defaultExpiry = 6 * time.Second
 

@@ -145,7 +145,6 @@ func (s *Scenario) resolve(seed uint64, knobs []*env.Knob, probes []env.Probe) (
 	c.DrawPlan(r.bounds(m, probes))
 	r.Plan, r.Budget = c.Plan, c.Plan.Budget(m)
 	r.allowForEpochs(knobs)
-	r.allowForAbandonedLocks(knobs)
 	if s.Pace.BurstSize > 0 && len(s.Pace.Bursts) == 0 {
 		s.Pace.Bursts = r.drawBursts(c.Stream("bursts"))
 	}
@@ -252,16 +251,20 @@ func (r *Resolved) slowness(knobs []*env.Knob) {
 	r.Lease = time.Duration(r.inForce(knobs, "lease.duration", int64(lease)))
 	r.Election = time.Duration(r.inForce(knobs, "raft.tick", int64(500*time.Millisecond)) * r.inForce(knobs, "raft.election.ticks", 4))
 	more := 2*max(0, r.Lease-lease) + 4*max(0, r.Election-election)
+	abandoned := time.Duration(r.inForce(knobs, "txn.expiration", int64(expiration)))
 	if workloads.Transactional(r.Scenario.Workload.Name) {
 		// A transaction whose gateway died is anybody's to abort after the one, and one
 		// whose client died is rolled back by its gateway after the other.
-		more += max(0, time.Duration(r.inForce(knobs, "txn.expiration", int64(expiration)))-expiration)
+		more += max(0, abandoned-expiration)
 		more += max(0, time.Duration(r.inForce(knobs, "session.grace", int64(grace)))-grace)
 		// One whose client lives and says nothing is rolled back only for that.
 		more += max(0, time.Duration(r.inForce(knobs, "session.idle", int64(idle)))-idle)
 		// And whoever comes to a lock that was left behind pushes after a delay; a transaction
 		// may meet some such locks.
 		more += 4 * time.Duration(r.inForce(knobs, "lock.push.deadlock", 0)+r.inForce(knobs, "lock.push.liveness", 0))
+	} else if workloads.SpeaksSQL(r.Scenario.Workload.Name) {
+		// Each statement is a transaction. The bound grows only if the locks of a dead gateway would outlast it.
+		more += max(0, min(abandoned-expiration, abandoned+2*r.Election-r.Liveness-more))
 	}
 	// A push is sent after a delay, a query may be answered late, and each may have to be
 	// sent again: a few rounds of both, and the time to find the lease.
@@ -287,7 +290,7 @@ func (r *Resolved) bounds(m nemesis.Model, probes []env.Probe) nemesis.Bounds {
 	// The full grace period would leave room for hardly one fault that takes a quorum. For drawing,
 	// half a lease between two such faults is enough.
 	m.Grace = r.Election + r.Lease/2
-	if !r.Scenario.Workload.SQL && r.Scenario.Application == nil { // then these are never reached
+	if !r.Scenario.speaksSQL() && r.Scenario.Application == nil { // then these are never reached
 		probes = slices.DeleteFunc(slices.Clone(probes), func(p env.Probe) bool { return slices.Contains(conn.Probes(), p) })
 	}
 	finalization := slices.DeleteFunc(server.UpgradeProbes(), func(p env.Probe) bool { return !slices.Contains(probes, p) })
