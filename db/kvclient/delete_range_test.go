@@ -26,9 +26,9 @@ func TestPushedDeleteRangeDoesNotMissInsert(t *testing.T) {
 }
 
 // The deletion finds c in one range and waits in the next, where it then meets a newer version. Its
-// retry finds a and b first. What it reports must still be what it has deleted.
+// retry finds a and b first. Its response must still match the deleted keys.
 func TestRetriedDeleteRangeSparesItsResumeSpan(t *testing.T) {
-	for _, level := range []kv.IsolationLevel{kv.Serializable, kv.ReadCommitted} {
+	for _, level := range []kv.Isolation{kv.Serializable, kv.ReadCommitted} {
 		t.Run(level.String(), func(t *testing.T) {
 			sqltest.ReadCommitted(t, 1).Do(func(task env.Task, e env.Env, db *kv.DB) error {
 				value := []byte("v")
