@@ -8,6 +8,8 @@ import (
 	"path"
 	"strings"
 
+	"github.com/BurntSushi/toml"
+
 	"simulacrum/nemesis"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads/pgbench"
@@ -41,6 +43,14 @@ func List() []string {
 		names = append(names, strings.TrimSuffix(e.Name(), ".toml"))
 	}
 	return names
+}
+
+// Doc returns the description of a scenario of List. Unlike Load, it does not validate the scenario,
+// which resolves each of its variants.
+func Doc(name string) (string, error) {
+	var head struct{ Doc string }
+	_, err := toml.DecodeFS(files, path.Join("files", name+".toml"), &head)
+	return head.Doc, err
 }
 
 // Load reads an embedded scenario by its name, or a file by its path: whatever

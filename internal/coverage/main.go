@@ -6,188 +6,145 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 	"time"
 
+	"simulacrum/internal/coverage/table"
 	"simulacrum/internal/status"
+	"simulacrum/simtest/cli/flags"
 )
 
-type options struct {
-	budget        time.Duration
-	scenario, dir string
-	code          string // a key of scopes
-	seed          uint64
-	jobs          int
-	reuse, blocks bool
+// command is one invocation. It works on the module in the current folder.
+type command struct {
+	table.Config
+	diff, added, since, out string
+	seeds                   table.Seeds // zero without -seeds
+	budget                  time.Duration
+	details                 bool
+
+	stdin  io.Reader
+	stdout io.Writer
 }
+
+// usageError is a mistake in the command's input.
+type usageError struct{ error }
 
 func main() {
 	status.Enable()
-	var o options
-	flag.DurationVar(&o.budget, "budget", 15*time.Minute, "processor `time` after which no more runs start")
-	flag.StringVar(&o.code, "code", "sql", "the `code` to measure: sql for db/sql, or kv for the rest of db")
-	flag.StringVar(&o.scenario, "scenario", "all", "the `scenarios` to sweep, as for simulate")
-	flag.Uint64Var(&o.seed, "seed", 1, "the first `seed`")
-	flag.IntVar(&o.jobs, "jobs", 1, "`runs` at the same time")
-	flag.StringVar(&o.dir, "dir", "", "`folder` that keeps the binary, the counters and the runs (default: a temporary one)")
-	flag.BoolVar(&o.reuse, "reuse", false, "use the binary in -dir, and add to its counters")
-	flag.BoolVar(&o.blocks, "blocks", false, "also list the lines that never ran")
-	flag.Parse()
-	if err := o.validate(flag.Args()); err != nil {
-		fmt.Fprintln(os.Stderr, "coverage:", err)
-		os.Exit(2)
-	}
-	if err := measure(os.Stdout, o); err != nil {
-		fmt.Fprintln(os.Stderr, "coverage:", err)
-		os.Exit(1)
-	}
+	os.Exit(run(os.Args[1:], os.Stdin, status.Writer(os.Stdout), status.Writer(os.Stderr)))
 }
 
-func (o options) validate(args []string) error {
+// run executes the command and returns its exit code.
+func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	c := &command{Config: table.Config{Root: ".", Log: stderr}, stdin: stdin, stdout: stdout}
+	f := flag.NewFlagSet("coverage", flag.ContinueOnError)
+	f.SetOutput(stderr)
+	f.StringVar(&c.diff, "diff", "", "print the scenarios that execute a `change`: a patch file, - for standard input, or all since a revision")
+	f.DurationVar(&c.budget, "budget", 0, "with -diff, then sweep the chosen scenarios for this processor `time`")
+	f.Func("seeds", "sweep the seeds `A-B`, and print their verdict and coverage; with -budget, the seeds of that sweep", c.parseSeeds)
+	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default all)", func(s string) error {
+		if s != "all" {
+			c.Scenarios = strings.Split(s, ",")
+		}
+		return nil
+	})
+	f.StringVar(&c.since, "since", "", fmt.Sprintf("also list the files that are newer than this `revision` and below %d %%", fileTarget))
+	f.StringVar(&c.added, "added", "", "only build a command that reports which functions added since this `revision` it does not execute")
+	f.BoolVar(&c.details, "details", false, "also list unexecuted lines, and with -seeds unreached probes; with -diff, name all scenarios")
+	f.IntVar(&c.Jobs, "jobs", runtime.GOMAXPROCS(0), "`runs` at the same time")
+	f.StringVar(&c.out, "out", filepath.Join("simulate-out", "coverage"), "`folder` for the built command and the results of its sweep")
+	if err := f.Parse(args); errors.Is(err, flag.ErrHelp) {
+		return 0
+	} else if err != nil {
+		return 2
+	}
+	code, err := c.execute(f)
+	if err == nil {
+		return code
+	}
+	fmt.Fprintln(stderr, "coverage:", err)
+	if errors.As(err, new(usageError)) || errors.Is(err, table.ErrSelection) {
+		return 2
+	}
+	return 1
+}
+
+func (c *command) parseSeeds(s string) error {
+	var o flags.Options
+	err := o.ParseSeeds(s)
+	c.seeds = table.Seeds{First: o.First, Last: o.Last}
+	return err
+}
+
+func (c *command) hasSeeds() bool { return c.seeds != table.Seeds{} }
+
+func (c *command) validate(f *flag.FlagSet) (err error) {
+	f.Visit(func(given *flag.Flag) {
+		if c.added != "" && !slices.Contains([]string{"added", "out"}, given.Name) {
+			err = fmt.Errorf("-%s cannot be combined with -added", given.Name)
+		}
+	})
+	_, rootErr := os.Stat(table.Command)
 	switch {
-	case len(args) > 0:
-		return fmt.Errorf("unexpected argument %q: choose scenarios with -scenario", args[0])
-	case scopes[o.code].root == "":
-		return fmt.Errorf("-code %s: use sql or kv", o.code)
-	case o.jobs < 1 || o.seed < 1:
-		return errors.New("-jobs and -seed must be at least 1")
-	case o.reuse && o.dir == "":
-		return errors.New("-reuse needs the -dir of an earlier measurement")
-	case o.budget < 0 || o.budget == 0 && !o.reuse:
-		return errors.New("-budget must be positive, or 0 with -reuse")
-	}
-	return nil
-}
-
-func (o options) binary() string   { return filepath.Join(o.dir, "simulate") }
-func (o options) counters() string { return filepath.Join(o.dir, "counters") }
-func (o options) probes() string   { return filepath.Join(o.dir, "probes.json") }
-
-func measure(out io.Writer, o options) (err error) {
-	if o.dir == "" {
-		if o.dir, err = os.MkdirTemp("", "coverage"); err != nil {
-			return err
-		}
-		defer os.RemoveAll(o.dir)
-	}
-	if o.dir, err = filepath.Abs(o.dir); err != nil {
-		return err
-	}
-	if !o.reuse {
-		if err := build(o); err != nil {
-			return err
-		}
-	}
-	used, err := sweep(o)
-	if err == nil {
-		err = report(out, o)
-	}
-	if err == nil {
-		_, err = fmt.Fprintf(out, "\nthe runs used %v of processor time\n", used.Round(time.Second))
+	case f.NArg() > 0:
+		return fmt.Errorf("unexpected argument %q: name a patch or a revision with -diff", f.Arg(0))
+	case c.Jobs < 1 || c.budget < 0:
+		return errors.New("-jobs must be at least 1, and -budget must not be negative")
+	case c.budget > 0 && c.diff == "":
+		return errors.New("-budget needs -diff; to measure a sweep of all scenarios, give its -seeds")
+	case c.diff != "" && c.since != "":
+		return errors.New("-since cannot be combined with -diff")
+	case c.diff != "" && c.hasSeeds() && c.budget == 0:
+		return errors.New("with -diff, -seeds needs a -budget")
+	case rootErr != nil:
+		return fmt.Errorf("%w: run this command in the root of the module", rootErr)
 	}
 	return err
 }
 
-// build compiles the instrumented binary and discards the counters of an earlier one.
-func build(o options) error {
-	defer status.Begin("building simulate with coverage counters").End()
-	if err := errors.Join(os.RemoveAll(o.counters()), os.RemoveAll(o.probes()), os.MkdirAll(o.counters(), 0o777)); err != nil {
-		return err
+// execute does what the flags ask for, and returns the exit code of its sweep, if it has one.
+func (c *command) execute(f *flag.FlagSet) (code int, err error) {
+	if err := c.validate(f); err != nil {
+		return 0, usageError{err}
 	}
-	s := scopes[o.code]
-	listed, err := goTool("list", "./"+s.root+"/...")
-	if err != nil {
-		return err
-	}
-	// The main package must be instrumented too, or the binary writes no counters.
-	packages := []string{"./cmd/simulate"}
-	for p := range strings.FieldsSeq(listed) {
-		if _, ok := s.measuredFile(p + "/"); ok {
-			packages = append(packages, p)
-		}
-	}
-	_, err = goTool("build", "-cover", "-coverpkg="+strings.Join(packages, ","), "-o", o.binary(), "./cmd/simulate")
-	return err
-}
-
-// seedsPerSweep is the number of seeds whose runs are shuffled together. All scenarios draw the same
-// knobs from one seed, so a sweep in seed order would try only a few combinations within the budget.
-const seedsPerSweep = 100
-
-// sweep runs blocks of seeds and returns the processor time that they used. The budget of simulate
-// itself is wall time, which would make the result depend on the machine's load.
-func sweep(o options) (used time.Duration, err error) {
-	// A sweep skips the runs that its output folder already has, so each measurement needs its own.
-	runs, err := os.MkdirTemp(o.dir, "runs")
-	if err != nil {
+	c.out, err = filepath.Abs(c.out)
+	switch {
+	case err != nil:
 		return 0, err
+	case c.added != "":
+		return 0, c.buildWithMarkers()
+	case c.diff != "":
+		return c.reportChange()
 	}
-	probes, err := loadProbes(o.probes())
-	if err != nil {
-		return 0, err
-	}
-	for seed := o.seed; used < o.budget; seed += seedsPerSweep {
-		seeds := fmt.Sprintf("%d-%d", seed, seed+seedsPerSweep-1)
-		left := max((o.budget-used)/time.Duration(o.jobs), time.Second).Round(time.Second)
-		cmd := exec.Command(o.binary(), "-scenario", o.scenario, "-seeds", seeds, "-shuffle", fmt.Sprint(seed),
-			"-json", "-budget", left.String(), "-jobs", fmt.Sprint(o.jobs), "-out", filepath.Join(runs, fmt.Sprint(seed)))
-		cmd.Env = append(os.Environ(), "GOCOVERDIR="+o.counters())
-		var stderr strings.Builder
-		cmd.Stderr = &stderr
-		output, err := cmd.Output()
-		// Exit codes from 3 on are verdicts. Runs that found a bug count like any other.
-		var exit *exec.ExitError
-		if err != nil && !(errors.As(err, &exit) && exit.ExitCode() >= 3) {
-			return used, fmt.Errorf("seeds %s: %w\n%s", seeds, err, &stderr)
-		}
-		if err := errors.Join(probes.add(output), probes.save(o.probes())); err != nil {
-			return used, fmt.Errorf("seeds %s: %w", seeds, err)
-		}
-		used += cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
-		fmt.Fprintf(os.Stderr, "seeds %s: exit code %d, %v of %v used\n", seeds, cmd.ProcessState.ExitCode(), used.Round(time.Second), o.budget)
-	}
-	return used, nil
+	return c.reportFigures()
 }
 
-func report(out io.Writer, o options) error {
-	file := filepath.Join(o.dir, "profile")
-	if _, err := goTool("tool", "covdata", "textfmt", "-i", o.counters(), "-o", file); err != nil {
-		return err
+// gitDiff returns the difference between a revision and the working tree in db, regardless of the
+// user's configuration.
+func gitDiff(revision string, flags ...string) (string, error) {
+	if _, err := table.Output(".", "git", "rev-parse", "--verify", "--end-of-options", revision+"^{commit}"); err != nil {
+		return "", usageError{fmt.Errorf("%q is not a commit of this repository", revision)}
 	}
-	profile, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	s := scopes[o.code]
-	blocks, err := s.parseProfile(string(profile))
-	if err != nil {
-		return err
-	}
-	functions, err := goTool("tool", "covdata", "func", "-i", o.counters())
-	if err != nil {
-		return err
-	}
-	probes, err := loadProbes(o.probes())
-	if err != nil {
-		return err
-	}
-	if o.blocks {
-		printBlocks(out, blocks)
-	}
-	s.printUnexecuted(out, functions)
-	probes.print(out)
-	s.printPackages(out, blocks)
-	return nil
+	args := []string{"diff", "--no-color", "--no-ext-diff", "--relative", "--src-prefix=a/", "--dst-prefix=b/", "--find-renames", "-l0"}
+	out, err := table.Output(".", "git", slices.Concat(args, flags, []string{revision, "--", "db"})...)
+	return string(out), err
 }
 
-func goTool(args ...string) (string, error) {
-	cmd := exec.Command("go", args...)
-	cmd.Stderr = status.Writer(os.Stderr)
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("%s: %w", cmd, err)
-	}
-	return string(out), nil
+// untrackedFiles returns the database's files that git diff leaves out because they were never added.
+func untrackedFiles() ([]string, error) {
+	out, err := table.Output(".", "git", "ls-files", "-z", "--others", "--exclude-standard", "db")
+	return databaseFiles(string(out)), err
+}
+
+// changedFiles returns the database's files that git diff lists with the given flags.
+func changedFiles(revision string, flags ...string) ([]string, error) {
+	out, err := gitDiff(revision, append(flags, "--name-only", "-z")...)
+	return databaseFiles(out), err
+}
+
+func databaseFiles(names string) []string {
+	return slices.DeleteFunc(strings.Split(names, "\x00"), func(file string) bool { return !table.InDatabase(file) })
 }

@@ -54,7 +54,7 @@ func TestParseErrors(t *testing.T) {
 	for _, c := range []struct{ name, text, err string }{
 		{"unknown key", "id: X\nrules: r\n", `p:2: unknown key "rules"`},
 		{"no id", "rule: r\nscenarios: s\n\n", "the header has no id"},
-		{"no scenario", "id: X\nrule: r\n\n", "names no scenarios"},
+		{"no scenario", "id: X\nrule: r\n\n--- a/x\n+++ b/x\n@@ -1 +1 @@\n-b\n+c\n", "names no scenarios"},
 		{"prose", "id: X\nsome words\n", "p:2: the header has lines"},
 		{"no diff", head, "no diff follows"},
 		{"creation", head + "--- /dev/null\n+++ b/new.go\n@@ -0,0 +1 @@\n+x\n", `p:6: the change is of "/dev/null" to "new.go"`},

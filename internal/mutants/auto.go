@@ -39,6 +39,7 @@ func measureAuto(c Config, only string, stdout io.Writer) (int, error) {
 			return 0, err
 		}
 	}
+	c.applyChoice(mutants)
 	lab, err := NewLab(c)
 	if err != nil {
 		return 0, err

@@ -4,8 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -14,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/internal/patch"
 	"simulacrum/internal/source"
 	"simulacrum/internal/status"
 	"simulacrum/internal/twobuilds"
@@ -35,7 +34,7 @@ type Binary struct {
 func Build(root, pkg, dir, name string, replace map[string]string) (Binary, error) {
 	defer status.Begin("building " + pkg + ": " + name).End()
 	b := Binary{Path: filepath.Join(dir, name)}
-	err := withOverlay(dir, name, replace, func(flags []string) error { return source.BuildCommand(root, pkg, b.Path, flags...) })
+	err := patch.WithOverlay(dir, name, replace, func(flags []string) error { return source.BuildCommand(root, pkg, b.Path, flags...) })
 	if err != nil {
 		return b, err
 	}
@@ -67,31 +66,10 @@ func hashBinary(path string) (Binary, error) {
 	return Binary{Path: path, Hash: hex.EncodeToString(sum[:6])}, err
 }
 
-// withOverlay calls build with the flags of the go command that replace files. The error names the
-// original files.
-func withOverlay(dir, name string, replace map[string]string, build func(flags []string) error) error {
-	overlay, err := json.Marshal(struct{ Replace map[string]string }{replace})
-	if err != nil {
-		return err
-	}
-	file := filepath.Join(dir, name+".overlay.json")
-	if err := os.WriteFile(file, overlay, 0o666); err != nil {
-		return err
-	}
-	if err = build([]string{"-buildvcs=false", "-trimpath", "-overlay", file}); err == nil {
-		return nil
-	}
-	text := err.Error()
-	for original, patched := range replace {
-		text = strings.ReplaceAll(text, patched, original)
-	}
-	return errors.New(text)
-}
-
 // compileTests builds the test binary of a package of the module at root.
 func compileTests(root, dir string, replace map[string]string, bin, pkg string) error {
 	defer status.Begin("building the tests of " + pkg).End()
-	return withOverlay(dir, "tests", replace, func(flags []string) error {
+	return patch.WithOverlay(dir, "tests", replace, func(flags []string) error {
 		cmd := exec.Command("go", slices.Concat([]string{"test", "-c", "-vet=off", noDebugInfo, "-o", bin}, flags, []string{pkg})...)
 		cmd.Dir = root
 		if out, err := cmd.CombinedOutput(); err != nil {

@@ -1,6 +1,6 @@
 // Mutants measures the checkers: it takes a folder of patches, each of which
 // removes one rule of the database, builds the command with each, sweeps the
-// scenarios that the patch names, and tells which check noticed, and how soon.
+// scenarios that execute its lines, and tells which check noticed, and how soon.
 //
 //	go run ./internal/mutants -dir internal/mutants/patches [-only M11,M14] [-seeds 200] [-blocks 1] [-jobs 2] [-check] [-tests-only] [-table FILE] [-v]
 //
@@ -40,7 +40,7 @@
 //
 //	id: M11
 //	rule: only the current leaseholder mutates
-//	scenarios: leases, register      (all: those that the binary lists)
+//	scenarios: leases, register      (optional in db; all: as for simulate)
 //	checks: linearizable             (expected to notice; none: any may)
 //	tests: ./db/sql/row -run TestX   (expected to fail; any number, with or without scenarios)
 //	control: true                    (only for controls)
@@ -51,14 +51,21 @@
 //
 // # Scenarios and tables
 //
-// A patch should name the dense scenarios of its layer: engine, mvcc, evaluation, concurrency or
-// raft-log; coordinator for transactions; replication and storms for replicas and stores;
-// schema-steps and schema-model for schema changes; query-model, sql-alternatives and sql-optimizer
-// for queries. They get equal shares of -budget. The patches in the folder upgrades fail only
-// beside an older build, and need -from.
+// For a patch of db, the coverage table (internal/coverage/table) chooses about five scenarios that
+// execute its lines. The first use measures that table, which takes some minutes. The scenarios of
+// the header are swept too, so that a known catch does not depend on the table's sample; -choose
+// coverage or -choose patch uses only one of the two sources. All get equal shares of -budget.
+// Other patches, and -explain, -search, -recheck and -from, use the header alone. The patches in
+// the folder upgrades fail only beside an older build, and need -from.
 //
 // In a table, "runs" counts the runs until a check failed, with their processor time. "More than N"
-// means that N runs did not catch the mutant, and "-" that it was not swept.
+// means that N runs did not catch the mutant, and "-" that it was not swept. "Scenario" made the
+// catch; "?" means that the row's measurement did not record it.
+//
+//	go run ./internal/mutants -contributions -dir internal/mutants/patches,internal/mutants/bugs,internal/mutants/upgrades
+//
+// prints each scenario's cost, the statements that only it executes, and the mutants that only it is
+// known to catch. A catch with "?" counts as possible for each scenario that its patch names.
 //
 // # Automatic mutants
 //

@@ -42,6 +42,10 @@ func (l *Lab) scoreFile(m Mutant) (string, error) {
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "%d seeds, %d blocks\n%s", l.Seeds, l.Blocks, text)
+	// The chosen names depend on measured times, so they would differ between the machines of shards.
+	if m.byCoverage {
+		fmt.Fprintln(h, "by coverage, and", m.Scenarios)
+	}
 	if l.Budget > 0 {
 		fmt.Fprintln(h, "budget", l.Budget)
 	}

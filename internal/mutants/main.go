@@ -24,7 +24,7 @@ func main() {
 
 // run is the command: it returns the exit code.
 func run(args []string, stdout, stderr io.Writer) int {
-	c := Config{}
+	c := Config{Log: stderr}
 	var dir, only string
 	var verbose, explain, sweepsOnly, auto bool
 	f := flag.NewFlagSet("mutants", flag.ContinueOnError)
@@ -53,6 +53,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	f.BoolVar(&c.Search, "search", false, "compare the processor time to detection with and without simulate -search, in -blocks searches of at most -seeds each and one sweep of at most -budget")
 	f.BoolVar(&c.Recheck, "recheck", false, "measure simulate keep and recheck; -only also takes first-half and second-half; -timeout is the budget of keep")
 	f.BoolVar(&auto, "auto", false, "measure a sample of automatic mutants instead of the patches of -dir")
+	f.Func("choose", "the `source` of a mutant's scenarios: coverage, patch or both (default both)", c.Choice.set)
+	f.BoolVar(&c.Contributions, "contributions", false, "only report what each scenario alone executes and catches; -dir takes several folders, separated by commas")
 	c.addAutoFlags(f)
 	if err := f.Parse(args); err != nil {
 		if errors.Is(err, flag.ErrHelp) {
@@ -66,6 +68,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	code, err := 0, c.prepare(f, auto)
 	if err == nil && auto {
 		code, err = measureAuto(c, only, stdout)
+	} else if err == nil && c.Contributions {
+		err = reportContributions(c, fields(dir), stdout)
 	} else if err == nil {
 		code, err = measurePatches(c, dir, only, sweepsOnly, explain, stdout)
 	}
@@ -86,7 +90,7 @@ func (c *Config) addAutoFlags(f *flag.FlagSet) {
 	c.Scenarios = []string{"all"}
 	f.Func("package", "with -auto, the `packages` to mutate, separated by commas", list(&c.Packages))
 	f.Func("tests", "with -auto, further `packages` whose tests may kill a mutant, separated by commas", list(&c.TestPackages))
-	f.Func("scenario", "with -auto, the `scenarios` to sweep, separated by commas (default all)", list(&c.Scenarios))
+	f.Func("scenario", "with -auto, the `scenarios` to sweep, separated by commas (default: those that the coverage table chooses)", list(&c.Scenarios))
 	f.IntVar(&c.Sample, "sample", 0, "with -auto, the `number` of mutants")
 	f.Uint64Var(&c.Seed, "seed", 1, "with -auto, the `seed` of the sample")
 }
@@ -96,10 +100,15 @@ const budgetedSeeds = 10_000
 
 // prepare checks the parsed flags and completes the defaults.
 func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
-	seedsGiven := false
+	seedsGiven, scenarioGiven := false, false
 	f.Visit(func(given *flag.Flag) {
 		seedsGiven = seedsGiven || given.Name == "seeds"
+		scenarioGiven = scenarioGiven || given.Name == "scenario"
 		switch name := given.Name; {
+		case c.Contributions && !slices.Contains([]string{"contributions", "dir", "C", "jobs"}, name):
+			err = fmt.Errorf("-%s cannot be combined with -contributions", name)
+		case c.Choice != "" && slices.Contains([]string{"auto", "explain", "search", "recheck", "from", "pkg", "tests-only"}, name):
+			err = fmt.Errorf("-%s cannot be combined with -choose", name)
 		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)
 		case c.Recheck && slices.Contains([]string{"auto", "explain", "search", "check", "table", "tests-only", "blocks", "shard", "from"}, name):
@@ -123,6 +132,11 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		return errors.New("-check measures nothing for -table: leave one of them out")
 	case c.Seeds < 1 || c.Blocks < 1 || c.Jobs < 0 || c.Budget < 0:
 		return errors.New("-seeds and -blocks are at least 1, and -jobs and -budget are not negative")
+	}
+	if auto && !scenarioGiven {
+		c.Choice = chooseCoverage
+	} else if auto {
+		c.Choice = choosePatch
 	}
 	if auto && c.Budget == 0 {
 		c.Budget = defaultAutoBudget
@@ -148,6 +162,10 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	all, err := ReadMutants(dir)
 	if err == nil {
 		mutants, err = selectMutants(all, only, dir)
+	}
+	// These three compare tools on the same runs each time, so their scenarios are fixed.
+	if !explain && !c.Search && !c.Recheck {
+		c.applyChoice(mutants)
 	}
 	if sweepsOnly {
 		mutants = withoutTests(mutants)
@@ -200,10 +218,11 @@ func selectMutants(mutants []Mutant, only, origin string) ([]Mutant, error) {
 	return chosen, nil
 }
 
-// withoutTests returns the mutants that name scenarios, without their tests.
+// withoutTests returns the mutants that are swept, without their tests.
 func withoutTests(mutants []Mutant) (swept []Mutant) {
 	for _, m := range mutants {
-		if m.Tests = nil; len(m.Scenarios) > 0 {
+		m.Tests = nil
+		if m.isSwept() {
 			swept = append(swept, m)
 		}
 	}
@@ -213,7 +232,8 @@ func withoutTests(mutants []Mutant) (swept []Mutant) {
 // withoutSweeps returns the mutants that name tests, without their scenarios.
 func withoutSweeps(mutants []Mutant) (tested []Mutant) {
 	for _, m := range mutants {
-		if m.Scenarios = nil; len(m.Tests) > 0 {
+		m.Scenarios, m.byCoverage = nil, false
+		if len(m.Tests) > 0 {
 			tested = append(tested, m)
 		}
 	}

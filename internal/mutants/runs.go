@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"simulacrum/internal/coverage/table"
 )
 
 // Exit codes of the command that matter here.
@@ -99,8 +101,7 @@ func OpenRuns(bin Binary, dir, scratch string, timeout time.Duration) (*Runs, er
 // Close releases the file.
 func (r *Runs) Close() error { return r.log.Close() }
 
-// Scenarios lists what the names stand for: "all" is every scenario that the
-// binary names itself.
+// Scenarios returns the names or, if one of them is "all", the scenarios that it selects.
 func (r *Runs) Scenarios(names []string) ([]string, error) {
 	if !slices.Contains(names, "all") {
 		return names, nil
@@ -109,25 +110,7 @@ func (r *Runs) Scenarios(names []string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing scenarios: %w", err)
 	}
-	var sections []struct {
-		Title   string
-		Entries []struct{ Name string }
-	}
-	if err := json.Unmarshal(out, &sections); err != nil {
-		return nil, fmt.Errorf("reading -list -json: %w", err)
-	}
-	var all []string
-	for _, s := range sections {
-		if s.Title == "scenarios" {
-			for _, e := range s.Entries {
-				all = append(all, e.Name)
-			}
-		}
-	}
-	if len(all) == 0 {
-		return nil, errors.New("this build holds no scenario")
-	}
-	return all, nil
+	return table.ParseAll(out)
 }
 
 // Run gives the outcome of one trial, from what is kept or by a run.

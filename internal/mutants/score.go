@@ -7,9 +7,11 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 
+	"simulacrum/internal/coverage/table"
 	"simulacrum/internal/status"
 )
 
@@ -21,14 +23,17 @@ type Config struct {
 	Seeds         int    // seeds in a block
 	Blocks        int    // disjoint blocks, each swept to its first catch
 	Jobs          int
-	Timeout       time.Duration // of one run, in wall time
-	Budget        time.Duration // of processor time for a block; 0: none
-	CheckOnly     bool          // type-check the patches, and run nothing
-	TestsOnly     bool          // run the tests that patches name, and no sweeps
-	Search        bool          // compare -search with fresh seeds
-	Recheck       bool          // measure keep and recheck
-	Table         string        // document whose table is brought up to date; empty: none
-	Progress      io.Writer     // nil: none
+	Timeout       time.Duration  // of one run, in wall time
+	Budget        time.Duration  // of processor time for a block; 0: none
+	CheckOnly     bool           // type-check the patches, and run nothing
+	TestsOnly     bool           // run the tests that patches name, and no sweeps
+	Search        bool           // compare -search with fresh seeds
+	Recheck       bool           // measure keep and recheck
+	Table         string         // document whose table is brought up to date; empty: none
+	Choice        scenarioChoice // of the scenarios to sweep
+	Contributions bool           // report what each scenario adds to the others
+	Log           io.Writer      // for renewals of the coverage table
+	Progress      io.Writer      // nil: none
 
 	Shard, Shards int // this part of so many; 0 parts: all patches
 
@@ -45,6 +50,7 @@ type Score struct {
 	Mutant
 	Broken  error // the patch does not apply or build, or a run is a usage error
 	Notes   []string
+	Swept   []string // the scenarios
 	Blocks  []Block
 	Failed  []FailedTest // tests that noticed
 	Silent  []TestRun    // those that the patch names and that passed
@@ -66,11 +72,12 @@ type Lab struct {
 	types    *typeChecker // for CheckOnly
 	// unpatched are the tests that fail without a patch, of those that were asked for.
 	unpatched map[TestRun][]string
-	switched  map[string]Binary // by the IDs of the mutants that share one build
-	testBins  map[string]string // of the switched source, by package
-	suites    map[string]*suite // by package
-	unusable  []string          // tests of the suites that do not pass without a mutant
-	sourceSum []byte            // see sourceHash
+	switched  map[string]Binary            // by the IDs of the mutants that share one build
+	testBins  map[string]string            // of the switched source, by package
+	suites    map[string]*suite            // by package
+	unusable  []string                     // tests of the suites that do not pass without a mutant
+	sourceSum []byte                       // see sourceHash
+	coverage  func() (*table.Table, error) // opens the table once
 }
 
 // NewLab returns a lab. For sweeps it builds the command without any patch, so that a later failure
@@ -81,6 +88,7 @@ func NewLab(c Config) (*Lab, error) {
 		return nil, err
 	}
 	l := &Lab{Config: c, scratch: scratch, unpatched: map[TestRun][]string{}, testBins: map[string]string{}, suites: map[string]*suite{}}
+	l.coverage = sync.OnceValues(c.openCoverage)
 	switch {
 	case c.CheckOnly:
 		l.types, err = newTypeChecker(c.Root, c.Package)
@@ -147,7 +155,7 @@ func (l *Lab) measure(s *Score) error {
 		s.built = true
 		return nil
 	}
-	if len(s.Scenarios) > 0 {
+	if s.isSwept() {
 		if err := l.sweep(s, dir, replace); err != nil {
 			return err
 		}
@@ -155,7 +163,7 @@ func (l *Lab) measure(s *Score) error {
 	return l.test(s, dir, replace)
 }
 
-// sweep builds the patched command and runs the patch's scenarios.
+// sweep builds the patched command and runs the mutant's scenarios.
 func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 	bin, shared := l.switched[s.ID]
 	if !shared {
@@ -172,16 +180,17 @@ func (l *Lab) sweep(s *Score, dir string, replace map[string]string) error {
 		return err
 	}
 	defer runs.Close()
-	scenarios, err := runs.Scenarios(s.Scenarios)
+	s.Swept, err = l.scenarios(s.Mutant, runs)
 	if err != nil {
 		return err
 	}
+	l.say("%s: sweeping %s", s.ID, strings.Join(s.Swept, ", "))
 	counts := l.counts(s.Control)
 	if s.generated != nil {
 		counts = l.killsGenerated
 	}
 	for i := range l.Blocks {
-		b, err := SweepBlock(runs, scenarios, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, counts)
+		b, err := SweepBlock(runs, s.Swept, uint64(1+i*l.Seeds), l.Seeds, l.Jobs, l.Budget, counts)
 		if err != nil {
 			return err
 		}
@@ -309,11 +318,22 @@ func (s Score) checks(say func(string) string) (names []string) {
 	return names
 }
 
+// catchingScenarios returns the scenarios that made the first catch of a block, or "-".
+func (s Score) catchingScenarios() string {
+	var names []string
+	for _, b := range s.Blocks {
+		if b.First != nil && !slices.Contains(names, b.First.Scenario) {
+			names = append(names, b.First.Scenario)
+		}
+	}
+	return cmp.Or(strings.Join(names, ", "), "-")
+}
+
 // PrintTable writes one line a score, and below it what a person must know about
 // those that are not as expected.
 func PrintTable(w io.Writer, scores []Score) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
-	fmt.Fprintln(t, "id\trule\tresult\tby\tfirst seed\tmedian\truns\tcpu\twall")
+	fmt.Fprintln(t, "id\trule\tresult\tby\tfirst seed\tmedian\truns\tscenario\tcpu\twall")
 	for _, s := range scores {
 		first, median := "-", "-"
 		if b := slices.IndexFunc(s.Blocks, func(b Block) bool { return b.First != nil }); b >= 0 {
@@ -325,8 +345,8 @@ func PrintTable(w io.Writer, scores []Score) error {
 		for _, b := range s.Blocks {
 			tried += b.Tried
 		}
-		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%d\t%v\t%v\n", s.ID, s.Rule, s.verdict(), cmp.Or(s.by(), "-"), first, median, tried,
-			s.cost().Round(100*time.Millisecond), s.Elapsed.Round(100*time.Millisecond))
+		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\t%s\t%d\t%s\t%v\t%v\n", s.ID, s.Rule, s.verdict(), cmp.Or(s.by(), "-"), first, median, tried,
+			s.catchingScenarios(), s.cost().Round(100*time.Millisecond), s.Elapsed.Round(100*time.Millisecond))
 	}
 	if err := t.Flush(); err != nil {
 		return err
@@ -341,6 +361,9 @@ func PrintTable(w io.Writer, scores []Score) error {
 func (s Score) explain(w io.Writer) {
 	if s.Broken != nil {
 		fmt.Fprintf(w, "\n%s: %v\n", s.ID, s.Broken)
+	}
+	if s.byCoverage && len(s.Blocks) > 0 && !s.Flagged() && !s.Control {
+		fmt.Fprintf(w, "\n%s: survived %s\n", s.ID, strings.Join(s.Swept, ", "))
 	}
 	for _, r := range s.Silent {
 		fmt.Fprintf(w, "\n%s: %s passes with the patch, which names it\n", s.ID, r)

@@ -14,6 +14,7 @@ import (
 	"slices"
 	"strings"
 
+	"simulacrum/internal/patch"
 	"simulacrum/internal/status"
 )
 
@@ -179,7 +180,7 @@ func mutatedPackages(mutants []Mutant) (pkgs []string) {
 
 // switchable reports whether a patch applies, and changes only the bodies of functions.
 func switchable(root string, m Mutant) bool {
-	return !slices.ContainsFunc(m.Files, func(d FileDiff) bool {
+	return !slices.ContainsFunc(m.Files, func(d patch.FileDiff) bool {
 		original, err := os.ReadFile(filepath.Join(root, d.Name))
 		if err != nil {
 			return true

@@ -41,7 +41,7 @@ func UpdateTable(name string, scores []Score) error {
 	return os.WriteFile(name, []byte(strings.Join(lines, "\n")), 0o666)
 }
 
-const tableHead = "| mutant | rule removed | noticed by | runs |"
+const tableHead = "| mutant | rule removed | noticed by | runs | scenario |"
 
 // rowID is a row's first cell.
 func rowID(row string) string {
@@ -49,7 +49,7 @@ func rowID(row string) string {
 	return strings.TrimSpace(first)
 }
 
-// row is what a document says of a mutant.
+// row returns the mutant's row in a document's table.
 func (s Score) row() string {
 	by := s.checks(func(c string) string { return c })
 	for _, f := range s.Failed {
@@ -71,7 +71,7 @@ func (s Score) row() string {
 	if seconds := s.cost().Round(time.Second) / time.Second; seconds > 0 {
 		runs += fmt.Sprintf(" (%d s)", seconds)
 	}
-	return fmt.Sprintf("| %s | %s | %s | %s |", s.ID, s.Rule, strings.Join(by, ", "), runs)
+	return fmt.Sprintf("| %s | %s | %s | %s | %s |", s.ID, s.Rule, strings.Join(by, ", "), runs, s.catchingScenarios())
 }
 
 // tried is the median of the runs that the catching blocks needed.

@@ -35,7 +35,7 @@ func (c *comparison) measureMutants() ([]target, error) {
 	var seconds []float64
 	for _, root := range []string{c.baseTree, "."} {
 		cmd := exec.Command("go", "run", "./internal/mutants", "-C", root, "-dir", filepath.Join(root, patches), "-out", "simulate-out/mutants",
-			"-only", strings.Join(ids, ","), "-sweeps-only", "-budget", mutantBudget, "-jobs", "1")
+			"-only", strings.Join(ids, ","), "-sweeps-only", "-choose", "patch", "-budget", mutantBudget, "-jobs", "1")
 		out, err := cmd.CombinedOutput() // it fails if the budget leaves a mutant uncaught
 		median := medianPattern.FindSubmatch(out)
 		if median == nil {

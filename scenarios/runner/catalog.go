@@ -58,11 +58,11 @@ func foundDoc() string {
 func scenarioEntries(names []string) []run.Entry {
 	var list []run.Entry
 	for _, name := range names {
-		s, err := scenarios.Load(name)
+		doc, err := scenarios.Doc(name)
 		if err != nil {
 			panic("simulate: an embedded scenario does not load: " + err.Error())
 		}
-		list = append(list, run.Entry{Name: name, Doc: strings.Join(strings.Fields(s.Doc), " ")})
+		list = append(list, run.Entry{Name: name, Doc: strings.Join(strings.Fields(doc), " ")})
 	}
 	return list
 }

@@ -1,5 +1,7 @@
 package run
 
+import "slices"
+
 // Runner is what this layer needs to know about runs. Its methods may be called
 // from several goroutines at once, with different requests.
 type Runner interface {
@@ -37,6 +39,21 @@ type Section struct {
 type Entry struct {
 	Name string `json:"name"`
 	Doc  string `json:"doc"`
+	// NotInAll marks a scenario that runs only by its name, and not with -scenario all.
+	NotInAll bool `json:"not_in_all,omitempty"`
+}
+
+// AllScenarios returns the scenarios that -scenario all selects.
+func AllScenarios(r Runner) []string {
+	excluded := map[string]bool{}
+	for _, section := range r.Catalog() {
+		for _, e := range section.Entries {
+			if e.NotInAll {
+				excluded[e.Name] = true
+			}
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(r.Scenarios()), func(name string) bool { return excluded[name] })
 }
 
 // Shrunk is a scenario that fails as a run did, and has less in it.

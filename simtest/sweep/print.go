@@ -110,7 +110,7 @@ func (s *sweeping) command() string {
 	}
 	o := s.opts
 	scenarios := strings.Join(o.Scenarios, ",")
-	if len(o.Scenarios) > 1 && slices.Equal(o.Scenarios, s.runner.Scenarios()) {
+	if len(o.Scenarios) > 1 && slices.Equal(o.Scenarios, run.AllScenarios(s.runner)) {
 		scenarios = "all"
 	}
 	line := fmt.Sprintf("%s -scenario %s -seeds %d-%d", s.console.Name(), run.Quote(scenarios), o.First, o.Last)

@@ -21,7 +21,7 @@ func (o *Options) Resolve(runner run.Runner) error {
 	for _, s := range o.Scenarios {
 		chosen := []string{s}
 		if s == "all" {
-			chosen = names
+			chosen = run.AllScenarios(runner)
 		}
 		for _, s := range chosen {
 			if !slices.Contains(all, s) {

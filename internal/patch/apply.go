@@ -1,7 +1,8 @@
-package main
+package patch
 
 import (
 	"cmp"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
@@ -15,10 +16,7 @@ import (
 // reworded. A hunk that has moved is accepted where its lines stand in exactly one
 // place behind the hunk before. Notes tell of both.
 func (d FileDiff) Apply(patch, text string) (changed string, notes []string, err error) {
-	lines := strings.SplitAfter(text, "\n")
-	if last := len(lines) - 1; lines[last] == "" {
-		lines = lines[:last]
-	}
+	lines := slices.Collect(strings.Lines(text))
 	var out []string
 	done := 0 // lines of the file that are already in out
 	for i, h := range d.Hunks {
@@ -114,17 +112,17 @@ func (h Hunk) mismatch(lines []string) error {
 	return cmp.Or(comment, errors.New("it overlaps the hunk before"))
 }
 
-// Overlay writes m's patched files into dir and returns which file of the module
-// at root each replaces.
-func (m Mutant) Overlay(root, dir string) (replace map[string]string, notes []string, err error) {
+// Overlay writes the patched files into dir, and returns which file of the module at root each
+// replaces. patch is the name of the patch in errors and notes.
+func Overlay(patch string, files []FileDiff, root, dir string) (replace map[string]string, notes []string, err error) {
 	replace = map[string]string{}
-	for i, d := range m.Files {
-		original := filepath.Join(root, d.Name)
+	for i, d := range files {
+		original := filepath.Join(root, d.OldName)
 		text, err := os.ReadFile(original)
-		if err != nil {
-			return nil, nil, fmt.Errorf("%s: %s cannot be read (files cannot be created): %w", m.File, d.Name, err)
+		if err != nil && d.OldName != NoFile {
+			return nil, nil, fmt.Errorf("%s: %s cannot be read: %w", patch, d.OldName, err)
 		}
-		changed, more, err := d.Apply(m.File, string(text))
+		changed, more, err := d.Apply(patch, string(text))
 		if err != nil {
 			return nil, nil, err
 		}
@@ -133,7 +131,35 @@ func (m Mutant) Overlay(root, dir string) (replace map[string]string, notes []st
 		if err := os.WriteFile(patched, []byte(changed), 0o666); err != nil {
 			return nil, nil, err
 		}
-		replace[original] = patched
+		if _, taken := replace[original]; !taken && d.OldName != NoFile {
+			replace[original] = "" // deletes the file, unless it keeps its name
+		}
+		if d.Name != NoFile {
+			replace[filepath.Join(root, d.Name)] = patched
+		}
 	}
 	return replace, notes, nil
+}
+
+// WithOverlay calls build with the flags of the go command that replace files. The error names the
+// original files.
+func WithOverlay(dir, name string, replace map[string]string, build func(flags []string) error) error {
+	overlay, err := json.Marshal(struct{ Replace map[string]string }{replace})
+	if err != nil {
+		return err
+	}
+	file := filepath.Join(dir, name+".overlay.json")
+	if err := os.WriteFile(file, overlay, 0o666); err != nil {
+		return err
+	}
+	if err = build([]string{"-buildvcs=false", "-trimpath", "-overlay", file}); err == nil {
+		return nil
+	}
+	text := err.Error()
+	for original, patched := range replace {
+		if patched != "" {
+			text = strings.ReplaceAll(text, patched, original)
+		}
+	}
+	return errors.New(text)
 }

@@ -1,0 +1,270 @@
+package table
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/gob"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"time"
+
+	"simulacrum/internal/filecache"
+)
+
+// Seeds is a range of seeds that includes both ends.
+type Seeds struct{ First, Last uint64 }
+
+func (s Seeds) String() string { return fmt.Sprintf("%d-%d", s.First, s.Last) }
+
+// Count returns the number of seeds.
+func (s Seeds) Count() int { return int(s.Last - s.First + 1) }
+
+// renewalSeeds are swept for a scenario without a valid row.
+var renewalSeeds = Seeds{1, 2}
+
+// rowsPerScenario limits the cached rows of a scenario, which belong to different versions of the code.
+const rowsPerScenario = 6
+
+// maxRuns is the largest sweep for which the command stores the result of each run.
+const maxRuns = 9999
+
+// ErrSelection marks an error in the requested scenarios or seeds.
+var ErrSelection = errors.New("invalid selection")
+
+// Config says where and how a table is measured.
+type Config struct {
+	Root      string    // of the module
+	Scenarios []string  // empty: those of -scenario all
+	Jobs      int       // scenarios at the same time
+	Log       io.Writer // receives the reason for a renewal, and its failed sweeps
+}
+
+// Table relates the functions of the working tree to the scenarios that execute them.
+type Table struct {
+	Rows []*Row
+	tree *tree
+}
+
+// Row is what one sweep of a scenario executed.
+type Row struct {
+	Scenario string
+	Seeds    Seeds
+	CPU      time.Duration
+
+	File   digest              // of the scenario
+	Counts map[digest][]uint32 // for each block of the executed functions
+	Data   map[string]digest   // of the packages of those functions
+}
+
+// span is the place of a block in its function.
+type span struct {
+	Start, End int // tokens; End is excluded
+	Statements int
+}
+
+// Block is a sequence of statements without a branch.
+type Block struct {
+	span
+	Function *Function
+	index    int
+}
+
+// layout is what only a build can tell about a version of the source.
+type layout struct {
+	All     []string // the scenarios of -scenario all
+	Blocks  map[digest][]span
+	Startup map[digest]bool // the functions that run even without a scenario
+}
+
+// Lines returns the first and the last line of the block.
+func (b *Block) Lines() (first, last int) {
+	tokens := b.Function.tokens
+	return int(tokens[min(b.Start, b.End-1)].line), int(tokens[b.End-1].line)
+}
+
+// Count returns how often the row's runs executed a block.
+func (r *Row) Count(b *Block) uint32 {
+	if counts := r.Counts[b.Function.digest]; b.index < len(counts) {
+		return counts[b.index]
+	}
+	return 0
+}
+
+// Executed reports whether any scenario executes the block.
+func (t *Table) Executed(b *Block) bool {
+	return slices.ContainsFunc(t.Rows, func(r *Row) bool { return r.Count(b) > 0 })
+}
+
+// Scenarios returns the scenarios that execute the block.
+func (t *Table) Scenarios(b *Block) (names []string) {
+	for _, r := range t.Rows {
+		if r.Count(b) > 0 {
+			names = append(names, r.Scenario)
+		}
+	}
+	return names
+}
+
+// InDatabase reports whether a file is Go code of the database, and no test.
+func InDatabase(file string) bool {
+	return strings.HasPrefix(file, "db/") && strings.HasSuffix(file, ".go") &&
+		!strings.HasSuffix(file, "_test.go") && !strings.Contains(file, "/testdata/")
+}
+
+// Functions returns the database's functions that have blocks, ordered by file and line.
+func (t *Table) Functions() (functions []*Function) {
+	for _, file := range slices.Sorted(maps.Keys(t.tree.files)) {
+		for _, f := range t.tree.files[file] {
+			if InDatabase(file) && len(f.Blocks) > 0 {
+				functions = append(functions, f)
+			}
+		}
+	}
+	return functions
+}
+
+// isValid reports whether everything that a row depends on is unchanged.
+func (t *tree) isValid(r *Row) bool {
+	for function := range r.Counts {
+		if t.functions[function] == nil {
+			return false
+		}
+	}
+	for dir, data := range r.Data {
+		if t.data[dir] != data {
+			return false
+		}
+	}
+	return r.File == t.scenarios[r.Scenario]
+}
+
+// Open returns the table of the working tree. It first sweeps the scenarios that have no valid row.
+func Open(c Config) (*Table, error) {
+	dir, err := os.MkdirTemp("", "coverage")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(dir)
+	m, err := newMeter(c, dir)
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]*Row, len(m.Scenarios))
+	stale := 0
+	for i, name := range m.Scenarios {
+		for _, r := range m.cachedRows(name) {
+			if m.tree.isValid(r) && (rows[i] == nil || r.Seeds.Count() > rows[i].Seeds.Count()) {
+				rows[i] = r
+			}
+		}
+		if rows[i] == nil {
+			stale++
+		}
+	}
+	if stale > 0 {
+		fmt.Fprintf(c.Log, "the coverage of %d of %d scenarios is missing or stale: sweeping their seeds %v\n", stale, len(rows), renewalSeeds)
+		err = m.fill(rows, renewalSeeds)
+	}
+	return &Table{rows, m.tree}, err
+}
+
+// Sweep runs the seeds of all configured scenarios, adds their rows to the cache, and returns the
+// table of just these runs. It leaves the command at Binary(dir), and the results in dir as if that
+// command had swept with -out dir. An interrupted sweep resumes with its unfinished scenarios.
+func Sweep(c Config, seeds Seeds, dir string) (*Table, error) {
+	m, err := newMeter(c, dir)
+	if err != nil {
+		return nil, err
+	}
+	if most := maxRuns / len(m.Scenarios); seeds.Last-seeds.First >= uint64(most) {
+		return nil, fmt.Errorf("%w: a sweep has at most %d runs, so give at most %d seeds", ErrSelection, maxRuns, most)
+	}
+	rows := make([]*Row, len(m.Scenarios))
+	err = m.fill(rows, seeds)
+	return &Table{rows, m.tree}, err
+}
+
+// newMeter reads the source and its blocks. It builds the command only if they are not cached.
+func newMeter(c Config, dir string) (*meter, error) {
+	cache, cacheErr := os.UserCacheDir()
+	dir, dirErr := filepath.Abs(dir)
+	source, err := readTree(c.Root)
+	if err := errors.Join(cacheErr, dirErr, err); err != nil {
+		return nil, err
+	}
+	m := &meter{Config: c, dir: dir, tree: source, cache: filecache.Dir(filepath.Join(cache, "simulacrum", "coverage"))}
+	key := fmt.Sprintf("layout-%x", source.digest)
+	l, ok := decode[layout](m.cache.Get(key))
+	if !ok {
+		l, err = m.readLayout()
+		if err != nil {
+			return nil, err
+		}
+		m.cache.Put(key, encode(l))
+	}
+	for d, f := range source.functions {
+		f.startup = l.Startup[d]
+		for i, s := range l.Blocks[d] {
+			f.Blocks = append(f.Blocks, &Block{s, f, i})
+		}
+	}
+	if len(c.Scenarios) == 0 {
+		m.Scenarios = l.All
+	}
+	for i, name := range m.Scenarios {
+		if _, ok := source.scenarios[name]; !ok || slices.Contains(m.Scenarios[:i], name) {
+			return nil, fmt.Errorf("%w: scenario %q is unknown or named twice; simulate -list scenarios prints the names", ErrSelection, name)
+		}
+	}
+	return m, nil
+}
+
+// rowsKey includes the version of Go, whose cover tool decides what a block is.
+func (m *meter) rowsKey(scenario string) string {
+	return fmt.Sprintf("rows-%x", digestOf(fmt.Appendln(nil, runtime.Version(), m.tree.module, scenario)))
+}
+
+// cachedRows returns the rows of a scenario, the newest first.
+func (m *meter) cachedRows(scenario string) []*Row {
+	rows, _ := decode[[]*Row](m.cache.Get(m.rowsKey(scenario)))
+	return rows
+}
+
+// store adds a row to the cache. Of the rows that are valid, it keeps the one with the most seeds.
+func (m *meter) store(r *Row) {
+	rows := []*Row{r}
+	for _, old := range m.cachedRows(r.Scenario) {
+		if !m.tree.isValid(old) {
+			rows = append(rows, old)
+		} else if old.Seeds.Count() > rows[0].Seeds.Count() {
+			rows[0] = old
+		}
+	}
+	m.cache.Put(m.rowsKey(r.Scenario), encode(rows[:min(len(rows), rowsPerScenario)]))
+}
+
+func encode[T any](value T) []byte {
+	var b bytes.Buffer
+	if err := gob.NewEncoder(&b).Encode(value); err != nil {
+		panic(err) // only an unsupported type fails
+	}
+	return b.Bytes()
+}
+
+// decode returns false for a missing or damaged entry.
+func decode[T any](data []byte) (zero T, ok bool) {
+	var value T
+	if gob.NewDecoder(bytes.NewReader(data)).Decode(&value) != nil {
+		return zero, false
+	}
+	return value, true
+}
+
+func compareSpans(a, b span) int { return cmp.Or(a.Start-b.Start, a.End-b.End) }
