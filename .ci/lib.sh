@@ -58,10 +58,11 @@ run_tests() {
 }
 
 # sweep_all NAME [FLAG...] runs seed 1 of all scenarios. It reuses the results in the folder NAME.
+# The variable sweeper can name another build.
 sweep_all() {
   local out=$scratch/$1
   shift
-  "$scratch/simulate" -scenario all -seeds 1-1 -out "$out" "$@" >"$out.txt" || { cat "$out.txt"; return 1; }
+  "${sweeper:-$scratch/simulate}" -scenario all -seeds 1-1 -out "$out" "$@" >"$out.txt" || { cat "$out.txt"; return 1; }
   grep '^traces ' "$out.txt" | tee "$out.traces"
 }
 

@@ -1,15 +1,34 @@
-// Coverage measures which statements of the database the simulator's sweeps execute: those of
-// db/sql, or with -code kv those of the rest of db.
+// Coverage reports which scenarios execute which code of the database. Run it in the module's root.
+// Its answers come from a cached table, whose stale rows it renews first (see package table).
 //
-//	go run ./internal/coverage [-code sql|kv] [-budget 15m] [-scenario all] [-jobs 1] [-dir DIR [-reuse]] [-blocks]
+// # A change
 //
-// It builds cmd/simulate with coverage counters and runs the scenarios in shuffled order until the runs
-// have used the budget of processor time. It prints the functions that never ran, the probes that
-// no run reached, and the share of executed statements in each package. Code of db/sql that only
-// tests and debugging use is left out. Run it in the module's root.
+//	go run ./internal/coverage -diff PATCH|REVISION|- [-budget 2m [-seeds A-B]]
 //
-// With -dir, the binary, the counters and the runs stay in DIR. With -reuse as well, the binary in
-// DIR is not built again and new counts are added to the old ones; -budget 0 only prints them.
+// prints the changed lines of db with their scenarios, the lines that no scenario executes, and the
+// scenarios to sweep. With -budget, it sweeps those until a run fails or that processor time is
+// used. A patch that the working tree does not contain is built as an overlay. The report is then
+// about the lines that it replaces, so the table stays valid.
 //
-// Exit codes: 0 the table was printed, whether or not the runs passed; 1 a step failed; 2 usage.
+// # Figures
+//
+//	go run ./internal/coverage [-seeds A-B] [-since REVISION] [-scenario all] [-details]
+//
+// prints the functions that never ran and the share of executed statements in each package. -since
+// adds the newer files that are below 85 %. Code that only tests or real nodes run is counted
+// separately (figures.go).
+//
+// With -seeds, the figures are those of a new sweep, which also renews the table and ends with the
+// usual verdict. After an interruption, the same command resumes with the unfinished scenarios.
+//
+// # New functions
+//
+//	go run ./internal/coverage -added REVISION -out DIR
+//
+// is for .ci/run, which has no table. It writes a file for each added function to
+// DIR/simulate.unexecuted, and builds DIR/simulate, whose runs remove the files of the functions
+// that they execute.
+//
+// Exit codes: 0 the report was printed; 1 a step failed; 2 usage. With -seeds or -budget, the exit
+// code is that of the sweep.
 package main

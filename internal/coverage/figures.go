@@ -58,7 +58,7 @@ func (c *command) reportFigures() (code int, err error) {
 	printUnexecuted(c.stdout, t, c.details)
 	files := printPackages(c.stdout, t)
 	if c.since != "" {
-		c.printNewFiles(files, newFiles)
+		c.printNewFiles(t, files, newFiles)
 	}
 	fmt.Fprintf(c.stdout, "\n%s\n", describeSample(t))
 	if !c.hasSeeds() {
@@ -147,8 +147,8 @@ func printTallies(out io.Writer, title string, tallies map[string]tally) {
 	}
 }
 
-// printNewFiles prints those of the named files that miss fileTarget.
-func (c *command) printNewFiles(files map[string]tally, names []string) {
+// printNewFiles prints those of the named files that miss fileTarget or cannot be measured.
+func (c *command) printNewFiles(t *table.Table, files map[string]tally, names []string) {
 	below, measured := map[string]tally{}, 0
 	for _, name := range names {
 		sum := files[name]
@@ -160,6 +160,11 @@ func (c *command) printNewFiles(files map[string]tally, names []string) {
 		}
 	}
 	printTallies(c.stdout, fmt.Sprintf("%d of %d files newer than %s are below %d %%", len(below), measured, c.since, fileTarget), below)
+	for _, name := range names {
+		if !t.Contains(name) {
+			fmt.Fprintf(c.stdout, "not compiled into simulate: %s\n", name)
+		}
+	}
 }
 
 // printUnexecuted prints the functions that never ran and, with details, such lines of the others.

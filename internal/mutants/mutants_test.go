@@ -29,18 +29,25 @@ type lab struct {
 	module        string // the fake one
 }
 
+// copyFakeModule returns a temporary copy of the module in dir.
+func copyFakeModule(t *testing.T, dir string) string {
+	t.Helper()
+	// Its go.mod has another name in this repository: a module that holds others makes no zip.
+	module := filepath.Join(t.TempDir(), "fake")
+	if err := os.CopyFS(module, os.DirFS(dir)); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Rename(filepath.Join(module, "module.txt"), filepath.Join(module, "go.mod")); err != nil {
+		t.Fatal(err)
+	}
+	return module
+}
+
 func newLab(t *testing.T, patches ...string) lab {
 	t.Helper()
 	l := lab{dir: t.TempDir(), out: t.TempDir(), log: filepath.Join(t.TempDir(), "log")}
 	t.Setenv("FAKE_LOG", l.log)
-	// Its go.mod has another name in this repository: a module that holds others makes no zip.
-	l.module = filepath.Join(t.TempDir(), "fake")
-	if err := os.CopyFS(l.module, os.DirFS("testdata/fake")); err != nil {
-		t.Fatal(err)
-	}
-	if err := os.Rename(filepath.Join(l.module, "module.txt"), filepath.Join(l.module, "go.mod")); err != nil {
-		t.Fatal(err)
-	}
+	l.module = copyFakeModule(t, "testdata/fake")
 	for i, p := range patches {
 		if err := os.WriteFile(filepath.Join(l.dir, fmt.Sprintf("%02d.patch", i)), []byte(p), 0o666); err != nil {
 			t.Fatal(err)

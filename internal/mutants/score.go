@@ -155,6 +155,9 @@ func (l *Lab) measure(s *Score) error {
 		s.built = true
 		return nil
 	}
+	if !s.isSwept() && len(s.Tests) == 0 {
+		return fmt.Errorf("%s: there is nothing to run: it names no scenarios or tests, and these flags do not use the coverage table", s.File)
+	}
 	if s.isSwept() {
 		if err := l.sweep(s, dir, replace); err != nil {
 			return err
