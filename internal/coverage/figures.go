@@ -1,7 +1,9 @@
 package main
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"io"
 	"maps"
@@ -22,7 +24,9 @@ var exemptions = []struct {
 	reason   string
 	prefixes []string
 }{
-	{"for tests and debugging", []string{"db/sql/memo/format.go", "db/sql/memdb/", "db/sql/build/testcat/"}},
+	{"for tests and debugging", []string{"db/sql/memo/format.go", "db/sql/memdb/", "db/sql/build/testcat/",
+		"db/replica/logtail.go", "db/internal/fieldrule/fieldrule.go:Table[T].Incomplete:"}},
+	{"only real nodes run it", []string{"db/server/health.go", "db/server/versions.go:Server.VersionsOf:"}},
 }
 
 // exemption returns the reason to leave out a function, or "".
@@ -74,9 +78,36 @@ func (c *command) printVerdict() (int, error) {
 		return 0, err
 	}
 	defer os.RemoveAll(counters)
-	result, err := table.Run(c.out, counters, c.sweepArgs(c.Scenarios, c.seeds)...)
+	args := c.sweepArgs(c.Scenarios, c.seeds)
+	if c.details {
+		if err := c.printUnreachedProbes(counters, args); err != nil {
+			return 0, err
+		}
+	}
+	result, err := table.Run(c.out, counters, args...)
 	c.printResult(result)
 	return result.Exit, err
+}
+
+// printUnreachedProbes prints the probes that a stored sweep never reached. Only its JSON summary,
+// which is the last line, has their names.
+func (c *command) printUnreachedProbes(counters string, args []string) error {
+	result, err := table.Run(c.out, counters, append(args, "-json")...)
+	if err != nil {
+		return err
+	}
+	var summary struct {
+		Unreached []string `json:"probes_never_reached"`
+	}
+	lines := bytes.TrimSpace(result.Stdout)
+	if err := json.Unmarshal(lines[bytes.LastIndexByte(lines, '\n')+1:], &summary); err != nil {
+		return fmt.Errorf("reading the summary of the sweep: %w", err)
+	}
+	fmt.Fprintln(c.stdout, "\nprobes never reached")
+	for _, name := range summary.Unreached {
+		fmt.Fprintf(c.stdout, "  %s\n", name)
+	}
+	return nil
 }
 
 func (c *command) sweepArgs(scenarios []string, seeds table.Seeds) []string {

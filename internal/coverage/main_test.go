@@ -77,6 +77,11 @@ func TestDiffAndRenewal(t *testing.T) {
 	expect(t, "-diff - -budget 1m", 3, "violation", "!stale")
 	expect(t, "-diff HEAD -budget 1m", 7, "no scenario to sweep")
 
+	// This insertion follows the unexecuted branch, although the diff puts it inside.
+	const insertion = "--- a/db/rows/rows.go\n+++ b/db/rows/rows.go\n@@ -12,2 +12,4 @@\n \t\treturn spill()\n+\t}\n+\tif seed == 2 {\n \t}\n"
+	must(t, os.WriteFile("insertion.patch", []byte(insertion), 0o666))
+	expect(t, "-diff insertion.patch", 0, "rows.go:13: Write: writes")
+
 	// Only the scenario that executes the changed function is measured again.
 	edit(t, rowsFile, "return spill()", "return !spill()")
 	edit(t, rowsFile, "seed > 0", "seed >= 0")
@@ -99,7 +104,7 @@ func TestSweepGivesVerdictFiguresAndTable(t *testing.T) {
 	enterFakeModule(t)
 	must(t, os.WriteFile("db/rows/new.go", []byte("package rows\n\nfunc unused() { spill() }\n"), 0o666))
 	must(t, os.WriteFile("db/unlinked.go", []byte("package db\n\nfunc unlinked() { println() }\n"), 0o666))
-	expect(t, "-seeds 99-101 -since HEAD", 0, "83.3 % 5 of 6 db/rows", "6 runs of 2 scenarios",
+	expect(t, "-seeds 99-101 -since HEAD -details", 0, "probes never reached rare", "83.3 % 5 of 6 db/rows", "6 runs of 2 scenarios",
 		"1 of 1 files newer than HEAD are below 85 % 0.0 % 0 of 1 db/rows/new.go", "not compiled into simulate: db/unlinked.go")
 	expect(t, "-seeds 13-13", 3, "50.0 % 3 of 6 db/rows", "violation")
 	// The table keeps the larger sweep.

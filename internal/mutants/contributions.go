@@ -14,7 +14,7 @@ import (
 // catches holds the IDs of mutants by scenario.
 type catches struct {
 	alone    map[string][]string // no other scenario is known to catch them
-	possible map[string][]string // their catch was not recorded, and their patch names the scenario
+	possible map[string][]string // they have no recorded catch, and their patch names the scenario
 }
 
 // read adds the catches in the table of the README.md beside a folder's patches.
@@ -35,8 +35,9 @@ func (c catches) read(dir string) error {
 	}
 	for _, m := range mutants {
 		switch names := fields(cmp.Or(recorded[m.ID], "?")); {
-		case len(names) != 1 || names[0] == "-":
-		case names[0] == "?":
+		case len(names) != 1 || m.Control:
+		case names[0] == "?" || names[0] == "-":
+			// A past bug that short sweeps miss names the scenario in which a long one found it.
 			for _, name := range m.Scenarios {
 				c.possible[name] = append(c.possible[name], m.ID)
 			}

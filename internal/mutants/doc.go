@@ -65,7 +65,8 @@
 //	go run ./internal/mutants -contributions -dir internal/mutants/patches,internal/mutants/bugs,internal/mutants/upgrades
 //
 // prints each scenario's cost, the statements that only it executes, and the mutants that only it is
-// known to catch. A catch with "?" counts as possible for each scenario that its patch names.
+// known to catch. A mutant without a recorded catch is possible for each scenario that it names.
+// scenarios/runner/catalog.go lists the scenarios that -scenario all leaves out on this evidence.
 //
 // # Automatic mutants
 //

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/db/rules"
@@ -55,6 +56,11 @@ func foundDoc() string {
 	return fmt.Sprintf("There are also %d recorded runs that once found a bug: %s and others in scenarios/found.", len(found), found[0])
 }
 
+// notInAll lists the scenarios that execute no statement of the database alone and catch no mutant
+// alone, as measured by internal/mutants -contributions.
+var notInAll = []string{"calm", "drain", "regional-by-row", "sequential"}
+
+// scenarioEntries returns the catalog's entries for built-in scenarios.
 func scenarioEntries(names []string) []run.Entry {
 	var list []run.Entry
 	for _, name := range names {
@@ -62,7 +68,11 @@ func scenarioEntries(names []string) []run.Entry {
 		if err != nil {
 			panic("simulate: an embedded scenario does not load: " + err.Error())
 		}
-		list = append(list, run.Entry{Name: name, Doc: strings.Join(strings.Fields(doc), " ")})
+		entry := run.Entry{Name: name, Doc: strings.Join(strings.Fields(doc), " "), NotInAll: slices.Contains(notInAll, name)}
+		if entry.NotInAll {
+			entry.Doc += " It is not part of -scenario all."
+		}
+		list = append(list, entry)
 	}
 	return list
 }

@@ -105,6 +105,11 @@ func (f *Function) blockOfInsertion(line int, code string) *Block {
 	switch next := f.tokens[i]; {
 	case strings.HasPrefix(code, "case "), strings.HasPrefix(code, "default:"):
 		return f.blockBefore(i, next.depth-1) // the switch
+	case next.kind == token.RBRACE && code == "}":
+		// A diff may pair the old closing brace with that of the new code, which follows the old one.
+		return f.blockBefore(i+1, next.depth-1)
+	case next.kind == token.RBRACE && strings.HasPrefix(code, "} else"):
+		return f.blockBefore(i, next.depth-1) // the condition
 	case next.kind == token.RBRACE, startsClause(next):
 		return f.blockBefore(i, next.depth)
 	}

@@ -185,7 +185,7 @@ func (m *meter) readLayout() (layout, error) {
 }
 
 // fill measures the rows that are nil. An error in one scenario does not stop the others.
-func (m *meter) fill(rows []*Row, seeds Seeds) error {
+func (m *meter) fill(rows []*Row, seeds func(scenario string) Seeds) error {
 	if err := m.buildOnce(); err != nil {
 		return err
 	}
@@ -199,7 +199,7 @@ func (m *meter) fill(rows []*Row, seeds Seeds) error {
 		slots <- struct{}{}
 		wg.Go(func() {
 			defer status.Begin(fmt.Sprintf("sweeping %s, scenario %d of %d", name, i+1, len(rows))).End()
-			rows[i], errs[i] = m.measure(name, seeds)
+			rows[i], errs[i] = m.measure(name, seeds(name))
 			<-slots
 		})
 	}

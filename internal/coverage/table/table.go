@@ -26,8 +26,13 @@ func (s Seeds) String() string { return fmt.Sprintf("%d-%d", s.First, s.Last) }
 // Count returns the number of seeds.
 func (s Seeds) Count() int { return int(s.Last - s.First + 1) }
 
-// renewalSeeds are swept for a scenario without a valid row.
-var renewalSeeds = Seeds{1, 2}
+// renewalSeeds returns the two seeds that are swept for a scenario without a valid row. Some
+// draws, such as whether messages are encoded, depend on the seed alone. If all scenarios had the
+// same two seeds, the table would lack whatever those leave off.
+func renewalSeeds(scenario string) Seeds {
+	first := 1 + uint64(digestOf([]byte(scenario))[0]%64)
+	return Seeds{first, first + 1}
+}
 
 // rowsPerScenario limits the cached rows of a scenario, which belong to different versions of the code.
 const rowsPerScenario = 6
@@ -169,7 +174,7 @@ func Open(c Config) (*Table, error) {
 		}
 	}
 	if stale > 0 {
-		fmt.Fprintf(c.Log, "the coverage of %d of %d scenarios is missing or stale: sweeping their seeds %v\n", stale, len(rows), renewalSeeds)
+		fmt.Fprintf(c.Log, "the coverage of %d of %d scenarios is missing or stale: sweeping two seeds of each\n", stale, len(rows))
 		err = m.fill(rows, renewalSeeds)
 	}
 	return &Table{rows, m.tree}, err
@@ -187,7 +192,7 @@ func Sweep(c Config, seeds Seeds, dir string) (*Table, error) {
 		return nil, fmt.Errorf("%w: a sweep has at most %d runs, so give at most %d seeds", ErrSelection, maxRuns, most)
 	}
 	rows := make([]*Row, len(m.Scenarios))
-	err = m.fill(rows, seeds)
+	err = m.fill(rows, func(string) Seeds { return seeds })
 	return &Table{rows, m.tree}, err
 }
 

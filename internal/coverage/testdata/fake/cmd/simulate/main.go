@@ -18,6 +18,7 @@ func main() {
 	seeds := flag.String("seeds", "", "")
 	out := flag.String("out", "", "")
 	flag.Bool("json", false, "")
+	flag.Bool("details", false, "")
 	flag.Int("jobs", 1, "")
 	flag.Duration("budget", 0, "")
 	flag.Parse()
@@ -35,5 +36,5 @@ func main() {
 			os.Exit(3)
 		}
 	}
-	fmt.Println("{}")
+	fmt.Println(`{"probes_never_reached": ["rare"]}`)
 }
