@@ -1,6 +1,6 @@
 // Mutants measures the checkers: it takes a folder of patches, each of which
 // removes one rule of the database, builds the command with each, sweeps the
-// scenarios that execute its lines, and tells which check noticed, and how soon.
+// scenarios that execute its lines, and reports which check noticed, and how soon.
 //
 //	go run ./internal/mutants -dir internal/mutants/patches [-only M11,M14] [-seeds 200] [-blocks 1] [-jobs 2] [-check] [-tests-only] [-table FILE] [-v]
 //

@@ -43,7 +43,7 @@ const maxRuns = 9999
 // ErrSelection marks an error in the requested scenarios or seeds.
 var ErrSelection = errors.New("invalid selection")
 
-// Config says where and how a table is measured.
+// Config holds the options for measuring a table.
 type Config struct {
 	Root      string    // of the module
 	Scenarios []string  // empty: those of -scenario all
@@ -81,7 +81,7 @@ type Block struct {
 	index    int
 }
 
-// layout is what only a build can tell about a version of the source.
+// layout holds the facts about a version of the source that require a build.
 type layout struct {
 	All     []string // the scenarios of -scenario all
 	Blocks  map[digest][]span
