@@ -160,6 +160,21 @@ var sameEpochRules = fieldrule.Table[coordinator]{
 	fieldrule.Step("reads.reads", "keeps all spans", func(a, b *coordinator) bool {
 		return b.state == txnEnded || covers(b.reads.reads.spans, a.reads.reads.spans)
 	}),
+	fieldrule.Step("pipe.inFlight pipe.proofs", "loses only writes that are proven or rolled back", keepsUnprovenWrites),
+}
+
+// keepsUnprovenWrites reports whether a call has a proof for each valid write that is no longer in
+// flight. A forgotten write does harm only if it is also lost, which is too rare to wait for.
+func keepsUnprovenWrites(before, after *coordinator) bool {
+	removed := 0
+	for _, w := range before.pipe.inFlight {
+		i := after.pipe.from(w.Key)
+		inFlight := i < len(after.pipe.inFlight) && after.pipe.inFlight[i].Key.Equal(w.Key)
+		if !inFlight && !after.txn.SeqIgnored(w.Sequence) {
+			removed++
+		}
+	}
+	return after.state == txnEnded || removed <= after.pipe.proofs-before.pipe.proofs
 }
 
 // covers reports whether each inner span lies within an outer one. Long lists are not compared.
