@@ -292,7 +292,8 @@ func (c *Conn) keeps(s *Statement, m message) bool {
 	return true
 }
 
-// copyIn forwards the data of COPY FROM STDIN until the client or the server ends it.
+// copyIn forwards the data of COPY FROM STDIN until the client or the server ends it. The server may
+// send a notice for each row, so its messages are read during each write.
 func (c *Conn) copyIn(s *Statement) {
 	c.check(c.client.flush())
 	for c.ok() {
@@ -308,11 +309,12 @@ func (c *Conn) copyIn(s *Statement) {
 			}
 			c.server.forward(m)
 			if len(c.client.received) == 0 {
-				c.check(c.server.flush())
+				c.check(c.server.flushWhileReceiving())
 			}
 		case m.kind() != 'S' && m.kind() != 'H':
 			c.server.forward(m)
 			c.server.send(&pgproto3.Flush{})
+			c.check(c.server.flushWhileReceiving())
 			return
 		}
 	}

@@ -187,3 +187,17 @@ func testSubprotocols(t *testing.T, server *postgres.Server, intercepts bool) {
 		}
 	}
 }
+
+// Both the rows and the notices exceed the buffers of the sockets.
+func TestCopyWithANoticeForEachRow(t *testing.T) {
+	c := connect(t, postgres.Start(t), &scripted{})
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	send(ctx, c, false, "CREATE FUNCTION loud() RETURNS bool LANGUAGE plpgsql AS $$BEGIN RAISE NOTICE '%', repeat('x', 8000); RETURN true; END$$",
+		"CREATE TABLE t (s text CHECK (loud()))")
+	const rows = 1000
+	tag, err := c.CopyFrom(ctx, strings.NewReader(strings.Repeat(strings.Repeat("x", 1000)+"\n", rows)), "COPY t FROM STDIN")
+	if err != nil || tag.RowsAffected() != rows {
+		t.Errorf("got %s, %v", tag, err)
+	}
+}

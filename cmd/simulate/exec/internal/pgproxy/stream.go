@@ -120,3 +120,20 @@ func (s *stream) flush() error {
 	s.outgoing = s.outgoing[:0]
 	return err
 }
+
+// flushWhileReceiving is flush for a peer that may stop reading until its own messages have been read.
+func (s *stream) flushWhileReceiving() error {
+	flushed := make(chan error)
+	go func() { flushed <- s.flush() }()
+	for {
+		select {
+		case err := <-flushed:
+			return err
+		case batch, open := <-s.incoming:
+			if !open {
+				return <-flushed
+			}
+			s.received = append(s.received, batch...)
+		}
+	}
+}
