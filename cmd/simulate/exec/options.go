@@ -76,9 +76,15 @@ func (o *options) flagSet() *flag.FlagSet {
 	f.SetOutput(io.Discard)
 	f.Func("seeds", fmt.Sprintf("run the seeds `A-B` (default: 1-%d; all with -each-commit and -each-race; 1-1 with -fault)", defaultSeeds), o.sweep.ParseSeeds)
 	f.BoolVar(&o.eachCommit, "each-commit", false, "cut the connection at each commit in turn: seed 2N-1 after commit N, and seed 2N before it")
-	f.BoolVar(&o.eachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed")
+	f.BoolVar(&o.eachRace, "each-race", false, "hold a connection at each statement, commit and response in turn, and replay the suite's requests against each other; -isolation defaults to read-committed, or to the level of -upstream")
 	f.IntVar(&o.pairs, "pairs", defaultPairs, "with -each-race: the `number` of second holds that are tried with each place")
-	f.StringVar(&o.upstream, "upstream", "", "run on copies of the PostgreSQL database at this `URL`, which is never changed; local starts a temporary server")
+	f.Func("upstream", "run on copies of the PostgreSQL database at this `URL`, which is never changed; local starts a temporary server", func(s string) error {
+		if o.upstream != "" { // reports would show the password of the first
+			return errors.New("the flag is given twice")
+		}
+		o.upstream = s
+		return nil
+	})
 	f.Func("hold", fmt.Sprintf("with -each-race: the longest `time` for which a connection is held (default %v)", outside.DefaultHold), func(s string) error {
 		if err := flags.Time(&o.hold)(s); err != nil || o.hold > 0 {
 			return err

@@ -65,10 +65,10 @@ func environment(inherited []string, address string, seed uint64, server *upstre
 	for i, v := range env {
 		switch name, value, _ := strings.Cut(v, "="); {
 		case server == nil:
-		case server.IsTargetOf(value): // such as TEST_DATABASE_URL, which would lead past the copy
-			env[i] = name + "=" + redirect(value, *u)
 		case server.IsPassword(value) && strings.Contains(name, "PASS"):
 			env[i] = name + "=" + password
+		default: // a variable such as TEST_DATABASE_URL would lead past the copy
+			env[i] = name + "=" + server.Redirect(value, *u)
 		}
 	}
 	if hasPassword {
@@ -77,14 +77,6 @@ func environment(inherited []string, address string, seed uint64, server *upstre
 	// Of duplicate variables, os/exec uses the last.
 	return append(env, "DATABASE_URL="+u.String(), "PGHOST="+u.Hostname(), "PGPORT="+u.Port(), "PGUSER="+u.User.Username(),
 		"PGDATABASE="+strings.TrimPrefix(u.Path, "/"), "PGSSLMODE=disable", fmt.Sprintf("SIMULATE_SEED=%d", seed)), nil
-}
-
-// redirect returns the URL of a proxy, with the driver and the database of a URL of its server.
-func redirect(direct string, proxy url.URL) string {
-	if u, err := url.Parse(direct); err == nil && u.Scheme != "" {
-		proxy.Scheme, proxy.Path = u.Scheme, u.Path
-	}
-	return proxy.String()
 }
 
 // Limits of the output that a failure shows. The file has all of it.

@@ -87,6 +87,7 @@ func TestUpstream(t *testing.T) {
 		{"role", "echo " + serverPassword + "; " + script("do CREATE ROLE other"), nil, run.ExitSafety, "refused CREATE ROLE"},
 		{"signal", script("assert SELECT count(pg_cancel_backend(pid)) = 0 FROM pg_stat_activity WHERE datname LIKE 'postgres'"), []string{"-each-commit"}, run.ExitVacuous, "0 commits"},
 		{"no connection", "true", nil, run.ExitVacuous, "never connected to its copy"},
+		{"two servers", "true", []string{"-upstream=password=" + serverPassword}, run.ExitUsage, "given twice"},
 		{"pace", "true", []string{"-pace=fast"}, run.ExitUsage, "-pace needs the simulated database"},
 		{"crash", "true", []string{"-faults=cut,crash"}, run.ExitUsage, "crash needs the simulated database"},
 	} {

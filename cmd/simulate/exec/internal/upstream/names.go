@@ -41,7 +41,7 @@ func quoteName(name string) string { return `"` + strings.ReplaceAll(name, `"`, 
 var (
 	passwordInURL     = regexp.MustCompile(`(?s)(://[^:/]*:).*@`)
 	passwordInQuery   = regexp.MustCompile(`([?&]\w*password=)[^&]*`)
-	passwordInKeyword = regexp.MustCompile(`((?:^|[\s='])\w*password\s*=\s*)(?:'(?:[^'\\]|\\.)*'|(?:[^\s\\]|\\.)*)`)
+	passwordInKeyword = regexp.MustCompile(`((?:^|[\s='"])\w*password\s*=\s*)(?:'(?:[^'\\]|\\.)*'|(?:[^\s\\]|\\.)*)`)
 )
 
 // Redact returns a connection string, valid or not, without its passwords.

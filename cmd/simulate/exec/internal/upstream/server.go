@@ -222,19 +222,6 @@ func hasCode(err error, code sqlstate.Code) bool {
 	return ok && e.Code == string(code)
 }
 
-// IsTargetOf reports whether a text is the connection string, or a URL that leads to the server.
-func (s *Server) IsTargetOf(text string) bool {
-	if text == s.target {
-		return true
-	}
-	u, err := url.Parse(text)
-	if err != nil || !strings.HasPrefix(u.Scheme, "postgres") || s.stopLocal != nil {
-		return false
-	}
-	host := strings.NewReplacer("localhost", "127.0.0.1", "::1", "127.0.0.1")
-	return host.Replace(u.Hostname()) == host.Replace(s.config.Host) && cmp.Or(u.Port(), "5432") == fmt.Sprint(s.config.Port)
-}
-
 // IsPassword reports whether a text is the password for the server.
 func (s *Server) IsPassword(text string) bool { return text != "" && text == s.config.Password }
 

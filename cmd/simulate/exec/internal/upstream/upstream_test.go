@@ -5,8 +5,11 @@ package upstream
 import (
 	"cmp"
 	"fmt"
+	"net/url"
 	"strings"
 	"testing"
+
+	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/db/sql/sqlstate"
@@ -117,10 +120,63 @@ func TestStatementsStayWithinTheCopy(t *testing.T) {
 func TestRedact(t *testing.T) {
 	for _, text := range []string{
 		"postgres://a:secret@host/d", "postgres://a:se@/secret@host/d", "postgres://host/d?password=secret&sslpassword=secret",
-		`host=h password = 'a \' secret'`, "password=secret&secret host=h",
+		`host=h password = 'a \' secret'`, "password=secret&secret host=h", `invalid value "password=secret host=h"`,
 	} {
 		if got := Redact(text); strings.Contains(got, "secret") || !strings.Contains(got, "host") {
 			t.Errorf("%s became %s", text, got)
+		}
+	}
+}
+
+func TestBoundDatabaseNamesStayWithinTheCopy(t *testing.T) {
+	s, err := Open(t.Context(), postgres.Start(t).ConnString()+" dbname=template1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	c, err := s.Copy()
+	if err != nil {
+		t.Fatal(err)
+	}
+	proxy, err := pgproxy.Listen(c.ProxyConfig(Isolation{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer proxy.Close()
+	client, err := pgconn.Connect(t.Context(), c.URL(proxy.Addr()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	const query = "SELECT $1::text, datname = current_database() FROM pg_database d WHERE d.datname = $2"
+	for name, want := range map[string]string{"template1": "[[template1 t]]", "template0": "[]"} {
+		r := client.ExecParams(t.Context(), query, [][]byte{[]byte(name), []byte(name)}, nil, nil, nil).Read()
+		if got := fmt.Sprintf("%s", r.Rows); got != want || r.Err != nil {
+			t.Errorf("%s: got %s, %v; want %s", name, got, r.Err, want)
+		}
+	}
+}
+
+func TestRedirect(t *testing.T) {
+	s := &Server{target: "service=shop", config: &pgconn.Config{Host: "/run/postgresql", Port: 5432}}
+	proxy := url.URL{Scheme: "postgresql", User: url.UserPassword("app", "random"), Host: "127.0.0.1:9"}
+	const login, same = "host=127.0.0.1 port=9 user='app' password=random sslmode=disable", ""
+	for text, want := range map[string]string{
+		"postgis://app:secret@localhost/shop":                   "postgis://app:random@127.0.0.1:9/shop",
+		"postgres://[::1]/shop?schema=a%20b&sslmode=require":    "postgres://app:random@127.0.0.1:9/shop?schema=a%20b&sslmode=disable",
+		"postgresql+asyncpg:///shop?host=/run/postgresql":       "postgresql+asyncpg://app:random@127.0.0.1:9/shop",
+		"jdbc:postgresql://localhost:5432/shop?password=secret": "jdbc:postgresql://127.0.0.1:9/shop?password=random&user=app",
+		"host=localhost dbname='my shop' password='a secret'":   login + " dbname='my shop'",
+		"service=shop": login,
+
+		"postgres://localhost:5433/shop": same,
+		"host=other dbname=shop":         same,
+		"http://localhost/":              same,
+		"postgres:15":                    same,
+		"gctrace=1":                      same,
+		"":                               same,
+	} {
+		if got := s.Redirect(text, proxy); got != cmp.Or(want, text) {
+			t.Errorf("%s: got %s, want %s", text, got, cmp.Or(want, text))
 		}
 	}
 }
