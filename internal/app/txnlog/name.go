@@ -31,7 +31,7 @@ type shape struct {
 
 // Namer names statements and transactions. The zero Namer is ready for use.
 type Namer struct {
-	shapes map[string]*shape // by text
+	shapes map[string]*shape // by text, and by fingerprint after a zero byte
 }
 
 // name returns a name such as "UPDATE wallets; INSERT entries #1f03c2". The digest distinguishes
@@ -76,16 +76,21 @@ func (n *Namer) significant(statements []conn.Statement) []conn.Statement {
 	return queries
 }
 
+// shape returns the shape of a statement. Many drivers put the values into the text, so it parses
+// only the first statement with each fingerprint.
 func (n *Namer) shape(sql string) *shape {
-	s := n.shapes[sql]
-	if s == nil {
-		if n.shapes == nil || len(n.shapes) == maxCachedShapes {
-			n.shapes = map[string]*shape{}
-		}
-		s = newShape(sql)
-		n.shapes[sql] = s
+	if s := n.shapes[sql]; s != nil {
+		return s
 	}
-	return s
+	if n.shapes == nil || len(n.shapes) >= maxCachedShapes {
+		n.shapes = map[string]*shape{}
+	}
+	key := "\x00" + race.Fingerprint(sql)
+	if n.shapes[key] == nil {
+		n.shapes[key] = newShape(sql)
+	}
+	n.shapes[sql] = n.shapes[key]
+	return n.shapes[sql]
 }
 
 var controlVerbs = []string{"begin", "start", "commit", "end", "savepoint", "release", "rollback", "set", "reset", "show", "prepare", "deallocate"}
