@@ -17,7 +17,7 @@ const (
 
 // HoldSpec is the place and the length of the action Hold:
 //
-//	hold connections [alone] [for [exactly] TIME] [PLACE [then PLACE]]
+//	hold connections [alone] [for [exactly] TIME] [PLACE [again | then PLACE]]
 type HoldSpec struct {
 	// Limit is how long a connection waits for another to commit on its rows. Zero selects DefaultHold.
 	Limit time.Duration
@@ -31,6 +31,9 @@ type HoldSpec struct {
 	// Alone stops the other connections too, and then lets them continue one at a time, so that none
 	// overtakes. It distinguishes a delay from a race.
 	Alone bool
+	// Again holds a connection only if its transaction has run the statement before. A transfer may
+	// update both accounts with one statement, and can deadlock only between the two.
+	Again bool
 	// Then makes a pair of holds. The first lasts until another connection arrives at this place. That
 	// one is held until the first has ended its transaction.
 	Then HoldPlace
@@ -75,6 +78,9 @@ func (h HoldSpec) clauses() (text string) {
 	if h.Place() != (HoldPlace{}) {
 		text += h.Place().clause()
 	}
+	if h.Again {
+		text += " again"
+	}
 	if h.Then != (HoldPlace{}) {
 		text += " then" + h.Then.clause()
 	}
@@ -83,27 +89,30 @@ func (h HoldSpec) clauses() (text string) {
 
 const placePattern = `\s+before\s+(response\s+to\s+)?(commit\s+of\s+)?("(?:[^"\\]|\\.)*")`
 
-var holdPattern = regexp.MustCompile(`^hold\s+connections(\s+alone)?(?:\s+for\s+(exactly\s+)?(\S+))?(?:` + placePattern + `(?:\s+then` + placePattern + `)?)?(\s.*)?$`)
+var holdPattern = regexp.MustCompile(`^hold\s+connections(\s+alone)?(?:\s+for\s+(exactly\s+)?(\S+))?(?:` + placePattern + `(?:(\s+again)|\s+then` + placePattern + `)?)?(\s.*)?$`)
 
 // parseHold parses the submatches of holdPattern.
 func parseHold(m []string) (f FaultSpec, err error) {
 	first, firstOK := parsePlace(m[4:7])
-	second, secondOK := parsePlace(m[7:10])
+	second, secondOK := parsePlace(m[8:11])
 	if !firstOK || !secondOK {
 		return f, fmt.Errorf("%q: before must be followed by a statement in double quotes, with backslashes doubled", m[0])
 	}
 	f.Action = Hold
-	f.Hold = HoldSpec{Alone: m[1] != "", Exactly: m[2] != "", Statement: first.Statement, Commit: first.Commit, Response: first.Response, Then: second}
+	f.Hold = HoldSpec{Alone: m[1] != "", Exactly: m[2] != "", Again: m[7] != "", Statement: first.Statement, Commit: first.Commit, Response: first.Response, Then: second}
 	if second.Statement != "" && (f.Hold.Alone || f.Hold.Exactly) {
 		return f, fmt.Errorf("%q: each hold of a pair ends the other, so remove alone and exactly", m[0])
+	}
+	if f.Hold.Again && first.Commit {
+		return f, fmt.Errorf("%q: a transaction commits only once, so remove again", m[0])
 	}
 	if m[3] != "" {
 		if f.Hold.Limit, err = time.ParseDuration(m[3]); err != nil || f.Hold.Limit <= 0 || f.Hold.Limit > MaxHold {
 			return f, fmt.Errorf("%q: a hold lasts for a positive time of at most %v, such as 2s", m[0], MaxHold)
 		}
 	}
-	if f.Filter, err = parseFilter(m[10]); err != nil {
-		return f, fmt.Errorf(`%q: write hold connections [alone] [for [exactly] TIME] [PLACE [then PLACE]] [without ddl] [matching "REGEXP"] [except "REGEXP"], `+
+	if f.Filter, err = parseFilter(m[11]); err != nil {
+		return f, fmt.Errorf(`%q: write hold connections [alone] [for [exactly] TIME] [PLACE [again | then PLACE]] [without ddl] [matching "REGEXP"] [except "REGEXP"], `+
 			`with valid expressions; a PLACE is before [response to] [commit of] "STATEMENT"`, m[0])
 	}
 	return f, nil

@@ -15,7 +15,7 @@ func TestParseHold(t *testing.T) {
 			t.Errorf("%s: got %s, %v", text, f, err)
 		}
 	}
-	for _, rest := range []string{"for 0s", "for 2h", "for", `before ""`, "before UPDATE", "after commit 3", `matching "("`, `then before "a"`, `alone before "a" then before "b"`} {
+	for _, rest := range []string{"for 0s", "for 2h", "for", `before ""`, "before UPDATE", "after commit 3", `matching "("`, `then before "a"`, "again", `before commit of "a" again`, `alone before "a" then before "b"`} {
 		if f, err := ParseFault("hold connections " + rest); err == nil {
 			t.Errorf("%s: parsed as %s", rest, f)
 		}

@@ -1,9 +1,11 @@
 package exec
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"simulacrum/checker"
@@ -19,7 +21,8 @@ const defaultPairs = 2
 const shorterBy = 8
 
 // searchPlace runs the suite with the hold of a seed. While the suite passes, it continues with the
-// variants of the hold that can make a difference. It returns the first failure, or else the first run.
+// variants of the hold that can make a difference. It returns the first run that fails or cannot be
+// judged, or else the first of all.
 func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 	hold := r.faults(seed)[0]
 	first, err := r.runHold(seed, hold)
@@ -38,18 +41,23 @@ func (r *suiteRunner) searchPlace(seed uint64) (*session, error) {
 			return nil, err
 		}
 		s, err := r.runHold(seed, hold)
-		if err != nil || s.failed() {
+		if err != nil || s.failed() || slices.ContainsFunc(s.Verdicts, isUnknown) {
 			return s, errors.Join(err, os.RemoveAll(kept))
 		}
 		if err := errors.Join(os.RemoveAll(s.dir), os.Rename(kept, first.dir)); err != nil {
 			return nil, err
 		}
 		first.Caveats = append(first.Caveats, s.Caveats...)
+		if !s.carriedOut(variant) {
+			first.Caveats = append(first.Caveats, "left untried, since the suite did not reach it: "+outside.FaultSpec{Action: outside.Hold, Hold: variant}.String())
+		}
 		first.onlyDelayed = first.onlyDelayed && s.onlyDelayed
 		first.Injections = append(first.Injections, s.Injections...)
 	}
 	return first, nil
 }
+
+func isUnknown(v checker.Verdict) bool { return v.Valid == checker.Unknown }
 
 func (r *suiteRunner) runHold(seed uint64, hold outside.FaultSpec) (*session, error) {
 	s, err := r.runSuite(seed, []outside.FaultSpec{hold})
@@ -61,6 +69,12 @@ func (r *suiteRunner) runHold(seed uint64, hold outside.FaultSpec) (*session, er
 
 // failed reports whether a classified run has failed for another reason than a delay.
 func (s *session) failed() bool { return s.triage != nil && s.triage.Class != run.ClassDelay }
+
+// carriedOut reports whether a connection was held at the last place of a hold.
+func (s *session) carriedOut(hold outside.HoldSpec) bool {
+	last := race.Place(cmp.Or(hold.Then, hold.Place()))
+	return slices.ContainsFunc(s.Races.Places(), func(p *race.PlaceResult) bool { return p.Place == last && p.Holds > 0 })
+}
 
 // variants returns the holds to try after one that has found no race, and adds a caveat on the others.
 func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside.HoldSpec) {
@@ -78,6 +92,12 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 		timed := hold
 		timed.Exactly = true
 		all = append(all, timed)
+	}
+	// The other requests may all have ended during the hold before the first occurrence.
+	if place.Repeated && !hold.Response {
+		later := hold
+		later.Again = true
+		all = append(all, later)
 	}
 	// A request that has not begun, or has ended, cannot be a third party to another's race.
 	if s.trial.seed > r.replaySeed() && (!hold.Commit || hold.Response) {
@@ -100,23 +120,52 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 	if !e.busy {
 		return diagnosis{run.ClassDelay, "the command fails after a delay during which no other connection was active"}, nil
 	}
-	alone := e.faults[len(e.faults)-1] // a hold replaces the earlier ones
-	alone.Hold.Alone, alone.Hold.Exactly, alone.Hold.Then = true, false, outside.HoldPlace{}
-	alone.Hold.Limit = min(e.delay.Truncate(time.Millisecond)+time.Millisecond, outside.MaxHold)
-	control, err := rerun(controlFolder, []outside.FaultSpec{alone})
+	control, err := rerun(controlFolder, delayOnly(e))
 	switch {
 	case err != nil:
 		return diagnosis{}, err
-	case control.failed && len(control.faults) > 0 && !control.raced && !control.violated && len(subtract(e.tests, control.tests)) == 0:
+	case failsLike(e, control):
 		if e.raced && len(e.tests) == 0 {
 			return diagnosis{run.ClassUnexplained, "a mere delay fails the command too, which may hide this race; -known-failures distinguishes tests"}, nil
 		}
 		return diagnosis{run.ClassDelay, "the command also fails if the same delay lets no request overtake"}, nil
+	case len(control.faults) == 0 && !e.raced:
+		return diagnosis{run.ClassUnexplained, "the command failed, and a second run did not reach the same hold"}, nil
 	case !e.raced: // without a known race, it may be a flaky test
 		again, err := rerun(repeatFolder, e.faults)
-		if !again.failed && !again.violated {
+		if !again.violated && (!again.failed || failsLike(again, control)) {
 			return diagnosis{run.ClassUnexplained, "the failure did not repeat under the same hold"}, err
 		}
 	}
 	return diagnosis{run.ClassFinding, "the command fails when a connection is held"}, nil
+}
+
+// failsLike reports whether the mere delay of a control run has failed all the tests that fail in e.
+func failsLike(e, control evidence) bool {
+	return control.failed && len(control.faults) > 0 && !control.raced && !control.violated && len(subtract(e.tests, control.tests)) == 0
+}
+
+// delayOnly returns the faults that delay a connection as long as in a run, but let no request overtake.
+func delayOnly(e evidence) []outside.FaultSpec {
+	alone := e.faults[len(e.faults)-1] // a hold replaces the earlier ones
+	alone.Hold.Alone, alone.Hold.Exactly, alone.Hold.Then = true, false, outside.HoldPlace{}
+	alone.Hold.Limit = min(e.delay.Truncate(time.Millisecond)+time.Millisecond, outside.MaxHold)
+	return []outside.FaultSpec{alone}
+}
+
+// hangsFromDelay reports whether a command that exceeded -timeout under holds also does so if no
+// request overtakes.
+func hangsFromDelay(e evidence, rerun rerunFunc) (bool, error) {
+	if !e.timedOut || !onlyHolds(e.faults) || e.raced {
+		return false, nil
+	}
+	if !e.busy {
+		return true, nil
+	}
+	control, err := rerun(controlFolder, delayOnly(e))
+	return control.timedOut, err
+}
+
+func onlyHolds(faults []outside.FaultSpec) bool {
+	return len(faults) > 0 && !slices.ContainsFunc(faults, func(f outside.FaultSpec) bool { return !isHold(f) })
 }

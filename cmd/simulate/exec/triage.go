@@ -21,6 +21,7 @@ type evidence struct {
 	faults    []outside.FaultSpec // those that were injected, by name
 	failed    bool                // the command failed
 	violated  bool                // another check failed, or the command hung
+	timedOut  bool                // the command hung, and no other check failed
 	disrupted bool                // a client received an error or lost its connection
 	retried   bool                // the program repeated everything that was interrupted
 	abandoned bool                // the program did not repeat something that was interrupted
@@ -60,7 +61,7 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 	switch {
 	case len(e.faults) == 0:
 		return diagnosis{run.ClassUnexplained, "the command failed before any fault was injected"}, nil
-	case !slices.ContainsFunc(e.faults, func(f outside.FaultSpec) bool { return !isHold(f) }):
+	case onlyHolds(e.faults):
 		return diagnoseHold(e, rerun)
 	case !e.disrupted:
 		return diagnosis{run.ClassUnexplained, "the command failed although no client received an error"}, nil
@@ -122,6 +123,7 @@ var injectedError = regexp.MustCompile(`injected serialization failure|\b40001\b
 func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	e := evidence{faults: s.injectedFaults(), failed: s.commandFailed(), violated: s.finding() != nil, disrupted: s.disrupted}
 	e.shortened = s.counts.Statements < r.counts.Statements || s.counts.Commits < r.counts.Commits
+	e.timedOut = s.Verdicts[0].Check == checkTimeout && checker.Worst(s.Verdicts[1:]...) != checker.Violation
 	e.raced = len(s.Races.Causes()) > 0
 	for _, p := range s.Races.Places() {
 		e.busy = e.busy || p.Busy
@@ -157,6 +159,13 @@ func (r *suiteRunner) triage(s *session) error {
 		return err
 	}
 	r.observed.Store(fmt.Sprint(e.faults), e)
+	rerun := func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) }
+	delayed, err := hangsFromDelay(e, rerun)
+	if delayed || err != nil {
+		// The run still fails, since the rest of the suite was not tested.
+		s.triage = &run.Triage{Class: run.ClassUnexplained, Group: "a mere delay makes the command exceed -timeout; raise that, or shorten the hold"}
+		return err
+	}
 	if v := s.finding(); v != nil {
 		s.triage = &run.Triage{Class: run.ClassFinding, Group: findingGroup(v, e.faults)}
 		if s.Verdicts[0].Valid == checker.OK && v.Check != checkDuplicates && len(v.Details) > 0 {
@@ -170,7 +179,7 @@ func (r *suiteRunner) triage(s *session) error {
 	if !e.failed {
 		return nil
 	}
-	d, err := diagnose(e, func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) })
+	d, err := diagnose(e, rerun)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 type Tracker struct {
 	now       func() time.Duration
 	shapes    map[string]*shape // by fingerprint
+	byText    map[string]*shape // a cache, since fingerprints are expensive
 	writers   []*Txn            // that have committed
 	active    []*Connection     // those with an open transaction
 	clients   []*Connection     // those whose responses are reported
@@ -23,7 +24,7 @@ type Tracker struct {
 
 // NewTracker returns a Tracker that reads the true time from now.
 func NewTracker(now func() time.Duration) *Tracker {
-	return &Tracker{now: now, shapes: map[string]*shape{}}
+	return &Tracker{now: now, shapes: map[string]*shape{}, byText: map[string]*shape{}}
 }
 
 // Close frees the transactions.
@@ -77,15 +78,25 @@ func (a Arrival) Transaction() (all []conn.Statement) {
 	return append(all, a.statement.Statement)
 }
 
-func (c *Connection) arrival(p Place, likely bool) Arrival {
-	return Arrival{Place: p, Likely: likely, conn: c, statement: c.current, txn: c.open}
+func (c *Connection) arrival(p Place, s *Statement, likely bool) Arrival {
+	return Arrival{Place: p, Likely: likely, conn: c, statement: s, txn: c.open}
 }
 
+// maxCachedTexts limits Tracker.byText.
+const maxCachedTexts = 1000
+
 func (t *Tracker) shapeOf(sql string) *shape {
+	if cached := t.byText[sql]; cached != nil {
+		return cached
+	}
 	fingerprint := Fingerprint(sql)
 	if t.shapes[fingerprint] == nil {
 		t.shapes[fingerprint] = newShape(fingerprint, sql)
 	}
+	if len(t.byText) == maxCachedTexts {
+		clear(t.byText)
+	}
+	t.byText[sql] = t.shapes[fingerprint]
 	return t.shapes[fingerprint]
 }
 
@@ -100,46 +111,48 @@ func (c *Connection) StartStatement(s conn.Statement, session conn.SessionInfo) 
 	c.latest = statement
 	c.ddl = c.ddl || s.IsDDL()
 	t.scheduler.noteStatement(statement)
-	if !sh.data {
-		if c.open == nil {
-			c.current = nil
-		}
+	if sh.data {
+		c.current = statement
+	} else if c.open == nil {
+		c.current = nil
+	}
+	if c.ddl || !sh.data && !sh.opaque {
 		return Arrival{}
 	}
-	c.current = statement
-	if c.ddl {
-		return Arrival{}
-	}
+	shared := sh.usesUserTables || sh.opaque
 	before, after := Place{Statement: sh.place}, Place{Statement: sh.place, Response: true}
 	// Inside a block, a late response without rows equals a hold before the next statement.
-	if t.scheduler.aimsAt(after) || sh.usesUserTables() && (!session.InBlock || len(sh.results) > 0) {
-		c.expectResponse(after)
+	if t.scheduler.aimsAt(after) || shared && (!session.InBlock || len(sh.results) > 0) {
+		c.expectResponse(after, statement)
 	}
-	likely := slices.ContainsFunc(c.steps(), func(earlier *step) bool {
+	likely := sh.data && slices.ContainsFunc(c.steps(), func(earlier *step) bool {
 		if len(earlier.reads())+len(earlier.writes()) == 0 {
 			return false
 		}
 		readsBack := earlier.shape.writes && earlier.shape.sharesTable(sh)
 		return sh.writes || sh.locks || readsBack || earlier.txn == c.open && len(sh.tables) > 0
 	})
-	if !likely && !sh.usesUserTables() && !t.scheduler.aimsAt(before) {
+	if !likely && !shared && !t.scheduler.aimsAt(before) {
 		return Arrival{}
 	}
-	return c.arrival(before, likely)
+	return c.arrival(before, statement, likely)
 }
 
 // expectResponse sets the place before the next response. A batch of statements has only one.
-func (c *Connection) expectResponse(p Place) {
+func (c *Connection) expectResponse(p Place, s *Statement) {
 	if !c.tracker.scheduler.aimsAt(c.response.Place) {
-		c.response = c.arrival(p, false)
+		c.response = c.arrival(p, s, false)
 	}
 }
 
 // StartCommit returns the arrival before the commit that is about to be sent. A lone INSERT of values
 // is a likely place only beside another transaction, since fixtures have many.
 func (c *Connection) StartCommit() Arrival {
-	if c.open == nil || len(c.open.steps) == 0 || c.ddl {
+	if c.ddl {
 		return Arrival{}
+	}
+	if c.open == nil || len(c.open.steps) == 0 {
+		return c.startOpaqueCommit()
 	}
 	s := c.current
 	for _, earlier := range c.open.steps {
@@ -147,9 +160,20 @@ func (c *Connection) StartCommit() Arrival {
 			s = earlier.Statement
 		}
 	}
-	c.expectResponse(Place{Statement: s.shape.place, Commit: s.session.InBlock, Response: true})
+	c.expectResponse(Place{Statement: s.shape.place, Commit: s.session.InBlock, Response: true}, c.current)
 	plainInsert := s.shape.insertsValues && !s.session.InBlock && len(c.open.steps) == 1
-	return c.arrival(Place{Statement: s.shape.place, Commit: true}, !plainInsert || len(c.tracker.active) > 1)
+	return c.arrival(Place{Statement: s.shape.place, Commit: true}, c.current, !plainInsert || len(c.tracker.active) > 1)
+}
+
+// startOpaqueCommit is StartCommit for a transaction without steps, such as a lone COPY.
+func (c *Connection) startOpaqueCommit() Arrival {
+	for s := c.latest; s != nil; s = s.earlier {
+		if s.shape.opaque {
+			c.expectResponse(Place{Statement: s.shape.place, Commit: s.session.InBlock, Response: true}, s)
+			return c.arrival(Place{Statement: s.shape.place, Commit: true}, s, false)
+		}
+	}
+	return Arrival{}
 }
 
 // Response is what a client is about to be sent.

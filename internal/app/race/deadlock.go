@@ -30,7 +30,7 @@ func DeadlockName(statements ...string) string {
 	return "deadlock: " + strings.Join(slices.Compact(names), " | ")
 }
 
-// Deadlocks returns the first deadlock of each name.
+// Deadlocks returns one deadlock of each name: the first that involves a hold, or else the first.
 func (t *Tracker) Deadlocks() []Deadlock { return t.deadlocks }
 
 var waitingProcess = regexp.MustCompile(`(?m)^Process (\d+) waits`)
@@ -65,8 +65,11 @@ func (t *Tracker) noteDeadlock(victim *Connection, detail string) {
 	}
 	d.Name = DeadlockName(texts...)
 	d.Example = fmt.Sprintf("deadlock: %s%s\n%s", strings.Join(waits, ", "), note, formatLines(lines))
-	if !slices.ContainsFunc(t.deadlocks, func(other Deadlock) bool { return other.Name == d.Name }) {
+	i := slices.IndexFunc(t.deadlocks, func(other Deadlock) bool { return other.Name == d.Name })
+	if i < 0 {
 		t.deadlocks = append(t.deadlocks, d)
+	} else if d.Held && !t.deadlocks[i].Held {
+		t.deadlocks[i] = d
 	}
 }
 
@@ -84,7 +87,7 @@ func (s *Statement) transactionLines() []line {
 }
 
 func (s *Statement) takesLocks() bool {
-	return s.shape.writes || s.shape.locks || !s.shape.data && len(s.shape.tables) > 0
+	return s.shape.writes || s.shape.locks || s.shape.opaque || !s.shape.data && len(s.shape.tables) > 0
 }
 
 // overlap returns for how long the statement ran together with a deadlock's victim.
@@ -108,7 +111,8 @@ func (c *Connection) waitingWith(victim *Statement) (best *Statement) {
 func (t *Tracker) inferCycle(victim *Connection) []*Statement {
 	var waiters []*Statement
 	for _, c := range t.clients {
-		if s := c.waitingWith(victim.latest); s != nil && c != victim {
+		held := t.scheduler.Holding() && t.scheduler.current.conn == c // it waits, but for no lock
+		if s := c.waitingWith(victim.latest); s != nil && c != victim && !held {
 			waiters = append(waiters, s)
 		}
 	}

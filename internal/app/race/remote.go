@@ -49,7 +49,7 @@ func (r Remote) Run() *Statement {
 		return s
 	case len(tables) == 0 && s.shape.writes:
 		tables = []string{""}
-	case !s.shape.usesUserTables():
+	case !s.shape.usesUserTables:
 		return s
 	}
 	for i, table := range tables {

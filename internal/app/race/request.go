@@ -176,6 +176,16 @@ func linesOf(steps []*step, essential ...*step) (lines []line) {
 	return lines
 }
 
+// isRepetition reports whether the transaction has already run the statement, with whatever values.
+func (s *Statement) isRepetition() bool {
+	for e := s.earlier; e != nil; e = e.earlier {
+		if e.shape == s.shape {
+			return true
+		}
+	}
+	return false
+}
+
 // ranAt returns when the statement began to run.
 func (s *Statement) ranAt() time.Duration { return s.started + s.heldFor }
 

@@ -45,6 +45,7 @@ type Scheduler struct {
 	then    Place // the second of a pair, or zero
 	limit   time.Duration
 	exactly bool   // only the limit ends a hold
+	again   bool   // see outside.HoldSpec.Again
 	turns   *turns // nil unless no connection may overtake
 
 	places   []*PlaceResult
@@ -64,6 +65,8 @@ type PlaceResult struct {
 	// Busy is set if another connection did anything during a hold, on whatever tables.
 	Busy    bool
 	Longest time.Duration
+	// Repeated is set if a transaction reached the place more than once.
+	Repeated bool
 
 	reached  []Arrival // the likely places of other connections during holds
 	examples []*hold   // the first contended holds
@@ -102,7 +105,7 @@ type hold struct {
 func (t *Tracker) Hold(h outside.HoldSpec) *Scheduler {
 	t.scheduler = &Scheduler{
 		tracker: t, only: placeOf(h.Place()), then: placeOf(h.Then), limit: cmp.Or(h.Limit, outside.DefaultHold),
-		exactly: h.Exactly || h.Alone, backoffs: map[approach]*backoff{},
+		exactly: h.Exactly || h.Alone, again: h.Again, backoffs: map[approach]*backoff{},
 	}
 	if h.Alone {
 		t.scheduler.turns = &turns{}
@@ -149,7 +152,9 @@ func (s *Scheduler) Arrive(t Task, a Arrival) (held bool, err error) {
 		return false, nil
 	}
 	result := s.resultOf(a.Place)
-	if s.Delaying() || !s.isTurnOf(result) {
+	repeated := !a.Commit && a.statement.isRepetition()
+	result.Repeated = result.Repeated || repeated
+	if s.again && !repeated || s.Delaying() || !s.isTurnOf(result) {
 		return false, nil
 	}
 	h := s.newHold(t, a)
@@ -268,9 +273,9 @@ func (h *hold) addOther(s *Statement) {
 	}
 }
 
-// uses reports whether the held request has used a table of a statement.
+// uses reports whether the held request has used a statement or one of its tables.
 func (h *hold) uses(sh *shape) bool {
-	return sh.sharesTable(h.statement.shape) || slices.ContainsFunc(h.steps, func(held *step) bool { return held.shape == sh || held.shape.sharesTable(sh) })
+	return sh == h.statement.shape || sh.sharesTable(h.statement.shape) || slices.ContainsFunc(h.steps, func(held *step) bool { return held.shape == sh || held.shape.sharesTable(sh) })
 }
 
 func (s *Scheduler) noteStatement(statement *Statement) {

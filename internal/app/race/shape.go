@@ -84,6 +84,10 @@ type shape struct {
 	skipsLocked bool
 	inserts     bool
 	hasQuery    bool // it is or contains a SELECT
+	// usesUserTables is set if it writes, or reads something other than the catalog.
+	usesUserTables bool
+	// opaque is set if it may affect other connections in a way that the fields above do not show.
+	opaque bool
 	// insertsValues is set for an INSERT without a query or ON CONFLICT.
 	insertsValues bool
 	// results are the columns on which the rows for the client depend; "*" stands for all.
@@ -99,7 +103,22 @@ func parse(sql string) tree.Statement {
 }
 
 func newShape(fingerprint, sql string) *shape {
-	s, root := &shape{fingerprint: fingerprint, place: placeName(fingerprint)}, parse(sql)
+	s, scanned := &shape{fingerprint: fingerprint, place: placeName(fingerprint)}, sqlscan.Scan(sql)
+	s.classify(parse(sql), scanned)
+	usesCatalog := sqlscan.UsesCatalog(fingerprint)
+	s.usesUserTables = s.writes || len(s.tables) > 0 && !usesCatalog
+	onlyCalls := s.data && len(s.tables) == 0 && !usesCatalog && slices.ContainsFunc(scanned.Calls, affectsOthers)
+	s.opaque = onlyCalls || scanned.Is(0, "lock", "listen", "notify", "copy", "execute")
+	return s
+}
+
+// affectsOthers reports whether a function may use data or locks that connections share.
+func affectsOthers(function string) bool {
+	return sqlscan.MayBeUserFunction(function) || strings.Contains(function, "advisory") || function == "pg_notify"
+}
+
+// classify sets the fields that follow from the syntax. root is nil if the parser rejects the statement.
+func (s *shape) classify(root tree.Statement, scanned *sqlscan.Statement) {
 	var returning []tree.SelectItem
 	switch n := root.(type) {
 	case *tree.Select:
@@ -117,18 +136,16 @@ func newShape(fingerprint, sql string) *shape {
 		s.writes = true
 	default:
 		// DDL needs only its tables. A real server also runs statements that the parser rejects.
-		scanned := sqlscan.Scan(sql)
 		s.tables = scanned.Tables
 		s.data = root == nil && scanned.IsData()
 		s.writes, s.locks = s.data && scanned.Writes, s.data && scanned.Locks
-		return s
+		return
 	}
 	for _, item := range returning {
 		s.results = append(s.results, columnsOf(item.X)...)
 	}
 	s.data = true
 	tree.Walk(root, s.visit)
-	return s
 }
 
 func (s *shape) visit(node tree.Node) {
@@ -167,11 +184,6 @@ func columnsOf(root tree.Node) (columns []string) {
 // returns reports whether the statement's result depends on a column.
 func (s *shape) returns(column string) bool {
 	return slices.Contains(s.results, column) || slices.Contains(s.results, "*")
-}
-
-// usesUserTables reports whether the statement writes, or reads something other than the catalog.
-func (s *shape) usesUserTables() bool {
-	return s.writes || len(s.tables) > 0 && !sqlscan.UsesCatalog(s.fingerprint)
 }
 
 func (s *shape) sharesTable(other *shape) bool {

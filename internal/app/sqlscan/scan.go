@@ -200,3 +200,12 @@ var catalogTable = regexp.MustCompile(`(?i)\b(from|join)\s+"?(pg_\w+|information
 
 // UsesCatalog reports whether a statement reads PostgreSQL's catalog.
 func UsesCatalog(sql string) bool { return catalogTable.MatchString(sql) }
+
+// commonCalls are the keywords and built-in functions that precede a parenthesis in many queries.
+var commonCalls = strings.Fields(`all and any array as avg by cast coalesce count current_database current_schema current_setting
+	exists from in join lower max min not now on or over select set_config sum upper using values version where`)
+
+// MayBeUserFunction reports whether an element of Statement.Calls may name a user's function.
+func MayBeUserFunction(name string) bool {
+	return !slices.Contains(commonCalls, name) && !strings.HasPrefix(name, "pg_")
+}

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -106,12 +105,9 @@ func (in *inspector) query(database, sql string) (rows [][][]byte, err error) {
 	return rows, err
 }
 
-// commonCalls precede a parenthesis in many queries, and need no lookup.
-var commonCalls = strings.Fields("all and any array as avg by cast coalesce count exists from in join lower max min not now on or over select sum upper using values version where")
-
 // callsVolatile reports whether one of the names is that of a user's function that may write.
 func (in *inspector) callsVolatile(database string, names []string) bool {
-	if !slices.ContainsFunc(names, func(name string) bool { return !slices.Contains(commonCalls, name) && !strings.HasPrefix(name, "pg_") }) {
+	if !slices.ContainsFunc(names, sqlscan.MayBeUserFunction) {
 		return false
 	}
 	functions, known := in.volatile.Load(database)

@@ -1,0 +1,157 @@
+package race
+
+import (
+	"cmp"
+	"iter"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/sqlstate"
+	"simulacrum/scenarios/outside"
+)
+
+// scriptedClient runs statements, which are separated by semicolons, from a given time on. Each takes
+// 1 ms. One that ends with "..." gets no response, and one that ends with "!" is a deadlock's victim.
+type scriptedClient struct {
+	start  time.Duration
+	script string
+}
+
+// stage runs scripted clients in virtual time.
+type stage struct {
+	now       time.Duration
+	tracker   *Tracker
+	scheduler *Scheduler
+	detail    string   // of error 40P01
+	ran       []string // the client of each statement and commit
+	places    []Place
+}
+
+// coroutine implements Task.
+type coroutine struct {
+	stage  *stage
+	due    time.Duration
+	yield  func(struct{}) bool
+	resume func() (struct{}, bool)
+}
+
+func (c *coroutine) Park(_ string, d time.Duration) error {
+	c.due = c.stage.now + d
+	c.yield(struct{}{})
+	return nil
+}
+
+func (c *coroutine) Wake() { c.due = c.stage.now }
+
+func (s *stage) play(t *testing.T, fault string, clients ...scriptedClient) {
+	f, err := outside.ParseFault("hold connections " + fault)
+	if err != nil || f.String() != "hold connections "+fault {
+		t.Fatalf("%s was parsed as %s: %v", fault, f, err)
+	}
+	s.tracker = NewTracker(func() time.Duration { return s.now })
+	s.scheduler = s.tracker.Hold(f.Hold)
+	var tasks []*coroutine
+	for i, client := range clients {
+		r := Remote{s.tracker.Connect(string(rune('a' + i)))}
+		r.StartResponse(Response{PID: uint32(i + 1)})
+		task := &coroutine{stage: s, due: client.start}
+		task.resume, _ = iter.Pull(func(yield func(struct{}) bool) {
+			task.yield = yield
+			s.runTransaction(task, r, client.script)
+		})
+		tasks = append(tasks, task)
+	}
+	for len(tasks) > 0 {
+		slices.SortStableFunc(tasks, func(a, b *coroutine) int { return cmp.Compare(a.due, b.due) })
+		s.now = tasks[0].due
+		_, running := tasks[0].resume()
+		if !running {
+			tasks = tasks[1:]
+		}
+	}
+}
+
+// runTransaction ignores errors, since a coroutine is never canceled.
+func (s *stage) runTransaction(task Task, r Remote, script string) {
+	arrive := func(a Arrival) {
+		s.places = append(s.places, a.Place)
+		if s.scheduler.Watches(a) {
+			_, _ = s.scheduler.Arrive(task, a)
+		}
+	}
+	for i, sql := range strings.Split(script, "; ") {
+		statement, session := conn.Statement{Text: strings.TrimRight(sql, ".!")}, conn.SessionInfo{InBlock: i > 0}
+		_ = s.scheduler.AwaitTurn(task, r.Connection, statement, session)
+		arrive(r.StartStatement(statement, session))
+		r.Run()
+		s.ran = append(s.ran, r.client)
+		_ = task.Park("running", time.Millisecond)
+		switch sql[len(sql)-1] {
+		case '!':
+			r.StartResponse(Response{Code: sqlstate.DeadlockDetected, Detail: s.detail})
+			return
+		case '.':
+			return
+		}
+		arrive(r.StartResponse(Response{}))
+	}
+	arrive(r.StartCommit())
+	r.Commit([]Row{{Table: "t"}}, nil)
+	s.ran = append(s.ran, strings.ToUpper(r.client))
+}
+
+func TestHoldsOrderStatements(t *testing.T) {
+	const script = "SELECT n FROM t; DELETE FROM t; DELETE FROM t"
+	// A small letter is a statement of that client, and a capital its commit.
+	for _, c := range []struct{ fault, want string }{
+		{`before "DELETE FROM t"`, "abbbBacccCaA"},
+		{`before "DELETE FROM t" again`, "aabbbBaAcccC"},
+		{`before response to "SELECT n FROM t"`, "abbbBaaAcccC"},
+		{`for exactly 1s before "DELETE FROM t"`, "abbbBcccCaaA"},
+		{`alone before "DELETE FROM t"`, "aaaAbbbBcccC"},
+		{`before commit of "DELETE FROM t" then before "DELETE FROM t"`, "aaabAbbcBccC"},
+	} {
+		var s stage
+		s.play(t, c.fault, scriptedClient{0, script}, scriptedClient{100 * time.Millisecond, script}, scriptedClient{200 * time.Millisecond, script})
+		if got := strings.Join(s.ran, ""); got != c.want {
+			t.Errorf("%s: got %s, want %s", c.fault, got, c.want)
+		}
+	}
+}
+
+func TestStatementsWithoutVisibleRowsHavePlaces(t *testing.T) {
+	for _, sql := range []string{"SELECT transfer(1)", "SELECT * FROM transfer(1)", "SELECT pg_advisory_lock(1)", "LOCK TABLE t", "LISTEN jobs", "COPY t FROM STDIN", "EXECUTE pay"} {
+		var s stage
+		s.play(t, `before "other"`, scriptedClient{0, sql})
+		name := StatementName(sql)
+		if want := []Place{{Statement: name}, {Statement: name, Response: true}, {Statement: name, Commit: true}}; !slices.Equal(s.places, want) {
+			t.Errorf("got %v, want %v", s.places, want)
+		}
+	}
+	var s stage
+	s.play(t, `before "other"`, scriptedClient{0, "SELECT version()"})
+	if s.places[0] != (Place{}) {
+		t.Errorf("a driver's query has the place %v", s.places[0])
+	}
+}
+
+func TestDeadlocksAreNamed(t *testing.T) {
+	const name = "deadlock: CREATE INDEX ON u (n) | DELETE FROM t"
+	const writer, migration = "DELETE FROM u; DELETE FROM t", "CREATE INDEX ON t (n); CREATE INDEX ON u (n)"
+	for _, c := range []struct{ bystander, waiter, victim, detail string }{
+		{"DELETE FROM v; UPDATE t SET n = 1...", writer, migration, ""},
+		{"DELETE FROM v; UPDATE t SET n = 1...", migration, writer, ""},
+		{"DELETE FROM u; DELETE FROM held", writer, migration, ""},
+		{"DELETE FROM u; UPDATE t SET n = 1...", writer, migration, "Process 3 waits for ShareLock\nProcess 2 waits for RowExclusiveLock"},
+	} {
+		s := stage{detail: c.detail}
+		s.play(t, `before "DELETE FROM held"`, scriptedClient{0, c.bystander}, scriptedClient{10 * time.Millisecond, c.waiter + "..."}, scriptedClient{20 * time.Millisecond, c.victim + "!"})
+		got := s.tracker.Deadlocks()
+		if len(got) != 1 || got[0].Name != name || !strings.Contains(got[0].Example, "c waits for b, b waits for c") || !strings.Contains(got[0].Example, "CREATE INDEX ON t (n)") {
+			t.Errorf("%+v: got %+v", c, got)
+		}
+	}
+}
