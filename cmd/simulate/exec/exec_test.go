@@ -185,6 +185,7 @@ func TestRunsThatTestNothing(t *testing.T) {
 		{[]string{"sh", "-c", `test -z "$PGGSSENCMODE"`}, run.ExitVacuous, "uses DATABASE_URL"},
 		{walletArgs("naive", "-each-commit", "-skip", "INSERT"), run.ExitVacuous, "0 commits"},
 		{walletArgs("naive", "-fault", "error 40003 after commit 9"), run.ExitVacuous, "never reached a fault"},
+		{[]string{"true"}, run.ExitVacuous, "the suite passes without faults"},
 		{nil, run.ExitUsage, "the command is missing"},
 		{[]string{"./no-such-command"}, run.ExitUsage, "no-such-command"},
 		{[]string{"-each-commit", "-faults", "cut", "true"}, run.ExitUsage, "exclude each other"},

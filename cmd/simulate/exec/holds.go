@@ -115,7 +115,8 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 }
 
 // diagnoseHold classifies a command that has failed under holds. If it also fails when the same delay
-// lets no request overtake, it has an assertion on time or a timeout, and shows no race.
+// lets no request overtake, it has an assertion on time or a timeout, and shows no race. The same
+// applies if the delay makes the suite's runner give up on a test.
 func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 	if !e.busy {
 		return diagnosis{run.ClassDelay, "the command fails after a delay during which no other connection was active"}, nil
@@ -129,6 +130,12 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 			return diagnosis{run.ClassUnexplained, "a mere delay fails the command too, which may hide this race; -known-failures distinguishes tests"}, nil
 		}
 		return diagnosis{run.ClassDelay, "the command also fails if the same delay lets no request overtake"}, nil
+	case e.testTimedOut && control.testTimedOut && len(control.faults) > 0:
+		// The following tests have overtaken the held one, and may fail because they share its tables.
+		if e.raced {
+			return diagnosis{run.ClassUnexplained, "the hold exceeds a test's timeout, so this race may be one between tests; try a shorter hold"}, nil
+		}
+		return diagnosis{run.ClassDelay, "the hold exceeds a test's timeout"}, nil
 	case len(control.faults) == 0 && !e.raced:
 		return diagnosis{run.ClassUnexplained, "the command failed, and a second run did not reach the same hold"}, nil
 	case !e.raced: // without a known race, it may be a flaky test

@@ -183,6 +183,11 @@ func TestShrinkKeepsTheHold(t *testing.T) {
 func TestDiagnoseHold(t *testing.T) {
 	hold := []outside.FaultSpec{{Action: outside.Hold}}
 	fails := func(tests ...string) evidence { return evidence{faults: hold, failed: true, busy: true, tests: tests} }
+	timesOut := func(tests ...string) evidence {
+		e := fails(tests...)
+		e.testTimedOut = true
+		return e
+	}
 	passes := evidence{faults: hold}
 	for _, c := range []struct {
 		name                   string
@@ -192,6 +197,8 @@ func TestDiagnoseHold(t *testing.T) {
 		{"one connection", evidence{faults: hold, failed: true}, passes, fails(), run.ClassDelay},
 		{"same test", fails("a"), fails("a"), fails("a"), run.ClassDelay},
 		{"one more test", fails("a", "b"), fails("a"), fails("a", "b"), run.ClassFinding},
+		{"a test that timed out disturbs the next", timesOut("a", "b"), timesOut("a"), timesOut("a", "b"), run.ClassDelay},
+		{"a test hangs only if it is overtaken", timesOut("a"), passes, timesOut("a"), run.ClassFinding},
 		{"flaky", fails("a"), passes, passes, run.ClassUnexplained},
 		{"flaky beside a delay", fails("a", "b"), fails("a"), fails("a"), run.ClassUnexplained},
 		{"control misses the hold", fails("a"), evidence{}, fails("a"), run.ClassUnexplained},

@@ -18,6 +18,10 @@ const maxOutputLine = 1 << 20
 // Mocha, Jest and Node's test runner.
 var commonFailedTest = regexp.MustCompile(`^\s*(?:not ok \d+ (.*)|(?:--- FAIL:|FAIL:|FAILED|rspec) (\S+)|ERROR: (test\S+)|\d+\) (.*)|[●✖] ([^(]*))`)
 
+// testTimeout matches the messages with which Mocha, Jest, Jasmine, Vitest and Node's test runner give
+// up on a test. They cannot stop it, so it continues beside the following tests.
+var testTimeout = regexp.MustCompile(`Timeout of \d+ms exceeded|Exceeded timeout of \d|Timeout - Async |(?i:test|hook) timed out (?:in|after) \d`)
+
 // matchLines returns what an expression matches in the lines of a file, sorted. If its groups have
 // captured text, it returns only that.
 func matchLines(file string, re *regexp.Regexp) (matches []string, err error) {

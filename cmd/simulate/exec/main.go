@@ -139,6 +139,9 @@ func (r *suiteRunner) runWithoutFaults() error {
 		s.makeVacuous(found + "; check that the command uses DATABASE_URL or the PG* variables, that it commits, and any -match, -skip and -ddl")
 	}
 	message := "the suite does not pass even without faults, so none were injected"
+	if checker.Worst(s.Verdicts...) == checker.Vacuous {
+		message = "the suite passes without faults, but that run is vacuous, so none were injected"
+	}
 	if s.commandFailed() && r.failedTest == nil {
 		message += "; -known-failures ignores the tests that fail"
 	}

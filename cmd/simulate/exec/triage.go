@@ -32,6 +32,8 @@ type evidence struct {
 	delay time.Duration // the longest hold
 	busy  bool          // another connection was active during a hold
 	raced bool          // a held request took part in a race or a deadlock
+	// testTimedOut is set if the suite's runner gave up on a test: see testTimeout.
+	testTimedOut bool
 }
 
 // The folders of the additional runs, within that of the failed run.
@@ -119,7 +121,7 @@ func oppositeOutcomes(faults []outside.FaultSpec) []outside.FaultSpec {
 // injectedError matches the message and the code that the gateway sends for "error 40001".
 var injectedError = regexp.MustCompile(`injected serialization failure|\b40001\b`)
 
-// evidenceOf examines a finished run.
+// evidenceOf examines a finished run, and the output of its command if that has failed.
 func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	e := evidence{faults: s.injectedFaults(), failed: s.commandFailed(), violated: s.finding() != nil, disrupted: s.disrupted}
 	e.shortened = s.counts.Statements < r.counts.Statements || s.counts.Commits < r.counts.Commits
@@ -143,12 +145,14 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	if !e.failed {
 		return e, nil
 	}
-	quotes, err := matchLines(filepath.Join(s.dir, outputFile), injectedError)
+	file := filepath.Join(s.dir, outputFile)
+	quotes, quotesErr := matchLines(file, injectedError)
+	timeouts, timeoutsErr := matchLines(file, testTimeout)
+	tests, testsErr := matchLines(file, cmp.Or(r.failedTest, commonFailedTest))
 	e.quoted = len(quotes) > 0
-	if err == nil {
-		e.tests, err = matchLines(filepath.Join(s.dir, outputFile), cmp.Or(r.failedTest, commonFailedTest))
-	}
-	return e, err
+	e.testTimedOut = len(timeouts) > 0
+	e.tests = tests
+	return e, cmp.Or(quotesErr, timeoutsErr, testsErr)
 }
 
 // triage classifies a run with faults, and adjusts its verdicts to the class.

@@ -77,7 +77,9 @@ func (p *pair) runSerially(ctx context.Context) error {
 	return nil
 }
 
-// judge records the race of an interleaving, if it has one.
+const mayBeAssertion = "the query may be an assertion of the test"
+
+// judge records the race of an interleaving, if it has one, and any reason to doubt it.
 func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 	d := t.deviation
 	if d != nil && d.code == string(sqlstate.DeadlockDetected) {
@@ -119,11 +121,42 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 		}
 	}
 	if r.separate && r.Kind != BrokenInvariant && !p.belongsTo(p.a.steps[read], p.a) {
-		r.Doubt = "the query may be an assertion of the test"
+		r.Doubt = mayBeAssertion
+	}
+	if r.Kind == NotSerial && r.Doubt == "" {
+		doubt, err := p.doubtSerialOrders(ctx, t)
+		if err != nil {
+			return err
+		}
+		r.Doubt = doubt
 	}
 	r.Example = p.describe(t, headline) + why
 	p.add(r)
 	return nil
+}
+
+// doubtSerialOrders returns a reason other than a race for which B has deviated in a serial order, or "".
+func (p *pair) doubtSerialOrders(ctx context.Context, interleaved *trial) (string, error) {
+	last := p.serial[len(p.serial)-1]
+	d := last.deviation
+	switch {
+	case d == nil || d.side != last.b:
+		return "", nil
+	case p.a == p.b: // B has run first, so the cause is something like the time
+		return "the results also vary without a second request", nil
+	case d.index >= p.b.separate || p.belongsTo(d.step(), p.b):
+		return "", nil
+	}
+	// A may still have overwritten B, which only the rows of a complete serial order show.
+	shortened := *p.b
+	shortened.steps = slices.DeleteFunc(slices.Clone(p.b.steps), func(s *step) bool {
+		return slices.Contains(p.b.steps[:p.b.separate], s) && s.reads() && !p.belongsTo(s, p.b)
+	})
+	t, err := p.tryOnCopy(ctx, order{p.a, &shortened, len(p.a.steps)})
+	if err != nil || t.deviation != nil || !interleaved.sameUpdates(t) {
+		return "", err
+	}
+	return mayBeAssertion, nil
 }
 
 // staleRead returns the step of A that B makes outdated, and a sentence on it.

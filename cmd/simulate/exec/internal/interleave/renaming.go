@@ -148,6 +148,15 @@ func (n *renaming) matchesRow(s *step, fields []pgconn.FieldDescription, wantRow
 
 var uuidPattern = regexp.MustCompile(`^[[:xdigit:]]{8}(-?[[:xdigit:]]{4}){3}-?[[:xdigit:]]{12}$`)
 
+// randomUUID matches the version and the variant of a UUID that differs each time it is generated.
+var randomUUID = regexp.MustCompile(`(?i)^\w{8}-?\w{4}-?[1467]\w{3}-?[89ab]`)
+
+// mayDeduplicateBy reports whether a value in the form of a UUID seems to be a digest of the row, on
+// which a second execution of the INSERT is meant to conflict.
+func (s *step) mayDeduplicateBy(value string) bool {
+	return s.Is(s.Index("conflict")-1, "on") && !randomUUID.MatchString(value)
+}
+
 // regenerate replaces the UUIDs that a request has generated, for its second execution.
 func (n *renaming) regenerate(r *request) {
 	for _, old := range r.invented {

@@ -52,7 +52,7 @@ func requestsOf(l *timeline) (all []*request) {
 					continue
 				}
 				seen[value] = true
-				if s.Is(0, "insert") && j < len(inputs) {
+				if s.Is(0, "insert") && j < len(inputs) && !s.mayDeduplicateBy(value) {
 					r.invented = append(r.invented, value)
 				}
 			}

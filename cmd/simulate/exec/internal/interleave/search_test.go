@@ -76,6 +76,7 @@ var searchCases = []struct {
 	{"unrelated read", wallets + "BEGIN; SELECT n, now() FROM w WHERE id = 2" + withdraw + "COMMIT", "", ""},
 	{"constraint", wallets + "SELECT n FROM w WHERE id = 3; INSERT INTO w VALUES (3, 0)", "", "possible error 23505"},
 	{"assertion", wallets + withdraw + read + withdraw + read, "", "may be an assertion"},
+	{"assertion before the other request", wallets + deposit + "BEGIN;" + read + " FOR UPDATE" + withdraw + "COMMIT; UPDATE w SET n = 100;" + read + ";UPDATE w SET n = n + 5 WHERE id = 1;" + read, "", "may be an assertion"},
 	{"tested again", wallets + "BEGIN;" + read + ";UPDATE w SET n = n - 10 WHERE id = 1 AND n >= 10; COMMIT", "", "tests the row again"},
 	{"one statement", "CREATE TABLE t (n int); INSERT INTO t SELECT 1 WHERE NOT EXISTS (SELECT FROM t)", "", "+ t (1)\n  + t (1)"},
 	{"key from a sequence", `CREATE TABLE orders (id serial, n int); CREATE TABLE lines (order_id int PRIMARY KEY, n int);
@@ -84,6 +85,12 @@ var searchCases = []struct {
 		BEGIN; SELECT id, n FROM t WHERE id = $1; UPDATE t SET n = 2 WHERE id = $1; COMMIT`, "", "possible race"},
 	{"key from the client", `CREATE TABLE t (id uuid PRIMARY KEY);
 		BEGIN; SELECT count(*) FROM t; INSERT INTO t VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'); COMMIT`, "", "possible race"},
+	{"key from a digest", `CREATE TABLE t (id text PRIMARY KEY);
+		BEGIN; SELECT count(*) FROM t; INSERT INTO t VALUES ('900150983cd2afb0d6963f7d28e17f72') ON CONFLICT DO NOTHING; COMMIT`, "", ""},
+	{"random key in an upsert", `CREATE TABLE t (id uuid PRIMARY KEY);
+		BEGIN; SELECT count(*) FROM t; INSERT INTO t VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11') ON CONFLICT DO NOTHING; COMMIT`, "", "possible race"},
+	// All copies share the sequence, and its fourth use is in the serial order.
+	{"result that depends on time", wallets + "CREATE SEQUENCE IF NOT EXISTS public.clock; BEGIN; SELECT nextval('public.clock') = 4 FROM w WHERE id = 1" + withdraw + "COMMIT", "", "also vary"},
 	{"test that rolls back", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + withdraw + "RELEASE a; ROLLBACK", "", "+ w (1, -60)"},
 	{"after such a test", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + " FOR UPDATE" + withdraw + "RELEASE a; ROLLBACK; BEGIN;" + read + withdraw + "COMMIT", "", "+ w (1, -40)"},
 }
