@@ -190,6 +190,10 @@ func (s *sweeping) pageGroups(sum *summary) []*pageGroup {
 		g := bySignature[signature]
 		smallest := &run.Result{Scenario: g.Scenario, Seed: g.Seed, Exit: g.Exit}
 		g.Again = s.reproduce(smallest)
+		// Only the full result says whether the run has a recording to view.
+		if i := slices.IndexFunc(sum.failures, func(r *run.Result) bool { return r.Scenario == g.Scenario && r.Seed == g.Seed }); i >= 0 {
+			smallest.Trace = sum.failures[i].Trace
+		}
 		s.linkReport(g, smallest)
 		groups = append(groups, g)
 	}

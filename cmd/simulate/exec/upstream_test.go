@@ -62,6 +62,9 @@ func (s testServer) exec(t *testing.T, command string, flags ...string) (code in
 	if err != nil || strings.Contains(written, serverPassword) {
 		t.Errorf("the password is in the output, or that is unreadable: %v", err)
 	}
+	if strings.Contains(written, "Play and fork") {
+		t.Error("a page offers to view a run that has no recording")
+	}
 	return code, out.String()
 }
 
