@@ -21,6 +21,7 @@ type evidence struct {
 	faults    []outside.FaultSpec // those that were injected, by name
 	failed    bool                // the command failed
 	violated  bool                // another check failed, or the command hung
+	timedOut  bool                // the command hung, and no other check failed
 	disrupted bool                // a client received an error or lost its connection
 	retried   bool                // the program repeated everything that was interrupted
 	abandoned bool                // the program did not repeat something that was interrupted
@@ -31,6 +32,8 @@ type evidence struct {
 	delay time.Duration // the longest hold
 	busy  bool          // another connection was active during a hold
 	raced bool          // a held request took part in a race or a deadlock
+	// testTimedOut is set if the suite's runner gave up on a test: see testTimeout.
+	testTimedOut bool
 }
 
 // The folders of the additional runs, within that of the failed run.
@@ -60,7 +63,7 @@ func diagnose(e evidence, rerun rerunFunc) (diagnosis, error) {
 	switch {
 	case len(e.faults) == 0:
 		return diagnosis{run.ClassUnexplained, "the command failed before any fault was injected"}, nil
-	case !slices.ContainsFunc(e.faults, func(f outside.FaultSpec) bool { return !isHold(f) }):
+	case onlyHolds(e.faults):
 		return diagnoseHold(e, rerun)
 	case !e.disrupted:
 		return diagnosis{run.ClassUnexplained, "the command failed although no client received an error"}, nil
@@ -118,10 +121,11 @@ func oppositeOutcomes(faults []outside.FaultSpec) []outside.FaultSpec {
 // injectedError matches the message and the code that the gateway sends for "error 40001".
 var injectedError = regexp.MustCompile(`injected serialization failure|\b40001\b`)
 
-// evidenceOf examines a finished run.
+// evidenceOf examines a finished run, and the output of its command if that has failed.
 func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	e := evidence{faults: s.injectedFaults(), failed: s.commandFailed(), violated: s.finding() != nil, disrupted: s.disrupted}
 	e.shortened = s.counts.Statements < r.counts.Statements || s.counts.Commits < r.counts.Commits
+	e.timedOut = s.Verdicts[0].Check == checkTimeout && checker.Worst(s.Verdicts[1:]...) != checker.Violation
 	e.raced = len(s.Races.Causes()) > 0
 	for _, p := range s.Races.Places() {
 		e.busy = e.busy || p.Busy
@@ -141,12 +145,14 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	if !e.failed {
 		return e, nil
 	}
-	quotes, err := matchLines(filepath.Join(s.dir, outputFile), injectedError)
+	file := filepath.Join(s.dir, outputFile)
+	quotes, quotesErr := matchLines(file, injectedError)
+	timeouts, timeoutsErr := matchLines(file, testTimeout)
+	tests, testsErr := matchLines(file, cmp.Or(r.failedTest, commonFailedTest))
 	e.quoted = len(quotes) > 0
-	if err == nil {
-		e.tests, err = matchLines(filepath.Join(s.dir, outputFile), cmp.Or(r.failedTest, commonFailedTest))
-	}
-	return e, err
+	e.testTimedOut = len(timeouts) > 0
+	e.tests = tests
+	return e, cmp.Or(quotesErr, timeoutsErr, testsErr)
 }
 
 // triage classifies a run with faults, and adjusts its verdicts to the class.
@@ -157,6 +163,13 @@ func (r *suiteRunner) triage(s *session) error {
 		return err
 	}
 	r.observed.Store(fmt.Sprint(e.faults), e)
+	rerun := func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) }
+	delayed, err := hangsFromDelay(e, rerun)
+	if delayed || err != nil {
+		// The run still fails, since the rest of the suite was not tested.
+		s.triage = &run.Triage{Class: run.ClassUnexplained, Group: "a mere delay makes the command exceed -timeout; raise that, or shorten the hold"}
+		return err
+	}
 	if v := s.finding(); v != nil {
 		s.triage = &run.Triage{Class: run.ClassFinding, Group: findingGroup(v, e.faults)}
 		if s.Verdicts[0].Valid == checker.OK && v.Check != checkDuplicates && len(v.Details) > 0 {
@@ -170,7 +183,7 @@ func (r *suiteRunner) triage(s *session) error {
 	if !e.failed {
 		return nil
 	}
-	d, err := diagnose(e, func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) })
+	d, err := diagnose(e, rerun)
 	if err != nil {
 		return err
 	}
