@@ -230,7 +230,8 @@ func (m *Manager[S]) forget() {
 
 var errNotLive = errors.New("the node has no liveness epoch yet")
 
-// renew takes a lease on the newest version, or renews it if that is due, unless there is a claim: then all leases are over.
+// renew takes a lease on the newest version, or extends it if that is due. If there is a claim, it ends
+// all leases instead.
 func (m *Manager[S]) renew(t env.Task) error {
 	due := m.due() <= 0
 	if m.news, m.missed = false, false; due {
@@ -271,6 +272,11 @@ func (m *Manager[S]) renew(t env.Task) error {
 	}
 	switch {
 	case err != nil:
+		if kv.AsError(err).Ambiguous() && l != nil && l.row != 0 && (current == nil || current.row != l.row) {
+			// The row may exist. Unless giveBack deletes it, it blocks schema changes until it expires.
+			l.over = true
+			m.held = slices.Insert(m.held, 0, l)
+		}
 		return err
 	case stop:
 		m.cfg.Env.Probe(ProbeClaimed)

@@ -1,0 +1,40 @@
+package lease_test
+
+import (
+	"testing"
+	"time"
+
+	"simulacrum/cluster/sqltest"
+	"simulacrum/db/hlc"
+	"simulacrum/db/kv"
+	"simulacrum/db/sql/lease"
+	"simulacrum/sim/env"
+)
+
+func TestLeaseWithAmbiguousCommitIsReleased(t *testing.T) {
+	const version = 1
+	w := sqltest.New(t, 1)
+	w.Do(func(task env.Task, e env.Env, db *kv.DB) error {
+		committed := false
+		// The transaction that takes the lease commits, but reports an unknown outcome.
+		load := func(_ env.Task, tx *kv.TxnHandle) (struct{}, int64, hlc.Timestamp, error) {
+			tx.OnCommit(func(task env.Task) error {
+				tx.OnCommit(func(env.Task) error { return nil })
+				committed = tx.Commit(task) == nil
+				return kv.Errorf(kv.Ambiguous, "the response was lost")
+			})
+			return struct{}{}, version, hlc.Timestamp{}, nil
+		}
+		clock := w.Cluster.Nodes()[0].Server().Clock()
+		m := lease.NewManager(lease.Config[struct{}]{Env: e, DB: db, Clock: clock, Name: "test", Load: load})
+		m.Get(clock.Now())
+		if err := task.Sleep(2 * time.Second); err != nil {
+			return err
+		}
+		if !committed {
+			t.Error("the lease was not stored")
+		}
+		_, err := m.Wait(task, version+1, time.Second, func() error { return nil })
+		return err
+	})
+}
