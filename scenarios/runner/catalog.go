@@ -57,8 +57,8 @@ func foundDoc() string {
 }
 
 // notInAll lists the scenarios that execute no statement of the database alone and catch no mutant
-// alone, as measured by internal/mutants -contributions.
-var notInAll = []string{"calm", "drain", "regional-by-row", "sequential"}
+// alone, as measured by internal/mutants -contributions. "sequential" stays, since only it runs its check.
+var notInAll = []string{"calm", "drain", "regional-by-row"}
 
 // scenarioEntries returns the catalog's entries for built-in scenarios.
 func scenarioEntries(names []string) []run.Entry {
