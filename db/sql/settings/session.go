@@ -205,7 +205,8 @@ func (s *Session) find(name string, define bool) (*variable, error) {
 	return &variable{name: key}, nil
 }
 
-// Set assigns a variable; a nil text resets it. A local value lasts until the transaction ends.
+// Set assigns a variable; a nil text resets it, which needs an admin if setting does. A local value
+// lasts until the transaction ends.
 func (s *Session) Set(name string, text *string, local bool) error {
 	v, err := s.find(name, true)
 	switch {
@@ -228,6 +229,10 @@ func (s *Session) Set(name string, text *string, local bool) error {
 			return err
 		}
 		if next, err = s.parse(v, *text); err != nil {
+			return err
+		}
+	} else if NeedsAdmin(v.name) {
+		if err := s.authorize(v, ""); err != nil {
 			return err
 		}
 	}

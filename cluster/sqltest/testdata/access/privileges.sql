@@ -87,6 +87,9 @@ ALTER TABLE later ADD CONSTRAINT unchecked FOREIGN KEY (k) REFERENCES apart.pare
 ALTER TABLE later VALIDATE CONSTRAINT unchecked
   => error 23503
 CREATE POLICY shown ON apart.parent USING (k = 1); ALTER TABLE later VALIDATE CONSTRAINT unchecked; RESET ROLE
+-- Only an admin can undo an admin's setting.
+SET LOCAL log_statement = 'all'; SET LOCAL ROLE amy; RESET log_statement
+  => error 42501
 -- CockroachDB's CREATE on a table does not lead to its rows.
 SET dialect = cockroachdb; GRANT CREATE ON private TO amy; SET ROLE amy; ALTER TABLE private OWNER TO amy
   != error 42501
