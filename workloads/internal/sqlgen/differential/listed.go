@@ -1,0 +1,128 @@
+package differential
+
+import (
+	_ "embed"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync" //determinism:ok it only delays the parsing of a constant
+
+	"github.com/BurntSushi/toml"
+
+	"simulacrum/internal/excuse"
+	"simulacrum/workloads/internal/lists"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+	"simulacrum/workloads/internal/wire"
+)
+
+//go:embed differences.toml
+var differencesTOML string
+
+// entry recognizes one known difference. differences.toml describes the fields.
+type entry struct {
+	What            string
+	SQL             *pattern
+	Uses            []*pattern
+	Here, Reference *pattern
+	Part            string
+	Ignore          *pattern
+	SameCount       bool `toml:"same-count"`
+	SameCharacters  bool `toml:"same-characters"`
+	AnyRows         bool `toml:"any-rows"`
+	LastDigits      bool `toml:"last-digits"`
+	Tested          bool
+}
+
+// pattern is a regular expression that ignores case. Each of its lines is an alternative.
+type pattern struct{ compiled *regexp.Regexp }
+
+// UnmarshalText implements encoding.TextUnmarshaler.
+func (p *pattern) UnmarshalText(text []byte) (err error) {
+	p.compiled, err = regexp.Compile("(?is)" + strings.ReplaceAll(strings.Trim(string(text), "\n"), "\n", "|"))
+	return err
+}
+
+func (p *pattern) matchesStatement(s *corpus.Statement) bool {
+	return p == nil || p.compiled.MatchString(s.SQL)
+}
+
+// dependsOnRows matches the errors that views, policies, triggers and routines raise for some rows.
+var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row)`)
+
+// allows reports whether a response has the expected outcome. A nil pattern stands for success.
+func (e *entry) allows(expected *pattern, r *wire.Response) bool {
+	if expected != nil {
+		return expected.compiled.MatchString(outcome(r))
+	}
+	return r.Code == "" || e.AnyRows && (excuse.RowError(r.Code, r.Message) || dependsOnRows.MatchString(outcome(r)))
+}
+
+type entryLists struct{ Unspecified, Postgres []entry }
+
+var listedEntries = sync.OnceValue(func() (all entryLists) {
+	meta, err := toml.Decode(differencesTOML, &all)
+	if err != nil || len(meta.Undecoded()) > 0 {
+		panic(fmt.Sprintf("differences.toml: error %v, unknown keys %v", err, meta.Undecoded()))
+	}
+	return all
+})
+
+// listedName returns the description of the entry that matches a difference, or "".
+func listedName(d *Difference, onPostgres bool) string {
+	entries := listedEntries().Unspecified
+	if onPostgres {
+		entries = slices.Concat(listedEntries().Postgres, entries)
+	}
+	for _, e := range entries {
+		if e.matches(d) {
+			return e.What
+		}
+	}
+	return ""
+}
+
+func (e *entry) matches(d *Difference) bool {
+	if !e.allows(e.Here, d.Got) || !e.allows(e.Reference, d.Want) || !e.SQL.matchesStatement(d.Statement) {
+		return false
+	}
+	sameCount := d.Got.Tag == d.Want.Tag && len(d.Got.Rows) == len(d.Want.Rows)
+	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && !sameCount {
+		return false
+	}
+	for _, used := range e.Uses {
+		if !used.matchesStatement(d.Statement) && !slices.ContainsFunc(d.Related, used.matchesStatement) {
+			return false
+		}
+	}
+	if e.Ignore == nil && !e.SameCharacters && !e.LastDigits {
+		return true
+	}
+	return d.Part == "rows" && slices.Equal(e.normalize(d.Got), e.normalize(d.Want))
+}
+
+// normalize returns the lines of a response without what the entry allows to differ.
+func (e *entry) normalize(r *wire.Response) []string {
+	lines := lists.Map(sortedLines(r), func(line string) string {
+		if e.Ignore != nil {
+			line = e.Ignore.compiled.ReplaceAllString(line, "")
+		}
+		if e.LastDigits {
+			line = fraction.ReplaceAllStringFunc(line, roundFraction)
+		}
+		if e.SameCharacters {
+			line = string(slices.Sorted(slices.Values([]byte(line))))
+		}
+		return line
+	})
+	slices.Sort(lines)
+	return lines
+}
+
+var fraction = regexp.MustCompile(`\d+\.\d+`)
+
+func roundFraction(text string) string {
+	x, _ := strconv.ParseFloat(text, 64) // the pattern admits only numbers
+	return strconv.FormatFloat(x, 'g', 12, 64)
+}
