@@ -59,11 +59,15 @@ func (b *Builder) outputExpr(c *core, e tree.Expr, list []result, items []tree.S
 	return b.known(b.expr(&place{s: c.s, clause: clause, core: c}, e))
 }
 
-// indexOrder is ORDER BY INDEX t@i and ORDER BY PRIMARY KEY t.
+// indexOrder returns the sort keys of ORDER BY INDEX t@i and ORDER BY PRIMARY KEY t.
 func (b *Builder) indexOrder(c *core, o *tree.Order) []sortKey {
 	t, err := b.cat.Table(*o.Index)
 	if err != nil {
 		b.fail(sqlstate.As(err).At(o.Position()))
+		return nil
+	}
+	if len(t.Indexes) == 0 {
+		b.failf(o.Position(), sqlstate.WrongObjectType, "%q has no index to order by", t.Name)
 		return nil
 	}
 	ix := t.Primary()
