@@ -98,7 +98,8 @@ func (s *generatedSchema) stateBefore(op *history.Op) []string {
 	return script
 }
 
-// Setup creates the first schema. It resumes where an earlier attempt failed.
+// Setup creates the first schema. It resumes where an earlier attempt failed. Far from the catalog's
+// leaseholder that can take minutes, so it reports each step as progress.
 func (w *random) Setup(t env.Task, c *driver.Client) error {
 	if w.language == nil {
 		if err := w.chooseLanguage(t, c); err != nil {
@@ -113,6 +114,7 @@ func (w *random) Setup(t env.Task, c *driver.Client) error {
 		if err := w.buildStep(t, c); err != nil {
 			return err
 		}
+		c.ReportProgress()
 	}
 	return nil
 }

@@ -62,6 +62,9 @@ func (s testServer) exec(t *testing.T, command string, flags ...string) (code in
 	if err != nil || strings.Contains(written, serverPassword) {
 		t.Errorf("the password is in the output, or that is unreadable: %v", err)
 	}
+	if strings.Contains(written, "Play and fork") {
+		t.Error("a page offers to view a run that has no recording")
+	}
 	return code, out.String()
 }
 
@@ -87,6 +90,7 @@ func TestUpstream(t *testing.T) {
 		{"role", "echo " + serverPassword + "; " + script("do CREATE ROLE other"), nil, run.ExitSafety, "refused CREATE ROLE"},
 		{"signal", script("assert SELECT count(pg_cancel_backend(pid)) = 0 FROM pg_stat_activity WHERE datname LIKE 'postgres'"), []string{"-each-commit"}, run.ExitVacuous, "0 commits"},
 		{"no connection", "true", nil, run.ExitVacuous, "never connected to its copy"},
+		{"two servers", "true", []string{"-upstream=password=" + serverPassword}, run.ExitUsage, "given twice"},
 		{"pace", "true", []string{"-pace=fast"}, run.ExitUsage, "-pace needs the simulated database"},
 		{"crash", "true", []string{"-faults=cut,crash"}, run.ExitUsage, "crash needs the simulated database"},
 	} {
