@@ -84,3 +84,17 @@ SELECT nextval('updates')
   => nextval: 2
 INSERT INTO counted VALUES (1, 5) ON CONFLICT (k) WHERE missing > 1 DO NOTHING
   => error 42703
+
+-- A zone on a partitioned table is refused at once, and not by every later change.
+CREATE TABLE parted (k int) PARTITION BY LIST (k)
+ALTER TABLE parted CONFIGURE ZONE USING num_replicas = 3
+  != error 0A000
+ALTER TABLE parted ADD n int
+
+-- A view that does not read a column lets its type change.
+CREATE TABLE prices (k int PRIMARY KEY, price int)
+INSERT INTO prices VALUES (1, 2)
+CREATE VIEW priced AS SELECT k FROM prices
+ALTER TABLE prices ALTER price TYPE numeric(6, 2)
+SELECT price FROM prices JOIN priced USING (k)
+  => price: 2.00

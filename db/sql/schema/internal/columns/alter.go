@@ -231,8 +231,12 @@ func Rename(e *ddl.Statement, t *catalog.Table, r *tree.Rename) error {
 }
 
 // alterTypeLater starts a job that changes the type of a column. The job fills a new column that is
-// computed from the old one, and then swaps the two.
+// computed from the old one, and then swaps the two. It returns ErrWhole if the swap is not possible.
 func alterTypeLater(e *ddl.Statement, t *catalog.Table, col catalog.Column, computed string) error {
+	// The swap would take any view for one that was created during the job, and fail.
+	if len(e.Catalog.ViewsOf(t)) > 0 {
+		return ddl.ErrWhole
+	}
 	touches := func(ids []catalog.ColumnID) bool { return slices.Contains(ids, col.ID) }
 	// The swap changes the column's ID, and only plain secondary indexes can follow that.
 	if tabledesc.InKey(t.Primary(), col.ID) || len(t.References) > 0 || col.Computed != "" || col.Identity != "" || len(col.Owns) > 0 || len(tabledesc.ComputedFrom(t, col.Name)) > 0 ||

@@ -9,6 +9,7 @@ import (
 	"simulacrum/db/sql/schema/internal/ddl"
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
+	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
@@ -61,6 +62,8 @@ func ConfigureZone(e *ddl.Statement, s *tree.ConfigureZone) error {
 	}
 	if len(t.Zones[i].Fields) == 0 {
 		t.Zones = slices.Delete(t.Zones, i, i+1)
+	} else if err := tabledesc.CheckPlacement(t); err != nil {
+		return err
 	}
 	return saveZones(e, o)
 }

@@ -98,6 +98,14 @@ func checkPartitioned(t *catalog.Table) error {
 	if slices.ContainsFunc(t.Checks, func(c catalog.Check) bool { return c.NoInherit }) {
 		return InvalidTable("cannot add NO INHERIT constraint to partitioned table %q", t.Name)
 	}
+	return CheckPlacement(t)
+}
+
+// CheckPlacement fails if a partitioned table has a zone or a locality.
+func CheckPlacement(t *catalog.Table) error {
+	if t.PartitionKey == nil {
+		return nil
+	}
 	if l := t.Locality; len(t.Zones) > 0 || l != nil && (l.Kind != catalog.ByTable || l.Region != "") {
 		return sqlstate.New(sqlstate.FeatureNotSupported, "partitioned table %q has no rows to place", t.Name).WithHint("Set the zone or locality of its partitions.")
 	}
