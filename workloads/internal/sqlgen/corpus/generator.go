@@ -174,6 +174,9 @@ func (g *Generator) run(s *Statement) *wire.Response {
 	if g.ended || r.Code != "" {
 		return nil
 	}
+	if alter, ok := s.Tree.(*tree.AlterTable); ok && !slices.ContainsFunc(g.tables, func(t *table) bool { return t.name.Table == alter.Name.Table }) {
+		return r // ALTER TABLE also renames sequences and indexes
+	}
 	if name, ok := definedRelation(s.Tree); ok && !slices.ContainsFunc(g.tables, func(t *table) bool { return t.String() == tree.String(name) }) {
 		g.tables = append(g.tables, &table{name: name})
 	}

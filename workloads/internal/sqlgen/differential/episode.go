@@ -28,6 +28,8 @@ type Episode struct {
 	lost *corpus.Statement
 	// txns ran concurrently after that session. They are in the order of their commit requests.
 	txns []*txn
+	// writers counts the open sessions of the first two phases.
+	writers int
 	// audit has the final reads of the tables.
 	audit []Step
 }

@@ -100,6 +100,8 @@ func (c *client) runEpisode() {
 		return
 	}
 	defer s.Close()
+	e.writers++
+	defer func() { e.writers-- }()
 	c.episodes = append(c.episodes, e)
 	e.Run(&recorder{session: s, episode: e, stopped: c.Done, send: func(s session, statement *corpus.Statement) Step {
 		if !s.InTxn() {
@@ -132,11 +134,13 @@ func (c *client) send(s session, statement *corpus.Statement) Step {
 
 // contend runs one of the pending transactions, if there is any.
 func (c *client) contend() {
-	if len(c.pending) < statementsPerTxn {
+	if len(c.pending) < statementsPerTxn || c.auditor != "" {
 		return
 	}
 	e, statements := c.contended, c.pending[:statementsPerTxn]
 	c.pending = c.pending[statementsPerTxn:]
+	e.writers++
+	defer func() { e.writers-- }()
 	s, err := e.connect(c.dial)
 	if err != nil {
 		return
@@ -182,7 +186,12 @@ func (w *workload) Final(t env.Task, dc *driver.Client) driver.Final {
 	})
 }
 
+// audit reads the tables of an episode, unless a client is still writing: the replay puts these
+// reads last.
 func (c *client) audit(e *Episode) error {
+	if e.writers > 0 {
+		return nil
+	}
 	s, err := e.connect(c.dial)
 	if err != nil {
 		return err
