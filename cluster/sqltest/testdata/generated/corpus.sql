@@ -75,6 +75,8 @@ CREATE TABLE counted (k int PRIMARY KEY, n int CHECK (n > 0))
 CREATE TABLE mixed (first int, LIKE counted INCLUDING ALL, middle int, LIKE copied)
 INSERT INTO mixed VALUES (0, 1, 2, 3, 4) RETURNING *
   => first|k|n|middle|who: 0|1|2|3|4
+CREATE TABLE twice (LIKE counted INCLUDING INDEXES, x int PRIMARY KEY)
+  => error 42P16
 
 -- DO UPDATE evaluates its assignments only for rows that conflict.
 CREATE SEQUENCE updates

@@ -108,6 +108,8 @@ func primaryKeyUsingIndex(e *ddl.Statement, t *catalog.Table, x *catalog.Index, 
 // CreatePrimaryKey makes the primary index, of a hidden column if no key was written.
 func CreatePrimaryKey(e *ddl.Statement, t *catalog.Table, all []*tree.ConstraintDef) error {
 	var key *tree.ConstraintDef
+	// LIKE may have copied a primary key already.
+	copied := len(t.Indexes) > 0 && slices.ContainsFunc(t.Primary().Columns, func(c catalog.IndexColumn) bool { return !t.Column(c.Column).Hidden })
 	for _, d := range all {
 		if d.UsingIndex != "" {
 			return sqlstate.New(sqlstate.FeatureNotSupported, "cannot use an existing index in CREATE TABLE").At(d.Position())
@@ -115,7 +117,7 @@ func CreatePrimaryKey(e *ddl.Statement, t *catalog.Table, all []*tree.Constraint
 		if d.Kind != "PRIMARY KEY" || IsDeferrableUnique(d) {
 			continue
 		}
-		if key != nil {
+		if key != nil || copied {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "multiple primary keys for table %q are not allowed", t.Name).At(d.Position())
 		}
 		key = d
