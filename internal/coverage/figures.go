@@ -68,17 +68,21 @@ func (c *command) reportFigures() (code int, err error) {
 	if !c.hasSeeds() {
 		return 0, nil
 	}
-	return c.printVerdict()
+	return c.printVerdict(t)
 }
 
-// printVerdict lets simulate judge the stored results of all scenarios as one sweep.
-func (c *command) printVerdict() (int, error) {
+// printVerdict lets simulate judge the stored results of the table's scenarios as one sweep.
+func (c *command) printVerdict(t *table.Table) (int, error) {
 	counters, err := os.MkdirTemp("", "counters")
 	if err != nil {
 		return 0, err
 	}
 	defer os.RemoveAll(counters)
-	args := c.sweepArgs(c.Scenarios, c.seeds)
+	var names []string
+	for _, r := range t.Rows {
+		names = append(names, r.Scenario)
+	}
+	args := c.sweepArgs(names, c.seeds)
 	if c.details {
 		if err := c.printUnreachedProbes(counters, args); err != nil {
 			return 0, err
@@ -111,7 +115,7 @@ func (c *command) printUnreachedProbes(counters string, args []string) error {
 }
 
 func (c *command) sweepArgs(scenarios []string, seeds table.Seeds) []string {
-	args := []string{"-scenario", cmp.Or(strings.Join(scenarios, ","), "all"), "-seeds", seeds.String(), "-jobs", fmt.Sprint(c.Jobs), "-out", c.out}
+	args := []string{"-scenario", strings.Join(scenarios, ","), "-seeds", seeds.String(), "-jobs", fmt.Sprint(c.Jobs), "-out", c.out}
 	if c.details {
 		args = append(args, "-details")
 	}

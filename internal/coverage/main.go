@@ -45,7 +45,7 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 	f.StringVar(&c.diff, "diff", "", "print the scenarios that execute a `change`: a patch file, - for standard input, or all since a revision")
 	f.DurationVar(&c.budget, "budget", 0, "with -diff, then sweep the chosen scenarios for this processor `time`")
 	f.Func("seeds", "sweep the seeds `A-B`, and print their verdict and coverage; with -budget, the seeds of that sweep", c.parseSeeds)
-	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default all)", func(s string) error {
+	f.Func("scenario", "consider only these built-in `scenarios`, separated by commas (default: all and sql-corpus)", func(s string) error {
 		if s != "all" {
 			c.Scenarios = strings.Split(s, ",")
 		}

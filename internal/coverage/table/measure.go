@@ -158,6 +158,9 @@ func (t *tree) parseProfile(profile string, visit func(f *Function, s span, coun
 	return nil
 }
 
+// corpusScenario has a row although -scenario all leaves it out, since only it executes much of SQL.
+const corpusScenario = "sql-corpus"
+
 // readLayout builds the command, and returns its scenarios and blocks.
 func (m *meter) readLayout() (layout, error) {
 	l := layout{Blocks: map[digest][]span{}, Startup: map[digest]bool{}}
@@ -171,6 +174,9 @@ func (m *meter) readLayout() (layout, error) {
 	l.All, err = ParseAll(result.Stdout)
 	if err != nil {
 		return l, err
+	}
+	if _, exists := m.tree.scenarios[corpusScenario]; exists && !slices.Contains(l.All, corpusScenario) {
+		l.All = append(l.All, corpusScenario)
 	}
 	err = m.tree.parseProfile(profile, func(f *Function, s span, count uint32) {
 		if count > 0 {

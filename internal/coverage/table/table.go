@@ -46,7 +46,7 @@ var ErrSelection = errors.New("invalid selection")
 // Config holds the options for measuring a table.
 type Config struct {
 	Root      string    // of the module
-	Scenarios []string  // empty: those of -scenario all
+	Scenarios []string  // empty: those of -scenario all, and sql-corpus
 	Jobs      int       // scenarios at the same time
 	Log       io.Writer // receives the reason for a renewal, and its failed sweeps
 }
@@ -83,7 +83,7 @@ type Block struct {
 
 // layout holds the facts about a version of the source that require a build.
 type layout struct {
-	All     []string // the scenarios of -scenario all
+	All     []string // the default of Config.Scenarios
 	Blocks  map[digest][]span
 	Startup map[digest]bool // the functions that run even without a scenario
 }
