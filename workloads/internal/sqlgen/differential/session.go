@@ -137,6 +137,7 @@ func (s session) try(statement *corpus.Statement) *wire.Response {
 
 // lastCommit returns the timestamp of the last commit, or zero if the server has reported none.
 func (s session) lastCommit() (at history.Timestamp) {
+	//determinism:ok Sscanf stores through these pointers and prints nothing
 	_, _ = fmt.Sscanf(s.Parameters["commit_timestamp"], "%d,%d", &at.Wall, &at.Logical)
 	return at
 }
