@@ -9,8 +9,8 @@ import (
 // outcome stands in for a test, and ends Path at its first skip or failure.
 type outcome struct{ testing.TB }
 
-func (outcome) Skipf(string, ...any)  { panic("skipped") }
-func (outcome) Fatalf(string, ...any) { panic("failed") }
+func (outcome) Skipf(string, ...any) { panic("skipped") }
+func (outcome) Fatal(...any)         { panic("failed") }
 
 func TestPath(t *testing.T) {
 	root := t.TempDir()

@@ -32,7 +32,7 @@ func TestUnusedRules(t *testing.T) {
 	if got, want := fmt.Sprint(unreachedSections(catalog, sum)), "[{probes 1 [c]} {rules 3 [First rule Third rule]}]"; got != want {
 		t.Errorf("page: got %s, want %s", got, want)
 	}
-	if got, want := fmt.Sprint(unusedSections(catalog, sum.Unreached)), "[{rules 3 [{a First rule} {a Third rule}]}]"; got != want {
+	if got, want := fmt.Sprint(unusedSections(catalog, sum.Unreached)), "[{rules 3 [{a First rule false} {a Third rule false}]}]"; got != want {
 		t.Errorf("JSON: got %s, want %s", got, want)
 	}
 }
