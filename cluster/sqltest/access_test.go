@@ -161,3 +161,19 @@ func TestIndexDoesNotGiveOwnersPrivileges(t *testing.T) {
 	ann.expect(t, "CREATE INDEX ON t (k)", "")
 	ann.expect(t, "CREATE INDEX ON t (peek(k))", "error 42501")
 }
+
+// The reason can be a key-value error of the other node, with the boundaries of a range.
+func TestAccessToReasonsInWarnings(t *testing.T) {
+	for _, user := range []string{"root", "ann"} {
+		w := sqltest.New(t, 3)
+		openGateway(t, w, 0, "").expect(t, "CREATE USER ann", "")
+		g := openGateway(t, w, 0, user)
+		g.expect(t, "SELECT count(*) > 0 AS some FROM pg_stat_activity", "some: t")
+		w.Cluster.Crash("n3")
+		r, err := g.run("TABLE pg_stat_activity")
+		_, reason, warned := strings.Cut(strings.Join(r.notices, ""), "the sessions of node 3 are missing")
+		if err != nil || !warned || (reason == "") != (user == "ann") {
+			t.Errorf("%s: want a warning that shows its reason only to root, got %q, %v", user, r.notices, err)
+		}
+	}
+}

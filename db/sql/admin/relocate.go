@@ -18,7 +18,7 @@ import (
 func Split(t env.Task, db *kv.DB, at []keys.Key) error {
 	for _, k := range at {
 		if _, err := db.Batch(t, kv.Header{}, &kv.AdminSplitRequest{Key: k, SplitKey: k}); err != nil {
-			return sqlstate.New(sqlstate.RangeUnavailable, "the range cannot be split: %s", err)
+			return sqlstate.New(sqlstate.RangeUnavailable, "the range cannot be split").WithReason(err)
 		}
 	}
 	return nil
@@ -130,7 +130,7 @@ func (c *Context) moveRange(m move, leaseOnly bool) error {
 			return nil
 		}
 		if try == moveAttempts {
-			return sqlstate.New(sqlstate.RangeUnavailable, "range %d cannot be relocated: %s", r.Desc.RangeID, err)
+			return sqlstate.New(sqlstate.RangeUnavailable, "range %d cannot be relocated", r.Desc.RangeID).WithReason(err)
 		}
 		if err := c.Task.Sleep(movePause); err != nil {
 			return err

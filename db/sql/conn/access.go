@@ -110,12 +110,13 @@ func (x *txn) withoutDuplicate(err error) error {
 	return err
 }
 
-// hideKeys removes the text of a key-value error from the message for a user who is no admin. It can
+// hideKeys removes the text of a lower layer from an error or a warning, for a user who is no admin. It can
 // have the keys of other transactions and the boundaries of ranges, which consist of column values.
 func (g guard) hideKeys(out *sqlstate.Error) {
-	if out.Cause == nil || g.s.catalogs.KnowsAdmin(g.vars.Schema.User) {
+	if out.Cause == nil && out.Reason == "" || g.s.catalogs.KnowsAdmin(g.vars.Schema.User) {
 		return
 	}
+	out.Message = strings.Replace(out.Message, out.Reason, "", 1)
 	if e, ok := errors.AsType[*flow.Interrupted](out.Cause); ok {
 		out.Message = strings.Replace(out.Message, ": "+e.Why, "", 1)
 	}

@@ -152,7 +152,9 @@ func (m monitor) list(waitsOf int64) (all listing, err error) {
 	all.Locks, err = m.s.locks.List(m.t)
 	for i, part := range parts {
 		if errs[i] != nil {
-			m.vars.Send(sqlstate.New(sqlstate.Warning, "the sessions of node %d are missing: %v", nodes[i].Node, errs[i]))
+			warning := sqlstate.New(sqlstate.Warning, "the sessions of node %d are missing", nodes[i].Node).WithReason(errs[i])
+			guard(m).hideKeys(warning)
+			m.vars.Send(warning)
 		}
 		all.Backends, all.Locks = append(all.Backends, part.Backends...), append(all.Locks, part.Locks...)
 	}
@@ -222,7 +224,7 @@ func (m monitor) signal(pid types.Int, terminate bool, timeout int64) (bool, err
 	}
 	node, user := kv.NodeID(pid>>18), m.vars.Schema.User
 	unreachable := func(err error) error {
-		return cmp.Or[error](m.t.Err(), sqlstate.New(sqlstate.RangeUnavailable, "cannot reach node %d, which serves PID %d: %v", node, pid, err))
+		return cmp.Or[error](m.t.Err(), sqlstate.New(sqlstate.RangeUnavailable, "cannot reach node %d, which serves PID %d", node, pid).WithReason(err))
 	}
 	there, err := listMethod.Call(m.t, m.s.peers, node, noSession)
 	i := slices.IndexFunc(there.Backends, func(b backend) bool { return types.Int(b.PID) == pid })

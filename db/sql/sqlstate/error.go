@@ -29,6 +29,8 @@ type Error struct {
 	Cause      error  // what failed below SQL, for people who look into the database; not sent to clients
 	// Row is set if Detail shows stored values, until the session has removed those that its user may not read.
 	Row *Row
+	// Reason is the end of Message that only admins may see; see WithReason.
+	Reason string
 }
 
 // Row describes the stored values in the detail of an error.
@@ -63,6 +65,14 @@ func (e *Error) Error() string { return e.Message }
 var ErrRetry = errors.New("the transaction must be run again")
 
 func (e *Error) Unwrap() error { return e.Cause }
+
+// WithReason appends the text of a lower layer's error to the message. It can contain keys, which
+// consist of column values, so the session removes it for a user who is no admin.
+func (e *Error) WithReason(reason error) *Error {
+	e.Reason = ": " + reason.Error()
+	e.Message += e.Reason
+	return e
+}
 
 // WithHint returns e with a hint, which says what to do.
 func (e *Error) WithHint(format string, args ...any) *Error {
