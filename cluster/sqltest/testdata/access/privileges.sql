@@ -87,6 +87,11 @@ ALTER TABLE later ADD CONSTRAINT unchecked FOREIGN KEY (k) REFERENCES apart.pare
 ALTER TABLE later VALIDATE CONSTRAINT unchecked
   => error 23503
 CREATE POLICY shown ON apart.parent USING (k = 1); ALTER TABLE later VALIDATE CONSTRAINT unchecked; RESET ROLE
+-- The user needs USAGE on the schemas of the partitions that are validated.
+CREATE SCHEMA parts; CREATE TABLE divided (k int) PARTITION BY LIST (k); CREATE TABLE parts.one PARTITION OF divided DEFAULT; ALTER TABLE divided OWNER TO amy; ALTER TABLE parts.one OWNER TO amy
+SET LOCAL ROLE amy; ALTER TABLE divided ADD FOREIGN KEY (k) REFERENCES apart.parent
+  => error 42501
+GRANT USAGE ON SCHEMA parts TO amy; SET LOCAL ROLE amy; ALTER TABLE divided ADD FOREIGN KEY (k) REFERENCES apart.parent
 -- Only an admin can undo an admin's setting.
 SET LOCAL log_statement = 'all'; SET LOCAL ROLE amy; RESET log_statement
   => error 42501

@@ -261,7 +261,7 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 				return c.createIndexOn(t) // the session hides the detail of a duplicate
 			}
 			if n.Ref != nil {
-				return cmp.Or(c.evaluatesRows(t), c.validatesAgainst(c.table(n.Ref.Table)))
+				return cmp.Or(c.evaluatesRows(t), c.validatesAgainst(t, c.table(n.Ref.Table)))
 			}
 			if n.Check == nil { // it has an index
 				return cmp.Or(c.evaluatesRows(t), c.createIndexOn(t))
@@ -272,17 +272,35 @@ func (c checker) alterCommand(t *catalog.Table, command tree.AlterCommand) error
 	})
 }
 
-// validatesAgainst checks the reading of the table that a new foreign key references. If the user may
-// not read all of it, PostgreSQL locks each referenced row as the table's owner.
-func (c checker) validatesAgainst(parent *catalog.Table) error {
-	if parent == nil || !c.cat.Session.Postgres || !parent.RowSecurity && c.user.Has(&parent.Header, catalog.Select) {
+// validatesAgainst checks the reads that validate a new foreign key of t. PostgreSQL queries each
+// partition by its name, as the user. If the user may not read all of both tables, it instead locks
+// each referenced row as the owner of parent.
+func (c checker) validatesAgainst(t, parent *catalog.Table) (err error) {
+	if parent == nil || !c.cat.Session.Postgres {
 		return nil
 	}
+	members := []*catalog.Table{t}
+	if t.PartitionKey != nil {
+		members = c.cat.Hierarchy().Tree(t)[1:]
+	}
 	owner := c.cat.As(parent.Owner)
-	if err := cmp.Or(owner.Check(parent, catalog.Usage), owner.Check(parent, catalog.Select|catalog.Update)); err != nil {
+	for _, member := range members {
+		if c.readsAll(member) && c.readsAll(parent) {
+			err = cmp.Or(err, c.cat.Check(member, catalog.Usage))
+		} else {
+			err = cmp.Or(err, owner.Check(parent, catalog.Usage), owner.Check(parent, catalog.Select|catalog.Update))
+		}
+	}
+	if err != nil {
 		return sqlstate.New(sqlstate.InsufficientPrivilege, "cannot enforce a foreign key: %v", err)
 	}
 	return nil
+}
+
+// readsAll reports whether the user has SELECT on a table, and either owns it or is under no policy.
+func (c checker) readsAll(t *catalog.Table) bool {
+	_, enforced, _ := c.cat.PoliciesOf(t)
+	return c.user.Has(&t.Header, catalog.Select) && (!enforced || c.user.Owns(&t.Header))
 }
 
 func (c checker) alterDatabase(s *tree.AlterDatabase) error {
