@@ -56,16 +56,16 @@ CREATE FUNCTION first() RETURNS int RETURN (TABLE closed.t); SET LOCAL ROLE amy;
 CREATE FUNCTION twice(int) RETURNS int IMMUTABLE RETURN $1 * 2; REVOKE ALL ON FUNCTION twice FROM public; CREATE INDEX ON numbered (twice(id)); SET LOCAL ROLE amy; DELETE FROM numbered
 SET LOCAL ROLE amy; CREATE COLLATION own FROM "C"; DROP COLLATION own
 -- The functions of an index run as the table's owner, whoever builds it. Others run as the user.
-CREATE FUNCTION only_as(int8, text) RETURNS int8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 / (current_user = $2)::int; END'
+CREATE FUNCTION fails_as(int8, text) RETURNS int8 IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN $1 / (current_user <> $2)::int; END'
 CREATE FUNCTION caller() RETURNS text LANGUAGE plpgsql AS 'BEGIN RETURN current_user; END'
-CREATE OPERATOR % (FUNCTION = only_as, LEFTARG = int8, RIGHTARG = text)
+CREATE OPERATOR % (FUNCTION = fails_as, LEFTARG = int8, RIGHTARG = text)
 CREATE TABLE hers (k int8 PRIMARY KEY, n int4); INSERT INTO hers VALUES (1, 1); ALTER TABLE hers OWNER TO amy
-CREATE INDEX ON hers ((k % 'root'::text))
+CREATE INDEX ON hers ((k % 'amy'::text))
   => error 22012
-CREATE INDEX ON hers (k) WHERE only_as(k, 'root') > 0
+CREATE INDEX ON hers (k) WHERE fails_as(k, 'amy') > 0
   => error 22012
-CREATE INDEX ON hers (only_as(k, 'amy'))
-SELECT 1; CREATE INDEX ON hers (n) WHERE only_as(k, 'amy') > 0
+CREATE INDEX ON hers (fails_as(k, 'other'))
+SELECT 1; CREATE INDEX ON hers (n) WHERE fails_as(k, 'other') > 0
 ALTER TABLE hers ADD who text DEFAULT caller()
 SELECT 1; ALTER TABLE hers ALTER n TYPE text USING caller()
 ALTER TABLE hers ADD CHECK (k > 0)
