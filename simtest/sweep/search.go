@@ -86,9 +86,13 @@ func (s *sweeping) request(t trial, lineage *run.Lineage) run.Request {
 	return q
 }
 
+// printSearch prints the progress of a search. Runs learn only from earlier rounds, so it warns of a single one.
 func (s *sweeping) printSearch(w io.Writer, sum *summary) {
 	x := sum.Search
 	fmt.Fprintf(w, "search: %d of %d rounds finished; %d runs in the corpus show %d features\n", x.Rounds, x.Of, x.Corpus, x.Features)
+	if x.Of == 1 {
+		fmt.Fprintf(w, "no run was guided, because all seeds fit into one round of %d: give more seeds, or lower -round\n", s.opts.Round)
+	}
 	if s.opts.Shards > 0 && x.Rounds < x.Of {
 		fmt.Fprintf(w, "start this shard again when all shards have finished round %d\n", x.Rounds+1)
 	}
