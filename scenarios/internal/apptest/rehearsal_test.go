@@ -146,8 +146,9 @@ var counters = []string{
 	"plpgsql AS $body$ DECLARE n int; c CURSOR FOR SELECT count(*) FROM %s; BEGIN OPEN c; FETCH c INTO n; CLOSE c; RETURN n; EXCEPTION WHEN division_by_zero THEN RETURN -1; END $body$",
 }
 
-// disturbsChecks matches the queries that use up the time for invariants, or change their role.
-var disturbsChecks = regexp.MustCompile(`pg_sleep|force_retry|set_config\('(role|session_authorization)'`)
+// disturbsChecks matches the queries that use up the time for invariants, change their role, or define
+// a variable. That outlasts a rollback, so another query would pass the rehearsal only because of it.
+var disturbsChecks = regexp.MustCompile(`pg_sleep|force_retry|set_config\('(role|session_authorization|\w+\.\w+)'`)
 
 // drawObservations returns the row counts of some relations, and expressions that evaluate queries.
 func (r *rehearsal) drawObservations(queries []string) (all []observation) {
