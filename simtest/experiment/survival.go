@@ -82,17 +82,18 @@ type regionFigures struct {
 	P99 *float64 `json:"p99_ms"`
 }
 
-// addResults fills in the cells, and sets the exit code. Missing runs make the result vacuous.
+// addResults fills in the cells, and sets the exit code. Missing runs make the result vacuous,
+// also that of a shard.
 func (s *survival) addResults(c *sweep.Collection, o *flags.Options) {
 	s.Exit, s.Runs, s.Reused, s.NotRun, s.Seeds = c.Exit, len(c.Results), c.Reused, c.NotRun, int(o.Last-o.First+1)
 	s.Twice = o.Twice
 	s.Warnings = c.Warnings
+	if s.NotRun > 0 {
+		s.Exit = run.Gravest(s.Exit, run.ExitVacuous)
+	}
 	if o.Shards > 0 {
 		s.Shard, s.Rows = fmt.Sprintf("%d/%d", o.Shard, o.Shards), []*survivalRow{}
 		return
-	}
-	if s.NotRun > 0 {
-		s.Exit = run.Gravest(s.Exit, run.ExitVacuous)
 	}
 	s.undecided = c.Exit != run.ExitOK && !slices.ContainsFunc(c.Results, func(r *run.Result) bool { return r.Exit == c.Exit })
 	results := map[string][]*run.Result{}

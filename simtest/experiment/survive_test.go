@@ -176,3 +176,11 @@ func TestInconclusiveRunsMeetNothing(t *testing.T) {
 		}
 	}
 }
+
+func TestUnfinishedShardOfSurviveIsVacuous(t *testing.T) {
+	var s survival
+	s.addResults(&sweep.Collection{NotRun: 1}, &flags.Options{Shards: 2})
+	if s.Exit != run.ExitVacuous {
+		t.Errorf("exit code %d, want %d", s.Exit, run.ExitVacuous)
+	}
+}
