@@ -199,10 +199,13 @@ func (s *Suite) constants() Comparison {
 // quotedText matches a quoted identifier, a string literal and the cast that follows it, if any, or a typed NULL.
 var quotedText = regexp.MustCompile(`"[^"]*"|'(?:[^']|'')*'(::[A-Z][A-Z0-9]*(?:\[\])?[ ,)])?|\bNULL::[A-Z][A-Z0-9]*(?:\[\])?[ ,)]`)
 
+var groupingSets = regexp.MustCompile(`\b(ROLLUP|CUBE|GROUPING SETS)\b`)
+
 // withPlaceholders replaces those typed constants of a statement with placeholders whose bits are
-// set in mask, and returns the constants as arguments.
+// set in mask, and returns the constants as arguments. With grouping sets, equal constants share one
+// bit: an output is NULL in the totals only while it equals a grouping expression.
 func withPlaceholders(sql string, mask uint64) (prepared string, arguments []string) {
-	n := 0
+	n, bits, shared := 0, map[string]int{}, groupingSets.MatchString(sql)
 	prepared = quotedText.ReplaceAllStringFunc(sql, func(match string) string {
 		if match[0] == '"' {
 			return match
@@ -211,10 +214,14 @@ func withPlaceholders(sql string, mask uint64) (prepared string, arguments []str
 		if end == 0 {
 			end = len("NULL")
 		}
-		if n++; end == len(match) || mask>>(n%64)&1 == 0 || strings.Contains(match[end:], "INTERVAL") { // its fields may follow
+		n++
+		constant := match[:len(match)-1]
+		if !shared || bits[constant] == 0 {
+			bits[constant] = n
+		}
+		if end == len(match) || mask>>(bits[constant]%64)&1 == 0 || strings.Contains(match[end:], "INTERVAL") { // its fields may follow
 			return match
 		}
-		constant := match[:len(match)-1]
 		if !slices.Contains(arguments, constant) {
 			arguments = append(arguments, constant)
 		}
