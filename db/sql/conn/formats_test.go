@@ -10,7 +10,7 @@ import (
 
 func TestFormats(t *testing.T) {
 	formats.Run(t, "conn", func(s *formats.Suite) {
-		s.Skip("sqlstate.Error", "Context", "Routine", "Severity", "Cause", "Row")
+		s.Skip("sqlstate.Error", "Context", "Routine", "Severity", "Cause", "Row", "Reason")
 		s.Skip("portal.Column", "Table", "Attr")
 		s.Only("types.Type") // db/sql/flow has samples of all types and their values
 		s.Only("types.Batch")
