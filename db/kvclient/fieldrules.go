@@ -163,8 +163,8 @@ var sameEpochRules = fieldrule.Table[coordinator]{
 	fieldrule.Step("pipe.inFlight pipe.proofs", "loses only writes that are proven or rolled back", keepsUnprovenWrites),
 }
 
-// keepsUnprovenWrites reports whether a call has a proof for each valid write that is no longer in
-// flight. A forgotten write does harm only if it is also lost, which is too rare to wait for.
+// keepsUnprovenWrites reports whether a call has a proof for each valid write that it removes from
+// inFlight. A forgotten write does harm only if it is also lost, which is too rare to wait for.
 func keepsUnprovenWrites(before, after *coordinator) bool {
 	removed := 0
 	for _, w := range before.pipe.inFlight {

@@ -293,8 +293,8 @@ func (l *lockRows) send(lock *rowLock) error {
 }
 
 // recheck evaluates the next row again with the newest versions, and adds it to out if it qualifies.
-// Other tables, and subqueries, keep the statement's snapshot. If a row of ON CONFLICT no longer
-// qualifies, it returns errConflictChanged.
+// Other tables, and subqueries, keep the statement's snapshot. If a row of ON CONFLICT does not
+// qualify, it returns errConflictChanged.
 func (l *lockRows) recheck(changed []rowLock, out *types.Batch) error {
 	c := l.c
 	c.probe(rules.RowRechecked)
