@@ -164,7 +164,8 @@ func TestShardsDoNotJudgeWhatIsMissing(t *testing.T) {
 		flags string
 		code  int
 	}{{" -shard 1/2", run.ExitOK}, {" -shard 2/2", run.ExitOK}, {"", run.ExitVacuous}} {
-		if code, text := sweepFolder(t, a, dir, "-scenario calm -seeds 1-60"+c.flags); code != c.code {
+		code, text := sweepFolder(t, a, dir, "-scenario calm -seeds 1-60"+c.flags)
+		if code != c.code || strings.Contains(text, "this is one shard") != (c.flags != "") {
 			t.Errorf("%q: exit code %d, want %d\n%s", c.flags, code, c.code, text)
 		}
 	}

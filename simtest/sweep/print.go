@@ -67,6 +67,9 @@ func (s *sweeping) print(sum *summary) error {
 	if sum.NotRun > 0 && !s.stopped && s.opts.Budget > 0 {
 		fmt.Fprintf(w, "%d runs were skipped: the budget of %v was used up\n", sum.NotRun, s.opts.Budget)
 	}
+	if s.trials.sharded {
+		fmt.Fprintln(w, "this is one shard: only the command without -shard checks that each required event happened in some run")
+	}
 	if simulated {
 		fmt.Fprintf(w, "traces %s\n", sum.Traces)
 	}
