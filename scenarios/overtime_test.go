@@ -2,9 +2,11 @@ package scenarios
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
 	"simulacrum/internal/soak"
 	"simulacrum/sim"
@@ -54,11 +56,21 @@ func TestOvertimeEndsWithoutProgress(t *testing.T) {
 	}
 }
 
-func TestOvertimeLastsWhileSchemaIsCreated(t *testing.T) {
+func TestKnownQueriesDoNotWaitForGeneratedSchema(t *testing.T) {
 	soak.Slow(t)
-	x := slowRun(t, "distributed", "500ms")
-	x.life.While(sim.Time(time.Minute), func() bool { return x.progressAt == 0 })
-	if x.progressAt == 0 || x.setUp {
-		t.Errorf("no step of the set-up was reported as progress by %v", x.sim.Now())
+	x := slowRun(t, "distributed", "10ms")
+	count := func(name string) int64 {
+		for _, v := range x.workload.(*driver.Transactional).Script.Check(nil, driver.Context{}) {
+			if i := slices.IndexFunc(v.Counts, func(c checker.Count) bool { return c.Name == name }); i >= 0 {
+				return v.Counts[i].N
+			}
+		}
+		t.Fatalf("no verdict counts %q", name)
+		return 0
+	}
+	const known = "query with a known answer"
+	x.life.While(sim.Time(time.Minute), func() bool { return count(known) == 0 })
+	if count(known) == 0 || count("schemas") > 0 {
+		t.Errorf("at %v there are %d known answers and %d schemas, want an answer first", x.sim.Now(), count(known), count("schemas"))
 	}
 }

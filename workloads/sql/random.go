@@ -93,9 +93,10 @@ func (l *claim) release(c *driver.Client) {
 // run several times longer than its duration, and a new seed finds more than a longer run.
 const busyComparisons = 400
 
-// Once runs a comparison, changes rows or ranges, or works on the next schema.
+// Once runs a comparison, changes rows or ranges, or works on the next schema. It does nothing before
+// the first schema exists.
 func (w *random) Once(t env.Task, c *driver.Client) driver.Outcome {
-	if w.failed || w.comparisons >= busyComparisons && c.Rand.IntN(20) > 0 {
+	if w.failed || len(w.schemas) == 0 || w.comparisons >= busyComparisons && c.Rand.IntN(20) > 0 {
 		return driver.Outcome{}
 	}
 	s := w.schemas[len(w.schemas)-1]

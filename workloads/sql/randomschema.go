@@ -98,9 +98,19 @@ func (s *generatedSchema) stateBefore(op *history.Op) []string {
 	return script
 }
 
-// Setup creates the first schema. It resumes where an earlier attempt failed. Far from the catalog's
-// leaseholder that can take minutes, so it reports each step as progress.
+// Setup creates the first schema. It resumes where an earlier attempt failed.
 func (w *random) Setup(t env.Task, c *driver.Client) error {
+	err := w.prepareDatabase(t, c)
+	for err == nil && w.needsFirstSchema() {
+		err = w.buildStep(t, c)
+	}
+	return err
+}
+
+func (w *random) needsFirstSchema() bool { return len(w.schemas) == 0 && !w.failed }
+
+// prepareDatabase reads the catalog and adds the regions, unless an earlier attempt has.
+func (w *random) prepareDatabase(t env.Task, c *driver.Client) error {
 	if w.language == nil {
 		if err := w.chooseLanguage(t, c); err != nil {
 			return err
@@ -110,12 +120,6 @@ func (w *random) Setup(t env.Task, c *driver.Client) error {
 		return err
 	}
 	w.regionSetup = nil
-	for len(w.schemas) == 0 && !w.failed {
-		if err := w.buildStep(t, c); err != nil {
-			return err
-		}
-		c.ReportProgress()
-	}
 	return nil
 }
 
@@ -155,7 +159,8 @@ func (w *random) generateSchema(c *driver.Client) *generatedSchema {
 var alreadyExists = []string{"42P04", "42P06", "42P07", "42710"}
 
 // buildStep runs the next transaction of the next schema. A transaction that fails is split in two,
-// so that it fits the client's time-out and an error concerns a single statement.
+// so that it fits the client's time-out and an error concerns a single statement. The steps of the
+// first schema count as progress, because no comparison can run without it.
 func (w *random) buildStep(t env.Task, c *driver.Client) error {
 	if w.next == nil {
 		w.next = w.generateSchema(c)
@@ -199,6 +204,9 @@ func (w *random) buildStep(t env.Task, c *driver.Client) error {
 	default:
 		w.report(s, driver.Outcome{Op: op}, queries.SchemaFinding(step[0], code, strings.ReplaceAll(err.Error(), "\n", ": ")))
 		return nil
+	}
+	if err == nil && w.needsFirstSchema() {
+		c.ReportProgress()
 	}
 	if s.pending, s.failures = s.pending[1:], 0; len(s.pending) == 0 {
 		w.schemas, w.next = append(w.schemas, s), nil

@@ -54,6 +54,8 @@ func accountsSetup() []string {
 	}
 }
 
+// Setup creates the accounts, and leaves the first generated schema to Once. Far from the catalog's
+// leaseholder that schema can take longer than all faults, which would then meet no query.
 func (w *spread) Setup(t env.Task, c *driver.Client) error {
 	if !w.hasAccounts {
 		if err := w.ExecSetup(t, c, accountsSetup()); err != nil {
@@ -61,7 +63,7 @@ func (w *spread) Setup(t env.Task, c *driver.Client) error {
 		}
 		w.hasAccounts = true
 	}
-	return w.random.Setup(t, c)
+	return w.prepareDatabase(t, c)
 }
 
 // knownQueries returns the queries whose results no transfer changes.
@@ -85,8 +87,12 @@ func knownQueries() []repro.KnownAnswer {
 	}
 }
 
-// Once runs a transfer, a query with a known result, both, or a step of random.
+// Once runs a transfer, a query with a known result, both, or a step of random. While one client
+// creates the first generated schema, the others use only the accounts.
 func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
+	if w.needsFirstSchema() && w.builder.take(c, buildClaim) {
+		return driver.Outcome{Err: w.buildStep(t, c)}
+	}
 	all := knownQueries()
 	what, from, n := w.Choose(c, driver.Weighted(c.Rand, 6, 5, 3, 6), w.own()), c.Rand.IntN(spreadAccounts), 1+c.Rand.IntN(9)
 	to := (from + spreadGroups*(1+c.Rand.IntN(9))) % spreadAccounts
