@@ -15,6 +15,7 @@ func (ev *evaluation) options(l kv.Locking) mvcc.ReadOptions {
 	if ev.Txn != nil && l.Lock != kv.LockNone {
 		o.Lock, o.FailOnMoreRecent = l.Lock, true
 		o.SkipLocked = ev.in.Batch.WaitPolicy == kv.WaitSkip
+		o.Skipped = &ev.Skipped
 	}
 	return o
 }
@@ -43,10 +44,13 @@ func (ev *evaluation) get(q *kv.GetRequest) (kv.Response, error) {
 	return &kv.GetResponse{Value: v.Bytes, Exists: v.Exists, Timestamp: v.Timestamp, Change: change}, err
 }
 
-// locked reports that others have a lock that is not replicated, for a read that
-// leaves out what is locked.
+// locked reports whether the lock table has a conflicting lock or reservation, and if so adds it
+// to Result.Skipped.
 func (ev *evaluation) locked(k keys.Key, s kv.LockStrength) bool {
-	_, locked := ev.ec.Requests().Locked(ev.in.Ticket, k, s)
+	holder, locked := ev.ec.Requests().Locked(ev.in.Ticket, k, s)
+	if locked {
+		ev.Skipped = append(ev.Skipped, kv.Lock{Key: k, Txn: holder, Durability: kv.Unreplicated})
+	}
 	return locked
 }
 

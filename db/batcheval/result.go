@@ -32,6 +32,8 @@ type Result struct {
 
 	// Effects follow when the command has applied, or at once if there is nothing to write.
 	Effects Effects
+	// Skipped has the locks because of which a read with kv.WaitSkip has left out keys.
+	Skipped []kv.Lock
 
 	// After an error, what the batch has to wait for before it is evaluated again:
 	Conflicts  []kv.Lock // locks of others

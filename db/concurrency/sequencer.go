@@ -1,6 +1,8 @@
 package concurrency
 
 import (
+	"slices"
+
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -41,6 +43,7 @@ type Config struct {
 //	                                                    |      drop latches, wait; push the
 //	                                                    +------ holder, resolve its lock
 //	evaluation meets an intent:  HandleLockConflict, and Sequence again
+//	evaluation skips a lock:     HandleSkipped, and Sequence again
 //	a push does not succeed:     HandlePushConflict, and Sequence again
 //	a query finds nothing new:   HandleQuery, and Sequence again
 //
@@ -58,7 +61,8 @@ type Sequencer struct {
 	lease int64
 	free  []*Ticket
 
-	waiting []*lockWait // in order of arrival
+	waiting  []*lockWait // in order of arrival
+	skipping []*Ticket   // that have had to check the holder of a skipped lock
 }
 
 // Ticket is the right of a request to be evaluated: its latches, and its places at
@@ -72,6 +76,7 @@ type Ticket struct {
 	asked bool       // the query has waited
 	// passed counts the locks of transactions that are over which the request met.
 	passed int
+	skips  skipCheck
 }
 
 // Pushed returns the transactions beneath whose intents the request may read. tk may be nil.
@@ -99,6 +104,12 @@ func NewSequencer(cfg *Config) *Sequencer {
 func (s *Sequencer) Sequence(t env.Task, tk *Ticket, req *Request) (*Ticket, *kv.BatchResponse, *kv.Error) {
 	if tk == nil {
 		tk = s.ticket(req)
+	}
+	if len(tk.skips.unchecked) > 0 {
+		if err := s.checkHolders(t, tk); err != nil {
+			s.Finish(tk)
+			return nil, nil, err
+		}
 	}
 	for {
 		if req.Push != nil || tk.query != nil {
@@ -178,7 +189,7 @@ func (s *Sequencer) Locked(tk *Ticket, k keys.Key, strength kv.LockStrength) (kv
 // Dependents are those who wait for the transaction here, for the answer to a query.
 func (s *Sequencer) Dependents(id keys.TxnID) []keys.TxnID { return s.waits.Dependents(id) }
 
-// Finish gives all back that the ticket stands for. The ticket must not be used again.
+// Finish releases the ticket's latches and its places in queues. The ticket must not be used again.
 func (s *Sequencer) Finish(tk *Ticket) {
 	if tk.req == nil {
 		panic("concurrency: ticket finished twice")
@@ -188,6 +199,9 @@ func (s *Sequencer) Finish(tk *Ticket) {
 	}
 	if tk.query != nil {
 		s.waits.LeaveQuery(tk.query)
+	}
+	if tk.skips.open != nil {
+		s.skipping = slices.DeleteFunc(s.skipping, func(other *Ticket) bool { return other == tk })
 	}
 	s.locks.Dequeue(&tk.lock)
 	s.dropLatches(tk)
@@ -226,10 +240,11 @@ func wakeGuard(g *LockGuard) {
 	}
 }
 
-// OnLockAcquired is for a lock that an evaluation took: in memory at once, or
-// replicated when its command has applied. The request's ticket is still held.
+// OnLockAcquired records a lock that an evaluation took: one in memory at once, and a
+// replicated one when its command has applied. The request's ticket is still held.
 func (s *Sequencer) OnLockAcquired(k keys.Key, txn kv.TxnMeta, strength kv.LockStrength, d kv.LockDurability) {
 	s.locks.AcquireLock(k, txn, strength, d)
+	s.noteOpen(txn.ID)
 	s.wake()
 }
 

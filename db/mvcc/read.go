@@ -42,6 +42,8 @@ type ReadOptions struct {
 	Lock kv.LockStrength
 	// SkipLocked leaves out the keys at which others' locks would stop the read.
 	SkipLocked bool
+	// Skipped collects the locks at those keys. It may be nil.
+	Skipped *[]kv.Lock
 	// Committed reads what is committed, as if others had no locks, and not even an
 	// intent of Txn's own.
 	Committed bool
@@ -104,6 +106,7 @@ func GetWith(r storage.Reader, k keys.Key, ts hlc.Timestamp, o ReadOptions) (Val
 	v, stopped, err := rd.visit()
 	if stopped == errLocked {
 		if o.SkipLocked {
+			rd.noteSkipped()
 			return Value{}, err
 		}
 		rd.conflict()
@@ -182,7 +185,11 @@ func (rd *reader) scan(s keys.Span, l Limit) (rows []kv.KeyValue, resume keys.Sp
 		if err != nil {
 			return nil, keys.Span{}, err
 		}
-		if stopped == nil && !v.Exists || stopped == errLocked && rd.o.SkipLocked {
+		if stopped == errLocked && rd.o.SkipLocked {
+			rd.noteSkipped()
+			continue
+		}
+		if stopped == nil && !v.Exists {
 			continue
 		}
 		k := unescape(w.key)
@@ -220,19 +227,32 @@ func (rd *reader) scan(s keys.Span, l Limit) (rows []kv.KeyValue, resume keys.Sp
 	return rows, keys.Span{}, nil
 }
 
-// conflict notes the locks that stopped the last visit, and reports that they are
-// enough.
+// conflict records the locks that stopped the last visit, and reports whether the read has found
+// as many as it may.
 func (rd *reader) conflict() bool {
 	most := rd.o.MaxLocks
 	if most <= 0 {
 		most = DefaultMaxLocks
 	}
+	found := rd.blockingLocks()
+	rd.locks = append(rd.locks, found[:min(len(found), most-len(rd.locks))]...)
+	return len(rd.locks) >= most
+}
+
+// noteSkipped adds the locks that stopped the last visit to ReadOptions.Skipped.
+func (rd *reader) noteSkipped() {
+	if skipped := rd.o.Skipped; skipped != nil {
+		*skipped = append(*skipped, rd.blockingLocks()...)
+	}
+}
+
+// blockingLocks returns the locks that stopped the last visit.
+func (rd *reader) blockingLocks() []kv.Lock {
 	found := rd.rec.conflicts(unescape(rd.w.key), rd.o.txnID(), rd.o.Lock)
 	if len(found) == 0 { // an intent has stopped the read, not its LockKeyShare
 		found = rd.rec.conflicts(unescape(rd.w.key), rd.o.txnID(), kv.LockNone)
 	}
-	rd.locks = append(rd.locks, found[:min(len(found), most-len(rd.locks))]...)
-	return len(rd.locks) >= most
+	return found
 }
 
 // conflicts returns the locks of other transactions at k that conflict with strength s. If there are

@@ -44,7 +44,9 @@ func TestWriteAfterRollbackOfFirstVersion(t *testing.T) {
 func TestSkipLockedSeesReplicatedLock(t *testing.T) {
 	r := newRules(t, 3, nil)
 	r.ok(nil, put("k", "v"))
-	r.ok(r.begin(r.now()), &kv.GetRequest{Key: key("k"), Locking: kv.Locking{Lock: kv.LockExclusive, Durability: kv.Replicated}})
+	holder := r.begin(r.now())
+	r.ok(holder, r.heartbeat()) // without a record, the transfer would abort it
+	r.ok(holder, &kv.GetRequest{Key: key("k"), Locking: kv.Locking{Lock: kv.LockExclusive, Durability: kv.Replicated}})
 	r.transfer(r.follower()) // its lock table is empty
 	lock := &kv.GetRequest{Key: key("k"), Locking: kv.Locking{Lock: kv.LockExclusive, Durability: kv.Unreplicated}}
 	br := r.send(kv.Header{WaitPolicy: kv.WaitSkip}, r.begin(r.now()), lock)

@@ -1,0 +1,128 @@
+package concurrency
+
+import (
+	"time"
+
+	"simulacrum/db/keys"
+	"simulacrum/db/kv"
+	"simulacrum/sim/env"
+)
+
+// A lock outlives its transaction until it is resolved, and nobody resolves the locks of a crashed
+// gateway unless a request pushes them. So a read with kv.WaitSkip may skip a key only if the lock's
+// holder was open at some time during the request.
+
+// maxStagingWait bounds the wait for a holder that is committing in parallel. Its client may
+// already have the result, but one of its writes may also be waiting for a lock.
+const maxStagingWait = time.Second
+
+// skipCheck is what a request knows about the holders of the keys that it has skipped.
+type skipCheck struct {
+	open      map[kv.TxnID]bool // looked up only
+	unchecked []kv.Lock
+}
+
+// HandleSkipped reports whether an evaluation has skipped a lock whose holder may have finished. If so,
+// it releases the latches, and the request must be sequenced and evaluated again.
+func (s *Sequencer) HandleSkipped(tk *Ticket, skipped []kv.Lock) (again bool) {
+	check := &tk.skips
+	for _, l := range skipped {
+		if !check.open[l.Txn.ID] && l.Txn.ID != tk.req.txnID() && len(l.Txn.Key) > 0 && !s.isReservation(l) {
+			check.unchecked = append(check.unchecked, l)
+		}
+	}
+	if len(check.unchecked) == 0 {
+		return false
+	}
+	if check.open == nil {
+		check.open = map[kv.TxnID]bool{}
+		s.skipping = append(s.skipping, tk)
+	}
+	s.dropLatches(tk)
+	return true
+}
+
+// isReservation reports whether l stands for a waiting request instead of a held lock.
+func (s *Sequencer) isReservation(l kv.Lock) bool {
+	listed := s.locks.get(l.Key)
+	return l.Durability == kv.Unreplicated && (listed == nil || listed.holder(l.Txn.ID) == nil)
+}
+
+// noteOpen records that a transaction has just acquired a lock. Without that, the workers of a job
+// queue would have to check a new holder in every round, and one of them could starve.
+func (s *Sequencer) noteOpen(id kv.TxnID) {
+	for _, tk := range s.skipping {
+		tk.skips.open[id] = true
+	}
+}
+
+// checkHolders asks for the status of the unchecked holders, all at once, and releases the skipped
+// locks of those that have finished. The request holds no latches.
+func (s *Sequencer) checkHolders(t env.Task, tk *Ticket) *kv.Error {
+	locks, pusher := tk.skips.unchecked, tk.req.meta()
+	tk.skips.unchecked = nil
+	statuses := map[kv.TxnID]*env.Promise[holderStatus]{} // looked up only
+	for _, l := range locks {
+		if statuses[l.Txn.ID] != nil {
+			continue
+		}
+		status := new(env.Promise[holderStatus])
+		statuses[l.Txn.ID] = status
+		child := s.cfg.Env.Go("push", func(t env.Task) { status.Resolve(s.touchHolder(t, pusher, l.Txn), nil) })
+		defer child.Cancel(env.ErrCanceled)
+	}
+	var replicated []kv.LockUpdate
+	for _, l := range locks {
+		status, err := statuses[l.Txn.ID].Wait(t, "push", -1)
+		switch {
+		case err != nil:
+			return kv.Errorf(kv.Timeout, "checking the holder of a skipped lock: %s", err)
+		case status.err != nil:
+			return status.err
+		case status.finished == nil:
+			tk.skips.open[l.Txn.ID] = true
+		case l.Durability == kv.Replicated:
+			replicated = append(replicated, kv.UpdateOf(status.finished, keys.Span{Key: l.Key}))
+		default:
+			s.OnLockUpdated(new(kv.UpdateOf(status.finished, keys.Span{Key: l.Key})))
+		}
+	}
+	if len(replicated) == 0 {
+		return nil
+	}
+	return s.resolve(t, replicated)
+}
+
+// holderStatus is the result of touchHolder. It is zero if the holder is open.
+type holderStatus struct {
+	finished *kv.Txn
+	err      *kv.Error
+}
+
+// touchHolder returns the status of a holder, and aborts it if it is abandoned.
+func (s *Sequencer) touchHolder(t env.Task, pusher, holder kv.TxnMeta) holderStatus {
+	began := s.cfg.Env.Mono()
+	for pause := time.Millisecond; ; pause = min(2*pause, maxStagingWait/8) {
+		touch := &kv.PushTxnRequest{Key: holder.Key, Pusher: pusher, Pushee: holder, Type: kv.PushTouch}
+		txn, err := s.cfg.Transactions.PushTxn(t, touch, kv.WaitError)
+		switch {
+		case err == nil && txn.Status.Finalized():
+			return holderStatus{finished: txn}
+		case err == nil:
+			return holderStatus{}
+		case err.Kind == kv.TransactionAborted:
+			return holderStatus{err: err}
+		case err.Kind != kv.TransactionPush: // the push has not arrived
+		case !isStaging(err) || s.cfg.Env.Mono()-began >= maxStagingWait:
+			return holderStatus{}
+		}
+		if err := t.Sleep(pause); err != nil {
+			return holderStatus{err: kv.Errorf(kv.Timeout, "checking the holder of a skipped lock: %s", err)}
+		}
+	}
+}
+
+// isStaging reports whether a push has failed at a transaction that is committing in parallel.
+func isStaging(err *kv.Error) bool {
+	return err.Detail != nil && err.Detail.Pushee != nil && err.Detail.Pushee.Status == kv.Staging
+}
