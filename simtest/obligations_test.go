@@ -69,3 +69,33 @@ func TestGoTestsFailIfTheyTestNothing(t *testing.T) {
 		t.Errorf("some test was not vacuous:\n%s", out)
 	}
 }
+
+func TestFaultsBeforeTheWorkloadDoNotTestIt(t *testing.T) {
+	late := probedCounter()
+	work := late.Client
+	late.Client = func(t env.Task, c *Client) error {
+		if err := t.Sleep(5 * time.Second); err != nil {
+			return err
+		}
+		return work(t, c)
+	}
+	for _, c := range []struct {
+		faults string
+		exit   int
+		warns  bool
+	}{
+		{`families = ["process"], from = "1s", to = "4s", probes = false`, run.ExitVacuous, true},
+		{`families = ["process"], from = "6s", to = "9s", probes = false`, run.ExitOK, false},
+		{`plan = ['at T+1s pause n1 for 1s']`, run.ExitOK, true},
+		{`plan = ['at T+4s pause n1 for 2s']`, run.ExitOK, false},
+	} {
+		var out bytes.Buffer
+		command := cli.Runs{Console: &output.Console{Out: &out, Err: &out, Now: time.Now}, Runner: Systems{late},
+			Build: func() (string, error) { return "build", nil }}
+		scenario := tempFile(t, "s.toml", "duration = \"20s\"\nfaults = { "+c.faults+" }")
+		exit := command.Main([]string{"-seeds", "1-3", "-scenario", scenario, "-out", t.TempDir()})
+		if exit != c.exit || strings.Contains(out.String(), "ended before the workload") != c.warns {
+			t.Errorf("%s: exit %d, want %d and a warning: %t\n%s", c.faults, exit, c.exit, c.warns, &out)
+		}
+	}
+}

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/checker"
+	"simulacrum/checker/history"
 	"simulacrum/nemesis"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
@@ -13,11 +15,22 @@ import (
 
 // recordFaults records the evidence of the nemesis. The reports must still have their wildcards.
 func (o *Outcome) recordFaults() {
-	drawn := 0
+	start := workloadStart(o.History)
+	tooEarly := fmt.Sprintf("ended before the workload's first operation at T+%.3fs", start.Seconds())
+	drawn, early := 0, 0
 	for i, f := range o.Faults {
-		if !f.Fault.Drawn {
-			o.Record(spec.FaultObligation(f.Fault), o.faultEvidence(f, i >= len(o.Plan.Faults)))
-		} else if f.Count > 0 {
+		switch {
+		case !f.Fault.Drawn:
+			e := o.faultEvidence(f, i >= len(o.Plan.Faults))
+			// A fault without a length, such as a split, may be meant to prepare the run.
+			if e.Status == run.StatusMet && f.Start < f.End && f.End < start {
+				e = run.Evidence{Status: run.StatusPartlyMet, Text: "it " + tooEarly, Remedy: "start it later"}
+			}
+			o.Record(spec.FaultObligation(f.Fault), e)
+		case f.Count == 0:
+		case max(f.Start, f.End) < start:
+			early++
+		default:
 			drawn++
 		}
 	}
@@ -29,11 +42,25 @@ func (o *Outcome) recordFaults() {
 		return
 	}
 	ob := spec.Obligation{Kind: "fault families", Name: strings.Join(families, ", ")}
-	if drawn == 0 {
+	switch {
+	case drawn > 0:
+		o.Record(ob, run.Met(checker.Plural(drawn+early, "drawn fault")+" had an effect"))
+	case early > 0:
+		o.Record(ob, run.NotThisRun("all drawn faults "+tooEarly, `raise "from" and "to" in [faults]`))
+	default:
 		o.Record(ob, run.NotThisRun("no drawn fault had an effect", "try other seeds, or widen the window and the limits in [faults]"))
-	} else {
-		o.Record(ob, run.Met(checker.Plural(drawn, "drawn fault")+" had an effect"))
 	}
+}
+
+// workloadStart returns the time of the workload's first operation, or 0 if it has none. Faults do
+// not wait for the set-up, which can therefore outlast them.
+func workloadStart(h *history.History) time.Duration {
+	for i := range h.Ops {
+		if op := &h.Ops[i]; op.Purpose == history.ForWorkload {
+			return time.Duration(op.Call)
+		}
+	}
+	return 0
 }
 
 // faultEvidence returns the evidence for a written fault. live is set if it was added during the run.
