@@ -3,6 +3,7 @@ package sql
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -19,7 +20,13 @@ type spread struct {
 	wrongOps    []int
 	wrongCases  []repro.Case
 	hasAccounts bool // a repeated Setup need not create them again
+	// yields is set once the creation of the first schema has stalled. builtAt is its last progress.
+	yields  bool
+	builtAt int64
 }
+
+// maxBuildStall is how long the first schema may make no progress beside other transactions.
+const maxBuildStall = 20 * time.Second
 
 // Accounts of spread.
 const (
@@ -63,7 +70,9 @@ func (w *spread) Setup(t env.Task, c *driver.Client) error {
 		}
 		w.hasAccounts = true
 	}
-	return w.prepareDatabase(t, c)
+	err := w.prepareDatabase(t, c)
+	w.builtAt = c.Now()
+	return err
 }
 
 // knownQueries returns the queries whose results no transfer changes.
@@ -88,10 +97,19 @@ func knownQueries() []repro.KnownAnswer {
 }
 
 // Once runs a transfer, a query with a known result, both, or a step of random. While one client
-// creates the first generated schema, the others use only the accounts.
+// creates the first generated schema, the others use only the accounts, or wait if it stalls.
 func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if w.needsFirstSchema() && w.builder.take(c, buildClaim) {
-		return driver.Outcome{Err: w.buildStep(t, c)}
+		err := w.buildStep(t, c)
+		if err == nil {
+			w.builtAt = c.Now()
+		}
+		return driver.Outcome{Err: err}
+	}
+	// A schema change waits for all running transactions, which can last as long as its own time-out.
+	w.yields = w.yields || c.Now()-w.builtAt > int64(maxBuildStall)
+	if w.yields && w.needsFirstSchema() {
+		return driver.Outcome{}
 	}
 	all := knownQueries()
 	what, from, n := w.Choose(c, driver.Weighted(c.Rand, 6, 5, 3, 6), w.own()), c.Rand.IntN(spreadAccounts), 1+c.Rand.IntN(9)
