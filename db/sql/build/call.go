@@ -68,7 +68,7 @@ func typesOf(args []scalar.Expr) []*types.Type {
 	return out
 }
 
-// call builds a call of whatever the name is: a construct with rules of its own, an aggregate, a window function, or a function.
+// call builds a call of a function, an aggregate, a window function or a special form.
 func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 	if x := b.userFunction(p, e); x != nil {
 		return x
@@ -76,8 +76,6 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 	name := e.Name[len(e.Name)-1]
 	aggregate := len(builtins.Aggregates(name)) > 0
 	switch {
-	case name == "make_interval" && hasNamedArgument(e):
-		return b.makeInterval(p, e)
 	case !IsBuiltin(name) && hasNamedArgument(e):
 		return b.function(e.Position(), name, b.callSite(p, e).args...) // reports the unknown name
 	case e.Over != nil:
@@ -104,6 +102,8 @@ func (b *Builder) call(p *place, e *tree.Func) scalar.Expr {
 		}
 		b.failf(e.Position(), sqlstate.WrongObjectType, "%s specified, but %s is not an aggregate function", what, name)
 		return memo.Null(types.UnknownType)
+	case name == "make_interval" && hasNamedArgument(e):
+		return b.makeInterval(p, e)
 	case len(builtins.WindowFuncs(name)) > 0:
 		b.failf(e.Position(), sqlstate.WindowingError, "window function %s requires an OVER clause", name)
 		return memo.Null(types.UnknownType)

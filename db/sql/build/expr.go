@@ -81,8 +81,8 @@ func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
 		if x := b.ordinalColumn(p, e); x != nil {
 			return x
 		}
-		if n, ok := e.X.(*tree.NumLit); ok && e.Op == "-" { // the lowest integer has no positive counterpart
-			return b.number(&tree.NumLit{Pos: e.Pos, Text: "-" + n.Text})
+		if text, ok := signedNumber(e); ok { // the lowest integer has no positive counterpart
+			return b.number(&tree.NumLit{Pos: e.Pos, Text: text})
 		}
 		return b.operator(e.Position(), e.Op, b.expr(p, e.X))
 	case *tree.Binary:

@@ -302,3 +302,24 @@ func (b *Builder) fieldAt(x scalar.Expr, i, pos int) scalar.Expr {
 	}
 	return &scalar.Field{X: x, Index: i, Typ: t.Fields[i]}
 }
+
+// signedNumber returns the text of a number after any minus signs, which are part of the constant
+// and so decide its type. It reports false for any other expression.
+func signedNumber(e tree.Expr) (text string, ok bool) {
+	for negative := false; ; negative = !negative {
+		switch x := e.(type) {
+		case *tree.NumLit:
+			if negative {
+				return "-" + x.Text, true
+			}
+			return x.Text, true
+		case *tree.Unary:
+			if x.Op != "-" {
+				return "", false
+			}
+			e = x.X
+		default:
+			return "", false
+		}
+	}
+}

@@ -250,7 +250,9 @@ func (m *mutator) assignment(p *place, a *tree.Assignment, assign func(string, s
 			return
 		}
 		for i, y := range items {
-			assign(a.Columns[i], value(y), y.Position())
+			if !m.defaultsComputed(a.Columns[i], y) {
+				assign(a.Columns[i], value(y), y.Position())
+			}
 		}
 	case *tree.Subquery:
 		// The query is joined once for all of its columns.

@@ -166,7 +166,7 @@ func (g *Generator) run(s *Statement) *wire.Response {
 	if s == nil || g.ended || !s.isContained() || s.isGlobal() && !strings.Contains(s.Defines(), "_"+g.database) {
 		return nil
 	}
-	if drop, ok := s.Tree.(*tree.Drop); ok && drop.Kind == "DATABASE" && s.Mentions(g.database) {
+	if s.removesDatabase() && s.Mentions(g.database) {
 		return nil // later sessions need it
 	}
 	r := g.session.Exec(s)

@@ -194,6 +194,17 @@ func (s *Statement) isGlobal() bool {
 	return false
 }
 
+// removesDatabase reports whether the statement drops or renames a database.
+func (s *Statement) removesDatabase() bool {
+	switch n := s.Tree.(type) {
+	case *tree.Drop:
+		return n.Kind == "DATABASE"
+	case *tree.AlterDatabase:
+		return n.Rename != ""
+	}
+	return false
+}
+
 var (
 	costlyVerifier   = regexp.MustCompile(`SCRAM-SHA-256\$\d{6}`)
 	boundedRecursion = regexp.MustCompile(`(?i)\+ ?1\b.* FROM \w+ WHERE \w+ < \d+(\)|$)`)

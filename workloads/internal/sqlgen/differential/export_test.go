@@ -1,26 +1,38 @@
 package differential
 
 import (
+	"fmt"
+
 	"simulacrum/checker/history"
 	"simulacrum/workloads/internal/sqlgen/corpus"
 )
 
-// Record creates the episode's database, and records the statements that run sends to it.
+// Record creates the episode's database, and records the statements that run sends to it. It returns
+// an error with a script if a statement gets no result.
 func (e *Episode) Record(dial Dial, run func(corpus.Session)) error {
 	s, err := e.create(dial)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+	var last Step
 	run(&recorder{session: s, episode: e, stopped: func() bool { return false },
 		send: func(s session, statement *corpus.Statement) Step {
-			return Step{Statement: statement, Got: s.exec(statement)}
+			last = Step{Statement: statement, Got: s.exec(statement)}
+			return last
 		}})
-	return nil
+	if e.lost == nil {
+		return nil
+	}
+	var applied []*corpus.Statement
+	for _, step := range e.Steps {
+		if step.Got.Code == "" {
+			applied = append(applied, step.Statement)
+		}
+	}
+	d := Difference{Step: last, Related: related(applied, last.Statement)}
+	return fmt.Errorf("%s, after:\n%s", outcome(last.Got), d.Script())
 }
-
-// Lost returns the statement that got no response, or nil.
-func (e *Episode) Lost() *corpus.Statement { return e.lost }
 
 // LoseResponse makes step i the last of the first session, with an unknown outcome. The steps after
 // it become the final reads.

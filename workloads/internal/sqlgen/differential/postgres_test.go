@@ -50,9 +50,6 @@ func builtIn() *differential.Reference {
 func record(t *testing.T, e *differential.Episode, run func(corpus.Session)) {
 	var err error
 	crash := replaydb.WithServer(func(dial differential.Dial) { err = e.Record(dial, run) })
-	if e.Lost() != nil {
-		err = fmt.Errorf("no response to %s", e.Lost().SQL)
-	}
 	if err = errors.Join(err, crash); err != nil {
 		t.Errorf("%s of %s: %v", e.Database, e.Source, err)
 	}

@@ -117,7 +117,7 @@ func CreatePrimaryKey(e *ddl.Statement, t *catalog.Table, all []*tree.Constraint
 		if d.Kind != "PRIMARY KEY" || IsDeferrableUnique(d) {
 			continue
 		}
-		if key != nil || copied {
+		if key != nil || copied || t.DeferrablePrimaryKey() != nil {
 			return sqlstate.New(sqlstate.InvalidTableDefinition, "multiple primary keys for table %q are not allowed", t.Name).At(d.Position())
 		}
 		key = d

@@ -66,6 +66,15 @@ func (e *Statement) Preview(t *catalog.Table) error {
 	return nil
 }
 
+// PreviewToFill is Preview for a statement that computes the table's columns or index entries next.
+// It refuses functions that are not immutable before any row calls them.
+func (e *Statement) PreviewToFill(t *catalog.Table) error {
+	if err := e.Preview(t); err != nil {
+		return err
+	}
+	return bindRoutines(e, t)
+}
+
 // SaveAndPropagate saves a table whose indexes or triggers have changed, and updates its partitions.
 func (e *Statement) SaveAndPropagate(t *catalog.Table) error {
 	// A job works on one table, so it cannot change the partitions too.

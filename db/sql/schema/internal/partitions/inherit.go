@@ -12,6 +12,7 @@ import (
 	"simulacrum/db/sql/schema/internal/lookup"
 	"simulacrum/db/sql/schema/internal/records"
 	"simulacrum/db/sql/schema/internal/sequences"
+	"simulacrum/db/sql/schema/internal/sqltext"
 	"simulacrum/db/sql/schema/internal/tabledesc"
 	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
@@ -324,8 +325,14 @@ func inherit(e *ddl.Statement, parentID, childID catalog.ID, attaching bool) err
 	return Propagate(e, childID)
 }
 
+// inheritColumn adds a parent's column to t, unless t has a matching one.
 func inheritColumn(e *ddl.Statement, t *catalog.Table, from *catalog.Column) error {
 	if c := t.ColumnNamed(from.Name); c == nil {
+		for _, name := range sqltext.ColumnsOf(from.Computed) {
+			if input := t.ColumnNamed(name); input != nil && input.Computed != "" { // only the child generates it
+				return tabledesc.InvalidObject("cannot use generated column %q in column generation expression", name)
+			}
+		}
 		t.Columns = append(t.Columns, inheritedColumn(t, from))
 		t.NextColumn++
 		return columns.Fill(e, t, &t.Columns[len(t.Columns)-1])

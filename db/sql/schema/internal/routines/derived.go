@@ -184,6 +184,8 @@ func CreateCast(e *ddl.Statement, s *tree.CreateCast) error {
 		return sqlstate.New(sqlstate.InvalidObjectDefinition, "source data type and target data type are the same")
 	case builtin || sameSignature(e.Catalog, d.r) != nil:
 		return sqlstate.New(sqlstate.DuplicateObject, "cast from type %s to type %s already exists", from, to)
+	case s.Function != nil && len(s.Function.Params) > 1:
+		return sqlstate.New(sqlstate.FeatureNotSupported, "a cast function with more than one argument is not supported")
 	case s.Function != nil:
 		if d.r.Derived.Function, err = d.bind(s.Function.Name, d.r.Params[:1]); err != nil {
 			return err

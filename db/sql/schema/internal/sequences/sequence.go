@@ -46,9 +46,24 @@ func newSequence(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions, ty
 	if err := applyOptions(e, t, o, true); err != nil {
 		return err
 	}
-	// The counter holds the last value, so the first nextval returns Start.
-	e.Writer.SetCounter(t.ID, t.Sequence.Start-t.Sequence.Increment)
+	first := t.Sequence.Start
+	if o != nil && o.Restart != nil {
+		first = *o.Restart
+	}
+	if err := restartAt(e, t, first); err != nil {
+		return err
+	}
 	return e.SaveTable(t)
+}
+
+// restartAt makes the next call of nextval return the given value.
+func restartAt(e *ddl.Statement, t *catalog.Table, next int64) error {
+	s := t.Sequence
+	if next < s.Min || next > s.Max {
+		return sqlstate.New(sqlstate.InvalidParameterValue, "RESTART value (%d) must be between MINVALUE (%d) and MAXVALUE (%d)", next, s.Min, s.Max)
+	}
+	e.Writer.SetCounter(t.ID, next-s.Increment) // the counter holds the last value
+	return nil
 }
 
 // applyOptions validates and sets the options of a sequence, and the defaults that follow from
@@ -241,10 +256,7 @@ func Alter(e *ddl.Statement, t *catalog.Table, o *tree.SequenceOptions) error {
 		restart = &t.Sequence.Start
 	}
 	if restart != nil {
-		if s := t.Sequence; *restart < s.Min || *restart > s.Max {
-			return sqlstate.New(sqlstate.InvalidParameterValue, "RESTART value (%d) must be between MINVALUE (%d) and MAXVALUE (%d)", *restart, s.Min, s.Max)
-		}
-		e.Writer.SetCounter(t.ID, *restart-t.Sequence.Increment)
+		return restartAt(e, t, *restart)
 	}
 	return nil
 }

@@ -178,6 +178,9 @@ func fillView(e *ddl.Statement, t *catalog.Table, noData bool) error {
 // insertAsOwner fills a table from a query that its owner wrote. Policies and functions see the owner
 // as the current user, even if another user runs the statement.
 func insertAsOwner(e *ddl.Statement, t *catalog.Table, columns, query string) error {
-	insert := fmt.Sprintf("INSERT INTO [%d AS t] (%s) %s", t.ID, columns, query)
+	if columns != "" { // a table may have none
+		columns = "(" + columns + ")"
+	}
+	insert := fmt.Sprintf("INSERT INTO [%d AS t] %s %s", t.ID, columns, query)
 	return ddl.RunnerAs(e.Runner, t.Owner).Run(insert, nil)
 }

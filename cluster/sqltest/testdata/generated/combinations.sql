@@ -1,0 +1,52 @@
+-- A statement reports its own error after its trigger has changed the schema.
+CREATE TABLE emptied (k int)
+CREATE TABLE guarded (k int NOT NULL)
+CREATE FUNCTION empty_other() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN TRUNCATE emptied; RETURN NEW; END $$
+CREATE TRIGGER b BEFORE INSERT ON guarded FOR EACH ROW EXECUTE FUNCTION empty_other()
+INSERT INTO guarded VALUES (NULL)
+  => error 23502
+DROP TRIGGER b ON guarded
+
+-- RESTART also applies to a new sequence.
+CREATE SEQUENCE restarted RESTART WITH 7
+SELECT nextval('restarted')
+  => nextval: 7
+CREATE SEQUENCE beyond MAXVALUE 2 RESTART WITH 7
+  => error 22023
+
+-- An index refuses a function before it calls it.
+INSERT INTO guarded VALUES (0)
+CREATE FUNCTION inverse(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 1 / n; END $$
+DO $$ BEGIN CREATE INDEX ON guarded (inverse(k)); END $$
+  => error 42P17
+
+-- Generated columns.
+CREATE TABLE plain (a int)
+CREATE TABLE computing (own int, a int GENERATED ALWAYS AS (own + 1) STORED) INHERITS (plain)
+ALTER TABLE plain ADD b int GENERATED ALWAYS AS (a + 1) STORED
+  => error 42P17
+INSERT INTO computing (own) VALUES (1)
+UPDATE computing SET (own, a) = (5, DEFAULT) RETURNING a
+  => a: 6
+
+-- LIKE copies a deferrable primary key too.
+CREATE TABLE deferring (k int PRIMARY KEY DEFERRABLE)
+CREATE TABLE two_keys (LIKE deferring INCLUDING INDEXES, x int PRIMARY KEY)
+  => error 42P16
+
+-- A table without columns can have rows.
+CREATE TABLE bare AS SELECT FROM generate_series(1, 2)
+SELECT count(*) FROM bare
+  => count: 2
+DROP TABLE bare
+
+-- No clause or argument is ignored.
+SELECT make_interval(days => 2) FILTER (WHERE false)
+  => error 42809
+CREATE TYPE pair AS (n int)
+CREATE FUNCTION n_of(pair) RETURNS int RETURN $1.n
+CREATE CAST (pair AS int) WITH FUNCTION n_of(pair, int)
+  != error 0A000
+
+SELECT - -2147483648 AS n
+  => n: 2147483648
