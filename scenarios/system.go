@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/server"
+	"simulacrum/internal/suites"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/outside"
@@ -48,7 +49,13 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 		return setup, app.Prepare(setup)
 	}
 	if record == "" {
-		return r.setup(opt), nil
+		setup := r.setup(opt)
+		if r.Scenario.Workload.Name == "corpus" { // a sweep must not reuse the results of other scripts
+			if setup.Inputs, err = suites.SQLScripts(); err != nil {
+				return nil, harness.UsageError(err)
+			}
+		}
+		return setup, nil
 	}
 	inputs, err := outside.Read(record)
 	if err != nil {

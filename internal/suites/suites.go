@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -25,6 +26,26 @@ func Folder() (string, error) {
 		return "", fmt.Errorf("%s=%s: want the absolute path of a folder that contains the folder data (CONTRIBUTING.md)", Variable, root)
 	}
 	return data, nil
+}
+
+// SQLScripts returns the paths of the public SQL scripts that are present, in a fixed order.
+func SQLScripts() (paths []string, err error) {
+	data, err := Folder()
+	if data == "" {
+		return nil, err
+	}
+	for _, suite := range []string{"sql/regress", "sql/logictest"} {
+		err := fs.WalkDir(os.DirFS(data), suite, func(name string, entry fs.DirEntry, err error) error {
+			if err == nil && !entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {
+				paths = append(paths, filepath.Join(data, filepath.FromSlash(name)))
+			}
+			return err
+		})
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return paths, nil
 }
 
 // Path returns the path of a suite or of one of its files, such as "sql/sqllogictest". It skips the

@@ -3,7 +3,6 @@ package corpus
 import (
 	"crypto/sha256"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math/rand/v2"
 	"reflect"
@@ -29,8 +28,8 @@ type place struct {
 	index  int
 }
 
-// Load returns the corpus of this module's scripts, and of the suites in public unless that is nil.
-func Load(public fs.FS) (*Corpus, error) {
+// Load returns the corpus of this module's scripts, and of those at the paths in public.
+func Load(public []string) (*Corpus, error) {
 	own, err := ownFiles()
 	if err != nil {
 		return nil, err
@@ -47,11 +46,9 @@ func Load(public fs.FS) (*Corpus, error) {
 			fmt.Fprintln(hash, s.SQL, s.Input, s.fails, s.Deviates)
 		}
 	}
-	if public != nil {
-		c.public, err = publicFiles(public)
-		if err != nil {
-			return nil, err
-		}
+	c.public, err = publicFiles(public)
+	if err != nil {
+		return nil, err
 	}
 	for _, f := range c.public {
 		fmt.Fprintln(hash, f.name, f.text)

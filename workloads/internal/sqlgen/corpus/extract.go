@@ -37,7 +37,7 @@ func (s *Script) add(text string) []*Statement {
 func extract(name, text string) *Script {
 	s := &Script{Name: name, Postgres: strings.HasSuffix(name, ".sql") || strings.Contains(name, "postgres") || strings.Contains(text, "dialect = postgresql")}
 	switch {
-	case strings.HasPrefix(name, "sql/regress/"):
+	case strings.HasPrefix(name, "regress/"):
 		s.addPsqlScript(text)
 	case strings.Contains(text, "\n----\n"):
 		s.addRecords(text)

@@ -2,9 +2,10 @@ package corpus
 
 import (
 	"embed"
-	"errors"
 	"io/fs"
+	"os"
 	"path"
+	"path/filepath"
 	"strings"
 
 	sqltests "simulacrum/cluster/sqltest/testdata"
@@ -29,7 +30,7 @@ func ownFiles() (all []file, err error) {
 		{"sqltest", sqltests.Scripts}, {"builtins", builtintests.Scripts}, {"conn", conntests.Scripts},
 		{"memdb", memdbtests.Scripts}, {"search", searchtests.Scripts}, {"", examples},
 	} {
-		files, err := readFiles(source.files, ".", source.name)
+		files, err := readFiles(source.files, source.name)
 		if err != nil {
 			return nil, err
 		}
@@ -38,20 +39,20 @@ func ownFiles() (all []file, err error) {
 	return all, nil
 }
 
-// publicFiles returns the scripts of those public suites that are present in a folder.
-func publicFiles(folder fs.FS) (all []file, err error) {
-	for _, suite := range []string{"sql/regress", "sql/logictest"} {
-		files, err := readFiles(folder, suite, "")
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// publicFiles reads scripts, and names each by its suite and file, which are the same on all machines.
+func publicFiles(paths []string) (all []file, err error) {
+	for _, name := range paths {
+		text, err := os.ReadFile(name)
+		if err != nil {
 			return nil, err
 		}
-		all = append(all, files...)
+		all = append(all, file{path.Join(filepath.Base(filepath.Dir(name)), filepath.Base(name)), string(text)})
 	}
 	return all, nil
 }
 
-func readFiles(from fs.FS, root, prefix string) (files []file, err error) {
-	err = fs.WalkDir(from, root, func(name string, entry fs.DirEntry, err error) error {
+func readFiles(from fs.FS, prefix string) (files []file, err error) {
+	err = fs.WalkDir(from, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || strings.HasSuffix(name, ".go") || strings.HasPrefix(entry.Name(), ".") {
 			return err
 		}

@@ -2,7 +2,6 @@ package differential
 
 import (
 	"fmt"
-	"os"
 	"slices"
 	"sync" //determinism:ok the corpus is immutable, and the verdict has its digest
 	"time"
@@ -22,14 +21,11 @@ const name = "corpus"
 
 // LoadCorpus returns the corpus, with the public scripts if suites.Variable names their folder.
 var LoadCorpus = sync.OnceValues(func() (*corpus.Corpus, error) {
-	folder, err := suites.Folder()
+	public, err := suites.SQLScripts()
 	if err != nil {
 		return nil, err
 	}
-	if folder == "" {
-		return corpus.Load(nil)
-	}
-	return corpus.Load(os.DirFS(folder))
+	return corpus.Load(public)
 })
 
 // Definition returns the workload's entry in the registry.
