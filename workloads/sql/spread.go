@@ -3,7 +3,6 @@ package sql
 import (
 	"fmt"
 	"slices"
-	"time"
 
 	"simulacrum/checker"
 	"simulacrum/checker/history"
@@ -20,13 +19,7 @@ type spread struct {
 	wrongOps    []int
 	wrongCases  []repro.Case
 	hasAccounts bool // a repeated Setup need not create them again
-	// yields is set once the creation of the first schema has stalled. builtAt is its last progress.
-	yields  bool
-	builtAt int64
 }
-
-// maxBuildStall is how long the first schema may make no progress beside other transactions.
-const maxBuildStall = 20 * time.Second
 
 // Accounts of spread.
 const (
@@ -70,9 +63,7 @@ func (w *spread) Setup(t env.Task, c *driver.Client) error {
 		}
 		w.hasAccounts = true
 	}
-	err := w.prepareDatabase(t, c)
-	w.builtAt = c.Now()
-	return err
+	return w.prepareDatabase(t, c)
 }
 
 // knownQueries returns the queries whose results no transfer changes.
@@ -97,19 +88,10 @@ func knownQueries() []repro.KnownAnswer {
 }
 
 // Once runs a transfer, a query with a known result, both, or a step of random. While one client
-// creates the first generated schema, the others use only the accounts, or wait if it stalls.
+// creates the first generated schema, the others use only the accounts.
 func (w *spread) Once(t env.Task, c *driver.Client) driver.Outcome {
 	if w.needsFirstSchema() && w.builder.take(c, buildClaim) {
-		err := w.buildStep(t, c)
-		if err == nil {
-			w.builtAt = c.Now()
-		}
-		return driver.Outcome{Err: err}
-	}
-	// A schema change waits for all running transactions, which can last as long as its own time-out.
-	w.yields = w.yields || c.Now()-w.builtAt > int64(maxBuildStall)
-	if w.yields && w.needsFirstSchema() {
-		return driver.Outcome{}
+		return driver.Outcome{Err: w.buildStep(t, c)}
 	}
 	all := knownQueries()
 	what, from, n := w.Choose(c, driver.Weighted(c.Rand, 6, 5, 3, 6), w.own()), c.Rand.IntN(spreadAccounts), 1+c.Rand.IntN(9)

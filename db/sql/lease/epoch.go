@@ -46,7 +46,7 @@ func (w waiter) expireOrphans(t env.Task, held []record) error {
 		expiration, ended := w.epochs.End(t, r.Node, r.Epoch)
 		if limit := expiration.Add(livenessSlack); ended && limit.Less(r.Expires) {
 			r.Expires = limit
-			if err := w.db.Txn(t, func(tx *kv.TxnHandle) error { return tx.Put(t, r.key, r.encode()) }); err != nil {
+			if err := w.db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) error { return tx.Put(t, r.key, r.encode()) }); err != nil {
 				return err
 			}
 		}

@@ -247,7 +247,7 @@ func (m *Manager[S]) renew(t env.Task) error {
 			return errNotLive
 		}
 	}
-	err := m.cfg.DB.Txn(t, func(tx *kv.TxnHandle) (err error) {
+	err := m.cfg.DB.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) (err error) {
 		if stop, err = claimed(t, tx); err != nil {
 			return err
 		}
@@ -325,7 +325,7 @@ func (m *Manager[S]) giveBack(t env.Task) error {
 	if len(back) == 0 {
 		return nil
 	}
-	err := m.cfg.DB.Txn(t, func(tx *kv.TxnHandle) error {
+	err := m.cfg.DB.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) error {
 		for _, l := range back {
 			if _, err := tx.Del(t, leaseKey(m.cfg.Name, l.row)); err != nil {
 				return err

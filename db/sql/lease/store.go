@@ -24,6 +24,10 @@ const (
 	claims
 )
 
+// bookkeeping returns the options of transactions on leases and claims. They skip the commit wait,
+// since a schema change runs many of them in a row and no client sees their order.
+func bookkeeping() kv.TxnOptions { return kv.TxnOptions{Bookkeeping: true} }
+
 func key(index uint64, cols ...types.Datum) keys.Key {
 	k := keys.IndexPrefix(table, index)
 	for _, d := range cols {
@@ -132,7 +136,7 @@ func (w waiter) wait(t env.Task, version int64, limit time.Duration, ask func() 
 			}
 		}
 		var held []record
-		err := db.Txn(t, func(tx *kv.TxnHandle) (err error) {
+		err := db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) (err error) {
 			held, err = olderLeases(t, tx, version)
 			at = tx.ReadTimestamp()
 			return err
@@ -201,7 +205,7 @@ func (w waiter) claim(t env.Task, clock *hlc.Clock, name string, limit time.Dura
 		}
 		if err == nil {
 			// Above all that was committed with leases: see Use. Had the claim been taken away meanwhile there could be a lease.
-			err = db.Txn(t, func(tx *kv.TxnHandle) (err error) {
+			err = db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) (err error) {
 				if holder, err = Older(t, tx, 1<<62); err != nil || holder != "" {
 					return err
 				}
