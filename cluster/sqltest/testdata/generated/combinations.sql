@@ -50,3 +50,16 @@ CREATE CAST (pair AS int) WITH FUNCTION n_of(pair, int)
 
 SELECT - -2147483648 AS n
   => n: 2147483648
+
+CREATE SCHEMA named_twice
+DROP SCHEMA named_twice, named_twice
+
+-- The default of a new column needs EXECUTE even in an empty table.
+CREATE ROLE column_adder
+CREATE TABLE unfilled (k int)
+ALTER TABLE unfilled OWNER TO column_adder
+REVOKE ALL ON FUNCTION inverse FROM public
+SET ROLE column_adder
+ALTER TABLE unfilled ADD n int DEFAULT inverse(1)
+  => error 42501
+RESET ROLE

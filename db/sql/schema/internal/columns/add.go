@@ -41,6 +41,12 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 		return err
 	}
 	col := &t.Columns[len(t.Columns)-1]
+	// As in PostgreSQL, the privilege is needed even if there is no row to fill.
+	for _, r := range e.RoutinesCalled(t, col.Default) {
+		if err := e.Catalog.CheckExecute(r); err != nil {
+			return err
+		}
+	}
 	// A domain may reject even NULL, which only a rewrite of all rows checks.
 	if e.Job != nil && col.Type.DomainID != 0 {
 		return ddl.ErrWhole

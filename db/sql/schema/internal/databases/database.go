@@ -196,7 +196,10 @@ func CreateSchema(e *ddl.Statement, s *tree.CreateSchema) error {
 
 // DropSchemas runs DROP SCHEMA.
 func DropSchemas(e *ddl.Statement, s *tree.Drop) error {
-	for _, n := range s.Names {
+	for i, n := range s.Names {
+		if slices.ContainsFunc(s.Names[:i], func(o tree.TableName) bool { return o.Schema == n.Schema && o.Table == n.Table }) {
+			continue // it is dropped already
+		}
 		db, err := e.Catalog.Database(n.Schema)
 		if err != nil {
 			return err
