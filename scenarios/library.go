@@ -19,7 +19,7 @@ import (
 var files embed.FS
 
 // Found names the embedded runs that once found a bug, sorted, in the form in which
-// Load takes them: "found/asleep-behind". Each has the seed that found it.
+// Load takes them: "found/log-unread". Each has the seed that found it.
 func Found() []string {
 	entries, err := files.ReadDir("found")
 	if err != nil {

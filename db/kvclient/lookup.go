@@ -181,7 +181,7 @@ func (o *op) scanMeta(s keys.Span, wait kv.WaitPolicy, visit func([]kv.KeyValue)
 // The entries of one change become visible one after the other. If the right side of a split
 // is there, and the left side not yet, the index has nothing about the keys of the
 // left one. It is in the intent that nobody has resolved, and nobody can resolve before he finds the
-// left side, where the record is (scenarios/found/lost-by-its-neighbours). If that is gone those who
+// left side, where the record is (internal/mutants/bugs/lost-by-its-neighbours.patch). If that is gone those who
 // have the range above may know more (scenario half-an-index).
 func (o *op) readMeta(s keys.Span) *kv.Error {
 	r := o.r

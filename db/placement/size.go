@@ -57,7 +57,7 @@ func (c *Cluster) Merge(left, right *Range) Decision {
 
 // strays reports that replicas of a range are to be moved themselves, and not for load alone. Who
 // came to them now would be moved again, and sent back meanwhile
-// (scenarios/found/followed-astray.toml).
+// (internal/mutants/bugs/followed-astray.patch).
 func (c *Cluster) strays(r *Range) bool {
 	d := c.Decide(r, nil)
 	return len(d.Changes) > 0 && d.Reason.Cause != Uneven

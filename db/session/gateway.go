@@ -205,7 +205,7 @@ func (g *Gateway) closed(name string) {
 
 // look rolls back the sessions of a client that is not heard of any more. A step that is
 // being executed is not given up, since it may be a commit: it is looked at again, or
-// what the step has locked would stay locked (scenarios/found/gone-in-a-step). Whoever was
+// what the step has locked would stay locked (internal/mutants/bugs/gone-in-a-step.patch). Whoever was
 // answered only just now has had no time for another.
 func (g *Gateway) look(c *client) {
 	c.timer = 0
