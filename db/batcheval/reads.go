@@ -15,7 +15,9 @@ func (ev *evaluation) options(l kv.Locking) mvcc.ReadOptions {
 	if ev.Txn != nil && l.Lock != kv.LockNone {
 		o.Lock, o.FailOnMoreRecent = l.Lock, true
 		o.SkipLocked = ev.in.Batch.WaitPolicy == kv.WaitSkip
-		o.Skipped = &ev.Skipped
+	}
+	if o.SkipLocked {
+		o.Skips = ev
 	}
 	return o
 }
@@ -34,7 +36,7 @@ func (ev *evaluation) get(q *kv.GetRequest) (kv.Response, error) {
 		o.FailOnMoreRecent, o.Uncertainty = false, mvcc.Uncertainty{}
 	}
 	v, err := mvcc.GetWith(ev.reader, q.Key, ev.Timestamp, o)
-	if err != nil || v.Exists && o.SkipLocked && ev.locked(q.Key, o.Lock) {
+	if err != nil || v.Exists && o.SkipLocked && ev.LockedInMemory(q.Key, o.Lock) {
 		return &kv.GetResponse{}, err
 	}
 	ev.charge(env.ClassByte, int64(len(v.Bytes)))
@@ -44,9 +46,11 @@ func (ev *evaluation) get(q *kv.GetRequest) (kv.Response, error) {
 	return &kv.GetResponse{Value: v.Bytes, Exists: v.Exists, Timestamp: v.Timestamp, Change: change}, err
 }
 
-// locked reports whether the lock table has a conflicting lock or reservation, and if so adds it
-// to Result.Skipped.
-func (ev *evaluation) locked(k keys.Key, s kv.LockStrength) bool {
+// NoteSkipped implements mvcc.SkipTracker.
+func (ev *evaluation) NoteSkipped(locks []kv.Lock) { ev.Skipped = append(ev.Skipped, locks...) }
+
+// LockedInMemory implements mvcc.SkipTracker. It adds the lock or reservation to Result.Skipped.
+func (ev *evaluation) LockedInMemory(k keys.Key, s kv.LockStrength) bool {
 	holder, locked := ev.ec.Requests().Locked(ev.in.Ticket, k, s)
 	if locked {
 		ev.Skipped = append(ev.Skipped, kv.Lock{Key: k, Txn: holder, Durability: kv.Unreplicated})
@@ -82,22 +86,16 @@ func (ev *evaluation) scan(s keys.Span, l kv.Locking, of scanner) ([]kv.KeyValue
 	o := ev.options(l)
 	rows, resume, err := of(ev.reader, s, ev.Timestamp, ev.left, o)
 	var size int64
-	kept := rows[:0]
 	for i := range rows {
-		if o.SkipLocked && ev.locked(rows[i].Key, o.Lock) {
-			continue
-		}
 		if err == nil {
 			err = ev.lock(rows[i].Key, l)
 		}
-		kept = append(kept, rows[i])
 		size += int64(len(rows[i].Key) + len(rows[i].Value))
 	}
 	ev.charge(env.ClassKey, int64(len(rows)))
 	ev.charge(env.ClassByte, size)
-	ev.take(int64(len(kept)), size)
-	ev.full = ev.full || !resume.IsPoint() // with rows left out there may be room, but what follows comes first
-	return kept, resume, err
+	ev.take(int64(len(rows)), size)
+	return rows, resume, err
 }
 
 // take takes what a request returned, or changed, off the limits.

@@ -32,7 +32,7 @@ type Result struct {
 
 	// Effects follow when the command has applied, or at once if there is nothing to write.
 	Effects Effects
-	// Skipped has the locks because of which a read with kv.WaitSkip has left out keys.
+	// Skipped has the locks that made a read with kv.WaitSkip skip keys.
 	Skipped []kv.Lock
 
 	// After an error, what the batch has to wait for before it is evaluated again:

@@ -169,7 +169,7 @@ func (t *LockTable) passFinished(g *LockGuard, l *lock, strength kv.LockStrength
 // Locked is the transaction that keeps the guard's request from locking a key, as a
 // holder or by a reservation, for a request that skips what is locked. Replicated locks
 // that nobody waits for may be missing: evaluation meets them itself. A lock of a
-// transaction that is over counts until it is released, since nobody releases it here.
+// transaction that is over counts until it is released: see Sequencer.HandleSkipped.
 func (t *LockTable) Locked(g *LockGuard, k keys.Key, strength kv.LockStrength) (kv.TxnMeta, bool) {
 	l := t.get(k)
 	if l == nil {

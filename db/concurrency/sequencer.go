@@ -62,7 +62,7 @@ type Sequencer struct {
 	free  []*Ticket
 
 	waiting  []*lockWait // in order of arrival
-	skipping []*Ticket   // that have had to check the holder of a skipped lock
+	skipping []*Ticket   // the requests that check the holders of skipped locks
 }
 
 // Ticket is the right of a request to be evaluated: its latches, and its places at
@@ -96,7 +96,8 @@ func NewSequencer(cfg *Config) *Sequencer {
 }
 
 // Sequence waits until the request may be evaluated. tk is nil the first time, and the
-// ticket that a handler was given when it comes again, which keeps its places.
+// ticket that a handler was given when it comes again, which keeps its places. After
+// HandleSkipped, it first checks the holders of the skipped locks.
 //
 // If the request needs no evaluation any more (a push whose pushee has yielded) a
 // response is returned instead of a ticket; if it must not go on, an error. Then the

@@ -8,17 +8,17 @@ import (
 	"simulacrum/sim/env"
 )
 
-// A lock outlives its transaction until it is resolved, and nobody resolves the locks of a crashed
-// gateway unless a request pushes them. So a read with kv.WaitSkip may skip a key only if the lock's
-// holder was open at some time during the request.
+// A lock outlives its transaction until it is resolved, and the locks of a crashed gateway remain
+// until a request pushes them. So a read with kv.WaitSkip may skip a key only if the lock's holder
+// was open at some time during the request.
 
-// maxStagingWait bounds the wait for a holder that is committing in parallel. Its client may
-// already have the result, but one of its writes may also be waiting for a lock.
-const maxStagingWait = time.Second
+// maxHolderWait bounds the wait for the status of holders, which then count as open. The record of
+// a holder may be unavailable, or a write of its parallel commit may be waiting for a lock.
+const maxHolderWait = 2 * time.Second
 
 // skipCheck is what a request knows about the holders of the keys that it has skipped.
 type skipCheck struct {
-	open      map[kv.TxnID]bool // looked up only
+	open      map[kv.TxnID]bool // never iterated
 	unchecked []kv.Lock
 }
 
@@ -61,30 +61,34 @@ func (s *Sequencer) noteOpen(id kv.TxnID) {
 func (s *Sequencer) checkHolders(t env.Task, tk *Ticket) *kv.Error {
 	locks, pusher := tk.skips.unchecked, tk.req.meta()
 	tk.skips.unchecked = nil
-	statuses := map[kv.TxnID]*env.Promise[holderStatus]{} // looked up only
+	deadline := s.cfg.Env.Mono() + maxHolderWait
+	statuses := map[kv.TxnID]*env.Promise[*kv.Txn]{} // never iterated
 	for _, l := range locks {
 		if statuses[l.Txn.ID] != nil {
 			continue
 		}
-		status := new(env.Promise[holderStatus])
+		status := new(env.Promise[*kv.Txn])
 		statuses[l.Txn.ID] = status
-		child := s.cfg.Env.Go("push", func(t env.Task) { status.Resolve(s.touchHolder(t, pusher, l.Txn), nil) })
+		child := s.cfg.Env.Go("push", func(t env.Task) { status.Resolve(s.finishedHolder(t, pusher, l.Txn), nil) })
 		defer child.Cancel(env.ErrCanceled)
 	}
 	var replicated []kv.LockUpdate
 	for _, l := range locks {
-		status, err := statuses[l.Txn.ID].Wait(t, "push", -1)
+		status := statuses[l.Txn.ID]
+		finished, err := status.Wait(t, "push", max(0, deadline-s.cfg.Env.Mono()))
+		if t.Err() != nil {
+			return kv.Errorf(kv.Timeout, "checking the holder of a skipped lock: %s", t.Err())
+		}
+		if err != nil {
+			status.Resolve(nil, nil) // its other locks must not wait again
+		}
 		switch {
-		case err != nil:
-			return kv.Errorf(kv.Timeout, "checking the holder of a skipped lock: %s", err)
-		case status.err != nil:
-			return status.err
-		case status.finished == nil:
+		case finished == nil:
 			tk.skips.open[l.Txn.ID] = true
 		case l.Durability == kv.Replicated:
-			replicated = append(replicated, kv.UpdateOf(status.finished, keys.Span{Key: l.Key}))
+			replicated = append(replicated, kv.UpdateOf(finished, keys.Span{Key: l.Key}))
 		default:
-			s.OnLockUpdated(new(kv.UpdateOf(status.finished, keys.Span{Key: l.Key})))
+			s.OnLockUpdated(new(kv.UpdateOf(finished, keys.Span{Key: l.Key})))
 		}
 	}
 	if len(replicated) == 0 {
@@ -93,31 +97,18 @@ func (s *Sequencer) checkHolders(t env.Task, tk *Ticket) *kv.Error {
 	return s.resolve(t, replicated)
 }
 
-// holderStatus is the result of touchHolder. It is zero if the holder is open.
-type holderStatus struct {
-	finished *kv.Txn
-	err      *kv.Error
-}
-
-// touchHolder returns the status of a holder, and aborts it if it is abandoned.
-func (s *Sequencer) touchHolder(t env.Task, pusher, holder kv.TxnMeta) holderStatus {
-	began := s.cfg.Env.Mono()
-	for pause := time.Millisecond; ; pause = min(2*pause, maxStagingWait/8) {
+// finishedHolder returns the record of a holder that has finished, and nil if it is open or the push
+// fails. It aborts an abandoned holder, and waits for a staging one, whose client may already know
+// that it has committed.
+func (s *Sequencer) finishedHolder(t env.Task, pusher, holder kv.TxnMeta) *kv.Txn {
+	for pause := time.Millisecond; ; pause = min(2*pause, maxHolderWait/16) {
 		touch := &kv.PushTxnRequest{Key: holder.Key, Pusher: pusher, Pushee: holder, Type: kv.PushTouch}
 		txn, err := s.cfg.Transactions.PushTxn(t, touch, kv.WaitError)
-		switch {
-		case err == nil && txn.Status.Finalized():
-			return holderStatus{finished: txn}
-		case err == nil:
-			return holderStatus{}
-		case err.Kind == kv.TransactionAborted:
-			return holderStatus{err: err}
-		case err.Kind != kv.TransactionPush: // the push has not arrived
-		case !isStaging(err) || s.cfg.Env.Mono()-began >= maxStagingWait:
-			return holderStatus{}
+		if err == nil && txn.Status.Finalized() {
+			return txn
 		}
-		if err := t.Sleep(pause); err != nil {
-			return holderStatus{err: kv.Errorf(kv.Timeout, "checking the holder of a skipped lock: %s", err)}
+		if err == nil || !isStaging(err) || t.Sleep(pause) != nil {
+			return nil
 		}
 	}
 }

@@ -42,8 +42,8 @@ type ReadOptions struct {
 	Lock kv.LockStrength
 	// SkipLocked leaves out the keys at which others' locks would stop the read.
 	SkipLocked bool
-	// Skipped collects the locks at those keys. It may be nil.
-	Skipped *[]kv.Lock
+	// Skips goes with SkipLocked. It may be nil.
+	Skips SkipTracker
 	// Committed reads what is committed, as if others had no locks, and not even an
 	// intent of Txn's own.
 	Committed bool
@@ -53,6 +53,15 @@ type ReadOptions struct {
 	MaxLocks int
 	// Pushed are transactions beneath whose intents the read may look. It may be nil.
 	Pushed *kv.PushedTxns
+}
+
+// SkipTracker connects a read with SkipLocked to the lock table.
+type SkipTracker interface {
+	// LockedInMemory reports whether a scan must also skip a row that has no stored lock. The row
+	// then does not count towards the limit.
+	LockedInMemory(k keys.Key, strength kv.LockStrength) bool
+	// NoteSkipped records the stored locks of a skipped key.
+	NoteSkipped(locks []kv.Lock)
 }
 
 // DefaultMaxLocks bounds the locks that a LockConflictError tells of.
@@ -210,6 +219,7 @@ func (rd *reader) scan(s keys.Span, l Limit) (rows []kv.KeyValue, resume keys.Sp
 			return nil, keys.Span{}, &LockConflictError{rd.locks}
 		case stopped != nil:
 			return nil, keys.Span{}, stopped
+		case rd.o.Skips != nil && rd.o.Skips.LockedInMemory(k, rd.o.Lock):
 		default:
 			if len(rows) == cap(rows) {
 				rows = growRows(rows, l)
@@ -239,10 +249,10 @@ func (rd *reader) conflict() bool {
 	return len(rd.locks) >= most
 }
 
-// noteSkipped adds the locks that stopped the last visit to ReadOptions.Skipped.
+// noteSkipped passes the locks that stopped the last visit to ReadOptions.Skips.
 func (rd *reader) noteSkipped() {
-	if skipped := rd.o.Skipped; skipped != nil {
-		*skipped = append(*skipped, rd.blockingLocks()...)
+	if rd.o.Skips != nil {
+		rd.o.Skips.NoteSkipped(rd.blockingLocks())
 	}
 }
 

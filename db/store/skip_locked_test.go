@@ -61,3 +61,20 @@ func TestSkipLockedSkipsOnlyOpenTransactions(t *testing.T) {
 		}
 	}
 }
+
+// Otherwise each skipped row would take a request and a push of its own.
+func TestSkippedRowsDoNotCountTowardsTheLimit(t *testing.T) {
+	r := newRules(t, 1, nil)
+	r.ok(nil, put("k1", "v"), put("k2", "v"), put("k3", "v"))
+	scan := func(end string) kv.Request {
+		return &kv.ScanRequest{Key: key("k"), EndKey: key(end), Locking: kv.Locking{Lock: kv.LockExclusive}}
+	}
+	r.ok(r.begin(r.now()), scan("k3"))
+	br := r.send(kv.Header{WaitPolicy: kv.WaitSkip, MaxKeys: 1}, r.begin(r.now()), scan("l"))
+	if br.Err != nil {
+		t.Fatal(br.Err)
+	}
+	if rows := br.Responses[0].(*kv.ScanResponse).Rows; len(rows) != 1 || !rows[0].Key.Equal(key("k3")) {
+		t.Errorf("got %v, want k3", rows)
+	}
+}

@@ -2,7 +2,6 @@ package layertest
 
 import (
 	"bytes"
-	"slices"
 
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
@@ -83,8 +82,10 @@ func (p *prediction) scan(q kv.Request, reverse bool) ([]kv.KeyValue, keys.Span,
 	}
 	p.noteRead(q.Span())
 	o := p.readOptions(q)
+	if o.SkipLocked {
+		o.Skips = memoryLock(p.replica.memoryLock)
+	}
 	rows, resume, out := p.data.scan(q.Span(), reverse, p.ts, limit, o)
-	rows = slices.DeleteFunc(rows, func(row kv.KeyValue) bool { return o.SkipLocked && string(row.Key) == p.replica.memoryLock })
 	err := out.clientError()
 	for i := 0; i < len(rows) && err == nil; i++ {
 		p.used.Keys++
@@ -94,6 +95,12 @@ func (p *prediction) scan(q kv.Request, reverse bool) ([]kv.KeyValue, keys.Span,
 	p.paused = resume.Key != nil
 	return rows, resume, err
 }
+
+// memoryLock is the one key that is locked in the lock table. It implements mvcc.SkipTracker.
+type memoryLock string
+
+func (l memoryLock) LockedInMemory(k keys.Key, _ kv.LockStrength) bool { return string(k) == string(l) }
+func (memoryLock) NoteSkipped([]kv.Lock)                               {}
 
 // prior returns the value that the current request overwrites. A replay sees the same one.
 func (p *prediction) prior(key keys.Key) mvcc.Value {

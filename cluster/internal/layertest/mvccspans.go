@@ -40,6 +40,7 @@ func (m txnModel) scan(s keys.Span, reverse bool, ts hlc.Timestamp, l mvcc.Limit
 			return rows, keys.Span{Key: s.Key, EndKey: keys.Key(name).Next()}, out
 		case full:
 			return rows, keys.Span{Key: keys.Key(name), EndKey: s.EndKey}, out
+		case read.what == "ok" && o.Skips != nil && o.Skips.LockedInMemory(keys.Key(name), o.Lock):
 		case read.what == "ok":
 			rows = append(rows, kv.KeyValue{Key: keys.Key(name), Value: v.Bytes, Timestamp: v.Timestamp})
 			size += int64(len(name) + len(v.Bytes))
