@@ -14,10 +14,12 @@ SELECT nextval('restarted')
 CREATE SEQUENCE beyond MAXVALUE 2 RESTART WITH 7
   => error 22023
 
--- An index refuses a function before it calls it.
+-- An index or a generated column refuses a function before it calls it.
 INSERT INTO guarded VALUES (0)
 CREATE FUNCTION inverse(n int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN RETURN 1 / n; END $$
 DO $$ BEGIN CREATE INDEX ON guarded (inverse(k)); END $$
+  => error 42P17
+ALTER TABLE guarded ADD g int NOT NULL GENERATED ALWAYS AS (inverse(k)) STORED
   => error 42P17
 
 -- Generated columns.
@@ -58,8 +60,14 @@ DROP SCHEMA named_twice, named_twice
 CREATE ROLE column_adder
 CREATE TABLE unfilled (k int)
 ALTER TABLE unfilled OWNER TO column_adder
+ALTER FUNCTION inverse IMMUTABLE
+CREATE DOMAIN inverted AS int DEFAULT inverse(1)
 REVOKE ALL ON FUNCTION inverse FROM public
 SET ROLE column_adder
+ALTER TABLE unfilled ADD n int GENERATED ALWAYS AS (inverse(k)) STORED
+  => error 42501
+ALTER TABLE unfilled ADD n inverted
+  => error 42501
 ALTER TABLE unfilled ADD n int DEFAULT inverse(1)
   => error 42501
 RESET ROLE

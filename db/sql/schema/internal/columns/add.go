@@ -42,7 +42,11 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 	}
 	col := &t.Columns[len(t.Columns)-1]
 	// As in PostgreSQL, the privilege is needed even if there is no row to fill.
-	for _, r := range e.RoutinesCalled(t, col.Default) {
+	value := cmp.Or(col.Computed, col.Default)
+	if value == "" && col.Type.DomainID != 0 {
+		value = usertypes.DomainDefault(e.Catalog, col.Type)
+	}
+	for _, r := range e.RoutinesCalled(t, value) {
 		if err := e.Catalog.CheckExecute(r); err != nil {
 			return err
 		}
@@ -74,6 +78,9 @@ func Fill(e *ddl.Statement, t *catalog.Table, col *catalog.Column) error {
 	switch {
 	case col.Virtual:
 	case col.Computed != "":
+		if err := e.BindRoutines(t); err != nil {
+			return err
+		}
 		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: col.Computed})
 	case col.Type.DomainID != 0: // even NULL has to be checked, if there are rows
 		err = indexes.Rewrite(e, t, map[catalog.ColumnID]string{col.ID: cmp.Or(col.Default, usertypes.DomainDefault(e.Catalog, col.Type), "NULL")})

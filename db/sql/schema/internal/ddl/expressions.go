@@ -53,9 +53,9 @@ func (e *Statement) IsVolatileDefault(t *catalog.Table, text string) bool {
 	return sqltext.Calls(text, volatile...) || slices.ContainsFunc(e.RoutinesCalled(t, text), func(r *catalog.Routine) bool { return r.Volatility == scalar.Volatile })
 }
 
-// bindRoutines qualifies the calls in a table's stored texts, and checks that those whose results
-// are stored or indexed are immutable.
-func bindRoutines(e *Statement, t *catalog.Table) error {
+// BindRoutines qualifies the calls in a table's stored texts, and checks that those whose results
+// are stored or indexed are immutable. A backfill calls it first, so that it runs no other function.
+func (e *Statement) BindRoutines(t *catalog.Table) error {
 	if len(e.Catalog.Snapshot.Overloads) == 0 || t.Dropped {
 		return nil
 	}

@@ -48,7 +48,7 @@ func (e *Statement) SaveTable(t *catalog.Table) error {
 	for _, s := range sqltext.OfTable(t) {
 		*s.Text = sqltext.QualifyTypes(e.Catalog, *s.Text, false)
 	}
-	if err := bindRoutines(e, t); err != nil {
+	if err := e.BindRoutines(t); err != nil {
 		return err
 	}
 	t.NumberColumns()
@@ -64,15 +64,6 @@ func (e *Statement) Preview(t *catalog.Table) error {
 	}
 	e.Catalog.Snapshot.Put(o)
 	return nil
-}
-
-// PreviewToFill is Preview for a statement that computes the table's columns or index entries next.
-// It refuses functions that are not immutable before any row calls them.
-func (e *Statement) PreviewToFill(t *catalog.Table) error {
-	if err := e.Preview(t); err != nil {
-		return err
-	}
-	return bindRoutines(e, t)
 }
 
 // SaveAndPropagate saves a table whose indexes or triggers have changed, and updates its partitions.

@@ -26,7 +26,10 @@ func Backfill(e *ddl.Statement, t *catalog.Table, id catalog.IndexID) error {
 	}
 	// The query below must not read the index that it fills.
 	x.State = catalog.WriteOnly
-	if err := e.PreviewToFill(t); err != nil {
+	if err := e.Preview(t); err != nil {
+		return err
+	}
+	if err := e.BindRoutines(t); err != nil {
 		return err
 	}
 	if err := validate.UniqueAcrossRegions(e, t, x); err != nil {
