@@ -19,16 +19,20 @@ func (o *Outcome) recordFaults() {
 	tooEarly := fmt.Sprintf("ended before the workload's first operation at T+%.3fs", start.Seconds())
 	drawn, early := 0, 0
 	for i, f := range o.Faults {
+		end := max(f.Start, f.End)
+		if f.Fault.Kind == nemesis.ClockStep { // the clock stays wrong until all faults heal
+			end = o.Healed
+		}
 		switch {
 		case !f.Fault.Drawn:
 			e := o.faultEvidence(f, i >= len(o.Plan.Faults))
 			// A fault without a length, such as a split, may be meant to prepare the run.
-			if e.Status == run.StatusMet && f.Start < f.End && f.End < start {
+			if e.Status == run.StatusMet && f.Fault.For > 0 && end < start {
 				e = run.Evidence{Status: run.StatusPartlyMet, Text: "it " + tooEarly, Remedy: "start it later"}
 			}
 			o.Record(spec.FaultObligation(f.Fault), e)
 		case f.Count == 0:
-		case max(f.Start, f.End) < start:
+		case end < start:
 			early++
 		default:
 			drawn++
