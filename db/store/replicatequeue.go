@@ -68,9 +68,23 @@ func blocked(d placement.Decision) bool {
 	return d.Reason.Cause == placement.NoTarget || d.Reason.Cause == placement.QuorumAtRisk
 }
 
+// maxTakeWait bounds the wait for a range that another queue has reserved.
+const maxTakeWait = 2 * time.Second
+
+// takeSoon reserves a range, and waits briefly if another queue has it. All queues start at a tick and
+// back off alike, so a merge that keeps failing would otherwise hold the range at each attempt to repair it.
+func (w *replicateWork) takeSoon(t env.Task, id kv.RangeID) bool {
+	for deadline := w.p.Mono() + maxTakeWait; !w.take(id); {
+		if w.p.Mono() >= deadline || t.Sleep(changePause) != nil {
+			return false
+		}
+	}
+	return true
+}
+
 // process implements queueWork.
 func (w *replicateWork) process(t env.Task, id kv.RangeID) (verdict, error) {
-	if !w.take(id) {
+	if !w.takeSoon(t, id) {
 		return failed, nil
 	}
 	defer w.giveBack(id)
