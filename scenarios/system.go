@@ -6,13 +6,13 @@ import (
 
 	"simulacrum/cluster"
 	"simulacrum/db/server"
-	"simulacrum/internal/suites"
 	"simulacrum/nemesis"
 	"simulacrum/scenarios/internal/external"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
+	"simulacrum/workloads"
 )
 
 // Database is the database as a system under test. It implements harness.System for the scenarios
@@ -49,12 +49,12 @@ func (d Database) Prepare(s *spec.Scenario, q runs.Request) (*harness.Setup, err
 		return setup, app.Prepare(setup)
 	}
 	if record == "" {
-		setup := r.setup(opt)
-		if r.Scenario.Workload.Name == "corpus" { // a sweep must not reuse the results of other scripts
-			if setup.Inputs, err = suites.SQLScripts(); err != nil {
-				return nil, harness.UsageError(err)
-			}
+		files, err := workloads.Inputs(r.Scenario.Workload.Name)
+		if err != nil {
+			return nil, harness.UsageError(err)
 		}
+		setup := r.setup(opt)
+		setup.Inputs = append(setup.Inputs, files...)
 		return setup, nil
 	}
 	inputs, err := outside.Read(record)

@@ -69,6 +69,14 @@ func SpeaksSQL(name string) bool { return lookup(name).SQL }
 // Reads returns the keys and tables of [workload] that a workload uses, such as "txn.ops".
 func Reads(name string) []string { return strings.Fields(lookup(name).Reads) }
 
+// Inputs returns the files that a workload reads besides those that its scenario names.
+func Inputs(name string) ([]string, error) {
+	if list := lookup(name).Inputs; list != nil {
+		return list()
+	}
+	return nil, nil
+}
+
 // New creates a workload for one run.
 func New(name string, p Params) (Workload, error) {
 	if err := p.Validate(); err != nil {

@@ -17,6 +17,8 @@ type Definition struct {
 	// Reads lists the keys and tables of [workload] that it uses, space-separated. A scenario that sets
 	// another one gets a warning.
 	Reads string
+	// Inputs returns the files that it reads besides those that the scenario names. It may be nil.
+	Inputs func() ([]string, error)
 	// New creates the workload for one run. It fails if the parameters do not suit it.
 	New func(b *Base) (Workload, error)
 }

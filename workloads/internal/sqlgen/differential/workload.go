@@ -30,7 +30,7 @@ var LoadCorpus = sync.OnceValues(func() (*corpus.Corpus, error) {
 
 // Definition returns the workload's entry in the registry.
 func Definition() driver.Definition {
-	return driver.Definition{Name: name, Reads: "think", SQL: true,
+	return driver.Definition{Name: name, Reads: "think", SQL: true, Inputs: suites.SQLScripts,
 		Doc: "SQL: mutated and spliced statements of the SQL tests, replayed on PostgreSQL or the built-in reference",
 		New: func(b *driver.Base) (driver.Workload, error) {
 			c, err := LoadCorpus()
