@@ -266,8 +266,8 @@ func alterTypeLater(e *ddl.Statement, t *catalog.Table, col catalog.Column, comp
 	col.State = catalog.WriteOnly
 	col.Job = e.Job.ID
 	t.Columns = append(t.Columns, col)
-	if err := validate.Expressions(e, t); err != nil {
-		return ddl.ErrWhole // such as a cast that depends on the session
+	if validate.Expressions(e, t) != nil || e.BindRoutines(t) != nil {
+		return ddl.ErrWhole // such as a cast that depends on the session, or a volatile function
 	}
 	// Each index on the old column gets a copy on the new one. AddCopy appends to t.Indexes.
 	for _, x := range slices.Clone(t.Indexes[1:]) {
