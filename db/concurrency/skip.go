@@ -10,9 +10,9 @@ import (
 
 // A lock outlives its transaction until it is resolved, and the locks of a crashed gateway remain
 // until a request pushes them. So a read with kv.WaitSkip may skip a key only if the lock's holder
-// was open at some time during the request.
+// was open at some time during the request, or its status is unavailable.
 
-// maxHolderWait bounds the wait for the status of holders, which then count as open. The record of
+// maxHolderWait bounds each wait for the status of holders, which then count as open. The record of
 // a holder may be unavailable, or a write of its parallel commit may be waiting for a lock.
 const maxHolderWait = 2 * time.Second
 

@@ -180,9 +180,9 @@ func (o *op) scanMeta(s keys.Span, wait kv.WaitPolicy, visit func([]kv.KeyValue)
 //
 // The entries of one change become visible one after the other. If the right side of a split
 // is there, and the left side not yet, the index has nothing about the keys of the
-// left one. It is in the intent that nobody has resolved, and nobody can resolve before he finds the
-// left side, where the record is (internal/mutants/bugs/lost-by-its-neighbours.patch). If that is gone those who
-// have the range above may know more (scenario half-an-index).
+// left one. Its descriptor is in an intent, whose resolution needs the transaction record on that
+// left side (internal/mutants/bugs/lost-by-its-neighbours.patch). If the intent is gone, the replicas
+// of the next range may have the descriptor (scenario half-an-index).
 func (o *op) readMeta(s keys.Span) *kv.Error {
 	r := o.r
 	return o.scanMeta(s, kv.WaitCommitted, func(rows []kv.KeyValue) bool {

@@ -55,8 +55,8 @@ func (c *Cluster) Merge(left, right *Range) Decision {
 	return d
 }
 
-// strays reports that replicas of a range are to be moved themselves, and not for load alone. Who
-// came to them now would be moved again, and sent back meanwhile
+// strays reports whether a range's replicas must move for a reason other than load. A neighbour
+// that was colocated with them now would have to move again
 // (internal/mutants/bugs/followed-astray.patch).
 func (c *Cluster) strays(r *Range) bool {
 	d := c.Decide(r, nil)

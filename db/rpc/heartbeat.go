@@ -30,7 +30,7 @@ func (c *conn) tick() {
 	n := c.link.node
 	now := n.e.Mono()
 	// The system connection may have broken on its own, and it decides whether the peer counts
-	// as healthy (see `internal/mutants/bugs/nobody-dials.patch`).
+	// as healthy. It is therefore redialed even if no call needs it.
 	c.link.openSystem(now)
 	if c.link.class == System {
 		c.link.peer.closeUnusedCovered(now)

@@ -203,10 +203,10 @@ func (g *Gateway) closed(name string) {
 	}
 }
 
-// look rolls back the sessions of a client that is not heard of any more. A step that is
-// being executed is not given up, since it may be a commit: it is looked at again, or
-// what the step has locked would stay locked (internal/mutants/bugs/gone-in-a-step.patch). Whoever was
-// answered only just now has had no time for another.
+// look rolls back the sessions of a disconnected client. A running step may be a commit, so it is
+// not canceled. Its session is checked again later, or the step's locks would never be released
+// (internal/mutants/bugs/gone-in-a-step.patch). A session that has just received a response gets
+// time to send its next request.
 func (g *Gateway) look(c *client) {
 	c.timer = 0
 	if c.heard > c.broke {
