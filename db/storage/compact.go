@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 
@@ -123,46 +124,33 @@ func (e *Engine) lookForCompactions() {
 	}
 }
 
-// runCompaction is the compaction task: one job at a time.
+// runCompaction is the compaction task. It runs one job at a time, and parks if none can run.
 func (e *Engine) runCompaction(t env.Task) {
 	for !e.closing {
 		e.spaceNeeded = 0
 		job, ok := e.pick()
-		if !ok || !e.fits(job) {
-			e.wantAll, e.compacting = false, false
-			e.endStall()
-			e.announce()
-			if err := t.Park("storage: nothing to compact", -1); err != nil {
-				e.env.Fatal(fmt.Errorf("storage: compaction task: %w", err))
+		if ok && e.fits(job) {
+			e.compacting = true
+			err := e.compact(t, job)
+			if err != nil && !IsDamage(err) && !errors.Is(err, errNoSpace) {
+				e.env.Fatal(err)
 			}
-			continue
+			if !errors.Is(err, errNoSpace) || e.switchToLeveled() {
+				e.endStall()
+				continue
+			}
+			// The same job would fail again at once, so the next attempt waits for a flush.
+			e.waitForMoreSpace(job)
 		}
-		e.compacting = true
-		if err := e.compact(t, job); err != nil && !IsDamage(err) {
-			e.env.Fatal(err)
-		}
+		e.wantAll, e.compacting = false, false
 		e.endStall()
+		e.announce()
+		if err := t.Park("storage: nothing to compact", -1); err != nil {
+			e.env.Fatal(fmt.Errorf("storage: compaction task: %w", err))
+		}
 	}
 	e.compactor = nil
 	e.announce()
-}
-
-// fits reports whether the disk has space for a job's output beside its inputs, and sets spaceNeeded
-// if not. Space must also remain for a recovery, which rewrites the log as tables.
-func (e *Engine) fits(job mergeJob) bool {
-	if job.move {
-		return true
-	}
-	need := 2 * e.Metrics().MemtableBytes
-	for _, in := range job.inputs {
-		need += in.size
-	}
-	_, available, err := e.Disk()
-	if err != nil || available >= need {
-		return true
-	}
-	e.spaceNeeded = need
-	return false
 }
 
 func (e *Engine) compact(t env.Task, job mergeJob) error {

@@ -62,6 +62,9 @@
 // together reach its size. It merges all runs when the newer ones exceed twice the oldest. On a
 // nearly full disk it follows the leveled rules, which need less space.
 //
+// A compaction leaves space for the log, the flushes and a recovery. It does not start unless its
+// output is likely to fit, and removes its output if the free space falls to that reserve.
+//
 // While level 0 is over its limit and a compaction is running, each log sync waits for it, at most
 // storage.stall.max, and the rate limit is lifted.
 //

@@ -79,7 +79,7 @@ type Engine struct {
 	closed     bool
 	wantAll    bool // Compact is waiting
 	reclaims   bool // Reclaim was called, and deletions may remain in level 0
-	draining   bool // tiered compaction follows the leveled rules until Reclaim is served
+	draining   bool // tiered compaction follows the leveled rules, because space is short
 	compacting bool // the compaction task is working on a job
 	stalled    bool // the log task is waiting for compaction
 }

@@ -18,11 +18,13 @@ type tableWriter struct {
 	buf     []byte // what the file system has not been handed yet
 	off     int64  // where the next part goes
 	growing bool   // its writes grow
-	data    blockBuilder
-	index   blockBuilder
-	filter  filterBuilder
-	place   []byte // scratch: an encoded handle
-	scratch []byte // a compressed block, or the filter
+	// compacting is set for the output of a compaction, which must not use the reserved space.
+	compacting bool
+	data       blockBuilder
+	index      blockBuilder
+	filter     filterBuilder
+	place      []byte // scratch: an encoded handle
+	scratch    []byte // a compressed block, or the filter
 }
 
 // A tableWriter buffers writeChunk bytes before its first write. The writes of flushes and
@@ -44,7 +46,8 @@ func (e *Engine) newTable() (*tableWriter, error) {
 	if n := len(e.spareWriters); n > 0 {
 		w, e.spareWriters = e.spareWriters[n-1], e.spareWriters[:n-1]
 	}
-	w.f, w.meta, w.off, w.growing = f, tableMeta{num: num, minSeq: maxSeq}, 0, false
+	w.f, w.meta, w.off = f, tableMeta{num: num, minSeq: maxSeq}, 0
+	w.growing, w.compacting = false, false
 	if e.limits.watermark {
 		_, err = w.part(e.opts.Owner.encode([]byte(ownerMagic)))
 	}
@@ -119,7 +122,11 @@ func (w *tableWriter) part(b []byte) (handle, error) {
 	return h, w.write()
 }
 
+// write appends the buffer to the file. It returns errNoSpace if a compaction has to stop.
 func (w *tableWriter) write() error {
+	if w.compacting && !w.e.hasSpace(int64(len(w.buf))+w.e.reservedSpace()) {
+		return errNoSpace
+	}
 	_, err := w.f.Write(w.buf)
 	w.buf = w.buf[:0]
 	if err != nil {
