@@ -44,6 +44,9 @@ type TxnOptions struct {
 	// Bookkeeping exempts a node's own transaction from the knob txn.commit_wait. Clients cannot
 	// observe its timestamp, and one statement may run many such transactions.
 	Bookkeeping bool
+	// AwaitRollback makes a rollback wait, for a few seconds at most, until the record is aborted.
+	// Requests that do not wait for locks then find them free. MixedLevels implies it.
+	AwaitRollback bool
 }
 
 // TxnObserver is told what the batches of a transaction ask and learn. It is called in the middle of events: it does not wait, and

@@ -484,7 +484,7 @@ type Committer interface{ Committing() error }
 func (tx *TxnHandle) BeforeCommit(c Committer) { tx.before = c }
 
 // Rollback aborts the transaction, unless it has ended. Its locks may be removed a little later;
-// only a transaction with MixedLevels waits until its record is aborted.
+// only a transaction with TxnOptions.AwaitRollback waits until its record is aborted.
 func (tx *TxnHandle) Rollback(t env.Task) {
 	if tx.ended {
 		return

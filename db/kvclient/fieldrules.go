@@ -78,6 +78,7 @@ var coordinatorRules = fieldrule.Table[coordinator]{
 	}),
 	fieldrule.Always("released", "is used only with MixedLevels", func(c *coordinator) bool { return c.txn.MixedLevels || c.released.segments == nil }),
 	fieldrule.Always("sending", "is empty between calls", func(c *coordinator) bool { return c.sending == nil }),
+	fieldrule.Constant("awaitRollback", func(c *coordinator) bool { return c.awaitRollback }),
 	fieldrule.Sticky("accessed", func(c *coordinator) bool { return c.accessed }),
 	fieldrule.Always("txn.ReadTS", "is at most the write timestamp", func(c *coordinator) bool { return c.txn.ReadTS.LessEq(c.txn.WriteTS) }),
 	fieldrule.Always("txn.InFlight txn.LockSpans", "is empty, since the pipeliner tracks writes", func(c *coordinator) bool {

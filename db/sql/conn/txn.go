@@ -94,7 +94,7 @@ func (c *Conn) begin(t env.Task) error {
 }
 
 func (c *Conn) newKVTxn(t env.Task) (*kv.TxnHandle, error) {
-	o := kv.TxnOptions{Name: "sql", Isolation: c.isolation(), MixedLevels: c.s.cfg.Isolation.Honor, WriteLatest: true}
+	o := kv.TxnOptions{Name: "sql", Isolation: c.isolation(), MixedLevels: c.s.cfg.Isolation.Honor, WriteLatest: true, AwaitRollback: true}
 	if f := c.observed.follower; f != nil {
 		o.Observer = f.Begin()
 	}
