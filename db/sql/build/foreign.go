@@ -327,7 +327,7 @@ func (m *mutator) deferrableUniques() {
 	}
 }
 
-// keepChildren looks after the rows that refer to changed or deleted ones.
+// keepChildren adds the check or the cascade for the rows of child that refer to changed or deleted rows.
 func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 	action := f.OnUpdate
 	if m.spec.Op == plan.DeleteOp {
@@ -337,6 +337,10 @@ func (m *mutator) keepChildren(child *catalog.Table, f *catalog.ForeignKey) {
 		m.b.authorizeOwner(child, catalog.Delete)
 	} else {
 		m.b.authorizeOwner(child, catalog.Update)
+	}
+	if action == catalog.NoAction || action == catalog.SetDefault {
+		// These actions read the referenced table too: another of its rows may have the old key now.
+		m.b.authorizeOwner(m.t, catalog.Update)
 	}
 	if action == catalog.NoAction || action == catalog.Restrict {
 		m.b.access(child, plan.LocksRows)

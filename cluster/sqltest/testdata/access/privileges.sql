@@ -75,6 +75,10 @@ SELECT n, who FROM hers
 CREATE SCHEMA apart; CREATE TABLE apart.parent (k int PRIMARY KEY); INSERT INTO apart.parent VALUES (1); CREATE TABLE kid (k int REFERENCES apart.parent); ALTER TABLE apart.parent OWNER TO amy
 INSERT INTO kid VALUES (1)
   => error 42501
+DELETE FROM apart.parent
+  => error 42501
+UPDATE apart.parent SET k = 2
+  => error 42501
 CREATE TABLE later AS SELECT 1 AS k; ALTER TABLE later OWNER TO hr; GRANT USAGE ON SCHEMA apart TO hr; GRANT REFERENCES ON apart.parent TO hr; REVOKE hr FROM amy
 SET LOCAL ROLE hr; ALTER TABLE later ADD FOREIGN KEY (k) REFERENCES apart.parent
   => error 42501
