@@ -54,14 +54,15 @@ func JSONField(t *types.Type) *scalar.Overload {
 				return a[2], err
 			}
 			if j := json(a[0]).Field(text(a[1])); j != nil {
-				return fromJSON(j, t, c.Format())
+				return fromJSON(j, t, a[2], c.Format())
 			}
 			return a[2], nil
 		}}
 }
 
-// fromJSON converts j to type t. Scalars and strings go through the type's input function.
-func fromJSON(j *types.JSON, t *types.Type, f *types.Format) (types.Datum, error) {
+// fromJSON converts j to type t. Scalars and strings go through the type's input function. A row
+// keeps the fields of base, which may be nil, for the keys that j lacks.
+func fromJSON(j *types.JSON, t *types.Type, base types.Datum, f *types.Format) (types.Datum, error) {
 	switch {
 	case j == nil || j.Kind == types.JSONNull:
 		return nil, nil
@@ -74,7 +75,7 @@ func fromJSON(j *types.JSON, t *types.Type, f *types.Format) (types.Datum, error
 	case t.Family == types.ArrayFamily:
 		return arrayFromJSON(j, t.Elem, f, nestingOf(j))
 	case t.Family == types.TupleFamily:
-		return tupleFromJSON(j, t, f)
+		return tupleFromJSON(j, t, base, f)
 	}
 	return types.ParseText(j.String(), t, f)
 }
@@ -97,7 +98,7 @@ func arrayFromJSON(j *types.JSON, elem *types.Type, f *types.Format, dims int) (
 		if dims > 1 {
 			list[i], err = arrayFromJSON(item, elem, f, dims-1)
 		} else {
-			list[i], err = fromJSON(item, elem, f)
+			list[i], err = fromJSON(item, elem, nil, f)
 		}
 		if err != nil {
 			return nil, err
@@ -117,18 +118,25 @@ func arrayFromJSON(j *types.JSON, elem *types.Type, f *types.Format, dims int) (
 	return nil, err
 }
 
-func tupleFromJSON(j *types.JSON, t *types.Type, f *types.Format) (types.Datum, error) {
+func tupleFromJSON(j *types.JSON, t *types.Type, base types.Datum, f *types.Format) (types.Datum, error) {
 	if err := checkObject(j); err != nil {
 		return nil, err
 	}
 	fields := make([]types.Datum, len(t.Fields))
+	if row, ok := base.(*types.Tuple); ok {
+		copy(fields, row.Items)
+	}
 	for i, field := range t.Fields {
 		key := "f" + strconv.Itoa(i+1)
 		if i < len(t.Labels) {
 			key = t.Labels[i]
 		}
+		value := j.Field(key)
+		if value == nil {
+			continue
+		}
 		var err error
-		if fields[i], err = fromJSON(j.Field(key), field, f); err != nil {
+		if fields[i], err = fromJSON(value, field, fields[i], f); err != nil {
 			return nil, err
 		}
 	}
@@ -167,13 +175,13 @@ func RawJSONField(t *types.Type) *scalar.Overload {
 		if err != nil || value == "" {
 			return a[2], err
 		}
-		return fromRawJSON(value, t, c.Format())
+		return fromRawJSON(value, t, a[2], c.Format())
 	}
 	return o
 }
 
 // fromRawJSON is fromJSON for the type json. A result of type json or text keeps the original text.
-func fromRawJSON(j types.RawJSON, t *types.Type, f *types.Format) (types.Datum, error) {
+func fromRawJSON(j types.RawJSON, t *types.Type, base types.Datum, f *types.Format) (types.Datum, error) {
 	switch kind := j.Kind(); {
 	case kind == types.JSONNull:
 		return nil, nil
@@ -186,5 +194,5 @@ func fromRawJSON(j types.RawJSON, t *types.Type, f *types.Format) (types.Datum, 
 	if err != nil {
 		return nil, err
 	}
-	return fromJSON(parsed, t, f)
+	return fromJSON(parsed, t, base, f)
 }

@@ -71,3 +71,25 @@ ALTER TABLE unfilled ADD n inverted
 ALTER TABLE unfilled ADD n int DEFAULT inverse(1)
   => error 42501
 RESET ROLE
+
+-- With a BEFORE ROW trigger, an update recomputes each generated column, and fires its UPDATE OF triggers.
+CREATE TABLE recomputed (n int, remark text, twice int GENERATED ALWAYS AS (2 * n) STORED); INSERT INTO recomputed VALUES (1, '')
+CREATE FUNCTION refuse_change() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'changed'; END $$
+CREATE TRIGGER watches AFTER UPDATE OF twice ON recomputed FOR EACH ROW EXECUTE FUNCTION refuse_change()
+UPDATE recomputed SET remark = 'a'
+CREATE FUNCTION raise_input() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.n := NEW.n + 1; RETURN NEW; END $$
+CREATE TRIGGER raises BEFORE UPDATE ON recomputed FOR EACH ROW EXECUTE FUNCTION raise_input()
+UPDATE recomputed SET remark = 'b'
+  => error P0001
+
+-- The index of a constraint goes only with its constraint.
+CREATE TABLE constrained (k int CONSTRAINT one_each UNIQUE)
+DROP INDEX one_each CASCADE
+  => error 2BP01
+
+-- A nested row keeps the fields of the base row for the keys that the JSON lacks.
+CREATE TYPE inner_row AS (a text, b int); CREATE TYPE outer_row AS (i int, r inner_row)
+SELECT r FROM jsonb_populate_record(ROW(1, ROW('x', 3)::inner_row)::outer_row, '{"r": {"a": "y"}}')
+  => r: (y,3)
+SELECT r FROM json_populate_record(ROW(1, ROW('x', 3)::inner_row)::outer_row, '{"r": {"a": null}}')
+  => r: (,3)

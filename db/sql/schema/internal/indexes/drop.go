@@ -76,6 +76,10 @@ func Drop(e *ddl.Statement, s *tree.Drop) error {
 		if at == 0 {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop the primary index of a table").WithHint("Use ALTER TABLE ... ALTER PRIMARY KEY.")
 		}
+		if x := &t.Indexes[at]; x.Constraint && e.Session.Postgres {
+			return sqlstate.New(sqlstate.DependentObjectsStillExist, "cannot drop index %s because constraint %s on table %s requires it", x.Name, x.Name, t.Name).
+				WithHint("Use ALTER TABLE ... DROP CONSTRAINT.")
+		}
 		if t.Indexes[at].Constraint && s.Behavior != "CASCADE" {
 			return sqlstate.New(sqlstate.DependentObjectsStillExist, "index %q is in use as unique constraint", t.Indexes[at].Name).WithHint("use CASCADE if you really want to drop it.")
 		}
