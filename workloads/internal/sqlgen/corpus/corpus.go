@@ -22,6 +22,9 @@ type Corpus struct {
 	digest    []byte
 }
 
+// hostStatements is the number of statements at the start of grafts.sql that create and fill its table.
+const hostStatements = 2
+
 // place is the position of an example.
 type place struct {
 	script *Script

@@ -11,6 +11,7 @@
 //     with NULL or a boundary value;
 //   - a graft runs another script's statement on a table of this episode;
 //   - row statements read and write the values that the tables hold;
+//   - a combination grafts several schema changes on one column, and follows new rows through them;
 //   - transactions and savepoints surround these, and splits and settings change their plans.
 //
 // The generator has no model of the schema. It reads the tables to learn their columns, and many

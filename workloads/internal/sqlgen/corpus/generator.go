@@ -33,6 +33,7 @@ type Generator struct {
 	rand           *rand.Rand
 	session        Session
 	ended          bool
+	lastCode       string // the SQLSTATE of the last statement, or ""
 	database       string
 	setup, passage []*Statement
 	renames        map[string]string // for all examples; roles and databases need names that no other episode has
@@ -100,6 +101,41 @@ func (g *Generator) RunExamples(session Session) {
 func (g *Generator) Run(session Session) {
 	g.session = session
 	g.drawPlans()
+	// The reference skips the rest of an episode after some known differences, which most often
+	// come from the examples. So the plain table comes first.
+	if g.Postgres && g.chance(50) {
+		if t := g.createHost(); t != nil {
+			g.combine(t)
+		}
+	}
+	plain := len(g.tables)
+	g.runPassage()
+	for range variedTables {
+		// Several variations in a row use one table, so that they interact.
+		t := g.drawTable(pick(g.rand, g.passage))
+		if t != nil && !g.read(t) {
+			t = nil
+		}
+		for t != nil && len(t.rows) < 3 && g.chance(75) {
+			g.exec(g.insert(t))
+		}
+		if t != nil && slices.Index(g.tables, t) >= plain && g.chance(20) {
+			g.combine(t)
+			continue
+		}
+		for range variationsPerTable {
+			g.vary(t)
+		}
+		g.endTxn()
+	}
+	g.exec("RESET ROLE")
+	for _, s := range g.TableReads() {
+		g.run(s)
+	}
+}
+
+// runPassage runs the examples of the episode, and mutates some of them.
+func (g *Generator) runPassage() {
 	if g.chance(50) {
 		// The values of a sequence are not determined, which would excuse any rows of its table.
 		g.renames["serial"], g.renames["SERIAL"] = "int", "int"
@@ -111,29 +147,11 @@ func (g *Generator) Run(session Session) {
 	for _, s := range g.passage {
 		g.runExample(s.rename(g.renames), mutated)
 		// A test often drops its objects or resets its role, so variations cannot wait for its end.
-		if t := g.drawTable(s); t != nil && g.chance(25) {
+		if t := g.drawTable(s); t != nil && s.Mentions(t.name.Table) && g.chance(30) {
 			g.varyRows(t)
 		}
 	}
 	g.endTxn()
-	for range variedTables {
-		// Several variations in a row use one table, so that they interact.
-		t := g.drawTable(pick(g.rand, g.passage))
-		if t != nil && !g.read(t) {
-			t = nil
-		}
-		for t != nil && len(t.rows) < 3 && g.chance(75) {
-			g.exec(g.insert(t))
-		}
-		for range variationsPerTable {
-			g.vary(t)
-		}
-		g.endTxn()
-	}
-	g.exec("RESET ROLE")
-	for _, s := range g.TableReads() {
-		g.run(s)
-	}
 }
 
 // TableReads returns a query for each table and view.
@@ -171,7 +189,11 @@ func (g *Generator) run(s *Statement) *wire.Response {
 	}
 	r := g.session.Exec(s)
 	g.ended = r == nil
-	if g.ended || r.Code != "" {
+	if g.ended {
+		return nil
+	}
+	g.lastCode = r.Code
+	if r.Code != "" {
 		return nil
 	}
 	if alter, ok := s.Tree.(*tree.AlterTable); ok && !slices.ContainsFunc(g.tables, func(t *table) bool { return t.name.Table == alter.Name.Table }) {
@@ -265,10 +287,13 @@ func (g *Generator) vary(t *table) {
 	case n < 58:
 		g.graft(place{g.corpus.grafts, g.rand.IntN(len(g.corpus.grafts.Statements))}, t)
 		g.read(t)
-	case n < 70 && !g.session.InTxn():
+	case n < 66 && !g.session.InTxn():
 		g.transact(t)
-	case n < 75 && !g.session.InTxn():
+	case n < 71 && !g.session.InTxn():
 		g.spread(t)
+	case n < 83 && !g.session.InTxn():
+		g.followRow(t)
+		g.read(t)
 	default:
 		g.varyRows(t)
 	}

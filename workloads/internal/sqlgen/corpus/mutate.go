@@ -184,10 +184,13 @@ func (g *Generator) graft(p place, host *table) bool {
 	return true
 }
 
-// matchColumns maps the columns of a definition to those of host, numbers to numbers if possible.
+// matchColumns maps the columns of a definition to those of host, numbers to numbers if possible. The
+// focus of host is usually the first choice.
 func (g *Generator) matchColumns(from *tree.CreateTable, host *table) map[string]string {
 	names := map[string]string{}
 	order := g.rand.Perm(len(host.columns))
+	first := slices.Index(order, g.drawColumn(host))
+	order[0], order[first] = order[first], order[0]
 	for _, c := range from.Columns {
 		wantsNumber := c.Type != nil && strings.Contains("int2 int4 int8 serial4 serial8 numeric float8", c.Type.Name[0])
 		at := max(0, slices.IndexFunc(order, func(i int) bool { return isNumber(host.types[i]) == wantsNumber }))

@@ -17,6 +17,7 @@ type table struct {
 	columns []string
 	types   []uint32
 	rows    [][][]byte
+	focus   string // the column that grafts and new rows prefer, or ""
 }
 
 func (t *table) String() string { return tree.String(t.name) }

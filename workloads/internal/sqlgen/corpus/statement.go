@@ -180,7 +180,10 @@ func (s *Statement) IsPhysical() bool {
 	case *tree.Set:
 		return n.Name == "distsql" || strings.HasPrefix(n.Name, "optimizer")
 	case *tree.AlterTable:
-		return s.Mentions("split", "unsplit", "scatter", "experimental_relocate", "relocate", "inject")
+		switch n.Commands[0].(type) {
+		case *tree.SplitAt, *tree.Scatter, *tree.Relocate, *tree.InjectStatistics:
+			return true
+		}
 	}
 	return false
 }

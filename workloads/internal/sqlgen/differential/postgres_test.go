@@ -20,6 +20,7 @@ var (
 	statements  = flag.Int("statements", 0, "how many statements TestCorpusAsPostgreSQL compares")
 	firstSeed   = flag.Uint64("seed", 1, "the seed of its first episode")
 	showExcused = flag.Bool("excused", false, "also print the differences that have a known cause")
+	showSteps   = flag.Bool("steps", false, "also print each statement with its outcome in the database")
 )
 
 func loadCorpus(t *testing.T) *corpus.Corpus {
@@ -71,6 +72,11 @@ func TestCorpusAsPostgreSQL(t *testing.T) {
 			continue
 		}
 		record(t, e, e.Run)
+		if *showSteps {
+			for _, step := range e.Steps {
+				t.Logf("%s => %s%s %s", step.SQL, step.Got.Tag, step.Got.Code, step.Got.Message)
+			}
+		}
 		r, err := ref.Replay(e, nil)
 		if err != nil {
 			t.Fatalf("seed %d: %v", seed, err)

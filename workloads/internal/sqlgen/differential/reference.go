@@ -58,7 +58,10 @@ func StartPostgres() (ref *Reference, stop func(), err error) {
 		if err := execOnce(dial, "postgres", "CREATE DATABASE "+e.Database+" STRATEGY file_copy"); err != nil {
 			return err
 		}
-		err := use(func() (session, error) { return connect(dial, e.Database, "statement_timeout", "10s") })
+		err := use(func() (session, error) {
+			// Version 15 wrongly prunes the default partition of some keys with several columns.
+			return connect(dial, e.Database, "statement_timeout", "10s", "enable_partition_pruning", "off")
+		})
 		return errors.Join(err, server.Reset())
 	}}, server.Stop, nil
 }
