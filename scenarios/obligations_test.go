@@ -25,6 +25,16 @@ workload.pgbench.schema-text = "CREATE TABLE t (n int); CREATE TABLE fixed (n in
 workload.pgbench.script = [{ file = "add.sql", text = "INSERT INTO t VALUES (1);" }, { file = "off.sql", text = "SELECT 1;", weight = 0 }]
 `
 
+const smallMigration = smallCluster + `workload.name = "pgbench"
+workload.pgbench.schema-text = "CREATE TABLE t (n int);"
+workload.pgbench.script = [{ file = "rename.sql", text = """
+ALTER TABLE t RENAME n TO m;
+INSERT INTO t VALUES (1);
+ALTER TABLE t RENAME m TO n;
+INSERT INTO t VALUES (1);
+""" }]
+`
+
 // resolveEdited parses a scenario, applies edit if it is not nil, and resolves the result.
 func resolveEdited(t *testing.T, text string, edit func(*Scenario)) (*Resolved, error) {
 	t.Helper()
@@ -50,6 +60,7 @@ func TestObligations(t *testing.T) {
 		"invariants without SQL":         {smallCluster + `always = ["SELECT false", "SELECT true FROM t"]`, checker.Violation, []runs.Status{met, unknown}},
 		"checks without work":            {smallCluster + "checks.programs = true\nchecks.events = ['merges']", checker.Vacuous, []runs.Status{unmet, chance}},
 		"recording that is not replayed": {smallCluster + `outside = "outside.log"`, checker.Unknown, []runs.Status{unknown}},
+		"invariant during a migration":   {smallMigration + `always = ["SELECT n = 1 FROM t"]`, checker.OK, []runs.Status{runs.StatusPartlyMet, met, met}},
 		"invariants, schema and script": {
 			smallApplication + `always = ["SELECT n = 1 FROM t", "SELECT true", "SELECT n = 1 FROM fixed", "SELECT n < 9 FROM t WHERE n > 1"]`,
 			checker.Vacuous, []runs.Status{met, unmet, unmet, chance, met, met}},

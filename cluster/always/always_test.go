@@ -141,6 +141,23 @@ func TestDroppedAndRenamedTables(t *testing.T) {
 	}
 }
 
+// A query that works again at the end must not hide the commits at which it failed.
+func TestQueryThatFailsForAWhile(t *testing.T) {
+	got := session(t, "CREATE TABLE t (n INT)", "CREATE TABLE u (n INT)", "INSERT INTO t VALUES (1)",
+		`CREATE FUNCTION valid() RETURNS BOOL LANGUAGE plpgsql AS
+			'BEGIN IF EXISTS (SELECT FROM u) THEN RETURN (SELECT min(misspelled) > 0 FROM u); END IF; RETURN true; END'`,
+		"INSERT INTO u VALUES (-1)", "DELETE FROM u",
+		"ALTER TABLE t RENAME TO old", "UPDATE old SET n = -1", "UPDATE old SET n = 1", "ALTER TABLE old RENAME TO t",
+		"ALTER TABLE t RENAME n TO m", "UPDATE t SET m = -1", "UPDATE t SET m = 1", "ALTER TABLE t RENAME m TO n",
+	).Check([]always.Invariant{{Query: "SELECT valid()"}, {Query: "SELECT n > 0 FROM t"}})
+	if mistaken := got[0]; mistaken.Err == nil || !strings.Contains(mistaken.Err.Error(), "misspelled") {
+		t.Errorf("want the function's error, got %s", mistaken)
+	}
+	if renamed := got[1]; renamed.Err != nil || renamed.Skipped != 4 || renamed.WhySkipped == nil {
+		t.Errorf("want 4 skipped commits, got %+v", *renamed)
+	}
+}
+
 // Each query holds until the last statement.
 func TestQueriesBeyondPlainTables(t *testing.T) {
 	r := session(t, "CREATE SCHEMA app", "ALTER DATABASE defaultdb SET search_path = app, public",
@@ -149,7 +166,7 @@ func TestQueriesBeyondPlainTables(t *testing.T) {
 		`CREATE FUNCTION fetched() RETURNS INT LANGUAGE plpgsql AS
 			'DECLARE n INT; c CURSOR FOR SELECT lowest(); BEGIN OPEN c; FETCH c INTO n; CLOSE c; RETURN n; END'`,
 		"INSERT INTO app.t (n) VALUES (1)", "INSERT INTO app.t VALUES (1000000, -1)")
-	for _, query := range []string{"SELECT lowest() >= 0", "SELECT fetched() >= 0", "SELECT n > 0 FROM t FOR UPDATE", "SELECT id <= last_value FROM app.t, ids"} {
+	for _, query := range []string{"SELECT lowest() >= 0", "SELECT fetched() >= 0", "SELECT n > 0 FROM t FOR UPDATE", "SELECT id <= last_value FROM app.t, ids", "SELECT FROM t WHERE n < 0"} {
 		if got := r.Check([]always.Invariant{{Query: query}})[0]; got.Broken == nil || !strings.Contains(got.String(), "1000000") {
 			t.Errorf("the last statement is not blamed: %s", got)
 		}
@@ -172,6 +189,7 @@ func TestCoverage(t *testing.T) {
 		"SELECT balance > 0 FROM accounts WHERE id = 9": {ReadsData: true, Changed: 2, NoRows: true},
 		"SELECT id FROM accounts WHERE balance < 0":     {ReadsData: true, Changed: 2},
 		"SELECT false FROM accounts WHERE balance < 0":  {ReadsData: true, Changed: 2},
+		"SELECT FROM accounts WHERE balance < 0":        {ReadsData: true, Changed: 2},
 	} {
 		if got := r.Check([]always.Invariant{{Query: query}})[0]; got.Err != nil || got.Coverage != want {
 			t.Errorf("%s: got %+v and %v, want %+v", query, got.Coverage, got.Err, want)

@@ -51,6 +51,10 @@ type Result struct {
 	Err       error    // why the check ended before the last commit, or could not begin
 	// Dropped is the first commit at which a table of the query is missing, or nil.
 	Dropped *Commit
+	// Skipped is the number of commits that changed its tables while a schema change kept it from
+	// being evaluated, and WhySkipped is the query's error at the first of them.
+	Skipped    int
+	WhySkipped error
 	Coverage
 }
 
@@ -126,7 +130,7 @@ type query struct {
 
 	onCatalog bool            // see catalogView
 	judged    map[uint64]bool // tables that its last successful evaluation has read
-	unchecked bool            // one of them has changed since Dropped
+	unchecked bool            // one of them has changed since then
 }
 
 // machine is what the SQL server runs on.
@@ -214,8 +218,10 @@ func (c *check) walk(t env.Task, server *conn.Server) error {
 					return fmt.Errorf("the limit of %v of processor time was reached after %d of %d commits", c.limit, i, len(c.commits))
 				}
 			}
-			if q.Dropped != nil && slices.ContainsFunc(tables, func(id uint64) bool { return isUserTable(id) && q.judged[id] }) {
-				q.unchecked = true // the table was renamed, or the query has others
+			if q.missing != nil && slices.ContainsFunc(tables, func(id uint64) bool { return isUserTable(id) && q.judged[id] }) {
+				q.unchecked = true // a table or column was renamed, or the query has other tables
+				q.Skipped++
+				q.WhySkipped = cmp.Or(q.WhySkipped, q.missing)
 			}
 		}
 	}
@@ -223,15 +229,19 @@ func (c *check) walk(t env.Task, server *conn.Server) error {
 }
 
 // evaluate runs one query at one commit. The query also reads the descriptors of its tables, so a
-// schema change causes another evaluation.
+// schema change causes another evaluation. An error ends the check of the query, unless it names an
+// object that a schema change has yet to create, or has removed.
 func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 	clear(c.read)
 	got, err := q.ask(t, q.Query)
+	// A function resolves names only in the branches that it takes. If rows alone make a working query
+	// fail, it has therefore met a mistake, perhaps in the branch that would report a violation.
+	causedByRows := q.Evaluated > 0 && q.missing == nil && !commit.changesCatalog()
 	readBefore := q.read
 	q.read, q.missing = maps.Clone(c.read), nil
 	var e *sqlstate.Error
 	switch {
-	case errors.As(err, &e) && slices.Contains(notYet, e.Code):
+	case errors.As(err, &e) && slices.Contains(notYet, e.Code) && !causedByRows:
 		if q.missing = err; q.Evaluated > 0 && e.Code != sqlstate.UndefinedColumn && e.Code != sqlstate.UndefinedObject {
 			q.Dropped = cmp.Or(q.Dropped, commit)
 		} else {
@@ -252,9 +262,13 @@ func (c *check) evaluate(t env.Task, q *query, commit *Commit) {
 // notYet are the errors of a query whose tables, types or functions do not exist yet, or are gone.
 var notYet = []sqlstate.Code{sqlstate.UndefinedTable, sqlstate.UndefinedColumn, sqlstate.InvalidSchemaName, sqlstate.UndefinedObject, sqlstate.InvalidCatalogName, sqlstate.UndefinedFunction}
 
-// holds reports whether all values are true, and if not, what the first row with another one has.
+// holds reports whether each row has only true values, and at least one. If not, it returns the first
+// row that differs.
 func holds(r *answer) (gave string, ok bool) {
 	for i, row := range r.Values {
+		if len(row) == 0 { // SELECT FROM t WHERE ... lists violations
+			return "a row without columns", false
+		}
 		for _, v := range row {
 			if v != types.Datum(types.Bool(true)) {
 				return strings.Join(r.Texts()[i], ", "), false

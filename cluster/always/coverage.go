@@ -49,5 +49,6 @@ var selectsFalse = regexp.MustCompile(`(?i)\bselect\s+(distinct\s+)?false\b`)
 
 // listsViolations reports whether any row of a query would break the invariant.
 func listsViolations(query string, got *answer) bool {
-	return selectsFalse.MatchString(query) || slices.ContainsFunc(got.columns, func(c conn.Column) bool { return c.Type.Family != types.BoolType.Family })
+	isOther := func(c conn.Column) bool { return c.Type.Family != types.BoolType.Family }
+	return len(got.columns) == 0 || selectsFalse.MatchString(query) || slices.ContainsFunc(got.columns, isOther)
 }

@@ -9,7 +9,7 @@
 // runs in a simulation of its own, so that a check takes no virtual time of the run, and leaves its trace
 // as it is. Garbage collection in the run does not matter: the record keeps what it removes.
 //
-// A query holds if every value that it gives is true; one without rows holds too. It is evaluated at the
-// first commit, and then at each that wrote to a table which it has read, so a check costs the
-// number of such commits times the cost of the query. Limit bounds that cost.
+// A query holds if it returns no rows, or only true values. A row without columns breaks it. It is
+// evaluated at the first commit, and then at each that wrote to a table which it has read, so a check
+// costs the number of such commits times the cost of the query. Limit bounds that cost.
 package always

@@ -35,7 +35,7 @@ func plantViolation(t *rapid.T, file tomlTable) tomlTable {
 	}
 	switch pick(t, "plant", []string{"invariant", "latency", "outage", "loss", "requirement"}) {
 	case "invariant":
-		query := pick(t, "query", []string{"SELECT false", "SELECT bal > 5 FROM acct", "SELECT count(*) = 0 FROM missing", "SELECT count(*) < 0 FROM acct"})
+		query := pick(t, "query", []string{"SELECT false", "SELECT bal > 5 FROM acct", "SELECT count(*) = 0 FROM missing", "SELECT count(*) < 0 FROM acct", "SELECT FROM acct"})
 		return withKey(file, pick(t, "key", [][]string{{"always"}, {"checks", "always"}}), []string{query})
 	case "latency":
 		objective := tomlTable{"share": pick(t, "share", []string{"90%", "99.99%", "100%"}), "within": "1ns"}

@@ -55,7 +55,7 @@ func (s *shell) remember(sql string) {
 	s.saying = nil
 }
 
-// checkAlways evaluates the invariants at each commit, after the fact: the session goes on as if no check had been made.
+// checkAlways evaluates the invariants at each commit so far, and prints the results. It does not affect the session.
 func (s *shell) checkAlways() {
 	for _, r := range s.world.stage.Record.Check(s.watched) {
 		switch {
@@ -69,6 +69,8 @@ func (s *shell) checkAlways() {
 		case r.Err != nil:
 			s.failed = true
 			fmt.Fprintf(s.out, "Not judged to the end: %s\n%v\n", r.Query, r.Err)
+		case r.Skipped > 0:
+			fmt.Fprintf(s.out, "Held where it could be evaluated, but not checked at %d commits: %s\n%v\n", r.Skipped, r.Query, r.WhySkipped)
 		default:
 			fmt.Fprintf(s.out, "Always held, at %d commits that wrote what it reads: %s\n", r.Evaluated, r.Query)
 		}

@@ -77,6 +77,8 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 		case r.Err != nil && v.Valid == checker.OK:
 			v.Valid = checker.Unknown
 			v.Summary = fmt.Sprintf("not judged to the end: %s: %v", r.Query, r.Err)
+		case r.Skipped > 0:
+			dropped += fmt.Sprintf("; not evaluated at %d of them, during a schema change: %s", r.Skipped, r.Query)
 		case r.Dropped != nil:
 			dropped += fmt.Sprintf("; not evaluated from %s on, when its table was dropped or renamed: %s", r.Dropped.At, r.Query)
 		}
@@ -84,12 +86,12 @@ func (x Check) Verdict() (v checker.Verdict, evidence []runs.Evidence) {
 	v.Counts = []checker.Count{{Name: "commits", N: int64(commits)}, {Name: "evaluations", N: int64(evaluated)}}
 	if v.Valid == checker.OK {
 		v.Summary = fmt.Sprintf("%s held at each of %d commits (commits that changed the tables of each: %s)", checker.Plural(len(all), "invariant"), commits, strings.Join(changes, ", ")) + dropped
-		v.Unjudged = !slices.ContainsFunc(evidence, func(e runs.Evidence) bool { return e.Status == runs.StatusMet })
+		v.Unjudged = !slices.ContainsFunc(evidence, func(e runs.Evidence) bool { return e.Status == runs.StatusMet || e.Status == runs.StatusPartlyMet })
 	}
 	return v, evidence
 }
 
-// evidence returns whether the run could have broken an invariant.
+// evidence returns whether the run could have broken an invariant, and whether it was evaluated throughout.
 func (x Check) evidence(r *always.Result) runs.Evidence {
 	const unchanged, addWrites = "no commit changed the tables that it reads", "add statements that write to them, or remove it"
 	var e runs.Evidence
@@ -106,6 +108,9 @@ func (x Check) evidence(r *always.Result) runs.Evidence {
 		e = runs.Unmet(unchanged, addWrites)
 	case r.NoRows: // whether a row qualifies may depend on the seed
 		e = runs.NotThisRun("it never returned a row, so its condition was never computed", "correct its WHERE clause, or write SELECT false if any row is a violation")
+	case r.Skipped > 0: // a migration may do this on purpose
+		e = runs.Evidence{Status: runs.StatusPartlyMet, Remedy: "query a view that the schema change keeps",
+			Text: fmt.Sprintf("it could not be evaluated after %s that changed its tables: %v", checker.Plural(r.Skipped, "commit"), r.WhySkipped)}
 	default:
 		e = runs.Met(fmt.Sprintf("held after %s that changed its tables", checker.Plural(r.Changed, "commit")))
 	}
