@@ -40,6 +40,8 @@ type definition struct {
 	// feasible is like check, but only for written faults. A drawn one may have no effect.
 	feasible  func(Fault, Topology) error
 	supported func(Target) bool
+	// extraNodes returns how many nodes the fault needs beyond those that hold a range's replicas.
+	extraNodes func(Fault, Topology) int
 
 	// Drawing.
 	draw      func(*swarm, *Fault) // draws targets and parameters; required if weight > 0

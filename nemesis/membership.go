@@ -43,7 +43,8 @@ func init() {
 		draw: (*swarm).oneNode, weight: 1,
 		apply:    (*Runner).decommission,
 		evidence: eachEndpoint, feasible: happensOnce,
-		cost: &cost{forces: Model.afterLeaving, changes: (*census).leave},
+		extraNodes: func(f Fault, topo Topology) int { return len(f.Targets(topo)) },
+		cost:       &cost{forces: Model.afterLeaving, changes: (*census).leave},
 	})
 	define(ReplaceNode, definition{
 		name: "replace-node", family: Membership, lasting: true, nodes: true, named: true,

@@ -70,6 +70,7 @@ func init() {
 		draw: (*swarm).ranges, drawable: hasRanges, weight: 1, atProbes: true,
 		apply: askRanges(MoveCopy), cost: rangeChange,
 		evidence: eachSelector, feasible: Fault.checkRequest,
+		extraNodes: func(Fault, Topology) int { return 1 },
 	})
 	define(ScatterRange, definition{
 		name: "scatter", family: Membership, asks: true,

@@ -60,6 +60,7 @@ func TestObligations(t *testing.T) {
 		"invariants without SQL":         {smallCluster + `always = ["SELECT false", "SELECT true FROM t"]`, checker.Violation, []runs.Status{met, unknown}},
 		"checks without work":            {smallCluster + "checks.programs = true\nchecks.events = ['merges']", checker.Vacuous, []runs.Status{unmet, chance}},
 		"recording that is not replayed": {smallCluster + `outside = "outside.log"`, checker.Unknown, []runs.Status{unknown}},
+		"too few nodes to decommission":  {smallCluster + `faults.plan = ["at T+1s decommission all"]`, checker.Vacuous, []runs.Status{unmet}},
 		"invariant during a migration":   {smallMigration + `always = ["SELECT n = 1 FROM t"]`, checker.OK, []runs.Status{runs.StatusPartlyMet, met, met}},
 		"invariants, schema and script": {
 			smallApplication + `always = ["SELECT n = 1 FROM t", "SELECT true", "SELECT n = 1 FROM fixed", "SELECT n < 9 FROM t WHERE n > 1"]`,

@@ -33,7 +33,7 @@ func plantViolation(t *rapid.T, file tomlTable) tomlTable {
 		open := withKey(file, []string{"faults", "to"}, nil) // a written window would cut the fault short
 		return withKey(open, []string{"faults", "plan"}, []string{"at T+5s " + fmt.Sprintf(format, args...)})
 	}
-	switch pick(t, "plant", []string{"invariant", "latency", "outage", "loss", "requirement"}) {
+	switch pick(t, "plant", []string{"invariant", "latency", "outage", "loss", "impossible fault", "requirement"}) {
 	case "invariant":
 		query := pick(t, "query", []string{"SELECT false", "SELECT bal > 5 FROM acct", "SELECT count(*) = 0 FROM missing", "SELECT count(*) < 0 FROM acct", "SELECT FROM acct"})
 		return withKey(file, pick(t, "key", [][]string{{"always"}, {"checks", "always"}}), []string{query})
@@ -46,6 +46,8 @@ func plantViolation(t *rapid.T, file tomlTable) tomlTable {
 		return withKey(outage, []string{"slo"}, objective)
 	case "loss":
 		return withFault("%s all", pick(t, "kind", []string{"lose-disk", "replace-node"}))
+	case "impossible fault":
+		return withFault("decommission all")
 	}
 	return withKey(file, []string{"require"}, tomlTable{string(pick(t, "probe", server.Probes())): 1 << 40})
 }

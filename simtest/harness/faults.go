@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -68,9 +69,14 @@ func workloadStart(h *history.History) time.Duration {
 }
 
 // faultEvidence returns the evidence for a written fault. live is set if it was added during the run.
-// The user then also decides when the run ends, so a shortfall only causes a warning.
+// The user then also decides when the run ends, so a shortfall only causes a warning. Otherwise a
+// shortfall that every seed must have leaves the obligation unmet.
 func (o *Outcome) faultEvidence(f nemesis.Report, live bool) run.Evidence {
-	switch s := f.Shortfall(o.Topology, o.Healed); {
+	s := f.Shortfall(o.Topology, o.Healed)
+	if s.ByChance && !s.Partial && !live && o.Setup.Bounds != nil {
+		s = cmp.Or(o.Plan.Impossible(f.Fault, o.Setup.Bounds().Model), s)
+	}
+	switch {
 	case s == nemesis.Shortfall{}:
 		return run.Met(fmt.Sprintf("%s from T+%.3fs", checker.Plural(int(f.Count), "effect"), f.Start.Seconds()))
 	case live && s.Partial:
