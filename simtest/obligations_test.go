@@ -37,6 +37,7 @@ func TestCommandsAccountForWhatWasWritten(t *testing.T) {
 		{`settle = "9s"`, "-details", run.ExitOK, "settle is a limit"},
 		{`faults = { to = "3s", plan = ['at probe "boot" n1 #1 pause for 9s'] }`, "", run.ExitVacuous, "cut it short"},
 		{`faults = { to = "3s", plan = ['at probe "boot" n1 #1 pause for 1ms times=5 every=2ms'] }`, "-seeds 1-2", run.ExitOK, "partly tested"},
+		{"faults.plan = ['" + unreachedFault + "']", "-plan " + tempFile(t, "plan.txt", "at T+3s pause n1 for 1s"), run.ExitOK, "leaves out 1 of its written faults"},
 		{"", "-plan a.txt -plan b.txt", run.ExitUsage, "a run has one plan"},
 		{"", "-seed 1 -seed 2", run.ExitOK, "-seed 1 has no effect"},
 		{"", "-as-written", run.ExitOK, "-as-written has no effect"},

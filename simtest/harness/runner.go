@@ -165,7 +165,8 @@ func (r Runner) Requested(q run.Request) (s *spec.Scenario, system System, notes
 	return s, system, notes, err
 }
 
-// applyFlags applies -duration and -plan, and returns notes on what they changed besides.
+// applyFlags applies -duration and -plan, and returns notes on what they changed besides. Written
+// faults that -plan drops get a warning, since comparisons show no notes.
 func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string, err error) {
 	if q.Duration == 0 && q.Plan == "" {
 		return nil, nil
@@ -187,8 +188,8 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 		if err := s.SetPlan(text); err != nil {
 			return nil, spec.InFile(q.Plan, err)
 		}
-		if n := countMissing(original.Plan(), s.Faults.Plan); n > 0 {
-			notes = append(notes, fmt.Sprintf("-plan replaces the scenario's plan, and leaves out %d of its written faults", n))
+		if n := countMissing(original.Plan(), s.Plan()); n > 0 {
+			s.Warn("-plan replaces the scenario's plan, and leaves out %d of its written faults", n)
 		}
 		if s.Faults.To > end {
 			notes = append(notes, fmt.Sprintf("the fault window was extended to T+%s to cover the plan", s.Faults.To))
@@ -203,11 +204,17 @@ func applyFlags(s *spec.Scenario, system System, q run.Request) (notes []string,
 	return notes, nil
 }
 
-// countMissing returns the number of a plan's written faults that are not among the lines. It skips
-// faults at probes, whose wildcards a stored plan has replaced.
-func countMissing(p *nemesis.Plan, lines []string) (n int) {
-	for _, f := range p.Faults {
-		if !f.Drawn && f.At.Probe == "" && !slices.Contains(lines, f.String()) {
+// countMissing returns the number of written faults of the original plan that its replacement lacks.
+func countMissing(original, replacement *nemesis.Plan) (n int) {
+	for _, f := range original.Faults {
+		hasWildcards := (&nemesis.Plan{Faults: []nemesis.Fault{f}}).HasWildcards()
+		matches := func(other nemesis.Fault) bool {
+			if hasWildcards { // a stored plan names the probes that they chose
+				return other.Kind == f.Kind && (other.At.Probe == "") == (f.At.Probe == "")
+			}
+			return other.String() == f.String()
+		}
+		if !f.Drawn && !slices.ContainsFunc(replacement.Faults, matches) {
 			n++
 		}
 	}
