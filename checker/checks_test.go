@@ -210,6 +210,7 @@ func TestSetDurable(t *testing.T) {
 	h.Ops = h.Ops[:5]
 	h.Ops[4].Call = 5
 	wants(t, SetDurable(h, Options{}), Vacuous, "0 of 1 sets")
+	wants(t, SetDurable(h, Options{LastRead: true}), OK, "1 of 2 acknowledged elements are in the final read")
 }
 
 // A run that did too little says so; liveness has its bound; silence is measured.

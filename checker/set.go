@@ -47,6 +47,8 @@ func SetDurable(h *history.History, o Options) Verdict {
 	case finals < len(s.keys) || len(s.keys) == 0 || s.acked == 0:
 		v.Valid = Vacuous
 		v.Summary = fmt.Sprintf("%s acknowledged, %d of %d sets have a final read", plural(s.acked, "element"), finals, len(s.keys))
+	case s.unread > 0:
+		v.Summary = fmt.Sprintf("%d of %d acknowledged elements are in the final read; warning: the others were acknowledged after it began, so their loss would go unnoticed", s.acked-s.unread, s.acked)
 	default:
 		v.Summary = fmt.Sprintf("all %d acknowledged elements are in the final read, as are %d of unknown outcome and no others", s.acked, s.recovered)
 	}
@@ -58,6 +60,7 @@ type sets struct {
 	byKey                                         map[string]*setHistory
 	keys                                          []*setHistory
 	acked, unknown, recovered, lost, stale, reads int
+	unread                                        int // acknowledged too late for the final read, and not in it
 	problems                                      []problem
 }
 
@@ -144,7 +147,7 @@ func (s *sets) action(op *history.Op, a *history.Action) {
 	}
 }
 
-// judge judges one set and reports whether it had a final read.
+// judge checks the reads of one set, adds to the counts, and reports whether the set had a final read.
 func (s *sets) judge(k *setHistory) bool {
 	for _, a := range k.adds {
 		switch a.op.Outcome {
@@ -174,6 +177,9 @@ func (s *sets) judge(k *setHistory) bool {
 		for _, a := range k.adds {
 			if a.op.Outcome == history.Info && in[a.n] {
 				s.recovered++
+			}
+			if a.op.Outcome == history.OK && !in[a.n] && !missed[a.n] {
+				s.unread++
 			}
 		}
 		s.reportLost(k, r, missed)
