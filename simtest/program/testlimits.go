@@ -21,7 +21,7 @@ type testLimits struct {
 	states map[string]guest.TestState // by test; looked up only
 	failed []string
 
-	passed, skipped int
+	passed int
 }
 
 // reached implements guest.Config.Limit.
@@ -34,7 +34,7 @@ func (t *testLimits) reached(l guest.Limit) {
 	}
 }
 
-// setState implements guest.Config.TestState. With -test.count, one failure is enough.
+// setState implements guest.Config.TestState, and records passes and failures. With -test.count, one failure is enough.
 func (t *testLimits) setState(test string, state guest.TestState) {
 	if t.states == nil {
 		t.states = map[string]guest.TestState{}
@@ -46,8 +46,6 @@ func (t *testLimits) setState(test string, state guest.TestState) {
 	switch state {
 	case guest.TestPassed:
 		t.passed++
-	case guest.TestSkipped:
-		t.skipped++
 	case guest.TestFailed:
 		t.failed = append(t.failed, test)
 	}
@@ -77,6 +75,7 @@ func (t *testLimits) explainFailures(blocking []guest.Limit) bool {
 //
 // Tests that fail after they have reached a limit of the simulator get the verdict unknown. They may
 // have ended the binary or left goroutines behind, so the result is that of a run without them.
+// A run in which no test passed or failed has NoTests set.
 func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 	var blocked []guest.Limit
 	crashes := &crashCalls{}
@@ -95,7 +94,7 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 		if excused && reruns < maxTestReruns && !slices.ContainsFunc(blocking, func(l guest.Limit) bool { return l.Test == "" }) {
 			continue
 		}
-		r.NoTests = r.NoTests || limits.skipped > 0 && limits.passed == 0 && len(limits.failed) == 0
+		r.addCompletions(limits, ts.process.spec.Args)
 		r.addLimits(blocked, excused)
 		for _, l := range limits.first {
 			if limits.states[l.Test] == guest.TestSkipped {
@@ -105,6 +104,25 @@ func (ts *Tests) Run(seed uint64) (*TestRun, error) {
 			}
 		}
 		return r, nil
+	}
+}
+
+// addCompletions compares a successful exit with the results of the tests. The status alone proves
+// little, since TestMain may exit before m.Run or discard its result.
+func (r *TestRun) addCompletions(limits *testLimits, args []string) {
+	if !r.Exited || r.Status != 0 {
+		return
+	}
+	listsTests := slices.ContainsFunc(args, func(arg string) bool {
+		pattern, ok := strings.CutPrefix(arg, "-test.list=")
+		return ok && pattern != ""
+	})
+	switch {
+	case len(limits.failed) > 0: // not a violation: tests of test helpers use testing.RunTests to fail on purpose
+		text := fmt.Sprintf("%s failed, but the binary exited with status 0; check that TestMain uses the result of m.Run", limits.failed[0])
+		r.TestNotes = append(r.TestNotes, TestNote{Key: "discarded failure", Text: text})
+	case limits.passed == 0 && !listsTests:
+		r.NoTests = true
 	}
 }
 

@@ -45,8 +45,8 @@ type TestRun struct {
 	Status int
 	// Output holds their standard output and standard error.
 	Output []byte
-	// TimedOut is set if -test.timeout has expired, and NoTests if no test matched the flags or all
-	// of them skipped themselves.
+	// TimedOut is set if -test.timeout has expired, and NoTests if no test matched the flags, all
+	// of them skipped themselves, or TestMain ran none.
 	TimedOut, NoTests bool
 	// Elapsed is the virtual time of the tests, without the wait for their goroutines to end.
 	Elapsed time.Duration

@@ -60,6 +60,8 @@ func TestVerdicts(t *testing.T) {
 	t.Run("skips", func(t *testing.T) {
 		b.expect(t, "-run SkipsItself", run.ExitVacuous, `no test ran`)
 		b.expect(t, "-run SkipsItself|EndsLate", run.ExitOK, `^ok`)
+		b.expect(t, "-args run-nothing", run.ExitVacuous, `no test ran`)
+		b.expect(t, "-run QuotesTimeout -args discard-result", run.ExitOK, `^note: seed 1: TestQuotesTimeout failed`)
 	})
 	t.Run("schedule", b.testSchedule)
 	t.Run("machine", b.testMachine)

@@ -1,6 +1,7 @@
 package verdicts
 
 import (
+	"os"
 	"syscall"
 	"testing"
 	"time"
@@ -42,6 +43,13 @@ func TestExitsEarly(*testing.T) {
 }
 
 func TestMain(m *testing.M) {
+	switch os.Args[len(os.Args)-1] {
+	case "run-nothing":
+		os.Exit(0)
+	case "discard-result":
+		m.Run()
+		os.Exit(0)
+	}
 	if m.Run(); exitAfter != nil {
 		time.Sleep(time.Second) // pays for the system calls so far
 		close(exitAfter)
