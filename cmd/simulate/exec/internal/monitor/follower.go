@@ -3,7 +3,6 @@ package monitor
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -21,7 +20,8 @@ import (
 	"simulacrum/scenarios/outside"
 )
 
-// follower is the pgproxy.Observer of one connection.
+// follower reports the steps of one connection to the faults and to the search for races.
+// An observer calls its methods, from one goroutine at a time.
 type follower struct {
 	session *Session
 	client  *pgproxy.Conn
@@ -42,34 +42,20 @@ type transaction struct {
 	inspection *inspection // nil unless the commit is inspected
 }
 
-func (s *Session) follow(c *pgproxy.Conn) pgproxy.Observer {
+// connect registers the connection with the session.
+func (f *follower) connect() {
+	s := f.session
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.connections++
-	f := &follower{session: s, client: c, name: fmt.Sprintf("c%d", c.ID), wake: make(chan struct{}, 1)}
 	f.races.Connection = s.races.Connect(f.name)
-	f.races.StartResponse(race.Response{PID: c.PID})
-	return f
+	f.races.StartResponse(race.Response{PID: f.client.PID})
 }
 
 func (f *follower) task(ctx context.Context) task { return task{f.session, ctx, f.wake} }
 
 func (f *follower) request() inject.Request {
 	return inject.Request{Conn: f.client.ID, Statements: f.txn.statements, FoundRows: f.txn.foundRows}
-}
-
-// writes reports whether a statement may write or lock, so that its transaction has a commit.
-func (f *follower) writes(s *pgproxy.Statement) bool {
-	return s.Writes || s.Locks || s.Kind == sqlscan.Data && f.session.inspector.callsVolatile(f.client.Login.Database, s.Calls)
-}
-
-// Intercepts implements pgproxy.Observer.
-func (f *follower) Intercepts(all []*pgproxy.Statement) bool {
-	s := f.session
-	s.mu.Lock()
-	active := len(s.faults.Injections())+len(s.invariants) > 0
-	s.mu.Unlock()
-	return active && (len(all) > 1 || f.writes(all[0]))
 }
 
 // record converts a statement. Of its arguments, only booleans need their type: see race.Statement.
@@ -88,18 +74,12 @@ func record(s *pgproxy.Statement) conn.Statement {
 	return conn.NewStatement(text, args, argTypes, s.Kind == sqlscan.DDL, s.Kind == sqlscan.Data && !s.Aborted)
 }
 
-// BeforeStatement implements pgproxy.Observer.
-func (f *follower) BeforeStatement(ctx context.Context, statement *pgproxy.Statement) error {
-	if len(statement.Tokens) == 0 {
-		return nil
-	}
+// beforeStatement records a statement, and may fail or hold it. writes is set if it may write or lock.
+func (f *follower) beforeStatement(ctx context.Context, statement *pgproxy.Statement, writes bool) error {
 	s, x, recorded := f.session, &f.txn, record(statement)
-	if statement.Kind == sqlscan.DDL && statement.Is(1, "database") {
-		s.inspector.close() // its sessions would keep a database from being dropped or copied
-	}
 	x.statements = append(x.statements, recorded)
 	x.ddl = x.ddl || recorded.IsDDL()
-	if f.writes(statement) {
+	if writes {
 		x.writers = append(x.writers, statement)
 		x.foundRows = x.foundRows || len(statement.Targets) == 0 && !statement.Locks // it reports no count
 	}
@@ -119,8 +99,8 @@ func (f *follower) BeforeStatement(ctx context.Context, statement *pgproxy.State
 	return nil
 }
 
-// AfterStatement implements pgproxy.Observer.
-func (f *follower) AfterStatement(s *pgproxy.Statement) {
+// afterStatement records the result of a statement.
+func (f *follower) afterStatement(s *pgproxy.Statement) {
 	if s.Code != "" {
 		return
 	}
@@ -144,8 +124,8 @@ func (f *follower) interrupt(point outside.Point) error {
 	return inject.ForcedError(action)
 }
 
-// BeforeCommit implements pgproxy.Observer.
-func (f *follower) BeforeCommit(ctx context.Context) error {
+// beforeCommit may fail or hold a commit, and starts its inspection if it needs one.
+func (f *follower) beforeCommit(ctx context.Context) error {
 	if len(f.txn.writers) == 0 {
 		return nil
 	}
@@ -171,15 +151,12 @@ func (f *follower) BeforeCommit(ctx context.Context) error {
 	return err
 }
 
-// AfterCommit implements pgproxy.Observer.
-func (f *follower) AfterCommit() (err error) {
+// afterCommit records a commit, checks the invariants, and may lose the response.
+func (f *follower) afterCommit() (err error) {
 	defer f.endTransaction()
 	s, x := f.session, &f.txn
 	in := cmp.Or(x.inspection, &inspection{})
 	changes := f.inspectAfter(in)
-	if x.ddl || slices.ContainsFunc(x.writers, func(s *pgproxy.Statement) bool { return s.Is(0, "do") }) {
-		s.inspector.forgetFunctions()
-	}
 	s.mu.Lock()
 	var rows []race.Row
 	for _, c := range changes {
@@ -218,8 +195,8 @@ func (f *follower) writesOf(changes []change) map[string]txnlog.Write {
 	return writes
 }
 
-// Rollback implements pgproxy.Observer.
-func (f *follower) Rollback() {
+// rollback records that the transaction has ended without effect.
+func (f *follower) rollback() {
 	defer f.endTransaction()
 	f.session.mu.Lock()
 	defer f.session.mu.Unlock()
@@ -233,8 +210,8 @@ func (f *follower) endTransaction() {
 	f.txn = transaction{}
 }
 
-// BeforeResponse implements pgproxy.Observer.
-func (f *follower) BeforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) {
+// beforeResponse records a response, and may hold it.
+func (f *follower) beforeResponse(ctx context.Context, failure *pgproto3.ErrorResponse) {
 	s := f.session
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"simulacrum/checker"
@@ -36,6 +37,10 @@ type Session struct {
 	inspector *inspector
 	// committing has an element while a commit is being inspected.
 	committing chan struct{}
+	backlog    backlog
+	// intervenes is set if the session has a fault or an invariant, so that a connection may have to
+	// wait for its follower. It does not change once the suite has connected.
+	intervenes atomic.Bool
 
 	// mu stands in for the simulator's single thread. A held connection waits without it.
 	mu          sync.Mutex
@@ -57,13 +62,15 @@ func Start(config Config) (s *Session, err error) {
 	for _, query := range config.Always {
 		s.invariants = append(s.invariants, &invariantState{query: query})
 	}
+	s.intervenes.Store(len(s.invariants) > 0)
 	proxyConfig := config.Copy.ProxyConfig(config.Isolation)
-	proxyConfig.Observe = s.follow
+	proxyConfig.Observe = s.observe
 	s.proxy, err = pgproxy.Listen(proxyConfig)
 	return s, err
 }
 
-func (s *Session) now() sim.Time { return sim.Time(time.Since(s.began)) }
+// now returns the time of the step that is being recorded.
+func (s *Session) now() sim.Time { return sim.Time(s.backlog.now().Sub(s.began)) }
 
 // database is a Session in its role as racesearch.Database.
 type database Session
@@ -105,8 +112,9 @@ func (s *Session) Count(filter outside.Filter) (*inject.Counts, error) {
 	return s.faults.Count(filter), nil
 }
 
-// StopCounting ends the counts that Count has started.
+// StopCounting completes and ends the counts that Count has started.
 func (s *Session) StopCounting() error {
+	s.backlog.drain()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.faults.StopCounting()
@@ -125,6 +133,7 @@ func (s *Session) Fault(text string) error {
 	defer s.mu.Unlock()
 	s.holds = s.holds || f.Action == outside.Hold
 	s.faults.Arm(f)
+	s.intervenes.Store(true)
 	return nil
 }
 
@@ -157,6 +166,7 @@ type Result struct {
 // Stop closes all connections and judges the session. It leaves the copy to the caller.
 func (s *Session) Stop() *Result {
 	s.proxy.Close()
+	s.backlog.drain()
 	defer s.inspector.close()
 	isolation := s.config.Isolation
 	r := &Result{Injections: s.faults.Injections(), Connections: s.connections}

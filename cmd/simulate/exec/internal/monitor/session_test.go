@@ -5,34 +5,91 @@ package monitor
 import (
 	"context"
 	"testing"
+	"time"
 
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"simulacrum/cmd/simulate/exec/internal/upstream"
+	"simulacrum/internal/app/inject"
 	"simulacrum/internal/postgres"
+	"simulacrum/internal/soak"
 	"simulacrum/scenarios/outside"
 )
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// startCounting starts a session without faults. target leads directly to its server.
+func startCounting(t testing.TB) (session *Session, counts *inject.Counts, target string) {
+	target = postgres.Start(t).ConnString()
+	server, err := upstream.Open(t.Context(), target+" dbname=template1")
+	check(t, err)
+	t.Cleanup(func() { server.Close() })
+	database, err := server.Copy()
+	check(t, err)
+	session, err = Start(Config{Copy: database})
+	check(t, err)
+	t.Cleanup(func() { session.Stop() })
+	counts, err = session.Count(outside.Filter{})
+	check(t, err)
+	return session, counts, target
+}
+
+// The test keeps the session's lock, so a connection that waited for its follower would time out.
+func TestRunWithoutFaultsCountsInTheBackground(t *testing.T) {
+	soak.Slow(t)
+	session, counts, _ := startCounting(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	const create = "CREATE TABLE t (n int); CREATE FUNCTION pay() RETURNS void LANGUAGE sql AS 'INSERT INTO t VALUES (1)'"
+	session.mu.Lock()
+	c, err := pgconn.Connect(ctx, session.URL())
+	// The first query fills the cache of functions. Only while pay exists does its call count as a commit.
+	for _, sql := range []string{"SELECT abs(1)", create, "SELECT pay()", "DROP FUNCTION pay"} {
+		if err == nil {
+			err = c.Exec(ctx, sql).Close()
+		}
+	}
+	session.mu.Unlock()
+	check(t, err)
+	check(t, session.StopCounting())
+	if counts.Statements != 2 || counts.Commits != 3 {
+		t.Errorf("got %d statements and %d commits, want 2 and 3", counts.Statements, counts.Commits)
+	}
+}
+
+func TestBacklogKeepsOrderAndTimes(t *testing.T) {
+	var b backlog
+	var before, seen []time.Time
+	for i := range maxBacklog + batchSize/2 {
+		before = append(before, time.Now())
+		b.add(func() {
+			if len(seen) != i {
+				t.Errorf("call %d follows %d others", i, len(seen))
+			}
+			seen = append(seen, b.now())
+		})
+	}
+	before = append(before, time.Now())
+	b.drain()
+	for i, at := range seen {
+		if at.Before(before[i]) || at.After(before[i+1]) {
+			t.Fatalf("call %d was added at %v, and sees the time %v", i, before[i], at)
+		}
+	}
+	if len(seen) != len(before)-1 {
+		t.Errorf("%d of %d calls have run", len(seen), len(before)-1)
+	}
+}
 
 // BenchmarkQuery compares the cheapest queries with and without a session in between. They are the
 // worst case for the overhead of -upstream.
 func BenchmarkQuery(b *testing.B) {
-	check := func(err error) {
-		b.Helper()
-		if err != nil {
-			b.Fatal(err)
-		}
-	}
-	target := postgres.Start(b).ConnString()
-	server, err := upstream.Open(b.Context(), target+" dbname=template1")
-	check(err)
-	defer server.Close()
-	database, err := server.Copy()
-	check(err)
-	session, err := Start(Config{Copy: database})
-	check(err)
-	defer session.Stop()
-	_, err = session.Count(outside.Filter{})
-	check(err)
+	session, _, target := startCounting(b)
 	for _, route := range []struct{ name, address string }{{"direct", target}, {"proxy", session.URL()}} {
 		b.Run(route.name, func(b *testing.B) {
 			c, err := pgconn.Connect(b.Context(), route.address)

@@ -190,12 +190,19 @@ func (c *Conn) define(m message) {
 	}
 }
 
-// receive returns the server's next message, or nil if the connection has ended.
+// receive sends the queued messages to the server, and returns its next message. It returns nil if
+// the connection has ended.
 func (c *Conn) receive() message {
 	if c.err != nil {
 		return nil
 	}
-	_ = c.server.flush() // if the server has left, its last message says why
+	// If the server has left, its last message says why, so the errors of writes are ignored.
+	if len(c.server.outgoing) > minBufferSize {
+		// The responses to the first messages may block the server before it has read the last.
+		_ = c.server.flushWhileReceiving()
+	} else {
+		_ = c.server.flush()
+	}
 	m := c.server.next()
 	if m == nil {
 		c.deliver()

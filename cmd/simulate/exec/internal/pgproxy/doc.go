@@ -7,6 +7,9 @@
 // A connection has at most one statement at the server, also if its client pipelines. Parse and Bind
 // are kept until their Execute, because the server takes locks and a snapshot for them.
 //
+// A Conn is sequential code that waits for either side. It runs on the goroutine that has read the
+// message: see pump.
+//
 // An autocommit statement is separated from its commit only if the Observer asks for that. In the
 // extended protocol the proxy then withholds Sync, and it puts a simple query between a BEGIN and a
 // COMMIT of its own. A single CALL, DO or DDL statement may be illegal in a block, so its commit is

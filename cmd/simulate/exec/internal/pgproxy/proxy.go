@@ -132,7 +132,7 @@ func (p *Proxy) serve(client net.Conn) {
 		return
 	}
 	timeout.Stop()
-	c.client = newStream(ctx, client)
+	c.client = newStream(client)
 	p.mu.Lock()
 	p.lastID++
 	c.ID = p.lastID
@@ -142,7 +142,7 @@ func (p *Proxy) serve(client net.Conn) {
 		c.observer = p.config.Observe(c)
 	}
 	c.err = backend.Flush()
-	c.run()
+	runPump(c.run, c.client, c.server)
 	p.mu.Lock()
 	delete(p.conns, c.ID)
 	p.mu.Unlock()
@@ -228,7 +228,7 @@ func (p *Proxy) connect(ctx context.Context, login Login, backend *pgproto3.Back
 	backend.Send(&pgproto3.ReadyForQuery{TxStatus: statusIdle})
 	c := &Conn{
 		PID: server.PID, Login: login, config: &p.config, observer: Passive{}, ctx: ctx, canceler: canceler,
-		server: newStream(ctx, socket), status: statusIdle, prepared: map[string]*Statement{}, portals: map[string]*Statement{},
+		server: newStream(socket), status: statusIdle, prepared: map[string]*Statement{}, portals: map[string]*Statement{},
 	}
 	c.request, c.cancel = context.WithCancel(ctx)
 	return c, nil

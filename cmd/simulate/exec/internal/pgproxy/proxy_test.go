@@ -97,6 +97,7 @@ func TestProxy(t *testing.T) {
 	server := postgres.Start(t)
 	t.Run("transparent", func(t *testing.T) { testTransparent(t, server) })
 	t.Run("commits", func(t *testing.T) { testCommits(t, server) })
+	t.Run("long pipeline", func(t *testing.T) { testLongPipeline(t, server) })
 	for _, intercepts := range []bool{false, true} {
 		t.Run(fmt.Sprint("copy, notify and cancel, intercepted ", intercepts), func(t *testing.T) { testSubprotocols(t, server, intercepts) })
 	}
@@ -149,6 +150,20 @@ func testCommits(t *testing.T, server *postgres.Server) {
 				}
 			}
 		}
+	}
+}
+
+// The statements that the proxy sends at once, and their descriptions, both exceed a socket's buffer.
+func testLongPipeline(t *testing.T, server *postgres.Server) {
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	pipeline := connect(t, server, &scripted{}).StartPipeline(ctx)
+	sql := "SELECT 1" + strings.Repeat(", 1 AS "+strings.Repeat("n", 60), 200)
+	for i := range 60 {
+		pipeline.SendPrepare(fmt.Sprint("s", i), sql, nil)
+	}
+	if err := errors.Join(pipeline.Sync(), pipeline.Close()); err != nil {
+		t.Error(err)
 	}
 }
 

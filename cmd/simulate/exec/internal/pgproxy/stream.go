@@ -2,8 +2,8 @@ package pgproxy
 
 import (
 	"bytes"
-	"context"
 	"encoding/binary"
+	"io"
 	"net"
 	"slices"
 
@@ -14,6 +14,8 @@ const (
 	headerSize = 5       // the type and the length of a message
 	maxMessage = 1 << 30 // PostgreSQL's limit
 	bufferSize = 64 << 10
+	// minBufferSize is enough for most connections, and fits into the send buffer of any socket.
+	minBufferSize = 4 << 10
 )
 
 // message is a whole message. Most are forwarded without being decoded.
@@ -26,26 +28,27 @@ func (m message) body() []byte { return m[headerSize:] }
 func sizeOf(header []byte) int { return 1 + int(binary.BigEndian.Uint32(header[1:])) }
 
 // stream is one side of a connection. A goroutine reads it, so that a Conn can wait for both sides.
+// All methods but read run in the coroutine of its pump.
 type stream struct {
 	conn     net.Conn
-	incoming chan []byte // batches of whole messages; closed at the end
-	received []byte      // the rest of the current batch
+	socket   io.ReadWriter // reads and writes conn
+	pump     *pump
+	awaited  bool   // the coroutine is waiting for messages
+	ended    bool   // no messages follow those in received
+	received []byte // whole messages
 	outgoing []byte
 }
 
-func newStream(ctx context.Context, conn net.Conn) *stream {
-	s := &stream{conn: conn, incoming: make(chan []byte, 16)}
-	go s.read(ctx)
-	return s
-}
+func newStream(conn net.Conn) *stream { return &stream{conn: conn, socket: newSocket(conn)} }
 
-func (s *stream) read(ctx context.Context) {
-	defer close(s.incoming)
-	var buffer []byte
+// read feeds the pump with batches of whole messages, until the stream or the coroutine ends.
+func (s *stream) read() {
+	defer s.pump.feed(s, nil)
+	buffer := make([]byte, 0, minBufferSize)
 	for {
-		buffer = slices.Grow(buffer, bufferSize)
-		n, err := s.conn.Read(buffer[len(buffer):cap(buffer)])
+		n, err := s.socket.Read(buffer[len(buffer):cap(buffer)])
 		buffer = buffer[:len(buffer)+n]
+		filled := len(buffer) == cap(buffer)
 		whole := 0
 		for len(buffer)-whole >= headerSize {
 			size := sizeOf(buffer[whole:])
@@ -57,9 +60,9 @@ func (s *stream) read(ctx context.Context) {
 			whole += size
 		}
 		if whole > 0 {
-			select {
-			case s.incoming <- bytes.Clone(buffer[:whole]):
-			case <-ctx.Done():
+			// The batch is a copy, because statements keep their parameters and rows.
+			running := s.pump.feed(s, bytes.Clone(buffer[:whole]))
+			if !running {
 				return
 			}
 			buffer = append(buffer[:0], buffer[whole:]...)
@@ -67,13 +70,19 @@ func (s *stream) read(ctx context.Context) {
 		if err != nil {
 			return
 		}
+		if filled {
+			buffer = slices.Grow(buffer, bufferSize)
+		}
 	}
 }
 
+// isReady reports whether next would return without waiting.
+func (s *stream) isReady() bool { return len(s.received) > 0 || s.ended }
+
 // next waits for a message. It returns nil at the end of the stream.
 func (s *stream) next() message {
-	if len(s.received) == 0 {
-		s.received = <-s.incoming
+	for !s.isReady() {
+		s.pump.await(s)
 	}
 	if len(s.received) == 0 {
 		return nil
@@ -86,20 +95,16 @@ func (s *stream) next() message {
 // nextIs reports whether the next message has arrived and is of the given kind.
 func (s *stream) nextIs(kind byte) bool { return len(s.received) > 0 && s.received[0] == kind }
 
-// ready waits until next would not block on one of the streams, and returns that.
+// ready waits until one of the streams is ready, and returns that. Messages come before the end of
+// the other stream.
 func ready(a, b *stream) *stream {
-	switch {
-	case len(a.received) > 0:
-		return a
-	case len(b.received) > 0:
-		return b
+	for !a.isReady() && !b.isReady() {
+		a.pump.await(a, b)
 	}
-	select {
-	case a.received = <-a.incoming:
+	if len(a.received) > 0 || !b.isReady() {
 		return a
-	case b.received = <-b.incoming:
-		return b
 	}
+	return b
 }
 
 func (s *stream) forward(m message) { s.outgoing = append(s.outgoing, m...) }
@@ -116,24 +121,20 @@ func (s *stream) flush() error {
 	if len(s.outgoing) == 0 {
 		return nil
 	}
-	_, err := s.conn.Write(s.outgoing)
+	_, err := s.socket.Write(s.outgoing)
 	s.outgoing = s.outgoing[:0]
 	return err
 }
 
 // flushWhileReceiving is flush for a peer that may stop reading until its own messages have been read.
-func (s *stream) flushWhileReceiving() error {
-	flushed := make(chan error)
-	go func() { flushed <- s.flush() }()
-	for {
-		select {
-		case err := <-flushed:
-			return err
-		case batch, open := <-s.incoming:
-			if !open {
-				return <-flushed
-			}
-			s.received = append(s.received, batch...)
-		}
+func (s *stream) flushWhileReceiving() (err error) {
+	flushed := false
+	go func() {
+		err = s.flush()
+		s.pump.notify(&flushed)
+	}()
+	for !flushed {
+		s.pump.await(s)
 	}
+	return err
 }
