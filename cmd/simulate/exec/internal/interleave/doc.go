@@ -11,6 +11,9 @@
 // next one. So a trial ends at the first other result, and counts only if that is a deadlock or a
 // constraint error. An outcome is reported if neither serial order has it.
 //
+// A request that locks two tables in the opposite order of A also meets it if it has used other rows:
+// see borrowedPartners.
+//
 // Generated values differ in each execution, so results are compared without times, and new keys
 // replace the recorded ones in later statements: see renaming.
 //

@@ -86,7 +86,7 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 		p.addDeadlock(t)
 		return nil
 	}
-	if d != nil && !strings.HasPrefix(d.code, "23") {
+	if p.b.borrowed || d != nil && !strings.HasPrefix(d.code, "23") {
 		return nil // the application would have reacted, in a way that the recording does not show
 	}
 	if err := p.runSerially(ctx); err != nil {
@@ -123,6 +123,9 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 	if r.separate && r.Kind != BrokenInvariant && !p.belongsTo(p.a.steps[read], p.a) {
 		r.Doubt = mayBeAssertion
 	}
+	if r.Kind == NotSerial && r.Doubt == "" && p.cleansUp(t) {
+		r.Doubt = "a request empties a table, like the cleanup of a test"
+	}
 	if r.Kind == NotSerial && r.Doubt == "" {
 		doubt, err := p.doubtSerialOrders(ctx, t)
 		if err != nil {
@@ -133,6 +136,13 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 	r.Example = p.describe(t, headline) + why
 	p.add(r)
 	return nil
+}
+
+// cleansUp reports whether one of two different requests has emptied a table. It would have deleted
+// whatever it had read, so a stale read does no harm.
+func (p *pair) cleansUp(t *trial) bool {
+	isEmptied := func(table string) bool { return len(t.before[table].rows) > 0 && len(t.after[table].rows) == 0 }
+	return p.a != p.b && slices.ContainsFunc(slices.Concat(p.a.emptiedTables(), p.b.emptiedTables()), isEmptied)
 }
 
 // doubtSerialOrders returns a reason other than a race for which B has deviated in a serial order, or "".
@@ -210,9 +220,12 @@ func (p *pair) addDeadlock(t *trial) {
 	})
 }
 
+// describe returns the statements of a trial, and the resulting rows if both requests have committed.
 func (p *pair) describe(t *trial, headline string) string {
 	if p.a == p.b {
 		headline += " (B repeats A)"
+	} else if p.b.borrowed {
+		headline += " (B is from another part of the suite, with the keys of A)"
 	}
 	text := headline + ":\n  " + strings.Join(t.lines, "\n  ") + "\n"
 	if changes := t.changes(); t.deviation == nil && len(changes) > 0 {

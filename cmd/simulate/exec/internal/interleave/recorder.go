@@ -58,13 +58,14 @@ func newSession(login pgproxy.Login, settings []*step) *session {
 
 // Observe returns the observer of a connection.
 func (r *Recorder) Observe(c *pgproxy.Conn) pgproxy.Observer {
-	return &connRecorder{recorder: r, id: c.ID, session: newSession(c.Login, nil)}
+	return &connRecorder{recorder: r, id: c.ID, pid: c.PID, session: newSession(c.Login, nil)}
 }
 
 type connRecorder struct {
 	pgproxy.Passive
 	recorder *Recorder
 	id       uint64
+	pid      uint32
 	session  *session
 	locks    int // advisory locks of the session
 	open     []*step
@@ -87,7 +88,7 @@ func (c *connRecorder) AfterStatement(s *pgproxy.Statement) {
 		}
 	}
 	if isReplayed(s) {
-		c.open = append(c.open, &step{Statement: s})
+		c.open = append(c.open, &step{Statement: s, pid: c.pid})
 	}
 }
 

@@ -3,6 +3,7 @@ package interleave
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"maps"
 	"regexp"
 	"slices"
@@ -12,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 
 	"simulacrum/cmd/simulate/exec/internal/pgproxy"
-	"simulacrum/db/sql/parser"
 )
 
 // minUnique is the length from which a value, such as a UUID or a time, occurs nowhere by chance.
@@ -52,41 +52,25 @@ func (n *renaming) apply(s *step) *step {
 	if len(n.unique)+len(n.keys) == 0 || !s.IsData() {
 		return s
 	}
-	renamed, scanned := *s.Statement, *s.Statement.Statement
-	renamed.Params = slices.Clone(s.Params)
-	scanned.Text = s.Replace(func(i int) string {
-		old, ok := s.input(i)
-		if !ok {
-			return ""
-		}
+	return s.withInputs(func(i int, old string) string {
 		value := n.unique[old]
 		for _, k := range n.keys[old] {
 			if k.isUsedAs(s, s.columnOf(i)) {
 				value = k.value
 			}
 		}
-		switch p := s.param(i); {
-		case value == "":
-		case p >= 0:
-			oid, format := s.ParamType(p)
-			renamed.Params[p] = pgproxy.Encode(value, oid, format)
-		case s.Tokens[i].Kind == parser.NumberToken:
-			return value
-		default:
-			return "'" + strings.ReplaceAll(value, "'", "''") + "'"
-		}
-		return ""
+		return value
 	})
-	renamed.Statement = &scanned
-	return &step{Statement: &renamed}
 }
 
 // matches reports whether a result is what the application saw, apart from generated values. It adds
-// those to the renaming.
+// those to the renaming. Of a borrowed statement, it compares only the number of rows.
 func (n *renaming) matches(s *step, r result) bool {
 	switch {
 	case s.Code != "" || r.code != "":
 		return s.Code == r.code
+	case s.borrowed:
+		return s.Tag == r.tag
 	case s.Partial && len(r.rows) >= len(s.Rows):
 		r.rows = r.rows[:len(s.Rows)]
 	case s.Tag != r.tag || len(s.Rows) != len(r.rows):
@@ -112,6 +96,7 @@ func isTime(oid uint32) bool {
 	return oid == pgtype.TimestampOID || oid == pgtype.TimestamptzOID || oid == pgtype.IntervalOID
 }
 
+// matchesRow is matches for one row. It changes the renaming only if it returns true.
 func (n *renaming) matchesRow(s *step, fields []pgconn.FieldDescription, wantRow, gotRow [][]byte) bool {
 	if len(wantRow) != len(gotRow) {
 		return false
@@ -129,6 +114,8 @@ func (n *renaming) matchesRow(s *step, fields []pgconn.FieldDescription, wantRow
 			keys[want] = generatedKey{s.Targets[0], f.Name, got}
 		case isInteger && len(s.Tables) == 0: // such as nextval
 			keys[want] = generatedKey{"", "id", got}
+		case slices.Contains(s.Calls, "pg_backend_pid") && want == fmt.Sprint(s.pid): // queues mark claimed jobs with it
+			keys[want] = generatedKey{"", f.Name, got}
 		case f.DataTypeOID == pgtype.XIDOID || f.Name == "xmin":
 			keys[want] = generatedKey{"", "xmin", got}
 		case isTime(f.DataTypeOID), len(want) >= minUnique && (n.restoring || inserts || len(s.Tables) == 0):

@@ -28,6 +28,7 @@ type request struct {
 	shape    string
 	values   map[string]bool // that it sends or receives
 	invented []string        // the UUIDs that first occur in its INSERTs
+	borrowed bool            // see borrowedPartners
 }
 
 func (x *txn) has(f func(*step) bool) bool { return slices.ContainsFunc(x.steps, f) }
@@ -90,6 +91,19 @@ func (r *request) insert(position int, x *txn) {
 func (r *request) readsFirst() bool {
 	first := slices.IndexFunc(r.steps, (*step).reads)
 	return first >= 0 && slices.ContainsFunc(r.steps[first:], (*step).writesRows)
+}
+
+// emptiedTables returns the tables that the request reads without a condition and then deletes from,
+// if it writes nothing else. That is how an ORM empties a table.
+func (r *request) emptiedTables() []string {
+	if slices.ContainsFunc(r.steps, func(s *step) bool { return s.writesRows() && !s.Is(0, "delete") }) {
+		return nil
+	}
+	deleted := r.tables((*step).writesRows)
+	scanned := r.tables(func(s *step) bool {
+		return s.reads() && len(s.Rows) > 0 && s.Index("where") < 0 && s.Index("limit") < 0
+	})
+	return slices.DeleteFunc(scanned, func(table string) bool { return !slices.Contains(deleted, table) })
 }
 
 func (r *request) sharesValue(s *step) bool {

@@ -134,7 +134,8 @@ func (s *search) visit(ctx context.Context, requests []*request) error {
 	return nil
 }
 
-// test replays a request against itself and its partners. It returns why that is impossible, or "".
+// test replays a request against itself and its partners, also the borrowed ones.
+// It returns why that is impossible, or "".
 func (s *search) test(ctx context.Context, a *request) (why string, err error) {
 	if a.txn.guarded {
 		return "runs under an advisory lock of its session", nil
@@ -150,7 +151,7 @@ func (s *search) test(ctx context.Context, a *request) (why string, err error) {
 		return "", err
 	}
 	const unrepeatable = "has other results when it is repeated"
-	for _, b := range append([]*request{a}, s.partners(a, parents)...) {
+	for _, b := range slices.Concat([]*request{a}, s.partners(a, parents), s.borrowedPartners(a)) {
 		pauses := a.pauses(b != a && b.locksSeveral(parents))
 		s.untried += max(0, len(pauses)-maxPauses)
 		p := &pair{search: s, a: a, b: b}

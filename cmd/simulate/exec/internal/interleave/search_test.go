@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgconn"
@@ -61,6 +62,9 @@ const (
 	read     = "SELECT n FROM w WHERE id = 1"
 	withdraw = ";UPDATE w SET n = n - 70 WHERE id = 1;"
 	deposit  = ";UPDATE w SET n = n + 70 WHERE id = 2;"
+	orders   = wallets + "CREATE TABLE o (id int, s text); INSERT INTO o VALUES (7, 'paid'), (8, 'paid');"
+	// cancelOther shares no value with a request on wallet 1 and order 7.
+	cancelOther = "BEGIN; SELECT id FROM o WHERE id = 8 AND s = 'paid'; UPDATE o SET s = s WHERE id = 8; UPDATE w SET n = 6 WHERE id = 2;"
 )
 
 var searchCases = []struct {
@@ -70,6 +74,11 @@ var searchCases = []struct {
 	{"overdraft", wallets + "BEGIN;" + read + withdraw + "COMMIT", "", "+ w (1, -40)"},
 	{"locked", wallets + "BEGIN;" + read + " FOR UPDATE" + withdraw + "COMMIT", "", ""},
 	{"deadlock", wallets + "BEGIN" + withdraw + deposit + "COMMIT; BEGIN" + deposit + withdraw + "COMMIT", "", "possible deadlock"},
+	{"deadlock between tests", orders + "BEGIN;" + read + ";UPDATE w SET n = n WHERE id = 1; UPDATE o SET s = 'a' WHERE id = 7; COMMIT;" + cancelOther + "COMMIT", "", "with the keys of A"},
+	{"opposite orders in different states", orders + "UPDATE o SET s = 'new' WHERE id = 7; BEGIN; UPDATE w SET n = 5 WHERE id = 1; UPDATE o SET s = 'a' WHERE id = 7 AND s = 'new'; COMMIT;" + cancelOther + "COMMIT", "", ""},
+	{"cleanup", wallets + "BEGIN;" + read + " FOR UPDATE" + withdraw + "COMMIT; UPDATE w SET n = 100; BEGIN; SELECT * FROM w ORDER BY id; DELETE FROM w WHERE id IN (1, 2); COMMIT", "", "empties a table"},
+	{"process ID", "CREATE TABLE q (id int, owner int); INSERT INTO q VALUES (1, NULL);" +
+		"BEGIN; SELECT id FROM q WHERE owner IS NULL; UPDATE q SET owner = pg_backend_pid() WHERE id = $1 RETURNING owner; COMMIT", "", "possible race"},
 	{"invariant", wallets + read + withdraw, "SELECT n >= 0 FROM w", "a race breaks an invariant"},
 	{"serializable", wallets + "SET default_transaction_isolation = serializable; BEGIN;" + read + withdraw + "COMMIT", "", ""},
 	{"version", wallets + read + ";UPDATE w SET n = 30 WHERE id = 1 AND n = $1", "", ""},
@@ -78,6 +87,7 @@ var searchCases = []struct {
 	{"assertion", wallets + withdraw + read + withdraw + read, "", "may be an assertion"},
 	{"assertion before the other request", wallets + deposit + "BEGIN;" + read + " FOR UPDATE" + withdraw + "COMMIT; UPDATE w SET n = 100;" + read + ";UPDATE w SET n = n + 5 WHERE id = 1;" + read, "", "may be an assertion"},
 	{"tested again", wallets + "BEGIN;" + read + ";UPDATE w SET n = n - 10 WHERE id = 1 AND n >= 10; COMMIT", "", "tests the row again"},
+	{"returned column", wallets + "BEGIN;" + read + ";UPDATE w SET n = 30 WHERE id = 1 RETURNING n; COMMIT", "", "possible race"},
 	{"one statement", "CREATE TABLE t (n int); INSERT INTO t SELECT 1 WHERE NOT EXISTS (SELECT FROM t)", "", "+ t (1)\n  + t (1)"},
 	{"key from a sequence", `CREATE TABLE orders (id serial, n int); CREATE TABLE lines (order_id int PRIMARY KEY, n int);
 		BEGIN; SELECT count(*) FROM orders; INSERT INTO orders (n) VALUES (1) RETURNING id; INSERT INTO lines (n, order_id) VALUES (1, $1); COMMIT`, "", "+ lines (2, 1)"},
@@ -97,13 +107,14 @@ var searchCases = []struct {
 
 func TestSearch(t *testing.T) {
 	soak.Slow(t)
-	server, schemas := postgres.Start(t), 0
+	server := postgres.Start(t)
+	var schemas atomic.Int64
 	open := func() (Database, error) {
-		schemas++
-		return schemaDatabase{server, fmt.Sprint("s", schemas)}, nil
+		return schemaDatabase{server, fmt.Sprint("s", schemas.Add(1))}, nil
 	}
 	for _, c := range searchCases {
 		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
 			config := Config{Open: open, Selects: func([]string) bool { return true }}
 			if c.always != "" {
 				config.Always = []string{c.always}
@@ -112,6 +123,11 @@ func TestSearch(t *testing.T) {
 			found, err := recordScript(t, db, c.script).Search(t.Context(), config)
 			if err != nil || found.Trials == 0 || len(found.Gaps) > 0 {
 				t.Fatalf("got %+v, %v", found, err)
+			}
+			for _, r := range found.Races {
+				if r.Kind != Deadlock && strings.Contains(r.Example, "with the keys of A") {
+					t.Errorf("a borrowed request shows more than a deadlock:\n%s", r.Example)
+				}
 			}
 			got := ""
 			if len(found.Races) > 0 {

@@ -22,7 +22,9 @@ import (
 // step is a recorded statement.
 type step struct {
 	*pgproxy.Statement
-	name string // see fingerprint
+	name     string // see fingerprint
+	pid      uint32 // of the server process that has run it
+	borrowed bool   // it belongs to a borrowed request
 }
 
 func controlStep(sql string) *step {
@@ -58,11 +60,15 @@ func (s *step) takesLocks() bool {
 }
 
 // testsRow reports whether the statement is an UPDATE whose condition has a column that it assigns.
+// The columns of RETURNING are no part of the condition.
 func (s *step) testsRow() bool {
-	where := s.Index("where")
+	where, end := s.Index("where"), len(s.Tokens)
+	if returning := s.Index("returning"); returning > where {
+		end = returning
+	}
 	for i := 0; i < where && s.Is(0, "update"); i++ {
 		assigned := s.Is(i-1, "set", ",") && s.Is(i+1, "=") && s.Name(i) != "id" // some frameworks assign every column
-		if assigned && slices.ContainsFunc(s.Tokens[where:], func(t parser.Token) bool { return t.Text == s.Name(i) }) {
+		if assigned && slices.ContainsFunc(s.Tokens[where:end], func(t parser.Token) bool { return t.Text == s.Name(i) }) {
 			return true
 		}
 	}
@@ -88,6 +94,39 @@ func (s *step) input(i int) (value string, ok bool) {
 	}
 	t := s.Tokens[i]
 	return t.Text, t.Kind == parser.NumberToken || t.Kind == parser.StringToken
+}
+
+// withInputs returns a copy of the statement with other literals and parameters. replacement returns
+// the new value of token i, or "" to keep it. The copy has the old tokens: see rescanned.
+func (s *step) withInputs(replacement func(i int, old string) string) *step {
+	renamed, scanned := *s.Statement, *s.Statement.Statement
+	renamed.Params = slices.Clone(s.Params)
+	scanned.Text = s.Replace(func(i int) string {
+		old, ok := s.input(i)
+		if !ok {
+			return ""
+		}
+		value := replacement(i, old)
+		switch p := s.param(i); {
+		case value == "":
+		case p >= 0:
+			oid, format := s.ParamType(p)
+			renamed.Params[p] = pgproxy.Encode(value, oid, format)
+		case s.Tokens[i].Kind == parser.NumberToken:
+			return value
+		default:
+			return "'" + strings.ReplaceAll(value, "'", "''") + "'"
+		}
+		return ""
+	})
+	renamed.Statement = &scanned
+	return &step{Statement: &renamed}
+}
+
+// rescanned updates the tokens of a result of withInputs, so that its inputs can be replaced again.
+func (s *step) rescanned() *step {
+	s.Tokens = sqlscan.Scan(s.Text).Tokens
+	return s
 }
 
 // inputs returns the values that may identify rows.
