@@ -116,7 +116,8 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 
 // diagnoseHold classifies a command that has failed under holds. If it also fails when the same delay
 // lets no request overtake, it has an assertion on time or a timeout, and shows no race. The same
-// applies if the delay makes the suite's runner give up on a test.
+// applies if the delay makes the suite's runner give up on a test. Any other failure needs a known
+// race or a confirmation.
 func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 	if !e.busy {
 		return diagnosis{run.ClassDelay, "the command fails after a delay during which no other connection was active"}, nil
@@ -138,13 +139,42 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 		return diagnosis{run.ClassDelay, "the hold exceeds a test's timeout"}, nil
 	case len(control.faults) == 0 && !e.raced:
 		return diagnosis{run.ClassUnexplained, "the command failed, and a second run did not reach the same hold"}, nil
-	case !e.raced: // without a known race, it may be a flaky test
-		again, err := rerun(repeatFolder, e.faults)
-		if !again.violated && (!again.failed || failsLike(again, control)) {
-			return diagnosis{run.ClassUnexplained, "the failure did not repeat under the same hold"}, err
-		}
+	case !e.raced:
+		return confirmWithoutRace(e, control, rerun)
 	}
-	return diagnosis{run.ClassFinding, "the command fails when a connection is held"}, nil
+	return heldFinding, nil
+}
+
+var heldFinding = diagnosis{run.ClassFinding, "the command fails when a connection is held"}
+
+// briefHold is about the shortest time for which tests wait for work in the background.
+const briefHold = 500 * time.Millisecond
+
+// confirmWithoutRace classifies a failure under holds that no known race explains. It may be a flaky
+// test. It may also be a test that sleeps or polls for a while, and then expects a worker to be done.
+// The control run hides that, since it delays the test's query too, but such a test survives a brief hold.
+func confirmWithoutRace(e, control evidence, rerun rerunFunc) (diagnosis, error) {
+	repeats := func(again evidence) bool { return again.violated || again.failed && !failsLike(again, control) }
+	survivesBriefHold := false
+	if e.delay > briefHold {
+		faults := slices.Clone(e.faults)
+		for i := range faults {
+			faults[i].Hold.Limit = briefHold
+		}
+		brief, err := rerun(briefFolder, faults)
+		if err != nil || repeats(brief) {
+			return heldFinding, err
+		}
+		survivesBriefHold = len(brief.faults) > 0
+	}
+	again, err := rerun(repeatFolder, e.faults)
+	switch {
+	case !repeats(again):
+		return diagnosis{run.ClassUnexplained, "the failure did not repeat under the same hold"}, err
+	case survivesBriefHold: // a race between requests that are far apart looks the same
+		return diagnosis{run.ClassUnexplained, fmt.Sprintf("the command fails only after a hold of more than %v, so a test may wait for a fixed time", briefHold)}, err
+	}
+	return heldFinding, err
 }
 
 // failsLike reports whether the mere delay of a control run has failed all the tests that fail in e.

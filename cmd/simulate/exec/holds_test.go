@@ -210,6 +210,30 @@ func TestDiagnoseHold(t *testing.T) {
 			t.Errorf("%s: got %v, %v; want %s", c.name, got, err, c.want)
 		}
 	}
+	long := fails("a")
+	long.delay = outside.DefaultHold
+	raced := long
+	raced.raced = true
+	for _, c := range []struct {
+		name         string
+		first, brief evidence
+		want         run.Class
+	}{
+		{"a test waits for a fixed time", long, passes, run.ClassUnexplained},
+		{"a brief hold suffices", long, fails("a"), run.ClassFinding},
+		{"the brief run misses the hold", long, evidence{}, run.ClassFinding},
+		{"a known race needs a long hold", raced, passes, run.ClassFinding},
+	} {
+		got, err := diagnose(c.first, func(folder string, faults []outside.FaultSpec) (evidence, error) {
+			if (folder == briefFolder) != (faults[0].Hold.Limit == briefHold) {
+				t.Errorf("%s: the run %q has the faults %v", c.name, folder, faults)
+			}
+			return map[string]evidence{controlFolder: passes, briefFolder: c.brief, repeatFolder: c.first}[folder], nil
+		})
+		if err != nil || got.class != c.want {
+			t.Errorf("%s: got %v, %v; want %s", c.name, got, err, c.want)
+		}
+	}
 	hangs := evidence{faults: hold, timedOut: true, busy: true}
 	for _, control := range []evidence{hangs, passes} {
 		got, err := hangsFromDelay(hangs, func(string, []outside.FaultSpec) (evidence, error) { return control, nil })

@@ -37,7 +37,7 @@ type evidence struct {
 }
 
 // The folders of the additional runs, within that of the failed run.
-const controlFolder, repeatFolder = "control", "repeat"
+const controlFolder, repeatFolder, briefFolder = "control", "repeat", "brief"
 
 // rerunFunc runs the suite with the given faults.
 type rerunFunc func(folder string, faults []outside.FaultSpec) (evidence, error)
