@@ -154,7 +154,9 @@ const briefHold = 500 * time.Millisecond
 // test. It may also be a test that sleeps or polls for a while, and then expects a worker to be done.
 // The control run hides that, since it delays the test's query too, but such a test survives a brief hold.
 func confirmWithoutRace(e, control evidence, rerun rerunFunc) (diagnosis, error) {
-	repeats := func(again evidence) bool { return again.violated || again.failed && !failsLike(again, control) }
+	repeats := func(again evidence) bool {
+		return again.violated || again.failed && !failsLike(again, control) && sharesFailedTest(e, again)
+	}
 	survivesBriefHold := false
 	if e.delay > briefHold {
 		faults := slices.Clone(e.faults)
@@ -175,6 +177,11 @@ func confirmWithoutRace(e, control evidence, rerun rerunFunc) (diagnosis, error)
 		return diagnosis{run.ClassUnexplained, fmt.Sprintf("the command fails only after a hold of more than %v, so a test may wait for a fixed time", briefHold)}, err
 	}
 	return heldFinding, err
+}
+
+// sharesFailedTest reports whether a test has failed in both runs, or an output names no tests.
+func sharesFailedTest(a, b evidence) bool {
+	return len(a.tests) == 0 || len(b.tests) == 0 || slices.ContainsFunc(a.tests, func(test string) bool { return slices.Contains(b.tests, test) })
 }
 
 // failsLike reports whether the mere delay of a control run has failed all the tests that fail in e.

@@ -200,6 +200,8 @@ func TestDiagnoseHold(t *testing.T) {
 		{"a test that timed out disturbs the next", timesOut("a", "b"), timesOut("a"), timesOut("a", "b"), run.ClassDelay},
 		{"a test hangs only if it is overtaken", timesOut("a"), passes, timesOut("a"), run.ClassFinding},
 		{"flaky", fails("a"), passes, passes, run.ClassUnexplained},
+		{"two flaky tests", fails("a"), passes, fails("b"), run.ClassUnexplained},
+		{"tests without names", fails(), passes, fails(), run.ClassFinding},
 		{"flaky beside a delay", fails("a", "b"), fails("a"), fails("a"), run.ClassUnexplained},
 		{"control misses the hold", fails("a"), evidence{}, fails("a"), run.ClassUnexplained},
 	} {
