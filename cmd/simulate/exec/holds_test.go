@@ -200,11 +200,37 @@ func TestDiagnoseHold(t *testing.T) {
 		{"a test that timed out disturbs the next", timesOut("a", "b"), timesOut("a"), timesOut("a", "b"), run.ClassDelay},
 		{"a test hangs only if it is overtaken", timesOut("a"), passes, timesOut("a"), run.ClassFinding},
 		{"flaky", fails("a"), passes, passes, run.ClassUnexplained},
+		{"two flaky tests", fails("a"), passes, fails("b"), run.ClassUnexplained},
+		{"tests without names", fails(), passes, fails(), run.ClassFinding},
 		{"flaky beside a delay", fails("a", "b"), fails("a"), fails("a"), run.ClassUnexplained},
 		{"control misses the hold", fails("a"), evidence{}, fails("a"), run.ClassUnexplained},
 	} {
 		got, err := diagnose(c.first, func(folder string, _ []outside.FaultSpec) (evidence, error) {
 			return map[string]evidence{controlFolder: c.control, repeatFolder: c.repeat}[folder], nil
+		})
+		if err != nil || got.class != c.want {
+			t.Errorf("%s: got %v, %v; want %s", c.name, got, err, c.want)
+		}
+	}
+	long := fails("a")
+	long.delay = outside.DefaultHold
+	raced := long
+	raced.raced = true
+	for _, c := range []struct {
+		name         string
+		first, brief evidence
+		want         run.Class
+	}{
+		{"a test waits for a fixed time", long, passes, run.ClassUnexplained},
+		{"a brief hold suffices", long, fails("a"), run.ClassFinding},
+		{"the brief run misses the hold", long, evidence{}, run.ClassFinding},
+		{"a known race needs a long hold", raced, passes, run.ClassFinding},
+	} {
+		got, err := diagnose(c.first, func(folder string, faults []outside.FaultSpec) (evidence, error) {
+			if (folder == briefFolder) != (faults[0].Hold.Limit == briefHold) {
+				t.Errorf("%s: the run %q has the faults %v", c.name, folder, faults)
+			}
+			return map[string]evidence{controlFolder: passes, briefFolder: c.brief, repeatFolder: c.first}[folder], nil
 		})
 		if err != nil || got.class != c.want {
 			t.Errorf("%s: got %v, %v; want %s", c.name, got, err, c.want)
