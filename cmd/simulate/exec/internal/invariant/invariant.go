@@ -22,7 +22,7 @@ const Check = "always"
 type Result struct {
 	// Tested is set unless the query computes a condition for each row, and had no rows.
 	Tested bool
-	// Broken is the first row with a value other than true, or "".
+	// Broken is the first row without values or with one other than true, or "".
 	Broken string
 }
 
@@ -37,17 +37,19 @@ func Validate(query string) error {
 
 var selectsFalse = regexp.MustCompile(`(?i)\bselect\s+(distinct\s+)?false\b`)
 
-// Evaluate runs an invariant.
+// Evaluate runs an invariant. A row without columns breaks it, as in SELECT FROM t WHERE ...
 func Evaluate(ctx context.Context, c *pgconn.PgConn, query string) (r Result, err error) {
 	reader := c.ExecParams(ctx, query, nil, nil, nil, nil)
 	for reader.NextRow() {
 		r.Tested = true
-		if r.Broken == "" && slices.ContainsFunc(reader.Values(), func(v []byte) bool { return string(v) != "t" }) {
-			r.Broken = FormatRow(reader.Values())
+		row := reader.Values()
+		if r.Broken == "" && (len(row) == 0 || slices.ContainsFunc(row, func(v []byte) bool { return string(v) != "t" })) {
+			r.Broken = FormatRow(row)
 		}
 	}
 	isOther := func(f pgconn.FieldDescription) bool { return f.DataTypeOID != pgtype.BoolOID }
-	if selectsFalse.MatchString(query) || slices.ContainsFunc(reader.FieldDescriptions(), isOther) {
+	fields := reader.FieldDescriptions()
+	if len(fields) == 0 || selectsFalse.MatchString(query) || slices.ContainsFunc(fields, isOther) {
 		r.Tested = true // it lists violations
 	}
 	_, err = reader.Close()
