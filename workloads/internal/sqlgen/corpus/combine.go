@@ -125,7 +125,10 @@ func (g *Generator) followRow(t *table) {
 		}
 		defer g.endTxn()
 	}
-	row := g.write(t, fmt.Sprintf("INSERT INTO %s VALUES %s", t, g.specialRow(t)))
+	var row [][]byte
+	for attempt := 0; row == nil && attempt < 3; attempt++ { // constraints refuse many special rows
+		row = g.write(t, fmt.Sprintf("INSERT INTO %s VALUES %s", t, g.specialRow(t)))
+	}
 	if row == nil && len(t.rows) > 0 {
 		row = pick(g.rand, t.rows)
 	}

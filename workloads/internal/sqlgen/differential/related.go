@@ -2,6 +2,7 @@ package differential
 
 import (
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/tree"
 	"simulacrum/workloads/internal/lists"
@@ -37,7 +38,11 @@ func related(earlier []*corpus.Statement, last *corpus.Statement) []*corpus.Stat
 }
 
 func hasBuiltInEffect(s *corpus.Statement) bool {
-	return s.Mentions("set_config", "setval", "nextval")
+	return s.Mentions("set_config", "setval", "nextval") || usesAdvisoryLocks(s)
+}
+
+func usesAdvisoryLocks(s *corpus.Statement) bool {
+	return slices.ContainsFunc(s.Words, func(w string) bool { return strings.Contains(w, "_advisory_") })
 }
 
 // onlyReads reports whether the statement changes nothing, not even through a function.

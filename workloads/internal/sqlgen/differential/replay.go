@@ -130,8 +130,7 @@ func canUndo(step Step) bool {
 	case *tree.Prepare, *tree.Deallocate, *tree.Fetch, *tree.CloseCursor, *tree.CreateDatabase, *tree.Vacuum, *tree.Reindex, *tree.Discard, *tree.DeclareCursor, *tree.Lock, *tree.SetConstraints:
 		return false
 	}
-	// A rollback keeps the advisory locks of a session as they are.
-	if slices.ContainsFunc(step.Words, func(w string) bool { return strings.Contains(w, "advisory") }) {
+	if usesAdvisoryLocks(step.Statement) { // a rollback leaves those of the session as they are
 		return false
 	}
 	return !step.ControlsTransaction() && !mayCommitInParts(step.Statement) && !step.Mentions("database") && !sqlclient.HasClass(step.Got.Code, "25", "2D")

@@ -32,7 +32,12 @@ func wantMismatches(t *testing.T, ref *differential.Reference, e *differential.E
 
 func TestWrongResponses(t *testing.T) { testWrongResponses(t, builtIn()) }
 
-func TestWrongResponsesOnPostgres(t *testing.T) { testWrongResponses(t, startPostgres(t)) }
+func TestWrongResponsesOnPostgres(t *testing.T) {
+	ref := startPostgres(t)
+	testWrongResponses(t, ref)
+	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
+	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
+}
 
 // testWrongResponses checks that no entry of differences.toml hides an ordinary bug.
 func testWrongResponses(t *testing.T, ref *differential.Reference) {
@@ -45,6 +50,10 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 	}{
 		{"lost row beside a volatile table", []string{"CREATE TABLE u (id serial)", "TABLE t"}, loseRow},
 		{"lost row with a limit", []string{"TABLE t LIMIT 2"}, loseRow},
+		{"lost row of a table named split", []string{"CREATE TABLE split AS TABLE t", "ALTER TABLE split ADD n int", "TABLE split"}, loseRow},
+		{"lost row of a default partition", []string{"CREATE TABLE p (a int, b int) PARTITION BY RANGE (a, b)",
+			"CREATE TABLE low PARTITION OF p FOR VALUES FROM (2, 2) TO (10, MAXVALUE)", "CREATE TABLE rest PARTITION OF p DEFAULT",
+			"INSERT INTO p VALUES (20, 1)", "SELECT * FROM p WHERE a = 20 AND b > 0"}, loseRow},
 		{"text for NULL", []string{"TABLE t"}, func(r *wire.Response) { r.Rows[1][1] = []byte("NULL") }},
 		{"order", []string{"TABLE t ORDER BY k"}, func(r *wire.Response) { slices.Reverse(r.Rows) }},
 		{"count", []string{"DELETE FROM t"}, func(r *wire.Response) { r.Tag = "DELETE 1" }},
