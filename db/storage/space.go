@@ -13,7 +13,7 @@ func (e *Engine) reservedSpace() int64 {
 	return 2*e.Metrics().MemtableBytes + 2*e.manifest.size
 }
 
-// hasSpace reports whether the disk has n free bytes, or cannot tell.
+// hasSpace reports whether the disk has n free bytes. It returns true if the free space is unknown.
 func (e *Engine) hasSpace(n int64) bool {
 	_, available, err := e.Disk()
 	return err != nil || available >= n
