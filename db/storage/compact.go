@@ -129,25 +129,23 @@ func (e *Engine) runCompaction(t env.Task) {
 	for !e.closing {
 		e.spaceNeeded = 0
 		job, ok := e.pick()
-		if ok && e.fits(job) {
-			e.compacting = true
-			err := e.compact(t, job)
-			if err != nil && !IsDamage(err) && !errors.Is(err, errNoSpace) {
-				e.env.Fatal(err)
+		if !ok || !e.fits(job) {
+			e.wantAll, e.compacting = false, false
+			e.endStall()
+			e.announce()
+			if err := t.Park("storage: nothing to compact", -1); err != nil {
+				e.env.Fatal(fmt.Errorf("storage: compaction task: %w", err))
 			}
-			if !errors.Is(err, errNoSpace) || e.switchToLeveled() {
-				e.endStall()
-				continue
-			}
-			// The same job would fail again at once, so the next attempt waits for a flush.
-			e.waitForMoreSpace(job)
+			continue
 		}
-		e.wantAll, e.compacting = false, false
+		e.compacting = true
+		err := e.compact(t, job)
+		if errors.Is(err, errNoSpace) {
+			e.recordShortage(job)
+		} else if err != nil && !IsDamage(err) {
+			e.env.Fatal(err)
+		}
 		e.endStall()
-		e.announce()
-		if err := t.Park("storage: nothing to compact", -1); err != nil {
-			e.env.Fatal(fmt.Errorf("storage: compaction task: %w", err))
-		}
 	}
 	e.compactor = nil
 	e.announce()

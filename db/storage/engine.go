@@ -65,8 +65,9 @@ type Engine struct {
 	nextFile     uint64
 	marker       syncMarker
 	watermark    watermarkFile
-	switched     bool      // CURRENT may name a manifest that this engine wrote
-	spaceNeeded  int64     // by the compaction that did not fit on the disk
+	switched     bool  // CURRENT may name a manifest that this engine wrote
+	spaceNeeded  int64 // by the compaction that did not fit on the disk
+	shortage     shortage
 	damage       []*Damage // in the order of discovery
 	prefetches   bool
 
@@ -79,7 +80,7 @@ type Engine struct {
 	closed     bool
 	wantAll    bool // Compact is waiting
 	reclaims   bool // Reclaim was called, and deletions may remain in level 0
-	draining   bool // tiered compaction follows the leveled rules, because space is short
+	draining   bool // tiered compaction follows the leveled rules until Reclaim is served
 	compacting bool // the compaction task is working on a job
 	stalled    bool // the log task is waiting for compaction
 }

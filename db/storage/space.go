@@ -19,33 +19,41 @@ func (e *Engine) hasSpace(n int64) bool {
 	return err != nil || available >= n
 }
 
-// spaceFor estimates the free bytes that a job needs. The output can take more: a file occupies
-// whole pages, and each table repeats the range deletions that cross its bounds.
-func (e *Engine) spaceFor(job mergeJob) int64 {
-	need := e.reservedSpace()
-	for _, in := range job.inputs {
-		need += in.size
-	}
-	return need
+// shortage describes the last compaction that stopped with errNoSpace. Its output can take more space
+// than its inputs: a file occupies whole pages, and each table repeats the range deletions that cross
+// its bounds.
+type shortage struct {
+	inputs int64 // the size of its inputs
+	usable int64 // the free bytes beyond the reserve, which were not enough
 }
 
-// fits reports whether the disk has space for a job's output beside its inputs, and sets spaceNeeded
-// if not.
+// recordShortage keeps fits from accepting a job as large as this one until more space is free.
+func (e *Engine) recordShortage(job mergeJob) {
+	_, available, _ := e.Disk()
+	e.shortage = shortage{inputs: job.inputSize(), usable: available - e.reservedSpace()}
+}
+
+func (j *mergeJob) inputSize() (size int64) {
+	for _, in := range j.inputs {
+		size += in.size
+	}
+	return size
+}
+
+// fits reports whether the disk is likely to have space for a job's output beside its inputs, and
+// sets spaceNeeded if not.
 func (e *Engine) fits(job mergeJob) bool {
 	if job.move {
 		return true
 	}
-	need := e.spaceFor(job)
+	need := job.inputSize()
+	if need >= e.shortage.inputs {
+		need = max(need, e.shortage.usable+1)
+	}
+	need += e.reservedSpace()
 	if e.hasSpace(need) {
 		return true
 	}
 	e.spaceNeeded = need
 	return false
-}
-
-// waitForMoreSpace sets spaceNeeded for a job that has stopped with errNoSpace. Whatever its estimate
-// was, it needs more than is free now.
-func (e *Engine) waitForMoreSpace(job mergeJob) {
-	_, available, _ := e.Disk()
-	e.spaceNeeded = max(e.spaceFor(job), available+1)
 }

@@ -55,6 +55,11 @@ func TestCompactionStopsBeforeTheDiskIsFull(t *testing.T) {
 					t.Errorf("the disk holds %d bytes after the compaction, and held %d before", now, used)
 				}
 
+				stopped := e.stats.Compactions
+				if err := e.Compact(task); err != nil || e.stats.Compactions != stopped {
+					t.Errorf("the same job has started again without more space (error %v)", err)
+				}
+
 				full.Heal()
 				if err := e.Compact(task); err != nil || e.SpaceNeeded() != 0 {
 					t.Errorf("with space: error %v, and %d bytes are needed", err, e.SpaceNeeded())
@@ -87,6 +92,29 @@ func TestTieredCompactionWithoutSpaceTakesSmallSteps(t *testing.T) {
 		}
 		if n := len(e.state.levels[0]); n >= e.limits.level0 {
 			t.Errorf("level 0 still has %d tables", n)
+		}
+	})
+}
+
+// The running merge consumes the wake-up of Close, so the task must not park after it has stopped.
+func TestCloseDuringCompactionWithoutSpace(t *testing.T) {
+	w := newWorld(t, 1, with(small, map[string]int64{"storage.compaction.rate": 1 << 20}))
+	w.run(func(task env.Task) {
+		e := w.open(task)
+		e.opts.NoCompaction = true
+		putLargeValues(e, 200)
+		if err := e.Flush(task); err != nil {
+			t.Error(err)
+		}
+		leaveSpaceForEstimate(w, e)
+		e.wantAll = true
+		e.lookForCompactions()
+		_ = task.Sleep(time.Millisecond)
+		if !e.compacting {
+			t.Error("the merge is not running")
+		}
+		if err := e.Close(task); err != nil || e.shortage.inputs == 0 {
+			t.Errorf("error %v, and %+v: want a merge that has stopped", err, e.shortage)
 		}
 	})
 }

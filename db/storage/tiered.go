@@ -26,16 +26,6 @@ func (e *Engine) pickTiered() (mergeJob, bool) {
 	return e.pickLeveled()
 }
 
-// switchToLeveled makes tiered compaction follow the leveled rules until they have no job left. It
-// reports whether that is a change.
-func (e *Engine) switchToLeveled() bool {
-	if !e.limits.tiered || e.draining {
-		return false
-	}
-	e.draining = true
-	return true
-}
-
 // tieredJob merges level 0 with the runs of similar size below it, like RocksDB's universal
 // compaction. Each level is one sorted run, and deeper runs are older. A run is rewritten only
 // when the newer ones together have reached its size, so a byte is rewritten about once for each
