@@ -139,17 +139,18 @@ func (s *survival) grid() grid {
 	return g
 }
 
-// text returns the result for a terminal. It ends with the verdicts and the command that repeats it.
+// text returns the result for a terminal. It starts with the conditions, also for a shard, and ends
+// with the verdicts and the command that repeats it.
 func (s *survival) text(c *output.Console) string {
 	w := &strings.Builder{}
+	for _, l := range s.Layouts {
+		fmt.Fprintf(w, "%s: %s\n", l.Label, l.Conditions())
+	}
 	if s.Shard != "" {
 		fmt.Fprintf(w, "This was shard %s, with %s. Failures last from T+%v to T+%v. Run the command without -shard for the results of all shards.\n",
 			s.Shard, checker.Plural(s.Runs, "run"), s.Schedule.Start, s.Schedule.End)
 		printProgress(w, s.Runs, s.Reused, s.NotRun, s.Twice)
 		return w.String() + s.Command + "\n"
-	}
-	for _, l := range s.Layouts {
-		fmt.Fprintf(w, "%s: %s\n", l.Label, l.Conditions())
 	}
 	printGrids(w, s.grid())
 	fmt.Fprintf(w, "\n%s\n", strings.Join(s.Legend(), "\n"))

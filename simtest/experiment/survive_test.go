@@ -114,6 +114,8 @@ func TestSurviveShardsAndResumes(t *testing.T) {
 	if s := surviveJSON(t, run.ExitOK, line+" -shard 0/2"); s.Runs != 13 || len(s.Rows)+len(s.Files) > 0 || s.Layouts[0].Survives {
 		t.Errorf("a shard: %+v", s)
 	}
+	out, _ := simulate(t, run.ExitOK, line+" -shard 0/2")
+	contains(t, out, "closed loop", "This was shard 0/2")
 	if s := surviveJSON(t, run.ExitVacuous, line+" -jobs 0"); s.NotRun != 13 || s.Layouts[0].Survives {
 		t.Errorf("with missing runs: %+v", s.Layouts[0])
 	}
