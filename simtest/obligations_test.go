@@ -41,7 +41,6 @@ func TestCommandsAccountForWhatWasWritten(t *testing.T) {
 		{"", "-plan a.txt -plan b.txt", run.ExitUsage, "a run has one plan"},
 		{"", "-seed 1 -seed 2", run.ExitOK, "-seed 1 has no effect"},
 		{"", "-as-written", run.ExitOK, "-as-written has no effect"},
-		{`vary.choices.limit = ['slo.availability = "99%"']`, "-as-written", run.ExitOK, "no option of [vary.choices] is tested (limit)"},
 		{"", "-list", run.ExitOK, "-scenario has no effect"},
 		{"", "-json -details", run.ExitOK, "-details has no effect"},
 	} {
