@@ -240,7 +240,7 @@ func (b *Builder) anyQuery(p *place, x tree.Expr, s *tree.Select, op scalar.Comp
 		r = b.tupleOf(cols)
 	}
 	if len(cols) == 1 && cols[0].unknown && l.Type().Family != types.UnknownFamily {
-		r = b.explicit(r, l.Type(), pos)
+		r = b.explicit(r, literalType(l.Type()), pos)
 	}
 	cmp, ok := b.operator(pos, op.String(), l, r).(*scalar.Compare)
 	if !ok {

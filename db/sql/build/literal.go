@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -322,4 +323,18 @@ func signedNumber(e tree.Expr) (text string, ok bool) {
 			return "", false
 		}
 	}
+}
+
+// literalType returns the type as which a column of untyped literals is read if it meets a value of
+// type t. It has no limits, since the cast would silently cut or round the literals to those.
+func literalType(t *types.Type) *types.Type {
+	switch {
+	case t.Family == types.IntervalFamily: // its fields give the unit of a plain number
+		return t
+	case t.Family == types.BitFamily:
+		return types.VarBitType
+	case t.Elem != nil && t.Elem.Family == types.BitFamily:
+		return types.ArrayOf(types.VarBitType)
+	}
+	return builtins.BareType(t)
 }

@@ -171,10 +171,14 @@ func (b *Builder) combine(s *tree.SetOp, l, r *query) *query {
 		lv, rv := b.m.Var(lc[i].id), b.m.Var(rc[i].id)
 		var t *types.Type
 		switch { // NULL and '1' are what the other side is
-		case lc[i].unknown:
+		case lc[i].unknown && lc[i].null:
 			t = rv.Typ
-		case rc[i].unknown:
+		case rc[i].unknown && rc[i].null:
 			t = lv.Typ
+		case lc[i].unknown:
+			t = literalType(rv.Typ)
+		case rc[i].unknown:
+			t = literalType(lv.Typ)
 		default:
 			t = b.common(s.Kind, s.Right.Position(), lv, rv)
 		}

@@ -34,7 +34,7 @@ func tablesFor(name string, args []*types.Type) *tables {
 	if len(citext.operators[name])+len(citext.aggregates[name]) > 0 || strings.HasSuffix(name, "like_escape") && len(citext.functions[name]) > 0 {
 		return citext
 	}
-	if len(citext.functions[name])+len(citext.sets[name]) > 0 && len(args) > 1 && (args[1].Family != types.StringFamily || name == "translate") {
+	if len(citext.functions[name])+len(citext.sets[name]) > 0 && len(args) > 1 && args[1].Family != types.StringFamily {
 		return citext
 	}
 	return all

@@ -21,7 +21,7 @@ func addInternal(b *tables) {
 			}
 			return types.Cast(a[0], types.IntType, types.ByOID(types.OIDOID), nil, types.Explicit)
 		}},
-		{"pg_collation_for(text) text", func(*scalar.Context, []types.Datum) (types.Datum, error) { return types.String(`"default"`), nil }},
+		{"?pg_collation_for(text) text", func(*scalar.Context, []types.Datum) (types.Datum, error) { return types.String(`"default"`), nil }},
 		{"extract_duration(text, interval) int", extractDuration},
 	})
 	for _, t := range []string{"regclass", "regtype", "regproc", "regprocedure", "regnamespace"} {

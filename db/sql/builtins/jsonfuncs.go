@@ -25,7 +25,9 @@ func ToJSON(d types.Datum, t *types.Type, f *types.Format) *types.JSON {
 	case types.Bool:
 		return types.BoolJSON(bool(x))
 	case types.Int:
-		return types.IntJSON(int64(x))
+		if t == nil || t.OID != types.OIDXID8 { // a transaction ID is no number
+			return types.IntJSON(int64(x))
+		}
 	case types.Decimal:
 		if x.Form == apd.Finite {
 			return types.NumberJSON(x.Decimal)

@@ -24,8 +24,10 @@ type resultBuffer struct {
 	// streaming is set once results have reached the client. From then on they bypass the buffer,
 	// and the transaction cannot be retried.
 	streaming bool
-	start     int // index of the running statement's first event
-	spare     []*types.Batch
+	// sentNotices is set once notices of the current attempt have been sent ahead of its results.
+	sentNotices bool
+	start       int // index of the running statement's first event
+	spare       []*types.Batch
 
 	// lastColumns and lastTag describe the result of the last statement.
 	lastColumns []Column
@@ -97,6 +99,7 @@ func (b *resultBuffer) sendNotices(from int) {
 		b.sink.Notice(e.notice)
 	}
 	b.truncate(bufferMark{from, b.size})
+	b.sentNotices = true
 	sink.FlushNotices()
 }
 

@@ -102,7 +102,7 @@ func newConn(s *Server, id uint64, o Options) *Conn {
 	c.listener = notify.Listener{Env: s.cfg.Env, DB: s.cfg.DB}
 	c.cache.Limit = int(s.cfg.Env.Knob(knobCachedStatements))
 	c.activity.connected = s.now()
-	who := settings.Identity{User: o.User, DefaultIsolation: defaultIsolation(s.cfg.Isolation), Database: o.Database, TemporarySchema: temporarySchema(s.Node(), id), Defaults: [][2]string{
+	who := settings.Identity{User: o.User, DefaultIsolation: defaultIsolation(s.cfg.Isolation), Database: o.Database, TemporarySchema: s.temporarySchema(id), Defaults: [][2]string{
 		{"node_id", strconv.Itoa(int(s.cfg.Node))}, {"session_id", c.sessionID()},
 		{"results_buffer_size", strconv.FormatInt(s.cfg.Env.Knob(knobResultBuffer), 10)},
 	}}

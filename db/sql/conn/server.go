@@ -80,6 +80,7 @@ type Server struct {
 
 	conns        []*Conn // open connections, oldest first
 	opened       uint64  // number of connections so far
+	started      int64   // wall time
 	lastRowID    int64
 	txidsDeleted int64 // wall time; see deleteOldTxids
 
@@ -93,7 +94,7 @@ func NewServer(cfg Config) *Server {
 	if cfg.ClientClock == nil {
 		cfg.ClientClock = clusterClock{}
 	}
-	s := &Server{cfg: cfg, notifier: notify.Sender{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock}}
+	s := &Server{cfg: cfg, started: cfg.Env.Wall(), notifier: notify.Sender{Env: cfg.Env, DB: cfg.DB, Clock: cfg.Clock}}
 	s.catalogs.ReadKnobs(cfg.Env)
 	s.catalogs.UseGate(cfg.Version)
 	s.peers = &gateways.Peers{Env: cfg.Env, Self: cfg.Node}

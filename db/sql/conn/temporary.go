@@ -2,17 +2,29 @@ package conn
 
 import (
 	"fmt"
+	"strings"
 
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/tree"
 	"simulacrum/sim/env"
 )
 
+// temporaryPrefixes returns how the names of temporary schemas begin: all of this node's, and those
+// since its start. Connections are numbered anew after a restart, and must not find the tables that a
+// crash has left behind.
+func (s *Server) temporaryPrefixes() (ofNode, sinceStart string) {
+	ofNode = fmt.Sprintf("pg_temp_%d_", s.Node())
+	return ofNode, fmt.Sprintf("%s%x_", ofNode, s.started/1000)
+}
+
 // temporarySchema returns the name of the schema for a connection's temporary tables.
-func temporarySchema(node uint32, id uint64) string { return fmt.Sprintf("pg_temp_%d_%d", node, id) }
+func (s *Server) temporarySchema(id uint64) string {
+	_, prefix := s.temporaryPrefixes()
+	return fmt.Sprint(prefix, id)
+}
 
 // prepareTemporary runs before each DDL statement. Before the session's first temporary object, it
-// drops what a connection with the same number left behind when its gateway crashed.
+// drops those that crashes of this gateway have left behind in the database.
 func (c *Conn) prepareTemporary(e *schema.Editor, s tree.Statement) error {
 	if !schema.MakesTemporary(s) {
 		return nil
@@ -27,7 +39,10 @@ func (c *Conn) prepareTemporary(e *schema.Editor, s tree.Statement) error {
 		return nil
 	}
 	c.txn.createdTemporary = true
-	return e.DropTemporary()
+	ofNode, sinceStart := c.s.temporaryPrefixes()
+	return schema.DropTemporarySchemas(e, func(name string) bool {
+		return strings.HasPrefix(name, ofNode) && !strings.HasPrefix(name, sinceStart)
+	})
 }
 
 // dropOnCommit drops the tables that were created with ON COMMIT DROP.
@@ -51,8 +66,8 @@ func (c *Conn) dropOnCommit(t env.Task) error {
 	})
 }
 
-// dropTemporary drops the temporary objects of a connection that is closing. If that fails, the next
-// connection with the same number drops them.
+// dropTemporary drops the temporary objects of a connection that is closing. If that fails, they
+// stay until the gateway has restarted; see prepareTemporary.
 func (c *Conn) dropTemporary(t env.Task) {
 	if !c.hasTemporary {
 		return

@@ -67,7 +67,7 @@ func dispatch(e *ddl.Statement, s tree.Statement) error {
 	case *tree.CreateExtension:
 		return databases.CreateExtension(e, s)
 	case *tree.CreateTrigger:
-		return routines.CreateTrigger(e, s)
+		return createTrigger(e, s)
 	case *tree.DropTrigger:
 		return routines.DropTrigger(e, s)
 	case *tree.RenameTrigger:
@@ -167,4 +167,16 @@ func (c cascade) DropRoutine(id catalog.ID, cascade bool) error {
 
 func (c cascade) Propagate(table catalog.ID) error {
 	return partitions.Propagate(c.e, table)
+}
+
+// createTrigger runs CREATE TRIGGER. A replacement is enabled, and so are its copies in partitions.
+func createTrigger(e *ddl.Statement, s *tree.CreateTrigger) error {
+	if err := routines.CreateTrigger(e, s); err != nil || !s.Replace {
+		return err
+	}
+	t, err := e.Catalog.Table(s.Table)
+	if err != nil || t.PartitionKey == nil {
+		return err
+	}
+	return partitions.EnableCopies(e, t, &tree.EnableTrigger{Name: s.Name, Mode: "ENABLE"})
 }

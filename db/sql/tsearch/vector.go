@@ -140,11 +140,27 @@ func (v Vector) Concat(w Vector) (Vector, error) {
 	all := slices.Concat(v, w)
 	for i := range all {
 		all[i].Positions = slices.Clone(all[i].Positions)
-		for j := 0; i >= len(v) && j < len(all[i].Positions); j++ {
-			all[i].Positions[j].At += last
+		if i >= len(v) {
+			all[i].Positions = shifted(all[i].Positions, last, v.Find(&Query{Word: all[i].Word}))
 		}
 	}
 	return NewVector(all)
+}
+
+// shifted moves positions behind those of the same word in an earlier document. As in PostgreSQL,
+// the first occurrence at MaxPosition is the last that is kept.
+func shifted(positions []Position, by int, earlier Vector) []Position {
+	atLimit := func(p Position) bool { return p.At >= MaxPosition }
+	if len(earlier) > 0 && slices.ContainsFunc(earlier[0].Positions, atLimit) {
+		return nil
+	}
+	for i := range positions {
+		positions[i].At += by
+		if atLimit(positions[i]) {
+			return positions[:i+1]
+		}
+	}
+	return positions
 }
 
 // Find returns the lexemes that an operand of a query names, whatever their weights.

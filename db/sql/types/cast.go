@@ -93,6 +93,10 @@ func convert(d Datum, from, to *Type, f *Format, kind CastKind) (Datum, error) {
 			}
 			return charOfCode(byte(x)), nil
 		}
+		// NAME has no casts of its own from these, so it gets their usual output.
+		if family := d.Family(); to.OID == OIDName && (family == BoolFamily || family == INetFamily) {
+			return String(FormatText(d, from, f)), nil
+		}
 		return castString(d, from, f)
 	case BoolFamily:
 		return castBool(d)

@@ -49,6 +49,7 @@ func (d *deparser) requalifyRelation(literal *tree.StrLit) {
 	}
 }
 
+// functionName returns the name by which the session finds a function or the constructor of a range.
 func (d *deparser) functionName(written []string) []string {
 	cat, name := d.source.Catalog, written[len(written)-1]
 	if extension := builtins.ExtensionOf(name); extension != "" {
@@ -57,6 +58,13 @@ func (d *deparser) functionName(written []string) []string {
 				return []string{name}
 			}
 			return []string{in.Name, name}
+		}
+	}
+	constructed := &tree.TypeName{Name: written}
+	if !build.IsBuiltin(name) && types.Named(name) == nil {
+		if t := d.typ(constructed); t != nil && t.Subtype() != nil {
+			d.requalifyType(constructed)
+			return constructed.Name
 		}
 	}
 	if len(written) == 2 && !build.IsBuiltin(name) {

@@ -100,3 +100,50 @@ CREATE VIEW priced AS SELECT k FROM prices
 ALTER TABLE prices ALTER price TYPE numeric(6, 2)
 SELECT price FROM prices JOIN priced USING (k)
   => price: 2.00
+
+-- LIKE cannot repeat the name of a column.
+CREATE TABLE repeats (price text, LIKE prices)
+  => error 42701
+CREATE TABLE repeats (LIKE prices, LIKE prices)
+  => error 42701
+
+-- Conversions and functions for rare types.
+SELECT '10.0.0.1'::inet::name AS i, pg_collation_for(NULL::text) AS c
+  => i|c: 10.0.0.1|"default"
+SELECT true::name AS b, to_json('7'::xid8) AS x, 'a:16383'::tsvector || 'a:1A b:1,2B' AS v
+  => b|x|v: t|"7"|'a':16383 'b':16383
+CREATE EXTENSION IF NOT EXISTS citext
+SELECT translate('Abc'::citext, 'a'::text, '4') AS with_text, translate('Abc'::citext, 'a', '4') AS with_literal
+  => with_text|with_literal: Abc|4bc
+
+-- An untyped literal in a subquery or beside UNION is not cut or rounded to the type that it meets.
+CREATE TABLE limited (s varchar(3) COLLATE "en-x-icu", a varchar(3)[], v varchar(3), n numeric(3, 1), b bit(2)[])
+INSERT INTO limited (s) SELECT 'long'
+  => error 22001
+INSERT INTO limited (a) SELECT '{long}'
+  => error 22001
+INSERT INTO limited (b) SELECT '{101}'
+  => error 22026
+INSERT INTO limited (v, n) SELECT 'lon', '1.25'
+SELECT v IN (SELECT 'long') AS v FROM limited
+  => v: f
+SELECT v, n FROM limited UNION ALL SELECT 'long', '1.25' ORDER BY 1
+  => v|n: lon|1.3; long|1.25
+
+-- Replacing a trigger enables it in the partitions too.
+CREATE TABLE parted1 PARTITION OF parted DEFAULT
+CREATE FUNCTION announce() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE NOTICE '@fired'; RETURN NEW; END $$
+CREATE TRIGGER announces BEFORE INSERT ON parted FOR EACH ROW EXECUTE FUNCTION announce()
+ALTER TABLE parted DISABLE TRIGGER announces
+CREATE OR REPLACE TRIGGER announces BEFORE INSERT ON parted FOR EACH ROW EXECUTE FUNCTION announce()
+INSERT INTO parted1 VALUES (1)
+  => @fired
+
+-- A definition names the schema of a range's constructor if the search path lacks it.
+CREATE SCHEMA aside
+SET search_path = aside
+CREATE TYPE hours AS RANGE (subtype = time)
+CREATE TABLE shifts (a time, b time, CONSTRAINT lasts CHECK (NOT isempty(hours(a, b))))
+RESET search_path
+SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'lasts'
+  => pg_get_constraintdef: CHECK ((NOT isempty(aside.hours(a, b))))

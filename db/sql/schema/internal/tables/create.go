@@ -152,6 +152,7 @@ func likesAfter(e *ddl.Statement, t *catalog.Table, s *tree.CreateTable, n int) 
 }
 
 // like copies the columns of a table that the user may read, and the parts that INCLUDING lists.
+// A column may have the name of an inherited one, but of no other.
 func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 	from, err := e.Catalog.Table(l.Table)
 	if err != nil {
@@ -166,6 +167,9 @@ func like(e *ddl.Statement, t *catalog.Table, l *tree.LikeDef) error {
 	for _, c := range from.Columns {
 		if c.State != catalog.Public || c.Hidden && (!includes("INDEXES") || from.ByRow() && c.ID == from.Locality.Column) {
 			continue
+		}
+		if old := t.ColumnNamed(c.Name); old != nil && !old.Inherited && !c.Hidden {
+			return sqlstate.New(sqlstate.DuplicateColumn, "column %q specified more than once", c.Name)
 		}
 		if err := partitions.DefineColumn(t, c.Name, func() error {
 			ids[c.ID] = t.NextColumn
