@@ -52,7 +52,8 @@ func referenceFor(s *Scenario, workload workloads.Workload, url string) (*serial
 // "corpus" their references.
 func (x *run) attachReplay(cfg *cluster.Config) {
 	if w, ok := x.workload.(corpusWorkload); ok {
-		w.SetBuiltIn(replaydb.Reference(false), replaydb.WithServer)
+		w.SetBuiltIn(replaydb.Reference(false), replaydb.Server{Isolation: cfg.Isolation}.With)
+		w.SetHonorsLevels(cfg.Isolation.Honor)
 	}
 	w, ok := x.workload.(*replay.Workload)
 	if !ok {
@@ -74,4 +75,6 @@ func (x *run) attachReplay(cfg *cluster.Config) {
 // corpusWorkload is the workload "corpus", which cannot import the cluster of its reference.
 type corpusWorkload interface {
 	SetBuiltIn(ref *serial.Reference, withServer func(use func(dial func() (io.ReadWriteCloser, error))) error)
+	SetHonorsLevels(honors bool)
+	Databases(visit func(name string, postgres bool))
 }

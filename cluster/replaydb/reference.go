@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"simulacrum/cluster"
+	"simulacrum/db/kv"
 	"simulacrum/db/sql/conn"
 	"simulacrum/db/sql/search"
 	"simulacrum/db/sql/types"
@@ -54,15 +55,15 @@ type node struct {
 }
 
 // bootReference starts the cluster of the built-in reference in a new simulation.
-func bootReference(clients int) (*sim.Sim, *cluster.Cluster) {
+func bootReference(clients int, isolation kv.IsolationPolicy) (*sim.Sim, *cluster.Cluster) {
 	s := sim.New(sim.Config{Seed: 1, Epoch: 1_700_000_000e9, Knobs: map[string]int64{"sql.online": 0}})
-	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"reference"}, 1, 1, clients), MaxOffset: 500 * time.Millisecond})
+	c := cluster.New(s, cluster.Config{Topology: cluster.Uniform([]string{"reference"}, 1, 1, clients), MaxOffset: 500 * time.Millisecond, Isolation: isolation})
 	c.Boot()
 	return s, c
 }
 
 func openNode(settings [][2]string) (serial.Session, error) {
-	s, c := bootReference(0)
+	s, c := bootReference(0, kv.IsolationPolicy{})
 	n := &node{sim: s, format: formatFor(settings)}
 	err := n.runUntil(c.Ready)
 	if err == nil {
@@ -83,10 +84,13 @@ func openNode(settings [][2]string) (serial.Session, error) {
 	return n, nil
 }
 
-// WithServer calls use as a PostgreSQL client of a new built-in reference. It returns an error if
+// Server is the configuration of a built-in reference that speaks PostgreSQL's protocol.
+type Server struct{ Isolation kv.IsolationPolicy }
+
+// With calls use as a PostgreSQL client of a new built-in reference. It returns an error if
 // the node panics or hangs.
-func WithServer(use func(dial func() (io.ReadWriteCloser, error))) error {
-	s, c := bootReference(1)
+func (r Server) With(use func(dial func() (io.ReadWriteCloser, error))) error {
+	s, c := bootReference(1, r.Isolation)
 	defer s.Close()
 	n := &node{sim: s}
 	if err := n.runUntil(c.Ready); err != nil {

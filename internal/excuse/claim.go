@@ -30,6 +30,9 @@ type Claim struct {
 	// NoWait and LockTimeout are the statement's limits on waits for locks.
 	NoWait      bool
 	LockTimeout time.Duration
+	// Signaled and BesideSchemaChange are set if another session of the database has sent such a
+	// statement, and had not finished it or its transaction before From.
+	Signaled, BesideSchemaChange bool
 	// A claim with CodeLocked has either the transaction whose request was refused, or the row that
 	// is missing from a result, in the form of Lock.Row.
 	Txn *Txn
@@ -98,6 +101,9 @@ func (e *evidence) disturbed(c Claim) bool {
 
 // conflict matches the messages of serialization failures that are due to another transaction's writes.
 var conflict = regexp.MustCompile(`could not serialize access|; serializable|write too old`)
+
+// changedSchema matches the messages of serialization failures that are due to a schema change.
+var changedSchema = regexp.MustCompile(`the definition of .* was changed concurrently`)
 
 // explainsRestart reports whether a fault can have aborted the transaction of a claim.
 func (e *evidence) explainsRestart(c Claim) bool {

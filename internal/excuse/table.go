@@ -29,10 +29,12 @@ const (
 const (
 	Conflict Excuse = firstForClaims + iota
 	Restart
+	SchemaConflict
 	Deadlock
 	LockedRow
 	LockTimeout
 	CanceledJob
+	Signal
 	Unavailable
 	Timeout
 	DiskError
@@ -136,6 +138,12 @@ var table = [numExcuses]entry{
 		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it; for a conflict, one that forces retries",
 		explains: (*evidence).explainsRestart,
 	},
+	SchemaConflict: {
+		name: "schema conflict", codes: []string{"40001"},
+		reason:   "at any level, a transaction cannot continue once a definition that it needs has changed",
+		needs:    "an error that names a definition, and another session's schema change in the same database during the transaction",
+		explains: func(_ *evidence, c Claim) bool { return c.BesideSchemaChange && changedSchema.MatchString(c.Message) },
+	},
 	Deadlock: {
 		name: "deadlock", codes: []string{"40P01"},
 		reason:   "one member of a cycle must give up",
@@ -159,6 +167,12 @@ var table = [numExcuses]entry{
 		reason:   "a statement fails when its job is canceled",
 		needs:    "an earlier CANCEL JOBS",
 		explains: (*evidence).explainsCanceledJob,
+	},
+	Signal: {
+		name: "signal", codes: []string{codeCanceled, "57P01", "08006", "40003"},
+		reason:   "pg_cancel_backend and pg_terminate_backend interrupt another session",
+		needs:    "such a call for the sessions of its database during the transaction",
+		explains: func(_ *evidence, c Claim) bool { return c.Signaled },
 	},
 	Unavailable: {
 		name: "unavailable", codes: []string{CodeNoResponse, CodeFuture, "08001", "08003", "08006", "08007", "40003", codeCanceled, "57P01", "57P03", "58C00"},

@@ -117,6 +117,7 @@ func TestClaimsNeedEvidence(t *testing.T) {
 	transfer := event(Event{From: 1050, To: 1050, Routine: true})
 	readCommitted := func(x *trial) { x.claim.ReadCommitted = true }
 	noWait := func(x *trial) { x.claim.NoWait = true }
+	besideChange := func(x *trial) { x.claim.BesideSchemaChange = true }
 	cancel := func(x *trial) { x.ledger.NoteCancel() }
 	message := func(text string) setup { return func(x *trial) { x.claim.Message = text } }
 	lockTimeout := func(d time.Duration) setup { return func(x *trial) { x.claim.LockTimeout = d } }
@@ -137,6 +138,9 @@ func TestClaimsNeedEvidence(t *testing.T) {
 		{Restart, "40001", all(readCommitted, message("cannot renew its liveness record")), list{event(Event{To: 850})}, list{oldFault}},
 		{Restart, "40001", all(readCommitted, message("older descriptors are still in use"), oldFault),
 			list{func(x *trial) { x.run.DescriptorLease = 100 }}, list{nothing}},
+		{SchemaConflict, "40001", all(readCommitted, message(`the definition of "t" was changed concurrently`)),
+			list{besideChange}, list{nothing, all(besideChange, message("write too old"))}},
+		{Signal, "57P01", nothing, list{func(x *trial) { x.claim.Signaled = true }}, list{nothing, otherClient}},
 		{Deadlock, "40P01", all(otherClient, victim),
 			list{waiter("b", "a", 1010, 1200), all(waiter("b", "c", 1010, 1200), waiter("c", "a", 1020, 1200)),
 				func(x *trial) { x.ledger.NoteRemoteRead(1010) }},

@@ -110,9 +110,15 @@ var importRules = []importRule{
 		use: "the small Target interface, which cluster satisfies",
 	},
 	{
-		room: "workloads/internal/sqlgen", ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
-		only: []string{"./db/sql/parser", "./db/sql/tree", "./cluster/sqltest/testdata", "./db/sql/builtins/testdata", "./db/sql/conn/testdata", "./db/sql/memdb/testdata", "./db/sql/search/testdata"},
-		why:  "the corpus needs the database's syntax and examples, but no oracle may share its evaluation",
+		room: "workloads/internal/sqlgen/corpus", ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
+		only: []string{"./db/sql/parser", "./db/sql/tree", "./db/sql/builtins", "./cluster/sqltest/testdata", "./db/sql/conn/testdata", "./db/sql/memdb/testdata", "./db/sql/search/testdata"},
+		why:  "the corpus needs only the database's syntax, signatures and examples",
+		use:  "a query in the episode's session",
+	},
+	{
+		room: "workloads/internal/sqlgen", except: []string{"workloads/internal/sqlgen/corpus"}, ban: []string{"./db", "./cluster", "./scenarios", "./nemesis"},
+		only: []string{"./db/sql/parser", "./db/sql/tree"},
+		why:  "an oracle may need the database's syntax, but must not share its evaluation",
 		use:  "a connection that the scenario supplies",
 	},
 	{

@@ -103,8 +103,8 @@ func (c *constraint) violations() string {
 		return strings.Join(out, sep)
 	}
 	switch c.kind {
-	case notNullKind:
-		return "SELECT *" + from + " WHERE " + each("COL IS NULL", " OR ") + " LIMIT 3"
+	case notNullKind: // IS NULL also holds for a row of NULLs, which the constraint allows
+		return "SELECT *" + from + " WHERE " + each("COL IS NULL AND COL::STRING IS NULL", " OR ") + " LIMIT 3"
 	case checkKind:
 		return "SELECT *" + from + " WHERE NOT (" + c.where + ") LIMIT 3"
 	case uniqueKind:

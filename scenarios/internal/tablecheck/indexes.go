@@ -96,13 +96,21 @@ const (
 	DefaultSchema Scope = iota
 	// AllSchemas are the schemas of all databases, except for temporary ones.
 	AllSchemas
+	// ListedDatabases are the same schemas of Options.Databases.
+	ListedDatabases
 )
+
+// Database is a database with the dialect of its clients.
+type Database struct {
+	Name     string
+	Postgres bool
+}
 
 // withTables returns a query in which "checked" holds the relations that store rows. A partitioned
 // table stores none, and its partitions have copies of its indexes and constraints.
 func (s Scope) withTables(query string) string {
 	schemas := "n.nspname = 'public'"
-	if s == AllSchemas {
+	if s != DefaultSchema {
 		schemas = "n.nspname !~ '^pg_' AND n.nspname NOT IN ('information_schema', 'crdb_internal')"
 	}
 	return `WITH checked AS (SELECT c.oid, n.nspname, c.relname, quote_ident(n.nspname) || '.' || quote_ident(c.relname) AS name
@@ -117,7 +125,8 @@ ORDER BY c.name, s.index_name, s.seq_in_index`
 
 // Options configure the check.
 type Options struct {
-	Scope Scope
+	Scope     Scope
+	Databases []Database
 	// Postgres is set if the clients use the PostgreSQL dialect. The expressions of constraints
 	// and indexes are evaluated in the dialect of the session that writes.
 	Postgres bool
@@ -172,12 +181,12 @@ func (c *Result) run(t env.Task, s *cluster.Session, db *comparisons) (err error
 	if db.Scope == DefaultSchema {
 		return c.checkDatabase(t, db)
 	}
-	databases, err := db.Exec(t, "SELECT datname FROM pg_database WHERE datname <> 'system' ORDER BY datname")
+	databases, err := db.listDatabases(t)
 	if err != nil {
 		return err
 	}
-	for _, row := range databases {
-		db.database = types.TextOf(row[0])
+	for _, d := range databases {
+		db.database, db.Postgres = d.Name, d.Postgres
 		if _, err := db.Exec(t, "SET database = "+tree.QuoteText(db.database)); err != nil {
 			return err
 		}
@@ -186,6 +195,18 @@ func (c *Result) run(t env.Task, s *cluster.Session, db *comparisons) (err error
 		}
 	}
 	return nil
+}
+
+// listDatabases returns the databases of a scope other than DefaultSchema.
+func (c *comparisons) listDatabases(t env.Task) (all []Database, err error) {
+	if c.Scope == ListedDatabases {
+		return c.Databases, nil
+	}
+	rows, err := c.Exec(t, "SELECT datname FROM pg_database WHERE datname <> 'system' ORDER BY datname")
+	for _, row := range rows {
+		all = append(all, Database{types.TextOf(row[0]), c.Postgres})
+	}
+	return all, err
 }
 
 // checkDatabase checks the tables of the current database.
@@ -231,7 +252,7 @@ func (c *Result) compare(t env.Task, db *comparisons, columns [][]types.Datum) e
 	}
 	list := strings.Join(cols, ", ")
 	values := list
-	if db.Scope == AllSchemas { // users also index types without equality, such as json and point
+	if db.Scope != DefaultSchema { // users also index types without equality, such as json and point
 		values = strings.Join(cols, "::STRING, ") + "::STRING"
 	}
 	of := func(index string) string { return "SELECT " + values + " FROM ONLY " + table + "@" + index + where }

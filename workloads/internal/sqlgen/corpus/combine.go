@@ -15,7 +15,7 @@ import (
 // column, and after each step follows a new row through a few statements.
 
 // The sizes of a combination.
-const combinedSteps, changesPerStep = 4, 3
+const combinedSteps, changesPerStep, rowsPerTarget = 4, 3, 2
 
 // createHost creates and fills the table of grafts.sql. It returns nil if that fails.
 func (g *Generator) createHost() *table {
@@ -24,6 +24,11 @@ func (g *Generator) createHost() *table {
 	for _, s := range g.corpus.grafts.Statements[:hostStatements] {
 		g.run(s.rename(map[string]string{"host": name}))
 	}
+	return g.readTable(name)
+}
+
+// readTable returns the table of a name with its columns and rows, or nil if it cannot be read.
+func (g *Generator) readTable(name string) *table {
 	t := lists.Find(g.tables, func(t *table) bool { return t.name.Table == name })
 	if t == nil || !g.read(t) {
 		return nil
@@ -49,7 +54,8 @@ func (g *Generator) combine(t *table) {
 		}
 		restricted := role != "" && g.chance(60) && g.exec("SET ROLE "+tree.Quote(role)) != nil
 		for _, target := range targets {
-			if g.read(target) {
+			// A row costs far less than the schema changes before it.
+			for i := 0; i < rowsPerTarget && g.read(target); i++ {
 				g.followRow(target)
 			}
 		}

@@ -8,22 +8,33 @@ import (
 	"reflect"
 	"slices"
 
+	"simulacrum/db/sql/builtins"
 	"simulacrum/db/sql/tree"
 )
 
 // Corpus is a set of examples. It is immutable, so concurrent runs can share it.
 type Corpus struct {
-	grafts    *Script
-	public    []file // parsed on demand, since a run uses only a few
-	all       []place
-	byFeature map[string][]place
-	features  []string                   // the keys of byFeature, sorted
-	donors    map[string][]reflect.Value // the values of each field of the syntax tree
-	digest    []byte
+	grafts     *Script
+	concurrent *Script
+	public     []file // parsed on demand, since a run uses only a few
+	all        []place
+	byFeature  map[string][]place
+	features   []string                   // the keys of byFeature, sorted
+	donors     map[string][]reflect.Value // the values of each field of the syntax tree
+	digest     []byte
+
+	literals    *literals
+	signatures  []builtins.Signature
+	valueless   []string
+	inspections []*Statement // of catalogs.sql
 }
 
-// hostStatements is the number of statements at the start of grafts.sql that create and fill its table.
+// hostStatements is the number of statements at the start of grafts.sql and concurrent.sql that create and fill their table.
 const hostStatements = 2
+
+// These scripts are no sources of episodes. One needs objects to describe, and the other would
+// disturb the sessions of the reference.
+const inspectionScript, concurrentScript = "examples/catalogs.sql", "examples/concurrent.sql"
 
 // place is the position of an example.
 type place struct {
@@ -39,16 +50,24 @@ func Load(public []string) (*Corpus, error) {
 	}
 	c := &Corpus{byFeature: map[string][]place{}, donors: map[string][]reflect.Value{}}
 	hash := sha256.New()
+	scripts := map[string]*Script{}
 	for _, f := range own {
-		script := extract(f.name, f.text)
-		if f.name == "examples/grafts.sql" {
-			c.grafts = script
-		}
-		c.index(script)
-		for _, s := range script.Statements {
+		scripts[f.name] = extract(f.name, f.text)
+		for _, s := range scripts[f.name].Statements {
 			fmt.Fprintln(hash, s.SQL, s.Input, s.fails, s.Deviates)
 		}
 	}
+	c.grafts, c.concurrent, c.inspections = scripts["examples/grafts.sql"], scripts[concurrentScript], scripts[inspectionScript].Statements
+	for _, s := range c.inspections {
+		s.Inspects = true
+	}
+	c.literals = newLiterals(scripts["examples/values.sql"])
+	for _, f := range own {
+		if f.name != inspectionScript && f.name != concurrentScript {
+			c.index(scripts[f.name])
+		}
+	}
+	c.signatures, c.valueless = loadSignatures(c.literals)
 	c.public, err = publicFiles(public)
 	if err != nil {
 		return nil, err
@@ -61,6 +80,7 @@ func Load(public []string) (*Corpus, error) {
 	return c, nil
 }
 
+// index makes the examples of a script available as starts of episodes, and their parts to mutations.
 func (c *Corpus) index(script *Script) {
 	for i, s := range script.Statements {
 		c.all = append(c.all, place{script, i})
@@ -72,6 +92,7 @@ func (c *Corpus) index(script *Script) {
 		}
 		// Parts of other scripts would add syntax that PostgreSQL lacks to most episodes.
 		if script.Postgres && !s.Deviates && !s.repeats() {
+			c.literals.collect(s)
 			visitFields(reflect.ValueOf(s.Tree), func(f field) {
 				if !f.value.IsZero() {
 					c.donors[f.key()] = append(c.donors[f.key()], f.value)

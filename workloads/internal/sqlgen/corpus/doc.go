@@ -14,9 +14,14 @@
 //   - a combination grafts several schema changes on one column, and follows new rows through them;
 //   - transactions and savepoints surround these, and splits and settings change their plans.
 //
+// Some episodes also call built-in functions by their signatures (calls.go), fill a table of random
+// types through COPY (values.go), or describe their objects from the catalog (inspect.go). Each ends
+// with a Contention for concurrent sessions.
+//
 // The generator has no model of the schema. It reads the tables to learn their columns, and many
 // variations fail. Package differential runs the statements and judges the results.
 //
 // sources.go lists the folders of scripts; SQL in Go files is not used. The folder examples adds
-// statements for any table (grafts.sql), and syntax that those scripts lack.
+// statements for any table (grafts.sql, concurrent.sql), values of each type, queries of the catalog,
+// and syntax and operations that those scripts lack.
 package corpus

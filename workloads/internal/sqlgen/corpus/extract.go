@@ -21,7 +21,7 @@ func (s *Script) add(text string) []*Statement {
 	complete, rest := parser.Split(text)
 	for _, sql := range append(complete, rest) {
 		example := Parse(sql)
-		if example == nil || !example.isContained() {
+		if example == nil || !example.isContained() && s.Name != concurrentScript {
 			continue
 		}
 		if _, data, ok := strings.Cut(sql, "STDIN /*"); ok {
@@ -93,6 +93,9 @@ func (s *Script) addLines(text string) {
 		added = s.add(line[:end])
 		if len(added) == 0 {
 			added = s.add("SELECT " + line[:end])
+		}
+		for _, example := range added {
+			example.fails = strings.HasPrefix(line[end:], " => error")
 		}
 	}
 }

@@ -28,6 +28,8 @@ type Generator struct {
 	Source string
 	// Postgres is set if the session must use PostgreSQL's dialect.
 	Postgres bool
+	// ReadCommitted is set while all transactions of the session are known to have that level.
+	ReadCommitted bool
 
 	corpus         *Corpus
 	rand           *rand.Rand
@@ -38,13 +40,15 @@ type Generator struct {
 	setup, passage []*Statement
 	renames        map[string]string // for all examples; roles and databases need names that no other episode has
 
-	tables    []*table
-	generated map[string]bool // names of columns that accept only DEFAULT
-	examples  []*Statement    // that have run, and can be mutated
-	texts     []string        // the literals of the examples
-	numbers   []int
-	grafted   int
-	loops     bool // a large argument could make a routine or a view run for very long
+	tables       []*table
+	generated    map[string]bool // names of columns that accept only DEFAULT
+	examples     []*Statement    // that have run, and can be mutated
+	texts        []string        // the literals of the examples
+	numbers      []int
+	grafted      int
+	hasTemporary bool
+	extensions   []string // that install has created
+	loops        bool     // a large argument could make a routine or a view run for very long
 }
 
 // The sizes of an episode.
@@ -101,9 +105,17 @@ func (g *Generator) RunExamples(session Session) {
 func (g *Generator) Run(session Session) {
 	g.session = session
 	g.drawPlans()
+	g.drawIsolation()
 	// The reference skips the rest of an episode after some known differences, which most often
-	// come from the examples. So the plain table comes first.
-	if g.Postgres && g.chance(50) {
+	// come from the examples. So what needs no example comes first.
+	switch n := g.rand.IntN(100); {
+	case n < 15:
+		g.runCalls()
+	case n < 27:
+		if t := g.createTyped(); t != nil {
+			g.varyTable(t)
+		}
+	case n < 77 && g.Postgres:
 		if t := g.createHost(); t != nil {
 			g.combine(t)
 		}
@@ -121,16 +133,33 @@ func (g *Generator) Run(session Session) {
 		}
 		if t != nil && slices.Index(g.tables, t) >= plain && g.chance(20) {
 			g.combine(t)
-			continue
+		} else {
+			g.varyTable(t)
 		}
-		for range variationsPerTable {
-			g.vary(t)
-		}
-		g.endTxn()
 	}
 	g.exec("RESET ROLE")
 	for _, s := range g.TableReads() {
 		g.run(s)
+	}
+	if !g.hasTemporary && g.chance(30) { // the name of a temporary schema is no constant
+		g.inspect()
+	}
+}
+
+// varyTable runs several variations. t is nil if the episode has no table.
+func (g *Generator) varyTable(t *table) {
+	for range variationsPerTable {
+		g.vary(t)
+	}
+	g.endTxn()
+}
+
+// drawIsolation may choose a weak level for the session. It changes how statements lock and read,
+// but not the results of a session that runs alone.
+func (g *Generator) drawIsolation() {
+	level := pick(g.rand, []string{"", "", "", "read committed", "read committed", "repeatable read"})
+	if level != "" && g.exec("SET default_transaction_isolation = "+tree.QuoteText(level)) != nil {
+		g.ReadCommitted = level == "read committed"
 	}
 }
 
@@ -160,22 +189,6 @@ func (g *Generator) TableReads() []*Statement {
 	return lists.Filter(reads, func(s *Statement) bool { return s != nil })
 }
 
-// Contending returns statements for concurrent sessions, all on one table. It must be called
-// after Run, and returns none if the episode has no table.
-func (g *Generator) Contending(n int) (statements []*Statement) {
-	filled := lists.Filter(g.tables, func(t *table) bool { return len(t.rows) > 0 })
-	if len(filled) == 0 {
-		return nil
-	}
-	t := pick(g.rand, filled)
-	for range n {
-		if s := Parse(g.rowStatement(t)); s != nil {
-			statements = append(statements, s)
-		}
-	}
-	return statements
-}
-
 // run runs a statement unless it is nil, and returns the response if it has succeeded.
 func (g *Generator) run(s *Statement) *wire.Response {
 	if s != nil && g.Postgres {
@@ -187,6 +200,11 @@ func (g *Generator) run(s *Statement) *wire.Response {
 	if s.removesDatabase() && s.Mentions(g.database) {
 		return nil // later sessions need it
 	}
+	if s.IsDML() && s.Mentions("system") && s.Mentions("time") && g.session.InTxn() {
+		return nil // AS OF SYSTEM TIME makes the transaction historical even if the statement fails
+	}
+	g.hasTemporary = g.hasTemporary || s.Mentions("temp", "temporary", "pg_temp")
+	g.ReadCommitted = g.ReadCommitted && !s.mayChangeIsolation()
 	r := g.session.Exec(s)
 	g.ended = r == nil
 	if g.ended {

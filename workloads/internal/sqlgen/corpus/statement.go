@@ -20,6 +20,9 @@ type Statement struct {
 	Words []string
 	// Deviates is set if the test of the example expects another result than PostgreSQL's.
 	Deviates bool
+	// Inspects is set for a query of the catalog whose result has only names and definitions. Another
+	// instance of the database must give the same result, but PostgreSQL need not.
+	Inspects bool
 
 	fails bool // the test of the example expects an error
 }
@@ -56,7 +59,7 @@ func (s *Statement) withText(sql string) *Statement {
 	}
 	variant := Parse(sql)
 	if variant != nil {
-		variant.Input, variant.Deviates = s.Input, s.Deviates
+		variant.Input, variant.Deviates, variant.Inspects = s.Input, s.Deviates, s.Inspects
 	}
 	return variant
 }
@@ -170,6 +173,12 @@ func (s *Statement) ControlsTransaction() bool {
 		return true
 	}
 	return false
+}
+
+// mayChangeIsolation reports whether later statements can have another isolation level.
+func (s *Statement) mayChangeIsolation() bool {
+	return s.Mentions("isolation", "transaction_isolation", "default_transaction_isolation", "discard", "system") ||
+		s.Mentions("reset") && s.Mentions("all")
 }
 
 // IsPhysical reports whether the statement affects only plans or the placement of data.

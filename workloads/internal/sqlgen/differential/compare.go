@@ -32,9 +32,23 @@ func differingPart(s *corpus.Statement, got, want *wire.Response) string {
 	return ""
 }
 
-// sortedLines returns the rows, the lines of COPY, and the notices that the tests mark with "@".
+// markedNotices returns the notices that the tests mark with "@", except those of attempts that the
+// database has reported as undone.
+func markedNotices(r *wire.Response) (marked []string) {
+	for _, notice := range r.Notices {
+		switch {
+		case strings.HasPrefix(notice, "the transaction is retried"):
+			marked = nil
+		case strings.HasPrefix(notice, "@"):
+			marked = append(marked, notice)
+		}
+	}
+	return marked
+}
+
+// sortedLines returns the rows, the lines of COPY, and the marked notices.
 func sortedLines(r *wire.Response) []string {
-	lines := lists.Filter(r.Notices, func(n string) bool { return strings.HasPrefix(n, "@") })
+	lines := markedNotices(r)
 	lines = slices.AppendSeq(lines, strings.Lines(string(r.Copied)))
 	for _, row := range r.Rows {
 		lines = append(lines, strings.Join(lists.Map(row, formatValue), "|"))

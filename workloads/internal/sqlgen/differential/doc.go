@@ -4,8 +4,11 @@
 // An episode has its own database, and three phases:
 //
 //  1. One session runs the generated statements.
-//  2. All clients run concurrent transactions on one table. They are replayed in timestamp order.
-//  3. After healing, another session reads all tables.
+//  2. All clients run concurrent transactions on one table. Serializable ones are replayed in
+//     timestamp order. In a mixed contention they also change the schema, lock, and send signals, at
+//     all isolation levels. Then only internal errors and the causes of interruptions are judged.
+//  3. After healing, another session reads all tables. The checks "indexes" and "constraints" cover
+//     the database too, unless the episode had a way to invalidate those (tables.go).
 //
 // Episodes in PostgreSQL's dialect are replayed on a private PostgreSQL 15 if that is installed.
 // The others, and those with any difference from PostgreSQL, are replayed on the built-in reference
@@ -14,6 +17,7 @@
 //
 // The replay compares SQLSTATEs, rows as text, their order under ORDER BY, command tags, column
 // names, the data of COPY, and notices that start with "@". It does not compare column types.
+// Descriptions from the catalog are compared only with the built-in reference.
 // A difference needs an entry in differences.toml, or an excuse of package excuse. If it may have
 // changed the state, that reference skips the rest of the episode. Tables with sequences or random
 // values are not judged once their rows differ.

@@ -28,6 +28,11 @@ type Episode struct {
 	lost *corpus.Statement
 	// txns ran concurrently after that session. They are in the order of their commit requests.
 	txns []*txn
+	// units has all of that phase, also what did not commit. If unordered is set, it cannot be replayed.
+	units     []*unit
+	unordered bool
+	// sent has the statements of both phases, whatever their outcome.
+	sent []*corpus.Statement
 	// writers counts the open sessions of the first two phases.
 	writers int
 	// audit has the final reads of the tables.
@@ -66,10 +71,10 @@ func (e *Episode) create(dial Dial) (session, error) {
 	return e.connect(dial)
 }
 
-// laterSteps returns the steps after the first session in serial order, or none if a lost response
-// has left the state unknown.
+// laterSteps returns the steps after the first session in serial order, or none if they have no
+// such order or a lost response has left the state unknown.
 func (e *Episode) laterSteps() (steps []Step) {
-	if slices.ContainsFunc(e.txns, func(x *txn) bool { return x.commit.IsZero() }) || e.lost != nil && mayCommitInParts(e.lost) {
+	if e.unordered || slices.ContainsFunc(e.txns, func(x *txn) bool { return x.commit.IsZero() }) || e.lost != nil && mayCommitInParts(e.lost) {
 		return nil
 	}
 	// With equal timestamps, a transaction that has read another's write requested its commit later.

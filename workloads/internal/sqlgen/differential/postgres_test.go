@@ -44,13 +44,17 @@ func startPostgres(t *testing.T) *differential.Reference {
 }
 
 func builtIn() *differential.Reference {
-	return differential.BuiltIn(replaydb.Reference(false), replaydb.WithServer)
+	return differential.BuiltIn(replaydb.Reference(false), replaydb.Server{}.With)
 }
 
 // record runs an episode on one node without faults.
 func record(t *testing.T, e *differential.Episode, run func(corpus.Session)) {
+	recordOn(t, replaydb.Server{}, e, run)
+}
+
+func recordOn(t *testing.T, server replaydb.Server, e *differential.Episode, run func(corpus.Session)) {
 	var err error
-	crash := replaydb.WithServer(func(dial differential.Dial) { err = e.Record(dial, run) })
+	crash := server.With(func(dial differential.Dial) { err = e.Record(dial, run) })
 	if err = errors.Join(err, crash); err != nil {
 		t.Errorf("%s of %s: %v", e.Database, e.Source, err)
 	}
@@ -71,7 +75,9 @@ func TestCorpusAsPostgreSQL(t *testing.T) {
 		if !e.Postgres {
 			continue
 		}
-		record(t, e, e.Run)
+		var server replaydb.Server
+		server.Isolation.Honor = seed%2 == 0
+		recordOn(t, server, e, e.Run)
 		if *showSteps {
 			for _, step := range e.Steps {
 				t.Logf("%s => %s%s %s", step.SQL, step.Got.Tag, step.Got.Code, step.Got.Message)

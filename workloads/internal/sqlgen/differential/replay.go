@@ -17,7 +17,8 @@ import (
 type Report struct {
 	// Agreed counts the statements with equal results, and Succeeded those without an error among them.
 	Agreed, Succeeded int
-	// Skipped counts the statements after a difference that may have left the databases in other states.
+	// Skipped counts the statements after a difference that may have left the databases in other states,
+	// and on PostgreSQL those that inspect the catalog.
 	Skipped int
 	// Excused are the differences that have a known cause, and Mismatches the others.
 	Excused, Mismatches []*Difference
@@ -90,7 +91,7 @@ func (r *replayer) replaySession(open func() (session, error), steps []Step) err
 	for _, step := range steps {
 		switch {
 		case step.IsPhysical():
-		case r.diverged:
+		case r.diverged, step.Inspects && r.ref.isPostgres:
 			r.Skipped++
 		default:
 			if err := r.replayStep(s, step); err != nil {
@@ -164,7 +165,7 @@ func (r *replayer) cause(d *Difference) string {
 		return ""
 	}
 	listed := listedName(d, r.ref.isPostgres)
-	if r.excuses.Allows(excuse.Difference{Listed: listed != ""}, excuse.ListedDifference) {
+	if r.excuses.Allows(excuse.Difference{Listed: listed != "" && !d.Inspects}, excuse.ListedDifference) {
 		return listed
 	}
 	ours := excuse.Difference{SQL: d.SQL, Code: d.Got.Code, Message: d.Got.Message, OtherCode: d.Want.Code, OtherMessage: d.Want.Message}

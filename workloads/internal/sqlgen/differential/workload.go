@@ -1,10 +1,9 @@
 package differential
 
 import (
+	"cmp"
 	"fmt"
-	"slices"
 	"sync" //determinism:ok the corpus is immutable, and the verdict has its digest
-	"time"
 
 	"simulacrum/checker/history"
 	"simulacrum/internal/excuse"
@@ -42,13 +41,15 @@ type workload struct {
 	driver.Opaque
 	corpus  *corpus.Corpus
 	builtIn *Reference
+	// honorsLevels is set unless the cluster runs all transactions as SERIALIZABLE.
+	honorsLevels bool
 
 	databases int
 	episodes  []*Episode
-	// contended is the last episode whose first session has ended, and pending are the statements
+	// contended is the last episode whose first session has ended, and pending are the units
 	// that all clients still have to run on its tables.
 	contended *Episode
-	pending   []*corpus.Statement
+	pending   [][]*corpus.Statement
 	auditor   string
 	// internal has the internal errors, also those of statements that are not replayed.
 	internal []Step
@@ -58,6 +59,9 @@ type workload struct {
 func (w *workload) SetBuiltIn(ref *serial.Reference, withServer func(use func(Dial)) error) {
 	w.builtIn = BuiltIn(ref, withServer)
 }
+
+// SetHonorsLevels tells the workload whether the cluster has weak isolation levels.
+func (w *workload) SetHonorsLevels(honors bool) { w.honorsLevels = honors }
 
 // Setup implements driver.Workload.
 func (w *workload) Setup(t env.Task, c *driver.Client) error { return driver.AwaitNodes(t, c) }
@@ -82,9 +86,7 @@ func (w *workload) Run(t env.Task, dc *driver.Client) {
 	}
 }
 
-// The concurrent transactions of an episode.
-const txnsPerEpisode, statementsPerTxn = 4, 2
-
+// runEpisode runs the first session of a new episode, and leaves its second phase to all clients.
 func (c *client) runEpisode() {
 	c.databases++
 	e := NewEpisode(c.corpus, c.Rand.Uint64(), fmt.Sprint("e", c.databases))
@@ -99,67 +101,47 @@ func (c *client) runEpisode() {
 	e.writers++
 	defer func() { e.writers-- }()
 	c.episodes = append(c.episodes, e)
+	var began int64 // of the open transaction
 	e.Run(&recorder{session: s, episode: e, stopped: c.Done, send: func(s session, statement *corpus.Statement) Step {
 		if !s.InTxn() {
 			c.contend()
+			began = c.Now()
 		}
 		_ = c.task.Sleep(c.Pause(c.Think)) // the request fails if the task has ended
-		return c.send(s, statement)
+		e.sent = append(e.sent, statement)
+		return c.sendClaiming(s, statement, func() excuse.Claim {
+			return excuse.Claim{From: began, ReadCommitted: c.honorsLevels && e.ReadCommitted}
+		})
 	}})
 	if e.lost == nil && !c.Done() {
-		c.contended, c.pending = e, e.Contending(txnsPerEpisode*statementsPerTxn)
+		contention := e.Contention()
+		e.unordered = !contention.Serializable
+		c.contended, c.pending = e, contention.Units
 	}
 }
 
 // send runs a statement as an operation of the history.
 func (c *client) send(s session, statement *corpus.Statement) Step {
+	return c.sendClaiming(s, statement, func() excuse.Claim { return excuse.Claim{} })
+}
+
+// sendClaiming is send for a caller that knows more about an interruption. It calls known after one.
+func (c *client) sendClaiming(s session, statement *corpus.Statement, known func() excuse.Claim) Step {
 	op := c.BeginOpaque(name)
 	op.Text = statement.SQL
 	step := Step{Statement: statement, Got: s.exec(statement), Op: op.ID}
 	var err error
 	if interrupted(step.Got) {
 		err = errorOf(step.Got)
-		c.TolerateClaim(op, err, excuse.Claim{From: op.Call, NoWait: statement.Mentions("nowait")})
+		claim := known()
+		claim.From, claim.NoWait = cmp.Or(claim.From, op.Call), statement.Mentions("nowait")
+		c.TolerateClaim(op, err, claim)
 	}
 	if step.Got.Code == serial.CodeInternal {
 		c.internal = append(c.internal, step)
 	}
 	c.FinishOpaque(op, err)
 	return step
-}
-
-// contend runs one of the pending transactions, if there is any.
-func (c *client) contend() {
-	if len(c.pending) < statementsPerTxn || c.auditor != "" {
-		return
-	}
-	e, statements := c.contended, c.pending[:statementsPerTxn]
-	c.pending = c.pending[statementsPerTxn:]
-	e.writers++
-	defer func() { e.writers-- }()
-	s, err := e.connect(c.dial)
-	if err != nil {
-		return
-	}
-	defer s.Close()
-	x := &txn{}
-	for _, statement := range append([]*corpus.Statement{corpus.Parse("BEGIN ISOLATION LEVEL SERIALIZABLE")}, statements...) {
-		step := c.send(s, statement)
-		// The pause lets the other clients write what this one has read.
-		if interrupted(step.Got) || c.task.Sleep(c.Pause(c.Think)+10*time.Millisecond) != nil {
-			return
-		}
-		x.steps = append(x.steps, step)
-	}
-	e.txns = append(e.txns, x)
-	commit := c.send(s, corpus.Parse("COMMIT"))
-	x.steps = append(x.steps, commit)
-	switch {
-	case commit.Got.Code == "":
-		x.commit = s.lastCommit()
-	case aborted(commit.Got) || !interrupted(commit.Got):
-		e.txns = slices.DeleteFunc(e.txns, func(other *txn) bool { return other == x })
-	}
 }
 
 // Final implements driver.Workload. The first client reads the tables of all episodes.

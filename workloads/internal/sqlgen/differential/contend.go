@@ -1,0 +1,80 @@
+package differential
+
+import (
+	"slices"
+	"time"
+
+	"simulacrum/internal/excuse"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+)
+
+// unit is a transaction or statement of an episode's second phase.
+type unit struct {
+	// signals and changesSchema are set once it has sent such a statement.
+	signals, changesSchema bool
+	// end is 0 while it runs, and stays 0 if a response is lost, since its statement may go on.
+	end int64
+}
+
+// claim returns what the other units of an episode contribute to the cause of an error in u, which
+// has begun at the given time.
+func (e *Episode) claim(u *unit, began int64) excuse.Claim {
+	c := excuse.Claim{From: began}
+	for _, other := range e.units {
+		if other != u && (other.end == 0 || other.end >= began) {
+			c.Signaled = c.Signaled || other.signals
+			c.BesideSchemaChange = c.BesideSchemaChange || other.changesSchema
+		}
+	}
+	return c
+}
+
+// contend runs one of the pending units, if there is any.
+func (c *client) contend() {
+	if len(c.pending) == 0 || c.auditor != "" {
+		return
+	}
+	e, statements := c.contended, c.pending[0]
+	c.pending = c.pending[1:]
+	e.writers++
+	defer func() { e.writers-- }()
+	u, began := &unit{}, c.Now()
+	e.units = append(e.units, u)
+	s, err := e.connect(c.dial)
+	if err != nil {
+		return
+	}
+	defer s.Close()
+	send := func(statement *corpus.Statement) Step {
+		e.sent = append(e.sent, statement)
+		u.signals = u.signals || statement.Signals()
+		u.changesSchema = u.changesSchema || statement.MayChangeSchema()
+		step := c.sendClaiming(s, statement, func() excuse.Claim {
+			claim := e.claim(u, began)
+			claim.ReadCommitted = c.honorsLevels && statements[0].Mentions("committed")
+			return claim
+		})
+		if !step.Got.Fatal && !s.InTxn() {
+			u.end = c.Now()
+		}
+		return step
+	}
+	x := &txn{}
+	for _, statement := range statements {
+		step := send(statement)
+		// The pause lets the other clients write what this one has read.
+		if interrupted(step.Got) || !s.InTxn() || c.task.Sleep(c.Pause(c.Think)+10*time.Millisecond) != nil {
+			return
+		}
+		x.steps = append(x.steps, step)
+	}
+	e.txns = append(e.txns, x)
+	commit := send(corpus.Parse("COMMIT"))
+	x.steps = append(x.steps, commit)
+	switch {
+	case commit.Got.Code == "":
+		x.commit = s.lastCommit()
+	case aborted(commit.Got) || !interrupted(commit.Got):
+		e.txns = slices.DeleteFunc(e.txns, func(other *txn) bool { return other == x })
+	}
+}

@@ -1,0 +1,43 @@
+package differential
+
+import (
+	"slices"
+
+	"simulacrum/db/sql/tree"
+	"simulacrum/workloads/internal/sqlgen/corpus"
+)
+
+// Databases calls visit for each episode whose indexes and constraints must agree with its rows at
+// the end of a run. A replay cannot see that, and cannot judge a mixed contention at all.
+func (w *workload) Databases(visit func(name string, postgres bool)) {
+	for _, e := range w.episodes {
+		if keepsConstraints(e.sent) {
+			visit(e.Database, e.Postgres)
+		}
+	}
+}
+
+// unstableWords make the value of an expression depend on more than its row.
+var unstableWords = []string{"random", "now", "nextval", "current_date", "current_timestamp", "current_user", "current_setting", "tableoid", "timestamptz"}
+
+// keepsConstraints reports whether the statements lack all means by which SQL lets a user invalidate
+// an index or a constraint.
+func keepsConstraints(statements []*corpus.Statement) bool {
+	unstable := slices.Clone(unstableWords)
+	var hasVeto, hasCascade bool
+	for _, s := range statements {
+		if _, ok := s.Tree.(*tree.CreateRoutine); ok {
+			unstable = append(unstable, s.Defines())
+		}
+		if s.Mentions("session_replication_role") || s.Mentions("disable") && s.Mentions("trigger") {
+			return false
+		}
+		if !s.IsDML() && s.Mentions("check", "index", "exclude") && s.Mentions(unstable...) {
+			return false
+		}
+		// A BEFORE trigger can suppress or alter the action of a foreign key.
+		hasVeto = hasVeto || s.Mentions("trigger") && s.Mentions("before")
+		hasCascade = hasCascade || s.Mentions("references") && s.Mentions("cascade", "set")
+	}
+	return !hasVeto || !hasCascade
+}
