@@ -10,8 +10,8 @@ import (
 )
 
 // temporaryPrefixes returns how the names of temporary schemas begin: all of this node's, and those
-// since its start. Connections are numbered anew after a restart, and must not find the tables that a
-// crash has left behind.
+// since its start. Connection numbers repeat after a restart, but no session may find the tables that
+// a crash has left behind.
 func (s *Server) temporaryPrefixes() (ofNode, sinceStart string) {
 	ofNode = fmt.Sprintf("pg_temp_%d_", s.Node())
 	return ofNode, fmt.Sprintf("%s%x_", ofNode, s.started/1000)

@@ -35,6 +35,11 @@ func TestBrokenConstraintsAreFound(t *testing.T) {
 	if len(all) != 9 { // id is NOT NULL, too
 		t.Fatalf("%d constraints are listed", len(all))
 	}
+	ask("CREATE TYPE pair AS (a INT, b INT); CREATE TABLE pairs (p pair NOT NULL); INSERT INTO pairs VALUES (ROW(NULL, NULL))")
+	notNull := constraint{kind: notNullKind, table: "pairs", columns: []string{"p"}}
+	if rows := ask(notNull.violations()).Values; len(rows) > 0 {
+		t.Errorf("a row of NULLs counts as NULL: %v", rows)
+	}
 	for _, x := range []struct {
 		rows   string
 		broken []string

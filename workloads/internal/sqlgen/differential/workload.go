@@ -60,7 +60,7 @@ func (w *workload) SetBuiltIn(ref *serial.Reference, withServer func(use func(Di
 	w.builtIn = BuiltIn(ref, withServer)
 }
 
-// SetHonorsLevels tells the workload whether the cluster has weak isolation levels.
+// SetHonorsLevels records whether the cluster has weak isolation levels.
 func (w *workload) SetHonorsLevels(honors bool) { w.honorsLevels = honors }
 
 // Setup implements driver.Workload.
