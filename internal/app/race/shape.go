@@ -13,15 +13,18 @@ import (
 var (
 	valueList = regexp.MustCompile(`\?(?: ?, ?\?)+`)
 	rowList   = regexp.MustCompile(`\(\?\)(?: ?, ?\(\?\))+`)
+	// castList matches a list after IN in which each value has a cast. Its group ends with the first.
+	castList = regexp.MustCompile(`(?i)(\bin ?\(\?::[\w ]+)(?:, ?\?::[\w ]+)+\)`)
 )
 
 // Fingerprint returns a statement on one line and without comments, with "?" for each literal,
-// placeholder or list of them.
+// placeholder or list of them, and with only the first row of VALUES.
 func Fingerprint(sql string) string {
 	tokens, _ := parser.Tokenize(sql) // after an error, the tokens so far must do
 	var b strings.Builder
-	end := 0
-	for i, t := range tokens {
+	end, firstRowEnd := 0, 0
+	for i := 0; i < len(tokens); i++ {
+		t := tokens[i]
 		if t.Kind == parser.EndToken || t.Kind == parser.OperatorToken && t.Text == ";" || isSign(tokens, i) {
 			continue
 		}
@@ -38,8 +41,55 @@ func Fingerprint(sql string) string {
 		default:
 			b.WriteString(sql[t.Start:t.End])
 		}
+		// Batches of all sizes are one statement.
+		if t.Kind == parser.WordToken && t.Text == "values" {
+			firstRowEnd = endOfRow(tokens, i+1)
+		} else if i > 0 && i == firstRowEnd {
+			i = lastRow(tokens, i)
+			end = tokens[i].End
+		}
 	}
-	return rowList.ReplaceAllString(valueList.ReplaceAllString(b.String(), "?"), "(?)")
+	text := valueList.ReplaceAllString(b.String(), "?")
+	return castList.ReplaceAllString(rowList.ReplaceAllString(text, "(?)"), "$1)")
+}
+
+// lastRow returns the parenthesis that closes the last of the rows that follow token i after commas, or
+// i if there are none.
+func lastRow(tokens []parser.Token, i int) int {
+	for isOperator(tokens, i+1, ",") {
+		end := endOfRow(tokens, i+2)
+		if end == 0 {
+			break
+		}
+		i = end
+	}
+	return i
+}
+
+// endOfRow returns the parenthesis that closes the one at token i. It returns 0 if there is none, or if
+// the row has a query, whose tables distinguish statements.
+func endOfRow(tokens []parser.Token, i int) int {
+	if !isOperator(tokens, i, "(") {
+		return 0
+	}
+	for depth := 0; i < len(tokens); i++ {
+		switch {
+		case tokens[i].Kind == parser.WordToken && tokens[i].Text == "select":
+			return 0
+		case isOperator(tokens, i, "("):
+			depth++
+		case isOperator(tokens, i, ")"):
+			depth--
+		}
+		if depth == 0 {
+			return i
+		}
+	}
+	return 0
+}
+
+func isOperator(tokens []parser.Token, i int, text string) bool {
+	return i < len(tokens) && tokens[i].Kind == parser.OperatorToken && tokens[i].Text == text
 }
 
 // isSign reports whether token i is the minus sign of a negative number.

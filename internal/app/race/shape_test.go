@@ -9,10 +9,14 @@ import (
 
 func TestFingerprint(t *testing.T) {
 	for sql, want := range map[string]string{
-		"SELECT n\n  FROM t /* request 7 */ WHERE id IN (1, 2,$3);": "SELECT n FROM t WHERE id IN (?)",
-		"INSERT INTO t VALUES (1, 'a'), (-2, 'b')":                  "INSERT INTO t VALUES (?)",
-		`UPDATE "T" SET a = -5, b = b - 5, c = (c) - 1`:             `UPDATE "T" SET a = ?, b = b - ?, c = (c) - ?`,
-		"UPDATE t SET a=$1, b=b-$2 WHERE c<>$3::int AND d=-1":       "UPDATE t SET a=?, b=b-? WHERE c<>?::int AND d=?",
+		"SELECT n\n  FROM t /* request 7 */ WHERE id IN (1, 2,$3);":           "SELECT n FROM t WHERE id IN (?)",
+		"INSERT INTO t VALUES (1, 'a'), (-2, 'b')":                            "INSERT INTO t VALUES (?)",
+		`UPDATE "T" SET a = -5, b = b - 5, c = (c) - 1`:                       `UPDATE "T" SET a = ?, b = b - ?, c = (c) - ?`,
+		"UPDATE t SET a=$1, b=b-$2 WHERE c<>$3::int AND d=-1":                 "UPDATE t SET a=?, b=b-? WHERE c<>?::int AND d=?",
+		"INSERT INTO t VALUES ($1::int, now()), ($2::int, NULL) RETURNING id": "INSERT INTO t VALUES (?::int, now()) RETURNING id",
+		"SELECT FROM (VALUES (1, true), (2, false)) v, (TABLE t) u":           "SELECT FROM (VALUES (?, true)) v, (TABLE t) u",
+		"INSERT INTO t VALUES (1), ((SELECT n FROM u))":                       "INSERT INTO t VALUES (?), ((SELECT n FROM u))",
+		"DELETE FROM t WHERE id IN ($1::UUID, $2::UUID)":                      "DELETE FROM t WHERE id IN (?::UUID)",
 		"": "",
 	} {
 		// A fault names its place by a fingerprint, which is normalized again.
