@@ -103,9 +103,11 @@ func (r *suiteRunner) selectsRequest(statements []string) bool {
 }
 
 // judgeInterleavings adds the races to a verdict, and that to the session. The application has not run
-// in these interleavings, so only a broken invariant is a violation.
+// in these interleavings, so only a broken invariant is a violation. A doubtful race becomes a warning,
+// and the verdict counts those.
 func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []*interleave.Race) {
 	r.groups.awaitEarlier(s.trial.seed)
+	doubtful := 0
 	for _, found := range races {
 		proven := found.Kind == interleave.BrokenInvariant
 		shown := r.groups.has(found.Write, strings.TrimPrefix(found.Name, "possible ")) // by a hold, with the application
@@ -113,6 +115,7 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 		case r.accepts(found.Name) && !proven:
 		case shown && (!proven || r.groups.has(invariantGroup(found.Invariant))):
 		case found.Doubt != "":
+			doubtful++
 			s.Caveats = append(s.Caveats, "not counted, since "+found.Doubt+": "+found.Name)
 		default:
 			text := found.Name + "\n" + found.Example
@@ -133,6 +136,12 @@ func (r *suiteRunner) judgeInterleavings(s *session, v checker.Verdict, races []
 		for i := range v.Details {
 			v.Details[i] = fmt.Sprintf("\n%d. %s", i+1, v.Details[i])
 		}
+	}
+	if doubtful > 0 {
+		count := checker.Plural(doubtful, "doubtful race") + " not counted"
+		v.Summary += "; " + count
+		// Warnings are sorted, so one that begins with a number is not cut off.
+		s.Caveats = append(s.Caveats, count+" in the replay of requests; further warnings give the reasons")
 	}
 	s.Verdicts = append(s.Verdicts, v)
 }

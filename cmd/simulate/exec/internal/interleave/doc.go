@@ -9,7 +9,8 @@
 //
 // As long as every statement returns what the application saw, the application would have sent the
 // next one. So a trial ends at the first other result, and counts only if that is a deadlock or a
-// constraint error. An outcome is reported if neither serial order has it.
+// constraint error. An outcome is reported if neither serial order has it. Some kinds of such
+// outcomes are usually harmless, and come with the reason: see suspect.doubt.
 //
 // A request that locks two tables in the opposite order of A also meets it if it has used other rows:
 // see borrowedPartners.

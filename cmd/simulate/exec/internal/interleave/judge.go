@@ -77,10 +77,8 @@ func (p *pair) runSerially(ctx context.Context) error {
 	return nil
 }
 
-const mayBeAssertion = "the query may be an assertion of the test"
-
 // judge records the race of an interleaving, if it has one, and any reason to doubt it.
-func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
+func (p *pair) judge(ctx context.Context, t *trial, pause int) (err error) {
 	d := t.deviation
 	if d != nil && d.code == string(sqlstate.DeadlockDetected) {
 		p.addDeadlock(t)
@@ -106,9 +104,6 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 		return nil
 	case d != nil:
 		r.Kind, r.Name, headline = ConstraintError, "possible error "+d.code+": "+statements, "a request fails with an error that no serial order has"
-		if d.index > 0 && d.side.steps[d.index-1].Is(0, "savepoint") {
-			r.Doubt = "a savepoint suggests that the error is expected"
-		}
 	case len(broken) > 0:
 		r.Invariant = broken[0]
 		r.Kind, r.Name, headline = BrokenInvariant, "a race breaks an invariant: "+statements, "both requests commit, and break "+broken[0]
@@ -116,57 +111,16 @@ func (p *pair) judge(ctx context.Context, t *trial, pause int) error {
 		return nil
 	default:
 		r.Name = "possible race: " + statements
-		if slices.ContainsFunc(p.a.steps[read+1:], func(s *step) bool { return s.testsRow() && intersect(s.Targets, p.a.steps[read].Tables) }) {
-			r.Doubt = "the write tests the row again"
-		}
 	}
-	if r.separate && r.Kind != BrokenInvariant && !p.belongsTo(p.a.steps[read], p.a) {
-		r.Doubt = mayBeAssertion
-	}
-	if r.Kind == NotSerial && r.Doubt == "" && p.cleansUp(t) {
-		r.Doubt = "a request empties a table, like the cleanup of a test"
-	}
-	if r.Kind == NotSerial && r.Doubt == "" {
-		doubt, err := p.doubtSerialOrders(ctx, t)
+	if r.Kind != BrokenInvariant {
+		r.Doubt, err = suspect{pair: p, interleaved: t, pause: pause, read: read}.doubt(ctx)
 		if err != nil {
 			return err
 		}
-		r.Doubt = doubt
 	}
 	r.Example = p.describe(t, headline) + why
 	p.add(r)
 	return nil
-}
-
-// cleansUp reports whether one of two different requests has emptied a table. It would have deleted
-// whatever it had read, so a stale read does no harm.
-func (p *pair) cleansUp(t *trial) bool {
-	isEmptied := func(table string) bool { return len(t.before[table].rows) > 0 && len(t.after[table].rows) == 0 }
-	return p.a != p.b && slices.ContainsFunc(slices.Concat(p.a.emptiedTables(), p.b.emptiedTables()), isEmptied)
-}
-
-// doubtSerialOrders returns a reason other than a race for which B has deviated in a serial order, or "".
-func (p *pair) doubtSerialOrders(ctx context.Context, interleaved *trial) (string, error) {
-	last := p.serial[len(p.serial)-1]
-	d := last.deviation
-	switch {
-	case d == nil || d.side != last.b:
-		return "", nil
-	case p.a == p.b: // B has run first, so the cause is something like the time
-		return "the results also vary without a second request", nil
-	case d.index >= p.b.separate || p.belongsTo(d.step(), p.b):
-		return "", nil
-	}
-	// A may still have overwritten B, which only the rows of a complete serial order show.
-	shortened := *p.b
-	shortened.steps = slices.DeleteFunc(slices.Clone(p.b.steps), func(s *step) bool {
-		return slices.Contains(p.b.steps[:p.b.separate], s) && s.reads() && !p.belongsTo(s, p.b)
-	})
-	t, err := p.tryOnCopy(ctx, order{p.a, &shortened, len(p.a.steps)})
-	if err != nil || t.deviation != nil || !interleaved.sameUpdates(t) {
-		return "", err
-	}
-	return mayBeAssertion, nil
 }
 
 // staleRead returns the step of A that B makes outdated, and a sentence on it.
@@ -182,33 +136,6 @@ func (p *pair) staleRead(pause int) (index int, why string) {
 func (r *request) writeFrom(index int) *step {
 	steps := slices.Concat(r.steps[index:], r.steps)
 	return steps[slices.IndexFunc(steps, (*step).writesRows)]
-}
-
-// belongsTo reports whether a query in a transaction of its own seems to be a part of a request. An
-// assertion precedes a write only by chance, so each of the two usually occurs without the other.
-func (s *search) belongsTo(query *step, r *request) bool {
-	write := r.writeFrom(0).fingerprint()
-	var queries, writes, together int
-	for _, l := range s.timelines {
-		for _, x := range l.txns {
-			if x.has(func(s *step) bool { return s.reads() && s.fingerprint() == query.fingerprint() }) {
-				queries++
-			}
-		}
-		for _, other := range l.requests {
-			if other.writeFrom(0).fingerprint() == write {
-				writes++
-				if other.includes(query) {
-					together++
-				}
-			}
-		}
-	}
-	// Fixtures often share the INSERT of a request that first looks for the row.
-	if len(query.Rows) == 0 && r.writeFrom(0).Is(0, "insert") && 2*together >= queries {
-		return true
-	}
-	return together == writes && (together > 2 || 4*together >= queries) || together > 1 && together == queries
 }
 
 func (p *pair) addDeadlock(t *trial) {

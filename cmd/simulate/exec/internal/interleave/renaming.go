@@ -141,7 +141,7 @@ var randomUUID = regexp.MustCompile(`(?i)^\w{8}-?\w{4}-?[1467]\w{3}-?[89ab]`)
 // mayDeduplicateBy reports whether a value in the form of a UUID seems to be a digest of the row, on
 // which a second execution of the INSERT is meant to conflict.
 func (s *step) mayDeduplicateBy(value string) bool {
-	return s.Is(s.Index("conflict")-1, "on") && !randomUUID.MatchString(value)
+	return s.isUpsert() && !randomUUID.MatchString(value)
 }
 
 // regenerate replaces the UUIDs that a request has generated, for its second execution.

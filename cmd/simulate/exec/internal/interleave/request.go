@@ -157,6 +157,21 @@ func intersect(a, b []string) bool {
 	return slices.ContainsFunc(a, func(s string) bool { return slices.Contains(b, s) })
 }
 
+// lockedBefore returns the tables in which the request's open transaction has locks before a step.
+func (r *request) lockedBefore(index int) (tables []string) {
+	inBlock := false
+	for _, s := range r.steps[:index] {
+		switch {
+		case s.Kind == sqlscan.Begin, s.Kind == sqlscan.Commit, s.Kind == sqlscan.Rollback:
+			inBlock = s.Kind == sqlscan.Begin
+			tables = nil
+		case inBlock && s.takesLocks():
+			tables = append(tables, s.Tables...)
+		}
+	}
+	return tables
+}
+
 // pauses returns the steps before which another request is to run: those that follow a read, and with
 // betweenLocks also those that take a further lock.
 func (r *request) pauses(betweenLocks bool) (all []int) {

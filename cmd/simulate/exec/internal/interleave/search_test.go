@@ -65,6 +65,17 @@ const (
 	orders   = wallets + "CREATE TABLE o (id int, s text); INSERT INTO o VALUES (7, 'paid'), (8, 'paid');"
 	// cancelOther shares no value with a request on wallet 1 and order 7.
 	cancelOther = "BEGIN; SELECT id FROM o WHERE id = 8 AND s = 'paid'; UPDATE o SET s = s WHERE id = 8; UPDATE w SET n = 6 WHERE id = 2;"
+
+	jobs     = "CREATE TABLE q (id int, owner text); INSERT INTO q VALUES (1, NULL);"
+	claim    = "UPDATE q SET owner = 'me' WHERE id IN (SELECT id FROM q WHERE owner IS NULL OR owner = 'me' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED) RETURNING id;"
+	family   = "CREATE TABLE p (id int PRIMARY KEY); CREATE TABLE c (p_id int REFERENCES p %s); INSERT INTO p VALUES (1);"
+	addChild = "BEGIN; SELECT id FROM p WHERE id = 1; INSERT INTO c VALUES (1); COMMIT;"
+	post     = "BEGIN; SELECT n FROM log WHERE id = 1; INSERT INTO log VALUES (1, %d); COMMIT;"
+	created  = "'2020-01-02 03:04:05.678'"
+	// documents has a row that is older than its request.
+	documents = "CREATE TABLE d (id int, title text, status text, body text, created timestamp); INSERT INTO d VALUES (1, 'old', 'new', NULL, " + created + ");"
+	edit      = documents + "BEGIN; SELECT * FROM d WHERE id = 1; UPDATE d SET %s WHERE id = 1; COMMIT"
+	save      = "UPDATE d SET body = '[%d]', created = " + created + " WHERE id = 1;"
 )
 
 var searchCases = []struct {
@@ -101,6 +112,24 @@ var searchCases = []struct {
 		BEGIN; SELECT count(*) FROM t; INSERT INTO t VALUES ('a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11') ON CONFLICT DO NOTHING; COMMIT`, "", "possible race"},
 	// All copies share the sequence, and its fourth use is in the serial order.
 	{"result that depends on time", wallets + "CREATE SEQUENCE IF NOT EXISTS public.clock; BEGIN; SELECT nextval('public.clock') = 4 FROM w WHERE id = 1" + withdraw + "COMMIT", "", "also vary"},
+	{"skipped row", jobs + "INSERT INTO q VALUES (2, NULL);" + claim + "UPDATE q SET owner = 'you' WHERE id = 1;" + strings.Replace(claim, "BY id", "BY id ASC", 1) + "SELECT 1", "", "SKIP LOCKED asks"},
+	{"lock that ends before the claim", jobs + "SELECT id FROM q WHERE owner IS NULL FOR UPDATE SKIP LOCKED; UPDATE q SET owner = 'me' WHERE id = $1", "", "possible race"},
+	{"lock without waiting", wallets + "BEGIN;" + read + " FOR UPDATE NOWAIT" + withdraw + "COMMIT", "", ""},
+	{"advisory lock", wallets + "BEGIN; SELECT pg_advisory_xact_lock(1);" + read + withdraw + "COMMIT", "", ""},
+	{"deleted parent", fmt.Sprintf(family, "ON DELETE CASCADE") + addChild + "DELETE FROM p WHERE id = 1", "", "missing in a serial order too"},
+	{"new child", fmt.Sprintf(family, "") + addChild + "DELETE FROM c; BEGIN; SELECT p_id FROM c WHERE p_id = 1; DELETE FROM p WHERE id = 1; COMMIT", "", "possible error 23503"},
+	{"migration", "CREATE TABLE schema_migrations (v int PRIMARY KEY); SELECT v FROM schema_migrations WHERE v = 3; INSERT INTO schema_migrations VALUES (3)", "", "records its schema"},
+	{"assertion in the transaction", "CREATE TABLE log (id int, n int);" + fmt.Sprintf(post+post, 5, 5) + "SELECT 1", "", "whether or not"},
+	{"insert that depends on the rows", "CREATE TABLE log (id int, n int);" + fmt.Sprintf(post+post, 5, 6) + "SELECT 1", "", "possible race"},
+	{"upsert", wallets + "SELECT n FROM w WHERE id = 3; INSERT INTO w VALUES (3, 0) ON CONFLICT (id) DO UPDATE SET n = 0", "", "ON CONFLICT expects"},
+	{"upsert that adds again", wallets + "SELECT id FROM w WHERE id = 3; INSERT INTO w VALUES (3, 1) ON CONFLICT (id) DO UPDATE SET n = w.n + 1", "", "possible race"},
+	{"new title", fmt.Sprintf(edit, "title = 'other'"), "", "only replaces a text"},
+	{"new status", fmt.Sprintf(edit, "status = 'paid'"), "", "possible race"},
+	{"first text", fmt.Sprintf(edit, "body = 'mine'"), "", "possible race"},
+	{"longer list", fmt.Sprintf(edit, "title = 'old,other'"), "", "possible race"},
+	{"old title is kept", fmt.Sprintf(edit, "title = 'other' WHERE id = 1; INSERT INTO d (title) VALUES ('old'); SELECT FROM d"), "", "possible race"},
+	{"whole row", fmt.Sprintf(edit, "title = 'other', created = "+created), "", "possible race"},
+	{"write that a fixture shares", documents + fmt.Sprintf(save+"SELECT * FROM d WHERE id = 1;"+save, 1, 2) + "SELECT 1", "", "possible race"},
 	{"test that rolls back", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + withdraw + "RELEASE a; ROLLBACK", "", "+ w (1, -60)"},
 	{"after such a test", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + " FOR UPDATE" + withdraw + "RELEASE a; ROLLBACK; BEGIN;" + read + withdraw + "COMMIT", "", "+ w (1, -40)"},
 }

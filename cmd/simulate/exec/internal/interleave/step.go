@@ -59,6 +59,12 @@ func (s *step) takesLocks() bool {
 	return s.writesRows() || s.Locks || s.Is(0, "lock") || slices.Contains(s.Calls, "pg_advisory_xact_lock")
 }
 
+// skipsLocked reports whether the statement has the clause SKIP LOCKED.
+func (s *step) skipsLocked() bool { return s.Locks && s.Is(s.Index("skip")+1, "locked") }
+
+// isUpsert reports whether the statement has the clause ON CONFLICT.
+func (s *step) isUpsert() bool { return s.Is(s.Index("conflict")-1, "on") }
+
 // testsRow reports whether the statement is an UPDATE whose condition has a column that it assigns.
 // The columns of RETURNING are no part of the condition.
 func (s *step) testsRow() bool {

@@ -28,6 +28,7 @@ type side struct {
 	conn     *pgconn.PgConn
 	renaming *renaming
 	next     int
+	results  []result    // of the steps before next
 	sent     *step       // steps[next] with its new values
 	running  chan result // nil unless that is at the server
 	waited   *step       // the last that has waited for a lock
@@ -140,6 +141,7 @@ func (t *trial) drive(ctx context.Context, s *side, end int) error {
 				return r.err
 			}
 			t.log(s, r.String())
+			s.results = append(s.results, r)
 			if !s.renaming.matches(recorded, r) {
 				t.deviation = &deviation{s, s.next, r}
 			}
@@ -236,6 +238,12 @@ func (t *trial) sameUpdates(other *trial) bool {
 		}
 	}
 	return true
+}
+
+// sameRows reports whether two trials leave equal rows in all tables that they write.
+func (t *trial) sameRows(other *trial) bool {
+	equal := func(a, b tableRows) bool { return slices.Equal(a.stable, b.stable) }
+	return len(t.gaps)+len(other.gaps) == 0 && maps.EqualFunc(t.after, other.after, equal)
 }
 
 // changes returns a line for each row that the trial has removed or added.
