@@ -147,27 +147,47 @@ func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 
 var heldFinding = diagnosis{run.ClassFinding, "the command fails when a connection is held"}
 
-// briefHold is about the shortest time for which tests wait for work in the background.
-const briefHold = 500 * time.Millisecond
+const (
+	// briefHold is about the shortest time for which tests wait for work in the background.
+	briefHold = 500 * time.Millisecond
+	// instantHold is shorter than the sleeps with which tests order their threads, and long enough for a
+	// statement that nothing orders to overtake.
+	instantHold = 40 * time.Millisecond
+	// maxStarts limits the runs of failsIfLate.
+	maxStarts = 3
+)
 
 // confirmWithoutRace classifies a failure under holds that no known race explains. It may be a flaky
-// test. It may also be a test that sleeps or polls for a while, and then expects a worker to be done.
-// The control run hides that, since it delays the test's query too, but such a test survives a brief hold.
+// test. It may also be a test that sleeps, and then expects that a thread or a worker has done its part.
+// The control run hides that, since it delays the test's query too. Such a test also fails if the whole
+// request is late, and it survives a hold that is shorter than its sleep. A program that forgets to
+// wait for its own statement fails under any hold.
 func confirmWithoutRace(e, control evidence, rerun rerunFunc) (diagnosis, error) {
 	repeats := func(again evidence) bool {
 		return again.violated || again.failed && !failsLike(again, control) && sharesFailedTest(e, again)
 	}
+	late, err := failsIfLate(e, control, rerun)
+	if err != nil {
+		return diagnosis{}, err
+	}
+	limit := briefHold
+	if late {
+		limit = instantHold
+	}
 	survivesBriefHold := false
-	if e.delay > briefHold {
+	if e.delay > limit {
 		faults := slices.Clone(e.faults)
 		for i := range faults {
-			faults[i].Hold.Limit = briefHold
+			faults[i].Hold.Limit = limit
 		}
 		brief, err := rerun(briefFolder, faults)
 		if err != nil || repeats(brief) {
 			return heldFinding, err
 		}
 		survivesBriefHold = len(brief.faults) > 0
+	}
+	if late && survivesBriefHold {
+		return diagnosis{run.ClassDelay, "the command also fails if the whole request is late, so a test relies on a sleep"}, nil
 	}
 	again, err := rerun(repeatFolder, e.faults)
 	switch {
@@ -177,6 +197,29 @@ func confirmWithoutRace(e, control evidence, rerun rerunFunc) (diagnosis, error)
 		return diagnosis{run.ClassUnexplained, fmt.Sprintf("the command fails only after a hold of more than %v, so a test may wait for a fixed time", briefHold)}, err
 	}
 	return heldFinding, err
+}
+
+// failsIfLate reports whether each test that fails in e also fails in the control run, or if the held
+// requests begin late and then run without interruption.
+func failsIfLate(e, control evidence, rerun rerunFunc) (bool, error) {
+	explained := slices.Clone(control.tests)
+	for i, start := range e.starts[:min(len(e.starts), maxStarts)] {
+		faults := delayOnly(e)
+		faults[0].Hold = outside.HoldSpec{Statement: start.Statement, Limit: faults[0].Hold.Limit, Exactly: true}
+		late, err := rerun(fmt.Sprint(lateFolder, i+1), faults)
+		if err != nil {
+			return false, err
+		}
+		// The same statement may be in the middle of other requests, where a hold can cause a race.
+		if !slices.Equal(late.starts, []race.Place{start}) || !failsLike(evidence{}, late) {
+			continue
+		}
+		explained = append(explained, late.tests...)
+		if len(subtract(e.tests, explained)) == 0 {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // sharesFailedTest reports whether a test has failed in both runs, or an output names no tests.

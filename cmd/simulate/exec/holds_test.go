@@ -17,6 +17,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/internal/app/race"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/outside"
 	"simulacrum/scenarios/runner"
@@ -32,7 +33,7 @@ const headStart = 100 * time.Millisecond
 // machine cannot make requests overlap elsewhere.
 //
 // In a statement, $ is the request's last result. The statement "on time" fails a request that was
-// held, and "in order" one that a later request has passed.
+// held, "in order" one that a later request has passed, and "current" such a one if its result is 0.
 func runRequests(requests []string) error {
 	ctx := context.Background()
 	conns, errs := make([]*pgconn.PgConn, len(requests)), make([]error, len(requests))
@@ -52,10 +53,10 @@ func runRequests(requests []string) error {
 			defer lastEnded.Store(int64(i))
 			last := ""
 			for sql := range strings.SplitSeq(request, "; ") {
-				switch {
-				case sql == "on time" && turn.Err() != nil, sql == "in order" && lastEnded.Load() > int64(i):
+				switch passed := lastEnded.Load() > int64(i); {
+				case sql == "on time" && turn.Err() != nil, sql == "in order" && passed, sql == "current" && passed && last == "0":
 					errs[i] = errors.Join(errs[i], errors.New("not ok 1 "+sql))
-				case sql != "on time" && sql != "in order":
+				case sql != "on time" && sql != "in order" && sql != "current":
 					r := execMarked(conns[i], strings.ReplaceAll(sql, "$", last), startNext)
 					errs[i] = errors.Join(errs[i], r.Err)
 					if len(r.Rows) > 0 {
@@ -113,7 +114,8 @@ var holdCases = []struct {
 	{"lost update", requests(overwrite, overwrite), []string{"-each-race", "-seeds=1-1", untilOvertaken}, run.ExitSafety, []string{"lost update: SELECT n FROM t", "1 transaction ended with 40001"}},
 	{"repeated lock", requests(fmt.Sprintf(lockBoth, 1, 2), fmt.Sprintf(lockBoth, 2, 1)),
 		[]string{"-each-race", "-seeds=2-2"}, run.ExitSafety, []string{"deadlock: SELECT pg_advisory_xact_lock(?)", `" again`}},
-	{"late response beside a delay", requests("*SELECT n FROM t; on time; in order", addOne), []string{holdAnswer, "-findings"}, run.ExitSafety, []string{"1 finding", "(response delivered)"}},
+	{"late response beside a delay", requests("*SELECT n FROM t; on time; current", addOne), []string{holdAnswer, "-findings"}, run.ExitSafety, []string{"1 finding", "(response delivered)"}},
+	{"order by a sleep", requests("*SELECT n FROM t; in order", addOne), []string{holdAnswer, "-findings"}, run.ExitVacuous, []string{"no findings", "the whole request is late"}},
 	{"one bug at two places", "[ $SIMULATE_SEED = 3 ] && HOLDS=; " + requests(checkThenGo, checkThenGo) + " && " + script("assert SELECT n = 1 FROM t"),
 		[]string{"-each-race", "-seeds=1-3"}, run.ExitSafety, []string{"1 finding in 2 runs\n"}},
 	{"hold that only time ends", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "SELECT pg_sleep(0.3); "+addOne) + " && " + script("assert SELECT n < 2 FROM u"),
@@ -123,6 +125,7 @@ var holdCases = []struct {
 	{"invariant that fails in a variant", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "SELECT pg_sleep(0.3); "+addOne),
 		[]string{"-each-race", "-seeds=1-1", "-pairs=0", "-always=SELECT 2 / (2 - n) > 0 FROM u"}, run.ExitUnknown, []string{"division by zero"}},
 	{"accepted", requests(overwrite), []string{"-each-race", "-seeds=3-3", "-accept=UPDATE t"}, run.ExitOK, nil},
+	{"doubtful", requests("BEGIN; SELECT n FROM t; UPDATE t SET n = n + 1 WHERE n < 5; COMMIT"), []string{"-each-race", "-seeds=3-3"}, run.ExitOK, []string{"1 doubtful race not counted"}},
 	{"invariant", requests(checkThenGo), []string{"-each-race", "-seeds=3-3", "-always=SELECT n < 2 FROM t"}, run.ExitSafety, []string{"a race breaks an invariant"}},
 }
 
@@ -241,6 +244,57 @@ func TestDiagnoseHold(t *testing.T) {
 		got, err := hangsFromDelay(hangs, func(string, []outside.FaultSpec) (evidence, error) { return control, nil })
 		if err != nil || got != control.timedOut {
 			t.Errorf("with the control run %+v: got %v, %v", control, got, err)
+		}
+	}
+}
+
+func TestDiagnoseLateRequest(t *testing.T) {
+	hold, start := []outside.FaultSpec{{Action: outside.Hold}}, []race.Place{{Statement: "SELECT"}}
+	fails := func(tests ...string) evidence {
+		return evidence{faults: hold, failed: true, busy: true, tests: tests, starts: start, delay: outside.DefaultHold}
+	}
+	passes, interrupts, raced := evidence{faults: hold}, fails("a"), fails("a")
+	interrupts.starts = nil
+	raced.raced = true
+	for _, c := range []struct {
+		name        string
+		late, brief evidence
+		want        run.Class
+	}{
+		{"a test sleeps", fails("a"), passes, run.ClassDelay},
+		{"nothing orders the statements", fails("a"), fails("a"), run.ClassFinding},
+		{"only an interruption fails", passes, passes, run.ClassUnexplained},
+		{"another test sleeps", fails("b"), passes, run.ClassUnexplained},
+		{"the late run interrupts requests too", interrupts, passes, run.ClassUnexplained},
+		{"the late run has a race", raced, passes, run.ClassUnexplained},
+	} {
+		got, err := diagnose(fails("a"), func(folder string, faults []outside.FaultSpec) (evidence, error) {
+			if folder == briefFolder && c.want == run.ClassDelay && faults[0].Hold.Limit != instantHold {
+				t.Errorf("%s: the brief run has the faults %v", c.name, faults)
+			}
+			return map[string]evidence{controlFolder: passes, lateFolder + "1": c.late, briefFolder: c.brief, repeatFolder: fails("a")}[folder], nil
+		})
+		if err != nil || got.class != c.want {
+			t.Errorf("%s: got %v, %v; want %s", c.name, got, err, c.want)
+		}
+	}
+}
+
+func TestNamesOfFailedTests(t *testing.T) {
+	for line, want := range map[string]string{
+		"FAIL: test_pay (tests.Shop.test_pay)":    "test_pay",
+		"FAILED (failures=2)":                     "",
+		"FAILED tests/shop.py::test_pay - assert": "tests/shop.py::test_pay",
+		"Shop::PayTest#test_pay [pay_test.rb:7]:": "Shop::PayTest#test_pay",
+		"test shop::pay ... FAILED":               "shop::pay",
+		" FAIL  shop.test.ts > pays":              "shop.test.ts > pays",
+	} {
+		got := ""
+		if m := commonFailedTest.FindStringSubmatch(line); m != nil {
+			got = strings.Join(m[1:], "")
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", line, got, want)
 		}
 	}
 }

@@ -15,8 +15,10 @@ import (
 const maxOutputLine = 1 << 20
 
 // commonFailedTest finds the names of failed tests in the output of TAP, Go, unittest, pytest, RSpec,
-// Mocha, Jest and Node's test runner.
-var commonFailedTest = regexp.MustCompile(`^\s*(?:not ok \d+ (.*)|(?:--- FAIL:|FAIL:|FAILED|rspec) (\S+)|ERROR: (test\S+)|\d+\) (.*)|[●✖] ([^(]*))`)
+// Minitest, Cargo, Mocha, Jest, Vitest and Node's test runner. A summary such as unittest's
+// "FAILED (failures=2)" must not match, since it differs between runs in which the same test fails.
+var commonFailedTest = regexp.MustCompile(`^\s*(?:not ok \d+ (.*)|(?:--- FAIL:|FAIL:|FAILED|rspec) ([^(\s]\S*)|ERROR: (test\S+)|\d+\) (.*)|[●✖] ([^(]*)` +
+	`|([\w:]+#test_.*?)(?: \[.*\])?:$|test (\S+) \.\.\. FAILED|FAIL +(\S+ > .*))`)
 
 // testTimeout matches the messages with which Mocha, Jest, Jasmine, Vitest and Node's test runner give
 // up on a test. They cannot stop it, so it continues beside the following tests.

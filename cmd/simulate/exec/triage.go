@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/internal/app/race"
 	"simulacrum/scenarios"
 	"simulacrum/scenarios/outside"
 	"simulacrum/simtest/cli/output"
@@ -32,12 +33,14 @@ type evidence struct {
 	delay time.Duration // the longest hold
 	busy  bool          // another connection was active during a hold
 	raced bool          // a held request took part in a race or a deadlock
+	// starts are the places at which the held requests begin: see race.PlaceResult.Starts.
+	starts []race.Place
 	// testTimedOut is set if the suite's runner gave up on a test: see testTimeout.
 	testTimedOut bool
 }
 
 // The folders of the additional runs, within that of the failed run.
-const controlFolder, repeatFolder, briefFolder = "control", "repeat", "brief"
+const controlFolder, repeatFolder, briefFolder, lateFolder = "control", "repeat", "brief", "late"
 
 // rerunFunc runs the suite with the given faults.
 type rerunFunc func(folder string, faults []outside.FaultSpec) (evidence, error)
@@ -130,6 +133,9 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	for _, p := range s.Races.Places() {
 		e.busy = e.busy || p.Busy
 		e.delay = max(e.delay, p.Longest)
+	}
+	if places := s.Races.Places(); len(places) > 0 { // the second hold of a pair depends on the first
+		e.starts = places[0].Starts()
 	}
 	retries := 0
 	for _, in := range s.injected() {

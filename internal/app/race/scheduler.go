@@ -95,6 +95,7 @@ type hold struct {
 	// awaited is set for the second hold of a pair, and is the connection of the first.
 	awaited      *Connection
 	statement    *Statement
+	first        *Statement // of its request: see Connection.firstOfRequest
 	steps        []*step
 	began, ended time.Duration
 	others       []*Statement // that ran on its tables meanwhile, or were waiting at its end
@@ -180,7 +181,10 @@ func (s *Scheduler) Arrive(t Task, a Arrival) (held bool, err error) {
 func (s *Scheduler) endsAtCommit() bool { return !s.exactly && !s.HoldsPairs() }
 
 func (s *Scheduler) newHold(t Task, a Arrival) *hold {
-	return &hold{task: t, conn: a.conn, result: s.resultOf(a.Place), statement: a.statement, steps: a.conn.steps(), began: s.tracker.now()}
+	return &hold{
+		task: t, conn: a.conn, result: s.resultOf(a.Place), statement: a.statement, first: a.conn.firstOfRequest(a.statement),
+		steps: a.conn.steps(), began: s.tracker.now(),
+	}
 }
 
 // carryOut waits until a hold ends, and adds it to the result of its place.

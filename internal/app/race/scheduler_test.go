@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -14,7 +15,8 @@ import (
 )
 
 // scriptedClient runs statements, which are separated by semicolons, from a given time on. Each takes
-// 1 ms. One that ends with "..." gets no response, and one that ends with "!" is a deadlock's victim.
+// 1 ms. " | " begins another transaction, " , " does so after 100 ms, and " ~ " after 300 ms. A
+// statement that ends with "..." gets no response, and one that ends with "!" is a deadlock's victim.
 type scriptedClient struct {
 	start  time.Duration
 	script string
@@ -60,7 +62,14 @@ func (s *stage) play(t *testing.T, fault string, clients ...scriptedClient) {
 		task := &coroutine{stage: s, due: client.start}
 		task.resume, _ = iter.Pull(func(yield func(struct{}) bool) {
 			task.yield = yield
-			s.runTransaction(task, r, client.script)
+			script := strings.NewReplacer(" ~ ", " |  |  |  | ", " , ", " |  | ").Replace(client.script)
+			for transaction := range strings.SplitSeq(script, " | ") {
+				if transaction == "" {
+					_ = task.Park("sleeping", 100*time.Millisecond)
+				} else {
+					s.runTransaction(task, r, transaction)
+				}
+			}
 		})
 		tasks = append(tasks, task)
 	}
@@ -118,6 +127,34 @@ func TestHoldsOrderStatements(t *testing.T) {
 		s.play(t, c.fault, scriptedClient{0, script}, scriptedClient{100 * time.Millisecond, script}, scriptedClient{200 * time.Millisecond, script})
 		if got := strings.Join(s.ran, ""); got != c.want {
 			t.Errorf("%s: got %s, want %s", c.fault, got, c.want)
+		}
+	}
+}
+
+func TestStartsOfHeldRequests(t *testing.T) {
+	const read, pay, sweep = "SELECT n FROM t WHERE id = 1", "UPDATE t SET n = n - 5", "DELETE FROM t WHERE expires < '2020-01-01 00:00:0"
+	for _, c := range []struct{ held, script, other, want string }{
+		{pay, read + "; " + pay, read, read},
+		{pay, read + " | " + pay, read, read},
+		{pay, read + " ~ " + pay, read, pay},
+		{pay, "UPDATE u SET n = n + 5 ~ " + pay, read, "UPDATE u SET n = n + 5"},
+		// The hold of the second query interrupts the request.
+		{read, read + " | SELECT n FROM t WHERE id = 2", pay + " ~ " + pay + " ~ " + pay, ""},
+		{read, read + " ~ SELECT n FROM t WHERE id = 2", pay + " ~ " + pay + " ~ " + pay, ""},
+		{pay, read + " , " + pay, read, read},
+		{sweep + "1'", sweep + "1' | " + sweep + "2'", read + " ~ " + read + " ~ " + read, sweep + "1'"},
+		// Only the second round of the loop meets the other connection.
+		{sweep + "1'", sweep + "1' ~ " + sweep + "2'", "SELECT 1 ~ SELECT 1 ~ " + read, sweep + "1'"},
+		{"UPDATE t SET n = 1", "UPDATE t SET n = 1", "UPDATE t SET n = 1", ""},
+	} {
+		var s stage
+		s.play(t, "for exactly 500ms before "+strconv.Quote(c.held), scriptedClient{0, c.script}, scriptedClient{400 * time.Millisecond, c.other})
+		var want []Place
+		if c.want != "" {
+			want = []Place{{Statement: StatementName(c.want)}}
+		}
+		if r := s.scheduler.Results()[0]; r.Contended == 0 || !slices.Equal(r.Starts(), want) {
+			t.Errorf("%s: got %v after %d contended holds, want %v", c.script, r.Starts(), r.Contended, want)
 		}
 	}
 }
