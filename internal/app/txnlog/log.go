@@ -42,8 +42,26 @@ func (n *Namer) Step(statements []conn.Statement, foundRows bool) Step {
 			}
 		}
 	}
-	text := strings.Join(values, "\x00")
-	return Step{Name: n.name(statements, foundRows), exact: digest(text), similar: digest(generatedValue.ReplaceAllString(text, "?"))}
+	exact := digest(strings.Join(values, "\x00"))
+	for i, value := range values {
+		values[i] = maskGenerated(value)
+	}
+	return Step{Name: n.name(statements, foundRows), exact: exact, similar: digest(strings.Join(values, "\x00"))}
+}
+
+// maskGenerated replaces the matches of generatedValue. The expression is slow for large values such as
+// vectors, so it runs only if two hyphens are as far apart as in a date or a UUID.
+func maskGenerated(value string) string {
+	for rest := value; ; {
+		_, after, found := strings.Cut(rest, "-")
+		if !found {
+			return value
+		}
+		if len(after) > 2 && after[2] == '-' || len(after) > 4 && after[4] == '-' {
+			return generatedValue.ReplaceAllString(value, "?")
+		}
+		rest = after
+	}
 }
 
 // Steps are the statements or the commits of a run, in order.
