@@ -152,28 +152,36 @@ func (c *constraint) query() (string, error) {
 		keys, c.table, cmp.Or(c.where, "true"), conflict), nil
 }
 
-// checkConstraints returns the number of constraints, and describes rows that violate them.
-func checkConstraints(t env.Task, db *comparisons) (n int, wrong []string, err error) {
+// refersElsewhere reports whether the constraint is a foreign key to a table of another database,
+// which the catalog of this one does not describe.
+func (c *constraint) refersElsewhere() bool { return c.kind == foreignKind && c.parent == "" }
+
+// checkConstraints counts the constraints of the current database, and describes rows that violate them.
+func (r *Result) checkConstraints(t env.Task, db *comparisons) error {
 	for _, list := range []string{listConstraints, listNotNull} {
 		rows, err := db.Exec(t, db.Scope.withTables(list))
 		if err != nil {
-			return n, nil, err
+			return err
 		}
 		for _, c := range constraintsOf(rows) {
+			if c.refersElsewhere() {
+				r.unchecked++
+				continue
+			}
 			query, err := c.query()
 			if err != nil {
-				return n, nil, err
+				return err
 			}
 			rows, err := db.ask(t, query)
 			if err != nil {
-				return n, nil, fmt.Errorf("%s: %w", query, err)
+				return fmt.Errorf("%s: %w", query, err)
 			}
-			n++
+			r.constraints++
 			db.unrepeatable = db.unrepeatable || c.partitioned
 			for _, row := range rows {
-				wrong = append(wrong, fmt.Sprintf("%s of %s is violated by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
+				r.broken = append(r.broken, fmt.Sprintf("%s of %s is violated by the row (%s)", c.name, c.table, strings.Join(row, ", ")))
 			}
 		}
 	}
-	return n, wrong, nil
+	return nil
 }

@@ -35,6 +35,12 @@ func TestBrokenConstraintsAreFound(t *testing.T) {
 	if len(all) != 9 { // id is NOT NULL, too
 		t.Fatalf("%d constraints are listed", len(all))
 	}
+	ask("CREATE DATABASE other; CREATE TABLE other.p (k INT PRIMARY KEY); CREATE TABLE remote (k INT REFERENCES other.p)")
+	for _, c := range constraintsOf(ask(AllSchemas.withTables(listConstraints)).Values) {
+		if c.refersElsewhere() != (c.table == "public.remote") {
+			t.Errorf("%s of %s: refersElsewhere is %v", c.name, c.table, c.refersElsewhere())
+		}
+	}
 	ask("CREATE TYPE pair AS (a INT, b INT); CREATE TABLE pairs (p pair NOT NULL); INSERT INTO pairs VALUES (ROW(NULL, NULL))")
 	notNull := constraint{kind: notNullKind, table: "pairs", columns: []string{"p"}}
 	if rows := ask(notNull.violations()).Values; len(rows) > 0 {

@@ -1,6 +1,7 @@
 package tablecheck
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -26,6 +27,7 @@ type Result struct {
 	indexes     int
 	wrong       []string
 	constraints int
+	unchecked   int // foreign keys to other databases
 	broken      []string
 	err         error // why the check did not finish
 	done        bool
@@ -151,10 +153,14 @@ func Run(life *harness.Run, s *cluster.Session, o Options) *Result {
 		db := &comparisons{Options: o, answers: map[question][][]string{}, answered: extendDeadline}
 		for {
 			// An attempt counts from zero, since it repeats the cached answers of earlier ones.
+			previous := check.err
 			*check = Result{}
 			check.err = check.run(t, s, db)
 			if check.err == nil {
 				break
+			}
+			if t.Err() != nil { // the deadline would hide the error that has repeated until then
+				check.err = cmp.Or(previous, check.err)
 			}
 			if err := t.Sleep(retryPause); err != nil {
 				break
@@ -230,10 +236,7 @@ func (c *Result) checkDatabase(t env.Task, db *comparisons) error {
 		}
 		rows = rows[n:]
 	}
-	constraints, broken, err := checkConstraints(t, db)
-	c.constraints += constraints
-	c.broken = append(c.broken, broken...)
-	if err != nil {
+	if err := c.checkConstraints(t, db); err != nil {
 		return err
 	}
 	_, err = db.Exec(t, "COMMIT")
@@ -274,6 +277,9 @@ func (c *Result) compare(t env.Task, db *comparisons, columns [][]types.Datum) e
 func (c *Result) Verdicts() []checker.Verdict {
 	indexes := checker.Verdict{Check: "indexes", Valid: checker.OK, Summary: fmt.Sprintf("%d indexes have an entry for each row of their table, and no others", c.indexes)}
 	constraints := checker.Verdict{Check: "constraints", Valid: checker.OK, Summary: fmt.Sprintf("every row satisfies the %d constraints", c.constraints)}
+	if c.unchecked > 0 {
+		constraints.Summary += "; not checked: " + checker.Plural(c.unchecked, "foreign key") + " to another database"
+	}
 	for _, v := range []struct {
 		*checker.Verdict
 		wrong []string
