@@ -51,7 +51,7 @@
 //
 // # Scenarios and tables
 //
-// For a patch of db, the coverage table (internal/coverage/table) chooses about five scenarios that
+// For a patch of db, the coverage table (internal/coverage/table) chooses up to about five scenarios that
 // execute its lines. The first use measures that table, which takes some minutes. The scenarios of
 // the header are swept too, so that a known catch does not depend on the table's sample; -choose
 // coverage or -choose patch uses only one of the two sources. All get equal shares of -budget.

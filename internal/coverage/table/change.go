@@ -120,6 +120,9 @@ func (f *Function) blockOfInsertion(line int, code string) *Block {
 // lines run in dozens of scenarios, and two minutes would give each of them a single run.
 const chosenScenarios = 5
 
+// minVotes is the part of the best scenario's votes that another needs, since all get equal time.
+const minVotes = 1.0 / 3
+
 // Choose returns the scenarios to sweep for a change, the most promising first. Together they
 // execute each of its places that any scenario executes.
 //
@@ -150,7 +153,7 @@ func (t *Table) Choose(places []Place) (names []string) {
 	for _, r := range ranked {
 		missing := len(targets)
 		targets = slices.DeleteFunc(targets, func(b *Block) bool { return r.Count(b) > 0 })
-		if len(targets) < missing || votes[r] > 0 && len(names) < chosenScenarios {
+		if len(targets) < missing || votes[r] > votes[ranked[0]]*minVotes && len(names) < chosenScenarios {
 			names = append(names, r.Scenario)
 		}
 	}

@@ -99,6 +99,7 @@ func (g *Generator) changeSchema(t *table) (role string) {
 			g.graft(p, t)
 			g.refill(t)
 		}
+		t.defers = t.defers || example.Mentions("deferred") && g.lastCode == ""
 		if example.Mentions("role") {
 			if r := g.exec("SELECT current_user WHERE current_user <> session_user"); r != nil && len(r.Rows) == 1 {
 				role = string(r.Rows[0][0])
@@ -124,7 +125,7 @@ func (g *Generator) refill(t *table) {
 
 // followRow inserts a row, and runs a few statements on it, often in one transaction.
 func (g *Generator) followRow(t *table) {
-	if g.chance(65) {
+	if t.defers || g.chance(65) {
 		g.exec("BEGIN")
 		if g.chance(25) {
 			g.exec("SET CONSTRAINTS ALL DEFERRED")
@@ -198,7 +199,7 @@ func (g *Generator) specialRow(t *table) string {
 	values := g.newValues(t)
 	column := g.drawColumn(t)
 	switch n := g.rand.IntN(10); {
-	case n < 4 && len(t.rows) > 0:
+	case (n < 4 || t.defers && g.chance(50)) && len(t.rows) > 0:
 		values[column] = literal(pick(g.rand, t.rows)[column])
 	case n < 7:
 		values[column] = "NULL"

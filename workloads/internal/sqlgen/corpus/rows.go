@@ -18,6 +18,9 @@ type table struct {
 	types   []uint32
 	rows    [][][]byte
 	focus   string // the column that grafts and new rows prefer, or ""
+	// defers is set once it may have a deferred constraint. Only a transaction that violates such a
+	// constraint, and then continues, tests it.
+	defers bool
 }
 
 func (t *table) String() string { return tree.String(t.name) }

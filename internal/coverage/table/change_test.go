@@ -1,0 +1,33 @@
+package table
+
+import (
+	"slices"
+	"testing"
+	"time"
+)
+
+// TestChooseLeavesOutWeakScenarios checks that a scenario that seldom executes a change takes no share
+// of the budget, unless only it executes a part of the change.
+func TestChooseLeavesOutWeakScenarios(t *testing.T) {
+	f := &Function{File: "db/a.go"}
+	shared, rare := &Block{Function: f, index: 0}, &Block{Function: f, index: 1}
+	f.Blocks = []*Block{shared, rare}
+	choose := func(weak ...uint32) []string {
+		table := &Table{tree: &tree{files: map[string][]*Function{f.File: {f}}}}
+		for i, counts := range [][]uint32{{1e8, 0}, {0.9e8, 0}, weak} {
+			name := []string{"best", "close", "weak"}[i]
+			table.Rows = append(table.Rows, &Row{Scenario: name, CPU: time.Second, Counts: map[digest][]uint32{f.digest: counts}})
+		}
+		places := []Place{{File: f.File, Block: shared}}
+		if weak[1] > 0 {
+			places = append(places, Place{File: f.File, Block: rare})
+		}
+		return slices.Sorted(slices.Values(table.Choose(places)))
+	}
+	if got := choose(1, 0); !slices.Equal(got, []string{"best", "close"}) {
+		t.Errorf("got %v, want only the two strong scenarios", got)
+	}
+	if got := choose(1, 1); !slices.Contains(got, "weak") {
+		t.Errorf("got %v, which do not execute the second block", got)
+	}
+}
