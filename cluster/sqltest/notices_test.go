@@ -18,10 +18,11 @@ func (earlyNotices) FlushNotices() {}
 // TestRetryRetractsNotices checks that a client can tell which notices belong to the last attempt.
 func TestRetryRetractsNotices(t *testing.T) {
 	g := openGateway(t, sqltest.ReadCommitted(t, 1), 0, "")
+	g.expect(t, "SET client_min_messages = warning", "")
 	notices := func(body string) []string {
 		r := &lastResult{format: g.conn.Format()}
 		g.w.Do(func(task env.Task, _ env.Env, _ *kv.DB) error {
-			return g.conn.Query(task, "DO $$ BEGIN RAISE NOTICE 'attempt'; "+body+" END $$", earlyNotices{r})
+			return g.conn.Query(task, "DO $$ BEGIN RAISE WARNING 'attempt'; "+body+" END $$", earlyNotices{r})
 		})
 		return r.notices
 	}

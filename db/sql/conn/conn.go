@@ -43,6 +43,7 @@ type Conn struct {
 	listener  notify.Listener
 	// hasTemporary is set once a transaction that created temporary objects has committed.
 	hasTemporary bool
+	leftovers    leftovers
 
 	out      *resultBuffer
 	call     call

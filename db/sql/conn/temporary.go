@@ -2,6 +2,7 @@ package conn
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"simulacrum/db/sql/schema"
@@ -24,7 +25,7 @@ func (s *Server) temporarySchema(id uint64) string {
 }
 
 // prepareTemporary runs before each DDL statement. Before the session's first temporary object, it
-// drops those that crashes of this gateway have left behind in the database.
+// looks for the schemas that crashes of this gateway have left behind in the database.
 func (c *Conn) prepareTemporary(e *schema.Editor, s tree.Statement) error {
 	if !schema.MakesTemporary(s) {
 		return nil
@@ -40,9 +41,27 @@ func (c *Conn) prepareTemporary(e *schema.Editor, s tree.Statement) error {
 	}
 	c.txn.createdTemporary = true
 	ofNode, sinceStart := c.s.temporaryPrefixes()
-	return schema.DropTemporarySchemas(e, func(name string) bool {
-		return strings.HasPrefix(name, ofNode) && !strings.HasPrefix(name, sinceStart)
+	names, err := schema.SchemaNames(e)
+	c.leftovers.database = c.vars.Schema.Database
+	c.leftovers.schemas = slices.DeleteFunc(names, func(name string) bool {
+		return !strings.HasPrefix(name, ofNode) || strings.HasPrefix(name, sinceStart)
 	})
+	return err
+}
+
+// leftovers are the temporary schemas of sessions from before the gateway's start.
+type leftovers struct {
+	database string
+	schemas  []string
+}
+
+// dropLeftovers drops what prepareTemporary has found. It runs when the connection closes, and as root,
+// so that no client waits for it or needs privileges on what other users have created.
+func (c *Conn) dropLeftovers(t env.Task) {
+	for _, name := range c.leftovers.schemas {
+		// After an error, the next session with temporary objects tries again.
+		_ = c.s.queryAsRoot(t, c.leftovers.database, discardRows, "DROP SCHEMA IF EXISTS "+tree.Quote(name)+" CASCADE")
+	}
 }
 
 // dropOnCommit drops the tables that were created with ON COMMIT DROP.
@@ -67,8 +86,9 @@ func (c *Conn) dropOnCommit(t env.Task) error {
 }
 
 // dropTemporary drops the temporary objects of a connection that is closing. If that fails, they
-// stay until the gateway has restarted; see prepareTemporary.
+// stay until the gateway has restarted; see dropLeftovers.
 func (c *Conn) dropTemporary(t env.Task) {
+	defer c.dropLeftovers(t)
 	if !c.hasTemporary {
 		return
 	}

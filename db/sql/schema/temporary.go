@@ -7,7 +7,8 @@ import (
 )
 
 // Temporary tables, views and sequences are in a schema of their session, Session.Temporary, that each session finds first, and by the name
-// pg_temp. The connection drops it when it ends. After a crash of the gateway it stays until a session of that node creates one in the same database.
+// pg_temp. The connection drops it when it ends. After a crash of the gateway it stays until a later session of that node has had
+// temporary objects in the same database.
 
 // MakesTemporary reports whether a statement makes something that ends with its session.
 func MakesTemporary(s tree.Statement) bool {
@@ -26,28 +27,31 @@ func MakesTemporary(s tree.Statement) bool {
 
 // DropTemporary drops what is temporary in the session's database.
 func (e *Editor) DropTemporary() error {
-	return DropTemporarySchemas(e, func(name string) bool { return name == e.view.Session.Temporary })
-}
-
-// DropTemporarySchemas drops the schemas of the session's database whose names match, with their contents.
-func DropTemporarySchemas(e *Editor, matches func(name string) bool) error {
 	db, err := e.view.Database("")
 	if err != nil {
 		return err
 	}
-	for _, s := range e.view.Schemas(db.ID) {
-		if s.Dropped || !matches(s.Name) {
-			continue
-		}
-		if err := databases.DropSchema(e.statement(), s, true, "a temporary schema"); err != nil {
-			return err
-		}
+	o := e.view.Named(records.Name{Database: db.ID, Name: e.view.Session.Temporary})
+	if o == nil {
+		return nil
 	}
-	return nil
+	return databases.DropSchema(e.statement(), o.Schema, true, "the session's temporary schema")
 }
 
 // HasTemporarySchema reports whether the session's temporary schema exists in its database.
 func (c *Catalog) HasTemporarySchema() bool {
 	db, err := c.view.Database("")
 	return err == nil && c.view.Named(records.Name{Database: db.ID, Name: c.view.Session.Temporary}) != nil
+}
+
+// SchemaNames returns the names of the schemas in the session's database.
+func SchemaNames(e *Editor) (names []string, err error) {
+	db, err := e.view.Database("")
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range e.view.Schemas(db.ID) {
+		names = append(names, s.Name)
+	}
+	return names, nil
 }
