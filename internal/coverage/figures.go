@@ -26,7 +26,8 @@ var exemptions = []struct {
 }{
 	{"for tests and debugging", []string{"db/sql/memo/format.go", "db/sql/memdb/", "db/sql/build/testcat/",
 		"db/replica/logtail.go", "db/internal/fieldrule/fieldrule.go:Table[T].Incomplete:"}},
-	{"only real nodes run it", []string{"db/server/health.go", "db/server/versions.go:Server.VersionsOf:"}},
+	{"only real nodes run it", []string{"db/server/health.go", "db/server/versions.go:Server.VersionsOf:",
+		"db/sql/scalar/pacer.go:detach:", "db/sql/scalar/pacer.go:remoteSession."}},
 }
 
 // exemption returns the reason to leave out a function, or "".

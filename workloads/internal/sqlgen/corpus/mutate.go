@@ -169,6 +169,9 @@ func (g *Generator) graft(p place, host *table) bool {
 	if slices.ContainsFunc(definitions, func(s *Statement) bool { return s.Mentions("database") }) {
 		return false // PostgreSQL has no references to other databases
 	}
+	if example.Mentions("inherits") && example.Mentions("generated") {
+		return false // PostgreSQL 15 mishandles a child that generates a plain column of its parent
+	}
 	statements := append(slices.DeleteFunc(definitions, func(s *Statement) bool { return s == replaced }), example)
 	names := g.matchColumns(replaced.Tree.(*tree.CreateTable), host)
 	g.grafted++

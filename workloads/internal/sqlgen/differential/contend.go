@@ -12,7 +12,7 @@ import (
 type unit struct {
 	// signals and changesSchema are set once it has sent such a statement.
 	signals, changesSchema bool
-	// end is 0 while it runs, and stays 0 if a response is lost, since its statement may go on.
+	// end is 0 while it runs, and stays 0 after an interruption with an unknown outcome.
 	end int64
 }
 
@@ -54,7 +54,8 @@ func (c *client) contend() {
 			claim.ReadCommitted = c.honorsLevels && statements[0].Mentions("committed")
 			return claim
 		})
-		if !step.Got.Fatal && !s.InTxn() {
+		// After an abort the unit sends nothing more, although its block is still open.
+		if aborted(step.Got) || !interrupted(step.Got) && !s.InTxn() || step.Got.Code == codeLockNotAvailable {
 			u.end = c.Now()
 		}
 		return step

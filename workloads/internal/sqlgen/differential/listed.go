@@ -30,6 +30,7 @@ type entry struct {
 	Ignore          *pattern
 	SameCount       bool `toml:"same-count"`
 	SameCharacters  bool `toml:"same-characters"`
+	AnyCase         bool `toml:"any-case"`
 	AnyRows         bool `toml:"any-rows"`
 	LastDigits      bool `toml:"last-digits"`
 	Tested          bool
@@ -96,7 +97,7 @@ func (e *entry) matches(d *Difference) bool {
 			return false
 		}
 	}
-	if e.Ignore == nil && !e.SameCharacters && !e.LastDigits {
+	if e.Ignore == nil && !e.SameCharacters && !e.LastDigits && !e.AnyCase {
 		return true
 	}
 	return d.Part == "rows" && slices.Equal(e.normalize(d.Got), e.normalize(d.Want))
@@ -107,6 +108,9 @@ func (e *entry) normalize(r *wire.Response) []string {
 	lines := lists.Map(sortedLines(r), func(line string) string {
 		if e.Ignore != nil {
 			line = e.Ignore.compiled.ReplaceAllString(line, "")
+		}
+		if e.AnyCase {
+			line = strings.ToLower(line)
 		}
 		if e.LastDigits {
 			line = fraction.ReplaceAllStringFunc(line, roundFraction)

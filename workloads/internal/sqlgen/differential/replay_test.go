@@ -54,6 +54,7 @@ func testWrongResponses(t *testing.T, ref *differential.Reference) {
 		{"lost row of a default partition", []string{"CREATE TABLE p (a int, b int) PARTITION BY RANGE (a, b)",
 			"CREATE TABLE low PARTITION OF p FOR VALUES FROM (2, 2) TO (10, MAXVALUE)", "CREATE TABLE rest PARTITION OF p DEFAULT",
 			"INSERT INTO p VALUES (20, 1)", "SELECT * FROM p WHERE a = 20 AND b > 0"}, loseRow},
+		{"other text beside citext", []string{"CREATE EXTENSION citext", "SELECT min(v::citext) FROM t"}, func(r *wire.Response) { r.Rows[0][0] = []byte("b") }},
 		{"text for NULL", []string{"TABLE t"}, func(r *wire.Response) { r.Rows[1][1] = []byte("NULL") }},
 		{"order", []string{"TABLE t ORDER BY k"}, func(r *wire.Response) { slices.Reverse(r.Rows) }},
 		{"count", []string{"DELETE FROM t"}, func(r *wire.Response) { r.Tag = "DELETE 1" }},

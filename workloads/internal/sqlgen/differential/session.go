@@ -19,9 +19,10 @@ import (
 type Dial = func() (io.ReadWriteCloser, error)
 
 const (
-	codeConnection = "08006"
-	codeRetry      = "40001"
-	codeDeadlock   = "40P01"
+	codeConnection       = "08006"
+	codeRetry            = "40001"
+	codeDeadlock         = "40P01"
+	codeLockNotAvailable = "55P03"
 )
 
 // session is a connection to the database under test or to a reference.

@@ -153,3 +153,23 @@ UPDATE shape SET p[NULL] = 7
 CREATE AGGREGATE total(int8) (sfunc = int8pl, stype = int8, initcond = '0')
 CREATE AGGREGATE longest(text) (sfunc = textcat, stype = text, finalfunc = length)
 SELECT regexp_like(repeat(repeat('ab', 300), 300), '(a|b)*c?$'), regexp_instr(repeat(repeat('ab', 300), 300) || 'cd', '[c-d]+'), repeat(repeat('ab', 300), 300) ~ '(b|a)(c|d)'
+
+CREATE ROLE reader CONNECTION LIMIT 2
+CREATE TABLE secret (k serial PRIMARY KEY, n int CHECK (n > 0))
+GRANT INSERT ON secret TO reader
+SELECT lo_from_bytea(4720, 'a')
+SET ROLE reader
+INSERT INTO secret VALUES (1, 0)
+SELECT lo_get(4720)
+SELECT lo_unlink(lo_creat(-1))
+RESET ROLE
+CREATE SCHEMA vault
+ALTER TABLE secret SET SCHEMA vault
+GRANT SELECT (n) ON vault.secret TO reader
+ALTER TABLE vault.secret OWNER TO reader
+ALTER TABLE vault.secret RENAME TO secret
+CREATE TYPE level AS ENUM ('low')
+CREATE TYPE graded AS (l level, n int)
+CREATE DOMAIN lowest AS level
+DROP TYPE level CASCADE
+SELECT ROW(1)::graded
