@@ -15,7 +15,7 @@ type earlyNotices struct{ *lastResult }
 
 func (earlyNotices) FlushNotices() {}
 
-// TestRetryRetractsNotices checks that a client can tell which notices belong to the last attempt.
+// TestRetryRetractsNotices checks that a retry sends a notice between those of two attempts.
 func TestRetryRetractsNotices(t *testing.T) {
 	g := openGateway(t, sqltest.ReadCommitted(t, 1), 0, "")
 	g.expect(t, "SET client_min_messages = warning", "")

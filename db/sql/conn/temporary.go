@@ -10,9 +10,9 @@ import (
 	"simulacrum/sim/env"
 )
 
-// temporaryPrefixes returns how the names of temporary schemas begin: all of this node's, and those
-// since its start. Connection numbers repeat after a restart, but no session may find the tables that
-// a crash has left behind.
+// temporaryPrefixes returns the prefix of all temporary schemas of this node, and that of the ones
+// created since its start. Connection numbers repeat after a restart, so without the start time a
+// session would find the tables that a crash has left behind.
 func (s *Server) temporaryPrefixes() (ofNode, sinceStart string) {
 	ofNode = fmt.Sprintf("pg_temp_%d_", s.Node())
 	return ofNode, fmt.Sprintf("%s%x_", ofNode, s.started/1000)

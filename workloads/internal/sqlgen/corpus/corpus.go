@@ -32,8 +32,8 @@ type Corpus struct {
 // hostStatements is the number of statements at the start of grafts.sql and concurrent.sql that create and fill their table.
 const hostStatements = 2
 
-// Episodes do not start from these scripts. One needs objects to describe, and the other would
-// send signals to the sessions of the reference.
+// Episodes do not start from these scripts. The queries of catalogs.sql return little in an empty
+// database, and concurrent.sql would send signals to the sessions of the reference.
 const inspectionScript, concurrentScript = "examples/catalogs.sql", "examples/concurrent.sql"
 
 // place is the position of an example.

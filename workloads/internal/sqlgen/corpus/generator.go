@@ -107,7 +107,7 @@ func (g *Generator) Run(session Session) {
 	g.drawPlans()
 	g.drawIsolation()
 	// The reference skips the rest of an episode after some known differences, which most often
-	// come from the examples. So what needs no example comes first.
+	// come from the examples. So the steps that use no example come first.
 	switch n := g.rand.IntN(100); {
 	case n < 15:
 		g.runCalls()
@@ -141,7 +141,7 @@ func (g *Generator) Run(session Session) {
 	for _, s := range g.TableReads() {
 		g.run(s)
 	}
-	if !g.hasTemporary && g.chance(30) { // the name of a temporary schema is no constant
+	if !g.hasTemporary && g.chance(30) { // the names of temporary schemas differ between servers
 		g.inspect()
 	}
 }
@@ -189,7 +189,8 @@ func (g *Generator) TableReads() []*Statement {
 	return lists.Filter(reads, func(s *Statement) bool { return s != nil })
 }
 
-// run runs a statement unless it is nil, and returns the response if it has succeeded.
+// run runs a statement, and returns the response if it has succeeded. It skips nil, and statements
+// that would affect other episodes or that the reference cannot replay.
 func (g *Generator) run(s *Statement) *wire.Response {
 	if s != nil && g.Postgres {
 		s = s.withText(portable(s.SQL))

@@ -125,7 +125,8 @@ func (c *client) send(s session, statement *corpus.Statement) Step {
 	return c.sendClaiming(s, statement, func() excuse.Claim { return excuse.Claim{} })
 }
 
-// sendClaiming is send for a caller that knows more about an interruption. It calls known after one.
+// sendClaiming is like send. If the statement is interrupted, it calls known for the evidence of
+// the cause.
 func (c *client) sendClaiming(s session, statement *corpus.Statement, known func() excuse.Claim) Step {
 	op := c.BeginOpaque(name)
 	op.Text = statement.SQL

@@ -77,8 +77,8 @@ func (s suspect) missesParent() bool {
 	})
 }
 
-// skipsLocks reports whether B has another result after all of A only because it no longer skips the
-// rows of A. A lock that has ended before the pause explains nothing: both may have claimed its row.
+// skipsLocks reports whether SKIP LOCKED explains why the result of B differs from the serial order A, B.
+// A must hold a lock on that table at the pause: otherwise both may have claimed the same row.
 func (s suspect) skipsLocks() bool {
 	last := s.serial[len(s.serial)-1]
 	d := last.deviation
