@@ -154,3 +154,11 @@ func (b *Builder) typeDefault(c *catalog.Column) scalar.Expr {
 	}
 	return b.checkDomains(memo.Null(c.Type), c.Type)
 }
+
+func (b *Builder) hasDomainDefault(c *catalog.Column) bool {
+	if c.Type.DomainID == 0 {
+		return false
+	}
+	u := b.domain(c.Type)
+	return u != nil && u.Domain.Default != ""
+}

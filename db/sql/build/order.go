@@ -1,6 +1,8 @@
 package build
 
 import (
+	"slices"
+
 	"simulacrum/db/sql/memo"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/sqlstate"
@@ -59,7 +61,8 @@ func (b *Builder) outputExpr(c *core, e tree.Expr, list []result, items []tree.S
 	return b.known(b.expr(&place{s: c.s, clause: clause, core: c}, e))
 }
 
-// indexOrder returns the sort keys of ORDER BY INDEX t@i and ORDER BY PRIMARY KEY t.
+// indexOrder returns the sort keys of ORDER BY INDEX t@i and ORDER BY PRIMARY KEY t. FROM must have the
+// columns that the index names.
 func (b *Builder) indexOrder(c *core, o *tree.Order) []sortKey {
 	t, err := b.cat.Table(*o.Index)
 	if err != nil {
@@ -79,12 +82,16 @@ func (b *Builder) indexOrder(c *core, o *tree.Order) []sortKey {
 	}
 	var out []sortKey
 	for _, ic := range ix.Columns {
-		for _, col := range c.s.cols {
-			if m := b.m.Col(col.id); m.Table != nil && m.Table.ID == t.ID && m.Column == ic.Column {
-				desc := ic.Desc != o.Desc
-				out = append(out, sortKey{b.m.Var(col.id), desc, desc})
-				break
-			}
+		i := slices.IndexFunc(c.s.cols, func(col column) bool {
+			m := b.m.Col(col.id)
+			return m.Table != nil && m.Table.ID == t.ID && m.Column == ic.Column
+		})
+		if i >= 0 {
+			desc := ic.Desc != o.Desc
+			out = append(out, sortKey{b.m.Var(c.s.cols[i].id), desc, desc})
+		} else if slices.Contains(ix.Named(), ic) {
+			b.failf(o.Position(), sqlstate.UndefinedColumn, "ORDER BY needs column %q of %q, which is not in FROM", t.Column(ic.Column).Name, t.Name)
+			return nil
 		}
 	}
 	return out

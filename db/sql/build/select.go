@@ -77,6 +77,10 @@ func (b *Builder) orderResult(q *query, by []*tree.Order) {
 	s := &scope{cols: q.cols}
 	var items []memo.Item
 	for _, o := range by {
+		if o.Index != nil {
+			b.failf(o.Position(), sqlstate.FeatureNotSupported, "only a SELECT with FROM can be ordered by an index")
+			return
+		}
 		b.noConstant(o.X, "ORDER BY")
 		var col scalar.Col
 		if n, ok := o.X.(*tree.NumLit); ok {
@@ -297,6 +301,7 @@ func (b *Builder) selectCore(e *tree.SelectCore, s *tree.Select, outer *scope) *
 			out.pass.Add(o.Col)
 		}
 	}
+	c.regroupWindows()
 	rel = c.group(rel)
 	rel = c.overWindows(b.f.Select(rel, b.f.Conds(having)))
 	if b.err != nil {

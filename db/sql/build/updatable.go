@@ -265,6 +265,18 @@ func (m *mutator) viewDefaults(name string) []string {
 	return texts
 }
 
+// namesViewColumn reports whether the statement writes to a view that shows a column of the table.
+func (m *mutator) namesViewColumn(name string) bool {
+	for _, l := range slices.Backward(m.views) {
+		at := slices.Index(l.sources, name)
+		if at < 0 {
+			return false
+		}
+		name = l.view.Columns[at].Name
+	}
+	return len(m.views) > 0
+}
+
 // updateDefault returns the value of SET c = DEFAULT. Unlike INSERT, it does not look below a view.
 func (m *mutator) updateDefault(c *catalog.Column) scalar.Expr {
 	if m.views != nil && m.viewDefaults(c.Name)[0] == "" {

@@ -339,7 +339,6 @@ type mid struct {
 }
 
 func (m *mid) col(x scalar.Expr) scalar.Col {
-	x = m.c.b.f.Expr(m.c.grouped(x))
 	if v := memo.AsVar(x); m.c.local(v) {
 		return v
 	}
@@ -361,7 +360,36 @@ func (c *core) inheritsOrder(g *windowGroup) bool {
 	})
 }
 
-// overWindows computes the window functions, and then the functions that return rows.
+// regroupWindows rewrites the windows and the functions that return rows for use above GROUP BY. It
+// must precede the grouping, because a column that the grouped primary key determines becomes a key.
+func (c *core) regroupWindows() {
+	regroup := func(x scalar.Expr) scalar.Expr { return c.b.f.Expr(c.grouped(x)) }
+	regroupAll := func(list []scalar.Expr) (out []scalar.Expr) {
+		for _, x := range list {
+			out = append(out, regroup(x))
+		}
+		return out
+	}
+	for _, g := range c.windows {
+		g.partition = regroupAll(g.partition)
+		for i := range g.order {
+			g.order[i].x = regroup(g.order[i].x)
+		}
+		for i := range g.funcs {
+			f := &g.funcs[i]
+			f.Args = regroupAll(f.Args)
+			f.Filter = regroup(f.Filter)
+			f.Frame.Start.Offset = regroup(f.Frame.Start.Offset)
+			f.Frame.End.Offset = regroup(f.Frame.End.Offset)
+		}
+	}
+	for i := range c.sets {
+		c.sets[i].Args = regroupAll(c.sets[i].Args)
+	}
+}
+
+// overWindows computes the window functions, and then the functions that return rows. Their
+// expressions must have been regrouped.
 func (c *core) overWindows(in memo.Rel) memo.Rel {
 	b := c.b
 	m := &mid{c: c}
@@ -384,12 +412,6 @@ func (c *core) overWindows(in memo.Rel) memo.Rel {
 			if inherits && !f.Frame.Explicit { // without ORDER BY the default frame is the whole partition
 				f.Frame = plan.Frame{Explicit: true, Mode: plan.Rows, End: plan.Bound{Kind: plan.UnboundedFollowing}}
 			}
-			f.Args = append([]scalar.Expr(nil), f.Args...)
-			for i := range f.Args {
-				f.Args[i] = b.f.Expr(c.grouped(f.Args[i]))
-			}
-			f.Filter = b.f.Expr(c.grouped(f.Filter))
-			f.Frame.Start.Offset, f.Frame.End.Offset = b.f.Expr(c.grouped(f.Frame.Start.Offset)), b.f.Expr(c.grouped(f.Frame.End.Offset))
 			w.Funcs = append(w.Funcs, f)
 		}
 		nodes = append(nodes, w)
@@ -402,11 +424,6 @@ func (c *core) overWindows(in memo.Rel) memo.Rel {
 		in = b.f.Add(w)
 	}
 	if len(c.sets) > 0 {
-		for i := range c.sets {
-			for j := range c.sets[i].Args {
-				c.sets[i].Args[j] = b.f.Expr(c.grouped(c.sets[i].Args[j]))
-			}
-		}
 		in = c.projectSets(in)
 	}
 	return in

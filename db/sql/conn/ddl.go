@@ -65,6 +65,10 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	var job *schema.Job
 	var truncated []*catalog.Table
 	change := func(e *schema.Editor) error {
+		s, err := schema.InferTemporary(e, s)
+		if err != nil {
+			return err
+		}
 		if err := schema.AccessOf(e.Catalog).Check(s); err != nil {
 			return err
 		}

@@ -165,10 +165,19 @@ func (a *floatSum) grow(n int) {
 func (a *floatSum) add(groups []int32, args []*types.Vec, n int) error {
 	v := args[0]
 	for i, g := range groups[:n] {
-		if g >= 0 && (v.Nulls == nil || !v.Nulls[i]) {
-			a.sum[g] += math.Float64frombits(uint64(v.Words[i]))
-			a.some[g] = true
+		if g < 0 || v.Nulls != nil && v.Nulls[i] {
+			continue
 		}
+		x := math.Float64frombits(uint64(v.Words[i]))
+		sum := x // adding the first value to 0 would lose the sign of -0
+		if a.some[g] {
+			sum += a.sum[g]
+		}
+		if math.IsInf(sum, 0) && !math.IsInf(x, 0) && !math.IsInf(a.sum[g], 0) {
+			return sqlstate.New(sqlstate.NumericValueOutOfRange, "value out of range: overflow")
+		}
+		a.sum[g] = sum
+		a.some[g] = true
 	}
 	return nil
 }

@@ -317,7 +317,7 @@ func (p *parser) call(pos tree.Pos, name []string) tree.Expr {
 			p.accept("all")
 		}
 		p.args(f)
-		f.OrderBy = p.orderBy()
+		f.OrderBy = p.orderByExprs()
 	}
 	p.expectOp(")")
 	p.aggregate(f)
@@ -338,7 +338,7 @@ func (p *parser) args(f *tree.Func) {
 func (p *parser) aggregate(f *tree.Func) {
 	if p.accept("within", "group") {
 		p.expectOp("(")
-		f.Within = p.orderBy()
+		f.Within = p.orderByExprs()
 		p.expectOp(")")
 	}
 	if p.is("filter") && p.peek(1).text == "(" {
@@ -369,7 +369,7 @@ func (p *parser) window(pos tree.Pos) *tree.Window {
 	if p.accept("partition", "by") {
 		w.PartitionBy = p.exprs()
 	}
-	w.OrderBy = p.orderBy()
+	w.OrderBy = p.orderByExprs()
 	if mode := p.oneOf("rows", "range", "groups"); mode != "" {
 		w.Frame = p.frame(mode)
 	}

@@ -357,6 +357,17 @@ func (p *parser) orderBy() []*tree.Order {
 	}
 }
 
+// orderByExprs reads the ORDER BY of an aggregate or a window, which cannot name an index.
+func (p *parser) orderByExprs() []*tree.Order {
+	list := p.orderBy()
+	for _, o := range list {
+		if o.Index != nil {
+			p.unsupported(o.Pos, "ordering an aggregate or a window by an index")
+		}
+	}
+	return list
+}
+
 func (p *parser) order() *tree.Order {
 	o := &tree.Order{Pos: p.pos()}
 	switch {

@@ -1,8 +1,12 @@
 package schema
 
 import (
+	"slices"
+
+	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/schema/internal/databases"
 	"simulacrum/db/sql/schema/internal/records"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/sql/tree"
 )
 
@@ -23,6 +27,33 @@ func MakesTemporary(s tree.Statement) bool {
 		return s.Temporary
 	}
 	return false
+}
+
+// InferTemporary returns a CREATE VIEW that reads a temporary relation as CREATE TEMPORARY VIEW, and any
+// other statement unchanged. A permanent view would show the session's rows to others.
+func InferTemporary(e *Editor, s tree.Statement) (tree.Statement, error) {
+	v, ok := s.(*tree.CreateView)
+	if !ok || v.Temporary || !e.HasTemporarySchema() {
+		return s, nil
+	}
+	_, _, uses, err := e.run.Describe(v.Query)
+	if err != nil {
+		return nil, err
+	}
+	isTemporary := func(id catalog.ID) bool {
+		t, err := e.TableByID(id)
+		return err == nil && t.Sequence == nil && e.FullName(t).Schema == e.view.Session.Temporary
+	}
+	if !slices.ContainsFunc(uses, isTemporary) {
+		return s, nil
+	}
+	if v.Materialized {
+		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "materialized views must not use temporary tables or views")
+	}
+	e.run.Notice("view %q will be a temporary view", v.Name.Table)
+	temporary := *v
+	temporary.Temporary = true
+	return &temporary, nil
 }
 
 // DropTemporary drops what is temporary in the session's database.

@@ -61,6 +61,14 @@ INSERT INTO copied VALUES (1) FOR UPDATE
   => error 0A000
 SELECT * FROM members ORDER BY PRIMARY KEY members
   != error 42809
+VALUES (1) ORDER BY PRIMARY KEY copied
+  != error 0A000
+SELECT count(*) OVER (ORDER BY PRIMARY KEY copied) FROM copied
+  != error 0A000
+SELECT array_agg(who ORDER BY PRIMARY KEY copied) FROM copied
+  != error 0A000
+SELECT 1 ORDER BY PRIMARY KEY copied
+  != error 42703
 CREATE TABLE circular (g int GENERATED ALWAYS AS (g * 2) STORED)
   != error 42P16
 
@@ -147,3 +155,39 @@ CREATE TABLE shifts (a time, b time, CONSTRAINT lasts CHECK (NOT isempty(hours(a
 RESET search_path
 SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'lasts'
   => pg_get_constraintdef: CHECK ((NOT isempty(aside.hours(a, b))))
+
+-- The grouped primary key determines the columns in windows and in functions that return rows.
+CREATE TABLE grouped (k int PRIMARY KEY, a int, b int, c int, d int, e int)
+INSERT INTO grouped VALUES (1, 2, 1, 5, 1, 1), (2, 1, 1, 6, 1, 2)
+SELECT k, sum(c) FILTER (WHERE d = 1) OVER (PARTITION BY b ORDER BY a) FROM grouped GROUP BY k ORDER BY k
+  => k|sum: 1|11; 2|6
+SELECT generate_series(1, e) AS i FROM grouped GROUP BY k ORDER BY 1
+  => i: 1; 1; 2
+
+-- A sum of floats keeps the sign of zero, and reports an overflow.
+CREATE TABLE floats (k int, x float8)
+INSERT INTO floats VALUES (1, '-0'), (2, 1e308), (2, 1e308), (3, 'Infinity'), (3, 1)
+SELECT k, sum(x) FROM floats WHERE k <> 2 GROUP BY k ORDER BY k
+  => k|sum: 1|-0; 3|Infinity
+SELECT sum(x) FROM floats WHERE k = 2
+  => error 22003
+
+-- The column of a view has the default of its domain, not that of its table.
+CREATE DOMAIN seven AS int DEFAULT 7
+CREATE TABLE defaulted (k int, shown seven DEFAULT 5, hidden seven DEFAULT 5)
+CREATE VIEW partly AS SELECT k, shown FROM defaulted
+INSERT INTO partly (k) VALUES (1)
+TABLE defaulted
+  => k|shown|hidden: 1|7|5
+
+-- A view of a temporary relation is temporary.
+CREATE TEMP TABLE scratch (a int)
+CREATE VIEW over_scratch AS TABLE scratch
+CREATE VIEW over_both AS SELECT (SELECT a FROM over_scratch) FROM defaulted
+CREATE VIEW over_neither AS TABLE defaulted
+SELECT relname, relpersistence FROM pg_class WHERE relname LIKE 'over\_%' ORDER BY 1
+  => relname|relpersistence: over_both|t; over_neither|p; over_scratch|t
+CREATE VIEW public.qualified AS TABLE scratch
+  => error 42P16
+CREATE MATERIALIZED VIEW stored AS TABLE scratch
+  => error 0A000

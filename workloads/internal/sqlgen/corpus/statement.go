@@ -189,12 +189,17 @@ func (s *Statement) IsPhysical() bool {
 	case *tree.Set:
 		return n.Name == "distsql" || strings.HasPrefix(n.Name, "optimizer")
 	case *tree.AlterTable:
-		switch n.Commands[0].(type) {
-		case *tree.SplitAt, *tree.Scatter, *tree.Relocate, *tree.InjectStatistics:
-			return true
-		}
+		return !slices.ContainsFunc(n.Commands, isLogical)
 	}
 	return false
+}
+
+func isLogical(c tree.AlterCommand) bool {
+	switch c.(type) {
+	case *tree.SplitAt, *tree.Scatter, *tree.Relocate, *tree.InjectStatistics:
+		return false
+	}
+	return true
 }
 
 // isGlobal reports whether the statement defines a name that all databases share.

@@ -122,3 +122,8 @@ func TestEpisodesRepeat(t *testing.T) {
 		t.Errorf("the same seeds gave %q and %q", runs[0], runs[1])
 	}
 }
+
+// The reference skips what only places data, but not the other commands of such a statement.
+func TestPlacementBesideOtherCommands(t *testing.T) {
+	wantMismatches(t, builtIn(), recordScript(t, "ALTER TABLE t UNSPLIT ALL, RENAME TO u", "TABLE u", "TABLE t"), 0)
+}

@@ -53,6 +53,7 @@ func CreateView(e *ddl.Statement, s *tree.CreateView) error {
 		if err != nil || t == nil {
 			return err
 		}
+		t.Temporary = s.Temporary
 	}
 	names, cols, uses, err := e.Runner.Describe(s.Query)
 	if err != nil {
