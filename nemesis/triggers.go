@@ -289,3 +289,6 @@ func Bound(reports []Report) *Plan {
 func (p *Plan) HasWildcards() bool {
 	return slices.ContainsFunc(p.Faults, func(f Fault) bool { return isWildcard(f.At.Probe) || isWildcard(f.Until) })
 }
+
+// Wait returns the name of the wait that a trigger is at, and whether it is at one.
+func (t Trigger) Wait() (name string, ok bool) { return strings.CutPrefix(string(t.Probe), waitPrefix) }

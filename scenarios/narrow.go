@@ -15,16 +15,16 @@ import (
 	"simulacrum/workloads"
 )
 
-// NarrowWorkload restricts the workload of a scenario to what this run did at its violation: the failed
-// comparison of generated SQL, or the choices of the current round. It reports whether there is either.
-func (r reporter) NarrowWorkload(s *spec.Scenario, violatedAt time.Duration) bool {
+// NarrowWorkload restricts the workload of a scenario to what this run did: the failed comparison of
+// generated SQL, or the choices of the round at a time. It reports whether there is either.
+func (r reporter) NarrowWorkload(s *spec.Scenario, at time.Duration) bool {
 	w := &spec.SectionOf[*section](s).Workload
 	if len(r.cases) > 0 && r.cases[0].Stored != nil && w.reads("comparison") {
 		w.Comparison = r.cases[0].Stored
 		s.Faults.Plan, s.Faults.Original = []string{}, nil // a fault would interrupt its only attempt
 		return true
 	}
-	choices := r.swarm.At(violatedAt)
+	choices := r.swarm.At(at)
 	if choices == "" || !w.reads("swarm") {
 		return false
 	}

@@ -134,8 +134,8 @@ func (x *run) judgePrefix(r *Result) []checker.Verdict {
 	if x.schema != nil {
 		all = append(all, x.schema.Verdict())
 	}
-	if x.watch != nil { // its passes rest on comparisons at the end of the run
-		all = append(all, slices.DeleteFunc(x.watch.Verdicts(), func(v checker.Verdict) bool { return v.Valid != checker.Violation })...)
+	if x.watch != nil {
+		all = append(all, x.watch.PrefixVerdicts()...)
 	}
 	all = append(all, x.domiciled()...)
 	if len(x.invariants()) > 0 {

@@ -86,8 +86,13 @@ func (v revision) check(h *history.History) []checker.Verdict {
 // expect runs a command line, and checks its exit code and a part of its output.
 func (v revision) expect(t *testing.T, line string, exit int, part string) {
 	t.Helper()
+	expectOf(t, v.system(), line, exit, part)
+}
+
+func expectOf(t *testing.T, s *System, line string, exit int, part string) {
+	t.Helper()
 	var out strings.Builder
-	all, args := Systems{v.system()}, strings.Fields(line)
+	all, args := Systems{s}, strings.Fields(line)
 	c := recheck.Commands{Console: &output.Console{Out: &out, Err: &out}, Loader: recheck.Loader{Runner: all}}
 	text, got := "", 0
 	switch args[0] {
@@ -99,15 +104,17 @@ func (v revision) expect(t *testing.T, line string, exit int, part string) {
 		text, got = runCommand(all, args...)
 	}
 	if text = cmp.Or(text, out.String()); got != exit || !strings.Contains(text, part) {
-		t.Errorf("%+v: %s: exit code %d, want %d and %q:\n%s", v, line, got, exit, part, text)
+		t.Errorf("%s: exit code %d, want %d and %q:\n%s", line, got, exit, part, text)
 	}
 }
 
 // storeFailure changes to a new directory, and stores a failing run in its folder "run".
-func (v revision) storeFailure(t *testing.T) {
+func (v revision) storeFailure(t *testing.T) { storeFailureOf(t, v.system()) }
+
+func storeFailureOf(t *testing.T, s *System) {
 	t.Chdir(t.TempDir())
-	for seed := range uint64(40) {
-		r, err := Systems{v.system()}.Run(run.Request{Scenario: "toy", Seed: seed + 1, Out: "run", Failures: true})
+	for seed := range uint64(200) {
+		r, err := Systems{s}.Run(run.Request{Scenario: "toy", Seed: seed + 1, Out: "run", Failures: true})
 		if err != nil {
 			t.Fatal(err)
 		}

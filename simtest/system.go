@@ -48,6 +48,7 @@ type System struct {
 	// been both read and written since healing. nil: such keys are not judged for liveness.
 	Probe func(t env.Task, c *Client, key string) error
 	// Check judges the history; nil: each key is a linearizable register (checker.Registers).
+	// If the run was stopped early, the history has Truncated set, and lacks the final operations.
 	// After a pass it is called with corrupted copies of the history, and last with a correct copy.
 	// If it accepts them all, the run gets a warning. Only the first call decides the outcome.
 	Check func(h *history.History) []checker.Verdict

@@ -55,7 +55,7 @@
 // execute its lines. The first use measures that table, which takes some minutes. The scenarios of
 // the header are swept too, so that a known catch does not depend on the table's sample; -choose
 // coverage or -choose patch uses only one of the two sources. All get equal shares of -budget.
-// Other patches, and -explain, -search, -recheck and -from, use the header alone. The patches in
+// Other patches, and -explain, -search and -from, use the header alone. The patches in
 // the folder upgrades fail only beside an older build, and need -from.
 //
 // In a table, "runs" counts the runs until a check failed, with their processor time. "More than N"

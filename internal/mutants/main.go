@@ -163,8 +163,8 @@ func measurePatches(c Config, dir, only string, sweepsOnly, explain bool, stdout
 	if err == nil {
 		mutants, err = selectMutants(all, only, dir)
 	}
-	// These three compare tools on the same runs each time, so their scenarios are fixed.
-	if !explain && !c.Search && !c.Recheck {
+	// These two compare tools on the same runs each time, so their scenarios are fixed.
+	if !explain && !c.Search {
 		c.applyChoice(mutants)
 	}
 	if sweepsOnly {

@@ -206,7 +206,7 @@ func (l *recheckLab) storeFailure(m Mutant, bin Binary, s *recheckScore, dir str
 		if err != nil {
 			return "", err
 		}
-		scenarios, err := runs.Scenarios(m.Scenarios)
+		scenarios, err := l.scenarios(m, runs)
 		if err == nil {
 			s.Sweep, err = SweepBlock(runs, scenarios, 1, l.Seeds, l.Jobs, l.Budget, l.counts(false))
 		}

@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 	"sync/atomic"
@@ -16,6 +17,13 @@ import (
 // maxMisses is the number of passing runs in a row after which shrinking gets only a part of its budget.
 const maxMisses = 6
 
+var (
+	// caseLeads are the times before a violation whose cases the first candidates repeat.
+	caseLeads = []time.Duration{time.Second / 4, time.Second / 2, time.Second, 2 * time.Second, 4 * time.Second}
+	// leadLengths are the times before a violation whose faults the first candidates repeat.
+	leadLengths = []time.Duration{time.Second, 3 * time.Second, 9 * time.Second}
+)
+
 // Candidates implements Subject. A shrunk or narrowed run may fail on fewer seeds than the whole one, so all compete.
 func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget) (all []Subject) {
 	if slices.Contains(shrink.FailedChecks(failing.Result), harness.SLOCheck) {
@@ -26,17 +34,22 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 	failing.Subject = s
 	rng, whole := rand.New(rand.NewPCG(s.spec.Seed, 0)), s.general(false)
 	add := func(base *scenario, example *Trial, steps ...func(*rewriter)) {
-		if c := base.rewritten(rng, example, steps...); c != nil {
+		c, _ := base.rewritten(rng, example, steps...).(*scenario)
+		if c != nil && !slices.ContainsFunc(all, func(other Subject) bool { return c.equals(other.(*scenario)) }) {
 			all = append(all, c)
 		}
 	}
 	add(whole, failing, (*rewriter).narrow)
 	if len(all) > 0 { // the workload injects the cause itself, so shrinking the plan gains little
 		add(whole, failing, (*rewriter).narrow, (*rewriter).halve, (*rewriter).halve)
+		for _, lead := range caseLeads {
+			add(whole, failing, func(w *rewriter) { w.narrowAt(lead) })
+		}
 		whole.isFallback = true
 		return append(all, whole)
 	}
-	small := s.shrink(failing, fails, b)
+	cut := cutShort(failing, fails)
+	small := cut.Subject.(*scenario).shrink(cut, fails, b)
 	shrunk := small.Subject.(*scenario).with(func(*spec.Scenario) {})
 	if small.details.violatedAt <= time.Duration(shrunk.spec.Faults.To) {
 		shrunk.stopEarly()
@@ -49,7 +62,14 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 	add(least, small, (*rewriter).aimAll)
 	add(least, small, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).addClients)
 	add(least, small, (*rewriter).aimAll, (*rewriter).lengthen, (*rewriter).hasten, (*rewriter).repeatAll)
-	add(least, small, (*rewriter).concentrate, (*rewriter).contend, (*rewriter).forcePaths)
+	for _, length := range leadLengths {
+		concentrate := func(w *rewriter) { w.concentrateOn(length) }
+		add(least, small, concentrate)
+		add(least, small, concentrate, (*rewriter).hasten, (*rewriter).contend, (*rewriter).forcePaths)
+	}
+	if cut != failing {
+		all = append(all, cut.Subject.(*scenario).general(false))
+	}
 	return append(all, whole)
 }
 
@@ -61,7 +81,7 @@ func (s *scenario) shrink(failing *Trial, fails func(*Trial) bool, b Budget) *Tr
 	assured := b.share(35)
 	hasTime := func() bool { return assured.hasTime() || b.hasTime() && misses.Load() < maxMisses }
 	runOf := func(sc *spec.Scenario, until time.Duration) (*Trial, error) {
-		return s.with(func(own *spec.Scenario) { *own = *sc }).runUntil(sc.Seed, until)
+		return s.with(func(own *spec.Scenario) { *own = *sc }).runUntil(sc.Seed, cmp.Or(until, s.until))
 	}
 	convert := func(t *Trial, err error) shrink.Trial {
 		if err != nil || !fails(t) {

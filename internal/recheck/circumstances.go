@@ -65,6 +65,10 @@ func circumstancesOf(t *Trial) circumstances {
 	}
 	if t.details != nil {
 		maps.Copy(c, t.details.probes)
+		for _, f := range t.details.outcome.Faults { // unlike a probe, a wait can be renamed without an error
+			wait, isWait := f.Fault.At.Wait()
+			add(isWait && f.Count > 0, "wait: "+wait)
+		}
 	}
 	return c
 }
@@ -99,10 +103,12 @@ type contrast struct {
 	inPassing      map[string]int // the number of passing runs with each circumstance
 	// listed has the checks with a verdict in a passing run. Some checks appear only when they fail.
 	listed map[string]bool
+	// listedByFailures has those of the failing runs. A run that was cut lacks some.
+	listedByFailures map[string]bool
 }
 
 func newContrast(failure *spec.Origin) *contrast {
-	return &contrast{failure: failure, inPassing: map[string]int{}, listed: map[string]bool{}}
+	return &contrast{failure: failure, inPassing: map[string]int{}, listed: map[string]bool{}, listedByFailures: map[string]bool{}}
 }
 
 // add counts a run that has the failure, or that passes. It ignores any other.
@@ -117,6 +123,9 @@ func (x *contrast) add(t *Trial, fails bool) {
 			x.common = c
 		}
 		x.failed++
+		for _, v := range t.Result.Verdicts {
+			x.listedByFailures[v.Check] = true
+		}
 		maps.DeleteFunc(x.common, func(name string, _ time.Duration) bool { return c.lacks(name) })
 	case !t.Result.Violated() && c.counts(t.Result, nil):
 		x.passed++
@@ -154,7 +163,7 @@ func (x *contrast) ranked(maxProbes int, keep func(name string) bool) []string {
 func (x *contrast) basics() []string {
 	names := []string{}
 	for _, check := range checksOf(x.failure) {
-		if x.passed == 0 || x.listed[check] {
+		if x.listed[check] || x.passed == 0 && (x.failed == 0 || x.listedByFailures[check]) {
 			names = append(names, checkPrefix+check)
 		}
 	}

@@ -185,7 +185,7 @@ func (c Commands) print(r *Report, siblings int, asJSON bool) error {
 
 // Keep is the subcommand keep. It returns the exit code.
 func (c Commands) Keep(args []string) int {
-	o := c.newOptions("keep", 3*time.Minute)
+	o := c.newOptions("keep", 5*time.Minute)
 	file := o.String("o", "", "the `file` to write (default testdata/NAME-SEED.toml)")
 	err := o.parse(c.Console, keepUsage, args)
 	switch {
@@ -278,11 +278,11 @@ func (c Commands) printKept(stored *Case, k *kept, file string) (exit int) {
 		k.failure.Check + ": " + k.failure.Reason,
 		fmt.Sprintf("Of %d fresh seeds, %d reached the circumstances, and %d of those failed.", rate.Runs, rate.Reached, rate.Failed),
 	}
-	if rate.Failed == 0 || passesNeeded(lowerBound(rate.Failed, rate.Reached)) > maxRuns/2 {
+	if needed := passesNeeded(rate.Failed, rate.Reached); needed > maxRuns/2 {
 		exit = run.ExitUnknown
 		lines = append(lines, "At this rate, recheck can find the failure but never call it gone. Try a larger -budget.")
 	} else {
-		lines = append(lines, fmt.Sprintf("%d such runs must pass to show that the failure is gone.", passesNeeded(lowerBound(rate.Failed, rate.Reached))))
+		lines = append(lines, fmt.Sprintf("%d such runs must pass to show that the failure is gone.", needed))
 	}
 	if k.others > 0 {
 		lines = append(lines, fmt.Sprintf("%d of the seeds had a violation with another signature.", k.others))

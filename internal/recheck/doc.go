@@ -7,10 +7,12 @@
 //
 // # Keep
 //
-// Keep shrinks the run, and then evolves a few candidates by random rewrites (tune.go). A rewrite
-// survives only if its first run fails, so survival is proportional to its rate. The best candidate's
-// counts are biased by that selection. Its rate is therefore measured on other seeds, after its
-// circumstances have been chosen.
+// Keep stops the run soon after a safety violation if the check allows that, and shrinks it. It then
+// evolves a few candidates by random rewrites (tune.go). The most useful ones repeat the faults that
+// preceded the violation (concentrate.go), or hold tasks where they waited before it (amplify.go). A
+// rewrite survives only if its first run fails, so survival is proportional to its rate. The best
+// candidate's counts are biased by that selection. Its rate is therefore measured on other seeds, after
+// its circumstances have been chosen.
 //
 // A workload that consists of separate cases is narrowed instead of shrunk: to the text of the SQL
 // comparison that failed, or to the choices of the failing round (package swarm). Neither is stored as a
@@ -26,11 +28,11 @@
 //
 // # Confidence
 //
-// The answer "gone" is wrong in at most 1 % of the rechecks of a bug whose rate has not dropped. Half of
-// that risk goes to a Clopper-Pearson lower bound on the former rate, and half to the chance that all
-// counted runs pass at that rate. An unrelated change can lower the rate, so the search continues, if the
-// budget allows, until it has also excluded half of the bound. Runs without a verdict are taken for failures
-// in that test, since a check may give up on exactly the histories that violate it.
+// The answer "gone" is wrong in at most 1 % of the rechecks of a bug whose rate has not dropped. Fisher's
+// exact test compares the counted runs with those that Keep measured. An unrelated change can lower the
+// rate, so the search continues, if the budget allows, until it has also excluded a quarter of it. A check
+// may give up on exactly the histories that violate it. Runs without a verdict must therefore be too few
+// for the failures at a Clopper-Pearson lower bound on the former rate.
 //
 // Only runs with fresh seeds count. Forks of the stored seed and rewritten plans help to find the
 // failure, but their rate is unknown, and may rest on draws that the next change replaces.

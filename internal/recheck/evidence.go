@@ -15,6 +15,9 @@ const (
 	minRuns = 30
 	// patience is how many times the expected number of runs a search makes before it calls a file stale.
 	patience = 4
+	// rarerBy is the factor by which an unrelated change may lower the rate. A search that has the time
+	// continues until it has excluded that rate too.
+	rarerBy = 4
 )
 
 // evidence counts passing runs against a former failure rate.
@@ -48,7 +51,7 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 		e.among = r.Runs
 	}
 	e.bound = lowerBound(e.failed, e.among)
-	e.wanted = passesNeeded(e.bound / 2)
+	e.wanted = passesNeeded(e.failed, rarerBy*e.among)
 	e.limit = patience * max(minRuns, e.wanted*r.Runs/e.among)
 	return e
 }
@@ -57,10 +60,14 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 func (e *evidence) add(t *Trial) {
 	c := circumstancesOf(t)
 	e.runs++
-	if c.counts(t.Result, e.eachRun) {
+	gaveUp := t.gaveUp()
+	if gaveUp == "" && c.counts(t.Result, e.eachRun) {
 		e.counted++
 	}
-	if r := t.Result; !isDecided(r) {
+	if r := t.Result; gaveUp != "" {
+		e.undecided++
+		e.whyUndecided = fmt.Sprintf("seed %d: %s", r.Seed, gaveUp)
+	} else if !isDecided(r) {
 		e.undecided++
 		e.whyUndecided = fmt.Sprintf("seed %d: %s", r.Seed, r.Outcome)
 		if i := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit }); i >= 0 {
@@ -70,6 +77,17 @@ func (e *evidence) add(t *Trial) {
 	for name := range c {
 		e.seen[name]++
 	}
+}
+
+// gaveUp describes a check that had no result on a run that was cut, or returns "". Such a run is
+// vacuous, and not unknown.
+func (t *Trial) gaveUp() string {
+	for _, v := range t.Result.Verdicts {
+		if t.details != nil && slices.Contains(t.details.outcome.GaveUp, v.Check) {
+			return v.Check + ": " + v.Summary
+		}
+	}
+	return ""
 }
 
 // unreached returns the circumstances that no run has had.
@@ -90,7 +108,7 @@ func (e *evidence) isComplete() bool {
 
 // conclude fills in the answer of a search without a violation.
 func (e *evidence) conclude(r *Report) {
-	needed := passesNeeded(e.bound)
+	needed := passesNeeded(e.failed, e.among)
 	r.Reached, r.FormerFailed, r.FormerRuns = e.counted, e.failed, e.among
 	counts := fmt.Sprintf("%d of %d fresh seeds reached the circumstances of the failure, and none failed.\nBefore, %d of %d such runs failed, so the rate was at least %.3g%%.",
 		e.counted, e.runs, e.failed, e.among, math.Floor(1e5*e.bound)/1e3)

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 
+	"simulacrum/nemesis"
+	"simulacrum/simtest/harness"
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
@@ -71,5 +73,28 @@ func TestFolderDoesNotSkipAKeptFileWithoutSeed(t *testing.T) {
 	}
 	if !mayHaveFailed(file) {
 		t.Error("the file is skipped")
+	}
+}
+
+func TestHoldAtARenamedWaitIsMissed(t *testing.T) {
+	plan, err := nemesis.ParsePlan(`at wait "sync" any #1 hold for 1s`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for count, want := range []bool{true, false} {
+		trial := trialOf(run.WordOK, run.WordOK)
+		trial.details = &runDetails{outcome: &harness.Outcome{Faults: []nemesis.Report{{Fault: plan.Faults[0], Count: int64(count)}}}}
+		if got := circumstancesOf(trial).lacks("wait: sync"); got != want {
+			t.Errorf("a hold with %d effects: the circumstance is missing: %v", count, got)
+		}
+	}
+}
+
+func TestCheckThatFailuresLackIsNotRequired(t *testing.T) {
+	x, cut := newContrast(keptFailure()), trialOf(run.WordViolation, run.WordOK)
+	cut.Result.Verdicts = cut.Result.Verdicts[:1]
+	x.add(cut, true)
+	if got := x.basics(); !slices.Equal(got, []string{"check: a"}) {
+		t.Errorf("each run needs %q", got)
 	}
 }

@@ -2,14 +2,15 @@ package recheck
 
 import (
 	"cmp"
+	"slices"
 
 	"simulacrum/simtest/run"
 	"simulacrum/simtest/spec"
 )
 
 const (
-	// enoughFailures ends a measurement. The lower bound is then at least 60 % of the rate.
-	enoughFailures = 32
+	// enoughFailures ends a measurement. More would save a recheck less than an eighth of its runs.
+	enoughFailures = 20
 	// maxMeasuringRuns limits the measurement of a rare failure.
 	maxMeasuringRuns = 10_000
 )
@@ -35,7 +36,14 @@ func keep(c *Case, b Budget) (*kept, error) {
 		failure = new(*c.Origin)
 	}
 	fails := func(t *Trial) bool { return t.Result.FailsLike(failure) }
-	best := tune(s.found.Subject.Candidates(s.found, fails, b.share(20)), s.found, failure, b.share(45))
+	forms := s.found.Subject.Candidates(s.found, fails, b.share(15))
+	best := tune(forms, s.found, failure, b.share(60))
+	if slices.ContainsFunc(best.firstFailures, isCausedByCut) {
+		for i, form := range forms {
+			forms[i] = form.(*scenario).stoppedAt(0)
+		}
+		best = tune(forms, s.found, failure, b.share(50))
+	}
 
 	// The circumstances are fixed before the measurement, which must not select anything.
 	rate := &spec.Rate{EachRun: best.eachRun(), Waived: []string{}}

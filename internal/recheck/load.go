@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"simulacrum/nemesis"
 	"simulacrum/simtest/harness"
@@ -83,7 +84,10 @@ func (l Loader) loadScenario(file string) (*Case, error) {
 	if o := c.Origin; o != nil {
 		s.isSafety = o.Outcome == run.Outcomes[run.ExitSafety]
 		s.scriptsChanged = o.ScriptsHash != "" && o.ScriptsHash != s.spec.ScriptsHash()
-		if lost := lostFlags(o); len(lost) > 0 {
+		if s.until, err = untilOf(o); err != nil {
+			return nil, &run.UsageError{File: file, What: "[origin] flags: " + err.Error(), Remedy: "write a time such as -until=20s"}
+		}
+		if lost := slices.DeleteFunc(lostFlags(o), isUntil); len(lost) > 0 {
 			c.notes = append(c.notes, fmt.Sprintf("The stored run had %s, which these runs lack.", strings.Join(lost, " ")))
 		}
 	}
@@ -103,6 +107,23 @@ func lostFlags(o *spec.Origin) []string {
 		name, _, _ := strings.Cut(flag, "=")
 		return name == "-duration" || name == "-as-written" || name == "-from"
 	})
+}
+
+const untilFlag = "-until="
+
+func isUntil(flag string) bool { return strings.HasPrefix(flag, untilFlag) }
+
+// untilOf returns the time at which a stored run was stopped, or 0.
+func untilOf(o *spec.Origin) (time.Duration, error) {
+	i := slices.IndexFunc(o.Flags, isUntil)
+	if i < 0 {
+		return 0, nil
+	}
+	until, err := time.ParseDuration(strings.TrimPrefix(o.Flags[i], untilFlag))
+	if err == nil && until <= 0 {
+		err = fmt.Errorf("%s is not after the start", o.Flags[i])
+	}
+	return until, err
 }
 
 // readScripts replaces the scripts that a stored run contains by the present files, since a fix changes

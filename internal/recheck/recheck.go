@@ -83,6 +83,9 @@ func Recheck(c *Case, b Budget, q run.Request) (*Report, error) {
 	case s.broken != nil:
 		r.Exit = run.ExitInternal
 		r.Reason = fmt.Sprintf("A run with the seed %d ended with an internal error:\n%s", s.broken.Result.Seed, output.Indent(s.broken.Result.Internal))
+	case s.cutOnly != nil:
+		r.Reason = fmt.Sprintf("The seed %d fails when its run is stopped early, and passes as a whole. "+
+			"A check must not expect the final operations in a truncated history.", s.cutOnly.Result.Seed)
 	case c.Origin != nil && !c.Origin.Failed():
 		return r, s.reportWithoutFailure(r)
 	case c.replaysSession():

@@ -2,6 +2,7 @@ package recheck
 
 import (
 	"cmp"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -17,9 +18,9 @@ const (
 	maxGrowth = 3
 	// A rewrite has up to smallRewrite steps near a form that fails, and up to largeRewrite otherwise.
 	smallRewrite, largeRewrite = 3, 24
-	// maxFaults is the size of a plan from which rewrites add no faults.
+	// maxFaults is the size of a plan from which react adds no faults.
 	maxFaults = 16
-	// maxRepeats is how often a rewritten fault recurs at most.
+	// maxRepeats is how often repeat makes a fault recur at most.
 	maxRepeats = 32
 	// minDuration is the length below which a run is mostly its start and its final checks.
 	minDuration = 2 * time.Second
@@ -47,8 +48,8 @@ type workloadSection interface {
 
 // narrower is implemented by the harness.Reporter of a run whose workload consists of separate cases.
 type narrower interface {
-	// NarrowWorkload restricts a scenario to cases like the one at the run's violation, and reports whether it can.
-	NarrowWorkload(s *spec.Scenario, violatedAt time.Duration) bool
+	// NarrowWorkload restricts a scenario to cases like the one that ran at a time, and reports whether it can.
+	NarrowWorkload(s *spec.Scenario, at time.Duration) bool
 }
 
 // rewriter changes a copy of a scenario.
@@ -59,8 +60,9 @@ type rewriter struct {
 	plan    *nemesis.Plan
 }
 
-// Rewrite implements Subject. Steps that remove much of a run are left out of large rewrites, nearly
-// all of which would otherwise lose a fault that the failure needs.
+// Rewrite implements Subject. Most large rewrites amplify the plan, or narrow the workload to an earlier
+// case. The others leave out the steps that remove much of a run, since nearly all of them would
+// otherwise lose a fault that the failure needs.
 func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject {
 	if example.details == nil {
 		return nil
@@ -68,12 +70,15 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	all := []func(*rewriter){(*rewriter).lengthen, (*rewriter).addClients, (*rewriter).hasten}
 	smallOnly := []func(*rewriter){(*rewriter).contend, (*rewriter).halve}
 	var steps []func(*rewriter)
-	if example.details.narrow(s.spec.Clone()) {
+	if example.details.narrow(s.spec.Clone(), 0) {
 		if s.isFallback {
 			steps = append(steps, (*rewriter).narrow)
 		}
 		all = []func(*rewriter){(*rewriter).narrow, (*rewriter).narrow, (*rewriter).loosen, (*rewriter).loosen}
 		smallOnly = []func(*rewriter){(*rewriter).halve}
+		if maxSteps > smallRewrite && rng.IntN(2) == 0 {
+			return s.rewritten(rng, example, func(w *rewriter) { w.narrowAt(w.scaled(time.Second)) })
+		}
 	}
 	if len(s.spec.Faults.Plan) > 0 {
 		all = append(all, (*rewriter).aimOne, (*rewriter).aimOne, (*rewriter).aimAll, (*rewriter).repeatOne, (*rewriter).repeatAll,
@@ -82,6 +87,9 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	}
 	if maxSteps <= smallRewrite {
 		all = append(all, smallOnly...)
+	}
+	if len(s.spec.Faults.Plan) > 0 && maxSteps > smallRewrite && rng.IntN(4) > 0 {
+		return s.rewritten(rng, example, append(steps, (*rewriter).amplify)...)
 	}
 	for range 1 + rng.IntN(maxSteps) {
 		steps = append(steps, all[rng.IntN(len(all))])
@@ -101,7 +109,7 @@ func (s *scenario) rewritten(rng *rand.Rand, example *Trial, steps ...func(*rewr
 	}
 	w.plan.Sort()
 	w.spec.Faults.Plan = spec.PlanLines(w.plan)
-	if w.spec.String() == s.spec.String() {
+	if w.equals(s) {
 		return nil
 	}
 	for i, f := range w.plan.Faults { // a written fault that misses its target would make the run vacuous
@@ -232,6 +240,7 @@ func (w *rewriter) lengthen() {
 	if w.spec.Duration+more <= maxGrowth*w.stored.Scenario.Duration {
 		w.spec.Duration += more
 		w.spec.Faults.To += more
+		w.moveEnd(time.Duration(more))
 	}
 }
 
@@ -255,10 +264,15 @@ func (w *rewriter) contend() {
 	}
 }
 
-// narrow restricts the workload to the example's failing case, which may remove the faults.
-func (w *rewriter) narrow() {
+func (w *rewriter) narrow() { w.narrowAt(0) }
+
+// narrowAt restricts the workload to the case that the example ran at the given time before its
+// violation, which may remove the faults. A check can notice the damage of an earlier case.
+func (w *rewriter) narrowAt(lead time.Duration) {
 	w.spec.Faults.Plan = spec.PlanLines(w.plan)
-	w.example.narrow(w.spec)
+	if w.example.narrow(w.spec, lead) {
+		w.until = 0 // see cutShort
+	}
 	w.plan = w.spec.Plan()
 }
 
@@ -275,9 +289,13 @@ func (w *rewriter) halve() {
 	if len(w.plan.Faults) > 0 {
 		start = faults.From
 	}
-	end := time.Duration((start + w.spec.Duration) / 2).Round(time.Second)
+	end := (time.Duration(start) + min(time.Duration(w.spec.Duration), cmp.Or(w.until, math.MaxInt64))) / 2
+	end = end.Round(time.Second)
 	if !w.isSafety || end < time.Duration(start)+minDuration {
 		return
+	}
+	if w.until > 0 {
+		w.until = end
 	}
 	w.spec.Duration = spec.Duration(end)
 	faults.To = min(faults.To, w.spec.Duration)
@@ -288,35 +306,18 @@ func (w *rewriter) halve() {
 	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool { return f.EarliestStart() >= end })
 }
 
+// moveEnd changes the time at which runs stop, if there is one.
+func (w *rewriter) moveEnd(by time.Duration) {
+	if w.until > 0 {
+		w.until += by
+	}
+}
+
 // stopEarly removes the time after healing that only the checks of liveness need. It can be most of a run.
 func (s *scenario) stopEarly() {
 	if section := spec.SectionOf[workloadSection](s.spec); section != nil && s.isSafety {
 		section.StopEarly()
 	}
-}
-
-// concentrate keeps the faults that were active shortly before the example's violation, and repeats
-// them in the same order throughout the fault window.
-func (w *rewriter) concentrate() {
-	from, to := time.Duration(w.spec.Faults.From), time.Duration(w.spec.Faults.To)
-	period := w.scaled(time.Second) + time.Second/2
-	since := min(w.example.violatedAt, to) - period
-	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool {
-		report, hadEffect := w.example.reportOf(f)
-		return !hadEffect || report.End < since
-	})
-	w.changeAll(func(f *nemesis.Fault) {
-		if f.Times > 1 || f.For >= period {
-			return
-		}
-		if f.At.Probe != "" {
-			f.At.Nth, f.At.After = 1, from
-		} else if f.At.T > from {
-			f.At.T = from + (f.At.T-from)%period
-		}
-		f.Every = period
-		w.repeat(f)
-	})
 }
 
 // dropKind removes all faults of one kind. A large plan would need too many runs to lose them one by one.

@@ -2,10 +2,13 @@ package recheck
 
 import (
 	"math/rand/v2"
+	"slices"
 	"testing"
 	"time"
 
+	"simulacrum/checker"
 	"simulacrum/nemesis"
+	"simulacrum/sim/env"
 	"simulacrum/simtest/harness"
 	"simulacrum/simtest/spec"
 )
@@ -18,18 +21,79 @@ func newTestRewriter(t *testing.T, isSafety bool) *rewriter {
 	}
 	example := &runDetails{outcome: &harness.Outcome{}, violatedAt: 24200 * time.Millisecond}
 	for _, f := range plan.Faults {
-		example.outcome.Faults = append(example.outcome.Faults, nemesis.Report{Fault: f, Count: 1, Start: f.At.T, End: f.At.T + f.For})
+		hit := nemesis.Hit{At: f.At.T, End: f.At.T + f.For, Count: 1}
+		example.outcome.Faults = append(example.outcome.Faults, nemesis.Report{Fault: f, Count: 1, Start: hit.At, End: hit.End, Hits: []nemesis.Hit{hit}})
 	}
 	const second = spec.Duration(time.Second)
 	s := &spec.Scenario{Duration: 40 * second, Faults: spec.Faults{From: 4 * second, To: 30 * second}}
-	return &rewriter{scenario: &scenario{spec: s, isSafety: isSafety}, rng: rand.New(rand.NewPCG(1, 0)), example: example, plan: plan}
+	stored := &harness.Setup{Resolved: &spec.Resolved{Scenario: s.Clone(), Plan: plan}}
+	return &rewriter{scenario: &scenario{spec: s, stored: stored, isSafety: isSafety}, rng: rand.New(rand.NewPCG(1, 0)), example: example, plan: plan}
 }
 
 func TestConcentrateRepeatsTheLastFaults(t *testing.T) {
 	w := newTestRewriter(t, true)
-	w.concentrate()
-	if f := w.plan.Faults; len(f) != 1 || f[0].Kind != nemesis.Crash || f[0].Times < 5 || f[0].At.T > 9*time.Second {
+	w.until = 26 * time.Second
+	w.concentrateOn(time.Second)
+	if f := w.plan.Faults; len(f) != 1 || f[0].Kind != nemesis.Crash || f[0].Times < 4 || f[0].At.T != 4800*time.Millisecond {
 		t.Errorf("the plan is %s", w.plan)
+	}
+	if end := 4*time.Second + minWindow; w.until != end || w.spec.Faults.To != spec.Duration(end) {
+		t.Errorf("the faults end at %v and the run at %v, want %v", w.spec.Faults.To, w.until, end)
+	}
+}
+
+func TestRewritesMoveTheEndOfACutRun(t *testing.T) {
+	longer, shorter := newTestRewriter(t, true), newTestRewriter(t, true)
+	longer.until, shorter.until = 26*time.Second, 26*time.Second
+	longer.lengthen()
+	shorter.halve()
+	if longer.until != 46*time.Second || shorter.until != 15*time.Second {
+		t.Errorf("the runs end at %v and %v", longer.until, shorter.until)
+	}
+}
+
+// A system need not survive a kind of fault that its scenario could not have drawn.
+func TestPathsAreAddedOnlyBesideSimilarFaults(t *testing.T) {
+	for name, change := range map[string]func(*rewriter){
+		"":               func(*rewriter) {},
+		"liveness":       func(w *rewriter) { w.isSafety = false },
+		"no probes":      func(w *rewriter) { w.stored.Scenario.Faults.Probes = false },
+		"only crashes":   func(w *rewriter) { w.stored.Plan.Faults[0].Kind = nemesis.Crash },
+		"written faults": func(w *rewriter) { w.stored.Plan.Faults[0].Drawn = false },
+	} {
+		w := newTestRewriter(t, true)
+		w.stored.Bounds = func() nemesis.Bounds { return nemesis.Bounds{Hooks: true} }
+		w.stored.Probes = []env.Probe{env.BuggifyPrefix + "flush"}
+		w.stored.Scenario.Faults.Probes, w.stored.Plan.Faults[0].Drawn = true, true
+		change(w)
+		for range 10 * addedPathsOneIn {
+			w.addPaths()
+		}
+		if added := len(w.plan.Faults) > 3; added != (name == "") {
+			t.Errorf("%q: the plan is %s", name, w.plan)
+		}
+	}
+}
+
+// caseLog is a workload that notes the times to which it is narrowed.
+type caseLog struct {
+	harness.Reporter
+	times []time.Duration
+}
+
+func (c *caseLog) NarrowWorkload(s *spec.Scenario, at time.Duration) bool {
+	c.times = append(c.times, at)
+	return true
+}
+
+func TestNarrowingTriesEarlierCases(t *testing.T) {
+	w, log := newTestRewriter(t, true), &caseLog{}
+	w.example.outcome.Reporter, w.example.outcome.Verdicts = log, []checker.Verdict{{Valid: checker.Violation}}
+	for range 10 {
+		w.Rewrite(w.rng, &Trial{details: w.example}, largeRewrite)
+	}
+	if slices.Min(log.times) == w.example.violatedAt {
+		t.Errorf("narrowed only at the violation: %v", log.times)
 	}
 }
 

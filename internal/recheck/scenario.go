@@ -25,6 +25,9 @@ type scenario struct {
 	stored *harness.Setup // of the file from which it derives
 	// isSafety is set if the stored failure is a safety violation, which no amount of load or faults excuses.
 	isSafety bool
+	// until is the time at which runs stop, or 0. The time after the faults is most of a whole run, and
+	// few safety checks need it.
+	until time.Duration
 	// isFallback is set for a whole workload that competes with its narrowed forms.
 	isFallback bool
 	// scripts is the folder of its scripts, and scriptsChanged is set if they differ from those that failed.
@@ -36,8 +39,9 @@ type scenario struct {
 type runDetails struct {
 	outcome *harness.Outcome
 	trail   *aim.Trail
+	waits   *aim.Waits
 	probes  circumstances
-	// violatedAt is the time of the violation, or else the end of the run.
+	// violatedAt is the time of the first violation, or else the end of the run.
 	violatedAt time.Duration
 }
 
@@ -47,6 +51,10 @@ func (s *scenario) with(change func(*spec.Scenario)) *scenario {
 	changed.spec = s.spec.Clone()
 	change(changed.spec)
 	return &changed
+}
+
+func (s *scenario) equals(other *scenario) bool {
+	return s.until == other.until && s.spec.String() == other.spec.String()
 }
 
 // Run implements Subject.
@@ -61,7 +69,7 @@ func (s *scenario) Run(seed uint64) (*Trial, error) {
 			}
 		})
 	}
-	return s.runUntil(seed, 0)
+	return s.runUntil(seed, s.until)
 }
 
 // runnerFunc adapts a function to run.Once, which turns its panics and hangs into results.
@@ -96,7 +104,7 @@ func (s *scenario) runUntil(seed uint64, until time.Duration) (*Trial, error) {
 
 // observe executes a run that has been started.
 func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Result) {
-	d := &runDetails{trail: aim.Record(r.Sim, s.stored.TriggerProbes()), probes: circumstances{}}
+	d := &runDetails{trail: aim.Record(r.Sim, s.stored.TriggerProbes()), waits: aim.RecordWaits(r.Sim), probes: circumstances{}}
 	first := map[env.Probe]sim.Time{}
 	r.Sim.OnProbe(func(_ *sim.Proc, probe env.Probe, count int64) {
 		if count == 1 && first[probe] == 0 {
@@ -120,8 +128,10 @@ func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Res
 	}
 	result := harness.Summarize(q, d.outcome)
 	d.violatedAt = time.Duration(d.outcome.End)
-	if event := d.outcome.ViolationEvent(run.NewOrigin(result, spec.Build{}).Check); event+1 < uint64(len(times)) {
-		d.violatedAt = time.Duration(times[event])
+	for _, check := range checksOf(run.NewOrigin(result, spec.Build{})) {
+		if event := d.outcome.ViolationEvent(check); event+1 < uint64(len(times)) {
+			d.violatedAt = min(d.violatedAt, time.Duration(times[event]))
+		}
 	}
 	return d, result
 }
@@ -156,7 +166,7 @@ func (s *scenario) withScriptsOf(other *scenario) *scenario {
 
 // Store implements Subject. It replaces the trial's result by the explained one.
 func (s *scenario) Store(t *Trial, q run.Request) (string, error) {
-	q.Scenario, q.Seed = filepath.Join(q.Out, run.PinnedFile), t.Result.Seed
+	q.Scenario, q.Seed, q.Until = filepath.Join(q.Out, run.PinnedFile), t.Result.Seed, s.until
 	result, err := run.Once(runnerFunc{run: func(q run.Request) (*run.Result, error) {
 		t.details.outcome.Options.Watchdog = q.Watchdog
 		return harness.Conclude(q, t.details.outcome, 0), nil
@@ -175,7 +185,7 @@ func (s *scenario) Store(t *Trial, q run.Request) (string, error) {
 func (s *scenario) Encode(t *Trial, failure *spec.Origin, dir string) (string, error) {
 	file, outcome := s.spec.Clone(), t.details.outcome
 	outcome.Options.Watchdog = nil // it belongs to the finished run
-	file.Origin = KeptOrigin(outcome.Origin(run.Request{}, t.Result), failure)
+	file.Origin = KeptOrigin(outcome.Origin(run.Request{Until: s.until}, t.Result), failure)
 	paths := []*string{&file.Origin.Scripts}
 	if guests := spec.SectionOf[spec.GuestLister](file); guests != nil {
 		paths = append(paths, guests.GuestPaths()...)
@@ -210,10 +220,11 @@ func relativePath(dir, path string) string {
 	return filepath.ToSlash(relative)
 }
 
-// narrow restricts a scenario's workload to the case at the run's violation, and reports whether there is one.
-func (d *runDetails) narrow(s *spec.Scenario) bool {
+// narrow restricts a scenario's workload to the case that ran at the given time before the run's
+// violation, and reports whether there is one.
+func (d *runDetails) narrow(s *spec.Scenario, lead time.Duration) bool {
 	n, ok := d.outcome.Reporter.(narrower)
-	return ok && checker.Worst(d.outcome.Verdicts...) == checker.Violation && n.NarrowWorkload(s, d.violatedAt)
+	return ok && checker.Worst(d.outcome.Verdicts...) == checker.Violation && n.NarrowWorkload(s, d.violatedAt-lead)
 }
 
 // reportOf returns the report of a fault, and whether it had an effect before the violation.

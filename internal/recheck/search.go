@@ -21,6 +21,7 @@ type search struct {
 	found        *Trial // the first with the failure
 	other        *Trial // the first with another violation
 	broken       *Trial // the first with an internal error
+	cutOnly      *Trial // the first that fails only when it is cut
 	closest      *Trial // the last of those that reached the most probes of the guide
 }
 
@@ -51,6 +52,8 @@ func newSearch(c *Case, b Budget) (s *search, err error) {
 func (s *search) add(t *Trial) {
 	s.runs++
 	switch {
+	case s.fails(t) && isCausedByCut(t):
+		s.cutOnly = t
 	case s.fails(t):
 		s.found = t
 	case t.Result.Violated():
@@ -64,7 +67,7 @@ func (s *search) add(t *Trial) {
 }
 
 func (s *search) continues() bool {
-	return s.found == nil && s.broken == nil && s.others < maxOtherViolations && (s.evidence == nil || !s.evidence.isComplete())
+	return s.found == nil && s.broken == nil && s.cutOnly == nil && s.others < maxOtherViolations && (s.evidence == nil || !s.evidence.isComplete())
 }
 
 // run makes up to limit more runs.

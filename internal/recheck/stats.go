@@ -5,7 +5,7 @@ import "math"
 const (
 	// confidence is that of the answer Gone.
 	confidence = 0.99
-	// risk is the chance that the lower bound is too high, and also the chance that enough runs pass at that rate.
+	// risk is the chance that the lower bound is too high, and also the chance that undecided runs hide the failure.
 	risk = (1 - confidence) / 2
 	// maxRuns limits the runs of a search.
 	maxRuns = 20_000
@@ -38,7 +38,16 @@ func chanceOfFewer(k, n int, p float64) (sum float64) {
 	return sum
 }
 
-// passesNeeded returns how many runs must pass to exclude a failure rate above zero.
-func passesNeeded(rate float64) int {
-	return int(math.Ceil(math.Log(risk) / math.Log1p(-rate)))
+// passesNeeded returns how many runs must pass to show that a rate has dropped, if failed of runs failed
+// before. That is Fisher's exact test: at an unchanged rate, the chance that all failures are among the
+// former runs must be at most 1 - confidence. The result is above maxRuns if no search can make that many.
+func passesNeeded(failed, runs int) int {
+	chance := 1.0
+	for passes := 1; passes <= maxRuns; passes++ {
+		chance *= float64(runs+passes-failed) / float64(runs+passes)
+		if chance <= 1-confidence {
+			return passes
+		}
+	}
+	return maxRuns + 1
 }

@@ -23,10 +23,10 @@ func TestLowerBoundMatchesClosedForms(t *testing.T) {
 // The test sums the chance of a wrong answer over all results that a measurement can have.
 func TestWrongGoneIsRarerThanStated(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		rate, n := rapid.Float64Range(0.001, 0.999).Draw(t, "rate"), rapid.IntRange(1, 40).Draw(t, "measured runs")
+		rate, n := rapid.Float64Range(0.001, 0.999).Draw(t, "rate"), rapid.IntRange(1, 120).Draw(t, "measured runs")
 		wrong := 0.0
 		for k := 1; k <= n; k++ {
-			wrong += (chanceOfFewer(k+1, n, rate) - chanceOfFewer(k, n, rate)) * math.Pow(1-rate, float64(passesNeeded(lowerBound(k, n))))
+			wrong += (chanceOfFewer(k+1, n, rate) - chanceOfFewer(k, n, rate)) * math.Pow(1-rate, float64(passesNeeded(k, n)))
 		}
 		if wrong > 1-confidence {
 			t.Fatalf("gone is wrong with the probability %v", wrong)
@@ -45,13 +45,22 @@ func TestWaiverUsesTheRateAmongAllRuns(t *testing.T) {
 
 func TestTooFewPassesAreNoAnswer(t *testing.T) {
 	e := newEvidence(&spec.Origin{Rate: &spec.Rate{Runs: 100, Reached: 100, Failed: 20}}, nil)
-	needed := passesNeeded(e.bound)
+	needed := passesNeeded(20, 100)
 	for counted, want := range map[int]Answer{needed - 1: CannotTell, needed: Gone} {
 		r := &Report{Answer: CannotTell}
 		e.runs, e.counted = 2*needed, counted
 		e.conclude(r)
 		if r.Answer != want {
 			t.Errorf("%d of %d needed passes: %s", counted, needed, r.Answer)
+		}
+	}
+}
+
+func TestPassesNeededIsFishersTest(t *testing.T) {
+	// The chance that 2 of 2 failures precede m passes is 1 / C(m+2, 2), which is below 1 % from m = 13 on.
+	for _, c := range [][3]int{{2, 2, 13}, {1, 10, 990}, {0, 10, maxRuns + 1}} {
+		if got := passesNeeded(c[0], c[1]); got < c[2] || got > c[2]+c[2]/500 {
+			t.Errorf("%d of %d: %d passes, want %d", c[0], c[1], got, c[2])
 		}
 	}
 }

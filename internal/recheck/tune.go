@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	maxCandidates = 12
+	maxCandidates = 16
 	maxTuningRuns = 10_000
 	// tuningRound is small, because a budget may allow only a hundred runs, and each should learn from the last.
 	tuningRound = 4
@@ -18,11 +18,17 @@ const (
 	// has stayed the best for settledFailures.
 	goodRate, goodRuns, settledFailures = 0.85, 16, 48
 	// rareOneIn is the number of runs for each failure from which tuning tries large rewrites.
-	rareOneIn = 50
+	rareOneIn = 8
 	// fallbackWeight keeps a few lucky runs from preferring a whole workload to its narrowed forms.
 	fallbackWeight = 0.3
 	// finalRuns compare the candidates without adding new ones.
 	finalRuns = 200
+	// An estimate starts as if priorRuns like the stored one had passed. That weighs at least minPriorRuns of a candidate's.
+	priorRuns, minPriorRuns = 10, 3
+	// retries is the number of runs that a candidate gets at once when it fails while failures are rare.
+	retries = 3
+	// sampledFailures is the number of failures of the best candidate that keep repeats as whole runs.
+	sampledFailures = 6
 	// The cost of a run is its events, plus setupEvents for its start and its checks, to the power of costExponent.
 	setupEvents, costExponent = 1000, 0.8
 )
@@ -32,8 +38,10 @@ type candidate struct {
 	*contrast
 	subject Subject
 	example *Trial // its latest failure, or else the stored one
-	runs    int
-	events  uint64 // of all runs
+	// firstFailures has up to sampledFailures of its own.
+	firstFailures []*Trial
+	runs          int
+	events        uint64 // of all runs
 	// passingEvents are those of the runs that passed. A failure often ends the work early, but a recheck pays for whole runs.
 	passingEvents uint64
 	// stray counts the runs with an error, or with a violation of another kind. They would spoil a recheck.
@@ -42,42 +50,58 @@ type candidate struct {
 
 // tuner looks for the candidate that fails most often for its cost.
 type tuner struct {
-	failure      *spec.Origin
-	rng          *rand.Rand
-	candidates   []*candidate
-	runs, failed int
-	planned      uint64
+	failure    *spec.Origin
+	rng        *rand.Rand
+	candidates []*candidate
+	failed     int
+	planned    uint64
+	// cost is that of all runs, and firstCost that of the stored one.
+	cost, firstCost float64
+	// due has a candidate for each run that precedes all others.
+	due []*candidate
 }
 
 // tune returns the best of the subjects and of their rewrites.
 func tune(subjects []Subject, found *Trial, failure *spec.Origin, b Budget) *candidate {
-	x := &tuner{failure: failure, rng: rand.New(rand.NewPCG(found.Result.Seed, tuningSeeds))}
+	x := &tuner{failure: failure, rng: rand.New(rand.NewPCG(found.Result.Seed, tuningSeeds)), firstCost: costOf(found.Result.Events)}
 	for _, s := range subjects {
 		x.candidates = append(x.candidates, x.newCandidate(s, found))
 	}
-	initial := slices.Clone(x.candidates)
+	x.due = slices.Clone(x.candidates)
 	b.round = tuningRound
-	b.share(80).runJobs("raising the rate", maxTuningRuns, func(i int) job {
-		if i < len(initial) {
-			return x.try(initial[i])
-		}
-		parent, steps := x.draw(), smallRewrite
-		// Small steps cannot leave a region in which hardly any run fails.
-		if x.runs > rareOneIn*(x.failed+1) && i%2 == 0 {
-			parent, steps = x.candidates[x.rng.IntN(len(x.candidates))], largeRewrite
-		}
-		// While failures are rare, comparing candidates takes too many runs, and rewrites gain more.
-		if i%2 == 0 || i%4 == 1 && 10*x.failed < x.runs {
-			if child := parent.subject.Rewrite(x.rng, parent.example, steps); child != nil {
-				return x.try(x.newCandidate(child, parent.example))
-			}
-		}
-		return x.try(parent)
-	})
+	b.share(85).runJobs("raising the rate", maxTuningRuns, x.explore)
 	if !x.isDone() {
 		b.runJobs("comparing candidates", finalRuns, func(int) job { return x.try(x.draw()) })
 	}
 	return x.best()
+}
+
+// explore plans a run of a known candidate, or of a rewrite of one.
+func (x *tuner) explore(i int) job {
+	if len(x.due) > 0 {
+		next := x.due[0]
+		x.due = x.due[1:]
+		return x.try(next)
+	}
+	parent, steps, rewrites := x.draw(), smallRewrite, i%2 == 0
+	if x.failsRarely() { // comparing candidates then takes too many runs, and small steps gain too little
+		rewrites = i%4 != 3
+		if i%4 != 0 {
+			steps = largeRewrite
+		}
+	}
+	if rewrites {
+		if child := parent.subject.Rewrite(x.rng, parent.example, steps); child != nil {
+			return x.try(x.newCandidate(child, parent.example))
+		}
+	}
+	return x.try(parent)
+}
+
+// failsRarely reports whether even the best candidate has few failures.
+func (x *tuner) failsRarely() bool {
+	best := x.best()
+	return best.failed < 2 || best.runs >= rareOneIn*best.failed
 }
 
 func (x *tuner) newCandidate(s Subject, example *Trial) *candidate {
@@ -95,7 +119,7 @@ func (x *tuner) try(c *candidate) job {
 			return true
 		}
 		fails := t.Result.FailsLike(x.failure)
-		x.runs++
+		x.cost += costOf(t.Result.Events)
 		c.events += t.Result.Events
 		passed := c.passed
 		c.add(t, fails)
@@ -105,6 +129,12 @@ func (x *tuner) try(c *candidate) job {
 		if fails {
 			x.failed++
 			c.example = t
+			if c.failed <= sampledFailures {
+				c.firstFailures = append(c.firstFailures, t)
+			}
+			if c.failed == 1 && x.failsRarely() {
+				x.due = append(x.due, slices.Repeat([]*candidate{c}, retries)...)
+			}
 			x.admit(c)
 		} else if t.Result.Internal != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome {
 			c.stray++
@@ -124,25 +154,35 @@ func (x *tuner) admit(c *candidate) {
 	x.candidates = append(x.candidates, c)
 }
 
-// score returns the value of a candidate whose rate is the given number of standard deviations above its
-// estimate. The estimate starts at the rate of all runs so far. Cost counts less than rate, because a
-// high rate also leaves a margin for changes of the code.
-func (x *tuner) score(c *candidate, deviations float64) float64 {
-	weight := float64(c.runs) + max(3, float64(x.runs+10)/float64(x.failed+1))
-	mean := float64(c.failed+1) / weight
-	rate := mean + deviations*math.Sqrt(mean*(1-mean)/(weight+1))
+// cost returns the cost of one run of a candidate.
+func (c *candidate) cost() float64 {
 	events := c.example.Result.Events
 	if c.passed > 0 {
 		events = c.passingEvents / uint64(c.passed)
 	} else if c.runs > 0 {
 		events = c.events / uint64(c.runs)
 	}
+	return costOf(events)
+}
+
+// costOf counts a run's events less than its rate, because a high rate also leaves a margin for changes
+// of the code.
+func costOf(events uint64) float64 { return math.Pow(float64(events+setupEvents), costExponent) }
+
+// score returns a candidate's failures for each unit of cost, the given number of standard deviations above
+// the estimate. The estimate starts at that of all runs so far. A shorter run thus gains nothing until it fails.
+func (x *tuner) score(c *candidate, deviations float64) float64 {
+	cost := c.cost()
+	priorCost := (x.cost + priorRuns*x.firstCost) / float64(x.failed+1)
+	weight := float64(c.runs) + max(minPriorRuns, priorCost/cost)
+	mean := float64(c.failed+1) / weight
+	rate := mean + deviations*math.Sqrt(mean*(1-mean)/(weight+1))
 	if s, ok := c.subject.(*scenario); ok && s.isFallback {
 		rate *= fallbackWeight
 	}
 	// Of two equal candidates, that with fewer faults is easier to read.
 	size := 1 + float64(len(c.example.Result.Faults))/50
-	return rate / math.Pow(float64(events+setupEvents), costExponent) / size * float64(c.failed+1) / float64(c.failed+1+4*c.stray)
+	return rate / cost / size * float64(c.failed+1) / float64(c.failed+1+4*c.stray)
 }
 
 // draw returns a candidate with the probability that it is the best (Thompson sampling).

@@ -41,6 +41,8 @@ type Outcome struct {
 
 	End sim.Time
 	Cut bool // the run stopped early, and was judged only as far as a prefix allows
+	// GaveUp names the checks that had no result on a run that was cut. Their verdicts say "not judged".
+	GaveUp []string
 	// StoppedAt is the last event before the clients were stopped; 0 if they were not.
 	StoppedAt   uint64
 	Events      uint64
@@ -143,6 +145,11 @@ func (r *Run) judgePrefix(o *Outcome) []checker.Verdict {
 	safety := slices.DeleteFunc(r.Deployment.Judge(o), func(v checker.Verdict) bool {
 		return v.Check == vacuity || slices.Contains(r.setup.LivenessChecks, v.Check)
 	})
+	for _, v := range safety {
+		if v.Valid == checker.Unknown {
+			o.GaveUp = append(o.GaveUp, v.Check)
+		}
+	}
 	judged := checker.OnPrefix(safety)
 	if i := slices.IndexFunc(safety, func(v checker.Verdict) bool { return v.Check == LimitsCheck }); i >= 0 {
 		judged[i] = safety[i] // if it is unknown, that is why the run was cut

@@ -62,7 +62,7 @@ func (b *Builder) outputExpr(c *core, e tree.Expr, list []result, items []tree.S
 }
 
 // indexOrder returns the sort keys of ORDER BY INDEX t@i and ORDER BY PRIMARY KEY t. FROM must have the
-// columns that the index names.
+// visible columns that the index names, except in a view, which an earlier release may have stored.
 func (b *Builder) indexOrder(c *core, o *tree.Order) []sortKey {
 	t, err := b.cat.Table(*o.Index)
 	if err != nil {
@@ -89,7 +89,7 @@ func (b *Builder) indexOrder(c *core, o *tree.Order) []sortKey {
 		if i >= 0 {
 			desc := ic.Desc != o.Desc
 			out = append(out, sortKey{b.m.Var(c.s.cols[i].id), desc, desc})
-		} else if slices.Contains(ix.Named(), ic) {
+		} else if slices.Contains(ix.Named(), ic) && !t.Column(ic.Column).Hidden && len(b.views) == 0 {
 			b.failf(o.Position(), sqlstate.UndefinedColumn, "ORDER BY needs column %q of %q, which is not in FROM", t.Column(ic.Column).Name, t.Name)
 			return nil
 		}

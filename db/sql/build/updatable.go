@@ -265,16 +265,17 @@ func (m *mutator) viewDefaults(name string) []string {
 	return texts
 }
 
-// namesViewColumn reports whether the statement writes to a view that shows a column of the table.
-func (m *mutator) namesViewColumn(name string) bool {
-	for _, l := range slices.Backward(m.views) {
+// outermostShowing returns the index of the outermost view that shows a column of the table, or
+// len(m.views) if there is none.
+func (m *mutator) outermostShowing(name string) int {
+	for i, l := range slices.Backward(m.views) {
 		at := slices.Index(l.sources, name)
 		if at < 0 {
-			return false
+			return i + 1
 		}
 		name = l.view.Columns[at].Name
 	}
-	return len(m.views) > 0
+	return 0
 }
 
 // updateDefault returns the value of SET c = DEFAULT. Unlike INSERT, it does not look below a view.

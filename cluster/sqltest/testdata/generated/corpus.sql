@@ -67,8 +67,6 @@ SELECT count(*) OVER (ORDER BY PRIMARY KEY copied) FROM copied
   != error 0A000
 SELECT array_agg(who ORDER BY PRIMARY KEY copied) FROM copied
   != error 0A000
-SELECT 1 ORDER BY PRIMARY KEY copied
-  != error 42703
 CREATE TABLE circular (g int GENERATED ALWAYS AS (g * 2) STORED)
   != error 42P16
 
@@ -163,6 +161,8 @@ SELECT k, sum(c) FILTER (WHERE d = 1) OVER (PARTITION BY b ORDER BY a) FROM grou
   => k|sum: 1|11; 2|6
 SELECT generate_series(1, e) AS i FROM grouped GROUP BY k ORDER BY 1
   => i: 1; 1; 2
+SELECT 1 ORDER BY PRIMARY KEY grouped
+  != error 42703
 
 -- A sum of floats keeps the sign of zero, and reports an overflow.
 CREATE TABLE floats (k int, x float8)
@@ -177,8 +177,10 @@ CREATE DOMAIN seven AS int DEFAULT 7
 CREATE TABLE defaulted (k int, shown seven DEFAULT 5, hidden seven DEFAULT 5)
 CREATE VIEW partly AS SELECT k, shown FROM defaulted
 INSERT INTO partly (k) VALUES (1)
-TABLE defaulted
-  => k|shown|hidden: 1|7|5
+CREATE VIEW only_key AS SELECT k FROM partly
+INSERT INTO only_key VALUES (2)
+SELECT * FROM defaulted ORDER BY k
+  => k|shown|hidden: 1|7|5; 2|7|5
 
 -- A view of a temporary relation is temporary.
 CREATE TEMP TABLE scratch (a int)

@@ -1,0 +1,78 @@
+package recheck
+
+import (
+	"slices"
+	"time"
+
+	"simulacrum/internal/aim"
+	"simulacrum/nemesis"
+	"simulacrum/simtest/spec"
+)
+
+// minRounds and minWindow are the least number and the least total length of the rounds of a
+// concentrated plan. A shorter run would spend too much of its time starting up.
+const minRounds, minWindow = 2, 12 * time.Second
+
+// concentrate is concentrateOn with a random length.
+func (w *rewriter) concentrate() { w.concentrateOn(w.scaled(2 * time.Second)) }
+
+// concentrateOn keeps the faults that had an effect in the given time before the example's violation.
+// They then start with the fault window, in the same order, and recur in rounds until it ends.
+func (w *rewriter) concentrateOn(lead time.Duration) {
+	faults := &w.spec.Faults
+	from, to := time.Duration(faults.From), time.Duration(faults.To)
+	last := min(w.example.violatedAt, to)
+	first := max(from, last-lead)
+	round := (last - first + w.scaled(time.Second/2)).Round(time.Millisecond)
+	window := max(minRounds*round, minWindow).Round(time.Second)
+	if len(w.plan.Faults) == 0 || last < first || from+window > maxGrowth*time.Duration(w.stored.Scenario.Duration) {
+		return
+	}
+
+	faults.To = spec.Duration(from + window)
+	w.spec.Duration = max(faults.To, w.spec.Duration+faults.To-spec.Duration(to))
+	if w.until > 0 { // a violation after healing needs that time again
+		w.until = from + window + max(0, w.until-to)
+	}
+	var kept []nemesis.Fault
+	for _, f := range w.plan.Faults {
+		report, _ := w.example.reportOf(f)
+		i := slices.IndexFunc(report.Hits, func(h nemesis.Hit) bool { return h.Count > 0 && h.At <= last && h.End >= first })
+		if i < 0 {
+			continue
+		}
+		if moved := w.inRounds(f, from+max(0, report.Hits[i].At-first), round); moved.Validate() == nil {
+			f = moved
+		}
+		kept = append(kept, f)
+	}
+	w.plan.Faults = kept
+}
+
+// inRounds returns a fault that starts at the given time. If it may vary, it recurs in each round, or
+// as often as before.
+func (w *rewriter) inRounds(f nemesis.Fault, start, round time.Duration) nemesis.Fault {
+	start = start.Truncate(time.Millisecond)
+	if f.At.Probe == "" {
+		f.At.T = start
+	} else {
+		f.At.Nth, f.At.After = 1, max(time.Duration(w.spec.Faults.From), start-f.At.Delay-triggerLead)
+	}
+	switch {
+	case !aim.CanVary(f):
+	case f.Times > 1 && f.Every < round:
+		w.repeat(&f)
+	case f.For < round:
+		f.Every, f.Times = round, 1
+		w.repeat(&f)
+	case f.Kind == nemesis.Buggify:
+		f.For = time.Duration(w.spec.Faults.To) - f.EarliestStart()
+	default:
+		f.Times = 1
+		w.repeat(&f)
+	}
+	return f
+}
+
+// triggerLead is how long before its former time a moved fault starts to wait for its probe.
+const triggerLead = time.Second
