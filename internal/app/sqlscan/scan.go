@@ -41,6 +41,11 @@ type Statement struct {
 // IsData reports whether the statement reads or changes rows.
 func (s *Statement) IsData() bool { return s.Kind == Data || s.Kind == Procedure }
 
+// UsesAdvisoryLocks reports whether the statement takes or releases an advisory lock.
+func (s *Statement) UsesAdvisoryLocks() bool {
+	return slices.ContainsFunc(s.Calls, func(name string) bool { return strings.HasPrefix(name, "pg_") && strings.Contains(name, "advisory") })
+}
+
 // Word returns token i if it is a keyword, an unquoted name or an operator, and otherwise "".
 func (s *Statement) Word(i int) string {
 	if i < 0 || i >= len(s.Tokens) || s.Tokens[i].Kind != parser.WordToken && s.Tokens[i].Kind != parser.OperatorToken {

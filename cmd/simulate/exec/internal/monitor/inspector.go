@@ -92,7 +92,7 @@ func (in *inspector) read(login pgproxy.Login, fn func(context.Context, *pgconn.
 	if err == nil {
 		err = fn(ctx, c)
 	}
-	// A repeated query may have taken an advisory lock.
+	// A function or a view of a repeated query may have taken an advisory lock.
 	return cmp.Or(err, c.Exec(ctx, "ROLLBACK; SELECT pg_advisory_unlock_all()").Close())
 }
 
@@ -160,18 +160,22 @@ func (in *inspector) versions(database string, t table) (map[string]string, erro
 	return versions, err
 }
 
-// evaluate returns a digest of a probe's rows, whatever their order, or "" if the query fails.
+// evaluate returns a digest of a probe's rows, whatever their order. It returns "" if the query fails,
+// or would take an advisory lock: a worker of the suite that tried that lock meanwhile would skip its job.
 func (in *inspector) evaluate(p *race.Probe) string {
 	stored, ok := in.sources.Load(p.Read)
 	if !ok || p.Query == "" {
 		return ""
 	}
-	s := stored.(source)
+	s, query := stored.(source), sqlscan.Scan(p.Query)
+	if query.UsesAdvisoryLocks() {
+		return ""
+	}
 	// The server cannot infer the type of a parameter that the derived query omits.
-	oids, tokens := make([]uint32, len(s.Params)), sqlscan.Scan(p.Query).Tokens
+	oids := make([]uint32, len(s.Params))
 	for i := range oids {
 		oids[i], _ = s.ParamType(i)
-		if !slices.ContainsFunc(tokens, func(t parser.Token) bool { return t.Kind == parser.ParamToken && t.Text == strconv.Itoa(i+1) }) {
+		if !slices.ContainsFunc(query.Tokens, func(t parser.Token) bool { return t.Kind == parser.ParamToken && t.Text == strconv.Itoa(i+1) }) {
 			oids[i] = cmp.Or(oids[i], pgtype.TextOID)
 		}
 	}

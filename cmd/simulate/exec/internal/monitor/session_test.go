@@ -9,8 +9,10 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/cmd/simulate/exec/internal/upstream"
 	"simulacrum/internal/app/inject"
+	"simulacrum/internal/app/race"
 	"simulacrum/internal/postgres"
 	"simulacrum/internal/soak"
 	"simulacrum/scenarios/outside"
@@ -37,6 +39,16 @@ func startCounting(t testing.TB) (session *Session, counts *inject.Counts, targe
 	counts, err = session.Count(outside.Filter{})
 	check(t, err)
 	return session, counts, target
+}
+
+// The inspector has no server, so it must not even send the query.
+func TestProbesTakeNoAdvisoryLocks(t *testing.T) {
+	in := newInspector(nil)
+	p := &race.Probe{Query: "SELECT id FROM jobs WHERE pg_try_advisory_lock(id)", Read: new(race.Statement)}
+	in.sources.Store(p.Read, source{Statement: new(pgproxy.Statement)})
+	if got := in.evaluate(p); got != "" {
+		t.Errorf("got %q", got)
+	}
 }
 
 // The test keeps the session's lock, so a connection that waited for its follower would time out.
