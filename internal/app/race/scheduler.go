@@ -68,6 +68,8 @@ type PlaceResult struct {
 	// Repeated is set if a transaction reached the place more than once.
 	Repeated bool
 
+	firstLocks int // holds at a statement for which isFirstLock is true
+
 	reached  []Arrival // the likely places of other connections during holds
 	examples []*hold   // the first contended holds
 }
@@ -191,6 +193,9 @@ func (s *Scheduler) newHold(t Task, a Arrival) *hold {
 func (s *Scheduler) carryOut(h *hold) error {
 	result := h.result
 	result.Holds++
+	if h.statement.isFirstLock() {
+		result.firstLocks++
+	}
 	h.statement.held = true
 	if s.turns != nil {
 		s.turns.begin(h.conn, h.began+s.limit)

@@ -159,6 +159,29 @@ func TestStartsOfHeldRequests(t *testing.T) {
 	}
 }
 
+func TestHoldsBeforeFirstLocks(t *testing.T) {
+	const table, advisory, read = "LOCK TABLE t", "SELECT pg_advisory_xact_lock(1)", "SELECT n FROM t"
+	for _, c := range []struct {
+		place, held, script string
+		want                bool
+	}{
+		{"", table, "SET LOCAL lock_timeout = 0; " + table + "; " + read, true},
+		{"", advisory, read + " | " + advisory, true},
+		{"", table, read + "; " + table, false},
+		{"", table, advisory + "; " + table, false},
+		{"", table, table + " | " + read + "; " + table, false},
+		{"response to ", advisory, advisory, false},
+		{"", "SELECT pg_advisory_unlock(1)", "SELECT pg_advisory_unlock(1)", false},
+		{"", read, read, false},
+	} {
+		var s stage
+		s.play(t, "before "+c.place+strconv.Quote(c.held), scriptedClient{0, c.script})
+		if got := s.scheduler.Results()[0].PrecedesLock(); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
 func TestStatementsWithoutVisibleRowsHavePlaces(t *testing.T) {
 	for _, sql := range []string{"SELECT transfer(1)", "SELECT * FROM transfer(1)", "SELECT pg_advisory_lock(1)", "LOCK TABLE t", "LISTEN jobs", "COPY t FROM STDIN", "EXECUTE pay"} {
 		var s stage

@@ -138,6 +138,8 @@ type shape struct {
 	usesUserTables bool
 	// opaque is set if it may affect other connections in a way that the fields above do not show.
 	opaque bool
+	// onlyLocks is set for LOCK, and for a query without tables that takes an advisory lock.
+	onlyLocks bool
 	// insertsValues is set for an INSERT without a query or ON CONFLICT.
 	insertsValues bool
 	// results are the columns on which the rows for the client depend; "*" stands for all.
@@ -159,7 +161,12 @@ func newShape(fingerprint, sql string) *shape {
 	s.usesUserTables = s.writes || len(s.tables) > 0 && !usesCatalog
 	onlyCalls := s.data && len(s.tables) == 0 && !usesCatalog && slices.ContainsFunc(scanned.Calls, affectsOthers)
 	s.opaque = onlyCalls || scanned.Is(0, "lock", "listen", "notify", "copy", "execute")
+	s.onlyLocks = scanned.Is(0, "lock") || onlyCalls && slices.ContainsFunc(scanned.Calls, takesAdvisoryLock)
 	return s
+}
+
+func takesAdvisoryLock(function string) bool {
+	return strings.Contains(function, "advisory") && strings.Contains(function, "_lock")
 }
 
 // affectsOthers reports whether a function may use data or locks that connections share.

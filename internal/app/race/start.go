@@ -99,3 +99,20 @@ func (h *hold) competesAt(s *Statement) bool {
 	writesValues := s.shape.insertsValues || len(s.assignments().overwritten) > 0
 	return writesValues && slices.ContainsFunc(h.others, func(other *Statement) bool { return other.shape == s.shape })
 }
+
+// PrecedesLock reports whether each hold came before a transaction's first lock, and so only changed
+// the order in which connections got that lock.
+func (r *PlaceResult) PrecedesLock() bool {
+	return !r.Commit && !r.Response && r.Holds > 0 && r.firstLocks == r.Holds
+}
+
+// isFirstLock reports whether the statement only takes a lock, and its transaction has not used
+// anything that connections share.
+func (s *Statement) isFirstLock() bool {
+	for earlier := s.earlier; earlier != nil; earlier = earlier.earlier {
+		if earlier.shape.usesUserTables || earlier.shape.opaque {
+			return false
+		}
+	}
+	return s.shape.onlyLocks
+}
