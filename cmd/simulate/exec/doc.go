@@ -15,7 +15,8 @@
 // With -each-race, a seed is a place: see searchPlace. One seed replays recorded requests instead: see
 // package interleave.
 //
-// Most tests fail on any injected error, so each failed run is classified: see diagnose.
+// Most tests fail on any injected error, so each failed run is classified: see diagnose. A failure
+// that parallel runs may have caused must also repeat without them: see classify.
 //
 // A control run gives the interrupted commit the opposite outcome. The first of these observations
 // that applies decides the class:

@@ -64,7 +64,7 @@ func (r *suiteRunner) runHold(seed uint64, hold outside.FaultSpec) (*session, er
 	if err != nil {
 		return nil, err
 	}
-	return s, r.triage(s)
+	return r.classify(s)
 }
 
 // failed reports whether a classified run has failed for another reason than a delay.
@@ -116,11 +116,15 @@ func (r *suiteRunner) variants(s *session, hold outside.HoldSpec) (all []outside
 
 // diagnoseHold classifies a command that has failed under holds. If it also fails when the same delay
 // lets no request overtake, it has an assertion on time or a timeout, and shows no race. The same
-// applies if the delay makes the suite's runner give up on a test. Any other failure needs a known
-// race or a confirmation.
+// applies if the delay makes the suite's runner give up on a test, or only changes who gets a lock
+// first. Any other failure needs a known race or a confirmation.
 func diagnoseHold(e evidence, rerun rerunFunc) (diagnosis, error) {
 	if !e.busy {
 		return diagnosis{run.ClassDelay, "the command fails after a delay during which no other connection was active"}, nil
+	}
+	// A lock promises no order. If an earlier read needed the lock, the hold of its response shows that.
+	if e.beforeLock && !e.raced {
+		return diagnosis{run.ClassDelay, "the command fails if another connection gets a lock first, so a test expects an order"}, nil
 	}
 	control, err := rerun(controlFolder, delayOnly(e))
 	switch {

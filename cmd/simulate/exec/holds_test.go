@@ -116,6 +116,8 @@ var holdCases = []struct {
 		[]string{"-each-race", "-seeds=2-2"}, run.ExitSafety, []string{"deadlock: SELECT pg_advisory_xact_lock(?)", `" again`}},
 	{"late response beside a delay", requests("*SELECT n FROM t; on time; current", addOne), []string{holdAnswer, "-findings"}, run.ExitSafety, []string{"1 finding", "(response delivered)"}},
 	{"order by a sleep", requests("*SELECT n FROM t; in order", addOne), []string{holdAnswer, "-findings"}, run.ExitVacuous, []string{"no findings", "the whole request is late"}},
+	{"order of locks", requests("BEGIN; *LOCK TABLE t; in order; COMMIT", "BEGIN; LOCK t; COMMIT"),
+		[]string{`-fault=hold connections for exactly 500ms before "LOCK TABLE t"`, "-findings"}, run.ExitVacuous, []string{"no findings", "gets a lock first"}},
 	{"one bug at two places", "[ $SIMULATE_SEED = 3 ] && HOLDS=; " + requests(checkThenGo, checkThenGo) + " && " + script("assert SELECT n = 1 FROM t"),
 		[]string{"-each-race", "-seeds=1-3"}, run.ExitSafety, []string{"1 finding in 2 runs\n"}},
 	{"hold that only time ends", requests("BEGIN; SELECT n FROM t; *INSERT INTO u SELECT n FROM t; COMMIT", addOne, "SELECT pg_sleep(0.3); "+addOne) + " && " + script("assert SELECT n < 2 FROM u"),
@@ -198,6 +200,8 @@ func TestDiagnoseHold(t *testing.T) {
 		want                   run.Class
 	}{
 		{"one connection", evidence{faults: hold, failed: true}, passes, fails(), run.ClassDelay},
+		{"order of locks", evidence{faults: hold, failed: true, busy: true, beforeLock: true}, passes, fails(), run.ClassDelay},
+		{"read before the lock", evidence{faults: hold, failed: true, busy: true, beforeLock: true, raced: true}, passes, fails(), run.ClassFinding},
 		{"same test", fails("a"), fails("a"), fails("a"), run.ClassDelay},
 		{"one more test", fails("a", "b"), fails("a"), fails("a", "b"), run.ClassFinding},
 		{"a test that timed out disturbs the next", timesOut("a", "b"), timesOut("a"), timesOut("a", "b"), run.ClassDelay},

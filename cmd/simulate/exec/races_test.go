@@ -62,7 +62,7 @@ func TestEachRaceFindsLostUpdate(t *testing.T) {
 	if err != nil || replay.Exit != run.ExitSafety || len(replay.Notes) > 0 {
 		t.Errorf("the recording does not repeat the race: %+v, %v", replay, err)
 	}
-	code, printed = simulateExec(t, dir, walletArgs("twice", "-each-race", "-seeds", "1-1", "-accept", "UPDATE deposits")...)
+	code, printed = simulateExec(t, dir, walletArgs("twice", "-each-race", "-seeds", "1-1", "-pairs", "0", "-accept", "UPDATE deposits")...)
 	expect(t, code, run.ExitOK, printed)
 }
 

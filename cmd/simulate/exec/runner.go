@@ -45,6 +45,7 @@ type suiteRunner struct {
 	server   *upstream.Server // of -upstream, or nil
 	template *upstream.Copy   // with the data of -setup
 	groups   raceGroups
+	gate     runGate
 
 	known *failures // of the run without faults
 	// observed maps the faults of each finished run to its evidence.
@@ -82,7 +83,7 @@ func (r *suiteRunner) newSetupTrial() *trial {
 func (r *suiteRunner) newTrial(seed uint64, faults []outside.FaultSpec) *trial {
 	t := trial{
 		cluster: r.cluster, command: r.command, seed: seed, faults: faults, filter: r.filter, timeout: r.timeout,
-		check: r.check, failedTest: r.failedTest, known: r.known, server: r.server, template: r.template,
+		check: r.check, failedTest: r.failedTest, known: r.known, server: r.server, template: r.template, gate: &r.gate,
 	}
 	t.cluster.Dir, t.cluster.Past = r.folder(seed), r.past
 	if r.setup == "" { // the recording of -setup replays exactly only with its own seed and epoch
@@ -154,7 +155,7 @@ func (r *suiteRunner) runAndClassify(seed uint64) (s *session, err error) {
 	default:
 		s, err = r.runByName(seed)
 		if err == nil {
-			err = r.triage(s)
+			s, err = r.classify(s)
 		}
 	}
 	if err != nil {

@@ -48,17 +48,19 @@ func record(recorder *interleave.Recorder, address string) (*pgproxy.Proxy, stri
 func (r *suiteRunner) replayRequests(seed uint64) (*session, error) {
 	began := time.Now()
 	t := r.newTrial(seed, nil)
-	t.recorder = new(interleave.Recorder)
+	t.records = true
 	s, err := t.run(r.ctx)
-	if err != nil {
-		return nil, err
+	if err == nil && checker.Worst(s.Verdicts...) == checker.Violation {
+		s, err = r.classify(s)
 	}
-	if checker.Worst(s.Verdicts...) == checker.Violation {
-		return s, r.triage(s)
+	if err != nil || s.triage != nil {
+		return s, err
 	}
+	leave := r.gate.enter(false) // the replay takes the suite's locks
 	ctx, cancel := context.WithTimeout(r.ctx, r.timeout)
 	defer cancel()
-	found, err := t.recorder.Search(ctx, interleave.Config{Open: t.openForReplay, Always: r.invariants, Selects: r.selectsRequest})
+	found, err := s.recorder.Search(ctx, interleave.Config{Open: t.openForReplay, Always: r.invariants, Selects: r.selectsRequest})
+	leave()
 	v := checker.Verdict{Check: checkInterleavings, Valid: checker.OK, Unjudged: found.Trials == 0}
 	v.Summary = fmt.Sprintf("%s of requests in %s", checker.Plural(found.Requests, "kind"), checker.Plural(found.Trials, "interleaving"))
 	if err != nil {

@@ -50,8 +50,10 @@ type trial struct {
 	server   *upstream.Server // nil for the simulated database
 	template *upstream.Copy   // likewise
 	isSetup  bool
-	upgraded bool                 // every transaction is serializable
-	recorder *interleave.Recorder // of the command's requests, or nil
+	upgraded bool // every transaction is serializable
+	records  bool // the session gets a recorder
+	gate     *runGate
+	alone    bool // no other run may execute meanwhile
 
 	command []string
 	seed    uint64 // for SIMULATE_SEED
@@ -75,6 +77,9 @@ type session struct {
 	counts scenarios.Counts
 	wall   time.Duration
 
+	recorder   *interleave.Recorder // of the command's requests, or nil
+	overlapped bool                 // another run has executed at the same time
+
 	exit, checkExit error // why the command and -check failed, or nil
 	checked         bool  // -check was run
 	failures        failures
@@ -84,14 +89,16 @@ type session struct {
 	untested        bool // neither the suite nor a flag has checked the data
 }
 
-// run runs the trial and adds the verdicts on its commands to those of the session.
+// run waits for the gate, runs the trial, and adds the verdicts on its commands to those of the session.
 func (t *trial) run(ctx context.Context) (*session, error) {
+	s := &session{trial: t, dir: t.cluster.Dir}
+	leave := t.gate.enter(t.alone)
+	defer func() { s.overlapped = leave() }()
 	began := time.Now()
 	db, err := t.start()
 	if err != nil {
 		return nil, &run.UsageError{What: err.Error()}
 	}
-	s := &session{trial: t, dir: t.cluster.Dir}
 	lastDisruption, err := s.execute(ctx, db)
 	err = errors.Join(err, db.finish(s))
 	if err != nil {
@@ -134,7 +141,7 @@ func (s *session) execute(ctx context.Context, db database) (lastDisruption time
 			return 0, &run.UsageError{What: err.Error()}
 		}
 	}
-	if s.exit, err = t.runSuiteOn(ctx, db.URL()); err != nil {
+	if s.exit, err = s.runSuiteOn(ctx, db.URL()); err != nil {
 		return 0, err
 	}
 	halted := db.StopCounting() != nil // the verdicts of the session say why
@@ -154,10 +161,12 @@ func (s *session) execute(ctx context.Context, db database) (lastDisruption time
 
 var errNotRecovered = errors.New("-check was not run, because the cluster did not recover")
 
-// runSuiteOn runs the trial's command, through the recorder if there is one.
-func (t *trial) runSuiteOn(ctx context.Context, address string) (exit, err error) {
-	if t.recorder != nil {
-		proxy, recorded, err := record(t.recorder, address)
+// runSuiteOn runs the trial's command, and records its requests if the trial asks for that.
+func (s *session) runSuiteOn(ctx context.Context, address string) (exit, err error) {
+	t := s.trial
+	if t.records {
+		s.recorder = new(interleave.Recorder)
+		proxy, recorded, err := record(s.recorder, address)
 		if err != nil {
 			return nil, err
 		}

@@ -35,6 +35,8 @@ type evidence struct {
 	raced bool          // a held request took part in a race or a deadlock
 	// starts are the places at which the held requests begin: see race.PlaceResult.Starts.
 	starts []race.Place
+	// beforeLock is set if only requests for a first lock were held: see race.PlaceResult.PrecedesLock.
+	beforeLock bool
 	// testTimedOut is set if the suite's runner gave up on a test: see testTimeout.
 	testTimedOut bool
 }
@@ -136,6 +138,7 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	}
 	if places := s.Races.Places(); len(places) > 0 { // the second hold of a pair depends on the first
 		e.starts = places[0].Starts()
+		e.beforeLock = len(places) == 1 && places[0].PrecedesLock()
 	}
 	retries := 0
 	for _, in := range s.injected() {
@@ -161,14 +164,19 @@ func (r *suiteRunner) evidenceOf(s *session) (evidence, error) {
 	return e, cmp.Or(quotesErr, timeoutsErr, testsErr)
 }
 
-// triage classifies a run with faults, and adjusts its verdicts to the class.
-func (r *suiteRunner) triage(s *session) error {
+// triage classifies a run with faults, and returns the evidence on it.
+func (r *suiteRunner) triage(s *session) (evidence, error) {
 	r.judgeDuplicates(s)
 	e, err := r.evidenceOf(s)
 	if err != nil {
-		return err
+		return e, err
 	}
 	r.observed.Store(fmt.Sprint(e.faults), e)
+	return e, r.assignClass(s, e)
+}
+
+// assignClass sets the class of a run that has failed, and adjusts its verdicts to that class.
+func (r *suiteRunner) assignClass(s *session, e evidence) error {
 	rerun := func(folder string, faults []outside.FaultSpec) (evidence, error) { return r.rerun(s, folder, faults) }
 	delayed, err := hangsFromDelay(e, rerun)
 	if delayed || err != nil {

@@ -73,6 +73,8 @@ func TestUpstream(t *testing.T) {
 	t.Parallel()
 	const increment, lost = "UPDATE kept SET n = n + 1", "-fault=cut after commit 1"
 	const function = "do CREATE FUNCTION pay() RETURNS void LANGUAGE sql AS 'INSERT INTO kept VALUES (1)'"
+	// After the run without faults, the first run of each seed waits for the other's, and then fails.
+	interfere := "cd " + run.Quote(t.TempDir()) + "; if ! mkdir baseline && mkdir $SIMULATE_SEED; then until [ -d 1 -a -d 2 ]; do sleep 0.01; done; echo FAIL: shared; exit 1; fi; "
 	server := startServer(t)
 	for _, c := range []struct {
 		name, command string
@@ -90,6 +92,7 @@ func TestUpstream(t *testing.T) {
 		{"check", script("do " + increment), []string{"-isolation=serializable", "-check", script("assert SELECT current_setting('transaction_isolation') <> 'serializable'")}, run.ExitSafety, "-check failed"},
 		{"role", "echo " + serverPassword + "; " + script("do CREATE ROLE other"), nil, run.ExitSafety, "refused CREATE ROLE"},
 		{"signal", script("assert SELECT count(pg_cancel_backend(pid)) = 0 FROM pg_stat_activity WHERE datname LIKE 'postgres'"), []string{"-each-commit"}, run.ExitVacuous, "0 commits"},
+		{"parallel runs", interfere + script("retry UPDATE kept SET n = 2"), []string{"-each-commit"}, run.ExitOK, "use -jobs 1: shared"},
 		{"no connection", "true", nil, run.ExitVacuous, "never connected to its copy"},
 		{"two servers", "true", []string{"-upstream=password=" + serverPassword}, run.ExitUsage, "given twice"},
 		{"pace", "true", []string{"-pace=fast"}, run.ExitUsage, "-pace needs the simulated database"},
