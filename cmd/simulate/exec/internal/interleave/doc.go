@@ -12,6 +12,8 @@
 // constraint error. An outcome is reported if neither serial order has it. Some kinds of such
 // outcomes are usually harmless, and come with the reason: see suspect.doubt.
 //
+// A test that is rolled back is replayed as if its requests had committed: see testsIn and markPartial.
+//
 // A request that locks two tables in the opposite order of A also meets it if it has used other rows:
 // see borrowedPartners.
 //

@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"simulacrum/cmd/simulate/exec/internal/pgproxy"
 	"simulacrum/db/sql/sqlstate"
 )
 
@@ -23,7 +22,10 @@ type suspect struct {
 
 func (s suspect) query() *step { return s.a.steps[s.read] }
 
-const mayBeAssertion = "the query may be an assertion of the test"
+const (
+	mayBeAssertion = "the query may be an assertion of the test"
+	mayBeCleanup   = "a request empties a table, like the cleanup of a test"
+)
 
 // doubt returns why the race is unlikely to matter, or "". The recording does not show what the
 // application does with a result, so each reason is only evidence, and the race is still listed.
@@ -32,7 +34,7 @@ func (s suspect) doubt(ctx context.Context) (string, error) {
 	switch {
 	case s.a.recordsSchema():
 		return "a framework records its schema there", nil
-	case s.read < s.a.separate && !s.belongsTo(s.query(), s.a):
+	case s.queryMayBeAssertion():
 		return mayBeAssertion, nil
 	case d != nil && d.index > 0 && d.side.steps[d.index-1].Is(0, "savepoint"):
 		return "a savepoint suggests that the error is expected", nil
@@ -45,13 +47,15 @@ func (s suspect) doubt(ctx context.Context) (string, error) {
 	case s.testsRowAgain():
 		return "the write tests the row again", nil
 	case s.cleansUp():
-		return "a request empties a table, like the cleanup of a test", nil
+		return mayBeCleanup, nil
 	case s.insertsRegardless():
 		return "the suite inserts the same values whether or not the query finds rows", nil
 	case s.upsertsOnce():
 		return "ON CONFLICT expects the row that the query has missed", nil
 	case s.onlyTextIsStale():
 		return "the other request only replaces a text, and the last write wins in a serial order too", nil
+	case s.editsOtherColumns():
+		return "the requests update different columns of a row that they load as a whole", nil
 	}
 	return s.doubtSerialOrders(ctx)
 }
@@ -88,6 +92,13 @@ func (s suspect) skipsLocks() bool {
 // testsRowAgain reports whether A updates the table of its query with a condition on the old value.
 func (s suspect) testsRowAgain() bool {
 	return slices.ContainsFunc(s.a.steps[s.read+1:], func(write *step) bool { return write.testsRow() && intersect(write.Targets, s.query().Tables) })
+}
+
+// hasCleanup reports whether one of two different requests writes only by DELETE without a condition.
+// Such a request has no values, so it meets another only as a borrowed one, in a deadlock.
+func (p *pair) hasCleanup() bool {
+	isOther := func(w *step) bool { return !w.Is(0, "delete") || w.Index("where") >= 0 }
+	return p.a != p.b && (!slices.ContainsFunc(p.a.writes(), isOther) || !slices.ContainsFunc(p.b.writes(), isOther))
 }
 
 // cleansUp reports whether one of two different requests has emptied a table. It would have deleted
@@ -129,11 +140,44 @@ func (s *step) repeats(other *step) bool {
 	return s.fingerprint() == other.fingerprint() && slices.EqualFunc(s.inputs(), other.inputs(), equal)
 }
 
-// upsertsOnce reports whether a request that has found no row writes only with ON CONFLICT, and its
-// repetition adds nothing. A key that never conflicts, such as one with NULL, does add a row.
+// upsertsOnce reports whether a request that has counted rows or found none writes only with ON CONFLICT,
+// and its repetition adds nothing. A key that never conflicts, such as one with NULL, does add a row.
 func (s suspect) upsertsOnce() bool {
 	isOther := func(w *step) bool { return !w.isUpsert() }
-	return s.a == s.b && len(s.query().Rows) == 0 && !slices.ContainsFunc(s.a.writes(), isOther) && s.interleaved.sameRows(s.serial[0])
+	lacksValues := len(s.query().Rows) == 0 || s.query().Is(1, "count")
+	return s.a == s.b && lacksValues && !slices.ContainsFunc(s.a.writes(), isOther) && s.interleaved.sameRows(s.serial[0])
+}
+
+// change is a value that a query returns otherwise in a serial order.
+type change struct {
+	pgconn.FieldDescription
+	old, current string
+	wasSet       bool // the first value of a column often marks a claim
+}
+
+// changesIn returns the values by which a serial order has deviated from the interleaving, apart from
+// later times. It returns nil unless both results have one row.
+func (s suspect) changesIn(serial *trial) (all []change) {
+	d, results := serial.deviation, s.interleaved.b.results
+	if d != nil && d.side == serial.a {
+		results = s.interleaved.a.results
+	}
+	if d == nil || len(d.rows) != 1 || len(results[d.index].rows) != 1 {
+		return nil
+	}
+	stale := results[d.index].rows[0]
+	for i, f := range d.fields {
+		c := change{f, d.text(stale, i), d.text(d.rows[0], i), len(stale[i]) > 0}
+		if c.old != c.current && !(c.wasSet && isTime(f.DataTypeOID)) {
+			all = append(all, c)
+		}
+	}
+	return all
+}
+
+// sends reports whether a write of the request has a value.
+func (r *request) sends(value string) bool {
+	return slices.ContainsFunc(r.writes(), func(w *step) bool { return slices.Contains(w.inputs(), value) })
 }
 
 // onlyTextIsStale reports whether B has changed nothing but plain texts in the row of A's query, and A
@@ -141,24 +185,37 @@ func (s suspect) upsertsOnce() bool {
 // qualify, since it would undo a change of any other column.
 func (s suspect) onlyTextIsStale() bool {
 	first := s.serial[0]
-	stale, d := s.interleaved.a.results[s.read], first.deviation
-	if d == nil || d.side != first.a || len(d.rows) != 1 || len(stale.rows) != 1 || s.read >= s.a.separate && s.a.writesBack(s.query()) {
+	changes := s.changesIn(first)
+	if len(changes) == 0 || first.deviation.side != first.a || s.read >= s.a.separate && s.a.writesBack(s.query()) {
 		return false
 	}
-	replaced := false
-	for i, f := range d.fields {
-		old, current := pgproxy.Text(stale.rows[0][i], f.DataTypeOID, f.Format), pgproxy.Text(d.rows[0][i], f.DataTypeOID, f.Format)
-		wasSet := len(stale.rows[0][i]) > 0 // the first value of a column often marks a claim
-		if old == current || wasSet && isTime(f.DataTypeOID) {
-			continue
-		}
-		sendsOld := func(w *step) bool { return slices.Contains(w.inputs(), old) }
-		if !wasSet || !isPlainText(f, current) || slices.ContainsFunc(s.a.writes(), sendsOld) {
-			return false
-		}
-		replaced = true
+	return !slices.ContainsFunc(changes, func(c change) bool {
+		return !c.wasSet || !isPlainText(c.FieldDescription, c.current) || s.a.sends(c.old)
+	})
+}
+
+// editsOtherColumns reports whether two requests only update different columns, and one of them has read
+// those of the other only because it loads the whole row. It would have done the same after the other.
+func (s suspect) editsOtherColumns() bool {
+	isOther := func(w *step) bool { return !w.Is(0, "update") }
+	if slices.ContainsFunc(slices.Concat(s.a.writes(), s.b.writes()), isOther) || intersect(s.a.assigned(), s.b.assigned()) {
+		return false
 	}
-	return replaced
+	return slices.ContainsFunc(s.serial, func(t *trial) bool {
+		changes := s.changesIn(t)
+		mayDecide := func(c change) bool {
+			return !c.wasSet || c.DataTypeOID == pgtype.BoolOID || stateColumn.MatchString(c.Name) || t.deviation.side.sends(c.old)
+		}
+		return len(changes) > 0 && t.deviation.step().loadsRow() && !slices.ContainsFunc(changes, mayDecide)
+	})
+}
+
+// assigned returns the columns that the request updates.
+func (r *request) assigned() (columns []string) {
+	for _, w := range r.writes() {
+		columns = append(columns, w.assigned()...)
+	}
+	return columns
 }
 
 var (
@@ -215,35 +272,4 @@ func (s suspect) doubtSerialOrders(ctx context.Context) (string, error) {
 		return "", err
 	}
 	return mayBeAssertion, nil
-}
-
-// belongsTo reports whether a query in a transaction of its own seems to be a part of a request. An
-// assertion precedes a write only by chance, so each of the two usually occurs without the other.
-func (s *search) belongsTo(query *step, r *request) bool {
-	write := r.writeFrom(0).fingerprint()
-	var queries, writes, together int
-	for _, l := range s.timelines {
-		for _, x := range l.txns {
-			if x.has(func(s *step) bool { return s.reads() && s.fingerprint() == query.fingerprint() }) {
-				queries++
-			}
-		}
-		for _, other := range l.requests {
-			if other.writeFrom(0).fingerprint() == write {
-				writes++
-				if other.includes(query) {
-					together++
-				}
-			}
-		}
-	}
-	// Fixtures often share the INSERT of a request that first looks for the row.
-	if len(query.Rows) == 0 && r.writeFrom(0).Is(0, "insert") && 2*together >= queries {
-		return true
-	}
-	// Other code may share the write of a request that visibly uses the result.
-	if 4*together >= queries && r.writesBack(query) {
-		return true
-	}
-	return together == writes && (together > 2 || 4*together >= queries) || together > 1 && together == queries
 }

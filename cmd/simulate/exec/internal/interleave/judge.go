@@ -138,13 +138,18 @@ func (r *request) writeFrom(index int) *step {
 	return steps[slices.IndexFunc(steps, (*step).writesRows)]
 }
 
+// addDeadlock records the deadlock of a trial, and any reason to doubt it.
 func (p *pair) addDeadlock(t *trial) {
 	other := t.otherThan(t.deviation.side)
 	waiting := cmp.Or(other.waited, other.steps[min(other.next, len(other.steps)-1)])
-	p.add(&Race{
+	r := &Race{
 		Kind: Deadlock, Name: "possible " + race.DeadlockName(t.deviation.step().Text, waiting.Text),
 		Write: p.a.writeFrom(0).fingerprint(), Example: p.describe(t, "A waits for B, and B waits for A"),
-	})
+	}
+	if p.hasCleanup() {
+		r.Doubt = mayBeCleanup
+	}
+	p.add(r)
 }
 
 // describe returns the statements of a trial, and the resulting rows if both requests have committed.

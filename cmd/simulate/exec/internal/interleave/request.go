@@ -29,12 +29,17 @@ type request struct {
 	values   map[string]bool // that it sends or receives
 	invented []string        // the UUIDs that first occur in its INSERTs
 	borrowed bool            // see borrowedPartners
+	partial  bool            // see markPartial
 }
 
 func (x *txn) has(f func(*step) bool) bool { return slices.ContainsFunc(x.steps, f) }
 
 func (x *txn) changesSchema() bool {
 	return x.has(func(s *step) bool { return s.Kind == sqlscan.DDL })
+}
+
+func (x *txn) hasSavepoint() bool {
+	return x.has(func(s *step) bool { return s.Kind == sqlscan.Savepoint })
 }
 
 func (x *txn) isRequest() bool {

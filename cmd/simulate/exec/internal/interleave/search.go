@@ -47,6 +47,7 @@ type search struct {
 	Report
 	timelines []*timeline     // the recording, and then its tests
 	tried     map[string]bool // see pairName
+	implicit  bool            // see beginsImplicitly
 	untried   int             // interleavings and pairs beyond the limits
 
 	// By the shape of a request:
@@ -61,11 +62,8 @@ func (r *Recorder) Search(ctx context.Context, config Config) (Report, error) {
 	s := &search{Config: config, tried: map[string]bool{}, attempts: map[string]int{}, tested: map[string]bool{}, gaps: map[string]string{}}
 	recording := &timeline{txns: r.txns}
 	s.addTimeline(recording)
-	for i, x := range r.txns {
-		for _, test := range testsIn(x) {
-			s.addTimeline(&timeline{parent: recording, offset: i, txns: test})
-		}
-	}
+	s.implicit = beginsImplicitly(recording)
+	s.addTests(recording)
 	err := s.run(ctx)
 	err = errors.Join(err, recording.close())
 	s.Gaps = slices.Compact(slices.Sorted(maps.Values(s.gaps)))
@@ -90,6 +88,24 @@ func (s *search) addTimeline(l *timeline) {
 	s.timelines = append(s.timelines, l)
 }
 
+// addTests adds a timeline for each test that the suite has rolled back.
+func (s *search) addTests(recording *timeline) {
+	hasFlatTests := rollsBackTests(recording.txns)
+	for i, x := range recording.txns {
+		flat := hasFlatTests && x.isFlatTest()
+		if !flat && (x.committed || !x.hasSavepoint()) {
+			continue
+		}
+		for _, test := range testsIn(x) {
+			l := &timeline{parent: recording, offset: i, txns: test}
+			s.addTimeline(l)
+			if flat {
+				markPartial(l)
+			}
+		}
+	}
+}
+
 // run visits all requests in the order of the recording, whose state only advances.
 func (s *search) run(ctx context.Context) (err error) {
 	recording, tests := s.timelines[0], s.timelines[1:]
@@ -110,10 +126,16 @@ func (s *search) run(ctx context.Context) (err error) {
 	return nil
 }
 
-// visit tests the requests whose kinds have not been tested enough.
+// visit tests the requests whose kinds have not been tested enough, and notes those that it cannot test.
 func (s *search) visit(ctx context.Context, requests []*request) error {
 	for _, r := range requests {
 		if len(r.pauses(true)) == 0 || s.attempts[r.shape] == maxOccurrences || s.tested[r.shape] && len(s.Always) == 0 {
+			continue
+		}
+		if r.partial { // it takes no attempt, since another test may begin with the same request
+			if !s.tested[r.shape] {
+				s.gaps[r.shape] = "a request whose transaction may begin earlier in a test without savepoints: " + race.Abbreviate(r.writeFrom(0).fingerprint())
+			}
 			continue
 		}
 		s.attempts[r.shape]++
@@ -228,7 +250,7 @@ func (s *search) partners(a *request, parents map[string][]string) (all []*reque
 			isFixture := j < i && !b.txn.has(func(s *step) bool {
 				return s.IsData() && (!s.Is(0, "insert") || len(s.Tables) != 1 || len(parents[s.Tables[0]]) > 0)
 			})
-			if !conflicts || !sameRows || isFixture || len(b.steps) > maxSteps || b.txn.before.login.Database != a.txn.before.login.Database {
+			if !conflicts || !sameRows || isFixture || b.partial || len(b.steps) > maxSteps || b.txn.before.login.Database != a.txn.before.login.Database {
 				continue
 			}
 			if name := pairName(a, b); !chosen[name] && !s.tried[name] {

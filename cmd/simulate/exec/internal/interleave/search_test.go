@@ -76,6 +76,18 @@ const (
 	documents = "CREATE TABLE d (id int, title text, status text, body text, created timestamp); INSERT INTO d VALUES (1, 'old', 'new', NULL, " + created + ");"
 	edit      = documents + "BEGIN; SELECT * FROM d WHERE id = 1; UPDATE d SET %s WHERE id = 1; COMMIT"
 	save      = "UPDATE d SET body = '[%d]', created = " + created + " WHERE id = 1;"
+
+	list = "CREATE TABLE l (owner int, place int); INSERT INTO l (place, owner) VALUES (1, 7);"
+	// browse makes the driver look like one that begins transactions implicitly.
+	browse  = "BEGIN; SELECT owner FROM l; ROLLBACK;"
+	lastOf7 = "SELECT max(place) FROM l WHERE owner = 7;"
+	append7 = "INSERT INTO l VALUES (7, 2);"
+	product = `CREATE TABLE g (id int, a int, b int, a_is_new bool GENERATED ALWAYS AS (a > 5) STORED, b_is_new bool GENERATED ALWAYS AS (b > 5) STORED);
+		INSERT INTO g VALUES (1, 20, 30);`
+	// editProduct has no race with its own repetition, which updates no row. It restores the fixture.
+	editProduct = "BEGIN; SELECT %s FROM g WHERE id = 1; UPDATE g SET %s = 5 WHERE id = 1 AND %[2]s_is_new; COMMIT; TRUNCATE g; INSERT INTO g VALUES (1, 20, 30);"
+	// rolledBack is a second test, so that rollbacks outnumber commits.
+	rolledBack = "ROLLBACK; BEGIN; DELETE FROM l; ROLLBACK"
 )
 
 var searchCases = []struct {
@@ -130,6 +142,26 @@ var searchCases = []struct {
 	{"old title is kept", fmt.Sprintf(edit, "title = 'other' WHERE id = 1; INSERT INTO d (title) VALUES ('old'); SELECT FROM d"), "", "possible race"},
 	{"whole row", fmt.Sprintf(edit, "title = 'other', created = "+created), "", "possible race"},
 	{"write that a fixture shares", documents + fmt.Sprintf(save+"SELECT * FROM d WHERE id = 1;"+save, 1, 2) + "SELECT 1", "", "possible race"},
+	{"count of a table", list + "SELECT count(*) FROM l;" + append7 + "SELECT 1", "", "may be an assertion"},
+	{"count of some rows", list + "SELECT count(*) FROM l WHERE owner > 0; INSERT INTO l VALUES (7, 1)", "", "possible race"},
+	{"list before an insert", list + "SELECT * FROM l WHERE owner = 7; INSERT INTO l (owner, place) VALUES (7, 9)", "", "may be an assertion"},
+	{"next place in a list", list + "SELECT * FROM l WHERE owner = 7; INSERT INTO l (owner, place) VALUES (7, 2)", "", "possible race"},
+	{"missing row of a list", list + "SELECT owner FROM l WHERE owner IN (7, 8); INSERT INTO l VALUES (8, 1)", "", "possible race"},
+	{"assigned column", wallets + read + withdraw, "", "possible race"},
+	{"returned key", wallets + list + "SELECT id FROM w WHERE id NOT IN (SELECT owner FROM l) ORDER BY id LIMIT 1; INSERT INTO l VALUES ($1, 5)", "", "possible race"},
+	{"checked key", wallets + list + "SELECT place FROM w LEFT JOIN l ON owner = id WHERE id = 2; INSERT INTO l VALUES (2, 5)", "", "possible race"},
+	{"count in an implicit transaction", list + browse + "BEGIN; SELECT count(*) FROM l;" + append7 + "COMMIT", "", "may be an assertion"},
+	{"check in an implicit transaction", list + browse + "BEGIN;" + lastOf7 + append7 + "COMMIT", "", "possible race"},
+	{"implicit transaction without the query", list + browse + "BEGIN; SELECT count(*) FROM l WHERE owner = 7;" + append7 + "COMMIT; INSERT INTO l VALUES (8, 1)", "", "may be an assertion"},
+	{"last place, and a fixture", list + lastOf7 + append7 + "INSERT INTO l VALUES (8, 1)", "", "possible race"},
+	{"count before an upsert", wallets + "BEGIN; SELECT count(*) FROM w; INSERT INTO w VALUES (3, 0) ON CONFLICT (id) DO UPDATE SET n = 0; COMMIT", "", "ON CONFLICT expects"},
+	{"other columns", product + fmt.Sprintf(editProduct, "id, a, b", "a") + fmt.Sprintf(editProduct, "id, a, b", "b") + "SELECT 1", "", "different columns"},
+	{"chosen columns", product + fmt.Sprintf(editProduct, "a, b", "a") + fmt.Sprintf(editProduct, "a, b", "b") + "SELECT 1", "", "possible race"},
+	{"deadlock with a cleanup", orders + "BEGIN; UPDATE w SET n = 5 WHERE id = 1; UPDATE o SET s = 'a' WHERE id = 7; COMMIT; BEGIN; DELETE FROM o; DELETE FROM w; COMMIT", "", "empties a table"},
+	{"test without savepoints", list + "BEGIN;" + lastOf7 + append7 + rolledBack, "", "+ l (7, 2)\n  + l (7, 2)"},
+	{"lock earlier in such a test", list + "BEGIN; UPDATE l SET place = 1;" + lastOf7 + append7 + rolledBack, "", "may begin earlier"},
+	{"parent from such a test", list + "CREATE TABLE p (id int); BEGIN; INSERT INTO p VALUES (7);" + lastOf7 + append7 + rolledBack, "", "may begin earlier"},
+	{"rollback of the application", list + "BEGIN;" + lastOf7 + append7 + "ROLLBACK; BEGIN; SELECT FROM l FOR UPDATE; DELETE FROM l; COMMIT", "", ""},
 	{"test that rolls back", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + withdraw + "RELEASE a; ROLLBACK", "", "+ w (1, -60)"},
 	{"after such a test", wallets + "BEGIN; UPDATE w SET n = 80; SAVEPOINT a;" + read + " FOR UPDATE" + withdraw + "RELEASE a; ROLLBACK; BEGIN;" + read + withdraw + "COMMIT", "", "+ w (1, -40)"},
 }
@@ -150,7 +182,8 @@ func TestSearch(t *testing.T) {
 			}
 			db, _ := open()
 			found, err := recordScript(t, db, c.script).Search(t.Context(), config)
-			if err != nil || found.Trials == 0 || len(found.Gaps) > 0 {
+			gaps := strings.Join(found.Gaps, "\n")
+			if err != nil || found.Trials == 0 && gaps == "" {
 				t.Fatalf("got %+v, %v", found, err)
 			}
 			for _, r := range found.Races {
@@ -158,10 +191,10 @@ func TestSearch(t *testing.T) {
 					t.Errorf("a borrowed request shows more than a deadlock:\n%s", r.Example)
 				}
 			}
-			got := ""
+			got := gaps
 			if len(found.Races) > 0 {
 				r := found.Races[0]
-				got = cmp.Or(r.Doubt, r.Name+"\n"+r.Example)
+				got = cmp.Or(gaps, r.Doubt, r.Name+"\n"+r.Example)
 			}
 			if !strings.Contains(got, c.want) || c.want == "" && got != "" {
 				t.Errorf("want %q, got:\n%s", c.want, got)

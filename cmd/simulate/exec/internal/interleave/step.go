@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -80,6 +81,37 @@ func (s *step) testsRow() bool {
 	}
 	return false
 }
+
+// bookkeeping matches the columns that frameworks assign in every UPDATE.
+var bookkeeping = regexp.MustCompile(`(?i)^id$|updated|modified`)
+
+// assigned returns the columns after SET, except for those that match bookkeeping.
+func (s *step) assigned() (columns []string) {
+	set := s.Index("set")
+	inList := s.Is(set+1, "(") // as in SET (a, b) = (1, 2)
+	for i := set + 1; set >= 0 && i < len(s.Tokens); i++ {
+		inList = inList && !s.Is(i, ")")
+		isTarget := inList || s.Is(i-1, "set", ",") && s.Is(i+1, "=")
+		if name := s.Name(i); isTarget && name != "" && !bookkeeping.MatchString(name) {
+			columns = append(columns, name)
+		}
+	}
+	return columns
+}
+
+// names reports whether the statement has an identifier.
+func (s *step) names(identifier string) bool {
+	for i := range s.Tokens {
+		if s.Name(i) == identifier {
+			return true
+		}
+	}
+	return false
+}
+
+// loadsRow reports whether a query returns the key that it has asked for. An ORM does so when it loads
+// an object, and a query for particular columns does not.
+func (s *step) loadsRow() bool { return s.reads() && intersect(s.inputs(), s.outputs()) }
 
 // param returns the index of the parameter that token i refers to, or -1.
 func (s *step) param(i int) int {
@@ -207,6 +239,16 @@ type result struct {
 	err                error // the connection has failed
 }
 
+// column returns the position of a column, or -1.
+func (r result) column(name string) int {
+	return slices.IndexFunc(r.fields, func(f pgconn.FieldDescription) bool { return f.Name == name })
+}
+
+// text returns value i of a row with the result's columns.
+func (r result) text(row [][]byte, i int) string {
+	return pgproxy.Text(row[i], r.fields[i].DataTypeOID, r.fields[i].Format)
+}
+
 // firstUserOID is where the types begin whose numbers differ between databases.
 const firstUserOID = 16384
 
@@ -238,8 +280,8 @@ func (r result) String() string {
 		return "error " + r.code + ": " + r.message
 	case len(r.rows) == 1:
 		var values []string
-		for i, f := range r.fields {
-			values = append(values, pgproxy.Text(r.rows[0][i], f.DataTypeOID, f.Format))
+		for i := range r.fields {
+			values = append(values, r.text(r.rows[0], i))
 		}
 		return "(" + strings.Join(values, ", ") + ")"
 	}

@@ -23,11 +23,9 @@ type timeline struct {
 
 // testsIn returns the tests inside a transaction that was rolled back. Django and Rails run tests in
 // such a transaction, and turn the application's own into savepoints. Here each savepoint that was
-// released becomes a transaction again, and each one that was rolled back ends a test.
+// released becomes a transaction again, and each one that was rolled back ends a test. Any other
+// statement becomes a transaction of its own.
 func testsIn(x *txn) (tests [][]*txn) {
-	if x.committed || !x.has(func(s *step) bool { return s.Kind == sqlscan.Savepoint }) {
-		return nil
-	}
 	type savepoint struct {
 		step     *step
 		position int
@@ -65,6 +63,50 @@ func testsIn(x *txn) (tests [][]*txn) {
 		}
 	}
 	return append(tests, units)
+}
+
+// isFlatTest reports whether a transaction has written and was rolled back, without an error or a savepoint.
+func (x *txn) isFlatTest() bool {
+	failed := func(s *step) bool { return s.Code != "" }
+	return !x.committed && x.has((*step).writesRows) && !x.has(failed) && !x.hasSavepoint()
+}
+
+// rollsBackTests reports whether a suite rolls back more often than it commits. Otherwise a rollback is
+// more likely the application's own, and its writes were never meant to last.
+func rollsBackTests(txns []*txn) bool {
+	balance := 0
+	for _, x := range txns {
+		if x.isFlatTest() {
+			balance++
+		} else if x.isRequest() {
+			balance--
+		}
+	}
+	return balance > 0
+}
+
+// markPartial marks the requests of a test without savepoints that may be only the end of a transaction.
+// Nothing shows where the application began that, so any earlier statement of the test may protect the
+// request: by a lock, or by creating a row that no other connection can see yet.
+func markPartial(l *timeline) {
+	locks := func(s *step) bool {
+		return s.takesLocks() && (!s.Is(0, "insert") || s.isUpsert()) || s.UsesAdvisoryLocks()
+	}
+	for _, r := range l.requests {
+		protects := func(s *step) bool {
+			return locks(s) || s.Is(0, "insert") && slices.ContainsFunc(r.steps, s.createsRowOf)
+		}
+		r.partial = slices.ContainsFunc(l.txns[:r.index], func(x *txn) bool { return x.has(protects) })
+	}
+}
+
+// createsRowOf reports whether a query asks for the row of an INSERT, or for rows that refer to it.
+func (s *step) createsRowOf(query *step) bool {
+	keys := s.outputs()
+	if len(keys) == 0 || !intersect(s.Targets, query.Tables) { // the client may have chosen the key
+		keys = append(keys, s.inputs()...)
+	}
+	return query.reads() && intersect(keys, query.inputs())
 }
 
 func savepointName(s *step) string {
