@@ -34,7 +34,9 @@ func runTxnScript(t *testing.T, probe env.Probe, script func(s txnScript)) {
 		script(txnScript{t, task, e, db, node.Clock(), node.Router()})
 		return err
 	})
-	w.ExpectProbes(probe)
+	if probe != "" {
+		w.ExpectProbes(probe)
+	}
 }
 
 func (s txnScript) ok(errs ...error) {
@@ -156,4 +158,37 @@ func TestTimestampOracle(t *testing.T) {
 			}
 		}
 	})
+}
+
+// A statement skips a row that was deleted after its snapshot. Its transaction must then commit after
+// that deletion, also if the deletion's timestamp is ahead of the clocks. Otherwise a parent could be
+// deleted at a timestamp at which its children still exist.
+func TestCommitFollowsDeletionOfSkippedRow(t *testing.T) {
+	for _, keyIsLocked := range []bool{false, true} {
+		runTxnScript(t, "", func(s txnScript) {
+			tx, other := s.begin(kv.ReadCommitted), s.begin(kv.ReadCommitted)
+			row := kv.RowAt(s.clock.Now())
+			s.ok(tx.Put(s.task, weakKeyB, nil))
+			// A read in the future moves the deletion above it. Only the deleter waits for that time to pass.
+			future, deleter := s.clock.Now().Add(200*time.Millisecond), s.begin(kv.ReadCommitted)
+			s.router.Send(s.task, &kv.BatchRequest{Header: kv.Header{Timestamp: future}, Requests: []kv.Request{&kv.GetRequest{Key: weakKeyA}}})
+			s.env.Go("deleter", func(task env.Task) {
+				_, err := deleter.CommitWith(task, kv.Header{}, &kv.DeleteRequest{Key: weakKeyA})
+				s.ok(err)
+			})
+			s.ok(s.task.Sleep(50 * time.Millisecond))
+			if keyIsLocked { // the request is then answered while it waits
+				s.ok(other.Put(s.task, weakKeyA, []byte("next row")))
+				_, err := other.GetLocked(s.task, weakKeyA, kv.Locking{Lock: kv.LockExclusive})
+				s.ok(err)
+			}
+			br, err := tx.Batch(s.task, kv.Header{}, &kv.GetRequest{Key: weakKeyA, Row: &row, Locking: kv.Locking{Lock: kv.LockExclusive}})
+			s.ok(err, tx.Commit(s.task))
+			if change := br.Responses[0].(*kv.GetResponse).Change; change == nil || tx.CommitTimestamp().LessEq(future) {
+				s.Errorf("the change is %v after %s, and the commit is at %s", change, future, tx.CommitTimestamp())
+			}
+			other.Rollback(s.task)
+			s.ok(s.task.Sleep(time.Second)) // for the deleter
+		})
+	}
 }

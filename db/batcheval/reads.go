@@ -26,8 +26,11 @@ func (ev *evaluation) get(q *kv.GetRequest) (kv.Response, error) {
 	var change *kv.RowChange
 	if q.Row != nil {
 		var err error
-		if change, err = mvcc.RowChangeSince(ev.reader, q.Key, *q.Row, ev.Txn); err != nil || q.Refuses(change) {
-			return &kv.GetResponse{Change: change}, err
+		if change, err = mvcc.RowChangeSince(ev.reader, q.Key, *q.Row, ev.Txn); err != nil {
+			return &kv.GetResponse{}, err
+		}
+		if q.Refuses(change) {
+			return &kv.GetResponse{Change: change}, mvcc.WriteAfterRowEnd(ev.reader, q.Key, change, ev.Txn)
 		}
 	}
 	o := ev.options(q.Locking)

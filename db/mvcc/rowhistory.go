@@ -96,6 +96,20 @@ func RowChangeSince(r storage.Reader, k keys.Key, ref kv.RowRef, txn *kv.Txn) (c
 	return change, nil
 }
 
+// WriteAfterRowEnd moves the write timestamp of a transaction above the versions of k if a change has
+// deleted or moved its row. At READ COMMITTED the statement continues without that row, but no lock or
+// read orders it after the change, whose timestamp can be ahead of the clocks. change may be nil.
+func WriteAfterRowEnd(r storage.Reader, k keys.Key, change *kv.RowChange, txn *kv.Txn) error {
+	if change == nil || change.Kind < kv.RowMoved || txn.Isolation != kv.ReadCommitted {
+		return nil
+	}
+	st, err := look(r, k)
+	if err == nil {
+		txn.WriteTS = txn.WriteTS.Forward(st.last.Timestamp.Next())
+	}
+	return err
+}
+
 // changeSince returns what a version at or above ref did to the row, or nil.
 func (v *Value) changeSince(ref kv.RowRef) *kv.RowChange {
 	notes, later := cmp.Or(v.notes, &rowNotes{}), ref.Timestamp.Less(v.Timestamp)
