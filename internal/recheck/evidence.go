@@ -24,6 +24,7 @@ const (
 type evidence struct {
 	eachRun, someRun []string
 	waived           []string
+	checks           []string // of the failure
 	// failed of among comparable runs failed before, and bound is the lower bound on that rate.
 	failed, among int
 	bound         float64
@@ -43,7 +44,7 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 		return nil
 	}
 	r := o.Rate
-	e := &evidence{failed: r.Failed, among: r.Reached, seen: map[string]int{}}
+	e := &evidence{checks: checksOf(o), failed: r.Failed, among: r.Reached, seen: map[string]int{}}
 	isWaived := func(name string) bool { return slices.Contains(r.Waived, name) || isObsolete(name) }
 	e.eachRun, e.someRun = slices.DeleteFunc(slices.Clone(r.EachRun), isWaived), slices.DeleteFunc(slices.Clone(r.SomeRun), isWaived)
 	e.waived = slices.DeleteFunc(slices.Concat(r.EachRun, r.SomeRun), func(name string) bool { return !isWaived(name) })
@@ -60,7 +61,7 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 func (e *evidence) add(t *Trial) {
 	c := circumstancesOf(t)
 	e.runs++
-	gaveUp := t.gaveUp()
+	gaveUp := t.gaveUp(e.checks)
 	if gaveUp == "" && c.counts(t.Result, e.eachRun) {
 		e.counted++
 	}
@@ -79,11 +80,11 @@ func (e *evidence) add(t *Trial) {
 	}
 }
 
-// gaveUp describes a check that had no result on a run that was cut, or returns "". Such a run is
-// vacuous, and not unknown.
-func (t *Trial) gaveUp() string {
+// gaveUp describes one of the checks that had no result on a run that was cut, or returns "". Such a run
+// is vacuous, and not unknown. Other checks may lack a result only because they need the end of the run.
+func (t *Trial) gaveUp(checks []string) string {
 	for _, v := range t.Result.Verdicts {
-		if t.details != nil && slices.Contains(t.details.outcome.GaveUp, v.Check) {
+		if t.details != nil && slices.Contains(checks, v.Check) && slices.Contains(t.details.outcome.GaveUp, v.Check) {
 			return v.Check + ": " + v.Summary
 		}
 	}

@@ -98,3 +98,15 @@ func TestCheckThatFailuresLackIsNotRequired(t *testing.T) {
 		t.Errorf("each run needs %q", got)
 	}
 }
+
+func TestOnlyTheFailuresChecksMustNotGiveUpOnACutRun(t *testing.T) {
+	for check, want := range map[string]int{"a": 1, "other": 0} {
+		trial := trialOf(run.WordOK, run.WordOK)
+		trial.Result.Verdicts = append(trial.Result.Verdicts, run.Verdict{Check: "other", Verdict: run.WordOK})
+		trial.details = &runDetails{outcome: &harness.Outcome{GaveUp: []string{check}}}
+		e := newEvidence(keptFailure(), func(string) bool { return false })
+		if e.add(trial); e.undecided != want {
+			t.Errorf("%s gives up: %d runs are undecided, want %d", check, e.undecided, want)
+		}
+	}
+}

@@ -44,7 +44,7 @@ type candidate struct {
 	events        uint64 // of all runs
 	// passingEvents are those of the runs that passed. A failure often ends the work early, but a recheck pays for whole runs.
 	passingEvents uint64
-	// stray counts the runs with an error, or with a violation of another kind. They would spoil a recheck.
+	// stray counts the runs with an error, without a result, or with a violation of another kind. They would spoil a recheck.
 	stray int
 }
 
@@ -136,7 +136,7 @@ func (x *tuner) try(c *candidate) job {
 				x.due = append(x.due, slices.Repeat([]*candidate{c}, retries)...)
 			}
 			x.admit(c)
-		} else if t.Result.Internal != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome {
+		} else if t.Result.Internal != "" || t.gaveUp(checksOf(x.failure)) != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome {
 			c.stray++
 		}
 		return !x.isDone()
