@@ -193,3 +193,8 @@ CREATE VIEW public.qualified AS TABLE scratch
   => error 42P16
 CREATE MATERIALIZED VIEW stored AS TABLE scratch
   => error 0A000
+
+-- A primary key that is added later cannot repeat a column either.
+CREATE TABLE keyless (a int, b int)
+ALTER TABLE keyless ADD PRIMARY KEY (a, a)
+  != error 42P17

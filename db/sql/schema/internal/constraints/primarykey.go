@@ -180,7 +180,7 @@ func primaryKeyLater(e *ddl.Statement, t *catalog.Table, key catalog.Index, keep
 }
 
 // AlterPrimaryKey changes the primary key. The old one becomes a unique index, unless it was
-// hidden. If adds is set, the table must not have a declared key.
+// hidden. If adds is set, the table must not have a declared key. No column may be repeated.
 func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, buckets int, name string, adds bool) error {
 	old := *t.Primary()
 	if e.Job != nil && buckets+old.Buckets > 0 {
@@ -201,6 +201,9 @@ func AlterPrimaryKey(e *ddl.Statement, t *catalog.Table, cols []tree.IndexElem, 
 		col := t.ColumnNamed(c.Name)
 		if col == nil {
 			return sqlstate.New(sqlstate.UndefinedColumn, "column %q does not exist", c.Name).At(c.Position())
+		}
+		if slices.ContainsFunc(key.Columns, func(k catalog.IndexColumn) bool { return k.Column == col.ID }) {
+			return indexes.DuplicateColumn(name, col)
 		}
 		if err := checkKeyColumn(t, col); err != nil {
 			return err

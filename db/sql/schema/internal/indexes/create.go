@@ -17,6 +17,11 @@ import (
 	"simulacrum/db/sql/types"
 )
 
+// DuplicateColumn returns the error for an index that repeats a column. A scan could not decode its keys.
+func DuplicateColumn(index string, col *catalog.Column) error {
+	return sqlstate.New(sqlstate.InvalidObjectDefinition, "index %q contains duplicate column %q", index, col.Name)
+}
+
 // Add adds an index to the descriptor. Backfill writes its entries.
 func Add(e *ddl.Statement, t *catalog.Table, d *tree.IndexDef) (*catalog.Index, error) {
 	if d.Raw != nil {
@@ -37,7 +42,7 @@ func Add(e *ddl.Statement, t *catalog.Table, d *tree.IndexDef) (*catalog.Index, 
 			return nil, sqlstate.New(sqlstate.FeatureNotSupported, "column %s is of type %s and thus is not indexable", col.Name, strings.ToLower(col.Type.String()))
 		}
 		if slices.ContainsFunc(x.Columns, func(k catalog.IndexColumn) bool { return k.Column == col.ID }) {
-			return nil, sqlstate.New(sqlstate.InvalidObjectDefinition, "index %q contains duplicate column %q", d.Name, col.Name)
+			return nil, DuplicateColumn(d.Name, col)
 		}
 		x.Columns = append(x.Columns, catalog.IndexColumn{Column: col.ID, Desc: c.Desc})
 		names = append(names, col.Name)
