@@ -16,12 +16,11 @@ import (
 	"time"
 )
 
-// The mutants for -recheck are those of the folder patches whose sweeps need at least 20 runs. Those of
-// SQL, of storage and of the key-value layer alternate between the halves. Use only the first half to
-// improve recheck, so that the second can measure it.
+// The mutants for -recheck are among those of the folder patches whose sweeps have needed at least 20 runs.
+// Use only the first half to improve recheck, so that the second can measure it.
 const (
-	recheckFirstHalf  = "G16,H14,I01,L01,M16,M95,A04,A08,C10,D13,F12,H08,M49,M57R,M70B"
-	recheckSecondHalf = "G17,H19,I04,C01,M93,A02,A05,C05,D05,E11,G08,M11,M55,M61,N14"
+	recheckFirstHalf  = "G16,H14,I01,I04,L01,M93,A05,A08,C05,E11,M11,M49,M61,M70B,N14"
+	recheckSecondHalf = "A18,I02,I05,J20,M92,Q22,A07,C06,E08,U07,Q21,Q41,Q44,G17,H19"
 )
 
 // An answer "gone" counts if it takes at most goneLimit of processor time. recheckBudget is less, because
