@@ -2,6 +2,7 @@ package build
 
 import (
 	"slices"
+	"strings"
 
 	"simulacrum/db/sql/catalog"
 	"simulacrum/db/sql/memo"
@@ -155,10 +156,11 @@ func (b *Builder) typeDefault(c *catalog.Column) scalar.Expr {
 	return b.checkDomains(memo.Null(c.Type), c.Type)
 }
 
+// hasDomainDefault reports whether the domain of a column has a default other than NULL.
 func (b *Builder) hasDomainDefault(c *catalog.Column) bool {
 	if c.Type.DomainID == 0 {
 		return false
 	}
 	u := b.domain(c.Type)
-	return u != nil && u.Domain.Default != ""
+	return u != nil && u.Domain.Default != "" && strings.Trim(u.Domain.Default, "()") != "NULL"
 }

@@ -181,6 +181,9 @@ CREATE VIEW only_key AS SELECT k FROM partly
 INSERT INTO only_key VALUES (2)
 SELECT * FROM defaulted ORDER BY k
   => k|shown|hidden: 1|7|5; 2|7|5
+ALTER DOMAIN seven SET DEFAULT (NULL)
+INSERT INTO partly (k) VALUES (3) RETURNING shown
+  => shown: 5
 
 -- A view of a temporary relation is temporary.
 CREATE TEMP TABLE scratch (a int)
