@@ -28,7 +28,7 @@ const (
 
 var holdLengths = []time.Duration{20 * time.Millisecond, 200 * time.Millisecond, 1500 * time.Millisecond}
 
-// amplify takes several random steps of this file.
+// amplify takes several random steps that add faults or make them more frequent.
 func (w *rewriter) amplify() {
 	steps := []func(*rewriter){(*rewriter).holdAtWait, (*rewriter).holdAtWait, (*rewriter).addPaths, (*rewriter).quicken, (*rewriter).react}
 	for range 2 + w.rng.IntN(maxAmplifiers-1) {

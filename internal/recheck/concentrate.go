@@ -13,6 +13,9 @@ import (
 // concentrated plan. A shorter run would spend too much of its time starting up.
 const minRounds, minWindow = 2, 12 * time.Second
 
+// probeLead is how long before its place in a round a fault starts to wait for its probe.
+const probeLead = time.Second
+
 // concentrate is concentrateOn with a random length.
 func (w *rewriter) concentrate() { w.concentrateOn(w.scaled(2 * time.Second)) }
 
@@ -49,14 +52,15 @@ func (w *rewriter) concentrateOn(lead time.Duration) {
 	w.plan.Faults = kept
 }
 
-// inRounds returns a fault that starts at the given time. If it may vary, it recurs in each round, or
-// as often as before.
+// inRounds returns a fault that starts at the given time. If it may vary, it recurs once in each
+// round. It keeps its own period if that is shorter. A fault that outlasts a round recurs after it has
+// ended, except for a forced path, which lasts to the end of the fault window.
 func (w *rewriter) inRounds(f nemesis.Fault, start, round time.Duration) nemesis.Fault {
 	start = start.Truncate(time.Millisecond)
 	if f.At.Probe == "" {
 		f.At.T = start
 	} else {
-		f.At.Nth, f.At.After = 1, max(time.Duration(w.spec.Faults.From), start-f.At.Delay-triggerLead)
+		f.At.Nth, f.At.After = 1, max(time.Duration(w.spec.Faults.From), start-f.At.Delay-probeLead)
 	}
 	switch {
 	case !aim.CanVary(f):
@@ -73,6 +77,3 @@ func (w *rewriter) inRounds(f nemesis.Fault, start, round time.Duration) nemesis
 	}
 	return f
 }
-
-// triggerLead is how long before its former time a moved fault starts to wait for its probe.
-const triggerLead = time.Second

@@ -1,6 +1,7 @@
 package recheck
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -61,23 +62,27 @@ func newEvidence(o *spec.Origin, isObsolete func(name string) bool) *evidence {
 func (e *evidence) add(t *Trial) {
 	c := circumstancesOf(t)
 	e.runs++
-	gaveUp := t.gaveUp(e.checks)
-	if gaveUp == "" && c.counts(t.Result, e.eachRun) {
+	if why := e.missingVerdict(t); why != "" {
+		e.undecided++
+		e.whyUndecided = fmt.Sprintf("seed %d: %s", t.Result.Seed, why)
+	} else if c.counts(t.Result, e.eachRun) {
 		e.counted++
-	}
-	if r := t.Result; gaveUp != "" {
-		e.undecided++
-		e.whyUndecided = fmt.Sprintf("seed %d: %s", r.Seed, gaveUp)
-	} else if !isDecided(r) {
-		e.undecided++
-		e.whyUndecided = fmt.Sprintf("seed %d: %s", r.Seed, r.Outcome)
-		if i := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit }); i >= 0 {
-			e.whyUndecided += fmt.Sprintf(": %s: %s", r.Verdicts[i].Check, r.Verdicts[i].Summary)
-		}
 	}
 	for name := range c {
 		e.seen[name]++
 	}
+}
+
+// missingVerdict returns why a run is undecided, or "" if it is not.
+func (e *evidence) missingVerdict(t *Trial) string {
+	r := t.Result
+	if why := t.gaveUp(e.checks); why != "" || isDecided(r) {
+		return why
+	}
+	if i := slices.IndexFunc(r.Verdicts, func(v run.Verdict) bool { return v.Exit() == r.Exit }); i >= 0 {
+		return fmt.Sprintf("%s: %s: %s", r.Outcome, r.Verdicts[i].Check, r.Verdicts[i].Summary)
+	}
+	return cmp.Or(r.Outcome, "no outcome")
 }
 
 // gaveUp describes one of the checks that had no result on a run that was cut, or returns "". Such a run

@@ -252,35 +252,23 @@ func (m *mutator) tableExpr(x tree.Expr) tree.Expr {
 	return own
 }
 
-// viewDefaults returns the default that each view has for a column of the table, or "".
+// viewDefaults returns the default, or "", that each view which shows a column of the table has for it.
+// The outermost of those views comes first.
 func (m *mutator) viewDefaults(name string) []string {
 	texts := make([]string, len(m.views))
 	for i, l := range slices.Backward(m.views) {
 		at := slices.Index(l.sources, name)
 		if at < 0 {
-			break
+			return texts[i+1:]
 		}
 		name, texts[i] = l.view.Columns[at].Name, l.view.Columns[at].Default
 	}
 	return texts
 }
 
-// outermostShowing returns the index of the outermost view that shows a column of the table, or
-// len(m.views) if there is none.
-func (m *mutator) outermostShowing(name string) int {
-	for i, l := range slices.Backward(m.views) {
-		at := slices.Index(l.sources, name)
-		if at < 0 {
-			return i + 1
-		}
-		name = l.view.Columns[at].Name
-	}
-	return 0
-}
-
 // updateDefault returns the value of SET c = DEFAULT. Unlike INSERT, it does not look below a view.
 func (m *mutator) updateDefault(c *catalog.Column) scalar.Expr {
-	if m.views != nil && m.viewDefaults(c.Name)[0] == "" {
+	if texts := m.viewDefaults(c.Name); m.views != nil && (len(texts) < len(m.views) || texts[0] == "") {
 		return m.b.typeDefault(c)
 	}
 	return m.defaultOf(c)
