@@ -95,12 +95,13 @@ type Builder struct {
 	names         map[scalar.Col]int // where a column was first named, for errors
 	ctes          []*cte
 	depth         int
-	asOf          tree.Expr          // AS OF SYSTEM TIME of the statement; nil: it has none
-	owners        map[*tree.Func]int // of aggregates in subqueries: see owner
-	views         []*catalog.View    // that are being built, the innermost last
-	ownEnums      []*types.Type      // see noteEnums
-	collated      []scalar.Expr      // the expressions whose collation is explicit
-	usesExtension bool               // see noteEnums
+	asOf          tree.Expr            // AS OF SYSTEM TIME of the statement; nil: it has none
+	owners        map[*tree.Func]int   // of aggregates in subqueries: see owner
+	views         []*catalog.View      // that are being built, the innermost last
+	ownEnums      []*types.Type        // see noteEnums
+	collated      []scalar.Expr        // the expressions whose collation is explicit
+	records       map[scalar.Expr]bool // see noteRecord
+	usesExtension bool                 // see noteEnums
 	checks        []Check
 	cascades      []Cascade
 	// uniqueChecks counts the checks of unique constraints, which come first.

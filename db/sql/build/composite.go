@@ -74,3 +74,32 @@ func (b *Builder) rowTypeOf(cols []column) *types.Type {
 	}
 	return t
 }
+
+// noteRecord remembers that x, the result of e, is a row that is one value. The other rows are lists
+// of values: constructors, and subqueries with several columns.
+func (b *Builder) noteRecord(e tree.Expr, x scalar.Expr) {
+	if t := x.Type(); t == nil || t.Family != types.TupleFamily || b.cockroach() {
+		return
+	}
+	switch e.(type) {
+	case *tree.Row, *tree.Subquery, *typedExpr:
+		return
+	}
+	if b.records == nil {
+		b.records = map[scalar.Expr]bool{}
+	}
+	b.records[x] = true
+}
+
+// compareRecords applies PostgreSQL's rule to the result of an operator: a NULL field makes the
+// comparison of two lists of values NULL, but inside a record it equals another NULL.
+func (b *Builder) compareRecords(e scalar.Expr, operands []scalar.Expr) scalar.Expr {
+	c, ok := e.(*scalar.Compare)
+	switch {
+	case !ok || b.cockroach() || c.Left.Type().Family != types.TupleFamily || c.Op == scalar.IsDistinctFrom || c.Op == scalar.IsNotDistinctFrom:
+		return e
+	case b.records[operands[0]] || b.records[operands[1]]:
+		return builtins.CompareAsRecords(c)
+	}
+	return builtins.CompareFieldsAsRecords(c)
+}

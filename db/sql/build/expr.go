@@ -33,9 +33,16 @@ func (b *Builder) operand(p *place, e tree.Expr) scalar.Expr {
 }
 
 // expr types an expression. Literals and placeholders may stay of unknown type.
+func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
+	x := b.dispatch(p, e)
+	b.noteRecord(e, x)
+	return x
+}
+
+// dispatch types an expression by the kind of its node.
 //
 //house:flat dispatch over all expressions
-func (b *Builder) expr(p *place, e tree.Expr) scalar.Expr {
+func (b *Builder) dispatch(p *place, e tree.Expr) scalar.Expr {
 	if b.err != nil || !b.enter(e.Position()) {
 		return memo.Null(types.UnknownType)
 	}
@@ -167,7 +174,7 @@ func (b *Builder) operator(pos int, op string, args ...scalar.Expr) scalar.Expr 
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
 	}
-	return b.inheritCollation(b.settle(e), args...)
+	return b.inheritCollation(b.settle(b.compareRecords(e, args)), args...)
 }
 
 // otherReading applies an operator to a literal that is no value of the other side's type: CockroachDB then takes it for an interval,
@@ -403,6 +410,7 @@ func (b *Builder) quantified(p *place, e *tree.Quantified) scalar.Expr {
 	}
 	// The operator is chosen for one element, and tells what both sides have to be converted to.
 	elem := &scalar.Var{Typ: a.Type().Elem}
+	b.noteRecord(e.Array, elem)
 	r := b.operator(e.Position(), e.Op, x, elem)
 	if f := r.Type().Family; f != types.BoolFamily && f != types.UnknownFamily {
 		b.failf(e.Position(), sqlstate.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean")

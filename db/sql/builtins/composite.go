@@ -19,6 +19,31 @@ func asCompositeKey(row scalar.Expr) scalar.Expr {
 	return &scalar.Call{Overload: compositeKey, Args: []scalar.Expr{row}, Typ: types.ArrayOf(row.Type())}
 }
 
+// CompareAsRecords returns a comparison of two rows that treats them as values of a composite type.
+func CompareAsRecords(c *scalar.Compare) scalar.Expr {
+	return &scalar.Compare{Op: c.Op, Left: asCompositeKey(c.Left), Right: asCompositeKey(c.Right)}
+}
+
+// CompareFieldsAsRecords does the same for the rows inside two row constructors.
+func CompareFieldsAsRecords(c *scalar.Compare) scalar.Expr {
+	isRow := func(t *types.Type) bool { return t.Family == types.TupleFamily }
+	left, _ := c.Left.(*scalar.Tuple)
+	right, _ := c.Right.(*scalar.Tuple)
+	if left == nil || right == nil || !slices.ContainsFunc(left.Typ.Fields, isRow) {
+		return c
+	}
+	withKeys := func(row *scalar.Tuple) scalar.Expr {
+		items := slices.Clone(row.Items)
+		for i, x := range items {
+			if isRow(x.Type()) {
+				items[i] = asCompositeKey(x)
+			}
+		}
+		return &scalar.Tuple{Items: items, Typ: types.TupleOf(typesOf(items), nil)}
+	}
+	return &scalar.Compare{Op: c.Op, Left: withKeys(left), Right: withKeys(right)}
+}
+
 // CompositeComparison undoes what NewComparison has done for values of a composite type: it returns the
 // comparison as a call with the two rows as its arguments. It returns other expressions unchanged.
 func CompositeComparison(e scalar.Expr) scalar.Expr {

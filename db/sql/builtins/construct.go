@@ -263,8 +263,8 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 			cast.X = &scalar.Const{Value: e.Value, Typ: types.StringType}
 		}
 		if scalar.VolatilityOf(cast) != scalar.Immutable || category(t) == 'S' && printsBySession(from) {
-			if from.Family == types.UnknownFamily && category(t) == 'D' { // the session decides what it means, not whether it is a time at all
-				if err := checkDateSyntax(e.Value, t); err != nil {
+			if from.Family == types.UnknownFamily && holdsTimes(t) { // the session decides what it means, not whether it is well formed
+				if err := checkTimeSyntax(e.Value, t); err != nil {
 					return nil, err
 				}
 			}
@@ -296,11 +296,19 @@ func Coerce(e scalar.Expr, t *types.Type, kind types.CastKind) (scalar.Expr, err
 	return cast, nil
 }
 
-// checkDateSyntax returns an error if a literal is malformed whatever the DateStyle.
-func checkDateSyntax(literal types.Datum, t *types.Type) (err error) {
+// holdsTimes reports whether t is a date, time or interval, or an array or range of those.
+func holdsTimes(t *types.Type) bool {
+	if t.Family.Definition() != nil && category(t) == 'R' {
+		return holdsTimes(t.Family.Definition().PartType(0))
+	}
+	return category(t) == 'D' || category(t) == 'T' || t.Elem != nil && holdsTimes(t.Elem)
+}
+
+// checkTimeSyntax returns an error if a literal is malformed whatever the DateStyle.
+func checkTimeSyntax(literal types.Datum, t *types.Type) (err error) {
 	for _, style := range []string{"MDY", "DMY", "YMD"} {
 		_, err = types.Cast(literal, types.StringType, t, &types.Format{DateStyle: style}, types.Explicit)
-		if err == nil || sqlstate.CodeOf(err) != sqlstate.InvalidDatetimeFormat {
+		if err == nil || sqlstate.CodeOf(err) != sqlstate.InvalidDatetimeFormat && sqlstate.CodeOf(err) != sqlstate.InvalidTextRepresentation {
 			return nil
 		}
 	}

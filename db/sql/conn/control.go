@@ -5,6 +5,7 @@ import (
 
 	"simulacrum/db/kv"
 	"simulacrum/db/sql/advisory"
+	"simulacrum/db/sql/internal/largeobject"
 	"simulacrum/db/sql/portal"
 	"simulacrum/db/sql/schema"
 	"simulacrum/db/sql/sqlstate"
@@ -204,6 +205,7 @@ func (x *txn) rollbackTo(t env.Task, i int) error {
 	if err := x.tx.RollbackTo(t, s.kv); err != nil {
 		return err
 	}
+	s.effects.largeObjects = largeobject.RollBack(x.largeObjects, s.effects.largeObjects)
 	x.savepoints, x.abortCause, x.effects, x.lease.exclusive = x.savepoints[:i+1], nil, s.effects, false
 	// The transaction keeps its catalog, because its lease or its read of the version refers to it.
 	switch {

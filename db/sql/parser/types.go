@@ -131,6 +131,9 @@ func (p *parser) simpleType() *tree.TypeName {
 	case "float":
 		p.mods(n)
 		n.Name[0] = "float8"
+		if len(n.Mods) > 0 && (n.Mods[0] < 1 || n.Mods[0] > 53) {
+			break // resolving the type reports the precision
+		}
 		if len(n.Mods) > 0 && n.Mods[0] <= 24 {
 			n.Name[0] = "float4"
 		}

@@ -324,7 +324,7 @@ func parseTuple(s string, t *Type, f *Format) (Datum, error) {
 	bad := func(detail string) error {
 		return sqlstate.New(sqlstate.InvalidTextRepresentation, "malformed record literal: \"%s\"", s).WithDetail("%s", detail)
 	}
-	if len(t.Fields) == 0 && f.strict() {
+	if len(t.Fields) == 0 && (f.strict() || strings.TrimSpace(s) != "()") {
 		return nil, sqlstate.New(sqlstate.FeatureNotSupported, "input of anonymous composite types is not implemented")
 	}
 	in := strings.TrimSpace(s)

@@ -26,3 +26,12 @@ SELECT lo_get(content) FROM files
   => lo_get: \x78
 SELECT lo_get(7)
   => error 42704
+
+-- A rollback to a savepoint closes the later descriptors. It reopens none, and restores no position.
+SELECT lo_from_bytea(8, 'abc')
+  => lo_from_bytea: 8
+BEGIN; SELECT lo_open(8, 262144), lo_open(8, 262144); SAVEPOINT s; SELECT lo_lseek(0, 2, 0), lo_close(1), lo_open(8, 262144), lo_open(8, 262144)
+  => lo_lseek|lo_close|lo_open|lo_open: 2|0|1|2
+ROLLBACK TO s; SELECT lo_tell(0), lo_open(8, 262144), lo_open(8, 262144)
+  => lo_tell|lo_open|lo_open: 2|1|2
+ROLLBACK

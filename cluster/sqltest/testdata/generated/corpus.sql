@@ -201,3 +201,54 @@ CREATE MATERIALIZED VIEW stored AS TABLE scratch
 CREATE TABLE keyless (a int, b int)
 ALTER TABLE keyless ADD PRIMARY KEY (a, a)
   != error 42P17
+
+-- NULL fields are equal in all rows except constructors, whether or not the row has a named type.
+CREATE TABLE gaps (a int, b text)
+INSERT INTO gaps VALUES (1, NULL)
+SELECT s = s AS same, s <> s AS other, s IN (s) AS listed, s = ANY (ARRAY[s]) AS element, ROW(s.*) = ROW(s.*) AS built FROM (VALUES (1, NULL::int)) s
+  => same|other|listed|element|built: t|f|t|t|NULL
+SELECT g = g AS renamed, r = r AS nested, r IN (SELECT ROW(1, NULL::int)) AS selected FROM gaps g (x, y), (SELECT ROW(1, NULL::int) AS r) s
+  => renamed|nested|selected: t|t|t
+SELECT (ROW(a, b), 1) = (ROW(a, b), 1) AS inside, (ROW(a, b), b) = (ROW(a, b), b) AS beside, (a, b) = (SELECT a, b) AS query FROM gaps
+  => inside|beside|query: t|NULL|NULL
+CREATE FUNCTION fail_update() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'changed'; END $$
+CREATE TRIGGER changed AFTER UPDATE ON gaps FOR EACH ROW WHEN (old.* <> new.*) EXECUTE FUNCTION fail_update()
+UPDATE gaps SET b = NULL
+UPDATE gaps SET b = 'x'
+  => error P0001
+
+-- A malformed literal is refused even if no row needs it.
+CREATE TYPE hours AS RANGE (subtype = time)
+SELECT a FROM gaps WHERE a < 0 AND ''::hours IS NULL
+  => error 22P02
+SELECT CASE WHEN a < 0 THEN '[x,)'::daterange END FROM gaps
+  => error 22007
+SELECT CASE WHEN a < 0 THEN 'x'::interval END FROM gaps
+  => error 22007
+SELECT CASE WHEN a < 0 THEN '{x}'::date[] END FROM gaps
+  => error 22007
+
+-- ONLY in a view does not keep new rows from the partitions.
+CREATE TABLE routed (k int) PARTITION BY LIST (k)
+CREATE TABLE routed1 PARTITION OF routed DEFAULT
+CREATE VIEW only_routed AS SELECT * FROM ONLY routed
+INSERT INTO only_routed VALUES (1)
+SELECT (SELECT count(*) FROM routed1) AS stored, (SELECT count(*) FROM only_routed) AS shown
+  => stored|shown: 1|0
+
+-- REFERENCES on the referenced columns suffices for a foreign key.
+CREATE TABLE referenced (k int PRIMARY KEY, u int UNIQUE)
+CREATE ROLE referrer
+GRANT REFERENCES (k) ON referenced TO referrer
+GRANT CREATE ON SCHEMA public TO referrer
+SET ROLE referrer
+CREATE TABLE by_key (k int REFERENCES referenced)
+CREATE TABLE by_name (k int REFERENCES referenced (k))
+CREATE TABLE by_other (u int REFERENCES referenced (u))
+  => error 42501
+RESET ROLE
+
+SELECT '(1)'::record
+  => error 0A000
+SELECT 1::float(54)
+  => error 22023

@@ -18,11 +18,26 @@ const (
 	readMode  = 0x40000
 )
 
-// Descriptor is an object that a transaction has opened. The zero value is closed.
+// Descriptor is an object that a transaction has opened.
 type Descriptor struct {
-	oid      uint32
+	oid      uint32 // 0 if it is closed
 	position int64
 	writable bool
+	opens    int // how often lo_open has returned its number
+}
+
+func (d Descriptor) isClosed() bool { return d.oid == 0 }
+
+// RollBack returns the descriptors after a rollback to a savepoint. It closes those that were opened
+// since, and leaves the others as they are, including their positions.
+func RollBack(current, atSavepoint []Descriptor) []Descriptor {
+	current = slices.Clone(current)
+	for fd := range current {
+		if fd >= len(atSavepoint) || current[fd].opens != atSavepoint[fd].opens {
+			current[fd].oid = 0
+		}
+	}
+	return current
 }
 
 // Session runs the functions of large objects for a transaction.
@@ -59,7 +74,7 @@ func (s *Session) Call(name string, args []types.Datum) (types.Datum, error) {
 		return s.create(oid.ID, types.TextOf(args[len(args)-1]))
 	case byOID:
 		return s.callOnObject(name, oid.ID, args[1:])
-	case fd < 0 || fd >= int64(len(s.Open)) || s.Open[fd].oid == 0:
+	case fd < 0 || fd >= int64(len(s.Open)) || s.Open[fd].isClosed():
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "invalid large-object descriptor: %d", fd)
 	default:
 		result, err := s.callOnDescriptor(strings.TrimSuffix(name, "64"), &s.Open[fd], args[1:])
@@ -104,14 +119,14 @@ func (s *Session) callOnObject(name string, oid uint32, args []types.Datum) (typ
 	case name == "lo_unlink":
 		return types.Int(1), o.deleteFrom(headerPage)
 	}
-	mode, fd := types.ToWord(args[0]), slices.Index(s.Open, Descriptor{})
+	mode, fd := types.ToWord(args[0]), slices.IndexFunc(s.Open, Descriptor.isClosed)
 	if mode&(readMode|writeMode) == 0 {
 		return nil, sqlstate.New(sqlstate.InvalidParameterValue, "invalid flags for opening a large object: %d", mode)
 	}
 	if fd < 0 {
 		fd, s.Open = len(s.Open), append(s.Open, Descriptor{})
 	}
-	s.Open[fd] = Descriptor{oid: oid, writable: mode&writeMode != 0}
+	s.Open[fd] = Descriptor{oid: oid, writable: mode&writeMode != 0, opens: s.Open[fd].opens + 1}
 	return types.Int(fd), nil
 }
 
@@ -119,7 +134,7 @@ func (s *Session) callOnDescriptor(name string, d *Descriptor, args []types.Datu
 	writes := name == "lowrite" || name == "lo_truncate"
 	switch {
 	case name == "lo_close":
-		*d = Descriptor{}
+		d.oid = 0
 		return types.Int(0), nil
 	case name == "lo_tell":
 		return types.Int(d.position), nil

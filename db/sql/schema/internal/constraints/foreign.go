@@ -166,10 +166,25 @@ func modifyReferenced(e *ddl.Statement, t *catalog.Table, r *tree.Reference) (*c
 	if p.Temporary != t.Temporary {
 		return nil, sqlstate.New(sqlstate.InvalidTableDefinition, "constraints on permanent tables may reference only permanent tables, and those on temporary tables only temporary ones")
 	}
-	if err := e.Catalog.Check(p, catalog.References); err != nil {
+	if err := checkMayReference(e, p, r.Columns); err != nil {
 		return nil, err
 	}
 	return e.ModifyTable(p)
+}
+
+// checkMayReference requires REFERENCES on a table, or on each of the referenced columns.
+func checkMayReference(e *ddl.Statement, parent *catalog.Table, names []string) error {
+	err := e.Catalog.Check(parent, catalog.References)
+	var key catalog.ForeignKey
+	if err == nil || setReferencedColumns(&key, parent, names) != nil {
+		return err
+	}
+	for _, id := range key.RefColumns {
+		if !e.Catalog.MayUseColumn(parent, id, catalog.References) {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkReference fails if a foreign key's columns can not refer to those of the other table.
