@@ -31,7 +31,7 @@ func rootAndAnn(t *testing.T, setup string) (w *sqltest.World, root, ann *gatewa
 
 func TestAccessOfHistoricalReads(t *testing.T) {
 	w, root, ann := rootAndAnn(t, `CREATE TABLE a AS SELECT 'old' AS s; CREATE TABLE b AS TABLE a; CREATE TABLE c AS TABLE a;
-		CREATE VIEW v AS TABLE a; GRANT SELECT ON a, b, v TO ann`)
+		CREATE VIEW v AS TABLE a; CREATE VIEW wide AS TABLE a; GRANT SELECT ON a, b, v, wide TO ann`)
 	w.Sleep(time.Minute)
 	const past = " AS OF SYSTEM TIME '-50s'"
 	ann.expect(t, "SELECT s FROM a"+past, "s: old") // its plan is cached
@@ -40,6 +40,9 @@ func TestAccessOfHistoricalReads(t *testing.T) {
 	ann.expect(t, "SELECT s FROM b"+past, "s:")
 	ann.expect(t, "SELECT s FROM c"+past, "s: old")
 	ann.expect(t, "SELECT s FROM v"+past, "error 42501")
+	root.expect(t, "DROP VIEW wide; CREATE VIEW wide AS SELECT 1 AS n FROM a; GRANT SELECT ON wide TO ann", "")
+	ann.expect(t, "SELECT s FROM wide"+past, "error 42501")
+	root.expect(t, "SELECT s FROM wide"+past, "s: old")
 	ann.expect(t, "BEGIN"+past+"; DO 'BEGIN PERFORM s FROM a; EXCEPTION WHEN OTHERS THEN PERFORM s FROM a; END'", "error 42501")
 }
 

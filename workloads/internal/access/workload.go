@@ -52,6 +52,9 @@ var loans = [...]struct{ relation, table, revoke string }{
 	{"lent2", "lent2", "ALTER TABLE lent2 ENABLE ROW LEVEL SECURITY"},
 	{"shelf.lent3", "shelf.lent3", "REVOKE USAGE ON SCHEMA shelf FROM ann"},
 	{"lent4", "source", "REVOKE SELECT ON source FROM lender"},
+	{"lent5", "behind5", "CREATE OR REPLACE VIEW lent5 AS SELECT * FROM behind5 WHERE false"},
+	{"lent6", "lent6", "CREATE OR REPLACE FUNCTION is_lent() RETURNS bool STABLE LANGUAGE sql AS 'SELECT false'"},
+	{"lent7", "behind7", "DROP VIEW IF EXISTS lent7"},
 }
 
 // Definition returns the workload "hidden-data".

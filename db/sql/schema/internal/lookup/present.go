@@ -13,7 +13,7 @@ type Present struct {
 	// Source is the newer catalog, and Merged the result.
 	Source, Merged *records.Snapshot
 	// redefined has the relations whose present rules would mean something else in the past: views
-	// with another query, and tables whose policies use names that have moved.
+	// that are dropped or have another query, and tables whose policies use names that have moved.
 	redefined map[catalog.ID]bool
 }
 
@@ -68,7 +68,7 @@ func withRulesOf(old, current *records.Object) *records.Object {
 func isRedefined(past, now *records.Snapshot, id catalog.ID) bool {
 	old, t := past.Objects[id].Table, now.Objects[id].Table
 	if t.Kind == catalog.ViewKind {
-		return t.View.Query != old.View.Query
+		return t.Dropped || t.View.Query != old.View.Query // hiding a column of a view takes DROP and CREATE
 	}
 	moved := func(id catalog.ID) bool { return !sameNames(past.Objects[id], now.Objects[id]) }
 	return t.RowSecurity && slices.ContainsFunc(t.Queries(), func(v *catalog.View) bool { return slices.ContainsFunc(v.DependsOn, moved) })
