@@ -44,8 +44,18 @@ func (x *run) causes(r *Result) excuse.Run {
 		Failover:        x.Lease + 2*x.Election,
 		Recovery:        x.Liveness,
 		Cleanup:         x.cleanupTime(),
+		Expiration:      x.expirationWhileRunning(),
 		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}
+}
+
+// expirationWhileRunning returns excuse.Run.Expiration.
+func (x *run) expirationWhileRunning() time.Duration {
+	expiration := time.Duration(x.Knob("txn.expiration", int64(5*time.Second)))
+	if heartbeat := time.Duration(x.Knob("txn.heartbeat", int64(time.Second))); heartbeat+x.cleanupTime() < expiration {
+		return 0
+	}
+	return expiration
 }
 
 // cleanupTime returns a bound on ten round trips between any two nodes.

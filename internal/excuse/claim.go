@@ -71,6 +71,9 @@ type Run struct {
 	DescriptorLease    time.Duration
 	// Cleanup is how long background work, such as the release of locks, takes without faults.
 	Cleanup time.Duration
+	// Expiration is the age at which others may abort a running transaction, because the knobs make its
+	// heartbeats too rare. It is 0 if they keep it alive.
+	Expiration time.Duration
 }
 
 // evidence is all that can explain the claims of a run.
@@ -105,12 +108,14 @@ var conflict = regexp.MustCompile(`could not serialize access|; serializable|wri
 // changedSchema matches the messages of serialization failures that are due to a schema change.
 var changedSchema = regexp.MustCompile(`the definition of .* was changed concurrently`)
 
-// explainsRestart reports whether a fault can have aborted the transaction of a claim.
+// explainsRestart reports whether a fault or the lack of heartbeats can have aborted the transaction of a claim.
 func (e *evidence) explainsRestart(c Claim) bool {
 	after := e.Failover
 	switch {
 	case conflict.MatchString(c.Message): // at this level, the gateway resolves real conflicts itself
 		return slices.ContainsFunc(e.Events, func(v Event) bool { return v.ForcesRetries && v.touches(c, 0) })
+	case strings.Contains(c.Message, "transaction aborted") && c.lasted(e.Expiration):
+		return true
 	case strings.Contains(c.Message, "liveness"): // the node must reconnect before it can renew its record
 		after = e.Recovery
 	case strings.Contains(c.Message, "older descriptors"): // a crashed node's lease must expire

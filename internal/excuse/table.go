@@ -135,7 +135,7 @@ var table = [numExcuses]entry{
 	Restart: {
 		name: "restart at READ COMMITTED", codes: []string{"40001"},
 		reason:   "a transaction that has lost its record, locks or leases cannot continue",
-		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it; for a conflict, one that forces retries",
+		needs:    "a fault other than a split or a lease transfer, during the transaction or one failover before it; for a conflict, one that forces retries; or knobs that let the transaction expire between two heartbeats",
 		explains: (*evidence).explainsRestart,
 	},
 	SchemaConflict: {

@@ -138,6 +138,8 @@ func TestClaimsNeedEvidence(t *testing.T) {
 		{Restart, "40001", all(readCommitted, message("cannot renew its liveness record")), list{event(Event{To: 850})}, list{oldFault}},
 		{Restart, "40001", all(readCommitted, message("older descriptors are still in use"), oldFault),
 			list{func(x *trial) { x.run.DescriptorLease = 100 }}, list{nothing}},
+		{Restart, "40001", all(readCommitted, message("transaction aborted")),
+			list{func(x *trial) { x.run.Expiration = 100 }}, list{nothing, func(x *trial) { x.run.Expiration = 200 }}},
 		{SchemaConflict, "40001", all(readCommitted, message(`the definition of "t" was changed concurrently`)),
 			list{besideChange}, list{nothing, all(besideChange, message("write too old"))}},
 		{Signal, "57P01", nothing, list{func(x *trial) { x.claim.Signaled = true }}, list{nothing, otherClient}},

@@ -83,7 +83,7 @@ func (x *txn) useFamily() {
 		case 5:
 			return fmt.Sprintf("UPDATE %s SET parent = %d WHERE parent = %d", table, other, parent)
 		case 6:
-			return x.oneOf("DELETE FROM restricted WHERE true", "DELETE FROM restricted WHERE true", "DELETE FROM nulled WHERE parent IS NULL")
+			return x.oneOf("DELETE FROM restricted WHERE true", "DELETE FROM "+table+" WHERE true", "DELETE FROM nulled WHERE parent IS NULL")
 		case 7:
 			return fmt.Sprintf("SELECT note FROM parents WHERE id = %d FOR %s", parent, x.oneOf("KEY SHARE", "KEY SHARE", "SHARE", "NO KEY UPDATE", "UPDATE"))
 		}
