@@ -70,13 +70,14 @@ func (f *finalization) try(t env.Task, n *Node) {
 	t.SetDeadline(n.env.Mono() + finalizeTimeout)
 	err := f.decommissionLost(t, n)
 	if err == nil {
-		err = n.exec(t, fmt.Sprintf("SET CLUSTER SETTING version = '%s'", version.Newest))
+		err = setVersion(t, n, version.Newest.String())
 	}
 	if err == nil && n.old != nil && f.OldVersion() == version.V1 {
 		err = errors.New("version 1 has accepted the setting without effect")
 	}
+	finalized := err == nil
 	switch f.attempt = nil; {
-	case err == nil:
+	case finalized:
 		f.checkFinalized(n)
 		f.ended, f.FinalizedIn = 1, cmp.Or(f.FinalizedIn, f.cluster.sim.Events())
 	case f.isPremature():
@@ -88,6 +89,23 @@ func (f *finalization) try(t env.Task, n *Node) {
 	if f.operator == f {
 		f.Pending = err
 	}
+	if finalized {
+		f.checkIrreversible(t, n)
+	}
+}
+
+// checkIrreversible checks that a finalized cluster refuses to return to the oldest version, and to
+// take one that no build has.
+func (f *finalization) checkIrreversible(t env.Task, n *Node) {
+	for _, v := range []string{version.Oldest.String(), "999"} {
+		if setVersion(t, n, v) == nil {
+			f.problem("%s has accepted version %s after the finalization", n.Name(), v)
+		}
+	}
+}
+
+func setVersion(t env.Task, n *Node, v string) error {
+	return n.exec(t, fmt.Sprintf("SET CLUSTER SETTING version = '%s'", v))
 }
 
 // isPremature reports whether some node is on the old build, and will not be refused by it.

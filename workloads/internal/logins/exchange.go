@@ -32,6 +32,7 @@ type flaw string
 const (
 	otherMechanism flaw = "another mechanism"
 	channelBinding flaw = "channel binding that was not offered"
+	wrongLength    flaw = "a wrong length of the first message"
 	earlyQuery     flaw = "a query in place of the proof"
 	otherNonce     flaw = "another nonce"
 	otherBinding   flaw = "another channel binding flag"
@@ -39,7 +40,7 @@ const (
 	damagedProof   flaw = "a damaged proof"
 )
 
-var flaws = []flaw{otherMechanism, channelBinding, earlyQuery, otherNonce, otherBinding, shortProof, damagedProof}
+var flaws = []flaw{otherMechanism, channelBinding, wrongLength, earlyQuery, otherNonce, otherBinding, shortProof, damagedProof}
 
 // login is one attempt to log in.
 type login struct {
@@ -67,7 +68,11 @@ func (l *login) run(c *wire.Conn, database string) (outcome string, err error) {
 	case channelBinding:
 		initial.Data = []byte("p=tls-server-end-point,," + first)
 	}
-	if r, err = c.Call(wire.Encode(initial)); err != nil || r.Code == malformed {
+	message := wire.Encode(initial)
+	if l.flaw == wrongLength {
+		message[len(message)-len(initial.Data)-1]++ // the last byte of the length of Data
+	}
+	if r, err = c.Call(message); err != nil || r.Code == malformed {
 		return r.Code, err
 	}
 	final, signature, err := l.respond(first, r.SASL)
