@@ -15,7 +15,7 @@ import (
 // column, and after each step follows a new row through a few statements.
 
 // The sizes of a combination.
-const combinedSteps, changesPerStep, rowsPerTarget = 4, 3, 2
+const combinedSteps, changesPerStep, rowsPerTarget, repeatedViolations = 4, 3, 2, 4
 
 // createHost creates and fills the table of grafts.sql. It returns nil if that fails.
 func (g *Generator) createHost() *table {
@@ -93,7 +93,7 @@ func (g *Generator) changeSchema(t *table) (role string) {
 		if drops || example.IsDML() || example.IsQuery() || example.IsPhysical() || !g.graft(p, t) {
 			continue
 		}
-		if strings.HasPrefix(g.lastCode, "23") {
+		if g.violatedConstraint() {
 			// Earlier steps have stored duplicates and NULLs, which most new constraints refuse.
 			g.exec("DELETE FROM " + t.String())
 			g.graft(p, t)
@@ -125,24 +125,46 @@ func (g *Generator) refill(t *table) {
 
 // followRow inserts a row, and runs a few statements on it, often in one transaction.
 func (g *Generator) followRow(t *table) {
+	var opening []string
 	if t.defers || g.chance(65) {
-		g.exec("BEGIN")
+		opening = append(opening, "BEGIN")
 		if g.chance(25) {
-			g.exec("SET CONSTRAINTS ALL DEFERRED")
+			opening = append(opening, "SET CONSTRAINTS ALL DEFERRED")
 		}
-		defer g.endTxn()
 	}
+	g.execAll(opening)
+	var insert string
 	var row [][]byte
 	for attempt := 0; row == nil && attempt < 3; attempt++ { // constraints refuse many special rows
-		row = g.write(t, fmt.Sprintf("INSERT INTO %s VALUES %s", t, g.specialRow(t)))
+		insert = fmt.Sprintf("INSERT INTO %s VALUES %s", t, g.specialRow(t))
+		row = g.write(t, insert)
 	}
 	if row == nil && len(t.rows) > 0 {
 		row = pick(g.rand, t.rows)
 	}
+	g.continueRow(t, row)
+	if opening == nil {
+		return
+	}
+	g.endTxn()
+	// A transaction that only its commit refuses is rare, and has left the table unchanged. So it is
+	// repeated with other statements, each of which must keep or resolve the pending violation.
+	for i := 0; i < repeatedViolations && g.violatedConstraint(); i++ {
+		g.execAll(opening)
+		g.continueRow(t, g.write(t, insert))
+		g.exec("COMMIT")
+	}
+}
+
+// continueRow runs one or two statements on a stored row, unless that is nil.
+func (g *Generator) continueRow(t *table, row [][]byte) {
 	for n := 1 + g.rand.IntN(2); n > 0 && row != nil; n-- {
 		row = g.useRow(t, row)
 	}
 }
+
+// violatedConstraint reports whether a constraint has refused the last statement.
+func (g *Generator) violatedConstraint() bool { return !g.ended && strings.HasPrefix(g.lastCode, "23") }
 
 // useRow runs a statement on a stored row. It returns the row as it is afterwards, or nil if it is gone.
 func (g *Generator) useRow(t *table, row [][]byte) [][]byte {

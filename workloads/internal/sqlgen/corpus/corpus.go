@@ -18,6 +18,7 @@ type Corpus struct {
 	concurrent *Script
 	public     []file // parsed on demand, since a run uses only a few
 	all        []place
+	tour       []passage
 	byFeature  map[string][]place
 	features   []string                   // the keys of byFeature, sorted
 	donors     map[string][]reflect.Value // the values of each field of the syntax tree
@@ -40,6 +41,17 @@ const inspectionScript, concurrentScript = "examples/catalogs.sql", "examples/co
 type place struct {
 	script *Script
 	index  int
+}
+
+// passage is a range of a script's examples, without end.
+type passage struct {
+	script     *Script
+	start, end int
+}
+
+// surroundings returns the passage that has the example in its middle.
+func (p place) surroundings() passage {
+	return passage{p.script, max(0, p.index-passageLength/2), min(len(p.script.Statements), p.index+passageLength/2)}
 }
 
 // Load returns the corpus of this module's scripts, and of those at the paths in public.
@@ -65,6 +77,7 @@ func Load(public []string) (*Corpus, error) {
 	for _, f := range own {
 		if f.name != inspectionScript && f.name != concurrentScript {
 			c.index(scripts[f.name])
+			c.addToTour(scripts[f.name])
 		}
 	}
 	c.signatures, c.valueless = loadSignatures(c.literals)

@@ -5,7 +5,8 @@
 //	tests --> Script --> a passage and the statements that it depends on --> variations
 //
 // An episode starts from a passage around a random syntax feature, so rare features are chosen as
-// often as common ones. It continues with variations:
+// often as common ones, or from the next passage of a tour through all examples (tour.go). It
+// continues with variations:
 //
 //   - a mutation replaces a field of a syntax tree with its value in another example, or a literal
 //     with NULL or a boundary value;

@@ -38,6 +38,7 @@ type Generator struct {
 	lastCode       string // the SQLSTATE of the last statement, or ""
 	database       string
 	setup, passage []*Statement
+	onTour         bool              // see TourGenerator
 	renames        map[string]string // for all examples; roles and databases need names that no other episode has
 
 	tables       []*table
@@ -57,7 +58,7 @@ const passageLength, maxChanges, variedTables, variationsPerTable = 24, 24, 3, 9
 // Generator returns the generator of an episode in a database, whose name must be unique.
 func (c *Corpus) Generator(seed uint64, database string) *Generator {
 	r := rand.New(rand.NewPCG(seed, 0))
-	g := c.generatorAt(c.drawStart(r), r, database)
+	g := c.generatorOf(c.drawStart(r).surroundings(), r, database)
 	g.Postgres = g.Postgres && g.chance(92) || g.chance(20)
 	return g
 }
@@ -67,7 +68,7 @@ func (c *Corpus) GeneratorsWith(feature, database string) iter.Seq[*Generator] {
 	return func(yield func(*Generator) bool) {
 		for _, p := range slices.Backward(c.byFeature[feature]) {
 			for _, postgres := range []bool{p.script.Postgres, !p.script.Postgres} {
-				g := c.generatorAt(p, rand.New(rand.NewPCG(0, 0)), database)
+				g := c.generatorOf(p.surroundings(), rand.New(rand.NewPCG(0, 0)), database)
 				g.Postgres = postgres
 				if !yield(g) {
 					return
@@ -77,10 +78,9 @@ func (c *Corpus) GeneratorsWith(feature, database string) iter.Seq[*Generator] {
 	}
 }
 
-func (c *Corpus) generatorAt(p place, r *rand.Rand, database string) *Generator {
-	start, end := max(0, p.index-passageLength/2), min(len(p.script.Statements), p.index+passageLength/2)
+func (c *Corpus) generatorOf(p passage, r *rand.Rand, database string) *Generator {
 	g := &Generator{Source: p.script.Name, Postgres: p.script.Postgres, corpus: c, rand: r, database: database,
-		setup: p.script.prerequisites(start, end, maxChanges), passage: p.script.Statements[start:end],
+		setup: p.script.prerequisites(p.start, p.end, maxChanges), passage: p.script.Statements[p.start:p.end],
 		renames: map[string]string{"defaultdb": database}, generated: map[string]bool{}, texts: []string{"", "a", "b"}, numbers: []int{0}}
 	for _, s := range slices.Concat(g.setup, g.passage) {
 		g.loops = g.loops || s.repeats()
@@ -106,22 +106,19 @@ func (g *Generator) Run(session Session) {
 	g.session = session
 	g.drawPlans()
 	g.drawIsolation()
-	// The reference skips the rest of an episode after some known differences, which most often
-	// come from the examples. So the steps that use no example come first.
-	switch n := g.rand.IntN(100); {
-	case n < 15:
-		g.runCalls()
-	case n < 27:
-		if t := g.createTyped(); t != nil {
-			g.varyTable(t)
-		}
-	case n < 77 && g.Postgres:
-		if t := g.createHost(); t != nil {
-			g.combine(t)
-		}
+	plain := 0
+	if g.onTour {
+		g.RunExamples(session)
+		g.endTxn()
+		g.exec("RESET ROLE")
+		g.inspect(100)
+	} else {
+		// The reference skips the rest of an episode after some known differences, which most often
+		// come from the examples. So the steps that use no example come first.
+		g.runWithoutExamples()
+		plain = len(g.tables)
+		g.runPassage()
 	}
-	plain := len(g.tables)
-	g.runPassage()
 	for range variedTables {
 		// Several variations in a row use one table, so that they interact.
 		t := g.drawTable(pick(g.rand, g.passage))
@@ -141,8 +138,24 @@ func (g *Generator) Run(session Session) {
 	for _, s := range g.TableReads() {
 		g.run(s)
 	}
-	if !g.hasTemporary && g.chance(30) { // the names of temporary schemas differ between servers
-		g.inspect()
+	if g.chance(30) {
+		g.inspect(50)
+	}
+}
+
+// runWithoutExamples may call functions, vary a table of random types, or run a combination.
+func (g *Generator) runWithoutExamples() {
+	switch n := g.rand.IntN(100); {
+	case n < 15:
+		g.runCalls()
+	case n < 27:
+		if t := g.createTyped(); t != nil {
+			g.varyTable(t)
+		}
+	case n < 77 && g.Postgres:
+		if t := g.createHost(); t != nil {
+			g.combine(t)
+		}
 	}
 }
 
@@ -225,6 +238,12 @@ func (g *Generator) run(s *Statement) *wire.Response {
 }
 
 func (g *Generator) exec(sql string) *wire.Response { return g.run(Parse(sql)) }
+
+func (g *Generator) execAll(statements []string) {
+	for _, sql := range statements {
+		g.exec(sql)
+	}
+}
 
 // runExample runs an example or, with the given chance in percent, a mutation that succeeds.
 func (g *Generator) runExample(s *Statement, mutated int) {

@@ -10,6 +10,9 @@
 //  3. After healing, another session reads all tables. The checks "indexes" and "constraints" cover
 //     the database too, unless the episode had a way to invalidate those (tables.go).
 //
+// The first episode of a run is on the corpus's tour, so about 160 consecutive seeds start every
+// passage of the project's SQL tests.
+//
 // Episodes in PostgreSQL's dialect are replayed on a private PostgreSQL 15 if that is installed.
 // The others, and those with any difference from PostgreSQL, are replayed on the built-in reference
 // of package replay. The verdict names the references and the corpus. A seed gives the same run

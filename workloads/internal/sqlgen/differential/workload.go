@@ -86,10 +86,20 @@ func (w *workload) Run(t env.Task, dc *driver.Client) {
 	}
 }
 
+// newEpisode returns the next episode of the run. The first is on the tour of the corpus, so a range
+// of seeds runs all examples.
+func (c *client) newEpisode() *Episode {
+	c.databases++
+	database := fmt.Sprint("e", c.databases)
+	if c.databases == 1 {
+		return &Episode{Generator: c.corpus.TourGenerator(c.Seed, c.Rand.Uint64(), database), Database: database}
+	}
+	return NewEpisode(c.corpus, c.Rand.Uint64(), database)
+}
+
 // runEpisode runs the first session of a new episode, and leaves its second phase to all clients.
 func (c *client) runEpisode() {
-	c.databases++
-	e := NewEpisode(c.corpus, c.Rand.Uint64(), fmt.Sprint("e", c.databases))
+	e := c.newEpisode()
 	op := c.BeginOpaque(name)
 	s, err := e.create(c.dial)
 	c.Tolerate(op, err)

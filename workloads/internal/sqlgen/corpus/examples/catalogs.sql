@@ -25,3 +25,8 @@ SELECT table_name, column_name, grantee, privilege_type, is_grantable FROM infor
 SELECT defaclobjtype, defaclacl FROM pg_default_acl
 SELECT classid::regclass, refclassid::regclass, deptype, count(*) FROM pg_depend GROUP BY 1, 2, 3
 SELECT extname, extversion FROM pg_extension
+SELECT polname, cardinality(polroles) FROM pg_policy
+SELECT partrelid::regclass, partstrat, partnatts, pg_get_expr(partexprs, partrelid) FROM pg_partitioned_table
+SELECT seqrelid::regclass, seqtypid::regtype, seqincrement, seqcache FROM pg_sequence
+SELECT sequence_name, data_type, increment FROM information_schema.sequences WHERE sequence_schema = 'public'
+SELECT tgname, obj_description(oid, 'pg_trigger') FROM pg_trigger WHERE NOT tgisinternal

@@ -44,3 +44,12 @@ SELECT count(pg_cancel_backend(pid)) FROM pg_stat_activity WHERE datname = curre
 SELECT count(pg_terminate_backend(pid, 100)) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()
 SELECT pid, pg_blocking_pids(pid), pg_isolation_test_session_is_blocked(pid, ARRAY[pg_backend_pid()]) FROM pg_stat_activity
 SELECT locktype, relation::regclass, mode, granted, txid_current() FROM pg_locks
+INSERT INTO host SELECT * FROM host LIMIT 1 ON CONFLICT DO NOTHING
+ALTER TABLE host ADD EXCLUDE (n1 WITH =)
+CREATE TABLE single (k serial)
+CREATE DOMAIN single AS int
+CREATE TABLE user_of_single (k single)
+DROP TYPE IF EXISTS single CASCADE
+DO $$ BEGIN CREATE ROLE guest; EXCEPTION WHEN duplicate_object THEN ALTER ROLE guest LOGIN; END $$
+SELECT txid_current(), txid_current_snapshot(), txid_status(txid_current() - 1)
+SELECT pg_cancel_backend(1)

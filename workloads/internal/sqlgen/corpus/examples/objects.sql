@@ -173,3 +173,77 @@ CREATE TYPE graded AS (l level, n int)
 CREATE DOMAIN lowest AS level
 DROP TYPE level CASCADE
 SELECT ROW(1)::graded
+
+CREATE TABLE spread (d date, t timestamp, z timestamptz, u uuid, b bytea) PARTITION BY HASH (d, t, z, u, b)
+CREATE TABLE spread0 PARTITION OF spread FOR VALUES WITH (MODULUS 3, REMAINDER 0)
+CREATE TABLE spread1 PARTITION OF spread FOR VALUES WITH (MODULUS 3, REMAINDER 1)
+CREATE TABLE spread2 PARTITION OF spread FOR VALUES WITH (MODULUS 3, REMAINDER 2)
+INSERT INTO spread VALUES ('2024-02-29', '1999-12-31 23:59', '2001-01-01 00:00+02', 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', 'ab'), ('infinity', '-infinity', NULL, NULL, '')
+SELECT tableoid::regclass::text, d FROM spread
+CREATE TABLE left_side (k int PRIMARY KEY)
+CREATE TABLE right_side (k int PRIMARY KEY)
+SELECT count(r.ctid) FROM left_side l, right_side r
+SELECT count(*) FROM left_side l WHERE EXISTS (SELECT FROM right_side r WHERE r.ctid = l.ctid)
+SELECT ctid FROM (SELECT 1) s
+SELECT ctid
+
+CREATE ROLE visitor
+CREATE TABLE exhibit (k int PRIMARY KEY, n int) PARTITION BY LIST (k)
+CREATE TABLE exhibit1 PARTITION OF exhibit DEFAULT
+CREATE TABLE hall (k int PRIMARY KEY, n int)
+CREATE VIEW tour AS TABLE hall
+CREATE SCHEMA wing
+CREATE FUNCTION quiet() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NULL; END $$
+GRANT SELECT (n), REFERENCES (k) ON hall TO visitor
+GRANT CREATE ON SCHEMA public TO visitor
+ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO visitor
+ALTER DEFAULT PRIVILEGES IN SCHEMA wing GRANT USAGE ON SEQUENCES TO visitor
+CREATE POLICY visits ON hall TO visitor USING (hall.n > 0)
+COMMENT ON POLICY visits ON hall IS 'for visitors'
+ALTER TABLE hall RENAME n TO size
+SELECT has_any_column_privilege('visitor', 'hall', 'SELECT'), has_column_privilege('visitor', 'hall', 'size', 'SELECT'), has_column_privilege('visitor', 'hall', 1::int2, 'SELECT')
+ALTER ROLE visitor SET work_mem = '8MB'
+ALTER ROLE visitor IN DATABASE defaultdb SET work_mem = '9MB'
+ALTER ROLE visitor RESET work_mem
+ALTER ROLE visitor IN DATABASE defaultdb RESET ALL
+ALTER ROLE absent_visitor SET work_mem = '8MB'
+ALTER ROLE visitor IN DATABASE absent SET work_mem = '8MB'
+ALTER ROLE visitor VALID UNTIL 'infinity' PASSWORD NULL
+SET ROLE visitor
+CREATE OR REPLACE VIEW tour AS TABLE hall
+ALTER VIEW tour SET (security_barrier)
+CREATE TRIGGER quiet AFTER INSERT ON absent EXECUTE FUNCTION quiet()
+CREATE CONSTRAINT TRIGGER quiet AFTER INSERT ON hall FROM exhibit FOR EACH ROW EXECUTE FUNCTION quiet()
+CREATE STATISTICS sizes ON k, size FROM hall
+CREATE PUBLICATION everything FOR ALL TABLES
+CREATE PUBLICATION something
+CHECKPOINT
+ALTER INDEX hall_pkey RENAME TO hall_key
+COMMENT ON COLUMN hall.size IS 'foreign'
+COMMENT ON SCHEMA wing IS 'foreign'
+CREATE TABLE ticket (k int) PARTITION BY LIST (k)
+ALTER TABLE ticket ADD COLUMN number serial
+ALTER TABLE ticket ADD FOREIGN KEY (k) REFERENCES hall
+ALTER DATABASE defaultdb SET work_mem = '8MB'
+RESET ROLE
+COMMENT ON COLUMN size IS 'unqualified'
+COMMENT ON COLUMN hall.absent IS 'absent'
+COMMENT ON COLUMN defaultdb.public.hall.size IS 'qualified'
+COMMENT ON VIEW hall IS 'no view'
+COMMENT ON DATABASE defaultdb IS 'this one'
+COMMENT ON DATABASE absent IS 'absent'
+COMMENT ON SCHEMA absent IS 'absent'
+ALTER SCHEMA absent RENAME TO present
+CREATE SCHEMA AUTHORIZATION visitor
+CREATE SCHEMA lost AUTHORIZATION absent_visitor
+CREATE DATABASE unowned OWNER absent_visitor
+CREATE DATABASE foreign_text ENCODING 'LATIN1'
+ALTER DATABASE defaultdb OWNER TO absent_visitor
+CREATE TABLE wing.hall_pkey (k int)
+ALTER TABLE hall SET SCHEMA wing
+CREATE TYPE taken AS ENUM ()
+ALTER TABLE hall RENAME TO taken
+CREATE TYPE taken AS RANGE (subtype = int4)
+CREATE TYPE flags AS RANGE (subtype = bool)
+CREATE TABLE numbered (k serial)
+ALTER SEQUENCE numbered_k_seq OWNER TO visitor
