@@ -82,21 +82,33 @@ func (b *Builder) noteRecord(e tree.Expr, x scalar.Expr) {
 		return
 	}
 	switch e.(type) {
-	case *tree.Row, *tree.Subquery, *typedExpr:
-		return
+	case *tree.Row:
+		delete(b.records, x) // ROW((r).*) is built as r
+	case *tree.Subquery, *typedExpr: // a subquery with one column marks itself
+	default:
+		b.markRecord(x)
+	}
+}
+
+// markRecord does the same for an expression that has no syntax tree, and returns it.
+func (b *Builder) markRecord(x scalar.Expr) scalar.Expr {
+	if x.Type().Family != types.TupleFamily {
+		return x
 	}
 	if b.records == nil {
 		b.records = map[scalar.Expr]bool{}
 	}
 	b.records[x] = true
+	return x
 }
 
 // compareRecords applies PostgreSQL's rule to the result of an operator: a NULL field makes the
-// comparison of two lists of values NULL, but inside a record it equals another NULL.
+// equality of two lists of values NULL, but inside a record it equals another NULL. The other operators
+// keep the rule of lists, since NULL fields sort in another place here.
 func (b *Builder) compareRecords(e scalar.Expr, operands []scalar.Expr) scalar.Expr {
 	c, ok := e.(*scalar.Compare)
 	switch {
-	case !ok || b.cockroach() || c.Left.Type().Family != types.TupleFamily || c.Op == scalar.IsDistinctFrom || c.Op == scalar.IsNotDistinctFrom:
+	case !ok || b.cockroach() || c.Left.Type().Family != types.TupleFamily || c.Op != scalar.EQ && c.Op != scalar.NE:
 		return e
 	case b.records[operands[0]] || b.records[operands[1]]:
 		return builtins.CompareAsRecords(c)

@@ -174,7 +174,7 @@ func (b *Builder) operator(pos int, op string, args ...scalar.Expr) scalar.Expr 
 		b.fail(sqlstate.As(err).At(pos))
 		return memo.Null(types.UnknownType)
 	}
-	return b.inheritCollation(b.settle(b.compareRecords(e, args)), args...)
+	return b.inheritCollation(b.compareRecords(b.settle(e), args), args...)
 }
 
 // otherReading applies an operator to a literal that is no value of the other side's type: CockroachDB then takes it for an interval,
@@ -410,8 +410,7 @@ func (b *Builder) quantified(p *place, e *tree.Quantified) scalar.Expr {
 	}
 	// The operator is chosen for one element, and tells what both sides have to be converted to.
 	elem := &scalar.Var{Typ: a.Type().Elem}
-	b.noteRecord(e.Array, elem)
-	r := b.operator(e.Position(), e.Op, x, elem)
+	r := b.operator(e.Position(), e.Op, x, b.markRecord(elem))
 	if f := r.Type().Family; f != types.BoolFamily && f != types.UnknownFamily {
 		b.failf(e.Position(), sqlstate.WrongObjectType, "op ANY/ALL (array) requires operator to yield boolean")
 	}

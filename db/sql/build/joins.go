@@ -56,7 +56,7 @@ func (f *fromer) join(e *tree.JoinExpr, left *scope) *query {
 			}
 			b.failf(e.Position(), sqlstate.AmbiguousColumn, "common column name %q appears more than once in %s table", name, side)
 		default:
-			on = append(on, b.operator(e.Position(), "=", b.value(lc), b.value(rc)))
+			on = append(on, b.operator(e.Position(), "=", b.markRecord(b.value(lc)), b.value(rc)))
 			noteRead(e, lc, rc)
 			pairs = append(pairs, [2]column{lc, rc})
 		}
@@ -181,7 +181,7 @@ func (b *Builder) subquery(p *place, e *tree.Subquery) scalar.Expr {
 	if e.Kind == tree.ArraySubquery {
 		return b.arrayQuery(q, cols[0].id, t)
 	}
-	return b.newSubquery(scalar.ScalarQuery, b.f.Add(&memo.OneRow{Input: b.f.Project(q.rel, memo.SetOf(cols[0].id), nil)}), t)
+	return b.markRecord(b.newSubquery(scalar.ScalarQuery, b.f.Add(&memo.OneRow{Input: b.f.Project(q.rel, memo.SetOf(cols[0].id), nil)}), t))
 }
 
 // noSubquery fails where no subquery may stand.
@@ -238,6 +238,8 @@ func (b *Builder) anyQuery(p *place, x tree.Expr, s *tree.Select, op scalar.Comp
 	var r scalar.Expr = b.m.Var(cols[0].id)
 	if l.Type().Family == types.TupleFamily && (len(cols) > 1 || r.Type().Family != types.TupleFamily) {
 		r = b.tupleOf(cols)
+	} else {
+		b.markRecord(r)
 	}
 	if len(cols) == 1 && cols[0].unknown && l.Type().Family != types.UnknownFamily {
 		r = b.explicit(r, literalType(l.Type()), pos)

@@ -304,10 +304,10 @@ func holdsTimes(t *types.Type) bool {
 	return category(t) == 'D' || category(t) == 'T' || t.Elem != nil && holdsTimes(t.Elem)
 }
 
-// checkTimeSyntax returns an error if a literal is malformed whatever the DateStyle.
+// checkTimeSyntax returns an error if a literal is malformed whatever the DateStyle and the dialect.
 func checkTimeSyntax(literal types.Datum, t *types.Type) (err error) {
-	for _, style := range []string{"MDY", "DMY", "YMD"} {
-		_, err = types.Cast(literal, types.StringType, t, &types.Format{DateStyle: style}, types.Explicit)
+	for _, f := range []*types.Format{{DateStyle: "MDY"}, {DateStyle: "MDY", Postgres: true}, {DateStyle: "DMY"}, {DateStyle: "YMD"}} {
+		_, err = types.Cast(literal, types.StringType, t, f, types.Explicit)
 		if err == nil || sqlstate.CodeOf(err) != sqlstate.InvalidDatetimeFormat && sqlstate.CodeOf(err) != sqlstate.InvalidTextRepresentation {
 			return nil
 		}

@@ -74,6 +74,7 @@ func (f floatingCatalog) edit(mode advisory.Mode, fn func(*schema.Editor) error)
 		e, again, err := f.attempt(mode, fn)
 		if again {
 			err = x.rollbackTo(f.t, savepoint)
+			x.largeObjects = x.savepoints[savepoint].effects.largeObjects // the client must not notice this attempt
 		}
 		f.popSavepoints(savepoint)
 		switch {

@@ -1,6 +1,7 @@
 package conn
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"time"
@@ -38,6 +39,9 @@ func (c *Conn) evaluate(t env.Task, list []tree.Expr, want []*types.Type) ([]typ
 	}
 	s, args := &portal.Statement{Tree: all[0].Tree, Declared: c.call.argTypes}, c.call.args
 	p, err := lookUp(t, c, func(cat *schema.Catalog) (*plan.Plan, error) { return c.plan(cat, s, args) })
+	if e, ok := errors.AsType[*sqlstate.Error](err); ok {
+		e.Position = 0 // it refers to the generated query
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -34,4 +34,8 @@ BEGIN; SELECT lo_open(8, 262144), lo_open(8, 262144); SAVEPOINT s; SELECT lo_lse
   => lo_lseek|lo_close|lo_open|lo_open: 2|0|1|2
 ROLLBACK TO s; SELECT lo_tell(0), lo_open(8, 262144), lo_open(8, 262144)
   => lo_tell|lo_open|lo_open: 2|1|2
+SELECT lo_lseek(0, -9, 1)
+  => error 22023
+ROLLBACK TO s; SELECT lo_tell(0)
+  => lo_tell: 2
 ROLLBACK

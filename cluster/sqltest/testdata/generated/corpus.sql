@@ -211,6 +211,10 @@ SELECT g = g AS renamed, r = r AS nested, r IN (SELECT ROW(1, NULL::int)) AS sel
   => renamed|nested|selected: t|t|t
 SELECT (ROW(a, b), 1) = (ROW(a, b), 1) AS inside, (ROW(a, b), b) = (ROW(a, b), b) AS beside, (a, b) = (SELECT a, b) AS query FROM gaps
   => inside|beside|query: t|NULL|NULL
+SELECT ROW((s).*) = ROW((s).*) AS rebuilt, (SELECT s) = (SELECT s) AS queried, ROW(1, NULL::int) = ANY (ARRAY(SELECT s)) AS element FROM (VALUES (1, NULL::int)) s
+  => rebuilt|queried|element: NULL|t|t
+SELECT count(*) FROM (SELECT ROW(a, b) AS r FROM gaps) x JOIN (SELECT ROW(a, b) AS r FROM gaps) y USING (r)
+  => count: 1
 CREATE FUNCTION fail_update() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'changed'; END $$
 CREATE TRIGGER changed AFTER UPDATE ON gaps FOR EACH ROW WHEN (old.* <> new.*) EXECUTE FUNCTION fail_update()
 UPDATE gaps SET b = NULL
@@ -252,3 +256,26 @@ SELECT '(1)'::record
   => error 0A000
 SELECT 1::float(54)
   => error 22023
+
+-- A row that moves must satisfy the policies after the triggers of its new partition.
+CREATE TABLE moving (k int, n int) PARTITION BY LIST (k)
+CREATE TABLE moving1 PARTITION OF moving FOR VALUES IN (1)
+CREATE TABLE moving2 PARTITION OF moving DEFAULT
+INSERT INTO moving VALUES (1, 0)
+CREATE FUNCTION copy_key() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.n := NEW.k; RETURN NEW; END'
+CREATE TRIGGER copies BEFORE INSERT ON moving FOR EACH ROW EXECUTE FUNCTION copy_key()
+ALTER TABLE moving ENABLE ROW LEVEL SECURITY
+CREATE POLICY reads ON moving FOR SELECT USING (true)
+CREATE POLICY updates ON moving FOR UPDATE USING (true) WITH CHECK (n <> 2)
+GRANT ALL ON moving TO referrer
+SET ROLE referrer
+UPDATE moving SET k = 2
+  => error 42501
+UPDATE moving SET k = 3 RETURNING n
+  => n: 3
+RESET ROLE
+
+CREATE TYPE several AS (n int)
+CREATE FUNCTION each_of(several) RETURNS SETOF int LANGUAGE sql AS 'SELECT 1'
+CREATE CAST (several AS int) WITH FUNCTION each_of(several)
+  => error 42P17

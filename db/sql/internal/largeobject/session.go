@@ -77,11 +77,15 @@ func (s *Session) Call(name string, args []types.Datum) (types.Datum, error) {
 	case fd < 0 || fd >= int64(len(s.Open)) || s.Open[fd].isClosed():
 		return nil, sqlstate.New(sqlstate.UndefinedObject, "invalid large-object descriptor: %d", fd)
 	default:
-		result, err := s.callOnDescriptor(strings.TrimSuffix(name, "64"), &s.Open[fd], args[1:])
-		if err != nil || strings.HasSuffix(name, "64") {
-			return result, err
+		d := s.Open[fd] // a call that fails must not move it
+		result, err := s.callOnDescriptor(strings.TrimSuffix(name, "64"), &d, args[1:])
+		if err == nil && !strings.HasSuffix(name, "64") {
+			result, err = types.Fit(result, types.Int4Type, types.Assignment)
 		}
-		return types.Fit(result, types.Int4Type, types.Assignment)
+		if err == nil {
+			s.Open[fd] = d
+		}
+		return result, err
 	}
 }
 

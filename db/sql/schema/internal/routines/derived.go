@@ -70,6 +70,9 @@ func (d derivation) bind(function tree.TableName, params []catalog.Param) (strin
 	}
 	for _, id := range uses {
 		if f, err := d.Catalog.RoutineByID(id); err == nil && f.Name == function.Table {
+			if f.Set {
+				return "", sqlstate.New(sqlstate.InvalidObjectDefinition, "function %s must not return a set", f.Signature())
+			}
 			function = d.Catalog.RoutineName(f)
 		}
 	}
