@@ -225,6 +225,16 @@ func (c *Conn) checkLease(t env.Task) error {
 	return nil
 }
 
+// readPastLease reports whether the transaction has moved past the end of its lease and past a schema
+// change. It may then have read an index that the change has replaced.
+func (c *Conn) readPastLease(t env.Task) bool {
+	x := c.txn
+	if x == nil || x.lease.held == nil || x.cat.Floats() || x.cat.Changed() || x.lease.held.Covers(x.tx.ReadTimestamp()) {
+		return false
+	}
+	return schema.ReplacedAt(t, c.s.cfg.DB, x.lease.held, x.tx.ReadTimestamp())
+}
+
 // commitUnderLease sets the commit deadline from the held lease, and reports whether that is still valid.
 func (x *txn) commitUnderLease() bool {
 	l := &x.lease

@@ -118,3 +118,11 @@ func (c *Cache) Still(t env.Task, tx *kv.TxnHandle, l *Lease) (bool, error) {
 	version, _, err := records.ReadVersion(t, tx)
 	return version == l.Version, err
 }
+
+// ReplacedAt reports whether the version of a lease is known to be outdated at a timestamp. Unlike Still
+// it needs no transaction, so it serves one that has failed. That one may still hold locks, so ReplacedAt
+// does not wait for a schema change that is in progress.
+func ReplacedAt(t env.Task, db *kv.DB, l *Lease, at hlc.Timestamp) bool {
+	br, err := db.Batch(t, kv.Header{Timestamp: at, WaitPolicy: kv.WaitError}, &kv.GetRequest{Key: records.VersionKey})
+	return err == nil && !IsVersion(br.Responses[0], l.Version)
+}
