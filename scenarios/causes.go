@@ -52,7 +52,8 @@ func (x *run) causes(r *Result) excuse.Run {
 // expirationWhileRunning returns excuse.Run.Expiration.
 func (x *run) expirationWhileRunning() time.Duration {
 	expiration := time.Duration(x.Knob("txn.expiration", int64(5*time.Second)))
-	if heartbeat := time.Duration(x.Knob("txn.heartbeat", int64(time.Second))); heartbeat+x.cleanupTime() < expiration {
+	twoRoundTrips := x.cleanupTime() / 5
+	if heartbeat := time.Duration(x.Knob("txn.heartbeat", int64(time.Second))); heartbeat+twoRoundTrips < expiration {
 		return 0
 	}
 	return expiration

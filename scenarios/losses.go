@@ -7,6 +7,7 @@ import (
 
 	"simulacrum/checker"
 	"simulacrum/db/server"
+	"simulacrum/db/sql/lease"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
 	"simulacrum/sim/env"
@@ -73,11 +74,14 @@ func (r *Resolved) recovery(knobs []*env.Knob) Recovery {
 	return b
 }
 
-// locked is how long all clients may wait for one who has locked what everybody wants: until
-// the transaction of a client or gateway that died expires, and if clients stop talking in the
-// middle, until their sessions have been idle for too long. There are no other clients who
-// would ask for the rest.
+// locked returns how long all clients may wait for what a lost client or gateway holds. Its transaction
+// must expire, and the session of a client that stops talking must reach its idle limit. If most requests
+// change the schema, they wait for the node's descriptor lease instead.
 func (r *Resolved) locked(knobs []*env.Knob) time.Duration {
+	if r.Scenario.Workload.Name == "frontend" {
+		expiry := time.Duration(r.inForce(knobs, "liveness.expiry", int64(defaultExpiry)))
+		return min(time.Duration(r.inForce(knobs, "sql.lease", int64(30*time.Second))), expiry+lease.LivenessSlack)
+	}
 	if !workloads.Transactional(r.Scenario.Workload.Name) {
 		return 0
 	}

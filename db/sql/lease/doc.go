@@ -20,6 +20,6 @@
 // A commit whose outcome is unknown keeps its lease until its deadline has passed.
 //
 // With Config.Epochs a lease is also tied to the node's liveness epoch: no commit lies more than
-// livenessSlack beyond the expiration of the node's liveness record. A change that waits for the
+// LivenessSlack beyond the expiration of the node's liveness record. A change that waits for the
 // lease of a crashed or restarted node ends that epoch and shortens the lease accordingly.
 package lease

@@ -19,9 +19,9 @@ type Epochs interface {
 	End(t env.Task, node kv.NodeID, epoch int64) (expiration hlc.Timestamp, ended bool)
 }
 
-// livenessSlack is how far a commit may lie beyond the expiration of its node's liveness record.
+// LivenessSlack is how far a commit may lie beyond the expiration of its node's liveness record.
 // Without it, a commit that waits briefly for a lock would miss its deadline.
-const livenessSlack = 5 * time.Second
+const LivenessSlack = 5 * time.Second
 
 // deadline returns the timestamp below which transactions may commit with the lease. It is zero
 // once the node has left the epoch in which it took the lease.
@@ -33,7 +33,7 @@ func (l *Lease[S]) deadline() hlc.Timestamp {
 	if epoch != l.epoch {
 		return hlc.Timestamp{}
 	}
-	return l.expires.Backward(expiration.Add(livenessSlack))
+	return l.expires.Backward(expiration.Add(LivenessSlack))
 }
 
 // expireOrphans shortens the leases whose epochs have ended to the last deadline that their
@@ -44,7 +44,7 @@ func (w waiter) expireOrphans(t env.Task, held []record) error {
 			continue
 		}
 		expiration, ended := w.epochs.End(t, r.Node, r.Epoch)
-		if limit := expiration.Add(livenessSlack); ended && limit.Less(r.Expires) {
+		if limit := expiration.Add(LivenessSlack); ended && limit.Less(r.Expires) {
 			r.Expires = limit
 			if err := w.db.TxnWith(t, bookkeeping(), func(tx *kv.TxnHandle) error { return tx.Put(t, r.key, r.encode()) }); err != nil {
 				return err
