@@ -15,7 +15,6 @@ type Response struct {
 
 	Code, Message string // of the first error
 	Position      int
-	Where         string // its context, such as the routine that raised it
 	Fatal         bool
 }
 

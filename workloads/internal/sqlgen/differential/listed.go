@@ -51,16 +51,14 @@ func (p *pattern) matchesStatement(s *corpus.Statement) bool {
 }
 
 // dependsOnRows matches the errors that views, policies, triggers and routines raise for some rows.
-var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row)`)
+var dependsOnRows = regexp.MustCompile(`^(24|27|44|P0|42501 new row|42703 record ".*" has no field)`)
 
-// allows reports whether the response to s has the expected outcome. A nil pattern stands for success.
-func (e *entry) allows(expected *pattern, s *corpus.Statement, r *wire.Response) bool {
+// allows reports whether a response has the expected outcome. A nil pattern stands for success.
+func (e *entry) allows(expected *pattern, r *wire.Response) bool {
 	if expected != nil {
 		return expected.compiled.MatchString(outcome(r))
 	}
-	// Any error of a routine that a write calls may depend on its rows.
-	inRoutine := s.IsDML() && !s.IsQuery() && strings.Contains(r.Where, "PL/pgSQL function")
-	return r.Code == "" || e.AnyRows && (excuse.RowError(r.Code, r.Message) || dependsOnRows.MatchString(outcome(r)) || inRoutine)
+	return r.Code == "" || e.AnyRows && (excuse.RowError(r.Code, r.Message) || dependsOnRows.MatchString(outcome(r)))
 }
 
 type entryLists struct{ Unspecified, Postgres []entry }
@@ -88,7 +86,7 @@ func listedName(d *Difference, onPostgres bool) string {
 }
 
 func (e *entry) matches(d *Difference) bool {
-	if !e.allows(e.Here, d.Statement, d.Got) || !e.allows(e.Reference, d.Statement, d.Want) || !e.SQL.matchesStatement(d.Statement) {
+	if !e.allows(e.Here, d.Got) || !e.allows(e.Reference, d.Want) || !e.SQL.matchesStatement(d.Statement) {
 		return false
 	}
 	sameCount := d.Got.Tag == d.Want.Tag && len(d.Got.Rows) == len(d.Want.Rows)
@@ -103,8 +101,8 @@ func (e *entry) matches(d *Difference) bool {
 	if e.Ignore == nil && !e.SameCharacters && !e.LastDigits && !e.AnyCase {
 		return true
 	}
-	if d.Part == "order" && e.AnyCase {
-		return sameOrder(d.Statement, lowerCase(d.Got), lowerCase(d.Want))
+	if e.Part == "order" {
+		return e.AnyCase && sameOrder(d.Statement, lowerCase(d.Got), lowerCase(d.Want))
 	}
 	return d.Part == "rows" && slices.Equal(e.normalize(d.Got), e.normalize(d.Want))
 }
@@ -132,7 +130,13 @@ func (e *entry) normalize(r *wire.Response) []string {
 
 // lowerCase returns the columns and rows of a response, with the values in lower case.
 func lowerCase(r *wire.Response) *wire.Response {
-	return &wire.Response{Columns: r.Columns, Rows: lists.Map(r.Rows, func(row [][]byte) [][]byte { return lists.Map(row, bytes.ToLower) })}
+	lower := func(value []byte) []byte {
+		if value == nil {
+			return nil
+		}
+		return bytes.ToLower(value)
+	}
+	return &wire.Response{Columns: r.Columns, Rows: lists.Map(r.Rows, func(row [][]byte) [][]byte { return lists.Map(row, lower) })}
 }
 
 var fraction = regexp.MustCompile(`\d+\.\d+`)
