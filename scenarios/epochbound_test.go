@@ -98,7 +98,7 @@ func TestRecoveryOfSchemaChangesAllowsForTheirLease(t *testing.T) {
 name = "changes"
 duration = "40s"
 workload = {name = "frontend"}
-knobs.set = {"lease.duration" = "3s", "sql.lease" = "` + descriptorLease + `"}
+knobs.set = {"lease.duration" = "3s", "lease.epoch" = 0, "sql.lease" = "` + descriptorLease + `"}
 topology = {ranges = 1, region = [{name = "us-east", zones = ["a", "b", "c"], nodes = 1, clients = 1}]}
 `)
 		if err != nil {
