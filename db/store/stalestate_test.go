@@ -7,6 +7,7 @@ import (
 
 	"go.etcd.io/raft/v3/raftpb"
 
+	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
 	"simulacrum/sim/env"
@@ -92,5 +93,33 @@ func TestReadQueuedBehindSplitIsRedirected(t *testing.T) {
 	r.until(time.Second, reader.Done)
 	if last.Err == nil || last.Err.Kind != kv.RangeKeyMismatch {
 		t.Errorf("the left side returned %v for a key of the right side, want RangeKeyMismatch", last.Err)
+	}
+}
+
+// A leaseholder that misses a split gets the right side from a snapshot, with its own lease and without
+// its timestamp cache. Reads under that lease may be up to the maximum offset ahead of the clock.
+func TestLeaseWithoutCacheProtectsReadsAheadOfClock(t *testing.T) {
+	r := newRules(t, 3, nil)
+	r.run(time.Second)
+	s := r.at.store
+	old := s.Replica(1)
+	r.at.proc.Go("reload", func(env.Task) { // as snapshots.create does
+		s.drop(old)
+		loaded, err := replica.Load(&s.rcfg, old.Desc())
+		if err != nil {
+			t.Error(err)
+			return
+		}
+		s.add(loaded)
+		loaded.TakeOver()
+	})
+	r.run(100 * time.Millisecond)
+	r.ok(nil, get("other"))
+	lease := s.Replica(1).State().Lease
+	if lease.Sequence == old.State().Lease.Sequence {
+		t.Fatal("the replica has kept its lease")
+	}
+	if floor, _ := s.Replica(1).CachedRead(keys.Span{Key: key("k")}); floor.Less(lease.Start.Add(maxOffset)) {
+		t.Errorf("a lease that starts at %s allows writes above %s", lease.Start, floor)
 	}
 }
