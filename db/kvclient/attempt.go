@@ -17,12 +17,13 @@ func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 		return o.r.set.readAttempt
 	case ba.Patient && ba.Deadline == 0 && ba.EndTxn() != nil:
 		// The long deadline of a patient batch is for finding a leaseholder. If a lost commit used it
-		// up, heartbeats would keep the transaction's locks alive for all that time.
+		// up, heartbeats would keep the transaction's locks alive for all that time. So would a raised knob.
+		timeout := min(o.r.set.timeout, time.Duration(knobTimeout.Default))
 		if !ba.Locks() {
-			return o.r.set.timeout
+			return timeout
 		}
 		// A new attempt restarts the timers of a lock wait, so they must be able to expire in one.
-		return max(o.r.set.timeout, 2*ba.LockTimeout, 2*ba.Txn.DeadlockTimeout)
+		return max(timeout, 2*ba.LockTimeout, 2*ba.Txn.DeadlockTimeout)
 	}
 	return math.MaxInt64
 }

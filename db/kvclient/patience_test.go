@@ -45,7 +45,7 @@ func TestPatientBatchesOutlastALostRegion(t *testing.T) {
 
 func TestDroppedCommitIsSentAgain(t *testing.T) {
 	for _, writes := range [][]kv.Request{nil, {&kv.PutRequest{Key: keys.Key("b"), Value: []byte("2")}}} {
-		f := newToy(t, 1, []time.Duration{0}, nil)
+		f := newToy(t, 1, []time.Duration{0}, map[string]int64{knobTimeout.Name: knobTimeout.Max})
 		dropped, committed := false, false
 		f.mishap = func(ba *kv.BatchRequest) string {
 			if dropped || ba.EndTxn() == nil {
