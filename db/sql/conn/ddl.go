@@ -51,7 +51,8 @@ func (c *Conn) execDDL(t env.Task, n *portal.Statement, last bool) error {
 	}
 	online := c.s.catalogs.Online()
 	sole := last && c.state.State() == txnstate.Implicit && (c.txn == nil || c.txn.steps == 0)
-	stepwise := online && sole && !c.schema.atomic && schema.Stepwise(s)
+	// A job needs automatic retries, to wait for older leases or to become one transaction.
+	stepwise := online && sole && !c.schema.atomic && !c.out.streaming && schema.Stepwise(s)
 	if stepwise && c.vars.Eval.Postgres && schema.ForbidsBlock(s) == "" { // the default dialect always shows a job
 		stepwise = !c.s.catalogs.EmptyAndUnused(t, &c.vars.Schema, s)
 	}

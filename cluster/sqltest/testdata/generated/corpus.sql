@@ -279,3 +279,5 @@ CREATE TYPE several AS (n int)
 CREATE FUNCTION each_of(several) RETURNS SETOF int LANGUAGE sql AS 'SELECT 1'
 CREATE CAST (several AS int) WITH FUNCTION each_of(several)
   => error 42P17
+ALTER INDEX referenced_u_key OWNER TO nobody_known
+  => error 42704

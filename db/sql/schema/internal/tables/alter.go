@@ -240,6 +240,9 @@ func alterIndex(e *ddl.Statement, s *tree.AlterTable) error {
 			t.Indexes[i].Name = to
 		case *tree.SetOptions: // the parser has sent a notice
 		case *tree.SetOwner:
+			if owner := e.Catalog.ResolveRole(c.Owner); e.Catalog.Role(owner) == nil {
+				return sqlstate.New(sqlstate.UndefinedObject, "role/user %q does not exist", owner)
+			}
 			e.Runner.Notice("cannot change owner of index %q", t.Indexes[i].Name)
 		case *tree.SplitAt:
 			if err := indexes.SplitAt(e, t, &t.Indexes[i], c); err != nil {
