@@ -157,6 +157,17 @@ func (t *Table) Choose(places []Place) (names []string) {
 			names = append(names, r.Scenario)
 		}
 	}
+	return t.withCorpus(names, places)
+}
+
+// withCorpus adds corpusScenario for a change of SQL. Each of its seeds runs other features, so its
+// row shows little of what a sweep executes.
+func (t *Table) withCorpus(names []string, places []Place) []string {
+	changesSQL := slices.ContainsFunc(places, func(p Place) bool { return strings.HasPrefix(p.File, "db/sql/") })
+	hasRow := slices.ContainsFunc(t.Rows, func(r *Row) bool { return r.Scenario == corpusScenario })
+	if changesSQL && hasRow && !slices.Contains(names, corpusScenario) {
+		return append(names, corpusScenario)
+	}
 	return names
 }
 

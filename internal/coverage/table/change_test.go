@@ -31,3 +31,17 @@ func TestChooseLeavesOutWeakScenarios(t *testing.T) {
 		t.Errorf("got %v, which do not execute the second block", got)
 	}
 }
+
+func TestChooseAddsCorpusForSQL(t *testing.T) {
+	for file, want := range map[string][]string{"db/sql/a.go": {"best", corpusScenario}, "db/a.go": {"best"}} {
+		f := &Function{File: file}
+		f.Blocks = []*Block{{Function: f}}
+		table := &Table{tree: &tree{files: map[string][]*Function{file: {f}}}}
+		for i, name := range []string{corpusScenario, "best"} {
+			table.Rows = append(table.Rows, &Row{Scenario: name, CPU: time.Second, Counts: map[digest][]uint32{f.digest: {uint32(i)}}})
+		}
+		if got := table.Choose([]Place{{File: file, Block: f.Blocks[0]}}); !slices.Equal(got, want) {
+			t.Errorf("%s: got %v, want %v", file, got, want)
+		}
+	}
+}
