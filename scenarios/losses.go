@@ -67,6 +67,7 @@ func (r *Resolved) recovery(knobs []*env.Knob) Recovery {
 		// been with the same node.
 		b.Node += time.Duration(r.inForce(knobs, "liveness.expiry", int64(defaultExpiry)))
 	}
+	b.Node += r.descriptorLeaseWait(knobs)
 	b.Region = b.Node + r.Election
 	for _, d := range []*time.Duration{&b.Drained, &b.Node, &b.Region} {
 		*d = min(*d+r.locked(knobs), r.Liveness)
@@ -74,14 +75,19 @@ func (r *Resolved) recovery(knobs []*env.Knob) Recovery {
 	return b
 }
 
-// locked returns how long all clients may wait for what a lost client or gateway holds. Its transaction
-// must expire, and the session of a client that stops talking must reach its idle limit. If most requests
-// change the schema, they wait for the node's descriptor lease instead.
-func (r *Resolved) locked(knobs []*env.Knob) time.Duration {
-	if r.Scenario.Workload.Name == "frontend" {
-		expiry := time.Duration(r.inForce(knobs, "liveness.expiry", int64(defaultExpiry)))
-		return min(time.Duration(r.inForce(knobs, "sql.lease", int64(30*time.Second))), expiry+lease.LivenessSlack)
+// descriptorLeaseWait returns how long the descriptor lease of a crashed node can delay all requests. It
+// does so only in the workload whose one client keeps changing the schema.
+func (r *Resolved) descriptorLeaseWait(knobs []*env.Knob) time.Duration {
+	if r.Scenario.Workload.Name != "frontend" || r.inForce(knobs, "sql.online", 1) == 0 {
+		return 0
 	}
+	expiry := time.Duration(r.inForce(knobs, "liveness.expiry", int64(defaultExpiry)))
+	return min(time.Duration(r.inForce(knobs, "sql.lease", int64(30*time.Second))), expiry+lease.LivenessSlack)
+}
+
+// locked returns how long all clients may wait for what a lost client or gateway holds. Its transaction
+// must expire, and the session of a client that stops talking must reach its idle limit.
+func (r *Resolved) locked(knobs []*env.Knob) time.Duration {
 	if !workloads.Transactional(r.Scenario.Workload.Name) {
 		return 0
 	}
