@@ -17,7 +17,8 @@ func (o *op) attemptTimeout(toLeaseholder bool) time.Duration {
 		return o.r.set.readAttempt
 	case ba.Patient && ba.Deadline == 0 && ba.EndTxn() != nil:
 		// The long deadline of a patient batch is for finding a leaseholder. If a lost commit used it
-		// up, heartbeats would keep the transaction's locks alive for all that time. So would a raised knob.
+		// up, heartbeats would keep the transaction's locks alive for all that time. For the same reason
+		// the knob kvclient.timeout can only shorten an attempt.
 		timeout := min(o.r.set.timeout, time.Duration(knobTimeout.Default))
 		if !ba.Locks() {
 			return timeout

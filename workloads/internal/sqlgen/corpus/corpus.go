@@ -43,7 +43,7 @@ type place struct {
 	index  int
 }
 
-// passage is a range of a script's examples, without end.
+// passage holds the examples of a script from start up to, but not including, end.
 type passage struct {
 	script     *Script
 	start, end int

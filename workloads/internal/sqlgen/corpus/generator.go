@@ -101,7 +101,8 @@ func (g *Generator) RunExamples(session Session) {
 	}
 }
 
-// Run runs the episode. It leaves no transaction open.
+// Run runs the episode: its passage, then variations on its tables. On the tour the passage is unchanged
+// and comes first. Run leaves no transaction open.
 func (g *Generator) Run(session Session) {
 	g.session = session
 	g.drawPlans()

@@ -16,11 +16,8 @@ func (c *Corpus) addToTour(script *Script) {
 	}
 }
 
-// TourLength returns the number of episodes that together run each example of this module.
-func (c *Corpus) TourLength() int { return len(c.tour) }
-
 // TourGenerator is like Generator, but the episode starts with the passage that has the given number,
-// modulo TourLength. The seed decides the plans, the isolation level and the later variations.
+// modulo their count. The seed decides the plans, the isolation level and the later variations.
 func (c *Corpus) TourGenerator(number, seed uint64, database string) *Generator {
 	g := c.generatorOf(c.tour[number%uint64(len(c.tour))], rand.New(rand.NewPCG(seed, 0)), database)
 	g.onTour = true

@@ -9,7 +9,7 @@ func TestTourHasEveryExample(t *testing.T) {
 	}
 	const first = 1234 // any range of numbers must do
 	visited := map[*Statement]bool{}
-	for n := range uint64(c.TourLength()) {
+	for n := range uint64(len(c.tour)) {
 		for _, s := range c.TourGenerator(first+n, 0, "e1").passage {
 			visited[s] = true
 		}
