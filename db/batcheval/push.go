@@ -2,6 +2,7 @@ package batcheval
 
 import (
 	"simulacrum/db/concurrency"
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 )
@@ -23,23 +24,25 @@ func (ev *evaluation) pushee(anchor keys.Key, meta *kv.TxnMeta) (txn *kv.Txn, ex
 	return txn, false, nil
 }
 
-// pushTxn gets a transaction out of another's way, or says that it is not to be moved.
+// pushTxn aborts a transaction or raises its timestamp, or returns the reason why it cannot.
+//
+// It ignores the timestamp of the lock that the pusher met. A delayed copy of a request can leave a
+// lock above the timestamp at which its transaction commits, or has committed implicitly.
 func (ev *evaluation) pushTxn(q *kv.PushTxnRequest) (kv.Response, error) {
-	pushee, exists, err := ev.pushee(q.Key, &q.Pushee)
+	met := q.Pushee
+	met.WriteTS = hlc.Timestamp{}
+	pushee, exists, err := ev.pushee(q.Key, &met)
 	if err != nil {
 		return nil, err
 	}
 	if !pushee.Status.Finalized() {
-		if pushee.Status == kv.Staging && (pushee.Epoch < q.Pushee.Epoch || pushee.Epoch == q.Pushee.Epoch && pushee.WriteTS.Less(q.Pushee.WriteTS)) {
-			// It has written since, or higher: what it staged did not commit.
+		if pushee.Status == kv.Staging && pushee.Epoch < met.Epoch {
+			// A coordinator restarts only if it knows that its commit has failed.
 			ev.ec.Env().Probe(ProbeStagingVoid)
 			pushee.Status, pushee.InFlight = kv.Pending, nil
 		}
-		if pushee.Epoch <= q.Pushee.Epoch { // what an earlier attempt left behind says nothing of this one
-			pushee.Epoch = q.Pushee.Epoch
-			pushee.WriteTS = pushee.WriteTS.Forward(q.Pushee.WriteTS)
-		}
-		pushee.Priority = max(pushee.Priority, q.Pushee.Priority)
+		pushee.Epoch = max(pushee.Epoch, met.Epoch)
+		pushee.Priority = max(pushee.Priority, met.Priority)
 	}
 	switch concurrency.JudgePush(q, pushee, ev.now, ev.ec.TxnExpiration()) {
 	case concurrency.PushWaits:

@@ -15,7 +15,7 @@ func (f *fake) writeRecord(txn *kv.Txn) {
 }
 
 // A staging transaction may be implicitly committed, so a push must lead to recovery. It may abort
-// the transaction only if the pusher saw an intent which proves that the staged commit failed.
+// the transaction only if the pusher saw an intent of a later epoch.
 func TestPushStagingTxn(t *testing.T) {
 	for _, c := range []struct {
 		name          string
@@ -25,7 +25,7 @@ func TestPushStagingTxn(t *testing.T) {
 	}{
 		{"intent at the staging timestamp", 1, 500, true},
 		{"intent below the staging timestamp", 1, 499, true},
-		{"intent above the staging timestamp", 1, 501, false},
+		{"intent above the staging timestamp", 1, 501, true},
 		{"intent of an earlier epoch", 0, 501, true},
 		{"intent of a later epoch", 2, 499, false},
 	} {

@@ -1,6 +1,8 @@
 package batcheval
 
 import (
+	"slices"
+
 	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
@@ -34,7 +36,16 @@ func (ev *evaluation) heartbeatTxn(q *kv.HeartbeatTxnRequest) (kv.Response, erro
 	return &kv.HeartbeatTxnResponse{}, nil
 }
 
-// endTxn commits, stages or rolls back.
+// isStagedAlready reports whether a parallel commit is a copy of the one that wrote the record. The
+// writes of a copy may have been forwarded. It must not move the record, because the commit may have been
+// acknowledged, and later reads must see it.
+func (ev *evaluation) isStagedAlready(q *kv.EndTxnRequest, rec *kv.Txn) bool {
+	sent := ev.in.Batch.Txn
+	return rec != nil && rec.Status == kv.Staging && rec.Epoch == sent.Epoch && sent.WriteTS.LessEq(rec.WriteTS) &&
+		slices.EqualFunc(rec.InFlight, q.InFlight, func(a, b kv.SequencedWrite) bool { return a.Sequence == b.Sequence && a.Key.Equal(b.Key) })
+}
+
+// endTxn commits, stages or rolls back a transaction. A copy of a parallel commit changes nothing.
 func (ev *evaluation) endTxn(q *kv.EndTxnRequest) (kv.Response, error) {
 	if ev.onePhase {
 		return ev.endOnePhase(q)
@@ -63,6 +74,9 @@ func (ev *evaluation) endTxn(q *kv.EndTxnRequest) (kv.Response, error) {
 	}
 	if len(q.InFlight) > 0 {
 		txn.Status = kv.Staging
+		if ev.isStagedAlready(q, rec) {
+			return &kv.EndTxnResponse{StagingTS: rec.WriteTS}, nil
+		}
 		staged := *txn
 		staged.InFlight, staged.LockSpans = q.InFlight, q.LockSpans
 		if rec != nil {

@@ -113,22 +113,16 @@ func TestStagingStays(t *testing.T) {
 	r.refused(kv.IndeterminateCommit, nil, pushAway(txn))
 }
 
-// Who has met an intent of a higher epoch, or at a higher timestamp, knows that what was
-// staged did not commit.
+// An intent of a later epoch shows that the staged commit has failed. One at a higher timestamp does not.
 func TestStagingIsVoid(t *testing.T) {
-	for name, seen := range map[string]func(m *kv.TxnMeta){
-		"epoch":     func(m *kv.TxnMeta) { m.Epoch++ },
-		"timestamp": func(m *kv.TxnMeta) { m.WriteTS = m.WriteTS.Next() },
-	} {
-		t.Run(name, func(t *testing.T) {
-			r := newRules(t, 1, nil)
-			txn := r.begin(r.now())
-			r.stage(txn, "a")
-			q := pushAway(txn)
-			seen(&q.Pushee)
-			r.want("pushed", r.pushee(q).Status, kv.Aborted)
-		})
-	}
+	r := newRules(t, 1, nil)
+	txn := r.begin(r.now())
+	r.stage(txn, "a")
+	q := pushAway(txn)
+	q.Pushee.WriteTS = q.Pushee.WriteTS.Next()
+	r.refused(kv.IndeterminateCommit, nil, q)
+	q.Pushee.Epoch++
+	r.want("pushed", r.pushee(q).Status, kv.Aborted)
 }
 
 // What an earlier attempt left behind lies where it wrote: that says nothing of what the

@@ -68,6 +68,17 @@ func TestSecondStagingRequiresRefresh(t *testing.T) {
 	r.refused(kv.TransactionRetry, txn, write(2, "a", "lost update"), commit)
 }
 
+func TestAbandonedIntentOfLaterEpochIsRemoved(t *testing.T) {
+	r := newRules(t, 1, nil)
+	txn := r.begin(r.now())
+	r.stage(txn, "k")
+	txn.Restart(txn.Priority, r.now())
+	r.ok(txn, write(1, "k", "abandoned"))
+	r.run(10 * time.Second)
+	r.do(put("first", "1")) // renews the lease
+	r.want("value", r.read(nil, "k"), "")
+}
+
 func TestAbandonedIntentAboveStagingRecordIsRemoved(t *testing.T) {
 	r := newRules(t, 1, nil)
 	txn := r.begin(r.now())

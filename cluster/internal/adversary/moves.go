@@ -5,7 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -152,8 +151,7 @@ func (x *Test) forcePush(t env.Task, at target) {
 		return
 	}
 	pushee := at.batch.Txn.TxnMeta
-	// A pusher's epoch and timestamp are evidence of an intent, and this one has seen none.
-	pushee.Epoch, pushee.WriteTS = 0, hlc.Timestamp{Wall: 1}
+	pushee.Epoch = 0 // a pusher's epoch is evidence of an intent, and this one has seen none
 	x.await(t, requestLimit, x.spawn(func(t env.Task, s *server.Server) {
 		_ = t.Sleep(x.duration(20 * time.Millisecond)) // for the other parts of a divided batch
 		push := &kv.PushTxnRequest{Key: pushee.Key, Pushee: pushee, Type: kv.PushAbort, Force: true}

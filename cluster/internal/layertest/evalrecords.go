@@ -3,9 +3,11 @@ package layertest
 import (
 	"bytes"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"simulacrum/db/concurrency"
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 )
@@ -116,6 +118,10 @@ func (p *prediction) end(q *kv.EndTxnRequest, actual kv.Response) (kv.Response, 
 	if len(q.InFlight) > 0 {
 		t := recordOf(p.txn)
 		p.txn.Status, t.Status, t.InFlight, t.LockSpans = kv.Staging, kv.Staging, q.InFlight, q.LockSpans
+		sentAbove := old.WriteTS.Less(p.in.Batch.Txn.WriteTS)
+		if old.Status == kv.Staging && old.Epoch == t.Epoch && !sentAbove && reflect.DeepEqual(old.InFlight, t.InFlight) {
+			return &kv.EndTxnResponse{StagingTS: old.WriteTS}, nil // a copy
+		}
 		p.publish(t, true, kv.TxnID{})
 		return &kv.EndTxnResponse{StagingTS: t.WriteTS}, nil
 	}
@@ -199,13 +205,15 @@ func rank(priority int32) int {
 }
 
 func (p *prediction) push(q *kv.PushTxnRequest) (kv.Response, *kv.Error) {
-	t, exists := p.lookup(q.Pushee)
+	seen := q.Pushee
+	seen.WriteTS = hlc.Timestamp{} // the timestamp of a lock proves nothing
+	t, exists := p.lookup(seen)
 	if t.Status.Finalized() {
 		return &kv.PushTxnResponse{Pushee: *t}, nil
 	}
-	if seen := q.Pushee; t.Epoch < seen.Epoch || t.Epoch == seen.Epoch && t.WriteTS.Less(seen.WriteTS) {
-		// The pusher has met an intent that is newer than the record, so a staged commit has failed.
-		t.Status, t.InFlight, t.Epoch, t.WriteTS = kv.Pending, nil, seen.Epoch, t.WriteTS.Forward(seen.WriteTS)
+	if t.Epoch < seen.Epoch {
+		// The transaction has restarted, so a staged commit has failed.
+		t.Status, t.InFlight, t.Epoch = kv.Pending, nil, seen.Epoch
 	}
 	t.Priority = max(t.Priority, q.Pushee.Priority)
 	moves := q.Type == kv.PushTimestamp || q.Type == kv.PushSnapshot
