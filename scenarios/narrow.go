@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -10,26 +11,65 @@ import (
 	"github.com/BurntSushi/toml"
 
 	"simulacrum/checker"
+	"simulacrum/db/sql/exec"
+	"simulacrum/db/sql/search"
 	"simulacrum/internal/swarm"
+	"simulacrum/sim/env"
 	"simulacrum/simtest/spec"
 	"simulacrum/workloads"
 )
 
-// NarrowWorkload restricts the workload of a scenario to what this run did: the failed comparison of
-// generated SQL, or the choices of the round at a time. It reports whether there is either.
-func (r reporter) NarrowWorkload(s *spec.Scenario, at time.Duration) bool {
+// NarrowWorkload restricts the workload of a scenario to what this run did before its violation: the failed
+// comparison of generated SQL, a recording of its statements, or the choices of the round that ran at the
+// given lead. It reports whether there is any of those.
+func (r reporter) NarrowWorkload(s *spec.Scenario, violatedAt, lead time.Duration) bool {
 	w := &spec.SectionOf[*section](s).Workload
 	if len(r.cases) > 0 && r.cases[0].Stored != nil && w.reads("comparison") {
 		w.Comparison = r.cases[0].Stored
 		s.Faults.Plan, s.Faults.Original = []string{}, nil // a fault would interrupt its only attempt
 		return true
 	}
-	choices := r.swarm.At(at)
+	if r.recordable != nil && w.reads("recording") {
+		recording := r.recordable.Record(violatedAt, lead)
+		w.Recording = SQLText(cmp.Or(recording, string(w.Recording)))
+		return recording != ""
+	}
+	choices := r.swarm.At(violatedAt - lead)
 	if choices == "" || !w.reads("swarm") {
 		return false
 	}
 	w.Swarm = SQLText(choices)
 	return true
+}
+
+// recordingMarks is the number of parts of a recording that PinsReached distinguishes.
+const recordingMarks = 10
+
+// PinsReached names the parts of a narrowed workload that the run has used, where a run may miss some.
+func (r reporter) PinsReached() []string {
+	reached := r.swarm.Reached()
+	if r.recordable != nil {
+		done, total := r.recordable.Followed()
+		for i := 1; total > 0 && i <= recordingMarks*done/total; i++ {
+			reached = append(reached, fmt.Sprintf("%d%% of the recording", 100*i/recordingMarks))
+		}
+	}
+	return reached
+}
+
+// IsNarrowed reports whether the workload has a key that NarrowWorkload sets.
+func (c *section) IsNarrowed() bool {
+	w := c.Workload
+	return w.Swarm != "" || w.Comparison != nil || w.Recording != ""
+}
+
+// IsIncidental reports whether a probe says nothing about the circumstances of a failure without faults. The
+// results of one session's statements depend only on their text and their plans. Other probes mostly follow
+// from the wrong result, and a fix would make the file seem stale.
+func (c *section) IsIncidental(p env.Probe) bool {
+	w := c.Workload
+	isOneSession := w.Comparison != nil || w.Recording != "" && w.Name == "corpus"
+	return isOneSession && !strings.HasPrefix(string(p), search.RuleProbePrefix) && !strings.HasPrefix(string(p), exec.OperatorProbePrefix)
 }
 
 // LoosenWorkload lets the rounds draw some of the choices that NarrowWorkload has pinned.
@@ -71,6 +111,12 @@ func (s *Scenario) validateNarrowing() (toml.Key, error) {
 	}
 	if w.Comparison != nil {
 		if key, err := check("comparison", w.Comparison.Validate()); err != nil {
+			return key, err
+		}
+	}
+	if w.Recording != "" {
+		_, err := workloads.New(w.Name, s.Params())
+		if key, err := check("recording", err); err != nil {
 			return key, err
 		}
 	}

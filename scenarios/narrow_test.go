@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"simulacrum/checker"
+	"simulacrum/db/sql/exec"
+	"simulacrum/simtest/spec"
 	"simulacrum/workloads/repro"
 )
 
@@ -43,7 +45,7 @@ func TestNarrowedRoundsKeepTheirChoices(t *testing.T) {
 		s := loadShort(t, name)
 		first, _ := runFromText(t, s, 1, "")
 		narrowed := s.Spec()
-		if !(reporter{first}).NarrowWorkload(narrowed, time.Hour) {
+		if !(reporter{first}).NarrowWorkload(narrowed, time.Hour, 0) {
 			t.Fatalf("%s has no round", name)
 		}
 		s = FromSpec(narrowed)
@@ -54,8 +56,21 @@ func TestNarrowedRoundsKeepTheirChoices(t *testing.T) {
 	}
 }
 
+func TestAdversaryMakesPinnedSeries(t *testing.T) {
+	const series = "series: commit batch before EndTxn > delay + read + delay + read" // longer than a drawn one
+	s := loadShort(t, "coordinator")
+	s.Workload.Swarm = series
+	if r, _ := runFromText(t, s, 1, ""); !slices.Contains(reporter{r}.PinsReached(), series) {
+		t.Errorf("the run has reached only %q", reporter{r}.PinsReached())
+	}
+	s.Workload.Swarm += " + removed"
+	if _, v := runFromText(t, s, 1, "swarm"); v.Valid != checker.Unknown {
+		t.Errorf("an unknown move gives %+v", v)
+	}
+}
+
 func TestStoredComparisonReplacesGeneratedSQL(t *testing.T) {
-	for _, name := range []string{"query-model", "schema-model"} {
+	for _, name := range []string{"query-model", "schema-model", "queries"} {
 		for value, want := range map[string]checker.Valid{"1": checker.OK, "2": checker.Violation} {
 			s := loadShort(t, "query-model")
 			s.Workload.Name = name
@@ -66,7 +81,7 @@ func TestStoredComparisonReplacesGeneratedSQL(t *testing.T) {
 			if v.Valid != want || v.Unjudged {
 				t.Errorf("%s with the value %s: %+v", name, value, v)
 			}
-			if (reporter{r}).NarrowWorkload(narrowed, 0) != (want == checker.Violation) {
+			if (reporter{r}).NarrowWorkload(narrowed, 0, 0) != (want == checker.Violation) {
 				t.Errorf("%s with the value %s: exactly a failure must narrow the workload", name, value)
 			}
 		}
@@ -93,5 +108,95 @@ func TestWrongNarrowingIsRefused(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
+	}
+}
+
+// playBack returns a scenario without faults that plays a recording.
+func playBack(t *testing.T, name, recording string) *Scenario {
+	s := loadShort(t, name)
+	s.Faults.Plan, s.Checks.Liveness, s.Workload.Recording = []string{}, 20*Duration(time.Second), SQLText(recording)
+	return s
+}
+
+func TestRecordingPlaysWithAnotherSeed(t *testing.T) {
+	s := loadShort(t, "serial-replay")
+	s.Faults.Plan, s.Checks.Liveness = []string{}, 20*Duration(time.Second)
+	first, _ := runFromText(t, s, 1, "")
+	narrowed := s.Spec()
+	if !(reporter{first}).NarrowWorkload(narrowed, time.Duration(first.History.Ops[40].Call), time.Second) {
+		t.Fatal("the run has no recording")
+	}
+	s = FromSpec(narrowed)
+	r, v := runFromText(t, s, 2, "serial-replay")
+	if done, total := r.recordable.Followed(); v.Valid != checker.OK || done != total || total < 5 {
+		t.Errorf("%d of %d transactions were followed: %+v", done, total, v)
+	}
+}
+
+const (
+	recordedTable = `{"client":"c1","start":1,"end":2,"committed":true,"changes":1,"calls":[{"implicit":true,"statements":[{"sql":"CREATE TABLE t (k INT PRIMARY KEY, v INT)","writes":true,"change":{}}]}]}
+{"client":"c1","start":2,"end":3,"committed":true,"calls":[{"implicit":true,"statements":[{"sql":"INSERT INTO t VALUES (1, 1), (2, 1)","writes":true}]}]}
+`
+	recordedIndex = `{"client":"c1","start":3,"end":9,"committed":true,"changes":1,"calls":[{"implicit":true,"statements":[{"sql":"CREATE INDEX ON t (v)","writes":true,"change":{"names":["t"]}}]}]}
+`
+	recordedUpdate = `{"client":"c2","start":4,"end":5,"committed":true,"repeat":true,"calls":[{"implicit":true,"statements":[{"sql":"UPDATE t SET v = v + 1","writes":true,"robust":true}]}]}
+`
+	recordedEpisode = `{"database":"e1","differs_from":"built-in"}
+{"sql":"CREATE TABLE t (k INT PRIMARY KEY)"}
+{"sql":"SELECT k FROM t","later":true}
+`
+)
+
+// A recording whose statements no longer do what they did must not count as evidence of a fix.
+func TestPlaybackNoticesDeviations(t *testing.T) {
+	for _, c := range []struct {
+		name, scenario, recording string
+		isFollowed                bool
+	}{
+		{"unchanged", "serial-replay", recordedTable + recordedIndex, true},
+		{"failed schema change", "serial-replay", recordedTable + strings.Replace(recordedIndex, "CREATE", "CREATE UNIQUE", 1), false},
+		{"refused statement", "serial-replay", strings.Replace(recordedTable, "INTO t", "INTO gone", 1), false},
+		{"unchanged episode", "sql-corpus", recordedEpisode, true},
+		{"refused query", "sql-corpus", strings.Replace(recordedEpisode, "SELECT k", "SELECT gone", 1), false},
+		{"recorded refusal", "sql-corpus", strings.Replace(recordedEpisode, `SELECT k FROM t"`, `SELECT gone FROM t","code":"42703"`, 1), true},
+	} {
+		r, v := runFromText(t, playBack(t, c.scenario, c.recording), 1, strings.TrimPrefix(c.scenario, "sql-"))
+		isWhole := slices.Contains(reporter{r}.PinsReached(), "100% of the recording")
+		if want := map[bool]checker.Valid{true: checker.OK, false: checker.Vacuous}[c.isFollowed]; v.Valid != want || isWhole != c.isFollowed {
+			t.Errorf("%s: reached its end: %t; %+v", c.name, isWhole, v)
+		}
+	}
+}
+
+func TestPlaybackRepeatsWritesDuringSchemaChange(t *testing.T) {
+	_, v := runFromText(t, playBack(t, "serial-replay", recordedTable+recordedIndex+recordedUpdate), 1, "serial-replay")
+	i := slices.IndexFunc(v.Counts, func(c checker.Count) bool { return c.Name == "writes" })
+	if v.Valid != checker.OK || v.Counts[i].N <= 3 {
+		t.Errorf("the update was not repeated: %+v", v)
+	}
+}
+
+func TestWrongRecordingIsRefused(t *testing.T) {
+	for _, c := range []struct{ scenario, recording, want string }{
+		{"default", recordedTable, "cannot use it"},
+		{"serial-replay", recordedEpisode, `entry 1: json: unknown field "database"`},
+		{"serial-replay", recordedTable + strings.Replace(recordedIndex, `"implicit":true,`, "", 1), "entry 3: a transaction is one implicit call"},
+		{"serial-replay", strings.Replace(recordedIndex, `"changes"`, `"repeat":true,"changes"`, 1), "cannot repeat"},
+		{"sql-corpus", `{"database":"e1"}`, "has no statement"},
+		{"sql-corpus", `{"database":"e1; DROP ROLE x"}`, "a name such as"},
+		{"sql-corpus", recordedEpisode + `{"sql":"COPY t TO '/tmp/t'"}`, "entry 4: the statement could affect"},
+		{"sql-corpus", recordedEpisode + `{"database":"e2"}`, "must be the only one"},
+		{"sql-corpus", strings.Repeat(" ", 1<<20), "the limit is"},
+	} {
+		if _, err := Parse(playBack(t, c.scenario, c.recording).String()); err == nil || !strings.Contains(err.Error(), c.want) {
+			t.Errorf("%.100s: got %v, want %q", c.recording, err, c.want)
+		}
+	}
+}
+
+func TestOnlyPlansMatterToOneSession(t *testing.T) {
+	c := spec.SectionOf[*section](playBack(t, "sql-corpus", recordedEpisode).Spec())
+	if c.IsIncidental(exec.OperatorProbePrefix+"scan") || !c.IsIncidental("txn: next epoch") {
+		t.Error("exactly the probes of plans must be circumstances")
 	}
 }

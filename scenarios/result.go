@@ -25,6 +25,7 @@ import (
 	"simulacrum/simtest/harness"
 	runs "simulacrum/simtest/run"
 	"simulacrum/workloads"
+	"simulacrum/workloads/driver"
 	"simulacrum/workloads/repro"
 )
 
@@ -58,9 +59,10 @@ type Result struct {
 	replay      *Replay                 // nil unless a recorded session was replayed
 	cases       []repro.Case            // wrong SQL results
 	swarm       *swarm.Choices
-	script      *report.Script // set by Diagnose
-	costs       []*cost        // of the operations, by id
-	differ      uint64         // the event in which replicas were found to differ; 0: they were not
+	recordable  driver.Recordable // nil unless the workload is
+	script      *report.Script    // set by Diagnose
+	costs       []*cost           // of the operations, by id
+	differ      uint64            // the event in which replicas were found to differ; 0: they were not
 
 	races         *racesearch.Search // nil unless the scenario tracks races
 	caveats       []string           // see Caveats
@@ -103,6 +105,7 @@ func (x *run) judgeDatabase(o *harness.Outcome, h *history.History) []checker.Ve
 		outcome: o, costs: x.costs, app: x.app, namer: x.cluster.Namer(), swarm: &x.cluster.Swarm,
 	}
 	r.replay, _ = x.opt.Outside.(*Replay)
+	r.recordable, _ = x.workload.(driver.Recordable)
 	if x.visitors != nil {
 		r.Injections = x.visitors.Injections()
 	}

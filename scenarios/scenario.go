@@ -118,10 +118,11 @@ type Workload struct {
 	Pgbench    *Pgbench     `toml:"pgbench,omitempty"`                // schema and scripts of "pgbench"
 	OpenLoop   OpenLoop     `toml:"open-loop,omitempty"`              // a rate of requests, in place of think
 
-	// Swarm pins choices of each round of "adversary", "engine", "mvcc" or "evaluation", and Comparison
-	// replaces generated SQL. simulate keep writes both.
+	// Swarm pins choices of each round of "adversary", "engine", "mvcc" or "evaluation". Comparison
+	// and Recording replace generated SQL. simulate keep writes them.
 	Swarm      SQLText       `toml:"swarm,omitempty"`
 	Comparison *repro.Stored `toml:"comparison,omitempty"`
+	Recording  SQLText       `toml:"recording,omitempty"`
 
 	// RootPassword makes the cluster require passwords from outside programs, and is that of root.
 	RootPassword string `toml:"root-password,omitempty"`
@@ -243,7 +244,7 @@ func (s *Scenario) Params() workloads.Params {
 	}
 	return workloads.Params{Slots: s.Topology.Ranges, Keys: w.Keys, Counters: w.Counters, Hot: w.Hot, HotPercent: w.HotPercent,
 		Think: time.Duration(w.Think), Registers: w.Registers, Increments: w.Increments, Sets: w.Sets, Txn: w.Txn.params(), TPCC: tpcc.Options(w.TPCC), YCSB: ycsb.Options(w.YCSB), Sysbench: sysbench.Options(w.Sysbench), Replay: driver.Replay(w.Replay), Pgbench: w.Pgbench.params(), Preloaded: w.Fixture, OpenLoop: w.openLoop(), Benchmark: s.isBenchmark(),
-		Comparison: w.Comparison, Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
+		Comparison: w.Comparison, Recording: string(w.Recording), Mix: workloads.Mix{Read: m.Read, Write: m.Write, CAS: m.CAS, Delete: m.Delete, Scan: m.Scan, Reverse: m.Reverse, Batch: m.Batch, Past: m.Past}}
 }
 
 func txnOf(x workloads.Txn) Txn {

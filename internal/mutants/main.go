@@ -107,7 +107,7 @@ func (c *Config) prepare(f *flag.FlagSet, auto bool) (err error) {
 		switch name := given.Name; {
 		case c.Contributions && !slices.Contains([]string{"contributions", "dir", "C", "jobs"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -contributions", name)
-		case c.Choice != "" && slices.Contains([]string{"auto", "explain", "search", "recheck", "from", "pkg", "tests-only"}, name):
+		case c.Choice != "" && slices.Contains([]string{"auto", "explain", "search", "from", "pkg", "tests-only"}, name):
 			err = fmt.Errorf("-%s cannot be combined with -choose", name)
 		case !auto && slices.Contains([]string{"package", "tests", "scenario", "sample", "seed"}, name):
 			err = fmt.Errorf("-%s needs -auto", name)

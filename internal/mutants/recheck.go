@@ -19,8 +19,8 @@ import (
 // The mutants for -recheck are among those of the folder patches whose sweeps have needed at least 20 runs.
 // Use only the first half to improve recheck, so that the second can measure it.
 const (
-	recheckFirstHalf  = "G16,H14,I01,I04,L01,M93,A05,A08,C05,E11,M11,M49,M61,M70B,N14"
-	recheckSecondHalf = "A18,I02,I05,J20,M92,Q22,A07,C06,E08,U07,Q21,Q41,Q44,G17,H19"
+	recheckFirstHalf  = "A07,A18,X03,C06,E08,F12,G16,H08,H14,J20,M16,M57R,M92,Q22,U07"
+	recheckSecondHalf = "A02,A04,B09,C01,C10,D05,D13,G17,H19,M55,M69,Q21,Q41,Q44,X01"
 )
 
 // An answer "gone" counts if it takes at most goneLimit of processor time. recheckBudget is less, because

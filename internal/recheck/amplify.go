@@ -92,19 +92,33 @@ func (w *rewriter) addFault(format string, args ...any) {
 	}
 }
 
-// quicken makes a fault recur from the start of the fault window on, with short pauses.
-func (w *rewriter) quicken() {
-	w.changeOne(func(f *nemesis.Fault) {
-		if f.Kind == nemesis.Buggify {
-			return
+// shortenRaces removes about half of the events of each race, so that it can recur sooner.
+func (w *rewriter) shortenRaces() {
+	w.changeAll(func(f *nemesis.Fault) {
+		events := slices.DeleteFunc(strings.Split(f.Event, "+"), func(string) bool { return w.rng.IntN(2) == 0 })
+		if f.Kind == nemesis.Race && len(events) > 0 {
+			f.Event = strings.Join(events, "+")
 		}
-		from := time.Duration(w.spec.Faults.From)
-		if f.At.Probe == "" {
-			f.At.T = from + w.scaled(time.Second/4)
-		} else {
-			f.At.Nth, f.At.After = 1, from
-		}
-		f.Every = f.For + w.scaled(max(f.For, time.Second/4))
-		f.Times = min(maxStormRepeats, 1+int((time.Duration(w.spec.Faults.To)-from)/f.Every))
 	})
+}
+
+// quicken applies recurThroughout to one fault.
+func (w *rewriter) quicken() { w.changeOne(w.recurThroughout) }
+
+// recurThroughout makes a fault recur from the start of the fault window on, with short pauses.
+func (w *rewriter) recurThroughout(f *nemesis.Fault) {
+	if f.Kind == nemesis.Buggify || f.Times > 1 && f.Every <= 2*f.For {
+		return
+	}
+	if f.Kind == nemesis.Race { // it may wait for seconds, but most events take milliseconds
+		f.For = min(f.For, f.Linger+w.scaled(time.Second/2))
+	}
+	from := time.Duration(w.spec.Faults.From)
+	if f.At.Probe == "" {
+		f.At.T = from + w.scaled(time.Second/4)
+	} else {
+		f.At.Nth, f.At.After = 1, from
+	}
+	f.Every = f.For + w.scaled(max(f.For, time.Second/4))
+	f.Times = min(maxStormRepeats, 1+int((time.Duration(w.spec.Faults.To)-from)/f.Every))
 }

@@ -17,9 +17,12 @@ import (
 // maxMisses is the number of passing runs in a row after which shrinking gets only a part of its budget.
 const maxMisses = 6
 
+// narrowedRuns is the number of runs in which a narrowed workload must fail to make shrinking unnecessary.
+const narrowedRuns = 2
+
 var (
 	// caseLeads are the times before a violation whose cases the first candidates repeat.
-	caseLeads = []time.Duration{time.Second / 4, time.Second / 2, time.Second, 2 * time.Second, 4 * time.Second}
+	caseLeads = []time.Duration{time.Second / 4, time.Second / 2, time.Second, 2 * time.Second, 4 * time.Second, time.Minute}
 	// leadLengths are the times before a violation whose faults the first candidates repeat.
 	leadLengths = []time.Duration{time.Second, 3 * time.Second, 9 * time.Second}
 )
@@ -39,14 +42,17 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 			all = append(all, c)
 		}
 	}
-	add(whole, failing, (*rewriter).narrow)
-	if len(all) > 0 { // the workload injects the cause itself, so shrinking the plan gains little
-		add(whole, failing, (*rewriter).narrow, (*rewriter).halve, (*rewriter).halve)
+	if failing.details.narrow(s.spec.Clone(), 0) {
+		add(whole, failing, (*rewriter).narrow, (*rewriter).dropFaults, (*rewriter).halve, (*rewriter).halve)
+		add(whole, failing, (*rewriter).narrow)
 		for _, lead := range caseLeads {
-			add(whole, failing, func(w *rewriter) { w.narrowAt(lead) })
+			add(whole, failing, func(w *rewriter) { w.narrowAt(lead) }, (*rewriter).dropFaults, (*rewriter).halve, (*rewriter).halve)
 		}
-		whole.isFallback = true
-		return append(all, whole)
+		// If the workload injects the cause itself, shrinking the plan gains little.
+		whole.isFallback = len(s.spec.Faults.Plan) == 0 || anyFails(all, fails, b)
+		if whole.isFallback {
+			return append(all, whole)
+		}
 	}
 	cut := cutShort(failing, fails)
 	small := cut.Subject.(*scenario).shrink(cut, fails, b)
@@ -66,11 +72,23 @@ func (s *scenario) Candidates(failing *Trial, fails func(*Trial) bool, b Budget)
 		concentrate := func(w *rewriter) { w.concentrateOn(length) }
 		add(least, small, concentrate)
 		add(least, small, concentrate, (*rewriter).hasten, (*rewriter).contend, (*rewriter).forcePaths)
+		add(least, small, func(w *rewriter) { w.keepRecent(length) }, (*rewriter).hasten)
 	}
 	if cut != failing {
 		all = append(all, cut.Subject.(*scenario).general(false))
 	}
 	return append(all, whole)
+}
+
+// anyFails reports whether one of the subjects has the failure in one of a few runs.
+func anyFails(subjects []Subject, fails func(*Trial) bool, b Budget) (found bool) {
+	b.runJobs("narrowing the workload", narrowedRuns*len(subjects), func(i int) job {
+		return job{subjects[i%len(subjects)], narrowingSeeds + uint64(i), func(t *Trial, err error) bool {
+			found = err == nil && fails(t)
+			return !found
+		}}
+	})
+	return found
 }
 
 // shrink returns the run of the smallest scenario that still fails with the trial's seed. Few edits

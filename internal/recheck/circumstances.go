@@ -18,6 +18,7 @@ const (
 	checkPrefix     = "check: "
 	probePrefix     = "probe: "
 	operationPrefix = "operation: "
+	pinPrefix       = "workload: "
 	volumePrefix    = "successful operations: at least "
 )
 
@@ -65,6 +66,11 @@ func circumstancesOf(t *Trial) circumstances {
 	}
 	if t.details != nil {
 		maps.Copy(c, t.details.probes)
+		if n, ok := t.details.outcome.Reporter.(narrower); ok {
+			for _, pin := range n.PinsReached() {
+				add(true, pinPrefix+pin)
+			}
+		}
 		for _, f := range t.details.outcome.Faults { // unlike a probe, a wait can be renamed without an error
 			wait, isWait := f.Fault.At.Wait()
 			add(isWait && f.Count > 0, "wait: "+wait)
@@ -111,13 +117,14 @@ func newContrast(failure *spec.Origin) *contrast {
 	return &contrast{failure: failure, inPassing: map[string]int{}, listed: map[string]bool{}, listedByFailures: map[string]bool{}}
 }
 
-// add counts a run that has the failure, or that passes. It ignores any other.
+// add counts a run that has the failure, or that passes. It ignores any other. What a failing run first
+// reached with its violation or after it may be an effect of the bug.
 func (x *contrast) add(t *Trial, fails bool) {
 	c := circumstancesOf(t)
 	switch {
 	case fails:
 		if t.details != nil {
-			maps.DeleteFunc(c, func(_ string, at time.Duration) bool { return at > t.details.violatedAt })
+			maps.DeleteFunc(c, func(_ string, at time.Duration) bool { return at > 0 && at >= t.details.violatedAt })
 		}
 		if x.failed == 0 {
 			x.common = c
@@ -200,7 +207,14 @@ func (x *contrast) eachRun() []string {
 	})...)
 }
 
-// someRun returns the common circumstances that are not among the required ones.
+// someRun returns the common circumstances that are not among the required ones. It adds the pins that many
+// runs have reached: if either of two causes the failure, neither is common to all failures.
 func (x *contrast) someRun(required []string) []string {
-	return x.ranked(maxSomeRunProbes, func(name string) bool { return !slices.Contains(required, name) })
+	names := x.ranked(maxSomeRunProbes, func(name string) bool { return !slices.Contains(required, name) })
+	for _, name := range slices.Sorted(maps.Keys(x.inPassing)) {
+		if strings.HasPrefix(name, pinPrefix) && x.common.lacks(name) && !slices.Contains(required, name) && 2*x.inPassing[name] > x.passed+x.failed {
+			names = append(names, name)
+		}
+	}
+	return names
 }

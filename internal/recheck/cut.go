@@ -13,11 +13,11 @@ import (
 var cutSlacks = []time.Duration{2 * time.Second, 10 * time.Second}
 
 // cutShort returns a run that stops soon after the violation of a failing one, if that still fails, and
-// otherwise the failing one. A workload that can be narrowed is not cut, because only the end of its
+// otherwise the failing one. A narrowed workload is not cut, because only the end of its
 // run checks that it has used the pinned choices.
 func cutShort(failing *Trial, fails func(*Trial) bool) *Trial {
 	s := failing.Subject.(*scenario)
-	if !s.isSafety || failing.details.narrow(s.spec.Clone(), 0) {
+	if !s.isSafety || s.isNarrowed() {
 		return failing
 	}
 	until, end := failing.details.violatedAt, time.Duration(failing.details.outcome.End)

@@ -10,18 +10,19 @@
 // Keep stops the run soon after a safety violation if the check allows that, and shrinks it. It then
 // evolves a few candidates by random rewrites (tune.go). The most useful ones repeat the faults that
 // preceded the violation (concentrate.go), or hold tasks where they waited before it (amplify.go). A
-// rewrite survives only if its first run fails, so survival is proportional to its rate. The best
+// rewrite survives only if its first run fails, so survival is proportional to its rate. Each failure
+// also yields a candidate without the faults or moves that did not precede it. The best
 // candidate's counts are biased by that selection. Its rate is therefore measured on other seeds, after
 // its circumstances have been chosen.
 //
 // A workload that consists of separate cases is narrowed instead of shrunk: to the text of the SQL
-// comparison that failed, or to the choices of the failing round (package swarm). Neither is stored as a
-// seed, because a changed generator would give it another meaning, and the bug would seem to be gone.
+// comparison that failed, to a recording of its statements, or to the choices of the failing round
+// (package swarm). None is stored as a seed, because a changed generator would give it another meaning, and the bug would seem to be gone.
 //
 // # Circumstances
 //
 // A passing run counts only if the failing checks judged it, and if it had the faults and probes that
-// set failures apart. Probes that were first reached after the violation are its effects, and are left
+// set failures apart. Probes that were first reached with the violation or later are its effects, and are left
 // out. An earlier probe can be an effect of the bug too, but no run of the failing build can distinguish it
 // from a precondition. It is waived only if the fix deletes it from the system, or if the user says so.
 // The rate among all runs then replaces the rate among those that reach the circumstances.

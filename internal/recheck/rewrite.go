@@ -10,6 +10,7 @@ import (
 
 	"simulacrum/internal/aim"
 	"simulacrum/nemesis"
+	"simulacrum/sim/env"
 	"simulacrum/simtest/spec"
 )
 
@@ -42,14 +43,21 @@ type workloadSection interface {
 	StopEarly()
 	// RaiseContention makes clients conflict more often.
 	RaiseContention()
+	// IsNarrowed reports whether a narrower has pinned a part of the workload.
+	IsNarrowed() bool
+	// IsIncidental reports whether the narrowed workload has no need for a probe, whatever it reaches.
+	IsIncidental(p env.Probe) bool
 	// LoosenWorkload undoes a random part of what a narrower has pinned.
 	LoosenWorkload(rng *rand.Rand)
 }
 
 // narrower is implemented by the harness.Reporter of a run whose workload consists of separate cases.
 type narrower interface {
-	// NarrowWorkload restricts a scenario to cases like the one that ran at a time, and reports whether it can.
-	NarrowWorkload(s *spec.Scenario, at time.Duration) bool
+	// NarrowWorkload restricts a scenario to cases like the one that ran at the given lead before the
+	// violation, and reports whether it can.
+	NarrowWorkload(s *spec.Scenario, violatedAt, lead time.Duration) bool
+	// PinsReached names the parts of a narrowed workload that the run has used.
+	PinsReached() []string
 }
 
 // rewriter changes a copy of a scenario.
@@ -70,7 +78,7 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	all := []func(*rewriter){(*rewriter).lengthen, (*rewriter).addClients, (*rewriter).hasten}
 	smallOnly := []func(*rewriter){(*rewriter).contend, (*rewriter).halve}
 	var steps []func(*rewriter)
-	if example.details.narrow(s.spec.Clone(), 0) {
+	if s.wantsNarrowing() && example.details.narrow(s.spec.Clone(), 0) {
 		if s.isFallback {
 			steps = append(steps, (*rewriter).narrow)
 		}
@@ -83,7 +91,10 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	if len(s.spec.Faults.Plan) > 0 {
 		all = append(all, (*rewriter).aimOne, (*rewriter).aimOne, (*rewriter).aimAll, (*rewriter).repeatOne, (*rewriter).repeatAll,
 			(*rewriter).retime, (*rewriter).retime, (*rewriter).dropOne, (*rewriter).dropIdle, (*rewriter).react, (*rewriter).react)
-		smallOnly = append(smallOnly, (*rewriter).concentrate, (*rewriter).dropKind, (*rewriter).forcePaths)
+		smallOnly = append(smallOnly, (*rewriter).concentrate, (*rewriter).dropKind, (*rewriter).dropHalf, (*rewriter).forcePaths)
+	}
+	if s.spec.Plan().HasRaces() {
+		all = append(all, (*rewriter).shortenRaces, (*rewriter).shortenRaces)
 	}
 	if maxSteps <= smallRewrite {
 		all = append(all, smallOnly...)
@@ -95,6 +106,36 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 		steps = append(steps, all[rng.IntN(len(all))])
 	}
 	return s.rewritten(rng, example, steps...)
+}
+
+func (s *scenario) isNarrowed() bool {
+	section := spec.SectionOf[workloadSection](s.spec)
+	return section != nil && section.IsNarrowed()
+}
+
+// wantsNarrowing reports whether rewrites narrow the workload, and not mainly vary the faults.
+func (s *scenario) wantsNarrowing() bool { return s.isFallback || s.isNarrowed() }
+
+// refined returns the scenario restricted to what preceded the violation of one of its runs, or nil.
+func (s *scenario) refined(rng *rand.Rand, failing *Trial) Subject {
+	if failing.details == nil {
+		return nil
+	}
+	if s.wantsNarrowing() {
+		return s.rewritten(rng, failing, (*rewriter).narrow)
+	}
+	lead := leadLengths[rng.IntN(len(leadLengths))]
+	return s.rewritten(rng, failing, func(w *rewriter) { w.keepRecent(lead) })
+}
+
+// keepRecent removes the faults that had no effect within lead before the example's violation, and makes the others recur.
+func (w *rewriter) keepRecent(lead time.Duration) {
+	last := min(w.example.violatedAt, time.Duration(w.spec.Faults.To))
+	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool {
+		report, _ := w.example.reportOf(f)
+		return !slices.ContainsFunc(report.Hits, func(h nemesis.Hit) bool { return h.Count > 0 && h.At <= last && h.End >= last-lead })
+	})
+	w.changeAll(w.recurThroughout)
 }
 
 // rewritten returns the scenario after some steps, or nil if it is invalid or unchanged.
@@ -206,6 +247,12 @@ func (w *rewriter) dropOne() {
 	}
 }
 
+// dropHalf removes about half of the faults, and makes the others recur.
+func (w *rewriter) dropHalf() {
+	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(nemesis.Fault) bool { return w.rng.IntN(2) == 0 })
+	w.changeAll(w.recurThroughout)
+}
+
 // dropIdle removes the faults that had no effect in the example.
 func (w *rewriter) dropIdle() {
 	for _, report := range w.example.outcome.Faults {
@@ -275,6 +322,9 @@ func (w *rewriter) narrowAt(lead time.Duration) {
 	}
 	w.plan = w.spec.Plan()
 }
+
+// dropFaults removes the whole plan.
+func (w *rewriter) dropFaults() { w.plan.Faults = nil }
 
 func (w *rewriter) loosen() {
 	if section := spec.SectionOf[workloadSection](w.spec); section != nil {

@@ -3,6 +3,7 @@ package recheck
 import (
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -81,14 +82,17 @@ type caseLog struct {
 	times []time.Duration
 }
 
-func (c *caseLog) NarrowWorkload(s *spec.Scenario, at time.Duration) bool {
-	c.times = append(c.times, at)
+func (c *caseLog) NarrowWorkload(s *spec.Scenario, violatedAt, lead time.Duration) bool {
+	c.times = append(c.times, violatedAt-lead)
 	return true
 }
+
+func (c *caseLog) PinsReached() []string { return []string{"half of it"} }
 
 func TestNarrowingTriesEarlierCases(t *testing.T) {
 	w, log := newTestRewriter(t, true), &caseLog{}
 	w.example.outcome.Reporter, w.example.outcome.Verdicts = log, []checker.Verdict{{Valid: checker.Violation}}
+	w.isFallback = true
 	for range 10 {
 		w.Rewrite(w.rng, &Trial{details: w.example}, largeRewrite)
 	}
@@ -103,5 +107,26 @@ func TestHalveSparesChecksOfLiveness(t *testing.T) {
 	liveness.halve()
 	if len(safety.plan.Faults) != 1 || safety.spec.Faults.To != spec.Duration(22*time.Second) || len(liveness.plan.Faults) != 3 {
 		t.Errorf("the plans are %s until %s, and %s", safety.plan, safety.spec.Faults.To, liveness.plan)
+	}
+}
+
+func TestRefiningRepeatsOnlyTheRecentFaults(t *testing.T) {
+	w := newTestRewriter(t, true)
+	w.keepRecent(time.Second)
+	if f := w.plan.Faults; len(f) != 1 || f[0].Kind != nemesis.Crash || f[0].Times < 10 || f[0].At.T > 6*time.Second {
+		t.Errorf("the plan is %s", w.plan)
+	}
+}
+
+func TestRaceRecursSoonerThanItsLimit(t *testing.T) {
+	w := newTestRewriter(t, true)
+	var err error
+	if w.plan, err = nemesis.ParsePlan(`at wait "batch/latch" any #1 after T+9s race for 20s event=split+merge+gc+flush+snapshot drawn`); err != nil {
+		t.Fatal(err)
+	}
+	w.quicken()
+	w.shortenRaces()
+	if f := w.plan.Faults[0]; f.Times < 3 || strings.Count(f.Event, "+") == 4 {
+		t.Errorf("the plan is %s", w.plan)
 	}
 }

@@ -137,10 +137,13 @@ func (s *scenario) observe(r *harness.Run, q run.Request) (*runDetails, *run.Res
 }
 
 // ownProbes returns the probes of the code under test. Those of a run with guests are in the simulator or
-// in the database, where a fix of the guest may take any other path.
+// in the database, where a fix of the guest may take any other path. The same holds for incidental probes.
 func (s *scenario) ownProbes() []env.Probe {
 	if spec.SectionOf[spec.GuestLister](s.spec) != nil {
 		return nil
+	}
+	if section := spec.SectionOf[workloadSection](s.spec); section != nil && len(s.spec.Faults.Plan) == 0 {
+		return slices.DeleteFunc(slices.Clone(s.stored.Probes), section.IsIncidental)
 	}
 	return s.stored.Probes
 }
@@ -224,7 +227,7 @@ func relativePath(dir, path string) string {
 // violation, and reports whether there is one.
 func (d *runDetails) narrow(s *spec.Scenario, lead time.Duration) bool {
 	n, ok := d.outcome.Reporter.(narrower)
-	return ok && checker.Worst(d.outcome.Verdicts...) == checker.Violation && n.NarrowWorkload(s, d.violatedAt-lead)
+	return ok && checker.Worst(d.outcome.Verdicts...) == checker.Violation && n.NarrowWorkload(s, d.violatedAt, lead)
 }
 
 // reportOf returns the report of a fault, and whether it had an effect before the violation.

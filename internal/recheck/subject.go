@@ -104,6 +104,7 @@ func (b Budget) share(percent time.Duration) Budget {
 
 // Each phase has seeds of its own, far from those that users sweep.
 const (
+	narrowingSeeds = 1_000_000_000_000
 	tuningSeeds    = 2_000_000_000_000
 	measuringSeeds = 3_000_000_000_000
 	searchSeeds    = 4_000_000_000_000

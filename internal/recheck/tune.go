@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	maxCandidates = 16
+	maxCandidates = 20
 	maxTuningRuns = 10_000
 	// tuningRound is small, because a budget may allow only a hundred runs, and each should learn from the last.
 	tuningRound = 4
@@ -19,6 +19,8 @@ const (
 	goodRate, goodRuns, settledFailures = 0.85, 16, 48
 	// rareOneIn is the number of runs for each failure from which tuning tries large rewrites.
 	rareOneIn = 8
+	// refineOneIn is the number of runs for each failure from which a candidate is refined.
+	refineOneIn = 3
 	// fallbackWeight keeps a few lucky runs from preferring a whole workload to its narrowed forms.
 	fallbackWeight = 0.3
 	// finalRuns compare the candidates without adding new ones.
@@ -136,11 +138,24 @@ func (x *tuner) try(c *candidate) job {
 				x.due = append(x.due, slices.Repeat([]*candidate{c}, retries)...)
 			}
 			x.admit(c)
+			x.refine(c, t)
 		} else if t.Result.Internal != "" || t.gaveUp(checksOf(x.failure)) != "" || t.Result.Violated() && t.Result.Outcome != x.failure.Outcome {
 			c.stray++
 		}
 		return !x.isDone()
 	}}
+}
+
+// refine schedules runs of a candidate that has only what a failure has used. Each failure thus removes
+// some of what the previous ones had by chance.
+func (x *tuner) refine(c *candidate, failing *Trial) {
+	s, isScenario := c.subject.(*scenario)
+	if !isScenario || x.best().runs < refineOneIn*x.best().failed {
+		return
+	}
+	if refined := s.refined(x.rng, failing); refined != nil {
+		x.due = append(x.due, slices.Repeat([]*candidate{x.newCandidate(refined, failing)}, retries)...)
+	}
 }
 
 func (x *tuner) admit(c *candidate) {
@@ -176,7 +191,8 @@ func (x *tuner) score(c *candidate, deviations float64) float64 {
 	priorCost := (x.cost + priorRuns*x.firstCost) / float64(x.failed+1)
 	weight := float64(c.runs) + max(minPriorRuns, priorCost/cost)
 	mean := float64(c.failed+1) / weight
-	rate := mean + deviations*math.Sqrt(mean*(1-mean)/(weight+1))
+	// A factor keeps the rate positive. Below zero, the most expensive candidate would have the best score.
+	rate := min(1, mean*math.Exp(deviations*math.Sqrt((1-mean)/mean/(weight+1))))
 	if s, ok := c.subject.(*scenario); ok && s.isFallback {
 		rate *= fallbackWeight
 	}

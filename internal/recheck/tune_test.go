@@ -71,3 +71,15 @@ func TestTuningTakesLargeStepsFromARareFailure(t *testing.T) {
 		t.Errorf("%d of 20 searches found the frequent form", good)
 	}
 }
+
+func TestCheapestCandidateIsBestWithoutFailures(t *testing.T) {
+	x := &tuner{failure: keptFailure(), firstCost: costOf(100_000)}
+	for _, events := range []uint64{500_000, 50_000} {
+		c := x.newCandidate(nil, &Trial{Result: &run.Result{Events: events}})
+		c.runs, c.events = 10, 10*events
+		x.candidates = append(x.candidates, c)
+	}
+	if x.best() != x.candidates[1] {
+		t.Error("the expensive candidate is the best")
+	}
+}

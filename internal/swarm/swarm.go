@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 )
 
 // maxLines limits the pinned choices, which each round searches.
@@ -153,11 +154,57 @@ func OneOf[T any](c *Choices, name string, intN func(n int) int, all []T, nameOf
 	if members := pinnedMembers(c, name, all, nameOf); members != nil {
 		all = members
 	}
-	chosen, l := all[intN(len(all))], c.currentLine(name)
-	if d := (draw{word: nameOf(chosen)}); !slices.Contains(l.draws, d) {
+	chosen := all[intN(len(all))]
+	c.Note(name, nameOf(chosen))
+	return chosen
+}
+
+// Word returns a text in a form that can be pinned.
+func Word(text string) string {
+	return strings.Join(strings.FieldsFunc(text, func(r rune) bool { return r == ',' || r == '/' || unicode.IsSpace(r) }), " ")
+}
+
+// Note records that the current round has used a Word under an optional name. The possible words need not be
+// known in advance, so Unfit cannot find a wrong one. It is missing from Reached.
+func (c *Choices) Note(name, word string) {
+	if !c.isRecording() {
+		return
+	}
+	if l, d := c.currentLine(name), (draw{word: word}); !slices.Contains(l.draws, d) {
 		l.draws = append(l.draws, d)
 	}
-	return chosen
+}
+
+// Pinned returns the words that are pinned under a name.
+func (c *Choices) Pinned(name string) (words []string) {
+	if !c.isRecording() {
+		return nil
+	}
+	if l := find(c.pinned, name); l != nil {
+		for _, d := range l.draws {
+			words = append(words, d.word)
+		}
+	}
+	return words
+}
+
+// Reject makes Unfit report a name for which Pinned has returned a word that the test lacks.
+func (c *Choices) Reject(name string) { find(c.pinned, name).hasUnknownWord = true }
+
+// Reached returns the pinned words of optional names that some round has used, each after its name.
+func (c *Choices) Reached() (reached []string) {
+	for _, pinned := range c.pinned {
+		for _, d := range pinned.draws {
+			wasUsed := func(r round) bool {
+				l := find(r.lines, pinned.name)
+				return l != nil && slices.Contains(l.draws, d)
+			}
+			if pinned.isOptional && slices.ContainsFunc(c.rounds, wasUsed) {
+				reached = append(reached, pinned.name+": "+d.String())
+			}
+		}
+	}
+	return reached
 }
 
 // pinnedMembers returns nil if a name is not pinned, or has a word that is no member's.
@@ -215,7 +262,8 @@ func format(lines []*line) string {
 	return b.String()
 }
 
-// Loosen returns a valid text without about a third of its lines, and sometimes with fewer words in a list.
+// Loosen returns a valid text without about a third of its lines, and sometimes without up to half of the
+// words of a list.
 func Loosen(text string, rng *rand.Rand) string {
 	var c Choices
 	if c.Pin(text, nil) != nil {
@@ -225,8 +273,10 @@ func Loosen(text string, rng *rand.Rand) string {
 	for _, l := range c.pinned {
 		isList := l.draws[0].limit == 0
 		if n := len(l.draws); isList && n > 1 && rng.IntN(2) == 0 {
-			i := rng.IntN(n)
-			l.draws = slices.Delete(l.draws, i, i+1)
+			for range 1 + rng.IntN(n/2) {
+				i := rng.IntN(len(l.draws))
+				l.draws = slices.Delete(l.draws, i, i+1)
+			}
 		}
 		if isList || rng.IntN(3) > 0 {
 			kept = append(kept, l)

@@ -50,8 +50,10 @@ type Params struct {
 	Replay Replay
 	// Pgbench holds the scripts of "pgbench". It is a pointer so that Params stay comparable.
 	Pgbench *Pgbench
-	// Comparison, if set, replaces the statements that a workload of one SQL client generates.
+	// Comparison, if set, replaces the comparisons that a workload generates.
 	Comparison *repro.Stored
+	// Recording, if set, replaces the statements that a Recordable workload generates.
+	Recording string
 }
 
 // Txn is what transactions consist of. Percentages are of 100 transactions, unless

@@ -267,7 +267,7 @@ func (w *random) Check(*history.History, driver.Context) []checker.Verdict {
 		// The reduced statements may fail only with the rows and ranges of that moment.
 		for _, version := range slices.Compact([]*queries.Finding{f.reduced, f.Finding}) {
 			c := version.Case(v.Check)
-			c.Gateway = f.op.Gateway
+			c.Gateway, c.Stored = f.op.Gateway, version.Stored()
 			w.WrongResults = append(w.WrongResults, c)
 		}
 	}
@@ -280,8 +280,11 @@ func (w *random) Check(*history.History, driver.Context) []checker.Verdict {
 	v.Counts = append(v.Counts, checker.Count{Name: "schemas", N: int64(len(w.schemas))}, checker.Count{Name: "tables audited at the end", N: int64(w.audited)},
 		checker.Count{Name: "timed-out statements repeated", N: int64(len(w.timedOut))})
 	v.Summary = fmt.Sprintf("%d comparisons on %s agreed", total, checker.Plural(len(w.schemas), "schema"))
-	if len(v.Details) > 0 {
-		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(v.Details[0])
+	switch {
+	case len(w.findings) > 0:
+		v.Valid, v.Summary = checker.Violation, failureSummary(w.findings[0].reduced)
+	case len(w.hangs) > 0:
+		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+firstLine(w.hangs[0])
 	}
 	return []checker.Verdict{v}
 }

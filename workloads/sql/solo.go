@@ -1,6 +1,7 @@
 package sql
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -21,6 +22,8 @@ type job struct {
 	// step returns a finding or nil, and the number of comparisons that it judged.
 	step func(t env.Task, c *driver.Client) (*queries.Finding, int, error)
 	noun string // names a step
+	// claim is how long the other clients wait for a step. 0 stands for defaultClaim.
+	claim time.Duration
 	// memory returns the region and the batch size of the last step's database in memory. It is nil if
 	// steps use the cluster of the run.
 	memory func() (region string, batchRows int)
@@ -29,6 +32,8 @@ type job struct {
 	// counts, if set, returns further counts for the verdict.
 	counts func() []checker.Count
 }
+
+const defaultClaim = 30 * time.Second
 
 // soloScript runs a job. The other clients only probe whether the cluster is available.
 type soloScript struct {
@@ -75,7 +80,7 @@ func (s *soloScript) unfinished() bool { return s.finding == nil && s.done < s.s
 func (s *soloScript) Setup(t env.Task, c *driver.Client) error { return driver.AwaitNodes(t, c) }
 
 func (s *soloScript) Once(t env.Task, c *driver.Client) driver.Outcome {
-	if !s.unfinished() || !s.worker.take(c, 30*time.Second) {
+	if !s.unfinished() || !s.worker.take(c, cmp.Or(s.claim, defaultClaim)) {
 		return driver.Outcome{}
 	}
 	found, judged, err := s.step(t, c)
@@ -102,13 +107,19 @@ func (s *soloScript) Check(*history.History, driver.Context) []checker.Verdict {
 	}
 	if s.finding != nil {
 		v.Details, v.Event = []string{s.finding.String()}, s.foundAt
-		v.Valid, v.Summary = checker.Violation, "a generated statement failed: "+strings.TrimPrefix(firstLine(v.Details[0]), "-- ")
+		v.Valid, v.Summary = checker.Violation, failureSummary(s.finding)
 		s.WrongResults = []repro.Case{s.failedCase(v.Check)}
 	}
 	if s.interruptions != nil {
 		s.Interruptions = s.interruptions()
 	}
 	return []checker.Verdict{v}
+}
+
+// failureSummary describes a finding. Its first words are the same wherever the comparison has run, since
+// they identify the failure of a kept file.
+func failureSummary(f *queries.Finding) string {
+	return "a generated statement failed: " + strings.TrimPrefix(firstLine(f.String()), "-- ")
 }
 
 // failedCase returns the finding with the database on which it occurred.

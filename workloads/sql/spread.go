@@ -151,6 +151,11 @@ func (w *spread) Check(h *history.History, x driver.Context) []checker.Verdict {
 		v.Ops = w.wrongOps[:1]
 	}
 	all := slices.Concat([]checker.Verdict{v}, w.random.Check(h, x))
+	for _, c := range w.WrongResults {
+		if c.Stored != nil { // the set-up of the accounts has made this the default
+			c.Stored.Setup = slices.Concat([]string{"SET distsql = always"}, c.Stored.Setup)
+		}
+	}
 	w.WrongResults = append(w.WrongResults, w.wrongCases...)
 	return all
 }

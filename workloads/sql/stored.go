@@ -2,12 +2,24 @@ package sql
 
 import (
 	"errors"
+	"time"
 
 	"simulacrum/sim/env"
 	"simulacrum/workloads/driver"
 	"simulacrum/workloads/internal/sqlgen/queries"
 	"simulacrum/workloads/internal/sqlgen/repro"
 )
+
+// unlessStored returns a constructor that calls generated, unless the workload has a stored comparison.
+// One client then runs that on the cluster.
+func unlessStored(generated func(*driver.Base) (driver.Workload, error)) func(*driver.Base) (driver.Workload, error) {
+	return func(b *driver.Base) (driver.Workload, error) {
+		if b.Comparison == nil {
+			return generated(b)
+		}
+		return newSolo(func() job { return job{} })(b)
+	}
+}
 
 // newStoredJob returns a job that runs a stored comparison in memory or on the cluster.
 func newStoredJob(s *repro.Stored, inMemory bool) job {
@@ -18,6 +30,7 @@ func newStoredJob(s *repro.Stored, inMemory bool) job {
 		return j
 	}
 	started := false
+	j.claim = time.Hour // another client could not continue it
 	j.step = func(t env.Task, c *driver.Client) (*queries.Finding, int, error) {
 		if started { // an interrupted attempt has left unknown contents, so the run is vacuous
 			return nil, 0, nil

@@ -1,6 +1,9 @@
 package adversary
 
 import (
+	"slices"
+	"strings"
+
 	"simulacrum/internal/swarm"
 	"simulacrum/sim/env"
 )
@@ -13,6 +16,7 @@ const (
 	pathsOfAllNodes   = "paths of all nodes"
 	pathsOfOneNode    = "paths of one node"
 	interceptedKinds  = "intercepted messages"
+	seriesAtPoints    = "series"
 )
 
 // beginChoices returns the choices of a new round. One without faults is neither pinned nor recorded.
@@ -20,7 +24,7 @@ func (x *Test) beginChoices(withFaults bool) *swarm.Choices {
 	if !withFaults {
 		return nil
 	}
-	x.Swarm.BeginRound(heldOperations, secondOperations, laggingOperations, pathsOfAllNodes, pathsOfOneNode, interceptedKinds)
+	x.Swarm.BeginRound(heldOperations, secondOperations, laggingOperations, pathsOfAllNodes, pathsOfOneNode, interceptedKinds, seriesAtPoints)
 	return x.Swarm
 }
 
@@ -51,3 +55,40 @@ func (x *Test) drawPaths() (paths []env.Probe) {
 }
 
 func hookName(hook env.Probe) string { return string(hook) }
+
+// A series is pinned as its point and its moves, such as "commit batch before a staging EndTxn > conflict + restart".
+const afterPoint, betweenMoves = " > ", " + "
+
+func (p point) word() string { return swarm.Word(classNames[p.class] + " " + p.name + " " + p.batch) }
+
+// noteSeries records the moves that are made at a point.
+func (x *Test) noteSeries(p point, series []move) {
+	var names []string
+	for _, m := range series {
+		names = append(names, m.name)
+	}
+	x.Swarm.Note(seriesAtPoints, p.word()+afterPoint+strings.Join(names, betweenMoves))
+}
+
+// pinnedSeries returns the series that are pinned at a point. One with an unknown move makes the pins unfit.
+func (x *Test) pinnedSeries(p point) (all [][]move) {
+	for _, word := range x.Swarm.Pinned(seriesAtPoints) {
+		list, isHere := strings.CutPrefix(word, p.word()+afterPoint)
+		if !isHere {
+			continue
+		}
+		names := strings.Split(list, betweenMoves)
+		var series []move
+		for _, name := range names {
+			if i := slices.IndexFunc(x.known, func(m move) bool { return m.name == name }); i >= 0 {
+				series = append(series, x.known[i])
+			}
+		}
+		if len(series) < len(names) {
+			x.Swarm.Reject(seriesAtPoints)
+			continue
+		}
+		all = append(all, series)
+	}
+	return all
+}

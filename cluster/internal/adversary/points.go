@@ -26,6 +26,8 @@ const (
 	numClasses
 )
 
+var classNames = [numClasses]string{"commit batch", "batch", "commit wait", "wait", "probe"}
+
 // point is a place at which a move can be made.
 type point struct {
 	class pointClass
@@ -80,28 +82,51 @@ func (x *Test) atWait(p *sim.Proc, class pointClass, name string) {
 	x.visit(point{class: class, name: name}, at)
 }
 
-// visit may start a series of moves, and hold the running task meanwhile. The chance is inversely
-// proportional to the point's frequency, so that rare points get as many moves as frequent ones.
+// drawSeries returns the moves to make at a visit of a point, which are mostly none. The chance is
+// inversely proportional to the point's frequency, so that rare points get as many moves as frequent ones.
+// If series are pinned, their points are the focus.
+func (x *Test) drawSeries(p point) (series []move) {
+	if x.visits[p]++; x.visits[p] == 1 {
+		x.points[p.class]++
+		x.seriesAt[p] = x.pinnedSeries(p)
+	}
+	perMille := func(shares, among int) int { return min(500, 1000*x.eagerness*x.rounds*shares/(among*x.visits[p])) }
+	pinned, chance := x.seriesAt[p], perMille(1, x.points[p.class])
+	switch {
+	case len(pinned) > 0:
+		chance = perMille(len(pinned), x.pinnedCount)
+	case p.class != x.focus:
+		chance /= 25
+	case x.pinnedCount > 0:
+		chance /= 4
+	}
+	if x.rng.IntN(1000) >= chance {
+		return nil
+	}
+	// A move from another point may only have happened to take effect here, so the others get a chance too.
+	if len(pinned) > 0 && x.chance(65) {
+		return oneOf(x, pinned...)
+	}
+	for range min(x.movesLeft, oneOf(x, 1, 1, 2, 3)) {
+		series = append(series, oneOf(x, x.moves...))
+	}
+	return series
+}
+
+// visit may start a series of moves, and hold the running task meanwhile.
 func (x *Test) visit(p point, at target) {
 	if x.movesLeft == 0 || x.sim.Now() > x.startedAt.Add(2*maxHold) { // checks of liveness expect rounds to end
 		return
 	}
-	if x.visits[p]++; x.visits[p] == 1 {
-		x.points[p.class]++
-	}
-	perMille := min(500, 1000*x.eagerness*x.rounds/(x.points[p.class]*x.visits[p]))
-	if p.class != x.focus {
-		perMille /= 25
-	}
-	if x.rng.IntN(1000) >= perMille {
+	series := x.drawSeries(p)
+	if len(series) == 0 {
 		return
 	}
-	var series []move
-	for range min(x.movesLeft, oneOf(x, 1, 1, 2, 3)) {
-		series = append(series, oneOf(x, x.moves...))
-		x.log("move %q on n%d, r%d: %s %s", series[len(series)-1].name, at.node, at.rangeID, p.name, p.batch)
+	for _, m := range series {
+		x.log("move %q on n%d, r%d: %s %s", m.name, at.node, at.rangeID, p.name, p.batch)
 	}
-	x.movesLeft -= len(series)
+	x.noteSeries(p, series)
+	x.movesLeft = max(0, x.movesLeft-len(series))
 	var hold *sim.Hold
 	if x.chance(75) {
 		hold = x.sim.HoldTask()

@@ -74,13 +74,15 @@ type Test struct {
 	rng   *rand.Rand
 	model model
 
-	known          []move           // all that the cluster allows
-	repertoire     []move           // of this run
-	wrapped        []*server.Server // by node, the incarnation whose transport is intercepted
-	visits         map[point]int    // looked up only
-	points         [numClasses]int  // the number of keys of visits
-	interruption   *interruption    // the latest, or nil
-	waitsOf        map[string]int   // by operation; looked up only
+	known          []move             // all that the cluster allows
+	repertoire     []move             // of this run
+	wrapped        []*server.Server   // by node, the incarnation whose transport is intercepted
+	visits         map[point]int      // looked up only
+	points         [numClasses]int    // the number of keys of visits
+	seriesAt       map[point][][]move // those that are pinned; looked up only
+	pinnedCount    int                // of all pinned series
+	interruption   *interruption      // the latest, or nil
+	waitsOf        map[string]int     // by operation; looked up only
 	rounds         int
 	earlierBatches int // of all rounds before this one
 	lastValue      int64
@@ -122,6 +124,7 @@ type step struct {
 func New(cfg Config) *Test {
 	s := cfg.Cluster.Sim()
 	x := &Test{Config: cfg, sim: s, rng: s.Rand("adversary"), visits: map[point]int{}, waitsOf: map[string]int{}, wrapped: make([]*server.Server, len(cfg.Machines))}
+	x.seriesAt = map[point][][]move{}
 	x.model = newModel(cfg.Commits.CommitTimestamp)
 	cfg.Commits.ObserveVersions(func(key keys.Key, ts hlc.Timestamp, writer kv.TxnID, value history.Value) {
 		n, _ := value.Int() // 0 for a deletion
@@ -211,6 +214,7 @@ func (x *Test) drawRound(withFaults bool) {
 			x.moves = append(x.moves, oneOf(x, x.repertoire...))
 		}
 		x.moves = swarm.Select(choices, "moves", x.moves, x.known, func(m move) string { return m.name })
+		x.pinnedCount = len(choices.Pinned(seriesAtPoints))
 		x.movesLeft, x.eagerness = 4+source("move count")(16), pick(source("eagerness"), 3, 8, 20)
 		x.focus = pick(source("focus"), commitBatch, commitBatch, otherBatch, commitWait, otherWait, probe)
 		x.lossesLeft, x.lossRate = 12, pick(source("losses"), 0, 5, 25)

@@ -21,7 +21,7 @@ func (s *Script) add(text string) []*Statement {
 	complete, rest := parser.Split(text)
 	for _, sql := range append(complete, rest) {
 		example := Parse(sql)
-		if example == nil || !example.isContained() && s.Name != concurrentScript {
+		if example == nil || !example.IsContained() && s.Name != concurrentScript {
 			continue
 		}
 		if _, data, ok := strings.Cut(sql, "STDIN /*"); ok {

@@ -209,7 +209,7 @@ func (g *Generator) run(s *Statement) *wire.Response {
 	if s != nil && g.Postgres {
 		s = s.withText(portable(s.SQL))
 	}
-	if s == nil || g.ended || !s.isContained() || s.isGlobal() && !strings.Contains(s.Defines(), "_"+g.database) {
+	if s == nil || g.ended || !s.IsContained() || s.isGlobal() && !strings.Contains(s.Defines(), "_"+g.database) {
 		return nil
 	}
 	if s.removesDatabase() && s.Mentions(g.database) {

@@ -233,9 +233,9 @@ func (s *Statement) repeats() bool {
 	return s.Mentions("generate_series", "repeat", "lpad", "rpad", "array_fill", "loop", "recursive", "factorial", "gen_salt", "bucket_count")
 }
 
-// isContained reports whether the statement is cheap, and affects only its own session and
+// IsContained reports whether the statement is cheap, and affects only its own session and
 // database. Others would disturb concurrent episodes, or the host on which PostgreSQL runs.
-func (s *Statement) isContained() bool {
+func (s *Statement) IsContained() bool {
 	switch n := s.Tree.(type) {
 	case *tree.Cancel, *tree.Unsupported:
 		return false

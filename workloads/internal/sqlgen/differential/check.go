@@ -19,7 +19,7 @@ func (w *workload) Check(_ *history.History, ctx driver.Context) []checker.Verdi
 	switch {
 	case len(w.internal) > 0:
 		step := w.internal[0]
-		v.Valid, v.Ops = checker.Violation, []int{step.Op}
+		v.Valid, v.Ops, w.failure = checker.Violation, []int{step.Op}, &failure{op: step.Op}
 		v.Summary, v.Details = "a statement returned "+outcome(step.Got), []string{"Statement: " + step.SQL}
 	case ctx.Skewed:
 		v.Valid, v.Unjudged, v.Summary = checker.OK, true, "clocks were further apart than the database allows, so reads may be stale"
@@ -28,7 +28,9 @@ func (w *workload) Check(_ *history.History, ctx driver.Context) []checker.Verdi
 	default:
 		v = w.compare(ctx.Excuses)
 	}
-	v.Summary += "; " + w.corpus.String()
+	if w.corpus != nil {
+		v.Summary += " (" + w.corpus.String() + ")" // in parentheses, it is no part of a failure's signature
+	}
 	return []checker.Verdict{v}
 }
 
@@ -36,32 +38,54 @@ func (w *workload) compare(excuses *excuse.Ledger) checker.Verdict {
 	pg, stop, err := StartPostgres()
 	switch {
 	case errors.Is(err, postgres.ErrUnavailable):
-		v := Judge(w.episodes, excuses, w.builtIn)
+		v := w.judge(excuses, w.builtIn)
 		v.Summary += "; " + err.Error()
 		return v
 	case err != nil:
 		return checker.Verdict{Check: name, Valid: checker.Unknown, Summary: "PostgreSQL did not start: " + err.Error()}
 	}
 	defer stop()
-	return Judge(w.episodes, excuses, pg, w.builtIn)
+	return w.judge(excuses, pg, w.builtIn)
 }
 
-// Judge replays the episodes, and then shows with a planted anomaly that they could have failed.
-func Judge(episodes []*Episode, excuses *excuse.Ledger, references ...*Reference) checker.Verdict {
-	verdicts := []checker.Verdict{replayAll(episodes, excuses, references)}
+// judge replays the episodes of the run, and notes the statement that differs.
+func (w *workload) judge(excuses *excuse.Ledger, references ...*Reference) checker.Verdict {
+	var r replayed
+	if w.recording != nil {
+		r = w.recording.judge(w.episodes, excuses, references)
+	} else {
+		r = judgeGenerated(w.episodes, excuses, references)
+	}
+	w.failure = r.failure
+	return r.Verdict
+}
+
+// replayed is the verdict of some episodes. skipped counts the statements that no reference has run.
+type replayed struct {
+	checker.Verdict
+	failure *failure
+	skipped int
+}
+
+// judgeGenerated replays the episodes, and then shows with a planted anomaly that they could have failed.
+func judgeGenerated(episodes []*Episode, excuses *excuse.Ledger, references []*Reference) replayed {
+	r := replayAll(episodes, excuses, references, minSucceeded)
+	verdicts := []checker.Verdict{r.Verdict}
 	if !plant.Passed(verdicts) {
-		return verdicts[0]
+		return r
 	}
 	plant.Conclude(verdicts, func(yield func(plant.Trial) bool) {
 		for _, e := range episodes {
 			planted := e.withLostRow()
-			replay := func() []checker.Verdict { return []checker.Verdict{replayAll([]*Episode{planted}, nil, references)} }
+			replay := func() []checker.Verdict {
+				return []checker.Verdict{replayAll([]*Episode{planted}, nil, references, minSucceeded).Verdict}
+			}
 			if planted != nil && !yield(plant.Trial{Anomaly: "a lost row", Planted: replay}) {
 				return
 			}
 		}
 	}, "let the run last longer")
-	return verdicts[0]
+	return replayed{Verdict: verdicts[0]}
 }
 
 // withLostRow returns a copy that ends with the first query with rows, and lacks one of them. It
@@ -77,11 +101,12 @@ func (e *Episode) withLostRow() *Episode {
 	return &Episode{Generator: e.Generator, Database: e.Database, Steps: steps}
 }
 
-// replayAll replays each episode on one reference after another, until one agrees with all of it.
-func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Reference) checker.Verdict {
+// replayAll replays each episode on one reference after another, until one agrees with all of it. The
+// verdict is vacuous if fewer than needed statements succeed on both databases.
+func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Reference, needed int) replayed {
 	v := checker.Verdict{Check: name, Valid: checker.OK}
 	agreed := make([]int, len(references))
-	var succeeded, unjudged, concurrent int
+	var succeeded, unjudged, skipped, concurrent int
 	for _, e := range episodes {
 		last := &Report{}
 		for i, ref := range references {
@@ -91,10 +116,11 @@ func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Refere
 			r, err := ref.Replay(e, excuses)
 			if err != nil {
 				v.Valid, v.Summary = checker.Unknown, fmt.Sprintf("the reference (%s) failed: %v", ref.Name, err)
-				return v
+				return replayed{Verdict: v}
 			}
 			if len(r.Mismatches) > 0 {
-				return violation(e, ref, r.Mismatches[0])
+				d := r.Mismatches[0]
+				return replayed{Verdict: violation(e, ref, d), failure: &failure{d.Op, ref, d.Want.Code}}
 			}
 			agreed[i] += r.Agreed
 			last = r
@@ -103,6 +129,7 @@ func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Refere
 			}
 		}
 		succeeded += last.Succeeded
+		skipped += last.Skipped
 		unjudged += len(last.Excused) + last.Skipped
 		if last.Skipped == 0 && e.laterSteps() != nil {
 			concurrent += len(e.txns)
@@ -118,10 +145,10 @@ func replayAll(episodes []*Episode, excuses *excuse.Ledger, references []*Refere
 	count("succeeded", succeeded)
 	count("concurrent transactions", concurrent)
 	count("not judged", unjudged)
-	if succeeded < minSucceeded {
+	if succeeded < needed {
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("only %d statements succeeded on both databases", succeeded)
 	}
-	return v
+	return replayed{Verdict: v, skipped: skipped}
 }
 
 func violation(e *Episode, ref *Reference, d *Difference) checker.Verdict {

@@ -37,6 +37,8 @@ type Episode struct {
 	writers int
 	// audit has the final reads of the tables.
 	audit []Step
+	// recordedLater replaces txns and audit in the episode of a recording.
+	recordedLater []Step
 }
 
 // txn is a transaction that has requested its commit.
@@ -81,7 +83,7 @@ func (e *Episode) laterSteps() (steps []Step) {
 	for _, x := range slices.SortedStableFunc(slices.Values(e.txns), func(a, b *txn) int { return a.commit.Compare(b.commit) }) {
 		steps = append(steps, x.steps...)
 	}
-	return append(steps, e.audit...)
+	return slices.Concat(steps, e.audit, e.recordedLater)
 }
 
 // mayCommitInParts reports whether a statement can have an effect although it fails.

@@ -3,7 +3,9 @@ package differential
 import (
 	"fmt"
 
+	"simulacrum/checker"
 	"simulacrum/checker/history"
+	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlgen/corpus"
 )
 
@@ -47,4 +49,9 @@ func (e *Episode) CommitAt(times ...int64) {
 		e.txns = append(e.txns, &txn{steps: []Step{e.Steps[first+i]}, commit: history.Timestamp{Wall: at}})
 	}
 	e.Steps = e.Steps[:first]
+}
+
+// Judge returns the verdict of generated episodes.
+func Judge(episodes []*Episode, excuses *excuse.Ledger, references ...*Reference) checker.Verdict {
+	return judgeGenerated(episodes, excuses, references).Verdict
 }

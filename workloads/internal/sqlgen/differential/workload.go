@@ -29,18 +29,24 @@ var LoadCorpus = sync.OnceValues(func() (*corpus.Corpus, error) {
 
 // Definition returns the workload's entry in the registry.
 func Definition() driver.Definition {
-	return driver.Definition{Name: name, Reads: "think", SQL: true, Inputs: suites.SQLScripts,
+	return driver.Definition{Name: name, Reads: "think recording", SQL: true, Inputs: suites.SQLScripts,
 		Doc: "SQL: mutated and spliced statements of the SQL tests, replayed on PostgreSQL or the built-in reference",
 		New: func(b *driver.Base) (driver.Workload, error) {
-			c, err := LoadCorpus()
-			return &workload{Opaque: driver.Opaque{Base: b, Key: name}, corpus: c}, err
+			w := &workload{Opaque: driver.Opaque{Base: b, Key: name}}
+			var err error
+			if w.recording, err = parseRecording(b.Recording); w.recording == nil {
+				w.corpus, err = LoadCorpus()
+			}
+			return w, err
 		}}
 }
 
 type workload struct {
 	driver.Opaque
-	corpus  *corpus.Corpus
-	builtIn *Reference
+	// Either corpus or recording is set.
+	corpus    *corpus.Corpus
+	recording *recording
+	builtIn   *Reference
 	// honorsLevels is set unless the cluster runs all transactions as SERIALIZABLE.
 	honorsLevels bool
 
@@ -53,7 +59,10 @@ type workload struct {
 	auditor   string
 	// internal has the internal errors, also those of statements that are not replayed.
 	internal []Step
+	failure  *failure
 }
+
+var _ driver.Recordable = (*workload)(nil)
 
 // SetBuiltIn must be called before Check, with the arguments of BuiltIn.
 func (w *workload) SetBuiltIn(ref *serial.Reference, withServer func(use func(Dial)) error) {
@@ -81,6 +90,10 @@ func (w *workload) newClient(t env.Task, c *driver.Client) *client {
 // Run implements driver.Workload.
 func (w *workload) Run(t env.Task, dc *driver.Client) {
 	c := w.newClient(t, dc)
+	if w.recording != nil {
+		c.playRecording()
+		return
+	}
 	for !c.Done() && t.Sleep(w.Backoff(dc)) == nil {
 		c.runEpisode()
 	}
@@ -100,19 +113,28 @@ func (c *client) newEpisode() *Episode {
 // runEpisode runs the first session of a new episode, and leaves its second phase to all clients.
 func (c *client) runEpisode() {
 	e := c.newEpisode()
+	if c.runFirstSession(e, e.Run) && e.lost == nil && !c.Done() {
+		contention := e.Contention()
+		e.unordered = !contention.Serializable
+		c.contended, c.pending = e, contention.Units
+	}
+}
+
+// runFirstSession creates the database of an episode and calls run, and reports whether it could.
+func (c *client) runFirstSession(e *Episode, run func(corpus.Session)) bool {
 	op := c.BeginOpaque(name)
 	s, err := e.create(c.dial)
 	c.Tolerate(op, err)
 	c.FinishOpaque(op, err)
 	if err != nil {
-		return
+		return false
 	}
 	defer s.Close()
 	e.writers++
 	defer func() { e.writers-- }()
 	c.episodes = append(c.episodes, e)
 	var began int64 // of the open transaction
-	e.Run(&recorder{session: s, episode: e, stopped: c.Done, send: func(s session, statement *corpus.Statement) Step {
+	run(&recorder{session: s, episode: e, stopped: c.Done, send: func(s session, statement *corpus.Statement) Step {
 		if !s.InTxn() {
 			c.contend()
 			began = c.Now()
@@ -123,11 +145,7 @@ func (c *client) runEpisode() {
 			return excuse.Claim{From: began, ReadCommitted: c.honorsLevels && e.ReadCommitted}
 		})
 	}})
-	if e.lost == nil && !c.Done() {
-		contention := e.Contention()
-		e.unordered = !contention.Serializable
-		c.contended, c.pending = e, contention.Units
-	}
+	return true
 }
 
 // send runs a statement as an operation of the history.
@@ -202,6 +220,9 @@ const minStatements, minSucceeded = 500, 100
 
 // BelowQuota implements driver.Quota.
 func (w *workload) BelowQuota(*history.History) bool {
+	if r := w.recording; r != nil {
+		return r.ended < len(r.episodes)
+	}
 	n := 0
 	for _, e := range w.episodes {
 		n += len(e.Steps)

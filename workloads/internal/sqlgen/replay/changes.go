@@ -89,6 +89,11 @@ func (c *client) runChanges(changes []*alter.Change, explicit, writes bool) bool
 		}
 		c.explicitChanges(a, opened, writes)
 	})
+	return c.settleAnswered(a, opened) && !a.interrupted()
+}
+
+// settleAnswered settles the changes of a transaction if its outcome is known, and reports whether it is.
+func (c *client) settleAnswered(a *attempt, opened []*openChange) bool {
 	// A paused job may be resumed. Any other answer about a job comes after it has ended.
 	if paused := a.err != nil && strings.Contains(a.err.Message, "was paused"); a.ambiguous || paused {
 		a.ambiguous, a.Returned = true, history.Never
@@ -97,7 +102,7 @@ func (c *client) runChanges(changes []*alter.Change, explicit, writes bool) bool
 	for _, o := range opened {
 		c.settle(o, a.acknowledged)
 	}
-	return !a.interrupted()
+	return true
 }
 
 func (c *client) explicitChanges(a *attempt, opened []*openChange, writes bool) {

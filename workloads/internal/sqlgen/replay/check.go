@@ -17,7 +17,7 @@ const visibilityMargin = 5 * time.Second
 
 // Check implements driver.Workload.
 func (w *Workload) Check(h *history.History, ctx driver.Context) []checker.Verdict {
-	w.WrongResults = nil
+	w.WrongResults, w.failed = nil, nil
 	resolved, wrong := w.resolveOutcomes()
 	statements := checker.Verdict{Check: "statements", Valid: checker.OK, Summary: "no statement returned an internal error or a wrong outcome",
 		Counts: []checker.Count{{Name: "transactions", N: int64(len(w.attempts))}, {Name: "commits with a lost answer", N: int64(resolved)}}}
@@ -108,10 +108,12 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 	switch {
 	case r.Mismatch != nil:
 		w.report(&v, r.Mismatch)
-	case w.BelowQuota(h) || r.Replayed < minCommitted:
+	case w.BelowQuota(h) || r.Replayed == 0 || r.Replayed < minCommitted && w.playback == nil:
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("too little happened: %d transactions and %d schema changes were replayed", r.Replayed, r.Changes)
-	case w.routines != nil && 2*r.Errors > r.Matched:
+	case w.routines != nil && w.playback == nil && 2*r.Errors > r.Matched:
 		v.Valid, v.Summary = checker.Vacuous, fmt.Sprintf("%d of %d statements failed on both databases", r.Errors, r.Matched)
+	case w.playback != nil && w.playback.deviation != "":
+		v.Valid, v.Summary = checker.Vacuous, w.playback.deviation+"; "+v.Summary
 	case r.Abandoned != "":
 		v.Valid = checker.Unknown
 		v.Summary += fmt.Sprintf("; the other %d could not be judged: %s", r.Committed-r.Replayed, r.Abandoned)
@@ -123,6 +125,7 @@ func (w *Workload) replay(h *history.History, ctx driver.Context) checker.Verdic
 
 // report makes the verdict a violation that shows the statement, the results and a script.
 func (w *Workload) report(v *checker.Verdict, m *serial.Mismatch) {
+	w.failed = cmp.Or(w.failed, m)
 	v.Valid, v.Ops = checker.Violation, []int{m.Txn.ID}
 	v.Summary = fmt.Sprintf("a statement of op %d (%s) %s", m.Txn.ID, m.Txn.Client, m.Problem)
 	v.Details = []string{"Statement: " + m.Statement.SQL, "Database: " + m.Got.String()}

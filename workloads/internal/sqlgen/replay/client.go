@@ -22,6 +22,8 @@ type client struct {
 	conn     Conn // nil until the next transaction connects
 	settings [][2]string
 	last     snapshot // of the client's last commit
+	// In a playback, nextSettings are those of new sessions. They stand for recordedSettings.
+	recordedSettings, nextSettings [][2]string
 }
 
 func (c *client) chance(percent int) bool { return c.Rand.IntN(100) < percent }
@@ -72,6 +74,11 @@ type attempt struct {
 	acknowledged, ambiguous bool
 	// snapshotTaken is the earliest time of the snapshot of a historical read, or 0.
 	snapshotTaken int64
+
+	// For Record: the requests, the session's settings, and the transaction whose snapshot a historical one reads.
+	calls    []call
+	settings [][2]string
+	source   *attempt
 }
 
 // reconnectPercent is the chance that a transaction gets a new session with other settings.
@@ -81,14 +88,19 @@ const reconnectPercent = 4
 func (c *client) transact(body func(a *attempt)) *attempt {
 	op := c.BeginOpaque(historyKey)
 	a := &attempt{Txn: &serial.Txn{ID: op.ID, Client: op.Client, Invoked: c.Now(), Returned: history.Never}, client: c, op: op}
-	if c.conn == nil || c.conn.Broken() || c.chance(reconnectPercent) && c.auditor == "" {
-		if err := c.connect(c.drawSettings()); err != nil {
+	if c.conn == nil || c.conn.Broken() || c.chance(reconnectPercent) && c.auditor == "" && c.playback == nil {
+		settings := c.nextSettings
+		if settings == nil {
+			settings = c.drawSettings()
+		}
+		if err := c.connect(settings); err != nil {
 			a.err = &serial.Result{Code: "08001", Message: err.Error()}
 			c.Tolerate(op, err)
 			c.EndOpaque(op, history.Fail, err.Error(), history.Timestamp{})
 			return a
 		}
 	}
+	a.settings = c.settings
 	for _, s := range c.settings {
 		a.Settings = append(a.Settings, fmt.Sprintf("SET %s = '%s'", s[0], s[1]))
 	}
@@ -158,11 +170,17 @@ func (a *attempt) requireCause(sql string, got *serial.Result) {
 	a.client.TolerateClaim(a.op, err, excuse.Claim{From: a.op.Call, NoWait: strings.Contains(sql, " NOWAIT")})
 }
 
-// control runs a statement whose failure ends the transaction.
+// control runs BEGIN or COMMIT, unless the transaction has failed. It reports whether that has succeeded.
 func (a *attempt) control(sql string) bool {
 	if a.err != nil {
 		return false
 	}
+	a.note(call{Control: sql})
+	return a.mustExec(sql)
+}
+
+// mustExec runs a statement whose failure ends the transaction.
+func (a *attempt) mustExec(sql string) bool {
 	results := a.exec(sql)
 	if last := &results[len(results)-1]; last.Failed() {
 		a.err = last
@@ -183,6 +201,7 @@ func (a *attempt) add(s serial.Statement) *serial.Step {
 
 // implicit runs statements as one text, which is one implicit transaction.
 func (a *attempt) implicit(statements ...serial.Statement) {
+	a.note(call{Statements: statements, Implicit: true})
 	var texts []string
 	for _, s := range statements {
 		a.add(s)
@@ -241,6 +260,7 @@ func (a *attempt) run(s serial.Statement, mode savepoint) *serial.Result {
 	if a.err != nil {
 		return nil
 	}
+	a.note(call{Statements: []serial.Statement{s}, Savepoint: mode})
 	step, sql := a.add(s), s.SQL
 	if mode != unprotected {
 		sql = "SAVEPOINT s; " + sql
@@ -254,7 +274,7 @@ func (a *attempt) run(s serial.Statement, mode savepoint) *serial.Result {
 	}
 	step.Result = res
 	if step.Undone = res.Failed() || mode == undone; step.Undone {
-		a.control("ROLLBACK TO SAVEPOINT s")
+		a.mustExec("ROLLBACK TO SAVEPOINT s")
 		return nil
 	}
 	return res

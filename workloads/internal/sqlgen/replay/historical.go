@@ -6,21 +6,19 @@ import (
 	"slices"
 	"time"
 
-	"simulacrum/checker/history"
 	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlgen/serial"
 )
 
-// snapshot is the timestamp of a commit, and the queries that its transaction ran.
+// snapshot is a transaction that has committed, and the queries that it ran.
 type snapshot struct {
-	at      history.Timestamp
-	invoked int64
+	source  *attempt
 	queries []serial.Statement
 }
 
 // remember keeps the snapshot of an acknowledged transaction until it is well past the GC TTL.
 func (c *client) remember(a *attempt) {
-	s := snapshot{at: a.Commit, invoked: a.Invoked}
+	s := snapshot{source: a}
 	for _, step := range a.Steps {
 		if !step.Writes && !step.Physical {
 			s.queries = append(s.queries, step.Statement)
@@ -28,7 +26,7 @@ func (c *client) remember(a *attempt) {
 	}
 	if c.last = s; len(s.queries) > 0 {
 		oldest := c.Now() - int64(c.db.GCTTL(c.Client))*5/4
-		c.snapshots = append(slices.DeleteFunc(c.snapshots, func(s snapshot) bool { return s.invoked < oldest }), s)
+		c.snapshots = append(slices.DeleteFunc(c.snapshots, func(s snapshot) bool { return s.source.Invoked < oldest }), s)
 	}
 }
 
@@ -41,18 +39,22 @@ func (c *client) historicalRead(a *attempt) {
 	} else {
 		s.queries = []serial.Statement{c.read(), c.read()}
 	}
-	if s.at.IsZero() {
+	if s.source == nil {
 		c.singleStatement(a)
 		return
 	}
-	a.Historical, a.snapshotTaken = true, s.invoked
-	begin := fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", s.at.Wall, s.at.Logical)
-	a.control(begin)
+	a.beginAsOf(s.source)
 	for _, q := range s.queries[:min(len(s.queries), 3)] {
 		q.Tolerated = append(slices.Clip(q.Tolerated), "25006") // a snapshot cannot lock rows, but the reference can
 		a.run(q, protected)
 	}
 	a.commit()
+}
+
+// beginAsOf starts a historical transaction at the commit timestamp of another.
+func (a *attempt) beginAsOf(source *attempt) {
+	a.Historical, a.snapshotTaken, a.source = true, source.Invoked, source
+	a.control(fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", source.Commit.Wall, source.Commit.Logical))
 }
 
 // checkExpired reports a statement whose snapshot was collected before the GC TTL had passed.

@@ -21,9 +21,12 @@ const Name = "replay"
 
 // Definition returns the workload's entry in the registry.
 func Definition() driver.Definition {
-	return driver.Definition{Name: Name, Reads: "think txn.long txn.pause replay", Transactional: true, SQL: true,
+	return driver.Definition{Name: Name, Reads: "think txn.long txn.pause replay recording", Transactional: true, SQL: true,
 		Doc: "SQL: generated transactions and schema changes, replayed in timestamp order on a reference database",
-		New: func(b *driver.Base) (driver.Workload, error) { return &Workload{Base: b}, nil }}
+		New: func(b *driver.Base) (driver.Workload, error) {
+			p, err := newPlayback(b.Recording)
+			return &Workload{Base: b, playback: p, ready: p != nil}, err
+		}}
 }
 
 // Workload implements driver.Workload. The caller must call Attach before the run.
@@ -42,6 +45,7 @@ type Workload struct {
 	trial         *alter.Trial // the latest one, if Replay.Steps is set
 	trials        uint64       // that have started
 	held          *heldJob
+	playback      *playback // replaces the generators if it is not nil
 
 	log      serial.Log
 	attempts []*attempt // parallel to log.Txns
@@ -62,9 +66,13 @@ type Workload struct {
 	committed, schemaChanges int // acknowledged after the set-up
 	auditor                  string
 	audited                  bool
+	failed                   *serial.Mismatch // the first that Check has reported
 }
 
-var _ driver.Quota = (*Workload)(nil)
+var (
+	_ driver.Quota      = (*Workload)(nil)
+	_ driver.Recordable = (*Workload)(nil)
+)
 
 // Attach gives the workload its database. Transactions are replayed on reference. builtIn is the
 // same code as the database on a single node, and is used to reduce a failure to a script.
@@ -100,6 +108,9 @@ const minCommitted, minSchemaChanges = 50, 10
 
 // BelowQuota implements driver.Quota.
 func (w *Workload) BelowQuota(*history.History) bool {
+	if w.playback != nil {
+		return w.playback.unfinished()
+	}
 	return w.committed < minCommitted || w.Replay.Changers > 0 && w.schemaChanges < minSchemaChanges
 }
 
@@ -207,6 +218,11 @@ func (w *Workload) Run(t env.Task, dc *driver.Client) {
 	}
 	c := &client{Workload: w, Client: dc, task: t}
 	defer c.disconnect()
+	if w.playback != nil {
+		c.playRecording()
+		c.idle()
+		return
+	}
 	step, think := c.useTables, w.Think
 	change, changeThink := c.changeSchema, w.Think/changerPace
 	if w.routines != nil {

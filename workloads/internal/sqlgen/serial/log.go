@@ -10,31 +10,31 @@ import (
 
 // Statement is a SQL statement and the rules for comparing its result.
 type Statement struct {
-	SQL string
+	SQL string `json:"sql,omitzero"`
 	// Reference is the text that the reference runs. If it is empty, the reference runs SQL.
-	Reference string
+	Reference string `json:"reference,omitzero"`
 	// Physical is set if the statement only affects where or how data is stored, or returns
 	// something that differs between databases. The reference does not run it.
-	Physical bool
+	Physical bool `json:"physical,omitzero"`
 	// Ordered is set if the order of the rows is part of the result.
-	Ordered bool
+	Ordered bool `json:"ordered,omitzero"`
 	// Writes is set for statements that change rows or the schema.
-	Writes bool
+	Writes bool `json:"writes,omitzero"`
 	// ExactErrors is set if the plan has no influence on whether a data error is raised.
-	ExactErrors bool
+	ExactErrors bool `json:"exact_errors,omitzero"`
 	// OneRow is set if a write affects at most one row. Otherwise the order of the rows decides
 	// which of several row errors is raised.
-	OneRow bool
+	OneRow bool `json:"one_row,omitzero"`
 	// Robust is set if the effect of a write is well defined under any set of constraints.
-	Robust bool
+	Robust bool `json:"robust,omitzero"`
 	// Defers is set if the statement may violate a constraint that is only checked at commit.
-	Defers bool
+	Defers bool `json:"defers,omitzero"`
 	// Tolerated lists SQLSTATEs, or their prefixes, for conditions that the reference lacks.
-	Tolerated []string
+	Tolerated []string `json:"tolerated,omitzero"`
 	// Generated is the time at which the statement was generated from the clients' model.
-	Generated int64
+	Generated int64 `json:"-"`
 	// Change is set for schema changes.
-	Change *Change
+	Change *Change `json:"change,omitzero"`
 }
 
 func (s *Statement) referenceSQL() string { return cmp.Or(s.Reference, s.SQL) }
@@ -42,18 +42,21 @@ func (s *Statement) referenceSQL() string { return cmp.Or(s.Reference, s.SQL) }
 // Change describes how a schema change affects concurrent statements.
 type Change struct {
 	// Names are the tables and constraints that the change concerns.
-	Names []string
+	Names []string `json:"names,omitzero"`
 	// Transient lists SQLSTATEs, or their prefixes, that statements on Names may get while the
 	// change runs as a job.
-	Transient []string
+	Transient []string `json:"transient,omitzero"`
 	// Writes, AllWrites and Reads are names. A statement that mentions one and was generated for
 	// the old schema may have no defined result under the new one. Writes applies to writes that
 	// are not Robust.
-	Writes, AllWrites, Reads []string
+	Writes    []string `json:"writes,omitzero"`
+	AllWrites []string `json:"all_writes,omitzero"`
+	Reads     []string `json:"reads,omitzero"`
 	// OldName and NewName are set if the change renames something.
-	OldName, NewName string
+	OldName string `json:"old_name,omitzero"`
+	NewName string `json:"new_name,omitzero"`
 	// Modeled is the time from which statements were generated for the outcome of the change.
-	Modeled int64
+	Modeled int64 `json:"-"`
 }
 
 // Result is the outcome of one statement.
