@@ -45,6 +45,8 @@ func (x *run) causes(r *Result) excuse.Run {
 		Recovery:        x.Liveness,
 		Cleanup:         x.cleanupTime(),
 		Expiration:      x.expirationWhileRunning(),
+		GCTTL:           time.Duration(x.Knob("gc.ttl", int64(4*time.Hour))),
+		Skewed:          r.Skewed,
 		DescriptorLease: time.Duration(x.Knob("sql.lease", int64(30*time.Second))),
 	}
 }

@@ -14,8 +14,22 @@ import (
 const (
 	CodeLocked     = "locked" // a row was skipped or refused
 	CodeNoResponse = "no response"
-	CodeFuture     = "future" // a node's clock is too far behind a timestamp
+	CodeFuture     = "future"  // a node's clock is too far behind a timestamp
+	CodeExpired    = "expired" // garbage collection has passed the snapshot
 )
+
+// ClaimCode returns the code under which an error is claimed. The database reports a snapshot that it
+// cannot serve as an invalid parameter.
+func ClaimCode(sqlstate, message string) string {
+	const invalidParameter = "22023"
+	switch {
+	case sqlstate == invalidParameter && strings.Contains(message, "timestamp is in the future"):
+		return CodeFuture
+	case sqlstate == invalidParameter && strings.Contains(message, "may have been removed"):
+		return CodeExpired
+	}
+	return sqlstate
+}
 
 // Claim is an error or a skipped row that a client has attributed to faults or to other sessions.
 type Claim struct {
@@ -74,6 +88,9 @@ type Run struct {
 	// Expiration is the age at which others may abort a running transaction, because the knobs make its
 	// heartbeats too rare. It is 0 if they keep it alive.
 	Expiration time.Duration
+	// GCTTL is how long old versions are kept, unless Skewed is set: clocks were beyond their bounds.
+	GCTTL  time.Duration
+	Skewed bool
 }
 
 // evidence is all that can explain the claims of a run.
@@ -126,6 +143,13 @@ func (e *evidence) explainsRestart(c Claim) bool {
 
 func (e *evidence) explainsDiskError(c Claim) bool {
 	return slices.ContainsFunc(e.Events, func(v Event) bool { return v.Disk && v.touches(c, 0) })
+}
+
+// ttlMargin covers the clock offsets between a transaction's gateway and the node that collects garbage.
+const ttlMargin = 2 * time.Second
+
+func (e *evidence) explainsExpiredSnapshot(c Claim) bool {
+	return e.Skewed || time.Duration(c.To-c.From)+ttlMargin >= e.GCTTL
 }
 
 func (e *evidence) explainsCanceledJob(c Claim) bool {

@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 )
 
 const (
@@ -36,12 +35,7 @@ type Difference struct {
 	Outdated bool
 	// Listed is set if the oracle has recognized a documented difference.
 	Listed bool
-	// SnapshotAge is the time since the transaction's snapshot, and GCTTL how long versions are kept.
-	SnapshotAge, GCTTL time.Duration
 }
-
-// ttlMargin covers the clock offsets between a transaction's gateway and the node that collects garbage.
-const ttlMargin = 2 * time.Second
 
 func hasPrefix(text string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(text, p) })

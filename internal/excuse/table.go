@@ -20,7 +20,6 @@ const (
 	OutdatedStatement
 	RejectedRows
 	ListedDifference
-	ExpiredSnapshot
 	UserScript
 	firstForClaims
 )
@@ -38,6 +37,7 @@ const (
 	Unavailable
 	Timeout
 	DiskError
+	ExpiredSnapshot
 	numExcuses
 )
 
@@ -113,12 +113,6 @@ var table = [numExcuses]entry{
 		needs:  "an entry of differences.toml in package differential matches the statement and both results",
 		allows: func(d Difference) bool { return d.Listed },
 	},
-	ExpiredSnapshot: {
-		name:   "expired snapshot",
-		reason: "garbage collection removes old versions",
-		needs:  "a snapshot that is as old as the GC TTL",
-		allows: func(d Difference) bool { return d.SnapshotAge+ttlMargin >= d.GCTTL },
-	},
 	UserScript: {
 		name:   "interrupted script",
 		reason: "a user's script can set its own timeouts and limits, end sessions, and raise any error",
@@ -191,6 +185,12 @@ var table = [numExcuses]entry{
 		reason:   "a query cannot continue without its temporary file",
 		needs:    "a failing or full disk during the operation",
 		explains: (*evidence).explainsDiskError,
+	},
+	ExpiredSnapshot: {
+		name: "expired snapshot", codes: []string{CodeExpired},
+		reason:   "garbage collection removes old versions",
+		needs:    "a snapshot that is as old as the GC TTL, or clocks beyond their bounds",
+		explains: (*evidence).explainsExpiredSnapshot,
 	},
 }
 

@@ -40,7 +40,6 @@ func TestDifferencesNeedEvidence(t *testing.T) {
 		OutdatedStatement: {list{{Outdated: true}}, list{{Code: "42703"}}},
 		ListedDifference:  {list{{Listed: true}}, list{{Code: "0A000"}}},
 		RejectedRows:      {list{divides("INSERT INTO t")}, list{divides("CREATE TABLE t"), {SQL: "INSERT INTO t", Code: "42703"}}},
-		ExpiredSnapshot:   {list{{SnapshotAge: time.Minute, GCTTL: time.Minute}}, list{{SnapshotAge: 50 * time.Second, GCTTL: time.Minute}}},
 		UserScript:        {list{{Code: "57P05"}, {Code: "53300"}}, list{{Code: "22012"}, {}}},
 	}
 	for e := range firstForClaims {
@@ -161,6 +160,9 @@ func TestClaimsNeedEvidence(t *testing.T) {
 			list{nothing, oldFault, laterFault, event(Event{To: 950, Routine: true})}},
 		{Timeout, "08006", nothing, list{func(x *trial) { x.run.ClientTimeout = 100 }}, list{func(x *trial) { x.run.RequestTimeout = 100 }}},
 		{Timeout, "57014", nothing, list{func(x *trial) { x.run.RequestTimeout = 100 }}, list{nothing}},
+		{ExpiredSnapshot, ClaimCode("22023", "the rows may have been removed"), func(x *trial) { x.run.GCTTL = time.Minute },
+			list{func(x *trial) { x.claim.To += int64(time.Minute) }, func(x *trial) { x.run.Skewed = true }},
+			list{nothing, func(x *trial) { x.claim.To += int64(50 * time.Second) }}},
 		{DiskError, "53100", nothing, list{event(Event{To: 1000, Disk: true})}, list{event(Event{To: 1000}), event(Event{To: 700, Disk: true})}},
 	} {
 		tested = append(tested, c.Excuse)

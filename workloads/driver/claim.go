@@ -17,7 +17,7 @@ func (c *Client) TolerateClaim(op *history.Op, err error, claim excuse.Claim) bo
 	if err == nil {
 		return false
 	}
-	claim.Code = SQLState(err)
+	claim.Code = excuse.ClaimCode(SQLState(err), err.Error())
 	if claim.Code == "" { // the connection has failed
 		claim.Code = excuse.CodeNoResponse
 	}

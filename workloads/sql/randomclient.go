@@ -72,7 +72,7 @@ func (c *txnClient) rollBack() error {
 // statementCode returns the SQLSTATE of an error that the statement itself caused. It returns ""
 // for success and for errors of connections, nodes, disks or other transactions.
 func statementCode(err error) string {
-	if code := driver.SQLState(err); !excuse.Claimable(code) {
+	if code := driver.SQLState(err); code != "" && !excuse.Claimable(excuse.ClaimCode(code, err.Error())) {
 		return code
 	}
 	return ""

@@ -144,7 +144,9 @@ func (s session) lastCommit() (at history.Timestamp) {
 }
 
 // interrupted reports whether a fault or contention has caused the response.
-func interrupted(r *wire.Response) bool { return r.Fatal || excuse.Claimable(r.Code) }
+func interrupted(r *wire.Response) bool {
+	return r.Fatal || excuse.Claimable(excuse.ClaimCode(r.Code, r.Message))
+}
 
 // aborted reports whether an interruption has certainly rolled the transaction back.
 func aborted(r *wire.Response) bool { return r.Code == codeRetry || r.Code == codeDeadlock }

@@ -21,9 +21,6 @@ func (w *Workload) Check(h *history.History, ctx driver.Context) []checker.Verdi
 	resolved, wrong := w.resolveOutcomes()
 	statements := checker.Verdict{Check: "statements", Valid: checker.OK, Summary: "no statement returned an internal error or a wrong outcome",
 		Counts: []checker.Count{{Name: "transactions", N: int64(len(w.attempts))}, {Name: "commits with a lost answer", N: int64(resolved)}}}
-	if !ctx.Skewed {
-		wrong = append(wrong, w.collectedEarly...)
-	}
 	if wrong = append(wrong, w.internal...); len(wrong) > 0 {
 		m := wrong[0]
 		m.Prefix = w.log.Before(m.Txn)

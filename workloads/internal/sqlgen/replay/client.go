@@ -72,8 +72,6 @@ type attempt struct {
 	err *serial.Result
 	// acknowledged is set if the commit was reported to the client, and ambiguous if no outcome was.
 	acknowledged, ambiguous bool
-	// snapshotTaken is the earliest time of the snapshot of a historical read, or 0.
-	snapshotTaken int64
 
 	// For Record: the requests, the session's settings, and the transaction whose snapshot a historical one reads.
 	calls    []call
@@ -159,15 +157,11 @@ func (a *attempt) exec(sql string) []serial.Result {
 
 // requireCause makes the run fail unless it has the evidence for an error that is causedByFault.
 func (a *attempt) requireCause(sql string, got *serial.Result) {
-	if belowGCThreshold(got) {
-		a.checkExpired(sql, got)
-		return
+	claim := excuse.Claim{From: a.op.Call, NoWait: strings.Contains(sql, " NOWAIT")}
+	if a.source != nil && excuse.ClaimCode(got.Code, got.Message) == excuse.CodeExpired {
+		claim.From = a.source.Invoked
 	}
-	err := &driver.SQLError{Code: got.Code, Err: errors.New(got.Message)}
-	if inFuture(got) {
-		err.Code = excuse.CodeFuture
-	}
-	a.client.TolerateClaim(a.op, err, excuse.Claim{From: a.op.Call, NoWait: strings.Contains(sql, " NOWAIT")})
+	a.client.TolerateClaim(a.op, &driver.SQLError{Code: got.Code, Err: errors.New(got.Message)}, claim)
 }
 
 // control runs BEGIN or COMMIT, unless the transaction has failed. It reports whether that has succeeded.

@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"strings"
 	"time"
 
 	"simulacrum/checker/history"
@@ -76,16 +75,7 @@ const codeRetry = "40001"
 // causedByFault reports whether an error comes from faults or contention, and so says nothing
 // about the statement.
 func causedByFault(r *serial.Result) bool {
-	// The database reports a snapshot that it cannot serve as an invalid parameter.
-	return excuse.Claimable(r.Code) || belowGCThreshold(r) || inFuture(r)
-}
-
-func inFuture(r *serial.Result) bool {
-	return r.Code == "22023" && strings.Contains(r.Message, "timestamp is in the future")
-}
-
-func belowGCThreshold(r *serial.Result) bool {
-	return r.Code == "22023" && strings.Contains(r.Message, "may have been removed")
+	return excuse.Claimable(excuse.ClaimCode(r.Code, r.Message))
 }
 
 // mayHaveCommitted reports whether an error leaves the outcome of a commit open.

@@ -19,9 +19,9 @@
 //
 //   - serial-replay: rows, counts, SQLSTATEs and the final tables, read through every index, match
 //     the reference's. The verdict is unknown if a committed write cannot be replayed.
-//   - statements: none returns XX000, no commit is reported as a failure or takes effect twice, no
-//     40001 names a write that never committed, and historical reads within the GC TTL find their
-//     data.
+//   - statements: none returns XX000, no commit is reported as a failure or takes effect twice, and
+//     no 40001 names a write that never committed.
+//   - excuses: historical reads within the GC TTL find their data.
 //   - stored-data: at each change of a descriptor, rows decode, public indexes agree with their
 //     table, NOT NULL columns have values, and columns that a job has dropped have none.
 //   - jobs: none takes a step while paused or after its end, or succeeds after a cancel.

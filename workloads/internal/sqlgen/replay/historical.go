@@ -1,12 +1,9 @@
 package replay
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
-	"simulacrum/internal/excuse"
 	"simulacrum/workloads/internal/sqlgen/serial"
 )
 
@@ -53,16 +50,6 @@ func (c *client) historicalRead(a *attempt) {
 
 // beginAsOf starts a historical transaction at the commit timestamp of another.
 func (a *attempt) beginAsOf(source *attempt) {
-	a.Historical, a.snapshotTaken, a.source = true, source.Invoked, source
+	a.Historical, a.source = true, source
 	a.control(fmt.Sprintf("BEGIN AS OF SYSTEM TIME %d.%010d", source.Commit.Wall, source.Commit.Logical))
-}
-
-// checkExpired reports a statement whose snapshot was collected before the GC TTL had passed.
-func (a *attempt) checkExpired(sql string, got *serial.Result) {
-	c := a.client
-	d := excuse.Difference{SnapshotAge: time.Duration(c.Now() - cmp.Or(a.snapshotTaken, a.Invoked)), GCTTL: c.db.GCTTL(c.Client)}
-	if !c.Excuses.Allows(d, excuse.ExpiredSnapshot) {
-		c.collectedEarly = append(c.collectedEarly, &serial.Mismatch{Txn: a.Txn, Statement: &serial.Statement{SQL: sql}, Got: got,
-			Problem: fmt.Sprintf("could not read data that was %v old, within the GC TTL of %v", d.SnapshotAge.Round(time.Millisecond), d.GCTTL)})
-	}
 }

@@ -60,8 +60,7 @@ type Workload struct {
 
 	committedChanges []*openChange // in the order in which they were settled
 
-	snapshots      []snapshot
-	collectedEarly []*serial.Mismatch // historical reads that failed within the GC TTL
+	snapshots []snapshot
 
 	committed, schemaChanges int // acknowledged after the set-up
 	auditor                  string
