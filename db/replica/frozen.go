@@ -59,6 +59,11 @@ func (f *freeze) end(committed bool) {
 	}
 }
 
+// frozenBy reports whether the replica waits for the outcome of a merge by txn, which may be nil.
+func (r *Replica) frozenBy(txn *kv.Txn) bool {
+	return r.frozen != nil && txn != nil && txn.ID == r.frozen.txn.ID
+}
+
 // stops reports that the batch may not be served now.
 func (r *Replica) stops(ba *kv.BatchRequest) bool { return r.frozen != nil && !r.frozen.admits(ba) }
 

@@ -6,6 +6,7 @@ import (
 
 	"simulacrum/db/codec"
 	"simulacrum/db/concurrency"
+	"simulacrum/db/hlc"
 	"simulacrum/db/keys"
 	"simulacrum/db/kv"
 	"simulacrum/db/replica"
@@ -83,4 +84,28 @@ func TestRequestWaitsForMerge(t *testing.T) {
 			r.want("read", result(br), tc.want)
 		})
 	}
+}
+
+// servedCounter counts the reads that a later lease has to respect.
+type servedCounter struct {
+	replica.Observer
+	reads int
+}
+
+func (c *servedCounter) Served(*replica.Replica, keys.Span, hlc.Timestamp, int64) { c.reads++ }
+
+// The refresh comes after the summary of reads, and may be above it.
+func TestRefreshOfMergeIsNotReportedAsRead(t *testing.T) {
+	r := newRules(t, 1, nil)
+	served := &servedCounter{Observer: r.at.store.rcfg.Observer}
+	r.at.store.rcfg.Observer = served
+	right := r.at.store.Replica(1)
+	txn := r.begin(r.now())
+	txn.Key = keys.RangeDescriptorKey(right.Desc().StartKey)
+	refresh := &kv.RefreshRequest{Key: txn.Key, RefreshFrom: txn.ReadTS.Prev()}
+	r.ok(txn, &kv.DeleteRequest{RequestHeader: numbered(1), Key: txn.Key})
+	r.ok(txn, refresh)
+	r.ok(nil, &kv.SubsumeRequest{Right: *right.Desc(), Txn: txn.TxnMeta})
+	r.ok(txn, refresh)
+	r.want("reported reads", served.reads, 1)
 }
