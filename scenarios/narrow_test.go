@@ -155,6 +155,7 @@ func TestPlaybackNoticesDeviations(t *testing.T) {
 	}{
 		{"unchanged", "serial-replay", recordedTable + recordedIndex, true},
 		{"failed schema change", "serial-replay", recordedTable + strings.Replace(recordedIndex, "CREATE", "CREATE UNIQUE", 1), false},
+		{"corrected schema change", "serial-replay", recordedTable + strings.NewReplacer("CREATE", "CREATE UNIQUE", `"calls"`, `"wrong":true,"calls"`).Replace(recordedIndex), true},
 		{"refused statement", "serial-replay", strings.Replace(recordedTable, "INTO t", "INTO gone", 1), false},
 		{"unchanged episode", "sql-corpus", recordedEpisode, true},
 		{"refused query", "sql-corpus", strings.Replace(recordedEpisode, "SELECT k", "SELECT gone", 1), false},

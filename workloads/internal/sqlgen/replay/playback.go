@@ -200,16 +200,23 @@ func (p *playback) noteEnd(x *playedTxn, changes int, now int64) {
 	x.ended = true
 	x.delay = time.Duration(now) - time.Duration(x.End)*time.Microsecond
 	p.ended++
+	if p.stopped {
+		return
+	}
+	p.stopped = x.isChange && changes != x.Changes
 	problem := ""
 	switch {
-	case x.isChange && changes != x.Changes:
-		problem, p.stopped = "its schema change had another outcome", true
+	case x.isChange && changes != x.Changes && (!x.Wrong || changes < 0):
+		problem = "its schema change had another outcome"
 	case x.last == nil:
 		problem = "its client died"
 	case x.Committed && !x.last.ambiguous && x.last.interrupted():
 		problem = "it did not commit"
 	case slices.ContainsFunc(x.last.codes(), func(code string) bool { return p.isNewRefusal(x, code) }):
 		problem = "a statement was refused"
+	case p.stopped && p.deviation == "": // the wrong result has gone, and the rest depended on it
+		p.followed = len(p.txns)
+		return
 	default:
 		p.followed++
 		return

@@ -28,6 +28,8 @@ type recordedTxn struct {
 	Changes   int  `json:"changes,omitzero"`
 	// Codes are the SQLSTATEs that it got, or that the reference gave instead.
 	Codes []string `json:"codes,omitzero"`
+	// Wrong is set if it had the wrong result, so that a correct database may give it another outcome.
+	Wrong bool `json:"wrong,omitzero"`
 	// Repeat makes idle clients run it again while the schema changes run that it overlapped.
 	Repeat bool   `json:"repeat,omitzero"`
 	Calls  []call `json:"calls"`
@@ -93,8 +95,9 @@ func (w *Workload) Record(violatedAt, lead time.Duration) string {
 	var txns []recordedTxn
 	for _, a := range kept {
 		x := a.recorded(until)
-		if f := w.failed; f != nil && f.Txn == a.Txn && f.Want != nil && f.Want.Failed() {
-			x.Codes = append(x.Codes, f.Want.Code)
+		x.Wrong = w.failed != nil && w.failed.Txn == a.Txn
+		if x.Wrong && w.failed.Want != nil && w.failed.Want.Failed() {
+			x.Codes = append(x.Codes, w.failed.Want.Code)
 		}
 		x.Repeat = lead > 0 && x.End >= micros(until-int64(lead)) && !x.hasChange() && x.AsOf == 0 &&
 			slices.ContainsFunc(a.Steps, func(s serial.Step) bool { return !s.Physical })
