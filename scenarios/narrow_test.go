@@ -88,6 +88,17 @@ func TestStoredComparisonReplacesGeneratedSQL(t *testing.T) {
 	}
 }
 
+func TestStoredWriteMayBeRejectedAfterTheFix(t *testing.T) {
+	for assertion, isJudged := range map[string]bool{"step1 = distinct(step1)": true, "count(step1) = 2": false} {
+		s := loadShort(t, "query-model")
+		s.Workload.Comparison = &repro.Stored{Oracle: "effects", Why: "duplicates", Assertion: assertion,
+			Setup: []string{"CREATE TABLE t (a INT PRIMARY KEY)", "INSERT INTO t VALUES (1)"}, Steps: []string{"INSERT INTO t VALUES (1)", "SELECT a FROM t"}}
+		if _, v := runFromText(t, s, 1, "queries"); v.Valid != checker.OK || v.Unjudged == isJudged {
+			t.Errorf("%s: %+v", assertion, v)
+		}
+	}
+}
+
 func TestWrongNarrowingIsRefused(t *testing.T) {
 	for _, c := range []struct {
 		name, want string

@@ -97,15 +97,20 @@ func mayFailInSetup(sql, code string) bool {
 	return changesSchema && code != syntaxError || smith.DataError(code) || smith.ConstraintError(code)
 }
 
-// checkStored runs the steps of a stored comparison, and evaluates its assertion.
+// checkStored runs the steps of a stored comparison, and evaluates its assertion. The fix of a bug may be
+// that a constraint rejects a write. The assertion can then still pass, but its failure means nothing.
 func (r *run) checkStored(s repro.Stored) {
 	r.depends = repro.OnRows
 	r.codes = slices.Clone(s.Codes)
 	results := map[string]repro.Result{}
+	wasRejected := false
 	for i, sql := range s.Steps {
 		a := r.exec(sql)
 		// The fix of an internal error may be to return a proper one.
 		mayFail := slices.Contains(s.Codes, a.Code) || s.Assertion == "" && smith.DataError(a.Code)
+		if !mayFail && smith.ConstraintError(a.Code) {
+			mayFail, wasRejected = true, true
+		}
 		if a.Code != "" && !mayFail || lacksAlternative(a) {
 			r.inconclusive = true
 			return
@@ -116,8 +121,8 @@ func (r *run) checkStored(s repro.Stored) {
 		return
 	}
 	outcome, err := repro.Assert(s.Assertion, results)
-	r.inconclusive = err != nil || outcome.Skipped != ""
-	if outcome.Failure != "" {
+	r.inconclusive = err != nil || outcome.Skipped != "" || wasRejected && outcome.Failure != ""
+	if outcome.Failure != "" && !wasRejected {
 		r.fail(s.Assertion, "%s\n-- That is the stored failure. In this run: %s", s.Why, strings.ReplaceAll(outcome.Failure, "\n", "\n-- "))
 	}
 }
