@@ -273,6 +273,7 @@ type census struct {
 	topo       Topology
 	members    int
 	inRegion   map[string]int // members
+	joined     []string
 	lostDisks  []string
 	lostNodes  []string // those of lostDisks that are not replaced
 	replicas   int      // the most that a range needs
@@ -289,9 +290,12 @@ func (c *census) add(nodes []string, delta int) {
 	}
 }
 
+// join counts the nodes that a fault adds, unless an earlier one has added them.
 func (c *census) join(f *Fault) {
 	if f.At.Probe == "" { // at a probe it may never happen
-		c.add(f.Targets(c.topo), 1)
+		added := without(f.Targets(c.topo), c.joined)
+		c.joined = append(c.joined, added...)
+		c.add(added, 1)
 	}
 }
 
