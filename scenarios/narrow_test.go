@@ -168,6 +168,8 @@ func TestPlaybackNoticesDeviations(t *testing.T) {
 		{"failed schema change", "serial-replay", recordedTable + strings.Replace(recordedIndex, "CREATE", "CREATE UNIQUE", 1), false},
 		{"corrected schema change", "serial-replay", recordedTable + strings.NewReplacer("CREATE", "CREATE UNIQUE", `"calls"`, `"wrong":true,"calls"`).Replace(recordedIndex), true},
 		{"refused statement", "serial-replay", strings.Replace(recordedTable, "INTO t", "INTO gone", 1), false},
+		{"refusal beside an unrelated change", "serial-replay", recordedTable + recordedIndex + strings.Replace(recordedUpdate, "UPDATE t", "UPDATE gone", 1), false},
+		{"refusal beside a change of its table", "serial-replay", recordedTable + recordedIndex + strings.Replace(recordedUpdate, "v + 1", "gone", 1), true},
 		{"unchanged episode", "sql-corpus", recordedEpisode, true},
 		{"refused query", "sql-corpus", strings.Replace(recordedEpisode, "SELECT k", "SELECT gone", 1), false},
 		{"recorded refusal", "sql-corpus", strings.Replace(recordedEpisode, `SELECT k FROM t"`, `SELECT gone FROM t","code":"42703"`, 1), true},

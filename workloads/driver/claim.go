@@ -28,6 +28,9 @@ func (c *Client) TolerateClaim(op *history.Op, err error, claim excuse.Claim) bo
 	claim.Client, claim.To, claim.Message = c.Name(), c.Now(), err.Error()
 	if op != nil {
 		claim.Ops = []int{op.ID}
+		if op.Stale && claim.Code == excuse.CodeExpired { // its snapshot can be as old as the run
+			claim.From = 0
+		}
 	}
 	return c.Excuses.Claim(claim)
 }

@@ -145,7 +145,7 @@ func (s session) lastCommit() (at history.Timestamp) {
 
 // interrupted reports whether a fault or contention has caused the response.
 func interrupted(r *wire.Response) bool {
-	return r.Fatal || excuse.Claimable(excuse.ClaimCode(r.Code, r.Message))
+	return r.Fatal || excuse.Claimable(r.Code)
 }
 
 // aborted reports whether an interruption has certainly rolled the transaction back.

@@ -98,7 +98,8 @@ func mayFailInSetup(sql, code string) bool {
 }
 
 // checkStored runs the steps of a stored comparison, and evaluates its assertion. The fix of a bug may be
-// that a constraint rejects a write. The assertion can then still pass, but its failure means nothing.
+// that a constraint rejects a write that broke it, or that had an internal error. The assertion can then
+// still pass, but its failure means nothing.
 func (r *run) checkStored(s repro.Stored) {
 	r.depends = repro.OnRows
 	r.codes = slices.Clone(s.Codes)
@@ -108,7 +109,7 @@ func (r *run) checkStored(s repro.Stored) {
 		a := r.exec(sql)
 		// The fix of an internal error may be to return a proper one.
 		mayFail := slices.Contains(s.Codes, a.Code) || s.Assertion == "" && smith.DataError(a.Code)
-		if !mayFail && smith.ConstraintError(a.Code) {
+		if wasWrong := s.Oracle == "effects" || s.Assertion == "" && i == len(s.Steps)-1; wasWrong && !mayFail && smith.ConstraintError(a.Code) {
 			mayFail, wasRejected = true, true
 		}
 		if a.Code != "" && !mayFail || lacksAlternative(a) {

@@ -180,7 +180,8 @@ func (c *client) waitInPlayback(d time.Duration) bool {
 	return c.Wait(c.task, c.Client, d) && !c.playback.stopped
 }
 
-// play runs a transaction, again if a fault or contention has prevented its recorded commit.
+// play runs a transaction, again if a fault or contention has prevented its recorded commit
+// or its wrong result.
 func (c *client) play(x *playedTxn) {
 	changes := -1
 	x.started = true
@@ -188,7 +189,7 @@ func (c *client) play(x *playedTxn) {
 	c.useSettings(x.Settings)
 	for range playbackAttempts {
 		x.last, changes = c.playOnce(x)
-		if a := x.last; !x.Committed || a.ambiguous || !a.interrupted() || !c.waitInPlayback(c.Backoff(c.Client)) {
+		if a := x.last; !x.Committed && !x.Wrong || a.ambiguous || !a.interrupted() || !c.waitInPlayback(c.Backoff(c.Client)) {
 			break
 		}
 	}
@@ -210,8 +211,8 @@ func (p *playback) noteEnd(x *playedTxn, changes int, now int64) {
 		problem = "its schema change had another outcome"
 	case x.last == nil:
 		problem = "its client died"
-	case x.Committed && !x.last.ambiguous && x.last.interrupted():
-		problem = "it did not commit"
+	case x.last.interrupted() && (x.Wrong || x.Committed && !x.last.ambiguous):
+		problem = "it was interrupted"
 	case slices.ContainsFunc(x.last.codes(), func(code string) bool { return p.isNewRefusal(x, code) }):
 		problem = "a statement was refused"
 	case p.stopped && p.deviation == "": // the wrong result has gone, and the rest depended on it
@@ -225,11 +226,24 @@ func (p *playback) noteEnd(x *playedTxn, changes int, now int64) {
 }
 
 // isNewRefusal reports whether a SQLSTATE shows that the database no longer accepts a statement of x. A name
-// or a type can also be wrong because a race with a schema change had another outcome.
+// or a type can also be wrong because a race with a change of that object had another outcome.
 func (p *playback) isNewRefusal(x *playedTxn, code string) bool {
-	const syntaxError = "42601"
-	overlaps := func(change *playedTxn) bool { return change != x && change.End > x.Start && change.Start < x.End }
-	return driver.IsRefusal(code) && !slices.Contains(x.Codes, code) && (code == syntaxError || !slices.ContainsFunc(p.changes, overlaps))
+	const syntaxError, unsupported = "42601", "0A000"
+	if !driver.IsRefusal(code) || slices.Contains(x.Codes, code) {
+		return false
+	}
+	return code == syntaxError || code == unsupported || !slices.ContainsFunc(p.changes, x.racesWith)
+}
+
+// racesWith reports whether x overlapped a transaction that changes an object which it names.
+func (x *playedTxn) racesWith(other *playedTxn) bool {
+	if other == x || other.End <= x.Start || other.Start >= x.End {
+		return false
+	}
+	return slices.ContainsFunc(other.announced, func(c *serial.Change) bool {
+		names := slices.Concat(c.Names, c.Reads, c.Writes, c.AllWrites)
+		return slices.ContainsFunc(x.last.Steps, func(s serial.Step) bool { return x.last.client.log.Mentions(s.SQL, names) })
+	})
 }
 
 // generationTime returns the value of serial.Statement.Generated for a statement that was generated at a time
