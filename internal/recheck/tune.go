@@ -191,7 +191,7 @@ func (x *tuner) score(c *candidate, deviations float64) float64 {
 	priorCost := (x.cost + priorRuns*x.firstCost) / float64(x.failed+1)
 	weight := float64(c.runs) + max(minPriorRuns, priorCost/cost)
 	mean := float64(c.failed+1) / weight
-	// A factor keeps the rate positive. Below zero, the most expensive candidate would have the best score.
+	// Without a failure the deviation almost equals the mean. Their difference would favour expensive candidates.
 	rate := min(1, mean*math.Exp(deviations*math.Sqrt((1-mean)/mean/(weight+1))))
 	if s, ok := c.subject.(*scenario); ok && s.isFallback {
 		rate *= fallbackWeight

@@ -78,6 +78,7 @@ func TestCheapestCandidateIsBestWithoutFailures(t *testing.T) {
 		c := x.newCandidate(nil, &Trial{Result: &run.Result{Events: events}})
 		c.runs, c.events = 10, 10*events
 		x.candidates = append(x.candidates, c)
+		x.cost += 10 * c.cost()
 	}
 	if x.best() != x.candidates[1] {
 		t.Error("the expensive candidate is the best")
