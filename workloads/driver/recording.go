@@ -59,4 +59,6 @@ func DecodeRecording[T any](text string, validate func(*T) error) (entries []*T,
 
 // IsRefusal reports whether a SQLSTATE means that a statement is invalid or unsupported. If a recorded
 // statement newly gets one, the SQL dialect has changed, and the recording no longer tests what it did.
-func IsRefusal(code string) bool { return strings.HasPrefix(code, "42") || strings.HasPrefix(code, "0A") }
+func IsRefusal(code string) bool {
+	return strings.HasPrefix(code, "42") || strings.HasPrefix(code, "0A")
+}
