@@ -118,13 +118,13 @@ func newContrast(failure *spec.Origin) *contrast {
 }
 
 // add counts a run that has the failure, or that passes. It ignores any other. What a failing run first
-// reached with its violation or after it may be an effect of the bug.
+// reached after its violation may be an effect of the bug.
 func (x *contrast) add(t *Trial, fails bool) {
 	c := circumstancesOf(t)
 	switch {
 	case fails:
 		if t.details != nil {
-			maps.DeleteFunc(c, func(_ string, at time.Duration) bool { return at > 0 && at >= t.details.violatedAt })
+			maps.DeleteFunc(c, func(_ string, at time.Duration) bool { return at > t.details.violatedAt })
 		}
 		if x.failed == 0 {
 			x.common = c

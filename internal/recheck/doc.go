@@ -22,7 +22,7 @@
 // # Circumstances
 //
 // A passing run counts only if the failing checks judged it, and if it had the faults and probes that
-// set failures apart. Probes that were first reached with the violation or later are its effects, and are left
+// set failures apart. Probes that were first reached after the violation are its effects, and are left
 // out. An earlier probe can be an effect of the bug too, but no run of the failing build can distinguish it
 // from a precondition. It is waived only if the fix deletes it from the system, or if the user says so.
 // The rate among all runs then replaces the rate among those that reach the circumstances.

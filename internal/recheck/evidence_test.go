@@ -111,16 +111,6 @@ func TestOnlyTheFailuresChecksMustNotGiveUpOnACutRun(t *testing.T) {
 	}
 }
 
-func TestProbeOfTheViolationIsNoCircumstance(t *testing.T) {
-	failing := trialOf(run.WordViolation, run.WordOK)
-	failing.details = &runDetails{outcome: &harness.Outcome{}, violatedAt: 9, probes: circumstances{"probe: before": 8, "probe: with": 9}}
-	x := newContrast(keptFailure())
-	x.add(failing, true)
-	if got := x.someRun(nil); !slices.Equal(got, []string{"probe: before"}) {
-		t.Errorf("some run needs %q", got)
-	}
-}
-
 func TestUsualPinMustStillBeReached(t *testing.T) {
 	passing := trialOf(run.WordOK, run.WordOK)
 	passing.details = &runDetails{outcome: &harness.Outcome{Reporter: &caseLog{}}}

@@ -99,7 +99,9 @@ func (s *scenario) Rewrite(rng *rand.Rand, example *Trial, maxSteps int) Subject
 	if maxSteps <= smallRewrite {
 		all = append(all, smallOnly...)
 	}
-	if len(s.spec.Faults.Plan) > 0 && maxSteps > smallRewrite && rng.IntN(4) > 0 {
+	// Shrinking may have removed all faults, although a hold would widen the race.
+	mayAmplify := len(s.spec.Faults.Plan) > 0 || !s.wantsNarrowing() && len(s.stored.Plan.Faults) > 0
+	if mayAmplify && maxSteps > smallRewrite && rng.IntN(4) > 0 {
 		return s.rewritten(rng, example, append(steps, (*rewriter).amplify)...)
 	}
 	for range 1 + rng.IntN(maxSteps) {
