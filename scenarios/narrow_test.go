@@ -158,7 +158,7 @@ const (
 `
 )
 
-// A recording whose statements no longer do what they did must not count as evidence of a fix.
+// A playback that deviates from its recording is no evidence of a fix.
 func TestPlaybackNoticesDeviations(t *testing.T) {
 	for _, c := range []struct {
 		name, scenario, recording string

@@ -17,7 +17,7 @@ import (
 // maxMisses is the number of passing runs in a row after which shrinking gets only a part of its budget.
 const maxMisses = 6
 
-// narrowedRuns is the number of runs in which a narrowed workload must fail to make shrinking unnecessary.
+// narrowedRuns is the number of runs of each narrowed form. One failure among them makes shrinking unnecessary.
 const narrowedRuns = 2
 
 var (

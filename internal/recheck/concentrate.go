@@ -39,17 +39,38 @@ func (w *rewriter) concentrateOn(lead time.Duration) {
 	}
 	var kept []nemesis.Fault
 	for _, f := range w.plan.Faults {
-		report, _ := w.example.reportOf(f)
-		i := slices.IndexFunc(report.Hits, func(h nemesis.Hit) bool { return h.Count > 0 && h.At <= last && h.End >= first })
-		if i < 0 {
+		hit, ok := w.example.hitBetween(f, first, last)
+		if !ok {
 			continue
 		}
-		if moved := w.inRounds(f, from+max(0, report.Hits[i].At-first), round); moved.Validate() == nil {
+		if moved := w.inRounds(f, from+max(0, hit.At-first), round); moved.Validate() == nil {
 			f = moved
 		}
 		kept = append(kept, f)
 	}
 	w.plan.Faults = kept
+}
+
+// keepRecent removes the faults that had no effect within lead before the example's violation, and makes the
+// others recur. Unlike concentrateOn, it keeps the fault window and not their order.
+func (w *rewriter) keepRecent(lead time.Duration) {
+	last := min(w.example.violatedAt, time.Duration(w.spec.Faults.To))
+	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool {
+		_, ok := w.example.hitBetween(f, last-lead, last)
+		return !ok
+	})
+	w.changeAll(w.recurThroughout)
+}
+
+// hitBetween returns the first occurrence of a fault that had an effect between two times, if there is one.
+func (d *runDetails) hitBetween(f nemesis.Fault, first, last time.Duration) (nemesis.Hit, bool) {
+	report, _ := d.reportOf(f)
+	for _, h := range report.Hits {
+		if h.Count > 0 && h.At <= last && h.End >= first {
+			return h, true
+		}
+	}
+	return nemesis.Hit{}, false
 }
 
 // inRounds returns a fault that starts at the given time. If it may vary, it recurs once in each

@@ -17,7 +17,8 @@
 //
 // A workload that consists of separate cases is narrowed instead of shrunk: to the text of the SQL
 // comparison that failed, to a recording of its statements, or to the choices of the failing round
-// (package swarm). None is stored as a seed, because a changed generator would give it another meaning, and the bug would seem to be gone.
+// (package swarm). None is stored as a seed, because a changed generator would give it another
+// meaning, and the bug would seem to be gone.
 //
 // # Circumstances
 //

@@ -130,16 +130,6 @@ func (s *scenario) refined(rng *rand.Rand, failing *Trial) Subject {
 	return s.rewritten(rng, failing, func(w *rewriter) { w.keepRecent(lead) })
 }
 
-// keepRecent removes the faults that had no effect within lead before the example's violation, and makes the others recur.
-func (w *rewriter) keepRecent(lead time.Duration) {
-	last := min(w.example.violatedAt, time.Duration(w.spec.Faults.To))
-	w.plan.Faults = slices.DeleteFunc(w.plan.Faults, func(f nemesis.Fault) bool {
-		report, _ := w.example.reportOf(f)
-		return !slices.ContainsFunc(report.Hits, func(h nemesis.Hit) bool { return h.Count > 0 && h.At <= last && h.End >= last-lead })
-	})
-	w.changeAll(w.recurThroughout)
-}
-
 // rewritten returns the scenario after some steps, or nil if it is invalid or unchanged.
 func (s *scenario) rewritten(rng *rand.Rand, example *Trial, steps ...func(*rewriter)) Subject {
 	if s.spec.SLO != nil || s.spec.ReplaysSession() {

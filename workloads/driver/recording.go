@@ -57,8 +57,8 @@ func DecodeRecording[T any](text string, validate func(*T) error) (entries []*T,
 	}
 }
 
-// IsRefusal reports whether a SQLSTATE means that a statement is invalid or unsupported. If a recorded
-// statement newly gets one, the SQL dialect has changed, and the recording no longer tests what it did.
+// IsRefusal reports whether a SQLSTATE means that a statement is invalid or unsupported. A playback
+// with a refusal that its recording lacks does not test that statement.
 func IsRefusal(code string) bool {
 	return strings.HasPrefix(code, "42") || strings.HasPrefix(code, "0A")
 }

@@ -229,7 +229,7 @@ func (c *client) runLater(e *Episode, statements []recordedStatement) {
 	}
 }
 
-// noteResponse counts a statement as followed, unless the database no longer accepts it.
+// noteResponse counts a statement as followed, unless it gets a refusal that the recording lacks.
 func (c *client) noteResponse(s recordedStatement, got *wire.Response) {
 	if got.Code == s.code || !driver.IsRefusal(got.Code) {
 		c.recording.done++

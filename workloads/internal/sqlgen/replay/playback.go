@@ -45,7 +45,7 @@ type playedTxn struct {
 const (
 	// playbackPoll is how often a client looks whether its next transaction can start.
 	playbackPoll = time.Millisecond
-	// playbackAttempts limits the attempts of a transaction that has committed in the recording.
+	// playbackAttempts limits the attempts of a transaction that is Committed or Wrong.
 	playbackAttempts = 4
 	// maxRepeats limits the repeats of all transactions. A client makes none shortly before its own next transaction.
 	maxRepeats, repeatMargin = 600, 100 * time.Millisecond
@@ -225,7 +225,7 @@ func (p *playback) noteEnd(x *playedTxn, changes int, now int64) {
 	p.deviation = cmp.Or(p.deviation, fmt.Sprintf("op %d did not run as in the recording: %s", x.Op, problem))
 }
 
-// isNewRefusal reports whether a SQLSTATE shows that the database no longer accepts a statement of x. A name
+// isNewRefusal reports whether a SQLSTATE is a refusal that the recording of x does not explain. A name
 // or a type can also be wrong because a race with a change of that object had another outcome.
 func (p *playback) isNewRefusal(x *playedTxn, code string) bool {
 	const syntaxError, unsupported = "42601", "0A000"
