@@ -202,7 +202,7 @@ func (s *Session) find(name string, define bool) (*variable, error) {
 		}
 		s.defaults[key] = value{}
 	}
-	return &variable{name: key}, nil
+	return &variable{name: key, apply: plpgsqlChecks[key]}, nil
 }
 
 // Set assigns a variable; a nil text resets it, which needs an admin if setting does. A local value

@@ -25,12 +25,12 @@ var otherLanguages = strings.Fields(`arabic armenian basque catalan danish dutch
 	hungarian indonesian irish italian lithuanian nepali norwegian portuguese romanian russian serbian spanish
 	swedish tamil turkish yiddish`)
 
-// ParseConfig returns the configuration with a name.
+// ParseConfig returns the configuration with a name. PostgreSQL also takes an OID, and "-" for none.
 func ParseConfig(name string) (Config, error) {
 	switch c := Config(strings.Trim(strings.TrimPrefix(strings.ToLower(name), "pg_catalog."), `"`)); {
 	case c == Simple || c == English:
 		return c, nil
-	case slices.Contains(otherLanguages, string(c)):
+	case slices.Contains(otherLanguages, string(c)), c != "" && strings.Trim(string(c), "-0123456789") == "":
 		return "", sqlstate.New(sqlstate.FeatureNotSupported, "text search configuration %q is not supported", c).WithHint("Use english or simple.")
 	}
 	return "", sqlstate.New(sqlstate.UndefinedObject, "text search configuration %q does not exist", name)

@@ -138,8 +138,16 @@ func parseBool(s string) (Datum, error) {
 	return nil, invalidText("boolean", s)
 }
 
+// parseInt parses a decimal integer. As in PostgreSQL, an xid8 with a leading zero is octal or hexadecimal.
 func parseInt(s string, t *Type) (Datum, error) {
 	in := strings.TrimSpace(s)
+	if t.OID == OIDXID8 && strings.HasPrefix(in, "0") {
+		n, err := strconv.ParseInt(in, 0, 64)
+		if err != nil || !cInteger.MatchString(in) {
+			return nil, invalidText(t.String(), s)
+		}
+		return Int(n), nil
+	}
 	n, rest, err := leadingInt(in, 64)
 	switch {
 	case err != nil || !fitsInt(n, t): // PostgreSQL reports this before it sees what follows the digits
@@ -149,6 +157,9 @@ func parseInt(s string, t *Type) (Datum, error) {
 	}
 	return Int(n), nil
 }
+
+// cInteger matches the octal and hexadecimal integers of C. Go has more forms.
+var cInteger = regexp.MustCompile(`^0([0-7]*|[xX][[:xdigit:]]+)$`)
 
 func isRange(err error) bool {
 	e, ok := err.(*strconv.NumError)

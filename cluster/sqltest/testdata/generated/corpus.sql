@@ -281,3 +281,27 @@ CREATE CAST (several AS int) WITH FUNCTION each_of(several)
   => error 42P17
 ALTER INDEX referenced_u_key OWNER TO nobody_known
   => error 42704
+
+-- An xid8 with a leading zero is octal or hexadecimal.
+SELECT '0101'::xid8 a, '0x1F'::xid8 b, '0'::xid8 c
+  => a|b|c: 65|31|0
+
+-- A view does not show the tableoid of its table.
+CREATE TABLE sharded (k int) PARTITION BY LIST (k)
+CREATE TABLE shard PARTITION OF sharded DEFAULT
+CREATE VIEW shards AS TABLE sharded
+INSERT INTO shards VALUES (1) RETURNING tableoid
+  != error 0A000
+INSERT INTO shards VALUES (1) RETURNING k
+  => k: 1
+
+-- The variables of PL/pgSQL are validated. PostgreSQL does that once it has loaded the language.
+DO 'BEGIN END'
+SET plpgsql.extra_errors = 'too_many_row'
+  => error 22023
+SET plpgsql.check_asserts = 'of course'
+  => error 22023
+SET plpgsql.variable_conflict = 'use_both'
+  => error 22023
+SET plpgsql.extra_warnings = 'too_many_rows, shadowed_variables'
+RESET plpgsql.extra_warnings

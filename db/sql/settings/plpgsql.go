@@ -1,0 +1,31 @@
+package settings
+
+import (
+	"slices"
+	"strings"
+)
+
+// plpgsqlChecks validate the variables that PL/pgSQL reads. They are stored like custom variables, whose
+// values are free, so a mistyped value would otherwise turn a check off unnoticed.
+var plpgsqlChecks = map[string]applyFunc{
+	"plpgsql.check_asserts":       boolean(nil),
+	"plpgsql.print_strict_params": boolean(nil),
+	"plpgsql.variable_conflict":   oneOf(nil, "error", "use_variable", "use_column"),
+	"plpgsql.extra_errors":        parseExtraChecks,
+	"plpgsql.extra_warnings":      parseExtraChecks,
+}
+
+// parseExtraChecks accepts "all", "none", or a list of checks.
+func parseExtraChecks(_ *Session, text string) (string, error) {
+	list := strings.ToLower(text)
+	if list == "all" || list == "none" || strings.TrimSpace(list) == "" {
+		return text, nil
+	}
+	known := []string{"shadowed_variables", "strict_multi_assignment", "too_many_rows"}
+	for name := range strings.SplitSeq(list, ",") {
+		if !slices.Contains(known, strings.TrimSpace(name)) {
+			return "", invalidValue("Use all, none, or a list of " + strings.Join(known, ", ") + ".")
+		}
+	}
+	return text, nil
+}
