@@ -206,6 +206,9 @@ func (g *Generator) TableReads() []*Statement {
 // run runs a statement, and returns the response if it has succeeded. It skips nil, and statements
 // that would affect other episodes or that the reference cannot replay.
 func (g *Generator) run(s *Statement) *wire.Response {
+	if s != nil { // a mutation or a graft can bring the name back
+		s = s.rename(map[string]string{"defaultdb": g.database})
+	}
 	if s != nil && g.Postgres {
 		s = s.withText(portable(s.SQL))
 	}

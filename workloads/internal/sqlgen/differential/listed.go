@@ -35,6 +35,7 @@ type entry struct {
 	AnyRows         bool `toml:"any-rows"`
 	LastDigits      bool `toml:"last-digits"`
 	Tested          bool
+	Misordered      bool
 }
 
 // pattern is a regular expression that ignores case. Each of its lines is an alternative.
@@ -91,6 +92,9 @@ func (e *entry) matches(d *Difference) bool {
 	}
 	sameCount := d.Got.Tag == d.Want.Tag && len(d.Got.Rows) == len(d.Want.Rows)
 	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && !sameCount {
+		return false
+	}
+	if e.Misordered && !d.misordered.areComparedBy(d.Statement) && !slices.ContainsFunc(d.Related, d.misordered.areComparedBy) {
 		return false
 	}
 	for _, used := range e.Uses {

@@ -32,6 +32,8 @@ type Difference struct {
 	Part, Cause string
 	// Related are the earlier statements that can have influenced the result.
 	Related []*corpus.Statement
+
+	misordered misorderedColumns // of the earlier statements
 }
 
 // Script returns the statement after those that it depends on.
@@ -76,6 +78,8 @@ type replayer struct {
 	excuses  *excuse.Ledger
 	applied  []*corpus.Statement // that have succeeded
 	diverged bool
+	// misordered are taken from the reference, so that a wrong value of the database excuses nothing.
+	misordered misorderedColumns
 }
 
 func (r *replayer) replaySession(open func() (session, error), steps []Step) error {
@@ -120,6 +124,7 @@ func (r *replayer) replayStep(s session, step Step) error {
 	}
 	if want.Code == "" && !undo {
 		r.applied = append(r.applied, step.Statement)
+		r.misordered.add(want)
 	}
 	return nil
 }
@@ -146,7 +151,7 @@ func (r *replayer) judge(step Step, want *wire.Response, undone bool) {
 		}
 		return
 	}
-	d := &Difference{Step: step, Want: want, Part: part, Related: related(r.applied, step.Statement)}
+	d := &Difference{Step: step, Want: want, Part: part, Related: related(r.applied, step.Statement), misordered: r.misordered}
 	d.Cause = r.cause(d)
 	if d.Cause == "" {
 		r.Mismatches = append(r.Mismatches, d)

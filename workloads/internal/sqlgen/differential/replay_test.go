@@ -39,6 +39,17 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
 }
 
+// TestMisorderedColumns checks that a NaN excuses only the conditions on its own column.
+func TestMisorderedColumns(t *testing.T) {
+	ref := startPostgres(t)
+	setup := []string{"ALTER TABLE t ADD x float8", "UPDATE t SET x = 'NaN' WHERE k = 1", "TABLE t"}
+	wantMismatches(t, ref, recordScript(t, append(setup, "UPDATE t SET k = 2 WHERE x < 0")...), 0)
+
+	e := recordScript(t, append(setup, "UPDATE t SET v = 'b' WHERE k < 2")...)
+	e.Steps[len(e.Steps)-1].Got.Code = "23505"
+	wantMismatches(t, ref, e, 1)
+}
+
 // testWrongResponses checks that no entry of differences.toml hides an ordinary bug.
 func testWrongResponses(t *testing.T, ref *differential.Reference) {
 	loseRow := func(r *wire.Response) { r.Rows = r.Rows[1:] }

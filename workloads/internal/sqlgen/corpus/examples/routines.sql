@@ -111,3 +111,17 @@ CREATE AGGREGATE joined(text) (sfunc = textcat, stype = text, initcond = '')
 SELECT joined(*) FROM subject
 SELECT * FROM joined('a')
 SELECT (-ROW(1)::money_amount)::int
+CREATE ROLE keeper
+CREATE FUNCTION holds() RETURNS int LANGUAGE plpgsql AS $$ BEGIN EXECUTE 'DECLARE held CURSOR WITH HOLD FOR SELECT 1'; RETURN 1; END $$
+CREATE MATERIALIZED VIEW holding AS SELECT holds() WITH NO DATA
+ALTER MATERIALIZED VIEW holding OWNER TO keeper
+REFRESH MATERIALIZED VIEW holding
+CREATE FUNCTION doubled(int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN 2 * $1; END'
+CREATE TABLE kept AS SELECT 1 AS a_column_whose_name_is_longer_than_the_sixty_three_bytes_that_postgresql_keeps, 1 AS k
+CREATE INDEX ON kept (doubled(k))
+REVOKE EXECUTE ON FUNCTION doubled FROM PUBLIC
+GRANT ALL ON kept TO keeper
+SET ROLE keeper
+DELETE FROM kept WHERE k = 1
+INSERT INTO kept VALUES (2, 2)
+RESET ROLE
