@@ -81,9 +81,7 @@ func (tx *TxnHandle) NextStatement() {
 // at Serializable.
 func (tx *TxnHandle) EnsureSnapshot(t env.Task) error {
 	if s, ok := tx.sender.(StatementSender); ok {
-		if err := s.EnsureSnapshot(t); err != nil {
-			return err
-		}
+		return s.EnsureSnapshot(t).orNil()
 	}
 	return nil
 }
@@ -91,12 +89,10 @@ func (tx *TxnHandle) EnsureSnapshot(t env.Task) error {
 // ReadLatest takes a new snapshot, even at RepeatableRead. It lasts until NextStatement, or until
 // the function that SaveStep returned is called. It has no effect at Serializable.
 func (tx *TxnHandle) ReadLatest(t env.Task) error {
-	s, ok := tx.sender.(StatementSender)
-	if ok {
-		if err := s.ReadLatest(t); err != nil {
-			return err
-		}
-	} else if tx.Txn().Isolation.Weak() {
+	if s, ok := tx.sender.(StatementSender); ok {
+		return s.ReadLatest(t).orNil()
+	}
+	if tx.Txn().Isolation.Weak() {
 		return Errorf(BadRequest, "ReadLatest is for transactions that are coordinated on the same node")
 	}
 	return nil
@@ -117,8 +113,13 @@ func (tx *TxnHandle) WaitsFor(t env.Task) ([]LockWaiter, error) {
 		return nil, Errorf(BadRequest, "WaitsFor is for transactions that are coordinated on the same node")
 	}
 	waits, err := s.WaitsFor(t)
-	if err != nil {
-		return nil, err
+	return waits, err.orNil()
+}
+
+// orNil converts e to an error. A nil pointer would otherwise become an error that is not nil.
+func (e *Error) orNil() error {
+	if e == nil {
+		return nil
 	}
-	return waits, nil
+	return e
 }

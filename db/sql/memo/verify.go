@@ -41,31 +41,26 @@ func (p *Props) Verifier(node *plan.Base) plan.Verifier {
 }
 
 // add returns the first violation in a batch, or "". b is nil after the last row.
-func (v *verifier) add(b *types.Batch) string {
-	if b == nil {
-		if float64(v.count) < v.props.Min {
-			return fmt.Sprintf("%d rows instead of at least %g", v.count, v.props.Min)
-		}
-		return ""
+func (v *verifier) add(b *types.Batch) (violation string) {
+	if b != nil {
+		v.count += b.N
 	}
-	if v.count += b.N; float64(v.count) > v.props.Max {
-		return fmt.Sprintf("%d rows instead of at most %g", v.count, v.props.Max)
+	if count := float64(v.count); count > v.props.Max || b == nil && count < v.props.Min {
+		return fmt.Sprintf("%d rows instead of at least %g and at most %g", v.count, v.props.Min, v.props.Max)
 	}
-	for i := 0; i < b.N && len(v.rows) < maxPairedRows; i++ {
+	for i := 0; violation == "" && b != nil && i < b.N && len(v.rows) < maxPairedRows; i++ {
 		row := make([]types.Datum, len(v.cols))
 		for j := range row {
 			row[j] = b.Cols[j].Get(i)
 		}
-		if violation := v.checkRow(row); violation != "" {
-			return violation
-		}
+		violation = v.checkRow(row)
 		v.rows = append(v.rows, row)
 	}
-	return ""
+	return violation
 }
 
 // checkRow checks a row by itself and against the earlier ones.
-func (v *verifier) checkRow(row []types.Datum) string {
+func (v *verifier) checkRow(row []types.Datum) (violation string) {
 	for i, c := range v.cols {
 		if row[i] == nil && v.props.NotNull.Has(c.ID) {
 			return fmt.Sprintf("column %q is NULL", c.Name)
@@ -79,12 +74,10 @@ func (v *verifier) checkRow(row []types.Datum) string {
 			return fmt.Sprintf("columns %q and %q differ", v.cols[a].Name, v.cols[b].Name)
 		}
 	}
-	for _, earlier := range v.rows {
-		if violation := v.checkPair(earlier, row); violation != "" {
-			return violation
-		}
+	for i := 0; violation == "" && i < len(v.rows); i++ {
+		violation = v.checkPair(v.rows[i], row)
 	}
-	return ""
+	return violation
 }
 
 // position returns the index of a column in a row, or -1.

@@ -94,9 +94,13 @@ func (p *printer) node(n Node) {
 		p.query(n)
 	case *SelectCore, *SetOp, *Values:
 		p.body(n)
+	case *Tuning:
+		p.put(n.Text)
+	case *TuneTable:
+		p.tuneTable(n)
 	default:
 		if !p.expr(n) && !p.mutation(n) && !p.session(n) && !p.definition(n) && !p.change(n) && !p.routine(n) && !p.trigger(n) &&
-			!p.security(n) && !p.derived(n) && !p.tuning(n) {
+			!p.security(n) && !p.derived(n) {
 			p.put(fmt.Sprintf("/* no text for %T */", n))
 		}
 	}

@@ -19,17 +19,9 @@ type (
 	}
 )
 
-// tuning prints the nodes of this file, and reports whether n is one.
-func (p *printer) tuning(n Node) bool {
-	switch s := n.(type) {
-	case *Tuning:
-		p.put(s.Text)
-	case *TuneTable:
-		if p.put(s.Clause); s.Index != "" {
-			p.put(" ", name(s.Index))
-		}
-	default:
-		return false
+func (p *printer) tuneTable(c *TuneTable) {
+	p.put(c.Clause)
+	if c.Index != "" {
+		p.put(" ", name(c.Index))
 	}
-	return true
 }

@@ -123,7 +123,7 @@ type Runner interface {
 // RunnerAs returns a Runner whose Run has the privileges and policies of a user.
 func RunnerAs(r Runner, user string) Runner {
 	if session, ok := r.(sessionRunner); ok {
-		return userRunner{session, user}
+		r = userRunner{session, user}
 	}
 	return r
 }
