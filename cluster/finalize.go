@@ -95,8 +95,11 @@ func (f *finalization) try(t env.Task, n *Node) {
 }
 
 // checkIrreversible checks that a finalized cluster refuses to return to the oldest version, and to
-// take one that no build has.
+// take one that no build has. A release of CockroachDB is accepted, and must change nothing.
 func (f *finalization) checkIrreversible(t env.Task, n *Node) {
+	if setVersion(t, n, "20.1") == nil {
+		f.checkFinalized(n)
+	}
 	for _, v := range []string{version.Oldest.String(), "999"} {
 		if setVersion(t, n, v) == nil {
 			f.problem("%s has accepted version %s after the finalization", n.Name(), v)

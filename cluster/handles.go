@@ -78,8 +78,10 @@ func (h *kvHandle) SendInvalid(t env.Task) error {
 	return err
 }
 
-func (h *kvHandle) Set(_ env.Task, o driver.Option, d time.Duration) error {
+func (h *kvHandle) Set(t env.Task, o driver.Option, d time.Duration) error {
 	switch o {
+	case driver.OptionStatement:
+		return h.beginStatement(t)
 	case driver.OptionPriority:
 		h.handle.SetPriority([]int32{kv.MinPriority, kv.MaxPriority}[d%2])
 	case driver.OptionNoWait:
@@ -97,6 +99,16 @@ func (h *kvHandle) Set(_ env.Task, o driver.Option, d time.Duration) error {
 		}
 	}
 	return nil
+}
+
+// beginStatement makes the calls of driver.OptionStatement. The transaction is coordinated on its
+// gateway, so the client must be refused its lock waits.
+func (h *kvHandle) beginStatement(t env.Task) error {
+	if _, err := h.handle.WaitsFor(t); err == nil {
+		return errors.New("WaitsFor has answered for a transaction of another node")
+	}
+	h.handle.NextStatement()
+	return errors.Join(h.handle.EnsureSnapshot(t), h.handle.ReadLatest(t))
 }
 
 func (h *kvHandle) Classify(err error) driver.ErrorKind {

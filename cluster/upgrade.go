@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -169,6 +170,8 @@ func (u *upgrade) boot(t env.Task, n *Node, cfg server.Config) error {
 			u.problem("the old build refused the store of %s, which no finalization had reached", n.Name())
 		} else if n.hashFiles() != before && !n.Rotten() {
 			u.problem("the old build changed the files of %s before it refused them", n.Name())
+		} else if u.Old == nil && !strings.Contains(err.Error(), " to "+u.OldVersion().String()) {
+			u.problem("the old build refused the store of %s, and did not name the versions that it supports: %v", n.Name(), err)
 		}
 		n.env.Log("the old build refuses to start: %v", err)
 		u.Refusals, n.build = u.Refusals+1, BuildNew

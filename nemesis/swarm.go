@@ -47,6 +47,7 @@ type Bounds struct {
 	// It is used only if it is among Probes.
 	Committed env.Probe
 	// FinalizationProbes are the rare points of a finalization. They are used only if Probes is not empty.
+	// Disk errors are aimed at the first.
 	FinalizationProbes []env.Probe
 	// RaceEvents are the events that DrawRaces can draw.
 	RaceEvents []RaceEvent

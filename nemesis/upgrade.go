@@ -169,6 +169,13 @@ func (g *swarm) finalizedUpgrade() {
 			g.accept(f)
 		}
 	}
+	if g.one(4) && slices.Contains(g.Families, Disk) && !g.excluded(SyncError) {
+		// A node must not acknowledge a version that it could not store.
+		f := g.brief(SyncError)
+		f.Rate = 1_000_000
+		f.At = Trigger{Probe: g.FinalizationProbes[0], Node: Any, Nth: 1 + g.Int64N(4)}
+		g.accept(f)
+	}
 }
 
 func stepOn(node string, kind Kind, version int64) Fault {

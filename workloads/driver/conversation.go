@@ -332,8 +332,11 @@ func (v *Conversation) SendInvalid(t env.Task) {
 // Set changes an option. The key-value client keeps options itself, so that succeeds in any state.
 func (v *Conversation) Set(t env.Task, o Option, d time.Duration) {
 	last := v.Last
-	if v.settle(fmt.Sprint(o, " ", d), v.Open() || !v.sql, v.h.Set(t, o, d)) {
+	err := v.h.Set(t, o, d)
+	if v.settle(fmt.Sprint(o, " ", d), v.Open() || !v.sql, err) {
 		v.Last = last
+	} else if !v.sql {
+		v.violate("%s has failed: %v", o, err)
 	}
 }
 

@@ -44,6 +44,9 @@ const (
 	OptionTimeout Option = "set timeout"
 	// OptionDeadline limits the commit timestamp. SQL has no such option.
 	OptionDeadline Option = "set deadline"
+	// OptionStatement makes the calls with which a gateway begins a statement at a weak isolation level.
+	// They must have no effect on a serializable transaction. SQL has no such option.
+	OptionStatement Option = "begin statement"
 )
 
 // ErrorKind classifies the errors of a Handle by what the client may do next.

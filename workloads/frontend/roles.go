@@ -6,7 +6,8 @@ import (
 	"simulacrum/workloads/internal/sqlname"
 )
 
-// roles checks which roles a session can assume, and that a rollback undoes the change.
+// roles checks which roles a session can assume, that a rollback undoes the change, and that a role
+// without connections cannot log in.
 func (t *trial) roles() {
 	user, group, stranger := t.roleName("user"), t.roleName("group"), t.roleName("stranger")
 	t.root.exec(fmt.Sprintf("CREATE USER %s; CREATE ROLE %s; CREATE ROLE %s; GRANT %[2]s TO %[1]s; CREATE TABLE t (k INT); GRANT SELECT ON t TO %[1]s", user, group, stranger))
@@ -35,5 +36,8 @@ func (t *trial) roles() {
 	c.exec(t.oneOf("RESET SESSION AUTHORIZATION", "DISCARD ALL"))
 	c.rows("SELECT session_user, current_user", "root root")
 	c.close()
+	t.root.exec("ALTER ROLE " + user + " CONNECTION LIMIT 0")
+	refusal := t.dial().login(version30, "user", sqlname.Stored(user), "database", sqlname.Stored(t.database))
+	t.check(refusal.Code == "53300", "a login above the limit got %q %s, want 53300", refusal.Code, refusal.Message)
 	t.root.exec(fmt.Sprintf("DROP TABLE t; DROP ROLE %s, %s, %s", user, group, stranger))
 }

@@ -62,8 +62,11 @@ var callKinds = []callKind{
 	{"fix timestamp", 1, func(d *caller) { d.Fix(d.t) }},
 	{"invalid request", 1, func(d *caller) { d.SendInvalid(d.t) }},
 	setter(driver.OptionPriority, 1), setter(driver.OptionNoWait, 2), setter(driver.OptionLockTimeout, 1),
-	setter(driver.OptionTimeout, 5), setter(driver.OptionDeadline, 1),
+	setter(driver.OptionTimeout, 5), setter(driver.OptionDeadline, 1), setter(driver.OptionStatement, 1),
 }
+
+// notInSQL are the calls that only the key-value API has.
+var notInSQL = []string{string(driver.OptionDeadline), string(driver.OptionStatement)}
 
 // setter returns the call that sets an option to between 1 ms and 1 s.
 func setter(o driver.Option, weight int) callKind {
@@ -144,7 +147,7 @@ func CallSpaces(sql bool) (byCall, byBatch *space.Space) {
 			{Where: where{last.Name: {driver.LastRolledBack}}, Reason: "ROLLBACK ends the transaction block"},
 			{Where: where{last.Name: {string(driver.ErrorAborted), driver.LastCommitFailed}}, Reason: "SQL reports this as another kind of error"},
 		}
-		byCall.Impossible = slices.Concat(byCall.Impossible, ended, []space.Exclusion{{Where: where{"call": {string(driver.OptionDeadline)}}, Reason: "SQL has no commit deadline"}})
+		byCall.Impossible = slices.Concat(byCall.Impossible, ended, []space.Exclusion{{Where: where{"call": notInSQL}, Reason: "SQL has no such call"}})
 		byBatch.Impossible = append(byBatch.Impossible, ended...)
 	}
 	return byCall, byBatch
@@ -182,7 +185,7 @@ func (d *caller) drawCall() callKind {
 	for i, k := range callKinds {
 		switch {
 		case k.name == callRollbackTo && len(d.Savepoints(true)) == 0, k.name == callRollbackToNo && len(d.Savepoints(false)) == 0:
-		case k.name == string(driver.OptionDeadline) && d.c.SpeaksSQL():
+		case slices.Contains(notInSQL, k.name) && d.c.SpeaksSQL():
 		case d.byCall != nil && d.byCall.Visits(d.Last, k.name) == 0:
 			weights[i] = 200
 		case d.Open():

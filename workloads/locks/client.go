@@ -64,6 +64,8 @@ type client struct {
 	w    *workload
 	task env.Task
 	conn *sessions.Conn // nil if it is not connected
+	// lockTimeout is the session's lock_timeout.
+	lockTimeout time.Duration
 
 	// These describe the present turn.
 	op            *history.Op
@@ -90,7 +92,7 @@ func (c *client) query(format string, args ...any) (string, error) {
 	if err == nil || code != "" {
 		c.requested.Answered(c.Now(), isConflict(err))
 	}
-	claim := excuse.Claim{From: c.op.Call, Idle: c.idle, ReadCommitted: c.readCommitted, LockTimeout: lockTimeout}
+	claim := excuse.Claim{From: c.op.Call, Idle: c.idle, ReadCommitted: c.readCommitted, LockTimeout: c.lockTimeout}
 	if isConflict(err) {
 		claim.From = sent
 	}

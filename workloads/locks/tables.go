@@ -27,8 +27,11 @@ func TableDefinition() driver.Definition {
 
 const (
 	ledgerSchema = `CREATE TABLE IF NOT EXISTS ledger (k INT8 CONSTRAINT ledger_pkey PRIMARY KEY, v INT8, INDEX by_v (v));
-		CREATE TABLE IF NOT EXISTS audits (k INT8 PRIMARY KEY)`
+		CREATE TABLE IF NOT EXISTS audits (k INT8 PRIMARY KEY);
+		CREATE TABLE IF NOT EXISTS quiet (k INT8 PRIMARY KEY, v INT8)`
 	missingEntries = "SELECT (SELECT count(*) FROM ledger@ledger_pkey) - (SELECT count(*) FROM ledger@by_v)"
+	// impatientTimeout is a lock_timeout that other transactions often outlast.
+	impatientTimeout = 50 * time.Millisecond
 	// A run is vacuous with fewer commits of audits, inserts or rebuilt indexes.
 	minCommits = 3
 )
@@ -66,7 +69,10 @@ func (w *tableWorkload) act(c *client) (err error) {
 			w.created = append(w.created, name)
 		}
 		return err
-	case n < 55:
+	case n < 38:
+		c.readCommitted = false
+		return w.indexConcurrently(c, key)
+	case n < 57:
 		_, err = c.slowly("SET TRANSACTION ISOLATION LEVEL " + level + "; " + insert)
 	default: // until it writes, only its table lock makes the transaction known
 		_, err = c.slowly(begin+"; DELETE FROM ledger WHERE k = 0", insert, "COMMIT")
@@ -113,6 +119,28 @@ func (w *tableWorkload) rebuild(c *client, begin string) error {
 	}
 	if err == nil {
 		w.rebuilds++
+	}
+	return err
+}
+
+// indexConcurrently builds an index on a table that nobody else uses. The statement waits only for
+// older snapshots, and may give up. It must leave a valid index if it succeeds.
+func (w *tableWorkload) indexConcurrently(c *client, key int) (err error) {
+	name := fmt.Sprint("quiet_", key)
+	c.lockTimeout = impatientTimeout
+	if _, err = c.query("SET dialect = postgresql; SET lock_timeout = '%v'", c.lockTimeout); err == nil {
+		_, err = c.query("CREATE INDEX CONCURRENTLY %s ON quiet (v)", name)
+	}
+	c.lockTimeout = lockTimeout
+	if _, failed := c.query("SET lock_timeout = '%v'", c.lockTimeout); failed != nil {
+		return fmt.Errorf("restoring lock_timeout: %v", failed) // without its SQLSTATE, so that the session ends
+	}
+	if err != nil {
+		return err
+	}
+	valid, err := c.query("SELECT count(*) FROM pg_index WHERE indisvalid AND indexrelid = '%s'::regclass", name)
+	if err == nil && valid != "1" {
+		w.unexpected = append(w.unexpected, "CREATE INDEX CONCURRENTLY has succeeded, but "+name+" is not valid")
 	}
 	return err
 }

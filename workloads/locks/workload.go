@@ -51,7 +51,7 @@ func (w *workload) Setup(t env.Task, c *driver.Client) error {
 
 // Run implements driver.Workload.
 func (w *workload) Run(t env.Task, c *driver.Client) {
-	s := &client{Client: c, w: w, task: t}
+	s := &client{Client: c, w: w, task: t, lockTimeout: lockTimeout}
 	defer s.disconnect()
 	for !c.Done() && t.Sleep(w.Backoff(c)+c.Pause(w.Think)) == nil {
 		if !w.ready {

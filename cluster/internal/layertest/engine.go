@@ -53,6 +53,7 @@ type view struct{ check, close func() }
 func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err error) {
 	if x.task, x.rng = t, rng; x.possible == nil {
 		x.possible = []*contents{{}}
+		x.options.Owner = storage.Owner{Cluster: 1, Node: 1}
 		if n := 2 + rng.IntN(3); n > 2 { // a prefix has one key or ten
 			x.options.Prefix = func(key []byte) int { return min(n, len(key)) }
 			x.options.Stem = x.options.Prefix
@@ -82,11 +83,13 @@ func (x *Engine) Round(t env.Task, e env.Env, rng *rand.Rand) (calls int, err er
 
 func (x *Engine) current() *contents { return x.possible[len(x.possible)-1] }
 
+func (x *Engine) directory() string { return fmt.Sprint("engine-test-", x.stores) }
+
 // open checks that the store has the contents after some commit, and all that were durable.
 func (x *Engine) open() {
 	x.log("open")
 	var err error
-	if x.engine, err = storage.Open(x.task, x.env, fmt.Sprint("engine-test-", x.stores), x.options); !x.succeeded(err) {
+	if x.engine, err = storage.Open(x.task, x.env, x.directory(), x.options); !x.succeeded(err) {
 		return
 	}
 	got := x.scanAll(x.engine)
@@ -105,12 +108,25 @@ func (x *Engine) reopen() {
 	if x.makeDurable("close", x.engine.Close); x.err != nil {
 		return
 	}
+	if storage.WatermarkEnabled(x.env) {
+		x.openAsStranger()
+	}
 	if x.rng.IntN(3) > 0 {
 		x.log("start an empty store")
 		x.stores++
 		x.dropped, x.possible = x.dropped+len(x.possible), []*contents{{}}
 	}
 	x.open()
+}
+
+// openAsStranger checks that the closed store refuses another node, and a node of another cluster.
+func (x *Engine) openAsStranger() {
+	options := x.options
+	options.Owner = []storage.Owner{{Cluster: 1, Node: 2}, {Cluster: 2, Node: 1}}[x.rng.IntN(2)]
+	x.log("open as %+v", options.Owner)
+	if _, err := storage.Open(x.task, x.env, x.directory(), options); err == nil {
+		x.fail("the store of %+v has opened for %+v", x.options.Owner, options.Owner)
+	}
 }
 
 // acknowledgement returns a function that records the commits so far as durable.

@@ -121,11 +121,17 @@ func (x *txn) usePhase() {
 	bodies[i]()
 }
 
-// runRound reports whether the connection is still usable. Bookings come in addition to the phases,
-// so that those keep their share of a run.
+// runRound reports whether the connection is still usable. Bookings and seats come in addition to
+// the phases, so that those keep their share of a run.
 func (c *client) runRound() bool {
-	books := c.roundNumber()%8 == 0
-	return c.transact((*txn).usePhase) && (!books || c.transact((*txn).useBookings))
+	var extra func(*txn)
+	switch c.roundNumber() % 8 {
+	case 0:
+		extra = (*txn).useBookings
+	case 4:
+		extra = (*txn).useSeats
+	}
+	return c.transact((*txn).usePhase) && (extra == nil || c.transact(extra))
 }
 
 func (c *client) drawLevel() level { return level(driver.Weighted(c.Rand, 2, 1, 1)) }

@@ -1,6 +1,6 @@
 // Package levels is the workload "mixed-levels". Each transaction draws READ COMMITTED, REPEATABLE
 // READ or SERIALIZABLE, and then uses a few contended rows in a way that is correct at that level:
-// transfers, parents and children, unique values, bookings, a job queue, a duty roster and lists.
+// transfers, parents and children, unique values, bookings, seats, a job queue, a duty roster and lists.
 //
 // Four oracles judge a run. The gateways' observer checks each read and lock (package observed),
 // invariants hold at every commit, the lists satisfy their consistency models, and clients check

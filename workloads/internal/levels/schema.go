@@ -19,6 +19,7 @@ func schema() []string {
 		CREATE TABLE IF NOT EXISTS postponed (id int PRIMARY KEY, v int UNIQUE DEFERRABLE INITIALLY DEFERRED);
 		CREATE TABLE IF NOT EXISTS unindexed (id int PRIMARY KEY, v int, live bool DEFAULT true, UNIQUE WITHOUT INDEX (v) WHERE live);
 		CREATE TABLE IF NOT EXISTS bookings (id int PRIMARY KEY, slots int8range, EXCLUDE USING gist (slots WITH &&));
+		CREATE TABLE IF NOT EXISTS seats (id int PRIMARY KEY, holder int NOT NULL, note int, INDEX by_holder (holder));
 		CREATE TABLE IF NOT EXISTS jobs (id int PRIMARY KEY, turn int NOT NULL, INDEX (turn));
 		CREATE TABLE IF NOT EXISTS roster (id int PRIMARY KEY, on_duty bool NOT NULL);
 		CREATE TABLE IF NOT EXISTS careless (id int PRIMARY KEY, n int NOT NULL);

@@ -135,6 +135,31 @@ func (x *txn) useBookings() {
 	})
 }
 
+// useSeats deletes and inserts rows under one primary key. A snapshot can then have the old row while
+// its transaction writes the new one, and the entry of the old row in the index must not lead there.
+func (x *txn) useSeats() {
+	x.refusals = []string{"23505"}
+	insert := fmt.Sprintf("INSERT INTO seats VALUES (1, %d)", x.w.NextValue())
+	switch driver.Weighted(x.Rand, 2, 1, 1, 4) {
+	case 0:
+		x.query("DELETE FROM seats WHERE id = 1")
+	case 1:
+		x.query("%s", insert)
+	case 2: // a duplicate of a row that is only locked fails without a wait
+		x.begin()
+		x.query("SELECT id FROM seats FOR %s", x.oneOf("UPDATE", "SHARE"))
+		x.pause(x.w.Think)
+	case 3:
+		x.begin()
+		x.query("SELECT id FROM seats")
+		x.pause(x.w.Think / 4)
+		x.query("%s", insert)
+		if rows := x.query("SELECT concat(holder, note) FROM seats@by_holder"); len(rows) > 1 {
+			x.report("one statement has read %d rows with one primary key", len(rows))
+		}
+	}
+}
+
 // useRoster takes one of two people off duty if the other is on duty. It locks the other's row but
 // does not write it, so only that lock prevents a write skew.
 func (x *txn) useRoster() {
