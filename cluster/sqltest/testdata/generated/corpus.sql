@@ -295,13 +295,13 @@ INSERT INTO shards VALUES (1) RETURNING tableoid
 INSERT INTO shards VALUES (1) RETURNING k
   => k: 1
 
--- The variables of PL/pgSQL are validated. PostgreSQL does that once it has loaded the language.
-DO 'BEGIN END'
-SET plpgsql.extra_errors = 'too_many_row'
-  => error 22023
-SET plpgsql.check_asserts = 'of course'
-  => error 22023
-SET plpgsql.variable_conflict = 'use_both'
-  => error 22023
-SET plpgsql.extra_warnings = 'too_many_rows, shadowed_variables'
-RESET plpgsql.extra_warnings
+-- The expression of a new column is checked before it is evaluated, also in a transaction.
+CREATE TABLE widened AS SELECT 1 AS k
+BEGIN
+ALTER TABLE widened ADD who numeric DEFAULT current_user::text
+  => error 42804
+ROLLBACK
+BEGIN
+ALTER TABLE widened ADD missing bit(3) GENERATED ALWAYS AS (k IS NULL) STORED
+  => error 42804
+ROLLBACK

@@ -51,6 +51,12 @@ func Add(e *ddl.Statement, t *catalog.Table, c *tree.AddColumn) error {
 			return err
 		}
 	}
+	// An invalid expression must not be evaluated, and must fail in the same way with and without a job.
+	if value != "" {
+		if err := validate.Expressions(e, t); err != nil {
+			return err
+		}
+	}
 	// A domain may reject even NULL, which only a rewrite of all rows checks.
 	if e.Job != nil && col.Type.DomainID != 0 {
 		return ddl.ErrWhole
