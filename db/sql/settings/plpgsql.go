@@ -3,6 +3,8 @@ package settings
 import (
 	"slices"
 	"strings"
+
+	"simulacrum/db/sql/sqlstate"
 )
 
 // plpgsqlChecks validate the variables that PL/pgSQL reads. They are stored like custom variables, whose
@@ -13,6 +15,14 @@ var plpgsqlChecks = map[string]applyFunc{
 	"plpgsql.variable_conflict":   oneOf(nil, "error", "use_variable", "use_column"),
 	"plpgsql.extra_errors":        parseExtraChecks,
 	"plpgsql.extra_warnings":      parseExtraChecks,
+}
+
+// warnIfInvalid warns of an invalid value of such a variable. An error would lock out the roles and
+// databases that have stored one as their default.
+func (s *Session) warnIfInvalid(v *variable, text string) {
+	if _, err := plpgsqlChecks[v.name](s, text); err != nil {
+		s.Send(sqlstate.New(sqlstate.InvalidParameterValue, "invalid value for parameter %q: %q", v.name, text).WithHint("%v", err))
+	}
 }
 
 // parseExtraChecks accepts "all", "none", or a list of checks.

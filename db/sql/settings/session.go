@@ -202,7 +202,7 @@ func (s *Session) find(name string, define bool) (*variable, error) {
 		}
 		s.defaults[key] = value{}
 	}
-	return &variable{name: key, apply: plpgsqlChecks[key]}, nil
+	return &variable{name: key}, nil
 }
 
 // Set assigns a variable; a nil text resets it, which needs an admin if setting does. A local value
@@ -246,7 +246,7 @@ func (s *Session) Set(name string, text *string, local bool) error {
 	return nil
 }
 
-// parse validates a value and applies it.
+// parse validates a value and applies it. It tells the client of a value that has no effect.
 func (s *Session) parse(v *variable, text string) (value, error) {
 	next := value{input: text, shown: text, isSet: true}
 	if v.apply != nil {
@@ -260,6 +260,8 @@ func (s *Session) parse(v *variable, text string) (value, error) {
 		s.Notice("parameter %q is accepted without effect", v.name)
 	case v.name == defaultIsolationVariable:
 		s.noteIsolation(text)
+	case plpgsqlChecks[v.name] != nil:
+		s.warnIfInvalid(v, text)
 	}
 	return next, nil
 }

@@ -29,3 +29,23 @@ func TestDefaultsAreValid(t *testing.T) {
 		}
 	}
 }
+
+func TestInvalidPLpgSQLValueWarns(t *testing.T) {
+	for _, tc := range []struct {
+		name, value string
+		warnings    int
+	}{
+		{"plpgsql.extra_errors", "too_many_row", 1},
+		{"plpgsql.extra_warnings", "too_many_rows, shadowed_variables", 0},
+		{"plpgsql.extra_warnings", "ALL", 0},
+		{"plpgsql.check_asserts", "of course", 1},
+		{"plpgsql.variable_conflict", "use_both", 1},
+		{"plpgsql.variable_conflict", "use_column", 0},
+	} {
+		warnings := 0
+		s := New(Identity{}, func(*sqlstate.Error) { warnings++ })
+		if err := s.Set(tc.name, &tc.value, false); err != nil || warnings != tc.warnings {
+			t.Errorf("%s = %q: got error %v and %d warnings, want %d", tc.name, tc.value, err, warnings, tc.warnings)
+		}
+	}
+}
