@@ -35,7 +35,7 @@ type entry struct {
 	AnyRows         bool `toml:"any-rows"`
 	LastDigits      bool `toml:"last-digits"`
 	Tested          bool
-	Misordered      bool
+	Misordered      comparer
 }
 
 // pattern is a regular expression that ignores case. Each of its lines is an alternative.
@@ -94,7 +94,7 @@ func (e *entry) matches(d *Difference) bool {
 	if e.Part != "" && e.Part != d.Part || e.Tested && !d.Deviates || e.SameCount && !sameCount {
 		return false
 	}
-	if e.Misordered && !d.misordered.areComparedBy(d.Statement) && !slices.ContainsFunc(d.Related, d.misordered.areComparedBy) {
+	if e.Misordered != "" && !d.comparesMisordered(e.Misordered) {
 		return false
 	}
 	for _, used := range e.Uses {

@@ -37,3 +37,20 @@ func (m misorderedColumns) areComparedBy(s *corpus.Statement) bool {
 		return slices.Contains(m, match[1]+match[2])
 	})
 }
+
+// comparer says where a comparison stands.
+type comparer string
+
+const (
+	inStatement  comparer = "statement"
+	inDefinition comparer = "definition"
+)
+
+// comparesMisordered reports whether the statement, or a related definition, compares such a column.
+// An earlier write that has selected other rows has already ended the replay.
+func (d *Difference) comparesMisordered(where comparer) bool {
+	if where == inStatement {
+		return d.misordered.areComparedBy(d.Statement)
+	}
+	return where == inDefinition && slices.ContainsFunc(d.Related, func(s *corpus.Statement) bool { return !s.IsDML() && d.misordered.areComparedBy(s) })
+}

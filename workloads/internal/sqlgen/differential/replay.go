@@ -33,7 +33,7 @@ type Difference struct {
 	// Related are the earlier statements that can have influenced the result.
 	Related []*corpus.Statement
 
-	misordered misorderedColumns // of the earlier statements
+	misordered misorderedColumns // up to this statement
 }
 
 // Script returns the statement after those that it depends on.
@@ -116,6 +116,7 @@ func (r *replayer) replayStep(s session, step Step) error {
 	if want.Fatal {
 		return errorOf(want)
 	}
+	r.misordered.add(want)
 	if step.Got == nil {
 		// The database may have accepted what PostgreSQL refuses.
 		r.diverged = want.Code != "" && r.ref.isPostgres
@@ -124,7 +125,6 @@ func (r *replayer) replayStep(s session, step Step) error {
 	}
 	if want.Code == "" && !undo {
 		r.applied = append(r.applied, step.Statement)
-		r.misordered.add(want)
 	}
 	return nil
 }

@@ -45,7 +45,9 @@ func TestMisorderedColumns(t *testing.T) {
 	setup := []string{"ALTER TABLE t ADD x float8", "UPDATE t SET x = 'NaN' WHERE k = 1", "TABLE t"}
 	wantMismatches(t, ref, recordScript(t, append(setup, "UPDATE t SET k = 2 WHERE x < 0")...), 0)
 
-	e := recordScript(t, append(setup, "UPDATE t SET v = 'b' WHERE k < 2")...)
+	wantMismatches(t, ref, recordScript(t, append(setup, "ALTER TABLE t ADD CHECK (x < 9) NOT VALID", "UPDATE t SET v = 'b'")...), 0)
+
+	e := recordScript(t, append(setup, "DELETE FROM t WHERE x > 1 AND k = 9", "UPDATE t SET v = 'b' WHERE k < 2")...)
 	e.Steps[len(e.Steps)-1].Got.Code = "23505"
 	wantMismatches(t, ref, e, 1)
 }
@@ -137,4 +139,14 @@ func TestEpisodesRepeat(t *testing.T) {
 // The reference skips what only places data, but not the other commands of such a statement.
 func TestPlacementBesideOtherCommands(t *testing.T) {
 	wantMismatches(t, builtIn(), recordScript(t, "ALTER TABLE t UNSPLIT ALL, RENAME TO u", "TABLE u", "TABLE t"), 0)
+}
+
+// A statement can raise the SQLSTATE of an interruption itself. That is a result like any other.
+func TestRaisedConditionIsCompared(t *testing.T) {
+	e := recordScript(t, "DO 'BEGIN RAISE serialization_failure; END'")
+	last := e.Steps[len(e.Steps)-1].Got
+	if last.Code != "40001" {
+		t.Fatalf("the last recorded response is %+v, want 40001", last)
+	}
+	wantMismatches(t, builtIn(), e, 0)
 }

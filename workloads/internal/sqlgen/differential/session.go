@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 
 	"github.com/jackc/pgx/v5/pgproto3"
 
@@ -145,8 +146,11 @@ func (s session) lastCommit() (at history.Timestamp) {
 
 // interrupted reports whether a fault or contention has caused the response.
 func interrupted(r *wire.Response) bool {
-	return r.Fatal || excuse.Claimable(r.Code)
+	return r.Fatal || excuse.Claimable(r.Code) && !raisedCondition.MatchString(r.Message)
 }
+
+// raisedCondition matches the message of a RAISE that only names a condition, such as serialization_failure.
+var raisedCondition = regexp.MustCompile(`^([a-z]+(_[a-z]+)+|[0-9A-Z]{5})$`)
 
 // aborted reports whether an interruption has certainly rolled the transaction back.
 func aborted(r *wire.Response) bool { return r.Code == codeRetry || r.Code == codeDeadlock }
