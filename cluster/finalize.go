@@ -9,6 +9,7 @@ import (
 
 	"simulacrum/db/sql/client"
 	"simulacrum/db/sql/conn"
+	"simulacrum/db/sql/sqlstate"
 	"simulacrum/db/version"
 	"simulacrum/nemesis"
 	"simulacrum/sim"
@@ -95,10 +96,10 @@ func (f *finalization) try(t env.Task, n *Node) {
 }
 
 // checkIrreversible checks that a finalized cluster refuses to return to the oldest version, and to
-// take one that no build has. A release of CockroachDB is accepted, and must change nothing.
+// take one that no build has. A release of CockroachDB must be accepted, and leave that so.
 func (f *finalization) checkIrreversible(t env.Task, n *Node) {
-	if setVersion(t, n, "20.1") == nil {
-		f.checkFinalized(n)
+	if err := setVersion(t, n, "20.1"); err != nil && sqlstate.CodeOf(err) == sqlstate.InvalidParameterValue {
+		f.problem("%s has refused the version of a release of CockroachDB: %v", n.Name(), err)
 	}
 	for _, v := range []string{version.Oldest.String(), "999"} {
 		if setVersion(t, n, v) == nil {

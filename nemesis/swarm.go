@@ -47,8 +47,10 @@ type Bounds struct {
 	// It is used only if it is among Probes.
 	Committed env.Probe
 	// FinalizationProbes are the rare points of a finalization. They are used only if Probes is not empty.
-	// Disk errors are aimed at the first.
 	FinalizationProbes []env.Probe
+	// VersionReceived is the probe that a node reaches before it stores a cluster version. It is used only
+	// if it is among FinalizationProbes.
+	VersionReceived env.Probe
 	// RaceEvents are the events that DrawRaces can draw.
 	RaceEvents []RaceEvent
 	// Given, if not nil, are faults that happen in any case, and may break bounds:

@@ -169,11 +169,11 @@ func (g *swarm) finalizedUpgrade() {
 			g.accept(f)
 		}
 	}
-	if g.one(4) && slices.Contains(g.Families, Disk) && !g.excluded(SyncError) {
+	if g.one(4) && slices.Contains(g.FinalizationProbes, g.VersionReceived) && slices.Contains(g.Families, Disk) && !g.excluded(SyncError) {
 		// A node must not acknowledge a version that it could not store.
 		f := g.brief(SyncError)
 		f.Rate = 1_000_000
-		f.At = Trigger{Probe: g.FinalizationProbes[0], Node: Any, Nth: 1 + g.Int64N(4)}
+		f.At = Trigger{Probe: g.VersionReceived, Node: Any, Nth: 1 + g.Int64N(4)}
 		g.accept(f)
 	}
 }

@@ -21,13 +21,13 @@ import (
 // Rare points of a finalization.
 const (
 	ProbeVersionVerified  env.Probe = "server: all members support a version"
-	probeVersionReceived  env.Probe = "server: version received, not yet stored"
+	ProbeVersionReceived  env.Probe = "server: version received, not yet stored"
 	ProbeVersionActivated env.Probe = "server: version activated, not yet acknowledged"
 )
 
-// UpgradeProbes lists those of Probes that only a finalization reaches. The first precedes a write to the disks.
+// UpgradeProbes lists those of Probes that only a finalization reaches.
 func UpgradeProbes() []env.Probe {
-	return append([]env.Probe{probeVersionReceived, ProbeVersionVerified, ProbeVersionActivated}, jobs.UpgradeProbes()...)
+	return slices.Concat([]env.Probe{ProbeVersionVerified, ProbeVersionActivated}, jobs.UpgradeProbes(), []env.Probe{ProbeVersionReceived})
 }
 
 // versionTimeout is how long a member may take to answer, which includes a sync.
@@ -116,7 +116,7 @@ func (s *Server) activate(v version.Version) error {
 // serveVersion activates the requested version if it can, and returns the node's versions.
 func (s *Server) serveVersion(_ env.Task, _ string, m env.Message) env.Message {
 	if q := m.(*Versions); q.Node == s.cfg.NodeID && !s.gate.IsActive(q.Active) {
-		s.env.Probe(probeVersionReceived)
+		s.env.Probe(ProbeVersionReceived)
 		if err := s.activate(q.Active); err != nil {
 			s.env.Log("server: %v", err)
 		} else {

@@ -45,7 +45,7 @@ const (
 	// OptionDeadline limits the commit timestamp. SQL has no such option.
 	OptionDeadline Option = "set deadline"
 	// OptionStatement makes the calls with which a gateway begins a statement at a weak isolation level.
-	// They must have no effect on a serializable transaction. SQL has no such option.
+	// A client of a gateway may make them too, without effect. SQL has no such option.
 	OptionStatement Option = "begin statement"
 )
 

@@ -184,9 +184,9 @@ func (t *trial) variableEffects() {
 	c.exec("SET statement_timeout = '100ms'")
 	c.cancelable = true
 	c.expect("57014", "SELECT pg_sleep(1)")
-	// The time-out also ends one long call, and is no error of an expression that IFERROR could catch.
+	// The time-out also ends a long call, even within IFERROR.
 	long := fmt.Sprintf(t.oneOf("%s", "IFERROR(%s, 0)"), "length(repeat('x', n))")
-	c.expect("57014", "SET LOCAL statement_timeout = '5ms'; SELECT "+long+" FROM generate_series(60000000, 60000000) n")
+	c.expect("57014", "SET LOCAL statement_timeout = '5ms'; SELECT sum("+long+") FROM generate_series(60000000, 60000100) n")
 	c.cancelable = false
 
 	idle := t.connect("root", t.database)

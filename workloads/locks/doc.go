@@ -8,7 +8,7 @@
 // many at once. No value may repeat.
 //
 // In the workload "table-locks", clients insert rows while others count them under LOCK TABLE, rebuild
-// an index, or create unrelated tables.
+// an index, create unrelated tables, or build indexes concurrently.
 //
 // Fault model: any statement may fail with a transient error or lose its connection, and a holder
 // may lose its lock without noticing. After the faults every lock must become free.

@@ -123,8 +123,8 @@ func (w *tableWorkload) rebuild(c *client, begin string) error {
 	return err
 }
 
-// indexConcurrently builds an index on a table that nobody else uses. The statement waits only for
-// older snapshots, and may give up. It must leave a valid index if it succeeds.
+// indexConcurrently builds an index on a table without writers, so the statement waits mostly for older
+// snapshots. It may give up, and must leave a valid index if it succeeds.
 func (w *tableWorkload) indexConcurrently(c *client, key int) (err error) {
 	name := fmt.Sprint("quiet_", key)
 	c.lockTimeout = impatientTimeout
@@ -132,6 +132,9 @@ func (w *tableWorkload) indexConcurrently(c *client, key int) (err error) {
 		_, err = c.query("CREATE INDEX CONCURRENTLY %s ON quiet (v)", name)
 	}
 	c.lockTimeout = lockTimeout
+	if err != nil && driver.SQLState(err) == "" {
+		return err // the session ends, since its response may still arrive
+	}
 	if _, failed := c.query("SET lock_timeout = '%v'", c.lockTimeout); failed != nil {
 		return fmt.Errorf("restoring lock_timeout: %v", failed) // without its SQLSTATE, so that the session ends
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"time"
 
 	"simulacrum/db/storage"
@@ -124,8 +125,9 @@ func (x *Engine) openAsStranger() {
 	options := x.options
 	options.Owner = []storage.Owner{{Cluster: 1, Node: 2}, {Cluster: 2, Node: 1}}[x.rng.IntN(2)]
 	x.log("open as %+v", options.Owner)
-	if _, err := storage.Open(x.task, x.env, x.directory(), options); err == nil {
-		x.fail("the store of %+v has opened for %+v", x.options.Owner, options.Owner)
+	_, err := storage.Open(x.task, x.env, x.directory(), options)
+	if err == nil || !strings.Contains(err.Error(), "the file belongs to") {
+		x.fail("opening the store of %+v as %+v returned %v, want a refusal that names the owner", x.options.Owner, options.Owner, err)
 	}
 }
 
