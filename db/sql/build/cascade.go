@@ -20,12 +20,13 @@ type cascade struct {
 	deleted       bool
 }
 
-// build makes the statement, in a builder of its own.
+// build returns the statement of the action. b must not be used for another one.
 func (c *cascade) build(b *Builder) (*Root, error) {
 	op := plan.UpdateOp
 	if c.deleted && c.action == catalog.Cascade {
 		op = plan.DeleteOp
 	}
+	b.setsDefault = c.action == catalog.SetDefault
 	m := b.newMutator(c.child, c.child.Name, op, b.enabledTriggers(c.child, op))
 	if c.child.PartitionKey != nil {
 		m = b.newDelegator(c.child, c.child.Name, op)

@@ -305,3 +305,22 @@ BEGIN
 ALTER TABLE widened ADD missing bit(3) GENERATED ALWAYS AS (k IS NULL) STORED
   => error 42804
 ROLLBACK
+
+-- SET DEFAULT fails if the default is the key that is lost, also where unchanged keys are not checked.
+CREATE TABLE fallback (k int PRIMARY KEY)
+INSERT INTO fallback VALUES (1)
+CREATE TABLE falling (k int DEFAULT 1)
+INSERT INTO falling VALUES (1)
+ALTER TABLE falling ADD FOREIGN KEY (k) REFERENCES fallback ON DELETE SET DEFAULT ON UPDATE SET DEFAULT NOT VALID
+UPDATE fallback SET k = 2
+  => error 23503
+DELETE FROM fallback
+  => error 23503
+DROP TABLE falling
+CREATE TABLE falling (k int DEFAULT 1 REFERENCES fallback ON DELETE SET DEFAULT) PARTITION BY LIST (k)
+CREATE TABLE fallen PARTITION OF falling DEFAULT
+CREATE FUNCTION let_fall() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END'
+CREATE TRIGGER falls BEFORE UPDATE ON falling FOR EACH ROW EXECUTE FUNCTION let_fall()
+INSERT INTO falling VALUES (1)
+DELETE FROM fallback
+  => error 23503
