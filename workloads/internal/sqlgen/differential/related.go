@@ -37,8 +37,10 @@ func related(earlier []*corpus.Statement, last *corpus.Statement) []*corpus.Stat
 	})
 }
 
+// hasBuiltInEffect reports whether a statement calls a built-in function that changes state.
 func hasBuiltInEffect(s *corpus.Statement) bool {
-	return s.Mentions("set_config", "setval", "nextval") || usesAdvisoryLocks(s)
+	usesLargeObjects := slices.ContainsFunc(s.Words, func(w string) bool { return strings.HasPrefix(w, "lo_") && w != "lo_get" })
+	return s.Mentions("set_config", "setval", "nextval", "lowrite", "loread") || usesLargeObjects || usesAdvisoryLocks(s)
 }
 
 func usesAdvisoryLocks(s *corpus.Statement) bool {

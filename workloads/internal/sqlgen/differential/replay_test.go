@@ -37,6 +37,8 @@ func TestWrongResponsesOnPostgres(t *testing.T) {
 	testWrongResponses(t, ref)
 	// Only PostgreSQL accepts the second statement, and no rollback takes its effect back.
 	wantMismatches(t, ref, recordScript(t, "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(VARIADIC 1)", "SELECT pg_advisory_unlock(1)"), 0)
+	// Only the database has digest without its extension, and so only it creates the object.
+	wantMismatches(t, ref, recordScript(t, "SELECT lo_create(7), digest('a', 'md5')", "SELECT lo_get(7)"), 0)
 }
 
 // TestMisorderedColumns checks that a NaN excuses only the conditions on its own column.

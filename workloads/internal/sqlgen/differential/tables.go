@@ -1,6 +1,7 @@
 package differential
 
 import (
+	"regexp"
 	"slices"
 
 	"simulacrum/db/sql/tree"
@@ -11,7 +12,7 @@ import (
 // the end of a run. A replay cannot see that, and cannot judge a mixed contention at all.
 func (w *workload) Databases(visit func(name string, postgres bool)) {
 	for _, e := range w.episodes {
-		if keepsConstraints(e.sent) {
+		if keepsConstraints(e.sent) && canBeQueried(e.sent) {
 			visit(e.Database, e.Postgres)
 		}
 	}
@@ -40,4 +41,31 @@ func keepsConstraints(statements []*corpus.Statement) bool {
 		hasCascade = hasCascade || s.Mentions("references") && s.Mentions("cascade", "set")
 	}
 	return !hasVeto || !hasCascade
+}
+
+var (
+	incomparableArray = regexp.MustCompile(`(?i)\b(box|point)\[\]`)
+	extensionCast     = regexp.MustCompile(`(?i)::(citext|hstore|ltree)\b`)
+)
+
+// canBeQueried reports whether the checks can repeat the episode's constraints as queries. A definition
+// may compare arrays whose elements have no equality, or cast to the type of a missing extension, but a
+// query may not.
+func canBeQueried(statements []*corpus.Statement) bool {
+	var hasArray, hasUnique bool
+	for i, s := range statements {
+		hasArray = hasArray || s.Defines() != "" && incomparableArray.MatchString(s.SQL)
+		hasUnique = hasUnique || s.Mentions("unique", "exclude", "primary")
+		cast := extensionCast.FindStringSubmatch(s.SQL)
+		if cast == nil || !s.Mentions("check", "index", "exclude") {
+			continue
+		}
+		creates := func(earlier *corpus.Statement) bool {
+			return earlier.Mentions("extension") && earlier.Mentions(cast[1])
+		}
+		if !slices.ContainsFunc(statements[:i], creates) {
+			return false
+		}
+	}
+	return !hasArray || !hasUnique
 }

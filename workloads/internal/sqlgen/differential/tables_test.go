@@ -27,6 +27,23 @@ func TestKeepsConstraints(t *testing.T) {
 	}
 }
 
+func TestCanBeQueried(t *testing.T) {
+	const exclude, boxes = "ALTER TABLE c ADD EXCLUDE ((k::citext) WITH =)", "CREATE TABLE c (b box[])"
+	for _, tc := range []struct {
+		script []string
+		want   bool
+	}{
+		{[]string{"CREATE EXTENSION citext", exclude}, true},
+		{[]string{exclude}, false},
+		{[]string{boxes}, true},
+		{[]string{boxes, "ALTER TABLE c ADD UNIQUE (b)"}, false},
+	} {
+		if got := canBeQueried(lists.Map(tc.script, corpus.Parse)); got != tc.want {
+			t.Errorf("%q: got %v", tc.script, got)
+		}
+	}
+}
+
 // TestClaimNeedsOverlap checks that only units that were running can be the cause of an error.
 func TestClaimNeedsOverlap(t *testing.T) {
 	own := &unit{signals: true, changesSchema: true}
