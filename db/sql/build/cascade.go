@@ -8,6 +8,7 @@ import (
 	"simulacrum/db/sql/plan"
 	"simulacrum/db/sql/scalar"
 	"simulacrum/db/sql/tree"
+	"simulacrum/db/sql/types"
 )
 
 // cascade changes the rows that referred to changed ones: it deletes them, or gives their columns the new key, NULL or the default.
@@ -44,7 +45,7 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 	if !c.deleted {
 		keepColumns(b, s, c.columns, c.parent, c.fk.RefColumns, false)
 		now = s.Cols[len(old):]
-		conds = append(conds, differs(b, old, now))
+		conds = append(conds, c.keyChanged(b, old, now))
 	}
 	refs := make([]scalar.Col, len(c.fk.Columns))
 	for i, id := range c.fk.Columns {
@@ -71,6 +72,26 @@ func (c *cascade) build(b *Builder) (*Root, error) {
 		return nil, b.err
 	}
 	return &Root{Rel: q.rel, Checks: b.checks, Cascades: b.cascades, Versions: b.versions, Mutation: true}, nil
+}
+
+// keyChanged returns the condition under which an update of the parent has an action. As in PostgreSQL,
+// CASCADE also passes on another form of an equal value, such as 1.00 for 1.0, or 0 for -0.
+func (c *cascade) keyChanged(b *Builder, old, now []scalar.Col) scalar.Expr {
+	changes := []scalar.Expr{differs(b, old, now)}
+	text := func(col scalar.Col) scalar.Expr {
+		return &scalar.Cast{X: b.m.Var(col), Typ: types.StringType, Kind: types.Explicit}
+	}
+	for i := range old {
+		t := b.typeOf(old[i])
+		hasForms := t.Family == types.FloatFamily || t.Family == types.DecimalFamily || t.Family == types.IntervalFamily || t.Family == types.CITextFamily
+		if hasForms && c.action == catalog.Cascade && b.cfg.Settings.Postgres {
+			changes = append(changes, &scalar.Compare{Op: scalar.IsDistinctFrom, Left: text(old[i]), Right: text(now[i])})
+		}
+	}
+	if len(changes) == 1 {
+		return changes[0]
+	}
+	return &scalar.Or{Args: changes}
 }
 
 // values returns the child's new row after the foreign key's action. now is the parent's new key.

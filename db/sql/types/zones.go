@@ -133,10 +133,10 @@ const maxPOSIXHours = 167
 var posixSyntax = regexp.MustCompile(`^(<[^>]*>|[^\d,+-]*)([+-]?)(\d{1,3})(?::(\d\d?))?(?::(\d\d?))?` +
 	`(?:(<[^>]+>|[^\d,+:-][^\d,+-]*)((?:[+-]?\d{1,2}(?::\d\d){0,2})?(?:(?:,(?:M\d\d?\.[1-5]\.[0-6]|J?\d{1,3})(?:/[+-]?[\d:]+)?){2})?))?$`)
 
-// posixZone returns the zone of a POSIX TZ string, or nil.
+// posixZone returns the zone of a POSIX TZ string, or nil. One that starts with a colon names a file.
 func posixZone(name string) *Zone {
 	m := posixSyntax.FindStringSubmatch(name)
-	if m == nil || atoi(m[3]) > maxPOSIXHours || atoi(m[4]) > 59 || atoi(m[5]) > 60 {
+	if m == nil || name[0] == ':' || atoi(m[3]) > maxPOSIXHours || atoi(m[4]) > 59 || atoi(m[5]) > 60 {
 		return nil
 	}
 	east := atoi(m[3])*3600 + atoi(m[4])*60 + atoi(m[5])

@@ -324,3 +324,19 @@ CREATE TRIGGER falls BEFORE UPDATE ON falling FOR EACH ROW EXECUTE FUNCTION let_
 INSERT INTO falling VALUES (1)
 DELETE FROM fallback
   => error 23503
+
+-- ON UPDATE CASCADE passes on another form of an equal key.
+CREATE EXTENSION IF NOT EXISTS citext
+CREATE TABLE spelled (x float8, n numeric, s citext, PRIMARY KEY (x, n, s))
+CREATE TABLE respelled (x float8, n numeric, s citext, FOREIGN KEY (x, n, s) REFERENCES spelled ON UPDATE CASCADE)
+INSERT INTO spelled VALUES ('-0', 1.0, 'a'); INSERT INTO respelled TABLE spelled
+UPDATE spelled SET x = 0; TABLE respelled
+  => x|n|s: 0|1.0|a
+UPDATE spelled SET n = 1.00; TABLE respelled
+  => x|n|s: 0|1.00|a
+UPDATE spelled SET s = 'A'; TABLE respelled
+  => x|n|s: 0|1.00|A
+
+-- A time zone that starts with a colon names a file.
+SET timezone = '::1'
+  => error 22023
